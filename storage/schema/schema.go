@@ -218,7 +218,15 @@ type Segment struct {
 	Tables []TableID   `json:",omitempty"` // look-ups and lists
 	// Parts make it a waterfall, which has no Text: a contact is in the first part whose condition is true.
 	Parts []Part `json:",omitempty"`
+	// LiveSince makes it a live segment: who enters and who leaves is recorded from this instant on, ms. It stays when
+	// the condition is replaced by another live one.
+	LiveSince int64 `json:",omitempty"`
+	// Refresh is how often the boundaries of a live segment's ranks and populations are renewed, ms.
+	Refresh int64 `json:",omitempty"`
 }
+
+// Live says whether the transitions of the segment are recorded.
+func (s *Segment) Live() bool { return s.LiveSince != 0 }
 
 // Part is a part of a waterfall.
 type Part struct {

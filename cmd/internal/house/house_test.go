@@ -45,7 +45,7 @@ var floors = [][]string{
 	{"engine/group", "engine/leaf", "engine/scan"},
 	{"engine/gather", "engine/rowtext"},
 	{"engine/scalar"},
-	{"engine/exact", "engine/digits", "engine/sequence"},
+	{"engine/exact", "engine/digits", "engine/sequence", "engine/transition"},
 	{"query/manual"},
 	{"query/write"},
 	{"query/bind", "query/complete", "query/lint", "query/parse"},
