@@ -39,7 +39,7 @@ func NewProcess(svc *api.Service, door http.Handler, base string, questions []Qu
 		if !q.Prepared {
 			continue
 		}
-		made, err := svc.Prepare(base, q.Text(&Constants{}))
+		made, err := svc.Local().Prepare(base, q.Text(&Constants{}))
 		if err != nil {
 			return nil, fmt.Errorf("prepare %s: %w", q.Name, err)
 		}
@@ -54,13 +54,13 @@ func (p *Process) Ask(ctx context.Context, q *Question, c *Constants) (int64, er
 	case q.Prepared:
 		s := &counter{}
 		id := schema.Value{Kind: schema.KindText, S: c.Contact}
-		_, err := p.svc.Execute(ctx, p.prepared[q.Name], api.Request{Base: p.base, Params: map[string]schema.Value{"id": id}}, s)
+		_, err := p.svc.Local().Execute(ctx, p.prepared[q.Name], api.Request{Base: p.base, Params: map[string]schema.Value{"id": id}}, s)
 		return s.answer(), err
 	case q.Format != "":
 		return p.encoded(ctx, q, c)
 	}
 	s := &counter{}
-	_, err := p.svc.Query(ctx, api.Request{Base: p.base, Text: q.Text(c)}, s)
+	_, err := p.svc.Local().Query(ctx, api.Request{Base: p.base, Text: q.Text(c)}, s)
 	return s.answer(), err
 }
 
@@ -71,7 +71,7 @@ func (p *Process) Counts(ctx context.Context, q *Question, c *Constants) ([]int6
 		return []int64{rows}, err
 	}
 	s := &counts{}
-	_, err := p.svc.Query(ctx, api.Request{Base: p.base, Text: q.Text(c)}, s)
+	_, err := p.svc.Local().Query(ctx, api.Request{Base: p.base, Text: q.Text(c)}, s)
 	return s.all, err
 }
 

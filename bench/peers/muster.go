@@ -32,7 +32,7 @@ func openMuster(ctx context.Context, cfg gen.Config, data string) (*muster, erro
 	}
 	m := &muster{node: n, svc: api.New(n, api.Config{})}
 	for _, text := range bench.Segments(bench.Fixed(cfg)) {
-		if _, err := m.svc.Query(ctx, api.Request{Base: bench.Base, Text: text}, &rows{}); err != nil {
+		if _, err := m.svc.Local().Query(ctx, api.Request{Base: bench.Base, Text: text}, &rows{}); err != nil {
 			return nil, err
 		}
 	}
@@ -52,7 +52,7 @@ func (m *muster) ask(ctx context.Context, q *question, c *bench.Constants) (answ
 	}
 	var got rows
 	defer got.release()
-	_, err := m.svc.Query(ctx, api.Request{Base: bench.Base, Text: q.Text(c)}, &got)
+	_, err := m.svc.Local().Query(ctx, api.Request{Base: bench.Base, Text: q.Text(c)}, &got)
 	took := time.Since(begin)
 	return got.answer(), took, true, err
 }

@@ -16,7 +16,7 @@ func TestNamesAgain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := New(n, Config{})
+	s := New(n, Config{}).Local()
 	must(t, s, "", "CREATE BASE shop WITH (spread = 1)")
 	must(t, s, "shop", "CREATE EVENT buy (what TEXT, n INT)")
 	for i := range 30 {
@@ -47,7 +47,7 @@ func TestNamesAgain(t *testing.T) {
 		if n, err = node.Open(node.Config{Dir: dir}); err != nil {
 			t.Fatal(err)
 		}
-		s = New(n, Config{})
+		s = New(n, Config{}).Local()
 	}
 	reopen()
 	defer func() { n.Close(context.Background()) }()

@@ -118,7 +118,7 @@ func TestCopyWhileWriting(t *testing.T) {
 			continue
 		}
 		var contacts, top int64
-		scanRow(t, mustDo(t, New(other, Config{}), "SELECT count(*), max(n) FROM contacts"), &contacts, &top)
+		scanRow(t, mustDo(t, New(other, Config{}).Local(), "SELECT count(*), max(n) FROM contacts"), &contacts, &top)
 		if contacts != top {
 			torn++
 		}

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 
+	"github.com/musterdb/muster/cluster/describe"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -22,13 +23,13 @@ type Checked struct {
 
 // Check parses and binds a statement and runs nothing. What depends on data, such as whether a contact or a
 // file is there, is not looked at, and neither are the values of parameters.
-func (s *Service) Check(ctx context.Context, base, text string) Checked {
+func (s *Session) Check(ctx context.Context, base, text string) Checked {
 	req := Request{Base: base, Text: text}
 	stmt, err := parse.Statement(text)
 	if err != nil {
 		return Checked{Err: s.explain(ctx, req, err)}
 	}
-	x := &execution{Service: s, req: req}
+	x := &execution{Session: s, req: req}
 	c := Checked{Canonical: print.Stmt(stmt), Err: s.explain(ctx, req, x.bound(stmt))}
 	if c.Err == nil {
 		c.Warnings = x.lint(&parsed{stmt: stmt}).Warnings
@@ -54,11 +55,11 @@ func (x *execution) bound(stmt ast.Stmt) error {
 	case *ast.CopyTo:
 		return x.bound(stmt.Query)
 	case *ast.Count, *ast.Select, *ast.Overlap:
-		_, err = bind.Query(stmt, sch, opt)
+		_, err = x.bind(stmt, sch, opt)
 	case *ast.Watch:
 		err = bind.Living(stmt.At)
 	case *ast.Describe:
-		_, err = describedOf(stmt, sch, x.node.Catalog().Bases())
+		err = describe.Check(stmt, sch, x.node.Catalog().Bases())
 	case *ast.Upsert, *ast.Track, *ast.Update, *ast.DeleteEvents, *ast.UpsertObject, *ast.DeleteObject, *ast.UpsertLookup, *ast.DeleteLookup, *ast.AlterList:
 		err = boundWrite(stmt, sch, opt)
 	default:

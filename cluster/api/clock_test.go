@@ -60,7 +60,7 @@ func ranAhead(t *testing.T, ahead time.Duration) {
 }
 
 // reopen stops a node, if there is one, and starts it again.
-func reopen(t *testing.T, n *node.Node, cfg node.Config) (*node.Node, *Service) {
+func reopen(t *testing.T, n *node.Node, cfg node.Config) (*node.Node, *Session) {
 	t.Helper()
 	if n != nil {
 		if err := n.Close(context.Background()); err != nil {
@@ -71,5 +71,5 @@ func reopen(t *testing.T, n *node.Node, cfg node.Config) (*node.Node, *Service) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	return n, New(n, Config{})
+	return n, New(n, Config{}).Local()
 }

@@ -17,7 +17,7 @@ import (
 
 // Complete returns what can stand at the cursor, a byte offset, of a statement over a base that is being written.
 // An unknown base has no names, which is no error.
-func (s *Service) Complete(ctx context.Context, base, text string, cursor int) complete.Result {
+func (s *Session) Complete(ctx context.Context, base, text string, cursor int) complete.Result {
 	names := complete.Names{}
 	for _, b := range s.node.Catalog().Bases() {
 		names.Bases = append(names.Bases, b.Name)
@@ -52,7 +52,7 @@ type frequentEntry struct {
 
 // values returns the most frequent values of an attribute, or of an event's property. Those of PERSONAL attributes
 // are nobody's to offer.
-func (f *frequent) values(ctx context.Context, s *Service, sch *schema.Schema, event, name string) []string {
+func (f *frequent) values(ctx context.Context, s *Session, sch *schema.Schema, event, name string) []string {
 	table := "contacts"
 	if event != "" {
 		table = lex.Quote(event, '"')
@@ -66,7 +66,9 @@ func (f *frequent) values(ctx context.Context, s *Service, sch *schema.Schema, e
 		column := quotedName(name)
 		text := fmt.Sprintf("SELECT %[1]s, count(*) FROM %[2]s WHERE %[1]s IS NOT NULL GROUP BY 1 ORDER BY 2 DESC LIMIT %[3]d", column, table, frequentValues)
 		var to tops
-		if _, err := s.Query(ctx, Request{Base: sch.Name, Text: text, Client: "completion"}, &to); err == nil {
+		caller := s.caller
+		caller.Client = "completion"
+		if _, err := s.As(caller).Query(ctx, Request{Base: sch.Name, Text: text}, &to); err == nil {
 			e.found = to.frequent()
 		}
 	})

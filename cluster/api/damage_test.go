@@ -100,7 +100,7 @@ func (r *ruin) build() {
 }
 
 // copyStopped stops a node, copies its folder and starts it again.
-func (r *ruin) copyStopped(n *node.Node, dir string, to *string) (*node.Node, *Service) {
+func (r *ruin) copyStopped(n *node.Node, dir string, to *string) (*node.Node, *Session) {
 	if err := n.Close(context.Background()); err != nil {
 		r.t.Fatal(err)
 	}
@@ -108,7 +108,7 @@ func (r *ruin) copyStopped(n *node.Node, dir string, to *string) (*node.Node, *S
 	return reopen(r.t, nil, damageConfig(dir))
 }
 
-func (r *ruin) write(s *Service, base string, from, to int) {
+func (r *ruin) write(s *Session, base string, from, to int) {
 	for i := from; i < to; i++ {
 		city := []string{"Ulm", "Bonn", "Kiel"}[i%3]
 		mustAsk(r.t, s, base, fmt.Sprintf("UPSERT CONTACT 'c%d' SET city = '%s'", i, city))
@@ -117,14 +117,14 @@ func (r *ruin) write(s *Service, base string, from, to int) {
 }
 
 // image has some groups write an image and cut their logs: an erased contact takes that.
-func (r *ruin) image(s *Service, from int) {
+func (r *ruin) image(s *Session, from int) {
 	for i := range 8 {
 		mustAsk(r.t, s, "all", fmt.Sprintf("DELETE CONTACT 'c%d' NOW", from+i))
 	}
 	r.write(s, "all", from+4, from+12) // behind the images
 }
 
-func (r *ruin) answers(s *Service) map[string]string {
+func (r *ruin) answers(s *Session) map[string]string {
 	all := map[string]string{"SHOW BASES": withoutSizes(mustAsk(r.t, s, "", "SHOW BASES"))}
 	for _, base := range []string{"one", "four", "all"} {
 		for _, q := range questions {
@@ -185,7 +185,7 @@ func (r *ruin) start(dir string, recover bool) (*node.Node, *bytes.Buffer, error
 // same wants every answer of before from a folder that was started without ado.
 func (r *ruin) same(what string, n *node.Node, log *bytes.Buffer) {
 	r.seen["started whole"]++
-	if diff := r.differs(New(n, Config{})); diff != "" {
+	if diff := r.differs(New(n, Config{}).Local()); diff != "" {
 		r.t.Fatalf("%s: started, and answers otherwise: %s\nlog: %s", what, diff, log)
 	}
 	if err := n.Close(context.Background()); err != nil {
@@ -193,7 +193,7 @@ func (r *ruin) same(what string, n *node.Node, log *bytes.Buffer) {
 	}
 }
 
-func (r *ruin) differs(s *Service) string {
+func (r *ruin) differs(s *Session) string {
 	got := r.answers(s)
 	for q, want := range r.want {
 		if got[q] != want {
@@ -209,7 +209,7 @@ func (r *ruin) follow(what, dir, backup string) {
 	if err != nil {
 		r.t.Fatalf("%s: --recover does not start it: %v", what, err)
 	}
-	s := New(n, Config{})
+	s := New(n, Config{}).Local()
 	diff := r.differs(s)
 	if diff != "" && len(s.Notes()) == 0 {
 		r.t.Fatalf("%s: recovered, something is gone, and nothing says so: %s\nlog: %s", what, diff, log)
@@ -222,7 +222,7 @@ func (r *ruin) follow(what, dir, backup string) {
 	if n, _, err = r.start(dir, false); err != nil {
 		r.t.Fatalf("%s: the start after --recover: %v", what, err)
 	}
-	if again := r.answers(New(n, Config{})); fmt.Sprint(again) != fmt.Sprint(after) {
+	if again := r.answers(New(n, Config{}).Local()); fmt.Sprint(again) != fmt.Sprint(after) {
 		r.t.Fatalf("%s: the start after --recover answers otherwise", what)
 	}
 	if err := n.Close(context.Background()); err != nil {
@@ -235,7 +235,7 @@ func (r *ruin) follow(what, dir, backup string) {
 }
 
 // fresh makes things anew and wants them to be empty: no old data is shown under a new name.
-func (r *ruin) fresh(what string, s *Service) {
+func (r *ruin) fresh(what string, s *Session) {
 	mustAsk(r.t, s, "", "CREATE BASE brand_new")
 	for _, base := range strings.Fields(withoutSizes(mustAsk(r.t, s, "", "SHOW BASES"))) {
 		mustAsk(r.t, s, base, "CREATE ATTRIBUTE brand_new TEXT")

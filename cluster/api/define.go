@@ -128,13 +128,13 @@ func kindName(k ast.ObjectKind) string {
 }
 
 // addAttributes makes attributes that open schema inferred, unless somebody else just did.
-func (s *Service) addAttributes(ctx context.Context, base string, attrs []schema.Attribute) error {
+func (s *Session) addAttributes(ctx context.Context, base string, attrs []schema.Attribute) error {
 	_, err := s.node.ChangeSchema(ctx, base, func(now *schema.Schema) (*schema.Schema, error) { return write.AddAttributes(now, attrs) })
 	return err
 }
 
 // addEvent makes an event type or properties that open schema inferred, unless somebody else just did.
-func (s *Service) addEvent(ctx context.Context, base, event string, props []schema.Property) error {
+func (s *Session) addEvent(ctx context.Context, base, event string, props []schema.Property) error {
 	_, err := s.node.ChangeSchema(ctx, base, func(now *schema.Schema) (*schema.Schema, error) { return write.AddEvent(now, event, props) })
 	return err
 }

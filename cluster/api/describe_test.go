@@ -7,7 +7,7 @@ import (
 )
 
 // explored returns a service with a small base of which everything is known.
-func explored(t *testing.T) *Service {
+func explored(t *testing.T) *Session {
 	t.Helper()
 	s := openService(t)
 	for _, text := range []string{

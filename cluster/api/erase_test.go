@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 )
 
@@ -40,7 +41,7 @@ func TestEraseNow(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := New(n, Config{})
+	s := New(n, Config{}).Local()
 	must(t, s, "", "CREATE BASE shop WITH (spread = 1)")
 	must(t, s, "shop", "CREATE ATTRIBUTE tags SET")
 	must(t, s, "shop", "CREATE EVENT buy (what TEXT, tags SET, n INT)")
@@ -55,7 +56,7 @@ func TestEraseNow(t *testing.T) {
 	for i := range 2000 {
 		fmt.Fprintf(&rows, `{"contact":"erased-id","time":"2026-01-%02d","what":"erased-what-%d","tags":["erased-elem","paper"],"n":7345678901234567891}`+"\n", i%28+1, i%50)
 	}
-	if _, err := s.Ingest(t.Context(), IngestRequest{Base: "shop", Target: "buy", Event: true, Body: strings.NewReader(rows.String())}); err != nil {
+	if _, err := s.Ingest(t.Context(), intake.Request{Base: "shop", Target: "buy", Event: true, Body: strings.NewReader(rows.String())}); err != nil {
 		t.Fatal(err)
 	}
 	var secrets [][]byte
@@ -94,7 +95,7 @@ func TestEraseNow(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer n.Close(t.Context())
-	s = New(n, Config{})
+	s = New(n, Config{}).Local()
 	for i, got := range ask() {
 		if got != want[i] {
 			t.Errorf("after a restart question %d answers %q, was %q", i, got, want[i])

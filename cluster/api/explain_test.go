@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/engine/eval"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
@@ -20,7 +20,7 @@ import (
 var update = flag.Bool("update", false, "write the golden files")
 
 // explainBase makes 3,000 contacts, 2,000 purchases and 40 refunds under a clock that stands.
-func explainBase(t *testing.T) *Service {
+func explainBase(t *testing.T) *Session {
 	t.Helper()
 	const clock = 1_790_000_000_000 // 2026-09-21
 	s := serve(t, node.Config{Clock: func() int64 { return clock }, Leaves: 1 << 20})
@@ -47,7 +47,7 @@ func explainBase(t *testing.T) *Service {
 	must(t, s, "shop", "CREATE EVENT refund")
 	for i, body := range []string{contacts.String(), events.String(), refunds} {
 		target := []string{"contacts", "purchase", "refund"}[i]
-		_, err := s.Ingest(t.Context(), IngestRequest{Base: "shop", Target: target, Event: i > 0, Body: strings.NewReader(body), Options: tabular.Options{Format: tabular.CSV}})
+		_, err := s.Ingest(t.Context(), intake.Request{Base: "shop", Target: target, Event: i > 0, Body: strings.NewReader(body), Options: tabular.Options{Format: tabular.CSV}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -117,7 +117,7 @@ func TestExplainAgrees(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		q, err := bind.Query(stmt, sch, bind.Options{Clock: s.node.Clock(sch)})
+		q, err := s.bind(stmt, sch, bind.Options{Clock: s.node.Clock(sch)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -131,7 +131,7 @@ func TestExplainAgrees(t *testing.T) {
 		if _, ok := stmt.(*ast.Count); ok && (fmt.Sprint(x.Where.Out) != must(t, s, "shop", text) || x.Rows != x.Where.Out) {
 			t.Errorf("%s: %d rows pass, %d are answered", text, x.Where.Out, x.Rows)
 		}
-		if n := bytesBelow(x.Where); n > uint64(total) {
+		if n := x.Where.TotalBytes(); n > uint64(total) {
 			t.Errorf("%s: %d bytes read of %d", text, n, total)
 		}
 		if x.Where.In != x.Contacts && q.From == 0 {
@@ -147,17 +147,5 @@ func TestExplainRefuses(t *testing.T) {
 		if out, err := ask(s, "shop", stmt); err == nil {
 			t.Errorf("%s answers\n%s", stmt, out)
 		}
-	}
-}
-
-// TestPathsHaveNames holds that what is asked of events in order, or was found before, is not called a column.
-func TestPathsHaveNames(t *testing.T) {
-	seen := map[string]eval.Path{}
-	for p := eval.PathColumn; p <= eval.PathVersus; p++ {
-		text := path(&eval.Step{Path: p})
-		if other, ok := seen[text]; ok {
-			t.Errorf("paths %d and %d are both called %q", other, p, text)
-		}
-		seen[text] = p
 	}
 }

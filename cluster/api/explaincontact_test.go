@@ -6,7 +6,7 @@ import (
 )
 
 // rowsOf is what EXPLAIN CONTACT answered, a line a row.
-func rowsOf(t *testing.T, s *Service, text string) []string {
+func rowsOf(t *testing.T, s *Session, text string) []string {
 	t.Helper()
 	return strings.Split(mustDo(t, s, text), "\n")
 }

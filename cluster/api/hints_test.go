@@ -103,7 +103,7 @@ func TestHintsMeanWhatWasWritten(t *testing.T) {
 }
 
 // hintOf returns the hint of a statement's error, or those of its warnings.
-func hintOf(s *Service, text string) string {
+func hintOf(s *Session, text string) string {
 	stats, err := s.Query(context.Background(), Request{Base: "shop", Text: text}, &answers{})
 	if known, ok := errors.AsType[*diag.Error](err); ok {
 		return known.Hint

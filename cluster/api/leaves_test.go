@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 )
 
@@ -25,7 +26,7 @@ var dashboard = []string{
 // twins are two nodes with the same writes and the same clock, of which one keeps answers.
 type twins struct {
 	t           *testing.T
-	kept, fresh *Service
+	kept, fresh *Session
 	clock       atomic.Int64
 	calm        sync.RWMutex // held for writing where nothing may happen meanwhile
 }
@@ -40,7 +41,7 @@ func newTwins(t *testing.T, leaves int64) *twins {
 		"CREATE EVENT buy (what TEXT, price INT) KEEP 60d", "CREATE EVENT open ()", "CREATE OBJECT pet (species TEXT)",
 		"CREATE STATIC SEGMENT chosen ('c0-1', 'c1-1')", "CREATE LIST towns ('city 1')",
 	} {
-		for _, s := range []*Service{w.kept, w.fresh} {
+		for _, s := range []*Session{w.kept, w.fresh} {
 			if strings.Contains(text, " city TEXT") {
 				must(t, s, "", "CREATE BASE shop WITH (spread = 4)")
 			}
@@ -52,7 +53,7 @@ func newTwins(t *testing.T, leaves int64) *twins {
 
 // write carries out a statement in both nodes.
 func (w *twins) write(text string) {
-	for _, s := range []*Service{w.kept, w.fresh} {
+	for _, s := range []*Session{w.kept, w.fresh} {
 		if _, err := ask(s, "shop", text); err != nil {
 			w.t.Errorf("%s: %v", text, err)
 		}
@@ -87,8 +88,8 @@ func (w *twins) load(r *rand.Rand, writer int) {
 	for i := range 300 {
 		fmt.Fprintf(&rows, `{"id":"c%d-%d","city":"city %d","n":%d}`+"\n", writer, i, r.IntN(6), r.IntN(100))
 	}
-	for _, s := range []*Service{w.kept, w.fresh} {
-		if _, err := s.Ingest(context.Background(), IngestRequest{Base: "shop", Target: "contacts", Body: strings.NewReader(rows.String())}); err != nil {
+	for _, s := range []*Session{w.kept, w.fresh} {
+		if _, err := s.Ingest(context.Background(), intake.Request{Base: "shop", Target: "contacts", Body: strings.NewReader(rows.String())}); err != nil {
 			w.t.Error(err)
 		}
 	}
@@ -102,7 +103,7 @@ func (w *twins) define(r *rand.Rand) {
 		fmt.Sprintf("ALTER LIST towns ADD 'city %d'", r.IntN(6)), fmt.Sprintf("ALTER LIST towns REMOVE 'city %d'", r.IntN(6)),
 		"DROP ATTRIBUTE city", "DROP EVENT open",
 	}[r.IntN(6)])
-	for _, s := range []*Service{w.kept, w.fresh} { // what is there already is refused
+	for _, s := range []*Session{w.kept, w.fresh} { // what is there already is refused
 		_, _ = ask(s, "shop", "CREATE ATTRIBUTE city TEXT")
 		_, _ = ask(s, "shop", "CREATE EVENT open ()")
 	}

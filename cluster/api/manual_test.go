@@ -31,7 +31,7 @@ func (c *csvSink) Record(r arrow.Record) (err error) {
 func (c *csvSink) Message(string) error { return nil }
 
 // asCSV answers a statement of one cell as CSV shows it; nothing is NULL.
-func asCSV(s *Service, text string) (string, error) {
+func asCSV(s *Session, text string) (string, error) {
 	to := &csvSink{}
 	_, err := s.Query(context.Background(), Request{Base: "shop", Text: text}, to)
 	got := strings.Trim(string(to.text), "\r\n\"")

@@ -54,7 +54,7 @@ func newPrepared() *prepared {
 }
 
 // Prepare parses a statement and binds it, as far as that can be done without the values of its parameters.
-func (s *Service) Prepare(base, text string) (Prepared, error) {
+func (s *Session) Prepare(base, text string) (Prepared, error) {
 	stmt, err := parse.Statement(text)
 	if err != nil {
 		return Prepared{}, err
@@ -72,7 +72,7 @@ func (s *Service) Prepare(base, text string) (Prepared, error) {
 
 // tryBind binds a statement with null for each parameter, and returns its answer's schema. What cannot be named is an error
 // whatever the values are; other errors may be those of the nulls, and are left to the execution unless there are no parameters.
-func (s *Service) tryBind(base string, stmt ast.Stmt, params []string) (*arrow.Schema, error) {
+func (s *Session) tryBind(base string, stmt ast.Stmt, params []string) (*arrow.Schema, error) {
 	if base == "" {
 		return nil, nil
 	}
@@ -87,7 +87,7 @@ func (s *Service) tryBind(base string, stmt ast.Stmt, params []string) (*arrow.S
 	var q *plan.Query
 	switch stmt := stmt.(type) {
 	case *ast.Count, *ast.Select, *ast.Overlap:
-		q, err = bind.Query(stmt, sch, opt)
+		q, err = s.bind(stmt, sch, opt)
 	default:
 		err = boundWrite(stmt, sch, opt)
 	}
@@ -113,7 +113,7 @@ func answerOf(stmt ast.Stmt, q *plan.Query, params []string) *arrow.Schema {
 }
 
 // Execute carries out a prepared statement with values for its parameters, under the schema of now.
-func (s *Service) Execute(ctx context.Context, id string, req Request, to Sink) (Stats, error) {
+func (s *Session) Execute(ctx context.Context, id string, req Request, to Sink) (Stats, error) {
 	p, err := s.prepared.use(id)
 	if err != nil {
 		return Stats{}, err
@@ -130,10 +130,10 @@ func (s *Service) Execute(ctx context.Context, id string, req Request, to Sink) 
 }
 
 // PreparedStatements returns the statements that are prepared, the one that was used last in front.
-func (s *Service) PreparedStatements() []Prepared { return s.prepared.list() }
+func (s *Session) PreparedStatements() []Prepared { return s.prepared.list() }
 
 // Unprepare forgets a prepared statement.
-func (s *Service) Unprepare(id string) error { return s.prepared.drop(id) }
+func (s *Session) Unprepare(id string) error { return s.prepared.drop(id) }
 
 func (p *prepared) put(st *Prepared) Prepared {
 	p.mu.Lock()

@@ -24,7 +24,7 @@ func (f folder) with(recover bool, base string, statements ...string) (answers [
 	if err != nil {
 		f.t.Fatal(err)
 	}
-	s := New(n, Config{})
+	s := New(n, Config{}).Local()
 	for _, text := range statements {
 		answers = append(answers, mustAsk(f.t, s, base, text))
 	}
@@ -34,7 +34,7 @@ func (f folder) with(recover bool, base string, statements ...string) (answers [
 	return answers
 }
 
-func mustAsk(t *testing.T, s *Service, base, text string) string {
+func mustAsk(t *testing.T, s *Session, base, text string) string {
 	t.Helper()
 	to := &answers{}
 	if _, err := s.Query(context.Background(), Request{Base: base, Text: text}, to); err != nil {

@@ -14,12 +14,12 @@ import (
 func TestSegmentsSurviveRestart(t *testing.T) {
 	ctx := context.Background()
 	dir := t.TempDir()
-	open := func() (*node.Node, *Service) {
+	open := func() (*node.Node, *Session) {
 		n, err := node.Open(node.Config{Dir: dir})
 		if err != nil {
 			t.Fatal(err)
 		}
-		return n, New(n, Config{})
+		return n, New(n, Config{}).Local()
 	}
 	n, s := open()
 	mustDo(t, s, "CREATE BASE shop")

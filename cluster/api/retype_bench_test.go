@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 )
 
@@ -25,7 +26,7 @@ func BenchmarkRetype(b *testing.B) {
 	for i := range contacts {
 		fmt.Fprintf(&rows, `{"id":"c%d","differ":%d.5,"again":%d.5}`+"\n", i, i, i%1000)
 		if rows.Len() > 8<<20 || i == contacts-1 {
-			if _, err := s.Ingest(context.Background(), IngestRequest{Base: "shop", Target: "contacts", Body: strings.NewReader(rows.String())}); err != nil {
+			if _, err := s.Ingest(context.Background(), intake.Request{Base: "shop", Target: "contacts", Body: strings.NewReader(rows.String())}); err != nil {
 				b.Fatal(err)
 			}
 			rows.Reset()

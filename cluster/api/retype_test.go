@@ -9,11 +9,12 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 )
 
 // filledShop is a base of 16 shards, more than an answer opens ahead, whose contacts c0 … have n, an INT, and each an event with the same n.
-func filledShop(t *testing.T, contacts int) *Service {
+func filledShop(t *testing.T, contacts int) *Session {
 	t.Helper()
 	s := serve(t, node.Config{})
 	must(t, s, "", "CREATE BASE shop WITH (spread = 16)")
@@ -25,7 +26,7 @@ func filledShop(t *testing.T, contacts int) *Service {
 		fmt.Fprintf(&events, `{"contact":"c%d","time":"2026-01-01","n":%d}`+"\n", i, i)
 	}
 	for target, body := range map[string]string{"contacts": rows.String(), "seen": events.String()} {
-		if _, err := s.Ingest(context.Background(), IngestRequest{Base: "shop", Target: target, Event: target == "seen", Body: strings.NewReader(body)}); err != nil {
+		if _, err := s.Ingest(context.Background(), intake.Request{Base: "shop", Target: target, Event: target == "seen", Body: strings.NewReader(body)}); err != nil {
 			t.Fatal(err)
 		}
 	}

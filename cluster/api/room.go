@@ -26,7 +26,7 @@ func (r *room) made(ctx context.Context, x *execution, sch *schema.Schema, fits 
 	var fields []write.Field
 	for _, a := range r.set {
 		f, ok := write.Given(a, sch, x.options(sch))
-		if _, known := typeOf(sch, r.target, f.Name); !ok || !known || fits(a) == nil { // what is not there yet is made elsewhere, or refused
+		if _, known := sch.TypeOf(r.target, f.Name); !ok || !known || fits(a) == nil { // what is not there yet is made elsewhere, or refused
 			continue
 		}
 		if r.rounds > 1 && f.Type.Kind != schema.KindSet {
@@ -42,20 +42,10 @@ func (r *room) made(ctx context.Context, x *execution, sch *schema.Schema, fits 
 		return false, err
 	}
 	for _, f := range fields {
-		was, _ := typeOf(sch, r.target, f.Name)
-		if is, ok := typeOf(now, r.target, f.Name); ok && is != was {
+		was, _ := sch.TypeOf(r.target, f.Name)
+		if is, ok := now.TypeOf(r.target, f.Name); ok && is != was {
 			x.widened += "; " + phrase.Name(f.Name) + " is " + is.String() + " now"
 		}
 	}
 	return true, nil
-}
-
-// typeOf returns the type of an attribute or a property.
-func typeOf(sch *schema.Schema, target, name string) (schema.Type, bool) {
-	if ev, ok := sch.Event(target); ok {
-		p, ok := ev.Prop(name)
-		return p.Type, ok
-	}
-	a, ok := sch.Attr(name)
-	return a.Type, ok
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/describe"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 )
@@ -26,6 +27,7 @@ type running struct {
 // query is one statement under way.
 type query struct {
 	number uint64
+	caller Caller
 	req    Request
 	begin  time.Time
 	rows   atomic.Int64 // answered so far
@@ -36,9 +38,9 @@ type query struct {
 }
 
 // enter adds a statement. The context ends when KILL is told its number.
-func (r *running) enter(ctx context.Context, req Request) (context.Context, *query) {
+func (r *running) enter(ctx context.Context, caller Caller, req Request) (context.Context, *query) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	q := &query{req: req, begin: time.Now(), cancel: cancel}
+	q := &query{caller: caller, req: req, begin: time.Now(), cancel: cancel}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.last++
@@ -122,30 +124,6 @@ func (x *execution) kill(stmt *ast.Kill) error {
 	return x.to.Message("statement " + stmt.Query.Text + " killed")
 }
 
-// showQueries lists the statements under way but itself.
-func (x *execution) showQueries() error {
-	var rows [][]any
-	for _, q := range x.running.list() {
-		if q == x.query {
-			continue
-		}
-		rows = append(rows, []any{
-			int64(q.number), orNil(q.req.Base), shortened(q.req.Text), time.Since(q.begin).Seconds(), q.rows.Load() + q.done.Load(), orNil(q.req.Client),
-		})
-	}
-	return x.table([]column{
-		{"query", intColumn}, {"base", textColumn}, {"statement", textColumn}, {"seconds", floatColumn}, {"rows", intColumn}, {"client", textColumn},
-	}, rows...)
-}
-
-// orNil returns nil for an empty text, which is shown as null.
-func orNil(s string) any {
-	if s == "" {
-		return nil
-	}
-	return s
-}
-
 // shortened returns a statement in one line of at most 200 characters.
 func shortened(text string) string {
 	const most = 200
@@ -157,4 +135,18 @@ func shortened(text string) string {
 		return string(runes[:most-1]) + "…"
 	}
 	return text
+}
+
+// others returns the statements under way but this one.
+func (x *execution) others() []describe.Running {
+	var all []describe.Running
+	for _, q := range x.running.list() {
+		if q != x.query {
+			all = append(all, describe.Running{
+				Number: q.number, Base: q.req.Base, Text: shortened(q.req.Text), Client: q.caller.Client,
+				Elapsed: time.Since(q.begin), Rows: q.rows.Load() + q.done.Load(),
+			})
+		}
+	}
+	return all
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/diag"
@@ -65,7 +66,7 @@ func (a *answers) String() string {
 }
 
 // openService returns a service of an ephemeral node with the base shop.
-func openService(t *testing.T) *Service {
+func openService(t *testing.T) *Session {
 	t.Helper()
 	n, err := node.Open(node.Config{})
 	if err != nil {
@@ -76,19 +77,19 @@ func openService(t *testing.T) *Service {
 			t.Error(err)
 		}
 	})
-	s := New(n, Config{})
+	s := New(n, Config{}).Local()
 	mustDo(t, s, "CREATE BASE shop")
 	return s
 }
 
 // do carries out a statement over shop.
-func do(s *Service, text string) (*answers, error) {
+func do(s *Session, text string) (*answers, error) {
 	to := &answers{}
 	_, err := s.Query(context.Background(), Request{Base: "shop", Text: text}, to)
 	return to, err
 }
 
-func mustDo(t *testing.T, s *Service, text string) string {
+func mustDo(t *testing.T, s *Session, text string) string {
 	t.Helper()
 	to, err := do(s, text)
 	if err != nil {
@@ -107,7 +108,7 @@ func code(err error) (diag.Code, string) {
 }
 
 // manyContacts makes contacts c0 … with an attribute n.
-func manyContacts(t *testing.T, s *Service, contacts int) {
+func manyContacts(t *testing.T, s *Session, contacts int) {
 	t.Helper()
 	var b strings.Builder
 	b.WriteString("id,n\n")
@@ -115,7 +116,7 @@ func manyContacts(t *testing.T, s *Service, contacts int) {
 		fmt.Fprintf(&b, "c%d,%d\n", i, i)
 	}
 	mustDo(t, s, "CREATE ATTRIBUTE n INT")
-	_, err := s.Ingest(context.Background(), IngestRequest{Base: "shop", Target: "contacts", Body: strings.NewReader(b.String()), Options: tabular.Options{Format: tabular.CSV}})
+	_, err := s.Ingest(context.Background(), intake.Request{Base: "shop", Target: "contacts", Body: strings.NewReader(b.String()), Options: tabular.Options{Format: tabular.CSV}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -143,7 +144,7 @@ func TestShowQueriesAndKill(t *testing.T) {
 	}}
 	ended := make(chan error)
 	go func() {
-		_, err := s.Query(context.Background(), Request{Base: "shop", Client: "10.0.0.1", Text: "SELECT id,\n  n FROM contacts"}, to)
+		_, err := s.As(Caller{Client: "10.0.0.1"}).Query(context.Background(), Request{Base: "shop", Text: "SELECT id,\n  n FROM contacts"}, to)
 		ended <- err
 	}()
 	<-begun

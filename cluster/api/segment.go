@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -17,7 +16,6 @@ import (
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
-	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -92,7 +90,7 @@ func (x *execution) createWaterfall(ctx context.Context, stmt *ast.CreateWaterfa
 		}
 		return withSegment(now, seg), nil
 	})
-	return x.done(err, "waterfall %s %s with %s", stmt.Name.Name, createdOr(replaced), counted(uint64(len(stmt.Parts)), "part"))
+	return x.done(err, "waterfall %s %s with %s", stmt.Name.Name, createdOr(replaced), phrase.Counted(uint64(len(stmt.Parts)), "part"))
 }
 
 func createdOr(replaced bool) string {
@@ -135,7 +133,7 @@ func (x *execution) createStatic(ctx context.Context, stmt *ast.CreateSegment) e
 
 // building is a static segment that is being filled.
 type building struct {
-	*Service
+	*Session
 	sch   *schema.Schema // which has it
 	seg   schema.Segment
 	clock int64
@@ -143,11 +141,11 @@ type building struct {
 }
 
 // beginStatic makes the segment that is to be filled.
-func (s *Service) beginStatic(ctx context.Context, base string, stmt *ast.CreateSegment, params map[string]schema.Value) (*building, error) {
+func (s *Session) beginStatic(ctx context.Context, base string, stmt *ast.CreateSegment, params map[string]schema.Value) (*building, error) {
 	if err := s.dropLeftover(ctx, base, stmt.Name); err != nil {
 		return nil, err
 	}
-	b := &building{Service: s}
+	b := &building{Session: s}
 	var key segmentKey
 	// The outcome of what makes and what publishes a segment is waited for: cancelled on its way it could take
 	// effect after all, when nobody cleans up any more.
@@ -172,7 +170,7 @@ func (s *Service) beginStatic(ctx context.Context, base string, stmt *ast.Create
 
 // dropLeftover drops what an earlier statement left of a segment of that name. One that is being filled by a
 // statement that runs is a conflict.
-func (s *Service) dropLeftover(ctx context.Context, base string, name ast.Ident) error {
+func (s *Session) dropLeftover(ctx context.Context, base string, name ast.Ident) error {
 	sch, err := s.Schema(base)
 	if err != nil {
 		return err
@@ -204,7 +202,7 @@ func (b *building) finish(ctx context.Context, replace bool) (SegmentResult, err
 	}
 	members := uint64(0)
 	if err == nil { // before it can be seen: what is published may be dropped again at once
-		members, err = b.members(ctx, b.seg.Attr, b.sch)
+		members, err = b.node.CountMembers(ctx, b.seg.Attr, b.sch)
 	}
 	if err == nil {
 		_, err = b.node.PublishSegment(context.WithoutCancel(ctx), key.base, key.id, replace)
@@ -242,15 +240,8 @@ type SegmentResult struct {
 
 // String says it in words.
 func (r SegmentResult) String() string {
-	text := fmt.Sprintf("segment %s %s with %s", r.Segment, createdOr(r.Replaced), counted(r.Members, "member"))
+	text := fmt.Sprintf("segment %s %s with %s", r.Segment, createdOr(r.Replaced), phrase.Counted(r.Members, "member"))
 	return text + unknown(r.Unknown)
-}
-
-func counted(n uint64, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
 }
 
 // unknown says how many ids no contact has.
@@ -262,12 +253,6 @@ func unknown(n uint64) string {
 		return "; 1 id is unknown"
 	}
 	return fmt.Sprintf("; %d ids are unknown", n)
-}
-
-// members returns how many contacts are in a static segment.
-func (s *Service) members(ctx context.Context, attr schema.AttrID, sch *schema.Schema) (uint64, error) {
-	q := &plan.Query{Base: sch.Base, Schema: sch.Version, Clock: s.node.Clock(sch), Zone: zoneName(sch), Where: &plan.Member{Attr: attr}, Count: true, Limit: -1}
-	return s.node.Count(ctx, q, sch)
 }
 
 // fillByCondition adds the contacts that satisfy a condition, under the clock of the segment.
@@ -328,8 +313,8 @@ func (x *execution) alterSegment(ctx context.Context, stmt *ast.AlterSegment) er
 	if err != nil {
 		return err
 	}
-	members, err := x.members(ctx, p.Segment.Attr, sch)
-	return x.done(err, "segment %s has %s now%s", p.Segment.Name, counted(members, "member"), unknown(done.Missing))
+	members, err := x.node.CountMembers(ctx, p.Segment.Attr, sch)
+	return x.done(err, "segment %s has %s now%s", p.Segment.Name, phrase.Counted(members, "member"), unknown(done.Missing))
 }
 
 // dropSegment carries out DROP SEGMENT.
@@ -364,54 +349,4 @@ func (x *execution) renameSegment(ctx context.Context, stmt *ast.Rename) error {
 		return withSegment(now, seg), nil
 	})
 	return x.done(err, "%s", defined(stmt))
-}
-
-// showSegments lists the segments. Members are those of static ones now: a plain one would have to be
-// evaluated, which COUNT and DESCRIBE SEGMENT do.
-func (x *execution) showSegments(ctx context.Context, sch *schema.Schema) error {
-	var rows [][]any
-	for i := range sch.Segments {
-		seg := &sch.Segments[i]
-		if seg.Waterfall() {
-			rows = append(rows, partRows(seg)...)
-			continue
-		}
-		var members any
-		if seg.Static() {
-			n, err := x.members(ctx, seg.Attr, sch)
-			if err != nil {
-				return err
-			}
-			members = int64(n)
-		}
-		rows = append(rows, []any{seg.Name, segmentKind(seg), members, orNil(seg.Text), arrow.Timestamp(seg.Created)})
-	}
-	return x.table([]column{
-		{"segment", textColumn}, {"kind", textColumn}, {"members", intColumn}, {"condition", textColumn}, {"created", timeColumn},
-	}, rows...)
-}
-
-// partRows lists the parts of a waterfall, which are asked as segments are.
-func partRows(seg *schema.Segment) [][]any {
-	var rows [][]any
-	for _, p := range seg.Parts {
-		rows = append(rows, []any{partName(seg, p), segmentKind(seg), nil, orNil(p.Text), arrow.Timestamp(seg.Created)})
-	}
-	return rows
-}
-
-// partName is what a part of a waterfall is called in a condition, but for quotes.
-func partName(seg *schema.Segment, p schema.Part) string { return seg.Name + "." + p.Name }
-
-// segmentKind names the kind of a segment.
-func segmentKind(seg *schema.Segment) string {
-	switch {
-	case seg.Waterfall():
-		return "waterfall"
-	case seg.Building:
-		return "static, being filled"
-	case seg.Static():
-		return strings.ToLower(ast.SegmentStatic.String())
-	}
-	return "condition"
 }

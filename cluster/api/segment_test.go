@@ -9,7 +9,7 @@ import (
 )
 
 // says carries out statements and compares what each answers.
-func says(t *testing.T, s *Service, cases ...string) {
+func says(t *testing.T, s *Session, cases ...string) {
 	t.Helper()
 	for i := 0; i < len(cases); i += 2 {
 		to, err := do(s, cases[i])

@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/engine/answer"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
@@ -103,7 +104,7 @@ func (f *byAttribute) part(b *building, rec arrow.Record) (*change.Upsert, error
 	}
 	part := &change.Upsert{Existing: true}
 	for i := range int(rec.NumRows()) {
-		v, err := valueAt(rec.Column(1), i, f.attr.Type)
+		v, err := answer.ValueAt(rec.Column(1), i, f.attr.Type)
 		if err != nil {
 			return nil, err
 		}

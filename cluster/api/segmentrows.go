@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
@@ -26,24 +27,23 @@ type SegmentRequest struct {
 	Replace bool
 	Body    io.Reader
 	Options tabular.Options
-	Client  string
 	// Interrupt, if there is one, is called when the request has been killed: it ends a wait for Body.
 	Interrupt func()
 }
 
 // FillSegment makes a static segment of rows: all of them or, after an error, no segment, which a row that cannot be
 // read is too. Rows without an id are counted and left out.
-func (s *Service) FillSegment(ctx context.Context, req SegmentRequest) (SegmentResult, error) {
+func (s *Session) FillSegment(ctx context.Context, req SegmentRequest) (SegmentResult, error) {
 	stmt := &ast.CreateSegment{Name: ast.Ident{Name: req.Segment}, Replace: req.Replace, Kind: ast.SegmentStatic, IDs: []ast.Expr{}}
-	ask := Request{Base: req.Base, Client: req.Client, Text: "CREATE STATIC SEGMENT " + req.Segment + " FROM rows"}
-	ctx, q := s.running.enter(ctx, ask)
+	ask := Request{Base: req.Base, Text: "CREATE STATIC SEGMENT " + req.Segment + " FROM rows"}
+	ctx, q := s.running.enter(ctx, s.caller, ask)
 	defer s.running.leave(q)
 	defer interrupted(ctx, req.Interrupt)()
 	res, err := s.fillSegment(ctx, req, stmt, q)
 	return res, s.explain(ctx, ask, err)
 }
 
-func (s *Service) fillSegment(ctx context.Context, req SegmentRequest, stmt *ast.CreateSegment, q *query) (SegmentResult, error) {
+func (s *Session) fillSegment(ctx context.Context, req SegmentRequest, stmt *ast.CreateSegment, q *query) (SegmentResult, error) {
 	r, err := tabular.NewReader(req.Body, req.Options)
 	if err != nil {
 		return SegmentResult{}, unreadIn(ctx, err)
@@ -73,7 +73,7 @@ func unreadIn(ctx context.Context, err error) error {
 	if ended := ctx.Err(); ended != nil {
 		return ended
 	}
-	return Unreadable(err)
+	return intake.Unreadable(err)
 }
 
 // memberRows turns rows into members.
@@ -107,12 +107,12 @@ func (m *memberRows) keepMembers(ctx context.Context) error {
 	if !ok || !old.Static() {
 		return nil
 	}
-	members, err := m.members(ctx, old.Attr, m.sch)
+	members, err := m.node.CountMembers(ctx, old.Attr, m.sch)
 	if err != nil || members == 0 {
 		return err
 	}
 	return diag.New(diag.Invalid, diag.Span{}, "no contact has one of the %d values of %s; the segment %s keeps its %s",
-		m.read-m.rejected, phrase.Name(m.column), phrase.Name(m.seg.Name), counted(members, "member")).
+		m.read-m.rejected, phrase.Name(m.column), phrase.Name(m.seg.Name), phrase.Counted(members, "member")).
 		WithHint("say by which attribute they are found, FROM 'file' (email = email) or ?by=email in a request; to leave nobody in it, DROP SEGMENT first")
 }
 

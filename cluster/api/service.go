@@ -8,6 +8,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/things"
 	"github.com/musterdb/muster/engine/leaf"
@@ -27,7 +28,8 @@ type Config struct {
 	Logger *slog.Logger
 }
 
-// Service answers statements and takes rows. Its methods are safe for concurrent use.
+// Service is what all callers of a node share: limits, counters, caches and the statements under way. Whatever reads or
+// changes data is asked of a Session. Its methods are safe for concurrent use.
 type Service struct {
 	node     *node.Node
 	cfg      Config
@@ -39,6 +41,7 @@ type Service struct {
 	filling  filling
 	frequent frequent
 	things   *things.Keeper
+	intake   *intake.Writer
 }
 
 // New returns the service of a node.
@@ -49,7 +52,11 @@ func New(n *node.Node, cfg Config) *Service {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	return &Service{node: n, cfg: cfg, metrics: newMetrics(), things: things.New(n), prepared: newPrepared(), texts: newTexts(), singles: newSingles()}
+	metrics := newMetrics()
+	return &Service{
+		node: n, cfg: cfg, metrics: metrics, things: things.New(n), intake: intake.New(n, metrics.wrote),
+		prepared: newPrepared(), texts: newTexts(), singles: newSingles(),
+	}
 }
 
 // Ready says why the service does not serve, or nil.
@@ -57,9 +64,6 @@ func (s *Service) Ready() error { return s.node.Ready() }
 
 // Notes says what an operator should know though the service serves.
 func (s *Service) Notes() []string { return s.node.Notes() }
-
-// Backup writes a data folder with all that there is at one moment into a new or empty folder of the server's machine.
-func (s *Service) Backup(ctx context.Context, dir string) error { return s.node.Backup(ctx, dir) }
 
 // Metrics returns the service's counters.
 func (s *Service) Metrics() *Metrics { return s.metrics }
@@ -80,7 +84,6 @@ type Request struct {
 	Base   string // empty: statements over a base are refused
 	Text   string
 	Params map[string]schema.Value // by name, without $
-	Client string                  // who asks, for SHOW QUERIES
 	// Interrupt, if there is one, is called when the statement has been killed or has taken too long, from
 	// another goroutine: it ends what the sink waits for.
 	Interrupt func()
@@ -100,7 +103,7 @@ type Stats struct {
 
 // Query carries out one statement and hands its answer to the sink. Errors of the user are *diag.Error
 // with their place in the text.
-func (s *Service) Query(ctx context.Context, req Request, to Sink) (Stats, error) {
+func (s *Session) Query(ctx context.Context, req Request, to Sink) (Stats, error) {
 	if one, id := s.singles.find(&req); one != nil {
 		if stats, done, err := s.single(ctx, &req, one, id, to); done {
 			return stats, err
@@ -110,14 +113,14 @@ func (s *Service) Query(ctx context.Context, req Request, to Sink) (Stats, error
 }
 
 // run carries out a statement, which it parses if that was not done before.
-func (s *Service) run(ctx context.Context, req Request, p *parsed, to Sink) (Stats, error) {
+func (s *Session) run(ctx context.Context, req Request, p *parsed, to Sink) (Stats, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, s.cfg.StatementTime, diag.New(diag.Limit, diag.Span{},
 		"the statement took longer than the %s allowed", s.cfg.StatementTime))
 	defer cancel()
-	ctx, q := s.running.enter(ctx, req)
+	ctx, q := s.running.enter(ctx, s.caller, req)
 	defer s.running.leave(q)
 	defer interrupted(ctx, req.Interrupt)()
-	x := &execution{Service: s, req: req, to: watched{to, q}, query: q}
+	x := &execution{Session: s, req: req, to: watched{to, q}, query: q}
 	err := x.carryOut(ctx, p)
 	if len(x.equals) > 0 && err == nil && x.nothing() {
 		x.unknown()
@@ -166,7 +169,7 @@ func (x *execution) changed(sch *schema.Schema) bool {
 
 // execution is one statement under way.
 type execution struct {
-	*Service
+	*Session
 	req   Request
 	to    watched
 	query *query
@@ -196,20 +199,10 @@ func (x *execution) statement(ctx context.Context, stmt ast.Stmt) error {
 		return x.update(ctx, stmt)
 	case *ast.DeleteEvents:
 		return x.deleteEvents(ctx, stmt)
-	case *ast.Explain:
-		return x.explain(ctx, stmt)
-	case *ast.ExplainContact:
-		return x.explainContact(ctx, stmt)
-	case *ast.Show:
-		return x.show(ctx, stmt)
+	case *ast.Show, *ast.ShowContact, *ast.ShowSegmentsOf, *ast.Describe, *ast.Explain, *ast.ExplainContact:
+		return x.describe(ctx, stmt)
 	case *ast.Kill:
 		return x.kill(stmt)
-	case *ast.Describe:
-		return x.describe(ctx, stmt)
-	case *ast.ShowContact:
-		return x.showContact(ctx, stmt)
-	case *ast.ShowSegmentsOf:
-		return x.showSegmentsOf(ctx, stmt)
 	case *ast.CopyFrom:
 		return diag.New(diag.Invalid, diag.Span{Start: 0, End: 4}, "the server reads no files").
 			WithHint("run COPY through the client, which reads the file and sends its rows: muster query -c \"COPY …\"")

@@ -127,7 +127,7 @@ const atOnce = 32 << 10
 // single answers a question for one contact, on the calling goroutine and without a look at anything but the contact.
 // It is not done where the question has to be carried out as any other: its plan is old, something is in its way, or
 // its answer is long.
-func (s *Service) single(ctx context.Context, req *Request, one *single, id string, to Sink) (stats Stats, done bool, err error) {
+func (s *Session) single(ctx context.Context, req *Request, one *single, id string, to Sink) (stats Stats, done bool, err error) {
 	begin := time.Now()
 	sch, err := s.node.Schema(req.Base)
 	if err != nil || sch != one.under || ctx.Err() != nil {

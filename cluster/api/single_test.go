@@ -23,7 +23,7 @@ func (a *typed) Begin(s *arrow.Schema) error {
 }
 
 // bothWays asks a question as it comes, again if it may be kept now, and without what is kept; the answers are the same.
-func bothWays(t *testing.T, s *Service, text string) string {
+func bothWays(t *testing.T, s *Session, text string) string {
 	t.Helper()
 	req := Request{Base: "shop", Text: text}
 	slow := &typed{}
@@ -40,7 +40,7 @@ func bothWays(t *testing.T, s *Service, text string) string {
 }
 
 // keptSingle says whether a question is answered at once.
-func keptSingle(t *testing.T, s *Service, text string) bool {
+func keptSingle(t *testing.T, s *Session, text string) bool {
 	t.Helper()
 	req := Request{Base: "shop", Text: text}
 	one, id := s.singles.find(&req)

@@ -19,7 +19,7 @@ import (
 
 // benchService returns a service and the name of its base: that of a data folder that `muster bench --keep` has
 // left, if MUSTER_DATA names one, else a base of one contact, where a statement costs what it always costs.
-func benchService(b *testing.B) (s *Service, base string) {
+func benchService(b *testing.B) (s *Session, base string) {
 	b.Helper()
 	dir := os.Getenv("MUSTER_DATA")
 	n, err := node.Open(node.Config{Dir: dir})
@@ -27,7 +27,7 @@ func benchService(b *testing.B) (s *Service, base string) {
 		b.Fatal(err)
 	}
 	b.Cleanup(func() { _ = n.Close(context.Background()) })
-	s = New(n, Config{})
+	s = New(n, Config{}).Local()
 	if dir != "" {
 		return s, "bench"
 	}
@@ -44,7 +44,7 @@ func benchService(b *testing.B) (s *Service, base string) {
 }
 
 // someContact returns the id of a contact.
-func someContact(b *testing.B, s *Service, base string) string {
+func someContact(b *testing.B, s *Session, base string) string {
 	b.Helper()
 	to := &answers{}
 	if _, err := s.Query(b.Context(), Request{Base: base, Text: "SELECT id FROM contacts LIMIT 1"}, to); err != nil || len(to.rows) != 1 {

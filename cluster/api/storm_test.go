@@ -15,6 +15,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
@@ -44,7 +45,7 @@ func (k *keepSink) Record(r arrow.Record) error {
 }
 
 // ask carries out a statement and returns its rows, or its message.
-func ask(s *Service, base, text string) (string, error) {
+func ask(s *Session, base, text string) (string, error) {
 	k := &keepSink{}
 	_, err := s.Query(context.Background(), Request{Base: base, Text: text}, k)
 	if k.message != "" {
@@ -53,7 +54,7 @@ func ask(s *Service, base, text string) (string, error) {
 	return strings.Join(k.rows, "\n"), err
 }
 
-func must(t testing.TB, s *Service, base, text string) string {
+func must(t testing.TB, s *Session, base, text string) string {
 	t.Helper()
 	out, err := ask(s, base, text)
 	if err != nil {
@@ -62,7 +63,7 @@ func must(t testing.TB, s *Service, base, text string) string {
 	return out
 }
 
-func serve(t testing.TB, cfg node.Config) *Service {
+func serve(t testing.TB, cfg node.Config) *Session {
 	t.Helper()
 	n, err := node.Open(cfg)
 	if err != nil {
@@ -73,7 +74,7 @@ func serve(t testing.TB, cfg node.Config) *Service {
 			t.Error(err)
 		}
 	})
-	return New(n, Config{})
+	return New(n, Config{}).Local()
 }
 
 // expected says whether an error is one that a statement may end with while bases come and go.
@@ -130,7 +131,7 @@ func TestStorm(t *testing.T) {
 		for range 200 {
 			fmt.Fprintf(&rows, `{"id":"c%d","city":"city %d","x%d":1}`+"\n", r.IntN(3000), r.IntN(3000), r.IntN(3))
 		}
-		_, err := s.Ingest(context.Background(), IngestRequest{Base: "a", Target: "contacts", Body: strings.NewReader(rows.String())})
+		_, err := s.Ingest(context.Background(), intake.Request{Base: "a", Target: "contacts", Body: strings.NewReader(rows.String())})
 		return err
 	})
 	loop(func(r *rand.Rand) error {
@@ -207,7 +208,7 @@ func TestStopUnderStatements(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := New(n, Config{})
+	s := New(n, Config{}).Local()
 	must(t, s, "", "CREATE BASE shop")
 	must(t, s, "shop", "UPSERT CONTACT 'c1' SET city = 'Oslo'")
 	var wg sync.WaitGroup
@@ -243,11 +244,11 @@ func TestLoadOfADroppedBase(t *testing.T) {
 		t.Fatal(err)
 	}
 	sch, _ := s.Schema("shop")
-	block := func(number uint64) (*IngestResult, error) {
+	block := func(number uint64) (*intake.Result, error) {
 		u := &change.Upsert{Cols: []change.Column{{ID: uint32(sch.Attrs[0].ID), Type: sch.Attrs[0].Type}}}
 		u.IDs.AppendString(fmt.Sprintf("c%d", number))
 		u.Cols[0].Texts.AppendString("x@example")
-		done, err := s.LoadBlocks(ctx, "shop", []Block{{Producer: load.Producer, Number: number, Schema: sch.Version, Change: change.Encode(nil, &change.Change{Parts: []change.Part{u}})}})
+		done, err := s.LoadBlocks(ctx, "shop", []intake.Block{{Producer: load.Producer, Number: number, Schema: sch.Version, Change: change.Encode(nil, &change.Change{Parts: []change.Part{u}})}})
 		if err != nil {
 			return nil, err
 		}
@@ -289,7 +290,7 @@ func TestWriteAfterDrop(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := New(n, Config{})
+	s := New(n, Config{}).Local()
 	must(t, s, "", "CREATE BASE shop")
 	must(t, s, "shop", "UPSERT CONTACT 'c1' SET city = 'Oslo'")
 	old, _ := s.Schema("shop")

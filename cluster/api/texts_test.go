@@ -21,7 +21,7 @@ func TestSameTextAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer n.Close(context.Background())
-	s := New(n, Config{})
+	s := New(n, Config{}).Local()
 	for _, text := range []string{
 		"CREATE BASE shop", "CREATE ATTRIBUTE n INT", "CREATE EVENT seen (k INT)", "UPSERT CONTACT 'c1' SET n = 5", "UPSERT CONTACT 'c2' SET n = 7",
 		"TRACK seen FOR 'c1' (k = 1)", "CREATE SEGMENT vip AS n > 6",

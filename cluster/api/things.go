@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/cluster/tables"
 	"github.com/musterdb/muster/cluster/things"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/write"
 )
 
@@ -114,10 +115,10 @@ func (x *execution) alterList(ctx context.Context, b things.Base, stmt *ast.Alte
 	done, values, err := x.things.AlterList(ctx, b, stmt)
 	text := ""
 	if n := done.Updated; n > 0 {
-		text = "; " + counted(n, "value") + " had been in it"
+		text = "; " + phrase.Counted(n, "value") + " had been in it"
 	}
 	if n := done.Missing; n > 0 {
-		text = "; " + counted(n, "value") + " had not been in it"
+		text = "; " + phrase.Counted(n, "value") + " had not been in it"
 	}
-	return x.done(err, "list %s has %s now%s", stmt.Name.Name, counted(uint64(values), "value"), text)
+	return x.done(err, "list %s has %s now%s", stmt.Name.Name, phrase.Counted(uint64(values), "value"), text)
 }

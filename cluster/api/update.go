@@ -10,8 +10,10 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/engine/answer"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -80,12 +82,12 @@ func (m *misfits) err() error {
 	if m.n == 0 {
 		return nil
 	}
-	return diag.New(diag.Overflow, diag.Span{}, "%s could not be changed: %s", counted(m.n, "contact"), m.reason).
+	return diag.New(diag.Overflow, diag.Span{}, "%s could not be changed: %s", phrase.Counted(m.n, "contact"), m.reason).
 		WithHint("leave them out by the condition, or give the attribute a wider type")
 }
 
 func updatedText(done node.Written) string {
-	text := counted(done.Updated, "contact") + " updated"
+	text := phrase.Counted(done.Updated, "contact") + " updated"
 	if done.Missing > 0 {
 		text += fmt.Sprintf("; %d deleted meanwhile", done.Missing)
 	}
@@ -109,7 +111,7 @@ func partly(err error, done uint64, what, how string) error {
 	if done == 1 {
 		are = "is"
 	}
-	said.Msg += fmt.Sprintf("; %s %s %s", counted(done, what), are, how)
+	said.Msg += fmt.Sprintf("; %s %s %s", phrase.Counted(done, what), are, how)
 	if said.Hint == "" {
 		said.Hint = "what is done stays; run the statement again for the rest"
 	}
@@ -172,7 +174,7 @@ func updatePart(p *write.UpdatePlan, consts []assigned, rec arrow.Record, misfit
 // rowValues reads what a contact's own row makes of the attributes.
 func rowValues(p *write.UpdatePlan, rec arrow.Record, row int, into []schema.Value) (err error) {
 	for k, set := range p.RowSets {
-		if into[k], err = valueAt(rec.Column(set.Item), row, set.Attr.Type); err != nil {
+		if into[k], err = answer.ValueAt(rec.Column(set.Item), row, set.Attr.Type); err != nil {
 			return err
 		}
 	}
@@ -194,7 +196,7 @@ func (x *execution) deleteEvents(ctx context.Context, stmt *ast.DeleteEvents) er
 		}
 		what := "event"
 		if ev, ok := sch.EventByID(q.From); ok {
-			what = eventKind(ev)
+			what = phrase.EventKind(ev)
 		}
 		done, err := x.node.DeleteEvents(ctx, q, sch)
 		total += done.Removed
@@ -204,7 +206,7 @@ func (x *execution) deleteEvents(ctx context.Context, stmt *ast.DeleteEvents) er
 			return partly(err, total, what, "deleted")
 		}
 		if done.Missing == 0 || !x.changed(sch) {
-			return x.to.Message(counted(total, what) + " deleted")
+			return x.to.Message(phrase.Counted(total, what) + " deleted")
 		}
 	}
 }

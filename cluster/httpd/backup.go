@@ -14,7 +14,7 @@ func (s *server) backup(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	begin := time.Now()
-	if err := s.svc.Backup(r.Context(), in.To); err != nil {
+	if err := s.session(r).Backup(r.Context(), in.To); err != nil {
 		fail(w, err)
 		return
 	}

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 )
 
@@ -131,9 +132,9 @@ func (r reply) problem(t *testing.T) Problem {
 }
 
 // result decodes the answer to a batch: 422 if none of its rows was taken.
-func (r reply) result(t *testing.T) api.IngestResult {
+func (r reply) result(t *testing.T) intake.Result {
 	t.Helper()
-	var got api.IngestResult
+	var got intake.Result
 	err := json.Unmarshal([]byte(r.body), &got)
 	want := http.StatusOK
 	if got.Rejected > 0 && got.Created+got.Updated+got.Events+got.Duplicates+got.Objects+got.Repeated == 0 {

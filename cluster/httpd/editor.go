@@ -28,7 +28,7 @@ func (s *server) complete(w http.ResponseWriter, r *http.Request) {
 			WithHint("the cursor is counted in bytes from 0"))
 		return
 	}
-	writeJSON(w, http.StatusOK, s.svc.Complete(r.Context(), r.URL.Query().Get("base"), in.Text, in.Cursor))
+	writeJSON(w, http.StatusOK, s.session(r).Complete(r.Context(), r.URL.Query().Get("base"), in.Text, in.Cursor))
 }
 
 // Warning is a warning as it leaves by HTTP. Start and End are byte offsets in the statement.
@@ -65,7 +65,7 @@ func (s *server) check(w http.ResponseWriter, r *http.Request) {
 		fail(w, err)
 		return
 	}
-	c := s.svc.Check(r.Context(), in.Base, in.Statement)
+	c := s.session(r).Check(r.Context(), in.Base, in.Statement)
 	var problem *Problem
 	if c.Err != nil {
 		p := ProblemOf(c.Err)

@@ -11,8 +11,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/diag"
 )
@@ -29,25 +29,25 @@ const (
 
 // contacts takes a batch of contacts.
 func (s *server) contacts(w http.ResponseWriter, r *http.Request) {
-	s.ingest(w, r, api.IngestRequest{Target: "contacts"})
+	s.ingest(w, r, intake.Request{Target: "contacts"})
 }
 
 // events takes a batch of events of one type.
 func (s *server) events(w http.ResponseWriter, r *http.Request) {
-	s.ingest(w, r, api.IngestRequest{Target: r.PathValue("type"), Event: true})
+	s.ingest(w, r, intake.Request{Target: r.PathValue("type"), Event: true})
 }
 
 // objects takes a batch of objects of one type.
 func (s *server) objects(w http.ResponseWriter, r *http.Request) {
-	s.ingest(w, r, api.IngestRequest{Target: r.PathValue("type"), Object: true})
+	s.ingest(w, r, intake.Request{Target: r.PathValue("type"), Object: true})
 }
 
 // lookups takes a batch of rows of a look-up.
 func (s *server) lookups(w http.ResponseWriter, r *http.Request) {
-	s.ingest(w, r, api.IngestRequest{Target: r.PathValue("lookup"), Lookup: true})
+	s.ingest(w, r, intake.Request{Target: r.PathValue("lookup"), Lookup: true})
 }
 
-func (s *server) ingest(w http.ResponseWriter, r *http.Request, req api.IngestRequest) {
+func (s *server) ingest(w http.ResponseWriter, r *http.Request, req intake.Request) {
 	if r.URL.Query().Has("load") {
 		s.block(w, r)
 		return
@@ -75,10 +75,10 @@ func (s *server) ingest(w http.ResponseWriter, r *http.Request, req api.IngestRe
 }
 
 // rows reads the body and takes its rows.
-func (s *server) rows(w http.ResponseWriter, r *http.Request, req api.IngestRequest) (res *api.IngestResult, err error) {
+func (s *server) rows(w http.ResponseWriter, r *http.Request, req intake.Request) (res *intake.Result, err error) {
 	err = withRows(w, r, maxRowsBody, func(body io.Reader) (err error) {
 		req.Body = body
-		res, err = s.svc.Ingest(r.Context(), req)
+		res, err = s.session(r).Ingest(r.Context(), req)
 		return err
 	})
 	return res, err
@@ -162,7 +162,7 @@ func (s *server) openLoad(w http.ResponseWriter, r *http.Request) {
 	if !readJSON(w, r, &in) {
 		return
 	}
-	load, err := s.svc.OpenLoad(r.Context(), r.PathValue("base"), in.Key, in.Again)
+	load, err := s.session(r).OpenLoad(r.Context(), r.PathValue("base"), in.Key, in.Again)
 	if err != nil {
 		fail(w, err)
 		return
@@ -176,7 +176,7 @@ func (s *server) advanceLoad(w http.ResponseWriter, r *http.Request) {
 	if !readJSON(w, r, &in) {
 		return
 	}
-	load, err := s.svc.AdvanceLoad(r.Context(), r.PathValue("base"), &in)
+	load, err := s.session(r).AdvanceLoad(r.Context(), r.PathValue("base"), &in)
 	if err != nil {
 		fail(w, err)
 		return
@@ -203,9 +203,9 @@ func (s *server) block(w http.ResponseWriter, r *http.Request) {
 		fail(w, err)
 		return
 	}
-	block := api.Block{Producer: producer, Number: number, Schema: version, Change: body}
+	block := intake.Block{Producer: producer, Number: number, Schema: version, Change: body}
 	if lookup := r.PathValue("lookup"); lookup != "" {
-		res, err := s.svc.LoadRows(r.Context(), r.PathValue("base"), lookup, block)
+		res, err := s.session(r).LoadRows(r.Context(), r.PathValue("base"), lookup, block)
 		answerJSON(w, res, err)
 		return
 	}
@@ -214,7 +214,7 @@ func (s *server) block(w http.ResponseWriter, r *http.Request) {
 		answerJSON(w, res, err)
 		return
 	}
-	res, err := s.svc.LoadBlocks(r.Context(), r.PathValue("base"), []api.Block{block})
+	res, err := s.session(r).LoadBlocks(r.Context(), r.PathValue("base"), []intake.Block{block})
 	if err != nil {
 		fail(w, err)
 		return
@@ -226,8 +226,8 @@ func (s *server) block(w http.ResponseWriter, r *http.Request) {
 const maxBlocks = 64
 
 // blocks takes the blocks of a body: for each its number (u64, little endian), its length (u32) and its bytes.
-func (s *server) blocks(r *http.Request, all api.Block) ([]*api.IngestResult, error) {
-	var list []api.Block
+func (s *server) blocks(r *http.Request, all intake.Block) ([]*intake.Result, error) {
+	var list []intake.Block
 	for rest := all.Change; len(rest) > 0; {
 		const head = 12
 		if len(rest) < head || uint64(binary.LittleEndian.Uint32(rest[8:])) > uint64(len(rest)-head) || len(list) == maxBlocks {
@@ -240,7 +240,7 @@ func (s *server) blocks(r *http.Request, all api.Block) ([]*api.IngestResult, er
 		}
 		list, rest = append(list, b), rest[head+n:]
 	}
-	return s.svc.LoadBlocks(r.Context(), r.PathValue("base"), list)
+	return s.session(r).LoadBlocks(r.Context(), r.PathValue("base"), list)
 }
 
 // answerJSON writes what became of a request.

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/query/complete"
 )
 
@@ -61,7 +62,7 @@ func (d diary) statement(r *http.Request, in *asked, stats api.Stats, err error)
 }
 
 // rows notes rows that were rejected, or a body that was refused.
-func (d diary) rows(r *http.Request, res *api.IngestResult, err error) {
+func (d diary) rows(r *http.Request, res *intake.Result, err error) {
 	said := append(from(r), "path", r.URL.Path)
 	switch {
 	case err != nil:

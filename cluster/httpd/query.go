@@ -88,7 +88,7 @@ func ofMedia(media string) (format, bool) {
 // query carries out the statement in the body.
 func (s *server) query(w http.ResponseWriter, r *http.Request) {
 	s.answer(w, r, func(in *asked, to api.Sink) (api.Stats, error) {
-		return s.svc.Query(r.Context(), api.Request{Base: in.Base, Text: in.Statement, Params: in.values, Client: r.RemoteAddr, Interrupt: in.interrupt}, to)
+		return s.session(r).Query(r.Context(), api.Request{Base: in.Base, Text: in.Statement, Params: in.values, Interrupt: in.interrupt}, to)
 	})
 }
 

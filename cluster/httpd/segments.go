@@ -12,8 +12,8 @@ import (
 // segment makes a static segment of the ids that the body holds.
 func (s *server) segment(w http.ResponseWriter, r *http.Request) {
 	fill(s.diary, w, r, func(b filling) (api.SegmentResult, error) {
-		return s.svc.FillSegment(r.Context(), api.SegmentRequest{
-			Base: r.PathValue("base"), Segment: r.PathValue("segment"), Client: r.RemoteAddr, Interrupt: b.interrupt,
+		return s.session(r).FillSegment(r.Context(), api.SegmentRequest{
+			Base: r.PathValue("base"), Segment: r.PathValue("segment"), Interrupt: b.interrupt,
 			Replace: b.replace, Options: b.options, Body: b.body, By: r.URL.Query().Get("by"),
 		})
 	})
@@ -22,8 +22,8 @@ func (s *server) segment(w http.ResponseWriter, r *http.Request) {
 // list makes a list of the values that the body holds.
 func (s *server) list(w http.ResponseWriter, r *http.Request) {
 	fill(s.diary, w, r, func(b filling) (things.ListResult, error) {
-		return s.svc.FillList(r.Context(), api.ListRequest{
-			Base: r.PathValue("base"), List: r.PathValue("list"), Client: r.RemoteAddr, Interrupt: b.interrupt,
+		return s.session(r).FillList(r.Context(), api.ListRequest{
+			Base: r.PathValue("base"), List: r.PathValue("list"), Interrupt: b.interrupt,
 			Replace: b.replace, Options: b.options, Body: b.body,
 		})
 	})

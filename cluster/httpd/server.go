@@ -128,7 +128,7 @@ func (m methods) others(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *server) schema(w http.ResponseWriter, r *http.Request) {
-	sch, err := s.svc.Schema(r.PathValue("base"))
+	sch, err := s.session(r).Schema(r.PathValue("base"))
 	if err != nil {
 		fail(w, err)
 		return
@@ -145,7 +145,7 @@ func (s *server) fit(w http.ResponseWriter, r *http.Request) {
 	if !readJSON(w, r, &in) {
 		return
 	}
-	sch, err := s.svc.Fit(r.Context(), r.PathValue("base"), in.Target, in.Fields)
+	sch, err := s.session(r).Fit(r.Context(), r.PathValue("base"), in.Target, in.Fields)
 	if err != nil {
 		fail(w, err)
 		return
@@ -188,3 +188,8 @@ func readBody(w http.ResponseWriter, r *http.Request, most int64) ([]byte, error
 // maxStatementBody lets the parser refuse a statement that is too long with its own words, and cuts off
 // what is far beyond.
 const maxStatementBody = 4 * schema.MaxStatementBytes
+
+// session returns the service as the sender of a request uses it.
+func (s *server) session(r *http.Request) *api.Session {
+	return s.svc.As(api.Caller{Client: r.RemoteAddr})
+}

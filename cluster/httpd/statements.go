@@ -13,7 +13,7 @@ func (s *server) prepare(w http.ResponseWriter, r *http.Request) {
 		fail(w, err)
 		return
 	}
-	p, err := s.svc.Prepare(in.Base, in.Statement)
+	p, err := s.session(r).Prepare(in.Base, in.Statement)
 	if err != nil {
 		fail(w, err)
 		return
@@ -22,20 +22,20 @@ func (s *server) prepare(w http.ResponseWriter, r *http.Request) {
 }
 
 // prepared lists the statements that are prepared.
-func (s *server) prepared(w http.ResponseWriter, _ *http.Request) {
-	writeJSON(w, http.StatusOK, map[string]any{"statements": s.svc.PreparedStatements()})
+func (s *server) prepared(w http.ResponseWriter, r *http.Request) {
+	writeJSON(w, http.StatusOK, map[string]any{"statements": s.session(r).PreparedStatements()})
 }
 
 // execute carries out a prepared statement.
 func (s *server) execute(w http.ResponseWriter, r *http.Request) {
 	s.answer(w, r, func(in *asked, to api.Sink) (api.Stats, error) {
-		return s.svc.Execute(r.Context(), r.PathValue("id"), api.Request{Params: in.values, Client: r.RemoteAddr, Interrupt: in.interrupt}, to)
+		return s.session(r).Execute(r.Context(), r.PathValue("id"), api.Request{Params: in.values, Interrupt: in.interrupt}, to)
 	})
 }
 
 // unprepare forgets a prepared statement.
 func (s *server) unprepare(w http.ResponseWriter, r *http.Request) {
-	if err := s.svc.Unprepare(r.PathValue("id")); err != nil {
+	if err := s.session(r).Unprepare(r.PathValue("id")); err != nil {
 		fail(w, err)
 		return
 	}

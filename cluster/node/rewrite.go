@@ -139,3 +139,9 @@ func MemberColumn(attr schema.AttrID, rows int, op change.Op, clock int64) chang
 	}
 	return c
 }
+
+// CountMembers returns how many contacts are in a static segment.
+func (n *Node) CountMembers(ctx context.Context, attr schema.AttrID, sch *schema.Schema) (uint64, error) {
+	q := &plan.Query{Base: sch.Base, Schema: sch.Version, Clock: n.Clock(sch), Zone: sch.ZoneName(), Where: &plan.Member{Attr: attr}, Count: true, Limit: -1}
+	return n.Count(ctx, q, sch)
+}

@@ -20,6 +20,7 @@ import (
 // asker asks about one contact.
 type asker struct {
 	from  Contacts
+	bind  Binder
 	sch   *schema.Schema
 	id    string
 	opt   bind.Options
@@ -32,7 +33,7 @@ const askedAtOnce = 64
 
 // begin binds the whole condition once, for its errors and the clock.
 func (a *asker) begin(cond, asOf ast.Expr) (clock int64, err error) {
-	q, err := bind.Query(&ast.Count{Where: cond, AsOf: asOf}, a.sch, a.opt)
+	q, err := a.bind(&ast.Count{Where: cond, AsOf: asOf}, a.sch, a.opt)
 	if err != nil {
 		return 0, err
 	}
@@ -52,7 +53,7 @@ func (a *asker) question(items []ast.Expr, clock int64) (*plan.Query, error) {
 	}
 	opt := a.opt
 	opt.Params = bind.UsedParameters(s, opt.Params)
-	return bind.Query(s, a.sch, opt)
+	return a.bind(s, a.sch, opt)
 }
 
 func text(s string) *ast.Literal { return &ast.Literal{Kind: ast.LitText, Text: s} }

@@ -37,11 +37,14 @@ type Flip struct {
 	Why string // 30d after purchase of 2026-03-01T10:00:00.000Z
 }
 
+// Binder checks the names and types of a COUNT or a SELECT for whoever asks, and returns its plan.
+type Binder func(ast.Stmt, *schema.Schema, bind.Options) (*plan.Query, error)
+
 // Explain explains a condition for a contact under a clock. The clock is that of opt, or asOf if it is not nil.
 // The lines are in the order of the condition's text, a part before what it consists of. ok is false if there is no
 // such contact. Errors are those of binding the condition and of the engine.
-func Explain(ctx context.Context, from Contacts, sch *schema.Schema, id string, cond, asOf ast.Expr, opt bind.Options) (lines []Line, ok bool, err error) {
-	a := &asker{from: from, sch: sch, id: id, opt: opt}
+func Explain(ctx context.Context, from Contacts, binder Binder, sch *schema.Schema, id string, cond, asOf ast.Expr, opt bind.Options) (lines []Line, ok bool, err error) {
+	a := &asker{from: from, bind: binder, sch: sch, id: id, opt: opt}
 	if a.clock, err = a.begin(cond, asOf); err != nil {
 		return nil, false, err
 	}

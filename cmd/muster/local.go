@@ -44,7 +44,7 @@ func (s *tableSink) Message(string) error { return nil }
 // ask carries out a statement that answers a count or rows, and returns which.
 func ask(ctx context.Context, svc *api.Service, base, text string, keep bool) (*tableSink, api.Stats, error) {
 	s := &tableSink{keep: keep}
-	stats, err := svc.Query(ctx, api.Request{Base: base, Text: text}, s)
+	stats, err := svc.Local().Query(ctx, api.Request{Base: base, Text: text}, s)
 	return s, stats, err
 }
 

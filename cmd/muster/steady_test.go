@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/tabular"
 )
@@ -42,7 +43,7 @@ func TestSteadyMemory(t *testing.T) {
 		for i := range contacts {
 			fmt.Fprintf(body, "c%d,c%d@%d.example,city %d,%d,t%d;t%d\n", i, i, rounds, (i+rounds)%900, i*rounds%70_000, i%50, rounds%60)
 		}
-		if _, err := svc.Ingest(t.Context(), api.IngestRequest{Base: "shop", Target: "contacts", Body: body, Options: tabular.Options{Format: tabular.CSV}}); err != nil {
+		if _, err := svc.Local().Ingest(t.Context(), intake.Request{Base: "shop", Target: "contacts", Body: body, Options: tabular.Options{Format: tabular.CSV}}); err != nil {
 			t.Fatal(err)
 		}
 		now := [3]int64{usage(n.Usage(sch), ""), usage(n.ProcessUsage(), "resident"), size(t, dir)}

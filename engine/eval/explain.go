@@ -118,6 +118,15 @@ func (s *Step) Merge(o *Step) {
 	}
 }
 
+// TotalBytes returns how many bytes the step and those below it read.
+func (s *Step) TotalBytes() uint64 {
+	n := s.Bytes
+	for _, sub := range s.Steps {
+		n += sub.TotalBytes()
+	}
+	return n
+}
+
 // like returns the step of s that came from the same part of the statement.
 func (s *Step) like(o *Step) *Step {
 	for _, mine := range s.Steps {

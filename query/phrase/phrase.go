@@ -134,3 +134,19 @@ func JoinHints(a, b string) string {
 	}
 	return a + " Or " + b
 }
+
+// Counted writes a number with a noun whose plural ends in s: 1 member, 2 members.
+func Counted(n uint64, what string) string {
+	if n == 1 {
+		return "1 " + what
+	}
+	return fmt.Sprintf("%d %ss", n, what)
+}
+
+// EventKind says what the rows of a type are called: event or object.
+func EventKind(ev *schema.EventType) string {
+	if ev.Object {
+		return "object"
+	}
+	return "event"
+}

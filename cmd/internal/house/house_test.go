@@ -27,6 +27,7 @@ var floors = [][]string{
 	{"bench"},
 	{"cluster/httpd", "cluster/flightd"},
 	{"cluster/api", "cluster/client"},
+	{"cluster/describe", "cluster/intake"},
 	{"cluster/why"},
 	{"cluster/things"},
 	{"cluster/node"},

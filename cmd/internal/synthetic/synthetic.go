@@ -13,6 +13,7 @@ import (
 
 	"github.com/musterdb/muster/bench/gen"
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/engine/tabular"
 )
 
@@ -31,7 +32,7 @@ func (discard) Message(string) error      { return nil }
 // run carries out statements whose answers do not matter.
 func run(ctx context.Context, svc *api.Service, base string, statements []string) error {
 	for _, text := range statements {
-		if _, err := svc.Query(ctx, api.Request{Base: base, Text: text}, discard{}); err != nil {
+		if _, err := svc.Local().Query(ctx, api.Request{Base: base, Text: text}, discard{}); err != nil {
 			return fmt.Errorf("%s: %w", text, err)
 		}
 	}
@@ -71,7 +72,7 @@ func ingest(ctx context.Context, svc *api.Service, base, target string, event bo
 	if err := w.Close(); err != nil {
 		return err
 	}
-	res, err := svc.Ingest(ctx, api.IngestRequest{
+	res, err := svc.Local().Ingest(ctx, intake.Request{
 		Base: base, Target: target, Event: event, Body: &b, Options: tabular.Options{Format: tabular.Arrow},
 	})
 	if err == nil && res.Rejected > 0 {

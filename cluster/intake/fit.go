@@ -1,4 +1,4 @@
-package api
+package intake
 
 import (
 	"context"
@@ -21,15 +21,15 @@ const fitRounds = 3
 //
 // Types do not tell everything: a number may have more digits than its column's type has room for. Where a value does
 // not fit after Fit, Fit with the type TEXT for its field makes room for it.
-func (s *Service) Fit(ctx context.Context, base, target string, fields []write.Field) (*schema.Schema, error) {
+func (w *Writer) Fit(ctx context.Context, base, target string, fields []write.Field) (*schema.Schema, error) {
 	wanted := append([]write.Field(nil), fields...)
 	for round := 1; ; round++ {
-		sch, err := s.node.ChangeTypes(ctx, base, func(now *schema.Schema) (*schema.Schema, error) {
+		sch, err := w.node.ChangeTypes(ctx, base, func(now *schema.Schema) (*schema.Schema, error) {
 			next, err := write.Fit(now, target, wanted)
 			if err != nil {
 				return nil, err
 			}
-			return write.Widen(next, target, wanted, bind.Options{Clock: s.node.Clock(now), Tables: s.node.Tables(now)}), nil
+			return write.Widen(next, target, wanted, bind.Options{Clock: w.node.Clock(now), Tables: w.node.Tables(now)}), nil
 		})
 		var misfit *node.MisfitError
 		if !errors.As(err, &misfit) || round == fitRounds {

@@ -1,4 +1,4 @@
-package api
+package describe
 
 import (
 	"context"
@@ -10,7 +10,6 @@ import (
 
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/english"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/print"
@@ -20,7 +19,7 @@ import (
 
 // explain carries out EXPLAIN: what would be, or with ANALYZE was, done as a tree, a line a row; or the statement
 // in another form.
-func (x *execution) explain(ctx context.Context, s *ast.Explain) error {
+func (x *Statement) explain(ctx context.Context, s *ast.Explain) error {
 	switch s.Mode {
 	case ast.ExplainEnglish:
 		return x.otherForm(s, "english", func(s ast.Stmt) (string, error) { return english.Stmt(s), nil })
@@ -33,11 +32,8 @@ func (x *execution) explain(ctx context.Context, s *ast.Explain) error {
 	return x.explainPlan(ctx, s)
 }
 
-// otherForm answers a statement in another form than its text, a line a row, if it means something.
-func (x *execution) otherForm(s *ast.Explain, name string, form func(ast.Stmt) (string, error)) error {
-	if err := x.bound(s.Stmt); err != nil {
-		return err
-	}
+// otherForm answers a statement in another form than its text, a line a row.
+func (x *Statement) otherForm(s *ast.Explain, name string, form func(ast.Stmt) (string, error)) error {
 	text, err := form(s.Stmt)
 	if err != nil {
 		return err
@@ -49,19 +45,19 @@ func (x *execution) otherForm(s *ast.Explain, name string, form func(ast.Stmt) (
 	return x.table([]column{{name, textColumn}}, rows...)
 }
 
-func (x *execution) explainPlan(ctx context.Context, s *ast.Explain) error {
-	sch, err := x.schema()
+func (x *Statement) explainPlan(ctx context.Context, s *ast.Explain) error {
+	sch, err := x.Schema()
 	if err != nil {
 		return err
 	}
 	opt := x.options(sch)
 	opt.Sources = map[plan.Expr]ast.Expr{}
-	q, err := bind.Query(s.Stmt, sch, opt)
+	q, err := x.Bind(s.Stmt, sch, opt)
 	if err != nil {
 		return err
 	}
-	x.clock = q.Clock
-	facts, err := x.node.Explain(ctx, q, sch, s.Mode == ast.ExplainAnalyze)
+	x.Clock = q.Clock
+	facts, err := x.Node.Explain(ctx, q, sch, s.Mode == ast.ExplainAnalyze)
 	if err != nil {
 		return err
 	}

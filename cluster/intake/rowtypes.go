@@ -1,4 +1,4 @@
-package api
+package intake
 
 import (
 	"context"
@@ -18,9 +18,9 @@ const maxBindings = 10
 
 // mapped turns a batch into what is to be written. Names that the base does not have are made, if it is open, with the
 // types that their values show, once it is known that a row goes in; inferred types widen until they hold the values.
-func (in *intake) mapped(ctx context.Context, b *tabular.Batch) (ingest.Result, error) {
+func (in *upload) mapped(ctx context.Context, b *tabular.Batch) (ingest.Result, error) {
 	for range maxBindings {
-		now, err := in.Schema(in.base)
+		now, err := in.node.Schema(in.base)
 		if err != nil {
 			return ingest.Result{}, err
 		}
@@ -52,8 +52,8 @@ func (in *intake) mapped(ctx context.Context, b *tabular.Batch) (ingest.Result, 
 }
 
 // bind maps the columns that the rows have so far, under a schema that has what the base lacks.
-func (in *intake) bind(b *tabular.Batch) error {
-	sch, err := in.Schema(in.base)
+func (in *upload) bind(b *tabular.Batch) error {
+	sch, err := in.node.Schema(in.base)
 	if err != nil {
 		return err
 	}
@@ -88,7 +88,7 @@ func (in *intake) bind(b *tabular.Batch) error {
 	return diag.New(diag.Internal, diag.Span{}, "the columns of the rows find no place in the base")
 }
 
-func (in *intake) use(p *write.MappingPlan, sch *schema.Schema, clock int64, b *tabular.Batch) error {
+func (in *upload) use(p *write.MappingPlan, sch *schema.Schema, clock int64, b *tabular.Batch) error {
 	zone, err := bind.Zone(sch)
 	if err != nil {
 		return err
@@ -105,7 +105,7 @@ func (in *intake) use(p *write.MappingPlan, sch *schema.Schema, clock int64, b *
 }
 
 // look finds the types of a batch's columns. The rows behind are read as these are.
-func (in *intake) look(b *tabular.Batch) ([]tabular.Finding, error) {
+func (in *upload) look(b *tabular.Batch) ([]tabular.Finding, error) {
 	var all tabular.Survey
 	all.Add(b)
 	found := all.Findings()
@@ -133,7 +133,7 @@ func doubtOf(found []tabular.Finding, f write.Field) error {
 }
 
 // widen gives inferred types that do not hold the batch wider ones and says whether it is to be mapped again.
-func (in *intake) widen(ctx context.Context, b *tabular.Batch, res *ingest.Result) (bool, error) {
+func (in *upload) widen(ctx context.Context, b *tabular.Batch, res *ingest.Result) (bool, error) {
 	var fields []write.Field
 	for _, f := range ingest.Outgrown(in.plan, b, res.Rejected) {
 		isUnmade := slices.ContainsFunc(in.unmade, func(u write.Field) bool { return u.Name == f.Name })
@@ -153,7 +153,7 @@ func (in *intake) widen(ctx context.Context, b *tabular.Batch, res *ingest.Resul
 		in.stays = map[string]bool{}
 	}
 	for _, f := range fields {
-		have, _ := typeOf(sch, in.stmt.Target.Name, f.Name)
+		have, _ := sch.TypeOf(in.stmt.Target.Name, f.Name)
 		in.stays[f.Name] = have != f.Type // else it may have to widen once more
 	}
 	if sch.Version == was {

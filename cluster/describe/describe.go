@@ -1,4 +1,4 @@
-package api
+package describe
 
 import (
 	"context"
@@ -28,16 +28,16 @@ const (
 var shareColumn = &arrow.Decimal128Type{Precision: 18, Scale: 4}
 
 // describe carries out DESCRIBE.
-func (x *execution) describe(ctx context.Context, stmt *ast.Describe) error {
+func (x *Statement) describe(ctx context.Context, stmt *ast.Describe) error {
 	if stmt.Kind == ast.DescribeBase {
 		return x.describeBase(ctx, stmt.Name)
 	}
-	sch, err := x.schema()
+	sch, err := x.Schema()
 	if err != nil {
 		return err
 	}
-	x.clock = x.node.Clock(sch)
-	what, err := describedOf(stmt, sch, x.node.Catalog().Bases())
+	x.Clock = x.Node.Clock(sch)
+	what, err := describedOf(stmt, sch, x.Node.Catalog().Bases())
 	if err != nil {
 		return err
 	}
@@ -169,7 +169,7 @@ func notDescribed(stmt *ast.Describe, sch *schema.Schema) error {
 func whole(n ast.Name) ast.Ident { return ast.Ident{Name: ast.Dotted(n.Parts), At: n.Span()} }
 
 // overview shows a row of statistics for each column of a table.
-func (x *execution) overview(ctx context.Context, p *profiler, what string, cols []*profiled) error {
+func (x *Statement) overview(ctx context.Context, p *profiler, what string, cols []*profiled) error {
 	if err := p.totals(ctx, cols); err != nil {
 		return err
 	}
@@ -206,8 +206,8 @@ func percent(part, whole int64) string {
 }
 
 // describeColumn shows all there is to say of an attribute or a property.
-func (x *execution) describeColumn(ctx context.Context, sch *schema.Schema, d described) error {
-	p, c := &profiler{execution: x, sch: sch}, d.column
+func (x *Statement) describeColumn(ctx context.Context, sch *schema.Schema, d described) error {
+	p, c := &profiler{Statement: x, sch: sch}, d.column
 	if d.event != nil {
 		p.from = d.event.ID
 	}
@@ -258,7 +258,7 @@ func (c *profiled) facts() [][]any {
 func fact(what, value string) []any { return []any{what, value, nil, nil} }
 
 // facts answers what is known of one thing.
-func (x *execution) facts(rows [][]any) error {
+func (x *Statement) facts(rows [][]any) error {
 	return x.table([]column{{"what", textColumn}, {"value", textColumn}, {"count", intColumn}, {"share", shareColumn}}, rows...)
 }
 
@@ -283,12 +283,12 @@ func segmentNames(sch *schema.Schema, which func(*schema.Segment) bool) []string
 }
 
 // describeSegment shows all there is to say of a segment.
-func (x *execution) describeSegment(ctx context.Context, sch *schema.Schema, seg *schema.Segment) error {
-	q, err := bind.Query(&ast.Count{Where: inSegment(seg.Name)}, sch, bind.Options{Clock: x.clock, Tables: x.node.Tables(sch)})
+func (x *Statement) describeSegment(ctx context.Context, sch *schema.Schema, seg *schema.Segment) error {
+	q, err := x.Bind(&ast.Count{Where: inSegment(seg.Name)}, sch, bind.Options{Clock: x.Clock, Tables: x.Node.Tables(sch)})
 	if err != nil {
 		return err
 	}
-	members, err := x.node.Count(ctx, q, sch)
+	members, err := x.Node.Count(ctx, q, sch)
 	if err != nil {
 		return err
 	}
@@ -297,7 +297,7 @@ func (x *execution) describeSegment(ctx context.Context, sch *schema.Schema, seg
 	if seg.Text != "" {
 		rows = append(rows, fact("condition", seg.Text))
 	}
-	rows = append(rows, []any{"members", nil, int64(members), share(int64(members), x.node.Contacts(sch))}, fact("created", string(created)))
+	rows = append(rows, []any{"members", nil, int64(members), share(int64(members), x.Node.Contacts(sch))}, fact("created", string(created)))
 	return x.facts(append(rows, x.relations(sch, seg)...))
 }
 
@@ -310,7 +310,7 @@ func uses(sch *schema.Schema, seg *schema.Segment) []string {
 	}
 	for _, id := range seg.Events {
 		if ev, ok := sch.EventByID(id); ok {
-			out = append(out, eventKind(ev)+" "+phrase.Name(ev.Name))
+			out = append(out, phrase.EventKind(ev)+" "+phrase.Name(ev.Name))
 		}
 	}
 	for i := range sch.Tables {
@@ -332,35 +332,41 @@ func uses(sch *schema.Schema, seg *schema.Segment) []string {
 }
 
 // describeBase shows what a base is and how much it holds.
-func (x *execution) describeBase(ctx context.Context, n ast.Name) error {
-	sch, err := x.node.Schema(ast.Dotted(n.Parts))
+func (x *Statement) describeBase(ctx context.Context, n ast.Name) error {
+	sch, err := x.Node.Schema(ast.Dotted(n.Parts))
 	if err != nil {
 		return err
 	}
-	contacts, err := x.node.Count(ctx, &plan.Query{Base: sch.Base, Schema: sch.Version, Clock: x.node.Clock(sch), Zone: zoneName(sch), Count: true, Limit: -1}, sch)
+	contacts, err := x.Node.Count(ctx, &plan.Query{Base: sch.Base, Schema: sch.Version, Clock: x.Node.Clock(sch), Zone: sch.ZoneName(), Count: true, Limit: -1}, sch)
 	if err != nil {
 		return err
 	}
 	rows := [][]any{
-		fact("timezone", zoneName(sch)), fact("schema", sch.Options.Mode.String()),
+		fact("timezone", sch.ZoneName()), fact("schema", sch.Options.Mode.String()),
 		{"spread", nil, int64(sch.Options.Spread), nil}, {"contacts", nil, int64(contacts), nil},
 		{"attributes", nil, int64(len(sch.Attrs)), nil},
 	}
 	for i := range sch.Events {
 		ev := &sch.Events[i]
-		rows = append(rows, []any{eventKind(ev), ev.Name, x.node.Events(sch, ev.ID), nil})
+		rows = append(rows, []any{phrase.EventKind(ev), ev.Name, x.Node.Events(sch, ev.ID), nil})
 	}
-	held := x.node.Tables(sch)
+	held := x.Node.Tables(sch)
 	for i := range sch.Tables {
 		if t := &sch.Tables[i]; !t.Building {
 			rows = append(rows, []any{tableKind(t), t.Name, int64(held.Table(t.ID).Len()), nil})
 		}
 	}
 	rows = append(rows, []any{"segments", nil, int64(len(sch.Segments)), nil})
-	for _, u := range x.node.Usage(sch) {
+	for _, u := range x.Node.Usage(sch) {
 		if u.Part == "total" {
 			rows = append(rows, []any{"bytes", nil, u.Bytes, nil})
 		}
 	}
 	return x.facts(rows)
+}
+
+// Check says why the name of a DESCRIBE means nothing, or several things. It reads no data.
+func Check(stmt *ast.Describe, sch *schema.Schema, bases []*schema.Schema) error {
+	_, err := describedOf(stmt, sch, bases)
+	return err
 }

@@ -1,4 +1,4 @@
-package api
+package describe
 
 import (
 	"context"
@@ -17,13 +17,6 @@ import (
 // keysShown is how many values of a list DESCRIBE shows.
 const keysShown = 20
 
-func eventKind(ev *schema.EventType) string {
-	if ev.Object {
-		return "object"
-	}
-	return "event"
-}
-
 func tableKind(t *schema.Table) string {
 	if t.List() {
 		return "list"
@@ -32,8 +25,8 @@ func tableKind(t *schema.Table) string {
 }
 
 // showLookups lists the look-ups.
-func (x *execution) showLookups(sch *schema.Schema) error {
-	held := x.node.Tables(sch)
+func (x *Statement) showLookups(sch *schema.Schema) error {
+	held := x.Node.Tables(sch)
 	var rows [][]any
 	for i := range sch.Tables {
 		if t := &sch.Tables[i]; !t.List() {
@@ -53,8 +46,8 @@ func columnsText(t *schema.Table) string {
 }
 
 // showLists lists the lists, also those that are being filled.
-func (x *execution) showLists(sch *schema.Schema) error {
-	held := x.node.Tables(sch)
+func (x *Statement) showLists(sch *schema.Schema) error {
+	held := x.Node.Tables(sch)
 	var rows [][]any
 	for i := range sch.Tables {
 		t := &sch.Tables[i]
@@ -71,7 +64,7 @@ func (x *execution) showLists(sch *schema.Schema) error {
 }
 
 // showWaterfalls lists the waterfalls with their parts, in order.
-func (x *execution) showWaterfalls(sch *schema.Schema) error {
+func (x *Statement) showWaterfalls(sch *schema.Schema) error {
 	var rows [][]any
 	for i := range sch.Segments {
 		seg := &sch.Segments[i]
@@ -83,8 +76,8 @@ func (x *execution) showWaterfalls(sch *schema.Schema) error {
 }
 
 // describeTable shows all there is to say of a look-up or a list.
-func (x *execution) describeTable(sch *schema.Schema, t *schema.Table) error {
-	held := x.node.Tables(sch).Table(t.ID)
+func (x *Statement) describeTable(sch *schema.Schema, t *schema.Table) error {
+	held := x.Node.Tables(sch).Table(t.ID)
 	created := scalar.AppendText(nil, schema.Value{Kind: schema.KindTimestamp, I: t.Created})
 	rows := [][]any{fact("kind", tableKind(t))}
 	if !t.List() {
@@ -106,18 +99,18 @@ func (x *execution) describeTable(sch *schema.Schema, t *schema.Table) error {
 }
 
 // describeWaterfall shows the parts of a waterfall with their members.
-func (x *execution) describeWaterfall(ctx context.Context, sch *schema.Schema, seg *schema.Segment) error {
+func (x *Statement) describeWaterfall(ctx context.Context, sch *schema.Schema, seg *schema.Segment) error {
 	created := scalar.AppendText(nil, schema.Value{Kind: schema.KindTimestamp, I: seg.Created})
 	rows := [][]any{fact("kind", segmentKind(seg))}
-	contacts := x.node.Contacts(sch)
-	opt := bind.Options{Clock: x.clock, Tables: x.node.Tables(sch)}
+	contacts := x.Node.Contacts(sch)
+	opt := bind.Options{Clock: x.Clock, Tables: x.Node.Tables(sch)}
 	for i := range seg.Parts {
 		p := &seg.Parts[i]
-		q, err := bind.Query(&ast.Count{Where: inPart(seg.Name, p)}, sch, opt)
+		q, err := x.Bind(&ast.Count{Where: inPart(seg.Name, p)}, sch, opt)
 		if err != nil {
 			return err
 		}
-		members, err := x.node.Count(ctx, q, sch)
+		members, err := x.Node.Count(ctx, q, sch)
 		if err != nil {
 			return err
 		}
@@ -132,7 +125,7 @@ func (x *execution) describeWaterfall(ctx context.Context, sch *schema.Schema, s
 }
 
 // relations says what a segment uses and what uses it.
-func (x *execution) relations(sch *schema.Schema, seg *schema.Segment) [][]any {
+func (x *Statement) relations(sch *schema.Schema, seg *schema.Segment) [][]any {
 	var rows [][]any
 	for _, u := range uses(sch, seg) {
 		rows = append(rows, fact("uses", u))

@@ -1,4 +1,4 @@
-package api
+package describe
 
 import (
 	"context"
@@ -15,9 +15,9 @@ import (
 
 // explainContact carries out EXPLAIN CONTACT: a row for each part of the condition, indented below what it is a
 // part of, with its value, its truth, and when and why time alone will change it.
-func (x *execution) explainContact(ctx context.Context, s *ast.ExplainContact) error {
+func (x *Statement) explainContact(ctx context.Context, s *ast.ExplainContact) error {
 	where, asOf := underClock(s)
-	sch, err := x.schema()
+	sch, err := x.Schema()
 	if err != nil {
 		return err
 	}
@@ -29,7 +29,7 @@ func (x *execution) explainContact(ctx context.Context, s *ast.ExplainContact) e
 		return err
 	}
 	opt.Params = bind.UsedParameters(&ast.Count{Where: where, AsOf: asOf}, all)
-	lines, ok, err := why.Explain(ctx, x.node, sch, id, where, asOf, opt)
+	lines, ok, err := why.Explain(ctx, x.Node, x.Bind, sch, id, where, asOf, opt)
 	if err != nil {
 		return err
 	}

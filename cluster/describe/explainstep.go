@@ -1,4 +1,4 @@
-package api
+package describe
 
 import (
 	"fmt"
@@ -168,15 +168,7 @@ func bytesOf(s *eval.Step) string {
 	if s == nil {
 		return ""
 	}
-	return size(bytesBelow(s)) + " read by the condition"
-}
-
-func bytesBelow(s *eval.Step) uint64 {
-	n := s.Bytes
-	for _, sub := range s.Steps {
-		n += bytesBelow(sub)
-	}
-	return n
+	return size(s.TotalBytes()) + " read by the condition"
 }
 
 func rows(n uint64) string { return plural(n, "row") }

@@ -1,4 +1,4 @@
-package api
+package answer
 
 import (
 	"fmt"
@@ -10,9 +10,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// valueAt returns a cell of an answer of the engine as a value of the type that the plan's item has. Sets are
+// ValueAt returns a cell of an answer of the engine as a value of the type that the plan's item has. Sets are
 // sorted already.
-func valueAt(a arrow.Array, i int, t schema.Type) (schema.Value, error) {
+func ValueAt(a arrow.Array, i int, t schema.Type) (schema.Value, error) {
 	v := schema.Value{Kind: t.Kind, Scale: t.Scale}
 	if a.IsNull(i) {
 		return schema.Value{}, nil

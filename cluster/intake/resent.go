@@ -1,4 +1,4 @@
-package api
+package intake
 
 import (
 	"context"
@@ -41,7 +41,7 @@ type sent struct {
 
 // resent tells the rows of a batch that fit by the round in which they take effect. Batches without a rejected row, now
 // and before, are the first round as they are.
-func (in *intake) resent(ctx context.Context, b *tabular.Batch, res *ingest.Result, number uint64) ([]sent, error) {
+func (in *upload) resent(ctx context.Context, b *tabular.Batch, res *ingest.Result, number uint64) ([]sent, error) {
 	name := in.stmt.Target.Name + "\x00" + in.key
 	first := node.Batch{Producer: producerOf("batch", in.sch.Base, name), Seq: number}
 	key := catalog.BatchPrefix + hex.EncodeToString(first.Producer[:])
@@ -135,7 +135,7 @@ func roundsOf(hashes []uint64, number uint64) []rowBits {
 }
 
 // record adds a round to what the catalog has of a key.
-func (in *intake) record(ctx context.Context, key string, load *catalog.Load, round []uint64) error {
+func (in *upload) record(ctx context.Context, key string, load *catalog.Load, round []uint64) error {
 	if len(load.Hashes)+len(round) > maxRoundBits || round[0]>>16&0xffff == maxRounds-1 {
 		return diag.New(diag.Limit, diag.Span{}, "too many rows of this batch were rejected to tell them from the others if it is sent again").
 			WithHint("send the rows behind in a batch with another key, or in smaller batches")

@@ -1,4 +1,4 @@
-package api
+package describe
 
 import (
 	"context"
@@ -29,8 +29,8 @@ const (
 
 // showContact carries out SHOW CONTACT: the attributes that are not null, the segments that the contact is in,
 // its objects, its newest events, and how many older ones there are.
-func (x *execution) showContact(ctx context.Context, stmt *ast.ShowContact) error {
-	sch, err := x.schema()
+func (x *Statement) showContact(ctx context.Context, stmt *ast.ShowContact) error {
+	sch, err := x.Schema()
 	if err != nil {
 		return err
 	}
@@ -42,7 +42,7 @@ func (x *execution) showContact(ctx context.Context, stmt *ast.ShowContact) erro
 	if err != nil {
 		return err
 	}
-	c, ok, err := x.node.Contact(ctx, sch, id, x.clock, limit)
+	c, ok, err := x.Node.Contact(ctx, sch, id, x.Clock, limit)
 	if err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ func (x *execution) showContact(ctx context.Context, stmt *ast.ShowContact) erro
 	rows = append(rows, objectRows(sch, &c, limit)...)
 	rows = append(rows, eventRows(sch, &c)...)
 	if c.More > 0 {
-		rows = append(rows, []any{nil, "more", nil, fmt.Sprintf("%s; LIMIT %d shows all", counted(uint64(c.More), "older event"), c.More+len(c.Events))})
+		rows = append(rows, []any{nil, "more", nil, fmt.Sprintf("%s; LIMIT %d shows all", phrase.Counted(uint64(c.More), "older event"), c.More+len(c.Events))})
 	}
 	return x.table([]column{{"time", timeColumn}, {"what", textColumn}, {"name", textColumn}, {"value", textColumn}}, rows...)
 }
@@ -97,7 +97,7 @@ func objectRows(sch *schema.Schema, c *eval.Contact, limit int) [][]any {
 	var rows [][]any
 	for i, o := range c.Objects {
 		if left := len(c.Objects) - i; i == limit {
-			return append(rows, []any{nil, "more", nil, fmt.Sprintf("%s; LIMIT %d shows all", counted(uint64(left), "more object"), len(c.Objects))})
+			return append(rows, []any{nil, "more", nil, fmt.Sprintf("%s; LIMIT %d shows all", phrase.Counted(uint64(left), "more object"), len(c.Objects))})
 		}
 		ev, _ := sch.EventByID(o.Event)
 		rows = append(rows, []any{nil, "object", ev.Name, propsText(o.Props)})
@@ -134,8 +134,8 @@ func propsText(props []eval.ContactProp) any {
 }
 
 // showSegmentsOf carries out SHOW SEGMENTS OF CONTACT.
-func (x *execution) showSegmentsOf(ctx context.Context, stmt *ast.ShowSegmentsOf) error {
-	sch, err := x.schema()
+func (x *Statement) showSegmentsOf(ctx context.Context, stmt *ast.ShowSegmentsOf) error {
+	sch, err := x.Schema()
 	if err != nil {
 		return err
 	}
@@ -143,7 +143,7 @@ func (x *execution) showSegmentsOf(ctx context.Context, stmt *ast.ShowSegmentsOf
 	if err != nil {
 		return err
 	}
-	c, ok, err := x.node.Contact(ctx, sch, id, x.clock, 0)
+	c, ok, err := x.Node.Contact(ctx, sch, id, x.Clock, 0)
 	if err != nil {
 		return err
 	}
@@ -182,7 +182,7 @@ func (a asked) expr() ast.Expr {
 }
 
 // segmentsOf returns the segments that a contact is in, in the order in which they were made.
-func (x *execution) segmentsOf(ctx context.Context, sch *schema.Schema, id string, c *eval.Contact) ([]membership, error) {
+func (x *Statement) segmentsOf(ctx context.Context, sch *schema.Schema, id string, c *eval.Contact) ([]membership, error) {
 	since := make(map[schema.AttrID]int64, len(c.Lists))
 	for _, l := range c.Lists {
 		since[l.ID] = l.Value.I
@@ -214,7 +214,7 @@ func (x *execution) segmentsOf(ctx context.Context, sch *schema.Schema, id strin
 const askedAtOnce = 64
 
 // conditionsOf returns the plain segments and parts of waterfalls whose conditions hold for a contact.
-func (x *execution) conditionsOf(ctx context.Context, sch *schema.Schema, id string) (map[asked]bool, error) {
+func (x *Statement) conditionsOf(ctx context.Context, sch *schema.Schema, id string) (map[asked]bool, error) {
 	holds := map[asked]bool{}
 	var all []asked
 	for i := range sch.Segments {
@@ -235,7 +235,7 @@ func (x *execution) conditionsOf(ctx context.Context, sch *schema.Schema, id str
 }
 
 // askAll asks conditions together, or where they are too much for one statement half of them and then the others.
-func (x *execution) askAll(ctx context.Context, sch *schema.Schema, id string, conds []asked, holds map[asked]bool) error {
+func (x *Statement) askAll(ctx context.Context, sch *schema.Schema, id string, conds []asked, holds map[asked]bool) error {
 	err := x.askConditions(ctx, sch, id, conds, holds)
 	var d *diag.Error
 	if len(conds) == 1 || !errors.As(err, &d) || d.Code != diag.Limit {
@@ -248,7 +248,7 @@ func (x *execution) askAll(ctx context.Context, sch *schema.Schema, id string, c
 	return x.askAll(ctx, sch, id, conds[half:], holds)
 }
 
-func (x *execution) askConditions(ctx context.Context, sch *schema.Schema, id string, conds []asked, holds map[asked]bool) error {
+func (x *Statement) askConditions(ctx context.Context, sch *schema.Schema, id string, conds []asked, holds map[asked]bool) error {
 	stmt := &ast.Select{
 		From:  ast.Ident{Name: bind.ContactsTable},
 		Where: &ast.Binary{Op: ast.OpEq, X: nameExpr("id"), Y: &ast.Literal{Kind: ast.LitText, Text: id}},
@@ -266,13 +266,13 @@ func (x *execution) askConditions(ctx context.Context, sch *schema.Schema, id st
 	})
 }
 
-// internal carries out a statement that the service makes itself, under the clock of the one that it is part of.
-func (x *execution) internal(ctx context.Context, sch *schema.Schema, stmt *ast.Select, use func(arrow.Record) error) error {
-	q, err := bind.Query(stmt, sch, bind.Options{Clock: x.clock, Tables: x.node.Tables(sch)})
+// internal carries out a statement that is made here, under the clock of the one that it is part of.
+func (x *Statement) internal(ctx context.Context, sch *schema.Schema, stmt *ast.Select, use func(arrow.Record) error) error {
+	q, err := x.Bind(stmt, sch, bind.Options{Clock: x.Clock, Tables: x.Node.Tables(sch)})
 	if err != nil {
 		return err
 	}
-	return x.node.Select(ctx, q, sch, use)
+	return x.Node.Select(ctx, q, sch, use)
 }
 
 func nameExpr(parts ...string) *ast.Name {

@@ -1,4 +1,4 @@
-package api
+package intake
 
 import (
 	"context"
@@ -7,13 +7,12 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"sync"
 
 	"github.com/zeebo/xxh3"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/command"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/tables"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
@@ -26,10 +25,10 @@ import (
 // maxReported is how many rejected rows an answer lists; all are counted.
 const maxReported = 1000
 
-// IngestRequest is a batch of rows of contacts, of one event type, of one type of objects or of a look-up. Each
+// Request is a batch of rows of contacts, of one event type, of one type of objects or of a look-up. Each
 // column goes to the attribute, property or column of its name; contacts need id, events contact and time, objects
 // contact and id, look-ups their key.
-type IngestRequest struct {
+type Request struct {
 	Base     string
 	Target   string // contacts, an event type, a type of objects, or a look-up
 	Event    bool   // Target is an event type
@@ -48,8 +47,8 @@ type RowError struct {
 	Reason string `json:"reason"`
 }
 
-// IngestResult is what became of a batch.
-type IngestResult struct {
+// Result is what became of a batch.
+type Result struct {
 	Rows       int64      `json:"rows"`    // that came, rejected ones included
 	Created    uint64     `json:"created"` // contacts; of a look-up, as Updated, its rows
 	Updated    uint64     `json:"updated"`
@@ -66,9 +65,9 @@ type IngestResult struct {
 
 // Ingest takes a batch. Rows that do not fit are rejected one by one; the others are durable and applied
 // when it returns.
-func (s *Service) Ingest(ctx context.Context, req IngestRequest) (*IngestResult, error) {
+func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 	stmt := &ast.CopyFrom{Target: ast.Ident{Name: req.Target}}
-	if err := s.checkTarget(&req); err != nil {
+	if err := w.checkTarget(&req); err != nil {
 		return nil, err
 	}
 	r, err := tabular.NewReader(req.Body, req.Options)
@@ -76,7 +75,7 @@ func (s *Service) Ingest(ctx context.Context, req IngestRequest) (*IngestResult,
 		return nil, Unreadable(err)
 	}
 	defer func() { _ = r.Close() }()
-	in := &intake{Service: s, base: req.Base, stmt: stmt, key: req.BatchKey, reader: r, total: &IngestResult{}}
+	in := &upload{Writer: w, base: req.Base, stmt: stmt, key: req.BatchKey, reader: r, total: &Result{}}
 	for number := uint64(0); ; number++ {
 		b, err := r.Next()
 		if errors.Is(err, io.EOF) {
@@ -100,7 +99,7 @@ func (s *Service) Ingest(ctx context.Context, req IngestRequest) (*IngestResult,
 const maxRefused = 100_000
 
 // hopeless is the error of a body whose rows nearly all do not fit.
-func (in *intake) hopeless() error {
+func (in *upload) hopeless() error {
 	if t := in.total; t.Rejected <= maxRefused || t.Rejected < t.Rows/10*9 {
 		return nil
 	}
@@ -110,7 +109,7 @@ func (in *intake) hopeless() error {
 }
 
 // partly says of an error how many rows were in when it came: those of the batches that were written before.
-func (in *intake) partly(err error) error {
+func (in *upload) partly(err error) error {
 	if in.total.Rows == 0 && !in.begun {
 		return err
 	}
@@ -157,15 +156,15 @@ func Unreadable(err error) error {
 	return errors.Join(known, err)
 }
 
-// intake is one batch of a client under way, which may be several of tabular's.
-type intake struct {
-	*Service
+// upload is one batch of a client under way, which may be several of tabular's.
+type upload struct {
+	*Writer
 	base  string
 	stmt  *ast.CopyFrom
 	key   string
-	total *IngestResult // of what is written
-	begun bool          // a batch was about to be written
-	torn  bool          // of the batch that failed some rows are in, or may be
+	total *Result // of what is written
+	begun bool    // a batch was about to be written
+	torn  bool    // of the batch that failed some rows are in, or may be
 
 	reader *tabular.Reader
 	mapper *ingest.Mapper
@@ -179,7 +178,7 @@ type intake struct {
 	isUnmade bool          // there are some, or an event type without any
 }
 
-func (in *intake) batch(ctx context.Context, b *tabular.Batch, number uint64) error {
+func (in *upload) batch(ctx context.Context, b *tabular.Batch, number uint64) error {
 	res, err := in.mapped(ctx, b)
 	if err != nil {
 		return err
@@ -192,7 +191,7 @@ func (in *intake) batch(ctx context.Context, b *tabular.Batch, number uint64) er
 }
 
 // write stores what fits of a batch.
-func (in *intake) write(ctx context.Context, b *tabular.Batch, res *ingest.Result, number uint64) error {
+func (in *upload) write(ctx context.Context, b *tabular.Batch, res *ingest.Result, number uint64) error {
 	in.begun = true
 	switch {
 	case res.Lookup != nil:
@@ -212,7 +211,7 @@ func (in *intake) write(ctx context.Context, b *tabular.Batch, res *ingest.Resul
 }
 
 // part stores rows as a batch that takes effect once, unless it is the zero one.
-func (in *intake) part(ctx context.Context, part change.Part, as node.Batch) error {
+func (in *upload) part(ctx context.Context, part change.Part, as node.Batch) error {
 	done, err := in.node.Write(ctx, in.sch, &change.Change{Parts: []change.Part{part}}, as)
 	if err != nil {
 		var known *diag.Error
@@ -220,7 +219,7 @@ func (in *intake) part(ctx context.Context, part change.Part, as node.Batch) err
 		in.torn = in.torn || unknown || done.Created+done.Updated+done.Events+done.Objects+done.Repeated > 0
 		return err
 	}
-	in.metrics.wrote(done.Result, len(done.Rejected))
+	in.wrote(done.Result, len(done.Rejected))
 	in.refused(done.Rejected)
 	in.total.Objects += done.Objects
 	in.total.Created += done.Created
@@ -231,10 +230,10 @@ func (in *intake) part(ctx context.Context, part change.Part, as node.Batch) err
 	return nil
 }
 
-func (in *intake) count(rows int64, rejected []tabular.RowError) {
+func (in *upload) count(rows int64, rejected []tabular.RowError) {
 	in.total.Rows += rows
 	in.total.Rejected += int64(len(rejected))
-	in.metrics.RowsRejected.Add(uint64(len(rejected)))
+	in.wrote(change.Result{}, len(rejected))
 	for _, r := range rejected {
 		if len(in.total.Errors) < maxReported {
 			in.total.Errors = append(in.total.Errors, RowError{r.Row, r.Line, r.Column, r.Reason})
@@ -252,167 +251,24 @@ func producerOf(kind string, base schema.BaseID, key string) command.ProducerID 
 	return id
 }
 
-// Schema returns the newest schema of a base.
-func (s *Service) Schema(base string) (*schema.Schema, error) { return s.node.Schema(base) }
-
-// OpenLoad begins a load, or returns how far it has come.
-func (s *Service) OpenLoad(ctx context.Context, base, key string, again bool) (catalog.Load, error) {
-	sch, err := s.Schema(base)
-	if err != nil {
-		return catalog.Load{}, err
-	}
-	return s.node.OpenLoad(ctx, sch.Base, fmt.Sprintf("%d/%s", sch.Base, key), again)
-}
-
-// AdvanceLoad records which blocks of a load will come next and how many are in.
-func (s *Service) AdvanceLoad(ctx context.Context, base string, to *catalog.LoadChange) (catalog.Load, error) {
-	if _, err := s.Schema(base); err != nil {
-		return catalog.Load{}, err
-	}
-	return s.node.AdvanceLoad(ctx, to)
-}
-
-// Block is one block of a load: an encoded change with one part, made under a version of the schema.
-type Block struct {
-	Producer uint64
-	Number   uint64
-	Schema   uint64
-	Change   []byte
-}
-
-// LoadBlocks takes blocks of one load, in the order of their numbers. Sending them again changes nothing. After an
-// error some of them may be in; sent one by one, from the first, they tell which.
-func (s *Service) LoadBlocks(ctx context.Context, base string, blocks []Block) ([]*IngestResult, error) {
-	sch, err := s.Schema(base)
-	if err != nil {
-		return nil, err
-	}
-	all, errs := make([]node.Block, len(blocks)), make([]error, len(blocks))
-	for i := range all {
-		all[i].Memory = blockMemories.Get().(*change.Memory)
-		defer blockMemories.Put(all[i].Memory)
-	}
-	var decoding sync.WaitGroup
-	for i, b := range blocks {
-		decoding.Go(func() { errs[i] = s.decodeBlock(sch, b, &all[i]) })
-	}
-	decoding.Wait()
-	for _, err := range errs {
-		if err != nil {
-			return nil, err
+// refused counts rows that a shard rejected.
+func (in *upload) refused(rows []change.Rejection) {
+	in.total.Rejected += int64(len(rows))
+	for _, r := range rows {
+		if len(in.total.Errors) < maxReported {
+			in.total.Errors = append(in.total.Errors, RowError{Reason: r.Reason})
 		}
 	}
-	done, err := s.node.WriteBlocks(ctx, sch, all)
-	if err != nil {
-		return nil, err
-	}
-	out := make([]*IngestResult, len(done))
-	for i, res := range done {
-		s.metrics.wrote(res.Result, len(res.Rejected))
-		in := &intake{total: &IngestResult{
-			Created: res.Created, Updated: res.Updated, Events: res.Events, Duplicates: res.Duplicates, Objects: res.Objects, Repeated: res.Repeated,
-		}}
-		in.refused(res.Rejected)
-		out[i] = in.total
-	}
-	return out, nil
 }
 
-// blockMemories is room for blocks while they are written.
-var blockMemories = sync.Pool{New: func() any { return new(change.Memory) }}
-
-// decodeBlock reads a block and makes sure that it may be written.
-func (s *Service) decodeBlock(sch *schema.Schema, b Block, to *node.Block) error {
-	if err := s.checkLoad(sch, b.Producer); err != nil {
-		return err
+// lookup stores the rows of a look-up that a batch has.
+func (in *upload) lookup(ctx context.Context, rows *ingest.LookupRows) error {
+	t, ok := in.sch.Table(in.stmt.Target.Name, false)
+	if !ok {
+		return wrongDoor(&Request{Base: in.base, Target: in.stmt.Target.Name}, "no look-up")
 	}
-	to.Memory.Reset()
-	ch, parts, err := change.DecodeParts(to.Memory, b.Change)
-	if err == nil {
-		err = s.checkBlock(sch, ch)
-	}
-	if err != nil {
-		return diag.New(diag.Invalid, diag.Span{}, "block %d cannot be taken: %v", b.Number, err)
-	}
-	if name, ok := missing(sch, ch); !ok {
-		return diag.New(diag.Conflict, diag.Span{}, "%s that the file is loaded into was dropped while the load ran", name).
-			WithHint("make it again, or leave it out of the mapping, and run the COPY again")
-	}
-	to.Change, to.Parts = ch, parts
-	to.Batch = node.Batch{Producer: producerOf("load", sch.Base, fmt.Sprint(b.Producer)), Seq: b.Number}
-	return nil
-}
-
-// checkLoad makes sure that a block belongs to a load of this base. A base of the same name that was made
-// since the load began has other attributes under the ids that the blocks were made with.
-func (s *Service) checkLoad(sch *schema.Schema, producer uint64) error {
-	l, ok := s.node.Catalog().LoadOf(producer)
-	if ok && l.Base == sch.Base {
-		return nil
-	}
-	return diag.New(diag.Conflict, diag.Span{}, "the load is not one of base %q: it was begun again, or the base was dropped and made anew while it ran", sch.Name).
-		WithHint("run the COPY once more")
-}
-
-// missing says what a change holds values for that the schema does not have any more.
-func missing(sch *schema.Schema, ch *change.Change) (what string, ok bool) {
-	for _, p := range ch.Parts {
-		switch p := p.(type) {
-		case *change.Upsert:
-			for i := range p.Cols {
-				_, is := sch.AttrByID(schema.AttrID(p.Cols[i].ID))
-				if _, was := sch.Conversion(0, p.Cols[i].ID); !is && !was {
-					return "an attribute", false
-				}
-			}
-		case *change.Track:
-			if ev, ok := sch.EventByID(p.Event); !ok {
-				return "the event type", false
-			} else if !hasProps(sch, ev, p.Props) {
-				return "a property", false
-			}
-		case *change.Objects:
-			if ev, ok := sch.EventByID(p.Event); !ok {
-				return "the type of objects", false
-			} else if !hasProps(sch, ev, p.Props) {
-				return "a property", false
-			}
-		}
-	}
-	return "", true
-}
-
-// hasProps says whether a type has all properties, be it with another type by now.
-func hasProps(sch *schema.Schema, ev *schema.EventType, cols []change.Column) bool {
-	for i := range cols {
-		_, is := ev.PropByID(schema.PropID(cols[i].ID))
-		if _, was := sch.Conversion(ev.ID, cols[i].ID); !is && !was {
-			return false
-		}
-	}
-	return true
-}
-
-// checkBlock refuses what a client of this version would not send: other parts than rows, and events
-// that cannot have happened.
-func (s *Service) checkBlock(sch *schema.Schema, ch *change.Change) error {
-	latest := s.node.Clock(sch) + schema.MaxAheadOfClock.Milliseconds()
-	for _, p := range ch.Parts {
-		switch p := p.(type) {
-		case *change.Upsert:
-		case *change.Objects:
-			if p.Delete {
-				return errors.New("a block removes objects")
-			}
-		case *change.Track:
-			for _, t := range p.Times {
-				if t < 0 || t > latest {
-					return fmt.Errorf("an event is at %d ms, outside of what may have happened", t)
-				}
-			}
-		default:
-			return fmt.Errorf("a block holds rows, not a %T", p)
-		}
-	}
-	return nil
+	done, err := in.node.ChangeRows(ctx, in.sch.Base, t.ID, tables.FromFile(rows))
+	in.total.Created += done.Created
+	in.total.Updated += done.Updated
+	return err
 }

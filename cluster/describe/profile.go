@@ -1,4 +1,4 @@
-package api
+package describe
 
 import (
 	"cmp"
@@ -11,6 +11,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
 
+	"github.com/musterdb/muster/engine/answer"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
@@ -42,14 +43,14 @@ type topValue struct {
 
 // profiler asks for the statistics of columns of one table.
 type profiler struct {
-	*execution
+	*Statement
 	sch  *schema.Schema
 	from schema.EventID
 }
 
 // base returns a plan over the table without anything to answer.
 func (p *profiler) base() *plan.Query {
-	return &plan.Query{Base: p.sch.Base, Schema: p.sch.Version, Clock: p.clock, Zone: zoneName(p.sch), From: p.from, Limit: -1, Grouped: true}
+	return &plan.Query{Base: p.sch.Base, Schema: p.sch.Version, Clock: p.Clock, Zone: p.sch.ZoneName(), From: p.from, Limit: -1, Grouped: true}
 }
 
 // attributes returns the columns of the contacts.
@@ -108,7 +109,7 @@ func (p *profiler) totals(ctx context.Context, cols []*profiled) error {
 			return err
 		}
 		c.rows = max(rows, c.values) // events may have come in between
-		if a, ok := c.x.(*plan.Attr); c.typ.Kind == schema.KindSet || ok && !c.id && p.node.FewValues(p.sch, a.ID, fewValues) {
+		if a, ok := c.x.(*plan.Attr); c.typ.Kind == schema.KindSet || ok && !c.id && p.Node.FewValues(p.sch, a.ID, fewValues) {
 			err = p.byGroups(ctx, c)
 		} else {
 			err = p.byTotals(ctx, c)
@@ -126,13 +127,13 @@ func (p *profiler) count(ctx context.Context, where plan.Expr) (int64, error) {
 	q.Where = where
 	if p.from == 0 {
 		q.Grouped, q.Count = false, true
-		n, err := p.node.Count(ctx, q, p.sch)
+		n, err := p.Node.Count(ctx, q, p.sch)
 		return int64(n), err
 	}
 	n := int64(0)
 	t := plan.Of(schema.KindInt)
 	q.Totals, q.Items, q.Visible = []plan.Total{{Fn: plan.TotalRows, T: t}}, []plan.Item{{X: &plan.TotalRef{T: t}}}, 1
-	err := p.node.Select(ctx, q, p.sch, func(rec arrow.Record) error {
+	err := p.Node.Select(ctx, q, p.sch, func(rec arrow.Record) error {
 		n = rec.Column(0).(*array.Int64).Value(0)
 		return nil
 	})
@@ -157,7 +158,7 @@ func (p *profiler) byGroups(ctx context.Context, col *profiled) error {
 	if col.typ.Kind == schema.KindSet {
 		return p.frequentElements(ctx, col)
 	}
-	err := p.node.Select(ctx, p.groups(col), p.sch, func(rec arrow.Record) error { return col.addGroups(rec) })
+	err := p.Node.Select(ctx, p.groups(col), p.sch, func(rec arrow.Record) error { return col.addGroups(rec) })
 	if isLimit(err) {
 		return p.byTotals(ctx, col)
 	}
@@ -172,7 +173,7 @@ func (p *profiler) byGroups(ctx context.Context, col *profiled) error {
 // addGroups adds values with their counts.
 func (c *profiled) addGroups(rec arrow.Record) error {
 	for i := range int(rec.NumRows()) {
-		v, err := valueAt(rec.Column(0), i, c.typ)
+		v, err := answer.ValueAt(rec.Column(0), i, c.typ)
 		if err != nil {
 			return err
 		}
@@ -207,9 +208,9 @@ func (p *profiler) askTotals(ctx context.Context, col *profiled, distinct bool) 
 	if q.Visible = len(q.Items); q.Visible == 0 {
 		return nil
 	}
-	return p.node.Select(ctx, q, p.sch, func(rec arrow.Record) error {
+	return p.Node.Select(ctx, q, p.sch, func(rec arrow.Record) error {
 		for i, f := range take {
-			v, err := valueAt(rec.Column(i), 0, q.Items[i].X.Type().Type)
+			v, err := answer.ValueAt(rec.Column(i), 0, q.Items[i].X.Type().Type)
 			if err != nil {
 				return err
 			}
@@ -242,12 +243,12 @@ func (p *profiler) average(ctx context.Context, col *profiled) error {
 	q := p.base()
 	q.Totals = []plan.Total{{Fn: plan.TotalAvg, X: col.x, T: t}}
 	q.Items, q.Visible = []plan.Item{{X: &plan.TotalRef{T: t}}}, 1
-	return p.node.Select(ctx, q, p.sch, func(rec arrow.Record) error {
+	return p.Node.Select(ctx, q, p.sch, func(rec arrow.Record) error {
 		if a, ok := rec.Column(0).(*array.Decimal128); ok && !a.IsNull(0) {
 			col.avg = a.Value(0).ToString(int32(t.Scale))
 			return nil
 		}
-		v, err := valueAt(rec.Column(0), 0, t.Type)
+		v, err := answer.ValueAt(rec.Column(0), 0, t.Type)
 		col.avg = scalarCell{v}.text()
 		return err
 	})
@@ -264,7 +265,7 @@ func (p *profiler) frequent(ctx context.Context, col *profiled, most int) error 
 	if col.typ.Kind == schema.KindKey { // which has no order
 		q.Order = q.Order[:1]
 	}
-	err := p.node.Select(ctx, q, p.sch, func(rec arrow.Record) error { return col.addGroups(rec) })
+	err := p.Node.Select(ctx, q, p.sch, func(rec arrow.Record) error { return col.addGroups(rec) })
 	if isLimit(err) {
 		return nil // too many groups
 	}
@@ -286,9 +287,9 @@ func (p *profiler) groups(col *profiled) *plan.Query {
 func (p *profiler) frequentElements(ctx context.Context, col *profiled) error {
 	counts := map[string]int64{}
 	tooMany := diag.New(diag.Limit, diag.Span{}, "too many elements")
-	err := p.node.Select(ctx, p.groups(col), p.sch, func(rec arrow.Record) error {
+	err := p.Node.Select(ctx, p.groups(col), p.sch, func(rec arrow.Record) error {
 		for i := range int(rec.NumRows()) {
-			v, err := valueAt(rec.Column(0), i, col.typ)
+			v, err := answer.ValueAt(rec.Column(0), i, col.typ)
 			if err != nil {
 				return err
 			}

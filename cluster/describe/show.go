@@ -1,0 +1,167 @@
+package describe
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// show carries out SHOW.
+func (x *Statement) show(ctx context.Context, stmt *ast.Show) error {
+	switch stmt.Kind {
+	case ast.ShowBases:
+		return x.showBases()
+	case ast.ShowStorage:
+		return x.showStorage()
+	case ast.ShowQueries:
+		return x.showQueries()
+	}
+	sch, err := x.Schema()
+	if err != nil {
+		return err
+	}
+	switch stmt.Kind {
+	case ast.ShowAttributes:
+		return x.showAttributes(sch)
+	case ast.ShowSegments:
+		return x.showSegments(ctx, sch)
+	case ast.ShowWaterfalls:
+		return x.showWaterfalls(sch)
+	case ast.ShowLookups:
+		return x.showLookups(sch)
+	case ast.ShowLists:
+		return x.showLists(sch)
+	case ast.ShowObjects:
+		return x.showEvents(sch, true)
+	}
+	return x.showEvents(sch, false)
+}
+
+func (x *Statement) showBases() error {
+	var rows [][]any
+	for _, s := range x.Node.Catalog().Bases() {
+		rows = append(rows, []any{s.Name, s.ZoneName(), s.Options.Mode.String(), int64(s.Options.Spread), x.Node.Contacts(s)})
+	}
+	return x.table([]column{{"base", textColumn}, {"timezone", textColumn}, {"schema", textColumn}, {"spread", intColumn}, {"contacts", intColumn}}, rows...)
+}
+
+func (x *Statement) showAttributes(sch *schema.Schema) error {
+	var rows [][]any
+	for _, a := range append(schema.SystemAttributes(), sch.Attrs...) {
+		personal := "no"
+		if a.Personal {
+			personal = "yes"
+		}
+		rows = append(rows, []any{a.Name, a.Type.String(), personal})
+	}
+	return x.table([]column{{"attribute", textColumn}, {"type", textColumn}, {"personal", textColumn}}, rows...)
+}
+
+// showEvents lists the event types or the types of objects.
+func (x *Statement) showEvents(sch *schema.Schema, objects bool) error {
+	var rows [][]any
+	for _, e := range sch.Events {
+		if e.Object != objects {
+			continue
+		}
+		rows = append(rows, []any{e.Name, nil, nil, x.Node.Events(sch, e.ID)})
+		for _, p := range e.Props {
+			rows = append(rows, []any{e.Name, p.Name, p.Type.String(), nil})
+		}
+	}
+	what := "event"
+	if objects {
+		what = "object"
+	}
+	return x.table([]column{{what, textColumn}, {"property", textColumn}, {"type", textColumn}, {what + "s", intColumn}}, rows...)
+}
+
+// showStorage lists where the memory is: by base and part, then the process as the system sees it.
+func (x *Statement) showStorage() error {
+	var rows [][]any
+	for _, s := range x.Node.Catalog().Bases() {
+		if x.Base != "" && x.Base != s.Name {
+			continue
+		}
+		for _, u := range x.Node.Usage(s) {
+			rows = append(rows, []any{s.Name, u.Part, u.Name, u.Bytes})
+		}
+	}
+	for _, u := range x.Node.ProcessUsage() {
+		rows = append(rows, []any{nil, u.Part, u.Name, u.Bytes})
+	}
+	return x.table([]column{{"base", textColumn}, {"part", textColumn}, {"name", textColumn}, {"bytes", intColumn}}, rows...)
+}
+
+// showSegments lists the segments. Members are those of static ones now: a plain one would have to be
+// evaluated, which COUNT and DESCRIBE SEGMENT do.
+func (x *Statement) showSegments(ctx context.Context, sch *schema.Schema) error {
+	var rows [][]any
+	for i := range sch.Segments {
+		seg := &sch.Segments[i]
+		if seg.Waterfall() {
+			rows = append(rows, partRows(seg)...)
+			continue
+		}
+		var members any
+		if seg.Static() {
+			n, err := x.Node.CountMembers(ctx, seg.Attr, sch)
+			if err != nil {
+				return err
+			}
+			members = int64(n)
+		}
+		rows = append(rows, []any{seg.Name, segmentKind(seg), members, orNil(seg.Text), arrow.Timestamp(seg.Created)})
+	}
+	return x.table([]column{
+		{"segment", textColumn}, {"kind", textColumn}, {"members", intColumn}, {"condition", textColumn}, {"created", timeColumn},
+	}, rows...)
+}
+
+// partRows lists the parts of a waterfall, which are asked as segments are.
+func partRows(seg *schema.Segment) [][]any {
+	var rows [][]any
+	for _, p := range seg.Parts {
+		rows = append(rows, []any{partName(seg, p), segmentKind(seg), nil, orNil(p.Text), arrow.Timestamp(seg.Created)})
+	}
+	return rows
+}
+
+// partName is what a part of a waterfall is called in a condition, but for quotes.
+func partName(seg *schema.Segment, p schema.Part) string { return seg.Name + "." + p.Name }
+
+// segmentKind names the kind of a segment.
+func segmentKind(seg *schema.Segment) string {
+	switch {
+	case seg.Waterfall():
+		return "waterfall"
+	case seg.Building:
+		return "static, being filled"
+	case seg.Static():
+		return strings.ToLower(ast.SegmentStatic.String())
+	}
+	return "condition"
+}
+
+// Running is a statement under way, as SHOW QUERIES lists it.
+type Running struct {
+	Number             uint64
+	Base, Text, Client string
+	Elapsed            time.Duration
+	Rows               int64 // answered or changed so far
+}
+
+func (x *Statement) showQueries() error {
+	var rows [][]any
+	for _, q := range x.Running() {
+		rows = append(rows, []any{int64(q.Number), orNil(q.Base), q.Text, q.Elapsed.Seconds(), q.Rows, orNil(q.Client)})
+	}
+	return x.table([]column{
+		{"query", intColumn}, {"base", textColumn}, {"statement", textColumn}, {"seconds", floatColumn}, {"rows", intColumn}, {"client", textColumn},
+	}, rows...)
+}

@@ -1,0 +1,72 @@
+package describe
+
+import (
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
+	"github.com/apache/arrow/go/v17/arrow/decimal128"
+	"github.com/apache/arrow/go/v17/arrow/memory"
+
+	"github.com/musterdb/muster/engine/answer"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+var (
+	textColumn  = arrow.BinaryTypes.String
+	intColumn   = arrow.PrimitiveTypes.Int64
+	floatColumn = arrow.PrimitiveTypes.Float64
+	timeColumn  = answer.ArrowType(plan.Of(schema.KindTimestamp))
+)
+
+// column is one column of an answer.
+type column struct {
+	name string
+	typ  arrow.DataType
+}
+
+// table answers rows given one after the other; cells are string, int64, float64, arrow.Timestamp or nil.
+func (x *Statement) table(cols []column, rows ...[]any) error {
+	fields := make([]arrow.Field, len(cols))
+	for i, c := range cols {
+		fields[i] = arrow.Field{Name: c.name, Type: c.typ, Nullable: true}
+	}
+	sch := arrow.NewSchema(fields, nil)
+	if err := x.To.Begin(sch); err != nil {
+		return err
+	}
+	b := array.NewRecordBuilder(memory.DefaultAllocator, sch)
+	defer b.Release()
+	for _, row := range rows {
+		for i, cell := range row {
+			appendCell(b.Field(i), cell)
+		}
+	}
+	rec := b.NewRecord()
+	defer rec.Release()
+	return x.To.Record(rec)
+}
+
+func appendCell(to array.Builder, cell any) {
+	switch v := cell.(type) {
+	case int64:
+		to.(*array.Int64Builder).Append(v)
+	case decimal128.Num:
+		to.(*array.Decimal128Builder).Append(v)
+	case float64:
+		to.(*array.Float64Builder).Append(v)
+	case arrow.Timestamp:
+		to.(*array.TimestampBuilder).Append(v)
+	case string:
+		to.(*array.StringBuilder).Append(v)
+	default:
+		to.AppendNull()
+	}
+}
+
+// orNil returns nil for an empty text, which is shown as null.
+func orNil(s string) any {
+	if s == "" {
+		return nil
+	}
+	return s
+}

@@ -1,0 +1,203 @@
+package intake
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/tables"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// OpenLoad begins a load, or returns how far it has come.
+func (w *Writer) OpenLoad(ctx context.Context, base, key string, again bool) (catalog.Load, error) {
+	sch, err := w.node.Schema(base)
+	if err != nil {
+		return catalog.Load{}, err
+	}
+	return w.node.OpenLoad(ctx, sch.Base, fmt.Sprintf("%d/%s", sch.Base, key), again)
+}
+
+// AdvanceLoad records which blocks of a load will come next and how many are in.
+func (w *Writer) AdvanceLoad(ctx context.Context, base string, to *catalog.LoadChange) (catalog.Load, error) {
+	if _, err := w.node.Schema(base); err != nil {
+		return catalog.Load{}, err
+	}
+	return w.node.AdvanceLoad(ctx, to)
+}
+
+// Block is one block of a load: an encoded change with one part, made under a version of the schema.
+type Block struct {
+	Producer uint64
+	Number   uint64
+	Schema   uint64
+	Change   []byte
+}
+
+// LoadBlocks takes blocks of one load, in the order of their numbers. Sending them again changes nothing. After an
+// error some of them may be in; sent one by one, from the first, they tell which.
+func (w *Writer) LoadBlocks(ctx context.Context, base string, blocks []Block) ([]*Result, error) {
+	sch, err := w.node.Schema(base)
+	if err != nil {
+		return nil, err
+	}
+	all, errs := make([]node.Block, len(blocks)), make([]error, len(blocks))
+	for i := range all {
+		all[i].Memory = blockMemories.Get().(*change.Memory)
+		defer blockMemories.Put(all[i].Memory)
+	}
+	var decoding sync.WaitGroup
+	for i, b := range blocks {
+		decoding.Go(func() { errs[i] = w.decodeBlock(sch, b, &all[i]) })
+	}
+	decoding.Wait()
+	for _, err := range errs {
+		if err != nil {
+			return nil, err
+		}
+	}
+	done, err := w.node.WriteBlocks(ctx, sch, all)
+	if err != nil {
+		return nil, err
+	}
+	out := make([]*Result, len(done))
+	for i, res := range done {
+		w.wrote(res.Result, len(res.Rejected))
+		in := &upload{total: &Result{
+			Created: res.Created, Updated: res.Updated, Events: res.Events, Duplicates: res.Duplicates, Objects: res.Objects, Repeated: res.Repeated,
+		}}
+		in.refused(res.Rejected)
+		out[i] = in.total
+	}
+	return out, nil
+}
+
+// blockMemories is room for blocks while they are written.
+var blockMemories = sync.Pool{New: func() any { return new(change.Memory) }}
+
+// decodeBlock reads a block and makes sure that it may be written.
+func (w *Writer) decodeBlock(sch *schema.Schema, b Block, to *node.Block) error {
+	if err := w.checkLoad(sch, b.Producer); err != nil {
+		return err
+	}
+	to.Memory.Reset()
+	ch, parts, err := change.DecodeParts(to.Memory, b.Change)
+	if err == nil {
+		err = w.checkBlock(sch, ch)
+	}
+	if err != nil {
+		return diag.New(diag.Invalid, diag.Span{}, "block %d cannot be taken: %v", b.Number, err)
+	}
+	if name, ok := missing(sch, ch); !ok {
+		return diag.New(diag.Conflict, diag.Span{}, "%s that the file is loaded into was dropped while the load ran", name).
+			WithHint("make it again, or leave it out of the mapping, and run the COPY again")
+	}
+	to.Change, to.Parts = ch, parts
+	to.Batch = node.Batch{Producer: producerOf("load", sch.Base, fmt.Sprint(b.Producer)), Seq: b.Number}
+	return nil
+}
+
+// checkLoad makes sure that a block belongs to a load of this base. A base of the same name that was made
+// since the load began has other attributes under the ids that the blocks were made with.
+func (w *Writer) checkLoad(sch *schema.Schema, producer uint64) error {
+	l, ok := w.node.Catalog().LoadOf(producer)
+	if ok && l.Base == sch.Base {
+		return nil
+	}
+	return diag.New(diag.Conflict, diag.Span{}, "the load is not one of base %q: it was begun again, or the base was dropped and made anew while it ran", sch.Name).
+		WithHint("run the COPY once more")
+}
+
+// missing says what a change holds values for that the schema does not have any more.
+func missing(sch *schema.Schema, ch *change.Change) (what string, ok bool) {
+	for _, p := range ch.Parts {
+		switch p := p.(type) {
+		case *change.Upsert:
+			for i := range p.Cols {
+				_, is := sch.AttrByID(schema.AttrID(p.Cols[i].ID))
+				if _, was := sch.Conversion(0, p.Cols[i].ID); !is && !was {
+					return "an attribute", false
+				}
+			}
+		case *change.Track:
+			if ev, ok := sch.EventByID(p.Event); !ok {
+				return "the event type", false
+			} else if !hasProps(sch, ev, p.Props) {
+				return "a property", false
+			}
+		case *change.Objects:
+			if ev, ok := sch.EventByID(p.Event); !ok {
+				return "the type of objects", false
+			} else if !hasProps(sch, ev, p.Props) {
+				return "a property", false
+			}
+		}
+	}
+	return "", true
+}
+
+// hasProps says whether a type has all properties, be it with another type by now.
+func hasProps(sch *schema.Schema, ev *schema.EventType, cols []change.Column) bool {
+	for i := range cols {
+		_, is := ev.PropByID(schema.PropID(cols[i].ID))
+		if _, was := sch.Conversion(ev.ID, cols[i].ID); !is && !was {
+			return false
+		}
+	}
+	return true
+}
+
+// checkBlock refuses what a client of this version would not send: other parts than rows, and events
+// that cannot have happened.
+func (w *Writer) checkBlock(sch *schema.Schema, ch *change.Change) error {
+	latest := w.node.Clock(sch) + schema.MaxAheadOfClock.Milliseconds()
+	for _, p := range ch.Parts {
+		switch p := p.(type) {
+		case *change.Upsert:
+		case *change.Objects:
+			if p.Delete {
+				return errors.New("a block removes objects")
+			}
+		case *change.Track:
+			for _, t := range p.Times {
+				if t < 0 || t > latest {
+					return fmt.Errorf("an event is at %d ms, outside of what may have happened", t)
+				}
+			}
+		default:
+			return fmt.Errorf("a block holds rows, not a %T", p)
+		}
+	}
+	return nil
+}
+
+// LoadRows takes a block of a load of a look-up: the bytes of a tables.Change. Sending it again changes nothing.
+func (w *Writer) LoadRows(ctx context.Context, base, lookup string, b Block) (*Result, error) {
+	sch, err := w.node.Schema(base)
+	if err != nil {
+		return nil, err
+	}
+	if err := w.checkLoad(sch, b.Producer); err != nil {
+		return nil, err
+	}
+	t, ok := sch.Table(lookup, false)
+	if !ok {
+		return nil, diag.New(diag.Conflict, diag.Span{}, "the look-up %s that the file is loaded into was dropped while the load ran", phrase.Name(lookup)).
+			WithHint("make it again and run the COPY again")
+	}
+	ch, err := tables.Decode(b.Change)
+	if err == nil && ch.Delete {
+		err = errors.New("a block removes rows")
+	}
+	if err != nil {
+		return nil, diag.New(diag.Invalid, diag.Span{}, "block %d cannot be taken: %v", b.Number, err)
+	}
+	done, err := w.node.ChangeRows(ctx, sch.Base, t.ID, ch)
+	return &Result{Created: done.Created, Updated: done.Updated}, err
+}
