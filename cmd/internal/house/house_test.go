@@ -32,7 +32,7 @@ var floors = [][]string{
 	{"cluster/things"},
 	{"cluster/node"},
 	{"cluster/catalog"},
-	{"cluster/tables"},
+	{"cluster/tables", "cluster/feed"},
 	{"cluster/replica"},
 	{"cluster/command", "cluster/script"},
 	{"engine/enginetest"},

@@ -1,0 +1,162 @@
+package feed
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/engine/transition"
+)
+
+const (
+	blockMagic  = "MFD1"
+	headerBytes = 32
+)
+
+// The low bits of the first byte of a record.
+const (
+	flagDeleted = 1 << iota
+	flagErased
+	flagBits = iota
+)
+
+var errDamaged = errors.New("a block is damaged")
+
+// block is a run of records under one checksum. An address counts the bytes of all blocks that the feed ever had.
+type block struct {
+	file    int64  // the address at which its file begins
+	address int64  // of its header
+	size    int    // of its records
+	first   uint64 // the number of its first transition
+	hash    uint64 // of the transitions before it
+	newest  int64  // its largest stamp
+	records []byte // nil once they are in the file; appended to, never changed
+}
+
+func (b *block) end() int64 { return b.address + headerBytes + int64(b.size) }
+
+func (b *block) start() cursor { return cursor{number: b.first, hash: b.hash} }
+
+// header returns what stands before the block's records in its file.
+func (b *block) header(records []byte) []byte {
+	h := binary.LittleEndian.AppendUint32(append(make([]byte, 0, headerBytes), blockMagic...), uint32(len(records)))
+	h = binary.LittleEndian.AppendUint64(h, b.first)
+	h = binary.LittleEndian.AppendUint64(h, b.hash)
+	return binary.LittleEndian.AppendUint64(h, xxh3.Hash(records))
+}
+
+// verify returns the records in what was read from the block's place.
+func (b *block) verify(stored []byte) ([]byte, error) {
+	records := stored[headerBytes:]
+	if !bytes.Equal(stored[:headerBytes], b.header(records)) {
+		return nil, errDamaged
+	}
+	return records, nil
+}
+
+// Record is the transitions of one contact at one instant, as a reader gets them. ID is empty if it was erased. Only the
+// record of a deleted contact may have no moves.
+type Record struct {
+	transition.Contact
+	Number uint64 // of Moves[0]; the others follow
+}
+
+// cursor is a place between two records of a block.
+type cursor struct {
+	offset int
+	number uint64 // of the next transition
+	hash   uint64 // of the transitions before
+	stamp  int64  // of the record before, 0 at the start of a block
+}
+
+// encode appends a record to the records at whose end the cursor is, and moves behind it.
+func (at *cursor) encode(records []byte, c *transition.Contact) []byte {
+	head := uint64(len(c.ID)) << flagBits
+	if c.Deleted {
+		head |= flagDeleted
+	}
+	records = append(binary.AppendUvarint(records, head), c.ID...)
+	records = binary.AppendVarint(records, c.Stamp-at.stamp)
+	hashed := len(records)
+	records = binary.AppendUvarint(records, uint64(c.Row))
+	records = binary.AppendUvarint(records, uint64(len(c.Moves)))
+	var last transition.Move
+	for _, m := range c.Moves {
+		records = binary.AppendUvarint(records, uint64(m-last))
+		last = m
+	}
+	at.pass(c, records[hashed:], len(records))
+	return records
+}
+
+// pass moves behind a record. The hash leaves out ids, which may be erased, and records without moves, which have no number.
+func (at *cursor) pass(c *transition.Contact, rowAndMoves []byte, end int) {
+	at.offset, at.stamp = end, c.Stamp
+	if len(c.Moves) > 0 {
+		at.number += uint64(len(c.Moves))
+		at.hash = xxh3.HashSeed(rowAndMoves, at.hash+uint64(c.Stamp))
+	}
+}
+
+// decode reads the record at the cursor and moves behind it. r.ID aliases records; r.Moves is reused.
+func (at *cursor) decode(records []byte, r *Record) error {
+	in := varints{b: records, at: at.offset}
+	head := in.next()
+	if head>>flagBits > uint64(len(records)-in.at) {
+		return errDamaged
+	}
+	r.ID = records[in.at:][:head>>flagBits]
+	in.at += len(r.ID)
+	if head&flagErased != 0 {
+		r.ID = nil
+	}
+	r.Stamp = at.stamp + in.signed()
+	hashed := in.at
+	row, moves := in.next(), in.next()
+	if row > math.MaxUint32 || moves > uint64(len(records)-in.at) {
+		return errDamaged
+	}
+	r.Row, r.Deleted, r.Number = uint32(row), head&flagDeleted != 0, at.number
+	r.Moves = slices.Grow(r.Moves[:0], int(moves))[:moves]
+	var last transition.Move
+	for i := range r.Moves {
+		if in.at < len(records) && records[in.at] < 0x80 {
+			last += transition.Move(records[in.at])
+			in.at++
+		} else {
+			last += transition.Move(in.next())
+		}
+		r.Moves[i] = last
+	}
+	if in.failed {
+		return errDamaged
+	}
+	at.pass(&r.Contact, records[hashed:in.at], in.at)
+	return nil
+}
+
+// varints reads numbers of variable length. One that is cut off reads as 0.
+type varints struct {
+	b      []byte
+	at     int
+	failed bool
+}
+
+func (v *varints) next() uint64 {
+	x, n := binary.Uvarint(v.b[v.at:])
+	if n <= 0 {
+		v.failed = true
+		return 0
+	}
+	v.at += n
+	return x
+}
+
+func (v *varints) signed() int64 {
+	x := v.next()
+	return int64(x>>1) ^ -int64(x&1)
+}

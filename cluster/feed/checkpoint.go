@@ -1,0 +1,158 @@
+package feed
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/engine/transition"
+	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/section"
+)
+
+const (
+	stateName    = "MUSTFED"
+	stateVersion = 1
+	// Bounds on what a state may claim.
+	maxRecordsBytes = 16 << 20
+	maxAddress      = 1 << 60
+)
+
+// Checkpoint is a feed at one moment.
+type Checkpoint struct {
+	feed *Feed
+	contents
+	counts counts
+}
+
+// Checkpoint returns the feed as it is now. It copies headers only.
+func (f *Feed) Checkpoint() *Checkpoint {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	c := &Checkpoint{feed: f, contents: f.contents, counts: f.counts.clone()}
+	c.blocks = slices.Clone(c.blocks)
+	return c
+}
+
+// Sync makes the files durable up to the checkpoint. After an error State is still safe to store: what the files turn out
+// to lack expires.
+func (c *Checkpoint) Sync() error {
+	f := c.feed
+	f.mu.Lock()
+	files := c.files(f.synced)
+	f.mu.Unlock()
+	if len(files) == 0 {
+		return nil
+	}
+	var paths []string
+	for _, file := range files {
+		paths = append(paths, f.path(file))
+	}
+	parent := filepath.Dir(f.cfg.Dir) // may be as new as the feed's own directory
+	for _, path := range append(paths, f.cfg.Dir, parent, filepath.Dir(parent)) {
+		if err := syncPath(path); err != nil {
+			return fmt.Errorf("sync transitions: %w", err)
+		}
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.synced = max(f.synced, c.block(c.written()).address)
+	return nil
+}
+
+// State returns what Open needs beside the files. It includes the blocks that are in no file, and has no checksum of its own.
+func (c *Checkpoint) State() []byte {
+	e := &section.Encoder{B: append([]byte(stateName), '0'+stateVersion)}
+	e.Int(c.completeSince)
+	e.Bool(c.unerased)
+	e.Uint(uint64(c.block(0).file))
+	e.Uint(uint64(c.block(0).address - c.block(0).file))
+	e.Uint(uint64(c.written()))
+	e.Uint(uint64(len(c.blocks)))
+	for i := range len(c.blocks) + 1 {
+		b := c.block(i)
+		e.Bool(b.file == b.address)
+		e.Uint(b.first)
+		e.Fixed64(b.hash)
+		e.Int(b.newest)
+		e.Uint(uint64(b.size))
+		e.B = append(e.B, b.records...)
+	}
+	c.counts.encode(e)
+	return e.B
+}
+
+func (f *Feed) restore(state []byte) error {
+	head := make([]byte, len(stateName)+1)
+	d := section.NewDecoder(state[copy(head, state):])
+	_, err := replica.HeadVersion(head, stateName, stateVersion)
+	if err == nil {
+		f.completeSince, f.unerased = d.Int(), d.Bool()
+		f.decodeBlocks(d)
+		f.counts.decode(d)
+		err = d.End()
+	}
+	if err != nil {
+		return fmt.Errorf("read the state of a feed: %w", err)
+	}
+	return nil
+}
+
+func (f *Feed) decodeBlocks(d *section.Decoder) {
+	file := int64(d.Count(maxAddress))
+	address := file + int64(d.Count(maxFileBytes))
+	written := d.Count(d.Left())
+	full := d.Count(d.Left())
+	var record Record
+	for i := 0; i <= full && d.Err() == nil; i++ {
+		if d.Bool() {
+			file = address
+		}
+		b := block{file: file, address: address, first: d.Uint(), hash: d.Fixed64(), newest: d.Int(), size: d.Count(maxRecordsBytes)}
+		if i >= min(written, full) {
+			b.records = bytes.Clone(d.Raw(b.size))
+		}
+		for f.end = b.start(); f.end.offset < len(b.records) && d.Err() == nil; {
+			if err := f.end.decode(b.records, &record); err != nil {
+				d.Fail("block %d: %w", i, err)
+			}
+		}
+		if f.tail, address = b, b.end(); i < full {
+			f.blocks = append(f.blocks, b)
+		}
+	}
+}
+
+func (c *counts) encode(e *section.Encoder) {
+	e.Int(c.day)
+	moved := c.moved()
+	e.Uint(uint64(len(moved)))
+	for _, s := range moved {
+		d := c.current(s)
+		e.Uint(uint64(s))
+		e.Uint(d.Entered)
+		e.Uint(d.Left)
+	}
+	e.Uint(uint64(len(c.past)))
+	for _, s := range slices.Sorted(maps.Keys(c.past)) {
+		e.Uint(uint64(s))
+		e.Uint(uint64(c.past[s].n))
+		e.Bytes(c.past[s].encoded)
+	}
+}
+
+func (c *counts) decode(d *section.Decoder) {
+	c.day = d.Int()
+	for range d.Count(d.Left()) {
+		s := schema.SegmentID(d.Uint32())
+		c.increase(transition.MoveOf(s, true), d.Uint())
+		c.increase(transition.MoveOf(s, false), d.Uint())
+	}
+	for range d.Count(d.Left()) {
+		s := schema.SegmentID(d.Uint32())
+		c.past[s] = pastDays{d.Count(KeptDays), bytes.Clone(d.Bytes(d.Left()))}
+	}
+}

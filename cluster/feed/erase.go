@@ -1,0 +1,152 @@
+package feed
+
+import (
+	"bytes"
+	"errors"
+	"maps"
+	"math"
+	"os"
+	"slices"
+)
+
+// maxSpared bounds the erased ids that are kept in memory for readers.
+const maxSpared = 1 << 16
+
+// erasedIDs are ids that a reader had yet to get when they were erased. An erasure follows its delete within
+// milliseconds; without them hardly any watcher would learn who left. They are in no file and no image.
+type erasedIDs struct {
+	ids    map[uint64][]byte // by the number of the record; never changed
+	before uint64            // all numbers are smaller
+}
+
+// Erase overwrites the ids in all records of contacts that were deleted. Numbers, sizes and hashes stay, so older
+// checkpoints still fit the files. A file that cannot be rewritten expires; the error says that one could not be removed either.
+func (f *Feed) Erase() error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if !f.unerased || f.closed {
+		return nil
+	}
+	e := eraser{deleted: map[uint32]bool{}, spared: map[uint64][]byte{}, spareFrom: math.MaxInt64}
+	for r := range f.readers {
+		e.spareFrom = min(e.spareFrom, r.address)
+	}
+	f.eraseBlocks(&e)
+	for r := range f.readers {
+		ids := e.spared
+		if n := len(r.erased.ids); n > 0 && n+len(ids) <= maxSpared {
+			ids = maps.Clone(ids)
+			maps.Copy(ids, r.erased.ids)
+		}
+		r.erased = erasedIDs{ids, f.end.number}
+	}
+	f.publish() // readers that have nothing left to read let go of the ids
+	if f.cfg.Dir != "" {
+		if err := errors.Join(f.removeStrays(), syncPath(f.cfg.Dir)); err != nil {
+			return err
+		}
+	}
+	f.unerased = false
+	return nil
+}
+
+// eraseBlocks goes from the newest block to the oldest.
+func (f *Feed) eraseBlocks(e *eraser) {
+	written := f.written()
+	for i := len(f.blocks); i >= written; i-- {
+		b := f.block(i)
+		b.records = bytes.Clone(b.records) // readers and checkpoints hold the old bytes
+		_, _ = e.erase(b, b.records)       // records in memory were made or checked here
+	}
+	for end := written; end > 0; {
+		begin := f.search(f.blocks[end-1].file)
+		if err := f.eraseFile(e, f.blocks[begin:end]); err != nil {
+			f.lose(end-1, err)
+			return
+		}
+		end = begin
+	}
+}
+
+// eraseFile replaces the file of some blocks, if it has an id to erase.
+func (f *Feed) eraseFile(e *eraser, blocks []block) error {
+	file := blocks[0].file
+	path := f.path(file)
+	stored, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	if int64(len(stored)) < blocks[len(blocks)-1].end()-file {
+		return errDamaged
+	}
+	expired := stored[:blocks[0].address-file]
+	clear(expired)
+	changed := len(expired) > 0
+	for _, b := range slices.Backward(blocks) {
+		place := stored[b.address-file : b.end()-file]
+		records, err := b.verify(place)
+		if err != nil {
+			return err
+		}
+		erased, err := e.erase(&b, records)
+		if err != nil {
+			return err
+		}
+		if erased {
+			copy(place, b.header(records))
+			changed = true
+		}
+	}
+	if !changed {
+		return nil
+	}
+	if err := writeSynced(path+".tmp", stored); err != nil {
+		return err
+	}
+	return os.Rename(path+".tmp", path)
+}
+
+// eraser is given blocks newest first. Whoever had a row before that row's deletion is a deleted contact.
+type eraser struct {
+	deleted   map[uint32]bool // rows
+	spared    map[uint64][]byte
+	spareFrom int64 // the address of the slowest reader
+	record    Record
+	found     []foundID
+}
+
+// foundID is the id of a record.
+type foundID struct {
+	id             []byte // aliases the block
+	offset         int    // of the record
+	number         uint64
+	row            uint32
+	deleted, moved bool
+}
+
+// erase overwrites ids in the records of a block, and says whether there were any.
+func (e *eraser) erase(b *block, records []byte) (erased bool, err error) {
+	e.found = e.found[:0]
+	for at, r := b.start(), &e.record; at.offset < len(records); {
+		offset := at.offset
+		if err := at.decode(records, r); err != nil {
+			return false, err
+		}
+		e.found = append(e.found, foundID{r.ID, offset, r.Number, r.Row, r.Deleted, len(r.Moves) > 0})
+	}
+	for _, r := range slices.Backward(e.found) {
+		if r.deleted {
+			e.deleted[r.row] = true
+		}
+		if len(r.id) == 0 || !e.deleted[r.row] {
+			continue
+		}
+		if r.moved && b.address >= e.spareFrom && len(e.spared) < maxSpared {
+			e.spared[r.number] = bytes.Clone(r.id)
+		}
+		clear(r.id)
+		records[r.offset] |= flagErased
+		erased = true
+	}
+	return erased, nil
+}

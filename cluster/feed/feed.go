@@ -1,0 +1,213 @@
+// Package feed owns the transitions of one shard: it numbers them 0, 1, 2 …, keeps the newest in files, counts them by day,
+// and gives them to readers. It does not derive them (engine/living) and knows no other shard (cluster/node).
+//
+// A feed is part of its group's state. The group's log makes it durable, so files are synced only before an image. Files
+// hold full blocks alone; the block that is being filled is in memory and in the image. That is why the files do not
+// depend on when images were taken. Trouble with a file never fails the writer: it expires the transitions up to there.
+// docs/reference/format-feed.md has the bytes.
+package feed
+
+import (
+	"log/slog"
+	"math"
+	"os"
+	"sync"
+
+	"github.com/musterdb/muster/engine/transition"
+	"github.com/musterdb/muster/query/calendar"
+)
+
+// DefaultKeep is Config.Keep where that is 0. A feed in memory keeps an eighth of it.
+const DefaultKeep = 64 << 20
+
+const (
+	maxBlockBytes = 16 << 10 // a block ends with the record that reaches this size
+	minFileBytes  = 256
+	maxFileBytes  = 4 << 20
+	filesPerFeed  = 16 // or more, of maxFileBytes
+)
+
+// Config describes a feed.
+type Config struct {
+	Dir    string         // made when the first block is full; empty keeps everything in memory
+	Keep   int64          // bytes; beyond them the oldest file is dropped
+	Zone   *calendar.Zone // of the daily counts; default UTC
+	Logger *slog.Logger   // default discards
+}
+
+func (cfg Config) withDefaults() Config {
+	if cfg.Keep <= 0 {
+		if cfg.Keep = DefaultKeep; cfg.Dir == "" {
+			cfg.Keep /= 8
+		}
+	}
+	if cfg.Zone == nil {
+		cfg.Zone = calendar.UTC
+	}
+	if cfg.Logger == nil {
+		cfg.Logger = slog.New(slog.DiscardHandler)
+	}
+	return cfg
+}
+
+// Feed is the transitions of one shard. One goroutine calls Add, Flush, Checkpoint, Erase and Forget; any may call the rest.
+type Feed struct {
+	cfg       Config
+	fileBytes int64 // a file ends with the block that reaches this size
+	unflushed bool  // the writer's own
+
+	mu sync.Mutex
+	contents
+	counts    counts
+	end       cursor // behind the last record of tail
+	published cursor // readers go no further in tail
+	synced    int64  // the address before which the files are durable
+	failing   bool   // the last write failed, which was logged
+	closed    bool
+	readers   map[*Reader]struct{}
+}
+
+// contents says which transitions a feed has, and where.
+type contents struct {
+	blocks        []block // the full ones, oldest first, without a gap up to tail
+	tail          block   // is being filled
+	completeSince int64
+	unerased      bool // a contact was deleted since the last Erase
+}
+
+// Open returns the feed as it was at the checkpoint whose State is given, and cuts the files back to that. With a nil state
+// the feed is new, and what lies in the directory is dropped. Only a state that cannot be read is an error.
+func Open(cfg Config, state []byte) (*Feed, error) {
+	cfg = cfg.withDefaults()
+	f := &Feed{cfg: cfg, fileBytes: min(max(cfg.Keep/filesPerFeed, minFileBytes), maxFileBytes), readers: map[*Reader]struct{}{}}
+	f.completeSince, f.tail.newest = math.MinInt64, math.MinInt64
+	f.counts = newCounts(cfg.Zone)
+	if state != nil {
+		if err := f.restore(state); err != nil {
+			return nil, err
+		}
+	}
+	f.published = f.end
+	f.reconcileFiles()
+	return f, nil
+}
+
+// Add appends the transitions of a contact. Readers see them after Flush at the latest.
+func (f *Feed) Add(c *transition.Contact) {
+	if len(c.Moves) == 0 && !c.Deleted {
+		return
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.closed {
+		return
+	}
+	f.unflushed = true
+	f.unerased = f.unerased || c.Deleted
+	f.counts.add(c.Stamp, c.Moves)
+	f.tail.records = f.end.encode(f.tail.records, c)
+	f.tail.size, f.tail.newest = len(f.tail.records), max(f.tail.newest, c.Stamp)
+	if int64(f.tail.size) >= min(maxBlockBytes, f.fileBytes) {
+		f.seal()
+	}
+}
+
+// seal ends the tail and begins the next one.
+func (f *Feed) seal() {
+	full := f.tail
+	f.blocks = append(f.blocks, full)
+	f.tail = block{file: full.file, address: full.end(), first: f.end.number, hash: f.end.hash, newest: math.MinInt64}
+	f.tail.records = make([]byte, 0, min(maxBlockBytes, f.fileBytes)*9/8) // readers may still hold the old bytes
+	if f.tail.address-f.tail.file >= f.fileBytes {
+		f.tail.file = f.tail.address
+	}
+	f.end = f.tail.start()
+	f.writeBlocks()
+	old := 0
+	for f.blocks[old].file != full.file && f.tail.address-f.blocks[old].file > f.cfg.Keep {
+		old++
+	}
+	f.expire(old)
+	f.publish()
+}
+
+// Flush shows readers what was added, and wakes them. It touches no file.
+func (f *Feed) Flush() {
+	if !f.unflushed {
+		return
+	}
+	f.unflushed = false
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.publish()
+}
+
+func (f *Feed) publish() {
+	f.published = f.end
+	for r := range f.readers {
+		select {
+		case r.wake <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// Next returns the number after the last transition that readers can see.
+func (f *Feed) Next() uint64 {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.published.number
+}
+
+// Hash returns a hash of all transitions before Next, with their rows and stamps. Replicas that agree have the same.
+func (f *Feed) Hash() uint64 {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.published.hash
+}
+
+// First returns the number of the oldest transition that is kept.
+func (f *Feed) First() uint64 {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.block(0).first
+}
+
+// CompleteSince returns the instant from which on no transition has expired, math.MinInt64 if none ever has.
+func (f *Feed) CompleteSince() int64 {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.completeSince
+}
+
+// Bytes returns the size of what is kept.
+func (f *Feed) Bytes() int64 {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.tail.address + int64(f.tail.size) - f.block(0).address
+}
+
+// block returns a block by its index; the tail comes after the full ones.
+func (c *contents) block(i int) *block {
+	if i == len(c.blocks) {
+		return &c.tail
+	}
+	return &c.blocks[i]
+}
+
+// Close ends the readers with ErrClosed. The feed does not touch its files again, so another may be opened on them.
+func (f *Feed) Close() error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.closed = true
+	f.publish()
+	return nil
+}
+
+// Remove closes the feed and deletes its directory.
+func (f *Feed) Remove() error {
+	if err := f.Close(); err != nil {
+		return err
+	}
+	return os.RemoveAll(f.cfg.Dir)
+}

@@ -1,0 +1,218 @@
+package feed
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"sort"
+
+	"github.com/musterdb/muster/cluster/replica"
+)
+
+const (
+	fileSuffix = ".feed"
+	fileMode   = 0o600
+	// maxUnwritten is how many blocks wait in memory for a disk that takes nothing, before transitions expire.
+	maxUnwritten = 64
+)
+
+func (f *Feed) path(file int64) string {
+	return filepath.Join(f.cfg.Dir, fmt.Sprintf("%016x%s", file, fileSuffix))
+}
+
+// written returns how many blocks are in files. They come before those in memory.
+func (c *contents) written() int {
+	return sort.Search(len(c.blocks), func(i int) bool { return c.blocks[i].records != nil })
+}
+
+// writeBlocks moves the full blocks that are in memory to their files. The newest one is kept in any case.
+func (f *Feed) writeBlocks() {
+	if f.cfg.Dir == "" {
+		return
+	}
+	for i := f.written(); i < len(f.blocks); i++ {
+		if err := f.writeBlock(&f.blocks[i]); err != nil {
+			if !f.failing {
+				f.cfg.Logger.Error("transitions cannot be written; if that lasts, all but the newest expire", "file", f.path(f.blocks[i].file), "err", err)
+			}
+			f.failing = true
+			if len(f.blocks)-i > maxUnwritten {
+				f.expire(len(f.blocks) - maxUnwritten)
+			}
+			return
+		}
+		f.blocks[i].records, f.failing = nil, false
+	}
+}
+
+// writeBlock opens the file each time, so that thousands of bases need no descriptors.
+func (f *Feed) writeBlock(b *block) error {
+	if err := os.MkdirAll(f.cfg.Dir, 0o700); err != nil {
+		return err
+	}
+	file, err := os.OpenFile(f.path(b.file), os.O_WRONLY|os.O_CREATE, fileMode)
+	if err != nil {
+		return err
+	}
+	if _, err = file.WriteAt(append(b.header(b.records), b.records...), b.address-b.file); err != nil {
+		err = errors.Join(err, file.Truncate(b.address-b.file)) // Erase would not find ids in half a block
+	}
+	return errors.Join(err, file.Close())
+}
+
+// readBlock returns the records of a block that is in a file. They alias *buffer, which is grown if need be.
+func (f *Feed) readBlock(b *block, buffer *[]byte) ([]byte, error) {
+	file, err := os.Open(f.path(b.file))
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	*buffer = slices.Grow((*buffer)[:0], headerBytes+b.size)[:headerBytes+b.size]
+	if _, err := file.ReadAt(*buffer, b.address-b.file); err != nil {
+		return nil, fmt.Errorf("%w: %w", errDamaged, err)
+	}
+	return b.verify(*buffer)
+}
+
+// expire drops the oldest n blocks, and the files that hold no others.
+func (f *Feed) expire(n int) {
+	if n == 0 {
+		return
+	}
+	written := f.written()
+	for i, b := range f.blocks[:min(n, written)] {
+		if f.cfg.Dir != "" && (i+1 == written || f.blocks[i+1].file != b.file) {
+			f.removeFile(f.path(b.file))
+		}
+	}
+	f.completeSince = f.blocks[n-1].newest + 1
+	f.blocks = slices.Delete(f.blocks, 0, n)
+}
+
+// lose expires a block that cannot be read, and with it all older ones: what is kept has no gap.
+func (f *Feed) lose(i int, why error) {
+	f.cfg.Logger.Warn("a file of transitions is missing or damaged; positions up to there have expired",
+		"file", f.path(f.blocks[i].file), "first_kept", f.block(i+1).first, "err", why)
+	f.expire(i + 1)
+}
+
+func (f *Feed) removeFile(path string) {
+	if err := os.RemoveAll(path); err != nil {
+		f.cfg.Logger.Error("a file of expired transitions cannot be removed", "file", path, "err", err)
+	}
+}
+
+// reconcileFiles expires the blocks that the files lack, and takes from the files what is in no block.
+func (f *Feed) reconcileFiles() {
+	if f.cfg.Dir == "" {
+		f.expire(f.written())
+		return
+	}
+	f.cutFiles()
+	_ = f.removeStrays() // it has logged
+	f.synced = f.block(f.written()).address
+	f.writeBlocks()
+}
+
+// cutFiles gives each file the length that its blocks say.
+func (f *Feed) cutFiles() {
+	written := f.written()
+	for i := written - 1; i >= 0; i-- {
+		b := &f.blocks[i]
+		if i+1 < written && f.blocks[i+1].file == b.file {
+			continue
+		}
+		info, err := os.Stat(f.path(b.file))
+		switch size := b.end() - b.file; {
+		case err != nil:
+		case info.Size() < size:
+			err = io.ErrUnexpectedEOF
+		case info.Size() > size:
+			err = os.Truncate(f.path(b.file), size)
+		}
+		if err != nil {
+			f.lose(i, err)
+			return
+		}
+	}
+}
+
+// files returns the files that have blocks at or behind an address.
+func (c *contents) files(from int64) (files []int64) {
+	for _, b := range c.blocks[:c.written()] {
+		if b.address >= from && (files == nil || files[len(files)-1] != b.file) {
+			files = append(files, b.file)
+		}
+	}
+	return files
+}
+
+// removeStrays deletes whatever in the directory holds no block.
+func (f *Feed) removeStrays() error {
+	entries, err := os.ReadDir(f.cfg.Dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	used := map[string]bool{}
+	for _, file := range f.files(0) {
+		used[f.path(file)] = true
+	}
+	for _, e := range entries {
+		if path := filepath.Join(f.cfg.Dir, e.Name()); !used[path] {
+			err = errors.Join(err, os.RemoveAll(path))
+		}
+	}
+	if err != nil {
+		f.cfg.Logger.Error("files of expired transitions cannot be removed", "dir", f.cfg.Dir, "err", err)
+	}
+	return err
+}
+
+// syncPath makes a file or directory durable. One that is gone has expired.
+func syncPath(path string) error {
+	file, err := os.Open(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return errors.Join(file.Sync(), file.Close())
+}
+
+// CopyTo copies the files into a directory while the writer goes on. Every earlier checkpoint can be opened there.
+func (f *Feed) CopyTo(dir string) error {
+	f.mu.Lock()
+	files := f.files(0)
+	f.mu.Unlock()
+	if len(files) == 0 {
+		return nil
+	}
+	if err := replica.MakeDir(dir); err != nil {
+		return err
+	}
+	for _, file := range files {
+		stored, err := os.ReadFile(f.path(file))
+		if errors.Is(err, fs.ErrNotExist) { // expired meanwhile
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		if err := writeSynced(filepath.Join(dir, filepath.Base(f.path(file))), stored); err != nil {
+			return err
+		}
+	}
+	return syncPath(dir)
+}
+
+func writeSynced(path string, stored []byte) error {
+	if err := os.WriteFile(path, stored, fileMode); err != nil {
+		return err
+	}
+	return syncPath(path)
+}

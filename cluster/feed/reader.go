@@ -1,0 +1,222 @@
+package feed
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"sort"
+)
+
+// Why a reader cannot begin or go on.
+var (
+	ErrExpired = errors.New("the transitions are no longer kept")
+	ErrAhead   = errors.New("the feed has not reached that number")
+	ErrClosed  = errors.New("the feed is closed")
+)
+
+// Reader gives the records of a feed in their order, to one goroutine. It holds one block in memory and never holds the
+// writer back: if it falls behind what is kept, it gets ErrExpired. It must be closed.
+type Reader struct {
+	feed    *Feed
+	records []byte // of the block at address, as far as they were published
+	buffer  []byte
+	at      cursor
+	record  Record
+	rest    *Record           // what is left of the record in which the reader began
+	spared  map[uint64][]byte // as of the last load
+
+	// Guarded by feed.mu.
+	address int64
+	wake    chan<- struct{}
+	erased  erasedIDs
+}
+
+// ReadNew returns a reader that begins at Next.
+func (f *Feed) ReadNew() *Reader {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	r := f.newReader(len(f.blocks))
+	r.at = f.published
+	return r
+}
+
+// Read returns a reader that begins with the transition of a number, from First to Next. Its first record lacks the moves
+// before that. Records without moves that stand directly before the transition are given too.
+func (f *Feed) Read(from uint64) (*Reader, error) {
+	f.mu.Lock()
+	first, next := f.block(0).first, f.published.number
+	r := f.newReader(sort.Search(len(f.blocks), func(i int) bool { return f.block(i+1).first >= from }))
+	f.mu.Unlock()
+	var err error
+	switch {
+	case from < first:
+		err = ErrExpired
+	case from > next:
+		err = ErrAhead
+	default:
+		err = r.skipTo(from)
+	}
+	if err != nil {
+		r.Close()
+		return nil, err
+	}
+	return r, nil
+}
+
+func (r *Reader) skipTo(number uint64) error {
+	for r.at.number < number {
+		record, err := r.Next()
+		if err != nil {
+			return err
+		}
+		if record == nil {
+			return ErrAhead
+		}
+		if r.at.number > number {
+			record.Moves, record.Number = record.Moves[number-record.Number:], number
+			r.rest = record
+		}
+	}
+	return nil
+}
+
+// ReadSince returns a reader that begins with the first kept record whose stamp is at or after an instant. Later records
+// have earlier stamps only where the clock was set back. CompleteSince, asked afterwards, says whether some are missing.
+func (f *Feed) ReadSince(instant int64) (*Reader, error) {
+	f.mu.Lock()
+	i := slices.IndexFunc(f.blocks, func(b block) bool { return b.newest >= instant })
+	if i < 0 {
+		i = len(f.blocks)
+	}
+	r := f.newReader(i)
+	f.mu.Unlock()
+	for {
+		record, err := r.Next()
+		if err != nil {
+			r.Close()
+			return nil, err
+		}
+		if record == nil || record.Stamp >= instant {
+			r.rest = record
+			return r, nil
+		}
+	}
+}
+
+func (f *Feed) newReader(block int) *Reader {
+	b := f.block(block)
+	r := &Reader{feed: f, address: b.address, at: b.start()}
+	f.readers[r] = struct{}{}
+	return r
+}
+
+// Notify has the feed send to a channel, without waiting, whenever there is more to read or the feed is closed. The channel
+// needs a buffer; readers may share it.
+func (r *Reader) Notify(wake chan<- struct{}) {
+	r.feed.mu.Lock()
+	defer r.feed.mu.Unlock()
+	r.wake = wake
+}
+
+// Number returns the number of the next transition that the reader gives.
+func (r *Reader) Number() uint64 {
+	if r.rest != nil {
+		return r.rest.Number
+	}
+	return r.at.number
+}
+
+// Hash returns what Feed.Hash was after the last record that the reader gave, skipped or began in.
+func (r *Reader) Hash() uint64 { return r.at.hash }
+
+// Next returns the next record, valid until the next call, or nil if there is none yet.
+func (r *Reader) Next() (*Record, error) {
+	if rest := r.rest; rest != nil {
+		r.rest = nil
+		return rest, nil
+	}
+	if r.at.offset >= len(r.records) {
+		if err := r.load(); err != nil || r.at.offset >= len(r.records) {
+			return nil, err
+		}
+	}
+	if err := r.at.decode(r.records, &r.record); err != nil {
+		return nil, r.damaged(err)
+	}
+	if len(r.record.ID) == 0 && len(r.record.Moves) > 0 {
+		r.record.ID = r.spared[r.record.Number]
+	}
+	return &r.record, nil
+}
+
+// load gets the block that has the next record. The file is read without the lock.
+func (r *Reader) load() error {
+	b, inFile, err := r.locate()
+	if r.records = b.records; err != nil || !inFile {
+		return err
+	}
+	r.records, err = r.feed.readBlock(&b, &r.buffer)
+	if errors.Is(err, errDamaged) || errors.Is(err, fs.ErrNotExist) {
+		return r.damaged(err)
+	}
+	if err != nil { // such as too many open files, which passes
+		return fmt.Errorf("read transitions: %w", err)
+	}
+	r.feed.mu.Lock()
+	defer r.feed.mu.Unlock()
+	r.spared = r.erased.ids // Erase may have replaced the file just now
+	return nil
+}
+
+// locate returns the block that has the next record, or the tail.
+func (r *Reader) locate() (b block, inFile bool, err error) {
+	f := r.feed
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.closed {
+		return b, false, ErrClosed
+	}
+	i := f.search(r.address + headerBytes + int64(r.at.offset))
+	if b = *f.block(i); b.address != r.address {
+		if b.first != r.at.number {
+			return block{}, false, ErrExpired
+		}
+		r.address, r.at = b.address, b.start()
+	}
+	if r.at.number >= r.erased.before {
+		r.erased = erasedIDs{}
+	}
+	r.spared = r.erased.ids
+	if i == len(f.blocks) {
+		b.records = b.records[:f.published.offset]
+		return b, false, nil
+	}
+	return b, b.records == nil, nil
+}
+
+// search returns the index of the first block that ends behind an address, or that of the tail.
+func (c *contents) search(address int64) int {
+	return sort.Search(len(c.blocks), func(i int) bool { return c.blocks[i].end() > address })
+}
+
+// damaged expires the reader's block, unless that has happened since it was located.
+func (r *Reader) damaged(why error) error {
+	f := r.feed
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.closed {
+		return ErrClosed
+	}
+	if i := f.search(r.address); i < len(f.blocks) && f.blocks[i].address == r.address {
+		f.lose(i, why)
+	}
+	return ErrExpired
+}
+
+// Close ends the reader.
+func (r *Reader) Close() {
+	r.feed.mu.Lock()
+	defer r.feed.mu.Unlock()
+	delete(r.feed.readers, r)
+}
