@@ -29,6 +29,8 @@ type Shard struct {
 	closed bool // under the latch
 	leaves *leaf.Set
 
+	observer Observer // of the goroutine that applies
+
 	still *Pin       // of a shard of a Still: it is read as the pin has it, and nothing else is used
 	known eval.Known // what a Still's statement has to know of all contacts
 	later *later     // of a shard of Later, which has nothing else
@@ -93,15 +95,50 @@ func (s *Shard) Apply(ch *change.Change, stamp int64) (change.Result, error) {
 	}
 	setStamp(ch, stamp)
 	prepared, err := s.st.Prepare(ch)
-	s.latch.Lock()
-	defer s.latch.Unlock()
 	if err != nil {
-		s.st.Settle()
+		s.settle()
 		return change.Result{}, fmt.Errorf("prepare a change: %w", err)
 	}
+	return s.commit(prepared), nil
+}
+
+// Observer is told of each change directly before and after its commit. Readers go on meanwhile.
+type Observer interface {
+	Before(*storage.Effects)
+	After()
+}
+
+// Observe sets the observer of the changes to come, or none, and returns the shard's own view, which may be read whenever no change
+// is being committed. It is for the goroutine that applies.
+func (s *Shard) Observe(o Observer) *storage.View {
+	s.observer = o
+	s.st.RecordEffects(o != nil)
+	return &s.st.View
+}
+
+func (s *Shard) commit(prepared *storage.Prepared) change.Result {
+	if s.observer == nil {
+		return s.commitLatched(prepared)
+	}
+	s.observer.Before(prepared.Effects())
+	res := s.commitLatched(prepared)
+	s.observer.After()
+	return res
+}
+
+func (s *Shard) commitLatched(prepared *storage.Prepared) change.Result {
+	s.latch.Lock()
+	defer s.latch.Unlock()
 	res := prepared.Commit()
 	s.check()
-	return res, nil
+	return res
+}
+
+// settle ends a change that was refused.
+func (s *Shard) settle() {
+	s.latch.Lock()
+	defer s.latch.Unlock()
+	s.st.Settle()
 }
 
 // mostCreated is how many contacts one commit of several changes may create, which takes half a millisecond.
@@ -119,14 +156,11 @@ func (s *Shard) ApplyEvents(list []*change.Change, stamp int64) []change.Result 
 		all.Parts = append(all.Parts, ch.Parts...)
 	}
 	prepared, err := s.st.PrepareFew(all, mostCreated)
-	s.latch.Lock()
-	defer s.latch.Unlock()
 	if err != nil {
-		s.st.Settle()
+		s.settle()
 		return nil
 	}
-	prepared.Commit()
-	s.check()
+	s.commit(prepared)
 	return prepared.Each()
 }
 

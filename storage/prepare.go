@@ -56,6 +56,9 @@ func (s *Shard) PrepareFew(ch *change.Change, most int) (*Prepared, error) {
 	s.match.reset()
 	s.created = s.created[:0]
 	p.tx = s.store.Begin()
+	if s.records {
+		p.tx.Record()
+	}
 	for i := 0; i < len(ch.Parts); {
 		tracks := tracksFrom(ch.Parts[i:])
 		var err error

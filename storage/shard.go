@@ -17,6 +17,8 @@ type Shard struct {
 	caster Caster
 
 	created []created // contacts that the change at hand creates; memory for the next one's
+
+	records bool // RecordEffects
 }
 
 // New returns an empty shard with a base's schema. All shards of a process share an Allocator.

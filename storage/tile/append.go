@@ -107,6 +107,7 @@ func (tx *Tx) Append(list ...*Batch) (duplicates int, err error) {
 		return 0, nil
 	}
 	events := tx.byChunk(b.Rows)
+	var kept []uint32
 	for len(events) > 0 {
 		chunk := b.Rows[events[0]] >> 16
 		n := chunkRun(b.Rows, events, chunk)
@@ -121,8 +122,14 @@ func (tx *Tx) Append(list ...*Batch) (duplicates int, err error) {
 				duplicates += n - len(keep)
 			}
 		}
+		if tx.records {
+			kept = append(kept, keep...)
+		}
 		tx.appendTo(d, b, all, keep)
 		events = events[n:]
+	}
+	if len(kept) > 0 {
+		tx.appended = append(tx.appended, Appended{t.info, b, all, kept})
 	}
 	return duplicates, nil
 }

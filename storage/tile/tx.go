@@ -24,6 +24,9 @@ type Tx struct {
 	made    []propInfo // properties created
 	forgets []func()   // of dictionaries, at Commit
 	expired []tileKey  // tiles that lost events to retention
+
+	records  bool
+	appended []Appended
 }
 
 type tileKey struct {

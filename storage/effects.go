@@ -1,0 +1,55 @@
+package storage
+
+import (
+	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/tile"
+)
+
+// Effects is what a prepared change will do to contacts. It may name rows that stay as they are. Housekeeping and changes of
+// the schema are not among them. It aliases the change.
+type Effects struct {
+	Created, Deleted []uint32
+	Written          []Written
+	Appended         []tile.Appended
+	Edited           []Edited
+}
+
+// Written is rows that get values of attributes.
+type Written struct {
+	Rows  []uint32
+	Attrs []schema.AttrID
+}
+
+// Edited is rows that lose events of a type, or whose objects of a type change.
+type Edited struct {
+	Rows  []uint32
+	Event schema.EventID
+}
+
+// RecordEffects says whether Prepared.Effects will be asked of the changes to come.
+func (s *Shard) RecordEffects(on bool) { s.records = on }
+
+// Effects returns what the change will do.
+func (p *Prepared) Effects() *Effects {
+	e := &Effects{Appended: p.tx.Appended()}
+	for i := range p.s.created {
+		e.Created = append(e.Created, p.s.created[i].row)
+	}
+	for _, st := range p.steps {
+		switch st := st.(type) {
+		case *upsertStep:
+			w := Written{Rows: st.rows}
+			for i := range st.cols {
+				w.Attrs = append(w.Attrs, st.cols[i].attr)
+			}
+			e.Written = append(e.Written, w)
+		case *deleteStep:
+			e.Deleted = append(e.Deleted, st.rows...)
+		case removeStep:
+			e.Edited = append(e.Edited, Edited{st.rows, st.event})
+		case *objectsStep:
+			e.Edited = append(e.Edited, Edited{st.touched, st.event})
+		}
+	}
+	return e
+}
