@@ -25,6 +25,8 @@ type Options struct {
 	// for a plain segment's condition that of its text.
 	Sources map[plan.Expr]ast.Expr
 	Tables  Tables // nil: there are none, whatever the schema says
+	// PastRetention lets a window reach back further than events are kept. Time brings a live segment with a fixed window there.
+	PastRetention bool
 }
 
 // Tables finds the rows of the look-ups and lists of a base, as they are at the moment of the statement. It returns
@@ -62,7 +64,8 @@ type binder struct {
 	depth   int
 	steps   int // expressions bound so far, each as often as it was
 
-	tables Tables
+	tables        Tables
+	pastRetention bool
 
 	refs      references
 	rels      relatives
@@ -78,7 +81,7 @@ func newBinder(sch *schema.Schema, opt Options, sc names.Scope) (*binder, error)
 	}
 	sc.Schema = sch
 	return &binder{sch: sch, zone: zone, now: opt.Clock, asked: opt.Clock, clock: opt.Clock, params: opt.Params, scope: scope{Scope: sc},
-		sources: opt.Sources, tables: opt.Tables}, nil
+		sources: opt.Sources, tables: opt.Tables, pastRetention: opt.PastRetention}, nil
 }
 
 // within binds under another scope.

@@ -34,7 +34,7 @@ func (b *binder) eventWindow(w *ast.Window, events []*schema.EventType) (plan.Wi
 // reached is the window over events that a resolved one is.
 func (b *binder) reached(w *ast.Window, r period.Reach, events []*schema.EventType) (plan.Window, error) {
 	for _, ev := range events {
-		if from := b.keptFrom(ev); from != 0 && r.From < from && r.OwnFrom == nil {
+		if from := b.keptFrom(ev); from != 0 && r.From < from && r.OwnFrom == nil && !b.pastRetention {
 			return plan.Window{}, beyondRetention(w, ev)
 		}
 	}
