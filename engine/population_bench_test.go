@@ -97,7 +97,7 @@ func BenchmarkPopulation(b *testing.B) {
 
 func holdAndCount(b *testing.B, pool *engine.Pool, shards []*engine.Shard, q *plan.Query, sch *schema.Schema) uint64 {
 	ctx := context.Background()
-	still, err := engine.Hold(ctx, pool, shards, q, sch)
+	still, err := engine.Hold(ctx, pool, shards, q, sch, nil)
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -21,7 +21,7 @@ type Still struct {
 
 // Hold pins all shards of a base, one directly after the other, and has the pool's workers find what the plan's
 // relatives come to. It must be released.
-func Hold(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema) (*Still, error) {
+func Hold(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema, history population.History) (*Still, error) {
 	s := &Still{}
 	for _, shard := range shards {
 		pin, err := shard.Pin()
@@ -35,7 +35,7 @@ func Hold(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *
 	for i, p := range s.pins {
 		views[i] = p.View()
 	}
-	known, err := population.Resolve(ctx, pool, q, sch, views, answer.DefaultBudget)
+	known, err := population.Resolve(ctx, population.Base{Schema: sch, Views: views, History: history, Pool: pool, Budget: answer.DefaultBudget}, q)
 	if err != nil {
 		s.Release()
 		return nil, err

@@ -92,19 +92,11 @@ func (n *Node) hold(ctx context.Context, q *plan.Query, sch *schema.Schema, inTu
 		}
 		return r, nil
 	}
-	var groups []*dataGroup
-	var shards []*engine.Shard
-	for _, g := range n.groupsOf(sch) {
-		s, err := g.shard(ctx, sch.Base)
-		if err != nil {
-			return nil, err
-		}
-		if s != nil {
-			groups, shards = append(groups, g), append(shards, s)
-		}
+	groups, shards, err := n.allShards(ctx, sch)
+	if err != nil {
+		return nil, err
 	}
-	var err error
-	if r.still, err = engine.Hold(ctx, n.pool, shards, q, sch); err != nil {
+	if r.still, err = engine.Hold(ctx, n.pool, shards, q, sch, nil); err != nil {
 		return nil, gone(err)
 	}
 	r.held = make(map[*dataGroup]*engine.Shard, len(groups))
@@ -112,6 +104,20 @@ func (n *Node) hold(ctx context.Context, q *plan.Query, sch *schema.Schema, inTu
 		r.held[groups[i]] = s
 	}
 	return r, nil
+}
+
+// allShards returns the groups that have a shard of a base, and these shards.
+func (n *Node) allShards(ctx context.Context, sch *schema.Schema) (groups []*dataGroup, shards []*engine.Shard, err error) {
+	for _, g := range n.groupsOf(sch) {
+		s, err := g.shard(ctx, sch.Base)
+		if err != nil {
+			return nil, nil, err
+		}
+		if s != nil {
+			groups, shards = append(groups, g), append(shards, s)
+		}
+	}
+	return groups, shards, nil
 }
 
 // of returns the shard of a group, nil if it has none.

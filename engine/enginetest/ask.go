@@ -51,7 +51,7 @@ func (b *Base) reading(q *plan.Query) (*reading, error) {
 	if len(q.Relatives) == 0 {
 		return &reading{readers: readersOf(b.shards), shards: b.shards, pool: b.pool, end: func() {}}, nil
 	}
-	still, err := engine.Hold(context.Background(), b.pool, b.shards, q, b.schema)
+	still, err := engine.Hold(context.Background(), b.pool, b.shards, q, b.schema, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -239,12 +239,16 @@ func (serial) Each(ctx context.Context, tasks int, run func(ctx context.Context,
 	return nil
 }
 
-func (s *Snapshot) reading(q *plan.Query) (*reading, error) {
+func (s *Snapshot) base() population.Base {
 	views := make([]*storage.View, len(s.pins))
 	for i, p := range s.pins {
 		views[i] = p.View()
 	}
-	known, err := population.Resolve(context.Background(), serial{}, q, s.schema, views, answer.DefaultBudget)
+	return population.Base{Schema: s.schema, Views: views, Pool: serial{}, Budget: answer.DefaultBudget}
+}
+
+func (s *Snapshot) reading(q *plan.Query) (*reading, error) {
+	known, err := population.Resolve(context.Background(), s.base(), q)
 	if err != nil {
 		return nil, err
 	}

@@ -40,7 +40,7 @@ func TestCanceled(t *testing.T) {
 		ctx := &patience{Context: context.Background()}
 		ctx.left.Store(looks)
 		q := &plan.Query{Clock: testClock, Zone: "Europe/Warsaw", Relatives: relatives, Limit: -1}
-		_, err := Resolve(ctx, crew{}, q, w.schema, w.views(), testBudget)
+		_, err := Resolve(ctx, Base{Schema: w.schema, Views: w.views(), Pool: crew{}, Budget: testBudget}, q)
 		if err == nil {
 			if looks < 20 {
 				t.Fatalf("the context was looked at %d times", looks)

@@ -16,15 +16,16 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// run is one call of Resolve.
+// run is one call of Resolve or Summarise.
 type run struct {
-	ctx    context.Context
-	pool   Pool
-	query  *plan.Query
-	schema *schema.Schema
-	views  []*storage.View
-	known  []eval.Known // of each view
-	budget int64
+	ctx     context.Context
+	pool    Pool
+	query   *plan.Query
+	schema  *schema.Schema
+	views   []*storage.View
+	known   []eval.Known // of each view
+	history History
+	budget  int64
 	limits
 	used atomic.Int64
 }

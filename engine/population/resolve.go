@@ -16,30 +16,47 @@ type Pool interface {
 	Each(ctx context.Context, tasks int, run func(ctx context.Context, task int) error) error
 }
 
-// Resolve finds what the relatives of a statement come to over the shards of a base, whose views must stay as they
-// are meanwhile. It returns what is known of them in each shard. Errors are *diag.Error: beyond budget bytes it is
-// a diag.Limit.
-func Resolve(ctx context.Context, pool Pool, q *plan.Query, sch *schema.Schema, views []*storage.View, budget int64) ([]eval.Known, error) {
-	r := &run{
-		ctx: ctx, pool: pool, query: q, schema: sch, views: views, budget: budget,
-		known: make([]eval.Known, len(views)), limits: usual,
-	}
+// Base is the shards of a base in one state, and the means to ask them.
+type Base struct {
+	Schema  *schema.Schema
+	Views   []*storage.View // must stay as they are while they are asked
+	History History         // nil where no transitions are recorded
+	Pool    Pool
+	Budget  int64 // bytes of memory
+}
+
+// Resolve finds what the relatives of a statement come to, and returns what is known of them in each shard. Errors are
+// *diag.Error: beyond the budget it is a diag.Limit.
+func Resolve(ctx context.Context, base Base, q *plan.Query) ([]eval.Known, error) {
+	r := newRun(ctx, base, q)
 	return r.known, r.all()
+}
+
+func newRun(ctx context.Context, base Base, q *plan.Query) *run {
+	return &run{
+		ctx: ctx, pool: base.Pool, query: q, schema: base.Schema, views: base.Views, history: base.History, budget: base.Budget,
+		known: make([]eval.Known, len(base.Views)), limits: usual,
+	}
 }
 
 func (r *run) all() error {
 	for _, x := range r.query.Relatives {
-		took := r.used.Load()
-		kept, err := r.one(x)
-		if err != nil {
-			return answer.Failure(err)
-		}
-		r.used.Store(took)
-		if err := r.take(kept); err != nil {
+		if err := r.resolve(x); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// resolve is one, after which only what is kept counts against the budget.
+func (r *run) resolve(x plan.Relative) error {
+	took := r.used.Load()
+	kept, err := r.one(x)
+	if err != nil {
+		return answer.Failure(err)
+	}
+	r.used.Store(took)
+	return r.take(kept)
 }
 
 // one finds one relative and adds it to what is known. It returns the bytes that it keeps.
@@ -53,8 +70,15 @@ func (r *run) one(x plan.Relative) (int64, error) {
 		return r.overall(x)
 	case *plan.Same:
 		return r.same(x)
+	case *plan.History:
+		rows, err := r.recorded(x)
+		return r.know(rows), err
 	}
-	return 0, diag.New(diag.Internal, diag.Span{}, "this node cannot evaluate %T; are all nodes of one version?", x)
+	return 0, unknown(x)
+}
+
+func unknown(x plan.Relative) error {
+	return diag.New(diag.Internal, diag.Span{}, "this node cannot evaluate %T; are all nodes of one version?", x)
 }
 
 // know adds what one relative came to in each shard, and returns its bytes.

@@ -122,6 +122,7 @@ func (p *printer) lastOf(x *LastOf) {
 }
 
 var overallText = [...]string{"count", "sum", "avg", "min", "max", "percentile", "stddev"}
+var historyText = [...]string{"entered", "left", "stayed"}
 var sameText = [...]string{"any", "none", "all", "count"}
 
 func (p *printer) relative(r Relative) {
@@ -148,6 +149,10 @@ func (p *printer) relative(r Relative) {
 			fmt.Fprintf(p, " %d", r.P)
 		}
 		p.ranked(r.Ranked)
+	case *History:
+		fmt.Fprintf(p, "(%s segment%d", historyText[r.Fn], r.Segment)
+		p.window(Window{From: r.From, To: r.To})
+		p.WriteByte(')')
 	case *Same:
 		fmt.Fprintf(p, "(same-%s attr%d ", sameText[r.Fn], r.Attr.ID)
 		p.expr(r.Cond)

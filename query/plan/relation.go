@@ -78,7 +78,7 @@ type LookupRows interface {
 }
 
 // Relative is what has to be known of many contacts before a statement can be asked of one: *Top, *Ntile,
-// *Overall or *Same. A RelRef stands for it. None holds a RelRef of an index that is not below its own.
+// *Overall, *Same or *History. A RelRef stands for it. None holds a RelRef of an index that is not below its own.
 type Relative interface{ relative() }
 
 // Ranked is a population in order: the contacts for which Among is true and By is not null, by By and then by the

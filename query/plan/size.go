@@ -6,7 +6,7 @@ func (q *Query) Size(most int) int {
 	c := counter{most: most}
 	c.add(q.Where)
 	for _, r := range q.Relatives {
-		c.relative(r)
+		RelativeParts(r, func(part *Expr) { c.add(*part) })
 	}
 	c.add(q.Group...)
 	for _, t := range q.Totals {
@@ -36,18 +36,5 @@ func (c *counter) add(xs ...Expr) {
 		}
 		c.n++
 		Parts(x, func(part *Expr) { c.add(*part) })
-	}
-}
-
-func (c *counter) relative(r Relative) {
-	switch r := r.(type) {
-	case *Top:
-		c.add(r.By, r.Among)
-	case *Ntile:
-		c.add(r.By, r.Among)
-	case *Overall:
-		c.add(r.By, r.Among)
-	case *Same:
-		c.add(r.Cond)
 	}
 }

@@ -51,6 +51,21 @@ func Parts(x Expr, f func(*Expr)) {
 	}
 }
 
+// RelativeParts is Parts of a relative.
+func RelativeParts(r Relative, f func(*Expr)) {
+	v := visitor(f)
+	switch r := r.(type) {
+	case *Top:
+		v.each(&r.By, &r.Among)
+	case *Ntile:
+		v.each(&r.By, &r.Among)
+	case *Overall:
+		v.each(&r.By, &r.Among)
+	case *Same:
+		v.each(&r.Cond)
+	}
+}
+
 // Selections calls f with each selector of x itself and the window in which its events count. An expression that does not
 // ask for events has none.
 func Selections(x Expr, f func(*Selector, *Window)) {

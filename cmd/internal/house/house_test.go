@@ -40,6 +40,7 @@ var floors = [][]string{
 	{"engine/ingest"},
 	{"engine/tabular"},
 	{"engine/tabular/guard", "engine/tabular/workbook"},
+	{"engine/boundary"},
 	{"engine/population"},
 	{"engine/eval", "engine/oracle"},
 	{"engine/answer"},

@@ -1,0 +1,9 @@
+package ast
+
+// ShowHistory is SHOW HISTORY OF SEGMENT name [LIMIT days].
+type ShowHistory struct {
+	Segment Ident
+	Limit   *Literal
+}
+
+func (*ShowHistory) stmt() {}
