@@ -304,9 +304,10 @@ const (
 	ShowObjects
 	ShowLookups
 	ShowWaterfalls
+	ShowTriggers
 )
 
-var showText = [...]string{"BASES", "ATTRIBUTES", "EVENTS", "STORAGE", "SEGMENTS", "QUERIES", "LISTS", "OBJECTS", "LOOKUPS", "WATERFALLS"}
+var showText = [...]string{"BASES", "ATTRIBUTES", "EVENTS", "STORAGE", "SEGMENTS", "QUERIES", "LISTS", "OBJECTS", "LOOKUPS", "WATERFALLS", "TRIGGERS"}
 
 // String returns the kind as it is written.
 func (k ShowKind) String() string { return showText[k] }

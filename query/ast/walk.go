@@ -219,6 +219,10 @@ func moreExpressions(s Stmt) []Expr {
 		out.add(s.AsOf)
 	case *ExplainContact:
 		out.add(s.ID, s.Where, s.AsOf)
+	case *CreateTrigger:
+		out.add(s.URL, s.Secret)
+	case *ControlTrigger:
+		out.add(s.From)
 	case *CreateList:
 		out.add(s.Values...)
 		out.assigns(s.Map)

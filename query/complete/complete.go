@@ -12,6 +12,8 @@ import (
 type Names struct {
 	Schema *schema.Schema
 	Bases  []string
+	// Triggers are those of the base.
+	Triggers []string
 	// Values returns frequent values of a TEXT or SET attribute (event is empty) or of an event's property,
 	// the most frequent first; prefix is what they should begin with, in any case. It may be nil.
 	Values func(event, name, prefix string) []string
@@ -30,6 +32,7 @@ const (
 	KindObject    = "object"
 	KindLookup    = "lookup"
 	KindList      = "list"
+	KindTrigger   = "trigger"
 	KindSnippet   = "snippet"
 )
 

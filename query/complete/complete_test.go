@@ -31,7 +31,7 @@ func shop() Names {
 	}
 	s.Tables = []schema.Table{{ID: 1, Name: "store", Key: "store_id"}, {ID: 2, Name: "eu"}, {ID: 3, Name: "eu", Building: true}}
 	s.Segments = []schema.Segment{{ID: 1, Name: "vip", Text: "age > 30"}, {ID: 2, Name: "my list", Attr: 99}, {ID: 3, Name: "hidden", Attr: 98, Building: true}, {ID: 4, Name: "rfm", Parts: []schema.Part{{Name: "champion"}}}}
-	return Names{Schema: s, Bases: []string{"shop", "my base"}, Values: func(event, name, prefix string) []string {
+	return Names{Schema: s, Triggers: []string{"remind"}, Bases: []string{"shop", "my base"}, Values: func(event, name, prefix string) []string {
 		switch event + "." + name {
 		case ".country":
 			return []string{"PL", "DE", "it's"}
@@ -81,6 +81,10 @@ func TestComplete(t *testing.T) {
 		{"CREATE WATERFALL x AS a: age > 3, b: |", "country · DID"},
 		{"OVERLAP |", `= vip · "my list" · rfm.champion`},
 		{"OVERLAP vip, |", `vip · "my list"`},
+		{"CREATE TRIGGER t ON SEGMENT |", "vip"},
+		{"CREATE TRIGGER t ON SEGMENT vip ENTERED |", "= POST"},
+		{"CREATE TRIGGER t ON SEGMENT vip POST 'u' WITH (fields = (age, |", "country"},
+		{"PAUSE TRIGGER |", "= remind"},
 		{"WATCH |", "= SEGMENT"},
 		{"WATCH SEGMENT |", "vip"},
 		{"DROP LIST |", "= eu"}, {"DROP OBJECT |", "= pet"}, {"RENAME LOOKUP |", "= store"}, {"DESCRIBE WATERFALL |", "= rfm"},

@@ -163,7 +163,7 @@ func (m *machine) baseFrame(s slot) frame {
 		f.role, f.phase, f.cmp = roleValue, pOperand, &ref{kind: schema.KindTimestamp}
 	case slotTable, slotContacts:
 		f.phase = pTable
-	case slotEvent, slotAttribute, slotSegment, slotBase, slotProperty, slotDescribe, slotObject, slotLookup, slotList, slotWaterfall:
+	case slotEvent, slotAttribute, slotSegment, slotBase, slotProperty, slotDescribe, slotObject, slotLookup, slotList, slotWaterfall, slotTrigger:
 		f.phase = pName
 	case slotSegments:
 		f.role, f.phase = roleSegments, pAnyName
@@ -177,7 +177,7 @@ func (m *machine) baseFrame(s slot) frame {
 		f.phase = pText
 	case slotAssign:
 		f.role, f.phase = roleMap, pTarget
-	case slotOptions, slotFileOptions, slotExportOptions:
+	case slotOptions, slotFileOptions, slotExportOptions, slotTriggerOptions:
 		f.phase = pOptionsOpen
 	case slotDuration:
 		f.phase = pDuration

@@ -92,7 +92,7 @@ func (o *offers) clauses() {
 		return
 	}
 	for _, c := range o.shape[o.clause+1:] {
-		if o.clause > 0 && c.words == "REMOVE" {
+		if o.clause > 0 && c.words == "REMOVE" || o.shape[o.clause].words == "ENTERED" && c.words == "LEFT" {
 			continue
 		}
 		if (c.slot == slotFileOptions || c.slot == slotExportOptions) && o.shape[o.clause].slot != slotFile { // no file is named yet
@@ -321,6 +321,9 @@ func (o *offers) names(f *frame) {
 		case slotFileOptions:
 			o.fileOptions(ast.FileOptions)
 			return
+		case slotTriggerOptions:
+			o.fileOptions(ast.TriggerOptions)
+			return
 		case slotExportOptions:
 			o.fileOptions(ast.ExportOptions)
 			return
@@ -383,6 +386,10 @@ func (o *offers) namesOf(s slot) {
 		o.segmentNames()
 	case slotObject, slotLookup, slotList, slotWaterfall:
 		o.things(s)
+	case slotTrigger:
+		for _, t := range o.machine.names.Triggers {
+			o.add(KindTrigger, nameText(t, false), "")
+		}
 	case slotBase:
 		for _, b := range o.machine.names.Bases {
 			o.add(KindBase, nameText(b, false), "")

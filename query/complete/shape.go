@@ -40,6 +40,8 @@ const (
 	slotWaterfall
 	slotSegments
 	slotParts
+	slotTrigger
+	slotTriggerOptions
 )
 
 // clause is a part of a statement: its words and what follows them.
@@ -97,6 +99,10 @@ var shapes = [][]clause{
 	{{"DROP SEGMENT", slotSegment, false}}, {{"DROP ATTRIBUTE", slotAttribute, false}}, {{"DROP EVENT", slotEvent, false}}, {{"DROP BASE", slotBase, false}},
 	{{"RENAME SEGMENT", slotSegment, false}, {"TO", slotNew, true}}, {{"RENAME ATTRIBUTE", slotAttribute, false}, {"TO", slotNew, true}},
 	{{"RENAME EVENT", slotEvent, false}, {"TO", slotNew, true}}, {{"RENAME BASE", slotBase, false}, {"TO", slotNew, true}},
+	append([]clause{{"CREATE TRIGGER", slotNew, false}}, triggerShape...), append([]clause{{"CREATE OR REPLACE TRIGGER", slotTrigger, false}}, triggerShape...),
+	{{"SHOW TRIGGERS", noSlot, false}}, {{"PAUSE TRIGGER", slotTrigger, false}}, {{"DROP TRIGGER", slotTrigger, false}},
+	{{"RESUME TRIGGER", slotTrigger, false}, {"FROM START", noSlot, false}},
+	{{"SHOW PARKED OF TRIGGER", slotTrigger, false}}, {{"RESEND PARKED OF TRIGGER", slotTrigger, false}}, {{"DROP PARKED OF TRIGGER", slotTrigger, false}},
 	{{"USE", slotBase, false}},
 	{{"KILL", slotNumber, false}},
 }
@@ -106,12 +112,17 @@ var selectShape = []clause{
 	{"ORDER BY", slotOrder, false}, {"LIMIT", slotNumber, false}, {"AS OF", slotInstant, false},
 }
 
+// triggerShape is what follows the name of a new trigger.
+var triggerShape = []clause{
+	{"ON SEGMENT", slotSegment, true}, {"ENTERED", noSlot, false}, {"LEFT", noSlot, false}, {"POST", slotID, true}, {"WITH", slotTriggerOptions, false},
+}
+
 // copyShape is what follows COPY (SELECT …).
 var copyShape = []clause{{"COPY", noSlot, false}, {"TO", slotFile, true}, {"WITH", slotExportOptions, false}}
 
 // starts are offered where a statement begins.
 var starts = strings.Split("COUNT,SELECT,DESCRIBE,SHOW,EXPLAIN,EXPLAIN ANALYZE,EXPLAIN ENGLISH,EXPLAIN CONTACT,CREATE SEGMENT,CREATE STATIC SEGMENT,CREATE WATERFALL,CREATE OBJECT,CREATE LOOKUP,CREATE LIST,CREATE ATTRIBUTE,CREATE EVENT,CREATE BASE,UPSERT CONTACT,UPDATE contacts,"+
-	"TRACK,DELETE CONTACT,DELETE FROM,COPY,OVERLAP,UPSERT OBJECT,UPSERT LOOKUP,DELETE OBJECT,ALTER,DROP,RENAME,USE,KILL", ",")
+	"TRACK,DELETE CONTACT,DELETE FROM,COPY,OVERLAP,UPSERT OBJECT,UPSERT LOOKUP,DELETE OBJECT,ALTER,DROP,RENAME,USE,KILL,CREATE TRIGGER,PAUSE TRIGGER,RESUME TRIGGER,RESEND PARKED OF TRIGGER", ",")
 
 // shapeOf returns the shape that words in capitals begin, and how many words of them are its first clause's.
 func shapeOf(words []string) (shape []clause, n int) {

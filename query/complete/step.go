@@ -106,6 +106,8 @@ func (m *machine) push(w word) {
 		in.role, in.phase = roleSegments, pAnyName
 	case f.phase == pFieldsOpen || f.slot == slotFields:
 		in.role, in.phase = roleFields, pNew
+	case f.phase == pOptionValue && f.slot == slotTriggerOptions: // fields = (
+		in.role, in.cmp = roleList, nil
 	case f.phase == pOptionsOpen:
 		in.role, in.phase = roleOptions, pOption
 	case f.phase == pDone && (f.slot == slotObject || f.slot == slotLookup || f.slot == slotEvent || f.slot == slotFile || f.slot == slotID || f.slot == slotInstant || f.slot == slotNew):

@@ -24,6 +24,8 @@ func Stmt(s ast.Stmt) string {
 		return sentence("Deletes the events " + s.From.Name + where(s.Where))
 	case *ast.CreateSegment:
 		return segment(s)
+	case *ast.CreateTrigger:
+		return trigger(s)
 	case *ast.CreateWaterfall:
 		return waterfall(s)
 	case *ast.Overlap:

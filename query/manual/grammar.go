@@ -14,7 +14,7 @@ var conditions string
 // hookNames are the productions that stand for what hooks read, where the name is not the hook's own.
 var hookNames = map[string]string{
 	"cond": "condition", "need": "condition", "key": "value", "file": "text", "limit": "int", "number": "int", "type": "typeName", "order": "orders",
-	"fields": "fields", "ids": "values", "listValues": "values", "group": "groups", "select": "selectStatement",
+	"fields": "fields", "ids": "values", "listValues": "values", "group": "groups", "select": "selectStatement", "url": "value", "replay": "value",
 }
 
 // narrowed are the statements of which the parser's production takes more than the statement may say, so that the
@@ -30,7 +30,7 @@ var narrowed = map[string]string{
 var (
 	production = regexp.MustCompile(`\b([A-Z][A-Za-z]*?)Stmt\b`)
 	hook       = regexp.MustCompile(`\b([a-zA-Z]+?)Hook\b`)
-	nameOf     = regexp.MustCompile(`\b(?:any|base|attribute|event|property|segment|waterfall|object|lookup|list|table)Name\b`)
+	nameOf     = regexp.MustCompile(`\b(?:any|base|attribute|event|property|segment|waterfall|object|lookup|list|table|trigger)Name\b`)
 )
 
 // Grammar returns the language's grammar as EBNF: X? may be left out, X* repeats. The statements are the parser's own

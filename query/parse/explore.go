@@ -18,12 +18,12 @@ type describeStmt struct {
 func (s *describeStmt) node() (ast.Stmt, error) { n := s.What.n; return &n, nil }
 
 type showStmt struct {
-	What string `parser:"'SHOW' @( 'BASES' | 'ATTRIBUTES' | 'EVENTS' | 'STORAGE' | 'QUERIES' | 'LISTS' | 'OBJECTS' | 'LOOKUPS' | 'WATERFALLS' )"`
+	What string `parser:"'SHOW' @( 'BASES' | 'ATTRIBUTES' | 'EVENTS' | 'STORAGE' | 'QUERIES' | 'LISTS' | 'OBJECTS' | 'LOOKUPS' | 'WATERFALLS' | 'TRIGGERS' )"`
 }
 
 var showKinds = map[string]ast.ShowKind{
 	"BASES": ast.ShowBases, "ATTRIBUTES": ast.ShowAttributes, "EVENTS": ast.ShowEvents, "STORAGE": ast.ShowStorage, "QUERIES": ast.ShowQueries,
-	"LISTS": ast.ShowLists, "OBJECTS": ast.ShowObjects, "LOOKUPS": ast.ShowLookups, "WATERFALLS": ast.ShowWaterfalls,
+	"LISTS": ast.ShowLists, "OBJECTS": ast.ShowObjects, "LOOKUPS": ast.ShowLookups, "WATERFALLS": ast.ShowWaterfalls, "TRIGGERS": ast.ShowTriggers,
 }
 
 func (s *showStmt) node() (ast.Stmt, error) {

@@ -154,6 +154,10 @@ type grammar struct {
 	UpsertLookup    *upsertLookupStmt    `parser:"| @@"`
 	DeleteObject    *deleteObjectStmt    `parser:"| @@"`
 	DeleteLookup    *deleteLookupStmt    `parser:"| @@"`
+	CreateTrigger   *createTriggerStmt   `parser:"| @@"`
+	StopTrigger     *stopTriggerStmt     `parser:"| @@"`
+	ResumeTrigger   *resumeTriggerStmt   `parser:"| @@"`
+	Parked          *parkedStmt          `parser:"| @@"`
 	ExplainContact  *explainContactStmt  `parser:"| @@"`
 }
 

@@ -4,7 +4,7 @@ import "github.com/musterdb/muster/query/ast"
 
 // stmt makes a random statement.
 func (g *generator) stmt() ast.Stmt {
-	s := choose(g, g.question, g.question, g.question, g.segments, g.definition, g.change, g.table, g.explored)()
+	s := choose(g, g.question, g.question, g.question, g.segments, g.definition, g.change, g.table, g.explored, g.trigger)()
 	g.note(s)
 	return s
 }
@@ -243,7 +243,7 @@ func (g *generator) table() ast.Stmt {
 func (g *generator) explored() ast.Stmt {
 	switch g.IntN(5) {
 	case 0:
-		return &ast.Show{Kind: ast.ShowKind(g.IntN(10))}
+		return &ast.Show{Kind: ast.ShowKind(g.IntN(11))}
 	case 1:
 		return &ast.Describe{Kind: ast.DescribeKind(g.IntN(9)), Name: *g.name()}
 	case 2:
@@ -254,6 +254,27 @@ func (g *generator) explored() ast.Stmt {
 	s := &ast.ShowContact{ID: g.key()}
 	if g.one(2) {
 		s.Limit = &ast.Literal{Kind: ast.LitInt, Text: "3"}
+	}
+	return s
+}
+
+func (g *generator) trigger() ast.Stmt {
+	switch g.IntN(6) {
+	case 0:
+		return &ast.ShowParked{Trigger: g.ident()}
+	case 1:
+		return &ast.ControlTrigger{Action: ast.TriggerAction(g.IntN(5)), Name: g.ident()}
+	case 2:
+		return &ast.ControlTrigger{Action: ast.ResumeTrigger, Name: g.ident(), Start: true}
+	case 3:
+		return &ast.ControlTrigger{Action: ast.ResumeTrigger, Name: g.ident(), From: g.key()}
+	}
+	s := &ast.CreateTrigger{Name: g.ident(), Replace: g.one(2), Segment: g.ident(), Direction: ast.Direction(g.IntN(3)), URL: g.key()}
+	if g.one(2) {
+		s.Fields, s.Retry = several(g, 1, 3, func() ast.Name { return *g.name() }), g.duration()
+	}
+	if g.one(2) {
+		s.Batch, s.Secret = &ast.Literal{Kind: ast.LitInt, Text: "5"}, g.key()
 	}
 	return s
 }

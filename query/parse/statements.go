@@ -1,5 +1,7 @@
 package parse
 
+import "slices"
+
 // forms are the statements by their first word, or by their first two.
 var forms = map[string]*form{
 	"COUNT": {"COUNT condition [AS OF instant]",
@@ -78,7 +80,15 @@ var forms = map[string]*form{
 		production[copyFromStmt](), map[string]string{"TO": "a file is written by COPY (SELECT …) TO 'file.csv'"}},
 	"COPY (": {"COPY (SELECT …) TO 'file' [WITH (option = value, …)]",
 		[]clause{{words: "COPY"}, {words: "(", need: true}, {words: "TO", need: true}, {words: "WITH ("}}, (*parser).copyToStatement, nil},
-	"SHOW": {"SHOW BASES | ATTRIBUTES | EVENTS | SEGMENTS | WATERFALLS | OBJECTS | LOOKUPS | LISTS | STORAGE | QUERIES | CONTACT 'id'", []clause{{words: "SHOW"}}, production[showStmt](), nil},
+	"SHOW": {"SHOW BASES | ATTRIBUTES | EVENTS | SEGMENTS | WATERFALLS | OBJECTS | LOOKUPS | LISTS | TRIGGERS | STORAGE | QUERIES | CONTACT 'id'", []clause{{words: "SHOW"}}, production[showStmt](), nil},
+
+	"CREATE TRIGGER":    createTriggerForm("CREATE TRIGGER"),
+	"CREATE OR TRIGGER": createTriggerForm("CREATE OR REPLACE TRIGGER"),
+	"PAUSE TRIGGER":     {"PAUSE TRIGGER name", []clause{{words: "PAUSE TRIGGER"}}, production[stopTriggerStmt](), nil},
+	"DROP TRIGGER":      {"DROP TRIGGER name", []clause{{words: "DROP TRIGGER"}}, production[stopTriggerStmt](), nil},
+	"RESUME TRIGGER": {"RESUME TRIGGER name [FROM 'position' | FROM START]", []clause{{words: "RESUME TRIGGER"}, {words: "FROM"}},
+		production[resumeTriggerStmt](), nil},
+	"SHOW PARKED": parkedForm("SHOW"), "RESEND PARKED": parkedForm("RESEND"), "DROP PARKED": parkedForm("DROP"),
 }
 
 // insideCopy is the SELECT in the brackets of COPY (SELECT …) TO, which a bracket ends.
@@ -86,14 +96,16 @@ var insideCopy = &form{shape: forms["COPY ("].shape, clauses: forms["SELECT"].cl
 
 // firstWords are the words that begin a statement, for messages.
 var firstWords = []string{"COUNT", "SELECT", "CREATE", "USE", "ALTER", "DROP", "RENAME", "UPSERT", "UPDATE", "TRACK", "DELETE", "COPY", "OVERLAP",
-	"WATCH", "SHOW", "DESCRIBE", "EXPLAIN", "KILL"}
+	"WATCH", "PAUSE", "RESUME", "RESEND", "SHOW", "DESCRIBE", "EXPLAIN", "KILL"}
 
 // namedKinds are the kinds of things that have names.
 var namedKinds = []string{"BASE", "ATTRIBUTE", "EVENT", "SEGMENT", "WATERFALL", "OBJECT", "LOOKUP", "LIST"}
 
 // secondWords are the words that follow a first word that needs one.
 var secondWords = map[string][]string{
-	"CREATE": namedKinds, "DROP": namedKinds, "RENAME": namedKinds, "ALTER": {"EVENT", "OBJECT", "SEGMENT", "LIST"},
+	"CREATE": append(slices.Clone(namedKinds), "TRIGGER"), "DROP": append(slices.Clone(namedKinds), "TRIGGER", "PARKED"),
+	"PAUSE": {"TRIGGER"}, "RESUME": {"TRIGGER"}, "RESEND": {"PARKED"},
+	"RENAME": namedKinds, "ALTER": {"EVENT", "OBJECT", "SEGMENT", "LIST"},
 	"UPSERT": {"CONTACT", "OBJECT", "LOOKUP"}, "DELETE": {"CONTACT", "OBJECT", "LOOKUP", "FROM"}, "WATCH": {"SEGMENT"},
-	"SHOW": {"BASES", "ATTRIBUTES", "EVENTS", "SEGMENTS", "WATERFALLS", "OBJECTS", "LOOKUPS", "LISTS", "STORAGE", "QUERIES", "CONTACT"},
+	"SHOW": {"BASES", "ATTRIBUTES", "EVENTS", "SEGMENTS", "WATERFALLS", "OBJECTS", "LOOKUPS", "LISTS", "TRIGGERS", "PARKED", "STORAGE", "QUERIES", "CONTACT"},
 }

@@ -75,6 +75,8 @@ func wrongSecond(p *parser, first string, seconds []string) error {
 	switch {
 	case first == "WATCH" && p.nameHere():
 		return f.hint("write WATCH SEGMENT %s", shorten(p.tok.Value, maxShown))
+	case first == "RESEND":
+		return f.hint("write RESEND PARKED OF TRIGGER name; RESUME TRIGGER name FROM 'position' sends again what was delivered")
 	case first == "DELETE" && p.tok.Type == tokText:
 		return f.hint("write DELETE CONTACT %s", shorten(p.tok.Value, maxShown))
 	case first == "DELETE" && wordOf(p.ahead(1)) == lex.Where:

@@ -30,6 +30,7 @@ var optional = map[string]bool{
 	"CreateEvent.Fields": true, "CreateEvent.ID": true, "CreateEvent.Keep": true, "AlterEvent.Add": true, "AlterEvent.Drop": true, "AlterEvent.Retype": true,
 	"Upsert.Set": true, "Track.Time": true, "Track.EventID": true, "Track.Props": true, "CopyFrom.Map": true, "CopyFrom.Options": true, "CopyFrom.RejectsTo": true, "CopyTo.Options": true,
 	"CreateSegment.Map": true, "CreateSegment.Options": true, "CreateSegment.RejectsTo": true,
+	"CreateTrigger.Fields": true, "CreateTrigger.Batch": true, "CreateTrigger.Retry": true, "CreateTrigger.Secret": true, "ControlTrigger.From": true,
 	"CreateList.Map": true, "CreateList.Options": true, "CreateList.RejectsTo": true,
 	"CreateObject.Fields": true, "CreateLookup.Fields": true, "CreateList.Values": true, "CreateList.File": true,
 	"UpsertObject.Set": true, "UpsertLookup.Set": true, "WaterfallPart.Where": true, "Overlap.AsOf": true, "Watch.From": true,

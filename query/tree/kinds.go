@@ -38,6 +38,7 @@ var stmts = []kind{
 	of[ast.DeleteContact]("delete_contact"), of[ast.CopyFrom]("copy_from"), of[ast.CopyTo]("copy_to"), of[ast.Show]("show"),
 	of[ast.CreateObject]("create_object"), of[ast.CreateLookup]("create_lookup"), of[ast.CreateList]("create_list"),
 	of[ast.AlterList]("alter_list"), of[ast.UpsertObject]("upsert_object"), of[ast.DeleteObject]("delete_object"),
+	of[ast.CreateTrigger]("create_trigger"), of[ast.ControlTrigger]("control_trigger"), of[ast.ShowParked]("show_parked"),
 	of[ast.UpsertLookup]("upsert_lookup"), of[ast.DeleteLookup]("delete_lookup"),
 	of[ast.CreateWaterfall]("create_waterfall"), of[ast.Overlap]("overlap"), of[ast.Watch]("watch"),
 }
@@ -70,10 +71,12 @@ var words = map[reflect.Type][]string{
 	reflect.TypeFor[ast.ExplainMode]():  {"plan", "analyze", "english", "json"},
 	reflect.TypeFor[ast.DescribeKind](): {"any", "base", "attribute", "event", "segment", "object", "lookup", "list", "waterfall"},
 	reflect.TypeFor[ast.ObjectKind]():   {"base", "attribute", "event", "segment", "object", "lookup", "list", "waterfall"},
-	reflect.TypeFor[ast.ShowKind]():     {"bases", "attributes", "events", "storage", "segments", "queries", "lists", "objects", "lookups", "waterfalls"},
+	reflect.TypeFor[ast.ShowKind]():     {"bases", "attributes", "events", "storage", "segments", "queries", "lists", "objects", "lookups", "waterfalls", "triggers"},
 	reflect.TypeFor[ast.WindowKind](): {
 		"within", "within_after", "within_before", "within_next", "between_ago", "before_ago", "since", "before", "during", "each_of",
 	},
+	reflect.TypeFor[ast.Direction]():     {"both", "entered", "left"},
+	reflect.TypeFor[ast.TriggerAction](): {"pause", "resume", "drop", "resend_parked", "drop_parked"},
 }
 
 // fieldNames are the names of parts that are not the Go field's own in lower case.

@@ -1,0 +1,65 @@
+package ast
+
+// Direction says which transitions a trigger sends.
+type Direction uint8
+
+// The directions.
+const (
+	BothDirections Direction = iota
+	OnlyEntered
+	OnlyLeft
+)
+
+// String returns the direction as it is written; nothing for both.
+func (d Direction) String() string { return [...]string{"", "ENTERED", "LEFT"}[d] }
+
+// TriggerOptions are the options of CREATE TRIGGER, in lower case.
+var TriggerOptions = []string{"fields", "batch", "retry", "secret"}
+
+// CreateTrigger is CREATE [OR REPLACE] TRIGGER name ON SEGMENT name [ENTERED | LEFT] POST 'url' [WITH (options)].
+type CreateTrigger struct {
+	Name      Ident
+	Replace   bool
+	Segment   Ident
+	Direction Direction
+	URL       Expr // as Secret a text literal or a parameter
+
+	// The options; nil where they are left out.
+	Fields []Name
+	Batch  *Literal
+	Retry  *Literal
+	Secret Expr
+}
+
+// TriggerAction is what a statement does to a trigger that exists.
+type TriggerAction uint8
+
+// The actions.
+const (
+	PauseTrigger TriggerAction = iota
+	ResumeTrigger
+	DropTrigger
+	ResendParked
+	DropParked
+)
+
+// String returns the words before TRIGGER.
+func (a TriggerAction) String() string {
+	return [...]string{"PAUSE", "RESUME", "DROP", "RESEND PARKED OF", "DROP PARKED OF"}[a]
+}
+
+// ControlTrigger is PAUSE | DROP | RESEND PARKED OF | DROP PARKED OF TRIGGER name, or RESUME TRIGGER name
+// [FROM 'position' | FROM START].
+type ControlTrigger struct {
+	Action TriggerAction
+	Name   Ident
+	Start  bool
+	From   Expr // a text literal or a parameter
+}
+
+// ShowParked is SHOW PARKED OF TRIGGER name.
+type ShowParked struct{ Trigger Ident }
+
+func (*CreateTrigger) stmt()  {}
+func (*ControlTrigger) stmt() {}
+func (*ShowParked) stmt()     {}

@@ -1,0 +1,18 @@
+package complete
+
+import "testing"
+
+func TestWithoutSecrets(t *testing.T) {
+	const create = "create trigger t on segment s post "
+	for text, want := range map[string]string{
+		create + "'https://h/token' with (batch = 5, secret = 'it''s'); COUNT a = 'b'": create + "'…' with (batch = 5, secret = '…'); COUNT a = 'b'",
+		create + "$url with (secret = 'cut off":                                        create + "$url with (secret = '…'",
+		create + `$url with (secret = "whsec_a+b/c=")`:                                 create + `$url with (secret = "whsec_…")`,
+		"CREATE TRIGER t WITH (secret = 'whsec_abc')":                                  "CREATE TRIGER t WITH (secret = 'whsec_…')",
+		"RESUME TRIGGER t FROM 'abc'; COUNT post = 'x'":                                "RESUME TRIGGER t FROM 'abc'; COUNT post = 'x'",
+	} {
+		if got := WithoutSecrets(text); got != want {
+			t.Errorf("%s\n  is %s\nwant %s", text, got, want)
+		}
+	}
+}

@@ -1,0 +1,171 @@
+package parse
+
+import (
+	"strings"
+
+	"github.com/alecthomas/participle/v2/lexer"
+
+	"github.com/musterdb/muster/query/ast"
+)
+
+// The statements about triggers.
+
+type triggerName struct{ ast.Ident }
+
+func (n *triggerName) Parse(t *lexer.PeekingLexer) error {
+	return named(t, &n.Ident, "the name of a trigger")
+}
+
+type createTriggerStmt struct {
+	Replace bool               `parser:"'CREATE' ( @'OR' 'REPLACE' )?"`
+	Name    triggerName        `parser:"'TRIGGER' @@"`
+	Segment segmentName        `parser:"'ON' 'SEGMENT' @@"`
+	Only    string             `parser:"@( 'ENTERED' | 'LEFT' )?"`
+	URL     urlHook            `parser:"'POST' @@"`
+	Options triggerOptionsHook `parser:"( 'WITH' '(' @@ ')' )?"`
+}
+
+var directions = map[string]ast.Direction{"ENTERED": ast.OnlyEntered, "LEFT": ast.OnlyLeft}
+
+func (s *createTriggerStmt) node() (ast.Stmt, error) {
+	n := s.Options.n
+	n.Name, n.Replace, n.Segment, n.URL = s.Name.Ident, s.Replace, s.Segment.Ident, s.URL.X
+	n.Direction = directions[strings.ToUpper(s.Only)]
+	return &n, nil
+}
+
+// createTriggerForm returns the form of the statement that begins with the words.
+func createTriggerForm(words string) *form {
+	const both = "without ENTERED and LEFT a trigger sends both"
+	return &form{
+		"CREATE [OR REPLACE] TRIGGER name ON SEGMENT name [ENTERED | LEFT] POST 'url' [WITH (fields = (attribute, …), batch = 100, retry = 1h, secret = 'whsec_…')]",
+		[]clause{{words: words}, {words: "ON SEGMENT", need: true, joins: "ENTERED"}, {words: "LEFT"}, {words: "ENTERED", silent: true}, {words: "POST", need: true}, {words: "WITH ("}},
+		production[createTriggerStmt](), map[string]string{"OR": both, "AND": both},
+	}
+}
+
+type stopTriggerStmt struct {
+	Pause bool        `parser:"( @'PAUSE' | 'DROP' )"`
+	Name  triggerName `parser:"'TRIGGER' @@"`
+}
+
+func (s *stopTriggerStmt) node() (ast.Stmt, error) {
+	if s.Pause {
+		return &ast.ControlTrigger{Action: ast.PauseTrigger, Name: s.Name.Ident}, nil
+	}
+	return &ast.ControlTrigger{Action: ast.DropTrigger, Name: s.Name.Ident}, nil
+}
+
+type resumeTriggerStmt struct {
+	Name  triggerName `parser:"'RESUME' 'TRIGGER' @@"`
+	Start bool        `parser:"( 'FROM' ( @'START'"`
+	From  replayHook  `parser:"| @@ ) )?"`
+}
+
+func (s *resumeTriggerStmt) node() (ast.Stmt, error) {
+	return &ast.ControlTrigger{Action: ast.ResumeTrigger, Name: s.Name.Ident, Start: s.Start, From: s.From.X}, nil
+}
+
+type parkedStmt struct {
+	Verb string      `parser:"@( 'SHOW' | 'RESEND' | 'DROP' )"`
+	Name triggerName `parser:"'PARKED' 'OF' 'TRIGGER' @@"`
+}
+
+func (s *parkedStmt) node() (ast.Stmt, error) {
+	switch strings.ToUpper(s.Verb) {
+	case "SHOW":
+		return &ast.ShowParked{Trigger: s.Name.Ident}, nil
+	case "RESEND":
+		return &ast.ControlTrigger{Action: ast.ResendParked, Name: s.Name.Ident}, nil
+	}
+	return &ast.ControlTrigger{Action: ast.DropParked, Name: s.Name.Ident}, nil
+}
+
+func parkedForm(verb string) *form {
+	words := verb + " PARKED OF TRIGGER"
+	return &form{words + " name", []clause{{words: words}}, production[parkedStmt](), nil}
+}
+
+// urlHook is where a trigger posts.
+type urlHook struct{ X ast.Expr }
+
+func (h *urlHook) Parse(toks *lexer.PeekingLexer) error {
+	return read(toks, &h.X, func(p *parser) (ast.Expr, error) {
+		return p.textOrParameter("a URL in single quotes", "write POST 'https://example.com/hook'")
+	})
+}
+
+// replayHook is the position from which a trigger goes on.
+type replayHook struct{ X ast.Expr }
+
+func (h *replayHook) Parse(toks *lexer.PeekingLexer) error {
+	return read(toks, &h.X, func(p *parser) (ast.Expr, error) {
+		return p.textOrParameter("'position' or START after FROM", "SHOW TRIGGERS and WATCH answer positions")
+	})
+}
+
+// textOrParameter does not name what it finds instead, which may be a secret.
+func (p *parser) textOrParameter(what, hint string) (ast.Expr, error) {
+	if p.tok.Type != tokText && p.tok.Type != tokParam {
+		return nil, syntax(spanOf(p.tok), "expected %s", what).hint("%s", hint)
+	}
+	return p.factor()
+}
+
+// triggerOptionsHook is the WITH list of CREATE TRIGGER.
+type triggerOptionsHook struct{ n ast.CreateTrigger }
+
+func (h *triggerOptionsHook) Parse(toks *lexer.PeekingLexer) error {
+	return read(toks, &h.n, (*parser).triggerOptions)
+}
+
+func (p *parser) triggerOptions() (n ast.CreateTrigger, err error) {
+	seen := map[string]bool{}
+	for {
+		option := strings.ToLower(p.tok.Value)
+		if p.tok.Type != tokIdent || !contains(ast.TriggerOptions, option) {
+			return n, p.expected("an option: " + oneOf(ast.TriggerOptions)).suggest(ast.TriggerOptions...)
+		}
+		if seen[option] {
+			return n, syntax(spanOf(p.tok), "the option %s is given twice", option).hint("leave one out")
+		}
+		seen[option] = true
+		p.advance()
+		if err = p.needPunct("=", " after the option's name"); err != nil {
+			return n, err
+		}
+		switch option {
+		case "fields":
+			n.Fields, err = p.triggerFields()
+		case "batch":
+			n.Batch, err = p.whole("the number of transitions in a request")
+		case "retry":
+			n.Retry, err = p.duration("a duration such as 1h")
+		case "secret":
+			n.Secret, err = p.textOrParameter("the secret in single quotes", "write secret = 'whsec_…'")
+		}
+		if err != nil || !p.takePunct(",") {
+			return n, err
+		}
+	}
+}
+
+// triggerFields reads "(" name { "," name } ")"; names may have points.
+func (p *parser) triggerFields() ([]ast.Name, error) {
+	if !p.punct("(") {
+		return nil, p.expected("attributes in brackets").hint("write fields = (email, country)")
+	}
+	open := spanOf(p.advance())
+	fields, err := listOf(func(p *parser) (ast.Name, error) {
+		first, err := p.ident("the name of an attribute")
+		if err != nil {
+			return ast.Name{}, err
+		}
+		rest, err := p.suffixes()
+		return ast.Name{Parts: append([]ast.Ident{first}, rest...)}, err
+	})(p)
+	if err != nil {
+		return nil, err
+	}
+	return fields, p.close(")", open)
+}

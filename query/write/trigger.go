@@ -1,0 +1,130 @@
+package write
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/names"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Defaults and limits of a trigger's options.
+const (
+	defaultBatch     = 100
+	maxBatch         = 1000
+	defaultRetry     = calendar.Hour
+	maxRetry         = 30 * calendar.Day
+	maxTriggerFields = 100
+)
+
+// Trigger is CREATE TRIGGER, bound. Whether URL and Secret are well formed is not checked here.
+type Trigger struct {
+	Segment schema.SegmentID
+	URL     string
+	Secret  string
+	Fields  []string // names of attributes
+	Batch   int
+	Retry   int64 // ms
+}
+
+// CreateTrigger binds CREATE TRIGGER.
+func CreateTrigger(s *ast.CreateTrigger, sch *schema.Schema, opt bind.Options) (*Trigger, error) {
+	if err := checkName(s.Name.At, "a trigger", s.Name.Name, nil); err != nil {
+		return nil, err
+	}
+	seg, err := segmentNamed(s.Segment, sch)
+	if err != nil {
+		return nil, err
+	}
+	if !seg.Live() {
+		return nil, diag.New(diag.Invalid, s.Segment.At, "%s is not a live segment, so it has no transitions to send", phrase.Name(seg.Name)).
+			WithHint("make it one with CREATE OR REPLACE LIVE SEGMENT %s AS …", phrase.Name(seg.Name))
+	}
+	t := &Trigger{Segment: seg.ID}
+	if t.URL, err = textOf(s, s.URL, "the URL", opt); err != nil {
+		return nil, err
+	}
+	if t.Secret, err = textOf(s, s.Secret, "the secret", opt); err != nil {
+		return nil, err
+	}
+	if t.Fields, err = triggerFields(s.Fields, sch); err != nil {
+		return nil, err
+	}
+	if t.Batch, err = triggerBatch(s.Batch); err != nil {
+		return nil, err
+	}
+	t.Retry, err = triggerRetry(s.Retry)
+	return t, err
+}
+
+// ResumePosition returns the position of RESUME TRIGGER … FROM, empty if there is none.
+func ResumePosition(s *ast.ControlTrigger, opt bind.Options) (string, error) {
+	return textOf(s, s.From, "a position", opt)
+}
+
+// textOf binds a text or a parameter of a statement; nil is the empty text.
+func textOf(s ast.Stmt, x ast.Expr, what string, opt bind.Options) (string, error) {
+	if err := bind.CheckParameters(s, opt.Params); err != nil || x == nil {
+		return "", err
+	}
+	b, err := constants(&schema.Schema{}, opt)
+	if err != nil {
+		return "", err
+	}
+	o, err := b.Operand(x)
+	if err != nil {
+		return "", err
+	}
+	c, ok := plan.AsConst(o.E)
+	if !ok || c.Value.Kind != schema.KindText {
+		return "", diag.New(diag.Type, x.Span(), "%s is text; %s", what, o.Describe())
+	}
+	return c.Value.S, nil
+}
+
+func triggerFields(fields []ast.Name, sch *schema.Schema) (out []string, err error) {
+	if len(fields) > maxTriggerFields {
+		return nil, diag.New(diag.Limit, fields[maxTriggerFields].Span(), "a trigger sends at most %d attributes", maxTriggerFields).
+			WithHint("the receiver can ask for the others by the contact's id")
+	}
+	for i := range fields {
+		name := ast.Dotted(fields[i].Parts)
+		if _, ok := sch.Attr(name); !ok {
+			return nil, names.UnknownAttribute(sch, &fields[i])
+		}
+		if slices.Contains(out, name) {
+			return nil, diag.New(diag.Invalid, fields[i].Span(), "%s is named twice", phrase.Name(name)).WithHint("leave one out")
+		}
+		out = append(out, name)
+	}
+	return out, nil
+}
+
+func triggerBatch(l *ast.Literal) (int, error) {
+	if l == nil {
+		return defaultBatch, nil
+	}
+	n, err := strconv.Atoi(l.Text)
+	if err != nil || n < 1 || n > maxBatch {
+		return 0, diag.New(diag.Limit, l.At, "a batch has 1 to %d transitions", maxBatch).WithHint("without the option it has up to %d", defaultBatch)
+	}
+	return n, nil
+}
+
+func triggerRetry(l *ast.Literal) (int64, error) {
+	if l == nil {
+		return defaultRetry, nil
+	}
+	d, err := calendar.ParseDuration(l.Text)
+	if err != nil || d.Months != 0 || d.MS > maxRetry {
+		return 0, diag.New(diag.Limit, l.At, "a batch is retried for at most %s", calendar.FormatDuration(maxRetry)).
+			WithHint("what fails for longer is parked, and can be sent again")
+	}
+	return d.MS, nil
+}
