@@ -248,20 +248,6 @@ func (c *compiler) column(x plan.Expr) (ref, bool) {
 	return ref{}, false
 }
 
-// pseudo says whether x is the pseudo-property with that id.
-func pseudo(x plan.Expr, id schema.PropID) bool {
-	p, ok := x.(*plan.Prop)
-	if !ok || len(p.ByEvent) == 0 {
-		return false
-	}
-	for _, got := range p.ByEvent {
-		if got != id {
-			return false
-		}
-	}
-	return true
-}
-
 // constant evaluates x if it depends on no row.
 func (c *compiler) constant(x plan.Expr) (scalar.Value, bool) {
 	if k, ok := x.(*plan.Const); ok {
@@ -330,15 +316,15 @@ func (c *compiler) compareColumn(op plan.CmpOp, x plan.Expr, v scalar.Value, neg
 	}
 	turned := op == plan.Ne
 	switch {
-	case isID(x) && v.Kind == schema.KindText && (op == plan.Eq || turned):
+	case plan.IsContactID(x) && v.Kind == schema.KindText && (op == plan.Eq || turned):
 		return c.ids([]string{v.S}, turned), nil
-	case pseudo(x, schema.PropContact) && v.Kind == schema.KindText && (op == plan.Eq || turned):
+	case plan.IsPseudo(x, schema.PropContact) && v.Kind == schema.KindText && (op == plan.Eq || turned):
 		return c.gather(c.ids([]string{v.S}, turned)), nil
-	case pseudo(x, schema.PropTime) && v.Kind == schema.KindTimestamp:
+	case plan.IsPseudo(x, schema.PropTime) && v.Kind == schema.KindTimestamp:
 		return &timeLeaf{scan.IntSpan(op, exact.FromInt(v.I), 0), turned}, nil
 	case isRelative(x):
 		return c.compareRelative(op, x, v), nil
-	case pseudo(x, schema.PropEventID) && v.Kind == schema.KindKey && (op == plan.Eq || turned):
+	case plan.IsPseudo(x, schema.PropEventID) && v.Kind == schema.KindKey && (op == plan.Eq || turned):
 		return &eventIDLeaf{uint64(v.I), turned}, nil
 	}
 	r, ok := c.column(x)
@@ -366,11 +352,6 @@ func number(v scalar.Value) exact.Number {
 	return exact.FromInt(v.I)
 }
 
-func isID(x plan.Expr) bool {
-	a, ok := x.(*plan.Attr)
-	return ok && a.ID == schema.AttrIDOf
-}
-
 func (c *compiler) ids(ids []string, neg bool) node {
 	c.own = true
 	return &idNode{rows: c.view.LookupAll(ids), neg: neg}
@@ -396,13 +377,13 @@ func (c *compiler) in(x *plan.In, neg bool) (node, error) {
 	if len(x.Values) == 0 {
 		return constNode(neg && !x.HasNull), nil // nothing is in an empty list, not even null
 	}
-	if isID(x.X) {
+	if plan.IsContactID(x.X) {
 		return c.inIDs(x, neg), nil
 	}
 	if isRelative(x.X) {
 		return c.inRelative(x, neg), nil
 	}
-	if pseudo(x.X, schema.PropContact) {
+	if plan.IsPseudo(x.X, schema.PropContact) {
 		if inner := c.inIDs(x, neg); inner != nil {
 			return c.gather(inner), nil
 		}
@@ -466,7 +447,7 @@ func inInts(r ref, values []schema.Value, neg bool) node {
 }
 
 func (c *compiler) isNull(x *plan.IsNull, neg bool) node {
-	if isID(x.X) || pseudo(x.X, schema.PropTime) || pseudo(x.X, schema.PropContact) {
+	if plan.IsContactID(x.X) || plan.IsPseudo(x.X, schema.PropTime) || plan.IsPseudo(x.X, schema.PropContact) {
 		return constNode(neg)
 	}
 	if r, ok := c.column(x.X); ok {

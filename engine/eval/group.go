@@ -88,7 +88,7 @@ func (g *grouping) slow(q *plan.Query) bool {
 }
 
 func (c *compiler) rowExpr(x plan.Expr, from schema.EventID) (rowExpr, error) {
-	r := rowExpr{typ: x.Type(), time: from != 0 && pseudo(x, schema.PropTime)}
+	r := rowExpr{typ: x.Type(), time: from != 0 && plan.IsPseudo(x, schema.PropTime)}
 	if col, ok := c.column(x); ok && (col.props == nil) == (from == 0) && col.typ == r.typ.Type {
 		r.own = &col
 	}

@@ -45,12 +45,12 @@ func finestUnit(x, col plan.Expr) (unit calendar.Unit, ok bool) {
 	var walk func(plan.Expr)
 	walk = func(x plan.Expr) {
 		if call, is := x.(*plan.Call); is {
-			if u, is := unitOf(call); is && sameColumn(call.Args[len(call.Args)-1], col) {
+			if u, is := unitOf(call); is && plan.SameColumn(call.Args[len(call.Args)-1], col) {
 				unit = min(unit, u)
 				return
 			}
 		}
-		if sameColumn(x, col) {
+		if plan.SameColumn(x, col) {
 			ok = false
 			return
 		}

@@ -51,7 +51,7 @@ func (c *compiler) coder(x plan.Expr, r *rowExpr, from *Program) *coder {
 		yes := c.member(m, from.scope(), false)
 		return &coder{expr: r.expr, typ: r.typ, codes: 2, cond: &condCoder{yes: yes, member: m}}
 	}
-	k := &coder{expr: r.expr, typ: r.typ, time: pseudo(col, schema.PropTime)}
+	k := &coder{expr: r.expr, typ: r.typ, time: plan.IsPseudo(col, schema.PropTime)}
 	if !k.time {
 		if k.col, ok = c.column(col); !ok {
 			return nil
@@ -60,7 +60,7 @@ func (c *compiler) coder(x plan.Expr, r *rowExpr, from *Program) *coder {
 			return nil
 		}
 		k.contact = from.query.From != 0 && k.col.props == nil
-		if sameColumn(x, col) && k.col.typ == r.typ.Type {
+		if plan.SameColumn(x, col) && k.col.typ == r.typ.Type {
 			k.expr = nil
 		}
 	}
@@ -89,12 +89,12 @@ func onlyColumn(x plan.Expr) (plan.Expr, bool) {
 	var found plan.Expr
 	one := true
 	eachColumn(x, func(col plan.Expr) {
-		if found != nil && !sameColumn(found, col) {
+		if found != nil && !plan.SameColumn(found, col) {
 			one = false
 		}
 		found = col
 	})
-	return found, one && found != nil && !isID(found)
+	return found, one && found != nil && !plan.IsContactID(found)
 }
 
 // eachColumn calls f with what an expression reads of a row: an attribute or property, or a static segment.
@@ -111,29 +111,6 @@ func eachColumn(x plan.Expr, f func(plan.Expr)) {
 	for _, y := range operands(x) {
 		eachColumn(y, f)
 	}
-}
-
-func sameColumn(x, y plan.Expr) bool {
-	switch x := x.(type) {
-	case *plan.Attr:
-		y, ok := y.(*plan.Attr)
-		return ok && x.ID == y.ID
-	case *plan.Member:
-		y, ok := y.(*plan.Member)
-		return ok && *x == *y
-	case *plan.Prop:
-		y, ok := y.(*plan.Prop)
-		if !ok || len(x.ByEvent) != len(y.ByEvent) {
-			return false
-		}
-		for e, p := range x.ByEvent {
-			if y.ByEvent[e] != p {
-				return false
-			}
-		}
-		return true
-	}
-	return false
 }
 
 // eachChunk calls f with the chunks of the coder's column that the program reads, until f says false.

@@ -8,34 +8,35 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/musterdb/muster/engine/eval/evaltest"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
 )
 
 // byConditions groups by conditions, those that are never unknown and others, or by sets of rows.
-func (p planner) byConditions(from schema.EventID) *plan.Query {
-	q := p.groupedOver(from)
-	leaf := p.contactLeaf
+func byConditions(p evaltest.Planner, from schema.EventID) *plan.Query {
+	q := groupedOver(p, from)
+	leaf := p.ContactLeaf
 	if from != 0 {
-		leaf = p.eventLeaf
+		leaf = p.EventLeaf
 	}
-	if p.rng.IntN(2) == 0 {
+	if p.Rand.IntN(2) == 0 {
 		q.Group = nil
 	} else {
 		q.Group = q.Group[:min(1, len(q.Group))]
 	}
-	for range 1 + p.rng.IntN(12) {
-		x := p.condition(1, leaf)
-		if p.rng.IntN(4) > 0 {
-			x = &plan.IsTrue{X: p.condition(1, p.contactLeaf)}
+	for range 1 + p.Rand.IntN(12) {
+		x := p.Condition(1, leaf)
+		if p.Rand.IntN(4) > 0 {
+			x = &plan.IsTrue{X: p.Condition(1, p.ContactLeaf)}
 		}
 		q.Group = append(q.Group, x)
 	}
-	if p.rng.IntN(2) == 0 {
-		sets := &plan.InSets{First: p.rng.IntN(2) == 0}
+	if p.Rand.IntN(2) == 0 {
+		sets := &plan.InSets{First: p.Rand.IntN(2) == 0}
 		sets.Conds = append(sets.Conds, q.Group[1:]...)
-		q.Group = append(q.Group[:p.rng.IntN(2):1], sets)
+		q.Group = append(q.Group[:p.Rand.IntN(2):1], sets)
 	}
 	q.Items = nil
 	for i, x := range q.Group {
@@ -53,11 +54,11 @@ func (p planner) byConditions(from schema.EventID) *plan.Query {
 func TestConditionTerms(t *testing.T) {
 	for _, n := range []int{0, 1, 63, 64, 65, 1023, 1025} {
 		t.Run(strconv.Itoa(n), func(t *testing.T) {
-			rng := seedOf(t)
-			_, s := newModel(t, rng, n)
-			p := planner{rng}
+			rng := evaltest.Rand(t)
+			_, s := evaltest.NewModel(t, rng, n)
+			p := evaltest.Planner{Rand: rng}
 			for i := range 60 {
-				q := p.byConditions([]schema.EventID{0, eBuy}[i%2])
+				q := byConditions(p, []schema.EventID{0, evaltest.EventBuy}[i%2])
 				fast, slow := groupedBy(t, q, &s.View, false), groupedBy(t, q, &s.View, true)
 				if !slices.Equal(fast, slow) {
 					t.Fatalf("groups differ of\n%s\ngot  %d %.1000q\nwant %d %.1000q", q, len(fast), fast, len(slow), slow)
@@ -69,15 +70,15 @@ func TestConditionTerms(t *testing.T) {
 
 // TestInSets holds the number of rows of each set against a COUNT of its condition.
 func TestInSets(t *testing.T) {
-	rng := seedOf(t)
-	_, s := newModel(t, rng, 1500)
-	p := planner{rng}
+	rng := evaltest.Rand(t)
+	_, s := evaltest.NewModel(t, rng, 1500)
+	p := evaltest.Planner{Rand: rng}
 	for range 30 {
 		sets := &plan.InSets{First: rng.IntN(2) == 0}
 		for range 1 + rng.IntN(20) {
-			sets.Conds = append(sets.Conds, &plan.IsTrue{X: p.condition(1, p.contactLeaf)})
+			sets.Conds = append(sets.Conds, &plan.IsTrue{X: p.Condition(1, p.ContactLeaf)})
 		}
-		where := p.condition(1, p.contactLeaf)
+		where := p.Condition(1, p.ContactLeaf)
 		var want []string
 		for i, x := range sets.Conds {
 			terms := []plan.Expr{where, x}
@@ -89,7 +90,7 @@ func TestInSets(t *testing.T) {
 			want = append(want, fmt.Sprint(i+1, " ", rowsWhere(t, &s.View, &plan.And{Terms: terms})))
 		}
 		q := &plan.Query{
-			Clock: testClock, Zone: "Europe/Warsaw", Where: where, Grouped: true, Group: []plan.Expr{sets}, Limit: -1, Visible: 2,
+			Clock: evaltest.Clock, Zone: "Europe/Warsaw", Where: where, Grouped: true, Group: []plan.Expr{sets}, Limit: -1, Visible: 2,
 			Totals: []plan.Total{{Fn: plan.TotalRows, T: plan.Of(schema.KindInt)}},
 			Items: []plan.Item{
 				{Name: "set", X: &plan.GroupRef{T: sets.Type()}}, {Name: "n", X: &plan.TotalRef{T: plan.Of(schema.KindInt)}},
@@ -111,7 +112,7 @@ func TestInSets(t *testing.T) {
 
 func rowsWhere(t *testing.T, v *storage.View, where plan.Expr) uint64 {
 	t.Helper()
-	p, err := Compile(countOf(where), v.Schema(), v)
+	p, err := Compile(evaltest.CountOf(where), v.Schema(), v)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,9 +125,9 @@ func rowsWhere(t *testing.T, v *storage.View, where plan.Expr) uint64 {
 
 // TestSetsTwice refuses what the engine cannot count.
 func TestSetsTwice(t *testing.T) {
-	_, s := newModel(t, rand.New(rand.NewPCG(1, 1)), 10)
-	sets := &plan.InSets{Conds: []plan.Expr{attr(aBool)}}
-	q := &plan.Query{Clock: testClock, Zone: "Europe/Warsaw", Grouped: true, Group: []plan.Expr{sets, sets}, Limit: -1}
+	_, s := evaltest.NewModel(t, rand.New(rand.NewPCG(1, 1)), 10)
+	sets := &plan.InSets{Conds: []plan.Expr{evaltest.Attr(evaltest.AttrBool)}}
+	q := &plan.Query{Clock: evaltest.Clock, Zone: "Europe/Warsaw", Grouped: true, Group: []plan.Expr{sets, sets}, Limit: -1}
 	if _, err := Compile(q, s.Schema(), &s.View); err == nil {
 		t.Fatal("two terms of sets were compiled")
 	}
@@ -136,10 +137,10 @@ func TestSetsTwice(t *testing.T) {
 // would else be too many combinations to be counted but row by row.
 func TestConditionsAreBits(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
-	_, s := newModel(t, rng, 5000)
-	q := &plan.Query{Clock: testClock, Zone: "Europe/Warsaw", Grouped: true, Limit: -1}
+	_, s := evaltest.NewModel(t, rng, 5000)
+	q := &plan.Query{Clock: evaltest.Clock, Zone: "Europe/Warsaw", Grouped: true, Limit: -1}
 	for i := range 8 {
-		above := &plan.Cmp{Op: plan.Gt, X: attr(aSmall), Y: plan.IntConst(schema.KindInt, int64(i))}
+		above := &plan.Cmp{Op: plan.Gt, X: evaltest.Attr(evaltest.AttrSmall), Y: plan.IntConst(schema.KindInt, int64(i))}
 		q.Group = append(q.Group, &plan.IsTrue{X: above})
 	}
 	p, err := Compile(q, s.Schema(), &s.View)

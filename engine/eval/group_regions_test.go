@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/musterdb/muster/engine/eval/evaltest"
 	"github.com/musterdb/muster/engine/group"
 	"github.com/musterdb/muster/storage/kernel"
 )
@@ -12,7 +13,7 @@ import (
 // TestCountRegions holds the counts against those of each row's code, with all rows and with some, and where
 // conditions exclude each other.
 func TestCountRegions(t *testing.T) {
-	rng := seedOf(t)
+	rng := evaltest.Rand(t)
 	w := &Worker{scratch: &scratch{}}
 	for _, n := range []int{0, 1, 63, 64, 65, 1023, 1024, 1025, 65535, 65536} {
 		for conditions := 1; conditions <= maxRegions; conditions++ {

@@ -12,6 +12,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/engine/answer"
+	"github.com/musterdb/muster/engine/eval/evaltest"
 	"github.com/musterdb/muster/engine/exact"
 	"github.com/musterdb/muster/engine/group"
 	"github.com/musterdb/muster/engine/scalar"
@@ -34,11 +35,11 @@ func (g *modelGroup) Group(i int) scalar.Value { return g.values[i] }
 func (g *modelGroup) Total(i int) scalar.Value { return g.totals[i] }
 
 // groupsOf returns the model's answer to a grouped statement.
-func groupsOf(t testing.TB, q *plan.Query, models []*model) []string {
+func groupsOf(t testing.TB, q *plan.Query, models []*evaltest.Model) []string {
 	t.Helper()
 	var groups []*modelGroup
 	for _, m := range models {
-		for _, r := range m.rowsOf(t, q) {
+		for _, r := range rowsOf(m, t, q) {
 			groups = addToGroup(t, q, groups, m, r)
 		}
 	}
@@ -47,7 +48,7 @@ func groupsOf(t testing.TB, q *plan.Query, models []*model) []string {
 	}
 	var kept []*modelGroup
 	for _, g := range groups {
-		if g.finish(t, q, models[0].env) {
+		if g.finish(t, q, models[0].Env) {
 			kept = append(kept, g)
 		}
 	}
@@ -61,37 +62,37 @@ func groupsOf(t testing.TB, q *plan.Query, models []*model) []string {
 	out := []string{}
 	for i, g := range kept {
 		if q.Limit < 0 || int64(i) < q.Limit {
-			out = append(out, cellsText(g.cells[:q.Visible]))
+			out = append(out, evaltest.CellsText(g.cells[:q.Visible]))
 		}
 	}
 	return out
 }
 
 // rowsOf returns the contacts or events that satisfy a statement's condition.
-func (m *model) rowsOf(t testing.TB, q *plan.Query) []modelRow {
+func rowsOf(m *evaltest.Model, t testing.TB, q *plan.Query) []evaltest.ModelRow {
 	t.Helper()
 	where := q.Where
 	if where == nil {
-		where = konst(answer.TrueValue.Value)
+		where = evaltest.Const(answer.TrueValue.Value)
 	}
-	cond, err := scalar.Compile(where, m.env)
+	cond, err := scalar.Compile(where, m.Env)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var out []modelRow
-	add := func(r modelRow) {
+	var out []evaltest.ModelRow
+	add := func(r evaltest.ModelRow) {
 		if truth, err := cond.Test(r); err == nil && truth == scalar.True {
 			out = append(out, r)
 		}
 	}
-	for _, c := range m.contacts {
+	for _, c := range m.Contacts {
 		if q.From == 0 {
-			add(modelRow{m: m, c: c})
+			add(evaltest.ModelRow{Model: m, Contact: c})
 			continue
 		}
-		for i := range c.events {
-			if e := &c.events[i]; e.typ == q.From && e.time <= q.Clock && e.time >= q.KeepFrom {
-				add(modelRow{m: m, c: c, e: e})
+		for i := range c.Events {
+			if e := &c.Events[i]; e.Type == q.From && e.Time <= q.Clock && e.Time >= q.KeepFrom {
+				add(evaltest.ModelRow{Model: m, Contact: c, Event: e})
 			}
 		}
 	}
@@ -111,10 +112,10 @@ func modelValue(t testing.TB, x plan.Expr, env scalar.Env, r scalar.Row) scalar.
 	return v
 }
 
-func addToGroup(t testing.TB, q *plan.Query, groups []*modelGroup, m *model, r modelRow) []*modelGroup {
+func addToGroup(t testing.TB, q *plan.Query, groups []*modelGroup, m *evaltest.Model, r evaltest.ModelRow) []*modelGroup {
 	values := make([]scalar.Value, len(q.Group))
 	for i, x := range q.Group {
-		values[i] = modelValue(t, x, m.env, r)
+		values[i] = modelValue(t, x, m.Env, r)
 	}
 	k := slices.IndexFunc(groups, func(g *modelGroup) bool {
 		return slices.CompareFunc(g.values, values, answer.CompareCells) == 0
@@ -127,7 +128,7 @@ func addToGroup(t testing.TB, q *plan.Query, groups []*modelGroup, m *model, r m
 	for i, total := range q.Totals {
 		v := answer.TrueValue
 		if total.Fn != plan.TotalRows {
-			v = modelValue(t, total.X, m.env, r)
+			v = modelValue(t, total.X, m.Env, r)
 		}
 		if !v.Null() {
 			g.of[i] = append(g.of[i], v)
@@ -206,7 +207,7 @@ func modelSum(t testing.TB, total *plan.Total, values []scalar.Value) scalar.Val
 			t.Fatal(err)
 		}
 		v, _ := ms.Unscaled(0)
-		return scalar.Value{Value: intValue(schema.KindDuration, v)}
+		return scalar.Value{Value: evaltest.IntValue(schema.KindDuration, v)}
 	}
 	n, ok1 := exact.FromBig(sum.Num())
 	d, ok2 := exact.FromBig(sum.Denom())
@@ -225,26 +226,26 @@ func modelSum(t testing.TB, total *plan.Total, values []scalar.Value) scalar.Val
 }
 
 // groupedOver makes a random grouped statement.
-func (p planner) groupedOver(from schema.EventID) *plan.Query {
-	q := &plan.Query{Clock: testClock, Zone: "Europe/Warsaw", From: from, Limit: -1, Grouped: true}
-	leaf := p.contactLeaf
+func groupedOver(p evaltest.Planner, from schema.EventID) *plan.Query {
+	q := &plan.Query{Clock: evaltest.Clock, Zone: "Europe/Warsaw", From: from, Limit: -1, Grouped: true}
+	leaf := p.ContactLeaf
 	if from != 0 {
-		leaf = p.eventLeaf
+		leaf = p.EventLeaf
 	}
-	if p.rng.IntN(3) > 0 {
-		q.Where = p.condition(2, leaf)
+	if p.Rand.IntN(3) > 0 {
+		q.Where = p.Condition(2, leaf)
 	}
-	if from != 0 && p.rng.IntN(3) == 0 {
-		q.Where = p.narrowed(q.Where)
+	if from != 0 && p.Rand.IntN(3) == 0 {
+		q.Where = p.Narrowed(q.Where)
 	}
-	if from != 0 && p.rng.IntN(3) == 0 {
-		q.KeepFrom = randomTime(p.rng)
+	if from != 0 && p.Rand.IntN(3) == 0 {
+		q.KeepFrom = evaltest.RandomTime(p.Rand)
 	}
-	for range p.rng.IntN(3) {
-		q.Group = append(q.Group, p.groupTerm(from))
+	for range p.Rand.IntN(3) {
+		q.Group = append(q.Group, groupTerm(p, from))
 	}
-	for range p.rng.IntN(5) {
-		q.Totals = append(q.Totals, p.total(from))
+	for range p.Rand.IntN(5) {
+		q.Totals = append(q.Totals, randomTotal(p, from))
 	}
 	for i, x := range q.Group {
 		q.Items = append(q.Items, plan.Item{Name: "g" + strconv.Itoa(i), X: &plan.GroupRef{Index: i, T: x.Type()}})
@@ -253,71 +254,71 @@ func (p planner) groupedOver(from schema.EventID) *plan.Query {
 		q.Items = append(q.Items, plan.Item{Name: "t" + strconv.Itoa(i), X: &plan.TotalRef{Index: i, T: q.Totals[i].T}})
 	}
 	if len(q.Items) == 0 {
-		q.Items = append(q.Items, plan.Item{Name: "one", X: konst(intValue(schema.KindInt, 1))})
+		q.Items = append(q.Items, plan.Item{Name: "one", X: evaltest.Const(evaltest.IntValue(schema.KindInt, 1))})
 	}
 	q.Visible = len(q.Items)
-	if len(q.Totals) > 0 && p.rng.IntN(3) == 0 {
-		i := p.rng.IntN(len(q.Totals))
+	if len(q.Totals) > 0 && p.Rand.IntN(3) == 0 {
+		i := p.Rand.IntN(len(q.Totals))
 		ref := &plan.TotalRef{Index: i, T: q.Totals[i].T}
-		q.Having = &plan.Cmp{Op: p.op(), X: ref, Y: p.like(ref)}
+		q.Having = &plan.Cmp{Op: p.Op(), X: ref, Y: p.Like(ref)}
 	}
-	for range p.rng.IntN(3) {
-		q.Order = append(q.Order, plan.Order{Item: p.rng.IntN(len(q.Items)), Desc: p.rng.IntN(2) == 0})
+	for range p.Rand.IntN(3) {
+		q.Order = append(q.Order, plan.Order{Item: p.Rand.IntN(len(q.Items)), Desc: p.Rand.IntN(2) == 0})
 	}
-	if p.rng.IntN(3) == 0 {
-		q.Limit = p.rng.Int64N(12)
+	if p.Rand.IntN(3) == 0 {
+		q.Limit = p.Rand.Int64N(12)
 	}
 	return q
 }
 
 // groupTerm makes a term of GROUP BY: columns of every type, dates cut to units, and what has no fast path.
-func (p planner) groupTerm(from schema.EventID) plan.Expr {
-	var x plan.Expr = attr(aBool + schema.AttrID(p.rng.IntN(len(attrTypes))))
-	if from != 0 && p.rng.IntN(3) > 0 {
-		x = prop(propNames[p.rng.IntN(len(propNames))])
+func groupTerm(p evaltest.Planner, from schema.EventID) plan.Expr {
+	var x plan.Expr = evaltest.Attr(evaltest.AttrBool + schema.AttrID(p.Rand.IntN(len(evaltest.AttrTypes))))
+	if from != 0 && p.Rand.IntN(3) > 0 {
+		x = evaltest.Prop(evaltest.PropNames[p.Rand.IntN(len(evaltest.PropNames))])
 	}
-	if k := x.Type().Kind; (k == schema.KindTimestamp || k == schema.KindDate) && p.rng.IntN(4) > 0 {
-		return p.datePart(x)
+	if k := x.Type().Kind; (k == schema.KindTimestamp || k == schema.KindDate) && p.Rand.IntN(4) > 0 {
+		return datePart(p, x)
 	}
-	switch p.rng.IntN(8) {
+	switch p.Rand.IntN(8) {
 	case 0:
 		return &plan.Case{
-			Whens: []plan.When{{Cond: p.attrLeaf(0), Then: konst(textValue("yes"))}}, Else: konst(schema.Value{}), T: plan.Of(schema.KindText),
+			Whens: []plan.When{{Cond: p.AttrLeaf(0), Then: evaltest.Const(evaltest.TextValue("yes"))}}, Else: evaltest.Const(schema.Value{}), T: plan.Of(schema.KindText),
 		}
 	case 1:
 		return &plan.Arith{
-			Op: plan.Div, X: attr(aSmall), Y: konst(intValue(schema.KindInt, 10)),
+			Op: plan.Div, X: evaltest.Attr(evaltest.AttrSmall), Y: evaltest.Const(evaltest.IntValue(schema.KindInt, 10)),
 			T: plan.Type{Type: schema.Type{Kind: schema.KindDecimal, Scale: 6}, Quotient: true},
 		}
 	case 2:
-		return &plan.Agg{Fn: plan.AggCount, Sel: p.selector(0), Window: p.window(), T: plan.Of(schema.KindInt)}
+		return &plan.Agg{Fn: plan.AggCount, Sel: p.Selector(0), Window: p.Window(), T: plan.Of(schema.KindInt)}
 	case 3:
-		return &plan.IsTrue{X: p.attrLeaf(0)}
+		return &plan.IsTrue{X: p.AttrLeaf(0)}
 	}
 	return x
 }
 
-func (p planner) datePart(x plan.Expr) plan.Expr {
+func datePart(p evaltest.Planner, x plan.Expr) plan.Expr {
 	units := []string{"day", "week", "month", "quarter", "year"}
 	if x.Type().Kind == schema.KindTimestamp {
 		units = append(units, "hour", "minute")
 	}
-	if p.rng.IntN(2) == 0 {
-		return &plan.Call{Fn: plan.FnDateTrunc, Args: []plan.Expr{konst(textValue(units[p.rng.IntN(len(units))])), x}, T: x.Type()}
+	if p.Rand.IntN(2) == 0 {
+		return &plan.Call{Fn: plan.FnDateTrunc, Args: []plan.Expr{evaltest.Const(evaltest.TextValue(units[p.Rand.IntN(len(units))])), x}, T: x.Type()}
 	}
 	parts := []plan.Fn{plan.FnWeekday, plan.FnDay, plan.FnMonth, plan.FnYear}
 	if x.Type().Kind == schema.KindTimestamp {
 		parts = append(parts, plan.FnHour)
 	}
-	return &plan.Call{Fn: parts[p.rng.IntN(len(parts))], Args: []plan.Expr{x}, T: plan.Of(schema.KindInt)}
+	return &plan.Call{Fn: parts[p.Rand.IntN(len(parts))], Args: []plan.Expr{x}, T: plan.Of(schema.KindInt)}
 }
 
-func (p planner) total(from schema.EventID) plan.Total {
-	t := plan.Total{Fn: plan.TotalFn(p.rng.IntN(8)), Percent: 50, T: plan.Of(schema.KindInt)}
+func randomTotal(p evaltest.Planner, from schema.EventID) plan.Total {
+	t := plan.Total{Fn: plan.TotalFn(p.Rand.IntN(8)), Percent: 50, T: plan.Of(schema.KindInt)}
 	if t.Fn == plan.TotalRows {
 		return t
 	}
-	t.X = p.totalled(from, t.Fn)
+	t.X = totalled(p, from, t.Fn)
 	switch of := t.X.Type(); t.Fn {
 	case plan.TotalSum, plan.TotalMin, plan.TotalMax, plan.TotalMedian:
 		if t.T = of; t.Fn == plan.TotalSum && of.Kind == schema.KindInt {
@@ -332,13 +333,13 @@ func (p planner) total(from schema.EventID) plan.Total {
 	return t
 }
 
-func (p planner) totalled(from schema.EventID, fn plan.TotalFn) plan.Expr {
+func totalled(p evaltest.Planner, from schema.EventID, fn plan.TotalFn) plan.Expr {
 	for {
-		x := p.anyOfRow(from)
+		x := anyOfRow(p, from)
 		k := x.Type().Kind
 		switch {
 		case k == schema.KindFloat && fn == plan.TotalSum || k == schema.KindFloat && fn == plan.TotalAvg:
-			if a, ok := x.(*plan.Attr); ok && a.ID == aFloat { // infinite ones are another test's
+			if a, ok := x.(*plan.Attr); ok && a.ID == evaltest.AttrFloat { // infinite ones are another test's
 				continue
 			}
 			return x
@@ -356,31 +357,31 @@ func (p planner) totalled(from schema.EventID, fn plan.TotalFn) plan.Expr {
 }
 
 // anyOfRow makes an expression of a contact or event.
-func (p planner) anyOfRow(from schema.EventID) plan.Expr {
-	switch n := p.rng.IntN(8); {
+func anyOfRow(p evaltest.Planner, from schema.EventID) plan.Expr {
+	switch n := p.Rand.IntN(8); {
 	case n == 0:
-		a := p.agg(0)
+		a := p.Agg(0)
 		if a.Fn == plan.AggAvg {
 			a.Fn = plan.AggSum
 		}
 		return a
 	case n == 1:
 		third := plan.Type{Type: schema.Type{Kind: schema.KindDecimal, Scale: 8}, Quotient: true}
-		return &plan.Arith{Op: plan.Div, X: attr(aDec), Y: konst(intValue(schema.KindInt, 7)), T: third}
+		return &plan.Arith{Op: plan.Div, X: evaltest.Attr(evaltest.AttrDec), Y: evaltest.Const(evaltest.IntValue(schema.KindInt, 7)), T: third}
 	case n == 2:
-		return attr(schema.AttrIDOf)
+		return evaltest.Attr(schema.AttrIDOf)
 	case n > 4 && from != 0:
-		return prop(append(propNames, "time")[p.rng.IntN(len(propNames)+1)])
+		return evaltest.Prop(append(evaltest.PropNames, "time")[p.Rand.IntN(len(evaltest.PropNames)+1)])
 	}
-	return attr(aBool + schema.AttrID(p.rng.IntN(len(attrTypes))))
+	return evaltest.Attr(evaltest.AttrBool + schema.AttrID(p.Rand.IntN(len(evaltest.AttrTypes))))
 }
 
 // grouped asks every shard and merges the groups in a random order of arrival: those of some shards as records,
 // those of others in tables that several shards add to.
 func grouped(t testing.TB, rng *rand.Rand, q *plan.Query, shards []*storage.Shard, budget int64) ([]string, error) {
 	t.Helper()
-	var out collect
-	m := answer.NewGroupMerger(q, len(shards), out.take)
+	var out evaltest.Collector
+	m := answer.NewGroupMerger(q, len(shards), out.Take)
 	defer m.Close()
 	tables := []*group.Table{group.New(q, budget), group.New(q, budget)}
 	for _, i := range rng.Perm(len(shards)) {
@@ -409,23 +410,23 @@ func grouped(t testing.TB, rng *rand.Rand, q *plan.Query, shards []*storage.Shar
 			return nil, err
 		}
 	}
-	return out.rows, nil
+	return out.Rows, nil
 }
 
 // TestGroups holds random grouped statements over shards of awkward sizes, merged, against the model.
 func TestGroups(t *testing.T) {
 	for _, sizes := range [][]int{{0}, {1, 63, 64}, {65, 0, 300}, {1025}} {
 		t.Run(fmt.Sprint(sizes), func(t *testing.T) {
-			rng := seedOf(t)
-			var models []*model
+			rng := evaltest.Rand(t)
+			var models []*evaltest.Model
 			var shards []*storage.Shard
 			for k, n := range sizes {
-				m, s := newModelOf(t, rng, n, string(rune('A'+k)))
+				m, s := evaltest.NewModelOf(t, rng, n, string(rune('A'+k)))
 				models, shards = append(models, m), append(shards, s)
 			}
-			p := planner{rng}
+			p := evaltest.Planner{Rand: rng}
 			for i := range 90 {
-				q := p.groupedOver([]schema.EventID{0, eBuy, eView}[i%3])
+				q := groupedOver(p, []schema.EventID{0, evaltest.EventBuy, evaltest.EventView}[i%3])
 				got, err := grouped(t, rng, q, shards, answer.DefaultBudget)
 				if err != nil {
 					t.Fatalf("%v\n%s", err, q)
@@ -440,22 +441,22 @@ func TestGroups(t *testing.T) {
 
 // TestGroupLimits: what a statement holds is bounded, and the message says what it was.
 func TestGroupLimits(t *testing.T) {
-	_, s := newModel(t, rand.New(rand.NewPCG(1, 1)), 3000)
-	byID := &plan.Query{Clock: testClock, Grouped: true, Group: []plan.Expr{attr(schema.AttrIDOf)}, Limit: -1}
+	_, s := evaltest.NewModel(t, rand.New(rand.NewPCG(1, 1)), 3000)
+	byID := &plan.Query{Clock: evaltest.Clock, Grouped: true, Group: []plan.Expr{evaltest.Attr(schema.AttrIDOf)}, Limit: -1}
 	distinct := &plan.Query{
-		Clock: testClock, Grouped: true, Limit: -1,
-		Totals: []plan.Total{{Fn: plan.TotalDistinct, X: attr(aUnique), T: plan.Of(schema.KindInt)}},
+		Clock: evaltest.Clock, Grouped: true, Limit: -1,
+		Totals: []plan.Total{{Fn: plan.TotalDistinct, X: evaltest.Attr(evaltest.AttrUnique), T: plan.Of(schema.KindInt)}},
 	}
 	median := &plan.Query{
-		Clock: testClock, Grouped: true, Limit: -1,
-		Totals: []plan.Total{{Fn: plan.TotalMedian, Percent: 50, X: attr(aUnique), T: attr(aUnique).T}},
+		Clock: evaltest.Clock, Grouped: true, Limit: -1,
+		Totals: []plan.Total{{Fn: plan.TotalMedian, Percent: 50, X: evaltest.Attr(evaltest.AttrUnique), T: evaltest.Attr(evaltest.AttrUnique).T}},
 	}
 	rng := rand.New(rand.NewPCG(1, 2))
 	for name, q := range map[string]*plan.Query{
 		"too many groups": byID, "count(DISTINCT …) over too many values": distinct, "median(…) over too many values": median,
 	} {
 		_, err := grouped(t, rng, q, []*storage.Shard{s}, 50_000)
-		wantCode(t, err, diag.Limit)
+		evaltest.WantCode(t, err, diag.Limit)
 		if got := err.Error(); len(got) < len(name) || got[:len(name)] != name {
 			t.Errorf("the message is %q, want %q…", got, name)
 		}
@@ -466,21 +467,21 @@ func TestGroupLimits(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantCode(t, p.Groups(context.Background(), func(rec arrow.Record) error { return m.Add(0, rec) }), diag.Limit)
+	evaltest.WantCode(t, p.Groups(context.Background(), func(rec arrow.Record) error { return m.Add(0, rec) }), diag.Limit)
 }
 
 // TestGroupOverflow: a sum is exact in more than its type has, and OVERFLOW only if the total does not fit.
 func TestGroupOverflow(t *testing.T) {
-	m, s := newModel(t, rand.New(rand.NewPCG(1, 1)), 200)
-	sum := []plan.Total{{Fn: plan.TotalSum, X: attr(aWide), T: plan.Of(schema.KindInt)}}
-	q := &plan.Query{Clock: testClock, Grouped: true, Limit: -1, Totals: sum, Visible: 1}
+	m, s := evaltest.NewModel(t, rand.New(rand.NewPCG(1, 1)), 200)
+	sum := []plan.Total{{Fn: plan.TotalSum, X: evaltest.Attr(evaltest.AttrWide), T: plan.Of(schema.KindInt)}}
+	q := &plan.Query{Clock: evaltest.Clock, Grouped: true, Limit: -1, Totals: sum, Visible: 1}
 	ref := &plan.TotalRef{T: plan.Of(schema.KindInt)}
 	q.Items = []plan.Item{{Name: "sum", X: ref}}
 	_, err := grouped(t, rand.New(rand.NewPCG(1, 2)), q, []*storage.Shard{s}, answer.DefaultBudget)
-	wantCode(t, err, diag.Overflow)
-	q.Items = []plan.Item{{Name: "big", X: &plan.Cmp{Op: plan.Gt, X: ref, Y: konst(intValue(schema.KindInt, 0))}}}
+	evaltest.WantCode(t, err, diag.Overflow)
+	q.Items = []plan.Item{{Name: "big", X: &plan.Cmp{Op: plan.Gt, X: ref, Y: evaltest.Const(evaltest.IntValue(schema.KindInt, 0))}}}
 	got, err := grouped(t, rand.New(rand.NewPCG(1, 2)), q, []*storage.Shard{s}, answer.DefaultBudget)
-	if want := groupsOf(t, q, []*model{m}); err != nil || !slices.Equal(got, want) {
+	if want := groupsOf(t, q, []*evaltest.Model{m}); err != nil || !slices.Equal(got, want) {
 		t.Fatalf("got %v (%v), want %v", got, err, want)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"testing"
 
+	"github.com/musterdb/muster/engine/eval/evaltest"
 	"github.com/musterdb/muster/engine/scan"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
@@ -13,12 +14,12 @@ import (
 
 // TestNear holds sequences whose steps must lie near to each other against the same with all contacts matched.
 func TestNear(t *testing.T) {
-	rng := seedOf(t)
+	rng := evaltest.Rand(t)
 	s := classShard(t, rng, 4000, 9)
 	skipped := 0
 	for _, within := range []int64{0, 1, 999, 3_600_000, 1 << 22, 6 * calendar.Hour, 1 << 28, 6 * calendar.Day} {
-		for _, steps := range [][]schema.EventID{{eView, eBuy}, {eBuy, eBuy}, {eView, eBuy, eView}} {
-			x := &plan.Sequence{Clock: testClock, Window: plan.Window{From: testClock - (1+rng.Int64N(30))*day, To: testClock - rng.Int64N(2)*day}}
+		for _, steps := range [][]schema.EventID{{evaltest.EventView, evaltest.EventBuy}, {evaltest.EventBuy, evaltest.EventBuy}, {evaltest.EventView, evaltest.EventBuy, evaltest.EventView}} {
+			x := &plan.Sequence{Clock: evaltest.Clock, Window: plan.Window{From: evaltest.Clock - (1+rng.Int64N(30))*evaltest.Day, To: evaltest.Clock - rng.Int64N(2)*evaltest.Day}}
 			for i, e := range steps {
 				step := plan.Step{Sel: &plan.Selector{Events: []schema.EventID{e}}}
 				if i > 0 {
@@ -30,13 +31,13 @@ func TestNear(t *testing.T) {
 				x.Steps[1].Within, x.Spanning = nil, &calendar.Duration{MS: within}
 			}
 			if rng.IntN(2) == 0 {
-				x.Steps = append(x.Steps, plan.Step{Not: true, Sel: &plan.Selector{Events: []schema.EventID{eRare}}, Within: &calendar.Duration{MS: day}})
+				x.Steps = append(x.Steps, plan.Step{Not: true, Sel: &plan.Selector{Events: []schema.EventID{evaltest.EventRare}}, Within: &calendar.Duration{MS: evaltest.Day}})
 			}
 			for _, where := range []plan.Expr{x, &plan.Not{X: x}} {
 				some, left := matchedBits(t, s, where, true)
 				all, matched := matchedBits(t, s, where, false)
 				if !maps.Equal(some, all) {
-					t.Fatalf("%d rows of those near, %d of all: %s", len(some), len(all), show(where))
+					t.Fatalf("%d rows of those near, %d of all: %s", len(some), len(all), evaltest.Show(where))
 				}
 				skipped += matched - left
 			}
@@ -50,7 +51,7 @@ func TestNear(t *testing.T) {
 // matchedBits answers a sequence, and says how many contacts had their events put in order.
 func matchedBits(t *testing.T, s *storage.Shard, x plan.Expr, byNear bool) (rows map[int]bool, matched int) {
 	t.Helper()
-	p, err := Compile(countOf(x), s.Schema(), &s.View)
+	p, err := Compile(evaltest.CountOf(x), s.Schema(), &s.View)
 	if err != nil {
 		t.Fatal(err)
 	}

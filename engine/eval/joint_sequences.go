@@ -85,7 +85,7 @@ func (a *sequenceOf) keyed() (keys [sequence.MaxSteps]*plan.Prop, bits uint32) {
 			return keys, 0
 		}
 		// The step looked at is the first of the chain, or is in it already.
-		if s := l.same; bits != 0 && bits>>s.step&1 == 0 || keys[s.step] != nil && !sameColumn(keys[s.step], s.other) {
+		if s := l.same; bits != 0 && bits>>s.step&1 == 0 || keys[s.step] != nil && !plan.SameColumn(keys[s.step], s.other) {
 			return keys, 0
 		}
 		keys[l.same.step], keys[i] = l.same.other, l.same.prop

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/musterdb/muster/engine/eval/evaltest"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
@@ -20,26 +21,26 @@ func TestFewRows(t *testing.T) {
 	}
 	for _, n := range sizes {
 		t.Run(strconv.Itoa(n), func(t *testing.T) {
-			rng := seedOf(t)
-			m, s := newModel(t, rng, n)
-			p := planner{rng}
+			rng := evaltest.Rand(t)
+			m, s := evaltest.NewModel(t, rng, n)
+			p := evaltest.Planner{Rand: rng}
 			plans := 60
 			if n > 2000 {
 				plans = 6
 			}
 			met := 0
 			for range plans {
-				rare := p.rareEvent()
-				x := &plan.And{Terms: []plan.Expr{p.condition(2, p.contactLeaf), rare}}
+				rare := rareEvent(p)
+				x := &plan.And{Terms: []plan.Expr{p.Condition(2, p.ContactLeaf), rare}}
 				if rng.IntN(2) == 0 {
-					x.Terms = append(x.Terms, p.condition(1, p.attrLeaf))
+					x.Terms = append(x.Terms, p.Condition(1, p.AttrLeaf))
 				}
 				if n <= 5000 {
 					compareAnswers(t, m, &s.View, x)
 				}
 				want, got := evaluate(t, &s.View, oneByOne(x)), evaluate(t, &s.View, x)
 				if !maps.Equal(want, got) {
-					t.Fatalf("%d rows, row by row %d: %s", len(got), len(want), show(x))
+					t.Fatalf("%d rows, row by row %d: %s", len(got), len(want), evaltest.Show(x))
 				}
 				met += askedOfFew(t, s, x)
 			}
@@ -51,11 +52,11 @@ func TestFewRows(t *testing.T) {
 }
 
 // rareEvent is true of few contacts.
-func (p planner) rareEvent() *plan.Did {
-	d := &plan.Did{Sel: &plan.Selector{Events: []schema.EventID{eRare}}, Window: p.window(), Min: 1 + p.rng.Uint64N(2), Max: math.MaxUint64}
-	if p.rng.IntN(2) == 0 {
-		d.Sel = p.selector(1)
-		d.Window = plan.Window{From: testClock - p.rng.Int64N(day), To: testClock}
+func rareEvent(p evaltest.Planner) *plan.Did {
+	d := &plan.Did{Sel: &plan.Selector{Events: []schema.EventID{evaltest.EventRare}}, Window: p.Window(), Min: 1 + p.Rand.Uint64N(2), Max: math.MaxUint64}
+	if p.Rand.IntN(2) == 0 {
+		d.Sel = p.Selector(1)
+		d.Window = plan.Window{From: evaltest.Clock - p.Rand.Int64N(evaltest.Day), To: evaltest.Clock}
 	}
 	return d
 }
@@ -63,7 +64,7 @@ func (p planner) rareEvent() *plan.Did {
 // askedOfFew returns the number of chunks in which a condition is asked of few rows.
 func askedOfFew(t *testing.T, s *storage.Shard, x plan.Expr) (chunks int) {
 	t.Helper()
-	p, err := Compile(countOf(x), s.Schema(), &s.View)
+	p, err := Compile(evaltest.CountOf(x), s.Schema(), &s.View)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,49 +83,49 @@ func askedOfFew(t *testing.T, s *storage.Shard, x plan.Expr) (chunks int) {
 // the few that a rare event leaves.
 func TestVersus(t *testing.T) {
 	m, s := busyModel(t)
-	whole := plan.Window{From: plan.MinTime, To: testClock}
+	whole := plan.Window{From: plan.MinTime, To: evaltest.Clock}
 	of := func(fn plan.AggFn, e schema.EventID, name string, win plan.Window) *plan.Agg {
 		a := &plan.Agg{Fn: fn, Sel: &plan.Selector{Events: []schema.EventID{e}}, Window: win, T: plan.Of(schema.KindInt)}
 		if fn == plan.AggRecency {
 			a.T = plan.Of(schema.KindDuration)
 		}
 		if name != "" {
-			a.Prop = prop(name)
+			a.Prop = evaltest.Prop(name)
 			a.T = a.Prop.T
 		}
 		return a
 	}
-	early := plan.Window{From: testClock - 60*day, To: testClock - 10*day} // there are later events: lifetimes do not tell
-	rare := &plan.Did{Sel: &plan.Selector{Events: []schema.EventID{eRare}}, Window: whole, Min: 1, Max: math.MaxUint64}
-	some := of(plan.AggLast, eBuy, "time", whole)
-	some.Sel.Filter = &plan.Cmp{Op: plan.Gt, X: prop("qty"), Y: konst(intValue(schema.KindInt, 3))}
+	early := plan.Window{From: evaltest.Clock - 60*evaltest.Day, To: evaltest.Clock - 10*evaltest.Day} // there are later events: lifetimes do not tell
+	rare := &plan.Did{Sel: &plan.Selector{Events: []schema.EventID{evaltest.EventRare}}, Window: whole, Min: 1, Max: math.MaxUint64}
+	some := of(plan.AggLast, evaltest.EventBuy, "time", whole)
+	some.Sel.Filter = &plan.Cmp{Op: plan.Gt, X: evaltest.Prop("qty"), Y: evaltest.Const(evaltest.IntValue(schema.KindInt, 3))}
 	for _, sides := range [][2]plan.Expr{
-		{of(plan.AggLast, eBuy, "time", whole), of(plan.AggLast, eView, "time", whole)},
-		{of(plan.AggLast, eBuy, "time", early), of(plan.AggMax, eView, "time", whole)},
-		{of(plan.AggFirst, eBuy, "time", whole), of(plan.AggMin, eView, "time", early)},
-		{some, of(plan.AggLast, eRare, "time", whole)},
-		{some, attr(aTime)},
-		{of(plan.AggRecency, eBuy, "", whole), of(plan.AggRecency, eView, "", early)},
-		{of(plan.AggCount, eBuy, "", whole), of(plan.AggCount, eView, "", early)},
-		{of(plan.AggSum, eBuy, "qty", whole), attr(aSmall)},
-		{of(plan.AggSum, eBuy, "amount", whole), attr(aDec)},
-		{attr(aSmall), attr(aWide)}, {attr(aTime), attr(aSecs)}, {attr(aSmall), attr(aConst)},
+		{of(plan.AggLast, evaltest.EventBuy, "time", whole), of(plan.AggLast, evaltest.EventView, "time", whole)},
+		{of(plan.AggLast, evaltest.EventBuy, "time", early), of(plan.AggMax, evaltest.EventView, "time", whole)},
+		{of(plan.AggFirst, evaltest.EventBuy, "time", whole), of(plan.AggMin, evaltest.EventView, "time", early)},
+		{some, of(plan.AggLast, evaltest.EventRare, "time", whole)},
+		{some, evaltest.Attr(evaltest.AttrTime)},
+		{of(plan.AggRecency, evaltest.EventBuy, "", whole), of(plan.AggRecency, evaltest.EventView, "", early)},
+		{of(plan.AggCount, evaltest.EventBuy, "", whole), of(plan.AggCount, evaltest.EventView, "", early)},
+		{of(plan.AggSum, evaltest.EventBuy, "qty", whole), evaltest.Attr(evaltest.AttrSmall)},
+		{of(plan.AggSum, evaltest.EventBuy, "amount", whole), evaltest.Attr(evaltest.AttrDec)},
+		{evaltest.Attr(evaltest.AttrSmall), evaltest.Attr(evaltest.AttrWide)}, {evaltest.Attr(evaltest.AttrTime), evaltest.Attr(evaltest.AttrSecs)}, {evaltest.Attr(evaltest.AttrSmall), evaltest.Attr(evaltest.AttrConst)},
 	} {
 		for op := plan.Eq; op <= plan.Ge; op++ {
 			x := &plan.Cmp{Op: op, X: sides[0], Y: sides[1]}
-			p, err := Compile(countOf(x), s.Schema(), &s.View)
+			p, err := Compile(evaltest.CountOf(x), s.Schema(), &s.View)
 			if err != nil {
 				t.Fatal(err)
 			}
 			if _, ok := p.where.(*versusNode); !ok {
-				t.Errorf("no way for whole chunks: %s", show(x))
+				t.Errorf("no way for whole chunks: %s", evaltest.Show(x))
 			}
 			compareAnswers(t, m, &s.View, x)
 			compareAnswers(t, m, &s.View, not(x))
 			few := &plan.And{Terms: []plan.Expr{x, rare}}
 			compareAnswers(t, m, &s.View, few)
 			if askedOfFew(t, s, few) == 0 {
-				t.Errorf("no chunk asks few rows: %s", show(few))
+				t.Errorf("no chunk asks few rows: %s", evaltest.Show(few))
 			}
 		}
 	}
@@ -134,41 +135,41 @@ func TestVersus(t *testing.T) {
 // row: with instants that are null, before all events and after them.
 func TestAnchored(t *testing.T) {
 	m, s := busyModel(t)
-	rng := seedOf(t)
-	p := planner{rng}
-	ms := func(n int64) plan.Expr { return konst(intValue(schema.KindDuration, n)) }
+	rng := evaltest.Rand(t)
+	p := evaltest.Planner{Rand: rng}
+	ms := func(n int64) plan.Expr { return evaltest.Const(evaltest.IntValue(schema.KindDuration, n)) }
 	at := func(a schema.AttrID, by int64) plan.Expr {
 		op := plan.Add
 		if by < 0 {
 			op, by = plan.Sub, -by
 		}
-		return &plan.Arith{Op: op, X: attr(a), Y: ms(by), T: plan.Of(schema.KindTimestamp)}
+		return &plan.Arith{Op: op, X: evaltest.Attr(a), Y: ms(by), T: plan.Of(schema.KindTimestamp)}
 	}
 	for range 150 {
-		a := []schema.AttrID{aTime, aSecs, schema.AttrCreatedAt}[rng.IntN(3)]
-		own := &plan.Ends{From: at(a, rng.Int64N(60)*day-30*day), To: at(a, rng.Int64N(60)*day)}
+		a := []schema.AttrID{evaltest.AttrTime, evaltest.AttrSecs, schema.AttrCreatedAt}[rng.IntN(3)]
+		own := &plan.Ends{From: at(a, rng.Int64N(60)*evaltest.Day-30*evaltest.Day), To: at(a, rng.Int64N(60)*evaltest.Day)}
 		switch rng.IntN(4) {
 		case 0:
 			own.From = nil
 		case 1:
-			own.To = attr(a)
+			own.To = evaltest.Attr(a)
 		}
-		win := p.window()
+		win := p.Window()
 		win.Own = own
-		d := p.did(1).(*plan.Did)
+		d := p.Did(1).(*plan.Did)
 		d.Window, d.Days = win, false
-		count := &plan.Agg{Fn: plan.AggCount, Sel: p.selector(1), Window: win, T: plan.Of(schema.KindInt)}
-		sum := &plan.Agg{Fn: plan.AggSum, Sel: p.selector(1), Prop: prop("qty"), Window: win, T: plan.Of(schema.KindInt)}
+		count := &plan.Agg{Fn: plan.AggCount, Sel: p.Selector(1), Window: win, T: plan.Of(schema.KindInt)}
+		sum := &plan.Agg{Fn: plan.AggSum, Sel: p.Selector(1), Prop: evaltest.Prop("qty"), Window: win, T: plan.Of(schema.KindInt)}
 		for _, x := range []plan.Expr{
-			d, &plan.Cmp{Op: p.op(), X: count, Y: p.number()}, &plan.Cmp{Op: p.op(), X: sum, Y: p.number()},
-			&plan.And{Terms: []plan.Expr{d, p.rareEvent()}},
+			d, &plan.Cmp{Op: p.Op(), X: count, Y: p.Number()}, &plan.Cmp{Op: p.Op(), X: sum, Y: p.Number()},
+			&plan.And{Terms: []plan.Expr{d, rareEvent(p)}},
 		} {
-			prog, err := Compile(countOf(x), s.Schema(), &s.View)
+			prog, err := Compile(evaltest.CountOf(x), s.Schema(), &s.View)
 			if err != nil {
 				t.Fatal(err)
 			}
 			if _, slow := prog.where.(*scalarNode); slow {
-				t.Fatalf("no way for whole chunks: %s", show(x))
+				t.Fatalf("no way for whole chunks: %s", evaltest.Show(x))
 			}
 			compareAnswers(t, m, &s.View, x)
 			compareAnswers(t, m, &s.View, not(x))

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/musterdb/muster/engine/eval/evaltest"
 	"github.com/musterdb/muster/engine/exact"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scan"
@@ -41,7 +42,7 @@ func randomKnown(rng *rand.Rand, v *storage.View) Known {
 
 // relRow is a contact of a model that knows.
 type relRow struct {
-	modelRow
+	evaltest.ModelRow
 	known      Known
 	chunk, row int
 }
@@ -50,36 +51,36 @@ type relRow struct {
 func (r relRow) Relative(i int) (scalar.Value, error) { return r.known.Of(i, r.chunk, r.row) }
 
 // relativeLeaf compares something that is known.
-func (p planner) relativeLeaf(int) plan.Expr {
-	number := &plan.RelRef{Index: 1 + p.rng.IntN(5), T: plan.Of(schema.KindInt)}
-	switch p.rng.IntN(6) {
+func relativeLeaf(p evaltest.Planner) plan.Expr {
+	number := &plan.RelRef{Index: 1 + p.Rand.IntN(5), T: plan.Of(schema.KindInt)}
+	switch p.Rand.IntN(6) {
 	case 0:
 		return &plan.RelRef{T: plan.Of(schema.KindBool)}
 	case 1:
-		return &plan.In{X: number, Values: []schema.Value{intValue(schema.KindInt, 2), decValue(39_999_00)}, HasNull: p.rng.IntN(2) == 0}
+		return &plan.In{X: number, Values: []schema.Value{evaltest.IntValue(schema.KindInt, 2), evaltest.DecValue(39_999_00)}, HasNull: p.Rand.IntN(2) == 0}
 	case 2:
-		return &plan.Cmp{Op: p.op(), X: attr(aSmall), Y: &plan.Arith{Op: plan.Mul, X: number, Y: konst(intValue(schema.KindInt, 20)), T: number.T}}
+		return &plan.Cmp{Op: p.Op(), X: evaltest.Attr(evaltest.AttrSmall), Y: &plan.Arith{Op: plan.Mul, X: number, Y: evaltest.Const(evaltest.IntValue(schema.KindInt, 20)), T: number.T}}
 	case 3:
 		edges := []int64{math.MinInt64, -1, 0, 256, 65536, math.MaxInt64}
-		return &plan.Cmp{Op: p.op(), X: number, Y: konst(intValue(schema.KindInt, edges[p.rng.IntN(len(edges))]))}
+		return &plan.Cmp{Op: p.Op(), X: number, Y: evaltest.Const(evaltest.IntValue(schema.KindInt, edges[p.Rand.IntN(len(edges))]))}
 	case 4:
-		return &plan.Cmp{Op: p.op(), X: number, Y: p.number()}
+		return &plan.Cmp{Op: p.Op(), X: number, Y: p.Number()}
 	}
-	return p.attrLeaf(0)
+	return p.AttrLeaf(0)
 }
 
 // TestKnown holds conditions on what is known of a population against the same row by row.
 func TestKnown(t *testing.T) {
 	for _, n := range []int{0, 1, 63, 64, 65, 1025} {
-		rng := seedOf(t)
-		m, s := newModel(t, rng, n)
-		v, p := &s.View, planner{rng}
+		rng := evaltest.Rand(t)
+		m, s := evaltest.NewModel(t, rng, n)
+		v, p := &s.View, evaltest.Planner{Rand: rng}
 		known := randomKnown(rng, v)
-		env := m.env
+		env := m.Env
 		env.Overall = known.Overall()
 		for range 100 {
-			x := p.condition(2, p.relativeLeaf)
-			prog, err := CompileKnowing(countOf(x), v.Schema(), v, known)
+			x := p.Condition(2, func(int) plan.Expr { return relativeLeaf(p) })
+			prog, err := CompileKnowing(evaltest.CountOf(x), v.Schema(), v, known)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -93,13 +94,13 @@ func TestKnown(t *testing.T) {
 					t.Fatal(err)
 				}
 				for i := range v.ChunkLen(k) {
-					c := m.byID[string(v.ID(rowNumber(k, i)))]
+					c := m.ByID[string(v.ID(rowNumber(k, i)))]
 					if c == nil {
 						continue
 					}
-					want, err := e.Test(relRow{modelRow{m: m, c: c}, known, k, i})
+					want, err := e.Test(relRow{evaltest.ModelRow{Model: m, Contact: c}, known, k, i})
 					if is := got[i>>6]>>(i&63)&1 != 0; err != nil || is != (want == scalar.True) {
-						t.Fatalf("%s of contact %s: got %v, want %v (%v)", plan.String(x), c.id, is, want, err)
+						t.Fatalf("%s of contact %s: got %v, want %v (%v)", plan.String(x), c.ID, is, want, err)
 					}
 				}
 			}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/musterdb/muster/engine/eval/evaltest"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"
@@ -17,26 +18,26 @@ import (
 // in which those are first looked at, with and without milliseconds, with many rows in one unit and with few.
 func TestExistsByLastTimes(t *testing.T) {
 	const unit = 65_536_000 // ms
-	rng := seedOf(t)
+	rng := evaltest.Rand(t)
 	for _, c := range []struct {
 		name   string
 		spread int64 // ms before the clock
 		step   int64 // of times
-	}{{"seconds", 200 * day, 1000}, {"milliseconds", 200 * day, 1}, {"one unit", unit / 3, 1}, {"years", 3000 * day, 1000}} {
+	}{{"seconds", 200 * evaltest.Day, 1000}, {"milliseconds", 200 * evaltest.Day, 1}, {"one unit", unit / 3, 1}, {"years", 3000 * evaltest.Day, 1000}} {
 		t.Run(c.name, func(t *testing.T) {
-			s := storage.New(slab.New(), testSchema())
+			s := storage.New(slab.New(), evaltest.Schema())
 			t.Cleanup(s.Free)
-			track := &change.Track{Stamp: testClock, Event: eView}
+			track := &change.Track{Stamp: evaltest.Clock, Event: evaltest.EventView}
 			var times []int64
 			for i := range 20_000 {
-				at := testClock - rng.Int64N(c.spread)/c.step*c.step
+				at := evaltest.Clock - rng.Int64N(c.spread)/c.step*c.step
 				track.IDs.AppendString(strconv.Itoa(i))
 				track.Times = append(track.Times, at)
 				times = append(times, at)
 			}
-			apply(t, s, track)
+			evaltest.Apply(t, s, track)
 			for range 60 {
-				from := testClock - rng.Int64N(c.spread)
+				from := evaltest.Clock - rng.Int64N(c.spread)
 				switch rng.IntN(3) {
 				case 0:
 					from = from/unit*unit + rng.Int64N(3) - 1
@@ -62,8 +63,8 @@ func since(times []int64, from int64) (n uint64) {
 
 func sinceInstant(t *testing.T, s *storage.Shard, from int64) uint64 {
 	t.Helper()
-	did := &plan.Did{Sel: &plan.Selector{Events: []schema.EventID{eView}}, Window: plan.Window{From: from, To: testClock}, Min: 1, Max: math.MaxUint64}
-	p, err := Compile(countOf(did), s.Schema(), &s.View)
+	did := &plan.Did{Sel: &plan.Selector{Events: []schema.EventID{evaltest.EventView}}, Window: plan.Window{From: from, To: evaltest.Clock}, Min: 1, Max: math.MaxUint64}
+	p, err := Compile(evaltest.CountOf(did), s.Schema(), &s.View)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -181,7 +181,7 @@ func subtract(x, y int64) (int64, bool) {
 
 // timed says whether a is one of two functions of the pseudo-property time.
 func timed(a *plan.Agg, f, g plan.AggFn) bool {
-	return (a.Fn == f || a.Fn == g) && a.Prop != nil && pseudo(a.Prop, schema.PropTime)
+	return (a.Fn == f || a.Fn == g) && a.Prop != nil && plan.IsPseudo(a.Prop, schema.PropTime)
 }
 
 // constantOf returns the side of a comparison that is not an aggregate.

@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/musterdb/muster/engine/eval/evaltest"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
@@ -16,27 +17,27 @@ import (
 func TestAskedTwice(t *testing.T) {
 	for _, n := range []int{1, 64, 1025, 3000} {
 		t.Run(strconv.Itoa(n), func(t *testing.T) {
-			rng := seedOf(t)
-			m, s := newModel(t, rng, n)
-			p := planner{rng}
+			rng := evaltest.Rand(t)
+			m, s := evaltest.NewModel(t, rng, n)
+			p := evaltest.Planner{Rand: rng}
 			nodes, sums := 0, 0
 			for range 60 {
-				did, sum := p.did(1), &plan.Agg{
-					Fn: plan.AggSum, Sel: p.selector(1), Prop: prop("amount"), Window: p.window(), T: plan.Type{Type: decimal2},
+				did, sum := p.Did(1), &plan.Agg{
+					Fn: plan.AggSum, Sel: p.Selector(1), Prop: evaltest.Prop("amount"), Window: p.Window(), T: plan.Type{Type: evaltest.Decimal2},
 				}
-				sum.Sel.Events = []schema.EventID{eBuy}
+				sum.Sel.Events = []schema.EventID{evaltest.EventBuy}
 				leaf := func(depth int) plan.Expr {
 					switch rng.IntN(4) {
 					case 0:
-						return p.attrLeaf(depth)
+						return p.AttrLeaf(depth)
 					case 1:
-						return &plan.Cmp{Op: p.op(), X: sum, Y: konst(decValue(rng.Int64N(20_000) - 5000))}
+						return &plan.Cmp{Op: p.Op(), X: sum, Y: evaltest.Const(evaltest.DecValue(rng.Int64N(20_000) - 5000))}
 					}
 					return did
 				}
-				x := p.condition(3, leaf)
+				x := p.Condition(3, leaf)
 				compareAnswers(t, m, &s.View, x)
-				a, b := sharedIn(t, countOf(x), &s.View)
+				a, b := sharedIn(t, evaltest.CountOf(x), &s.View)
 				nodes, sums = nodes+a, sums+b
 			}
 			if nodes == 0 || sums == 0 {
@@ -56,7 +57,7 @@ func sharedIn(t *testing.T, q *plan.Query, v *storage.View) (nodes, sums int) {
 	if again == nil {
 		return 0, 0
 	}
-	c := &compiler{view: v, env: scalar.Env{Clock: testClock, Zone: calendar.UTC}, again: again}
+	c := &compiler{view: v, env: scalar.Env{Clock: evaltest.Clock, Zone: calendar.UTC}, again: again}
 	if _, err := c.condition(q.Where, ofContact, false); err != nil {
 		t.Fatal(err)
 	}

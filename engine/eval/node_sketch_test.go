@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/musterdb/muster/engine/eval/evaltest"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"
@@ -16,18 +17,22 @@ import (
 // TestRangesBySketch asks for ranges of a column that is long enough to have a sketch, with ends that occur, that lie
 // beside values, and beyond them all.
 func TestRangesBySketch(t *testing.T) {
-	rng := seedOf(t)
+	rng := evaltest.Rand(t)
 	for name, c := range map[string]struct {
 		attr  schema.AttrID
 		value func() schema.Value
 	}{
-		"amounts": {aDec, func() schema.Value { return decValue(int64(math.Exp(rng.NormFloat64()*1.3+9)) * int64(rng.IntN(3))) }},
-		"times":   {aTime, func() schema.Value { return intValue(schema.KindTimestamp, testClock-rng.Int64N(1000*day)) }},
+		"amounts": {evaltest.AttrDec, func() schema.Value {
+			return evaltest.DecValue(int64(math.Exp(rng.NormFloat64()*1.3+9)) * int64(rng.IntN(3)))
+		}},
+		"times": {evaltest.AttrTime, func() schema.Value {
+			return evaltest.IntValue(schema.KindTimestamp, evaltest.Clock-rng.Int64N(1000*evaltest.Day))
+		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := storage.New(slab.New(), testSchema())
+			s := storage.New(slab.New(), evaltest.Schema())
 			t.Cleanup(s.Free)
-			up := &change.Upsert{Stamp: testClock}
+			up := &change.Upsert{Stamp: evaltest.Clock}
 			var values []schema.Value
 			for i := range 20_000 {
 				up.IDs.AppendString(strconv.Itoa(i))
@@ -37,8 +42,8 @@ func TestRangesBySketch(t *testing.T) {
 				}
 				values = append(values, v)
 			}
-			up.Cols = []change.Column{newColumn(uint32(c.attr), attr(c.attr).T.Type, values)}
-			apply(t, s, up)
+			up.Cols = []change.Column{evaltest.NewColumn(uint32(c.attr), evaltest.Attr(c.attr).T.Type, values)}
+			evaltest.Apply(t, s, up)
 			if s.Column(c.attr, 0).Sketch() == nil {
 				t.Fatal("the column has no sketch")
 			}
@@ -62,10 +67,10 @@ func TestRangesBySketch(t *testing.T) {
 func checkRange(t *testing.T, s *storage.Shard, a schema.AttrID, values []schema.Value, lo, hi int64) {
 	t.Helper()
 	bound := func(v int64) plan.Expr {
-		return konst(schema.Value{Kind: attr(a).T.Kind, Scale: attr(a).T.Scale, I: v})
+		return evaltest.Const(schema.Value{Kind: evaltest.Attr(a).T.Kind, Scale: evaltest.Attr(a).T.Scale, I: v})
 	}
-	x := &plan.And{Terms: []plan.Expr{&plan.Cmp{Op: plan.Ge, X: attr(a), Y: bound(lo)}, &plan.Cmp{Op: plan.Le, X: attr(a), Y: bound(hi)}}}
-	p, err := Compile(countOf(x), s.Schema(), &s.View)
+	x := &plan.And{Terms: []plan.Expr{&plan.Cmp{Op: plan.Ge, X: evaltest.Attr(a), Y: bound(lo)}, &plan.Cmp{Op: plan.Le, X: evaltest.Attr(a), Y: bound(hi)}}}
+	p, err := Compile(evaltest.CountOf(x), s.Schema(), &s.View)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/musterdb/muster/engine/eval/evaltest"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"
@@ -26,7 +27,7 @@ func TestSumWidths(t *testing.T) {
 		s := shardOfAmounts(t, rows)
 		for _, c := range []int64{math.MinInt64, -1, 0, 1, 5, half, math.MaxUint32 - 1, math.MaxUint32, math.MaxUint32 + 1, math.MaxInt64} {
 			for _, op := range []plan.CmpOp{plan.Lt, plan.Le, plan.Eq, plan.Ne, plan.Ge, plan.Gt} {
-				x := &plan.Cmp{Op: op, X: sumOfAmounts(), Y: konst(decValue(c))}
+				x := &plan.Cmp{Op: op, X: sumOfAmounts(), Y: evaltest.Const(evaltest.DecValue(c))}
 				got := evaluate(t, &s.View, x)
 				for i, amounts := range rows {
 					if want := sumHolds(amounts, op, c); got[strconv.Itoa(i)] != want {
@@ -42,28 +43,28 @@ func TestSumWidths(t *testing.T) {
 func shardOfAmounts(t *testing.T, rows [][]int64) *storage.Shard {
 	t.Helper()
 	sch := schema.New(1, "sums", schema.BaseOptions{})
-	sch.Events = []schema.EventType{{ID: bPurchase, Name: "purchase", Props: []schema.Property{{ID: pAmount, Name: "amount", Type: decimal2}}}}
+	sch.Events = []schema.EventType{{ID: evaltest.BenchPurchase, Name: "purchase", Props: []schema.Property{{ID: evaltest.PropAmount, Name: "amount", Type: evaltest.Decimal2}}}}
 	s := storage.New(slab.New(), sch)
-	up, tr := &change.Upsert{Stamp: testClock}, &change.Track{Stamp: testClock, Event: bPurchase}
+	up, tr := &change.Upsert{Stamp: evaltest.Clock}, &change.Track{Stamp: evaltest.Clock, Event: evaltest.BenchPurchase}
 	var amounts []schema.Value
 	for i, row := range rows {
 		up.IDs.AppendString(strconv.Itoa(i))
 		for _, v := range row {
 			tr.IDs.AppendString(strconv.Itoa(i))
-			tr.Times = append(tr.Times, testClock-day)
-			amounts = append(amounts, decValue(v))
+			tr.Times = append(tr.Times, evaltest.Clock-evaltest.Day)
+			amounts = append(amounts, evaltest.DecValue(v))
 		}
 	}
-	tr.Props = []change.Column{newColumn(uint32(pAmount), decimal2, amounts)}
-	apply(t, s, up)
-	apply(t, s, tr)
+	tr.Props = []change.Column{evaltest.NewColumn(uint32(evaltest.PropAmount), evaltest.Decimal2, amounts)}
+	evaltest.Apply(t, s, up)
+	evaltest.Apply(t, s, tr)
 	return s
 }
 
 func sumOfAmounts() plan.Expr {
 	return &plan.Agg{
-		Fn: plan.AggSum, Sel: &plan.Selector{Events: []schema.EventID{bPurchase}}, Window: within(90), T: plan.Type{Type: decimal2},
-		Prop: &plan.Prop{Name: "amount", ByEvent: map[schema.EventID]schema.PropID{bPurchase: pAmount}, T: plan.Type{Type: decimal2}},
+		Fn: plan.AggSum, Sel: &plan.Selector{Events: []schema.EventID{evaltest.BenchPurchase}}, Window: evaltest.Within(90), T: plan.Type{Type: evaltest.Decimal2},
+		Prop: &plan.Prop{Name: "amount", ByEvent: map[schema.EventID]schema.PropID{evaltest.BenchPurchase: evaltest.PropAmount}, T: plan.Type{Type: evaltest.Decimal2}},
 	}
 }
 

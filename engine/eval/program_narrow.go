@@ -57,11 +57,11 @@ func (c *compiler) timeSpan(x plan.Expr) (plan.Window, bool) {
 		return plan.Window{}, false
 	}
 	left, right, op := cmp.X, cmp.Y, cmp.Op
-	if !pseudo(left, schema.PropTime) {
+	if !plan.IsPseudo(left, schema.PropTime) {
 		left, right, op = right, left, flip(op)
 	}
 	v, ok := c.constant(right)
-	if !ok || v.Kind != schema.KindTimestamp || !pseudo(left, schema.PropTime) {
+	if !ok || v.Kind != schema.KindTimestamp || !plan.IsPseudo(left, schema.PropTime) {
 		return plan.Window{}, false
 	}
 	s := scan.IntSpan(op, number(v), 0)

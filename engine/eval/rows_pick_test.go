@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/engine/answer"
+	"github.com/musterdb/muster/engine/eval/evaltest"
 	"github.com/musterdb/muster/engine/gather"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
@@ -17,29 +18,29 @@ import (
 // TestGatherPieces holds rows copied in pieces of random size, each into a batch of its own that may be
 // small, against those of Select, in their order.
 func TestGatherPieces(t *testing.T) {
-	rng := seedOf(t)
-	_, s := newModelOf(t, rng, 900, "A")
-	p := planner{rng}
+	rng := evaltest.Rand(t)
+	_, s := evaltest.NewModelOf(t, rng, 900, "A")
+	p := evaltest.Planner{Rand: rng}
 	for i := range 60 {
-		q := p.selectOver([]schema.EventID{0, 0, eBuy}[i%3])
+		q := selectOver(p, []schema.EventID{0, 0, evaltest.EventBuy}[i%3])
 		q.Order, q.Limit, q.Visible = nil, -1, len(q.Items)
 		prog, err := Compile(q, s.Schema(), &s.View)
 		if err != nil {
 			t.Fatal(err)
 		}
-		var want collect
-		if err := prog.Select(context.Background(), want.take); err != nil {
+		var want evaltest.Collector
+		if err := prog.Select(context.Background(), want.Take); err != nil {
 			t.Fatal(err)
 		}
-		if got := inPieces(t, rng, prog, q); !slices.Equal(got, want.rows) {
-			t.Fatalf("%d rows in pieces, %d at once, or others, where %s", len(got), len(want.rows), show(q.Where))
+		if got := inPieces(t, rng, prog, q); !slices.Equal(got, want.Rows) {
+			t.Fatalf("%d rows in pieces, %d at once, or others, where %s", len(got), len(want.Rows), evaltest.Show(q.Where))
 		}
 	}
 }
 
 func inPieces(t *testing.T, rng *rand.Rand, p *Program, q *plan.Query) []string {
 	t.Helper()
-	var got collect
+	var got evaltest.Collector
 	b := gather.New(answer.AnswerSchema(q), 1+rng.IntN(300), 100+rng.IntN(20_000))
 	for chunk := range p.Chunks() {
 		k, err := p.Pick(context.Background(), chunk)
@@ -56,14 +57,14 @@ func inPieces(t *testing.T, rng *rand.Rand, p *Program, q *plan.Query) []string 
 			if int(rec.NumRows()) != next-at {
 				t.Fatalf("%d rows, want %d", rec.NumRows(), next-at)
 			}
-			if err := got.take(rec); err != nil {
+			if err := got.Take(rec); err != nil {
 				t.Fatal(err)
 			}
 			b.Reset()
 			at = next
 		}
 	}
-	return got.rows
+	return got.Rows
 }
 
 // TestBitCursor skips and takes at the edges of words.
@@ -93,35 +94,35 @@ func TestBitCursor(t *testing.T) {
 // TestSelectOwnsItsRows changes the shard after the rows were handed out.
 func TestSelectOwnsItsRows(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 7))
-	m, s := newModelOf(t, rng, 300, "A")
-	q := &plan.Query{Clock: testClock, Limit: -1}
-	for i := range attrTypes {
-		q.Items = append(q.Items, plan.Item{Name: string(rune('a' + i)), X: attr(aBool + schema.AttrID(i))})
+	m, s := evaltest.NewModelOf(t, rng, 300, "A")
+	q := &plan.Query{Clock: evaltest.Clock, Limit: -1}
+	for i := range evaltest.AttrTypes {
+		q.Items = append(q.Items, plan.Item{Name: string(rune('a' + i)), X: evaltest.Attr(evaltest.AttrBool + schema.AttrID(i))})
 	}
 	q.Visible = len(q.Items)
 	p, err := Compile(q, s.Schema(), &s.View)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var before, after collect
+	var before, after evaltest.Collector
 	var kept []arrow.Record
 	err = p.Select(context.Background(), func(rec arrow.Record) error {
 		rec.Retain()
 		kept = append(kept, rec)
-		return before.take(rec)
+		return before.Take(rec)
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for range 3 {
-		m.upsert(t, rng, s, 300)
+		m.Upsert(t, rng, s, 300)
 	}
 	for _, rec := range kept {
-		if err := after.take(rec); err != nil {
+		if err := after.Take(rec); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if !slices.Equal(before.rows, after.rows) {
+	if !slices.Equal(before.Rows, after.Rows) {
 		t.Fatal("rows that were handed out have changed with the shard")
 	}
 }

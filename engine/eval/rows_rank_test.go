@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/musterdb/muster/engine/eval/evaltest"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -13,24 +14,24 @@ import (
 // TestPruning holds the first rows of an order by every column and aggregate, whose values are few and so tie,
 // against the same without passing over rows.
 func TestPruning(t *testing.T) {
-	_, s := newModel(t, rand.New(rand.NewPCG(4, 4)), 3000)
-	sel := &plan.Selector{Events: []schema.EventID{eBuy}}
+	_, s := evaltest.NewModel(t, rand.New(rand.NewPCG(4, 4)), 3000)
+	sel := &plan.Selector{Events: []schema.EventID{evaltest.EventBuy}}
 	terms := []plan.Expr{
-		&plan.Agg{Fn: plan.AggCount, Sel: sel, Window: within(30), T: plan.Of(schema.KindInt)},
-		&plan.Agg{Fn: plan.AggSum, Sel: sel, Prop: prop("amount"), Window: within(90), T: prop("amount").T},
+		&plan.Agg{Fn: plan.AggCount, Sel: sel, Window: evaltest.Within(30), T: plan.Of(schema.KindInt)},
+		&plan.Agg{Fn: plan.AggSum, Sel: sel, Prop: evaltest.Prop("amount"), Window: evaltest.Within(90), T: evaltest.Prop("amount").T},
 	}
-	for id := aBool; id <= aNever; id++ {
-		terms = append(terms, attr(id))
+	for id := evaltest.AttrBool; id <= evaltest.AttrNever; id++ {
+		terms = append(terms, evaltest.Attr(id))
 	}
 	pruned := 0
 	for _, x := range terms {
 		for _, desc := range []bool{false, true} {
 			for _, limit := range []int64{1, 10, 500} {
 				q := &plan.Query{
-					Clock: testClock, Zone: "Europe/Warsaw", Limit: limit, Visible: 2, Order: []plan.Order{{Item: 1, Desc: desc}},
-					Items: []plan.Item{{Name: "id", X: attr(schema.AttrIDOf)}, {Name: "x", X: x}},
+					Clock: evaltest.Clock, Zone: "Europe/Warsaw", Limit: limit, Visible: 2, Order: []plan.Order{{Item: 1, Desc: desc}},
+					Items: []plan.Item{{Name: "id", X: evaltest.Attr(schema.AttrIDOf)}, {Name: "x", X: x}},
 				}
-				var answers [2]collect
+				var answers [2]evaltest.Collector
 				for i := range answers {
 					p, err := Compile(q, s.Schema(), &s.View)
 					if err != nil {
@@ -41,12 +42,12 @@ func TestPruning(t *testing.T) {
 					} else if p.pruner != nil {
 						pruned++
 					}
-					if err := p.Select(context.Background(), answers[i].take); err != nil {
+					if err := p.Select(context.Background(), answers[i].Take); err != nil {
 						t.Fatal(err)
 					}
 				}
-				if !slices.Equal(answers[0].rows, answers[1].rows) {
-					t.Fatalf("rows differ of\n%s\ngot  %.600q\nwant %.600q", q, answers[0].rows, answers[1].rows)
+				if !slices.Equal(answers[0].Rows, answers[1].Rows) {
+					t.Fatalf("rows differ of\n%s\ngot  %.600q\nwant %.600q", q, answers[0].Rows, answers[1].Rows)
 				}
 			}
 		}

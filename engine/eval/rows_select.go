@@ -32,8 +32,8 @@ func (c *compiler) items(q *plan.Query) ([]item, error) {
 		if r, ok := c.column(it.X); ok && (r.props == nil) == (q.From == 0) && r.typ == x.typ.Type {
 			x.ref, x.direct = r, true
 		}
-		x.id = isID(it.X) || q.From != 0 && pseudo(it.X, schema.PropContact)
-		x.time = q.From != 0 && pseudo(it.X, schema.PropTime)
+		x.id = plan.IsContactID(it.X) || q.From != 0 && plan.IsPseudo(it.X, schema.PropContact)
+		x.time = q.From != 0 && plan.IsPseudo(it.X, schema.PropTime)
 		var err error
 		if x.expr, err = scalar.Compile(it.X, c.env); err != nil {
 			return nil, err

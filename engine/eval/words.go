@@ -41,7 +41,7 @@ func (c *compiler) wordsOf(t *plan.Total, from schema.EventID) (wordSource, erro
 	if !group.Words(t) {
 		return nil, nil
 	}
-	if pseudo(t.X, schema.PropTime) && from != 0 {
+	if plan.IsPseudo(t.X, schema.PropTime) && from != 0 {
 		return timeWords{}, nil
 	}
 	if a, ok := t.X.(*plan.Agg); ok && from == 0 {
