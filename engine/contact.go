@@ -4,6 +4,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/engine/eval"
+	"github.com/musterdb/muster/engine/rows"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -20,7 +21,7 @@ func (s *Shard) Contact(sch *schema.Schema, id []byte, clock int64, limit int) (
 }
 
 // Single answers a question for one contact, under the latch: nil if the shard does not hold it.
-func (s *Shard) Single(one *eval.Single, id []byte) (row arrow.Record, err error) {
+func (s *Shard) Single(one *rows.Single, id []byte) (row arrow.Record, err error) {
 	err = s.Read(func(v *storage.View) error {
 		row, err = one.Read(v, id)
 		return err

@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"github.com/musterdb/muster/engine/eval"
+	"github.com/musterdb/muster/engine/grouped"
+	"github.com/musterdb/muster/engine/rows"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -39,7 +41,7 @@ func (x *Explanation) Merge(o *Explanation) {
 // Explain tells how the shard would answer a plan: run, if it is not nil, answers it with the program that
 // notes its work, and its numbers are measured; else they are expected, from bounds and, if sample is set,
 // from a chunk's worth of rows. Times are taken from clock, in ns. The shard is pinned meanwhile.
-func (s *Shard) Explain(ctx context.Context, q *plan.Query, sch *schema.Schema, clock func() int64, sample bool, run func(*eval.Explained) error) (*Explanation, error) {
+func (s *Shard) Explain(ctx context.Context, q *plan.Query, sch *schema.Schema, clock func() int64, sample bool, run func(*Explained) error) (*Explanation, error) {
 	pin, err := s.Pin()
 	if err != nil {
 		return nil, err
@@ -47,7 +49,7 @@ func (s *Shard) Explain(ctx context.Context, q *plan.Query, sch *schema.Schema, 
 	defer pin.Release()
 	v := pin.View()
 	began := clock()
-	e, err := eval.Explain(q, sch, v, pin.known, pin.leaves, clock)
+	e, err := pin.explain(q, sch, clock)
 	if err != nil {
 		return nil, err
 	}
@@ -56,10 +58,35 @@ func (s *Shard) Explain(ctx context.Context, q *plan.Query, sch *schema.Schema, 
 	} else {
 		err = e.Expect(ctx, sample)
 	}
-	x := &Explanation{Where: e.Where, Dense: e.Dense, Shards: 1, Chunks: v.Chunks(), Contacts: uint64(v.LiveCount()), Work: clock() - began}
+	x := &Explanation{Where: e.Where, Dense: e.Grouped != nil && e.Grouped.Dense(), Shards: 1, Chunks: v.Chunks(), Contacts: uint64(v.LiveCount()), Work: clock() - began}
 	if q.From != 0 {
 		x.Blocks, x.Skipped = e.Blocks()
 		x.Events = uint64(v.Events.Events(q.From))
 	}
 	return x, err
+}
+
+// Explained is a statement whose condition notes its work.
+type Explained struct {
+	*eval.Explained
+	Rows    *rows.Program    // nil if the statement is grouped
+	Grouped *grouped.Program // nil if it is not
+}
+
+func (p *Pin) explain(q *plan.Query, sch *schema.Schema, clock func() int64) (e *Explained, err error) {
+	e = &Explained{}
+	var condition *eval.Program
+	if q.Grouped {
+		if e.Grouped, err = grouped.Compile(q, sch, p.View(), p.known, nil); err != nil {
+			return nil, err
+		}
+		condition = e.Grouped.Program
+	} else {
+		if e.Rows, err = rows.Compile(q, sch, p.View(), p.known, nil); err != nil {
+			return nil, err
+		}
+		condition = e.Rows.Program
+	}
+	e.Explained, err = eval.Explain(condition, p.leaves, clock)
+	return e, err
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/engine/answer"
-	"github.com/musterdb/muster/engine/eval"
 	"github.com/musterdb/muster/engine/group"
+	"github.com/musterdb/muster/engine/grouped"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -53,12 +53,14 @@ func GroupTable(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query,
 
 // Groups hands the shard's groups of a grouped plan to emit, in records of group.Schema. emit must not wait.
 func (s *Shard) Groups(ctx context.Context, q *plan.Query, sch *schema.Schema, emit func(arrow.Record) error) error {
-	return s.answer(ctx, asked{plan: q, schema: sch}, func(ctx context.Context, p *eval.Program) error { return p.Groups(ctx, emit) })
+	a := asked[*grouped.Program]{q, sch, grouped.Compile}
+	return a.answer(ctx, s, func(ctx context.Context, p *grouped.Program) error { return p.Groups(ctx, emit) })
 }
 
 // GroupInto adds the shard's groups of a grouped plan to a table of that plan, which is of no use after an error.
 func (s *Shard) GroupInto(ctx context.Context, q *plan.Query, sch *schema.Schema, t *group.Table) error {
-	return s.answer(ctx, asked{plan: q, schema: sch}, func(ctx context.Context, p *eval.Program) error { return p.GroupInto(ctx, t) })
+	a := asked[*grouped.Program]{q, sch, grouped.Compile}
+	return a.answer(ctx, s, func(ctx context.Context, p *grouped.Program) error { return p.GroupInto(ctx, t) })
 }
 
 // groupTables are the tables that no worker is adding to. There are as many as workers were at it at once.

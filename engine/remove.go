@@ -25,7 +25,8 @@ func (s *Shard) MatchEvents(ctx context.Context, q *plan.Query, sch *schema.Sche
 	defer pin.Release()
 	r := removal{view: pin.View(), event: q.From, emit: emit}
 	r.begin()
-	err = asked{plan: q, schema: sch}.compiled(r.view, pin.known, pin.leaves, func(p *eval.Program) error { return p.Matches(ctx, r.add) })
+	a := asked[*eval.Program]{q, sch, eval.CompileKeeping}
+	err = a.compiled(r.view, pin.known, pin.leaves, func(p *eval.Program) error { return p.Matches(ctx, r.add) })
 	if err != nil {
 		return err
 	}

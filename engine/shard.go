@@ -10,7 +10,6 @@ import (
 	"github.com/musterdb/muster/engine/leaf"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/calendar"
-	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/column"
@@ -252,11 +251,6 @@ func (p *Pin) Release() {
 	if !p.lent {
 		p.pin.Release()
 	}
-}
-
-// compile compiles a plan for the pinned state.
-func (p *Pin) compile(q *plan.Query, sch *schema.Schema) (*eval.Program, error) {
-	return eval.CompileKeeping(q, sch, p.View(), p.known, p.leaves)
 }
 
 // StateHash returns a hash of all that the shard holds, whatever its layout; 0 once it is closed.

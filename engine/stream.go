@@ -5,8 +5,8 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
-	"github.com/musterdb/muster/engine/eval"
 	"github.com/musterdb/muster/engine/gather"
+	"github.com/musterdb/muster/engine/rows"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -72,7 +72,7 @@ type stream[T any] struct {
 // openShard is a shard that is pinned. It is let go when nothing of it is under way any more.
 type openShard struct {
 	pin    *Pin
-	prog   *eval.Program
+	prog   *rows.Program
 	chunks int
 	next   int // the next chunk
 	users  int // chunks and pieces under way
@@ -83,7 +83,7 @@ type choice[T any] struct {
 	future
 	of     *openShard
 	chunk  int
-	picked *eval.Picked
+	picked *rows.Picked
 	whole  *piece[T] // made with the choice where the rows are few and all of them are wanted
 }
 
@@ -91,7 +91,7 @@ type choice[T any] struct {
 type piece[T any] struct {
 	future
 	of       *openShard
-	picked   *eval.Picked
+	picked   *rows.Picked
 	from, to int
 	next     int // the first row that is left out; to if none is
 	out      T
@@ -229,7 +229,7 @@ func (s *stream[T]) shard() (*openShard, error) {
 		s.shards = s.shards[1:]
 		s.open = &openShard{pin: pin}
 		s.opened = append(s.opened, s.open)
-		if s.open.prog, err = pin.compile(s.q, s.sch); err != nil {
+		if s.open.prog, err = rows.Compile(s.q, s.sch, pin.View(), pin.known, pin.leaves); err != nil {
 			return nil, err
 		}
 		s.open.chunks = s.open.prog.Chunks()
@@ -331,7 +331,7 @@ func (s *stream[T]) batch() *gather.Batch {
 	case b := <-s.batches:
 		return b
 	default:
-		return eval.NewBatch(s.q)
+		return rows.NewBatch(s.q)
 	}
 }
 

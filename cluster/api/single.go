@@ -9,7 +9,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
-	"github.com/musterdb/muster/engine/eval"
+	"github.com/musterdb/muster/engine/rows"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
@@ -20,7 +20,7 @@ import (
 // another id each time.
 type single struct {
 	under *schema.Schema // never changes: another version is another schema
-	plan  *eval.Single
+	plan  *rows.Single
 	param string // that has the id; empty if the id is written out
 }
 
@@ -107,7 +107,7 @@ func (x *execution) keepSingle(q *plan.Query, sch *schema.Schema) {
 	}
 	switch id := is.Y.(type) {
 	case *ast.Param:
-		if p := eval.SingleOf(q); p != nil {
+		if p := rows.SingleOf(q); p != nil {
 			x.tree.single.Store(&single{sch, p, id.Name})
 		}
 	case *ast.Literal:
@@ -115,7 +115,7 @@ func (x *execution) keepSingle(q *plan.Query, sch *schema.Schema) {
 		if !ok || id.Kind != ast.LitText || id.At.Start != len(w.before) || id.Text != written || len(x.req.Params) > 0 {
 			return
 		}
-		if p := eval.SingleOf(q); p != nil {
+		if p := rows.SingleOf(q); p != nil {
 			x.singles.keep(w, &single{under: sch, plan: p})
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/eval"
+	"github.com/musterdb/muster/engine/rows"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -36,7 +37,7 @@ func (n *Node) EachTexts(sch *schema.Schema, event schema.EventID, attr schema.A
 // Single answers a question for one contact by its id, from the group that holds it: with a row to be released, nil
 // if there is no such contact, and with the clock. It does not wait: a group that is behind is an error, as is
 // whatever else Select would say.
-func (n *Node) Single(one *eval.Single, id string, sch *schema.Schema) (row arrow.Record, clock int64, err error) {
+func (n *Node) Single(one *rows.Single, id string, sch *schema.Schema) (row arrow.Record, clock int64, err error) {
 	g := n.groupOf([]byte(id), sch)
 	if !g.UpToDate() {
 		return nil, 0, errBehind

@@ -9,7 +9,6 @@ import (
 
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/answer"
-	"github.com/musterdb/muster/engine/eval"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -35,9 +34,9 @@ func (n *Node) Explain(ctx context.Context, q *plan.Query, sch *schema.Schema, a
 	defer r.merger.Close()
 	parts := make([]*engine.Explanation, len(shards))
 	err = n.pool.Each(ctx, len(shards), func(ctx context.Context, i int) (err error) {
-		var run func(*eval.Explained) error
+		var run func(*engine.Explained) error
 		if analyze {
-			run = func(e *eval.Explained) error { return r.run(ctx, i, e) }
+			run = func(e *engine.Explained) error { return r.run(ctx, i, e) }
 		}
 		parts[i], err = shards[i].Explain(ctx, q, sch, nanos, i == 0, run)
 		return err
@@ -92,18 +91,18 @@ func newRunner(q *plan.Query, shards []*engine.Shard) *runner {
 	return r
 }
 
-func (r *runner) run(ctx context.Context, part int, e *eval.Explained) error {
+func (r *runner) run(ctx context.Context, part int, e *engine.Explained) error {
 	switch {
 	case r.q.Count:
 		n, err := e.Count(ctx)
 		r.add(n)
 		return err
 	case r.q.Grouped:
-		return e.Groups(ctx, func(rec arrow.Record) error { return r.merge(part, rec) })
+		return e.Grouped.Groups(ctx, func(rec arrow.Record) error { return r.merge(part, rec) })
 	case len(r.q.Order) > 0:
-		return e.Select(ctx, func(rec arrow.Record) error { return r.merge(part, rec) })
+		return e.Rows.Select(ctx, func(rec arrow.Record) error { return r.merge(part, rec) })
 	}
-	return e.Select(ctx, func(rec arrow.Record) error {
+	return e.Rows.Select(ctx, func(rec arrow.Record) error {
 		r.add(uint64(rec.NumRows()))
 		return nil
 	})

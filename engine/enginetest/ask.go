@@ -10,8 +10,10 @@ import (
 	"github.com/musterdb/muster/engine/answer"
 	"github.com/musterdb/muster/engine/eval"
 	"github.com/musterdb/muster/engine/group"
+	"github.com/musterdb/muster/engine/grouped"
 	"github.com/musterdb/muster/engine/oracle"
 	"github.com/musterdb/muster/engine/population"
+	"github.com/musterdb/muster/engine/rows"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/parse"
@@ -286,7 +288,7 @@ func (p pinned) Count(ctx context.Context, q *plan.Query, sch *schema.Schema) (u
 
 // Select selects.
 func (p pinned) Select(ctx context.Context, q *plan.Query, sch *schema.Schema, emit func(arrow.Record) error) error {
-	prog, err := eval.CompileKnowing(q, sch, p.pin.View(), p.known)
+	prog, err := rows.Compile(q, sch, p.pin.View(), p.known, nil)
 	if err != nil {
 		return err
 	}
@@ -295,7 +297,7 @@ func (p pinned) Select(ctx context.Context, q *plan.Query, sch *schema.Schema, e
 
 // Groups groups.
 func (p pinned) Groups(ctx context.Context, q *plan.Query, sch *schema.Schema, emit func(arrow.Record) error) error {
-	prog, err := eval.CompileKnowing(q, sch, p.pin.View(), p.known)
+	prog, err := grouped.Compile(q, sch, p.pin.View(), p.known, nil)
 	if err != nil {
 		return err
 	}
@@ -304,7 +306,7 @@ func (p pinned) Groups(ctx context.Context, q *plan.Query, sch *schema.Schema, e
 
 // GroupInto adds groups to a table.
 func (p pinned) GroupInto(ctx context.Context, q *plan.Query, sch *schema.Schema, t *group.Table) error {
-	prog, err := eval.CompileKnowing(q, sch, p.pin.View(), p.known)
+	prog, err := grouped.Compile(q, sch, p.pin.View(), p.known, nil)
 	if err != nil {
 		return err
 	}

@@ -143,8 +143,8 @@ func andOf(terms []node) node {
 // mergeSpan narrows a range of the same attribute among terms.
 func mergeSpan(terms []node, l *spanLeaf) bool {
 	for i, t := range terms {
-		if o, ok := t.(*spanLeaf); ok && !o.neg && o.props == nil && l.props == nil && o.attr == l.attr {
-			terms[i] = &spanLeaf{ref: o.ref, Span: o.And(l.Span)}
+		if o, ok := t.(*spanLeaf); ok && !o.neg && o.Props == nil && l.Props == nil && o.Attr == l.Attr {
+			terms[i] = &spanLeaf{Column: o.Column, Span: o.And(l.Span)}
 			return true
 		}
 	}
@@ -229,23 +229,23 @@ func (c *compiler) width(a schema.AttrID) int {
 }
 
 // column returns what x names, if it is a stored column.
-func (c *compiler) column(x plan.Expr) (ref, bool) {
+func (c *compiler) column(x plan.Expr) (Column, bool) {
 	switch x := x.(type) {
 	case *plan.Attr:
-		return ref{attr: x.ID, typ: x.T.Type, width: c.width(x.ID)}, x.ID != schema.AttrIDOf
+		return Column{Attr: x.ID, Type: x.T.Type, width: c.width(x.ID)}, x.ID != schema.AttrIDOf
 	case *plan.Prop:
 		for _, p := range x.ByEvent {
 			if p < schema.FirstPropID {
-				return ref{}, false
+				return Column{}, false
 			}
 		}
 		byEvent := x.ByEvent
 		if byEvent == nil {
 			byEvent = map[schema.EventID]schema.PropID{}
 		}
-		return ref{props: byEvent, typ: x.T.Type}, true
+		return Column{Props: byEvent, Type: x.T.Type}, true
 	}
-	return ref{}, false
+	return Column{}, false
 }
 
 // constant evaluates x if it depends on no row.
@@ -328,18 +328,18 @@ func (c *compiler) compareColumn(op plan.CmpOp, x plan.Expr, v scalar.Value, neg
 		return &eventIDLeaf{uint64(v.I), turned}, nil
 	}
 	r, ok := c.column(x)
-	if !ok || !scan.Testable(r.typ, v.Kind) {
+	if !ok || !scan.Testable(r.Type, v.Kind) {
 		return nil, nil
 	}
-	switch k := r.typ.Kind; {
+	switch k := r.Type.Kind; {
 	case k == schema.KindKey && op != plan.Eq && !turned:
 		return nil, nil
 	case k == schema.KindFloat:
 		return &floatLeaf{r, scan.FloatBounds(op, v.Num), turned}, nil
 	case k == schema.KindText:
-		return &textLeaf{ref: r, TextTest: compareText(op, v.S), neg: turned}, nil
+		return &textLeaf{Column: r, TextTest: compareText(op, v.S), neg: turned}, nil
 	case scan.Integral(k):
-		return &spanLeaf{r, scan.IntSpan(op, number(v), r.typ.Scale), turned}, nil
+		return &spanLeaf{r, scan.IntSpan(op, number(v), r.Type.Scale), turned}, nil
 	}
 	return nil, nil
 }
@@ -394,7 +394,7 @@ func (c *compiler) in(x *plan.In, neg bool) (node, error) {
 		return nil, nil
 	}
 	for _, v := range x.Values {
-		if !scan.Testable(r.typ, v.Kind) {
+		if !scan.Testable(r.Type, v.Kind) {
 			return nil, nil
 		}
 	}
@@ -402,9 +402,9 @@ func (c *compiler) in(x *plan.In, neg bool) (node, error) {
 		return constNode(false), nil
 	}
 	switch {
-	case r.typ.Kind == schema.KindText:
-		return &textLeaf{ref: r, TextTest: scan.NewTextList(textsOf(x.Values)), neg: neg}, nil
-	case scan.Integral(r.typ.Kind):
+	case r.Type.Kind == schema.KindText:
+		return &textLeaf{Column: r, TextTest: scan.NewTextList(textsOf(x.Values)), neg: neg}, nil
+	case scan.Integral(r.Type.Kind):
 		return inInts(r, x.Values, neg), nil
 	}
 	return nil, nil
@@ -431,10 +431,10 @@ func (c *compiler) inIDs(x *plan.In, neg bool) node {
 }
 
 // inInts turns a list into the column's integers; values that the column cannot hold drop out.
-func inInts(r ref, values []schema.Value, neg bool) node {
+func inInts(r Column, values []schema.Value, neg bool) node {
 	var list []int64
 	for _, v := range values {
-		if s := scan.IntSpan(plan.Eq, number(scalar.Of(v)), r.typ.Scale); !s.Empty() {
+		if s := scan.IntSpan(plan.Eq, number(scalar.Of(v)), r.Type.Scale); !s.Empty() {
 			list = append(list, s.Lo)
 		}
 	}
@@ -485,24 +485,24 @@ func (c *compiler) isDistinct(x *plan.IsDistinct, neg bool) (node, error) {
 
 func (c *compiler) match(x *plan.Match, neg bool) (node, error) {
 	r, ok := c.column(x.X)
-	if !ok || r.typ.Kind != schema.KindText {
+	if !ok || r.Type.Kind != schema.KindText {
 		return nil, nil
 	}
 	m, err := scalar.CompileMatch(x.Op, x.Pattern)
 	if err != nil {
 		return nil, err
 	}
-	return &textLeaf{ref: r, TextTest: scan.TextTest{Test: m}, neg: neg}, nil
+	return &textLeaf{Column: r, TextTest: scan.TextTest{Test: m}, neg: neg}, nil
 }
 
 func (c *compiler) setHas(x *plan.SetHas, neg bool) node {
 	r, ok := c.column(x.X)
-	if !ok || r.typ.Kind != schema.KindSet {
+	if !ok || r.Type.Kind != schema.KindSet {
 		return nil
 	}
 	values := slices.Clone(x.Values)
 	slices.Sort(values)
-	l := &setLeaf{ref: r, mode: x.Mode, neg: neg}
+	l := &setLeaf{Column: r, mode: x.Mode, neg: neg}
 	for _, s := range slices.Compact(values) {
 		l.values = append(l.values, []byte(s))
 	}

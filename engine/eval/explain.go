@@ -7,9 +7,7 @@ import (
 	"github.com/musterdb/muster/engine/leaf"
 	"github.com/musterdb/muster/engine/scan"
 	"github.com/musterdb/muster/query/plan"
-	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/kernel"
-	"github.com/musterdb/muster/storage/schema"
 )
 
 // StepKind says what a step of a condition does.
@@ -141,20 +139,15 @@ func (s *Step) like(o *Step) *Step {
 type Explained struct {
 	*Program
 	Where *Step // nil: all rows
-	Dense bool  // groups are counted by small codes, not by hashing
 	tests []*traced
 	clock func() int64
 }
 
-// Explain compiles a statement as Compile does, for EXPLAIN: every step of the condition notes what it is
+// Explain compiles the condition of a program anew, in place, for EXPLAIN: every step notes what it is
 // handed and what it finds, which makes it slower. The steps take their times, in ns, from clock.
-// known is what the plan's relatives came to; answers in leaves are used, but to be explained is not to be asked.
-func Explain(q *plan.Query, sch *schema.Schema, v *storage.View, known Known, leaves *leaf.Set, clock func() int64) (*Explained, error) {
-	p, err := CompileKnowing(q, sch, v, known)
-	if err != nil {
-		return nil, err
-	}
-	c := &compiler{view: v, env: p.env, known: known, memos: p.memos, notes: notes{}, keep: newKeeper(leaves, p)}
+// The program must have been compiled without leaves: their answers are used here, but to be explained is not to be asked.
+func Explain(p *Program, leaves *leaf.Set, clock func() int64) (*Explained, error) {
+	c := &compiler{view: p.view, env: p.env, known: p.known, memos: p.memos, notes: notes{}, keep: newKeeper(leaves, p)}
 	if c.keep != nil {
 		c.keep.within++
 	}
@@ -162,7 +155,7 @@ func Explain(q *plan.Query, sch *schema.Schema, v *storage.View, known Known, le
 		return nil, answer.Failure(err)
 	}
 	p.memos = c.memos
-	e := &Explained{Program: p, clock: clock, Dense: p.groups != nil && p.groups.coders != nil}
+	e := &Explained{Program: p, clock: clock}
 	if all, ok := p.where.(constNode); !ok || !bool(all) {
 		e.Where, p.where = e.trace(p.where, c.notes)
 	}
@@ -219,7 +212,7 @@ type tracedKept struct {
 	clock func() int64
 }
 
-func (t *tracedKept) eval(w *Worker, s *source, alive, out []uint64) error {
+func (t *tracedKept) eval(w *Worker, s *Source, alive, out []uint64) error {
 	st, was, found := t.step, t.step.Tally, w.found
 	in := st.handed(alive)
 	began := t.clock()
@@ -258,7 +251,7 @@ type traced struct {
 	idle  bool // looks were counted by Expect
 }
 
-func (t *traced) eval(w *Worker, s *source, alive, out []uint64) error {
+func (t *traced) eval(w *Worker, s *Source, alive, out []uint64) error {
 	st := t.step
 	listed := st.listing
 	in := st.handed(alive)
@@ -295,7 +288,7 @@ func (e *Explained) Blocks() (read, skipped uint64) {
 	w := e.Worker()
 	defer w.Close()
 	for chunk := range e.Chunks() {
-		for c := w.sources(chunk); c.advance(); {
+		for c := w.Sources(chunk); c.Next(); {
 			read++
 		}
 		if t := e.view.Tile(e.query.From, chunk); t != nil {
@@ -313,14 +306,14 @@ const sampleRows = 1024
 func (e *Explained) Expect(ctx context.Context, sample bool) error {
 	w := e.Worker()
 	defer w.Close()
-	if err := w.begin(ctx); err != nil {
+	if err := w.Begin(ctx); err != nil {
 		return answer.Failure(err)
 	}
 	for _, t := range e.tests {
 		t.idle = true
 	}
 	for chunk := range e.Chunks() {
-		for c := w.sources(chunk); c.advance(); {
+		for c := w.Sources(chunk); c.Next(); {
 			if err := e.expect(w, c.src); err != nil {
 				return answer.Failure(err)
 			}
@@ -333,7 +326,7 @@ func (e *Explained) Expect(ctx context.Context, sample bool) error {
 }
 
 // expect has every test that is asked of this source, and no filter of events, look at it.
-func (e *Explained) expect(w *Worker, s *source) error {
+func (e *Explained) expect(w *Worker, s *Source) error {
 	defer w.Release(w.Mark())
 	ways := e.ways(w, s)
 	for _, t := range e.tests {
@@ -377,10 +370,10 @@ func (e *Explained) sample(ctx context.Context, w *Worker) error {
 		left = sampleRows
 	}
 	for chunk := 0; chunk < e.Chunks() && left > 0; chunk++ {
-		if err := w.begin(ctx); err != nil {
+		if err := w.Begin(ctx); err != nil {
 			return err
 		}
-		for c := w.sources(chunk); left > 0 && c.advance(); {
+		for c := w.Sources(chunk); left > 0 && c.Next(); {
 			n, err := e.sampleOf(w, c, left)
 			if err != nil {
 				return err
@@ -391,7 +384,7 @@ func (e *Explained) sample(ctx context.Context, w *Worker) error {
 	return nil
 }
 
-func (e *Explained) sampleOf(w *Worker, c *sourceCursor, most int) (int, error) {
+func (e *Explained) sampleOf(w *Worker, c *SourceCursor, most int) (int, error) {
 	defer w.Release(w.Mark())
 	alive, err := c.alive()
 	if err != nil {

@@ -7,13 +7,13 @@ import (
 // A traced node lists few rows, and takes them, where the node itself does (node_few.go): what EXPLAIN ANALYZE measures is the
 // way that the statement goes.
 
-func (t *traced) few(w *Worker, s *source) bool {
+func (t *traced) few(w *Worker, s *Source) bool {
 	f, ok := t.node.(fewNode)
 	return ok && f.few(w, s)
 }
 
 // list notes the rows that are listed as those that pass, unless the node is asked of them yet.
-func (t *traced) list(w *Worker, s *source, alive []uint64, buf []uint16) ([]uint16, error) {
+func (t *traced) list(w *Worker, s *Source, alive []uint64, buf []uint16) ([]uint16, error) {
 	st, began := t.step, t.clock()
 	rows, err := t.standIn.list(w, s, alive, buf)
 	st.Nanos += t.clock() - began
@@ -34,7 +34,7 @@ func (t *traced) list(w *Worker, s *source, alive []uint64, buf []uint16) ([]uin
 }
 
 // lookListed notes what a test reads of a chunk to list its rows.
-func (t *traced) lookListed(w *Worker, s *source) {
+func (t *traced) lookListed(w *Worker, s *Source) {
 	t.step.Listed++
 	if d, ok := t.node.(*didNode); ok {
 		t.lookAtEvents(w, s, d.sel, d.win, nil, nil)
@@ -51,7 +51,7 @@ const (
 )
 
 // ways returns how the steps get their rows of a source; those that are not in it are asked of all.
-func (e *Explained) ways(w *Worker, s *source) map[*Step]way {
+func (e *Explained) ways(w *Worker, s *Source) map[*Step]way {
 	var out map[*Step]way
 	for _, t := range e.tests {
 		a, ok := t.node.(*andNode)

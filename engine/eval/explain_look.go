@@ -43,14 +43,14 @@ func (d *didNode) existence() bool {
 }
 
 // look notes what a test reads of a source: what bounds answer, what must be scanned, and its bytes.
-func (t *traced) look(w *Worker, s *source) error {
+func (t *traced) look(w *Worker, s *Source) error {
 	switch x := t.node.(type) {
 	case *spanLeaf:
-		t.lookAt(w, s, &x.ref, func(c *column.Chunk) scan.Verdict { return scan.ZoneOf(c, x.Span) })
+		t.lookAt(w, s, &x.Column, func(c *column.Chunk) scan.Verdict { return scan.ZoneOf(c, x.Span) })
 	case *floatLeaf, *intsLeaf:
 		t.lookAt(w, s, refOf(x), nil)
 	case *nullLeaf:
-		t.lookAt(w, s, &x.ref, func(*column.Chunk) scan.Verdict { return scan.AllRow })
+		t.lookAt(w, s, &x.Column, func(*column.Chunk) scan.Verdict { return scan.AllRow })
 	case *segmentLeaf:
 		if m := x.members(w, s.chunk); m == nil {
 			t.step.None++
@@ -85,19 +85,19 @@ func (s *selector) only(i int) *selector {
 	return &one
 }
 
-func refOf(n node) *ref {
+func refOf(n node) *Column {
 	switch x := n.(type) {
 	case *floatLeaf:
-		return &x.ref
+		return &x.Column
 	case *intsLeaf:
-		return &x.ref
+		return &x.Column
 	}
 	return nil
 }
 
 // lookAt notes the chunk that a leaf tests. zone says what bounds tell; nil is nothing.
-func (t *traced) lookAt(w *Worker, s *source, r *ref, zone func(*column.Chunk) scan.Verdict) {
-	c := w.column(s, r)
+func (t *traced) lookAt(w *Worker, s *Source, r *Column, zone func(*column.Chunk) scan.Verdict) {
+	c := w.Column(s, r)
 	v := scan.AnyRow
 	switch {
 	case c == nil || c.Enc() == column.AllNull:
@@ -121,10 +121,10 @@ func (t *traced) settle(c *column.Chunk, v scan.Verdict) {
 }
 
 // lookAtSets notes a chunk of which the rows of the values asked for are read, if these are kept.
-func (t *traced) lookAtSets(w *Worker, s *source, l *setLeaf) {
-	c := w.column(s, &l.ref)
+func (t *traced) lookAtSets(w *Worker, s *Source, l *setLeaf) {
+	c := w.Column(s, &l.Column)
 	if c == nil || !c.Indexed() {
-		t.lookAt(w, s, &l.ref, nil)
+		t.lookAt(w, s, &l.Column, nil)
 		return
 	}
 	t.step.Scanned++
@@ -155,8 +155,8 @@ func chunkBytes(c *column.Chunk) uint64 {
 	return uint64(c.Bytes())
 }
 
-func (t *traced) lookAtTexts(w *Worker, s *source, l *textLeaf) error {
-	c := w.column(s, &l.ref)
+func (t *traced) lookAtTexts(w *Worker, s *Source, l *textLeaf) error {
+	c := w.Column(s, &l.Column)
 	switch {
 	case c == nil || c.Enc() == column.AllNull:
 		t.settle(c, scan.NoRow)
@@ -179,7 +179,7 @@ func (t *traced) lookAtTexts(w *Worker, s *source, l *textLeaf) error {
 
 // lookAtEvents notes the blocks that a test over events reads in a chunk, or that the lifetime columns spare
 // them.
-func (t *traced) lookAtEvents(w *Worker, s *source, sel *selector, win plan.Window, prop *ref, did *didNode) {
+func (t *traced) lookAtEvents(w *Worker, s *Source, sel *selector, win plan.Window, prop *Column, did *didNode) {
 	for i := range sel.events {
 		tl := w.view.Tile(sel.events[i], s.chunk)
 		if tl == nil {
@@ -205,7 +205,7 @@ func lifeBytes(l *tile.Life, n int) uint64 {
 	return uint64(4 * min(n, len(l.LastSeconds())))
 }
 
-func (t *traced) lookAtTile(w *Worker, tl *tile.Tile, sel *selector, win plan.Window, chunk int, prop *ref) {
+func (t *traced) lookAtTile(w *Worker, tl *tile.Tile, sel *selector, win plan.Window, chunk int, prop *Column) {
 	read := 0
 	for c := w.cursor(sel, win, chunk); c.advance(); read++ {
 		n := uint64(c.block.Len())

@@ -28,7 +28,7 @@ func (t notes) joined(whole node, parts []node) {
 			continue
 		}
 		for _, p := range parts {
-			if o, ok := p.(*spanLeaf); ok && o.props == nil && o.attr == l.attr {
+			if o, ok := p.(*spanLeaf); ok && o.Props == nil && o.Attr == l.Attr {
 				t[term] = append(t[term], t[p]...)
 			}
 		}

@@ -161,7 +161,7 @@ func (j *joint) gather(w *Worker, chunk int, alive []uint64) (*jointRows, error)
 	if err := j.gatherInto(l, w, chunk, mask); err != nil {
 		return nil, err
 	}
-	return l, w.take(l.bytes())
+	return l, w.Reserve(l.bytes())
 }
 
 // gatherInto is gather into memory that is used again, and is not counted.
@@ -204,7 +204,7 @@ func (l *jointRows) block(w *Worker, t *jointType, b tile.Block, chunk int, firs
 	taken, wanted := w.Words(n), w.Words(n)
 	clear(taken)
 	if l.of.all {
-		testTimes(w, taken, b, t.win)
+		EventsWithin(w, taken, b, t.win)
 	}
 	var of [sequence.MaxSteps][]uint64
 	for k, p := range t.parts {
@@ -280,5 +280,5 @@ func (j *jointScratch) forget() {
 	l := &j.rows
 	clear(l.blocks[:cap(l.blocks)])
 	l.of = nil
-	j.row = jointRow{rowAt: rowAt{some: j.row.some}, keys: j.row.keys, last: j.row.last}
+	j.row = jointRow{Row: Row{some: j.row.some}, keys: j.row.keys, last: j.row.last}
 }

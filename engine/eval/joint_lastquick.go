@@ -62,7 +62,7 @@ type quickRows struct {
 const seenAll = math.MaxUint8
 
 // answer sets the rows of some that match, and clears in some those that it answered for.
-func (q *lastQuick) answer(w *Worker, s *source, some, out []uint64, neg bool) error {
+func (q *lastQuick) answer(w *Worker, s *Source, some, out []uint64, neg bool) error {
 	defer w.Release(w.Mark())
 	j := w.joint()
 	defer w.endJoint()
@@ -91,7 +91,7 @@ func (q *lastQuick) answer(w *Worker, s *source, some, out []uint64, neg bool) e
 }
 
 // note sets the bits of the values, of all rows; false if a block's are in no dictionary.
-func (q *lastQuick) note(w *Worker, s *source, k *quickRows) (bool, error) {
+func (q *lastQuick) note(w *Worker, s *Source, k *quickRows) (bool, error) {
 	p := &q.j.parts[1]
 	for c := w.cursor(p.sel, p.win, s.chunk); c.advance(); {
 		mark := w.Mark()
@@ -179,7 +179,7 @@ func (l *classLane) slowBit(i int) uint64 {
 }
 
 // count goes through the blocks of part 0 from the newest on.
-func (q *lastQuick) count(w *Worker, s *source, k *quickRows) (bool, error) {
+func (q *lastQuick) count(w *Worker, s *Source, k *quickRows) (bool, error) {
 	p := &q.j.parts[0]
 	k.blocks = k.blocks[:0]
 	for c := w.cursor(p.sel, p.win, s.chunk); c.advance(); {

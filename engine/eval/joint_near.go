@@ -53,7 +53,7 @@ const (
 )
 
 // narrow clears the rows of some that have no events near enough to each other.
-func (n *near) narrow(w *Worker, s *source, j *joint, some []uint64) error {
+func (n *near) narrow(w *Worker, s *Source, j *joint, some []uint64) error {
 	if s.rows != nil || kernel.Count(some) < leastNear {
 		return nil
 	}
@@ -74,7 +74,7 @@ func (n *near) narrow(w *Worker, s *source, j *joint, some []uint64) error {
 }
 
 // each calls f with the events of a part, block by block: the row and, in the lower half, the interval.
-func (n *near) each(w *Worker, s *source, p *jointPart, f func(keys []uint64)) error {
+func (n *near) each(w *Worker, s *Source, p *jointPart, f func(keys []uint64)) error {
 	for c := w.cursor(p.sel, p.win, s.chunk); c.advance(); {
 		mark := w.Mark()
 		taken, err := c.events()

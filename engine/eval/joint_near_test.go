@@ -70,7 +70,7 @@ func matchedBits(t *testing.T, s *storage.Shard, x plan.Expr, byNear bool) (rows
 	}
 	some, out := make([]uint64, len(words)), make([]uint64, len(words))
 	copy(some, w.alive(0))
-	if err := n.narrow(w, &source{n: s.ChunkLen(0)}, some, out); err != nil {
+	if err := n.narrow(w, &Source{n: s.ChunkLen(0)}, some, out); err != nil {
 		t.Fatal(err)
 	}
 	rows = map[int]bool{}

@@ -59,7 +59,7 @@ func (n *jointNode) cost() int { return 2000 * (1 + len(n.events)) * len(n.parts
 // jointPiece is the number of events that are gathered at once: more are gathered in several passes. Tests change it.
 var jointPiece = 1 << 20
 
-func (n *jointNode) eval(w *Worker, s *source, alive, out []uint64) error {
+func (n *jointNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	defer w.Release(w.Mark())
 	some := w.Words(s.n)
 	copy(some, alive)
@@ -79,7 +79,7 @@ func (n *jointNode) eval(w *Worker, s *source, alive, out []uint64) error {
 	if err != nil {
 		return err
 	}
-	defer w.give(lines)
+	defer w.Free(lines)
 	size := 1 + n.size(w, s.chunk)/jointPiece
 	for piece := range size {
 		if err := n.piece(w, s, some, out, lines, s.n*piece/size, s.n*(piece+1)/size); err != nil {
@@ -90,7 +90,7 @@ func (n *jointNode) eval(w *Worker, s *source, alive, out []uint64) error {
 }
 
 // narrow clears the rows that lack an event which is needed, and sets those of them that are an answer anyway.
-func (n *jointNode) narrow(w *Worker, s *source, some, out []uint64) error {
+func (n *jointNode) narrow(w *Worker, s *Source, some, out []uint64) error {
 	defer w.Release(w.Mark())
 	have, answer := w.Words(s.n), w.Words(s.n)
 	for _, d := range n.need {
@@ -127,7 +127,7 @@ func (n *jointNode) narrow(w *Worker, s *source, some, out []uint64) error {
 }
 
 // piece asks the rows from a number to a number.
-func (n *jointNode) piece(w *Worker, s *source, some, out []uint64, lines []*timeline, from, to int) error {
+func (n *jointNode) piece(w *Worker, s *Source, some, out []uint64, lines []*timeline, from, to int) error {
 	defer w.Release(w.Mark())
 	mask := w.RowBits()
 	copy(mask[:], some)
@@ -141,9 +141,9 @@ func (n *jointNode) piece(w *Worker, s *source, some, out []uint64, lines []*tim
 	if err := n.gatherInto(l, w, s.chunk, mask); err != nil {
 		return err
 	}
-	*r = jointRow{rowAt: rowAt{w: w, lines: lines, some: r.some}, of: l, keys: r.keys, last: r.last}
+	*r = jointRow{Row: Row{w: w, lines: lines, some: r.some}, of: l, keys: r.keys, last: r.last}
 	for i := range scan.RowsOf(mask[:len(some)]) {
-		r.at(s, i)
+		r.MoveTo(s, i)
 		ok, err := r.ask(l)
 		if err != nil {
 			return err
@@ -151,7 +151,7 @@ func (n *jointNode) piece(w *Worker, s *source, some, out []uint64, lines []*tim
 		if ok != n.neg {
 			out[i>>6] |= 1 << (i & 63)
 		}
-		if err := w.check(); err != nil {
+		if err := w.Check(); err != nil {
 			return err
 		}
 	}
@@ -171,7 +171,7 @@ func keepRows(bits []uint64, from, to int) {
 }
 
 // joint answers a condition from the gathered events.
-func (r *rowAt) joint(x plan.Expr) (bool, error) {
+func (r *Row) joint(x plan.Expr) (bool, error) {
 	j, err := r.jointRow(x)
 	if err != nil {
 		return false, err
@@ -179,12 +179,12 @@ func (r *rowAt) joint(x plan.Expr) (bool, error) {
 	return j.ask(j.of)
 }
 
-func (r *rowAt) jointRow(x plan.Expr) (*jointRow, error) {
+func (r *Row) jointRow(x plan.Expr) (*jointRow, error) {
 	for _, l := range r.lines {
 		if l.of == x {
 			of := *r
 			of.isEvent = false
-			return &jointRow{rowAt: of, of: l.joint}, nil
+			return &jointRow{Row: of, of: l.joint}, nil
 		}
 	}
 	return nil, diag.New(diag.Internal, diag.Span{}, "events of a condition were not gathered")
@@ -192,7 +192,7 @@ func (r *rowAt) jointRow(x plan.Expr) (*jointRow, error) {
 
 // jointRow is a contact with the events of a joint.
 type jointRow struct {
-	rowAt
+	Row
 	of     *jointRows
 	events []sequence.Event // of the row, in total order unless the joint is loose
 	keys   []pairKey        // scratch of pairs
@@ -226,7 +226,7 @@ func (r *jointRow) load(l *jointRows) error {
 		if p.own == nil {
 			continue
 		}
-		win, ok, err := p.own.of(&r.rowAt, p.win)
+		win, ok, err := p.own.of(&r.Row, p.win)
 		if err != nil {
 			return err
 		}
@@ -245,6 +245,6 @@ func (r *jointRow) load(l *jointRows) error {
 // known says whether the ends of a part's window are: true where they are not the contact's own.
 func (r *jointRow) known(part int) (bool, error) {
 	p := &r.of.of.parts[part]
-	_, ok, err := p.own.of(&r.rowAt, p.win)
+	_, ok, err := p.own.of(&r.Row, p.win)
 	return ok, err
 }

@@ -284,7 +284,7 @@ func (c *compiler) share(x *plan.Agg) (*joint, error) {
 }
 
 // share returns the part of a contact's events that match.
-func (r *rowAt) share(a *plan.Agg) (scalar.Value, error) {
+func (r *Row) share(a *plan.Agg) (scalar.Value, error) {
 	j, err := r.jointRow(a)
 	if err != nil {
 		return scalar.Value{}, err

@@ -61,7 +61,7 @@ func stepsIn(x plan.Expr) (steps uint32) {
 	if p, ok := x.(*plan.StepProp); ok {
 		return 1 << p.Step
 	}
-	for _, y := range operands(x) {
+	for _, y := range Operands(x) {
 		steps |= stepsIn(y)
 	}
 	return steps
@@ -163,7 +163,7 @@ func (s *same) equal(r *jointRow, e, chosen *sequence.Event) bool {
 
 // stepRow is the scalar.Row of an event that is held against events chosen before it.
 type stepRow struct {
-	*rowAt
+	*Row
 	of     *jointRows
 	chosen []sequence.Event
 }
@@ -176,7 +176,7 @@ func (r *stepRow) Step(p *plan.StepProp) schema.Value {
 
 // fits says whether an event fits the linked part of a filter.
 func (r *jointRow) fits(l *link, e *sequence.Event, chosen []sequence.Event) (bool, error) {
-	if err := r.w.check(); err != nil {
+	if err := r.w.Check(); err != nil {
 		return false, err
 	}
 	if l.same != nil {
@@ -184,7 +184,7 @@ func (r *jointRow) fits(l *link, e *sequence.Event, chosen []sequence.Event) (bo
 	}
 	b, i := r.of.find(e.Ref)
 	r.isEvent, r.event, r.block, r.i = true, b.event, b.block, i
-	r.step = stepRow{&r.rowAt, r.of, chosen}
+	r.step = stepRow{&r.Row, r.of, chosen}
 	t, err := l.expr.Test(&r.step)
 	r.isEvent = false
 	return t == scalar.True, err

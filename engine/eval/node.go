@@ -7,25 +7,13 @@ import (
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
-	"github.com/musterdb/muster/storage/tile"
 )
-
-// source is where a condition is asked: the rows of a chunk of contacts, or few of them, or the events of a block of
-// one.
-type source struct {
-	n       int // rows or events
-	chunk   int
-	rows    []uint16 // few rows of the chunk, n of them; nil: all
-	isBlock bool
-	event   schema.EventID // of the block
-	block   tile.Block
-}
 
 // node is a condition in the form that is evaluated.
 type node interface {
 	// eval sets out to the rows of alive of which the condition is true. alive and out hold
 	// kernel.Words(s.n) words and do not overlap; bits beyond s.n are zero in both.
-	eval(w *Worker, s *source, alive, out []uint64) error
+	eval(w *Worker, s *Source, alive, out []uint64) error
 	// cost guesses nanoseconds per 64 rows, to order terms; it need only be roughly in proportion.
 	cost() int
 }
@@ -34,11 +22,11 @@ type node interface {
 // so that the last AND can be fused with counting.
 type raw interface {
 	node
-	raw(w *Worker, s *source, alive, out []uint64) error
+	raw(w *Worker, s *Source, alive, out []uint64) error
 }
 
 // evalRaw is eval of a raw node.
-func evalRaw(r raw, w *Worker, s *source, alive, out []uint64) error {
+func evalRaw(r raw, w *Worker, s *Source, alive, out []uint64) error {
 	if err := r.raw(w, s, alive, out); err != nil {
 		return err
 	}
@@ -51,9 +39,9 @@ type constNode bool
 
 func (c constNode) cost() int { return 0 }
 
-func (c constNode) few(*Worker, *source) bool { return true }
+func (c constNode) few(*Worker, *Source) bool { return true }
 
-func (c constNode) eval(_ *Worker, _ *source, alive, out []uint64) error {
+func (c constNode) eval(_ *Worker, _ *Source, alive, out []uint64) error {
 	if c {
 		copy(out, alive)
 	} else {
@@ -94,9 +82,9 @@ func byCost(terms []node) {
 	slices.SortStableFunc(terms, func(a, b node) int { return a.cost() - b.cost() })
 }
 
-func (a *andNode) few(*Worker, *source) bool { return true }
+func (a *andNode) few(*Worker, *Source) bool { return true }
 
-func (a *andNode) eval(w *Worker, s *source, alive, out []uint64) error {
+func (a *andNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	defer w.Release(w.Mark())
 	if term := a.rarest(w, s); term >= 0 {
 		f := w.few()
@@ -116,7 +104,7 @@ func (a *andNode) eval(w *Worker, s *source, alive, out []uint64) error {
 }
 
 // most evaluates all terms but the last into scratch; nil if no row is left.
-func (a *andNode) most(w *Worker, s *source, alive []uint64) ([]uint64, error) {
+func (a *andNode) most(w *Worker, s *Source, alive []uint64) ([]uint64, error) {
 	cur, next := alive, w.Words(s.n)
 	spare := w.Words(s.n)
 	for _, t := range a.terms[:len(a.terms)-1] {
@@ -132,7 +120,7 @@ func (a *andNode) most(w *Worker, s *source, alive []uint64) ([]uint64, error) {
 }
 
 // count returns how many rows of alive make the condition true.
-func count(t node, w *Worker, s *source, alive []uint64) (int, error) {
+func count(t node, w *Worker, s *Source, alive []uint64) (int, error) {
 	defer w.Release(w.Mark())
 	if a, ok := t.(*andNode); ok {
 		if term := a.rarest(w, s); term >= 0 {
@@ -174,9 +162,9 @@ type orNode struct{ terms []node }
 
 func (o *orNode) cost() int { return sumCost(o.terms) }
 
-func (o *orNode) few(*Worker, *source) bool { return true }
+func (o *orNode) few(*Worker, *Source) bool { return true }
 
-func (o *orNode) eval(w *Worker, s *source, alive, out []uint64) error {
+func (o *orNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	defer w.Release(w.Mark())
 	left, one := w.Words(s.n), w.Words(s.n)
 	copy(left, alive)
@@ -194,25 +182,25 @@ func (o *orNode) eval(w *Worker, s *source, alive, out []uint64) error {
 	return nil
 }
 
-// ref names a column: an attribute of the contact, or a property of the event.
-type ref struct {
-	attr  schema.AttrID
-	props map[schema.EventID]schema.PropID
-	typ   schema.Type
+// Column names a column: an attribute of the contact, or a property of the event.
+type Column struct {
+	Attr  schema.AttrID
+	Props map[schema.EventID]schema.PropID
+	Type  schema.Type
 	width int // of a value of an attribute, in bytes; 0 if it is not known, or bits
 }
 
-// column returns the values of r at s, or nil if all are null. Those of a property, and of few rows, last until the
+// Column returns the values of r at s, or nil if all are null. Those of a property, and of few rows, last until the
 // next call.
-func (w *Worker) column(s *source, r *ref) *column.Chunk {
-	if r.props == nil {
-		c := w.view.Column(r.attr, s.chunk)
+func (w *Worker) Column(s *Source, r *Column) *column.Chunk {
+	if r.Props == nil {
+		c := w.view.Column(r.Attr, s.chunk)
 		if s.rows != nil {
 			return w.gathered.gather(c, s.rows)
 		}
 		return c
 	}
-	p, ok := r.props[s.event]
+	p, ok := r.Props[s.event]
 	if !ok || !s.block.PropInto(p, &w.leaf) {
 		return nil
 	}
@@ -221,19 +209,19 @@ func (w *Worker) column(s *source, r *ref) *column.Chunk {
 
 // spanLeaf tests an integer column for a range, or for lying outside of it if neg.
 type spanLeaf struct {
-	ref
+	Column
 	scan.Span
 	neg bool
 }
 
 func (l *spanLeaf) cost() int { return 8 + 2*l.width }
 
-func (l *spanLeaf) eval(w *Worker, s *source, alive, out []uint64) error {
+func (l *spanLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
 	return evalRaw(l, w, s, alive, out)
 }
 
-func (l *spanLeaf) raw(w *Worker, s *source, alive, out []uint64) error {
-	c := w.column(s, &l.ref)
+func (l *spanLeaf) raw(w *Worker, s *Source, alive, out []uint64) error {
+	c := w.Column(s, &l.Column)
 	if c == nil {
 		clear(out)
 		return nil
@@ -244,19 +232,19 @@ func (l *spanLeaf) raw(w *Worker, s *source, alive, out []uint64) error {
 
 // floatLeaf is spanLeaf for FLOAT.
 type floatLeaf struct {
-	ref
+	Column
 	scan.FloatSpan
 	neg bool
 }
 
 func (l *floatLeaf) cost() int { return 60 }
 
-func (l *floatLeaf) eval(w *Worker, s *source, alive, out []uint64) error {
+func (l *floatLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
 	return evalRaw(l, w, s, alive, out)
 }
 
-func (l *floatLeaf) raw(w *Worker, s *source, _, out []uint64) error {
-	c := w.column(s, &l.ref)
+func (l *floatLeaf) raw(w *Worker, s *Source, _, out []uint64) error {
+	c := w.Column(s, &l.Column)
 	if c == nil {
 		clear(out)
 		return nil
@@ -267,18 +255,18 @@ func (l *floatLeaf) raw(w *Worker, s *source, _, out []uint64) error {
 
 // nullLeaf is IS NULL, or IS NOT NULL if neg.
 type nullLeaf struct {
-	ref
+	Column
 	neg bool
 }
 
 func (l *nullLeaf) cost() int { return 1 }
 
-func (l *nullLeaf) eval(w *Worker, s *source, alive, out []uint64) error {
+func (l *nullLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
 	return evalRaw(l, w, s, alive, out)
 }
 
-func (l *nullLeaf) raw(w *Worker, s *source, _, out []uint64) error {
-	c := w.column(s, &l.ref)
+func (l *nullLeaf) raw(w *Worker, s *Source, _, out []uint64) error {
+	c := w.Column(s, &l.Column)
 	if c == nil {
 		clear(out)
 	} else {
@@ -299,11 +287,11 @@ type gatherNode struct {
 
 func (g *gatherNode) cost() int { return 20 + g.inner.cost()/4 }
 
-func (g *gatherNode) eval(w *Worker, s *source, alive, out []uint64) error {
+func (g *gatherNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	return evalRaw(g, w, s, alive, out)
 }
 
-func (g *gatherNode) raw(w *Worker, s *source, _, out []uint64) error {
+func (g *gatherNode) raw(w *Worker, s *Source, _, out []uint64) error {
 	bits, err := w.remember(g.inner, g.memo, s.chunk)
 	if err != nil {
 		return err

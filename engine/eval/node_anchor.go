@@ -45,7 +45,7 @@ func (c *compiler) anchor(w plan.Window) (*anchor, error) {
 
 // known is true where the instant is.
 func (a *anchor) known(neg bool) node {
-	return &nullLeaf{ref{attr: a.attr, typ: schema.Type{Kind: schema.KindTimestamp}}, !neg}
+	return &nullLeaf{Column{Attr: a.attr, Type: schema.Type{Kind: schema.KindTimestamp}}, !neg}
 }
 
 // anchorTimes is the instants of the contacts of one chunk.

@@ -48,7 +48,7 @@ type cursor struct {
 	rest  []tile.Block
 	event schema.EventID
 	block tile.Block
-	reads *ref // a property that is read of each block, or nil
+	reads *Column // a property that is read of each block, or nil
 }
 
 func (w *Worker) cursor(sel *selector, win plan.Window, chunk int) cursor {
@@ -100,7 +100,7 @@ func (c *cursor) fetchNext() {
 	}
 	var prop schema.PropID
 	if c.reads != nil {
-		prop = c.reads.props[c.event]
+		prop = c.reads.Props[c.event]
 	}
 	c.rest[0].Fetch(prop)
 }
@@ -117,7 +117,7 @@ func (c *cursor) events() ([]uint64, error) {
 	if c.win.From <= c.block.MinTime() && c.block.MaxTime() <= c.win.To {
 		kernel.Fill(alive, n)
 	} else {
-		testTimes(w, alive, c.block, c.win)
+		EventsWithin(w, alive, c.block, c.win)
 	}
 	if c.sel.own != nil {
 		c.sel.own.within(c, alive)
@@ -127,14 +127,14 @@ func (c *cursor) events() ([]uint64, error) {
 	}
 	s := w.source()
 	defer w.endSource()
-	*s = source{n: n, chunk: c.chunk, isBlock: true, event: c.event, block: c.block}
+	*s = Source{n: n, chunk: c.chunk, isBlock: true, event: c.event, block: c.block}
 	out := w.Words(n)
 	return out, c.sel.filter.eval(w, s, alive, out)
 }
 
-// testTimes finds the events of a block in a window, exactly: those in the very units of its ends look at
+// EventsWithin finds the events of a block in a window, exactly: those in the very units of its ends look at
 // their residual.
-func testTimes(w *Worker, out []uint64, b tile.Block, win plan.Window) {
+func EventsWithin(w *Worker, out []uint64, b tile.Block, win plan.Window) {
 	start, unit := b.Start(), b.Unit()
 	r16, r32 := b.Res()
 	exact := r16 == nil && r32 == nil
@@ -186,11 +186,11 @@ func newDidNode(sel *selector, x *plan.Did, neg bool) *didNode {
 
 func (d *didNode) cost() int { return 60*len(d.sel.events) + d.sel.cost() }
 
-func (d *didNode) eval(w *Worker, s *source, alive, out []uint64) error {
+func (d *didNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	return evalRaw(d, w, s, alive, out)
 }
 
-func (d *didNode) raw(w *Worker, s *source, alive, out []uint64) error {
+func (d *didNode) raw(w *Worker, s *Source, alive, out []uint64) error {
 	neg := d.neg
 	var err error
 	switch {
@@ -213,7 +213,7 @@ func (d *didNode) raw(w *Worker, s *source, alive, out []uint64) error {
 }
 
 // exists finds the rows with at least one event; those not alive may be in out or not.
-func (d *didNode) exists(w *Worker, s *source, alive, out []uint64) error {
+func (d *didNode) exists(w *Worker, s *Source, alive, out []uint64) error {
 	defer w.Release(w.Mark())
 	if s.rows != nil {
 		d.existsFew(w, s, out)
@@ -233,7 +233,7 @@ func (d *didNode) exists(w *Worker, s *source, alive, out []uint64) error {
 	return nil
 }
 
-func (d *didNode) byBlocks(w *Worker, s *source, sel *selector, bits *[kernel.RowWords]uint64) error {
+func (d *didNode) byBlocks(w *Worker, s *Source, sel *selector, bits *[kernel.RowWords]uint64) error {
 	for c := w.cursor(sel, d.win, s.chunk); c.advance(); {
 		if c.whole() {
 			kernel.SetRows(bits, c.block.Rows())
@@ -252,7 +252,7 @@ func (d *didNode) byBlocks(w *Worker, s *source, sel *selector, bits *[kernel.Ro
 
 // byLife answers existence from the time of each row's last event, if it may and if that is cheaper: it may unless
 // many rows have later ones than those of the window.
-func (d *didNode) byLife(w *Worker, s *source, event schema.EventID, alive []uint64, bits *[kernel.RowWords]uint64) bool {
+func (d *didNode) byLife(w *Worker, s *Source, event schema.EventID, alive []uint64, bits *[kernel.RowWords]uint64) bool {
 	t := w.view.Tile(event, s.chunk)
 	if t == nil {
 		return true
@@ -408,7 +408,7 @@ func inBlocks(t *tile.Tile, win plan.Window) (n int) {
 
 // counts finds the rows whose number of events lies in [min, max]. The counters are as wide as the
 // greatest possible count demands, so they never wrap.
-func (d *didNode) counts(w *Worker, s *source, out []uint64) error {
+func (d *didNode) counts(w *Worker, s *Source, out []uint64) error {
 	most := mostEvents(w, d.sel, d.win, s.chunk)
 	if most < d.min {
 		clear(out)
@@ -432,7 +432,7 @@ func (d *didNode) counts(w *Worker, s *source, out []uint64) error {
 	}
 }
 
-func countInto[T uint8 | uint16 | uint32](w *Worker, d *didNode, s *source, acc **[kernel.Rows]T,
+func countInto[T uint8 | uint16 | uint32](w *Worker, d *didNode, s *Source, acc **[kernel.Rows]T,
 	all func(*[kernel.Rows]T, []uint16), some func(*[kernel.Rows]T, []uint16, []uint64), test func([]T)) error {
 	if *acc == nil {
 		*acc = new([kernel.Rows]T)

@@ -24,7 +24,7 @@ const fewRows = 1024
 type fewNode interface {
 	node
 	// few says whether eval takes this source of few rows.
-	few(w *Worker, s *source) bool
+	few(w *Worker, s *Source) bool
 }
 
 // rareNode is a node that can list the rows of which it may be true, where they are few.
@@ -33,10 +33,10 @@ type rareNode interface {
 	// positive says that it can, in chunks where atMost is small.
 	positive() bool
 	// atMost guesses how many rows those are, from above; rather too many than to count for long.
-	atMost(w *Worker, s *source) int
+	atMost(w *Worker, s *Source) int
 	// list appends those rows that are alive to an empty buffer, more than once if need be. It may stop after
 	// fewRows: then they are not few.
-	list(w *Worker, s *source, alive []uint64, buf []uint16) ([]uint16, error)
+	list(w *Worker, s *Source, alive []uint64, buf []uint16) ([]uint16, error)
 	// listed says that the node is true of all rows that it lists.
 	listed() bool
 }
@@ -49,16 +49,16 @@ func (n standIn) positive() bool {
 	return ok && r.positive()
 }
 
-func (n standIn) atMost(w *Worker, s *source) int { return n.node.(rareNode).atMost(w, s) }
+func (n standIn) atMost(w *Worker, s *Source) int { return n.node.(rareNode).atMost(w, s) }
 
 func (n standIn) listed() bool { return n.node.(rareNode).listed() }
 
-func (n standIn) list(w *Worker, s *source, alive []uint64, buf []uint16) ([]uint16, error) {
+func (n standIn) list(w *Worker, s *Source, alive []uint64, buf []uint16) ([]uint16, error) {
 	return n.node.(rareNode).list(w, s, alive, buf)
 }
 
 // ask evaluates a node over any source.
-func ask(n node, w *Worker, s *source, alive, out []uint64) error {
+func ask(n node, w *Worker, s *Source, alive, out []uint64) error {
 	if s.rows == nil {
 		return n.eval(w, s, alive, out)
 	}
@@ -68,7 +68,7 @@ func ask(n node, w *Worker, s *source, alive, out []uint64) error {
 	defer w.Release(w.Mark())
 	chunk := w.source()
 	defer w.endSource()
-	*chunk = source{n: w.view.ChunkLen(s.chunk), chunk: s.chunk}
+	*chunk = Source{n: w.view.ChunkLen(s.chunk), chunk: s.chunk}
 	some, all := w.RowBits(), w.RowBits()
 	kernel.SetRowsSel(some, s.rows, alive)
 	words := kernel.Words(chunk.n)
@@ -80,7 +80,7 @@ func ask(n node, w *Worker, s *source, alive, out []uint64) error {
 }
 
 // rarest returns the term that is true of the fewest rows of a chunk; −1 if none may be true of few.
-func (a *andNode) rarest(w *Worker, s *source) int {
+func (a *andNode) rarest(w *Worker, s *Source) int {
 	if len(a.rare) == 0 || s.isBlock || s.rows != nil {
 		return -1
 	}
@@ -98,7 +98,7 @@ const maxListed = 4 * fewRows
 
 // fewSource is a source of few rows with its memory.
 type fewSource struct {
-	source
+	Source
 	buf [fewRows + 1]uint16
 	out [fewRows / 64]uint64 // the rows of which the condition is true
 }
@@ -114,14 +114,14 @@ func (f *fewSource) spread(out []uint64) {
 
 // askFew evaluates the terms over the few rows of which one of them may be true; false if they are not few after all.
 // The answer is in f.out, and lasts until endFew.
-func (a *andNode) askFew(w *Worker, s *source, alive []uint64, f *fewSource, term int) (few bool, err error) {
+func (a *andNode) askFew(w *Worker, s *Source, alive []uint64, f *fewSource, term int) (few bool, err error) {
 	rare := a.terms[term].(rareNode)
 	rows, err := rare.list(w, s, alive, f.buf[:0])
 	if err != nil || len(rows) > fewRows {
 		return false, err
 	}
 	rows = w.unique(rows)
-	f.source = source{n: len(rows), chunk: s.chunk, rows: rows}
+	f.Source = Source{n: len(rows), chunk: s.chunk, rows: rows}
 	if len(rows) == 0 {
 		return true, nil
 	}
@@ -132,7 +132,7 @@ func (a *andNode) askFew(w *Worker, s *source, alive []uint64, f *fewSource, ter
 		if i == term && rare.listed() {
 			continue
 		}
-		if err := ask(t, w, &f.source, cur, next); err != nil {
+		if err := ask(t, w, &f.Source, cur, next); err != nil {
 			return false, err
 		}
 		copy(cur, next)
@@ -169,7 +169,7 @@ func (w *Worker) few() *fewSource {
 
 func (w *Worker) endFew() {
 	w.fewAt--
-	w.fews[w.fewAt].source = source{}
+	w.fews[w.fewAt].Source = Source{}
 }
 
 // fewValues is the values of a column for few rows.
@@ -180,8 +180,8 @@ type fewValues struct {
 }
 
 // few says whether the values of the column can be gathered.
-func (r *ref) few(w *Worker, s *source) bool {
-	c := w.view.Column(r.attr, s.chunk)
+func (r *Column) few(w *Worker, s *Source) bool {
+	c := w.view.Column(r.Attr, s.chunk)
 	if c == nil {
 		return true
 	}
@@ -243,7 +243,7 @@ func gatherBits(out, src []uint64, rows []uint16) {
 // The rest is what a number of events knows of few rows.
 
 // atMost is the number of events in the window: each contact that matches has one.
-func (d *didNode) atMost(w *Worker, s *source) int {
+func (d *didNode) atMost(w *Worker, s *Source) int {
 	n := 0
 	for _, e := range d.sel.events {
 		if t := w.view.Tile(e, s.chunk); t != nil {
@@ -257,7 +257,7 @@ func (d *didNode) positive() bool { return !d.neg && d.min > 0 && d.min <= d.max
 
 func (d *didNode) listed() bool { return d.min <= 1 && d.max == math.MaxUint64 }
 
-func (d *didNode) list(w *Worker, s *source, alive []uint64, buf []uint16) ([]uint16, error) {
+func (d *didNode) list(w *Worker, s *Source, alive []uint64, buf []uint16) ([]uint16, error) {
 	for c := w.cursor(d.sel, d.win, s.chunk); c.advance(); {
 		mark := w.Mark()
 		taken, err := c.events()
@@ -280,7 +280,7 @@ func (d *didNode) list(w *Worker, s *source, alive []uint64, buf []uint16) ([]ui
 }
 
 // few says whether the lifetime columns answer, row by row.
-func (d *didNode) few(w *Worker, s *source) bool {
+func (d *didNode) few(w *Worker, s *Source) bool {
 	if !d.existence() || !d.sel.all() {
 		return false
 	}
@@ -293,7 +293,7 @@ func (d *didNode) few(w *Worker, s *source) bool {
 }
 
 // existsFew finds those of few rows that have an event.
-func (d *didNode) existsFew(w *Worker, s *source, out []uint64) {
+func (d *didNode) existsFew(w *Worker, s *Source, out []uint64) {
 	clear(out)
 	defer w.Release(w.Mark())
 	seen := w.Words(len(s.rows))

@@ -72,7 +72,7 @@ func askedOfFew(t *testing.T, s *storage.Shard, x plan.Expr) (chunks int) {
 	defer w.Close()
 	a, ok := p.where.(*andNode)
 	for chunk := range s.Chunks() {
-		if ok && a.rarest(w, &source{n: s.ChunkLen(chunk), chunk: chunk}) >= 0 {
+		if ok && a.rarest(w, &Source{n: s.ChunkLen(chunk), chunk: chunk}) >= 0 {
 			chunks++
 		}
 	}

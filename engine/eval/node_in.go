@@ -11,19 +11,19 @@ import (
 
 // intsLeaf is membership of an integer column in a list of more than one span.
 type intsLeaf struct {
-	ref
+	Column
 	values []int64 // ascending, without repetition
 	neg    bool
 }
 
 func (l *intsLeaf) cost() int { return 40 }
 
-func (l *intsLeaf) eval(w *Worker, s *source, alive, out []uint64) error {
+func (l *intsLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
 	return evalRaw(l, w, s, alive, out)
 }
 
-func (l *intsLeaf) raw(w *Worker, s *source, alive, out []uint64) error {
-	c := w.column(s, &l.ref)
+func (l *intsLeaf) raw(w *Worker, s *Source, alive, out []uint64) error {
+	c := w.Column(s, &l.Column)
 	if c == nil {
 		clear(out)
 		return nil
@@ -72,7 +72,7 @@ type idNode struct {
 
 func (l *idNode) cost() int { return 1 + len(l.rows)/16 }
 
-func (l *idNode) eval(_ *Worker, s *source, alive, out []uint64) error {
+func (l *idNode) eval(_ *Worker, s *Source, alive, out []uint64) error {
 	clear(out)
 	for _, row := range l.rows {
 		if int(row/kernel.Rows) == s.chunk {
@@ -95,12 +95,12 @@ type timeLeaf struct {
 
 func (l *timeLeaf) cost() int { return 20 }
 
-func (l *timeLeaf) eval(w *Worker, s *source, alive, out []uint64) error {
+func (l *timeLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
 	return evalRaw(l, w, s, alive, out)
 }
 
-func (l *timeLeaf) raw(w *Worker, s *source, _, out []uint64) error {
-	testTimes(w, out, s.block, plan.Window{From: l.Lo, To: l.Hi})
+func (l *timeLeaf) raw(w *Worker, s *Source, _, out []uint64) error {
+	EventsWithin(w, out, s.block, plan.Window{From: l.Lo, To: l.Hi})
 	if l.neg {
 		kernel.NotOf(out, out, s.n)
 	}
@@ -115,11 +115,11 @@ type eventIDLeaf struct {
 
 func (l *eventIDLeaf) cost() int { return 40 }
 
-func (l *eventIDLeaf) eval(w *Worker, s *source, alive, out []uint64) error {
+func (l *eventIDLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
 	return evalRaw(l, w, s, alive, out)
 }
 
-func (l *eventIDLeaf) raw(w *Worker, s *source, _, out []uint64) error {
+func (l *eventIDLeaf) raw(w *Worker, s *Source, _, out []uint64) error {
 	ids := s.block.IDs()
 	if ids == nil || l.id == 0 {
 		clear(out)

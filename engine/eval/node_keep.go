@@ -111,7 +111,7 @@ type keptNode struct {
 // take returns the leaf's answer for a chunk; nil if the condition has to be evaluated without it.
 func (k *keptNode) take(w *Worker, chunk int) (*leaf.Part, error) {
 	s, a := w.source(), w.asker()
-	*s = source{n: w.view.ChunkLen(chunk), chunk: chunk}
+	*s = Source{n: w.view.ChunkLen(chunk), chunk: chunk}
 	*a = leafAsker{w: w, s: s, node: k.node}
 	p, how, err := k.leaf.Take(w.view, chunk, k.edges, a)
 	w.endAsker()
@@ -123,9 +123,9 @@ func (k *keptNode) take(w *Worker, chunk int) (*leaf.Part, error) {
 	return p, nil // other errors may be of rows that nobody asks for now
 }
 
-func (k *keptNode) few(*Worker, *source) bool { return true }
+func (k *keptNode) few(*Worker, *Source) bool { return true }
 
-func (k *keptNode) eval(w *Worker, s *source, alive, out []uint64) error {
+func (k *keptNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	p, err := k.take(w, s.chunk)
 	if err != nil {
 		return err
@@ -144,7 +144,7 @@ func (k *keptNode) eval(w *Worker, s *source, alive, out []uint64) error {
 }
 
 // count returns how many rows of alive, all of a chunk, are in the answer.
-func (k *keptNode) count(w *Worker, s *source, alive []uint64) (int, error) {
+func (k *keptNode) count(w *Worker, s *Source, alive []uint64) (int, error) {
 	p, err := k.take(w, s.chunk)
 	if err != nil {
 		return 0, err
@@ -162,7 +162,7 @@ func (k *keptNode) count(w *Worker, s *source, alive []uint64) (int, error) {
 // leafAsker evaluates a condition for its leaf.
 type leafAsker struct {
 	w    *Worker
-	s    *source // the chunk
+	s    *Source // the chunk
 	node node
 }
 
@@ -176,10 +176,10 @@ func (a *leafAsker) Ask(alive, out []uint64) error {
 	f := w.few()
 	defer w.endFew()
 	defer w.Release(w.Mark())
-	f.source = source{n: n, chunk: a.s.chunk, rows: kernel.AppendRows(f.buf[:0], alive)}
+	f.Source = Source{n: n, chunk: a.s.chunk, rows: kernel.AppendRows(f.buf[:0], alive)}
 	all := w.Words(n)
 	kernel.Fill(all, n)
-	if err := ask(a.node, w, &f.source, all, f.out[:kernel.Words(n)]); err != nil {
+	if err := ask(a.node, w, &f.Source, all, f.out[:kernel.Words(n)]); err != nil {
 		return err
 	}
 	f.spread(out)
@@ -200,7 +200,7 @@ func (a *leafAsker) Between(e leaf.Edge, from, to int64, rows []uint64) (first, 
 	for c := w.cursor(&sel, plan.Window{From: from + 1, To: to}, a.s.chunk); c.advance(); {
 		mark := w.Mark()
 		taken := w.Words(c.block.Len())
-		testTimes(w, taken, c.block, c.win)
+		EventsWithin(w, taken, c.block, c.win)
 		of := c.block.Rows()
 		for i := range scan.RowsOf(taken) {
 			first, last = widen(first, last, c.block.Time(i))

@@ -51,9 +51,9 @@ func (k Known) Of(i, chunk, row int) (scalar.Value, error) {
 }
 
 // Relative returns what is known of the contact.
-func (r *rowAt) Relative(i int) (scalar.Value, error) { return r.w.prog.known.Of(i, r.chunk, r.row) }
+func (r *Row) Relative(i int) (scalar.Value, error) { return r.w.prog.known.Of(i, r.chunk, r.row) }
 
-var _ scalar.RelativeRow = (*rowAt)(nil)
+var _ scalar.RelativeRow = (*Row)(nil)
 
 // relative compiles a relative that is a condition.
 func (c *compiler) relative(x *plan.RelRef, neg bool) (node, error) {
@@ -126,11 +126,11 @@ type memberLeaf struct {
 
 func (l *memberLeaf) cost() int { return 1 }
 
-func (l *memberLeaf) eval(w *Worker, s *source, alive, out []uint64) error {
+func (l *memberLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
 	return evalRaw(l, w, s, alive, out)
 }
 
-func (l *memberLeaf) raw(_ *Worker, s *source, _, out []uint64) error {
+func (l *memberLeaf) raw(_ *Worker, s *Source, _, out []uint64) error {
 	bits := l.bits[s.chunk]
 	switch {
 	case bits == nil && l.neg:
@@ -154,11 +154,11 @@ type codesLeaf struct {
 
 func (l *codesLeaf) cost() int { return 10 }
 
-func (l *codesLeaf) eval(w *Worker, s *source, alive, out []uint64) error {
+func (l *codesLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
 	return evalRaw(l, w, s, alive, out)
 }
 
-func (l *codesLeaf) raw(w *Worker, s *source, _, out []uint64) error {
+func (l *codesLeaf) raw(w *Worker, s *Source, _, out []uint64) error {
 	c := &l.codes[s.chunk]
 	if !l.neg {
 		c.Within(out, l.span.Lo, l.span.Hi)

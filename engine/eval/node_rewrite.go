@@ -219,7 +219,7 @@ func (c *compiler) compareSum(op plan.CmpOp, a *plan.Agg, own *anchor, v exact.N
 		return nil, err
 	}
 	return &sumNode{
-		sel: sel, prop: prop, win: a.Window, span: scan.IntSpan(op, v, prop.typ.Scale),
+		sel: sel, prop: prop, win: a.Window, span: scan.IntSpan(op, v, prop.Type.Scale),
 		neg: neg != (op == plan.Ne), exact: slow,
 	}, nil
 }

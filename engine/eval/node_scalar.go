@@ -35,20 +35,20 @@ func (c *compiler) fallback(x plan.Expr, _ scope, neg bool) (node, error) {
 
 func (n *scalarNode) cost() int { return 5000 * (1 + len(n.events)) }
 
-func (n *scalarNode) eval(w *Worker, s *source, alive, out []uint64) error {
+func (n *scalarNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	clear(out)
 	if !kernel.Any(alive) {
 		return nil
 	}
-	r := rowAt{w: w}
+	r := Row{w: w}
 	lines, err := w.gatherAll(n.events, s, alive)
 	if err != nil {
 		return err
 	}
-	defer w.give(lines)
+	defer w.Free(lines)
 	r.lines = lines
 	for i := range scan.RowsOf(alive) {
-		r.at(s, i)
+		r.MoveTo(s, i)
 		t, err := n.expr.Test(&r)
 		if err != nil {
 			return err
@@ -56,7 +56,7 @@ func (n *scalarNode) eval(w *Worker, s *source, alive, out []uint64) error {
 		if t == n.want {
 			out[i>>6] |= 1 << (i & 63)
 		}
-		if err := w.check(); err != nil {
+		if err := w.Check(); err != nil {
 			return err
 		}
 	}
@@ -64,7 +64,7 @@ func (n *scalarNode) eval(w *Worker, s *source, alive, out []uint64) error {
 }
 
 // gatherAll collects the events that expressions need of the contacts of the rows alive.
-func (w *Worker) gatherAll(events []eventsOf, s *source, alive []uint64) ([]*timeline, error) {
+func (w *Worker) gatherAll(events []eventsOf, s *Source, alive []uint64) ([]*timeline, error) {
 	if len(events) == 0 {
 		return nil, nil
 	}

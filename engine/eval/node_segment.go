@@ -50,11 +50,11 @@ func (l *segmentLeaf) put(m *member.Chunk, out []uint64) {
 	}
 }
 
-func (l *segmentLeaf) eval(w *Worker, s *source, alive, out []uint64) error {
+func (l *segmentLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
 	return evalRaw(l, w, s, alive, out)
 }
 
-func (l *segmentLeaf) raw(w *Worker, s *source, _, out []uint64) error {
+func (l *segmentLeaf) raw(w *Worker, s *Source, _, out []uint64) error {
 	switch m := l.members(w, s.chunk); {
 	case m == nil:
 		clear(out)
@@ -72,14 +72,14 @@ func (l *segmentLeaf) raw(w *Worker, s *source, _, out []uint64) error {
 	return nil
 }
 
-func (l *segmentLeaf) few(*Worker, *source) bool { return true }
+func (l *segmentLeaf) few(*Worker, *Source) bool { return true }
 
 func (l *segmentLeaf) positive() bool { return !l.neg }
 
 func (l *segmentLeaf) listed() bool { return l.until == 0 }
 
 // atMost is exact but for those who were added later. More than are few are given as too many to be listed.
-func (l *segmentLeaf) atMost(w *Worker, s *source) int {
+func (l *segmentLeaf) atMost(w *Worker, s *Source) int {
 	m := l.members(w, s.chunk)
 	switch {
 	case m == nil:
@@ -90,7 +90,7 @@ func (l *segmentLeaf) atMost(w *Worker, s *source) int {
 	return m.Len()
 }
 
-func (l *segmentLeaf) list(w *Worker, s *source, alive []uint64, buf []uint16) ([]uint16, error) {
+func (l *segmentLeaf) list(w *Worker, s *Source, alive []uint64, buf []uint16) ([]uint16, error) {
 	m := l.members(w, s.chunk)
 	if m == nil {
 		return buf, nil
@@ -106,7 +106,7 @@ func (l *segmentLeaf) list(w *Worker, s *source, alive []uint64, buf []uint16) (
 }
 
 // count returns how many rows of alive the leaf is true of; false if it has to look at them. All members are alive.
-func (l *segmentLeaf) count(w *Worker, s *source, alive []uint64) (int, bool) {
+func (l *segmentLeaf) count(w *Worker, s *Source, alive []uint64) (int, bool) {
 	if l.until != 0 || s.rows != nil || s.isBlock {
 		return 0, false
 	}

@@ -11,7 +11,7 @@ import (
 
 // setLeaf is HAS ANY, ALL or NONE of constant texts. It is never true of a null set, negated or not.
 type setLeaf struct {
-	ref
+	Column
 	mode   plan.SetMode
 	values [][]byte // without repetition
 	neg    bool
@@ -19,12 +19,12 @@ type setLeaf struct {
 
 func (l *setLeaf) cost() int { return 5 + 3*len(l.values) }
 
-func (l *setLeaf) eval(w *Worker, s *source, alive, out []uint64) error {
+func (l *setLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
 	return evalRaw(l, w, s, alive, out)
 }
 
-func (l *setLeaf) raw(w *Worker, s *source, alive, out []uint64) error {
-	c := w.column(s, &l.ref)
+func (l *setLeaf) raw(w *Worker, s *Source, alive, out []uint64) error {
+	c := w.Column(s, &l.Column)
 	if c == nil {
 		clear(out)
 		return nil

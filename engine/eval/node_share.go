@@ -110,7 +110,7 @@ func (c *compiler) once(n node, x plan.Expr, neg bool) node {
 
 // sumSlot returns the slot of the sums that a comparison looks at, 0 if it is the only one.
 func (c *compiler) sumSlot(x plan.Expr) int {
-	for _, y := range operands(x) {
+	for _, y := range Operands(x) {
 		a, ok := y.(*plan.Agg)
 		if !ok {
 			continue
@@ -136,7 +136,7 @@ type sharedNode struct {
 	memo int // slot of the worker's memo
 }
 
-func (n *sharedNode) eval(w *Worker, s *source, alive, out []uint64) error {
+func (n *sharedNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	if s.rows != nil {
 		return n.didNode.eval(w, s, alive, out)
 	}
@@ -149,7 +149,7 @@ func (n *sharedNode) eval(w *Worker, s *source, alive, out []uint64) error {
 	return nil
 }
 
-func (n *sharedNode) raw(w *Worker, s *source, alive, out []uint64) error {
+func (n *sharedNode) raw(w *Worker, s *Source, alive, out []uint64) error {
 	return n.eval(w, s, alive, out)
 }
 

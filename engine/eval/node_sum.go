@@ -15,7 +15,7 @@ import (
 // condition evaluated row by row.
 type sumNode struct {
 	sel   *selector
-	prop  ref
+	prop  Column
 	win   plan.Window
 	span  scan.Span
 	neg   bool
@@ -25,7 +25,7 @@ type sumNode struct {
 
 func (d *sumNode) cost() int { return 150*len(d.sel.events) + d.sel.cost() }
 
-func (d *sumNode) eval(w *Worker, s *source, alive, out []uint64) error {
+func (d *sumNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	b := d.bound(w, s)
 	if !b.fits {
 		return d.exact.eval(w, s, alive, out)
@@ -56,10 +56,10 @@ type sumBound struct {
 	narrow bool   // no sum is negative or passes 32 bits, since no row has so many events
 }
 
-func (d *sumNode) bound(w *Worker, s *source) sumBound {
+func (d *sumNode) bound(w *Worker, s *Source) sumBound {
 	total, peak, least := uint64(0), uint64(0), int64(0)
 	for c := w.cursor(d.sel, d.win, s.chunk); c.advance(); {
-		lo, hi, ok := c.block.PropBounds(d.prop.props[c.event])
+		lo, hi, ok := c.block.PropBounds(d.prop.Props[c.event])
 		if !ok {
 			continue
 		}
@@ -83,8 +83,8 @@ func magnitude(v int64) uint64 {
 }
 
 // prop returns the property's values in the cursor's block, or nil. They last until the next call.
-func (w *Worker) prop(c *cursor, r *ref) *column.Chunk {
-	p, ok := r.props[c.event]
+func (w *Worker) prop(c *cursor, r *Column) *column.Chunk {
+	p, ok := r.Props[c.event]
 	if !ok || !c.block.PropInto(p, &w.term) {
 		return nil
 	}
@@ -102,7 +102,7 @@ func testNarrow(out []uint64, sums []uint32, s scan.Span) {
 
 // sumInto adds up, unless kept has the chunk's sums, and has test compare. Rows without a value have a sum of null; they
 // need a bit of their own only where a sum of 0 would pass.
-func sumInto[T kernel.Total](w *Worker, d *sumNode, s *source, out []uint64, acc **[kernel.Rows]T, kept *keptSums, test func([]T)) error {
+func sumInto[T kernel.Total](w *Worker, d *sumNode, s *Source, out []uint64, acc **[kernel.Rows]T, kept *keptSums, test func([]T)) error {
 	defer w.Release(w.Mark())
 	if *acc == nil {
 		*acc = new([kernel.Rows]T)
@@ -135,7 +135,7 @@ func sumInto[T kernel.Total](w *Worker, d *sumNode, s *source, out []uint64, acc
 }
 
 // addAll adds up the values of each row's events, and notes in seen, if it is not nil, who has any.
-func addAll[T kernel.Total](w *Worker, d *sumNode, s *source, sums *[kernel.Rows]T, seen *[kernel.RowWords]uint64) error {
+func addAll[T kernel.Total](w *Worker, d *sumNode, s *Source, sums *[kernel.Rows]T, seen *[kernel.RowWords]uint64) error {
 	c := w.cursor(d.sel, d.win, s.chunk)
 	c.reads = &d.prop
 	clear(sums[:s.n]) // while the first block comes from memory

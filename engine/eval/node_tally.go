@@ -2,12 +2,12 @@ package eval
 
 // tally counts the contacts of a chunk that satisfy the whole condition without a scan, where it tests the codes of
 // one attribute, the chunk counts its codes, and all its contacts live.
-func (w *Worker) tally(s *source) (n uint64, ok bool, err error) {
+func (w *Worker) tally(s *Source) (n uint64, ok bool, err error) {
 	l, isText := w.prog.where.(*textLeaf)
-	if !isText || s.isBlock || l.props != nil || w.view.ChunkLive(s.chunk) != s.n {
+	if !isText || s.isBlock || l.Props != nil || w.view.ChunkLive(s.chunk) != s.n {
 		return 0, false, nil
 	}
-	c := w.column(s, &l.ref)
+	c := w.Column(s, &l.Column)
 	if c == nil || c.Histogram() == nil {
 		return 0, false, nil
 	}

@@ -12,7 +12,7 @@ import (
 
 // textLeaf tests a TEXT column.
 type textLeaf struct {
-	ref
+	Column
 	scan.TextTest
 	neg   bool
 	mu    sync.Mutex
@@ -64,12 +64,12 @@ func (l *textLeaf) find(d *column.Dict) *scan.CodeSet {
 	return nil
 }
 
-func (l *textLeaf) eval(w *Worker, s *source, alive, out []uint64) error {
+func (l *textLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
 	return evalRaw(l, w, s, alive, out)
 }
 
-func (l *textLeaf) raw(w *Worker, s *source, alive, out []uint64) error {
-	c := w.column(s, &l.ref)
+func (l *textLeaf) raw(w *Worker, s *Source, alive, out []uint64) error {
+	c := w.Column(s, &l.Column)
 	if c == nil {
 		clear(out)
 		return nil

@@ -34,9 +34,9 @@ type complementNode struct{ of node }
 
 func (n *complementNode) cost() int { return n.of.cost() }
 
-func (n *complementNode) few(*Worker, *source) bool { return true }
+func (n *complementNode) few(*Worker, *Source) bool { return true }
 
-func (n *complementNode) eval(w *Worker, s *source, alive, out []uint64) error {
+func (n *complementNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	defer w.Release(w.Mark())
 	is := w.Words(s.n)
 	if err := ask(n.of, w, s, alive, is); err != nil {
@@ -45,4 +45,17 @@ func (n *complementNode) eval(w *Worker, s *source, alive, out []uint64) error {
 	copy(out, alive)
 	kernel.AndNot(out, is)
 	return nil
+}
+
+// NeverUnknown says of some conditions that they are never unknown.
+func (b *Builder) NeverUnknown(x plan.Expr) bool {
+	switch x := x.(type) {
+	case *plan.IsTrue, *plan.Member, *plan.Did, *plan.Nth, *plan.Sequence, *plan.LastOf, *plan.IsNull, *plan.IsDistinct:
+		return true
+	case *plan.Not:
+		return b.NeverUnknown(x.X)
+	case *plan.RelRef:
+		return x.Index < len(b.known) && b.known[x.Index].Bits != nil
+	}
+	return false
 }

@@ -12,7 +12,7 @@ import (
 // dictionary, or of each of few integers. A look-up by a text is a table of codes then, and so is a function of a
 // day. nil if there is no such way, or a value that no row has might be an error.
 func (c *compiler) byValue(x plan.Expr, e *scalar.Expr, want scalar.Tri) node {
-	col, ok := onlyColumn(x)
+	col, ok := OnlyColumn(x)
 	if !ok || !harmless(x) {
 		return nil
 	}
@@ -21,21 +21,21 @@ func (c *compiler) byValue(x plan.Expr, e *scalar.Expr, want scalar.Tri) node {
 		return nil
 	}
 	holds := func(v schema.Value) bool {
-		t, err := e.Test(oneValue{v: v})
+		t, err := e.Test(OneValue{Value: v})
 		return err == nil && t == want
 	}
 	var n node
-	switch k := r.typ.Kind; {
+	switch k := r.Type.Kind; {
 	case k == schema.KindText:
-		n = &textLeaf{ref: r, TextTest: scan.TextTest{Test: func(s string) bool {
+		n = &textLeaf{Column: r, TextTest: scan.TextTest{Test: func(s string) bool {
 			return holds(schema.Value{Kind: schema.KindText, S: s})
 		}}}
-	case (k == schema.KindDate || k == schema.KindInt) && r.props == nil:
+	case (k == schema.KindDate || k == schema.KindInt) && r.Props == nil:
 		values, ok := c.fewValues(&r, holds)
 		if !ok {
 			return nil
 		}
-		n = &intsLeaf{ref: r, values: values}
+		n = &intsLeaf{Column: r, values: values}
 	default:
 		return nil
 	}
@@ -46,13 +46,13 @@ func (c *compiler) byValue(x plan.Expr, e *scalar.Expr, want scalar.Tri) node {
 }
 
 // fewValues returns the integers of an attribute that pass, ascending, if there are fewer to try than contacts.
-func (c *compiler) fewValues(r *ref, holds func(schema.Value) bool) (values []int64, ok bool) {
+func (c *compiler) fewValues(r *Column, holds func(schema.Value) bool) (values []int64, ok bool) {
 	lo, hi, any := int64(0), int64(-1), false
 	rows := 0
 	c.own = true
 	for chunk := range c.view.Chunks() {
 		rows += c.view.ChunkLen(chunk)
-		col := c.view.Column(r.attr, chunk)
+		col := c.view.Column(r.Attr, chunk)
 		if col == nil {
 			continue
 		}
@@ -69,7 +69,7 @@ func (c *compiler) fewValues(r *ref, holds func(schema.Value) bool) (values []in
 		return nil, false
 	}
 	for v := lo; v <= hi; v++ {
-		if holds(schema.Value{Kind: r.typ.Kind, I: v}) {
+		if holds(schema.Value{Kind: r.Type.Kind, I: v}) {
 			values = append(values, v)
 		}
 		if v == hi { // which may be the last integer there is
@@ -96,7 +96,7 @@ func harmless(x plan.Expr) bool {
 	default:
 		return false
 	}
-	for _, y := range operands(x) {
+	for _, y := range Operands(x) {
 		if !harmless(y) {
 			return false
 		}

@@ -8,7 +8,7 @@ import (
 
 // versusNode compares two whole numbers or instants of each row.
 type versusNode struct {
-	x, y wordSource
+	x, y IntReader
 	// less and equal say of which outcomes it is true: x < y, x = y; greater of x > y.
 	less, equal, greater bool
 	exact                node
@@ -23,10 +23,10 @@ func (c *compiler) versus(x *plan.Cmp, neg bool) (node, error) {
 	n := &versusNode{}
 	for _, side := range []struct {
 		x   plan.Expr
-		out *wordSource
+		out *IntReader
 	}{{x.X, &n.x}, {x.Y, &n.y}} {
 		var err error
-		if *side.out, err = c.wordsOf(&plan.Total{Fn: plan.TotalMax, X: side.x, T: side.x.Type()}, 0); *side.out == nil || err != nil {
+		if *side.out, err = c.intsOf(&plan.Total{Fn: plan.TotalMax, X: side.x, T: side.x.Type()}, 0); *side.out == nil || err != nil {
 			return nil, err
 		}
 	}
@@ -60,10 +60,10 @@ func (c *compiler) exactly(x plan.Expr, neg bool) (node, error) {
 
 func (n *versusNode) cost() int { return 1500 }
 
-func (n *versusNode) few(w *Worker, s *source) bool {
-	for _, x := range []wordSource{n.x, n.y} {
+func (n *versusNode) few(w *Worker, s *Source) bool {
+	for _, x := range []IntReader{n.x, n.y} {
 		if f, ok := x.(interface {
-			few(w *Worker, s *source) bool
+			few(w *Worker, s *Source) bool
 		}); !ok || !f.few(w, s) {
 			return false
 		}
@@ -71,26 +71,26 @@ func (n *versusNode) few(w *Worker, s *source) bool {
 	return true
 }
 
-func (n *versusNode) eval(w *Worker, s *source, alive, out []uint64) error {
+func (n *versusNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	defer w.Release(w.Mark())
 	v := w.versus()
 	defer w.endVersus()
-	for i, x := range []wordSource{n.x, n.y} {
-		if err := x.of(w, s, &v[i]); err != nil {
+	for i, x := range []IntReader{n.x, n.y} {
+		if err := x.Read(w, s, &v[i]); err != nil {
 			return err
 		}
-		if v[i].slow {
+		if v[i].Slow {
 			return ask(n.exact, w, s, alive, out)
 		}
-		if v[i].none {
+		if v[i].None {
 			clear(out)
 			return nil
 		}
 	}
 	n.compare(&v[0], &v[1], s.n, out)
 	for i := range v {
-		if v[i].valid != nil {
-			kernel.And(out, v[i].valid)
+		if v[i].Valid != nil {
+			kernel.And(out, v[i].Valid)
 		}
 	}
 	kernel.And(out, alive)
@@ -98,7 +98,7 @@ func (n *versusNode) eval(w *Worker, s *source, alive, out []uint64) error {
 }
 
 // compare sets out to the outcomes of which the node is true, whatever is null.
-func (n *versusNode) compare(x, y *words, rows int, out []uint64) {
+func (n *versusNode) compare(x, y *Ints, rows int, out []uint64) {
 	var xs, ys [64]int64
 	for from := 0; from < rows; from += 64 {
 		to := min(from+64, rows)
@@ -131,19 +131,19 @@ func (n *versusNode) compare(x, y *words, rows int, out []uint64) {
 }
 
 // part returns the values from a row up to a row, at most 64, in buf if need be.
-func (v *words) part(buf *[64]int64, from, to int) []int64 {
+func (v *Ints) part(buf *[64]int64, from, to int) []int64 {
 	out := buf[:to-from]
 	switch {
-	case v.u8 != nil:
-		widened(out, v.u8[from:to], v.base)
-	case v.u16 != nil:
-		widened(out, v.u16[from:to], v.base)
-	case v.u32 != nil:
-		widened(out, v.u32[from:to], v.base)
-	case v.u64 != nil:
-		widened(out, v.u64[from:to], v.base)
+	case v.U8 != nil:
+		widened(out, v.U8[from:to], v.Base)
+	case v.U16 != nil:
+		widened(out, v.U16[from:to], v.Base)
+	case v.U32 != nil:
+		widened(out, v.U32[from:to], v.Base)
+	case v.U64 != nil:
+		widened(out, v.U64[from:to], v.Base)
 	default:
-		return v.i64[from:to]
+		return v.I64[from:to]
 	}
 	return out
 }

@@ -18,8 +18,9 @@ import (
 // what ranks a population there. It is immutable; goroutines that use it at once have a ByWorker each.
 type By struct {
 	prog  *Program
-	words wordSource // nil: row by row, unless float is set
-	float *ref       // a FLOAT column
+	expr  Expr
+	ints  IntReader // nil: row by row, unless float is set
+	float *Column   // a FLOAT column
 }
 
 // Numbers are whole numbers of the rows of a chunk: Base + one of the slices, or nothing if None. They are
@@ -45,21 +46,24 @@ func CompileBy(q *plan.Query, among, by plan.Expr, sch *schema.Schema, v *storag
 		Base: q.Base, Schema: q.Schema, Clock: q.Clock, Zone: q.Zone, Where: among,
 		Items: []plan.Item{{X: by}}, Visible: 1, Limit: -1,
 	}
-	prog, err := CompileKnowing(inner, sch, v, known)
+	build, err := NewBuilder(inner, sch, v, known, nil)
 	if err != nil {
 		return nil, err
 	}
-	b := &By{prog: prog}
-	c := &compiler{view: v, env: prog.env, known: known}
+	b := &By{}
+	if b.expr, err = build.Expr(by); err != nil {
+		return nil, answer.Failure(err)
+	}
 	switch k := by.Type().Kind; {
 	case k == schema.KindKey || k == schema.KindText || k == schema.KindSet || by.Type().Quotient:
 	case k == schema.KindFloat:
-		if col, ok := c.column(by); ok {
+		if col, ok := build.Column(by); ok {
 			b.float = &col
 		}
 	default:
-		b.words, err = c.wordsOf(&plan.Total{Fn: plan.TotalMax, X: by, T: by.Type()}, 0)
+		b.ints, err = build.Ints(&plan.Total{Fn: plan.TotalMax, X: by, T: by.Type()})
 	}
+	b.prog = build.Finish()
 	return b, answer.Failure(err)
 }
 
@@ -67,7 +71,7 @@ func CompileBy(q *plan.Query, among, by plan.Expr, sch *schema.Schema, v *storag
 type ByWorker struct {
 	*Worker
 	by    *By
-	words words
+	ints  Ints
 	ranks []int64
 	valid []uint64
 }
@@ -78,25 +82,25 @@ func (b *By) Worker() *ByWorker { return &ByWorker{Worker: b.prog.Worker(), by: 
 // Numbers gives the values of all rows of a chunk as whole numbers: unscaled DECIMALs, days of a DATE, ms of a
 // TIMESTAMP, exact.RankFloat of a FLOAT. false means that they must be evaluated row by row: Each.
 func (w *ByWorker) Numbers(ctx context.Context, chunk int, out *Numbers) (ok bool, err error) {
-	if err := w.begin(ctx); err != nil {
+	if err := w.Begin(ctx); err != nil {
 		return false, err
 	}
 	if w.by.float != nil {
 		w.floats(chunk, out)
 		return true, nil
 	}
-	if w.by.words == nil {
+	if w.by.ints == nil {
 		return false, nil
 	}
-	s := source{n: w.view.ChunkLen(chunk), chunk: chunk}
-	v := &w.words
-	if err := w.by.words.of(w.Worker, &s, v); err != nil || v.slow {
+	s := Source{n: w.view.ChunkLen(chunk), chunk: chunk}
+	v := &w.ints
+	if err := w.by.ints.Read(w.Worker, &s, v); err != nil || v.Slow {
 		return false, answer.Failure(err)
 	}
-	_, stored := w.by.words.(*columnWords)
+	_, stored := ColumnOf(w.by.ints)
 	*out = Numbers{
-		U8: v.u8, U16: v.u16, U32: v.u32, U64: v.u64, I64: v.i64, Base: v.base, Valid: v.valid, None: v.none,
-		Stored: stored && v.i64 == nil,
+		U8: v.U8, U16: v.U16, U32: v.U32, U64: v.U64, I64: v.I64, Base: v.Base, Valid: v.Valid, None: v.None,
+		Stored: stored && v.I64 == nil,
 	}
 	return true, nil
 }
@@ -104,13 +108,13 @@ func (w *ByWorker) Numbers(ctx context.Context, chunk int, out *Numbers) (ok boo
 // floats gives the ranks of a FLOAT column.
 func (w *ByWorker) floats(chunk int, out *Numbers) {
 	*out = Numbers{}
-	c := w.view.Column(w.by.float.attr, chunk)
+	c := w.view.Column(w.by.float.Attr, chunk)
 	if out.None = c == nil || c.Enc() == column.AllNull; out.None {
 		return
 	}
 	n := w.view.ChunkLen(chunk)
-	out.I64 = sized(&w.ranks, n)
-	out.Valid = sized(&w.valid, kernel.Words(n))
+	out.I64 = scan.Sized(&w.ranks, n)
+	out.Valid = scan.Sized(&w.valid, kernel.Words(n))
 	clear(out.Valid)
 	for i := range min(n, c.Len()) {
 		if f := c.Float(i); !c.Null(i) && f == f {
@@ -123,7 +127,7 @@ func (w *ByWorker) floats(chunk int, out *Numbers) {
 // Each calls f with the values of some rows of a chunk that are not null, one after the other. f's error ends it
 // and is returned as it is.
 func (w *ByWorker) Each(ctx context.Context, chunk int, rows []uint64, f func(row int, v scalar.Value) error) error {
-	if err := w.begin(ctx); err != nil {
+	if err := w.Begin(ctx); err != nil {
 		return err
 	}
 	var stopped error
@@ -138,16 +142,16 @@ func (w *ByWorker) Each(ctx context.Context, chunk int, rows []uint64, f func(ro
 }
 
 func (w *ByWorker) each(chunk int, rows []uint64, f func(row int, v scalar.Value) error) error {
-	s := source{n: w.view.ChunkLen(chunk), chunk: chunk}
-	lines, err := w.itemLines(&s, rows)
+	s := Source{n: w.view.ChunkLen(chunk), chunk: chunk}
+	lines, err := w.AppendTimelines(nil, &w.by.expr, &s, rows)
 	if err != nil {
 		return err
 	}
-	defer w.give(lines)
-	r := rowAt{w: w.Worker, lines: lines}
+	defer w.Free(lines)
+	r := Row{w: w.Worker, lines: lines}
 	for i := range scan.RowsOf(rows) {
-		r.at(&s, i)
-		v, err := w.prog.items[0].expr.Value(&r)
+		r.MoveTo(&s, i)
+		v, err := w.by.expr.Scalar.Value(&r)
 		if err != nil {
 			return err
 		}
@@ -156,7 +160,7 @@ func (w *ByWorker) each(chunk int, rows []uint64, f func(row int, v scalar.Value
 				return err
 			}
 		}
-		if err := w.check(); err != nil {
+		if err := w.Check(); err != nil {
 			return err
 		}
 	}

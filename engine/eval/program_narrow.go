@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/tile"
 )
 
 // reach is where a statement over an event type looks at all: terms of its condition that narrow it are
@@ -87,4 +88,28 @@ func (r *reach) visits(chunk int) bool {
 	}
 	_, ok := slices.BinarySearch(r.chunks, chunk)
 	return ok
+}
+
+// Window returns the times of the events that a statement over an event type can match.
+func (p *Program) Window() plan.Window { return p.reach.win }
+
+// EachTile calls f with the blocks of each chunk of a statement over an event type, until f says false.
+func (p *Program) EachTile(f func([]tile.Block) bool) bool {
+	for chunk := range p.view.Chunks() {
+		t := p.view.Tile(p.query.From, chunk)
+		if t == nil || !p.reach.visits(chunk) {
+			continue
+		}
+		blocks := t.Blocks()[t.From(p.reach.win.From):]
+		n, _ := slices.BinarySearchFunc(blocks, p.reach.win.To, func(b tile.Block, to int64) int {
+			if b.MinTime() <= to {
+				return -1
+			}
+			return 1
+		})
+		if !f(blocks[:n]) {
+			return false
+		}
+	}
+	return true
 }

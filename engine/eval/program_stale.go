@@ -78,7 +78,7 @@ func (c *staleness) walk(x plan.Expr) {
 	default:
 		c.behaviour(x)
 	}
-	for _, y := range operands(x) {
+	for _, y := range Operands(x) {
 		c.walk(y)
 	}
 	c.depth--

@@ -25,7 +25,7 @@ func gap(events []moment) (scalar.Value, error) {
 }
 
 // ranked returns a median, mode, largest or smallest value.
-func (r *rowAt) ranked(l *timeline, a *plan.Agg, events []moment) scalar.Value {
+func (r *Row) ranked(l *timeline, a *plan.Agg, events []moment) scalar.Value {
 	r.values = r.values[:0]
 	for _, m := range events {
 		if v := scalar.Of(r.value(l, a, m)); !v.Null() {

@@ -94,8 +94,8 @@ func (w *Worker) propAt(p *plan.Prop, event schema.EventID, b tile.Block, chunk,
 	}
 }
 
-// rowAt is the scalar.Row of a contact, or of an event with its contact.
-type rowAt struct {
+// Row is the scalar.Row of a contact, or of an event with its contact.
+type Row struct {
 	w     *Worker
 	chunk int
 	row   int // of the contact in the chunk
@@ -110,10 +110,10 @@ type rowAt struct {
 	i       int
 }
 
-var _ scalar.HistoryRow = (*rowAt)(nil)
+var _ scalar.HistoryRow = (*Row)(nil)
 
-// at moves to row or event i of a source.
-func (r *rowAt) at(s *source, i int) {
+// MoveTo moves to row or event i of a source.
+func (r *Row) MoveTo(s *Source, i int) {
 	r.chunk, r.row, r.i = s.chunk, i, i
 	r.isEvent, r.event, r.block = s.isBlock, s.event, s.block
 	if s.isBlock {
@@ -122,10 +122,10 @@ func (r *rowAt) at(s *source, i int) {
 }
 
 // Attr returns an attribute of the contact.
-func (r *rowAt) Attr(id schema.AttrID) schema.Value { return attrAt(r.w.view, id, r.chunk, r.row) }
+func (r *Row) Attr(id schema.AttrID) schema.Value { return attrAt(r.w.view, id, r.chunk, r.row) }
 
 // Prop returns a property of the event; a contact has none.
-func (r *rowAt) Prop(p *plan.Prop) schema.Value {
+func (r *Row) Prop(p *plan.Prop) schema.Value {
 	if !r.isEvent {
 		return schema.Value{}
 	}
@@ -133,10 +133,10 @@ func (r *rowAt) Prop(p *plan.Prop) schema.Value {
 }
 
 // ID returns the contact's id.
-func (r *rowAt) ID() []byte { return r.w.view.ID(rowNumber(r.chunk, r.row)) }
+func (r *Row) ID() []byte { return r.w.view.ID(rowNumber(r.chunk, r.row)) }
 
 // line returns the gathered events of an expression.
-func (r *rowAt) line(x plan.Expr) (*timeline, []moment) {
+func (r *Row) line(x plan.Expr) (*timeline, []moment) {
 	for _, l := range r.lines {
 		if l.of == x {
 			return l, l.row(r.row)
@@ -146,7 +146,7 @@ func (r *rowAt) line(x plan.Expr) (*timeline, []moment) {
 }
 
 // Did answers from the gathered events.
-func (r *rowAt) Did(d *plan.Did) (bool, error) {
+func (r *Row) Did(d *plan.Did) (bool, error) {
 	if d.Without != nil {
 		return r.joint(d)
 	}
@@ -162,13 +162,13 @@ func (r *rowAt) Did(d *plan.Did) (bool, error) {
 }
 
 // Sequence answers from the gathered events.
-func (r *rowAt) Sequence(x *plan.Sequence) (bool, error) { return r.joint(x) }
+func (r *Row) Sequence(x *plan.Sequence) (bool, error) { return r.joint(x) }
 
 // LastOf answers from the gathered events.
-func (r *rowAt) LastOf(x *plan.LastOf) (bool, error) { return r.joint(x) }
+func (r *Row) LastOf(x *plan.LastOf) (bool, error) { return r.joint(x) }
 
 // Nth answers from the gathered events, which are all up to the clock.
-func (r *rowAt) Nth(x *plan.Nth) (bool, error) {
+func (r *Row) Nth(x *plan.Nth) (bool, error) {
 	l, events := r.line(x)
 	n := uint64(len(events))
 	if n == 0 || x.N > n {
@@ -187,7 +187,7 @@ func (r *rowAt) Nth(x *plan.Nth) (bool, error) {
 }
 
 // Agg computes an aggregate over the gathered events.
-func (r *rowAt) Agg(a *plan.Agg) (scalar.Value, error) {
+func (r *Row) Agg(a *plan.Agg) (scalar.Value, error) {
 	if a.Fn == plan.AggShare {
 		return r.share(a)
 	}
@@ -224,7 +224,7 @@ func (r *rowAt) Agg(a *plan.Agg) (scalar.Value, error) {
 }
 
 // value returns the aggregate's property of one event.
-func (r *rowAt) value(l *timeline, a *plan.Agg, m moment) schema.Value {
+func (r *Row) value(l *timeline, a *plan.Agg, m moment) schema.Value {
 	b := &l.blocks[m.block]
 	return r.w.propAt(a.Prop, b.event, b.block, r.chunk, int(m.i))
 }
@@ -237,7 +237,7 @@ func recency(clock int64, events []moment) scalar.Value {
 	return scalar.Value{Value: schema.Value{Kind: schema.KindDuration, I: d}}
 }
 
-func (r *rowAt) extreme(l *timeline, a *plan.Agg, events []moment) scalar.Value {
+func (r *Row) extreme(l *timeline, a *plan.Agg, events []moment) scalar.Value {
 	var best scalar.Value
 	sign := 1
 	if a.Fn == plan.AggMin {
@@ -252,7 +252,7 @@ func (r *rowAt) extreme(l *timeline, a *plan.Agg, events []moment) scalar.Value 
 	return best
 }
 
-func (r *rowAt) distinct(l *timeline, a *plan.Agg, events []moment) int {
+func (r *Row) distinct(l *timeline, a *plan.Agg, events []moment) int {
 	seen := map[string]struct{}{}
 	var key []byte
 	for _, m := range events {
@@ -265,7 +265,7 @@ func (r *rowAt) distinct(l *timeline, a *plan.Agg, events []moment) int {
 }
 
 // total computes sum and avg.
-func (r *rowAt) total(l *timeline, a *plan.Agg, events []moment) (scalar.Value, error) {
+func (r *Row) total(l *timeline, a *plan.Agg, events []moment) (scalar.Value, error) {
 	var whole exact.Int128
 	var floats exact.FloatSum
 	n, scale, float := uint64(0), uint8(0), false

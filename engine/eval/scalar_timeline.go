@@ -150,15 +150,15 @@ func (w *Worker) gather(e *eventsOf, chunk int, alive []uint64) (*timeline, erro
 		l.start[i] = total
 		total += n
 	}
-	if err := w.take(int64(total) * momentBytes); err != nil {
+	if err := w.Reserve(int64(total) * momentBytes); err != nil {
 		return nil, err
 	}
 	l.at = make([]moment, total)
 	return l, l.fill(w, chunk, mask)
 }
 
-// give returns the memory of timelines to the budget.
-func (w *Worker) give(lines []*timeline) {
+// Free returns the memory of timelines to the budget.
+func (w *Worker) Free(lines Timelines) {
 	for _, l := range lines {
 		w.used -= int64(len(l.at)) * momentBytes
 		if l.joint != nil {
@@ -181,7 +181,7 @@ func (l *timeline) count(w *Worker, chunk int, mask *[kernel.RowWords]uint64) er
 		}
 		w.Release(mark)
 		l.blocks = append(l.blocks, eventBlock{c.event, c.block})
-		if err := w.check(); err != nil {
+		if err := w.Check(); err != nil {
 			return err
 		}
 	}

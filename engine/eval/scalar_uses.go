@@ -1,6 +1,7 @@
 package eval
 
 import (
+	"github.com/musterdb/muster/engine/answer"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -46,15 +47,15 @@ func (u *uses) walk(x plan.Expr) {
 	if u.depth++; u.depth > maxDepth {
 		u.prop, u.contact = true, true
 	} else {
-		for _, y := range operands(x) {
+		for _, y := range Operands(x) {
 			u.walk(y)
 		}
 	}
 	u.depth--
 }
 
-// operands returns the expressions directly under x.
-func operands(x plan.Expr) []plan.Expr {
+// Operands returns the expressions directly under x.
+func Operands(x plan.Expr) []plan.Expr {
 	switch x := x.(type) {
 	case *plan.Arith:
 		return []plan.Expr{x.X, x.Y}
@@ -107,3 +108,48 @@ func operands(x plan.Expr) []plan.Expr {
 
 // propIn returns the id of a property for one type; 0 if the type lacks it.
 func propIn(p *plan.Prop, event schema.EventID) schema.PropID { return p.ByEvent[event] }
+
+// OnlyColumn returns the attribute or property that an expression is a function of, if it is of one.
+func OnlyColumn(x plan.Expr) (plan.Expr, bool) {
+	u := usesOf(x)
+	if len(u.events)+len(u.relatives) > 0 {
+		return nil, false
+	}
+	var found plan.Expr
+	one := true
+	eachColumn(x, func(col plan.Expr) {
+		if found != nil && !plan.SameColumn(found, col) {
+			one = false
+		}
+		found = col
+	})
+	return found, one && found != nil && !plan.IsContactID(found)
+}
+
+// eachColumn calls f with what an expression reads of a row: an attribute or property, or a static segment.
+func eachColumn(x plan.Expr, f func(plan.Expr)) {
+	switch x := x.(type) {
+	case *plan.Attr, *plan.Prop, *plan.Member:
+		f(x)
+		return
+	case *plan.Call:
+		if x.Fn == plan.FnBucket {
+			f(&plan.Attr{ID: schema.AttrIDOf, T: plan.Of(schema.KindText)})
+		}
+	}
+	for _, y := range Operands(x) {
+		eachColumn(y, f)
+	}
+}
+
+// OneValue is a row all of whose columns have one value.
+type OneValue struct {
+	answer.NoRow
+	Value schema.Value
+}
+
+// Attr returns the value.
+func (r OneValue) Attr(schema.AttrID) schema.Value { return r.Value }
+
+// Prop returns the value.
+func (r OneValue) Prop(*plan.Prop) schema.Value { return r.Value }

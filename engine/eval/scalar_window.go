@@ -61,7 +61,7 @@ func (c *compiler) end(x plan.Expr) (*end, error) {
 }
 
 // of returns the instant for a row's contact; false if it is null.
-func (e *end) of(r *rowAt) (int64, bool, error) {
+func (e *end) of(r *Row) (int64, bool, error) {
 	if e.expr != nil {
 		v, err := e.expr.Value(r)
 		return v.I, err == nil && !v.Null(), err
@@ -78,7 +78,7 @@ func (e *end) of(r *rowAt) (int64, bool, error) {
 }
 
 // of narrows a window to the ends of a row's contact; false if one of them is null, so that nothing lies in it.
-func (e *ends) of(r *rowAt, w plan.Window) (plan.Window, bool, error) {
+func (e *ends) of(r *Row, w plan.Window) (plan.Window, bool, error) {
 	if e == nil {
 		return w, true, nil
 	}
@@ -101,7 +101,7 @@ func (e *ends) of(r *rowAt, w plan.Window) (plan.Window, bool, error) {
 
 // within returns the gathered events of an expression that lie between the ends of the row's contact. Where an end
 // is null there are none, and known is false: count and the like are null then, not 0.
-func (r *rowAt) within(x plan.Expr) (l *timeline, events []moment, known bool, err error) {
+func (r *Row) within(x plan.Expr) (l *timeline, events []moment, known bool, err error) {
 	l, events = r.line(x)
 	if l.own == nil {
 		return l, events, true, nil

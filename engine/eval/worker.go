@@ -20,13 +20,12 @@ type Worker struct {
 	ctx  context.Context
 
 	memo  []memo
-	over  sourceCursor
-	root  source
+	over  SourceCursor
+	root  Source
 	steps uint
 	used  int64 // bytes that timelines and the like hold now
 
-	ranked words    // of a pruner
-	found  [4]int64 // chunks by leaf.Source
+	found [4]int64 // chunks by leaf.Source
 }
 
 // scratch is the memory of a worker that depends on no program.
@@ -34,7 +33,7 @@ type scratch struct {
 	scan.Stack
 	accs  []*accumulators // used as a stack
 	deep  int
-	srcs  []*source // likewise
+	srcs  []*Source // likewise
 	srcAt int
 	leaf  column.Chunk // the property that a leaf looks at
 	term  column.Chunk // the property that a sum adds
@@ -61,7 +60,7 @@ type scratch struct {
 
 	anchors []*anchorTimes // the instants that windows lie round, by attribute
 
-	pairs  []*[2]words // the sides of comparisons, likewise used as a stack
+	pairs  []*[2]Ints // the sides of comparisons, likewise used as a stack
 	pairAt int
 
 	askers  []*leafAsker // likewise
@@ -125,7 +124,7 @@ func (w *Worker) Close() {
 		j.forget()
 	}
 	for _, x := range s.srcs {
-		*x = source{}
+		*x = Source{}
 	}
 	for _, v := range s.pairs {
 		v[0].clear()
@@ -146,9 +145,9 @@ func (w *Worker) acc() *accumulators {
 func (w *Worker) endAcc() { w.deep-- }
 
 // source returns a source to fill; endSource gives it back.
-func (w *Worker) source() *source {
+func (w *Worker) source() *Source {
 	if w.srcAt == len(w.srcs) {
-		w.srcs = append(w.srcs, &source{})
+		w.srcs = append(w.srcs, &Source{})
 	}
 	w.srcAt++
 	return w.srcs[w.srcAt-1]
@@ -168,9 +167,9 @@ func (w *Worker) joint() *jointScratch {
 func (w *Worker) endJoint() { w.jointAt-- }
 
 // versus returns the memory of the two sides of the next comparison; endVersus gives it back.
-func (w *Worker) versus() *[2]words {
+func (w *Worker) versus() *[2]Ints {
 	if w.pairAt == len(w.pairs) {
-		w.pairs = append(w.pairs, new([2]words))
+		w.pairs = append(w.pairs, new([2]Ints))
 	}
 	w.pairAt++
 	return w.pairs[w.pairAt-1]
@@ -189,8 +188,8 @@ func (w *Worker) asker() *leafAsker {
 
 func (w *Worker) endAsker() { w.askerAt-- }
 
-// begin makes the worker ready for another run.
-func (w *Worker) begin(ctx context.Context) error {
+// Begin makes the worker ready for another run.
+func (w *Worker) Begin(ctx context.Context) error {
 	w.ctx, w.Top, w.deep, w.srcAt, w.jointAt, w.fewAt, w.pairAt, w.askerAt, w.used = ctx, 0, 0, 0, 0, 0, 0, 0, 0
 	w.props.id = 0
 	for i := range w.memo {
@@ -219,7 +218,7 @@ func (w *Worker) remember(n node, slot, chunk int) (*[kernel.RowWords]uint64, er
 	}
 	s := w.source()
 	defer w.endSource()
-	*s = source{n: w.view.ChunkLen(chunk), chunk: chunk}
+	*s = Source{n: w.view.ChunkLen(chunk), chunk: chunk}
 	clear(m.bits[:])
 	if err := n.eval(w, s, w.alive(chunk), m.bits[:kernel.Words(s.n)]); err != nil {
 		return nil, err

@@ -38,3 +38,11 @@ func (w *Stack) RowBits() *[kernel.RowWords]uint64 {
 	clear(x[:])
 	return x
 }
+
+// Sized returns n elements of a buffer that is kept.
+func Sized[T any](buf *[]T, n int) []T {
+	if cap(*buf) < n {
+		*buf = make([]T, max(n, kernel.Rows))
+	}
+	return (*buf)[:n]
+}

@@ -41,7 +41,7 @@ var floors = [][]string{
 	{"engine/tabular"},
 	{"engine/tabular/guard", "engine/tabular/workbook"},
 	{"engine/boundary"},
-	{"engine/population"},
+	{"engine/population", "engine/rows", "engine/grouped"},
 	{"engine/eval", "engine/oracle"},
 	{"engine/answer"},
 	{"engine/group", "engine/leaf", "engine/scan"},
