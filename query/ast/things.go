@@ -83,13 +83,18 @@ type Overlap struct {
 	AsOf  Expr
 }
 
-// Watch is WATCH SEGMENT name [FROM 'position' | FROM START].
+// Watch is WATCH SEGMENT name, … [FROM 'position' | FROM START] [WITH (fields = (attribute, …))].
 type Watch struct {
 	Segment SegmentName
+	Others  []SegmentName // after the first
 	Start   bool
 	From    *Literal
+	Fields  []Name
 	At      Span
 }
+
+// Segments returns all segments that are watched.
+func (w *Watch) Segments() []SegmentName { return append([]SegmentName{w.Segment}, w.Others...) }
 
 func (*CreateObject) stmt()    {}
 func (*CreateLookup) stmt()    {}

@@ -194,7 +194,8 @@ func bindMany(s ast.Stmt, sch *schema.Schema) (string, error) {
 		g, err := write.CreateWaterfall(s, sch, opt)
 		return waterfallText(g), err
 	case *ast.Watch:
-		return "", bind.Watch(s, sch, opt)
+		_, err := bind.Watch(s, sch, opt)
+		return "", err
 	}
 	return bindRest(s, sch, opt)
 }

@@ -90,15 +90,3 @@ func movedIn(x *ast.Transition) error {
 	}
 	return e.WithHint("compare two instants: IN SEGMENT %s AND NOT (IN SEGMENT %[1]s AS OF now() - %s)", name, x.Window.D.Text)
 }
-
-// Watch binds the names of WATCH SEGMENT.
-func Watch(s *ast.Watch, sch *schema.Schema, opt Options) error {
-	b, err := newBinder(sch, opt, names.Scope{})
-	if err != nil {
-		return err
-	}
-	if _, err := b.segmentNamed(s.Segment); err != nil {
-		return err
-	}
-	return Living(s.At).WithHint("ask for the members again and compare: SELECT id FROM contacts WHERE IN SEGMENT %s", segmentText(s.Segment))
-}

@@ -26,6 +26,8 @@ const (
 	Unavailable Code = "UNAVAILABLE"   // not now: full disk, stopping, poisoned
 	Canceled    Code = "CANCELED"      // the client or KILL ended it
 	Internal    Code = "INTERNAL"      // a bug of ours; nothing was changed
+
+	PositionExpired Code = "POSITION_EXPIRED" // the transitions that follow a position are not kept
 )
 
 // Span is a half-open range of byte offsets in the statement's text.

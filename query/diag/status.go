@@ -32,6 +32,8 @@ var statuses = map[Code]Status{
 	Unavailable: {503, 14, "57P03"},
 	Canceled:    {408, 1, "57014"},
 	Internal:    {500, 13, "XX000"},
+
+	PositionExpired: {410, 11, "72000"},
 }
 
 // reasons has those that are called otherwise than their code.

@@ -28,6 +28,8 @@ func Stmt(s ast.Stmt) string {
 		return trigger(s)
 	case *ast.CreateWaterfall:
 		return waterfall(s)
+	case *ast.Watch:
+		return watch(s)
 	case *ast.Overlap:
 		return sentence(fmt.Sprintf("Counts%s the contacts in each combination of the segments %s", asOf(s.AsOf), list(segmentNames(s.Names), "and")))
 	}

@@ -118,6 +118,12 @@ func (g *generator) segments() ast.Stmt {
 	if !w.Start && g.one(2) {
 		w.From = g.text()
 	}
+	if g.one(2) {
+		w.Others = several(g, 1, 2, g.segmentName)
+	}
+	if g.one(2) {
+		w.Fields = several(g, 1, 3, func() ast.Name { return *g.name() })
+	}
 	return w
 }
 

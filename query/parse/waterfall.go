@@ -10,7 +10,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// The statements about several segments: waterfalls and overlaps; and WATCH.
+// The statements about several segments: waterfalls and overlaps.
 
 const waterfallShape = "CREATE [OR REPLACE] WATERFALL name AS part: condition, part: condition, …, rest"
 
@@ -125,42 +125,4 @@ func (h *segmentsHook) Parse(toks *lexer.PeekingLexer) error {
 		}
 		return listOf((*parser).segmentName)(p)
 	})
-}
-
-type watchStmt struct {
-	Pos  lexer.Position
-	What watchHook `parser:"'WATCH' 'SEGMENT' @@"`
-}
-
-func (s *watchStmt) node() (ast.Stmt, error) {
-	n := s.What.n
-	n.At = diag.Span{Start: s.Pos.Offset, End: s.What.n.At.End}
-	return &n, nil
-}
-
-// watchHook reads name [ . part ] [ FROM 'position' | FROM START ].
-type watchHook struct{ n ast.Watch }
-
-func (h *watchHook) Parse(toks *lexer.PeekingLexer) error {
-	return read(toks, &h.n, (*parser).watch)
-}
-
-func (p *parser) watch() (n ast.Watch, err error) {
-	n.At = spanOf(p.tok)
-	if n.Segment, err = p.segmentName(); err != nil {
-		return n, err
-	}
-	if p.take(lex.From) {
-		switch {
-		case p.is("START"):
-			n.Start = true
-			p.advance()
-		case p.tok.Type == tokText:
-			n.From, err = p.file()
-		default:
-			err = p.expected("'position' or START after FROM").suggest("START").or("a position is what WATCH last answered, in single quotes")
-		}
-	}
-	n.At = p.spanSince(n.At)
-	return n, err
 }

@@ -92,11 +92,16 @@ func (p *printer) several(s ast.Stmt) bool {
 		p.optional(" AS OF ", s.AsOf, levelSum)
 	case *ast.Watch:
 		p.WriteString("WATCH SEGMENT ")
-		p.segmentName(s.Segment)
+		list(p, s.Segments(), p.segmentName)
 		p.flag(s.Start, " FROM START")
 		if s.From != nil {
 			p.WriteString(" FROM ")
 			p.literal(s.From)
+		}
+		if len(s.Fields) > 0 {
+			p.WriteString(" WITH (fields = (")
+			list(p, s.Fields, func(n ast.Name) { p.dotted(n.Parts) })
+			p.WriteString("))")
 		}
 	default:
 		return false

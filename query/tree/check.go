@@ -33,7 +33,8 @@ var optional = map[string]bool{
 	"CreateTrigger.Fields": true, "CreateTrigger.Batch": true, "CreateTrigger.Retry": true, "CreateTrigger.Secret": true, "ControlTrigger.From": true,
 	"CreateList.Map": true, "CreateList.Options": true, "CreateList.RejectsTo": true,
 	"CreateObject.Fields": true, "CreateLookup.Fields": true, "CreateList.Values": true, "CreateList.File": true,
-	"UpsertObject.Set": true, "UpsertLookup.Set": true, "WaterfallPart.Where": true, "Overlap.AsOf": true, "Watch.From": true,
+	"UpsertObject.Set": true, "UpsertLookup.Set": true, "WaterfallPart.Where": true, "Overlap.AsOf": true,
+	"Watch.Others": true, "Watch.From": true, "Watch.Fields": true,
 }
 
 // missing names a part that a node cannot be printed without, or returns "".

@@ -1,0 +1,62 @@
+package bind
+
+import (
+	"slices"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/names"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Watched is what a WATCH names, each once and in the statement's order.
+type Watched struct {
+	Segments []*schema.Segment // all live
+	Fields   []schema.Attribute
+}
+
+// Watch binds the names of WATCH SEGMENT.
+func Watch(s *ast.Watch, sch *schema.Schema, opt Options) (*Watched, error) {
+	b, err := newBinder(sch, opt, names.Scope{})
+	if err != nil {
+		return nil, err
+	}
+	w := &Watched{}
+	for _, name := range s.Segments() {
+		of, err := b.segmentNamed(name)
+		switch {
+		case err != nil:
+			return nil, err
+		case !of.seg.Live():
+			return nil, unwatchable(of, spanOf(name))
+		case slices.Contains(w.Segments, of.seg):
+			return nil, diag.New(diag.Invalid, spanOf(name), "the segment %s is named twice", of.name()).WithHint("name it once")
+		}
+		w.Segments = append(w.Segments, of.seg)
+	}
+	for _, name := range s.Fields {
+		attr, ok := sch.Attr(ast.Dotted(name.Parts))
+		if !ok {
+			return nil, names.UnknownAttribute(sch, &name)
+		}
+		if slices.ContainsFunc(w.Fields, func(a schema.Attribute) bool { return a.ID == attr.ID }) {
+			return nil, diag.New(diag.Invalid, name.Span(), "the field %s is named twice", phrase.Name(attr.Name)).WithHint("name it once")
+		}
+		w.Fields = append(w.Fields, attr)
+	}
+	return w, nil
+}
+
+func unwatchable(of stored, at diag.Span) error {
+	err := diag.New(diag.Invalid, at, "%s is not a live segment, so who enters and leaves it is not recorded", of.name())
+	if of.seg.Static() || of.part != whole {
+		return err.WithHint("watch a live segment over it: CREATE LIVE SEGMENT name AS IN SEGMENT %s", of.name())
+	}
+	const longestShown = 200
+	condition := of.text()
+	if len(condition) > longestShown {
+		condition = "…"
+	}
+	return err.WithHint("make it live: CREATE OR REPLACE LIVE SEGMENT %s AS %s", of.name(), condition)
+}

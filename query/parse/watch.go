@@ -1,0 +1,87 @@
+package parse
+
+import (
+	"github.com/alecthomas/participle/v2/lexer"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/lex"
+)
+
+const watchShape = "WATCH SEGMENT name, … [FROM 'position' | FROM START] [WITH (fields = (attribute, …))]"
+
+var watchHints = map[string]string{
+	"AND":   "the segments are joined by commas: WATCH SEGMENT a, b",
+	"WHERE": "a condition belongs to the segment: CREATE LIVE SEGMENT name AS condition",
+}
+
+type watchStmt struct {
+	Pos  lexer.Position
+	What watchHook `parser:"'WATCH' 'SEGMENT' @@"`
+}
+
+func (s *watchStmt) node() (ast.Stmt, error) {
+	n := s.What.n
+	n.At = diag.Span{Start: s.Pos.Offset, End: s.What.n.At.End}
+	return &n, nil
+}
+
+// watchHook reads what follows WATCH SEGMENT.
+type watchHook struct{ n ast.Watch }
+
+func (h *watchHook) Parse(toks *lexer.PeekingLexer) error {
+	return read(toks, &h.n, (*parser).watch)
+}
+
+func (p *parser) watch() (n ast.Watch, err error) {
+	n.At = spanOf(p.tok)
+	segments, err := listOf((*parser).segmentName)(p)
+	if err != nil {
+		return n, err
+	}
+	n.Segment, n.Others = segments[0], append(n.Others, segments[1:]...)
+	if p.take(lex.From) {
+		switch {
+		case p.is("START"):
+			n.Start = true
+			p.advance()
+		case p.tok.Type == tokText:
+			n.From, err = p.file()
+		default:
+			err = p.expected("'position' or START after FROM").suggest("START").or("a position is what WATCH last answered, in single quotes")
+		}
+	}
+	if err == nil && p.is("WITH") {
+		p.advance()
+		n.Fields, err = p.watchOptions()
+	}
+	n.At = p.spanSince(n.At)
+	return n, err
+}
+
+// watchOptions reads ( fields = ( name { , name } ) ).
+func (p *parser) watchOptions() ([]ast.Name, error) {
+	var open []diag.Span
+	for _, want := range []string{"(", "FIELDS", "=", "("} {
+		if !p.punct(want) && !p.is(want) {
+			return nil, p.expected(want).hint("WATCH has one option: WITH (fields = (email, country))")
+		}
+		if at := spanOf(p.advance()); want == "(" {
+			open = append(open, at)
+		}
+	}
+	fields, err := listOf((*parser).watchedField)(p)
+	for i := len(open) - 1; i >= 0 && err == nil; i-- {
+		err = p.close(")", open[i])
+	}
+	return fields, err
+}
+
+func (p *parser) watchedField() (ast.Name, error) {
+	first, err := p.ident("the name of an attribute")
+	if err != nil {
+		return ast.Name{}, err
+	}
+	rest, err := p.suffixes()
+	return ast.Name{Parts: append([]ast.Ident{first}, rest...)}, err
+}
