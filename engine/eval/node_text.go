@@ -32,7 +32,7 @@ func (l *textLeaf) codeSet(w *Worker, d *column.Dict) (*scan.CodeSet, error) {
 	if s := l.find(d); s != nil {
 		return s, nil
 	}
-	s, err := l.CodesOf(d, w.ended)
+	s, err := l.CodesOf(w.ctx, d)
 	if err != nil {
 		return nil, err
 	}

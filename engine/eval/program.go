@@ -195,17 +195,3 @@ func (w *Worker) Check() error {
 	}
 	return w.ctx.Err()
 }
-
-// ended is check for work under a lock that other workers may need: a context's Err may let other statements go
-// first, and these workers would wait for it.
-func (w *Worker) ended() error {
-	if w.steps++; w.steps%checkEvery != 0 {
-		return nil
-	}
-	select {
-	case <-w.ctx.Done():
-		return w.ctx.Err()
-	default:
-		return nil
-	}
-}

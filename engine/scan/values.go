@@ -1,6 +1,7 @@
 package scan
 
 import (
+	"context"
 	"math"
 	"slices"
 	"unsafe"
@@ -128,8 +129,11 @@ type CodeSet struct {
 // FewCodes is the number of codes up to which comparing wide codes with each beats a table of bits.
 const FewCodes = 3 * kernel.MostFew
 
-// CodesOf tests every text of a dictionary once, or looks up each text of a list. It stops when ended returns an error.
-func (t *TextTest) CodesOf(d *column.Dict, ended func() error) (*CodeSet, error) {
+// textsPerCheck is how many texts are tested between two looks at the context.
+const textsPerCheck = 64
+
+// CodesOf tests every text of a dictionary once, or looks up each text of a list. It stops when ctx ends.
+func (t *TextTest) CodesOf(ctx context.Context, d *column.Dict) (*CodeSet, error) {
 	n := d.Len()
 	s := &CodeSet{Dict: d, N: n, bits: make([]uint64, kernel.Words(n)), lo: ^uint32(0)}
 	take := func(code uint32) {
@@ -153,8 +157,14 @@ func (t *TextTest) CodesOf(d *column.Dict, ended func() error) (*CodeSet, error)
 			if t.Test(d.Text(code)) {
 				take(code)
 			}
-			if err := ended(); err != nil {
-				return nil, err
+			if code%textsPerCheck != 0 {
+				continue
+			}
+			// Done, not Err: a context's Err may let other statements go first, and the caller holds a lock that workers need.
+			select {
+			case <-ctx.Done():
+				return nil, ctx.Err()
+			default:
 			}
 		}
 	}
