@@ -188,6 +188,9 @@ func (e *Evidence) text(s string) reading {
 		}
 		return asNumber
 	}
+	if e.may == asPoint && e.unit == "" && e.plainDecimal(s) {
+		return asPoint
+	}
 	switch c := s[0]; {
 	case c == '[':
 		return e.set(s)
@@ -222,6 +225,30 @@ func wholeNumber(s string) (digits int, ok bool) {
 		}
 	}
 	return len(s), true
+}
+
+// plainDecimal takes in a number such as -12.50 as number does, only faster, and is false of any other text. Every cell of a
+// column with an inferred DECIMAL comes here, not those of the survey alone.
+func (e *Evidence) plainDecimal(s string) bool {
+	point := strings.IndexByte(s, '.')
+	if point <= 0 {
+		return false
+	}
+	fraction := s[point+1:]
+	digits, ok := wholeNumber(s[:point])
+	if !ok || digits > longest || fraction == "" || len(fraction) > longest {
+		return false
+	}
+	for i := range len(fraction) {
+		if fraction[i]-'0' > 9 {
+			return false
+		}
+	}
+	if fraction == "0" { // 12.0 is how some programs write 12
+		fraction = ""
+	}
+	e.digits[0], e.decimals[0] = max(e.digits[0], digits), max(e.decimals[0], len(fraction))
+	return true
 }
 
 // number says by which marks a text is a number. Where it is one whose spelling says more than its value, why says what.
