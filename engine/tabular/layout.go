@@ -155,7 +155,7 @@ func isNote(r sample, width int) bool {
 	case strings.HasPrefix(first, "# "), strings.HasPrefix(first, "```"):
 		return true
 	case r.filled == 1:
-		return r.title || width > 2 && strings.ContainsAny(first, " :#")
+		return r.title || len(r.fields) == 1 && strings.Contains(first, ": ") || width > 2 && strings.ContainsAny(first, " :#")
 	}
 	return len(r.fields) < width && strings.Contains(first, ":")
 }

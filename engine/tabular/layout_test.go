@@ -38,6 +38,16 @@ func TestLayouts(t *testing.T) {
 	}
 }
 
+func TestNotesAboveTwoColumns(t *testing.T) {
+	clean := "id,age\nc1,31\nc2,44\n"
+	want := dumped(t, clean, Options{Format: CSV})
+	for _, notes := range []string{"Report: customers\nDate: today\n", "Report: customers\nDate: today\n\n"} {
+		if got := dumped(t, notes+clean, Options{Format: CSV}); withoutLines(got) != withoutLines(want) {
+			t.Errorf("below %q:\n%swant\n%s", notes, got, want)
+		}
+	}
+}
+
 // dumped returns the rows of a text with the columns' names above them.
 func dumped(t *testing.T, in string, opt Options) string {
 	t.Helper()
