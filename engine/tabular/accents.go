@@ -1,24 +1,74 @@
 package tabular
 
 import (
+	"bufio"
 	"bytes"
 	"unicode"
 
-	"golang.org/x/text/encoding"
 	"golang.org/x/text/unicode/norm"
+
+	"github.com/musterdb/muster/storage/change"
 )
 
 // macUTF8 is UTF-8 whose accents stand behind their letters, as Macs write it. Read by it they are one letter, as all others
 // write them.
 const macUTF8 = "utf-8-mac"
 
-type accentsApart struct{}
+func (d *Dialect) joinsAccents() bool { return d.encoding == macUTF8 }
 
-// NewDecoder returns what joins letters and their accents.
-func (accentsApart) NewDecoder() *encoding.Decoder { return &encoding.Decoder{Transformer: norm.NFC} }
+// accentLead is the first byte of the accents of Latin letters in UTF-8.
+const accentLead = 0xcc
 
-// NewEncoder returns what takes them apart.
-func (accentsApart) NewEncoder() *encoding.Encoder { return &encoding.Encoder{Transformer: norm.NFD} }
+// accents joins letters and their accents, or notes that a file has them apart.
+type accents struct {
+	join  bool
+	apart string // the first word whose accents stand behind their letters
+}
+
+// stream joins the accents of a text before it is parsed, for the names of its columns.
+func (a *accents) stream(r *bufio.Reader) *bufio.Reader {
+	if !a.join || columnar(r) {
+		return r
+	}
+	return bufio.NewReaderSize(norm.NFC.Reader(r), r.Size())
+}
+
+// read goes through the cells of a batch, since the bytes of a file do not show escapes of JSON or the texts of Parquet.
+func (a *accents) read(b *Batch) {
+	for i := range b.Columns {
+		switch c := &b.Columns[i]; {
+		case a.join:
+			joinAccents(c)
+		case a.apart == "":
+			a.apart = firstApart(c)
+		}
+	}
+}
+
+func joinAccents(c *Column) {
+	if norm.NFC.IsNormal(c.Texts.Bytes) {
+		return
+	}
+	var joined change.Strings
+	for i := range c.Texts.Len() {
+		joined.Append(norm.NFC.Bytes(c.Texts.At(i)))
+	}
+	c.Texts, c.Codes = joined, nil // texts of different codes may be equal now
+}
+
+// firstApart is apartIn of a column's cells, and of its name in a file of text.
+func firstApart(c *Column) (word string) {
+	if c.Untyped {
+		word = apartIn([]byte(c.Name))
+	}
+	if bytes.IndexByte(c.Texts.Bytes, accentLead) < 0 {
+		return word
+	}
+	for i := 0; i < c.Texts.Len() && word == ""; i++ {
+		word = apartIn(c.Texts.At(i))
+	}
+	return word
+}
 
 // accentReach is how many bytes around an accent are looked at.
 const accentReach = 32
@@ -26,8 +76,7 @@ const accentReach = 32
 // apartIn returns a word of a text whose accents stand behind their letters; nothing if the first accent of Latin letters
 // there is not such a one.
 func apartIn(text []byte) string {
-	const lead = 0xcc // of their UTF-8
-	i := bytes.IndexByte(text, lead)
+	i := bytes.IndexByte(text, accentLead)
 	if i < 0 {
 		return ""
 	}

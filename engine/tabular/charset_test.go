@@ -36,6 +36,8 @@ func TestAccentsApart(t *testing.T) {
 		accentsApartIn(t, "id,city\n1,Krako\u0301w East\n2,Oslo\n", CSV, encoding, want)
 		accentsApartIn(t, "{\"id\":\"1\",\"city\":\"Krako\u0301w East\"}\n", NDJSON, encoding, want)
 		accentsApartIn(t, "[{\"id\":\"1\",\"city\":\"Krako\u0301w East\"}]", JSON, encoding, want)
+		accentsApartIn(t, "\ufeffid,city\n1,Krako\u0301w East\n", CSV, encoding, want)
+		accentsApartIn(t, `{"id":"1","city":"Krako\u0301w East"}`, NDJSON, encoding, want)
 	}
 	for _, fine := range []string{"x\u0301", "Kraków", "", "\xcc"} { // there is no letter x with an accent
 		if got := apartIn([]byte(fine)); got != "" {

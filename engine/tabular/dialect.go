@@ -96,7 +96,7 @@ func separatorByte(what, value string) (byte, error) {
 // setEncoding takes every name that web pages give an encoding, and those of UTF-8 and UTF-16.
 func (d *Dialect) setEncoding(name string) error {
 	if strings.EqualFold(strings.TrimSpace(name), macUTF8) {
-		d.encoding, d.charset = macUTF8, accentsApart{}
+		d.encoding, d.charset = macUTF8, nil
 		return nil
 	}
 	e, err := htmlindex.Get(strings.TrimSpace(name))

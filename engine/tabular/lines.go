@@ -15,8 +15,6 @@ type lineBuffer struct {
 	line int64 // number of the line at pos
 	eof  bool
 	err  error // of the stream: what is wrong with it is not wrong with the text
-
-	apart string // a word whose accents stand behind their letters
 }
 
 // data returns what has been read from the beginning of the current record on.
@@ -73,9 +71,6 @@ func (l *lineBuffer) more() (long bool, err error) {
 		l.eof, err = true, nil
 	}
 	l.err = err
-	if l.apart == "" { // in what is new, and the word that may have begun before it
-		l.apart = apartIn(l.buf[max(l.pos, len(l.buf)-n-accentReach):])
-	}
 	return false, err
 }
 

@@ -82,6 +82,7 @@ var ErrTooLarge = errors.New("the decompressed stream is too large")
 
 // Reader reads batches. It is not for concurrent use.
 type Reader struct {
+	accents accents
 	src     source
 	batch   Batch
 	counter *counter
@@ -137,6 +138,7 @@ func NewReader(in io.Reader, opt Options) (*Reader, error) {
 		opt.MaxMemory = DefaultMemory
 	}
 	r := &Reader{counter: &counter{r: in}, size: opt.Size, next: 1}
+	r.accents.join = opt.Dialect.joinsAccents()
 	plain, err := r.decompress(opt)
 	if err == nil {
 		r.src, err = r.open(in, plain, opt)
@@ -149,7 +151,7 @@ func NewReader(in io.Reader, opt Options) (*Reader, error) {
 }
 
 func (r *Reader) open(in io.Reader, plain *bufio.Reader, opt Options) (source, error) {
-	plain = asUTF8(plain, &opt.Dialect)
+	plain = r.accents.stream(asUTF8(plain, &opt.Dialect))
 	head, err := plain.Peek(8)
 	if err != nil && err != io.EOF {
 		return nil, err
@@ -282,6 +284,7 @@ func (r *Reader) Next() (b *Batch, err error) {
 		return nil, err
 	}
 	r.batch.seal()
+	r.accents.read(&r.batch)
 	r.form()
 	return &r.batch, nil
 }
@@ -323,15 +326,7 @@ func (r *Reader) Separator() string {
 
 // Apart returns a word of the texts so far whose accents stand behind their letters, as Macs write them: it does not equal
 // the same word typed elsewhere. Nothing if there is none.
-func (r *Reader) Apart() string {
-	switch src := r.src.(type) {
-	case *csvReader:
-		return src.lines.apart
-	case *jsonReader:
-		return src.lines.apart
-	}
-	return ""
-}
+func (r *Reader) Apart() string { return r.accents.apart }
 
 // Unnamed returns the number, from 1, of the first column that was passed over for want of a name although it has values;
 // 0 if there is none so far.

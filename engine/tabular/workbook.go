@@ -100,14 +100,12 @@ func (s *sheet) next() (sample, bool, error) {
 		return sample{}, ok, err
 	}
 	s.line++
-	_, join := s.to.say.charset.(accentsApart)
+	join := s.to.say.joinsAccents()
 	r := sample{line: s.line, fields: make([]field, len(cells))}
 	for i, text := range cells {
 		text = strings.TrimSuffix(strings.TrimSpace(text), " 00:00:00")
 		if join {
 			text = norm.NFC.String(text)
-		} else if s.to.lines.apart == "" {
-			s.to.lines.apart = apartIn([]byte(text))
 		}
 		if r.fields[i].text = []byte(text); text != "" {
 			r.filled++
