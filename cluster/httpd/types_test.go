@@ -50,6 +50,7 @@ func TestNothingTaken(t *testing.T) {
 	for _, c := range []struct{ path, body, reason string }{
 		{contactsPath, `{"id":"a","n":1.5}`, `"1.5" is not a whole number; ALTER ATTRIBUTE n TYPE DECIMAL(6) would take it`},
 		{contactsPath, `{"id":"a","n":"many"}`, `"many" is not a number`},
+		{contactsPath, `{"id":"\ud800"}`, "which stands for no character"},
 		{"/v1/bases/shop/events/my%20order", `{"contact":"a","time":"2026-01-01","day":"2026-01-01T10:00:00Z"}`, `ALTER EVENT "my order" day TYPE TIMESTAMP would take it`},
 		{"/v1/bases/shop/events/my%20order", `{"contact":"a","time":"2026-01-01","day":5}`, "write a text such as"},
 	} {

@@ -19,6 +19,9 @@ const maxBindings = 10
 // mapped turns a batch into what is to be written. Names that the base does not have are made, if it is open, with the
 // types that their values show, once it is known that a row goes in; inferred types widen until they hold the values.
 func (in *upload) mapped(ctx context.Context, b *tabular.Batch) (ingest.Result, error) {
+	if in.mapper == nil && b.Rows == 0 && len(b.RowErrors) > 0 { // that is to be told, not which columns are missing
+		return ingest.Result{Rejected: ingest.Unread(b)}, nil
+	}
 	for range maxBindings {
 		now, err := in.node.Schema(in.base)
 		if err != nil {
