@@ -124,7 +124,7 @@ func beforeWindow(x ast.Expr) level {
 	need := levelSum
 	ast.Walk(x, func(x ast.Expr) bool {
 		switch x.(type) {
-		case *ast.Paren:
+		case *ast.Paren, *ast.Call:
 			return false
 		case *ast.Aggregate:
 			need = levelBrackets
