@@ -63,7 +63,7 @@ func (c *compiler) sets(g *ast.GroupSets, row scope) (*sets, error) {
 		if !ok || !seg.Waterfall() {
 			return nil, diag.New(diag.Name, g.At, "there is no waterfall %q", g.Waterfall.Name)
 		}
-		out := &sets{first: true, alias: []string{"segment", seg.Name}}
+		out := &sets{first: true, alias: aliasOr(g, "segment", seg.Name)}
 		for _, p := range seg.Parts {
 			out.names = append(out.names, p.Name)
 		}
@@ -71,7 +71,7 @@ func (c *compiler) sets(g *ast.GroupSets, row scope) (*sets, error) {
 		out.is, err = c.parts(seg.Parts, now)
 		return out, err
 	}
-	out := &sets{alias: []string{"segment"}}
+	out := &sets{alias: aliasOr(g, "segment")}
 	for _, name := range g.Segments {
 		is, err := c.oneSegment(name, &ast.InSegment{Names: []ast.SegmentName{name}, At: g.At})
 		if err != nil {
@@ -84,6 +84,14 @@ func (c *compiler) sets(g *ast.GroupSets, row scope) (*sets, error) {
 		out.names, out.is = append(out.names, shown), append(out.is, is)
 	}
 	return out, nil
+}
+
+// aliasOr returns the words that stand for the name of a group: the one after AS, else the usual ones.
+func aliasOr(g *ast.GroupSets, usual ...string) []string {
+	if g.Alias != nil {
+		return []string{g.Alias.Name}
+	}
+	return usual
 }
 
 func nameOf(n ast.SegmentName) string {

@@ -141,6 +141,7 @@ func (x *Transition) Span() Span { return x.At }
 type GroupSets struct {
 	Segments  []SegmentName
 	Waterfall *Ident
+	Alias     *Ident // AS name: what the statement calls the name of the group; nil: segment, or w
 	At        Span
 }
 

@@ -32,17 +32,19 @@ func (b *binder) setsTerm(g *grouping, x *ast.GroupSets) error {
 	ref := &plan.GroupRef{Index: len(g.q.Group), T: sets.Type()}
 	g.q.Group = append(g.q.Group, sets)
 	g.terms = append(g.terms, groupTerm{x, plan.String(sets), ref})
-	g.sets = &setsTerm{name: nameOfSet(ref, texts)}
-	if x.Waterfall != nil {
-		g.sets.waterfall = x.Waterfall.Name
+	g.sets = &setsTerm{name: nameOfSet(ref, texts), called: []string{segmentColumn}}
+	if x.Alias != nil {
+		g.sets.called = []string{x.Alias.Name}
+	} else if x.Waterfall != nil {
+		g.sets.called = append(g.sets.called, x.Waterfall.Name)
 	}
 	return nil
 }
 
 // setsTerm is what a grouped statement knows of its SEGMENT (…) or WATERFALL.
 type setsTerm struct {
-	name      plan.Expr // TEXT: the group's name
-	waterfall string    // another word for it; "" of segments
+	name   plan.Expr // TEXT: the group's name
+	called []string  // the words that stand for it
 }
 
 // sets binds the conditions, and returns the names of the groups.
@@ -100,12 +102,12 @@ func (b *binder) nameOfSets(x *ast.Name) (e plan.Expr, ok bool, err error) {
 		return nil, false, nil
 	}
 	name := x.Parts[0].Name
-	if name != segmentColumn && (g.sets.waterfall == "" || name != g.sets.waterfall) {
+	if !slices.Contains(g.sets.called, name) {
 		return nil, false, nil
 	}
 	if slices.ContainsFunc(g.terms, func(t groupTerm) bool { return sameName(t.X, name) }) {
 		return nil, true, diag.New(diag.Invalid, x.Span(), "%s could be the term of GROUP BY or the name of the segment", phrase.Name(name)).
-			WithHint("rename the attribute: RENAME ATTRIBUTE %s TO …", phrase.Name(name))
+			WithHint("give the group a name of its own: GROUP BY SEGMENT (a, b) AS audience")
 	}
 	return g.sets.name, true, nil
 }

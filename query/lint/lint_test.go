@@ -93,6 +93,11 @@ func TestCheck(t *testing.T) {
 		{"CREATE WATERFALL w AS a: country <> 'PL', rest", "whose country is not known"},
 		{"EXPLAIN CONTACT 'c1' WHERE country <> 'PL'", "whose country is not known"},
 
+		// the name of a group
+		{"SELECT segment, count(*) FROM contacts GROUP BY segment, SEGMENT (vip)", "no column says which | SEGMENT (vip) AS audience"},
+		{"SELECT segment, who, count(*) FROM contacts GROUP BY segment, SEGMENT (vip) AS who", ""},
+		{"SELECT segment, count(*) FROM contacts GROUP BY country, SEGMENT (vip)", ""},
+
 		// both sides the same
 		{"COUNT DID SEQUENCE (open THEN purchase[category = category])", "category of the same event, so that this is always true | category = view.category"},
 		{"COUNT DID open WITHOUT purchase[category <> category]", "never true"},

@@ -62,6 +62,9 @@ func aliased(s *ast.Select, name string) bool {
 func (c *checker) groups(in scope, s *ast.Select) {
 	u := &unit{checker: c, scope: in}
 	for _, g := range s.Group {
+		if sets, ok := g.(*ast.GroupSets); ok {
+			c.hiddenGroup(s, sets)
+		}
 		x := column(s, g)
 		t, ok := u.typeOf(x)
 		switch name := key(x); {
@@ -75,6 +78,20 @@ func (c *checker) groups(in scope, s *ast.Select) {
 	}
 	if len(s.Group) > 0 && s.Limit != nil && len(s.Order) == 0 {
 		c.warn(s.Limit.At, "without ORDER BY the groups come in the order of their values, and LIMIT leaves the first of them", "write ORDER BY 2 DESC before LIMIT, for example")
+	}
+}
+
+// hiddenGroup warns where another term of GROUP BY takes the only word for the name of the group.
+func (c *checker) hiddenGroup(s *ast.Select, sets *ast.GroupSets) {
+	if sets.Alias != nil || sets.Waterfall != nil {
+		return
+	}
+	for _, g := range s.Group {
+		if key(column(s, g)) == "segment" {
+			c.warn(sets.At, "segment is another term of GROUP BY here, so no column says which of these segments a row counts",
+				fmt.Sprintf("write %s AS audience, and SELECT audience", short(sets)))
+			return
+		}
 	}
 }
 

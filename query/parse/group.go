@@ -45,15 +45,29 @@ func (p *parser) groupSegments() (ast.Expr, error) {
 	if x.Segments, err = listOf((*parser).segmentName)(p); err == nil {
 		err = p.close(")", open)
 	}
-	x.At = p.spanSince(x.At)
-	return x, err
+	if err != nil {
+		return nil, err
+	}
+	return p.groupAlias(x)
 }
 
 // groupWaterfall reads WATERFALL name.
 func (p *parser) groupWaterfall() (ast.Expr, error) {
 	x := &ast.GroupSets{At: spanOf(p.advance())}
 	n, err := p.ident("the name of a waterfall")
-	x.Waterfall, x.At = &n, p.spanSince(x.At)
+	if err != nil {
+		return nil, err
+	}
+	x.Waterfall = &n
+	return p.groupAlias(x)
+}
+
+// groupAlias reads [ AS name ], which ends the term.
+func (p *parser) groupAlias(x *ast.GroupSets) (_ ast.Expr, err error) {
+	if p.aliasAhead() {
+		x.Alias, err = p.alias()
+	}
+	x.At = p.spanSince(x.At)
 	return x, err
 }
 

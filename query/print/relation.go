@@ -81,9 +81,12 @@ func (p *printer) transition(x *ast.Transition) {
 func (p *printer) groupSets(x *ast.GroupSets) {
 	if x.Waterfall != nil {
 		p.named("WATERFALL ", quotedKeyword(*x.Waterfall))
-		return
+	} else {
+		p.WriteString("SEGMENT (")
+		list(p, x.Segments, p.segmentName)
+		p.WriteByte(')')
 	}
-	p.WriteString("SEGMENT (")
-	list(p, x.Segments, p.segmentName)
-	p.WriteByte(')')
+	if x.Alias != nil {
+		p.named(" AS ", quotedKeyword(*x.Alias))
+	}
 }

@@ -20,7 +20,7 @@ var optional = map[string]bool{
 	"EachOf.D": true, "Period.X": true, "Period.Y": true,
 	"Step.Window": true, "Step.As": true, "Sequence.Spanning": true, "Sequence.Window": true,
 	"InTop.Among": true, "Ntile.Among": true, "Population.Among": true,
-	"GroupSets.Segments": true, "GroupSets.Waterfall": true,
+	"GroupSets.Segments": true, "GroupSets.Waterfall": true, "GroupSets.Alias": true,
 
 	"Count.Where": true, "Count.AsOf": true, "Item.X": true, "Item.Alias": true,
 	"Select.Where": true, "Select.Group": true, "Select.Having": true, "Select.Order": true, "Select.Limit": true, "Select.AsOf": true,
