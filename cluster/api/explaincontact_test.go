@@ -44,7 +44,13 @@ any of | null | false | 2026-01-31 00:00:00Z | true | 30d after created_at
 		{"EXPLAIN CONTACT 'c1' WHERE DID SEQUENCE (buy[amount < 10] THEN NOT open WITHIN 24h) AS OF '2026-01-10 12:00'", `
 DID SEQUENCE (buy[amount < 10] THEN NOT open WITHIN 24h) | null | false | 2026-01-11 10:00:00Z | true | 1d after buy of 2026-01-10T10:00:00.000Z`},
 		{"EXPLAIN CONTACT 'c1' WHERE IN TOP 1 BY age", `
-IN TOP 1 BY age | 30 | true | null | null | null`},
+IN TOP 1 BY age | 30 | true | null | null | the lowest value in the top is 30`},
+		{"EXPLAIN CONTACT 'c2' WHERE IN TOP 50 PERCENT BY sum(buy.amount) OR IN TOP 2 BY age OR IN BOTTOM 2 BY age OR IN TOP 1 BY ltv", `
+any of | null | true | null | null | null
+  IN TOP 50 PERCENT BY sum(buy.amount) | NULL | false | null | null | the lowest value in the top is 19.5
+  IN TOP 2 BY age | 20 | true | null | null | the lowest value in the top is 20
+  IN BOTTOM 2 BY age | 20 | true | null | null | the highest value in the bottom is 30
+  IN TOP 1 BY ltv | NULL | false | null | null | null`},
 	} {
 		if got := strings.Join(rowsOf(t, s, c.text), "\n"); got != strings.TrimPrefix(c.want, "\n") {
 			t.Errorf("%s answers\n%s\nwant%s", c.text, got, c.want)
@@ -54,6 +60,18 @@ IN TOP 1 BY age | 30 | true | null | null | null`},
 		"EXPLAIN CONTACT 'nobody' WHERE age > 1", "UNKNOWN_NAME: there is no contact 'nobody'",
 		"EXPLAIN CONTACT 'c1' WHERE agee > 1", "UNKNOWN_NAME: there is no attribute agee",
 	)
+}
+
+func TestExplainContactInZone(t *testing.T) {
+	s := openService(t)
+	mustDo(t, s, "DROP BASE shop")
+	mustDo(t, s, "CREATE BASE shop WITH (timezone = 'Europe/Warsaw')")
+	mustDo(t, s, "CREATE EVENT buy ()")
+	mustDo(t, s, "TRACK buy FOR 'c1' AT '2026-01-03 10:00'")
+	got := rowsOf(t, s, "EXPLAIN CONTACT 'c1' WHERE DID buy WITHIN 30d AS OF '2026-01-20'")[0]
+	if !strings.HasSuffix(got, "30d after buy of 2026-01-03T10:00:00.000+01:00") {
+		t.Error(got)
+	}
 }
 
 func TestExplainForms(t *testing.T) {

@@ -38,7 +38,7 @@ func (x *Statement) explainContact(ctx context.Context, s *ast.ExplainContact) e
 	}
 	rows := make([][]any, len(lines))
 	for i, l := range lines {
-		rows[i] = []any{strings.Repeat("  ", l.Depth) + l.Text, orNil(l.Value), truths[l.Truth], nil, nil, nil}
+		rows[i] = []any{strings.Repeat("  ", l.Depth) + l.Text, orNil(l.Value), truths[l.Truth], nil, nil, orNil(l.Cutoff)}
 		if l.Flip != nil {
 			rows[i][3], rows[i][4], rows[i][5] = arrow.Timestamp(l.Flip.At), truths[l.Flip.To], l.Flip.Why
 		}

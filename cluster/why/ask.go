@@ -44,13 +44,17 @@ func (a *asker) begin(cond, asOf ast.Expr) (clock int64, err error) {
 // question is SELECT items FROM contacts WHERE id = … AS OF clock.
 func (a *asker) question(items []ast.Expr, clock int64) (*plan.Query, error) {
 	s := &ast.Select{
-		From:  ast.Ident{Name: bind.ContactsTable},
 		Where: &ast.Binary{Op: ast.OpEq, X: &ast.Name{Parts: []ast.Ident{{Name: "id"}}}, Y: text(a.id)},
-		AsOf:  text(instant(clock)),
 	}
 	for i, x := range items {
 		s.Items = append(s.Items, ast.Item{X: &ast.Paren{X: x}, Alias: &ast.Ident{Name: fmt.Sprintf("c%d", i)}})
 	}
+	return a.overContacts(s, clock)
+}
+
+// overContacts binds a SELECT over the contacts under a clock.
+func (a *asker) overContacts(s *ast.Select, clock int64) (*plan.Query, error) {
+	s.From, s.AsOf = ast.Ident{Name: bind.ContactsTable}, text(instant(clock))
 	opt := a.opt
 	opt.Params = bind.UsedParameters(s, opt.Params)
 	return a.bind(s, a.sch, opt)
@@ -128,6 +132,33 @@ func (a *asker) value(ctx context.Context, l *node) {
 	if err != nil {
 		l.value = ""
 	}
+}
+
+// cutoff says of a leaf that is IN TOP or IN BOTTOM which value the last contact in it has; "" of other leaves, and
+// where nobody is in it.
+func (a *asker) cutoff(ctx context.Context, l *node) (said string, err error) {
+	top, ok := l.expr.(*ast.InTop)
+	if !ok {
+		return "", nil
+	}
+	total, format := "min", "the lowest value in the top is %s"
+	if top.Bottom {
+		total, format = "max", "the highest value in the bottom is %s"
+	}
+	q, err := a.overContacts(&ast.Select{
+		Items: []ast.Item{{X: &ast.Aggregate{Fn: ast.Ident{Name: total}, Arg: &ast.Paren{X: top.By}}}},
+		Where: top,
+	}, a.clock)
+	if err != nil {
+		return "", nil // a type that is ranked but has no min
+	}
+	err = a.from.Select(ctx, q, a.sch, func(rec arrow.Record) error {
+		if rec.NumRows() > 0 && !rec.Column(0).IsNull(0) {
+			said = fmt.Sprintf(format, cell(rec.Column(0)))
+		}
+		return nil
+	})
+	return said, err
 }
 
 // cell writes the first cell of a column.

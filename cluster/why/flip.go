@@ -88,7 +88,7 @@ func (a *asker) bases(t *times, c *eval.Contact) []base {
 	var out []base
 	for _, e := range c.Events {
 		if ev, ok := a.sch.EventByID(e.Event); ok && !ev.Object && (t.anyEvent || t.events[ev.Name]) {
-			out = append(out, base{e.Time, ev.Name + " of " + shown(e.Time)})
+			out = append(out, base{e.Time, ev.Name + " of " + a.shown(e.Time)})
 		}
 	}
 	for _, v := range c.Attrs {
@@ -106,7 +106,11 @@ func (a *asker) bases(t *times, c *eval.Contact) []base {
 	return out
 }
 
-func shown(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05.000Z") }
+// shown writes an instant in the base's zone, in which a table shows the flip beside it.
+func (a *asker) shown(ms int64) string {
+	zone := time.FixedZone("", int(a.zone.Offset(ms)/1000))
+	return time.UnixMilli(ms).In(zone).Format("2006-01-02T15:04:05.000Z07:00")
+}
 
 // calendar notes the beginnings of days and quarters of an hour for a leaf that follows them.
 func (a *asker) calendar(t *times, note func(int64, string, ...any)) {

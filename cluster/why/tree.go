@@ -27,11 +27,12 @@ type node struct {
 	parts []*node
 	depth int
 
-	value string     // what the leaf's operand is; "" where there is none to show
-	now   scalar.Tri // truth under the statement's clock
-	then  scalar.Tri // truth under the clock that is tried
-	flip  *Flip      // nil: time alone does not change it, as far as was looked
-	still bool       // the leaf depends on other contacts: it is not asked under other clocks
+	value  string     // what the leaf's operand is; "" where there is none to show
+	cutoff string     // of IN TOP and IN BOTTOM: see Line
+	now    scalar.Tri // truth under the statement's clock
+	then   scalar.Tri // truth under the clock that is tried
+	flip   *Flip      // nil: time alone does not change it, as far as was looked
+	still  bool       // the leaf depends on other contacts: it is not asked under other clocks
 }
 
 // Limits of what is shown and looked at.

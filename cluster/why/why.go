@@ -28,6 +28,8 @@ type Line struct {
 	Value string // what the part compares or counts, as text; "" where there is nothing to show
 	Truth scalar.Tri
 	Flip  *Flip // nil: time alone does not change it, as far as was looked
+	// Cutoff says of IN TOP and IN BOTTOM, which have no Flip, what value the last contact in them has.
+	Cutoff string
 }
 
 // Flip is the next time at which a part's truth will be another if nothing is written.
@@ -60,13 +62,16 @@ func Explain(ctx context.Context, from Contacts, binder Binder, sch *schema.Sche
 	for _, l := range leaves {
 		l.now = l.then
 		a.value(ctx, l)
+		if l.cutoff, err = a.cutoff(ctx, l); err != nil {
+			return nil, true, err
+		}
 	}
 	root.each(func(n *node) { n.now = n.truth(func(l *node) scalar.Tri { return l.now }) })
 	if err := a.flips(ctx, root, leaves, &c); err != nil {
 		return nil, true, err
 	}
 	root.each(func(n *node) {
-		lines = append(lines, Line{Depth: n.depth, Text: n.text, Value: n.value, Truth: n.now, Flip: n.flip})
+		lines = append(lines, Line{Depth: n.depth, Text: n.text, Value: n.value, Truth: n.now, Flip: n.flip, Cutoff: n.cutoff})
 	})
 	return lines, true, nil
 }
