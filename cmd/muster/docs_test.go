@@ -19,7 +19,7 @@ var docsThatRun = []string{
 	"README.md", "docs/tutorial/first-steps.md", "docs/how-to/load-files.md",
 	"docs/how-to/segment-from-ids.md", "docs/how-to/load-from-your-tools.md", "docs/how-to/export-for-a-campaign.md", "docs/reference/http.md", "docs/reference/statements.md", "docs/reference/files.md",
 	"docs/explanation/limits.md", "docs/how-to/abandoned-carts.md", "docs/how-to/rfm.md", "docs/how-to/revenue-per-email.md",
-	"docs/how-to/back-up-and-restore.md", "docs/how-to/run-as-a-service.md", "docs/reference/semantics.md",
+	"docs/how-to/back-up-and-restore.md", "docs/how-to/run-as-a-service.md", "docs/reference/semantics.md", "docs/reference/cookbook.md",
 }
 
 // TestDocs runs the pages as a reader would, each against a server of its own in a folder of its own.
@@ -173,6 +173,9 @@ func (p *page) statements(text string, fails bool) string {
 func (p *page) values(text string) {
 	for line := range strings.Lines(text) {
 		statement, want, asks := strings.Cut(strings.TrimSpace(line), "-- ")
+		if base, ok := strings.CutPrefix(statement, "USE "); ok {
+			p.base = strings.TrimSuffix(base, ";")
+		}
 		var out, notes bytes.Buffer
 		code := run(context.Background(), []string{"query", "--url", p.url, "--base", p.base, "--format", "csv", "-c", statement}, streams{out: &out, err: &notes})
 		got := "error"

@@ -4,13 +4,18 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write docs/reference/cookbook.md anew")
+var rewrite = flag.Bool("rewrite", false, "write docs/reference/cookbook.md and cookbook.muster anew")
 
-const cookbook = "../../../docs/reference/cookbook.md"
+const (
+	cookbook      = "../../../docs/reference/cookbook.md"
+	cookbookBases = "../../../docs/reference/cookbook.muster"
+)
 
 // chapters are the headings of the cookbook, by the first segment that stands below them.
 var chapters = map[string]string{
@@ -29,31 +34,43 @@ const cookbookHead = `# Cookbook: real segments as statements
 
 This page shows segments that marketing platforms offer, each as one statement. The names are made up.
 
-The page is generated from ` + "`engine/testdata/corpus.seg`" + `. This script runs each statement over data for which the most likely mistake
-would give a wrong answer. ` + "`go test ./engine/oracle/script -run TestCookbook -rewrite`" + ` writes the page again.
+Each recipe has a base of its own, with a few contacts for which the most likely mistake would give a wrong answer.
+[cookbook.muster](cookbook.muster) makes these bases. Start ~./muster serve --ephemeral~, and run in another terminal:
+
+~~~sh run
+./muster query -f docs/reference/cookbook.muster
+~~~
+
+Then paste a recipe into ~./muster shell~. The comment after it is its answer. ~AS OF~ sets the clock to the day of the sample data; leave it out over your own data.
+
+The page and the file are generated from ~engine/testdata/corpus.seg~: ~go test ./engine/oracle/script -run TestCookbook -rewrite~.
 `
 
-// TestCookbook holds the cookbook to the conformance script of the corpus.
+// TestCookbook holds the cookbook and its bases to the conformance script of the corpus. TestDocs (cmd/muster) runs them.
 func TestCookbook(t *testing.T) {
 	text, err := os.ReadFile("../../testdata/corpus.seg")
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := cookbookHead + recipes(t, string(text))
-	if *rewrite {
-		if err := os.WriteFile(cookbook, []byte(want), 0o644); err != nil {
-			t.Fatal(err)
+	page, bases := recipes(t, string(text))
+	for file, want := range map[string]string{
+		cookbook:      strings.ReplaceAll(cookbookHead, "~", "`") + page,
+		cookbookBases: "-- The bases of cookbook.md, one for each recipe. Generated; that page says how.\n" + bases,
+	} {
+		if *rewrite {
+			if err := os.WriteFile(file, []byte(want), 0o644); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	if got, err := os.ReadFile(cookbook); err != nil || string(got) != want {
-		t.Errorf("%s is stale (%v): go test ./engine/oracle/script -run TestCookbook -rewrite", cookbook, err)
+		if got, err := os.ReadFile(file); err != nil || string(got) != want {
+			t.Errorf("%s is stale (%v): go test ./engine/oracle/script -run TestCookbook -rewrite", file, err)
+		}
 	}
 }
 
-// recipes writes each block of the corpus: its title, the segments that it makes and its first statement.
-func recipes(t *testing.T, corpus string) string {
+// recipes writes each block of the corpus as a part of the page, and as statements that make its base.
+func recipes(t *testing.T, corpus string) (page, bases string) {
 	t.Helper()
-	var b strings.Builder
 	n := 0
 	for block := range strings.SplitSeq(corpus, "\n\n") {
 		id, title, ok := strings.Cut(strings.TrimPrefix(block, "# "), " ")
@@ -62,29 +79,100 @@ func recipes(t *testing.T, corpus string) string {
 		}
 		title, rest, _ := strings.Cut(title, "\n")
 		if c := chapters[id]; c != "" {
-			fmt.Fprintf(&b, "\n## %s\n", c)
+			page += "\n## " + c + "\n"
 		}
-		fmt.Fprintf(&b, "\n**%s**: %s.\n\n```sql\n%s```\n", id, title, statements(t, id, rest))
+		shown, setUp := recipe(t, strings.ToLower(id), rest)
+		page += fmt.Sprintf("\n**%s**: %s.\n\n```sql answers\n%s```\n", id, title, shown)
+		if asksTenure.MatchString(shown) {
+			page += "\nThe answer is 0 because the sample's members were added just now.\n"
+		}
+		bases += "\n" + setUp
 		n++
 	}
 	if n != 65 {
 		t.Errorf("the corpus has 65 segments, the script has %d", n)
 	}
-	return b.String()
+	return page, bases
 }
 
-func statements(t *testing.T, id, block string) string {
+// usesClock finds what makes the answer to a recipe depend on the day.
+var usesClock = regexp.MustCompile(`\b\d+(m|h|d|w|mo|y)\b|DURING|EACH OF|today|now\(|local_hour`)
+
+// asksTenure finds a question for how long members have been in a segment. No statement adds members in the past.
+var asksTenure = regexp.MustCompile(`IN SEGMENT \w+ FOR`)
+
+// recipe translates a block up to its first COUNT. The page shows that and the segments; the rest sets the base up.
+func recipe(t *testing.T, base, block string) (shown, setUp string) {
 	t.Helper()
-	var b strings.Builder
+	clock := ""
 	for line := range strings.SplitSeq(block, "\n") {
-		if s, ok := strings.CutPrefix(line, "segment "); ok {
-			b.WriteString("CREATE SEGMENT " + s + ";\n")
-		}
-		if s, ok := strings.CutPrefix(line, "eval COUNT "); ok {
-			s, _, _ = strings.Cut(s, " -> ")
-			return b.String() + "COUNT " + s + ";\n"
+		switch verb, rest, _ := strings.Cut(line, " "); verb {
+		case "base":
+			shown = "USE " + base + ";\n"
+			setUp = fmt.Sprintf("CREATE BASE %s WITH (timezone = '%s', spread = 1);\n", base, rest) + shown
+		case "as":
+			clock = strings.TrimPrefix(rest, "of ")
+		case "segment":
+			shown += "CREATE SEGMENT " + rest + ";\n"
+		case "eval":
+			cond, answer, _ := strings.Cut(rest, " -> ")
+			cond, ok := strings.CutPrefix(cond, "COUNT ")
+			if !ok {
+				continue
+			}
+			if asksTenure.MatchString(cond) {
+				return shown + "COUNT " + cond + "; -- 0\n", setUp
+			}
+			if usesClock.MatchString(shown + cond) {
+				if strings.Contains(cond, "IN SEGMENT") { // or AS OF may belong to the segment alone
+					cond = "(" + cond + ")"
+				}
+				cond += " AS OF '" + clock + "'"
+			}
+			return fmt.Sprintf("%sCOUNT %s; -- %d\n", shown, cond, len(strings.Fields(answer))-1), setUp
+		case "repeat":
+			count, command, _ := strings.Cut(rest, " ")
+			times, _ := strconv.Atoi(count)
+			setUp += strings.Repeat(statementOf(t, command), times)
+		case "list":
+			if strings.Contains(rest, " add ") { // a statement makes a list with its values
+				setUp += statementOf(t, line)
+			}
+		case "|", "expect":
+		default:
+			setUp += statementOf(t, line)
 		}
 	}
-	t.Errorf("%s asks nothing", id)
-	return b.String()
+	t.Errorf("%s asks nothing", base)
+	return shown, setUp
+}
+
+// commands are the writes of a script as statements. The first that matches counts.
+var commands = []struct {
+	command   *regexp.Regexp
+	statement string
+}{
+	{regexp.MustCompile(`^attribute (.+)`), "CREATE ATTRIBUTE $1"},
+	{regexp.MustCompile(`^event (.+)`), "CREATE EVENT $1"},
+	{regexp.MustCompile(`^object (.+)`), "CREATE OBJECT $1"},
+	{regexp.MustCompile(`^static (\w+)$`), "CREATE STATIC SEGMENT $1 AS FALSE"},
+	{regexp.MustCompile(`^members (\w+) add (\w+)$`), "ALTER SEGMENT $1 ADD '$2'"},
+	{regexp.MustCompile(`^members (\w+) add (\w+), (\w+)$`), "ALTER SEGMENT $1 ADD '$2', '$3'"},
+	{regexp.MustCompile(`^list (\w+) add (.+)`), "CREATE LIST $1 ($2)"},
+	{regexp.MustCompile(`^upsert (\w+)$`), "UPSERT CONTACT '$1'"},
+	{regexp.MustCompile(`^upsert (\w+) (.+)`), "UPSERT CONTACT '$1' SET $2"},
+	{regexp.MustCompile(`^track (\w+|"[^"]+") (\w+) (.+)`), "TRACK $1 FOR '$2' AT $3"},
+	{regexp.MustCompile(`^put (\w+) (\w+) (\w+) gone$`), "DELETE OBJECT $1 '$3' FOR '$2'"},
+	{regexp.MustCompile(`^put (\w+) (\w+) (\w+)(.*)`), "UPSERT OBJECT $1 '$3' FOR '$2'$4"},
+}
+
+func statementOf(t *testing.T, command string) string {
+	t.Helper()
+	for _, c := range commands {
+		if c.command.MatchString(command) {
+			return strings.NewReplacer("{}", "'[]'", "{", "set(", "}", ")").Replace(c.command.ReplaceAllString(command, c.statement)) + ";\n"
+		}
+	}
+	t.Errorf("no statement is known for %q", command)
+	return ""
 }
