@@ -26,9 +26,11 @@ type DayCount struct {
 
 // Days returns the counts of a segment from a day on, ascending. Days without a transition are left out.
 func (f *Feed) Days(segment schema.SegmentID, from int64) []DayCount {
-	f.mu.Lock()
-	past, current := f.counts.past[segment], f.counts.current(segment)
-	f.mu.Unlock()
+	return f.Totals(segment, from).Days
+}
+
+// from returns the days from one on, with the current day among them.
+func (past pastDays) from(from int64, current DayCount) []DayCount {
 	var days []DayCount
 	add := func(d DayCount) {
 		if d.Day < from || d.Entered+d.Left == 0 {
@@ -53,6 +55,7 @@ func (f *Feed) Forget(segment schema.SegmentID) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	delete(f.counts.past, segment)
+	f.counts.members.forget(segment)
 	for _, m := range []transition.Move{transition.MoveOf(segment, false), transition.MoveOf(segment, true)} {
 		if delete(f.counts.sparse, m); m < transition.Move(len(f.counts.dense)) {
 			f.counts.dense[m] = 0
@@ -68,6 +71,7 @@ type counts struct {
 	dense    []uint64 // of day, by move
 	sparse   map[transition.Move]uint64
 	past     map[schema.SegmentID]pastDays
+	members  memberCounts
 }
 
 // pastDays are the counts of a segment's earlier days, as varints: a thousand segments have 400,000 in each shard.
@@ -79,7 +83,7 @@ type pastDays struct {
 func (v *varints) dayCount() DayCount { return DayCount{v.signed(), v.next(), v.next()} }
 
 func newCounts(zone *calendar.Zone) counts {
-	return counts{zone: zone, sparse: map[transition.Move]uint64{}, past: map[schema.SegmentID]pastDays{}}
+	return counts{zone: zone, sparse: map[transition.Move]uint64{}, past: map[schema.SegmentID]pastDays{}, members: newMemberCounts()}
 }
 
 func (c *counts) clone() counts {
@@ -146,6 +150,7 @@ func (c *counts) endDay() {
 			p = pastDays{KeptDays, p.encoded[oldest.at:]}
 		}
 		c.past[s] = p
+		c.members.ended[s] += d.Net()
 	}
 	clear(c.dense)
 	clear(c.sparse)

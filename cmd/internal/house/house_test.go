@@ -32,6 +32,7 @@ var floors = [][]string{
 	{"cluster/things"},
 	{"cluster/node"},
 	{"cluster/catalog"},
+	{"cluster/history"},
 	{"cluster/tables", "cluster/feed"},
 	{"cluster/replica"},
 	{"cluster/command", "cluster/script"},
