@@ -107,13 +107,14 @@ type Observer interface {
 	After()
 }
 
-// Observe sets the observer of the changes to come, or none, and returns the shard's own view, which may be read whenever no change
-// is being committed. It is for the goroutine that applies.
-func (s *Shard) Observe(o Observer) *storage.View {
+// Observe sets the observer of the changes to come, or none. It is for the goroutine that applies.
+func (s *Shard) Observe(o Observer) {
 	s.observer = o
 	s.st.RecordEffects(o != nil)
-	return &s.st.View
 }
+
+// OwnView returns the view that changes with the shard. It is for who knows that no change is committed while it is read.
+func (s *Shard) OwnView() *storage.View { return &s.st.View }
 
 func (s *Shard) commit(prepared *storage.Prepared) change.Result {
 	if s.observer == nil {

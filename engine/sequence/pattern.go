@@ -128,3 +128,10 @@ func (p *Pattern) gap(i int) []absent {
 	}
 	return p.trailing
 }
+
+// At returns the pattern under another clock.
+func (p *Pattern) At(clock int64) Pattern {
+	moved := *p
+	moved.clock = clock
+	return moved
+}

@@ -1,0 +1,216 @@
+package living
+
+import (
+	"slices"
+
+	"github.com/musterdb/muster/engine/past"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// contact evaluates a network for one contact of a shard after the other. It reads what it is asked for, once. It is the
+// scalar.Row of the contact, and of one of its events while a filter is evaluated. It is valid until the schema changes.
+type contact struct {
+	net   *network
+	view  *storage.View
+	index *past.Index
+	cells [][]column.Cells // by slot and property of the layout
+	// tables have the truth values of tests of one text, by its code; 0 where it was not met yet.
+	tables [][]truth
+
+	row     uint32
+	clock   int64
+	visit   uint64 // counts moveTo: what was remembered under another number is of another contact
+	truths  []truth
+	attrs   []attrCell
+	decoded bool
+	history past.History
+	lists   []selected // by selector
+	numbers []measured // by measure
+	failed  bool       // the term at hand met an error
+	id      []byte
+
+	event      past.Event // that a filter is asked of
+	joint      *jointScratch
+	aggregator scalar.Aggregator
+	wholes     []int64
+}
+
+// attrCell is an attribute of the contact.
+type attrCell struct {
+	visit uint64
+	chunk *column.Chunk // nil if the value is null
+	bits  int64         // of a kind that is a whole number
+}
+
+func newContact(net *network, view *storage.View, index *past.Index) *contact {
+	c := &contact{
+		net: net, view: view, index: index, cells: make([][]column.Cells, len(net.layout)), tables: make([][]truth, net.tables),
+		truths: make([]truth, len(net.terms)), attrs: make([]attrCell, len(net.attrs)),
+		lists: make([]selected, net.selectors), numbers: make([]measured, net.measures), joint: &jointScratch{},
+	}
+	for slot, t := range net.layout {
+		for _, prop := range t.Props {
+			c.cells[slot] = append(c.cells[slot], view.Events.Cells(t.Event, prop))
+		}
+	}
+	return c
+}
+
+// moveTo goes to a contact under a clock.
+func (c *contact) moveTo(row uint32, clock int64) {
+	c.row, c.clock, c.decoded = row, clock, false
+	c.visit++
+	clear(c.truths)
+}
+
+// The truths of a contact have two sets for each term: its value now, and shifted by formerly its value before the step.
+const formerly = 4
+
+// evaluate computes a term, and takes it for unchanged.
+func (c *contact) evaluate(term int32) truth {
+	t := truthOf(c.net.terms[term].test(c))
+	if c.failed {
+		t, c.failed = truthOf(scalar.Unknown), false
+	}
+	t |= t << formerly
+	c.truths[term] = t
+	return t
+}
+
+// isMember walks a formula by the values of now, or with when = formerly by those of before.
+func (c *contact) isMember(f formula, when uint) bool {
+	next := f.first
+	for next >= 0 {
+		b := &c.net.branches[next]
+		t := c.truths[b.term]
+		if t == 0 {
+			t = c.evaluate(b.term)
+		}
+		if next = b.no; t>>when&b.accepts != 0 {
+			next = b.yes
+		}
+	}
+	return next == member
+}
+
+// check notes an error, which makes the term at hand unknown.
+func (c *contact) check(err error) { c.failed = c.failed || err != nil }
+
+// column returns the attribute at a place of the network.
+func (c *contact) column(place int) *attrCell {
+	a := &c.attrs[place]
+	if a.visit != c.visit {
+		c.readColumn(a, c.net.attrs[place])
+	}
+	return a
+}
+
+func (c *contact) readColumn(a *attrCell, id schema.AttrID) {
+	*a = attrCell{visit: c.visit}
+	if chunk, i := c.view.Column(id, int(c.row>>16)), c.place(); chunk != nil && i < chunk.Len() && !chunk.Null(i) {
+		a.chunk, a.bits = chunk, chunk.Int(i)
+	}
+}
+
+// place returns the contact's row within its chunk.
+func (c *contact) place() int { return int(c.row & 0xffff) }
+
+// events returns the contact's events of a type.
+func (c *contact) events(slot int) []past.Event {
+	if !c.decoded {
+		c.index.Read(c.row, &c.history)
+		c.decoded = true
+	}
+	return c.history.Of(slot)
+}
+
+// property says for each slot where a property is among the cells of an event, or what it is instead.
+type property []int
+
+const (
+	lacking = -1 - iota
+	eventTime
+	eventContact
+)
+
+func (l *linker) property(p *plan.Prop) property {
+	out := make(property, len(l.layout))
+	for slot, t := range l.layout {
+		switch id := p.ByEvent[t.Event]; id {
+		case schema.PropTime:
+			out[slot] = eventTime
+		case schema.PropContact:
+			out[slot] = eventContact
+		default:
+			out[slot] = slices.Index(t.Props, id)
+		}
+	}
+	return out
+}
+
+// valueOf returns a property of one of the contact's events.
+func (c *contact) valueOf(p property, e past.Event) schema.Value {
+	switch i := p[e.Slot]; i {
+	case lacking:
+	case eventTime:
+		return schema.Value{Kind: schema.KindTimestamp, I: e.Time}
+	case eventContact:
+		return c.Attr(schema.AttrIDOf)
+	default:
+		if cell := c.history.Cell(e, i); cell.Valid {
+			return c.cells[e.Slot][i].Value(cell.Bits)
+		}
+	}
+	return schema.Value{}
+}
+
+// attrOf returns a stored attribute of a contact; of the hidden one of a static segment the instant of adding.
+func attrOf(v *storage.View, id schema.AttrID, row uint32) schema.Value {
+	if chunk, i := v.Column(id, int(row>>16)), int(row&0xffff); chunk != nil && i < chunk.Len() {
+		return chunk.Value(i)
+	}
+	if added, ok := v.Joined(id, row); ok {
+		return schema.Value{Kind: schema.KindTimestamp, I: added}
+	}
+	return schema.Value{}
+}
+
+// The rest makes a contact a row of engine/scalar.
+
+var (
+	_ scalar.HistoryRow = (*contact)(nil)
+	_ scalar.StepRow    = (*contact)(nil)
+)
+
+func (c *contact) Attr(id schema.AttrID) schema.Value {
+	switch id {
+	case clockAttr:
+		return schema.Value{Kind: schema.KindDuration, I: c.clock}
+	case schema.AttrIDOf:
+		return schema.Value{Kind: schema.KindText, S: string(c.ID())}
+	}
+	return attrOf(c.view, id, c.row)
+}
+
+func (c *contact) ID() []byte {
+	c.id = c.view.AppendID(c.id[:0], c.row)
+	return c.id
+}
+
+func (c *contact) Prop(p *plan.Prop) schema.Value { return c.valueOf(c.net.props[p], c.event) }
+
+func (c *contact) Step(p *plan.StepProp) schema.Value {
+	return c.valueOf(c.net.props[p.Prop], c.joint.chosen[p.Step])
+}
+
+func (c *contact) Agg(x *plan.Agg) (scalar.Value, error)   { return c.net.values[x](c) }
+func (c *contact) Did(x *plan.Did) (bool, error)           { return c.holds(x) }
+func (c *contact) Nth(x *plan.Nth) (bool, error)           { return c.holds(x) }
+func (c *contact) Sequence(x *plan.Sequence) (bool, error) { return c.holds(x) }
+func (c *contact) LastOf(x *plan.LastOf) (bool, error)     { return c.holds(x) }
+
+func (c *contact) holds(x plan.Expr) (bool, error) { return c.net.tests[x](c) == scalar.True, nil }

@@ -1,0 +1,210 @@
+package living
+
+import (
+	"slices"
+
+	"github.com/musterdb/muster/engine/past"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/plan"
+)
+
+// selector is a plan.Selector that terms share, whatever their windows.
+type selector struct {
+	number int
+	types  []selectedType
+	filter test    // nil takes all
+	terms  []int32 // that use it
+}
+
+// selectedType is one type of a selector's events.
+type selectedType struct {
+	slot int
+	keep int64 // the first instant within retention
+	// text is the place among an event's cells of the one text that the filter reads, and table has the filter's values by its
+	// code; lacking if the filter is not of that form.
+	text, table int
+}
+
+// selected is the events that a selector takes of the contact at hand.
+type selected struct {
+	visit  uint64
+	events []past.Event
+	own    []past.Event // memory for events, which may be the history's instead
+}
+
+// selector returns the shared form of a selector with another filter, and notes that the term uses it.
+func (l *linker) selector(x *plan.Selector, filter plan.Expr) *selector {
+	key := plan.String(&plan.Did{Sel: &plan.Selector{Events: x.Events, Filter: filter, Keep: x.Keep}})
+	s := l.selectorByKey[key]
+	if s == nil {
+		s = l.newSelector(x, filter)
+		l.selectorByKey[key] = s
+	}
+	s.terms = appendNew(s.terms, l.term)
+	return s
+}
+
+func (l *linker) newSelector(x *plan.Selector, filter plan.Expr) *selector {
+	s := &selector{number: l.selectors}
+	l.selectors++
+	var text property
+	if filter != nil {
+		s.filter = l.scalar(filter)
+		if p, ok := soleText(filter).(*plan.Prop); ok {
+			text = l.property(p)
+		}
+	}
+	for _, e := range x.Events {
+		slot, _ := l.layout.Slot(e)
+		t := selectedType{slot: slot, keep: x.Keep[e], text: lacking}
+		if text != nil && text[slot] >= 0 {
+			t.text, t.table = text[slot], l.table()
+		}
+		s.types = append(s.types, t)
+		l.byType[slot] = append(l.byType[slot], s)
+	}
+	return s
+}
+
+// selected returns the contact's events that a selector takes, in total order.
+func (c *contact) selected(s *selector) []past.Event {
+	if list := &c.lists[s.number]; list.visit == c.visit {
+		return list.events
+	}
+	return c.selectAnew(s)
+}
+
+func (c *contact) selectAnew(s *selector) []past.Event {
+	list := &c.lists[s.number]
+	list.visit, list.own = c.visit, list.own[:0]
+	for i := range s.types {
+		t := &s.types[i]
+		events := c.events(t.slot)
+		events = events[firstFrom(events, at(t.keep, c.clock)):]
+		if s.filter == nil && len(s.types) == 1 {
+			list.events = events
+			return events
+		}
+		for _, e := range events {
+			if s.filter == nil || c.takes(s, t, e) {
+				list.own = append(list.own, e)
+			}
+		}
+	}
+	if len(s.types) > 1 {
+		past.Sort(list.own)
+	}
+	list.events = list.own
+	return list.own
+}
+
+// takes says whether an event passes a selector's filter.
+func (c *contact) takes(s *selector, t *selectedType, e past.Event) bool {
+	if t.text == lacking {
+		return c.passes(s.filter, e)
+	}
+	code := codeOf(c.history.Cell(e, t.text))
+	if known := c.recall(t.table, code); known != 0 {
+		return known == truthOf(scalar.True)
+	}
+	return c.remember(t.table, code, scalar.Truth(c.passes(s.filter, e))) == scalar.True
+}
+
+// codeOf returns the place of a text in a filter's table, where null has the first.
+func codeOf(cell past.Cell) uint32 {
+	if !cell.Valid {
+		return 0
+	}
+	return uint32(cell.Bits) + 1
+}
+
+// passes asks a filter of an event. One for which it fails does not pass, and the term stays known: the event may lie outside of
+// the term's window.
+func (c *contact) passes(filter test, e past.Event) bool {
+	outer, failed := c.event, c.failed
+	c.event, c.failed = e, false
+	ok := filter(c) == scalar.True && !c.failed
+	c.event, c.failed = outer, failed
+	return ok
+}
+
+// firstFrom returns the place of the first event at or after an instant.
+func firstFrom(events []past.Event, from int64) int {
+	lo, hi := 0, len(events)
+	if hi == 0 || events[0].Time >= from {
+		return 0
+	}
+	for lo < hi {
+		if mid := int(uint(lo+hi) >> 1); events[mid].Time < from {
+			lo = mid + 1
+		} else {
+			hi = mid
+		}
+	}
+	return lo
+}
+
+// between returns the events from one instant to another, both included.
+func between(events []past.Event, from, to int64) []past.Event {
+	if n := len(events); n > 0 && events[n-1].Time > to {
+		events = events[:firstFrom(events, to+1)]
+	}
+	return events[firstFrom(events, from):]
+}
+
+// window is a plan.Window of a template.
+type window struct {
+	from, to int64
+	own      []ownEnd
+}
+
+// ownEnd is an end that differs from contact to contact.
+type ownEnd struct {
+	instant *scalar.Expr // nil if it could not be compiled
+	last    bool
+}
+
+func (l *linker) window(w plan.Window) window {
+	out := window{from: w.From, to: w.To}
+	if w.Own == nil {
+		return out
+	}
+	for i, x := range []plan.Expr{w.Own.From, w.Own.To} {
+		if x != nil {
+			e, _ := scalar.Compile(x, l.env)
+			out.own = append(out.own, ownEnd{e, i == 1})
+		}
+	}
+	return out
+}
+
+// ends returns the first and the last instant of the window for the contact; known is false where one of them is null.
+func (w *window) ends(c *contact) (from, to int64, known bool) {
+	from, to = at(w.from, c.clock), at(w.to, c.clock)
+	for _, end := range w.own {
+		if end.instant == nil {
+			return 0, -1, false
+		}
+		v, err := end.instant.Value(c)
+		if c.check(err); v.Null() {
+			return 0, -1, false
+		}
+		if end.last {
+			to = min(to, v.I)
+		} else {
+			from = max(from, v.I)
+		}
+	}
+	return from, to, true
+}
+
+// within returns the events that a selector takes in a window.
+func (c *contact) within(s *selector, w *window) (events []past.Event, known bool) {
+	from, to, known := w.ends(c)
+	return between(c.selected(s), from, to), known
+}
+
+// typeAt returns one of a selector's types.
+func (s *selector) typeAt(slot int) *selectedType {
+	return &s.types[slices.IndexFunc(s.types, func(t selectedType) bool { return t.slot == slot })]
+}

@@ -1,0 +1,180 @@
+// Package past owns a cache of a shard's events by contact. Tiles keep events by time, where finding those of one contact takes a
+// pass over its chunk; live segments need them at every write. The cache has only the types, properties and times that its
+// Layout names. It is no part of a shard's state: what it lacks is read from the tiles, so answers never depend on what it holds.
+package past
+
+import (
+	"math"
+	"slices"
+
+	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/slab"
+	"github.com/musterdb/muster/storage/tile"
+)
+
+// Layout is what is read of events, ascending by type. The place of a type is its slot.
+type Layout []Type
+
+// Type is what is read of the events of one type.
+type Type struct {
+	Event schema.EventID
+	Props []schema.PropID // ascending; schema.PropEventID is the only pseudo-property that may be among them
+	// Events are read from the instant From on, and from Reach before the clock on, whichever is earlier; ms.
+	From, Reach int64
+	Keep        int64 // the type's retention, ms: under another one the tiles may lack what the cache has
+}
+
+func (t *Type) since(clock int64) int64 { return max(0, min(t.From, clock-t.Reach)) }
+
+// Slot returns the place of a type.
+func (l Layout) Slot(event schema.EventID) (int, bool) {
+	return slices.BinarySearchFunc(l, event, func(t Type, e schema.EventID) int { return int(t.Event) - int(e) })
+}
+
+// Index is the cache of one shard. It is used by one goroutine at a time, while no change is committed.
+type Index struct {
+	alloc  *slab.Allocator
+	view   *storage.View
+	layout Layout
+	clock  int64
+	chunks []*chunk
+	bytes  int64
+	event  []byte // scratch
+}
+
+type chunk struct {
+	pages  []page
+	loaded []uint64 // the rows whose records are complete
+	misses int      // passes over the tiles for single rows
+	warmed int      // rows that Warm has gone through
+	since  int64    // the clock at which it began to
+}
+
+// New returns an empty cache of a view's events.
+func New(alloc *slab.Allocator, view *storage.View) *Index {
+	return &Index{alloc: alloc, view: view, clock: math.MaxInt64}
+}
+
+// Use says what is read from now on, at the clock or later. The cache is emptied if it may lack some of that.
+func (x *Index) Use(layout Layout, clock int64) {
+	covered := clock >= x.clock && slices.EqualFunc(x.layout, layout, func(old, now Type) bool {
+		return old.Event == now.Event && old.Keep == now.Keep && slices.Equal(old.Props, now.Props) && old.since(x.clock) <= now.since(clock)
+	})
+	if !covered {
+		x.Free()
+	}
+	x.layout, x.clock = layout, clock
+}
+
+// Free empties the cache.
+func (x *Index) Free() {
+	for _, c := range x.chunks {
+		for _, p := range c.pages {
+			x.alloc.Free(p)
+		}
+	}
+	x.chunks, x.bytes = nil, 0
+}
+
+// Bytes returns the memory of the records.
+func (x *Index) Bytes() int64 { return x.bytes }
+
+// at returns the chunk of a row, with room for it, and the row's place there.
+func (x *Index) at(row uint32) (*chunk, int) {
+	for int(row>>16) >= len(x.chunks) {
+		x.chunks = append(x.chunks, &chunk{since: x.clock})
+	}
+	c, i := x.chunks[row>>16], int(row&0xffff)
+	if more := i>>6 + 1 - len(c.loaded); more > 0 {
+		c.loaded = append(c.loaded, make([]uint64, more)...)
+		c.pages = append(c.pages, make([]page, more*64/pageRows)...)
+	}
+	return c, i
+}
+
+func (c *chunk) has(i int) bool { return c.loaded[i>>6]>>(i&63)&1 != 0 }
+
+func (x *Index) put(c *chunk, at int, p page) {
+	x.bytes += int64(cap(p) - cap(c.pages[at]))
+	c.pages[at] = p
+}
+
+// Read fills a history with the events of a row. It takes a pass over the chunk unless Load or Warm came before.
+func (x *Index) Read(row uint32, into *History) {
+	c, i := x.at(row)
+	if !c.has(i) {
+		x.Load([]uint32{row})
+	}
+	into.decode(x.layout, c.pages[i/pageRows].record(i%pageRows))
+}
+
+// Fetch has the records of rows brought from memory together.
+func (x *Index) Fetch(rows []uint32) {
+	if len(x.layout) == 0 {
+		return
+	}
+	for _, row := range rows {
+		if c, i := x.at(row); c.pages[i/pageRows] != nil {
+			kernel.Fetch([]byte(c.pages[i/pageRows][:pageHead]))
+		}
+	}
+	for _, row := range rows {
+		c, i := x.at(row)
+		kernel.Fetch(c.pages[i/pageRows].record(i % pageRows))
+	}
+}
+
+// Follow brings the cache up to a change that was committed.
+func (x *Index) Follow(e *storage.Effects) {
+	if len(x.layout) == 0 {
+		return
+	}
+	for _, row := range e.Created {
+		x.empty(row)
+	}
+	for i := range e.Appended {
+		x.add(&e.Appended[i])
+	}
+	for _, edited := range e.Edited {
+		if _, ok := x.layout.Slot(edited.Event); !ok {
+			continue
+		}
+		for _, row := range edited.Rows {
+			c, i := x.at(row)
+			c.loaded[i>>6] &^= 1 << (i & 63)
+		}
+	}
+	for _, row := range e.Deleted {
+		x.empty(row)
+	}
+}
+
+func (x *Index) empty(row uint32) {
+	c, i := x.at(row)
+	c.loaded[i>>6] |= 1 << (i & 63)
+	if p := c.pages[i/pageRows]; len(p.record(i%pageRows)) > 0 {
+		x.put(c, i/pageRows, p.resized(x.alloc, 1<<(i%pageRows), make([]uint32, pageRows)))
+	}
+}
+
+func (x *Index) add(a *tile.Appended) {
+	slot, ok := x.layout.Slot(a.Event())
+	if !ok {
+		return
+	}
+	since := x.layout[slot].since(x.clock)
+	for k := range a.Len() {
+		c, i := x.at(a.Row(k))
+		if !c.has(i) || a.Time(k) < since {
+			continue
+		}
+		x.event = appendHead(x.event[:0], slot, a.Time(k))
+		for _, prop := range x.layout[slot].Props {
+			cell, ok := a.Cell(prop, k)
+			x.event = appendCell(x.event, cell, ok)
+		}
+		x.put(c, i/pageRows, c.pages[i/pageRows].extended(x.alloc, i%pageRows, x.event))
+	}
+}

@@ -1,0 +1,141 @@
+package past
+
+import (
+	"cmp"
+	"encoding/binary"
+	"slices"
+)
+
+// A record is the events of one contact, one after the other. Those of one type and time are in order of arrival; there is no
+// other order. An event is 6 bytes, little endian: its time in the low 42 bits, and the slot of its type in the high 6, where
+// manySlots says that the slot follows as a varint. Then comes a varint for each property of the layout: 0 for null, 1 before
+// 8 bytes that are the cell, else the cell + 2.
+const (
+	timeBits  = 42 // tile.MaxTime fits
+	headBytes = 6
+	manySlots = 63
+
+	nullCell  = 0
+	wideCell  = 1
+	firstCell = 2
+)
+
+func appendHead(dst []byte, slot int, time int64) []byte {
+	dst = binary.LittleEndian.AppendUint64(dst, uint64(time)|uint64(min(slot, manySlots))<<timeBits)[:len(dst)+headBytes]
+	if slot >= manySlots {
+		dst = binary.AppendUvarint(dst, uint64(slot))
+	}
+	return dst
+}
+
+func appendCell(dst []byte, cell int64, ok bool) []byte {
+	switch {
+	case !ok:
+		return append(dst, nullCell)
+	case cell>>56 != 0:
+		return binary.LittleEndian.AppendUint64(append(dst, wideCell), uint64(cell))
+	}
+	return binary.AppendUvarint(dst, uint64(cell)+firstCell)
+}
+
+// Event is one event of a History.
+type Event struct {
+	Time int64 // ms
+	Slot int32 // of its type in the Layout
+	// Ref differs from that of every other event of the history, and ascends with arrival among those of one type and time.
+	Ref int32
+}
+
+// Cell is the value of a property as column.Cell has it.
+type Cell struct {
+	Bits  int64
+	Valid bool
+}
+
+// History is the events of one contact. Index.Read fills it, and uses its memory again.
+type History struct {
+	bySlot [][]Event
+	filled []int32 // the slots that have events
+	cells  []Cell  // of each event from its Ref on, at least one
+}
+
+// Of returns the events of a type in order of time, then arrival.
+func (h *History) Of(slot int) []Event { return h.bySlot[slot] }
+
+// Cell returns property i of the layout of an event's type.
+func (h *History) Cell(e Event, i int) Cell { return h.cells[int(e.Ref)+i] }
+
+// Compare orders events of one history in the language's total order.
+func Compare(a, b Event) int {
+	if a.Time != b.Time {
+		return cmp.Compare(a.Time, b.Time)
+	}
+	return cmp.Or(int(a.Slot-b.Slot), int(a.Ref-b.Ref))
+}
+
+func (h *History) decode(layout Layout, record []byte) {
+	for _, slot := range h.filled {
+		h.bySlot[slot] = h.bySlot[slot][:0]
+	}
+	if len(h.bySlot) < len(layout) {
+		h.bySlot = make([][]Event, len(layout))
+	}
+	h.filled, h.cells = h.filled[:0], h.cells[:0]
+	sorted := true
+	for len(record) > 0 {
+		head := uint64(binary.LittleEndian.Uint32(record)) | uint64(binary.LittleEndian.Uint16(record[4:]))<<32
+		record = record[headBytes:]
+		e := Event{Time: int64(head & (1<<timeBits - 1)), Slot: int32(head >> timeBits), Ref: int32(len(h.cells))}
+		if e.Slot == manySlots {
+			slot, n := binary.Uvarint(record)
+			e.Slot, record = int32(slot), record[n:]
+		}
+		record = h.decodeCells(record, len(layout[e.Slot].Props))
+		list := &h.bySlot[e.Slot]
+		if n := len(*list); n == 0 {
+			h.filled = append(h.filled, e.Slot)
+		} else if (*list)[n-1].Time > e.Time {
+			sorted = false
+		}
+		*list = append(*list, e)
+	}
+	if !sorted {
+		for _, slot := range h.filled {
+			Sort(h.bySlot[slot])
+		}
+	}
+}
+
+func (h *History) decodeCells(record []byte, cells int) []byte {
+	if cells == 0 {
+		h.cells = append(h.cells, Cell{})
+	}
+	for range cells {
+		v, n := uint64(record[0]), 1
+		if v >= 0x80 {
+			v, n = binary.Uvarint(record)
+		}
+		c := Cell{int64(v - firstCell), v != nullCell}
+		if v == wideCell {
+			c.Bits, n = int64(binary.LittleEndian.Uint64(record[1:])), 9
+		}
+		h.cells, record = append(h.cells, c), record[n:]
+	}
+	return record
+}
+
+// Sort puts events in total order, of which those at equal times are in order already.
+func Sort(events []Event) {
+	left := 8 * len(events) // moves: most lists are short or nearly in order
+	for i := 1; i < len(events); i++ {
+		e, k := events[i], i
+		for ; k > 0 && events[k-1].Time > e.Time; k-- {
+			events[k] = events[k-1]
+		}
+		events[k] = e
+		if left -= i - k; left < 0 {
+			slices.SortFunc(events, Compare)
+			return
+		}
+	}
+}
