@@ -56,7 +56,7 @@ func (x *execution) createSegment(ctx context.Context, stmt *ast.CreateSegment) 
 		return diag.New(diag.Invalid, stmt.File.At, "the server reads no files").
 			WithHint("run the statement through the client, which reads the file and sends its ids: muster query -c \"CREATE STATIC SEGMENT …\"")
 	}
-	if stmt.Kind != ast.SegmentPlain {
+	if stmt.Kind == ast.SegmentStatic {
 		return x.createStatic(ctx, stmt)
 	}
 	sch, err := x.schema()
@@ -72,6 +72,9 @@ func (x *execution) createSegment(ctx context.Context, stmt *ast.CreateSegment) 
 		}
 		return withSegment(now, seg), nil
 	})
+	if stmt.Kind == ast.SegmentLive {
+		return x.done(err, "live segment %s %s", stmt.Name.Name, createdOr(replaced))
+	}
 	return x.done(err, "segment %s %s", stmt.Name.Name, createdOr(replaced))
 }
 

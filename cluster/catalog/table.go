@@ -33,6 +33,11 @@ func (c *Catalog) Tables(sch *schema.Schema) Tables {
 	return Tables{c.rows[sch.Base], sch}
 }
 
+// TablesOf returns tables that somebody keeps apart from the catalog.
+func TablesOf(sch *schema.Schema, rows map[schema.TableID]*tables.Table) Tables {
+	return Tables{rows, sch}
+}
+
 // Table returns the rows of a look-up or list, none if there is none with the id.
 func (t Tables) Table(id schema.TableID) *tables.Table {
 	if rows := t.rows[id]; rows != nil {

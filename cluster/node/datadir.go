@@ -18,8 +18,8 @@ import (
 // of what is left.
 //
 // 1 is before there were segments, 2 before there were objects, look-ups and lists, 3 before a catalog could take over
-// bases from the groups and before an event's id counted for as long as the event is kept.
-const dataFormat = 4
+// bases from the groups and before an event's id counted for as long as the event is kept, 4 before there were live segments.
+const dataFormat = 5
 
 // marker is the file that makes a folder a data folder of Muster.
 const marker = "muster.json"

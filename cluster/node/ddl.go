@@ -60,6 +60,7 @@ func (n *Node) DropBase(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
+	n.liveBases.Delete(res.Schema.Base)
 	// Groups without a shard are told too: a write that is under way must not make one.
 	return n.everyGroup(ctx, n.groupsOf(res.Schema), res.Schema.Base, &change.Change{Parts: []change.Part{&change.DropBase{}}})
 }
@@ -101,6 +102,11 @@ func (n *Node) replace(ctx context.Context, now, next *schema.Schema) (*schema.S
 	if err != nil {
 		return nil, err
 	}
+	done, err := n.prepareLive(ctx, next)
+	if err != nil {
+		return nil, err
+	}
+	defer done()
 	return n.propose(ctx, now, cmd)
 }
 
@@ -160,18 +166,23 @@ func (n *Node) everyGroup(ctx context.Context, groups []*dataGroup, base schema.
 }
 
 // inEveryGroup is everyGroup that says what the change did.
-func (n *Node) inEveryGroup(ctx context.Context, groups []*dataGroup, base schema.BaseID, ch *change.Change) (total change.Result, err error) {
+func (n *Node) inEveryGroup(ctx context.Context, groups []*dataGroup, base schema.BaseID, ch *change.Change) (change.Result, error) {
+	return n.inParallel(groups, base, func(g *dataGroup) (change.Result, error) {
+		if g.sm.shard(base) == nil && !isDrop(ch) {
+			return change.Result{}, nil
+		}
+		return settle(g.Propose(ctx, replica.Proposal{Kind: KindData, Payload: encodeData(nil, base, ch), Critical: true}))
+	})
+}
+
+// inParallel changes the shards of a base in several groups at once, and sees to the housekeeping that this leaves.
+func (n *Node) inParallel(groups []*dataGroup, base schema.BaseID, do func(*dataGroup) (change.Result, error)) (total change.Result, err error) {
 	results := make([]change.Result, len(groups))
 	errs := make([]error, len(groups))
 	var wg sync.WaitGroup
 	for i, g := range groups {
-		if g.sm.shard(base) == nil && !isDrop(ch) {
-			continue
-		}
 		wg.Go(func() {
-			res, err := settle(g.Propose(ctx, replica.Proposal{Kind: KindData, Payload: encodeData(nil, base, ch), Critical: true}))
-			results[i], errs[i] = res, err
-			if res.Pending {
+			if results[i], errs[i] = do(g); results[i].Pending {
 				n.upkeep.poke(g, base)
 			}
 		})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -88,22 +89,31 @@ func (n *Node) takeOverShards(ctx context.Context, g *dataGroup) error {
 	if err := g.Raise(ctx, n.cat.ClusterVersion()); err != nil {
 		return err
 	}
-	byID := map[schema.BaseID]*schema.Schema{}
+	if err := n.bringToCatalog(ctx, g); err != nil {
+		return fmt.Errorf("bring group %s to the catalog: %w", g.Name(), err)
+	}
+	return nil
+}
+
+func (n *Node) bringToCatalog(ctx context.Context, g *dataGroup) error {
+	exists := map[schema.BaseID]bool{}
 	for _, s := range n.cat.Bases() {
-		byID[s.Base] = s
+		exists[s.Base] = true
+		if g.knows(s) {
+			n.upkeep.poke(g, s.Base)
+		} else if slices.Contains(n.groupsOf(s), g) {
+			if _, err := n.tellSchema(ctx, []*dataGroup{g}, s); err != nil {
+				return err
+			}
+		}
 	}
 	for _, base := range g.sm.bases() {
-		part := change.Part(&change.DropBase{}) // the catalog gave the id and has dropped it since
-		if s := byID[base]; s != nil {
-			if g.knows(s) {
-				n.upkeep.poke(g, base)
-				continue
-			}
-			part = &change.Schema{To: s}
+		if exists[base] {
+			continue
 		}
-		ch := &change.Change{Parts: []change.Part{part}}
-		if err := n.everyGroup(ctx, []*dataGroup{g}, base, ch); err != nil {
-			return fmt.Errorf("bring group %s to the catalog: %w", g.Name(), err)
+		// The catalog gave the id and has dropped it since.
+		if err := n.everyGroup(ctx, []*dataGroup{g}, base, &change.Change{Parts: []change.Part{&change.DropBase{}}}); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -1,17 +1,16 @@
 package node
 
 import (
-	"bufio"
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
+	"path/filepath"
 	"slices"
 	"sync"
 
 	"github.com/musterdb/muster/cluster/command"
-	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/leaf"
 	"github.com/musterdb/muster/query/diag"
@@ -20,9 +19,11 @@ import (
 	"github.com/musterdb/muster/storage/slab"
 )
 
-// KindData is the command kind of the data groups. Its payload is the base's id (u32, little endian)
-// and an encoded change.
-const KindData = 2
+// The kinds of commands of the data groups. A payload begins with the base's id (u32, little endian).
+const (
+	KindData = 2 // an encoded change follows
+	KindLive = 3 // a command of package live follows
+)
 
 // encodeData appends the payload of a data command to dst.
 func encodeData(dst []byte, base schema.BaseID, ch *change.Change) []byte {
@@ -32,10 +33,12 @@ func encodeData(dst []byte, base schema.BaseID, ch *change.Change) []byte {
 // memories is room for the changes of commands, which are gone once they are applied.
 var memories = sync.Pool{New: func() any { return new(change.Memory) }}
 
+var errNoBaseID = errors.New("the data command is shorter than its base id")
+
 // decodeData reads the payload of a data command; the change aliases it and has its arrays in mem.
 func decodeData(mem *change.Memory, payload []byte) (schema.BaseID, *change.Change, error) {
 	if len(payload) < 4 {
-		return 0, nil, errors.New("the data command is shorter than its base id")
+		return 0, nil, errNoBaseID
 	}
 	ch, err := change.DecodeIn(mem, payload[4:])
 	return schema.BaseID(binary.LittleEndian.Uint32(payload)), ch, err
@@ -50,6 +53,9 @@ type machine struct {
 	// dropped are the bases that were dropped here, whose ids are never used again: a write that was under
 	// way when its base was dropped must not make a new shard.
 	dropped map[schema.BaseID]bool
+	// lives are the shards that have had live segments, through which their changes go. The map is replaced, never changed.
+	lives      map[schema.BaseID]*live.Shard
+	liveConfig live.Config // with the group's folder as that of the feed
 }
 
 func newMachine(alloc *slab.Allocator, leaves *leaf.Store) *machine {
@@ -80,32 +86,66 @@ func (m *machine) droppedBases() []schema.BaseID {
 // Apply applies one change to the shard of its base. It answers a change.Result, or an error if the
 // change was refused and nothing was changed.
 func (m *machine) Apply(_ uint64, cmd *command.Command) any {
-	if cmd.Kind != KindData {
-		panic(fmt.Errorf("%w: a command of kind %d", command.ErrVersion, cmd.Kind))
+	var res change.Result
+	var err error
+	switch cmd.Kind {
+	case KindData:
+		res, err = m.applyData(cmd)
+	case KindLive:
+		res, err = m.applyLive(cmd)
+	default:
+		err = fmt.Errorf("%w: a command of kind %d", command.ErrVersion, cmd.Kind)
 	}
+	switch { // a refusal of what is not known would leave this replica with another state than the others
+	case errors.Is(err, command.ErrVersion):
+		panic(err)
+	case errors.Is(err, change.ErrNewer):
+		panic(fmt.Errorf("%w: %w", command.ErrVersion, err))
+	case err != nil:
+		return err
+	}
+	return res
+}
+
+func (m *machine) applyData(cmd *command.Command) (change.Result, error) {
 	mem := memories.Get().(*change.Memory)
 	defer memories.Put(mem)
 	mem.Reset()
 	base, ch, err := decodeData(mem, cmd.Payload)
-	if errors.Is(err, change.ErrNewer) { // a refusal would leave this replica with another state than the others
-		panic(fmt.Errorf("%w: %w", command.ErrVersion, err))
-	}
 	if err != nil {
-		return fmt.Errorf("decode a change: %w", err)
+		return change.Result{}, fmt.Errorf("decode a change: %w", err)
 	}
 	if isDrop(ch) {
 		m.drop(base)
-		return change.Result{}
+		return change.Result{}, nil
 	}
 	s := m.ensure(base)
 	if s == nil {
-		return errBaseDropped
+		return change.Result{}, errBaseDropped
 	}
-	res, err := s.Apply(ch, cmd.Stamp)
-	if err != nil {
-		return err
+	if l := m.live(base); l != nil {
+		return l.Apply(ch, cmd.Stamp)
 	}
-	return res
+	return s.Apply(ch, cmd.Stamp)
+}
+
+func (m *machine) applyLive(cmd *command.Command) (change.Result, error) {
+	if len(cmd.Payload) < 4 {
+		return change.Result{}, errNoBaseID
+	}
+	base := schema.BaseID(binary.LittleEndian.Uint32(cmd.Payload))
+	s := m.ensure(base)
+	if s == nil {
+		return change.Result{}, errBaseDropped
+	}
+	if m.live(base) == nil {
+		lives := map[schema.BaseID]*live.Shard{base: live.NewShard(m.liveConfigOf(base), s)}
+		m.mu.Lock()
+		maps.Copy(lives, m.lives)
+		m.lives = lives
+		m.mu.Unlock()
+	}
+	return m.live(base).Command(cmd.Payload[4:], cmd.Stamp)
 }
 
 // ApplyTogether applies changes that add events of one type to one base.
@@ -129,7 +169,11 @@ func (m *machine) ApplyTogether(_ uint64, cmds []command.Command) []any {
 	if s == nil {
 		return nil
 	}
-	done := s.ApplyEvents(list, cmds[0].Stamp)
+	apply := s.ApplyEvents
+	if l := m.live(base); l != nil {
+		apply = l.ApplyEvents
+	}
+	done := apply(list, cmds[0].Stamp)
 	if done == nil {
 		return nil
 	}
@@ -156,12 +200,14 @@ func isDrop(ch *change.Change) bool {
 
 func (m *machine) drop(base schema.BaseID) {
 	m.mu.Lock()
-	s := m.shards[base]
+	s, l := m.shards[base], m.lives[base]
 	delete(m.shards, base)
+	m.lives = maps.Clone(m.lives)
+	delete(m.lives, base)
 	m.dropped[base] = true
 	m.mu.Unlock()
 	if s != nil {
-		s.Close()
+		m.closeShard(s, l, true)
 	}
 }
 
@@ -181,240 +227,45 @@ func (m *machine) ensure(base schema.BaseID) *engine.Shard {
 	return s
 }
 
-// The image of a group: its name and version, the number of dropped bases (u32) and their ids (u32 each) ascending, the
-// number of shards (u32), then for each shard, in order of their bases, its base (u32) and its image in
-// pieces, each preceded by its length (u32), ended by length 0.
-const (
-	imageName     = "MUSTGRP"
-	imageVersion  = 1
-	maxPiece      = 1 << 20
-	maxImageBases = 1 << 24
-)
-
-// groupImage is the pinned state of a group.
-type groupImage struct {
-	dropped []schema.BaseID
-	bases   []schema.BaseID
-	pins    []*engine.Pin
-}
-
-// Snapshot pins every shard.
-func (m *machine) Snapshot() (replica.Image, error) {
-	m.mu.RLock()
-	defer m.mu.RUnlock()
-	img := &groupImage{dropped: slices.Sorted(maps.Keys(m.dropped))}
-	for _, base := range slices.Sorted(maps.Keys(m.shards)) {
-		pin, err := m.shards[base].Pin()
-		if err != nil {
-			img.Release()
-			return nil, fmt.Errorf("pin base %d: %w", base, err)
-		}
-		img.bases = append(img.bases, base)
-		img.pins = append(img.pins, pin)
-	}
-	return img, nil
-}
-
-// Release unpins the shards.
-func (img *groupImage) Release() {
-	for _, p := range img.pins {
-		p.Release()
-	}
-}
-
-// WriteTo writes the image.
-func (img *groupImage) WriteTo(w io.Writer) (int64, error) {
-	out := &countingWriter{w: w}
-	head := binary.LittleEndian.AppendUint32(append([]byte(imageName), '0'+imageVersion), uint32(len(img.dropped)))
-	for _, base := range img.dropped {
-		head = binary.LittleEndian.AppendUint32(head, uint32(base))
-	}
-	head = binary.LittleEndian.AppendUint32(head, uint32(len(img.bases)))
-	if _, err := out.Write(head); err != nil {
-		return out.n, err
-	}
-	for i, base := range img.bases {
-		if err := writeShard(out, base, img.pins[i]); err != nil {
-			return out.n, err
-		}
-	}
-	return out.n, nil
-}
-
-func writeShard(w io.Writer, base schema.BaseID, pin *engine.Pin) error {
-	if _, err := w.Write(binary.LittleEndian.AppendUint32(nil, uint32(base))); err != nil {
-		return err
-	}
-	pieces := bufio.NewWriterSize(pieceWriter{w}, maxPiece)
-	if err := pin.WriteImage(pieces); err != nil {
-		return fmt.Errorf("write the image of base %d: %w", base, err)
-	}
-	if err := pieces.Flush(); err != nil {
-		return err
-	}
-	_, err := w.Write(make([]byte, 4))
-	return err
-}
-
-// countingWriter counts what it passes on.
-type countingWriter struct {
-	w io.Writer
-	n int64
-}
-
-func (c *countingWriter) Write(p []byte) (int, error) {
-	n, err := c.w.Write(p)
-	c.n += int64(n)
-	return n, err
-}
-
-// pieceWriter writes each call as pieces of at most maxPiece bytes, with their lengths.
-type pieceWriter struct{ w io.Writer }
-
-func (p pieceWriter) Write(b []byte) (int, error) {
-	total := len(b)
-	for len(b) > 0 {
-		piece := b[:min(len(b), maxPiece)]
-		if _, err := p.w.Write(binary.LittleEndian.AppendUint32(nil, uint32(len(piece)))); err != nil {
-			return total - len(b), err
-		}
-		if _, err := p.w.Write(piece); err != nil {
-			return total - len(b), err
-		}
-		b = b[len(piece):]
-	}
-	return total, nil
-}
-
-// pieceReader reads what pieceWriter wrote, up to the piece of length 0.
-type pieceReader struct {
-	r    io.Reader
-	left int
-	end  bool
-}
-
-func (p *pieceReader) Read(b []byte) (int, error) {
-	for p.left == 0 {
-		if p.end {
-			return 0, io.EOF
-		}
-		n, err := readU32(p.r)
-		if err != nil {
-			return 0, err
-		}
-		if n > maxPiece {
-			return 0, fmt.Errorf("a piece of %d bytes is longer than the %d allowed", n, maxPiece)
-		}
-		p.left, p.end = int(n), n == 0
-	}
-	n, err := p.r.Read(b[:min(len(b), p.left)])
-	p.left -= n
-	if errors.Is(err, io.EOF) {
-		err = io.ErrUnexpectedEOF
-	}
-	return n, err
-}
-
-func readU32(r io.Reader) (uint32, error) {
-	var b [4]byte
-	if _, err := io.ReadFull(r, b[:]); err != nil {
-		return 0, noEOF(err)
-	}
-	return binary.LittleEndian.Uint32(b[:]), nil
-}
-
-// noEOF makes an end inside a structure an error.
-func noEOF(err error) error {
-	if errors.Is(err, io.EOF) {
-		return io.ErrUnexpectedEOF
-	}
-	return err
-}
-
-// Restore replaces the group's shards by an image's, built aside.
-func (m *machine) Restore(r io.Reader) error {
-	fresh := newMachine(m.alloc, m.leaves)
-	if err := fresh.read(r); err != nil {
-		closeAll(fresh.shards)
-		return fmt.Errorf("read the image of a group: %w", err)
-	}
-	m.mu.Lock()
-	old := m.shards
-	m.shards, m.dropped = fresh.shards, fresh.dropped
-	m.mu.Unlock()
-	closeAll(old)
-	return nil
-}
-
 // close gives the shards' memory back; whoever still asks one gets an error.
 func (m *machine) close() {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	closeAll(m.shards)
-}
-
-func closeAll(shards map[schema.BaseID]*engine.Shard) {
-	for _, s := range shards {
-		s.Close()
+	for base, s := range m.shards {
+		m.closeShard(s, m.lives[base], false)
 	}
 }
 
-// read fills a new machine from an image.
-func (m *machine) read(r io.Reader) error {
-	head := make([]byte, len(imageName)+1)
-	if _, err := io.ReadFull(r, head); err != nil {
-		return noEOF(err)
-	}
-	if _, err := replica.HeadVersion(head, imageName, imageVersion); err != nil {
-		return err
-	}
-	err := readBases(r, "dropped bases", func(base schema.BaseID) error {
-		m.dropped[base] = true
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-	err = readBases(r, "bases", func(base schema.BaseID) error { return m.readShard(r, base) })
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(io.Discard, r)
-	return err
-}
-
-// readBases reads a number and calls f with as many bases, each read before.
-func readBases(r io.Reader, what string, f func(schema.BaseID) error) error {
-	n, err := readU32(r)
-	if err != nil {
-		return err
-	}
-	if n > maxImageBases {
-		return fmt.Errorf("it claims %d %s, more than the %d allowed", n, what, maxImageBases)
-	}
-	for range n {
-		base, err := readU32(r)
-		if err == nil {
-			err = f(schema.BaseID(base))
-		}
-		if err != nil {
-			return err
+// closeShard closes a shard with its live segments, if it has some. remove deletes their feed.
+func (m *machine) closeShard(s *engine.Shard, l *live.Shard, remove bool) {
+	if l != nil {
+		if err := l.Close(remove); err != nil {
+			m.liveConfig.Feed.Logger.Warn("the files of a feed could not be closed or removed", "err", err)
 		}
 	}
-	return nil
+	s.Close()
 }
 
-func (m *machine) readShard(r io.Reader, base schema.BaseID) error {
-	pieces := &pieceReader{r: r}
-	s, err := engine.ReadShard(m.alloc, bufio.NewReaderSize(pieces, 1<<16))
-	if err != nil {
-		return fmt.Errorf("base %d: %w", base, err)
+// live returns the group's shard of a base with its live segments, nil if the base never had one.
+func (m *machine) live(base schema.BaseID) *live.Shard { return m.allLive()[base] }
+
+// allLive returns the shards that have had live segments. The map is read only.
+func (m *machine) allLive() map[schema.BaseID]*live.Shard {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	return m.lives
+}
+
+// liveConfigOf gives each base a folder in the group's folder of feeds.
+func (m *machine) liveConfigOf(base schema.BaseID) live.Config {
+	cfg := m.liveConfig
+	if cfg.Feed.Dir != "" {
+		cfg.Feed.Dir = feedDir(cfg.Feed.Dir, base)
 	}
-	s.Keep(m.leaves)
-	if old := m.shards[base]; old != nil {
-		old.Close()
-	}
-	m.shards[base] = s
-	_, err = io.Copy(io.Discard, pieces)
-	return err
+	return cfg
+}
+
+// feedDir returns where the transitions of a base lie in a group's folder.
+func feedDir(group string, base schema.BaseID) string {
+	return filepath.Join(group, "feed", fmt.Sprint(base))
 }

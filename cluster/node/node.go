@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/feed"
+	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/leaf"
@@ -46,6 +48,8 @@ type Config struct {
 	Recover bool
 	// Leaves is how many bytes the answers to conditions that are asked again and again may take; 0 keeps none.
 	Leaves int64
+	// FeedBytes is how many bytes of transitions each shard with live segments keeps; 0 is feed.DefaultKeep.
+	FeedBytes int64
 
 	behaviours []replica.Behaviour // of the versions of the cluster; tests know more than the program
 }
@@ -67,6 +71,9 @@ type Node struct {
 	ddl    sync.Mutex // one schema change at a time on this node
 	gates  gates      // of bases, held for reading by writes
 	turns  turns
+
+	liveCache live.Cache
+	liveBases sync.Map // of *liveBase, by schema.BaseID
 
 	setBack setBacks
 	keep    *keepClock
@@ -104,6 +111,7 @@ func Open(cfg Config) (*Node, error) {
 	if err := n.awaitLead(); err != nil {
 		return nil, errors.Join(err, n.Close(context.Background()))
 	}
+	n.upkeep.keepLive()
 	return n, nil
 }
 
@@ -157,7 +165,9 @@ func (n *Node) open() (err error) {
 	for i := range n.data {
 		wg.Go(func() {
 			sm := newMachine(n.alloc, n.leaves)
-			g, err := replica.Open(n.groupConfig(i+1, sm, disk, gate))
+			cfg := n.groupConfig(i+1, sm, disk, gate)
+			sm.liveConfig = live.Config{Cache: &n.liveCache, Alloc: n.alloc, Feed: feed.Config{Dir: cfg.Dir, Keep: n.cfg.FeedBytes, Logger: n.cfg.Logger}}
+			g, err := replica.Open(cfg)
 			if err != nil {
 				errs[i] = err
 				return

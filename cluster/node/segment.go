@@ -6,8 +6,8 @@ import (
 	"reflect"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -117,7 +117,7 @@ func (n *Node) DropBuilding(ctx context.Context, base schema.BaseID, id schema.S
 	}
 }
 
-// propose brings a change of a schema to the catalog, and to the groups if data has no place any more.
+// propose brings a change of a schema to the catalog, and to the groups if data has no place any more or segments live.
 func (n *Node) propose(ctx context.Context, now *schema.Schema, cmd *catalogCommand) (*schema.Schema, error) {
 	res, err := n.proposeCatalog(ctx, cmd)
 	if err != nil {
@@ -128,7 +128,10 @@ func (n *Node) propose(ctx context.Context, now *schema.Schema, cmd *catalogComm
 		if err := n.turns.keep(next.Base); err != nil {
 			return next, err
 		}
-		err = n.everyGroup(ctx, n.groupsOf(next), next.Base, &change.Change{Parts: []change.Part{&change.Schema{To: next}}})
+	}
+	// Who begins a change of types tells the groups itself, and needs their answer.
+	if drops(now, next) || (live.Any(now) || live.Any(next)) && !next.Converting() {
+		_, err = n.tellSchema(ctx, n.groupsOf(next), next)
 	}
 	return next, err
 }

@@ -57,7 +57,7 @@ func (n *Node) convert(ctx context.Context, now, next *schema.Schema) (*schema.S
 	}
 	// What was begun is ended, one way or the other, whoever still waits for it.
 	ctx = context.WithoutCancel(ctx)
-	done, err := n.inEveryGroup(ctx, n.groupsOf(begun), begun.Base, &change.Change{Parts: []change.Part{&change.Schema{To: begun}}})
+	done, err := n.tellSchema(ctx, n.groupsOf(begun), begun)
 	if err == nil {
 		err = misfit(begun, done.Misfits)
 	}

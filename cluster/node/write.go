@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/tables"
 	"github.com/musterdb/muster/query/diag"
@@ -139,6 +140,10 @@ func (n *Node) bringSchema(ctx context.Context, g *dataGroup, sch *schema.Schema
 	sch = n.newest(sch)
 	if g.knows(sch) {
 		return nil
+	}
+	if live.Any(sch) {
+		_, err := n.tellLive(ctx, []*dataGroup{g}, sch, nil)
+		return err
 	}
 	ch := &change.Change{Parts: []change.Part{&change.Schema{To: sch}}}
 	_, err := settle(g.Propose(ctx, n.proposal(sch, ch, encodeData(nil, sch.Base, ch), command.Producer{})))

@@ -11,10 +11,11 @@ import (
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/print"
+	"github.com/musterdb/muster/query/typing"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// CreateSegment checks CREATE SEGMENT and returns the segment as the catalog is to hold it. A plain one keeps
+// CreateSegment checks CREATE SEGMENT and returns the segment as the catalog is to hold it. A plain or live one keeps
 // the id of the segment that it replaces. A static one is Building, with an id and a hidden attribute of its
 // own, the next ones of the schema: the caller fills it with the contacts that bind.Query finds for
 // ast.Count{Where: s.Where}, with those of SegmentIDs or of the file, and then publishes it.
@@ -25,9 +26,6 @@ func CreateSegment(s *ast.CreateSegment, sch *schema.Schema, opt bind.Options) (
 	}
 	if err := bind.CheckParameters(s, opt.Params); err != nil {
 		return nil, err
-	}
-	if s.Kind == ast.SegmentLive {
-		return nil, live(s, sch, opt)
 	}
 	out := &schema.Segment{ID: nextSegment(sch), Name: s.Name.Name, Created: opt.Clock}
 	if s.Where != nil {
@@ -46,6 +44,14 @@ func CreateSegment(s *ast.CreateSegment, sch *schema.Schema, opt bind.Options) (
 		return nil, err
 	}
 	setNeeds(out, needs)
+	if s.Kind == ast.SegmentLive {
+		if out.Refresh, err = refreshOf(s.Refresh); err != nil {
+			return nil, err
+		}
+		if out.LiveSince = max(1, opt.Clock); exists && old.Live() {
+			out.LiveSince = old.LiveSince
+		}
+	}
 	if exists {
 		out.ID = old.ID
 		return out, replaceable(s.Name, s.Where.Span(), sch, old, out, opt)
@@ -60,15 +66,27 @@ func setNeeds(g *schema.Segment, needs *names.Needs) {
 	g.Attrs, g.Events, g.Props, g.Uses, g.Tables = needs.Attrs, needs.Events, needs.Props, needs.Uses, needs.Tables
 }
 
-// live binds the condition of a live segment, so that its own mistakes are told first.
-func live(s *ast.CreateSegment, sch *schema.Schema, opt bind.Options) error {
-	if s.Where != nil {
-		if _, err := bind.Stored(s.Where, sch, opt); err != nil {
-			return err
-		}
+// What REFRESH EVERY is without the clause, and at least; ms.
+const (
+	usualRefresh = 60_000
+	leastRefresh = 1000
+)
+
+func refreshOf(every *ast.Literal) (int64, error) {
+	if every == nil {
+		return usualRefresh, nil
 	}
-	return bind.Living(s.Name.At).
-		WithHint("CREATE SEGMENT %s AS … is evaluated when it is asked, CREATE STATIC SEGMENT %[1]s AS … is the list of now", phrase.Name(s.Name.Name))
+	d, err := typing.Positive(every)
+	switch {
+	case err != nil:
+		return 0, err
+	case d.Months != 0:
+		return 0, diag.New(diag.Invalid, every.At, "REFRESH EVERY takes a fixed length of time, and months differ").WithHint("write REFRESH EVERY 30d")
+	case d.MS < leastRefresh:
+		return 0, diag.New(diag.Limit, every.At, "ranks and populations are renewed once a second at most").
+			WithHint("write REFRESH EVERY 1s; writes and windows move contacts at once, whatever it says")
+	}
+	return d.MS, nil
 }
 
 // creatable checks what needs no look at the condition.

@@ -1,0 +1,98 @@
+package live
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"math"
+
+	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/section"
+)
+
+// The first byte of a command says what it is. An update may be longer than a command, so it comes in pieces.
+const (
+	opTick      = 1 // nothing follows: its stamp moves the clock
+	opPiece     = 2 // the place of the piece in its update (varint), and its bytes
+	opLastPiece = 3 // likewise; the update takes effect
+)
+
+// derivation is the version of how transitions are derived. A program that would derive others from the same log needs a new one,
+// and derives by the old one until an update says otherwise.
+const derivation = 1
+
+const pieceBytes = 1 << 20
+
+// Tick returns the command that moves a shard's clock while nobody writes.
+func Tick() []byte { return []byte{opTick} }
+
+// Update returns the commands that bring a shard from its definitions to others and to their schema, both at once.
+func Update(from, to *Definitions, sch *schema.Schema) (commands [][]byte) {
+	var e section.Encoder
+	appendDifference(&e, from, to)
+	whole := change.EncodeSchema(e.B, sch)
+	for at := 0; at < len(whole); at += pieceBytes {
+		piece := section.Encoder{B: []byte{opPiece}}
+		piece.Uint(uint64(at))
+		commands = append(commands, append(piece.B, whole[at:min(at+pieceBytes, len(whole))]...))
+	}
+	commands[len(commands)-1][0] = opLastPiece
+	return commands
+}
+
+// appendDifference writes the items in which definitions differ; one without bytes is gone.
+func appendDifference(e *section.Encoder, from, to *Definitions) {
+	from = from.orNone()
+	changed := items{}
+	for k := range from.items {
+		if to.items[k] == nil {
+			changed[k] = &item{}
+		}
+	}
+	for k, it := range to.items {
+		if old := from.items[k]; old == nil || old.hash != it.hash {
+			changed[k] = it
+		}
+	}
+	e.Uint(derivation)
+	e.Fixed64(from.hash)
+	e.Fixed64(to.hash)
+	e.Uint(uint64(len(changed)))
+	for _, k := range changed.keys() {
+		e.Byte(byte(k.kind))
+		e.Uint(uint64(k.id))
+		e.Bytes(changed[k].bytes)
+	}
+}
+
+// readDifference returns the definitions that a difference makes of others.
+func (c *Cache) readDifference(d *section.Decoder, from *Definitions) (*Definitions, error) {
+	if version := d.Uint(); version > derivation {
+		return nil, fmt.Errorf("%w: version %d of the derivation of live segments, this program knows up to %d", command.ErrVersion, version, derivation)
+	}
+	if d.Fixed64() != from.orNone().hash {
+		d.Fail("the change of live segments was made for other definitions than the group has")
+	}
+	hash, changed := d.Fixed64(), map[key][]byte{}
+	for range d.Count(d.Left()) {
+		k := key{kind(d.Byte()), d.Uint32()}
+		changed[k] = d.Bytes(math.MaxInt32)
+	}
+	if d.Err() != nil {
+		return nil, d.Err()
+	}
+	return c.get(hash, from, func() (all items, err error) {
+		all = items{}
+		maps.Copy(all, from.orNone().items)
+		for k, encoded := range changed {
+			if len(encoded) == 0 {
+				delete(all, k)
+			} else if all[k], err = decodeItem(k.kind, bytes.Clone(encoded)); err != nil {
+				return nil, err
+			}
+		}
+		return all, nil
+	})
+}

@@ -1,0 +1,190 @@
+// Package live owns the live segments of a shard as a part of its group's state: their Definitions, the commands that bring these
+// and move the clock, and their part of an image. It joins a tracker (engine/living) to a feed (cluster/feed). It does not decide
+// when a command is proposed (cluster/node).
+//
+// Transitions must be a function of the group's own log, and the catalog is another log. So all that a condition needs of the
+// catalog is copied into each group: names, the segments that it refers to, look-ups, lists, and the boundaries of its ranks.
+// docs/reference/format-command.md has the bytes.
+package live
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"weak"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/tables"
+	"github.com/musterdb/muster/engine/living"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/section"
+)
+
+// Definitions are the live segments of a base with all that they need. They are immutable. nil has no segments.
+type Definitions struct {
+	items    items
+	hash     uint64
+	tables   []*item
+	rules    *living.Rules
+	segments map[uint64]*living.Segment // by the hash of their needs
+}
+
+type items map[key]*item
+
+func (all items) keys() []key { return slices.SortedFunc(maps.Keys(all), compareKeys) }
+
+func (all items) hash() uint64 {
+	var e section.Encoder
+	for _, k := range all.keys() {
+		e.Fixed64(uint64(k.kind)<<32 | uint64(k.id))
+		e.Fixed64(all[k].hash)
+	}
+	return xxh3.Hash(e.B)
+}
+
+// live returns the live segments, ascending by id.
+func (all items) live() (out []*schema.Segment) {
+	for _, k := range all.keys() {
+		if seg := all[k].segment; seg != nil && seg.Live() {
+			out = append(out, seg)
+		}
+	}
+	return out
+}
+
+// needs returns the items that the meaning of a live segment depends on.
+func (all items) needs(id schema.SegmentID) items {
+	out := items{}
+	var add func(key)
+	add = func(k key) {
+		it := all[k]
+		if it == nil || out[k] != nil {
+			return
+		}
+		if out[k] = it; it.segment == nil {
+			return
+		}
+		for _, used := range it.segment.Uses {
+			add(key{segmentKind, uint32(used)})
+		}
+		for _, table := range it.segment.Tables {
+			add(key{tableKind, uint32(table)})
+		}
+	}
+	add(key{kind: namesKind})
+	add(key{segmentKind, uint32(id)})
+	add(key{boundariesKind, uint32(id)})
+	return out
+}
+
+// schema returns what the items have of a base's schema and tables.
+func (all items) schema() (*schema.Schema, catalog.Tables) {
+	sch, rows := *all[key{kind: namesKind}].names, map[schema.TableID]*tables.Table{}
+	for _, k := range all.keys() {
+		switch it := all[k]; k.kind {
+		case segmentKind:
+			sch.Segments = append(sch.Segments, *it.segment)
+		case tableKind:
+			sch.Tables, rows[it.table.ID] = append(sch.Tables, *it.table), it.rows
+		}
+	}
+	return &sch, catalog.TablesOf(&sch, rows)
+}
+
+// binder returns what binds COUNT with the condition of a segment under any clock.
+func (all items) binder(seg *schema.Segment) func(clock int64) (*plan.Query, error) {
+	sch, rows := all.schema()
+	cond, err := parse.Condition(seg.Text)
+	return func(clock int64) (*plan.Query, error) {
+		if err != nil {
+			return nil, err
+		}
+		return bind.Query(&ast.Count{Where: cond}, sch, bind.Options{Clock: clock, Tables: rows, PastRetention: true})
+	}
+}
+
+var errNoBoundaries = errors.New("its ranks and populations have no boundaries yet")
+
+// define returns a live segment, of which the items are the needs.
+func (all items) define(seg *schema.Segment) (*living.Segment, error) {
+	zone, err := bind.Zone(all[key{kind: namesKind}].names)
+	bound, found := all.binder(seg), all[key{boundariesKind, uint32(seg.ID)}]
+	return &living.Segment{ID: seg.ID, Zone: zone, Refresh: max(1, seg.Refresh), Bind: func(clock int64) (plan.Expr, error) {
+		q, err := bound(clock)
+		switch {
+		case err != nil:
+			return nil, err
+		case len(q.Relatives) == 0:
+			return q.Where, nil
+		case found == nil:
+			return nil, errNoBoundaries
+		}
+		return found.boundaries.Substitute(q)
+	}}, err
+}
+
+// orNone returns definitions whose fields can be read.
+func (d *Definitions) orNone() *Definitions {
+	if d == nil {
+		return &Definitions{}
+	}
+	return d
+}
+
+// Prepare compiles what shards will need at a clock, so that no write waits for that.
+func (d *Definitions) Prepare(clock int64) {
+	if d != nil {
+		d.rules.Prepare(clock)
+	}
+}
+
+// Cache makes equal Definitions one, for as long as somebody has them: the shards of a base share what is compiled, and a leader
+// compiles before it proposes. Two Definitions of one Cache are equal if their pointers are.
+type Cache struct {
+	mu  sync.Mutex
+	all map[uint64]weak.Pointer[Definitions]
+}
+
+// get returns the definitions with a hash. If it has none, read gives their items; what older ones have compiled is used again.
+func (c *Cache) get(hash uint64, older *Definitions, read func() (items, error)) (*Definitions, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if d := c.all[hash].Value(); d != nil {
+		return d, nil
+	}
+	all, err := read()
+	if err != nil {
+		return nil, err
+	}
+	if all.hash() != hash || all[key{kind: namesKind}] == nil {
+		return nil, errors.New("the definitions of live segments are not those that their hash names")
+	}
+	d := &Definitions{items: all, hash: hash, segments: map[uint64]*living.Segment{}}
+	for _, seg := range all.live() {
+		needs := all.needs(seg.ID)
+		meaning := needs.hash()
+		if d.segments[meaning] = older.orNone().segments[meaning]; d.segments[meaning] == nil {
+			if d.segments[meaning], err = needs.define(seg); err != nil {
+				return nil, err
+			}
+		}
+	}
+	sch, _ := all.schema()
+	for _, t := range sch.Tables {
+		d.tables = append(d.tables, all[key{tableKind, uint32(t.ID)}])
+	}
+	d.rules = living.NewRules(sch, slices.Collect(maps.Values(d.segments)))
+	if c.all == nil {
+		c.all = map[uint64]weak.Pointer[Definitions]{}
+	}
+	maps.DeleteFunc(c.all, func(_ uint64, p weak.Pointer[Definitions]) bool { return p.Value() == nil })
+	c.all[hash] = weak.Make(d)
+	return d, nil
+}

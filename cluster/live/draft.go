@@ -1,0 +1,213 @@
+package live
+
+import (
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Any says whether a base has live segments.
+func Any(sch *schema.Schema) bool {
+	for i := range sch.Segments {
+		if sch.Segments[i].Live() {
+			return true
+		}
+	}
+	return false
+}
+
+// Source is what the leader makes Definitions of.
+type Source struct {
+	Schema *schema.Schema
+	Tables catalog.Tables
+	Clock  int64
+	// Find returns the boundaries that the relatives of a plan have now.
+	Find func(*plan.Query) ([]byte, error)
+	// Failed is told of a segment that is new or changed and cannot be evaluated. If it returns nil, the segment keeps the boundaries
+	// that it had; where that does not help it has no members.
+	Failed func(error) error
+}
+
+// Draft returns the definitions of a base as the catalog has it. A segment whose condition stays keeps the boundaries that it has
+// in the older definitions.
+func (c *Cache) Draft(src *Source, older *Definitions) (*Definitions, error) {
+	if !Any(src.Schema) {
+		return nil, nil
+	}
+	older = older.orNone()
+	all, err := collect(src, older.items)
+	if err != nil {
+		return nil, err
+	}
+	for _, seg := range all.live() {
+		k := key{boundariesKind, uint32(seg.ID)}
+		if found := older.items[k]; found != nil {
+			all[k] = found
+		}
+		if older.segments[all.needs(seg.ID).hash()] != nil || all.sameCondition(older.items, seg.ID) && all.check(seg, src.Clock) == nil {
+			continue
+		}
+		if err := all.renew(seg, src); err != nil {
+			if err := src.Failed(failure(seg, err)); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return c.get(all.hash(), older, func() (items, error) { return all, nil })
+}
+
+func failure(seg *schema.Segment, err error) error {
+	out := diag.New(diag.Invalid, diag.Span{}, "%v", err)
+	if d, ok := errors.AsType[*diag.Error](err); ok {
+		out = diag.New(d.Code, diag.Span{}, "%s", d.Msg).WithHint("%s", d.Hint)
+	}
+	out.Msg = "the live segment " + phrase.Name(seg.Name) + " could not be evaluated: " + out.Msg
+	out.Hint = phrase.JoinHints(out.Hint, "change its condition, or make it a plain segment")
+	return out
+}
+
+// collect returns the items that the catalog has: all but boundaries.
+func collect(src *Source, older items) (all items, err error) {
+	sch, names := src.Schema, key{kind: namesKind}
+	all = items{}
+	if all[names], err = itemOf(namesKind, &schema.Schema{Base: sch.Base, Options: sch.Options, Attrs: sch.Attrs, Events: sch.Events}, older[names]); err != nil {
+		return nil, err
+	}
+	usedTables := map[schema.TableID]bool{}
+	for _, seg := range usedSegments(sch) {
+		seg.Attrs, seg.Events, seg.Props = nil, nil, nil // the binder goes by names
+		k := key{segmentKind, uint32(seg.ID)}
+		if all[k], err = itemOf(segmentKind, &seg, older[k]); err != nil {
+			return nil, err
+		}
+		for _, id := range seg.Tables {
+			usedTables[id] = true
+		}
+	}
+	for _, t := range sch.Tables {
+		if k := (key{tableKind, uint32(t.ID)}); usedTables[t.ID] {
+			if all[k], err = tableItem(t, src.Tables.Table(t.ID), older[k]); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return all, nil
+}
+
+// usedSegments returns the live segments and all that they refer to.
+func usedSegments(sch *schema.Schema) (used []schema.Segment) {
+	others := map[schema.SegmentID]*schema.Segment{}
+	for i := range sch.Segments {
+		if seg := &sch.Segments[i]; seg.Live() {
+			used = append(used, *seg)
+		} else {
+			others[seg.ID] = seg
+		}
+	}
+	for i := 0; i < len(used); i++ {
+		for _, id := range used[i].Uses {
+			if seg := others[id]; seg != nil {
+				used = append(used, *seg)
+				delete(others, id)
+			}
+		}
+	}
+	return used
+}
+
+// sameCondition says whether a segment, and all that it refers to, is written as in other items.
+func (all items) sameCondition(other items, id schema.SegmentID) bool {
+	for k, it := range all.needs(id) {
+		if k.kind == segmentKind && (other[k] == nil || other[k].hash != it.hash) {
+			return false
+		}
+	}
+	return true
+}
+
+func (all items) check(seg *schema.Segment, clock int64) error {
+	defined, err := all.needs(seg.ID).define(seg)
+	if err != nil {
+		return err
+	}
+	return defined.Check(clock)
+}
+
+// renew gives a segment the boundaries of now, if it has relatives, and checks it.
+func (all items) renew(seg *schema.Segment, src *Source) error {
+	k := key{boundariesKind, uint32(seg.ID)}
+	q, err := all.needs(seg.ID).binder(seg)(src.Clock)
+	if err != nil {
+		return err
+	}
+	if len(q.Relatives) == 0 {
+		delete(all, k)
+		return all.check(seg, src.Clock)
+	}
+	q.Schema = src.Schema.Version
+	encoded, err := src.Find(q)
+	if err != nil {
+		return err
+	}
+	found, err := decodeItem(boundariesKind, encoded)
+	if err != nil {
+		return err
+	}
+	all[k] = found
+	return all.check(seg, src.Clock)
+}
+
+// Relative returns the live segments that have boundaries.
+func (d *Definitions) Relative() (out []*schema.Segment) {
+	for k := range d.orNone().items {
+		if k.kind == boundariesKind {
+			out = append(out, d.items[key{segmentKind, k.id}].segment)
+		}
+	}
+	slices.SortFunc(out, func(a, b *schema.Segment) int { return int(a.ID) - int(b.ID) })
+	return out
+}
+
+// Renewal is the boundaries of one segment, found anew.
+type Renewal struct {
+	segment *schema.Segment
+	needs   items
+}
+
+// Renew finds the boundaries of one of the Relative segments, which may take as long as a statement.
+func (d *Definitions) Renew(seg *schema.Segment, src *Source) (Renewal, error) {
+	r := Renewal{seg, d.items.needs(seg.ID)}
+	if err := r.needs.renew(seg, src); err != nil {
+		return r, failure(seg, err)
+	}
+	return r, nil
+}
+
+// With returns the definitions with new boundaries, but for those of segments that have changed since these were found.
+func (c *Cache) With(d *Definitions, renewals []Renewal, clock int64) (*Definitions, error) {
+	if d == nil {
+		return nil, nil
+	}
+	all := maps.Clone(d.items)
+	for _, r := range renewals {
+		k := key{boundariesKind, uint32(r.segment.ID)}
+		if all[k] == nil || r.needs[k] == nil || !r.needs.sameCondition(all, r.segment.ID) {
+			continue
+		}
+		if all[k] = r.needs[k]; all.check(r.segment, clock) != nil { // a type has changed
+			all[k] = d.items[k]
+		}
+	}
+	return c.get(all.hash(), d, func() (items, error) { return all, nil })
+}
+
+// Follows says whether the definitions have the rows that look-ups and lists have in the catalog.
+func (d *Definitions) Follows(now catalog.Tables) bool {
+	return !slices.ContainsFunc(d.orNone().tables, func(it *item) bool { return it.rows.Version() != now.Table(it.table.ID).Version() })
+}

@@ -1,0 +1,79 @@
+package live
+
+import (
+	"bytes"
+	"math"
+
+	"github.com/musterdb/muster/cluster/feed"
+	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/storage/section"
+)
+
+// Image is what a Shard has beside its data, at one moment.
+type Image struct {
+	staged      []byte
+	checkpoint  *feed.Checkpoint
+	definitions *Definitions
+	clock       int64
+}
+
+// Image returns the state between two commands. It copies headers only.
+func (s *Shard) Image() *Image {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	img := &Image{staged: s.staged, definitions: s.Definitions(), clock: s.Clock()}
+	if f := s.Feed(); f != nil {
+		img.checkpoint = f.Checkpoint()
+	}
+	return img
+}
+
+// Sync makes the transitions up to the image durable, which the log can no longer bring back once it is cut there.
+func (img *Image) Sync() error {
+	if img.checkpoint == nil {
+		return nil
+	}
+	return img.checkpoint.Sync()
+}
+
+// Encode returns the bytes that ReadShard takes.
+func (img *Image) Encode() []byte {
+	var e section.Encoder
+	e.Bytes(img.staged)
+	if e.Bool(img.checkpoint != nil); img.checkpoint == nil {
+		return e.B
+	}
+	e.Bytes(img.checkpoint.State())
+	if e.Bool(img.definitions != nil); img.definitions != nil {
+		e.Int(img.clock)
+		appendDifference(&e, nil, img.definitions)
+	}
+	return e.B
+}
+
+// ReadShard returns the shard of an image, given its data of the same moment. It cuts the feed's files back to that moment: the log
+// brings the rest again.
+func ReadShard(cfg Config, data *engine.Shard, image []byte) (s *Shard, err error) {
+	d := section.NewDecoder(image)
+	s = NewShard(cfg, data)
+	if s.staged = bytes.Clone(d.Bytes(math.MaxInt32)); !d.Bool() {
+		return s, d.End()
+	}
+	var definitions *Definitions
+	state, clock := d.Bytes(math.MaxInt32), int64(0)
+	if d.Bool() {
+		clock = d.Int()
+		if definitions, err = cfg.Cache.readDifference(d, nil); err != nil {
+			return nil, err
+		}
+	}
+	if err := d.End(); err != nil {
+		return nil, err
+	}
+	if err := s.openFeed(data.OwnView().Schema(), bytes.Clone(state)); err != nil {
+		return nil, err
+	}
+	s.define(definitions, nil, clock)
+	s.publish()
+	return s, nil
+}

@@ -1,0 +1,105 @@
+package live
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/tables"
+	"github.com/musterdb/muster/engine/boundary"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// key names an item: its kind, and the id of its segment or table.
+type key struct {
+	kind kind
+	id   uint32
+}
+
+type kind uint8
+
+// The kinds of items, as they are written: append only.
+const (
+	namesKind      kind = iota + 1 // the base's options, attributes and events: a schema.Schema as JSON
+	segmentKind                    // a live segment, or one that such refers to: a schema.Segment as JSON
+	tableKind                      // a look-up or list: a schema.Table as JSON, a line break, its rows
+	boundariesKind                 // of a live segment with relatives: a boundary.Set
+)
+
+func compareKeys(a, b key) int { return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.id, b.id)) }
+
+// item is a part of Definitions that travels through the log whole when it changes. It is immutable.
+type item struct {
+	bytes []byte
+	hash  uint64
+
+	// What the bytes say, by kind.
+	names      *schema.Schema
+	segment    *schema.Segment
+	table      *schema.Table
+	rows       *tables.Table
+	boundaries *boundary.Set
+}
+
+func newItem(encoded []byte) *item { return &item{bytes: encoded, hash: xxh3.Hash(encoded)} }
+
+// decodeItem reads an item and keeps the bytes. They come with a checksum, so what cannot be read is of a newer program.
+func decodeItem(of kind, encoded []byte) (it *item, err error) {
+	it = newItem(encoded)
+	switch of {
+	case namesKind:
+		it.names, err = fromJSON[schema.Schema](encoded)
+	case segmentKind:
+		it.segment, err = fromJSON[schema.Segment](encoded)
+	case tableKind:
+		head, rows, _ := bytes.Cut(encoded, []byte("\n"))
+		if it.table, err = fromJSON[schema.Table](head); err == nil {
+			it.rows, err = tables.Read(bufio.NewReader(bytes.NewReader(rows)), it.table.Columns)
+		}
+	case boundariesKind:
+		it.boundaries, err = boundary.Decode(encoded)
+	default:
+		err = fmt.Errorf("an item of kind %d", of)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w: the definitions of live segments: %w", command.ErrVersion, err)
+	}
+	return it, nil
+}
+
+func fromJSON[T any](encoded []byte) (*T, error) {
+	v, dec := new(T), json.NewDecoder(bytes.NewReader(encoded))
+	dec.DisallowUnknownFields()
+	return v, dec.Decode(v)
+}
+
+// itemOf returns the item with a value as JSON, which is the older one if that is equal.
+func itemOf(of kind, value any, older *item) (*item, error) {
+	encoded, err := json.Marshal(value)
+	if err != nil || older != nil && bytes.Equal(older.bytes, encoded) {
+		return older, err
+	}
+	return decodeItem(of, encoded)
+}
+
+// tableItem is itemOf for a table, whose rows are shared with the catalog.
+func tableItem(t schema.Table, rows *tables.Table, older *item) (*item, error) {
+	var encoded bytes.Buffer
+	if err := json.NewEncoder(&encoded).Encode(t); err != nil {
+		return nil, err
+	}
+	if older != nil && older.rows.Version() == rows.Version() && bytes.HasPrefix(older.bytes, encoded.Bytes()) {
+		return older, nil
+	}
+	if _, err := rows.WriteTo(&encoded); err != nil {
+		return nil, err
+	}
+	it := newItem(encoded.Bytes())
+	it.table, it.rows = &t, rows
+	return it, nil
+}

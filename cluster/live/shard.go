@@ -1,0 +1,257 @@
+package live
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"sync"
+	"sync/atomic"
+
+	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/feed"
+	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/engine/living"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/section"
+	"github.com/musterdb/muster/storage/slab"
+)
+
+// Config is what a Shard needs beside its data.
+type Config struct {
+	Cache *Cache
+	Alloc *slab.Allocator
+	Feed  feed.Config // but for its Zone, which is the base's
+}
+
+// Shard is an engine.Shard that has, or had, live segments. All changes must go through it. One goroutine applies commands; any may
+// call the rest.
+type Shard struct {
+	cfg  Config
+	data *engine.Shard
+
+	mu      sync.Mutex      // held while a command is applied
+	tracker *living.Tracker // nil without definitions
+	staged  []byte          // the pieces so far of an update
+
+	// These are written under mu, and read without waiting for a command.
+	feed              atomic.Pointer[feed.Feed] // from the first update on
+	definitions       atomic.Pointer[Definitions]
+	clock, due, bytes atomic.Int64
+}
+
+// NewShard returns a shard that has no live segments yet.
+func NewShard(cfg Config, data *engine.Shard) *Shard {
+	s := &Shard{cfg: cfg, data: data}
+	s.publish()
+	return s
+}
+
+// Feed returns the shard's transitions, nil before the first definitions.
+func (s *Shard) Feed() *feed.Feed { return s.feed.Load() }
+
+// Definitions returns the live segments of now.
+func (s *Shard) Definitions() *Definitions { return s.definitions.Load() }
+
+// Clock returns the instant up to which transitions were derived, 0 without live segments.
+func (s *Shard) Clock() int64 { return s.clock.Load() }
+
+// Due returns the first instant at which a Tick may bring a transition.
+func (s *Shard) Due() int64 { return s.due.Load() }
+
+// Bytes returns the memory of the cache of events.
+func (s *Shard) Bytes() int64 { return s.bytes.Load() }
+
+func (s *Shard) publish() {
+	clock, due, bytes := int64(0), int64(math.MaxInt64), int64(0)
+	if t := s.tracker; t != nil {
+		clock, due, bytes = t.Clock(), t.NextDue(), t.Bytes()
+	}
+	if f := s.Feed(); f != nil {
+		f.Flush()
+	}
+	s.clock.Store(clock)
+	s.due.Store(due)
+	s.bytes.Store(bytes)
+}
+
+// step moves the clock and does the work of one command.
+func (s *Shard) step(clock int64, work func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.tracker != nil {
+		s.tracker.Advance(clock)
+	}
+	work()
+	s.publish()
+}
+
+// Apply is engine.Shard.Apply. A newer schema that comes without definitions has no live segments.
+func (s *Shard) Apply(ch *change.Change, stamp int64) (res change.Result, err error) {
+	clock, ends, erases := stamp, false, false
+	for _, p := range ch.Parts {
+		switch p := p.(type) {
+		case *change.Maintain: // its stamp is held back on purpose
+			clock = max(stamp, s.Clock())
+		case *change.Schema:
+			ends = ends || p.To.Version > s.data.SchemaVersion()
+		case *change.Forget:
+			erases = true
+		}
+	}
+	s.step(clock, func() {
+		if ends {
+			s.define(nil, nil, clock)
+		}
+		if res, err = s.data.Apply(ch, stamp); err == nil && erases && s.Feed() != nil {
+			err = s.Feed().Erase()
+		}
+	})
+	return res, err
+}
+
+// ApplyEvents is engine.Shard.ApplyEvents.
+func (s *Shard) ApplyEvents(list []*change.Change, stamp int64) (res []change.Result) {
+	s.step(stamp, func() { res = s.data.ApplyEvents(list, stamp) })
+	return res
+}
+
+// Command applies what Tick or Update gave. At an error that wraps command.ErrVersion or change.ErrNewer the group must stop.
+func (s *Shard) Command(payload []byte, stamp int64) (res change.Result, err error) {
+	d := section.NewDecoder(payload)
+	switch op := d.Byte(); op {
+	case opTick:
+		s.step(stamp, func() {})
+	case opPiece, opLastPiece:
+		s.step(stamp, func() {
+			if err = s.stage(d); err == nil && op == opLastPiece {
+				res, err = s.update(stamp)
+			}
+		})
+	default:
+		err = fmt.Errorf("%w: operation %d of live segments", command.ErrVersion, op)
+	}
+	return res, err
+}
+
+func (s *Shard) stage(d *section.Decoder) error {
+	switch at := d.Uint(); at {
+	case 0: // what was staged before is of a leader that did not finish
+		s.staged = nil
+	case uint64(len(s.staged)):
+	default:
+		return errors.New("a piece of a change of live segments came without the one before it")
+	}
+	s.staged = append(s.staged, d.Rest()...)
+	return nil
+}
+
+func (s *Shard) update(stamp int64) (res change.Result, err error) {
+	d := section.NewDecoder(s.staged)
+	s.staged = nil
+	to, err := s.cfg.Cache.readDifference(d, s.Definitions())
+	if err != nil {
+		return res, err
+	}
+	sch, err := change.DecodeSchema(d.Rest())
+	if err != nil || sch.Version < s.data.SchemaVersion() { // overtaken
+		return res, err
+	}
+	before, err := s.data.Pin()
+	if err != nil {
+		return res, err
+	}
+	defer before.Release()
+	if s.Feed() == nil {
+		if err := s.openFeed(sch, nil); err != nil {
+			return res, err
+		}
+	}
+	if res, err = s.data.Apply(&change.Change{Parts: []change.Part{&change.Schema{To: sch}}}, stamp); err == nil {
+		s.define(to, before.View(), stamp)
+	}
+	return res, err
+}
+
+func (s *Shard) openFeed(sch *schema.Schema, state []byte) (err error) {
+	cfg := s.cfg.Feed
+	if cfg.Zone, err = bind.Zone(sch); err != nil {
+		return err
+	}
+	f, err := feed.Open(cfg, state)
+	s.feed.Store(f)
+	return err
+}
+
+// define goes over to other definitions. before is the shard as it was under those that it has.
+func (s *Shard) define(to *Definitions, before *storage.View, clock int64) {
+	for _, seg := range s.Definitions().orNone().segments {
+		if to == nil || !to.rules.Has(seg.ID) {
+			s.Feed().Forget(seg.ID)
+		}
+	}
+	switch {
+	case to == nil:
+		s.stopTracking()
+	case s.tracker == nil:
+		s.tracker = living.NewTracker(s.cfg.Alloc, s.data.OwnView(), to.rules, clock, s.Feed())
+		s.data.Observe(s.tracker)
+	default:
+		s.tracker.Redefine(to.rules, before)
+	}
+	s.definitions.Store(to)
+}
+
+func (s *Shard) stopTracking() {
+	if s.tracker != nil {
+		s.data.Observe(nil)
+		s.tracker.Close()
+		s.tracker = nil
+	}
+}
+
+// Warm fills a slice of the cache of events. It returns false if there is nothing to do.
+func (s *Shard) Warm() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.tracker == nil || !s.tracker.Warm() {
+		return false
+	}
+	s.publish()
+	return true
+}
+
+// ErrNoSegments is the error of asking for members where the last live segment has just gone.
+var ErrNoSegments = diag.New(diag.Conflict, diag.Span{}, "the live segment was dropped or replaced just now").WithHint("ask again")
+
+// Snapshot returns the members of now, and the number of the first transition that they do not include.
+func (s *Shard) Snapshot() (*living.Snapshot, uint64, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.tracker == nil {
+		return nil, 0, ErrNoSegments
+	}
+	pin, err := s.data.Pin()
+	if err != nil {
+		return nil, 0, err
+	}
+	return s.tracker.Snapshot(pin.View(), pin.Release), s.Feed().Next(), nil
+}
+
+// Close ends the tracking and the feed, before the engine.Shard is closed. remove deletes the feed's files too.
+func (s *Shard) Close(remove bool) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.stopTracking()
+	switch f := s.Feed(); {
+	case f == nil:
+		return nil
+	case remove:
+		return f.Remove()
+	default:
+		return f.Close()
+	}
+}

@@ -1,0 +1,180 @@
+package node
+
+import (
+	"context"
+	"math"
+	"runtime"
+	"time"
+
+	"github.com/musterdb/muster/cluster/feed"
+	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/engine/living"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+const (
+	// tickEvery is how often a leader looks for shards in which somebody enters or leaves by time alone. Each costs an entry of the log.
+	tickEvery = 200 * time.Millisecond
+	// tickGrace leaves it to the next write to move the clock, ms: a shard that is written to all the time needs no ticks.
+	tickGrace = 50
+	// refreshEvery is how often it looks for boundaries that are due and for tables that have changed.
+	refreshEvery = 500 * time.Millisecond
+)
+
+// feed returns the transitions of the group's shard of a base, nil if the base never had a live segment.
+func (g *dataGroup) feed(base schema.BaseID) *feed.Feed {
+	if s := g.sm.live(base); s != nil {
+		return s.Feed()
+	}
+	return nil
+}
+
+// liveSnapshot returns the members in the group's shard of a base, and the number of the first transition after them.
+func (g *dataGroup) liveSnapshot(base schema.BaseID) (*living.Snapshot, uint64, error) {
+	if s := g.sm.live(base); s != nil {
+		return s.Snapshot()
+	}
+	return nil, 0, live.ErrNoSegments
+}
+
+// needsTick says whether a shard has had something due for some ms, or has a clock that ran ahead.
+func (n *Node) needsTick(g *dataGroup, s *live.Shard, grace int64) bool {
+	clock := s.Clock() // before the wall clock, which a write could pass otherwise
+	now := replica.Now(n.cfg.Clock(), g.LastStamp())
+	return s.Due() <= now-grace || clock > now
+}
+
+// CatchUpLive returns when the feeds of a base have all transitions up to now.
+func (n *Node) CatchUpLive(ctx context.Context, sch *schema.Schema) error {
+	if err := n.syncLive(ctx, sch, nil); err != nil {
+		return err
+	}
+	var behind []*dataGroup
+	for _, g := range n.groupsOf(sch) {
+		if _, err := g.shard(ctx, sch.Base); err != nil {
+			return err
+		}
+		if s := g.sm.live(sch.Base); s != nil && n.needsTick(g, s, 0) {
+			behind = append(behind, g)
+		}
+	}
+	_, err := n.inParallel(behind, sch.Base, func(g *dataGroup) (change.Result, error) {
+		return settle(g.Propose(ctx, liveProposal(sch.Base, live.Tick())))
+	})
+	return err
+}
+
+// firstDue returns the first instant at which time alone may bring a transition that is not derived yet.
+func (n *Node) firstDue(sch *schema.Schema) int64 {
+	due := int64(math.MaxInt64)
+	for _, g := range n.groupsOf(sch) {
+		if s := g.sm.live(sch.Base); s != nil {
+			due = min(due, s.Due())
+		}
+	}
+	return due
+}
+
+// LiveClock returns the instant up to which the feeds have all transitions that time and answered writes bring, ms.
+func (n *Node) LiveClock(sch *schema.Schema) int64 { return min(n.Clock(sch), n.firstDue(sch)-1) }
+
+// LiveLag returns for how long something has been due in a base and is not derived yet.
+func (n *Node) LiveLag(sch *schema.Schema) time.Duration {
+	return time.Duration(max(0, n.Clock(sch)-n.firstDue(sch))) * time.Millisecond
+}
+
+// every calls f at an interval until upkeep stops.
+func (u *upkeep) every(interval time.Duration, f func()) {
+	u.loops.Go(func() {
+		ticker := time.NewTicker(interval)
+		defer ticker.Stop()
+		for {
+			select {
+			case <-u.ctx.Done():
+				return
+			case <-ticker.C:
+				f()
+			}
+		}
+	})
+}
+
+// keepLive starts what live segments need beside writes. Each has a goroutine, so that a slow one holds no tick back.
+func (u *upkeep) keepLive() {
+	var ticks map[*live.Shard]*replica.Future
+	var renewed map[liveSegment]int64
+	u.every(tickEvery, func() { ticks = u.tick(ticks) })
+	u.every(refreshEvery, func() { renewed = u.refresh(renewed) })
+	u.every(tickEvery, func() { u.n.WarmLive(u.ctx) })
+}
+
+// tick proposes a tick to each shard that needs one and has none on its way, and returns those that are. One that fails is due again.
+func (u *upkeep) tick(before map[*live.Shard]*replica.Future) map[*live.Shard]*replica.Future {
+	pending := map[*live.Shard]*replica.Future{}
+	for _, g := range u.n.data {
+		for base, s := range g.sm.allLive() {
+			s.Definitions().Prepare(replica.Now(u.n.cfg.Clock(), g.LastStamp()))
+			if f := before[s]; f != nil && !isDone(f) {
+				pending[s] = f
+			} else if g.Leads() && u.n.needsTick(g, s, tickGrace) {
+				pending[s], _ = g.ProposeAsync(u.ctx, liveProposal(base, live.Tick()))
+			}
+		}
+	}
+	return pending
+}
+
+func isDone(f *replica.Future) bool {
+	select {
+	case <-f.Done():
+		return true
+	default:
+		return false
+	}
+}
+
+type liveSegment struct {
+	base schema.BaseID
+	id   schema.SegmentID
+}
+
+// refresh renews the boundaries that are due, given when each was renewed last, and returns when each is now. They are due at
+// multiples of REFRESH, so that those of many segments go to the groups together.
+func (u *upkeep) refresh(before map[liveSegment]int64) map[liveSegment]int64 {
+	renewed := map[liveSegment]int64{}
+	for _, sch := range u.n.cat.Bases() {
+		if !live.Any(sch) || !u.n.meta.Leads() {
+			continue
+		}
+		now := u.n.Clock(sch)
+		err := u.n.renewBoundaries(u.ctx, sch, func(seg *schema.Segment) bool {
+			last, ok := before[liveSegment{sch.Base, seg.ID}]
+			if !ok {
+				last = seg.Created
+			}
+			renewed[liveSegment{sch.Base, seg.ID}] = now
+			return now/seg.Refresh != last/seg.Refresh
+		})
+		if err != nil && u.ctx.Err() == nil {
+			u.n.cfg.Logger.Warn("live segments could not be refreshed; they keep their boundaries until the next time", "base", sch.Name, "err", err)
+		}
+	}
+	return renewed
+}
+
+// WarmLive returns when the caches of events are full. It takes the shards in turn, so that a write waits for one slice at most.
+func (n *Node) WarmLive(ctx context.Context) {
+	for more := true; more && ctx.Err() == nil; {
+		more = false
+		for _, g := range n.data {
+			for _, s := range g.sm.allLive() {
+				if s.Warm() {
+					more = true
+					runtime.Gosched()
+				}
+			}
+		}
+	}
+}

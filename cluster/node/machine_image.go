@@ -1,0 +1,303 @@
+package node
+
+import (
+	"bufio"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"maps"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// The image of a group: its name and version, the number of dropped bases (u32) and their ids (u32 each) ascending, the
+// number of shards (u32), then for each shard, in order of their bases, its base (u32) and its image in
+// pieces, each preceded by its length (u32), ended by length 0. From version 2 on the shards that have had live segments follow
+// in the same way, each with its live.Image.
+const (
+	imageName     = "MUSTGRP"
+	imageVersion  = 2
+	maxPiece      = 1 << 20
+	maxImageBases = 1 << 24
+)
+
+// groupImage is the pinned state of a group.
+type groupImage struct {
+	dropped []schema.BaseID
+	bases   []schema.BaseID
+	pins    []*engine.Pin
+	lives   map[schema.BaseID]*live.Image
+	logger  *slog.Logger
+}
+
+// Snapshot pins every shard.
+func (m *machine) Snapshot() (replica.Image, error) {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	img := &groupImage{dropped: slices.Sorted(maps.Keys(m.dropped)), lives: map[schema.BaseID]*live.Image{}, logger: m.liveConfig.Feed.Logger}
+	for base, l := range m.lives {
+		img.lives[base] = l.Image()
+	}
+	for _, base := range slices.Sorted(maps.Keys(m.shards)) {
+		pin, err := m.shards[base].Pin()
+		if err != nil {
+			img.Release()
+			return nil, fmt.Errorf("pin base %d: %w", base, err)
+		}
+		img.bases = append(img.bases, base)
+		img.pins = append(img.pins, pin)
+	}
+	return img, nil
+}
+
+// Release unpins the shards.
+func (img *groupImage) Release() {
+	for _, p := range img.pins {
+		p.Release()
+	}
+}
+
+// WriteTo writes the image.
+func (img *groupImage) WriteTo(w io.Writer) (int64, error) {
+	out := &countingWriter{w: w}
+	head := binary.LittleEndian.AppendUint32(append([]byte(imageName), '0'+imageVersion), uint32(len(img.dropped)))
+	for _, base := range img.dropped {
+		head = binary.LittleEndian.AppendUint32(head, uint32(base))
+	}
+	head = binary.LittleEndian.AppendUint32(head, uint32(len(img.bases)))
+	if _, err := out.Write(head); err != nil {
+		return out.n, err
+	}
+	for i, base := range img.bases {
+		if err := writeShard(out, base, img.pins[i].WriteImage); err != nil {
+			return out.n, err
+		}
+	}
+	err := img.writeLives(out)
+	return out.n, err
+}
+
+func (img *groupImage) writeLives(w io.Writer) error {
+	if _, err := w.Write(binary.LittleEndian.AppendUint32(nil, uint32(len(img.lives)))); err != nil {
+		return err
+	}
+	for _, base := range slices.Sorted(maps.Keys(img.lives)) {
+		if err := img.lives[base].Sync(); err != nil { // a log that can never be cut would be worse
+			img.logger.Warn("the files of a feed could not be synced; what they lack after a crash is expired", "err", err)
+		}
+		err := writeShard(w, base, func(w io.Writer) error {
+			_, err := w.Write(img.lives[base].Encode())
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func writeShard(w io.Writer, base schema.BaseID, write func(io.Writer) error) error {
+	if _, err := w.Write(binary.LittleEndian.AppendUint32(nil, uint32(base))); err != nil {
+		return err
+	}
+	pieces := bufio.NewWriterSize(pieceWriter{w}, maxPiece)
+	if err := write(pieces); err != nil {
+		return fmt.Errorf("write the image of base %d: %w", base, err)
+	}
+	if err := pieces.Flush(); err != nil {
+		return err
+	}
+	_, err := w.Write(make([]byte, 4))
+	return err
+}
+
+// countingWriter counts what it passes on.
+type countingWriter struct {
+	w io.Writer
+	n int64
+}
+
+func (c *countingWriter) Write(p []byte) (int, error) {
+	n, err := c.w.Write(p)
+	c.n += int64(n)
+	return n, err
+}
+
+// pieceWriter writes each call as pieces of at most maxPiece bytes, with their lengths.
+type pieceWriter struct{ w io.Writer }
+
+func (p pieceWriter) Write(b []byte) (int, error) {
+	total := len(b)
+	for len(b) > 0 {
+		piece := b[:min(len(b), maxPiece)]
+		if _, err := p.w.Write(binary.LittleEndian.AppendUint32(nil, uint32(len(piece)))); err != nil {
+			return total - len(b), err
+		}
+		if _, err := p.w.Write(piece); err != nil {
+			return total - len(b), err
+		}
+		b = b[len(piece):]
+	}
+	return total, nil
+}
+
+// pieceReader reads what pieceWriter wrote, up to the piece of length 0.
+type pieceReader struct {
+	r    io.Reader
+	left int
+	end  bool
+}
+
+func (p *pieceReader) Read(b []byte) (int, error) {
+	for p.left == 0 {
+		if p.end {
+			return 0, io.EOF
+		}
+		n, err := readU32(p.r)
+		if err != nil {
+			return 0, err
+		}
+		if n > maxPiece {
+			return 0, fmt.Errorf("a piece of %d bytes is longer than the %d allowed", n, maxPiece)
+		}
+		p.left, p.end = int(n), n == 0
+	}
+	n, err := p.r.Read(b[:min(len(b), p.left)])
+	p.left -= n
+	if errors.Is(err, io.EOF) {
+		err = io.ErrUnexpectedEOF
+	}
+	return n, err
+}
+
+func readU32(r io.Reader) (uint32, error) {
+	var b [4]byte
+	if _, err := io.ReadFull(r, b[:]); err != nil {
+		return 0, noEOF(err)
+	}
+	return binary.LittleEndian.Uint32(b[:]), nil
+}
+
+// noEOF makes an end inside a structure an error.
+func noEOF(err error) error {
+	if errors.Is(err, io.EOF) {
+		return io.ErrUnexpectedEOF
+	}
+	return err
+}
+
+// Restore replaces the group's shards by an image's, built aside.
+func (m *machine) Restore(r io.Reader) error {
+	fresh := newMachine(m.alloc, m.leaves)
+	fresh.liveConfig = m.liveConfig
+	images, err := fresh.read(r)
+	if err == nil {
+		err = fresh.takeFeeds(m, images)
+	}
+	if err != nil {
+		fresh.close()
+		return fmt.Errorf("read the image of a group: %w", err)
+	}
+	m.mu.Lock()
+	old := m.shards
+	m.shards, m.dropped, m.lives = fresh.shards, fresh.dropped, fresh.lives
+	m.mu.Unlock()
+	for _, s := range old {
+		s.Close()
+	}
+	return nil
+}
+
+// takeFeeds gives a new machine its live segments. That cuts the files of the old one's feeds, so it comes last, when the image has
+// been read and verified whole.
+func (m *machine) takeFeeds(old *machine, images map[schema.BaseID][]byte) error {
+	for base, l := range old.allLive() {
+		if err := l.Close(images[base] == nil); err != nil {
+			return err
+		}
+	}
+	m.lives = map[schema.BaseID]*live.Shard{}
+	for base, image := range images {
+		if m.shards[base] == nil {
+			return fmt.Errorf("base %d has live segments and no shard", base)
+		}
+		l, err := live.ReadShard(m.liveConfigOf(base), m.shards[base], image)
+		if err != nil {
+			return fmt.Errorf("the live segments of base %d: %w", base, err)
+		}
+		m.lives[base] = l
+	}
+	return nil
+}
+
+// read fills a new machine from an image, and returns the images of live segments.
+func (m *machine) read(r io.Reader) (lives map[schema.BaseID][]byte, err error) {
+	head := make([]byte, len(imageName)+1)
+	if _, err := io.ReadFull(r, head); err != nil {
+		return nil, noEOF(err)
+	}
+	version, err := replica.HeadVersion(head, imageName, imageVersion)
+	if err != nil {
+		return nil, err
+	}
+	err = readBases(r, "dropped bases", func(base schema.BaseID) error {
+		m.dropped[base] = true
+		return nil
+	})
+	if err == nil {
+		err = readBases(r, "bases", func(base schema.BaseID) error { return m.readShard(r, base) })
+	}
+	if err == nil && version >= 2 {
+		lives = map[schema.BaseID][]byte{}
+		err = readBases(r, "bases with live segments", func(base schema.BaseID) (err error) {
+			lives[base], err = io.ReadAll(&pieceReader{r: r})
+			return err
+		})
+	}
+	if err == nil {
+		_, err = io.Copy(io.Discard, r)
+	}
+	return lives, err
+}
+
+// readBases reads a number and calls f with as many bases, each read before.
+func readBases(r io.Reader, what string, f func(schema.BaseID) error) error {
+	n, err := readU32(r)
+	if err != nil {
+		return err
+	}
+	if n > maxImageBases {
+		return fmt.Errorf("it claims %d %s, more than the %d allowed", n, what, maxImageBases)
+	}
+	for range n {
+		base, err := readU32(r)
+		if err == nil {
+			err = f(schema.BaseID(base))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (m *machine) readShard(r io.Reader, base schema.BaseID) error {
+	pieces := &pieceReader{r: r}
+	s, err := engine.ReadShard(m.alloc, bufio.NewReaderSize(pieces, 1<<16))
+	if err != nil {
+		return fmt.Errorf("base %d: %w", base, err)
+	}
+	s.Keep(m.leaves)
+	if old := m.shards[base]; old != nil {
+		old.Close()
+	}
+	m.shards[base] = s
+	_, err = io.Copy(io.Discard, pieces)
+	return err
+}
