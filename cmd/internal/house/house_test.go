@@ -407,3 +407,20 @@ func receiver(fn *ast.FuncDecl) string {
 	}
 	return ""
 }
+
+// TestQuestionsAreBoundBySessions holds that nothing between a door and the node binds a question without its caller.
+func TestQuestionsAreBoundBySessions(t *testing.T) {
+	for _, f := range sources(t) {
+		if f.test || !under(f.dir, "cluster") || floorOf(f.dir) >= floorOf("cluster/node") || f.path == "cluster/api/session.go" {
+			continue
+		}
+		ast.Inspect(f.syntax, func(n ast.Node) bool {
+			if sel, ok := n.(*ast.SelectorExpr); ok && sel.Sel.Name == "Query" {
+				if x, ok := sel.X.(*ast.Ident); ok && x.Name == "bind" {
+					t.Errorf("%s uses bind.Query: ask Session.bind of cluster/api, or have it handed down", f.path)
+				}
+			}
+			return true
+		})
+	}
+}
