@@ -266,7 +266,7 @@ func (r *jointRow) newest(part uint32, n uint64) []int32 {
 	return top
 }
 
-// shareOf gathers for share(): it is answered by rowAt.share, as it is a value.
+// shareOf gathers for share(): it is answered by Row.share, as it is a value.
 type shareOf struct{}
 
 func (shareOf) answer(*jointRow) (bool, error) { return false, nil }

@@ -3,6 +3,13 @@
 // does not pin shards, own workers, or evaluate the statement itself: package engine does, with what Resolve
 // returns.
 //
+// # A run
+//
+// [Resolve] takes the relatives in the plan's order, because a later one may use an earlier one. Each becomes one
+// eval.Relative for each shard, which the statement then reads as it reads a column. A relative takes several passes, each a task
+// for every shard, so the views must not change in between. Memory counts against the statement's budget; once a
+// relative is found, only its result does.
+//
 // # Ranking
 //
 // A population is put in order without being sorted. Each shard turns the values of BY to whole numbers of the
@@ -15,4 +22,18 @@
 //
 // Values whose order does not fit into 64 bits (texts, quotients, sums beyond 64 bits) have a key that rounds them
 // in their order, and a tail of further words that tells apart what the key does not.
+//
+// load.go and chunk.go make the keys, select.go finds the cuts, tail.go and ties.go order equal keys, and rank.go turns
+// boundaries into rows. Tests set small limits, so that few contacts take every way that many do.
+//
+// # One value of all
+//
+// A percentile of POPULATION is a cut as above, at the nearest rank. Sums, means and deviations are added up exactly and
+// rounded once (moments.go), so they do not depend on how the contacts are spread over shards.
+//
+// # OF SAME
+//
+// The first pass counts, by their value, the contacts that decide: those that satisfy the condition, or for ALL those that
+// do not. The second looks up each contact's value. All shards fill one table (tally.go), which grows with the number of
+// values. Unlike ranking, this needs the shards in one process.
 package population

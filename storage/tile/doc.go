@@ -23,4 +23,28 @@
 // lifetime counters and frees what was replaced; it cannot fail. Published headers and the memory below
 // their length never change, so a pin needs to copy the lists of tiles only; slab.Arena keeps the memory
 // that a pin can see until its release.
+//
+// Within a block, events lie in their order of arrival, not of time. The total order of a contact's events is time, event
+// type, arrival; whatever rewrites a block must keep the order of arrival.
+//
+// # Properties
+//
+// The values of one property in a block are a lane, stored over a base in as few bytes as they need. Texts and sets are codes
+// of the property's dictionaries. Appending only adds to a dictionary, also in a change that is aborted. Forget takes out
+// what no event holds any more, so that erased texts leave the memory.
+//
+// # What is state and what is derived
+//
+// Replicas must agree on the events, not on what is derived from them:
+//   - [Life] has the time of each row's last event and their number. It includes events later than a statement's clock, so
+//     such rows are answered from the blocks. Images leave it out, and reading one counts again (census.go).
+//   - Events with an id are taken once. An idTable says in which blocks of a tile an id may lie, and an index finds it in the
+//     block. Both are caches of the writer. A table may know events that are gone, but never lacks one that is there.
+//
+// A removal names events by row, time and a hash of their content, never by their place, which depends on the layout.
+//
+// # Objects
+//
+// Objects are events at time 0. Their blocks keep the row where others keep the time, so they are split and merged by rows, and
+// a change of one object copies one block (object.go).
 package tile
