@@ -86,13 +86,16 @@ func (o *offers) statements() {
 	}
 }
 
+// insteadOf are the clauses that rule out a later one.
+var insteadOf = map[string]string{"ENTERED": "LEFT", "FROM START": "FROM"}
+
 // clauses offers the words of the clauses that can come next.
 func (o *offers) clauses() {
 	if len(o.frames) > 1 {
 		return
 	}
 	for _, c := range o.shape[o.clause+1:] {
-		if o.clause > 0 && c.words == "REMOVE" || o.shape[o.clause].words == "ENTERED" && c.words == "LEFT" {
+		if o.clause > 0 && c.words == "REMOVE" || insteadOf[o.shape[o.clause].words] == c.words {
 			continue
 		}
 		if (c.slot == slotFileOptions || c.slot == slotExportOptions) && o.shape[o.clause].slot != slotFile { // no file is named yet
@@ -320,6 +323,9 @@ func (o *offers) names(f *frame) {
 		switch f.slot {
 		case slotFileOptions:
 			o.fileOptions(ast.FileOptions)
+			return
+		case slotWatchOptions:
+			o.fileOptions([]string{"fields"})
 			return
 		case slotTriggerOptions:
 			o.fileOptions(ast.TriggerOptions)

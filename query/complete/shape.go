@@ -42,6 +42,7 @@ const (
 	slotParts
 	slotTrigger
 	slotTriggerOptions
+	slotWatchOptions
 )
 
 // clause is a part of a statement: its words and what follows them.
@@ -72,7 +73,7 @@ var shapes = [][]clause{
 	{{"CREATE LIST", slotNew, false}, {"FROM", slotFile, false}, {"WITH", slotFileOptions, false}, {"ON ERROR SKIP", noSlot, false}, {"REJECTS TO", slotFile, false}},
 	{{"CREATE OR REPLACE LIST", slotNew, false}, {"FROM", slotFile, false}, {"WITH", slotFileOptions, false}, {"ON ERROR SKIP", noSlot, false}, {"REJECTS TO", slotFile, false}},
 	{{"OVERLAP", slotSegments, false}, {"AS OF", slotInstant, false}},
-	{{"WATCH SEGMENT", slotSegment, false}, {"FROM", slotFile, false}},
+	{{"WATCH SEGMENT", slotSegments, false}, {"FROM START", noSlot, false}, {"FROM", slotID, false}, {"WITH", slotWatchOptions, false}},
 	{{"EXPLAIN CONTACT", slotID, false}, {"IN SEGMENT", slotSegment, false}, {"WHERE", slotCondition, false}, {"AS OF", slotInstant, false}},
 	{{"CREATE ATTRIBUTE", slotType, false}, {"PERSONAL", noSlot, false}},
 	{{"CREATE EVENT", slotFields, false}, {"ID", slotNew, false}, {"KEEP", slotDuration, false}},
@@ -122,7 +123,7 @@ var copyShape = []clause{{"COPY", noSlot, false}, {"TO", slotFile, true}, {"WITH
 
 // starts are offered where a statement begins.
 var starts = strings.Split("COUNT,SELECT,DESCRIBE,SHOW,EXPLAIN,EXPLAIN ANALYZE,EXPLAIN ENGLISH,EXPLAIN CONTACT,CREATE SEGMENT,CREATE STATIC SEGMENT,CREATE WATERFALL,CREATE OBJECT,CREATE LOOKUP,CREATE LIST,CREATE ATTRIBUTE,CREATE EVENT,CREATE BASE,UPSERT CONTACT,UPDATE contacts,"+
-	"TRACK,DELETE CONTACT,DELETE FROM,COPY,OVERLAP,UPSERT OBJECT,UPSERT LOOKUP,DELETE OBJECT,ALTER,DROP,RENAME,USE,KILL,CREATE TRIGGER,PAUSE TRIGGER,RESUME TRIGGER,RESEND PARKED OF TRIGGER", ",")
+	"TRACK,DELETE CONTACT,DELETE FROM,COPY,OVERLAP,WATCH SEGMENT,UPSERT OBJECT,UPSERT LOOKUP,DELETE OBJECT,ALTER,DROP,RENAME,USE,KILL,CREATE TRIGGER,PAUSE TRIGGER,RESUME TRIGGER,RESEND PARKED OF TRIGGER", ",")
 
 // shapeOf returns the shape that words in capitals begin, and how many words of them are its first clause's.
 func shapeOf(words []string) (shape []clause, n int) {

@@ -106,7 +106,7 @@ func (m *machine) push(w word) {
 		in.role, in.phase = roleSegments, pAnyName
 	case f.phase == pFieldsOpen || f.slot == slotFields:
 		in.role, in.phase = roleFields, pNew
-	case f.phase == pOptionValue && f.slot == slotTriggerOptions: // fields = (
+	case f.phase == pOptionValue && (f.slot == slotTriggerOptions || f.slot == slotWatchOptions): // fields = (
 		in.role, in.cmp = roleList, nil
 	case f.phase == pOptionsOpen:
 		in.role, in.phase = roleOptions, pOption

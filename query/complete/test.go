@@ -368,6 +368,9 @@ func (m *machine) plain(w word) {
 		if ev := m.event(m.name(w)); ev != nil {
 			f.sel = append(f.sel, ev)
 		}
+		if f.slot == slotSegments && (m.pos+1 == len(m.words) || !m.isPunct(m.words[m.pos+1], ".")) && !m.isPunct(w, ".") { // a clause may follow
+			f.phase = pDone
+		}
 	case pNew:
 		f.phase = pDone
 		if f.role == roleFields || f.slot == slotType {

@@ -110,7 +110,7 @@ var help = map[string]string{
 	"CREATE SEGMENT": "a stored condition", "CREATE STATIC SEGMENT": "a stored list of contacts", "CREATE ATTRIBUTE": "of contacts", "CREATE EVENT": "a type of event", "CREATE BASE": "a base of its own contacts",
 	"DROP": "a base, attribute, event or segment", "RENAME": "a base, attribute, event or segment", "ALTER": "an event or a static segment", "USE": "another base",
 	"UPSERT CONTACT": "set attributes of one contact", "UPDATE contacts": "set attributes where a condition holds", "TRACK": "add one event", "DELETE CONTACT": "erase one contact", "DELETE FROM": "delete events",
-	"COPY": "load a file, or write one", "KILL": "end a statement that runs",
+	"WATCH SEGMENT": "who enters and who leaves, as it happens", "COPY": "load a file, or write one", "KILL": "end a statement that runs",
 	"CREATE WATERFALL": "segments of which a contact is in the first that fits", "CREATE OBJECT": "a type of things that contacts have", "CREATE LOOKUP": "rows that a property of events points to",
 	"CREATE LIST": "values for IN LIST", "OVERLAP": "how many contacts are in which segments at once", "EXPLAIN ENGLISH": "a statement as a sentence", "EXPLAIN CONTACT": "why a contact is in a segment or not",
 	"UPSERT OBJECT": "set properties of one object", "UPSERT LOOKUP": "set columns of one row", "DELETE OBJECT": "of one contact",

@@ -61,27 +61,16 @@ func (p *parser) watch() (n ast.Watch, err error) {
 
 // watchOptions reads ( fields = ( name { , name } ) ).
 func (p *parser) watchOptions() ([]ast.Name, error) {
-	var open []diag.Span
-	for _, want := range []string{"(", "FIELDS", "=", "("} {
+	open := spanOf(p.tok)
+	for _, want := range []string{"(", "FIELDS", "="} {
 		if !p.punct(want) && !p.is(want) {
 			return nil, p.expected(want).hint("WATCH has one option: WITH (fields = (email, country))")
 		}
-		if at := spanOf(p.advance()); want == "(" {
-			open = append(open, at)
-		}
+		p.advance()
 	}
-	fields, err := listOf((*parser).watchedField)(p)
-	for i := len(open) - 1; i >= 0 && err == nil; i-- {
-		err = p.close(")", open[i])
-	}
-	return fields, err
-}
-
-func (p *parser) watchedField() (ast.Name, error) {
-	first, err := p.ident("the name of an attribute")
+	fields, err := p.triggerFields()
 	if err != nil {
-		return ast.Name{}, err
+		return nil, err
 	}
-	rest, err := p.suffixes()
-	return ast.Name{Parts: append([]ast.Ident{first}, rest...)}, err
+	return fields, p.close(")", open)
 }
