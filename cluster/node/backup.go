@@ -31,6 +31,9 @@ func (n *Node) Backup(ctx context.Context, dir string) error {
 	for i, g := range n.replicas() {
 		had[g.Name()] = pins[i].Index()
 	}
+	if err := n.copyFeeds(ctx, dir); err != nil {
+		return notWritten(dir, err)
+	}
 	for i, g := range n.replicas() {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -44,6 +47,23 @@ func (n *Node) Backup(ctx context.Context, dir string) error {
 		}
 	}
 	return writeMarker(dir, filepath.Join(dir, marker), "") // who starts with it is another node
+}
+
+// copyFeeds copies the kept transitions, after the groups were pinned. A start cuts off what was added since.
+func (n *Node) copyFeeds(ctx context.Context, dir string) error {
+	for _, g := range n.data {
+		for _, base := range g.sm.bases() {
+			f := g.feed(base)
+			if f == nil || ctx.Err() != nil {
+				continue
+			}
+			to := filepath.Join(dir, g.Name())
+			if err := errors.Join(replica.MakeDir(to), f.CopyTo(feedDir(to, base))); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 func notWritten(dir string, err error) error {

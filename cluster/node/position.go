@@ -1,0 +1,87 @@
+package node
+
+import (
+	"encoding/base64"
+	"encoding/binary"
+	"hash/crc32"
+
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/section"
+)
+
+const (
+	positionVersion = 1
+	maxPositionText = 512
+)
+
+// Position is a place in the transitions of a base. It is good for any of the base's live segments, except in the middle
+// of a listing of members. Positions may be compared with ==; their text is opaque (docs/reference/format-feed.md).
+type Position struct {
+	base schema.BaseID
+	// liveSince is that of the base's youngest live segment. The position says nothing of a younger one's members.
+	liveSince int64
+	// history is the sum of the feeds' hashes at numbers. After a backup was restored, the same numbers mean other transitions.
+	history uint32
+	groups  int                   // how many of numbers count: all of the base, or those that a listing has reached
+	numbers [schema.Groups]uint64 // of the next transition of each group
+	listing uint32                // 0, or a hash of the segments whose members are being listed
+	listed  memberKey             // in the last of groups: the reader knows of the keys below it
+}
+
+// memberKey orders the members of several segments in a shard: by row, then by segment.
+type memberKey uint64
+
+func keyOfMember(row uint32, segment schema.SegmentID) memberKey {
+	return memberKey(row)<<32 | memberKey(segment)
+}
+
+func (k memberKey) row() int { return int(k >> 32) }
+
+// String returns the position's text, which consists of letters, digits, - and _.
+func (p Position) String() string { return string(p.Append(nil)) }
+
+// Append appends the position's text.
+func (p Position) Append(dst []byte) []byte {
+	b := append(make([]byte, 0, 128), positionVersion)
+	b = binary.AppendUvarint(b, uint64(p.base))
+	b = binary.AppendVarint(b, p.liveSince)
+	b = binary.AppendUvarint(b, uint64(p.history))
+	b = append(b, byte(p.groups))
+	for _, number := range p.numbers[:p.groups] {
+		b = binary.AppendUvarint(b, number)
+	}
+	if b = binary.AppendUvarint(b, uint64(p.listing)); p.listing != 0 {
+		b = binary.AppendUvarint(b, uint64(p.listed))
+	}
+	return base64.RawURLEncoding.AppendEncode(dst, binary.LittleEndian.AppendUint32(b, crc32.ChecksumIEEE(b)))
+}
+
+// ParsePosition reads what String wrote. The error is a *diag.Error.
+func ParsePosition(text string) (Position, error) {
+	raw, _ := base64.RawURLEncoding.DecodeString(text[:min(len(text), maxPositionText)])
+	d := section.NewDecoder(raw)
+	d.Byte()
+	p := Position{base: schema.BaseID(d.Uint32()), liveSince: d.Int(), history: d.Uint32(), groups: d.Count(schema.Groups)}
+	for i := range p.groups {
+		p.numbers[i] = d.Uint()
+	}
+	if p.listing = d.Uint32(); p.listing != 0 {
+		p.listed = memberKey(d.Uint())
+	}
+	if p.groups == 0 || p.String() != text { // which compares the version and the checksum too
+		return Position{}, diag.New(diag.Invalid, diag.Span{}, "the text is not a position, or not all of one").
+			WithHint("copy the position from the last line that you have handled; FROM START begins with the members instead")
+	}
+	return p, nil
+}
+
+// positionExpired says why there is no exact way on from a position.
+func positionExpired(format string, args ...any) error {
+	return diag.New(diag.PositionExpired, diag.Span{}, format, args...).
+		WithHint("drop the members that you hold and begin again with FROM START, or leave out FROM to go on from now")
+}
+
+func otherHistory() error {
+	return positionExpired("the position follows transitions that this server does not have, as happens when a backup was restored")
+}

@@ -1,0 +1,147 @@
+package node
+
+import (
+	"github.com/musterdb/muster/cluster/feed"
+	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// What one Poll does at most.
+const (
+	maxPollRecords = 1 << 16 // read from the feeds, wanted or not
+	maxPollBytes   = 1 << 20 // of ids and fields; the transition that reaches it is the last
+)
+
+// feedSource is the feed of one group as a subscription reads it.
+type feedSource struct {
+	index  int // of the group within the base
+	group  *dataGroup
+	feed   *feed.Feed
+	reader *feed.Reader
+	record feed.Record // the moves of the reader's last record that the position has not passed
+	hash   uint32      // its part of Position.history
+	limit  uint64      // no record is read from this number on
+}
+
+// transitionBatch is the answer of one Poll.
+type transitionBatch struct {
+	transitions    []Transition
+	most           int
+	records, bytes int
+}
+
+func (b *transitionBatch) full() bool {
+	return len(b.transitions) >= b.most || b.records >= maxPollRecords || b.bytes >= maxPollBytes
+}
+
+// merge adds the transitions of some sources to a batch, the oldest first, and says whether it came to the end of all.
+func (s *Subscription) merge(sources []*feedSource, b *transitionBatch) (done bool, err error) {
+	for _, src := range sources {
+		if err := s.seek(src, b); err != nil {
+			return false, err
+		}
+	}
+	for !b.full() {
+		var oldest *feedSource
+		for _, src := range sources {
+			if len(src.record.Moves) > 0 && (oldest == nil || src.record.Stamp < oldest.record.Stamp) {
+				oldest = src
+			}
+		}
+		if oldest == nil {
+			return true, nil
+		}
+		r := &oldest.record
+		t := Transition{Segment: r.Moves[0].Segment(), Entered: r.Moves[0].Entered(), At: r.Stamp, Group: oldest.index, Number: r.Number}
+		if err := s.readContact(&t, r.ID, b); err != nil {
+			return false, err
+		}
+		s.pass(oldest, 1)
+		t.Position = s.at
+		b.transitions = append(b.transitions, t)
+		if err := s.seek(oldest, b); err != nil {
+			return false, err
+		}
+	}
+	return false, nil
+}
+
+// seek passes over moves until the first of src.record is wanted, or there is none for now.
+func (s *Subscription) seek(src *feedSource, b *transitionBatch) error {
+	for {
+		for i, m := range src.record.Moves {
+			// A member that is yet to be listed will be listed as it is then.
+			if s.watches(m.Segment()) && (s.at.listing == 0 || keyOfMember(src.record.Row, m.Segment()) < s.at.listed) {
+				s.pass(src, i)
+				return nil
+			}
+		}
+		s.pass(src, len(src.record.Moves))
+		if b.full() || src.reader.Number() >= src.limit {
+			return nil
+		}
+		record, err := src.reader.Next()
+		if record == nil {
+			return err
+		}
+		src.record = *record
+		b.records++
+	}
+}
+
+// pass moves the position behind the first n moves of src.record.
+func (s *Subscription) pass(src *feedSource, n int) {
+	if n > 0 {
+		src.record.Moves = src.record.Moves[n:]
+		src.record.Number += uint64(n)
+		s.advance(src, src.record.Number)
+	}
+}
+
+// advance sets a source's number in the position: one within or at the end of its reader's last record.
+func (s *Subscription) advance(src *feedSource, number uint64) {
+	hash := uint32(src.reader.Hash())
+	s.at.history += hash - src.hash
+	s.at.numbers[src.index], src.hash = number, hash
+}
+
+// readContact sets the contact and the fields of the transition that a batch gets next.
+func (s *Subscription) readContact(t *Transition, id []byte, b *transitionBatch) (err error) {
+	if n := len(b.transitions); n > 0 && b.transitions[n-1].Contact == string(id) {
+		t.Contact, t.Fields = b.transitions[n-1].Contact, b.transitions[n-1].Fields
+	} else if t.Contact = string(id); len(s.fields) > 0 {
+		t.Fields, err = attributesOf(s.sources[t.Group].group.sm.shard(s.sch.Base), id, s.fields)
+	}
+	const valueBytes = 64
+	b.bytes += len(id)
+	for i := range t.Fields {
+		b.bytes += valueBytes + len(t.Fields[i].S)
+		for _, text := range t.Fields[i].Set {
+			b.bytes += valueBytes + len(text)
+		}
+	}
+	return err
+}
+
+// attributesOf returns values of a contact, all null if the shard does not hold it.
+func attributesOf(shard *engine.Shard, id []byte, attrs []schema.AttrID) ([]schema.Value, error) {
+	values := make([]schema.Value, len(attrs))
+	if shard == nil || len(id) == 0 {
+		return values, nil
+	}
+	return values, shard.Read(func(v *storage.View) error {
+		row, ok := v.Lookup(id)
+		if !ok {
+			return nil
+		}
+		for i, attr := range attrs {
+			if attr == schema.AttrIDOf {
+				values[i] = schema.Value{Kind: schema.KindText, S: string(id)}
+			} else if column := v.Column(attr, int(row/schema.ChunkRows)); column != nil {
+				values[i] = column.Value(int(row % schema.ChunkRows)).Clone()
+			}
+		}
+		return nil
+	})
+}
