@@ -57,7 +57,7 @@ func (x *execution) bound(stmt ast.Stmt) error {
 	case *ast.Count, *ast.Select, *ast.Overlap:
 		_, err = x.bind(stmt, sch, opt)
 	case *ast.Watch:
-		err = bind.Living(stmt.At)
+		_, err = bindWatch(stmt, sch)
 	case *ast.Describe:
 		err = describe.Check(stmt, sch, x.node.Catalog().Bases())
 	case *ast.Upsert, *ast.Track, *ast.Update, *ast.DeleteEvents, *ast.UpsertObject, *ast.DeleteObject, *ast.UpsertLookup, *ast.DeleteLookup, *ast.AlterList:

@@ -17,16 +17,19 @@ type Metrics struct {
 	ContactsWritten atomic.Uint64 // created or updated
 	EventsWritten   atomic.Uint64
 	RowsRejected    atomic.Uint64
+	Watches         atomic.Int64 // that run now
 
-	Latencies [kinds]Latencies // of statements, by Kind
+	Latencies [KindWatch]Latencies // of statements, by Kind
 }
 
 func newMetrics() *Metrics { return &Metrics{} }
 
 func (m *Metrics) statement(s Stats, err error) {
 	m.Statements.Add(1)
-	m.StatementMicros.Add(uint64(s.Elapsed.Microseconds()))
-	m.Latencies[s.Kind].add(s.Elapsed)
+	if s.Kind != KindWatch {
+		m.StatementMicros.Add(uint64(s.Elapsed.Microseconds()))
+		m.Latencies[s.Kind].add(s.Elapsed)
+	}
 	m.RowsAnswered.Add(uint64(s.Rows))
 	if err != nil {
 		m.Failed.Add(1)
@@ -50,12 +53,12 @@ const (
 	KindWrite
 	KindDefine
 	KindShow
-	kinds
+	KindWatch // lasts as long as its caller likes, so it has no latency; the last one
 )
 
 // String returns the kind's name.
 func (k Kind) String() string {
-	return [kinds]string{"unread", "count", "select", "write", "define", "show"}[k]
+	return [...]string{"unread", "count", "select", "write", "define", "show", "watch"}[k]
 }
 
 // kindOf returns what a statement does.
@@ -69,6 +72,8 @@ func kindOf(stmt ast.Stmt) Kind {
 		return KindWrite
 	case *ast.Show, *ast.ShowContact, *ast.ShowSegmentsOf, *ast.Describe, *ast.Explain, *ast.ExplainContact:
 		return KindShow
+	case *ast.Watch:
+		return KindWatch
 	case nil:
 		return KindUnread
 	}

@@ -88,6 +88,8 @@ func (s *Session) tryBind(base string, stmt ast.Stmt, params []string) (*arrow.S
 	switch stmt := stmt.(type) {
 	case *ast.Count, *ast.Select, *ast.Overlap:
 		q, err = s.bind(stmt, sch, opt)
+	case *ast.Watch:
+		_, err = bindWatch(stmt, sch)
 	default:
 		err = boundWrite(stmt, sch, opt)
 	}

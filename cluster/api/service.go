@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -13,7 +14,6 @@ import (
 	"github.com/musterdb/muster/cluster/things"
 	"github.com/musterdb/muster/engine/leaf"
 	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lint"
 	"github.com/musterdb/muster/storage/change"
@@ -22,8 +22,12 @@ import (
 
 // Config are the limits of a service.
 type Config struct {
-	// StatementTime is how long a statement may take; default 10 minutes.
+	// StatementTime is how long a statement other than WATCH may take; default 10 minutes.
 	StatementTime time.Duration
+	// MaxWatches is how many WATCH statements may run at once; default 1,000.
+	MaxWatches int
+	// ProgressEvery is the time between the progress marks of a WATCH; default 5 seconds.
+	ProgressEvery time.Duration
 	// Logger gets a line for each statement that fails for a reason that is not the user's.
 	Logger *slog.Logger
 }
@@ -42,6 +46,9 @@ type Service struct {
 	frequent frequent
 	things   *things.Keeper
 	intake   *intake.Writer
+
+	watching   context.Context // ends with EndWatches
+	endWatches context.CancelFunc
 }
 
 // New returns the service of a node.
@@ -52,10 +59,12 @@ func New(n *node.Node, cfg Config) *Service {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
+	cfg.MaxWatches, cfg.ProgressEvery = cmp.Or(cfg.MaxWatches, defaultMaxWatches), cmp.Or(cfg.ProgressEvery, defaultProgressEvery)
+	watching, endWatches := context.WithCancel(context.Background())
 	metrics := newMetrics()
 	return &Service{
 		node: n, cfg: cfg, metrics: metrics, things: things.New(n), intake: intake.New(n, metrics.wrote),
-		prepared: newPrepared(), texts: newTexts(), singles: newSingles(),
+		prepared: newPrepared(), texts: newTexts(), singles: newSingles(), watching: watching, endWatches: endWatches,
 	}
 }
 
@@ -84,6 +93,8 @@ type Request struct {
 	Base   string // empty: statements over a base are refused
 	Text   string
 	Params map[string]schema.Value // by name, without $
+	// Resume, if not empty, is a position that takes the place of the FROM of a WATCH.
+	Resume string
 	// Interrupt, if there is one, is called when the statement has been killed or has taken too long, from
 	// another goroutine: it ends what the sink waits for.
 	Interrupt func()
@@ -114,13 +125,14 @@ func (s *Session) Query(ctx context.Context, req Request, to Sink) (Stats, error
 
 // run carries out a statement, which it parses if that was not done before.
 func (s *Session) run(ctx context.Context, req Request, p *parsed, to Sink) (Stats, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, s.cfg.StatementTime, diag.New(diag.Limit, diag.Span{},
-		"the statement took longer than the %s allowed", s.cfg.StatementTime))
-	defer cancel()
 	ctx, q := s.running.enter(ctx, s.caller, req)
 	defer s.running.leave(q)
 	defer interrupted(ctx, req.Interrupt)()
 	x := &execution{Session: s, req: req, to: watched{to, q}, query: q}
+	x.timeLimit = time.AfterFunc(s.cfg.StatementTime, func() {
+		q.cancel(diag.New(diag.Limit, diag.Span{}, "the statement took longer than the %s allowed", s.cfg.StatementTime))
+	})
+	defer x.timeLimit.Stop()
 	err := x.carryOut(ctx, p)
 	if len(x.equals) > 0 && err == nil && x.nothing() {
 		x.unknown()
@@ -177,6 +189,8 @@ type execution struct {
 	clock int64
 	under *schema.Schema // that the statement was bound under last
 
+	timeLimit *time.Timer // ends the statement
+
 	wrought  change.Result // what the statement did to contacts, events and objects
 	widened  string        // says which types room made wider
 	warnings []diag.Warning
@@ -213,7 +227,7 @@ func (x *execution) statement(ctx context.Context, stmt ast.Stmt) error {
 		return diag.New(diag.Invalid, diag.Span{Start: 0, End: 3}, "USE belongs to the client: requests are independent of each other").
 			WithHint("name the base in the request: /v1/query?base=%s", stmt.Base.Name)
 	case *ast.Watch:
-		return bind.Living(stmt.At)
+		return x.watch(ctx, stmt)
 	}
 	if done, err := x.thing(ctx, stmt); done || err != nil {
 		return err

@@ -188,7 +188,6 @@ func TestCheckThings(t *testing.T) {
 		"COUNT id IN LIST eu":                            "",
 		"CREATE LOOKUP store (type TEXT) KEY store_id":   "there is a look-up store already",
 		"CREATE SEGMENT x AS DID sale[store.type = 'x']": "there is no event sale",
-		"WATCH SEGMENT x":                                "living segments come with the next version",
 		"EXPLAIN COUNT id IN LIST eu":                    "",
 		"OVERLAP a, b":                                   "there is no segment a",
 	} {

@@ -44,7 +44,7 @@ func from(r *http.Request) []any {
 
 // statement notes one that failed or took long.
 func (d diary) statement(r *http.Request, in *asked, stats api.Stats, err error) {
-	slow := d.slow > 0 && stats.Elapsed >= d.slow
+	slow := d.slow > 0 && stats.Elapsed >= d.slow && stats.Kind != api.KindWatch
 	if err == nil && !slow {
 		return
 	}

@@ -33,6 +33,7 @@ func metricsHandler(svc *api.Service, version string) http.Handler {
 	gauge := func(name, help string, value func() float64) {
 		reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value))
 	}
+	gauge("muster_watches", "WATCH statements that run.", func() float64 { return float64(m.Watches.Load()) })
 	gauge("muster_leaf_bytes", "Memory of kept answers.", func() float64 { return float64(leaves().Bytes) })
 	gauge("muster_leaf_budget_bytes", "Memory that kept answers may take.", func() float64 { return float64(max(0, leaves().Budget)) })
 	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "muster_ready", Help: "1 if every group serves."}, func() float64 {

@@ -23,6 +23,7 @@ type asked struct {
 	Params    json.RawMessage `json:"params"`
 	values    map[string]schema.Value
 	interrupt func() // see api.Request
+	resume    string // likewise
 }
 
 // readAsked reads the body and the parameters of a request, those of the URL included.

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"time"
 	"unicode"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -88,8 +89,13 @@ func ofMedia(media string) (format, bool) {
 // query carries out the statement in the body.
 func (s *server) query(w http.ResponseWriter, r *http.Request) {
 	s.answer(w, r, func(in *asked, to api.Sink) (api.Stats, error) {
-		return s.session(r).Query(r.Context(), api.Request{Base: in.Base, Text: in.Statement, Params: in.values, Interrupt: in.interrupt}, to)
+		return s.session(r).Query(r.Context(), in.request(), to)
 	})
+}
+
+// request returns what was asked as the service takes it.
+func (in *asked) request() api.Request {
+	return api.Request{Base: in.Base, Text: in.Statement, Params: in.values, Resume: in.resume, Interrupt: in.interrupt}
 }
 
 // answer reads a request and writes what run answers, in the form that the request asks for.
@@ -106,8 +112,8 @@ func (s *server) answer(w http.ResponseWriter, r *http.Request, run func(*asked,
 	}
 	p := reading(w)
 	defer p.forgive()
-	in.interrupt = p.lose
-	a := &answer{w: w, format: f, held: &heldWriter{w: w}}
+	in.interrupt, in.resume = p.lose, r.Header.Get(resumeHeader)
+	a := &answer{w: w, r: r, stall: s.cfg.Stall, format: f, held: &heldWriter{w: w}}
 	stats, err := run(in, a)
 	s.diary.statement(r, in, stats, err)
 	a.end(stats, err)
@@ -120,6 +126,10 @@ type answer struct {
 	format format
 	held   *heldWriter
 	out    tabular.Writer
+
+	r            *http.Request
+	stall        time.Duration
+	*watchStream // of a WATCH, in place of out
 }
 
 // Begin begins the answer.
@@ -175,6 +185,8 @@ func (a *answer) end(stats api.Stats, err error) {
 		err = a.finish(stats)
 	}
 	switch {
+	case a.watchStream != nil:
+		a.close(err)
 	case err == nil:
 	case a.out == nil:
 		fail(a.w, err)

@@ -22,7 +22,7 @@ type Config struct {
 	Version string
 	// BulkBytes bounds the bodies of rows that are taken at the same time, as they are sent; default 256 MiB.
 	BulkBytes int64
-	// Stall is how long a client may send next to nothing of a body before it is given up; default a minute.
+	// Stall is how long a client may send next to nothing of a body, or read nothing of a WATCH, before it is given up; default a minute.
 	Stall time.Duration
 	// Logger gets statements that fail or take Slow and rows that are rejected, with who sent them; default none. Slow is a
 	// second by default, none are slow if it is negative.
@@ -39,6 +39,9 @@ type server struct {
 
 // New returns the door's handler.
 func New(svc *api.Service, cfg Config) http.Handler {
+	if cfg.Stall <= 0 {
+		cfg.Stall = defaultStall
+	}
 	s := &server{svc, cfg, newDiary(cfg)}
 	bulk := &inFlight{most: cfg.BulkBytes}
 	if bulk.most <= 0 {
@@ -60,6 +63,7 @@ func New(svc *api.Service, cfg Config) http.Handler {
 		"/v1/bases/{base}/lookups/{lookup}":   post(bulk.bounded(s.lookups)),
 		"/v1/bases/{base}/lists/{list}":       post(bulk.bounded(s.list)),
 		"/v1/bases/{base}/segments/{segment}": post(bulk.bounded(s.segment)),
+		"/v1/bases/{base}/watch":              get(s.watch),
 		"/v1/bases/{base}/schema":             get(s.schema),
 		"/v1/bases/{base}/schema/fit":         post(s.fit),
 		"/v1/bases/{base}/loads":              post(s.openLoad),

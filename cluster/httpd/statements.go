@@ -29,7 +29,7 @@ func (s *server) prepared(w http.ResponseWriter, r *http.Request) {
 // execute carries out a prepared statement.
 func (s *server) execute(w http.ResponseWriter, r *http.Request) {
 	s.answer(w, r, func(in *asked, to api.Sink) (api.Stats, error) {
-		return s.session(r).Execute(r.Context(), r.PathValue("id"), api.Request{Params: in.values, Interrupt: in.interrupt}, to)
+		return s.session(r).Execute(r.Context(), r.PathValue("id"), in.request(), to)
 	})
 }
 

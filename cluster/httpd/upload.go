@@ -39,9 +39,6 @@ type upload struct {
 
 // patient gives up bodies that stall.
 func patient(stall time.Duration, next http.Handler) http.Handler {
-	if stall <= 0 {
-		stall = defaultStall
-	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.ContentLength != 0 {
 			u := newUpload(w, r, stall)

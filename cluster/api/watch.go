@@ -1,0 +1,146 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+const (
+	defaultMaxWatches    = 1000
+	defaultProgressEvery = 5 * time.Second
+	watchBatch           = 512 // transitions handed to a sink at once
+)
+
+// WatchSink is a Sink that also takes the endless answer of WATCH. It sends at once what it is given.
+type WatchSink interface {
+	Sink
+	// BeginWatch comes once, before the others.
+	BeginWatch(*bind.Watched) error
+	Transitions([]node.Transition) error
+	Progress(Progress) error
+}
+
+// Progress is a mark between transitions. One comes first, one when the watch has first caught up, and one every
+// Config.ProgressEvery.
+type Progress struct {
+	Position node.Position
+	CaughtUp bool
+	Clock    int64 // if CaughtUp: all transitions up to this instant were sent
+}
+
+// EndWatches ends every WATCH, also those to come, and tells it to resume. A server calls it before it waits for its requests.
+func (s *Service) EndWatches() { s.endWatches() }
+
+var errWatchesEnded = diag.New(diag.Unavailable, diag.Span{}, "the server is stopping").
+	WithHint("go on from the last position when it is back").Because(diag.Stopping)
+
+// watch carries out WATCH. It ends without an error only when its caller goes away.
+func (x *execution) watch(ctx context.Context, stmt *ast.Watch) error {
+	defer x.metrics.Watches.Add(-1)
+	if x.metrics.Watches.Add(1) > int64(x.cfg.MaxWatches) {
+		return diag.New(diag.Unavailable, diag.Span{}, "the server has %d watches, and takes no more", x.cfg.MaxWatches).
+			WithHint("one WATCH can name many segments; SHOW QUERIES lists those that run").Because(diag.Busy)
+	}
+	watched, sub, err := x.subscribe(ctx, stmt)
+	if err != nil {
+		return err
+	}
+	defer sub.Close()
+	to, ok := x.to.Sink.(WatchSink)
+	if !ok {
+		return diag.New(diag.Invalid, stmt.At, "the answer of WATCH has no end, and this caller takes whole answers only").
+			WithHint("ask over HTTP, in the shell or with muster query")
+	}
+	x.timeLimit.Stop()
+	defer context.AfterFunc(x.watching, func() { x.query.cancel(errWatchesEnded) })()
+	x.query.answered = true
+	if err = to.BeginWatch(watched); err == nil {
+		err = x.relay(ctx, sub, to)
+	}
+	if errors.Is(context.Cause(ctx), context.Canceled) {
+		return nil
+	}
+	return err
+}
+
+func (x *execution) subscribe(ctx context.Context, stmt *ast.Watch) (*bind.Watched, *node.Subscription, error) {
+	sch, err := x.schema()
+	if err != nil {
+		return nil, nil, err
+	}
+	watched, err := bindWatch(stmt, sch)
+	if err != nil {
+		return nil, nil, err
+	}
+	opt := node.SubscribeOptions{Start: stmt.Start}
+	if opt.From, err = watchFrom(stmt, x.req.Resume); err != nil {
+		return nil, nil, err
+	}
+	for _, seg := range watched.Segments {
+		opt.Segments = append(opt.Segments, seg.ID)
+	}
+	for _, attr := range watched.Fields {
+		opt.Fields = append(opt.Fields, attr.ID)
+	}
+	sub, err := x.node.Subscribe(ctx, sch, opt)
+	return watched, sub, err
+}
+
+// bindWatch checks the names of a WATCH and the text of its position.
+func bindWatch(stmt *ast.Watch, sch *schema.Schema) (*bind.Watched, error) {
+	watched, err := bind.Watch(stmt, sch, bind.Options{})
+	if err == nil {
+		_, err = watchFrom(stmt, "")
+	}
+	return watched, err
+}
+
+// watchFrom returns the position after which a watch goes on: resume, else the statement's, else nil.
+func watchFrom(stmt *ast.Watch, resume string) (*node.Position, error) {
+	text, at := resume, diag.Span{}
+	if resume == "" {
+		if stmt.From == nil {
+			return nil, nil
+		}
+		text, at = stmt.From.Text, stmt.From.At
+	}
+	position, err := node.ParsePosition(text)
+	var known *diag.Error
+	if errors.As(err, &known) {
+		known.Span = at
+	}
+	return &position, err
+}
+
+// relay hands transitions and progress marks to the sink until something fails.
+func (x *execution) relay(ctx context.Context, sub *node.Subscription, to WatchSink) error {
+	if err := to.Progress(Progress{Position: sub.Position()}); err != nil {
+		return err
+	}
+	for marked, everCaughtUp := time.Now(), false; ; {
+		batch, err := sub.Poll(ctx, watchBatch)
+		if len(batch) > 0 {
+			x.query.rows.Add(int64(len(batch)))
+			err = to.Transitions(batch)
+		}
+		if err != nil {
+			return err
+		}
+		if clock, caughtUp := sub.CaughtUp(); caughtUp && !everCaughtUp || time.Since(marked) >= x.cfg.ProgressEvery {
+			if err := to.Progress(Progress{sub.Position(), caughtUp, clock}); err != nil {
+				return err
+			}
+			marked, everCaughtUp = time.Now(), everCaughtUp || caughtUp
+		}
+		if err := sub.Wait(ctx); err != nil {
+			return err
+		}
+	}
+}
