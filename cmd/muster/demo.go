@@ -71,6 +71,7 @@ func (c *demoCmd) Run(ctx context.Context, io streams) (err error) {
 	defer stop()
 	failed := make(chan error, 1)
 	server := httpServer(httpd.New(svc, httpd.Config{Version: version}), slog.New(slog.DiscardHandler))
+	server.RegisterOnShutdown(svc.EndWatches)
 	go func() { failed <- server.Serve(listener) }()
 	err = c.attend(ctx, svc, cfg, "http://"+listener.Addr().String(), io)
 	stop()

@@ -54,7 +54,7 @@ func (c *queryCmd) Run(ctx context.Context, io streams) error {
 		return err
 	}
 	s := &session.Session{Client: server, Base: c.Base, Format: c.wire(), Notes: io.err, Terminal: io.terminal, Params: c.params()}
-	s.Rows = c.rows(s, out)
+	s.Rows, s.Watch = c.rows(s, out), c.watch(s, out, io)
 	if err := s.Script(ctx, text); err != nil {
 		return errors.Join(err, out.abort())
 	}

@@ -18,19 +18,21 @@ import (
 	"github.com/musterdb/muster/cluster/httpd"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // serveCmd runs the server until it is told to stop.
 type serveCmd struct {
-	Data      string          `help:"Data folder, made if it does not exist." placeholder:"DIR" env:"MUSTER_DATA"`
-	Ephemeral bool            `help:"Keep everything in memory; nothing is left at the end."`
-	HTTP      string          `help:"Address of the HTTP door; loopback only in this version." default:"127.0.0.1:7070" placeholder:"HOST:PORT" env:"MUSTER_HTTP"`
-	Leaves    int             `help:"Memory in MiB, at most, for the answers to conditions that are asked again and again; 0 keeps none, ${default} is usual." default:"${leaves}" placeholder:"MIB" env:"MUSTER_LEAVES"`
-	Stall     time.Duration   `help:"How long a client may send next to nothing of a body before the server gives it up." default:"1m" placeholder:"TIME" env:"MUSTER_STALL"`
-	Recover   bool            `help:"Start with what is there where a part of the data folder is missing or older than the rest; the log says what is gone. For one start after damage."`
-	Slow      time.Duration   `help:"Log statements that take as long; 0 logs none." default:"1s" placeholder:"TIME" env:"MUSTER_SLOW"`
-	Log       string          `help:"How much is logged: ${enum}." enum:"debug,info,warn,error" default:"info" env:"MUSTER_LOG"`
-	Config    kong.ConfigFlag `help:"File with options, one a line: http = 127.0.0.1:7070. The command line and the environment count before it." placeholder:"FILE"`
+	Data        string          `help:"Data folder, made if it does not exist." placeholder:"DIR" env:"MUSTER_DATA"`
+	Ephemeral   bool            `help:"Keep everything in memory; nothing is left at the end."`
+	HTTP        string          `help:"Address of the HTTP door; loopback only in this version." default:"127.0.0.1:7070" placeholder:"HOST:PORT" env:"MUSTER_HTTP"`
+	Leaves      int             `help:"Memory in MiB, at most, for the answers to conditions that are asked again and again; 0 keeps none, ${default} is usual." default:"${leaves}" placeholder:"MIB" env:"MUSTER_LEAVES"`
+	Transitions uint32          `help:"MiB of transitions of live segments that a base keeps, for watches to resume from; 0 is 1024, or 128 with --ephemeral." placeholder:"MIB" env:"MUSTER_TRANSITIONS"`
+	Stall       time.Duration   `help:"How long a client may send next to nothing of a body, or read nothing of a WATCH, before the server gives it up." default:"1m" placeholder:"TIME" env:"MUSTER_STALL"`
+	Recover     bool            `help:"Start with what is there where a part of the data folder is missing or older than the rest; the log says what is gone. For one start after damage."`
+	Slow        time.Duration   `help:"Log statements that take as long; 0 logs none." default:"1s" placeholder:"TIME" env:"MUSTER_SLOW"`
+	Log         string          `help:"How much is logged: ${enum}." enum:"debug,info,warn,error" default:"info" env:"MUSTER_LOG"`
+	Config      kong.ConfigFlag `help:"File with options, one a line: http = 127.0.0.1:7070. The command line and the environment count before it." placeholder:"FILE"`
 }
 
 // usualLeaves is the memory in MiB that answers which are kept may take unless somebody says otherwise: those of 150
@@ -68,11 +70,16 @@ func (c *serveCmd) Run(ctx context.Context, io streams) error {
 	failed := make(chan error, 1)
 	go func() { failed <- server.Serve(listener) }()
 	begin := time.Now()
-	n, err := node.Open(node.Config{Dir: c.Data, Logger: logger, Fatal: fatal(logger), Leaves: int64(c.Leaves) << 20, Recover: c.Recover})
+	n, err := node.Open(node.Config{
+		Dir: c.Data, Logger: logger, Fatal: fatal(logger), Leaves: int64(c.Leaves) << 20, Recover: c.Recover,
+		FeedBytes: int64(c.Transitions) << 20 / schema.Groups,
+	})
 	if err != nil {
 		return errors.Join(err, server.Close())
 	}
-	gate.Open(httpd.New(api.New(n, api.Config{Logger: logger}), c.door(logger)))
+	svc := api.New(n, api.Config{Logger: logger})
+	server.RegisterOnShutdown(svc.EndWatches)
+	gate.Open(httpd.New(svc, c.door(logger)))
 	announce(io, "Muster %s serves http://%s (%s, ready after %s)", version, listener.Addr(), where(c.Data), time.Since(begin).Round(time.Millisecond))
 	err = untilDone(ctx, server, failed)
 	announce(io, "stopping: finishing statements, writing images")

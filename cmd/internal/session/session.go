@@ -33,6 +33,8 @@ type Session struct {
 	Terminal bool
 	// Rows takes the answer of a statement that has rows. The session closes it.
 	Rows func(context.Context, *client.Answer) error
+	// Watch takes the answer of WATCH. The session closes it.
+	Watch func(context.Context, *ast.Watch, *client.Watch) error
 
 	zone   *calendar.Zone // of the base zoneOf, once somebody asked
 	zoneOf string
@@ -59,6 +61,8 @@ func (s *Session) Statement(ctx context.Context, text string, stmt ast.Stmt) err
 		s.zone = nil
 	case *ast.Use:
 		return s.Use(ctx, stmt.Base.Name)
+	case *ast.Watch:
+		return s.watch(ctx, text, stmt)
 	case *ast.CopyFrom:
 		return s.copyFrom(ctx, text, stmt)
 	case *ast.CopyTo:
@@ -73,6 +77,15 @@ func (s *Session) Statement(ctx context.Context, text string, stmt ast.Stmt) err
 		}
 	}
 	return s.ask(ctx, text, stmt)
+}
+
+func (s *Session) watch(ctx context.Context, text string, stmt *ast.Watch) error {
+	w, err := s.Client.Watch(ctx, s.Base, text)
+	if err != nil {
+		return err
+	}
+	defer w.Close()
+	return s.Watch(ctx, stmt, w)
 }
 
 // fillSegment makes a static segment of a file of ids.

@@ -109,7 +109,7 @@ func newShell(cfg Config) *Shell {
 		s.set = settings{format: "table", timing: true, pager: true}
 	}
 	s.session = &session.Session{
-		Client: cfg.Client, Base: cfg.Base, Format: "arrow", Notes: remarks{s}, Terminal: cfg.Terminal, Rows: s.take,
+		Client: cfg.Client, Base: cfg.Base, Format: "arrow", Notes: remarks{s}, Terminal: cfg.Terminal, Rows: s.take, Watch: s.showWatch,
 	}
 	return s
 }

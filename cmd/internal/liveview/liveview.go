@@ -1,0 +1,162 @@
+// Package liveview owns how the endless answer of WATCH is shown by the shell and by muster query: as lines for people, with
+// a line of totals on a terminal, or as CSV or NDJSON. Reading and resuming are cluster/client's.
+package liveview
+
+import (
+	"bytes"
+	"context"
+	"encoding/csv"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+
+	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cmd/internal/render"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/print"
+)
+
+// Config says how a watch is shown.
+type Config struct {
+	Format string    // table, csv, json or ndjson; the last two are the same
+	Out    io.Writer // gets whole lines as soon as they have come
+	Notes  io.Writer // is told of breaks, and at the end how to go on
+	Zone   *calendar.Zone
+	Style  render.Style
+	// Width is set where Out is a terminal, and returns its columns. A table then has totals, and leaves out what comes faster
+	// than anybody reads.
+	Width func() int
+}
+
+// flushBytes is how much is gathered at most while more lines are ready.
+const flushBytes = 32 << 10
+
+// view is a watch being shown.
+type view struct {
+	Config
+	stmt   *ast.Watch
+	fields []string
+	buffer bytes.Buffer
+	add    func(*client.WatchLine) // to buffer
+	table  *table                  // nil in other formats
+}
+
+// Show shows the lines of a watch until it fails or its context is cancelled, which is no error.
+func Show(w *client.Watch, stmt *ast.Watch, cfg Config) error {
+	v, err := newView(stmt, cfg)
+	if err != nil {
+		return err
+	}
+	var writeErr error
+	w.Interrupted = func(why error) {
+		var said *client.ServerError
+		if errors.As(why, &said) {
+			why = errors.New(said.Message)
+		}
+		writeErr = v.flush(false)
+		v.note(fmt.Sprintf("%v; trying to go on from the last position", why))
+	}
+	for writeErr == nil {
+		line, err := w.Next()
+		if writeErr != nil {
+			break
+		}
+		if err != nil {
+			return v.end(w.Position(), err)
+		}
+		if v.add(line); !w.Ready() || v.buffer.Len() >= flushBytes {
+			writeErr = v.flush(true)
+		}
+	}
+	return writeErr
+}
+
+func newView(stmt *ast.Watch, cfg Config) (*view, error) {
+	v := &view{Config: cfg, stmt: stmt}
+	for _, name := range stmt.Fields {
+		v.fields = append(v.fields, ast.Dotted(name.Parts))
+	}
+	switch cfg.Format {
+	case "table":
+		v.table = newTable(v)
+		v.add = v.table.add
+	case "json", "ndjson":
+		v.add = func(line *client.WatchLine) { v.buffer.Write(line.JSON) }
+	case "csv":
+		v.add = v.beginCSV()
+	default:
+		return nil, diag.New(diag.Invalid, diag.Span{}, "the answer of WATCH has no end, so it cannot be written as %s", cfg.Format).
+			WithHint("choose table, csv or ndjson")
+	}
+	return v, nil
+}
+
+// beginCSV writes the line of names and returns what adds a transition.
+func (v *view) beginCSV() func(*client.WatchLine) {
+	out := csv.NewWriter(&v.buffer)
+	write := func(cells []string) {
+		_ = out.Write(cells) // a buffer takes everything
+		out.Flush()
+	}
+	write(append([]string{"segment", "contact", "transition", "initial", "at", "position"}, v.fields...))
+	return func(line *client.WatchLine) {
+		if line.Progress {
+			return
+		}
+		cells := []string{line.Segment, line.Contact, line.Transition, strconv.FormatBool(line.Initial), calendar.FormatTimestamp(line.At.UnixMilli()), line.Position}
+		for _, name := range v.fields {
+			cells = append(cells, plain(line.Fields[name], ""))
+		}
+		write(cells)
+	}
+}
+
+// plain returns a JSON value as text: a string without its quotes.
+func plain(value json.RawMessage, null string) string {
+	text := null
+	if json.Unmarshal(value, &text) != nil {
+		return string(value)
+	}
+	return text
+}
+
+// flush writes what was gathered. On a terminal it takes the place of the totals, which are drawn again below it if asked for.
+func (v *view) flush(totals bool) error {
+	defer v.buffer.Reset()
+	text := v.buffer.Bytes()
+	if v.table != nil && v.Width != nil {
+		if text = append([]byte(clearLine), text...); totals {
+			text = append(text, v.Style.Paint(render.Dim, v.table.fit(v.table.totals()+"; Ctrl-C ends it"))...)
+		}
+	}
+	_, err := v.Out.Write(text)
+	return err
+}
+
+func (v *view) note(text string) {
+	fmt.Fprintln(v.Notes, v.Style.Paint(render.Dim, v.Style.Harmless(text, 0)))
+}
+
+// end says how to go on, if the watch was only interrupted or killed.
+func (v *view) end(position string, why error) error {
+	if err := v.flush(false); err != nil {
+		return err
+	}
+	if v.table != nil {
+		v.note(v.table.totals())
+	}
+	var said *client.ServerError
+	if position != "" && (!errors.As(why, &said) || said.Code == string(diag.Canceled)) {
+		again := *v.stmt
+		again.Start, again.From = false, &ast.Literal{Kind: ast.LitText, Text: position}
+		v.note("to go on: " + print.Stmt(&again))
+	}
+	if errors.Is(why, context.Canceled) {
+		return nil
+	}
+	return why
+}
