@@ -60,6 +60,8 @@ func (x *execution) bound(stmt ast.Stmt) error {
 		_, err = bindWatch(stmt, sch)
 	case *ast.Describe:
 		err = describe.Check(stmt, sch, x.node.Catalog().Bases())
+	case *ast.ShowHistory:
+		_, err = bind.ShowHistory(stmt, sch)
 	case *ast.Upsert, *ast.Track, *ast.Update, *ast.DeleteEvents, *ast.UpsertObject, *ast.DeleteObject, *ast.UpsertLookup, *ast.DeleteLookup, *ast.AlterList:
 		err = boundWrite(stmt, sch, opt)
 	default:

@@ -70,7 +70,7 @@ func kindOf(stmt ast.Stmt) Kind {
 		return KindSelect
 	case *ast.Upsert, *ast.Track, *ast.Update, *ast.DeleteContact, *ast.DeleteEvents, *ast.UpsertObject, *ast.DeleteObject, *ast.UpsertLookup, *ast.DeleteLookup:
 		return KindWrite
-	case *ast.Show, *ast.ShowContact, *ast.ShowSegmentsOf, *ast.Describe, *ast.Explain, *ast.ExplainContact:
+	case *ast.Show, *ast.ShowContact, *ast.ShowSegmentsOf, *ast.ShowHistory, *ast.Describe, *ast.Explain, *ast.ExplainContact:
 		return KindShow
 	case *ast.Watch:
 		return KindWatch
@@ -107,6 +107,11 @@ type BaseTotals struct {
 	Base             string
 	Contacts, Events int64
 	Bytes            int64 // of memory
+
+	LiveSegments int
+	Transitions  uint64 // since the base was made
+	FeedBytes    int64  // of the transitions that are kept
+	Lag          time.Duration
 }
 
 // Totals returns what each base holds, at most so many of them, and how many there are.
@@ -114,7 +119,14 @@ func (s *Service) Totals(most int) (out []BaseTotals, all int) {
 	bases := s.node.Catalog().Bases()
 	for _, sch := range bases[:min(most, len(bases))] {
 		t := s.node.Totals(sch)
-		out = append(out, BaseTotals{sch.Name, int64(t.Contacts), int64(t.Events), t.Bytes})
+		b := BaseTotals{Base: sch.Name, Contacts: int64(t.Contacts), Events: int64(t.Events), Bytes: t.Bytes, Lag: s.node.LiveLag(sch)}
+		b.Transitions, b.FeedBytes = s.node.Transitions(sch)
+		for i := range sch.Segments {
+			if sch.Segments[i].Live() {
+				b.LiveSegments++
+			}
+		}
+		out = append(out, b)
 	}
 	return out, len(bases)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 
+	"github.com/musterdb/muster/cluster/history"
 	"github.com/musterdb/muster/engine/eval"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/ast"
@@ -28,7 +29,7 @@ const (
 )
 
 // showContact carries out SHOW CONTACT: the attributes that are not null, the segments that the contact is in,
-// its objects, its newest events, and how many older ones there are.
+// its objects, its newest events and transitions, and how many older ones there are.
 func (x *Statement) showContact(ctx context.Context, stmt *ast.ShowContact) error {
 	sch, err := x.Schema()
 	if err != nil {
@@ -49,7 +50,11 @@ func (x *Statement) showContact(ctx context.Context, stmt *ast.ShowContact) erro
 	if !ok {
 		return noContact(stmt.ID, id)
 	}
-	in, err := x.segmentsOf(ctx, sch, id, &c)
+	recorded, err := x.Node.ContactHistory(ctx, sch, id, limit)
+	if err != nil {
+		return err
+	}
+	in, err := x.segmentsOf(ctx, sch, id, &c, &recorded)
 	if err != nil {
 		return err
 	}
@@ -58,7 +63,7 @@ func (x *Statement) showContact(ctx context.Context, stmt *ast.ShowContact) erro
 		rows = append(rows, []any{s.since, "segment", s.name, segmentKind(s.seg)})
 	}
 	rows = append(rows, objectRows(sch, &c, limit)...)
-	rows = append(rows, eventRows(sch, &c)...)
+	rows = append(rows, withTransitions(sch, eventRows(sch, &c), &recorded)...)
 	if c.More > 0 {
 		rows = append(rows, []any{nil, "more", nil, fmt.Sprintf("%s; LIMIT %d shows all", phrase.Counted(uint64(c.More), "older event"), c.More+len(c.Events))})
 	}
@@ -150,7 +155,11 @@ func (x *Statement) showSegmentsOf(ctx context.Context, stmt *ast.ShowSegmentsOf
 	if !ok {
 		return noContact(stmt.ID, id)
 	}
-	in, err := x.segmentsOf(ctx, sch, id, &c)
+	recorded, err := x.Node.ContactHistory(ctx, sch, id, 0)
+	if err != nil {
+		return err
+	}
+	in, err := x.segmentsOf(ctx, sch, id, &c, &recorded)
 	if err != nil {
 		return err
 	}
@@ -182,7 +191,7 @@ func (a asked) expr() ast.Expr {
 }
 
 // segmentsOf returns the segments that a contact is in, in the order in which they were made.
-func (x *Statement) segmentsOf(ctx context.Context, sch *schema.Schema, id string, c *eval.Contact) ([]membership, error) {
+func (x *Statement) segmentsOf(ctx context.Context, sch *schema.Schema, id string, c *eval.Contact, recorded *history.Contact) ([]membership, error) {
 	since := make(map[schema.AttrID]int64, len(c.Lists))
 	for _, l := range c.Lists {
 		since[l.ID] = l.Value.I
@@ -199,7 +208,7 @@ func (x *Statement) segmentsOf(ctx context.Context, sch *schema.Schema, id strin
 			continue
 		}
 		if holds[asked{seg, -1}] {
-			in = append(in, membership{seg, seg.Name, nil})
+			in = append(in, membership{seg, seg.Name, enteredAt(recorded, seg)})
 		}
 		for k, p := range seg.Parts {
 			if holds[asked{seg, k}] {
@@ -237,6 +246,9 @@ func (x *Statement) conditionsOf(ctx context.Context, sch *schema.Schema, id str
 // askAll asks conditions together, or where they are too much for one statement half of them and then the others.
 func (x *Statement) askAll(ctx context.Context, sch *schema.Schema, id string, conds []asked, holds map[asked]bool) error {
 	err := x.askConditions(ctx, sch, id, conds, holds)
+	if len(conds) == 1 && errors.As(err, new(history.DroppedError)) { // one segment that cannot be told must not hide the contact
+		return nil
+	}
 	var d *diag.Error
 	if len(conds) == 1 || !errors.As(err, &d) || d.Code != diag.Limit {
 		return err

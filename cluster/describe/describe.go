@@ -298,7 +298,11 @@ func (x *Statement) describeSegment(ctx context.Context, sch *schema.Schema, seg
 		rows = append(rows, fact("condition", seg.Text))
 	}
 	rows = append(rows, []any{"members", nil, int64(members), share(int64(members), x.Node.Contacts(sch))}, fact("created", string(created)))
-	return x.facts(append(rows, x.relations(sch, seg)...))
+	live, err := x.liveFacts(ctx, sch, seg)
+	if err != nil {
+		return err
+	}
+	return x.facts(slices.Concat(rows, live, x.relations(sch, seg)))
 }
 
 // uses names what a segment's condition needs.

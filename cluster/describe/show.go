@@ -98,14 +98,20 @@ func (x *Statement) showStorage() error {
 	return x.table([]column{{"base", textColumn}, {"part", textColumn}, {"name", textColumn}, {"bytes", intColumn}}, rows...)
 }
 
-// showSegments lists the segments. Members are those of static ones now: a plain one would have to be
+// showSegments lists the segments. Members are those of static and live ones now: a plain one would have to be
 // evaluated, which COUNT and DESCRIBE SEGMENT do.
 func (x *Statement) showSegments(ctx context.Context, sch *schema.Schema) error {
+	live, err := x.liveStateOf(ctx, sch, sch.Segments...)
+	if err != nil {
+		return err
+	}
 	var rows [][]any
 	for i := range sch.Segments {
 		seg := &sch.Segments[i]
 		if seg.Waterfall() {
-			rows = append(rows, partRows(seg)...)
+			for _, part := range partRows(seg) {
+				rows = append(rows, append(part, live.cells(seg)...))
+			}
 			continue
 		}
 		var members any
@@ -115,12 +121,14 @@ func (x *Statement) showSegments(ctx context.Context, sch *schema.Schema) error 
 				return err
 			}
 			members = int64(n)
+		} else if seg.Live() {
+			members = live.counts[seg.ID].Members
 		}
-		rows = append(rows, []any{seg.Name, segmentKind(seg), members, orNil(seg.Text), arrow.Timestamp(seg.Created)})
+		rows = append(rows, append([]any{seg.Name, segmentKind(seg), members, orNil(seg.Text), arrow.Timestamp(seg.Created)}, live.cells(seg)...))
 	}
-	return x.table([]column{
+	return x.table(append([]column{
 		{"segment", textColumn}, {"kind", textColumn}, {"members", intColumn}, {"condition", textColumn}, {"created", timeColumn},
-	}, rows...)
+	}, liveColumns...), rows...)
 }
 
 // partRows lists the parts of a waterfall, which are asked as segments are.
@@ -140,6 +148,8 @@ func segmentKind(seg *schema.Segment) string {
 	switch {
 	case seg.Waterfall():
 		return "waterfall"
+	case seg.Live():
+		return "live"
 	case seg.Building:
 		return "static, being filled"
 	case seg.Static():

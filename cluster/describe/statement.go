@@ -47,6 +47,8 @@ func (x *Statement) Answer(ctx context.Context, stmt ast.Stmt) error {
 		return x.describe(ctx, stmt)
 	case *ast.ShowContact:
 		return x.showContact(ctx, stmt)
+	case *ast.ShowHistory:
+		return x.showHistory(ctx, stmt)
 	case *ast.ShowSegmentsOf:
 		return x.showSegmentsOf(ctx, stmt)
 	}

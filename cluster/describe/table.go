@@ -15,6 +15,7 @@ var (
 	textColumn  = arrow.BinaryTypes.String
 	intColumn   = arrow.PrimitiveTypes.Int64
 	floatColumn = arrow.PrimitiveTypes.Float64
+	dateColumn  = answer.ArrowType(plan.Of(schema.KindDate))
 	timeColumn  = answer.ArrowType(plan.Of(schema.KindTimestamp))
 )
 
@@ -24,7 +25,7 @@ type column struct {
 	typ  arrow.DataType
 }
 
-// table answers rows given one after the other; cells are string, int64, float64, arrow.Timestamp or nil.
+// table answers rows given one after the other; cells are string, int64, float64, arrow.Date32, arrow.Timestamp or nil.
 func (x *Statement) table(cols []column, rows ...[]any) error {
 	fields := make([]arrow.Field, len(cols))
 	for i, c := range cols {
@@ -56,6 +57,8 @@ func appendCell(to array.Builder, cell any) {
 		to.(*array.Float64Builder).Append(v)
 	case arrow.Timestamp:
 		to.(*array.TimestampBuilder).Append(v)
+	case arrow.Date32:
+		to.(*array.Date32Builder).Append(v)
 	case string:
 		to.(*array.StringBuilder).Append(v)
 	default:

@@ -44,7 +44,7 @@ type slot struct {
 // Rows returns a bit for each row of a shard, set where x is true. Nobody entered, left or was a member before liveSince. The
 // error is feed.ErrExpired if transitions that the answer needs were dropped.
 func (c *Cache) Rows(ctx context.Context, shard Shard, x *plan.History, liveSince int64) ([]uint64, error) {
-	from, needed := Needs(x, liveSince)
+	from, needed := needs(x, liveSince)
 	if !needed {
 		return nil, nil
 	}
@@ -73,15 +73,6 @@ func (c *Cache) Rows(ctx context.Context, shard Shard, x *plan.History, liveSinc
 		return s.moved(left, from, x.To), nil
 	}
 	return s.stayed(members, from, x.To), nil
-}
-
-// Needs returns the instant from which on a question needs all transitions. It needs none if it is true of nobody anyway.
-func Needs(x *plan.History, liveSince int64) (from int64, needed bool) {
-	if x.Fn == plan.Stayed {
-		return x.From, x.From > liveSince
-	}
-	from = max(x.From, liveSince)
-	return from, from <= x.To
 }
 
 func (c *Cache) slot(k key) *slot {

@@ -17,6 +17,14 @@ type Transition struct {
 	At int64 // ms
 }
 
+// Verb returns "entered" or "left".
+func (t Transition) Verb() string {
+	if t.Entered() {
+		return "entered"
+	}
+	return "left"
+}
+
 // Contact is the transitions that are kept of one contact.
 type Contact struct {
 	Newest []Transition                    // the newest first

@@ -121,7 +121,7 @@ func TestRowsAgainstModel(t *testing.T) {
 			x.To = m.clock - m.Int64N(2)*m.Int64N(40)*calendar.Hour - m.Int64N(2)
 			x.From = x.To - (1+m.Int64N(100))*calendar.Hour + m.Int64N(2)
 			rows, err := cache.Rows(t.Context(), m.shard(), x, liveSince)
-			if from, needed := Needs(x, liveSince); needed && from < m.feed.CompleteSince() && errors.Is(err, feed.ErrExpired) {
+			if from, needed := needs(x, liveSince); needed && from < m.feed.CompleteSince() && errors.Is(err, feed.ErrExpired) {
 				refused++
 				continue
 			}
@@ -196,5 +196,32 @@ func TestContactAgainstModel(t *testing.T) {
 		if n := min(3, len(want)); err != nil || !slices.Equal(got.Newest, want[:n]) || got.More != len(want)-n || n > 0 && got.Last[want[0].Segment()] != want[0] {
 			t.Errorf("row %d: %+v (%v), want %v", row, got, err, want)
 		}
+	}
+}
+
+// BenchmarkEntered asks for one of 1,000 segments in a feed of the default size, in which each record has 17 moves.
+func BenchmarkEntered(b *testing.B) {
+	f, _ := feed.Open(feed.Config{Dir: b.TempDir()}, nil)
+	c := transition.Contact{Stamp: liveSince, ID: []byte("c1234567"), Moves: make([]transition.Move, 17)}
+	for r := rand.New(rand.NewPCG(1, 1)); f.Bytes() < feed.DefaultKeep*15/16; c.Stamp++ {
+		for i := range c.Moves {
+			c.Moves[i] = transition.Move(118*i + r.IntN(118))
+		}
+		c.Row = r.Uint32N(625_000)
+		f.Add(&c)
+	}
+	f.Flush()
+	for name, cache := range map[string]*Cache{"first": {budget: 1}, "again": {}} {
+		ask := func(b *testing.B) {
+			if _, err := cache.Rows(b.Context(), Shard{Feed: f}, &plan.History{Segment: 500, To: c.Stamp}, liveSince); err != nil {
+				b.Fatal(err)
+			}
+		}
+		b.Run(name, func(b *testing.B) {
+			for ask(b); b.Loop(); {
+				ask(b)
+			}
+			b.ReportMetric(float64(f.Next()), "transitions")
+		})
 	}
 }

@@ -68,11 +68,13 @@ func TestDiary(t *testing.T) {
 func TestMetricsOfBases(t *testing.T) {
 	d := openDoor(t)
 	d.must("shop", "UPSERT CONTACT 'a' SET n = 1")
+	d.must("shop", "CREATE LIVE SEGMENT unknown AS n IS NULL")
 	d.must("shop", "TRACK seen FOR 'b'")
 	d.must("shop", "COUNT")
 	r := d.send(http.MethodGet, "/metrics", nil)
 	for _, want := range []string{
 		`muster_base_contacts{base="shop"} 2`, `muster_base_events{base="shop"} 1`, `muster_base_memory_bytes{base="shop"} `, "muster_bases 1",
+		`muster_live_segments{base="shop"} 1`, `muster_live_transitions_total{base="shop"} 1`, `muster_live_lag_seconds{base="shop"} 0`,
 		`muster_build_info{go="go`, `version="test"} 1`, `muster_statement_duration_seconds_count{kind="count"} 1`,
 		`muster_statement_duration_seconds_bucket{kind="write",le="+Inf"} 2`, "muster_statements_total ",
 	} {

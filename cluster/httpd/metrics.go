@@ -82,11 +82,16 @@ var (
 	baseEvents   = prometheus.NewDesc("muster_base_events", "Events and objects of a base.", []string{"base"}, nil)
 	baseBytes    = prometheus.NewDesc("muster_base_memory_bytes", "Memory of a base.", []string{"base"}, nil)
 	baseCount    = prometheus.NewDesc("muster_bases", "Bases.", nil, nil)
+
+	liveSegments    = prometheus.NewDesc("muster_live_segments", "Live segments of a base.", []string{"base"}, nil)
+	liveTransitions = prometheus.NewDesc("muster_live_transitions_total", "Times that a contact entered or left a live segment.", []string{"base"}, nil)
+	liveFeedBytes   = prometheus.NewDesc("muster_live_feed_bytes", "Size of the transitions that are kept.", []string{"base"}, nil)
+	liveLag         = prometheus.NewDesc("muster_live_lag_seconds", "For how long a transition has been due and is not recorded.", []string{"base"}, nil)
 )
 
 // Describe names the metrics.
 func (bases) Describe(to chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{baseContacts, baseEvents, baseBytes, baseCount} {
+	for _, d := range []*prometheus.Desc{baseContacts, baseEvents, baseBytes, baseCount, liveSegments, liveTransitions, liveFeedBytes, liveLag} {
 		to <- d
 	}
 }
@@ -99,5 +104,12 @@ func (b bases) Collect(to chan<- prometheus.Metric) {
 		to <- prometheus.MustNewConstMetric(baseContacts, prometheus.GaugeValue, float64(t.Contacts), t.Base)
 		to <- prometheus.MustNewConstMetric(baseEvents, prometheus.GaugeValue, float64(t.Events), t.Base)
 		to <- prometheus.MustNewConstMetric(baseBytes, prometheus.GaugeValue, float64(t.Bytes), t.Base)
+		if t.LiveSegments == 0 && t.Transitions == 0 {
+			continue
+		}
+		to <- prometheus.MustNewConstMetric(liveSegments, prometheus.GaugeValue, float64(t.LiveSegments), t.Base)
+		to <- prometheus.MustNewConstMetric(liveTransitions, prometheus.CounterValue, float64(t.Transitions), t.Base)
+		to <- prometheus.MustNewConstMetric(liveFeedBytes, prometheus.GaugeValue, float64(t.FeedBytes), t.Base)
+		to <- prometheus.MustNewConstMetric(liveLag, prometheus.GaugeValue, t.Lag.Seconds(), t.Base)
 	}
 }

@@ -13,11 +13,11 @@ import (
 // findBoundaries returns what the relatives of a live segment's condition come to now, as boundary.Decode reads it. It writes
 // nothing and does not change q.
 func (n *Node) findBoundaries(ctx context.Context, q *plan.Query, sch *schema.Schema) ([]byte, error) {
-	_, shards, err := n.allShards(ctx, sch)
+	groups, shards, err := n.allShards(ctx, sch)
 	if err != nil {
 		return nil, err
 	}
-	base := population.Base{Pool: n.pool, Schema: sch, Budget: answer.DefaultBudget}
+	base := population.Base{Pool: n.pool, Schema: sch, History: n.historyOf(groups, q, sch), Budget: answer.DefaultBudget}
 	for _, shard := range shards {
 		pin, err := shard.Pin()
 		if err != nil {

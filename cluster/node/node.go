@@ -14,6 +14,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/feed"
+	"github.com/musterdb/muster/cluster/history"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/engine"
@@ -74,6 +75,7 @@ type Node struct {
 
 	liveCache live.Cache
 	liveBases sync.Map // of *liveBase, by schema.BaseID
+	timelines history.Cache
 
 	setBack setBacks
 	keep    *keepClock

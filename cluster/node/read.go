@@ -92,11 +92,14 @@ func (n *Node) hold(ctx context.Context, q *plan.Query, sch *schema.Schema, inTu
 		}
 		return r, nil
 	}
+	if err := n.prepareHistory(ctx, q, sch); err != nil {
+		return nil, err
+	}
 	groups, shards, err := n.allShards(ctx, sch)
 	if err != nil {
 		return nil, err
 	}
-	if r.still, err = engine.Hold(ctx, n.pool, shards, q, sch, nil); err != nil {
+	if r.still, err = engine.Hold(ctx, n.pool, shards, q, sch, n.historyOf(groups, q, sch)); err != nil {
 		return nil, gone(err)
 	}
 	r.held = make(map[*dataGroup]*engine.Shard, len(groups))

@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 
+	"github.com/musterdb/muster/cluster/history"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
@@ -26,6 +27,8 @@ type asker struct {
 	opt   bind.Options
 	clock int64 // ms: the one under which the condition is explained
 	zone  *calendar.Zone
+
+	history history.Contact // read only if the condition asks for a live segment
 }
 
 // askedAtOnce is how many parts one question has: each is a column.
@@ -57,7 +60,16 @@ func (a *asker) overContacts(s *ast.Select, clock int64) (*plan.Query, error) {
 	s.From, s.AsOf = ast.Ident{Name: bind.ContactsTable}, text(instant(clock))
 	opt := a.opt
 	opt.Params = bind.UsedParameters(s, opt.Params)
-	return a.bind(s, a.sch, opt)
+	q, err := a.bind(s, a.sch, opt)
+	if err != nil {
+		return nil, err
+	}
+	for _, r := range q.Relatives {
+		if h, ok := r.(*plan.History); ok {
+			h.Direct = false // the part may be one of a segment that was opened
+		}
+	}
+	return q, nil
 }
 
 func text(s string) *ast.Literal { return &ast.Literal{Kind: ast.LitText, Text: s} }
@@ -113,7 +125,10 @@ func (a *asker) ask(ctx context.Context, leaves []*node, clock int64) error {
 // with one that is no value, has none.
 func (a *asker) value(ctx context.Context, l *node) {
 	if q, err := a.question([]ast.Expr{l.expr}, a.clock); err == nil {
-		l.still = len(q.Relatives) > 0
+		for _, r := range q.Relatives {
+			_, own := r.(*plan.History)
+			l.still = l.still || !own
+		}
 	}
 	x := operand(l.expr)
 	if x == nil {

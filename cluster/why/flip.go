@@ -83,9 +83,9 @@ func (a *asker) candidates(l *node, c *eval.Contact, to map[int64]string) {
 	a.calendar(&t, note)
 }
 
-// bases returns what the leaf's times count from: events of the types that it names, and attributes.
+// bases returns what the leaf's times count from: transitions, events of the types that it names, and attributes.
 func (a *asker) bases(t *times, c *eval.Contact) []base {
-	var out []base
+	out := a.recordedBases(t)
 	for _, e := range c.Events {
 		if ev, ok := a.sch.EventByID(e.Event); ok && !ev.Object && (t.anyEvent || t.events[ev.Name]) {
 			out = append(out, base{e.Time, ev.Name + " of " + a.shown(e.Time)})
@@ -144,16 +144,21 @@ type times struct {
 	days      bool // it follows the calendar
 	hours     bool // it follows the hour
 	zones     []string
+	segments  []*schema.Segment // the live ones that it asks for
 }
 
 // timesOf collects what a leaf says of time.
 func timesOf(x ast.Expr, sch *schema.Schema) times {
 	t := times{events: map[string]bool{}, attrs: map[string]bool{}}
+	t.collect(x, sch)
+	return t
+}
+
+func (t *times) collect(x ast.Expr, sch *schema.Schema) {
 	ast.Walk(x, func(x ast.Expr) bool {
 		t.expr(x, sch)
 		return true
 	})
-	return t
 }
 
 func (t *times) expr(x ast.Expr, sch *schema.Schema) {
@@ -175,7 +180,11 @@ func (t *times) expr(x ast.Expr, sch *schema.Schema) {
 		t.attr("created_at", sch)
 	case *ast.InSegment:
 		t.duration(x.For)
-		t.days = t.days || x.AsOf != nil || x.For != nil
+		t.days = t.days || x.AsOf != nil || x.For != nil && liveSegment(x, sch) == nil
+		t.recorded(x, sch)
+	case *ast.Transition:
+		t.window(x.Window)
+		t.recorded(x, sch)
 	default:
 		t.behaviour(x)
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/history"
 	"github.com/musterdb/muster/engine/eval"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/ast"
@@ -19,6 +20,8 @@ type Contacts interface {
 	Select(ctx context.Context, q *plan.Query, sch *schema.Schema, emit func(arrow.Record) error) error
 	// Contact reads one contact with its newest events, at most limit of them.
 	Contact(ctx context.Context, sch *schema.Schema, id string, clock int64, limit int) (c eval.Contact, ok bool, err error)
+	// ContactHistory reads the newest transitions of one contact, at most limit of them.
+	ContactHistory(ctx context.Context, sch *schema.Schema, id string, limit int) (history.Contact, error)
 }
 
 // Line is one part of a condition.
@@ -67,6 +70,9 @@ func Explain(ctx context.Context, from Contacts, binder Binder, sch *schema.Sche
 		}
 	}
 	root.each(func(n *node) { n.now = n.truth(func(l *node) scalar.Tri { return l.now }) })
+	if err := a.transitions(ctx, root); err != nil {
+		return nil, true, err
+	}
 	if err := a.flips(ctx, root, leaves, &c); err != nil {
 		return nil, true, err
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/musterdb/muster/engine/boundary"
 	"github.com/musterdb/muster/engine/oracle/random"
+	"github.com/musterdb/muster/engine/population"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/parse"
@@ -146,6 +147,15 @@ func TestBoundariesRefuse(t *testing.T) {
 	if _, err := s.boundaries("ntile(1001, id) = 1", clock); CodeOf(err) != diag.Limit {
 		t.Errorf("too many parts: %v", err)
 	}
+	q, _ := s.bound("ANY OF SAME created_at (TRUE)", clock)
+	everybody := s.base()
+	everybody.History = func(context.Context, *plan.History) ([][]uint64, error) { return [][]uint64{{^uint64(0)}}, nil }
+	for _, r := range []plan.Relative{q.Relatives[0], &plan.History{}} {
+		q.Relatives[0] = r
+		if _, err := population.Summarise(t.Context(), everybody, q, 1); !errors.Is(err, population.ErrTooManyValues) {
+			t.Errorf("too many values of %T: %v", r, err)
+		}
+	}
 	encoded, _ := s.boundaries("ntile(70, id) = 1", clock)
 	for _, other := range []string{"TRUE", "IN TOP 1 BY id", "ntile(70, created_at) = 1"} {
 		if _, err := s.against(encoded, other, clock); !errors.Is(err, boundary.ErrMismatch) {
@@ -155,8 +165,11 @@ func TestBoundariesRefuse(t *testing.T) {
 	if _, err := s.against(encoded, strings.Repeat("ntile(70, id) + 1 = 2 OR ", 1000)+"FALSE", clock); CodeOf(err) != diag.Limit {
 		t.Errorf("too many nodes: %v", err)
 	}
-	const condition = "IN TOP 3 BY length(id) / 7 AND COUNT OF SAME account (TRUE) > POPULATION(avg, length(id))"
-	encoded, _ = s.boundaries(condition, clock)
+	const condition = "IN TOP 3 BY length(id) / 7 AND COUNT OF SAME created_at (TRUE) > POPULATION(avg, length(id))"
+	encoded, err := s.boundaries(condition, clock)
+	if err != nil {
+		t.Fatal(err)
+	}
 	for i := range encoded {
 		if _, err := boundary.Decode(encoded[:i]); err == nil {
 			t.Errorf("the first %d bytes were read as a set", i)
@@ -164,5 +177,17 @@ func TestBoundariesRefuse(t *testing.T) {
 		damaged := slices.Clone(encoded)
 		damaged[i] ^= 0x81
 		s.against(damaged, condition, clock) // must not panic
+	}
+}
+
+func TestBoundariesFitEveryClock(t *testing.T) {
+	run := random.Whole(1, 2)
+	s := pinnedRun(t, run, 1)
+	const condition = "ANY OF SAME created_at (created_at WITHIN 1mo) OR ANY OF SAME created_at (created_at WITHIN 31d)"
+	encoded, _ := s.boundaries(condition, run.Clock())
+	for day := range int64(365) {
+		if _, err := s.against(encoded, condition, run.Clock()+day*86_400_000); err != nil {
+			t.Fatalf("after %d days: %v", day, err)
+		}
 	}
 }

@@ -36,6 +36,9 @@ func (s *Snapshot) Clock() int64 { return s.clock }
 // Release lets the shard's state go.
 func (s *Snapshot) Release() { s.release() }
 
+// Has says whether a segment was live in the shard.
+func (s *Snapshot) Has(id schema.SegmentID) bool { return s.rules.Has(id) }
+
 // Members returns the bits of the rows of a chunk that are in a segment.
 func (s *Snapshot) Members(ctx context.Context, id schema.SegmentID, chunk int) ([]uint64, error) {
 	if !s.rules.Has(id) {

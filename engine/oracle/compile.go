@@ -171,6 +171,8 @@ func (c *compiler) relation(e ast.Expr, sc scope) (node, error) {
 		return c.overall(e, sc)
 	case *ast.Same:
 		return c.same(e, sc)
+	case *ast.Transition:
+		return node{}, diag.New(diag.Invalid, e.At, "nobody wrote down when contacts entered and left")
 	case *ast.GroupSets:
 		return node{}, diag.New(diag.Invalid, e.At, "SEGMENT and WATERFALL stand in GROUP BY")
 	}

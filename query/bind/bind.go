@@ -109,7 +109,7 @@ func bindQuery(stmt ast.Stmt, sch *schema.Schema, opt Options) (*plan.Query, err
 	q := b.newQuery()
 	switch s := stmt.(type) {
 	case *ast.Count:
-		q.Count = true
+		q.Count, b.rels.asWritten = true, true
 		err = b.head(q, s.Where, s.AsOf)
 	case *ast.Select:
 		err = b.selectQuery(q, s)

@@ -83,7 +83,7 @@ func TestTreesOfSets(t *testing.T) {
 	manyRefused(t, grouped(&ast.GroupSets{Segments: names(257)}), "takes 1 to 256 segments, not 257")
 	manyRefused(t, &ast.Overlap{}, "OVERLAP takes segments")
 	manyRefused(t, &ast.Overlap{Names: names(17)}, "at most 16 segments, not 17")
-	manyRefused(t, &ast.Count{Where: &ast.Transition{Segment: polish}}, "living segments")
+	manyRefused(t, &ast.Count{Where: &ast.Transition{Segment: polish}}, "need a window")
 	manyRefused(t, &ast.CreateWaterfall{Name: ast.Ident{Name: "w"}}, "1 to 256 parts, not 0")
 	manyRefused(t, &ast.CreateWaterfall{Name: ast.Ident{Name: "a\x01"}, Parts: make([]ast.WaterfallPart, 1)}, "control characters")
 	parts := make([]ast.WaterfallPart, 257)

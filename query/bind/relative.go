@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/query/typing"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -20,11 +21,19 @@ type relatives struct {
 	byText map[string]int  // by plan text and clock, the index in list
 	inside ast.Expr        // the TOP, BOTTOM, ntile or POPULATION whose contacts are being bound
 	depth  int             // of the path of segments where inside was entered
+
+	// asWritten keeps apart what is the same under some clocks only, such as WITHIN 1mo and WITHIN 31d. A COUNT has the same
+	// relatives under every clock, because the boundaries of a live segment are found under one and used under others.
+	asWritten bool
+	asOf      string // of the references that are being bound
 }
 
 // relative returns the reference to what has to be known of many contacts.
 func (b *binder) relative(x ast.Expr, r plan.Relative, t plan.Type) (plan.Expr, error) {
 	key := plan.RelativeString(r) + strconv.FormatInt(b.clock, 36)
+	if b.rels.asWritten {
+		key += print.Expr(x) + b.rels.asOf
+	}
 	i, ok := b.rels.byText[key]
 	if !ok {
 		if b.rels.byText == nil {

@@ -3,7 +3,6 @@ package bind
 import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
@@ -60,33 +59,4 @@ func ofAccount(e plan.Expr, sides ...ast.Expr) plan.Expr {
 		}
 	}
 	return e
-}
-
-// Living is the error of what asks for the history of membership, which only living segments keep.
-func Living(at diag.Span) *diag.Error {
-	return diag.New(diag.NotYet, at, "living segments come with the next version")
-}
-
-// transition binds the names of ENTERED and LEFT SEGMENT.
-func (b *binder) transition(x *ast.Transition) (plan.Expr, error) {
-	if b.scope.Kind == names.OfFile || b.scope.Kind == names.OfConstant {
-		return nil, diag.New(diag.Invalid, x.At, "a contact's segments cannot be asked for here")
-	}
-	if _, err := b.segmentNamed(x.Segment); err != nil {
-		return nil, err
-	}
-	return nil, movedIn(x)
-}
-
-// movedIn says what there is instead of ENTERED and LEFT.
-func movedIn(x *ast.Transition) error {
-	e := Living(x.At)
-	if w := x.Window; w == nil || w.Kind != ast.WinWithin || w.X != nil || w.D == nil {
-		return e.WithHint("compare two instants: IN SEGMENT … AND NOT (IN SEGMENT … AS OF '2026-04-01')")
-	}
-	name := segmentText(x.Segment)
-	if x.Left {
-		return e.WithHint("compare two instants: NOT IN SEGMENT %s AND (IN SEGMENT %[1]s AS OF now() - %s)", name, x.Window.D.Text)
-	}
-	return e.WithHint("compare two instants: IN SEGMENT %s AND NOT (IN SEGMENT %[1]s AS OF now() - %s)", name, x.Window.D.Text)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/query/typing"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -106,13 +107,17 @@ func (b *binder) reference(x *ast.InSegment, n ast.SegmentName, of stored) (plan
 		if clock, err = b.asOf(x.AsOf); err != nil {
 			return nil, err
 		}
+		outer := b.rels.asOf
+		b.rels.asOf += " AS OF " + print.Expr(x.AsOf)
+		defer func() { b.rels.asOf = outer }()
 	}
 	switch {
 	case of.seg.Static():
 		return b.member(of.seg, x.For)
+	case x.For != nil && of.seg.Live():
+		return b.stayed(x, of)
 	case x.For != nil:
-		return nil, diag.New(diag.Invalid, x.For.At, "%s is a condition, which does not know since when it holds; living segments, which do, come with the next version", of.name()).
-			WithHint("FOR asks a static segment, which keeps when each contact was added; who fitted a condition then is IN SEGMENT %s AS OF now() - %s", of.name(), x.For.Text)
+		return nil, unrecorded(x.For.At, of, "who fitted its condition then is IN SEGMENT "+of.name()+" AS OF now() - "+x.For.Text)
 	case of.part == whole:
 		return b.condOf(of, n.Name.At, clock)
 	}

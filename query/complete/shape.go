@@ -59,6 +59,7 @@ var shapes = [][]clause{
 	{{"SHOW ATTRIBUTES", noSlot, false}}, {{"SHOW EVENTS", noSlot, false}}, {{"SHOW BASES", noSlot, false}},
 	{{"SHOW SEGMENTS", noSlot, false}, {"OF CONTACT", slotID, false}},
 	{{"SHOW CONTACT", slotID, false}, {"LIMIT", slotNumber, false}},
+	{{"SHOW HISTORY OF SEGMENT", slotSegment, false}, {"LIMIT", slotNumber, false}},
 	{{"SHOW QUERIES", noSlot, false}}, {{"SHOW STORAGE", noSlot, false}},
 	{{"DESCRIBE", slotDescribe, false}}, {{"DESCRIBE ATTRIBUTE", slotAttribute, false}}, {{"DESCRIBE EVENT", slotEvent, false}},
 	{{"DESCRIBE SEGMENT", slotSegment, false}}, {{"DESCRIBE BASE", slotBase, false}},

@@ -39,6 +39,7 @@ var Sample = []string{
 	"TRACK open FOR 'anna' AT '2026-03-21' (message = 'm1')",
 	"TRACK purchase FOR 'ben' AT '2026-03-01 09:30' (amount = 5.00, category = 'hats')",
 	"CREATE SEGMENT rich AS ltv > 400",
+	"CREATE LIVE SEGMENT buyers AS DID purchase",
 	"CREATE WATERFALL ages AS young: age < 30, middle: age < 45, rest",
 }
 
@@ -94,6 +95,7 @@ var Operators = []Entry{
 	{"KNOWN FOR", "KNOWN FOR 30d", "BOOL", noNull, "KNOWN FOR 30d", "true"},
 	{"HAS object", "HAS [NO] object[…]", "BOOL", noNull, "HAS pet[species = 'cat']", "true"},
 	{"IN SEGMENT", "IN SEGMENT a [AS OF x | FOR d] | IN ANY SEGMENT (a, b)", "BOOL", noNull, "IN SEGMENT rich AND IN SEGMENT ages.middle", "true"},
+	{"ENTERED, LEFT", "ENTERED | LEFT SEGMENT a window, of a live segment", "BOOL", noNull, "LEFT SEGMENT buyers WITHIN 7d", "false"},
 	{"IN TOP, BOTTOM", "IN TOP n [PERCENT] BY x [AMONG a]", "BOOL; x has an order", noNull + "; false outside of the population", "IN TOP 1 BY ltv", "true"},
 	{"ntile", "ntile(n, x [DESC] [AMONG a])", "INT from 1 to n", "null outside of the population", "ntile(3, age)", "2"},
 	{"POPULATION", "POPULATION(avg | sum | min | max | median | p75 | stddev | count, x [AMONG a])", "as the total", "null over nobody; count 0", "POPULATION(median, ltv)", "500.00"},

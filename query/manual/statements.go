@@ -23,6 +23,7 @@ var Examples = map[string][]string{
 	"EXPLAIN":          {"EXPLAIN COUNT age > 30", "EXPLAIN ANALYZE COUNT age > 30", "EXPLAIN ENGLISH COUNT age > 30", "EXPLAIN FORMAT JSON COUNT age > 30"},
 	"DESCRIBE":         {"DESCRIBE contacts", "DESCRIBE EVENT purchase"},
 	"SHOW CONTACT":     {"SHOW CONTACT 'anna' LIMIT 5"},
+	"SHOW HISTORY":     {"SHOW HISTORY OF SEGMENT buyers LIMIT 7"},
 	"SHOW SEGMENTS":    {"SHOW SEGMENTS", "SHOW SEGMENTS OF CONTACT 'anna'"},
 	"SHOW":             {"SHOW EVENTS", "SHOW LISTS", "SHOW STORAGE"},
 	"CREATE BASE":      {"CREATE BASE store WITH (timezone = 'Europe/Warsaw', spread = 4)"},

@@ -54,6 +54,19 @@ func (s *showContactStmt) node() (ast.Stmt, error) {
 	return n, nil
 }
 
+type showHistoryStmt struct {
+	Name  segmentName `parser:"'SHOW' 'HISTORY' 'OF' 'SEGMENT' @@"`
+	Limit *limitHook  `parser:"( 'LIMIT' @@ )?"`
+}
+
+func (s *showHistoryStmt) node() (ast.Stmt, error) {
+	n := &ast.ShowHistory{Segment: s.Name.Ident}
+	if s.Limit != nil {
+		n.Limit = s.Limit.X
+	}
+	return n, nil
+}
+
 type killStmt struct {
 	Query numberHook `parser:"'KILL' @@"`
 }

@@ -137,6 +137,7 @@ type grammar struct {
 	Show            *showStmt            `parser:"| @@"`
 	ShowSegments    *showSegmentsStmt    `parser:"| @@"`
 	ShowContact     *showContactStmt     `parser:"| @@"`
+	ShowHistory     *showHistoryStmt     `parser:"| @@"`
 	Describe        *describeStmt        `parser:"| @@"`
 	Kill            *killStmt            `parser:"| @@"`
 	Update          *updateStmt          `parser:"| @@"`

@@ -247,7 +247,7 @@ func (g *generator) table() ast.Stmt {
 }
 
 func (g *generator) explored() ast.Stmt {
-	switch g.IntN(5) {
+	switch g.IntN(6) {
 	case 0:
 		return &ast.Show{Kind: ast.ShowKind(g.IntN(11))}
 	case 1:
@@ -256,6 +256,8 @@ func (g *generator) explored() ast.Stmt {
 		return &ast.ShowSegmentsOf{ID: g.key()}
 	case 3:
 		return &ast.Kill{Query: &ast.Literal{Kind: ast.LitInt, Text: "17"}}
+	case 4:
+		return &ast.ShowHistory{Segment: g.ident(), Limit: []*ast.Literal{nil, {Kind: ast.LitInt, Text: "7"}}[g.IntN(2)]}
 	}
 	s := &ast.ShowContact{ID: g.key()}
 	if g.one(2) {

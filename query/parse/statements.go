@@ -52,6 +52,7 @@ var forms = map[string]*form{
 	"DESCRIBE": {"DESCRIBE contacts, or DESCRIBE [BASE | ATTRIBUTE | EVENT | SEGMENT | OBJECT | LOOKUP | LIST | WATERFALL] name",
 		[]clause{{words: "DESCRIBE"}}, production[describeStmt](), nil},
 	"SHOW CONTACT":  {"SHOW CONTACT 'id' [LIMIT n]", []clause{{words: "SHOW CONTACT"}, {words: "LIMIT"}}, production[showContactStmt](), nil},
+	"SHOW HISTORY":  {"SHOW HISTORY OF SEGMENT name [LIMIT days]", []clause{{words: "SHOW HISTORY OF SEGMENT"}, {words: "LIMIT"}}, production[showHistoryStmt](), nil},
 	"SHOW SEGMENTS": {"SHOW SEGMENTS [OF CONTACT 'id']", []clause{{words: "SHOW SEGMENTS"}, {words: "OF CONTACT"}}, production[showSegmentsStmt](), nil},
 	"KILL":          {"KILL n", []clause{{words: "KILL"}}, production[killStmt](), nil},
 	"USE":           {"USE base", []clause{{words: "USE"}}, production[useStmt](), nil},
@@ -107,5 +108,5 @@ var secondWords = map[string][]string{
 	"PAUSE": {"TRIGGER"}, "RESUME": {"TRIGGER"}, "RESEND": {"PARKED"},
 	"RENAME": namedKinds, "ALTER": {"EVENT", "OBJECT", "SEGMENT", "LIST"},
 	"UPSERT": {"CONTACT", "OBJECT", "LOOKUP"}, "DELETE": {"CONTACT", "OBJECT", "LOOKUP", "FROM"}, "WATCH": {"SEGMENT"},
-	"SHOW": {"BASES", "ATTRIBUTES", "EVENTS", "SEGMENTS", "WATERFALLS", "OBJECTS", "LOOKUPS", "LISTS", "TRIGGERS", "PARKED", "STORAGE", "QUERIES", "CONTACT"},
+	"SHOW": {"BASES", "ATTRIBUTES", "EVENTS", "SEGMENTS", "WATERFALLS", "OBJECTS", "LOOKUPS", "LISTS", "TRIGGERS", "PARKED", "STORAGE", "QUERIES", "CONTACT", "HISTORY"},
 }

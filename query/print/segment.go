@@ -17,6 +17,11 @@ func (p *printer) explore(s ast.Stmt) {
 		if s.Limit != nil {
 			p.words(" LIMIT ", s.Limit.Text)
 		}
+	case *ast.ShowHistory:
+		p.named("SHOW HISTORY OF SEGMENT ", s.Segment)
+		if s.Limit != nil {
+			p.words(" LIMIT ", s.Limit.Text)
+		}
 	case *ast.ShowSegmentsOf:
 		p.WriteString("SHOW SEGMENTS OF CONTACT ")
 		p.expr(s.ID, levelSum)

@@ -26,7 +26,7 @@ var optional = map[string]bool{
 	"Select.Where": true, "Select.Group": true, "Select.Having": true, "Select.Order": true, "Select.Limit": true, "Select.AsOf": true,
 	"Update.Where": true, "DeleteEvents.Where": true,
 	"CreateSegment.Where": true, "CreateSegment.File": true, "CreateSegment.IDs": true, "CreateSegment.Refresh": true,
-	"ExplainContact.AsOf": true, "Describe.Name": true, "ShowContact.Limit": true, "CreateBase.Options": true,
+	"ExplainContact.AsOf": true, "Describe.Name": true, "ShowContact.Limit": true, "ShowHistory.Limit": true, "CreateBase.Options": true,
 	"CreateEvent.Fields": true, "CreateEvent.ID": true, "CreateEvent.Keep": true, "AlterEvent.Add": true, "AlterEvent.Drop": true, "AlterEvent.Retype": true,
 	"Upsert.Set": true, "Track.Time": true, "Track.EventID": true, "Track.Props": true, "CopyFrom.Map": true, "CopyFrom.Options": true, "CopyFrom.RejectsTo": true, "CopyTo.Options": true,
 	"CreateSegment.Map": true, "CreateSegment.Options": true, "CreateSegment.RejectsTo": true,

@@ -32,7 +32,7 @@ var stmts = []kind{
 	of[ast.Count]("count"), of[ast.Select]("select"), of[ast.Update]("update"), of[ast.DeleteEvents]("delete_events"),
 	of[ast.CreateSegment]("create_segment"), of[ast.AlterSegment]("alter_segment"), of[ast.Explain]("explain"),
 	of[ast.ExplainContact]("explain_contact"), of[ast.Describe]("describe"), of[ast.ShowContact]("show_contact"),
-	of[ast.ShowSegmentsOf]("show_segments_of"), of[ast.Kill]("kill"), of[ast.CreateBase]("create_base"), of[ast.Use]("use"),
+	of[ast.ShowSegmentsOf]("show_segments_of"), of[ast.ShowHistory]("show_history"), of[ast.Kill]("kill"), of[ast.CreateBase]("create_base"), of[ast.Use]("use"),
 	of[ast.CreateAttribute]("create_attribute"), of[ast.CreateEvent]("create_event"), of[ast.AlterEvent]("alter_event"), of[ast.AlterAttribute]("alter_attribute"),
 	of[ast.Drop]("drop"), of[ast.Rename]("rename"), of[ast.Upsert]("upsert"), of[ast.Track]("track"),
 	of[ast.DeleteContact]("delete_contact"), of[ast.CopyFrom]("copy_from"), of[ast.CopyTo]("copy_to"), of[ast.Show]("show"),

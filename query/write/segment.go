@@ -37,7 +37,12 @@ func CreateSegment(s *ast.CreateSegment, sch *schema.Schema, opt bind.Options) (
 	}
 	if s.Kind == ast.SegmentStatic {
 		out.Attr, out.Building = sch.NextAttr, true
-		return out, filled(s, sch, opt)
+		if err := filled(s, sch, opt); err != nil || !exists || !old.Live() {
+			return out, err
+		}
+		published := *out // others may ask for the history of the old one
+		published.Building = false
+		return out, replaceable(s.Name, s.Name.At, sch, old, &published, opt)
 	}
 	needs, err := bind.Stored(s.Where, sch, opt)
 	if err != nil {

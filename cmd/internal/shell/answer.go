@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -126,7 +127,7 @@ func (s *Shell) show(a *answer) error {
 	if err := draw(&b, o); err != nil {
 		return err
 	}
-	if s.set.chart && a.table.Rows() > 1 {
+	if (s.set.chart || isHistory(a.table)) && a.table.Rows() > 1 {
 		if err := a.table.Chart(&b, o); err != nil && !errors.Is(err, render.ErrNoChart) {
 			return err
 		}
@@ -141,6 +142,11 @@ func (s *Shell) show(a *answer) error {
 func isPlan(t *render.Table) bool {
 	fields := t.Schema().Fields()
 	return len(fields) == 1 && fields[0].Name == "plan"
+}
+
+// isHistory says whether an answer is that of SHOW HISTORY, which has a chart unasked.
+func isHistory(t *render.Table) bool {
+	return slices.EqualFunc(t.Schema().Fields(), []string{"day", "members", "entered", "left"}, func(f arrow.Field, name string) bool { return f.Name == name })
 }
 
 // footer counts the rows and tells how long they took.

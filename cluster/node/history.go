@@ -1,0 +1,192 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"math"
+	"slices"
+	"sync"
+
+	"github.com/musterdb/muster/cluster/feed"
+	"github.com/musterdb/muster/cluster/history"
+	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/engine/living"
+	"github.com/musterdb/muster/engine/population"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// prepareHistory refuses a statement that the recorded history does not cover, and else waits for the transitions that are due.
+func (n *Node) prepareHistory(ctx context.Context, q *plan.Query, sch *schema.Schema) error {
+	if !slices.ContainsFunc(q.Relatives, isHistory) {
+		return nil
+	}
+	if err := n.CatchUpLive(ctx, sch); err != nil {
+		return err
+	}
+	for _, r := range q.Relatives {
+		if x, ok := r.(*plan.History); ok {
+			seg := segmentAsked(x, sch)
+			if err := history.Covers(x, seg, n.HistorySince(sch), n.Clock(sch)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// segmentAsked returns the segment of a question, from the schema that it was bound to.
+func segmentAsked(x *plan.History, sch *schema.Schema) *schema.Segment {
+	return &sch.Segments[slices.IndexFunc(sch.Segments, func(seg schema.Segment) bool { return seg.ID == x.Segment })]
+}
+
+func isHistory(r plan.Relative) bool {
+	_, ok := r.(*plan.History)
+	return ok
+}
+
+// HistorySince returns the instant from which on all transitions of a base are kept, math.MinInt64 if none was ever dropped.
+func (n *Node) HistorySince(sch *schema.Schema) int64 {
+	since := int64(math.MinInt64)
+	for _, g := range n.groupsOf(sch) {
+		if f := g.feed(sch.Base); f != nil {
+			since = max(since, f.CompleteSince())
+		}
+	}
+	return since
+}
+
+// historyOf answers a statement's questions about transitions for the shards of some groups.
+func (n *Node) historyOf(groups []*dataGroup, q *plan.Query, sch *schema.Schema) population.History {
+	asked := groups
+	if !slices.ContainsFunc(q.Relatives, func(r plan.Relative) bool { return !isHistory(r) }) { // no contact depends on another
+		asked = n.asked(q, sch)
+	}
+	return func(ctx context.Context, x *plan.History) ([][]uint64, error) {
+		seg := segmentAsked(x, sch)
+		rows := make([][]uint64, len(groups))
+		err := n.eachHistory(ctx, groups, sch, func(ctx context.Context, i int, shard history.Shard) (err error) {
+			if slices.Contains(asked, groups[i]) {
+				rows[i], err = n.timelines.Rows(ctx, shard, x, seg.LiveSince)
+			}
+			return err
+		})
+		if errors.Is(err, feed.ErrExpired) {
+			return nil, history.Dropped(x, seg, n.HistorySince(sch), n.Clock(sch))
+		}
+		return rows, err
+	}
+}
+
+// ContactHistory returns the transitions that are kept of a contact, and lists at most limit of them.
+func (n *Node) ContactHistory(ctx context.Context, sch *schema.Schema, id string, limit int) (c history.Contact, err error) {
+	if !live.Any(sch) {
+		return c, nil
+	}
+	_ = n.CatchUpLive(ctx, sch) // where nothing can be written, as on a full disk, what is recorded is still shown
+	err = n.eachHistory(ctx, []*dataGroup{n.groupOf([]byte(id), sch)}, sch, func(ctx context.Context, _ int, shard history.Shard) (err error) {
+		c, err = shard.Contact(ctx, sch, id, limit)
+		return err
+	})
+	return c, err
+}
+
+// LiveCounts are the members of a live segment, as its transitions add up, and its transitions by local day.
+type LiveCounts struct {
+	Members int64
+	Days    map[int64]feed.DayCount
+}
+
+// CountLive returns the counts of live segments, with their days from one on. A segment is evaluated only when it is first asked for
+// after its creation or the node's start. What a call has evaluated before ctx ends is kept for the next one.
+func (n *Node) CountLive(ctx context.Context, sch *schema.Schema, segments []schema.SegmentID, from int64) (map[schema.SegmentID]*LiveCounts, error) {
+	all := make(map[schema.SegmentID]*LiveCounts, len(segments))
+	if len(segments) == 0 {
+		return all, nil
+	}
+	for _, id := range segments {
+		all[id] = &LiveCounts{Days: map[int64]feed.DayCount{}}
+	}
+	_ = n.CatchUpLive(ctx, sch) // as in ContactHistory; LiveLag tells of it
+	var mu sync.Mutex
+	return all, n.eachHistory(ctx, n.groupsOf(sch), sch, func(ctx context.Context, _ int, shard history.Shard) error {
+		for _, id := range segments {
+			t, err := shard.Totals(ctx, id, from)
+			if err != nil && !errors.Is(err, live.ErrNoSegments) { // what was dropped just now has no members
+				return err
+			}
+			mu.Lock()
+			all[id].add(t)
+			mu.Unlock()
+		}
+		return nil
+	})
+}
+
+func (c *LiveCounts) add(t feed.Totals) {
+	c.Members += t.Members
+	for _, d := range t.Days {
+		sum := c.Days[d.Day]
+		c.Days[d.Day] = feed.DayCount{Day: d.Day, Entered: sum.Entered + d.Entered, Left: sum.Left + d.Left}
+	}
+}
+
+// Transitions returns how many transitions a base has had, and the size of those that are kept.
+func (n *Node) Transitions(sch *schema.Schema) (count uint64, bytes int64) {
+	for _, g := range n.groupsOf(sch) {
+		if f := g.feed(sch.Base); f != nil {
+			count, bytes = count+f.Next(), bytes+f.Bytes()
+		}
+	}
+	return count, bytes
+}
+
+// eachHistory calls ask for those of the groups that have a feed of the base, as many at once as the node has workers. It does not
+// use the workers themselves, because it waits for files and for the groups.
+func (n *Node) eachHistory(ctx context.Context, groups []*dataGroup, sch *schema.Schema, ask func(context.Context, int, history.Shard) error) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	errs, running := make([]error, len(groups)), make(chan struct{}, n.cfg.Workers)
+	var wg sync.WaitGroup
+	for i, g := range groups {
+		shard := history.Shard{Feed: g.feed(sch.Base), Snapshot: func() (history.Snapshot, uint64, error) {
+			snapshot, next, err := g.liveSnapshot(sch.Base)
+			return memberRows{snapshot}, next, err
+		}}
+		if shard.Feed == nil {
+			continue
+		}
+		running <- struct{}{}
+		wg.Go(func() {
+			if errs[i] = engine.Guarded(func() error { return ask(ctx, i, shard) }); errs[i] != nil {
+				cancel()
+			}
+			<-running
+		})
+	}
+	wg.Wait()
+	err := cause(errs)
+	if errors.Is(err, feed.ErrClosed) {
+		err = engine.ErrShardClosed
+	}
+	return gone(err)
+}
+
+// memberRows is a history.Snapshot.
+type memberRows struct{ *living.Snapshot }
+
+// Rows joins the members of all chunks.
+func (s memberRows) Rows(ctx context.Context, segment schema.SegmentID) (rows []uint64, live bool, err error) {
+	if !s.Has(segment) {
+		return nil, false, nil
+	}
+	for chunk := range s.View().Chunks() {
+		members, err := s.Members(ctx, segment, chunk)
+		if err != nil {
+			return nil, false, err
+		}
+		rows = append(rows, members...)
+	}
+	return rows, true, nil
+}
