@@ -3,6 +3,7 @@ GO       ?= go
 PKGS     ?= ./...
 FUZZTIME ?= 60s
 ROUNDS   ?= 50
+STEPS    ?= 1000000
 CONTACTS  ?= 1000000
 BENCH_DIR ?= /tmp/muster-bench
 LINT_VERSION := v2.15.0
@@ -10,7 +11,7 @@ LINT_VERSION := v2.15.0
 # One set of flags for all builds, so that what one command has compiled serves the next.
 export GOFLAGS := -trimpath $(filter-out -trimpath,$(shell $(GO) env GOFLAGS))
 
-.PHONY: build test race invariants lint fmt tidy vet cross zones fuzz bench bench-by-hand bench-export bench-peers ratios generate fresh damage demo soak clean
+.PHONY: build test race invariants lint fmt tidy vet cross zones fuzz bench bench-by-hand bench-export bench-peers ratios generate fresh damage walk-living demo soak clean
 
 build:            ## the one binary, ./muster
 	@test -e muster || echo "compiling Muster; the first time takes some minutes"
@@ -75,6 +76,9 @@ bench-peers:      ## Muster, DuckDB and others asked the same in turns, their an
 
 damage:           ## harms a file of a data folder in each of ROUNDS rounds, starts it, and follows what the refusals advise
 	MUSTER_DAMAGE=$(ROUNDS) $(GO) test -count=1 -timeout 1h -v -run 'TestDamage$$' ./cluster/api
+
+walk-living:      ## STEPS random writes and moves of the clock under live segments, against the oracle and a second replica
+	cd cluster/live && MUSTER_STEPS=$(STEPS) $(GO) test -count=1 -timeout 0 -v -run 'TestWalk$$'
 
 demo: build       ## a made-up shop in memory, and a shell; without a terminal it answers five questions
 	./muster demo

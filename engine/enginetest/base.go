@@ -151,6 +151,9 @@ func (b *Base) SetSchema(s *schema.Schema) error {
 // Name tells the base the newest schema whole, after a Replay: logs hold no names and conditions of segments.
 func (b *Base) Name(s *schema.Schema) { b.schema = s }
 
+// SetClock makes an instant the newest stamp, also an earlier one: a clock that ran ahead is set back.
+func (b *Base) SetClock(nowMS int64) { b.newest = nowMS }
+
 // Shards returns the shards.
 func (b *Base) Shards() []*engine.Shard { return b.shards }
 

@@ -95,7 +95,7 @@ func (c *compiler) eachOf(w *ast.Window, events []*schema.EventType) ([]func(*en
 // kept refuses a window that reaches back beyond what is kept.
 func (c *compiler) kept(lo int64, events []*schema.EventType, w *ast.Window) error {
 	for _, t := range events {
-		if outlived(t, lo, c.now) {
+		if outlived(t, lo, c.now) && !c.live {
 			return diag.New(diag.Invalid, w.At, "the window reaches back beyond KEEP of %q", t.Name)
 		}
 	}

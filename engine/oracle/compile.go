@@ -74,6 +74,7 @@ type compiler struct {
 	now, clock int64     // the statement's clock, and where AS OF moved it
 	depth      int       // of segments within segments
 	relative   bool      // in the expressions of a relative predicate
+	live       bool      // of a live segment, whose windows may reach back beyond KEEP
 	outer      *compiler // of a window with a zone of its own: the one of the base's
 }
 

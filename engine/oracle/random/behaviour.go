@@ -233,6 +233,9 @@ func (run *Run) duration() string {
 }
 
 func (run *Run) fixed() string {
+	if run.brief() {
+		return run.span()
+	}
 	if run.chance(0.6) {
 		return strconv.FormatInt(pick(run, edges)/3600_000, 10) + "h"
 	}
@@ -279,6 +282,10 @@ func (run *Run) window(value bool) string {
 
 // betweenAgo puts the longer time first, except now and then, which is an error.
 func (run *Run) betweenAgo() string {
+	if run.brief() {
+		near := pick(run, run.spans)
+		return fmt.Sprintf("BETWEEN %dms AND %dms AGO", near+pick(run, run.spans), near)
+	}
 	far := []string{"2y", "13mo", "366d", "3mo", "90d", "31d", "1mo"}
 	near := []string{"30d", "20d", "168h", "2d", "24h", "90m", "3600s", "1ms", "0d"}
 	if run.chance(0.03) {

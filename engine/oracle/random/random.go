@@ -37,6 +37,7 @@ type Run struct {
 	last    []oracle.Event            // a few tracked events, to be repeated
 	whole   bool                      // made by Whole
 	flat    bool                      // within a relative predicate, which holds no other
+	spans   []int64                   // of a Walk: the lengths of most windows, ms
 }
 
 // OpKind is the kind of an operation.
@@ -253,8 +254,9 @@ func (run *Run) sample(id uint32, v schema.Value) {
 	run.samples[id] = append(run.samples[id], v)
 }
 
-func (run *Run) track(id string) {
-	et := pick(run, run.types())
+func (run *Run) track(id string) { run.trackOf(pick(run, run.types()), id) }
+
+func (run *Run) trackOf(et schema.EventType, id string) {
 	ev := oracle.Event{Type: et.Name, Contact: id, TimeMS: run.instant(), Props: run.props(et)}
 	if et.Keep > 0 && run.chance(0.2) { // at the edge of what retention keeps
 		ev.TimeMS = run.end - et.Keep.Milliseconds() + run.r.Int64N(3) - 1
@@ -324,6 +326,9 @@ var edges = []int64{3600_000, 12 * 3600_000, dayMS, 7 * dayMS, 30 * dayMS, 31 * 
 // instant is a time of an event: at an edge of a window, at a local midnight, ahead of the clock, long
 // past, out of bounds, or anywhere.
 func (run *Run) instant() int64 {
+	if run.brief() {
+		return run.recent()
+	}
 	near := run.r.Int64N(3) - 1
 	switch p := run.r.Float64(); {
 	case p < 0.25:

@@ -112,7 +112,9 @@ func (run *Run) sequence(depth int) string {
 			text += " AS " + as
 			seen = append(seen, run.seenAs(as, events)...)
 		}
-		if i > 0 && run.chance(0.5) {
+		if i > 0 && run.brief() && run.chance(0.5) {
+			text += " WITHIN " + run.span()
+		} else if i > 0 && run.chance(0.5) {
 			text += " WITHIN " + pick(run, []string{"1h", "7d", "30d", "0d", "1ms", "90d", "1mo", "1y", "40d"})
 		}
 	}

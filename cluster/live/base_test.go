@@ -1,0 +1,355 @@
+package live_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/tables"
+	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/engine/answer"
+	"github.com/musterdb/muster/engine/boundary"
+	"github.com/musterdb/muster/engine/enginetest"
+	"github.com/musterdb/muster/engine/oracle/random"
+	"github.com/musterdb/muster/engine/oracle/script"
+	"github.com/musterdb/muster/engine/population"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// base does for a group what the catalog and a node do, and tells the oracle the same.
+type base struct {
+	*group
+	oracle *script.Oracle
+	plain  *enginetest.Base // turns writes into changes; its shard knows no live segments
+	pool   *engine.Pool
+	rows   map[schema.TableID]*tables.Table
+
+	parsed   map[string]ast.Expr
+	inSteps  map[string]bool           // conditions whose clock moves in steps of REFRESH
+	relative map[schema.SegmentID]bool // live segments with boundaries
+	history  []func() string           // for the report of a failure
+
+	steps, compared int
+}
+
+func newBase(t *testing.T, now int64, batch int, feedBytes int64) *base {
+	b := &base{
+		group: newGroup(t, now, feedBytes), oracle: &script.Oracle{}, plain: enginetest.NewAfresh(1, batch), pool: engine.NewPool(1),
+		rows: map[schema.TableID]*tables.Table{}, parsed: map[string]ast.Expr{}, inSteps: map[string]bool{}, relative: map[schema.SegmentID]bool{},
+	}
+	b.plain.Keep = true
+	t.Cleanup(func() {
+		if t.Failed() {
+			b.report()
+		}
+		b.plain.Close()
+		b.pool.Close()
+	})
+	return b
+}
+
+func (b *base) note(format string, args ...any) {
+	now := b.now
+	b.history = append(b.history, func() string {
+		return fmt.Sprintf("%d %s %.250s", now, time.UnixMilli(now).UTC().Format("2006-01-02 15:04:05.000"), fmt.Sprintf(format, args...))
+	})
+}
+
+// report logs the segments and the last steps; with MUSTER_SEED all steps.
+func (b *base) report() {
+	lines := []string{"zone " + b.schema.Options.TimeZone}
+	for _, seg := range b.schema.Segments {
+		lines = append(lines, fmt.Sprintf("segment %d %q, refresh %d: %s%v", seg.ID, seg.Name, seg.Refresh, seg.Text, seg.Parts))
+	}
+	for _, et := range b.schema.Events {
+		if et.Keep > 0 {
+			lines = append(lines, fmt.Sprintf("%s KEEP %dms", et.Name, et.Keep.Milliseconds()))
+		}
+	}
+	if _, alone := setting(b.t, "MUSTER_SEED"); !alone {
+		b.history = b.history[max(0, len(b.history)-6):]
+	}
+	for _, line := range b.history {
+		lines = append(lines, line())
+	}
+	b.t.Log(strings.Join(lines, "\n"))
+}
+
+func (b *base) setClock(now int64) {
+	by := now - b.now
+	b.now = now
+	b.steps++
+	b.note("the clock moves by %d", by)
+	b.oracle.SetClock(now)
+	b.plain.SetClock(now)
+}
+
+// apply does writes; those that can travel together do.
+func (b *base) apply(ops ...random.Op) {
+	for _, op := range ops {
+		if op.Kind == random.Schema {
+			b.flush()
+			b.publish(op.Schema.Clone())
+			continue
+		}
+		b.steps++
+		b.noteWrite(op)
+		want, got := op.Apply(b.oracle), op.Apply(b.plain)
+		if (want == nil) != (got == nil) {
+			b.t.Fatalf("the oracle answers a write with %v, the engine with %v", want, got)
+		}
+		if got == nil && (op.Kind == random.PutRow || op.Kind == random.DropRow || op.Kind == random.SetList) {
+			b.flush()
+			b.changeTable(op)
+		}
+	}
+	b.flush()
+}
+
+func (b *base) noteWrite(op random.Op) {
+	switch op.Kind {
+	case random.Track:
+		b.note("track %.20q %s at %d %v", op.Event.Contact, op.Event.Type, op.Event.TimeMS, op.Event.Props)
+	case random.Upsert:
+		b.note("upsert %.20q %v", op.ID, op.Set)
+	case random.Delete:
+		b.note("delete %.20q", op.ID)
+	case random.Retain:
+		b.note("housekeeping as of %d", op.NowMS)
+	default:
+		b.note("write of kind %d: %s%s %.20q %v", op.Kind, op.Text, op.ID, op.IDs, op.Object)
+	}
+}
+
+// flush brings the changes that the plain shard has applied to the group.
+func (b *base) flush() {
+	must(b.t, b.plain.Flush())
+	for log := b.plain.Log[0]; len(log) > 0; {
+		e := entry{stamp: log[0].Stamp, changes: [][]byte{log[0].Bytes}}
+		for log = log[1:]; len(log) > 0 && b.sameEventType(e.changes[0], log[0].Bytes); log = log[1:] {
+			e.changes = append(e.changes, log[0].Bytes)
+		}
+		b.commit(e)
+	}
+	b.plain.Log[0] = nil
+}
+
+func (b *base) sameEventType(x, y []byte) bool {
+	typeOf := func(encoded []byte) schema.EventID {
+		ch, err := change.Decode(encoded)
+		must(b.t, err)
+		return ch.Parts[0].(*change.Track).Event
+	}
+	return change.OnlyEvents(x) && change.OnlyEvents(y) && typeOf(x) == typeOf(y)
+}
+
+func (b *base) changeTable(op random.Op) {
+	table, _ := b.schema.Table(op.ID, op.Kind == random.SetList)
+	ch := &tables.Change{Delete: op.Kind != random.PutRow && !op.Add}
+	for _, value := range op.IDs {
+		ch.Rows = append(ch.Rows, tables.Row{Key: value})
+	}
+	if !table.List() {
+		ch.Rows = []tables.Row{{Key: op.Key}}
+		for i, column := range table.Columns {
+			if v, ok := op.Row[column.Name]; ok {
+				ch.Rows[0].Cells = append(ch.Rows[0].Cells, tables.Cell{Column: i, Value: v})
+			}
+		}
+	}
+	rows, _, err := b.rows[table.ID].Apply(ch, b.rows[table.ID].Version()+1)
+	must(b.t, err)
+	if b.rows[table.ID] = rows; !b.leader.Definitions().Follows(b.tables(b.schema)) {
+		b.draft(b.schema)
+	}
+}
+
+func (b *base) tables(sch *schema.Schema) catalog.Tables {
+	rows := map[schema.TableID]*tables.Table{}
+	for _, table := range sch.Tables {
+		if b.rows[table.ID] == nil {
+			b.rows[table.ID] = tables.New(table.Columns, 1)
+		}
+		rows[table.ID] = b.rows[table.ID]
+	}
+	return catalog.TablesOf(sch, rows)
+}
+
+// define creates or replaces a segment, a plain one if refresh is 0. The error is that of a condition that statements refuse too.
+func (b *base) define(name, condition string, refresh int64) error {
+	sch, seg := b.schema.Clone(), schema.Segment{Name: name, Text: condition, Refresh: refresh}
+	if refresh > 0 {
+		seg.LiveSince = 1
+	}
+	script.PutSegment(sch, seg)
+	placed := &sch.Segments[slices.IndexFunc(sch.Segments, func(s schema.Segment) bool { return s.Name == name })]
+	if old, ok := b.schema.Segment(name); ok {
+		placed.ID = old.ID
+	}
+	if err := b.bind(placed, sch); err != nil {
+		return err
+	}
+	b.note("define %q, refresh %d: %s", name, refresh, condition)
+	b.publish(sch)
+	return nil
+}
+
+func (b *base) drop(name string) {
+	b.note("drop %q", name)
+	sch := b.schema.Clone()
+	sch.Version++
+	sch.Segments = slices.DeleteFunc(sch.Segments, func(s schema.Segment) bool { return s.Name == name })
+	b.publish(sch)
+}
+
+// bind notes what the conditions of a segment refer to.
+func (b *base) bind(seg *schema.Segment, sch *schema.Schema) (err error) {
+	seg.Uses, seg.Tables = nil, nil
+	for _, part := range append([]schema.Part{{Text: seg.Text}}, seg.Parts...) {
+		if part.Text == "" {
+			continue
+		}
+		if b.parsed[part.Text] == nil {
+			if b.parsed[part.Text], err = parse.Condition(part.Text); err != nil {
+				return err
+			}
+		}
+		needs, err := bind.Stored(b.parsed[part.Text], sch, b.options(sch))
+		if err != nil {
+			return err
+		}
+		seg.Uses, seg.Tables = append(seg.Uses, needs.Uses...), append(seg.Tables, needs.Tables...)
+	}
+	return nil
+}
+
+func (b *base) options(sch *schema.Schema) bind.Options {
+	return bind.Options{Clock: b.now, Tables: b.tables(sch), PastRetention: true}
+}
+
+// publish brings a schema, without the segments that have lost their meaning in it.
+func (b *base) publish(sch *schema.Schema) {
+	b.steps++
+	b.note("schema %d", sch.Version)
+	for i := 0; i < len(sch.Segments); i++ {
+		if b.bind(&sch.Segments[i], sch) != nil {
+			sch.Segments, i = slices.Delete(sch.Segments, i, i+1), -1
+		}
+	}
+	for _, seg := range sch.Segments {
+		if seg.Live() {
+			q, err := bind.Query(&ast.Count{Where: b.parsed[seg.Text]}, sch, b.options(sch))
+			must(b.t, err)
+			b.relative[seg.ID] = len(q.Relatives) > 0
+		}
+	}
+	must(b.t, b.oracle.SetSchema(sch))
+	must(b.t, b.plain.SetSchema(sch))
+	b.plain.Log[0] = nil
+	b.draft(sch)
+}
+
+func (b *base) draft(sch *schema.Schema) {
+	to, err := b.leader.cfg.Cache.Draft(b.source(sch), b.leader.Definitions())
+	if err != nil {
+		b.schema = sch
+		b.t.Fatal(err)
+	}
+	b.update(sch, to)
+}
+
+func (b *base) source(sch *schema.Schema) *live.Source {
+	find := func(q *plan.Query) ([]byte, error) {
+		views := []*storage.View{b.plain.Shards()[0].OwnView()}
+		return boundary.Find(b.t.Context(), population.Base{Pool: b.pool, Schema: sch, Views: views, Budget: answer.DefaultBudget}, q)
+	}
+	return &live.Source{Schema: sch, Tables: b.tables(sch), Clock: b.now, Find: find, Failed: unlessOverflow}
+}
+
+// unlessOverflow passes over the one reason for which a condition that statements take may have no boundaries.
+func unlessOverflow(err error) error {
+	if enginetest.CodeOf(err) == diag.Overflow {
+		return nil
+	}
+	return err
+}
+
+// renew finds all boundaries anew, after which their segments must have the oracle's members.
+func (b *base) renew() {
+	var renewals []live.Renewal
+	var renewed []*schema.Segment
+	d := b.leader.Definitions()
+	for _, seg := range d.Relative() {
+		if _, _, err := b.oracle.Members(b.parsed[seg.Text], b.now); err != nil {
+			continue
+		}
+		r, err := d.Renew(seg, b.source(b.schema))
+		if must(b.t, unlessOverflow(err)); err == nil {
+			renewals, renewed = append(renewals, r), append(renewed, seg)
+		}
+	}
+	if len(renewed) == 0 {
+		return
+	}
+	b.note("renew")
+	to, err := b.leader.cfg.Cache.With(d, renewals, b.now)
+	must(b.t, err)
+	b.update(b.schema, to)
+	for _, seg := range renewed {
+		b.compareWithOracle(seg)
+	}
+}
+
+// rest compares the members of all live segments, with a replica in the lead.
+func (b *base) rest(leading *replica) {
+	b.note("rest, due at %d", leading.Due())
+	b.catchUp(leading)
+	for i := range b.schema.Segments {
+		if seg := &b.schema.Segments[i]; seg.Live() {
+			b.compare(seg.ID, "the snapshot", b.snapshot(leading, seg.ID))
+			if !b.relative[seg.ID] {
+				b.compareWithOracle(seg)
+			}
+		}
+	}
+}
+
+func (b *base) movesInSteps(seg *schema.Segment) bool {
+	return b.inSteps[seg.Text] || len(seg.Uses) > 0 && slices.ContainsFunc(b.schema.Segments, func(s schema.Segment) bool {
+		return slices.Contains(seg.Uses, s.ID) && b.movesInSteps(&s)
+	})
+}
+
+func (b *base) compareWithOracle(seg *schema.Segment) {
+	if b.now%seg.Refresh != 0 && b.movesInSteps(seg) {
+		return
+	}
+	members, undecided, err := b.oracle.Members(b.parsed[seg.Text], b.now)
+	if err != nil || len(undecided) > 0 && b.relative[seg.ID] { // time can turn a window round: BETWEEN 1mo AND 30d AGO
+		return
+	}
+	for _, id := range undecided {
+		if b.members[seg.ID][id] {
+			members = append(members, id)
+		}
+	}
+	defer func() {
+		if b.t.Failed() {
+			a, err := b.plain.Eval("COUNT "+seg.Text, b.now)
+			b.t.Logf("the oracle has %.20q, a statement %.20q, %v", members, a.IDs, err)
+		}
+	}()
+	b.compare(seg.ID, "the oracle", setOf(members))
+	b.compared++
+}

@@ -1,0 +1,169 @@
+package live_test
+
+import (
+	"maps"
+	"math/bits"
+	"slices"
+	"testing"
+
+	"github.com/musterdb/muster/cluster/feed"
+	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// group is two replicas that get the same log, and a watcher who adds the leader's transitions up.
+type group struct {
+	t                *testing.T
+	leader, follower *replica
+	now              int64
+	schema           *schema.Schema
+
+	reader  *feed.Reader
+	members map[schema.SegmentID]map[string]bool // those at creation, and the transitions since
+
+	transitions, byTime int
+}
+
+func newGroup(t *testing.T, now, feedBytes int64) *group {
+	return &group{t: t, now: now, leader: newReplica(t, feedBytes), follower: newReplica(t, feedBytes), members: map[schema.SegmentID]map[string]bool{}}
+}
+
+func (g *group) commit(e entry) {
+	g.leader.apply(e)
+	g.follower.apply(e)
+	a, b := g.leader.Feed(), g.follower.Feed()
+	if a == nil {
+		return
+	}
+	g.watch()
+	if a.Next() != b.Next() || a.Hash() != b.Hash() {
+		g.t.Fatalf("the leader has %d transitions with the hash %x, the follower %d with %x", a.Next(), a.Hash(), b.Next(), b.Hash())
+	}
+}
+
+func encoded(parts ...change.Part) []byte { return change.Encode(nil, &change.Change{Parts: parts}) }
+
+func (g *group) write(parts ...change.Part) {
+	g.commit(entry{stamp: g.now, changes: [][]byte{encoded(parts...)}})
+}
+
+func (g *group) tick() {
+	before := g.transitions
+	g.commit(entry{stamp: g.now, command: live.Tick()})
+	g.byTime += g.transitions - before
+}
+
+// catchUp ticks only if a node with that replica would, so that a due time that is missing or late shows.
+func (g *group) catchUp(leading *replica) {
+	if leading.Due() > g.now && leading.Clock() <= g.now {
+		return
+	}
+	if g.tick(); leading.Due() <= g.now {
+		g.t.Fatalf("after a tick at %d the shard is due at %d", g.now, leading.Due())
+	}
+}
+
+// update brings a schema and its definitions, and notes the first members of segments that begin to live.
+func (g *group) update(sch *schema.Schema, to *live.Definitions) {
+	if to == nil {
+		g.write(&change.Schema{To: sch})
+	} else {
+		for _, command := range live.Update(g.leader.Definitions(), to, sch) {
+			g.commit(entry{stamp: g.now, command: command})
+		}
+	}
+	before := g.members
+	g.schema, g.members = sch, map[schema.SegmentID]map[string]bool{}
+	for _, seg := range sch.Segments {
+		switch {
+		case seg.Live() && before[seg.ID] != nil:
+			g.members[seg.ID] = before[seg.ID]
+		case seg.Live():
+			g.members[seg.ID] = g.snapshot(g.leader, seg.ID)
+		}
+	}
+}
+
+func (g *group) watch() {
+	if g.reader == nil {
+		reader, err := g.leader.Feed().Read(0)
+		must(g.t, err)
+		g.reader = reader
+		g.t.Cleanup(reader.Close)
+	}
+	for {
+		rec, err := g.reader.Next()
+		if must(g.t, err); rec == nil {
+			return
+		}
+		g.addUp(rec)
+	}
+}
+
+func (g *group) addUp(rec *feed.Record) {
+	id := string(rec.ID)
+	if rec.Stamp > g.now || !slices.IsSorted(rec.Moves) {
+		g.t.Fatalf("at %d the feed has %+v", g.now, rec)
+	}
+	for _, move := range rec.Moves {
+		switch in := g.members[move.Segment()]; {
+		case in == nil:
+			g.t.Fatalf("%.20q moves in segment %d, which was not live", id, move.Segment())
+		case move.Entered() && in[id]:
+			g.t.Fatalf("%.20q enters segment %d twice: %s", id, move.Segment(), g.condition(move.Segment()))
+		case move.Entered():
+			in[id] = true
+		case !in[id]:
+			g.t.Fatalf("%.20q leaves segment %d without being in it: %s", id, move.Segment(), g.condition(move.Segment()))
+		default:
+			delete(in, id)
+		}
+	}
+	g.transitions += len(rec.Moves)
+}
+
+func (g *group) condition(id schema.SegmentID) string {
+	return g.schema.Segments[slices.IndexFunc(g.schema.Segments, func(s schema.Segment) bool { return s.ID == id })].Text
+}
+
+func (g *group) snapshot(r *replica, id schema.SegmentID) map[string]bool {
+	snap, next, err := r.Snapshot()
+	must(g.t, err)
+	defer snap.Release()
+	if next != g.reader.Number() {
+		g.t.Fatalf("the snapshot is of transition %d, the feed ends at %d", next, g.reader.Number())
+	}
+	members := make(map[string]bool, len(g.members[id]))
+	for chunk := range snap.View().Chunks() {
+		words, err := snap.Members(g.t.Context(), id, chunk)
+		must(g.t, err)
+		for i, word := range words {
+			for ; word != 0; word &= word - 1 {
+				members[string(snap.View().ID(uint32(chunk<<16+i*64+bits.TrailingZeros64(word))))] = true
+			}
+		}
+	}
+	return members
+}
+
+// compare holds what the transitions of a segment add up to to the members that somebody else knows.
+func (g *group) compare(id schema.SegmentID, who string, want map[string]bool) {
+	if got := g.members[id]; !maps.Equal(got, want) {
+		g.t.Fatalf("segment %d at %d (the shard's clock is %d, due at %d): %s\nonly by the transitions: %.20q\nonly by %s: %.20q",
+			id, g.now, g.leader.Clock(), g.leader.Due(), g.condition(id), someWithout(got, want), who, someWithout(want, got))
+	}
+}
+
+func someWithout(all, others map[string]bool) []string {
+	ids := slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(id string) bool { return others[id] })
+	return ids[:min(len(ids), 10)]
+}
+
+func setOf(ids []string) map[string]bool {
+	set := make(map[string]bool, len(ids))
+	for _, id := range ids {
+		set[id] = true
+	}
+	return set
+}

@@ -1,0 +1,134 @@
+package live_test
+
+import (
+	"bytes"
+	"maps"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/musterdb/muster/cluster/feed"
+	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/slab"
+)
+
+func must(t *testing.T, err error) {
+	if err != nil {
+		t.Helper()
+		t.Fatal(err)
+	}
+}
+
+// entry is one entry of a group's log: a command of package live, a change, or several changes that add events of one type.
+type entry struct {
+	stamp   int64
+	command []byte
+	changes [][]byte
+}
+
+// replica is a group's state machine for one base.
+type replica struct {
+	*live.Shard
+	t    *testing.T
+	cfg  live.Config
+	data *engine.Shard
+
+	dataImage, liveImage []byte
+	log                  []entry // since the image
+}
+
+func newReplica(t *testing.T, feedBytes int64) *replica {
+	cfg := live.Config{Cache: &live.Cache{}, Alloc: slab.New(), Feed: feed.Config{Dir: t.TempDir(), Keep: feedBytes}}
+	r := &replica{t: t, cfg: cfg, data: engine.NewShard(cfg.Alloc)}
+	r.Shard = live.NewShard(cfg, r.data)
+	t.Cleanup(r.close)
+	return r
+}
+
+func (r *replica) close() {
+	must(r.t, r.Close(false))
+	r.data.Close()
+}
+
+func (r *replica) apply(e entry) {
+	if r.dataImage != nil {
+		r.log = append(r.log, e)
+	}
+	if e.command != nil {
+		_, err := r.Command(e.command, e.stamp)
+		must(r.t, err)
+		return
+	}
+	var list []*change.Change
+	for _, encoded := range e.changes {
+		ch, err := change.Decode(encoded)
+		must(r.t, err)
+		list = append(list, ch)
+	}
+	if len(list) > 1 && r.ApplyEvents(list, e.stamp) != nil {
+		return
+	}
+	for _, ch := range list {
+		_, err := r.Apply(ch, e.stamp)
+		must(r.t, err)
+	}
+}
+
+func (r *replica) warmAll() {
+	for r.Warm() {
+	}
+}
+
+func (r *replica) takeImage() {
+	pin, err := r.data.Pin()
+	must(r.t, err)
+	defer pin.Release()
+	var image bytes.Buffer
+	must(r.t, pin.WriteImage(&image))
+	r.dataImage, r.liveImage, r.log = image.Bytes(), r.Image().Encode(), nil
+}
+
+// restart begins anew from the last image, or from one of now, and applies the log behind it again.
+func (r *replica) restart() {
+	if r.dataImage == nil {
+		r.takeImage()
+	}
+	r.close()
+	data, err := engine.ReadShard(r.cfg.Alloc, bytes.NewReader(r.dataImage))
+	must(r.t, err)
+	r.cfg.Cache = &live.Cache{}
+	shard, err := live.ReadShard(r.cfg, data, r.liveImage)
+	must(r.t, err)
+	log := r.log
+	r.Shard, r.data, r.dataImage, r.log = shard, data, nil, nil
+	for _, e := range log {
+		r.apply(e)
+	}
+}
+
+func (r *replica) files() map[string]string {
+	names, err := filepath.Glob(filepath.Join(r.cfg.Feed.Dir, "*"))
+	must(r.t, err)
+	files := map[string]string{}
+	for _, name := range names {
+		content, err := os.ReadFile(name)
+		must(r.t, err)
+		files[filepath.Base(name)] = string(content)
+	}
+	return files
+}
+
+// compareFiles holds the feed's files, and the image with the block that is in no file yet, to another replica's. It returns how
+// many files there are.
+func (r *replica) compareFiles(other *replica) int {
+	files := r.files()
+	if others := other.files(); !maps.Equal(files, others) {
+		r.t.Fatalf("the %d files of one replica differ from the %d of the other", len(files), len(others))
+	}
+	if !bytes.Equal(r.Image().Encode(), other.Image().Encode()) {
+		r.t.Fatal("the replicas' images differ")
+	}
+	return len(files)
+}
