@@ -246,6 +246,26 @@ func TestSubscriberSeesErasedContactLeave(t *testing.T) {
 	}
 }
 
+func TestEraseAfterLastLiveSegment(t *testing.T) {
+	dir := t.TempDir()
+	s := liveShop(t, node.Config{Dir: dir, FeedBytes: 16 << 10}, 1, 100)
+	for _, text := range []string{
+		"UPSERT CONTACT 'to-be-forgotten' SET n = 1", swapLowAndHigh, swapLowAndHigh,
+		"DROP SEGMENT low", "DROP SEGMENT high", "DROP SEGMENT third", "DELETE CONTACT 'to-be-forgotten' NOW", "CREATE LIVE SEGMENT low AS n < 60",
+	} {
+		mustDo(t, s, text)
+	}
+	if files := found(t, dir, []byte("to-be-forgotten")); len(files) > 0 {
+		t.Errorf("the id is still in %v", files)
+	}
+	m := newMirror(t, s, "low")
+	m.check()
+	mustDo(t, s, swapLowAndHigh)
+	mustDo(t, s, swapLowAndHigh)
+	m.mustResume()
+	m.check()
+}
+
 func TestLargeFieldsMakeSmallBatches(t *testing.T) {
 	s := liveShop(t, node.Config{}, 1, 10)
 	mustDo(t, s, "CREATE ATTRIBUTE note TEXT")

@@ -50,6 +50,21 @@ func (f *Feed) Erase() error {
 	return nil
 }
 
+// Clear expires all transitions; the numbers go on. It is for when the last live segment has gone: from then on the feed does
+// not hear of deleted contacts, so Erase could not find their ids. For later segments the feed is complete again.
+func (f *Feed) Clear() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.closed || len(f.blocks) == 0 && f.tail.size == 0 {
+		return
+	}
+	f.expire(len(f.blocks))
+	f.tail = block{file: f.tail.end(), address: f.tail.end(), first: f.end.number, hash: f.end.hash, newest: math.MinInt64}
+	f.end, f.completeSince = f.tail.start(), math.MinInt64
+	f.unerased = true // the next Erase makes sure that the files are gone
+	f.publish()
+}
+
 // eraseBlocks goes from the newest block to the oldest.
 func (f *Feed) eraseBlocks(e *eraser) {
 	written := f.written()

@@ -50,7 +50,7 @@ func (cfg Config) withDefaults() Config {
 	return cfg
 }
 
-// Feed is the transitions of one shard. One goroutine calls Add, Flush, Checkpoint, Erase and Forget; any may call the rest.
+// Feed is the transitions of one shard. One goroutine calls Add, Flush, Checkpoint, Erase, Clear and Forget; any may call the rest.
 type Feed struct {
 	cfg       Config
 	fileBytes int64 // a file ends with the block that reaches this size
