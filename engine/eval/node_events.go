@@ -293,16 +293,12 @@ func lifeCost(l *tile.Life, n int) int {
 
 // setByLife sets the rows of alive whose last event is at or after from, and maybe others of them that are not alive.
 func setByLife(w *Worker, l *tile.Life, from int64, alive []uint64, n int, bits *[kernel.RowWords]uint64) {
-	secs, ms := l.LastSeconds(), l.LastMS()
-	edge := scan.FloorDiv(from, 1000)
-	if rows := l.Rows(); rows != nil {
-		for i, r := range rows {
-			if t := int64(secs[i]); t > edge || t == edge && (from-edge*1000 <= msAt(ms, i)) {
-				bits[r>>6] |= 1 << (r & 63)
-			}
-		}
+	if l.Rows() != nil {
+		setListedByLife(l, from, bits)
 		return
 	}
+	secs, ms := l.LastSeconds(), l.LastMS()
+	edge := scan.FloorDiv(from, 1000)
 	defer w.Release(w.Mark())
 	out := w.Words(n)
 	if from <= 0 {
@@ -328,6 +324,21 @@ func setByLife(w *Worker, l *tile.Life, from int64, alive []uint64, n int, bits 
 		}
 	}
 	kernel.Or(bits[:len(out)], out)
+}
+
+// setListedByLife is setByLife where the rows with events are listed. Whether a row is in the window cannot be predicted,
+// so only the second in which the window begins takes a branch.
+func setListedByLife(l *tile.Life, from int64, bits *[kernel.RowWords]uint64) {
+	rows, ms := l.Rows(), l.LastMS()
+	secs := l.LastSeconds()[:len(rows)]
+	edge := scan.FloorDiv(from, 1000)
+	for i, r := range rows {
+		before := edge - int64(secs[i])
+		if before == 0 && from-edge*1000 <= msAt(ms, i) {
+			before = -1
+		}
+		bits[r>>6] |= uint64(before) >> 63 << (r & 63)
+	}
 }
 
 // setByUnits is setByLife by the units of each row's last event: only rows in the unit in which the window begins
