@@ -34,6 +34,7 @@ type base struct {
 	plain  *enginetest.Base // turns writes into changes; its shard knows no live segments
 	pool   *engine.Pool
 	rows   map[schema.TableID]*tables.Table
+	joins  bool // writes of one stamp travel as parts of one change
 
 	parsed   map[string]ast.Expr
 	inSteps  map[string]bool           // conditions whose clock moves in steps of REFRESH
@@ -136,22 +137,37 @@ func (b *base) noteWrite(op random.Op) {
 func (b *base) flush() {
 	must(b.t, b.plain.Flush())
 	for log := b.plain.Log[0]; len(log) > 0; {
-		e := entry{stamp: log[0].Stamp, changes: [][]byte{log[0].Bytes}}
-		for log = log[1:]; len(log) > 0 && b.sameEventType(e.changes[0], log[0].Bytes); log = log[1:] {
-			e.changes = append(e.changes, log[0].Bytes)
+		e, parts := entry{stamp: log[0].Stamp}, []change.Part(nil)
+		for ; len(log) > 0; log = log[1:] {
+			ch, err := change.Decode(log[0].Bytes)
+			if must(b.t, err); len(parts) > 0 && !b.goTogether(parts[0], ch.Parts[0]) {
+				break
+			}
+			e.changes, parts = append(e.changes, log[0].Bytes), append(parts, ch.Parts...)
+		}
+		if b.joins {
+			e.changes = [][]byte{encoded(parts...)}
 		}
 		b.commit(e)
 	}
 	b.plain.Log[0] = nil
 }
 
-func (b *base) sameEventType(x, y []byte) bool {
-	typeOf := func(encoded []byte) schema.EventID {
-		ch, err := change.Decode(encoded)
-		must(b.t, err)
-		return ch.Parts[0].(*change.Track).Event
+func (b *base) goTogether(first, next change.Part) bool {
+	if b.joins {
+		return hasRows(first) && hasRows(next)
 	}
-	return change.OnlyEvents(x) && change.OnlyEvents(y) && typeOf(x) == typeOf(y)
+	x, _ := first.(*change.Track)
+	y, _ := next.(*change.Track)
+	return x != nil && y != nil && x.Event == y.Event
+}
+
+func hasRows(p change.Part) bool {
+	switch p.(type) {
+	case *change.Upsert, *change.Track, *change.Objects, *change.Delete:
+		return true
+	}
+	return false
 }
 
 func (b *base) changeTable(op random.Op) {

@@ -108,6 +108,7 @@ func newWalk(t *testing.T, seed uint64, corpus []*recording) *walk {
 	}
 	// Small feeds have many files, but the watcher must find all that one command brings.
 	w.base = newBase(t, first.NowMS, pick(rng, 1, 3, 1000), int64(max(contacts, w.segments))<<11)
+	w.joins = w.chance(0.4)
 	w.apply(first)
 	return w
 }

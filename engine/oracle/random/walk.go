@@ -54,7 +54,11 @@ func (w *Walk) Writes() []Op {
 		run.addWaterfalls()
 	case p < 0.12:
 		run.batch()
-	case p < 0.35:
+	case p < 0.18:
+		for range 5 {
+			run.write(0)
+		}
+	case p < 0.45:
 		run.track(pick(run, run.ids))
 	default:
 		run.write(0)
