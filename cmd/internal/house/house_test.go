@@ -32,6 +32,8 @@ var floors = [][]string{
 	{"cluster/things"},
 	{"cluster/node"},
 	{"cluster/live"},
+	{"cluster/trigger"},
+	{"cluster/webhook"},
 	{"cluster/catalog"},
 	{"cluster/history"},
 	{"cluster/tables", "cluster/feed"},

@@ -1,0 +1,132 @@
+// Package webhook owns one outgoing request: its signature by the Standard Webhooks specification, and the guard that keeps it
+// away from the server's own network. It does not know what is sent and does not retry (cluster/trigger).
+package webhook
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Limits of a request.
+const (
+	requestTimeout = 15 * time.Second
+	maxRedirects   = 3
+	maxAnswerBytes = 64 << 10 // of the headers, and of the body
+	maxRetryAfter  = time.Hour
+)
+
+// Client posts messages. It is safe for concurrent use.
+type Client struct{ http http.Client }
+
+// NewClient returns a client whose every connection passes the guard. It uses no proxy, which would resolve names in the guard's
+// place.
+func NewClient(g Guard) *Client {
+	return &Client{http.Client{
+		Transport: &http.Transport{
+			DialContext: g.dial, DisableCompression: true, MaxResponseHeaderBytes: maxAnswerBytes,
+			TLSHandshakeTimeout: requestTimeout, IdleConnTimeout: time.Minute, MaxIdleConnsPerHost: 16,
+		},
+		CheckRedirect: checkRedirect, Timeout: requestTimeout,
+	}}
+}
+
+// checkRedirect follows 307 and 308. The others would turn the POST into a GET, whose 200 would count as a delivery.
+func checkRedirect(req *http.Request, via []*http.Request) error {
+	if req.Method != http.MethodPost || len(via) > maxRedirects || via[len(via)-1].URL.Scheme == "https" && req.URL.Scheme != "https" {
+		return http.ErrUseLastResponse
+	}
+	req.Header.Del("Referer") // the URL may hold a token
+	return nil
+}
+
+// Close closes the connections that are idle.
+func (c *Client) Close() { c.http.CloseIdleConnections() }
+
+// Message is one request.
+type Message struct {
+	URL, Secret string
+	ID          string // the same in every attempt; without a point
+	Body        []byte // JSON
+}
+
+// StatusError is an answer other than 2xx.
+type StatusError struct {
+	Status     int
+	RetryAfter time.Duration // 0 if the answer does not say
+}
+
+func (e *StatusError) Error() string {
+	return strings.TrimSpace(fmt.Sprintf("the receiver answered %d %s", e.Status, http.StatusText(e.Status)))
+}
+
+// Post makes one attempt. Errors have no more of the URL than its host.
+func (c *Client) Post(ctx context.Context, m Message) error {
+	key, err := ParseSecret(m.Secret)
+	if err != nil {
+		return err
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, m.URL, bytes.NewReader(m.Body))
+	if err != nil {
+		return withoutURL(err)
+	}
+	timestamp := strconv.FormatInt(time.Now().Unix(), 10)
+	req.Header.Set("Content-Type", "application/json")
+	req.Header.Set("User-Agent", "Muster")
+	req.Header.Set("Webhook-Id", m.ID)
+	req.Header.Set("Webhook-Timestamp", timestamp)
+	req.Header.Set("Webhook-Signature", signature(key, m.ID, timestamp, m.Body))
+	res, err := c.http.Do(req)
+	if err != nil {
+		return withoutURL(err)
+	}
+	defer res.Body.Close()
+	_, _ = io.CopyN(io.Discard, res.Body, maxAnswerBytes) // only so that the connection can be used again
+	if res.StatusCode/100 == 2 {
+		return nil
+	}
+	return &StatusError{res.StatusCode, retryAfter(res.Header.Get("Retry-After"), time.Now())}
+}
+
+func withoutURL(err error) error {
+	var failed *url.Error
+	switch {
+	case !errors.As(err, &failed):
+		return err
+	case failed.Timeout():
+		return errors.New("the receiver did not answer in time")
+	case errors.Is(err, io.EOF):
+		return errors.New("the receiver closed the connection without an answer")
+	}
+	if before, _, quotes := strings.Cut(failed.Err.Error(), ` "`); quotes { // net/http quotes a malformed answer, which may repeat the URL
+		return errors.New(before)
+	}
+	return failed.Err
+}
+
+// retryAfter reads seconds or a date.
+func retryAfter(header string, now time.Time) time.Duration {
+	if seconds, err := strconv.ParseUint(header, 10, 32); err == nil || errors.Is(err, strconv.ErrRange) {
+		return min(time.Duration(seconds)*time.Second, maxRetryAfter)
+	}
+	if at, err := http.ParseTime(header); err == nil {
+		return min(max(at.Sub(now), 0), maxRetryAfter)
+	}
+	return 0
+}
+
+// Origin returns what may be shown of a URL: its scheme and host. Many receivers have a token in the rest.
+func Origin(text string) string {
+	u, err := url.Parse(text)
+	if err != nil {
+		return ""
+	}
+	return u.Scheme + "://" + u.Host
+}
