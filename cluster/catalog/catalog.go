@@ -1,5 +1,5 @@
 // Package catalog owns the state of the meta group: which bases there are, each base's schema and segments, the rows
-// of its look-ups and lists, and how far every load of a file has come. It is a pure state machine: Apply is a function of (state, index,
+// of its look-ups and lists, its triggers, and how far every load of a file has come. It is a pure state machine: Apply is a function of (state, index,
 // command). It does not hold contacts or events, does not check statements (query/bind makes the new
 // schema) and does not talk to other groups (cluster/node brings schemas to the shards).
 //
@@ -59,6 +59,15 @@ const (
 	OpPublishTable Op = "publish_table"
 	OpChangeRows   Op = "change_rows"
 
+	OpPutTrigger       Op = "put_trigger"
+	OpDropTrigger      Op = "drop_trigger"
+	OpPauseTrigger     Op = "pause_trigger"
+	OpResumeTrigger    Op = "resume_trigger"
+	OpAdvanceTrigger   Op = "advance_trigger"
+	OpResendParked     Op = "resend_parked"
+	OpDropParked       Op = "drop_parked"
+	OpEraseTransitions Op = "erase_transitions"
+
 	OpAdoptBase Op = "adopt_base"
 
 	OpRaiseCluster Op = "raise_cluster"
@@ -67,6 +76,7 @@ const (
 var ops = []Op{
 	OpCreateBase, OpDropBase, OpRenameBase, OpSetSchema, OpExtend, OpOpenLoad, OpAdvanceLoad, OpPutSegment, OpDropSegment, OpPublishSegment,
 	OpPutTable, OpDropTable, OpPublishTable, OpChangeRows, OpAdoptBase, OpRaiseCluster,
+	OpPutTrigger, OpDropTrigger, OpPauseTrigger, OpResumeTrigger, OpResendParked, OpDropParked, OpEraseTransitions, OpAdvanceTrigger,
 }
 
 // commandVersion is the newest version of a Command that this program knows. It rises where the fields stay and their
@@ -87,6 +97,8 @@ type Command struct {
 	Load   *LoadChange    `json:"load,omitempty"`
 	Change *SegmentChange `json:"change,omitempty"` // of a segment of the base Name, Base
 	Table  *TableChange   `json:"table,omitempty"`  // of a look-up or list of the base Name, Base
+	// Trigger is about a trigger of the base Name, Base.
+	Trigger *TriggerChange `json:"trigger,omitempty"`
 	// Cluster is for OpRaiseCluster the version of the cluster from now on.
 	Cluster uint64 `json:"cluster,omitempty"`
 }
@@ -117,6 +129,8 @@ type state struct {
 	NextBase schema.BaseID             `json:"next_base"`
 	Bases    map[string]*schema.Schema `json:"bases"`
 	Loads    map[string]*Load          `json:"loads"`
+	// Triggers keeps the entry of a base whose triggers were all dropped: see HadTriggers.
+	Triggers map[schema.BaseID][]*Trigger `json:"triggers,omitempty"`
 }
 
 // Catalog is the meta group's state machine. All methods are safe for concurrent use.
@@ -127,7 +141,8 @@ type Catalog struct {
 	// rows are those of the tables of each base. The inner maps are never changed, only replaced.
 	rows map[schema.BaseID]map[schema.TableID]*tables.Table
 	// newest is the newest version of the cluster that this program knows.
-	newest uint64
+	newest  uint64
+	revised chan struct{} // see TriggersRevised
 }
 
 // New returns an empty catalog.
@@ -137,11 +152,12 @@ func New() *Catalog { return NewKnowing(replica.NewestVersion()) }
 func NewKnowing(newest uint64) *Catalog {
 	return &Catalog{
 		st: newState(), byProducer: map[uint64]*Load{}, rows: map[schema.BaseID]map[schema.TableID]*tables.Table{}, newest: newest,
+		revised: make(chan struct{}, 1),
 	}
 }
 
 func newState() state {
-	return state{NextBase: 1, Bases: map[string]*schema.Schema{}, Loads: map[string]*Load{}}
+	return state{NextBase: 1, Bases: map[string]*schema.Schema{}, Loads: map[string]*Load{}, Triggers: map[schema.BaseID][]*Trigger{}}
 }
 
 // Base returns the schema of the base with that name.
@@ -228,6 +244,10 @@ func (c *Catalog) applyLocked(index uint64, in *Command) (Result, error) {
 		return c.changeSegment(in)
 	case OpPutTable, OpDropTable, OpPublishTable:
 		return c.changeTable(index, in)
+	case OpPutTrigger, OpDropTrigger, OpPauseTrigger, OpResumeTrigger, OpResendParked, OpDropParked, OpEraseTransitions:
+		return Result{}, c.changeTrigger(index, in)
+	case OpAdvanceTrigger:
+		return Result{}, c.advanceTrigger(in)
 	case OpAdoptBase:
 		return c.adoptBase(in)
 	case OpRaiseCluster:
@@ -268,6 +288,8 @@ func (c *Catalog) dropBase(in *Command) (Result, error) {
 	}
 	delete(c.st.Bases, in.Name)
 	delete(c.rows, s.Base)
+	delete(c.st.Triggers, s.Base)
+	c.signalRevised()
 	for _, l := range c.st.Loads {
 		if l.Base == s.Base {
 			c.forget(l)
@@ -304,6 +326,9 @@ func (c *Catalog) setSchema(in *Command) (Result, error) {
 		return Result{}, ErrStale
 	}
 	if err := keepSegments(now, in.Schema); err != nil {
+		return Result{}, err
+	}
+	if err := c.keepTriggers(now, in.Schema); err != nil {
 		return Result{}, err
 	}
 	in.Schema.Tables, in.Schema.NextTable = now.Tables, now.NextTable

@@ -50,6 +50,9 @@ func (c *Catalog) changeSegment(in *Command) (Result, error) {
 	case OpPublishSegment:
 		err = publishSegment(next, in.Change.ID)
 	}
+	if err == nil {
+		err = c.keepTriggers(c.st.Bases[in.Name], next)
+	}
 	if err != nil {
 		return Result{}, err
 	}

@@ -1,0 +1,248 @@
+package catalog
+
+import (
+	"slices"
+
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Limits of triggers.
+const (
+	MaxTriggers = 1000   // of one base
+	MaxParked   = 10_000 // transitions of one trigger
+)
+
+// TriggerDefinition is what CREATE TRIGGER says.
+type TriggerDefinition struct {
+	Segment schema.SegmentID `json:"segment"`
+	Entered bool             `json:"entered,omitempty"` // it sends who enters
+	Left    bool             `json:"left,omitempty"`
+	URL     string           `json:"url"`
+	Secret  string           `json:"secret"`
+	Fields  []string         `json:"fields,omitempty"` // attributes by name, which a change of type keeps
+	Batch   int              `json:"batch"`
+	Retry   int64            `json:"retry"` // ms for which a batch is tried before it is parked
+}
+
+// Trigger is a trigger with how far it has delivered. It is no part of a schema, which clients and shards get: it has a secret,
+// and changes every second. One that was handed out is never changed, only replaced.
+type Trigger struct {
+	ID   uint64        `json:"id"` // the index of the command that created it
+	Base schema.BaseID `json:"base"`
+	Name string        `json:"name"`
+	TriggerDefinition
+	// Revision rises with every change but progress. Rewound is the revision that last set Position.
+	Revision uint64 `json:"revision"`
+	Rewound  uint64 `json:"rewound"`
+	Paused   bool   `json:"paused,omitempty"`
+	Reason   string `json:"reason,omitempty"` // why it paused itself
+	// Every transition before Position is delivered, in Outbox or in Parked.
+	Position  string       `json:"position"`
+	Outbox    []Transition `json:"outbox,omitempty"` // to be sent next
+	Parked    []Transition `json:"parked,omitempty"` // the oldest first
+	Resend    bool         `json:"resend,omitempty"` // Parked is to be tried once more
+	Delivered uint64       `json:"delivered,omitempty"`
+}
+
+// Transition is one that a trigger has yet to deliver.
+type Transition struct {
+	Key     string `json:"key"`
+	Contact string `json:"contact"`
+	Entered bool   `json:"entered,omitempty"`
+	Initial bool   `json:"initial,omitempty"` // a member listed by FROM START
+	At      int64  `json:"at"`                // ms
+	Error   string `json:"error,omitempty"`   // why it is parked
+}
+
+// TriggerChange is one change of a trigger of the command's base.
+type TriggerChange struct {
+	Name       string             `json:"name,omitempty"`
+	Definition *TriggerDefinition `json:"definition,omitempty"` // OpPutTrigger
+	Replace    bool               `json:"replace,omitempty"`    // OpPutTrigger
+	Position   string             `json:"position,omitempty"`   // where a new trigger begins; OpResumeTrigger: empty goes on where it was
+	Progress   *Progress          `json:"progress,omitempty"`   // OpAdvanceTrigger
+	Contacts   []string           `json:"contacts,omitempty"`   // OpEraseTransitions, which is about all triggers of the base
+}
+
+// Triggers returns the triggers of a base, the oldest first.
+func (c *Catalog) Triggers(base schema.BaseID) []*Trigger {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	return slices.Clone(c.st.Triggers[base])
+}
+
+// Trigger returns the trigger of that name, or nil.
+func (c *Catalog) Trigger(base schema.BaseID, name string) *Trigger {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	if i := c.triggerAt(base, name); i >= 0 {
+		return c.st.Triggers[base][i]
+	}
+	return nil
+}
+
+// AllTriggers returns the triggers of all bases, in no order.
+func (c *Catalog) AllTriggers() (all []*Trigger) {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	for _, of := range c.st.Triggers {
+		all = append(all, of...)
+	}
+	return all
+}
+
+// HadTriggers says whether a base has or had a trigger, so that the catalog's log and images may have ids of its contacts.
+func (c *Catalog) HadTriggers(base schema.BaseID) bool {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	_, had := c.st.Triggers[base]
+	return had
+}
+
+// TriggersRevised has a value after a trigger was created, dropped or got a new Revision. It is for one reader.
+func (c *Catalog) TriggersRevised() <-chan struct{} { return c.revised }
+
+func (c *Catalog) signalRevised() {
+	select {
+	case c.revised <- struct{}{}:
+	default:
+	}
+}
+
+func (c *Catalog) triggerAt(base schema.BaseID, name string) int {
+	return slices.IndexFunc(c.st.Triggers[base], func(t *Trigger) bool { return t.Name == name })
+}
+
+// changeTrigger applies the operations that statements ask for.
+func (c *Catalog) changeTrigger(index uint64, in *Command) error {
+	s, ch := c.st.Bases[in.Name], in.Trigger
+	if s == nil || s.Base != in.Base {
+		return c.noBase(in.Name)
+	}
+	if ch == nil || in.Op == OpPutTrigger && ch.Definition == nil {
+		return diag.New(diag.Internal, diag.Span{}, "the operation %q needs a trigger", in.Op)
+	}
+	defer c.signalRevised()
+	all, i := c.st.Triggers[s.Base], c.triggerAt(s.Base, ch.Name)
+	switch {
+	case in.Op == OpEraseTransitions:
+		eraseTransitions(all, ch.Contacts)
+		return nil
+	case in.Op == OpPutTrigger && i < 0:
+		return c.addTrigger(index, s, ch)
+	case i < 0:
+		return diag.New(diag.Name, diag.Span{}, "there is no trigger %q", ch.Name).WithHint("SHOW TRIGGERS lists those there are")
+	case in.Op == OpDropTrigger:
+		c.st.Triggers[s.Base] = slices.Delete(all, i, i+1)
+		return nil
+	}
+	next := *all[i]
+	if err := next.revise(in.Op, ch, s); err != nil {
+		return err
+	}
+	all[i] = &next
+	return nil
+}
+
+func (c *Catalog) addTrigger(index uint64, s *schema.Schema, ch *TriggerChange) error {
+	if len(c.st.Triggers[s.Base]) >= MaxTriggers {
+		return diag.New(diag.Limit, diag.Span{}, "a base has at most %d triggers", MaxTriggers).WithHint("drop one, or follow many segments with one WATCH")
+	}
+	if !ch.Definition.fits(s) {
+		return ErrStale
+	}
+	t := &Trigger{ID: index, Base: s.Base, Name: ch.Name, TriggerDefinition: *ch.Definition, Position: ch.Position}
+	c.st.Triggers[s.Base] = append(c.st.Triggers[s.Base], t)
+	return nil
+}
+
+func (t *Trigger) revise(op Op, ch *TriggerChange, s *schema.Schema) error {
+	t.Revision++
+	switch op {
+	case OpPutTrigger:
+		if err := t.Replaceable(ch); err != nil {
+			return err
+		}
+		if t.TriggerDefinition = *ch.Definition; !t.fits(s) {
+			return ErrStale
+		}
+	case OpPauseTrigger:
+		t.Paused, t.Resend = true, false
+	case OpResumeTrigger:
+		t.Paused, t.Reason = false, ""
+		if ch.Position != "" {
+			t.Position, t.Outbox, t.Rewound = ch.Position, nil, t.Revision
+		}
+	case OpResendParked:
+		t.Resend = len(t.Parked) > 0
+	case OpDropParked:
+		t.Parked, t.Resend = nil, false
+	}
+	return nil
+}
+
+// Replaceable says why the definition of a change cannot take the place of the trigger's.
+func (t *Trigger) Replaceable(ch *TriggerChange) error {
+	if !ch.Replace {
+		return diag.New(diag.Exists, diag.Span{}, "there is a trigger %q already", t.Name).WithHint("CREATE OR REPLACE TRIGGER changes it and keeps its position")
+	}
+	if ch.Definition.Segment != t.Segment {
+		return diag.New(diag.Invalid, diag.Span{}, "the trigger %q is on another segment", t.Name).WithHint("drop it first: its position and what is parked belong to that segment")
+	}
+	return nil
+}
+
+// eraseTransitions revises every trigger, also one that holds nothing of the contacts: its sender may have read their ids, and
+// must not save them afterwards.
+func eraseTransitions(all []*Trigger, contacts []string) {
+	erased := func(tr Transition) bool { return slices.Contains(contacts, tr.Contact) }
+	for i, t := range all {
+		next := *t
+		next.Revision++
+		next.Outbox = slices.DeleteFunc(slices.Clone(t.Outbox), erased)
+		next.Parked = slices.DeleteFunc(slices.Clone(t.Parked), erased)
+		all[i] = &next
+	}
+}
+
+func (d *TriggerDefinition) fits(s *schema.Schema) bool {
+	return d.segmentIsLive(s) && d.missingField(s) == ""
+}
+
+func (d *TriggerDefinition) segmentIsLive(s *schema.Schema) bool {
+	i := segmentAt(s, d.Segment)
+	return i >= 0 && s.Segments[i].Live()
+}
+
+func (d *TriggerDefinition) missingField(s *schema.Schema) string {
+	for _, name := range d.Fields {
+		if _, ok := s.Attr(name); !ok {
+			return name
+		}
+	}
+	return ""
+}
+
+// SegmentName returns the name of the trigger's segment, empty if the schema does not have it.
+func (d *TriggerDefinition) SegmentName(s *schema.Schema) string {
+	if i := segmentAt(s, d.Segment); i >= 0 {
+		return s.Segments[i].Name
+	}
+	return ""
+}
+
+// keepTriggers refuses a schema that lacks what a trigger of its base uses.
+func (c *Catalog) keepTriggers(now, next *schema.Schema) error {
+	for _, t := range c.st.Triggers[now.Base] {
+		if !t.segmentIsLive(next) {
+			return diag.New(diag.Conflict, diag.Span{}, "the live segment %s is used by the trigger %q", t.SegmentName(now), t.Name).
+				WithHint("drop the trigger first; CREATE OR REPLACE LIVE SEGMENT changes the condition and keeps it")
+		}
+		if name := t.missingField(next); name != "" {
+			return diag.New(diag.Conflict, diag.Span{}, "the attribute %s is used by the trigger %q", name, t.Name).
+				WithHint("take it out of the fields with CREATE OR REPLACE TRIGGER, or drop the trigger first")
+		}
+	}
+	return nil
+}
