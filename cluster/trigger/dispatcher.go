@@ -1,0 +1,174 @@
+package trigger
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Dispatcher keeps a sender running for each trigger of a catalog. Its methods are safe for concurrent use.
+type Dispatcher struct {
+	catalog *catalog.Catalog
+	host    Host
+	poster  Poster
+	log     *slog.Logger
+
+	mu      sync.Mutex
+	workers map[uint64]*worker // by the trigger's id
+}
+
+// New returns a dispatcher that does nothing until Run.
+func New(c *catalog.Catalog, host Host, poster Poster, log *slog.Logger) *Dispatcher {
+	return &Dispatcher{catalog: c, host: host, poster: poster, log: log}
+}
+
+// worker is the goroutine of one revision of a trigger.
+type worker struct {
+	revision uint64
+	cancel   context.CancelFunc
+	done     chan struct{}
+	status   *status // passes on to the next revision
+}
+
+// Run delivers until ctx ends, and returns when the positions are saved. Calls must not overlap.
+func (d *Dispatcher) Run(ctx context.Context) {
+	var running sync.WaitGroup
+	defer running.Wait()
+	for {
+		d.follow(ctx, d.catalog.AllTriggers(), &running)
+		select {
+		case <-d.catalog.TriggersRevised():
+		case <-ctx.Done():
+			d.follow(ctx, nil, &running)
+			return
+		}
+	}
+}
+
+// follow starts and stops workers so that each trigger has one of its revision.
+func (d *Dispatcher) follow(ctx context.Context, triggers []*catalog.Trigger, running *sync.WaitGroup) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	before := d.workers
+	d.workers = make(map[uint64]*worker, len(triggers))
+	for _, t := range triggers {
+		old := before[t.ID]
+		if old != nil && old.revision == t.Revision {
+			d.workers[t.ID] = old
+			delete(before, t.ID)
+			continue
+		}
+		ctx, cancel := context.WithCancel(ctx)
+		w := &worker{revision: t.Revision, cancel: cancel, done: make(chan struct{}), status: &status{}}
+		if old != nil {
+			w.status = old.status
+		}
+		d.workers[t.ID] = w
+		running.Go(func() {
+			defer close(w.done)
+			if old != nil {
+				<-old.done
+			}
+			w.status.update(func(st *Status) { st.revision = t.Revision })
+			d.work(ctx, t, w.status)
+		})
+	}
+	for _, w := range before {
+		w.cancel()
+	}
+}
+
+// work begins again from what the catalog has whenever a sender fails.
+func (d *Dispatcher) work(ctx context.Context, t *catalog.Trigger, st *status) {
+	for failures := 0; ctx.Err() == nil; failures++ {
+		if t = d.current(t); t == nil {
+			return
+		}
+		s := &sender{Dispatcher: d, trigger: t, status: st}
+		err := s.run(ctx)
+		if err == nil || ctx.Err() != nil || d.current(t) == nil {
+			return
+		}
+		s.noteFailure(err)
+		_ = sleep(ctx, backOff(failures)) // the loop sees that ctx has ended
+	}
+}
+
+// current returns the catalog's state of a trigger, nil if it was dropped or revised.
+func (d *Dispatcher) current(t *catalog.Trigger) *catalog.Trigger {
+	now := d.catalog.Trigger(t.Base, t.Name)
+	if now == nil || now.ID != t.ID || now.Revision != t.Revision {
+		return nil
+	}
+	return now
+}
+
+// Status is what is known of a trigger beside the catalog's state. It is lost at a restart.
+type Status struct {
+	Oldest    int64  // ms: the instant of the next transition to be sent, 0 if there is none
+	Delivered uint64 // with those that are not saved yet
+	Failing   bool   // the last attempt failed and will be repeated
+	Error     string // of the last failure
+	ErrorAt   time.Time
+
+	revision uint64    // the senders of earlier ones have ended
+	caughtUp time.Time // all that the feeds had by then is delivered or parked
+}
+
+type status struct {
+	mu sync.Mutex
+	Status
+}
+
+func (s *status) update(change func(*Status)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	change(&s.Status)
+}
+
+// Status returns the status of a trigger.
+func (d *Dispatcher) Status(t *catalog.Trigger) (st Status) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if w := d.workers[t.ID]; w != nil {
+		w.status.update(func(s *Status) { st = *s })
+	}
+	st.Delivered = max(st.Delivered, t.Delivered)
+	return st
+}
+
+// Drain returns when the triggers of a base have sent the transitions that there are now, or ctx has ended. It does not wait for
+// those that are paused or failing.
+func (d *Dispatcher) Drain(ctx context.Context, base schema.BaseID) {
+	begin := time.Now()
+	d.await(ctx, base, func(t *catalog.Trigger, st Status) bool { return t.Paused || st.Failing || st.caughtUp.After(begin) })
+}
+
+// AwaitRevisions returns when no sender of a base's triggers works under an earlier revision than that of now, or ctx has ended.
+func (d *Dispatcher) AwaitRevisions(ctx context.Context, base schema.BaseID) {
+	ctx, cancel := context.WithTimeout(ctx, saveTimeout) // the trigger may be dropped meanwhile
+	defer cancel()
+	d.await(ctx, base, func(t *catalog.Trigger, st Status) bool { return st.revision >= t.Revision })
+}
+
+func (d *Dispatcher) await(ctx context.Context, base schema.BaseID, done func(*catalog.Trigger, Status) bool) {
+	for _, t := range d.catalog.Triggers(base) {
+		for !done(t, d.Status(t)) {
+			if sleep(ctx, 5*time.Millisecond) != nil {
+				return
+			}
+		}
+	}
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+	return ctx.Err()
+}

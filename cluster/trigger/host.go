@@ -1,0 +1,61 @@
+// Package trigger owns the delivery of triggers: it reads transitions, posts them in batches, retries, parks what keeps failing,
+// and saves how far it has come. It does not derive transitions, keep state (cluster/catalog) or open connections
+// (cluster/webhook).
+//
+// A trigger has one request under way at a time, and a transition is parked if an earlier one of its contact is. So a receiver
+// that drops the keys it has seen gets the transitions of each contact once and in order.
+package trigger
+
+import (
+	"context"
+	"encoding/json"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/webhook"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Host is the node that delivers.
+type Host interface {
+	// Open returns the transitions of a trigger's segment after its position.
+	Open(ctx context.Context, t *catalog.Trigger) (Stream, error)
+	// Save writes progress to the catalog.
+	Save(ctx context.Context, base schema.BaseID, p *catalog.Progress) error
+}
+
+// Poster makes one attempt to deliver a message.
+type Poster interface {
+	Post(ctx context.Context, m webhook.Message) error
+}
+
+// Stream gives the transitions of one segment to one goroutine.
+type Stream interface {
+	// Poll returns up to most transitions without waiting, and whether that was all there is.
+	Poll(ctx context.Context, most int) (_ []Transition, caughtUp bool, _ error)
+	// Wait returns when Poll may have more, and several times a second anyway.
+	Wait(ctx context.Context) error
+	// Position is the place after all that Poll has returned.
+	Position() Position
+	// Names returns what the base and the segment are called now.
+	Names() (base, segment string)
+	// Fields returns the trigger's attributes of a contact as a JSON object, nil if it sends none.
+	Fields(contact string) (json.RawMessage, error)
+	Close()
+}
+
+// Position is a place in a stream. Positions are compared with ==.
+type Position interface {
+	String() string
+	// Listing says that the place lies among the members of FROM START. What follows it then depends on when it is read.
+	Listing() bool
+}
+
+// Transition is one contact entering or leaving.
+type Transition struct {
+	Contact string // empty if it was erased
+	Entered bool
+	Initial bool   // a member listed by FROM START
+	At      int64  // ms
+	Number  uint64 // in the feed of the contact's shard
+	After   Position
+}

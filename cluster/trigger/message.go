@@ -1,0 +1,85 @@
+package trigger
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/webhook"
+	"github.com/musterdb/muster/query/calendar"
+)
+
+// maxFieldBytes bounds the fields of a request with more than one transition.
+const maxFieldBytes = 1 << 20
+
+var errTooLarge = errors.New("the fields are too large for one request")
+
+// body is a request as docs/reference/triggers.md describes it.
+type body struct {
+	Type      string `json:"type"`
+	Timestamp string `json:"timestamp"`
+	Data      struct {
+		Base        string           `json:"base"`
+		Trigger     string           `json:"trigger"`
+		Segment     string           `json:"segment"`
+		From        string           `json:"from,omitempty"`
+		Transitions []bodyTransition `json:"transitions"`
+	} `json:"data"`
+}
+
+type bodyTransition struct {
+	Key        string          `json:"key"`
+	Contact    string          `json:"contact"`
+	Transition string          `json:"transition"`
+	Initial    bool            `json:"initial,omitempty"`
+	At         string          `json:"at"`
+	Fields     json.RawMessage `json:"fields,omitempty"`
+}
+
+// Direction returns what a transition is called in requests and answers.
+func Direction(entered bool) string {
+	if entered {
+		return "entered"
+	}
+	return "left"
+}
+
+// message returns the request for some transitions. Its id depends on their keys alone.
+func (s *sender) message(from string, transitions []catalog.Transition) (webhook.Message, error) {
+	b := body{Type: "segment.transitions", Timestamp: calendar.FormatTimestamp(transitions[0].At)}
+	b.Data.Trigger, b.Data.From = s.trigger.Name, from
+	b.Data.Base, b.Data.Segment = s.stream.Names()
+	var keys []byte
+	size := 0
+	for _, tr := range transitions {
+		fields, err := s.stream.Fields(tr.Contact)
+		if err != nil {
+			return webhook.Message{}, err
+		}
+		if size += len(fields); size > maxFieldBytes && len(transitions) > 1 {
+			return webhook.Message{}, errTooLarge
+		}
+		keys = append(keys, tr.Key...)
+		b.Data.Transitions = append(b.Data.Transitions, bodyTransition{tr.Key, tr.Contact, Direction(tr.Entered), tr.Initial, calendar.FormatTimestamp(tr.At), fields})
+	}
+	text, err := json.Marshal(&b)
+	return webhook.Message{URL: s.trigger.URL, Secret: s.trigger.Secret, ID: "msg_" + digest(keys), Body: text}, err
+}
+
+// keyOf returns a transition's idempotency key. The instant is in it because numbers are given again after a backup was
+// restored. Each FROM START gives the members new keys, so that the receiver does not drop them.
+func keyOf(t *catalog.Trigger, tr *Transition) string {
+	var listing string
+	if tr.Initial {
+		listing = fmt.Sprint(t.Rewound, tr.After) // a contact that is deleted and made again may be listed twice
+	}
+	return digest(fmt.Appendf(nil, "%d %d %d %s %s", t.ID, tr.Number, tr.At, listing, tr.Contact))
+}
+
+func digest(b []byte) string {
+	sum := sha256.Sum256(b)
+	return hex.EncodeToString(sum[:16])
+}

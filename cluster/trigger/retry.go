@@ -1,0 +1,190 @@
+package trigger
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"math/rand/v2"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/webhook"
+)
+
+const (
+	firstBackOff = 250 * time.Millisecond
+	maxBackOff   = time.Minute
+	// rejectedAttempts is how often a single transition is sent whose content the receiver rejects.
+	rejectedAttempts = 3
+
+	heldBack = "an earlier transition of the contact is parked"
+)
+
+// batch is transitions whose outcome is saved together. It is one request, unless the receiver rejects that.
+type batch struct {
+	transitions []catalog.Transition
+	from        string // the position before it, if it was just read
+	after       Position
+	inOutbox    bool
+	resent      bool // it is parked already, and gets one attempt
+
+	delivered []string // keys
+	parked    []catalog.Transition
+	gaveUp    bool // for a failure that is not the content's
+}
+
+// backOff returns the wait after so many earlier failures. It is a bit random, so that triggers do not retry in step.
+func backOff(failures int) time.Duration {
+	d := min(firstBackOff<<min(failures, 16), maxBackOff)
+	return d - rand.N(d/4)
+}
+
+// statusOf returns the HTTP status of a failure, 0 if there was no answer.
+func statusOf(err error) int {
+	var answer *webhook.StatusError
+	if errors.As(err, &answer) {
+		return answer.Status
+	}
+	return 0
+}
+
+// rejected says whether a failure is put down to what the request held. A 500 mostly passes with time, so it counts only for
+// what has been retried and parked before.
+func (b *batch) rejected(failure error) bool {
+	switch statusOf(failure) {
+	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:
+		return true
+	case http.StatusInternalServerError:
+		return b.resent
+	}
+	return errors.Is(failure, errTooLarge)
+}
+
+// send delivers or parks a part of a batch. It halves what is rejected, so that only the transitions at fault are parked.
+func (s *sender) send(ctx context.Context, b *batch, part []catalog.Transition) error {
+	part = slices.DeleteFunc(slices.Clone(part), func(tr catalog.Transition) bool {
+		if s.held[tr.Contact] {
+			s.park(b, heldBack, tr)
+		}
+		return s.held[tr.Contact]
+	})
+	if len(part) == 0 {
+		return nil
+	}
+	failure, err := s.post(ctx, b, part)
+	switch {
+	case err != nil:
+		return err
+	case failure == nil:
+		for _, tr := range part {
+			b.delivered = append(b.delivered, tr.Key)
+		}
+		s.status.update(func(st *Status) { st.Delivered += uint64(len(part)) })
+	case b.rejected(failure) && len(part) > 1:
+		if err := s.send(ctx, b, part[:len(part)/2]); err != nil {
+			return err
+		}
+		return s.send(ctx, b, part[len(part)/2:])
+	default:
+		s.park(b, errorText(failure), part...)
+		s.log.Warn("a trigger parks transitions", "trigger", s.trigger.Name, "transitions", len(part), "err", errorText(failure))
+		if !b.rejected(failure) {
+			b.gaveUp, s.retryParked = true, true
+		}
+	}
+	s.status.update(func(st *Status) { st.Failing = false })
+	return nil
+}
+
+func (s *sender) park(b *batch, why string, transitions ...catalog.Transition) {
+	for _, tr := range transitions {
+		tr.Error, s.held[tr.Contact] = why, true
+		b.parked = append(b.parked, tr)
+	}
+}
+
+// post sends one request until it is accepted or given up; failure is then that of the last attempt. err ends the sender.
+func (s *sender) post(ctx context.Context, b *batch, part []catalog.Transition) (failure, err error) {
+	m, err := s.message(b.from, part)
+	if errors.Is(err, errTooLarge) {
+		return err, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	deadline := time.Now().Add(time.Duration(s.trigger.Retry) * time.Millisecond)
+	for attempt := 1; ; attempt++ {
+		if err := s.awaitTurn(ctx); err != nil {
+			return nil, err
+		}
+		if failure = s.poster.Post(ctx, m); failure == nil {
+			return nil, nil
+		}
+		if ctx.Err() != nil || statusOf(failure) == http.StatusGone {
+			return nil, failure
+		}
+		s.noteFailure(failure)
+		var answer *webhook.StatusError
+		if errors.As(failure, &answer) {
+			s.notBefore = time.Now().Add(answer.RetryAfter)
+		}
+		if b.resent || time.Until(deadline) <= 0 || b.rejected(failure) && (len(part) > 1 || attempt >= rejectedAttempts) {
+			return failure, nil
+		}
+		s.notBefore = time.Now().Add(max(time.Until(s.notBefore), min(backOff(attempt-1), time.Until(deadline))))
+	}
+}
+
+// awaitTurn returns nil when the next request may begin.
+func (s *sender) awaitTurn(ctx context.Context) error {
+	if time.Now().Before(s.notBefore) {
+		if err := s.flush(ctx); err != nil {
+			return err
+		}
+		if err := sleep(ctx, time.Until(s.notBefore)); err != nil {
+			return err
+		}
+	}
+	if s.current(s.trigger) == nil { // PAUSE has answered, perhaps before ctx ends
+		return catalog.ErrRevised
+	}
+	return ctx.Err()
+}
+
+// resend tries each parked transition once, the oldest first, as long as the receiver is there.
+func (s *sender) resend(ctx context.Context) error {
+	t := s.current(s.trigger)
+	if t == nil {
+		return catalog.ErrRevised
+	}
+	s.held, s.retryParked = map[string]bool{}, false
+	for rest, done := t.Parked, false; !done; {
+		n := 0
+		for size := 0; n < min(len(rest), t.Batch) && size < maxBatchIDBytes; n++ {
+			size += len(rest[n].Contact)
+		}
+		b := &batch{resent: true}
+		if err := s.send(ctx, b, rest[:n]); err != nil {
+			return err
+		}
+		rest = rest[n:]
+		if done = len(rest) == 0 || b.gaveUp; done {
+			maps.Copy(s.held, contactsOf(rest))
+		}
+		p := catalog.Progress{Unpark: b.delivered, Delivered: uint64(len(b.delivered)), Park: b.parked, ResendDone: done}
+		if err := s.save(ctx, p, s.position); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func contactsOf(transitions []catalog.Transition) map[string]bool {
+	contacts := map[string]bool{}
+	for _, tr := range transitions {
+		contacts[tr.Contact] = true
+	}
+	return contacts
+}

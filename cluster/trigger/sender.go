@@ -1,0 +1,208 @@
+package trigger
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/query/diag"
+)
+
+const (
+	saveEvery     = time.Second
+	saveIdleEvery = 10 * time.Second // for a position that only passed what the trigger does not send
+	saveTimeout   = 10 * time.Second
+
+	// With these a batch fits into one command of the catalog, even if JSON escapes every byte.
+	maxBatchIDBytes = 64 << 10
+	maxErrorBytes   = 240
+)
+
+// sender delivers one revision of a trigger, from the position that the catalog has.
+type sender struct {
+	*Dispatcher
+	trigger *catalog.Trigger // as it was when the sender began
+	status  *status
+	stream  Stream
+	queue   []Transition // read and not yet in a batch
+
+	position Position         // all before it is delivered, parked or in the outbox
+	unsaved  catalog.Progress // only what counts under a later revision too
+	saved    Position
+	savedAt  time.Time
+
+	held        map[string]bool // contacts with a parked transition
+	retryParked bool            // try what is parked once the receiver accepts a batch
+	notBefore   time.Time       // of the next request
+}
+
+// run returns nil if nothing more is to be done under this revision.
+func (s *sender) run(ctx context.Context) (err error) {
+	t := s.trigger
+	s.status.update(func(st *Status) { st.Delivered, st.Oldest, st.Failing = t.Delivered, 0, false })
+	if s.stream, err = s.host.Open(ctx, t); err == nil {
+		defer s.stream.Close()
+		s.position, s.saved, s.savedAt = s.stream.Position(), s.stream.Position(), time.Now()
+		err = s.deliver(ctx)
+	}
+	reason := pauseReason(err)
+	if reason == "" {
+		return errors.Join(err, s.flush(ctx))
+	}
+	s.noteFailure(errors.New(reason))
+	if t.Paused {
+		return s.flush(ctx)
+	}
+	s.log.Error("a trigger has paused itself", "trigger", t.Name, "reason", reason)
+	return s.save(ctx, catalog.Progress{Pause: reason}, s.position)
+}
+
+// pauseReason says what to do about an error that no retry mends; it is empty for others.
+func pauseReason(err error) string {
+	var known *diag.Error
+	switch {
+	case statusOf(err) == http.StatusGone:
+		return fmt.Sprintf("%v; RESUME TRIGGER tries again", err)
+	case errors.Is(err, catalog.ErrParkedFull):
+		return catalog.ErrParkedFull.Msg + "; " + catalog.ErrParkedFull.Hint
+	case errors.As(err, &known) && known.Code == diag.PositionExpired:
+		return fmt.Sprintf("%s: %s; RESUME TRIGGER … FROM START sends the members and goes on", known.Code, known.Msg)
+	}
+	return ""
+}
+
+func (s *sender) deliver(ctx context.Context) error {
+	t := s.trigger
+	s.held, s.retryParked = contactsOf(t.Parked), len(t.Parked) > 0
+	if t.Resend {
+		if err := s.resend(ctx); err != nil {
+			return err
+		}
+	}
+	for b := (&batch{transitions: t.Outbox, after: s.position, inOutbox: true}); ; {
+		if len(b.transitions) > 0 {
+			s.status.update(func(st *Status) { st.Oldest = b.transitions[0].At })
+			if t.Paused { // it has read this far only to know its lag
+				return nil
+			}
+			if err := s.deliverBatch(ctx, b); err != nil {
+				return err
+			}
+		}
+		s.position = b.after
+		err := s.saveIfDue(ctx)
+		if err == nil {
+			b, err = s.nextBatch(ctx)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// nextBatch may return a batch without transitions, which only moves the position.
+func (s *sender) nextBatch(ctx context.Context) (_ *batch, err error) {
+	if len(s.queue) == 0 {
+		begin, caughtUp := time.Now(), false
+		if s.queue, caughtUp, err = s.stream.Poll(ctx, s.trigger.Batch); err != nil {
+			return nil, err
+		}
+		if len(s.queue) == 0 {
+			if caughtUp {
+				s.status.update(func(st *Status) { st.Oldest, st.caughtUp = 0, begin })
+			}
+			return &batch{after: s.stream.Position()}, s.stream.Wait(ctx)
+		}
+	}
+	b := &batch{from: s.position.String()}
+	for size := 0; len(s.queue) > 0 && size < maxBatchIDBytes; s.queue = s.queue[1:] {
+		tr := &s.queue[0]
+		if b.after = tr.After; tr.Contact != "" && (tr.Entered && s.trigger.Entered || !tr.Entered && s.trigger.Left) {
+			b.transitions = append(b.transitions, catalog.Transition{Key: keyOf(s.trigger, tr), Contact: tr.Contact, Entered: tr.Entered, Initial: tr.Initial, At: tr.At})
+			size += len(tr.Contact)
+		}
+	}
+	return b, ctx.Err()
+}
+
+// deliverBatch returns when every transition of a batch is delivered or parked.
+func (s *sender) deliverBatch(ctx context.Context, b *batch) error {
+	// After a crash a listing goes on with the members of then. The receiver would never hear that one who was sent beyond the
+	// saved position has left meanwhile, so here a batch is saved before it is sent.
+	if s.saved.Listing() && !b.inOutbox {
+		if err := s.save(ctx, catalog.Progress{Outbox: b.transitions}, b.after); err != nil {
+			return err
+		}
+		b.inOutbox = true
+	}
+	if err := s.send(ctx, b, b.transitions); err != nil {
+		return err
+	}
+	if len(b.parked) > 0 {
+		return s.save(ctx, catalog.Progress{Park: b.parked, Delivered: uint64(len(b.delivered)), OutboxDone: b.inOutbox}, b.after)
+	}
+	s.position = b.after
+	s.unsaved.Delivered += uint64(len(b.delivered))
+	s.unsaved.OutboxDone = s.unsaved.OutboxDone || b.inOutbox
+	if s.retryParked {
+		return s.resend(ctx)
+	}
+	return nil
+}
+
+func (s *sender) saveIfDue(ctx context.Context) error {
+	if since := time.Since(s.savedAt); since >= saveIdleEvery || since >= saveEvery && s.unsaved.Delivered > 0 {
+		return s.flush(ctx)
+	}
+	return nil
+}
+
+// flush saves if anything has moved.
+func (s *sender) flush(ctx context.Context) error {
+	if s.position == s.saved && s.unsaved.Delivered == 0 {
+		return nil
+	}
+	return s.save(ctx, catalog.Progress{}, s.position)
+}
+
+// save writes p, what is unsaved and a position in one command; nil keeps the catalog's position. It outlives ctx, so that a stop
+// repeats nothing.
+func (s *sender) save(ctx context.Context, p catalog.Progress, at Position) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), saveTimeout)
+	defer cancel()
+	p.ID, p.Revision, p.Position = s.trigger.ID, s.trigger.Revision, s.trigger.Position
+	if at != nil {
+		p.Position = at.String()
+	}
+	p.Delivered += s.unsaved.Delivered
+	p.OutboxDone = p.OutboxDone || s.unsaved.OutboxDone
+	err := s.host.Save(ctx, s.trigger.Base, &p)
+	switch {
+	case err == nil:
+		s.position, s.saved, s.savedAt, s.unsaved = at, at, time.Now(), catalog.Progress{}
+	case !errors.Is(err, catalog.ErrRevised) && !errors.Is(err, catalog.ErrParkedFull):
+		s.position, s.unsaved = s.saved, catalog.Progress{} // the command may be in all the same: a flush must not take it back
+	}
+	return err
+}
+
+// noteFailure logs only the first of a run of failures.
+func (s *sender) noteFailure(err error) {
+	first := false
+	s.status.update(func(st *Status) {
+		first = !st.Failing
+		st.Failing, st.Error, st.ErrorAt = true, errorText(err), time.Now()
+	})
+	if first {
+		s.log.Warn("a trigger cannot deliver", "trigger", s.trigger.Name, "err", errorText(err))
+	}
+}
+
+func errorText(err error) string {
+	text := err.Error()
+	return strings.ToValidUTF8(text[:min(len(text), maxErrorBytes)], "")
+}
