@@ -232,11 +232,14 @@ func (d *TriggerDefinition) SegmentName(s *schema.Schema) string {
 	return ""
 }
 
-// keepTriggers refuses a schema that lacks what a trigger of its base uses.
+// keepTriggers refuses a schema that lacks what a trigger of its base uses, or begins to build a static segment in the
+// place of a trigger's.
 func (c *Catalog) keepTriggers(now, next *schema.Schema) error {
 	for _, t := range c.st.Triggers[now.Base] {
-		if !t.segmentIsLive(next) {
-			return diag.New(diag.Conflict, diag.Span{}, "the live segment %s is used by the trigger %q", t.SegmentName(now), t.Name).
+		name := t.SegmentName(now)
+		replaces := func(g schema.Segment) bool { return g.Building && g.Name == name && segmentAt(now, g.ID) < 0 }
+		if !t.segmentIsLive(next) || slices.ContainsFunc(next.Segments, replaces) {
+			return diag.New(diag.Conflict, diag.Span{}, "the live segment %s is used by the trigger %q", name, t.Name).
 				WithHint("drop the trigger first; CREATE OR REPLACE LIVE SEGMENT changes the condition and keeps it")
 		}
 		if name := t.missingField(next); name != "" {
