@@ -62,6 +62,12 @@ func (x *execution) bound(stmt ast.Stmt) error {
 		err = describe.Check(stmt, sch, x.node.Catalog().Bases())
 	case *ast.ShowHistory:
 		_, err = bind.ShowHistory(stmt, sch)
+	case *ast.CreateTrigger:
+		_, _, err = x.boundTrigger(stmt, sch)
+	case *ast.ControlTrigger:
+		_, _, err = x.boundControl(stmt, sch)
+	case *ast.ShowParked:
+		_, err = describe.FindTrigger(x.node.Catalog(), sch, stmt.Trigger)
 	case *ast.Upsert, *ast.Track, *ast.Update, *ast.DeleteEvents, *ast.UpsertObject, *ast.DeleteObject, *ast.UpsertLookup, *ast.DeleteLookup, *ast.AlterList:
 		err = boundWrite(stmt, sch, opt)
 	default:

@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 
+	"github.com/musterdb/muster/cluster/describe"
 	"github.com/musterdb/muster/query/complete"
 	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/storage/schema"
@@ -23,7 +24,7 @@ func (s *Session) Complete(ctx context.Context, base, text string, cursor int) c
 		names.Bases = append(names.Bases, b.Name)
 	}
 	if sch, err := s.node.Schema(base); err == nil {
-		names.Schema = sch
+		names.Schema, names.Triggers = sch, describe.TriggerNames(s.node.Catalog(), sch)
 		names.Values = func(event, name, _ string) []string { return s.frequent.values(ctx, s, sch, event, name) }
 	}
 	return complete.Complete(text, cursor, names)

@@ -22,6 +22,10 @@ func (x *execution) define(ctx context.Context, stmt ast.Stmt) error {
 		return x.createSegment(ctx, stmt)
 	case *ast.AlterSegment:
 		return x.alterSegment(ctx, stmt)
+	case *ast.CreateTrigger:
+		return x.createTrigger(ctx, stmt)
+	case *ast.ControlTrigger:
+		return x.controlTrigger(ctx, stmt)
 	case *ast.CreateWaterfall:
 		return x.createWaterfall(ctx, stmt)
 	case *ast.Drop:

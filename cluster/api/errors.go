@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/query/complete"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -62,11 +63,11 @@ func place(err *diag.Error, text string) error {
 	return placed.In(text)
 }
 
-// clip bounds a statement in the log.
+// clip bounds a statement in the log, and takes its secrets out.
 func clip(text string) string {
 	const most = 500
 	if len(text) > most {
-		return text[:most] + "…"
+		return complete.WithoutSecrets(text[:most]) + "…"
 	}
-	return text
+	return complete.WithoutSecrets(text)
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/describe"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/complete"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -124,13 +125,13 @@ func (x *execution) kill(stmt *ast.Kill) error {
 	return x.to.Message("statement " + stmt.Query.Text + " killed")
 }
 
-// shortened returns a statement in one line of at most 200 characters.
+// shortened returns a statement in one line of at most 200 characters, without secrets.
 func shortened(text string) string {
 	const most = 200
 	if len(text) > 16*most {
 		text = text[:16*most] // what follows is not shown, however much of this is blank
 	}
-	text = strings.ToValidUTF8(strings.Join(strings.Fields(text), " "), "")
+	text = strings.ToValidUTF8(strings.Join(strings.Fields(complete.WithoutSecrets(text)), " "), "")
 	if runes := []rune(text); len(runes) > most {
 		return string(runes[:most-1]) + "…"
 	}

@@ -213,7 +213,7 @@ func (x *execution) statement(ctx context.Context, stmt ast.Stmt) error {
 		return x.update(ctx, stmt)
 	case *ast.DeleteEvents:
 		return x.deleteEvents(ctx, stmt)
-	case *ast.Show, *ast.ShowContact, *ast.ShowSegmentsOf, *ast.ShowHistory, *ast.Describe, *ast.Explain, *ast.ExplainContact:
+	case *ast.Show, *ast.ShowContact, *ast.ShowSegmentsOf, *ast.ShowHistory, *ast.ShowParked, *ast.Describe, *ast.Explain, *ast.ExplainContact:
 		return x.describe(ctx, stmt)
 	case *ast.Kill:
 		return x.kill(stmt)

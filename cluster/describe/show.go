@@ -34,6 +34,8 @@ func (x *Statement) show(ctx context.Context, stmt *ast.Show) error {
 		return x.showWaterfalls(sch)
 	case ast.ShowLookups:
 		return x.showLookups(sch)
+	case ast.ShowTriggers:
+		return x.showTriggers(sch)
 	case ast.ShowLists:
 		return x.showLists(sch)
 	case ast.ShowObjects:

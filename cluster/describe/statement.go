@@ -43,6 +43,8 @@ func (x *Statement) Answer(ctx context.Context, stmt ast.Stmt) error {
 		return x.explainContact(ctx, stmt)
 	case *ast.Show:
 		return x.show(ctx, stmt)
+	case *ast.ShowParked:
+		return x.showParked(stmt)
 	case *ast.Describe:
 		return x.describe(ctx, stmt)
 	case *ast.ShowContact:

@@ -12,7 +12,7 @@ import (
 
 // The leader of a group finishes what the leader before it, or a stop, left half done, and keeps the housekeeping of its shards
 // going (upkeep). The catalog's leader takes back changes of types, and drops segments and lists whose building was cut off;
-// that of a data group brings its shards to the catalog.
+// it also delivers triggers. That of a data group brings its shards to the catalog.
 
 // leadership is what a node does in the groups that it leads. The catalog's group has number 0, the data groups those behind.
 type leadership struct {
@@ -47,6 +47,9 @@ func (n *Node) lead(ctx context.Context, group int) {
 	select {
 	case n.leads.took[group] <- err:
 	default: // it has led the group before
+	}
+	if group == 0 {
+		n.delivery.lead(ctx)
 	}
 }
 

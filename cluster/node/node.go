@@ -17,6 +17,7 @@ import (
 	"github.com/musterdb/muster/cluster/history"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/leaf"
 	"github.com/musterdb/muster/storage/change"
@@ -51,6 +52,8 @@ type Config struct {
 	Leaves int64
 	// FeedBytes is how many bytes of transitions each shard with live segments keeps; 0 is feed.DefaultKeep.
 	FeedBytes int64
+	// TriggerGuard says where triggers may post; the zero value allows public addresses only.
+	TriggerGuard webhook.Guard
 
 	behaviours []replica.Behaviour // of the versions of the cluster; tests know more than the program
 }
@@ -73,6 +76,7 @@ type Node struct {
 	gates  gates      // of bases, held for reading by writes
 	turns  turns
 
+	delivery  *delivery
 	liveCache live.Cache
 	liveBases sync.Map // of *liveBase, by schema.BaseID
 	timelines history.Cache
@@ -100,6 +104,7 @@ func Open(cfg Config) (*Node, error) {
 	cfg = withDefaults(cfg)
 	n := &Node{cfg: cfg, cat: catalog.NewKnowing(uint64(len(cfg.behaviours))), alloc: slab.New(), leads: newLeadership()}
 	n.leaves = leaf.NewStore(n.alloc, cfg.Leaves)
+	n.delivery = newDelivery(n)
 	if err := n.open(); err != nil {
 		return nil, errors.Join(err, n.closeGroups())
 	}
@@ -114,6 +119,7 @@ func Open(cfg Config) (*Node, error) {
 		return nil, errors.Join(err, n.Close(context.Background()))
 	}
 	n.upkeep.keepLive()
+	close(n.delivery.serving)
 	return n, nil
 }
 
@@ -253,6 +259,7 @@ func (n *Node) groupOf(id []byte, sch *schema.Schema) *dataGroup {
 // Close stops the node: statements that run are finished, every group writes an image for a short
 // restart unless ctx ends before, and the logs are closed.
 func (n *Node) Close(ctx context.Context) error {
+	n.delivery.stop()
 	if n.upkeep != nil {
 		n.upkeep.stop()
 	}

@@ -182,6 +182,7 @@ func (n *Node) maintain(ctx context.Context, t target) (int, error) {
 // EraseNow makes deleted contacts vanish from this node's disk: it finishes the sweep of their events, rids
 // dictionaries of their texts, writes new images and cuts the logs, in every group that held one of them.
 func (n *Node) EraseNow(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
+	n.drainTriggers(ctx, sch)
 	done := map[*dataGroup]bool{}
 	for _, id := range ids {
 		g := n.groupOf(id, sch)
@@ -200,5 +201,5 @@ func (n *Node) EraseNow(ctx context.Context, sch *schema.Schema, ids [][]byte) e
 			return refusal(err)
 		}
 	}
-	return nil
+	return n.eraseFromTriggers(ctx, sch, ids)
 }

@@ -244,6 +244,10 @@ func (n *Node) frees(cmd *catalogCommand) bool {
 		whole.Segments = now.Segments // the command leaves them out and the catalog keeps them
 		return drops(now, &whole)
 	}
+	if cmd.Trigger != nil { // these take next to no room, and a trigger that cannot save its position repeats itself
+		p := cmd.Trigger.Progress
+		return cmd.Op != catalog.OpPutTrigger && (p == nil || len(p.Outbox) == 0)
+	}
 	if cmd.Op == catalog.OpChangeRows {
 		return tables.Removes(cmd.Table.Rows)
 	}

@@ -33,6 +33,8 @@ type serveCmd struct {
 	Slow        time.Duration   `help:"Log statements that take as long; 0 logs none." default:"1s" placeholder:"TIME" env:"MUSTER_SLOW"`
 	Log         string          `help:"How much is logged: ${enum}." enum:"debug,info,warn,error" default:"info" env:"MUSTER_LOG"`
 	Config      kong.ConfigFlag `help:"File with options, one a line: http = 127.0.0.1:7070. The command line and the environment count before it." placeholder:"FILE"`
+
+	Triggers triggerFlags `embed:""`
 }
 
 // usualLeaves is the memory in MiB that answers which are kept may take unless somebody says otherwise: those of 150
@@ -58,6 +60,10 @@ func (c *serveCmd) Run(ctx context.Context, io streams) error {
 		}
 		c.Data = ""
 	}
+	guard, err := c.Triggers.guard()
+	if err != nil {
+		return err
+	}
 	node.TuneCollector()
 	logger := newLogger(io, c.Log)
 	listener, err := listen(c.HTTP)
@@ -72,7 +78,7 @@ func (c *serveCmd) Run(ctx context.Context, io streams) error {
 	begin := time.Now()
 	n, err := node.Open(node.Config{
 		Dir: c.Data, Logger: logger, Fatal: fatal(logger), Leaves: int64(c.Leaves) << 20, Recover: c.Recover,
-		FeedBytes: int64(c.Transitions) << 20 / schema.Groups,
+		FeedBytes: int64(c.Transitions) << 20 / schema.Groups, TriggerGuard: guard,
 	})
 	if err != nil {
 		return errors.Join(err, server.Close())

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+
+	"github.com/musterdb/muster/query/complete"
 )
 
 // Bounds of the history.
@@ -103,8 +105,9 @@ func (h *history) latest(text string, most int) map[int]bool {
 	return found
 }
 
+// encodeEntry returns a line of the file, which gets no secrets.
 func encodeEntry(text string) []byte {
-	line, err := json.Marshal(text)
+	line, err := json.Marshal(complete.WithoutSecrets(text))
 	if err != nil {
 		return nil
 	}

@@ -32,6 +32,14 @@ func TestHistory(t *testing.T) {
 	}
 }
 
+func TestHistoryFileHasNoSecrets(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "history")
+	err := openHistory(path).add("CREATE TRIGGER t ON SEGMENT s POST 'hidden' WITH (secret = 'hidden');")
+	if kept := openHistory(path).entries; err != nil || len(kept) != 1 || strings.Contains(kept[0], "hidden") {
+		t.Errorf("the file has %q, %v", kept, err)
+	}
+}
+
 func TestHistoryIsBounded(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "history")
 	text := "no JSON\n" + strings.Repeat("\"COUNT;\"\n", 2*maxHistory) + "\"last;\"\n"

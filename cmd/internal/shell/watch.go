@@ -47,7 +47,7 @@ func (s *Shell) watch(ctx context.Context, args []string) error {
 // reads says whether a statement changes nothing.
 func reads(stmt ast.Stmt) bool {
 	switch stmt.(type) {
-	case *ast.Count, *ast.Select, *ast.Show, *ast.Describe, *ast.Explain, *ast.ShowContact, *ast.ShowSegmentsOf, *ast.ShowHistory:
+	case *ast.Count, *ast.Select, *ast.Show, *ast.Describe, *ast.Explain, *ast.ShowContact, *ast.ShowSegmentsOf, *ast.ShowHistory, *ast.ShowParked:
 		return true
 	}
 	return false

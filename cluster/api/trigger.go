@@ -1,0 +1,144 @@
+package api
+
+import (
+	"context"
+	"errors"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/describe"
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/webhook"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// boundTrigger checks CREATE TRIGGER. It returns the change, and the trigger that it replaces or nil.
+func (x *execution) boundTrigger(stmt *ast.CreateTrigger, sch *schema.Schema) (*catalog.TriggerChange, *catalog.Trigger, error) {
+	t, err := write.CreateTrigger(stmt, sch, x.options(sch))
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := x.node.CheckTriggerURL(t.URL); err != nil {
+		return nil, nil, diag.New(diag.Invalid, stmt.URL.Span(), "%v", err)
+	}
+	if _, err := webhook.ParseSecret(t.Secret); stmt.Secret != nil && err != nil {
+		return nil, nil, diag.New(diag.Invalid, stmt.Secret.Span(), "%v", err).
+			WithHint("leave the option out to get one, or make one with: echo whsec_$(openssl rand -base64 24)")
+	}
+	ch := &catalog.TriggerChange{Name: stmt.Name.Name, Replace: stmt.Replace, Definition: &catalog.TriggerDefinition{
+		Segment: t.Segment, Entered: stmt.Direction != ast.OnlyLeft, Left: stmt.Direction != ast.OnlyEntered,
+		URL: t.URL, Secret: t.Secret, Fields: t.Fields, Batch: t.Batch, Retry: t.Retry,
+	}}
+	old := x.node.Catalog().Trigger(sch.Base, ch.Name)
+	if old != nil {
+		err = old.Replaceable(ch)
+	}
+	return ch, old, err
+}
+
+func (x *execution) createTrigger(ctx context.Context, stmt *ast.CreateTrigger) error {
+	sch, err := x.schema()
+	if err != nil {
+		return err
+	}
+	ch, old, err := x.boundTrigger(stmt, sch)
+	if err != nil {
+		return err
+	}
+	did := "created"
+	if old != nil {
+		did = "replaced"
+	}
+	switch {
+	case stmt.Secret != nil:
+	case old != nil:
+		ch.Definition.Secret = old.Secret
+	default:
+		ch.Definition.Secret = webhook.NewSecret()
+		did += "; its secret is shown only now: " + ch.Definition.Secret
+	}
+	if ch.Position, err = x.firstPosition(ctx, sch, ch.Definition.Segment, node.SubscribeOptions{}); err != nil {
+		return err
+	}
+	return x.done(x.node.ChangeTrigger(ctx, sch, catalog.OpPutTrigger, ch), "trigger %s %s", ch.Name, did)
+}
+
+// firstPosition returns where a subscription to a segment would begin.
+func (x *execution) firstPosition(ctx context.Context, sch *schema.Schema, segment schema.SegmentID, opt node.SubscribeOptions) (string, error) {
+	opt.Segments = []schema.SegmentID{segment}
+	sub, err := x.node.Subscribe(ctx, sch, opt)
+	if err != nil {
+		return "", err
+	}
+	defer sub.Close()
+	return sub.Position().String(), nil
+}
+
+// boundControl returns the trigger that a statement is about, and the position after FROM or nil.
+func (x *execution) boundControl(stmt *ast.ControlTrigger, sch *schema.Schema) (*catalog.Trigger, *node.Position, error) {
+	t, err := describe.FindTrigger(x.node.Catalog(), sch, stmt.Name)
+	if err != nil {
+		return nil, nil, err
+	}
+	text, err := write.ResumePosition(stmt, x.options(sch))
+	if err != nil || stmt.From == nil {
+		return t, nil, err
+	}
+	from, err := node.ParsePosition(text)
+	if err != nil {
+		return nil, nil, diag.New(diag.Invalid, stmt.From.Span(), "the text is not a position, or not all of one").
+			WithHint("take one from SHOW TRIGGERS, from WATCH, or from data.from of a request")
+	}
+	return t, &from, nil
+}
+
+func (x *execution) controlTrigger(ctx context.Context, stmt *ast.ControlTrigger) error {
+	sch, err := x.schema()
+	if err != nil {
+		return err
+	}
+	t, from, err := x.boundControl(stmt, sch)
+	if err != nil {
+		return err
+	}
+	ch := &catalog.TriggerChange{Name: t.Name}
+	change := func(op catalog.Op) error { return x.node.ChangeTrigger(ctx, sch, op, ch) }
+	switch stmt.Action {
+	case ast.PauseTrigger:
+		return x.done(change(catalog.OpPauseTrigger), "trigger %s paused", t.Name)
+	case ast.DropTrigger:
+		return x.done(change(catalog.OpDropTrigger), "trigger %s dropped", t.Name)
+	case ast.ResendParked:
+		return x.done(change(catalog.OpResendParked), "trigger %s resends %d parked", t.Name, len(t.Parked))
+	case ast.DropParked:
+		return x.done(change(catalog.OpDropParked), "trigger %s dropped %d parked", t.Name, len(t.Parked))
+	}
+	if ch.Position, err = x.resumePosition(ctx, sch, t, node.SubscribeOptions{From: from, Start: stmt.Start}); err != nil {
+		return err
+	}
+	return x.done(change(catalog.OpResumeTrigger), "trigger %s resumed", t.Name)
+}
+
+// resumePosition returns where RESUME sets a trigger, empty if it goes on where it was. That position is checked as well.
+func (x *execution) resumePosition(ctx context.Context, sch *schema.Schema, t *catalog.Trigger, opt node.SubscribeOptions) (string, error) {
+	stays := opt.From == nil && !opt.Start
+	if stays {
+		saved, err := node.ParsePosition(t.Position)
+		if err != nil {
+			return "", err
+		}
+		opt.From = &saved
+	}
+	position, err := x.firstPosition(ctx, sch, t.Segment, opt)
+	if known := (*diag.Error)(nil); errors.As(err, &known) && known.Code == diag.PositionExpired {
+		return "", diag.New(known.Code, known.Span, "%s", known.Msg).
+			WithHint("RESUME TRIGGER %s FROM START sends the members first; a trigger that is dropped and created again goes on from now", phrase.Name(t.Name))
+	}
+	if stays {
+		return "", err
+	}
+	return position, err
+}

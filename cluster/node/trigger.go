@@ -1,0 +1,92 @@
+package node
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/trigger"
+	"github.com/musterdb/muster/cluster/webhook"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// delivery sends the triggers of all bases while this node serves and leads the catalog's group.
+type delivery struct {
+	*trigger.Dispatcher
+	client *webhook.Client
+	// serving is closed once all groups have replayed their logs. Before, a saved position may be ahead of the feeds.
+	serving chan struct{}
+	open    context.Context // ends with the node
+	close   context.CancelFunc
+	running sync.Mutex
+}
+
+func newDelivery(n *Node) *delivery {
+	d := &delivery{client: webhook.NewClient(n.cfg.TriggerGuard), serving: make(chan struct{})}
+	d.Dispatcher = trigger.New(n.cat, triggerHost{n}, d.client, n.cfg.Logger)
+	d.open, d.close = context.WithCancel(context.Background())
+	return d
+}
+
+// lead returns when the term of leading or the node ends.
+func (d *delivery) lead(term context.Context) {
+	d.running.Lock()
+	defer d.running.Unlock()
+	ctx, cancel := context.WithCancel(d.open)
+	defer cancel()
+	defer context.AfterFunc(term, cancel)()
+	select {
+	case <-d.serving:
+		d.Run(ctx)
+	case <-ctx.Done():
+	}
+}
+
+// stop returns when the positions are saved.
+func (d *delivery) stop() {
+	d.close()
+	d.running.Lock()
+	defer d.running.Unlock()
+	d.client.Close()
+}
+
+// CheckTriggerURL refuses a URL to which this node would not post, as far as its text tells.
+func (n *Node) CheckTriggerURL(url string) error { return n.cfg.TriggerGuard.CheckURL(url) }
+
+// ChangeTrigger carries out one of the catalog's operations on triggers.
+func (n *Node) ChangeTrigger(ctx context.Context, sch *schema.Schema, op catalog.Op, ch *catalog.TriggerChange) error {
+	_, err := n.proposeCatalog(ctx, &catalogCommand{Op: op, Name: sch.Name, Base: sch.Base, Trigger: ch})
+	return err
+}
+
+// TriggerStatus says how the delivery of a trigger goes.
+func (n *Node) TriggerStatus(t *catalog.Trigger) trigger.Status { return n.delivery.Status(t) }
+
+// drainTimeout is how long an erasure waits for triggers to send that the contact has left.
+const drainTimeout = 2 * time.Second
+
+func (n *Node) drainTriggers(ctx context.Context, sch *schema.Schema) {
+	ctx, cancel := context.WithTimeout(ctx, drainTimeout)
+	defer cancel()
+	n.delivery.Drain(ctx, sch.Base)
+}
+
+// eraseFromTriggers takes ids out of the catalog, its log and its images. The feeds must be rid of them before.
+func (n *Node) eraseFromTriggers(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
+	if !n.cat.HadTriggers(sch.Base) {
+		return nil
+	}
+	ch := &catalog.TriggerChange{}
+	for _, id := range ids {
+		ch.Contacts = append(ch.Contacts, string(id))
+	}
+	if err := n.ChangeTrigger(ctx, n.newest(sch), catalog.OpEraseTransitions, ch); err != nil {
+		return err
+	}
+	n.delivery.AwaitRevisions(ctx, sch.Base) // a save that the catalog refuses is in its log all the same
+	if err := n.meta.CutLog(ctx); err != nil {
+		return refusal(err)
+	}
+	return nil
+}

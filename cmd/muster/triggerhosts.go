@@ -1,0 +1,16 @@
+package main
+
+import "github.com/musterdb/muster/cluster/webhook"
+
+// triggerFlags are the options about triggers that serve and demo share.
+type triggerFlags struct {
+	TriggerHosts []string `help:"Hosts that triggers may post to though their addresses are loopback, private or link-local." placeholder:"HOST[:PORT]" env:"MUSTER_TRIGGER_HOSTS"`
+}
+
+func (f triggerFlags) guard() (webhook.Guard, error) {
+	g, err := webhook.NewGuard(f.TriggerHosts)
+	if err != nil {
+		return g, usagef("--trigger-hosts: %v", err)
+	}
+	return g, nil
+}
