@@ -74,6 +74,16 @@ var Segments = []string{
 	"CREATE STATIC SEGMENT panel AS bucket('panel') < 50",
 }
 
+// LiveSegments are the statements that make the shop's live segments. With the visits of Now, contacts enter online_now at once,
+// and cart_waiting by time alone after 15 seconds.
+var LiveSegments = []string{
+	"CREATE LIVE SEGMENT online_now AS DID visit WITHIN 1m",
+	"CREATE LIVE SEGMENT cart_waiting AS DID SEQUENCE (add_to_cart THEN NOT purchase) BETWEEN 2h AND 15s AGO",
+	"CREATE LIVE SEGMENT bought_today AS DID purchase DURING TODAY",
+	"CREATE LIVE SEGMENT came_back AS orders > 0 AND DID visit WITHIN 1h AND DID NOT visit BETWEEN 90d AND 1h AGO",
+	"CREATE LIVE SEGMENT top_spenders AS IN TOP 1 PERCENT BY sum(purchase.amount WITHIN 90d) REFRESH EVERY 1m",
+}
+
 // Question is a question to begin with.
 type Question struct{ What, Text string }
 

@@ -27,6 +27,8 @@ type demoCmd struct {
 	Command  string `short:"c" help:"Answer these statements and exit." placeholder:"STMT" xor:"what"`
 	Serve    bool   `help:"Serve until Ctrl-C, without a shell." xor:"what"`
 	Rate     int    `help:"Visits a second that keep arriving; 0 lets the shop stand still." default:"10"`
+
+	Triggers triggerFlags `embed:""`
 }
 
 // Help is the example that --help shows.
@@ -51,13 +53,17 @@ func (c *demoCmd) Run(ctx context.Context, io streams) (err error) {
 	if c.Contacts < 1 || c.Contacts > mostDemo || c.Rate < 0 || c.Rate > mostDemoRate {
 		return usagef("the demo has 1 to %s contacts, of whom 0 to %s a second come by", render.Thousands(mostDemo), render.Thousands(mostDemoRate))
 	}
+	guard, err := c.Triggers.guard()
+	if err != nil {
+		return err
+	}
 	listener, err := c.listen()
 	if err != nil {
 		return err
 	}
 	defer listener.Close()
 	node.TuneCollector()
-	n, err := node.Open(node.Config{Leaves: usualLeaves << 20})
+	n, err := node.Open(node.Config{TriggerGuard: guard, Leaves: usualLeaves << 20})
 	if err != nil {
 		return err
 	}
@@ -95,6 +101,9 @@ func (c *demoCmd) fill(ctx context.Context, svc *api.Service, cfg shop.Config, i
 	progress := render.NewProgress(io.err, io.terminal)
 	err := synthetic.LoadShop(ctx, svc, demoBase, cfg, progress)
 	progress.Done()
+	if err == nil {
+		err = synthetic.AddLiveSegments(ctx, svc, demoBase)
+	}
 	if err != nil {
 		return err
 	}
@@ -138,7 +147,7 @@ func (c *demoCmd) live(ctx context.Context, svc *api.Service, cfg shop.Config, i
 func (c *demoCmd) banner(url string) string {
 	moving := "It stands still."
 	if c.Rate > 0 {
-		moving = fmt.Sprintf("About %d visits a second keep arriving.", c.Rate)
+		moving = fmt.Sprintf("About %d visits a second keep arriving.\nSee who enters and leaves a live segment:\n  WATCH SEGMENT cart_waiting, came_back WITH (fields = (first_name));", c.Rate)
 	}
 	return fmt.Sprintf("The shop is served at %s until you leave. %s\nFrom another window:\n  curl '%s/v1/query?base=%s' --data \"COUNT DID visit WITHIN 1m\"", url, moving, url, demoBase)
 }

@@ -34,6 +34,11 @@ func LoadShop(ctx context.Context, svc *api.Service, base string, cfg shop.Confi
 	return run(ctx, svc, base, shop.Segments)
 }
 
+// AddLiveSegments gives a loaded shop its live segments.
+func AddLiveSegments(ctx context.Context, svc *api.Service, base string) error {
+	return run(ctx, svc, base, shop.LiveSegments)
+}
+
 // ahead makes the chunks one after the other until ctx ends.
 func ahead(ctx context.Context, cfg shop.Config) <-chan []shop.Table {
 	made := make(chan []shop.Table)
