@@ -31,7 +31,7 @@ func TestFirstMinute(t *testing.T) {
 	step("describe", "DESCRIBE country;", "rows in")
 	step("overview", `\d`, "shows the values of one")
 	golden(t, "first-minute.txt", w.log.String())
-	tutorial(t, shown)
+	showsScreens(t, "tutorial/the-shell.md", shown, 5)
 }
 
 // TestEditing drives the editor: several lines, an empty line that ends a statement, Ctrl-C, completion of
@@ -278,24 +278,26 @@ func TestPlainTerminal(t *testing.T) {
 	golden(t, "plain.txt", w.log.String())
 }
 
-// tutorial holds that the tutorial shows the screens as they are.
-func tutorial(t *testing.T, shown map[string]string) {
+func pagePath(page string) string { return filepath.Join("..", "..", "..", "..", "docs", page) }
+
+// showsScreens holds that a page shows at least so many of the screens, as they are.
+func showsScreens(t *testing.T, page string, shown map[string]string, least int) {
 	t.Helper()
-	path := filepath.Join("..", "..", "..", "..", "docs", "tutorial", "the-shell.md")
+	path := pagePath(page)
 	text, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
 	got, found := withScreens(string(text), shown)
-	if len(found) < 5 {
-		t.Errorf("the tutorial shows only these screens: %v", found)
+	if len(found) < least {
+		t.Errorf("the page shows only these screens: %v", found)
 	}
 	if *rewrite {
 		if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	} else if got != string(text) {
-		t.Errorf("the tutorial shows other screens: it differs at %s", firstDifference(string(text), got))
+		t.Errorf("the page shows other screens: it differs at %s", firstDifference(string(text), got))
 	}
 }
 

@@ -26,7 +26,7 @@ import (
 	"github.com/musterdb/muster/cmd/internal/synthetic"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write the screens anew, here and in docs/tutorial/the-shell.md")
+var rewrite = flag.Bool("rewrite", false, "write the screens anew, here and in the pages that show them")
 
 // TestMain is the tests, or, in a window of tmux, the shell.
 func TestMain(m *testing.M) {
@@ -81,7 +81,12 @@ const slowMark = "slow"
 // serve serves the base shop of 2,000 contacts.
 func serve(t *testing.T) *server {
 	t.Helper()
-	n, err := node.Open(node.Config{Clock: clock.UnixMilli})
+	return serveNode(t, node.Config{Clock: clock.UnixMilli})
+}
+
+func serveNode(t *testing.T, config node.Config) *server {
+	t.Helper()
+	n, err := node.Open(config)
 	if err != nil {
 		t.Fatal(err)
 	}
