@@ -63,6 +63,7 @@ type StatusError struct {
 	RetryAfter time.Duration // 0 if the answer does not say
 }
 
+// Error names the status, and nothing else that the receiver wrote.
 func (e *StatusError) Error() string {
 	return strings.TrimSpace(fmt.Sprintf("the receiver answered %d %s", e.Status, http.StatusText(e.Status)))
 }

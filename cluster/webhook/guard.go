@@ -73,6 +73,7 @@ type BlockedError struct {
 	Kind string // of the address
 }
 
+// Error names the option that allows the host.
 func (e *BlockedError) Error() string {
 	return fmt.Sprintf("%s leads to a %s address, and the server was not started with --trigger-hosts %[1]s", e.Host, e.Kind)
 }
