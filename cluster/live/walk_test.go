@@ -51,7 +51,11 @@ func TestWalk(t *testing.T) {
 	for ; sum.steps < int(steps) && sum.failures < 8; seed++ {
 		passed := t.Run("MUSTER_SEED="+strconv.FormatUint(seed, 10), func(t *testing.T) {
 			w := newWalk(t, seed, corpus)
-			w.run()
+			if seed%surveyEvery == 0 {
+				w.survey()
+			} else {
+				w.run()
+			}
 			sum.files += w.leader.compareFiles(w.follower)
 			sum.steps += w.steps
 			sum.compared += w.compared
@@ -92,11 +96,11 @@ func newWalk(t *testing.T, seed uint64, corpus []*recording) *walk {
 	rng := rand.New(rand.NewPCG(seed, 0))
 	w := &walk{rng: rng, turns: 500, leaps: rng.IntN(3) == 0, segments: pick(rng, 1, 2, 4, 6, 8, 12), warming: pick(rng, 1, 1, 1, 0.05)}
 	contacts := pick(rng, 2, 4, 6, 8, 12)
-	switch rng.IntN(30) { // more than a word of either
+	switch seed % surveyEvery { // more than a word of either
 	case 0:
-		contacts, w.turns = 150, 150
-	case 1:
-		w.segments, w.turns = 90, 150
+		contacts, w.segments, w.turns = 6, 100, 120
+	case 10:
+		contacts, w.turns = 100, 100
 	}
 	var first random.Op
 	if seed%2 == 0 {
@@ -130,6 +134,33 @@ func (w *walk) run() {
 	w.check()
 }
 
+// surveyEvery is how many seeds have one survey.
+const surveyEvery = 40
+
+// survey lets all forms of conditions live at once under one schema, and moves the clock onto the instants where they change.
+func (w *walk) survey() {
+	gen := w.gen.(*random.Walk)
+	write := func() {
+		gen.Follow(w.schema, w.now)
+		w.apply(slices.DeleteFunc(gen.Writes(), func(op random.Op) bool { return op.Kind == random.Schema })...)
+		gen.Follow(w.schema, w.now)
+	}
+	for range 60 {
+		write()
+	}
+	for i := range gen.Forms() {
+		w.defineOneOf(i, 12, func() (string, bool) { return gen.OfForm(i) })
+	}
+	for range w.turns {
+		write()
+		w.disturb()
+		if w.chance(0.3) {
+			w.cross(pick(w.rng, w.leader.Due(), w.nextChange(), w.nextChange()))
+			w.check()
+		}
+	}
+}
+
 func (w *walk) turn() {
 	switch p := w.rng.Float64(); {
 	case p < 0.02:
@@ -139,7 +170,7 @@ func (w *walk) turn() {
 	case p < 0.05:
 		w.catchUp(w.leader)
 		w.apply(random.Op{Kind: random.Retain, NowMS: w.now - pick(w.rng, 0, 0, w.gen.Span())})
-	case p < 0.052:
+	case p < 0.056:
 		w.note("forget")
 		w.write(&change.Forget{})
 	case p < 0.30:
@@ -184,13 +215,14 @@ func (w *walk) disturb() {
 
 func segmentName(i int) string { return "walk" + strconv.Itoa(i) }
 
-// redefine mostly looks for a condition that time is about to change: many random ones hold for nobody or for all.
-func (w *walk) redefine(i int) {
+func (w *walk) redefine(i int) { w.defineOneOf(i, pick(w.rng, 0, 6, 12), w.gen.Condition) }
+
+// defineOneOf looks among the first few conditions for one that time is about to change: many random ones hold for nobody or for all.
+func (w *walk) defineOneOf(i, few int, condition func() (text string, inSteps bool)) {
 	defer func() { w.gen.Follow(w.schema, w.now) }()
-	choosy := pick(w.rng, 0, 6, 12)
 	for try := range 20 {
-		text, inSteps := w.gen.Condition()
-		if try < choosy && !w.changesSoon(text) {
+		text, inSteps := condition()
+		if try < few && !w.changesSoon(text) {
 			continue
 		}
 		w.inSteps[text] = inSteps

@@ -26,6 +26,10 @@ func NewWalk(seed uint64, contacts int) (*Walk, Op) {
 	run.now = run.end - run.r.Int64N(10*slices.Max(run.spans))
 	run.makeSchema()
 	run.makeIDs(contacts)
+	if s := run.Ops[0].Schema; run.chance(0.7) { // so that the events of a contact meet
+		s.Events = slices.Delete(s.Events, 2, len(run.types()))
+		s.Events[1].Keep = time.Duration(run.r.Int64N(3)*slices.Max(run.spans)) * time.Millisecond
+	}
 	return &Walk{run}, run.Ops[0]
 }
 
@@ -122,7 +126,8 @@ func (run *Run) recent() int64 {
 }
 
 // moving are forms of conditions that time changes often. $E selects events, $P a number of them, $W is a window, $D a length without
-// and $L one with a calendar, $T a stored instant, $Y a stored day, $O an operator, $N a small number, $C any condition.
+// and $L one with a calendar, $T a stored instant, $Y a stored day, $O an operator, $N a small number, $C any condition,
+// $V a type of events, $F an instant that comes soon, $S a segment.
 var moving = []string{
 	"DID $E $W", "DID NOT $E $W", "DID $E AT LEAST $N TIMES $W", "DID $E EXACTLY $N TIMES $W", "DID $E ON AT LEAST $N DAYS $W",
 	"count($E $W) $O count($E $W)", "count($E $W) / count($E) $O 0.5", "sum($P $W) $O $N", "avg($P $W) $O $N", "min($P $W) $O $N",
@@ -135,6 +140,16 @@ var moving = []string{
 	"DID $E WITHIN $L BEFORE now() - $L", "DID ANY EVENT[time $W]", "DID ANY EVENT[contact.created_at $W] $W", "HAS pet[seen $W]",
 	"count(Car[seen + $D > now()]) $O $N", "hour(now()) $O hour($T)", "weekday(now()) $O $N", "date_trunc('day', now()) $O $T",
 	"CASE WHEN DID $E $W THEN count($E $W) ELSE $N END $O $N", "count($E $W) IN (1, 3)", "max($P $W) IS NULL",
+	"$T = now() - $D", "$T + $L $O now()", "$T + 1mo $O now() + 1mo", "now() - $T $O $D", "COALESCE($T, $T) $W", "greatest($T, $T) $O now() - $D",
+	"DID $E DURING $T TO now() - $D", "DID $E DURING now() - $D TO $T", "$T DURING $T TO now()", "now() WITHIN $D AFTER $T",
+	"now() WITHIN $D AFTER $F AND DID $E", "now() BETWEEN $F AND $F", "now() $O $F", "DID $E WITHIN $D AFTER $F", "$T WITHIN $D BEFORE $F",
+	"median($V.time $W) $W", "min($V.time $W) $W", "DID $V[at $W]", "years_since($Y) $O $N", "local_hour(tz) $O 12", "DID $E", "DID $V[category $O 'b']",
+	"account $O 'y'", "DID $V[category = contact.account] $W", "DID $V[store.size $O $N] $W", "distinct(ANY EVENT.category $W) $O $N",
+	"DID SEQUENCE ($V AS a THEN $V[category = a.category]) $W", "DID SEQUENCE ($V AS a THEN NOT $V[ok = a.ok] WITHIN $D) $W",
+	"DID SEQUENCE ($V AS a THEN $V[a.time $W])", "DID $V AS a $W WITHOUT $V[category = a.category] $W", "DID $V FOR ANY OF LAST 2 $V ON category",
+	"CASE WHEN LAST $E $W THEN 1 WHEN DID SEQUENCE ($E THEN $E) $W THEN 2 WHEN DID $V FOR ALL OF LAST 1 $V ON ok THEN 3 END = $N",
+	"IN SEGMENT $S AS OF now() - $L", "IN SEGMENT $S AS OF now() + $D", "IN SEGMENT $S AS OF $F", "DID $V[n * n * n > 0] $W",
+	"DID $V[store.at $W]", "date_trunc('day', $T) $W", "CASE WHEN $C THEN $T ELSE $T END $W", "($Y + $D) $W", "recency($E) IN ($D, $D)",
 }
 
 // stepped are forms whose clock moves in steps of REFRESH in a live segment.
@@ -166,11 +181,25 @@ func (w *Walk) Condition() (text string, inSteps bool) {
 	return placeholder.ReplaceAllStringFunc(form, run.fillIn), inSteps
 }
 
+// Forms returns how many forms of conditions there are that time changes often.
+func (w *Walk) Forms() int { return len(moving) + len(stepped) }
+
+// OfForm is Condition for one of the Forms.
+func (w *Walk) OfForm(i int) (text string, inSteps bool) {
+	return placeholder.ReplaceAllStringFunc(slices.Concat(moving, stepped)[i], w.run.fillIn), i >= len(moving)
+}
+
 func (run *Run) fillIn(placeholder string) string {
 	switch placeholder {
 	case "$E":
 		_, selector := run.seeing(2, nil)
 		return selector
+	case "$V":
+		return name(run.oneType(0).Name)
+	case "$F":
+		return run.literal(schema.Value{Kind: schema.KindTimestamp, I: run.now + pick(run, run.spans)})
+	case "$S":
+		return name(pick(run, run.schema.Segments).Name)
 	case "$P":
 		return run.numbersOf()
 	case "$W":
