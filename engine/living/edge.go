@@ -189,6 +189,12 @@ func linesOf(x plan.Expr) ([]line, bool) {
 		}
 	case *plan.AddCalendar:
 		return monthLines(x)
+	case *plan.Case:
+		values := []plan.Expr{x.Else}
+		for _, when := range x.Whens {
+			values = append(values, when.Then)
+		}
+		return anyLines(values)
 	case *plan.Call:
 		if x.Fn == plan.FnCoalesce || x.Fn == plan.FnLeast || x.Fn == plan.FnGreatest {
 			return anyLines(x.Args)
@@ -241,6 +247,7 @@ type freezer int64
 
 // visit freezes an expression; told says that it is a part of a comparison that has its edges.
 func (f freezer) visit(x *plan.Expr, told bool) {
+	told = told && isTime((*x).Type().Kind) // the condition of a CASE is no part of the sum
 	if c, ok := movingConst(*x); ok && !told {
 		*x = plan.IntConst(c.Value.Kind, at(c.Value.I, int64(f)))
 	}
@@ -271,6 +278,8 @@ func ownSum(x plan.Expr) plan.Expr {
 		x = new(*e)
 	case *plan.Call:
 		x = &plan.Call{Fn: e.Fn, Args: slices.Clone(e.Args), T: e.T}
+	case *plan.Case:
+		x = &plan.Case{Whens: slices.Clone(e.Whens), Else: e.Else, T: e.T}
 	default:
 		return x
 	}
