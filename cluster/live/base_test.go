@@ -39,6 +39,7 @@ type base struct {
 	parsed   map[string]ast.Expr
 	inSteps  map[string]bool           // conditions whose clock moves in steps of REFRESH
 	relative map[schema.SegmentID]bool // live segments with boundaries
+	computed map[schema.SegmentID]bool // live segments that compare an instant which is not stored with the contact
 	history  []func() string           // for the report of a failure
 
 	steps, compared int
@@ -48,6 +49,7 @@ func newBase(t *testing.T, now int64, batch int, feedBytes int64) *base {
 	b := &base{
 		group: newGroup(t, now, feedBytes), oracle: &script.Oracle{}, plain: enginetest.NewAfresh(1, batch), pool: engine.NewPool(1),
 		rows: map[schema.TableID]*tables.Table{}, parsed: map[string]ast.Expr{}, inSteps: map[string]bool{}, relative: map[schema.SegmentID]bool{},
+		computed: map[schema.SegmentID]bool{},
 	}
 	b.plain.Keep = true
 	t.Cleanup(func() {
@@ -82,7 +84,7 @@ func (b *base) report() {
 		b.history = b.history[max(0, len(b.history)-6):]
 	}
 	for _, line := range b.history {
-		lines = append(lines, line())
+		lines = append(lines, strings.ReplaceAll(line(), "\n", " "))
 	}
 	b.t.Log(strings.Join(lines, "\n"))
 }
@@ -267,7 +269,7 @@ func (b *base) publish(sch *schema.Schema) {
 		if seg.Live() {
 			q, err := bind.Query(&ast.Count{Where: b.parsed[seg.Text]}, sch, b.options(sch))
 			must(b.t, err)
-			b.relative[seg.ID] = len(q.Relatives) > 0
+			b.relative[seg.ID], b.computed[seg.ID] = len(q.Relatives) > 0, computesInstant(q)
 		}
 	}
 	must(b.t, b.oracle.SetSchema(sch))
@@ -347,8 +349,33 @@ func (b *base) movesInSteps(seg *schema.Segment) bool {
 	})
 }
 
+// computesInstant says whether a plan compares an instant that comes from a look-up, a cast, a DATE or date_trunc. The clock moves in
+// steps of REFRESH there, also in a window.
+func computesInstant(q *plan.Query) (found bool) {
+	var visit func(x plan.Expr, compared bool)
+	visit = func(x plan.Expr, compared bool) {
+		compared = compared && x.Type().Kind == schema.KindTimestamp
+		switch x := x.(type) {
+		case *plan.Cmp:
+			compared = true
+		case *plan.Arith:
+			found = found || compared && x.X.Type().Kind == schema.KindDate
+		case *plan.Look, *plan.Cast:
+			found = found || compared
+		case *plan.Call:
+			if compared && x.Fn == plan.FnDateTrunc {
+				_, ofClock := x.Args[len(x.Args)-1].(*plan.Const)
+				found = found || !ofClock
+			}
+		}
+		plan.Parts(x, func(part *plan.Expr) { visit(*part, compared) })
+	}
+	visit(q.Where, false)
+	return found
+}
+
 func (b *base) compareWithOracle(seg *schema.Segment) {
-	if b.now%seg.Refresh != 0 && b.movesInSteps(seg) {
+	if b.now%seg.Refresh != 0 && (b.computed[seg.ID] || b.movesInSteps(seg)) {
 		return
 	}
 	members, undecided, err := b.oracle.Members(b.parsed[seg.Text], b.now)

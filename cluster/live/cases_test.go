@@ -3,6 +3,7 @@ package live_test
 import (
 	"math"
 	"testing"
+	"time"
 
 	"github.com/musterdb/muster/engine/oracle"
 	"github.com/musterdb/muster/engine/oracle/random"
@@ -26,5 +27,36 @@ func TestATermThatOverflowsIsUnknown(t *testing.T) {
 		}
 		b.rest(b.leader)
 		b.compare(b.schema.Segments[0].ID, "the rule", setOf(want))
+	}
+}
+
+// Each condition holds for a short while only, between two refreshes.
+func TestShortMemberships(t *testing.T) {
+	for _, condition := range []string{
+		"CASE WHEN n = 1 THEN last(e0).time ELSE created_at END BETWEEN 5m AND 2m AGO",
+		"now() < date_trunc('day', now()) + 5m",
+		"now() WITHIN 5m AFTER today()",
+		"now() - 5m DURING YESTERDAY",
+		"date_trunc('day', now()) > date_trunc('day', now() - 5m)",
+		"hour(now()) <> hour(now() - 5m)",
+		"now() BETWEEN '2026-06-02 00:01' AND '2026-06-02 00:03'",
+		"now() = '2026-06-02 00:01:00.000'",
+	} {
+		t.Run(condition, func(t *testing.T) {
+			b := newBase(t, time.Date(2026, 6, 1, 21, 55, 0, 0, time.UTC).UnixMilli(), 1, 0) // five minutes before midnight
+			b.publish(numberedSchema(1))
+			b.apply(random.Op{Kind: random.Upsert, NowMS: b.now, ID: "a"})
+			must(t, b.define("s", condition, day))
+			for range 15 {
+				for _, ms := range []int64{1, minute - 2, 1} {
+					b.setClock(b.now + ms)
+					b.rest(b.leader)
+				}
+				b.follower.restart()
+			}
+			if b.byTime != 2 {
+				t.Errorf("%d transitions, want one in and one out", b.byTime)
+			}
+		})
 	}
 }

@@ -1,6 +1,7 @@
 package living
 
 import (
+	"cmp"
 	"fmt"
 	"sort"
 
@@ -51,8 +52,9 @@ func (s *Segment) planAt(clock int64) plan.Expr {
 // abstract binds the condition and marks the instants that follow the clock. Which these are is seen from binding it a ms later:
 // the binder alone knows what windows mean. The result depends on nothing but the segment and the clock.
 func (s *Segment) abstract(clock int64) (cond plan.Expr, key string) {
-	cond = s.bound(clock)
-	now, next := instantsOf(cond), instantsOf(s.bound(clock+1))
+	cond, sides := s.bound(clock)
+	later, laterSides := s.bound(clock + 1)
+	now, next := instantsOf(cond), instantsOf(later)
 	var last []int64
 	i := -1
 	mapInstants(cond, func(int64) int64 {
@@ -60,7 +62,8 @@ func (s *Segment) abstract(clock int64) (cond plan.Expr, key string) {
 		speed := difference(now, next, i)
 		if speed != 0 && speed != 1 { // it leaps just now
 			if last == nil {
-				last = instantsOf(s.bound(clock - 1))
+				earlier, _ := s.bound(clock - 1)
+				last = instantsOf(earlier)
 			}
 			speed = difference(last, now, i)
 		}
@@ -70,7 +73,17 @@ func (s *Segment) abstract(clock int64) (cond plan.Expr, key string) {
 		return now[i]
 	})
 	freezer(clock-clock%s.Refresh).visit(&cond, false)
-	return cond, s.keyOf(cond, clock)
+	return cond, s.keyOf(cond, clock) + keyOfSides(sides, laterSides, clock)
+}
+
+// keyOfSides keeps a key from coming back within lookAhead where a truth value does, as that of now() < today() + 5m. It has the
+// order of each pair of sides, and the straight lines on which they move.
+func keyOfSides(now, next []int64, clock int64) string {
+	var key []byte
+	for i, side := range now {
+		key = fmt.Append(key, " side", cmp.Compare(side, now[i^1]), side-difference(now, next, i)*clock)
+	}
+	return string(key)
 }
 
 // difference returns how far instant i moves from one plan to the next, −1 if the plans have different forms.
@@ -96,14 +109,20 @@ func (s *Segment) keyOf(cond plan.Expr, clock int64) string {
 }
 
 // bound returns the plan under a clock, with constants for what asks the calendar about the clock. A condition that cannot be
-// bound has no members.
-func (s *Segment) bound(clock int64) plan.Expr {
+// bound has no members. sides has the two values of each comparison of times that became a constant.
+func (s *Segment) bound(clock int64) (cond plan.Expr, sides []int64) {
 	cond, err := s.Bind(clock)
 	if err != nil {
-		return plan.IntConst(schema.KindBool, 0)
+		return plan.IntConst(schema.KindBool, 0), nil
 	}
-	rewrite(&cond, func(x plan.Expr) plan.Expr { return foldCalendar(x, clock, s.Zone) })
-	return cond
+	rewrite(&cond, func(x plan.Expr) plan.Expr {
+		folded := foldCalendar(x, clock, s.Zone)
+		if c, ok := x.(*plan.Cmp); ok && folded != x {
+			sides = append(sides, c.X.(*plan.Const).Value.I, c.Y.(*plan.Const).Value.I)
+		}
+		return folded
+	})
+	return cond, sides
 }
 
 // foldCalendar computes what changes in steps as the clock moves, such as hour(now()): each step is a new template then.
@@ -143,8 +162,8 @@ func stepwise(x plan.Expr) bool {
 		return plan.FnDateTrunc <= x.Fn && x.Fn <= plan.FnYear
 	case *plan.Cast:
 		return x.T.Kind == schema.KindDate
-	case *plan.Cmp: // an equality would hold for one ms, which lookAhead cannot find
-		return x.Op != plan.Eq && x.Op != plan.Ne && isTime(x.X.Type().Kind)
+	case *plan.Cmp:
+		return isTime(x.X.Type().Kind)
 	}
 	return false
 }

@@ -149,13 +149,14 @@ var moving = []string{
 	"DID SEQUENCE ($V AS a THEN $V[a.time $W])", "DID $V AS a $W WITHOUT $V[category = a.category] $W", "DID $V FOR ANY OF LAST 2 $V ON category",
 	"CASE WHEN LAST $E $W THEN 1 WHEN DID SEQUENCE ($E THEN $E) $W THEN 2 WHEN DID $V FOR ALL OF LAST 1 $V ON ok THEN 3 END = $N",
 	"IN SEGMENT $S AS OF now() - $L", "IN SEGMENT $S AS OF now() + $D", "IN SEGMENT $S AS OF $F", "DID $V[n * n * n > 0] $W",
-	"DID $V[store.at $W]", "date_trunc('day', $T) $W", "CASE WHEN $C THEN $T ELSE $T END $W", "($Y + $D) $W", "recency($E) IN ($D, $D)",
+	"DID $V[store.at $W]", "date_trunc('day', $T) $W", "CASE WHEN $C THEN $T ELSE $T END $W", "($Y + $D) $W", "now() = $F",
+	"now() < date_trunc('day', now()) + $D",
 }
 
 // stepped are forms whose clock moves in steps of REFRESH in a live segment.
 var stepped = []string{
 	"recency($E) > 2 * gap($E)", "(now() - $T) / $D $O $N", "$Y $O now()", "recency($E) $O recency($E) * 2", "now() - $T $O gap($E $W)",
-	"DID ANY EVENT[(now() - time) / $D < $N]",
+	"DID ANY EVENT[(now() - time) / $D < $N]", "recency($E) IN ($D, $D)", "CASE WHEN recency($E) IN ($D, $D) THEN $T ELSE $T END $W",
 }
 
 var placeholder = regexp.MustCompile(`\$[A-Z]`)
