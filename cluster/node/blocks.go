@@ -129,7 +129,7 @@ func (b *Block) appendPayload(dst []byte, base schema.BaseID, piece *change.Chan
 // add puts a piece into the next entry, after writing what it has no room beside.
 func (w *blockWriter) add(ctx context.Context, p replica.Proposal, of piece) error {
 	size := len(p.Payload) + command.ListOverhead
-	if w.size+size > command.MaxPayload {
+	if w.size+size > command.MaxPayload || w.paced() {
 		if err := w.flush(ctx); err != nil {
 			return err
 		}
@@ -138,10 +138,18 @@ func (w *blockWriter) add(ctx context.Context, p replica.Proposal, of piece) err
 	return nil
 }
 
+// paced says whether each piece is an entry of its own, and few are under way on the node. Live segments make a row cost many times as
+// much, and the writes of others wait behind an entry, and for a core.
+func (w *blockWriter) paced() bool { return w.g.definitions(w.sch.Base) != nil }
+
 // flush writes the entry and waits for it: what comes behind must not take effect if something of it is refused.
 func (w *blockWriter) flush(ctx context.Context) error {
 	if len(w.list) == 0 {
 		return nil
+	}
+	if w.paced() {
+		w.n.pacedLoads <- struct{}{}
+		defer func() { <-w.n.pacedLoads }()
 	}
 	results, err := w.g.ProposeList(ctx, w.list)
 	if err != nil {

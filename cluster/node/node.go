@@ -76,10 +76,11 @@ type Node struct {
 	gates  gates      // of bases, held for reading by writes
 	turns  turns
 
-	delivery  *delivery
-	liveCache live.Cache
-	liveBases sync.Map // of *liveBase, by schema.BaseID
-	timelines history.Cache
+	delivery   *delivery
+	liveCache  live.Cache
+	liveBases  sync.Map // of *liveBase, by schema.BaseID
+	timelines  history.Cache
+	pacedLoads chan struct{} // a place for each entry of a load beside live segments that is under way
 
 	setBack setBacks
 	keep    *keepClock
@@ -103,6 +104,7 @@ type dataGroup struct {
 func Open(cfg Config) (*Node, error) {
 	cfg = withDefaults(cfg)
 	n := &Node{cfg: cfg, cat: catalog.NewKnowing(uint64(len(cfg.behaviours))), alloc: slab.New(), leads: newLeadership()}
+	n.pacedLoads = make(chan struct{}, 2*cfg.Workers) // half of them wait for the disk
 	n.leaves = leaf.NewStore(n.alloc, cfg.Leaves)
 	n.delivery = newDelivery(n)
 	if err := n.open(); err != nil {

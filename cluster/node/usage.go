@@ -113,7 +113,16 @@ func (n *Node) Usage(sch *schema.Schema) []Usage {
 		}
 		out = append(out, Usage{part, t.Name, held.Table(t.ID).Bytes()})
 	}
-	return append(out, Usage{"kept answers", "", kept}, Usage{"kept by pins", "", st.Pinned}, Usage{"total", "", st.Arena + kept})
+	cached := int64(0)
+	for _, g := range n.groupsOf(sch) {
+		if s := g.sm.live(sch.Base); s != nil {
+			cached += s.Bytes()
+		}
+	}
+	if cached > 0 {
+		out = append(out, Usage{"live segments", "events by contact", cached})
+	}
+	return append(out, Usage{"kept answers", "", kept}, Usage{"kept by pins", "", st.Pinned}, Usage{"total", "", st.Arena + kept + cached})
 }
 
 // Leaves says what the answers that the node keeps have done and take.
