@@ -50,11 +50,7 @@ func lastTime(x plan.Expr) plan.Expr {
 	if !ok || recency.Fn != plan.AggRecency {
 		return nil
 	}
-	at := &plan.Prop{Name: "time", ByEvent: map[schema.EventID]schema.PropID{}, T: plan.Of(schema.KindTimestamp)}
-	for _, event := range recency.Sel.Events {
-		at.ByEvent[event] = schema.PropTime
-	}
-	return &plan.Agg{Fn: plan.AggLast, Sel: recency.Sel, Prop: at, Window: recency.Window, T: at.T}
+	return recency.LastTime()
 }
 
 // isTypicalRecency says whether a relative is a value of the population that grows as each recency does.

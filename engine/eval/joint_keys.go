@@ -27,10 +27,10 @@ func (j *joint) keyBy(links []link) {
 		return true
 	}
 	for i, l := range links {
-		if l.steps == 0 {
+		if l.Steps == 0 {
 			continue
 		}
-		if inline = l.same != nil && add(i, l.same.prop) && add(l.same.step, l.same.other); !inline {
+		if inline = l.Same != nil && add(i, l.Same.Prop) && add(l.Same.Step, l.Same.Other); !inline {
 			break
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/engine/scan"
+	"github.com/musterdb/muster/engine/sequence"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
@@ -29,18 +30,18 @@ const maxQuick = 100
 // quick returns the way by bits, or nil.
 func (a *lastOf) quick(j *joint) *lastQuick {
 	of := &j.parts[0]
-	same := a.link.same
+	same := a.link.Same
 	if !j.inline || len(of.sel.events) != 1 || a.x.N > maxQuick || of.own != nil || j.parts[1].own != nil {
 		return nil
 	}
-	if same.prop.T.Kind != schema.KindText || same.other.T.Kind != schema.KindText {
+	if same.Prop.T.Kind != schema.KindText || same.Other.T.Kind != schema.KindText {
 		return nil
 	}
 	q := &lastQuick{a: a, j: j}
 	for n := range a.x.N + 1 {
 		row := make([]bool, n+1)
 		for met := range row {
-			row[met] = a.holds(n, uint64(met))
+			row[met] = sequence.LastHolds(a.x, n, uint64(met))
 		}
 		q.holds = append(q.holds, row)
 	}

@@ -5,7 +5,6 @@ import (
 	"math"
 	"slices"
 
-	"github.com/musterdb/muster/engine/exact"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/sequence"
 	"github.com/musterdb/muster/query/calendar"
@@ -34,7 +33,7 @@ func (c *compiler) without(x *plan.Did) (*joint, error) {
 		}
 	}
 	j := &joint{}
-	alone, linked := split(x.Without.Sel.Filter)
+	alone, linked := sequence.Split(x.Without.Sel.Filter)
 	l, needs, err := c.link(linked)
 	if err != nil {
 		return nil, err
@@ -114,13 +113,13 @@ func (r *jointRow) pairsOf(l *link) pairs {
 			p.against++
 		}
 	}
-	if p.byKey = l.same != nil && p.against >= manyPairs; p.byKey {
+	if p.byKey = l.Same != nil && p.against >= manyPairs; p.byKey {
 		r.keys = r.keys[:0]
 		for i := range r.events {
 			if r.events[i].Fits&againstBit == 0 {
 				continue
 			}
-			if key, ok := r.key(l.same.prop, &r.events[i]); ok {
+			if key, ok := r.key(l.Same.Prop, &r.events[i]); ok {
 				r.keys = append(r.keys, pairKey{key, int32(i)})
 			}
 		}
@@ -135,7 +134,7 @@ func (p *pairs) met(e *sequence.Event, other bool) (bool, error) {
 	if other && e.Fits&againstBit != 0 {
 		self = 1
 	}
-	if p.against == self || p.link.steps == 0 {
+	if p.against == self || p.link.Steps == 0 {
 		return p.against > self, nil
 	}
 	p.r.chosen[0] = *e
@@ -158,7 +157,7 @@ func (p *pairs) met(e *sequence.Event, other bool) (bool, error) {
 }
 
 func (p *pairs) metByKey(e *sequence.Event, other bool) (bool, error) {
-	key, ok := p.r.key(p.link.same.other, e)
+	key, ok := p.r.key(p.link.Same.Other, e)
 	if !ok {
 		return false, nil
 	}
@@ -183,8 +182,7 @@ type lastOf struct {
 }
 
 func (c *compiler) lastOf(x *plan.LastOf) (*joint, error) {
-	on := &plan.Cmp{Op: plan.Eq, X: x.SelOn, Y: &plan.StepProp{Prop: x.OfOn}}
-	l, _, err := c.link([]plan.Expr{on})
+	l, _, err := c.link(sequence.LinkOn(x))
 	if err != nil {
 		return nil, err
 	}
@@ -217,18 +215,7 @@ func (a *lastOf) answer(r *jointRow) (bool, error) {
 			met++
 		}
 	}
-	return a.holds(n, met), nil
-}
-
-// holds says what follows from how many of the last there are, and how many of them have a match.
-func (a *lastOf) holds(n, met uint64) bool {
-	if n == 0 {
-		return false
-	}
-	if a.x.All {
-		return (met == n) != a.x.Not
-	}
-	return (a.x.Min <= met && met <= a.x.Max) != a.x.Not
+	return sequence.LastHolds(a.x, n, met), nil
 }
 
 // newest returns the last n events of a part, in no order; the events need not be in order.
@@ -304,9 +291,5 @@ func (r *Row) share(a *plan.Agg) (scalar.Value, error) {
 			match++
 		}
 	}
-	if all == 0 {
-		return scalar.Value{}, nil
-	}
-	x, err := exact.Ratio(exact.Uint(match), exact.Uint(all), 0)
-	return scalar.Number(x), err
+	return scalar.Share(match, all)
 }

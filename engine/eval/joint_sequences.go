@@ -20,13 +20,14 @@ func (c *compiler) sequence(x *plan.Sequence) (*joint, error) {
 	j := &joint{}
 	a := &sequenceOf{}
 	j.ask = a
+	var links []sequence.Link
 	for _, s := range x.Steps {
-		alone, linked := split(s.Sel.Filter)
+		alone, linked := sequence.Split(s.Sel.Filter)
 		l, needs, err := c.link(linked)
 		if err != nil {
 			return nil, err
 		}
-		a.links = append(a.links, l)
+		a.links, links = append(a.links, l), append(links, linked)
 		j.extra = append(j.extra, needs...)
 		win := x.Window
 		if s.Not {
@@ -36,7 +37,8 @@ func (c *compiler) sequence(x *plan.Sequence) (*joint, error) {
 			return nil, err
 		}
 	}
-	a.pattern = sequence.New(x, a.chain(), c.zone())
+	chain, keys := sequence.Chain(links)
+	a.pattern, a.keys = sequence.New(x, chain, c.zone()), keys
 	if a.pattern.All() {
 		j.index(x.Events, x.Clock)
 	} else {
@@ -63,35 +65,6 @@ func (c *compiler) zone() *calendar.Zone {
 // exists asks for an event of a part.
 func (p *jointPart) exists() *didNode {
 	return newDidNode(p.sel, &plan.Did{Window: p.win, Min: 1, Max: math.MaxUint64}, false)
-}
-
-// chain finds out whether all linked filters are equalities of one property of each step, so that the events of a
-// choice have one key.
-func (a *sequenceOf) chain() *sequence.Links {
-	out := &sequence.Links{}
-	for i, l := range a.links {
-		out.Uses[i] = l.steps
-	}
-	a.keys, out.ByKey = a.keyed()
-	return out
-}
-
-func (a *sequenceOf) keyed() (keys [sequence.MaxSteps]*plan.Prop, bits uint32) {
-	for i, l := range a.links {
-		if l.steps == 0 {
-			continue
-		}
-		if l.same == nil {
-			return keys, 0
-		}
-		// The step looked at is the first of the chain, or is in it already.
-		if s := l.same; bits != 0 && bits>>s.step&1 == 0 || keys[s.step] != nil && !plan.SameColumn(keys[s.step], s.other) {
-			return keys, 0
-		}
-		keys[l.same.step], keys[i] = l.same.other, l.same.prop
-		bits |= 1<<i | 1<<l.same.step
-	}
-	return keys, bits
 }
 
 func (a *sequenceOf) answer(r *jointRow) (bool, error) {

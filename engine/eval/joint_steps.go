@@ -2,113 +2,24 @@ package eval
 
 import (
 	"github.com/musterdb/muster/engine/scalar"
-	"github.com/musterdb/muster/engine/scan"
 	"github.com/musterdb/muster/engine/sequence"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// link is the part of a filter that depends on events chosen before: an equality, or any condition.
+// link is a sequence.Link with its condition compiled.
 type link struct {
-	steps uint32 // that it looks at, by bits; 0 if there is no such part
-	same  *same
-	expr  *scalar.Expr
+	sequence.Link
+	expr *scalar.Expr
 }
 
-// same is the equality of a property of the event at hand and one of the event of a step.
-type same struct {
-	prop  *plan.Prop
-	step  int
-	other *plan.Prop
-}
-
-// split cuts a filter in what an event alone decides, nil for nothing, and the terms that look at earlier steps.
-func split(x plan.Expr) (alone plan.Expr, linked []plan.Expr) {
-	var terms []plan.Expr
-	for _, t := range flat(x, nil) {
-		if stepsIn(t) != 0 {
-			linked = append(linked, t)
-		} else {
-			terms = append(terms, t)
-		}
+// link compiles what looks at earlier steps, and lists the expressions whose events it needs.
+func (c *compiler) link(x sequence.Link) (link, []plan.Expr, error) {
+	if x.Cond == nil {
+		return link{}, nil, nil
 	}
-	switch len(terms) {
-	case 0:
-		return nil, linked
-	case 1:
-		return terms[0], linked
-	}
-	return &plan.And{Terms: terms}, linked
-}
-
-// flat appends the terms of nested conjunctions.
-func flat(x plan.Expr, to []plan.Expr) []plan.Expr {
-	and, ok := x.(*plan.And)
-	switch {
-	case x == nil:
-		return to
-	case !ok:
-		return append(to, x)
-	}
-	for _, t := range and.Terms {
-		to = flat(t, to)
-	}
-	return to
-}
-
-// stepsIn returns the steps that an expression looks at, by bits.
-func stepsIn(x plan.Expr) (steps uint32) {
-	if p, ok := x.(*plan.StepProp); ok {
-		return 1 << p.Step
-	}
-	for _, y := range Operands(x) {
-		steps |= stepsIn(y)
-	}
-	return steps
-}
-
-// link compiles terms that look at earlier steps, and lists the expressions whose events they need.
-func (c *compiler) link(terms []plan.Expr) (link, []plan.Expr, error) {
-	var l link
-	if len(terms) == 0 {
-		return l, nil, nil
-	}
-	var x plan.Expr = &plan.And{Terms: terms}
-	if len(terms) == 1 {
-		x = terms[0]
-		l.same = sameOf(x)
-	}
-	l.steps = stepsIn(x)
-	var err error
-	l.expr, err = scalar.Compile(x, c.env)
-	return l, usesOf(x).events, err
-}
-
-// sameOf returns the equality that a term is, if keys can tell its values apart; else nil.
-func sameOf(x plan.Expr) *same {
-	cmp, ok := x.(*plan.Cmp)
-	if !ok || cmp.Op != plan.Eq || cmp.Version {
-		return nil
-	}
-	p, ok := cmp.X.(*plan.Prop)
-	s, ok2 := cmp.Y.(*plan.StepProp)
-	if !ok {
-		p, ok = cmp.Y.(*plan.Prop)
-		s, ok2 = cmp.X.(*plan.StepProp)
-	}
-	if !ok || !ok2 || !keyed(p.T.Type, s.Prop.T.Type) {
-		return nil
-	}
-	return &same{p, s.Step, s.Prop}
-}
-
-// keyed says whether values of two types are equal where their keys are, but for texts of one hash.
-func keyed(a, b schema.Type) bool {
-	hashed := func(t schema.Type) bool { return t.Kind == schema.KindText || t.Kind == schema.KindKey }
-	if hashed(a) && hashed(b) {
-		return true
-	}
-	return a == b && (scan.Integral(a.Kind) || a.Kind == schema.KindDuration)
+	expr, err := scalar.Compile(x.Cond, c.env)
+	return link{x, expr}, usesOf(x.Cond).events, err
 }
 
 // keyAt returns the key of a property of an event: its integer, or a hash; false if it is null.
@@ -152,13 +63,13 @@ func (r *jointRow) sameKey(p *plan.Prop, e *sequence.Event, q *plan.Prop, f *seq
 }
 
 // equal says whether an event has the value of an event chosen before.
-func (s *same) equal(r *jointRow, e, chosen *sequence.Event) bool {
-	x, ok := r.key(s.prop, e)
+func (r *jointRow) equal(s *sequence.Same, e, chosen *sequence.Event) bool {
+	x, ok := r.key(s.Prop, e)
 	if !ok {
 		return false
 	}
-	y, ok := r.key(s.other, chosen)
-	return ok && x == y && r.sameKey(s.prop, e, s.other, chosen)
+	y, ok := r.key(s.Other, chosen)
+	return ok && x == y && r.sameKey(s.Prop, e, s.Other, chosen)
 }
 
 // stepRow is the scalar.Row of an event that is held against events chosen before it.
@@ -179,8 +90,8 @@ func (r *jointRow) fits(l *link, e *sequence.Event, chosen []sequence.Event) (bo
 	if err := r.w.Check(); err != nil {
 		return false, err
 	}
-	if l.same != nil {
-		return l.same.equal(r, e, &chosen[l.same.step]), nil
+	if l.Same != nil {
+		return r.equal(l.Same, e, &chosen[l.Same.Step]), nil
 	}
 	b, i := r.of.find(e.Ref)
 	r.isEvent, r.event, r.block, r.i = true, b.event, b.block, i

@@ -1,7 +1,6 @@
 package eval
 
 import (
-	"errors"
 	"math"
 
 	"github.com/musterdb/muster/engine/exact"
@@ -101,8 +100,8 @@ type Row struct {
 	row   int // of the contact in the chunk
 	lines []*timeline
 	some  []moment // scratch of within
-	// values is scratch of ranked.
-	values []scalar.Value
+
+	aggregator scalar.Aggregator
 
 	isEvent bool
 	event   schema.EventID
@@ -200,10 +199,8 @@ func (r *Row) Agg(a *plan.Agg) (scalar.Value, error) {
 		return scalar.Number(exact.FromUint(uint64(len(events)))), nil
 	case plan.AggDays:
 		return scalar.Number(exact.FromInt(int64(l.days(events)))), nil
-	case plan.AggDistinct:
-		return scalar.Number(exact.FromInt(int64(r.distinct(l, a, events)))), nil
 	}
-	if len(events) == 0 {
+	if len(events) == 0 && a.Fn != plan.AggDistinct {
 		return scalar.Value{}, nil
 	}
 	switch a.Fn {
@@ -213,14 +210,10 @@ func (r *Row) Agg(a *plan.Agg) (scalar.Value, error) {
 		return scalar.Of(r.value(l, a, extremeMoment(events, -1))), nil
 	case plan.AggLast:
 		return scalar.Of(r.value(l, a, extremeMoment(events, 1))), nil
-	case plan.AggMin, plan.AggMax:
-		return r.extreme(l, a, events), nil
 	case plan.AggGap:
-		return gap(events)
-	case plan.AggMedian, plan.AggMode, plan.AggLargest, plan.AggSmallest:
-		return r.ranked(l, a, events), nil
+		return scalar.Gap(extremeMoment(events, -1).time, extremeMoment(events, 1).time, len(events))
 	}
-	return r.total(l, a, events)
+	return r.aggregator.Of(a, len(events), func(i int) schema.Value { return r.value(l, a, events[i]) })
 }
 
 // value returns the aggregate's property of one event.
@@ -235,84 +228,4 @@ func recency(clock int64, events []moment) scalar.Value {
 		d = math.MaxInt64
 	}
 	return scalar.Value{Value: schema.Value{Kind: schema.KindDuration, I: d}}
-}
-
-func (r *Row) extreme(l *timeline, a *plan.Agg, events []moment) scalar.Value {
-	var best scalar.Value
-	sign := 1
-	if a.Fn == plan.AggMin {
-		sign = -1
-	}
-	for _, m := range events {
-		v := scalar.Of(r.value(l, a, m))
-		if !v.Null() && (best.Null() || scalar.Compare(v, best)*sign > 0) {
-			best = v
-		}
-	}
-	return best
-}
-
-func (r *Row) distinct(l *timeline, a *plan.Agg, events []moment) int {
-	seen := map[string]struct{}{}
-	var key []byte
-	for _, m := range events {
-		if v := r.value(l, a, m); !v.Null() {
-			key = scalar.AppendText(key[:0], v)
-			seen[string(key)] = struct{}{}
-		}
-	}
-	return len(seen)
-}
-
-// total computes sum and avg.
-func (r *Row) total(l *timeline, a *plan.Agg, events []moment) (scalar.Value, error) {
-	var whole exact.Int128
-	var floats exact.FloatSum
-	n, scale, float := uint64(0), uint8(0), false
-	for _, m := range events {
-		v := r.value(l, a, m)
-		if v.Null() {
-			continue
-		}
-		n++
-		if v.Kind == schema.KindFloat {
-			float = true
-			floats.Add(v.F)
-			continue
-		}
-		scale = v.Scale
-		if !whole.AddInt64(v.I) {
-			return scalar.Value{}, exact.ErrOverflow
-		}
-	}
-	switch {
-	case n == 0:
-		return scalar.Value{}, nil
-	case float:
-		return floatTotal(&floats, n, a.Fn == plan.AggAvg)
-	case a.Fn == plan.AggSum && a.Prop.T.Kind == schema.KindDuration:
-		v, ok := whole.Int64()
-		if !ok {
-			return scalar.Value{}, exact.ErrOverflow
-		}
-		return scalar.Value{Value: schema.Value{Kind: schema.KindDuration, I: v}}, nil
-	case a.Fn == plan.AggSum:
-		return scalar.Number(exact.Decimal(whole, scale)), nil
-	}
-	x, err := exact.Ratio(whole, exact.Uint(n), scale)
-	return scalar.Number(x), err
-}
-
-func floatTotal(s *exact.FloatSum, n uint64, mean bool) (scalar.Value, error) {
-	f, err := s.Float64()
-	if mean {
-		f, err = s.Mean(n)
-	}
-	if errors.Is(err, exact.ErrNaN) {
-		return scalar.Value{}, nil
-	}
-	if err != nil {
-		return scalar.Value{}, err
-	}
-	return scalar.Number(exact.FromFloat(f)), nil
 }

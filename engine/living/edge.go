@@ -175,7 +175,7 @@ func linesOf(x plan.Expr) ([]line, bool) {
 		return propLines(x.Prop), true
 	case *plan.Agg:
 		if x.Fn == plan.AggRecency {
-			return combine([]line{{clock: 1}}, propLines(timeOf(x.Sel)), -1)
+			return combine([]line{{clock: 1}}, propLines(x.LastTime().Prop), -1)
 		}
 		if x.Prop != nil && x.Fn != plan.AggSum && x.Fn != plan.AggAvg { // the others choose one of the values
 			return propLines(x.Prop), true
@@ -232,15 +232,6 @@ func anyLines(xs []plan.Expr) (out []line, ok bool) {
 	return out, true
 }
 
-// timeOf returns the time of a selector's events as a property.
-func timeOf(s *plan.Selector) *plan.Prop {
-	p := &plan.Prop{Name: "time", ByEvent: map[schema.EventID]schema.PropID{}, T: plan.Of(schema.KindTimestamp)}
-	for _, e := range s.Events {
-		p.ByEvent[e] = schema.PropTime
-	}
-	return p
-}
-
 // freezer stops the clock wherever no edge could say when a term changes. It is the instant at which the clock stands there: that
 // of the segment's last refresh. Each refresh is a new template then.
 type freezer int64
@@ -289,7 +280,6 @@ func ownSum(x plan.Expr) plan.Expr {
 
 // recency is counted up to the frozen clock, and is 0 of events since.
 func (f freezer) recency(a *plan.Agg) plan.Expr {
-	last := &plan.Agg{Fn: plan.AggLast, Sel: a.Sel, Prop: timeOf(a.Sel), Window: a.Window, T: plan.Of(schema.KindTimestamp)}
-	since := &plan.Arith{Op: plan.Sub, X: plan.IntConst(schema.KindTimestamp, int64(f)), Y: last, T: a.T}
+	since := &plan.Arith{Op: plan.Sub, X: plan.IntConst(schema.KindTimestamp, int64(f)), Y: a.LastTime(), T: a.T}
 	return &plan.Call{Fn: plan.FnGreatest, Args: []plan.Expr{since, plan.IntConst(schema.KindDuration, 0)}, T: a.T}
 }

@@ -326,6 +326,15 @@ type Agg struct {
 	T      Type
 }
 
+// LastTime returns last(…).time of the aggregate's events, from which their recency is counted.
+func (x *Agg) LastTime() *Agg {
+	at := &Prop{Name: "time", ByEvent: map[schema.EventID]schema.PropID{}, T: Of(schema.KindTimestamp)}
+	for _, event := range x.Sel.Events {
+		at.ByEvent[event] = schema.PropTime
+	}
+	return &Agg{Fn: AggLast, Sel: x.Sel, Prop: at, Window: x.Window, T: at.T}
+}
+
 // IsTrue is true where X is true, else false, never unknown: a set of contacts, as a reference to a plain
 // segment is. X is asked of the contact, also where the IsTrue stands in a condition over an event.
 type IsTrue struct{ X Expr }
