@@ -11,7 +11,7 @@ LINT_VERSION := v2.15.0
 # One set of flags for all builds, so that what one command has compiled serves the next.
 export GOFLAGS := -trimpath $(filter-out -trimpath,$(shell $(GO) env GOFLAGS))
 
-.PHONY: build test race invariants lint fmt tidy vet cross zones fuzz bench bench-by-hand bench-export bench-peers ratios generate fresh damage walk-living kill-living demo soak clean
+.PHONY: build test race invariants lint fmt tidy vet cross zones fuzz bench bench-by-hand bench-living bench-export bench-peers ratios generate fresh damage walk-living kill-living demo soak clean
 
 build:            ## the one binary, ./muster
 	@test -e muster || echo "compiling Muster; the first time takes some minutes"
@@ -67,6 +67,10 @@ ratios:           ## fails if a question takes too long beside plain Go over as 
 
 bench-by-hand:    ## Muster and programs written by hand for each question in turns, over the base that `make bench` has loaded
 	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --keep --by-hand --runs 41 $(if $(PAGE),--page $(PAGE))
+
+bench-living: CONTACTS = 10000000
+bench-living:     ## writes, restarts and a load without and with 1,000 live segments; ten minutes and 10 GB of disk
+	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --living 1000
 
 bench-export:     ## rows a second through HTTP to clients of several kinds, over the base that `make bench` has loaded
 	MUSTER_BENCH_DATA=$(abspath $(BENCH_DIR)/data-$(CONTACTS)-20) $(GO) test ./cmd/muster -run xxx -bench Export -benchtime 7x

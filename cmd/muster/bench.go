@@ -42,6 +42,7 @@ type benchCmd struct {
 	Profile string        `help:"File for a CPU profile of the questions by one client, or with --runs 0 by many, for go tool pprof." placeholder:"FILE"`
 	Loading string        `name:"profile-load" help:"File for a CPU profile of the load." placeholder:"FILE"`
 	ByHand  bool          `help:"Ask instead, in turns with Muster, programs written by hand for each of Q1–Q13 over flat arrays: what the machine allows. They need 1 GB of memory for 10 million contacts."`
+	Living  int           `help:"Measure instead what so many live segments cost writes, restarts and a load. The writes take as long as --clients says, or a minute." placeholder:"SEGMENTS"`
 	Explain bool          `help:"Show first how each question is answered, and how much of the columns and events it reads."`
 	Page    string        `help:"Markdown page into which the figures are put as well, with a picture." placeholder:"FILE"`
 }
@@ -74,6 +75,9 @@ func (c *benchCmd) measure(ctx context.Context, io streams) (*bench.Chart, error
 	if c.Contacts < 1 {
 		return nil, usagef("--contacts must be at least 1")
 	}
+	if c.Living > 0 && (c.Plain || c.NoEvents || c.Page != "") {
+		return nil, usagef("--living needs the whole base and prints its figures: leave --plain, --no-events and --page out")
+	}
 	name := fmt.Sprintf("%d-%d", c.Contacts, map[bool]int{true: 12, false: 20}[c.Plain])
 	if c.NoEvents {
 		name += "-contacts"
@@ -91,6 +95,9 @@ func (c *benchCmd) measure(ctx context.Context, io streams) (*bench.Chart, error
 		if err := c.load(ctx, io, cfg, files, data); err != nil {
 			return nil, err
 		}
+	}
+	if c.Living > 0 {
+		return nil, c.living(ctx, io, cfg, data)
 	}
 	return c.ask(ctx, io, cfg, data)
 }

@@ -1,0 +1,297 @@
+// Package livebench owns the benchmark of live segments: the same writes, restarts and load on two copies of the benchmark's base,
+// one without live segments and one with them. It fails unless the transitions add up to the members.
+package livebench
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+	"strconv"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/musterdb/muster/bench"
+	"github.com/musterdb/muster/bench/gen"
+	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Config says what is measured.
+type Config struct {
+	Base     gen.Config
+	Data     string // a data folder with the base, which stays as it is
+	Segments int
+	For      time.Duration // of the writes that are measured
+	// Copy runs a COPY statement, as the command line does.
+	Copy func(ctx context.Context, to *client.Client, statement string) error
+	// Profile is called before the writes, or the load, beside live segments, and what it returns after them.
+	Profile func(load bool) (stop func() error, err error)
+}
+
+// run is the measurement on one copy.
+type run struct {
+	Config
+	figures
+	dir    string
+	clock  clock
+	server *server
+	rows   rows
+	probes sync.Map // when each was sent, by contact
+	probed int
+}
+
+// Run measures and writes a table in Markdown.
+func Run(ctx context.Context, w io.Writer, cfg Config) error {
+	dir, err := os.MkdirTemp(filepath.Dir(cfg.Data), "living-")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	if err := writeLoad(dir, cfg.Base); err != nil {
+		return err
+	}
+	without, with := &run{Config: cfg, dir: dir}, &run{Config: cfg, dir: dir}
+	without.Segments = 0
+	for _, r := range []*run{without, with} {
+		if err := r.measure(ctx); err != nil {
+			return err
+		}
+	}
+	report(w, cfg, &without.figures, &with.figures)
+	return nil
+}
+
+// writeLoad writes a file for each type, with as many events in all as the base has contacts, spread over its last 30 days.
+func writeLoad(dir string, base gen.Config) error {
+	r := rows{base, rand.New(rand.NewPCG(base.Seed, 1))}
+	for t, e := range gen.EventTypes {
+		file, n := eventHeader(t), base.Contacts*e.Percent/100
+		for i := range n {
+			file = r.appendEvents(file, t, 1, base.Clock.Add(-30*24*time.Hour/time.Duration(n)*time.Duration(n-i)))
+		}
+		if err := os.WriteFile(filepath.Join(dir, e.Name+".csv"), file, 0o600); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *run) data() string { return filepath.Join(r.dir, "data") }
+
+func (r *run) measure(ctx context.Context) (err error) {
+	r.rows, r.clock.at = rows{r.Base, rand.New(rand.NewPCG(r.Base.Seed, 2))}, r.Base.Clock.Add(time.Hour)
+	r.clock.start()
+	if err := errors.Join(os.RemoveAll(r.data()), os.CopyFS(r.data(), os.DirFS(r.Data))); err != nil {
+		return err
+	}
+	syscall.Sync() // else the first writes would wait for the copy
+	if r.server, err = open(r.data(), &r.clock); err != nil {
+		return err
+	}
+	for _, step := range []func(context.Context) error{r.makeRoom, r.create, r.checkedWrites, r.restarts, r.load} {
+		if err = step(ctx); err != nil {
+			break
+		}
+	}
+	if r.server != nil {
+		err = errors.Join(err, r.server.close(false))
+	}
+	return err
+}
+
+// makeRoom sends events to all tiles. The base has whole seconds, and the first event with milliseconds has its tile laid out anew.
+func (r *run) makeRoom(ctx context.Context) error {
+	for t, e := range gen.EventTypes {
+		if _, err := r.server.send(ctx, "events/"+e.Name, r.rows.appendEvents(eventHeader(t), t, r.Base.Contacts/500+1, r.clock.now())); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// create makes the segments, while somebody writes and the caches are filled. Without segments nothing happens beside the writer.
+func (r *run) create(ctx context.Context) (err error) {
+	r.besideCreate, err = r.beside(ctx, 10*time.Millisecond, func() error {
+		if r.Segments == 0 {
+			time.Sleep(r.For / 6)
+			return nil
+		}
+		for i, cond := range conditions(r.Segments) {
+			_, took, err := r.server.ask(ctx, "CREATE LIVE SEGMENT s%d AS %s", i, cond)
+			if r.creates = append(r.creates, took); err != nil {
+				return err
+			}
+		}
+		_, _, err := r.server.ask(ctx, "CREATE LIVE SEGMENT probe AS %s", probeCondition)
+		r.server.node.WarmLive(ctx)
+		return err
+	})
+	return err
+}
+
+// checkedWrites holds that the members before the writes, and who entered and left, make those after.
+func (r *run) checkedWrites(ctx context.Context) error {
+	if r.Segments == 0 {
+		return r.writes(ctx)
+	}
+	sch, err := r.server.node.Schema(bench.Base)
+	if err != nil {
+		return err
+	}
+	members, err := r.count(ctx, sch)
+	if err != nil {
+		return err
+	}
+	sub, err := r.server.node.Subscribe(ctx, sch, node.SubscribeOptions{Segments: slices.Collect(maps.Keys(members))})
+	if err != nil {
+		return err
+	}
+	defer sub.Close()
+	r.clock.start()
+	if err := r.watchedWrites(ctx); err != nil {
+		return err
+	}
+	after, err := r.count(ctx, sch)
+	if err != nil {
+		return err
+	}
+	defer r.clock.start()
+	if err := r.addUp(ctx, sub, members); err != nil {
+		return err
+	}
+	for _, seg := range sch.Segments {
+		if members[seg.ID] != after[seg.ID] {
+			return fmt.Errorf("%s has %d members, but its transitions add up to %d", seg.Text, after[seg.ID], members[seg.ID])
+		}
+	}
+	return nil
+}
+
+// count stops the clock and evaluates all live segments.
+func (r *run) count(ctx context.Context, sch *schema.Schema) (map[schema.SegmentID]int64, error) {
+	r.clock.stop()
+	members := map[schema.SegmentID]int64{}
+	for _, seg := range sch.Segments {
+		if !seg.Live() {
+			continue
+		}
+		answer, took, err := r.server.ask(ctx, "COUNT %s", seg.Text)
+		if err != nil {
+			return nil, err
+		}
+		r.evaluatedTwice += took
+		_, number, _ := bytes.Cut(answer, []byte("\n"))
+		if members[seg.ID], err = strconv.ParseInt(string(bytes.TrimSpace(number)), 10, 64); err != nil {
+			return nil, err
+		}
+	}
+	return members, r.server.node.RefreshLive(ctx, sch)
+}
+
+// addUp applies transitions to numbers of members until no more come.
+func (r *run) addUp(ctx context.Context, sub *node.Subscription, members map[schema.SegmentID]int64) error {
+	for {
+		soon, cancel := context.WithTimeout(ctx, time.Second)
+		list, err := sub.Next(soon, 4096)
+		cancel()
+		if errors.Is(err, context.DeadlineExceeded) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		r.transitions += len(list)
+		for i := range list {
+			if list[i].Entered {
+				members[list[i].Segment]++
+			} else {
+				members[list[i].Segment]--
+			}
+		}
+	}
+}
+
+func (r *run) watchedWrites(ctx context.Context) error {
+	stop, err := r.watch(ctx)
+	if err != nil {
+		return err
+	}
+	err = r.profiled(false, func() error { return r.writes(ctx) })
+	time.Sleep(probeWindow + 2*time.Second) // the last probes leave while nobody writes
+	stop()
+	if err == nil && len(r.entries) != len(r.exits) {
+		err = fmt.Errorf("of %d probes that entered, %d left", len(r.entries), len(r.exits))
+	}
+	return err
+}
+
+func (r *run) profiled(load bool, work func() error) error {
+	if r.Segments == 0 {
+		return work()
+	}
+	stop, err := r.Profile(load)
+	if err != nil {
+		return err
+	}
+	return errors.Join(work(), stop())
+}
+
+func (r *run) writes(ctx context.Context) (err error) {
+	debug.FreeOSMemory()
+	before := processorTime()
+	r.answers, err = r.traffic(ctx, r.For)
+	r.processor = processorTime() - before
+	for _, u := range r.server.node.ProcessUsage() {
+		if u.Name == "resident" {
+			r.resident = u.Bytes
+		}
+	}
+	return err
+}
+
+func processorTime() time.Duration {
+	var u syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u) // fails for wrong arguments only
+	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
+}
+
+// restarts times a start that replays the log, and one after a stop.
+func (r *run) restarts(context.Context) (err error) {
+	for i := range r.starts {
+		err, r.server = r.server.close(i == 1), nil
+		if err != nil {
+			return err
+		}
+		if r.server, err = open(r.data(), &r.clock); err != nil {
+			return err
+		}
+		r.starts[i] = r.server.took
+	}
+	return nil
+}
+
+func (r *run) load(ctx context.Context) (err error) {
+	r.server.node.WarmLive(ctx)
+	begin := time.Now()
+	r.besideLoad, err = r.beside(ctx, 20*time.Millisecond, func() error {
+		return r.profiled(true, func() error {
+			for _, e := range gen.EventTypes {
+				if err := r.Copy(ctx, r.server.client, fmt.Sprintf("COPY %s FROM '%s'", e.Name, filepath.Join(r.dir, e.Name+".csv"))); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+	})
+	r.loaded = time.Since(begin)
+	return err
+}

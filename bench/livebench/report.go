@@ -1,0 +1,52 @@
+package livebench
+
+import (
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/musterdb/muster/bench"
+)
+
+// figures are what one run measured.
+type figures struct {
+	creates, besideCreate   bench.Spread
+	answers, entries, exits bench.Spread
+	besideLoad              bench.Spread
+	processor               time.Duration
+	loaded, evaluatedTwice  time.Duration
+	starts                  [2]time.Duration // with replay, after a stop
+	resident                int64
+	transitions             int
+}
+
+func report(w io.Writer, cfg Config, without, with *figures) {
+	fmt.Fprintf(w, "| | without | with %d live segments |\n|---|---:|---:|\n", cfg.Segments)
+	number := func(name string, decimals int, of func(*figures) float64) {
+		fmt.Fprintf(w, "| %s | %.*f | %.*f |\n", name, decimals, of(without), decimals, of(with))
+	}
+	spread := func(name string, of func(*figures) bench.Spread) {
+		fmt.Fprintf(w, "| %s, ms: p50 / p99 / slowest | %s | %s |\n", name, quantiles(of(without)), quantiles(of(with)))
+	}
+	number("transitions a second", 0, func(f *figures) float64 { return float64(f.transitions) / cfg.For.Seconds() })
+	number("processor time, ms a second", 0, func(f *figures) float64 { return 1000 * f.processor.Seconds() / cfg.For.Seconds() })
+	number("resident memory, MB", 0, func(f *figures) float64 { return float64(f.resident) / 1e6 })
+	spread("answer to a batch of events", func(f *figures) bench.Spread { return f.answers })
+	spread("from write to watcher", func(f *figures) bench.Spread { return f.entries })
+	spread("delay of exits by time alone", func(f *figures) bench.Spread { return f.exits })
+	spread("CREATE LIVE SEGMENT", func(f *figures) bench.Spread { return f.creates })
+	spread("single writes meanwhile", func(f *figures) bench.Spread { return f.besideCreate })
+	number("start that replays the log, s", 1, func(f *figures) float64 { return f.starts[0].Seconds() })
+	number("start after a stop, s", 1, func(f *figures) float64 { return f.starts[1].Seconds() })
+	number(fmt.Sprintf("COPY of %d events, s", cfg.Base.Contacts), 1, func(f *figures) float64 { return f.loaded.Seconds() })
+	spread("single writes meanwhile", func(f *figures) bench.Spread { return f.besideLoad })
+	number("evaluating all segments twice, s", 1, func(f *figures) float64 { return f.evaluatedTwice.Seconds() })
+	fmt.Fprintf(w, "\nThe %d transitions of the writes add up to the number of members in every segment.\n", with.transitions)
+}
+
+func quantiles(s bench.Spread) string {
+	if len(s) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%.1f / %.1f / %.0f", s.Median().Seconds()*1e3, s.P99().Seconds()*1e3, s.At(1).Seconds()*1e3)
+}
