@@ -51,6 +51,8 @@ type machine struct {
 	rate      applyRate
 	bytes     atomic.Int64 // command bytes applied since the start of this process
 	captured  atomic.Int64 // bytes at the last Snapshot
+	// spent is the ns that applying has taken since the start of this process, spentBefore up to the last Snapshot.
+	spent, spentBefore atomic.Int64
 }
 
 func newMachine(cfg Config) *machine {
@@ -79,7 +81,9 @@ func (m *machine) ApplyBatch(logs []*raft.Log) []any {
 			m.config = log.Index
 		}
 	}
-	m.rate.add(size, time.Since(start))
+	took := time.Since(start)
+	m.rate.add(size, took)
+	m.spent.Add(int64(took))
 	m.publish()
 	return results
 }
@@ -244,6 +248,7 @@ func (m *machine) Snapshot() (raft.FSMSnapshot, error) {
 		return nil, err
 	}
 	m.captured.Store(m.bytes.Load())
+	m.spentBefore.Store(m.spent.Load())
 	return state, nil
 }
 

@@ -46,6 +46,7 @@ type Group struct {
 	lastWrite   atomic.Int64 // monotonic ms of the last proposal
 	lastImage   atomic.Int64 // monotonic ms of the last image
 	imagedBytes atomic.Int64 // machine.bytes covered by the newest image
+	imagedSpent atomic.Int64 // machine.spent, likewise
 }
 
 // Open recovers the group in cfg.Dir, or begins a new one, and returns when

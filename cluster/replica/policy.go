@@ -58,10 +58,12 @@ func (g *Group) wantsImage() bool {
 	return quiet && replay > l.QuietReplay && now-g.lastImage.Load() > l.SnapshotInterval.Milliseconds()
 }
 
-// ReplayTime estimates how long a restart would replay the log.
+// ReplayTime estimates how long a restart would replay the log. Bytes alone do not tell: a tick of live segments has few, and may
+// take long.
 func (g *Group) ReplayTime() time.Duration {
 	behind := float64(g.fsm.bytes.Load() - g.imagedBytes.Load())
-	return time.Duration(behind / g.fsm.rate.perSecond() * float64(time.Second))
+	spent := time.Duration(g.fsm.spent.Load() - g.imagedSpent.Load())
+	return max(spent, time.Duration(behind/g.fsm.rate.perSecond()*float64(time.Second)))
 }
 
 // SnapshotNow writes an image of everything applied, at full speed, and cuts
@@ -146,6 +148,7 @@ func (g *Group) writeImage(ctx context.Context, paced bool) error {
 		return fmt.Errorf("group %s: %w", g.cfg.Name, err)
 	}
 	g.imagedBytes.Store(g.fsm.captured.Load())
+	g.imagedSpent.Store(g.fsm.spentBefore.Load())
 	g.lastImage.Store(g.monotonic())
 	g.chooseSegmentSize()
 	g.cfg.Logger.Info("image written", "applied", g.Applied(), "took", time.Since(began))
