@@ -11,17 +11,18 @@ import (
 
 // Image is what a Shard has beside its data, at one moment.
 type Image struct {
-	staged      []byte
-	checkpoint  *feed.Checkpoint
-	definitions *Definitions
-	clock       int64
+	staged        []byte
+	checkpoint    *feed.Checkpoint
+	definitions   *Definitions
+	clock         int64
+	hadBoundaries bool
 }
 
 // Image returns the state between two commands. It copies headers only.
 func (s *Shard) Image() *Image {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	img := &Image{staged: s.staged, definitions: s.Definitions(), clock: s.Clock()}
+	img := &Image{staged: s.staged, definitions: s.Definitions(), clock: s.Clock(), hadBoundaries: s.HadBoundaries()}
 	if f := s.Feed(); f != nil {
 		img.checkpoint = f.Checkpoint()
 	}
@@ -44,6 +45,7 @@ func (img *Image) Encode() []byte {
 		return e.B
 	}
 	e.Bytes(img.checkpoint.State())
+	e.Bool(img.hadBoundaries)
 	if e.Bool(img.definitions != nil); img.definitions != nil {
 		e.Int(img.clock)
 		appendDifference(&e, nil, img.definitions)
@@ -61,6 +63,7 @@ func ReadShard(cfg Config, data *engine.Shard, image []byte) (s *Shard, err erro
 	}
 	var definitions *Definitions
 	state, clock := d.Bytes(math.MaxInt32), int64(0)
+	s.hadBoundaries.Store(d.Bool())
 	if d.Bool() {
 		clock = d.Int()
 		if definitions, err = cfg.Cache.readDifference(d, nil); err != nil {

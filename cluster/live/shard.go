@@ -41,6 +41,7 @@ type Shard struct {
 	feed              atomic.Pointer[feed.Feed] // from the first update on
 	definitions       atomic.Pointer[Definitions]
 	clock, due, bytes atomic.Int64
+	hadBoundaries     atomic.Bool
 }
 
 // NewShard returns a shard that has no live segments yet.
@@ -64,6 +65,9 @@ func (s *Shard) Due() int64 { return s.due.Load() }
 
 // Bytes returns the memory of the cache of events.
 func (s *Shard) Bytes() int64 { return s.bytes.Load() }
+
+// HadBoundaries says whether the log or an image may hold ids and values of contacts of other groups.
+func (s *Shard) HadBoundaries() bool { return s.hadBoundaries.Load() }
 
 func (s *Shard) publish() {
 	clock, due, bytes := int64(0), int64(math.MaxInt64), int64(0)
@@ -206,6 +210,7 @@ func (s *Shard) define(to *Definitions, before *storage.View, clock int64) {
 		s.tracker.Redefine(to.rules, before)
 	}
 	s.definitions.Store(to)
+	s.hadBoundaries.Store(s.HadBoundaries() || len(to.Relative()) > 0)
 }
 
 func (s *Shard) stopTracking() {

@@ -172,6 +172,8 @@ func (n *Node) syncLive(ctx context.Context, sch *schema.Schema, renewals []live
 // renewBoundaries finds the boundaries of the segments for which due is true, and brings them to the groups. A segment for which that
 // fails keeps those that it has.
 func (n *Node) renewBoundaries(ctx context.Context, sch *schema.Schema, due func(*schema.Segment) bool) error {
+	n.renewing.Lock()
+	defer n.renewing.Unlock()
 	if err := n.syncLive(ctx, sch, nil); err != nil {
 		return err
 	}
@@ -197,4 +199,14 @@ func (n *Node) RefreshLive(ctx context.Context, sch *schema.Schema) error {
 		return err
 	}
 	return n.renewBoundaries(ctx, sch, func(*schema.Segment) bool { return true })
+}
+
+// hadBoundaries says whether the groups of a base may hold boundaries, which name contacts. It waits for a CREATE that is finding some.
+func (n *Node) hadBoundaries(sch *schema.Schema) bool {
+	n.ddl.Lock()
+	defer n.ddl.Unlock()
+	return slices.ContainsFunc(n.groupsOf(sch), func(g *dataGroup) bool {
+		s := g.sm.live(sch.Base)
+		return s != nil && s.HadBoundaries()
+	})
 }

@@ -80,6 +80,7 @@ type Node struct {
 	liveCache  live.Cache
 	liveBases  sync.Map // of *liveBase, by schema.BaseID
 	timelines  history.Cache
+	renewing   sync.Mutex    // held while boundaries are renewed: older ones must not overtake those of an erasure
 	pacedLoads chan struct{} // a place for each entry of a load beside live segments that is under way
 
 	setBack setBacks

@@ -180,9 +180,15 @@ func (n *Node) maintain(ctx context.Context, t target) (int, error) {
 }
 
 // EraseNow makes deleted contacts vanish from this node's disk: it finishes the sweep of their events, rids
-// dictionaries of their texts, writes new images and cuts the logs, in every group that held one of them.
+// dictionaries of their texts, writes new images and cuts the logs, in every group that held one of them. Boundaries of live
+// segments name contacts, and every group has them.
 func (n *Node) EraseNow(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
 	n.drainTriggers(ctx, sch)
+	inBoundaries := n.hadBoundaries(sch)
+	var stale error // of a boundary that could not be renewed; the rest is erased all the same
+	if inBoundaries {
+		stale = n.RefreshLive(ctx, sch)
+	}
 	done := map[*dataGroup]bool{}
 	for _, id := range ids {
 		g := n.groupOf(id, sch)
@@ -197,9 +203,14 @@ func (n *Node) EraseNow(ctx context.Context, sch *schema.Schema, ids [][]byte) e
 		if err := n.everyGroup(ctx, []*dataGroup{g}, sch.Base, forget); err != nil {
 			return err
 		}
+	}
+	for _, g := range n.groupsOf(sch) {
+		if !done[g] && !inBoundaries {
+			continue
+		}
 		if err := g.CutLog(ctx); err != nil {
 			return refusal(err)
 		}
 	}
-	return n.eraseFromTriggers(ctx, sch, ids)
+	return firstError([]error{n.eraseFromTriggers(ctx, sch, ids), stale})
 }

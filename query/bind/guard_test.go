@@ -146,10 +146,6 @@ func TestLimitsOfSegments(t *testing.T) {
 	if _, err := write.CreateSegment(&ast.CreateSegment{Name: name, IDs: []ast.Expr{}, Kind: ast.SegmentStatic}, sch, options()); err == nil {
 		t.Error("a name with a control character was taken")
 	}
-	live := &ast.CreateSegment{Name: ast.Ident{Name: "x"}, Kind: ast.SegmentLive, Where: &ast.Literal{Kind: ast.LitBool, Text: "TRUE"}}
-	if _, err := write.CreateSegment(live, sch, options()); err == nil || !strings.Contains(err.Error(), "next version") {
-		t.Error(err)
-	}
 }
 
 // TestMutualSegments changes segments so that they would refer to each other over others.

@@ -1,0 +1,118 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/musterdb/muster/cluster/node"
+)
+
+// The derivation is held against the oracle in cluster/live. These tests are about what the node brings to it.
+
+// TestLiveSegmentsFollowTheCatalog changes all that a condition takes from the catalog. Each statement moves somebody.
+func TestLiveSegmentsFollowTheCatalog(t *testing.T) {
+	long := make([]string, 3000) // more than one command holds
+	for i := range long {
+		long[i] = fmt.Sprintf("'%0500d'", i)
+	}
+	s := newRecordedShop(t, node.Config{Dir: t.TempDir()},
+		"UPSERT CONTACT 'a' SET n = 1, city = 'Oslo', price = 1.4", "UPSERT CONTACT 'b' SET n = 2, city = 'Rome', price = 1.6",
+		"CREATE LOOKUP store (kind TEXT) KEY store_id", "TRACK visit FOR 'a' (store_id = 's1')",
+		"CREATE LIST cities ('Oslo')", "CREATE STATIC SEGMENT picked ('a')", "CREATE SEGMENT small AS n < 2",
+		"CREATE LIVE SEGMENT listed AS city IN LIST cities", "CREATE LIVE SEGMENT outlet AS DID visit[store.kind = 'outlet']",
+		"CREATE LIVE SEGMENT chosen AS IN SEGMENT picked", "CREATE LIVE SEGMENT derived AS IN SEGMENT small",
+		"CREATE LIVE SEGMENT cheap AS price < 1.5", "CREATE LIVE SEGMENT best AS IN TOP 1 BY price",
+		"CREATE LIVE SEGMENT active AS DID ANY EVENT WITHIN 1h",
+	)
+	m := newMirror(t, s.Session, "listed", "outlet", "chosen", "derived", "cheap", "best", "active")
+	m.check()
+	for i, text := range []string{
+		"CREATE OR REPLACE LIST cities ('Rome', " + strings.Join(long, ", ") + ")",
+		"UPSERT LOOKUP store 's1' (kind = 'outlet')", "ALTER SEGMENT picked ADD 'b'", "CREATE OR REPLACE STATIC SEGMENT picked ('b')",
+		"CREATE OR REPLACE SEGMENT small AS n > 1", "CREATE OR REPLACE LIVE SEGMENT derived AS NOT IN SEGMENT small",
+		"UPSERT CONTACT 'a' SET price = 1.625", "TRACK unheard_of FOR 'b'", "DELETE LOOKUP store 's1'", "DELETE CONTACT 'a'",
+	} {
+		before := fmt.Sprint(m.members)
+		s.run(text)
+		if i%2 == 0 {
+			s.restart(i%4 == 0)
+			m.s = s.Session
+		}
+		s.refresh()
+		m.mustResume()
+		if m.check(); fmt.Sprint(m.members) == before {
+			t.Errorf("%.60s moved nobody", text)
+		}
+	}
+}
+
+// restart starts the node again, from images or from its logs.
+func (s *recordedShop) restart(images bool) {
+	s.t.Helper()
+	if images {
+		dir := s.t.TempDir()
+		if err := s.node.Backup(s.t.Context(), dir); err != nil {
+			s.t.Fatal(err)
+		}
+		s.cfg.Dir = dir
+	}
+	_, s.Session = reopen(s.t, s.node, s.cfg)
+}
+
+// TestLiveSegmentsMoveUnasked sends no statement between the step of the clock and the transition.
+func TestLiveSegmentsMoveUnasked(t *testing.T) {
+	s := newRecordedShop(t, node.Config{}, "UPSERT CONTACT 'a' SET n = 2", "UPSERT CONTACT 'b' SET n = 1", "TRACK buy FOR 'a'",
+		"CREATE LIVE SEGMENT recent AS DID buy WITHIN 1h", "CREATE LIVE SEGMENT best AS IN TOP 1 BY n REFRESH EVERY 1d",
+		"UPSERT CONTACT 'b' SET n = 3")
+	m := newMirror(t, s.Session, "recent", "best")
+	for done := false; !done; _, done = m.sub.CaughtUp() {
+		m.take(100, 100)
+	}
+	sch, _ := s.Schema("shop")
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+	for _, c := range []struct {
+		step    time.Duration
+		segment string
+		entered bool
+	}{{time.Hour, "recent", false}, {24 * time.Hour, "best", false}, {-25 * time.Hour, "recent", true}} {
+		s.after(c.step)
+		got, err := m.sub.Next(ctx, 10)
+		if want, _ := sch.Segment(c.segment); err != nil || len(got) != 1 || got[0].Contact != "a" || got[0].Segment != want.ID || got[0].Entered != c.entered {
+			t.Fatalf("%+v: %+v, %v", c, got, err)
+		}
+	}
+}
+
+func TestLiveSegmentsRefuse(t *testing.T) {
+	s := newRecordedShop(t, node.Config{}, "CREATE LIVE SEGMENT s AS DID ANY EVENT[amount > 1]")
+	s.shows(
+		"CREATE LIVE SEGMENT x AS n > 1 REFRESH EVERY 10ms", "once a second at most",
+		"CREATE LIVE SEGMENT x AS n > 1 REFRESH EVERY 1mo", "months differ",
+		"CREATE LIVE SEGMENT x AS ntile(5000, n) = 1", "at most 1000 parts",
+		"COUNT IN SEGMENT x", "UNKNOWN_NAME",
+		"CREATE EVENT other (amount TEXT)", "the live segment s could not be evaluated",
+		"CREATE OR REPLACE SEGMENT s AS DID buy", "segment s replaced",
+		"CREATE EVENT other (amount TEXT)", "created",
+	)
+}
+
+// TestEraseNowReachesBoundaries: the last contact of a rank stands in the log of every group, also once the segment is gone.
+func TestEraseNowReachesBoundaries(t *testing.T) {
+	for _, meanwhile := range []string{"COUNT TRUE", "DROP SEGMENT best"} {
+		s := newRecordedShop(t, node.Config{Dir: t.TempDir()},
+			"UPSERT CONTACT 'erased-id' SET n = 2", "UPSERT CONTACT 'b' SET n = 1", "CREATE LIVE SEGMENT best AS IN TOP 1 BY n")
+		s.restart(true)
+		s.run(meanwhile)
+		if files := found(t, s.cfg.Dir, []byte("erased-id")); len(files) < 4 {
+			t.Fatalf("the id is in %v only: the test looks in the wrong place", files)
+		}
+		s.run("DELETE CONTACT 'erased-id' NOW")
+		if files := found(t, s.cfg.Dir, []byte("erased-id")); len(files) > 0 {
+			t.Errorf("after %s the id is left in %v", meanwhile, files)
+		}
+	}
+}
