@@ -21,11 +21,16 @@ type contact struct {
 	// tables have the truth values of tests of one text, by its code; 0 where it was not met yet.
 	tables [][]truth
 
+	// columns are the network's attributes in one chunk, as one commit left them.
+	columns []*column.Chunk
+	chunk   int
+	commit  uint64
+
 	row     uint32
 	clock   int64
 	visit   uint64 // counts moveTo: what was remembered under another number is of another contact
 	truths  []truth
-	attrs   []attrCell
+	attrs   []textCodes
 	decoded bool
 	history past.History
 	lists   []selected // by selector
@@ -39,18 +44,19 @@ type contact struct {
 	wholes     []int64
 }
 
-// attrCell is an attribute of the contact.
-type attrCell struct {
+// textCodes is a TEXT or SET attribute of the contact.
+type textCodes struct {
 	visit uint64
 	chunk *column.Chunk // nil if the value is null
-	bits  int64         // of a kind that is a whole number
+	codes []uint32      // none of a text that no dictionary has
 }
 
 func newContact(net *network, view *storage.View, index *past.Index) *contact {
 	c := &contact{
 		net: net, view: view, index: index, cells: make([][]column.Cells, len(net.layout)), tables: make([][]truth, net.tables),
-		truths: make([]truth, len(net.terms)), attrs: make([]attrCell, len(net.attrs)),
-		lists: make([]selected, net.selectors), numbers: make([]measured, net.measures), joint: &jointScratch{},
+		truths: make([]truth, len(net.terms)), attrs: make([]textCodes, len(net.attrs)),
+		lists: make([]selected, net.selectors), numbers: make([]measured, len(net.measures)), joint: &jointScratch{},
+		columns: make([]*column.Chunk, len(net.attrs)), chunk: -1,
 	}
 	for slot, t := range net.layout {
 		for _, prop := range t.Props {
@@ -65,14 +71,42 @@ func (c *contact) moveTo(row uint32, clock int64) {
 	c.row, c.clock, c.decoded = row, clock, false
 	c.visit++
 	clear(c.truths)
+	c.useChunk(int(row >> 16))
+}
+
+func (c *contact) useChunk(chunk int) {
+	if c.chunk == chunk && c.commit == c.view.Commit() {
+		return
+	}
+	c.chunk, c.commit = chunk, c.view.Commit()
+	for place, id := range c.net.attrs {
+		c.columns[place] = c.view.Column(id, chunk)
+	}
+}
+
+// fetch has the attributes that many terms read brought from memory together, while the contact's events are looked at.
+func (c *contact) fetch() {
+	for _, place := range c.net.common {
+		if chunk := c.columns[place]; chunk != nil {
+			chunk.Fetch(c.place())
+		}
+	}
 }
 
 // The truths of a contact have two sets for each term: its value now, and shifted by formerly its value before the step.
 const formerly = 4
 
 // evaluate computes a term, and takes it for unchanged.
-func (c *contact) evaluate(term int32) truth {
-	t := truthOf(c.net.terms[term].test(c))
+func (c *contact) evaluate(term int32) (t truth) {
+	x := &c.net.terms[term]
+	if x.measure != noMeasure {
+		if v := c.measure(x.measure); v.state != tooLarge {
+			t = x.of(v, c.clock)
+		}
+	}
+	if t == 0 {
+		t = truthOf(x.test(c))
+	}
 	if c.failed {
 		t, c.failed = truthOf(scalar.Unknown), false
 	}
@@ -100,20 +134,25 @@ func (c *contact) isMember(f formula, when uint) bool {
 // check notes an error, which makes the term at hand unknown.
 func (c *contact) check(err error) { c.failed = c.failed || err != nil }
 
-// column returns the attribute at a place of the network.
-func (c *contact) column(place int) *attrCell {
-	a := &c.attrs[place]
-	if a.visit != c.visit {
-		c.readColumn(a, c.net.attrs[place])
-	}
-	return a
+// has says whether the attribute at a place of the network is not null.
+func (c *contact) has(place int) bool {
+	chunk := c.columns[place]
+	return chunk != nil && c.place() < chunk.Len() && !chunk.Null(c.place())
 }
 
-func (c *contact) readColumn(a *attrCell, id schema.AttrID) {
-	*a = attrCell{visit: c.visit}
-	if chunk, i := c.view.Column(id, int(c.row>>16)), c.place(); chunk != nil && i < chunk.Len() && !chunk.Null(i) {
-		a.chunk, a.bits = chunk, chunk.Int(i)
+func (c *contact) texts(place int) *textCodes {
+	a := &c.attrs[place]
+	if a.visit == c.visit {
+		return a
 	}
+	if *a = (textCodes{visit: c.visit, codes: a.codes[:0]}); c.has(place) {
+		if a.chunk = c.columns[place]; a.chunk.Type().Kind == schema.KindSet {
+			a.codes = a.chunk.AppendSet(a.codes, c.place())
+		} else if a.chunk.Enc() != column.Plain {
+			a.codes = append(a.codes, a.chunk.Code(c.place()))
+		}
+	}
+	return a
 }
 
 // place returns the contact's row within its chunk.

@@ -17,9 +17,12 @@ type network struct {
 	formulas []formula // by place of the segment in the rules
 	branches []branch
 	terms    []term
+	users    [][]int32 // of each term: the places of the segments that have it
+	measures []*measure
 
 	attrs  []schema.AttrID // that terms read
 	byAttr [][]int32       // the terms that read each
+	common []int           // the places of those that a write is likely to need
 	byType [][]*selector   // by slot: the selectors that take such events
 	edges  []edge          // ascending
 	byEdge [][]int32       // the terms of each
@@ -29,13 +32,13 @@ type network struct {
 	values map[*plan.Agg]aggregate
 	props  map[*plan.Prop]property
 
-	selectors, measures, tables int // how many there are of what a contact remembers
+	selectors, tables int // how many there are of what a contact remembers
 }
 
 // term is a condition without AND, OR and NOT around it.
 type term struct {
-	test     test
-	segments []int32 // places of those that use it
+	threshold
+	test test // where it is no threshold, or the measure does not fit
 }
 
 type test func(*contact) scalar.Tri
@@ -65,6 +68,9 @@ type truth uint8
 const anyTruth truth = 1<<scalar.False | 1<<scalar.True | 1<<scalar.Unknown
 
 func truthOf(t scalar.Tri) truth { return 1 << t }
+
+// tri returns the value of a set that has one.
+func (t truth) tri() scalar.Tri { return scalar.Tri(t >> 1) }
 
 // linker makes a network.
 type linker struct {
@@ -97,8 +103,20 @@ func link(r *Rules, conds []plan.Expr, clock int64) *network {
 	for _, e := range n.edges {
 		n.byEdge = append(n.byEdge, l.termsByEdge[e])
 	}
+	for place, terms := range n.byAttr {
+		users := 0
+		for _, t := range terms {
+			users += len(n.users[t])
+		}
+		if users >= commonUsers {
+			n.common = append(n.common, place)
+		}
+	}
 	return n
 }
+
+// commonUsers is how many segments make an attribute a common one: a write has a few in a hundred tested.
+const commonUsers = 16
 
 // branch returns where a walk begins that ends at yes if x has the value want, which is true or false, and else at no.
 func (l *linker) branch(x plan.Expr, want scalar.Tri, yes, no int32) int32 {
@@ -116,7 +134,7 @@ func (l *linker) branch(x plan.Expr, want scalar.Tri, yes, no int32) int32 {
 		return l.junction(x.Terms, want, want == scalar.False, yes, no)
 	}
 	t := l.termOf(x)
-	l.terms[t].segments = appendNew(l.terms[t].segments, l.segment)
+	l.users[t] = appendNew(l.users[t], l.segment)
 	l.branches = append(l.branches, branch{t, truthOf(want), yes, no})
 	return int32(len(l.branches) - 1)
 }
@@ -151,7 +169,7 @@ func (l *linker) termOf(x plan.Expr) int32 {
 	l.termByKey[key] = l.term
 	walk(x, l.prepare)
 	edgesOf(x, func(e edge) { l.termsByEdge[e] = appendNew(l.termsByEdge[e], l.term) })
-	l.terms = append(l.terms, term{test: l.compile(x)})
+	l.terms, l.users = append(l.terms, term{l.threshold(x), l.compile(x)}), append(l.users, nil)
 	return l.term
 }
 

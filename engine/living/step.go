@@ -138,10 +138,11 @@ func (s *step) after(clock int64, but []schema.SegmentID) {
 			continue
 		}
 		s.moveTo(row, clock)
+		s.fetch()
 		for _, f := range former {
 			if now := s.evaluate(f.term); now != f.truth {
 				s.truths[f.term] = now&anyTruth | f.truth&^anyTruth
-				for _, place := range s.net.terms[f.term].segments {
+				for _, place := range s.net.users[f.term] {
 					s.suspects[place>>6] |= 1 << (place & 63)
 				}
 			}

@@ -15,18 +15,8 @@ func (l *linker) did(x *plan.Did) test {
 	if x.Without != nil {
 		return l.without(x)
 	}
-	count := &plan.Agg{Fn: plan.AggCount, Sel: x.Sel, Window: x.Window, Zone: x.Zone}
-	if x.Days {
-		count.Fn = plan.AggDays
-	}
-	m, least, most := l.measure(count), x.Min, x.Max
-	return func(c *contact) scalar.Tri {
-		n := c.measure(m)
-		if n.state == null {
-			return scalar.Truth(most == 0)
-		}
-		return scalar.Truth(least <= uint64(n.value) && uint64(n.value) <= most)
-	}
+	t := l.frequency(x)
+	return func(c *contact) scalar.Tri { return t.of(c.measure(t.measure), 0).tri() }
 }
 
 func (l *linker) nth(x *plan.Nth) test {
@@ -45,9 +35,10 @@ func (l *linker) nth(x *plan.Nth) test {
 	}
 }
 
-// measure is an aggregate that is a whole number. It is computed once for a contact, however many thresholds it has.
+// measure is an attribute or an aggregate that is a whole number. It is computed once for a contact, however many thresholds it has.
 type measure struct {
-	number int
+	number int32
+	attr   int // its place, where sel is nil
 	fn     plan.AggFn
 	sel    *selector
 	win    window
@@ -72,7 +63,7 @@ const (
 
 // measure returns the shared form of an aggregate, nil if it is no measure.
 func (l *linker) measure(x *plan.Agg) *measure {
-	m := &measure{number: l.measures, fn: x.Fn}
+	m := &measure{fn: x.Fn}
 	switch x.Fn {
 	case plan.AggCount, plan.AggDays, plan.AggRecency:
 	case plan.AggSum, plan.AggDistinct:
@@ -84,15 +75,17 @@ func (l *linker) measure(x *plan.Agg) *measure {
 	default:
 		return nil
 	}
-	m.sel = l.selector(x.Sel, x.Sel.Filter)
+	m.sel, m.win, m.zone = l.selector(x.Sel, x.Sel.Filter), l.window(x.Window), l.zone(x.Zone)
+	return l.share(x, m)
+}
+
+// share returns the measure that the network has for an expression, which is m if it had none.
+func (l *linker) share(x plan.Expr, m *measure) *measure {
 	key := plan.String(x)
-	if shared := l.measureByKey[key]; shared != nil {
-		return shared
+	if l.measureByKey[key] == nil {
+		m.number, l.measureByKey[key], l.measures = int32(len(l.measures)), m, append(l.measures, m)
 	}
-	m.win, m.zone = l.window(x.Window), l.zone(x.Zone)
-	l.measureByKey[key] = m
-	l.measures++
-	return m
+	return l.measureByKey[key]
 }
 
 func (l *linker) zone(name string) *calendar.Zone {
@@ -104,15 +97,22 @@ func (l *linker) zone(name string) *calendar.Zone {
 	return l.env.Zone
 }
 
-func (c *contact) measure(m *measure) *measured {
-	v := &c.numbers[m.number]
+func (c *contact) measure(number int32) *measured {
+	v := &c.numbers[number]
 	if v.visit != c.visit {
-		c.measureAnew(m, v)
+		c.measureAnew(number)
 	}
 	return v
 }
 
-func (c *contact) measureAnew(m *measure, v *measured) {
+func (c *contact) measureAnew(number int32) {
+	m, v := c.net.measures[number], &c.numbers[number]
+	if m.sel == nil {
+		if *v = (measured{visit: c.visit, state: null}); c.has(m.attr) {
+			v.value, v.state = c.columns[m.attr].Int(c.place()), fits
+		}
+		return
+	}
 	events, known := c.within(m.sel, &m.win)
 	*v = measured{visit: c.visit}
 	if c.failed { // the next term that asks must meet the error too
@@ -179,7 +179,7 @@ func (l *linker) aggregate(x *plan.Agg) aggregate {
 	if x.Fn == plan.AggCount || x.Fn == plan.AggDays || x.Fn == plan.AggRecency {
 		m := l.measure(x)
 		return func(c *contact) (scalar.Value, error) {
-			if v := c.measure(m); v.state == fits {
+			if v := c.measure(m.number); v.state == fits {
 				return scalar.Of(schema.Value{Kind: x.T.Kind, I: v.value}), nil
 			}
 			return scalar.Value{}, nil

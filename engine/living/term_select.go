@@ -80,7 +80,9 @@ func (c *contact) selectAnew(s *selector) []past.Event {
 	for i := range s.types {
 		t := &s.types[i]
 		events := c.events(t.slot)
-		events = events[firstFrom(events, at(t.keep, c.clock)):]
+		if t.keep != 0 {
+			events = events[firstFrom(events, at(t.keep, c.clock)):]
+		}
 		if s.filter == nil && len(s.types) == 1 {
 			list.events = events
 			return events
@@ -131,15 +133,16 @@ func (c *contact) passes(filter test, e past.Event) bool {
 // firstFrom returns the place of the first event at or after an instant.
 func firstFrom(events []past.Event, from int64) int {
 	lo, hi := 0, len(events)
-	if hi == 0 || events[0].Time >= from {
-		return 0
-	}
-	for lo < hi {
+	for hi-lo > 8 {
 		if mid := int(uint(lo+hi) >> 1); events[mid].Time < from {
 			lo = mid + 1
 		} else {
 			hi = mid
 		}
+	}
+	from = max(from, 0)
+	for _, e := range events[lo:hi] { // counted without a branch, which could not be predicted
+		lo += int(uint64(e.Time-from) >> 63)
 	}
 	return lo
 }
@@ -200,7 +203,10 @@ func (w *window) ends(c *contact) (from, to int64, known bool) {
 
 // within returns the events that a selector takes in a window.
 func (c *contact) within(s *selector, w *window) (events []past.Event, known bool) {
-	from, to, known := w.ends(c)
+	from, to, known := at(w.from, c.clock), at(w.to, c.clock), true
+	if w.own != nil {
+		from, to, known = w.ends(c)
+	}
 	return between(c.selected(s), from, to), known
 }
 
