@@ -142,6 +142,9 @@ func (n *Node) bringSchema(ctx context.Context, g *dataGroup, sch *schema.Schema
 		return nil
 	}
 	if live.Any(sch) {
+		if g.hasIDsOf(sch) { // who changed the schema is telling the groups, and no write should wait for a segment
+			return nil
+		}
 		_, err := n.tellLive(ctx, []*dataGroup{g}, sch, nil)
 		return err
 	}
@@ -162,6 +165,16 @@ func (n *Node) proposal(sch *schema.Schema, ch *change.Change, payload []byte, p
 func (g *dataGroup) knows(sch *schema.Schema) bool {
 	s := g.sm.shard(sch.Base)
 	return s != nil && s.SchemaVersion() >= sch.Version
+}
+
+// hasIDsOf says whether the group's shard knows all attributes, events and properties that a newer schema has.
+func (g *dataGroup) hasIDsOf(sch *schema.Schema) bool {
+	s := g.sm.shard(sch.Base)
+	if s == nil {
+		return false
+	}
+	known := schemaOf(s)
+	return known.NextAttr == sch.NextAttr && known.NextEvent == sch.NextEvent && known.NextProp == sch.NextProp && !known.Converting()
 }
 
 // onlyFrees says whether a change only gives room back; such changes pass when the disk is nearly full.
