@@ -2,6 +2,7 @@ package live_test
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -267,9 +268,11 @@ func (b *base) publish(sch *schema.Schema) {
 	}
 	for _, seg := range sch.Segments {
 		if seg.Live() {
-			q, err := bind.Query(&ast.Count{Where: b.parsed[seg.Text]}, sch, b.options(sch))
+			opt := b.options(sch)
+			opt.Sources = map[plan.Expr]ast.Expr{} // has the parts of relatives too
+			q, err := bind.Query(&ast.Count{Where: b.parsed[seg.Text]}, sch, opt)
 			must(b.t, err)
-			b.relative[seg.ID], b.computed[seg.ID] = len(q.Relatives) > 0, computesInstant(q)
+			b.relative[seg.ID], b.computed[seg.ID] = len(q.Relatives) > 0, slices.ContainsFunc(slices.Collect(maps.Keys(opt.Sources)), computesInstant)
 		}
 	}
 	must(b.t, b.oracle.SetSchema(sch))
@@ -351,7 +354,7 @@ func (b *base) movesInSteps(seg *schema.Segment) bool {
 
 // computesInstant says whether a plan compares an instant that comes from a look-up, a cast, a DATE or date_trunc. The clock moves in
 // steps of REFRESH there, also in a window.
-func computesInstant(q *plan.Query) (found bool) {
+func computesInstant(x plan.Expr) (found bool) {
 	var visit func(x plan.Expr, compared bool)
 	visit = func(x plan.Expr, compared bool) {
 		compared = compared && x.Type().Kind == schema.KindTimestamp
@@ -370,7 +373,7 @@ func computesInstant(q *plan.Query) (found bool) {
 		}
 		plan.Parts(x, func(part *plan.Expr) { visit(*part, compared) })
 	}
-	visit(q.Where, false)
+	visit(x, false)
 	return found
 }
 

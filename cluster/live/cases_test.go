@@ -60,3 +60,29 @@ func TestShortMemberships(t *testing.T) {
 		})
 	}
 }
+
+// In a walk, the edges and the reach of other terms mostly cover those of these.
+func TestEveryMillisecond(t *testing.T) {
+	for _, condition := range []string{
+		"DID e0 WITHIN 5ms", "LAST e0 BEFORE 3ms AGO", "DID SEQUENCE (e0 THEN NOT e1) BETWEEN 20ms AND 2ms AGO",
+		"DID SEQUENCE (e0 THEN NOT e1 WITHIN 3ms)",
+	} {
+		t.Run(condition, func(t *testing.T) {
+			b := newBase(t, 20_000*day, 1, 0)
+			b.publish(numberedSchema(2))
+			must(t, b.define("s", condition, day))
+			for i, after := range []int64{-4, -2, 3, 9, 12} {
+				ev := oracle.Event{Type: b.schema.Events[i%2].Name, Contact: "a", TimeMS: b.now + after}
+				b.apply(random.Op{Kind: random.Track, NowMS: b.now, Event: ev})
+			}
+			for range 35 {
+				b.rest(b.leader)
+				b.follower.restart()
+				b.setClock(b.now + 1)
+			}
+			if b.byTime == 0 {
+				t.Error("nobody has moved by time alone")
+			}
+		})
+	}
+}

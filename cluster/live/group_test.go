@@ -67,6 +67,7 @@ func (g *group) catchUp(leading *replica) {
 // update brings a schema and its definitions, and notes the first members of segments that begin to live.
 func (g *group) update(sch *schema.Schema, to *live.Definitions) {
 	if to == nil {
+		g.catchUp(g.leader) // the feed is cleared with the last live segment, before the watcher could read on
 		g.write(&change.Schema{To: sch})
 	} else {
 		for _, command := range live.Update(g.leader.Definitions(), to, sch) {
