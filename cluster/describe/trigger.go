@@ -53,7 +53,7 @@ func (x *Statement) showTriggers(sch *schema.Schema) error {
 		})
 	}
 	return x.table([]column{
-		{"trigger", textColumn}, {"segment", textColumn}, {"state", textColumn}, {"delivered", intColumn}, {"parked", intColumn}, {"lag", floatColumn},
+		{"trigger", textColumn}, {"segment", textColumn}, {"state", textColumn}, {"delivered", intColumn}, {"parked", intColumn}, {"lag_seconds", floatColumn},
 		{"last_error", textColumn}, {"error_at", timeColumn}, {"sends", textColumn}, {"receiver", textColumn}, {"options", textColumn}, {"position", textColumn},
 	}, rows...)
 }

@@ -107,7 +107,8 @@ func (s *sender) deliver(ctx context.Context) error {
 // nextBatch may return a batch without transitions, which only moves the position.
 func (s *sender) nextBatch(ctx context.Context) (_ *batch, err error) {
 	if len(s.queue) == 0 {
-		begin, caughtUp := time.Now(), false
+		var caughtUp bool
+		begin := time.Now()
 		if s.queue, caughtUp, err = s.stream.Poll(ctx, s.trigger.Batch); err != nil {
 			return nil, err
 		}
