@@ -11,6 +11,7 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -75,6 +76,9 @@ func TestKillLiving(t *testing.T) {
 	}
 	time.Sleep(longestKilledWindow)
 	k.settle(rounds)
+	if files, _ := filepath.Glob(filepath.Join(k.dir, "*", "feed", "*", "*")); len(files) == 0 {
+		t.Error("no feed has a file")
+	}
 	for segment := range killedSegments {
 		t.Logf("%s: %d transitions", segment, k.watcher.of(segment).count)
 	}
@@ -101,6 +105,11 @@ func startKillRun(t *testing.T, r *rand.Rand) *killRun {
 	for name, condition := range killedSegments {
 		k.must(fmt.Sprintf("CREATE LIVE SEGMENT %s AS marked OR (%s)", name, condition))
 		k.must(fmt.Sprintf("CREATE TRIGGER %s ON SEGMENT %[1]s POST 'http://%s' WITH (fields = (score))", name, k.receiver.host))
+	}
+	// Nobody follows this segment. Its long ids fill blocks, without which a feed has no files.
+	k.must("CREATE ATTRIBUTE filler INT; CREATE LIVE SEGMENT filled AS filler = 1")
+	for i := range 64 {
+		k.must(fmt.Sprintf("UPSERT CONTACT '%01000d' SET filler = 0", i))
 	}
 	triggers := strings.Split(strings.TrimSpace(k.must("SHOW TRIGGERS")), ",")
 	k.watcher = startWatcher(t, k.url, triggers[len(triggers)-1])
@@ -137,7 +146,7 @@ func (k *killRun) listAnew(round int) {
 
 func randomLiveWrite(r *rand.Rand) string {
 	id := fmt.Sprintf("'c%d'", r.IntN(100))
-	switch r.IntN(10) {
+	switch r.IntN(11) {
 	case 0:
 		return "DELETE CONTACT " + id
 	case 1:
@@ -146,6 +155,8 @@ func randomLiveWrite(r *rand.Rand) string {
 		return fmt.Sprintf("TRACK visit FOR %s AT now() - %dms", id, 1+r.IntN(1200))
 	case 4, 5:
 		return fmt.Sprintf("TRACK buy FOR %s (amount = %d)", id, r.IntN(10))
+	case 6:
+		return "UPDATE contacts SET filler = 1 - filler WHERE filler >= 0"
 	}
 	return fmt.Sprintf("UPSERT CONTACT %s SET score = %d", id, r.IntN(10))
 }
