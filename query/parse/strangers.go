@@ -59,6 +59,7 @@ var strangeSeconds = map[string]string{
 	"CREATE INDEX": "there are no indexes to create: every attribute can be asked", "CREATE UNIQUE": "there are no indexes to create: every attribute can be asked",
 	"CREATE COLUMN": "write CREATE ATTRIBUTE name type", "ALTER TABLE": "write CREATE ATTRIBUTE name type, DROP ATTRIBUTE name or ALTER EVENT name …",
 	"DROP TABLE": "write DROP EVENT name", "DROP COLUMN": "write DROP ATTRIBUTE name", "DROP VIEW": "write DROP SEGMENT name",
+	"DROP LIVE": "write DROP SEGMENT name", "DROP STATIC": "write DROP SEGMENT name",
 	"DROP DATABASE": "write DROP BASE name", "DELETE CONTACTS": "write DELETE CONTACT 'id'",
 	"CREATE COHORT": "write CREATE SEGMENT name AS condition", "SHOW WATERFALL": "write DESCRIBE WATERFALL name, or SHOW WATERFALLS",
 	"SHOW LIST": "write DESCRIBE LIST name, or SHOW LISTS", "UPSERT LIST": "write ALTER LIST name ADD 'value', …", "DELETE LIST": "write DROP LIST name",
