@@ -7,8 +7,14 @@ func TestWithoutSecrets(t *testing.T) {
 	for text, want := range map[string]string{
 		create + "'https://h/token' with (batch = 5, secret = 'it''s'); COUNT a = 'b'": create + "'…' with (batch = 5, secret = '…'); COUNT a = 'b'",
 		create + "$url with (secret = 'cut off":                                        create + "$url with (secret = '…'",
-		create + `$url with (secret = "whsec_a+b/c=")`:                                 create + `$url with (secret = "whsec_…")`,
+		create + `$url with (secret = "whsec_a+b/c=")`:                                 create + `$url with (secret = '…')`,
 		"CREATE TRIGER t WITH (secret = 'whsec_abc')":                                  "CREATE TRIGER t WITH (secret = 'whsec_…')",
+		"COUNT trigger = 'x' -- whsec_abc":                                             "COUNT trigger = 'x' -- whsec_…",
+		create + `"https://h/token" with (fields = ("a b"))`:                           create + `'…' with (fields = ("a b"))`,
+		create + "https://u:p@h/a;b?c=d; COUNT a / 2 = 'b'":                            create + "'…'; COUNT a / 2 = 'b'",
+		create + "“h/to--ken”":                                                         create + "'…'",
+		"CREATE TRIGGER t ON s 'https://h/token'":                                      "CREATE TRIGGER t ON s '…'",
+		`CREATE TRIGER t ON SEGMENT s "https://h/token"`:                               "CREATE TRIGER t ON SEGMENT s '…'",
 		"RESUME TRIGGER t FROM 'abc'; COUNT post = 'x'":                                "RESUME TRIGGER t FROM 'abc'; COUNT post = 'x'",
 	} {
 		if got := WithoutSecrets(text); got != want {
