@@ -144,13 +144,14 @@ var (
 	globalIPv6 = netip.MustParsePrefix("2000::/3")
 	nat64      = netip.MustParsePrefix("64:ff9b::/96") // its last four bytes are an IPv4 address
 	reserved   = []netip.Prefix{
-		netip.MustParsePrefix("0.0.0.0/8"),     // this network
-		netip.MustParsePrefix("100.64.0.0/10"), // carrier-grade NAT, and networks inside clouds
-		netip.MustParsePrefix("192.0.0.0/24"),  // protocol assignments
-		netip.MustParsePrefix("198.18.0.0/15"), // benchmarks
-		netip.MustParsePrefix("224.0.0.0/3"),   // multicast, future use, broadcast
-		netip.MustParsePrefix("2001::/32"),     // Teredo, a tunnel to IPv4 addresses
-		netip.MustParsePrefix("2002::/16"),     // 6to4, another
+		netip.MustParsePrefix("0.0.0.0/8"),        // this network
+		netip.MustParsePrefix("100.64.0.0/10"),    // carrier-grade NAT, and networks inside clouds
+		netip.MustParsePrefix("168.63.129.16/32"), // the services of an Azure host
+		netip.MustParsePrefix("192.0.0.0/24"),     // protocol assignments
+		netip.MustParsePrefix("198.18.0.0/15"),    // benchmarks
+		netip.MustParsePrefix("224.0.0.0/3"),      // multicast, future use, broadcast
+		netip.MustParsePrefix("2001::/32"),        // Teredo, a tunnel to IPv4 addresses
+		netip.MustParsePrefix("2002::/16"),        // 6to4, another
 	}
 )
 

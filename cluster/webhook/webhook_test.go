@@ -22,7 +22,7 @@ func TestRestriction(t *testing.T) {
 		"loopback":   "127.0.0.1 127.9.9.9 ::1 ::ffff:127.0.0.1 64:ff9b::7f00:1",
 		"private":    "10.0.0.1 172.16.0.1 172.31.255.255 192.168.1.1 fd00::1 64:ff9b::a00:1%eth0",
 		"link-local": "169.254.1.1 fe80::1 fe80::1%eth0",
-		"reserved":   "0.0.0.0 0.1.2.3 :: ::127.0.0.1 100.64.0.1 192.0.0.8 198.19.0.1 224.0.0.1 255.255.255.255 ff02::1 fec0::1 2002:7f00:1:: 2001::1 64:ff9b:1::1",
+		"reserved":   "0.0.0.0 0.1.2.3 :: ::127.0.0.1 100.64.0.1 168.63.129.16 192.0.0.8 198.19.0.1 224.0.0.1 255.255.255.255 ff02::1 fec0::1 2002:7f00:1:: 2001::1 64:ff9b:1::1",
 	} {
 		for _, addr := range strings.Fields(addrs) {
 			if got := restriction(netip.MustParseAddr(addr)); got != want {
@@ -179,6 +179,34 @@ func TestSignature(t *testing.T) {
 	for _, secret := range []string{"", "whsec_c2hvcnQ=", strings.Repeat("A", 32), "whsec_" + strings.Repeat("A", 88), "whsec_" + strings.Repeat("A", 32) + "!"} {
 		if _, err := ParseSecret(secret); err == nil {
 			t.Errorf("%q is taken for a secret", secret)
+		}
+	}
+}
+
+func TestHTTPS(t *testing.T) {
+	plain := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("a request went from https to http") }))
+	defer plain.Close()
+	receiver := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if body, _ := io.ReadAll(r.Body); string(body) != "{}" || r.Header.Get("Webhook-Signature") == "" {
+			t.Errorf("received %q with %v", body, r.Header)
+		}
+		if r.URL.Path == "/moved" {
+			http.Redirect(w, r, plain.URL, http.StatusTemporaryRedirect)
+		}
+	}))
+	defer receiver.Close()
+	g, err := NewGuard([]string{receiver.Listener.Addr().String(), plain.Listener.Addr().String()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for path, want := range map[string]string{"/": "", "/moved": "answered 307", "/untrusted": "certificate"} {
+		c := NewClient(g)
+		if path != "/untrusted" {
+			c.http.Transport.(*http.Transport).TLSClientConfig = receiver.Client().Transport.(*http.Transport).TLSClientConfig
+		}
+		err := c.Post(t.Context(), Message{URL: receiver.URL + path, Secret: NewSecret(), ID: "m", Body: []byte("{}")})
+		if c.Close(); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %q", path, err, want)
 		}
 	}
 }
