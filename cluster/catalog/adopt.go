@@ -33,7 +33,18 @@ func (c *Catalog) adoptBase(in *Command) (Result, error) {
 	}
 	next.Name = freeName(next.Name, func(name string) bool { return c.st.Bases[name] != nil })
 	c.st.Bases[next.Name] = next
+	if all := c.st.Triggers[in.Base]; len(all) > 0 {
+		c.st.Triggers[in.Base] = slices.DeleteFunc(all, func(t *Trigger) bool { return !t.fits(next) })
+		c.signalRevised()
+	}
 	return Result{Schema: next}, nil
+}
+
+// BaseByID returns the schema of a base, nil if it was dropped.
+func (c *Catalog) BaseByID(id schema.BaseID) *schema.Schema {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	return c.baseByID(id)
 }
 
 func (c *Catalog) baseByID(id schema.BaseID) *schema.Schema {

@@ -158,6 +158,7 @@ func (n *Node) adopt(ctx context.Context, u newer) error {
 			return err
 		}
 	}
+	triggers := n.cat.Triggers(u.base)
 	res, err := n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpAdoptBase, Base: u.base, Schema: u.seen})
 	if err != nil {
 		return err
@@ -170,6 +171,11 @@ func (n *Node) adopt(ctx context.Context, u newer) error {
 	n.losses.add(fmt.Sprintf("base %s: conditions of segments, look-ups and lists that were made or changed since the catalog was written are gone, and names that no row had", res.Schema.Name))
 	for _, g := range lostSegments(u.known, res.Schema) {
 		n.losses.add(fmt.Sprintf("base %s: the segment %s was dropped, or something that it needs was", res.Schema.Name, g))
+	}
+	for _, t := range triggers {
+		if n.cat.Trigger(u.base, t.Name) == nil {
+			n.losses.add(fmt.Sprintf("base %s: the trigger %s was dropped, because its segment or one of its fields is gone", res.Schema.Name, t.Name))
+		}
 	}
 	return nil
 }
