@@ -64,7 +64,7 @@ func (n *Node) Subscribe(ctx context.Context, sch *schema.Schema, opt SubscribeO
 		}
 	}
 	s := &Subscription{
-		node: n, sch: sch, segments: slices.Compact(slices.Sorted(slices.Values(opt.Segments))), fields: opt.Fields,
+		node: n, sch: sch, segments: slices.Compact(slices.Sorted(slices.Values(opt.Segments))), fields: slices.Clone(opt.Fields),
 		at: Position{base: sch.Base, liveSince: youngestLive(sch)}, wake: make(chan struct{}, 1),
 	}
 	err := s.stillLive(sch)
@@ -162,10 +162,12 @@ func (s *Subscription) Next(ctx context.Context, most int) ([]Transition, error)
 
 // Poll is Next without waiting. Its work is bounded, so it may return nothing though it has not caught up.
 func (s *Subscription) Poll(ctx context.Context, most int) ([]Transition, error) {
+	if s.err == nil {
+		s.followSchema()
+	}
 	if s.err != nil {
 		return nil, s.err
 	}
-	s.followSchema()
 	b := transitionBatch{most: max(most, 1)}
 	var err error
 	if s.at.listing != 0 {
@@ -230,6 +232,7 @@ func (s *Subscription) followSchema() {
 		return
 	default:
 		if s.ending = s.stillLive(sch); s.ending == nil {
+			s.err = s.followFields(sch)
 			s.sch = sch
 			return
 		}
@@ -239,17 +242,25 @@ func (s *Subscription) followSchema() {
 	}
 }
 
+// followFields goes over to the ids that the fields have in a newer schema.
+func (s *Subscription) followFields(sch *schema.Schema) error {
+	for i, id := range s.fields {
+		s.fields[i] = convertedAttr(sch, id)
+		if _, ok := sch.AttrByID(s.fields[i]); !ok && id >= schema.FirstAttrID {
+			old, _ := s.sch.AttrByID(id)
+			return diag.New(diag.Name, diag.Span{}, "the attribute %s was dropped", phrase.Name(old.Name)).
+				WithHint("take it out of the fields, and go on from the last position")
+		}
+	}
+	return nil
+}
+
 // newestSchema returns nil if the base was dropped.
 func (s *Subscription) newestSchema() *schema.Schema {
 	if sch, ok := s.node.cat.Base(s.sch.Name); ok && sch.Base == s.sch.Base {
 		return sch
 	}
-	for _, renamed := range s.node.cat.Bases() {
-		if renamed.Base == s.sch.Base {
-			return renamed
-		}
-	}
-	return nil
+	return s.node.cat.BaseByID(s.sch.Base)
 }
 
 // stillLive checks that all segments are live in a schema, and have been without a break.

@@ -138,10 +138,20 @@ func attributesOf(shard *engine.Shard, id []byte, attrs []schema.AttrID) ([]sche
 		for i, attr := range attrs {
 			if attr == schema.AttrIDOf {
 				values[i] = schema.Value{Kind: schema.KindText, S: string(id)}
-			} else if column := v.Column(attr, int(row/schema.ChunkRows)); column != nil {
+			} else if column := v.Column(convertedAttr(v.Schema(), attr), int(row/schema.ChunkRows)); column != nil {
 				values[i] = column.Value(int(row % schema.ChunkRows)).Clone()
 			}
 		}
 		return nil
 	})
+}
+
+// convertedAttr returns the id that an attribute has after the changes of type that a schema has finished.
+func convertedAttr(sch *schema.Schema, id schema.AttrID) schema.AttrID {
+	for _, c := range sch.Conversions { // the oldest first
+		if c.Event == 0 && !c.Pending && c.From == uint32(id) {
+			id = schema.AttrID(c.To)
+		}
+	}
+	return id
 }
