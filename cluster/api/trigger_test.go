@@ -16,6 +16,7 @@ import (
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // triggered is a base on disk with the live segment adult, and a receiver on loopback that the node may post to.
@@ -204,5 +205,59 @@ func TestSecretsStayOutOfQueriesAndLogs(t *testing.T) {
 		if strings.Contains(shown, "hid") {
 			t.Errorf("%q is shown", shown)
 		}
+	}
+}
+
+func TestErasureSparesOtherDeletedContacts(t *testing.T) {
+	f := newTriggered(t)
+	f.do("DROP BASE shop; CREATE BASE shop WITH (spread = 1); UPSERT CONTACT 'deleted-id' SET age = 20; UPSERT CONTACT 'o' SET age = 20")
+	f.do("CREATE LIVE SEGMENT adult AS age >= 18; CREATE TRIGGER t" + f.post + "; PAUSE TRIGGER t")
+	f.do("DELETE CONTACT 'deleted-id'; DELETE CONTACT 'o' NOW; RESUME TRIGGER t")
+	f.receives(1, "deleted-id:left")
+	f.shows("| 1 | both |")
+	f.do("DELETE CONTACT 'deleted-id' NOW")
+	if files := found(t, f.cfg.Dir, []byte("deleted-id")); files != nil {
+		t.Errorf("the id is still in %v", files)
+	}
+}
+
+func TestRecoverDropsTriggersThatLackSomething(t *testing.T) {
+	for _, drop := range []string{"DROP ATTRIBUTE score", "DROP SEGMENT adult; DROP ATTRIBUTE age"} {
+		f := newTriggered(t)
+		f.do("CREATE TRIGGER t" + f.post + " WITH (fields = (score))")
+		f.do("CREATE LIVE SEGMENT other AS id = 'x'; CREATE TRIGGER kept" + strings.Replace(f.post, "adult", "other", 1))
+		f.close()
+		backup := copied(t, f.cfg.Dir)
+		f.open()
+		f.do("DROP TRIGGER t; " + drop)
+		f.close()
+		put(t, f.cfg.Dir, backup, "meta")
+		f.cfg.Recover = true
+		f.open()
+		f.do("CREATE ATTRIBUTE later INT")
+		if lost := fmt.Sprint(f.s.node.Notes()); len(f.s.node.Catalog().AllTriggers()) != 1 || !strings.Contains(lost, "trigger t was dropped") {
+			t.Errorf("after %s the losses are %s, and the triggers %s", drop, lost, f.do("SHOW TRIGGERS"))
+		}
+	}
+}
+
+func TestSubscriptionFollowsItsFields(t *testing.T) {
+	f := newTriggered(t)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	sch, _ := f.s.node.Catalog().Base("shop")
+	score, _ := sch.Attr("score")
+	sub, err := f.s.node.Subscribe(ctx, sch, node.SubscribeOptions{Segments: []schema.SegmentID{sch.Segments[0].ID}, Fields: []schema.AttrID{score.ID, schema.AttrIDOf}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer sub.Close()
+	f.do("UPSERT CONTACT 'a' SET score = 1.5; ALTER ATTRIBUTE score TYPE TEXT; RENAME ATTRIBUTE score TO grade; UPSERT CONTACT 'a' SET age = 20, grade = 'x'")
+	if got, err := sub.Next(ctx, 1); err != nil || got[0].Fields[0].S != "x" {
+		t.Errorf("after two changes of type: %+v, %v", got, err)
+	}
+	f.do("DROP ATTRIBUTE grade; DELETE CONTACT 'a'")
+	if _, err := sub.Next(ctx, 1); err == nil || !strings.Contains(err.Error(), "attribute grade was dropped") {
+		t.Errorf("after the drop: %v", err)
 	}
 }

@@ -13,6 +13,7 @@ type Progress struct {
 
 	Position   string   `json:"position"`
 	Delivered  uint64   `json:"delivered,omitempty"`   // transitions
+	Skipped    uint64   `json:"skipped,omitempty"`     // transitions of erased contacts
 	OutboxDone bool     `json:"outbox_done,omitempty"` // all of it is delivered or parked
 	Unpark     []string `json:"unpark,omitempty"`      // keys of parked transitions that were delivered
 
@@ -52,6 +53,7 @@ func (c *Catalog) advanceTrigger(in *Command) error {
 		next.Position = p.Position
 	}
 	next.Delivered += p.Delivered
+	next.Skipped += p.Skipped
 	next.Resend = next.Resend && !p.ResendDone
 	if p.OutboxDone || len(p.Outbox) > 0 {
 		next.Outbox = p.Outbox

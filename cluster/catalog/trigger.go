@@ -35,6 +35,7 @@ type Trigger struct {
 	// Revision rises with every change but progress. Rewound is the revision that last set Position.
 	Revision uint64 `json:"revision"`
 	Rewound  uint64 `json:"rewound"`
+	Erasures uint64 `json:"erasures,omitempty"` // how many of the revisions were erasures
 	Paused   bool   `json:"paused,omitempty"`
 	Reason   string `json:"reason,omitempty"` // why it paused itself
 	// Every transition before Position is delivered, in Outbox or in Parked.
@@ -43,6 +44,7 @@ type Trigger struct {
 	Parked    []Transition `json:"parked,omitempty"` // the oldest first
 	Resend    bool         `json:"resend,omitempty"` // Parked is to be tried once more
 	Delivered uint64       `json:"delivered,omitempty"`
+	Skipped   uint64       `json:"skipped,omitempty"` // transitions that were erased before they were delivered
 }
 
 // Transition is one that a trigger has yet to deliver.
@@ -200,8 +202,10 @@ func eraseTransitions(all []*Trigger, contacts []string) {
 	for i, t := range all {
 		next := *t
 		next.Revision++
+		next.Erasures++
 		next.Outbox = slices.DeleteFunc(slices.Clone(t.Outbox), erased)
 		next.Parked = slices.DeleteFunc(slices.Clone(t.Parked), erased)
+		next.Skipped += uint64(len(t.Outbox) - len(next.Outbox) + len(t.Parked) - len(next.Parked))
 		all[i] = &next
 	}
 }

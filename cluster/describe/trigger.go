@@ -49,12 +49,13 @@ func (x *Statement) showTriggers(sch *schema.Schema) error {
 		}
 		rows = append(rows, []any{
 			t.Name, t.SegmentName(sch), triggerState(t, st), int64(st.Delivered), int64(len(t.Parked)), float64(lag.Milliseconds()) / 1000,
-			orNil(cmp.Or(t.Reason, st.Error)), errorAt, triggerSends(t), webhook.Origin(t.URL), triggerOptions(t), t.Position,
+			orNil(cmp.Or(t.Reason, st.Error)), errorAt, int64(t.Skipped), triggerSends(t), webhook.Origin(t.URL), triggerOptions(t), t.Position,
 		})
 	}
 	return x.table([]column{
 		{"trigger", textColumn}, {"segment", textColumn}, {"state", textColumn}, {"delivered", intColumn}, {"parked", intColumn}, {"lag_seconds", floatColumn},
-		{"last_error", textColumn}, {"error_at", timeColumn}, {"sends", textColumn}, {"receiver", textColumn}, {"options", textColumn}, {"position", textColumn},
+		{"last_error", textColumn}, {"error_at", timeColumn}, {"skipped", intColumn},
+		{"sends", textColumn}, {"receiver", textColumn}, {"options", textColumn}, {"position", textColumn},
 	}, rows...)
 }
 

@@ -67,7 +67,7 @@ func (c *Checkpoint) Sync() error {
 func (c *Checkpoint) State() []byte {
 	e := &section.Encoder{B: append([]byte(stateName), '0'+stateVersion)}
 	e.Int(c.completeSince)
-	e.Bool(c.unerased)
+	e.Bool(c.erasable)
 	e.Uint(uint64(c.block(0).file))
 	e.Uint(uint64(c.block(0).address - c.block(0).file))
 	e.Uint(uint64(c.written()))
@@ -90,7 +90,7 @@ func (f *Feed) restore(state []byte) error {
 	d := section.NewDecoder(state[copy(head, state):])
 	_, err := replica.HeadVersion(head, stateName, stateVersion)
 	if err == nil {
-		f.completeSince, f.unerased = d.Int(), d.Bool()
+		f.completeSince, f.erasable = d.Int(), d.Bool()
 		f.decodeBlocks(d)
 		f.counts.decode(d)
 		err = d.End()

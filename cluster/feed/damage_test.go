@@ -97,7 +97,7 @@ func FuzzState(f *testing.F) {
 		}
 		readFrom(feed, feed.First()+1)
 		add(feed, contacts)
-		feed.Erase()
+		feed.Erase(idHashes(contacts))
 		feed.Days(1, 0)
 		feed.Checkpoint().State()
 	})

@@ -7,6 +7,8 @@ import (
 	"math"
 	"os"
 	"slices"
+
+	"github.com/zeebo/xxh3"
 )
 
 // maxSpared bounds the erased ids that are kept in memory for readers.
@@ -19,15 +21,18 @@ type erasedIDs struct {
 	before uint64            // all numbers are smaller
 }
 
-// Erase overwrites the ids in all records of contacts that were deleted. Numbers, sizes and hashes stay, so older
+// HashID returns what names a contact to Erase, so that the command of an erasure does not hold the id.
+func HashID(id []byte) uint64 { return xxh3.Hash(id) }
+
+// Erase overwrites the ids in all records of the deleted contacts that have one of some HashIDs. Numbers, sizes and hashes stay, so older
 // checkpoints still fit the files. A file that cannot be rewritten expires; the error says that one could not be removed either.
-func (f *Feed) Erase() error {
+func (f *Feed) Erase(idHashes []uint64) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if !f.unerased || f.closed {
+	if !f.erasable || f.closed {
 		return nil
 	}
-	e := eraser{deleted: map[uint32]bool{}, spared: map[uint64][]byte{}, spareFrom: math.MaxInt64}
+	e := eraser{idHashes: slices.Sorted(slices.Values(idHashes)), deleted: map[uint32]bool{}, spared: map[uint64][]byte{}, spareFrom: math.MaxInt64}
 	for r := range f.readers {
 		e.spareFrom = min(e.spareFrom, r.address)
 	}
@@ -46,7 +51,6 @@ func (f *Feed) Erase() error {
 			return err
 		}
 	}
-	f.unerased = false
 	return nil
 }
 
@@ -61,7 +65,7 @@ func (f *Feed) Clear() {
 	f.expire(len(f.blocks))
 	f.tail = block{file: f.tail.end(), address: f.tail.end(), first: f.end.number, hash: f.end.hash, newest: math.MinInt64}
 	f.end, f.completeSince = f.tail.start(), math.MinInt64
-	f.unerased = true // the next Erase makes sure that the files are gone
+	f.erasable = true // the next Erase makes sure that the files are gone
 	f.publish()
 }
 
@@ -123,6 +127,7 @@ func (f *Feed) eraseFile(e *eraser, blocks []block) error {
 
 // eraser is given blocks newest first. Whoever had a row before that row's deletion is a deleted contact.
 type eraser struct {
+	idHashes  []uint64        // ascending
 	deleted   map[uint32]bool // rows
 	spared    map[uint64][]byte
 	spareFrom int64 // the address of the slowest reader
@@ -154,6 +159,9 @@ func (e *eraser) erase(b *block, records []byte) (erased bool, err error) {
 			e.deleted[r.row] = true
 		}
 		if len(r.id) == 0 || !e.deleted[r.row] {
+			continue
+		}
+		if _, named := slices.BinarySearch(e.idHashes, HashID(r.id)); !named {
 			continue
 		}
 		if r.moved && b.address >= e.spareFrom && len(e.spared) < maxSpared {

@@ -72,7 +72,7 @@ type contents struct {
 	blocks        []block // the full ones, oldest first, without a gap up to tail
 	tail          block   // is being filled
 	completeSince int64
-	unerased      bool // a contact was deleted since the last Erase
+	erasable      bool // a contact was ever deleted, or the feed cleared
 }
 
 // Open returns the feed as it was at the checkpoint whose State is given, and cuts the files back to that. With a nil state
@@ -103,7 +103,7 @@ func (f *Feed) Add(c *transition.Contact) {
 		return
 	}
 	f.unflushed = true
-	f.unerased = f.unerased || c.Deleted
+	f.erasable = f.erasable || c.Deleted
 	f.counts.add(c.Stamp, c.Moves)
 	f.tail.records = f.end.encode(f.tail.records, c)
 	f.tail.size, f.tail.newest = len(f.tail.records), max(f.tail.newest, c.Stamp)

@@ -59,6 +59,13 @@ func add(f *Feed, contacts []transition.Contact) {
 	f.Flush()
 }
 
+func idHashes(contacts []transition.Contact) (hashes []uint64) {
+	for _, c := range contacts {
+		hashes = append(hashes, HashID(c.ID))
+	}
+	return hashes
+}
+
 // moved is one transition.
 type moved struct {
 	number uint64
@@ -158,7 +165,7 @@ func TestReplicasWriteTheSameFiles(t *testing.T) {
 		contacts := someContacts(rng, n)
 		apply := func(f *Feed, i int) {
 			if add(f, contacts[i:i+1]); i%(n/3) == n/4 {
-				must(0, f.Erase())
+				must(0, f.Erase(idHashes(contacts)))
 			}
 		}
 		steady, cfg := must(Open(Config{Dir: t.TempDir(), Keep: keep}, nil)), Config{Dir: t.TempDir(), Keep: keep}
@@ -216,7 +223,7 @@ func TestReaderBesideWriter(t *testing.T) {
 		for some := range slices.Chunk(contacts, 5) {
 			add(f, some)
 		}
-		f.Erase()
+		f.Erase(idHashes(contacts))
 	}()
 	var got []moved
 	for len(got) < len(want) {
@@ -247,11 +254,13 @@ func TestErase(t *testing.T) {
 	add(f, contacts)
 	f = must(Open(cfg, f.Checkpoint().State()))
 	open, hash := must(f.Read(0)), f.Hash()
-	must(0, f.Erase())
+	named := idHashes(contacts[:2000])
+	must(0, f.Erase(named[:100]))
+	must(0, f.Erase(named[100:]))
 	state, deleted := f.Checkpoint().State(), map[string]bool{}
 	stored := fmt.Append(state[:len(state):len(state)], filesIn(cfg.Dir))
 	for _, c := range contacts {
-		if deleted[string(c.ID)] = c.Deleted; c.Deleted && bytes.Contains(stored, c.ID) {
+		if deleted[string(c.ID)] = c.Deleted && slices.Contains(named, HashID(c.ID)); deleted[string(c.ID)] && bytes.Contains(stored, c.ID) {
 			t.Fatalf("%s is still stored", c.ID)
 		}
 	}

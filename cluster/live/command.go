@@ -7,6 +7,7 @@ import (
 	"math"
 
 	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/feed"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/section"
@@ -17,6 +18,7 @@ const (
 	opTick      = 1 // nothing follows: its stamp moves the clock
 	opPiece     = 2 // the place of the piece in its update (varint), and its bytes
 	opLastPiece = 3 // likewise; the update takes effect
+	opErase     = 4 // a count (varint), and so many feed.HashIDs
 )
 
 // derivation is the version of how transitions are derived. A program that would derive others from the same log needs a new one,
@@ -27,6 +29,16 @@ const pieceBytes = 1 << 20
 
 // Tick returns the command that moves a shard's clock while nobody writes.
 func Tick() []byte { return []byte{opTick} }
+
+// Erase returns the command that takes the ids of some deleted contacts out of a shard's transitions.
+func Erase(ids [][]byte) []byte {
+	e := section.Encoder{B: []byte{opErase}}
+	e.Uint(uint64(len(ids)))
+	for _, id := range ids {
+		e.Fixed64(feed.HashID(id))
+	}
+	return e.B
+}
 
 // Update returns the commands that bring a shard from its definitions to others and to their schema, both at once.
 func Update(from, to *Definitions, sch *schema.Schema) (commands [][]byte) {

@@ -95,24 +95,20 @@ func (s *Shard) step(clock int64, work func()) {
 
 // Apply is engine.Shard.Apply. A newer schema that comes without definitions has no live segments.
 func (s *Shard) Apply(ch *change.Change, stamp int64) (res change.Result, err error) {
-	clock, ends, erases := stamp, false, false
+	clock, ends := stamp, false
 	for _, p := range ch.Parts {
 		switch p := p.(type) {
 		case *change.Maintain: // its stamp is held back on purpose
 			clock = max(stamp, s.Clock())
 		case *change.Schema:
 			ends = ends || p.To.Version > s.data.SchemaVersion()
-		case *change.Forget:
-			erases = true
 		}
 	}
 	s.step(clock, func() {
 		if ends {
 			s.define(nil, nil, clock)
 		}
-		if res, err = s.data.Apply(ch, stamp); err == nil && erases && s.Feed() != nil {
-			err = s.Feed().Erase()
-		}
+		res, err = s.data.Apply(ch, stamp)
 	})
 	return res, err
 }
@@ -123,12 +119,14 @@ func (s *Shard) ApplyEvents(list []*change.Change, stamp int64) (res []change.Re
 	return res
 }
 
-// Command applies what Tick or Update gave. At an error that wraps command.ErrVersion or change.ErrNewer the group must stop.
+// Command applies what Tick, Erase or Update gave. At an error that wraps command.ErrVersion or change.ErrNewer the group must stop.
 func (s *Shard) Command(payload []byte, stamp int64) (res change.Result, err error) {
 	d := section.NewDecoder(payload)
 	switch op := d.Byte(); op {
 	case opTick:
 		s.step(stamp, func() {})
+	case opErase:
+		s.step(stamp, func() { err = s.erase(d) })
 	case opPiece, opLastPiece:
 		s.step(stamp, func() {
 			if err = s.stage(d); err == nil && op == opLastPiece {
@@ -139,6 +137,17 @@ func (s *Shard) Command(payload []byte, stamp int64) (res change.Result, err err
 		err = fmt.Errorf("%w: operation %d of live segments", command.ErrVersion, op)
 	}
 	return res, err
+}
+
+func (s *Shard) erase(d *section.Decoder) error {
+	idHashes := make([]uint64, d.Count(d.Left()/8))
+	for i := range idHashes {
+		idHashes[i] = d.Fixed64()
+	}
+	if err := d.End(); err != nil || s.Feed() == nil {
+		return err
+	}
+	return s.Feed().Erase(idHashes)
 }
 
 func (s *Shard) stage(d *section.Decoder) error {

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -80,6 +81,12 @@ func (n *Node) eraseFromTriggers(ctx context.Context, sch *schema.Schema, ids []
 	ch := &catalog.TriggerChange{}
 	for _, id := range ids {
 		ch.Contacts = append(ch.Contacts, string(id))
+	}
+	erased := func(tr catalog.Transition) bool { return slices.Contains(ch.Contacts, tr.Contact) }
+	for _, t := range n.cat.Triggers(sch.Base) {
+		if slices.ContainsFunc(t.Parked, erased) || slices.ContainsFunc(t.Outbox, erased) {
+			n.cfg.Logger.Warn("a trigger skips saved transitions of erased contacts", "base", sch.Name, "trigger", t.Name)
+		}
 	}
 	if err := n.ChangeTrigger(ctx, n.newest(sch), catalog.OpEraseTransitions, ch); err != nil {
 		return err

@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"encoding/json"
-	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/trigger"
@@ -22,27 +21,23 @@ func (h triggerHost) Save(ctx context.Context, base schema.BaseID, p *catalog.Pr
 
 // Open subscribes to a trigger's segment.
 func (h triggerHost) Open(ctx context.Context, t *catalog.Trigger) (trigger.Stream, error) {
-	bases := h.n.cat.Bases()
-	i := slices.IndexFunc(bases, func(s *schema.Schema) bool { return s.Base == t.Base })
-	if i < 0 {
+	sch := h.n.cat.BaseByID(t.Base)
+	if sch == nil {
 		return nil, errBaseDropped
 	}
 	from, err := ParsePosition(t.Position)
 	if err != nil {
 		return nil, err
 	}
-	sub, err := h.n.Subscribe(ctx, bases[i], SubscribeOptions{Segments: []schema.SegmentID{t.Segment}, From: &from})
+	sub, err := h.n.Subscribe(ctx, sch, SubscribeOptions{Segments: []schema.SegmentID{t.Segment}, From: &from})
 	if err != nil {
 		return nil, err
 	}
-	return triggerStream{sub, t.TriggerDefinition}, nil
+	return triggerStream{sub}, nil
 }
 
 // triggerStream is a subscription as a trigger.Stream.
-type triggerStream struct {
-	*Subscription
-	definition catalog.TriggerDefinition
-}
+type triggerStream struct{ *Subscription }
 
 type triggerPosition struct{ Position }
 
@@ -65,17 +60,23 @@ func (s triggerStream) Poll(ctx context.Context, most int) ([]trigger.Transition
 }
 
 // Names returns what the base and the segment are called.
-func (s triggerStream) Names() (base, segment string) {
-	return s.sch.Name, s.definition.SegmentName(s.sch)
+func (h triggerHost) Names(t *catalog.Trigger) (base, segment string) {
+	if sch := h.n.cat.BaseByID(t.Base); sch != nil {
+		return sch.Name, t.SegmentName(sch)
+	}
+	return "", ""
 }
 
 // Fields returns the trigger's attributes of a contact as a JSON object.
-func (s triggerStream) Fields(contact string) (json.RawMessage, error) {
-	names := s.definition.Fields
+func (h triggerHost) Fields(t *catalog.Trigger, contact string) (json.RawMessage, error) {
+	names := t.Fields
 	if len(names) == 0 {
 		return nil, nil
 	}
-	sch, attrs := s.node.newest(s.sch), make([]schema.AttrID, len(names))
+	sch, attrs := h.n.cat.BaseByID(t.Base), make([]schema.AttrID, len(names))
+	if sch == nil {
+		return nil, errBaseDropped
+	}
 	for i, name := range names {
 		a, ok := sch.Attr(name)
 		if !ok {
@@ -84,7 +85,7 @@ func (s triggerStream) Fields(contact string) (json.RawMessage, error) {
 		attrs[i] = a.ID
 	}
 	id := []byte(contact)
-	values, err := attributesOf(s.node.groupOf(id, sch).sm.shard(sch.Base), id, attrs)
+	values, err := attributesOf(h.n.groupOf(id, sch).sm.shard(sch.Base), id, attrs)
 	if err != nil {
 		return nil, err
 	}

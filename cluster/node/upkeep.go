@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -180,7 +181,7 @@ func (n *Node) maintain(ctx context.Context, t target) (int, error) {
 }
 
 // EraseNow makes deleted contacts vanish from this node's disk: it finishes the sweep of their events, rids
-// dictionaries of their texts, writes new images and cuts the logs, in every group that held one of them. Boundaries of live
+// dictionaries of their texts and feeds of their ids, writes new images and cuts the logs, in every group that held one of them. Boundaries of live
 // segments name contacts, and every group has them.
 func (n *Node) EraseNow(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
 	n.drainTriggers(ctx, sch)
@@ -202,6 +203,11 @@ func (n *Node) EraseNow(ctx context.Context, sch *schema.Schema, ids [][]byte) e
 		forget := &change.Change{Parts: []change.Part{&change.Forget{}}}
 		if err := n.everyGroup(ctx, []*dataGroup{g}, sch.Base, forget); err != nil {
 			return err
+		}
+		if g.sm.live(sch.Base) != nil {
+			if _, err := settle(g.Propose(ctx, liveProposal(sch.Base, live.Erase(ids)))); err != nil {
+				return err
+			}
 		}
 	}
 	for _, g := range n.groupsOf(sch) {

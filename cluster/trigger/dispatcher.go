@@ -32,6 +32,8 @@ type worker struct {
 	cancel   context.CancelFunc
 	done     chan struct{}
 	status   *status // passes on to the next revision
+	timers   *timers // pass on to the revision that an erasure makes
+	erasures uint64  // of the trigger
 }
 
 // Run delivers until ctx ends, and returns when the positions are saved. Calls must not overlap.
@@ -67,6 +69,10 @@ func (d *Dispatcher) follow(ctx context.Context, triggers []*catalog.Trigger, ru
 		if old != nil {
 			w.status = old.status
 		}
+		w.erasures, w.timers = t.Erasures, &timers{parkedTried: time.Now()}
+		if old != nil && w.revision-old.revision == w.erasures-old.erasures {
+			w.timers = old.timers
+		}
 		d.workers[t.ID] = w
 		running.Go(func() {
 			defer close(w.done)
@@ -74,7 +80,7 @@ func (d *Dispatcher) follow(ctx context.Context, triggers []*catalog.Trigger, ru
 				<-old.done
 			}
 			w.status.update(func(st *Status) { st.revision = t.Revision })
-			d.work(ctx, t, w.status)
+			d.work(ctx, t, w)
 		})
 	}
 	for _, w := range before {
@@ -83,12 +89,12 @@ func (d *Dispatcher) follow(ctx context.Context, triggers []*catalog.Trigger, ru
 }
 
 // work begins again from what the catalog has whenever a sender fails.
-func (d *Dispatcher) work(ctx context.Context, t *catalog.Trigger, st *status) {
+func (d *Dispatcher) work(ctx context.Context, t *catalog.Trigger, w *worker) {
 	for failures := 0; ctx.Err() == nil; failures++ {
 		if t = d.current(t); t == nil {
 			return
 		}
-		s := &sender{Dispatcher: d, trigger: t, status: st}
+		s := &sender{Dispatcher: d, trigger: t, status: w.status, timers: w.timers}
 		err := s.run(ctx)
 		if err == nil || ctx.Err() != nil || d.current(t) == nil {
 			return

@@ -21,6 +21,10 @@ type Host interface {
 	Open(ctx context.Context, t *catalog.Trigger) (Stream, error)
 	// Save writes progress to the catalog.
 	Save(ctx context.Context, base schema.BaseID, p *catalog.Progress) error
+	// Names returns what a trigger's base and segment are called now.
+	Names(t *catalog.Trigger) (base, segment string)
+	// Fields returns a trigger's attributes of a contact as a JSON object, nil if it sends none.
+	Fields(t *catalog.Trigger, contact string) (json.RawMessage, error)
 }
 
 // Poster makes one attempt to deliver a message.
@@ -36,10 +40,6 @@ type Stream interface {
 	Wait(ctx context.Context) error
 	// Position is the place after all that Poll has returned.
 	Position() Position
-	// Names returns what the base and the segment are called now.
-	Names() (base, segment string)
-	// Fields returns the trigger's attributes of a contact as a JSON object, nil if it sends none.
-	Fields(contact string) (json.RawMessage, error)
 	Close()
 }
 

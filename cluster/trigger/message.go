@@ -51,11 +51,11 @@ func Direction(entered bool) string {
 func (s *sender) message(from string, transitions []catalog.Transition) (webhook.Message, error) {
 	b := body{Type: "segment.transitions", Timestamp: calendar.FormatTimestamp(transitions[0].At)}
 	b.Data.Trigger, b.Data.From = s.trigger.Name, from
-	b.Data.Base, b.Data.Segment = s.stream.Names()
+	b.Data.Base, b.Data.Segment = s.host.Names(s.trigger)
 	var keys []byte
 	size := 0
 	for _, tr := range transitions {
-		fields, err := s.stream.Fields(tr.Contact)
+		fields, err := s.host.Fields(s.trigger, tr.Contact)
 		if err != nil {
 			return webhook.Message{}, err
 		}

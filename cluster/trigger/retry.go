@@ -19,8 +19,18 @@ const (
 	// rejectedAttempts is how often a single transition is sent whose content the receiver rejects.
 	rejectedAttempts = 3
 
+	// After an outage, what is parked is tried this long after the last attempt; sooner if a new transition waits behind it.
+	probeEvery     = time.Minute
+	probeHeldEvery = time.Second
+
 	heldBack = "an earlier transition of the contact is parked"
 )
+
+// timers outlive a sender, so that erasures put off neither parking nor probes. One sender uses them at a time.
+type timers struct {
+	retryUntil  time.Time // when the request under way is given up; zero if there is none
+	parkedTried time.Time
+}
 
 // batch is transitions whose outcome is saved together. It is one request, unless the receiver rejects that.
 type batch struct {
@@ -29,6 +39,8 @@ type batch struct {
 	after       Position
 	inOutbox    bool
 	resent      bool // it is parked already, and gets one attempt
+	probe       bool // resent without a sign that the receiver is back
+	skipped     int  // transitions of erased contacts; such a batch has no others
 
 	delivered []string // keys
 	parked    []catalog.Transition
@@ -51,13 +63,13 @@ func statusOf(err error) int {
 }
 
 // rejected says whether a failure is put down to what the request held. A 500 mostly passes with time, so it counts only for
-// what has been retried and parked before.
+// what has been retried and parked before, and not for a probe.
 func (b *batch) rejected(failure error) bool {
 	switch statusOf(failure) {
 	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:
 		return true
 	case http.StatusInternalServerError:
-		return b.resent
+		return b.resent && !b.probe
 	}
 	return errors.Is(failure, errTooLarge)
 }
@@ -67,6 +79,7 @@ func (s *sender) send(ctx context.Context, b *batch, part []catalog.Transition) 
 	part = slices.DeleteFunc(slices.Clone(part), func(tr catalog.Transition) bool {
 		if s.held[tr.Contact] {
 			s.park(b, heldBack, tr)
+			s.newlyHeld = s.newlyHeld || !b.resent
 		}
 		return s.held[tr.Contact]
 	})
@@ -74,9 +87,11 @@ func (s *sender) send(ctx context.Context, b *batch, part []catalog.Transition) 
 		return nil
 	}
 	failure, err := s.post(ctx, b, part)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+	s.timers.retryUntil = time.Time{}
+	switch {
 	case failure == nil:
 		for _, tr := range part {
 			b.delivered = append(b.delivered, tr.Key)
@@ -89,9 +104,11 @@ func (s *sender) send(ctx context.Context, b *batch, part []catalog.Transition) 
 		return s.send(ctx, b, part[len(part)/2:])
 	default:
 		s.park(b, errorText(failure), part...)
-		s.log.Warn("a trigger parks transitions", "trigger", s.trigger.Name, "transitions", len(part), "err", errorText(failure))
+		if !b.probe {
+			s.logger().Warn("a trigger parks transitions", "transitions", len(part), "err", errorText(failure))
+		}
 		if !b.rejected(failure) {
-			b.gaveUp, s.retryParked = true, true
+			b.gaveUp, s.retryParked, s.timers.parkedTried = true, true, time.Now()
 		}
 	}
 	s.status.update(func(st *Status) { st.Failing = false })
@@ -114,7 +131,10 @@ func (s *sender) post(ctx context.Context, b *batch, part []catalog.Transition) 
 	if err != nil {
 		return nil, err
 	}
-	deadline := time.Now().Add(time.Duration(s.trigger.Retry) * time.Millisecond)
+	if s.timers.retryUntil.IsZero() && !b.resent {
+		s.timers.retryUntil = time.Now().Add(time.Duration(s.trigger.Retry) * time.Millisecond)
+	}
+	deadline := s.timers.retryUntil
 	for attempt := 1; ; attempt++ {
 		if err := s.awaitTurn(ctx); err != nil {
 			return nil, err
@@ -153,19 +173,29 @@ func (s *sender) awaitTurn(ctx context.Context) error {
 	return ctx.Err()
 }
 
+// probeIfDue finds out whether an outage is over when no new batch does.
+func (s *sender) probeIfDue(ctx context.Context) error {
+	since := time.Since(s.timers.parkedTried)
+	due := since >= probeEvery || s.newlyHeld && since >= probeHeldEvery
+	if !due || !s.retryParked || s.trigger.Paused || time.Now().Before(s.notBefore) {
+		return nil
+	}
+	return s.resend(ctx, true)
+}
+
 // resend tries each parked transition once, the oldest first, as long as the receiver is there.
-func (s *sender) resend(ctx context.Context) error {
+func (s *sender) resend(ctx context.Context, probe bool) error {
 	t := s.current(s.trigger)
 	if t == nil {
 		return catalog.ErrRevised
 	}
-	s.held, s.retryParked = map[string]bool{}, false
+	s.held, s.retryParked, s.newlyHeld, s.timers.parkedTried = map[string]bool{}, false, false, time.Now()
 	for rest, done := t.Parked, false; !done; {
 		n := 0
 		for size := 0; n < min(len(rest), t.Batch) && size < maxBatchIDBytes; n++ {
 			size += len(rest[n].Contact)
 		}
-		b := &batch{resent: true}
+		b := &batch{resent: true, probe: probe}
 		if err := s.send(ctx, b, rest[:n]); err != nil {
 			return err
 		}

@@ -1,9 +1,11 @@
 package trigger
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"strings"
 	"time"
@@ -27,6 +29,7 @@ type sender struct {
 	*Dispatcher
 	trigger *catalog.Trigger // as it was when the sender began
 	status  *status
+	timers  *timers
 	stream  Stream
 	queue   []Transition // read and not yet in a batch
 
@@ -36,7 +39,8 @@ type sender struct {
 	savedAt  time.Time
 
 	held        map[string]bool // contacts with a parked transition
-	retryParked bool            // try what is parked once the receiver accepts a batch
+	retryParked bool            // try what is parked once the receiver accepts a batch, and probe until then
+	newlyHeld   bool            // a transition was parked behind another since the last resend
 	notBefore   time.Time       // of the next request
 }
 
@@ -48,6 +52,8 @@ func (s *sender) run(ctx context.Context) (err error) {
 		defer s.stream.Close()
 		s.position, s.saved, s.savedAt = s.stream.Position(), s.stream.Position(), time.Now()
 		err = s.deliver(ctx)
+	} else if t.Resend && pauseReason(err) != "" { // what is parked needs no position
+		err = cmp.Or(s.resend(ctx, false), err)
 	}
 	reason := pauseReason(err)
 	if reason == "" {
@@ -57,7 +63,7 @@ func (s *sender) run(ctx context.Context) (err error) {
 	if t.Paused {
 		return s.flush(ctx)
 	}
-	s.log.Error("a trigger has paused itself", "trigger", t.Name, "reason", reason)
+	s.logger().Error("a trigger has paused itself", "reason", reason)
 	return s.save(ctx, catalog.Progress{Pause: reason}, s.position)
 }
 
@@ -79,7 +85,7 @@ func (s *sender) deliver(ctx context.Context) error {
 	t := s.trigger
 	s.held, s.retryParked = contactsOf(t.Parked), len(t.Parked) > 0
 	if t.Resend {
-		if err := s.resend(ctx); err != nil {
+		if err := s.resend(ctx, false); err != nil {
 			return err
 		}
 	}
@@ -94,7 +100,14 @@ func (s *sender) deliver(ctx context.Context) error {
 			}
 		}
 		s.position = b.after
+		if b.skipped > 0 {
+			s.unsaved.Skipped += uint64(b.skipped)
+			s.logger().Warn("a trigger skips transitions of erased contacts", "transitions", b.skipped)
+		}
 		err := s.saveIfDue(ctx)
+		if err == nil {
+			err = s.probeIfDue(ctx)
+		}
 		if err == nil {
 			b, err = s.nextBatch(ctx)
 		}
@@ -114,6 +127,7 @@ func (s *sender) nextBatch(ctx context.Context) (_ *batch, err error) {
 		}
 		if len(s.queue) == 0 {
 			if caughtUp {
+				s.timers.retryUntil = time.Time{} // what was being retried may have been erased
 				s.status.update(func(st *Status) { st.Oldest, st.caughtUp = 0, begin })
 			}
 			return &batch{after: s.stream.Position()}, s.stream.Wait(ctx)
@@ -122,7 +136,13 @@ func (s *sender) nextBatch(ctx context.Context) (_ *batch, err error) {
 	b := &batch{from: s.position.String()}
 	for size := 0; len(s.queue) > 0 && size < maxBatchIDBytes; s.queue = s.queue[1:] {
 		tr := &s.queue[0]
-		if b.after = tr.After; tr.Contact != "" && (tr.Entered && s.trigger.Entered || !tr.Entered && s.trigger.Left) {
+		wanted, erased := tr.Entered && s.trigger.Entered || !tr.Entered && s.trigger.Left, tr.Contact == ""
+		if wanted && (erased && len(b.transitions) > 0 || !erased && b.skipped > 0) {
+			break
+		}
+		if b.after = tr.After; wanted && erased {
+			b.skipped++
+		} else if wanted {
 			b.transitions = append(b.transitions, catalog.Transition{Key: keyOf(s.trigger, tr), Contact: tr.Contact, Entered: tr.Entered, Initial: tr.Initial, At: tr.At})
 			size += len(tr.Contact)
 		}
@@ -144,19 +164,22 @@ func (s *sender) deliverBatch(ctx context.Context, b *batch) error {
 		return err
 	}
 	if len(b.parked) > 0 {
-		return s.save(ctx, catalog.Progress{Park: b.parked, Delivered: uint64(len(b.delivered)), OutboxDone: b.inOutbox}, b.after)
+		if err := s.save(ctx, catalog.Progress{Park: b.parked, Delivered: uint64(len(b.delivered)), OutboxDone: b.inOutbox}, b.after); err != nil {
+			return err
+		}
+	} else {
+		s.position = b.after
+		s.unsaved.Delivered += uint64(len(b.delivered))
+		s.unsaved.OutboxDone = s.unsaved.OutboxDone || b.inOutbox
 	}
-	s.position = b.after
-	s.unsaved.Delivered += uint64(len(b.delivered))
-	s.unsaved.OutboxDone = s.unsaved.OutboxDone || b.inOutbox
-	if s.retryParked {
-		return s.resend(ctx)
+	if s.retryParked && len(b.delivered) > 0 && !b.gaveUp {
+		return s.resend(ctx, false)
 	}
 	return nil
 }
 
 func (s *sender) saveIfDue(ctx context.Context) error {
-	if since := time.Since(s.savedAt); since >= saveIdleEvery || since >= saveEvery && s.unsaved.Delivered > 0 {
+	if since := time.Since(s.savedAt); since >= saveIdleEvery || since >= saveEvery && s.unsaved.Delivered+s.unsaved.Skipped > 0 {
 		return s.flush(ctx)
 	}
 	return nil
@@ -180,6 +203,7 @@ func (s *sender) save(ctx context.Context, p catalog.Progress, at Position) erro
 		p.Position = at.String()
 	}
 	p.Delivered += s.unsaved.Delivered
+	p.Skipped += s.unsaved.Skipped
 	p.OutboxDone = p.OutboxDone || s.unsaved.OutboxDone
 	err := s.host.Save(ctx, s.trigger.Base, &p)
 	switch {
@@ -191,6 +215,11 @@ func (s *sender) save(ctx context.Context, p catalog.Progress, at Position) erro
 	return err
 }
 
+func (s *sender) logger() *slog.Logger {
+	base, _ := s.host.Names(s.trigger)
+	return s.log.With("base", base, "trigger", s.trigger.Name)
+}
+
 // noteFailure logs only the first of a run of failures.
 func (s *sender) noteFailure(err error) {
 	first := false
@@ -199,7 +228,7 @@ func (s *sender) noteFailure(err error) {
 		st.Failing, st.Error, st.ErrorAt = true, errorText(err), time.Now()
 	})
 	if first {
-		s.log.Warn("a trigger cannot deliver", "trigger", s.trigger.Name, "err", errorText(err))
+		s.logger().Warn("a trigger cannot deliver", "err", errorText(err))
 	}
 }
 

@@ -26,7 +26,8 @@ import (
 type fixture struct {
 	*testing.T
 	*Dispatcher
-	stop func()
+	stop   func()
+	logged bytes.Buffer
 
 	mu       sync.Mutex
 	feed     []string
@@ -84,7 +85,7 @@ func (f *fixture) start() {
 	snapshot, err := f.catalog.Snapshot()
 	f.must(err)
 	snapshot.WriteTo(&image)
-	f.Dispatcher, f.crashed = New(catalog.New(), f, f, slog.New(slog.DiscardHandler)), false
+	f.Dispatcher, f.crashed = New(catalog.New(), f, f, slog.New(slog.NewTextHandler(&f.logged, nil))), false
 	f.must(f.catalog.Restore(&image))
 	ctx, cancel := context.WithCancel(f.Context())
 	var running sync.WaitGroup
@@ -201,10 +202,11 @@ func (s *sliceStream) Poll(_ context.Context, most int) (out []Transition, _ boo
 
 func (s *sliceStream) Wait(ctx context.Context) error { return sleep(ctx, 250*time.Millisecond) }
 func (s *sliceStream) Position() Position             { return s.at }
-func (*sliceStream) Names() (base, segment string)    { return "shop", "s" }
 func (*sliceStream) Close()                           {}
 
-func (*sliceStream) Fields(contact string) (json.RawMessage, error) {
+func (*fixture) Names(*catalog.Trigger) (base, segment string) { return "shop", "s" }
+
+func (*fixture) Fields(_ *catalog.Trigger, contact string) (json.RawMessage, error) {
 	if contact == "large" {
 		return json.Marshal(strings.Repeat("x", maxFieldBytes))
 	}
@@ -293,7 +295,7 @@ func TestRejectedContactKeepsItsOrder(t *testing.T) {
 		f.stop()
 		f.start()
 		f.add("+x")
-		f.expect(time.Second, "+a +b -a", "+x -x +x")
+		f.expect(probeHeldEvery/2, "+a +b -a", "+x -x +x")
 		f.change(catalog.OpResendParked, catalog.TriggerChange{})
 		f.add("-x")
 		f.expect(time.Second, "+a +b -a +x -x +x -x", "")
@@ -365,6 +367,61 @@ func TestErasedContactIsNotSavedAgain(t *testing.T) {
 		late := &catalog.Progress{ID: before.ID, Revision: before.Revision, Position: "0", Park: []catalog.Transition{{Contact: "x"}}}
 		if err := f.Save(f.Context(), 1, late); !errors.Is(err, catalog.ErrRevised) {
 			f.Errorf("the save answered %v", err)
+		}
+	})
+}
+
+func TestParkedIsSentAfterAnOutage(t *testing.T) {
+	for _, c := range []struct {
+		added    string
+		within   time.Duration
+		accepted string
+	}{{"", probeEvery, "+a"}, {"-a", 2 * probeHeldEvery, "+a -a"}, {"-a +b", time.Second / 2, "+b +a -a"}} {
+		withFixture(t, func(f *fixture) {
+			f.refuse("", 500, 0)
+			f.add("+a")
+			f.expect(65*time.Minute+10*time.Second, "", "+a")
+			f.refuse("", 200, 0)
+			f.add(c.added)
+			f.expect(c.within, c.accepted, "")
+		})
+	}
+}
+
+func TestOnlyResendSendsWhilePausedOrExpired(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.refuse("", 503, 0)
+		f.add("+a")
+		f.expect(61*time.Minute, "", "+a")
+		f.change(catalog.OpPauseTrigger, catalog.TriggerChange{})
+		f.refuse("", 200, 0)
+		f.expect(2*probeEvery, "", "+a")
+		f.locked(func() { f.expired = true })
+		f.change(catalog.OpResendParked, catalog.TriggerChange{})
+		f.expect(time.Second, "+a", "")
+	})
+}
+
+func TestRetryBeginsAnewAtAStatementButNotAtAnErasure(t *testing.T) {
+	for op, parked := range map[catalog.Op]string{catalog.OpEraseTransitions: "+a", catalog.OpResumeTrigger: ""} {
+		withFixture(t, func(f *fixture) {
+			f.refuse("", 503, 0)
+			f.add("+a")
+			f.expect(40*time.Minute, "", "")
+			f.change(op, catalog.TriggerChange{})
+			f.expect(21*time.Minute, "", parked)
+		})
+	}
+}
+
+func TestSkippedIsCountedAndLogged(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.refuse(`"x"`, 422, 0)
+		f.add("+a + - +x +b")
+		f.expect(5*time.Second, "+a +b", "+x")
+		f.change(catalog.OpEraseTransitions, catalog.TriggerChange{Contacts: []string{"x"}})
+		if f.stop(); f.trigger().Skipped != 3 || !strings.Contains(f.logged.String(), `erased contacts" base=shop trigger=t transitions=2`) {
+			f.Errorf("%d skipped, and the log has %s", f.trigger().Skipped, &f.logged)
 		}
 	})
 }
