@@ -11,20 +11,21 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// contact evaluates a network for one contact of a shard after the other. It reads what it is asked for, once. It is the
-// scalar.Row of the contact, and of one of its events while a filter is evaluated. It is valid until the schema changes.
-type contact struct {
+// site is a network in one shard. It is valid until the schema changes.
+type site struct {
 	net   *network
 	view  *storage.View
 	index *past.Index
 	cells [][]column.Cells // by slot and property of the layout
 	// tables have the truth values of tests of one text, by its code; 0 where it was not met yet.
-	tables [][]truth
+	tables  [][]truth
+	classes [][]*ruledOut // of each gate of a text: of null, and by code
+}
 
-	// columns are the network's attributes in one chunk, as one commit left them.
-	columns []*column.Chunk
-	chunk   int
-	commit  uint64
+// contact evaluates a network for one contact of a shard after the other. It reads what it is asked for, once. It is the
+// scalar.Row of the contact, and of one of its events while a filter is evaluated.
+type contact struct {
+	site
 
 	row     uint32
 	clock   int64
@@ -35,6 +36,7 @@ type contact struct {
 	history past.History
 	lists   []selected // by selector
 	numbers []measured // by measure
+	noted   []uint64   // by measure: the visit in which a step noted it
 	failed  bool       // the term at hand met an error
 	id      []byte
 
@@ -51,46 +53,39 @@ type textCodes struct {
 	codes []uint32      // none of a text that no dictionary has
 }
 
-func newContact(net *network, view *storage.View, index *past.Index) *contact {
-	c := &contact{
-		net: net, view: view, index: index, cells: make([][]column.Cells, len(net.layout)), tables: make([][]truth, net.tables),
-		truths: make([]truth, len(net.terms)), attrs: make([]textCodes, len(net.attrs)),
-		lists: make([]selected, net.selectors), numbers: make([]measured, len(net.measures)), joint: &jointScratch{},
-		columns: make([]*column.Chunk, len(net.attrs)), chunk: -1,
+func newSite(net *network, view *storage.View, index *past.Index) site {
+	s := site{
+		net: net, view: view, index: index,
+		cells: make([][]column.Cells, len(net.layout)), tables: make([][]truth, net.tables), classes: make([][]*ruledOut, len(net.gates)),
 	}
 	for slot, t := range net.layout {
 		for _, prop := range t.Props {
-			c.cells[slot] = append(c.cells[slot], view.Events.Cells(t.Event, prop))
+			s.cells[slot] = append(s.cells[slot], view.Events.Cells(t.Event, prop))
 		}
 	}
+	return s
+}
+
+// contact returns a contact of the site, to be released.
+func (s *site) contact() *contact {
+	c, ok := s.net.contacts.Get().(*contact)
+	if net := s.net; !ok {
+		c = &contact{
+			truths: make([]truth, len(net.terms)), attrs: make([]textCodes, len(net.attrs)), lists: make([]selected, net.selectors),
+			numbers: make([]measured, len(net.measures)), noted: make([]uint64, len(net.measures)), joint: &jointScratch{},
+		}
+	}
+	c.site = *s
 	return c
 }
+
+func (c *contact) release() { c.net.contacts.Put(c) }
 
 // moveTo goes to a contact under a clock.
 func (c *contact) moveTo(row uint32, clock int64) {
 	c.row, c.clock, c.decoded = row, clock, false
 	c.visit++
 	clear(c.truths)
-	c.useChunk(int(row >> 16))
-}
-
-func (c *contact) useChunk(chunk int) {
-	if c.chunk == chunk && c.commit == c.view.Commit() {
-		return
-	}
-	c.chunk, c.commit = chunk, c.view.Commit()
-	for place, id := range c.net.attrs {
-		c.columns[place] = c.view.Column(id, chunk)
-	}
-}
-
-// fetch has the attributes that many terms read brought from memory together, while the contact's events are looked at.
-func (c *contact) fetch() {
-	for _, place := range c.net.common {
-		if chunk := c.columns[place]; chunk != nil {
-			chunk.Fetch(c.place())
-		}
-	}
 }
 
 // The truths of a contact have two sets for each term: its value now, and shifted by formerly its value before the step.
@@ -115,16 +110,18 @@ func (c *contact) evaluate(term int32) (t truth) {
 	return t
 }
 
-// isMember walks a formula by the values of now, or with when = formerly by those of before.
-func (c *contact) isMember(f formula, when uint) bool {
-	next := f.first
+func (c *contact) truth(term int32) truth {
+	if t := c.truths[term]; t != 0 {
+		return t
+	}
+	return c.evaluate(term)
+}
+
+// isMember walks a formula from a branch on, by the values of now, or with when = formerly by those of before.
+func (c *contact) isMember(next int32, when uint) bool {
 	for next >= 0 {
 		b := &c.net.branches[next]
-		t := c.truths[b.term]
-		if t == 0 {
-			t = c.evaluate(b.term)
-		}
-		if next = b.no; t>>when&b.accepts != 0 {
+		if next = b.no; c.truth(b.term)>>when&b.accepts != 0 {
 			next = b.yes
 		}
 	}
@@ -134,10 +131,12 @@ func (c *contact) isMember(f formula, when uint) bool {
 // check notes an error, which makes the term at hand unknown.
 func (c *contact) check(err error) { c.failed = c.failed || err != nil }
 
-// has says whether the attribute at a place of the network is not null.
-func (c *contact) has(place int) bool {
-	chunk := c.columns[place]
-	return chunk != nil && c.place() < chunk.Len() && !chunk.Null(c.place())
+// column returns the chunk of the attribute at a place of the network, nil if the contact's value is null.
+func (c *contact) column(place int) *column.Chunk {
+	if chunk := c.view.Column(c.net.attrs[place], int(c.row>>16)); chunk != nil && c.place() < chunk.Len() && !chunk.Null(c.place()) {
+		return chunk
+	}
+	return nil
 }
 
 func (c *contact) texts(place int) *textCodes {
@@ -145,8 +144,8 @@ func (c *contact) texts(place int) *textCodes {
 	if a.visit == c.visit {
 		return a
 	}
-	if *a = (textCodes{visit: c.visit, codes: a.codes[:0]}); c.has(place) {
-		if a.chunk = c.columns[place]; a.chunk.Type().Kind == schema.KindSet {
+	if *a = (textCodes{visit: c.visit, chunk: c.column(place), codes: a.codes[:0]}); a.chunk != nil {
+		if a.chunk.Type().Kind == schema.KindSet {
 			a.codes = a.chunk.AppendSet(a.codes, c.place())
 		} else if a.chunk.Enc() != column.Plain {
 			a.codes = append(a.codes, a.chunk.Code(c.place()))

@@ -2,8 +2,8 @@ package living
 
 import (
 	"maps"
-	"math"
 	"slices"
+	"sync"
 
 	"github.com/musterdb/muster/engine/past"
 	"github.com/musterdb/muster/engine/scalar"
@@ -19,10 +19,13 @@ type network struct {
 	terms    []term
 	users    [][]int32 // of each term: the places of the segments that have it
 	measures []*measure
+	rungs    [][]rung // of each measure
+	gates    []*gate
+	contacts sync.Pool // of *contact: shards take turns with the few that are in the processor's cache
 
+	// The lists of terms here and in selectors have ^m in the place of all thresholds of measure m.
 	attrs  []schema.AttrID // that terms read
 	byAttr [][]int32       // the terms that read each
-	common []int           // the places of those that a write is likely to need
 	byType [][]*selector   // by slot: the selectors that take such events
 	edges  []edge          // ascending
 	byEdge [][]int32       // the terms of each
@@ -38,7 +41,14 @@ type network struct {
 // term is a condition without AND, OR and NOT around it.
 type term struct {
 	threshold
-	test test // where it is no threshold, or the measure does not fit
+	test  test // where it is no threshold, or the measure does not fit
+	gated bool // a gate has it
+}
+
+// rung is one of the thresholds of a measure.
+type rung struct {
+	threshold
+	term int32
 }
 
 type test func(*contact) scalar.Tri
@@ -47,6 +57,7 @@ type test func(*contact) scalar.Tri
 type formula struct {
 	id    schema.SegmentID
 	first int32
+	rest  int32 // where the walk goes on for who has passed the gates
 }
 
 // branch goes on by the truth value of a term: to another branch, or to an end.
@@ -79,6 +90,7 @@ type linker struct {
 	env    scalar.Env
 
 	segment, term int32 // that are being linked
+	termByNode    map[plan.Expr]int32
 	termByKey     map[string]int32
 	selectorByKey map[string]*selector
 	measureByKey  map[string]*measure
@@ -93,30 +105,68 @@ func link(r *Rules, conds []plan.Expr, clock int64) *network {
 	n.byType = make([][]*selector, len(n.layout))
 	l := &linker{
 		network: n, schema: r.schema, termByKey: map[string]int32{}, selectorByKey: map[string]*selector{}, measureByKey: map[string]*measure{},
-		termsByEdge: map[edge][]int32{},
+		termsByEdge: map[edge][]int32{}, termByNode: map[plan.Expr]int32{},
 	}
+	gates := make([][]*gate, len(conds)) // of each conjunct
 	for i, s := range r.segments {
 		l.segment, l.env = int32(i), scalar.Env{Clock: clock, Zone: s.Zone}
-		n.formulas = append(n.formulas, formula{s.ID, l.branch(conds[i], scalar.True, member, notMember)})
+		for _, x := range conjuncts(nil, conds[i]) {
+			gates[i] = append(gates[i], l.require(x))
+		}
+	}
+	for i, s := range r.segments {
+		l.segment = int32(i)
+		n.formulas = append(n.formulas, l.formula(s.ID, conjuncts(nil, conds[i]), gates[i]))
 	}
 	n.edges = slices.SortedFunc(maps.Keys(l.termsByEdge), compareEdges)
 	for _, e := range n.edges {
 		n.byEdge = append(n.byEdge, l.termsByEdge[e])
 	}
-	for place, terms := range n.byAttr {
-		users := 0
-		for _, t := range terms {
-			users += len(n.users[t])
-		}
-		if users >= commonUsers {
-			n.common = append(n.common, place)
-		}
-	}
+	n.finishGates()
+	l.gatherRungs()
 	return n
 }
 
-// commonUsers is how many segments make an attribute a common one: a write has a few in a hundred tested.
-const commonUsers = 16
+// formula links the conjuncts of a segment, first those that gates have.
+func (l *linker) formula(id schema.SegmentID, all []plan.Expr, gates []*gate) formula {
+	chain := func(gated bool, next int32) int32 {
+		for i, x := range slices.Backward(all) {
+			if gates[i].needless() != gated {
+				next = l.branch(x, scalar.True, next, notMember)
+			}
+		}
+		return next
+	}
+	rest := chain(false, member)
+	return formula{id, chain(true, rest), rest}
+}
+
+// gatherRungs lists the thresholds of each measure, and has the measure stand for them: if it stays, they all do.
+func (l *linker) gatherRungs() {
+	l.rungs = make([][]rung, len(l.measures))
+	for i, t := range l.terms {
+		if t.measure != noMeasure {
+			l.rungs[t.measure] = append(l.rungs[t.measure], rung{t.threshold, int32(i)})
+		}
+	}
+	gather := func(list []int32) []int32 {
+		for i, term := range list {
+			if m := l.terms[term].measure; m != noMeasure {
+				list[i] = ^m
+			}
+		}
+		slices.Sort(list)
+		return slices.Compact(list)
+	}
+	for _, lists := range [][][]int32{l.byAttr, l.byEdge} {
+		for i := range lists {
+			lists[i] = gather(lists[i])
+		}
+	}
+	for _, s := range l.selectorByKey {
+		s.terms = gather(s.terms)
+	}
+}
 
 // branch returns where a walk begins that ends at yes if x has the value want, which is true or false, and else at no.
 func (l *linker) branch(x plan.Expr, want scalar.Tri, yes, no int32) int32 {
@@ -161,15 +211,19 @@ func appendNew(list []int32, v int32) []int32 {
 
 // termOf returns the number of a term, which is compiled and listed under all that it depends on if it is new.
 func (l *linker) termOf(x plan.Expr) int32 {
+	if t, ok := l.termByNode[x]; ok {
+		return t
+	}
 	key := plan.String(x)
 	if t, ok := l.termByKey[key]; ok {
+		l.termByNode[x] = t
 		return t
 	}
 	l.term = int32(len(l.terms))
-	l.termByKey[key] = l.term
+	l.termByKey[key], l.termByNode[x] = l.term, l.term
 	walk(x, l.prepare)
 	edgesOf(x, func(e edge) { l.termsByEdge[e] = appendNew(l.termsByEdge[e], l.term) })
-	l.terms, l.users = append(l.terms, term{l.threshold(x), l.compile(x)}), append(l.users, nil)
+	l.terms, l.users = append(l.terms, term{threshold: l.threshold(x), test: l.compile(x)}), append(l.users, nil)
 	return l.term
 }
 
@@ -205,62 +259,4 @@ func (l *linker) attr(id schema.AttrID) int {
 	}
 	l.byAttr[i] = appendNew(l.byAttr[i], l.term)
 	return i
-}
-
-// layoutOf returns what conditions read of events.
-func layoutOf(sch *schema.Schema, conds []plan.Expr) (layout past.Layout) {
-	of := func(event schema.EventID) *past.Type {
-		slot, ok := layout.Slot(event)
-		if !ok {
-			layout = slices.Insert(layout, slot, past.Type{Event: event, From: math.MaxInt64})
-			if ev, ok := sch.EventByID(event); ok {
-				layout[slot].Keep = ev.Keep.Milliseconds()
-			}
-		}
-		return &layout[slot]
-	}
-	read := func(x plan.Expr) {
-		_, whole := x.(*plan.Nth)
-		plan.Selections(x, func(s *plan.Selector, w *plan.Window) {
-			for _, e := range s.Events {
-				switch t := of(e); {
-				case whole:
-					t.From = 0
-				case moving(w.From):
-					t.Reach = max(t.Reach, origin-w.From)
-				default:
-					t.From = min(t.From, w.From)
-				}
-			}
-		})
-		for _, p := range propsOf(x) {
-			for e, id := range p.ByEvent {
-				t := of(e)
-				if i, ok := slices.BinarySearch(t.Props, id); !ok && id != schema.PropTime && id != schema.PropContact {
-					t.Props = slices.Insert(t.Props, i, id)
-				}
-			}
-		}
-	}
-	for _, x := range conds {
-		walk(x, read)
-	}
-	return layout
-}
-
-// propsOf returns the properties that a node itself reads.
-func propsOf(x plan.Expr) []*plan.Prop {
-	switch x := x.(type) {
-	case *plan.Prop:
-		return []*plan.Prop{x}
-	case *plan.StepProp:
-		return []*plan.Prop{x.Prop}
-	case *plan.LastOf:
-		return []*plan.Prop{x.SelOn, x.OfOn}
-	case *plan.Agg:
-		if x.Prop != nil {
-			return []*plan.Prop{x.Prop}
-		}
-	}
-	return nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -25,12 +26,19 @@ type Segment struct {
 	newest atomic.Pointer[template]
 }
 
+// maxNodes bounds a condition, which is bound dozens of times for each template, and nobody can cancel that.
+const maxNodes = 20_000
+
 // Check says why the condition cannot be evaluated, or nil.
 func (s *Segment) Check(clock int64) error {
 	cond, err := s.Bind(clock)
-	if err == nil {
-		_, err = scalar.Compile(cond, scalar.Env{Clock: clock, Zone: s.Zone})
+	if err != nil {
+		return err
 	}
+	if plan.Size(cond, maxNodes) >= maxNodes {
+		return diag.New(diag.Limit, diag.Span{}, "with the segments that it names, its condition has more than %d comparisons and values", maxNodes)
+	}
+	_, err = scalar.Compile(cond, scalar.Env{Clock: clock, Zone: s.Zone})
 	return err
 }
 

@@ -1,13 +1,14 @@
 package living
 
 import (
-	"math/bits"
 	"slices"
 
 	"github.com/musterdb/muster/engine/past"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scan"
 	"github.com/musterdb/muster/engine/transition"
 	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/tile"
@@ -15,26 +16,33 @@ import (
 
 // step finds transitions by rows: touch names what may change, before evaluates it, and after evaluates it again.
 type step struct {
-	*contact
+	site
 	sink transition.Sink
 
 	causes  [][]int32 // lists of terms
 	touches []uint64  // a row in the high half, and a place in causes
 	rows    []uint32  // that were evaluated before, ascending
 	ends    []int     // of the part of former that each has
-	former  []formerTruth
+	former  []former
+	clock   int64 // of before
 
-	suspects []uint64 // bits of the segments that have a term that changed
-	moved    transition.Contact
+	changes     int      // terms that changed for the contact at hand
+	gateChanged bool     // a gate has one of them, and so says nothing of before
+	suspects    []uint64 // bits of the segments that have a term that changed
+	moved       transition.Contact
+	fetcher     column.Fetcher
 }
 
-type formerTruth struct {
+// former is the truth of a term before the step, or the value of measure ^term.
+type former struct {
+	value int64
 	term  int32
 	truth truth
+	state measuredState
 }
 
-func (s *step) use(c *contact) {
-	s.contact, s.suspects = c, make([]uint64, kernel.Words(len(c.net.formulas)))
+func (s *step) use(here site) {
+	s.site, s.suspects = here, make([]uint64, kernel.Words(len(here.net.formulas)))
 }
 
 // touch says that terms may change for a row. A row without a contact has no value before.
@@ -103,24 +111,26 @@ const together = 16
 
 // before evaluates the terms that were touched.
 func (s *step) before(clock int64) {
-	s.rows, s.ends, s.former = s.rows[:0], s.ends[:0], s.former[:0]
+	s.clock, s.rows, s.ends, s.former = clock, s.rows[:0], s.ends[:0], s.former[:0]
+	if len(s.touches) == 0 {
+		return
+	}
 	slices.Sort(s.touches)
 	for _, touch := range s.touches {
 		s.rows = append(s.rows, uint32(touch>>32))
 	}
 	s.rows = slices.Compact(s.rows)
 	s.index.Load(s.rows)
-	touches := s.touches
+	c, touches := s.contact(), s.touches
+	defer c.release()
 	for i, row := range s.rows {
 		if i%together == 0 {
 			s.index.Fetch(s.rows[i:min(i+together, len(s.rows))])
 		}
-		s.moveTo(row, clock)
+		c.moveTo(row, clock)
 		for ; len(touches) > 0 && uint32(touches[0]>>32) == row; touches = touches[1:] {
 			for _, term := range s.causes[uint32(touches[0])] {
-				if s.truths[term] == 0 {
-					s.former = append(s.former, formerTruth{term, s.evaluate(term)})
-				}
+				s.note(c, term)
 			}
 		}
 		s.ends = append(s.ends, len(s.former))
@@ -128,39 +138,121 @@ func (s *step) before(clock int64) {
 	s.touches, s.causes = s.touches[:0], s.causes[:0]
 }
 
-// after evaluates them again and gives the transitions, but for those of some segments, which ascend.
-func (s *step) after(clock int64, but []schema.SegmentID) {
-	s.index.Load(s.rows)
-	from := 0
-	for i, row := range s.rows {
-		former := s.former[from:s.ends[i]]
-		if from = s.ends[i]; !s.view.Alive(row) {
-			continue
+// note keeps the value of a term or a measure, once for a contact.
+func (s *step) note(c *contact, term int32) {
+	if term >= 0 {
+		if c.truths[term] == 0 {
+			s.former = append(s.former, former{term: term, truth: c.evaluate(term)})
 		}
-		s.moveTo(row, clock)
-		s.fetch()
-		for _, f := range former {
-			if now := s.evaluate(f.term); now != f.truth {
-				s.truths[f.term] = now&anyTruth | f.truth&^anyTruth
-				for _, place := range s.net.users[f.term] {
-					s.suspects[place>>6] |= 1 << (place & 63)
-				}
-			}
-		}
-		s.testSuspects(but)
-		s.give(false)
+		return
+	}
+	if c.noted[^term] == c.visit {
+		return
+	}
+	c.noted[^term] = c.visit
+	if v, decides := c.decisive(^term); decides {
+		s.former = append(s.former, former{term: term, value: v.value, state: v.state})
+		return
+	}
+	for _, r := range s.net.rungs[^term] {
+		s.note(c, r.term)
 	}
 }
 
-func (s *step) testSuspects(but []schema.SegmentID) {
-	for w, word := range s.suspects {
-		for s.suspects[w] = 0; word != 0; word &= word - 1 {
-			f := s.net.formulas[w<<6+bits.TrailingZeros64(word)]
-			if in := s.isMember(f, 0); in != s.isMember(f, formerly) && !slices.Contains(but, f.id) {
-				s.moved.Moves = append(s.moved.Moves, transition.MoveOf(f.id, in))
-			}
+// decisive returns a measure, and whether its thresholds follow from it: it fits and met no error.
+func (c *contact) decisive(measure int32) (v *measured, ok bool) {
+	v = c.measure(measure)
+	ok, c.failed = v.state != tooLarge && !c.failed, false
+	return v, ok
+}
+
+// after evaluates them again and gives the transitions, but for those of some segments.
+func (s *step) after(clock int64, but []schema.SegmentID) {
+	if len(s.rows) == 0 {
+		return
+	}
+	s.index.Load(s.rows)
+	c, from := s.contact(), 0
+	defer c.release()
+	for i, row := range s.rows {
+		if i%together == 0 {
+			s.fetch(s.rows[i:min(i+together, len(s.rows))])
+		}
+		formers := s.former[from:s.ends[i]]
+		if from = s.ends[i]; !s.view.Alive(row) {
+			continue
+		}
+		c.moveTo(row, clock)
+		s.changes, s.gateChanged = 0, false
+		for k := range formers {
+			s.compare(c, &formers[k])
+		}
+		if s.changes > 0 {
+			s.testSuspects(c, but)
+			s.give(c, false)
 		}
 	}
+}
+
+// fetch brings what gates read of rows from memory.
+func (s *step) fetch(rows []uint32) {
+	for _, g := range s.net.gates {
+		for _, row := range rows {
+			s.fetcher.Add(s.view.Column(s.net.attrs[g.attr], int(row>>16)), int(row&0xffff))
+		}
+	}
+	s.fetcher.Fetch()
+}
+
+func (s *step) compare(c *contact, f *former) {
+	if f.term >= 0 {
+		s.suspect(c, f.term, f.truth&anyTruth, c.evaluate(f.term)&anyTruth)
+		return
+	}
+	was := measured{value: f.value, state: f.state}
+	v, decides := c.decisive(^f.term)
+	if decides && v.value == was.value && v.state == was.state && c.clock == s.clock {
+		return
+	}
+	rungs := s.net.rungs[^f.term]
+	for i := range rungs {
+		r := &rungs[i]
+		now := r.of(v, c.clock)
+		if !decides {
+			now = c.evaluate(r.term) & anyTruth
+		}
+		s.suspect(c, r.term, r.of(&was, s.clock), now)
+	}
+}
+
+// suspect marks the segments of a term if it has changed.
+func (s *step) suspect(c *contact, term int32, was, now truth) {
+	if was == now {
+		return
+	}
+	c.truths[term] = now | was<<formerly
+	s.changes++
+	s.gateChanged = s.gateChanged || s.net.terms[term].gated
+	for _, place := range s.net.users[term] {
+		s.suspects[place>>6] |= 1 << (place & 63)
+	}
+}
+
+func (s *step) testSuspects(c *contact, but []schema.SegmentID) {
+	if !s.gateChanged {
+		c.passGates(s.suspects)
+	}
+	for place := range scan.RowsOf(s.suspects) {
+		f := &s.net.formulas[place]
+		from := f.rest
+		if s.gateChanged {
+			from = f.first
+		}
+		if in := c.isMember(from, 0); in != c.isMember(from, formerly) && !slices.Contains(but, f.id) {
+			s.moved.Moves = append(s.moved.Moves, transition.MoveOf(f.id, in))
+		}
+	}
+	clear(s.suspects)
 }
 
 // whole has contacts that were created enter all their segments, or those that are about to be deleted leave them.
@@ -170,21 +262,26 @@ func (s *step) whole(rows []uint32, clock int64, created bool) {
 	}
 	rows = slices.DeleteFunc(slices.Sorted(slices.Values(rows)), func(row uint32) bool { return !s.view.Alive(row) })
 	s.index.Load(rows)
+	c := s.contact()
+	defer c.release()
 	for _, row := range rows {
-		s.moveTo(row, clock)
-		for _, f := range s.net.formulas {
-			if s.isMember(f, 0) {
+		c.moveTo(row, clock)
+		kernel.Fill(s.suspects, len(s.net.formulas))
+		c.passGates(s.suspects)
+		for place := range scan.RowsOf(s.suspects) {
+			if f := &s.net.formulas[place]; c.isMember(f.rest, 0) {
 				s.moved.Moves = append(s.moved.Moves, transition.MoveOf(f.id, created))
 			}
 		}
-		s.give(!created)
+		s.give(c, !created)
 	}
+	clear(s.suspects)
 }
 
-// give passes the moves of the contact at hand on.
-func (s *step) give(deleted bool) {
+// give passes the moves of a contact on.
+func (s *step) give(c *contact, deleted bool) {
 	if m := &s.moved; len(m.Moves) > 0 || deleted {
-		m.Stamp, m.Row, m.ID, m.Deleted = s.clock, s.row, s.ID(), deleted
+		m.Stamp, m.Row, m.ID, m.Deleted = c.clock, c.row, c.ID(), deleted
 		s.sink.Add(m)
 		m.Moves = m.Moves[:0]
 	}

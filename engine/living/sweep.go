@@ -24,7 +24,7 @@ type Snapshot struct {
 	view     *storage.View
 	clock    int64
 	release  func()
-	compiled map[schema.SegmentID]*eval.Program // nil where engine/eval refuses
+	compiled map[schema.SegmentID]*eval.Program // nil where it goes by rows
 }
 
 // View returns the shard as it was.
@@ -61,7 +61,11 @@ func (s *Snapshot) program(seg *Segment) *eval.Program {
 	if !ok {
 		sch := s.rules.schema
 		q := &plan.Query{Base: sch.Base, Schema: s.view.Schema().Version, Clock: s.clock, Zone: seg.Zone.Name(), Where: seg.planAt(s.clock), Count: true, Limit: -1}
-		p, _ = eval.Compile(q, sch, s.view)
+		budgeted := false // engine/eval would answer for contacts for which steps give up
+		walk(q.Where, func(x plan.Expr) { budgeted = budgeted || triesPairs(x) })
+		if !budgeted {
+			p, _ = eval.Compile(q, sch, s.view)
+		}
 		if s.compiled == nil {
 			s.compiled = map[schema.SegmentID]*eval.Program{}
 		}
@@ -78,9 +82,11 @@ func (s *Snapshot) membersByRows(place, chunk int, out []uint64) {
 	rows := kernel.AppendRowsFrom(nil, s.view.Live(chunk)[:len(out)], uint32(chunk)<<16)
 	index.Load(rows)
 	clear(out)
-	c := newContact(net, s.view, index)
+	here := newSite(net, s.view, index)
+	c := here.contact()
+	defer c.release()
 	for _, row := range rows {
-		if c.moveTo(row, s.clock); c.isMember(net.formulas[place], 0) {
+		if c.moveTo(row, s.clock); c.isMember(net.formulas[place].first, 0) {
 			out[c.place()>>6] |= 1 << (row & 63)
 		}
 	}

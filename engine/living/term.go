@@ -71,8 +71,8 @@ func (l *linker) table() int {
 	return l.tables - 1
 }
 
-func (c *contact) recall(table int, code uint32) truth {
-	if t := c.tables[table]; int(code) < len(t) {
+func (s *site) recall(table int, code uint32) truth {
+	if t := s.tables[table]; int(code) < len(t) {
 		return t[code]
 	}
 	return 0

@@ -108,8 +108,9 @@ func (c *contact) measure(number int32) *measured {
 func (c *contact) measureAnew(number int32) {
 	m, v := c.net.measures[number], &c.numbers[number]
 	if m.sel == nil {
-		if *v = (measured{visit: c.visit, state: null}); c.has(m.attr) {
-			v.value, v.state = c.columns[m.attr].Int(c.place()), fits
+		*v = measured{visit: c.visit, state: null}
+		if chunk := c.column(m.attr); chunk != nil {
+			v.value, v.state = chunk.Int(c.place()), fits
 		}
 		return
 	}

@@ -24,6 +24,28 @@ type jointScratch struct {
 	judge   judge
 }
 
+// pairBudget bounds the pairs of one contact's events that a term tries where no key leads from one to the other: beyond it the term
+// is unknown. It is far below that of a statement, because the writes of the whole group wait, at each write of that contact.
+const pairBudget = 250_000
+
+// triesPairs says whether a node is subject to pairBudget.
+func triesPairs(x plan.Expr) bool {
+	var links []sequence.Link
+	linked := false
+	plan.Selections(x, func(s *plan.Selector, _ *plan.Window) {
+		_, link := sequence.Split(s.Filter)
+		links, linked = append(links, link), linked || link.Steps != 0
+	})
+	if last, ok := x.(*plan.LastOf); ok {
+		return sequence.LinkOn(last).Same == nil
+	}
+	if !linked {
+		return false
+	}
+	chain, _ := sequence.Chain(links)
+	return chain.ByKey == 0
+}
+
 // stepLink is a compiled sequence.Link.
 type stepLink struct {
 	cond        test     // nil if every event fits
@@ -69,10 +91,14 @@ type sequenceTerm struct {
 	sels    []*selector // of each step; then, where a step is NEXT, of each once more without its filter
 	links   []stepLink
 	keys    [sequence.MaxSteps]property
+	budget  int
 }
 
 func (l *linker) sequence(x *plan.Sequence) test {
 	t := &sequenceTerm{x: x, win: l.window(x.Window)}
+	if triesPairs(x) {
+		t.budget = pairBudget
+	}
 	var links []sequence.Link
 	for _, s := range x.Steps {
 		alone, link := sequence.Split(s.Sel.Filter)
@@ -104,7 +130,7 @@ func (t *sequenceTerm) test(c *contact) scalar.Tri {
 	}
 	j := c.joint
 	j.merge(lists, len(t.x.Steps))
-	j.judge = judge{c, t, t.pattern.At(clock)}
+	j.judge, j.matcher.Budget = judge{c, t, t.pattern.At(clock)}, t.budget
 	ok, err := j.matcher.Match(&j.judge.pattern, j.steps, &j.judge)
 	c.check(err)
 	return scalar.Truth(ok)
@@ -197,10 +223,8 @@ type keyedEvent struct {
 	past.Event
 }
 
-const (
-	manyPairs  = 256        // from so many on, events are looked up by their keys
-	pairBudget = 50_000_000 // of one contact, as a statement has it
-)
+// manyPairs is from how many pairs on events are looked up by their keys.
+const manyPairs = 256
 
 // unmatched returns the events that none of the others fits, in scratch. self says whether an event may fit itself.
 func (c *contact) unmatched(events, others []past.Event, link *stepLink, self bool) []past.Event {
@@ -228,7 +252,7 @@ func (c *contact) unmatched(events, others []past.Event, link *stepLink, self bo
 		for ; !met && i < len(j.keyed) && j.keyed[i].key == k; i, tried = i+1, tried+1 {
 			met = (self || j.keyed[i].Event != e) && (link.cond == nil || c.passes(link.cond, j.keyed[i].Event))
 		}
-		if tried > pairBudget {
+		if tried > pairBudget && link.prop == nil && link.cond != nil {
 			c.check(sequence.ErrBudget)
 			break
 		}

@@ -34,7 +34,7 @@ func (t *Tracker) use(p *program) {
 	t.program = p
 	t.index.Use(p.layout, t.clock)
 	t.due.use(p.edges)
-	t.step.use(newContact(p.network, t.view, t.index))
+	t.step.use(newSite(p.network, t.view, t.index))
 }
 
 // Clock returns the clock at which the transitions so far add up to the members.

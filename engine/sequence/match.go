@@ -1,6 +1,9 @@
 package sequence
 
-import "errors"
+import (
+	"cmp"
+	"errors"
+)
 
 // ErrBudget says that the events of one contact can be chosen in more ways than are tried.
 var ErrBudget = errors.New("sequence: too many ways to choose events")
@@ -21,6 +24,8 @@ type Judge interface {
 
 // Matcher holds the memory of matching. It is used by one goroutine at a time.
 type Matcher struct {
+	Budget int // of one Match, in events that are tried; 0 is a statement's
+
 	waits  []waiting
 	alts   []alternative
 	ways   []way
@@ -34,7 +39,7 @@ type Matcher struct {
 // Match says whether events, in total order, hold the sequence. judge may be nil where no step depends on others.
 // Errors are ErrBudget and the judge's.
 func (m *Matcher) Match(p *Pattern, events []Event, judge Judge) (bool, error) {
-	m.left = budget
+	m.left = cmp.Or(m.Budget, budget)
 	if p.judged == 0 {
 		return m.free(p, events, 0)
 	}

@@ -77,11 +77,7 @@ func (c *Chunk) Fetch(i int) {
 	if w := i >> 6; w < len(c.valid) {
 		kernel.Fetch(c.valid[w : w+1])
 	}
-	at := i * int(c.width)
-	if c.enc == Bits {
-		at = i >> 3
-	}
-	if at < len(c.data) {
+	if at := c.offsetOf(i); at < len(c.data) {
 		kernel.Fetch(c.data[at : at+1])
 	}
 }
