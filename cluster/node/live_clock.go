@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"runtime"
@@ -104,9 +105,10 @@ func (u *upkeep) every(interval time.Duration, f func()) {
 // keepLive starts what live segments need beside writes. Each has a goroutine, so that a slow one holds no tick back.
 func (u *upkeep) keepLive() {
 	var ticks map[*live.Shard]*replica.Future
-	var renewed map[liveSegment]int64
+	var renewed map[liveSegment]renewal
 	u.every(tickEvery, func() { ticks = u.tick(ticks) })
 	u.every(refreshEvery, func() { renewed = u.refresh(renewed) })
+	u.every(refreshEvery, u.followTables)
 	u.every(tickEvery, func() { u.n.WarmLive(u.ctx) })
 }
 
@@ -135,6 +137,25 @@ func isDone(f *replica.Future) bool {
 	}
 }
 
+// followTables brings rows of look-ups and lists to the groups, and whatever else they have missed. What fails is tried again, and
+// refresh logs it.
+func (u *upkeep) followTables() {
+	for _, sch := range u.n.cat.Bases() {
+		if u.n.meta.Leads() {
+			_ = u.n.syncLive(u.ctx, sch, nil)
+		}
+	}
+}
+
+// renewal is when the boundaries of a segment were last looked for, ms.
+type renewal struct {
+	at     int64
+	failed bool
+}
+
+// retryRefresh is after how many ms at most a renewal that failed is tried again.
+const retryRefresh = 60_000
+
 type liveSegment struct {
 	base schema.BaseID
 	id   schema.SegmentID
@@ -142,21 +163,26 @@ type liveSegment struct {
 
 // refresh renews the boundaries that are due, given when each was renewed last, and returns when each is now. They are due at
 // multiples of REFRESH, so that those of many segments go to the groups together.
-func (u *upkeep) refresh(before map[liveSegment]int64) map[liveSegment]int64 {
-	renewed := map[liveSegment]int64{}
+func (u *upkeep) refresh(before map[liveSegment]renewal) map[liveSegment]renewal {
+	renewed := map[liveSegment]renewal{}
 	for _, sch := range u.n.cat.Bases() {
 		if !live.Any(sch) || !u.n.meta.Leads() {
 			continue
 		}
 		now := u.n.Clock(sch)
+		var tried []liveSegment
 		err := u.n.renewBoundaries(u.ctx, sch, func(seg *schema.Segment) bool {
-			last, ok := before[liveSegment{sch.Base, seg.ID}]
-			if !ok {
-				last = seg.Created
+			key := liveSegment{sch.Base, seg.ID}
+			last := cmp.Or(before[key], renewal{at: seg.Created})
+			due := now/seg.Refresh != last.at/seg.Refresh || last.failed && now-last.at >= retryRefresh
+			if renewed[key] = last; due {
+				tried = append(tried, key)
 			}
-			renewed[liveSegment{sch.Base, seg.ID}] = now
-			return now/seg.Refresh != last/seg.Refresh
+			return due
 		})
+		for _, key := range tried {
+			renewed[key] = renewal{now, err != nil}
+		}
 		if err != nil && u.ctx.Err() == nil {
 			u.n.cfg.Logger.Warn("live segments could not be refreshed; they keep their boundaries until the next time", "base", sch.Name, "err", err)
 		}

@@ -97,10 +97,13 @@ func (n *Node) tellLive(ctx context.Context, groups []*dataGroup, sch *schema.Sc
 	if err := n.draft(ctx, b, sch, renewals); err != nil {
 		return change.Result{}, err
 	}
+	turns := make(chan struct{}, max(1, n.cfg.Workers-1)) // a core is left to writers
 	return n.inParallel(groups, sch.Base, func(g *dataGroup) (res change.Result, err error) {
 		if g.has(sch, b.definitions) {
 			return res, nil
 		}
+		turns <- struct{}{}
+		defer func() { <-turns }()
 		for _, piece := range live.Update(g.definitions(sch.Base), b.definitions, sch) {
 			if res, err = settle(g.Propose(ctx, liveProposal(sch.Base, piece))); err != nil {
 				break
