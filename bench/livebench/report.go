@@ -10,7 +10,8 @@ import (
 
 // figures are what one run measured.
 type figures struct {
-	creates, besideCreate   bench.Spread
+	creates                 bench.Spread
+	besideCreate            [2]bench.Spread // the first, the others
 	answers, entries, exits bench.Spread
 	besideLoad              bench.Spread
 	processor               time.Duration
@@ -35,7 +36,8 @@ func report(w io.Writer, cfg Config, without, with *figures) {
 	spread("from write to watcher", func(f *figures) bench.Spread { return f.entries })
 	spread("delay of exits by time alone", func(f *figures) bench.Spread { return f.exits })
 	spread("CREATE LIVE SEGMENT", func(f *figures) bench.Spread { return f.creates })
-	spread("single writes meanwhile", func(f *figures) bench.Spread { return f.besideCreate })
+	spread("single writes during the first CREATE", func(f *figures) bench.Spread { return f.besideCreate[0] })
+	spread("single writes during the others, sent without a pause", func(f *figures) bench.Spread { return f.besideCreate[1] })
 	number("start that replays the log, s", 1, func(f *figures) float64 { return f.starts[0].Seconds() })
 	number("start after a stop, s", 1, func(f *figures) float64 { return f.starts[1].Seconds() })
 	number(fmt.Sprintf("COPY of %d events, s", cfg.Base.Contacts), 1, func(f *figures) float64 { return f.loaded.Seconds() })

@@ -19,10 +19,11 @@ const (
 	batchChanges = 25
 )
 
-// One event of each batch is a probe, which has its contact enter a segment that is watched, and leave it by time alone.
+// One event of each batch is a probe, which has its contact enter a segment that is watched, and leave it by time alone. It is dated
+// back, so that the segment needs no window of its own, which all other events would pass too.
 const (
 	probeWindow    = 2 * time.Second
-	probeCondition = "DID ANY EVENT[category = 'probe'] WITHIN 2s"
+	probeCondition = "DID ANY EVENT[category = 'probe'] WITHIN 1h"
 )
 
 const instantLayout = "2006-01-02T15:04:05.000Z"
@@ -107,7 +108,7 @@ func (r *run) batch(ofEvents bool) (target string, body []byte) {
 	r.probed++
 	r.probes.Store(probe, now)
 	body = r.rows.appendEvents(eventHeader(t), t, batchEvents-1, now)
-	return "events/" + gen.EventTypes[t].Name, r.rows.appendEvent(body, t, probe, now, "probe")
+	return "events/" + gen.EventTypes[t].Name, r.rows.appendEvent(body, t, probe, now.Add(probeWindow-time.Hour), "probe")
 }
 
 // watch follows the probes that are sent from now on, until stop is called.
