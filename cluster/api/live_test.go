@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 )
 
@@ -68,9 +69,7 @@ func TestLiveSegmentsMoveUnasked(t *testing.T) {
 		"CREATE LIVE SEGMENT recent AS DID buy WITHIN 1h", "CREATE LIVE SEGMENT best AS IN TOP 1 BY n REFRESH EVERY 1d",
 		"UPSERT CONTACT 'b' SET n = 3")
 	m := newMirror(t, s.Session, "recent", "best")
-	for done := false; !done; _, done = m.sub.CaughtUp() {
-		m.take(100, 100)
-	}
+	m.catchUp()
 	sch, _ := s.Schema("shop")
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
@@ -93,6 +92,7 @@ func TestLiveSegmentsRefuse(t *testing.T) {
 		"CREATE LIVE SEGMENT x AS n > 1 REFRESH EVERY 10ms", "once a second at most",
 		"CREATE LIVE SEGMENT x AS n > 1 REFRESH EVERY 1mo", "months differ",
 		"CREATE LIVE SEGMENT x AS ntile(5000, n) = 1", "at most 1000 parts",
+		"CREATE LIVE SEGMENT x AS "+strings.Repeat("n = 1 OR ", 7000)+"n = 2", "more than 20000 comparisons",
 		"COUNT IN SEGMENT x", "UNKNOWN_NAME",
 		"CREATE EVENT other (amount TEXT)", "the live segment s could not be evaluated",
 		"CREATE OR REPLACE SEGMENT s AS DID buy", "segment s replaced",
@@ -113,6 +113,27 @@ func TestEraseNowReachesBoundaries(t *testing.T) {
 		s.run("DELETE CONTACT 'erased-id' NOW")
 		if files := found(t, s.cfg.Dir, []byte("erased-id")); len(files) > 0 {
 			t.Errorf("after %s the id is left in %v", meanwhile, files)
+		}
+	}
+}
+
+// TestLiveSegmentsGiveUpOnTooManyPairs: the list of members and the transitions agree on the contact whose term is unknown.
+func TestLiveSegmentsGiveUpOnTooManyPairs(t *testing.T) {
+	s := newRecordedShop(t, node.Config{}, "TRACK buy FOR 'busy' (amount = 1)", "TRACK buy FOR 'calm' (amount = 1)",
+		"CREATE LIVE SEGMENT steps AS DID NOT SEQUENCE (buy AS a THEN buy[amount < a.amount - 5000])",
+		"CREATE LIVE SEGMENT pairs AS DID buy AS a WITHOUT buy[amount < a.amount - 5000]")
+	before := newMirror(t, s.Session, "steps", "pairs")
+	before.check()
+	var rows strings.Builder
+	for i := range 1000 {
+		fmt.Fprintf(&rows, `{"contact":"busy","time":"2026-03-01T00:00:00.%03dZ","amount":%[1]d}`+"\n", i)
+	}
+	if _, err := s.Ingest(t.Context(), intake.Request{Base: "shop", Target: "buy", Event: true, Body: strings.NewReader(rows.String())}); err != nil {
+		t.Fatal(err)
+	}
+	for _, m := range []*mirror{before, newMirror(t, s.Session, "steps", "pairs")} {
+		if m.catchUp(); len(m.members) != 2 {
+			t.Errorf("members %v, want calm in both", m.members)
 		}
 	}
 }

@@ -116,12 +116,17 @@ func (m *mirror) take(most, handled int) {
 	}
 }
 
-// check catches up and compares with what statements answer.
-func (m *mirror) check() {
+func (m *mirror) catchUp() {
 	m.t.Helper()
 	for done := false; !done; _, done = m.sub.CaughtUp() {
 		m.take(100, 100)
 	}
+}
+
+// check catches up and compares with what statements answer.
+func (m *mirror) check() {
+	m.t.Helper()
+	m.catchUp()
 	sch, _ := m.s.Schema("shop")
 	want := 0
 	for _, name := range m.segments {

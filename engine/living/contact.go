@@ -13,13 +13,12 @@ import (
 
 // site is a network in one shard. It is valid until the schema changes.
 type site struct {
-	net   *network
-	view  *storage.View
-	index *past.Index
-	cells [][]column.Cells // by slot and property of the layout
-	// tables have the truth values of tests of one text, by its code; 0 where it was not met yet.
-	tables  [][]truth
-	classes [][]*ruledOut // of each gate of a text: of null, and by code
+	net     *network
+	view    *storage.View
+	index   *past.Index
+	cells   [][]column.Cells // by slot and property of the layout
+	sheets  [][]truth        // of tables; 0 where a text was not met yet
+	classes [][]*ruledOut    // of each gate of a text: of null, and by code
 }
 
 // contact evaluates a network for one contact of a shard after the other. It reads what it is asked for, once. It is the
@@ -56,7 +55,7 @@ type textCodes struct {
 func newSite(net *network, view *storage.View, index *past.Index) site {
 	s := site{
 		net: net, view: view, index: index,
-		cells: make([][]column.Cells, len(net.layout)), tables: make([][]truth, net.tables), classes: make([][]*ruledOut, len(net.gates)),
+		cells: make([][]column.Cells, len(net.layout)), sheets: make([][]truth, len(net.widths)), classes: make([][]*ruledOut, len(net.gates)),
 	}
 	for slot, t := range net.layout {
 		for _, prop := range t.Props {

@@ -10,7 +10,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// source is where instants are stored: an attribute, or a property of a type of events, which may be their time.
+// source is where values are stored: an attribute, or a property of a type of events, which may be their time.
 type source struct {
 	attr  schema.AttrID
 	event schema.EventID

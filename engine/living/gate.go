@@ -1,6 +1,7 @@
 package living
 
 import (
+	"math/bits"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -92,7 +93,7 @@ func (n *network) finishGates() {
 	for _, g := range n.gates {
 		for _, r := range g.requirements {
 			t := &n.terms[r.term]
-			t.gated = true
+			t.gate = g
 			g.starts = append(g.starts, t.lo, t.lo+int64(t.width)+1)
 		}
 		slices.Sort(g.starts)
@@ -101,17 +102,18 @@ func (n *network) finishGates() {
 	}
 }
 
-// passGates clears the bits of the segments that the contact's attributes rule out.
-func (c *contact) passGates(segments []uint64) {
+// passGates clears the bits of the segments that the contact's attributes rule out, but at some gates.
+func (c *contact) passGates(segments []uint64, but []*gate) {
 	for i, g := range c.net.gates {
+		if slices.Contains(but, g) {
+			continue
+		}
 		out := c.classOf(i, g)
 		if out == nil {
 			c.ruleOut(g, segments)
 			continue
 		}
-		for w, word := range (*out)[:len(segments)] {
-			segments[w] &^= word
-		}
+		kernel.AndNot(segments, *out)
 	}
 }
 
@@ -156,9 +158,11 @@ func (c *contact) classOf(i int, g *gate) *ruledOut {
 
 // countUpTo returns how many of ascending values are at most v.
 func countUpTo(values []int64, v int64) int {
-	n, found := slices.BinarySearch(values, v)
-	if found {
-		n++
+	n := 0
+	for step := 1 << bits.Len(uint(len(values))) >> 1; step > 0; step >>= 1 {
+		if next := min(n+step, len(values)); values[next-1] <= v {
+			n = next
+		}
 	}
 	return n
 }

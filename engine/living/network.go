@@ -17,7 +17,6 @@ type network struct {
 	formulas []formula // by place of the segment in the rules
 	branches []branch
 	terms    []term
-	users    [][]int32 // of each term: the places of the segments that have it
 	measures []*measure
 	rungs    [][]rung // of each measure
 	gates    []*gate
@@ -35,14 +34,16 @@ type network struct {
 	values map[*plan.Agg]aggregate
 	props  map[*plan.Prop]property
 
-	selectors, tables int // how many there are of what a contact remembers
+	selectors int   // how many there are
+	widths    []int // of each sheet: its tables
 }
 
 // term is a condition without AND, OR and NOT around it.
 type term struct {
 	threshold
-	test  test // where it is no threshold, or the measure does not fit
-	gated bool // a gate has it
+	test  test    // where it is no threshold, or the measure does not fit
+	gate  *gate   // that has it, if any
+	users []int32 // the places of the segments that have it
 }
 
 // rung is one of the thresholds of a measure.
@@ -89,7 +90,8 @@ type linker struct {
 	schema *schema.Schema
 	env    scalar.Env
 
-	segment, term int32 // that are being linked
+	segment, term int32    // that are being linked
+	texts         []source // of each sheet
 	termByNode    map[plan.Expr]int32
 	termByKey     map[string]int32
 	selectorByKey map[string]*selector
@@ -184,7 +186,7 @@ func (l *linker) branch(x plan.Expr, want scalar.Tri, yes, no int32) int32 {
 		return l.junction(x.Terms, want, want == scalar.False, yes, no)
 	}
 	t := l.termOf(x)
-	l.users[t] = appendNew(l.users[t], l.segment)
+	l.terms[t].users = appendNew(l.terms[t].users, l.segment)
 	l.branches = append(l.branches, branch{t, truthOf(want), yes, no})
 	return int32(len(l.branches) - 1)
 }
@@ -223,7 +225,7 @@ func (l *linker) termOf(x plan.Expr) int32 {
 	l.termByKey[key], l.termByNode[x] = l.term, l.term
 	walk(x, l.prepare)
 	edgesOf(x, func(e edge) { l.termsByEdge[e] = appendNew(l.termsByEdge[e], l.term) })
-	l.terms, l.users = append(l.terms, term{threshold: l.threshold(x), test: l.compile(x)}), append(l.users, nil)
+	l.terms = append(l.terms, term{threshold: l.threshold(x), test: l.compile(x)})
 	return l.term
 }
 

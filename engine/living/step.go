@@ -26,11 +26,11 @@ type step struct {
 	former  []former
 	clock   int64 // of before
 
-	changes     int      // terms that changed for the contact at hand
-	gateChanged bool     // a gate has one of them, and so says nothing of before
-	suspects    []uint64 // bits of the segments that have a term that changed
-	moved       transition.Contact
-	fetcher     column.Fetcher
+	changes      int      // terms that changed for the contact at hand
+	changedGates []*gate  // that have one of them, and so say nothing of before
+	suspects     []uint64 // bits of the segments that have a term that changed
+	moved        transition.Contact
+	fetcher      column.Fetcher
 }
 
 // former is the truth of a term before the step, or the value of measure ^term.
@@ -183,7 +183,7 @@ func (s *step) after(clock int64, but []schema.SegmentID) {
 			continue
 		}
 		c.moveTo(row, clock)
-		s.changes, s.gateChanged = 0, false
+		s.changes, s.changedGates = 0, s.changedGates[:0]
 		for k := range formers {
 			s.compare(c, &formers[k])
 		}
@@ -194,19 +194,24 @@ func (s *step) after(clock int64, but []schema.SegmentID) {
 	}
 }
 
-// fetch brings what gates read of rows from memory.
+// fetch brings the ids of rows, and what gates read of them, from memory.
 func (s *step) fetch(rows []uint32) {
 	for _, g := range s.net.gates {
 		for _, row := range rows {
 			s.fetcher.Add(s.view.Column(s.net.attrs[g.attr], int(row>>16)), int(row&0xffff))
 		}
 	}
+	for _, row := range rows {
+		s.fetcher.Add(s.view.IDColumn(int(row>>16)).Chunk(), int(row&0xffff))
+	}
 	s.fetcher.Fetch()
 }
 
 func (s *step) compare(c *contact, f *former) {
 	if f.term >= 0 {
-		s.suspect(c, f.term, f.truth&anyTruth, c.evaluate(f.term)&anyTruth)
+		if now := c.evaluate(f.term); now != f.truth {
+			s.suspect(c, f.term, f.truth&anyTruth, now&anyTruth)
+		}
 		return
 	}
 	was := measured{value: f.value, state: f.state}
@@ -221,31 +226,31 @@ func (s *step) compare(c *contact, f *former) {
 		if !decides {
 			now = c.evaluate(r.term) & anyTruth
 		}
-		s.suspect(c, r.term, r.of(&was, s.clock), now)
+		if then := r.of(&was, s.clock); then != now {
+			s.suspect(c, r.term, then, now)
+		}
 	}
 }
 
-// suspect marks the segments of a term if it has changed.
+// suspect marks the segments of a term that has changed.
 func (s *step) suspect(c *contact, term int32, was, now truth) {
-	if was == now {
-		return
-	}
 	c.truths[term] = now | was<<formerly
 	s.changes++
-	s.gateChanged = s.gateChanged || s.net.terms[term].gated
-	for _, place := range s.net.users[term] {
+	t := &s.net.terms[term]
+	if t.gate != nil && !slices.Contains(s.changedGates, t.gate) {
+		s.changedGates = append(s.changedGates, t.gate)
+	}
+	for _, place := range t.users {
 		s.suspects[place>>6] |= 1 << (place & 63)
 	}
 }
 
 func (s *step) testSuspects(c *contact, but []schema.SegmentID) {
-	if !s.gateChanged {
-		c.passGates(s.suspects)
-	}
+	c.passGates(s.suspects, s.changedGates)
 	for place := range scan.RowsOf(s.suspects) {
 		f := &s.net.formulas[place]
 		from := f.rest
-		if s.gateChanged {
+		if len(s.changedGates) > 0 {
 			from = f.first
 		}
 		if in := c.isMember(from, 0); in != c.isMember(from, formerly) && !slices.Contains(but, f.id) {
@@ -267,7 +272,7 @@ func (s *step) whole(rows []uint32, clock int64, created bool) {
 	for _, row := range rows {
 		c.moveTo(row, clock)
 		kernel.Fill(s.suspects, len(s.net.formulas))
-		c.passGates(s.suspects)
+		c.passGates(s.suspects, nil)
 		for place := range scan.RowsOf(s.suspects) {
 			if f := &s.net.formulas[place]; c.isMember(f.rest, 0) {
 				s.moved.Moves = append(s.moved.Moves, transition.MoveOf(f.id, created))

@@ -66,29 +66,37 @@ func soleText(x plan.Expr) (text plan.Expr) {
 // maxCodes bounds a table of truth values. Dictionaries give codes in order of first use, so the frequent texts have low ones.
 const maxCodes = 4096
 
-func (l *linker) table() int {
-	l.tables++
-	return l.tables - 1
+// table is where the truth values of one test of a text are remembered. All tests of one text share a sheet, with a line for each
+// code, so that those of a contact come from memory together.
+type table struct{ sheet, column int32 }
+
+func (l *linker) table(text source) table {
+	sheet := slices.Index(l.texts, text)
+	if sheet < 0 {
+		sheet, l.texts, l.widths = len(l.texts), append(l.texts, text), append(l.widths, 0)
+	}
+	l.widths[sheet]++
+	return table{int32(sheet), int32(l.widths[sheet] - 1)}
 }
 
-func (s *site) recall(table int, code uint32) truth {
-	if t := s.tables[table]; int(code) < len(t) {
-		return t[code]
+func (s *site) recall(t table, code uint32) truth {
+	if sheet, i := s.sheets[t.sheet], int(code)*s.net.widths[t.sheet]+int(t.column); i < len(sheet) {
+		return sheet[i]
 	}
 	return 0
 }
 
-func (c *contact) remember(table int, code uint32, v scalar.Tri) scalar.Tri {
-	if t := &c.tables[table]; code < maxCodes && !c.failed {
-		*t = append(*t, make([]truth, max(0, int(code)+1-len(*t)))...)
-		(*t)[code] = truthOf(v)
+func (c *contact) remember(t table, code uint32, v scalar.Tri) scalar.Tri {
+	if sheet, i := &c.sheets[t.sheet], int(code)*c.net.widths[t.sheet]+int(t.column); code < maxCodes && !c.failed {
+		*sheet = append(*sheet, make([]truth, max(0, i+1-len(*sheet)))...)
+		(*sheet)[i] = truthOf(v)
 	}
 	return v
 }
 
 // byCode makes a test of one text attribute once for each text.
 func (l *linker) byCode(x *plan.Attr, slow test) test {
-	place, table := l.attr(x.ID), l.table()
+	place, table := l.attr(x.ID), l.table(source{attr: x.ID})
 	return func(c *contact) scalar.Tri {
 		a := c.texts(place)
 		if len(a.codes) == 0 {
@@ -106,7 +114,7 @@ func (l *linker) setHas(x *plan.SetHas) test {
 	if !ok {
 		return nil
 	}
-	place, table := l.attr(attr.ID), l.table()
+	place, table := l.attr(attr.ID), l.table(source{attr: attr.ID})
 	wanted := slices.Compact(slices.Sorted(slices.Values(x.Values)))
 	return func(c *contact) scalar.Tri {
 		a := c.texts(place)

@@ -22,7 +22,8 @@ type selectedType struct {
 	keep int64 // the first instant within retention
 	// text is the place among an event's cells of the one text that the filter reads, and table has the filter's values by its
 	// code; lacking if the filter is not of that form.
-	text, table int
+	text  int
+	table table
 }
 
 // selected is the events that a selector takes of the contact at hand.
@@ -58,7 +59,7 @@ func (l *linker) newSelector(x *plan.Selector, filter plan.Expr) *selector {
 		slot, _ := l.layout.Slot(e)
 		t := selectedType{slot: slot, keep: x.Keep[e], text: lacking}
 		if text != nil && text[slot] >= 0 {
-			t.text, t.table = text[slot], l.table()
+			t.text, t.table = text[slot], l.table(source{event: e, prop: l.layout[slot].Props[text[slot]]})
 		}
 		s.types = append(s.types, t)
 		l.byType[slot] = append(l.byType[slot], s)
