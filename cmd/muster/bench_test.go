@@ -37,3 +37,15 @@ func TestBench(t *testing.T) {
 		t.Errorf("%d of 3 questions have a time by hand and one of Muster:\n%s", got, out.String())
 	}
 }
+
+// TestBenchLiving runs the benchmark of live segments over a small base. It fails by itself unless the transitions add up.
+func TestBenchLiving(t *testing.T) {
+	var out, failed bytes.Buffer
+	args := []string{"bench", "--contacts", "3000", "--dir", t.TempDir(), "--living", "100", "--clients", "300ms"}
+	if code := run(context.Background(), args, streams{out: &out, err: &failed}); code != exitOK {
+		t.Fatalf("ended with %d: %s", code, failed.String())
+	}
+	if !regexp.MustCompile(`The [1-9][0-9]{3,} transitions of the writes add up`).Match(out.Bytes()) {
+		t.Errorf("too few transitions:\n%s", out.String())
+	}
+}

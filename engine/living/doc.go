@@ -16,7 +16,8 @@
 // difference:
 //
 //   - By rows (step.go). For each contact that a write touches or that passes an edge (due.go), the terms that may change are
-//     evaluated before and after. Only segments with a term that did change are tested. Events come from engine/past.
+//     evaluated before and after. Only segments with a term that did change are tested, their attributes all
+//     at once (gate.go). Events come from engine/past.
 //   - By a sweep (sweep.go). engine/eval evaluates a segment over whole chunks before and after. That is the way where a template
 //     changes, or where the clock leaps.
 //
