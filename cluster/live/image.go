@@ -76,7 +76,9 @@ func ReadShard(cfg Config, data *engine.Shard, image []byte) (s *Shard, err erro
 	if err := s.openFeed(data.OwnView().Schema(), bytes.Clone(state)); err != nil {
 		return nil, err
 	}
-	s.define(definitions, nil, clock)
+	if s.define(definitions, nil, clock); s.tracker != nil {
+		s.tracker.Replaying()
+	}
 	s.publish()
 	return s, nil
 }

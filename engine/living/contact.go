@@ -120,11 +120,23 @@ func (c *contact) truth(term int32) truth {
 func (c *contact) isMember(next int32, when uint) bool {
 	for next >= 0 {
 		b := &c.net.branches[next]
-		if next = b.no; c.truth(b.term)>>when&b.accepts != 0 {
-			next = b.yes
-		}
+		next = b.after(c.truth(b.term) >> when)
 	}
 	return next == member
+}
+
+// isAndWas is isMember of now and of before, in one walk up to the first term that has changed.
+func (c *contact) isAndWas(next int32) (is, was bool) {
+	for next >= 0 {
+		b := &c.net.branches[next]
+		t := c.truth(b.term)
+		now, then := b.after(t), b.after(t>>formerly)
+		if now != then {
+			return now == member || now >= 0 && c.isMember(now, 0), then == member || then >= 0 && c.isMember(then, formerly)
+		}
+		next = now
+	}
+	return next == member, next == member
 }
 
 // check notes an error, which makes the term at hand unknown.

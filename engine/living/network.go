@@ -68,6 +68,13 @@ type branch struct {
 	yes, no int32
 }
 
+func (b *branch) after(t truth) int32 {
+	if t&b.accepts != 0 {
+		return b.yes
+	}
+	return b.no
+}
+
 // The ends of a formula.
 const (
 	member    = -1

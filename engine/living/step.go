@@ -29,6 +29,7 @@ type step struct {
 	changes      int      // terms that changed for the contact at hand
 	changedGates []*gate  // that have one of them, and so say nothing of before
 	suspects     []uint64 // bits of the segments that have a term that changed
+	places       []uint32 // of the suspects that the gates leave
 	moved        transition.Contact
 	fetcher      column.Fetcher
 }
@@ -247,13 +248,14 @@ func (s *step) suspect(c *contact, term int32, was, now truth) {
 
 func (s *step) testSuspects(c *contact, but []schema.SegmentID) {
 	c.passGates(s.suspects, s.changedGates)
-	for place := range scan.RowsOf(s.suspects) {
+	s.places = kernel.AppendRowsFrom(s.places[:0], s.suspects, 0)
+	for _, place := range s.places {
 		f := &s.net.formulas[place]
 		from := f.rest
 		if len(s.changedGates) > 0 {
 			from = f.first
 		}
-		if in := c.isMember(from, 0); in != c.isMember(from, formerly) && !slices.Contains(but, f.id) {
+		if in, was := c.isAndWas(from); in != was && !slices.Contains(but, f.id) {
 			s.moved.Moves = append(s.moved.Moves, transition.MoveOf(f.id, in))
 		}
 	}

@@ -98,14 +98,16 @@ func (c *contact) remember(t table, code uint32, v scalar.Tri) scalar.Tri {
 func (l *linker) byCode(x *plan.Attr, slow test) test {
 	place, table := l.attr(x.ID), l.table(source{attr: x.ID})
 	return func(c *contact) scalar.Tri {
-		a := c.texts(place)
-		if len(a.codes) == 0 {
+		a, code := c.texts(place), uint32(0) // of null
+		if len(a.codes) > 0 {
+			code = a.codes[0] + 1
+		} else if a.chunk != nil {
 			return slow(c)
 		}
-		if t := c.recall(table, a.codes[0]); t != 0 {
+		if t := c.recall(table, code); t != 0 {
 			return t.tri()
 		}
-		return c.remember(table, a.codes[0], slow(c))
+		return c.remember(table, code, slow(c))
 	}
 }
 

@@ -46,6 +46,9 @@ func (t *Tracker) NextDue() int64 { return max(t.clock+1, min(t.program.to+1, t.
 // Warm fills a slice of the cache of events, in some 2 ms. It returns false if there is nothing to do.
 func (t *Tracker) Warm() bool { return t.index.Warm() }
 
+// Replaying says that nobody waits for the steps until Warm is called.
+func (t *Tracker) Replaying() { t.index.Replaying() }
+
 // Bytes returns the memory of the cache of events.
 func (t *Tracker) Bytes() int64 { return t.index.Bytes() }
 

@@ -42,6 +42,8 @@ type Index struct {
 	chunks []*chunk
 	bytes  int64
 	event  []byte // scratch
+
+	replaying bool
 }
 
 type chunk struct {

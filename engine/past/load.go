@@ -45,8 +45,12 @@ func (x *Index) Load(rows []uint32) {
 	}
 }
 
+// Replaying says that nobody waits for writes until Warm is called. A slice is a whole chunk so long, which is quicker in all.
+func (x *Index) Replaying() { x.replaying = true }
+
 // Warm loads a slice of what the cache lacks or has had for long. It returns false if there is nothing to do.
 func (x *Index) Warm() bool {
+	x.replaying = false
 	for k := 0; k < x.view.Chunks() && len(x.layout) > 0; k++ {
 		c, _ := x.at(uint32(k) << 16)
 		if x.clock-c.since > renewEvery {
@@ -73,6 +77,9 @@ func (x *Index) wantSlice(l *loader, k int) {
 	live := x.view.Live(k)[:kernel.Words(x.view.ChunkLen(k))]
 	c, _ := x.at(uint32(k<<16 + x.view.ChunkLen(k) - 1))
 	to := min(len(live), c.warmed/64+1+len(live)*sliceEvents/(events+1))
+	if x.replaying {
+		to = len(live)
+	}
 	for w := c.warmed / 64; w < to; w++ {
 		l.wanted[w] |= live[w]
 	}
