@@ -273,10 +273,16 @@ func processorTime() time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// restarts times a start that replays the log, and one after a stop.
-func (r *run) restarts(context.Context) (err error) {
-	for i := range r.starts {
-		err, r.server = r.server.close(i == 1), nil
+// restarts times a start after a stop, and one that replays the log of half the writes.
+func (r *run) restarts(ctx context.Context) (err error) {
+	for i, crash := range []bool{false, true} {
+		if crash {
+			r.server.node.WarmLive(ctx)
+			if _, err := r.traffic(ctx, r.For/2); err != nil {
+				return err
+			}
+		}
+		err, r.server = r.server.close(!crash), nil
 		if err != nil {
 			return err
 		}

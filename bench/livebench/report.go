@@ -16,7 +16,7 @@ type figures struct {
 	besideLoad              bench.Spread
 	processor               time.Duration
 	loaded, evaluatedTwice  time.Duration
-	starts                  [2]time.Duration // with replay, after a stop
+	starts                  [2]time.Duration // after a stop, with replay
 	resident                int64
 	transitions             int
 }
@@ -38,8 +38,8 @@ func report(w io.Writer, cfg Config, without, with *figures) {
 	spread("CREATE LIVE SEGMENT", func(f *figures) bench.Spread { return f.creates })
 	spread("single writes during the first CREATE", func(f *figures) bench.Spread { return f.besideCreate[0] })
 	spread("single writes during the others, sent without a pause", func(f *figures) bench.Spread { return f.besideCreate[1] })
-	number("start that replays the log, s", 1, func(f *figures) float64 { return f.starts[0].Seconds() })
-	number("start after a stop, s", 1, func(f *figures) float64 { return f.starts[1].Seconds() })
+	number("start after a stop, s", 1, func(f *figures) float64 { return f.starts[0].Seconds() })
+	number(fmt.Sprintf("start that replays %s of writes, s", cfg.For/2), 1, func(f *figures) float64 { return f.starts[1].Seconds() })
 	number(fmt.Sprintf("COPY of %d events, s", cfg.Base.Contacts), 1, func(f *figures) float64 { return f.loaded.Seconds() })
 	spread("single writes meanwhile", func(f *figures) bench.Spread { return f.besideLoad })
 	number("evaluating all segments twice, s", 1, func(f *figures) float64 { return f.evaluatedTwice.Seconds() })

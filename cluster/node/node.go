@@ -284,7 +284,11 @@ func (n *Node) imageAll(ctx context.Context) {
 		if g.ReplayTime() <= shortReplay {
 			continue
 		}
-		if err := g.SnapshotNow(ctx); err != nil {
+		err := ctx.Err()
+		if err == nil {
+			err = g.SnapshotNow(ctx)
+		}
+		if err != nil {
 			n.cfg.Logger.Warn("no image was written at the stop; the next start replays the log", "group", g.Name(), "err", err)
 		}
 	}
