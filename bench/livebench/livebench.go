@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"maps"
 	"math/rand/v2"
 	"os"
@@ -86,12 +87,32 @@ func writeLoad(dir string, base gen.Config) error {
 	return nil
 }
 
+// copyData copies a data folder. Images never change and are linked: a disk that has just taken gigabytes is slow to sync for a while.
+func copyData(from, to string) error {
+	return fs.WalkDir(os.DirFS(from), ".", func(name string, d fs.DirEntry, err error) error {
+		old, copied := filepath.Join(from, name), filepath.Join(to, name)
+		switch {
+		case err != nil:
+			return err
+		case d.IsDir():
+			return os.Mkdir(copied, 0o700)
+		case d.Name() == "state" && os.Link(old, copied) == nil:
+			return nil
+		}
+		content, err := os.ReadFile(old)
+		if err != nil {
+			return err
+		}
+		return os.WriteFile(copied, content, 0o600)
+	})
+}
+
 func (r *run) data() string { return filepath.Join(r.dir, "data") }
 
 func (r *run) measure(ctx context.Context) (err error) {
 	r.rows, r.clock.at = rows{r.Base, rand.New(rand.NewPCG(r.Base.Seed, 2))}, r.Base.Clock.Add(time.Hour)
 	r.clock.start()
-	if err := errors.Join(os.RemoveAll(r.data()), os.CopyFS(r.data(), os.DirFS(r.Data))); err != nil {
+	if err := errors.Join(os.RemoveAll(r.data()), copyData(r.Data, r.data())); err != nil {
 		return err
 	}
 	syscall.Sync() // else the first writes would wait for the copy
