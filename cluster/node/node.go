@@ -105,7 +105,7 @@ type dataGroup struct {
 func Open(cfg Config) (*Node, error) {
 	cfg = withDefaults(cfg)
 	n := &Node{cfg: cfg, cat: catalog.NewKnowing(uint64(len(cfg.behaviours))), alloc: slab.New(), leads: newLeadership()}
-	n.pacedLoads = make(chan struct{}, cfg.Workers)
+	n.pacedLoads = make(chan struct{}, cfg.Workers+1) // one waits for the disk
 	n.leaves = leaf.NewStore(n.alloc, cfg.Leaves)
 	n.delivery = newDelivery(n)
 	if err := n.open(); err != nil {
