@@ -140,7 +140,8 @@ func (c *compiler) compareAgg(op plan.CmpOp, a *plan.Agg, v scalar.Value, whole 
 		return c.compareSum(op, a, nil, v.Num, whole, neg)
 	case a.Fn == plan.AggRecency && v.Kind == schema.KindDuration:
 		t, ok := subtract(c.env.Clock, v.I)
-		if !ok {
+		known, rounds := againstRounded(known, v)
+		if !ok || !rounds {
 			return nil, nil
 		}
 		return c.condition(lastTime(flip(known), a.Sel, a.Window, t), ofContact, false)
@@ -299,4 +300,21 @@ func narrowed(s *plan.Selector, x plan.Expr) *plan.Selector {
 		x = both(s.Filter, x)
 	}
 	return &plan.Selector{Events: s.Events, Filter: x, Keep: s.Keep}
+}
+
+// againstRounded returns how whole ms compare with the rounded value of a DURATION where they compare by op with its exact one, which
+// may be a quotient. ok is false for = and <> with one that is not whole.
+func againstRounded(op plan.CmpOp, v scalar.Value) (rounded plan.CmpOp, ok bool) {
+	side, greater := scalar.Compare(v, scalar.Of(v.Value)), op == plan.Gt || op == plan.Ge
+	switch {
+	case side == 0, op == plan.Eq, op == plan.Ne:
+		return op, side == 0
+	case greater && side < 0:
+		return plan.Ge, true
+	case greater:
+		return plan.Gt, true
+	case side < 0:
+		return plan.Lt, true
+	}
+	return plan.Le, true
 }
