@@ -59,7 +59,7 @@ func (f *Feed) Erase(idHashes []uint64) error {
 func (f *Feed) Clear() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.closed || len(f.blocks) == 0 && f.tail.size == 0 {
+	if f.closed { // an empty feed goes on: in a replay it may be empty only because the first run removed its files
 		return
 	}
 	f.expire(len(f.blocks))

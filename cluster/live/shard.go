@@ -207,11 +207,10 @@ func (s *Shard) define(to *Definitions, before *storage.View, clock int64) {
 		}
 	}
 	switch {
+	case to == nil && s.tracker == nil:
 	case to == nil:
 		s.stopTracking()
-		if f := s.Feed(); f != nil {
-			f.Clear()
-		}
+		s.Feed().Clear()
 	case s.tracker == nil:
 		s.tracker = living.NewTracker(s.cfg.Alloc, s.data.OwnView(), to.rules, clock, s.Feed())
 		s.data.Observe(s.tracker)
