@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/engine/answer"
 	"github.com/musterdb/muster/engine/boundary"
 	"github.com/musterdb/muster/engine/enginetest"
+	"github.com/musterdb/muster/engine/exact"
 	"github.com/musterdb/muster/engine/oracle/random"
 	"github.com/musterdb/muster/engine/oracle/script"
 	"github.com/musterdb/muster/engine/population"
@@ -385,6 +386,9 @@ func (b *base) compareWithOracle(seg *schema.Segment) {
 	if err != nil || len(undecided) > 0 && b.relative[seg.ID] { // time can turn a window round: BETWEEN 1mo AND 30d AGO
 		return
 	}
+	if b.hasTooManyDecimals(seg) {
+		return
+	}
 	for _, id := range undecided {
 		if b.members[seg.ID][id] {
 			members = append(members, id)
@@ -398,4 +402,19 @@ func (b *base) compareWithOracle(seg *schema.Segment) {
 	}()
 	b.compare(seg.ID, "the oracle", setOf(members))
 	b.compared++
+}
+
+// hasTooManyDecimals says whether a statement overflows where a cube may have more decimals than a number takes. The oracle does not
+// know that limit.
+func (b *base) hasTooManyDecimals(seg *schema.Segment) bool {
+	fine := func(t schema.Type) bool { return 3*t.Scale > exact.MaxScale }
+	some := slices.ContainsFunc(b.schema.Attrs, func(a schema.Attribute) bool { return fine(a.Type) })
+	for _, e := range b.schema.Events {
+		some = some || slices.ContainsFunc(e.Props, func(p schema.Property) bool { return fine(p.Type) })
+	}
+	if !some || !strings.Contains(seg.Text, "*") && len(seg.Uses) == 0 {
+		return false
+	}
+	_, err := b.plain.Eval("COUNT "+seg.Text, b.now)
+	return enginetest.CodeOf(err) == diag.Overflow
 }

@@ -65,7 +65,7 @@ func TestShortMemberships(t *testing.T) {
 func TestEveryMillisecond(t *testing.T) {
 	for _, condition := range []string{
 		"DID e0 WITHIN 5ms", "LAST e0 BEFORE 3ms AGO", "DID SEQUENCE (e0 THEN NOT e1) BETWEEN 20ms AND 2ms AGO",
-		"DID SEQUENCE (e0 THEN NOT e1 WITHIN 3ms)",
+		"DID SEQUENCE (e0 THEN NOT e1 WITHIN 3ms)", "recency(e0) > 2 * 3ms",
 	} {
 		t.Run(condition, func(t *testing.T) {
 			b := newBase(t, 20_000*day, 1, 0)
@@ -83,6 +83,23 @@ func TestEveryMillisecond(t *testing.T) {
 			if b.byTime == 0 {
 				t.Error("nobody has moved by time alone")
 			}
+		})
+	}
+}
+
+// These walks found faults that the short one does not meet.
+func TestWalksThatFailed(t *testing.T) {
+	corpus := readCorpus(t)
+	for name, seed := range map[string]uint64{
+		"recency under a clock ahead, in steps": 1798160856239938,
+		"recency against a quotient of ms":      1798160856240807,
+		"a replay over a feed that was cleared": 1798160856241162,
+		"more decimals than a number has":       1798160856241972,
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWalk(t, seed, corpus)
+			w.run()
+			w.leader.compareFiles(w.follower)
 		})
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
@@ -155,6 +156,9 @@ func combine(xs, ys []line, sign int64) (out []line, ok bool) {
 
 // linesOf returns the values that an expression may have, if it is a sum of the clock, one stored instant and constants.
 func linesOf(x plan.Expr) ([]line, bool) {
+	if lines := constantLines(x); lines != nil {
+		return lines, true
+	}
 	if t := x.Type(); !isTime(t.Kind) || t.Quotient {
 		return nil, false
 	}
@@ -201,6 +205,28 @@ func linesOf(x plan.Expr) ([]line, bool) {
 		}
 	}
 	return nil, false
+}
+
+// constantLines returns the lines of a duration that is calculated from fixed constants, such as twice the median of a population;
+// nil of anything else. It may be a quotient, which lies between whole ms.
+func constantLines(x plan.Expr) []line {
+	if _, ok := x.(*plan.Arith); !ok || x.Type().Kind != schema.KindDuration || !isFixed(x) {
+		return nil
+	}
+	v, ok := valueOf(x, scalar.Env{})
+	if !ok || !moving(origin+v.I) {
+		return nil
+	}
+	return []line{{fixed: v.I - 1}, {fixed: v.I}, {fixed: v.I + 1}}
+}
+
+// isFixed says whether an expression is arithmetic on constants that need neither clock nor zone.
+func isFixed(x plan.Expr) bool {
+	if a, ok := x.(*plan.Arith); ok {
+		return isFixed(a.X) && isFixed(a.Y)
+	}
+	c, moves := movingConst(x)
+	return c != nil && !moves && c.Value.Kind != schema.KindDate
 }
 
 func propLines(p *plan.Prop) (out []line) {
@@ -278,8 +304,10 @@ func ownSum(x plan.Expr) plan.Expr {
 	return x
 }
 
-// recency is counted up to the frozen clock, and is 0 of events since.
+// recency is counted up to the frozen clock, and is 0 of events since. Under AS OF a later instant, the binder adds the
+// time up to there, so the least value is that much below 0.
 func (f freezer) recency(a *plan.Agg) plan.Expr {
+	least := min(0, int64(f)-at(a.Window.To, int64(f)))
 	since := &plan.Arith{Op: plan.Sub, X: plan.IntConst(schema.KindTimestamp, int64(f)), Y: a.LastTime(), T: a.T}
-	return &plan.Call{Fn: plan.FnGreatest, Args: []plan.Expr{since, plan.IntConst(schema.KindDuration, 0)}, T: a.T}
+	return &plan.Call{Fn: plan.FnGreatest, Args: []plan.Expr{since, plan.IntConst(schema.KindDuration, least)}, T: a.T}
 }

@@ -141,12 +141,8 @@ func foldCalendar(x plan.Expr, clock int64, zone *calendar.Zone) plan.Expr {
 	if !constant {
 		return x
 	}
-	e, err := scalar.Compile(x, scalar.Env{Clock: clock, Zone: zone})
-	if err != nil {
-		return x
-	}
-	v, err := e.Value(answer.NoRow{})
-	if err != nil {
+	v, ok := valueOf(x, scalar.Env{Clock: clock, Zone: zone})
+	if !ok {
 		return x
 	}
 	out, err := scalar.Output(v, x.Type())
@@ -166,6 +162,16 @@ func stepwise(x plan.Expr) bool {
 		return isTime(x.X.Type().Kind)
 	}
 	return false
+}
+
+// valueOf computes an expression that reads no contact.
+func valueOf(x plan.Expr, env scalar.Env) (scalar.Value, bool) {
+	e, err := scalar.Compile(x, env)
+	if err != nil {
+		return scalar.Value{}, false
+	}
+	v, err := e.Value(answer.NoRow{})
+	return v, err == nil
 }
 
 // clockAttr is the attribute under which a contact gives the clock, as a DURATION since 1970. No stored one has its id.
