@@ -35,6 +35,9 @@ func (run *Run) changeType(s *schema.Schema) {
 		c.From, was = uint32(a.ID), a.Type
 	} else {
 		et := pick(run, s.Events)
+		if len(et.Props) == 0 { // a long walk drops them all
+			return
+		}
 		p := pick(run, et.Props)
 		if p.ID == et.IDProp || et.Object && p.Name == schema.ObjectID {
 			return
