@@ -363,7 +363,9 @@ func computesInstant(x plan.Expr) (found bool) {
 		case *plan.Cmp:
 			compared = true
 		case *plan.Arith:
-			found = found || compared && x.X.Type().Kind == schema.KindDate
+			left, right := x.X.Type().Kind, x.Y.Type().Kind
+			mixed := x.T.Kind == schema.KindDuration && (left == schema.KindDate) != (right == schema.KindDate)
+			found = found || mixed || compared && left == schema.KindDate
 		case *plan.Look, *plan.Cast:
 			found = found || compared
 		case *plan.Call:

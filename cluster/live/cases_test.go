@@ -94,6 +94,8 @@ func TestWalksThatFailed(t *testing.T) {
 		"recency under a clock ahead, in steps": 1798160856239938,
 		"recency against a quotient of ms":      1798160856240807,
 		"a replay over a feed that was cleared": 1798160856241162,
+		"the time since a DATE moves in steps":  1798161493117596,
+		"a null of an object becomes no KEY":    1798161493118304,
 		"more decimals than a number has":       1798160856241972,
 	} {
 		t.Run(name, func(t *testing.T) {

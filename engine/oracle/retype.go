@@ -53,7 +53,7 @@ func (db *DB) retyped(stored schema.Value, t schema.Type, lossy bool) schema.Val
 	from, to, v := typeOf(stored.Type()), typeOf(t), fromStored(stored)
 	out := null
 	switch f := c.caster(from, to); {
-	case from.kind == kText && v.s == "" && to.kind != kText:
+	case stored.Null(), from.kind == kText && v.s == "" && to.kind != kText:
 	case to.kind == kKey && from.kind != kKey:
 		out = val{ok: true, u: xxh3.HashString(written(from, v))}
 	case to.kind == kSet && from.kind != kSet && from.kind != kText:
