@@ -48,7 +48,7 @@ func TestJointsAgree(t *testing.T) {
 				if !maps.Equal(want, got) {
 					t.Fatalf("%d rows, row by row %d: %s", len(got), len(want), evaltest.Show(x))
 				}
-				jointPiece = 1 + rng.IntN(500)
+				jointPiece = 1 + rng.IntN(500) + n/2000*250 // each piece is a pass over its chunk: tiny ones of a full chunk take many minutes
 				if got = evaluate(t, &s.View, x); !maps.Equal(want, got) {
 					t.Fatalf("in pieces of %d: %d rows, want %d: %s", jointPiece, len(got), len(want), evaltest.Show(x))
 				}
