@@ -39,6 +39,7 @@ var floors = [][]string{
 	{"cluster/tables", "cluster/feed"},
 	{"cluster/replica"},
 	{"cluster/command", "cluster/script"},
+	{"cluster/certs", "cluster/listener"},
 	{"engine/enginetest"},
 	{"engine"},
 	{"engine/living"},

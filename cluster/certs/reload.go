@@ -1,0 +1,60 @@
+package certs
+
+import (
+	"log/slog"
+	"os"
+	"slices"
+	"sync"
+	"sync/atomic"
+)
+
+// reloading is a value that is read from files, and again when one of them has changed. The files are looked at for
+// each handshake, which costs far less than the handshake and needs neither a signal nor a goroutine.
+type reloading[T any] struct {
+	paths  []string
+	read   func() (*T, error)
+	logger *slog.Logger
+
+	mu    sync.Mutex
+	seen  []os.FileInfo // nil for a file that was missing
+	value atomic.Pointer[T]
+}
+
+func newReloading[T any](read func() (*T, error), paths ...string) (*reloading[T], error) {
+	r := &reloading[T]{paths: paths, read: read, logger: slog.New(slog.DiscardHandler)}
+	r.seen = r.stat()
+	value, err := read()
+	r.value.Store(value)
+	return r, err
+}
+
+func (r *reloading[T]) stat() []os.FileInfo {
+	infos := make([]os.FileInfo, len(r.paths))
+	for i, path := range r.paths {
+		infos[i], _ = os.Stat(path) // read reports what is wrong
+	}
+	return infos
+}
+
+func unchanged(a, b os.FileInfo) bool {
+	if a == nil || b == nil {
+		return a == nil && b == nil
+	}
+	return os.SameFile(a, b) && a.ModTime().Equal(b.ModTime()) && a.Size() == b.Size() && a.Mode() == b.Mode()
+}
+
+// current returns the newest value that could be read.
+func (r *reloading[T]) current() *T {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if now := r.stat(); !slices.EqualFunc(now, r.seen, unchanged) {
+		r.seen = now
+		if value, err := r.read(); err != nil {
+			r.logger.Warn("the new certificate cannot be used; the old one stays", "err", err)
+		} else {
+			r.value.Store(value)
+			r.logger.Info("certificate renewed", "file", r.paths[0])
+		}
+	}
+	return r.value.Load()
+}
