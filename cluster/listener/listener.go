@@ -1,0 +1,142 @@
+// Package listener owns what happens to a connection before a server reads from it: the limits of connections, the
+// TLS handshake with its deadline, and the answer to a wrong protocol. It knows nothing of requests or logins.
+package listener
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"net"
+	"time"
+)
+
+// Defaults of Config.
+const (
+	DefaultMaxConnections = 4096
+	defaultHandshake      = 5 * time.Second
+)
+
+// Config describes a guarded listener.
+type Config struct {
+	// TLS, if not nil, is required of every connection. Its NextProtos are the caller's: gRPC needs "h2".
+	TLS *tls.Config
+	// Plain is the protocol of a port without TLS. Unknown accepts all.
+	Plain Protocol
+	// Speaks is the sentence that a client of another protocol gets: what the port speaks, and what to do.
+	Speaks string
+	// Handshake is the time that a connection has for its first bytes and for TLS; default 5 seconds.
+	Handshake time.Duration
+	// MaxConnections bounds the open connections. One address may have half of them.
+	MaxConnections int
+}
+
+// Listener hands out connections that have begun to speak the right protocol. With TLS they are *tls.Conn whose
+// handshake is done, so the server behind it needs no TLS of its own. The client must speak first.
+type Listener struct {
+	net.Listener
+	cfg    Config
+	table  *table
+	ready  chan net.Conn
+	closed context.Context
+	close  context.CancelFunc
+}
+
+// Guard takes over a listener.
+func Guard(inner net.Listener, cfg Config) *Listener {
+	cfg.Handshake = cmp.Or(cfg.Handshake, defaultHandshake)
+	l := &Listener{Listener: inner, cfg: cfg, table: newTable(cmp.Or(cfg.MaxConnections, DefaultMaxConnections)), ready: make(chan net.Conn)}
+	l.closed, l.close = context.WithCancel(context.Background())
+	go l.acceptAll()
+	return l
+}
+
+// Accept returns the next connection.
+func (l *Listener) Accept() (net.Conn, error) {
+	select {
+	case c := <-l.ready:
+		return c, nil
+	case <-l.closed.Done():
+		return nil, net.ErrClosed
+	}
+}
+
+// Close closes the socket and the connections that Accept has not returned.
+func (l *Listener) Close() error {
+	l.close()
+	return l.Listener.Close()
+}
+
+// Stats counts connections.
+type Stats struct {
+	Open    int
+	Refused int64 // beyond a limit
+	Failed  int64 // closed before Accept: silent, stalled, a wrong protocol, a failed handshake
+}
+
+// Stats returns the counts of this moment.
+func (l *Listener) Stats() Stats { return l.table.stats() }
+
+// acceptAll never waits for a client.
+func (l *Listener) acceptAll() {
+	defer l.close()
+	for l.closed.Err() == nil {
+		raw, err := l.Listener.Accept()
+		if errors.Is(err, net.ErrClosed) {
+			return
+		}
+		if err != nil { // out of descriptors, which passes
+			time.Sleep(20 * time.Millisecond)
+			continue
+		}
+		if c := l.table.admit(raw); c != nil {
+			go l.greet(c)
+			continue
+		}
+		if l.cfg.TLS == nil && l.cfg.Plain == HTTP1 {
+			_, _ = raw.Write(tooManyConnections) // fits the empty buffer of a new socket
+		}
+		_ = raw.Close()
+	}
+}
+
+// greet hands a connection to Accept, or closes it.
+func (l *Listener) greet(c *conn) {
+	stop := context.AfterFunc(l.closed, func() { _ = c.Close() })
+	ready := l.handshake(c)
+	if stop() && ready != nil && c.SetDeadline(time.Time{}) == nil {
+		l.table.established(c)
+		select {
+		case l.ready <- ready:
+			return
+		case <-l.closed.Done():
+		}
+	}
+	_ = c.Close()
+}
+
+// handshake returns the connection as the server reads it, or nil.
+func (l *Listener) handshake(c *conn) net.Conn {
+	if c.SetDeadline(time.Now().Add(l.cfg.Handshake)) != nil || c.peek() != nil {
+		return nil
+	}
+	want, got := l.cfg.Plain, detect(c.first)
+	if l.cfg.TLS != nil {
+		want = tlsRecord
+	}
+	if want == Unknown || got == want && want != tlsRecord {
+		return c
+	}
+	if !l.table.pace(c, l.cfg.Handshake) || c.SetDeadline(time.Now().Add(l.cfg.Handshake)) != nil {
+		return nil
+	}
+	if got != want {
+		explain(c, got, l.cfg.Speaks)
+		return nil
+	}
+	secure := tls.Server(c, l.cfg.TLS)
+	if secure.Handshake() != nil {
+		return nil
+	}
+	return secure
+}

@@ -1,0 +1,86 @@
+package listener
+
+import (
+	"encoding/binary"
+	"fmt"
+	"io"
+	"time"
+)
+
+// Protocol is what the first bytes of a connection show.
+type Protocol uint8
+
+// The protocols that are told apart.
+const (
+	Unknown Protocol = iota
+	HTTP1
+	HTTP2 // without TLS, as gRPC speaks it
+	tlsRecord
+	postgres
+)
+
+// detectBytes is how many bytes detect needs.
+const detectBytes = 4
+
+func detect(first []byte) Protocol {
+	switch string(first) {
+	case "GET ", "HEAD", "POST", "PUT ", "PATC", "DELE", "OPTI", "CONN", "TRAC", "QUER":
+		return HTTP1
+	case "PRI ":
+		return HTTP2
+	}
+	switch string(first[:2]) {
+	case "\x16\x03":
+		return tlsRecord
+	case "\x00\x00": // the length of a startup message
+		return postgres
+	}
+	return Unknown
+}
+
+// explain sends a sentence in the form that clients of a protocol show to their users.
+func explain(c *conn, to Protocol, sentence string) {
+	switch to {
+	case HTTP2:
+		_, _ = c.Write(goAway(sentence))
+	case postgres:
+		declineEncryption(c)
+		fields := "SFATAL\x00C08P01\x00M" + sentence + "\x00\x00"
+		_, _ = c.Write(append(binary.BigEndian.AppendUint32([]byte{'E'}, uint32(4+len(fields))), fields...))
+	default: // TLS has no way to send a text, but many of its clients recognise an answer of HTTP
+		_, _ = c.Write(httpAnswer("400 Bad Request", "", sentence))
+	}
+	// Closing with unread bytes resets the connection, and the client may lose the sentence.
+	_ = c.CloseWrite()
+	_ = c.SetReadDeadline(time.Now().Add(time.Second))
+	_, _ = io.CopyN(io.Discard, c, 256<<10)
+}
+
+var tooManyConnections = httpAnswer("503 Service Unavailable", "Retry-After: 1\r\n", "The server has too many connections. Try again in a moment.")
+
+func httpAnswer(status, headers, sentence string) []byte {
+	return fmt.Appendf(nil, "HTTP/1.1 %s\r\n%sContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s\n",
+		status, headers, len(sentence)+1, sentence)
+}
+
+// goAway returns an empty SETTINGS frame, which must come first, and a GOAWAY frame with the sentence as its debug data.
+func goAway(sentence string) []byte {
+	const settings, goAway, protocolError = 4, 7, 1
+	frames := []byte{0, 0, 0, settings, 0, 0, 0, 0, 0}
+	frames = binary.BigEndian.AppendUint32(frames, uint32(8+len(sentence))<<8|goAway)
+	frames = append(frames, 0, 0, 0, 0, 0)                        // no flags, stream 0
+	frames = binary.BigEndian.AppendUint64(frames, protocolError) // behind the last stream, 0
+	return append(frames, sentence...)
+}
+
+// declineEncryption answers PostgreSQL's requests for GSSAPI and SSL, of 8 bytes each: its clients show no error
+// that comes before their startup message.
+func declineEncryption(c io.ReadWriter) {
+	var request [8]byte
+	for range 3 {
+		if _, err := io.ReadFull(c, request[:]); err != nil || int(binary.BigEndian.Uint32(request[:])) != len(request) {
+			return
+		}
+		_, _ = c.Write([]byte{'N'})
+	}
+}
