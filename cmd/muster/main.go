@@ -33,6 +33,7 @@ type cli struct {
 	Shell   shellCmd   `cmd:"" help:"Ask a server, interactively."`
 	Query   queryCmd   `cmd:"" help:"Ask a server, or load files into it."`
 	Backup  backupCmd  `cmd:"" help:"Have a server write a backup while it runs."`
+	Admin   adminCmd   `cmd:"" help:"Set up and look after servers."`
 	Gen     genCmd     `cmd:"" help:"Write a synthetic base to files."`
 	Demo    demoCmd    `cmd:"" help:"Answer questions over a synthetic base in memory."`
 	Bench   benchCmd   `cmd:"" help:"Measure load, memory, restart and questions."`

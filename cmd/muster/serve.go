@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -15,7 +15,6 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/musterdb/muster/cluster/api"
-	"github.com/musterdb/muster/cluster/httpd"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/storage/schema"
@@ -25,7 +24,7 @@ import (
 type serveCmd struct {
 	Data        string          `help:"Data folder, made if it does not exist." placeholder:"DIR" env:"MUSTER_DATA"`
 	Ephemeral   bool            `help:"Keep everything in memory; nothing is left at the end."`
-	HTTP        string          `help:"Address of the HTTP door; loopback only in this version." default:"127.0.0.1:7070" placeholder:"HOST:PORT" env:"MUSTER_HTTP"`
+	HTTP        string          `help:"Address of the HTTP door. Beyond loopback it requires TLS and login." default:"127.0.0.1:7070" placeholder:"HOST:PORT" env:"MUSTER_HTTP"`
 	Leaves      int             `help:"Memory in MiB, at most, for the answers to conditions that are asked again and again; 0 keeps none, ${default} is usual." default:"${leaves}" placeholder:"MIB" env:"MUSTER_LEAVES"`
 	Transitions uint32          `help:"MiB of transitions of live segments that a base keeps, for watches to resume from; 0 is 1024, or 128 with --ephemeral." placeholder:"MIB" env:"MUSTER_TRANSITIONS"`
 	Stall       time.Duration   `help:"How long a client may send next to nothing of a body, or read nothing of a WATCH, before the server gives it up." default:"1m" placeholder:"TIME" env:"MUSTER_STALL"`
@@ -34,7 +33,9 @@ type serveCmd struct {
 	Log         string          `help:"How much is logged: ${enum}." enum:"debug,info,warn,error" default:"info" env:"MUSTER_LOG"`
 	Config      kong.ConfigFlag `help:"File with options, one a line: http = 127.0.0.1:7070. The command line and the environment count before it." placeholder:"FILE"`
 
-	Triggers triggerFlags `embed:""`
+	Security securityFlags `embed:""`
+	Door     httpFlags     `embed:""`
+	Triggers triggerFlags  `embed:""`
 }
 
 // usualLeaves is the memory in MiB that answers which are kept may take unless somebody says otherwise: those of 150
@@ -49,8 +50,54 @@ func (serveCmd) Help() string {
 // stopWithin is how long a stop may take before it goes on without images.
 const stopWithin = 60 * time.Second
 
-// Run opens the node and the door, waits for the end, and closes them in reverse.
-func (c *serveCmd) Run(ctx context.Context, io streams) error {
+// serving is what the steps of serve have opened so far.
+type serving struct {
+	io       streams
+	begin    time.Time
+	logger   *slog.Logger
+	security security
+	http     *httpDoor
+	node     *node.Node
+	service  *api.Service
+	failed   chan error     // a door that stops serving sends its error, which ends the server
+	closers  []func() error // run in reverse at the end, also after a step that failed
+}
+
+// onStop has something closed at the end, before all that was opened earlier.
+func (s *serving) onStop(closer func() error) { s.closers = append(s.closers, closer) }
+
+// Run opens the node and the doors, waits for the end, and closes them in reverse.
+func (c *serveCmd) Run(ctx context.Context, io streams) (err error) {
+	s := &serving{io: io, begin: time.Now(), logger: newLogger(io, c.Log), failed: make(chan error, 8)}
+	defer func() {
+		for _, closer := range slices.Backward(s.closers) {
+			err = errors.Join(err, closer())
+		}
+	}()
+	for _, step := range []func(context.Context, *serving) error{
+		c.checkData,
+		c.openSecurity,
+		c.listenHTTP,
+		c.openNode,
+		c.openService,
+		c.openHTTP,
+	} {
+		if err := step(ctx, s); err != nil {
+			return err
+		}
+	}
+	announce(io, "Muster %s serves %s (%s, ready after %s)", version, s.http.url, where(c.Data), time.Since(s.begin).Round(time.Millisecond))
+	select {
+	case err = <-s.failed:
+	case <-ctx.Done():
+	}
+	announce(io, "stopping: finishing statements, writing images")
+	s.service.EndWatches()
+	return err
+}
+
+// checkData settles where the data lives.
+func (c *serveCmd) checkData(context.Context, *serving) error {
 	if c.Data == "" && !c.Ephemeral {
 		return usagef("say where the data lives: --data DIR, or --ephemeral to keep it in memory only")
 	}
@@ -60,47 +107,44 @@ func (c *serveCmd) Run(ctx context.Context, io streams) error {
 		}
 		c.Data = ""
 	}
+	return nil
+}
+
+// openSecurity decides about TLS and login before any socket is open. It must get the address of every door for clients.
+func (c *serveCmd) openSecurity(_ context.Context, s *serving) (err error) {
+	s.security, err = c.Security.open(s.logger, c.HTTP)
+	if err == nil && s.security.login {
+		return usagef("this version has no login; listen on 127.0.0.1")
+	}
+	return err
+}
+
+// openNode reads the data folder.
+func (c *serveCmd) openNode(_ context.Context, s *serving) error {
 	guard, err := c.Triggers.guard()
 	if err != nil {
 		return err
 	}
 	node.TuneCollector()
-	logger := newLogger(io, c.Log)
-	listener, err := listen(c.HTTP)
-	if err != nil {
+	cfg := node.Config{
+		Dir: c.Data, Logger: s.logger, Fatal: fatal(s.logger), Leaves: int64(c.Leaves) << 20, Recover: c.Recover,
+		FeedBytes: int64(c.Transitions) << 20 / schema.Groups, TriggerGuard: guard,
+	}
+	if s.node, err = node.Open(cfg); err != nil {
 		return err
 	}
-	defer listener.Close()
-	gate := httpd.NewGate(httpd.Config{Version: version})
-	server := httpServer(gate, logger)
-	failed := make(chan error, 1)
-	go func() { failed <- server.Serve(listener) }()
-	begin := time.Now()
-	n, err := node.Open(node.Config{
-		Dir: c.Data, Logger: logger, Fatal: fatal(logger), Leaves: int64(c.Leaves) << 20, Recover: c.Recover,
-		FeedBytes: int64(c.Transitions) << 20 / schema.Groups, TriggerGuard: guard,
+	s.onStop(func() error {
+		ctx, cancel := context.WithTimeout(context.Background(), stopWithin)
+		defer cancel()
+		return s.node.Close(ctx)
 	})
-	if err != nil {
-		return errors.Join(err, server.Close())
-	}
-	svc := api.New(n, api.Config{Logger: logger})
-	server.RegisterOnShutdown(svc.EndWatches)
-	gate.Open(httpd.New(svc, c.door(logger)))
-	announce(io, "Muster %s serves http://%s (%s, ready after %s)", version, listener.Addr(), where(c.Data), time.Since(begin).Round(time.Millisecond))
-	err = untilDone(ctx, server, failed)
-	announce(io, "stopping: finishing statements, writing images")
-	stopCtx, cancel := context.WithTimeout(context.Background(), stopWithin)
-	defer cancel()
-	return errors.Join(err, n.Close(stopCtx))
+	return nil
 }
 
-// door describes the HTTP door.
-func (c *serveCmd) door(logger *slog.Logger) httpd.Config {
-	cfg := httpd.Config{Version: version, Stall: c.Stall, Logger: logger, Slow: c.Slow}
-	if c.Slow == 0 {
-		cfg.Slow = -1
-	}
-	return cfg
+// openService makes the service that all doors ask.
+func (c *serveCmd) openService(_ context.Context, s *serving) error {
+	s.service = api.New(s.node, api.Config{Logger: s.logger})
+	return nil
 }
 
 // announce says what whoever started the server waits for, however little is logged: in plain words at a terminal, else as a
@@ -113,14 +157,6 @@ func announce(io streams, format string, args ...any) {
 	newLogger(io, "info").Info(fmt.Sprintf(format, args...))
 }
 
-// httpServer returns a server that a stranger cannot hold up with headers that never end.
-func httpServer(handler http.Handler, logger *slog.Logger) *http.Server {
-	return &http.Server{
-		Handler: handler, ReadHeaderTimeout: 5 * time.Second,
-		IdleTimeout: time.Minute, MaxHeaderBytes: 64 << 10, ErrorLog: slog.NewLogLogger(logger.Handler(), slog.LevelWarn),
-	}
-}
-
 func where(dir string) string {
 	if dir == "" {
 		return "in memory only"
@@ -128,33 +164,14 @@ func where(dir string) string {
 	return "data in " + dir
 }
 
-// untilDone waits until ctx ends, or serving fails, then lets requests that run finish.
-func untilDone(ctx context.Context, server *http.Server, failed <-chan error) error {
-	select {
-	case err := <-failed:
-		return err
-	case <-ctx.Done():
-	}
-	drain, cancel := context.WithTimeout(context.Background(), 20*time.Second)
-	defer cancel()
-	if err := server.Shutdown(drain); err != nil {
-		return server.Close()
-	}
-	return nil
-}
-
-// listen opens the door's socket. Other machines cannot reach it: there is no TLS and no login yet.
-func listen(addr string) (net.Listener, error) {
-	local, err := httpd.Loopback(addr)
-	if err != nil {
-		return nil, usagef("%v", err)
-	}
-	if !local {
-		return nil, usagef("%s can be reached from other machines, and this version has no TLS and no login; listen on 127.0.0.1", addr)
+// listenOn opens the socket of a door whose address is the value of a flag.
+func listenOn(flag, addr string) (net.Listener, error) {
+	if addr == "" { // which would be any port of every interface
+		return nil, usagef("%s needs an address, for example 127.0.0.1:7070", flag)
 	}
 	l, err := net.Listen("tcp", addr)
 	if errors.Is(err, syscall.EADDRINUSE) {
-		return nil, fmt.Errorf("the address %s is in use by another process; stop it, or choose another with --http, for example --http 127.0.0.1:7071", addr)
+		return nil, fmt.Errorf("the address %s is in use by another process; stop it, or choose another with %s, for example %[2]s 127.0.0.1:7071", addr, flag)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot listen on %s: %w", addr, err)
