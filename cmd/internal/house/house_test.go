@@ -38,6 +38,7 @@ var floors = [][]string{
 	{"cluster/history"},
 	{"cluster/tables", "cluster/feed"},
 	{"cluster/replica"},
+	{"cluster/peer"},
 	{"cluster/command", "cluster/script"},
 	{"cluster/certs", "cluster/listener"},
 	{"engine/enginetest"},

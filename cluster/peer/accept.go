@@ -1,0 +1,147 @@
+package peer
+
+import (
+	"container/list"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"time"
+)
+
+const (
+	handshakeTimeout = 5 * time.Second
+	maxHandshakes    = 1024
+	acceptPause      = 50 * time.Millisecond // after an error, such as too many open files
+
+	wrongPort = "This port of Muster is for the other nodes of its cluster. Clients use the address of --http.\n"
+)
+
+// Serve accepts other nodes until the listener or the network is closed. It returns nil after Close.
+func (n *Network) Serve(l net.Listener) error {
+	defer l.Close()
+	if n.cfg.ServerTLS == nil && n.cfg.Dial == nil {
+		return errNoTLS
+	}
+	ctx, stop := context.WithCancel(n.ctx)
+	defer stop()
+	if !n.spawn(func() { <-ctx.Done(); l.Close() }) {
+		return nil
+	}
+	for {
+		raw, err := l.Accept()
+		var passing interface{ Temporary() bool }
+		switch {
+		case err == nil:
+			s := n.track(raw)
+			place := n.beginHandshake(s)
+			n.spawn(func() { n.serveSocket(s, place) })
+		case ctx.Err() != nil:
+			return nil
+		case errors.As(err, &passing) && passing.Temporary():
+			n.logRefusal(l.Addr(), err)
+			time.Sleep(acceptPause)
+		default:
+			return err
+		}
+	}
+}
+
+// beginHandshake makes room by closing the oldest handshake. Refusing the newest would let stalled
+// connections lock the nodes out.
+func (n *Network) beginHandshake(s *socket) *list.Element {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.handshakes.Len() >= maxHandshakes {
+		_ = n.handshakes.Remove(n.handshakes.Front()).(*socket).raw.Close()
+	}
+	return n.handshakes.PushBack(s)
+}
+
+func (n *Network) serveSocket(s *socket, place *list.Element) {
+	p, service, err := n.handshake(s)
+	n.mu.Lock()
+	n.handshakes.Remove(place)
+	n.mu.Unlock()
+	switch {
+	case err != nil:
+		_ = s.Close()
+	case service != nil:
+		service.deliver(s)
+	default:
+		l := newLink(s, p.from, p.service)
+		l.incoming = true
+		l.readFrames()
+	}
+}
+
+// handshake reads the preface and answers it. The listener is nil for a connection of calls.
+func (n *Network) handshake(s *socket) (preface, *serviceListener, error) {
+	_ = s.SetDeadline(time.Now().Add(handshakeTimeout))
+	if n.cfg.ServerTLS != nil {
+		s.Conn = tls.Server(s.raw, n.cfg.ServerTLS)
+	}
+	p, err := readPreface(s)
+	if err != nil {
+		n.logRefusal(s.RemoteAddr(), err)
+		if plain, ok := errors.AsType[tls.RecordHeaderError](err); ok && plain.Conn != nil {
+			answerHTTP(s.raw)
+		}
+		return p, nil, err
+	}
+	service, refusal := n.judge(p)
+	if refusal != nil {
+		n.logRefusal(s.RemoteAddr(), refusal)
+	}
+	_, err = s.Write(appendFrame(nil, frameVerdict, n.encodeError(refusal)))
+	return p, service, errors.Join(refusal, err, s.SetDeadline(time.Time{}))
+}
+
+// answerHTTP tells somebody who does not speak TLS, most likely a client, what the port is for.
+func answerHTTP(c net.Conn) {
+	fmt.Fprintf(c, "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s", len(wrongPort), wrongPort)
+	_, _ = io.CopyN(io.Discard, c, 1<<20) // closing on unread bytes resets the connection and loses the answer
+}
+
+// errNotServed is normal while a node starts or stops.
+var errNotServed = errors.New("it does not serve this now")
+
+func (n *Network) judge(p preface) (*serviceListener, error) {
+	cluster, guest := n.cfg.Cluster(), p.service == guestService
+	joining := guest && (cluster == "" || p.cluster == "")
+	switch {
+	case p.version != protocolVersion:
+		return nil, fmt.Errorf("it speaks version %d of the nodes' protocol and the caller version %d; upgrade one release at a time", protocolVersion, p.version)
+	case p.cluster != cluster && !joining:
+		return nil, fmt.Errorf("it belongs to the cluster %q and the caller to %q; check the address", cluster, p.cluster)
+	case p.to != n.cfg.Node && !guest:
+		return nil, fmt.Errorf("the node at this address is %q, not %q", n.cfg.Node, p.to)
+	}
+	if err := n.cfg.Admit(p.from); err != nil || guest || p.service == callService {
+		return nil, err
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if service := n.services[p.service]; service != nil && service.ctx.Err() == nil {
+		return service, nil
+	}
+	return nil, fmt.Errorf("%w: %q", errNotServed, p.service)
+}
+
+// logRefusal writes at most a line a second, and none for those who only look whether the port is open.
+func (n *Network) logRefusal(from net.Addr, err error) {
+	if errors.Is(err, io.EOF) || errors.Is(err, net.ErrClosed) || errors.Is(err, errNotServed) {
+		return
+	}
+	n.mu.Lock()
+	due := time.Since(n.lastRefusal) >= time.Second
+	if due {
+		n.lastRefusal = time.Now()
+	}
+	n.mu.Unlock()
+	if due {
+		n.cfg.Logger.Warn("the peer port refused a connection", "from", from, "error", err)
+	}
+}

@@ -1,0 +1,124 @@
+package peer
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"net"
+	"slices"
+	"time"
+)
+
+const (
+	maxIdleLinks = 512 // to one node
+	idleTimeout  = time.Minute
+)
+
+// connect returns a connection whose preface was accepted. Every error is an ErrUnreachable.
+func (n *Network) connect(ctx context.Context, address, node, service string) (*socket, error) {
+	if address == "" {
+		return nil, unreachable(node, errors.New("its address is not known"))
+	}
+	bounded, cancel := context.WithTimeout(ctx, silenceLimit)
+	defer cancel()
+	raw, err := n.dialRaw(bounded, address)
+	if err != nil {
+		return nil, unreachable(address, cmp.Or(ctx.Err(), opaque(err)))
+	}
+	s := n.track(raw)
+	stop := context.AfterFunc(bounded, func() { _ = s.Close() })
+	err = n.introduce(s, preface{protocolVersion, n.cfg.Cluster(), n.cfg.Node, node, service})
+	if !stop() {
+		err = cmp.Or(ctx.Err(), errSilent)
+	}
+	if err != nil {
+		_ = s.Close()
+		return nil, unreachable(address, err)
+	}
+	return s, nil
+}
+
+func (n *Network) dialRaw(ctx context.Context, address string) (net.Conn, error) {
+	switch {
+	case n.ctx.Err() != nil:
+		return nil, net.ErrClosed
+	case n.cfg.Dial != nil:
+		return n.cfg.Dial(ctx, address)
+	case n.cfg.ClientTLS == nil:
+		return nil, errNoTLS
+	}
+	return new(net.Dialer).DialContext(ctx, "tcp", address)
+}
+
+// introduce sends the preface and returns the other side's verdict.
+func (n *Network) introduce(s *socket, p preface) error {
+	if n.cfg.ClientTLS != nil {
+		s.Conn = tls.Client(s.raw, n.cfg.ClientTLS)
+	}
+	if _, err := s.Write(p.encode()); err != nil {
+		return opaque(err)
+	}
+	kind, verdict, err := readFrame(s, maxPreface)
+	if err != nil {
+		return opaque(err)
+	}
+	if kind != frameVerdict {
+		return errProtocol
+	}
+	return n.decodeError(verdict)
+}
+
+func (n *Network) dialLink(ctx context.Context, address, node, service string) (*link, error) {
+	s, err := n.connect(ctx, address, node, service)
+	if err != nil {
+		return nil, err
+	}
+	l := newLink(s, cmp.Or(node, address), service)
+	if !n.spawn(l.readFrames) {
+		return nil, unreachable(address, net.ErrClosed)
+	}
+	return l, nil
+}
+
+// takeIdle returns the link to a node that was used last, so that the others can expire, or nil.
+func (n *Network) takeIdle(node string) *link {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	idle := n.idle[node]
+	if len(idle) == 0 {
+		return nil
+	}
+	l := idle[len(idle)-1]
+	n.idle[node] = slices.Delete(idle, len(idle)-1, len(idle))
+	return l
+}
+
+func (n *Network) putIdle(l *link) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if l.guest || len(n.idle[l.node]) >= maxIdleLinks {
+		return false
+	}
+	n.idle[l.node] = append(n.idle[l.node], l)
+	return true
+}
+
+func (n *Network) removeIdle(l *link) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if i := slices.Index(n.idle[l.node], l); i >= 0 {
+		n.idle[l.node] = slices.Delete(n.idle[l.node], i, i+1)
+	}
+}
+
+// closeIdle follows a broken call: the other links to that node are likely dead too, and each would break a call.
+func (n *Network) closeIdle(node string) {
+	n.mu.Lock()
+	idle := n.idle[node]
+	delete(n.idle, node)
+	n.mu.Unlock()
+	for _, l := range idle {
+		_ = l.socket.Close()
+	}
+}

@@ -1,0 +1,133 @@
+// Package peer connects the nodes of a cluster: one port with mutual TLS, which carries raw connections for raft
+// and calls for everything else.
+//
+// A connection starts with a preface that names the cluster, both nodes and a service. A connection for calls
+// carries one call at a time and waits in a pool between calls, so a large message delays no other call.
+//
+// The package does not know who the members are, and it never repeats a call: its errors say whether that is safe.
+package peer
+
+import (
+	"container/list"
+	"context"
+	"crypto/tls"
+	"log/slog"
+	"maps"
+	"net"
+	"slices"
+	"sync"
+	"time"
+)
+
+// Config says who this node is and how it finds the others. Its functions are called concurrently.
+type Config struct {
+	Node    string                   // this node's UUID
+	Cluster func() string            // the cluster's id; "" while the node is in none
+	Address func(node string) string // "" if unknown
+	Admit   func(node string) error  // asked for every incoming connection and call; nil admits all
+
+	ServerTLS, ClientTLS *tls.Config                                                 // mutual; nil only with a Dial of tests
+	Dial                 func(ctx context.Context, address string) (net.Conn, error) // default TCP
+
+	Errors []error // sentinels that keep their identity across a call, matched by text
+	Logger *slog.Logger
+}
+
+// Network is one node's end of the connections between nodes.
+type Network struct {
+	cfg     Config
+	ctx     context.Context // ends with Close
+	cancel  context.CancelFunc
+	running sync.WaitGroup
+
+	mu          sync.Mutex
+	closed      bool
+	handlers    map[string]handler
+	services    map[string]*serviceListener
+	sockets     map[*socket]struct{}
+	idle        map[string][]*link // by node, the last used at the end
+	handshakes  list.List          // of *socket, the oldest first
+	lastRefusal time.Time          // when a refusal was last logged
+}
+
+// New returns a network that can call at once, and can be called after Serve.
+func New(cfg Config) *Network {
+	if cfg.Cluster == nil {
+		cfg.Cluster = func() string { return "" }
+	}
+	if cfg.Address == nil {
+		cfg.Address = func(string) string { return "" }
+	}
+	if cfg.Admit == nil {
+		cfg.Admit = func(string) error { return nil }
+	}
+	if cfg.Logger == nil {
+		cfg.Logger = slog.New(slog.DiscardHandler)
+	}
+	// ErrUnreachable is not among them: a handler that could not reach a third node has run all the same.
+	cfg.Errors = append(slices.Clone(cfg.Errors), context.Canceled, context.DeadlineExceeded, ErrBroken, ErrTooLarge)
+	n := &Network{
+		cfg:      cfg,
+		handlers: map[string]handler{},
+		services: map[string]*serviceListener{},
+		sockets:  map[*socket]struct{}{},
+		idle:     map[string][]*link{},
+	}
+	n.ctx, n.cancel = context.WithCancel(context.Background())
+	return n
+}
+
+// Node returns this node's UUID.
+func (n *Network) Node() string { return n.cfg.Node }
+
+// Close ends all listeners and connections, and waits for the handlers.
+func (n *Network) Close() error {
+	n.mu.Lock()
+	n.closed = true
+	sockets := slices.Collect(maps.Keys(n.sockets))
+	n.mu.Unlock()
+	for _, s := range sockets {
+		_ = s.Close()
+	}
+	n.cancel()
+	n.running.Wait()
+	return nil
+}
+
+// spawn runs f in a goroutine that Close waits for, unless the network is closed.
+func (n *Network) spawn(f func()) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if !n.closed {
+		n.running.Go(f)
+	}
+	return !n.closed
+}
+
+// socket is a connection that ends with its network.
+type socket struct {
+	net.Conn // TLS over raw
+	raw      net.Conn
+	network  *Network
+}
+
+// track makes a socket of a connection. After Close the socket is closed already.
+func (n *Network) track(raw net.Conn) *socket {
+	s := &socket{Conn: raw, raw: raw, network: n}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.closed {
+		_ = raw.Close()
+	} else {
+		n.sockets[s] = struct{}{}
+	}
+	return s
+}
+
+// Close leaves out the closing alert of TLS, which would wait seconds for a peer that does not read.
+func (s *socket) Close() error {
+	s.network.mu.Lock()
+	delete(s.network.sockets, s)
+	s.network.mu.Unlock()
+	return s.raw.Close()
+}
