@@ -71,3 +71,9 @@ func clip(text string) string {
 	}
 	return complete.WithoutSecrets(text)
 }
+
+// hasCode says whether an error is a *diag.Error with a code.
+func hasCode(err error, code diag.Code) bool {
+	known, ok := errors.AsType[*diag.Error](err)
+	return ok && known.Code == code
+}

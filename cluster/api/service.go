@@ -9,6 +9,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/things"
@@ -30,6 +31,8 @@ type Config struct {
 	ProgressEvery time.Duration
 	// Logger gets a line for each statement that fails for a reason that is not the user's.
 	Logger *slog.Logger
+	// RequireLogin makes Login refuse a request without credentials.
+	RequireLogin bool
 }
 
 // Service is what all callers of a node share: limits, counters, caches and the statements under way. Whatever reads or
@@ -46,6 +49,7 @@ type Service struct {
 	frequent frequent
 	things   *things.Keeper
 	intake   *intake.Writer
+	logins   *auth.Authenticator
 
 	watching   context.Context // ends with EndWatches
 	endWatches context.CancelFunc
@@ -65,6 +69,7 @@ func New(n *node.Node, cfg Config) *Service {
 	return &Service{
 		node: n, cfg: cfg, metrics: metrics, things: things.New(n), intake: intake.New(n, metrics.wrote),
 		prepared: newPrepared(), texts: newTexts(), singles: newSingles(), watching: watching, endWatches: endWatches,
+		logins: auth.NewAuthenticator(n.Catalog()),
 	}
 }
 
@@ -215,6 +220,14 @@ func (x *execution) statement(ctx context.Context, stmt ast.Stmt) error {
 		return x.deleteEvents(ctx, stmt)
 	case *ast.Show, *ast.ShowContact, *ast.ShowSegmentsOf, *ast.ShowHistory, *ast.ShowParked, *ast.Describe, *ast.Explain, *ast.ExplainContact:
 		return x.describe(ctx, stmt)
+	case *ast.CreatePrincipal:
+		return x.createPrincipal(ctx, stmt)
+	case *ast.AlterPrincipal:
+		return x.alterPrincipal(ctx, stmt)
+	case *ast.DropPrincipal:
+		return x.dropPrincipal(ctx, stmt)
+	case *ast.Grant:
+		return x.grant(ctx, stmt)
 	case *ast.Kill:
 		return x.kill(stmt)
 	case *ast.CopyFrom:

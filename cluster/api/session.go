@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 
+	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/plan"
@@ -19,6 +20,7 @@ type Caller struct {
 type Session struct {
 	*Service
 	caller Caller
+	who    auth.Identity // without a principal if the caller did not have to log in
 }
 
 // As returns a session of a caller.

@@ -19,6 +19,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/command"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/tables"
@@ -74,6 +75,7 @@ const (
 )
 
 var ops = []Op{
+	OpChangePrincipal,
 	OpCreateBase, OpDropBase, OpRenameBase, OpSetSchema, OpExtend, OpOpenLoad, OpAdvanceLoad, OpPutSegment, OpDropSegment, OpPublishSegment,
 	OpPutTable, OpDropTable, OpPublishTable, OpChangeRows, OpAdoptBase, OpRaiseCluster,
 	OpPutTrigger, OpDropTrigger, OpPauseTrigger, OpResumeTrigger, OpResendParked, OpDropParked, OpEraseTransitions, OpAdvanceTrigger,
@@ -99,6 +101,8 @@ type Command struct {
 	Table  *TableChange   `json:"table,omitempty"`  // of a look-up or list of the base Name, Base
 	// Trigger is about a trigger of the base Name, Base.
 	Trigger *TriggerChange `json:"trigger,omitempty"`
+	// Principal is for OpChangePrincipal.
+	Principal *auth.Change `json:"principal,omitempty"`
 	// Cluster is for OpRaiseCluster the version of the cluster from now on.
 	Cluster uint64 `json:"cluster,omitempty"`
 }
@@ -131,6 +135,8 @@ type state struct {
 	Loads    map[string]*Load          `json:"loads"`
 	// Triggers keeps the entry of a base whose triggers were all dropped: see HadTriggers.
 	Triggers map[schema.BaseID][]*Trigger `json:"triggers,omitempty"`
+	// Principals are the tokens and users.
+	Principals auth.Directory `json:"principals,omitzero"`
 }
 
 // Catalog is the meta group's state machine. All methods are safe for concurrent use.
@@ -248,6 +254,8 @@ func (c *Catalog) applyLocked(index uint64, in *Command) (Result, error) {
 		return Result{}, c.changeTrigger(index, in)
 	case OpAdvanceTrigger:
 		return Result{}, c.advanceTrigger(in)
+	case OpChangePrincipal:
+		return Result{}, c.changePrincipal(index, in)
 	case OpAdoptBase:
 		return c.adoptBase(in)
 	case OpRaiseCluster:

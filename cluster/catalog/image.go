@@ -109,6 +109,7 @@ func (c *Catalog) Restore(r io.Reader) error {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	fresh.st.Principals.Succeed(&c.st.Principals)
 	c.st, c.byProducer, c.rows = fresh.st, fresh.byProducer, fresh.rows
 	return nil
 }

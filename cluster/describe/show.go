@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -20,6 +21,8 @@ func (x *Statement) show(ctx context.Context, stmt *ast.Show) error {
 		return x.showStorage()
 	case ast.ShowQueries:
 		return x.showQueries()
+	case ast.ShowNodes, ast.ShowGroups:
+		return diag.New(diag.NotYet, diag.Span{}, "SHOW %s is not yet in this version", stmt.Kind)
 	}
 	sch, err := x.Schema()
 	if err != nil {

@@ -305,9 +305,15 @@ const (
 	ShowLookups
 	ShowWaterfalls
 	ShowTriggers
+	ShowTokens
+	ShowUsers
+	ShowGrants
+	ShowNodes
+	ShowGroups
 )
 
-var showText = [...]string{"BASES", "ATTRIBUTES", "EVENTS", "STORAGE", "SEGMENTS", "QUERIES", "LISTS", "OBJECTS", "LOOKUPS", "WATERFALLS", "TRIGGERS"}
+var showText = [...]string{"BASES", "ATTRIBUTES", "EVENTS", "STORAGE", "SEGMENTS", "QUERIES", "LISTS", "OBJECTS", "LOOKUPS", "WATERFALLS", "TRIGGERS",
+	"TOKENS", "USERS", "GRANTS", "NODES", "GROUPS"}
 
 // String returns the kind as it is written.
 func (k ShowKind) String() string { return showText[k] }

@@ -221,6 +221,10 @@ func moreExpressions(s Stmt) []Expr {
 		out.add(s.ID, s.Where, s.AsOf)
 	case *CreateTrigger:
 		out.add(s.URL, s.Secret)
+	case *CreatePrincipal:
+		out.add(s.Password)
+	case *AlterPrincipal:
+		out.add(s.Password)
 	case *ControlTrigger:
 		out.add(s.From)
 	case *CreateList:

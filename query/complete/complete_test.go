@@ -156,7 +156,7 @@ func TestComplete(t *testing.T) {
 		{"SHOW CONTACT 'c1' |", "= LIMIT"},
 		{"DROP |", "SEGMENT · ATTRIBUTE · EVENT · BASE"},
 		{"RENAME |", "SEGMENT · ATTRIBUTE"},
-		{"ALTER |", "= SEGMENT · ATTRIBUTE · EVENT · LIST · OBJECT"},
+		{"ALTER |", "= SEGMENT · ATTRIBUTE · EVENT · LIST · OBJECT · TOKEN · USER"},
 		{"DELETE |", "CONTACT · FROM"},
 		{"nonsense |", "="},
 

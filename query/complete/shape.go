@@ -105,6 +105,11 @@ var shapes = [][]clause{
 	{{"SHOW TRIGGERS", noSlot, false}}, {{"PAUSE TRIGGER", slotTrigger, false}}, {{"DROP TRIGGER", slotTrigger, false}},
 	{{"RESUME TRIGGER", slotTrigger, false}, {"FROM START", noSlot, false}},
 	{{"SHOW PARKED OF TRIGGER", slotTrigger, false}}, {{"RESEND PARKED OF TRIGGER", slotTrigger, false}}, {{"DROP PARKED OF TRIGGER", slotTrigger, false}},
+	{{"CREATE TOKEN", slotNew, false}, {"ROLES", slotNew, false}}, {{"CREATE USER", slotNew, false}, {"PASSWORD", slotID, true}, {"ROLES", slotNew, false}},
+	{{"ALTER TOKEN", slotNew, false}}, {{"ALTER USER", slotNew, false}, {"PASSWORD", slotID, false}}, {{"DROP TOKEN", slotNew, false}}, {{"DROP USER", slotNew, false}},
+	{{"GRANT", slotNew, false}, {"ON", slotBase, true}, {"TO", slotNew, true}}, {{"REVOKE", slotNew, false}, {"ON", slotBase, true}, {"FROM", slotNew, true}},
+	{{"SHOW TOKENS", noSlot, false}}, {{"SHOW USERS", noSlot, false}}, {{"SHOW GRANTS", noSlot, false}}, {{"SHOW NODES", noSlot, false}}, {{"SHOW GROUPS", noSlot, false}},
+	{{"SHOW AUDIT", noSlot, false}, {"OF", slotNew, false}, {"LIMIT", slotNumber, false}},
 	{{"USE", slotBase, false}},
 	{{"KILL", slotNumber, false}},
 }

@@ -6,6 +6,7 @@ package diag
 import (
 	"fmt"
 	"strings"
+	"time"
 	"unicode/utf8"
 )
 
@@ -28,6 +29,10 @@ const (
 	Internal    Code = "INTERNAL"      // a bug of ours; nothing was changed
 
 	PositionExpired Code = "POSITION_EXPIRED" // the transitions that follow a position are not kept
+
+	Unauthenticated Code = "UNAUTHENTICATED" // the credentials are missing, wrong or expired
+	Forbidden       Code = "FORBIDDEN"       // the caller lacks a role
+	RateLimited     Code = "RATE_LIMITED"    // too many requests or wrong passwords; see Error.RetryAfter
 )
 
 // Span is a half-open range of byte offsets in the statement's text.
@@ -45,6 +50,8 @@ type Error struct {
 	Msg    string
 	Hint   string
 	Text   string // the whole statement, for line, column and caret
+	// RetryAfter is how long a caller who is RateLimited should wait, in whole seconds.
+	RetryAfter time.Duration
 }
 
 // Warning is something legal that is rarely meant. Its place is in the statement's text.

@@ -4,12 +4,15 @@ package diag
 // stay as they are; reasons may be added.
 type Reason string
 
-// The reasons, all of them of Unavailable.
+// The reasons of Unavailable.
 const (
 	DiskFull Reason = "DISK_FULL" // free some space first
 	Stopping Reason = "STOPPING"  // another server, or this one after its restart, takes it
 	Busy     Reason = "BUSY"      // try again in a second
 )
+
+// Expired is a reason of Unauthenticated: the credentials were right once.
+const Expired Reason = "EXPIRED"
 
 // Status is how an error is called by each protocol.
 type Status struct {
@@ -34,6 +37,10 @@ var statuses = map[Code]Status{
 	Internal:    {500, 13, "XX000"},
 
 	PositionExpired: {410, 11, "72000"},
+
+	Unauthenticated: {401, 16, "28P01"},
+	Forbidden:       {403, 7, "42501"},
+	RateLimited:     {429, 8, "53400"},
 }
 
 // reasons has those that are called otherwise than their code.
@@ -41,6 +48,7 @@ var reasons = map[Reason]Status{
 	DiskFull: {507, 8, "53100"},
 	Stopping: {503, 14, "57P01"},
 	Busy:     {503, 14, "53000"},
+	Expired:  {401, 16, "28000"},
 }
 
 // StatusOf returns how protocols call an error with a code and a reason, which may be empty.

@@ -15,22 +15,24 @@ var conditions string
 var hookNames = map[string]string{
 	"cond": "condition", "need": "condition", "key": "value", "file": "text", "limit": "int", "number": "int", "type": "typeName", "order": "orders",
 	"fields": "fields", "ids": "values", "listValues": "values", "group": "groups", "select": "selectStatement", "url": "value", "replay": "value",
+	"password": "value",
 }
 
 // narrowed are the statements of which the parser's production takes more than the statement may say, so that the
 // mistake can be told by its name.
 var narrowed = map[string]string{
-	"createSegmentStatement": `"CREATE" ("OR" "REPLACE")? ("SEGMENT" name "AS" condition | "STATIC" "SEGMENT" name body | "LIVE" "SEGMENT" name "AS" condition ("REFRESH" "EVERY" duration)?)`,
-	"selectStatement":        `"SELECT" items "FROM" name ("WHERE" condition)? ("GROUP" "BY" groups)? ("HAVING" condition)? ("ORDER" "BY" orders)? ("LIMIT" int)? ("AS" "OF" sum)?`,
-	"trackStatement":         `"TRACK" name "FOR" value ("AT" (value | "now" "(" ")" (("+" | "-") duration)?))? ("ID" value)? ("(" assigns? ")")?`,
-	"updateStatement":        `"UPDATE" "contacts" "SET" assigns "WHERE" condition`,
-	"deleteEventsStatement":  `"DELETE" "FROM" name "WHERE" condition`,
+	"createSegmentStatement":  `"CREATE" ("OR" "REPLACE")? ("SEGMENT" name "AS" condition | "STATIC" "SEGMENT" name body | "LIVE" "SEGMENT" name "AS" condition ("REFRESH" "EVERY" duration)?)`,
+	"selectStatement":         `"SELECT" items "FROM" name ("WHERE" condition)? ("GROUP" "BY" groups)? ("HAVING" condition)? ("ORDER" "BY" orders)? ("LIMIT" int)? ("AS" "OF" sum)?`,
+	"trackStatement":          `"TRACK" name "FOR" value ("AT" (value | "now" "(" ")" (("+" | "-") duration)?))? ("ID" value)? ("(" assigns? ")")?`,
+	"alterPrincipalStatement": `"ALTER" (("TOKEN" | "USER") name "WITH" "(" principalOptions ")" | "USER" name "PASSWORD" value ("WITH" "(" principalOptions ")")?)`,
+	"updateStatement":         `"UPDATE" "contacts" "SET" assigns "WHERE" condition`,
+	"deleteEventsStatement":   `"DELETE" "FROM" name "WHERE" condition`,
 }
 
 var (
 	production = regexp.MustCompile(`\b([A-Z][A-Za-z]*?)Stmt\b`)
 	hook       = regexp.MustCompile(`\b([a-zA-Z]+?)Hook\b`)
-	nameOf     = regexp.MustCompile(`\b(?:any|base|attribute|event|property|segment|waterfall|object|lookup|list|table|trigger)Name\b`)
+	nameOf     = regexp.MustCompile(`\b(?:any|base|attribute|event|property|segment|waterfall|object|lookup|list|table|trigger|principal)Name\b`)
 )
 
 // Grammar returns the language's grammar as EBNF: X? may be left out, X* repeats. The statements are the parser's own

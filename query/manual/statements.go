@@ -36,6 +36,14 @@ var Examples = map[string][]string{
 	"UPSERT CONTACT":   {"UPSERT CONTACT 'anna' SET age = age + 1, tags = tags - 'sale'"},
 	"TRACK":            {"TRACK purchase FOR 'anna' AT '2026-03-31 10:00' (amount = 12.50, category = 'books')"},
 	"DELETE CONTACT":   {"DELETE CONTACT 'cleo'"},
+	"CREATE TOKEN":     {"CREATE TOKEN dashboard ROLES count ON * WITH (expires = 90d, minimum = 10)"},
+	"CREATE USER":      {"CREATE USER maria PASSWORD 'correct horse battery' ROLES read, define ON *"},
+	"ALTER TOKEN":      {"ALTER TOKEN dashboard WITH (rate = 100, memory = 256MB, time = 5s)"},
+	"ALTER USER":       {"ALTER USER maria PASSWORD 'another long phrase'"},
+	"GRANT":            {"GRANT export, personal ON * TO maria"},
+	"REVOKE":           {"REVOKE personal ON * FROM maria"},
+	"DROP TOKEN":       {"DROP TOKEN dashboard"},
+	"DROP USER":        {"DROP USER maria"},
 }
 
 const needsReceiver = "needs a receiver: [triggers](triggers.md)"
@@ -45,5 +53,6 @@ var NotRun = map[string]string{
 	"CREATE TRIGGER": needsReceiver, "PAUSE TRIGGER": needsReceiver, "RESUME TRIGGER": needsReceiver, "DROP TRIGGER": needsReceiver,
 	"SHOW PARKED": needsReceiver, "RESEND PARKED": needsReceiver, "DROP PARKED": needsReceiver,
 	"COPY": "the client runs it: [load files](../how-to/load-files.md)", "COPY (": "the client runs it: [export](../how-to/export-for-a-campaign.md)",
-	"USE": "the client runs it", "KILL": "needs a running statement: [inspect](statements.md#inspect)", "WATCH SEGMENT": "runs until it is ended: [watch](watch.md)",
+	"SHOW AUDIT": "needs a login",
+	"USE":        "the client runs it", "KILL": "needs a running statement: [inspect](statements.md#inspect)", "WATCH SEGMENT": "runs until it is ended: [watch](watch.md)",
 }

@@ -18,12 +18,13 @@ type describeStmt struct {
 func (s *describeStmt) node() (ast.Stmt, error) { n := s.What.n; return &n, nil }
 
 type showStmt struct {
-	What string `parser:"'SHOW' @( 'BASES' | 'ATTRIBUTES' | 'EVENTS' | 'STORAGE' | 'QUERIES' | 'LISTS' | 'OBJECTS' | 'LOOKUPS' | 'WATERFALLS' | 'TRIGGERS' )"`
+	What string `parser:"'SHOW' @( 'BASES' | 'ATTRIBUTES' | 'EVENTS' | 'STORAGE' | 'QUERIES' | 'LISTS' | 'OBJECTS' | 'LOOKUPS' | 'WATERFALLS' | 'TRIGGERS' | 'TOKENS' | 'USERS' | 'GRANTS' | 'NODES' | 'GROUPS' )"`
 }
 
 var showKinds = map[string]ast.ShowKind{
 	"BASES": ast.ShowBases, "ATTRIBUTES": ast.ShowAttributes, "EVENTS": ast.ShowEvents, "STORAGE": ast.ShowStorage, "QUERIES": ast.ShowQueries,
 	"LISTS": ast.ShowLists, "OBJECTS": ast.ShowObjects, "LOOKUPS": ast.ShowLookups, "WATERFALLS": ast.ShowWaterfalls, "TRIGGERS": ast.ShowTriggers,
+	"TOKENS": ast.ShowTokens, "USERS": ast.ShowUsers, "GRANTS": ast.ShowGrants, "NODES": ast.ShowNodes, "GROUPS": ast.ShowGroups,
 }
 
 func (s *showStmt) node() (ast.Stmt, error) {

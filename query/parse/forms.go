@@ -40,8 +40,6 @@ func dispatch(p *parser) (*form, error) {
 	first, next := strings.ToUpper(p.tok.Value), p.ahead(1)
 	pair := first + " " + strings.ToUpper(next.Value)
 	switch {
-	case pair == "SHOW NODES":
-		return nil, notYet(spanOf(p.tok).To(spanOf(next)), pair)
 	case pair == "CREATE OR":
 		return orReplace(p)
 	case forms[pair] != nil:

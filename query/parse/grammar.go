@@ -66,9 +66,11 @@ type retypeStmt struct {
 }
 
 type alterAttributeStmt struct {
-	Name   attributeName `parser:"'ALTER' 'ATTRIBUTE' @@ 'TYPE'"`
-	Type   typeHook      `parser:"@@"`
+	Name   attributeName `parser:"'ALTER' 'ATTRIBUTE' @@"`
+	Type   typeHook      `parser:"( 'TYPE' @@"`
 	ToNull bool          `parser:"@( 'ON' 'ERROR' 'NULL' )?"`
+	Mark   bool          `parser:"| @'PERSONAL'"`
+	Unmark bool          `parser:"| @'NOT' 'PERSONAL' )"`
 }
 
 type dropStmt struct {
@@ -159,6 +161,12 @@ type grammar struct {
 	StopTrigger     *stopTriggerStmt     `parser:"| @@"`
 	ResumeTrigger   *resumeTriggerStmt   `parser:"| @@"`
 	Parked          *parkedStmt          `parser:"| @@"`
+	CreatePrincipal *createPrincipalStmt `parser:"| @@"`
+	AlterPrincipal  *alterPrincipalStmt  `parser:"| @@"`
+	DropPrincipal   *dropPrincipalStmt   `parser:"| @@"`
+	Grant           *grantStmt           `parser:"| @@"`
+	Revoke          *revokeStmt          `parser:"| @@"`
+	ShowAudit       *showAuditStmt       `parser:"| @@"`
 	ExplainContact  *explainContactStmt  `parser:"| @@"`
 }
 

@@ -59,6 +59,9 @@ func (s *alterEventStmt) node() (ast.Stmt, error) {
 }
 
 func (s *alterAttributeStmt) node() (ast.Stmt, error) {
+	if s.Mark || s.Unmark {
+		return &ast.MarkPersonal{Name: s.Name.Ident, Not: s.Unmark}, nil
+	}
 	return &ast.AlterAttribute{Name: s.Name.Ident, Type: s.Type.T, ToNull: s.ToNull}, nil
 }
 

@@ -60,8 +60,8 @@ var forms = map[string]*form{
 		[]clause{{words: "CREATE BASE"}, {words: "WITH ("}}, production[createBaseStmt](), nil},
 	"CREATE ATTRIBUTE": {"CREATE ATTRIBUTE name type [PERSONAL]",
 		[]clause{{words: "CREATE ATTRIBUTE"}, {words: "PERSONAL"}}, production[createAttributeStmt](), nil},
-	"ALTER ATTRIBUTE": {"ALTER ATTRIBUTE name TYPE type [ON ERROR NULL]",
-		[]clause{{words: "ALTER ATTRIBUTE"}, {words: "TYPE", need: true}, {words: "ON ERROR NULL"}}, production[alterAttributeStmt](), nil},
+	"ALTER ATTRIBUTE": {"ALTER ATTRIBUTE name TYPE type [ON ERROR NULL], or ALTER ATTRIBUTE name [NOT] PERSONAL",
+		[]clause{{words: "ALTER ATTRIBUTE", joins: "PERSONAL"}, {words: "TYPE", need: true}, {words: "ON ERROR NULL"}}, production[alterAttributeStmt](), nil},
 	"CREATE EVENT": {"CREATE EVENT name (property type, …) [ID property] [KEEP 400d]",
 		[]clause{{words: "CREATE EVENT"}, {words: "("}, {words: "ID"}, {words: "KEEP"}}, production[createEventStmt](), nil},
 	"ALTER EVENT": {"ALTER EVENT name ADD (property type, …), ALTER EVENT name DROP property, or ALTER EVENT name property TYPE type [ON ERROR NULL]",
@@ -81,7 +81,7 @@ var forms = map[string]*form{
 		production[copyFromStmt](), map[string]string{"TO": "a file is written by COPY (SELECT …) TO 'file.csv'"}},
 	"COPY (": {"COPY (SELECT …) TO 'file' [WITH (option = value, …)]",
 		[]clause{{words: "COPY"}, {words: "(", need: true}, {words: "TO", need: true}, {words: "WITH ("}}, (*parser).copyToStatement, nil},
-	"SHOW": {"SHOW BASES | ATTRIBUTES | EVENTS | SEGMENTS | WATERFALLS | OBJECTS | LOOKUPS | LISTS | TRIGGERS | STORAGE | QUERIES | CONTACT 'id'", []clause{{words: "SHOW"}}, production[showStmt](), nil},
+	"SHOW": {"SHOW BASES | ATTRIBUTES | EVENTS | SEGMENTS | WATERFALLS | OBJECTS | LOOKUPS | LISTS | TRIGGERS | STORAGE | QUERIES | TOKENS | USERS | GRANTS | NODES | GROUPS | CONTACT 'id'", []clause{{words: "SHOW"}}, production[showStmt](), nil},
 
 	"CREATE TRIGGER":    createTriggerForm("CREATE TRIGGER"),
 	"CREATE OR TRIGGER": createTriggerForm("CREATE OR REPLACE TRIGGER"),
@@ -90,6 +90,19 @@ var forms = map[string]*form{
 	"RESUME TRIGGER": {"RESUME TRIGGER name [FROM 'position' | FROM START]", []clause{{words: "RESUME TRIGGER"}, {words: "FROM"}},
 		production[resumeTriggerStmt](), nil},
 	"SHOW PARKED": parkedForm("SHOW"), "RESEND PARKED": parkedForm("RESEND"), "DROP PARKED": parkedForm("DROP"),
+
+	"CREATE TOKEN": {"CREATE TOKEN name [ROLES role, … ON base, … | *] [" + principalOptionsShape + "]",
+		[]clause{{words: "CREATE TOKEN"}, {words: "ROLES", joins: ","}, {words: "WITH ("}}, production[createPrincipalStmt](), nil},
+	"CREATE USER": {"CREATE USER name PASSWORD 'text' [ROLES role, … ON base, … | *] [WITH (option = value, …)]",
+		[]clause{{words: "CREATE USER"}, {words: "PASSWORD", need: true}, {words: "ROLES", joins: ","}, {words: "WITH ("}}, production[createPrincipalStmt](), nil},
+	"ALTER TOKEN": {"ALTER TOKEN name WITH (option = value, …)", []clause{{words: "ALTER TOKEN"}, {words: "WITH (", need: true}}, production[alterPrincipalStmt](), nil},
+	"ALTER USER": {"ALTER USER name [PASSWORD 'text'] [WITH (option = value, …)]",
+		[]clause{{words: "ALTER USER"}, {words: "PASSWORD"}, {words: "WITH ("}}, production[alterPrincipalStmt](), nil},
+	"DROP TOKEN": {"DROP TOKEN name", []clause{{words: "DROP TOKEN"}}, production[dropPrincipalStmt](), nil},
+	"DROP USER":  {"DROP USER name", []clause{{words: "DROP USER"}}, production[dropPrincipalStmt](), nil},
+	"GRANT":      {"GRANT role, … ON base, … | * TO name", []clause{{words: "GRANT", joins: ","}, {words: "TO", need: true}}, production[grantStmt](), nil},
+	"REVOKE":     {"REVOKE role, … ON base, … | * FROM name", []clause{{words: "REVOKE", joins: ","}, {words: "FROM", need: true}}, production[revokeStmt](), nil},
+	"SHOW AUDIT": {"SHOW AUDIT [OF name] [LIMIT n]", []clause{{words: "SHOW AUDIT"}, {words: "OF"}, {words: "LIMIT"}}, production[showAuditStmt](), nil},
 }
 
 // insideCopy is the SELECT in the brackets of COPY (SELECT …) TO, which a bracket ends.
@@ -97,16 +110,17 @@ var insideCopy = &form{shape: forms["COPY ("].shape, clauses: forms["SELECT"].cl
 
 // firstWords are the words that begin a statement, for messages.
 var firstWords = []string{"COUNT", "SELECT", "CREATE", "USE", "ALTER", "DROP", "RENAME", "UPSERT", "UPDATE", "TRACK", "DELETE", "COPY", "OVERLAP",
-	"WATCH", "PAUSE", "RESUME", "RESEND", "SHOW", "DESCRIBE", "EXPLAIN", "KILL"}
+	"WATCH", "PAUSE", "RESUME", "RESEND", "SHOW", "DESCRIBE", "EXPLAIN", "KILL", "GRANT", "REVOKE"}
 
 // namedKinds are the kinds of things that have names.
 var namedKinds = []string{"BASE", "ATTRIBUTE", "EVENT", "SEGMENT", "WATERFALL", "OBJECT", "LOOKUP", "LIST"}
 
 // secondWords are the words that follow a first word that needs one.
 var secondWords = map[string][]string{
-	"CREATE": append(slices.Clone(namedKinds), "TRIGGER"), "DROP": append(slices.Clone(namedKinds), "TRIGGER", "PARKED"),
+	"CREATE": append(slices.Clone(namedKinds), "TRIGGER", "TOKEN", "USER"), "DROP": append(slices.Clone(namedKinds), "TRIGGER", "PARKED", "TOKEN", "USER"),
 	"PAUSE": {"TRIGGER"}, "RESUME": {"TRIGGER"}, "RESEND": {"PARKED"},
-	"RENAME": namedKinds, "ALTER": {"EVENT", "OBJECT", "SEGMENT", "LIST"},
+	"RENAME": namedKinds, "ALTER": {"EVENT", "OBJECT", "SEGMENT", "LIST", "TOKEN", "USER"},
 	"UPSERT": {"CONTACT", "OBJECT", "LOOKUP"}, "DELETE": {"CONTACT", "OBJECT", "LOOKUP", "FROM"}, "WATCH": {"SEGMENT"},
-	"SHOW": {"BASES", "ATTRIBUTES", "EVENTS", "SEGMENTS", "WATERFALLS", "OBJECTS", "LOOKUPS", "LISTS", "TRIGGERS", "PARKED", "STORAGE", "QUERIES", "CONTACT", "HISTORY"},
+	"SHOW": {"BASES", "ATTRIBUTES", "EVENTS", "SEGMENTS", "WATERFALLS", "OBJECTS", "LOOKUPS", "LISTS", "TRIGGERS", "PARKED", "STORAGE", "QUERIES", "CONTACT", "HISTORY",
+		"TOKENS", "USERS", "GRANTS", "AUDIT", "NODES", "GROUPS"},
 }

@@ -46,7 +46,7 @@ var strangeStatements = map[string]string{
 	"DESC":   "write DESCRIBE", "ANALYZE": "write EXPLAIN ANALYZE and the statement", "LIST": "write SHOW",
 	"BEGIN": "there are no transactions: each statement takes effect by itself, whole or not at all", "COMMIT": "there are no transactions",
 	"ROLLBACK": "there are no transactions", "TRUNCATE": "write DELETE FROM event WHERE TRUE", "REPLACE": "write UPSERT CONTACT 'id' SET …",
-	"GRANT": "there are no users or rights in this version", "SET": "options are set when a base is created: CREATE BASE name WITH (…)",
+	"SET": "options are set when a base is created: CREATE BASE name WITH (…)",
 }
 
 // strangeSeconds are wrong words after a first word that needs a second one.

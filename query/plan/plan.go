@@ -424,6 +424,8 @@ type Query struct {
 	Visible int
 	Order   []Order
 	Limit   int64 // −1: none
+	// MaxBytes lowers the bounds of the memory for groups and ordered rows; 0 leaves them.
+	MaxBytes int64
 }
 
 // Type returns BOOL.

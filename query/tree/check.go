@@ -35,6 +35,8 @@ var optional = map[string]bool{
 	"CreateObject.Fields": true, "CreateLookup.Fields": true, "CreateList.Values": true, "CreateList.File": true,
 	"UpsertObject.Set": true, "UpsertLookup.Set": true, "WaterfallPart.Where": true, "Overlap.AsOf": true,
 	"Watch.Others": true, "Watch.From": true, "Watch.Fields": true,
+	"CreatePrincipal.Password": true, "CreatePrincipal.Scope": true, "CreatePrincipal.Options": true, "Scope.Bases": true,
+	"AlterPrincipal.Password": true, "AlterPrincipal.Options": true, "ShowAudit.Of": true, "ShowAudit.Limit": true,
 }
 
 // missing names a part that a node cannot be printed without, or returns "".

@@ -41,6 +41,8 @@ var stmts = []kind{
 	of[ast.CreateTrigger]("create_trigger"), of[ast.ControlTrigger]("control_trigger"), of[ast.ShowParked]("show_parked"),
 	of[ast.UpsertLookup]("upsert_lookup"), of[ast.DeleteLookup]("delete_lookup"),
 	of[ast.CreateWaterfall]("create_waterfall"), of[ast.Overlap]("overlap"), of[ast.Watch]("watch"),
+	of[ast.CreatePrincipal]("create_principal"), of[ast.AlterPrincipal]("alter_principal"), of[ast.DropPrincipal]("drop_principal"),
+	of[ast.Grant]("grant"), of[ast.ShowAudit]("show_audit"), of[ast.MarkPersonal]("mark_personal"),
 }
 
 // Names of the kinds that have forms of their own.
@@ -71,12 +73,13 @@ var words = map[reflect.Type][]string{
 	reflect.TypeFor[ast.ExplainMode]():  {"plan", "analyze", "english", "json"},
 	reflect.TypeFor[ast.DescribeKind](): {"any", "base", "attribute", "event", "segment", "object", "lookup", "list", "waterfall"},
 	reflect.TypeFor[ast.ObjectKind]():   {"base", "attribute", "event", "segment", "object", "lookup", "list", "waterfall"},
-	reflect.TypeFor[ast.ShowKind]():     {"bases", "attributes", "events", "storage", "segments", "queries", "lists", "objects", "lookups", "waterfalls", "triggers"},
+	reflect.TypeFor[ast.ShowKind]():     {"bases", "attributes", "events", "storage", "segments", "queries", "lists", "objects", "lookups", "waterfalls", "triggers", "tokens", "users", "grants", "nodes", "groups"},
 	reflect.TypeFor[ast.WindowKind](): {
 		"within", "within_after", "within_before", "within_next", "between_ago", "before_ago", "since", "before", "during", "each_of",
 	},
 	reflect.TypeFor[ast.Direction]():     {"both", "entered", "left"},
 	reflect.TypeFor[ast.TriggerAction](): {"pause", "resume", "drop", "resend_parked", "drop_parked"},
+	reflect.TypeFor[ast.PrincipalKind](): {"token", "user"},
 }
 
 // fieldNames are the names of parts that are not the Go field's own in lower case.

@@ -35,6 +35,7 @@ var floors = [][]string{
 	{"cluster/trigger"},
 	{"cluster/webhook"},
 	{"cluster/catalog"},
+	{"cluster/auth"},
 	{"cluster/history"},
 	{"cluster/tables", "cluster/feed"},
 	{"cluster/replica"},

@@ -1,0 +1,119 @@
+package api
+
+import (
+	"context"
+	"net"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+var errNoCredentials = diag.New(diag.Unauthenticated, diag.Span{}, "the server requires a login, and the request has none").
+	WithHint("send a token, or a user and a password")
+
+// Login returns the session of whoever has the credentials. A door calls it for every request; client is the request's address.
+//
+// Unless Config.RequireLogin is set, a request without credentials may do everything. So may one with any, as long as no token or user
+// was ever created: proxies pass on their own, and some drivers insist on a user.
+func (s *Service) Login(ctx context.Context, c auth.Credentials, client string) (*Session, error) {
+	session, none := s.As(Caller{Client: client}), c == auth.Credentials{}
+	if !s.cfg.RequireLogin && (none || !s.node.Catalog().HadPrincipals()) {
+		return session, nil
+	}
+	if none {
+		return nil, errNoCredentials
+	}
+	var err error
+	if session.who, err = s.logins.Login(ctx, c, hostOf(client), time.Now()); err != nil {
+		return nil, err
+	}
+	return session, nil
+}
+
+func hostOf(client string) string {
+	if host, _, err := net.SplitHostPort(client); err == nil {
+		return host
+	}
+	return client
+}
+
+// Ticket returns a bearer that logs in as the same principal on every node: a new one for a user who gave a password, else the one
+// that the session came with. It is empty without a login.
+func (s *Session) Ticket() (bearer string, err error) {
+	if err := s.stillValid(); err != nil {
+		return "", err
+	}
+	return s.who.Ticket(time.Now()), nil
+}
+
+// Principal returns a key of who asks, which is the same on every node and never that of another. It is empty without a login.
+func (s *Session) Principal() string {
+	if s.anonymous() {
+		return ""
+	}
+	return s.who.Name + "#" + strconv.FormatUint(s.who.ID, 10)
+}
+
+// anonymous says that the caller did not have to log in, and may do everything.
+func (s *Session) anonymous() bool { return s.who.Principal == nil }
+
+// stillValid refuses a session whose principal was dropped, restricted or has expired since the login.
+func (s *Session) stillValid() error {
+	switch {
+	case s.anonymous():
+		return nil
+	case s.who.Valid().Err() != nil:
+		return context.Cause(s.who.Valid())
+	case s.who.Expired(time.Now().UnixMilli()):
+		return s.who.ExpiryError()
+	}
+	return nil
+}
+
+// FirstAdmin creates the token admin if nobody administers the server, and returns its secret, which the server shows once. Otherwise
+// it returns "", also on all but one of several nodes that start together. given, if not empty, is the secret to use.
+func (s *Service) FirstAdmin(ctx context.Context, given string) (token string, err error) {
+	if token = given; token == "" {
+		token = auth.NewToken()
+	}
+	if !auth.IsToken(token) {
+		return "", diag.New(diag.Invalid, diag.Span{}, "a token is mst_ and 32 to 128 random letters and digits").
+			WithHint("make one with: echo mst_$(openssl rand -hex 32)")
+	}
+	if slices.ContainsFunc(s.node.Catalog().Principals(), administers) {
+		return "", nil
+	}
+	switch err = s.createAdmin(ctx, "admin", token, auth.Limits{}); {
+	case hasCode(err, diag.Conflict):
+		return "", nil
+	case err != nil:
+		return "", err
+	}
+	return token, nil
+}
+
+// RecoverAdmin creates a token that administers the server for an hour, for an operator who has the machine and lost the secrets.
+// No door offers it.
+func (s *Service) RecoverAdmin(ctx context.Context) (token string, err error) {
+	token, now := auth.NewToken(), time.Now()
+	name := "recovery_" + strconv.FormatInt(now.UnixMilli(), 10)
+	if err := s.createAdmin(ctx, name, token, auth.Limits{Expires: now.Add(time.Hour).UnixMilli()}); err != nil {
+		return "", err
+	}
+	return token, nil
+}
+
+func (s *Service) createAdmin(ctx context.Context, name, token string, limits auth.Limits) error {
+	return s.node.ChangePrincipal(ctx, &auth.Change{Name: name, Put: &auth.Principal{
+		Created: time.Now().UnixMilli(), TokenHash: auth.HashToken(token), Limits: limits,
+		Grants: map[schema.BaseID]auth.Roles{auth.EveryBase: auth.Admin},
+	}})
+}
+
+func administers(p *auth.Principal) bool {
+	return p != nil && p.On(auth.EveryBase).Has(auth.Admin) && !p.Expired(time.Now().UnixMilli())
+}

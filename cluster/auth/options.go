@@ -1,0 +1,74 @@
+package auth
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
+)
+
+const dayMS = 24 * 60 * 60 * 1000
+
+var (
+	noUnit       = map[string]int64{"": 1}
+	milliseconds = map[string]int64{"ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000, "d": dayMS, "w": 7 * dayMS, "y": 365 * dayMS}
+	byteUnits    = map[string]int64{"KB": 1 << 10, "KiB": 1 << 10, "MB": 1 << 20, "MiB": 1 << 20, "GB": 1 << 30, "GiB": 1 << 30}
+)
+
+// optionForms has ast.PrincipalOptions.
+var optionForms = map[string]struct {
+	units map[string]int64
+	most  int64
+	takes string
+}{
+	"expires": {milliseconds, 100 * 365 * dayMS, "a duration up to 100y, such as 12h or 90d"},
+	"minimum": {noUnit, 1e9, "a number of contacts, such as 10"},
+	"rate":    {noUnit, 1e6, "a number of requests a second up to 1000000"},
+	"memory":  {byteUnits, 1 << 40, "a size up to 1024GB, such as 256MB"},
+	"time":    {milliseconds, 365 * dayMS, "a duration up to 1y, such as 30s"},
+}
+
+// With returns the limits as the options of a statement leave them.
+func (l Limits) With(options []ast.Option, now time.Time) (Limits, error) {
+	seen := map[string]bool{}
+	for _, o := range options {
+		if seen[o.Key.Name] {
+			return l, diag.New(diag.Invalid, o.At, "the option %s is given twice", o.Key.Name).WithHint("leave one out")
+		}
+		seen[o.Key.Name] = true
+		n, err := amount(o)
+		if err != nil {
+			return l, err
+		}
+		switch o.Key.Name {
+		case "expires":
+			if l.Expires = n; n != 0 {
+				l.Expires += now.UnixMilli()
+			}
+		case "minimum":
+			l.Minimum = n
+		case "rate":
+			l.Rate = n
+		case "memory":
+			l.Memory = n
+		case "time":
+			l.Time = time.Duration(n) * time.Millisecond
+		}
+	}
+	return l, nil
+}
+
+// amount returns an option's value in its smallest unit, 0 for none.
+func amount(o ast.Option) (int64, error) {
+	if strings.EqualFold(o.Value, "none") || strings.EqualFold(o.Value, "never") {
+		return 0, nil
+	}
+	form, suffix := optionForms[o.Key.Name], strings.TrimLeft(o.Value, "0123456789")
+	n, err := strconv.ParseInt(strings.TrimSuffix(o.Value, suffix), 10, 64)
+	if unit := form.units[suffix]; err == nil && unit > 0 && n > 0 && n <= form.most/unit {
+		return n * unit, nil
+	}
+	return 0, diag.New(diag.Invalid, o.At, "%s takes %s", o.Key.Name, form.takes).WithHint("%s = none sets no limit", o.Key.Name)
+}
