@@ -39,7 +39,7 @@ func (s *Session) Check(ctx context.Context, base, text string) Checked {
 
 // bound says why a statement does not bind.
 func (x *execution) bound(stmt ast.Stmt) error {
-	if baseless(stmt) || len(bind.Parameters(stmt)) > 0 {
+	if _, exists := x.existing(stmt); exists || baseless(stmt) || len(bind.Parameters(stmt)) > 0 {
 		return nil
 	}
 	sch, err := x.schema()

@@ -242,10 +242,12 @@ func (x *execution) statement(ctx context.Context, stmt ast.Stmt) error {
 	case *ast.Watch:
 		return x.watch(ctx, stmt)
 	}
-	if done, err := x.thing(ctx, stmt); done || err != nil {
-		return err
-	}
-	return x.define(ctx, stmt)
+	return x.unlessExists(ctx, stmt, func(ctx context.Context, stmt ast.Stmt) error {
+		if done, err := x.thing(ctx, stmt); done || err != nil {
+			return err
+		}
+		return x.define(ctx, stmt)
+	})
 }
 
 // schema returns the base's newest schema.

@@ -35,11 +35,17 @@ func (x *Statement) showContact(ctx context.Context, stmt *ast.ShowContact) erro
 	if err != nil {
 		return err
 	}
-	id, err := write.ContactID(stmt.ID, x.options(sch))
+	opt := x.options(sch)
+	params := opt.Params
+	if err := bind.CheckParameters(stmt, params); err != nil {
+		return err
+	}
+	opt.Params = bind.UsedParameters(&ast.ShowContact{ID: stmt.ID}, params)
+	id, err := write.ContactID(stmt.ID, opt)
 	if err != nil {
 		return err
 	}
-	limit, err := timelineLimit(stmt.Limit)
+	limit, err := timelineLimit(stmt.Limit, params)
 	if err != nil {
 		return err
 	}
@@ -70,7 +76,11 @@ func (x *Statement) showContact(ctx context.Context, stmt *ast.ShowContact) erro
 	return x.table([]column{{"time", timeColumn}, {"what", textColumn}, {"name", textColumn}, {"value", textColumn}}, rows...)
 }
 
-func timelineLimit(l *ast.Literal) (int, error) {
+func timelineLimit(l *ast.Literal, params map[string]schema.Value) (int, error) {
+	l, err := bind.Limit(l, params)
+	if err != nil {
+		return 0, err
+	}
 	if l == nil {
 		return defaultTimeline, nil
 	}

@@ -28,6 +28,9 @@ func (x *Statement) explainContact(ctx context.Context, s *ast.ExplainContact) e
 	if err != nil {
 		return err
 	}
+	if where, err = bind.Durations(where, all); err != nil {
+		return err
+	}
 	opt.Params = bind.UsedParameters(&ast.Count{Where: where, AsOf: asOf}, all)
 	lines, ok, err := why.Explain(ctx, x.Node, x.Bind, sch, id, where, asOf, opt)
 	if err != nil {

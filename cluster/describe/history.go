@@ -33,7 +33,7 @@ func (x *Statement) showHistory(ctx context.Context, stmt *ast.ShowHistory) erro
 	if err != nil {
 		return err
 	}
-	days, err := historyLimit(stmt.Limit)
+	days, err := historyLimit(stmt.Limit, x.Options(sch).Params)
 	if err != nil {
 		return err
 	}
@@ -68,7 +68,11 @@ func dayRows(c *node.LiveCounts, first, last int64) [][]any {
 	return rows
 }
 
-func historyLimit(l *ast.Literal) (int64, error) {
+func historyLimit(l *ast.Literal, params map[string]schema.Value) (int64, error) {
+	l, err := bind.Limit(l, params)
+	if err != nil {
+		return 0, err
+	}
 	if l == nil {
 		return defaultDays, nil
 	}

@@ -200,8 +200,8 @@ func setValue(name string, raw json.RawMessage) (schema.Value, error) {
 	if err := d.Decode(&elems); err != nil {
 		return schema.Value{}, badParam(name, "is no array")
 	}
-	if len(elems) > schema.MaxSetValues {
-		return schema.Value{}, diag.New(diag.Limit, diag.Span{}, "the parameter $%.64s has %d values; a SET has at most %d", name, len(elems), schema.MaxSetValues)
+	if len(elems) > schema.MaxListValues {
+		return schema.Value{}, diag.New(diag.Limit, diag.Span{}, "the parameter $%.64s has %d values; a list has at most %d", name, len(elems), schema.MaxListValues)
 	}
 	set := make([]string, len(elems))
 	for i, e := range elems {

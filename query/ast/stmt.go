@@ -80,6 +80,8 @@ type CreateSegment struct {
 	Options   []Option
 	SkipBad   bool
 	RejectsTo *Literal
+
+	IfNotExists bool
 }
 
 // AlterSegment is ALTER SEGMENT name ADD | REMOVE 'id', ….
@@ -159,6 +161,8 @@ type Kill struct{ Query *Literal }
 type CreateBase struct {
 	Name    Ident
 	Options []Option
+
+	IfNotExists bool
 }
 
 // Option is key = value of a WITH list.
@@ -176,6 +180,8 @@ type CreateAttribute struct {
 	Name     Ident
 	Type     TypeName
 	Personal bool
+
+	IfNotExists bool
 }
 
 // Field is name type in the brackets of CREATE EVENT.
@@ -190,6 +196,8 @@ type CreateEvent struct {
 	Fields []Field
 	ID     *Ident
 	Keep   *Literal
+
+	IfNotExists bool
 }
 
 // AlterAttribute is ALTER ATTRIBUTE name TYPE type [ON ERROR NULL].

@@ -4,6 +4,8 @@ package ast
 type CreateObject struct {
 	Name   Ident
 	Fields []Field
+
+	IfNotExists bool
 }
 
 // CreateLookup is CREATE LOOKUP name (field type, …) KEY key: rows that an event's property of the name Key
@@ -12,6 +14,8 @@ type CreateLookup struct {
 	Name   Ident
 	Fields []Field
 	Key    Ident
+
+	IfNotExists bool
 }
 
 // CreateList is CREATE [OR REPLACE] LIST name (value, …) | FROM 'file'.
@@ -26,6 +30,8 @@ type CreateList struct {
 	Options   []Option
 	SkipBad   bool
 	RejectsTo *Literal
+
+	IfNotExists bool
 }
 
 // AlterList is ALTER LIST name ADD|REMOVE value, ….
@@ -75,6 +81,8 @@ type CreateWaterfall struct {
 	Name    Ident
 	Replace bool
 	Parts   []WaterfallPart
+
+	IfNotExists bool
 }
 
 // Overlap is OVERLAP a, b, … [AS OF x]: how many contacts are in exactly which of up to 16 segments.

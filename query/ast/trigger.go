@@ -29,6 +29,8 @@ type CreateTrigger struct {
 	Batch  *Literal
 	Retry  *Literal
 	Secret Expr
+
+	IfNotExists bool
 }
 
 // TriggerAction is what a statement does to a trigger that exists.

@@ -35,7 +35,9 @@ func eachPart(x Expr, f func(Expr)) {
 	case *TryCast:
 		each(x.X)
 	case *InSegment:
-		each(x.AsOf)
+		each(x.AsOf, ifParam(x.For))
+	case *KnownFor:
+		each(ifParam(x.Duration))
 	default:
 		partsOfTest(x, each)
 	}
@@ -96,6 +98,7 @@ func partsOfRelation(x Expr, each func(...Expr)) {
 			each(s.Sel.Filter)
 			partsOfWindow(s.Window, each)
 		}
+		each(ifParam(x.Spanning))
 		partsOfWindow(x.Window, each)
 	case *LastOf:
 		each(x.Sel.Filter, x.Of.Filter)
@@ -118,7 +121,10 @@ func partsOfWindow(w *Window, each func(...Expr)) {
 	if w == nil {
 		return
 	}
-	each(w.X)
+	each(ifParam(w.D), ifParam(w.D2), w.X)
+	if w.Each != nil {
+		each(ifParam(w.Each.D))
+	}
 	if w.Period != nil {
 		each(w.Period.X, w.Period.Y)
 	}
@@ -175,7 +181,11 @@ func Expressions(s Stmt) []Expr {
 	case *AlterSegment:
 		out.add(s.IDs...)
 	case *ShowContact:
-		out.add(s.ID)
+		out.add(s.ID, ifParam(s.Limit))
+	case *ShowAudit:
+		out.add(ifParam(s.Limit))
+	case *ShowHistory:
+		out.add(ifParam(s.Limit))
 	case *ShowSegmentsOf:
 		out.add(s.ID)
 	default:
@@ -200,6 +210,9 @@ func (s *Select) expressions() []Expr {
 	}
 	for _, o := range s.Order {
 		out = append(out, o.X)
+	}
+	if limit := ifParam(s.Limit); limit != nil {
+		out = append(out, limit)
 	}
 	if s.AsOf != nil {
 		out = append(out, s.AsOf)

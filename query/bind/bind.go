@@ -24,7 +24,9 @@ type Options struct {
 	// Sources, if it is not nil, gets what each bound expression was written as: the outermost of brackets, and
 	// for a plain segment's condition that of its text.
 	Sources map[plan.Expr]ast.Expr
-	Tables  Tables // nil: there are none, whatever the schema says
+	// Types, if it is not nil, gets the type of each expression of the statement that was bound, by its place.
+	Types  map[ast.Span]plan.Type
+	Tables Tables // nil: there are none, whatever the schema says
 	// PastRetention lets a window reach back further than events are kept. Time brings a live segment with a fixed window there.
 	PastRetention bool
 }
@@ -61,17 +63,19 @@ type binder struct {
 	scope  scope
 
 	sources map[plan.Expr]ast.Expr // see Options
+	types   map[ast.Span]plan.Type
 	depth   int
 	steps   int // expressions bound so far, each as often as it was
 
 	tables        Tables
 	pastRetention bool
 
-	refs      references
-	rels      relatives
-	selectors int // and relatives, bound so far
-	windows   int // of IN EACH OF, bound so far
-	repeated  int // nodes that stand in the plan once more, see again
+	refs       references
+	rels       relatives
+	selectors  int // and relatives, bound so far
+	windows    int // of IN EACH OF, bound so far
+	repeated   int // nodes that stand in the plan once more, see again
+	listValues int // that list parameters have given so far
 }
 
 func newBinder(sch *schema.Schema, opt Options, sc names.Scope) (*binder, error) {
@@ -81,7 +85,7 @@ func newBinder(sch *schema.Schema, opt Options, sc names.Scope) (*binder, error)
 	}
 	sc.Schema = sch
 	return &binder{sch: sch, zone: zone, now: opt.Clock, asked: opt.Clock, clock: opt.Clock, params: opt.Params, scope: scope{Scope: sc},
-		sources: opt.Sources, tables: opt.Tables, pastRetention: opt.PastRetention}, nil
+		sources: opt.Sources, types: opt.Types, tables: opt.Tables, pastRetention: opt.PastRetention}, nil
 }
 
 // within binds under another scope.
@@ -104,6 +108,9 @@ func Query(stmt ast.Stmt, sch *schema.Schema, opt Options) (*plan.Query, error) 
 func bindQuery(stmt ast.Stmt, sch *schema.Schema, opt Options) (*plan.Query, error) {
 	b, err := newBinder(sch, opt, names.Scope{})
 	if err != nil {
+		return nil, err
+	}
+	if stmt, err = queryDurations(stmt, opt.Params); err != nil {
 		return nil, err
 	}
 	q := b.newQuery()

@@ -373,7 +373,9 @@ func (b *binder) has(x *ast.Has) (plan.Expr, error) {
 	l := of.E
 	list := x.Values
 	if x.Bracketed {
-		list = b.listed(list, plan.Of(schema.KindText))
+		if list, err = b.listed(list, plan.Of(schema.KindText)); err != nil {
+			return nil, err
+		}
 	}
 	values, err := b.operands(list)
 	if err != nil {

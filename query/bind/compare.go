@@ -266,8 +266,9 @@ func recast(err error, left operand, values []operand, again func(ast.Expr, []as
 
 // inValuesOr is x = any of the values.
 func (b *binder) inValuesOr(left operand, values []ast.Expr) (plan.Expr, error) {
-	if len(b.params) > 0 && left.E.Type().Kind != schema.KindSet {
-		values = b.listed(values, left.E.Type())
+	values, err := b.listed(values, left.E.Type())
+	if err != nil {
+		return nil, err
 	}
 	out, others, err := b.inValues(left, values)
 	if err != nil || len(others) == 0 {

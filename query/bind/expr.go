@@ -47,6 +47,9 @@ func (b *binder) expr(x ast.Expr) (e plan.Expr, err error) {
 		if b.depth--; b.sources != nil && err == nil {
 			b.sources[e] = x
 		}
+		if b.types != nil && err == nil && len(b.refs.path) == 0 {
+			b.types[x.Span()] = e.Type()
+		}
 	}()
 	if b.scope.group != nil {
 		if e, ok, err := b.groupTerm(x); ok || err != nil {
@@ -136,8 +139,7 @@ func (b *binder) param(x *ast.Param) (plan.Expr, error) {
 			WithHint("write the value itself")
 	}
 	if !ok {
-		return nil, diag.New(diag.Name, x.At, "there is no value for the parameter $%s", phrase.Short(x.Name)).
-			WithHint("send it with the statement")
+		return nil, phrase.NoValue(x.At, x.Name)
 	}
 	return &plan.Const{Value: v, T: plan.Type{Type: v.Type()}}, nil
 }

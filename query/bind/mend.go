@@ -171,23 +171,42 @@ func setConst(set []string) *plan.Const {
 }
 
 // listed returns the values of IN and HAS where a parameter that holds a list stands among them: each value by itself.
-func (b *binder) listed(values []ast.Expr, of plan.Type) []ast.Expr {
-	for i, v := range values {
+func (b *binder) listed(values []ast.Expr, of plan.Type) ([]ast.Expr, error) {
+	if len(b.params) == 0 || of.Kind == schema.KindSet || b.scope.Needs != nil || len(b.refs.path) > 0 {
+		return values, nil
+	}
+	all, err := Listed(values, of, b.params)
+	if b.listValues += len(all) - len(values); b.listValues > maxListedValues {
+		return nil, diag.New(diag.Limit, values[0].Span(), "the lists of a statement have at most %d values together", maxListedValues)
+	}
+	return all, err
+}
+
+// maxListedValues bounds what a statement becomes that names a long list again and again.
+const maxListedValues = 10 * schema.MaxListValues
+
+// Listed returns values with literals in the place of each parameter that is a list: numbers if the values are compared with
+// a number, texts otherwise.
+func Listed(values []ast.Expr, of plan.Type, params map[string]schema.Value) ([]ast.Expr, error) {
+	out := make([]ast.Expr, 0, len(values))
+	for _, v := range values {
 		p, ok := ast.Bare(v).(*ast.Param)
-		if !ok || b.params[p.Name].Kind != schema.KindSet || b.scope.Needs != nil || len(b.refs.path) > 0 {
+		if !ok || params[p.Name].Kind != schema.KindSet {
+			out = append(out, v)
 			continue
 		}
-		out := slices.Clone(values[:i])
-		for _, s := range b.params[p.Name].Set {
+		if len(out)+len(params[p.Name].Set) > schema.MaxListValues {
+			return nil, diag.New(diag.Limit, p.At, "with $%s the list has more than %d values", phrase.Short(p.Name), schema.MaxListValues)
+		}
+		for _, s := range params[p.Name].Set {
 			l := &ast.Literal{Kind: ast.LitText, Text: s, At: p.At}
 			if of.Numeric() && typing.IsNumber(s) {
 				l.Kind = numberKind(s)
 			}
 			out = append(out, signed(l))
 		}
-		return append(out, b.listed(values[i+1:], of)...)
 	}
-	return values
+	return out, nil
 }
 
 func numberKind(s string) ast.LitKind {

@@ -17,9 +17,9 @@ func Parameters(stmt ast.Stmt) []string {
 	seen := map[string]bool{}
 	for _, x := range ast.Expressions(stmt) {
 		ast.Walk(x, func(x ast.Expr) bool {
-			if p, ok := x.(*ast.Param); ok && !seen[p.Name] {
-				seen[p.Name] = true
-				out = append(out, p.Name)
+			if name, ok := ast.ParamName(x); ok && !seen[name] {
+				seen[name] = true
+				out = append(out, name)
 			}
 			return true
 		})

@@ -264,8 +264,9 @@ func columnNumber(l *ast.Literal, n int, to string) (int, error) {
 }
 
 func (b *binder) limit(q *plan.Query, l *ast.Literal) error {
+	l, err := Limit(l, b.params)
 	if l == nil {
-		return nil
+		return err
 	}
 	n, err := strconv.ParseInt(l.Text, 10, 64)
 	if l.Kind != ast.LitInt || err != nil || n < 0 {

@@ -12,6 +12,10 @@ import (
 // Rows binds a question for the rows of a table that satisfy a condition, whose items are the contact's id,
 // and for an event or an object its contact and time.
 func Rows(table string, where ast.Expr, sch *schema.Schema, opt Options) (*plan.Query, error) {
+	where, err := Durations(where, opt.Params)
+	if err != nil {
+		return nil, err
+	}
 	b, err := newBinder(sch, opt, names.Scope{})
 	if err != nil {
 		return nil, err

@@ -38,7 +38,13 @@ func (v *Values) After(q *plan.Query) { v.b.rels.list = q.Relatives }
 func (v *Values) Relatives() []plan.Relative { return v.b.rels.list }
 
 // Operand binds a value.
-func (v *Values) Operand(x ast.Expr) (typing.Operand, error) { return v.b.operand(x) }
+func (v *Values) Operand(x ast.Expr) (typing.Operand, error) {
+	x, err := Durations(x, v.b.params)
+	if err != nil {
+		return typing.Operand{}, err
+	}
+	return v.b.operand(x)
+}
 
 // Assigned binds a value to the type of the name it is assigned to: a constant of it, a plan.Cast that must
 // fit, or a null constant.

@@ -25,6 +25,8 @@ type machine struct {
 	frames []frame
 	items  []item // of the select list
 	pos    int    // the word being read
+
+	unfinished string // what is missing of IF NOT EXISTS
 }
 
 // item is a column of the select list.
@@ -144,6 +146,21 @@ func (m *machine) begin() {
 	}
 	m.shape, m.pos = shape, skipped+n
 	m.enter(0)
+	if ups[0] == "CREATE" {
+		m.skipIfNotExists()
+	}
+}
+
+// skipIfNotExists passes over these words before a new name, and notes the rest of them if the cursor stands among them.
+func (m *machine) skipIfNotExists() {
+	rest := []string{"IF", "NOT", "EXISTS"}
+	at := m.pos
+	for len(rest) > 0 && at < len(m.words) && m.upper(m.words[at]) == rest[0] {
+		at, rest = at+1, rest[1:]
+	}
+	if len(rest) == 0 || at > m.pos && at == len(m.words) {
+		m.pos, m.unfinished = at, strings.Join(rest, " ")
+	}
 }
 
 // explains tells whether a statement follows the first of the words, as one follows EXPLAIN FORMAT JSON.

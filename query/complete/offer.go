@@ -44,6 +44,9 @@ func (o *offers) collect() {
 	case o.shape == nil:
 		o.statements()
 		return
+	case o.unfinished != "":
+		o.keywords(o.unfinished)
+		return
 	case o.inside > 0:
 		words := strings.Fields(o.shape[o.clause].words)
 		o.keywords(strings.Join(words[len(words)-o.inside:], " "))

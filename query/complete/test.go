@@ -155,7 +155,7 @@ func (m *machine) behaviour(w word) bool {
 		f.phase = pBetweenB
 	case pBetweenB:
 		f.phase, f.ret = pTimes, pSel
-		if w.Kind == lex.Measure {
+		if w.Kind == lex.Measure || w.Kind == lex.Param {
 			f.phase = pAgo
 		}
 	}

@@ -13,7 +13,7 @@ var conditions string
 
 // hookNames are the productions that stand for what hooks read, where the name is not the hook's own.
 var hookNames = map[string]string{
-	"cond": "condition", "need": "condition", "key": "value", "file": "text", "limit": "int", "number": "int", "type": "typeName", "order": "orders",
+	"cond": "condition", "need": "condition", "key": "value", "file": "text", "number": "int", "type": "typeName", "order": "orders",
 	"fields": "fields", "ids": "values", "listValues": "values", "group": "groups", "select": "selectStatement", "url": "value", "replay": "value",
 	"password": "value",
 }
@@ -21,8 +21,9 @@ var hookNames = map[string]string{
 // narrowed are the statements of which the parser's production takes more than the statement may say, so that the
 // mistake can be told by its name.
 var narrowed = map[string]string{
-	"createSegmentStatement":  `"CREATE" ("OR" "REPLACE")? ("SEGMENT" name "AS" condition | "STATIC" "SEGMENT" name body | "LIVE" "SEGMENT" name "AS" condition ("REFRESH" "EVERY" duration)?)`,
-	"selectStatement":         `"SELECT" items "FROM" name ("WHERE" condition)? ("GROUP" "BY" groups)? ("HAVING" condition)? ("ORDER" "BY" orders)? ("LIMIT" int)? ("AS" "OF" sum)?`,
+	"createSegmentStatement": `"CREATE" (("OR" "REPLACE" "SEGMENT" | "SEGMENT" ifNotExists) name "AS" condition | ("OR" "REPLACE" "STATIC" "SEGMENT" | "STATIC" "SEGMENT" ifNotExists) name body` +
+		` | ("OR" "REPLACE" "LIVE" "SEGMENT" | "LIVE" "SEGMENT" ifNotExists) name "AS" condition ("REFRESH" "EVERY" duration)?)`,
+	"selectStatement":         `"SELECT" items "FROM" name ("WHERE" condition)? ("GROUP" "BY" groups)? ("HAVING" condition)? ("ORDER" "BY" orders)? ("LIMIT" limit)? ("AS" "OF" sum)?`,
 	"trackStatement":          `"TRACK" name "FOR" value ("AT" (value | "now" "(" ")" (("+" | "-") duration)?))? ("ID" value)? ("(" assigns? ")")?`,
 	"alterPrincipalStatement": `"ALTER" (("TOKEN" | "USER") name "WITH" "(" principalOptions ")" | "USER" name "PASSWORD" value ("WITH" "(" principalOptions ")")?)`,
 	"updateStatement":         `"UPDATE" "contacts" "SET" assigns "WHERE" condition`,
@@ -32,6 +33,7 @@ var narrowed = map[string]string{
 var (
 	production = regexp.MustCompile(`\b([A-Z][A-Za-z]*?)Stmt\b`)
 	hook       = regexp.MustCompile(`\b([a-zA-Z]+?)Hook\b`)
+	replacing  = regexp.MustCompile(`\("OR" "REPLACE"\)\? ("[A-Z]+") ifNotExists`) // the two exclude each other
 	nameOf     = regexp.MustCompile(`\b(?:any|base|attribute|event|property|segment|waterfall|object|lookup|list|table|trigger|principal)Name\b`)
 )
 
@@ -52,6 +54,7 @@ func Grammar() string {
 	})
 	text = nameOf.ReplaceAllString(text, "name")
 	text = strings.ReplaceAll(text, "updateTable", `"contacts"`)
+	text = replacing.ReplaceAllString(text, `("OR" "REPLACE" $1 | $1 ifNotExists)`)
 	for name, exact := range narrowed {
 		text = regexp.MustCompile(`(?m)^`+name+` = .*$`).ReplaceAllLiteralString(text, name+" = "+exact+" .")
 	}

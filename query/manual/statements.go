@@ -27,7 +27,7 @@ var Examples = map[string][]string{
 	"SHOW SEGMENTS":    {"SHOW SEGMENTS", "SHOW SEGMENTS OF CONTACT 'anna'"},
 	"SHOW":             {"SHOW EVENTS", "SHOW LISTS", "SHOW STORAGE"},
 	"CREATE BASE":      {"CREATE BASE store WITH (timezone = 'Europe/Warsaw', spread = 4)"},
-	"CREATE ATTRIBUTE": {"CREATE ATTRIBUTE phone TEXT PERSONAL"},
+	"CREATE ATTRIBUTE": {"CREATE ATTRIBUTE phone TEXT PERSONAL", "CREATE ATTRIBUTE IF NOT EXISTS phone TEXT PERSONAL"},
 	"CREATE EVENT":     {"CREATE EVENT click (campaign TEXT, click_id TEXT) ID click_id KEEP 400d"},
 	"ALTER EVENT":      {"ALTER EVENT click ADD (url TEXT)", "ALTER EVENT purchase amount TYPE DECIMAL(4)"},
 	"ALTER ATTRIBUTE":  {"ALTER ATTRIBUTE age TYPE DECIMAL(1)"},

@@ -206,7 +206,7 @@ func (p *parser) clause() func(*parser) (ast.Expr, error) {
 func (p *parser) knownFor() (ast.Expr, error) {
 	start := spanOf(p.advance())
 	p.advance()
-	d, err := p.duration("a duration such as 30d after KNOWN FOR")
+	d, err := p.durationOrParam("a duration such as 30d after KNOWN FOR")
 	if err != nil {
 		return nil, err
 	}

@@ -65,6 +65,23 @@ func (p *parser) duration(what string) (*ast.Literal, error) {
 	return nil, f
 }
 
+// durationOrParam reads a duration of a condition.
+func (p *parser) durationOrParam(what string) (*ast.Literal, error) {
+	if p.tok.Type != tokParam {
+		return p.duration(what)
+	}
+	l := p.paramLiteral()
+	if p.tok.Type == tokIdent && unitNamed(p.tok.Value) != "" {
+		return nil, syntax(spanOf(p.tok), "a parameter holds the whole duration").hint("leave the unit out, and send a text such as '30%s'", unitNamed(p.tok.Value))
+	}
+	return l, nil
+}
+
+func (p *parser) paramLiteral() *ast.Literal {
+	t := p.advance()
+	return &ast.Literal{Kind: ast.LitParam, Text: t.Value, At: spanOf(t)}
+}
+
 // splitMeasure cuts 0.25h into its number and its letters.
 func splitMeasure(s string) (value, unit string) {
 	n := 0

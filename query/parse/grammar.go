@@ -30,8 +30,9 @@ type selectStmt struct {
 }
 
 type createBaseStmt struct {
-	Name    baseName     `parser:"'CREATE' 'BASE' @@"`
-	Options *optionsHook `parser:"( 'WITH' '(' @@ ')' )?"`
+	If      ifNotExistsHook `parser:"'CREATE' 'BASE' @@"`
+	Name    baseName        `parser:"@@"`
+	Options *optionsHook    `parser:"( 'WITH' '(' @@ ')' )?"`
 }
 
 type useStmt struct {
@@ -39,16 +40,18 @@ type useStmt struct {
 }
 
 type createAttributeStmt struct {
-	Name     attributeName `parser:"'CREATE' 'ATTRIBUTE' @@"`
-	Type     typeHook      `parser:"@@"`
-	Personal bool          `parser:"@'PERSONAL'?"`
+	If       ifNotExistsHook `parser:"'CREATE' 'ATTRIBUTE' @@"`
+	Name     attributeName   `parser:"@@"`
+	Type     typeHook        `parser:"@@"`
+	Personal bool            `parser:"@'PERSONAL'?"`
 }
 
 type createEventStmt struct {
-	Name   eventName     `parser:"'CREATE' 'EVENT' @@"`
-	Fields *fieldsHook   `parser:"( '(' ( ')' | @@ ')' ) )?"`
-	ID     *propertyName `parser:"( 'ID' @@ )?"`
-	Keep   *durationHook `parser:"( 'KEEP' @@ )?"`
+	If     ifNotExistsHook `parser:"'CREATE' 'EVENT' @@"`
+	Name   eventName       `parser:"@@"`
+	Fields *fieldsHook     `parser:"( '(' ( ')' | @@ ')' ) )?"`
+	ID     *propertyName   `parser:"( 'ID' @@ )?"`
+	Keep   *durationHook   `parser:"( 'KEEP' @@ )?"`
 }
 
 type alterEventStmt struct {

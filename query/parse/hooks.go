@@ -112,7 +112,7 @@ func (p *parser) file() (*ast.Literal, error) {
 type limitHook struct{ X *ast.Literal }
 
 func (h *limitHook) Parse(toks *lexer.PeekingLexer) error {
-	return read(toks, &h.X, func(p *parser) (*ast.Literal, error) { return p.whole("a whole number after LIMIT") })
+	return read(toks, &h.X, (*parser).limit)
 }
 
 // durationHook is a duration.

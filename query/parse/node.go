@@ -15,7 +15,7 @@ func (h *sumHook) value() ast.Expr {
 }
 
 func (s *createBaseStmt) node() (ast.Stmt, error) {
-	n := &ast.CreateBase{Name: s.Name.Ident}
+	n := &ast.CreateBase{Name: s.Name.Ident, IfNotExists: s.If.written()}
 	if s.Options != nil {
 		n.Options = s.Options.L
 	}
@@ -25,11 +25,11 @@ func (s *createBaseStmt) node() (ast.Stmt, error) {
 func (s *useStmt) node() (ast.Stmt, error) { return &ast.Use{Base: s.Base.Ident}, nil }
 
 func (s *createAttributeStmt) node() (ast.Stmt, error) {
-	return &ast.CreateAttribute{Name: s.Name.Ident, Type: s.Type.T, Personal: s.Personal}, nil
+	return &ast.CreateAttribute{Name: s.Name.Ident, IfNotExists: s.If.written(), Type: s.Type.T, Personal: s.Personal}, nil
 }
 
 func (s *createEventStmt) node() (ast.Stmt, error) {
-	n := &ast.CreateEvent{Name: s.Name.Ident, Fields: s.Fields.list()}
+	n := &ast.CreateEvent{Name: s.Name.Ident, IfNotExists: s.If.written(), Fields: s.Fields.list()}
 	if s.ID != nil {
 		n.ID = &s.ID.Ident
 	}

@@ -114,9 +114,17 @@ func (p *parser) grouping(n *ast.Select) (err error) {
 		return err
 	}
 	if p.take(lex.Limit) {
-		n.Limit, err = p.whole("a whole number after LIMIT")
+		n.Limit, err = p.limit()
 	}
 	return err
+}
+
+// limit reads what follows LIMIT.
+func (p *parser) limit() (*ast.Literal, error) {
+	if p.tok.Type == tokParam {
+		return p.paramLiteral(), nil
+	}
+	return p.whole("a whole number after LIMIT")
 }
 
 // optional reads a condition if the word that begins its clause comes next.

@@ -63,7 +63,7 @@ func (p *parser) oneSegment(x *ast.InSegment) error {
 		p.advance()
 		x.AsOf, err = p.sum()
 	case p.take(lex.For):
-		x.For, err = p.duration("a duration such as 6mo after FOR")
+		x.For, err = p.durationOrParam("a duration such as 6mo after FOR")
 	}
 	return err
 }
@@ -233,15 +233,16 @@ func (p *parser) ids() ([]ast.Expr, error) {
 }
 
 type createSegmentStmt struct {
-	Replace bool          `parser:"'CREATE' ( @'OR' 'REPLACE' )?"`
-	Kind    string        `parser:"@( 'STATIC' | 'LIVE' )? 'SEGMENT'"`
-	Name    segmentName   `parser:"@@"`
-	Body    bodyHook      `parser:"@@"`
-	Refresh *durationHook `parser:"( 'REFRESH' 'EVERY' @@ )?"`
+	Replace bool            `parser:"'CREATE' ( @'OR' 'REPLACE' )?"`
+	Kind    string          `parser:"@( 'STATIC' | 'LIVE' )? 'SEGMENT'"`
+	If      ifNotExistsHook `parser:"@@"`
+	Name    segmentName     `parser:"@@"`
+	Body    bodyHook        `parser:"@@"`
+	Refresh *durationHook   `parser:"( 'REFRESH' 'EVERY' @@ )?"`
 }
 
 func (s *createSegmentStmt) node() (ast.Stmt, error) {
-	n := &ast.CreateSegment{Name: s.Name.Ident, Replace: s.Replace, Where: s.Body.where, IDs: s.Body.ids}
+	n := &ast.CreateSegment{Name: s.Name.Ident, IfNotExists: s.If.written(), Replace: s.Replace, Where: s.Body.where, IDs: s.Body.ids}
 	n.File, n.Map, n.Options, n.SkipBad, n.RejectsTo = s.Body.from.parts()
 	switch strings.ToUpper(s.Kind) {
 	case "STATIC":
@@ -259,7 +260,7 @@ func (s *createSegmentStmt) node() (ast.Stmt, error) {
 		return nil, syntax(s.Body.at, "only a STATIC segment holds a list of contacts").
 			hint("write CREATE STATIC SEGMENT %s …, or AS and a condition", print.Name(n.Name))
 	}
-	return n, nil
+	return n, s.If.conflict(s.Replace)
 }
 
 type alterSegmentStmt struct {

@@ -215,7 +215,7 @@ func (p *parser) spanning(s *ast.Sequence) (err error) {
 	if p.word == lex.Within {
 		return p.expected("a duration such as 7d after SPANNING").hint("write SPANNING and the duration alone: SPANNING 7d")
 	}
-	s.Spanning, err = p.duration("a duration such as 7d after SPANNING")
+	s.Spanning, err = p.durationOrParam("a duration such as 7d after SPANNING")
 	return err
 }
 

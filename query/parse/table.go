@@ -29,22 +29,24 @@ func (n *listName) Parse(t *lexer.PeekingLexer) error {
 }
 
 type createObjectStmt struct {
-	Name   objectName  `parser:"'CREATE' 'OBJECT' @@"`
-	Fields *fieldsHook `parser:"( '(' ( ')' | @@ ')' ) )?"`
+	If     ifNotExistsHook `parser:"'CREATE' 'OBJECT' @@"`
+	Name   objectName      `parser:"@@"`
+	Fields *fieldsHook     `parser:"( '(' ( ')' | @@ ')' ) )?"`
 }
 
 func (s *createObjectStmt) node() (ast.Stmt, error) {
-	return &ast.CreateObject{Name: s.Name.Ident, Fields: s.Fields.list()}, nil
+	return &ast.CreateObject{Name: s.Name.Ident, IfNotExists: s.If.written(), Fields: s.Fields.list()}, nil
 }
 
 type createLookupStmt struct {
-	Name   lookupName   `parser:"'CREATE' 'LOOKUP' @@"`
-	Fields *fieldsHook  `parser:"( '(' ( ')' | @@ ')' ) )?"`
-	Key    propertyName `parser:"'KEY' @@"`
+	If     ifNotExistsHook `parser:"'CREATE' 'LOOKUP' @@"`
+	Name   lookupName      `parser:"@@"`
+	Fields *fieldsHook     `parser:"( '(' ( ')' | @@ ')' ) )?"`
+	Key    propertyName    `parser:"'KEY' @@"`
 }
 
 func (s *createLookupStmt) node() (ast.Stmt, error) {
-	return &ast.CreateLookup{Name: s.Name.Ident, Fields: s.Fields.list(), Key: s.Key.Ident}, nil
+	return &ast.CreateLookup{Name: s.Name.Ident, IfNotExists: s.If.written(), Fields: s.Fields.list(), Key: s.Key.Ident}, nil
 }
 
 type upsertObjectStmt struct {
@@ -88,15 +90,16 @@ func (s *deleteLookupStmt) node() (ast.Stmt, error) {
 }
 
 type createListStmt struct {
-	Replace bool         `parser:"'CREATE' ( @'OR' 'REPLACE' )?"`
-	Name    listName     `parser:"'LIST' @@"`
-	Body    listBodyHook `parser:"@@"`
+	Replace bool            `parser:"'CREATE' ( @'OR' 'REPLACE' )?"`
+	If      ifNotExistsHook `parser:"'LIST' @@"`
+	Name    listName        `parser:"@@"`
+	Body    listBodyHook    `parser:"@@"`
 }
 
 func (s *createListStmt) node() (ast.Stmt, error) {
-	n := &ast.CreateList{Name: s.Name.Ident, Replace: s.Replace, Values: s.Body.values}
+	n := &ast.CreateList{Name: s.Name.Ident, IfNotExists: s.If.written(), Replace: s.Replace, Values: s.Body.values}
 	n.File, n.Map, n.Options, n.SkipBad, n.RejectsTo = s.Body.from.parts()
-	return n, nil
+	return n, s.If.conflict(s.Replace)
 }
 
 type alterListStmt struct {

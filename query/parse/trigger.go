@@ -18,7 +18,8 @@ func (n *triggerName) Parse(t *lexer.PeekingLexer) error {
 
 type createTriggerStmt struct {
 	Replace bool               `parser:"'CREATE' ( @'OR' 'REPLACE' )?"`
-	Name    triggerName        `parser:"'TRIGGER' @@"`
+	If      ifNotExistsHook    `parser:"'TRIGGER' @@"`
+	Name    triggerName        `parser:"@@"`
 	Segment segmentName        `parser:"'ON' 'SEGMENT' @@"`
 	Only    string             `parser:"@( 'ENTERED' | 'LEFT' )?"`
 	URL     urlHook            `parser:"'POST' @@"`
@@ -30,8 +31,8 @@ var directions = map[string]ast.Direction{"ENTERED": ast.OnlyEntered, "LEFT": as
 func (s *createTriggerStmt) node() (ast.Stmt, error) {
 	n := s.Options.n
 	n.Name, n.Replace, n.Segment, n.URL = s.Name.Ident, s.Replace, s.Segment.Ident, s.URL.X
-	n.Direction = directions[strings.ToUpper(s.Only)]
-	return &n, nil
+	n.Direction, n.IfNotExists = directions[strings.ToUpper(s.Only)], s.If.written()
+	return &n, s.If.conflict(s.Replace)
 }
 
 // createTriggerForm returns the form of the statement that begins with the words.

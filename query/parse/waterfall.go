@@ -15,13 +15,14 @@ import (
 const waterfallShape = "CREATE [OR REPLACE] WATERFALL name AS part: condition, part: condition, …, rest"
 
 type createWaterfallStmt struct {
-	Replace bool          `parser:"'CREATE' ( @'OR' 'REPLACE' )?"`
-	Name    waterfallName `parser:"'WATERFALL' @@"`
-	Parts   partsHook     `parser:"@@"`
+	Replace bool            `parser:"'CREATE' ( @'OR' 'REPLACE' )?"`
+	If      ifNotExistsHook `parser:"'WATERFALL' @@"`
+	Name    waterfallName   `parser:"@@"`
+	Parts   partsHook       `parser:"@@"`
 }
 
 func (s *createWaterfallStmt) node() (ast.Stmt, error) {
-	return &ast.CreateWaterfall{Name: s.Name.Ident, Replace: s.Replace, Parts: s.Parts.L}, nil
+	return &ast.CreateWaterfall{Name: s.Name.Ident, IfNotExists: s.If.written(), Replace: s.Replace, Parts: s.Parts.L}, s.If.conflict(s.Replace)
 }
 
 type waterfallName struct{ ast.Ident }

@@ -34,7 +34,7 @@ func (p *parser) betweenAgo() bool {
 // skipDuration passes over a duration of one or two tokens, if there is one.
 func (p *parser) skipDuration() bool {
 	switch {
-	case p.tok.Type == tokMeasure:
+	case p.tok.Type == tokMeasure, p.tok.Type == tokParam:
 		p.advance()
 	case (p.tok.Type == tokInt || p.tok.Type == tokDecimal) && p.ahead(1).Type == tokIdent && unitNamed(p.ahead(1).Value) != "":
 		p.advance()
@@ -101,13 +101,13 @@ func (p *parser) within(w *ast.Window) (err error) {
 	if p.word == lex.Next {
 		p.advance()
 		w.Kind = ast.WinWithinNext
-		w.D, err = p.duration("a duration such as 3d after WITHIN NEXT")
+		w.D, err = p.durationOrParam("a duration such as 3d after WITHIN NEXT")
 		return err
 	}
 	if p.word == lex.Last || p.word == lex.This || p.word == lex.Today || p.word == lex.Yesterday {
 		return p.expected("a duration such as 30d after WITHIN").hint("%s", p.periodInstead())
 	}
-	if w.D, err = p.duration("a duration such as 30d after WITHIN"); err != nil {
+	if w.D, err = p.durationOrParam("a duration such as 30d after WITHIN"); err != nil {
 		return err
 	}
 	switch p.word {
@@ -128,13 +128,13 @@ func (p *parser) within(w *ast.Window) (err error) {
 // windowBetween reads duration AND duration AGO after BETWEEN.
 func (p *parser) windowBetween(w *ast.Window) (err error) {
 	w.Kind = ast.WinBetweenAgo
-	if w.D, err = p.duration("a duration such as 90d"); err != nil {
+	if w.D, err = p.durationOrParam("a duration such as 90d"); err != nil {
 		return err
 	}
 	if err = p.need(lex.And, " and a second duration"); err != nil {
 		return err
 	}
-	if w.D2, err = p.duration("a duration such as 30d"); err != nil {
+	if w.D2, err = p.durationOrParam("a duration such as 30d"); err != nil {
 		return err
 	}
 	return p.need(lex.Ago, " after the two durations")
@@ -142,6 +142,11 @@ func (p *parser) windowBetween(w *ast.Window) (err error) {
 
 // before reads duration AGO | sum after BEFORE.
 func (p *parser) before(w *ast.Window) error {
+	if p.tok.Type == tokParam && p.wordAhead(1) == lex.Ago {
+		w.Kind, w.D = ast.WinBeforeAgo, p.paramLiteral()
+		p.advance()
+		return nil
+	}
 	at := spanOf(p.tok)
 	x, err := p.sum()
 	if err != nil {
@@ -184,7 +189,7 @@ func (p *parser) eachOf(w *ast.Window) (err error) {
 		if err = p.need(lex.Of, " after PERIODS"); err != nil {
 			return err
 		}
-		w.Each.D, err = p.duration("the duration of one period")
+		w.Each.D, err = p.durationOrParam("the duration of one period")
 	case p.is("CALENDAR"):
 		p.advance()
 		w.Each.Unit, err = p.unit("DAYS, WEEKS, MONTHS, QUARTERS or YEARS after CALENDAR")

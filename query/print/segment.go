@@ -68,7 +68,7 @@ func (p *printer) createSegment(s *ast.CreateSegment) {
 	if s.Kind != ast.SegmentPlain {
 		p.words(s.Kind.String(), " ")
 	}
-	p.named("SEGMENT ", s.Name)
+	p.created("SEGMENT ", s.IfNotExists, s.Name)
 	p.optional(" AS ", s.Where, levelOr)
 	if s.File != nil {
 		p.WriteString(" FROM ")

@@ -16,7 +16,7 @@ func (p *printer) stmt(s ast.Stmt) {
 	case *ast.Use:
 		p.named("USE ", s.Base)
 	case *ast.CreateAttribute:
-		p.named("CREATE ATTRIBUTE ", s.Name)
+		p.created("CREATE ATTRIBUTE ", s.IfNotExists, s.Name)
 		p.WriteByte(' ')
 		p.typeName(s.Type)
 		p.flag(s.Personal, " PERSONAL")
@@ -86,6 +86,12 @@ func (p *printer) flag(set bool, word string) {
 
 func (p *printer) named(before string, n ast.Ident) {
 	p.WriteString(before)
+	p.name(n)
+}
+
+func (p *printer) created(before string, ifNotExists bool, n ast.Ident) {
+	p.WriteString(before)
+	p.flag(ifNotExists, "IF NOT EXISTS ")
 	p.name(n)
 }
 
@@ -181,7 +187,7 @@ func endsInDid(x ast.Expr) bool {
 }
 
 func (p *printer) createBase(s *ast.CreateBase) {
-	p.named("CREATE BASE ", s.Name)
+	p.created("CREATE BASE ", s.IfNotExists, s.Name)
 	if len(s.Options) == 0 {
 		return
 	}
@@ -211,7 +217,7 @@ func isDigits(s string) bool {
 }
 
 func (p *printer) createEvent(s *ast.CreateEvent) {
-	p.named("CREATE EVENT ", s.Name)
+	p.created("CREATE EVENT ", s.IfNotExists, s.Name)
 	p.optionalFields(s.Fields)
 	if s.ID != nil {
 		p.named(" ID ", *s.ID)

@@ -7,10 +7,10 @@ import "github.com/musterdb/muster/query/ast"
 func (p *printer) table(s ast.Stmt) bool {
 	switch s := s.(type) {
 	case *ast.CreateObject:
-		p.named("CREATE OBJECT ", s.Name)
+		p.created("CREATE OBJECT ", s.IfNotExists, s.Name)
 		p.optionalFields(s.Fields)
 	case *ast.CreateLookup:
-		p.named("CREATE LOOKUP ", s.Name)
+		p.created("CREATE LOOKUP ", s.IfNotExists, s.Name)
 		p.optionalFields(s.Fields)
 		p.named(" KEY ", s.Key)
 	case *ast.CreateList:
@@ -62,7 +62,7 @@ func (p *printer) optionalAssigns(as []ast.Assign) {
 func (p *printer) createList(s *ast.CreateList) {
 	p.WriteString("CREATE ")
 	p.flag(s.Replace, "OR REPLACE ")
-	p.named("LIST ", s.Name)
+	p.created("LIST ", s.IfNotExists, s.Name)
 	if s.File != nil {
 		p.WriteString(" FROM ")
 		p.literal(s.File)
@@ -80,7 +80,7 @@ func (p *printer) several(s ast.Stmt) bool {
 	case *ast.CreateWaterfall:
 		p.WriteString("CREATE ")
 		p.flag(s.Replace, "OR REPLACE ")
-		p.named("WATERFALL ", s.Name)
+		p.created("WATERFALL ", s.IfNotExists, s.Name)
 		p.WriteString(" AS ")
 		list(p, s.Parts, func(w ast.WaterfallPart) {
 			p.name(w.Name)

@@ -8,7 +8,7 @@ func (p *printer) trigger(s ast.Stmt) bool {
 	case *ast.CreateTrigger:
 		p.WriteString("CREATE ")
 		p.flag(s.Replace, "OR REPLACE ")
-		p.named("TRIGGER ", s.Name)
+		p.created("TRIGGER ", s.IfNotExists, s.Name)
 		p.named(" ON SEGMENT ", s.Segment)
 		p.flag(s.Direction != ast.BothDirections, " "+s.Direction.String())
 		p.optional(" POST ", s.URL, levelSum)

@@ -144,8 +144,11 @@ func (d *decoder) literal(v any) (*ast.Literal, error) {
 	return nil, d.fail("must be a value or an object")
 }
 
-// wrapped reads {"duration": "30d"}, {"percent": "40"} and {"number": "007"}.
+// wrapped reads {"duration": "30d"}, {"percent": "40"}, {"number": "007"}, and a parameter in the place of a literal.
 func (d *decoder) wrapped(o map[string]any) (*ast.Literal, error) {
+	if name, ok := o["name"].(string); ok && o["type"] == "param" && len(o) == 2 {
+		return &ast.Literal{Kind: ast.LitParam, Text: "$" + name}, nil
+	}
 	for kind, name := range literals {
 		if text, ok := o[name].(string); ok && len(o) == 1 {
 			return &ast.Literal{Kind: kind, Text: text}, nil

@@ -126,6 +126,8 @@ func (e *encoder) literal(l *ast.Literal) {
 		e.WriteString(map[bool]string{true: "true", false: "false"}[l.Text == "TRUE"])
 	case l.Kind == ast.LitText:
 		e.text(l.Text)
+	case l.Kind == ast.LitParam:
+		e.expr(&ast.Param{Name: l.Text[1:]})
 	case literals[l.Kind] != "":
 		e.object("", func() { e.key(literals[l.Kind]); e.text(l.Text) })
 	case numberKind(l.Text) == l.Kind && json.Valid([]byte(l.Text)):

@@ -69,6 +69,7 @@ func literalForms() []any {
 		closed(object{"duration": object{"type": "string"}}, "duration"),
 		closed(object{"percent": object{"type": "string"}}, "percent"),
 		closed(object{"number": object{"type": "string"}}, "number"),
+		ref("param"),
 	}
 }
 

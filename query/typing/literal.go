@@ -87,6 +87,9 @@ func durationLiteral(x *ast.Literal) (plan.Expr, error) {
 
 // Duration reads a duration.
 func Duration(l *ast.Literal) (calendar.Duration, error) {
+	if name, ok := ast.ParamName(l); ok { // the binder has replaced those that have a value
+		return calendar.Duration{}, phrase.NoValue(l.At, name)
+	}
 	d, err := calendar.ParseDuration(l.Text)
 	if err != nil {
 		return d, diag.New(diag.Invalid, l.At, "%v", err)

@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/query/typing"
 	"github.com/musterdb/muster/storage/schema"
@@ -26,6 +27,14 @@ func CreateSegment(s *ast.CreateSegment, sch *schema.Schema, opt bind.Options) (
 	}
 	if err := bind.CheckParameters(s, opt.Params); err != nil {
 		return nil, err
+	}
+	if s.Kind != ast.SegmentStatic {
+		where, err := bind.Inline(s.Where, sch, opt)
+		if err != nil {
+			return nil, err
+		}
+		s = new(*s)
+		s.Where = where
 	}
 	out := &schema.Segment{ID: nextSegment(sch), Name: s.Name.Name, Created: opt.Clock}
 	if s.Where != nil {
@@ -157,6 +166,9 @@ func SegmentIDs(xs []ast.Expr, opt bind.Options) ([]string, error) {
 	}
 	b, err := constants(&schema.Schema{}, opt)
 	if err != nil {
+		return nil, err
+	}
+	if xs, err = bind.Listed(xs, plan.Type{}, opt.Params); err != nil {
 		return nil, err
 	}
 	out := make([]string, len(xs))

@@ -226,6 +226,9 @@ func ListValues(xs []ast.Expr, opt bind.Options) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+	if xs, err = bind.Listed(xs, plan.Type{}, opt.Params); err != nil {
+		return nil, err
+	}
 	out := make([]string, len(xs))
 	for i, x := range xs {
 		if out[i], err = b.listValue(x); err != nil {

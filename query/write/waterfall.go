@@ -1,6 +1,8 @@
 package write
 
 import (
+	"slices"
+
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -27,7 +29,9 @@ func CreateWaterfall(s *ast.CreateWaterfall, sch *schema.Schema, opt bind.Option
 		return nil, err
 	}
 	out := &schema.Segment{ID: nextSegment(sch), Name: s.Name.Name, Created: opt.Clock}
-	if err := addParts(out, s); err != nil {
+	s = new(*s)
+	s.Parts = slices.Clone(s.Parts)
+	if err := addParts(out, s, sch, opt); err != nil {
 		return nil, err
 	}
 	needs, err := bind.StoredParts(s.Parts, sch, opt)
@@ -42,8 +46,8 @@ func CreateWaterfall(s *ast.CreateWaterfall, sch *schema.Schema, opt bind.Option
 	return out, replaceable(s.Name, s.Name.At, sch, old, out, opt)
 }
 
-// addParts checks the parts and stores their texts.
-func addParts(out *schema.Segment, s *ast.CreateWaterfall) error {
+// addParts checks the parts, puts the values of parameters into them, and stores their texts.
+func addParts(out *schema.Segment, s *ast.CreateWaterfall, sch *schema.Schema, opt bind.Options) (err error) {
 	if n := len(s.Parts); n == 0 || n > schema.MaxSets {
 		return diag.New(diag.Limit, s.Name.At, "a waterfall has 1 to %d parts, not %d", schema.MaxSets, n)
 	}
@@ -55,7 +59,10 @@ func addParts(out *schema.Segment, s *ast.CreateWaterfall) error {
 		}
 		part := schema.Part{Name: p.Name.Name}
 		if p.Where != nil {
-			part.Text = print.Expr(p.Where)
+			if s.Parts[i].Where, err = bind.Inline(p.Where, sch, opt); err != nil {
+				return err
+			}
+			part.Text = print.Expr(s.Parts[i].Where)
 		}
 		if size += len(part.Text); size > schema.MaxSegmentText {
 			return diag.New(diag.Limit, p.Name.At, "the conditions of a waterfall are at most %d bytes long together", schema.MaxSegmentText).

@@ -93,6 +93,9 @@ func (s *Session) fillSegment(ctx context.Context, text string, stmt *ast.Create
 	seg, hint, err := load.Segment(ctx, load.SegmentConfig{
 		Client: s.Client, Base: s.Base, Stmt: stmt, Progress: render.NewProgress(s.Notes, s.Terminal),
 	})
+	if stmt.IfNotExists && nameTaken(err) {
+		return s.ask(ctx, text, stmt)
+	}
 	if err != nil {
 		return placed(err, text)
 	}
@@ -117,11 +120,20 @@ func (s *Session) fillSegment(ctx context.Context, text string, stmt *ast.Create
 	return nil
 }
 
+// nameTaken tells the refusal after which the server can answer IF NOT EXISTS without the file.
+func nameTaken(err error) bool {
+	known, ok := errors.AsType[*client.ServerError](err)
+	return ok && known.Code == string(diag.Exists)
+}
+
 // fillList makes a list of a file of values.
 func (s *Session) fillList(ctx context.Context, text string, stmt *ast.CreateList) error {
 	list, hint, err := load.List(ctx, load.ListConfig{
 		Client: s.Client, Base: s.Base, Stmt: stmt, Progress: render.NewProgress(s.Notes, s.Terminal),
 	})
+	if stmt.IfNotExists && nameTaken(err) {
+		return s.ask(ctx, text, stmt)
+	}
 	if err != nil {
 		return placed(err, text)
 	}

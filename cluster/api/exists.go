@@ -1,0 +1,87 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// fillingPoll is how often IF NOT EXISTS looks whether another statement has filled the list or segment of its name.
+const fillingPoll = 20 * time.Millisecond
+
+// unlessExists carries out a statement, but no CREATE … IF NOT EXISTS of what exists. It looks again after a failure, because
+// programs that start together send the same statements at once.
+func (x *execution) unlessExists(ctx context.Context, stmt ast.Stmt, do func(context.Context, ast.Stmt) error) (err error) {
+	for again := true; ; {
+		if what, exists := x.existing(stmt); exists {
+			return x.to.Message(what + " exists already")
+		}
+		if !again {
+			return err
+		}
+		if err = do(ctx, stmt); err == nil {
+			return nil
+		}
+		if again = ctx.Err() == nil && x.filledByAnother(stmt, err); again {
+			time.Sleep(fillingPoll)
+		}
+	}
+}
+
+// filledByAnother says whether a CREATE … IF NOT EXISTS failed because a segment or list of its name is being filled.
+func (x *execution) filledByAnother(stmt ast.Stmt, failure error) bool {
+	sch, err := x.node.Schema(x.req.Base)
+	if known, ok := errors.AsType[*diag.Error](failure); err != nil || !ok || known.Code != diag.Conflict && known.Code != diag.Exists {
+		return false
+	}
+	switch s := stmt.(type) {
+	case *ast.CreateSegment:
+		return s.IfNotExists && slices.ContainsFunc(sch.Segments, func(g schema.Segment) bool { return g.Building && g.Name == s.Name.Name })
+	case *ast.CreateList:
+		return s.IfNotExists && slices.ContainsFunc(sch.Tables, func(t schema.Table) bool { return t.Building && t.Name == s.Name.Name })
+	}
+	return false
+}
+
+// existing says whether a statement has IF NOT EXISTS and something of its kind has the name.
+func (x *execution) existing(stmt ast.Stmt) (what string, exists bool) {
+	if s, ok := stmt.(*ast.CreateBase); ok {
+		_, err := x.node.Schema(s.Name.Name)
+		return "base " + s.Name.Name, s.IfNotExists && err == nil
+	}
+	sch, err := x.node.Schema(x.req.Base)
+	if err != nil {
+		return "", false
+	}
+	switch s := stmt.(type) {
+	case *ast.CreateAttribute:
+		_, ok := sch.Attr(s.Name.Name)
+		return "attribute " + s.Name.Name, s.IfNotExists && ok
+	case *ast.CreateEvent:
+		ev, ok := sch.Event(s.Name.Name)
+		return "event " + s.Name.Name, s.IfNotExists && ok && !ev.Object
+	case *ast.CreateObject:
+		ev, ok := sch.Event(s.Name.Name)
+		return "object " + s.Name.Name, s.IfNotExists && ok && ev.Object
+	case *ast.CreateSegment:
+		seg, ok := sch.Segment(s.Name.Name)
+		return "segment " + s.Name.Name, s.IfNotExists && ok && !seg.Waterfall()
+	case *ast.CreateWaterfall:
+		seg, ok := sch.Segment(s.Name.Name)
+		return "waterfall " + s.Name.Name, s.IfNotExists && ok && seg.Waterfall()
+	case *ast.CreateLookup:
+		_, ok := sch.Table(s.Name.Name, false)
+		return "look-up " + s.Name.Name, s.IfNotExists && ok
+	case *ast.CreateList:
+		_, ok := sch.Table(s.Name.Name, true)
+		return "list " + s.Name.Name, s.IfNotExists && ok
+	case *ast.CreateTrigger:
+		return "trigger " + s.Name.Name, s.IfNotExists && x.node.Catalog().Trigger(sch.Base, s.Name.Name) != nil
+	}
+	return "", false
+}
