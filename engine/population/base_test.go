@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"sync"
 	"testing"
@@ -77,6 +78,7 @@ type world struct {
 	schema   *schema.Schema
 	shards   []*storage.Shard
 	of       map[string]int // shards by id
+	calls    int            // of resolve
 }
 
 func value(k schema.Kind, i int64) schema.Value { return schema.Value{Kind: k, I: i} }
@@ -271,13 +273,20 @@ func (crew) Each(ctx context.Context, tasks int, run func(context.Context, int) 
 	return ctx.Err()
 }
 
-// resolve finds relatives.
+// resolve finds relatives. Three of five calls split the shards into shares.
 func (w *world) resolve(l limits, budget int64, relatives ...plan.Relative) ([]eval.Known, error) {
-	r := &run{
-		ctx: context.Background(), pool: crew{}, query: &plan.Query{Clock: testClock, Zone: "Europe/Warsaw", Relatives: relatives, Limit: -1},
-		schema: w.schema, views: w.views(), known: make([]eval.Known, len(w.shards)), budget: budget, limits: l,
-	}
-	return r.known, r.all()
+	w.calls++
+	known := make([][]eval.Known, []int{1, 2, 1, 3, 5}[w.calls%5])
+	_, err := w.inShares(len(known), func(ctx context.Context, i int, base Base) error {
+		r := newRun(ctx, base, queryOf(relatives...))
+		r.limits, r.budget, known[i] = l, budget, r.known
+		return r.all()
+	})
+	return slices.Concat(known...), err
+}
+
+func queryOf(relatives ...plan.Relative) *plan.Query {
+	return &plan.Query{Clock: testClock, Zone: "Europe/Warsaw", Relatives: relatives, Limit: -1}
 }
 
 func attr(id schema.AttrID) *plan.Attr { return &plan.Attr{ID: id, T: plan.Type{Type: attrTypes[id]}} }

@@ -18,7 +18,7 @@
 // shards, tells in which bucket the cut lies, and the next histogram looks into that bucket only. What is equal in
 // BY is ordered by the bytes of the ids, by the same counting; once few rows are left they are fetched and sorted.
 // A cut is then one boundary (a key and an id), and each shard finds the rows before it by itself. Histograms and
-// boundaries are small and are all that shards tell each other: they may as well be on other nodes.
+// boundaries are small and are all that shards tell each other.
 //
 // Values whose order does not fit into 64 bits (texts, quotients, sums beyond 64 bits) have a key that rounds them
 // in their order, and a tail of further words that tells apart what the key does not.
@@ -35,5 +35,12 @@
 //
 // The first pass counts, by their value, the contacts that decide: those that satisfy the condition, or for ALL those that
 // do not. The second looks up each contact's value. All shards fill one table (tally.go), which grows with the number of
-// values. Unlike ranking, this needs the shards in one process.
+// values.
+//
+// # Several nodes
+//
+// Each node runs the same steps over its share of the shards. Wherever the results of shards are joined, the shares exchange theirs
+// (exchange.go), so that all know the same and take the same next step. A message has at most one histogram or the few contacts
+// that are sorted. Only three things grow with the data: the values of OF SAME, the denominators of summed quotients, and the
+// ids in a Summary of history.
 package population

@@ -18,14 +18,15 @@ import (
 
 // run is one call of Resolve or Summarise.
 type run struct {
-	ctx     context.Context
-	pool    Pool
-	query   *plan.Query
-	schema  *schema.Schema
-	views   []*storage.View
-	known   []eval.Known // of each view
-	history History
-	budget  int64
+	ctx      context.Context
+	pool     Pool
+	query    *plan.Query
+	schema   *schema.Schema
+	views    []*storage.View
+	known    []eval.Known // of each view
+	history  History
+	exchange Exchange
+	budget   int64
 	limits
 	used atomic.Int64
 }
@@ -78,46 +79,50 @@ var errWide = errors.New("a value does not fit into 64 bits")
 
 // load finds the members of a population and their values.
 func (r *run) load(of *plan.Ranked) (*population, error) {
-	p := &population{run: r, typ: of.By.Type(), numbers: true}
+	p := &population{run: r, typ: of.By.Type()}
 	p.wide = p.typ.Quotient || p.typ.Kind == schema.KindText
-	err := p.loadAll(of)
-	if errors.Is(err, errWide) {
+	took := p.used.Load()
+	tooWide, err := p.loadAll(of)
+	if tooWide && err == nil {
+		p.used.Store(took)
 		p.wide = true
-		err = p.loadAll(of)
+		_, err = p.loadAll(of)
 	}
 	return p, err
 }
 
-func (p *population) loadAll(of *plan.Ranked) error {
-	p.shards = make([]*shard, len(p.views))
-	took := p.used.Load()
-	err := p.each(func(ctx context.Context, i int) (err error) {
+// loadAll loads every shard, unless a value of any share does not fit into 64 bits.
+func (p *population) loadAll(of *plan.Ranked) (tooWide bool, err error) {
+	p.shards, p.n, p.numbers = make([]*shard, len(p.views)), 0, true
+	err = p.each(func(ctx context.Context, i int) (err error) {
 		p.shards[i], err = p.loadShard(ctx, i, of)
 		return err
 	})
-	if err != nil {
-		p.used.Store(took)
-		return err
+	if errors.Is(err, errWide) {
+		return p.joinBounds(true)
+	} else if err != nil {
+		return false, err
 	}
 	for _, s := range p.shards {
 		for i := range s.chunks {
-			p.count(&s.chunks[i])
+			c := &s.chunks[i]
+			p.count(uint64(c.n), c.lo, c.hi)
 		}
 		p.numbers = p.numbers && numericIDs(s.view)
 	}
-	return nil
+	return p.joinBounds(false)
 }
 
-// count adds a chunk to the number of members and the bounds of their values.
-func (p *population) count(c *chunk) {
-	if c.n == 0 {
+// count adds to the number of members and to the bounds of their values.
+func (p *population) count(n uint64, lo, hi int64) {
+	if n == 0 {
 		return
 	}
 	if p.n == 0 {
-		p.lo, p.hi = c.lo, c.hi
+		p.lo, p.hi = lo, hi
 	}
-	p.lo, p.hi = min(p.lo, c.lo), max(p.hi, c.hi)
-	p.n += uint64(c.n)
+	p.lo, p.hi = min(p.lo, lo), max(p.hi, hi)
+	p.n += n
 }
 
 func (p *population) loadShard(ctx context.Context, i int, of *plan.Ranked) (*shard, error) {

@@ -40,7 +40,10 @@ func (p *population) moments(squares bool) (*moments, error) {
 		all.add(&own)
 		return nil
 	})
-	return all, err
+	if err != nil {
+		return nil, err
+	}
+	return all, p.joinMoments(map[exact.Int128]*moments{{}: all})
 }
 
 // addTo adds the members' values: those of base + raw from the sums of raw.
@@ -119,8 +122,8 @@ func (p *population) deviation() (scalar.Value, error) {
 // floatDeviation adds up mantissas by their exponents, so that nothing is rounded.
 func (p *population) floatDeviation() (scalar.Value, error) {
 	var mu sync.Mutex
-	all := map[int]*moments{}
-	infinite := false
+	all := map[exact.Int128]*moments{}
+	infinite := exact.Int(math.MaxInt64) // stands for the exponent of infinities
 	err := p.each(func(ctx context.Context, i int) error {
 		own, inf := map[int]*floatMoments{}, false
 		err := p.eachNumber(ctx, i, func(v int64) {
@@ -138,23 +141,30 @@ func (p *population) floatDeviation() (scalar.Value, error) {
 		})
 		mu.Lock()
 		defer mu.Unlock()
-		infinite = infinite || inf
+		if inf {
+			all[infinite] = &moments{}
+		}
 		for exp, m := range own {
-			if all[exp] == nil {
-				all[exp] = &moments{}
+			key := exact.Int(int64(exp))
+			if all[key] == nil {
+				all[key] = &moments{}
 			}
-			all[exp].add(m.moments())
+			all[key].add(m.moments())
 		}
 		return err
 	})
+	if err == nil {
+		err = p.joinMoments(all)
+	}
 	if err != nil {
 		return scalar.Value{}, err
 	}
-	if infinite { // there is no mean to deviate from
+	if all[infinite] != nil { // there is no mean to deviate from
 		return scalar.Value{}, nil
 	}
 	sum, squares := new(big.Rat), new(big.Rat)
-	for exp, m := range all {
+	for key, m := range all {
+		exp := int(int64(key.Lo))
 		sum.Add(sum, exact.Shifted(&m.sum, exp-53))
 		squares.Add(squares, exact.Shifted(&m.squares, 2*(exp-53)))
 	}
@@ -209,6 +219,9 @@ func (p *population) wideDeviation() (scalar.Value, error) {
 			return nil
 		})
 	})
+	if err == nil {
+		err = p.joinMoments(all)
+	}
 	if err != nil {
 		return scalar.Value{}, err
 	}

@@ -69,10 +69,14 @@ func (p *population) nth(before uint64) (scalar.Value, error) {
 	if err != nil {
 		return scalar.Value{}, err
 	}
-	if p.wide {
-		return p.at(found[0].at)
+	if !p.wide {
+		return p.valueOf(o.value(found[0].key)), nil
 	}
-	return p.valueOf(o.value(found[0].key)), nil
+	contacts, err := p.contactsAt(found)
+	if err != nil {
+		return scalar.Value{}, err
+	}
+	return contacts[0].Value, nil
 }
 
 // valueOf returns the value that a whole number stands for, unless the population is wide.
@@ -179,6 +183,9 @@ func (p *population) wideSum(mean bool, t plan.Type) (scalar.Value, error) {
 		all.Merge(&own)
 		return err
 	})
+	if err == nil {
+		err = joinSum(p.run, &all, exact.ReadSum)
+	}
 	if err != nil {
 		return scalar.Value{}, err
 	}
@@ -202,6 +209,9 @@ func (p *population) floatSum(mean bool) (scalar.Value, error) {
 		all.Merge(&own)
 		return err
 	})
+	if err == nil {
+		err = joinSum(p.run, &all, exact.ReadFloatSum)
+	}
 	if err != nil {
 		return scalar.Value{}, err
 	}

@@ -16,13 +16,14 @@ type Pool interface {
 	Each(ctx context.Context, tasks int, run func(ctx context.Context, task int) error) error
 }
 
-// Base is the shards of a base in one state, and the means to ask them.
+// Base is the shards of a base, or one node's share of them, in one state, and the means to ask them.
 type Base struct {
-	Schema  *schema.Schema
-	Views   []*storage.View // must stay as they are while they are asked
-	History History         // nil where no transitions are recorded
-	Pool    Pool
-	Budget  int64 // bytes of memory
+	Schema   *schema.Schema
+	Views    []*storage.View // must stay as they are while they are asked
+	History  History         // nil where no transitions are recorded
+	Exchange Exchange        // nil where Views are all shards of the base
+	Pool     Pool
+	Budget   int64 // bytes of memory
 }
 
 // Resolve finds what the relatives of a statement come to, and returns what is known of them in each shard. Errors are
@@ -35,7 +36,7 @@ func Resolve(ctx context.Context, base Base, q *plan.Query) ([]eval.Known, error
 func newRun(ctx context.Context, base Base, q *plan.Query) *run {
 	return &run{
 		ctx: ctx, pool: base.Pool, query: q, schema: base.Schema, views: base.Views, history: base.History, budget: base.Budget,
-		known: make([]eval.Known, len(base.Views)), limits: usual,
+		known: make([]eval.Known, len(base.Views)), limits: usual, exchange: base.Exchange,
 	}
 }
 

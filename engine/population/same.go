@@ -22,7 +22,7 @@ func (r *run) same(x *plan.Same) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	if err := r.each(g.fill); err != nil {
+	if err := g.fillAll(); err != nil {
 		return 0, err
 	}
 	out := make([]eval.Relative, len(r.views))
@@ -104,6 +104,14 @@ func (x *values) at(row int) (word uint64, text []byte) {
 
 // coded says whether the values are codes of a dictionary.
 func (x *values) coded() bool { return x.col != nil && x.col.Enc() == column.Codes }
+
+// fillAll counts the contacts of the base that decide.
+func (g *same) fillAll() error {
+	if err := g.each(g.fill); err != nil {
+		return err
+	}
+	return g.joinTally(&g.tally)
+}
 
 // fill counts the contacts of a shard that decide.
 func (g *same) fill(ctx context.Context, i int) error {

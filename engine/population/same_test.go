@@ -85,7 +85,7 @@ func TestBudget(t *testing.T) {
 		if _, err := w.resolve(usual, testBudget, x); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
-		_, err := w.resolve(usual, 100, x)
+		_, err := Resolve(t.Context(), Base{Schema: w.schema, Views: w.views(), Pool: crew{}, Budget: 100}, queryOf(x))
 		if d := (*diag.Error)(nil); !errors.As(err, &d) || d.Code != diag.Limit {
 			t.Errorf("%s in 100 bytes: %v", name, err)
 		}

@@ -21,6 +21,9 @@ type boundary struct {
 // place is where a contact is.
 type place struct{ shard, chunk, row int }
 
+// elsewhere is the shard of a contact that another share has.
+const elsewhere = -1
+
 // order is a population in an order of its values: contacts go by key, then by tail.
 type order struct {
 	*population
@@ -261,7 +264,10 @@ func (d *divider) histogram(w words, spans []span) (*totals, error) {
 		spare = append(spare, b.n)
 		return nil
 	})
-	return t, err
+	if err != nil {
+		return nil, err
+	}
+	return t, d.joinHistogram(t.n)
 }
 
 // walk goes through the buckets of a span.
@@ -313,16 +319,18 @@ func (d *divider) sort(w words, spans []span) error {
 	found := make([][]boundary, len(spans))
 	var mu sync.Mutex
 	size := int64(0)
-	err := d.each(func(ctx context.Context, shard int) error {
-		return w.fetch(ctx, shard, spans, func(span int, b boundary) error {
-			mu.Lock()
-			defer mu.Unlock()
-			found[span] = append(found[span], b)
-			more := int64(8*len(b.tail) + entryBytes)
-			size += more
-			return d.take(more)
-		})
-	})
+	add := func(span int, b boundary) error {
+		mu.Lock()
+		defer mu.Unlock()
+		found[span] = append(found[span], b)
+		more := int64(8*len(b.tail) + entryBytes)
+		size += more
+		return d.take(more)
+	}
+	err := d.each(func(ctx context.Context, shard int) error { return w.fetch(ctx, shard, spans, add) })
+	if err == nil {
+		err = d.joinFetched(found, add)
+	}
 	if err != nil {
 		return err
 	}

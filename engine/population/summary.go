@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"math"
-	"strings"
 
 	"github.com/musterdb/muster/engine/answer"
 	"github.com/musterdb/muster/engine/eval"
@@ -94,7 +93,6 @@ func (r *run) summary(x plan.Relative, maxValues int) (Summary, error) {
 			return Summary{}, err
 		}
 		v, err := p.total(x)
-		v.S = strings.Clone(v.S)
 		return Summary{Value: v}, err
 	case *plan.Same:
 		return r.decisiveValues(x, maxValues)
@@ -123,22 +121,14 @@ func (r *run) cutAt(of *plan.Ranked, desc bool, ranks func(contacts uint64) ([]u
 	if err != nil {
 		return Summary{}, err
 	}
-	cuts := make([]Cut, len(found))
-	for i, b := range found {
-		v, err := p.at(b.at)
-		if err != nil {
-			return Summary{}, err
-		}
-		v.S = strings.Clone(v.S)
-		cuts[i] = Cut{v, string(r.views[b.at.shard].IDColumn(b.at.chunk).Append(nil, b.at.row))}
-	}
-	return Summary{Cuts: cuts}, nil
+	cuts, err := p.contactsAt(found)
+	return Summary{Cuts: cuts}, err
 }
 
 func (r *run) decisiveValues(x *plan.Same, maxValues int) (Summary, error) {
 	g, err := r.newSame(x)
 	if err == nil {
-		err = r.each(g.fill)
+		err = g.fillAll()
 	}
 	if err != nil {
 		return Summary{}, err
@@ -187,5 +177,6 @@ func (r *run) recordedIDs(x *plan.History, maxValues int) (Summary, error) {
 			}
 		}
 	}
-	return Summary{Counts: out}, nil
+	out, err = r.joinIDs(out, maxValues)
+	return Summary{Counts: out}, err
 }

@@ -18,6 +18,16 @@ type tailWords struct {
 func (w *tailWords) spread() (lo, hi uint64, err error) {
 	var mu sync.Mutex
 	var least, most []uint64
+	widen := func(lo, hi []uint64) {
+		mu.Lock()
+		defer mu.Unlock()
+		if least == nil || slices.Compare(lo, least) < 0 {
+			least = lo
+		}
+		if most == nil || slices.Compare(hi, most) > 0 {
+			most = hi
+		}
+	}
 	err = w.each(func(ctx context.Context, shard int) error {
 		var lo, hi []uint64
 		err := w.eachTail(ctx, shard, func(_ place, tail []uint64) error {
@@ -31,19 +41,14 @@ func (w *tailWords) spread() (lo, hi uint64, err error) {
 			}
 			return nil
 		})
-		if err != nil || lo == nil {
-			return err
+		if err == nil && lo != nil {
+			widen(lo, hi)
 		}
-		mu.Lock()
-		defer mu.Unlock()
-		if least == nil || slices.Compare(lo, least) < 0 {
-			least = lo
-		}
-		if most == nil || slices.Compare(hi, most) > 0 {
-			most = hi
-		}
-		return nil
+		return err
 	})
+	if err == nil {
+		err = w.joinTails(least, most, widen)
+	}
 	if err != nil {
 		return 0, 0, err
 	}
