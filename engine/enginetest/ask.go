@@ -2,6 +2,8 @@ package enginetest
 
 import (
 	"context"
+	"errors"
+	"reflect"
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -18,6 +20,7 @@ import (
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/wire"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -74,6 +77,9 @@ func ask(read func(*plan.Query) (*reading, error), sch *schema.Schema, t tables,
 		return oracle.Answer{}, err
 	}
 	q, err := bind.Query(stmt, sch, bind.Options{Clock: clock, Tables: t})
+	if err == nil {
+		q, err = throughWire(q, t)
+	}
 	if err != nil {
 		return oracle.Answer{}, err
 	}
@@ -83,6 +89,19 @@ func ask(read func(*plan.Query) (*reading, error), sch *schema.Schema, t tables,
 	}
 	defer r.end()
 	return r.answer(sch, q)
+}
+
+// throughWire returns a plan as another node receives it.
+func throughWire(q *plan.Query, t tables) (*plan.Query, error) {
+	sent, err := wire.Encode(q, false)
+	if err != nil {
+		return nil, err
+	}
+	received, _, err := wire.Decode(sent.Bytes, t)
+	if err == nil && !reflect.DeepEqual(received, q) {
+		err = errors.New("the plan is another after it was encoded and decoded")
+	}
+	return received, err
 }
 
 func (r *reading) answer(sch *schema.Schema, q *plan.Query) (a oracle.Answer, err error) {
