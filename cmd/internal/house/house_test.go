@@ -36,7 +36,7 @@ var floors = [][]string{
 	{"cluster/webhook"},
 	{"cluster/catalog"},
 	{"cluster/auth"},
-	{"cluster/history"},
+	{"cluster/history", "cluster/backup"},
 	{"cluster/tables", "cluster/feed"},
 	{"cluster/replica"},
 	{"cluster/peer"},
@@ -89,6 +89,8 @@ var onlyImporters = map[string]struct {
 	"github.com/santhosh-tekuri/jsonschema": {[]string{"query/tree"}, "the tests hold the published JSON Schema of trees with it"},
 	"modernc.org/sqlite":                    {[]string{"engine/oracle/twin"}, "the second opinion of the tests is asked in one place"},
 	"github.com/reeflective/readline":       {[]string{"cmd/internal/shell"}, "the editor of lines is behind an interface"},
+	"github.com/minio/minio-go":             {[]string{"cluster/backup"}, "where keys and requests to S3 go is decided in one place"},
+	"github.com/johannesboyne/gofakes3":     {[]string{"cluster/backup", "cmd/muster"}, "it is the bucket of the tests of backups"},
 	"github.com/rivo/uniseg":                {[]string{"cmd/internal/render"}, "how wide a text is has one answer"},
 	"github.com/xuri/excelize":              {[]string{"engine/tabular/workbook"}, "what a cell of a workbook shows has one answer"},
 	"github.com/mmcloughlin/avo":            {[]string{"storage/kernel/asm"}, "it writes assembly; nothing that runs needs it"},
@@ -105,7 +107,7 @@ var everywhere = []string{
 }
 
 // testsOnly lists the libraries that only tests may use.
-var testsOnly = []string{"modernc.org/sqlite", "pgregory.net/rapid"}
+var testsOnly = []string{"modernc.org/sqlite", "github.com/johannesboyne/gofakes3", "pgregory.net/rapid"}
 
 // pureFloors may not read the clock, chance or the host: what they compute must be the same on every
 // replica.

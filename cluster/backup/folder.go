@@ -1,0 +1,109 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// folder keeps objects as files below a directory.
+type folder string
+
+// unfinished begins the name of a file that is being written, or that a crash has left.
+const unfinished = ".unfinished-"
+
+func (f folder) path(name string) string { return filepath.Join(string(f), filepath.FromSlash(name)) }
+
+func (f folder) put(ctx context.Context, name string, content []byte) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	dir := filepath.Dir(f.path(name))
+	if err := makeDirs(dir); err != nil {
+		return err
+	}
+	file, err := os.CreateTemp(dir, unfinished)
+	if err != nil {
+		return err
+	}
+	_, err = file.Write(content)
+	if err = errors.Join(err, file.Sync(), file.Close()); err == nil {
+		err = os.Rename(file.Name(), f.path(name))
+	}
+	if err != nil {
+		return errors.Join(err, os.Remove(file.Name()))
+	}
+	return syncDir(dir)
+}
+
+// makeDirs returns when the names of all directories that it made are durable.
+func makeDirs(dir string) error {
+	parent := filepath.Dir(dir)
+	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) || parent == dir {
+		return err
+	}
+	if err := makeDirs(parent); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	return syncDir(parent)
+}
+
+func syncDir(dir string) error {
+	file, err := os.Open(dir)
+	if err != nil {
+		return err
+	}
+	return errors.Join(file.Sync(), file.Close())
+}
+
+func (f folder) get(ctx context.Context, name string) (io.ReadCloser, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	return os.Open(f.path(name))
+}
+
+func (f folder) remove(ctx context.Context, name string) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	if err := os.Remove(f.path(name)); err != nil {
+		return unlessMissing(err)
+	}
+	return syncDir(filepath.Dir(f.path(name)))
+}
+
+// list includes unfinished files among the blobs only, so that Prune removes them.
+func (f folder) list(_ context.Context, prefix string) (names []string, err error) {
+	err = fs.WalkDir(os.DirFS(string(f)), strings.TrimSuffix(prefix, "/"), func(name string, e fs.DirEntry, err error) error {
+		if err == nil && !e.IsDir() && (prefix == blobPrefix || !strings.HasPrefix(e.Name(), ".")) {
+			names = append(names, name)
+		}
+		return unlessMissing(err)
+	})
+	return names, err
+}
+
+func (f folder) anyName(context.Context) (string, error) {
+	entries, err := os.ReadDir(string(f))
+	for _, e := range entries {
+		if e.Name() != "lost+found" && !strings.HasPrefix(e.Name(), unfinished) {
+			return e.Name(), nil
+		}
+	}
+	return "", unlessMissing(err)
+}
+
+func unlessMissing(err error) error {
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,117 @@
+package backup
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+)
+
+const manifestPrefix = "backups/"
+
+// File is one file of a backup: the image of a group, or a file of one of its feeds.
+type File struct {
+	Group string `json:"group"`
+	Index uint64 `json:"index,omitempty"` // of an image: the last entry of the log that it has
+	Base  uint32 `json:"base,omitempty"`  // of a feed
+	Feed  string `json:"feed,omitempty"`  // the file's name; empty for an image
+}
+
+// StoredFile is a file with the checksums of its blobs.
+type StoredFile struct {
+	File
+	Blobs []string `json:"blobs"`
+}
+
+// Summary describes a backup.
+type Summary struct {
+	ID    string    `json:"id"` // ids sort by Time
+	Time  time.Time `json:"time"`
+	Bytes int64     `json:"bytes"`       // of all its files
+	Added int64     `json:"added_bytes"` // of the blobs that it wrote, compressed
+}
+
+// Manifest lists what a backup consists of. It is stored as its checksum, a line break, and JSON.
+type Manifest struct {
+	Summary
+	Format int          `json:"format"` // of the data folder
+	Salt   Salt         `json:"salt"`
+	Files  []StoredFile `json:"files"`
+}
+
+// Names from a manifest become parts of paths.
+var (
+	plainName = regexp.MustCompile(`^[0-9A-Za-z][0-9A-Za-z.-]*$`)
+	sumText   = regexp.MustCompile(`^[0-9a-f]{64}$`)
+)
+
+func (f StoredFile) malformed() bool {
+	return !plainName.MatchString(f.Group) || f.Feed != "" && !plainName.MatchString(f.Feed) ||
+		slices.ContainsFunc(f.Blobs, func(sum string) bool { return !sumText.MatchString(sum) })
+}
+
+// IDs returns the ids of the backups, the oldest first.
+func (s *Store) IDs(ctx context.Context) ([]string, error) {
+	ids, err := s.list(ctx, manifestPrefix)
+	for i := range ids {
+		ids[i] = strings.TrimPrefix(ids[i], manifestPrefix)
+	}
+	return slices.DeleteFunc(ids, func(id string) bool { return !plainName.MatchString(id) }), err
+}
+
+// Manifest returns the manifest of a backup; that of the newest one for an empty id.
+func (s *Store) Manifest(ctx context.Context, id string) (*Manifest, error) {
+	if id == "" {
+		ids, err := s.IDs(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if len(ids) == 0 {
+			return nil, fmt.Errorf("%s has no finished backup", s.location)
+		}
+		id = ids[len(ids)-1]
+	}
+	stored, err := []byte(nil), fs.ErrNotExist
+	if plainName.MatchString(id) {
+		stored, err = s.read(ctx, manifestPrefix+id)
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%s has no backup %q; muster admin backup list shows those there are", s.location, id)
+	}
+	if err != nil {
+		return nil, err
+	}
+	m := new(Manifest)
+	sum, text, _ := bytes.Cut(stored, []byte("\n"))
+	if string(sum) != checksum(text) || json.Unmarshal(text, m) != nil || m.ID != id ||
+		!plainName.MatchString(string(m.Salt)) || slices.ContainsFunc(m.Files, StoredFile.malformed) {
+		return nil, s.damaged(manifestPrefix + id)
+	}
+	return m, nil
+}
+
+func (s *Store) putManifest(ctx context.Context, m *Manifest) error {
+	text, err := json.Marshal(m)
+	if err != nil {
+		return err
+	}
+	return s.put(ctx, manifestPrefix+m.ID, append([]byte(checksum(text)+"\n"), text...))
+}
+
+// Verify reads all that restoring a backup would read, and compares it with its checksums.
+func (s *Store) Verify(ctx context.Context, m *Manifest) error {
+	for i := range m.Files {
+		if err := s.Copy(ctx, io.Discard, &m.Files[i]); err != nil {
+			return fmt.Errorf("group %s: %w", m.Files[i].Group, err)
+		}
+	}
+	_, err := s.Ledger(ctx, m.Salt)
+	return err
+}

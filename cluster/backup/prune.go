@@ -1,0 +1,118 @@
+package backup
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"time"
+)
+
+// Prune drops all backups but the newest keep of each database, and the blobs that no backup needs. It returns the dropped ids.
+func (s *Store) Prune(ctx context.Context, keep int) (dropped []string, err error) {
+	if keep < 1 {
+		return nil, errors.New("at least one backup must be kept")
+	}
+	ctx, unlock, err := s.lock(ctx, lockPrune, lockBackup)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+	unused, err := s.blobs(ctx)
+	if err != nil {
+		return nil, err
+	}
+	ids, err := s.IDs(ctx)
+	if err != nil {
+		return nil, err
+	}
+	seen := map[Salt]int{}
+	for i := len(ids) - 1; i >= 0; i-- {
+		m, err := s.Manifest(ctx, ids[i])
+		if err != nil {
+			return nil, fmt.Errorf("nothing was dropped, because it is not known which blobs a backup needs (delete its manifest to give it up): %w", err)
+		}
+		if seen[m.Salt]++; seen[m.Salt] > keep {
+			dropped = append(dropped, m.ID)
+			continue
+		}
+		for _, f := range m.Files {
+			for _, sum := range f.Blobs {
+				delete(unused, blobName(sum))
+			}
+		}
+	}
+	for i, id := range dropped { // first, so that no listed backup lacks a blob
+		if err := s.remove(ctx, manifestPrefix+id); err != nil {
+			return dropped[:i], err
+		}
+	}
+	for name := range unused {
+		if err := s.remove(ctx, name); err != nil {
+			return dropped, err
+		}
+	}
+	return dropped, nil
+}
+
+// A backup counts on blobs that no manifest names yet, so it must not run beside Prune. Each writes its lock and then looks for
+// the other's: of two that begin at once, at least one sees the other. A lock holds the instant at which it expires.
+const (
+	lockPrefix = "locks/"
+	lockBackup = "backup"
+	lockPrune  = "pruning"
+	lockLasts  = 10 * time.Minute
+	lockRenew  = time.Minute
+)
+
+// lock returns a context that ends when the lock cannot be renewed.
+func (s *Store) lock(ctx context.Context, kind, excludes string) (_ context.Context, unlock func(), err error) {
+	name := lockPrefix + kind + "/" + rand.Text()
+	held, cancel := context.WithCancelCause(ctx)
+	renew := func() error {
+		return s.put(held, name, time.Now().Add(lockLasts).UTC().AppendFormat(nil, time.RFC3339))
+	}
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		for held.Err() == nil {
+			select {
+			case <-held.Done():
+			case <-time.After(lockRenew):
+				if err := renew(); err != nil {
+					cancel(err)
+				}
+			}
+		}
+	}()
+	unlock = func() {
+		cancel(nil)
+		<-ended
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
+		defer cancel()
+		_ = s.remove(ctx, name) // else it expires
+	}
+	if err = renew(); err == nil {
+		err = s.checkUnlocked(held, excludes)
+	}
+	if err != nil {
+		unlock()
+		return nil, nil, err
+	}
+	return held, unlock, nil
+}
+
+func (s *Store) checkUnlocked(ctx context.Context, kind string) error {
+	names, err := s.list(ctx, lockPrefix+kind+"/")
+	for _, name := range names {
+		text, err := s.read(ctx, name)
+		if unlessMissing(err) != nil {
+			return err
+		}
+		if until, _ := time.Parse(time.RFC3339, string(text)); time.Now().Before(until) {
+			return fmt.Errorf("a %s is under way in %s; try again when it has ended, or after %s if it was killed", kind, s.location, text)
+		}
+		_ = s.remove(ctx, name) // it has expired, and harms nobody
+	}
+	return err
+}

@@ -1,0 +1,120 @@
+// Package backup owns the store of backups, which is a folder or an S3 bucket. It does not take the cut, and does not know what
+// an image or a data folder looks like (cluster/node).
+//
+// A store has these objects, each written whole or not at all:
+//
+//	muster-backups.json    the marker, with the version of this layout
+//	blobs/xx/SHA256        a piece of an image or of a feed's file, compressed; backups share them
+//	backups/ID             the manifest; it is written last, so a backup exists if and only if its manifest does
+//	erasures/SALT/SHA256   entries of the ledger of erased contacts; they belong to no backup and are never dropped
+//	locks/KIND/RANDOM      a backup or a pruning is under way
+package backup
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"strings"
+)
+
+const (
+	markerName   = "muster-backups.json"
+	storeVersion = 1
+	// maxObjectBytes bounds what is read into memory. The manifest of a terabyte has 100 MB.
+	maxObjectBytes = 1 << 30
+)
+
+// objects is where a store lies. Names have slashes; get answers fs.ErrNotExist, and remove does not.
+type objects interface {
+	put(ctx context.Context, name string, content []byte) error
+	get(ctx context.Context, name string) (io.ReadCloser, error)
+	remove(ctx context.Context, name string) error
+	// list returns the names below a prefix that ends with a slash, ascending.
+	list(ctx context.Context, prefix string) ([]string, error)
+	// anyName returns some name that is there, or nothing.
+	anyName(ctx context.Context) (string, error)
+}
+
+// Store holds backups. Its methods are safe for concurrent use, also by several processes.
+type Store struct {
+	objects
+	location string
+}
+
+type marker struct {
+	Version int `json:"version"`
+}
+
+// IsURL says whether a location is no folder.
+func IsURL(location string) bool { return strings.Contains(location, "://") }
+
+// Open returns the store at a location: a folder, or s3://BUCKET/PREFIX.
+func Open(ctx context.Context, location string) (*Store, error) { return open(ctx, location, false) }
+
+// Create is Open that makes the store where there is nothing yet.
+func Create(ctx context.Context, location string) (*Store, error) { return open(ctx, location, true) }
+
+func open(ctx context.Context, location string, create bool) (_ *Store, err error) {
+	s := &Store{objects: folder(location), location: location}
+	if IsURL(location) {
+		if s.objects, err = openBucket(location); err != nil {
+			return nil, err
+		}
+	}
+	var m marker
+	text, err := s.read(ctx, markerName)
+	switch {
+	case errors.Is(err, fs.ErrNotExist) && create:
+		return s, s.mark(ctx)
+	case errors.Is(err, fs.ErrNotExist):
+		return nil, fmt.Errorf("%s is no store of backups: it has no %s; name the place that muster admin backup wrote to", location, markerName)
+	case err != nil:
+		return nil, fmt.Errorf("%s cannot be read: %w", location, err)
+	case json.Unmarshal(text, &m) != nil:
+		return nil, fmt.Errorf(`%s in %s is damaged; it should hold {"version":%d}`, markerName, location, storeVersion)
+	case m.Version > storeVersion:
+		return nil, fmt.Errorf("the store %s has version %d, and this Muster reads up to version %d; use the newer Muster", location, m.Version, storeVersion)
+	}
+	return s, nil
+}
+
+// mark takes an empty place only, because Prune deletes what it does not know.
+func (s *Store) mark(ctx context.Context) error {
+	name, err := s.anyName(ctx)
+	if name != "" {
+		return fmt.Errorf("%s is neither empty nor a store of backups: it has %q; choose a place of its own", s.location, name)
+	}
+	if err == nil {
+		err = s.put(ctx, markerName, fmt.Appendf(nil, "{\"version\":%d}\n", storeVersion))
+	}
+	if err != nil {
+		return fmt.Errorf("%s cannot be written: %w", s.location, err)
+	}
+	return nil
+}
+
+func (s *Store) read(ctx context.Context, name string) ([]byte, error) {
+	r, err := s.get(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	return io.ReadAll(io.LimitReader(r, maxObjectBytes))
+}
+
+// ErrDamaged is wrapped by the error for an object that is missing or does not match its checksum.
+var ErrDamaged = errors.New("is missing or damaged")
+
+func (s *Store) damaged(name string) error {
+	return fmt.Errorf("%s in %s %w", name, s.location, ErrDamaged)
+}
+
+func checksum(content []byte) string {
+	sum := sha256.Sum256(content)
+	return hex.EncodeToString(sum[:])
+}
