@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/engine/leaf"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/column"
@@ -96,6 +97,9 @@ func (s *Shard) Apply(ch *change.Change, stamp int64) (change.Result, error) {
 	prepared, err := s.st.Prepare(ch)
 	if err != nil {
 		s.settle()
+		if errors.Is(err, storage.ErrContactChanged) {
+			return change.Result{}, diag.New(diag.Conflict, diag.Span{}, "%v", storage.ErrContactChanged)
+		}
 		return change.Result{}, fmt.Errorf("prepare a change: %w", err)
 	}
 	return s.commit(prepared), nil

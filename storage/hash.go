@@ -40,17 +40,45 @@ func (h *hasher) chunk(c int) {
 		}
 		h.buf = h.v.AppendID(h.buf[:0], row)
 		h.buf = binary.LittleEndian.AppendUint64(h.buf, events[i])
-		for _, a := range attrs {
-			if col := h.v.Column(a.ID, c); col != nil && !col.Null(i) {
-				h.buf = binary.LittleEndian.AppendUint32(h.buf, uint32(a.ID))
-				h.buf = appendCell(h.buf, col, i)
-			} else if at, ok := h.v.Joined(a.ID, row); ok {
-				h.buf = binary.LittleEndian.AppendUint32(h.buf, uint32(a.ID))
-				h.buf = binary.LittleEndian.AppendUint64(h.buf, uint64(at))
-			}
-		}
+		h.buf = h.v.appendAttributes(h.buf, attrs, row)
 		h.sum += xxh3.Hash(h.buf)
 	}
+}
+
+// ContactHash returns a hash of the attributes, static segments, events and objects of one contact. It is odd, and the same
+// on every replica. The log holds such hashes (change.Delete), so the way to compute them must never change.
+func (v *View) ContactHash(row uint32) uint64 {
+	le := binary.LittleEndian
+	buf := v.appendAttributes(nil, append(schema.SystemAttributes()[1:], v.schema.StoredAttributes()...), row)
+	hash := xxh3.Hash(buf)
+	var col column.Chunk
+	for _, e := range v.Events.Timeline(nil, row) {
+		ev, ok := v.schema.EventByID(e.Event)
+		if !ok {
+			continue
+		}
+		buf = le.AppendUint64(le.AppendUint32(le.AppendUint64(buf[:0], hash), uint32(e.Event)), uint64(e.Time))
+		for _, p := range ev.Props {
+			if e.Block.PropInto(p.ID, &col) && !col.Null(e.Index) {
+				buf = appendCell(le.AppendUint32(buf, uint32(p.ID)), &col, e.Index)
+			}
+		}
+		hash = xxh3.Hash(buf)
+	}
+	return hash | 1
+}
+
+// appendAttributes appends the ids and values of those that a contact has.
+func (v *View) appendAttributes(dst []byte, attrs []schema.Attribute, row uint32) []byte {
+	le, i := binary.LittleEndian, int(uint16(row))
+	for _, a := range attrs {
+		if col := v.Column(a.ID, int(row>>16)); col != nil && !col.Null(i) {
+			dst = appendCell(le.AppendUint32(dst, uint32(a.ID)), col, i)
+		} else if at, ok := v.Joined(a.ID, row); ok {
+			dst = le.AppendUint64(le.AppendUint32(dst, uint32(a.ID)), uint64(at))
+		}
+	}
+	return dst
 }
 
 // appendCell appends the bytes of a value that is not null; each begins with its length.

@@ -373,6 +373,9 @@ func (st *trackStep) commit(s *Shard, r *change.Result) {
 	r.Rejected = append(r.Rejected, st.rejected...)
 }
 
+// ErrContactChanged is returned by Prepare for a Delete whose IfHash is not that of the contact.
+var ErrContactChanged = errors.New("the contact has changed since it was read")
+
 // deleteStep removes contacts.
 type deleteStep struct {
 	rows    []uint32
@@ -384,6 +387,9 @@ func (p *Prepared) delete(c *change.Delete) error {
 	for i := range c.IDs.Len() {
 		k := keyOf(c.IDs.At(i))
 		row, ok := p.resolve(&k)
+		if c.IfHash != 0 && (!ok || p.s.match.find(&k) != nil || p.s.ContactHash(row) != c.IfHash) {
+			return ErrContactChanged
+		}
 		if !ok {
 			st.missing++
 			continue

@@ -17,6 +17,9 @@ type Contact struct {
 	Objects []ContactEvent // whatever the clock: by type, then by id; the first property is the id
 	Events  []ContactEvent // the newest first
 	More    int            // older events that were left out
+
+	Hash          uint64 // of all that the shard has of the contact, for change.Delete
+	SchemaVersion uint64 // of the shard; under an older one, something may have been left out
 }
 
 // ContactAttr is an attribute's value.
@@ -29,6 +32,7 @@ type ContactAttr struct {
 type ContactEvent struct {
 	Event schema.EventID
 	Time  int64         // ms
+	ID    uint64        // the hash of its id; 0 is none
 	Props []ContactProp // that are not null, in the schema's order
 }
 
@@ -48,6 +52,7 @@ func ReadContact(v *storage.View, sch *schema.Schema, id []byte, clock int64, li
 	if err := checkShown(sch, v.Schema()); err != nil {
 		return c, false, err
 	}
+	c.Hash, c.SchemaVersion = v.ContactHash(row), v.Schema().Version
 	chunk, at := int(row>>16), int(row&(schema.ChunkRows-1))
 	for _, a := range append(schema.SystemAttributes(), sch.Attrs...) {
 		if val := attrAt(v, a.ID, chunk, at); !val.Null() {
@@ -98,6 +103,9 @@ func (c *Contact) timeline(refs []tile.Ref, sch *schema.Schema, clock int64, lim
 
 func contactEvent(r tile.Ref, ev *schema.EventType) ContactEvent {
 	out := ContactEvent{Event: r.Event, Time: r.Time}
+	if ids := r.Block.IDs(); ids != nil {
+		out.ID = ids[r.Index]
+	}
 	for _, p := range ev.Props {
 		if val := valueAt(r.Block.Prop(p.ID), r.Index); !val.Null() {
 			out.Props = append(out.Props, ContactProp{p.Name, val})

@@ -232,6 +232,9 @@ func (o *Objects) Contact(i int) []byte { return contact(&o.IDs, o.Codes, i) }
 // Delete removes contacts with all they have. Ids that do not exist are counted, not errors.
 type Delete struct {
 	IDs Strings
+	// IfHash, unless 0, has the whole change refused if a contact is missing or had another hash before the change
+	// (storage.View.ContactHash).
+	IfHash uint64
 }
 
 // Maintain does one bounded slice of the shard's own housekeeping at an instant: sweeps of deleted rows'

@@ -33,7 +33,7 @@ func random(r *rand.Rand) *Change {
 		case 3:
 			ch.Parts = append(ch.Parts, randomTrack(r))
 		case 4:
-			ch.Parts = append(ch.Parts, &Delete{randomTexts(r, r.IntN(5), 1)})
+			ch.Parts = append(ch.Parts, &Delete{IDs: randomTexts(r, r.IntN(5), 1), IfHash: uint64(len(ch.Parts)%2) << 63})
 		case 5:
 			ch.Parts = append(ch.Parts, &Maintain{-r.Int64()})
 		case 6:
@@ -340,8 +340,8 @@ func TestValidate(t *testing.T) {
 	i64 := schema.Type{Kind: schema.KindInt}
 	text := schema.Type{Kind: schema.KindText}
 	for want, p := range map[string]Part{
-		"is empty":              &Delete{Strings{Off: []uint32{0, 0}}},
-		"offset 2 falls":        &Delete{Strings{Off: []uint32{0, 3, 1}, Bytes: []byte("x")}},
+		"is empty":              &Delete{IDs: Strings{Off: []uint32{0, 0}}},
+		"offset 2 falls":        &Delete{IDs: Strings{Off: []uint32{0, 3, 1}, Bytes: []byte("x")}},
 		"2 values for 1 rows":   &Upsert{IDs: ids, Cols: []Column{{ID: 1, Type: i64, Ints: []int64{1, 2}}}},
 		"not a BOOL":            &Upsert{IDs: ids, Cols: []Column{{ID: 1, Type: schema.Type{Kind: schema.KindBool}, Ints: []int64{2}}}},
 		"cannot be stored":      &Upsert{IDs: ids, Cols: []Column{{ID: 1, Type: schema.Type{Kind: schema.KindDuration}, Ints: []int64{2}}}},
@@ -354,7 +354,7 @@ func TestValidate(t *testing.T) {
 		"2 events for 1":        &Track{IDs: ids, Times: []int64{1, 2}},
 		"arrays of another":     &Upsert{IDs: ids, Cols: []Column{{ID: 1, Type: i64, Ints: []int64{1}, Floats: []float64{1}}}},
 		"sets of 1 elements":    &Upsert{IDs: ids, Cols: []Column{{ID: 1, Type: schema.Type{Kind: schema.KindSet}, SetOff: []uint32{0, 1}}}},
-		"the limit is 1024":     &Delete{Strings{Off: []uint32{0, 1025}, Bytes: make([]byte, 1025)}},
+		"the limit is 1024":     &Delete{IDs: Strings{Off: []uint32{0, 1025}, Bytes: make([]byte, 1025)}},
 		"2 hashes for 1 events": &DeleteEvents{IDs: ids, Times: []int64{1}, Hashes: []uint64{1, 2}},
 		"1 events for 2":        &DeleteEvents{IDs: Strings{Off: []uint32{0, 1, 2}, Bytes: []byte("xy")}, Times: []int64{1}, Hashes: []uint64{1}},
 		"code 2 of row 0":       &DeleteEvents{IDs: ids, Codes: []uint32{2}, Times: []int64{1}, Hashes: []uint64{1}},

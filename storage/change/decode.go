@@ -212,7 +212,9 @@ func (d *decoder) part() Part {
 	case kindTrackIDs:
 		return d.track()
 	case kindDelete:
-		return &Delete{d.strings(MaxRows)}
+		return &Delete{IDs: d.strings(MaxRows)}
+	case kindDeleteIf:
+		return &Delete{IfHash: d.uint(), IDs: d.strings(MaxRows)}
 	case kindDeleteEvents:
 		return d.deleteEvents()
 	case kindObjects:

@@ -31,6 +31,7 @@ const (
 	kindDeleteObjects // an Objects with Delete
 	kindTrackIDs      // a Track with EventIDs and without NearIDs
 	kindConverting    // a Schema with conversions
+	kindDeleteIf      // a Delete with IfHash
 )
 
 // Encode appends the bytes of a valid change to dst. Equal changes have equal bytes.
@@ -95,7 +96,12 @@ func (e *encoder) part(p Part) {
 		}
 		e.track(p)
 	case *Delete:
-		e.byte(kindDelete)
+		if p.IfHash == 0 {
+			e.byte(kindDelete)
+		} else {
+			e.byte(kindDeleteIf)
+			e.uint(p.IfHash)
+		}
 		e.strings(&p.IDs)
 	case *DeleteEvents:
 		e.byte(kindDeleteEvents)

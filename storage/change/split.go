@@ -198,7 +198,7 @@ func pick(m *Memory, p Part, rows []uint32) Part {
 	case *Upsert:
 		return &Upsert{Stamp: p.Stamp, Existing: p.Existing, IDs: pickStrings(m, &p.IDs, rows), Cols: pickColumns(m, p.Cols, rows)}
 	case *Delete:
-		return &Delete{IDs: pickStrings(m, &p.IDs, rows)}
+		return &Delete{IDs: pickStrings(m, &p.IDs, rows), IfHash: p.IfHash}
 	case *Track:
 		t := &Track{
 			Stamp: p.Stamp, Event: p.Event, NearIDs: p.NearIDs,
