@@ -79,6 +79,7 @@ var ops = []Op{
 	OpCreateBase, OpDropBase, OpRenameBase, OpSetSchema, OpExtend, OpOpenLoad, OpAdvanceLoad, OpPutSegment, OpDropSegment, OpPublishSegment,
 	OpPutTable, OpDropTable, OpPublishTable, OpChangeRows, OpAdoptBase, OpRaiseCluster,
 	OpPutTrigger, OpDropTrigger, OpPauseTrigger, OpResumeTrigger, OpResendParked, OpDropParked, OpEraseTransitions, OpAdvanceTrigger,
+	OpBeginMerge, OpExtendMerge, OpEndMerge,
 }
 
 // commandVersion is the newest version of a Command that this program knows. It rises where the fields stay and their
@@ -99,6 +100,7 @@ type Command struct {
 	Load   *LoadChange    `json:"load,omitempty"`
 	Change *SegmentChange `json:"change,omitempty"` // of a segment of the base Name, Base
 	Table  *TableChange   `json:"table,omitempty"`  // of a look-up or list of the base Name, Base
+	Merge  *MergeChange   `json:"merge,omitempty"`
 	// Trigger is about a trigger of the base Name, Base.
 	Trigger *TriggerChange `json:"trigger,omitempty"`
 	// Principal is for OpChangePrincipal.
@@ -123,6 +125,7 @@ type Result struct {
 	Schema *schema.Schema
 	Load   Load
 	Rows   tables.Done
+	Merge  Merge
 }
 
 // state is all that the catalog knows. Schemas in it are never changed, only replaced.
@@ -133,6 +136,7 @@ type state struct {
 	NextBase schema.BaseID             `json:"next_base"`
 	Bases    map[string]*schema.Schema `json:"bases"`
 	Loads    map[string]*Load          `json:"loads"`
+	Merges   map[string]Merge          `json:"merges,omitempty"` // by source
 	// Triggers keeps the entry of a base whose triggers were all dropped: see HadTriggers.
 	Triggers map[schema.BaseID][]*Trigger `json:"triggers,omitempty"`
 	// Principals are the tokens and users.
@@ -242,6 +246,8 @@ func (c *Catalog) applyLocked(index uint64, in *Command) (Result, error) {
 		return c.setSchema(in)
 	case OpExtend:
 		return c.extendSchema(in)
+	case OpBeginMerge, OpExtendMerge, OpEndMerge:
+		return c.changeMerge(index, in)
 	case OpOpenLoad:
 		return c.openLoad(index, in.Load)
 	case OpAdvanceLoad:
@@ -296,6 +302,7 @@ func (c *Catalog) dropBase(in *Command) (Result, error) {
 	}
 	delete(c.st.Bases, in.Name)
 	delete(c.rows, s.Base)
+	maps.DeleteFunc(c.st.Merges, func(_ string, m Merge) bool { return m.Base == s.Base })
 	delete(c.st.Triggers, s.Base)
 	c.signalRevised()
 	for _, l := range c.st.Loads {

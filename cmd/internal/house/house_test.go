@@ -29,7 +29,7 @@ var floors = [][]string{
 	{"cluster/api", "cluster/client"},
 	{"cluster/describe", "cluster/intake"},
 	{"cluster/why"},
-	{"cluster/things"},
+	{"cluster/things", "cluster/merge"},
 	{"cluster/node"},
 	{"cluster/live"},
 	{"cluster/trigger"},
