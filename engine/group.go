@@ -75,7 +75,7 @@ func (g *groupTables) take() *group.Table {
 	defer g.mu.Unlock()
 	last := len(g.free) - 1
 	if last < 0 {
-		return group.New(g.query, answer.DefaultBudget)
+		return group.New(g.query, answer.BudgetOf(g.query))
 	}
 	t := g.free[last]
 	g.free = g.free[:last]

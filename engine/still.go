@@ -35,7 +35,7 @@ func Hold(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *
 	for i, p := range s.pins {
 		views[i] = p.View()
 	}
-	known, err := population.Resolve(ctx, population.Base{Schema: sch, Views: views, History: history, Pool: pool, Budget: answer.DefaultBudget}, q)
+	known, err := population.Resolve(ctx, population.Base{Schema: sch, Views: views, History: history, Pool: pool, Budget: answer.BudgetOf(q)}, q)
 	if err != nil {
 		s.Release()
 		return nil, err

@@ -3,9 +3,12 @@ package api
 import (
 	"context"
 
+	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/describe"
+	"github.com/musterdb/muster/cluster/policy"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/complete"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lint"
 	"github.com/musterdb/muster/query/parse"
@@ -30,7 +33,10 @@ func (s *Session) Check(ctx context.Context, base, text string) Checked {
 		return Checked{Err: s.explain(ctx, req, err)}
 	}
 	x := &execution{Session: s, req: req}
-	c := Checked{Canonical: print.Stmt(stmt), Err: s.explain(ctx, req, x.bound(stmt))}
+	if err = x.admit(stmt); err == nil {
+		err = x.bound(stmt)
+	}
+	c := Checked{Canonical: print.Stmt(stmt), Err: s.explain(ctx, req, err)}
 	if c.Err == nil {
 		c.Warnings = x.lint(&parsed{stmt: stmt}).Warnings
 	}
@@ -55,11 +61,11 @@ func (x *execution) bound(stmt ast.Stmt) error {
 	case *ast.CopyTo:
 		return x.bound(stmt.Query)
 	case *ast.Count, *ast.Select, *ast.Overlap:
-		_, err = x.bind(stmt, sch, opt)
+		_, err = x.plan(stmt, sch, opt)
 	case *ast.Watch:
 		_, err = bindWatch(stmt, sch)
 	case *ast.Describe:
-		err = describe.Check(stmt, sch, x.node.Catalog().Bases())
+		err = describe.Check(stmt, sch, x.basesWith(auth.Read))
 	case *ast.ShowHistory:
 		_, err = bind.ShowHistory(stmt, sch)
 	case *ast.CreateTrigger:
@@ -79,10 +85,10 @@ func (x *execution) bound(stmt ast.Stmt) error {
 // baseless tells the statements that are over no base, or that need none to be looked at.
 func baseless(stmt ast.Stmt) bool {
 	switch stmt := stmt.(type) {
-	case *ast.CreateBase, *ast.Use, *ast.Kill:
+	case *ast.CreateBase, *ast.Use, *ast.Kill, *ast.CreatePrincipal, *ast.AlterPrincipal, *ast.DropPrincipal, *ast.Grant, *ast.ShowAudit:
 		return true
 	case *ast.Show:
-		return stmt.Kind == ast.ShowBases || stmt.Kind == ast.ShowStorage || stmt.Kind == ast.ShowQueries
+		return policy.RuleOf(stmt).Scope != policy.OnBase
 	case *ast.Drop:
 		return stmt.Kind == ast.KindBase
 	case *ast.Rename:
@@ -128,7 +134,7 @@ func boundChange(stmt ast.Stmt, sch *schema.Schema, opt bind.Options) (err error
 		_, err = write.CreateLookup(stmt, sch, opt)
 	case *ast.CreateList:
 		_, err = write.CreateList(stmt, sch, opt)
-	case *ast.CreateAttribute, *ast.CreateEvent, *ast.CreateObject, *ast.AlterEvent, *ast.AlterAttribute:
+	case *ast.CreateAttribute, *ast.CreateEvent, *ast.CreateObject, *ast.AlterEvent, *ast.AlterAttribute, *ast.MarkPersonal:
 		_, err = edited(stmt, sch, opt)
 	case *ast.Drop:
 		err = boundDrop(stmt, sch, opt)
@@ -174,7 +180,7 @@ func (x *execution) lint(t *parsed) (found lint.Found) {
 	}
 	defer func() {
 		if cause := recover(); cause != nil {
-			x.cfg.Logger.Error("looking for warnings panicked", "cause", cause, "statement", clip(x.req.Text))
+			x.cfg.Logger.Error("looking for warnings panicked", "cause", cause, "statement", complete.WithoutValues(x.req.Text))
 			found = lint.Found{}
 		}
 	}()

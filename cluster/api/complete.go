@@ -11,6 +11,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/musterdb/muster/cluster/describe"
+	"github.com/musterdb/muster/cluster/policy"
 	"github.com/musterdb/muster/query/complete"
 	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/storage/schema"
@@ -20,15 +21,20 @@ import (
 // An unknown base has no names, which is no error.
 func (s *Session) Complete(ctx context.Context, base, text string, cursor int) complete.Result {
 	names := complete.Names{}
-	for _, b := range s.node.Catalog().Bases() {
+	if s.authorise(completionRule, base) != nil {
+		base = ""
+	}
+	for _, b := range s.basesWith(policy.AnyRole) {
 		names.Bases = append(names.Bases, b.Name)
 	}
 	if sch, err := s.node.Schema(base); err == nil {
-		names.Schema, names.Triggers = sch, describe.TriggerNames(s.node.Catalog(), sch)
+		names.Schema, names.Triggers = s.policy(sch).Schema(sch), describe.TriggerNames(s.node.Catalog(), sch)
 		names.Values = func(event, name, _ string) []string { return s.frequent.values(ctx, s, sch, event, name) }
 	}
 	return complete.Complete(text, cursor, names)
 }
+
+var completionRule = policy.Base("completion", policy.AnyRole)
 
 // The bounds of what is kept of frequent values.
 const (
@@ -60,16 +66,20 @@ func (f *frequent) values(ctx context.Context, s *Session, sch *schema.Schema, e
 	} else if a, ok := sch.Attr(name); !ok || a.Personal || a.ID == schema.AttrIDOf {
 		return nil
 	}
-	e := f.entry(fmt.Sprintf("%d\x00%s\x00%s", sch.Base, event, name))
+	key := fmt.Sprintf("%d\x00%s\x00%s", sch.Base, event, name)
+	if !s.anonymous() { // what is found depends on the roles, and on what is PERSONAL
+		key = fmt.Sprintf("%d/%d/%s", s.who.Revision, sch.Version, key)
+	}
+	e := f.entry(key)
 	e.once.Do(func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), frequentTime)
 		defer cancel()
 		column := quotedName(name)
 		text := fmt.Sprintf("SELECT %[1]s, count(*) FROM %[2]s WHERE %[1]s IS NOT NULL GROUP BY 1 ORDER BY 2 DESC LIMIT %[3]d", column, table, frequentValues)
 		var to tops
-		caller := s.caller
-		caller.Client = "completion"
-		if _, err := s.As(caller).Query(ctx, Request{Base: sch.Name, Text: text}, &to); err == nil {
+		completing := *s
+		completing.caller.Client = "completion"
+		if _, err := completing.Query(ctx, Request{Base: sch.Name, Text: text}, &to); err == nil {
 			e.found = to.frequent()
 		}
 	})

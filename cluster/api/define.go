@@ -63,6 +63,8 @@ func edited(stmt ast.Stmt, now *schema.Schema, opt bind.Options) (*schema.Schema
 		return write.CreateEvent(stmt, now)
 	case *ast.CreateObject:
 		return write.CreateObject(stmt, now)
+	case *ast.MarkPersonal:
+		return write.MarkPersonal(stmt, now)
 	case *ast.AlterAttribute:
 		return write.RetypeAttribute(stmt, now, opt)
 	case *ast.AlterEvent:
@@ -107,6 +109,8 @@ func defined(stmt ast.Stmt) string {
 	switch stmt := stmt.(type) {
 	case *ast.CreateAttribute:
 		return "attribute " + stmt.Name.Name + " created"
+	case *ast.MarkPersonal:
+		return "attribute " + stmt.Name.Name + " changed"
 	case *ast.CreateEvent:
 		return "event " + stmt.Name.Name + " created"
 	case *ast.CreateObject:

@@ -21,7 +21,7 @@ func (s *Service) explain(ctx context.Context, req Request, err error) error {
 	var bug *engine.PanicError
 	switch {
 	case errors.As(err, &bug):
-		s.cfg.Logger.Error("a statement panicked", "cause", bug.Cause, "statement", clip(req.Text), "stack", bug.Stack)
+		s.cfg.Logger.Error("a statement panicked", "cause", bug.Cause, "statement", complete.WithoutValues(req.Text), "stack", bug.Stack)
 		return diag.New(diag.Internal, diag.Span{}, "%v", bug)
 	case ctx.Err() != nil, errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		// whatever else went wrong by then came of the end, as a write to a client who was given up
@@ -34,7 +34,7 @@ func (s *Service) explain(ctx context.Context, req Request, err error) error {
 	case errors.Is(err, engine.ErrPoolClosed):
 		return diag.New(diag.Unavailable, diag.Span{}, "%v", err)
 	}
-	s.cfg.Logger.Error("a statement failed", "err", err, "statement", clip(req.Text))
+	s.cfg.Logger.Error("a statement failed", "err", err, "statement", complete.WithoutValues(req.Text))
 	return diag.New(diag.Internal, diag.Span{}, "%v", err)
 }
 
@@ -61,15 +61,6 @@ func place(err *diag.Error, text string) error {
 	}
 	placed := *err
 	return placed.In(text)
-}
-
-// clip bounds a statement in the log, and takes its secrets out.
-func clip(text string) string {
-	const most = 500
-	if len(text) > most {
-		return complete.WithoutSecrets(text[:most]) + "…"
-	}
-	return complete.WithoutSecrets(text)
 }
 
 // hasCode says whether an error is a *diag.Error with a code.

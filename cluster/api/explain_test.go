@@ -117,7 +117,7 @@ func TestExplainAgrees(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		q, err := s.bind(stmt, sch, bind.Options{Clock: s.node.Clock(sch)})
+		q, err := s.plan(stmt, sch, bind.Options{Clock: s.node.Clock(sch)})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -3,38 +3,54 @@ package api
 import (
 	"context"
 
+	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/intake"
+	"github.com/musterdb/muster/cluster/policy"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
 
+var ingestRule = policy.Base("ingest", auth.Ingest)
+
 // Ingest takes a batch of rows: see [intake.Writer.Ingest].
 func (s *Session) Ingest(ctx context.Context, req intake.Request) (*intake.Result, error) {
-	return s.intake.Ingest(ctx, req)
+	return guarded(ctx, s, ingestRule, req.Base, func(ctx context.Context) (*intake.Result, error) {
+		return s.intake.Ingest(ctx, req)
+	})
 }
 
 // Fit makes a place in the schema for the fields of rows: see [intake.Writer.Fit].
 func (s *Session) Fit(ctx context.Context, base, target string, fields []write.Field) (*schema.Schema, error) {
-	return s.intake.Fit(ctx, base, target, fields)
+	return guarded(ctx, s, ingestRule, base, func(ctx context.Context) (*schema.Schema, error) {
+		return s.intake.Fit(ctx, base, target, fields)
+	})
 }
 
 // OpenLoad begins a load, or returns how far it has come: see [intake.Writer.OpenLoad].
 func (s *Session) OpenLoad(ctx context.Context, base, key string, again bool) (catalog.Load, error) {
-	return s.intake.OpenLoad(ctx, base, key, again)
+	return guarded(ctx, s, ingestRule, base, func(ctx context.Context) (catalog.Load, error) {
+		return s.intake.OpenLoad(ctx, base, key, again)
+	})
 }
 
 // AdvanceLoad records the progress of a load: see [intake.Writer.AdvanceLoad].
 func (s *Session) AdvanceLoad(ctx context.Context, base string, to *catalog.LoadChange) (catalog.Load, error) {
-	return s.intake.AdvanceLoad(ctx, base, to)
+	return guarded(ctx, s, ingestRule, base, func(ctx context.Context) (catalog.Load, error) {
+		return s.intake.AdvanceLoad(ctx, base, to)
+	})
 }
 
 // LoadBlocks takes blocks of one load: see [intake.Writer.LoadBlocks].
 func (s *Session) LoadBlocks(ctx context.Context, base string, blocks []intake.Block) ([]*intake.Result, error) {
-	return s.intake.LoadBlocks(ctx, base, blocks)
+	return guarded(ctx, s, ingestRule, base, func(ctx context.Context) ([]*intake.Result, error) {
+		return s.intake.LoadBlocks(ctx, base, blocks)
+	})
 }
 
 // LoadRows takes a block of a load of a look-up: see [intake.Writer.LoadRows].
 func (s *Session) LoadRows(ctx context.Context, base, lookup string, b intake.Block) (*intake.Result, error) {
-	return s.intake.LoadRows(ctx, base, lookup, b)
+	return guarded(ctx, s, ingestRule, base, func(ctx context.Context) (*intake.Result, error) {
+		return s.intake.LoadRows(ctx, base, lookup, b)
+	})
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/policy"
 	"github.com/musterdb/muster/cluster/things"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
@@ -27,9 +29,15 @@ type ListRequest struct {
 // FillList makes a list of rows: all of them or, after an error, no list, which a row that cannot be read, or whose value
 // is too long, is too. Rows without a value are counted and left out.
 func (s *Session) FillList(ctx context.Context, req ListRequest) (things.ListResult, error) {
+	return guarded(ctx, s, policy.Base("CREATE LIST", auth.Define), req.Base, func(ctx context.Context) (things.ListResult, error) {
+		return s.fillList(ctx, req)
+	})
+}
+
+func (s *Session) fillList(ctx context.Context, req ListRequest) (things.ListResult, error) {
 	stmt := &ast.CreateList{Name: ast.Ident{Name: req.List}, Replace: req.Replace}
 	ask := Request{Base: req.Base, Text: "CREATE LIST " + req.List + " FROM rows"}
-	ctx, q := s.running.enter(ctx, s.caller, ask)
+	ctx, q := s.running.enter(ctx, s, ask)
 	defer s.running.leave(q)
 	defer interrupted(ctx, req.Interrupt)()
 	r, err := tabular.NewReader(req.Body, req.Options)

@@ -7,7 +7,9 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/musterdb/muster/cluster/audit"
 	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/policy"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -15,7 +17,8 @@ import (
 var errNoCredentials = diag.New(diag.Unauthenticated, diag.Span{}, "the server requires a login, and the request has none").
 	WithHint("send a token, or a user and a password")
 
-// Login returns the session of whoever has the credentials. A door calls it for every request; client is the request's address.
+// Login returns the session of whoever has the credentials. A door calls it for every request, which counts against the principal's
+// rate; client is the request's address.
 //
 // Unless Config.RequireLogin is set, a request without credentials may do everything. So may one with any, as long as no token or user
 // was ever created: proxies pass on their own, and some drivers insist on a user.
@@ -24,11 +27,15 @@ func (s *Service) Login(ctx context.Context, c auth.Credentials, client string) 
 	if !s.cfg.RequireLogin && (none || !s.node.Catalog().HadPrincipals()) {
 		return session, nil
 	}
-	if none {
-		return nil, errNoCredentials
+	var err error = errNoCredentials
+	if !none {
+		session.who, err = s.logins.Login(ctx, c, hostOf(client), time.Now())
 	}
-	var err error
-	if session.who, err = s.logins.Login(ctx, c, hostOf(client), time.Now()); err != nil {
+	if err == nil {
+		err = session.who.Admit()
+	}
+	if err != nil {
+		s.record(session.event(policy.Login("login"), ""), 0, 0, err)
 		return nil, err
 	}
 	return session, nil
@@ -56,6 +63,14 @@ func (s *Session) Principal() string {
 		return ""
 	}
 	return s.who.Name + "#" + strconv.FormatUint(s.who.ID, 10)
+}
+
+// name returns that of the token or user, empty without a login.
+func (s *Session) name() string {
+	if s.anonymous() {
+		return ""
+	}
+	return s.who.Name
 }
 
 // anonymous says that the caller did not have to log in, and may do everything.
@@ -108,10 +123,12 @@ func (s *Service) RecoverAdmin(ctx context.Context) (token string, err error) {
 }
 
 func (s *Service) createAdmin(ctx context.Context, name, token string, limits auth.Limits) error {
-	return s.node.ChangePrincipal(ctx, &auth.Change{Name: name, Put: &auth.Principal{
+	err := s.node.ChangePrincipal(ctx, &auth.Change{Name: name, Put: &auth.Principal{
 		Created: time.Now().UnixMilli(), TokenHash: auth.HashToken(token), Limits: limits,
 		Grants: map[schema.BaseID]auth.Roles{auth.EveryBase: auth.Admin},
 	}})
+	s.record(audit.Event{Action: "CREATE TOKEN at the start", Statement: "CREATE TOKEN " + name + " ROLES admin ON *"}, 0, 0, err)
+	return err
 }
 
 func administers(p *auth.Principal) bool {

@@ -28,8 +28,8 @@ const (
 // in a list of numbers of one digit.
 func weight(text string) int { return 64 * len(text) }
 
-// Prepared is a statement that is parsed once and carried out often. Its id is made of its base and text, so
-// that preparing it again, after it was forgotten or by somebody else, gives the same one.
+// Prepared is a statement that is parsed once and carried out often. Its id is made of its owner, base and text, so
+// that preparing it again, after it was forgotten or by another connection, gives the same one.
 type Prepared struct {
 	ID     string   `json:"id"`
 	Base   string   `json:"base,omitempty"`
@@ -40,17 +40,20 @@ type Prepared struct {
 	// are no rows.
 	Schema *arrow.Schema `json:"-"`
 
-	tree *parsed
+	tree  *parsed
+	owner string // Session.Principal; for others it does not exist
 }
 
 // prepared keeps the statements.
 type prepared struct {
 	mu   sync.Mutex
-	byID recent[string, *Prepared]
+	byID recent[preparedKey, *Prepared]
 }
 
+type preparedKey struct{ owner, id string }
+
 func newPrepared() *prepared {
-	return &prepared{byID: recent[string, *Prepared]{most: maxPrepared, mostBytes: maxPreparedBytes}}
+	return &prepared{byID: recent[preparedKey, *Prepared]{most: maxPrepared, mostBytes: maxPreparedBytes}}
 }
 
 // Prepare parses a statement and binds it, as far as that can be done without the values of its parameters.
@@ -64,8 +67,9 @@ func (s *Session) Prepare(base, text string) (Prepared, error) {
 	if err != nil {
 		return Prepared{}, s.explain(context.Background(), Request{Text: text}, err)
 	}
-	sum := xxh3.HashString128(base + "\x00" + text).Bytes()
-	p := s.prepared.put(&Prepared{ID: hex.EncodeToString(sum[:]), Base: base, Text: text, Params: names, tree: &parsed{stmt: stmt}})
+	owner := s.Principal()
+	sum := xxh3.HashString128(owner + base + "\x00" + text).Bytes()
+	p := s.prepared.put(&Prepared{ID: hex.EncodeToString(sum[:]), Base: base, Text: text, Params: names, tree: &parsed{stmt: stmt}, owner: owner})
 	p.Schema = answers // of the base as it is now, also if the statement was prepared before
 	return p, nil
 }
@@ -73,10 +77,15 @@ func (s *Session) Prepare(base, text string) (Prepared, error) {
 // tryBind binds a statement with null for each parameter, and returns its answer's schema. What cannot be named is an error
 // whatever the values are; other errors may be those of the nulls, and are left to the execution unless there are no parameters.
 func (s *Session) tryBind(base string, stmt ast.Stmt, params []string) (*arrow.Schema, error) {
+	x := &execution{Session: s, req: Request{Base: base}}
+	if err := x.admit(stmt); err != nil {
+		s.record(s.event(x.rule, base), 0, 0, err)
+		return nil, err
+	}
 	if base == "" {
 		return nil, nil
 	}
-	sch, err := s.Schema(base)
+	sch, err := x.schema()
 	if err != nil {
 		return nil, err
 	}
@@ -87,7 +96,7 @@ func (s *Session) tryBind(base string, stmt ast.Stmt, params []string) (*arrow.S
 	var q *plan.Query
 	switch stmt := stmt.(type) {
 	case *ast.Count, *ast.Select, *ast.Overlap:
-		q, err = s.bind(stmt, sch, opt)
+		q, err = s.plan(stmt, sch, opt)
 	case *ast.Watch:
 		_, err = bindWatch(stmt, sch)
 	default:
@@ -97,7 +106,7 @@ func (s *Session) tryBind(base string, stmt ast.Stmt, params []string) (*arrow.S
 	switch {
 	case err == nil && q != nil:
 		return answerOf(stmt, q, params), nil
-	case len(params) > 0 && errors.As(err, &known) && known.Code != diag.Name:
+	case len(params) > 0 && errors.As(err, &known) && known.Code != diag.Name && known.Code != diag.Forbidden:
 		return nil, nil
 	}
 	return nil, err
@@ -116,7 +125,7 @@ func answerOf(stmt ast.Stmt, q *plan.Query, params []string) *arrow.Schema {
 
 // Execute carries out a prepared statement with values for its parameters, under the schema of now.
 func (s *Session) Execute(ctx context.Context, id string, req Request, to Sink) (Stats, error) {
-	p, err := s.prepared.use(id)
+	p, err := s.prepared.use(id, s.Principal())
 	if err != nil {
 		return Stats{}, err
 	}
@@ -131,26 +140,26 @@ func (s *Session) Execute(ctx context.Context, id string, req Request, to Sink) 
 	return s.run(ctx, req, p.tree, to)
 }
 
-// PreparedStatements returns the statements that are prepared, the one that was used last in front.
-func (s *Session) PreparedStatements() []Prepared { return s.prepared.list() }
+// PreparedStatements returns the statements that the caller has prepared, the one that was used last in front.
+func (s *Session) PreparedStatements() []Prepared { return s.prepared.list(s.Principal()) }
 
 // Unprepare forgets a prepared statement.
-func (s *Session) Unprepare(id string) error { return s.prepared.drop(id) }
+func (s *Session) Unprepare(id string) error { return s.prepared.drop(id, s.Principal()) }
 
 func (p *prepared) put(st *Prepared) Prepared {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if old, ok := p.byID.get(st.ID); ok {
+	if old, ok := p.byID.get(preparedKey{st.owner, st.ID}); ok {
 		return *old
 	}
-	p.byID.put(st.ID, st, weight(st.Text))
+	p.byID.put(preparedKey{st.owner, st.ID}, st, weight(st.Text))
 	return *st
 }
 
-func (p *prepared) use(id string) (Prepared, error) {
+func (p *prepared) use(id, owner string) (Prepared, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	st, ok := p.byID.get(id)
+	st, ok := p.byID.get(preparedKey{owner, id})
 	if !ok {
 		return Prepared{}, noPrepared(id)
 	}
@@ -158,21 +167,23 @@ func (p *prepared) use(id string) (Prepared, error) {
 	return *st, nil
 }
 
-func (p *prepared) drop(id string) error {
+func (p *prepared) drop(id, owner string) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.byID.drop(id) {
+	if !p.byID.drop(preparedKey{owner, id}) {
 		return noPrepared(id)
 	}
 	return nil
 }
 
-func (p *prepared) list() []Prepared {
+func (p *prepared) list(owner string) []Prepared {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	all := make([]Prepared, 0, len(p.byID.byKey))
+	all := []Prepared{}
 	for _, st := range p.byID.all() {
-		all = append(all, *st)
+		if st.owner == owner {
+			all = append(all, *st)
+		}
 	}
 	return all
 }

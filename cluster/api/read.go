@@ -2,12 +2,18 @@ package api
 
 import (
 	"context"
+	"fmt"
+	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
+	"github.com/apache/arrow/go/v17/arrow/memory"
 
 	"github.com/musterdb/muster/cluster/describe"
 	"github.com/musterdb/muster/engine/gather"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
 )
 
 // read carries out COUNT and SELECT.
@@ -16,13 +22,21 @@ func (x *execution) read(ctx context.Context, stmt ast.Stmt) error {
 	if err != nil {
 		return err
 	}
-	q, err := x.bind(stmt, sch, x.options(sch))
+	q, masked, err := x.bind(stmt, sch, x.options(sch))
 	if err != nil {
 		return err
 	}
 	x.clock = q.Clock
-	if !q.Count {
+	p := x.policy(sch)
+	switch {
+	case len(masked) > 0:
+		x.warnOf("PERSONAL columns are null without the role personal: " + phrase.List(masked))
+	case p.Minimum > 0 && q.Grouped:
+		x.warnOf(fmt.Sprintf("groups of fewer than %d contacts are left out", p.Minimum))
+	case !q.Count:
 		x.keepSingle(q, sch)
+	}
+	if !q.Count {
 		return x.rows(ctx, q, sch)
 	}
 	n, err := x.node.Count(ctx, q, sch)
@@ -30,7 +44,26 @@ func (x *execution) read(ctx context.Context, stmt ast.Stmt) error {
 		return err
 	}
 	x.zero = n == 0
+	if !p.Tells(int64(n)) {
+		x.warnOf(fmt.Sprintf("fewer than %d contacts match, so the count is null", p.Minimum))
+		return x.nullCount()
+	}
 	return x.count(int64(n))
+}
+
+func (x *execution) warnOf(msg string) {
+	if w := (diag.Warning{Msg: msg}); !slices.Contains(x.warnings, w) {
+		x.warnings = append(slices.Clip(x.warnings), w)
+		x.tell([]diag.Warning{w})
+	}
+}
+
+func (x *execution) nullCount() error {
+	if err := x.to.Begin(countAnswers.Schema()); err != nil {
+		return err
+	}
+	null := array.MakeArrayOfNull(memory.DefaultAllocator, arrow.PrimitiveTypes.Int64, 1)
+	return x.to.Record(array.NewRecord(countAnswers.Schema(), []arrow.Array{null}, 1))
 }
 
 // countAnswers makes the answers to COUNT.
@@ -56,7 +89,8 @@ func (x *execution) describe(ctx context.Context, stmt ast.Stmt) error {
 	}
 	d := describe.Statement{
 		Node: x.node, Base: x.req.Base, To: x.to, Clock: x.clock,
-		Schema: x.schema, Options: x.options, Bind: x.bind, Running: x.others,
+		Schema: x.schema, Options: x.options, Bind: x.plan, Running: x.others,
+		Who: x.who.Principal, Policy: x.policy, Bases: x.basesWith, Audit: x.readAudit,
 	}
 	err := d.Answer(ctx, stmt)
 	x.clock = d.Clock

@@ -37,7 +37,7 @@ func (r *room) made(ctx context.Context, x *execution, sch *schema.Schema, fits 
 	if len(fields) == 0 {
 		return false, nil
 	}
-	now, err := x.Fit(ctx, sch.Name, r.target, fields)
+	now, err := x.intake.Fit(ctx, sch.Name, r.target, fields)
 	if err != nil || now.Version == sch.Version {
 		return false, err
 	}

@@ -28,7 +28,7 @@ type running struct {
 // query is one statement under way.
 type query struct {
 	number uint64
-	caller Caller
+	of     *Session
 	req    Request
 	begin  time.Time
 	rows   atomic.Int64 // answered so far
@@ -39,9 +39,9 @@ type query struct {
 }
 
 // enter adds a statement. The context ends when KILL is told its number.
-func (r *running) enter(ctx context.Context, caller Caller, req Request) (context.Context, *query) {
+func (r *running) enter(ctx context.Context, of *Session, req Request) (context.Context, *query) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	q := &query{caller: caller, req: req, begin: time.Now(), cancel: cancel}
+	q := &query{of: of, req: req, begin: time.Now(), cancel: cancel}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.last++
@@ -80,12 +80,12 @@ func (r *running) list() []*query {
 	})
 }
 
-// kill ends a statement, which answers why. It says whether the statement runs.
-func (r *running) kill(number uint64) bool {
+// kill ends a statement, which answers why. It says whether the statement runs and by oversees it.
+func (r *running) kill(number uint64, by *Session) bool {
 	r.mu.Lock()
 	q, ok := r.all[number]
 	r.mu.Unlock()
-	if ok {
+	if ok = ok && by.oversees(q); ok {
 		q.cancel(diag.New(diag.Canceled, diag.Span{}, "killed by KILL %d", number))
 	}
 	return ok
@@ -94,31 +94,33 @@ func (r *running) kill(number uint64) bool {
 // watched is a sink that counts the rows that pass and knows whether there is an answer.
 type watched struct {
 	Sink
-	q *query
+	x *execution
 }
 
 // Begin notes that there is an answer.
 func (w watched) Begin(sch *arrow.Schema) error {
-	w.q.answered = true
+	w.x.query.answered = true
 	return w.Sink.Begin(sch)
 }
 
 // Message notes it too.
 func (w watched) Message(text string) error {
-	w.q.answered = true
+	w.x.query.answered = true
 	return w.Sink.Message(text)
 }
 
-// Record passes rows on, unless the statement was killed meanwhile.
+// Record passes rows on, if the caller may have them.
 func (w watched) Record(r arrow.Record) error {
-	w.q.rows.Add(r.NumRows())
+	if err := w.x.release(r.NumRows()); err != nil {
+		return err
+	}
 	return w.Sink.Record(r)
 }
 
 // kill carries out KILL.
 func (x *execution) kill(stmt *ast.Kill) error {
 	number, err := strconv.ParseUint(stmt.Query.Text, 10, 64)
-	if err != nil || number == x.query.number || !x.running.kill(number) {
+	if err != nil || number == x.query.number || !x.running.kill(number, x.Session) {
 		return diag.New(diag.Name, stmt.Query.At, "no statement with number %s runs", stmt.Query.Text).
 			WithHint("SHOW QUERIES lists those that run; one that has ended is not among them")
 	}
@@ -138,13 +140,18 @@ func shortened(text string) string {
 	return text
 }
 
-// others returns the statements under way but this one.
+// oversees says whether the caller may see and kill a statement: its own, or any if it administers the server.
+func (s *Session) oversees(q *query) bool {
+	return s.administers() || q.of.Principal() == s.Principal()
+}
+
+// others returns the statements under way that the caller oversees, but this one.
 func (x *execution) others() []describe.Running {
 	var all []describe.Running
 	for _, q := range x.running.list() {
-		if q != x.query {
+		if q != x.query && x.oversees(q) {
 			all = append(all, describe.Running{
-				Number: q.number, Base: q.req.Base, Text: shortened(q.req.Text), Client: q.caller.Client,
+				Number: q.number, Base: q.req.Base, Text: shortened(q.req.Text), Client: q.of.caller.Client, Who: q.of.name(),
 				Elapsed: time.Since(q.begin), Rows: q.rows.Load() + q.done.Load(),
 			})
 		}

@@ -67,6 +67,9 @@ func (x *execution) createSegment(ctx context.Context, stmt *ast.CreateSegment) 
 	_, err = x.node.ChangeSchema(ctx, sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
 		_, replaced = now.Segment(stmt.Name.Name)
 		seg, err := write.CreateSegment(stmt, now, x.options(now))
+		if err == nil {
+			err = x.policy(now).Mask.CheckDefinition(seg)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -88,6 +91,9 @@ func (x *execution) createWaterfall(ctx context.Context, stmt *ast.CreateWaterfa
 	_, err = x.node.ChangeSchema(ctx, sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
 		_, replaced = now.Segment(stmt.Name.Name)
 		seg, err := write.CreateWaterfall(stmt, now, x.options(now))
+		if err == nil {
+			err = x.policy(now).Mask.CheckDefinition(seg)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -174,7 +180,7 @@ func (s *Session) beginStatic(ctx context.Context, base string, stmt *ast.Create
 // dropLeftover drops what an earlier statement left of a segment of that name. One that is being filled by a
 // statement that runs is a conflict.
 func (s *Session) dropLeftover(ctx context.Context, base string, name ast.Ident) error {
-	sch, err := s.Schema(base)
+	sch, err := s.node.Schema(base)
 	if err != nil {
 		return err
 	}
@@ -265,7 +271,7 @@ func (x *execution) fillByCondition(ctx context.Context, b *building, where ast.
 	if err != nil {
 		return node.Written{}, err
 	}
-	return x.node.Rewrite(ctx, q, b.sch, func(rec arrow.Record) (*change.Upsert, error) {
+	return x.rewriteRows(ctx, q, b.sch, func(rec arrow.Record) (*change.Upsert, error) {
 		x.query.done.Add(rec.NumRows())
 		part := &change.Upsert{Existing: true}
 		if err := appendIDs(&part.IDs, rec); err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/policy"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
@@ -36,11 +37,13 @@ type SegmentRequest struct {
 func (s *Session) FillSegment(ctx context.Context, req SegmentRequest) (SegmentResult, error) {
 	stmt := &ast.CreateSegment{Name: ast.Ident{Name: req.Segment}, Replace: req.Replace, Kind: ast.SegmentStatic, IDs: []ast.Expr{}}
 	ask := Request{Base: req.Base, Text: "CREATE STATIC SEGMENT " + req.Segment + " FROM rows"}
-	ctx, q := s.running.enter(ctx, s.caller, ask)
-	defer s.running.leave(q)
-	defer interrupted(ctx, req.Interrupt)()
-	res, err := s.fillSegment(ctx, req, stmt, q)
-	return res, s.explain(ctx, ask, err)
+	return guarded(ctx, s, policy.RuleOf(stmt), req.Base, func(ctx context.Context) (SegmentResult, error) {
+		ctx, q := s.running.enter(ctx, s, ask)
+		defer s.running.leave(q)
+		defer interrupted(ctx, req.Interrupt)()
+		res, err := s.fillSegment(ctx, req, stmt, q)
+		return res, s.explain(ctx, ask, err)
+	})
 }
 
 func (s *Session) fillSegment(ctx context.Context, req SegmentRequest, stmt *ast.CreateSegment, q *query) (SegmentResult, error) {
@@ -49,7 +52,10 @@ func (s *Session) fillSegment(ctx context.Context, req SegmentRequest, stmt *ast
 		return SegmentResult{}, unreadIn(ctx, err)
 	}
 	defer func() { _ = r.Close() }()
-	sch, err := s.Schema(req.Base)
+	sch, err := s.node.Schema(req.Base)
+	if err == nil {
+		err = s.policy(sch).Mask.CheckStatement(stmt)
+	}
 	if err != nil {
 		return SegmentResult{}, err
 	}

@@ -9,9 +9,11 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/audit"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/policy"
 	"github.com/musterdb/muster/cluster/things"
 	"github.com/musterdb/muster/engine/leaf"
 	"github.com/musterdb/muster/query/ast"
@@ -33,6 +35,8 @@ type Config struct {
 	Logger *slog.Logger
 	// RequireLogin makes Login refuse a request without credentials.
 	RequireLogin bool
+	// AuditDir is the folder of the audit log; empty keeps its newest entries in memory.
+	AuditDir string
 }
 
 // Service is what all callers of a node share: limits, counters, caches and the statements under way. Whatever reads or
@@ -50,6 +54,8 @@ type Service struct {
 	things   *things.Keeper
 	intake   *intake.Writer
 	logins   *auth.Authenticator
+	masks    masks
+	audit    *audit.Log
 
 	watching   context.Context // ends with EndWatches
 	endWatches context.CancelFunc
@@ -69,7 +75,7 @@ func New(n *node.Node, cfg Config) *Service {
 	return &Service{
 		node: n, cfg: cfg, metrics: metrics, things: things.New(n), intake: intake.New(n, metrics.wrote),
 		prepared: newPrepared(), texts: newTexts(), singles: newSingles(), watching: watching, endWatches: endWatches,
-		logins: auth.NewAuthenticator(n.Catalog()),
+		logins: auth.NewAuthenticator(n.Catalog()), audit: audit.New(cfg.AuditDir, cfg.Logger),
 	}
 }
 
@@ -130,12 +136,14 @@ func (s *Session) Query(ctx context.Context, req Request, to Sink) (Stats, error
 
 // run carries out a statement, which it parses if that was not done before.
 func (s *Session) run(ctx context.Context, req Request, p *parsed, to Sink) (Stats, error) {
-	ctx, q := s.running.enter(ctx, s.caller, req)
+	ctx, q := s.running.enter(ctx, s, req)
 	defer s.running.leave(q)
 	defer interrupted(ctx, req.Interrupt)()
-	x := &execution{Session: s, req: req, to: watched{to, q}, query: q}
-	x.timeLimit = time.AfterFunc(s.cfg.StatementTime, func() {
-		q.cancel(diag.New(diag.Limit, diag.Span{}, "the statement took longer than the %s allowed", s.cfg.StatementTime))
+	x := &execution{Session: s, req: req, query: q}
+	x.to = watched{to, x}
+	allowed := s.statementTime()
+	x.timeLimit = time.AfterFunc(allowed, func() {
+		q.cancel(diag.New(diag.Limit, diag.Span{}, "the statement took longer than the %s allowed", allowed))
 	})
 	defer x.timeLimit.Stop()
 	err := x.carryOut(ctx, p)
@@ -148,6 +156,7 @@ func (s *Session) run(ctx context.Context, req Request, p *parsed, to Sink) (Sta
 	}
 	err = s.explain(ctx, req, err)
 	s.metrics.statement(stats, err)
+	x.recordEnd(err)
 	return stats, err
 }
 
@@ -158,8 +167,17 @@ func (x *execution) carryOut(ctx context.Context, t *parsed) (err error) {
 			return err
 		}
 	}
-	x.warn(t)
 	x.tree = t
+	if err = x.admit(t.stmt); err == nil && x.rule.Announced {
+		err = x.announce()
+	}
+	if err != nil {
+		return err
+	}
+	if !changesPrincipal(t.stmt) { // which may be the caller's own
+		defer x.whileValid(x.query.cancel)()
+	}
+	x.warn(t)
 	for {
 		if err = x.statement(ctx, t.stmt); !x.overtaken(ctx, err) {
 			return err
@@ -194,6 +212,10 @@ type execution struct {
 	clock int64
 	under *schema.Schema // that the statement was bound under last
 
+	admitted  ast.Stmt // whose rule the execution has
+	rule      policy.Rule
+	announced bool // its start is in the audit log
+
 	timeLimit *time.Timer // ends the statement
 
 	wrought  change.Result // what the statement did to contacts, events and objects
@@ -218,7 +240,7 @@ func (x *execution) statement(ctx context.Context, stmt ast.Stmt) error {
 		return x.update(ctx, stmt)
 	case *ast.DeleteEvents:
 		return x.deleteEvents(ctx, stmt)
-	case *ast.Show, *ast.ShowContact, *ast.ShowSegmentsOf, *ast.ShowHistory, *ast.ShowParked, *ast.Describe, *ast.Explain, *ast.ExplainContact:
+	case *ast.Show, *ast.ShowContact, *ast.ShowSegmentsOf, *ast.ShowHistory, *ast.ShowParked, *ast.ShowAudit, *ast.Describe, *ast.Explain, *ast.ExplainContact:
 		return x.describe(ctx, stmt)
 	case *ast.CreatePrincipal:
 		return x.createPrincipal(ctx, stmt)
@@ -248,14 +270,4 @@ func (x *execution) statement(ctx context.Context, stmt ast.Stmt) error {
 		}
 		return x.define(ctx, stmt)
 	})
-}
-
-// schema returns the base's newest schema.
-func (x *execution) schema() (_ *schema.Schema, err error) {
-	if x.req.Base == "" {
-		return nil, diag.New(diag.Name, diag.Span{}, "the statement needs a base and none was named").
-			WithHint("name it with --base, USE or ?base=; SHOW BASES lists those there are")
-	}
-	x.under, err = x.node.Schema(x.req.Base)
-	return x.under, err
 }

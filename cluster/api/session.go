@@ -2,11 +2,10 @@ package api
 
 import (
 	"context"
+	"time"
 
 	"github.com/musterdb/muster/cluster/auth"
-	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/bind"
-	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/cluster/policy"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -23,23 +22,33 @@ type Session struct {
 	who    auth.Identity // without a principal if the caller did not have to log in
 }
 
-// As returns a session of a caller.
+// As returns a session that may do everything. Doors get theirs from Login.
 func (s *Service) As(caller Caller) *Session { return &Session{Service: s, caller: caller} }
 
 // Local returns a session of the process itself, which comes through no door.
 func (s *Service) Local() *Session { return s.As(Caller{}) }
 
-// bind returns the plan of a COUNT, SELECT or OVERLAP, also of one that EXPLAIN, DESCRIBE or SHOW asks on the caller's
-// behalf. It is the one place where such a plan and its caller meet.
-//
-// The caches singles and frequent answer without binding and are shared by all callers. That is right as long as a plan
-// does not depend on the caller.
-func (s *Session) bind(stmt ast.Stmt, sch *schema.Schema, opt bind.Options) (*plan.Query, error) {
-	return bind.Query(stmt, sch, opt)
+// statementTime returns how long a statement of the caller may take.
+func (s *Session) statementTime() time.Duration {
+	if s.anonymous() || s.who.Limits.Time == 0 {
+		return s.cfg.StatementTime
+	}
+	return min(s.who.Limits.Time, s.cfg.StatementTime)
 }
 
-// Schema returns the newest schema of a base.
-func (s *Session) Schema(base string) (*schema.Schema, error) { return s.node.Schema(base) }
+// Schema returns the newest schema of a base as the caller may see it: conditions of segments may be left out.
+func (s *Session) Schema(base string) (*schema.Schema, error) {
+	return guarded(context.Background(), s, policy.Base("schema", policy.AnyRole), base, func(context.Context) (*schema.Schema, error) {
+		sch, err := s.node.Schema(base)
+		if err != nil {
+			return nil, err
+		}
+		return s.policy(sch).Schema(sch), nil
+	})
+}
 
 // Backup writes a data folder with all that there is at one moment into a new or empty folder of the server's machine.
-func (s *Session) Backup(ctx context.Context, dir string) error { return s.node.Backup(ctx, dir) }
+func (s *Session) Backup(ctx context.Context, dir string) error {
+	_, err := guarded(ctx, s, policy.Server("backup").Announce(), "", func(ctx context.Context) (any, error) { return nil, s.node.Backup(ctx, dir) })
+	return err
+}

@@ -9,6 +9,8 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/policy"
 	"github.com/musterdb/muster/engine/rows"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/plan"
@@ -22,6 +24,15 @@ type single struct {
 	under *schema.Schema // never changes: another version is another schema
 	plan  *rows.Single
 	param string // that has the id; empty if the id is written out
+
+	personal bool   // it reads a PERSONAL attribute; a plan with masked columns is never kept
+	text     string // for the audit log
+}
+
+var singleRule = policy.Base("SELECT", auth.Read)
+
+func (x *execution) newSingle(q *plan.Query, sch *schema.Schema, p *rows.Single, param string) *single {
+	return &single{under: sch, plan: p, param: param, personal: x.masks.of(sch).CheckPlan(q) != nil, text: x.tree.forAudit(x.req.Text)}
 }
 
 // wording is the text of a question round its id, up to the quotes.
@@ -108,7 +119,7 @@ func (x *execution) keepSingle(q *plan.Query, sch *schema.Schema) {
 	switch id := is.Y.(type) {
 	case *ast.Param:
 		if p := rows.SingleOf(q); p != nil {
-			x.tree.single.Store(&single{sch, p, id.Name})
+			x.tree.single.Store(x.newSingle(q, sch, p, id.Name))
 		}
 	case *ast.Literal:
 		w, written, ok := worded(x.req.Base, x.req.Text)
@@ -116,7 +127,7 @@ func (x *execution) keepSingle(q *plan.Query, sch *schema.Schema) {
 			return
 		}
 		if p := rows.SingleOf(q); p != nil {
-			x.singles.keep(w, &single{under: sch, plan: p})
+			x.singles.keep(w, x.newSingle(q, sch, p, ""))
 		}
 	}
 }
@@ -131,6 +142,9 @@ func (s *Session) single(ctx context.Context, req *Request, one *single, id stri
 	begin := time.Now()
 	sch, err := s.node.Schema(req.Base)
 	if err != nil || sch != one.under || ctx.Err() != nil {
+		return stats, false, nil
+	}
+	if s.authorise(singleRule, req.Base) != nil || one.personal && s.policy(sch).Mask != nil {
 		return stats, false, nil
 	}
 	row, clock, err := s.node.Single(one.plan, id, sch)
@@ -151,6 +165,11 @@ func (s *Session) single(ctx context.Context, req *Request, one *single, id stri
 	stats.Elapsed = time.Since(begin)
 	err = s.explain(ctx, *req, err)
 	s.metrics.statement(stats, err)
+	if !s.anonymous() {
+		e := s.event(singleRule, req.Base)
+		e.Statement = one.text
+		s.record(e, stats.Rows, 0, err)
+	}
 	return stats, true, err
 }
 

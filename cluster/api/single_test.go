@@ -138,7 +138,7 @@ func TestSinglePrepared(t *testing.T) {
 			t.Error(got)
 		}
 	}
-	if p, _ := s.prepared.use(p.ID); p.tree.single.Load() == nil {
+	if p, _ := s.prepared.use(p.ID, ""); p.tree.single.Load() == nil {
 		t.Error("its plan is not kept")
 	}
 	for want, params := range map[string]map[string]schema.Value{

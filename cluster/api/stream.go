@@ -30,7 +30,9 @@ func (x *execution) rows(ctx context.Context, q *plan.Query, sch *schema.Schema)
 	begin := func() error { return x.to.Begin(answer.AnswerSchema(q)) }
 	if s, ok := x.to.Sink.(StreamSink); ok && node.Streams(q) && s.Streams() {
 		return x.node.Stream(ctx, q, sch, begin, s.Encode, func(piece []byte, rows int64) error {
-			x.query.rows.Add(rows)
+			if err := x.release(rows); err != nil {
+				return err
+			}
 			return s.Encoded(piece, rows)
 		})
 	}

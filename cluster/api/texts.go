@@ -18,6 +18,7 @@ type parsed struct {
 	stmt   ast.Stmt
 	linted atomic.Pointer[linted]
 	single atomic.Pointer[single] // of a statement that is one, whose id is its parameter
+	bare   atomic.Pointer[string] // see forAudit
 }
 
 // linted is what was found in a statement under one schema, which never changes.

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -34,7 +35,7 @@ func (x *execution) boundTrigger(stmt *ast.CreateTrigger, sch *schema.Schema) (*
 	}}
 	old := x.node.Catalog().Trigger(sch.Base, ch.Name)
 	if old != nil {
-		err = old.Replaceable(ch)
+		err = cmp.Or(x.policy(sch).Mask.CheckTrigger(&old.TriggerDefinition), old.Replaceable(ch))
 	}
 	return ch, old, err
 }
@@ -80,6 +81,9 @@ func (x *execution) firstPosition(ctx context.Context, sch *schema.Schema, segme
 // boundControl returns the trigger that a statement is about, and the position after FROM or nil.
 func (x *execution) boundControl(stmt *ast.ControlTrigger, sch *schema.Schema) (*catalog.Trigger, *node.Position, error) {
 	t, err := describe.FindTrigger(x.node.Catalog(), sch, stmt.Name)
+	if err == nil {
+		err = x.policy(sch).Mask.CheckTrigger(&t.TriggerDefinition)
+	}
 	if err != nil {
 		return nil, nil, err
 	}

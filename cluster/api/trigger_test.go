@@ -15,6 +15,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/webhook"
+	"github.com/musterdb/muster/query/complete"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -201,7 +202,7 @@ func TestTriggerRefusals(t *testing.T) {
 
 func TestSecretsStayOutOfQueriesAndLogs(t *testing.T) {
 	const text = "CREATE TRIGGER t ON SEGMENT s POST 'hidden' WITH (secret = 'hidden')"
-	for _, shown := range []string{shortened(text), clip(text), clip(strings.Repeat(" ", 502-len(text)) + text)} {
+	for _, shown := range []string{shortened(text), complete.WithoutValues(text), complete.WithoutValues(strings.Repeat(" ", 2002-len(text)) + text)} {
 		if strings.Contains(shown, "hid") {
 			t.Errorf("%q is shown", shown)
 		}

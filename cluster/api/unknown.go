@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
@@ -46,6 +47,9 @@ func (x *execution) unknown() {
 	before := len(x.warnings)
 	defer func() { x.tell(x.warnings[before:]) }()
 	for _, e := range x.equals {
+		if !x.mayLookAt(&e.Column, sch) {
+			continue
+		}
 		values := e.Values
 		for _, p := range e.Params {
 			if v := x.req.Params[p]; v.Kind == schema.KindText {
@@ -63,6 +67,12 @@ func (x *execution) unknown() {
 			}
 		}
 	}
+}
+
+// mayLookAt says whether the caller may learn which values a column has.
+func (x *execution) mayLookAt(c *lint.Column, sch *schema.Schema) bool {
+	p := x.policy(sch)
+	return p.Roles.Has(auth.Read) && !p.Mask.Attribute(c.Attr)
 }
 
 // unknownValue returns the warning of a value that no contact or event has, with the nearest one that there is.
@@ -120,6 +130,9 @@ func (x *execution) numbersAsTexts(ordered []lint.Ordered) {
 		return
 	}
 	for _, o := range ordered {
+		if !x.mayLookAt(&o.Column, sch) {
+			continue
+		}
 		numbers, others, short, long := 0, 0, maxValueBytes, 0
 		x.node.EachTexts(sch, o.Event, o.Attr, o.Prop, func(t engine.Texts) {
 			if others > 0 {

@@ -27,6 +27,9 @@ func (x *execution) update(ctx context.Context, stmt *ast.Update) error {
 			return err
 		}
 		p, err := write.Update(stmt, sch, x.options(sch))
+		if err == nil {
+			err = x.policy(sch).Permit(p.Rows) // before attributes are made for it
+		}
 		if err != nil {
 			return err
 		}
@@ -46,7 +49,7 @@ func (x *execution) rewrite(ctx context.Context, sch *schema.Schema, p *write.Up
 		return err
 	}
 	var misfits misfits
-	done, err := x.node.Rewrite(ctx, p.Rows, sch, func(rec arrow.Record) (*change.Upsert, error) {
+	done, err := x.rewriteRows(ctx, p.Rows, sch, func(rec arrow.Record) (*change.Upsert, error) {
 		x.query.done.Add(rec.NumRows())
 		return updatePart(p, consts, rec, &misfits)
 	})
@@ -191,6 +194,9 @@ func (x *execution) deleteEvents(ctx context.Context, stmt *ast.DeleteEvents) er
 			return err
 		}
 		q, err := write.DeleteEvents(stmt, sch, x.options(sch))
+		if err == nil {
+			err = x.policy(sch).Permit(q)
+		}
 		if err != nil {
 			return err
 		}

@@ -62,7 +62,7 @@ func (x *execution) watch(ctx context.Context, stmt *ast.Watch) error {
 	defer context.AfterFunc(x.watching, func() { x.query.cancel(errWatchesEnded) })()
 	x.query.answered = true
 	if err = to.BeginWatch(watched); err == nil {
-		err = x.relay(ctx, sub, to)
+		err = x.relay(ctx, watched, sub, to)
 	}
 	if errors.Is(context.Cause(ctx), context.Canceled) {
 		return nil
@@ -120,15 +120,14 @@ func watchFrom(stmt *ast.Watch, resume string) (*node.Position, error) {
 }
 
 // relay hands transitions and progress marks to the sink until something fails.
-func (x *execution) relay(ctx context.Context, sub *node.Subscription, to WatchSink) error {
+func (x *execution) relay(ctx context.Context, watched *bind.Watched, sub *node.Subscription, to WatchSink) error {
 	if err := to.Progress(Progress{Position: sub.Position()}); err != nil {
 		return err
 	}
 	for marked, everCaughtUp := time.Now(), false; ; {
 		batch, err := sub.Poll(ctx, watchBatch)
 		if len(batch) > 0 {
-			x.query.rows.Add(int64(len(batch)))
-			err = to.Transitions(batch)
+			err = x.sendTransitions(watched, batch, to)
 		}
 		if err != nil {
 			return err
@@ -143,4 +142,24 @@ func (x *execution) relay(ctx context.Context, sub *node.Subscription, to WatchS
 			return err
 		}
 	}
+}
+
+// sendTransitions asks the policy of now: a field may have become PERSONAL, or a segment been given a condition that uses one.
+func (x *execution) sendTransitions(watched *bind.Watched, batch []node.Transition, to WatchSink) error {
+	if !x.anonymous() {
+		sch, err := x.baseFor(x.rule, x.req.Base)
+		if err == nil && sch.Base != x.under.Base {
+			err = diag.New(diag.Conflict, diag.Span{}, "the base was renamed or dropped while it was watched")
+		}
+		if err == nil {
+			err = x.policy(sch).Mask.CheckWatched(watched)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if err := x.release(int64(len(batch))); err != nil {
+		return err
+	}
+	return to.Transitions(batch)
 }

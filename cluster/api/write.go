@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/things"
 	"github.com/musterdb/muster/query/ast"
@@ -202,6 +203,9 @@ func (x *execution) add(res node.Written, rejected int) {
 func (x *execution) wrote(res node.Written) error {
 	x.add(res, len(res.Rejected))
 	if len(res.Rejected) > 0 {
+		if x.under == nil || !x.policy(x.under).Roles.Has(auth.Read) { // the reason may have a stored value
+			res.Rejected[0].Reason = "the result does not fit its type or a limit"
+		}
 		return rejected(res.Rejected[0])
 	}
 	return x.to.Message(summary(res.Result) + x.widened)

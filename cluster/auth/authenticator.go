@@ -37,6 +37,9 @@ type Identity struct {
 	key    ed25519.PrivateKey // or what its password gave
 }
 
+// GavePassword says whether the login was with a password, not with a bearer.
+func (id Identity) GavePassword() bool { return id.key != nil }
+
 // Ticket returns a bearer that logs in as the same principal on every node. Only a password gives a new one.
 func (id Identity) Ticket(now time.Time) string {
 	if id.key == nil {

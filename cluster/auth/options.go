@@ -14,7 +14,7 @@ const dayMS = 24 * 60 * 60 * 1000
 var (
 	noUnit       = map[string]int64{"": 1}
 	milliseconds = map[string]int64{"ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000, "d": dayMS, "w": 7 * dayMS, "y": 365 * dayMS}
-	byteUnits    = map[string]int64{"KB": 1 << 10, "KiB": 1 << 10, "MB": 1 << 20, "MiB": 1 << 20, "GB": 1 << 30, "GiB": 1 << 30}
+	byteUnits    = map[string]int64{"MB": 1 << 20, "MiB": 1 << 20, "GB": 1 << 30, "GiB": 1 << 30}
 )
 
 // optionForms has ast.PrincipalOptions.

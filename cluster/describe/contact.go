@@ -11,6 +11,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/musterdb/muster/cluster/history"
+	"github.com/musterdb/muster/cluster/policy"
 	"github.com/musterdb/muster/engine/eval"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/ast"
@@ -56,7 +57,7 @@ func (x *Statement) showContact(ctx context.Context, stmt *ast.ShowContact) erro
 	if !ok {
 		return noContact(stmt.ID, id)
 	}
-	recorded, err := x.Node.ContactHistory(ctx, sch, id, limit)
+	recorded, err := x.visibleHistory(ctx, sch, id, limit)
 	if err != nil {
 		return err
 	}
@@ -64,7 +65,7 @@ func (x *Statement) showContact(ctx context.Context, stmt *ast.ShowContact) erro
 	if err != nil {
 		return err
 	}
-	rows := attributeRows(sch, &c)
+	rows := attributeRows(sch, &c, x.Policy(sch).Mask)
 	for _, s := range in {
 		rows = append(rows, []any{s.since, "segment", s.name, segmentKind(s.seg)})
 	}
@@ -98,9 +99,24 @@ func noContact(x ast.Expr, id string) error {
 		WithHint("ids are compared byte by byte; SELECT id FROM contacts WHERE id STARTS WITH %s LIMIT 10 shows some", phrase.Text(string(prefix)))
 }
 
-func attributeRows(sch *schema.Schema, c *eval.Contact) [][]any {
+// visibleHistory returns a contact's newest transitions. Those of hidden segments count neither for the limit nor among the older ones.
+func (x *Statement) visibleHistory(ctx context.Context, sch *schema.Schema, id string, limit int) (history.Contact, error) {
+	mask := x.Policy(sch).Mask
+	if mask == nil {
+		return x.Node.ContactHistory(ctx, sch, id, limit)
+	}
+	h, err := x.Node.ContactHistory(ctx, sch, id, mostTimeline)
+	visible := slices.DeleteFunc(h.Newest, func(t history.Transition) bool { return mask.Segment(t.Segment()) })
+	h.Newest, h.More = visible[:min(limit, len(visible))], max(0, len(visible)-limit)
+	return h, err
+}
+
+func attributeRows(sch *schema.Schema, c *eval.Contact, mask *policy.Mask) [][]any {
 	var rows [][]any
 	for _, a := range c.Attrs {
+		if mask.Attribute(a.ID) {
+			continue
+		}
 		attr, _ := sch.AttrByID(a.ID)
 		rows = append(rows, []any{nil, "attribute", attr.Name, string(scalar.AppendText(nil, a.Value))})
 	}
@@ -236,8 +252,12 @@ const askedAtOnce = 64
 func (x *Statement) conditionsOf(ctx context.Context, sch *schema.Schema, id string) (map[asked]bool, error) {
 	holds := map[asked]bool{}
 	var all []asked
+	mask := x.Policy(sch).Mask
 	for i := range sch.Segments {
 		seg := &sch.Segments[i]
+		if mask.Segment(seg.ID) {
+			continue
+		}
 		for k := range seg.Parts {
 			all = append(all, asked{seg, k})
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
@@ -37,7 +38,10 @@ func (x *Statement) describe(ctx context.Context, stmt *ast.Describe) error {
 		return err
 	}
 	x.Clock = x.Node.Clock(sch)
-	what, err := describedOf(stmt, sch, x.Node.Catalog().Bases())
+	what, err := describedOf(stmt, sch, x.Bases(auth.Read))
+	if err == nil && what.segment != nil {
+		err = x.Policy(sch).Mask.CheckSegment(what.segment.ID, stmt.Name.Span())
+	}
 	if err != nil {
 		return err
 	}
@@ -47,7 +51,7 @@ func (x *Statement) describe(ctx context.Context, stmt *ast.Describe) error {
 	case what.segment != nil && what.segment.Waterfall():
 		return x.describeWaterfall(ctx, sch, what.segment)
 	case what.segment != nil:
-		return x.describeSegment(ctx, sch, what.segment)
+		return x.describeSegment(ctx, sch, x.Policy(sch).Segment(what.segment))
 	case what.table != nil:
 		return x.describeTable(sch, what.table)
 	case what.column != nil:
@@ -170,11 +174,19 @@ func whole(n ast.Name) ast.Ident { return ast.Ident{Name: ast.Dotted(n.Parts), A
 
 // overview shows a row of statistics for each column of a table.
 func (x *Statement) overview(ctx context.Context, p *profiler, what string, cols []*profiled) error {
-	if err := p.totals(ctx, cols); err != nil {
+	masked := func(c *profiled) bool {
+		a, ok := c.x.(*plan.Attr)
+		return ok && x.Policy(p.sch).Mask.Attribute(a.ID)
+	}
+	if err := p.totals(ctx, slices.DeleteFunc(slices.Clone(cols), masked)); err != nil {
 		return err
 	}
 	var rows [][]any
 	for _, c := range cols {
+		if masked(c) {
+			rows = append(rows, []any{c.name, c.typ.String(), nil, nil, nil, nil, nil, nil, nil})
+			continue
+		}
 		if n, ok := c.distinct.(int64); ok && n <= fewValues && (n < c.values || c.typ.Kind == schema.KindSet) {
 			if err := p.frequent(ctx, c, topInOverview); err != nil {
 				return err
@@ -341,7 +353,7 @@ func (x *Statement) describeBase(ctx context.Context, n ast.Name) error {
 	if err != nil {
 		return err
 	}
-	contacts, err := x.Node.Count(ctx, &plan.Query{Base: sch.Base, Schema: sch.Version, Clock: x.Node.Clock(sch), Zone: sch.ZoneName(), Count: true, Limit: -1}, sch)
+	contacts, err := x.countRows(ctx, &plan.Query{Base: sch.Base, Schema: sch.Version, Clock: x.Node.Clock(sch), Zone: sch.ZoneName(), Count: true, Limit: -1}, sch)
 	if err != nil {
 		return err
 	}

@@ -67,7 +67,7 @@ func (x *Statement) showLists(sch *schema.Schema) error {
 func (x *Statement) showWaterfalls(sch *schema.Schema) error {
 	var rows [][]any
 	for i := range sch.Segments {
-		seg := &sch.Segments[i]
+		seg := x.Policy(sch).Segment(&sch.Segments[i])
 		for _, p := range seg.Parts {
 			rows = append(rows, []any{seg.Name, p.Name, orNil(p.Text), arrow.Timestamp(seg.Created)})
 		}
@@ -89,6 +89,9 @@ func (x *Statement) describeTable(sch *schema.Schema, t *schema.Table) error {
 	rows = append(rows, []any{"rows", nil, int64(held.Len()), nil}, []any{"bytes", nil, held.Bytes(), nil}, fact("created", string(created)))
 	for _, name := range segmentNames(sch, func(g *schema.Segment) bool { return slices.Contains(g.Tables, t.ID) }) {
 		rows = append(rows, fact("used by", "segment "+phrase.Name(name)))
+	}
+	if x.Policy(sch).Mask != nil { // nothing says whether they are values of a PERSONAL attribute
+		return x.facts(rows)
 	}
 	keys := held.Keys(keysShown)
 	slices.Sort(keys)

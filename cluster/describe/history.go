@@ -47,7 +47,11 @@ func (x *Statement) showHistory(ctx context.Context, stmt *ast.ShowHistory) erro
 	if err != nil {
 		return err
 	}
-	return x.table([]column{{"day", dateColumn}, {"members", intColumn}, {"entered", intColumn}, {"left", intColumn}}, dayRows(counts[seg.ID], first, today)...)
+	rows := dayRows(counts[seg.ID], first, today)
+	for _, row := range rows {
+		withhold(row, x.Policy(sch).Tells)
+	}
+	return x.table([]column{{"day", dateColumn}, {"members", intColumn}, {"entered", intColumn}, {"left", intColumn}}, rows...)
 }
 
 // dayRows lists the days from first to last. What is recorded for later days, by a clock that ran ahead, counts on the last.

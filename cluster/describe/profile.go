@@ -127,13 +127,13 @@ func (p *profiler) count(ctx context.Context, where plan.Expr) (int64, error) {
 	q.Where = where
 	if p.from == 0 {
 		q.Grouped, q.Count = false, true
-		n, err := p.Node.Count(ctx, q, p.sch)
+		n, err := p.countRows(ctx, q, p.sch)
 		return int64(n), err
 	}
 	n := int64(0)
 	t := plan.Of(schema.KindInt)
 	q.Totals, q.Items, q.Visible = []plan.Total{{Fn: plan.TotalRows, T: t}}, []plan.Item{{X: &plan.TotalRef{T: t}}}, 1
-	err := p.Node.Select(ctx, q, p.sch, func(rec arrow.Record) error {
+	err := p.selectRows(ctx, q, p.sch, func(rec arrow.Record) error {
 		n = rec.Column(0).(*array.Int64).Value(0)
 		return nil
 	})
@@ -158,7 +158,7 @@ func (p *profiler) byGroups(ctx context.Context, col *profiled) error {
 	if col.typ.Kind == schema.KindSet {
 		return p.frequentElements(ctx, col)
 	}
-	err := p.Node.Select(ctx, p.groups(col), p.sch, func(rec arrow.Record) error { return col.addGroups(rec) })
+	err := p.selectRows(ctx, p.groups(col), p.sch, func(rec arrow.Record) error { return col.addGroups(rec) })
 	if isLimit(err) {
 		return p.byTotals(ctx, col)
 	}
@@ -208,7 +208,7 @@ func (p *profiler) askTotals(ctx context.Context, col *profiled, distinct bool) 
 	if q.Visible = len(q.Items); q.Visible == 0 {
 		return nil
 	}
-	return p.Node.Select(ctx, q, p.sch, func(rec arrow.Record) error {
+	return p.selectRows(ctx, q, p.sch, func(rec arrow.Record) error {
 		for i, f := range take {
 			v, err := answer.ValueAt(rec.Column(i), 0, q.Items[i].X.Type().Type)
 			if err != nil {
@@ -243,7 +243,7 @@ func (p *profiler) average(ctx context.Context, col *profiled) error {
 	q := p.base()
 	q.Totals = []plan.Total{{Fn: plan.TotalAvg, X: col.x, T: t}}
 	q.Items, q.Visible = []plan.Item{{X: &plan.TotalRef{T: t}}}, 1
-	return p.Node.Select(ctx, q, p.sch, func(rec arrow.Record) error {
+	return p.selectRows(ctx, q, p.sch, func(rec arrow.Record) error {
 		if a, ok := rec.Column(0).(*array.Decimal128); ok && !a.IsNull(0) {
 			col.avg = a.Value(0).ToString(int32(t.Scale))
 			return nil
@@ -265,7 +265,7 @@ func (p *profiler) frequent(ctx context.Context, col *profiled, most int) error 
 	if col.typ.Kind == schema.KindKey { // which has no order
 		q.Order = q.Order[:1]
 	}
-	err := p.Node.Select(ctx, q, p.sch, func(rec arrow.Record) error { return col.addGroups(rec) })
+	err := p.selectRows(ctx, q, p.sch, func(rec arrow.Record) error { return col.addGroups(rec) })
 	if isLimit(err) {
 		return nil // too many groups
 	}
@@ -287,7 +287,7 @@ func (p *profiler) groups(col *profiled) *plan.Query {
 func (p *profiler) frequentElements(ctx context.Context, col *profiled) error {
 	counts := map[string]int64{}
 	tooMany := diag.New(diag.Limit, diag.Span{}, "too many elements")
-	err := p.Node.Select(ctx, p.groups(col), p.sch, func(rec arrow.Record) error {
+	err := p.selectRows(ctx, p.groups(col), p.sch, func(rec arrow.Record) error {
 		for i := range int(rec.NumRows()) {
 			v, err := answer.ValueAt(rec.Column(0), i, col.typ)
 			if err != nil {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/policy"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
@@ -21,6 +22,12 @@ func (x *Statement) show(ctx context.Context, stmt *ast.Show) error {
 		return x.showStorage()
 	case ast.ShowQueries:
 		return x.showQueries()
+	case ast.ShowTokens:
+		return x.showPrincipals(ast.Token)
+	case ast.ShowUsers:
+		return x.showPrincipals(ast.User)
+	case ast.ShowGrants:
+		return x.showGrants()
 	case ast.ShowNodes, ast.ShowGroups:
 		return diag.New(diag.NotYet, diag.Span{}, "SHOW %s is not yet in this version", stmt.Kind)
 	}
@@ -49,8 +56,8 @@ func (x *Statement) show(ctx context.Context, stmt *ast.Show) error {
 
 func (x *Statement) showBases() error {
 	var rows [][]any
-	for _, s := range x.Node.Catalog().Bases() {
-		rows = append(rows, []any{s.Name, s.ZoneName(), s.Options.Mode.String(), int64(s.Options.Spread), x.Node.Contacts(s)})
+	for _, s := range x.Bases(policy.AnyRole) {
+		rows = append(rows, []any{s.Name, s.ZoneName(), s.Options.Mode.String(), int64(s.Options.Spread), x.number(s, x.Node.Contacts(s))})
 	}
 	return x.table([]column{{"base", textColumn}, {"timezone", textColumn}, {"schema", textColumn}, {"spread", intColumn}, {"contacts", intColumn}}, rows...)
 }
@@ -74,7 +81,7 @@ func (x *Statement) showEvents(sch *schema.Schema, objects bool) error {
 		if e.Object != objects {
 			continue
 		}
-		rows = append(rows, []any{e.Name, nil, nil, x.Node.Events(sch, e.ID)})
+		rows = append(rows, []any{e.Name, nil, nil, x.number(sch, x.Node.Events(sch, e.ID))})
 		for _, p := range e.Props {
 			rows = append(rows, []any{e.Name, p.Name, p.Type.String(), nil})
 		}
@@ -111,8 +118,9 @@ func (x *Statement) showSegments(ctx context.Context, sch *schema.Schema) error 
 		return err
 	}
 	var rows [][]any
+	p := x.Policy(sch)
 	for i := range sch.Segments {
-		seg := &sch.Segments[i]
+		seg := p.Segment(&sch.Segments[i])
 		if seg.Waterfall() {
 			for _, part := range partRows(seg) {
 				rows = append(rows, append(part, live.cells(seg)...))
@@ -129,7 +137,8 @@ func (x *Statement) showSegments(ctx context.Context, sch *schema.Schema) error 
 		} else if seg.Live() {
 			members = live.counts[seg.ID].Members
 		}
-		rows = append(rows, append([]any{seg.Name, segmentKind(seg), members, orNil(seg.Text), arrow.Timestamp(seg.Created)}, live.cells(seg)...))
+		row := append([]any{seg.Name, segmentKind(seg), members, orNil(seg.Text), arrow.Timestamp(seg.Created)}, live.cells(seg)...)
+		rows = append(rows, withhold(row, func(n int64) bool { return p.Tells(n) && !p.Mask.Segment(seg.ID) }))
 	}
 	return x.table(append([]column{
 		{"segment", textColumn}, {"kind", textColumn}, {"members", intColumn}, {"condition", textColumn}, {"created", timeColumn},
@@ -165,18 +174,23 @@ func segmentKind(seg *schema.Segment) string {
 
 // Running is a statement under way, as SHOW QUERIES lists it.
 type Running struct {
-	Number             uint64
-	Base, Text, Client string
-	Elapsed            time.Duration
-	Rows               int64 // answered or changed so far
+	Number                  uint64
+	Base, Text, Client, Who string
+	Elapsed                 time.Duration
+	Rows                    int64 // answered or changed so far
 }
 
+// showQueries has the column who only for a caller who has logged in.
 func (x *Statement) showQueries() error {
+	cols := []column{
+		{"query", intColumn}, {"base", textColumn}, {"statement", textColumn}, {"seconds", floatColumn}, {"rows", intColumn}, {"client", textColumn},
+	}
+	if x.Who != nil {
+		cols = append(cols, column{"who", textColumn})
+	}
 	var rows [][]any
 	for _, q := range x.Running() {
-		rows = append(rows, []any{int64(q.Number), orNil(q.Base), q.Text, q.Elapsed.Seconds(), q.Rows, orNil(q.Client)})
+		rows = append(rows, []any{int64(q.Number), orNil(q.Base), q.Text, q.Elapsed.Seconds(), q.Rows, orNil(q.Client), orNil(q.Who)}[:len(cols)])
 	}
-	return x.table([]column{
-		{"query", intColumn}, {"base", textColumn}, {"statement", textColumn}, {"seconds", floatColumn}, {"rows", intColumn}, {"client", textColumn},
-	}, rows...)
+	return x.table(cols, rows...)
 }

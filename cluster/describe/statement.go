@@ -6,10 +6,14 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/audit"
+	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/policy"
 	"github.com/musterdb/muster/cluster/why"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -28,7 +32,12 @@ type Statement struct {
 	Schema  func() (*schema.Schema, error)    // the newest of Base
 	Options func(*schema.Schema) bind.Options // reads the clock
 	Bind    why.Binder
-	Running func() []Running // the other statements under way
+	Running func() []Running // the other statements under way, as far as the caller may see them
+
+	Who    *auth.Principal // nil if the caller did not have to log in
+	Policy func(*schema.Schema) policy.Policy
+	Bases  func(auth.Roles) []*schema.Schema // on which the caller has some roles
+	Audit  func(context.Context, audit.Filter) ([]audit.Entry, error)
 
 	// Clock is the statement's clock in ms. Answer sets it if the statement has one.
 	Clock int64
@@ -43,6 +52,8 @@ func (x *Statement) Answer(ctx context.Context, stmt ast.Stmt) error {
 		return x.explainContact(ctx, stmt)
 	case *ast.Show:
 		return x.show(ctx, stmt)
+	case *ast.ShowAudit:
+		return x.showAudit(ctx, stmt)
 	case *ast.ShowParked:
 		return x.showParked(stmt)
 	case *ast.Describe:
@@ -62,4 +73,20 @@ func (x *Statement) options(sch *schema.Schema) bind.Options {
 	opt := x.Options(sch)
 	x.Clock = opt.Clock
 	return opt
+}
+
+// countRows runs a plan that was made here without Bind, if the caller may.
+func (x *Statement) countRows(ctx context.Context, q *plan.Query, sch *schema.Schema) (uint64, error) {
+	if err := x.Policy(sch).Permit(q); err != nil {
+		return 0, err
+	}
+	return x.Node.Count(ctx, q, sch)
+}
+
+// selectRows is countRows for a plan with rows.
+func (x *Statement) selectRows(ctx context.Context, q *plan.Query, sch *schema.Schema, use func(arrow.Record) error) error {
+	if err := x.Policy(sch).Permit(q); err != nil {
+		return err
+	}
+	return x.Node.Select(ctx, q, sch, use)
 }

@@ -39,6 +39,9 @@ func (x *Statement) showTriggers(sch *schema.Schema) error {
 	var rows [][]any
 	clock, liveLag := x.Node.Clock(sch), x.Node.LiveLag(sch)
 	for _, t := range x.Node.Catalog().Triggers(sch.Base) {
+		if x.Policy(sch).Mask.CheckTrigger(&t.TriggerDefinition) != nil {
+			continue
+		}
 		st, lag := x.Node.TriggerStatus(t), liveLag
 		if st.Oldest != 0 {
 			lag = max(lag, time.Duration(clock-st.Oldest)*time.Millisecond)
@@ -95,6 +98,9 @@ func (x *Statement) showParked(stmt *ast.ShowParked) error {
 		return err
 	}
 	t, err := FindTrigger(x.Node.Catalog(), sch, stmt.Trigger)
+	if err == nil {
+		err = x.Policy(sch).Mask.CheckTrigger(&t.TriggerDefinition)
+	}
 	if err != nil {
 		return err
 	}

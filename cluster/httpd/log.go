@@ -3,9 +3,7 @@ package httpd
 import (
 	"log/slog"
 	"net/http"
-	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/intake"
@@ -14,9 +12,6 @@ import (
 
 // defaultSlow is from when on a statement is slow.
 const defaultSlow = time.Second
-
-// shownStatement is how many bytes of a slow statement are logged.
-const shownStatement = 2000
 
 // diary tells an operator what goes wrong and who sent it, never what contacts have: of a statement that was refused not even
 // its words, which may be values that somebody forgot to quote.
@@ -58,7 +53,7 @@ func (d diary) statement(r *http.Request, in *asked, stats api.Stats, err error)
 		d.log.Log(r.Context(), level, "statement failed", append(said, "code", p.Code, "line", p.Line, "column", p.Column)...)
 		return
 	}
-	d.log.InfoContext(r.Context(), "slow statement", append(said, "rows", stats.Rows, "statement", withoutValues(in.Statement))...)
+	d.log.InfoContext(r.Context(), "slow statement", append(said, "rows", stats.Rows, "statement", complete.WithoutValues(in.Statement))...)
 }
 
 // rows notes rows that were rejected, or a body that was refused.
@@ -70,28 +65,4 @@ func (d diary) rows(r *http.Request, res *intake.Result, err error) {
 	case res != nil && res.Rejected > 0:
 		d.log.InfoContext(r.Context(), "rows rejected", append(said, "rows", res.Rows, "rejected", res.Rejected)...)
 	}
-}
-
-// withoutValues returns the beginning of a statement that was carried out, with ? for each value.
-func withoutValues(text string) string {
-	if len(text) > shownStatement {
-		text = text[:shownStatement]
-		for !utf8.ValidString(text) && text != "" {
-			text = text[:len(text)-1]
-		}
-	}
-	var b strings.Builder
-	for i, t := range complete.Highlight(text) {
-		if i > 0 && t.Class != complete.Comment {
-			b.WriteByte(' ')
-		}
-		switch t.Class {
-		case complete.Text, complete.Number, complete.Error:
-			b.WriteByte('?')
-		case complete.Comment:
-		default:
-			b.WriteString(text[t.Start:t.End])
-		}
-	}
-	return b.String()
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -26,8 +27,12 @@ func (w *Writer) OpenLoad(ctx context.Context, base, key string, again bool) (ca
 
 // AdvanceLoad records which blocks of a load will come next and how many are in.
 func (w *Writer) AdvanceLoad(ctx context.Context, base string, to *catalog.LoadChange) (catalog.Load, error) {
-	if _, err := w.node.Schema(base); err != nil {
+	sch, err := w.node.Schema(base)
+	if err != nil {
 		return catalog.Load{}, err
+	}
+	if l, ok := w.node.Catalog().LoadOf(to.Producer); ok && l.Base != sch.Base { // the caller's roles are those on this base
+		return catalog.Load{}, w.checkLoad(sch, to.Producer)
 	}
 	return w.node.AdvanceLoad(ctx, to)
 }
@@ -160,6 +165,9 @@ func (w *Writer) checkBlock(sch *schema.Schema, ch *change.Change) error {
 	for _, p := range ch.Parts {
 		switch p := p.(type) {
 		case *change.Upsert:
+			if slices.ContainsFunc(p.Cols, increments) {
+				return errors.New("a block sets values, and does not add to them")
+			}
 		case *change.Objects:
 			if p.Delete {
 				return errors.New("a block removes objects")
@@ -175,6 +183,11 @@ func (w *Writer) checkBlock(sch *schema.Schema, ch *change.Change) error {
 		}
 	}
 	return nil
+}
+
+// increments says whether a column computes with stored values, which the reason of a rejected row would show.
+func increments(c change.Column) bool {
+	return slices.Contains(c.Ops, change.OpAdd) || slices.Contains(c.Ops, change.OpRemove)
 }
 
 // LoadRows takes a block of a load of a look-up: the bytes of a tables.Change. Sending it again changes nothing.

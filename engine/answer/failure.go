@@ -6,11 +6,20 @@ import (
 
 	"github.com/musterdb/muster/engine/exact"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/plan"
 )
 
 // DefaultBudget is the memory in bytes that a statement may hold in one place, a shard or a merger, beyond its scratch,
 // unless SetBudget says otherwise: rows to be sorted, events gathered by contact.
 const DefaultBudget = 256 << 20
+
+// BudgetOf returns DefaultBudget, or the lower one that a plan has.
+func BudgetOf(q *plan.Query) int64 {
+	if q.MaxBytes > 0 {
+		return min(q.MaxBytes, DefaultBudget)
+	}
+	return DefaultBudget
+}
 
 // Failure gives every error the one form that the doors render.
 func Failure(err error) error {

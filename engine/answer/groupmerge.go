@@ -27,7 +27,7 @@ type GroupMerger struct {
 // NewGroupMerger returns a merger of so many parts. The answer's records, of AnswerSchema, go to emit, which
 // must Retain what it keeps.
 func NewGroupMerger(q *plan.Query, parts int, emit func(arrow.Record) error) *GroupMerger {
-	return &GroupMerger{query: q, emit: emit, table: group.New(q, DefaultBudget), left: parts, budget: DefaultBudget}
+	return &GroupMerger{query: q, emit: emit, table: group.New(q, BudgetOf(q)), left: parts, budget: BudgetOf(q)}
 }
 
 // SetBudget changes the bytes that may be held. Call it before the first Add.

@@ -39,7 +39,7 @@ type part struct {
 // NewMerger returns a merger of so many parts. The answer's records, of AnswerSchema, go to emit, which
 // must Retain what it keeps; emit may be nil for a Count.
 func NewMerger(q *plan.Query, parts int, emit func(arrow.Record) error) *Merger {
-	return &Merger{query: q, emit: emit, parts: make([]part, parts), left: q.Limit, budget: DefaultBudget}
+	return &Merger{query: q, emit: emit, parts: make([]part, parts), left: q.Limit, budget: BudgetOf(q)}
 }
 
 // SetBudget changes the bytes that may be held.

@@ -29,7 +29,7 @@ func NewBuilder(q *plan.Query, sch *schema.Schema, v *storage.View, known Known,
 		return nil, err
 	}
 	p := &Program{
-		query: q, schema: sch, view: v, budget: answer.DefaultBudget,
+		query: q, schema: sch, view: v, budget: answer.BudgetOf(q),
 		from:   [1]schema.EventID{q.From},
 		env:    scalar.Env{Clock: q.Clock, Zone: zone, Overall: known.Overall()},
 		known:  known,

@@ -3,16 +3,18 @@ package complete
 import (
 	"regexp"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/musterdb/muster/query/lex"
 )
 
-// signingSecret matches a trigger's secret wherever it stands: in a comment, or behind a quote that is not closed.
-var signingSecret = regexp.MustCompile(`whsec_[A-Za-z0-9+/=]+`)
+// prefixedSecret matches a trigger's secret, a token or a ticket wherever it stands: in a comment, or behind a quote that is not closed.
+var prefixedSecret = regexp.MustCompile(`(whsec_)[A-Za-z0-9+/=]+|(mst_)[A-Za-z0-9]{16,}|(mstk_)[\w-]{16,}`)
 
 // WithoutSecrets returns statements as they may be shown to others or written to a file. The texts of CREATE TRIGGER, which are
-// its URL and its secret, become '…', also in the wrong quotes or place. The statements may be cut off or have mistakes.
+// its URL and its secret, become '…', also in the wrong quotes or place, and so do passwords. The statements may be cut off or have mistakes.
 func WithoutSecrets(text string) string {
+	text = withoutPasswords(text)
 	var b strings.Builder
 	var trigger, creates, hide bool
 	copied, previous := 0, ""
@@ -41,7 +43,40 @@ func WithoutSecrets(text string) string {
 		}
 		previous = word
 	}
-	return signingSecret.ReplaceAllLiteralString(b.String()+text[copied:], "whsec_…")
+	return prefixedSecret.ReplaceAllString(b.String()+text[copied:], "${1}${2}${3}…")
+}
+
+// The beginning of a statement that may have a password, also with a typing mistake, and what follows it in one that is well formed.
+var (
+	userStatement = regexp.MustCompile(`(?i)\b(?:(?:create|alter)\s+(?:or\s+replace\s+)?(?:user|role)\s+(?:\w+|"[^"]*")?(?:\s+password\b)?|(password|identified\s+by)\s*(?:['"‘“]|/\*|--))`)
+	afterUser     = regexp.MustCompile(`(?i)^\s*(?:('(?:[^']|'')*')|\$\w+)?(?:\s+roles\s[\w\s,*"]+?)?(?:\s*with\s*\((?:\s*(?:expires|minimum|rate|memory|time)\s*=\s*'?\w+'?\s*,?)+\))?\s*(?:;|$)`)
+)
+
+// withoutPasswords hides the password of CREATE USER and ALTER USER. Where such a statement has a mistake, nobody knows where the
+// password ends, and all the rest is hidden.
+func withoutPasswords(text string) string {
+	var b strings.Builder
+	words, copied := scan(text), 0
+	for _, head := range userStatement.FindAllStringSubmatchIndex(text, -1) {
+		for len(words) > 1 && words[0].End <= head[0] {
+			words = words[1:]
+		}
+		if head[0] < copied || !words[0].comment && (words[0].Kind == lex.Text || words[0].Kind == lex.Quoted) {
+			continue
+		}
+		end := head[1]
+		if head[2] >= 0 {
+			end = head[3]
+		}
+		switch rest := afterUser.FindStringSubmatchIndex(text[end:]); {
+		case rest == nil:
+			return b.String() + text[copied:end] + " '…'"
+		case rest[2] >= 0:
+			b.WriteString(text[copied:end+rest[2]] + "'…'")
+			copied = end + rest[3]
+		}
+	}
+	return b.String() + text[copied:]
 }
 
 // unspaced returns the bounds of the text without white space around an offset, less a semicolon at its end.
@@ -51,4 +86,31 @@ func unspaced(text string, at int) (start, end int) {
 		text = text[:at+n]
 	}
 	return strings.LastIndexAny(text, space) + 1, len(strings.TrimSuffix(text, ";"))
+}
+
+// shownStatement is how many bytes of a statement WithoutValues looks at.
+const shownStatement = 2000
+
+// WithoutValues returns the beginning of a statement that was carried out, with ? for each value.
+func WithoutValues(text string) string {
+	if len(text) > shownStatement {
+		text = text[:shownStatement]
+		for !utf8.ValidString(text) && text != "" {
+			text = text[:len(text)-1]
+		}
+	}
+	var b strings.Builder
+	for i, t := range Highlight(text) {
+		if i > 0 && t.Class != Comment {
+			b.WriteByte(' ')
+		}
+		switch t.Class {
+		case Text, Number, Error:
+			b.WriteByte('?')
+		case Comment:
+		default:
+			b.WriteString(text[t.Start:t.End])
+		}
+	}
+	return b.String()
 }

@@ -22,3 +22,27 @@ func TestWithoutSecrets(t *testing.T) {
 		}
 	}
 }
+
+func TestWithoutPasswords(t *testing.T) {
+	const create = "create user anna password "
+	for text, want := range map[string]string{
+		create + "'it''s; mine' ROLES read ON * WITH (rate = 5); COUNT a = 'b'": create + "'…' ROLES read ON * WITH (rate = 5); COUNT a = 'b'",
+		create + "'it's mine'":                                      create + "'…'",
+		create + "'cut off":                                         create + "'…'",
+		create + `"hunter22"`:                                       create + "'…'",
+		create + "hunter;22":                                        create + "'…'",
+		create + "$p":                                               create + "$p",
+		"CREATE USER anna PASWORD 'hunter22'":                       "CREATE USER anna '…'",
+		"CREATE USER anna WITH (password = 'hunter22')":             "CREATE USER anna '…'",
+		"CRATE USER anna PASSWORD 'hunter22'":                       "CRATE USER anna PASSWORD '…'",
+		"CREATE /* a */ USER anna PASSWORD /* b */ 'hunter22'":      "CREATE /* a */ USER anna PASSWORD '…'",
+		"-- ALTER USER anna PASSWORD 'hunter22'":                    "-- ALTER USER anna PASSWORD '…'",
+		"ALTER USER anna WITH (expires = 1d)":                       "ALTER USER anna WITH (expires = 1d)",
+		"COUNT page = 'reset password' OR page = 'create user x y'": "COUNT page = 'reset password' OR page = 'create user x y'",
+		"DROP TOKEN mst_ABCDEFGHIJKLMNOPQRSTUVWXYZ234567":           "DROP TOKEN mst_…",
+	} {
+		if got := WithoutSecrets(text); got != want {
+			t.Errorf("%s\n  is %s\nwant %s", text, got, want)
+		}
+	}
+}

@@ -436,3 +436,17 @@ func renameEvent(s *ast.Rename, out, sch *schema.Schema) (*schema.Schema, error)
 
 // BaseName checks the name that a base is to have.
 func BaseName(n ast.Ident) error { return checkName(n.At, "a base", n.Name, nil) }
+
+// MarkPersonal returns the schema after ALTER ATTRIBUTE … [NOT] PERSONAL.
+func MarkPersonal(s *ast.MarkPersonal, sch *schema.Schema) (*schema.Schema, error) {
+	i := slices.IndexFunc(sch.Attrs, func(a schema.Attribute) bool { return a.Name == s.Name.Name })
+	if i < 0 && slices.Contains(reservedAttributes, s.Name.Name) {
+		return nil, diag.New(diag.Invalid, s.Name.At, "%s cannot be PERSONAL: every contact has it", s.Name.Name)
+	}
+	if i < 0 {
+		return nil, noAttribute(s.Name, sch)
+	}
+	out := edit(sch)
+	out.Attrs[i].Personal = !s.Not
+	return out, nil
+}

@@ -29,6 +29,7 @@ var floors = [][]string{
 	{"cluster/api", "cluster/client"},
 	{"cluster/describe", "cluster/intake"},
 	{"cluster/why"},
+	{"cluster/policy", "cluster/audit"},
 	{"cluster/things", "cluster/merge"},
 	{"cluster/node"},
 	{"cluster/live"},

@@ -1,0 +1,135 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"github.com/musterdb/muster/cluster/audit"
+	"github.com/musterdb/muster/cluster/intake"
+	"github.com/musterdb/muster/cluster/policy"
+	"github.com/musterdb/muster/cluster/things"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/complete"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/print"
+)
+
+// The audit log outlives every erasure, so it gets no values and no ids of contacts.
+
+// Close writes the rest of the audit log. A server calls it after its doors are closed.
+func (s *Service) Close() error { return s.audit.Close() }
+
+// readAudit returns the entries that SHOW AUDIT lists, the newest first.
+func (s *Service) readAudit(ctx context.Context, f audit.Filter) ([]audit.Entry, error) {
+	return s.audit.Read(ctx, f)
+}
+
+// event describes a request. It has only names that exist: others are whatever a stranger sent.
+func (s *Session) event(rule policy.Rule, base string) audit.Event {
+	e := audit.Event{Who: s.name(), Client: hostOf(s.caller.Client), Action: cmp.Or(rule.Action, "statement")}
+	if sch, ok := s.node.Catalog().Base(base); ok && rule.Scope == policy.OnBase {
+		e.Base = sch.Name
+	}
+	return e
+}
+
+func (s *Service) record(e audit.Event, rows, written int64, err error) {
+	e.Outcome = audit.OK
+	if known, ok := errors.AsType[*diag.Error](err); ok {
+		e.Outcome = string(known.Code)
+	} else if err != nil {
+		e.Outcome = string(diag.Internal)
+	}
+	s.audit.Record(e, rows, written)
+}
+
+func (s *Service) commitStart(e audit.Event) error {
+	e.Outcome = audit.Started
+	if err := s.audit.Commit(e); err != nil {
+		return diag.New(diag.Unavailable, diag.Span{}, "%s must be in the audit log first, and that cannot be written", e.Action).
+			WithHint("the server's log says why")
+	}
+	return nil
+}
+
+// changesPrincipal tells the statements that are audited with their numbers, and also without a login.
+func changesPrincipal(stmt ast.Stmt) bool {
+	switch stmt.(type) {
+	case *ast.CreatePrincipal, *ast.AlterPrincipal, *ast.DropPrincipal, *ast.Grant:
+		return true
+	}
+	return false
+}
+
+func (x *execution) audited() bool { return !x.anonymous() || changesPrincipal(x.admitted) }
+
+// announce puts the statement into the audit log on disk.
+func (x *execution) announce() error {
+	if x.announced = true; !x.audited() {
+		return nil
+	}
+	e := x.event(x.rule, x.req.Base)
+	e.Statement = x.tree.forAudit(x.req.Text)
+	return x.commitStart(e)
+}
+
+// recordEnd audits how a statement ended. The text of one that did nothing is left out: its words may be values without quotes.
+func (x *execution) recordEnd(err error) {
+	if !x.audited() {
+		return
+	}
+	r, e := &x.wrought, x.event(x.rule, x.req.Base)
+	written := max(x.query.done.Load(), int64(max(r.Created+r.Updated, r.Events+r.Objects)+r.Removed+r.Deleted))
+	if err == nil || x.announced || x.query.answered || written > 0 {
+		e.Statement = x.tree.forAudit(x.req.Text)
+	}
+	x.record(e, x.query.rows.Load(), written, err)
+}
+
+// forAudit returns the statement's text without values.
+func (t *parsed) forAudit(text string) string {
+	if cached := t.bare.Load(); cached != nil {
+		return *cached
+	}
+	bare := complete.WithoutValues(text)
+	if changesPrincipal(t.stmt) {
+		bare = print.Stmt(withoutPassword(t.stmt))
+	}
+	t.bare.Store(&bare)
+	return bare
+}
+
+func withoutPassword(stmt ast.Stmt) ast.Stmt {
+	hidden := &ast.Literal{Kind: ast.LitText, Text: "…"}
+	if s, ok := stmt.(*ast.CreatePrincipal); ok && s.Password != nil {
+		bare := *s
+		bare.Password = hidden
+		return &bare
+	}
+	if s, ok := stmt.(*ast.AlterPrincipal); ok && s.Password != nil {
+		bare := *s
+		bare.Password = hidden
+		return &bare
+	}
+	return stmt
+}
+
+// rowsWritten returns how many rows the result of a method says were stored.
+func rowsWritten(result any) (rows int64) {
+	switch r := result.(type) {
+	case *intake.Result:
+		if r != nil {
+			return int64(max(r.Created+r.Updated, r.Events+r.Objects))
+		}
+	case []*intake.Result:
+		for _, block := range r {
+			rows += rowsWritten(block)
+		}
+	case SegmentResult:
+		return int64(r.Members)
+	case things.ListResult:
+		return int64(r.Values)
+	}
+	return rows
+}

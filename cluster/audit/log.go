@@ -1,0 +1,193 @@
+// Package audit owns the audit log of one node: lines of JSON in files that are only appended to, each line with the hash of the one
+// before. It does not decide what is recorded, and takes neither secrets nor values out of it: cluster/api does.
+package audit
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"log/slog"
+	"sync"
+	"time"
+)
+
+// Event says who asked what, and how it ended.
+type Event struct {
+	Who       string `json:"who,omitempty"`
+	Client    string `json:"client,omitempty"`
+	Base      string `json:"base,omitempty"`
+	Action    string `json:"action"`
+	Statement string `json:"statement,omitempty"`
+	Outcome   string `json:"outcome"` // Started, OK, or the code of an error
+}
+
+// The outcomes that are no errors.
+const (
+	Started = "started"
+	OK      = "ok"
+)
+
+// Entry is a line of the log. Equal events between two writes share one, so that a busy dashboard costs a line a second.
+type Entry struct {
+	Number uint64    `json:"entry"` // from 1
+	Time   time.Time `json:"time"`  // of the first request
+	Event
+	Requests int64  `json:"requests"`
+	Rows     int64  `json:"rows"`    // answered
+	Written  int64  `json:"written"` // rows stored, changed or deleted
+	Previous string `json:"previous"`
+	// Hash is the SHA-256 of the line with its newline. The file has it in the next line's Previous.
+	Hash string `json:"hash,omitempty"`
+}
+
+const (
+	flushAfter = time.Second
+	flushAt    = 4096    // entries that wait
+	maxPending = 1 << 16 // beyond it, while the disk fails, events are only counted
+)
+
+// overflow stands for the events for which there was no room.
+var overflow = Event{Action: "not recorded", Outcome: "UNAVAILABLE"}
+
+var errClosed = errors.New("the audit log is closed")
+
+// Log is the audit log. Its methods are safe for concurrent use.
+type Log struct {
+	logger *slog.Logger
+
+	mu      sync.Mutex
+	pending []*Entry
+	open    map[Event]*Entry // those of pending that no write has seen
+	timer   *time.Timer      // runs while something is pending
+
+	writing sync.Mutex // guards what follows
+	store   store
+	last    *Entry // nil before the store was looked at
+	closed  bool
+}
+
+// New returns the log in a folder, which is made with the first entry. Without a folder the newest entries are kept in memory.
+func New(dir string, logger *slog.Logger) *Log {
+	l := &Log{logger: logger, open: map[Event]*Entry{}, store: &memory{}}
+	if dir != "" {
+		l.store = &folder{dir: dir, fileBytes: fileBytes}
+	}
+	return l
+}
+
+// Record adds an event, which is on disk about a second later.
+func (l *Log) Record(e Event, rows, written int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.pending) >= maxPending {
+		e = overflow
+	}
+	l.add(e, rows, written)
+}
+
+func (l *Log) add(e Event, rows, written int64) {
+	entry := l.open[e]
+	if entry == nil {
+		entry = &Entry{Time: time.Now().UTC().Truncate(time.Millisecond), Event: e}
+		l.open[e], l.pending = entry, append(l.pending, entry)
+		if l.schedule(); len(l.pending) == flushAt {
+			l.timer.Reset(0)
+		}
+	}
+	entry.Requests, entry.Rows, entry.Written = entry.Requests+1, entry.Rows+rows, entry.Written+written
+}
+
+func (l *Log) schedule() {
+	if l.timer != nil {
+		return
+	}
+	l.timer = time.AfterFunc(flushAfter, func() {
+		if err := l.Flush(); err != nil && !errors.Is(err, errClosed) {
+			l.logger.Error("the audit log cannot be written; exports and new access are refused until it can", "err", err)
+		}
+	})
+}
+
+// Commit adds an event and returns when it is on disk.
+func (l *Log) Commit(e Event) error {
+	if err := l.Flush(); err != nil { // which leaves room
+		return err
+	}
+	l.mu.Lock()
+	l.add(e, 0, 0)
+	l.mu.Unlock()
+	return l.Flush()
+}
+
+// Flush writes what was recorded. What it cannot write is tried again.
+func (l *Log) Flush() error {
+	l.writing.Lock()
+	defer l.writing.Unlock()
+	if l.closed {
+		return errClosed
+	}
+	l.mu.Lock()
+	batch := l.pending
+	clear(l.open)
+	if l.timer != nil {
+		l.timer.Stop()
+		l.timer = nil
+	}
+	l.mu.Unlock()
+	if len(batch) == 0 {
+		return nil
+	}
+
+	err := l.write(batch)
+
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if err == nil {
+		l.pending = append([]*Entry(nil), l.pending[len(batch):]...)
+		return nil
+	}
+	if newest := batch[len(batch)-1]; newest.Event == overflow && l.open[overflow] == nil {
+		l.open[overflow] = newest
+	}
+	l.schedule()
+	return err
+}
+
+func (l *Log) write(batch []*Entry) (err error) {
+	if l.last == nil {
+		if l.last, err = l.store.resume(); err != nil {
+			return err
+		}
+	}
+	var lines []byte
+	last := Entry{Number: l.last.Number, Hash: l.last.Hash}
+	for _, e := range batch {
+		e.Number, e.Previous = last.Number+1, last.Hash
+		line, err := json.Marshal(e)
+		if err != nil {
+			return err
+		}
+		line = append(line, '\n')
+		last.Number, last.Hash, lines = e.Number, hashOf(line), append(lines, line...)
+	}
+	if err := l.store.append(batch[0].Number, lines); err != nil {
+		return err
+	}
+	l.last = &last
+	return nil
+}
+
+func hashOf(line []byte) string {
+	sum := sha256.Sum256(line)
+	return hex.EncodeToString(sum[:])
+}
+
+// Close writes what is pending. Later events are not written.
+func (l *Log) Close() error {
+	err := l.Flush()
+	l.writing.Lock()
+	defer l.writing.Unlock()
+	l.closed = true
+	return err
+}

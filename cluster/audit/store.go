@@ -1,0 +1,172 @@
+package audit
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"iter"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"sync"
+)
+
+// store keeps lines. resume and append are called one at a time.
+type store interface {
+	// resume comes before the first append. It returns the number and the hash of the last line, zero if there is none.
+	resume() (*Entry, error)
+	// append stores all lines or none; first is the number of the first.
+	append(first uint64, lines []byte) error
+	// newestFirst yields runs of whole lines.
+	newestFirst() iter.Seq2[[]byte, error]
+}
+
+// fileBytes is the size from which on a new file is begun. Readers hold one file in memory.
+const fileBytes = 16 << 20
+
+// A file is named by the number of its first entry.
+const fileName = "%016d.ndjson"
+
+var fileNameForm = regexp.MustCompile(`^\d{16}\.ndjson$`)
+
+type folder struct {
+	dir       string
+	fileBytes int64
+	current   string // empty: the next append begins a file
+	size      int64  // of the whole lines in it
+}
+
+// files returns the paths of a log's files, the oldest first.
+func files(dir string) (paths []string, err error) {
+	all, err := os.ReadDir(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	for _, f := range all {
+		if fileNameForm.MatchString(f.Name()) {
+			paths = append(paths, filepath.Join(dir, f.Name()))
+		}
+	}
+	return paths, err
+}
+
+// wholeLines reads a file without the part of a line that a crash left, or that is being written.
+func wholeLines(path string) ([]byte, error) {
+	text, err := os.ReadFile(path)
+	return text[:bytes.LastIndexByte(text, '\n')+1], err
+}
+
+// resume counts lines and does not parse them: a damaged one is for Verify to report, and must not stop the log.
+func (f *folder) resume() (*Entry, error) {
+	paths, err := files(f.dir)
+	if err != nil {
+		return nil, err
+	}
+	for _, path := range slices.Backward(paths) {
+		text, err := wholeLines(path)
+		if err != nil {
+			return nil, err
+		}
+		if f.current == "" {
+			f.current, f.size = path, int64(len(text))
+		}
+		if lines := slices.Collect(bytes.Lines(text)); len(lines) > 0 {
+			return &Entry{Number: firstOf(path) + uint64(len(lines)) - 1, Hash: hashOf(lines[len(lines)-1])}, nil
+		}
+	}
+	f.current = ""
+	return &Entry{}, nil
+}
+
+func firstOf(path string) (number uint64) {
+	_, _ = fmt.Sscanf(filepath.Base(path), fileName, &number) // files has checked the form
+	return number
+}
+
+func (f *folder) append(first uint64, lines []byte) error {
+	if info, err := os.Stat(f.current); err != nil || info.Size() < f.size || f.size >= f.fileBytes { // also if somebody took it away
+		if err := os.MkdirAll(f.dir, 0o700); err != nil {
+			return err
+		}
+		f.current, f.size = filepath.Join(f.dir, fmt.Sprintf(fileName, first)), 0
+	}
+	file, err := os.OpenFile(f.current, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	info, err := file.Stat()
+	if err == nil && info.Size() > f.size { // the rest of a write that failed
+		err = file.Truncate(f.size)
+	}
+	if err == nil {
+		_, err = file.Write(lines)
+	}
+	if err == nil {
+		err = file.Sync()
+	}
+	if err == nil && f.size == 0 {
+		err = errors.Join(syncDir(f.dir), syncDir(filepath.Dir(f.dir)))
+	}
+	if err == nil {
+		f.size += int64(len(lines))
+	}
+	return err
+}
+
+func syncDir(dir string) error {
+	d, err := os.Open(dir)
+	if err != nil {
+		return err
+	}
+	defer d.Close()
+	return d.Sync()
+}
+
+func (f *folder) newestFirst() iter.Seq2[[]byte, error] {
+	return func(yield func([]byte, error) bool) {
+		paths, err := files(f.dir)
+		if err != nil {
+			yield(nil, err)
+			return
+		}
+		for _, path := range slices.Backward(paths) {
+			if !yield(wholeLines(path)) {
+				return
+			}
+		}
+	}
+}
+
+// memoryBytes is how much a node without a data folder keeps at least.
+const memoryBytes = 4 << 20
+
+type memory struct {
+	mu           sync.Mutex
+	older, newer []byte
+}
+
+func (*memory) resume() (*Entry, error) { return &Entry{}, nil }
+
+func (m *memory) append(_ uint64, lines []byte) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if len(m.newer) >= memoryBytes {
+		m.older, m.newer = m.newer, nil
+	}
+	m.newer = append(m.newer, lines...)
+	return nil
+}
+
+func (m *memory) newestFirst() iter.Seq2[[]byte, error] {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	older, newer := m.older, m.newer
+	return func(yield func([]byte, error) bool) {
+		if yield(newer, nil) {
+			yield(older, nil)
+		}
+	}
+}

@@ -1,0 +1,243 @@
+package policy
+
+import (
+	"slices"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Mask is what one version of a schema hides without the role personal: the PERSONAL attributes, and the segments whose conditions
+// use them, also through other segments. A nil Mask hides nothing.
+type Mask struct {
+	sch      *schema.Schema
+	attrs    map[schema.AttrID]bool
+	segments map[schema.SegmentID]bool
+}
+
+// MaskOf returns the mask of a schema, nil if it has no PERSONAL attribute.
+func MaskOf(sch *schema.Schema) *Mask {
+	m := &Mask{sch: sch, attrs: map[schema.AttrID]bool{}, segments: map[schema.SegmentID]bool{}}
+	for _, a := range sch.Attrs {
+		if a.Personal {
+			m.attrs[a.ID] = true
+		}
+	}
+	if len(m.attrs) == 0 {
+		return nil
+	}
+	for grown := true; grown; { // a segment that was replaced may use later ones
+		grown = false
+		for i := range sch.Segments {
+			if g := &sch.Segments[i]; !m.segments[g.ID] && (slices.ContainsFunc(g.Attrs, m.Attribute) || slices.ContainsFunc(g.Uses, m.Segment)) {
+				m.segments[g.ID], grown = true, true
+			}
+		}
+	}
+	return m
+}
+
+// Attribute says whether an attribute is hidden.
+func (m *Mask) Attribute(id schema.AttrID) bool { return m != nil && m.attrs[id] }
+
+// Segment says whether the condition and the members of a segment are hidden.
+func (m *Mask) Segment(id schema.SegmentID) bool { return m != nil && m.segments[id] }
+
+// CheckAttribute refuses the name of a hidden attribute.
+func (m *Mask) CheckAttribute(name string, at diag.Span) error {
+	if m == nil {
+		return nil
+	}
+	if a, _ := m.sch.Attr(name); !a.Personal {
+		return nil
+	}
+	return diag.New(diag.Forbidden, at, "%s is PERSONAL, and using it needs the role personal", phrase.Name(name)).
+		WithHint("leave it out, or ask an administrator for the role")
+}
+
+func (m *Mask) checkAttributeID(id schema.AttrID) error {
+	if !m.Attribute(id) {
+		return nil
+	}
+	a, _ := m.sch.AttrByID(id)
+	return m.CheckAttribute(a.Name, diag.Span{})
+}
+
+// CheckSegment refuses a hidden segment.
+func (m *Mask) CheckSegment(id schema.SegmentID, at diag.Span) error {
+	if !m.Segment(id) {
+		return nil
+	}
+	i := slices.IndexFunc(m.sch.Segments, func(g schema.Segment) bool { return g.ID == id })
+	return diag.New(diag.Forbidden, at, "the segment %s depends on a PERSONAL attribute, so this needs the role personal", phrase.Name(m.sch.Segments[i].Name)).
+		WithHint("somebody who has the role can share its members with CREATE STATIC SEGMENT … AS IN SEGMENT …")
+}
+
+// CheckDefinition refuses a new segment whose condition uses what is hidden.
+func (m *Mask) CheckDefinition(seg *schema.Segment) error {
+	c := checker{Mask: m}
+	for _, id := range seg.Attrs {
+		c.note(m.checkAttributeID(id))
+	}
+	for _, id := range seg.Uses {
+		c.note(m.CheckSegment(id, diag.Span{}))
+	}
+	return c.err
+}
+
+// CheckTrigger refuses a trigger that sends what is hidden.
+func (m *Mask) CheckTrigger(t *catalog.TriggerDefinition) error {
+	c := checker{m, m.CheckSegment(t.Segment, diag.Span{})}
+	for _, name := range t.Fields {
+		c.note(m.CheckAttribute(name, diag.Span{}))
+	}
+	return c.err
+}
+
+// CheckWatched refuses a WATCH, bound under any version of the schema, that sends what is hidden. A field keeps its id when it is
+// renamed, and its name when it gets another type.
+func (m *Mask) CheckWatched(w *bind.Watched) error {
+	c := checker{Mask: m}
+	for _, seg := range w.Segments {
+		c.note(m.CheckSegment(seg.ID, diag.Span{}))
+	}
+	for _, a := range w.Fields {
+		c.note(m.checkAttributeID(a.ID))
+		c.note(m.CheckAttribute(a.Name, diag.Span{}))
+	}
+	return c.err
+}
+
+// CheckStatement refuses a statement that names a hidden segment, or a hidden attribute where no plan will show it. It comes before
+// binding, whose errors quote stored conditions.
+func (m *Mask) CheckStatement(stmt ast.Stmt) error {
+	if m == nil {
+		return nil
+	}
+	if explain, ok := stmt.(*ast.Explain); ok {
+		stmt = explain.Stmt
+	}
+	c := checker{Mask: m}
+	c.statement(stmt)
+	if len(m.segments) > 0 {
+		for _, x := range ast.Expressions(stmt) {
+			ast.Walk(x, c.expression)
+		}
+	}
+	return c.err
+}
+
+// checker keeps the first refusal.
+type checker struct {
+	*Mask
+	err error
+}
+
+func (c *checker) note(err error) {
+	if c.err == nil {
+		c.err = err
+	}
+}
+
+func (c *checker) statement(stmt ast.Stmt) {
+	switch s := stmt.(type) {
+	case *ast.Overlap:
+		c.references(s.Names...)
+	case *ast.Watch:
+		c.references(s.Segments()...)
+		c.attributes(s.Fields...)
+	case *ast.CreateTrigger:
+		c.named(ast.KindSegment, s.Segment)
+		c.attributes(s.Fields...)
+	case *ast.ShowHistory:
+		c.named(ast.KindSegment, s.Segment)
+	case *ast.CreateSegment:
+		c.replaced(s.Name)
+	case *ast.CreateWaterfall:
+		c.replaced(s.Name)
+	case *ast.Drop:
+		c.named(s.Kind, s.Name)
+	case *ast.Rename:
+		c.named(s.Kind, s.Name)
+	case *ast.AlterAttribute:
+		c.named(ast.KindAttribute, s.Name)
+		a, _ := c.sch.Attr(s.Name.Name)
+		c.users(s.Name, func(g *schema.Segment) bool { return slices.Contains(g.Attrs, a.ID) })
+	case *ast.AlterEvent:
+		if ev, ok := c.sch.Event(s.Name.Name); ok && s.Retype != nil {
+			p, _ := ev.Prop(s.Retype.Name.Name)
+			c.users(s.Retype.Name, func(g *schema.Segment) bool { return slices.Contains(g.Props, p.ID) })
+		}
+	case *ast.Upsert:
+		c.increments(s.Set)
+	case *ast.Update:
+		c.increments(s.Set)
+	}
+}
+
+func (c *checker) expression(x ast.Expr) bool {
+	switch x := x.(type) {
+	case *ast.InSegment:
+		c.references(x.Names...)
+	case *ast.Transition:
+		c.references(x.Segment)
+	case *ast.GroupSets:
+		if c.references(x.Segments...); x.Waterfall != nil {
+			c.named(ast.KindWaterfall, *x.Waterfall)
+		}
+	}
+	return c.err == nil
+}
+
+func (c *checker) named(kind ast.ObjectKind, n ast.Ident) {
+	switch kind {
+	case ast.KindAttribute:
+		c.note(c.CheckAttribute(n.Name, n.At))
+	case ast.KindSegment, ast.KindWaterfall:
+		if seg, ok := c.sch.Segment(n.Name); ok {
+			c.note(c.CheckSegment(seg.ID, n.At))
+		}
+	}
+}
+
+func (c *checker) references(names ...ast.SegmentName) {
+	for _, n := range names {
+		c.named(ast.KindSegment, n.Name)
+	}
+}
+
+func (c *checker) attributes(names ...ast.Name) {
+	for _, n := range names {
+		c.note(c.CheckAttribute(ast.Dotted(n.Parts), n.Span()))
+	}
+}
+
+func (c *checker) replaced(n ast.Ident) {
+	if old, ok := c.sch.Segment(n.Name); ok {
+		c.users(n, func(g *schema.Segment) bool { return g == old || slices.Contains(g.Uses, old.ID) })
+	}
+}
+
+// users refuses a change under a hidden segment: its condition would be bound anew, and quoted if it no longer fits.
+func (c *checker) users(changed ast.Ident, uses func(*schema.Segment) bool) {
+	for i := range c.sch.Segments {
+		if g := &c.sch.Segments[i]; uses(g) {
+			c.note(c.CheckSegment(g.ID, changed.At))
+		}
+	}
+}
+
+// increments refuses x = x + n, which storage computes without a plan: whether it overflows tells the value.
+func (c *checker) increments(set []ast.Assign) {
+	for _, a := range set {
+		if sum, ok := ast.Bare(a.X).(*ast.Binary); ok {
+			if n, ok := ast.Bare(sum.X).(*ast.Name); ok {
+				c.attributes(*n)
+			}
+		}
+	}
+}

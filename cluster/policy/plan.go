@@ -1,0 +1,167 @@
+package policy
+
+import (
+	"slices"
+
+	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// MaskColumns puts null in the place of each column of an answer that is a hidden attribute as it is stored, and returns their names.
+// Permit refuses every other use of one.
+func (p Policy) MaskColumns(q *plan.Query) (masked []string) {
+	if p.Mask == nil {
+		return nil
+	}
+	for i, item := range q.Items[:q.Visible] {
+		a, ok := item.X.(*plan.Attr)
+		if ok && p.Mask.Attribute(a.ID) && !slices.ContainsFunc(q.Order, func(o plan.Order) bool { return o.Item == i }) {
+			q.Items[i].X, masked = &plan.Const{T: a.T}, append(masked, item.Name)
+		}
+	}
+	return masked
+}
+
+// Permit refuses a plan that the caller may not run, and writes the caller's limits into one that it may.
+func (p Policy) Permit(q *plan.Query) error {
+	q.MaxBytes = p.MaxBytes
+	if err := p.Mask.CheckPlan(q); err != nil || p.Roles.Has(auth.Read) {
+		return err
+	}
+	switch {
+	case !p.Roles.Has(auth.Count), !q.Count && !q.Grouped:
+		return needsRead("a SELECT of single rows").WithHint("the role count allows COUNT, OVERLAP, and SELECT with GROUP BY or totals")
+	case usesIDs(q):
+		return needsRead("using the ids of contacts").WithHint("the role count allows them in count(DISTINCT contact) only")
+	case p.Minimum > 0 && q.Grouped:
+		return p.dropSmallGroups(q)
+	}
+	return nil
+}
+
+func needsRead(what string) *diag.Error {
+	return diag.New(diag.Forbidden, diag.Span{}, "%s needs the role read", what)
+}
+
+// CheckPlan refuses a plan that reads a hidden attribute, or the history of a hidden segment.
+func (m *Mask) CheckPlan(q *plan.Query) error {
+	if m == nil {
+		return nil
+	}
+	c := checker{Mask: m}
+	for _, r := range q.Relatives {
+		if h, ok := r.(*plan.History); ok {
+			c.note(m.CheckSegment(h.Segment, diag.Span{}))
+		}
+	}
+	eachNode(q, func(x plan.Expr) {
+		if a, ok := x.(*plan.Attr); ok {
+			c.note(m.checkAttributeID(a.ID))
+		}
+	})
+	return c.err
+}
+
+// eachNode visits every expression of a plan, also those that plan.Parts leaves out because nothing else may take their place.
+func eachNode(q *plan.Query, visit func(plan.Expr)) {
+	var walk func(*plan.Expr)
+	walk = func(at *plan.Expr) {
+		switch x := (*at).(type) {
+		case nil:
+			return
+		case *plan.Agg:
+			if x.Prop != nil {
+				visit(x.Prop)
+			}
+		case *plan.StepProp:
+			visit(x.Prop)
+		case *plan.LastOf:
+			visit(x.SelOn)
+			visit(x.OfOn)
+		}
+		visit(*at)
+		plan.Parts(*at, walk)
+	}
+	walk(&q.Where)
+	walk(&q.Having)
+	for _, r := range q.Relatives {
+		if same, ok := r.(*plan.Same); ok {
+			visit(same.Attr)
+		}
+		plan.RelativeParts(r, walk)
+	}
+	for i := range q.Group {
+		walk(&q.Group[i])
+	}
+	for i := range q.Totals {
+		walk(&q.Totals[i].X)
+	}
+	for i := range q.Items {
+		walk(&q.Items[i].X)
+	}
+}
+
+func isID(x plan.Expr) bool {
+	switch x := x.(type) {
+	case *plan.Attr:
+		return x.ID == schema.AttrIDOf
+	case *plan.Prop:
+		for _, id := range x.ByEvent {
+			if id == schema.PropContact {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// onlyCounts says whether a total is the number of a group's rows or contacts.
+func onlyCounts(t plan.Total) bool {
+	return t.Fn == plan.TotalRows || (t.Fn == plan.TotalDistinct || t.Fn == plan.TotalCount) && isID(t.X)
+}
+
+func usesIDs(q *plan.Query) (uses bool) {
+	rest := *q
+	rest.Totals = slices.DeleteFunc(slices.Clone(q.Totals), onlyCounts)
+	eachNode(&rest, func(x plan.Expr) { uses = uses || isID(x) })
+	return uses
+}
+
+// dropSmallGroups adds to HAVING that a group has the minimum of contacts. Other totals, and values of other populations, are
+// refused: they may be those of one contact in a large group.
+func (p Policy) dropSmallGroups(q *plan.Query) error {
+	others := slices.ContainsFunc(q.Totals, func(t plan.Total) bool { return !onlyCounts(t) })
+	eachNode(&plan.Query{Group: slices.DeleteFunc(slices.Clone(q.Group), isCondition), Items: q.Items}, func(x plan.Expr) {
+		if ref, ok := x.(*plan.RelRef); ok {
+			_, overall := q.Relatives[ref.Index].(*plan.Overall)
+			same, _ := q.Relatives[ref.Index].(*plan.Same)
+			others = others || overall || same != nil && same.Fn == plan.SameCount
+		}
+	})
+	if others {
+		return needsRead("under a minimum, any total other than a count of rows or contacts").WithHint("write count(*) or count(DISTINCT contact)")
+	}
+	contacts := plan.Total{Fn: plan.TotalRows, T: plan.Of(schema.KindInt)}
+	if q.From != 0 {
+		contacts.Fn = plan.TotalDistinct
+		contacts.X = &plan.Prop{Name: "contact", ByEvent: map[schema.EventID]schema.PropID{q.From: schema.PropContact}, T: plan.Of(schema.KindText)}
+	}
+	at := slices.IndexFunc(q.Totals, func(t plan.Total) bool { return t.Fn == contacts.Fn })
+	if at < 0 {
+		at, q.Totals = len(q.Totals), append(q.Totals, contacts)
+	}
+	var enough plan.Expr = &plan.Cmp{Op: plan.Ge, X: &plan.TotalRef{Index: at, T: contacts.T}, Y: plan.IntConst(schema.KindInt, p.Minimum)}
+	if q.Having != nil {
+		enough = &plan.And{Terms: []plan.Expr{enough, q.Having}}
+	}
+	q.Having = enough
+	return nil
+}
+
+// isCondition says whether a term of GROUP BY tells no more than it would in WHERE.
+func isCondition(x plan.Expr) bool {
+	_, sets := x.(*plan.InSets)
+	return sets || x.Type().Kind == schema.KindBool
+}

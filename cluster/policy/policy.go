@@ -1,0 +1,66 @@
+package policy
+
+import (
+	"slices"
+
+	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// MaxReadRows is the most rows of an answer that is no export.
+const MaxReadRows = 10_000
+
+// Policy is what one caller may know of one version of a base. The zero value allows nothing.
+type Policy struct {
+	Roles    auth.Roles // with those that they include
+	Mask     *Mask
+	Minimum  int64 // contacts behind each number; 0 for a caller who may read
+	MaxBytes int64 // see plan.Query
+}
+
+// Unrestricted is the policy of a caller who did not have to log in.
+var Unrestricted = Policy{Roles: auth.All}
+
+// Of returns a principal's policy. mask is MaskOf, or a cache of it.
+func Of(who *auth.Principal, sch *schema.Schema, mask func(*schema.Schema) *Mask) Policy {
+	p := Policy{Roles: who.On(sch.Base), MaxBytes: who.Limits.Memory}
+	if !p.Roles.Has(auth.Personal) {
+		p.Mask = mask(sch)
+	}
+	if !p.Roles.Has(auth.Read) {
+		p.Minimum = who.Limits.Minimum
+	}
+	return p
+}
+
+// Tells says whether the caller may know that so many contacts match. Zero is withheld as every other number under the minimum.
+func (p Policy) Tells(contacts int64) bool {
+	return p.Roles.Has(auth.Count) && (p.Minimum == 0 || contacts >= p.Minimum)
+}
+
+// Segment returns a segment as the caller may see it. A static one does not record what its condition used, so any mask hides that.
+func (p Policy) Segment(seg *schema.Segment) *schema.Segment {
+	if p.Roles&(auth.Count|auth.Define) != 0 && !p.Mask.Segment(seg.ID) && (p.Mask == nil || !seg.Static()) {
+		return seg
+	}
+	bare := *seg
+	bare.Text, bare.Parts = "", slices.Clone(seg.Parts)
+	for i := range bare.Parts {
+		bare.Parts[i].Text = ""
+	}
+	return &bare
+}
+
+// Schema returns a schema as the caller may see it. It is for showing: nothing may be bound or written under it.
+func (p Policy) Schema(sch *schema.Schema) *schema.Schema {
+	shown := sch
+	for i := range sch.Segments {
+		if seg := p.Segment(&sch.Segments[i]); seg != &sch.Segments[i] {
+			if shown == sch {
+				shown = sch.Clone()
+			}
+			shown.Segments[i] = *seg
+		}
+	}
+	return shown
+}
