@@ -167,6 +167,13 @@ func (p *Pool) Close() {
 	p.done.Wait()
 }
 
+// Closed says whether Close was called.
+func (p *Pool) Closed() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.closed
+}
+
 // work is a worker. It ends when the pool is closed and nothing is left to do, or when a task that had let others
 // go first takes its place.
 func (p *Pool) work() {

@@ -22,6 +22,11 @@ type Still struct {
 // Hold pins all shards of a base, one directly after the other, and has the pool's workers find what the plan's
 // relatives come to. It must be released.
 func Hold(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema, history population.History) (*Still, error) {
+	return HoldShare(ctx, pool, shards, q, sch, history, nil)
+}
+
+// HoldShare is Hold of some shards of a base, while other nodes hold the rest.
+func HoldShare(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema, history population.History, exchange population.Exchange) (*Still, error) {
 	s := &Still{}
 	for _, shard := range shards {
 		pin, err := shard.Pin()
@@ -35,7 +40,7 @@ func Hold(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *
 	for i, p := range s.pins {
 		views[i] = p.View()
 	}
-	known, err := population.Resolve(ctx, population.Base{Schema: sch, Views: views, History: history, Pool: pool, Budget: answer.BudgetOf(q)}, q)
+	known, err := population.Resolve(ctx, population.Base{Schema: sch, Views: views, History: history, Exchange: exchange, Pool: pool, Budget: answer.BudgetOf(q)}, q)
 	if err != nil {
 		s.Release()
 		return nil, err

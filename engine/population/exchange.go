@@ -14,6 +14,35 @@ import (
 // same round, in any order. It is not called by the pool's workers, so it may wait.
 type Exchange func(ctx context.Context, own []byte) (others [][]byte, err error)
 
+// Relay returns an Exchange for each of some shares, joined in this process. That of a single share is nil.
+func Relay(shares int) []Exchange {
+	exchanges := make([]Exchange, shares)
+	if shares == 1 {
+		return exchanges
+	}
+	mail := make([]chan []byte, shares*shares) // by sender and receiver
+	for i := range mail {
+		mail[i] = make(chan []byte, 2) // a share is at most one round ahead, so sending never waits
+	}
+	for i := range exchanges {
+		exchanges[i] = func(ctx context.Context, own []byte) (others [][]byte, _ error) {
+			for k := 1; k < shares; k++ {
+				mail[i*shares+(i+k)%shares] <- own
+			}
+			for k := 1; k < shares; k++ {
+				select {
+				case message := <-mail[(i+k)%shares*shares+i]:
+					others = append(others, message)
+				case <-ctx.Done():
+					return nil, ctx.Err()
+				}
+			}
+			return others, nil
+		}
+	}
+	return exchanges
+}
+
 // topic says what a message is about. Shares must go through the same rounds, so a release that changes a message, the
 // order of rounds or the usual limits gives topicBounds a new number.
 type topic byte

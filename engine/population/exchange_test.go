@@ -17,10 +17,7 @@ import (
 func (w *world) inShares(shares int, f func(ctx context.Context, i int, base Base) error) (int64, error) {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	defer cancel(nil)
-	mail := make([]chan []byte, shares*shares) // by sender and receiver
-	for i := range mail {
-		mail[i] = make(chan []byte, 2) // a share is at most one round ahead
-	}
+	relay := Relay(shares)
 	var sent atomic.Int64
 	views := w.views()
 	crew{}.Each(ctx, shares, func(ctx context.Context, i int) error {
@@ -28,18 +25,7 @@ func (w *world) inShares(shares int, f func(ctx context.Context, i int, base Bas
 		if shares > 1 {
 			base.Exchange = func(ctx context.Context, own []byte) (others [][]byte, _ error) {
 				sent.Add(int64(len(own)))
-				for k := 1; k < shares; k++ {
-					mail[i*shares+(i+k)%shares] <- own
-				}
-				for k := 1; k < shares; k++ {
-					select {
-					case message := <-mail[(i+k)%shares*shares+i]:
-						others = append(others, message)
-					case <-ctx.Done():
-						return nil, ctx.Err()
-					}
-				}
-				return others, nil
+				return relay[i](ctx, own)
 			}
 		}
 		if err := f(ctx, i, base); err != nil {
