@@ -41,7 +41,7 @@ var floors = [][]string{
 	{"cluster/tables", "cluster/feed"},
 	{"cluster/replica"},
 	{"cluster/peer"},
-	{"cluster/command", "cluster/script"},
+	{"cluster/command", "cluster/consistency", "cluster/script"},
 	{"cluster/certs", "cluster/listener"},
 	{"engine/enginetest"},
 	{"engine"},
