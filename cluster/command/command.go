@@ -42,8 +42,8 @@ const (
 	knownFlags   = flagProducer
 )
 
-// KindMark is the kind of commands a group writes for itself: they carry no
-// payload, advance the group's clock and index, and never reach the state
+// KindMark is the kind of commands a group writes for itself: they carry a
+// Mark, advance the group's clock and index, and never reach the state
 // machine. All other kinds belong to the state machine.
 const KindMark = 0
 

@@ -8,10 +8,11 @@ import (
 // budget bounds proposals in flight by number and bytes. Waiters are served in
 // order, so a large one is not starved by small ones.
 type budget struct {
-	mu      sync.Mutex
-	slots   int
-	bytes   int64
-	waiting []*waiter
+	mu       sync.Mutex
+	slots    int
+	allSlots int
+	bytes    int64
+	waiting  []*waiter
 }
 
 type waiter struct {
@@ -19,7 +20,9 @@ type waiter struct {
 	granted chan struct{}
 }
 
-func newBudget(slots int, bytes int64) *budget { return &budget{slots: slots, bytes: bytes} }
+func newBudget(slots int, bytes int64) *budget {
+	return &budget{slots: slots, allSlots: slots, bytes: bytes}
+}
 
 // acquire takes one slot and n bytes, waiting for them until ctx ends or stop
 // closes. More bytes than the whole budget count as the whole budget.
@@ -83,4 +86,11 @@ func (b *budget) abandon(w *waiter) {
 	b.slots++
 	b.bytes += w.bytes
 	b.serve()
+}
+
+// idle says whether nothing is in flight.
+func (b *budget) idle() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.slots == b.allSlots
 }

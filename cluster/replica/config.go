@@ -18,9 +18,9 @@ import (
 // temporary failure, start again (EX_TEMPFAIL).
 const ExitFatal = 75
 
-// StateMachine is what a group drives. Apply and Snapshot are called from one
-// goroutine in log order; Restore only before that goroutine starts or instead
-// of it. All three must be pure functions of state and arguments.
+// StateMachine is what a group drives. Apply, Snapshot and Restore are called
+// one at a time, in log order; Restore also while the state is read, when the
+// leader sends an image. All three must be pure functions of state and arguments.
 type StateMachine interface {
 	// Apply performs one command. A result that is an error is a refusal: it
 	// must have changed nothing, and it is returned to the proposer as
@@ -60,9 +60,16 @@ type Config struct {
 	Dir string
 	// Name names the group in errors, logs and images: "m", "d00" …
 	Name string
-	// NodeID is how this node is called in the raft configuration of a new group; default "local". A group that has one
-	// voter already keeps its name for it.
-	NodeID       string
+	// NodeID is the id of this replica, "<node>" or "<node>/<n>"; default "local". A replica that is made anew needs a new one.
+	// Without Peers, a group that has one member keeps its name for it.
+	NodeID string
+	// Peers connects the replica with the others of its group. Nil means that there are none.
+	Peers *Peers
+	// Join has a replica with an empty directory wait for a leader instead of beginning a group.
+	Join bool
+	// Alone makes this replica the only member, whatever the log says, and takes all of the log for committed. The former
+	// members must never run again. It goes before Join.
+	Alone        bool
 	StateMachine StateMachine
 	Logger       *slog.Logger
 	// Clock reads the leader's clock, in milliseconds since 1970 UTC. It is
@@ -74,7 +81,8 @@ type Config struct {
 	// Reached is a log index that the group is known to have had, 0 if nothing is known. A start that does not come so far
 	// is refused.
 	Reached uint64
-	// Recover starts with what can be read where something is missing; Lost is told what that is, if it is not nil.
+	// Recover starts with what can be read where something is missing; Lost is told what that is, if it is not nil. With
+	// Peers it needs Alone: a member must not forget what it has acknowledged.
 	Recover bool
 	Lost    func(what string)
 	// Disk guards the volume Dir lies on; groups of one data directory share
@@ -106,6 +114,8 @@ type Limits struct {
 	OutstandingBytes int64         // their encoded bytes; default 8 MiB
 	StallTimeout     time.Duration // one log write may take this long; default 10 s
 	StartTimeout     time.Duration // for which a proposal waits for the first leader; default 30 s
+	// Heartbeat is the silence after which a follower begins an election and a leader steps down; default 1 s with peers.
+	Heartbeat time.Duration
 
 	SegmentSize      int   // bytes of a log segment; default 4 MiB
 	LargeSegmentSize int   // the same when the data is large; default 16 MiB
@@ -125,6 +135,7 @@ func (l Limits) withDefaults() Limits {
 	orDefault(&l.OutstandingBytes, 8<<20)
 	orDefault(&l.StallTimeout, 10*time.Second)
 	orDefault(&l.StartTimeout, 30*time.Second)
+	orDefault(&l.Heartbeat, time.Second)
 	orDefault(&l.SegmentSize, 4<<20)
 	orDefault(&l.LargeSegmentSize, 16<<20)
 	orDefault(&l.LargeDataSize, 1<<30)
@@ -169,6 +180,13 @@ func (c Config) withDefaults() (Config, error) {
 	if c.vfs == nil {
 		c.vfs = logFS{fs.New()}
 	}
+	if c.Peers == nil {
+		c.Limits.Heartbeat = loneVoterTimeout
+	}
+	c.Recover = c.Recover && !c.answersToPeers()
 	c.Limits = c.Limits.withDefaults()
 	return c, nil
 }
+
+// answersToPeers says whether others may rely on the votes that the replica gave and the entries that it acknowledged.
+func (c Config) answersToPeers() bool { return c.Peers != nil && !c.Alone }

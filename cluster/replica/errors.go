@@ -31,6 +31,9 @@ var (
 	ErrDamaged = errors.New("replica: damage on disk")
 	// ErrDiskFull is wrapped by every DiskFullError.
 	ErrDiskFull = errors.New("replica: disk is full")
+	// ErrMembersChanged means that a change of members was meant for another configuration, or that the change before it is not
+	// committed yet; nothing was changed.
+	ErrMembersChanged = errors.New("replica: the group's members have changed")
 	// ErrProducerFenced is a Result.Err: a newer epoch of the producer exists.
 	ErrProducerFenced = errors.New("replica: producer is fenced by a newer epoch")
 )
@@ -77,6 +80,8 @@ const remedyNewer = "start the Muster that wrote it, or a newer one"
 
 const remedyRestore = "nothing was applied beyond it and nothing was changed: check the disk, restore the whole data folder from one backup (its parts belong together), then start again; " + OrRecover
 
+const remedyRebuild = "nothing was applied beyond it: check the disk; the replica has to be rebuilt from the other members of its group"
+
 // OrRecover is the other way out of a start that was refused because something is missing.
 const OrRecover = "or start once with --recover, which goes on with what is there and says what is gone"
 
@@ -114,3 +119,13 @@ func (e *PoisonError) Error() string {
 
 // Unwrap makes errors.Is find ErrPoisoned.
 func (e *PoisonError) Unwrap() error { return ErrPoisoned }
+
+// CutPendingError says that a cut is in the log and done on the leader, but not known to be done on all members.
+type CutPendingError struct {
+	Nodes []string // sorted
+}
+
+// Error names the nodes.
+func (e *CutPendingError) Error() string {
+	return fmt.Sprintf("erased data may still be on the disks of %s; each node removes it when it has caught up", strings.Join(e.Nodes, ", "))
+}

@@ -39,6 +39,8 @@ type machine struct {
 	applied    uint64
 	term       uint64 // of the entry at applied
 	config     uint64 // index of the newest raft configuration
+	configData []byte // that configuration, encoded
+	cut        uint64 // index of the newest cut mark
 	stamp      int64  // the newest one, ms
 	// steady is stamp but for its leaps: it goes on by maxStep at most from one command to the next. Producers age by it, so
 	// that a clock that once runs ahead does not make a group forget what it has.
@@ -46,8 +48,10 @@ type machine struct {
 
 	progress  progress // published; any goroutine
 	published atomic.Int64
-	reached   atomic.Uint64 // index of the newest entry that was more than a mark, or a later one
-	poison    atomic.Pointer[PoisonError]
+	reached   atomic.Uint64         // index of the newest entry that was more than a mark, or a later one
+	halted    atomic.Pointer[error] // why nothing more is applied
+	onPoison  func(*PoisonError)
+	cuts      cuts
 	rate      applyRate
 	bytes     atomic.Int64 // command bytes applied since the start of this process
 	captured  atomic.Int64 // bytes at the last Snapshot
@@ -57,6 +61,7 @@ type machine struct {
 
 func newMachine(cfg Config) *machine {
 	m := &machine{group: cfg.Name, sm: cfg.StateMachine, behaviours: cfg.Behaviours, producers: newProducerTable(0, 0)}
+	m.cuts.wake = make(chan struct{}, 1)
 	m.behave(1)
 	return m
 }
@@ -78,7 +83,7 @@ func (m *machine) ApplyBatch(logs []*raft.Log) []any {
 		size += len(log.Data)
 		m.term = log.Term
 		if log.Type == raft.LogConfiguration {
-			m.config = log.Index
+			m.config, m.configData = log.Index, log.Data
 		}
 	}
 	took := time.Since(start)
@@ -91,8 +96,8 @@ func (m *machine) ApplyBatch(logs []*raft.Log) []any {
 // applyEntry applies one log entry and returns the Results of its commands or an error. Of a list the commands behind
 // one that is refused are not applied and have no Result.
 func (m *machine) applyEntry(log *raft.Log) any {
-	if p := m.poison.Load(); p != nil {
-		return error(p)
+	if p := m.halted.Load(); p != nil {
+		return *p
 	}
 	if log.Index <= m.applied {
 		return fmt.Errorf("replica: group %s: entry %d was applied before, state is at %d", m.group, log.Index, m.applied)
@@ -174,7 +179,7 @@ func (m *machine) applyCommand(index uint64, cmd *command.Command) (Result, erro
 	cmd.Cluster = m.version.Load()
 	if cmd.Kind == command.KindMark {
 		m.stamp = cmd.Stamp // a leader whose clock was ahead sets it back by a mark
-		return Result{Index: index, Stamp: m.stamp}, nil
+		return Result{Index: index, Stamp: m.stamp}, m.applyMark(index, cmd.Payload)
 	}
 	res := Result{Index: index, Stamp: cmd.Stamp}
 	if !cmd.Producer.IsZero() {
@@ -202,6 +207,17 @@ func (m *machine) applyCommand(index uint64, cmd *command.Command) (Result, erro
 	return res, nil
 }
 
+func (m *machine) applyMark(index uint64, payload []byte) error {
+	mark, err := command.DecodeMark(payload)
+	if err != nil {
+		return m.quarantine(index, err, "")
+	}
+	if mark == command.MarkCut {
+		m.cut = index
+	}
+	return nil
+}
+
 // maxStep is how far steady goes on from one command to the next.
 const maxStep = 24 * time.Hour
 
@@ -225,22 +241,27 @@ func (m *machine) guarded(index uint64, call func()) (err error) {
 
 func (m *machine) quarantine(index uint64, cause any, stack string) error {
 	p := &PoisonError{Group: m.group, Index: index, Cause: cause, Stack: stack}
-	m.poison.Store(p)
-	return p
+	if m.onPoison != nil {
+		m.onPoison(p)
+	}
+	err := error(p)
+	m.halted.Store(&err)
+	return err
 }
 
 // publish makes progress visible to waiters.
 func (m *machine) publish() {
 	m.published.Store(m.stamp)
-	if p := m.poison.Load(); p != nil {
-		m.progress.fail(p)
-	}
 	m.progress.advance(m.applied)
+	m.cuts.request(m.cut)
 }
 
 // Snapshot implements raft.FSM. Apart from the state machine's pin it copies
 // the producer table (44 bytes a session).
-func (m *machine) Snapshot() (raft.FSMSnapshot, error) {
+func (m *machine) Snapshot() (raft.FSMSnapshot, error) { return m.capture() }
+
+// capture pins the state for an image of the group's own.
+func (m *machine) capture() (*pinned, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	state, err := m.pinLocked()
@@ -261,29 +282,37 @@ func (m *machine) pin() (state raft.FSMSnapshot, index, term, config uint64, err
 }
 
 func (m *machine) pinLocked() (*pinned, error) {
-	if p := m.poison.Load(); p != nil {
-		return nil, p
+	if p := m.halted.Load(); p != nil {
+		return nil, *p
 	}
 	image, err := m.sm.Snapshot()
 	if err != nil {
 		return nil, err
 	}
-	return &pinned{image: image, index: m.applied, stamp: m.stamp, head: m.appendHead(nil)}, nil
+	return &pinned{image: image, index: m.applied, stamp: m.stamp, head: m.appendHead(nil), term: m.term, config: m.configData, configIndex: m.config}, nil
 }
 
 // The group's own part stands before the state machine's bytes in an image.
-// Version 1 of its head has no steady clock, and version 2 no version of the cluster.
+// Version 1 of its head has no steady clock, version 2 no version of the cluster, and version 3 no cut mark. A group that
+// never had a cut mark writes version 3, which programs without clusters read.
 const (
 	headName    = "MUSTREP"
-	headVersion = 3
+	headVersion = 4
 )
 
 func (m *machine) appendHead(b []byte) []byte {
-	b = append(append(b, headName...), '0'+headVersion)
+	version := byte(headVersion)
+	if m.cut == 0 {
+		version = 3
+	}
+	b = append(append(b, headName...), '0'+version)
 	b = binary.LittleEndian.AppendUint64(b, m.applied)
 	b = binary.LittleEndian.AppendUint64(b, uint64(m.stamp))
 	b = binary.LittleEndian.AppendUint64(b, uint64(m.steady))
 	b = binary.LittleEndian.AppendUint64(b, m.version.Load())
+	if version >= 4 {
+		b = binary.LittleEndian.AppendUint64(b, m.cut)
+	}
 	return m.producers.appendTo(b)
 }
 
@@ -293,6 +322,10 @@ type pinned struct {
 	head  []byte
 	index uint64
 	stamp int64
+
+	term        uint64
+	config      []byte
+	configIndex uint64
 }
 
 // Persist implements raft.FSMSnapshot; raft closes or cancels the sink.
@@ -313,10 +346,18 @@ func (p *pinned) Persist(sink raft.SnapshotSink) error {
 // Release implements raft.FSMSnapshot.
 func (p *pinned) Release() { p.image.Release() }
 
-// Restore implements raft.FSM: it replaces the state by an image.
-func (m *machine) Restore(r io.ReadCloser) error {
-	defer r.Close()
-	return m.restore(r)
+// restoreAt replaces the state by an image, and takes its place in the log from the manifest.
+func (m *machine) restoreAt(r io.Reader, image *manifest) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if err := m.restore(r); err != nil {
+		return err
+	}
+	m.applied, m.term, m.config, m.configData = max(m.applied, image.index), image.term, image.configIndex, image.config
+	m.captured.Store(m.bytes.Load())
+	m.spentBefore.Store(m.spent.Load())
+	m.publish()
+	return nil
 }
 
 // restore reads an image. The machine changes only if all of it was read and,
@@ -341,9 +382,8 @@ func (m *machine) restore(r io.Reader) error {
 	}
 	m.producers, m.applied, m.stamp, m.steady = producers, head.applied, head.stamp, head.steady
 	m.behave(head.version)
-	m.poison.Store(nil)
+	m.cut = head.cut
 	m.reached.Store(head.applied)
-	m.publish()
 	return nil
 }
 
@@ -352,6 +392,7 @@ type imageHead struct {
 	applied       uint64
 	stamp, steady int64
 	version       uint64 // of the cluster
+	cut           uint64
 	producers     uint32
 }
 
@@ -377,6 +418,9 @@ func readHead(r io.Reader) (h imageHead, err error) {
 	}
 	if version >= 3 {
 		h.version = le.Uint64(b[24:])
+	}
+	if version >= 4 {
+		h.cut = le.Uint64(b[32:])
 	}
 	h.producers = le.Uint32(b[8*numbers:])
 	return h, nil

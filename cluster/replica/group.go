@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,6 +25,10 @@ type Group struct {
 	start  time.Time
 	before int64 // the newest stamp when the group was recovered, ms
 
+	raftLog   *raftLog
+	transport *transport
+	recovered uint64 // the index that Open came to
+
 	proposeMu sync.Mutex
 	lastStamp int64
 	budget    *budget
@@ -34,23 +37,29 @@ type Group struct {
 
 	closeOnce sync.Once
 	closeErr  error
-	closing   chan struct{} // closed when Close begins
+	ctx       context.Context // ends when Close begins
+	cancel    context.CancelFunc
+	closing   <-chan struct{} // of ctx
 	loops     sync.WaitGroup
 	led       chan struct{} // closed when this node first leads and has applied everything
 	ledOnce   sync.Once
-	broken    chan struct{} // closed with fatal
-	leading   atomic.Bool
-	fatal     atomic.Pointer[error]
+	leadTerm  atomic.Uint64 // the last term in which it did
+	transfers atomic.Int32  // of leadership, under way
+	broken    chan struct{} // closed when stopped is set
+	stopped   atomic.Pointer[error]
 
-	snapshotMu  sync.Mutex   // one image at a time in this group
-	lastWrite   atomic.Int64 // monotonic ms of the last proposal
+	imaging     semaphore                 // one image at a time in this group, written or received
+	received    atomic.Pointer[imageSink] // an image that waits for raft to take it
+	installing  *manifest                 // of the one that raft took last
+	distrusted  atomic.Pointer[string]    // the id of an image that could not be read
+	cuts        *cuts
 	lastImage   atomic.Int64 // monotonic ms of the last image
 	imagedBytes atomic.Int64 // machine.bytes covered by the newest image
 	imagedSpent atomic.Int64 // machine.spent, likewise
 }
 
 // Open recovers the group in cfg.Dir, or begins a new one, and returns when
-// everything durable has been applied. Who leads it is then still to be seen. Damage that
+// all that is known to be committed has been applied. Who leads it is then still to be seen. Damage that
 // neither an older image nor the log makes up for is a DamageError.
 func Open(cfg Config) (*Group, error) {
 	cfg, err := cfg.withDefaults()
@@ -61,9 +70,16 @@ func Open(cfg Config) (*Group, error) {
 		cfg: cfg, fsm: newMachine(cfg), start: time.Now(),
 		budget:  newBudget(cfg.Limits.Outstanding, cfg.Limits.OutstandingBytes),
 		queue:   make(chan inFlight, 2*cfg.Limits.Outstanding),
-		closing: make(chan struct{}), led: make(chan struct{}), broken: make(chan struct{}), completed: make(chan struct{}),
+		imaging: newSemaphore(), led: make(chan struct{}), broken: make(chan struct{}), completed: make(chan struct{}),
 	}
+	g.ctx, g.cancel = context.WithCancel(context.Background())
+	g.closing, g.transport, g.cuts = g.ctx.Done(), newTransport(g), &g.fsm.cuts
+	g.fsm.onPoison = g.onPoison
 	if err := g.open(); err != nil {
+		var damage *DamageError
+		if cfg.answersToPeers() && errors.As(err, &damage) {
+			damage.Remedy = remedyRebuild
+		}
 		return nil, errors.Join(err, g.abandon())
 	}
 	return g, nil
@@ -90,13 +106,37 @@ func (g *Group) open() error {
 	if err := r.setAside(); err != nil {
 		return err
 	}
-	if empty {
-		if err := bootstrap(g.cfg, g.log); err != nil {
-			return fmt.Errorf("group %s: beginning the log: %w", g.cfg.Name, err)
-		}
+	if err := g.settleMembers(r, empty); err != nil {
+		return fmt.Errorf("group %s: writing its first configuration: %w", g.cfg.Name, err)
 	}
 	g.cfg.Logger.Debug("group recovered", "index", r.index, "replayed_bytes", r.replayed, "took", time.Since(began))
 	return g.startRaft(r)
+}
+
+// settleMembers makes this replica the only member of a new group, or of one that is opened with Config.Alone. It can be repeated
+// after a crash in its middle.
+func (g *Group) settleMembers(r *recovery, empty bool) error {
+	m := r.latest
+	if g.cfg.Peers == nil && len(m.servers) == 1 {
+		// It is this replica, however it is called: "local" in folders from before nodes had ids, another node's id in a backup.
+		g.cfg.NodeID = string(m.servers[0].ID)
+	}
+	if wanted := g.cfg.Alone || empty && !g.cfg.Join; !wanted || len(m.servers) == 1 && m.onlyVoter(g.cfg.NodeID) {
+		return nil
+	}
+	term, err := g.log.GetUint64(keyCurrentTerm)
+	if err != nil {
+		return err
+	}
+	if term++; empty {
+		term = firstTerm
+	}
+	entry, err := appendLoneVoter(g.cfg, g.log, r.index+1, term)
+	if err != nil {
+		return err
+	}
+	r.follow(entry)
+	return r.apply([]*raft.Log{entry})
 }
 
 // openFiles opens the group's directory and images; the log comes once they are read.
@@ -120,24 +160,36 @@ func (g *Group) openFiles() (err error) {
 }
 
 func (g *Group) startRaft(r *recovery) (err error) {
-	g.before = g.fsm.stamp
-	g.cfg.NodeID = cmp.Or(onlyServer(r.config), g.cfg.NodeID)
+	g.before, g.recovered = g.fsm.stamp, r.index
+	g.raftLog = &raftLog{logStore: g.log, g: g}
+	g.raftLog.latest.Store(r.latest)
+	g.raftLog.previous.Store(r.previous)
+	if g.raftLog.term, err = g.log.GetUint64(keyCurrentTerm); err != nil {
+		return err
+	}
 	if r.index > 0 {
 		g.images.asRestored(&raft.SnapshotMeta{
 			Version: raft.SnapshotVersionMax, ID: "restored", Index: r.index, Term: r.term,
 			Configuration: raft.DecodeConfiguration(r.config), ConfigurationIndex: r.configIndex,
 		})
 	}
-	g.raft, err = raft.NewRaft(raftConfig(g.cfg), g.fsm, g.log, g.log, g.images, newTransport(g.cfg))
+	g.raft, err = raft.NewRaft(raftConfig(g.cfg), raftMachine{g.fsm, g}, g.raftLog, g.raftLog, raftImages{g.images, g}, g.transport)
 	g.images.asRestored(nil)
 	if err != nil {
 		return fmt.Errorf("group %s: starting raft: %w", g.cfg.Name, err)
 	}
 	g.chooseSegmentSize()
 	go g.complete()
-	g.loops.Add(2)
-	go g.watchLeadership()
-	go g.policy()
+	close(g.transport.started)
+	g.loops.Go(g.watchLeadership)
+	g.loops.Go(g.policy)
+	if g.cfg.Peers != nil {
+		g.cfg.Peers.add(g)
+		g.loops.Go(g.watchLeader)
+		if g.decidesAlone() {
+			g.transport.post(&raft.TimeoutNowRequest{RPCHeader: envelope{From: g.ID()}.header()})
+		}
+	}
 	return nil
 }
 
@@ -148,23 +200,40 @@ func (g *Group) usable() error {
 		return ErrClosed
 	default:
 	}
-	if p := g.fatal.Load(); p != nil {
-		return *p
-	}
-	if p := g.fsm.poison.Load(); p != nil {
-		return p
-	}
-	return nil
+	return g.failure()
 }
 
-// onFatal makes the group refuse everything and tells the process.
-func (g *Group) onFatal(err error) {
-	if !g.fatal.CompareAndSwap(nil, &err) {
-		return
+// failure says why the replica has stopped, nil if it has not.
+func (g *Group) failure() error {
+	if p := g.stopped.Load(); p != nil {
+		return *p
 	}
+	return g.log.latched()
+}
+
+// stop makes the replica refuse everything, to its peers too, until it is opened again.
+func (g *Group) stop(err error) {
+	if g.stopped.CompareAndSwap(nil, &err) {
+		g.transport.silence()
+		close(g.broken)
+		g.fsm.progress.fail(err)
+	}
+}
+
+// halt stops a replica whose state or log is wrong. It applies nothing more.
+func (g *Group) halt(err error) {
+	if g.fsm.halted.CompareAndSwap(nil, &err) {
+		g.cfg.Logger.Error("the replica has stopped", "err", err)
+	}
+	g.stop(err)
+}
+
+func (g *Group) onPoison(p *PoisonError) { g.halt(p) }
+
+// onFatal stops the replica and tells the process.
+func (g *Group) onFatal(err error) {
 	g.cfg.Logger.Error("log failed, the process must be restarted", "err", err)
-	close(g.broken)
-	g.fsm.progress.fail(err)
+	g.stop(err)
 	if g.cfg.Fatal != nil {
 		g.cfg.Fatal(err)
 	}
@@ -177,7 +246,7 @@ func (g *Group) Name() string { return g.cfg.Name }
 func (g *Group) Applied() uint64 { return g.fsm.progress.applied.Load() }
 
 // CommitIndex returns the highest log index known to be committed.
-func (g *Group) CommitIndex() uint64 { return g.raft.CommitIndex() }
+func (g *Group) CommitIndex() uint64 { return max(g.raft.CommitIndex(), g.Applied()) }
 
 // Reached returns the log index of the newest command that the state machine got, or a later one.
 func (g *Group) Reached() uint64 { return g.fsm.reached.Load() }
@@ -189,13 +258,8 @@ func (g *Group) LastStamp() int64 { return g.fsm.published.Load() }
 func (g *Group) RecoveredStamp() int64 { return g.before }
 
 // Err returns why the group takes no proposals (ErrPoisoned, ErrFatal,
-// ErrClosed), or nil.
+// ErrDamaged, ErrDiverged, ErrClosed), or nil.
 func (g *Group) Err() error { return g.usable() }
-
-// WaitApplied returns once the state machine has reached index.
-func (g *Group) WaitApplied(ctx context.Context, index uint64) error {
-	return g.fsm.progress.wait(ctx, index)
-}
 
 // monotonic returns milliseconds since the group was opened.
 func (g *Group) monotonic() int64 { return time.Since(g.start).Milliseconds() }
@@ -211,7 +275,9 @@ func (g *Group) Close() error {
 }
 
 func (g *Group) close() error {
-	close(g.closing)
+	g.cancel()
+	// A leader that falls silent steps down, which settles the proposals that no majority takes.
+	defer time.AfterFunc(g.cfg.Limits.Heartbeat, g.transport.silence).Stop()
 	g.fsm.progress.fail(ErrClosed)
 	g.images.abort()
 	g.proposeMu.Lock() // after this, nothing enters the queue
@@ -223,7 +289,13 @@ func (g *Group) close() error {
 	case <-time.After(closeDrain):
 		g.cfg.Logger.Error("proposals were still in flight at close")
 	}
-	return errors.Join(g.raft.Shutdown().Error(), g.closeFiles())
+	g.transport.silence()
+	if g.cfg.Peers != nil {
+		g.cfg.Peers.remove(g)
+	}
+	err := g.raft.Shutdown().Error()
+	g.imaging <- struct{}{} // for good: nothing writes into the directory after Close
+	return errors.Join(err, g.closeFiles())
 }
 
 // closeFiles closes what openFiles opened.

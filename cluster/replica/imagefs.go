@@ -109,6 +109,12 @@ func (d *diskImages) publish(id string, manifest []byte) error {
 	if err := syncDir(tmp); err != nil {
 		return err
 	}
+	// An image of the same id is one that could not be read, or not be restored when it was received.
+	if _, err := os.Stat(filepath.Join(d.root, id)); err == nil {
+		if err := d.setAside(id); err != nil {
+			return err
+		}
+	}
 	if err := os.Rename(tmp, filepath.Join(d.root, id)); err != nil {
 		return err
 	}

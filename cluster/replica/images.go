@@ -24,7 +24,7 @@ type imageStore struct {
 	group string
 	fs    imageFS
 	rate  int64       // bytes a second of paced images
-	paced atomic.Bool // whether the image being written is paced
+	paced atomic.Bool // whether Create paces
 	stop  chan struct{}
 
 	mu      sync.Mutex
@@ -57,14 +57,39 @@ func (s *imageStore) Create(version raft.SnapshotVersion, index, term uint64, co
 	if version != raft.SnapshotVersionMax {
 		return nil, fmt.Errorf("replica: snapshot version %d is not supported", version)
 	}
+	sink, err := s.begin(index, term, raft.EncodeConfiguration(conf), confIndex, s.paced.Load())
+	if err != nil {
+		return nil, err
+	}
+	return sink, nil
+}
+
+// write makes an image of the machine's present state.
+func (s *imageStore) write(m *machine, paced bool) error {
+	state, err := m.capture()
+	if err != nil {
+		return err
+	}
+	defer state.Release()
+	sink, err := s.begin(state.index, state.term, state.config, state.configIndex, paced)
+	if err != nil {
+		return err
+	}
+	if err := state.Persist(sink); err != nil {
+		return errors.Join(err, sink.Cancel())
+	}
+	return sink.Close()
+}
+
+func (s *imageStore) begin(index, term uint64, config []byte, configIndex uint64, paced bool) (*imageSink, error) {
 	id := imageID(index, term)
 	file, err := s.fs.create(id)
 	if err != nil {
 		return nil, fmt.Errorf("creating image %s: %w", s.fs.path(id, stateName), err)
 	}
 	sink := &imageSink{
-		store: s, id: id, paced: s.paced.Load(),
-		meta: manifest{group: s.group, index: index, term: term, fsmIndex: index, configIndex: confIndex, config: raft.EncodeConfiguration(conf)},
+		store: s, id: id, paced: paced,
+		meta: manifest{group: s.group, index: index, term: term, fsmIndex: index, configIndex: configIndex, config: config},
 		out:  &pacedFile{file: file, rate: s.rate, stop: s.stop},
 	}
 	if !sink.paced {
@@ -174,6 +199,17 @@ func (s *imageStore) newest() *manifest {
 		return nil
 	}
 	return m
+}
+
+// termAt returns the term of the image that ends at an index, 0 if none does.
+func (s *imageStore) termAt(index uint64) uint64 {
+	ids, _ := s.fs.list()
+	for _, id := range ids {
+		if at, term := parseImageID(id); at == index {
+			return term
+		}
+	}
+	return 0
 }
 
 // abort makes images being written fail soon.

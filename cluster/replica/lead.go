@@ -3,7 +3,12 @@ package replica
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/musterdb/muster/cluster/command"
 )
 
 // What belongs to the leader of a group, such as housekeeping that is proposed, begins when this node has come to lead it and
@@ -11,7 +16,6 @@ import (
 
 // watchLeadership has a term of leading begin and end with what raft says.
 func (g *Group) watchLeadership() {
-	defer g.loops.Done()
 	end := func() {}
 	defer func() { end() }()
 	for {
@@ -22,6 +26,9 @@ func (g *Group) watchLeadership() {
 			if leads && g.usable() == nil {
 				end = g.beginLeading()
 			}
+		case <-g.broken:
+			g.abdicate()
+			return
 		case <-g.closing:
 			return
 		}
@@ -37,30 +44,32 @@ func (g *Group) beginLeading() (end func()) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		if err := g.takeLead(ctx); err != nil {
-			if ctx.Err() == nil {
-				g.cfg.Logger.Error("leading, but the first entry failed", "err", err)
+		term := g.Term()
+		for err := g.takeLead(ctx); err != nil; err = g.takeLead(ctx) {
+			if !sleep(ctx, g.cfg.Limits.Heartbeat) {
+				return
 			}
-			return
+			g.cfg.Logger.Error("leading, but the first entry failed", "err", err)
 		}
-		g.leading.Store(true)
+		g.leadTerm.Store(term)
 		g.ledOnce.Do(func() { close(g.led) })
 		if g.cfg.Lead != nil {
 			g.cfg.Lead(ctx)
 		}
 	}()
 	return func() {
-		g.leading.Store(false)
 		cancel()
 		<-done
-		g.leading.Store(false)
 	}
 }
 
 func (g *Group) takeLead(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, g.cfg.Limits.StartTimeout)
-	defer cancel()
-	f, err := g.submit(ctx, markProposal)
+	if !g.decidesAlone() { // the mark's stamp must not fall behind those of the last leader, whose clock may be ahead
+		if err := g.barrier(ctx); err != nil {
+			return err
+		}
+	}
+	f, err := g.submit(ctx, markProposal(command.MarkPlain))
 	if err != nil {
 		return err
 	}
@@ -69,7 +78,24 @@ func (g *Group) takeLead(ctx context.Context) error {
 }
 
 // Leads says whether this node leads the group and has applied what its leaders before it wrote.
-func (g *Group) Leads() bool { return g.leading.Load() }
+func (g *Group) Leads() bool { return g.leadsIn(g.leadTerm.Load()) && g.usable() == nil }
+
+// leadsIn says whether raft leads, and in that term.
+func (g *Group) leadsIn(term uint64) bool { return g.raft.State() == raft.Leader && g.Term() == term }
+
+// mayPropose returns nil on the leader. Only a lone voter waits to become it.
+func (g *Group) mayPropose(ctx context.Context) error {
+	if g.Leads() && g.transfers.Load() == 0 {
+		return nil
+	}
+	if err := g.usable(); err != nil {
+		return err
+	}
+	if g.decidesAlone() {
+		return g.AwaitLead(ctx)
+	}
+	return ErrNotLeader
+}
 
 // AwaitLead returns once this node has come to lead the group for the first time since it was opened. It does not wait where
 // another node leads.
@@ -102,9 +128,26 @@ func (g *Group) AwaitLead(ctx context.Context) error {
 	}
 }
 
-// ReadIndex returns once the state machine has all that was committed before the call: what is read then is linearizable. A
-// lone voter knows that by itself. With several, the leader must hear from the others first that it still leads.
-func (g *Group) ReadIndex(ctx context.Context) error { return g.WaitApplied(ctx, g.CommitIndex()) }
+// abdicate spares the followers of a leader that has stopped the wait for their timeout.
+func (g *Group) abdicate() {
+	if id := g.successor(""); id != "" {
+		_ = g.transport.sendCampaign(g.ctx, id) // or they do wait
+	}
+}
 
-// UpToDate says whether ReadIndex would return at once.
-func (g *Group) UpToDate() bool { return g.Applied() >= g.CommitIndex() }
+// watchLeader has a follower notice soon that its leader is silent. Raft looks only every one to two timeouts, and nobody is elected
+// before a majority has looked. It looks at once when its timeout is shortened.
+func (g *Group) watchLeader() {
+	timeout := g.cfg.Limits.Heartbeat
+	for wait := timeout; sleep(g.ctx, wait+rand.N(timeout/2)); {
+		if wait = timeout - min(timeout, time.Since(g.raft.LastContact())); wait > 0 {
+			continue
+		}
+		if wait = timeout; g.raft.State() == raft.Follower && g.Leader() != "" {
+			usual := g.raft.ReloadableConfig()
+			longer := usual
+			longer.HeartbeatTimeout, longer.ElectionTimeout = timeout+1, timeout+1
+			_, _ = g.raft.ReloadConfig(longer), g.raft.ReloadConfig(usual) // both are valid
+		}
+	}
+}

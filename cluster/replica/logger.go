@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// raftLogger hands what raft and raft-wal log to l. With one voter their
+// raftLogger hands what raft and raft-wal log to l. Their
 // information and warnings tell nothing an operator could act on, so only
 // errors keep their level.
 func raftLogger(l *slog.Logger) hclog.Logger {
@@ -21,6 +21,13 @@ func raftLogger(l *slog.Logger) hclog.Logger {
 	return h
 }
 
+// routine are the errors that raft repeats, for each group and several times a second, while a node is away or behind.
+var routine = map[string]bool{
+	"failed to heartbeat to": true, "failed to appendEntries to": true, "failed to make requestVote RPC": true,
+	"failed to install snapshot": true, "failed to send snapshot to": true, "failed to get log": true,
+	"peer has newer term, stopping replication": true,
+}
+
 type slogSink struct{ l *slog.Logger }
 
 // Accept implements hclog.SinkAdapter.
@@ -29,7 +36,7 @@ func (s slogSink) Accept(name string, level hclog.Level, msg string, args ...any
 		return
 	}
 	to := slog.LevelDebug
-	if level >= hclog.Error {
+	if level >= hclog.Error && !routine[msg] {
 		to = slog.LevelError
 	}
 	if !s.l.Enabled(context.Background(), to) {

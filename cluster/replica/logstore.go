@@ -83,9 +83,6 @@ func recoverDamage(group, file string, err *error) {
 	}
 }
 
-// IsMonotonic implements raft.MonotonicLogStore.
-func (l *logStore) IsMonotonic() bool { return l.dir != "" }
-
 // FirstIndex implements raft.LogStore.
 func (l *logStore) FirstIndex() (uint64, error) { return l.raw.FirstIndex() }
 
@@ -145,16 +142,19 @@ func (l *logStore) StoreLogs(logs []*raft.Log) error {
 		return err
 	}
 	sealed, size := sealRecords(logs)
-	dog := watch(l.stall, func() {
-		_ = l.fail(fmt.Errorf("%w: a log write in %s takes longer than %s; the disk hangs", ErrFatal, l.dir, l.stall))
-	})
-	err := l.raw.StoreLogs(sealed)
-	dog.stop()
-	if err != nil {
+	if err := l.watched(func() error { return l.raw.StoreLogs(sealed) }); err != nil {
 		return l.fail(fmt.Errorf("%w: storing entry %d in %s: %w", ErrFatal, logs[0].Index, l.dir, err))
 	}
 	l.stored.Add(size)
 	return l.latched()
+}
+
+// watched latches the store if a write hangs.
+func (l *logStore) watched(write func() error) error {
+	defer watch(l.stall, func() {
+		_ = l.fail(fmt.Errorf("%w: a log write in %s takes longer than %s; the disk hangs", ErrFatal, l.dir, l.stall))
+	}).stop()
+	return write()
 }
 
 // sealRecords copies the records and adds their checksums.
@@ -177,7 +177,7 @@ func (l *logStore) DeleteRange(lo, hi uint64) error {
 	if err := l.latched(); err != nil {
 		return err
 	}
-	if err := l.raw.DeleteRange(lo, hi); err != nil {
+	if err := l.watched(func() error { return l.raw.DeleteRange(lo, hi) }); err != nil {
 		return l.fail(fmt.Errorf("%w: cutting entries %d to %d in %s: %w", ErrFatal, lo, hi, l.dir, err))
 	}
 	return nil
@@ -255,12 +255,33 @@ func (l *logStore) rotateNext() {
 	}
 }
 
-// rotated returns the last index of the segment rotateNext ended.
-func (l *logStore) rotated() uint64 {
+// endSegmentOf returns the index through which the log must be deleted for the file with an entry to go. If that is the last
+// file, it ends with the next append.
+func (l *logStore) endSegmentOf(index uint64) uint64 {
 	if l.files == nil {
-		return 0
+		return index
 	}
-	return l.files.sealed.Load()
+	for _, f := range l.segments() {
+		if f.base > index {
+			return f.base - 1
+		}
+	}
+	if sealed := l.files.sealed.Load(); sealed >= index { // the next file is being made
+		return sealed
+	}
+	l.rotateNext()
+	last, _ := l.LastIndex()
+	return max(index, last)
+}
+
+// beginsAfter says whether no entry up to index is left, in the log or in its files.
+func (l *logStore) beginsAfter(index uint64) bool {
+	first, err := l.FirstIndex()
+	files := l.segments()
+	if err != nil || first != 0 && first <= index {
+		return false
+	}
+	return len(files) == 0 || files[0].base > index || first == 0 && len(files) == 1
 }
 
 // diskBytes returns the size of all segment files.
@@ -365,7 +386,6 @@ func (w *sealingWriter) Append(entries []types.LogEntry) error {
 }
 
 var (
-	_ raft.MonotonicLogStore = (*logStore)(nil)
-	_ raft.LogStore          = (*logStore)(nil)
-	_ raft.StableStore       = (*logStore)(nil)
+	_ raft.LogStore    = (*logStore)(nil)
+	_ raft.StableStore = (*logStore)(nil)
 )

@@ -2,51 +2,58 @@ package replica
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
-
-	"github.com/hashicorp/raft"
 )
 
 const (
 	policyTick  = 500 * time.Millisecond
 	policyRetry = 30 * time.Second // after an image failed
+	// followerGrace is for how long after its last answer the leader keeps the entries that a follower lacks.
+	followerGrace = time.Minute
 )
 
 // policy writes an image when replaying the log would take too long, when the
 // log has become large, or when the group is quiet.
 func (g *Group) policy() {
-	defer g.loops.Done()
 	tick := time.NewTicker(policyTick)
 	defer tick.Stop()
+	reached, lastWrite := g.Reached(), int64(0)
 	for {
 		select {
 		case <-g.closing:
 			return
+		case <-g.broken:
+			return
 		case <-tick.C:
+		case <-g.cuts.wake:
 		}
-		if !g.wantsImage() {
-			continue
+		if now := g.Reached(); now != reached { // what is applied counts, for a follower proposes nothing
+			reached, lastWrite = now, g.monotonic()
 		}
-		if err := g.snapshot(context.Background(), true); err != nil && g.usable() == nil {
+		err := g.cutAsRequested()
+		if err == nil && g.wantsImage(lastWrite) {
+			err = g.snapshot(g.ctx, true)
+		}
+		if err != nil && g.usable() == nil {
 			g.cfg.Logger.Error("writing an image failed, the log is kept", "err", err)
-			g.pause(policyRetry)
+			sleep(g.ctx, policyRetry)
 		}
 	}
 }
 
-// pause waits, or returns early when the group closes.
-func (g *Group) pause(d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-g.closing:
+// distrustImage has an image that cannot be read replaced by a new one.
+func (g *Group) distrustImage(id string, err error) {
+	if g.distrusted.Swap(&id) == nil {
+		g.cfg.Logger.Error("an image cannot be read, a new one is written", "image", g.images.fs.path(id, ""), "err", err)
 	}
+	signal(g.cuts.wake)
 }
 
-func (g *Group) wantsImage() bool {
-	if g.usable() != nil {
-		return false
+// wantsImage takes the time of the last write in monotonic ms.
+func (g *Group) wantsImage(lastWrite int64) bool {
+	if g.distrusted.Load() != nil {
+		return true
 	}
 	l, now := g.cfg.Limits, g.monotonic()
 	behind := g.fsm.bytes.Load() - g.imagedBytes.Load()
@@ -54,7 +61,7 @@ func (g *Group) wantsImage() bool {
 	if replay > l.ReplayBudget || behind > l.MaxLogBytes {
 		return true
 	}
-	quiet := now-g.lastWrite.Load() > l.QuietAfter.Milliseconds()
+	quiet := now-lastWrite > l.QuietAfter.Milliseconds()
 	return quiet && replay > l.QuietReplay && now-g.lastImage.Load() > l.SnapshotInterval.Milliseconds()
 }
 
@@ -79,7 +86,7 @@ func (g *Group) snapshot(ctx context.Context, paced bool) error {
 	if err := g.roomForImage(); err != nil {
 		return err
 	}
-	if err := g.writeImage(ctx, paced); err != nil {
+	if err := g.writeImage(paced); err != nil {
 		return err
 	}
 	return g.trim(g.retained())
@@ -112,99 +119,65 @@ func (g *Group) enterSnapshot(ctx context.Context) error {
 	if err := g.usable(); err != nil {
 		return err
 	}
-	select {
-	case g.cfg.SnapshotGate <- struct{}{}:
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-g.closing:
-		return ErrClosed
+	// The group's turn comes first: while it receives an image, the other groups may write theirs.
+	if err := g.imaging.acquire(ctx, g.closing); err != nil {
+		return err
 	}
-	g.snapshotMu.Lock()
-	return nil
+	err := semaphore(g.cfg.SnapshotGate).acquire(ctx, g.closing)
+	if err != nil {
+		g.imaging.release()
+	}
+	return err
 }
 
 func (g *Group) leaveSnapshot() {
-	g.snapshotMu.Unlock()
-	<-g.cfg.SnapshotGate
+	semaphore(g.cfg.SnapshotGate).release()
+	g.imaging.release()
 }
 
-// writeImage has raft take a snapshot, unless the newest image is up to date.
-func (g *Group) writeImage(ctx context.Context, paced bool) error {
-	if m := g.images.newest(); m != nil && m.fsmIndex >= g.Applied() {
+// writeImage writes an image, unless the newest one is up to date. Raft has no part in it: it would refuse on a follower that has
+// applied nothing since its start.
+func (g *Group) writeImage(paced bool) error {
+	distrusted := g.distrusted.Load()
+	if m := g.images.newest(); g.Applied() == 0 || distrusted == nil && m != nil && m.fsmIndex >= g.Applied() {
 		return nil
 	}
-	g.images.paced.Store(paced)
 	began := time.Now()
-	err := g.raft.Snapshot().Error()
-	if errors.Is(err, raft.ErrNothingNewToSnapshot) {
-		// Raft has applied nothing since it started; what the state machine
-		// holds came from recovery. One entry tells raft where it is.
-		if _, err := g.mark(ctx); err != nil {
-			return err
-		}
-		err = g.raft.Snapshot().Error()
-	}
-	if err != nil {
+	if err := g.images.write(g.fsm, paced); err != nil {
 		return fmt.Errorf("group %s: %w", g.cfg.Name, err)
 	}
-	g.imagedBytes.Store(g.fsm.captured.Load())
-	g.imagedSpent.Store(g.fsm.spentBefore.Load())
-	g.lastImage.Store(g.monotonic())
-	g.chooseSegmentSize()
+	if distrusted != nil {
+		if m := g.images.newest(); m != nil && *distrusted != "" && *distrusted != imageID(m.index, m.term) {
+			_ = g.images.fs.setAside(*distrusted) // so that it is not one of those kept; it may be gone
+		}
+		g.distrusted.Store(nil)
+	}
+	g.noteImage()
 	g.cfg.Logger.Info("image written", "applied", g.Applied(), "took", time.Since(began))
 	return nil
 }
 
+// noteImage starts the count towards the next image.
+func (g *Group) noteImage() {
+	g.imagedBytes.Store(g.fsm.captured.Load())
+	g.imagedSpent.Store(g.fsm.spentBefore.Load())
+	g.lastImage.Store(g.monotonic())
+	g.chooseSegmentSize()
+}
+
 // trim removes images beyond keep and the log below the oldest one left. While
 // there are fewer, the log stays whole: it is what a damaged image falls back to.
+// A leader also keeps what its followers lack, within bounds: one that takes longer to install an image than the leader to write
+// two would never catch up.
 func (g *Group) trim(keep int) error {
 	oldest, err := g.images.prune(keep)
 	if err != nil {
 		return fmt.Errorf("group %s: removing old images: %w", g.cfg.Name, err)
 	}
-	if oldest == 0 {
-		return nil
+	if slowest := g.slowestFollower(followerGrace, oldest); slowest < oldest && g.log.diskBytes() < 4*g.cfg.Limits.MaxLogBytes {
+		oldest = max(slowest, 1) - 1 // raft reads the follower's last entry for its term
 	}
-	return g.log.deleteBefore(oldest + 1)
-}
-
-// CutLog makes everything that had been applied before the call disappear from
-// log and older images: it ends the present log segment, writes an image, and
-// removes all other images and all segments before the new one. When it
-// returns nil those files are gone. Writes go on meanwhile.
-func (g *Group) CutLog(ctx context.Context) error {
-	if err := g.enterSnapshot(ctx); err != nil {
-		return err
-	}
-	defer g.leaveSnapshot()
-	g.log.rotateNext()
-	if _, err := g.mark(ctx); err != nil { // the segment ends with this entry or before it
-		return err
-	}
-	upTo := g.log.rotated()
-	if err := g.writeImage(ctx, false); err != nil {
-		return err
-	}
-	if err := g.trim(1); err != nil {
-		return err
-	}
-	return g.awaitSegmentsGone(ctx, upTo)
-}
-
-// awaitSegmentsGone waits for raft-wal to delete the files: it does so when
-// their last reader is done.
-func (g *Group) awaitSegmentsGone(ctx context.Context, upTo uint64) error {
-	for {
-		files := g.log.segments()
-		if len(files) == 0 || files[0].base > upTo {
-			return nil
-		}
-		select {
-		case <-time.After(5 * time.Millisecond):
-		case <-ctx.Done():
-			return fmt.Errorf("group %s: log segment %s is still on disk: %w", g.cfg.Name, files[0].path, ctx.Err())
-		}
-	}
+	return g.raftLog.deleteThrough(oldest)
 }
 
 // chooseSegmentSize makes new log segments small while the data is small, so

@@ -28,7 +28,7 @@ type Future struct {
 	done    chan struct{}
 	results []Result // of a list one for each command that was not left out, at least one
 	err     error
-	bytes   int64
+	bytes   int64 // taken from the budget with one slot; 0 for an entry that took neither
 }
 
 // Done is closed when the outcome is known.
@@ -93,7 +93,7 @@ func (g *Group) ProposeAsync(ctx context.Context, p Proposal) (*Future, error) {
 }
 
 func (g *Group) propose(ctx context.Context, list ...Proposal) (*Future, error) {
-	if err := g.AwaitLead(ctx); err != nil {
+	if err := g.mayPropose(ctx); err != nil {
 		return nil, err
 	}
 	return g.submit(ctx, list...)
@@ -163,7 +163,6 @@ func (g *Group) enqueue(list []Proposal, f *Future) error {
 	if err != nil {
 		return err
 	}
-	g.lastWrite.Store(g.monotonic())
 	g.queue <- inFlight{g.raft.Apply(data, 0), f}
 	return nil
 }
@@ -187,7 +186,12 @@ func (g *Group) complete() {
 			err = res
 		}
 		p.ours.err = outcome(err)
-		g.budget.release(p.ours.bytes)
+		if errors.Is(err, ErrPoisoned) && g.replicated() { // the others may apply it
+			p.ours.err = fmt.Errorf("%w: %w", ErrOutcomeUnknown, err)
+		}
+		if p.ours.bytes > 0 {
+			g.budget.release(p.ours.bytes)
+		}
 		close(p.ours.done)
 	}
 }
@@ -203,13 +207,30 @@ func outcome(err error) error {
 	return fmt.Errorf("%w: %w", ErrOutcomeUnknown, err)
 }
 
-var markProposal = Proposal{Kind: command.KindMark, Critical: true}
+func markProposal(mark command.Mark) Proposal {
+	return Proposal{Kind: command.KindMark, Payload: mark.Payload(), Critical: true}
+}
 
 // mark writes a command of the group's own and waits until it is applied.
-func (g *Group) mark(ctx context.Context) (Result, error) {
-	f, err := g.propose(ctx, markProposal)
+func (g *Group) mark(ctx context.Context, mark command.Mark) (Result, error) {
+	f, err := g.propose(ctx, markProposal(mark))
 	if err != nil {
 		return Result{}, err
 	}
 	return f.Wait(ctx)
+}
+
+// barrier returns once all that is in the leader's log has been applied.
+func (g *Group) barrier(ctx context.Context) error {
+	f := &Future{done: make(chan struct{})}
+	g.proposeMu.Lock()
+	err := g.usable()
+	if err == nil {
+		g.queue <- inFlight{g.raft.Barrier(0).(raft.ApplyFuture), f}
+	}
+	g.proposeMu.Unlock()
+	if err == nil {
+		_, err = f.wait(ctx)
+	}
+	return err
 }

@@ -3,6 +3,7 @@ package replica
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/hashicorp/raft"
 
@@ -16,14 +17,17 @@ type recovery struct {
 	images *imageStore
 	fsm    *machine
 
-	index, term uint64 // last entry covered by image or log
-	config      []byte // newest raft configuration, encoded
+	index, term uint64 // last entry applied, from image or log
+	config      []byte // raft configuration at that entry, encoded
 	configIndex uint64
 	imaged      uint64   // index of the image that was restored or written last
 	lastImage   uint64   // newest image index seen, damaged ones included
 	replayed    int64    // log bytes replayed
 	damaged     []string // images that were passed over, newest first
 	firstDamage error    // of the first of them
+
+	// latest and previous are the last two configurations, applied or not.
+	latest, previous *membership
 }
 
 // errBehind says that the log ends before the image.
@@ -35,7 +39,12 @@ func (r *recovery) readLog() error {
 	if err != nil {
 		return err
 	}
-	if err := r.checkReach(first, last); err != nil {
+	err = r.checkReach(first, last)
+	if errors.Is(err, errBehind) && r.cfg.answersToPeers() || err == nil && r.contradictsImage() {
+		// A crash came between receiving an image and removing the log that it replaces. Term and vote stay.
+		return r.log.DeleteRange(first, last)
+	}
+	if err != nil {
 		return err
 	}
 	if last > r.index {
@@ -44,16 +53,20 @@ func (r *recovery) readLog() error {
 	return nil
 }
 
+// contradictsImage says whether the log has another leader's entry where the image ends.
+func (r *recovery) contradictsImage() bool {
+	var entry raft.Log
+	return r.index > 0 && r.log.GetLog(r.index, &entry) == nil && entry.Term != r.term
+}
+
 // finish reports whether there was nothing to recover.
 func (r *recovery) finish() (empty bool, err error) {
 	if r.index == 0 {
-		return true, nil
+		return r.latest.index == 0, nil
 	}
 	if len(r.config) == 0 {
 		return false, &DamageError{Group: r.cfg.Name, File: r.log.dir, Offset: -1, What: "the log holds no raft configuration", Remedy: remedyRestore}
 	}
-	r.fsm.applied, r.fsm.config = max(r.fsm.applied, r.index), r.configIndex
-	r.fsm.publish()
 	return false, nil
 }
 
@@ -116,7 +129,7 @@ func (r *recovery) tryImage(id string) error {
 		return r.imageDamage(id, stateName, -1, err)
 	}
 	defer state.Close()
-	if err := r.fsm.restore(state); err != nil {
+	if err := r.fsm.restoreAt(state, m); err != nil {
 		if errors.Is(err, command.ErrVersion) {
 			return r.newerImage(id, err)
 		}
@@ -165,9 +178,10 @@ func (r *recovery) checkReach(first, last uint64) error {
 }
 
 // checkNeverLed refuses to start from nothing where there once was something:
-// a group without log and image must never have had a leader.
+// a group without log and image must never have had a leader. A replica that joins
+// learns the term before it gets either.
 func (r *recovery) checkNeverLed() error {
-	if r.index > 0 {
+	if r.index > 0 || r.cfg.Join && r.cfg.answersToPeers() {
 		return nil
 	}
 	term, err := r.log.GetUint64(keyCurrentTerm)
@@ -181,33 +195,28 @@ func (r *recovery) checkNeverLed() error {
 	return nil
 }
 
-// replay verifies and applies the entries behind the image. With one voter
-// every durable entry is committed; with more, only what the leader knew to be
-// committed when it wrote the last entry, which log matching makes safe.
+// replay verifies the entries behind the image and applies those that are known to be committed. Raft decides about the rest.
 func (r *recovery) replay(last uint64) error {
-	limit, err := r.replayLimit(last)
-	if err != nil {
-		return err
+	var committed uint64
+	if r.cfg.Reached <= last { // it was applied before. A log that ends earlier is not the one that it was applied from
+		committed = r.cfg.Reached
 	}
-	batch := make([]*raft.Log, 0, replayBatch)
+	var pending []*raft.Log
 	for index := r.index + 1; index <= last; index++ {
-		entry, err := r.read(index)
-		if err != nil {
-			return err
+		entry, damage := r.read(index)
+		if damage == nil {
+			r.follow(entry)
+			pending, committed = append(pending, entry), max(committed, r.committedBy(entry))
 		}
-		if index > limit {
-			continue // verified; raft decides about it
-		}
-		if r.note(entry); entry.Type == raft.LogConfiguration {
-			if limit, err = r.replayLimit(last); err != nil {
+		ready := min(uint64(len(pending)), max(committed, r.index)-r.index)
+		if ready >= replayBatch || index == last || damage != nil {
+			if err := r.apply(pending[:ready]); err != nil {
 				return err
 			}
+			pending = slices.Delete(pending, 0, int(ready))
 		}
-		if batch = append(batch, entry); len(batch) == cap(batch) || index >= limit {
-			if err := r.apply(batch); err != nil {
-				return err
-			}
-			batch = batch[:0]
+		if damage != nil {
+			return damage
 		}
 	}
 	return nil
@@ -215,53 +224,23 @@ func (r *recovery) replay(last uint64) error {
 
 const replayBatch = 32
 
-// replayLimit returns the last index that is known to be committed, by the
-// configuration in force at r.index.
-func (r *recovery) replayLimit(last uint64) (uint64, error) {
-	if voters(r.config) <= 1 {
-		return last, nil
+// follow notes the configuration of an entry that is one.
+func (r *recovery) follow(entry *raft.Log) {
+	if entry.Type == raft.LogConfiguration {
+		r.previous, r.latest = r.latest, decodeMembership(entry.Index, entry.Data)
 	}
-	for index := last; index > r.index; index-- {
-		entry, err := r.read(index)
-		if err != nil {
-			return 0, err
-		}
-		if entry.Type != raft.LogCommand {
-			continue
-		}
-		list, err := command.DecodeAll(entry.Data)
-		if err != nil {
-			return 0, r.entryDamage(index, err)
-		}
-		return max(r.index, min(list[0].CommitIndex, last)), nil
-	}
-	return r.index, nil
 }
 
-// onlyServer returns the id of the server of an encoded configuration that has only one, else nothing. It is this node,
-// however it is called: "local" in folders from before nodes had ids, another node's id in a backup. Once a group may have
-// lost its other members, whose configuration names one server need not be that server: then the ids must be compared.
-func onlyServer(config []byte) string {
-	if len(config) == 0 {
-		return ""
+// committedBy returns the index up to which an entry shows the log to be committed. What the only voter has on its disk is
+// committed. Otherwise it is what the leader knew when it wrote the entry: a log with that entry is the leader's up to it.
+func (r *recovery) committedBy(entry *raft.Log) uint64 {
+	if r.cfg.Alone || r.latest.onlyVoter(r.cfg.NodeID) || r.cfg.Peers == nil && len(r.latest.servers) <= 1 {
+		return entry.Index
 	}
-	if all := raft.DecodeConfiguration(config).Servers; len(all) == 1 {
-		return string(all[0].ID)
-	}
-	return ""
-}
-
-// voters counts the voters of an encoded configuration, 0 if there is none.
-func voters(config []byte) (n int) {
-	if len(config) == 0 {
+	if entry.Type != raft.LogCommand {
 		return 0
 	}
-	for _, s := range raft.DecodeConfiguration(config).Servers {
-		if s.Suffrage == raft.Voter {
-			n++
-		}
-	}
-	return n
+	return min(command.PeekCommitIndex(entry.Data), entry.Index)
 }
 
 func (r *recovery) read(index uint64) (*raft.Log, error) {
@@ -286,6 +265,7 @@ func (r *recovery) apply(batch []*raft.Log) error {
 	for i, res := range r.fsm.ApplyBatch(batch) {
 		err, failed := res.(error)
 		if !failed {
+			r.note(batch[i])
 			continue
 		}
 		var p *PoisonError

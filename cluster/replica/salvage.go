@@ -9,8 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
-
-	"github.com/hashicorp/raft"
 )
 
 // A log that is damaged, or lost its end, is not always needed: after a stop the image has everything. How far a group was
@@ -19,12 +17,16 @@ import (
 //   - The state machine has come at least that far without what is damaged. The start goes on, says so, and begins the log anew.
 //   - Something is missing. The start is refused, and nothing is changed.
 //   - Something is missing and Config.Recover is set. The start goes on with all that could be read, and says what is gone.
+//
+// A replica with peers has only the second case. Its log also holds its vote, and entries that it has acknowledged and not applied.
 
 // recover brings the state machine back and leaves a log that fits it. It reports whether there was nothing to recover.
 func (g *Group) recover(r *recovery) (empty bool, err error) {
 	if err := r.restoreImage(); err != nil {
 		return false, err
 	}
+	r.latest = decodeMembership(r.configIndex, r.config)
+	r.previous = r.latest
 	if err = g.openLogFor(r); err == nil {
 		err = r.readLog()
 	}
@@ -59,7 +61,7 @@ func (g *Group) openLogFor(r *recovery) (err error) {
 
 // withoutLog goes on after damage in the log, if it may.
 func (g *Group) withoutLog(r *recovery, damage error) error {
-	whole := g.cfg.Reached > 0 && r.index >= g.cfg.Reached && voters(r.config) <= 1
+	whole := g.cfg.Reached > 0 && r.index >= g.cfg.Reached && len(r.latest.voters) <= 1 && !g.cfg.answersToPeers()
 	if !whole && !g.cfg.Recover {
 		return damage
 	}
@@ -105,9 +107,10 @@ func (g *Group) keptLog() string { return filepath.Join(g.cfg.Dir, "snap", "log"
 // renewLog begins an empty log behind what the state machine has. An image of that is written first, unless there is one.
 func (g *Group) renewLog(r *recovery) error {
 	if r.index > r.imaged {
-		if err := r.writeImage(); err != nil {
+		if err := r.images.write(r.fsm, false); err != nil {
 			return fmt.Errorf("group %s: writing an image of what could be read: %w", g.cfg.Name, err)
 		}
+		r.imaged = r.index
 	}
 	if g.log != nil {
 		if err := g.log.Close(); err != nil {
@@ -135,26 +138,10 @@ func (g *Group) keepTerm(r *recovery) error {
 	if err != nil || term >= r.term {
 		return err
 	}
+	if g.cfg.answersToPeers() {
+		return &DamageError{Group: g.cfg.Name, File: g.log.dir, Offset: -1, What: "the log, with the replica's term and vote, is missing", Remedy: remedyRebuild}
+	}
 	return g.log.SetUint64(keyCurrentTerm, r.term)
-}
-
-// writeImage writes an image of what was recovered, before raft runs.
-func (r *recovery) writeImage() error {
-	r.fsm.applied = max(r.fsm.applied, r.index)
-	state, err := r.fsm.Snapshot()
-	if err != nil {
-		return err
-	}
-	defer state.Release()
-	sink, err := r.images.Create(raft.SnapshotVersionMax, r.index, r.term, raft.DecodeConfiguration(r.config), r.configIndex, nil)
-	if err != nil {
-		return err
-	}
-	if err := state.Persist(sink); err != nil {
-		return errors.Join(err, sink.Cancel())
-	}
-	r.imaged = r.index
-	return sink.Close()
 }
 
 // checkReached holds that the group has all that it is known to have had.

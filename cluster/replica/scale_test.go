@@ -40,6 +40,9 @@ func TestDeterminism(t *testing.T) {
 	var logs []*raft.Log
 	for i := range 400 {
 		cmd := command.Command{Kind: uint8(rnd.IntN(3)), Stamp: rnd.Int64N(1000), Payload: fmt.Append(nil, "entry ", i)}
+		if cmd.Kind == command.KindMark {
+			cmd.Payload = command.Mark(rnd.IntN(4)).Payload()
+		}
 		if rnd.IntN(2) == 0 {
 			cmd.Producer = command.Producer{ID: pid(byte(1 + rnd.IntN(9))), Epoch: uint32(rnd.IntN(3)), Seq: rnd.Uint64N(200)}
 		}

@@ -51,7 +51,7 @@ func repairTail(cfg Config, dir string, meta types.MetaStore) error {
 	if len(state.Segments) == 0 {
 		return nil
 	}
-	if err := checkSegments(cfg, dir, state.Segments); err != nil {
+	if err := checkSegments(cfg, dir, state); err != nil {
 		return err
 	}
 	last := state.Segments[len(state.Segments)-1]
@@ -93,7 +93,8 @@ func checkList(cfg Config, dir string) error {
 // checkSegments compares the list of segments with the files. raft-wal deletes
 // files that are not on its list and creates a last segment that is missing;
 // both are right after a crash and fatal after damage to the list.
-func checkSegments(cfg Config, dir string, list []types.SegmentInfo) error {
+func checkSegments(cfg Config, dir string, state types.PersistentState) error {
+	list := state.Segments
 	damage := func(what string, args ...any) error {
 		return &DamageError{Group: cfg.Name, File: filepath.Join(dir, metadb.FileName), Offset: -1,
 			What: "the list of log segments is wrong: " + fmt.Sprintf(what, args...), Remedy: remedyRestore}
@@ -109,10 +110,12 @@ func checkSegments(cfg Config, dir string, list []types.SegmentInfo) error {
 		}
 		bases[s.ID] = s.BaseIndex
 	}
-	tail := list[len(list)-1].BaseIndex
+	tail := list[len(list)-1]
 	for _, f := range listSegments(dir) {
 		base, listed := bases[f.id]
-		if listed && base != f.base || !listed && f.base >= tail {
+		// A follower that drops the end of its log records a new last segment before it deletes the files behind that.
+		dropped := f.id < tail.ID && tail.ID+1 == state.NextSegmentID
+		if listed && base != f.base || !listed && f.base >= tail.BaseIndex && !dropped {
 			return damage("file %s is not on it", filepath.Base(f.path))
 		}
 	}

@@ -1,66 +1,211 @@
 package replica
 
 import (
+	"context"
+	"errors"
+	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/musterdb/muster/cluster/peer"
 )
 
-// newTransport is the seam for groups of several voters. With one voter there
-// is nobody to talk to. A network transport must be wrapped so that
-// SetHeartbeatHandler does nothing (the handler may raise the term beside the
-// main loop, hashicorp/raft#695), as this one's does, and be made with
-// MaxRPCsInFlight 1 (hashicorp/raft#612).
-func newTransport(cfg Config) raft.Transport {
-	_, t := raft.NewInmemTransport(raft.ServerAddress(cfg.NodeID))
+// transport is raft's way to the other replicas of one group. This file sends, receive.go receives. A replica's address is its id.
+type transport struct {
+	g       *Group
+	ctx     context.Context // ends when the replica falls silent
+	silence context.CancelFunc
+	started chan struct{} // closed once Group.raft is set
+
+	inbox     chan raft.RPC // to raft's main loop
+	appending semaphore     // held while a leader's entries or image change the log
+	notice    atomic.Pointer[commitNotice]
+	followers followers
+}
+
+const (
+	inboxSize      = 8
+	maxAppendBytes = 2 << 20 // a message ends with the entry that passes this
+	// heartbeatsPerTimeout is how many heartbeats a follower gets in the time after which it would begin an election.
+	heartbeatsPerTimeout = 4
+)
+
+var errNoAnswer = errors.New("replica: no answer")
+
+func newTransport(g *Group) *transport {
+	t := &transport{g: g, started: make(chan struct{}), inbox: make(chan raft.RPC, inboxSize), appending: newSemaphore()}
+	t.ctx, t.silence = context.WithCancel(context.Background())
 	return t
 }
 
-// loneVoterTimeout makes a lone voter elect itself within 100 ms.
-const loneVoterTimeout = 50 * time.Millisecond
-
-// maxAppendEntries bounds a batch of the log by number: with entries of at
-// most 1 MiB that is 32 MiB.
-const maxAppendEntries = 32
-
-// Bootstrap writes what raft.BootstrapCluster would, but can be repeated after
-// a crash in its middle.
-const (
-	firstTerm = 1
-)
-
-var keyCurrentTerm = []byte("CurrentTerm")
-
-func raftConfig(cfg Config) *raft.Config {
-	c := raft.DefaultConfig()
-	c.LocalID = raft.ServerID(cfg.NodeID)
-	c.Logger = raftLogger(cfg.Logger)
-	c.HeartbeatTimeout = loneVoterTimeout
-	c.ElectionTimeout = loneVoterTimeout
-	c.LeaderLeaseTimeout = loneVoterTimeout
-	c.CommitTimeout = 100 * time.Millisecond
-	c.MaxAppendEntries = maxAppendEntries
-	// The queue in front of the main loop makes entries share an fsync. Its
-	// known flaw, an enqueue timeout that does not hold, does not concern us:
-	// the proposer lets no more through than the queue takes.
-	c.BatchApplyCh = true
-	c.ShutdownOnRemove = false
-	c.NoLegacyTelemetry = true
-	c.NoSnapshotRestoreOnStart = true
-	// Images and log cuts are triggered here, by bytes and time, see policy.go.
-	c.SnapshotThreshold = 1 << 62
-	c.SnapshotInterval = 24 * time.Hour
-	c.TrailingLogs = 1 << 62
-	return c
-}
-
-// bootstrap writes the first configuration, with this node as the only voter.
-func bootstrap(cfg Config, log *logStore) error {
-	if err := log.SetUint64(keyCurrentTerm, firstTerm); err != nil {
+// silenced says why the replica neither sends nor answers. To its peers one that has stopped is like one that has crashed.
+func (t *transport) silenced() error {
+	if err := t.g.failure(); err != nil {
 		return err
 	}
-	conf := raft.Configuration{Servers: []raft.Server{{
-		Suffrage: raft.Voter, ID: raft.ServerID(cfg.NodeID), Address: raft.ServerAddress(cfg.NodeID),
-	}}}
-	return log.StoreLog(&raft.Log{Index: 1, Term: firstTerm, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(conf)})
+	if t.ctx.Err() != nil || t.g.cfg.Peers == nil {
+		return ErrClosed
+	}
+	return nil
 }
+
+// Consumer implements raft.Transport.
+func (t *transport) Consumer() <-chan raft.RPC { return t.inbox }
+
+// LocalAddr implements raft.Transport.
+func (t *transport) LocalAddr() raft.ServerAddress { return raft.ServerAddress(t.g.cfg.NodeID) }
+
+// EncodePeer implements raft.Transport.
+func (*transport) EncodePeer(_ raft.ServerID, a raft.ServerAddress) []byte { return []byte(a) }
+
+// DecodePeer implements raft.Transport.
+func (*transport) DecodePeer(b []byte) raft.ServerAddress { return raft.ServerAddress(b) }
+
+// SetHeartbeatHandler implements raft.Transport and does nothing. The handler would raise the term beside the main loop, which
+// then writes entries in the term of another leader (hashicorp/raft#695).
+func (*transport) SetHeartbeatHandler(func(raft.RPC)) {}
+
+// AppendEntriesPipeline implements raft.Transport. A pipeline can hang for ever after a rejection (hashicorp/raft#612).
+func (*transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
+	return nil, raft.ErrPipelineReplicationNotSupported
+}
+
+func (t *transport) envelope(to raft.ServerID, term uint64) envelope {
+	<-t.started
+	return envelope{To: address{t.g.cfg.Name, string(to)}, From: t.g.cfg.NodeID, Term: term}
+}
+
+func callReplica[Q interface{ recipient() address }](ctx context.Context, t *transport, name string, q Q) (reply, error) {
+	if err := t.silenced(); err != nil {
+		return reply{}, err
+	}
+	return peer.Call[Q, reply](ctx, t.g.cfg.Peers.network, NodeOf(q.recipient().ID), name, q)
+}
+
+// AppendEntries implements raft.Transport.
+func (t *transport) AppendEntries(id raft.ServerID, _ raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	to := t.envelope(id, req.Term)
+	switch {
+	case t.g.Term() != req.Term: // the request may have been read from a log that the next leader has changed
+		return ErrNotLeader
+	case req.PrevLogEntry == 0 && len(req.Entries) == 0:
+		*resp = raft.AppendEntriesResponse{Term: req.Term, Success: true}
+		return t.sendHeartbeat(to)
+	case slices.ContainsFunc(req.Entries, isPlaceholder): // raft goes back to index 1, misses it, and sends an image
+		*resp = raft.AppendEntriesResponse{Term: req.Term}
+		return t.silenced()
+	}
+	t.followers.sending(to, t.g.raft.LastIndex())
+	q := appendRequest{Envelope: to, Prev: req.PrevLogEntry, PrevTerm: req.PrevLogTerm, Commit: req.LeaderCommitIndex}
+	for rest := req.Entries; ; {
+		q.Entries = firstEntries(rest)
+		a, err := callReplica(t.ctx, t, callAppend, q)
+		for err != nil && t.awaitFollower(to) {
+			a, err = callReplica(t.ctx, t, callAppend, q)
+		}
+		*resp = raft.AppendEntriesResponse{Term: a.Term, LastLog: a.Last, Success: a.Accepted, NoRetryBackoff: a.Mismatch}
+		if err != nil || !a.Accepted {
+			return err
+		}
+		sent := len(q.Entries)
+		q.Prev += uint64(sent)
+		t.followers.matched(to, q.Prev)
+		if sent == len(rest) {
+			return nil
+		}
+		q.PrevTerm, rest = rest[sent-1].Term, rest[sent:]
+	}
+}
+
+// firstEntries returns what fits into one message. Raft bounds a request by the number of its entries alone.
+func firstEntries(logs []*raft.Log) []sentEntry {
+	entries, size := make([]sentEntry, 0, len(logs)), 0
+	for _, log := range logs {
+		entries = append(entries, sentEntry{log.Term, uint8(log.Type), log.Data})
+		if size += len(log.Data); size >= maxAppendBytes {
+			break
+		}
+	}
+	return entries
+}
+
+// awaitFollower returns true once a follower answers again, and false when this replica has nothing to send to it any more. If
+// raft saw each failure, it would back off, and a follower that is back would wait up to 10 s for its entries.
+func (t *transport) awaitFollower(to envelope) bool {
+	t.followers.heard(to, false)
+	longest := t.g.cfg.Limits.Heartbeat / heartbeatsPerTimeout
+	for pause := longest / 32; sleep(t.ctx, pause); pause = min(2*pause, longest) {
+		if t.silenced() != nil || !t.g.leadsIn(to.Term) || !t.g.members().has(to.To.ID) {
+			return false
+		}
+		if t.g.askStatus(t.ctx, to.To.ID).Running {
+			return true
+		}
+	}
+	return false
+}
+
+// sendHeartbeat waits for the next of the instants at which all groups send theirs, so that they share messages.
+func (t *transport) sendHeartbeat(to envelope) error {
+	period := t.g.cfg.Limits.Heartbeat / heartbeatsPerTimeout
+	sleep(t.ctx, period-time.Duration(time.Now().UnixNano())%period)
+	if err := t.silenced(); err != nil {
+		return err
+	}
+	if !t.g.leadsIn(to.Term) {
+		return ErrNotLeader
+	}
+	beat := heartbeat{Envelope: to}
+	if notice := t.g.committed(); notice.Term == to.Term {
+		beat.Commit = notice.Index
+	}
+	follows := t.g.cfg.Peers.linkTo(NodeOf(to.To.ID)).heartbeats.askOne(t.ctx, t.g.callTimeout(), beat)
+	if t.followers.heard(to, follows); !follows {
+		return errNoAnswer
+	}
+	return nil
+}
+
+// RequestVote implements raft.Transport.
+func (t *transport) RequestVote(id raft.ServerID, _ raft.ServerAddress, req *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
+	a, err := t.sendVote(voteRequest{Envelope: t.envelope(id, req.Term), Last: req.LastLogIndex, LastTerm: req.LastLogTerm, Transfer: req.LeadershipTransfer})
+	resp.Term, resp.Granted = a.Term, a.Accepted
+	return err
+}
+
+// RequestPreVote implements raft.WithPreVote. Without it a replica that was cut off would depose the leader when it is back.
+func (t *transport) RequestPreVote(id raft.ServerID, _ raft.ServerAddress, req *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
+	a, err := t.sendVote(voteRequest{Envelope: t.envelope(id, req.Term), Last: req.LastLogIndex, LastTerm: req.LastLogTerm, PreVote: true})
+	resp.Term, resp.Granted = a.Term, a.Accepted
+	return err
+}
+
+func (t *transport) sendVote(q voteRequest) (reply, error) {
+	ctx, cancel := context.WithTimeout(t.ctx, t.g.callTimeout())
+	defer cancel()
+	return callReplica(ctx, t, callVote, q)
+}
+
+// TimeoutNow implements raft.Transport.
+func (t *transport) TimeoutNow(id raft.ServerID, _ raft.ServerAddress, _ *raft.TimeoutNowRequest, _ *raft.TimeoutNowResponse) error {
+	return t.sendCampaign(t.ctx, string(id))
+}
+
+// sendCampaign asks a follower to begin an election. It is the one message that a replica sends after it has stopped.
+func (t *transport) sendCampaign(ctx context.Context, id string) error {
+	ctx, cancel := context.WithTimeout(ctx, t.g.cfg.Limits.Heartbeat)
+	defer cancel()
+	_, err := peer.Call[envelope, reply](ctx, t.g.cfg.Peers.network, NodeOf(id), callCampaign, t.envelope(raft.ServerID(id), t.g.Term()))
+	return err
+}
+
+// callTimeout bounds a call that is answered without much work. It leaves time for a new connection.
+func (g *Group) callTimeout() time.Duration { return 2 * g.cfg.Limits.Heartbeat }
+
+func (g *Group) askStatus(ctx context.Context, id string) status {
+	return g.cfg.Peers.linkTo(NodeOf(id)).status.askOne(ctx, g.callTimeout(), address{g.cfg.Name, id})
+}
+
+var _ raft.WithPreVote = (*transport)(nil)

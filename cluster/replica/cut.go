@@ -1,0 +1,183 @@
+package replica
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/musterdb/muster/cluster/command"
+)
+
+// cuts is how far a replica has to clear its disk, and how far it has. The index of the newest cut mark is part of every image,
+// and what is done is read from the disk, so a cut that a crash or an absence delays is made later.
+type cuts struct {
+	wanted, done atomic.Uint64
+	failed       atomic.Bool
+	wake         chan struct{} // of the policy's loop
+}
+
+// request has everything up to an applied index removed from the disk soon, and says whether that is news.
+func (c *cuts) request(index uint64) bool {
+	for {
+		old := c.wanted.Load()
+		if index <= old {
+			return false
+		}
+		if c.wanted.CompareAndSwap(old, index) {
+			signal(c.wake)
+			return true
+		}
+	}
+}
+
+// CutLog makes everything that had been applied before the call disappear from log and older images: each replica ends its
+// present log segment, writes an image, and removes all other images and all segments before the new one. When it returns nil
+// those files are gone on all members. If some are away, the error is a *CutPendingError, and they cut when they are back. It is
+// for the leader. Writes go on meanwhile.
+func (g *Group) CutLog(ctx context.Context) error {
+	if members := g.members(); !g.replicated() {
+		// A replica alone writes a plain mark, which older programs know. If one has joined meanwhile, it may have the old log.
+		if err := g.cutAlone(ctx); err != nil || g.members() == members {
+			return err
+		}
+	}
+	res, err := g.mark(ctx, command.MarkCut)
+	if err != nil {
+		return err
+	}
+	if err := g.cutThrough(ctx, res.Index); err != nil {
+		return err
+	}
+	return g.awaitCuts(ctx, res.Index)
+}
+
+func (g *Group) cutAlone(ctx context.Context) error {
+	if err := g.mayPropose(ctx); err != nil {
+		return err
+	}
+	applied := g.Applied()
+	g.log.rotateNext()
+	if _, err := g.mark(ctx, command.MarkPlain); err != nil { // the segment ends with this entry or before it
+		return err
+	}
+	return g.cutThrough(ctx, applied+1)
+}
+
+// cutThrough removes the images from before an applied index, and the segments with entries up to it.
+func (g *Group) cutThrough(ctx context.Context, index uint64) error {
+	for pause := time.Millisecond; ; pause = min(2*pause, policyTick) {
+		if done, err := g.tryCut(ctx, index); done || err != nil {
+			return err
+		}
+		if !sleep(ctx, pause) {
+			return fmt.Errorf("group %s: log segment %s is still on disk: %w", g.cfg.Name, g.log.segmentOf(index), ctx.Err())
+		}
+	}
+}
+
+// tryCut is not done while the segment has entries that are not applied, or a reader: raft-wal deletes it after the last.
+func (g *Group) tryCut(ctx context.Context, index uint64) (done bool, err error) {
+	if err := g.enterSnapshot(ctx); err != nil {
+		return false, err
+	}
+	defer g.leaveSnapshot()
+	if g.isCut(index) {
+		return true, nil
+	}
+	end := g.log.endSegmentOf(index)
+	if g.Applied() < end {
+		return false, nil
+	}
+	if m := g.images.newest(); m == nil || m.index < end {
+		if err := g.writeImage(false); err != nil {
+			return false, err
+		}
+	}
+	imaged, err := g.images.prune(1)
+	if err != nil {
+		return false, fmt.Errorf("group %s: removing old images: %w", g.cfg.Name, err)
+	}
+	// A follower that is a moment behind would need the whole image.
+	limit := g.cfg.Limits.Heartbeat
+	poll(ctx, limit, func() bool { return g.slowestFollower(limit, imaged) == imaged })
+	if err := g.raftLog.deleteThrough(imaged); err != nil {
+		return false, err
+	}
+	return g.isCut(index), nil
+}
+
+func (g *Group) isCut(index uint64) bool {
+	ids, err := g.images.fs.list()
+	if err != nil || len(ids) == 0 {
+		return false
+	}
+	oldest, _ := parseImageID(ids[0])
+	return oldest >= index && g.log.beginsAfter(index)
+}
+
+// cutAsRequested is the part of the policy's loop that follows cut marks.
+func (g *Group) cutAsRequested() error {
+	index := g.cuts.wanted.Load()
+	if index <= g.cuts.done.Load() {
+		return nil
+	}
+	err := g.cutThrough(g.ctx, max(index, 2)) // see deleteThrough
+	if g.cuts.failed.Store(err != nil); err == nil {
+		g.cuts.done.Store(index)
+	}
+	return err
+}
+
+// awaitCuts waits for the other members to cut their logs.
+func (g *Group) awaitCuts(ctx context.Context, index uint64) error {
+	servers := g.members().servers
+	pending := make([]string, len(servers))
+	var wg sync.WaitGroup
+	for i, s := range servers {
+		wg.Go(func() {
+			if id := string(s.ID); id != g.ID() && !g.awaitCut(ctx, id, index) {
+				pending[i] = NodeOf(id)
+			}
+		})
+	}
+	wg.Wait()
+	if pending = slices.DeleteFunc(pending, func(node string) bool { return node == "" }); len(pending) == 0 {
+		return nil
+	}
+	slices.Sort(pending)
+	return &CutPendingError{Nodes: slices.Compact(pending)}
+}
+
+// awaitCut waits for one member as long as it answers and is not stuck before the mark.
+func (g *Group) awaitCut(ctx context.Context, id string, index uint64) bool {
+	term, began := g.Term(), time.Now()
+	answered := g.transport.followers.get(term, id).answered
+	if g.transport.followers.get(term, id).failing && time.Since(answered) > g.callTimeout() {
+		return false
+	}
+	for pause := time.Millisecond; ; pause = min(2*pause, 50*time.Millisecond) {
+		g.announceCommit(id)
+		s := g.askStatus(ctx, id)
+		if s.Cut >= index {
+			return true
+		}
+		if s.Running {
+			answered = time.Now()
+		}
+		stuck := s.Applied < index && time.Since(began) > g.cfg.Limits.StartTimeout
+		if stuck || s.CutFailed || time.Since(answered) > g.callTimeout() || g.usable() != nil || !g.members().has(id) || !sleep(ctx, pause) {
+			return false
+		}
+	}
+}
+
+// announceCommit sends a follower a heartbeat ahead of its time.
+func (g *Group) announceCommit(id string) {
+	if notice := g.committed(); notice.Index > 0 {
+		beat := heartbeat{Envelope: envelope{To: address{g.cfg.Name, id}, From: g.ID(), Term: notice.Term}, Commit: notice.Index}
+		g.cfg.Peers.linkTo(NodeOf(id)).heartbeats.ask(g.callTimeout(), nil, beat)
+	}
+}

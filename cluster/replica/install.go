@@ -1,0 +1,232 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/musterdb/muster/cluster/peer"
+)
+
+// A follower that needs entries which the leader no longer has gets an image. The leader offers it, the follower replies, and
+// unless that settles it the bytes and a second reply follow. The follower writes them to its disk beside raft's main loop, which
+// only publishes and restores the image.
+
+// imageChunk is the number of bytes of an image in one message.
+const imageChunk = 256 << 10
+
+// InstallSnapshot implements raft.Transport.
+func (t *transport) InstallSnapshot(id raft.ServerID, _ raft.ServerAddress, req *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
+	to := t.envelope(id, req.Term)
+	if t.g.Term() != req.Term || t.silenced() != nil {
+		return ErrNotLeader
+	}
+	t.followers.sending(to, t.g.raft.LastIndex())
+	a, err := t.sendImage(imageOffer{
+		Envelope: to, Index: req.LastLogIndex, Term: req.LastLogTerm, Config: req.Configuration, ConfigIndex: req.ConfigurationIndex, Size: req.Size,
+	}, data)
+	if err != nil {
+		if file, ok := data.(io.Closer); ok {
+			file.Close() // the image may be removed while the follower is away
+		}
+		t.awaitFollower(to)
+		return err
+	}
+	if resp.Term, resp.Success = a.Term, a.Accepted; a.Accepted {
+		t.followers.matched(to, req.LastLogIndex)
+	}
+	return nil
+}
+
+// settledBy says whether a reply makes the bytes of the image needless.
+func (o imageOffer) settledBy(a reply) bool { return a.Accepted || a.Term > o.Envelope.Term }
+
+func (t *transport) sendImage(offer imageOffer, data io.Reader) (reply, error) {
+	s, err := t.g.cfg.Peers.network.Open(t.ctx, NodeOf(offer.Envelope.To.ID), callImage)
+	if err != nil {
+		return reply{}, err
+	}
+	defer s.Close()
+	if err := s.Send(offer); err != nil {
+		return reply{}, err
+	}
+	var first, second reply
+	if err := s.Recv(&first); err != nil || offer.settledBy(first) {
+		return first, err
+	}
+	buffer := make([]byte, min(imageChunk, offer.Size))
+	for left := offer.Size; left > 0; left -= imageChunk {
+		chunk := buffer[:min(imageChunk, left)]
+		if _, err := io.ReadFull(data, chunk); err != nil {
+			t.g.distrustImage(imageID(offer.Index, offer.Term), err)
+			return reply{}, err
+		}
+		if err := s.Send(chunk); err != nil {
+			return reply{}, err
+		}
+	}
+	err = s.Recv(&second)
+	return second, err
+}
+
+func (p *Peers) serveImage(ctx context.Context, s *peer.Stream) error {
+	var offer imageOffer
+	if err := s.Recv(&offer); err != nil {
+		return err
+	}
+	g, err := p.find(offer.Envelope.To)
+	if err != nil {
+		return err
+	}
+	a, err := g.transport.receiveAppend(ctx, offer.probe())
+	if err != nil {
+		return err
+	}
+	if err := s.Send(a); err != nil || offer.settledBy(a) {
+		return err
+	}
+	if a, err = g.receiveImage(ctx, offer, s); err != nil {
+		if g.usable() == nil {
+			g.cfg.Logger.Warn("an image could not be received, the leader sends it again", "err", err)
+		}
+		return err
+	}
+	return s.Send(a)
+}
+
+// probe is accepted by a replica that has all that the image has. Such a one must not install it: its state would go back, and it
+// would drop later entries that it has acknowledged.
+func (o imageOffer) probe() appendRequest {
+	return appendRequest{Envelope: o.Envelope, Prev: o.Index, PrevTerm: o.Term, Commit: o.Index}
+}
+
+func (g *Group) receiveImage(ctx context.Context, offer imageOffer, s *peer.Stream) (reply, error) {
+	if err := g.imaging.acquire(ctx, g.closing); err != nil {
+		return reply{}, err
+	}
+	defer g.imaging.release()
+	if g.cfg.Disk != nil {
+		if err := g.cfg.Disk.Room(uint64(offer.Size)); err != nil {
+			return reply{}, err
+		}
+	}
+	sink, err := g.images.begin(offer.Index, offer.Term, offer.Config, offer.ConfigIndex, false)
+	if err != nil {
+		return reply{}, err
+	}
+	for left := offer.Size; left > 0; {
+		chunk, err := g.receiveChunk(s)
+		if err == nil {
+			_, err = sink.Write(chunk)
+		}
+		if err != nil {
+			return reply{}, errors.Join(err, sink.Cancel())
+		}
+		left -= int64(len(chunk))
+	}
+	return g.install(ctx, offer, sink)
+}
+
+// receiveChunk gives up on a leader that has gone silent, and when the group closes.
+func (g *Group) receiveChunk(s *peer.Stream) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(g.ctx, g.cfg.Limits.StallTimeout)
+	defer cancel()
+	defer context.AfterFunc(ctx, func() { s.Close() })()
+	var chunk []byte
+	err := s.Recv(&chunk)
+	return chunk, err
+}
+
+// install has raft replace state and log by an image that has been received.
+func (g *Group) install(ctx context.Context, offer imageOffer, sink *imageSink) (reply, error) {
+	t := g.transport
+	g.received.Store(sink)
+	defer func() {
+		if g.received.Swap(nil) != nil { // raft has not taken it
+			_ = sink.Cancel()
+		}
+	}()
+	if err := t.appending.acquire(ctx, g.closing); err != nil {
+		return reply{}, err
+	}
+	defer t.appending.release()
+	if a, err := t.deliver(t.forRaft(offer.probe())); err != nil || offer.settledBy(a) {
+		return a, err
+	}
+	a, err := t.deliver(&raft.InstallSnapshotRequest{
+		RPCHeader: offer.Envelope.header(), SnapshotVersion: raft.SnapshotVersionMax, Term: offer.Envelope.Term,
+		LastLogIndex: offer.Index, LastLogTerm: offer.Term, Configuration: offer.Config, ConfigurationIndex: offer.ConfigIndex,
+	})
+	if err != nil || !a.Accepted {
+		return a, err
+	}
+	g.noteImage()
+	g.cfg.Logger.Info("image received", "index", offer.Index, "bytes", offer.Size)
+	_, err = g.images.prune(1) // no log leads from an older image to this one
+	return a, err
+}
+
+// raftImages is the image store as a running raft sees it. Raft writes no image itself.
+type raftImages struct {
+	*imageStore
+	g *Group
+}
+
+// Create implements raft.SnapshotStore. It returns the image that has been received, to which raft adds nothing.
+func (s raftImages) Create(raft.SnapshotVersion, uint64, uint64, raft.Configuration, uint64, raft.Transport) (raft.SnapshotSink, error) {
+	sink := s.g.received.Swap(nil)
+	if sink == nil {
+		return nil, errAborted
+	}
+	s.g.installing = &sink.meta
+	return sink, nil
+}
+
+// List implements raft.SnapshotStore. Raft sends the first, and an older one may not reach to the log.
+func (s raftImages) List() ([]*raft.SnapshotMeta, error) {
+	select {
+	case <-s.g.transport.started:
+	default:
+		return s.imageStore.List()
+	}
+	ids, err := s.fs.list()
+	if err != nil {
+		return nil, err
+	}
+	if len(ids) == 0 {
+		s.g.distrustImage("", errors.New("there is none"))
+		return nil, nil
+	}
+	return []*raft.SnapshotMeta{{ID: ids[len(ids)-1]}}, nil
+}
+
+// Open implements raft.SnapshotStore.
+func (s raftImages) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
+	meta, state, err := s.imageStore.Open(id)
+	if err != nil {
+		s.g.distrustImage(id, err)
+	}
+	return meta, state, err
+}
+
+// raftMachine is the machine as a running raft sees it.
+type raftMachine struct {
+	*machine
+	g *Group
+}
+
+// Restore implements raft.FSM: it replaces the state by the image that is being installed.
+func (m raftMachine) Restore(r io.ReadCloser) error {
+	image := m.g.installing
+	members := decodeMembership(image.configIndex, image.config)
+	m.g.raftLog.previous.Store(members)
+	m.g.raftLog.latest.Store(members)
+	err := m.restoreAt(r, image)
+	if err != nil { // the image is on disk, and the log no longer fits it
+		m.g.halt(fmt.Errorf("group %s has stopped on this node: restoring the leader's image: %w", m.group, err))
+	}
+	return err
+}

@@ -1,0 +1,237 @@
+package replica
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/musterdb/muster/cluster/peer"
+)
+
+// A read is linearizable if it sees the commit index that a leader had after the read began, and no newer leader had been
+// elected before it began. A voter raises its term before it votes. So it is enough that a majority of the voters, each looked at
+// after the read began, has no newer term than the leader. No clock is involved.
+//
+// A follower sends its own term with its request. Of three voters it and the leader are that majority, so the read takes one round
+// trip on every voter.
+
+// readRequest asks a leader for its commit index. The term is that of the replica that asks.
+type readRequest = envelope
+
+// ReadIndex returns once the state machine has all that was committed before the call: what is read then is linearizable. It works
+// on every replica, and fails with ErrNotLeader where no leader is confirmed.
+func (g *Group) ReadIndex(ctx context.Context) error { return ReadIndexes(ctx, g) }
+
+// ReadIndexes is ReadIndex for many groups of one node. They share their messages, with each other and with concurrent readers.
+func ReadIndexes(ctx context.Context, groups ...*Group) error {
+	var shared []*Group
+	for _, g := range groups {
+		if !g.decidesAlone() {
+			shared = append(shared, g)
+		} else if err := g.fsm.progress.wait(ctx, g.CommitIndex()); err != nil {
+			return err
+		}
+	}
+	if len(shared) == 0 {
+		return nil
+	}
+	notices, err := readIndexesOf(ctx, shared)
+	if err != nil {
+		return err
+	}
+	for i, g := range shared {
+		if err := g.awaitNotice(ctx, notices[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// UpToDate says whether ReadIndex would return at once, which only a lone voter knows.
+func (g *Group) UpToDate() bool { return g.decidesAlone() && g.Applied() >= g.CommitIndex() }
+
+// decidesAlone says whether this replica is the only voter and knows all that is committed: it leads, or it was the only voter
+// when it replayed its log.
+func (g *Group) decidesAlone() bool {
+	m := g.members()
+	return m.onlyVoter(g.cfg.NodeID) && (m.index <= g.recovered || g.Leads())
+}
+
+// readIndexesOf returns a confirmed notice for each group, or a zero one.
+func readIndexesOf(ctx context.Context, groups []*Group) ([]commitNotice, error) {
+	claims, requests, byNode := make([]claim, len(groups)), make([]readRequest, len(groups)), map[string][]readRequest{}
+	for i, g := range groups {
+		q := g.readRequest()
+		switch leader := q.To.ID; leader {
+		case "":
+			return nil, g.unconfirmed(ctx)
+		case g.ID():
+			claims[i] = g.claim(q)
+		default:
+			requests[i], byNode[NodeOf(leader)] = q, append(byNode[NodeOf(leader)], q)
+		}
+	}
+	p, done := groups[0].cfg.Peers, make(chan map[readRequest]commitNotice, len(byNode))
+	for node, list := range byNode {
+		p.linkTo(node).readIndexes.ask(groups[0].callTimeout(), done, list...)
+	}
+	notices := p.confirm(ctx, claims)
+	for range byNode {
+		select {
+		case answers := <-done:
+			for i, q := range requests {
+				if notice, asked := answers[q]; asked {
+					notices[i] = notice
+				}
+			}
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+	return notices, nil
+}
+
+func (g *Group) readRequest() readRequest {
+	return readRequest{To: address{g.cfg.Name, g.Leader()}, From: g.ID(), Term: g.Term()}
+}
+
+func (g *Group) unconfirmed(ctx context.Context) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	if err := g.usable(); err != nil {
+		return err
+	}
+	return fmt.Errorf("%w: no leader of group %s is confirmed by a majority", ErrNotLeader, g.cfg.Name)
+}
+
+// awaitNotice waits until a notice is applied, as long as there is a leader to send what is missing.
+func (g *Group) awaitNotice(ctx context.Context, notice commitNotice) error {
+	if notice.Index == 0 {
+		return g.unconfirmed(ctx)
+	}
+	for g.Applied() < notice.Index {
+		step, cancel := context.WithTimeout(ctx, g.cfg.Limits.Heartbeat)
+		err := g.fsm.progress.wait(step, notice.Index)
+		cancel()
+		if err != nil && (ctx.Err() != nil || g.Leader() == "") {
+			return g.unconfirmed(ctx)
+		}
+	}
+	return nil
+}
+
+// WaitApplied returns once the state machine has reached index. A follower that does not know it to be committed asks the leader.
+func (g *Group) WaitApplied(ctx context.Context, index uint64) error {
+	if g.cfg.Peers != nil && g.CommitIndex() < index {
+		if q := g.readRequest(); q.To.ID != "" && q.To.ID != g.ID() {
+			g.cfg.Peers.linkTo(NodeOf(q.To.ID)).readIndexes.ask(g.callTimeout(), nil, q)
+		}
+	}
+	return g.fsm.progress.wait(ctx, index)
+}
+
+// fetchReadIndexes asks the leaders on a node, and tells the replicas here what is committed.
+func (p *Peers) fetchReadIndexes(ctx context.Context, node string, requests []readRequest) ([]commitNotice, error) {
+	notices, err := peer.Call[[]readRequest, []commitNotice](ctx, p.network, node, callReadIndex, requests)
+	if err != nil || len(notices) != len(requests) {
+		return nil, err
+	}
+	for i, q := range requests {
+		if g, err := p.find(address{q.To.Group, q.From}); err == nil {
+			g.transport.learn(notices[i])
+		}
+	}
+	return notices, nil
+}
+
+func (p *Peers) serveReadIndexes(ctx context.Context, requests []readRequest) ([]commitNotice, error) {
+	claims := make([]claim, len(requests))
+	for i, q := range requests {
+		if g, err := p.find(q.To); err == nil && g.members().has(q.From) {
+			claims[i] = g.claim(q)
+		}
+	}
+	return p.confirm(ctx, claims), nil
+}
+
+// committed returns the commit index of a replica that leads. It is an entry of its own term, since its first mark is committed.
+func (g *Group) committed() commitNotice {
+	notice := commitNotice{Leader: g.ID(), Term: g.leadTerm.Load(), Index: g.raft.CommitIndex()}
+	if !g.leadsIn(notice.Term) {
+		return commitNotice{}
+	}
+	return notice
+}
+
+// claim is a leader's commit index that waits for voters to confirm its term. The zero value claims nothing.
+type claim struct {
+	group   *Group
+	notice  commitNotice
+	missing int       // confirmations
+	voters  []address // who can give them
+}
+
+func (g *Group) claim(q readRequest) claim {
+	m, notice := g.members(), g.committed()
+	if notice.Index == 0 || q.Term > notice.Term {
+		return claim{}
+	}
+	c := claim{group: g, notice: notice, missing: m.quorum()}
+	for _, id := range m.voters {
+		if id == g.ID() || id == q.From {
+			c.missing--
+		} else {
+			c.voters = append(c.voters, address{g.cfg.Name, id})
+		}
+	}
+	return c
+}
+
+// confirm returns the notices of the claims, zero where no majority confirms. It asks all voters and takes the first answers, so
+// that one that hangs delays nothing.
+func (p *Peers) confirm(ctx context.Context, claims []claim) []commitNotice {
+	var asker *Group
+	byNode := map[string][]address{}
+	for _, c := range claims {
+		if c.missing <= 0 {
+			continue
+		}
+		asker = c.group
+		for _, voter := range c.voters {
+			byNode[NodeOf(voter.ID)] = append(byNode[NodeOf(voter.ID)], voter)
+		}
+	}
+	done := make(chan map[address]status, len(byNode))
+	for node, voters := range byNode {
+		p.linkTo(node).status.ask(asker.callTimeout(), done, voters...)
+	}
+	for left, waiting := len(byNode), true; left > 0 && waiting; left-- {
+		select {
+		case answers := <-done:
+			waiting = countConfirmations(claims, answers)
+		case <-ctx.Done():
+			waiting = false
+		}
+	}
+	notices := make([]commitNotice, len(claims))
+	for i, c := range claims {
+		if c.missing <= 0 {
+			notices[i] = c.notice
+		}
+	}
+	return notices
+}
+
+// countConfirmations takes the answers of one node and says whether a claim needs more.
+func countConfirmations(claims []claim, answers map[address]status) (waiting bool) {
+	for i := range claims {
+		c := &claims[i]
+		for _, voter := range c.voters {
+			if s := answers[voter]; s.Running && s.Term <= c.notice.Term {
+				c.missing--
+			}
+		}
+		waiting = waiting || c.missing > 0
+	}
+	return waiting
+}
