@@ -170,7 +170,7 @@ type Remote struct {
 
 // NewRemote returns an asker of the server at a URL, for so many clients at once, and as many that send.
 func NewRemote(server, base string, clients int) *Remote {
-	return &Remote{server, base, &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 2 * clients}}}
+	return &Remote{server, base, &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 2 * clients, DisableCompression: true}}}
 }
 
 // Close closes the connections.

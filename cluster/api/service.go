@@ -104,6 +104,8 @@ type Request struct {
 	Base   string // empty: statements over a base are refused
 	Text   string
 	Params map[string]schema.Value // by name, without $
+	// IdempotencyKey, if not empty, has a write of one contact take effect once, however often and to whichever node it is sent.
+	IdempotencyKey string
 	// Resume, if not empty, is a position that takes the place of the FROM of a WATCH.
 	Resume string
 	// Interrupt, if there is one, is called when the statement has been killed or has taken too long, from
@@ -178,6 +180,9 @@ func (x *execution) carryOut(ctx context.Context, t *parsed) (err error) {
 		defer x.whileValid(x.query.cancel)()
 	}
 	x.warn(t)
+	if err := x.checkKey(t.stmt); err != nil {
+		return err
+	}
 	for {
 		if err = x.statement(ctx, t.stmt); !x.overtaken(ctx, err) {
 			return err

@@ -47,7 +47,7 @@ func (x *execution) thing(ctx context.Context, stmt ast.Stmt) (done bool, err er
 	if err != nil {
 		return false, err
 	}
-	return true, do(things.Base{Name: sch.Name, Params: x.req.Params})
+	return true, do(things.Base{Name: sch.Name, Params: x.req.Params, Batch: x.batch(sch)})
 }
 
 func (x *execution) upsertObject(ctx context.Context, b things.Base, stmt *ast.UpsertObject) error {

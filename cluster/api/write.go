@@ -181,7 +181,7 @@ func (x *execution) deleteContact(ctx context.Context, stmt *ast.DeleteContact) 
 
 // apply writes a part and answers what it did, once after has run too.
 func (x *execution) apply(ctx context.Context, sch *schema.Schema, part change.Part, after func() error) error {
-	res, err := x.node.Write(ctx, sch, &change.Change{Parts: []change.Part{part}}, node.Batch{})
+	res, err := x.node.Write(ctx, sch, &change.Change{Parts: []change.Part{part}}, x.batch(sch))
 	if err != nil {
 		return err
 	}
@@ -207,6 +207,9 @@ func (x *execution) wrote(res node.Written) error {
 			res.Rejected[0].Reason = "the result does not fit its type or a limit"
 		}
 		return rejected(res.Rejected[0])
+	}
+	if res.Repeated > 0 {
+		return x.to.Message(ReplayedMessage)
 	}
 	return x.to.Message(summary(res.Result) + x.widened)
 }

@@ -44,11 +44,6 @@ func (s *Server) ServerConfig() *tls.Config {
 	}
 }
 
-// Covers says whether the certificate of the latest handshake is valid for a host.
-func (s *Server) Covers(host string) bool {
-	return s.pair.value.Load().Leaf.VerifyHostname(host) == nil
-}
-
 // Expires returns when the certificate ends.
 func (s *Server) Expires() time.Time { return s.pair.current().Leaf.NotAfter }
 

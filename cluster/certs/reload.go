@@ -5,7 +5,6 @@ import (
 	"os"
 	"slices"
 	"sync"
-	"sync/atomic"
 )
 
 // reloading is a value that is read from files, and again when one of them has changed. The files are looked at for
@@ -17,14 +16,14 @@ type reloading[T any] struct {
 
 	mu    sync.Mutex
 	seen  []os.FileInfo // nil for a file that was missing
-	value atomic.Pointer[T]
+	value *T
 }
 
 func newReloading[T any](read func() (*T, error), paths ...string) (*reloading[T], error) {
 	r := &reloading[T]{paths: paths, read: read, logger: slog.New(slog.DiscardHandler)}
 	r.seen = r.stat()
 	value, err := read()
-	r.value.Store(value)
+	r.value = value
 	return r, err
 }
 
@@ -52,9 +51,9 @@ func (r *reloading[T]) current() *T {
 		if value, err := r.read(); err != nil {
 			r.logger.Warn("the new certificate cannot be used; the old one stays", "err", err)
 		} else {
-			r.value.Store(value)
+			r.value = value
 			r.logger.Info("certificate renewed", "file", r.paths[0])
 		}
 	}
-	return r.value.Load()
+	return r.value
 }

@@ -5,11 +5,22 @@ import (
 	"time"
 )
 
+func init() {
+	register(route{pattern: "POST /v1/backup", name: "backup", summary: "Write a backup", handle: (*server).backup, body: backupRequest{}, answer: backupResult{}})
+}
+
+type backupResult struct {
+	Seconds float64 `json:"seconds"`
+	To      string  `json:"to"`
+}
+
+type backupRequest struct {
+	To string `json:"to"`
+}
+
 // backup writes a data folder of this moment on the server's machine and answers once it is durable.
 func (s *server) backup(w http.ResponseWriter, r *http.Request) {
-	var in struct {
-		To string `json:"to"`
-	}
+	var in backupRequest
 	if !readJSON(w, r, &in) {
 		return
 	}
@@ -18,5 +29,5 @@ func (s *server) backup(w http.ResponseWriter, r *http.Request) {
 		fail(w, err)
 		return
 	}
-	writeJSON(w, http.StatusOK, map[string]any{"to": in.To, "seconds": time.Since(begin).Seconds()})
+	writeJSON(w, http.StatusOK, backupResult{To: in.To, Seconds: time.Since(begin).Seconds()})
 }

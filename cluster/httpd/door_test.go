@@ -85,7 +85,11 @@ func (d *door) send(method, path string, body io.Reader, headers ...string) repl
 	}
 	defer resp.Body.Close()
 	text, err := io.ReadAll(resp.Body)
-	return reply{resp.StatusCode, resp.Header, string(text), err}
+	got := reply{resp.StatusCode, resp.Header, string(text), err}
+	if err := conforms(req, got); err != nil {
+		d.t.Errorf("%s %.80s is not as the OpenAPI document says: %v", method, path, err)
+	}
+	return got
 }
 
 func (d *door) ask(base, statement, format string) reply {

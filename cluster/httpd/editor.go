@@ -7,6 +7,11 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
+type completeRequest struct {
+	Text   string `json:"text"`
+	Cursor int    `json:"cursor"`
+}
+
 // complete answers what can stand at the cursor of a text: {"text": …, "cursor": bytes}.
 func (s *server) complete(w http.ResponseWriter, r *http.Request) {
 	body, err := readBody(w, r, maxStatementBody)
@@ -14,10 +19,7 @@ func (s *server) complete(w http.ResponseWriter, r *http.Request) {
 		fail(w, err)
 		return
 	}
-	var in struct {
-		Text   string `json:"text"`
-		Cursor int    `json:"cursor"`
-	}
+	var in completeRequest
 	if err := json.Unmarshal(body, &in); err != nil {
 		fail(w, diag.New(diag.Invalid, diag.Span{}, "the body is no JSON document of a text and a cursor: %v", err).
 			WithHint(`send {"text": "COUNT cou", "cursor": 9}, the cursor counted in bytes`))
@@ -48,14 +50,23 @@ func warningsOf(found []diag.Warning) []Warning {
 }
 
 // Warn says what is rarely meant in headers of their own, since not every form of answer has a place for it.
-func (a *answer) Warn(found []diag.Warning) {
+func (a *answer) Warn(found []diag.Warning) { warn(a.w, found) }
+
+func warn(to http.ResponseWriter, found []diag.Warning) {
 	for _, w := range found {
 		text := w.Msg
 		if w.Hint != "" {
 			text += "; " + w.Hint
 		}
-		a.w.Header().Add("Muster-Warning", headerText(text))
+		to.Header().Add("Muster-Warning", headerText(text))
 	}
+}
+
+type checked struct {
+	Canonical string    `json:"canonical"`
+	Error     *Problem  `json:"error"`
+	OK        bool      `json:"ok"`
+	Warnings  []Warning `json:"warnings"`
 }
 
 // check answers what is wrong with the statement in the body, which is not carried out.
@@ -71,5 +82,5 @@ func (s *server) check(w http.ResponseWriter, r *http.Request) {
 		p := ProblemOf(c.Err)
 		problem = &p
 	}
-	writeJSON(w, http.StatusOK, map[string]any{"ok": c.Err == nil, "canonical": c.Canonical, "error": problem, "warnings": warningsOf(c.Warnings)})
+	writeJSON(w, http.StatusOK, checked{OK: c.Err == nil, Canonical: c.Canonical, Error: problem, Warnings: warningsOf(c.Warnings)})
 }

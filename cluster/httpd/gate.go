@@ -12,10 +12,14 @@ import (
 // Gate is the door's handler from before there is a service behind it: while the node recovers it answers
 // every request at once with 503 and why, instead of letting clients wait for they do not know what.
 type Gate struct {
-	begin time.Time
-	open  atomic.Pointer[http.Handler]
-	shut  http.Handler
+	begin    time.Time
+	open     atomic.Pointer[http.Handler]
+	shut     http.Handler
+	draining atomic.Bool
 }
+
+// recovering tells a client that nothing of its request was carried out.
+const recovering diag.Reason = "RECOVERING"
 
 // NewGate returns a gate that is shut.
 func NewGate(cfg Config) *Gate {
@@ -23,17 +27,22 @@ func NewGate(cfg Config) *Gate {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", (&server{cfg: cfg}).health)
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
-		writeJSON(w, http.StatusServiceUnavailable, map[string]string{"status": "not ready", "reason": g.why()})
+		writeJSON(w, http.StatusServiceUnavailable, health{Status: "not ready", Reason: g.why()})
 	})
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Retry-After", "1")
-		fail(w, diag.New(diag.Unavailable, diag.Span{}, "%s", g.why()).WithHint("try again in a moment; GET /readyz says when it serves"))
+		fail(w, diag.New(diag.Unavailable, diag.Span{}, "%s", g.why()).WithHint("try again in a moment; GET /readyz says when it serves").Because(recovering))
 	})
-	g.shut = guard(mux)
+	g.shut = negotiated(patient(cfg, guard(cfg, mux)))
 	return g
 }
 
+// Drain has /readyz fail from now on, so that a load balancer sends requests elsewhere. All others are still served.
+func (g *Gate) Drain() { g.draining.Store(true) }
+
 func (g *Gate) why() string {
+	if g.draining.Load() {
+		return "stopping"
+	}
 	return fmt.Sprintf("recovering: the server has read its data folder for %s", time.Since(g.begin).Round(100*time.Millisecond))
 }
 
@@ -42,7 +51,7 @@ func (g *Gate) Open(to http.Handler) { g.open.Store(&to) }
 
 // ServeHTTP answers a request.
 func (g *Gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if open := g.open.Load(); open != nil {
+	if open := g.open.Load(); open != nil && (!g.draining.Load() || r.URL.Path != "/readyz") {
 		(*open).ServeHTTP(w, r)
 		return
 	}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"net/url"
+	"slices"
 	"strings"
 )
 
@@ -22,48 +22,70 @@ func Loopback(addr string) (bool, error) {
 	return ip != nil && ip.IsLoopback(), nil
 }
 
-// guard refuses what a page of another origin could send through a browser on this machine: requests under a foreign
-// Host (DNS rebinding) and with an Origin that is not this server's. Browsers name the Origin of all that may change
-// something; programs have none.
-func guard(next http.Handler) http.Handler {
+// guard refuses what a foreign page could send through a browser: requests under a foreign Host (DNS rebinding) and with
+// an Origin that is neither this server's nor allowed. Browsers name the Origin of all that may change something; programs
+// have none.
+func guard(cfg Config, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Host != "" && !localName(r.Host) { // HTTP/1.0 needs none, and no browser sends that
+		if !cfg.answersTo(r) {
 			refuse(w, http.StatusMisdirectedRequest, fmt.Sprintf("the Host %q is not this machine", r.Host),
-				"this server answers to localhost, 127.0.0.1 and [::1] only")
+				"this server answers to localhost, 127.0.0.1, [::1] and the names of serve --hosts")
 			return
 		}
-		if origin := r.Header.Get("Origin"); origin != "" && !ownOrigin(origin, r.Host) {
-			refuse(w, http.StatusForbidden, fmt.Sprintf("pages of %s may not use this server", origin), "send the request without a browser")
+		if len(cfg.Origins) > 0 {
+			w.Header().Add("Vary", "Origin")
+		}
+		switch origin := r.Header.Get("Origin"); {
+		case strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc"):
+			refuseGRPC(w)
+			return
+		case origin == "", cfg.ownOrigin(origin, r):
+		case !cfg.allowsOrigin(origin):
+			refuse(w, http.StatusForbidden, fmt.Sprintf("pages of %s may not use this server", origin),
+				"send the request without a browser, or name the origin in serve --cors")
+			return
+		case shareWith(origin, w, r):
 			return
 		}
 		next.ServeHTTP(w, r)
 	})
 }
 
-// localName says whether a host, with or without a port, names this machine.
-func localName(hostport string) bool {
-	host := hostport
-	if h, _, err := net.SplitHostPort(hostport); err == nil {
-		host = h
-	}
-	host = strings.TrimSuffix(strings.TrimPrefix(host, "["), "]")
-	if strings.EqualFold(host, "localhost") {
+// answersTo says whether the Host is this server's. Over TLS the browser has checked that against the certificate.
+func (cfg *Config) answersTo(r *http.Request) bool {
+	if r.TLS != nil || r.Host == "" { // HTTP/1.0 needs none, and no browser sends that
 		return true
 	}
+	host := hostName(r.Host)
 	ip := net.ParseIP(host)
-	return ip != nil && ip.IsLoopback()
+	return ip != nil && (cfg.Remote || ip.IsLoopback()) || strings.EqualFold(host, "localhost") || cfg.hasHost(host)
 }
 
-// ownOrigin says whether an origin, which is scheme, host and port, is that of the server that a request went to.
-func ownOrigin(origin, host string) bool {
-	u, err := url.Parse(origin)
-	return err == nil && host != "" && u.Scheme == "http" && strings.EqualFold(withPort(u.Host), withPort(host))
+func (cfg *Config) hasHost(host string) bool {
+	return slices.ContainsFunc(cfg.Hosts, func(h string) bool { return strings.EqualFold(hostName(h), host) })
 }
 
-// withPort returns a host with its port, which HTTP leaves out if it is 80.
-func withPort(host string) string {
-	if _, _, err := net.SplitHostPort(host); err != nil {
-		return net.JoinHostPort(strings.Trim(host, "[]"), "80")
+// hostName returns a host without its port and brackets.
+func hostName(host string) string {
+	if name, _, err := net.SplitHostPort(host); err == nil {
+		return name
 	}
-	return host
+	return strings.Trim(host, "[]")
+}
+
+// ownOrigin says whether an origin, which is scheme, host and port, is that of the server that a request went to. A proxy is
+// taken to speak TLS.
+func (cfg *Config) ownOrigin(origin string, r *http.Request) bool {
+	scheme := "http://"
+	if r.TLS != nil || cfg.hasHost(hostName(r.Host)) {
+		scheme = "https://"
+	}
+	return r.Host != "" && sameOrigin(origin, scheme+r.Host)
+}
+
+// refuseGRPC tells a client of Flight SQL, in the form that it shows, that it has the wrong port.
+func refuseGRPC(w http.ResponseWriter) {
+	w.Header().Set("Content-Type", "application/grpc")
+	w.Header().Set("Grpc-Status", "12") // UNIMPLEMENTED
+	w.Header().Set("Grpc-Message", "This port of Muster speaks HTTP, not gRPC. Flight SQL has the port of serve --flight")
 }

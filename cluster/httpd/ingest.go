@@ -58,7 +58,7 @@ func (s *server) ingest(w http.ResponseWriter, r *http.Request, req intake.Reque
 		fail(w, err)
 		return
 	}
-	req.Base, req.BatchKey = r.PathValue("base"), r.Header.Get("Muster-Batch")
+	req.Base, req.BatchKey = r.PathValue("base"), batchKey(r)
 	req.Options = opt
 	req.Options.MaxBytes = maxRowsPlain
 	res, err := s.rows(w, r, req)
@@ -66,6 +66,9 @@ func (s *server) ingest(w http.ResponseWriter, r *http.Request, req intake.Reque
 	if err != nil {
 		fail(w, err)
 		return
+	}
+	if res.Repeated > 0 {
+		markReplayed(w)
 	}
 	status := http.StatusOK
 	if res.Rejected > 0 && res.Rejected == res.Rows { // a client that looks at no body is to notice
@@ -131,10 +134,8 @@ func bodyOptions(r *http.Request) (opt tabular.Options, err error) {
 // bodyFormat returns the format that Content-Type names. Compression is told by the first bytes; an
 // encoding that cannot be told so is refused.
 func bodyFormat(r *http.Request) (tabular.Format, error) {
-	switch how := r.Header.Get("Content-Encoding"); strings.ToLower(how) {
-	case "", "identity", "gzip", "x-gzip", "zstd":
-	default:
-		return 0, codingError{diag.New(diag.Invalid, diag.Span{}, "rows cannot come with Content-Encoding %q", how).WithHint("use gzip, zstd or none")}
+	if _, err := bodyCoding(r); err != nil {
+		return 0, err
 	}
 	switch media := mediaType(r); media {
 	case "application/json":
@@ -153,12 +154,14 @@ func bodyFormat(r *http.Request) (tabular.Format, error) {
 	}
 }
 
+type openLoadRequest struct {
+	Key   string `json:"key"`
+	Again bool   `json:"again"`
+}
+
 // openLoad begins or goes on with a load of a file.
 func (s *server) openLoad(w http.ResponseWriter, r *http.Request) {
-	var in struct {
-		Key   string `json:"key"`
-		Again bool   `json:"again"`
-	}
+	var in openLoadRequest
 	if !readJSON(w, r, &in) {
 		return
 	}
@@ -254,10 +257,11 @@ func answerJSON(w http.ResponseWriter, res any, err error) {
 
 func readJSON(w http.ResponseWriter, r *http.Request, into any) bool {
 	text, err := readBody(w, r, maxLoadBody)
-	if err == nil {
-		err = json.Unmarshal(text, into)
-	}
 	if err != nil {
+		fail(w, err)
+		return false
+	}
+	if err := json.Unmarshal(text, into); err != nil {
 		fail(w, diag.New(diag.Invalid, diag.Span{}, "%s", fmt.Sprintf("the body cannot be read: %v", err)))
 		return false
 	}

@@ -3,6 +3,7 @@ package httpd
 import (
 	"log/slog"
 	"net/http"
+	"regexp"
 	"time"
 
 	"github.com/musterdb/muster/cluster/api"
@@ -34,8 +35,15 @@ func newDiary(cfg Config) diary {
 // from says who sent a request.
 func from(r *http.Request) []any {
 	agent := r.UserAgent()
-	return []any{"client", r.RemoteAddr, "agent", agent[:min(len(agent), 200)]}
+	said := []any{"client", r.RemoteAddr, "agent", agent[:min(len(agent), 200)]}
+	if trace := traceParent.FindStringSubmatch(r.Header.Get("Traceparent")); trace != nil {
+		said = append(said, "trace_id", trace[1])
+	}
+	return said
 }
+
+// traceParent is the header of W3C Trace Context.
+var traceParent = regexp.MustCompile(`^[0-9a-f]{2}-([0-9a-f]{32})-[0-9a-f]{16}-`)
 
 // statement notes one that failed or took long.
 func (d diary) statement(r *http.Request, in *asked, stats api.Stats, err error) {

@@ -11,8 +11,16 @@ import (
 	"github.com/musterdb/muster/cluster/api"
 )
 
+func (s *server) metrics(w http.ResponseWriter, r *http.Request) {
+	if err := s.session(r).RequireAdmin(r.Context(), "metrics"); err != nil {
+		fail(w, err)
+		return
+	}
+	s.prometheus.ServeHTTP(w, r)
+}
+
 // metricsHandler publishes the service's counters in Prometheus' text format.
-func metricsHandler(svc *api.Service, version string) http.Handler {
+func metricsHandler(svc *api.Service, cfg Config) http.Handler {
 	m := svc.Metrics()
 	reg := prometheus.NewRegistry()
 	counter := func(name, help string, value func() float64) {
@@ -33,6 +41,14 @@ func metricsHandler(svc *api.Service, version string) http.Handler {
 	gauge := func(name, help string, value func() float64) {
 		reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value))
 	}
+	if count := cfg.Connections; count != nil {
+		gauge("muster_http_connections", "Open connections.", func() float64 { return float64(count().Open) })
+		counter("muster_http_connections_refused_total", "Connections beyond the limit.", func() float64 { return float64(count().Refused) })
+		counter("muster_http_handshakes_failed_total", "Connections that stalled, spoke another protocol or failed in TLS.", func() float64 { return float64(count().Failed) })
+	}
+	if cfg.CertificateExpires != nil {
+		gauge("muster_certificate_expiry_timestamp_seconds", "When the certificate for clients ends.", func() float64 { return float64(cfg.CertificateExpires().Unix()) })
+	}
 	gauge("muster_watches", "WATCH statements that run.", func() float64 { return float64(m.Watches.Load()) })
 	gauge("muster_leaf_bytes", "Memory of kept answers.", func() float64 { return float64(leaves().Bytes) })
 	gauge("muster_leaf_budget_bytes", "Memory that kept answers may take.", func() float64 { return float64(max(0, leaves().Budget)) })
@@ -43,7 +59,7 @@ func metricsHandler(svc *api.Service, version string) http.Handler {
 		return 1
 	}))
 	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "muster_build_info", Help: "1, with the version that runs.",
-		ConstLabels: prometheus.Labels{"version": version, "go": runtime.Version()}}, func() float64 { return 1 }))
+		ConstLabels: prometheus.Labels{"version": cfg.Version, "go": runtime.Version()}}, func() float64 { return 1 }))
 	reg.MustRegister(latencies{m}, bases{svc})
 	reg.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return promhttp.HandlerFor(reg, promhttp.HandlerOpts{})

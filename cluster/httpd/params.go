@@ -18,19 +18,17 @@ import (
 
 // asked is a statement as a request brings it: the body as it is, or a document with its parameters.
 type asked struct {
-	Base      string          `json:"base"`
-	Statement string          `json:"statement"`
-	Params    json.RawMessage `json:"params"`
+	Base      string          `json:"base,omitempty"`
+	Statement string          `json:"statement,omitempty"`
+	Params    json.RawMessage `json:"params,omitempty"`
 	values    map[string]schema.Value
 	interrupt func() // see api.Request
 	resume    string // likewise
+	key       string // of idempotency
 }
 
 // readAsked reads the body and the parameters of a request, those of the URL included.
 func readAsked(w http.ResponseWriter, r *http.Request) (*asked, error) {
-	if coding := r.Header.Get("Content-Encoding"); coding != "" && !strings.EqualFold(coding, "identity") {
-		return nil, codingError{diag.New(diag.Invalid, diag.Span{}, "a statement cannot come with Content-Encoding %q", coding).WithHint("send it as it is")}
-	}
 	body, err := readBody(w, r, maxStatementBody)
 	if err != nil {
 		return nil, err

@@ -3,7 +3,10 @@ package httpd
 import (
 	"encoding/json"
 	"errors"
+	"math"
 	"net/http"
+	"strconv"
+	"strings"
 
 	"github.com/musterdb/muster/query/diag"
 )
@@ -35,14 +38,15 @@ func (p Problem) status() int { return diag.StatusOf(p.Code, p.Reason).HTTP }
 // fail answers with an error, if nothing was answered yet.
 func fail(w http.ResponseWriter, err error) {
 	p := ProblemOf(err)
-	if p.Reason == diag.Busy {
-		w.Header().Set("Retry-After", "1")
+	if known, ok := errors.AsType[*diag.Error](err); ok && known.RetryAfter > 0 {
+		w.Header().Set("Retry-After", strconv.Itoa(int(math.Ceil(known.RetryAfter.Seconds()))))
 	}
 	status := p.status()
 	if errors.As(err, new(codingError)) {
 		status = http.StatusUnsupportedMediaType
+		w.Header().Set("Accept-Encoding", "gzip, zstd")
 	}
-	writeJSON(w, status, map[string]Problem{"error": p})
+	writeProblem(w, status, p)
 }
 
 // codingError is an error about how a body is packed.
@@ -53,11 +57,39 @@ func (e codingError) Unwrap() error { return e.error }
 
 func refuse(w http.ResponseWriter, status int, msg, hint string) {
 	p := ProblemOf(diag.New(diag.Invalid, diag.Span{}, "%s", msg).WithHint("%s", hint))
-	writeJSON(w, status, map[string]Problem{"error": p})
+	writeProblem(w, status, p)
 }
 
-func writeJSON(w http.ResponseWriter, status int, v any) {
-	w.Header().Set("Content-Type", "application/json")
+const (
+	jsonMedia    = "application/json"
+	problemMedia = "application/problem+json"
+)
+
+// problemDetails is an error as RFC 9457 has it, with the extensions error and code.
+type problemDetails struct {
+	Error  Problem   `json:"error"`
+	Type   string    `json:"type"`
+	Title  string    `json:"title"`
+	Status int       `json:"status"`
+	Detail string    `json:"detail"`
+	Code   diag.Code `json:"code"`
+}
+
+func writeProblem(w http.ResponseWriter, status int, p Problem) {
+	if status == http.StatusUnauthorized {
+		w.Header()["Www-Authenticate"] = []string{`Bearer realm="Muster"`, `Basic realm="Muster", charset="UTF-8"`}
+	}
+	title := capital(strings.ToLower(strings.ReplaceAll(string(p.Code), "_", " ")))
+	writeAs(problemMedia, w, status, problemDetails{p, "urn:muster:error:" + string(p.Code), title, status, p.Message, p.Code})
+}
+
+func writeJSON(w http.ResponseWriter, status int, v any) { writeAs(jsonMedia, w, status, v) }
+
+func writeAs(media string, w http.ResponseWriter, status int, v any) {
+	if (status == http.StatusServiceUnavailable || status == http.StatusTooManyRequests) && w.Header().Get("Retry-After") == "" {
+		w.Header().Set("Retry-After", "1")
+	}
+	w.Header().Set("Content-Type", media)
 	w.WriteHeader(status)
 	enc := json.NewEncoder(w)
 	enc.SetEscapeHTML(false)

@@ -95,7 +95,7 @@ func (s *server) query(w http.ResponseWriter, r *http.Request) {
 
 // request returns what was asked as the service takes it.
 func (in *asked) request() api.Request {
-	return api.Request{Base: in.Base, Text: in.Statement, Params: in.values, Resume: in.resume, Interrupt: in.interrupt}
+	return api.Request{Base: in.Base, Text: in.Statement, Params: in.values, IdempotencyKey: in.key, Resume: in.resume, Interrupt: in.interrupt}
 }
 
 // answer reads a request and writes what run answers, in the form that the request asks for.
@@ -112,8 +112,12 @@ func (s *server) answer(w http.ResponseWriter, r *http.Request, run func(*asked,
 	}
 	p := reading(w)
 	defer p.forgive()
-	in.interrupt, in.resume = p.lose, r.Header.Get(resumeHeader)
+	in.interrupt, in.resume, in.key = p.lose, r.Header.Get(resumeHeader), idempotencyKey(r)
 	a := &answer{w: w, r: r, stall: s.cfg.Stall, format: f, held: &heldWriter{w: w}}
+	if a.quoted, err = wantsQuotedIntegers(r); err != nil {
+		fail(w, err)
+		return
+	}
 	stats, err := run(in, a)
 	s.diary.statement(r, in, stats, err)
 	a.end(stats, err)
@@ -126,6 +130,7 @@ type answer struct {
 	format format
 	held   *heldWriter
 	out    tabular.Writer
+	quoted bool // JSON has large integers as texts
 
 	r            *http.Request
 	stall        time.Duration
@@ -135,11 +140,15 @@ type answer struct {
 // Begin begins the answer.
 func (a *answer) Begin(sch *arrow.Schema) (err error) {
 	a.w.Header().Set("Content-Type", a.format.contentType)
+	var to io.Writer = a.held
+	if a.quoted && strings.HasSuffix(a.format.name, "json") {
+		to = &integerQuoter{to: to}
+	}
 	if a.format.tabular == tabular.Auto {
-		a.out, err = tabular.NewDocument(a.held, sch)
+		a.out, err = tabular.NewDocument(to, sch)
 		return err
 	}
-	a.out, err = tabular.NewWriter(a.held, a.format.tabular, sch)
+	a.out, err = tabular.NewWriter(to, a.format.tabular, sch)
 	return err
 }
 
@@ -164,7 +173,10 @@ func (a *answer) Encoded(piece []byte, _ int64) error {
 // Message answers a statement that has no rows.
 func (a *answer) Message(text string) error {
 	a.w.Header().Set("Muster-Message", headerText(text))
-	writeJSON(a.w, http.StatusOK, map[string]string{"message": text})
+	if text == api.ReplayedMessage {
+		markReplayed(a.w)
+	}
+	writeJSON(a.w, http.StatusOK, message{text})
 	return nil
 }
 
@@ -253,14 +265,13 @@ type heldWriter struct {
 
 // Write holds or sends bytes.
 func (h *heldWriter) Write(p []byte) (int, error) {
-	if !h.sent && len(h.held)+len(p) <= holdBytes {
-		h.held = append(h.held, p...)
+	if h.sent {
+		return h.w.Write(p)
+	}
+	if h.held = append(h.held, p...); len(h.held) <= holdBytes {
 		return len(p), nil
 	}
-	if err := h.Flush(); err != nil {
-		return 0, err
-	}
-	return h.w.Write(p)
+	return len(p), h.Flush() // in one write, whose size decides about compression
 }
 
 // Flush sends what is held.

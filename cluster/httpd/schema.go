@@ -8,10 +8,25 @@ import (
 // words differ from the others by more than their case, which some readers of JSON pass over.
 type describedSchema struct {
 	*schema.Schema
+	schemaInWords
+}
+
+type schemaInWords struct {
 	Attributes  []namedType `json:"attributes"`
 	EventTypes  []fieldsOf  `json:"event_types"`
 	ObjectTypes []fieldsOf  `json:"object_types"`
 	Conditions  []condition `json:"segment_conditions"`
+	Lookups     []lookupOf  `json:"lookups,omitempty"`
+	Lists       []string    `json:"lists,omitempty"`
+	TimeZone    string      `json:"timezone"`
+	Mode        string      `json:"mode"`
+}
+
+// lookupOf is a look-up.
+type lookupOf struct {
+	Name    string      `json:"name"`
+	Key     string      `json:"key"`
+	Columns []namedType `json:"columns"`
 }
 
 // namedType is an attribute or a property.
@@ -35,10 +50,12 @@ type condition struct {
 	Name   string `json:"name"`
 	Text   string `json:"condition,omitempty"`
 	Static bool   `json:"static,omitempty"`
+	Live   bool   `json:"live,omitempty"`
 }
 
 func described(sch *schema.Schema) describedSchema {
-	d := describedSchema{Schema: sch, Attributes: []namedType{}, EventTypes: []fieldsOf{}, ObjectTypes: []fieldsOf{}, Conditions: []condition{}}
+	d := schemaInWords{Attributes: []namedType{}, EventTypes: []fieldsOf{}, ObjectTypes: []fieldsOf{}, Conditions: []condition{}}
+	d.TimeZone, d.Mode = sch.Options.TimeZone, sch.Options.Mode.String()
 	for _, a := range sch.Attrs {
 		d.Attributes = append(d.Attributes, namedType{a.Name, a.Type.String(), a.Personal, a.Inferred})
 	}
@@ -58,7 +75,24 @@ func described(sch *schema.Schema) describedSchema {
 		d.EventTypes = append(d.EventTypes, f)
 	}
 	for _, s := range sch.Segments {
-		d.Conditions = append(d.Conditions, condition{s.Name, s.Text, s.Attr != 0})
+		d.Conditions = append(d.Conditions, condition{s.Name, s.Text, s.Attr != 0, s.Live()})
 	}
-	return d
+	for i := range sch.Tables {
+		d.addTable(&sch.Tables[i])
+	}
+	return describedSchema{sch, d}
+}
+
+func (d *schemaInWords) addTable(t *schema.Table) {
+	switch {
+	case t.Building:
+	case t.List():
+		d.Lists = append(d.Lists, t.Name)
+	default:
+		l := lookupOf{Name: t.Name, Key: t.Key, Columns: []namedType{}}
+		for _, c := range t.Columns {
+			l.Columns = append(l.Columns, namedType{Name: c.Name, Type: c.Type.String()})
+		}
+		d.Lookups = append(d.Lookups, l)
+	}
 }

@@ -1,18 +1,15 @@
 package httpd
 
 import (
-	"bytes"
-	"errors"
-	"io"
 	"log/slog"
-	"maps"
 	"net/http"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/musterdb/muster/cluster/api"
-	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/cluster/listener"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -28,13 +25,26 @@ type Config struct {
 	// second by default, none are slow if it is negative.
 	Logger *slog.Logger
 	Slow   time.Duration
+
+	// Hosts are the names, beside those of loopback, under which requests without TLS are answered, as those of a proxy.
+	Hosts []string
+	// Remote says that the door listens beyond loopback, so that any IP address may name it.
+	Remote bool
+	// Origins are those whose pages may use the server from a browser.
+	Origins []string
+	// Proxies are the addresses whose X-Forwarded-For is believed.
+	Proxies []netip.Prefix
+	// Connections and CertificateExpires, if not nil, are for the metrics.
+	CertificateExpires func() time.Time
+	Connections        func() listener.Stats
 }
 
 // server is the door's handlers.
 type server struct {
-	svc   *api.Service
-	cfg   Config
-	diary diary
+	svc        *api.Service
+	cfg        Config
+	diary      diary
+	prometheus http.Handler
 }
 
 // New returns the door's handler.
@@ -42,78 +52,76 @@ func New(svc *api.Service, cfg Config) http.Handler {
 	if cfg.Stall <= 0 {
 		cfg.Stall = defaultStall
 	}
-	s := &server{svc, cfg, newDiary(cfg)}
+	if cfg.BulkBytes <= 0 {
+		cfg.BulkBytes = defaultBulkBytes
+	}
+	s := &server{svc, cfg, newDiary(cfg), metricsHandler(svc, cfg)}
 	bulk := &inFlight{most: cfg.BulkBytes}
-	if bulk.most <= 0 {
-		bulk.most = defaultBulkBytes
-	}
-	mux := http.NewServeMux()
-	get := func(h http.HandlerFunc) methods { return methods{http.MethodGet: h} }
-	post := func(h http.HandlerFunc) methods { return methods{http.MethodPost: h} }
-	for path, m := range map[string]methods{
-		"/v1/query":                           post(s.query),
-		"/v1/statements":                      {http.MethodGet: s.prepared, http.MethodPost: s.prepare},
-		"/v1/statements/{id}":                 {http.MethodPost: s.execute, http.MethodDelete: s.unprepare},
-		"/v1/complete":                        post(s.complete),
-		"/v1/check":                           post(s.check),
-		"/v1/backup":                          post(s.backup),
-		"/v1/bases/{base}/contacts":           post(bulk.bounded(s.contacts)),
-		"/v1/bases/{base}/events/{type}":      post(bulk.bounded(s.events)),
-		"/v1/bases/{base}/objects/{type}":     post(bulk.bounded(s.objects)),
-		"/v1/bases/{base}/lookups/{lookup}":   post(bulk.bounded(s.lookups)),
-		"/v1/bases/{base}/lists/{list}":       post(bulk.bounded(s.list)),
-		"/v1/bases/{base}/segments/{segment}": post(bulk.bounded(s.segment)),
-		"/v1/bases/{base}/watch":              get(s.watch),
-		"/v1/bases/{base}/schema":             get(s.schema),
-		"/v1/bases/{base}/schema/fit":         post(s.fit),
-		"/v1/bases/{base}/loads":              post(s.openLoad),
-		"/v1/bases/{base}/loads/advance":      post(s.advanceLoad),
-		"/healthz":                            get(s.health),
-		"/readyz":                             get(s.ready),
-		"/metrics":                            get(metricsHandler(svc, cfg.Version).ServeHTTP),
-	} {
-		for method, handle := range m {
-			mux.HandleFunc(method+" "+path, handle)
+	mux, paths := http.NewServeMux(), map[string]methods{}
+	for _, route := range routes {
+		handle := func(w http.ResponseWriter, r *http.Request) { route.handle(s, w, r) }
+		if route.bulk {
+			handle = bulk.bounded(handle)
 		}
-		mux.HandleFunc(path, m.others)
+		if !route.public {
+			handle = s.loggedIn(handle)
+		}
+		mux.HandleFunc(route.pattern, handle)
+		method, path := route.split()
+		paths[path] = append(paths[path], method)
 	}
-	mux.HandleFunc("/", s.nothing)
-	return guard(patient(cfg.Stall, mux))
+	// A mux of their own, because a path without a method conflicts with a more general path that has one.
+	unrouted := http.NewServeMux()
+	for path, taken := range paths {
+		unrouted.HandleFunc(path, taken.others)
+	}
+	unrouted.HandleFunc("/", s.nothing)
+	mux.HandleFunc("/", s.loggedIn(unrouted.ServeHTTP))
+	return negotiated(patient(cfg, guard(cfg, mux)))
+}
+
+type health struct {
+	Notes   []string `json:"notes,omitempty"`
+	Reason  string   `json:"reason,omitempty"`
+	Status  string   `json:"status"`
+	Version string   `json:"version,omitempty"`
 }
 
 // health says that the process answers.
 func (s *server) health(w http.ResponseWriter, _ *http.Request) {
-	writeJSON(w, http.StatusOK, map[string]string{"status": "ok", "version": s.cfg.Version})
+	writeJSON(w, http.StatusOK, health{Status: "ok", Version: s.cfg.Version})
 }
 
-// ready says whether every group serves.
-func (s *server) ready(w http.ResponseWriter, _ *http.Request) {
+// ready says whether every group serves. Reasons and notes may name bases and folders, so only administrators get them.
+func (s *server) ready(w http.ResponseWriter, r *http.Request) {
+	status, answer := http.StatusOK, health{Status: "ready", Notes: s.svc.Notes()}
 	if err := s.svc.Ready(); err != nil {
-		writeJSON(w, http.StatusServiceUnavailable, map[string]string{"status": "not ready", "reason": err.Error()})
-		return
+		status, answer = http.StatusServiceUnavailable, health{Status: "not ready", Reason: err.Error()}
 	}
-	answer := map[string]any{"status": "ready"}
-	if notes := s.svc.Notes(); len(notes) > 0 {
-		answer["notes"] = notes
+	if answer.Reason != "" || len(answer.Notes) > 0 {
+		session, err := s.svc.Login(r.Context(), credentialsOf(r), clientOf(r, s.cfg.Proxies))
+		if err != nil || session.RequireAdmin(r.Context(), "readiness") != nil {
+			answer = health{Status: answer.Status}
+		}
 	}
-	writeJSON(w, http.StatusOK, answer)
+	writeJSON(w, status, answer)
 }
 
 // nothing answers paths and methods that do not exist.
 func (s *server) nothing(w http.ResponseWriter, r *http.Request) {
 	refuse(w, http.StatusNotFound, "there is nothing at "+r.Method+" "+r.URL.Path,
 		"the URL of a server has no path, like http://127.0.0.1:7070; under it are POST /v1/query, POST /v1/bases/{base}/contacts, "+
-			"POST /v1/bases/{base}/events/{type}, objects/{type}, lookups/{name} and lists/{name}, POST /v1/statements, GET /healthz, /readyz and /metrics")
+			"POST /v1/bases/{base}/events/{type}, objects/{type}, lookups/{name} and lists/{name}, POST /v1/statements, GET /healthz, /readyz and /metrics; GET /v1/openapi.json lists all")
 }
 
-// methods are the handlers of one path.
-type methods map[string]http.HandlerFunc
+// methods are those that one path takes.
+type methods []string
 
 // others answers the methods that a path does not take.
 func (m methods) others(w http.ResponseWriter, r *http.Request) {
-	taken := slices.Sorted(maps.Keys(m))
+	taken := slices.Sorted(slices.Values(m))
 	allow := strings.Join(taken, ", ")
-	if m[http.MethodGet] != nil {
+	if slices.Contains(m, http.MethodGet) {
 		allow = strings.Replace(allow, "GET", "GET, HEAD", 1)
 	}
 	hint := "send the rows as the body: curl --data-binary @rows.csv -H 'Content-Type: text/csv' " + r.URL.Path
@@ -124,7 +132,11 @@ func (m methods) others(w http.ResponseWriter, r *http.Request) {
 		hint = `send the text and the cursor as the body: {"text": "COUNT cou", "cursor": 9}`
 	case r.URL.Path == "/v1/query", r.URL.Path == "/v1/check":
 		hint = "send the statement as the body: curl 'http://127.0.0.1:7070" + r.URL.Path + "?base=shop' --data \"COUNT country = 'PL'\""
-	case m[http.MethodGet] != nil:
+	case strings.HasSuffix(r.Pattern, "/merge"):
+		hint = `send {"from": "anonymous-7"} as the body`
+	case slices.Contains(m, http.MethodPatch):
+		hint = "GET reads it, PATCH creates or changes it, DELETE deletes it"
+	case slices.Contains(m, http.MethodGet):
 		hint = "send no body: curl " + r.URL.Path
 	}
 	w.Header().Set("Allow", allow)
@@ -140,12 +152,14 @@ func (s *server) schema(w http.ResponseWriter, r *http.Request) {
 	writeJSON(w, http.StatusOK, described(lean(sch)))
 }
 
+type fitRequest struct {
+	Target string        `json:"target"`
+	Fields []write.Field `json:"fields"`
+}
+
 // fit makes a place for the fields of rows that are to come, and answers the schema after it.
 func (s *server) fit(w http.ResponseWriter, r *http.Request) {
-	var in struct {
-		Target string        `json:"target"`
-		Fields []write.Field `json:"fields"`
-	}
+	var in fitRequest
 	if !readJSON(w, r, &in) {
 		return
 	}
@@ -172,28 +186,6 @@ func lean(sch *schema.Schema) *schema.Schema {
 // shownCondition is how many bytes of a segment's condition are among the schema; SHOW SEGMENTS has the whole.
 const shownCondition = 500
 
-// readBody reads a body that must be whole in memory.
-func readBody(w http.ResponseWriter, r *http.Request, most int64) ([]byte, error) {
-	var text bytes.Buffer
-	if 0 < r.ContentLength && r.ContentLength <= most {
-		text.Grow(int(r.ContentLength) + bytes.MinRead)
-	}
-	_, err := text.ReadFrom(http.MaxBytesReader(w, r.Body, most))
-	var tooLarge *http.MaxBytesError
-	switch {
-	case errors.As(err, &tooLarge):
-		return nil, bodyTooLarge(most)
-	case errors.Is(err, io.ErrUnexpectedEOF):
-		return nil, diag.New(diag.Invalid, diag.Span{}, "the body ends after %d bytes, before its end", text.Len()).WithHint("send it again")
-	}
-	return text.Bytes(), err
-}
-
 // maxStatementBody lets the parser refuse a statement that is too long with its own words, and cuts off
 // what is far beyond.
 const maxStatementBody = 4 * schema.MaxStatementBytes
-
-// session returns the service as the sender of a request uses it.
-func (s *server) session(r *http.Request) *api.Session {
-	return s.svc.As(api.Caller{Client: r.RemoteAddr})
-}

@@ -25,12 +25,16 @@ type upload struct {
 	until func(time.Time) error // sets the deadline of the connection's reads
 	stall time.Duration
 
+	buffers  *inFlight // counts the bodies that are whole in memory; nil if nobody does
+	buffered int64     // bytes of it that this one has
+
 	mu      sync.Mutex
 	left    time.Duration // how long the client may still let the server wait
 	since   int           // bytes since left was whole
 	last    time.Time     // when reading ends whatever comes, if somebody said so
 	over    bool          // nothing more will come
 	room    *inFlight     // nil if nobody counts the body
+	arrived int64         // bytes of the body so far
 	all     int64         // bytes of room that the body may need
 	held    int64         // of these, reserved now
 	waiting bool
@@ -38,11 +42,12 @@ type upload struct {
 }
 
 // patient gives up bodies that stall.
-func patient(stall time.Duration, next http.Handler) http.Handler {
+func patient(cfg Config, next http.Handler) http.Handler {
+	buffers := &inFlight{most: cfg.BulkBytes}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.ContentLength != 0 {
-			u := newUpload(w, r, stall)
-			r.Body = u
+			u := newUpload(w, r, cfg.Stall)
+			r.Body, u.buffers = u, buffers
 			defer u.close()
 		}
 		next.ServeHTTP(w, r)
@@ -97,6 +102,7 @@ func (u *upload) end(n int, took time.Duration, err error) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.waiting = false
+	u.arrived += int64(n)
 	u.left, u.since = u.left-took, u.since+n
 	if u.since >= progress {
 		u.left, u.since = u.stall, 0
@@ -105,8 +111,8 @@ func (u *upload) end(n int, took time.Duration, err error) error {
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded) && u.last.IsZero():
 		return stalledError{u.stall}
-	case err != nil && u.last.IsZero():
-		_ = u.until(time.Time{}) // what the connection waits for now is the end of the statement
+	case u.last.IsZero():
+		_ = u.until(time.Time{}) // in HTTP/2 a deadline ends the body even while nobody reads
 	}
 	if u.room != nil {
 		u.yield.Stop()
@@ -122,6 +128,7 @@ func (u *upload) end(n int, took time.Duration, err error) error {
 
 // close ends the wait for what nobody read: the answer is sent when the rest of a short body has come.
 func (u *upload) close() {
+	u.unreserve(u.buffered)
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if !u.over {
@@ -145,9 +152,9 @@ func (u *upload) enter(f *inFlight, bytes int64) bool {
 func (u *upload) giveWay() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if u.waiting && u.held > leastWeight {
-		u.room.now.Add(leastWeight - u.held)
-		u.held = leastWeight
+	if keep := max(leastWeight, u.arrived); u.waiting && u.held > keep {
+		u.room.now.Add(keep - u.held)
+		u.held = keep
 	}
 }
 

@@ -20,6 +20,8 @@ import (
 const (
 	eventStream  = "text/event-stream"
 	resumeHeader = "Last-Event-ID"
+	// unbufferedHeader keeps nginx from holding lines back, and this server from compressing them.
+	unbufferedHeader = "X-Accel-Buffering"
 )
 
 // watch carries out the WATCH that a URL describes: the EventSource of browsers cannot POST.
@@ -67,7 +69,7 @@ func (a *answer) BeginWatch(watched *bind.Watched) error {
 		a.w.Header().Set("Content-Type", eventStream)
 	}
 	a.w.Header().Set("Cache-Control", "no-store")
-	a.w.Header().Set("X-Accel-Buffering", "no") // nginx would hold lines back
+	a.w.Header().Set(unbufferedHeader, "no")
 	return nil
 }
 

@@ -70,7 +70,7 @@ func TestStatementBodies(t *testing.T) {
 	ask := func(body string, headers ...string) reply {
 		return d.send("POST", "/v1/query?base=shop&format=csv", strings.NewReader(body), headers...)
 	}
-	ask("\x1f\x8b", "Content-Encoding", "gzip").wants(t, http.StatusUnsupportedMediaType, "INVALID", "gzip", "as it is")
+	ask("\x1f\x8b", "Content-Encoding", "gzip").wants(t, http.StatusBadRequest, "INVALID", "gzip", "cannot be read")
 	document := []string{"Content-Type", "application/json"}
 	ask(`{"statement": "COUNT id = $a", "params": {"a": "x", "a": "y"}}`, document...).wants(t, http.StatusBadRequest, "INVALID", "$a", "twice")
 	if r := ask("\ufeff"+`{"statement": "COUNT id = $a", "params": {"a": "x"}}`, document...); r.status != http.StatusOK {

@@ -33,7 +33,7 @@ func (k *Keeper) UpsertObject(ctx context.Context, b Base, stmt *ast.UpsertObjec
 		if err != nil {
 			return node.Written{}, err
 		}
-		return k.node.Write(ctx, sch, &change.Change{Parts: []change.Part{part}}, node.Batch{})
+		return k.node.Write(ctx, sch, &change.Change{Parts: []change.Part{part}}, b.Batch)
 	}
 }
 
@@ -75,5 +75,5 @@ func (k *Keeper) DeleteObject(ctx context.Context, b Base, stmt *ast.DeleteObjec
 	part := &change.Objects{Event: ref.Type.ID, Delete: true}
 	part.IDs.AppendString(ref.Contact)
 	part.Objects.AppendString(ref.ID)
-	return k.node.Write(ctx, sch, &change.Change{Parts: []change.Part{part}}, node.Batch{})
+	return k.node.Write(ctx, sch, &change.Change{Parts: []change.Part{part}}, b.Batch)
 }

@@ -29,6 +29,7 @@ func New(n *node.Node) *Keeper { return &Keeper{node: n} }
 type Base struct {
 	Name   string
 	Params map[string]schema.Value
+	Batch  node.Batch // of a write of an object
 }
 
 // schema returns the base's newest schema, and what a statement under it means besides its text.

@@ -92,6 +92,8 @@ func (c *serveCmd) Run(ctx context.Context, io streams) (err error) {
 	case <-ctx.Done():
 	}
 	announce(io, "stopping: finishing statements, writing images")
+	s.http.gate.Drain()
+	time.Sleep(c.Door.Drain)
 	s.service.EndWatches()
 	return err
 }
@@ -113,9 +115,6 @@ func (c *serveCmd) checkData(context.Context, *serving) error {
 // openSecurity decides about TLS and login before any socket is open. It must get the address of every door for clients.
 func (c *serveCmd) openSecurity(_ context.Context, s *serving) (err error) {
 	s.security, err = c.Security.open(s.logger, c.HTTP)
-	if err == nil && s.security.login {
-		return usagef("this version has no login; listen on 127.0.0.1")
-	}
 	return err
 }
 
@@ -142,9 +141,9 @@ func (c *serveCmd) openNode(_ context.Context, s *serving) error {
 }
 
 // openService makes the service that all doors ask.
-func (c *serveCmd) openService(_ context.Context, s *serving) error {
-	s.service = api.New(s.node, api.Config{Logger: s.logger})
-	return nil
+func (c *serveCmd) openService(ctx context.Context, s *serving) error {
+	s.service = api.New(s.node, api.Config{Logger: s.logger, RequireLogin: s.security.login})
+	return c.Security.ensureAdmin(ctx, s)
 }
 
 // announce says what whoever started the server waits for, however little is logged: in plain words at a terminal, else as a

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/netip"
 	"time"
 
 	"github.com/musterdb/muster/cluster/httpd"
@@ -13,7 +14,9 @@ import (
 
 // httpFlags describe the HTTP door beyond its address.
 type httpFlags struct {
-	MaxConnections uint32 `help:"Open connections of a door, at most; one address may have half of them." default:"4096" placeholder:"N" env:"MUSTER_MAX_CONNECTIONS"`
+	MaxConnections uint32         `help:"Open connections of a door, at most; one address may have half of them." default:"4096" placeholder:"N" env:"MUSTER_MAX_CONNECTIONS"`
+	Proxies        []netip.Prefix `help:"Networks of proxies whose X-Forwarded-For names the client, like 127.0.0.1/32." placeholder:"CIDR" env:"MUSTER_PROXIES"`
+	Drain          time.Duration  `help:"How long /readyz fails before a stop begins, for a load balancer to notice." placeholder:"TIME" env:"MUSTER_DRAIN"`
 }
 
 // httpDoor is the HTTP door of serve.
@@ -26,7 +29,10 @@ type httpDoor struct {
 
 // listenHTTP opens the socket, and answers that the server recovers until openHTTP.
 func (c *serveCmd) listenHTTP(_ context.Context, s *serving) error {
-	d := &httpDoor{cfg: httpd.Config{Version: version, Stall: c.Stall, Logger: s.logger, Slow: c.Slow}}
+	d := &httpDoor{cfg: httpd.Config{
+		Version: version, Stall: c.Stall, Logger: s.logger, Slow: c.Slow,
+		Hosts: c.Security.Hosts, Remote: s.security.remote, Origins: c.Security.CORS, Proxies: c.Door.Proxies,
+	}}
 	if c.Slow == 0 {
 		d.cfg.Slow = -1
 	}
@@ -37,11 +43,13 @@ func (c *serveCmd) listenHTTP(_ context.Context, s *serving) error {
 	scheme, speaks := "http://", "HTTP/1.1 without TLS"
 	if s.security.tls {
 		scheme, speaks = "https://", "HTTP over TLS 1.3"
+		d.cfg.CertificateExpires = s.security.server.Expires
 	}
 	guarded := listener.Guard(socket, listener.Config{
 		TLS: s.security.doorTLS("h2", "http/1.1"), Plain: listener.HTTP1, MaxConnections: int(c.Door.MaxConnections),
 		Speaks: "This port of Muster speaks " + speaks + ". Use a URL that begins with " + scheme,
 	})
+	d.cfg.Connections = guarded.Stats
 	d.url, d.gate = scheme+socket.Addr().String(), httpd.NewGate(d.cfg)
 	d.server = httpServer(d.gate, s.logger)
 	go func() { s.failed <- d.server.Serve(guarded) }()
@@ -64,6 +72,7 @@ func (c *serveCmd) openHTTP(_ context.Context, s *serving) error {
 func httpServer(handler http.Handler, logger *slog.Logger) *http.Server {
 	return &http.Server{
 		Handler: handler, ReadHeaderTimeout: 5 * time.Second,
+		HTTP2:       &http.HTTP2Config{MaxConcurrentStreams: 128, MaxReadFrameSize: 16 << 10, WriteByteTimeout: time.Minute},
 		IdleTimeout: time.Minute, MaxHeaderBytes: 64 << 10, ErrorLog: slog.NewLogLogger(logger.Handler(), slog.LevelWarn),
 	}
 }

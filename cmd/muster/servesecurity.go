@@ -1,8 +1,12 @@
 package main
 
 import (
+	"context"
 	"crypto/tls"
 	"log/slog"
+	"os"
+	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/cluster/certs"
 	"github.com/musterdb/muster/cluster/httpd"
@@ -16,6 +20,12 @@ type securityFlags struct {
 	TLSKey   string `help:"Key of --tls-cert." placeholder:"FILE" env:"MUSTER_TLS_KEY"`
 	Login    bool   `help:"Require a token or a password on loopback too." env:"MUSTER_LOGIN"`
 	Insecure bool   `help:"Listen beyond loopback without TLS and login, unless --tls or --login asks for them." env:"MUSTER_INSECURE"`
+
+	Hosts []string `help:"Names under which a proxy passes requests on. They turn --login on." placeholder:"NAME" env:"MUSTER_HOSTS"`
+	CORS  []string `help:"Origins whose pages may use the server from a browser, like https://app.example.com; * allows all and needs login." placeholder:"ORIGIN" env:"MUSTER_CORS"`
+
+	AdminTokenFile string `help:"File with the first administrator's token, used if login is required and there is no administrator. Without it a token is made and shown once." placeholder:"FILE" env:"MUSTER_ADMIN_TOKEN_FILE"`
+	RecoverAdmin   bool   `help:"Make and show a token that administers the server for an hour. For one start after the others were lost."`
 }
 
 // exposure is what every door requires of clients.
@@ -24,7 +34,7 @@ type exposure struct{ remote, tls, login bool }
 // decide returns what doors at these addresses require. One door beyond loopback decides for all. An empty address
 // is a door that stays shut.
 func (f *securityFlags) decide(addresses ...string) (exposure, error) {
-	e := exposure{tls: f.TLS || f.TLSCert != "", login: f.Login}
+	e := exposure{tls: f.TLS || f.TLSCert != "", login: f.Login || len(f.Hosts) > 0 && !f.Insecure}
 	hasCertificate := f.Certs != "" || f.TLSCert != ""
 	switch {
 	case (f.TLSCert == "") != (f.TLSKey == ""):
@@ -50,7 +60,25 @@ func (f *securityFlags) decide(addresses ...string) (exposure, error) {
 				"Then add --certs certs. Or listen on 127.0.0.1, or add --insecure to let everybody who reaches the port do everything", addr)
 		}
 	}
-	return e, nil
+	return e, f.checkNames(e)
+}
+
+// checkNames refuses hosts and origins that could never match, or that would open the server to every page.
+func (f *securityFlags) checkNames(e exposure) error {
+	for _, host := range f.Hosts {
+		if strings.ContainsAny(host, "/* ") {
+			return usagef("--hosts: %q is not a name; write it like db.example.com", host)
+		}
+	}
+	for _, origin := range f.CORS {
+		if err := httpd.CheckOrigin(origin); err != nil {
+			return usagef("--cors: %v", err)
+		}
+	}
+	if slices.Contains(f.CORS, httpd.AnyOrigin) && !e.login && !f.Insecure {
+		return usagef("--cors '*' without a login lets every page on the web read and change all data; add --login, or name the origins")
+	}
+	return nil
 }
 
 // security is the decision with its certificates.
@@ -93,4 +121,43 @@ func (s security) doorTLS(protocols ...string) *tls.Config {
 	cfg := s.server.ServerConfig()
 	cfg.NextProtos = protocols
 	return cfg
+}
+
+// ensureAdmin sees to it that somebody can log in.
+func (f *securityFlags) ensureAdmin(ctx context.Context, s *serving) error {
+	if f.RecoverAdmin {
+		token, err := s.service.RecoverAdmin(ctx)
+		if err == nil {
+			announce(s.io, "this token administers the server for an hour: %s", token)
+		}
+		return err
+	}
+	if !s.security.login {
+		return nil
+	}
+	given, err := readSecret("--admin-token-file", f.AdminTokenFile)
+	if err != nil {
+		return err
+	}
+	token, err := s.service.FirstAdmin(ctx, given)
+	if token != "" && given == "" {
+		announce(s.io, "the token of the first administrator, shown only this once: %s", token)
+	}
+	return err
+}
+
+// readSecret returns the line in a file that a flag names, or nothing if it names none.
+func readSecret(flag, path string) (string, error) {
+	if path == "" {
+		return "", nil
+	}
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return "", usagef("%s: %v", flag, err)
+	}
+	secret := strings.TrimRight(string(text), "\r\n")
+	if secret == "" {
+		return "", usagef("%s: %s is empty", flag, path)
+	}
+	return secret, nil
 }

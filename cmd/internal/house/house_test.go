@@ -87,7 +87,7 @@ var onlyImporters = map[string]struct {
 	"github.com/hashicorp/raft-wal":         {[]string{"cluster/replica"}, "its traps are guarded in one place"},
 	"github.com/hashicorp/go-hclog":         {[]string{"cluster/replica"}, "raft logs through it; ours goes on to slog"},
 	"github.com/alecthomas/kong":            {[]string{"cmd"}, "flags exist in commands only"},
-	"github.com/santhosh-tekuri/jsonschema": {[]string{"query/tree"}, "the tests hold the published JSON Schema of trees with it"},
+	"github.com/santhosh-tekuri/jsonschema": {[]string{"query/tree", "cluster/httpd"}, "the tests hold the published JSON Schemas with it"},
 	"modernc.org/sqlite":                    {[]string{"engine/oracle/twin"}, "the second opinion of the tests is asked in one place"},
 	"github.com/reeflective/readline":       {[]string{"cmd/internal/shell"}, "the editor of lines is behind an interface"},
 	"github.com/minio/minio-go":             {[]string{"cluster/backup"}, "where keys and requests to S3 go is decided in one place"},

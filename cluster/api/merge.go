@@ -1,0 +1,38 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"unicode/utf8"
+
+	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/merge"
+	"github.com/musterdb/muster/cluster/policy"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// CheckContactID refuses a text that cannot be the id of a contact.
+func CheckContactID(id string) error {
+	if id == "" || len(id) > schema.MaxIDBytes || !utf8.ValidString(id) {
+		return diag.New(diag.Invalid, diag.Span{}, "the id of a contact is a text of 1 to %d bytes of UTF-8", schema.MaxIDBytes)
+	}
+	return nil
+}
+
+var mergeRule = policy.Base("merge", auth.Ingest|auth.Erase)
+
+// Merge moves one contact into another: see [merge.Contacts]. It goes on when its caller leaves, because an unfinished merge
+// has events on both contacts.
+func (s *Session) Merge(ctx context.Context, base, source, target string) (merge.Result, error) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.cfg.StatementTime)
+	defer cancel()
+	return guarded(ctx, s, mergeRule, base, func(ctx context.Context) (merge.Result, error) {
+		sch, err := s.baseFor(mergeRule, base)
+		if err := cmp.Or(err, CheckContactID(source), CheckContactID(target)); err != nil {
+			return merge.Result{}, err
+		}
+		res, err := merge.Contacts(ctx, s.node, sch, source, target)
+		return res, s.explain(ctx, Request{}, err)
+	})
+}

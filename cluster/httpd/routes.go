@@ -1,0 +1,157 @@
+package httpd
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/intake"
+	"github.com/musterdb/muster/cluster/things"
+	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/complete"
+)
+
+// route is one operation of the door. Its entry is all that routing, login, CORS and the OpenAPI document need.
+type route struct {
+	pattern string // method and path, as for http.ServeMux
+	name    string // the operationId
+	summary string
+	handle  func(*server, http.ResponseWriter, *http.Request)
+	params  []string // keys of parameters: those of the URL, and headers
+	// body and answer are values of the types that the JSON has, or a content.
+	body, answer any
+	others       map[int]any // answers with a status other than 200 that are no errors
+	public       bool        // needs no login
+	bulk         bool        // its body counts against Config.BulkBytes
+}
+
+func (r *route) split() (method, path string) {
+	method, path, _ = strings.Cut(r.pattern, " ")
+	return method, path
+}
+
+var routes []route
+
+// register adds routes. A file with handlers of its own calls it from init.
+func register(more ...route) { routes = append(routes, more...) }
+
+// parameters describes the parameters of routes. Those that begin with a capital letter are headers.
+var parameters = map[string]string{
+	"base":            "The base that the statement is about.",
+	"format":          "json, ndjson, csv, arrow, parquet or markdown. It takes the place of Accept.",
+	"int64":           "string: JSON has integers that JavaScript would round as texts.",
+	"replace":         "true: replace the one of this name.",
+	"by":              "The attribute by which the contacts are found, instead of id.",
+	"segment":         "A live segment; may be repeated.",
+	"field":           "An attribute that each transition carries; may be repeated.",
+	"from":            "start, or the position to go on after.",
+	"now":             "true: answer when nothing of the contact is left on disk.",
+	"load":            "For COPY: the load of which the body has blocks.",
+	"block":           "For COPY: the number of the block.",
+	"blocks":          "For COPY: the body has several blocks.",
+	"schema":          "For COPY: the version of the schema.",
+	idempotencyHeader: "The write takes effect once, however often it is sent with this key.",
+	batchHeader:       "The same as Idempotency-Key.",
+	resumeHeader:      "The position after which a WATCH goes on.",
+}
+
+// answerHeaders describes Muster's headers of answers, which pages of allowed origins may read.
+var answerHeaders = map[string]string{
+	rowsHeader:       "The number of rows. A long answer has it as a trailer.",
+	elapsedHeader:    "Milliseconds that the server took. A long answer has it as a trailer.",
+	"Muster-Message": "The message of a statement without rows.",
+	"Muster-Warning": "What is legal in the statement but rarely meant.",
+	replayedHeader:   "true: a write with this Idempotency-Key had taken effect before.",
+}
+
+var (
+	statementParams = []string{"base", "format", "int64", idempotencyHeader, resumeHeader}
+	statementBody   = content{"text/plain": "", jsonMedia: asked{}}
+	rowsBody        = content{
+		jsonMedia: anyOf{[]map[string]any{}, map[string]any{}}, "application/x-ndjson": "", "text/csv": "",
+		"application/vnd.apache.arrow.stream": nil, "application/vnd.apache.parquet": nil,
+	}
+)
+
+// message is the answer to a statement without rows.
+type message struct {
+	Message string `json:"message"`
+}
+
+// table describes what tabular.Document writes.
+type table struct {
+	Columns []namedType `json:"columns"`
+	Rows    [][]any     `json:"rows"`
+	Stats   struct {
+		Rows     int64     `json:"rows"`
+		Elapsed  float64   `json:"elapsed_ms"`
+		Clock    int64     `json:"clock"`
+		Warnings []Warning `json:"warnings,omitempty"`
+	} `json:"stats"`
+}
+
+func statementAnswer() content {
+	all := content{eventStream: ""}
+	for _, f := range formats {
+		media, _, _ := strings.Cut(f.contentType, ";")
+		all[media] = nil
+	}
+	all[jsonMedia] = anyOf{table{}, message{}}
+	return all
+}
+
+func batchRoute(path, name, of string, handle func(*server, http.ResponseWriter, *http.Request)) route {
+	return route{
+		pattern: "POST /v1/bases/{base}/" + path, name: name, summary: "Store a batch of " + of, handle: handle, bulk: true,
+		params: slices.Concat([]string{idempotencyHeader, batchHeader}, tabular.DialectOptions(), []string{"load", "block", "blocks", "schema"}),
+		body:   rowsBody, answer: anyOf{intake.Result{}, []intake.Result{}}, others: map[int]any{http.StatusUnprocessableEntity: intake.Result{}},
+	}
+}
+
+func init() {
+	for _, name := range tabular.DialectOptions() {
+		parameters[name] = "As the option of COPY with this name."
+	}
+	register(
+		route{pattern: "POST /v1/query", name: "query", summary: "Run a statement", handle: (*server).query,
+			params: statementParams, body: statementBody, answer: statementAnswer()},
+		route{pattern: "POST /v1/statements", name: "prepare", summary: "Prepare a statement", handle: (*server).prepare,
+			params: []string{"base"}, body: statementBody, answer: api.Prepared{}},
+		route{pattern: "GET /v1/statements", name: "listPrepared", summary: "List the prepared statements", handle: (*server).prepared,
+			answer: map[string][]api.Prepared{}},
+		route{pattern: "POST /v1/statements/{id}", name: "execute", summary: "Run a prepared statement", handle: (*server).execute,
+			params: statementParams, body: asked{}, answer: statementAnswer()},
+		route{pattern: "DELETE /v1/statements/{id}", name: "unprepare", summary: "Remove a prepared statement", handle: (*server).unprepare,
+			answer: message{}},
+		route{pattern: "POST /v1/complete", name: "complete", summary: "List what can stand at the cursor", handle: (*server).complete,
+			params: []string{"base"}, body: completeRequest{}, answer: complete.Result{}},
+		route{pattern: "POST /v1/check", name: "check", summary: "Check a statement without running it", handle: (*server).check,
+			params: []string{"base"}, body: statementBody, answer: checked{}},
+		batchRoute("contacts", "storeContacts", "contacts", (*server).contacts),
+		batchRoute("events/{type}", "storeEvents", "events", (*server).events),
+		batchRoute("objects/{type}", "storeObjects", "objects", (*server).objects),
+		batchRoute("lookups/{lookup}", "storeLookupRows", "rows of a look-up", (*server).lookups),
+		route{pattern: "POST /v1/bases/{base}/lists/{list}", name: "fillList", summary: "Create a list", handle: (*server).list, bulk: true,
+			params: append([]string{"replace"}, tabular.DialectOptions()...), body: rowsBody, answer: things.ListResult{}},
+		route{pattern: "POST /v1/bases/{base}/segments/{segment}", name: "fillSegment", summary: "Create a static segment", handle: (*server).segment, bulk: true,
+			params: append([]string{"replace", "by"}, tabular.DialectOptions()...), body: rowsBody, answer: api.SegmentResult{}},
+		route{pattern: "GET /v1/bases/{base}/watch", name: "watch", summary: "Stream who enters and leaves live segments", handle: (*server).watch,
+			params: []string{"segment", "field", "from", "format", resumeHeader}, answer: content{"application/x-ndjson": "", eventStream: ""}},
+		route{pattern: "GET /v1/bases/{base}/schema", name: "getSchema", summary: "Return the schema", handle: (*server).schema,
+			answer: schemaInWords{}},
+		route{pattern: "POST /v1/bases/{base}/schema/fit", name: "fitSchema", summary: "For COPY: make a place for the fields of rows", handle: (*server).fit,
+			body: fitRequest{}, answer: map[string]any{}},
+		route{pattern: "POST /v1/bases/{base}/loads", name: "openLoad", summary: "For COPY: begin a load, or go on with it", handle: (*server).openLoad,
+			body: openLoadRequest{}, answer: catalog.Load{}},
+		route{pattern: "POST /v1/bases/{base}/loads/advance", name: "advanceLoad", summary: "For COPY: record the progress of a load", handle: (*server).advanceLoad,
+			body: catalog.LoadChange{}, answer: catalog.Load{}},
+		route{pattern: "GET /healthz", name: "health", summary: "Say that the process answers", handle: (*server).health, public: true,
+			answer: health{}},
+		route{pattern: "GET /readyz", name: "ready", summary: "Say whether the server serves", handle: (*server).ready, public: true,
+			answer: health{}, others: map[int]any{http.StatusServiceUnavailable: health{}}},
+		route{pattern: "GET /metrics", name: "metrics", summary: "Return metrics for Prometheus", handle: (*server).metrics,
+			answer: content{"text/plain": ""}},
+	)
+}
