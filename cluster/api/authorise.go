@@ -214,6 +214,14 @@ func (s *Session) whileValid(cancel context.CancelCauseFunc) (stop func()) {
 
 // guarded carries out a request that is no statement: it authorises it, ends it when the caller's access ends, and audits it.
 func guarded[T any](ctx context.Context, s *Session, rule policy.Rule, base string, do func(context.Context) (T, error)) (result T, err error) {
+	if err := s.node.SyncCatalog(ctx); err != nil {
+		return result, err
+	}
+	return guardedLocally(ctx, s, rule, base, do)
+}
+
+// guardedLocally is guarded by the rights that this node knows of. It is for what operators need when there is no quorum.
+func guardedLocally[T any](ctx context.Context, s *Session, rule policy.Rule, base string, do func(context.Context) (T, error)) (result T, err error) {
 	if s.anonymous() {
 		return do(ctx)
 	}
@@ -244,6 +252,6 @@ func (s *Session) endedBy(err error) error {
 
 // RequireAdmin refuses a caller who does not administer the server. what names the operator's request, such as "metrics".
 func (s *Session) RequireAdmin(ctx context.Context, what string) error {
-	_, err := guarded(ctx, s, policy.Server(what), "", func(context.Context) (any, error) { return nil, nil })
+	_, err := guardedLocally(ctx, s, policy.Server(what), "", func(context.Context) (any, error) { return nil, nil })
 	return err
 }

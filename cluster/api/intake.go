@@ -16,6 +16,9 @@ var ingestRule = policy.Base("ingest", auth.Ingest)
 // Ingest takes a batch of rows: see [intake.Writer.Ingest].
 func (s *Session) Ingest(ctx context.Context, req intake.Request) (*intake.Result, error) {
 	return guarded(ctx, s, ingestRule, req.Base, func(ctx context.Context) (*intake.Result, error) {
+		if err := s.node.AdmitRows(); err != nil {
+			return nil, err
+		}
 		return s.intake.Ingest(ctx, req)
 	})
 }
@@ -44,6 +47,9 @@ func (s *Session) AdvanceLoad(ctx context.Context, base string, to *catalog.Load
 // LoadBlocks takes blocks of one load: see [intake.Writer.LoadBlocks].
 func (s *Session) LoadBlocks(ctx context.Context, base string, blocks []intake.Block) ([]*intake.Result, error) {
 	return guarded(ctx, s, ingestRule, base, func(ctx context.Context) ([]*intake.Result, error) {
+		if err := s.node.AdmitRows(); err != nil {
+			return nil, err
+		}
 		return s.intake.LoadBlocks(ctx, base, blocks)
 	})
 }

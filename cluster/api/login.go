@@ -24,6 +24,9 @@ var errNoCredentials = diag.New(diag.Unauthenticated, diag.Span{}, "the server r
 // was ever created: proxies pass on their own, and some drivers insist on a user.
 func (s *Service) Login(ctx context.Context, c auth.Credentials, client string) (*Session, error) {
 	session, none := s.As(Caller{Client: client}), c == auth.Credentials{}
+	if !none { // they may have been made through another node just now; without a quorum an operator must still get in
+		s.node.TrySyncCatalog(ctx)
+	}
 	if !s.cfg.RequireLogin && (none || !s.node.Catalog().HadPrincipals()) {
 		return session, nil
 	}
@@ -99,8 +102,15 @@ func (s *Service) FirstAdmin(ctx context.Context, given string) (token string, e
 		return "", diag.New(diag.Invalid, diag.Span{}, "a token is mst_ and 32 to 128 random letters and digits").
 			WithHint("make one with: echo mst_$(openssl rand -hex 32)")
 	}
-	if slices.ContainsFunc(s.node.Catalog().Principals(), administers) {
-		return "", nil
+	for synced := false; !synced; { // a node of a cluster may be the first to start
+		synced = s.node.TrySyncCatalog(ctx)
+		if slices.ContainsFunc(s.node.Catalog().Principals(), administers) || ctx.Err() != nil {
+			return "", ctx.Err()
+		}
+		if !synced {
+			s.cfg.Logger.Warn("waiting for a quorum, to learn whether the cluster has an administrator")
+			time.Sleep(time.Second)
+		}
 	}
 	switch err = s.createAdmin(ctx, "admin", token, auth.Limits{}); {
 	case hasCode(err, diag.Conflict):

@@ -30,7 +30,7 @@ func retypes(stmt ast.Stmt) (n ast.Ident, is bool) {
 
 // retype carries out ALTER … TYPE.
 func (x *execution) retype(ctx context.Context, base string, stmt ast.Stmt, n ast.Ident) error {
-	sch, err := x.node.ChangeTypes(ctx, base, func(now *schema.Schema) (*schema.Schema, error) {
+	sch, err := x.node.ChangeSchema(ctx, base, func(now *schema.Schema) (*schema.Schema, error) {
 		if err := x.policy(now).Mask.CheckStatement(stmt); err != nil { // a misfit shows values
 			return nil, err
 		}

@@ -170,6 +170,9 @@ func (x *execution) carryOut(ctx context.Context, t *parsed) (err error) {
 		}
 	}
 	x.tree = t
+	if err := x.syncCatalog(ctx, t.stmt); err != nil {
+		return err
+	}
 	if err = x.admit(t.stmt); err == nil && x.rule.Announced {
 		err = x.announce()
 	}

@@ -21,6 +21,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/placement"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/tables"
 	"github.com/musterdb/muster/query/diag"
@@ -74,13 +75,9 @@ const (
 	OpRaiseCluster Op = "raise_cluster"
 )
 
-var ops = []Op{
-	OpChangePrincipal,
-	OpCreateBase, OpDropBase, OpRenameBase, OpSetSchema, OpExtend, OpOpenLoad, OpAdvanceLoad, OpPutSegment, OpDropSegment, OpPublishSegment,
-	OpPutTable, OpDropTable, OpPublishTable, OpChangeRows, OpAdoptBase, OpRaiseCluster,
-	OpPutTrigger, OpDropTrigger, OpPauseTrigger, OpResumeTrigger, OpResendParked, OpDropParked, OpEraseTransitions, OpAdvanceTrigger,
-	OpBeginMerge, OpExtendMerge, OpEndMerge,
-}
+var ops = append([]Op{
+	OpSetPlacement, OpChangePrincipal, OpBeginMerge, OpExtendMerge, OpEndMerge,
+}, firstOps...)
 
 // commandVersion is the newest version of a Command that this program knows. It rises where the fields stay and their
 // meaning does not: a field or an operation that an older program does not know stops it by itself.
@@ -105,6 +102,8 @@ type Command struct {
 	Trigger *TriggerChange `json:"trigger,omitempty"`
 	// Principal is for OpChangePrincipal.
 	Principal *auth.Change `json:"principal,omitempty"`
+	// Placement is for OpSetPlacement.
+	Placement *placement.Table `json:"placement,omitempty"`
 	// Cluster is for OpRaiseCluster the version of the cluster from now on.
 	Cluster uint64 `json:"cluster,omitempty"`
 }
@@ -137,6 +136,8 @@ type state struct {
 	Bases    map[string]*schema.Schema `json:"bases"`
 	Loads    map[string]*Load          `json:"loads"`
 	Merges   map[string]Merge          `json:"merges,omitempty"` // by source
+	// Placement is nil on a node that is alone.
+	Placement *placement.Table `json:"placement,omitempty"`
 	// Triggers keeps the entry of a base whose triggers were all dropped: see HadTriggers.
 	Triggers map[schema.BaseID][]*Trigger `json:"triggers,omitempty"`
 	// Principals are the tokens and users.
@@ -262,6 +263,8 @@ func (c *Catalog) applyLocked(index uint64, in *Command) (Result, error) {
 		return Result{}, c.advanceTrigger(in)
 	case OpChangePrincipal:
 		return Result{}, c.changePrincipal(index, in)
+	case OpSetPlacement:
+		return Result{}, c.setPlacement(in.Placement)
 	case OpAdoptBase:
 		return c.adoptBase(in)
 	case OpRaiseCluster:

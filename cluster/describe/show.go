@@ -9,7 +9,6 @@ import (
 
 	"github.com/musterdb/muster/cluster/policy"
 	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -28,8 +27,10 @@ func (x *Statement) show(ctx context.Context, stmt *ast.Show) error {
 		return x.showPrincipals(ast.User)
 	case ast.ShowGrants:
 		return x.showGrants()
-	case ast.ShowNodes, ast.ShowGroups:
-		return diag.New(diag.NotYet, diag.Span{}, "SHOW %s is not yet in this version", stmt.Kind)
+	case ast.ShowNodes:
+		return x.showNodes(ctx)
+	case ast.ShowGroups:
+		return x.showGroups(ctx)
 	}
 	sch, err := x.Schema()
 	if err != nil {

@@ -215,7 +215,7 @@ func (in *upload) part(ctx context.Context, part change.Part, as node.Batch) err
 	done, err := in.node.Write(ctx, in.sch, &change.Change{Parts: []change.Part{part}}, as)
 	if err != nil {
 		var known *diag.Error
-		unknown := !errors.As(err, &known) || known.Code == diag.Canceled // nobody can say
+		unknown := !errors.As(err, &known) || known.Code == diag.Canceled || known.Reason == diag.OutcomeUnknown // nobody can say
 		in.torn = in.torn || unknown || done.Created+done.Updated+done.Events+done.Objects+done.Repeated > 0
 		return err
 	}

@@ -108,3 +108,18 @@ func (c *Cache) readDifference(d *section.Decoder, from *Definitions) (*Definiti
 		return all, nil
 	})
 }
+
+// Hash identifies definitions. That of none is 0.
+func (d *Definitions) Hash() uint64 { return d.orNone().hash }
+
+// Encode returns the bytes that Cache.Decode reads.
+func (d *Definitions) Encode() []byte {
+	var e section.Encoder
+	appendDifference(&e, nil, d)
+	return e.B
+}
+
+// Decode returns the definitions that another node has encoded.
+func (c *Cache) Decode(encoded []byte) (*Definitions, error) {
+	return c.readDifference(section.NewDecoder(encoded), nil)
+}

@@ -83,14 +83,14 @@ func (n *Node) newerThanCatalog() []newer {
 	}
 	next := n.cat.NextBase()
 	found := map[schema.BaseID]newer{}
-	for _, g := range n.data {
+	for _, g := range n.locals() {
 		for _, base := range g.sm.droppedBases() {
 			if known[base] != nil || base >= next {
 				found[base] = newer{base: base, known: known[base], dropped: true}
 			}
 		}
 	}
-	for _, g := range n.data {
+	for _, g := range n.locals() {
 		for _, base := range g.sm.bases() {
 			now, seen := known[base], schemaOf(g.sm.shard(base))
 			switch old := found[base]; {

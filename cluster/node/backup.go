@@ -46,12 +46,12 @@ func (n *Node) Backup(ctx context.Context, dir string) error {
 			return notWritten(dir, err)
 		}
 	}
-	return writeMarker(dir, filepath.Join(dir, marker), "") // who starts with it is another node
+	return writeMarker(dir, markerContent{Product: "muster", Format: n.marker.read().Format}) // who starts with it is another node
 }
 
 // copyFeeds copies the kept transitions, after the groups were pinned. A start cuts off what was added since.
 func (n *Node) copyFeeds(ctx context.Context, dir string) error {
-	for _, g := range n.data {
+	for _, g := range n.locals() {
 		for _, base := range g.sm.bases() {
 			f := g.feed(base)
 			if f == nil || ctx.Err() != nil {

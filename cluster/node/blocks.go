@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -38,9 +39,9 @@ func (n *Node) WriteBlocks(ctx context.Context, sch *schema.Schema, blocks []Blo
 	}
 	splitting.Wait()
 	results, errs := make([][]Written, spread), make([]error, spread)
-	for i, g := range n.groupsOf(sch) {
+	for i, id := range groupsOfBase(sch) {
 		writing.Go(func() {
-			w := &blockWriter{n: n, g: g, sch: sch, done: make([]Written, len(blocks))}
+			w := &blockWriter{n: n, group: id, sch: sch, done: make([]Written, len(blocks))}
 			errs[i] = w.writeAll(ctx, blocks, func(b int) *change.Change { return parts[b][i] })
 			results[i] = w.done
 		})
@@ -62,10 +63,10 @@ func (n *Node) WriteBlocks(ctx context.Context, sch *schema.Schema, blocks []Blo
 
 // blockWriter brings the parts of blocks to one group.
 type blockWriter struct {
-	n    *Node
-	g    *dataGroup
-	sch  *schema.Schema
-	done []Written // by block
+	n     *Node
+	group groupID
+	sch   *schema.Schema
+	done  []Written // by block
 
 	list []replica.Proposal // of the next entry
 	of   []piece            // for each of list
@@ -88,16 +89,10 @@ func (w *blockWriter) writeAll(ctx context.Context, blocks []Block, part func(bl
 			payloads.Put(mem)
 		}
 	}()
-	gate := w.n.gates.of(w.sch.Base)
-	gate.RLock()
-	defer gate.RUnlock()
 	for b := range blocks {
 		ch := part(b)
 		if ch == nil {
 			continue
-		}
-		if err := w.n.bringSchema(ctx, w.g, w.sch); err != nil {
-			return err
 		}
 		pieces, err := cut(ch)
 		if err != nil {
@@ -140,7 +135,7 @@ func (w *blockWriter) add(ctx context.Context, p replica.Proposal, of piece) err
 
 // paced says whether each piece is an entry of its own, and few are under way on the node. Live segments make a row cost many times as
 // much, and the writes of others wait behind an entry, and for a core.
-func (w *blockWriter) paced() bool { return w.g.definitions(w.sch.Base) != nil }
+func (w *blockWriter) paced() bool { return live.Any(w.sch) }
 
 // flush writes the entry and waits for it: what comes behind must not take effect if something of it is refused.
 func (w *blockWriter) flush(ctx context.Context) error {
@@ -151,21 +146,12 @@ func (w *blockWriter) flush(ctx context.Context) error {
 		w.n.pacedLoads <- struct{}{}
 		defer func() { <-w.n.pacedLoads }()
 	}
-	results, err := w.g.ProposeList(ctx, w.list)
+	outcomes, err := w.n.propose(ctx, w.group, writeRequest{Base: w.sch.Base, Rows: refOf(w.sch), Commands: w.list, OneEntry: true})
 	if err != nil {
-		return refusal(err)
+		return err
 	}
-	for i, res := range results {
-		done, err := settle(res, nil)
-		if err != nil {
-			return err
-		}
-		more := Written{Result: done}
-		if res.Duplicate {
-			more.Repeated = uint64(w.of[i].rows)
-		}
-		w.done[w.of[i].block] = sum([]Written{w.done[w.of[i].block], more})
-		w.n.follow(w.g, w.sch.Base, done)
+	for i := range outcomes {
+		w.done[w.of[i].block].count(&outcomes[i], w.of[i].rows)
 	}
 	w.list, w.of, w.size = w.list[:0], w.of[:0], 0
 	return nil

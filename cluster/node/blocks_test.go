@@ -27,7 +27,7 @@ func TestBlocksSentAgain(t *testing.T) {
 	}
 	// Group 0 has its part of the next block too, as after a crash.
 	part := change.Split(blocks[1].Change, 16, func(id []byte) int { return change.GroupOf(id, 16) })[0]
-	some, err := n.writeGroup(t.Context(), n.data[0], sch, part, blocks[1].Batch)
+	some, err := n.writeGroup(t.Context(), 0, sch, part, blocks[1].Batch)
 	if err != nil {
 		t.Fatal(err)
 	}

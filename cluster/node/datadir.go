@@ -8,18 +8,23 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"reflect"
+	"sync"
+	"sync/atomic"
 
+	"github.com/musterdb/muster/cluster/placement"
 	"github.com/musterdb/muster/cluster/replica"
 )
 
-// dataFormat is the version of the data folder that this build writes and the newest it reads: of its layout, and
+// dataFormat returns the version of the data folder that this build writes and the newest it reads: of its layout, and
 // of all that lies in its logs and images. It rises with any of them, because a program that cannot read a
 // command of a log must not begin with the folder at all: it would pass over the command and write an image
 // of what is left.
 //
 // 1 is before there were segments, 2 before there were objects, look-ups and lists, 3 before a catalog could take over
-// bases from the groups and before an event's id counted for as long as the event is kept, 4 before there were live segments.
-const dataFormat = 5
+// bases from the groups and before an event's id counted for as long as the event is kept, 4 before there were live segments,
+// 5 before there were several nodes, users and tokens.
+func dataFormat() int { return formatOf(replica.NewestVersion()) }
 
 // marker is the file that makes a folder a data folder of Muster.
 const marker = "muster.json"
@@ -30,10 +35,60 @@ type markerContent struct {
 	Format  int    `json:"format"`
 	// Node is the node's id, a UUID. Folders from before nodes had ids, and backups, get one at their first start.
 	Node string `json:"node,omitempty"`
+	// Member is nil in the folder of a node that is alone.
+	Member *membership `json:"member,omitempty"`
 }
 
-// newNodeID returns a random UUID.
-func newNodeID() string {
+// membership is what a node must know of its cluster before it can read the catalog.
+type membership struct {
+	Cluster   string                   `json:"cluster"`
+	Replicas  [placement.Groups]string `json:"replicas"`  // the ids of those in this folder, by group
+	Addresses map[string]string        `json:"addresses"` // by node; replaced, never changed
+}
+
+// markerFile is the marker of an open node. That of an ephemeral node is in memory only.
+type markerFile struct {
+	dir     string
+	mu      sync.Mutex // held while the file is written
+	content atomic.Pointer[markerContent]
+}
+
+// open reads or makes the marker. An older one is raised to the format that this program writes under version 1 of the cluster.
+func (f *markerFile) open(dir string, recover bool) (err error) {
+	var found markerContent
+	if f.dir = dir; dir != "" {
+		if found, err = openDataDir(dir, recover); err != nil {
+			return err
+		}
+	}
+	f.content.Store(&found)
+	return f.update(func(m *markerContent) {
+		m.Product, m.Format, m.Node = "muster", max(cmp.Or(m.Format, dataFormat()), formatOfFirst), cmp.Or(m.Node, newUUID())
+	})
+}
+
+// read returns the content, which must not be changed.
+func (f *markerFile) read() *markerContent { return f.content.Load() }
+
+// update changes the content and returns when that is durable.
+func (f *markerFile) update(edit func(*markerContent)) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	next := *f.read()
+	if next.Member != nil {
+		next.Member = new(*next.Member)
+	}
+	if edit(&next); f.dir != "" && !reflect.DeepEqual(&next, f.read()) {
+		if err := writeMarker(f.dir, next); err != nil {
+			return err
+		}
+	}
+	f.content.Store(&next)
+	return nil
+}
+
+// newUUID returns a random UUID.
+func newUUID() string {
 	var b [16]byte
 	_, _ = rand.Read(b[:]) // never fails
 	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
@@ -41,11 +96,11 @@ func newNodeID() string {
 }
 
 // openDataDir makes or checks the data folder: it must be empty, or one of ours of a version that this
-// build can read. That no other process uses it is for the groups' locks to say. recover marks a folder whose marker is
-// gone. It returns the node's id.
-func openDataDir(dir string, recover bool) (node string, err error) {
+// build can read. That no other process uses it is for the groups' locks to say. recover accepts a folder whose marker is
+// gone. It returns the marker, which is zero if one is to be made.
+func openDataDir(dir string, recover bool) (m markerContent, err error) {
 	if err := replica.MakeDir(dir); err != nil {
-		return "", fmt.Errorf("the data folder %s cannot be made: %w", dir, err)
+		return m, fmt.Errorf("the data folder %s cannot be made: %w", dir, err)
 	}
 	path := filepath.Join(dir, marker)
 	text, err := os.ReadFile(path)
@@ -53,33 +108,29 @@ func openDataDir(dir string, recover bool) (node string, err error) {
 		return initDataDir(dir, path, recover)
 	}
 	if err != nil {
-		return "", fmt.Errorf("the data folder %s cannot be read: %w", dir, err)
+		return m, fmt.Errorf("the data folder %s cannot be read: %w", dir, err)
 	}
-	var m markerContent
 	if err := json.Unmarshal(text, &m); err != nil || m.Product != "muster" {
 		if !holdsGroups(dir) {
-			return "", fmt.Errorf("%s is not a marker of Muster; choose another data folder", path)
+			return m, fmt.Errorf("%s is not a marker of Muster; choose another data folder", path)
 		}
 		if recover {
-			return markDataDir(dir, path, newNodeID())
+			return markerContent{}, nil
 		}
-		return "", fmt.Errorf("%s is damaged and is not a marker of Muster, though %s holds data of it; %s", path, dir, renewMarker)
+		return m, fmt.Errorf("%s is damaged and is not a marker of Muster, though %s holds data of it; %s", path, dir, renewMarker)
 	}
-	if m.Format > dataFormat {
-		return "", fmt.Errorf("the data folder %s has format %d, which a newer Muster wrote; this one reads up to format %d: start the newer version, or choose another folder",
-			dir, m.Format, dataFormat)
+	if m.Format > dataFormat() {
+		return m, fmt.Errorf("the data folder %s has format %d, which a newer Muster wrote; this one reads up to format %d: start the newer version, or choose another folder",
+			dir, m.Format, dataFormat())
 	}
-	if m.Format < dataFormat || m.Node == "" { // from now on older programs must leave the folder alone
-		return markDataDir(dir, path, cmp.Or(m.Node, newNodeID()))
-	}
-	return m.Node, nil
+	return m, nil
 }
 
-// initDataDir makes an empty folder a data folder.
-func initDataDir(dir, path string, recover bool) (node string, err error) {
+// initDataDir checks that a folder without a marker may become a data folder.
+func initDataDir(dir, path string, recover bool) (m markerContent, err error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return "", fmt.Errorf("the data folder %s cannot be read: %w", dir, err)
+		return m, fmt.Errorf("the data folder %s cannot be read: %w", dir, err)
 	}
 	var others []string
 	for _, e := range entries {
@@ -91,15 +142,15 @@ func initDataDir(dir, path string, recover bool) (node string, err error) {
 	}
 	if !holdsGroups(dir) {
 		if len(others) > 0 {
-			return "", fmt.Errorf("the folder %s is not empty and not a data folder of Muster (it has %s); choose an empty or a new one, such as %s",
+			return m, fmt.Errorf("the folder %s is not empty and not a data folder of Muster (it has %s); choose an empty or a new one, such as %s",
 				dir, someOf(others), filepath.Join(dir, "muster"))
 		}
-		return markDataDir(dir, path, newNodeID())
+		return markerContent{}, nil
 	}
 	if recover {
-		return markDataDir(dir, path, newNodeID())
+		return markerContent{}, nil
 	}
-	return "", fmt.Errorf("%s is missing, though %s holds data of Muster; %s", path, dir, renewMarker)
+	return m, fmt.Errorf("%s is missing, though %s holds data of Muster; %s", path, dir, renewMarker)
 }
 
 const renewMarker = "restore it from a backup of the folder, or start once with --recover, which writes it anew"
@@ -113,16 +164,13 @@ func holdsGroups(dir string) bool {
 // lostAndFound is a folder that every new ext4 file system has, for what a check of the disk finds.
 const lostAndFound = "lost+found"
 
-// markDataDir marks a folder as that of a node and returns the node's id.
-func markDataDir(dir, path, node string) (string, error) { return node, writeMarker(dir, path, node) }
-
-// writeMarker marks a folder as of this build's version and returns when that is durable.
-func writeMarker(dir, path, node string) error {
-	text, err := json.Marshal(markerContent{"muster", dataFormat, node})
+// writeMarker marks a folder and returns when that is durable.
+func writeMarker(dir string, m markerContent) error {
+	text, err := json.Marshal(m)
 	if err != nil {
 		return err
 	}
-	if err := replaceFile(path, append(text, '\n')); err != nil {
+	if err := replaceFile(filepath.Join(dir, marker), append(text, '\n')); err != nil {
 		return fmt.Errorf("the data folder %s cannot be written: %w", dir, err)
 	}
 	return nil

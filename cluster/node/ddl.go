@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
-	"sync"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -62,7 +60,8 @@ func (n *Node) DropBase(ctx context.Context, name string) error {
 	}
 	n.liveBases.Delete(res.Schema.Base)
 	// Groups without a shard are told too: a write that is under way must not make one.
-	return n.everyGroup(ctx, n.groupsOf(res.Schema), res.Schema.Base, &change.Change{Parts: []change.Part{&change.DropBase{}}})
+	_, err = n.everyGroup(ctx, groupsOfBase(res.Schema), writeRequest{Base: res.Schema.Base}, &change.DropBase{})
+	return err
 }
 
 // ChangeSchema edits the schema of a base: edit gets the newest version, which it must not change, and
@@ -70,44 +69,32 @@ func (n *Node) DropBase(ctx context.Context, name string) error {
 // or none and all the rest. Data that the new
 // schema no longer names is dropped in all groups before it returns; what was added reaches a group with
 // the first write that needs it.
+//
+// The edit may begin changes of types (schema.Convert). The groups write the values under new ids first, while statements read the old
+// ones and writes wait; then the names go over to the new ids. If a value does not fit, and its change is not Lossy, all stays as it
+// was and the error is a *MisfitError.
 func (n *Node) ChangeSchema(ctx context.Context, name string, edit func(*schema.Schema) (*schema.Schema, error)) (*schema.Schema, error) {
-	return n.edit(name, edit, func(now, next *schema.Schema) (*schema.Schema, error) { return n.replace(ctx, now, next) })
-}
-
-// edit has the newest schema of a base edited, and put brings the edited one to the catalog, until nobody else changed it at
-// the same time.
-func (n *Node) edit(name string, edit func(*schema.Schema) (*schema.Schema, error), put func(now, next *schema.Schema) (*schema.Schema, error)) (*schema.Schema, error) {
-	n.ddl.Lock()
-	defer n.ddl.Unlock()
+	n.editing.Lock()
+	defer n.editing.Unlock()
 	for {
 		now, ok := n.cat.Base(name)
 		if !ok {
 			return nil, n.noBase(name)
 		}
-		next, err := edit(now)
-		if err != nil || next == now {
-			return next, err
+		req := schemaChange{From: refOf(now)}
+		if !now.Converting() { // else the leader answers ErrStale once that has ended
+			next, err := edit(now)
+			if err != nil || next == now {
+				return next, err
+			}
+			if req, err = n.changeTo(now, next); err != nil {
+				return nil, err
+			}
 		}
-		done, err := put(now, next)
-		if !errors.Is(err, catalog.ErrStale) {
+		if done, err := n.requestChange(ctx, req); !errors.Is(err, catalog.ErrStale) {
 			return done, err
 		}
 	}
-}
-
-// replace puts an edited schema in the place of the one that it was made from.
-func (n *Node) replace(ctx context.Context, now, next *schema.Schema) (*schema.Schema, error) {
-	next.Version = now.Version + 1
-	cmd, err := schemaCommand(now, next)
-	if err != nil {
-		return nil, err
-	}
-	done, err := n.prepareLive(ctx, next)
-	if err != nil {
-		return nil, err
-	}
-	defer done()
-	return n.propose(ctx, now, cmd)
 }
 
 // drops says whether data of the old schema has no place in the new one, or must be kept for a shorter
@@ -158,40 +145,23 @@ func (n *Node) Schema(name string) (*schema.Schema, error) {
 	return nil, n.noBase(name)
 }
 
-// everyGroup brings one change to the shards of a base: in each of the groups that has one, and a drop in
-// all.
-func (n *Node) everyGroup(ctx context.Context, groups []*dataGroup, base schema.BaseID, ch *change.Change) error {
-	_, err := n.inEveryGroup(ctx, groups, base, ch)
-	return err
+// everyGroup brings a change that adds no data to the shards of a base in several groups.
+func (n *Node) everyGroup(ctx context.Context, groups []groupID, req writeRequest, part change.Part) (change.Result, error) {
+	cmd := housekeeping(req.Base, part)
+	return inParallel(groups, func(id groupID) (change.Result, error) { return n.proposeOne(ctx, id, req, cmd) })
 }
 
-// inEveryGroup is everyGroup that says what the change did.
-func (n *Node) inEveryGroup(ctx context.Context, groups []*dataGroup, base schema.BaseID, ch *change.Change) (change.Result, error) {
-	return n.inParallel(groups, base, func(g *dataGroup) (change.Result, error) {
-		if g.sm.shard(base) == nil && !isDrop(ch) {
-			return change.Result{}, nil
-		}
-		return settle(g.Propose(ctx, replica.Proposal{Kind: KindData, Payload: encodeData(nil, base, ch), Critical: true}))
-	})
-}
-
-// inParallel changes the shards of a base in several groups at once, and sees to the housekeeping that this leaves.
-func (n *Node) inParallel(groups []*dataGroup, base schema.BaseID, do func(*dataGroup) (change.Result, error)) (total change.Result, err error) {
+// inParallel changes several groups at once, and adds up what that did.
+func inParallel(groups []groupID, do func(groupID) (change.Result, error)) (total change.Result, err error) {
 	results := make([]change.Result, len(groups))
-	errs := make([]error, len(groups))
-	var wg sync.WaitGroup
-	for i, g := range groups {
-		wg.Go(func() {
-			if results[i], errs[i] = do(g); results[i].Pending {
-				n.upkeep.poke(g, base)
-			}
-		})
-	}
-	wg.Wait()
+	err = forGroups(groups, func(i int, id groupID) (err error) {
+		results[i], err = do(id)
+		return err
+	})
 	for i := range results {
 		total.Add(&results[i])
 	}
-	return total, firstError(errs)
+	return total, err
 }
 
 // OpenLoad begins or goes on with a load.

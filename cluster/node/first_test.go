@@ -47,7 +47,7 @@ func TestFirstGroup(t *testing.T) {
 			if got := counted(t, n, sch, "COUNT id IS NOT NULL"); got != want || !found || err != nil {
 				t.Errorf("%s: base %s has %d contacts, want %d; one is found: %v (%v)", when, b.name, got, want, found, err)
 			}
-			if s := n.data[b.first].sm.shard(sch.Base); s == nil {
+			if s := n.local(groupID(b.first)).sm.shard(sch.Base); s == nil {
 				t.Errorf("%s: group %d has nothing of base %s", when, b.first, b.name)
 			}
 		}
@@ -56,7 +56,7 @@ func TestFirstGroup(t *testing.T) {
 	if err := n.Close(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.RemoveAll(filepath.Join(dir, metaName)); err != nil {
+	if err := os.RemoveAll(filepath.Join(dir, metaGroup.String())); err != nil {
 		t.Fatal(err)
 	}
 	n = open(t, Config{Dir: dir, Recover: true})

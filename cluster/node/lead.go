@@ -1,123 +1,159 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
+	"sync"
+	"time"
 
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// The leader of a group finishes what the leader before it, or a stop, left half done, and keeps the housekeeping of its shards
-// going (upkeep). The catalog's leader takes back changes of types, and drops segments and lists whose building was cut off;
-// it also delivers triggers. That of a data group brings its shards to the catalog.
+// The leader of a data group keeps the housekeeping of its shards going (upkeep). The catalog's leader finishes what the leader before
+// it, or a stop, left half done: it takes back changes of types, and brings the shards to the catalog. It also delivers triggers and
+// places replicas.
 
-// leadership is what a node does in the groups that it leads. The catalog's group has number 0, the data groups those behind.
-type leadership struct {
-	catalog, shards chan struct{} // closed when the work in them may begin
-	took            []chan error  // by group: the outcome of the first time that this node came to lead it
-}
-
-func newLeadership() *leadership {
-	l := &leadership{catalog: make(chan struct{}), shards: make(chan struct{})}
-	for range schema.Groups + 1 {
-		l.took = append(l.took, make(chan error, 1))
-	}
-	return l
-}
+const (
+	// tidyEvery is how often the catalog's leader of a cluster looks for what another node's failure left half done.
+	tidyEvery = time.Minute
+	// tidyRetry is how soon it tries again what it knows to be undone.
+	tidyRetry = time.Second
+	// buildingTime is how long another node may be filling a segment or a list before it is taken for cut off.
+	buildingTime = 24 * time.Hour
+)
 
 // lead does what the leader of a group has to (replica.Config.Lead).
-func (n *Node) lead(ctx context.Context, group int) {
-	begin, work := n.leads.catalog, n.takeOverCatalog
-	if group > 0 {
-		begin, work = n.leads.shards, func(ctx context.Context) error { return n.takeOverShards(ctx, n.data[group-1]) }
-	}
-	var err error
+func (n *Node) lead(term context.Context, id groupID) {
+	ctx, cancel := context.WithCancel(n.running)
+	defer cancel()
+	defer context.AfterFunc(term, cancel)()
 	select {
-	case <-begin:
-		err = work(ctx)
+	case <-n.opened:
 	case <-ctx.Done():
-		err = ctx.Err()
+		return
 	}
-	if err != nil && ctx.Err() == nil {
-		n.cfg.Logger.Error("what was left half done in a group could not be finished", "group", n.replicas()[group].Name(), "err", err)
-	}
-	select {
-	case n.leads.took[group] <- err:
-	default: // it has led the group before
-	}
-	if group == 0 {
-		n.delivery.lead(ctx)
+	if id == metaGroup {
+		n.leadCatalog(ctx)
+	} else if g := n.local(id); g != nil {
+		for _, base := range g.sm.bases() {
+			n.upkeep.poke(g, base)
+		}
 	}
 }
 
-// awaitLead lets the work of leaders begin and returns when that of all groups is done: as long as a node is the only one,
-// it serves nothing before. The catalog's comes first, for the shards are brought to what it leaves.
+// awaitLead returns when a node that is alone leads all groups and has finished what was half done. It serves nothing before.
 func (n *Node) awaitLead() error {
-	close(n.leads.catalog)
 	var errs []error
-	for i, g := range n.replicas() {
-		err := g.AwaitLead(context.Background())
-		if err == nil {
-			err = <-n.leads.took[i]
-		}
-		if i == 0 {
-			close(n.leads.shards)
-		}
-		errs = append(errs, err)
+	for _, g := range n.replicas() {
+		errs = append(errs, g.AwaitLead(context.Background()))
 	}
-	return errors.Join(errs...)
-}
-
-func (n *Node) takeOverCatalog(ctx context.Context) error {
-	if err := n.meta.Raise(ctx, n.cat.ClusterVersion()); err != nil {
+	if err := errors.Join(errs...); err != nil {
 		return err
 	}
-	for _, s := range n.cat.Bases() {
-		if err := n.undoConversions(ctx, s); err != nil {
-			return fmt.Errorf("take back a change of types in base %s: %w", s.Name, err)
-		}
-	}
-	if err := n.dropUnbuilt(ctx); err != nil {
-		n.cfg.Logger.Warn("segments or lists whose building was cut off could not be dropped; the next CREATE of their names does", "err", err)
-	}
-	return nil
+	return <-n.tookCatalog
 }
 
-// takeOverShards removes the group's shards of bases that were dropped and brings those that lag behind the catalog to its
-// schema.
-func (n *Node) takeOverShards(ctx context.Context, g *dataGroup) error {
-	if err := g.Raise(ctx, n.cat.ClusterVersion()); err != nil {
-		return err
+func (n *Node) leadCatalog(ctx context.Context) {
+	var loops sync.WaitGroup
+	defer loops.Wait()
+	loops.Go(func() { n.delivery.lead(ctx) })
+	if n.network != nil {
+		loops.Go(func() { n.reconcile(ctx) })
 	}
-	if err := n.bringToCatalog(ctx, g); err != nil {
-		return fmt.Errorf("bring group %s to the catalog: %w", g.Name(), err)
-	}
-	return nil
-}
-
-func (n *Node) bringToCatalog(ctx context.Context, g *dataGroup) error {
-	exists := map[schema.BaseID]bool{}
-	for _, s := range n.cat.Bases() {
-		exists[s.Base] = true
-		if g.knows(s) {
-			n.upkeep.poke(g, s.Base)
-		} else if slices.Contains(n.groupsOf(s), g) {
-			if _, err := n.tellSchema(ctx, []*dataGroup{g}, s); err != nil {
-				return err
-			}
+	if n.membership() != nil {
+		n.lagging.Store(true)
+	} else {
+		select {
+		case n.tookCatalog <- n.startAlone(ctx):
+		default: // it has led the group before
 		}
 	}
-	for _, base := range g.sm.bases() {
-		if exists[base] {
+	for last := time.Now(); ctx.Err() == nil; _ = n.sleep(ctx, tidyRetry) {
+		if !n.lagging.Swap(false) && (n.membership() == nil || time.Since(last) < tidyEvery) {
 			continue
 		}
-		// The catalog gave the id and has dropped it since.
-		if err := n.everyGroup(ctx, []*dataGroup{g}, base, &change.Change{Parts: []change.Part{&change.DropBase{}}}); err != nil {
+		last = time.Now()
+		if err := n.tidy(ctx, n.cfg.Clock()-buildingTime.Milliseconds()); err != nil && ctx.Err() == nil {
+			n.cfg.Logger.Warn("not all groups could be brought to the catalog; it is tried again", "err", err)
+			n.lagging.Store(true)
+		}
+	}
+}
+
+// startAlone is the first work of a node that is in no cluster. Its folder may have been in one: a backup, or a recovered node.
+func (n *Node) startAlone(ctx context.Context) error {
+	if n.cat.Placement() != nil {
+		if _, err := n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpSetPlacement}); err != nil {
 			return err
 		}
 	}
-	return nil
+	version := n.versionOfFolder()
+	if !n.cfg.ManualFinalize {
+		version = n.newestVersion()
+	}
+	if err := n.raiseCatalog(ctx, version); err != nil {
+		return err
+	}
+	return n.tidy(ctx, math.MaxInt64)
+}
+
+// tidy finishes what is half done. Segments and lists whose building began before an instant are dropped.
+func (n *Node) tidy(ctx context.Context, unbuiltBefore int64) error {
+	for _, s := range n.cat.Bases() {
+		if !s.Converting() {
+			continue
+		}
+		if err := n.bringBase(ctx, nil, s.Base); err != nil {
+			return fmt.Errorf("take back a change of types in base %s: %w", s.Name, err)
+		}
+	}
+	if err := n.dropUnbuilt(ctx, unbuiltBefore); err != nil {
+		n.cfg.Logger.Warn("segments or lists whose building was cut off could not be dropped; the next CREATE of their names does", "err", err)
+	}
+	return errors.Join(forGroups(allGroups[:metaGroup], func(_ int, id groupID) error {
+		if err := n.bringToCatalog(ctx, id); err != nil {
+			return fmt.Errorf("bring group %s to the catalog: %w", id, err)
+		}
+		return nil
+	}), n.raiseGroups(ctx))
+}
+
+// bringToCatalog removes a group's shards of bases that were dropped, and brings those that lag behind the catalog to its schema.
+func (n *Node) bringToCatalog(ctx context.Context, id groupID) error {
+	versions, err := shardsCall.ask(ctx, n, id, none{})
+	if err != nil {
+		return err
+	}
+	unborn := n.cat.NextBase() // before the bases: a catalog that is behind must not take a new base for a dropped one
+	for _, s := range n.cat.Bases() {
+		version, held := versions[s.Base]
+		delete(versions, s.Base)
+		if version < s.Version && (held || live.Any(s) && slices.Contains(groupsOfBase(s), id)) {
+			err = cmp.Or(err, n.bringBase(ctx, []groupID{id}, s.Base))
+		}
+	}
+	for base := range versions {
+		if base < unborn && err == nil {
+			_, err = n.everyGroup(ctx, []groupID{id}, writeRequest{Base: base}, &change.DropBase{})
+		}
+	}
+	return err
+}
+
+// bringBase takes back a failed change of types in a base, and brings its newest schema to some groups.
+func (n *Node) bringBase(ctx context.Context, groups []groupID, base schema.BaseID) error {
+	n.ddl.Lock()
+	defer n.ddl.Unlock()
+	sch, err := n.settledSchema(ctx, base)
+	if err == nil {
+		_, err = n.tellSchema(ctx, groups, sch, false)
+	}
+	return err
 }

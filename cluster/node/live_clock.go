@@ -11,7 +11,6 @@ import (
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/engine/living"
-	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -49,22 +48,24 @@ func (n *Node) needsTick(g *dataGroup, s *live.Shard, grace int64) bool {
 
 // CatchUpLive returns when the feeds of a base have all transitions up to now.
 func (n *Node) CatchUpLive(ctx context.Context, sch *schema.Schema) error {
-	if err := n.syncLive(ctx, sch, nil); err != nil {
+	if _, err := syncLiveCall.ask(ctx, n, refOf(sch)); err != nil {
 		return err
 	}
-	var behind []*dataGroup
-	for _, g := range n.groupsOf(sch) {
-		if _, err := g.shard(ctx, sch.Base); err != nil {
-			return err
+	return forGroups(groupsOfBase(sch), func(_ int, id groupID) error {
+		if _, err := tickCall.ask(ctx, n, id, sch.Base); err != nil {
+			return refusal(err)
 		}
-		if s := g.sm.live(sch.Base); s != nil && n.needsTick(g, s, 0) {
-			behind = append(behind, g)
-		}
-	}
-	_, err := n.inParallel(behind, sch.Base, func(g *dataGroup) (change.Result, error) {
-		return settle(g.Propose(ctx, liveProposal(sch.Base, live.Tick())))
+		return nil
 	})
-	return err
+}
+
+// tickHere moves the clock of a shard that this node leads, if something is due.
+func (n *Node) tickHere(ctx context.Context, g *dataGroup, base schema.BaseID) (none, error) {
+	err := g.ReadIndex(ctx)
+	if s := g.sm.live(base); err == nil && s != nil && n.needsTick(g, s, 0) {
+		_, err = settle(g.Propose(ctx, liveProposal(base, live.Tick())))
+	}
+	return none{}, err
 }
 
 // firstDue returns the first instant at which time alone may bring a transition that is not derived yet.
@@ -115,7 +116,7 @@ func (u *upkeep) keepLive() {
 // tick proposes a tick to each shard that needs one and has none on its way, and returns those that are. One that fails is due again.
 func (u *upkeep) tick(before map[*live.Shard]*replica.Future) map[*live.Shard]*replica.Future {
 	pending := map[*live.Shard]*replica.Future{}
-	for _, g := range u.n.data {
+	for _, g := range u.n.locals() {
 		for base, s := range g.sm.allLive() {
 			s.Definitions().Prepare(replica.Now(u.n.cfg.Clock(), g.LastStamp()))
 			if f := before[s]; f != nil && !isDone(f) {
@@ -194,7 +195,7 @@ func (u *upkeep) refresh(before map[liveSegment]renewal) map[liveSegment]renewal
 func (n *Node) WarmLive(ctx context.Context) {
 	for more := true; more && ctx.Err() == nil; {
 		more = false
-		for _, g := range n.data {
+		for _, g := range n.locals() {
 			for _, s := range g.sm.allLive() {
 				if s.Warm() {
 					more = true

@@ -13,39 +13,110 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// liveBase is what this node has made of the live segments that the catalog has for a base.
+const (
+	syncLiveCall    catalogCall[schemaRef, none]           = "sync-live"
+	refreshLiveCall catalogCall[schemaRef, none]           = "refresh-live"
+	liveStateCall   groupCall[liveStateRequest, liveState] = "live-state"
+	tickCall        groupCall[schema.BaseID, none]         = "tick"
+)
+
+func (n *Node) serveLive() {
+	withSchema := func(f func(context.Context, *schema.Schema) error) func(context.Context, schemaRef) (none, error) {
+		return func(ctx context.Context, ref schemaRef) (none, error) {
+			sch, err := n.schemaSince(ctx, ref)
+			if err == nil {
+				err = f(ctx, sch)
+			}
+			return none{}, err
+		}
+	}
+	syncLiveCall.serve(n, withSchema(func(ctx context.Context, sch *schema.Schema) error { return n.syncLive(ctx, sch, nil) }))
+	refreshLiveCall.serve(n, withSchema(func(ctx context.Context, sch *schema.Schema) error {
+		return n.renewBoundaries(ctx, sch, func(*schema.Segment) bool { return true })
+	}))
+	liveStateCall.serve(n, liveStateHere)
+	tickCall.serve(n, n.tickHere)
+}
+
+// liveBase is what the catalog's leader has made of the live segments of a base.
 type liveBase struct {
 	mu          sync.Mutex // held while groups are told
+	term        uint64     // of the catalog's group: in another term another node may have told them
 	definitions *live.Definitions
-	schema      *schema.Schema // that they are of; nil if they were taken from a group
+	schema      *schema.Schema            // that they are of; nil if they were taken from a group
+	told        [schema.Groups]*liveState // what each group has; nil if it must be asked
 	// prepared are those of an edit that is on its way to the catalog.
 	prepared    *live.Definitions
 	preparedFor uint64 // the version that it makes
 }
 
-// lockLive returns a base's state, locked. After a start it goes on from what a group has, with its boundaries.
-func (n *Node) lockLive(sch *schema.Schema) *liveBase {
+type liveStateRequest struct {
+	Base  schema.BaseID
+	Known uint64 // the hash of definitions that need not be sent
+}
+
+// liveState is what a shard has of live segments.
+type liveState struct {
+	Version       uint64 // of its schema
+	Hash          uint64 // of its definitions
+	Encoded       []byte
+	HadBoundaries bool
+	definitions   *live.Definitions
+}
+
+func liveStateHere(ctx context.Context, g *dataGroup, req liveStateRequest) (st liveState, err error) {
+	data, err := g.currentShard(ctx, req.Base)
+	if s := g.sm.live(req.Base); s != nil && data != nil {
+		d := s.Definitions()
+		st = liveState{Version: data.SchemaVersion(), Hash: d.Hash(), HadBoundaries: s.HadBoundaries()}
+		if d != nil && st.Hash != req.Known {
+			st.Encoded = d.Encode()
+		}
+	}
+	return st, err
+}
+
+// liveStateOf asks a group what it has. known are definitions that it is likely to have.
+func (n *Node) liveStateOf(ctx context.Context, id groupID, base schema.BaseID, known *live.Definitions) (*liveState, error) {
+	st, err := liveStateCall.ask(ctx, n, id, liveStateRequest{base, known.Hash()})
+	if st.Hash == known.Hash() {
+		st.definitions = known
+	} else if st.Encoded != nil {
+		st.definitions, err = n.liveCache.Decode(st.Encoded)
+	}
+	st.Encoded = nil
+	return &st, err
+}
+
+func (st *liveState) has(sch *schema.Schema, d *live.Definitions) bool {
+	return st != nil && st.Version >= sch.Version && st.definitions == d
+}
+
+// lockLive returns a base's state, locked. A new leader goes on from what a group has, with its boundaries.
+func (n *Node) lockLive(ctx context.Context, sch *schema.Schema) (*liveBase, error) {
 	entry, _ := n.liveBases.LoadOrStore(sch.Base, &liveBase{})
 	b := entry.(*liveBase)
 	b.mu.Lock()
-	if b.schema == nil {
-		b.definitions = n.groupsOf(sch)[0].definitions(sch.Base)
+	if term := n.meta.Term(); b.term != term {
+		st, err := n.liveStateOf(ctx, groupsOfBase(sch)[0], sch.Base, b.definitions)
+		if err != nil {
+			b.mu.Unlock()
+			return nil, err
+		}
+		b.term, b.definitions, b.schema = term, st.definitions, nil
+		clear(b.told[:])
 	}
-	return b
+	return b, nil
 }
 
 // definitionsOf returns the newest definitions that were made for a base.
-func (n *Node) definitionsOf(sch *schema.Schema) *live.Definitions {
-	b := n.lockLive(sch)
-	defer b.mu.Unlock()
-	return b.definitions
-}
-
-func (g *dataGroup) definitions(base schema.BaseID) *live.Definitions {
-	if s := g.sm.live(base); s != nil {
-		return s.Definitions()
+func (n *Node) definitionsOf(ctx context.Context, sch *schema.Schema) (*live.Definitions, error) {
+	b, err := n.lockLive(ctx, sch)
+	if err != nil {
+		return nil, err
 	}
-	return nil
+	defer b.mu.Unlock()
+	return b.definitions, nil
 }
 
 func (n *Node) liveSource(ctx context.Context, sch *schema.Schema) *live.Source {
@@ -59,62 +130,74 @@ func (n *Node) liveSource(ctx context.Context, sch *schema.Schema) *live.Source 
 // prepareLive refuses an edited schema under which a live segment could not be evaluated. It finds boundaries and compiles before the
 // catalog has the edit, because writers wait for a schema from then on. done is called when the edit has ended, one way or the other.
 func (n *Node) prepareLive(ctx context.Context, next *schema.Schema) (done func(), err error) {
-	if !live.Any(next) {
-		return func() {}, nil
+	before, err := n.definitionsOf(ctx, next)
+	if err != nil {
+		return nil, err
 	}
 	src := n.liveSource(ctx, next)
-	prepared, err := n.liveCache.Draft(src, n.definitionsOf(next))
+	prepared, err := n.liveCache.Draft(src, before)
 	if err != nil {
 		return nil, err
 	}
 	prepared.Prepare(src.Clock)
-	set := func(d *live.Definitions) {
-		b := n.lockLive(next)
+	b, err := n.lockLive(ctx, next)
+	if err != nil {
+		return nil, err
+	}
+	defer b.mu.Unlock()
+	b.prepared, b.preparedFor = prepared, next.Version
+	return func() {
+		b.mu.Lock()
 		defer b.mu.Unlock()
-		b.prepared, b.preparedFor = d, next.Version
-	}
-	set(prepared)
-	return func() { set(nil) }, nil
+		b.prepared = nil
+	}, nil
 }
 
-// tellSchema brings a schema to those of the groups that have a shard of its base. With live segments it goes to all of them.
-func (n *Node) tellSchema(ctx context.Context, groups []*dataGroup, sch *schema.Schema) (change.Result, error) {
-	if live.Any(sch) {
-		return n.tellLive(ctx, groups, sch, nil)
-	}
-	n.liveBases.Delete(sch.Base)
-	return n.inEveryGroup(ctx, groups, sch.Base, &change.Change{Parts: []change.Part{&change.Schema{To: sch}}})
-}
-
-// tellLive brings groups to a schema with live segments, to the rows that its tables have now, and to new boundaries.
-func (n *Node) tellLive(ctx context.Context, groups []*dataGroup, sch *schema.Schema, renewals []live.Renewal) (change.Result, error) {
+// tellLive brings groups to a schema with live segments, to the rows that its tables have now, and to new boundaries. The caller
+// holds ddl.
+func (n *Node) tellLive(ctx context.Context, groups []groupID, sch *schema.Schema, req writeRequest, renewals []live.Renewal) (change.Result, error) {
 	ctx = context.WithoutCancel(ctx) // the next update is made from the outcome of this one
-	b := n.lockLive(sch)
+	b, err := n.lockLive(ctx, sch)
+	if err != nil {
+		return change.Result{}, err
+	}
 	defer b.mu.Unlock()
 	if b.schema != nil && b.schema.Version > sch.Version {
 		sch = b.schema
 	}
+	before := b.definitions
 	if err := n.draft(ctx, b, sch, renewals); err != nil {
 		return change.Result{}, err
 	}
 	turns := make(chan struct{}, max(1, n.cfg.Workers-1)) // a core is left to writers
-	return n.inParallel(groups, sch.Base, func(g *dataGroup) (res change.Result, err error) {
-		if g.has(sch, b.definitions) {
-			return res, nil
+	return inParallel(groups, func(id groupID) (res change.Result, err error) {
+		st := b.told[id]
+		if b.told[id] = nil; st == nil {
+			st, err = n.liveStateOf(ctx, id, sch.Base, before)
 		}
-		turns <- struct{}{}
-		defer func() { <-turns }()
-		for _, piece := range live.Update(g.definitions(sch.Base), b.definitions, sch) {
-			if res, err = settle(g.Propose(ctx, liveProposal(sch.Base, piece))); err != nil {
-				break
-			}
+		if err == nil && !st.has(sch, b.definitions) {
+			turns <- struct{}{}
+			res, err = n.updateLive(ctx, id, req, live.Update(st.definitions, b.definitions, sch))
+			<-turns
+		}
+		if err == nil {
+			b.told[id] = &liveState{Version: sch.Version, definitions: b.definitions}
 		}
 		return res, err
 	})
 }
 
-func (g *dataGroup) has(sch *schema.Schema, d *live.Definitions) bool {
-	return g.knows(sch) && g.definitions(sch.Base) == d
+// updateLive proposes the pieces of an update. A node that has lost the catalog's lead stops, for the next leader sends its own.
+func (n *Node) updateLive(ctx context.Context, id groupID, req writeRequest, pieces [][]byte) (res change.Result, err error) {
+	for _, piece := range pieces {
+		if !n.leads(n.meta) {
+			return res, replica.ErrOutcomeUnknown
+		}
+		if res, err = n.proposeOne(ctx, id, req, liveProposal(req.Base, piece)); err != nil {
+			break
+		}
+	}
+	return res, err
 }
 
 func liveProposal(base schema.BaseID, cmd []byte) replica.Proposal {
@@ -151,24 +234,27 @@ func (b *liveBase) isOf(sch *schema.Schema) bool {
 }
 
 // liveInStep says whether all groups of a base have what the catalog has of its live segments.
-func (n *Node) liveInStep(sch *schema.Schema) bool {
-	b := n.lockLive(sch)
+func (n *Node) liveInStep(ctx context.Context, sch *schema.Schema) bool {
+	b, err := n.lockLive(ctx, sch)
+	if err != nil {
+		return false
+	}
 	defer b.mu.Unlock()
 	return b.isOf(sch) && b.definitions.Follows(n.Tables(sch)) &&
-		!slices.ContainsFunc(n.groupsOf(sch), func(g *dataGroup) bool { return !g.has(sch, b.definitions) })
+		!slices.ContainsFunc(groupsOfBase(sch), func(id groupID) bool { return !b.told[id].has(sch, b.definitions) })
 }
 
 // syncLive is tellLive outside of a change of the schema, which must be the one to bring its own steps to the groups.
 func (n *Node) syncLive(ctx context.Context, sch *schema.Schema, renewals []live.Renewal) error {
-	if sch = n.newest(sch); !live.Any(sch) || len(renewals) == 0 && n.liveInStep(sch) {
+	if sch = n.newest(sch); !live.Any(sch) || len(renewals) == 0 && n.liveInStep(ctx, sch) {
 		return nil
 	}
 	n.ddl.Lock()
 	defer n.ddl.Unlock()
-	if sch = n.newest(sch); !live.Any(sch) {
-		return nil
+	sch, err := n.settledSchema(ctx, sch.Base)
+	if err == nil && live.Any(sch) {
+		_, err = n.tellLive(ctx, groupsOfBase(sch), sch, writeRequest{Base: sch.Base}, renewals)
 	}
-	_, err := n.tellLive(ctx, n.groupsOf(sch), sch, renewals)
 	return err
 }
 
@@ -181,7 +267,10 @@ func (n *Node) renewBoundaries(ctx context.Context, sch *schema.Schema, due func
 		return err
 	}
 	sch = n.newest(sch)
-	d := n.definitionsOf(sch)
+	d, err := n.definitionsOf(ctx, sch)
+	if err != nil {
+		return err
+	}
 	var renewals []live.Renewal
 	var errs []error
 	for _, seg := range d.Relative() {
@@ -201,15 +290,6 @@ func (n *Node) RefreshLive(ctx context.Context, sch *schema.Schema) error {
 	if err := n.CatchUpLive(ctx, sch); err != nil {
 		return err
 	}
-	return n.renewBoundaries(ctx, sch, func(*schema.Segment) bool { return true })
-}
-
-// hadBoundaries says whether the groups of a base may hold boundaries, which name contacts. It waits for a CREATE that is finding some.
-func (n *Node) hadBoundaries(sch *schema.Schema) bool {
-	n.ddl.Lock()
-	defer n.ddl.Unlock()
-	return slices.ContainsFunc(n.groupsOf(sch), func(g *dataGroup) bool {
-		s := g.sm.live(sch.Base)
-		return s != nil && s.HadBoundaries()
-	})
+	_, err := refreshLiveCall.ask(ctx, n, refOf(sch))
+	return err
 }

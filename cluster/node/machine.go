@@ -56,6 +56,7 @@ type machine struct {
 	// lives are the shards that have had live segments, through which their changes go. The map is replaced, never changed.
 	lives      map[schema.BaseID]*live.Shard
 	liveConfig live.Config // with the group's folder as that of the feed
+	recent     *recentResults
 }
 
 func newMachine(alloc *slab.Allocator, leaves *leaf.Store) *machine {
@@ -104,7 +105,7 @@ func (m *machine) Apply(_ uint64, cmd *command.Command) any {
 	case err != nil:
 		return err
 	}
-	return res
+	return m.recent.add(cmd.Producer, res)
 }
 
 func (m *machine) applyData(cmd *command.Command) (change.Result, error) {
@@ -179,7 +180,7 @@ func (m *machine) ApplyTogether(_ uint64, cmds []command.Command) []any {
 	}
 	out := make([]any, len(done))
 	for i := range out {
-		out[i] = done[i]
+		out[i] = m.recent.add(cmds[i].Producer, done[i])
 	}
 	return out
 }

@@ -3,24 +3,21 @@ package node
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"os"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/feed"
 	"github.com/musterdb/muster/cluster/history"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/leaf"
-	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
 )
@@ -54,27 +51,45 @@ type Config struct {
 	FeedBytes int64
 	// TriggerGuard says where triggers may post; the zero value allows public addresses only.
 	TriggerGuard webhook.Guard
+	// Cluster connects the node to others. Without it the node is alone.
+	Cluster *ClusterConfig
+	// ManualFinalize keeps the version of the cluster, and so the data format, until an operator raises it. Until then the
+	// release before can still be started.
+	ManualFinalize bool
 
 	behaviours []replica.Behaviour // of the versions of the cluster; tests know more than the program
+	offline    bool                // a tool has opened the folder: no trigger is delivered
 }
 
-// Node is this process's part of a cluster: all groups, on one node all of them leading.
+// Node is this process's part of a cluster: the catalog, and any of the data groups. A node that is alone has and leads them all.
 type Node struct {
-	cfg    Config
-	id     string // a UUID, empty if nothing is on disk
-	lock   *os.File
-	cat    *catalog.Catalog
-	meta   *replica.Group
-	data   [schema.Groups]*dataGroup
-	alloc  *slab.Allocator // of all shards: small bases share what they do not fill
-	leaves *leaf.Store
-	pool   *engine.Pool
-	upkeep *upkeep
-	leads  *leadership
-	apart  int        // tests ask the groups as if a node had so many of them; 0 is all
-	ddl    sync.Mutex // one schema change at a time on this node
-	gates  gates      // of bases, held for reading by writes
-	turns  turns
+	cfg     Config
+	id      string // a UUID
+	lock    *os.File
+	marker  markerFile
+	cat     *catalog.Catalog
+	catalog catalogMachine
+	meta    *replica.Group
+	data    [schema.Groups]atomic.Pointer[dataGroup]
+	alloc   *slab.Allocator // of all shards: small bases share what they do not fill
+	leaves  *leaf.Store
+	pool    *engine.Pool
+	upkeep  *upkeep
+	apart   int // tests ask the groups as if a node had so many of them; 0 is all
+	turns   turns
+
+	disk      *replica.DiskGuard // nil if nothing is on disk
+	imageGate chan struct{}
+	handlers  map[string]any  // of calls, by name; not changed once the node is open
+	opened    chan struct{}   // closed when all fields are set
+	running   context.Context // ends with stop
+	stop      context.CancelFunc
+	clustering
+
+	tookCatalog chan error  // the outcome of the first time that this node came to lead the catalog
+	editing     sync.Mutex  // one edit of a schema at a time through this node
+	ddl         sync.Mutex  // on the catalog's leader: one change of a schema at a time in the cluster
+	lagging     atomic.Bool // a change of a schema has not reached all groups
 
 	delivery   *delivery
 	liveCache  live.Cache
@@ -87,43 +102,54 @@ type Node struct {
 	keep    *keepClock
 	reached *reached // nil if nothing is on disk
 	losses  losses
-	had     map[string]uint64 // how far the groups were before this start
+	had     map[string]uint64 // how far the replicas were before this start, by reachedKey
 }
 
-// metaName is the name of the group that holds the catalog.
-const metaName = "meta"
-
-func groupName(i int) string { return fmt.Sprintf("d%02d", i) }
-
-// dataGroup is one data group with its state machine.
-type dataGroup struct {
-	*replica.Group
-	sm *machine
-}
-
-// Open recovers the node's groups, all at once, and returns when they serve.
+// Open recovers the node's groups, all at once. A node that is alone returns when they serve. A member of a cluster does not wait
+// for the others, and a new node waits until it is taken in.
 func Open(cfg Config) (*Node, error) {
-	cfg = withDefaults(cfg)
-	n := &Node{cfg: cfg, cat: catalog.NewKnowing(uint64(len(cfg.behaviours))), alloc: slab.New(), leads: newLeadership()}
-	n.pacedLoads = make(chan struct{}, cfg.Workers+1) // one waits for the disk
-	n.leaves = leaf.NewStore(n.alloc, cfg.Leaves)
-	n.delivery = newDelivery(n)
+	n := newNode(withDefaults(cfg))
 	if err := n.open(); err != nil {
 		return nil, errors.Join(err, n.closeGroups())
 	}
-	if err := n.checkCatalog(context.Background()); err != nil {
-		return nil, errors.Join(err, n.closeGroups())
-	}
 	n.watchReached()
-	n.pool = engine.NewTimedPool(cfg.Workers, cfg.Elapsed)
-	n.keep = newKeepClock(cfg.Clock(), n.newestBefore(), cfg.Elapsed())
+	n.pool = engine.NewTimedPool(n.cfg.Workers, n.cfg.Elapsed)
+	n.keep = newKeepClock(n.cfg.Clock(), n.newestBefore(), n.cfg.Elapsed())
 	n.upkeep = startUpkeep(n)
-	if err := n.awaitLead(); err != nil {
-		return nil, errors.Join(err, n.Close(context.Background()))
+	close(n.opened)
+	if n.membership() == nil {
+		if err := n.awaitLead(); err != nil {
+			return nil, errors.Join(err, n.Close(context.Background()))
+		}
 	}
 	n.upkeep.keepLive()
-	close(n.delivery.serving)
+	n.followCluster()
+	if !cfg.offline {
+		close(n.delivery.serving)
+	}
 	return n, nil
+}
+
+func newNode(cfg Config) *Node {
+	n := &Node{
+		cfg: cfg, cat: catalog.NewKnowing(uint64(len(cfg.behaviours))), alloc: slab.New(), handlers: map[string]any{},
+		imageGate: make(chan struct{}, 1), opened: make(chan struct{}), tookCatalog: make(chan error, 1),
+		pacedLoads: make(chan struct{}, cfg.Workers+1), // one waits for the disk
+	}
+	n.running, n.stop = context.WithCancel(context.Background())
+	n.catalog.Catalog, n.machineClock = n.cat, cfg.Clock
+	n.leaves = leaf.NewStore(n.alloc, cfg.Leaves)
+	n.delivery = newDelivery(n)
+	return n
+}
+
+func (n *Node) isOpen() bool {
+	select {
+	case <-n.opened:
+		return true
+	default:
+		return false
+	}
 }
 
 func withDefaults(cfg Config) Config {
@@ -146,66 +172,50 @@ func withDefaults(cfg Config) Config {
 	if cfg.Workers <= 0 {
 		cfg.Workers = runtime.GOMAXPROCS(0)
 	}
+	if cfg.Cluster != nil {
+		cfg.Cluster = cfg.Cluster.withDefaults()
+	}
 	return cfg
 }
 
-func (n *Node) open() (err error) {
-	var disk *replica.DiskGuard
-	if n.cfg.Dir != "" {
-		if n.lock, err = lockDataDir(n.cfg.Dir); err != nil {
-			return err
-		}
-		if n.id, err = openDataDir(n.cfg.Dir, n.cfg.Recover); err != nil {
-			return err
-		}
-		if n.had = readReached(n.cfg.Dir); len(n.had) == 0 && !n.cfg.Recover {
-			if err := missingGroup(n.cfg.Dir); err != nil {
-				return err
-			}
-		}
-		if disk, err = replica.NewDiskGuard(n.cfg.Dir, n.cfg.Disk); err != nil {
-			return err
-		}
+func (n *Node) open() error {
+	if err := n.openFolder(); err != nil {
+		return err
 	}
-	gate := make(chan struct{}, 1)
-	var wg sync.WaitGroup
-	errs := make([]error, schema.Groups+1)
-	wg.Go(func() {
-		n.meta, errs[schema.Groups] = replica.Open(n.groupConfig(0, n.cat, disk, gate))
-	})
-	for i := range n.data {
-		wg.Go(func() {
-			sm := newMachine(n.alloc, n.leaves)
-			cfg := n.groupConfig(i+1, sm, disk, gate)
-			sm.liveConfig = live.Config{Cache: &n.liveCache, Alloc: n.alloc, Feed: feed.Config{Dir: cfg.Dir, Keep: n.cfg.FeedBytes, Logger: n.cfg.Logger}}
-			g, err := replica.Open(cfg)
-			if err != nil {
-				errs[i] = err
-				return
-			}
-			n.data[i] = &dataGroup{g, sm}
-		})
+	if err := n.connect(); err != nil {
+		return err
 	}
-	wg.Wait()
-	return errors.Join(errs...)
+	n.serveCalls()
+	if err := n.openGroups(); err != nil || n.membership() != nil {
+		return err
+	}
+	return n.checkCatalog(context.Background())
 }
 
-// groupConfig describes the catalog's group, 0, or the data group before a number.
-func (n *Node) groupConfig(group int, sm replica.StateMachine, disk *replica.DiskGuard, gate chan struct{}) replica.Config {
-	name, dir := metaName, ""
-	if group > 0 {
-		name = groupName(group - 1)
+func (n *Node) openFolder() (err error) {
+	dir := n.cfg.Dir
+	if dir != "" {
+		if n.lock, err = lockDataDir(dir); err != nil {
+			return err
+		}
 	}
-	if n.cfg.Dir != "" {
-		dir = filepath.Join(n.cfg.Dir, name)
+	if err := n.marker.open(dir, n.cfg.Recover); err != nil {
+		return err
 	}
-	return replica.Config{
-		Reached: n.had[name], Recover: n.cfg.Recover, Lost: n.losses.add,
-		Dir: dir, Name: name, NodeID: n.id, StateMachine: sm, Logger: n.cfg.Logger, Clock: n.cfg.Clock, ClockSetBack: n.clockSetBack,
-		Disk: disk, Fatal: n.cfg.Fatal, SnapshotGate: gate, Limits: n.cfg.Limits, Behaviours: n.cfg.behaviours,
-		Lead: func(ctx context.Context) { n.lead(ctx, group) },
+	if n.id = n.marker.read().Node; dir == "" {
+		return nil
 	}
+	if n.had = readReached(dir); len(n.had) == 0 && !n.cfg.Recover && n.membership() == nil {
+		if err := missingGroup(dir); err != nil {
+			return err
+		}
+	}
+	n.disk, err = replica.NewDiskGuard(dir, n.cfg.Disk)
+	return err
 }
+
+// ID returns the node's UUID.
+func (n *Node) ID() string { return n.id }
 
 // Catalog returns the bases, schemas and loads.
 func (n *Node) Catalog() *catalog.Catalog { return n.cat }
@@ -215,8 +225,11 @@ func (n *Node) Dir() string { return n.cfg.Dir }
 
 // Ready says why the node does not serve, or nil.
 func (n *Node) Ready() error {
-	errs := []error{n.meta.Err()}
-	for _, g := range n.data {
+	if n.membership() != nil {
+		return n.memberReady()
+	}
+	var errs []error
+	for _, g := range n.replicas() {
 		errs = append(errs, g.Err())
 	}
 	return errors.Join(errs...)
@@ -224,7 +237,7 @@ func (n *Node) Ready() error {
 
 // Notes says what an operator should know though the node serves, nothing if all is well.
 func (n *Node) Notes() []string {
-	notes := n.losses.list()
+	notes := append(n.losses.list(), n.clusterNotes()...)
 	if note := n.clockNote(); note != "" {
 		notes = append(notes, note)
 	}
@@ -249,20 +262,12 @@ func (l *losses) list() []string {
 	return slices.Clone(l.all)
 }
 
-// groupsOf returns the groups that hold a base.
-func (n *Node) groupsOf(sch *schema.Schema) []*dataGroup {
-	return n.data[sch.Options.First:][:sch.Options.Spread]
-}
-
-// groupOf returns the group that holds a contact.
-func (n *Node) groupOf(id []byte, sch *schema.Schema) *dataGroup {
-	return n.data[sch.Options.First+change.GroupOf(id, sch.Options.Spread)]
-}
-
-// Close stops the node: statements that run are finished, every group writes an image for a short
+// Close stops the node: other nodes take over what it leads, statements that run are finished, every group writes an image for a short
 // restart unless ctx ends before, and the logs are closed.
 func (n *Node) Close(ctx context.Context) error {
 	n.delivery.stop()
+	n.handOver(ctx)
+	n.stop()
 	if n.upkeep != nil {
 		n.upkeep.stop()
 	}
@@ -292,37 +297,4 @@ func (n *Node) imageAll(ctx context.Context) {
 			n.cfg.Logger.Warn("no image was written at the stop; the next start replays the log", "group", g.Name(), "err", err)
 		}
 	}
-}
-
-// replicas returns the groups that are open.
-func (n *Node) replicas() []*replica.Group {
-	var all []*replica.Group
-	if n.meta != nil {
-		all = append(all, n.meta)
-	}
-	for _, g := range n.data {
-		if g != nil {
-			all = append(all, g.Group)
-		}
-	}
-	return all
-}
-
-func (n *Node) closeGroups() error {
-	var errs []error
-	for _, g := range n.replicas() {
-		errs = append(errs, g.Close())
-	}
-	if n.reached != nil {
-		errs = append(errs, n.reached.close())
-	}
-	for _, g := range n.data {
-		if g != nil {
-			g.sm.close()
-		}
-	}
-	if n.lock != nil {
-		errs = append(errs, n.lock.Close())
-	}
-	return errors.Join(errs...)
 }

@@ -114,12 +114,9 @@ func TestDataDirIsRaised(t *testing.T) {
 	if err := os.WriteFile(path, []byte(`{"product":"muster","format":1}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	node, err := openDataDir(dir, false)
-	if err != nil {
-		t.Fatal(err)
-	}
+	node := open(t, Config{Dir: dir}).ID()
 	text, err := os.ReadFile(path)
-	if want := fmt.Sprintf(`{"product":"muster","format":%d,"node":"%s"}`+"\n", dataFormat, node); err != nil || string(text) != want {
+	if want := fmt.Sprintf(`{"product":"muster","format":%d,"node":"%s"}`+"\n", dataFormat(), node); err != nil || string(text) != want {
 		t.Errorf("it is marked %s, want %s (%v)", text, want, err)
 	}
 }
@@ -128,17 +125,17 @@ func TestDataDir(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "a", "b")
 	ids := map[string]bool{}
 	for range 2 { // made, then found
-		id, err := openDataDir(dir, false)
-		if err != nil {
+		var m markerFile
+		if err := m.open(dir, false); err != nil {
 			t.Fatal(err)
 		}
-		ids[id] = true
+		ids[m.read().Node] = true
 	}
-	if id := newNodeID(); len(ids) != 1 || ids[id] || len(id) != 36 {
+	if id := newUUID(); len(ids) != 1 || ids[id] || len(id) != 36 {
 		t.Errorf("the node was called %v, another %s", ids, id)
 	}
 	for name, c := range map[string]struct{ text, want string }{
-		"newer":   {fmt.Sprintf(`{"product":"muster","format":%d}`, dataFormat+1), "newer Muster"},
+		"newer":   {fmt.Sprintf(`{"product":"muster","format":%d}`, dataFormat()+1), "newer Muster"},
 		"another": {`{"product":"mustard","format":1}`, "not a marker of Muster"},
 		"torn":    {`{"produ`, "not a marker of Muster"},
 		"empty":   {"", "not a marker of Muster"},

@@ -11,11 +11,10 @@ import (
 	"github.com/musterdb/muster/engine/group"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/plan"
-	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// part is how groups are read and written, wherever they are: in the memory of this node (here), or on another node that leads
+// part is how groups are read, wherever they are: in the memory of this node (here), or on another node that leads
 // them. It is asked for several groups at once, because their answers are cheaper together: one request, one table of groups.
 // What it answers is a part of the answer, which the node that was asked joins.
 type part interface {
@@ -30,8 +29,6 @@ type part interface {
 	groups(ctx context.Context, of []*dataGroup, q *plan.Query, sch *schema.Schema) (groups, error)
 	// contact returns a contact with its newest events.
 	contact(ctx context.Context, of *dataGroup, sch *schema.Schema, id []byte, clock int64, limit int) (eval.Contact, bool, error)
-	// write applies a group's part of a change.
-	write(ctx context.Context, of *dataGroup, sch *schema.Schema, ch *change.Change, batch Batch) (Written, error)
 }
 
 // groups are those of a grouped plan, nil if there are none, and what is known of all contacts.
@@ -135,8 +132,4 @@ func (h here) contact(ctx context.Context, of *dataGroup, sch *schema.Schema, id
 		return c, false, err
 	}
 	return s.Contact(sch, id, clock, limit)
-}
-
-func (h here) write(ctx context.Context, of *dataGroup, sch *schema.Schema, ch *change.Change, batch Batch) (Written, error) {
-	return h.n.writeGroup(ctx, of, sch, ch, batch)
 }

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/replica"
-	"github.com/musterdb/muster/storage/schema"
 )
 
 // Every group's directory has a file that says how far all groups were, by the indexes of their logs. It is written a few
@@ -30,6 +29,11 @@ const reachedSize = 1024
 const reachedEvery = 50 * time.Millisecond
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// reachedKey names a replica in the file. One that was made anew has a number, and owes nothing of what the one before it had.
+func reachedKey(group, replicaID string) string {
+	return group + strings.TrimPrefix(replicaID, replica.NodeOf(replicaID))
+}
 
 // readReached returns how far the groups of a data folder were, by name: the newest that any of the files says.
 func readReached(dir string) map[string]uint64 {
@@ -53,12 +57,8 @@ func missingGroup(dir string) error {
 	if len(images) == 0 {
 		return nil // a first start may have been cut off
 	}
-	for i := range schema.Groups + 1 {
-		name := metaName
-		if i < schema.Groups {
-			name = groupName(i)
-		}
-		path := filepath.Join(dir, name)
+	for _, id := range allGroups {
+		path := filepath.Join(dir, id.String())
 		if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("%s is missing; restore the whole data folder from one backup, %s", path, replica.OrRecover)
 		}
@@ -106,6 +106,15 @@ func (n *Node) watchReached() {
 	n.reached = r
 }
 
+// stopReached ends what watchReached began.
+func (n *Node) stopReached() error {
+	r := n.reached
+	if n.reached = nil; r == nil {
+		return nil
+	}
+	return r.close()
+}
+
 // startReached writes the files, durably if need be, and goes on with it.
 func startReached(dir string, groups []*replica.Group) (*reached, error) {
 	r := &reached{groups: groups, stop: make(chan struct{}), done: make(chan struct{})}
@@ -140,7 +149,7 @@ func (r *reached) run() {
 func (r *reached) write(sync bool) error {
 	all := map[string]uint64{}
 	for _, g := range r.groups {
-		all[g.Name()] = g.Reached()
+		all[reachedKey(g.Name(), g.ID())] = g.Reached()
 	}
 	text := encodeReached(all)
 	if !sync && string(text) == string(r.last) {
@@ -158,7 +167,7 @@ func (r *reached) write(sync bool) error {
 	return errors.Join(errs...)
 }
 
-// close writes the files once more. No group may be written to any more.
+// close writes the files once more.
 func (r *reached) close() error {
 	close(r.stop)
 	<-r.done

@@ -35,7 +35,7 @@ func (n *Node) DeleteEvents(ctx context.Context, q *plan.Query, sch *schema.Sche
 			if err := ctx.Err(); err != nil {
 				return err
 			}
-			w, err := n.writeGroup(writing, g, sch, &change.Change{Parts: []change.Part{d}}, Batch{})
+			w, err := n.writeGroup(writing, g.id, sch, &change.Change{Parts: []change.Part{d}}, Batch{})
 			total = sum([]Written{total, w})
 			return err
 		})

@@ -101,7 +101,7 @@ func (n *Node) rewriteBatch(ctx context.Context, g *dataGroup, sch *schema.Schem
 	if err != nil || p == nil {
 		return Written{}, err
 	}
-	w, err := n.writeGroup(ctx, g, sch, &change.Change{Parts: []change.Part{p}}, Batch{})
+	w, err := n.writeGroup(ctx, g.id, sch, &change.Change{Parts: []change.Part{p}}, Batch{})
 	if n := len(w.Rejected); n > 0 {
 		w.Refused, w.Rejected = uint64(n), w.Rejected[:1]
 	}

@@ -81,7 +81,7 @@ func (s *scripted) with(sch *schema.Schema, words []string, number func(int) int
 		return fmt.Sprint(counted(s.t, s.n, sch, text))
 	case "groups":
 		var names []string
-		for _, g := range s.n.data {
+		for _, g := range s.n.locals() {
 			if g.sm.shard(sch.Base) != nil {
 				names = append(names, g.Name())
 			}

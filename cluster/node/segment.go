@@ -6,7 +6,6 @@ import (
 	"reflect"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -62,8 +61,8 @@ func segmentDiff(now, next *schema.Schema) (changed []*schema.Segment, dropped [
 // PublishSegment ends the building of a static segment. Without replace it fails if a segment of its name was
 // made meanwhile. The members that the segment of its name had are dropped.
 func (n *Node) PublishSegment(ctx context.Context, base schema.BaseID, id schema.SegmentID, replace bool) (*schema.Schema, error) {
-	n.ddl.Lock()
-	defer n.ddl.Unlock()
+	n.editing.Lock()
+	defer n.editing.Unlock()
 	for {
 		now, seg, err := n.building(base, id)
 		if err != nil {
@@ -72,7 +71,7 @@ func (n *Node) PublishSegment(ctx context.Context, base schema.BaseID, id schema
 		if _, taken := now.Segment(seg.Name); taken && !replace {
 			return nil, diag.New(diag.Exists, diag.Span{}, "there is a segment %q by now", seg.Name).WithHint("write CREATE OR REPLACE to take its place")
 		}
-		next, err := n.propose(ctx, now, &catalogCommand{
+		next, err := n.changeBy(ctx, now, &catalogCommand{
 			Op: catalog.OpPublishSegment, Base: base, Name: now.Name, Change: &catalog.SegmentChange{Version: now.Version, ID: id},
 		})
 		if !errors.Is(err, catalog.ErrStale) {
@@ -101,14 +100,14 @@ func (n *Node) building(base schema.BaseID, id schema.SegmentID) (*schema.Schema
 // DropBuilding gives a segment that is being built up, with the members that it has. That it is gone already
 // is no error.
 func (n *Node) DropBuilding(ctx context.Context, base schema.BaseID, id schema.SegmentID) error {
-	n.ddl.Lock()
-	defer n.ddl.Unlock()
+	n.editing.Lock()
+	defer n.editing.Unlock()
 	for {
 		now, _, err := n.building(base, id)
 		if err != nil {
 			return nil // gone, or with its base
 		}
-		_, err = n.propose(ctx, now, &catalogCommand{
+		_, err = n.changeBy(ctx, now, &catalogCommand{
 			Op: catalog.OpDropSegment, Base: base, Name: now.Name, Change: &catalog.SegmentChange{Version: now.Version, ID: id},
 		})
 		if !errors.Is(err, catalog.ErrStale) {
@@ -117,30 +116,11 @@ func (n *Node) DropBuilding(ctx context.Context, base schema.BaseID, id schema.S
 	}
 }
 
-// propose brings a change of a schema to the catalog, and to the groups if data has no place any more or segments live.
-func (n *Node) propose(ctx context.Context, now *schema.Schema, cmd *catalogCommand) (*schema.Schema, error) {
-	res, err := n.proposeCatalog(ctx, cmd)
-	if err != nil {
-		return nil, err
-	}
-	next := res.Schema
-	if drops(now, next) {
-		if err := n.turns.keep(next.Base); err != nil {
-			return next, err
-		}
-	}
-	// Who begins a change of types tells the groups itself, and needs their answer.
-	if drops(now, next) || (live.Any(now) || live.Any(next)) && !next.Converting() {
-		_, err = n.tellSchema(ctx, n.groupsOf(next), next)
-	}
-	return next, err
-}
-
-// dropUnbuilt drops the segments and lists whose building a stop of the process cut off: nobody goes on with them.
-func (n *Node) dropUnbuilt(ctx context.Context) error {
+// dropUnbuilt drops the segments and lists whose building began before an instant and was cut off: nobody goes on with them.
+func (n *Node) dropUnbuilt(ctx context.Context, before int64) error {
 	for _, s := range n.cat.Bases() {
 		for i := range s.Tables {
-			if !s.Tables[i].Building {
+			if !s.Tables[i].Building || s.Tables[i].Created >= before {
 				continue
 			}
 			if err := n.DropBuildingTable(ctx, s.Base, s.Tables[i].ID); err != nil {
@@ -148,7 +128,7 @@ func (n *Node) dropUnbuilt(ctx context.Context) error {
 			}
 		}
 		for i := range s.Segments {
-			if !s.Segments[i].Building {
+			if !s.Segments[i].Building || s.Segments[i].Created >= before {
 				continue
 			}
 			if err := n.DropBuilding(ctx, s.Base, s.Segments[i].ID); err != nil {

@@ -102,8 +102,8 @@ func cutRows(ch *tables.Change) []*tables.Change {
 
 // PublishTable ends the building of a list. Without replace it fails if a list of its name was made meanwhile.
 func (n *Node) PublishTable(ctx context.Context, base schema.BaseID, id schema.TableID, replace bool) (*schema.Schema, error) {
-	n.ddl.Lock()
-	defer n.ddl.Unlock()
+	n.editing.Lock()
+	defer n.editing.Unlock()
 	for {
 		now, t, err := n.buildingTable(base, id)
 		if err != nil {
@@ -122,8 +122,8 @@ func (n *Node) PublishTable(ctx context.Context, base schema.BaseID, id schema.T
 // DropBuildingTable gives a list that is being built up, with the values that it has. That it is gone already is no
 // error.
 func (n *Node) DropBuildingTable(ctx context.Context, base schema.BaseID, id schema.TableID) error {
-	n.ddl.Lock()
-	defer n.ddl.Unlock()
+	n.editing.Lock()
+	defer n.editing.Unlock()
 	for {
 		now, _, err := n.buildingTable(base, id)
 		if err != nil {
@@ -137,7 +137,7 @@ func (n *Node) DropBuildingTable(ctx context.Context, base schema.BaseID, id sch
 }
 
 func (n *Node) changeTable(ctx context.Context, now *schema.Schema, op catalog.Op, id schema.TableID) (*schema.Schema, error) {
-	return n.propose(ctx, now, &catalogCommand{
+	return n.changeBy(ctx, now, &catalogCommand{
 		Op: op, Base: now.Base, Name: now.Name, Table: &catalog.TableChange{Version: now.Version, ID: id},
 	})
 }

@@ -92,8 +92,5 @@ func (n *Node) eraseFromTriggers(ctx context.Context, sch *schema.Schema, ids []
 		return err
 	}
 	n.delivery.AwaitRevisions(ctx, sch.Base) // a save that the catalog refuses is in its log all the same
-	if err := n.meta.CutLog(ctx); err != nil {
-		return refusal(err)
-	}
-	return nil
+	return n.cutLog(ctx, n.meta)
 }

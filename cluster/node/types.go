@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,17 +9,18 @@ import (
 	"sync"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/command"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// gates keep writes out of bases whose values are getting another type. Bases share them, which costs one of them a wait
-// now and then.
+// gates keep a change of types from beginning in a shard while rows are on their way into its log. Bases share them, which costs one
+// of them a wait now and then.
 type gates [64]sync.RWMutex
 
 func (g *gates) of(base schema.BaseID) *sync.RWMutex { return &g[int(base)%len(g)] }
 
-// MisfitError is returned by ChangeTypes when values do not fit their new type. Nothing was changed then.
+// MisfitError is returned by ChangeSchema when values do not fit their new type. Nothing was changed then.
 type MisfitError struct {
 	Schema  *schema.Schema // with the changes of types as they were begun
 	Misfits []change.Misfits
@@ -33,66 +35,51 @@ func (e *MisfitError) Error() string {
 	return fmt.Sprintf("%d values of %d attributes or properties do not fit their new type", n, len(e.Misfits))
 }
 
-// ChangeTypes edits the schema of a base as ChangeSchema does, where the edit may begin changes of types
-// (schema.Convert). The groups write the values under new ids first, while statements read the old ones and writes wait;
-// then the names go over to the new ids. If a value does not fit, and its change is not Lossy, all stays as it was and the
-// error is a *MisfitError.
-func (n *Node) ChangeTypes(ctx context.Context, name string, edit func(*schema.Schema) (*schema.Schema, error)) (*schema.Schema, error) {
-	return n.edit(name, edit, func(now, next *schema.Schema) (*schema.Schema, error) {
-		if next.Converting() {
-			return n.convert(ctx, now, next)
-		}
-		return n.replace(ctx, now, next)
-	})
-}
-
-// convert carries out the changes of types that a schema begins, with the base's writes kept out.
-func (n *Node) convert(ctx context.Context, now, next *schema.Schema) (*schema.Schema, error) {
-	gate := n.gates.of(now.Base)
-	gate.Lock()
-	defer gate.Unlock()
-	begun, err := n.replace(ctx, now, next)
+// convert carries out the changes of types that an edit begins. Only its last step has the producer: if this leader fails before, the
+// next one takes the change back, and the edit is made again.
+func (n *Node) convert(ctx context.Context, now *schema.Schema, req schemaChange) (a schemaChanged, err error) {
+	producer := req.Command.Producer
+	req.Command.Producer = command.Producer{}
+	begun, err := n.commitChange(ctx, now, req)
 	if err != nil {
-		return nil, err
+		return a, err
 	}
-	// What was begun is ended, one way or the other, whoever still waits for it.
 	ctx = context.WithoutCancel(ctx)
-	done, err := n.tellSchema(ctx, n.groupsOf(begun), begun)
-	if err == nil {
-		err = misfit(begun, done.Misfits)
-	}
-	if err == nil {
-		next = begun.Clone()
+	done, err := n.tellSchema(ctx, groupsOfBase(begun), begun, false)
+	if a.Schema.value, a.Misfits = begun, misfits(begun, done.Misfits); err == nil && len(a.Misfits) == 0 {
+		next := begun.Clone()
 		next.FinishConversions()
-		if next, err = n.replace(ctx, begun, next); err == nil {
-			return next, nil
+		if a.Schema.value, err = n.replace(ctx, begun, next, producer); err == nil {
+			return a, nil
 		}
 	}
-	return nil, errors.Join(err, n.undoConversions(ctx, begun))
+	_, notUndone := n.settledSchema(ctx, begun.Base)
+	return a, cmp.Or(err, notUndone)
 }
 
-// misfit returns the error of values that do not fit where they must.
-func misfit(sch *schema.Schema, all []change.Misfits) error {
-	all = slices.DeleteFunc(all, func(m change.Misfits) bool {
+// misfits returns the values that do not fit where they must.
+func misfits(sch *schema.Schema, all []change.Misfits) []change.Misfits {
+	return slices.DeleteFunc(all, func(m change.Misfits) bool {
 		return slices.ContainsFunc(sch.Conversions, func(c schema.Conversion) bool { return c.Event == m.Event && c.To == m.To && c.Lossy })
 	})
-	if len(all) == 0 {
-		return nil
-	}
-	return &MisfitError{sch, all}
 }
 
-// undoConversions takes back the changes of types that are under way in a base, and what the groups made for them.
-func (n *Node) undoConversions(ctx context.Context, sch *schema.Schema) error {
+// settledSchema returns the newest schema of a base. The caller holds ddl, so a change of types that is under way has failed: it is
+// taken back first, with what the groups made for it.
+func (n *Node) settledSchema(ctx context.Context, base schema.BaseID) (*schema.Schema, error) {
 	for {
-		now, ok := n.cat.Base(sch.Name)
-		if !ok || !now.Converting() {
-			return nil
+		now := n.cat.BaseByID(base)
+		switch {
+		case now == nil:
+			return nil, errBaseDropped
+		case !now.Converting():
+			return now, nil
 		}
 		next := now.Clone()
 		next.UndoConversions()
-		if _, err := n.replace(ctx, now, next); !errors.Is(err, catalog.ErrStale) {
-			return err
+		if _, err := n.replace(ctx, now, next, command.Producer{}); err != nil && !errors.Is(err, catalog.ErrStale) {
+			n.lagging.Store(true)
+			return nil, err
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"testing"
 
+	"github.com/musterdb/muster/cluster/command"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -44,16 +45,13 @@ func TestTypeChangeCutOff(t *testing.T) {
 	if _, err := n.Write(ctx, sch, part(1), Batch{}); err != nil {
 		t.Fatal(err)
 	}
-	begin := func(now *schema.Schema) (*schema.Schema, error) {
-		next := now.Clone()
-		next.Convert(schema.Conversion{From: uint32(now.Attrs[0].ID), Type: schema.Type{Kind: schema.KindText}})
-		return next, nil
-	}
-	begun, err := n.ChangeSchema(ctx, "shop", begin) // the half that ChangeTypes begins with
+	next := sch.Clone()
+	next.Convert(schema.Conversion{From: uint32(old), Type: schema.Type{Kind: schema.KindText}})
+	begun, err := n.replace(ctx, sch, next, command.Producer{}) // the half that convert begins with
 	if err != nil || !begun.Converting() {
 		t.Fatalf("%+v, %v", begun, err)
 	}
-	if err := n.everyGroup(ctx, n.groupsOf(begun), begun.Base, &change.Change{Parts: []change.Part{&change.Schema{To: begun}}}); err != nil {
+	if _, err := n.tellSchema(ctx, groupsOfBase(begun), begun, false); err != nil {
 		t.Fatal(err)
 	}
 	if err := n.Close(ctx); err != nil {
@@ -68,7 +66,7 @@ func TestTypeChangeCutOff(t *testing.T) {
 		t.Fatalf("%+v, %v", done, err)
 	}
 	// The change itself, and a write that was bound before it.
-	now, err := n.ChangeTypes(ctx, "shop", func(now *schema.Schema) (*schema.Schema, error) {
+	now, err := n.ChangeSchema(ctx, "shop", func(now *schema.Schema) (*schema.Schema, error) {
 		next := now.Clone()
 		next.Convert(schema.Conversion{From: uint32(old), Type: schema.Type{Kind: schema.KindDecimal, Scale: 1}})
 		return next, nil
@@ -80,7 +78,7 @@ func TestTypeChangeCutOff(t *testing.T) {
 		t.Fatalf("%+v, %v", done, err)
 	}
 	sum := int64(0)
-	for _, g := range n.groupsOf(now) {
+	for _, g := range n.locals()[:now.Options.Spread] {
 		if s := g.sm.shard(now.Base); s != nil {
 			pin, err := s.Pin()
 			if err != nil {

@@ -5,8 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/musterdb/muster/cluster/live"
-	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -117,8 +115,8 @@ func (u *upkeep) run() {
 // housekeep does what is due. What is refused stays due until the next tick.
 func (u *upkeep) housekeep() {
 	for _, t := range u.takeDue() {
-		if t.group.sm.shard(t.base) == nil {
-			continue // dropped meanwhile
+		if t.group.sm.shard(t.base) == nil || u.n.local(t.group.id) != t.group {
+			continue // dropped or moved meanwhile
 		}
 		if !t.group.Leads() { // another node does it, or this one when it leads again
 			u.later(t.group, t.base)
@@ -139,7 +137,7 @@ func (u *upkeep) pokeRetention() {
 		if !keepsForATime(s) {
 			continue
 		}
-		for _, g := range u.n.groupsOf(s) {
+		for _, g := range u.n.locals() {
 			if g.sm.shard(s.Base) != nil {
 				u.poke(g, s.Base)
 			}
@@ -170,53 +168,11 @@ func (u *upkeep) takeDue() []target {
 // maintain proposes slices of a shard's housekeeping until none is left. It reports how many.
 func (n *Node) maintain(ctx context.Context, t target) (int, error) {
 	for slices := 1; ; slices++ {
-		ch := &change.Change{Parts: []change.Part{&change.Maintain{}}}
-		res, err := settle(t.group.Propose(ctx, replica.Proposal{
-			Kind: KindData, Payload: encodeData(nil, t.base, ch), Critical: true, NotAfter: n.keep.now(n.cfg.Clock(), n.cfg.Elapsed()),
-		}))
+		cmd := housekeeping(t.base, &change.Maintain{})
+		cmd.NotAfter = n.keep.now(n.cfg.Clock(), n.cfg.Elapsed())
+		res, err := settle(t.group.Propose(ctx, cmd))
 		if err != nil || !res.Pending {
 			return slices, err
 		}
 	}
-}
-
-// EraseNow makes deleted contacts vanish from this node's disk: it finishes the sweep of their events, rids
-// dictionaries of their texts and feeds of their ids, writes new images and cuts the logs, in every group that held one of them. Boundaries of live
-// segments name contacts, and every group has them.
-func (n *Node) EraseNow(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
-	n.drainTriggers(ctx, sch)
-	inBoundaries := n.hadBoundaries(sch)
-	var stale error // of a boundary that could not be renewed; the rest is erased all the same
-	if inBoundaries {
-		stale = n.RefreshLive(ctx, sch)
-	}
-	done := map[*dataGroup]bool{}
-	for _, id := range ids {
-		g := n.groupOf(id, sch)
-		if done[g] {
-			continue
-		}
-		done[g] = true
-		if _, err := n.maintain(ctx, target{g, sch.Base}); err != nil {
-			return err
-		}
-		forget := &change.Change{Parts: []change.Part{&change.Forget{}}}
-		if err := n.everyGroup(ctx, []*dataGroup{g}, sch.Base, forget); err != nil {
-			return err
-		}
-		if g.sm.live(sch.Base) != nil {
-			if _, err := settle(g.Propose(ctx, liveProposal(sch.Base, live.Erase(ids)))); err != nil {
-				return err
-			}
-		}
-	}
-	for _, g := range n.groupsOf(sch) {
-		if !done[g] && !inBoundaries {
-			continue
-		}
-		if err := g.CutLog(ctx); err != nil {
-			return refusal(err)
-		}
-	}
-	return firstError([]error{n.eraseFromTriggers(ctx, sch, ids), stale})
 }

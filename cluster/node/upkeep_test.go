@@ -13,7 +13,7 @@ func swept(t *testing.T, n *Node, sch *schema.Schema) {
 	t.Helper()
 	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(5 * time.Millisecond) {
 		left := 0
-		for _, g := range n.groupsOf(sch) {
+		for _, g := range n.locals()[:sch.Options.Spread] {
 			if s := g.sm.shard(sch.Base); s != nil {
 				left += s.Stats().Unswept
 			}
@@ -59,8 +59,8 @@ func TestRefusedHousekeepingStaysDue(t *testing.T) {
 	if _, err := n.Write(t.Context(), sch, events(sch, 10), Batch{}); err != nil {
 		t.Fatal(err)
 	}
-	at := target{n.data[0], sch.Base}
-	if err := n.data[0].Close(); err != nil {
+	at := target{n.local(0), sch.Base}
+	if err := n.local(0).Close(); err != nil {
 		t.Fatal(err)
 	}
 	u := &upkeep{n: n, ctx: t.Context(), due: map[target]bool{at: true}, wake: make(chan struct{}, 1)}
@@ -68,7 +68,7 @@ func TestRefusedHousekeepingStaysDue(t *testing.T) {
 	if !u.due[at] {
 		t.Error("what was refused is forgotten")
 	}
-	u.due = map[target]bool{{n.data[0], 999}: true}
+	u.due = map[target]bool{{n.local(0), 999}: true}
 	u.housekeep()
 	if len(u.due) != 0 {
 		t.Error("a base that is not there stays due")
@@ -88,7 +88,7 @@ func TestEventsAreTidied(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	size := func() int64 { return n.data[0].sm.shard(sch.Base).Stats().Events[0].Bytes }
+	size := func() int64 { return n.local(0).sm.shard(sch.Base).Stats().Events[0].Bytes }
 	before := size()
 	n.upkeep.housekeep()
 	if after := size(); after >= before {

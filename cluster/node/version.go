@@ -2,28 +2,75 @@ package node
 
 import (
 	"context"
-	"errors"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/query/diag"
 )
 
-// RaiseCluster has the catalog and all groups go on by a newer version of the cluster, which every node of it must know.
-func (n *Node) RaiseCluster(ctx context.Context, version uint64) error {
-	if newest := uint64(len(n.cfg.behaviours)); version > newest { // in the log it would stop every node for good
-		return diag.New(diag.Invalid, diag.Span{}, "this program knows the versions of the cluster up to %d, not %d", newest, version).WithHint("upgrade all nodes first")
+// The version of the cluster says what nodes may write. Each version has its data format. A node raises its folder's format when the
+// version rises, not when it starts, so that the release before can be started again until then.
+
+// formatOfFirst is the data format of version 1.
+const formatOfFirst = 5
+
+func formatOf(version uint64) int { return formatOfFirst + int(version) - 1 }
+
+const raiseCall groupCall[uint64, none] = "raise"
+
+// newestVersion returns the newest version of the cluster that this program knows.
+func (n *Node) newestVersion() uint64 { return uint64(len(n.cfg.behaviours)) }
+
+// versionOfFolder returns the newest version whose commands the data folder may hold.
+func (n *Node) versionOfFolder() uint64 { return uint64(n.marker.read().Format - formatOfFirst + 1) }
+
+// needVersion refuses what the release before could not read, until the upgrade is finalized.
+func (n *Node) needVersion(version uint64) error {
+	if now := n.cat.ClusterVersion(); now < version {
+		return diag.New(diag.Invalid, diag.Span{}, "this needs version %d of the cluster, which is at version %d", version, now).
+			WithHint("when all nodes run the new release, run `muster admin finalize`; after that the old release cannot be started")
 	}
-	if _, err := n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpRaiseCluster, Cluster: version}); err != nil {
+	return nil
+}
+
+// finalize has the catalog and all groups go on by the newest version that the catalog's leader knows. A node that does not know it
+// would stop, so every node must say that it does.
+func (n *Node) finalize(ctx context.Context) error {
+	for _, m := range n.Status().Nodes {
+		switch {
+		case !m.Up:
+			return diag.New(diag.Invalid, diag.Span{}, "%s is down, so its release is not known", m.Name).WithHint("start it with the new release, or remove it")
+		case m.Knows != n.newestVersion():
+			return diag.New(diag.Invalid, diag.Span{}, "%s knows the versions of the cluster up to %d, and %s up to %d", m.Name, m.Knows, n.nameOf(n.id), n.newestVersion()).
+				WithHint("upgrade all nodes first")
+		}
+	}
+	if err := n.raiseCatalog(ctx, n.newestVersion()); err != nil {
 		return err
 	}
 	return n.raiseGroups(ctx)
 }
 
+func (n *Node) raiseCatalog(ctx context.Context, version uint64) error {
+	err := n.raiseFormat(version)
+	if err == nil && version > n.cat.ClusterVersion() {
+		_, err = n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpRaiseCluster, Cluster: version})
+	}
+	return err
+}
+
+// raiseFormat keeps programs that do not know a version away from the data folder.
+func (n *Node) raiseFormat(version uint64) error {
+	return n.marker.update(func(m *markerContent) { m.Format = max(m.Format, formatOf(version)) })
+}
+
 // raiseGroups brings the groups to the catalog's version of the cluster.
 func (n *Node) raiseGroups(ctx context.Context) error {
-	var errs []error
-	for _, g := range n.replicas() {
-		errs = append(errs, g.Raise(ctx, n.cat.ClusterVersion()))
-	}
-	return errors.Join(errs...)
+	version := n.cat.ClusterVersion()
+	return forGroups(allGroups[:], func(_ int, id groupID) error {
+		if id == metaGroup {
+			return n.meta.Raise(ctx, version)
+		}
+		_, err := raiseCall.ask(ctx, n, id, version)
+		return err
+	})
 }

@@ -11,19 +11,19 @@ import (
 )
 
 // TestRaiseCluster: the groups follow the catalog's version of the cluster, at once or, if a stop came between, at the next
-// start. A program that does not know it neither raises it nor starts.
+// start. A program that does not know it does not start.
 func TestRaiseCluster(t *testing.T) {
 	two := append(replica.Behaviours(), replica.Behaviour{MaxProducers: 7, ProducerTTL: time.Hour})
 	newest := uint64(len(two))
 	dir := t.TempDir()
-	n, err := Open(Config{Dir: dir, behaviours: two})
+	n, err := Open(Config{Dir: dir, behaviours: two, ManualFinalize: true})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := n.proposeCatalog(t.Context(), &catalogCommand{Op: catalog.OpRaiseCluster, Cluster: newest}); err != nil {
 		t.Fatal(err)
 	}
-	if v := n.data[0].Version(); v != newest-1 {
+	if v := n.local(0).Version(); v != newest-1 {
 		t.Errorf("a group is of version %d before it was told", v)
 	}
 	if err := n.Close(t.Context()); err != nil {
@@ -39,7 +39,28 @@ func TestRaiseCluster(t *testing.T) {
 			t.Errorf("group %s is of version %d, the catalog of %d", g.Name(), g.Version(), newest)
 		}
 	}
-	if err := n.RaiseCluster(t.Context(), newest+1); err == nil || n.Ready() != nil {
-		t.Errorf("a version that no program knows: %v, and then %v", err, n.Ready())
+}
+
+// TestManualFinalize: a folder of the release before keeps its format, and gets nothing that this release could not read, until an
+// operator finalizes the upgrade.
+func TestManualFinalize(t *testing.T) {
+	dir := t.TempDir()
+	if err := writeMarker(dir, markerContent{Product: "muster", Format: formatOfFirst}); err != nil {
+		t.Fatal(err)
+	}
+	n := open(t, Config{Dir: dir, ManualFinalize: true})
+	try := func() (format int, refused error) {
+		_, refused = n.proposeCatalog(t.Context(), &catalogCommand{Op: catalog.OpSetPlacement})
+		m, _ := openDataDir(dir, false)
+		return m.Format, refused
+	}
+	if format, err := try(); format != formatOfFirst || err == nil || !strings.Contains(err.Error(), "needs version 2") {
+		t.Errorf("before: format %d, %v", format, err)
+	}
+	if _, err := n.Operate(t.Context(), Operation{Op: "finalize"}); err != nil {
+		t.Fatal(err)
+	}
+	if format, err := try(); format != dataFormat() || err != nil || n.local(0).Version() != replica.NewestVersion() {
+		t.Errorf("after: format %d, version %d, %v", format, n.local(0).Version(), err)
 	}
 }

@@ -74,12 +74,12 @@ func TestBatchSentAgain(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := n.bringSchema(t.Context(), n.data[0], sch); err != nil {
+		if err := n.bringSchema(t.Context(), n.local(0), sch); err != nil {
 			t.Fatal(err)
 		}
 		before := uint64(0)
 		for i, piece := range pieces[:(len(pieces)+1)/2] {
-			if _, err := settle(n.data[0].Propose(t.Context(), n.proposal(sch, piece, encodeData(nil, sch.Base, piece), batch.part(i)))); err != nil {
+			if _, err := settle(n.local(0).Propose(t.Context(), n.proposal(sch, piece, encodeData(nil, sch.Base, piece), batch.part(i)))); err != nil {
 				t.Fatal(err)
 			}
 			before += uint64(change.RowCount(piece))
@@ -200,7 +200,7 @@ func TestReconcile(t *testing.T) {
 	}
 	reopen()
 	for i := range 4 {
-		if s := n.data[i].sm.shard(sch.Base); s == nil || s.SchemaVersion() != to.Version || len(s.Stats().Events) != 0 {
+		if s := n.local(groupID(i)).sm.shard(sch.Base); s == nil || s.SchemaVersion() != to.Version || len(s.Stats().Events) != 0 {
 			t.Errorf("group %d still has the events of a dropped type", i)
 		}
 	}
@@ -210,7 +210,7 @@ func TestReconcile(t *testing.T) {
 	reopen()
 	defer n.Close(context.Background())
 	for i := range 4 {
-		if n.data[i].sm.shard(sch.Base) != nil {
+		if n.local(groupID(i)).sm.shard(sch.Base) != nil {
 			t.Errorf("group %d still has the dropped base", i)
 		}
 	}
@@ -231,7 +231,7 @@ func TestNewerCommandStopsTheGroup(t *testing.T) {
 		if _, err := n.Write(t.Context(), sch, events(sch, 5), Batch{}); err != nil {
 			t.Fatal(err)
 		}
-		g := n.data[0]
+		g := n.local(0)
 		list := make([]replica.Proposal, 2)
 		for i := range list {
 			list[i] = replica.Proposal{Kind: KindData, Payload: encodeData(nil, sch.Base, events(sch, 5)), Producer: command.Producer{ID: [16]byte{1}, Seq: uint64(i + 1)}}

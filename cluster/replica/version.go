@@ -20,6 +20,7 @@ type Behaviour struct {
 // change is one more at the end.
 var behaviours = []Behaviour{
 	{MaxProducers: 100_000, ProducerTTL: 30 * 24 * time.Hour},
+	{MaxProducers: 100_000, ProducerTTL: 30 * 24 * time.Hour}, // several nodes, users and tokens
 }
 
 // NewestVersion returns the newest version of the cluster that this program knows.

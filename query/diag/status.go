@@ -9,6 +9,10 @@ const (
 	DiskFull Reason = "DISK_FULL" // free some space first
 	Stopping Reason = "STOPPING"  // another server, or this one after its restart, takes it
 	Busy     Reason = "BUSY"      // try again in a second
+
+	NoLeader       Reason = "NO_LEADER"       // a group has no quorum that this node can reach
+	Overloaded     Reason = "OVERLOADED"      // nothing was written; send it again after a second
+	OutcomeUnknown Reason = "OUTCOME_UNKNOWN" // only a write with a batch key is safe to send again
 )
 
 // Expired is a reason of Unauthenticated: the credentials were right once.
@@ -48,7 +52,11 @@ var reasons = map[Reason]Status{
 	DiskFull: {507, 8, "53100"},
 	Stopping: {503, 14, "57P01"},
 	Busy:     {503, 14, "53000"},
-	Expired:  {401, 16, "28000"},
+
+	NoLeader:       {503, 14, "57P03"},
+	Overloaded:     {429, 8, "53000"},
+	OutcomeUnknown: {503, 2, "40003"},
+	Expired:        {401, 16, "28000"},
 }
 
 // StatusOf returns how protocols call an error with a code and a reason, which may be empty.

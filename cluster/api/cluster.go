@@ -1,0 +1,35 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/policy"
+	"github.com/musterdb/muster/query/ast"
+)
+
+// ClusterStatus returns the nodes and groups as this node sees them.
+func (s *Session) ClusterStatus(ctx context.Context) (node.Status, error) {
+	return guardedLocally(ctx, s, policy.Server("cluster status"), "", func(ctx context.Context) (node.Status, error) {
+		return s.node.FreshStatus(ctx), nil
+	})
+}
+
+// Operate begins an operator's change of the cluster: see [node.Node.Operate].
+func (s *Session) Operate(ctx context.Context, op node.Operation) (string, error) {
+	action := strings.Join(strings.Fields(fmt.Sprintf("cluster %.80s %.80s %.80s %.80s", op.Op, op.Group, op.Node, op.To)), " ")
+	return guarded(ctx, s, policy.Server(action).Announce(), "", func(ctx context.Context) (string, error) { return s.node.Operate(ctx, op) })
+}
+
+// ClusterMetrics returns the status that the nodes have last reported.
+func (s *Service) ClusterMetrics() node.Status { return s.node.Status() }
+
+// syncCatalog makes a statement see the schemas and rights of now. Those that an operator needs when there is no quorum do not wait.
+func (x *execution) syncCatalog(ctx context.Context, stmt ast.Stmt) error {
+	if show, ok := stmt.(*ast.Show); ok && (show.Kind == ast.ShowNodes || show.Kind == ast.ShowGroups) {
+		return nil
+	}
+	return x.node.SyncCatalog(ctx)
+}

@@ -1,0 +1,18 @@
+package catalog
+
+import "slices"
+
+// firstOps are the operations of version 1 of the cluster. The list is released, and never changes.
+var firstOps = []Op{
+	OpCreateBase, OpDropBase, OpRenameBase, OpSetSchema, OpExtend, OpOpenLoad, OpAdvanceLoad, OpPutSegment, OpDropSegment, OpPublishSegment,
+	OpPutTable, OpDropTable, OpPublishTable, OpChangeRows, OpAdoptBase, OpRaiseCluster,
+	OpPutTrigger, OpDropTrigger, OpPauseTrigger, OpResumeTrigger, OpResendParked, OpDropParked, OpEraseTransitions, OpAdvanceTrigger,
+}
+
+// NeedsVersion returns the first version of the cluster whose programs know the command.
+func (c *Command) NeedsVersion() uint64 {
+	if slices.Contains(firstOps, c.Op) {
+		return 1
+	}
+	return 2
+}

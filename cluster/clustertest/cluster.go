@@ -1,0 +1,268 @@
+// Package clustertest runs the nodes of a cluster in the process of a test, connected over loopback.
+package clustertest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/node"
+)
+
+// Options describe a cluster.
+type Options struct {
+	Nodes  int
+	Voters int // default 3
+	// OnDisk gives the nodes data folders. Without them a node that was stopped cannot be started again.
+	OnDisk bool
+	// Configure may change the configuration of node i before each of its starts.
+	Configure func(i int, cfg *node.Config)
+}
+
+// Cluster is nodes that are numbered from 0. MUSTER_TEST_LOG=1 shows their logs.
+type Cluster struct {
+	t   testing.TB
+	opt Options
+	dir string
+
+	mu      sync.Mutex
+	members []*member
+}
+
+type member struct {
+	node     *node.Node // nil while it is stopped
+	service  *api.Service
+	socket   string
+	isolated bool
+	conns    []net.Conn // from it and to it
+}
+
+// Name returns the name of node i: n1 for 0. It is also its peer address.
+func Name(i int) string { return fmt.Sprint("n", i+1) }
+
+// Start returns a cluster that is settled. It is stopped when the test ends.
+func Start(t testing.TB, opt Options) *Cluster {
+	t.Helper()
+	c := &Cluster{t: t, opt: opt, dir: t.TempDir()}
+	t.Cleanup(c.KillAll)
+	c.Add()
+	c.Operate(node.Operation{Op: "init", Voters: opt.Voters})
+	for range opt.Nodes - 1 {
+		c.Add()
+	}
+	c.Settle()
+	return c
+}
+
+func (c *Cluster) member(i int) member {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return *c.members[i]
+}
+
+func (c *Cluster) change(i int, edit func(*member)) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	edit(c.members[i])
+}
+
+// Node returns node i, nil while it is stopped.
+func (c *Cluster) Node(i int) *node.Node { return c.member(i).node }
+
+// Service returns the service of node i's last start.
+func (c *Cluster) Service(i int) *api.Service { return c.member(i).service }
+
+// Dir returns the data folder of node i.
+func (c *Cluster) Dir(i int) string { return filepath.Join(c.dir, Name(i)) }
+
+// Running returns the nodes that are neither stopped nor isolated.
+func (c *Cluster) Running() (all []int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for i, m := range c.members {
+		if m.node != nil && !m.isolated {
+			all = append(all, i)
+		}
+	}
+	return all
+}
+
+// Add has a new node join, and returns its number.
+func (c *Cluster) Add() int {
+	c.t.Helper()
+	c.mu.Lock()
+	i := len(c.members)
+	c.members = append(c.members, &member{})
+	c.mu.Unlock()
+	c.Restart(i)
+	return i
+}
+
+// Restart starts a node that is stopped.
+func (c *Cluster) Restart(i int) {
+	c.t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	c.change(i, func(m *member) { m.socket, m.isolated = l.Addr().String(), false })
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	defer cancel()
+	cfg := node.Config{Leaves: 16 << 20, Cluster: &node.ClusterConfig{
+		Listener: l, Name: Name(i), Address: Name(i), GiveUp: ctx.Done(),
+		Dial: func(ctx context.Context, address string) (net.Conn, error) { return c.dial(ctx, i, address) },
+	}}
+	for _, other := range c.Running() {
+		cfg.Cluster.Join = append(cfg.Cluster.Join, Name(other))
+	}
+	if c.opt.OnDisk {
+		cfg.Dir, cfg.Limits.SegmentSize = c.Dir(i), 256<<10
+	}
+	if os.Getenv("MUSTER_TEST_LOG") != "" {
+		cfg.Logger = slog.New(slog.NewTextHandler(os.Stderr, nil)).With("on", Name(i))
+	}
+	if c.opt.Configure != nil {
+		c.opt.Configure(i, &cfg)
+	}
+	n, err := node.Open(cfg)
+	if err != nil {
+		c.t.Fatalf("start %s: %v", Name(i), err)
+	}
+	c.change(i, func(m *member) { m.node, m.service = n, api.New(n, api.Config{Logger: cfg.Logger}) })
+}
+
+func (c *Cluster) dial(ctx context.Context, from int, address string) (net.Conn, error) {
+	to := numberOf(address)
+	if to < 0 || c.member(to).socket == "" {
+		return nil, syscall.ECONNREFUSED
+	}
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", c.member(to).socket)
+	if err != nil {
+		return nil, err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	a, b := c.members[from], c.members[to]
+	if a.isolated || b.isolated {
+		return nil, errors.Join(syscall.ENETUNREACH, conn.Close())
+	}
+	a.conns, b.conns = append(a.conns, conn), append(b.conns, conn)
+	return conn, nil
+}
+
+// numberOf returns -1 for what is no Name.
+func numberOf(name string) int {
+	n, _ := strconv.Atoi(strings.TrimPrefix(name, "n"))
+	return n - 1
+}
+
+// Isolate cuts a node off from all others, until Heal.
+func (c *Cluster) Isolate(i int) {
+	c.change(i, func(m *member) {
+		for _, conn := range m.conns {
+			_ = conn.Close() // most are closed already
+		}
+		m.isolated, m.conns = true, nil
+	})
+}
+
+// Heal connects an isolated node again.
+func (c *Cluster) Heal(i int) { c.change(i, func(m *member) { m.isolated = false }) }
+
+// Stop stops a node in order: it hands its groups over.
+func (c *Cluster) Stop(i int) { c.stop(context.Background(), i) }
+
+// Kill stops a node without a word to the others, and without images.
+func (c *Cluster) Kill(i int) {
+	c.Isolate(i)
+	ctx, cancel := context.WithCancel(context.Background())
+	cancel()
+	c.stop(ctx, i)
+}
+
+// KillAll kills all nodes at once.
+func (c *Cluster) KillAll() {
+	var wg sync.WaitGroup
+	for i := range c.members {
+		wg.Go(func() { c.Kill(i) })
+	}
+	wg.Wait()
+}
+
+func (c *Cluster) stop(ctx context.Context, i int) {
+	m := c.member(i)
+	if m.node == nil {
+		return
+	}
+	c.change(i, func(m *member) { m.node = nil })
+	m.service.EndWatches()
+	if err := m.node.Close(ctx); err != nil {
+		c.t.Errorf("stop %s: %v", Name(i), err)
+	}
+	c.change(i, func(m *member) { m.socket = "" })
+}
+
+// patience is how long a test waits for what takes a few seconds on an idle machine.
+const patience = 90 * time.Second
+
+// Await returns once a condition holds for the status of a node that is ready.
+func (c *Cluster) Await(what string, holds func(node.Status) bool) (st node.Status) {
+	c.t.Helper()
+	for began := time.Now(); time.Since(began) < patience; time.Sleep(50 * time.Millisecond) {
+		if st = c.ready().FreshStatus(context.Background()); holds(st) {
+			return st
+		}
+	}
+	c.t.Fatalf("waited %s until %s: %+v", patience, what, st)
+	return st
+}
+
+// ready returns a running node, if possible one that is ready.
+func (c *Cluster) ready() (n *node.Node) {
+	for _, i := range c.Running() {
+		if n = c.Node(i); n != nil && n.Ready() == nil {
+			break
+		}
+	}
+	return n
+}
+
+// Settle returns once exactly the running nodes are up and nothing is left to move.
+func (c *Cluster) Settle() node.Status {
+	c.t.Helper()
+	return c.Await("the cluster is settled", func(st node.Status) bool {
+		return st.Settled && !slices.ContainsFunc(st.Nodes, func(m node.NodeStatus) bool {
+			return m.Up != slices.Contains(c.Running(), numberOf(m.Name))
+		})
+	})
+}
+
+// Operate begins an operation, which must be accepted.
+func (c *Cluster) Operate(op node.Operation) {
+	c.t.Helper()
+	if _, err := c.ready().Operate(context.Background(), op); err != nil {
+		c.t.Fatalf("%+v: %v", op, err)
+	}
+}
+
+// Leader returns the node that leads a group, such as "meta" or "d03".
+func (c *Cluster) Leader(group string) (leader int) {
+	c.t.Helper()
+	c.Await(group+" has a leader", func(st node.Status) bool {
+		leader = numberOf(st.Groups[slices.IndexFunc(st.Groups, func(g node.GroupStatus) bool { return g.Name == group })].Leader)
+		return leader >= 0
+	})
+	return leader
+}

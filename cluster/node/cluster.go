@@ -1,0 +1,216 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/musterdb/muster/cluster/peer"
+	"github.com/musterdb/muster/cluster/placement"
+	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/query/diag"
+)
+
+// ClusterConfig connects a node to others.
+type ClusterConfig struct {
+	// Listener accepts the other nodes, and is closed with the node. They reach it at Address, by default its own.
+	Listener net.Listener
+	Address  string
+	// ServerTLS and ClientTLS are mutual. Dial is for tests.
+	ServerTLS, ClientTLS *tls.Config
+	Dial                 func(ctx context.Context, address string) (net.Conn, error)
+	// Name is what people call the node, from the time when it becomes a member; default n1, n2 …
+	Name string
+	// Release is the program's version, for the status.
+	Release string
+	// Join are addresses of members, which a node with an empty folder asks to take it in. With Standby it waits to be invited instead.
+	// Closing GiveUp ends either.
+	Join    []string
+	Standby bool
+	GiveUp  <-chan struct{}
+	// ReplaceAfter is how long a node may be away before its replicas are made elsewhere; default 30 minutes.
+	ReplaceAfter time.Duration
+	// LeaderWait is how long a request waits for a group to get a leader; default 10 seconds.
+	LeaderWait time.Duration
+}
+
+func (c ClusterConfig) withDefaults() *ClusterConfig {
+	c.Address = cmp.Or(c.Address, c.Listener.Addr().String())
+	c.ReplaceAfter, c.LeaderWait = cmp.Or(c.ReplaceAfter, 30*time.Minute), cmp.Or(c.LeaderWait, 10*time.Second)
+	return &c
+}
+
+// clustering is the part of a Node that deals with other nodes.
+type clustering struct {
+	network  *peer.Network // nil without a ClusterConfig
+	peers    *replica.Peers
+	reports  reports
+	sessions [placement.Groups]producerSessions
+	damaged  sync.Map   // by groupID: why this node's replica could not be opened
+	placing  sync.Mutex // on the catalog's leader: one edit of the placement at a time
+
+	pendingBytes atomic.Int64 // of commands that have no outcome yet
+
+	machineClock func() int64 // Config.Clock as it was given
+	clockOffset  atomic.Int64 // ms that are added to it, where most nodes disagree with it
+
+	unsettled         atomic.Bool // the reconciler has more to do
+	stopping, removed atomic.Bool
+}
+
+var errRemoved = diag.New(diag.Unavailable, diag.Span{}, "this node was removed from its cluster").
+	WithHint("ask another node; stop this one and delete its data folder").Because(diag.Stopping)
+
+// membership returns nil if the node is in no cluster.
+func (n *Node) membership() *membership { return n.marker.read().Member }
+
+// replicaID returns the id of the node's replica of a group, empty if it has none.
+func (n *Node) replicaID(id groupID) string {
+	if m := n.membership(); m != nil {
+		return m.Replicas[id]
+	}
+	return n.id
+}
+
+func (n *Node) clusterID() string {
+	if m := n.membership(); m != nil {
+		return m.Cluster
+	}
+	return ""
+}
+
+// connect opens the peer listener, and has a new node join its cluster.
+func (n *Node) connect() error {
+	c := n.cfg.Cluster
+	if m := n.membership(); m != nil && c == nil {
+		return fmt.Errorf("the data folder %s is that of a node of a cluster; start it with --peer %s and --certs, or, if the other nodes are lost for good, run `muster admin recover` first",
+			n.cfg.Dir, m.Addresses[n.id])
+	} else if m != nil && n.cfg.Recover {
+		return errors.New("--recover is for a node that is alone: a voter that goes on with less than it had can lose writes of the whole cluster; start without it, and damaged replicas are rebuilt from the other nodes")
+	} else if c == nil {
+		return nil
+	}
+	n.cfg.Clock = func() int64 { return n.machineClock() + n.clockOffset.Load() }
+	n.catalog.recent = newRecentResults(recentCatalogResults)
+	n.network = peer.New(peer.Config{
+		Node: n.id, Cluster: n.clusterID, Address: n.addressOf, Admit: n.admit,
+		ServerTLS: c.ServerTLS, ClientTLS: c.ClientTLS, Dial: c.Dial, Errors: travelling, Logger: n.cfg.Logger,
+	})
+	n.peers = replica.NewPeers(n.network)
+	go func() {
+		if err := n.network.Serve(c.Listener); err != nil && n.running.Err() == nil {
+			n.cfg.Logger.Error("the peer listener has failed; other nodes cannot reach this one", "err", err)
+		}
+	}()
+	return n.joinIfNew()
+}
+
+// addressOf prefers what a node has said of itself: it may have moved, and the catalog may have no leader to record that.
+func (n *Node) addressOf(node string) string {
+	if address := n.reports.address(node); address != "" {
+		return address
+	}
+	return n.members()[node]
+}
+
+// members returns the addresses of all nodes that this one knows of, by their ids. After a start the catalog may be behind the marker.
+func (n *Node) members() map[string]string {
+	all := map[string]string{}
+	t := cmp.Or(n.cat.Placement(), &placement.Table{})
+	for _, m := range t.Nodes {
+		all[m.ID] = m.Address
+	}
+	if m := n.membership(); m != nil {
+		maps.Copy(all, m.Addresses)
+	}
+	for _, id := range t.Removed {
+		delete(all, id)
+	}
+	return all
+}
+
+func (n *Node) admit(node string) error {
+	if t := n.cat.Placement(); t != nil && slices.Contains(t.Removed, node) {
+		return errRemoved
+	}
+	return nil
+}
+
+func (n *Node) serveCluster() {
+	reportCall.serve(n, n.answerProbe)
+	stepCall.serve(n, n.stepHere)
+	operateCall.serve(n, n.operateHere)
+	takeInCall.serve(n, n.takeIn)
+	if n.network != nil {
+		peer.HandleGuest(n.network, joinCall, n.answerJoin)
+	}
+}
+
+// followCluster starts what a node with peers does beside requests.
+func (n *Node) followCluster() {
+	if n.network == nil {
+		return
+	}
+	var held uint64 // the revision of the placement whose replicas this node has
+	n.upkeep.every(hurriedProbe, n.probePeers)
+	n.upkeep.every(hurriedProbe, func() { held = n.followPlacement(n.running, held) })
+}
+
+// memberReady says why a node of a cluster does not serve. It needs none of its data replicas for that.
+func (n *Node) memberReady() error {
+	switch {
+	case n.removed.Load():
+		return errRemoved
+	case n.meta.Err() != nil:
+		return n.meta.Err()
+	case n.meta.Leader() == "" || n.cat.Placement() == nil:
+		return errors.New("this node has no contact with a leader of the catalog; `muster admin status` shows the nodes")
+	}
+	return nil
+}
+
+// clusterNotes are the alarms of a node of a cluster.
+func (n *Node) clusterNotes() (notes []string) {
+	if n.membership() == nil {
+		return nil
+	}
+	return n.Status().Alarms
+}
+
+// handOverTime bounds how long a stopping node tries to pass on what it leads.
+const handOverTime = 5 * time.Second
+
+// handOver passes on the groups that this node leads, so that no request has to wait for an election.
+func (n *Node) handOver(ctx context.Context) {
+	if n.stopping.Swap(true) || n.membership() == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, handOverTime)
+	defer cancel()
+	n.probeNow(ctx) // the reconciler hears that this node stops, and hands nothing back
+	err := forGroups(allGroups[:], func(_ int, id groupID) error {
+		g := n.replicaOf(id)
+		if g == nil || !g.Leads() {
+			return nil
+		}
+		members, _, _ := g.Members()
+		members = slices.DeleteFunc(members, func(m replica.Member) bool {
+			return !m.Voter || !m.CaughtUp || !n.isUp(replica.NodeOf(m.ID))
+		})
+		if len(members) == 0 {
+			return nil
+		}
+		return g.Transfer(ctx, members[int(id)/2%len(members)].ID)
+	})
+	if err != nil {
+		n.cfg.Logger.Warn("not all groups were handed over; they elect their leaders", "err", err)
+	}
+}

@@ -1,0 +1,116 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+const (
+	eraseCall      catalogCall[erasure, none] = "erase"
+	eraseShardCall groupCall[erasure, none]   = "erase-shard"
+	cutLogCall     groupCall[none, none]      = "cut-log"
+)
+
+func (n *Node) serveErasures() {
+	eraseCall.serve(n, func(ctx context.Context, e erasure) (none, error) { return none{}, n.eraseHere(ctx, e) })
+	eraseShardCall.serve(n, func(ctx context.Context, g *dataGroup, e erasure) (none, error) {
+		return none{}, n.eraseShard(ctx, g, e)
+	})
+	cutLogCall.serve(n, func(ctx context.Context, g *dataGroup, _ none) (none, error) { return none{}, n.cutLog(ctx, g.Group) })
+}
+
+// erasure names contacts that were deleted.
+type erasure struct {
+	Schema schemaRef
+	IDs    [][]byte
+}
+
+// EraseNow makes deleted contacts vanish from the disks of all nodes: it finishes the sweep of their events, rids dictionaries of their
+// texts and feeds of their ids, writes new images and cuts the logs, in every group that held one of them. Boundaries of live segments
+// name contacts, and every group has them. If a node is away the error names it; it erases them when it is back.
+func (n *Node) EraseNow(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
+	if _, err := eraseCall.ask(ctx, n, erasure{refOf(sch), ids}); err != nil {
+		return refusal(err)
+	}
+	return nil
+}
+
+// eraseHere runs on the catalog's leader, which has the triggers and makes the boundaries.
+func (n *Node) eraseHere(ctx context.Context, e erasure) error {
+	sch, err := n.schemaSince(ctx, e.Schema)
+	if err != nil {
+		return err
+	}
+	n.drainTriggers(ctx, sch)
+	var held []groupID
+	for _, id := range e.IDs {
+		held = append(held, groupOfContact(id, sch))
+	}
+	held = slices.Compact(slices.Sorted(slices.Values(held)))
+	cut := held
+	inBoundaries, stale := n.hadBoundaries(ctx, sch) // if they cannot be renewed, the rest is erased all the same
+	if inBoundaries {
+		cut, stale = groupsOfBase(sch), n.RefreshLive(ctx, sch)
+	}
+	for _, id := range held {
+		if _, err := eraseShardCall.ask(ctx, n, id, e); err != nil {
+			return err
+		}
+	}
+	uncut := forGroups(cut, func(_ int, id groupID) error {
+		_, err := cutLogCall.ask(ctx, n, id, none{})
+		return err
+	})
+	return cmp.Or(n.eraseFromTriggers(ctx, sch, e.IDs), stale, uncut)
+}
+
+// hadBoundaries says whether the groups of a base may hold boundaries. It waits for a CREATE that is finding some.
+func (n *Node) hadBoundaries(ctx context.Context, sch *schema.Schema) (bool, error) {
+	n.ddl.Lock()
+	defer n.ddl.Unlock()
+	known, err := n.definitionsOf(ctx, sch)
+	if err != nil {
+		return false, err
+	}
+	for _, id := range groupsOfBase(sch) {
+		if st, err := n.liveStateOf(ctx, id, sch.Base, known); err != nil || st.HadBoundaries {
+			return st.HadBoundaries, err
+		}
+	}
+	return false, nil
+}
+
+func (n *Node) eraseShard(ctx context.Context, g *dataGroup, e erasure) error {
+	base := e.Schema.Base
+	if _, err := n.maintain(ctx, target{g, base}); err != nil {
+		return err
+	}
+	done, err := settle(g.Propose(ctx, housekeeping(base, &change.Forget{})))
+	if n.follow(g, base, done); err == nil && g.sm.live(base) != nil {
+		_, err = settle(g.Propose(ctx, liveProposal(base, live.Erase(e.IDs))))
+	}
+	return err
+}
+
+// cutLog has all replicas of a group that this node leads drop their logs and older images.
+func (n *Node) cutLog(ctx context.Context, g *replica.Group) error {
+	err := g.CutLog(ctx)
+	var pending *replica.CutPendingError
+	if !errors.As(err, &pending) {
+		return err
+	}
+	var names []string
+	for _, node := range pending.Nodes {
+		names = append(names, n.nameOf(node))
+	}
+	return diag.New(diag.Unavailable, diag.Span{}, "the contacts are deleted, but not yet erased from the disk of %s", someOf(names)).
+		WithHint("a node erases them by itself when it is back; wipe the disk of one that will not come back")
+}

@@ -1,0 +1,190 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"sync"
+
+	"github.com/musterdb/muster/cluster/feed"
+	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/placement"
+	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// groupID names a group, wherever its replicas are.
+type groupID int
+
+// metaGroup holds the catalog. The data groups are the numbers below it.
+const metaGroup groupID = placement.Meta
+
+// String returns the group's name.
+func (id groupID) String() string { return placement.GroupName(int(id)) }
+
+var allGroups = func() (all [placement.Groups]groupID) {
+	for i := range all {
+		all[i] = groupID(i)
+	}
+	return all
+}()
+
+// groupsOfBase returns the groups that hold a base. The slice must not be changed.
+func groupsOfBase(sch *schema.Schema) []groupID {
+	return allGroups[sch.Options.First:][:sch.Options.Spread:sch.Options.Spread]
+}
+
+// groupOfContact returns the group that holds a contact.
+func groupOfContact(id []byte, sch *schema.Schema) groupID {
+	return groupID(sch.Options.First + change.GroupOf(id, sch.Options.Spread))
+}
+
+// dataGroup is this node's replica of a data group.
+type dataGroup struct {
+	*replica.Group
+	id    groupID
+	sm    *machine
+	gates gates
+}
+
+// local returns this node's replica of a data group, nil if it has none. A move may close it at any time.
+func (n *Node) local(id groupID) *dataGroup { return n.data[id].Load() }
+
+// locals returns this node's replicas of data groups.
+func (n *Node) locals() []*dataGroup {
+	all := make([]*dataGroup, 0, schema.Groups)
+	for id := range metaGroup {
+		if g := n.local(id); g != nil {
+			all = append(all, g)
+		}
+	}
+	return all
+}
+
+// replicaOf returns this node's replica of any group, nil if it has none.
+func (n *Node) replicaOf(id groupID) *replica.Group {
+	if id == metaGroup {
+		return n.meta
+	}
+	if g := n.local(id); g != nil {
+		return g.Group
+	}
+	return nil
+}
+
+// replicas returns the replicas that are open, the catalog's first.
+func (n *Node) replicas() []*replica.Group {
+	var all []*replica.Group
+	if n.meta != nil {
+		all = append(all, n.meta)
+	}
+	for _, g := range n.locals() {
+		all = append(all, g.Group)
+	}
+	return all
+}
+
+// groupsOf returns the groups that hold a base, on a node that has them all.
+func (n *Node) groupsOf(sch *schema.Schema) (all []*dataGroup) {
+	for _, id := range groupsOfBase(sch) {
+		all = append(all, n.local(id))
+	}
+	return all
+}
+
+// groupOf returns the group that holds a contact, on a node that has it.
+func (n *Node) groupOf(id []byte, sch *schema.Schema) *dataGroup {
+	return n.local(groupOfContact(id, sch))
+}
+
+// forGroups calls f for several groups at once, and returns the error of the first of them that failed.
+func forGroups(ids []groupID, f func(i int, id groupID) error) error {
+	errs := make([]error, len(ids))
+	var wg sync.WaitGroup
+	for i, id := range ids {
+		wg.Go(func() { errs[i] = f(i, id) })
+	}
+	wg.Wait()
+	return firstError(errs)
+}
+
+// openGroups recovers the replicas that the node has, all at once.
+func (n *Node) openGroups() error {
+	var errs [placement.Groups]error
+	var wg sync.WaitGroup
+	wg.Go(func() { n.meta, errs[metaGroup] = replica.Open(n.groupConfig(metaGroup, n.catalog)) })
+	for id := range metaGroup {
+		if n.replicaID(id) != "" {
+			wg.Go(func() { errs[id] = n.openData(id) })
+		}
+	}
+	wg.Wait()
+	return errors.Join(errs[:]...)
+}
+
+// openData opens the node's replica of a data group. In a cluster damage is no error: the replica is rebuilt from its peers.
+func (n *Node) openData(id groupID) error {
+	sm := newMachine(n.alloc, n.leaves)
+	cfg := n.groupConfig(id, sm)
+	sm.liveConfig = live.Config{Cache: &n.liveCache, Alloc: n.alloc, Feed: feed.Config{Dir: cfg.Dir, Keep: n.cfg.FeedBytes, Logger: n.cfg.Logger}}
+	if n.network != nil {
+		sm.recent = newRecentResults(recentDataResults)
+	}
+	g, err := replica.Open(cfg)
+	if err == nil {
+		n.data[id].Store(&dataGroup{Group: g, id: id, sm: sm})
+		return nil
+	}
+	sm.close()
+	if n.membership() == nil || !needsRebuild(err) {
+		return err
+	}
+	n.cfg.Logger.Error("a replica is damaged; it is rebuilt once a majority of its group is up", "group", id.String(), "err", err)
+	n.damaged.Store(id, err)
+	return nil
+}
+
+// groupDir returns the directory of a group, empty on an ephemeral node.
+func (n *Node) groupDir(id groupID) string {
+	if n.cfg.Dir == "" {
+		return ""
+	}
+	return filepath.Join(n.cfg.Dir, id.String())
+}
+
+func (n *Node) groupConfig(id groupID, sm replica.StateMachine) replica.Config {
+	alone := n.membership() == nil
+	return replica.Config{
+		Dir: n.groupDir(id), Name: id.String(), NodeID: n.replicaID(id), Peers: n.peers, Alone: alone, Join: !alone,
+		Reached: n.had[reachedKey(id.String(), n.replicaID(id))], Recover: n.cfg.Recover, Lost: n.losses.add,
+		StateMachine: sm, Logger: n.cfg.Logger, Clock: n.cfg.Clock, ClockSetBack: n.clockSetBack,
+		Disk: n.disk, Fatal: n.cfg.Fatal, SnapshotGate: n.imageGate, Limits: n.cfg.Limits, Behaviours: n.cfg.behaviours,
+		Lead: func(ctx context.Context) { n.lead(ctx, id) },
+	}
+}
+
+// closeGroups closes the replicas, the connections to other nodes and the data folder.
+func (n *Node) closeGroups() error {
+	n.stop()
+	errs := []error{forGroups(allGroups[:], func(_ int, id groupID) error {
+		if g := n.replicaOf(id); g != nil {
+			return g.Close()
+		}
+		return nil
+	})}
+	if n.network != nil {
+		if err := n.network.Close(); err != nil {
+			errs = append(errs, fmt.Errorf("close the peer listener: %w", err))
+		}
+	}
+	errs = append(errs, n.stopReached())
+	for _, g := range n.locals() {
+		g.sm.close()
+	}
+	if n.lock != nil {
+		errs = append(errs, n.lock.Close())
+	}
+	return errors.Join(errs...)
+}

@@ -1,0 +1,93 @@
+package node
+
+import (
+	"context"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/musterdb/muster/cluster/placement"
+)
+
+// holdRetry is how long a node waits after it could not open or delete a replica.
+const holdRetry = time.Second
+
+// followPlacement opens and deletes this node's replicas if the placement is newer than a revision, and returns the one that it has
+// followed.
+func (n *Node) followPlacement(ctx context.Context, held uint64) uint64 {
+	if t := n.cat.Placement(); t == nil || t.Revision == held && n.versionOfFolder() >= n.cat.ClusterVersion() {
+		return held
+	}
+	// After a start the catalog goes through old placements again. Following one of those would delete a replica that is in use.
+	if n.SyncCatalog(ctx) != nil {
+		return held
+	}
+	t := n.cat.Placement()
+	if err := n.holdReplicas(t); err != nil {
+		n.cfg.Logger.Error("replicas could not be opened or deleted; it is tried again", "err", err)
+		_ = n.sleep(ctx, holdRetry)
+		return held
+	}
+	n.reports.hurry()
+	return t.Revision
+}
+
+// replicasOn returns the ids of the replicas that a node should have, by group.
+func replicasOn(t *placement.Table, node string) (ids [placement.Groups]string) {
+	for group := range ids {
+		if r := t.Groups[group].On(node); r != nil {
+			ids[group] = r.ID
+		}
+	}
+	return ids
+}
+
+// holdReplicas makes the node's replicas those of a placement. The marker names a replica only while its directory is that replica's,
+// so that a crash at any point never starts a voter with less than it had.
+func (n *Node) holdReplicas(t *placement.Table) error {
+	want := replicasOn(t, n.id)
+	want[metaGroup] = n.id
+	before := n.locals()
+	defer func() {
+		if !slices.Equal(before, n.locals()) {
+			_ = n.stopReached() // some of its files are gone
+			n.watchReached()
+		}
+	}()
+	err := n.marker.update(func(m *markerContent) {
+		m.Format, m.Member.Addresses = max(m.Format, formatOf(n.cat.ClusterVersion())), addressesOf(t)
+		for group, id := range m.Member.Replicas {
+			if id != want[group] {
+				m.Member.Replicas[group] = ""
+			}
+		}
+	})
+	if err == nil {
+		err = forGroups(allGroups[:metaGroup], n.deleteUnnamed)
+	}
+	if err == nil {
+		err = n.marker.update(func(m *markerContent) { m.Member.Replicas = want })
+	}
+	if err != nil {
+		return err
+	}
+	return forGroups(allGroups[:metaGroup], func(_ int, id groupID) error {
+		if _, damaged := n.damaged.Load(id); damaged || want[id] == "" || n.local(id) != nil {
+			return nil
+		}
+		return n.openData(id)
+	})
+}
+
+// deleteUnnamed deletes what the node has of a group of which the marker names no replica.
+func (n *Node) deleteUnnamed(_ int, id groupID) error {
+	if n.replicaID(id) != "" {
+		return nil
+	}
+	n.damaged.Delete(id)
+	if g := n.data[id].Swap(nil); g != nil {
+		_ = g.Close() // nothing of it is needed any more
+		g.sm.close()
+	}
+	return os.RemoveAll(n.groupDir(id))
+}

@@ -1,0 +1,138 @@
+package node
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"sync"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/peer"
+	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/query/diag"
+)
+
+// A node that forwards a command sends it again if the leader fails before it answers. The command takes effect once, because it has a
+// producer: the client's, or else a session of this node. The new leader answers with the result that it had when it applied the first
+// copy as a follower.
+
+// producerSession numbers commands. One write uses it at a time, so its numbers arrive in order.
+type producerSession struct {
+	id  command.ProducerID
+	seq uint64
+}
+
+// next returns the producer of the next command. A nil session, that of a node without peers, gives none.
+func (s *producerSession) next() command.Producer {
+	if s == nil {
+		return command.Producer{}
+	}
+	s.seq++
+	return command.Producer{ID: s.id, Epoch: 1, Seq: s.seq}
+}
+
+// producerSessions are the idle sessions of one group. They are never dropped: each takes a place in the group's table of producers.
+type producerSessions struct {
+	mu   sync.Mutex
+	idle []*producerSession
+}
+
+// producerSession returns a session for one write to a group, and the function that gives it back.
+func (n *Node) producerSession(id groupID) (s *producerSession, release func()) {
+	if n.network == nil {
+		return nil, func() {}
+	}
+	p := &n.sessions[id]
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if last := len(p.idle) - 1; last >= 0 {
+		s, p.idle = p.idle[last], p.idle[:last]
+	} else {
+		s = new(producerSession)
+		_, _ = rand.Read(s.id[:]) // never fails
+	}
+	return s, func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.idle = append(p.idle, s)
+	}
+}
+
+// retryWrite is retry for a write. attempt is told whether an earlier one may have taken effect, and so is the user if none succeeds.
+func (n *Node) retryWrite(ctx context.Context, id groupID, attempt func(again bool) error) error {
+	unknown := false
+	err := n.retry(ctx, id, func() error {
+		err := attempt(unknown)
+		unknown = unknown || errors.Is(err, replica.ErrOutcomeUnknown) || errors.Is(err, peer.ErrBroken)
+		return err
+	})
+	if err == nil {
+		return nil
+	}
+	refused := refusal(err)
+	if unknown && refused.Code == diag.Unavailable {
+		return diag.New(diag.Unavailable, diag.Span{}, "it is not known whether the write took effect: %v", err).
+			WithHint("send it again with the same batch key to be sure that it counts once").Because(diag.OutcomeUnknown)
+	}
+	return refused
+}
+
+// How many results a replica remembers. Those of the catalog hold whole schemas.
+const (
+	recentDataResults    = 4096
+	recentCatalogResults = 128
+)
+
+// recentResults are the results of the newest commands that had a producer. They are no part of the replicated state. Nil keeps none.
+type recentResults struct {
+	mu   sync.Mutex
+	ring []recentResult
+	next int
+}
+
+type recentResult struct {
+	producer command.Producer
+	value    any
+}
+
+func newRecentResults(size int) *recentResults {
+	return &recentResults{ring: make([]recentResult, size)}
+}
+
+// add remembers a result that is no refusal, and returns it.
+func (r *recentResults) add(producer command.Producer, value any) any {
+	if _, refused := value.(error); r == nil || refused || producer.IsZero() {
+		return value
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.ring[r.next], r.next = recentResult{producer, value}, (r.next+1)%len(r.ring)
+	return value
+}
+
+// find returns nil if the result is not known.
+func (r *recentResults) find(producer command.Producer) any {
+	if r == nil || producer.IsZero() {
+		return nil
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for i := range r.ring {
+		if r.ring[i].producer == producer {
+			return r.ring[i].value
+		}
+	}
+	return nil
+}
+
+// catalogMachine is the state machine of the catalog's group.
+type catalogMachine struct {
+	*catalog.Catalog
+	recent *recentResults
+}
+
+// Apply applies a command to the catalog and remembers its result.
+func (m catalogMachine) Apply(index uint64, cmd *command.Command) any {
+	return m.recent.add(cmd.Producer, m.Catalog.Apply(index, cmd))
+}

@@ -1,0 +1,80 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/musterdb/muster/cluster/peer"
+	"github.com/musterdb/muster/cluster/placement"
+	"github.com/musterdb/muster/query/diag"
+)
+
+const operateCall catalogCall[Operation, string] = "operate"
+
+// Operation is an operator's change of the cluster.
+type Operation struct {
+	Op     string `json:"op"`               // init, join, drain, remove, move, transfer or finalize
+	Node   string `json:"node,omitempty"`   // a name, an id or a peer address; of a move, where the replica is
+	To     string `json:"to,omitempty"`     // of a move
+	Group  string `json:"group,omitempty"`  // of a move or a transfer
+	Voters int    `json:"voters,omitempty"` // of init; default 3
+}
+
+// Operate begins an operation and says what is happening. Replicas move afterwards, until Status is settled.
+func (n *Node) Operate(ctx context.Context, op Operation) (string, error) {
+	message, err := operateCall.ask(ctx, n, op)
+	if err != nil {
+		return "", refusal(err)
+	}
+	_ = n.SyncCatalog(ctx) // so that Status shows it; the operation stands all the same
+	return message, nil
+}
+
+func (n *Node) operateHere(ctx context.Context, op Operation) (message string, err error) {
+	n.probeNow(ctx)
+	switch t := n.cat.Placement(); {
+	case op.Op == "init":
+		return n.found(ctx, cmp.Or(op.Voters, 3))
+	case op.Op == "finalize":
+		return fmt.Sprintf("the cluster is at version %d, with data format %d", n.newestVersion(), formatOf(n.newestVersion())), n.finalize(ctx)
+	case op.Op == "join" && t != nil:
+		if _, err := t.Find(op.Node); err != nil {
+			return "the node at " + op.Node + " has joined", n.invite(ctx, op.Node)
+		}
+	}
+	err = n.editPlacement(ctx, func(t *placement.Table) (err error) {
+		message, err = op.apply(t, n.observe(t))
+		return err
+	})
+	return message, err
+}
+
+func (op Operation) apply(t *placement.Table, o *placement.Observation) (string, error) {
+	group, noGroup := placement.FindGroup(op.Group)
+	switch {
+	case op.Op == "join":
+		return op.Node + " takes replicas again", t.SetState(op.Node, placement.Active, o)
+	case op.Op == "drain":
+		return op.Node + " is giving its replicas away", t.SetState(op.Node, placement.Draining, o)
+	case op.Op == "remove":
+		return op.Node + " is leaving the cluster", t.SetState(op.Node, placement.Removing, o)
+	case op.Op != "move" && op.Op != "transfer":
+		return "", diag.New(diag.Invalid, diag.Span{}, "there is no operation %q", op.Op).WithHint("write init, join, drain, remove, move, transfer or finalize")
+	case noGroup != nil:
+		return "", noGroup
+	case op.Op == "move":
+		return fmt.Sprintf("%s is moving from %s to %s", op.Group, op.Node, op.To), t.Move(group, op.Node, op.To, o)
+	}
+	return fmt.Sprintf("%s is being handed to %s", op.Group, op.Node), t.Lead(group, op.Node, o)
+}
+
+// invite has the node that stands by at an address join through this one.
+func (n *Node) invite(ctx context.Context, address string) error {
+	_, err := peer.CallAddress[string, none](ctx, n.network, address, inviteCall, n.cfg.Cluster.Address)
+	if misrouted(err) {
+		return diag.New(diag.Invalid, diag.Span{}, "%q is no node of the cluster, and none stands by at that address: %v", address, err).
+			WithHint("start the node with --standby, an empty data folder and the cluster's certificates, and name its --peer address")
+	}
+	return err
+}

@@ -1,0 +1,28 @@
+package node
+
+import (
+	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/query/diag"
+)
+
+// maxPendingBytes bounds the commands of this node that wait for their groups.
+const maxPendingBytes = 64 << 20
+
+// pend counts commands as waiting until done is called.
+func (n *Node) pend(commands []replica.Proposal) (done func()) {
+	size := int64(0)
+	for i := range commands {
+		size += int64(len(commands[i].Payload))
+	}
+	n.pendingBytes.Add(size)
+	return func() { n.pendingBytes.Add(-size) }
+}
+
+// AdmitRows refuses a new batch while the groups of a cluster do not keep up. It is asked before any of the batch is written.
+func (n *Node) AdmitRows() error {
+	if n.network == nil || n.pendingBytes.Load() < maxPendingBytes {
+		return nil
+	}
+	return diag.New(diag.Unavailable, diag.Span{}, "%d MiB of writes through this node are waiting to be replicated", n.pendingBytes.Load()>>20).
+		WithHint("nothing of this batch was written; send it again after a second").Because(diag.Overloaded)
+}

@@ -1,0 +1,201 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+const writeCall groupCall[writeRequest, writeAnswer] = "write"
+
+func (n *Node) serveWrites() {
+	writeCall.serve(n, n.writeHere)
+	catalogWriteCall.serve(n, n.writeCatalogHere)
+}
+
+// writeRequest is commands for one shard.
+type writeRequest struct {
+	Base     schema.BaseID
+	Commands []replica.Proposal
+	// Rows is the schema under which the commands write rows. It is zero for other commands.
+	Rows schemaRef
+	// OneEntry makes the commands one entry of the log, of which nothing behind a refusal takes effect.
+	OneEntry bool
+	IfHeld   bool // a group without a shard of the base is left alone
+	Converts bool // the commands begin a change of types, so rows that are under way come first
+	Drops    bool // the commands take values away that a running statement may need
+	Again    bool // an earlier attempt may have taken effect
+}
+
+// writeAnswer has the outcomes of the first commands, at least of all that took effect.
+type writeAnswer struct {
+	Outcomes []outcome
+	Refusal  *diag.Error // the first one
+	Index    uint64      // of the last command that took effect
+}
+
+type outcome struct {
+	Result   change.Result
+	Repeated bool // the client had sent the command before
+}
+
+// propose brings commands to a group's log through its leader, exactly once. Beside an error it returns what is known to be done.
+func (n *Node) propose(ctx context.Context, id groupID, req writeRequest) ([]outcome, error) {
+	defer n.pend(req.Commands)()
+	session, release := n.producerSession(id)
+	defer release()
+	for i := range req.Commands {
+		if req.Commands[i].Producer.IsZero() {
+			req.Commands[i].Producer = session.next()
+		}
+	}
+	var a writeAnswer
+	err := n.retryWrite(ctx, id, func(again bool) (err error) {
+		req.Again = again
+		if a, err = writeCall.askOnce(ctx, n, id, req); err == nil && a.Refusal != nil {
+			return a.Refusal
+		}
+		return err
+	})
+	noteIndex(ctx, id, a.Index)
+	return a.Outcomes, err
+}
+
+// proposeOne is propose for a single command.
+func (n *Node) proposeOne(ctx context.Context, id groupID, req writeRequest, cmd replica.Proposal) (change.Result, error) {
+	req.Commands = []replica.Proposal{cmd}
+	outcomes, err := n.propose(ctx, id, req)
+	if len(outcomes) == 0 {
+		return change.Result{}, err
+	}
+	if req.Converts && outcomes[0].Repeated { // nobody knows any more whether the values fit
+		return change.Result{}, catalog.ErrStale
+	}
+	return outcomes[0].Result, err
+}
+
+// writeHere proposes commands to a group that this node leads.
+func (n *Node) writeHere(ctx context.Context, g *dataGroup, req writeRequest) (a writeAnswer, err error) {
+	if req.IfHeld && g.sm.shard(req.Base) == nil {
+		if s, err := g.currentShard(ctx, req.Base); s == nil {
+			return a, err
+		}
+	}
+	leave, err := n.enter(ctx, g, &req)
+	if err != nil {
+		return a, err
+	}
+	defer leave()
+	var results []replica.Result
+	if req.OneEntry {
+		results, err = g.ProposeList(ctx, req.Commands)
+	} else {
+		results, err = proposeEach(ctx, g, req.Commands)
+	}
+	a.Outcomes = make([]outcome, len(results))
+	for i, res := range results {
+		if res.Duplicate && req.Again {
+			res.Value = g.sm.recent.find(req.Commands[i].Producer)
+		}
+		done, known := res.Value.(change.Result)
+		a.Outcomes[i], a.Index = outcome{done, res.Duplicate && !known}, max(a.Index, res.Index)
+		n.follow(g, req.Base, done)
+		if res.Err != nil && a.Refusal == nil && !errors.As(res.Err, &a.Refusal) {
+			a.Refusal = diag.New(diag.Internal, diag.Span{}, "%v", res.Err)
+		}
+	}
+	switch {
+	case err == nil:
+	case !misrouted(err):
+		a.Refusal, err = refusal(err), nil
+	case a.Index > 0: // the answer does not travel with the error
+		err = fmt.Errorf("%w: %w", replica.ErrOutcomeUnknown, err)
+	}
+	return a, err
+}
+
+// currentShard returns the shard of a base, or nil, once the replica has applied all that was acknowledged.
+func (g *dataGroup) currentShard(ctx context.Context, base schema.BaseID) (*engine.Shard, error) {
+	if err := g.ReadIndex(ctx); err != nil {
+		return nil, err
+	}
+	return g.sm.shard(base), nil
+}
+
+// enter returns when the shard is ready for a request. leave is called when the request has its outcome.
+func (n *Node) enter(ctx context.Context, g *dataGroup, req *writeRequest) (leave func(), err error) {
+	switch {
+	case req.Rows.Base != 0:
+		return n.enterRows(ctx, g, req.Rows)
+	case req.Converts:
+		gate := g.gates.of(req.Base)
+		gate.Lock()
+		return gate.Unlock, nil
+	case req.Drops:
+		err = n.turns.keep(req.Base)
+	}
+	return func() {}, err
+}
+
+// proposeEach makes an entry of each command. Those before and behind one that fails may be durable, and their results are returned.
+func proposeEach(ctx context.Context, g *dataGroup, commands []replica.Proposal) (results []replica.Result, failed error) {
+	futures := make([]*replica.Future, 0, len(commands))
+	for _, cmd := range commands {
+		f, err := g.ProposeAsync(ctx, cmd)
+		if failed = err; err != nil {
+			break
+		}
+		futures = append(futures, f)
+	}
+	for _, f := range futures {
+		res, err := f.Wait(ctx)
+		if results = append(results, res); failed == nil || errors.Is(err, replica.ErrOutcomeUnknown) {
+			failed = err
+		}
+	}
+	return results, failed
+}
+
+// follow sees to the housekeeping that a change leaves.
+func (n *Node) follow(g *dataGroup, base schema.BaseID, done change.Result) {
+	switch {
+	case done.Pending:
+		n.upkeep.poke(g, base)
+	case done.Events+done.Objects+done.Removed > 0:
+		n.upkeep.later(g, base)
+	}
+}
+
+// settle sorts the outcome of a proposal to a replica of this node: what the log said, then what the shard said.
+func settle(res replica.Result, err error) (change.Result, error) {
+	out, _ := res.Value.(change.Result)
+	return out, cmp.Or(err, res.Err)
+}
+
+// refusal says in the user's words why a write failed.
+func refusal(err error) *diag.Error {
+	var known *diag.Error
+	switch {
+	case errors.As(err, &known):
+		return known
+	case errors.Is(err, replica.ErrDiskFull):
+		return diag.New(diag.Unavailable, diag.Span{}, "%v", err).Because(diag.DiskFull)
+	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
+		return diag.New(diag.Canceled, diag.Span{}, "the write was given up before it was known to be durable: %v", err).
+			WithHint("send it again with the same batch key to be sure that it counts once")
+	case errors.Is(err, replica.ErrClosed):
+		return diag.New(diag.Unavailable, diag.Span{}, "the server is stopping; nothing was written").WithHint("send it again").Because(diag.Stopping)
+	}
+	return diag.New(diag.Unavailable, diag.Span{}, "the write was not taken: %v", err)
+}
+
+// noteIndex tells the caller's session how far a group has come with its writes.
+func noteIndex(context.Context, groupID, uint64) {}

@@ -1,0 +1,115 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/cluster/tables"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+const catalogWriteCall catalogCall[replica.Proposal, asJSON[catalogResult]] = "write-catalog"
+
+// asJSON sends a value of the catalog to another node as the catalog stores it. Gob would lose pointers to zero values.
+type asJSON[T any] struct{ value T }
+
+// GobEncode returns the value's JSON.
+func (a asJSON[T]) GobEncode() ([]byte, error) { return json.Marshal(a.value) }
+
+// GobDecode reads what GobEncode returned.
+func (a *asJSON[T]) GobDecode(b []byte) error { return json.Unmarshal(b, &a.value) }
+
+// proposeCatalog applies a command to the catalog through its leader, exactly once. This node's catalog has it afterwards.
+func (n *Node) proposeCatalog(ctx context.Context, cmd *catalogCommand) (catalogResult, error) {
+	p, err := n.catalogProposal(cmd)
+	if err != nil {
+		return catalogResult{}, err
+	}
+	var res asJSON[catalogResult]
+	err = n.onceInCatalog(ctx, func(producer command.Producer) (err error) {
+		p.Producer = producer
+		res, err = catalogWriteCall.askOnce(ctx, n, p)
+		return err
+	})
+	return res.value, err
+}
+
+// onceInCatalog repeats an attempt at the catalog's leader under one producer, and then catches up with that leader.
+func (n *Node) onceInCatalog(ctx context.Context, attempt func(command.Producer) error) error {
+	session, release := n.producerSession(metaGroup)
+	defer release()
+	producer, answered := session.next(), false
+	err := n.retryWrite(ctx, metaGroup, func(bool) error {
+		err := attempt(producer)
+		answered = !misrouted(err)
+		return err
+	})
+	if answered && !n.leads(n.meta) {
+		_ = n.SyncCatalog(ctx) // the outcome stands, and the next request catches up or says why it cannot
+	}
+	noteIndex(ctx, metaGroup, n.meta.Applied())
+	return err
+}
+
+// catalogProposal checks a command and encodes it.
+func (n *Node) catalogProposal(cmd *catalogCommand) (replica.Proposal, error) {
+	if err := n.needVersion(cmd.NeedsVersion()); err != nil {
+		return replica.Proposal{}, err
+	}
+	payload := cmd.Encode()
+	switch {
+	case len(payload) <= command.MaxPayload:
+		return replica.Proposal{Kind: kindCatalog, Payload: payload, Critical: n.frees(cmd)}, nil
+	case cmd.Op == catalog.OpChangeRows: // pieces are small, but for a row that is one by itself
+		return replica.Proposal{}, diag.New(diag.Limit, diag.Span{}, "a row of a look-up takes at most %d bytes", schema.MaxTableRow).
+			WithHint("keep long texts elsewhere, and a short id of them here")
+	}
+	return replica.Proposal{}, diag.New(diag.Limit, diag.Span{}, "the base's schema takes %d bytes, more than the %d of one command", len(payload), command.MaxPayload).
+		WithHint("drop attributes, events or properties that are not used")
+}
+
+// writeCatalogHere proposes a command to the catalog's group, which this node leads.
+func (n *Node) writeCatalogHere(ctx context.Context, p replica.Proposal) (out asJSON[catalogResult], err error) {
+	res, err := n.meta.Propose(ctx, p)
+	if err = cmp.Or(err, res.Err); err != nil {
+		return out, err
+	}
+	if res.Duplicate {
+		res.Value = n.catalog.recent.find(p.Producer)
+	}
+	var known bool
+	if out.value, known = res.Value.(catalogResult); !known {
+		return out, diag.New(diag.Unavailable, diag.Span{}, "the catalog was changed, but the answer was lost with its leader").Because(diag.OutcomeUnknown)
+	}
+	return out, nil
+}
+
+// frees says whether a command of the catalog gives room back, so that it passes when the disk is nearly
+// full.
+func (n *Node) frees(cmd *catalogCommand) bool {
+	if cmd.Schema != nil && cmd.Op != catalog.OpExtend {
+		now, ok := n.cat.Base(cmd.Schema.Name)
+		if !ok {
+			return false
+		}
+		whole := *cmd.Schema
+		whole.Segments = now.Segments // the command leaves them out and the catalog keeps them
+		return drops(now, &whole)
+	}
+	if cmd.Trigger != nil { // these take next to no room, and a trigger that cannot save its position repeats itself
+		p := cmd.Trigger.Progress
+		return cmd.Op != catalog.OpPutTrigger && (p == nil || len(p.Outbox) == 0)
+	}
+	if cmd.Op == catalog.OpSetPlacement || cmd.Op == catalog.OpRaiseCluster { // a full node must be able to give its groups away
+		return true
+	}
+	if cmd.Op == catalog.OpChangeRows {
+		return tables.Removes(cmd.Table.Rows)
+	}
+	return cmd.Op == catalog.OpDropBase || cmd.Op == catalog.OpDropSegment || cmd.Op == catalog.OpDropTable
+}

@@ -1,0 +1,218 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"reflect"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/placement"
+	"github.com/musterdb/muster/cluster/replica"
+)
+
+// The catalog's leader is the one reconciler. It edits the placement, and has the leader of each group change its members step by step.
+// Every node opens and deletes its own replicas as the placement says (hold.go).
+
+const stepCall nodeCall[placement.Step, none] = "step"
+
+const (
+	stepTimeout = 5 * time.Second
+	// transferPause lies between two attempts to hand a group to the same replica. Writes wait during each.
+	transferPause = 10 * time.Second
+)
+
+// reconciler is the state of one term of leading the catalog.
+type reconciler struct {
+	n         *Node
+	transfers [placement.Groups]transfer // the last of each group
+}
+
+type transfer struct {
+	to string
+	at time.Time
+}
+
+func (n *Node) reconcile(ctx context.Context) {
+	r := reconciler{n: n}
+	var failed string
+	for last := time.Now(); n.sleep(ctx, hurriedProbe) == nil; {
+		t := n.cat.Placement()
+		if t == nil || t.Cluster != n.clusterID() || n.stopping.Load() || time.Since(last) < probeEvery && !n.unsettled.Swap(false) {
+			continue
+		}
+		last = time.Now()
+		if err := r.round(ctx); err != nil && ctx.Err() == nil && err.Error() != failed {
+			failed = err.Error()
+			n.cfg.Logger.Warn("the placement could not be brought up to date; it is tried again", "err", err)
+		}
+	}
+}
+
+func (r *reconciler) round(ctx context.Context) error {
+	n := r.n
+	if err := n.editPlacement(ctx, n.followAddresses); err != nil {
+		return err
+	}
+	t := n.cat.Placement()
+	steps := slices.DeleteFunc(t.Steps(n.observe(t)), r.tooSoon)
+	if len(steps) == 0 {
+		return n.finalizeIfDue(ctx, t)
+	}
+	var done sync.WaitGroup
+	errs := make([]error, len(steps))
+	for i, step := range steps {
+		done.Go(func() { errs[i] = n.takeStep(ctx, step) })
+	}
+	done.Wait()
+	n.probeNow(ctx)
+	n.unsettled.Store(true)
+	if !n.meta.Leads() {
+		return nil
+	}
+	return n.editPlacement(ctx, func(t *placement.Table) error {
+		for i, step := range steps {
+			if step.Action == placement.Remove && errs[i] == nil {
+				t.Groups[step.Group].Forget(step.Replica)
+			}
+		}
+		return nil
+	})
+}
+
+// tooSoon holds back a transfer that was tried just now.
+func (r *reconciler) tooSoon(step placement.Step) bool {
+	last := &r.transfers[step.Group]
+	if step.Action != placement.Transfer {
+		return false
+	}
+	if last.to == step.Replica && time.Since(last.at) < transferPause && last.at.After(r.n.reports.get(replica.NodeOf(last.to)).since) {
+		return true
+	}
+	*last = transfer{step.Replica, time.Now()}
+	return false
+}
+
+// followAddresses records where the nodes say that they are.
+func (n *Node) followAddresses(t *placement.Table) error {
+	for i := range t.Nodes {
+		if h := n.heardOf(t.Nodes[i].ID); h.up {
+			t.Nodes[i].Address = h.Address
+		}
+	}
+	return nil
+}
+
+// finalizeIfDue raises the version of the cluster once all nodes know the next one, and none wants to wait for an operator.
+func (n *Node) finalizeIfDue(ctx context.Context, t *placement.Table) error {
+	if n.cat.ClusterVersion() >= n.newestVersion() {
+		return nil
+	}
+	for _, m := range t.Nodes {
+		if h := n.heardOf(m.ID); !h.up || h.ManualFinalize || h.Knows != n.newestVersion() {
+			return nil
+		}
+	}
+	return n.finalize(ctx)
+}
+
+// editPlacement changes the placement on the catalog's leader, and plans what follows from that.
+func (n *Node) editPlacement(ctx context.Context, edit func(*placement.Table) error) error {
+	n.placing.Lock()
+	defer n.placing.Unlock()
+	now := n.cat.Placement()
+	if now == nil {
+		return errAlone
+	}
+	next := now.Clone()
+	if err := edit(next); err != nil {
+		return err
+	}
+	if next.Plan(n.observe(next)); reflect.DeepEqual(now, next) {
+		return nil
+	}
+	next.Revision++
+	p, err := n.catalogProposal(&catalogCommand{Op: catalog.OpSetPlacement, Placement: next})
+	if err == nil {
+		_, err = n.writeCatalogHere(ctx, p)
+	}
+	n.unsettled.Store(true)
+	n.reports.hurry()
+	return err
+}
+
+// observe joins the reports of the nodes that are up.
+func (n *Node) observe(t *placement.Table) *placement.Observation {
+	o := &placement.Observation{Up: map[string]bool{}, Lost: map[string]bool{}}
+	unfit := map[string]bool{} // replicas that could not take over, whatever their leaders say
+	var terms [placement.Groups]uint64
+	for _, m := range t.Nodes {
+		h := n.heardOf(m.ID)
+		if !h.up {
+			o.Lost[m.ID] = !h.since.IsZero() && time.Since(h.since) > n.cfg.Cluster.ReplaceAfter
+			continue
+		}
+		o.Up[m.ID] = !h.Stopping
+		for group, r := range h.Replicas {
+			g := &o.Groups[group]
+			switch {
+			case r.Rebuild:
+				g.Broken = append(g.Broken, r.ID)
+			case r.ID != "" && r.Problem == "":
+				g.Open = append(g.Open, r.ID)
+			}
+			if r.Leading.Leader != "" && r.Term > terms[group] {
+				g.Configuration, terms[group] = r.Leading, r.Term
+			}
+			if r.Incomplete {
+				unfit[r.ID] = true
+			}
+		}
+	}
+	for group := range o.Groups {
+		g := &o.Groups[group]
+		g.Members = slices.Clone(g.Members)
+		for i, m := range g.Members {
+			g.Members[i].CaughtUp = m.CaughtUp && slices.Contains(g.Open, m.ID) && (m.Voter || !unfit[m.ID])
+		}
+	}
+	return o
+}
+
+func (n *Node) takeStep(ctx context.Context, step placement.Step) error {
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+	defer cancel()
+	id := groupID(step.Group)
+	_, err := stepCall.ask(ctx, n, n.leaderOf(id), step)
+	log := n.cfg.Logger.With("group", id.String(), "step", string(step.Action), "node", n.nameOf(replica.NodeOf(step.Replica)))
+	if err != nil {
+		log.Debug("a step of the placement failed", "err", err)
+	} else {
+		log.Info("a group has changed")
+	}
+	return err
+}
+
+// stepHere changes the members of a group that this node leads.
+func (n *Node) stepHere(ctx context.Context, step placement.Step) (none, error) {
+	g := n.replicaOf(groupID(step.Group))
+	if g == nil || !g.Leads() {
+		return none{}, replica.ErrNotLeader
+	}
+	switch step.Action {
+	case placement.AddLearner:
+		return none{}, g.AddLearner(ctx, step.Replica, step.Index)
+	case placement.Promote:
+		return none{}, g.Promote(ctx, step.Replica, step.Index)
+	case placement.Demote:
+		return none{}, g.Demote(ctx, step.Replica, step.Index)
+	case placement.Remove: // also of one that is no member: the committed entry proves that its node may delete it
+		return none{}, g.Remove(ctx, step.Replica, step.Index)
+	case placement.Transfer:
+		return none{}, g.Transfer(ctx, step.Replica)
+	}
+	return none{}, fmt.Errorf("%w: the step %q", command.ErrVersion, step.Action)
+}

@@ -1,0 +1,245 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/placement"
+	"github.com/musterdb/muster/cluster/replica"
+)
+
+// Every node exchanges reports with every other one a few times a second. They tell who is up and who leads, also when the catalog has
+// no leader. They are hints: nothing that is stored or answered depends on their being fresh.
+
+const reportCall nodeCall[*report, *report] = "report"
+
+const (
+	probeEvery   = 500 * time.Millisecond
+	hurriedProbe = 50 * time.Millisecond // while a request looks for a leader
+	probeTimeout = 3 * time.Second
+	// maxSkew is how far a machine's clock may be from that of most nodes before theirs is used instead.
+	maxSkew = 2 * time.Second
+)
+
+// report is what a node says of itself.
+type report struct {
+	Node, Address, Release string
+	Clock                  int64  // the machine's, ms
+	Knows                  uint64 // the newest version of the cluster
+	ManualFinalize         bool
+	Stopping               bool
+	Replicas               [placement.Groups]replicaReport
+}
+
+// replicaReport is zero where the node has no replica of the group.
+type replicaReport struct {
+	ID                       string
+	Term, Applied, Elections uint64
+	Problem                  string // why it has stopped
+	Rebuild                  bool   // a new replica would not have the problem
+	Incomplete               bool   // it lacks something that does not come through the log, so it should not vote yet
+	Leading                  placement.Configuration
+}
+
+// heard is what this node knows of another one.
+type heard struct {
+	*report           // the newest; nil before the first
+	up      bool      // the last probe was answered
+	since   time.Time // when up last changed
+	skew    int64     // its clock minus this machine's, ms
+	asked   time.Time
+	asking  bool
+}
+
+type reports struct {
+	mu      sync.RWMutex
+	of      map[string]heard
+	hurried atomic.Bool
+}
+
+func (r *reports) get(node string) heard {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return r.of[node]
+}
+
+func (r *reports) update(node string, edit func(*heard)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.of == nil {
+		r.of = map[string]heard{}
+	}
+	h, known := r.of[node]
+	was := h.up
+	if edit(&h); !known || h.up != was {
+		h.since = time.Now()
+	}
+	r.of[node] = h
+}
+
+// hurry has the next probes sent early.
+func (r *reports) hurry() { r.hurried.Store(true) }
+
+func (r *reports) address(node string) string {
+	if h := r.get(node); h.report != nil {
+		return h.Address
+	}
+	return ""
+}
+
+// leader returns the node that is up and says that it leads a group, in the highest term.
+func (r *reports) leader(id groupID) (node string, term uint64) {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	for _, h := range r.of {
+		if h.up && h.Replicas[id].Leading.Leader != "" && h.Replicas[id].Term > term {
+			node, term = h.Node, h.Replicas[id].Term
+		}
+	}
+	return node, term
+}
+
+// heardOf returns what is known of a node, which may be this one.
+func (n *Node) heardOf(node string) heard {
+	if node == n.id {
+		return heard{report: n.report(), up: true}
+	}
+	return n.reports.get(node)
+}
+
+// isUp says whether a node answers and is not stopping.
+func (n *Node) isUp(node string) bool {
+	if node == n.id {
+		return !n.stopping.Load()
+	}
+	h := n.reports.get(node)
+	return h.up && !h.Stopping
+}
+
+func (n *Node) report() *report {
+	r := &report{Node: n.id, Clock: n.machineClock(), Knows: n.newestVersion(), ManualFinalize: n.cfg.ManualFinalize, Stopping: n.stopping.Load()}
+	if c := n.cfg.Cluster; c != nil {
+		r.Address, r.Release = c.Address, c.Release
+	}
+	for _, id := range allGroups {
+		if g := n.replicaOf(id); g != nil {
+			r.Replicas[id] = reportOf(g)
+		} else if err, damaged := n.damaged.Load(id); damaged {
+			r.Replicas[id] = replicaReport{ID: n.replicaID(id), Problem: fmt.Sprint(err), Rebuild: true}
+		}
+	}
+	return r
+}
+
+func reportOf(g *replica.Group) replicaReport {
+	r := replicaReport{ID: g.ID(), Term: g.Term(), Applied: g.Applied(), Elections: g.Elections()}
+	if err := g.Err(); err != nil {
+		r.Problem, r.Rebuild = err.Error(), needsRebuild(err)
+	} else if g.Leads() {
+		members, index, committed := g.Members()
+		r.Leading = placement.Configuration{Leader: r.ID, Index: index, Committed: committed}
+		for _, m := range members {
+			r.Leading.Members = append(r.Leading.Members, placement.Member{ID: m.ID, Voter: m.Voter, CaughtUp: m.CaughtUp || m.ID == r.ID})
+		}
+	}
+	return r
+}
+
+// needsRebuild says whether a replica has stopped for a reason that lies in its own files or memory.
+func needsRebuild(err error) bool {
+	if poison := (*replica.PoisonError)(nil); errors.As(err, &poison) {
+		cause, _ := poison.Cause.(error)
+		return !errors.Is(cause, command.ErrVersion)
+	}
+	return errors.Is(err, replica.ErrDamaged) && !errors.Is(err, command.ErrVersion)
+}
+
+func (n *Node) answerProbe(_ context.Context, from *report) (*report, error) {
+	n.reports.update(from.Node, func(h *heard) {
+		if h.report = from; !h.up {
+			h.asked = time.Time{}
+		}
+	})
+	return n.report(), nil
+}
+
+// probePeers starts the probes that are due.
+func (n *Node) probePeers() {
+	hurried := n.reports.hurried.Swap(false)
+	for node := range n.members() {
+		if h := n.reports.get(node); node == n.id || h.asking || !hurried && time.Since(h.asked) < probeEvery {
+			continue
+		}
+		n.reports.update(node, func(h *heard) { h.asking, h.asked = true, time.Now() })
+		n.upkeep.loops.Go(func() {
+			n.probe(n.running, node)
+			n.reports.update(node, func(h *heard) { h.asking = false })
+		})
+	}
+}
+
+// probeNow returns when the nodes that are up have reported again, or have not for a moment.
+func (n *Node) probeNow(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, probeEvery)
+	defer cancel()
+	var probes sync.WaitGroup
+	for node := range n.members() {
+		if n.reports.get(node).up {
+			probes.Go(func() { n.probe(ctx, node) })
+		}
+	}
+	probes.Wait()
+}
+
+func (n *Node) probe(ctx context.Context, node string) {
+	asking, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	began := time.Now()
+	theirs, err := reportCall.ask(asking, n, node, n.report())
+	if ctx.Err() != nil {
+		return
+	}
+	if errors.Is(err, errRemoved) && !n.removed.Swap(true) {
+		n.cfg.Logger.Warn(errRemoved.Msg + "; stop it and delete its data folder")
+	}
+	changed := false
+	n.reports.update(node, func(h *heard) {
+		if changed, h.up = h.up != (err == nil), err == nil; h.up {
+			h.report = theirs
+		}
+		if took := time.Since(began); h.up && took < maxSkew/2 {
+			h.skew = theirs.Clock - n.machineClock() + took.Milliseconds()/2
+		}
+	})
+	if changed && err != nil {
+		n.cfg.Logger.Warn("a node does not answer", "node", n.nameOf(node), "err", err)
+	} else if changed {
+		n.cfg.Logger.Info("a node answers", "node", n.nameOf(node))
+	}
+	n.correctClock()
+}
+
+// correctClock follows the median of the nodes' clocks if this machine's is far from it. Two nodes cannot tell which of them is wrong.
+func (n *Node) correctClock() {
+	skews := []int64{0}
+	for node := range n.members() {
+		if h := n.reports.get(node); h.up {
+			skews = append(skews, h.skew)
+		}
+	}
+	slices.Sort(skews)
+	agrees := func(skew int64) bool { return max(skew, -skew) < maxSkew.Milliseconds() }
+	switch low, high := skews[(len(skews)-1)/2], skews[len(skews)/2]; {
+	case len(skews) < 2 || !agrees(high-low):
+	case agrees(low) || agrees(high):
+		n.clockOffset.Store(0)
+	default:
+		n.clockOffset.Store(low)
+	}
+}
