@@ -66,9 +66,8 @@ func Make(dir string, opt Options) (Result, error) {
 	if opt.Validity == 0 {
 		opt.Validity = defaultValidity
 	}
-	old, err := tls.LoadX509KeyPair(certFile(dir, serverLeaf), keyFile(dir, serverLeaf))
-	if err == nil && len(opt.Hosts) == 0 {
-		opt.Hosts = hostsOf(old.Leaf)
+	if len(opt.Hosts) == 0 {
+		opt.Hosts = hostsIn(certFile(dir, serverLeaf))
 	}
 	server := template("Muster server", opt.Validity, x509.ExtKeyUsageServerAuth)
 	if err := addHosts(server, slices.Concat(opt.Hosts, []string{"localhost", "127.0.0.1", "::1"})); err != nil {
@@ -117,6 +116,17 @@ func addHosts(cert *x509.Certificate, hosts []string) error {
 			cert.DNSNames = append(cert.DNSNames, host)
 		default:
 			return fmt.Errorf("%q is not a host; write a name or an address without scheme and port, like db.example.com or 10.0.0.5", host)
+		}
+	}
+	return nil
+}
+
+// hostsIn returns the hosts of the certificate in a file, or none if it cannot be read.
+func hostsIn(path string) []string {
+	text, _ := os.ReadFile(path)
+	if block, _ := pem.Decode(text); block != nil {
+		if cert, err := x509.ParseCertificate(block.Bytes); err == nil {
+			return hostsOf(cert)
 		}
 	}
 	return nil
