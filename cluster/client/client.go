@@ -11,63 +11,32 @@ import (
 	"fmt"
 	"io"
 	"mime"
-	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Client speaks to one server. It is safe for concurrent use.
+// Client speaks to one server, or to one node of a cluster at a time. It is safe for concurrent use.
 type Client struct {
-	base string
-	http *http.Client
+	servers       []string
+	current       atomic.Uint32 // index in servers
+	authorization string
+	probeEvery    time.Duration
+	http          *http.Client
 }
-
-// New returns a client of the server at a URL such as http://127.0.0.1:7070.
-func New(server string) (*Client, error) {
-	u, err := url.Parse(server)
-	if err == nil && u.Scheme == "https" {
-		return nil, fmt.Errorf("this version speaks no TLS; write %s", strings.Replace(server, "https:", "http:", 1))
-	}
-	if err != nil || u.Host == "" || u.Scheme != "http" {
-		return nil, fmt.Errorf("%q is not the URL of a server; write it like http://127.0.0.1:7070", server)
-	}
-	return &Client{base: strings.TrimSuffix(u.String(), "/"), http: &http.Client{Transport: transport()}}, nil
-}
-
-// transport keeps as many idle connections as a load uses.
-func transport() http.RoundTripper {
-	t := http.DefaultTransport.(*http.Transport).Clone()
-	t.MaxIdleConnsPerHost = 8
-	return t
-}
-
-// URL returns the server's URL.
-func (c *Client) URL() string { return c.base }
-
-// ConnectError is returned when the server could not be reached at all.
-type ConnectError struct {
-	URL string
-	Err error
-}
-
-// Error says what to check.
-func (e *ConnectError) Error() string {
-	return fmt.Sprintf("no Muster answers at %s: %v; is it running? start one with: muster serve --data DIR", e.URL, e.Err)
-}
-
-// Unwrap returns the cause.
-func (e *ConnectError) Unwrap() error { return e.Err }
 
 // ServerError is an error that the server answered.
 type ServerError struct {
 	Status   int    `json:"-"`
 	Code     string `json:"code"`
+	Reason   string `json:"reason"`
 	Message  string `json:"message"`
 	Hint     string `json:"hint"`
 	Rendered string `json:"rendered"`
@@ -143,7 +112,11 @@ func (c *Client) Ask(ctx context.Context, s Statement, format string) (*Answer, 
 			return nil, fmt.Errorf("the parameters cannot be sent: %w", err)
 		}
 	}
-	resp, err := c.do(ctx, http.MethodPost, path, contentType, bytes.NewReader(body))
+	r := newRequest(http.MethodPost, path, contentType, bytes.NewReader(body))
+	if len(c.servers) > 1 {
+		r.prepareFailover(s.Text)
+	}
+	resp, err := c.send(ctx, r)
 	if err != nil {
 		return nil, err
 	}
@@ -167,6 +140,9 @@ var contentTypes = map[string]string{
 // notMuster is the error of an answer that Muster does not give.
 func notMuster(resp *http.Response) error {
 	text, _ := io.ReadAll(io.LimitReader(resp.Body, 200))
+	if bytes.HasPrefix(text, []byte("This port of Muster")) {
+		return &ServerError{Status: resp.StatusCode, Message: string(bytes.TrimSpace(text))}
+	}
 	return &ServerError{
 		Status:  resp.StatusCode,
 		Message: fmt.Sprintf("what answers at %s is not Muster: %s: %s", resp.Request.URL.Host, resp.Status, bytes.TrimSpace(text)),
@@ -185,53 +161,30 @@ func (c *Client) Schema(ctx context.Context, base string) (*schema.Schema, error
 // look-up): names that are missing are made, all in one change, and inferred types widen. It returns the schema after it.
 func (c *Client) Fit(ctx context.Context, base, target string, fields []write.Field) (*schema.Schema, error) {
 	var sch schema.Schema
-	err := c.post(ctx, "/v1/bases/"+url.PathEscape(base)+"/schema/fit", map[string]any{"target": target, "fields": fields}, &sch)
+	err := c.decode(ctx, loadStep(base, "/schema/fit", map[string]any{"target": target, "fields": fields}), &sch)
 	return &sch, err
 }
 
 // call sends a request and decodes the JSON answer.
 func (c *Client) call(ctx context.Context, method, path, contentType string, body []byte, into any) error {
-	resp, err := c.do(ctx, method, path, contentType, bytes.NewReader(body))
+	return c.decode(ctx, newRequest(method, path, contentType, bytes.NewReader(body)), into)
+}
+
+func (c *Client) decode(ctx context.Context, r *request, into any) error {
+	resp, err := c.send(ctx, r)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
 	if err := json.NewDecoder(resp.Body).Decode(into); err != nil {
-		return fmt.Errorf("the answer of %s cannot be read: %w; is it a Muster server of this version?", c.base, err)
+		return fmt.Errorf("the answer of %s cannot be read: %w; is it a Muster server of this version?", c.URL(), err)
 	}
 	return nil
 }
 
 // do sends a request; an answer that is not 2xx becomes an error.
 func (c *Client) do(ctx context.Context, method, path, contentType string, body io.Reader) (*http.Response, error) {
-	req, err := http.NewRequestWithContext(ctx, method, c.base+path, body)
-	if err != nil {
-		return nil, err
-	}
-	if contentType != "" {
-		req.Header.Set("Content-Type", contentType)
-	}
-	resp, err := c.http.Do(req)
-	if err != nil {
-		return nil, c.unreached(ctx, err)
-	}
-	if resp.StatusCode >= 300 {
-		defer resp.Body.Close()
-		return nil, serverError(resp)
-	}
-	return resp, nil
-}
-
-// unreached tells a server that cannot be reached from a connection that broke.
-func (c *Client) unreached(ctx context.Context, err error) error {
-	if ctx.Err() != nil {
-		return ctx.Err()
-	}
-	var op *net.OpError
-	if errors.As(err, &op) && op.Op == "dial" {
-		return &ConnectError{URL: c.base, Err: op.Err}
-	}
-	return fmt.Errorf("the connection to %s broke: %w", c.base, err)
+	return c.send(ctx, newRequest(method, path, contentType, body))
 }
 
 // maxErrorBytes bounds how much of an error's answer is read.
@@ -247,6 +200,9 @@ func serverError(resp *http.Response) error {
 		return notMuster(resp)
 	}
 	answer.Error.Status = resp.StatusCode
+	if resp.StatusCode == http.StatusUnauthorized && resp.Request.Header.Get("Authorization") == "" {
+		answer.Error.Rendered, answer.Error.Hint = "", "run muster login with this --url, or give --user NAME or a token in MUSTER_TOKEN"
+	}
 	if seconds, err := strconv.Atoi(resp.Header.Get("Retry-After")); err == nil {
 		answer.Error.RetryAfter = time.Duration(seconds) * time.Second
 	}
@@ -268,7 +224,7 @@ type Load struct {
 // OpenLoad begins a load, or returns how far it has come.
 func (c *Client) OpenLoad(ctx context.Context, base, key string, again bool) (*Load, error) {
 	var l Load
-	return &l, c.post(ctx, "/v1/bases/"+url.PathEscape(base)+"/loads", map[string]any{"key": key, "again": again}, &l)
+	return &l, c.decode(ctx, loadStep(base, "/loads", map[string]any{"key": key, "again": again}), &l)
 }
 
 // Advance is how far a load comes on: blocks that will be sent next, and how much is in by now.
@@ -286,8 +242,30 @@ type Advance struct {
 
 // AdvanceLoad records how far a load has come. Blocks are announced before they are sent.
 func (c *Client) AdvanceLoad(ctx context.Context, base string, by *Advance) error {
-	var l Load
-	return c.post(ctx, "/v1/bases/"+url.PathEscape(base)+"/loads/advance", by, &l)
+	r := loadStep(base, "/loads/advance", by)
+	err := c.decodePatiently(ctx, r, &Load{})
+	if said, ok := errors.AsType[*ServerError](err); !ok || said.Status != http.StatusConflict || !r.resent {
+		return err
+	}
+	// The conflict may be with the first sending, whose answer was lost. The server puts the base's id before a key.
+	_, key, _ := strings.Cut(by.Key, "/")
+	if now, failed := c.OpenLoad(ctx, base, key, false); failed == nil && by.ledTo(now) {
+		return nil
+	}
+	return err
+}
+
+func (a *Advance) ledTo(l *Load) bool {
+	if l.Producer != a.Producer || l.In != a.In || l.Done != a.Done {
+		return false
+	}
+	return l.Done || a.From <= uint64(len(l.Hashes)) && slices.Equal(l.Hashes[a.From:], a.Hashes)
+}
+
+// loadStep is a request of a load with a body of JSON.
+func loadStep(base, path string, in any) *request {
+	body, _ := json.Marshal(in) // texts and integers
+	return repeatablePost("/v1/bases/"+url.PathEscape(base)+path, "application/json", body)
 }
 
 // Block is one block of a load: an encoded change of contacts, or of events of one type.
@@ -350,7 +328,7 @@ func (c *Client) SendBlocks(ctx context.Context, base string, blocks []Block) ([
 	var all []Written
 	err := c.sendChange(ctx, base, blocks[len(blocks)-1], "blocks", body, &all)
 	if err == nil && len(all) != len(blocks) {
-		err = fmt.Errorf("%s answered for %d blocks of %d", c.base, len(all), len(blocks))
+		err = fmt.Errorf("%s answered for %d blocks of %d", c.URL(), len(all), len(blocks))
 	}
 	return all, err
 }
@@ -358,8 +336,13 @@ func (c *Client) SendBlocks(ctx context.Context, base string, blocks []Block) ([
 // sendChange sends what belongs to a load, again while the server is busy.
 func (c *Client) sendChange(ctx context.Context, base string, b Block, which string, body []byte, into any) error {
 	path := fmt.Sprintf("/v1/bases/%s/%s?load=%d&%s&schema=%d", url.PathEscape(base), b.Target, b.Producer, which, b.Schema)
+	return c.decodePatiently(ctx, repeatablePost(path, "application/vnd.muster.change", body), into)
+}
+
+// decodePatiently sends a request again while the server says when to.
+func (c *Client) decodePatiently(ctx context.Context, r *request, into any) error {
 	for give := time.Now().Add(busyFor); ; {
-		err := c.call(ctx, http.MethodPost, path, "application/vnd.muster.change", body, into)
+		err := c.decode(ctx, r, into)
 		var busy *ServerError
 		if !errors.As(err, &busy) || busy.RetryAfter == 0 || time.Now().Add(busy.RetryAfter).After(give) {
 			return err
@@ -368,6 +351,7 @@ func (c *Client) sendChange(ctx context.Context, base string, b Block, which str
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-time.After(busy.RetryAfter):
+			r.resent = true
 		}
 	}
 }
@@ -422,7 +406,7 @@ func (c *Client) fill(ctx context.Context, base, what string, how url.Values, re
 	}
 	defer resp.Body.Close()
 	if err := json.NewDecoder(resp.Body).Decode(out); err != nil {
-		return fmt.Errorf("the answer of %s cannot be read: %w", c.base, err)
+		return fmt.Errorf("the answer of %s cannot be read: %w", c.URL(), err)
 	}
 	return nil
 }

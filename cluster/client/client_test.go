@@ -13,7 +13,7 @@ import (
 func TestNew(t *testing.T) {
 	for url, want := range map[string]string{
 		"http://127.0.0.1:7070": "", "http://localhost:7070/": "",
-		"127.0.0.1:7070": "write it like", "https://127.0.0.1:7070": "no TLS", "": "write it like", "http://": "write it like", "ftp://x": "write it like", "http://%zz": "write it like",
+		"127.0.0.1:7070": "write it like", "https://127.0.0.1:7070": "", "": "write it like", "http://": "write it like", "ftp://x": "write it like", "http://%zz": "write it like",
 	} {
 		c, err := New(url)
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"net/url"
 )
 
@@ -30,7 +29,7 @@ func (c *Client) Complete(ctx context.Context, base, text string, cursor int) (*
 	}
 	var out Completion
 	path := "/v1/complete?" + url.Values{"base": {base}}.Encode()
-	return &out, c.call(ctx, http.MethodPost, path, "application/json", body, &out)
+	return &out, c.decode(ctx, repeatablePost(path, "application/json", body), &out)
 }
 
 // Warning is what is legal in a statement but rarely meant. Start and End are byte offsets in its text.
@@ -53,7 +52,7 @@ type Checked struct {
 func (c *Client) Check(ctx context.Context, base, text string) (*Checked, error) {
 	var out Checked
 	path := "/v1/check?" + url.Values{"base": {base}}.Encode()
-	return &out, c.call(ctx, http.MethodPost, path, "text/plain; charset=utf-8", []byte(text), &out)
+	return &out, c.decode(ctx, repeatablePost(path, "text/plain; charset=utf-8", []byte(text)), &out)
 }
 
 // Warnings returns what the server finds rarely meant in the statement, with what to write instead.

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"strings"
 	"time"
 
 	"github.com/musterdb/muster/query/diag"
@@ -53,6 +52,7 @@ type Watch struct {
 	retry           time.Duration // the next pause
 
 	lines      *bufio.Reader // nil without a connection
+	server     uint32        // of the connection, among the client's
 	disconnect func()
 	watchdog   *time.Timer // runs while the server is waited for
 }
@@ -87,18 +87,17 @@ var errSilent = errors.New("the server is silent")
 
 func (w *Watch) request(ctx context.Context) (*http.Response, error) {
 	path := "/v1/query?" + url.Values{"base": {w.base}, "format": {"ndjson"}}.Encode()
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, w.client.base+path, strings.NewReader(w.statement))
-	if err != nil {
-		return nil, err
-	}
-	req.Header.Set("Content-Type", "text/plain; charset=utf-8")
+	req := repeatablePost(path, "text/plain; charset=utf-8", []byte(w.statement))
 	if w.position != "" {
-		req.Header.Set("Last-Event-ID", w.position)
+		req.header.Set("Last-Event-ID", w.position)
 	}
-	resp, err := w.client.http.Do(req)
+	resp, err := w.client.send(ctx, req)
+	w.server = w.client.current.Load()
 	switch {
+	case err != nil && ctx.Err() != nil && w.ctx.Err() == nil:
+		return nil, fmt.Errorf("the connection to %s broke: %w", w.client.URL(), errSilent)
 	case err != nil:
-		return nil, w.client.unreached(w.ctx, err)
+		return nil, err
 	case resp.StatusCode != http.StatusOK || resp.Header.Get("Content-Type") != contentTypes["ndjson"]:
 		defer resp.Body.Close()
 		return nil, serverError(resp)
@@ -124,6 +123,7 @@ func (w *Watch) Next() (*WatchLine, error) {
 		if w.position == "" || !temporary(err) {
 			return nil, err
 		}
+		w.client.leave(w.server)
 		if first && w.Interrupted != nil {
 			w.Interrupted(err)
 		}
@@ -139,7 +139,7 @@ func (w *Watch) Next() (*WatchLine, error) {
 // temporary says whether trying again may help. An error without a code may be that of a proxy whose server is away.
 func temporary(err error) bool {
 	var said *ServerError
-	return !errors.As(err, &said) || said.Code == string(diag.Unavailable) || said.Code == "" && said.Status >= http.StatusBadGateway
+	return !errors.As(err, &said) || said.Code == string(diag.Unavailable) || said.RetryAfter > 0 || said.Code == "" && said.Status >= http.StatusBadGateway
 }
 
 // read returns the next whole line of the connection, which it makes if there is none.
@@ -155,7 +155,7 @@ func (w *Watch) read() (*WatchLine, error) {
 	}
 	text, err := w.lines.ReadBytes('\n')
 	if err != nil {
-		return nil, fmt.Errorf("the connection to %s broke: %w", w.client.base, err)
+		return nil, fmt.Errorf("the connection to %s broke: %w", w.client.URL(), err)
 	}
 	var got struct {
 		WatchLine
@@ -171,7 +171,7 @@ func (w *Watch) read() (*WatchLine, error) {
 	case got.Error != nil:
 		return nil, got.Error
 	case err != nil || line.Position == "":
-		return nil, &ServerError{Message: fmt.Sprintf("%s answered a line that is not of a WATCH: %.200q", w.client.base, text)}
+		return nil, &ServerError{Message: fmt.Sprintf("%s answered a line that is not of a WATCH: %.200q", w.client.URL(), text)}
 	}
 	line.JSON = text
 	return line, nil

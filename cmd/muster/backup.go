@@ -4,14 +4,13 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
-
-	"github.com/musterdb/muster/cluster/client"
 )
 
 // backupCmd has a server write a backup while it runs.
 type backupCmd struct {
-	URL string `help:"Server." default:"http://127.0.0.1:7070" env:"MUSTER_URL" placeholder:"URL"`
-	To  string `help:"Folder for the backup, new or empty, on the server's machine." required:"" placeholder:"DIR"`
+	To string `help:"Folder for the backup, new or empty, on the server's machine." required:"" placeholder:"DIR"`
+
+	Server serverFlags `embed:""`
 }
 
 // Help is the example that --help shows.
@@ -21,9 +20,9 @@ func (backupCmd) Help() string {
 
 // Run asks for the backup and waits for it.
 func (c *backupCmd) Run(ctx context.Context, io streams) error {
-	server, err := client.New(c.URL)
+	server, err := c.Server.connect(ctx, io)
 	if err != nil {
-		return usagef("%v", err)
+		return err
 	}
 	dir, err := filepath.Abs(c.To)
 	if err != nil {

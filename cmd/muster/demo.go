@@ -116,7 +116,7 @@ func (c *demoCmd) attend(ctx context.Context, svc *api.Service, cfg shop.Config,
 	terminal := isTerminal(os.Stdin) && io.out == os.Stdout && isTerminal(os.Stdout) && io.terminal
 	switch {
 	case c.Command != "":
-		return (&queryCmd{URL: url, Base: demoBase, Format: "table", Command: c.Command}).Run(ctx, io)
+		return (&queryCmd{Server: serverFlags{URL: url}, Base: demoBase, Format: "table", Command: c.Command}).Run(ctx, io)
 	case !terminal && !c.Serve:
 		return c.questions(ctx, url, io)
 	}
@@ -157,7 +157,7 @@ func (c *demoCmd) questions(ctx context.Context, url string, io streams) error {
 	for _, q := range shop.Questions {
 		fmt.Fprintf(io.out, "\n%s\n  %s\n", q.What, q.Text)
 		begin := time.Now()
-		if err := (&queryCmd{URL: url, Base: demoBase, Format: "table", Command: q.Text}).Run(ctx, io); err != nil {
+		if err := (&queryCmd{Server: serverFlags{URL: url}, Base: demoBase, Format: "table", Command: q.Text}).Run(ctx, io); err != nil {
 			return err
 		}
 		fmt.Fprintf(io.out, "%.1f ms\n", float64(time.Since(begin).Microseconds())/1000)

@@ -64,7 +64,7 @@ func TestBinaryForms(t *testing.T) {
 	}
 	defer terminal.Close()
 	for _, form := range []string{"arrow", "parquet"} {
-		c := queryCmd{Format: form, Command: "COUNT", URL: "http://127.0.0.1:1"}
+		c := queryCmd{Format: form, Command: "COUNT", Server: serverFlags{URL: "http://127.0.0.1:1"}}
 		if err := c.Run(context.Background(), streams{out: terminal, err: os.Stderr}); err == nil || !strings.Contains(err.Error(), "-o FILE") {
 			t.Errorf("%s to a terminal: %v", form, err)
 		}

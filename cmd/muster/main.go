@@ -32,6 +32,8 @@ type cli struct {
 	Serve   serveCmd   `cmd:"" help:"Run the server."`
 	Shell   shellCmd   `cmd:"" help:"Ask a server, interactively."`
 	Query   queryCmd   `cmd:"" help:"Ask a server, or load files into it."`
+	Login   loginCmd   `cmd:"" help:"Keep a server and a token or password for later commands."`
+	Logout  logoutCmd  `cmd:"" help:"Remove what login has kept."`
 	Backup  backupCmd  `cmd:"" help:"Have a server write a backup while it runs."`
 	Admin   adminCmd   `cmd:"" help:"Set up and look after servers."`
 	Gen     genCmd     `cmd:"" help:"Write a synthetic base to files."`

@@ -8,7 +8,6 @@ import (
 	"os"
 	"strings"
 
-	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cmd/internal/session"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/parse"
@@ -16,13 +15,14 @@ import (
 
 // queryCmd carries out statements: those over files here, all others on the server.
 type queryCmd struct {
-	URL     string            `help:"Server." default:"http://127.0.0.1:7070" env:"MUSTER_URL" placeholder:"URL"`
 	Base    string            `help:"Base that the statements are about; USE changes it." env:"MUSTER_BASE" placeholder:"NAME"`
 	Format  string            `help:"Form of answers: ${enum}; auto is what the name of the -o file says, else table." enum:"auto,table,csv,json,ndjson,markdown,arrow,parquet" default:"auto" placeholder:"FORM"`
 	Command string            `short:"c" help:"Statements, separated by semicolons." placeholder:"STMT" xor:"what"`
 	File    string            `short:"f" help:"File of statements; - reads standard input." placeholder:"FILE" xor:"what"`
 	Param   map[string]string `help:"Value of a parameter of the statements: $name or $1. A number, TRUE, FALSE, NULL or a 'text' as the language writes it; anything else is a text." placeholder:"NAME=VALUE" mapsep:"none"`
 	Output  string            `short:"o" help:"File for the answers, instead of standard output." placeholder:"FILE"`
+
+	Server serverFlags `embed:""`
 }
 
 // Help is the example that --help shows.
@@ -42,9 +42,9 @@ func (c *queryCmd) Run(ctx context.Context, io streams) error {
 	if err != nil {
 		return err
 	}
-	server, err := client.New(c.URL)
+	server, err := c.Server.connect(ctx, io)
 	if err != nil {
-		return usagef("%v", err)
+		return err
 	}
 	if err := c.chooseForm(io.out); err != nil {
 		return err

@@ -4,16 +4,16 @@ import (
 	"context"
 	"os"
 
-	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cmd/internal/shell"
 )
 
 // shellCmd is the interactive shell.
 type shellCmd struct {
-	URL     string   `help:"Server." default:"http://127.0.0.1:7070" env:"MUSTER_URL" placeholder:"URL"`
 	Base    string   `help:"Base to begin with." env:"MUSTER_BASE" placeholder:"NAME"`
 	Command []string `short:"c" help:"Statements or a backslash command to carry out instead of reading; may be given again." placeholder:"STMT" sep:"none"`
 	File    string   `short:"f" help:"File of statements and commands to carry out; - reads standard input." placeholder:"FILE"`
+
+	Server serverFlags `embed:""`
 }
 
 // Help is the example that --help shows.
@@ -28,9 +28,9 @@ Exit codes: 0 done, 1 a statement failed, 2 the command line is wrong, 3 the ser
 
 // Run opens the shell.
 func (c *shellCmd) Run(ctx context.Context, io streams) error {
-	server, err := client.New(c.URL)
+	server, err := c.Server.connect(ctx, io)
 	if err != nil {
-		return usagef("%v", err)
+		return err
 	}
 	return shell.Run(ctx, shell.Config{
 		Client: server, Base: c.Base, In: os.Stdin, Out: io.out, Err: io.err,

@@ -1,0 +1,83 @@
+package client
+
+import (
+	"crypto/tls"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+)
+
+// Config says where the servers are and who asks.
+type Config struct {
+	// URL is that of a server, such as https://db.example.com:7070, or those of several nodes of a cluster with commas between.
+	URL string
+	// TLS, if nil, trusts the authorities of the system.
+	TLS *tls.Config
+	// Token, or else User and Password, log in.
+	Token, User, Password string
+	// Insecure lets credentials go to another machine without TLS.
+	Insecure bool
+}
+
+// New returns a client without credentials.
+func New(servers string) (*Client, error) { return Open(Config{URL: servers}) }
+
+// Open returns a client. It connects with the first request.
+func Open(cfg Config) (*Client, error) {
+	c := &Client{probeEvery: defaultProbeEvery}
+	remote, exposed := false, ""
+	for server := range strings.SplitSeq(cfg.URL, ",") {
+		u, err := url.Parse(strings.TrimSpace(server))
+		if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+			return nil, fmt.Errorf("%q is not the URL of a server; write it like http://127.0.0.1:7070", server)
+		}
+		if u.User != nil && cfg.User == "" {
+			cfg.User = u.User.Username()
+			cfg.Password, _ = u.User.Password()
+		}
+		u.User = nil // messages show the URL
+		c.servers = append(c.servers, strings.TrimSuffix(u.String(), "/"))
+		if host := u.Hostname(); host != "localhost" && !net.ParseIP(host).IsLoopback() {
+			if remote = true; u.Scheme == "http" {
+				exposed = u.Host
+			}
+		}
+	}
+	switch {
+	case strings.ContainsFunc(cfg.Token, func(r rune) bool { return r <= ' ' || r > '~' }):
+		return nil, errors.New("the token has a blank or another character that no token has; copy it again")
+	case cfg.Token != "":
+		c.authorization = "Bearer " + cfg.Token
+	case cfg.User != "":
+		c.authorization = "Basic " + base64.StdEncoding.EncodeToString([]byte(cfg.User+":"+cfg.Password))
+	}
+	if c.authorization != "" && exposed != "" && !cfg.Insecure {
+		return nil, fmt.Errorf("the login would go to %s without TLS, for everybody on the way to read; write https://, or add --insecure", exposed)
+	}
+	c.http = &http.Client{CheckRedirect: c.checkRedirect, Transport: &http.Transport{
+		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: connectWithin}).DialContext,
+		TLSClientConfig: cfg.TLS, TLSHandshakeTimeout: connectWithin,
+		MaxIdleConnsPerHost: 8,                // as many as a load uses
+		IdleConnTimeout:     50 * time.Second, // less than the server's
+		DisableCompression:  !remote,
+	}}
+	return c, nil
+}
+
+const connectWithin = 15 * time.Second
+
+// checkRedirect keeps credentials from another port and from plain HTTP, to which net/http would pass them on.
+func (c *Client) checkRedirect(_ *http.Request, via []*http.Request) error {
+	if c.authorization != "" || len(via) >= 10 {
+		return http.ErrUseLastResponse
+	}
+	return nil
+}
+
+// URL returns that of the server to which requests go at present.
+func (c *Client) URL() string { return c.servers[c.current.Load()] }
