@@ -59,6 +59,16 @@ fresh: generate   ## fails if generated files were not fresh
 fuzz:             ## every fuzz target for FUZZTIME, then random bases against the oracle for FUZZTIME
 	@bash .ci/fuzz "$(FUZZTIME)"
 
+# The packages that decode what comes over a port.
+DOORS = cluster/(listener|httpd|flightd|auth|peer|node|tables|command)|engine/tabular|query/(lex|parse|tree|bind|complete|calendar|wire)|storage/change
+
+.PHONY: fuzz-doors bench-flood
+fuzz-doors:       ## the fuzz targets of all decoders of strangers' bytes, for FUZZTIME each
+	@bash .ci/fuzz "$(FUZZTIME)" '/($(DOORS))(/|$$)'
+
+bench-flood:      ## latency and memory of a server on loopback while clients stall and flood its HTTP port; 90 seconds, Linux
+	MUSTER_FLOOD=$(or $(EACH),5s) $(GO) test -count=1 -v -run 'TestFloods$$' ./cmd/muster
+
 bench:            ## load, memory, restart and Q1–Q20 over a generated base, written into PAGE; CONTACTS=10000000 for the published table
 	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --clients 5s $(if $(PAGE),--page $(PAGE))
 
