@@ -12,6 +12,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/consistency"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/policy"
 	"github.com/musterdb/muster/query/ast"
@@ -214,6 +215,7 @@ func (s *Session) whileValid(cancel context.CancelCauseFunc) (stop func()) {
 
 // guarded carries out a request that is no statement: it authorises it, ends it when the caller's access ends, and audits it.
 func guarded[T any](ctx context.Context, s *Session, rule policy.Rule, base string, do func(context.Context) (T, error)) (result T, err error) {
+	consistency.Of(ctx).Raise()
 	if err := s.node.SyncCatalog(ctx); err != nil {
 		return result, err
 	}

@@ -190,11 +190,11 @@ func (x *execution) lint(t *parsed) (found lint.Found) {
 }
 
 // warn looks for warnings and tells the sink before the answer begins, if it wants to know.
-func (x *execution) warn(t *parsed) {
+func (x *execution) warn(ctx context.Context, t *parsed) {
 	found := x.lint(t)
 	x.warnings, x.equals = found.Warnings, found.Equals
 	if len(found.Ordered) > 0 {
-		x.numbersAsTexts(found.Ordered)
+		x.numbersAsTexts(ctx, found.Ordered)
 	}
 	x.tell(x.warnings)
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/musterdb/muster/cluster/consistency"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/policy"
 	"github.com/musterdb/muster/query/ast"
@@ -31,5 +32,8 @@ func (x *execution) syncCatalog(ctx context.Context, stmt ast.Stmt) error {
 	if show, ok := stmt.(*ast.Show); ok && (show.Kind == ast.ShowNodes || show.Kind == ast.ShowGroups) {
 		return nil
 	}
-	return x.node.SyncCatalog(ctx)
+	if !onlyReads(stmt) {
+		consistency.Of(ctx).Raise()
+	}
+	return x.node.SyncCatalogAsAsked(ctx)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 var update = flag.Bool("update", false, "write the golden files")
@@ -109,7 +110,7 @@ func TestExplainAgrees(t *testing.T) {
 		t.Fatal(err)
 	}
 	total := int64(0)
-	for _, u := range s.node.Usage(sch) {
+	for _, u := range statsOf(t, s.node, sch).Usage {
 		total = max(total, u.Bytes)
 	}
 	for _, text := range explained {
@@ -148,4 +149,13 @@ func TestExplainRefuses(t *testing.T) {
 			t.Errorf("%s answers\n%s", stmt, out)
 		}
 	}
+}
+
+func statsOf(t testing.TB, n *node.Node, sch *schema.Schema) node.Stats {
+	t.Helper()
+	stats, err := n.Stats(t.Context(), sch)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return stats
 }

@@ -154,6 +154,11 @@ func (s *Session) beginStatic(ctx context.Context, base string, stmt *ast.Create
 	if err := s.dropLeftover(ctx, base, stmt.Name); err != nil {
 		return nil, err
 	}
+	if sch, ok := s.node.Catalog().Base(base); ok { // the segment's clock is read once
+		if err := s.node.SyncClock(ctx, sch); err != nil {
+			return nil, err
+		}
+	}
 	b := &building{Session: s}
 	var key segmentKey
 	// The outcome of what makes and what publishes a segment is waited for: cancelled on its way it could take

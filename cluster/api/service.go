@@ -150,7 +150,7 @@ func (s *Session) run(ctx context.Context, req Request, p *parsed, to Sink) (Sta
 	defer x.timeLimit.Stop()
 	err := x.carryOut(ctx, p)
 	if len(x.equals) > 0 && err == nil && x.nothing() {
-		x.unknown()
+		x.unknown(ctx)
 	}
 	stats := Stats{Rows: q.rows.Load(), Elapsed: time.Since(q.begin), Clock: x.clock, Warnings: x.warnings, Changed: x.wrought}
 	if x.tree != nil {
@@ -182,25 +182,28 @@ func (x *execution) carryOut(ctx context.Context, t *parsed) (err error) {
 	if !changesPrincipal(t.stmt) { // which may be the caller's own
 		defer x.whileValid(x.query.cancel)()
 	}
-	x.warn(t)
+	x.warn(ctx, t)
 	if err := x.checkKey(t.stmt); err != nil {
 		return err
 	}
 	for {
-		if err = x.statement(ctx, t.stmt); !x.overtaken(ctx, err) {
+		if err = x.statement(x.checkingClock(ctx, t.stmt), t.stmt); !x.overtaken(ctx, err) {
 			return err
 		}
 	}
 }
 
-// overtaken says whether a statement failed because the schema changed since it was bound, and has neither answered nor
+// overtaken says whether a statement failed because the schema or the clock moved on since it was bound, and has neither answered nor
 // changed anything: carried out anew it may well have an answer, as where an attribute got another type or a segment was
 // replaced.
 func (x *execution) overtaken(ctx context.Context, err error) bool {
-	var known *diag.Error
-	if !errors.As(err, &known) || known.Code != diag.Conflict || x.under == nil || x.query.answered || x.query.done.Load() > 0 || ctx.Err() != nil {
+	if err == nil || x.query.answered || x.query.done.Load() > 0 || ctx.Err() != nil {
 		return false
 	}
+	if known, ok := errors.AsType[*diag.Error](err); !ok || known.Code != diag.Conflict || x.under == nil {
+		return errors.Is(err, node.ErrClockBehind)
+	}
+	x.node.TrySyncCatalog(ctx) // a shard may know of the change before this node's catalog does
 	return x.changed(x.under)
 }
 
@@ -224,7 +227,8 @@ type execution struct {
 	rule      policy.Rule
 	announced bool // its start is in the audit log
 
-	timeLimit *time.Timer // ends the statement
+	clockCheck node.ClockCheck
+	timeLimit  *time.Timer // ends the statement
 
 	wrought  change.Result // what the statement did to contacts, events and objects
 	widened  string        // says which types room made wider

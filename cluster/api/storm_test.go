@@ -304,7 +304,7 @@ func TestWriteAfterDrop(t *testing.T) {
 	if err := write(n); err == nil || !expected(err) {
 		t.Errorf("the write: %v", err)
 	}
-	if got := n.Contacts(old); got != 0 {
+	if got := statsOf(t, n, old).Contacts; got != 0 {
 		t.Errorf("%d contacts of a dropped base", got)
 	}
 	if err := n.Close(context.Background()); err != nil {

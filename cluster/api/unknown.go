@@ -1,12 +1,13 @@
 package api
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/cluster/auth"
-	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lint"
@@ -39,7 +40,7 @@ func (x *execution) nothing() bool {
 }
 
 // unknown adds warnings of the values that nobody has, for a statement whose answer is nothing.
-func (x *execution) unknown() {
+func (x *execution) unknown(ctx context.Context) {
 	sch, err := x.schema()
 	if err != nil {
 		return
@@ -62,7 +63,7 @@ func (x *execution) unknown() {
 			if len(x.warnings) >= maxUnknown {
 				return
 			}
-			if w, ok := x.unknownValue(&e, v, sch); ok {
+			if w, ok := x.unknownValue(ctx, &e, v, sch); ok {
 				x.warnings = append(slices.Clip(x.warnings), w)
 			}
 		}
@@ -76,12 +77,13 @@ func (x *execution) mayLookAt(c *lint.Column, sch *schema.Schema) bool {
 }
 
 // unknownValue returns the warning of a value that no contact or event has, with the nearest one that there is.
-func (x *execution) unknownValue(e *lint.Equal, value string, sch *schema.Schema) (w diag.Warning, ok bool) {
+func (x *execution) unknownValue(ctx context.Context, e *lint.Equal, value string, sch *schema.Schema) (w diag.Warning, ok bool) {
 	known, whole, texts := false, true, 0
-	x.node.EachTexts(sch, e.Event, e.Attr, e.Prop, func(t engine.Texts) {
-		known, whole, texts = known || t.Has(value), whole && t.Whole(), texts+t.Len()
+	err := x.node.EachTexts(ctx, sch, node.TextsQuestion{Event: e.Event, Attr: e.Attr, Prop: e.Prop, Text: value}, func(t node.Texts) bool {
+		known, whole, texts = known || t.Has, whole && t.Whole, texts+t.Len
+		return !known
 	})
-	if known || !whole || texts == 0 {
+	if err != nil || known || !whole || texts == 0 {
 		return w, false
 	}
 	w = diag.Warning{Span: e.At, Msg: fmt.Sprintf("no %s has %s %s", e.Of, phrase.Name(e.Name), phrase.Text(value))}
@@ -91,7 +93,7 @@ func (x *execution) unknownValue(e *lint.Equal, value string, sch *schema.Schema
 	if e.Personal || texts > maxSuggested*sch.Options.Spread || len(value) > maxValueBytes {
 		return w, true
 	}
-	if near, ok := x.nearest(e, value, sch); ok {
+	if near, ok := x.nearest(ctx, e, value, sch); ok {
 		w.Hint = fmt.Sprintf("did you mean %s?", phrase.Text(near))
 	}
 	return w, true
@@ -99,15 +101,19 @@ func (x *execution) unknownValue(e *lint.Equal, value string, sch *schema.Schema
 
 // nearest returns the text that is most likely meant: the same in other letters or with blanks round it, else the one
 // with the fewest typing mistakes.
-func (x *execution) nearest(e *lint.Equal, value string, sch *schema.Schema) (string, bool) {
+func (x *execution) nearest(ctx context.Context, e *lint.Equal, value string, sch *schema.Schema) (string, bool) {
 	all := map[string]bool{}
-	x.node.EachTexts(sch, e.Event, e.Attr, e.Prop, func(t engine.Texts) {
-		t.Each(maxSuggested, func(s string) {
+	err := x.node.EachTexts(ctx, sch, node.TextsQuestion{Event: e.Event, Attr: e.Attr, Prop: e.Prop, Sample: maxSuggested}, func(t node.Texts) bool {
+		for _, s := range t.Sample {
 			if len(s) <= maxValueBytes && !all[s] {
 				all[strings.Clone(s)] = true
 			}
-		})
+		}
+		return true
 	})
+	if err != nil {
+		return "", false
+	}
 	texts := make([]string, 0, len(all))
 	same := ""
 	for s := range all {
@@ -124,7 +130,7 @@ func (x *execution) nearest(e *lint.Equal, value string, sch *schema.Schema) (st
 }
 
 // numbersAsTexts adds warnings of columns of text that hold numbers and are put in order: '9' comes after '30'.
-func (x *execution) numbersAsTexts(ordered []lint.Ordered) {
+func (x *execution) numbersAsTexts(ctx context.Context, ordered []lint.Ordered) {
 	sch, err := x.schema()
 	if err != nil {
 		return
@@ -134,19 +140,17 @@ func (x *execution) numbersAsTexts(ordered []lint.Ordered) {
 			continue
 		}
 		numbers, others, short, long := 0, 0, maxValueBytes, 0
-		x.node.EachTexts(sch, o.Event, o.Attr, o.Prop, func(t engine.Texts) {
-			if others > 0 {
-				return
-			}
-			t.Each(sampledTexts, func(s string) {
+		err := x.node.EachTexts(ctx, sch, node.TextsQuestion{Event: o.Event, Attr: o.Attr, Prop: o.Prop, Sample: sampledTexts}, func(t node.Texts) bool {
+			for _, s := range t.Sample {
 				if whole, _, _ := strings.Cut(strings.TrimSpace(s), "."); typing.IsNumber(whole) {
 					numbers, short, long = numbers+1, min(short, len(whole)), max(long, len(whole))
 				} else if s != "" {
 					others++
 				}
-			})
+			}
+			return others == 0
 		})
-		if numbers == 0 || others > 0 || short == long { // of one length they are in the order of numbers
+		if err != nil || numbers == 0 || others > 0 || short == long { // of one length they are in the order of numbers
 			continue
 		}
 		name := phrase.Name(o.Name)

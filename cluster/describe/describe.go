@@ -309,7 +309,11 @@ func (x *Statement) describeSegment(ctx context.Context, sch *schema.Schema, seg
 	if seg.Text != "" {
 		rows = append(rows, fact("condition", seg.Text))
 	}
-	rows = append(rows, []any{"members", nil, int64(members), share(int64(members), x.Node.Contacts(sch))}, fact("created", string(created)))
+	stats, err := x.Node.Stats(ctx, sch)
+	if err != nil {
+		return err
+	}
+	rows = append(rows, []any{"members", nil, int64(members), share(int64(members), stats.Contacts)}, fact("created", string(created)))
 	live, err := x.liveFacts(ctx, sch, seg)
 	if err != nil {
 		return err
@@ -357,6 +361,10 @@ func (x *Statement) describeBase(ctx context.Context, n ast.Name) error {
 	if err != nil {
 		return err
 	}
+	stats, err := x.Node.Stats(ctx, sch)
+	if err != nil {
+		return err
+	}
 	rows := [][]any{
 		fact("timezone", sch.ZoneName()), fact("schema", sch.Options.Mode.String()),
 		{"spread", nil, int64(sch.Options.Spread), nil}, {"contacts", nil, int64(contacts), nil},
@@ -364,7 +372,7 @@ func (x *Statement) describeBase(ctx context.Context, n ast.Name) error {
 	}
 	for i := range sch.Events {
 		ev := &sch.Events[i]
-		rows = append(rows, []any{phrase.EventKind(ev), ev.Name, x.Node.Events(sch, ev.ID), nil})
+		rows = append(rows, []any{phrase.EventKind(ev), ev.Name, stats.Events[ev.ID], nil})
 	}
 	held := x.Node.Tables(sch)
 	for i := range sch.Tables {
@@ -373,7 +381,7 @@ func (x *Statement) describeBase(ctx context.Context, n ast.Name) error {
 		}
 	}
 	rows = append(rows, []any{"segments", nil, int64(len(sch.Segments)), nil})
-	for _, u := range x.Node.Usage(sch) {
+	for _, u := range stats.Usage {
 		if u.Part == "total" {
 			rows = append(rows, []any{"bytes", nil, u.Bytes, nil})
 		}

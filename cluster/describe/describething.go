@@ -105,7 +105,10 @@ func (x *Statement) describeTable(sch *schema.Schema, t *schema.Table) error {
 func (x *Statement) describeWaterfall(ctx context.Context, sch *schema.Schema, seg *schema.Segment) error {
 	created := scalar.AppendText(nil, schema.Value{Kind: schema.KindTimestamp, I: seg.Created})
 	rows := [][]any{fact("kind", segmentKind(seg))}
-	contacts := x.Node.Contacts(sch)
+	stats, err := x.Node.Stats(ctx, sch)
+	if err != nil {
+		return err
+	}
 	opt := bind.Options{Clock: x.Clock, Tables: x.Node.Tables(sch)}
 	for i := range seg.Parts {
 		p := &seg.Parts[i]
@@ -121,7 +124,7 @@ func (x *Statement) describeWaterfall(ctx context.Context, sch *schema.Schema, s
 		if p.Text != "" {
 			text += ": " + p.Text
 		}
-		rows = append(rows, []any{"part", text, int64(members), share(int64(members), contacts)})
+		rows = append(rows, []any{"part", text, int64(members), share(int64(members), stats.Contacts)})
 	}
 	rows = append(rows, fact("created", string(created)))
 	return x.facts(append(rows, x.relations(sch, seg)...))

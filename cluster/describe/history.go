@@ -132,11 +132,15 @@ func (x *Statement) liveFacts(ctx context.Context, sch *schema.Schema, seg *sche
 	if err != nil {
 		return nil, err
 	}
+	since, err := x.Node.HistorySince(ctx, sch)
+	if err != nil {
+		return nil, err
+	}
 	d := s.counts[seg.ID].Days[s.today]
 	return [][]any{
 		{"entered today", nil, int64(d.Entered), nil}, {"left today", nil, int64(d.Left), nil},
 		fact("live since", string(calendar.AppendTimestamp(nil, seg.LiveSince))),
-		fact("history since", string(calendar.AppendTimestamp(nil, max(seg.LiveSince, x.Node.HistorySince(sch))))),
+		fact("history since", string(calendar.AppendTimestamp(nil, max(seg.LiveSince, since)))),
 		fact("lag", calendar.FormatDuration(s.lag)), fact("refresh", calendar.FormatDuration(seg.Refresh)),
 	}, nil
 }

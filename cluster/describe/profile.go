@@ -109,7 +109,13 @@ func (p *profiler) totals(ctx context.Context, cols []*profiled) error {
 			return err
 		}
 		c.rows = max(rows, c.values) // events may have come in between
-		if a, ok := c.x.(*plan.Attr); c.typ.Kind == schema.KindSet || ok && !c.id && p.Node.FewValues(p.sch, a.ID, fewValues) {
+		few := c.typ.Kind == schema.KindSet
+		if a, ok := c.x.(*plan.Attr); ok && !few && !c.id {
+			if few, err = p.Node.FewValues(ctx, p.sch, a.ID, fewValues); err != nil {
+				return err
+			}
+		}
+		if few {
 			err = p.byGroups(ctx, c)
 		} else {
 			err = p.byTotals(ctx, c)

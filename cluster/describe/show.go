@@ -16,9 +16,9 @@ import (
 func (x *Statement) show(ctx context.Context, stmt *ast.Show) error {
 	switch stmt.Kind {
 	case ast.ShowBases:
-		return x.showBases()
+		return x.showBases(ctx)
 	case ast.ShowStorage:
-		return x.showStorage()
+		return x.showStorage(ctx)
 	case ast.ShowQueries:
 		return x.showQueries()
 	case ast.ShowTokens:
@@ -50,15 +50,19 @@ func (x *Statement) show(ctx context.Context, stmt *ast.Show) error {
 	case ast.ShowLists:
 		return x.showLists(sch)
 	case ast.ShowObjects:
-		return x.showEvents(sch, true)
+		return x.showEvents(ctx, sch, true)
 	}
-	return x.showEvents(sch, false)
+	return x.showEvents(ctx, sch, false)
 }
 
-func (x *Statement) showBases() error {
+func (x *Statement) showBases(ctx context.Context) error {
 	var rows [][]any
 	for _, s := range x.Bases(policy.AnyRole) {
-		rows = append(rows, []any{s.Name, s.ZoneName(), s.Options.Mode.String(), int64(s.Options.Spread), x.number(s, x.Node.Contacts(s))})
+		stats, err := x.Node.Stats(ctx, s)
+		if err != nil {
+			return err
+		}
+		rows = append(rows, []any{s.Name, s.ZoneName(), s.Options.Mode.String(), int64(s.Options.Spread), x.number(s, stats.Contacts)})
 	}
 	return x.table([]column{{"base", textColumn}, {"timezone", textColumn}, {"schema", textColumn}, {"spread", intColumn}, {"contacts", intColumn}}, rows...)
 }
@@ -76,13 +80,17 @@ func (x *Statement) showAttributes(sch *schema.Schema) error {
 }
 
 // showEvents lists the event types or the types of objects.
-func (x *Statement) showEvents(sch *schema.Schema, objects bool) error {
+func (x *Statement) showEvents(ctx context.Context, sch *schema.Schema, objects bool) error {
+	stats, err := x.Node.Stats(ctx, sch)
+	if err != nil {
+		return err
+	}
 	var rows [][]any
 	for _, e := range sch.Events {
 		if e.Object != objects {
 			continue
 		}
-		rows = append(rows, []any{e.Name, nil, nil, x.number(sch, x.Node.Events(sch, e.ID))})
+		rows = append(rows, []any{e.Name, nil, nil, x.number(sch, stats.Events[e.ID])})
 		for _, p := range e.Props {
 			rows = append(rows, []any{e.Name, p.Name, p.Type.String(), nil})
 		}
@@ -95,13 +103,17 @@ func (x *Statement) showEvents(sch *schema.Schema, objects bool) error {
 }
 
 // showStorage lists where the memory is: by base and part, then the process as the system sees it.
-func (x *Statement) showStorage() error {
+func (x *Statement) showStorage(ctx context.Context) error {
 	var rows [][]any
 	for _, s := range x.Node.Catalog().Bases() {
 		if x.Base != "" && x.Base != s.Name {
 			continue
 		}
-		for _, u := range x.Node.Usage(s) {
+		stats, err := x.Node.Stats(ctx, s)
+		if err != nil {
+			return err
+		}
+		for _, u := range stats.Usage {
 			rows = append(rows, []any{s.Name, u.Part, u.Name, u.Bytes})
 		}
 	}

@@ -52,7 +52,7 @@ func TestBlocksSentAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	n = open(t, Config{Dir: dir})
-	if total := n.Events(sch, sch.Events[0].ID); total != rows*12 {
+	if total := statsOf(t, n, sch).Events[sch.Events[0].ID]; total != rows*12 {
 		t.Errorf("%d events after a restart, want %d", total, rows*12)
 	}
 }

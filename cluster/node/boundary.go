@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 
+	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/answer"
 	"github.com/musterdb/muster/engine/boundary"
 	"github.com/musterdb/muster/engine/population"
@@ -13,18 +14,24 @@ import (
 // findBoundaries returns what the relatives of a live segment's condition come to now, as boundary.Decode reads it. It writes
 // nothing and does not change q.
 func (n *Node) findBoundaries(ctx context.Context, q *plan.Query, sch *schema.Schema) ([]byte, error) {
-	groups, shards, err := n.allShards(ctx, sch)
-	if err != nil {
-		return nil, err
-	}
-	base := population.Base{Pool: n.pool, Schema: sch, History: n.historyOf(groups, q, sch), Budget: answer.DefaultBudget}
+	found, err := n.gather(withoutClockCheck(ctx), newTask(ctx, opBoundaries, q, sch), nil)
+	return found.boundaries, err
+}
+
+// findBoundaries gives the same in every share. The first keeps it.
+func (p *localPart) findBoundaries(ctx context.Context, shards []*engine.Shard, recorded population.History, exchange population.Exchange) error {
+	base := population.Base{Pool: p.n.pool, Schema: p.schema, History: recorded, Exchange: exchange, Budget: answer.DefaultBudget}
 	for _, shard := range shards {
 		pin, err := shard.Pin()
 		if err != nil {
-			return nil, gone(err)
+			return err
 		}
 		defer pin.Release()
 		base.Views = append(base.Views, pin.View())
 	}
-	return boundary.Find(ctx, base, q)
+	found, err := boundary.Find(ctx, base, p.query)
+	if p.first {
+		p.boundaries = found
+	}
+	return err
 }

@@ -13,12 +13,16 @@ import (
 func (n *Node) Wall() int64 { return n.cfg.Clock() }
 
 // Clock returns the clock for a statement over a base: the wall clock, or the newest stamp of the groups that are read if
-// that is a little later (replica.Now), so that a statement does not miss what was written before it.
+// that is a little later (replica.Now), so that a statement does not miss what was written before it. Of groups that others lead it
+// knows only the stamps that it has met: see skew.go.
 func (n *Node) Clock(sch *schema.Schema) int64 {
 	wall := n.cfg.Clock()
 	now := wall
-	for _, g := range n.groupsOf(sch) {
-		now = max(now, replica.Now(wall, g.LastStamp()))
+	for _, id := range groupsOfBase(sch) {
+		now = max(now, replica.Now(wall, n.stamps[id].Load()))
+		if g := n.local(id); g != nil {
+			now = max(now, replica.Now(wall, g.LastStamp()))
+		}
 	}
 	return now
 }

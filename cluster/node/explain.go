@@ -2,13 +2,11 @@ package node
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/engine"
-	"github.com/musterdb/muster/engine/answer"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -24,35 +22,23 @@ type Explanation struct {
 // tells what that took; the rows themselves are thrown away.
 func (n *Node) Explain(ctx context.Context, q *plan.Query, sch *schema.Schema, analyze bool) (*Explanation, error) {
 	began := time.Now()
-	reading, err := n.read(ctx, q, sch)
+	out, op := &Explanation{}, opExplain
+	var emit func(arrow.Record) error
+	if analyze {
+		op, emit = opAnalyze, func(rec arrow.Record) error {
+			out.Rows += uint64(rec.NumRows())
+			return nil
+		}
+	}
+	total, err := n.gather(ctx, newTask(ctx, op, q, sch), emit)
 	if err != nil {
 		return nil, err
 	}
-	defer reading.end()
-	shards := reading.shards
-	r := newRunner(q, shards)
-	defer r.merger.Close()
-	parts := make([]*engine.Explanation, len(shards))
-	err = n.pool.Each(ctx, len(shards), func(ctx context.Context, i int) (err error) {
-		var run func(*engine.Explained) error
-		if analyze {
-			run = func(e *engine.Explained) error { return r.run(ctx, i, e) }
-		}
-		parts[i], err = shards[i].Explain(ctx, q, sch, nanos, i == 0, run)
-		return err
-	})
-	if err != nil {
-		return nil, gone(err)
+	if out.Rows += total.rows; !q.Count && q.Limit >= 0 {
+		out.Rows = min(out.Rows, uint64(q.Limit))
 	}
-	out := &Explanation{Explanation: engine.Explanation{Dense: true}}
-	for _, p := range parts {
-		out.Merge(p)
-	}
-	if analyze {
-		out.Rows, err = r.end(len(shards))
-	}
-	out.Wall = time.Since(began)
-	return out, err
+	out.Explanation, out.Wall = *total.explanation, time.Since(began)
+	return out, nil
 }
 
 // started is what the clock of EXPLAIN counts from.
@@ -60,84 +46,44 @@ var started = time.Now()
 
 func nanos() int64 { return int64(time.Since(started)) }
 
-// merger is what eval's mergers have in common.
-type merger interface {
-	Add(part int, rec arrow.Record) error
-	Done(part int) error
-	Close()
-}
-
-// runner answers a plan for EXPLAIN ANALYZE and keeps no rows, except those to be put in order.
-type runner struct {
-	q      *plan.Query
-	mu     sync.Mutex // guards what follows
-	merger merger
-	rows   uint64
-}
-
-func newRunner(q *plan.Query, shards []*engine.Shard) *runner {
-	r := &runner{q: q}
-	emit := func(rec arrow.Record) error {
-		r.rows += uint64(rec.NumRows())
-		return nil
-	}
-	if q.Grouped {
-		m := answer.NewGroupMerger(q, len(shards), emit)
-		m.Know(engine.Overall(shards))
-		r.merger = m
-	} else {
-		r.merger = answer.NewMerger(q, len(shards), emit)
-	}
-	return r
-}
-
-func (r *runner) run(ctx context.Context, part int, e *engine.Explained) error {
-	switch {
-	case r.q.Count:
-		n, err := e.Count(ctx)
-		r.add(n)
+// explain explains the plan in each shard. Of a plan that is run, groups and rows to be put in order go to add; other rows are counted.
+func (p *localPart) explain(ctx context.Context, add func(groupID, arrow.Record) error) (*engine.Explanation, uint64, error) {
+	groups, shards := p.held(p.asked)
+	parts, counts := make([]*engine.Explanation, len(shards)), make([]uint64, len(shards))
+	err := p.n.pool.Each(ctx, len(shards), func(ctx context.Context, i int) (err error) {
+		var run func(*engine.Explained) error
+		if p.op == opAnalyze {
+			run = func(e *engine.Explained) (err error) {
+				counts[i], err = runExplained(ctx, p.query, e, func(rec arrow.Record) error { return add(groups[i].id, rec) })
+				return err
+			}
+		}
+		parts[i], err = shards[i].Explain(ctx, p.query, p.schema, nanos, p.first && i == 0, run)
 		return err
-	case r.q.Grouped:
-		return e.Grouped.Groups(ctx, func(rec arrow.Record) error { return r.merge(part, rec) })
-	case len(r.q.Order) > 0:
-		return e.Rows.Select(ctx, func(rec arrow.Record) error { return r.merge(part, rec) })
+	})
+	if err != nil {
+		return nil, 0, err
 	}
-	return e.Rows.Select(ctx, func(rec arrow.Record) error {
-		r.add(uint64(rec.NumRows()))
+	total, counted := &engine.Explanation{Dense: true}, uint64(0)
+	for i := range parts {
+		total.Merge(parts[i])
+		counted += counts[i]
+	}
+	return total, counted, nil
+}
+
+func runExplained(ctx context.Context, q *plan.Query, e *engine.Explained, merge func(arrow.Record) error) (counted uint64, err error) {
+	switch {
+	case q.Count:
+		return e.Count(ctx)
+	case q.Grouped:
+		return 0, e.Grouped.Groups(ctx, merge)
+	case len(q.Order) > 0:
+		return 0, e.Rows.Select(ctx, merge)
+	}
+	err = e.Rows.Select(ctx, func(rec arrow.Record) error {
+		counted += uint64(rec.NumRows())
 		return nil
 	})
-}
-
-func (r *runner) add(rows uint64) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.rows += rows
-}
-
-func (r *runner) merge(part int, rec arrow.Record) error {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.merger.Add(part, rec)
-}
-
-// end returns the number of rows of the answer.
-func (r *runner) end(parts int) (uint64, error) {
-	switch {
-	case r.q.Count:
-		return r.rows, nil
-	case !r.q.Grouped && len(r.q.Order) == 0:
-		if r.q.Limit >= 0 {
-			return min(r.rows, uint64(r.q.Limit)), nil
-		}
-		return r.rows, nil
-	}
-	for part := range max(parts, 1) {
-		if parts == 0 && !r.q.Grouped {
-			break
-		}
-		if err := r.merger.Done(part); err != nil {
-			return 0, err
-		}
-	}
-	return r.rows, nil
+	return counted, err
 }

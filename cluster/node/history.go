@@ -7,12 +7,12 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/musterdb/muster/cluster/consistency"
 	"github.com/musterdb/muster/cluster/feed"
 	"github.com/musterdb/muster/cluster/history"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/living"
-	"github.com/musterdb/muster/engine/population"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -25,10 +25,14 @@ func (n *Node) prepareHistory(ctx context.Context, q *plan.Query, sch *schema.Sc
 	if err := n.CatchUpLive(ctx, sch); err != nil {
 		return err
 	}
+	since, err := n.HistorySince(ctx, sch)
+	if err != nil {
+		return err
+	}
 	for _, r := range q.Relatives {
 		if x, ok := r.(*plan.History); ok {
 			seg := segmentAsked(x, sch)
-			if err := history.Covers(x, seg, n.HistorySince(sch), n.Clock(sch)); err != nil {
+			if err := history.Covers(x, seg, since, n.Clock(sch)); err != nil {
 				return err
 			}
 		}
@@ -47,9 +51,18 @@ func isHistory(r plan.Relative) bool {
 }
 
 // HistorySince returns the instant from which on all transitions of a base are kept, math.MinInt64 if none was ever dropped.
-func (n *Node) HistorySince(sch *schema.Schema) int64 {
+func (n *Node) HistorySince(ctx context.Context, sch *schema.Schema) (int64, error) {
+	shares, err := sinceInspection.ask(ctx, n, groupsOfBase(sch), sch, none{})
+	return slices.Max(append(shares, math.MinInt64)), err
+}
+
+var sinceInspection = inspection[none, int64]{"history since", func(_ context.Context, in inspected, _ none) (int64, error) {
+	return completeSince(in.groups, in.schema), nil
+}}
+
+func completeSince(groups []*dataGroup, sch *schema.Schema) int64 {
 	since := int64(math.MinInt64)
-	for _, g := range n.groupsOf(sch) {
+	for _, g := range groups {
 		if f := g.feed(sch.Base); f != nil {
 			since = max(since, f.CompleteSince())
 		}
@@ -57,40 +70,50 @@ func (n *Node) HistorySince(sch *schema.Schema) int64 {
 	return since
 }
 
-// historyOf answers a statement's questions about transitions for the shards of some groups.
-func (n *Node) historyOf(groups []*dataGroup, q *plan.Query, sch *schema.Schema) population.History {
-	asked := groups
-	if !slices.ContainsFunc(q.Relatives, func(r plan.Relative) bool { return !isHistory(r) }) { // no contact depends on another
-		asked = n.asked(q, sch)
+// historyRows answers a question about transitions for the shards of some groups (population.History).
+func (p *localPart) historyRows(ctx context.Context, groups []*dataGroup, x *plan.History) ([][]uint64, error) {
+	asked := p.of
+	if !slices.ContainsFunc(p.query.Relatives, func(r plan.Relative) bool { return !isHistory(r) }) { // no contact depends on another
+		asked = p.asked
 	}
-	return func(ctx context.Context, x *plan.History) ([][]uint64, error) {
-		seg := segmentAsked(x, sch)
-		rows := make([][]uint64, len(groups))
-		err := n.eachHistory(ctx, groups, sch, func(ctx context.Context, i int, shard history.Shard) (err error) {
-			if slices.Contains(asked, groups[i]) {
-				rows[i], err = n.timelines.Rows(ctx, shard, x, seg.LiveSince)
-			}
-			return err
-		})
-		if errors.Is(err, feed.ErrExpired) {
-			return nil, history.Dropped(x, seg, n.HistorySince(sch), n.Clock(sch))
+	seg := segmentAsked(x, p.schema)
+	rows := make([][]uint64, len(groups))
+	err := p.n.eachHistory(ctx, groups, p.schema, func(ctx context.Context, i int, shard history.Shard) (err error) {
+		if slices.Contains(asked, groups[i].id) {
+			rows[i], err = p.n.timelines.Rows(ctx, shard, x, seg.LiveSince)
 		}
-		return rows, err
+		return err
+	})
+	if errors.Is(err, feed.ErrExpired) {
+		return nil, history.Dropped(x, seg, completeSince(groups, p.schema), p.n.Clock(p.schema))
 	}
+	return rows, err
 }
 
 // ContactHistory returns the transitions that are kept of a contact, and lists at most limit of them.
-func (n *Node) ContactHistory(ctx context.Context, sch *schema.Schema, id string, limit int) (c history.Contact, err error) {
+func (n *Node) ContactHistory(ctx context.Context, sch *schema.Schema, id string, limit int) (history.Contact, error) {
 	if !live.Any(sch) {
-		return c, nil
+		return history.Contact{}, nil
 	}
-	_ = n.CatchUpLive(ctx, sch) // where nothing can be written, as on a full disk, what is recorded is still shown
-	err = n.eachHistory(ctx, []*dataGroup{n.groupOf([]byte(id), sch)}, sch, func(ctx context.Context, _ int, shard history.Shard) (err error) {
-		c, err = shard.Contact(ctx, sch, id, limit)
+	n.tryCatchUpLive(ctx, sch)
+	return transitionsInspection.askContact(ctx, n, id, sch, contactQuestion{ID: id, Limit: limit})
+}
+
+// tryCatchUpLive is CatchUpLive for a linearizable request. Where nothing can be written, as on a full disk, what is recorded is
+// still shown, and LiveLag tells of it.
+func (n *Node) tryCatchUpLive(ctx context.Context, sch *schema.Schema) {
+	if n.network == nil || consistency.Of(ctx).Demand().Level == consistency.Linearizable {
+		_ = n.CatchUpLive(ctx, sch)
+	}
+}
+
+var transitionsInspection = inspection[contactQuestion, history.Contact]{"transitions", func(ctx context.Context, in inspected, q contactQuestion) (c history.Contact, err error) {
+	err = in.n.eachHistory(ctx, in.groups, in.schema, func(ctx context.Context, _ int, shard history.Shard) (err error) {
+		c, err = shard.Contact(ctx, in.schema, q.ID, q.Limit)
 		return err
 	})
 	return c, err
-}
+}}
 
 // LiveCounts are the members of a live segment, as its transitions add up, and its transitions by local day.
 type LiveCounts struct {
@@ -108,21 +131,35 @@ func (n *Node) CountLive(ctx context.Context, sch *schema.Schema, segments []sch
 	for _, id := range segments {
 		all[id] = &LiveCounts{Days: map[int64]feed.DayCount{}}
 	}
-	_ = n.CatchUpLive(ctx, sch) // as in ContactHistory; LiveLag tells of it
-	var mu sync.Mutex
-	return all, n.eachHistory(ctx, n.groupsOf(sch), sch, func(ctx context.Context, _ int, shard history.Shard) error {
-		for _, id := range segments {
-			t, err := shard.Totals(ctx, id, from)
+	n.tryCatchUpLive(ctx, sch)
+	shares, err := liveCountInspection.ask(ctx, n, groupsOfBase(sch), sch, liveCountQuestion{segments, from})
+	for _, shard := range slices.Concat(shares...) {
+		for i, t := range shard {
+			all[segments[i]].add(t)
+		}
+	}
+	return all, err
+}
+
+type liveCountQuestion struct {
+	Segments []schema.SegmentID
+	From     int64 // a local day
+}
+
+// liveCountInspection answers by group and segment.
+var liveCountInspection = inspection[liveCountQuestion, [][]feed.Totals]{"live counts", func(ctx context.Context, in inspected, q liveCountQuestion) ([][]feed.Totals, error) {
+	totals := make([][]feed.Totals, len(in.groups))
+	return totals, in.n.eachHistory(ctx, in.groups, in.schema, func(ctx context.Context, i int, shard history.Shard) error {
+		for _, id := range q.Segments {
+			t, err := shard.Totals(ctx, id, q.From)
 			if err != nil && !errors.Is(err, live.ErrNoSegments) { // what was dropped just now has no members
 				return err
 			}
-			mu.Lock()
-			all[id].add(t)
-			mu.Unlock()
+			totals[i] = append(totals[i], t)
 		}
 		return nil
 	})
-}
+}}
 
 func (c *LiveCounts) add(t feed.Totals) {
 	c.Members += t.Members
@@ -132,9 +169,9 @@ func (c *LiveCounts) add(t feed.Totals) {
 	}
 }
 
-// Transitions returns how many transitions a base has had, and the size of those that are kept.
+// Transitions returns how many transitions a base has had in this node's replicas, and the size of those that are kept.
 func (n *Node) Transitions(sch *schema.Schema) (count uint64, bytes int64) {
-	for _, g := range n.groupsOf(sch) {
+	for _, g := range n.ownShare(sch).groups {
 		if f := g.feed(sch.Base); f != nil {
 			count, bytes = count+f.Next(), bytes+f.Bytes()
 		}
@@ -167,10 +204,10 @@ func (n *Node) eachHistory(ctx context.Context, groups []*dataGroup, sch *schema
 	}
 	wg.Wait()
 	err := cause(errs)
-	if errors.Is(err, feed.ErrClosed) {
+	if errors.Is(err, feed.ErrClosed) || slices.ContainsFunc(groups, func(g *dataGroup) bool { return n.local(g.id) != g }) {
 		err = engine.ErrShardClosed
 	}
-	return gone(err)
+	return err
 }
 
 // memberRows is a history.Snapshot.

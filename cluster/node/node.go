@@ -98,6 +98,9 @@ type Node struct {
 	renewing   sync.Mutex    // held while boundaries are renewed: older ones must not overtake those of an erasure
 	pacedLoads chan struct{} // a place for each entry of a load beside live segments that is under way
 
+	confirmed confirmations
+	stamps    [schema.Groups]atomic.Int64 // the newest that reads have met, ms
+
 	setBack setBacks
 	keep    *keepClock
 	reached *reached // nil if nothing is on disk

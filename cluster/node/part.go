@@ -1,135 +1,143 @@
 package node
 
 import (
+	"cmp"
 	"context"
-	"sync"
+	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/engine"
-	"github.com/musterdb/muster/engine/eval"
-	"github.com/musterdb/muster/engine/group"
-	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/population"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// part is how groups are read, wherever they are: in the memory of this node (here), or on another node that leads
-// them. It is asked for several groups at once, because their answers are cheaper together: one request, one table of groups.
-// What it answers is a part of the answer, which the node that was asked joins.
-type part interface {
-	// count returns how many rows satisfy a plan.
-	count(ctx context.Context, of []*dataGroup, q *plan.Query, sch *schema.Schema) (uint64, error)
-	// rows hands out the rows of a plan without an order, from the calling goroutine.
-	rows(ctx context.Context, of []*dataGroup, q *plan.Query, sch *schema.Schema, emit func(arrow.Record) error) error
-	// ranked hands out those of a plan with an order: each group's in that order, group i's of several as i. add may be called by
-	// many goroutines at once.
-	ranked(ctx context.Context, of []*dataGroup, q *plan.Query, sch *schema.Schema, add func(i int, rec arrow.Record) error) error
-	// groups returns the groups of a grouped plan.
-	groups(ctx context.Context, of []*dataGroup, q *plan.Query, sch *schema.Schema) (groups, error)
-	// contact returns a contact with its newest events.
-	contact(ctx context.Context, of *dataGroup, sch *schema.Schema, id []byte, clock int64, limit int) (eval.Contact, bool, error)
+// localPart is a share of this node, for its own statement or for that of another node.
+type localPart struct {
+	*task
+	n     *Node
+	of    []groupID
+	first bool // of the reading's shares: it does what only one has to
+
+	groups     []*dataGroup
+	shards     [schema.Groups]*engine.Shard // nil where a group has nothing of the base
+	still      *engine.Still                // of a relative task
+	inTurn     bool                         // the shards are those of takeTurns
+	boundaries []byte
 }
 
-// groups are those of a grouped plan, nil if there are none, and what is known of all contacts.
-type groups struct {
-	table   *group.Table
-	overall []*scalar.Value
-}
-
-// share is groups that are asked in one place.
-type share struct {
-	part
-	of []*dataGroup
-}
-
-// shares returns whom to ask for a plan, and for which groups. What a plan has to know of all contacts is found where all
-// groups of the base are.
-func (n *Node) shares(q *plan.Query, sch *schema.Schema) []share {
-	of := n.asked(q, sch)
-	if n.apart == 0 || len(q.Relatives) > 0 {
-		return []share{{here{n}, of}}
+func (p *localPart) confirm(ctx context.Context) (_ progress, err error) {
+	if p.groups, err = p.n.freshReplicas(ctx, p.of, p.schema, &p.demand); err != nil {
+		return nil, err
 	}
-	var all []share
-	for ; len(of) > n.apart; of = of[n.apart:] {
-		all = append(all, share{here{n}, of[:n.apart]})
+	for _, g := range p.groups {
+		if p.shards[g.id] = g.sm.shard(p.schema.Base); p.shards[g.id] == nil && g.sm.hasDropped(p.schema.Base) {
+			return nil, gone(engine.ErrShardClosed)
+		}
 	}
-	return append(all, share{here{n}, of})
+	if p.op.inTurn() && !p.relative() && (p.op != opRows || Streams(p.query)) {
+		err = p.takeTurns()
+	}
+	return p.n.progressOf(p.groups...), err
 }
 
-// each asks all shares at once.
-func each(ctx context.Context, all []share, ask func(ctx context.Context, i int, s share) error) error {
-	if len(all) == 1 {
-		return ask(ctx, 0, all[0])
+func (m *machine) hasDropped(base schema.BaseID) bool {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	return m.dropped[base]
+}
+
+// held returns the share's replicas among some groups that have a shard, and these shards.
+func (p *localPart) held(among []groupID) ([]*dataGroup, []*engine.Shard) {
+	groups, shards := make([]*dataGroup, 0, len(p.groups)), make([]*engine.Shard, 0, len(p.groups))
+	for _, g := range p.groups {
+		if p.shards[g.id] != nil && slices.Contains(among, g.id) {
+			groups, shards = append(groups, g), append(shards, p.shards[g.id])
+		}
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	errs := make([]error, len(all))
-	var wg sync.WaitGroup
-	for i, s := range all {
-		wg.Go(func() {
-			if errs[i] = engine.Guarded(func() error { return ask(ctx, i, s) }); errs[i] != nil {
-				cancel()
-			}
+	return groups, shards
+}
+
+func (p *localPart) resolve(ctx context.Context, exchange population.Exchange) (err error) {
+	groups, shards := p.held(p.of)
+	var unrecorded error // population turns errors into the user's words, and misrouted needs them as they are
+	recorded := func(ctx context.Context, x *plan.History) (rows [][]uint64, _ error) {
+		rows, unrecorded = p.historyRows(ctx, groups, x)
+		return rows, unrecorded
+	}
+	if p.op == opBoundaries {
+		err = p.findBoundaries(ctx, shards, recorded, exchange)
+	} else if p.still, err = engine.HoldShare(ctx, p.n.pool, shards, p.query, p.schema, recorded, exchange); err == nil {
+		for i, s := range p.still.Shards() {
+			p.shards[groups[i].id] = s
+		}
+	}
+	p.noteIndexes(ctx)
+	return cmp.Or(unrecorded, err)
+}
+
+func (p *localPart) evaluate(ctx context.Context, add func(groupID, arrow.Record) error) (out partial, err error) {
+	defer p.noteIndexes(ctx)
+	groups, shards := p.held(p.asked)
+	if p.still != nil {
+		out.overall = engine.Overall(p.still.Shards())
+	}
+	switch p.op {
+	case opCount:
+		out.rows, err = p.count(ctx, shards)
+	case opGroups:
+		out.table, err = engine.GroupTable(ctx, p.n.pool, shards, p.query, p.schema)
+	case opRanked:
+		err = p.n.pool.Each(ctx, len(shards), func(ctx context.Context, i int) error {
+			return shards[i].Select(ctx, p.query, p.schema, func(rec arrow.Record) error { return add(groups[i].id, rec) })
 		})
+	case opExplain, opAnalyze:
+		out.explanation, out.rows, err = p.explain(ctx, add)
+	case opBoundaries:
+		out.boundaries = p.boundaries
 	}
-	wg.Wait()
-	return cause(errs)
+	return out, err
 }
 
-// here is the groups that this node has in memory.
-type here struct{ n *Node }
-
-func (h here) count(ctx context.Context, of []*dataGroup, q *plan.Query, sch *schema.Schema) (total uint64, err error) {
-	reading, err := h.n.readOf(ctx, of, q, sch)
-	if err != nil {
-		return 0, err
+func (p *localPart) count(ctx context.Context, shards []*engine.Shard) (total uint64, err error) {
+	if len(shards) != 1 || !engine.AsksForOne(p.query) {
+		return engine.Count(ctx, p.n.pool, shards, p.query, p.schema)
 	}
-	defer reading.end()
-	if len(reading.shards) == 1 && engine.AsksForOne(q) { // a worker would take longer to wake than to answer
-		err := engine.Guarded(func() (err error) {
-			total, err = reading.shards[0].Count(ctx, q, sch)
-			return err
-		})
-		return total, err
-	}
-	return engine.Count(ctx, h.n.pool, reading.shards, q, sch)
-}
-
-func (h here) rows(ctx context.Context, of []*dataGroup, q *plan.Query, sch *schema.Schema, emit func(arrow.Record) error) error {
-	reading, err := h.n.readOf(ctx, of, q, sch)
-	if err != nil {
+	err = engine.Guarded(func() (err error) { // a worker would take longer to wake than to answer
+		total, err = shards[0].Count(ctx, p.query, p.schema)
 		return err
-	}
-	defer reading.end()
-	return h.n.stream(ctx, q, sch, reading.shards, emit)
-}
-
-func (h here) ranked(ctx context.Context, of []*dataGroup, q *plan.Query, sch *schema.Schema, add func(int, arrow.Record) error) error {
-	reading, err := h.n.readOf(ctx, of, q, sch)
-	if err != nil {
-		return err
-	}
-	defer reading.end()
-	return h.n.pool.Each(ctx, len(reading.shards), func(ctx context.Context, i int) error {
-		return reading.shards[i].Select(ctx, q, sch, func(r arrow.Record) error { return add(i, r) })
 	})
+	return total, err
 }
 
-func (h here) groups(ctx context.Context, of []*dataGroup, q *plan.Query, sch *schema.Schema) (groups, error) {
-	reading, err := h.n.readOf(ctx, of, q, sch)
-	if err != nil {
-		return groups{}, err
+func (p *localPart) turn(ctx context.Context, id groupID, limit int64, use func(output) error) error {
+	s := p.shards[id]
+	if s == nil {
+		return nil
 	}
-	defer reading.end()
-	table, err := engine.GroupTable(ctx, h.n.pool, reading.shards, q, sch)
-	return groups{table, engine.Overall(reading.shards)}, err
+	defer p.noteIndexes(ctx)
+	emit := func(rec arrow.Record) error { return use(output{record: rec}) }
+	switch p.op {
+	case opRemovals:
+		return s.MatchEvents(ctx, p.query, p.schema, func(d *change.DeleteEvents) error { return use(output{removal: d}) })
+	case opRewrite:
+		return s.Select(ctx, p.query, p.schema, emit)
+	}
+	q := *p.query
+	q.Limit = limit
+	return p.n.stream(ctx, &q, p.schema, []*engine.Shard{s}, emit)
 }
 
-func (h here) contact(ctx context.Context, of *dataGroup, sch *schema.Schema, id []byte, clock int64, limit int) (c eval.Contact, ok bool, err error) {
-	s, err := of.shard(ctx, sch.Base)
-	if s == nil || err != nil {
-		return c, false, err
+// noteIndexes comes after the shards are read, which may have taken writes since confirm.
+func (p *localPart) noteIndexes(ctx context.Context) { p.n.progressOf(p.groups...).noteIndexes(ctx) }
+
+func (p *localPart) close() {
+	if p.still != nil {
+		p.still.Release()
 	}
-	return s.Contact(sch, id, clock, limit)
+	if p.inTurn {
+		p.n.turns.end(p)
+	}
 }

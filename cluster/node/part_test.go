@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // TestApart: the answers are the same whether the groups are asked in one place or in several.
@@ -41,4 +43,13 @@ func TestApart(t *testing.T) {
 			t.Errorf("%s: %s", text, strings.Join(all, ", "))
 		}
 	}
+}
+
+func statsOf(t testing.TB, n *Node, sch *schema.Schema) Stats {
+	t.Helper()
+	stats, err := n.Stats(t.Context(), sch)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return stats
 }

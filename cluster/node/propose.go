@@ -196,6 +196,3 @@ func refusal(err error) *diag.Error {
 	}
 	return diag.New(diag.Unavailable, diag.Span{}, "the write was not taken: %v", err)
 }
-
-// noteIndex tells the caller's session how far a group has come with its writes.
-func noteIndex(context.Context, groupID, uint64) {}

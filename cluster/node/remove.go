@@ -18,29 +18,22 @@ func (n *Node) DeleteEvents(ctx context.Context, q *plan.Query, sch *schema.Sche
 	// A write that was begun is waited for, so that what is said to be removed is removed, and nothing else.
 	writing := context.WithoutCancel(ctx)
 	var total Written
-	reading, err := n.hold(ctx, q, sch, true)
+	r, err := n.begin(ctx, newTask(ctx, opRemovals, q, sch))
 	if err != nil {
 		return total, err
 	}
-	defer reading.end()
-	for _, g := range n.groupsOf(sch) {
-		s, err := reading.of(ctx, g, sch)
-		if err != nil {
-			return total, err
-		}
-		if s == nil {
-			continue
-		}
-		err = s.MatchEvents(ctx, q, sch, func(d *change.DeleteEvents) error {
+	defer r.close()
+	for _, id := range r.asked {
+		err = r.turn(ctx, id, -1, func(p output) error {
 			if err := ctx.Err(); err != nil {
 				return err
 			}
-			w, err := n.writeGroup(writing, g.id, sch, &change.Change{Parts: []change.Part{d}}, Batch{})
+			w, err := n.writeGroup(writing, id, sch, &change.Change{Parts: []change.Part{p.removal}}, Batch{})
 			total = sum([]Written{total, w})
 			return err
 		})
 		if err != nil {
-			return total, gone(err)
+			return total, err
 		}
 	}
 	return total, nil

@@ -41,7 +41,7 @@ func TestDeleteEvents(t *testing.T) {
 			t.Errorf("%+v, want %d removed (%v)", w, want, err)
 		}
 	}
-	if got := n.Events(sch, sch.Events[0].ID); got != 10_000 {
+	if got := statsOf(t, n, sch).Events[sch.Events[0].ID]; got != 10_000 {
 		t.Errorf("%d events are left", got)
 	}
 }
@@ -113,7 +113,7 @@ func TestSegmentUsage(t *testing.T) {
 		t.Errorf("%+v (%v)", w, err)
 	}
 	segment := func() (bytes int64, lines int) {
-		for _, line := range n.Usage(sch) {
+		for _, line := range statsOf(t, n, sch).Usage {
 			if line.Part == "segment" && line.Name == "list" {
 				bytes, lines = line.Bytes, lines+1
 			}

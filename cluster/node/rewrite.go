@@ -18,7 +18,7 @@ import (
 // Batches of Rewrite, as those of a load: each becomes about a dozen commands of one group.
 const (
 	rewriteRows   = 8192
-	rewriteAtOnce = 4 // groups
+	rewriteAtOnce = 4 // groups of this node
 )
 
 // Rewrite changes the contacts that satisfy a plan, as each group held them when it was asked: part makes a
@@ -28,30 +28,42 @@ const (
 func (n *Node) Rewrite(ctx context.Context, q *plan.Query, sch *schema.Schema, part func(arrow.Record) (*change.Upsert, error)) (Written, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	reading, err := n.hold(ctx, q, sch, true)
+	r, err := n.begin(ctx, newTask(ctx, opRewrite, q, sch))
 	if err != nil {
 		return Written{}, err
 	}
-	defer reading.end()
-	groups := n.asked(q, sch)
-	results, errs := make([]Written, len(groups)), make([]error, len(groups))
-	room := make(chan struct{}, rewriteAtOnce)
+	defer r.close()
+	results, errs := make([]Written, schema.Groups), make([]error, schema.Groups)
 	var wg sync.WaitGroup
-	for i, g := range groups {
-		wg.Go(func() {
-			room <- struct{}{}
-			defer func() { <-room }()
-			errs[i] = engine.Guarded(func() (err error) {
-				results[i], err = n.rewriteGroup(ctx, reading, g, q, sch, part)
-				return err
-			})
-			if errs[i] != nil {
-				cancel()
+	for _, s := range r.shares {
+		queue := make(chan groupID, len(s.of))
+		for _, id := range s.of {
+			if slices.Contains(r.asked, id) {
+				queue <- id
 			}
-		})
+		}
+		close(queue)
+		atOnce := rewriteAtOnce
+		if s.node != n.id { // its groups come over one stream
+			atOnce = 1
+		}
+		for range atOnce {
+			wg.Go(func() {
+				for id := range queue {
+					errs[id] = engine.Guarded(func() (err error) {
+						results[id], err = n.rewriteGroup(ctx, r, id, part)
+						return err
+					})
+					if errs[id] != nil {
+						cancel()
+						return
+					}
+				}
+			})
+		}
 	}
 	wg.Wait()
-	return sum(results), gone(cause(errs))
+	return sum(results), cause(errs)
 }
 
 // cause returns the error that was the first: those of groups that were ended for its sake say only that.
@@ -72,19 +84,16 @@ func isCanceled(err error) bool {
 
 // rewriteGroup changes the contacts of one group. It runs on its own goroutine, not on a worker of the pool,
 // because it waits for the log.
-func (n *Node) rewriteGroup(ctx context.Context, r *reading, g *dataGroup, q *plan.Query, sch *schema.Schema, part func(arrow.Record) (*change.Upsert, error)) (total Written, err error) {
-	s, err := r.of(ctx, g, sch)
-	if s == nil || err != nil {
-		return total, err
-	}
+func (n *Node) rewriteGroup(ctx context.Context, r *reading, id groupID, part func(arrow.Record) (*change.Upsert, error)) (total Written, err error) {
 	// A write that was begun is waited for, so that what is said to be changed is changed, and nothing else.
 	writing := context.WithoutCancel(ctx)
-	err = s.Select(ctx, q, sch, func(rec arrow.Record) error {
+	err = r.turn(ctx, id, -1, func(p output) error {
+		rec := p.record
 		for at := int64(0); at < rec.NumRows(); at += rewriteRows {
 			if err := ctx.Err(); err != nil {
 				return err
 			}
-			w, err := n.rewriteBatch(writing, g, sch, rec.NewSlice(at, min(at+rewriteRows, rec.NumRows())), part)
+			w, err := n.rewriteBatch(writing, id, r.schema, rec.NewSlice(at, min(at+rewriteRows, rec.NumRows())), part)
 			total = sum([]Written{total, w})
 			if err != nil {
 				return err
@@ -95,13 +104,13 @@ func (n *Node) rewriteGroup(ctx context.Context, r *reading, g *dataGroup, q *pl
 	return total, err
 }
 
-func (n *Node) rewriteBatch(ctx context.Context, g *dataGroup, sch *schema.Schema, rec arrow.Record, part func(arrow.Record) (*change.Upsert, error)) (Written, error) {
+func (n *Node) rewriteBatch(ctx context.Context, id groupID, sch *schema.Schema, rec arrow.Record, part func(arrow.Record) (*change.Upsert, error)) (Written, error) {
 	defer rec.Release()
 	p, err := part(rec)
 	if err != nil || p == nil {
 		return Written{}, err
 	}
-	w, err := n.writeGroup(ctx, g.id, sch, &change.Change{Parts: []change.Part{p}}, Batch{})
+	w, err := n.writeGroup(ctx, id, sch, &change.Change{Parts: []change.Part{p}}, Batch{})
 	if n := len(w.Rejected); n > 0 {
 		w.Refused, w.Rejected = uint64(n), w.Rejected[:1]
 	}

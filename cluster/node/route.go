@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/wire"
 )
 
 // A call is a typed name. Its handler is registered once (serveCalls). If the target is this node, asking is a function call and
@@ -31,6 +32,7 @@ type none = struct{}
 
 // serveCalls registers the handlers of all calls.
 func (n *Node) serveCalls() {
+	n.serveReads()
 	n.serveWrites()
 	n.serveSchemas()
 	n.serveLive()
@@ -41,7 +43,7 @@ func (n *Node) serveCalls() {
 // travelling are the errors that errors.Is still finds when they come from another node.
 var travelling = []error{
 	replica.ErrNotLeader, replica.ErrOutcomeUnknown, replica.ErrClosed, replica.ErrPoisoned, replica.ErrFatal, replica.ErrDiskFull,
-	engine.ErrShardClosed, engine.ErrPoolClosed, errRemoved,
+	engine.ErrShardClosed, engine.ErrPoolClosed, errRemoved, errOtherSchema, wire.ErrOtherTable,
 	catalog.ErrStale, catalog.ErrRevised, catalog.ErrParkedFull,
 }
 

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"sync"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -15,7 +16,7 @@ import (
 // may take his time: a client that reads slowly keeps no worker from other statements.
 func (n *Node) stream(ctx context.Context, q *plan.Query, sch *schema.Schema, shards []*engine.Shard, emit func(arrow.Record) error) error {
 	if engine.AsksForOne(q) {
-		for _, s := range shards { // at most one: see asked
+		for _, s := range shards { // at most one: see groupsAsked
 			if err := s.Select(ctx, q, sch, emit); err != nil {
 				return err
 			}
@@ -50,31 +51,98 @@ const largestBuffer = 16 << 20
 func (n *Node) Stream(ctx context.Context, q *plan.Query, sch *schema.Schema, begin func() error,
 	encode func(dst []byte, rec arrow.Record) ([]byte, error), write func(piece []byte, rows int64) error,
 ) error {
-	reading, err := n.read(ctx, q, sch)
+	r, err := n.begin(ctx, newTask(ctx, opRows, q, sch))
 	if err != nil {
 		return err
 	}
-	defer reading.end()
+	defer r.close()
 	if err := begin(); err != nil {
 		return err
 	}
-	err = engine.Stream(ctx, n.pool, reading.shards, q, sch,
-		func(rec arrow.Record) (out encoded, err error) {
-			dst, _ := buffers.Get().(*[]byte)
-			if dst == nil {
-				dst = new([]byte)
+	toBytes := func(rec arrow.Record) (out encoded, err error) {
+		dst, _ := buffers.Get().(*[]byte)
+		if dst == nil {
+			dst = new([]byte)
+		}
+		out.rows = rec.NumRows()
+		*dst, err = encode((*dst)[:0], rec)
+		out.bytes = dst
+		return out, err
+	}
+	use := func(e encoded) error {
+		err := write(*e.bytes, e.rows)
+		if cap(*e.bytes) <= largestBuffer {
+			buffers.Put(e.bytes)
+		}
+		return err
+	}
+	if shards, ok := r.unmoving(); ok {
+		return gone(engine.Stream(ctx, n.pool, shards, q, sch, toBytes, use))
+	}
+	return r.encodeRows(ctx, toBytes, use)
+}
+
+// unmoving returns the shards of a node that is alone. They are read as one stream, in which the workers run ahead into the next shard.
+func (r *reading) unmoving() ([]*engine.Shard, bool) {
+	if r.n.network != nil || len(r.parts) > 1 {
+		return nil, false
+	}
+	_, shards := r.parts[0].(*localPart).held(r.asked)
+	return shards, true
+}
+
+// rows hands out the rows of one group after the other, as one node would, and calls flush after each.
+func (r *reading) rows(ctx context.Context, emit func(arrow.Record) error, flush func() error) (err error) {
+	left := r.query.Limit
+	for i := 0; i < len(r.asked) && left != 0 && err == nil; i++ {
+		err = r.turn(ctx, r.asked[i], left, func(p output) error {
+			switch {
+			case left < 0:
+				return emit(p.record)
+			case left == 0: // another node knows only the plan's limit
+				return errLimitReached
 			}
-			out.rows = rec.NumRows()
-			*dst, err = encode((*dst)[:0], rec)
-			out.bytes = dst
-			return out, err
-		},
-		func(e encoded) error {
-			err := write(*e.bytes, e.rows)
-			if cap(*e.bytes) <= largestBuffer {
-				buffers.Put(e.bytes)
-			}
+			cut := p.record.NewSlice(0, min(left, p.record.NumRows()))
+			defer cut.Release()
+			left -= cut.NumRows()
+			return emit(cut)
+		})
+		if err == nil || errors.Is(err, errLimitReached) {
+			err = flush()
+		}
+	}
+	return err
+}
+
+var errLimitReached = errors.New("the answer has all its rows")
+
+// encodeRows is rows with a record for each worker encoded at once.
+func (r *reading) encodeRows(ctx context.Context, encode func(arrow.Record) (encoded, error), use func(encoded) error) error {
+	var waiting []arrow.Record
+	release := func() {
+		for _, rec := range waiting {
+			rec.Release()
+		}
+		waiting = nil
+	}
+	defer release()
+	flush := func() error {
+		pieces := make([]encoded, len(waiting))
+		err := r.n.pool.Each(ctx, len(waiting), func(_ context.Context, i int) (err error) {
+			pieces[i], err = encode(waiting[i])
 			return err
 		})
-	return gone(err)
+		release()
+		for i := 0; i < len(pieces) && err == nil; i++ {
+			err = use(pieces[i])
+		}
+		return err
+	}
+	return r.rows(ctx, func(rec arrow.Record) error {
+		rec.Retain()
+		if waiting = append(waiting, rec); len(waiting) < r.n.cfg.Workers {
+			return nil
+		}
+		return flush()
+	}, flush)
 }

@@ -1,40 +1,38 @@
 package node
 
 import (
-	"context"
 	"errors"
 	"sync"
 
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/eval"
-	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// turns are the readings that come to one shard after the other. Some answer before they have come to the last one, or
+// turns are the shares that come to one shard after the other. Some answer before they have come to the last one, or
 // write, and cannot begin anew: before a change of the schema takes values away, the shards are kept for them as they are.
 type turns struct {
 	mu  sync.Mutex
-	all map[*reading]schema.BaseID
+	all map[*localPart]bool
 }
 
 // takeTurns begins a reading of shards in turn. An error is a CONFLICT if the schema has changed since the plan was bound
 // and what it asks for is gone; afterwards it stays, unless a write under the new schema comes before the change has.
-func (n *Node) takeTurns(r *reading, q *plan.Query, sch *schema.Schema) error {
-	r.held = map[*dataGroup]*engine.Shard{}
-	for _, g := range n.groupsOf(sch) {
-		if s := g.sm.shard(sch.Base); s != nil {
-			r.held[g] = s.Later()
+func (p *localPart) takeTurns() error {
+	for id, s := range p.shards {
+		if s != nil {
+			p.shards[id] = s.Later()
 		}
 	}
-	r.turns = &n.turns
-	n.turns.mu.Lock()
-	if n.turns.all == nil {
-		n.turns.all = map[*reading]schema.BaseID{}
+	p.inTurn = true
+	t := &p.n.turns
+	t.mu.Lock()
+	if t.all == nil {
+		t.all = map[*localPart]bool{}
 	}
-	n.turns.all[r] = sch.Base
-	n.turns.mu.Unlock()
-	return eval.CheckSchema(q, n.newest(sch)) // behind the catalog's change comes keep
+	t.all[p] = true
+	t.mu.Unlock()
+	return eval.CheckSchema(p.query, p.n.newest(p.schema)) // behind the catalog's change comes keep
 }
 
 // keep keeps the shards of a base for those who read them in turn.
@@ -42,11 +40,12 @@ func (t *turns) keep(base schema.BaseID) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	var errs []error
-	for r, of := range t.all {
-		if of != base {
+	for p := range t.all {
+		if p.schema.Base != base {
 			continue
 		}
-		for _, s := range r.held {
+		_, shards := p.held(p.of)
+		for _, s := range shards {
 			if err := s.Hold(); !errors.Is(err, engine.ErrShardClosed) {
 				errs = append(errs, err)
 			}
@@ -55,20 +54,12 @@ func (t *turns) keep(base schema.BaseID) error {
 	return errors.Join(errs...)
 }
 
-func (t *turns) end(r *reading) {
+func (t *turns) end(p *localPart) {
 	t.mu.Lock()
-	delete(t.all, r)
+	delete(t.all, p)
 	t.mu.Unlock()
-	for _, s := range r.held {
+	_, shards := p.held(p.of)
+	for _, s := range shards {
 		s.Close()
 	}
-}
-
-// turn returns the shard of a group once it has applied all that was committed before.
-func (r *reading) turn(ctx context.Context, g *dataGroup, sch *schema.Schema) (*engine.Shard, error) {
-	now, err := g.shard(ctx, sch.Base)
-	if s := r.held[g]; s != nil && err == nil {
-		return s, nil
-	}
-	return now, err
 }

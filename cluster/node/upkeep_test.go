@@ -47,7 +47,7 @@ func TestSweepsByThemselves(t *testing.T) {
 	}
 	deleteSome(t, n, sch)
 	swept(t, n, sch)
-	if got := n.Events(sch, sch.Events[0].ID); got != 7000-50 {
+	if got := statsOf(t, n, sch).Events[sch.Events[0].ID]; got != 7000-50 {
 		t.Errorf("%d events are left", got)
 	}
 }

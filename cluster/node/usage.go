@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"os"
 	"strconv"
 	"strings"
@@ -18,54 +19,66 @@ type Usage struct {
 	Bytes int64
 }
 
-// eachShard calls f with each shard of a base.
-func (n *Node) eachShard(sch *schema.Schema, f func(*engine.Shard)) {
-	for _, g := range n.groupsOf(sch) {
-		if s := g.sm.shard(sch.Base); s != nil {
-			f(s)
-		}
-	}
-}
-
-// Totals returns what a base holds in all, objects among its events.
+// Totals returns what this node's replicas hold of a base, objects among its events.
 func (n *Node) Totals(sch *schema.Schema) storage.Totals {
 	var total storage.Totals
-	n.eachShard(sch, func(s *engine.Shard) {
-		t := s.Totals()
-		total.Contacts, total.Events, total.Bytes = total.Contacts+t.Contacts, total.Events+t.Events, total.Bytes+t.Bytes
-	})
-	return total
-}
-
-// Contacts returns how many contacts a base has.
-func (n *Node) Contacts(sch *schema.Schema) int64 {
-	total := int64(0)
-	n.eachShard(sch, func(s *engine.Shard) { total += int64(s.Stats().Contacts) })
-	return total
-}
-
-// Events returns how many events of a type a base holds, those of deleted contacts that are not swept
-// yet included.
-func (n *Node) Events(sch *schema.Schema, event schema.EventID) int64 {
-	total := int64(0)
-	n.eachShard(sch, func(s *engine.Shard) {
-		for _, e := range s.Stats().Events {
-			if e.ID == event {
-				total += int64(e.Events)
-			}
+	for _, g := range n.ownShare(sch).groups {
+		if s := g.sm.shard(sch.Base); s != nil {
+			t := s.Totals()
+			total.Contacts, total.Events, total.Bytes = total.Contacts+t.Contacts, total.Events+t.Events, total.Bytes+t.Bytes
 		}
-	})
+	}
 	return total
 }
 
-// Usage returns where the memory of a base is, the largest parts being its attributes and events.
-func (n *Node) Usage(sch *schema.Schema) []Usage {
+// Stats is what a base holds, in one replica of each group.
+type Stats struct {
+	Contacts int64
+	Events   map[schema.EventID]int64 // those of deleted contacts that are not swept yet included
+	Usage    []Usage                  // where its memory is
+}
+
+// shareStats is what the shards of a share hold.
+type shareStats struct {
+	Shards       []storage.Stats
+	Leaves, Live int64 // bytes of kept answers, and of the events that live segments cache
+}
+
+var statsInspection = inspection[none, shareStats]{"stats", func(_ context.Context, in inspected, _ none) (st shareStats, err error) {
+	for _, g := range in.groups {
+		if s := g.sm.live(in.schema.Base); s != nil {
+			st.Live += s.Bytes()
+		}
+	}
+	err = in.eachShard(func(s *engine.Shard) { st.Shards, st.Leaves = append(st.Shards, s.Stats()), st.Leaves+s.Leaves() })
+	return st, err
+}}
+
+// Stats asks every group of a base what it holds.
+func (n *Node) Stats(ctx context.Context, sch *schema.Schema) (Stats, error) {
+	shares, err := statsInspection.ask(ctx, n, groupsOfBase(sch), sch, none{})
+	if err != nil {
+		return Stats{}, err
+	}
+	var all shareStats
+	for _, s := range shares {
+		all = shareStats{append(all.Shards, s.Shards...), all.Leaves + s.Leaves, all.Live + s.Live}
+	}
+	st := Stats{Events: map[schema.EventID]int64{}, Usage: n.usage(sch, all)}
+	for _, s := range all.Shards {
+		st.Contacts += int64(s.Contacts)
+		for _, e := range s.Events {
+			st.Events[e.ID] += int64(e.Events)
+		}
+	}
+	return st, nil
+}
+
+// usage returns where the memory of a base is, the largest parts being its attributes and events.
+func (n *Node) usage(sch *schema.Schema, all shareStats) []Usage {
 	var st storage.Stats
 	values, dicts, events := map[schema.AttrID]int64{}, map[schema.AttrID]int64{}, map[schema.EventID]int64{}
-	kept := int64(0)
-	n.eachShard(sch, func(s *engine.Shard) {
-		kept += s.Leaves()
-		one := s.Stats()
+	for _, one := range all.Shards {
 		st.IDs += one.IDs
 		st.Index += one.Index
 		st.Live += one.Live
@@ -78,7 +91,7 @@ func (n *Node) Usage(sch *schema.Schema) []Usage {
 		for _, e := range one.Events {
 			events[e.ID] += e.Bytes
 		}
-	})
+	}
 	out := []Usage{{"ids", "", st.IDs}, {"index", "id", st.Index}, {"live bits", "", st.Live}}
 	for _, a := range append(schema.SystemAttributes(), sch.Attrs...) {
 		if values[a.ID] > 0 {
@@ -113,12 +126,7 @@ func (n *Node) Usage(sch *schema.Schema) []Usage {
 		}
 		out = append(out, Usage{part, t.Name, held.Table(t.ID).Bytes()})
 	}
-	cached := int64(0)
-	for _, g := range n.groupsOf(sch) {
-		if s := g.sm.live(sch.Base); s != nil {
-			cached += s.Bytes()
-		}
-	}
+	kept, cached := all.Leaves, all.Live
 	if cached > 0 {
 		out = append(out, Usage{"live segments", "events by contact", cached})
 	}

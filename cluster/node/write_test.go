@@ -104,7 +104,7 @@ func TestBatchSentAgain(t *testing.T) {
 		}
 		n = open(t, Config{Dir: dir})
 		w, err = n.Write(t.Context(), sch, ch, batch)
-		if got := n.Events(sch, sch.Events[0].ID); err != nil || w.Repeated != rows || w.Events != 0 || got != rows {
+		if got := statsOf(t, n, sch).Events[sch.Events[0].ID]; err != nil || w.Repeated != rows || w.Events != 0 || got != rows {
 			t.Errorf("spread %d, after a restart: %+v, %d events (%v)", spread, w, got, err)
 		}
 	}
@@ -186,7 +186,7 @@ func TestReconcile(t *testing.T) {
 	if _, err := n.proposeCatalog(t.Context(), &catalogCommand{Op: "set_schema", Base: sch.Base, Schema: to}); err != nil {
 		t.Fatal(err)
 	}
-	if got := n.Events(sch, sch.Events[0].ID); got != 0 && got != 1000 {
+	if got := statsOf(t, n, sch).Events[sch.Events[0].ID]; got != 0 && got != 1000 {
 		t.Fatalf("%d events", got)
 	}
 	reopen := func() {

@@ -46,7 +46,11 @@ func TestSteadyMemory(t *testing.T) {
 		if _, err := svc.Local().Ingest(t.Context(), intake.Request{Base: "shop", Target: "contacts", Body: body, Options: tabular.Options{Format: tabular.CSV}}); err != nil {
 			t.Fatal(err)
 		}
-		now := [3]int64{usage(n.Usage(sch), ""), usage(n.ProcessUsage(), "resident"), size(t, dir)}
+		stats, err := n.Stats(t.Context(), sch)
+		if err != nil {
+			t.Fatal(err)
+		}
+		now := [3]int64{usage(stats.Usage, ""), usage(n.ProcessUsage(), "resident"), size(t, dir)}
 		for i := range now {
 			if time.Since(begin) < lasting/3 {
 				early[i] = max(early[i], now[i])

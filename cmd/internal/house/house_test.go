@@ -25,6 +25,7 @@ var floors = [][]string{
 	{"cmd/internal/session"},
 	{"cmd/internal"},
 	{"bench"},
+	{"cluster/readtest"},
 	{"cluster/clustertest"},
 	{"cluster/httpd", "cluster/flightd"},
 	{"cluster/api", "cluster/client"},

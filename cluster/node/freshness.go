@@ -1,0 +1,169 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/musterdb/muster/cluster/consistency"
+	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// confirmations remembers the last read index of each replica of this node, for the reads that need no new one.
+type confirmations struct {
+	mu sync.Mutex
+	of [metaGroup + 1]confirmation
+}
+
+type confirmation struct {
+	replica string        // its id
+	asked   time.Duration // by Config.Elapsed: the replica has all that was acknowledged before
+	// schemas are the versions that were published before a read index. A static segment is filled, and a type is converted, before
+	// the schema says so: a replica that is behind the schema would answer as the base never was.
+	schemas map[schema.BaseID]uint64
+}
+
+// suffice says whether a replica meets a demand as it is. sch is nil for the catalog's group.
+func (c *confirmations) suffice(id groupID, g *replica.Group, sch *schema.Schema, d *consistency.Demand, now time.Duration) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	last := &c.of[id]
+	if last.replica != g.ID() || sch != nil && last.schemas[sch.Base] < sch.Version {
+		return false
+	}
+	switch d.Level {
+	case consistency.Session:
+		return g.Applied() >= d.Token[id]
+	case consistency.Bounded:
+		return now-last.asked <= d.MaxAge
+	}
+	return d.Level == consistency.Local
+}
+
+func (c *confirmations) note(id groupID, g *replica.Group, sch *schema.Schema, asked time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	last := &c.of[id]
+	if last.replica != g.ID() {
+		*last = confirmation{replica: g.ID(), schemas: map[schema.BaseID]uint64{}}
+	}
+	if last.asked = max(last.asked, asked); sch != nil {
+		last.schemas[sch.Base] = max(last.schemas[sch.Base], sch.Version)
+	}
+}
+
+// How long a replica may take to catch up: before another is asked, and before a local read takes it as it is.
+const (
+	catchUpWait      = 2 * time.Second
+	localCatchUpWait = 300 * time.Millisecond
+)
+
+// catchUp returns once this node's replicas of some groups meet a demand.
+func (n *Node) catchUp(ctx context.Context, ids []groupID, replicas []*replica.Group, sch *schema.Schema, d *consistency.Demand) error {
+	if n.network == nil {
+		return replica.ReadIndexes(ctx, replicas...)
+	}
+	now, wait := n.cfg.Elapsed(), catchUpWait
+	var behind []*replica.Group
+	for i, g := range replicas {
+		if !n.confirmed.suffice(ids[i], g, sch, d, now) {
+			behind = append(behind, g)
+		}
+	}
+	if len(behind) == 0 {
+		return nil
+	}
+	if d.Level == consistency.Local {
+		wait = localCatchUpWait
+	}
+	waiting, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	switch err := replica.ReadIndexes(waiting, behind...); {
+	case err == nil:
+	case ctx.Err() != nil, d.Level == consistency.Local:
+		return ctx.Err()
+	case waiting.Err() != nil:
+		return fmt.Errorf("%w: the replica has not caught up in %s", replica.ErrNotLeader, wait)
+	default:
+		return err
+	}
+	for i, g := range replicas {
+		if slices.Contains(behind, g) {
+			n.confirmed.note(ids[i], g, sch, now)
+		}
+	}
+	return nil
+}
+
+// freshReplicas returns this node's replicas of some groups once they meet a demand.
+func (n *Node) freshReplicas(ctx context.Context, ids []groupID, sch *schema.Schema, d *consistency.Demand) ([]*dataGroup, error) {
+	groups, replicas := make([]*dataGroup, len(ids)), make([]*replica.Group, len(ids))
+	for i, id := range ids {
+		g := n.local(id)
+		if g == nil || !n.leads(g.Group) && (d.Level == consistency.Linearizable || !isFilled(g.Group)) {
+			return nil, replica.ErrNotLeader
+		}
+		groups[i], replicas[i] = g, g.Group
+	}
+	return groups, n.catchUp(ctx, ids, replicas, sch, d)
+}
+
+// isFilled says whether a replica is well and a voter. A learner may still be empty.
+func isFilled(g *replica.Group) bool {
+	members, _, _ := g.Members()
+	return g.Err() == nil && slices.ContainsFunc(members, func(m replica.Member) bool { return m.Voter && m.ID == g.ID() })
+}
+
+// SyncCatalogAsAsked is SyncCatalog as far as the request's consistency demands it.
+func (n *Node) SyncCatalogAsAsked(ctx context.Context) error {
+	if n.network == nil {
+		return nil
+	}
+	d := consistency.Of(ctx).Demand()
+	err := n.retry(ctx, metaGroup, func() error { return n.catchUp(ctx, allGroups[metaGroup:], []*replica.Group{n.meta}, nil, &d) })
+	if err != nil {
+		return unread(err)
+	}
+	noteIndex(ctx, metaGroup, visibleIndex(n.meta))
+	return nil
+}
+
+// noteIndex adds to the request's session token how far it has read or written a group.
+func noteIndex(ctx context.Context, id groupID, index uint64) {
+	consistency.Of(ctx).Note(int(id), index)
+}
+
+// visibleIndex returns a log index beyond which nobody has seen anything in a replica. A command is visible before it counts as applied.
+func visibleIndex(g *replica.Group) uint64 { return max(g.CommitIndex(), g.Applied()) }
+
+// progress is how far some replicas are.
+type progress []groupProgress
+
+type groupProgress struct {
+	Group groupID
+	Index uint64 // see visibleIndex
+	Stamp int64  // the newest, ms
+}
+
+// progressOf returns nothing on a node that is alone: it has one clock and no stale replica.
+func (n *Node) progressOf(groups ...*dataGroup) progress {
+	if n.network == nil {
+		return nil
+	}
+	p := make(progress, len(groups))
+	for i, g := range groups {
+		p[i] = groupProgress{g.id, visibleIndex(g.Group), g.LastStamp()}
+	}
+	return p
+}
+
+// noteIndexes adds the progress to the request's session token.
+func (p progress) noteIndexes(ctx context.Context) {
+	r := consistency.Of(ctx)
+	for _, g := range p {
+		r.Note(int(g.Group), g.Index)
+	}
+}

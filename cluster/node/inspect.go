@@ -1,0 +1,123 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/consistency"
+	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// inspection is a read without a plan: one question to each share, and one short answer.
+type inspection[Q, A any] struct {
+	name   string
+	answer func(context.Context, inspected, Q) (A, error)
+}
+
+// inspected is replicas of this node that hold a base.
+type inspected struct {
+	n      *Node
+	schema *schema.Schema
+	groups []*dataGroup
+}
+
+type inspectRequest[Q any] struct {
+	Groups   []groupID
+	Demand   consistency.Demand
+	Schema   sentSchema
+	Question Q
+}
+
+type inspectAnswer[A any] struct {
+	Answer   A
+	Progress progress
+}
+
+func (c inspection[Q, A]) call() nodeCall[inspectRequest[Q], inspectAnswer[A]] {
+	return nodeCall[inspectRequest[Q], inspectAnswer[A]]("inspect " + c.name)
+}
+
+func (c inspection[Q, A]) serve(n *Node) {
+	c.call().serve(n, func(ctx context.Context, req inspectRequest[Q]) (a inspectAnswer[A], err error) {
+		in := inspected{n: n}
+		if in.schema, err = n.receiveSchema(req.Schema); err != nil {
+			return a, err
+		}
+		if in.groups, err = n.freshReplicas(ctx, req.Groups, in.schema, &req.Demand); err != nil {
+			return a, err
+		}
+		a.Answer, err = c.answer(ctx, in, req.Question)
+		a.Progress = n.progressOf(in.groups...)
+		return a, err
+	})
+}
+
+// ask returns the answers of the shares of some groups, or none.
+func (c inspection[Q, A]) ask(ctx context.Context, n *Node, ids []groupID, sch *schema.Schema, question Q) (answers []A, err error) {
+	demand := consistency.Of(ctx).Demand()
+	var reached []progress
+	err = n.onShares(ctx, ids, demand.Level, func(shares []share) error {
+		answers, reached = make([]A, len(shares)), make([]progress, len(shares))
+		return eachShare(ctx, shares, func(ctx context.Context, i int) error {
+			a, err := c.askNode(ctx, n, shares[i].node, inspectRequest[Q]{shares[i].of, demand, sentSchema{local: sch}, question})
+			answers[i], reached[i] = a.Answer, a.Progress
+			return err
+		})
+	})
+	if err == nil {
+		err = n.noteProgress(ctx, reached)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return answers, nil
+}
+
+// askContact asks the group of one contact.
+func (c inspection[Q, A]) askContact(ctx context.Context, n *Node, id string, sch *schema.Schema, question Q) (a A, _ error) {
+	answers, err := c.ask(ctx, n, []groupID{groupOfContact([]byte(id), sch)}, sch, question)
+	if err != nil {
+		return a, err
+	}
+	return answers[0], nil
+}
+
+func (c inspection[Q, A]) askNode(ctx context.Context, n *Node, node string, req inspectRequest[Q]) (a inspectAnswer[A], err error) {
+	if node == n.id {
+		return c.call().ask(ctx, n, node, req)
+	}
+	sch := req.Schema.local
+	for _, whole := range []bool{false, true} {
+		if req.Schema, err = n.sendSchema(sch, whole); err == nil {
+			a, err = c.call().ask(ctx, n, node, req)
+		}
+		if !errors.Is(err, errOtherSchema) {
+			break
+		}
+	}
+	return a, err
+}
+
+// eachShard calls f with each shard. One that was closed meanwhile has told f nothing, which is an error unless its base was dropped.
+func (in inspected) eachShard(f func(*engine.Shard)) error {
+	for _, g := range in.groups {
+		s := g.sm.shard(in.schema.Base)
+		if s == nil {
+			continue
+		}
+		f(s)
+		if err := s.Read(func(*storage.View) error { return nil }); err != nil && !g.sm.hasDropped(in.schema.Base) {
+			return err
+		}
+	}
+	return nil
+}
+
+// ownShare returns the replicas that this node has of a base, as they are.
+func (n *Node) ownShare(sch *schema.Schema) inspected {
+	ids := groupsOfBase(sch)
+	return inspected{n, sch, slices.DeleteFunc(n.locals(), func(g *dataGroup) bool { return !slices.Contains(ids, g.id) })}
+}

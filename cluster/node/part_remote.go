@@ -1,0 +1,133 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/musterdb/muster/cluster/peer"
+	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/engine/population"
+	"github.com/musterdb/muster/query/wire"
+)
+
+// remotePart is a share of another node.
+type remotePart struct {
+	reading *reading
+	index   int // of its share
+	encode  func() (wire.Encoded, error)
+
+	open   context.Context // of the stream, which outlives the steps
+	end    context.CancelFunc
+	stream *peer.Stream
+	sent   wire.Encoded
+}
+
+func newRemotePart(ctx context.Context, r *reading, index int, encode func() (wire.Encoded, error)) *remotePart {
+	p := &remotePart{reading: r, index: index, encode: encode}
+	p.open, p.end = context.WithCancel(ctx)
+	return p
+}
+
+func (p *remotePart) confirm(ctx context.Context) (progress, error) {
+	defer context.AfterFunc(ctx, p.end)()
+	wholeSchema, wholeTables := false, false
+	for {
+		if err := p.request(wholeSchema, wholeTables); err != nil {
+			return nil, err
+		}
+		switch m, err := p.receive(ctx); {
+		case errors.Is(err, errOtherSchema) && !wholeSchema:
+			wholeSchema = true
+		case errors.Is(err, wire.ErrOtherTable) && !wholeTables:
+			wholeTables = true
+		default:
+			return m.Progress, err
+		}
+	}
+}
+
+// request opens the stream.
+func (p *remotePart) request(wholeSchema, wholeTables bool) (err error) {
+	r, s := p.reading, p.reading.shares[p.index]
+	req := readRequest{Op: r.op, Groups: s.of, Shares: len(r.shares), First: p.index == 0, Demand: r.demand}
+	if !wholeTables {
+		p.sent, err = p.encode()
+	} else if p.sent, err = wire.Encode(r.query, true); err == nil {
+		req.Lookups, err = encodeLookups(p.sent.Lookups)
+	}
+	if err != nil {
+		return err
+	}
+	req.Plan = p.sent.Bytes
+	if req.Schema, err = r.n.sendSchema(r.schema, wholeSchema); err != nil {
+		return err
+	}
+	if p.stream, err = r.n.network.Open(p.open, s.node, readStream); err != nil {
+		return err
+	}
+	return p.stream.Send(&req)
+}
+
+func (p *remotePart) receive(ctx context.Context) (m readMessage, err error) {
+	if err = p.stream.Recv(&m); errors.Is(err, io.EOF) {
+		err = fmt.Errorf("%w: the answer ends early", peer.ErrBroken)
+	}
+	m.Progress.noteIndexes(ctx)
+	return m, err
+}
+
+// step calls handle with each message up to the one that ends a step, and returns that.
+func (p *remotePart) step(ctx context.Context, handle func(*readMessage) error) (readMessage, error) {
+	defer context.AfterFunc(ctx, p.end)()
+	for {
+		m, err := p.receive(ctx)
+		if err == nil && !m.Done {
+			err = handle(&m)
+		}
+		if err != nil || m.Done {
+			return m, err
+		}
+	}
+}
+
+func (p *remotePart) resolve(ctx context.Context, exchange population.Exchange) error {
+	_, err := p.step(ctx, func(m *readMessage) error {
+		others, err := exchange(ctx, m.Round)
+		for i := 0; i < len(others) && err == nil; i++ {
+			err = p.stream.Send(&readMessage{Round: others[i]})
+		}
+		return err
+	})
+	return err
+}
+
+func (p *remotePart) evaluate(ctx context.Context, add func(groupID, arrow.Record) error) (partial, error) {
+	last, err := p.step(ctx, func(m *readMessage) error {
+		return m.decodeOutput(func(got output) error { return add(m.Group, got.record) })
+	})
+	out := partial{rows: last.Rows, boundaries: last.Boundaries}
+	if err == nil {
+		out.overall, err = population.DecodeOverall(last.Overall)
+	}
+	if err == nil && last.Explanation != nil {
+		out.explanation, err = wire.DecodeAnswer[engine.Explanation](last.Explanation, p.sent.Nodes, p.reading.n.Tables(p.reading.schema))
+	}
+	return out, err
+}
+
+// turn takes what the other node has sent ahead, as far as the stream's window lets it.
+func (p *remotePart) turn(ctx context.Context, _ groupID, _ int64, use func(output) error) error {
+	_, err := p.step(ctx, func(m *readMessage) error { return m.decodeOutput(use) })
+	return err
+}
+
+func (p *remotePart) close() {
+	if p.stream != nil {
+		p.stream.Close()
+	}
+	p.end()
+}

@@ -1,0 +1,175 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/musterdb/muster/cluster/peer"
+	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/engine/population"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/wire"
+)
+
+func (n *Node) serveReads() {
+	stampInspection.serve(n)
+	contactInspection.serve(n)
+	fewInspection.serve(n)
+	textsInspection.serve(n)
+	statsInspection.serve(n)
+	sinceInspection.serve(n)
+	transitionsInspection.serve(n)
+	liveCountInspection.serve(n)
+	if n.network == nil {
+		return
+	}
+	n.network.Handle(readStream, func(ctx context.Context, s *peer.Stream) error {
+		if !n.isOpen() {
+			return replica.ErrClosed
+		}
+		err := n.serveShare(ctx, s)
+		if err != nil && (ctx.Err() != nil || n.pool.Closed()) { // whatever the engine made of it, another replica may answer
+			return replica.ErrClosed
+		}
+		return err
+	})
+}
+
+// servedPart is a share of this node that another node has asked for.
+type servedPart struct {
+	*localPart
+	stream *peer.Stream
+	others int // shares
+	nodes  wire.Nodes
+}
+
+func (n *Node) serveShare(ctx context.Context, s *peer.Stream) error {
+	var req readRequest
+	if err := s.Recv(&req); err != nil {
+		return err
+	}
+	t, nodes, err := n.receiveTask(ctx, &req)
+	if errors.Is(err, wire.ErrUnknown) {
+		return diag.New(diag.Unavailable, diag.Span{}, "the node %s cannot answer: %v", n.nameOf(n.id), err).
+			WithHint("send the statement again when all nodes are upgraded")
+	} else if err != nil {
+		return err
+	}
+	p := &servedPart{&localPart{task: t, n: n, of: req.Groups, first: req.First}, s, req.Shares - 1, nodes}
+	defer p.close()
+	if _, err = p.confirm(ctx); err == nil {
+		err = p.send(&readMessage{Done: true})
+	}
+	if err == nil && t.relative() {
+		err = p.sendRounds(ctx)
+	}
+	switch {
+	case err != nil:
+		return err
+	case t.op.inTurn():
+		return p.sendTurns(ctx)
+	}
+	return p.sendPartial(ctx)
+}
+
+func (n *Node) receiveTask(ctx context.Context, req *readRequest) (*task, wire.Nodes, error) {
+	if req.Op == 0 || req.Op >= opEnd {
+		return nil, nil, fmt.Errorf("%w: read operation %d", wire.ErrUnknown, req.Op)
+	}
+	sch, err := n.receiveSchema(req.Schema)
+	if err != nil {
+		return nil, nil, err
+	}
+	held := n.Tables(sch)
+	if len(req.Lookups) > 0 {
+		if held, err = decodeLookups(req.Lookups, sch); err != nil {
+			return nil, nil, err
+		}
+	}
+	q, nodes, err := wire.Decode(req.Plan, held)
+	if errors.Is(err, wire.ErrOtherTable) { // a catalog that is behind catches up sooner than a large table is sent
+		waiting, cancel := context.WithTimeout(ctx, localCatchUpWait)
+		defer cancel()
+		if n.meta.ReadIndex(waiting) == nil {
+			q, nodes, err = wire.Decode(req.Plan, n.Tables(sch))
+		}
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	return &task{op: req.Op, query: q, schema: sch, asked: groupsAsked(q, sch), demand: req.Demand}, nodes, nil
+}
+
+// send adds the progress to a message, since the asking node may stop reading after any of them.
+func (p *servedPart) send(m *readMessage) error {
+	m.Progress = p.n.progressOf(p.groups...)
+	return p.stream.Send(m)
+}
+
+func (p *servedPart) sendOutput(id groupID, out output) error {
+	m, err := encodeOutput(id, out)
+	if err != nil {
+		return err
+	}
+	return p.send(m)
+}
+
+func (p *servedPart) sendRounds(ctx context.Context) error {
+	var exchange population.Exchange
+	if p.others > 0 {
+		exchange = func(_ context.Context, own []byte) (others [][]byte, err error) {
+			for err = p.stream.Send(&readMessage{Round: own}); err == nil && len(others) < p.others; {
+				var m readMessage
+				err = p.stream.Recv(&m)
+				others = append(others, m.Round)
+			}
+			return others, err
+		}
+	}
+	if err := p.resolve(ctx, exchange); err != nil {
+		return err
+	}
+	return p.send(&readMessage{Done: true})
+}
+
+// sendPartial may keep a worker in Send, but not for a client: the asking node takes all records before it answers.
+func (p *servedPart) sendPartial(ctx context.Context) error {
+	out, err := p.evaluate(ctx, func(id groupID, rec arrow.Record) error { return p.sendOutput(id, output{record: rec}) })
+	if err == nil && out.table != nil {
+		err = out.table.Send(func(rec arrow.Record) error { return p.sendOutput(0, output{record: rec}) })
+	}
+	last := &readMessage{Done: true, Rows: out.rows, Overall: population.EncodeOverall(out.overall), Boundaries: out.boundaries}
+	if err == nil && out.explanation != nil {
+		last.Explanation, err = wire.EncodeAnswer(out.explanation, p.nodes)
+	}
+	if err != nil {
+		return err
+	}
+	return p.send(last)
+}
+
+func (p *servedPart) sendTurns(ctx context.Context) error {
+	left := p.query.Limit
+	for _, id := range p.of {
+		if !slices.Contains(p.asked, id) {
+			continue
+		}
+		err := p.turn(ctx, id, left, func(out output) error {
+			if left > 0 && p.op == opRows {
+				left -= out.record.NumRows()
+			}
+			return p.sendOutput(id, out)
+		})
+		if err == nil {
+			err = p.send(&readMessage{Done: true})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,198 @@
+package node
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/musterdb/muster/cluster/consistency"
+	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/engine/group"
+	"github.com/musterdb/muster/engine/population"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/wire"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// A plan is read in three steps. Each share of its groups is opened, on this node (part.go) or on another (part_remote.go,
+// part_serve.go), and confirms that its replicas are fresh enough. The shares then find the plan's relatives together. Then they
+// answer: all at once (gather), or group by group (reading.turn).
+
+// readOp is what a share does with a plan. The numbers travel between nodes.
+type readOp uint8
+
+const (
+	opCount      readOp = iota + 1
+	opGroups            // of a grouped plan
+	opRanked            // each group's rows in the plan's order
+	opExplain           // EXPLAIN
+	opAnalyze           // EXPLAIN ANALYZE
+	opBoundaries        // of a live segment
+	opRows              // each group's rows as they are stored
+	opRewrite           // the same for a statement that changes them
+	opRemovals          // changes that remove each group's matching events
+	opEnd
+)
+
+// inTurn says whether the groups answer one after the other.
+func (op readOp) inTurn() bool { return op == opRows || op == opRewrite || op == opRemovals }
+
+// task is a plan with what is to be done with it.
+type task struct {
+	op     readOp
+	query  *plan.Query
+	schema *schema.Schema
+	asked  []groupID // whose rows make the answer
+	demand consistency.Demand
+}
+
+// newTask follows the request's consistency, unless something is written with the answer, or the plan needs transitions that
+// only the leaders can bring up to date.
+func newTask(ctx context.Context, op readOp, q *plan.Query, sch *schema.Schema) *task {
+	t := &task{op: op, query: q, schema: sch, asked: groupsAsked(q, sch)}
+	if op != opRewrite && op != opRemovals && op != opBoundaries && !slices.ContainsFunc(q.Relatives, isHistory) {
+		t.demand = consistency.Of(ctx).Demand()
+	}
+	return t
+}
+
+// relative says whether all groups of the base must work together before any can answer.
+func (t *task) relative() bool { return len(t.query.Relatives) > 0 || t.op == opBoundaries }
+
+// part is a share that is open. Its methods are called in the order in which they stand; of evaluate and turn the task's readOp
+// selects one.
+type part interface {
+	// confirm returns once the replicas are as fresh as the task demands.
+	confirm(ctx context.Context) (progress, error)
+	// resolve pins the shards and finds the relatives. It is called only for a relative task.
+	resolve(ctx context.Context, exchange population.Exchange) error
+	// evaluate answers for all groups. Many goroutines may call add at once.
+	evaluate(ctx context.Context, add func(groupID, arrow.Record) error) (partial, error)
+	// turn answers for one group, on the calling goroutine, with at least its first limit rows (−1: all). The groups of a remote
+	// part must be taken one at a time and in order.
+	turn(ctx context.Context, id groupID, limit int64, use func(output) error) error
+	close()
+}
+
+// partial is what a share answers beside records.
+type partial struct {
+	rows        uint64          // that were counted
+	table       *group.Table    // of a local share; those of others come as records
+	overall     []*scalar.Value // nil if the share has no shard
+	explanation *engine.Explanation
+	boundaries  []byte
+}
+
+// output is some of what a group answers in its turn.
+type output struct {
+	record  arrow.Record
+	removal *change.DeleteEvents
+}
+
+// reading is a task whose shares are open.
+type reading struct {
+	*task
+	n      *Node
+	shares []share
+	parts  []part // of each share
+}
+
+// read opens the shares of a task and calls use, which must see that the reading is closed. Both are repeated while misrouted.
+func (n *Node) read(ctx context.Context, t *task, use func(*reading) error) error {
+	ids := t.asked
+	if t.relative() {
+		ids = groupsOfBase(t.schema)
+	}
+	if t.op != opBoundaries {
+		if err := n.prepareHistory(ctx, t.query, t.schema); err != nil {
+			return err
+		}
+	}
+	return n.onShares(ctx, ids, t.demand.Level, func(shares []share) error {
+		r := &reading{task: t, n: n, shares: shares}
+		if err := r.open(ctx); err != nil {
+			r.close()
+			return err
+		}
+		return use(r)
+	})
+}
+
+// begin opens a task whose groups answer in turn. The caller closes the reading.
+func (n *Node) begin(ctx context.Context, t *task) (opened *reading, err error) {
+	err = n.read(ctx, t, func(r *reading) error {
+		opened = r
+		return nil
+	})
+	return opened, err
+}
+
+func (r *reading) open(ctx context.Context) error {
+	var encode func() (wire.Encoded, error)
+	for i, s := range r.shares {
+		if s.node == r.n.id {
+			r.parts = append(r.parts, &localPart{task: r.task, n: r.n, of: s.of, first: i == 0})
+			continue
+		}
+		if encode == nil {
+			encode = sync.OnceValues(func() (wire.Encoded, error) { return wire.Encode(r.query, false) })
+		}
+		r.parts = append(r.parts, newRemotePart(ctx, r, i, encode))
+	}
+	reached := make([]progress, len(r.parts))
+	err := eachShare(ctx, r.shares, func(ctx context.Context, i int) (err error) {
+		reached[i], err = r.parts[i].confirm(ctx)
+		return err
+	})
+	if err == nil {
+		err = r.n.noteProgress(ctx, reached)
+	}
+	if err != nil || !r.relative() {
+		return err
+	}
+	exchanges := population.Relay(len(r.parts))
+	return eachShare(ctx, r.shares, func(ctx context.Context, i int) error { return r.parts[i].resolve(ctx, exchanges[i]) })
+}
+
+func (r *reading) close() {
+	for _, p := range r.parts {
+		p.close()
+	}
+}
+
+// shareOf returns the number of the share that has a group.
+func (r *reading) shareOf(id groupID) int {
+	return slices.IndexFunc(r.shares, func(s share) bool { return slices.Contains(s.of, id) })
+}
+
+// turn hands a group's answer to use. If its replica has gone before the first output, another is asked: a long statement outlives
+// moves of the groups that it has not come to. Relatives hold for their pins only, which a move leaves alone.
+func (r *reading) turn(ctx context.Context, id groupID, limit int64, use func(output) error) error {
+	began := false
+	take := func(from *reading) error {
+		i := from.shareOf(id)
+		err := from.parts[i].turn(ctx, id, limit, func(p output) error {
+			began = true
+			return use(p)
+		})
+		if misrouted(err) && r.n.network != nil && (began || r.relative()) {
+			return diag.New(diag.Unavailable, diag.Span{}, "the node %s was lost while it answered for the group %s: %v", r.n.nameOf(from.shares[i].node), id, err).
+				WithHint("the answer is not complete; send the statement again")
+		}
+		return from.shares[i].blame(err)
+	}
+	if err := take(r); !misrouted(err) || r.n.network == nil {
+		return gone(err)
+	}
+	single := *r.task
+	single.asked = []groupID{id}
+	return r.n.read(ctx, &single, func(again *reading) error {
+		defer again.close()
+		return take(again)
+	})
+}

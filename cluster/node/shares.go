@@ -1,0 +1,130 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+
+	"github.com/musterdb/muster/cluster/consistency"
+	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// share is the groups that one node is asked for, in order. They are asked together because that takes one request, one
+// confirmation of terms and one table of groups.
+type share struct {
+	node string // empty if no node is known for them
+	of   []groupID
+}
+
+// shareError is a misrouted error of a share.
+type shareError struct {
+	share
+	error
+}
+
+// Unwrap returns why the share failed.
+func (e *shareError) Unwrap() error { return e.error }
+
+// blame notes in a misrouted error that it is the share's.
+func (s share) blame(err error) error {
+	if misrouted(err) {
+		return &shareError{s, err}
+	}
+	return err
+}
+
+// onShares divides groups into shares and calls attempt, again while it is misrouted. Then the error names a missing group.
+func (n *Node) onShares(ctx context.Context, ids []groupID, level consistency.Level, attempt func([]share) error) error {
+	if n.network == nil || len(ids) == 0 {
+		return gone(attempt(n.ownShares(ids)))
+	}
+	var failures [schema.Groups]int
+	var failed *shareError
+	err := n.retry(ctx, ids[0], func() error {
+		shares, err := n.divide(ids, level, &failures)
+		if err == nil {
+			err = attempt(shares)
+		}
+		if failed = nil; errors.As(err, &failed) {
+			for _, id := range failed.of {
+				failures[id]++
+			}
+		}
+		return err
+	})
+	if known, ok := errors.AsType[*diag.Error](err); ok && known.Reason == diag.NoLeader && failed != nil {
+		return n.noLeader(failed.of[0], failed)
+	}
+	return gone(err)
+}
+
+// ownShares returns the shares of a node that is alone.
+func (n *Node) ownShares(ids []groupID) (all []share) {
+	for ; n.apart > 0 && len(ids) > n.apart; ids = ids[n.apart:] {
+		all = append(all, share{n.id, ids[:n.apart]})
+	}
+	return append(all, share{n.id, ids})
+}
+
+// divide returns whom to ask for groups, given how often each has failed.
+func (n *Node) divide(ids []groupID, level consistency.Level, failures *[schema.Groups]int) (all []share, _ error) {
+	for _, id := range ids {
+		node := n.readerOf(id, level, failures[id])
+		if node == "" {
+			return nil, share{of: []groupID{id}}.blame(replica.ErrNotLeader)
+		}
+		i := slices.IndexFunc(all, func(s share) bool { return s.node == node })
+		if i < 0 {
+			i, all = len(all), append(all, share{node: node})
+		}
+		all[i].of = append(all[i].of, id)
+	}
+	return all, nil
+}
+
+// readerOf returns the node that answers for a group. A linearizable read goes to the leader, which has nothing to catch up on.
+// The others try this node, the leader, and then the other replicas.
+func (n *Node) readerOf(id groupID, level consistency.Level, failures int) string {
+	if level == consistency.Linearizable {
+		return n.leaderOf(id)
+	}
+	var nodes []string
+	if g := n.local(id); g != nil && isFilled(g.Group) {
+		if nodes = append(nodes, n.id); failures == 0 {
+			return n.id
+		}
+	}
+	for _, node := range append([]string{n.leaderOf(id)}, n.holdersOf(id)...) {
+		if node != "" && node != n.id && n.isUp(node) && !slices.Contains(nodes, node) {
+			nodes = append(nodes, node)
+		}
+	}
+	if len(nodes) == 0 {
+		return ""
+	}
+	return nodes[failures%len(nodes)]
+}
+
+// eachShare asks all shares at once. The first that fails ends the others, and its error is returned.
+func eachShare(ctx context.Context, shares []share, ask func(ctx context.Context, i int) error) error {
+	if len(shares) == 1 {
+		return shares[0].blame(ask(ctx, 0))
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	errs := make([]error, len(shares))
+	var wg sync.WaitGroup
+	for i, s := range shares {
+		wg.Go(func() {
+			if errs[i] = s.blame(engine.Guarded(func() error { return ask(ctx, i) })); errs[i] != nil {
+				cancel()
+			}
+		})
+	}
+	wg.Wait()
+	return cause(errs)
+}

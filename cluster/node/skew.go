@@ -1,0 +1,84 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+
+	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// A group's leader stamps writes by its own clock. If that is ahead of this node's, a window that ends now would miss an event that
+// was acknowledged. Shares therefore report their newest stamps, and Node.Clock is never behind those that were reported.
+
+// ErrClockBehind ends a read under a ClockCheck before it has answered or changed anything. The statement is to be bound again.
+var ErrClockBehind = errors.New("a group has a write that is later than the statement's clock")
+
+// ClockCheck makes the reads of one statement compare its clock with the stamps of the groups. Each group is compared once: what is
+// stamped afterwards was not acknowledged before the statement began.
+type ClockCheck struct {
+	clock    int64
+	compared atomic.Uint32 // a bit for each group
+}
+
+type clockCheckKey struct{}
+
+// CheckClock returns the context for a statement over a base that is about to be bound, and can be bound again.
+func (n *Node) CheckClock(ctx context.Context, check *ClockCheck, base string) context.Context {
+	if n.network == nil {
+		return ctx
+	}
+	sch, ok := n.cat.Base(base)
+	if !ok {
+		return ctx
+	}
+	check.clock = n.Clock(sch) // no later than the one that the statement will read
+	return context.WithValue(ctx, clockCheckKey{}, check)
+}
+
+var stampInspection = inspection[none, bool]{"stamps", func(context.Context, inspected, none) (bool, error) { return true, nil }}
+
+// SyncClock returns once Clock is not behind any acknowledged write to a base. It is for statements that cannot be bound again.
+func (n *Node) SyncClock(ctx context.Context, sch *schema.Schema) (err error) {
+	if n.network != nil {
+		_, err = stampInspection.ask(ctx, n, groupsOfBase(sch), sch, none{})
+	}
+	return err
+}
+
+// noteProgress takes note of how far the shares of a read are.
+func (n *Node) noteProgress(ctx context.Context, shares []progress) (err error) {
+	if n.network == nil {
+		return nil
+	}
+	check, _ := ctx.Value(clockCheckKey{}).(*ClockCheck)
+	wall := n.cfg.Clock()
+	noteIndex(ctx, metaGroup, visibleIndex(n.meta)) // the statement may be bound to more than SyncCatalog saw
+	for _, p := range shares {
+		p.noteIndexes(ctx)
+		for _, g := range p {
+			n.noteStamp(g.Group, g.Stamp, wall)
+			bit := uint32(1) << g.Group
+			if check != nil && check.compared.Or(bit)&bit == 0 && min(g.Stamp, replica.Now(wall, g.Stamp)) > check.clock {
+				err = ErrClockBehind
+			}
+		}
+	}
+	return err
+}
+
+// noteStamp keeps the newest stamp of a group that counts as now (replica.Now).
+func (n *Node) noteStamp(id groupID, stamp, wall int64) {
+	for {
+		old := n.stamps[id].Load()
+		if replica.Now(wall, stamp) <= replica.Now(wall, old) || n.stamps[id].CompareAndSwap(old, stamp) {
+			return
+		}
+	}
+}
+
+// withoutClockCheck is for what is read on a statement's way, under another clock than its own.
+func withoutClockCheck(ctx context.Context) context.Context {
+	return context.WithValue(ctx, clockCheckKey{}, nil)
+}

@@ -1,0 +1,235 @@
+package readtest
+
+import (
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/musterdb/muster/engine/oracle"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/print"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// statements turns the writes of scripts and random runs into statements. They need not do exactly what the oracle does, since the
+// cluster is compared with one node that gets the same ones.
+type statements struct {
+	run    func(text string, params values, nowMS int64)
+	base   string
+	spread int
+	schema *schema.Schema
+}
+
+// values are the parameters of a statement.
+type values map[string]schema.Value
+
+func (p values) of(v schema.Value) string {
+	if v.Kind == schema.KindKey { // its text is not known
+		v = schema.Value{Kind: schema.KindText, S: fmt.Sprint(v.I)}
+	}
+	name := fmt.Sprint("p", len(p))
+	p[name] = v
+	return "$" + name
+}
+
+func (p values) texts(texts ...string) string {
+	return listed(texts, func(s string) string { return p.of(schema.Value{Kind: schema.KindText, S: s}) })
+}
+
+// listed joins what is not empty by commas.
+func listed[T any](items []T, word func(T) string) string {
+	var words []string
+	for _, item := range items {
+		if w := word(item); w != "" {
+			words = append(words, w)
+		}
+	}
+	return strings.Join(words, ", ")
+}
+
+func quoted(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
+
+// clause formats a text, unless it is empty.
+func clause(format, text string) string {
+	if text == "" {
+		return ""
+	}
+	return fmt.Sprintf(format, text)
+}
+
+func (s *statements) define(format string, args ...any) { s.run(fmt.Sprintf(format, args...), nil, 0) }
+
+func (s *statements) SetSchema(next *schema.Schema) error {
+	if s.schema == nil {
+		s.schema = &schema.Schema{}
+		s.define("CREATE BASE %s WITH (timezone = '%s', spread = %d)", s.base, next.ZoneName(), s.spread)
+	}
+	for _, a := range s.schema.Attrs {
+		if _, kept := next.Attr(a.Name); !kept {
+			s.define("DROP ATTRIBUTE %s", quoted(a.Name))
+		}
+	}
+	for _, a := range next.Attrs {
+		if old, had := s.schema.Attr(a.Name); !had {
+			s.define("CREATE ATTRIBUTE %s %v", quoted(a.Name), a.Type)
+		} else if _, same := s.schema.AttrByID(a.ID); !same && converts(next, 0, uint32(old.ID)) {
+			s.define("ALTER ATTRIBUTE %s TYPE %v ON ERROR NULL", quoted(a.Name), a.Type)
+		} else if old.ID != a.ID {
+			s.define("DROP ATTRIBUTE %s", quoted(a.Name))
+			s.define("CREATE ATTRIBUTE %s %v", quoted(a.Name), a.Type)
+		}
+	}
+	for i := range next.Events {
+		s.defineEvent(&next.Events[i], next)
+	}
+	for _, t := range next.Tables {
+		if _, had := s.schema.Table(t.Name, t.List()); !had && t.List() {
+			s.define("CREATE LIST %s ()", quoted(t.Name))
+		} else if !had {
+			columns := listed(t.Columns, func(c schema.Column) string { return fmt.Sprint(quoted(c.Name), " ", c.Type) })
+			s.define("CREATE LOOKUP %s%s KEY %s", quoted(t.Name), clause(" (%s)", columns), quoted(t.Key))
+		}
+	}
+	for _, seg := range next.Segments {
+		switch old, had := s.schema.Segment(seg.Name); {
+		case had && reflect.DeepEqual(*old, seg):
+		case seg.Static():
+			s.define("CREATE OR REPLACE STATIC SEGMENT %s ()", quoted(seg.Name))
+		case len(seg.Parts) > 0:
+			s.define("CREATE OR REPLACE WATERFALL %s AS %s", quoted(seg.Name), listed(seg.Parts, func(p schema.Part) string { return quoted(p.Name) + clause(": %s", p.Text) }))
+		default:
+			s.define("CREATE OR REPLACE SEGMENT %s AS %s", quoted(seg.Name), seg.Text)
+		}
+	}
+	s.schema = next.Clone()
+	return nil
+}
+
+func converts(s *schema.Schema, event schema.EventID, from uint32) bool {
+	return slices.ContainsFunc(s.Conversions, func(c schema.Conversion) bool { return c.Event == event && c.From == from })
+}
+
+func (s *statements) defineEvent(e *schema.EventType, next *schema.Schema) {
+	what := strings.ToUpper(phrase.EventKind(e)) + " " + quoted(e.Name)
+	declared := func(p schema.Property) string {
+		if e.Object && p.Name == schema.ObjectID {
+			return ""
+		}
+		return fmt.Sprint(quoted(p.Name), " ", p.Type)
+	}
+	old, had := s.schema.Event(e.Name)
+	if had && old.ID == e.ID {
+		for _, p := range e.Props {
+			if was, had := old.Prop(p.Name); !had {
+				s.define("ALTER %s ADD (%s)", what, declared(p))
+			} else if was.ID != p.ID && converts(next, e.ID, uint32(was.ID)) {
+				s.define("ALTER %s %s TYPE %v ON ERROR NULL", what, quoted(p.Name), p.Type)
+			} else if was.ID != p.ID {
+				s.define("ALTER %s DROP %s", what, quoted(p.Name))
+				s.define("ALTER %s ADD (%s)", what, declared(p))
+			}
+		}
+		return
+	}
+	if had {
+		s.define("DROP %s", what)
+	}
+	what += clause(" (%s)", listed(e.Props, declared))
+	if p, ok := e.PropByID(e.IDProp); ok && !e.Object {
+		what += " ID " + quoted(p.Name)
+	}
+	s.define("CREATE %s", what) // without KEEP: two servers forget at different moments
+}
+
+var operators = map[oracle.OpKind]string{oracle.OpAdd: "+", oracle.OpSetAdd: "+", oracle.OpSetRemove: "-"}
+
+func (s *statements) Upsert(id string, nowMS int64, set map[schema.AttrID]oracle.Op) error {
+	p := values{}
+	assignments := listed(s.schema.Attrs, func(a schema.Attribute) string {
+		op, ok := set[a.ID]
+		if !ok {
+			return ""
+		}
+		return quoted(a.Name) + " = " + clause(quoted(a.Name)+" %s ", operators[op.Kind]) + p.of(op.Value)
+	})
+	s.run("UPSERT CONTACT "+p.texts(id)+clause(" SET %s", assignments), p, nowMS)
+	return nil
+}
+
+func (s *statements) properties(p values, of string, set map[schema.PropID]schema.Value) string {
+	e, ok := s.schema.Event(of)
+	if !ok {
+		return ""
+	}
+	return clause(" (%s)", listed(e.Props, func(prop schema.Property) string {
+		if v, ok := set[prop.ID]; ok {
+			return quoted(prop.Name) + " = " + p.of(v)
+		}
+		return ""
+	}))
+}
+
+func (s *statements) Track(e oracle.Event, nowMS int64) error {
+	p := values{}
+	text := fmt.Sprintf("TRACK %s FOR %s AT %s", quoted(e.Type), p.texts(e.Contact), p.of(schema.Value{Kind: schema.KindTimestamp, I: e.TimeMS}))
+	if e.EventID != "" {
+		text += " ID " + p.texts(e.EventID)
+	}
+	s.run(text+s.properties(p, e.Type, e.Props), p, nowMS)
+	return nil
+}
+
+func (s *statements) Delete(id string, nowMS int64) error {
+	p := values{}
+	s.run("DELETE CONTACT "+p.texts(id), p, nowMS)
+	return nil
+}
+
+func (s *statements) Retain(int64) error { return nil }
+
+func (s *statements) Change(stmt ast.Stmt, nowMS int64) (int, error) {
+	s.run(print.Stmt(stmt), nil, nowMS)
+	return 0, nil
+}
+
+func (s *statements) alter(what string, texts []string, add bool, nowMS int64) error {
+	p := values{}
+	s.run("ALTER "+what+map[bool]string{true: " ADD ", false: " REMOVE "}[add]+p.texts(texts...), p, nowMS)
+	return nil
+}
+
+func (s *statements) SetMembers(segment string, ids []string, add bool, nowMS int64) error {
+	return s.alter("SEGMENT "+quoted(segment), ids, add, nowMS)
+}
+
+func (s *statements) SetList(list string, texts []string, add bool, nowMS int64) error {
+	return s.alter("LIST "+quoted(list), texts, add, nowMS)
+}
+
+func (s *statements) PutObject(o oracle.Object, nowMS int64) error {
+	p := values{}
+	s.run(fmt.Sprintf("UPSERT OBJECT %s %s FOR %s%s", quoted(o.Type), p.texts(o.ID), p.texts(o.Contact), s.properties(p, o.Type, o.Set)), p, nowMS)
+	return nil
+}
+
+func (s *statements) DropObject(o oracle.Object, nowMS int64) error {
+	p := values{}
+	s.run(fmt.Sprintf("DELETE OBJECT %s %s FOR %s", quoted(o.Type), p.texts(o.ID), p.texts(o.Contact)), p, nowMS)
+	return nil
+}
+
+func (s *statements) PutRow(lookup, key string, set map[string]schema.Value, nowMS int64) error {
+	p := values{}
+	columns := listed(slices.Sorted(maps.Keys(set)), func(name string) string { return quoted(name) + " = " + p.of(set[name]) })
+	s.run(fmt.Sprintf("UPSERT LOOKUP %s %s%s", quoted(lookup), p.texts(key), clause(" (%s)", columns)), p, nowMS)
+	return nil
+}
+
+func (s *statements) DropRow(lookup, key string, nowMS int64) error {
+	p := values{}
+	s.run(fmt.Sprintf("DELETE LOOKUP %s %s", quoted(lookup), p.texts(key)), p, nowMS)
+	return nil
+}
