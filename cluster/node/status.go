@@ -16,6 +16,7 @@ type Status struct {
 	Cluster string        `json:"cluster"` // empty for a node that is alone
 	Version uint64        `json:"version"`
 	Settled bool          `json:"settled"` // every group has a leader, and nothing is left to move
+	Removed bool          `json:"removed"` // the node that was asked has left, and the rest is what it knew last
 	Nodes   []NodeStatus  `json:"nodes"`
 	Groups  []GroupStatus `json:"groups"`
 	Alarms  []string      `json:"alarms"`
@@ -74,6 +75,7 @@ func (n *Node) Status() Status {
 	planned := t.Clone()
 	planned.Plan(o)
 	st := Status{Cluster: n.clusterID(), Version: n.cat.ClusterVersion(), Settled: reflect.DeepEqual(planned, t), Alarms: []string{}}
+	st.Removed = n.removed.Load()
 	all := map[string]*report{}
 	for _, m := range t.Nodes {
 		h := n.heardOf(m.ID)

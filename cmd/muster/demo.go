@@ -4,15 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/musterdb/muster/bench/shop"
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/client"
-	"github.com/musterdb/muster/cluster/httpd"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cmd/internal/render"
 	"github.com/musterdb/muster/cmd/internal/shell"
@@ -27,6 +26,7 @@ type demoCmd struct {
 	Command  string `short:"c" help:"Answer these statements and exit." placeholder:"STMT" xor:"what"`
 	Serve    bool   `help:"Serve until Ctrl-C, without a shell." xor:"what"`
 	Rate     int    `help:"Visits a second that keep arriving; 0 lets the shop stand still." default:"10"`
+	Nodes    int    `help:"Nodes of a cluster on this machine, up to 9, each with a door of its own." default:"1"`
 
 	Triggers triggerFlags `embed:""`
 }
@@ -36,6 +36,7 @@ func (demoCmd) Help() string {
 	return `Examples:
   muster demo
   muster demo -c "COUNT country = 'DE' AND DID purchase AT LEAST 2 TIMES WITHIN 90d"
+  muster demo --nodes 3
   muster demo --serve --http 127.0.0.1:7070
 
 Without a terminal it answers five questions and exits. Nothing is left on disk.`
@@ -53,6 +54,9 @@ func (c *demoCmd) Run(ctx context.Context, io streams) (err error) {
 	if c.Contacts < 1 || c.Contacts > mostDemo || c.Rate < 0 || c.Rate > mostDemoRate {
 		return usagef("the demo has 1 to %s contacts, of whom 0 to %s a second come by", render.Thousands(mostDemo), render.Thousands(mostDemoRate))
 	}
+	if c.Nodes < 1 || c.Nodes > mostDemoNodes {
+		return usagef("the demo has 1 to %d nodes", mostDemoNodes)
+	}
 	guard, err := c.Triggers.guard()
 	if err != nil {
 		return err
@@ -63,25 +67,22 @@ func (c *demoCmd) Run(ctx context.Context, io streams) (err error) {
 	}
 	defer listener.Close()
 	node.TuneCollector()
-	n, err := node.Open(node.Config{TriggerGuard: guard, Leaves: usualLeaves << 20})
-	if err != nil {
+	var nodes demoNodes
+	defer func() { err = errors.Join(err, nodes.close()) }()
+	if err := nodes.start(ctx, io, c.Nodes, node.Config{TriggerGuard: guard, Leaves: usualLeaves << 20}, listener); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, n.Close(context.Background())) }()
-	svc := api.New(n, api.Config{})
+	svc := nodes.services[0]
 	cfg := shop.Config{Seed: c.Seed, Contacts: c.Contacts, Clock: time.Now().UTC()}
 	if err := c.fill(ctx, svc, cfg, io); err != nil {
 		return err
 	}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	failed := make(chan error, 1)
-	server := httpServer(httpd.New(svc, httpd.Config{Version: version}), slog.New(slog.DiscardHandler))
-	server.RegisterOnShutdown(svc.EndWatches)
-	go func() { failed <- server.Serve(listener) }()
-	err = c.attend(ctx, svc, cfg, "http://"+listener.Addr().String(), io)
-	stop()
-	return errors.Join(err, untilDone(ctx, server, failed))
+	if nodes.serve(); c.Nodes > 1 {
+		fmt.Fprintf(io.err, "%d nodes answer at %s. SHOW NODES and SHOW GROUPS describe them.\n", c.Nodes, strings.Join(nodes.urls, ", "))
+	}
+	return c.attend(ctx, svc, cfg, nodes.urls[0], io)
 }
 
 // listen opens the address that was asked for, or the usual one, or any.

@@ -35,6 +35,7 @@ type serveCmd struct {
 
 	Security securityFlags `embed:""`
 	Door     httpFlags     `embed:""`
+	Cluster  clusterFlags  `embed:""`
 	Triggers triggerFlags  `embed:""`
 }
 
@@ -119,7 +120,7 @@ func (c *serveCmd) openSecurity(_ context.Context, s *serving) (err error) {
 }
 
 // openNode reads the data folder.
-func (c *serveCmd) openNode(_ context.Context, s *serving) error {
+func (c *serveCmd) openNode(ctx context.Context, s *serving) error {
 	guard, err := c.Triggers.guard()
 	if err != nil {
 		return err
@@ -128,6 +129,9 @@ func (c *serveCmd) openNode(_ context.Context, s *serving) error {
 	cfg := node.Config{
 		Dir: c.Data, Logger: s.logger, Fatal: fatal(s.logger), Leaves: int64(c.Leaves) << 20, Recover: c.Recover,
 		FeedBytes: int64(c.Transitions) << 20 / schema.Groups, TriggerGuard: guard,
+	}
+	if err := c.Cluster.configure(ctx, &cfg, s.security.set); err != nil {
+		return err
 	}
 	if s.node, err = node.Open(cfg); err != nil {
 		return err

@@ -1,0 +1,111 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/alecthomas/kong"
+
+	"github.com/musterdb/muster/cluster/node"
+)
+
+// operationFlags are those of every command that changes the cluster.
+type operationFlags struct {
+	serverFlags
+	Wait bool `help:"Return when nothing is left to move."`
+}
+
+func (f *operationFlags) operate(ctx context.Context, io streams, op node.Operation) error {
+	server, err := f.connect(ctx, io)
+	if err != nil {
+		return err
+	}
+	message, err := server.Operate(ctx, op)
+	if err != nil {
+		return err
+	}
+	if fmt.Fprintln(io.out, message); f.Wait {
+		_, err = awaitSettled(ctx, io, server.ClusterStatus)
+	}
+	return err
+}
+
+type adminInitCmd struct {
+	operationFlags
+	Voters int `help:"Copies of each group: 3 survive the loss of one node, 5 of two." default:"3"`
+}
+
+// Run makes the server the first node of a cluster.
+func (c *adminInitCmd) Run(ctx context.Context, io streams) error {
+	return c.operate(ctx, io, node.Operation{Op: "init", Voters: c.Voters})
+}
+
+// adminNodeCmd is join, drain and remove.
+type adminNodeCmd struct {
+	operationFlags
+	Node string `arg:"" help:"Name, id or peer address of the node."`
+}
+
+// Run carries out the operation that has the command's name.
+func (c *adminNodeCmd) Run(ctx context.Context, io streams, line *kong.Context) error {
+	return c.operate(ctx, io, node.Operation{Op: line.Selected().Name, Node: c.Node})
+}
+
+type adminMoveCmd struct {
+	operationFlags
+	Group string `arg:"" help:"meta, or d00 to d15."`
+	From  string `arg:"" help:"Node that has a replica."`
+	To    string `arg:"" help:"Node that has none."`
+}
+
+// Run moves one replica.
+func (c *adminMoveCmd) Run(ctx context.Context, io streams) error {
+	return c.operate(ctx, io, node.Operation{Op: "move", Group: c.Group, Node: c.From, To: c.To})
+}
+
+type adminTransferCmd struct {
+	operationFlags
+	Group string `arg:"" help:"meta, or d00 to d15."`
+	Node  string `arg:"" help:"Voter that is to lead it."`
+}
+
+// Run gives a group another leader.
+func (c *adminTransferCmd) Run(ctx context.Context, io streams) error {
+	return c.operate(ctx, io, node.Operation{Op: "transfer", Group: c.Group, Node: c.Node})
+}
+
+type adminFinalizeCmd struct{ operationFlags }
+
+// Run raises the version of the cluster.
+func (c *adminFinalizeCmd) Run(ctx context.Context, io streams) error {
+	return c.operate(ctx, io, node.Operation{Op: "finalize"})
+}
+
+type adminRecoverCmd struct {
+	Data string   `help:"Data folder of a stopped node. It becomes that of a node that is alone." required:"" placeholder:"DIR"`
+	From []string `help:"Data folders of other stopped nodes, or copies of them. The most advanced replica of each group is taken." placeholder:"DIR"`
+	Yes  bool     `help:"Do it. Without this the command only says what it would do."`
+}
+
+// Help is the warning that --help shows.
+func (adminRecoverCmd) Help() string {
+	return "Use it only if a majority of a group's voters is lost for good. Stop all nodes and copy the folder first."
+}
+
+// Run recovers the folder, or says what that would do.
+func (c *adminRecoverCmd) Run(ctx context.Context, io streams) error {
+	found, err := node.Recovery{Dir: c.Data, Others: c.From, Confirmed: c.Yes}.Run(ctx)
+	for _, line := range found {
+		fmt.Fprintln(io.out, line)
+	}
+	if err != nil {
+		return err
+	}
+	fmt.Fprintln(io.out, "writes that only the other nodes had are lost, and writes that were never acknowledged may take effect")
+	if !c.Yes {
+		return errors.New("nothing was changed; if the other nodes will never be started again, add --yes")
+	}
+	fmt.Fprintln(io.out, "recovered: start the node without --join, run `muster admin init`, and join nodes with empty folders")
+	return nil
+}
