@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"io"
 
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/catalog"
@@ -19,8 +20,26 @@ func (s *Session) Ingest(ctx context.Context, req intake.Request) (*intake.Resul
 		if err := s.node.AdmitRows(); err != nil {
 			return nil, err
 		}
+		if !s.anonymous() {
+			req.Body = revocableBody{req.Body, s}
+		}
 		return s.intake.Ingest(ctx, req)
 	})
+}
+
+// revocableBody gives no byte that arrives after its sender's access has ended. The request's context ends a moment later.
+type revocableBody struct {
+	body   io.Reader
+	sender *Session
+}
+
+// Read is part of io.Reader.
+func (r revocableBody) Read(p []byte) (int, error) {
+	n, err := r.body.Read(p)
+	if ended := r.sender.stillValid(); ended != nil {
+		return 0, ended
+	}
+	return n, err
 }
 
 // Fit makes a place in the schema for the fields of rows: see [intake.Writer.Fit].
