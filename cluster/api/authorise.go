@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -196,17 +197,21 @@ func (x *execution) release(rows int64) error {
 	return nil
 }
 
-// whileValid has cancel called when the caller's principal is dropped, restricted or expires, until stop is called.
-func (s *Session) whileValid(cancel context.CancelCauseFunc) (stop func()) {
+const endless = time.Duration(math.MaxInt64)
+
+// whileValid has cancel called when the caller's principal is dropped, restricted or expires, until stop is called. A request
+// that ends within some time anyway saves the timer for a later expiry.
+func (s *Session) whileValid(cancel context.CancelCauseFunc, within time.Duration) (stop func()) {
 	if s.anonymous() {
 		return func() {}
 	}
 	valid := s.who.Valid()
 	unwatch := context.AfterFunc(valid, func() { cancel(context.Cause(valid)) })
-	if s.who.Limits.Expires == 0 {
+	left := time.Until(time.UnixMilli(s.who.Limits.Expires))
+	if s.who.Limits.Expires == 0 || left > within {
 		return func() { unwatch() }
 	}
-	expiry := time.AfterFunc(time.Until(time.UnixMilli(s.who.Limits.Expires)), func() { cancel(s.who.ExpiryError()) })
+	expiry := time.AfterFunc(left, func() { cancel(s.who.ExpiryError()) })
 	return func() {
 		unwatch()
 		expiry.Stop()
@@ -233,7 +238,7 @@ func guardedLocally[T any](ctx context.Context, s *Session, rule policy.Rule, ba
 	if err == nil {
 		ctx, cancel := context.WithCancelCause(ctx)
 		defer cancel(nil)
-		defer s.whileValid(cancel)()
+		defer s.whileValid(cancel, endless)()
 		if result, err = do(ctx); err != nil {
 			err = s.endedBy(err)
 		}

@@ -180,7 +180,7 @@ func (x *execution) carryOut(ctx context.Context, t *parsed) (err error) {
 		return err
 	}
 	if !changesPrincipal(t.stmt) { // which may be the caller's own
-		defer x.whileValid(x.query.cancel)()
+		defer x.whileValid(x.query.cancel, x.statementTime())()
 	}
 	x.warn(ctx, t)
 	if err := x.checkKey(t.stmt); err != nil {

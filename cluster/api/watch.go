@@ -59,6 +59,7 @@ func (x *execution) watch(ctx context.Context, stmt *ast.Watch) error {
 			WithHint("ask over HTTP, in the shell or with muster query")
 	}
 	x.timeLimit.Stop()
+	defer x.whileValid(x.query.cancel, endless)()
 	defer context.AfterFunc(x.watching, func() { x.query.cancel(errWatchesEnded) })()
 	x.query.answered = true
 	if err = to.BeginWatch(watched); err == nil {

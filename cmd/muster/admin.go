@@ -11,5 +11,6 @@ type adminCmd struct {
 	Transfer adminTransferCmd `cmd:"" help:"Give a group another leader."`
 	Finalize adminFinalizeCmd `cmd:"" help:"Make an upgrade final. The release before cannot be started afterwards."`
 	Recover  adminRecoverCmd  `cmd:"" help:"Make a node of what is left of a cluster that has lost its quorum."`
+	Audit    adminAuditCmd    `cmd:"" help:"Check that an audit log was not changed."`
 	Certs    adminCertsCmd    `cmd:"" help:"Make or renew the certificates of servers."`
 }

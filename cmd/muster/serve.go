@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -146,7 +147,12 @@ func (c *serveCmd) openNode(ctx context.Context, s *serving) error {
 
 // openService makes the service that all doors ask.
 func (c *serveCmd) openService(ctx context.Context, s *serving) error {
-	s.service = api.New(s.node, api.Config{Logger: s.logger, RequireLogin: s.security.login})
+	cfg := api.Config{Logger: s.logger, RequireLogin: s.security.login}
+	if c.Data != "" {
+		cfg.AuditDir = filepath.Join(c.Data, auditFolder)
+	}
+	s.service = api.New(s.node, cfg)
+	s.onStop(s.service.Close)
 	return c.Security.ensureAdmin(ctx, s)
 }
 

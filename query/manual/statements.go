@@ -42,6 +42,7 @@ var Examples = map[string][]string{
 	"ALTER USER":       {"ALTER USER maria PASSWORD 'another long phrase'"},
 	"GRANT":            {"GRANT export, personal ON * TO maria"},
 	"REVOKE":           {"REVOKE personal ON * FROM maria"},
+	"SHOW AUDIT":       {"SHOW AUDIT OF maria LIMIT 20"},
 	"DROP TOKEN":       {"DROP TOKEN dashboard"},
 	"DROP USER":        {"DROP USER maria"},
 }
@@ -53,6 +54,5 @@ var NotRun = map[string]string{
 	"CREATE TRIGGER": needsReceiver, "PAUSE TRIGGER": needsReceiver, "RESUME TRIGGER": needsReceiver, "DROP TRIGGER": needsReceiver,
 	"SHOW PARKED": needsReceiver, "RESEND PARKED": needsReceiver, "DROP PARKED": needsReceiver,
 	"COPY": "the client runs it: [load files](../how-to/load-files.md)", "COPY (": "the client runs it: [export](../how-to/export-for-a-campaign.md)",
-	"SHOW AUDIT": "needs a login",
-	"USE":        "the client runs it", "KILL": "needs a running statement: [inspect](statements.md#inspect)", "WATCH SEGMENT": "runs until it is ended: [watch](watch.md)",
+	"USE": "the client runs it", "KILL": "needs a running statement: [inspect](statements.md#inspect)", "WATCH SEGMENT": "runs until it is ended: [watch](watch.md)",
 }
