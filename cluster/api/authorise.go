@@ -46,12 +46,15 @@ func (s *Session) authorise(rule policy.Rule, base string) error {
 	return s.lacks(rule, auth.Admin, "*")
 }
 
+// ErrNoBase is the error of a request that names no base and needs one.
+var ErrNoBase = diag.New(diag.Name, diag.Span{}, "the statement needs a base and none was named").
+	WithHint("name it with --base, USE or ?base=; SHOW BASES lists those there are")
+
 // baseFor returns the newest schema of a base on which the caller has the roles of a rule. A base on which it has none is refused
 // in the same words as one that does not exist.
 func (s *Session) baseFor(rule policy.Rule, base string) (*schema.Schema, error) {
 	if base == "" {
-		return nil, diag.New(diag.Name, diag.Span{}, "the statement needs a base and none was named").
-			WithHint("name it with --base, USE or ?base=; SHOW BASES lists those there are")
+		return nil, ErrNoBase
 	}
 	sch, err := s.node.Schema(base)
 	roles := s.rolesOn(auth.EveryBase)

@@ -121,7 +121,7 @@ type Stats struct {
 	Kind    Kind
 	// Warnings are of what is legal but rarely meant; their places are in the statement's text.
 	Warnings []diag.Warning
-	// Changed is what a write did to contacts, events and objects, as its message says it.
+	// Changed is what a write did to contacts, events, objects and rows of look-ups, as its message says it.
 	Changed change.Result
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/change"
 )
 
 // thing carries out the statements about objects, look-ups and lists. done is false for all others.
@@ -85,11 +86,13 @@ func (x *execution) deleteObject(ctx context.Context, b things.Base, stmt *ast.D
 
 func (x *execution) upsertLookup(ctx context.Context, b things.Base, stmt *ast.UpsertLookup) error {
 	done, err := x.things.UpsertLookup(ctx, b, stmt)
+	x.wrought.Add(&change.Result{Created: done.Created, Updated: done.Updated, Deleted: done.Deleted})
 	return x.done(err, "%s", rowsText(done))
 }
 
 func (x *execution) deleteLookup(ctx context.Context, b things.Base, stmt *ast.DeleteLookup) error {
 	done, err := x.things.DeleteLookup(ctx, b, stmt)
+	x.wrought.Add(&change.Result{Created: done.Created, Updated: done.Updated, Deleted: done.Deleted})
 	return x.done(err, "%s", rowsText(done))
 }
 

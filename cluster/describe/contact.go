@@ -74,7 +74,7 @@ func (x *Statement) showContact(ctx context.Context, stmt *ast.ShowContact) erro
 	if c.More > 0 {
 		rows = append(rows, []any{nil, "more", nil, fmt.Sprintf("%s; LIMIT %d shows all", phrase.Counted(uint64(c.More), "older event"), c.More+len(c.Events))})
 	}
-	return x.table([]column{{"time", timeColumn}, {"what", textColumn}, {"name", textColumn}, {"value", textColumn}}, rows...)
+	return x.table(timelineColumns, rows...)
 }
 
 func timelineLimit(l *ast.Literal, params map[string]schema.Value) (int, error) {
@@ -193,7 +193,7 @@ func (x *Statement) showSegmentsOf(ctx context.Context, stmt *ast.ShowSegmentsOf
 	for _, s := range in {
 		rows = append(rows, []any{s.name, segmentKind(s.seg), s.since})
 	}
-	return x.table([]column{{"segment", textColumn}, {"kind", textColumn}, {"since", timeColumn}}, rows...)
+	return x.table(membershipColumns, rows...)
 }
 
 // membership is a segment, or a part of a waterfall, that a contact is in, since when if that is known.

@@ -6,8 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/apache/arrow/go/v17/arrow"
-
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/english"
@@ -66,7 +64,7 @@ func (x *Statement) explainPlan(ctx context.Context, s *ast.Explain) error {
 	for _, line := range e.lines(print.Stmt(s.Stmt)) {
 		rows = append(rows, []any{line})
 	}
-	return x.table([]column{{"plan", arrow.BinaryTypes.String}}, rows...)
+	return x.table(planColumns, rows...)
 }
 
 // explainer writes what EXPLAIN answers.

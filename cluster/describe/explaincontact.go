@@ -46,9 +46,7 @@ func (x *Statement) explainContact(ctx context.Context, s *ast.ExplainContact) e
 			rows[i][3], rows[i][4], rows[i][5] = arrow.Timestamp(l.Flip.At), truths[l.Flip.To], l.Flip.Why
 		}
 	}
-	return x.table([]column{
-		{"condition", textColumn}, {"value", textColumn}, {"holds", textColumn}, {"until", timeColumn}, {"then", textColumn}, {"why", textColumn},
-	}, rows...)
+	return x.table(reasonColumns, rows...)
 }
 
 // underClock returns the condition and its clock. AS OF after IN SEGMENT belongs to the reference, but where the

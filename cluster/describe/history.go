@@ -51,7 +51,7 @@ func (x *Statement) showHistory(ctx context.Context, stmt *ast.ShowHistory) erro
 	for _, row := range rows {
 		withhold(row, x.Policy(sch).Tells)
 	}
-	return x.table([]column{{"day", dateColumn}, {"members", intColumn}, {"entered", intColumn}, {"left", intColumn}}, rows...)
+	return x.table(historyColumns, rows...)
 }
 
 // dayRows lists the days from first to last. What is recorded for later days, by a clock that ran ahead, counts on the last.

@@ -27,11 +27,7 @@ type column struct {
 
 // table answers rows given one after the other; cells are string, int64, float64, arrow.Date32, arrow.Timestamp or nil.
 func (x *Statement) table(cols []column, rows ...[]any) error {
-	fields := make([]arrow.Field, len(cols))
-	for i, c := range cols {
-		fields[i] = arrow.Field{Name: c.name, Type: c.typ, Nullable: true}
-	}
-	sch := arrow.NewSchema(fields, nil)
+	sch := schemaOf(cols)
 	if err := x.To.Begin(sch); err != nil {
 		return err
 	}

@@ -23,6 +23,8 @@ type Config struct {
 	TLS *tls.Config
 	// Plain is the protocol of a port without TLS. Unknown accepts all.
 	Plain Protocol
+	// GRPC hands the connections of gRPC clients to Listener.GRPC instead of Accept.
+	GRPC bool
 	// Speaks is the sentence that a client of another protocol gets: what the port speaks, and what to do.
 	Speaks string
 	// Handshake is the time that a connection has for its first bytes and for TLS; default 5 seconds.
@@ -40,6 +42,7 @@ type Listener struct {
 	ready  chan net.Conn
 	closed context.Context
 	close  context.CancelFunc
+	grpc   *branch
 }
 
 // Guard takes over a listener.
@@ -47,6 +50,9 @@ func Guard(inner net.Listener, cfg Config) *Listener {
 	cfg.Handshake = cmp.Or(cfg.Handshake, defaultHandshake)
 	l := &Listener{Listener: inner, cfg: cfg, table: newTable(cmp.Or(cfg.MaxConnections, DefaultMaxConnections)), ready: make(chan net.Conn)}
 	l.closed, l.close = context.WithCancel(context.Background())
+	if cfg.GRPC {
+		l.branchGRPC()
+	}
 	go l.acceptAll()
 	return l
 }
@@ -106,10 +112,14 @@ func (l *Listener) greet(c *conn) {
 	ready := l.handshake(c)
 	if stop() && ready != nil && c.SetDeadline(time.Time{}) == nil {
 		l.table.established(c)
+		to, closed := l.ready, l.closed
+		if c.grpc {
+			to, closed = l.grpc.ready, l.grpc.closed
+		}
 		select {
-		case l.ready <- ready:
+		case to <- ready:
 			return
-		case <-l.closed.Done():
+		case <-closed.Done():
 		}
 	}
 	_ = c.Close()
@@ -124,7 +134,8 @@ func (l *Listener) handshake(c *conn) net.Conn {
 	if l.cfg.TLS != nil {
 		want = tlsRecord
 	}
-	if want == Unknown || got == want && want != tlsRecord {
+	c.grpc = l.cfg.GRPC && l.cfg.TLS == nil && got == HTTP2
+	if c.grpc || want == Unknown || got == want && want != tlsRecord {
 		return c
 	}
 	if !l.table.pace(c, l.cfg.Handshake) || c.SetDeadline(time.Now().Add(l.cfg.Handshake)) != nil {

@@ -40,6 +40,7 @@ type conn struct {
 	client *client
 	first  []byte        // read to tell the protocol, and not yet by the server
 	gone   chan struct{} // closed when it is no longer counted
+	grpc   bool          // goes to Listener.GRPC
 
 	inTable, inClient *list.Element // while it is pending; guarded by table.mu
 }

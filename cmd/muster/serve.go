@@ -16,6 +16,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/flightd"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/storage/schema"
@@ -37,6 +38,7 @@ type serveCmd struct {
 	Security securityFlags `embed:""`
 	Door     httpFlags     `embed:""`
 	Cluster  clusterFlags  `embed:""`
+	Flight   flightFlags   `embed:""`
 	Triggers triggerFlags  `embed:""`
 }
 
@@ -59,6 +61,7 @@ type serving struct {
 	logger   *slog.Logger
 	security security
 	http     *httpDoor
+	flight   *flightd.Server // nil if it is off
 	node     *node.Node
 	service  *api.Service
 	failed   chan error     // a door that stops serving sends its error, which ends the server
@@ -80,8 +83,10 @@ func (c *serveCmd) Run(ctx context.Context, io streams) (err error) {
 		c.checkData,
 		c.openSecurity,
 		c.listenHTTP,
+		c.listenFlight,
 		c.openNode,
 		c.openService,
+		c.openFlight,
 		c.openHTTP,
 	} {
 		if err := step(ctx, s); err != nil {
@@ -116,7 +121,7 @@ func (c *serveCmd) checkData(context.Context, *serving) error {
 
 // openSecurity decides about TLS and login before any socket is open. It must get the address of every door for clients.
 func (c *serveCmd) openSecurity(_ context.Context, s *serving) (err error) {
-	s.security, err = c.Security.open(s.logger, c.HTTP)
+	s.security, err = c.Security.open(s.logger, c.HTTP, c.Flight.address())
 	return err
 }
 

@@ -25,6 +25,8 @@ type httpDoor struct {
 	cfg    httpd.Config
 	gate   *httpd.Gate
 	server *http.Server
+
+	listener *listener.Listener
 }
 
 // listenHTTP opens the socket, and answers that the server recovers until openHTTP.
@@ -45,9 +47,13 @@ func (c *serveCmd) listenHTTP(_ context.Context, s *serving) error {
 		scheme, speaks = "https://", "HTTP over TLS 1.3"
 		d.cfg.CertificateExpires = s.security.server.Expires
 	}
+	speaks = "This port of Muster speaks " + speaks + ". Use a URL that begins with " + scheme
+	if c.Flight.shared() {
+		speaks += ", or with " + flightScheme(s.security.tls) + " for Arrow Flight SQL"
+	}
 	guarded := listener.Guard(socket, listener.Config{
 		TLS: s.security.doorTLS("h2", "http/1.1"), Plain: listener.HTTP1, MaxConnections: int(c.Door.MaxConnections),
-		Speaks: "This port of Muster speaks " + speaks + ". Use a URL that begins with " + scheme,
+		Speaks: speaks, GRPC: c.Flight.shared(),
 	})
 	d.cfg.Connections = guarded.Stats
 	d.url, d.gate = scheme+socket.Addr().String(), httpd.NewGate(d.cfg)
@@ -57,7 +63,7 @@ func (c *serveCmd) listenHTTP(_ context.Context, s *serving) error {
 		defer guarded.Close() //nolint:errcheck // closed already, unless Serve has not begun
 		return d.server.Close()
 	})
-	s.http = d
+	s.http, d.listener = d, guarded
 	return nil
 }
 

@@ -136,3 +136,12 @@ func (b *binder) contactCondition(x *ast.In, sc scope, e plan.Expr, err error) (
 	}
 	return negated(x.Not, &plan.IsTrue{X: e}), true, nil
 }
+
+// AllColumns returns the items of SELECT * FROM a table, none if there is no such table.
+func AllColumns(table string, sch *schema.Schema) []plan.Item {
+	q, err := bindQuery(&ast.Select{Items: []ast.Item{{Star: true}}, From: ast.Ident{Name: table}}, sch, Options{})
+	if err != nil {
+		return nil
+	}
+	return q.Items
+}

@@ -1,0 +1,193 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/musterdb/muster/cluster/describe"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Outline is what the text of a statement tells by itself.
+type Outline struct {
+	// Params are the names of the parameters by position: $1, $2 by their numbers, then the named ones by their first use.
+	Params []string
+	// Rows says that the answer has rows, Secret that it is a message which cannot be had a second time.
+	Rows, Secret bool
+}
+
+// Outline parses a statement.
+func (s *Service) Outline(text string) (Outline, error) {
+	t, err := s.texts.parse(text)
+	if err != nil {
+		return Outline{}, err
+	}
+	names := bind.Parameters(t.stmt)
+	position := func(name string) int {
+		if n, err := strconv.Atoi(name); err == nil {
+			return n
+		}
+		return math.MaxInt
+	}
+	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(position(a), position(b)) })
+	created, _ := t.stmt.(*ast.CreatePrincipal)
+	kind := kindOf(t.stmt)
+	return Outline{Params: names, Rows: kind != KindWrite && kind != KindDefine, Secret: created != nil && created.Kind == ast.Token}, nil
+}
+
+// Signature is what SQL drivers want to know of a statement before it runs.
+type Signature struct {
+	Columns *arrow.Schema // of the answer; nil if it has none, or if they are not known yet
+	Watched *bind.Watched // of a WATCH, whose columns the door chooses
+	// ParamTypes has the parameters whose places show a type. It is advice: a value of any type that binds is taken.
+	ParamTypes map[string]schema.Type
+}
+
+// Signature binds a request with its values, and runs nothing.
+func (s *Session) Signature(ctx context.Context, req Request) (Signature, error) {
+	t, err := s.texts.parse(req.Text)
+	if err != nil {
+		return Signature{}, err
+	}
+	sig, err := (&execution{Session: s, req: req}).admittedSignature(t.stmt, nil)
+	return sig, s.explain(ctx, req, err)
+}
+
+// admittedSignature audits a refusal, as the statement will not come to run.
+func (x *execution) admittedSignature(stmt ast.Stmt, types map[ast.Span]plan.Type) (sig Signature, err error) {
+	if err = x.admit(stmt); err == nil {
+		sig, err = x.signature(stmt, types)
+	}
+	if accessRefused(err) {
+		x.record(x.event(x.rule, x.req.Base), 0, 0, err)
+	}
+	return sig, err
+}
+
+func accessRefused(err error) bool {
+	return hasCode(err, diag.Forbidden) || hasCode(err, diag.Unauthenticated)
+}
+
+// signature notes the types of expressions in types, if that is not nil.
+func (x *execution) signature(stmt ast.Stmt, types map[ast.Span]plan.Type) (sig Signature, err error) {
+	switch stmt.(type) {
+	case *ast.Count, *ast.Select, *ast.Overlap, *ast.Watch:
+	default:
+		return Signature{Columns: describe.Columns(stmt)}, nil
+	}
+	sch, err := x.schema()
+	if err != nil {
+		return sig, err
+	}
+	if watch, ok := stmt.(*ast.Watch); ok {
+		sig.Watched, err = bindWatch(watch, sch)
+		return sig, err
+	}
+	opt := x.options(sch)
+	opt.Types = types
+	q, err := x.plan(stmt, sch, opt)
+	if err == nil {
+		sig.Columns = answerOf(stmt, q, nil)
+	}
+	return sig, err
+}
+
+// SignatureUnbound is Signature before the values of the parameters are known. Errors that may come of the missing values are left
+// to the execution. It runs a SHOW or DESCRIBE whose columns cannot be learnt otherwise.
+func (s *Session) SignatureUnbound(ctx context.Context, base, text string) (Signature, error) {
+	t, err := s.texts.parse(text)
+	if err != nil {
+		return Signature{}, err
+	}
+	x := &execution{Session: s, req: Request{Base: base, Text: text, Params: bind.Samples(t.stmt, time.Now().UnixMilli())}}
+	types := map[ast.Span]plan.Type{}
+	sig, err := x.admittedSignature(t.stmt, types)
+	if err == nil && sig.Columns == nil && kindOf(t.stmt) == KindShow {
+		_, err = s.Query(ctx, x.req, columnsSink{&sig.Columns})
+	}
+	if len(x.req.Params) == 0 || hasCode(err, diag.Name) || accessRefused(err) {
+		return sig, s.explain(ctx, x.req, err)
+	}
+	sig.ParamTypes = x.paramTypes(t.stmt, types)
+	if _, ok := t.stmt.(*ast.Count); ok {
+		sig.Columns = countAnswers.Schema()
+	}
+	if sel, ok := t.stmt.(*ast.Select); ok {
+		sig.Columns = cmp.Or(x.selectedColumns(sel, sig.ParamTypes), sig.Columns)
+	}
+	return sig, nil
+}
+
+func (x *execution) paramTypes(stmt ast.Stmt, types map[ast.Span]plan.Type) map[string]schema.Type {
+	sch, err := x.schema()
+	if err != nil {
+		return nil
+	}
+	if inner := questionIn(stmt); inner != nil {
+		opt := x.part(sch, inner)
+		opt.Types = types
+		_, _ = x.plan(inner, sch, opt) // the plan is not used, and the types before an error are
+	}
+	out := bind.ParameterTypes(stmt, sch, types)
+	for name, sample := range x.req.Params {
+		if !sample.Null() {
+			out[name] = sample.Type()
+		}
+	}
+	return out
+}
+
+// questionIn returns a query with the condition of a statement that is no query, or nil.
+func questionIn(stmt ast.Stmt) ast.Stmt {
+	switch s := stmt.(type) {
+	case *ast.Explain:
+		return s.Stmt
+	case *ast.ExplainContact:
+		return &ast.Count{Where: s.Where}
+	case *ast.CreateSegment:
+		return &ast.Count{Where: s.Where}
+	case *ast.Update:
+		return &ast.Count{Where: s.Where}
+	case *ast.DeleteEvents:
+		return &ast.Select{Items: []ast.Item{{Star: true}}, From: s.From, Where: s.Where}
+	}
+	return nil
+}
+
+// selectedColumns returns the columns that a select list has if its parameters have the advised types, or nil.
+func (x *execution) selectedColumns(sel *ast.Select, types map[string]schema.Type) *arrow.Schema {
+	bare := &ast.Select{Items: sel.Items, From: sel.From, Group: sel.Group}
+	x.req.Params = bind.UsedParameters(bare, x.req.Params)
+	for name, sample := range x.req.Params {
+		if t := types[name]; sample.Null() {
+			x.req.Params[name] = schema.Value{Kind: cmp.Or(t.Kind, schema.KindText), Scale: t.Scale}
+		}
+	}
+	sig, _ := x.signature(bare, nil) // real values may bind where these do not
+	return sig.Columns
+}
+
+// columnsSink keeps nothing of an answer but its schema.
+type columnsSink struct{ columns **arrow.Schema }
+
+// Begin notes the schema.
+func (c columnsSink) Begin(s *arrow.Schema) error {
+	*c.columns = s
+	return nil
+}
+
+// Record drops rows.
+func (columnsSink) Record(arrow.Record) error { return nil }
+
+// Message drops a message.
+func (columnsSink) Message(string) error { return nil }

@@ -1,0 +1,44 @@
+package describe
+
+import (
+	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/musterdb/muster/query/ast"
+)
+
+// The columns of the answers that Columns knows.
+var (
+	planColumns       = []column{{"plan", textColumn}}
+	reasonColumns     = []column{{"condition", textColumn}, {"value", textColumn}, {"holds", textColumn}, {"until", timeColumn}, {"then", textColumn}, {"why", textColumn}}
+	timelineColumns   = []column{{"time", timeColumn}, {"what", textColumn}, {"name", textColumn}, {"value", textColumn}}
+	membershipColumns = []column{{"segment", textColumn}, {"kind", textColumn}, {"since", timeColumn}}
+	historyColumns    = []column{{"day", dateColumn}, {"members", intColumn}, {"entered", intColumn}, {"left", intColumn}}
+)
+
+// Columns returns the schema of the answer to a statement that cannot be run to learn it, because it takes parameters or measures
+// another. It is nil for the others.
+func Columns(stmt ast.Stmt) *arrow.Schema {
+	switch stmt := stmt.(type) {
+	case *ast.Explain:
+		if stmt.Mode == ast.ExplainPlan || stmt.Mode == ast.ExplainAnalyze {
+			return schemaOf(planColumns)
+		}
+	case *ast.ExplainContact:
+		return schemaOf(reasonColumns)
+	case *ast.ShowContact:
+		return schemaOf(timelineColumns)
+	case *ast.ShowSegmentsOf:
+		return schemaOf(membershipColumns)
+	case *ast.ShowHistory:
+		return schemaOf(historyColumns)
+	}
+	return nil
+}
+
+func schemaOf(cols []column) *arrow.Schema {
+	fields := make([]arrow.Field, len(cols))
+	for i, c := range cols {
+		fields[i] = arrow.Field{Name: c.name, Type: c.typ, Nullable: true}
+	}
+	return arrow.NewSchema(fields, nil)
+}

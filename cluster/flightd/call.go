@@ -1,0 +1,147 @@
+package flightd
+
+import (
+	"context"
+	"runtime/debug"
+	"strings"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/health/grpc_health_v1"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/peer"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/consistency"
+	"github.com/musterdb/muster/query/diag"
+)
+
+// call is one gRPC call of a client who has logged in.
+type call struct {
+	grpc.ServerStream
+	server  *Server
+	ctx     context.Context
+	session *api.Session
+	conn    *meteredConn
+	held    int64       // bytes of the upload budget, for the last message
+	stall   *time.Timer // runs while the handler waits for the client
+	done    chan error  // the first error ends the call
+}
+
+// gRPC has its headers in lower case.
+var levelHeader, tokenHeader = strings.ToLower(consistency.LevelHeader), strings.ToLower(consistency.TokenHeader)
+
+type callKey struct{}
+
+func callOf(ctx context.Context) *call { return ctx.Value(callKey{}).(*call) }
+
+// intercept stands before every handler. The handler gets a goroutine of its own, because nothing but the return of this function ends
+// its wait for a client.
+func (s *Server) intercept(impl any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
+	if info.FullMethod == grpc_health_v1.Health_Check_FullMethodName {
+		return stream.SendMsg(s.health())
+	}
+	select {
+	case s.calls <- struct{}{}:
+	default:
+		return statusOf(stream, busy("calls"))
+	}
+	from, _ := peer.FromContext(stream.Context())
+	c := &call{ServerStream: stream, server: s, conn: from.Addr.(meteredAddr).conn, done: make(chan error, 1)}
+	c.ctx = context.WithValue(stream.Context(), callKey{}, c)
+	go func() {
+		defer func() { <-s.calls }()
+		c.end(c.handle(impl, handler))
+	}()
+	return statusOf(stream, <-c.done)
+}
+
+func (c *call) handle(impl any, handler grpc.StreamHandler) (err error) {
+	defer func() {
+		c.server.uploads.release(c.held)
+		if cause := recover(); cause != nil {
+			c.server.cfg.Logger.Error("a Flight call panicked", "cause", cause, "stack", string(debug.Stack()))
+			err = diag.New(diag.Internal, diag.Span{}, "the call failed by a fault of the server, whose log has the cause")
+		}
+	}()
+	if err := c.login(); err != nil {
+		return err
+	}
+	demand, err := consistency.Parse(c.header(levelHeader), c.header(tokenHeader))
+	if err != nil {
+		return err
+	}
+	c.ctx, _ = consistency.With(c.ctx, demand)
+	err = withBaseHint(handler(impl, c))
+	if token := consistency.Of(c.ctx).Token().String(); token != "" {
+		c.SetTrailer(metadata.Pairs(tokenHeader, token))
+	}
+	return err
+}
+
+func (c *call) end(err error) {
+	select {
+	case c.done <- err:
+	default:
+	}
+}
+
+// interrupt ends the call soon after its statement has ended, also if the client reads nothing.
+func (c *call) interrupt() {
+	time.AfterFunc(time.Second, func() {
+		c.end(diag.New(diag.Canceled, diag.Span{}, "the statement was ended before its answer was read"))
+	})
+}
+
+// Context has the call for callOf.
+func (c *call) Context() context.Context { return c.ctx }
+
+func (c *call) header(name string) string {
+	if values := metadata.ValueFromIncomingContext(c.ctx, name); len(values) > 0 {
+		return values[len(values)-1]
+	}
+	return ""
+}
+
+// awaitClient starts the timer that ends the call of a client who stalls.
+func (c *call) awaitClient() *time.Timer {
+	limit := c.server.cfg.Stall
+	if c.stall != nil {
+		c.stall.Reset(limit)
+		return c.stall
+	}
+	c.stall = time.AfterFunc(limit, func() {
+		c.end(diag.New(diag.Canceled, diag.Span{}, "the call stalled: its client did not send or take a message within %s", limit).
+			WithHint("send smaller batches, or read the answer before working on it"))
+	})
+	return c.stall
+}
+
+// SendMsg sends a message, unless the client stalls.
+func (c *call) SendMsg(m any) error {
+	defer c.awaitClient().Stop()
+	if c.ServerStream.SendMsg(m) != nil {
+		return context.Canceled // the client has left, which is no fault to log
+	}
+	return nil
+}
+
+// RecvMsg receives a message, which counts against the budget until the next one is asked for.
+func (c *call) RecvMsg(m any) error {
+	defer c.awaitClient().Stop()
+	c.server.uploads.release(c.held)
+	c.held = 0
+	c.conn.beginMessage()
+	err := c.ServerStream.RecvMsg(m)
+	size := int64(proto.Size(m.(proto.Message)))
+	c.conn.endMessage(size)
+	if err != nil || size <= streamWindow {
+		return err
+	}
+	if !c.server.uploads.reserve(size) {
+		return busy("uploads")
+	}
+	c.held = size
+	return nil
+}

@@ -1,0 +1,117 @@
+package flightd
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+
+	"github.com/apache/arrow/go/v17/arrow/flight/flightsql"
+	pb "github.com/apache/arrow/go/v17/arrow/flight/gen/flight"
+
+	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/intake"
+	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+)
+
+const (
+	// ingestWeight is what an ingest counts against the budget beside its message: buffers, and rows on their way to the log.
+	ingestWeight = 32 << 20
+	// maxBatchMemory bounds a record batch after decompression.
+	maxBatchMemory = 256 << 20
+)
+
+// ingestCommand carries out Flight SQL's bulk ingest, and returns how many rows were taken.
+func (c *call) ingestCommand(cmd *pb.CommandStatementIngest, body io.Reader) (int64, error) {
+	if cmd.GetTemporary() || cmd.GetSchema() != "" {
+		return 0, unsupported("Muster has neither temporary tables nor schemas").WithHint("name the base as the catalog")
+	}
+	req, exists, err := c.target(cmp.Or(cmd.GetCatalog(), c.base()), cmd.Table)
+	if err != nil {
+		return 0, err
+	}
+	const appendInstead = "use the mode append, which adds events and updates contacts"
+	switch mode, name := cmd.GetTableDefinitionOptions(), phrase.Name(cmd.Table); {
+	case !exists && mode.GetIfNotExist() == flightsql.TableDefinitionOptionsTableNotExistOptionFail:
+		return 0, diag.New(diag.Name, diag.Span{}, "there is no table %s", name).WithHint("the mode create_append makes an event type of this name")
+	case exists && mode.GetIfExists() == flightsql.TableDefinitionOptionsTableExistsOptionFail:
+		return 0, diag.New(diag.Exists, diag.Span{}, "there is a table %s already", name).WithHint(appendInstead)
+	case exists && mode.GetIfExists() == flightsql.TableDefinitionOptionsTableExistsOptionReplace:
+		return 0, invalid("an ingest does not delete the rows of %s", name).WithHint(appendInstead)
+	}
+	result, err := c.ingest(req, cmd.Options, body)
+	if err != nil {
+		return 0, err
+	}
+	return result.Rows - result.Rejected, nil
+}
+
+// ingestAtPath takes the rows of a plain Flight client, and returns the result in JSON as HTTP has it.
+func (c *call) ingestAtPath(path []string, body io.Reader) ([]byte, error) {
+	base, table, err := c.readPath(path)
+	if err != nil {
+		return nil, err
+	}
+	req, _, err := c.target(base, table)
+	if err != nil {
+		return nil, err
+	}
+	result, err := c.ingest(req, nil, body)
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(result)
+}
+
+// target finds the kind of a table. An unknown name is a new event type.
+func (c *call) target(base, table string) (req intake.Request, exists bool, err error) {
+	if base == "" {
+		return req, false, api.ErrNoBase
+	}
+	req = intake.Request{Base: base, Target: table}
+	sch, err := c.session.Schema(base)
+	if err != nil || table == bind.ContactsTable {
+		return req, true, err
+	}
+	if ev, ok := sch.Event(table); ok {
+		req.Event, req.Object = !ev.Object, ev.Object
+		return req, true, nil
+	}
+	_, req.Lookup = sch.Table(table, false)
+	req.Event = !req.Lookup
+	return req, req.Lookup, nil
+}
+
+// ingest fails for rejected rows unless it is told not to, because few programs look at the count.
+func (c *call) ingest(req intake.Request, options map[string]string, body io.Reader) (*intake.Result, error) {
+	for name := range options {
+		if name != "muster-batch" && name != "muster-on-error" {
+			return nil, invalid("there is no option %.40q of an ingest", name).WithHint("there are muster-batch and muster-on-error")
+		}
+	}
+	option := func(name string) string { return cmp.Or(options[name], c.header(name)) }
+	onError := option("muster-on-error")
+	if onError != "" && onError != "skip" {
+		return nil, invalid("muster-on-error is skip or left out, not %.20q", onError)
+	}
+	if !c.server.uploads.reserve(ingestWeight) {
+		return nil, busy("uploads")
+	}
+	defer c.server.uploads.release(ingestWeight)
+	req.Body, req.BatchKey, req.Options = body, option("muster-batch"), tabular.Options{Format: tabular.Arrow, MaxMemory: maxBatchMemory}
+	result, err := c.session.Ingest(c.ctx, req)
+	if err != nil || result.Rejected == 0 || onError == "skip" {
+		return result, err
+	}
+	refusal := invalid("%d of %d rows were rejected, and the others are in", result.Rejected, result.Rows)
+	for _, row := range result.Errors[:min(3, len(result.Errors))] {
+		if refusal.Msg += "; "; row.Row > 0 {
+			refusal.Msg += fmt.Sprintf("row %d: ", row.Row)
+		}
+		refusal.Msg += row.Reason
+	}
+	return nil, refusal.WithHint("send the mended rows alone; with the header muster-on-error: skip, rejected rows are no error")
+}

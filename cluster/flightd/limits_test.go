@@ -1,0 +1,102 @@
+package flightd
+
+import (
+	"context"
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
+	"github.com/apache/arrow/go/v17/arrow/flight"
+	"github.com/apache/arrow/go/v17/arrow/ipc"
+
+	"github.com/musterdb/muster/cluster/api"
+)
+
+// longContacts is a batch of 12 MB, three times what a gRPC client takes at once.
+func (d *door) longContacts() arrow.Record {
+	var ids, notes []string
+	for i := range 400 {
+		ids, notes = append(ids, fmt.Sprintf(`"c%03d"`, i)), append(notes, `"`+strings.Repeat(fmt.Sprintf("x%03d", i), 7500)+`"`)
+	}
+	return d.record("id", textType, "["+strings.Join(ids, ",")+"]", "note", textType, "["+strings.Join(notes, ",")+"]")
+}
+
+func TestLongAnswers(t *testing.T) {
+	d := newDoor(t, false, Config{})
+	rows := d.longContacts()
+	d.want("400", d.ingest("contacts", appendMode, rows))
+	for _, compression := range []string{"", "lz4", "zstd"} {
+		got := strings.Fields(d.with("muster-compression", compression).ask("SELECT id, note FROM contacts WHERE note IS NOT NULL"))
+		if slices.Sort(got); !slices.Equal(got, rowTexts(rows)) {
+			t.Errorf("%q: %d rows, %.100s", compression, len(got), got[0])
+		}
+	}
+	// A WATCH gives its sink batches of any size.
+	piece, err := (&sink{options: []ipc.Option{ipc.WithSchema(rows.Schema())}}).Encode(nil, rows)
+	d.want("true <nil>", binary.LittleEndian.Uint32(piece) <= maxAnswerMessage && len(piece) > 12e6, err)
+
+	var cancel context.CancelFunc
+	leaving := d.with()
+	leaving.ctx, cancel = context.WithCancel(d.ctx)
+	leaving.open("SELECT note FROM contacts")
+	cancel()
+	d.eventually("a cancelled call ends", d.idle)
+
+	d.open("SELECT note FROM contacts")
+	d.local("KILL " + d.local("SHOW QUERIES"))
+	d.eventually("a killed statement ends though nobody reads", d.idle)
+
+	impatient := doorTo(t, d.svc, Config{Stall: time.Second})
+	_, r := impatient.open("SELECT note FROM contacts")
+	d.eventually("a reader that stalls is given up", impatient.idle)
+	for r.Next() {
+		continue
+	}
+	d.want("…the call stalled…", r.Err())
+}
+
+func TestStalledUpload(t *testing.T) {
+	d := newDoor(t, false, Config{Stall: time.Second})
+	ctx, cancel := context.WithTimeout(d.ctx, 20*time.Second)
+	defer cancel()
+	stream, err := d.Client.Client.DoPut(ctx)
+	d.must(err)
+	_, err = stream.Recv()
+	d.want("…the call stalled…", err)
+}
+
+func TestUploadBudget(t *testing.T) {
+	d := newDoor(t, false, Config{UploadBytes: 1 << 20})
+	d.want("…too many uploads…", d.ingest("contacts", appendMode, d.record("id", textType, `["c"]`)))
+	// The connection is closed before the message is whole, so there is no sentence.
+	if got := d.ask("COUNT" + strings.Repeat(" ", 3<<20)); !strings.Contains(got, "Unavailable") || strings.Contains(got, "too many") {
+		t.Errorf("a long message: %s", got)
+	}
+	d.eventually("the server answers again", func() bool { return d.ask("COUNT") == "2" })
+}
+
+func TestLongRequests(t *testing.T) {
+	d := newDoor(t, false, Config{})
+	long := strings.Repeat(" ", maxRequest+1)
+	_, err := d.ExecuteUpdate(d.ctx, long)
+	d.want("…beside its rows …beside its rows", d.ask(long), err)
+	_, err = d.CancelFlightInfo(d.ctx, &flight.CancelFlightInfoRequest{Info: &flight.FlightInfo{Schema: make([]byte, maxActionBytes)}})
+	d.want("…this action has at most…", err)
+	p := d.prepared("UPSERT CONTACT ?")
+	p.SetParameters(array.NewRecord(arrow.NewSchema([]arrow.Field{{Type: arrow.Null}}, nil), []arrow.Array{array.NewNull(maxParamRows + 1)}, -1))
+	_, err = p.ExecuteUpdate(d.ctx)
+	d.want("…a batch of parameters has at most…", err)
+	repeated := `[["a"` + strings.Repeat(`,"`+strings.Repeat("x", 4000)+`"`, 1000) + "]]"
+	p = d.prepared("COUNT id IN ?", "", arrow.ListOf(&arrow.DictionaryType{IndexType: intType, ValueType: textType}), repeated)
+	d.want("…take at most 3 MiB…", d.fetch(p.Execute(d.ctx)))
+}
+
+func TestPanicEndsOneCall(t *testing.T) {
+	d := doorTo(t, &api.Service{}, Config{}) // has no node
+	d.want("…INTERNAL: the call failed…", d.ask("COUNT"))
+}

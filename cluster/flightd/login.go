@@ -1,0 +1,57 @@
+package flightd
+
+import (
+	"cmp"
+	"encoding/base64"
+	"strings"
+
+	"github.com/apache/arrow/go/v17/arrow/flight"
+	"google.golang.org/grpc/metadata"
+
+	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/query/diag"
+)
+
+// noLogin is the bearer of a caller who did not have to log in. Drivers fail on a handshake without a bearer.
+const noLogin = "none"
+
+func (c *call) login() error {
+	svc := c.server.service.Load()
+	if svc == nil {
+		return diag.New(diag.Unavailable, diag.Span{}, "recovering: the server reads its data folder").WithHint("try again in a moment")
+	}
+	given, err := credentialsOf(c.header("authorization"))
+	if err == nil {
+		c.session, err = svc.Login(c.ctx, given, c.conn.RemoteAddr().String())
+	}
+	return err
+}
+
+// credentialsOf reads the header authorization. Some drivers pad their base64 and some do not.
+func credentialsOf(header string) (auth.Credentials, error) {
+	scheme, value, _ := strings.Cut(header, " ")
+	switch value = strings.TrimSpace(value); {
+	case header == "", header == "Bearer "+noLogin:
+		return auth.Credentials{}, nil
+	case strings.EqualFold(scheme, "Bearer") && value != "":
+		return auth.Credentials{Token: value}, nil
+	case strings.EqualFold(scheme, "Basic"):
+		pair, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(value, "="))
+		if user, password, ok := strings.Cut(string(pair), ":"); ok && err == nil {
+			return auth.Credentials{User: user, Password: password}, nil
+		}
+	}
+	return auth.Credentials{}, diag.New(diag.Unauthenticated, diag.Span{}, "the header authorization cannot be read").
+		WithHint("send Bearer and a token, or Basic and user:password in base64")
+}
+
+// Handshake gives a bearer for the credentials of the call. Some drivers look for it in the header and some in the trailer.
+func (*service) Handshake(stream flight.FlightService_HandshakeServer) error {
+	bearer, err := callOf(stream.Context()).session.Ticket()
+	if err != nil {
+		return err
+	}
+	header := metadata.Pairs("authorization", "Bearer "+cmp.Or(bearer, noLogin))
+	stream.SetTrailer(header)
+	return stream.SendHeader(header)
+}

@@ -1,0 +1,185 @@
+package flightd
+
+import (
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/flight"
+	"github.com/apache/arrow/go/v17/arrow/flight/flightsql"
+
+	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// messageSchema is that of a statement without rows that is asked as a query.
+var messageSchema = arrow.NewSchema([]arrow.Field{{Name: "message", Type: arrow.BinaryTypes.String, Nullable: true}}, nil)
+
+// maxParams bounds the schema of a statement's parameters.
+const maxParams = 2000
+
+func (c *call) prepare(h handle) (result flightsql.ActionCreatePreparedStatementResult, err error) {
+	outline, err := c.session.Outline(h.text)
+	if err != nil {
+		return result, err
+	}
+	if len(outline.Params) > maxParams {
+		return result, diag.New(diag.Limit, diag.Span{}, "a prepared statement has at most %d parameters", maxParams).WithHint("send many values as one list: id IN ?")
+	}
+	sig, err := c.session.SignatureUnbound(c.ctx, h.base, h.text)
+	if err != nil {
+		return result, err
+	}
+	params := make([]arrow.Field, len(outline.Params))
+	for i, name := range outline.Params {
+		t, known := sig.ParamTypes[name]
+		if !known || t.Kind == schema.KindKey {
+			t = schema.Type{Kind: schema.KindText}
+		}
+		params[i] = tabular.Field(name, t)
+	}
+	result.Handle, result.ParameterSchema = h.encode(), arrow.NewSchema(params, nil)
+	if outline.Rows || outline.Secret { // JDBC takes a statement without columns for an update
+		result.DatasetSchema = cmp.Or(columnsOf(sig), messageSchema)
+	}
+	return result, nil
+}
+
+func columnsOf(sig api.Signature) *arrow.Schema {
+	if sig.Watched != nil {
+		return watchSchema(sig.Watched)
+	}
+	return sig.Columns
+}
+
+// planStatement fills in the schema and returns the ticket. A query runs when its ticket is fetched. A write runs here, because Python's
+// cursor.execute asks everything as a query and may never fetch, and a proxy may fetch twice. CREATE TOKEN counts as a query: its
+// secret must not be in a ticket.
+func (c *call) planStatement(h handle, info *flight.FlightInfo) (ticket []byte, err error) {
+	outline, err := c.session.Outline(h.text)
+	if err != nil {
+		return nil, err
+	}
+	if !outline.Rows && !outline.Secret {
+		var message string
+		if _, message, err = c.update(h, strings.NewReader(h.values)); err != nil {
+			return nil, err
+		}
+		info.Schema = serialized(messageSchema)
+		return flightsql.CreateStatementQueryTicket(handle{message: message}.encode())
+	}
+	req, err := c.request(h)
+	if err != nil {
+		return nil, err
+	}
+	sig, err := c.session.Signature(c.ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	info.Schema, h.run = serialized(columnsOf(sig)), rand.Text()
+	return flightsql.CreateStatementQueryTicket(h.encode())
+}
+
+// request returns the statement of a handle with its one row of parameters.
+func (c *call) request(h handle) (api.Request, error) {
+	req := api.Request{Base: h.base, Text: h.text}
+	if h.values == "" {
+		return req, nil
+	}
+	outline, err := c.session.Outline(h.text)
+	if err != nil {
+		return req, err
+	}
+	err = eachParams(strings.NewReader(h.values), outline.Params, func(params map[string]schema.Value) error {
+		if req.Params != nil {
+			return invalid("a query takes one row of parameters").WithHint("send many values as one list: id IN ?")
+		}
+		req.Params = params
+		return nil
+	})
+	return req, err
+}
+
+func (c *call) sendAnswer(h handle) error {
+	to := &sink{call: c}
+	if h.message != "" {
+		return to.Message(h.message)
+	}
+	req, err := c.request(h)
+	if err == nil {
+		req.Interrupt = c.interrupt
+		_, err = c.query(req, to)
+	}
+	return err
+}
+
+// update runs a statement once for each row of parameters, and returns how many rows were changed and the last message.
+func (c *call) update(h handle, values io.Reader) (count int64, message string, err error) {
+	outline, err := c.session.Outline(h.text)
+	if err != nil {
+		return 0, "", err
+	}
+	if outline.Rows || outline.Secret {
+		return 0, "", invalid("the statement has an answer, which an update would drop").WithHint("run it as a query")
+	}
+	to, done := &textSink{message: "nothing changed"}, 0
+	err = eachParams(values, outline.Params, func(params map[string]schema.Value) error {
+		stats, err := c.query(api.Request{Base: h.base, Text: h.text, Params: params}, to)
+		if err != nil {
+			return err
+		}
+		count, done = count+changedRows(stats.Changed), done+1
+		return c.ctx.Err()
+	})
+	if known, ok := errors.AsType[*diag.Error](err); ok && done > 0 {
+		partly := *known
+		partly.Msg += fmt.Sprintf("; this was row %d of the parameters, and those before it took effect", done+1)
+		err = &partly
+	}
+	return count, to.message, err
+}
+
+// changedRows does not count the contact that comes with its first event or object.
+func changedRows(r change.Result) int64 {
+	return int64(cmp.Or(r.Events+r.Objects+r.Removed, r.Created+r.Updated+r.Deleted))
+}
+
+func (c *call) query(req api.Request, to api.Sink) (api.Stats, error) {
+	stats, err := c.session.Query(c.ctx, req, to)
+	if cfg := &c.server.cfg; cfg.Slow > 0 && stats.Elapsed >= cfg.Slow && stats.Kind != api.KindWatch {
+		cfg.Logger.Warn("a statement over Flight was slow", "client", c.conn.RemoteAddr().String(), "base", phrase.Short(req.Base),
+			"kind", stats.Kind.String(), "rows", stats.Rows, "took", stats.Elapsed)
+	}
+	return stats, err
+}
+
+// textSink keeps the message of an answer, or its first column.
+type textSink struct {
+	message string
+	column  []string
+}
+
+// Begin needs no schema.
+func (*textSink) Begin(*arrow.Schema) error { return nil }
+
+// Record keeps the first column.
+func (s *textSink) Record(rec arrow.Record) error {
+	for i := range int(rec.NumRows()) {
+		s.column = append(s.column, strings.Clone(rec.Column(0).ValueStr(i)))
+	}
+	return nil
+}
+
+// Message keeps the text.
+func (s *textSink) Message(text string) error {
+	s.message = text
+	return nil
+}

@@ -1,0 +1,147 @@
+package bind
+
+import (
+	"strconv"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Samples returns values under which a statement is likely to bind before the real ones are known: a number for LIMIT, durations
+// and instants for windows, and null for the others.
+func Samples(stmt ast.Stmt, clock int64) map[string]schema.Value {
+	out := map[string]schema.Value{}
+	set := func(x ast.Expr, v schema.Value) {
+		if name, ok := ast.ParamName(x); ok && out[name].Null() {
+			out[name] = v
+		}
+	}
+	instants := func(xs ...ast.Expr) {
+		for i, x := range xs {
+			set(x, schema.Value{Kind: schema.KindTimestamp, I: clock + int64(i)})
+		}
+	}
+	limit, asOf := limitAndClock(stmt)
+	if limit != nil {
+		set(limit, schema.Value{Kind: schema.KindInt, I: 1})
+	}
+	instants(asOf)
+	for _, x := range ast.Expressions(stmt) {
+		ast.Walk(x, func(x ast.Expr) bool {
+			if w := windowOf(x); w != nil && w.Period != nil {
+				instants(w.Period.X, w.Period.Y)
+			} else if w != nil {
+				instants(w.X)
+			}
+			if l, ok := x.(*ast.Literal); ok && l.Kind == ast.LitParam { // later ones are shorter, as BETWEEN … AGO needs
+				set(x, schema.Value{Kind: schema.KindText, S: strconv.Itoa(max(1, 1000-len(out))) + "s"})
+			}
+			set(x, schema.Value{})
+			return true
+		})
+	}
+	return out
+}
+
+func limitAndClock(stmt ast.Stmt) (*ast.Literal, ast.Expr) {
+	switch s := stmt.(type) {
+	case *ast.Explain:
+		return limitAndClock(s.Stmt)
+	case *ast.Select:
+		return s.Limit, s.AsOf
+	case *ast.Count:
+		return nil, s.AsOf
+	case *ast.Track:
+		return nil, s.Time
+	case *ast.ShowContact:
+		return s.Limit, nil
+	case *ast.ShowHistory:
+		return s.Limit, nil
+	}
+	return nil, nil
+}
+
+func windowOf(x ast.Expr) *ast.Window {
+	switch x := x.(type) {
+	case *ast.Did:
+		return x.Window
+	case *ast.Aggregate:
+		return x.Window
+	case *ast.InWindow:
+		return x.Window
+	case *ast.Nth:
+		return x.Window
+	case *ast.Sequence:
+		return x.Window
+	case *ast.Transition:
+		return x.Window
+	}
+	return nil
+}
+
+// ParameterTypes returns the types of the parameters that are compared with something, calculated with a number, or assigned to
+// a name. bound is Options.Types after the statement was bound with its Samples.
+func ParameterTypes(stmt ast.Stmt, sch *schema.Schema, bound map[ast.Span]plan.Type) map[string]schema.Type {
+	out := map[string]schema.Type{}
+	like := func(t schema.Type, params ...ast.Expr) {
+		for _, x := range params {
+			if name, ok := ast.ParamName(ast.Bare(x)); ok && t.Kind != schema.KindNull {
+				out[name] = t
+			}
+		}
+	}
+	typeOf := func(x ast.Expr) schema.Type { return bound[x.Span()].Type }
+	for _, x := range ast.Expressions(stmt) {
+		ast.Walk(x, func(x ast.Expr) bool {
+			switch x := x.(type) {
+			case *ast.Binary:
+				for _, pair := range [][2]ast.Expr{{x.X, x.Y}, {x.Y, x.X}} {
+					if _, ok := ast.Bare(pair[1]).(*ast.Param); ok && (x.Op < ast.OpAdd || bound[pair[0].Span()].Numeric()) {
+						like(typeOf(pair[0]), pair[1])
+					}
+				}
+			case *ast.Between:
+				like(typeOf(x.X), x.Lo, x.Hi)
+			case *ast.IsDistinct:
+				like(typeOf(x.X), x.Y)
+			case *ast.In:
+				if len(x.Values) == 1 && x.Values[0].Span().End == x.At.End { // no bracket follows
+					like(schema.Type{Kind: schema.KindSet}, x.Values...)
+				} else {
+					like(typeOf(x.X), x.Values...)
+				}
+			case *ast.Has:
+				if !x.Bracketed && x.Mode != ast.HasOne {
+					like(schema.Type{Kind: schema.KindSet}, x.Values...)
+				}
+			}
+			return true
+		})
+	}
+	target, assigns := assignments(stmt)
+	for _, a := range assigns {
+		t, _ := sch.TypeOf(target, ast.Dotted(a.Name.Parts))
+		like(t, a.X)
+		if sum, ok := a.X.(*ast.Binary); ok && (plan.Type{Type: t}).Numeric() {
+			like(t, sum.X, sum.Y)
+		}
+	}
+	return out
+}
+
+func assignments(stmt ast.Stmt) (target string, _ []ast.Assign) {
+	switch s := stmt.(type) {
+	case *ast.Upsert:
+		return ContactsTable, s.Set
+	case *ast.Update:
+		return ContactsTable, s.Set
+	case *ast.Track:
+		return s.Event.Name, s.Props
+	case *ast.UpsertObject:
+		return s.Object.Name, s.Set
+	case *ast.UpsertLookup:
+		return s.Lookup.Name, s.Set
+	}
+	return "", nil
+}
