@@ -71,7 +71,7 @@ func (c *call) target(base, table string) (req intake.Request, exists bool, err 
 	if base == "" {
 		return req, false, api.ErrNoBase
 	}
-	req = intake.Request{Base: base, Target: table}
+	req = intake.Request{Base: base, Target: table, Bulk: true}
 	sch, err := c.session.Schema(base)
 	if err != nil || table == bind.ContactsTable {
 		return req, true, err

@@ -1,12 +1,19 @@
 package flightd
 
 import (
+	"errors"
 	"fmt"
+	"strconv"
 	"testing"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
+	"github.com/apache/arrow/go/v17/arrow/flight"
 	"github.com/apache/arrow/go/v17/arrow/flight/flightsql"
+	"github.com/apache/arrow/go/v17/arrow/ipc"
+	"github.com/apache/arrow/go/v17/arrow/memory"
+
+	"github.com/musterdb/muster/engine/tabular"
 )
 
 var appendMode = &flightsql.TableDefinitionOptions{
@@ -42,4 +49,34 @@ func TestIngest(t *testing.T) {
 	d.want("…EXISTS… …no table visti…", d.ingest("visit", mode, events), d.ingest("visti", mode, events))
 	mode.IfExists = flightsql.TableDefinitionOptionsTableExistsOptionReplace
 	d.want("…does not delete… 4", d.ingest("visit", mode, events), d.ask("SELECT count(*) FROM visit"))
+}
+
+// generation returns one batch of tabular's with the same 500 contacts again and again.
+func (d *door) generation(value string) arrow.Record {
+	ids, values := array.NewStringBuilder(memory.DefaultAllocator), array.NewFloat64Builder(memory.DefaultAllocator)
+	for i := range tabular.BatchRows {
+		ids.Append("g" + strconv.Itoa(i%500))
+		d.must(values.AppendValueFromString(value))
+	}
+	columns := arrow.NewSchema([]arrow.Field{{Name: "id", Type: textType}, {Name: "n", Type: values.Type()}}, nil)
+	return array.NewRecord(columns, []arrow.Array{ids.NewArray(), values.NewArray()}, -1)
+}
+
+// Batches are written while the next are read: in their order, across a change of type, and all of them before the answer.
+func TestLongIngest(t *testing.T) {
+	d := newDoor(t, false, Config{})
+	d.want("1", d.ingest("contacts", appendMode, d.record("id", textType, `["a"]`, "n", intType, "[0]")))
+	var records []arrow.Record
+	for i := range 40 {
+		records = append(records, d.generation(fmt.Sprint(float64(i)+float64(i/20)/2)))
+	}
+	d.want("327680 500", d.ingest("contacts", appendMode, records...), d.local("COUNT n = 39.5"))
+
+	stream, err := d.Client.Client.DoPut(d.ctx)
+	d.must(err)
+	w := flight.NewRecordWriter(stream, ipc.WithSchema(records[0].Schema()))
+	w.SetFlightDescriptor(&flight.FlightDescriptor{Type: flight.DescriptorPATH, Path: []string{"contacts"}})
+	d.must(errors.Join(w.Write(records[1]), w.Write(records[2]), stream.Send(&flight.FlightData{DataHeader: []byte("torn")})))
+	_, err = stream.Recv()
+	d.want("…is damaged…the first 16384 rows are in… 500", err, d.local("COUNT n = 2"))
 }

@@ -1,6 +1,7 @@
 package intake
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -37,6 +38,8 @@ type Request struct {
 	Body     io.Reader
 	Options  tabular.Options
 	BatchKey string // if not empty, the batch takes effect once, however often it is sent
+	// Bulk writes rows while the next are read. An error then says less exactly which rows are in. It is ignored with a BatchKey.
+	Bulk bool
 }
 
 // RowError is a row that was rejected.
@@ -76,20 +79,28 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 	}
 	defer func() { _ = r.Close() }()
 	in := &upload{Writer: w, base: req.Base, stmt: stmt, key: req.BatchKey, reader: r, total: &Result{}}
+	if req.Bulk {
+		in.backlog = &backlog{}
+		in.backlog.changed.L = &in.backlog.mu
+	}
+	err = in.readAll(ctx)
+	if err = cmp.Or(in.settle(), err); err != nil {
+		return nil, in.partly(err)
+	}
+	return in.total, nil
+}
+
+func (in *upload) readAll(ctx context.Context) error {
 	for number := uint64(0); ; number++ {
-		b, err := r.Next()
+		b, err := in.reader.Next()
 		if errors.Is(err, io.EOF) {
-			return in.total, nil
+			return nil
 		}
 		if err != nil {
-			return nil, in.partly(Unreadable(err))
+			return Unreadable(err)
 		}
-		err = in.batch(ctx, b, number)
-		if err == nil {
-			err = in.hopeless()
-		}
-		if err != nil {
-			return nil, in.partly(err)
+		if err := cmp.Or(in.batch(ctx, b, number), in.hopeless()); err != nil {
+			return err
 		}
 	}
 }
@@ -166,6 +177,8 @@ type upload struct {
 	begun bool    // a batch was about to be written
 	torn  bool    // of the batch that failed some rows are in, or may be
 
+	backlog *backlog // of a bulk upload; until it is settled, total counts the queued rows too
+
 	reader *tabular.Reader
 	mapper *ingest.Mapper
 	plan   *write.MappingPlan // of mapper
@@ -198,6 +211,8 @@ func (in *upload) write(ctx context.Context, b *tabular.Batch, res *ingest.Resul
 		return in.lookup(ctx, res.Lookup)
 	case res.Part == nil:
 		return nil
+	case in.key == "" && in.backlog != nil:
+		return in.enqueue(ctx, res.Part)
 	case in.key == "":
 		return in.part(ctx, res.Part, node.Batch{})
 	}
@@ -219,6 +234,12 @@ func (in *upload) part(ctx context.Context, part change.Part, as node.Batch) err
 		in.torn = in.torn || unknown || done.Created+done.Updated+done.Events+done.Objects+done.Repeated > 0
 		return err
 	}
+	in.stored(done)
+	return nil
+}
+
+// stored counts what a write did.
+func (in *upload) stored(done node.Written) {
 	in.wrote(done.Result, len(done.Rejected))
 	in.refused(done.Rejected)
 	in.total.Objects += done.Objects
@@ -227,7 +248,6 @@ func (in *upload) part(ctx context.Context, part change.Part, as node.Batch) err
 	in.total.Events += done.Events
 	in.total.Duplicates += done.Duplicates
 	in.total.Repeated += done.Repeated
-	return nil
 }
 
 func (in *upload) count(rows int64, rejected []tabular.RowError) {

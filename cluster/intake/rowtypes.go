@@ -56,6 +56,9 @@ func (in *upload) mapped(ctx context.Context, b *tabular.Batch) (ingest.Result, 
 
 // bind maps the columns that the rows have so far, under a schema that has what the base lacks.
 func (in *upload) bind(b *tabular.Batch) error {
+	if err := in.settle(); err != nil {
+		return err
+	}
 	sch, err := in.node.Schema(in.base)
 	if err != nil {
 		return err
@@ -146,6 +149,9 @@ func (in *upload) widen(ctx context.Context, b *tabular.Batch, res *ingest.Resul
 	}
 	if len(fields) == 0 {
 		return false, nil
+	}
+	if err := in.settle(); err != nil {
+		return false, err
 	}
 	was := in.version
 	sch, err := in.Fit(ctx, in.base, in.stmt.Target.Name, fields)

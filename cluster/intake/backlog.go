@@ -1,0 +1,112 @@
+package intake
+
+import (
+	"context"
+	"sync"
+
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// A backlog holds at most so many batches beside those that are being written, and one batch more than so many bytes.
+const (
+	backlogBatches = 32
+	backlogBytes   = 4 << 20
+)
+
+// backlog writes the batches of a bulk upload in their order while the next ones are read. What has queued up during one write
+// goes into the log together, with one fsync for each group.
+type backlog struct {
+	mu      sync.Mutex
+	changed sync.Cond
+	queue   []queued
+	bytes   int            // of queue
+	writing bool           // a goroutine runs writeQueued
+	written []node.Written // and not yet counted
+	err     error
+	failed  queued // the first batch of the write that gave err
+}
+
+// queued is a batch with memory of its own.
+type queued struct {
+	change                     []byte
+	rowsBefore, rejectedBefore int64
+}
+
+// enqueue waits for room, and adds a batch that was mapped under in.sch. The backlog must be settled before in.sch changes.
+func (in *upload) enqueue(ctx context.Context, part change.Part) error {
+	ch := &change.Change{Parts: []change.Part{part}}
+	next := queued{change.Encode(make([]byte, 0, change.Size(ch)), ch), in.total.Rows, in.total.Rejected}
+	b := in.backlog
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for b.err == nil && (len(b.queue) >= backlogBatches || b.bytes >= backlogBytes) {
+		b.changed.Wait()
+	}
+	if err := in.collect(); err != nil {
+		return err
+	}
+	b.queue, b.bytes = append(b.queue, next), b.bytes+len(next.change)
+	if !b.writing {
+		b.writing = true
+		go b.writeQueued(ctx, in.node, in.sch)
+	}
+	return nil
+}
+
+// settle waits until nothing is under way, and makes in.total say what is written.
+func (in *upload) settle() error {
+	b := in.backlog
+	if b == nil {
+		return nil
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for b.writing {
+		b.changed.Wait()
+	}
+	return in.collect()
+}
+
+// collect counts what was written. The caller holds the backlog's lock.
+func (in *upload) collect() error {
+	b := in.backlog
+	for _, done := range b.written {
+		in.stored(done)
+	}
+	if b.written = nil; b.err != nil {
+		in.total.Rows, in.total.Rejected, in.torn = b.failed.rowsBefore, b.failed.rejectedBefore, true
+	}
+	return b.err
+}
+
+func (b *backlog) writeQueued(ctx context.Context, to *node.Node, sch *schema.Schema) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for len(b.queue) > 0 && b.err == nil {
+		batches := b.queue
+		b.queue, b.bytes = nil, 0
+		b.changed.Signal()
+		b.mu.Unlock()
+		done, err := writeBatches(ctx, to, sch, batches)
+		b.mu.Lock()
+		b.written, b.err, b.failed = append(b.written, done...), err, batches[0]
+	}
+	b.writing = false
+	b.changed.Signal()
+}
+
+func writeBatches(ctx context.Context, to *node.Node, sch *schema.Schema, batches []queued) (_ []node.Written, err error) {
+	blocks := make([]node.Block, len(batches))
+	for i := range blocks {
+		block := &blocks[i]
+		block.Memory = blockMemories.Get().(*change.Memory)
+		defer blockMemories.Put(block.Memory)
+		block.Memory.Reset()
+		if block.Change, block.Parts, err = change.DecodeParts(block.Memory, batches[i].change); err != nil {
+			return nil, err
+		}
+	}
+	return to.WriteBlocks(ctx, sch, blocks)
+}
