@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/listener"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -22,9 +23,14 @@ func (c *call) login() error {
 	}
 	given, err := credentialsOf(c.header("authorization"))
 	if err == nil {
-		c.session, err = svc.Login(c.ctx, given, c.conn.RemoteAddr().String())
+		c.session, err = svc.Login(c.ctx, given, c.client())
 	}
 	return err
+}
+
+// client returns where the call comes from.
+func (c *call) client() string {
+	return listener.ClientBehind(c.server.cfg.Proxies, c.conn.RemoteAddr().String(), metadata.ValueFromIncomingContext(c.ctx, "x-forwarded-for"))
 }
 
 // credentialsOf reads the header authorization. Some drivers pad their base64 and some do not.

@@ -10,6 +10,7 @@ import (
 	"cmp"
 	"log/slog"
 	"net"
+	"net/netip"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -42,6 +43,8 @@ type Config struct {
 	Stall time.Duration
 	// UploadBytes bounds the messages of all clients that are arriving or being worked on; default 1 GiB.
 	UploadBytes int64
+	// Proxies are the networks whose x-forwarded-for names the client.
+	Proxies []netip.Prefix
 	// Slow is the time from which a statement is logged; 0 logs none.
 	Slow   time.Duration
 	Logger *slog.Logger

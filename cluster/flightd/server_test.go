@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"net"
+	"net/netip"
 	"regexp"
 	"slices"
 	"strings"
@@ -261,4 +262,11 @@ func TestRights(t *testing.T) {
 	d.want("other,,contacts,TABLE", stranger.fetch(d.GetTables(stranger.ctx, &flightsql.GetTablesOpts{})))
 	d.want("a,(null) b,(null)", reader.ask("SELECT id, country FROM contacts ORDER BY id"))
 	d.want("…FORBIDDEN…", stranger.fetch(d.Execute(reader.ctx, "COUNT")))
+}
+
+func TestBehindProxy(t *testing.T) {
+	d := newDoor(t, false, Config{Proxies: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}})
+	d.local("CREATE LIVE SEGMENT s AS age > 1")
+	d.with("x-forwarded-for", "192.0.2.1").open("WATCH SEGMENT s")
+	d.want("…192.0.2.1…", d.ask("SHOW QUERIES"))
 }

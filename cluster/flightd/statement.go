@@ -155,7 +155,7 @@ func changedRows(r change.Result) int64 {
 func (c *call) query(req api.Request, to api.Sink) (api.Stats, error) {
 	stats, err := c.session.Query(c.ctx, req, to)
 	if cfg := &c.server.cfg; cfg.Slow > 0 && stats.Elapsed >= cfg.Slow && stats.Kind != api.KindWatch {
-		cfg.Logger.Warn("a statement over Flight was slow", "client", c.conn.RemoteAddr().String(), "base", phrase.Short(req.Base),
+		cfg.Logger.Warn("a statement over Flight was slow", "client", c.client(), "base", phrase.Short(req.Base),
 			"kind", stats.Kind.String(), "rows", stats.Rows, "took", stats.Elapsed)
 	}
 	return stats, err

@@ -4,11 +4,11 @@ import (
 	"context"
 	"net/http"
 	"net/netip"
-	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/listener"
 )
 
 type sessionKey struct{}
@@ -46,27 +46,7 @@ func credentialsOf(r *http.Request) auth.Credentials {
 	return auth.Credentials{Token: header}
 }
 
-// clientOf returns where a request comes from. X-Forwarded-For is read from its end, and only as far as trusted proxies
-// wrote it: a client may send any beginning.
+// clientOf returns where a request comes from.
 func clientOf(r *http.Request, proxies []netip.Prefix) string {
-	client := r.RemoteAddr
-	if len(proxies) == 0 {
-		return client
-	}
-	addr := parseHop(client)
-	for _, hop := range slices.Backward(strings.Split(strings.Join(r.Header.Values("X-Forwarded-For"), ","), ",")) {
-		if !slices.ContainsFunc(proxies, func(p netip.Prefix) bool { return p.Contains(addr) }) {
-			break
-		}
-		if addr = parseHop(strings.TrimSpace(hop)); addr.IsValid() {
-			client = addr.String()
-		}
-	}
-	return client
-}
-
-// parseHop reads an address with or without a port. The result is not valid if there is none.
-func parseHop(text string) netip.Addr {
-	addr, _ := netip.ParseAddr(hostName(text))
-	return addr.Unmap().WithZone("")
+	return listener.ClientBehind(proxies, r.RemoteAddr, r.Header.Values("X-Forwarded-For"))
 }

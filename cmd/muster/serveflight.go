@@ -37,7 +37,7 @@ func (c *serveCmd) listenFlight(_ context.Context, s *serving) (err error) {
 			return err
 		}
 	}
-	s.flight = flightd.New(flightd.Config{Version: version, Stall: c.Stall, Slow: c.Slow, Logger: s.logger})
+	s.flight = flightd.New(flightd.Config{Version: version, Stall: c.Stall, Slow: c.Slow, Proxies: c.Door.Proxies, Logger: s.logger})
 	go func() { s.failed <- s.flight.Serve(port.GRPC()) }()
 	s.onStop(func() error {
 		s.flight.Stop(0)

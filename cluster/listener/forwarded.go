@@ -1,0 +1,35 @@
+package listener
+
+import (
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+)
+
+// ClientBehind returns where a request comes from whose connection is from client and which has these values of X-Forwarded-For. They
+// are read from their end, and only as far as trusted proxies wrote them: a client may send any beginning.
+func ClientBehind(proxies []netip.Prefix, client string, forwardedFor []string) string {
+	if len(proxies) == 0 {
+		return client
+	}
+	addr := parseHop(client)
+	for _, hop := range slices.Backward(strings.Split(strings.Join(forwardedFor, ","), ",")) {
+		if !slices.ContainsFunc(proxies, func(p netip.Prefix) bool { return p.Contains(addr) }) {
+			break
+		}
+		if addr = parseHop(strings.TrimSpace(hop)); addr.IsValid() {
+			client = addr.String()
+		}
+	}
+	return client
+}
+
+// parseHop reads an address with or without a port. The result is not valid if there is none.
+func parseHop(text string) netip.Addr {
+	if host, _, err := net.SplitHostPort(text); err == nil {
+		text = host
+	}
+	addr, _ := netip.ParseAddr(strings.Trim(text, "[]"))
+	return addr.Unmap().WithZone("")
+}
