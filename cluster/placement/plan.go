@@ -49,7 +49,8 @@ func (t *Table) Plan(o *Observation) {
 	allUp := !slices.ContainsFunc(t.Nodes, func(n Node) bool { return n.State == Active && !o.Up[n.ID] && !o.Lost[n.ID] })
 	level := t.Balancing && allUp && t.balanceVoters(o)
 	t.placeLeaders(level)
-	t.Balancing = t.Balancing && !level
+	// A lost node that comes back is empty.
+	t.Balancing = t.Balancing && !level || slices.ContainsFunc(t.Nodes, func(n Node) bool { return n.State == Active && o.Lost[n.ID] })
 	t.finishRemovals()
 }
 
