@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/musterdb/muster/cluster/peer"
 	"github.com/musterdb/muster/cluster/placement"
@@ -69,9 +70,17 @@ func (op Operation) apply(t *placement.Table, o *placement.Observation) (string,
 	return fmt.Sprintf("%s is being handed to %s", op.Group, op.Node), t.Lead(group, op.Node, o)
 }
 
+// inviteWait is how long a node that was started just now has to open its port.
+const inviteWait = 3 * time.Second
+
 // invite has the node that stands by at an address join through this one.
-func (n *Node) invite(ctx context.Context, address string) error {
-	_, err := peer.CallAddress[string, none](ctx, n.network, address, inviteCall, n.cfg.Cluster.Address)
+func (n *Node) invite(ctx context.Context, address string) (err error) {
+	for began := time.Now(); ; {
+		_, err = peer.CallAddress[string, none](ctx, n.network, address, inviteCall, n.cfg.Cluster.Address)
+		if !misrouted(err) || time.Since(began) > inviteWait || n.sleep(ctx, joinRetry) != nil {
+			break
+		}
+	}
 	if misrouted(err) {
 		return diag.New(diag.Invalid, diag.Span{}, "%q is no node of the cluster, and none stands by at that address: %v", address, err).
 			WithHint("start the node with --standby, an empty data folder and the cluster's certificates, and name its --peer address")

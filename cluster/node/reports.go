@@ -51,6 +51,7 @@ type replicaReport struct {
 type heard struct {
 	*report           // the newest; nil before the first
 	up      bool      // the last probe was answered
+	failed  bool      // the last probe was not, and the node has sent none since
 	since   time.Time // when up last changed
 	skew    int64     // its clock minus this machine's, ms
 	asked   time.Time
@@ -163,7 +164,7 @@ func needsRebuild(err error) bool {
 func (n *Node) answerProbe(_ context.Context, from *report) (*report, error) {
 	n.reports.update(from.Node, func(h *heard) {
 		if h.report = from; !h.up {
-			h.asked = time.Time{}
+			h.asked, h.failed = time.Time{}, false
 		}
 	})
 	return n.report(), nil
@@ -190,7 +191,7 @@ func (n *Node) probeNow(ctx context.Context) {
 	defer cancel()
 	var probes sync.WaitGroup
 	for node := range n.members() {
-		if n.reports.get(node).up {
+		if node != n.id && !n.reports.get(node).failed {
 			probes.Go(func() { n.probe(ctx, node) })
 		}
 	}
@@ -210,6 +211,7 @@ func (n *Node) probe(ctx context.Context, node string) {
 	}
 	changed := false
 	n.reports.update(node, func(h *heard) {
+		h.failed = err != nil
 		if changed, h.up = h.up != (err == nil), err == nil; h.up {
 			h.report = theirs
 		}

@@ -81,6 +81,7 @@ func (n *Node) Status() Status {
 		h := n.heardOf(m.ID)
 		all[m.ID] = cmp.Or(h.report, &report{})
 		s := NodeStatus{ID: m.ID, Name: m.Name, Address: m.Address, State: string(m.State), Up: o.Up[m.ID], Self: m.ID == n.id}
+		st.Settled = st.Settled && (h.up || h.failed) // else it has not been asked yet
 		s.Release, s.Knows, s.Skew = all[m.ID].Release, all[m.ID].Knows, h.skew-n.clockOffset.Load()
 		for group := range placement.Meta {
 			if r := t.Groups[group].On(m.ID); r != nil {

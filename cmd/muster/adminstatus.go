@@ -3,12 +3,14 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
 
+	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cluster/node"
 )
 
@@ -24,6 +26,9 @@ func (c *adminStatusCmd) Run(ctx context.Context, io streams) error {
 		return err
 	}
 	st, err := server.ClusterStatus(ctx)
+	for began := time.Now(); c.Wait && isStarting(err, time.Since(began)) && ctx.Err() == nil; st, err = server.ClusterStatus(ctx) {
+		time.Sleep(settlePoll)
+	}
 	if err == nil && c.Wait {
 		st, err = awaitSettled(ctx, io, server.ClusterStatus)
 	}
@@ -47,6 +52,16 @@ func (c *adminStatusCmd) Run(ctx context.Context, io streams) error {
 	}
 	fmt.Fprintln(w, summaryOf(st))
 	return w.Flush()
+}
+
+// portWait is how long --wait gives a server that was started just now to open its port.
+const portWait = 10 * time.Second
+
+func isStarting(err error, waited time.Duration) bool {
+	if said, ok := errors.AsType[*client.ServerError](err); ok {
+		return said.Reason == "RECOVERING"
+	}
+	return waited < portWait && errors.As(err, new(*client.ConnectError))
 }
 
 func summaryOf(st node.Status) string {
