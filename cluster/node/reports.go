@@ -158,7 +158,7 @@ func needsRebuild(err error) bool {
 		cause, _ := poison.Cause.(error)
 		return !errors.Is(cause, command.ErrVersion)
 	}
-	return errors.Is(err, replica.ErrDamaged) && !errors.Is(err, command.ErrVersion)
+	return errors.Is(err, replica.ErrDiverged) || errors.Is(err, replica.ErrDamaged) && !errors.Is(err, command.ErrVersion)
 }
 
 func (n *Node) answerProbe(_ context.Context, from *report) (*report, error) {

@@ -105,6 +105,8 @@ type Config struct {
 	vfs  types.VFS       // file operations of the log; tests inject faults
 	meta types.MetaStore // segment list of the log; tests inject faults
 
+	wrapImages func(imageFS) imageFS // of a group on disk; tests inject faults
+
 	asItIs bool // the log is opened without being checked first
 }
 
@@ -116,6 +118,8 @@ type Limits struct {
 	StartTimeout     time.Duration // for which a proposal waits for the first leader; default 30 s
 	// Heartbeat is the silence after which a follower begins an election and a leader steps down; default 1 s with peers.
 	Heartbeat time.Duration
+	// HashInterval is the least time between two comparisons of the replicas' whole states; default 45 s.
+	HashInterval time.Duration
 
 	SegmentSize      int   // bytes of a log segment; default 4 MiB
 	LargeSegmentSize int   // the same when the data is large; default 16 MiB
@@ -136,6 +140,7 @@ func (l Limits) withDefaults() Limits {
 	orDefault(&l.StallTimeout, 10*time.Second)
 	orDefault(&l.StartTimeout, 30*time.Second)
 	orDefault(&l.Heartbeat, time.Second)
+	orDefault(&l.HashInterval, 45*time.Second)
 	orDefault(&l.SegmentSize, 4<<20)
 	orDefault(&l.LargeSegmentSize, 16<<20)
 	orDefault(&l.LargeDataSize, 1<<30)

@@ -22,6 +22,8 @@ var (
 	// program wrote it. The group stopped at the command before it; other
 	// groups of the process go on.
 	ErrPoisoned = errors.New("replica: group is poisoned")
+	// ErrDiverged means that the replica has stopped because a majority of the voters has another state at the same entry.
+	ErrDiverged = errors.New("replica: this replica differs from the others")
 	// ErrFatal means that the log failed to store an entry. The process must
 	// be started again.
 	ErrFatal = errors.New("replica: log failed, restart the process")
@@ -111,10 +113,16 @@ type PoisonError struct {
 
 // Error names the command and the panic, without the stack.
 func (e *PoisonError) Error() string {
-	if cause, ok := e.Cause.(error); ok && errors.Is(cause, command.ErrVersion) {
-		return fmt.Sprintf("group %s has stopped on this node before entry %d of its log: %v; nothing of it was applied: %s", e.Group, e.Index, cause, remedyNewer)
+	if e.ofNewerProgram() {
+		return fmt.Sprintf("group %s has stopped on this node before entry %d of its log: %v; nothing of it was applied: %s", e.Group, e.Index, e.Cause, remedyNewer)
 	}
-	return fmt.Sprintf("group %s is poisoned: applying the command at index %d panicked: %v; it serves no writes until it is reopened", e.Group, e.Index, e.Cause)
+	return fmt.Sprintf("group %s is poisoned: applying the command at index %d panicked: %v; it has stopped on this node; "+
+		"if no other node has applied the command, start a repaired Muster, or give the command up with `muster admin skip-entry --data DIR %[1]s %[2]d`", e.Group, e.Index, e.Cause)
+}
+
+func (e *PoisonError) ofNewerProgram() bool {
+	cause, ok := e.Cause.(error)
+	return ok && errors.Is(cause, command.ErrVersion)
 }
 
 // Unwrap makes errors.Is find ErrPoisoned.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"runtime/debug"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -46,11 +47,15 @@ type machine struct {
 	// that a clock that once runs ahead does not make a group forget what it has.
 	steady int64
 
+	entry      *raft.Log // that is being applied
+	skips      []entryNote
+	onPoison   func(*PoisonError, entryNote)
+	onHashMark func(index uint64, mark command.Mark) // nil while the log is replayed
+
 	progress  progress // published; any goroutine
 	published atomic.Int64
 	reached   atomic.Uint64         // index of the newest entry that was more than a mark, or a later one
 	halted    atomic.Pointer[error] // why nothing more is applied
-	onPoison  func(*PoisonError)
 	cuts      cuts
 	rate      applyRate
 	bytes     atomic.Int64 // command bytes applied since the start of this process
@@ -79,6 +84,7 @@ func (m *machine) ApplyBatch(logs []*raft.Log) []any {
 	start := time.Now()
 	size := 0
 	for i, log := range logs {
+		m.entry = log
 		results[i] = m.applyEntry(log)
 		size += len(log.Data)
 		m.term = log.Term
@@ -86,6 +92,7 @@ func (m *machine) ApplyBatch(logs []*raft.Log) []any {
 			m.config, m.configData = log.Index, log.Data
 		}
 	}
+	m.entry = nil
 	took := time.Since(start)
 	m.rate.add(size, took)
 	m.spent.Add(int64(took))
@@ -102,7 +109,11 @@ func (m *machine) applyEntry(log *raft.Log) any {
 	if log.Index <= m.applied {
 		return fmt.Errorf("replica: group %s: entry %d was applied before, state is at %d", m.group, log.Index, m.applied)
 	}
-	if log.Type != raft.LogCommand {
+	skipped := slices.ContainsFunc(m.skips, func(n entryNote) bool { return n.index == log.Index && n.sum == recordSum(log) })
+	if skipped {
+		m.cuts.request(log.Index)
+	}
+	if log.Type != raft.LogCommand || skipped {
 		m.applied = log.Index
 		return []Result{{Index: log.Index, Stamp: m.stamp}}
 	}
@@ -214,6 +225,8 @@ func (m *machine) applyMark(index uint64, payload []byte) error {
 	}
 	if mark == command.MarkCut {
 		m.cut = index
+	} else if mark != command.MarkPlain && m.onHashMark != nil {
+		return m.guarded(index, func() { m.onHashMark(index, mark) })
 	}
 	return nil
 }
@@ -242,7 +255,7 @@ func (m *machine) guarded(index uint64, call func()) (err error) {
 func (m *machine) quarantine(index uint64, cause any, stack string) error {
 	p := &PoisonError{Group: m.group, Index: index, Cause: cause, Stack: stack}
 	if m.onPoison != nil {
-		m.onPoison(p)
+		m.onPoison(p, entryNote{index, recordSum(m.entry)})
 	}
 	err := error(p)
 	m.halted.Store(&err)

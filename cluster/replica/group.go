@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/musterdb/muster/cluster/command"
 )
 
 // Group is one raft group on this node. All methods may be called from any
@@ -27,6 +29,7 @@ type Group struct {
 
 	raftLog   *raftLog
 	transport *transport
+	hashes    hashes
 	recovered uint64 // the index that Open came to
 
 	proposeMu sync.Mutex
@@ -93,8 +96,11 @@ func (g *Group) abandon() error {
 	return g.closeFiles()
 }
 
-func (g *Group) open() error {
+func (g *Group) open() (err error) {
 	if err := g.openFiles(); err != nil {
+		return err
+	}
+	if g.fsm.skips, err = readNotes(g.cfg.Dir, noteSkip); err != nil {
 		return err
 	}
 	began := time.Now()
@@ -103,7 +109,7 @@ func (g *Group) open() error {
 	if err != nil {
 		return err
 	}
-	if err := r.setAside(); err != nil {
+	if err := errors.Join(r.setAside(), g.settleNotes()); err != nil {
 		return err
 	}
 	if err := g.settleMembers(r, empty); err != nil {
@@ -156,6 +162,9 @@ func (g *Group) openFiles() (err error) {
 		return fmt.Errorf("group %s: opening the images: %w", g.cfg.Name, err)
 	}
 	g.images = newImageStore(g.cfg.Name, disk, g.cfg.Limits.SnapshotRate)
+	if g.cfg.wrapImages != nil {
+		g.images.fs = g.cfg.wrapImages(disk)
+	}
 	return nil
 }
 
@@ -166,6 +175,10 @@ func (g *Group) startRaft(r *recovery) (err error) {
 	g.raftLog.previous.Store(r.previous)
 	if g.raftLog.term, err = g.log.GetUint64(keyCurrentTerm); err != nil {
 		return err
+	}
+	if sm, able := g.cfg.StateMachine.(Hasher); able && g.cfg.Peers != nil {
+		g.hashes.pins = make(chan markedPin, 1)
+		g.fsm.onHashMark = func(index uint64, mark command.Mark) { g.hashes.take(sm, index, mark) }
 	}
 	if r.index > 0 {
 		g.images.asRestored(&raft.SnapshotMeta{
@@ -179,6 +192,11 @@ func (g *Group) startRaft(r *recovery) (err error) {
 		return fmt.Errorf("group %s: starting raft: %w", g.cfg.Name, err)
 	}
 	g.chooseSegmentSize()
+	g.startLoops()
+	return nil
+}
+
+func (g *Group) startLoops() {
 	go g.complete()
 	close(g.transport.started)
 	g.loops.Go(g.watchLeadership)
@@ -190,7 +208,11 @@ func (g *Group) startRaft(r *recovery) (err error) {
 			g.transport.post(&raft.TimeoutNowRequest{RPCHeader: envelope{From: g.ID()}.header()})
 		}
 	}
-	return nil
+	if g.fsm.onHashMark != nil {
+		g.loops.Go(g.writeHashMarks)
+		g.loops.Go(g.sumPins)
+		g.loops.Go(g.compareHashes)
+	}
 }
 
 // usable says why the group takes no proposals, nil if it does.
@@ -227,8 +249,6 @@ func (g *Group) halt(err error) {
 	}
 	g.stop(err)
 }
-
-func (g *Group) onPoison(p *PoisonError) { g.halt(p) }
 
 // onFatal stops the replica and tells the process.
 func (g *Group) onFatal(err error) {
@@ -294,6 +314,7 @@ func (g *Group) close() error {
 		g.cfg.Peers.remove(g)
 	}
 	err := g.raft.Shutdown().Error()
+	g.hashes.releasePins()
 	g.imaging <- struct{}{} // for good: nothing writes into the directory after Close
 	return errors.Join(err, g.closeFiles())
 }

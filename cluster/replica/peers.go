@@ -17,6 +17,7 @@ const (
 	callCampaign   = "replica.campaign"
 	callImage      = "replica.image"
 	callHeartbeats = "replica.heartbeats"
+	callHashes     = "replica.hashes"
 	callStatus     = "replica.status"
 	callReadIndex  = "replica.readindex"
 )
@@ -38,6 +39,7 @@ type address struct{ Group, ID string }
 type link struct {
 	heartbeats  batcher[heartbeat, bool]
 	status      batcher[address, status]
+	hashes      batcher[address, []markedHash]
 	readIndexes batcher[readRequest, commitNotice]
 }
 
@@ -49,6 +51,7 @@ func NewPeers(network *peer.Network) *Peers {
 	handleAddressed(p, callCampaign, (*transport).receiveCampaign)
 	network.Handle(callImage, p.serveImage)
 	handleEach(p, callHeartbeats, p.receiveHeartbeat)
+	handleEach(p, callHashes, p.hashesOf)
 	handleEach(p, callStatus, p.statusOf)
 	peer.HandleCall(network, callReadIndex, p.serveReadIndexes)
 	return p
@@ -98,6 +101,7 @@ func (p *Peers) linkTo(node string) *link {
 	if l == nil {
 		l = new(link)
 		l.heartbeats.call = caller[heartbeat, bool](p, node, callHeartbeats)
+		l.hashes.call = caller[address, []markedHash](p, node, callHashes)
 		l.status.call = caller[address, status](p, node, callStatus)
 		l.readIndexes.call = func(ctx context.Context, requests []readRequest) ([]commitNotice, error) {
 			return p.fetchReadIndexes(ctx, node, requests)

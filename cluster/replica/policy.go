@@ -198,6 +198,7 @@ func (g *Group) chooseSegmentSize() {
 type Stats struct {
 	Applied    uint64
 	Commit     uint64
+	Verified   uint64 // the last index at which a majority of the voters had the same state; 0 for none since Open
 	FirstLog   uint64
 	LastLog    uint64
 	LogBytes   int64
@@ -211,7 +212,7 @@ type Stats struct {
 func (g *Group) Stats() Stats {
 	s := Stats{
 		Applied: g.Applied(), Commit: g.CommitIndex(), LogBytes: g.log.diskBytes(),
-		Replay: g.ReplayTime(), ApplyRate: g.fsm.rate.perSecond(),
+		Replay: g.ReplayTime(), ApplyRate: g.fsm.rate.perSecond(), Verified: g.hashes.verified.Load(),
 	}
 	s.FirstLog, _ = g.log.FirstIndex()
 	s.LastLog, _ = g.log.LastIndex()

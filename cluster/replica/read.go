@@ -74,6 +74,8 @@ func readIndexesOf(ctx context.Context, groups []*Group) ([]commitNotice, error)
 	for node, list := range byNode {
 		p.linkTo(node).readIndexes.ask(groups[0].callTimeout(), done, list...)
 	}
+	ctx, cancel := context.WithTimeout(ctx, groups[0].callTimeout()) // the call before ours may take as long
+	defer cancel()
 	notices := p.confirm(ctx, claims)
 	for range byNode {
 		select {
@@ -84,7 +86,7 @@ func readIndexesOf(ctx context.Context, groups []*Group) ([]commitNotice, error)
 				}
 			}
 		case <-ctx.Done():
-			return nil, ctx.Err()
+			return notices, nil
 		}
 	}
 	return notices, nil

@@ -13,4 +13,6 @@ type adminCmd struct {
 	Recover  adminRecoverCmd  `cmd:"" help:"Make a node of what is left of a cluster that has lost its quorum."`
 	Audit    adminAuditCmd    `cmd:"" help:"Check that an audit log was not changed."`
 	Certs    adminCertsCmd    `cmd:"" help:"Make or renew the certificates of servers."`
+
+	SkipEntry adminSkipEntryCmd `cmd:"" help:"Give up the log entry at which all replicas of a group panic."`
 }

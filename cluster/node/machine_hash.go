@@ -1,0 +1,70 @@
+package node
+
+import (
+	"context"
+	"encoding/binary"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// The replicas of a data group compare these hashes, also while they run different releases. What goes into them, here, in
+// feed.Feed.Hash and in storage.StateHash, can change only with a version of the cluster.
+
+var _ replica.Hasher = (*machine)(nil)
+
+// QuickHash covers all transitions of live segments that the group has derived, also those that have expired.
+func (m *machine) QuickHash() (sum uint64) {
+	for base, l := range m.allLive() {
+		if f := l.Feed(); f != nil {
+			sum += hashInBase(base, f.Hash())
+		}
+	}
+	return sum
+}
+
+// PinForHash pins every shard.
+func (m *machine) PinForHash() (replica.HashPin, error) {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	pins := hashPins{}
+	for base, s := range m.shards {
+		pin, err := s.Pin()
+		if err != nil {
+			pins.Release()
+			return nil, err
+		}
+		pins[base] = pin
+	}
+	return pins, nil
+}
+
+// hashPins are the shards of a group at a hash mark.
+type hashPins map[schema.BaseID]*engine.Pin
+
+// Sum covers the contacts of all bases, with their attributes, events and objects.
+func (pins hashPins) Sum(ctx context.Context) (sum uint64, err error) {
+	for base, pin := range pins {
+		if err := ctx.Err(); err != nil {
+			return 0, err
+		}
+		sum += hashInBase(base, storage.StateHash(pin.View()))
+	}
+	return sum, nil
+}
+
+// Release unpins the shards.
+func (pins hashPins) Release() {
+	for _, pin := range pins {
+		pin.Release()
+	}
+}
+
+// hashInBase ties a hash to its base, so that those of all bases can be added in any order.
+func hashInBase(base schema.BaseID, hash uint64) uint64 {
+	return xxh3.HashSeed(binary.LittleEndian.AppendUint64(nil, hash), uint64(base))
+}
