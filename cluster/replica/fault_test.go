@@ -24,13 +24,18 @@ type faultFS struct {
 	*fs.FS
 	onWrite atomic.Pointer[func() error]
 	onSync  atomic.Pointer[func() error]
+
+	mu       sync.Mutex
+	unsynced map[string][]extent // by path
 }
 
-func newFaultFS() *faultFS { return &faultFS{FS: fs.New()} }
+type extent struct{ offset, size int64 }
+
+func newFaultFS() *faultFS { return &faultFS{FS: fs.New(), unsynced: map[string][]extent{}} }
 
 func (f *faultFS) Create(dir, name string, size uint64) (types.WritableFile, error) {
 	w, err := f.FS.Create(dir, name, size)
-	return &faultFile{w, f}, err
+	return &faultFile{w, f, filepath.Join(dir, name)}, err
 }
 
 func (f *faultFS) OpenWriter(dir, name string) (types.WritableFile, error) {
@@ -38,12 +43,13 @@ func (f *faultFS) OpenWriter(dir, name string) (types.WritableFile, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &faultFile{w, f}, nil
+	return &faultFile{w, f, filepath.Join(dir, name)}, nil
 }
 
 type faultFile struct {
 	types.WritableFile
-	fs *faultFS
+	fs   *faultFS
+	path string
 }
 
 func fault(p *atomic.Pointer[func() error]) error {
@@ -57,6 +63,9 @@ func (f *faultFile) WriteAt(b []byte, off int64) (int, error) {
 	if err := fault(&f.fs.onWrite); err != nil {
 		return 0, err
 	}
+	f.fs.mu.Lock()
+	defer f.fs.mu.Unlock()
+	f.fs.unsynced[f.path] = append(f.fs.unsynced[f.path], extent{off, int64(len(b))})
 	return f.WritableFile.WriteAt(b, off)
 }
 
@@ -64,7 +73,10 @@ func (f *faultFile) Sync() error {
 	if err := fault(&f.fs.onSync); err != nil {
 		return err
 	}
-	return f.WritableFile.Sync()
+	f.fs.mu.Lock()
+	defer f.fs.mu.Unlock()
+	delete(f.fs.unsynced, f.path) // which is all that a test can see of a sync
+	return nil
 }
 
 // TestLogErrorIsFatal: after one failed write or sync nothing is stored or

@@ -19,12 +19,15 @@ import (
 // journal is a state machine that remembers every payload in order. Kind 2
 // refuses, kind 3 panics.
 type journal struct {
-	mu       sync.Mutex
-	entries  []string
-	applies  int
-	versions []uint64      // of the cluster, for each entry applied
-	healed   bool          // kind 3 is refused instead
-	wait     chan struct{} // if set, images wait for it before writing
+	mu          sync.Mutex
+	entries     []string
+	applies     int
+	versions    []uint64      // of the cluster, for each entry applied
+	healed      bool          // kind 3 is refused instead
+	wait        chan struct{} // if set, images wait for it before writing
+	onRestore   func()        // if set, it is called in the middle of Restore
+	hashCost    time.Duration
+	stateHashes int
 }
 
 const (
@@ -79,6 +82,9 @@ func (i *journalImage) WriteTo(w io.Writer) (n int64, err error) {
 }
 
 func (j *journal) Restore(r io.Reader) error {
+	if j.onRestore != nil {
+		j.onRestore()
+	}
 	var entries []string
 	for {
 		var head [4]byte

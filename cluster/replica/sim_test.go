@@ -159,9 +159,9 @@ func (s *sim) stop(n *simNode) {
 	n.reached = n.g().Reached()
 }
 
-func (s *sim) join(n *simNode) {
+func (s *sim) join(n *simNode, edits ...func(*Config)) {
 	s.Helper()
-	s.start(n)
+	s.start(n, edits...)
 	s.must(enlist(s.Context(), s.leader().g(), n.id))
 }
 
@@ -187,13 +187,13 @@ func memberOf(g *Group, id string) Member {
 }
 
 // rebuild replaces a replica by an empty one, as a node does after damage.
-func (s *sim) rebuild(n *simNode) {
+func (s *sim) rebuild(n *simNode, edits ...func(*Config)) {
 	s.Helper()
 	n.g().Close()
 	s.must(s.leader().g().Remove(s.Context(), n.id, 0))
 	s.must(os.RemoveAll(n.dir))
 	n.id, n.reached = fmt.Sprint(n.name, "/", s.random.Uint32()), 0
-	s.join(n)
+	s.join(n, edits...)
 }
 
 // leader waits for a node to lead that is none of some.
