@@ -178,7 +178,7 @@ func (g *Group) startRaft(r *recovery) (err error) {
 	}
 	if sm, able := g.cfg.StateMachine.(Hasher); able && g.cfg.Peers != nil {
 		g.hashes.pins = make(chan markedPin, 1)
-		g.fsm.onHashMark = func(index uint64, mark command.Mark) { g.hashes.take(sm, index, mark) }
+		g.fsm.onHashMark = func(index uint64, mark command.Mark) { g.takeHashes(sm, index, mark) }
 	}
 	if r.index > 0 {
 		g.images.asRestored(&raft.SnapshotMeta{

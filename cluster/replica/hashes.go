@@ -32,8 +32,8 @@ type HashPin interface {
 }
 
 const (
-	// hashPause is how many times as long as a state's hash took the next one waits: 16 groups take about 5 % of a core.
-	hashPause = 320
+	// hashPause is how many times as long as a state's hash took the next one waits: 16 groups take a tenth of a core at most.
+	hashPause = 160
 	// assumedHashRate, in image bytes a second, stands for the cost until one is measured.
 	assumedHashRate = 100 << 20
 	// quickPerState is how many quick hashes fall into one Limits.HashInterval while there are writes.
@@ -52,6 +52,7 @@ type markedHash struct {
 // hashes are the recent ones of a replica.
 type hashes struct {
 	pins     chan markedPin // to the goroutine that sums them
+	marked   atomic.Int64   // monotonic ms of the last mark for the state, whoever wrote it; 0 before the first
 	busy     atomic.Bool    // a pin is held
 	cost     atomic.Int64   // ns that the last one took
 	verified atomic.Uint64  // index of the last state's hash that a majority had too
@@ -81,12 +82,14 @@ func (h *hashes) recent() []markedHash {
 	return slices.Concat(h.quick, h.state)
 }
 
-// take runs in the apply goroutine. A replica that is still at the last state's hash leaves this one out.
-func (h *hashes) take(sm Hasher, index uint64, mark command.Mark) {
+// takeHashes runs in the apply goroutine. A replica that is still at the last state's hash leaves this one out.
+func (g *Group) takeHashes(sm Hasher, index uint64, mark command.Mark) {
+	h := &g.hashes
 	h.record(markedHash{Index: index, Sum: sm.QuickHash()})
 	if mark != command.MarkStateHash || h.busy.Load() {
 		return
 	}
+	h.marked.Store(g.monotonic())
 	if pin, err := sm.PinForHash(); err == nil {
 		h.busy.Store(true)
 		h.pins <- markedPin{pin, index}
@@ -132,15 +135,18 @@ func (g *Group) sum(pin markedPin) (sum uint64, err error) {
 // writeHashMarks writes the marks while this replica leads. The state is hashed without writes too, for memory can fail at any time.
 func (g *Group) writeHashMarks() {
 	step := g.cfg.Limits.HashInterval / quickPerState
-	reached, last := g.Reached(), time.Now()
+	reached := g.Reached()
 	share := rand.Float64() // of the first interval, so that the groups of a node take turns
 	for sleep(g.ctx, step-rand.N(step/4)) {
 		if !g.Leads() || !g.replicated() {
 			continue
 		}
-		mark := command.MarkQuickHash
-		if float64(time.Since(last)) >= share*float64(g.stateHashInterval()) && !g.hashes.busy.Load() {
-			mark, last, share = command.MarkStateHash, time.Now(), 1
+		mark, last := command.MarkQuickHash, g.hashes.marked.Load()
+		if last != 0 {
+			share = 1
+		}
+		if float64(g.monotonic()-last) >= share*float64(g.stateHashInterval().Milliseconds()) && !g.hashes.busy.Load() {
+			mark = command.MarkStateHash
 		} else if g.Reached() == reached {
 			continue
 		}

@@ -119,6 +119,9 @@ func (l *raftLog) DeleteRange(lo, hi uint64) error {
 		l.latest.Store(l.previous.Load())
 	}
 	l.staleEnd.Store(hi)
+	if l.files != nil {
+		l.files.sealed.Store(0)
+	}
 	return l.logStore.DeleteRange(lo, hi)
 }
 
