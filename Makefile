@@ -88,6 +88,13 @@ bench-export:     ## rows a second through HTTP to clients of several kinds, ove
 bench-peers:      ## Muster, DuckDB and others asked the same in turns, their answers compared; needs a C++ compiler
 	cd bench/peers && $(GO) run -tags duckdb_arrow . -contacts $(CONTACTS) -dir $(abspath $(BENCH_DIR)) $(if $(PAGE),-page $(abspath $(PAGE)))
 
+.PHONY: simulate bench-voters
+simulate:         ## the faults of a group of three in virtual time, at full size; some minutes
+	MUSTER_CHAOS=1 $(GO) test -count=1 -timeout 30m -run 'TestFault[0-9]|TestFailoverTime' ./cluster/replica
+
+bench-voters:     ## 16 groups of three voters beside 16 of one: entries a second, reads on a follower, idle cost; 30 seconds
+	$(GO) test ./cluster/replica -run xxx -bench ThreeVoters -benchtime 10x
+
 damage:           ## harms a file of a data folder in each of ROUNDS rounds, starts it, and follows what the refusals advise
 	MUSTER_DAMAGE=$(ROUNDS) $(GO) test -count=1 -timeout 1h -v -run 'TestDamage$$' ./cluster/api
 
