@@ -74,6 +74,12 @@ func (u *upload) decompress(coding string, packed []byte, most int64) ([]byte, e
 // buffer reads all of a body of an announced length, which is negative if unknown. Memory grows with what has arrived,
 // not with what is announced.
 func (u *upload) buffer(from io.Reader, length, most int64) ([]byte, error) {
+	if announced := min(length, most); announced > freeBuffer { // what cannot fit is not worth reading
+		if err := u.reserve(announced); err != nil {
+			return nil, err
+		}
+		u.unreserve(announced)
+	}
 	if length < 0 || length > most {
 		length = most
 	}

@@ -27,6 +27,9 @@ func FuzzStranger(f *testing.F) {
 		if err != nil {
 			return
 		}
+		gone, leave := context.WithTimeout(t.Context(), time.Millisecond) // before its answer's turn
+		defer leave()
+		r = r.WithContext(gone)
 		r.RemoteAddr = "127.0.0.1:1"
 		w := httptest.NewRecorder()
 		handler.ServeHTTP(w, r)

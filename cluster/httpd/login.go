@@ -2,6 +2,7 @@ package httpd
 
 import (
 	"context"
+	"hash/maphash"
 	"net/http"
 	"net/netip"
 	"strings"
@@ -11,27 +12,45 @@ import (
 	"github.com/musterdb/muster/cluster/listener"
 )
 
-type sessionKey struct{}
+// caller is who sends a request. It has a session once it has logged in.
+type caller struct{ session *api.Session }
+
+type callerKey struct{}
+
+func callerOf(r *http.Request) *caller { return r.Context().Value(callerKey{}).(*caller) }
+
+// identified gives a request its caller, and the client's address in place of a proxy's. Where other machines reach the door,
+// it paces callers that do not log in.
+func identified(cfg Config, next http.Handler) http.Handler {
+	pacer := &strangers{seed: maphash.MakeSeed()}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		who := &caller{}
+		r = r.WithContext(context.WithValue(r.Context(), callerKey{}, who))
+		r.RemoteAddr = clientOf(r, cfg.Proxies)
+		next.ServeHTTP(w, r)
+		if who.session == nil && (r.TLS != nil || cfg.Remote || len(cfg.Proxies) > 0) {
+			pacer.holdBack(r.Context(), r.RemoteAddr)
+		}
+	})
+}
 
 // loggedIn lets a request through if the service accepts its credentials. Nothing of the body is read before.
 func (s *server) loggedIn(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		client := clientOf(r, s.cfg.Proxies)
-		session, err := s.svc.Login(r.Context(), credentialsOf(r), client)
-		r = r.WithContext(context.WithValue(r.Context(), sessionKey{}, session))
-		r.RemoteAddr = client
+		session, err := s.svc.Login(r.Context(), credentialsOf(r), r.RemoteAddr)
 		if err != nil {
 			w.Header().Set("Connection", "close") // a stranger keeps no connection, and the listener paces new ones
 			fail(w, err)
 			return
 		}
+		callerOf(r).session = session
 		next(w, r)
 	}
 }
 
 // session returns the service as the sender of a request uses it. Public routes have none.
 func (*server) session(r *http.Request) *api.Session {
-	return r.Context().Value(sessionKey{}).(*api.Session)
+	return callerOf(r).session
 }
 
 // credentialsOf reads Authorization. What is neither Basic nor Bearer counts as a wrong token, not as none.

@@ -148,3 +148,22 @@ func TestDrainFailsOnlyReadiness(t *testing.T) {
 		}
 	}
 }
+
+func TestStrangersArePaced(t *testing.T) {
+	handler, admin := lockedHandler(t, Config{Remote: true})
+	begin := time.Now()
+	for range strangerBurst + 10 {
+		handler.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "http://localhost/healthz", nil))
+	}
+	if took := time.Since(begin); took < 9*strangerInterval {
+		t.Errorf("all were answered in %v", took)
+	}
+	for range 600 {
+		r := httptest.NewRequest(http.MethodGet, "http://localhost/v1/statements", nil)
+		r.Header.Set("Authorization", admin)
+		handler.ServeHTTP(httptest.NewRecorder(), r)
+	}
+	if time.Since(begin) > 600*strangerInterval {
+		t.Error("a caller who logged in at the same address had to wait")
+	}
+}

@@ -77,7 +77,7 @@ func New(svc *api.Service, cfg Config) http.Handler {
 	}
 	unrouted.HandleFunc("/", s.nothing)
 	mux.HandleFunc("/", s.loggedIn(unrouted.ServeHTTP))
-	return negotiated(patient(cfg, guard(cfg, mux)))
+	return negotiated(patient(cfg, identified(cfg, guard(cfg, mux))))
 }
 
 type health struct {
@@ -99,7 +99,7 @@ func (s *server) ready(w http.ResponseWriter, r *http.Request) {
 		status, answer = http.StatusServiceUnavailable, health{Status: "not ready", Reason: err.Error()}
 	}
 	if answer.Reason != "" || len(answer.Notes) > 0 {
-		session, err := s.svc.Login(r.Context(), credentialsOf(r), clientOf(r, s.cfg.Proxies))
+		session, err := s.svc.Login(r.Context(), credentialsOf(r), r.RemoteAddr)
 		if err != nil || session.RequireAdmin(r.Context(), "readiness") != nil {
 			answer = health{Status: answer.Status}
 		}

@@ -35,6 +35,7 @@ func floodsWith(token string) []flood {
 		{"stalled handshakes", 1000, false, "\x16\x03\x01\x3f\x00\x01"},
 		{"wrong protocol", 50, false, "GET / HTTP/1.1\r\n\r\n"},
 		{"wrong tokens", 50, true, post("/v1/query", token+"x", 0)},
+		{"requests without login", 50, true, strings.Repeat("GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n", 1000)},
 		{"stalled headers", 500, true, "GET / HTTP/1.1\r\nX: " + strings.Repeat("x", 60_000)},
 		{"stalled statements", 500, true, post("/v1/query", token, 16<<20) + "COUNT"},
 		{"stalled long statements", 50, true, post("/v1/query", token, 16<<20) + strings.Repeat(" ", 3<<20)},
