@@ -20,6 +20,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/consistency"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/eval"
 	"github.com/musterdb/muster/query/diag"
@@ -74,6 +75,7 @@ func Contacts(ctx context.Context, store Store, sch *schema.Schema, source, targ
 	if source == target {
 		return Result{}, diag.New(diag.Invalid, diag.Span{}, "a contact cannot be merged into itself")
 	}
+	consistency.Of(ctx).Raise() // a stale source would lack events of the journal
 	m := &merger{store: store, sch: sch, source: source, target: target}
 	if _, exists, err := m.read(ctx, source, 0); err == nil && !exists && !store.Catalog().Merging(m.key(source)) {
 		return Result{}, nil
