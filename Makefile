@@ -11,7 +11,7 @@ LINT_VERSION := v2.15.0
 # One set of flags for all builds, so that what one command has compiled serves the next.
 export GOFLAGS := -trimpath $(filter-out -trimpath,$(shell $(GO) env GOFLAGS))
 
-.PHONY: build test race invariants lint fmt tidy vet cross zones fuzz bench bench-by-hand bench-living bench-export bench-peers ratios generate fresh damage walk-living kill-living demo soak clean
+.PHONY: differential-cluster build test race invariants lint fmt tidy vet cross zones fuzz bench bench-by-hand bench-living bench-export bench-peers ratios generate fresh damage walk-living kill-living demo soak clean
 
 build:            ## the one binary, ./muster
 	@test -e muster || echo "compiling Muster; the first time takes some minutes"
@@ -100,6 +100,9 @@ damage:           ## harms a file of a data folder in each of ROUNDS rounds, sta
 
 walk-living:      ## STEPS random writes and moves of the clock under live segments, against the oracle and a second replica
 	cd cluster/live && MUSTER_STEPS=$(STEPS) $(GO) test -count=1 -timeout 0 -v -run 'TestWalk$$'
+
+differential-cluster: ## all scripts and FOR (default 5m) of random bases through four nodes whose groups move, against one node
+	MUSTER_CLUSTER_TIME=$(or $(FOR),5m) $(GO) test -count=1 -timeout 0 -v -run 'TestDifferential$$' ./cluster/readtest
 
 kill-living:      ## ROUNDS rounds of kill -9 of server, watchers and webhook receiver; what they hold must equal the members
 	MUSTER_KILL_LIVING=$(ROUNDS) $(GO) test -count=1 -timeout 1h -v -run 'TestKillLiving$$' ./cmd/muster

@@ -2,7 +2,6 @@ package api
 
 import (
 	"cmp"
-	"context"
 	"errors"
 
 	"github.com/musterdb/muster/cluster/audit"
@@ -19,11 +18,6 @@ import (
 
 // Close writes the rest of the audit log. A server calls it after its doors are closed.
 func (s *Service) Close() error { return s.audit.Close() }
-
-// readAudit returns the entries that SHOW AUDIT lists, the newest first.
-func (s *Service) readAudit(ctx context.Context, f audit.Filter) ([]audit.Entry, error) {
-	return s.audit.Read(ctx, f)
-}
 
 // event describes a request. It has only names that exist: others are whatever a stranger sent.
 func (s *Session) event(rule policy.Rule, base string) audit.Event {

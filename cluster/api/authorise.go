@@ -224,7 +224,7 @@ func (s *Session) whileValid(cancel context.CancelCauseFunc, within time.Duratio
 // guarded carries out a request that is no statement: it authorises it, ends it when the caller's access ends, and audits it.
 func guarded[T any](ctx context.Context, s *Session, rule policy.Rule, base string, do func(context.Context) (T, error)) (result T, err error) {
 	consistency.Of(ctx).Raise()
-	if err := s.node.SyncCatalog(ctx); err != nil {
+	if err := s.node.SyncCatalogAsAsked(ctx); err != nil {
 		return result, err
 	}
 	return guardedLocally(ctx, s, rule, base, do)

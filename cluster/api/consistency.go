@@ -10,7 +10,7 @@ import (
 func onlyReads(stmt ast.Stmt) bool {
 	switch stmt.(type) {
 	case *ast.Count, *ast.Select, *ast.Overlap,
-		*ast.Show, *ast.ShowContact, *ast.ShowSegmentsOf, *ast.ShowHistory, *ast.Describe, *ast.Explain, *ast.ExplainContact:
+		*ast.Show, *ast.ShowContact, *ast.ShowSegmentsOf, *ast.ShowHistory, *ast.ShowAudit, *ast.Describe, *ast.Explain, *ast.ExplainContact:
 		return true
 	}
 	return false

@@ -45,7 +45,7 @@ func (r *running) enter(ctx context.Context, of *Session, req Request) (context.
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.last++
-	q.number = r.last
+	q.number = statementNumber(r.last, q.of.node.Name())
 	if r.all == nil {
 		r.all = map[uint64]*query{}
 	}
@@ -81,7 +81,7 @@ func (r *running) list() []*query {
 }
 
 // kill ends a statement, which answers why. It says whether the statement runs and by oversees it.
-func (r *running) kill(number uint64, by *Session) bool {
+func (r *running) kill(number uint64, by overseer) bool {
 	r.mu.Lock()
 	q, ok := r.all[number]
 	r.mu.Unlock()
@@ -118,9 +118,16 @@ func (w watched) Record(r arrow.Record) error {
 }
 
 // kill carries out KILL.
-func (x *execution) kill(stmt *ast.Kill) error {
+func (x *execution) kill(ctx context.Context, stmt *ast.Kill) error {
 	number, err := strconv.ParseUint(stmt.Query.Text, 10, 64)
-	if err != nil || number == x.query.number || !x.running.kill(number, x.Session) {
+	other := err == nil && number != x.query.number
+	killed := other && x.running.kill(number, x.overseer())
+	if other && !killed {
+		if killed, err = x.killElsewhere(ctx, number); err != nil {
+			return err
+		}
+	}
+	if !killed {
 		return diag.New(diag.Name, stmt.Query.At, "no statement with number %s runs", stmt.Query.Text).
 			WithHint("SHOW QUERIES lists those that run; one that has ended is not among them")
 	}
@@ -140,19 +147,25 @@ func shortened(text string) string {
 	return text
 }
 
-// oversees says whether the caller may see and kill a statement: its own, or any if it administers the server.
-func (s *Session) oversees(q *query) bool {
-	return s.administers() || q.of.Principal() == s.Principal()
+// overseer is a caller as any node needs to know it for SHOW QUERIES and KILL.
+type overseer struct {
+	Principal   string
+	Administers bool
 }
 
-// others returns the statements under way that the caller oversees, but this one.
-func (x *execution) others() []describe.Running {
+func (s *Session) overseer() overseer { return overseer{s.Principal(), s.administers()} }
+
+// oversees says whether the caller may see and kill a statement: its own, or any if it administers the server.
+func (o overseer) oversees(q *query) bool { return o.Administers || q.of.Principal() == o.Principal }
+
+// overseen returns this node's statements that a caller oversees.
+func (s *Service) overseen(by overseer, except *query) []describe.Running {
 	var all []describe.Running
-	for _, q := range x.running.list() {
-		if q != x.query && x.oversees(q) {
+	for _, q := range s.running.list() {
+		if q != except && by.oversees(q) {
 			all = append(all, describe.Running{
 				Number: q.number, Base: q.req.Base, Text: shortened(q.req.Text), Client: q.of.caller.Client, Who: q.of.name(),
-				Elapsed: time.Since(q.begin), Rows: q.rows.Load() + q.done.Load(),
+				Node: s.node.Name(), Elapsed: time.Since(q.begin), Rows: q.rows.Load() + q.done.Load(),
 			})
 		}
 	}

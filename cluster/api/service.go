@@ -72,11 +72,13 @@ func New(n *node.Node, cfg Config) *Service {
 	cfg.MaxWatches, cfg.ProgressEvery = cmp.Or(cfg.MaxWatches, defaultMaxWatches), cmp.Or(cfg.ProgressEvery, defaultProgressEvery)
 	watching, endWatches := context.WithCancel(context.Background())
 	metrics := newMetrics()
-	return &Service{
+	s := &Service{
 		node: n, cfg: cfg, metrics: metrics, things: things.New(n), intake: intake.New(n, metrics.wrote),
 		prepared: newPrepared(), texts: newTexts(), singles: newSingles(), watching: watching, endWatches: endWatches,
 		logins: auth.NewAuthenticator(n.Catalog()), audit: audit.New(cfg.AuditDir, cfg.Logger),
 	}
+	s.serveOtherNodes()
+	return s
 }
 
 // Ready says why the service does not serve, or nil.
@@ -263,7 +265,7 @@ func (x *execution) statement(ctx context.Context, stmt ast.Stmt) error {
 	case *ast.Grant:
 		return x.grant(ctx, stmt)
 	case *ast.Kill:
-		return x.kill(stmt)
+		return x.kill(ctx, stmt)
 	case *ast.CopyFrom:
 		return diag.New(diag.Invalid, diag.Span{Start: 0, End: 4}, "the server reads no files").
 			WithHint("run COPY through the client, which reads the file and sends its rows: muster query -c \"COPY …\"")

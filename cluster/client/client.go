@@ -30,6 +30,7 @@ type Client struct {
 	authorization string
 	probeEvery    time.Duration
 	http          *http.Client
+	fresh         freshness
 }
 
 // ServerError is an error that the server answered.

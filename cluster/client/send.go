@@ -150,7 +150,12 @@ func (c *Client) roundTrip(ctx context.Context, server string, r *request) (*htt
 	if c.authorization != "" {
 		req.Header.Set("Authorization", c.authorization)
 	}
-	return c.http.Do(req)
+	c.fresh.demand(req.Header)
+	resp, err := c.http.Do(req)
+	if err == nil {
+		c.fresh.follow(resp)
+	}
+	return resp, err
 }
 
 type cancelOnClose struct {

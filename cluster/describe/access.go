@@ -93,13 +93,19 @@ func (x *Statement) showAudit(ctx context.Context, stmt *ast.ShowAudit) (err err
 	for i, e := range entries {
 		rows[i] = []any{
 			arrow.Timestamp(e.Time.UnixMilli()), orNil(e.Who), orNil(e.Client), orNil(e.Base), e.Action, e.Outcome,
-			e.Requests, e.Rows, e.Written, orNil(e.Statement), int64(e.Number), e.Hash,
+			e.Requests, e.Rows, e.Written, orNil(e.Statement), int64(e.Number), e.Hash, e.Node,
 		}
 	}
-	return x.table([]column{
+	return x.tableOfNodes([]column{
 		{"time", timeColumn}, {"who", textColumn}, {"client", textColumn}, {"base", textColumn}, {"action", textColumn}, {"outcome", textColumn},
 		{"requests", intColumn}, {"rows", intColumn}, {"written", intColumn}, {"statement", textColumn}, {"entry", intColumn}, {"hash", textColumn},
 	}, rows...)
+}
+
+// AuditEntry is an entry of one node's audit log.
+type AuditEntry struct {
+	audit.Entry
+	Node string // empty outside of a cluster
 }
 
 // number returns the cell of a count, null if the caller may not know it.

@@ -20,7 +20,7 @@ func (x *Statement) show(ctx context.Context, stmt *ast.Show) error {
 	case ast.ShowStorage:
 		return x.showStorage(ctx)
 	case ast.ShowQueries:
-		return x.showQueries()
+		return x.showQueries(ctx)
 	case ast.ShowTokens:
 		return x.showPrincipals(ast.Token)
 	case ast.ShowUsers:
@@ -189,12 +189,13 @@ func segmentKind(seg *schema.Segment) string {
 type Running struct {
 	Number                  uint64
 	Base, Text, Client, Who string
+	Node                    string // empty outside of a cluster
 	Elapsed                 time.Duration
 	Rows                    int64 // answered or changed so far
 }
 
 // showQueries has the column who only for a caller who has logged in.
-func (x *Statement) showQueries() error {
+func (x *Statement) showQueries(ctx context.Context) error {
 	cols := []column{
 		{"query", intColumn}, {"base", textColumn}, {"statement", textColumn}, {"seconds", floatColumn}, {"rows", intColumn}, {"client", textColumn},
 	}
@@ -202,8 +203,20 @@ func (x *Statement) showQueries() error {
 		cols = append(cols, column{"who", textColumn})
 	}
 	var rows [][]any
-	for _, q := range x.Running() {
-		rows = append(rows, []any{int64(q.Number), orNil(q.Base), q.Text, q.Elapsed.Seconds(), q.Rows, orNil(q.Client), orNil(q.Who)}[:len(cols)])
+	for _, q := range x.Running(ctx) {
+		row := []any{int64(q.Number), orNil(q.Base), q.Text, q.Elapsed.Seconds(), q.Rows, orNil(q.Client), orNil(q.Who)}
+		rows = append(rows, append(row[:len(cols)], q.Node))
+	}
+	return x.tableOfNodes(cols, rows...)
+}
+
+// tableOfNodes is table for rows that end in the name of a node. Only a cluster has that column.
+func (x *Statement) tableOfNodes(cols []column, rows ...[]any) error {
+	if x.Node.Name() != "" {
+		cols = append(cols, column{"node", textColumn})
+	}
+	for i := range rows {
+		rows[i] = rows[i][:len(cols)]
 	}
 	return x.table(cols, rows...)
 }

@@ -32,12 +32,12 @@ type Statement struct {
 	Schema  func() (*schema.Schema, error)    // the newest of Base
 	Options func(*schema.Schema) bind.Options // reads the clock
 	Bind    why.Binder
-	Running func() []Running // the other statements under way, as far as the caller may see them
+	Running func(context.Context) []Running // the other statements under way, as far as the caller may see them
 
 	Who    *auth.Principal // nil if the caller did not have to log in
 	Policy func(*schema.Schema) policy.Policy
 	Bases  func(auth.Roles) []*schema.Schema // on which the caller has some roles
-	Audit  func(context.Context, audit.Filter) ([]audit.Entry, error)
+	Audit  func(context.Context, audit.Filter) ([]AuditEntry, error)
 
 	// Clock is the statement's clock in ms. Answer sets it if the statement has one.
 	Clock int64

@@ -7,6 +7,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/consistency"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/things"
 	"github.com/musterdb/muster/engine/tabular"
@@ -55,6 +56,10 @@ var parameters = map[string]string{
 	idempotencyHeader: "The write takes effect once, however often it is sent with this key.",
 	batchHeader:       "The same as Idempotency-Key.",
 	resumeHeader:      "The position after which a WATCH goes on.",
+
+	"consistency":           "How fresh a read in a cluster must be: linearizable, session, local, or such as bounded 5s.",
+	consistency.LevelHeader: "The same as the parameter consistency.",
+	consistency.TokenHeader: "The session token of an earlier answer.",
 }
 
 // answerHeaders describes Muster's headers of answers, which pages of allowed origins may read.
@@ -64,10 +69,12 @@ var answerHeaders = map[string]string{
 	"Muster-Message": "The message of a statement without rows.",
 	"Muster-Warning": "What is legal in the statement but rarely meant.",
 	replayedHeader:   "true: a write with this Idempotency-Key had taken effect before.",
+
+	consistency.TokenHeader: "In a cluster, the session token. A long answer may have a newer one as a trailer.",
 }
 
 var (
-	statementParams = []string{"base", "format", "int64", idempotencyHeader, resumeHeader}
+	statementParams = []string{"base", "format", "int64", "consistency", idempotencyHeader, resumeHeader, consistency.LevelHeader, consistency.TokenHeader}
 	statementBody   = content{"text/plain": "", jsonMedia: asked{}}
 	rowsBody        = content{
 		jsonMedia: anyOf{[]map[string]any{}, map[string]any{}}, "application/x-ndjson": "", "text/csv": "",

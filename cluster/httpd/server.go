@@ -64,7 +64,7 @@ func New(svc *api.Service, cfg Config) http.Handler {
 			handle = bulk.bounded(handle)
 		}
 		if !route.public {
-			handle = s.loggedIn(handle)
+			handle = s.loggedIn(consistent(handle))
 		}
 		mux.HandleFunc(route.pattern, handle)
 		method, path := route.split()

@@ -40,7 +40,7 @@ func TestDifferential(t *testing.T) {
 	for _, file := range files {
 		t.Run(filepath.Base(file), func(t *testing.T) { d.script(t, file) })
 	}
-	for end := time.Now().Add(long); !t.Failed(); seed++ {
+	for end := time.Now().Add(max(long, 4*time.Second)); !t.Failed(); seed++ {
 		if t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { d.random(t, seed) }); time.Now().After(end) {
 			break
 		}

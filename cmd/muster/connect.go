@@ -42,6 +42,18 @@ func (f *serverFlags) connect(ctx context.Context, io streams) (*client.Client, 
 	return p.open(ctx, io)
 }
 
+// readFlags are those of the commands that send statements.
+type readFlags struct {
+	Consistency string `help:"How fresh reads in a cluster must be: linearizable (default), session, local, or such as 'bounded 5s'." env:"MUSTER_CONSISTENCY" placeholder:"LEVEL"`
+}
+
+func (f readFlags) apply(c *client.Client) error {
+	if c.SetConsistency(f.Consistency) != nil {
+		return usagef("--consistency is linearizable, session, local, or such as 'bounded 5s', not %q", f.Consistency)
+	}
+	return nil
+}
+
 // given returns what the command line and the environment say.
 func (f *serverFlags) given() (*profile, error) {
 	p := &profile{URL: f.URL, CA: f.CA, User: f.User, Insecure: f.Insecure}

@@ -23,6 +23,7 @@ type queryCmd struct {
 	Output  string            `short:"o" help:"File for the answers, instead of standard output." placeholder:"FILE"`
 
 	Server serverFlags `embed:""`
+	Reads  readFlags   `embed:""`
 }
 
 // Help is the example that --help shows.
@@ -43,6 +44,9 @@ func (c *queryCmd) Run(ctx context.Context, io streams) error {
 		return err
 	}
 	server, err := c.Server.connect(ctx, io)
+	if err == nil {
+		err = c.Reads.apply(server)
+	}
 	if err != nil {
 		return err
 	}

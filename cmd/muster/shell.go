@@ -14,6 +14,7 @@ type shellCmd struct {
 	File    string   `short:"f" help:"File of statements and commands to carry out; - reads standard input." placeholder:"FILE"`
 
 	Server serverFlags `embed:""`
+	Reads  readFlags   `embed:""`
 }
 
 // Help is the example that --help shows.
@@ -29,6 +30,9 @@ Exit codes: 0 done, 1 a statement failed, 2 the command line is wrong, 3 the ser
 // Run opens the shell.
 func (c *shellCmd) Run(ctx context.Context, io streams) error {
 	server, err := c.Server.connect(ctx, io)
+	if err == nil {
+		err = c.Reads.apply(server)
+	}
 	if err != nil {
 		return err
 	}

@@ -54,6 +54,7 @@ func init() {
 		{"Ask", []command{
 			{[]string{"watch"}, "[seconds]", "ask the last statement over and over, until Ctrl-C", (*Shell).watch, 1},
 			{[]string{"set"}, "[name [value]]", "a value for $name in statements", (*Shell).setParam, -1},
+			{[]string{"consistency"}, "[level]", "linearizable, session, local or bounded 5s", (*Shell).consistency, 2},
 			{[]string{"e", "edit"}, "", "edit the last statement in $EDITOR and ask it", (*Shell).edit, 0},
 			{[]string{"history"}, "[text]", "what was typed, if it holds a text", (*Shell).showHistory, -1},
 			{[]string{"?", "h", "help"}, "", "this page", (*Shell).help, -1},
@@ -178,5 +179,13 @@ func (s *Shell) needBase() error {
 	if s.session.Base == "" {
 		return wrong(`\l lists the bases, \c NAME goes to one, CREATE BASE shop; makes one`, "no base is chosen")
 	}
+	return nil
+}
+
+func (s *Shell) consistency(_ context.Context, args []string) error {
+	if level := strings.Join(args, " "); level != "" && s.cfg.Client.SetConsistency(level) != nil {
+		return wrong("write linearizable, session, local, or such as bounded 5s", "%q is no consistency", level)
+	}
+	s.note("consistency %s", s.cfg.Client.Consistency())
 	return nil
 }

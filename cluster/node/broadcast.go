@@ -1,0 +1,53 @@
+package node
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/musterdb/muster/cluster/peer"
+)
+
+// Broadcast names a question about what the layers above keep on each node, such as its running statements.
+type Broadcast[Q, A any] string
+
+// Reply is what one node answers to a Broadcast.
+type Reply[A any] struct {
+	Node   string // its name
+	Answer A
+	Err    error
+}
+
+// Serve has f answer the other nodes.
+func (b Broadcast[Q, A]) Serve(n *Node, f func(context.Context, Q) (A, error)) {
+	if n.network != nil {
+		peer.HandleCall(n.network, string(b), f)
+	}
+}
+
+// AskOthers asks all other nodes of the cluster at once.
+func (b Broadcast[Q, A]) AskOthers(ctx context.Context, n *Node, q Q) []Reply[A] {
+	if n.Name() == "" {
+		return nil
+	}
+	others := slices.DeleteFunc(slices.Sorted(maps.Keys(n.members())), func(node string) bool { return node == n.id })
+	replies := make([]Reply[A], len(others))
+	var wg sync.WaitGroup
+	for i, node := range others {
+		wg.Go(func() {
+			a, err := peer.Call[Q, A](ctx, n.network, node, string(b), q)
+			replies[i] = Reply[A]{n.nameOf(node), a, err}
+		})
+	}
+	wg.Wait()
+	return replies
+}
+
+// Name returns what people call this node, empty if it is in no cluster.
+func (n *Node) Name() string {
+	if n.network == nil || n.cat.Placement() == nil {
+		return ""
+	}
+	return n.nameOf(n.id)
+}
