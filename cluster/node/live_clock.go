@@ -71,7 +71,7 @@ func (n *Node) tickHere(ctx context.Context, g *dataGroup, base schema.BaseID) (
 // firstDue returns the first instant at which time alone may bring a transition that is not derived yet.
 func (n *Node) firstDue(sch *schema.Schema) int64 {
 	due := int64(math.MaxInt64)
-	for _, g := range n.groupsOf(sch) {
+	for _, g := range n.ownShare(sch).groups {
 		if s := g.sm.live(sch.Base); s != nil {
 			due = min(due, s.Due())
 		}
