@@ -11,7 +11,7 @@ import (
 	"github.com/musterdb/muster/cluster/peer"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/population"
-	"github.com/musterdb/muster/query/wire"
+	"github.com/musterdb/muster/engine/wire"
 )
 
 // remotePart is a share of another node.

@@ -11,8 +11,8 @@ import (
 	"github.com/musterdb/muster/cluster/peer"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/engine/population"
+	"github.com/musterdb/muster/engine/wire"
 	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/query/wire"
 )
 
 func (n *Node) serveReads() {

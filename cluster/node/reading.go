@@ -12,9 +12,9 @@ import (
 	"github.com/musterdb/muster/engine/group"
 	"github.com/musterdb/muster/engine/population"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/wire"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
-	"github.com/musterdb/muster/query/wire"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )

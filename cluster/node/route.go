@@ -12,8 +12,8 @@ import (
 	"github.com/musterdb/muster/cluster/peer"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/engine/wire"
 	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/query/wire"
 )
 
 // A call is a typed name. Its handler is registered once (serveCalls). If the target is this node, asking is a function call and

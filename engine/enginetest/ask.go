@@ -17,10 +17,10 @@ import (
 	"github.com/musterdb/muster/engine/population"
 	"github.com/musterdb/muster/engine/rows"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/wire"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/plan"
-	"github.com/musterdb/muster/query/wire"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
 )

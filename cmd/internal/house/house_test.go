@@ -60,7 +60,7 @@ var floors = [][]string{
 	{"engine/gather", "engine/rowtext"},
 	{"engine/scalar"},
 	{"engine/exact", "engine/digits", "engine/sequence", "engine/transition"},
-	{"query/wire"},
+	{"engine/wire"},
 	{"query/manual"},
 	{"query/write"},
 	{"query/bind", "query/complete", "query/lint", "query/parse"},
