@@ -60,7 +60,7 @@ fuzz:             ## every fuzz target for FUZZTIME, then random bases against t
 	@bash .ci/fuzz "$(FUZZTIME)"
 
 # The packages that decode what comes over a port.
-DOORS = cluster/(listener|httpd|flightd|auth|peer|node|tables|command)|engine/tabular|query/(lex|parse|tree|bind|complete|calendar|wire)|storage/change
+DOORS = cluster/(listener|httpd|flightd|auth|consistency|peer|node|tables|command)|engine/tabular|query/(lex|parse|tree|bind|complete|calendar|wire)|storage/change
 
 .PHONY: fuzz-doors bench-flood
 fuzz-doors:       ## the fuzz targets of all decoders of strangers' bytes, for FUZZTIME each
