@@ -325,7 +325,8 @@ func TestManagingPrincipals(t *testing.T) {
 		ALTER USER boss PASSWORD 'another horse' => FORBIDDEN
 		ALTER USER maria PASSWORD 'another horse'`)
 	root.Login(t.Context(), auth.Credentials{User: "another horse", Password: "maria"}, "")
-	got := mustDo(t, root, "SHOW AUDIT")
+	root.Prepare("", "ALTER USER maria PASSWORD 'third horse'")
+	got := mustDo(t, root, "SHOW AUDIT") + root.PreparedStatements()[0].Text
 	if strings.Contains(got, "horse") || strings.Contains(got, "mst") || !strings.Contains(got, "login | UNAUTHENTICATED") || !strings.Contains(got, "REVOKE personal ON shop FROM maria") {
 		t.Errorf("the audit log has\n%s", got)
 	}

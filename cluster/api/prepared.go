@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/engine/answer"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/complete"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/plan"
@@ -141,7 +142,15 @@ func (s *Session) Execute(ctx context.Context, id string, req Request, to Sink) 
 }
 
 // PreparedStatements returns the statements that the caller has prepared, the one that was used last in front.
-func (s *Session) PreparedStatements() []Prepared { return s.prepared.list(s.Principal()) }
+func (s *Session) PreparedStatements() []Prepared {
+	all := s.prepared.list(s.Principal())
+	for i := range all {
+		if changesPrincipal(all[i].tree.stmt) {
+			all[i].Text = complete.WithoutSecrets(all[i].Text)
+		}
+	}
+	return all
+}
 
 // Unprepare forgets a prepared statement.
 func (s *Session) Unprepare(id string) error { return s.prepared.drop(id, s.Principal()) }
