@@ -59,6 +59,10 @@ fresh: generate   ## fails if generated files were not fresh
 fuzz:             ## every fuzz target for FUZZTIME, then random bases against the oracle for FUZZTIME
 	@bash .ci/fuzz "$(FUZZTIME)"
 
+.PHONY: matrix
+matrix:           ## every combination of roles × every request of docs/reference/access.md × HTTP and Flight SQL
+	MUSTER_MATRIX=all $(GO) test -count=1 -v -run 'TestMatrix$$' ./cluster/flightd
+
 # The packages that decode what comes over a port.
 DOORS = cluster/(listener|httpd|flightd|auth|consistency|peer|node|tables|command)|engine/tabular|query/(lex|parse|tree|bind|complete|calendar|wire)|storage/change
 

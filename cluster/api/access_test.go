@@ -76,7 +76,8 @@ func TestMinimum(t *testing.T) {
 		TRACK visit FOR 'c2' (page = 'home')
 		TRACK visit FOR 'c3' (page = 'home')
 		CREATE LIVE SEGMENT two AS n < 2
-		CREATE SEGMENT five AS n < 5`)
+		CREATE SEGMENT five AS n < 5
+		SELECT n FROM contacts WHERE id = 'c1'`)
 	s := withToken(t, root, "k ROLES count ON shop WITH (minimum = 3)")
 	converse(t, s, `COUNT n < 3 => 3
 		COUNT n < 2 => null
@@ -93,6 +94,7 @@ func TestMinimum(t *testing.T) {
 		SELECT max(n) FROM contacts => FORBIDDEN
 		SELECT count(CASE WHEN n = 1 THEN 1 END) FROM contacts => FORBIDDEN
 		SELECT POPULATION(max, n AMONG n = 1), count(*) FROM contacts GROUP BY 1 => FORBIDDEN
+		SELECT n FROM contacts WHERE id = 'c1' => FORBIDDEN
 		COUNT id <> 'c1' => FORBIDDEN
 		COUNT last(visit).contact = 'c1' => FORBIDDEN
 		COUNT DID visit[contact = 'c1'] => FORBIDDEN`)
@@ -135,6 +137,21 @@ func TestMaskedColumnsOfEveryType(t *testing.T) {
 			converse(t, s, "SELECT a FROM contacts => null")
 		}
 		converse(t, root, "DROP ATTRIBUTE a")
+	}
+}
+
+func TestMembersOfMaskedSegmentsAreNotShown(t *testing.T) {
+	root := openService(t)
+	converse(t, root, `CREATE ATTRIBUTE salary INT PERSONAL
+CREATE LIVE SEGMENT rich AS salary > 5
+UPSERT CONTACT 'c' SET salary = 9`)
+	s := withToken(t, root, "r ROLES read ON shop")
+	for text, telling := range map[string]string{
+		"SHOW CONTACT 'c'": "rich", "SHOW CONTACT 'c' LIMIT 0": "transition", "SHOW SEGMENTS OF CONTACT 'c'": "rich", "SHOW SEGMENTS": "| 1 |",
+	} {
+		if got := mustDo(t, s, text); strings.Contains(got, telling) || !strings.Contains(mustDo(t, root, text), telling) {
+			t.Errorf("%s: %s", text, got)
+		}
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/zeebo/xxh3"
 
+	"github.com/musterdb/muster/cluster/policy"
 	"github.com/musterdb/muster/engine/answer"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
@@ -83,7 +84,7 @@ func (s *Session) tryBind(base string, stmt ast.Stmt, params []string) (*arrow.S
 		s.record(s.event(x.rule, base), 0, 0, err)
 		return nil, err
 	}
-	if base == "" {
+	if base == "" || x.rule.Scope != policy.OnBase && !s.anonymous() {
 		return nil, nil
 	}
 	sch, err := x.schema()
