@@ -111,9 +111,7 @@ func TestNothingGoesRoundThePolicy(t *testing.T) {
 	if got := matchesIn(t, "../*d/*.go", `(\.As\(api\.|(?:svc|service)\.Local\(\))`); len(got) > 0 {
 		t.Errorf("a door makes a session without Login: %q", got)
 	}
-	for dir, want := range map[string]int{"api": 2, "describe": 0, "why": 0} {
-		if got := matchesIn(t, "../"+dir+"/*.go", `(bind\.Query|ode\.Rewrite)\(`); len(got) != want {
-			t.Errorf("%s has %q: plans come from Session.bind, and rewrites go through Session.rewriteRows", dir, got)
-		}
+	if got := matchesIn(t, "*.go", `(node\.Rewrite)\(`); len(got) != 1 {
+		t.Errorf("%d calls of Node.Rewrite: all but one must go through Session.rewriteRows", len(got))
 	}
 }

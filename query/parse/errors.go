@@ -107,16 +107,6 @@ func shorten(s string, n int) string {
 	return strings.ToValidUTF8(s[:n], "") + "…"
 }
 
-// notYet answers for a part of the language that this version does not have.
-func notYet(at diag.Span, topic string) *failure {
-	verb := "is"
-	if strings.HasSuffix(strings.Fields(topic)[0], "s") || strings.HasSuffix(topic, "s") || strings.Contains(topic, " and ") {
-		verb = "are"
-	}
-	return fail(diag.NotYet, at, "%s %s not yet in this version", topic, verb).
-		WithHint("docs/explanation/limits.md says what there is instead").failure()
-}
-
 // oneOf joins alternatives: a, b or c.
 func oneOf(words []string) string {
 	if len(words) < 2 {

@@ -1,8 +1,7 @@
 // Package parse owns the grammar of the segment language: it turns text into the tree of query/ast, or
 // says in the user's words why it cannot. Statements are read by participle, but for the queries, and conditions and
 // values by a hand-written Pratt parser that participle's hooks call. The parser knows no schema: whether a name
-// exists and what it means is for the binder. What the language has and this version has not is
-// recognised at its place and answered with diag.NotYet.
+// exists and what it means is for the binder.
 //
 // All errors are *diag.Error with the statement's text. Time and memory are linear in the text, and
 // recursion is bounded (schema.MaxNesting), whatever the text.

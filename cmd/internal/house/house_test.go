@@ -424,7 +424,7 @@ func receiver(fn *ast.FuncDecl) string {
 // TestQuestionsAreBoundBySessions holds that nothing between a door and the node binds a question without its caller.
 func TestQuestionsAreBoundBySessions(t *testing.T) {
 	for _, f := range sources(t) {
-		if f.test || !under(f.dir, "cluster") || floorOf(f.dir) >= floorOf("cluster/node") || f.path == "cluster/api/session.go" {
+		if f.test || !under(f.dir, "cluster") || floorOf(f.dir) >= floorOf("cluster/node") || f.path == "cluster/api/authorise.go" {
 			continue
 		}
 		ast.Inspect(f.syntax, func(n ast.Node) bool {
