@@ -100,7 +100,7 @@ func (s *floodedServer) misbehave(ctx context.Context, f flood, from net.IP) {
 		if f.secure {
 			c = tls.Client(raw, s.trust)
 		}
-		io.WriteString(c, f.bytes)
+		io.Copy(c, io.LimitReader(strings.NewReader(f.bytes), int64(len(f.bytes)))) // in pieces: a copy of megabytes would stall the client that measures
 		io.Copy(io.Discard, c)
 		stop()
 		raw.Close()
