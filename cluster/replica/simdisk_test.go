@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/hashicorp/raft"
 )
 
 func setHook(hook *atomic.Pointer[func() error], f func() error) { hook.Store(&f) }
@@ -349,6 +351,10 @@ func (s *sim) killAtStep(n *simNode, step int) (restart func()) {
 		time.Sleep(time.Second)
 		if tmp, _ := filepath.Glob(filepath.Join(n.dir, "snap", "*"+tmpSuffix)); len(tmp) > 0 || n.g().Term() < term {
 			s.Errorf("left over: %v; term %d, was %d", tmp, n.g().Term(), term)
+		}
+		var last raft.Log
+		if m := n.g().images.newest(); m != nil && n.g().log.GetLog(n.g().Stats().LastLog, &last) == nil && last.Term < m.term {
+			s.Errorf("an image of term %d is followed by entries of term %d", m.term, last.Term)
 		}
 		s.network.heal()
 	}
