@@ -59,12 +59,15 @@ func (s *Session) Signature(ctx context.Context, req Request) (Signature, error)
 	if err != nil {
 		return Signature{}, err
 	}
-	sig, err := (&execution{Session: s, req: req}).admittedSignature(t.stmt, nil)
+	sig, err := (&execution{Session: s, req: req}).admittedSignature(ctx, t.stmt, nil)
 	return sig, s.explain(ctx, req, err)
 }
 
 // admittedSignature audits a refusal, as the statement will not come to run.
-func (x *execution) admittedSignature(stmt ast.Stmt, types map[ast.Span]plan.Type) (sig Signature, err error) {
+func (x *execution) admittedSignature(ctx context.Context, stmt ast.Stmt, types map[ast.Span]plan.Type) (sig Signature, err error) {
+	if err := x.syncCatalog(ctx, stmt); err != nil {
+		return sig, err
+	}
 	if err = x.admit(stmt); err == nil {
 		sig, err = x.signature(stmt, types)
 	}
@@ -111,11 +114,11 @@ func (s *Session) SignatureUnbound(ctx context.Context, base, text string) (Sign
 	}
 	x := &execution{Session: s, req: Request{Base: base, Text: text, Params: bind.Samples(t.stmt, time.Now().UnixMilli())}}
 	types := map[ast.Span]plan.Type{}
-	sig, err := x.admittedSignature(t.stmt, types)
+	sig, err := x.admittedSignature(ctx, t.stmt, types)
 	if err == nil && sig.Columns == nil && kindOf(t.stmt) == KindShow {
 		_, err = s.Query(ctx, x.req, columnsSink{&sig.Columns})
 	}
-	if len(x.req.Params) == 0 || hasCode(err, diag.Name) || accessRefused(err) {
+	if len(x.req.Params) == 0 || hasCode(err, diag.Name) || hasCode(err, diag.Unavailable) || accessRefused(err) {
 		return sig, s.explain(ctx, x.req, err)
 	}
 	sig.ParamTypes = x.paramTypes(t.stmt, types)

@@ -52,11 +52,12 @@ type Config struct {
 
 // Server is the door. Until Open it answers every call with UNAVAILABLE.
 type Server struct {
-	cfg     Config
-	grpc    *grpc.Server
-	service atomic.Pointer[api.Service]
-	uploads budget
-	calls   chan struct{} // one element for each handler that runs
+	cfg      Config
+	grpc     *grpc.Server
+	service  atomic.Pointer[api.Service]
+	draining atomic.Bool
+	uploads  budget
+	calls    chan struct{} // one element for each handler that runs
 }
 
 // New returns a door that does not listen yet.
@@ -86,6 +87,9 @@ func (s *Server) Open(svc *api.Service) { s.service.Store(svc) }
 func (s *Server) Serve(l net.Listener) error {
 	return s.grpc.Serve(meteredListener{l, &s.uploads})
 }
+
+// Drain makes the health check fail, so that a load balancer looks elsewhere. Calls are still served.
+func (s *Server) Drain() { s.draining.Store(true) }
 
 // Stop takes no more calls, gives those that run some time, cancels the rest and waits for their handlers.
 func (s *Server) Stop(grace time.Duration) {
@@ -118,7 +122,7 @@ func (s streamsOnly) RegisterService(given *grpc.ServiceDesc, impl any) {
 
 // health answers load balancers. intercept calls it without a login, and therefore without reading the request.
 func (s *Server) health() *grpc_health_v1.HealthCheckResponse {
-	if svc := s.service.Load(); svc == nil || svc.Ready() != nil {
+	if svc := s.service.Load(); svc == nil || s.draining.Load() || svc.Ready() != nil {
 		return &grpc_health_v1.HealthCheckResponse{Status: grpc_health_v1.HealthCheckResponse_NOT_SERVING}
 	}
 	return &grpc_health_v1.HealthCheckResponse{Status: grpc_health_v1.HealthCheckResponse_SERVING}

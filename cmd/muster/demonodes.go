@@ -11,6 +11,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/certs"
+	"github.com/musterdb/muster/cluster/flightd"
 	"github.com/musterdb/muster/cluster/httpd"
 	"github.com/musterdb/muster/cluster/node"
 )
@@ -76,10 +77,13 @@ func (d *demoNodes) open(cfg node.Config, door net.Listener) error {
 	server.RegisterOnShutdown(svc.EndWatches)
 	failed := make(chan error, 1)
 	d.services, d.urls = append(d.services, svc), append(d.urls, "http://"+door.Addr().String())
-	d.doors = append(d.doors, func() { failed <- server.Serve(door) })
+	flight := flightd.New(flightd.Config{Version: version})
+	flight.Open(svc)
+	d.doors = append(d.doors, func() { failed <- server.Serve(shareWithFlight(door, flight)) })
 	d.closers = append(d.closers, func() error {
 		ended, cancel := context.WithCancel(context.Background())
 		cancel() // nothing is handed over or written
+		flight.Stop(0)
 		return errors.Join(untilDone(ended, server, failed), n.Close(ended))
 	})
 	return nil

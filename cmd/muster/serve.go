@@ -100,6 +100,9 @@ func (c *serveCmd) Run(ctx context.Context, io streams) (err error) {
 	}
 	announce(io, "stopping: finishing statements, writing images")
 	s.http.gate.Drain()
+	if s.flight != nil {
+		s.flight.Drain()
+	}
 	time.Sleep(c.Door.Drain)
 	s.service.EndWatches()
 	return err

@@ -3,9 +3,10 @@ package main
 import (
 	"context"
 	"net"
+	"net/http"
+	"strings"
 	"time"
 
-	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/flightd"
 	"github.com/musterdb/muster/cluster/listener"
 )
@@ -83,10 +84,21 @@ func (c *serveCmd) openFlight(_ context.Context, s *serving) error {
 }
 
 // shareWithFlight serves Flight SQL on the demo's socket, and returns the connections of HTTP.
-func shareWithFlight(socket net.Listener, svc *api.Service) (forHTTP net.Listener, stop func()) {
+func shareWithFlight(socket net.Listener, door *flightd.Server) net.Listener {
 	port := listener.Guard(socket, listener.Config{GRPC: true})
-	door := flightd.New(flightd.Config{Version: version})
-	door.Open(svc)
 	go door.Serve(port.GRPC()) //nolint:errcheck // it ends with the socket, whose end the HTTP server reports
-	return port, func() { door.Stop(time.Second) }
+	return port
+}
+
+// refuseGRPC tells a gRPC client that has reached the HTTP server where it is. Such a client shows no body.
+func refuseGRPC(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.ProtoMajor != 2 || !strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc") {
+			next.ServeHTTP(w, r)
+			return
+		}
+		w.Header().Set("Content-Type", "application/grpc")
+		w.Header().Set("Grpc-Status", "12") // UNIMPLEMENTED
+		w.Header().Set("Grpc-Message", "This port of Muster speaks HTTP to this client. Use the port of muster serve --flight for Arrow Flight SQL")
+	})
 }

@@ -57,7 +57,7 @@ func (c *serveCmd) listenHTTP(_ context.Context, s *serving) error {
 	})
 	d.cfg.Connections = guarded.Stats
 	d.url, d.gate = scheme+socket.Addr().String(), httpd.NewGate(d.cfg)
-	d.server = httpServer(d.gate, s.logger)
+	d.server = httpServer(refuseGRPC(d.gate), s.logger)
 	go func() { s.failed <- d.server.Serve(guarded) }()
 	s.onStop(func() error {
 		defer guarded.Close() //nolint:errcheck // closed already, unless Serve has not begun

@@ -96,7 +96,7 @@ var onlyImporters = map[string]struct {
 	"github.com/johannesboyne/gofakes3":     {[]string{"cluster/backup", "cmd/muster"}, "it is the bucket of the tests of backups"},
 	"github.com/rivo/uniseg":                {[]string{"cmd/internal/render"}, "how wide a text is has one answer"},
 	"github.com/xuri/excelize":              {[]string{"engine/tabular/workbook"}, "what a cell of a workbook shows has one answer"},
-	"google.golang.org/grpc":                {[]string{"cluster/flightd", "bench/doors"}, "Flight SQL is the one use of gRPC; the benchmark is its client"},
+	"google.golang.org/grpc":                {[]string{"cluster/flightd", "bench/doors", "cmd/muster"}, "Flight SQL is the one use of gRPC; the benchmark and the tests of serve are its clients"},
 	"google.golang.org/protobuf":            {[]string{"cluster/flightd"}, "the messages of Flight SQL"},
 	"github.com/mmcloughlin/avo":            {[]string{"storage/kernel/asm"}, "it writes assembly; nothing that runs needs it"},
 	"github.com/prometheus":                 {[]string{"cluster/httpd", "cluster/api"}, "metrics leave by the HTTP door"},

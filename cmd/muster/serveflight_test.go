@@ -1,0 +1,80 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
+	"github.com/apache/arrow/go/v17/arrow/flight/flightsql"
+	"github.com/apache/arrow/go/v17/arrow/memory"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/metadata"
+)
+
+// overFlight returns a client of the server at a URL of HTTP.
+func overFlight(t *testing.T, address string, transport credentials.TransportCredentials) *flightsql.Client {
+	_, host, _ := strings.Cut(address, "://")
+	c, err := flightsql.NewClient(host, nil, nil, grpc.WithTransportCredentials(transport))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { c.Close() })
+	return c
+}
+
+func TestFlightPorts(t *testing.T) {
+	free, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	own := free.Addr().String()
+	free.Close()
+	split, shared, off := startTLSProcess(t, "--flight", own), startTLSProcess(t), startTLSProcess(t, "--flight", "off")
+	create := func(p tlsProcess, address string) error {
+		trust, err := credentials.NewClientTLSFromFile(p.ca, "")
+		if err == nil {
+			_, err = overFlight(t, address, trust).Execute(metadata.AppendToOutgoingContext(t.Context(), "authorization", "Bearer "+p.token), "CREATE BASE IF NOT EXISTS made")
+		}
+		return err
+	}
+	if err := errors.Join(create(shared, shared.url), create(split, "https://"+own)); err != nil {
+		t.Error(err)
+	}
+	mustSay(t, fmt.Sprint(create(split, split.url)), "speaks HTTP")
+	mustSay(t, fmt.Sprint(create(off, off.url)), "speaks HTTP")
+	show := func(code int, p tlsProcess, address string) string {
+		return muster(t, code, "query", "-c", "SHOW BASES", "--url", address, "--ca", p.ca, "--token", p.token)
+	}
+	mustSay(t, show(exitOK, shared, shared.url), "made")
+	mustSay(t, show(exitFailed, split, "https://"+own), "speaks Arrow Flight SQL")
+	mustSay(t, show(exitFailed, split, "http://"+own), "speaks Arrow Flight SQL")
+	remote := serveCmd{HTTP: "127.0.0.1:0", Flight: flightFlags{"0.0.0.0:0"}}
+	mustSay(t, fmt.Sprint(remote.openSecurity(t.Context(), &serving{})), "needs TLS and login")
+}
+
+func TestFlightIngestSurvivesKill(t *testing.T) {
+	dir := t.TempDir()
+	p := startProcess(t, dir)
+	muster(t, exitOK, "query", "--url", p.url, "-c", "CREATE BASE shop")
+	b := array.NewRecordBuilder(memory.DefaultAllocator, arrow.NewSchema([]arrow.Field{{Name: "id", Type: arrow.BinaryTypes.String}}, nil))
+	for i := range 100_000 {
+		b.Field(0).(*array.StringBuilder).Append(strconv.Itoa(i))
+	}
+	rows, _ := array.NewRecordReader(b.Schema(), []arrow.Record{b.NewRecord()})
+	_, err := overFlight(t, p.url, insecure.NewCredentials()).ExecuteIngest(t.Context(), rows, &flightsql.ExecuteIngestOpts{
+		Catalog: new("shop"), Table: "contacts", TableDefinitionOptions: &flightsql.TableDefinitionOptions{
+			IfNotExist: flightsql.TableDefinitionOptionsTableNotExistOptionFail, IfExists: flightsql.TableDefinitionOptionsTableExistsOptionAppend,
+		},
+	})
+	if p.kill(t); err != nil {
+		t.Fatal(err)
+	}
+	mustSay(t, muster(t, exitOK, "query", "--url", startProcess(t, dir).url, "--base", "shop", "--format", "csv", "-c", "COUNT"), "100000")
+}
