@@ -99,6 +99,14 @@ simulate:         ## the faults of a group of three in virtual time, at full siz
 bench-voters:     ## 16 groups of three voters beside 16 of one: entries a second, reads on a follower, idle cost; 30 seconds
 	$(GO) test ./cluster/replica -run xxx -bench ThreeVoters -benchtime 10x
 
+.PHONY: clients bench-doors
+clients: build    ## installs real drivers, runs them against a server with TLS and login, and follows the page for developers; needs Python 3.11
+	python3 -B bench/clients/table.py
+	python3 -B bench/clients/page.py
+
+bench-doors: build ## TLS and Flight SQL beside plain HTTP and COPY, and latency beside stalled clients; two minutes, less with ARGS="-rounds 1"
+	$(GO) run ./bench/doors $(ARGS)
+
 damage:           ## harms a file of a data folder in each of ROUNDS rounds, starts it, and follows what the refusals advise
 	MUSTER_DAMAGE=$(ROUNDS) $(GO) test -count=1 -timeout 1h -v -run 'TestDamage$$' ./cluster/api
 
