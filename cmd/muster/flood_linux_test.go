@@ -8,9 +8,9 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"os/exec"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -55,6 +55,10 @@ type floodedServer struct {
 // TestFloods holds that a client is served while others misbehave from another address of loopback. With MUSTER_FLOOD=5s it runs
 // each flood at its full size for that long, and also holds the latency.
 func TestFloods(t *testing.T) {
+	if order := os.Getenv("MUSTER_FLOOD_CLIENTS"); order != "" {
+		runFlood(t, order)
+		return
+	}
 	each, err := time.ParseDuration(os.Getenv("MUSTER_FLOOD"))
 	full, shrink := err == nil, 1
 	if !full {
@@ -63,28 +67,65 @@ func TestFloods(t *testing.T) {
 	limit := 4096 / shrink
 	s := &floodedServer{tlsProcess: startTLSProcess(t, "--max-connections", fmt.Sprint(limit)), t: t}
 	s.trust, _ = certs.ClientConfig(s.ca)
-	s.trust.ServerName = "localhost"
 	s.client = &http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{TLSClientConfig: s.trust}}
 	rows := (&shopBase{t: t, dir: t.TempDir()}).file("in.csv", contactsCSV(1_000_000/shrink))
 	muster(t, exitOK, "query", "--url", s.url, "--ca", s.ca, "--token", s.token, "-c", "CREATE BASE shop; USE shop; COPY contacts FROM '"+rows+"'")
 	for i, f := range floodsWith(s.token) {
 		quiet := s.p99(each / 2)
-		ctx, stop := context.WithCancel(t.Context())
-		var clients sync.WaitGroup
-		for range f.clients / shrink {
-			clients.Go(func() { s.misbehave(ctx, f, net.IPv4(127, 0, 0, byte(2+i))) })
-		}
+		stop := s.startFlood(i, f.clients/shrink)
 		time.Sleep(each / 2)
 		s.client.CloseIdleConnections() // a new connection must get in too
 		flooded := s.p99(each)
 		open, memory := s.metric("muster_http_connections"), s.metric("process_resident_memory_bytes")>>20
-		stop()
-		clients.Wait()
-		t.Logf("%-24s p99 %v, quiet %v: %.2f×; %d connections made, %d open; %d MiB", f.name, flooded, quiet, float64(flooded)/float64(quiet), s.dials.Swap(0), open, memory)
+		made := stop()
+		t.Logf("%-24s p99 %v, quiet %v: %.2f×; %d connections made, %d open; %d MiB", f.name, flooded, quiet, float64(flooded)/float64(quiet), made, open, memory)
 		if open > limit || memory > 1024 || full && flooded > 2*quiet {
 			t.Errorf("%s: beyond the bounds", f.name)
 		}
 	}
+}
+
+// startFlood runs bad clients in a process of their own, so that the client that measures does not queue behind their goroutines.
+// stop returns how many connections they made.
+func (s *floodedServer) startFlood(kind, clients int) (stop func() int) {
+	self, _ := os.Executable()
+	cmd := exec.Command(self, "-test.run=^TestFloods$")
+	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", fmt.Sprintf("MUSTER_FLOOD_CLIENTS=%d %d %q %q %q", kind, clients, s.url, s.ca, s.token))
+	in, _ := cmd.StdinPipe()
+	out, _ := cmd.StdoutPipe()
+	if err := cmd.Start(); err != nil {
+		s.t.Fatal(err)
+	}
+	s.t.Cleanup(func() { in.Close() })
+	fmt.Fscan(out, new(string))
+	return func() (made int) {
+		in.Close()
+		fmt.Fscan(out, &made)
+		if err := cmd.Wait(); err != nil || made == 0 {
+			s.t.Errorf("the flood made %d connections: %v", made, err)
+		}
+		return made
+	}
+}
+
+// runFlood is the process of startFlood. It ends with its standard input.
+func runFlood(t *testing.T, order string) {
+	s, kind, clients := &floodedServer{t: t}, 0, 0
+	if _, err := fmt.Sscanf(order, "%d %d %q %q %q", &kind, &clients, &s.url, &s.ca, &s.token); err != nil {
+		t.Fatal(err)
+	}
+	s.trust, _ = certs.ClientConfig(s.ca)
+	s.trust.ServerName = "localhost"
+	f := floodsWith(s.token)[kind]
+	for range clients {
+		go s.misbehave(t.Context(), f, net.IPv4(127, 0, 0, byte(2+kind)))
+	}
+	for end := time.Now().Add(20 * time.Second); s.dials.Load() == 0 && time.Now().Before(end); {
+		time.Sleep(time.Millisecond)
+	}
+	fmt.Println("begun")
+	io.Copy(io.Discard, os.Stdin)
+	fmt.Println(s.dials.Load())
 }
 
 // misbehave connects ten times a second at most: the clients share their cores with the server.
@@ -100,7 +141,7 @@ func (s *floodedServer) misbehave(ctx context.Context, f flood, from net.IP) {
 		if f.secure {
 			c = tls.Client(raw, s.trust)
 		}
-		io.Copy(c, io.LimitReader(strings.NewReader(f.bytes), int64(len(f.bytes)))) // in pieces: a copy of megabytes would stall the client that measures
+		io.Copy(c, io.LimitReader(strings.NewReader(f.bytes), int64(len(f.bytes)))) // in pieces, without a copy of the whole
 		io.Copy(io.Discard, c)
 		stop()
 		raw.Close()
