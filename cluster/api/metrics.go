@@ -119,7 +119,7 @@ func (s *Service) Totals(most int) (out []BaseTotals, all int) {
 	bases := s.node.Catalog().Bases()
 	for _, sch := range bases[:min(most, len(bases))] {
 		t := s.node.Totals(sch)
-		b := BaseTotals{Base: sch.Name, Contacts: int64(t.Contacts), Events: int64(t.Events), Bytes: t.Bytes, Lag: s.node.LiveLag(sch)}
+		b := BaseTotals{Base: sch.Name, Contacts: int64(t.Contacts), Events: int64(t.Events), Bytes: t.Bytes, Lag: s.node.LocalLiveLag(sch)}
 		b.Transitions, b.FeedBytes = s.node.Transitions(sch)
 		for i := range sch.Segments {
 			if sch.Segments[i].Live() {

@@ -2,8 +2,9 @@ package backup
 
 import (
 	"context"
-	"crypto/rand"
+	"fmt"
 	"io"
+	"math/rand/v2"
 	"sync"
 	"time"
 )
@@ -103,7 +104,7 @@ func (w *Writer) Commit(at time.Time, format int, salt Salt, ledger Ledger) (Sum
 	}
 	m := &w.manifest
 	m.Time, m.Format, m.Salt = at.UTC(), format, salt
-	m.ID = m.Time.Format("20060102-150405.000-") + rand.Text()[:4]
+	m.ID = m.Time.Format("20060102-150405.000-") + fmt.Sprintf("%04d", rand.N(10_000))
 	stored, err := w.store.blobs(w.ctx) // the lock does not hold against a wrong clock, or a person
 	if err != nil {
 		return Summary{}, err

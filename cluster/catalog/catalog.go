@@ -76,7 +76,7 @@ const (
 )
 
 var ops = append([]Op{
-	OpSetPlacement, OpChangePrincipal, OpBeginMerge, OpExtendMerge, OpEndMerge,
+	OpSetPlacement, OpAddToBackups, OpChangePrincipal, OpBeginMerge, OpExtendMerge, OpEndMerge,
 }, firstOps...)
 
 // commandVersion is the newest version of a Command that this program knows. It rises where the fields stay and their
@@ -102,6 +102,8 @@ type Command struct {
 	Trigger *TriggerChange `json:"trigger,omitempty"`
 	// Principal is for OpChangePrincipal.
 	Principal *auth.Change `json:"principal,omitempty"`
+	// Backups is for OpAddToBackups.
+	Backups Backups `json:"backups,omitzero"`
 	// Placement is for OpSetPlacement.
 	Placement *placement.Table `json:"placement,omitempty"`
 	// Cluster is for OpRaiseCluster the version of the cluster from now on.
@@ -136,6 +138,8 @@ type state struct {
 	Bases    map[string]*schema.Schema `json:"bases"`
 	Loads    map[string]*Load          `json:"loads"`
 	Merges   map[string]Merge          `json:"merges,omitempty"` // by source
+	// Backups is empty until the first backup to a store.
+	Backups Backups `json:"backups,omitzero"`
 	// Placement is nil on a node that is alone.
 	Placement *placement.Table `json:"placement,omitempty"`
 	// Triggers keeps the entry of a base whose triggers were all dropped: see HadTriggers.
@@ -263,6 +267,9 @@ func (c *Catalog) applyLocked(index uint64, in *Command) (Result, error) {
 		return Result{}, c.advanceTrigger(in)
 	case OpChangePrincipal:
 		return Result{}, c.changePrincipal(index, in)
+	case OpAddToBackups:
+		c.st.Backups.add(in.Backups)
+		return Result{}, nil
 	case OpSetPlacement:
 		return Result{}, c.setPlacement(in.Placement)
 	case OpAdoptBase:

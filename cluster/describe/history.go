@@ -106,7 +106,14 @@ func (x *Statement) liveStateOf(ctx context.Context, sch *schema.Schema, segment
 	if err != nil {
 		return liveState{}, err
 	}
-	s := liveState{today: zone.DayOf(x.Node.Clock(sch)), lag: x.Node.LiveLag(sch).Milliseconds()} // before counting, which catches up
+	s := liveState{today: zone.DayOf(x.Node.Clock(sch))}
+	if len(live) > 0 {
+		lag, err := x.Node.LiveLag(ctx, sch) // before counting, which catches up
+		if err != nil {
+			return s, err
+		}
+		s.lag = lag.Milliseconds()
+	}
 	s.counts, err = x.Node.CountLive(ctx, sch, live, s.today)
 	return s, err
 }

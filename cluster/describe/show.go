@@ -46,7 +46,7 @@ func (x *Statement) show(ctx context.Context, stmt *ast.Show) error {
 	case ast.ShowLookups:
 		return x.showLookups(sch)
 	case ast.ShowTriggers:
-		return x.showTriggers(sch)
+		return x.showTriggers(ctx, sch)
 	case ast.ShowLists:
 		return x.showLists(sch)
 	case ast.ShowObjects:

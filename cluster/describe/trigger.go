@@ -2,6 +2,7 @@ package describe
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"strings"
 	"time"
@@ -35,14 +36,19 @@ func FindTrigger(c *catalog.Catalog, sch *schema.Schema, n ast.Ident) (*catalog.
 	return nil, err
 }
 
-func (x *Statement) showTriggers(sch *schema.Schema) error {
+func (x *Statement) showTriggers(ctx context.Context, sch *schema.Schema) error {
+	status, err := x.Node.TriggerStatus(ctx, sch)
+	if err != nil {
+		return err
+	}
+	liveLag, _ := x.Node.LiveLag(ctx, sch) // a group without a leader shows as the triggers' last error
 	var rows [][]any
-	clock, liveLag := x.Node.Clock(sch), x.Node.LiveLag(sch)
+	clock := x.Node.Clock(sch)
 	for _, t := range x.Node.Catalog().Triggers(sch.Base) {
 		if x.Policy(sch).Mask.CheckTrigger(&t.TriggerDefinition) != nil {
 			continue
 		}
-		st, lag := x.Node.TriggerStatus(t), liveLag
+		st, lag := status[t.ID], liveLag
 		if st.Oldest != 0 {
 			lag = max(lag, time.Duration(clock-st.Oldest)*time.Millisecond)
 		}

@@ -204,6 +204,13 @@ func (f *Feed) Close() error {
 	return nil
 }
 
+// Closed says whether Close was called.
+func (f *Feed) Closed() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.closed
+}
+
 // Remove closes the feed and deletes its directory.
 func (f *Feed) Remove() error {
 	if err := f.Close(); err != nil {

@@ -202,8 +202,10 @@ func TestOpenCutsFilesBack(t *testing.T) {
 	add(f, contacts[:5000])
 	checkpoint, files := f.Checkpoint(), filesIn(cfg.Dir)
 	add(f, contacts[5000:])
-	cfg.Dir = filepath.Join(t.TempDir(), "copy")
-	must(0, f.CopyTo(cfg.Dir))
+	cfg.Dir = t.TempDir()
+	for _, file := range f.Files() {
+		must(0, os.WriteFile(filepath.Join(cfg.Dir, file.Name), must(f.ReadFile(file)), fileMode))
+	}
 	checkKept(t, must(Open(cfg, checkpoint.State())), flatten(contacts[:5000]))
 	if !maps.Equal(filesIn(cfg.Dir), files) {
 		t.Error("the files are not those of the checkpoint")

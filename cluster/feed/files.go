@@ -9,8 +9,6 @@ import (
 	"path/filepath"
 	"slices"
 	"sort"
-
-	"github.com/musterdb/muster/cluster/replica"
 )
 
 const (
@@ -184,30 +182,37 @@ func syncPath(path string) error {
 	return errors.Join(file.Sync(), file.Close())
 }
 
-// CopyTo copies the files into a directory while the writer goes on. Every earlier checkpoint can be opened there.
-func (f *Feed) CopyTo(dir string) error {
+// File is a file of a feed, as far as it was written at some moment.
+type File struct {
+	Name string
+	Size int64
+}
+
+// Files lists the files while the writer goes on. Every earlier checkpoint can be opened on copies of them.
+func (f *Feed) Files() (files []File) {
 	f.mu.Lock()
-	files := f.files(0)
-	f.mu.Unlock()
-	if len(files) == 0 {
-		return nil
-	}
-	if err := replica.MakeDir(dir); err != nil {
-		return err
-	}
-	for _, file := range files {
-		stored, err := os.ReadFile(f.path(file))
-		if errors.Is(err, fs.ErrNotExist) { // expired meanwhile
-			continue
-		}
-		if err != nil {
-			return err
-		}
-		if err := writeSynced(filepath.Join(dir, filepath.Base(f.path(file))), stored); err != nil {
-			return err
+	defer f.mu.Unlock()
+	written := f.blocks[:f.written()]
+	for i, b := range written {
+		if i+1 == len(written) || written[i+1].file != b.file {
+			files = append(files, File{filepath.Base(f.path(b.file)), b.end() - b.file})
 		}
 	}
-	return syncPath(dir)
+	return files
+}
+
+// ReadFile returns the bytes of a file that Files has listed, nil if it has expired since or is too short.
+func (f *Feed) ReadFile(file File) ([]byte, error) {
+	stored, err := os.ReadFile(filepath.Join(f.cfg.Dir, file.Name))
+	switch {
+	case f.Closed(): // the directory may be gone, or another feed's
+		return nil, ErrClosed
+	case errors.Is(err, fs.ErrNotExist), err == nil && int64(len(stored)) < file.Size:
+		return nil, nil
+	case err != nil:
+		return nil, err
+	}
+	return stored[:file.Size], nil
 }
 
 func writeSynced(path string, stored []byte) error {

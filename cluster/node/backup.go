@@ -3,76 +3,115 @@ package node
 import (
 	"context"
 	"errors"
-	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
-	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/cluster/backup"
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/feed"
 	"github.com/musterdb/muster/query/diag"
 )
 
-// Backup writes a data folder with all that the node holds at one moment, while it goes on serving. Writers wait for the
+// All bytes of a backup pass through the node that is asked, so only that node needs the folder or the keys of the bucket.
+
+func (n *Node) serveBackups() {
+	storeLedgerCall.serve(n, func(ctx context.Context, _ none) (none, error) {
+		if err := n.SyncCatalog(ctx); err != nil {
+			return none{}, err
+		}
+		return none{}, n.storeLedger(ctx)
+	})
+	if n.network != nil {
+		n.network.Handle(cutStream, n.serveCut)
+	}
+}
+
+// Backup writes a data folder with all that the cluster holds at one moment, while it goes on serving. Writers wait for the
 // milliseconds that it takes to pin all groups: what was answered before is in the backup whole. The folder must be new or
 // empty; it is a data folder once its marker is there, which is written last.
 func (n *Node) Backup(ctx context.Context, dir string) error {
-	if err := n.roomForBackup(dir); err != nil {
+	if err := n.checkBackupFolder(dir); err != nil {
 		return err
 	}
-	pins, err := n.pinAll()
-	defer func() {
-		for _, p := range pins {
-			p.Release()
-		}
-	}()
+	folder, err := newFolderWriter(dir)
 	if err != nil {
-		return unread(err)
+		return err
 	}
-	had := map[string]uint64{}
-	for i, g := range n.replicas() {
-		had[g.Name()] = pins[i].Index()
+	folder.paced, folder.limits = true, n.cfg.Limits
+	_, format, err := n.copyCut(ctx, folder.add)
+	if err == nil {
+		err = folder.finish(format)
 	}
-	if err := n.copyFeeds(ctx, dir); err != nil {
-		return notWritten(dir, err)
-	}
-	for i, g := range n.replicas() {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		to := filepath.Join(dir, g.Name())
-		if err := pins[i].WriteTo(to); err != nil {
-			return notWritten(dir, err)
-		}
-		if err := replaceFile(filepath.Join(to, reachedName), encodeReached(had)); err != nil {
-			return notWritten(dir, err)
-		}
-	}
-	return writeMarker(dir, markerContent{Product: "muster", Format: n.marker.read().Format}) // who starts with it is another node
-}
-
-// copyFeeds copies the kept transitions, after the groups were pinned. A start cuts off what was added since.
-func (n *Node) copyFeeds(ctx context.Context, dir string) error {
-	for _, g := range n.locals() {
-		for _, base := range g.sm.bases() {
-			f := g.feed(base)
-			if f == nil || ctx.Err() != nil {
-				continue
-			}
-			to := filepath.Join(dir, g.Name())
-			if err := errors.Join(replica.MakeDir(to), f.CopyTo(feedDir(to, base))); err != nil {
-				return err
-			}
-		}
+	if err != nil {
+		return notWritten(dir, err).WithHint("delete the folder, see to what is wrong, and begin again; the server's own data is as it was")
 	}
 	return nil
 }
 
-func notWritten(dir string, err error) error {
-	return diag.New(diag.Unavailable, diag.Span{}, "the backup in %s could not be finished: %v", dir, err).
-		WithHint("delete the folder, see to what is wrong, and begin again; the server's own data is as it was")
+// storeAttempts is how often a backup to a store begins with a new cut when a node goes away. What was written is not written again.
+const storeAttempts = 3
+
+// BackupToStore is Backup into a store of backups, which is made if need be. Unless it is full, it writes only what the store lacks.
+func (n *Node) BackupToStore(ctx context.Context, location string, full bool) (done backup.Summary, err error) {
+	if !backup.IsURL(location) {
+		if err := n.checkBackupFolder(location); err != nil {
+			return done, err
+		}
+	}
+	store, err := backup.Create(ctx, location)
+	if err != nil {
+		return done, diag.New(diag.Invalid, diag.Span{}, "%v", err)
+	}
+	// Before the cut, so that an erasure is either in the cut or on its way to the store.
+	err = n.addToBackups(ctx, catalog.Backups{Salt: string(backup.NewSalt()), Stores: []catalog.BackupStore{{Node: n.id, Location: location}}})
+	if err != nil {
+		return done, err
+	}
+	for range storeAttempts {
+		if done, err = n.writeToStore(ctx, store, full); !misrouted(err) && !errors.Is(err, feed.ErrClosed) {
+			break
+		}
+	}
+	if err != nil {
+		return done, notWritten(location, err).WithHint("see to what is wrong and begin again; earlier backups and the server's own data are as they were")
+	}
+	return done, nil
 }
 
-// roomForBackup makes the folder, or finds it empty.
-func (n *Node) roomForBackup(dir string) error {
+func (n *Node) writeToStore(ctx context.Context, store *backup.Store, full bool) (backup.Summary, error) {
+	w, err := store.Begin(ctx, full)
+	if err != nil {
+		return backup.Summary{}, err
+	}
+	defer w.Close()
+	at, format, err := n.copyCut(ctx, w.Add)
+	if err != nil {
+		return backup.Summary{}, err
+	}
+	known := n.cat.Backups()
+	return w.Commit(at, format, backup.Salt(known.Salt), known.Ledger)
+}
+
+// copyCut takes a cut and gives its files to a sink. It returns when the cut was, and the format of the data.
+func (n *Node) copyCut(ctx context.Context, to fileSink) (at time.Time, format int, err error) {
+	c, err := n.takeCut(ctx)
+	if err != nil {
+		return at, 0, err
+	}
+	defer c.close()
+	at = time.UnixMilli(n.Wall())
+	if err := n.SyncCatalog(ctx); err != nil {
+		return at, 0, err
+	}
+	return at, formatOf(n.cat.ClusterVersion()), c.copy(ctx, to)
+}
+
+func notWritten(location string, err error) *diag.Error {
+	return diag.New(diag.Unavailable, diag.Span{}, "the backup in %s could not be finished: %v", location, err)
+}
+
+func (n *Node) checkBackupFolder(dir string) error {
 	if !filepath.IsAbs(dir) {
 		return diag.New(diag.Invalid, diag.Span{}, "%q is no absolute path; the server writes the backup, from a folder of its own", dir).
 			WithHint("write the whole path, such as /backups/monday")
@@ -80,34 +119,5 @@ func (n *Node) roomForBackup(dir string) error {
 	if own, err := filepath.Abs(n.cfg.Dir); n.cfg.Dir != "" && err == nil && (dir == own || strings.HasPrefix(filepath.Clean(dir)+"/", own+"/")) {
 		return diag.New(diag.Invalid, diag.Span{}, "%s lies in the data folder", dir).WithHint("choose a folder elsewhere, best on another disk")
 	}
-	if err := replica.MakeDir(dir); err != nil {
-		return diag.New(diag.Invalid, diag.Span{}, "the server cannot make %s: %v", dir, err)
-	}
-	entries, err := os.ReadDir(dir)
-	if err != nil {
-		return diag.New(diag.Invalid, diag.Span{}, "the server cannot read %s: %v", dir, err)
-	}
-	for _, e := range entries {
-		if e.Name() != lostAndFound {
-			return diag.New(diag.Exists, diag.Span{}, "%s is not empty: it has %s", dir, e.Name()).WithHint("a backup needs a folder of its own, such as %s", filepath.Join(dir, "monday"))
-		}
-	}
 	return nil
-}
-
-// pinAll pins all groups at one moment. What is pinned must be released, also after an error.
-func (n *Node) pinAll() (pins []*replica.Pin, err error) {
-	for _, g := range n.replicas() {
-		defer g.Hold()()
-	}
-	var errs []error
-	for _, g := range n.replicas() {
-		p, err := g.Pin()
-		if err != nil {
-			errs = append(errs, err)
-			continue
-		}
-		pins = append(pins, p)
-	}
-	return pins, errors.Join(errs...)
 }

@@ -31,13 +31,15 @@ func (n *Node) serveErasures() {
 type erasure struct {
 	Schema schemaRef
 	IDs    [][]byte
+	// replayed is an erasure from the ledger. IDs lacks contacts that were deleted before the backup, whose bytes any group may have.
+	replayed bool
 }
 
 // EraseNow makes deleted contacts vanish from the disks of all nodes: it finishes the sweep of their events, rids dictionaries of their
 // texts and feeds of their ids, writes new images and cuts the logs, in every group that held one of them. Boundaries of live segments
 // name contacts, and every group has them. If a node is away the error names it; it erases them when it is back.
 func (n *Node) EraseNow(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
-	if _, err := eraseCall.ask(ctx, n, erasure{refOf(sch), ids}); err != nil {
+	if _, err := eraseCall.ask(ctx, n, erasure{Schema: refOf(sch), IDs: ids}); err != nil {
 		return refusal(err)
 	}
 	return nil
@@ -55,6 +57,9 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 		held = append(held, groupOfContact(id, sch))
 	}
 	held = slices.Compact(slices.Sorted(slices.Values(held)))
+	if e.replayed {
+		held = groupsOfBase(sch)
+	}
 	cut := held
 	inBoundaries, stale := n.hadBoundaries(ctx, sch) // if they cannot be renewed, the rest is erased all the same
 	if inBoundaries {
@@ -65,11 +70,12 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 			return err
 		}
 	}
+	unrecorded := n.recordErasure(ctx, e)
 	uncut := forGroups(cut, func(_ int, id groupID) error {
 		_, err := cutLogCall.ask(ctx, n, id, none{})
 		return err
 	})
-	return cmp.Or(n.eraseFromTriggers(ctx, sch, e.IDs), stale, uncut)
+	return cmp.Or(n.eraseFromTriggers(ctx, sch, e.IDs), unrecorded, stale, uncut)
 }
 
 // hadBoundaries says whether the groups of a base may hold boundaries. It waits for a CREATE that is finding some.

@@ -86,19 +86,6 @@ func (n *Node) replicas() []*replica.Group {
 	return all
 }
 
-// groupsOf returns the groups that hold a base, on a node that has them all.
-func (n *Node) groupsOf(sch *schema.Schema) (all []*dataGroup) {
-	for _, id := range groupsOfBase(sch) {
-		all = append(all, n.local(id))
-	}
-	return all
-}
-
-// groupOf returns the group that holds a contact, on a node that has it.
-func (n *Node) groupOf(id []byte, sch *schema.Schema) *dataGroup {
-	return n.local(groupOfContact(id, sch))
-}
-
 // forGroups calls f for several groups at once, and returns the error of the first of them that failed.
 func forGroups(ids []groupID, f func(i int, id groupID) error) error {
 	errs := make([]error, len(ids))

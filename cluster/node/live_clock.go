@@ -3,7 +3,6 @@ package node
 import (
 	"cmp"
 	"context"
-	"math"
 	"runtime"
 	"time"
 
@@ -66,25 +65,6 @@ func (n *Node) tickHere(ctx context.Context, g *dataGroup, base schema.BaseID) (
 		_, err = settle(g.Propose(ctx, liveProposal(base, live.Tick())))
 	}
 	return none{}, err
-}
-
-// firstDue returns the first instant at which time alone may bring a transition that is not derived yet.
-func (n *Node) firstDue(sch *schema.Schema) int64 {
-	due := int64(math.MaxInt64)
-	for _, g := range n.ownShare(sch).groups {
-		if s := g.sm.live(sch.Base); s != nil {
-			due = min(due, s.Due())
-		}
-	}
-	return due
-}
-
-// LiveClock returns the instant up to which the feeds have all transitions that time and answered writes bring, ms.
-func (n *Node) LiveClock(sch *schema.Schema) int64 { return min(n.Clock(sch), n.firstDue(sch)-1) }
-
-// LiveLag returns for how long something has been due in a base and is not derived yet.
-func (n *Node) LiveLag(sch *schema.Schema) time.Duration {
-	return time.Duration(max(0, n.Clock(sch)-n.firstDue(sch))) * time.Millisecond
 }
 
 // every calls f at an interval until upkeep stops.

@@ -19,7 +19,7 @@ import (
 // The image of a group: its name and version, the number of dropped bases (u32) and their ids (u32 each) ascending, the
 // number of shards (u32), then for each shard, in order of their bases, its base (u32) and its image in
 // pieces, each preceded by its length (u32), ended by length 0. From version 2 on the shards that have had live segments follow
-// in the same way, each with its live.Image.
+// in the same way, each with its live.Image. An image from another replica ends with an attachment (machine_feeds.go).
 const (
 	imageName     = "MUSTGRP"
 	imageVersion  = 2
@@ -197,8 +197,13 @@ func (m *machine) Restore(r io.Reader) error {
 	fresh := newMachine(m.alloc, m.leaves)
 	fresh.liveConfig = m.liveConfig
 	images, err := fresh.read(r)
+	var received bool
 	if err == nil {
-		err = fresh.takeFeeds(m, images)
+		received, err = m.readAttachments(r)
+		defer m.dropReceived()
+	}
+	if err == nil {
+		err = fresh.takeFeeds(m, images, received)
 	}
 	if err != nil {
 		fresh.close()
@@ -216,9 +221,14 @@ func (m *machine) Restore(r io.Reader) error {
 
 // takeFeeds gives a new machine its live segments. That cuts the files of the old one's feeds, so it comes last, when the image has
 // been read and verified whole.
-func (m *machine) takeFeeds(old *machine, images map[schema.BaseID][]byte) error {
+func (m *machine) takeFeeds(old *machine, images map[schema.BaseID][]byte, received bool) error {
 	for base, l := range old.allLive() {
 		if err := l.Close(images[base] == nil); err != nil {
+			return err
+		}
+	}
+	if received {
+		if err := m.adoptReceived(); err != nil {
 			return err
 		}
 	}
@@ -259,9 +269,6 @@ func (m *machine) read(r io.Reader) (lives map[schema.BaseID][]byte, err error) 
 			lives[base], err = io.ReadAll(&pieceReader{r: r})
 			return err
 		})
-	}
-	if err == nil {
-		_, err = io.Copy(io.Discard, r)
 	}
 	return lives, err
 }

@@ -101,6 +101,8 @@ type Node struct {
 	confirmed confirmations
 	stamps    [schema.Groups]atomic.Int64 // the newest that reads have met, ms
 
+	ledgerStored sync.Map // by the location of a store: how many bytes of the ledger of erasures it is known to have
+
 	setBack setBacks
 	keep    *keepClock
 	reached *reached // nil if nothing is on disk
@@ -125,6 +127,10 @@ func Open(cfg Config) (*Node, error) {
 			return nil, errors.Join(err, n.Close(context.Background()))
 		}
 	}
+	if err := n.replayErasures(n.running); err != nil {
+		return nil, errors.Join(err, n.Close(context.Background()))
+	}
+	n.upkeep.every(storeLedgerEvery, func() { _ = n.storeLedger(n.upkeep.ctx) }) // the erasure has logged the failure
 	n.upkeep.keepLive()
 	n.followCluster()
 	if !cfg.offline {

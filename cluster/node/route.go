@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/feed"
 	"github.com/musterdb/muster/cluster/peer"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/engine"
@@ -37,6 +38,9 @@ func (n *Node) serveCalls() {
 	n.serveSchemas()
 	n.serveLive()
 	n.serveErasures()
+	n.serveFeeds()
+	n.serveTriggers()
+	n.serveBackups()
 	n.serveCluster()
 }
 
@@ -44,6 +48,7 @@ func (n *Node) serveCalls() {
 var travelling = []error{
 	replica.ErrNotLeader, replica.ErrOutcomeUnknown, replica.ErrClosed, replica.ErrPoisoned, replica.ErrFatal, replica.ErrDiskFull,
 	engine.ErrShardClosed, engine.ErrPoolClosed, errRemoved, errOtherSchema, wire.ErrOtherTable,
+	feed.ErrExpired, feed.ErrAhead, feed.ErrClosed, errHoldExpired,
 	catalog.ErrStale, catalog.ErrRevised, catalog.ErrParkedFull,
 }
 

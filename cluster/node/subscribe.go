@@ -3,11 +3,11 @@ package node
 import (
 	"context"
 	"errors"
-	"math"
 	"slices"
 	"time"
 
 	"github.com/musterdb/muster/cluster/feed"
+	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
@@ -46,43 +46,40 @@ type Subscription struct {
 	sch      *schema.Schema
 	segments []schema.SegmentID // ascending
 	fields   []schema.AttrID
-	sources  []*feedSource // as many as at.groups
 	at       Position
-	page     *memberPage // of a listing
-	wake     chan struct{}
 	clock    int64 // see CaughtUp
 	caughtUp bool
+	waited   bool  // since the last Poll
 	ending   error // becomes err when the sources have reached their limits
 	err      error
+
+	// While it is attached:
+	sources   []*feedSource // as many as at.groups
+	led       ledFeeds
+	links     []*relayLink
+	page      *memberPage // of a listing
+	confirmed time.Time   // when clock was set
 }
 
 // Subscribe begins a subscription, which must be closed. ctx is for this call only.
 func (n *Node) Subscribe(ctx context.Context, sch *schema.Schema, opt SubscribeOptions) (*Subscription, error) {
-	for _, g := range n.groupsOf(sch) {
-		if err := g.ReadIndex(ctx); err != nil {
-			return nil, unread(err)
-		}
-	}
 	s := &Subscription{
 		node: n, sch: sch, segments: slices.Compact(slices.Sorted(slices.Values(opt.Segments))), fields: slices.Clone(opt.Fields),
-		at: Position{base: sch.Base, liveSince: youngestLive(sch)}, wake: make(chan struct{}, 1),
+		at: Position{base: sch.Base, liveSince: youngestLive(sch)}, led: ledFeeds{node: n, base: sch.Base, wake: make(chan struct{}, 1)},
 	}
 	err := s.stillLive(sch)
 	switch {
 	case err != nil:
 	case opt.From != nil:
-		err = s.resume(opt.From)
+		err = s.resume(ctx, opt.From)
 	case opt.Start:
 		s.at.listing = hashOfSegments(s.segments)
-		err = s.addSource(nil)
+		err = s.attach(ctx, 1)
 	default:
-		for err == nil && len(s.sources) < sch.Options.Spread {
-			err = s.addSource(nil)
-		}
+		err = s.attach(ctx, sch.Options.Spread)
 	}
 	if err != nil {
-		s.Close()
-		return nil, s.explain(err)
+		return nil, s.explain(ctx, err)
 	}
 	return s, nil
 }
@@ -95,7 +92,7 @@ func youngestLive(sch *schema.Schema) (since int64) {
 }
 
 // resume opens the sources at a position.
-func (s *Subscription) resume(from *Position) error {
+func (s *Subscription) resume(ctx context.Context, from *Position) error {
 	spread := s.sch.Options.Spread
 	if from.base != s.sch.Base || from.groups == 0 || from.groups > spread || from.listing == 0 && from.groups < spread {
 		return positionExpired("the position is not of the base %s, but of another one or of one that was dropped", phrase.Name(s.sch.Name))
@@ -109,38 +106,9 @@ func (s *Subscription) resume(from *Position) error {
 		return diag.New(diag.Invalid, diag.Span{}, "the position lies among the members that FROM START listed for other segments").
 			WithHint("name the same segments as then, or begin again with FROM START")
 	}
-	for i := range from.groups {
-		if err := s.addSource(&from.numbers[i]); err != nil {
-			return err
-		}
-	}
-	if s.at.history != from.history {
-		return otherHistory()
-	}
 	s.at = *from
-	return nil
+	return s.attach(ctx, from.groups)
 }
-
-// addSource opens the feed of the next group at a number, or at its end.
-func (s *Subscription) addSource(from *uint64) (err error) {
-	src := &feedSource{index: len(s.sources), group: s.node.groupsOf(s.sch)[len(s.sources)], limit: math.MaxUint64}
-	if src.feed = src.group.feed(s.sch.Base); src.feed == nil {
-		return errNotStarted
-	}
-	if from == nil {
-		src.reader = src.feed.ReadNew()
-	} else if src.reader, err = src.feed.Read(*from); err != nil {
-		return err
-	}
-	src.reader.Notify(s.wake)
-	s.sources = append(s.sources, src)
-	s.at.groups++
-	s.advance(src, src.reader.Number())
-	return nil
-}
-
-var errNotStarted = diag.New(diag.Unavailable, diag.Span{}, "the live segment is still being created").
-	WithHint("try again in a second").Because(diag.Busy)
 
 func (s *Subscription) watches(segment schema.SegmentID) bool {
 	_, found := slices.BinarySearch(s.segments, segment)
@@ -148,7 +116,8 @@ func (s *Subscription) watches(segment schema.SegmentID) bool {
 }
 
 // Next waits for transitions and returns 1 to most of them. If ctx ends first it returns ctx's error and may be called
-// again. Every other error is final: a segment was dropped or is no longer live, the position expired, the node stops.
+// again. Every other error is final: a segment was dropped or is no longer live, the position expired, a group stays without
+// a leader, the node stops.
 func (s *Subscription) Next(ctx context.Context, most int) ([]Transition, error) {
 	for {
 		if batch, err := s.Poll(ctx, most); len(batch) > 0 || err != nil {
@@ -160,7 +129,7 @@ func (s *Subscription) Next(ctx context.Context, most int) ([]Transition, error)
 	}
 }
 
-// Poll is Next without waiting. Its work is bounded, so it may return nothing though it has not caught up.
+// Poll is Next without waiting for transitions. Its work is bounded, so it may return nothing though it has not caught up.
 func (s *Subscription) Poll(ctx context.Context, most int) ([]Transition, error) {
 	if s.err == nil {
 		s.followSchema()
@@ -170,18 +139,18 @@ func (s *Subscription) Poll(ctx context.Context, most int) ([]Transition, error)
 	}
 	b := transitionBatch{most: max(most, 1)}
 	var err error
-	if s.at.listing != 0 {
-		if err = s.ending; err == nil {
-			err = s.list(ctx, &b)
-		}
-	} else {
-		s.clock = s.node.LiveClock(s.sch) // first: what it covers is in the feeds when they are read
-		if s.caughtUp, err = s.merge(s.sources, &b); s.caughtUp && s.ending != nil {
-			s.caughtUp, err = false, s.ending
+	if s.sources == nil {
+		err = s.attach(ctx, s.at.groups)
+	}
+	if err == nil {
+		err = s.read(ctx, &b)
+		if s.lostFeed(err) || err != nil && ctx.Err() != nil && len(s.links) > 0 { // a link may have a request open
+			s.detach()
+			err = nil
 		}
 	}
 	if err != nil && ctx.Err() == nil {
-		s.err = s.explain(err)
+		s.err = s.explain(ctx, err)
 	}
 	if len(b.transitions) > 0 {
 		return b.transitions, nil
@@ -189,14 +158,40 @@ func (s *Subscription) Poll(ctx context.Context, most int) ([]Transition, error)
 	return nil, s.err
 }
 
-// idlePoll is how soon a subscription notices that a segment was dropped, which wakes nobody.
+// read fills a batch from sources that are open.
+func (s *Subscription) read(ctx context.Context, b *transitionBatch) (err error) {
+	confirm := !s.waited || s.ending != nil || s.node.membership() == nil || time.Since(s.confirmed) >= confirmEvery
+	s.waited, s.caughtUp = false, false
+	if s.at.listing != 0 {
+		if s.ending != nil {
+			return s.ending
+		}
+		return s.list(ctx, b)
+	}
+	if err := s.fetch(ctx, 0, confirm); err != nil {
+		return err
+	}
+	if s.ending == nil {
+		s.caughtUp, err = s.merge(s.sources, b)
+		return err
+	}
+	for _, src := range s.sources {
+		src.limit = min(src.limit, src.reader.end())
+	}
+	if done, err := s.merge(s.sources, b); !done {
+		return err
+	}
+	return s.ending
+}
+
+// idlePoll is how soon a subscription notices that a segment was dropped or a leader has changed, which wakes nobody.
 const idlePoll = 250 * time.Millisecond
 
 // Wait returns when Poll may have more, after idlePoll at the latest, or with ctx's error.
 func (s *Subscription) Wait(ctx context.Context) error {
-	if s.caughtUp {
+	if s.waited = true; s.caughtUp {
 		select {
-		case <-s.wake:
+		case <-s.led.wake:
 		case <-time.After(idlePoll):
 		case <-ctx.Done():
 		}
@@ -205,7 +200,7 @@ func (s *Subscription) Wait(ctx context.Context) error {
 }
 
 // CaughtUp says whether the last call of Next or Poll left nothing to read, and if so up to which instant all transitions
-// have been returned.
+// have been returned. In a cluster, a Poll that follows Wait may lack the writes of the last confirmEvery; the instant says so.
 func (s *Subscription) CaughtUp() (clock int64, ok bool) { return s.clock, s.caughtUp }
 
 // Position returns the place after all that was returned. It also moves past the transitions of other segments, so storing
@@ -213,11 +208,7 @@ func (s *Subscription) CaughtUp() (clock int64, ok bool) { return s.clock, s.cau
 func (s *Subscription) Position() Position { return s.at }
 
 // Close ends the subscription.
-func (s *Subscription) Close() {
-	for _, src := range s.sources {
-		src.reader.Close()
-	}
-}
+func (s *Subscription) Close() { s.detach() }
 
 // followSchema looks at the base's newest schema. If a segment is gone, what the feeds have by now is still given.
 func (s *Subscription) followSchema() {
@@ -228,17 +219,11 @@ func (s *Subscription) followSchema() {
 	switch {
 	case sch == nil:
 		s.ending = diag.New(diag.Name, diag.Span{}, "the base %s was dropped", phrase.Name(s.sch.Name))
-	case sch.Version == s.sch.Version:
-		return
-	default:
+	case sch.Version > s.sch.Version:
 		if s.ending = s.stillLive(sch); s.ending == nil {
 			s.err = s.followFields(sch)
 			s.sch = sch
-			return
 		}
-	}
-	for _, src := range s.sources {
-		src.limit = src.feed.Next()
 	}
 }
 
@@ -289,7 +274,10 @@ func (s *Subscription) stillLive(sch *schema.Schema) error {
 }
 
 // explain says in the user's words why a subscription ends.
-func (s *Subscription) explain(err error) error {
+func (s *Subscription) explain(ctx context.Context, err error) error {
+	if s.node.network != nil { // the groups may have heard of a drop before this node's catalog
+		_ = s.node.meta.ReadIndex(ctx)
+	}
 	switch s.followSchema(); {
 	case s.ending != nil:
 		return s.ending
@@ -297,8 +285,10 @@ func (s *Subscription) explain(err error) error {
 		return positionExpired("the transitions after the position are no longer kept")
 	case errors.Is(err, feed.ErrAhead):
 		return otherHistory()
-	case errors.Is(err, feed.ErrClosed), errors.Is(err, engine.ErrShardClosed):
+	case errors.Is(err, feed.ErrClosed), errors.Is(err, engine.ErrShardClosed), errors.Is(err, replica.ErrClosed):
 		return diag.New(diag.Unavailable, diag.Span{}, "the server is stopping").WithHint("go on from the last position").Because(diag.Stopping)
+	case misrouted(err):
+		return unread(err)
 	}
 	return err
 }

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/feed"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -20,16 +21,25 @@ const maxPageBytes = 4 << 20
 
 // memberPage is the members among some rows of one chunk, copied out of a snapshot.
 type memberPage struct {
-	clock   int64
-	members [][]uint64 // by segment: the bits of the chunk's rows
-	rows    []pageRow  // those that are yet to be given
-	ids     []byte
-	end     memberKey // where the next page begins
-	last    bool      // of its group
+	Number  uint64 // that the feed had at the snapshot
+	Clock   int64
+	Members [][]uint64       // by segment: the bits of the chunk's rows
+	Rows    []pageRow        // those that are yet to be given
+	Fields  [][]schema.Value // of all its rows, if the page comes from another node
+	IDs     []byte
+	End     memberKey // where the next page begins
+	Last    bool      // of its group
+}
+
+// pageRequest asks for the page that begins at a row.
+type pageRequest struct {
+	Row      int
+	Segments []schema.SegmentID
+	Fields   []schema.AttrID
 }
 
 // pageRow is a contact that is in at least one of the segments.
-type pageRow struct{ row, idBegin, idEnd uint32 }
+type pageRow struct{ Row, IDBegin, IDEnd uint32 }
 
 func hasRow(chunk []uint64, row uint32) bool {
 	word := int(row % schema.ChunkRows / 64)
@@ -49,24 +59,28 @@ func hashOfSegments(segments []schema.SegmentID) uint32 {
 func (s *Subscription) list(ctx context.Context, b *transitionBatch) (err error) {
 	src := s.sources[len(s.sources)-1]
 	if s.page == nil {
-		if s.page, src.limit, err = s.readPage(ctx, src.group); err != nil {
+		if s.page, err = src.reader.page(ctx, &pageRequest{s.at.listed.row(), s.segments, s.fields}); err != nil {
 			return err
 		}
+		src.limit = s.page.Number
+	}
+	if err := s.fetch(ctx, src.index, false); err != nil {
+		return err
 	}
 	if done, err := s.merge(s.sources[src.index:], b); !done {
 		return err
 	}
 	page := s.page
-	if err := s.givePage(src.index, b); err != nil || len(page.rows) > 0 {
+	if err := s.givePage(src.index, b); err != nil || len(page.Rows) > 0 {
 		return err
 	}
-	s.page, s.at.listed, src.limit = nil, max(s.at.listed, page.end), math.MaxUint64
+	s.page, s.at.listed, src.limit = nil, max(s.at.listed, page.End), math.MaxUint64
 	switch {
-	case !page.last:
+	case !page.Last:
 	case len(s.sources) == s.sch.Options.Spread:
 		s.at.listing, s.at.listed = 0, 0
 	default:
-		if err = s.addSource(nil); err == nil {
+		if err = s.addSource(ctx); err == nil {
 			s.at.listed = 0
 		}
 	}
@@ -75,18 +89,21 @@ func (s *Subscription) list(ctx context.Context, b *transitionBatch) (err error)
 
 // givePage adds the members of the page to a batch, as far as it has room.
 func (s *Subscription) givePage(group int, b *transitionBatch) error {
-	for page := s.page; len(page.rows) > 0; page.rows = page.rows[1:] {
-		r := page.rows[0]
+	for page := s.page; len(page.Rows) > 0; page.Rows = page.Rows[1:] {
+		r := page.Rows[0]
 		for i, segment := range s.segments {
-			key := keyOfMember(r.row, segment)
-			if key < s.at.listed || !hasRow(page.members[i], r.row) {
+			key := keyOfMember(r.Row, segment)
+			if key < s.at.listed || !hasRow(page.Members[i], r.Row) {
 				continue
 			}
 			if b.full() {
 				return nil
 			}
-			t := Transition{Segment: segment, Entered: true, Initial: true, At: page.clock, Group: group}
-			if err := s.readContact(&t, page.ids[r.idBegin:r.idEnd], b); err != nil {
+			t := Transition{Segment: segment, Entered: true, Initial: true, At: page.Clock, Group: group}
+			if page.Fields != nil {
+				t.Fields = page.Fields[len(page.Fields)-len(page.Rows)]
+			}
+			if err := s.readContact(&t, page.IDs[r.IDBegin:r.IDEnd], b); err != nil {
 				return err
 			}
 			s.at.listed = key + 1
@@ -97,36 +114,38 @@ func (s *Subscription) givePage(group int, b *transitionBatch) error {
 	return nil
 }
 
-// readPage returns the page that begins at Position.listed, and the number that the group's feed had at its snapshot.
-func (s *Subscription) readPage(ctx context.Context, g *dataGroup) (*memberPage, uint64, error) {
-	snapshot, number, err := g.liveSnapshot(s.sch.Base)
+func (f *localFeed) page(ctx context.Context, q *pageRequest) (*memberPage, error) {
+	snapshot, number, err := f.group.liveSnapshot(f.base)
+	if err != nil && f.feed.Closed() { // the replica has moved, or was replaced by an image
+		return nil, feed.ErrClosed
+	}
 	if err != nil {
-		return nil, 0, err
+		return nil, err
 	}
 	defer snapshot.Release()
-	view, row := snapshot.View(), s.at.listed.row()
+	view, row := snapshot.View(), q.Row
 	if row >= view.Rows() {
-		return &memberPage{last: true}, number, nil
+		return &memberPage{Number: number, Last: true}, nil
 	}
-	page, chunk := &memberPage{clock: snapshot.Clock()}, row/schema.ChunkRows
+	page, chunk := &memberPage{Number: number, Clock: snapshot.Clock()}, row/schema.ChunkRows
 	inAny := make([]uint64, schema.ChunkRows/64)
-	for _, segment := range s.segments {
+	for _, segment := range q.Segments {
 		members, err := snapshot.Members(ctx, segment, chunk)
 		if err != nil {
-			return nil, 0, err
+			return nil, err
 		}
-		page.members = append(page.members, slices.Clone(members))
+		page.Members = append(page.Members, slices.Clone(members))
 		for i, word := range members {
 			inAny[i] |= word
 		}
 	}
-	for end := chunk*schema.ChunkRows + view.ChunkLen(chunk); row < end && len(page.ids) < maxPageBytes; row++ {
+	for end := chunk*schema.ChunkRows + view.ChunkLen(chunk); row < end && len(page.IDs) < maxPageBytes; row++ {
 		if hasRow(inAny, uint32(row)) {
-			begin := len(page.ids)
-			page.ids = view.AppendID(page.ids, uint32(row))
-			page.rows = append(page.rows, pageRow{uint32(row), uint32(begin), uint32(len(page.ids))})
+			begin := len(page.IDs)
+			page.IDs = view.AppendID(page.IDs, uint32(row))
+			page.Rows = append(page.Rows, pageRow{uint32(row), uint32(begin), uint32(len(page.IDs))})
 		}
 	}
-	page.end, page.last = keyOfMember(uint32(row), 0), row == view.Rows()
-	return page, number, nil
+	page.End, page.Last = keyOfMember(uint32(row), 0), row == view.Rows()
+	return page, nil
 }

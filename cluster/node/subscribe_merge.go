@@ -1,6 +1,8 @@
 package node
 
 import (
+	"context"
+
 	"github.com/musterdb/muster/cluster/feed"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/storage"
@@ -13,12 +15,25 @@ const (
 	maxPollBytes   = 1 << 20 // of ids and fields; the transition that reaches it is the last
 )
 
+// groupFeed reads the feed of one group at its leader.
+type groupFeed interface {
+	// Next, Number and Hash are those of a feed.Reader that may leave out the records of other segments.
+	Next() (*feed.Record, error)
+	Number() uint64
+	Hash() uint64
+	// needsFetch says that Next has nothing only because the records are still on another node.
+	needsFetch() bool
+	// end returns the number after the feed's last transition.
+	end() uint64
+	// fields returns values of the contact of the last record; on this node, of any contact.
+	fields(id []byte, attrs []schema.AttrID) ([]schema.Value, error)
+	page(context.Context, *pageRequest) (*memberPage, error)
+}
+
 // feedSource is the feed of one group as a subscription reads it.
 type feedSource struct {
 	index  int // of the group within the base
-	group  *dataGroup
-	feed   *feed.Feed
-	reader *feed.Reader
+	reader groupFeed
 	record feed.Record // the moves of the reader's last record that the position has not passed
 	hash   uint32      // its part of Position.history
 	limit  uint64      // no record is read from this number on
@@ -45,6 +60,9 @@ func (s *Subscription) merge(sources []*feedSource, b *transitionBatch) (done bo
 	for !b.full() {
 		var oldest *feedSource
 		for _, src := range sources {
+			if len(s.links) > 0 && len(src.record.Moves) == 0 && src.reader.needsFetch() {
+				return false, nil
+			}
 			if len(src.record.Moves) > 0 && (oldest == nil || src.record.Stamp < oldest.record.Stamp) {
 				oldest = src
 			}
@@ -85,7 +103,9 @@ func (s *Subscription) seek(src *feedSource, b *transitionBatch) error {
 		if record == nil {
 			return err
 		}
-		src.record = *record
+		if src.record = *record; len(record.Moves) == 0 {
+			s.advance(src, record.Number)
+		}
 		b.records++
 	}
 }
@@ -106,28 +126,33 @@ func (s *Subscription) advance(src *feedSource, number uint64) {
 	s.at.numbers[src.index], src.hash = number, hash
 }
 
-// readContact sets the contact and the fields of the transition that a batch gets next.
+// readContact sets the contact and the fields of the transition that a batch gets next, unless it has its fields.
 func (s *Subscription) readContact(t *Transition, id []byte, b *transitionBatch) (err error) {
 	if n := len(b.transitions); n > 0 && b.transitions[n-1].Contact == string(id) {
 		t.Contact, t.Fields = b.transitions[n-1].Contact, b.transitions[n-1].Fields
-	} else if t.Contact = string(id); len(s.fields) > 0 {
-		t.Fields, err = attributesOf(s.sources[t.Group].group.sm.shard(s.sch.Base), id, s.fields)
+	} else if t.Contact = string(id); len(s.fields) > len(t.Fields) {
+		t.Fields, err = s.sources[t.Group].reader.fields(id, s.fields)
 	}
+	b.bytes += len(id) + memoryOfValues(t.Fields)
+	return err
+}
+
+// memoryOfValues estimates how many bytes some values take.
+func memoryOfValues(values []schema.Value) (bytes int) {
 	const valueBytes = 64
-	b.bytes += len(id)
-	for i := range t.Fields {
-		b.bytes += valueBytes + len(t.Fields[i].S)
-		for _, text := range t.Fields[i].Set {
-			b.bytes += valueBytes + len(text)
+	for i := range values {
+		bytes += valueBytes + len(values[i].S)
+		for _, text := range values[i].Set {
+			bytes += valueBytes + len(text)
 		}
 	}
-	return err
+	return bytes
 }
 
 // attributesOf returns values of a contact, all null if the shard does not hold it.
 func attributesOf(shard *engine.Shard, id []byte, attrs []schema.AttrID) ([]schema.Value, error) {
 	values := make([]schema.Value, len(attrs))
-	if shard == nil || len(id) == 0 {
+	if shard == nil || len(id) == 0 || len(attrs) == 0 {
 		return values, nil
 	}
 	return values, shard.Read(func(v *storage.View) error {

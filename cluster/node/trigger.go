@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -21,6 +22,8 @@ type delivery struct {
 	open    context.Context // ends with the node
 	close   context.CancelFunc
 	running sync.Mutex
+	// draining counts the erasures that wait for triggers.
+	draining atomic.Int32
 }
 
 func newDelivery(n *Node) *delivery {
@@ -44,6 +47,15 @@ func (d *delivery) lead(term context.Context) {
 	}
 }
 
+func (d *delivery) isServing() bool {
+	select {
+	case <-d.serving:
+		return true
+	default:
+		return false
+	}
+}
+
 // stop returns when the positions are saved.
 func (d *delivery) stop() {
 	d.close()
@@ -61,13 +73,33 @@ func (n *Node) ChangeTrigger(ctx context.Context, sch *schema.Schema, op catalog
 	return err
 }
 
-// TriggerStatus says how the delivery of a trigger goes.
-func (n *Node) TriggerStatus(t *catalog.Trigger) trigger.Status { return n.delivery.Status(t) }
+const triggerStatusCall catalogCall[schema.BaseID, map[uint64]trigger.Status] = "trigger-status"
+
+func (n *Node) serveTriggers() {
+	fieldsCall.serve(n, n.fieldsHere)
+	triggerStatusCall.serve(n, func(_ context.Context, base schema.BaseID) (map[uint64]trigger.Status, error) {
+		all := map[uint64]trigger.Status{}
+		for _, t := range n.cat.Triggers(base) {
+			all[t.ID] = n.delivery.Status(t)
+		}
+		return all, nil
+	})
+}
+
+// TriggerStatus says how the delivery of a base's triggers goes, by their ids.
+func (n *Node) TriggerStatus(ctx context.Context, sch *schema.Schema) (map[uint64]trigger.Status, error) {
+	return triggerStatusCall.ask(ctx, n, sch.Base)
+}
 
 // drainTimeout is how long an erasure waits for triggers to send that the contact has left.
 const drainTimeout = 2 * time.Second
 
 func (n *Node) drainTriggers(ctx context.Context, sch *schema.Schema) {
+	if !n.delivery.isServing() {
+		return
+	}
+	n.delivery.draining.Add(1)
+	defer n.delivery.draining.Add(-1)
 	ctx, cancel := context.WithTimeout(ctx, drainTimeout)
 	defer cancel()
 	n.delivery.Drain(ctx, sch.Base)
@@ -78,19 +110,23 @@ func (n *Node) eraseFromTriggers(ctx context.Context, sch *schema.Schema, ids []
 	if !n.cat.HadTriggers(sch.Base) {
 		return nil
 	}
-	ch := &catalog.TriggerChange{}
+	var contacts []string
 	for _, id := range ids {
-		ch.Contacts = append(ch.Contacts, string(id))
+		contacts = append(contacts, string(id))
 	}
-	erased := func(tr catalog.Transition) bool { return slices.Contains(ch.Contacts, tr.Contact) }
+	erased := func(tr catalog.Transition) bool { return slices.Contains(contacts, tr.Contact) }
 	for _, t := range n.cat.Triggers(sch.Base) {
 		if slices.ContainsFunc(t.Parked, erased) || slices.ContainsFunc(t.Outbox, erased) {
 			n.cfg.Logger.Warn("a trigger skips saved transitions of erased contacts", "base", sch.Name, "trigger", t.Name)
 		}
 	}
-	if err := n.ChangeTrigger(ctx, n.newest(sch), catalog.OpEraseTransitions, ch); err != nil {
-		return err
+	for some := range slices.Chunk(contacts, erasuresAtOnce) {
+		if err := n.ChangeTrigger(ctx, n.newest(sch), catalog.OpEraseTransitions, &catalog.TriggerChange{Contacts: some}); err != nil {
+			return err
+		}
 	}
-	n.delivery.AwaitRevisions(ctx, sch.Base) // a save that the catalog refuses is in its log all the same
+	if n.delivery.isServing() {
+		n.delivery.AwaitRevisions(ctx, sch.Base) // a save that the catalog refuses is in its log all the same
+	}
 	return n.cutLog(ctx, n.meta)
 }

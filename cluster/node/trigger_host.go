@@ -3,6 +3,8 @@ package node
 import (
 	"context"
 	"encoding/json"
+	"maps"
+	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/trigger"
@@ -13,9 +15,12 @@ import (
 // triggerHost is the node as a trigger.Host.
 type triggerHost struct{ n *Node }
 
-// Save writes progress to the catalog.
+// Save writes progress to the catalog. It is not forwarded: a leader that was replaced would overwrite its successor's progress.
 func (h triggerHost) Save(ctx context.Context, base schema.BaseID, p *catalog.Progress) error {
-	_, err := h.n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpAdvanceTrigger, Base: base, Trigger: &catalog.TriggerChange{Progress: p}})
+	proposal, err := h.n.catalogProposal(&catalogCommand{Op: catalog.OpAdvanceTrigger, Base: base, Trigger: &catalog.TriggerChange{Progress: p}})
+	if err == nil {
+		_, err = h.n.writeCatalogHere(ctx, proposal)
+	}
 	return err
 }
 
@@ -49,6 +54,9 @@ func (s triggerStream) Position() trigger.Position { return triggerPosition{s.Su
 
 // Poll returns the next transitions, without fields: those are read when a request is made, as for parked ones.
 func (s triggerStream) Poll(ctx context.Context, most int) ([]trigger.Transition, bool, error) {
+	if s.node.delivery.draining.Load() > 0 { // it must not count as caught up while news of a leader is on its way
+		s.waited = false
+	}
 	polled, err := s.Subscription.Poll(ctx, most)
 	out := make([]trigger.Transition, len(polled))
 	for i := range polled {
@@ -67,33 +75,72 @@ func (h triggerHost) Names(t *catalog.Trigger) (base, segment string) {
 	return "", ""
 }
 
-// Fields returns the trigger's attributes of a contact as a JSON object.
-func (h triggerHost) Fields(t *catalog.Trigger, contact string) (json.RawMessage, error) {
-	names := t.Fields
-	if len(names) == 0 {
-		return nil, nil
+// Fields returns the trigger's attributes of some contacts as JSON objects.
+func (h triggerHost) Fields(ctx context.Context, t *catalog.Trigger, contacts []string) ([]json.RawMessage, error) {
+	objects := make([]json.RawMessage, len(contacts))
+	if len(t.Fields) == 0 {
+		return objects, nil
 	}
-	sch, attrs := h.n.cat.BaseByID(t.Base), make([]schema.AttrID, len(names))
+	sch, attrs := h.n.cat.BaseByID(t.Base), make([]schema.AttrID, len(t.Fields))
 	if sch == nil {
 		return nil, errBaseDropped
 	}
-	for i, name := range names {
+	for i, name := range t.Fields {
 		a, ok := sch.Attr(name)
 		if !ok {
 			return nil, catalog.ErrRevised
 		}
 		attrs[i] = a.ID
 	}
-	id := []byte(contact)
-	values, err := attributesOf(h.n.groupOf(id, sch).sm.shard(sch.Base), id, attrs)
-	if err != nil {
-		return nil, err
+	places := map[groupID][]int{} // in contacts
+	for i, contact := range contacts {
+		id := groupOfContact([]byte(contact), sch)
+		places[id] = append(places[id], i)
 	}
-	var object []byte
-	for i, name := range names {
-		object = rowtext.AppendJSONText(append(object, ','), name)
-		object = rowtext.AppendJSONValue(append(object, ':'), values[i])
+	return objects, forGroups(slices.Collect(maps.Keys(places)), func(_ int, id groupID) error {
+		q := fieldsRequest{Base: sch.Base, Names: t.Fields, Attrs: attrs}
+		for _, i := range places[id] {
+			q.Contacts = append(q.Contacts, contacts[i])
+		}
+		found, err := fieldsCall.ask(ctx, h.n, id, q)
+		if err == nil && len(found) < len(q.Contacts) {
+			return trigger.ErrTooLarge
+		}
+		for i, object := range found {
+			objects[places[id][i]] = object
+		}
+		return err
+	})
+}
+
+const fieldsCall groupCall[fieldsRequest, []json.RawMessage] = "trigger-fields"
+
+type fieldsRequest struct {
+	Base     schema.BaseID
+	Names    []string
+	Attrs    []schema.AttrID
+	Contacts []string
+}
+
+// fieldsHere ends with the contact that makes the fields too large for one request.
+func (n *Node) fieldsHere(ctx context.Context, g *dataGroup, q fieldsRequest) (objects []json.RawMessage, _ error) {
+	if n.membership() != nil { // the values must not be older than the transition, which another leader may have given
+		if err := g.ReadIndex(ctx); err != nil {
+			return nil, err
+		}
 	}
-	object[0] = '{'
-	return append(object, '}'), nil
+	for size := 0; len(objects) < len(q.Contacts) && size <= trigger.MaxFieldBytes; {
+		values, err := attributesOf(g.sm.shard(q.Base), []byte(q.Contacts[len(objects)]), q.Attrs)
+		if err != nil {
+			return nil, err
+		}
+		var object []byte
+		for i, name := range q.Names {
+			object = rowtext.AppendJSONText(append(object, ','), name)
+			object = rowtext.AppendJSONValue(append(object, ':'), values[i])
+		}
+		object[0] = '{'
+		objects, size = append(objects, append(object, '}')), size+len(object)
+	}
+	return objects, nil
 }

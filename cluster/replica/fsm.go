@@ -286,14 +286,6 @@ func (m *machine) capture() (*pinned, error) {
 	return state, nil
 }
 
-// pin is Snapshot for a backup, which is no image of the group's own.
-func (m *machine) pin() (state raft.FSMSnapshot, index, term, config uint64, err error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	p, err := m.pinLocked()
-	return p, m.applied, m.term, m.config, err
-}
-
 func (m *machine) pinLocked() (*pinned, error) {
 	if p := m.halted.Load(); p != nil {
 		return nil, *p

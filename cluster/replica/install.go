@@ -45,6 +45,7 @@ func (t *transport) InstallSnapshot(id raft.ServerID, _ raft.ServerAddress, req 
 func (o imageOffer) settledBy(a reply) bool { return a.Accepted || a.Term > o.Envelope.Term }
 
 func (t *transport) sendImage(offer imageOffer, data io.Reader) (reply, error) {
+	data, offer.Size = t.g.withAttachment(data, offer.Size)
 	s, err := t.g.cfg.Peers.network.Open(t.ctx, NodeOf(offer.Envelope.To.ID), callImage)
 	if err != nil {
 		return reply{}, err

@@ -95,11 +95,14 @@ func (d *Dispatcher) work(ctx context.Context, t *catalog.Trigger, w *worker) {
 			return
 		}
 		s := &sender{Dispatcher: d, trigger: t, status: w.status, timers: w.timers}
+		begin := time.Now()
 		err := s.run(ctx)
 		if err == nil || ctx.Err() != nil || d.current(t) == nil {
 			return
 		}
-		s.noteFailure(err)
+		if s.noteFailure(err); time.Since(begin) > maxBackOff { // outages of groups on different days do not add up
+			failures = 0
+		}
 		_ = sleep(ctx, backOff(failures)) // the loop sees that ctx has ended
 	}
 }

@@ -23,8 +23,9 @@ type Host interface {
 	Save(ctx context.Context, base schema.BaseID, p *catalog.Progress) error
 	// Names returns what a trigger's base and segment are called now.
 	Names(t *catalog.Trigger) (base, segment string)
-	// Fields returns a trigger's attributes of a contact as a JSON object, nil if it sends none.
-	Fields(t *catalog.Trigger, contact string) (json.RawMessage, error)
+	// Fields returns a trigger's attributes of some contacts as JSON objects, nil for each if it sends none. It may answer
+	// ErrTooLarge for several contacts that have more than MaxFieldBytes.
+	Fields(ctx context.Context, t *catalog.Trigger, contacts []string) ([]json.RawMessage, error)
 }
 
 // Poster makes one attempt to deliver a message.

@@ -1,6 +1,7 @@
 package trigger
 
 import (
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -12,10 +13,11 @@ import (
 	"github.com/musterdb/muster/query/calendar"
 )
 
-// maxFieldBytes bounds the fields of a request with more than one transition.
-const maxFieldBytes = 1 << 20
+// MaxFieldBytes bounds the fields of a request with more than one transition.
+const MaxFieldBytes = 1 << 20
 
-var errTooLarge = errors.New("the fields are too large for one request")
+// ErrTooLarge makes a sender halve a request.
+var ErrTooLarge = errors.New("the fields are too large for one request")
 
 // body is a request as docs/reference/triggers.md describes it.
 type body struct {
@@ -48,19 +50,24 @@ func Direction(entered bool) string {
 }
 
 // message returns the request for some transitions. Its id depends on their keys alone.
-func (s *sender) message(from string, transitions []catalog.Transition) (webhook.Message, error) {
+func (s *sender) message(ctx context.Context, from string, transitions []catalog.Transition) (webhook.Message, error) {
 	b := body{Type: "segment.transitions", Timestamp: calendar.FormatTimestamp(transitions[0].At)}
 	b.Data.Trigger, b.Data.From = s.trigger.Name, from
 	b.Data.Base, b.Data.Segment = s.host.Names(s.trigger)
+	contacts := make([]string, len(transitions))
+	for i, tr := range transitions {
+		contacts[i] = tr.Contact
+	}
+	objects, err := s.host.Fields(ctx, s.trigger, contacts)
+	if err != nil {
+		return webhook.Message{}, err
+	}
 	var keys []byte
 	size := 0
-	for _, tr := range transitions {
-		fields, err := s.host.Fields(s.trigger, tr.Contact)
-		if err != nil {
-			return webhook.Message{}, err
-		}
-		if size += len(fields); size > maxFieldBytes && len(transitions) > 1 {
-			return webhook.Message{}, errTooLarge
+	for i, tr := range transitions {
+		fields := objects[i]
+		if size += len(fields); size > MaxFieldBytes && len(transitions) > 1 {
+			return webhook.Message{}, ErrTooLarge
 		}
 		keys = append(keys, tr.Key...)
 		b.Data.Transitions = append(b.Data.Transitions, bodyTransition{tr.Key, tr.Contact, Direction(tr.Entered), tr.Initial, calendar.FormatTimestamp(tr.At), fields})

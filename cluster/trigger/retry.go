@@ -71,7 +71,7 @@ func (b *batch) rejected(failure error) bool {
 	case http.StatusInternalServerError:
 		return b.resent && !b.probe
 	}
-	return errors.Is(failure, errTooLarge)
+	return errors.Is(failure, ErrTooLarge)
 }
 
 // send delivers or parks a part of a batch. It halves what is rejected, so that only the transitions at fault are parked.
@@ -124,8 +124,8 @@ func (s *sender) park(b *batch, why string, transitions ...catalog.Transition) {
 
 // post sends one request until it is accepted or given up; failure is then that of the last attempt. err ends the sender.
 func (s *sender) post(ctx context.Context, b *batch, part []catalog.Transition) (failure, err error) {
-	m, err := s.message(b.from, part)
-	if errors.Is(err, errTooLarge) {
+	m, err := s.message(ctx, b.from, part)
+	if errors.Is(err, ErrTooLarge) {
 		return err, nil
 	}
 	if err != nil {

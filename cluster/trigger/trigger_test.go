@@ -206,11 +206,14 @@ func (*sliceStream) Close()                           {}
 
 func (*fixture) Names(*catalog.Trigger) (base, segment string) { return "shop", "s" }
 
-func (*fixture) Fields(_ *catalog.Trigger, contact string) (json.RawMessage, error) {
-	if contact == "large" {
-		return json.Marshal(strings.Repeat("x", maxFieldBytes))
+func (*fixture) Fields(_ context.Context, _ *catalog.Trigger, contacts []string) ([]json.RawMessage, error) {
+	objects := make([]json.RawMessage, len(contacts))
+	for i, contact := range contacts {
+		if contact == "large" {
+			objects[i], _ = json.Marshal(strings.Repeat("x", MaxFieldBytes))
+		}
 	}
-	return nil, nil
+	return objects, nil
 }
 
 func TestSavesOnceASecondIfMoved(t *testing.T) {

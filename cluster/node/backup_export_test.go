@@ -1,0 +1,86 @@
+package node
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"time"
+
+	"github.com/musterdb/muster/cluster/backup"
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// slowShare is a node whose messages are late.
+type slowShare struct {
+	cutShare
+	delay time.Duration
+}
+
+func (s slowShare) hold(ctx context.Context, q holdRequest) error {
+	time.Sleep(s.delay)
+	return s.cutShare.hold(ctx, q)
+}
+
+func (s slowShare) pin(ctx context.Context) error {
+	time.Sleep(s.delay)
+	return s.cutShare.pin(ctx)
+}
+
+// CutContents is what a cut has of a base.
+type CutContents struct {
+	Values                       map[string]int64 // of one attribute, by contact
+	CatalogVersion, ShardVersion uint64           // of the schema; the newest of any shard
+}
+
+// ReadCut takes a cut in which one node is late. In a vector, each node pins by itself.
+func (n *Node) ReadCut(ctx context.Context, sch *schema.Schema, contacts []string, delay time.Duration, vector bool) (got CutContents, err error) {
+	c, groups := n.cutShares()
+	defer c.close()
+	if c[0] = (slowShare{c[0], delay}); vector {
+		err = c.each(func(i int) error { return c[i:i+1].take(ctx, groups[i:], time.Minute) })
+	} else {
+		err = c.take(ctx, groups, time.Minute)
+	}
+	if err != nil {
+		return got, err
+	}
+	attr, _ := sch.Attr("n")
+	got.Values = map[string]int64{}
+	err = c.copy(ctx, func(f backup.File, write func(io.Writer) error) error {
+		var image bytes.Buffer
+		if err := write(&image); err != nil {
+			return err
+		}
+		if f.Group == metaGroup.String() {
+			cat := catalog.New()
+			image.Next(bytes.Index(image.Bytes(), []byte(`{"cluster"`)))
+			err := cat.Restore(&image)
+			got.CatalogVersion = cat.BaseByID(sch.Base).Version
+			return err
+		}
+		m := newMachine(n.alloc, n.leaves)
+		defer m.close()
+		image.Next(bytes.Index(image.Bytes(), []byte(imageName)))
+		err := m.Restore(&image)
+		got.ShardVersion = max(got.ShardVersion, m.shard(sch.Base).SchemaVersion())
+		for _, id := range contacts {
+			values, failed := attributesOf(m.shard(sch.Base), []byte(id), []schema.AttrID{attr.ID})
+			got.Values[id], err = got.Values[id]+values[0].I, errors.Join(err, failed)
+		}
+		return err
+	})
+	return got, err
+}
+
+// PinAfter holds the first group, lets something happen, and pins it. meanwhile may let proposals through behind the cut's back.
+func (n *Node) PinAfter(ctx context.Context, limit time.Duration, meanwhile func(release func())) error {
+	c := &localCut{node: n}
+	defer c.close()
+	if err := c.hold(ctx, holdRequest{allGroups[:1], limit}); err != nil {
+		return err
+	}
+	meanwhile(c.release)
+	return c.pin(ctx)
+}

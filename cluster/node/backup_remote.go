@@ -1,0 +1,139 @@
+package node
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/backup"
+	"github.com/musterdb/muster/cluster/peer"
+	"github.com/musterdb/muster/cluster/replica"
+)
+
+// On cutStream the node that writes a backup sends a holdRequest, then an empty cutMessage to have the groups pinned, and another to
+// have them copied. The first two are answered with an empty cutMessage. A file comes as its name, its bytes, and an empty
+// cutMessage. Holds and pins end with the stream.
+const cutStream = "cut"
+
+const cutMessageBytes = 256 << 10
+
+type cutMessage struct {
+	File  backup.File
+	Bytes []byte
+}
+
+// remoteCut is another node's cutShare.
+type remoteCut struct {
+	node   *Node
+	leader string
+	stream *peer.Stream
+}
+
+func (c *remoteCut) hold(ctx context.Context, q holdRequest) (err error) {
+	if c.leader == "" {
+		return replica.ErrNotLeader
+	}
+	if c.stream, err = c.node.network.Open(ctx, c.leader, cutStream); err != nil {
+		return err
+	}
+	return c.named(takeTurn(c.stream, q))
+}
+
+func (c *remoteCut) pin(context.Context) error { return c.named(takeTurn(c.stream, cutMessage{})) }
+
+// takeTurn sends a message and waits for an empty one.
+func takeTurn(stream *peer.Stream, message any) error {
+	if err := stream.Send(message); err != nil {
+		return err
+	}
+	return stream.Recv(&cutMessage{})
+}
+
+func (c *remoteCut) copy(_ context.Context, to fileSink) error {
+	if err := c.stream.Send(cutMessage{}); err != nil {
+		return c.named(err)
+	}
+	for {
+		var m cutMessage
+		if err := c.stream.Recv(&m); err == io.EOF { //nolint:errorlint // a broken connection may wrap io.EOF
+			return nil
+		} else if err != nil {
+			return c.named(err)
+		}
+		if err := to(m.File, c.receiveFile); err != nil {
+			return err
+		}
+	}
+}
+
+func (c *remoteCut) receiveFile(w io.Writer) error {
+	for {
+		var m cutMessage
+		if err := c.stream.Recv(&m); err != nil || len(m.Bytes) == 0 {
+			return c.named(err)
+		}
+		if _, err := w.Write(m.Bytes); err != nil {
+			return err
+		}
+	}
+}
+
+func (c *remoteCut) named(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("node %s: %w", c.node.nameOf(c.leader), err)
+}
+
+func (c *remoteCut) close() {
+	if c.stream != nil {
+		c.stream.Close()
+	}
+}
+
+func (n *Node) serveCut(ctx context.Context, stream *peer.Stream) error {
+	if !n.isOpen() {
+		return replica.ErrClosed
+	}
+	c := &localCut{node: n}
+	defer c.close()
+	var q holdRequest
+	if err := stream.Recv(&q); err != nil {
+		return err
+	}
+	if err := c.hold(ctx, q); err != nil {
+		return err
+	}
+	if err := takeTurn(stream, cutMessage{}); err != nil {
+		return err
+	}
+	if err := c.pin(ctx); err != nil {
+		return err
+	}
+	if err := takeTurn(stream, cutMessage{}); err != nil {
+		return err
+	}
+	w := bufio.NewWriterSize(cutWriter{stream}, cutMessageBytes)
+	return c.copy(ctx, func(f backup.File, write func(io.Writer) error) error {
+		if err := errors.Join(stream.Send(cutMessage{File: f}), write(w), w.Flush()); err != nil {
+			return err
+		}
+		return stream.Send(cutMessage{})
+	})
+}
+
+type cutWriter struct{ stream *peer.Stream }
+
+// Write implements io.Writer.
+func (w cutWriter) Write(p []byte) (n int, _ error) {
+	for piece := range slices.Chunk(p, cutMessageBytes) {
+		if err := w.stream.Send(cutMessage{Bytes: piece}); err != nil {
+			return n, err
+		}
+		n += len(piece)
+	}
+	return n, nil
+}

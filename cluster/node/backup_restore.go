@@ -1,0 +1,94 @@
+package node
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/musterdb/muster/cluster/backup"
+	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Restore writes a backup into a new or empty folder. A node starts alone on it, and first erases the contacts that were erased
+// after the backup. Other nodes may then join.
+func Restore(ctx context.Context, store *backup.Store, m *backup.Manifest, dir string) error {
+	if newest := formatOf(replica.NewestVersion()); m.Format > newest {
+		return fmt.Errorf("the backup %s has format %d, and this Muster reads up to format %d; use the newer Muster", m.ID, m.Format, newest)
+	}
+	ledger, err := store.Ledger(ctx, m.Salt)
+	if err != nil {
+		return err
+	}
+	folder, err := newFolderWriter(dir)
+	if err != nil {
+		return err
+	}
+	err = replaceFile(filepath.Join(dir, ledgerName), ledger)
+	for i := 0; i < len(m.Files) && err == nil; i++ {
+		err = folder.add(m.Files[i].File, func(w io.Writer) error { return store.Copy(ctx, w, &m.Files[i]) })
+	}
+	if err == nil {
+		err = folder.finish(m.Format)
+	}
+	if err != nil {
+		return fmt.Errorf("the backup %s was not restored: %w; delete %s before you try again", m.ID, err, dir)
+	}
+	return nil
+}
+
+// folderWriter makes a data folder of the files of a backup.
+type folderWriter struct {
+	dir     string
+	paced   bool // by limits: a server writes beside its logs
+	limits  replica.Limits
+	reached map[string]uint64 // by group
+}
+
+// newFolderWriter makes the folder, or finds it empty.
+func newFolderWriter(dir string) (*folderWriter, error) {
+	if err := replica.MakeDir(dir); err != nil {
+		return nil, diag.New(diag.Invalid, diag.Span{}, "%s cannot be made: %v", dir, err)
+	}
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, diag.New(diag.Invalid, diag.Span{}, "%s cannot be read: %v", dir, err)
+	}
+	for _, e := range entries {
+		if e.Name() != lostAndFound {
+			return nil, diag.New(diag.Exists, diag.Span{}, "%s is not empty: it has %s", dir, e.Name()).WithHint("choose a new or an empty folder")
+		}
+	}
+	return &folderWriter{dir: dir, reached: map[string]uint64{}}, nil
+}
+
+// add is a fileSink.
+func (w *folderWriter) add(f backup.File, write func(io.Writer) error) error {
+	group := filepath.Join(w.dir, f.Group)
+	if f.Feed == "" {
+		w.reached[f.Group] = f.Index
+		return replica.Seed(replica.Config{Dir: group, Name: f.Group, Limits: w.limits}, f.Index, w.paced, write)
+	}
+	var content bytes.Buffer
+	if err := write(&content); err != nil {
+		return err
+	}
+	return writeFeedFile(group, schema.BaseID(f.Base), f.Feed, content.Bytes())
+}
+
+// finish writes the marker, without which no node starts on the folder. It names no node and no cluster.
+func (w *folderWriter) finish(format int) error {
+	for _, id := range allGroups {
+		if w.reached[id.String()] == 0 {
+			return fmt.Errorf("it lacks the group %s", id)
+		}
+		if err := replaceFile(filepath.Join(w.dir, id.String(), reachedName), encodeReached(w.reached)); err != nil {
+			return err
+		}
+	}
+	return writeMarker(w.dir, markerContent{Product: "muster", Format: format})
+}

@@ -1,0 +1,188 @@
+package node
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/feed"
+	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// A replica's own images leave the files of its feeds where they are. An image that is sent to another replica gets them as an
+// attachment, so that replica has the history from the moment at which it has the state. The files are newer than the image: the
+// feed cuts them back, and the log brings the rest again.
+//
+// An attachment is its name and version, the number of files (u32), and for each its base, the length of its name, its size and 1
+// if it has expired meanwhile (u32 each), its name and its bytes. A received image that is sent on has several; the last one counts.
+const (
+	attachmentName    = "MUSTATT"
+	attachmentVersion = 1
+	attachedHeadBytes = 4 * 4
+	maxAttachedName   = 255
+	maxAttachedBytes  = 64 << 20
+
+	// receivedDir is where the files wait in the group's directory until their image is verified.
+	receivedDir = "received"
+)
+
+// feedFile is a file of one of a group's feeds.
+type feedFile struct {
+	feed.File
+	base schema.BaseID
+	feed *feed.Feed
+}
+
+func (m *machine) feedFiles() (files []feedFile) {
+	lives := m.allLive()
+	for _, base := range slices.Sorted(maps.Keys(lives)) {
+		if f := lives[base].Feed(); f != nil {
+			for _, file := range f.Files() {
+				files = append(files, feedFile{file, base, f})
+			}
+		}
+	}
+	return files
+}
+
+// readFeedFile returns nil if the file has expired, or its base was dropped.
+func (m *machine) readFeedFile(f feedFile) ([]byte, error) {
+	content, err := f.feed.ReadFile(f.File)
+	if m.live(f.base) == nil {
+		return nil, nil
+	}
+	return content, err
+}
+
+// writeFeedFile returns when the file is durable in a group's directory.
+func writeFeedFile(group string, base schema.BaseID, name string, content []byte) error {
+	dir := feedDir(group, base)
+	if name != filepath.Base(name) || !filepath.IsLocal(name) {
+		return fmt.Errorf("%q is no name of a file of transitions", name)
+	}
+	if err := errors.Join(replica.MakeDir(group), replica.MakeDir(filepath.Dir(dir)), replica.MakeDir(dir)); err != nil {
+		return err
+	}
+	return replaceFile(filepath.Join(dir, name), content)
+}
+
+// Attachment implements replica.Attacher.
+func (m *machine) Attachment() (io.Reader, int64) {
+	a := &attachment{machine: m, files: m.feedFiles()}
+	a.unread = binary.LittleEndian.AppendUint32(append([]byte(attachmentName), '0'+attachmentVersion), uint32(len(a.files)))
+	size := int64(len(a.unread))
+	for _, f := range a.files {
+		size += attachedHeadBytes + int64(len(f.Name)) + f.Size
+	}
+	return a, size
+}
+
+// attachment has one file in memory at a time.
+type attachment struct {
+	machine *machine
+	unread  []byte
+	files   []feedFile
+}
+
+// Read implements io.Reader.
+func (a *attachment) Read(p []byte) (int, error) {
+	if len(a.unread) == 0 {
+		if len(a.files) == 0 {
+			return 0, io.EOF
+		}
+		f, expired := a.files[0], uint32(0)
+		content, err := a.machine.readFeedFile(f)
+		if errors.Is(err, feed.ErrClosed) {
+			return 0, err
+		}
+		if err != nil { // the group needs the replica more than its history
+			a.machine.liveConfig.Feed.Logger.Warn("a file of transitions cannot be read; positions up to there expire on the new replica", "err", err)
+		}
+		if content == nil { // the size was promised
+			content, expired = make([]byte, f.Size), 1
+		}
+		head, _ := binary.Append(nil, binary.LittleEndian, []uint32{uint32(f.base), uint32(len(f.Name)), uint32(f.Size), expired}) // numbers never fail
+		a.unread, a.files = slices.Concat(head, []byte(f.Name), content), a.files[1:]
+	}
+	n := copy(p, a.unread)
+	a.unread = a.unread[n:]
+	return n, nil
+}
+
+// readAttachments reads the rest of an image, and says whether it has put files aside for adoptReceived.
+func (m *machine) readAttachments(r io.Reader) (received bool, err error) {
+	if m.liveConfig.Feed.Dir == "" {
+		_, err := io.Copy(io.Discard, r)
+		return false, err
+	}
+	aside := filepath.Join(m.liveConfig.Feed.Dir, receivedDir)
+	for ; ; received = true {
+		head := make([]byte, len(attachmentName)+1+4)
+		if _, err := io.ReadFull(r, head); err == io.EOF { //nolint:errorlint // damage may wrap io.EOF
+			return received, nil
+		} else if err != nil {
+			return false, err
+		}
+		if _, err := replica.HeadVersion(head[:len(head)-4], attachmentName, attachmentVersion); err != nil {
+			return false, err
+		}
+		if err := errors.Join(os.RemoveAll(aside), replica.MakeDir(feedsDir(aside))); err != nil {
+			return false, err
+		}
+		for range binary.LittleEndian.Uint32(head[len(head)-4:]) {
+			if err := readAttachedFile(r, aside); err != nil {
+				return false, noEOF(err)
+			}
+		}
+	}
+}
+
+func readAttachedFile(r io.Reader, into string) error {
+	var head struct{ Base, NameLength, Size, Expired uint32 }
+	if err := binary.Read(r, binary.LittleEndian, &head); err != nil {
+		return err
+	}
+	if head.NameLength > maxAttachedName || head.Size > maxAttachedBytes {
+		return fmt.Errorf("a file of transitions claims %d bytes and a name of %d", head.Size, head.NameLength)
+	}
+	body := make([]byte, head.NameLength+head.Size)
+	if _, err := io.ReadFull(r, body); err != nil || head.Expired != 0 {
+		return err
+	}
+	return writeFeedFile(into, schema.BaseID(head.Base), string(body[:head.NameLength]), body[head.NameLength:])
+}
+
+// adoptReceived replaces all files of the feeds, which are closed: the old ones may have ids that were erased while the replica
+// was away. After a crash the image is read again.
+func (m *machine) adoptReceived() error {
+	group := m.liveConfig.Feed.Dir
+	if err := os.RemoveAll(feedsDir(group)); err != nil {
+		return err
+	}
+	if err := os.Rename(feedsDir(filepath.Join(group, receivedDir)), feedsDir(group)); err != nil {
+		return err
+	}
+	dir, err := os.Open(group)
+	if err != nil {
+		return err
+	}
+	return errors.Join(dir.Sync(), dir.Close())
+}
+
+// dropReceived removes what a Restore has left aside, also one that was cut off by a crash.
+func (m *machine) dropReceived() {
+	if group := m.liveConfig.Feed.Dir; group != "" {
+		if err := os.RemoveAll(filepath.Join(group, receivedDir)); err != nil {
+			m.liveConfig.Feed.Logger.Warn("received files of transitions could not be removed", "err", err)
+		}
+	}
+}
+
+// feedsDir returns the directory of all feeds in a group's directory.
+func feedsDir(group string) string { return filepath.Dir(feedDir(group, 0)) }

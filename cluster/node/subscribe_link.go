@@ -1,0 +1,156 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"io"
+	"sync/atomic"
+
+	"github.com/musterdb/muster/cluster/feed"
+	"github.com/musterdb/muster/cluster/peer"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// relayLink is a subscription's end of the stream to a relay. After an error it can only be closed.
+type relayLink struct {
+	node    string
+	stream  *peer.Stream
+	close   context.CancelFunc
+	feeds   []*remoteFeed
+	answers chan *relayAnswer
+	err     error       // why answers is closed
+	woken   atomic.Bool // the relay has news, or is gone
+}
+
+// dialRelay uses ctx for this call only.
+func (s *Subscription) dialRelay(ctx context.Context, node string) (_ *relayLink, err error) {
+	open, cancel := context.WithCancel(context.Background())
+	defer context.AfterFunc(ctx, cancel)()
+	l := &relayLink{node: node, close: cancel, answers: make(chan *relayAnswer, 1)}
+	if l.stream, err = s.node.network.Open(open, node, relayStream); err == nil {
+		err = l.stream.Send(relayHello{s.sch.Base, s.segments})
+	}
+	if err != nil {
+		cancel()
+		return nil, err
+	}
+	go l.receive(s.led.wake)
+	return l, nil
+}
+
+func (l *relayLink) receive(wake chan<- struct{}) {
+	defer close(l.answers)
+	for l.err == nil {
+		a := new(relayAnswer)
+		if l.err = l.stream.Recv(a); l.err == nil && !a.Wake {
+			l.answers <- a // there is room: one request is open at a time
+			continue
+		}
+		l.woken.Store(true)
+		select {
+		case wake <- struct{}{}:
+		default:
+		}
+	}
+	if errors.Is(l.err, context.Canceled) || errors.Is(l.err, io.EOF) { // the other node stops
+		l.err = peer.ErrBroken
+	}
+}
+
+// send leaves it to answer to report a failure.
+func (l *relayLink) send(q *relayRequest) { _ = l.stream.Send(q) }
+
+func (l *relayLink) answer(ctx context.Context) (*relayAnswer, error) {
+	select {
+	case a, open := <-l.answers:
+		if !open {
+			return nil, l.err
+		}
+		return a, nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+func (l *relayLink) open(ctx context.Context, start feedStart, src *feedSource) (*remoteFeed, error) {
+	l.send(&relayRequest{Open: &start})
+	a, err := l.answer(ctx)
+	if err != nil {
+		return nil, err
+	}
+	f := &remoteFeed{link: l, source: src, last: a.Feeds[0].Records[0], fetched: relayedRecords{More: true}}
+	l.feeds = append(l.feeds, f)
+	return f, nil
+}
+
+// beginFetch asks for the records of the sources from one on that have none left, unless it is known that there are none.
+func (l *relayLink) beginFetch(firstSource int, confirm bool, fields []schema.AttrID) (asked bool) {
+	q := relayRequest{Confirm: confirm, Limits: make([]uint64, len(l.feeds)), Fields: fields}
+	asked = l.woken.Swap(false) || confirm
+	for i, f := range l.feeds {
+		if f.source.index >= firstSource && len(f.fetched.Records) == 0 {
+			q.Limits[i], asked = f.source.limit, asked || f.needsFetch()
+		}
+	}
+	if asked {
+		l.send(&q)
+	}
+	return asked
+}
+
+func (l *relayLink) endFetch(ctx context.Context) (clock int64, err error) {
+	a, err := l.answer(ctx)
+	if err != nil {
+		return 0, err
+	}
+	for i, f := range l.feeds {
+		left := f.fetched.Records
+		if f.fetched = a.Feeds[i]; len(left) > 0 {
+			f.fetched.Records = left
+		}
+	}
+	return a.Clock, nil
+}
+
+// remoteFeed is a groupFeed on another node. It gives what was fetched.
+type remoteFeed struct {
+	link    *relayLink
+	source  *feedSource
+	last    relayedRecord
+	fetched relayedRecords
+}
+
+// Next implements groupFeed.
+func (f *remoteFeed) Next() (*feed.Record, error) {
+	if len(f.fetched.Records) == 0 {
+		return nil, nil
+	}
+	f.last, f.fetched.Records = f.fetched.Records[0], f.fetched.Records[1:]
+	return &f.last.Record, nil
+}
+
+// Number implements groupFeed.
+func (f *remoteFeed) Number() uint64 { return f.last.Record.Number + uint64(len(f.last.Record.Moves)) }
+
+// Hash implements groupFeed.
+func (f *remoteFeed) Hash() uint64 { return f.last.Hash }
+
+func (f *remoteFeed) end() uint64 { return f.fetched.End }
+
+func (f *remoteFeed) needsFetch() bool {
+	return f.fetched.More && len(f.fetched.Records) == 0 && f.Number() < f.source.limit
+}
+
+func (f *remoteFeed) fields([]byte, []schema.AttrID) ([]schema.Value, error) {
+	return f.last.Fields, nil
+}
+
+func (f *remoteFeed) page(ctx context.Context, q *pageRequest) (*memberPage, error) {
+	f.link.send(&relayRequest{Page: q})
+	a, err := f.link.answer(ctx)
+	if err != nil {
+		return nil, err
+	}
+	f.fetched.More = true // up to the page
+	return a.Page, nil
+}

@@ -1,0 +1,234 @@
+package node
+
+import (
+	"bytes"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/musterdb/muster/cluster/feed"
+	"github.com/musterdb/muster/cluster/peer"
+	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// A subscription has one stream to each other node that leads groups of its base. It sends a relayHello and then relayRequests,
+// each of which gets one relayAnswer. Between two answers the relay says at most once that there is something new. An error ends
+// the stream.
+const (
+	relayStream                           = "relay-feeds"
+	awaitLeaderCall groupCall[none, none] = "await-leader"
+)
+
+// What one answer has of one feed at most, and so what a slow subscriber holds of it.
+const (
+	maxRelayBytes   = 64 << 10
+	maxRelayRecords = maxPollRecords / schema.Groups // passed over in a row
+)
+
+type relayHello struct {
+	Base     schema.BaseID
+	Segments []schema.SegmentID // ascending
+}
+
+// relayRequest opens a feed, asks for a page of the feed that was opened last, or else fetches records.
+type relayRequest struct {
+	Open    *feedStart
+	Page    *pageRequest
+	Confirm bool
+	Limits  []uint64 // for each feed in the order of opening: records before this number are wanted
+	Fields  []schema.AttrID
+}
+
+type relayAnswer struct {
+	Wake  bool // it answers no request
+	Page  *memberPage
+	Clock int64 // see ledFeeds.confirm
+	Feeds []relayedRecords
+}
+
+// relayedRecords are the next records of a feed that concern the subscription. The last one has no moves: it says how far the relay
+// has read.
+type relayedRecords struct {
+	Records []relayedRecord
+	More    bool
+	End     uint64 // of the feed
+}
+
+type relayedRecord struct {
+	Record feed.Record
+	Hash   uint64 // of the feed behind it
+	Fields []schema.Value
+}
+
+func (n *Node) serveFeeds() {
+	awaitLeaderCall.serve(n, func(ctx context.Context, g *dataGroup, _ none) (none, error) { return none{}, g.ReadIndex(ctx) })
+	liveLagCall.serve(n, func(_ context.Context, g *dataGroup, base schema.BaseID) (time.Duration, error) {
+		return n.liveLagOf(g, base), nil
+	})
+	if n.network != nil {
+		n.network.Handle(relayStream, n.relayFeeds)
+	}
+}
+
+// relay reads feeds for a subscription of another node.
+type relay struct {
+	led      ledFeeds
+	segments []schema.SegmentID
+	cursors  []*relayCursor
+}
+
+// relayCursor looks one record ahead, so that the transitions of other segments wake nobody.
+type relayCursor struct {
+	*localFeed
+	next         *feed.Record
+	number, hash uint64 // before next
+}
+
+func (n *Node) relayFeeds(ctx context.Context, stream *peer.Stream) error {
+	var hello relayHello
+	if err := stream.Recv(&hello); err != nil {
+		return err
+	}
+	if !n.isOpen() {
+		return replica.ErrClosed
+	}
+	r := &relay{led: ledFeeds{node: n, base: hello.Base, wake: make(chan struct{}, 1)}, segments: hello.Segments}
+	defer r.led.close()
+	requests := make(chan *relayRequest)
+	go func() {
+		defer close(requests)
+		for q := new(relayRequest); stream.Recv(q) == nil; q = new(relayRequest) {
+			select {
+			case requests <- q:
+			case <-ctx.Done():
+			}
+		}
+	}()
+	return r.run(ctx, stream, requests)
+}
+
+func (r *relay) run(ctx context.Context, stream *peer.Stream, requests <-chan *relayRequest) (err error) {
+	idle := time.NewTicker(idlePoll)
+	defer idle.Stop()
+	for wake := r.led.wake; err == nil; {
+		var a *relayAnswer
+		select {
+		case q, open := <-requests:
+			if !open {
+				return ctx.Err()
+			}
+			wake = r.led.wake
+			a, err = r.answer(ctx, q)
+		case <-wake:
+			if r.hasNews() {
+				wake, a = nil, &relayAnswer{Wake: true}
+			}
+		case <-idle.C:
+		}
+		if err == nil {
+			err = r.led.stillLed()
+		}
+		if err == nil && a != nil {
+			err = stream.Send(a)
+		}
+	}
+	return err
+}
+
+// hasNews counts an error as news: the request that follows meets it again.
+func (r *relay) hasNews() bool {
+	return slices.ContainsFunc(r.cursors, func(c *relayCursor) bool {
+		more, err := c.lookAhead(r.segments)
+		return more || err != nil
+	})
+}
+
+func (r *relay) answer(ctx context.Context, q *relayRequest) (a *relayAnswer, err error) {
+	a = new(relayAnswer)
+	switch {
+	case q.Open != nil:
+		f, err := r.led.open(ctx, *q.Open)
+		if err != nil {
+			return nil, err
+		}
+		c := &relayCursor{localFeed: f, number: f.Number(), hash: f.Hash()}
+		r.cursors, a.Feeds = append(r.cursors, c), []relayedRecords{{Records: []relayedRecord{c.place()}}}
+	case q.Page != nil:
+		a.Page, err = r.cursors[len(r.cursors)-1].pageWithFields(ctx, q.Page)
+	case q.Confirm:
+		a.Clock, err = r.led.confirm(ctx)
+	}
+	for i := 0; i < len(q.Limits) && err == nil; i++ {
+		var records relayedRecords
+		records, err = r.cursors[i].read(r.segments, q.Limits[i], q.Fields)
+		a.Feeds = append(a.Feeds, records)
+	}
+	return a, err
+}
+
+// lookAhead looks for the next record of some segments, and returns false if it came to the end of the feed.
+func (c *relayCursor) lookAhead(segments []schema.SegmentID) (more bool, err error) {
+	for i := 0; c.next == nil && i < maxRelayRecords; i++ {
+		record, err := c.Next()
+		if record == nil {
+			return false, err
+		}
+		for _, m := range record.Moves {
+			if _, watched := slices.BinarySearch(segments, m.Segment()); watched {
+				c.next = record
+				return true, nil
+			}
+		}
+		c.number, c.hash = c.Number(), c.Hash()
+	}
+	return true, nil
+}
+
+func (c *relayCursor) place() relayedRecord {
+	return relayedRecord{Record: feed.Record{Number: c.number}, Hash: c.hash}
+}
+
+func (c *relayCursor) read(segments []schema.SegmentID, limit uint64, attrs []schema.AttrID) (out relayedRecords, err error) {
+	const recordBytes, moveBytes = 128, 8
+	if out.End, out.More = c.end(), true; limit == 0 {
+		return out, nil
+	}
+	for size := 0; size < maxRelayBytes; {
+		if out.More, err = c.lookAhead(segments); c.next == nil || c.number >= limit {
+			break
+		}
+		r := relayedRecord{Record: *c.next, Hash: c.Hash()}
+		r.Record.ID, r.Record.Moves = bytes.Clone(r.Record.ID), slices.Clone(r.Record.Moves)
+		if r.Fields, err = c.fields(r.Record.ID, attrs); err != nil {
+			break
+		}
+		out.Records = append(out.Records, r)
+		c.next, c.number, c.hash = nil, c.Number(), c.Hash()
+		size += recordBytes + len(r.Record.ID) + moveBytes*len(r.Record.Moves) + memoryOfValues(r.Fields)
+	}
+	out.Records = append(out.Records, c.place())
+	return out, err
+}
+
+// pageWithFields ends the page early where the fields are large.
+func (c *relayCursor) pageWithFields(ctx context.Context, q *pageRequest) (*memberPage, error) {
+	page, err := c.page(ctx, q)
+	if err != nil || len(q.Fields) == 0 {
+		return page, err
+	}
+	size := 0
+	for i, r := range page.Rows {
+		if size >= maxPageBytes {
+			page.Rows, page.IDs, page.End, page.Last = page.Rows[:i], page.IDs[:r.IDBegin], keyOfMember(r.Row, 0), false
+			break
+		}
+		values, err := c.fields(page.IDs[r.IDBegin:r.IDEnd], q.Fields)
+		if err != nil {
+			return nil, err
+		}
+		page.Fields = append(page.Fields, values)
+		size += memoryOfValues(values)
+	}
+	return page, nil
+}
