@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/policy"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -51,4 +52,11 @@ func (s *Session) Schema(base string) (*schema.Schema, error) {
 func (s *Session) Backup(ctx context.Context, dir string) error {
 	_, err := guarded(ctx, s, policy.Server("backup").Announce(), "", func(ctx context.Context) (any, error) { return nil, s.node.Backup(ctx, dir) })
 	return err
+}
+
+// BackupToStore writes a backup into a store: a folder of the server's machine, or s3://BUCKET/PREFIX.
+func (s *Session) BackupToStore(ctx context.Context, location string, full bool) (backup.Summary, error) {
+	return guarded(ctx, s, policy.Server("backup").Announce(), "", func(ctx context.Context) (backup.Summary, error) {
+		return s.node.BackupToStore(ctx, location, full)
+	})
 }

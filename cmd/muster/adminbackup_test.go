@@ -1,0 +1,60 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/johannesboyne/gofakes3"
+	"github.com/johannesboyne/gofakes3/backend/s3mem"
+
+	"github.com/musterdb/muster/cluster/clustertest"
+	"github.com/musterdb/muster/cluster/node"
+)
+
+// TestBackupToBucket runs the commands against a bucket on loopback.
+func TestBackupToBucket(t *testing.T) {
+	bucket := s3mem.New()
+	bucket.CreateBucket("backups")
+	s3 := httptest.NewServer(gofakes3.New(bucket).Server())
+	defer s3.Close()
+	for name, value := range map[string]string{
+		"AWS_ENDPOINT_URL": s3.URL, "AWS_ACCESS_KEY_ID": "key", "AWS_SECRET_ACCESS_KEY": "secret", "AWS_SESSION_TOKEN": "", "MUSTER_URL": testServer(t),
+	} {
+		t.Setenv(name, value)
+	}
+	command := func(code int, says, line string, more ...string) {
+		t.Helper()
+		var out bytes.Buffer
+		args := append(strings.Fields(strings.ReplaceAll(line, "STORE", "s3://backups/shop")), more...)
+		if got := run(context.Background(), args, streams{out: &out, err: &out}); got != code || !strings.Contains(out.String(), says) {
+			t.Fatalf("%s ended with %d, want %d and %q:\n%s", line, got, code, says, &out)
+		}
+	}
+	dir, broken := t.TempDir(), t.TempDir()
+	command(exitOK, "", "query -c", "CREATE BASE shop; USE shop; UPSERT CONTACT 'ann' SET n = 1; UPSERT CONTACT 'bob' SET n = 2")
+	command(exitFailed, "is no store", "admin backup list --from STORE")
+	command(exitOK, "is in s3://backups/shop", "admin backup --to STORE")
+	command(exitOK, "", "query --base shop -c", "DELETE CONTACT 'bob' NOW")
+	command(exitFailed, `has no backup "monday"`, "admin backup verify --from STORE monday")
+	command(exitOK, "is restored", "admin backup restore --from STORE --data", dir)
+	command(exitFailed, "is not empty", "admin backup restore --from STORE --data", dir)
+	restored := clustertest.Start(t, clustertest.Options{Nodes: 1, OnDisk: true, Configure: func(_ int, cfg *node.Config) { cfg.Dir = dir }})
+	if got := restored.Ask(0, "shop", "SELECT id, n FROM contacts"); got != "ann 1" {
+		t.Errorf("the restored base has %q", got)
+	}
+
+	blobs, _ := bucket.ListBucket("backups", &gofakes3.Prefix{HasPrefix: true, Prefix: "shop/blobs/"}, gofakes3.ListBucketPage{})
+	bucket.DeleteObject("backups", blobs.Contents[0].Key)
+	command(exitFailed, "is missing or damaged", "admin backup verify --from STORE")
+	command(exitFailed, "is missing or damaged", "admin backup restore --from STORE --data", broken)
+	if _, err := node.Open(node.Config{Dir: broken}); err == nil {
+		t.Error("a node starts on half a restore")
+	}
+	command(exitOK, "", "admin backup --full --to STORE")
+	command(exitUsage, "at least 1", "admin backup prune --from STORE --keep 0")
+	command(exitOK, "dropped 2", "admin backup prune --from STORE --keep 1")
+	command(exitOK, "is intact", "admin backup verify --from STORE")
+}
