@@ -80,6 +80,9 @@ func (s *Session) Prepare(base, text string) (Prepared, error) {
 // whatever the values are; other errors may be those of the nulls, and are left to the execution unless there are no parameters.
 func (s *Session) tryBind(base string, stmt ast.Stmt, params []string) (*arrow.Schema, error) {
 	x := &execution{Session: s, req: Request{Base: base}}
+	if err := x.syncCatalog(context.Background(), stmt); err != nil {
+		return nil, err
+	}
 	if err := x.admit(stmt); err != nil {
 		s.record(s.event(x.rule, base), 0, 0, err)
 		return nil, err

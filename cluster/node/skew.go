@@ -72,7 +72,7 @@ func (n *Node) noteProgress(ctx context.Context, shares []progress) (err error) 
 func (n *Node) noteStamp(id groupID, stamp, wall int64) {
 	for {
 		old := n.stamps[id].Load()
-		if replica.Now(wall, stamp) <= replica.Now(wall, old) || n.stamps[id].CompareAndSwap(old, stamp) {
+		if stamp == old || replica.Now(wall, stamp) < replica.Now(wall, old) || n.stamps[id].CompareAndSwap(old, stamp) {
 			return
 		}
 	}

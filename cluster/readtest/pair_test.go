@@ -23,10 +23,11 @@ import (
 // pair is a cluster in which no node holds every group, and a node that is alone. Both have one clock, which stands still.
 type pair struct {
 	*clustertest.Cluster
-	alone *api.Service
-	clock atomic.Int64
-	skew  [nodes]atomic.Int64 // of each node's clock, ms
-	turn  int                 // counts the statements, which go through one node after the other
+	alone  *api.Service
+	clock  atomic.Int64
+	skew   [nodes]atomic.Int64 // of each node's clock, ms
+	latest int64               // that the clock has been
+	turn   int                 // counts the statements, which go through one node after the other
 }
 
 const nodes = 4
@@ -48,7 +49,8 @@ func startPair(t *testing.T) *pair {
 
 // setClock returns when no node takes the step for a skew between the machines.
 func (p *pair) setClock(ms int64) {
-	if p.clock.Swap(ms) == ms {
+	ms = max(ms, time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli()) // a server does not believe an earlier clock
+	if p.latest = max(p.latest, ms); p.clock.Swap(ms) == ms {
 		return
 	}
 	for i := range 2 * nodes { // a probe that began before the step may end after the first round
@@ -62,6 +64,7 @@ type result struct {
 	rows     []string
 	warnings string
 	err      error
+	clock    int64
 	streams  bool
 	onRows   func() // is called before rows are taken
 }
@@ -111,7 +114,7 @@ func (r *result) String() string {
 
 func (r *result) of(ctx context.Context, s *api.Service, req api.Request) *result {
 	stats, err := s.Local().Query(ctx, req, r)
-	r.err, r.warnings = err, fmt.Sprint(stats.Warnings)
+	r.err, r.clock, r.warnings = err, stats.Clock, fmt.Sprint(stats.Warnings)
 	return r
 }
 
@@ -124,7 +127,8 @@ func (p *pair) both(ctx context.Context, req api.Request) (want, got *result) {
 func (p *pair) compare(t *testing.T, text string, want, got *result) {
 	t.Helper()
 	if enginetest.CodeOf(want.err) != enginetest.CodeOf(got.err) || want.err == nil && (want.columns != got.columns || !slices.Equal(want.rows, got.rows)) {
-		t.Fatalf("%.2000s\nalone, %d rows:\n%.1500s\nthrough %s, %d rows:\n%.1500s", text, len(want.rows), want, clustertest.Name(p.turn%nodes), len(got.rows), got)
+		t.Fatalf("%.2000s\nalone at %d, %d rows:\n%.1500s\nthrough %s at %d, %d rows:\n%.1500s",
+			text, want.clock, len(want.rows), want, clustertest.Name(p.turn%nodes), got.clock, len(got.rows), got)
 	}
 }
 

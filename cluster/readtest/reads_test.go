@@ -71,6 +71,7 @@ func TestReads(t *testing.T) {
 	p := startPair(t)
 	p.fillShop(t, 6000)
 	t.Run("statements", p.statements)
+	t.Run("prepare", p.prepare)
 	t.Run("explain", p.explain)
 	t.Run("older schema and tables", p.olderVersions)
 	t.Run("limit of memory", p.limitOfMemory)
@@ -94,6 +95,16 @@ func (p *pair) statements(t *testing.T) {
 			"SELECT id FROM contacts WHERE ENTERED SEGMENT high WITHIN 1d", "SELECT * FROM contacts", "SELECT id FROM contacts LIMIT 1000",
 			"SELECT n FROM contacts WHERE id = 'c5'", "SELECT id, ntile(7, city) FROM contacts WHERE IN SEGMENT best",
 			"COUNT city = 'City 1'", "SELECT code FROM contacts ORDER BY code LIMIT 3") // an odd number, so each goes through each node
+	}
+}
+
+// prepare: a node knows a name that was made through another one just now.
+func (p *pair) prepare(t *testing.T) {
+	for i := range nodes {
+		p.same(t, fmt.Sprintf("CREATE ATTRIBUTE new%d BOOL", i))
+		if _, err := p.Service((p.turn+1)%nodes).Local().Prepare("shop", fmt.Sprint("COUNT new", i)); err != nil {
+			t.Error(err)
+		}
 	}
 }
 
