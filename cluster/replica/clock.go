@@ -36,7 +36,7 @@ func (g *Group) stampNow() (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	g.queue <- inFlight{g.raft.Apply(data, 0), &Future{done: make(chan struct{})}}
+	g.dispatch(data, &Future{done: make(chan struct{})})
 	if g.cfg.ClockSetBack != nil {
 		g.cfg.ClockSetBack(newest, now)
 	}

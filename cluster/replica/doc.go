@@ -12,7 +12,8 @@
 //
 //  1. [Group.ProposeAsync] waits for room among the proposals in flight. The disk guard refuses it if the volume is nearly
 //     full, unless it is critical, as deletes are.
-//  2. One critical section stamps it and hands it to raft, so that stamps are in the order of the log.
+//  2. One critical section stamps it and hands it to raft, so that stamps are in the order of the log. With several voters small
+//     entries wait for those in flight, and then share a sync (dispatch.go).
 //  3. The log store writes it with a checksum and waits for the disk. After a write that failed it stores nothing more.
 //     The followers do the same, and it is committed once a majority of the voters has it.
 //  4. The apply goroutine asks the table of producers whether the command has taken effect before, and else hands it to

@@ -32,11 +32,12 @@ type Group struct {
 	hashes    hashes
 	recovered uint64 // the index that Open came to
 
-	proposeMu sync.Mutex
-	lastStamp int64
-	budget    *budget
-	queue     chan inFlight
-	completed chan struct{} // closed when complete has returned
+	proposeMu  sync.Mutex
+	lastStamp  int64
+	budget     *budget
+	dispatcher dispatcher
+	queue      chan inFlight
+	completed  chan struct{} // closed when complete has returned
 
 	closeOnce sync.Once
 	closeErr  error
@@ -301,6 +302,7 @@ func (g *Group) close() error {
 	g.fsm.progress.fail(ErrClosed)
 	g.images.abort()
 	g.proposeMu.Lock() // after this, nothing enters the queue
+	g.flush()
 	close(g.queue)
 	g.proposeMu.Unlock()
 	g.loops.Wait()

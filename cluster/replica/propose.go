@@ -163,7 +163,7 @@ func (g *Group) enqueue(list []Proposal, f *Future) error {
 	if err != nil {
 		return err
 	}
-	g.queue <- inFlight{g.raft.Apply(data, 0), f}
+	g.dispatch(data, f)
 	return nil
 }
 
@@ -193,6 +193,9 @@ func (g *Group) complete() {
 			g.budget.release(p.ours.bytes)
 		}
 		close(p.ours.done)
+		if g.dispatcher.inFlight.Add(-1) == 0 {
+			g.flush()
+		}
 	}
 }
 
@@ -222,15 +225,20 @@ func (g *Group) mark(ctx context.Context, mark command.Mark) (Result, error) {
 
 // barrier returns once all that is in the leader's log has been applied.
 func (g *Group) barrier(ctx context.Context) error {
-	f := &Future{done: make(chan struct{})}
+	f := &Future{done: make(chan struct{}), bytes: 1}
+	if err := g.budget.acquire(ctx, f.bytes, g.closing); err != nil { // so that the queue has room
+		return err
+	}
 	g.proposeMu.Lock()
 	err := g.usable()
 	if err == nil {
-		g.queue <- inFlight{g.raft.Barrier(0).(raft.ApplyFuture), f}
+		g.dispatch(nil, f)
 	}
 	g.proposeMu.Unlock()
-	if err == nil {
-		_, err = f.wait(ctx)
+	if err != nil {
+		g.budget.release(f.bytes)
+		return err
 	}
+	_, err = f.wait(ctx)
 	return err
 }

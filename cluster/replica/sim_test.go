@@ -254,6 +254,7 @@ func (s *sim) strand(entries int) *simNode {
 		_, err := old.g().ProposeAsync(s.Context(), Proposal{Kind: kindAdd, Payload: fmt.Append(nil, "stranded ", i)})
 		s.must(err)
 	}
+	old.g().flush()
 	s.leader(old)
 	return old
 }

@@ -63,6 +63,7 @@ func TestFault12LeaderInMinority(t *testing.T) {
 			s.network.isolate(old.name)
 			write, err := old.g().ProposeAsync(s.Context(), Proposal{Kind: kindAdd, Payload: []byte(began.String())})
 			s.must(err)
+			old.g().flush()
 			if err := old.g().ReadIndex(s.Context()); !errors.Is(err, ErrNotLeader) {
 				s.Fatalf("a read in the minority: %v", err)
 			}
