@@ -65,6 +65,10 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 	if inBoundaries {
 		cut, stale = groupsOfBase(sch), n.RefreshLive(ctx, sch)
 	}
+	if stale != nil && e.replayed { // or the backup could never be started
+		n.cfg.Logger.Warn("the boundaries of live segments could not be renewed, and may still name erased contacts", "base", sch.Name, "err", stale)
+		stale = nil
+	}
 	for _, id := range held {
 		if _, err := eraseShardCall.ask(ctx, n, id, e); err != nil {
 			return err
