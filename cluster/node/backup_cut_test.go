@@ -1,10 +1,12 @@
 package node_test
 
 import (
+	"crypto/rand"
 	"fmt"
 	"maps"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -115,4 +117,30 @@ func TestFault29CutIsGivenUp(t *testing.T) {
 		}
 	})
 	givenUp("its leader is cut off", time.Hour, func(leader int, _ func()) { c.Isolate(leader) })
+}
+
+// TestCutAndFailures: the copy of a cut fails with a node that is sending its share, and outlives a change of leader and a drop.
+func TestCutAndFailures(t *testing.T) {
+	c := clustertest.Start(t, clustertest.Options{Nodes: 3})
+	ringOfContacts(c)
+	for i := range 200 { // more than a stream buffers
+		c.Ask(0, "shop", fmt.Sprintf("UPSERT CONTACT 'large%d' SET note = '%s'", i, strings.Repeat(rand.Text(), 2000)))
+	}
+	images, err := c.Node(0).CopyCut(t.Context(), func(group string) {
+		if c.Node(2) != nil && c.Leader(group) == 2 {
+			c.Stop(2)
+		}
+	})
+	if !strings.Contains(fmt.Sprint(err), "node n3") {
+		t.Errorf("without a node: %d images, %v", images, err)
+	}
+	c.Settle()
+	disturb := sync.OnceFunc(func() {
+		c.Operate(node.Operation{Op: "transfer", Group: "d15", Node: clustertest.Name(1 - c.Leader("d15"))})
+		c.Ask(0, "", "DROP BASE shop")
+		c.Settle()
+	})
+	if images, err = c.Node(0).CopyCut(t.Context(), func(string) { disturb() }); err != nil || images != schema.Groups+1 {
+		t.Errorf("%d images, %v", images, err)
+	}
 }

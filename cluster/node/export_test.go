@@ -84,3 +84,23 @@ func (n *Node) PinAfter(ctx context.Context, limit time.Duration, meanwhile func
 	meanwhile(c.release)
 	return c.pin(ctx)
 }
+
+// CopyCut takes a cut, lets something happen before each image, and returns how many there were.
+func (n *Node) CopyCut(ctx context.Context, before func(group string)) (images int, err error) {
+	c, err := n.takeCut(ctx)
+	if err != nil {
+		return 0, err
+	}
+	defer c.close()
+	err = c.copy(ctx, func(f backup.File, write func(io.Writer) error) error {
+		before(f.Group)
+		images++
+		return write(io.Discard)
+	})
+	return images, err
+}
+
+// SaveProgress does what a trigger's sender on this node would.
+func (n *Node) SaveProgress(ctx context.Context, p *catalog.Progress) error {
+	return triggerHost{n}.Save(ctx, 1, p)
+}
