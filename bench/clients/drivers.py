@@ -57,6 +57,8 @@ def adbc(with_pandas: bool) -> Checks:
             return cancelled(lambda: cells(db, "SHOW QUERIES").count("WATCH"), watch.adbc_cancel)
 
     def ingest() -> object:
+        with db.cursor() as cursor:
+            cursor.adbc_ingest("visit", pyarrow.table(VISITS).slice(0, 0), mode="append")
         if with_pandas:
             return pandas.DataFrame(VISITS).to_sql("visit", db, if_exists="append", index=False)
         return polars.DataFrame(VISITS).write_database("visit", db, if_table_exists="append", engine="adbc")

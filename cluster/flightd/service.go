@@ -3,6 +3,7 @@ package flightd
 import (
 	"cmp"
 	"context"
+	"errors"
 	"io"
 	"strings"
 
@@ -108,6 +109,9 @@ func (s *service) DoExchange(stream flight.FlightService_DoExchangeServer) error
 func (s *service) DoPut(stream flight.FlightService_DoPutServer) error {
 	c := callOf(stream.Context())
 	desc, body, err := c.openUpload()
+	if errors.Is(err, io.EOF) { // ADBC sends nothing at all for a table without rows; an empty result is a count of 0
+		return stream.Send(&flight.PutResult{})
+	}
 	if err != nil {
 		return err
 	}

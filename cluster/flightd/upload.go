@@ -2,7 +2,6 @@ package flightd
 
 import (
 	"encoding/binary"
-	"errors"
 	"io"
 	"net"
 
@@ -18,11 +17,11 @@ type upload struct {
 	err     error
 }
 
-// openUpload receives the first message, which has the descriptor.
+// openUpload receives the first message, which has the descriptor. The error is io.EOF if there is none.
 func (c *call) openUpload() (*flight.FlightDescriptor, io.Reader, error) {
 	u := &upload{receive: c.RecvMsg}
 	desc, err := u.next()
-	if desc == nil && (err == nil || errors.Is(err, io.EOF)) {
+	if desc == nil && err == nil {
 		err = invalid("the upload does not begin with a descriptor")
 	}
 	return desc, u, err

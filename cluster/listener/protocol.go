@@ -42,7 +42,8 @@ func detect(first []byte) Protocol {
 func explain(c *conn, to Protocol, sentence string) {
 	switch to {
 	case HTTP2:
-		_, _ = c.Write(goAway(sentence))
+		_ = c.SetReadDeadline(time.Now().Add(time.Second))
+		refuseCalls(c, sentence)
 	case postgres:
 		declineEncryption(c)
 		fields := "SFATAL\x00C08P01\x00M" + sentence + "\x00\x00"
@@ -63,14 +64,44 @@ func httpAnswer(status, headers, sentence string) []byte {
 		status, headers, len(sentence)+1, sentence)
 }
 
-// goAway returns an empty SETTINGS frame, which must come first, and a GOAWAY frame with the sentence as its debug data.
-func goAway(sentence string) []byte {
-	const settings, goAway, protocolError = 4, 7, 1
-	frames := []byte{0, 0, 0, settings, 0, 0, 0, 0, 0}
-	frames = binary.BigEndian.AppendUint32(frames, uint32(8+len(sentence))<<8|goAway)
-	frames = append(frames, 0, 0, 0, 0, 0)                        // no flags, stream 0
-	frames = binary.BigEndian.AppendUint64(frames, protocolError) // behind the last stream, 0
-	return append(frames, sentence...)
+// refuseCalls fails the first gRPC calls of a connection with the sentence, and then sends it in a GOAWAY frame, which drivers do not show.
+func refuseCalls(c io.ReadWriter, sentence string) {
+	const headers, settings, goAway = 1, 4, 7
+	const prefaceBytes, endStreamAndHeaders, protocolError, maxFrames = 24, 5, 1, 32
+	_, _ = c.Write(frame(settings, 0, 0, nil))
+	status := headerBlock(":status", "200", "content-type", "application/grpc", "grpc-status", "9", "grpc-message", sentence)
+	in, skip := io.LimitReader(c, 256<<10), int64(prefaceBytes)
+	for range maxFrames {
+		var head [9]byte
+		_, _ = io.CopyN(io.Discard, in, skip)
+		if _, err := io.ReadFull(in, head[:]); err != nil {
+			break
+		}
+		if skip = int64(binary.BigEndian.Uint32(head[:]) >> 8); head[3] == headers {
+			_, _ = c.Write(frame(headers, endStreamAndHeaders, binary.BigEndian.Uint32(head[5:]), status))
+		}
+	}
+	_, _ = c.Write(frame(goAway, 0, 0, append(binary.BigEndian.AppendUint64(nil, protocolError), sentence...))) // behind the last stream, 0
+}
+
+func frame(kind, flags byte, stream uint32, payload []byte) []byte {
+	head := append(binary.BigEndian.AppendUint32(nil, uint32(len(payload))<<8|uint32(kind)), flags)
+	return append(binary.BigEndian.AppendUint32(head, stream), payload...)
+}
+
+// headerBlock writes names and values as literals of HPACK.
+func headerBlock(pairs ...string) (block []byte) {
+	const longLength = 127 // from here on a varint has the rest
+	for i, text := range pairs {
+		if i%2 == 0 {
+			block = append(block, 0)
+		}
+		if block = append(block, byte(min(len(text), longLength))); len(text) >= longLength {
+			block = binary.AppendUvarint(block, uint64(len(text)-longLength))
+		}
+		block = append(block, text...)
+	}
+	return block
 }
 
 // declineEncryption answers PostgreSQL's requests for GSSAPI and SSL, of 8 bytes each: its clients show no error

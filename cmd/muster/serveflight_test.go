@@ -13,9 +13,11 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/flight/flightsql"
 	"github.com/apache/arrow/go/v17/arrow/memory"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
 )
 
 // overFlight returns a client of the server at a URL of HTTP.
@@ -49,6 +51,13 @@ func TestFlightPorts(t *testing.T) {
 	}
 	mustSay(t, fmt.Sprint(create(split, split.url)), "speaks HTTP")
 	mustSay(t, fmt.Sprint(create(off, off.url)), "speaks HTTP")
+	// The sentence is missed if this process stands still for a second after it has connected.
+	for range 3 {
+		if _, err = overFlight(t, shared.url, insecure.NewCredentials()).Execute(t.Context(), "COUNT"); status.Code(err) == codes.FailedPrecondition {
+			break
+		}
+	}
+	mustSay(t, fmt.Sprint(err), "FailedPrecondition desc = This port of Muster speaks")
 	show := func(code int, p tlsProcess, address string) string {
 		return muster(t, code, "query", "-c", "SHOW BASES", "--url", address, "--ca", p.ca, "--token", p.token)
 	}
