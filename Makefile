@@ -106,6 +106,7 @@ clients: build    ## installs real drivers, runs them against a server with TLS 
 
 bench-doors: build ## TLS and Flight SQL beside plain HTTP and COPY, and latency beside stalled clients; two minutes, less with ARGS="-rounds 1"
 	$(GO) run ./bench/doors $(ARGS)
+	python3 -B bench/clients/export.py
 
 damage:           ## harms a file of a data folder in each of ROUNDS rounds, starts it, and follows what the refusals advise
 	MUSTER_DAMAGE=$(ROUNDS) $(GO) test -count=1 -timeout 1h -v -run 'TestDamage$$' ./cluster/api

@@ -140,6 +140,6 @@ func (r *run) export() error {
 		}
 	}
 	return errors.Join(
-		r.compare("export, rows/s", side{"Arrow over HTTP", rate(r.plain.overHTTP)}, side{"Flight", rate(r.plain.overFlight)}),
-		r.compare("export with TLS, rows/s", side{"Arrow over HTTP", rate(r.secure.overHTTP)}, side{"Flight", rate(r.secure.overFlight)}))
+		r.compare("export to Go, rows/s", side{"Arrow over HTTP", rate(r.plain.overHTTP)}, side{"Flight", rate(r.plain.overFlight)}),
+		r.compare("export with TLS to Go, rows/s", side{"Arrow over HTTP", rate(r.secure.overHTTP)}, side{"Flight", rate(r.secure.overFlight)}))
 }

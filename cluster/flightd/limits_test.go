@@ -1,9 +1,14 @@
 package flightd
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
+	"io"
+	"net"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -99,4 +104,24 @@ func TestLongRequests(t *testing.T) {
 func TestPanicEndsOneCall(t *testing.T) {
 	d := doorTo(t, &api.Service{}, Config{}) // has no node
 	d.want("…INTERNAL: the call failed…", d.ask("COUNT"))
+}
+
+// By default gRPC hangs up at the fourth ping of an idle client.
+func TestKeepalivePings(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for 16 seconds")
+	}
+	t.Parallel()
+	d := doorTo(t, nil, Config{})
+	c, err := net.Dial("tcp", d.addr)
+	d.must(err)
+	defer c.Close()
+	io.WriteString(c, "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\x00\x00\x00\x04\x00\x00\x00\x00\x00")
+	for _, pause := range []time.Duration{5200, 5200, 5200, 500} {
+		io.WriteString(c, "\x00\x00\x08\x06\x00\x00\x00\x00\x00pingping")
+		c.SetReadDeadline(time.Now().Add(pause * time.Millisecond))
+		if got, err := io.ReadAll(c); !errors.Is(err, os.ErrDeadlineExceeded) || bytes.Contains(got, []byte("too_many_pings")) {
+			t.Fatalf("%q, %v", got, err)
+		}
+	}
 }

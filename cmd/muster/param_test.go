@@ -2,7 +2,8 @@ package main
 
 import (
 	"encoding/json"
-	"reflect"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -51,4 +52,17 @@ func TestSegmentsOfFiles(t *testing.T) {
 	mustSay(t, out, "there is a segment list already")
 	out = muster(t, exitFailed, "query", "--url", s.url, "--base", "shop", "-c", "CREATE STATIC SEGMENT l2 FROM '"+s.dir+"/a.cvs'")
 	mustSay(t, out, "there is no file", "did you mean", "a.csv")
+}
+
+func TestIfNotExistsFromFile(t *testing.T) {
+	address, file := testServer(t), filepath.Join(t.TempDir(), "ids.csv")
+	if err := os.WriteFile(file, []byte("id\na\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	muster(t, exitOK, "query", "--url", address, "-c", "CREATE BASE shop; USE shop; UPSERT CONTACT 'a'")
+	for _, kind := range []string{"LIST", "STATIC SEGMENT"} {
+		for _, want := range []string{"created", "exists already"} {
+			mustSay(t, muster(t, exitOK, "query", "--url", address, "--base", "shop", "-c", "CREATE "+kind+" IF NOT EXISTS x FROM '"+file+"'"), want)
+		}
+	}
 }
