@@ -27,7 +27,7 @@ func (c *call) sendCatalog(cmd proto.Message) (err error) {
 	var rows [][]any
 	switch cmd := cmd.(type) {
 	case *pb.CommandGetCatalogs:
-		columns = schema_ref.Catalogs
+		columns = schema_ref.Catalogs //nolint:misspell // the library's name
 		err = c.eachBase(nil, nil, func(sch *schema.Schema) { rows = append(rows, []any{sch.Name}) })
 	case *pb.CommandGetDbSchemas:
 		columns = schema_ref.DBSchemas
@@ -94,7 +94,7 @@ func (c *call) tableRows(cmd *pb.CommandGetTables) (rows [][]any, err error) {
 			}
 			row := []any{sch.Name, "", name, tableType}
 			if cmd.IncludeSchema {
-				row = append(row, serialized(tableSchema(sch, name)))
+				row = append(row, schemaBytes(tableSchema(sch, name)))
 			}
 			rows = append(rows, row)
 		}
@@ -109,7 +109,7 @@ func (*service) ListFlights(_ *flight.Criteria, stream flight.FlightService_List
 		for _, name := range tableNames(sch) {
 			failed = cmp.Or(failed, stream.Send(&flight.FlightInfo{
 				FlightDescriptor: &flight.FlightDescriptor{Type: flight.DescriptorPATH, Path: []string{sch.Name, name}},
-				Schema:           serialized(tableSchema(sch, name)), TotalRecords: -1, TotalBytes: -1,
+				Schema:           schemaBytes(tableSchema(sch, name)), TotalRecords: -1, TotalBytes: -1,
 			}))
 		}
 	})

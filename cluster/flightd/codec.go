@@ -55,7 +55,7 @@ var errLongRequest = fmt.Errorf("LIMIT: a message has at most %d MiB beside its 
 // Unmarshal decodes a message of a client.
 func (c codec) Unmarshal(data mem.BufferSlice, v any) error {
 	if into, ok := v.(*flight.FlightData); ok {
-		return unmarshalData(data.Materialize(), into)
+		return unmarshalData(data.Materialize(), into) //nolint:misspell // the library's name
 	}
 	if data.Len() > maxRequest {
 		return errLongRequest

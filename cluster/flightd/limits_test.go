@@ -53,6 +53,7 @@ func TestLongAnswers(t *testing.T) {
 	d.eventually("a cancelled call ends", d.idle)
 
 	d.open("SELECT note FROM contacts")
+	time.Sleep(time.Second) // until the server waits for the reader
 	d.local("KILL " + d.local("SHOW QUERIES"))
 	d.eventually("a killed statement ends though nobody reads", d.idle)
 

@@ -107,7 +107,7 @@ func (d *door) fetch(info *flight.FlightInfo, err error) string {
 	if err != nil {
 		return err.Error()
 	}
-	if info.Schema != nil && !bytes.Equal(info.Schema, serialized(r.Schema())) {
+	if info.Schema != nil && !bytes.Equal(info.Schema, schemaBytes(r.Schema())) {
 		d.Errorf("the answer has another schema than announced: %s", r.Schema())
 	}
 	var rows []string
@@ -243,7 +243,7 @@ func TestBeforeOpen(t *testing.T) {
 	d.want("…UNAVAILABLE: recovering… NOT_SERVING", d.ask("COUNT"), d.server.health().Status)
 }
 
-// Schemas and catalogs are had without running a statement, and need the same rights.
+// Schemas and tables are had without running a statement, and need the same rights.
 func TestRights(t *testing.T) {
 	d := newDoor(t, true, Config{})
 	d.local("CREATE BASE other")

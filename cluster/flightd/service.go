@@ -68,7 +68,7 @@ func (s *service) GetSchema(ctx context.Context, desc *flight.FlightDescriptor) 
 		return s.FlightServer.GetSchema(ctx, desc)
 	}
 	prepared, err := c.prepare(cmd.handle)
-	return &flight.SchemaResult{Schema: serialized(cmp.Or(prepared.DatasetSchema, messageSchema))}, err
+	return &flight.SchemaResult{Schema: schemaBytes(cmp.Or(prepared.DatasetSchema, messageSchema))}, err
 }
 
 // DoGet sends the answer to a ticket.
@@ -179,7 +179,7 @@ func (s *service) ListActions(_ *flight.Empty, stream flight.FlightService_ListA
 	return nil
 }
 
-func serialized(columns *arrow.Schema) []byte {
+func schemaBytes(columns *arrow.Schema) []byte {
 	if columns == nil {
 		return nil
 	}

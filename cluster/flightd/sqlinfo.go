@@ -62,7 +62,7 @@ func sqlInfo(version string) map[flightsql.SqlInfo]any {
 }
 
 // DoGetSqlInfo leaves out what the server does not know, where the library would refuse the whole request.
-func (a *actions) DoGetSqlInfo(ctx context.Context, cmd flightsql.GetSqlInfo) (*arrow.Schema, <-chan flight.StreamChunk, error) { //nolint:staticcheck // the library's name
+func (a *actions) DoGetSqlInfo(ctx context.Context, cmd flightsql.GetSqlInfo) (*arrow.Schema, <-chan flight.StreamChunk, error) {
 	known := &pb.CommandGetSqlInfo{}
 	for _, id := range slices.Sorted(maps.Keys(a.info)) {
 		if len(cmd.GetInfo()) == 0 || slices.Contains(cmd.GetInfo(), uint32(id)) {

@@ -73,7 +73,7 @@ func (c *call) planStatement(h handle, info *flight.FlightInfo) (ticket []byte, 
 		if _, message, err = c.update(h, strings.NewReader(h.values)); err != nil {
 			return nil, err
 		}
-		info.Schema = serialized(messageSchema)
+		info.Schema = schemaBytes(messageSchema)
 		return flightsql.CreateStatementQueryTicket(handle{message: message}.encode())
 	}
 	req, err := c.request(h)
@@ -84,7 +84,7 @@ func (c *call) planStatement(h handle, info *flight.FlightInfo) (ticket []byte, 
 	if err != nil {
 		return nil, err
 	}
-	info.Schema, h.run = serialized(columnsOf(sig)), rand.Text()
+	info.Schema, h.run = schemaBytes(columnsOf(sig)), rand.Text()
 	return flightsql.CreateStatementQueryTicket(h.encode())
 }
 

@@ -129,15 +129,15 @@ func TestCatalog(t *testing.T) {
 	d := newDoor(t, false, Config{})
 	d.local("CREATE BASE other")
 	d.local("CREATE OBJECT b_y (n INT)")
-	tables := func(o flightsql.GetTablesOpts) string { return d.fetch(d.GetTables(d.ctx, &o)) }
+	tables := func(o *flightsql.GetTablesOpts) string { return d.fetch(d.GetTables(d.ctx, o)) }
 	d.want("other shop", d.fetch(d.GetCatalogs(d.ctx)))
 	d.want("shop,", d.fetch(d.GetDBSchemas(d.ctx, &flightsql.GetDBSchemasOpts{Catalog: new("shop")})))
-	d.want("other,,contacts,TABLE shop,,b_y,TABLE shop,,buy,TABLE shop,,contacts,TABLE", tables(flightsql.GetTablesOpts{}))
-	d.want("shop,,b_y,TABLE", tables(flightsql.GetTablesOpts{TableNameFilterPattern: new(`b\_%`)}))
-	d.want("", tables(flightsql.GetTablesOpts{TableTypes: []string{"VIEW"}}))
+	d.want("other,,contacts,TABLE shop,,b_y,TABLE shop,,buy,TABLE shop,,contacts,TABLE", tables(&flightsql.GetTablesOpts{}))
+	d.want("shop,,b_y,TABLE", tables(&flightsql.GetTablesOpts{TableNameFilterPattern: new(`b\_%`)}))
+	d.want("", tables(&flightsql.GetTablesOpts{TableTypes: []string{"VIEW"}}))
 	for _, name := range []string{"contacts", "buy"} {
 		_, r := d.open("SELECT * FROM " + name)
-		d.want("shop,,"+name+",TABLE,"+base64.StdEncoding.EncodeToString(serialized(r.Schema())), tables(flightsql.GetTablesOpts{TableNameFilterPattern: &name, IncludeSchema: true}))
+		d.want("shop,,"+name+",TABLE,"+base64.StdEncoding.EncodeToString(schemaBytes(r.Schema())), tables(&flightsql.GetTablesOpts{TableNameFilterPattern: &name, IncludeSchema: true}))
 	}
 	d.want("TABLE", d.fetch(d.GetTableTypes(d.ctx)))
 	d.want("…shop,,contacts,id,1,(null)", d.fetch(d.GetPrimaryKeys(d.ctx, flightsql.TableRef{Table: "contacts"})))
