@@ -39,7 +39,11 @@ func (s *server) loggedIn(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		session, err := s.svc.Login(r.Context(), credentialsOf(r), r.RemoteAddr)
 		if err != nil {
-			w.Header().Set("Connection", "close") // a stranger keeps no connection, and the listener paces new ones
+			// A stranger keeps no connection, and the listener paces new ones. In HTTP/2 the GOAWAY would come before the
+			// answer, which curl then drops; identified paces such a caller.
+			if r.ProtoMajor == 1 {
+				w.Header().Set("Connection", "close")
+			}
 			fail(w, err)
 			return
 		}
