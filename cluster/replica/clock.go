@@ -25,9 +25,10 @@ func Now(wall, newest int64) int64 {
 
 // stampNow returns the stamp of the next entry. Where the newest one is too far ahead it writes a mark first, which sets the
 // group's clock back. The caller holds proposeMu.
-func (g *Group) stampNow() (int64, error) {
+func (g *Group) stampNow(notBefore int64) (int64, error) {
 	newest := max(g.lastStamp, g.fsm.published.Load())
-	now := Now(g.cfg.Clock(), newest)
+	wall := g.cfg.Clock()
+	now := max(Now(wall, newest), Now(wall, notBefore))
 	g.lastStamp = now
 	if now >= newest {
 		return now, nil

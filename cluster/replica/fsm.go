@@ -60,6 +60,7 @@ type machine struct {
 	rate      applyRate
 	bytes     atomic.Int64 // command bytes applied since the start of this process
 	captured  atomic.Int64 // bytes at the last Snapshot
+	stall     atomic.Int64 // ns for which it held Apply back
 	// spent is the ns that applying has taken since the start of this process, spentBefore up to the last Snapshot.
 	spent, spentBefore atomic.Int64
 }
@@ -277,10 +278,12 @@ func (m *machine) Snapshot() (raft.FSMSnapshot, error) { return m.capture() }
 func (m *machine) capture() (*pinned, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	began := time.Now()
 	state, err := m.pinLocked()
 	if err != nil {
 		return nil, err
 	}
+	m.stall.Store(int64(time.Since(began)))
 	m.captured.Store(m.bytes.Load())
 	m.spentBefore.Store(m.spent.Load())
 	return state, nil

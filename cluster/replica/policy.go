@@ -153,7 +153,7 @@ func (g *Group) writeImage(paced bool) error {
 		g.distrusted.Store(nil)
 	}
 	g.noteImage()
-	g.cfg.Logger.Info("image written", "applied", g.Applied(), "took", time.Since(began))
+	g.cfg.Logger.Info("image written", "applied", g.Applied(), "took", time.Since(began), "stall", time.Duration(g.fsm.stall.Load()))
 	return nil
 }
 

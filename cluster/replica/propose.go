@@ -21,6 +21,9 @@ type Proposal struct {
 	// NotAfter is an instant, ms, beyond which the stamp must not lie even if it is later by now; 0 for none. It does not set
 	// the group's clock back.
 	NotAfter int64
+	// NotBefore is the clock, ms, of another node that may have dated events of the command. The stamp is no earlier, within the
+	// bound of Now, so that no reader takes them for events of the future. In a list, that of the last command counts.
+	NotBefore int64
 }
 
 // Future is a proposal under way.
@@ -144,7 +147,7 @@ func (g *Group) enqueue(list []Proposal, f *Future) error {
 	if err := g.usable(); err != nil {
 		return err
 	}
-	now, err := g.stampNow()
+	now, err := g.stampNow(list[len(list)-1].NotBefore)
 	if err != nil {
 		return err
 	}
