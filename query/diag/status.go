@@ -15,6 +15,9 @@ const (
 	OutcomeUnknown Reason = "OUTCOME_UNKNOWN" // only a write with a batch key is safe to send again
 )
 
+// MemoryFull is a reason of Unavailable: delete data or add memory first.
+const MemoryFull Reason = "MEMORY_FULL"
+
 // Expired is a reason of Unauthenticated: the credentials were right once.
 const Expired Reason = "EXPIRED"
 
@@ -49,9 +52,10 @@ var statuses = map[Code]Status{
 
 // reasons has those that are called otherwise than their code.
 var reasons = map[Reason]Status{
-	DiskFull: {507, 8, "53100"},
-	Stopping: {503, 14, "57P01"},
-	Busy:     {503, 14, "53000"},
+	DiskFull:   {507, 8, "53100"},
+	MemoryFull: {507, 8, "53200"},
+	Stopping:   {503, 14, "57P01"},
+	Busy:       {503, 14, "53000"},
 
 	NoLeader:       {503, 14, "57P03"},
 	Overloaded:     {429, 8, "53000"},

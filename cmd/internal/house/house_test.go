@@ -42,7 +42,7 @@ var floors = [][]string{
 	{"cluster/history", "cluster/backup"},
 	{"cluster/tables", "cluster/feed"},
 	{"cluster/replica"},
-	{"cluster/peer"},
+	{"cluster/peer", "cluster/admission"},
 	{"cluster/command", "cluster/consistency", "cluster/script"},
 	{"cluster/certs", "cluster/listener"},
 	{"engine/enginetest"},
@@ -94,6 +94,7 @@ var onlyImporters = map[string]struct {
 	"github.com/reeflective/readline":       {[]string{"cmd/internal/shell"}, "the editor of lines is behind an interface"},
 	"github.com/minio/minio-go":             {[]string{"cluster/backup"}, "where keys and requests to S3 go is decided in one place"},
 	"github.com/johannesboyne/gofakes3":     {[]string{"cluster/backup", "cmd/muster"}, "it is the bucket of the tests of backups"},
+	"github.com/anishathalye/porcupine":     {[]string{"bench/chaos"}, "histories are checked in one place"},
 	"github.com/rivo/uniseg":                {[]string{"cmd/internal/render"}, "how wide a text is has one answer"},
 	"github.com/xuri/excelize":              {[]string{"engine/tabular/workbook"}, "what a cell of a workbook shows has one answer"},
 	"google.golang.org/grpc":                {[]string{"cluster/flightd", "bench/doors", "cmd/muster"}, "Flight SQL is the one use of gRPC; the benchmark and the tests of serve are its clients"},
@@ -112,7 +113,7 @@ var everywhere = []string{
 }
 
 // testsOnly lists the libraries that only tests may use.
-var testsOnly = []string{"modernc.org/sqlite", "github.com/johannesboyne/gofakes3", "pgregory.net/rapid"}
+var testsOnly = []string{"github.com/anishathalye/porcupine", "modernc.org/sqlite", "github.com/johannesboyne/gofakes3", "pgregory.net/rapid"}
 
 // pureFloors may not read the clock, chance or the host: what they compute must be the same on every
 // replica.

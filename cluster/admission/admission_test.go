@@ -1,0 +1,81 @@
+package admission
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"testing"
+	"testing/fstest"
+	"testing/synctest"
+	"time"
+
+	"github.com/musterdb/muster/query/diag"
+)
+
+func saysTryLater(err error) bool {
+	known, ok := errors.AsType[*diag.Error](err)
+	return ok && known.Reason == diag.Overloaded
+}
+
+func TestQueueShedsOnlyThoseWhoWaitLong(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := NewQueue(1)
+		time.AfterFunc(maxWait/2, q.Leave)
+		if err := errors.Join(q.Enter(t.Context()), q.Enter(t.Context())); err != nil {
+			t.Fatal(err)
+		}
+		if err := q.Enter(t.Context()); !saysTryLater(err) {
+			t.Errorf("a full queue answered %v", err)
+		}
+	})
+}
+
+func TestMemoryStopsWritesAndThenStatements(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var used atomic.Int64
+		m := &Memory{limit: 100, resident: used.Load, collect: func() {}}
+		for _, percent := range []int64{50, 85, 95, 50} {
+			err := m.Run(t.Context(), func(ctx context.Context) error {
+				used.Store(percent)
+				time.Sleep(time.Second)
+				return ctx.Err()
+			})
+			if saysTryLater(err) != (percent == 95) || m.Full() != (percent >= 85) {
+				t.Errorf("at %d %%: the statement ended with %v, full is %v", percent, err, m.Full())
+			}
+			time.Sleep(time.Second)
+		}
+	})
+}
+
+func TestSystemMemoryIsTheLowestLimit(t *testing.T) {
+	for groups, want := range map[string]int64{"": 8 << 10, "0::/a/b\n": 5000, "5:cpu:/a\n4:memory:/hidden\n0::/\n": 6000} {
+		root := fstest.MapFS{
+			"proc/meminfo":                 {Data: []byte("MemTotal:       8 kB\nMemFree: 1 kB\n")},
+			"proc/self/cgroup":             {Data: []byte(groups)},
+			"sys/fs/cgroup/a/b/memory.max": {Data: []byte("max\n")},
+			"sys/fs/cgroup/a/memory.max":   {Data: []byte("5000\n")},
+
+			"sys/fs/cgroup/memory/memory.limit_in_bytes": {Data: []byte("6000\n")},
+		}
+		if got := systemMemory(root); got != want {
+			t.Errorf("in %q: %d bytes, want %d", groups, got, want)
+		}
+	}
+}
+
+func TestBacklogRefusesWhenWritesAreManyAndLate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var b Backlog
+		oldest := b.Add()
+		time.Sleep(maxBacklogAge)
+		few := b.Admit(2)
+		b.Add()
+		b.Add()
+		late := b.Admit(2)
+		oldest()
+		if young := b.Admit(2); few != nil || !saysTryLater(late) || young != nil {
+			t.Errorf("few: %v; many and late: %v; many and young: %v", few, late, young)
+		}
+	})
+}

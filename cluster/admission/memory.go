@@ -1,0 +1,123 @@
+package admission
+
+import (
+	"container/list"
+	"context"
+	"runtime/debug"
+	"sync"
+	"time"
+
+	"github.com/musterdb/muster/query/diag"
+)
+
+// The watermarks, in percent of the limit. Writes stop first, which leaves room for reading.
+const (
+	writeWatermark     = 80
+	statementWatermark = 88
+)
+
+const (
+	sampleEvery  = 10 * time.Millisecond
+	collectEvery = time.Second
+)
+
+// Memory guards the resident memory of the process. A nil Memory guards nothing.
+type Memory struct {
+	limit    int64 // bytes
+	resident func() int64
+	collect  func()
+
+	mu                 sync.Mutex
+	used               int64
+	sampled, collected time.Time
+	statements         list.List // of context.CancelCauseFunc
+	watching           bool
+}
+
+// NewMemory returns a guard for a limit in bytes, or nil without a limit.
+func NewMemory(limit int64) *Memory {
+	if limit <= 0 {
+		return nil
+	}
+	return &Memory{limit: limit, resident: residentBytes, collect: debug.FreeOSMemory}
+}
+
+// Full says whether writes that need memory should be refused.
+func (m *Memory) Full() bool {
+	if m == nil {
+		return false
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.above(writeWatermark)
+}
+
+// FullError is the refusal of a write because the memory of a server, as people call it, is Full. It is no 429, which
+// promises that nothing was written: other groups may have taken their part of a batch.
+func FullError(server string) error {
+	return diag.New(diag.Unavailable, diag.Span{}, "%s uses more than %d %% of its memory, so writes are refused", server, writeWatermark).
+		WithHint("reads and deletes still work; delete data, add nodes, or give it more memory (serve --memory)").Because(diag.MemoryFull)
+}
+
+// above also has garbage given back to the system, since it may be all that is too much.
+func (m *Memory) above(percent int64) bool {
+	now := time.Now()
+	if now.Sub(m.sampled) >= sampleEvery {
+		m.used, m.sampled = m.resident(), now
+	}
+	above := m.used > m.limit/100*percent
+	if above && now.Sub(m.collected) >= collectEvery {
+		m.collected = now
+		go m.collect()
+	}
+	return above
+}
+
+// Run runs a statement that may hold much memory, and ends it if the process comes close to its limit.
+func (m *Memory) Run(ctx context.Context, statement func(context.Context) error) error {
+	if m == nil {
+		return statement(ctx)
+	}
+	guarded, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	defer m.leave(m.enter(cancel))
+	err := statement(guarded)
+	if err != nil && guarded.Err() != nil && ctx.Err() == nil {
+		return context.Cause(guarded)
+	}
+	return err
+}
+
+func (m *Memory) enter(cancel context.CancelCauseFunc) *list.Element {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !m.watching {
+		m.watching = true
+		time.AfterFunc(sampleEvery, m.watch)
+	}
+	return m.statements.PushBack(cancel)
+}
+
+func (m *Memory) leave(statement *list.Element) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.statements.Remove(statement)
+}
+
+// watch samples while statements run. What each of them holds is not known, so all end at the watermark.
+func (m *Memory) watch() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.watching = m.statements.Len() > 0; !m.watching {
+		return
+	}
+	time.AfterFunc(sampleEvery, m.watch)
+	if !m.above(statementWatermark) {
+		return
+	}
+	for m.statements.Len() > 0 {
+		cancel := m.statements.Remove(m.statements.Front()).(context.CancelCauseFunc)
+		cancel(tryLater("the statement was ended because the server uses %d of its %d MiB of memory", m.used>>20, m.limit>>20).
+			WithHint("try again with fewer statements at once, or sort and group fewer rows"))
+	}
+}

@@ -1,0 +1,50 @@
+package admission
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+	"strings"
+)
+
+// SystemMemory returns the bytes that the machine and the control groups of the process allow it. It is 0 outside Linux.
+func SystemMemory() int64 { return systemMemory(os.DirFS("/")) }
+
+func systemMemory(root fs.FS) int64 {
+	limit := readNumber(root, "proc/meminfo", "MemTotal: %d kB") << 10
+	groups, _ := fs.ReadFile(root, "proc/self/cgroup")
+	for line := range strings.Lines(string(groups)) {
+		_, line, _ = strings.Cut(strings.TrimSpace(line), ":")
+		controllers, group, _ := strings.Cut(line, ":")
+		mount, file := "sys/fs/cgroup", "memory.max"
+		if slices.Contains(strings.Split(controllers, ","), "memory") {
+			mount, file = "sys/fs/cgroup/memory", "memory.limit_in_bytes"
+		} else if controllers != "" {
+			continue
+		}
+		// The limits of parents count too, and a container sees its own group as the root.
+		for dir := path.Join(mount, group); strings.HasPrefix(dir, mount); dir = path.Dir(dir) {
+			if n := readNumber(root, path.Join(dir, file), "%d"); n > 0 {
+				limit = min(limit, n)
+			}
+		}
+	}
+	return limit
+}
+
+// readNumber returns 0 if the file is missing or has no number, such as "max".
+func readNumber(root fs.FS, name, format string) (n int64) {
+	text, _ := fs.ReadFile(root, name)
+	_, _ = fmt.Sscanf(string(text), format, &n)
+	return n
+}
+
+// residentBytes leaves out pages of files, which the system can drop. It is 0 outside Linux.
+func residentBytes() int64 {
+	var size, resident, ofFiles int64
+	text, _ := os.ReadFile("/proc/self/statm")
+	_, _ = fmt.Sscan(string(text), &size, &resident, &ofFiles)
+	return (resident - ofFiles) * int64(os.Getpagesize())
+}
