@@ -160,7 +160,9 @@ func (n *Node) followCluster() {
 		return
 	}
 	var held uint64 // the revision of the placement whose replicas this node has
+	reached := time.Now()
 	n.upkeep.every(hurriedProbe, n.probePeers)
+	n.upkeep.every(probeEvery, func() { reached = n.yieldIfUnreached(reached) })
 	n.upkeep.every(hurriedProbe, func() { held = n.followPlacement(n.running, held) })
 }
 
@@ -196,6 +198,10 @@ func (n *Node) handOver(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, handOverTime)
 	defer cancel()
 	n.probeNow(ctx) // the reconciler hears that this node stops, and hands nothing back
+	n.transferAll(ctx)
+}
+
+func (n *Node) transferAll(ctx context.Context) {
 	err := forGroups(allGroups[:], func(_ int, id groupID) error {
 		g := n.replicaOf(id)
 		if g == nil || !g.Leads() {
@@ -203,7 +209,7 @@ func (n *Node) handOver(ctx context.Context) {
 		}
 		members, _, _ := g.Members()
 		members = slices.DeleteFunc(members, func(m replica.Member) bool {
-			return !m.Voter || !m.CaughtUp || !n.isUp(replica.NodeOf(m.ID))
+			return m.ID == g.ID() || !m.Voter || !m.CaughtUp || !n.isUp(replica.NodeOf(m.ID))
 		})
 		if len(members) == 0 {
 			return nil

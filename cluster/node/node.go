@@ -40,6 +40,8 @@ type Config struct {
 	Workers int
 	// Disk says when writes are refused for want of space; zero fields take the defaults.
 	Disk replica.DiskConfig
+	// Memory is how many bytes the process may use. Close to it, writes are refused and large statements end. 0 is no limit.
+	Memory int64
 	// Limits are those of every group; zero fields take the defaults.
 	Limits replica.Limits
 	// Recover starts with what is there where a part of the data folder is missing or older than the rest, and logs what is
@@ -77,6 +79,7 @@ type Node struct {
 	upkeep  *upkeep
 	apart   int // tests ask the groups as if a node had so many of them; 0 is all
 	turns   turns
+	guards  guards
 
 	disk      *replica.DiskGuard // nil if nothing is on disk
 	imageGate chan struct{}
@@ -114,6 +117,7 @@ type Node struct {
 // for the others, and a new node waits until it is taken in.
 func Open(cfg Config) (*Node, error) {
 	n := newNode(withDefaults(cfg))
+	n.guards = newGuards(n.cfg)
 	if err := n.open(); err != nil {
 		return nil, errors.Join(err, n.closeGroups())
 	}

@@ -61,16 +61,20 @@ func (n *Node) serveShare(ctx context.Context, s *peer.Stream) error {
 	}
 	p := &servedPart{&localPart{task: t, n: n, of: req.Groups, first: req.First}, s, req.Shares - 1, nodes}
 	defer p.close()
+	return n.guardMemory(ctx, t, p.serve)
+}
+
+func (p *servedPart) serve(ctx context.Context) (err error) {
 	if _, err = p.confirm(ctx); err == nil {
 		err = p.send(&readMessage{Done: true})
 	}
-	if err == nil && t.relative() {
+	if err == nil && p.relative() {
 		err = p.sendRounds(ctx)
 	}
 	switch {
 	case err != nil:
 		return err
-	case t.op.inTurn():
+	case p.op.inTurn():
 		return p.sendTurns(ctx)
 	}
 	return p.sendPartial(ctx)

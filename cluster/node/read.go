@@ -88,7 +88,18 @@ func (n *Node) Select(ctx context.Context, q *plan.Query, sch *schema.Schema, em
 func (n *Node) gather(ctx context.Context, t *task, emit func(arrow.Record) error) (partial, error) {
 	j := &joiner{query: t.query, emit: emit}
 	defer j.reset()
-	err := n.read(ctx, t, func(r *reading) error {
+	err := n.admitRead(ctx, t, func(ctx context.Context) error { return n.evaluateShares(ctx, t, j) })
+	if err == nil && emit != nil {
+		err = j.finish()
+	}
+	if err != nil {
+		return partial{}, err
+	}
+	return j.total, nil
+}
+
+func (n *Node) evaluateShares(ctx context.Context, t *task, j *joiner) error {
+	return n.read(ctx, t, func(r *reading) error {
 		defer r.close()
 		j.reset()
 		partials := make([]partial, len(r.parts))
@@ -101,13 +112,6 @@ func (n *Node) gather(ctx context.Context, t *task, emit func(arrow.Record) erro
 		}
 		return err
 	})
-	if err == nil && emit != nil {
-		err = j.finish()
-	}
-	if err != nil {
-		return partial{}, err
-	}
-	return j.total, nil
 }
 
 // joiner makes one answer of those of the shares.

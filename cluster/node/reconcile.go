@@ -83,11 +83,14 @@ func (r *reconciler) round(ctx context.Context) error {
 	})
 }
 
-// tooSoon holds back a transfer that was tried just now.
+// tooSoon holds back a transfer that was tried just now, or to a node that cannot dial and so could win no election.
 func (r *reconciler) tooSoon(step placement.Step) bool {
 	last := &r.transfers[step.Group]
 	if step.Action != placement.Transfer {
 		return false
+	}
+	if h := r.n.reports.get(replica.NodeOf(step.Replica)); h.up && slices.Contains(h.Unreached, r.n.id) {
+		return true
 	}
 	if last.to == step.Replica && time.Since(last.at) < transferPause && last.at.After(r.n.reports.get(replica.NodeOf(last.to)).since) {
 		return true

@@ -34,6 +34,8 @@ type report struct {
 	Knows                  uint64 // the newest version of the cluster
 	ManualFinalize         bool
 	Stopping               bool
+	Unreached              []string // nodes that do not answer it
+	Short                  shortage
 	Replicas               [placement.Groups]replicaReport
 }
 
@@ -125,6 +127,7 @@ func (n *Node) isUp(node string) bool {
 
 func (n *Node) report() *report {
 	r := &report{Node: n.id, Clock: n.machineClock(), Knows: n.newestVersion(), ManualFinalize: n.cfg.ManualFinalize, Stopping: n.stopping.Load()}
+	r.Short, r.Unreached = n.shortage(), n.unreached()
 	if c := n.cfg.Cluster; c != nil {
 		r.Address, r.Release = c.Address, c.Release
 	}

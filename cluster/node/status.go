@@ -91,6 +91,9 @@ func (n *Node) Status() Status {
 			}
 		}
 		st.Nodes = append(st.Nodes, s)
+		if h.up {
+			st.Alarms = append(st.Alarms, h.Short.alarms(m.Name)...)
+		}
 	}
 	for group := range t.Groups {
 		g := groupStatus(t, group, o, all)

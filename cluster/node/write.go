@@ -28,6 +28,9 @@ type Batch struct {
 // touches. A batch is all or nothing in each group, not across groups: after an error some groups may
 // hold their part, of which the result says what is known, and sending the same Batch again completes it.
 func (n *Node) Write(ctx context.Context, sch *schema.Schema, ch *change.Change, batch Batch) (Written, error) {
+	if n.network != nil {
+		defer n.guards.writes.Add()()
+	}
 	spread := sch.Options.Spread
 	parts := change.Split(ch, spread, func(id []byte) int { return change.GroupOf(id, spread) })
 	results := make([]Written, spread)
@@ -80,6 +83,9 @@ func (n *Node) writeGroup(ctx context.Context, id groupID, sch *schema.Schema, c
 	commands := make([]replica.Proposal, len(pieces))
 	for i, piece := range pieces {
 		commands[i] = n.proposal(sch, piece, encodeData(nil, sch.Base, piece), batch.part(i))
+		if n.network != nil {
+			commands[i].NotBefore = n.Clock(sch)
+		}
 	}
 	outcomes, err := n.propose(ctx, id, writeRequest{Base: sch.Base, Rows: refOf(sch), Commands: commands})
 	var total Written

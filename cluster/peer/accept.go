@@ -142,6 +142,6 @@ func (n *Network) logRefusal(from net.Addr, err error) {
 	}
 	n.mu.Unlock()
 	if due {
-		n.cfg.Logger.Warn("the peer port refused a connection", "from", from, "error", err)
+		n.cfg.Logger.Warn("the peer port refused a connection", "from", fmt.Sprint(from), "err", err)
 	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"github.com/musterdb/muster/cluster/admission"
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/flightd"
 	"github.com/musterdb/muster/cluster/node"
@@ -28,6 +30,7 @@ type serveCmd struct {
 	Ephemeral   bool            `help:"Keep everything in memory; nothing is left at the end."`
 	HTTP        string          `help:"Address of the HTTP door. Beyond loopback it requires TLS and login." default:"127.0.0.1:7070" placeholder:"HOST:PORT" env:"MUSTER_HTTP"`
 	Leaves      int             `help:"Memory in MiB, at most, for the answers to conditions that are asked again and again; 0 keeps none, ${default} is usual." default:"${leaves}" placeholder:"MIB" env:"MUSTER_LEAVES"`
+	Memory      uint32          `help:"MiB that the process may use; 0 is what the machine or its container has. Writes are refused above 80 % of it. Linux only." placeholder:"MIB" env:"MUSTER_MEMORY"`
 	Transitions uint32          `help:"MiB of transitions of live segments that a base keeps, for watches to resume from; 0 is 1024, or 128 with --ephemeral." placeholder:"MIB" env:"MUSTER_TRANSITIONS"`
 	Stall       time.Duration   `help:"How long a client may send next to nothing of a body, or read nothing of a WATCH, before the server gives it up." default:"1m" placeholder:"TIME" env:"MUSTER_STALL"`
 	Recover     bool            `help:"Start with what is there where a part of the data folder is missing or older than the rest; the log says what is gone. For one start after damage."`
@@ -137,6 +140,7 @@ func (c *serveCmd) openNode(ctx context.Context, s *serving) error {
 	node.TuneCollector()
 	cfg := node.Config{
 		Dir: c.Data, Logger: s.logger, Fatal: fatal(s.logger), Leaves: int64(c.Leaves) << 20, Recover: c.Recover,
+		Memory:    cmp.Or(int64(c.Memory)<<20, admission.SystemMemory()),
 		FeedBytes: int64(c.Transitions) << 20 / schema.Groups, TriggerGuard: guard,
 	}
 	if err := c.Cluster.configure(ctx, &cfg, s.security.set); err != nil {

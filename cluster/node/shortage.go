@@ -1,0 +1,97 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/admission"
+	"github.com/musterdb/muster/cluster/consistency"
+	"github.com/musterdb/muster/cluster/placement"
+	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/query/diag"
+)
+
+// requestsPerWorker is how many reads, and how many writes, a node of a cluster takes at once under an overload.
+const requestsPerWorker = 16
+
+// guards refuse what a node has no room or no time for.
+type guards struct {
+	memory *admission.Memory
+	// Reads that need a leader have a queue of their own, because they fill it while there is none.
+	reads, localReads *admission.Queue
+	writes            *admission.Backlog
+}
+
+func newGuards(cfg Config) guards {
+	places := requestsPerWorker * cfg.Workers
+	return guards{admission.NewMemory(cfg.Memory), admission.NewQueue(places), admission.NewQueue(places), new(admission.Backlog)}
+}
+
+// shortage says what a node has too little of to store more.
+type shortage struct{ Disk, Memory bool }
+
+func (n *Node) shortage() shortage {
+	return shortage{Disk: n.disk != nil && errors.Is(n.disk.Admit(0, false), replica.ErrDiskFull), Memory: n.guards.memory.Full()}
+}
+
+func (s shortage) alarms(node string) (all []string) {
+	if s.Disk {
+		all = append(all, "the disk of "+node+" is almost full")
+	}
+	if s.Memory {
+		all = append(all, "the memory of "+node+" is almost full")
+	}
+	return all
+}
+
+// checkRoom refuses commands for which a replica of a group has no room. The leader asks for all, since a follower
+// must take what is committed. Its own disk is guarded by the log.
+func (n *Node) checkRoom(id groupID, commands []replica.Proposal) error {
+	if !slices.ContainsFunc(commands, func(p replica.Proposal) bool { return !p.Critical }) {
+		return nil
+	}
+	t := n.cat.Placement()
+	switch full := n.guards.memory.Full(); {
+	case full && t == nil:
+		return admission.FullError("the server")
+	case full:
+		return admission.FullError("the node " + t.NameOf(n.id))
+	case t == nil:
+		return nil
+	}
+	for _, r := range t.Groups[id].Replicas {
+		switch h := n.reports.get(r.Node); {
+		case !h.up || r.Role == placement.Leaving:
+		case h.Short.Memory:
+			return admission.FullError("the node " + t.NameOf(r.Node))
+		case h.Short.Disk:
+			return diag.New(diag.Unavailable, diag.Span{}, "the disk of the node %s is almost full, so writes are refused", t.NameOf(r.Node)).
+				WithHint("reads and deletes still work; free some space there, or stop that node").Because(diag.DiskFull)
+		}
+	}
+	return nil
+}
+
+// admitRead runs the evaluation of a task when its turn has come.
+func (n *Node) admitRead(ctx context.Context, t *task, evaluate func(context.Context) error) error {
+	if n.network != nil && t.op != opBoundaries {
+		queue := n.guards.reads
+		if t.demand.Level == consistency.Local {
+			queue = n.guards.localReads
+		}
+		if err := queue.Enter(ctx); err != nil {
+			return err
+		}
+		defer queue.Leave()
+	}
+	return n.guardMemory(ctx, t, evaluate)
+}
+
+// guardMemory ends a statement that groups, sorts or ranks when memory runs out. Others hold little.
+func (n *Node) guardMemory(ctx context.Context, t *task, evaluate func(context.Context) error) error {
+	if t.op == opBoundaries || t.op.inTurn() || t.op == opCount && !t.relative() {
+		return evaluate(ctx)
+	}
+	return n.guards.memory.Run(ctx, evaluate)
+}
