@@ -11,7 +11,7 @@ LINT_VERSION := v2.15.0
 # One set of flags for all builds, so that what one command has compiled serves the next.
 export GOFLAGS := -trimpath $(filter-out -trimpath,$(shell $(GO) env GOFLAGS))
 
-.PHONY: differential-cluster build test race invariants lint fmt tidy vet cross zones fuzz bench bench-by-hand bench-living bench-export bench-peers ratios generate fresh damage walk-living kill-living demo soak clean
+.PHONY: differential-cluster build test race invariants lint fmt tidy vet cross zones fuzz bench bench-by-hand bench-living bench-export bench-peers ratios generate fresh damage walk-living kill-living chaos bench-cluster demo soak clean
 
 build:            ## the one binary, ./muster
 	@test -e muster || echo "compiling Muster; the first time takes some minutes"
@@ -119,6 +119,13 @@ differential-cluster: ## all scripts and FOR (default 5m) of random bases throug
 
 kill-living:      ## ROUNDS rounds of kill -9 of server, watchers and webhook receiver; what they hold must equal the members
 	MUSTER_KILL_LIVING=$(ROUNDS) $(GO) test -count=1 -timeout 1h -v -run 'TestKillLiving$$' ./cmd/muster
+
+chaos:            ## every fault test of the cluster with all its rounds; SCALE=0.2 takes a fifth of the rounds on real processes
+	MUSTER_CHAOS=1 MUSTER_CHAOS_SCALE=$(SCALE) $(GO) test -p 1 -count=1 -timeout 1h -v -run '^TestFault[0-9]' \
+		$$(git grep -l '^func TestFault[0-9]' -- '*_test.go' | sed 's|^|./|; s|/[^/]*$$||' | sort -u)
+
+bench-cluster:    ## three nodes in turns with one: questions, events, fail-over, moves, idle CPU and memory
+	cd bench/chaos && MUSTER_BENCH_CLUSTER=$(CONTACTS) $(GO) test -count=1 -timeout 30m -run TestFigures
 
 demo: build       ## a made-up shop in memory, and a shell; without a terminal it answers five questions
 	./muster demo

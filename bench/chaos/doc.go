@@ -1,0 +1,15 @@
+// Package chaos tests and measures clusters of real processes from the outside, through the command line and HTTP.
+// It runs on Linux. The nodes reach each other through proxies on loopback, which cut, delay and reset connections.
+//
+// Clients write and read during every fault. At the end of each test, every acknowledged write must be there once,
+// no other write twice, the history must be linearizable, and the replicas must be equal.
+//
+// The environment decides what runs:
+//
+//	MUSTER_CHAOS=1           all tests, with all rounds and their time bounds; without it, a few short ones
+//	MUSTER_CHAOS_SCALE=0.2   a fifth of the rounds and durations
+//	MUSTER_CHAOS_SLACK=3     three times the time bounds, for a busy machine
+//	MUSTER_SEED=7            the random choices of an earlier run
+//	MUSTER_BINARY=FILE       this binary in place of one built from the tree; also MUSTER_BINARY_NEXT and MUSTER_BINARY_PREVIOUS
+//	MUSTER_BENCH_CLUSTER=N   the measurements, with N contacts
+package chaos

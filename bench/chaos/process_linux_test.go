@@ -1,0 +1,218 @@
+package chaos
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// Each node has a loopback address of its own, so nobody takes its ports while it is down.
+const (
+	httpPort  = ":17070"
+	peerPort  = ":17071"
+	proxyPort = ":17072"
+)
+
+const (
+	base           = "chaos"
+	requestTimeout = 30 * time.Second
+)
+
+// process is one node, running or not.
+type process struct {
+	t                  *testing.T
+	name, host, binary string
+	data, log          string
+	flags              []string
+
+	cmd     *exec.Cmd
+	exited  chan struct{}
+	pid     atomic.Int64
+	serving atomic.Bool // clients go to it, as behind a load balancer that asks /readyz
+}
+
+func (p *process) url() string { return "http://" + p.host + httpPort }
+
+func (p *process) command(ctx context.Context, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, p.binary, args...)
+	cmd.Env = append(os.Environ(), "MUSTER_URL="+p.url(), "MUSTER_BASE="+base)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	return cmd
+}
+
+// run runs a command of muster against this node.
+func (p *process) run(args ...string) (string, error) {
+	ctx, cancel := context.WithTimeout(p.t.Context(), 3*time.Minute)
+	defer cancel()
+	out, err := p.command(ctx, args...).CombinedOutput()
+	if err != nil {
+		err = fmt.Errorf("muster %s at %s: %w\n%s", strings.Join(args, " "), p.name, err, out)
+	}
+	return string(out), err
+}
+
+func (p *process) admin(args ...string) string {
+	p.t.Helper()
+	out, err := p.run(append([]string{"admin"}, args...)...)
+	must(p.t, err)
+	return out
+}
+
+// launch starts the process without waiting for it.
+func (p *process) launch() {
+	log, err := os.OpenFile(p.log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	must(p.t, err)
+	defer log.Close()
+	cmd := p.command(context.Background(), append([]string{"serve", "--data", p.data, "--http", p.host + httpPort}, p.flags...)...)
+	cmd.Stdout, cmd.Stderr = log, log
+	must(p.t, cmd.Start())
+	exited := make(chan struct{})
+	go func() { cmd.Wait(); close(exited) }()
+	p.cmd, p.exited = cmd, exited
+	p.pid.Store(int64(cmd.Process.Pid))
+}
+
+// start starts nodes side by side and waits until they are ready.
+func start(nodes ...*process) {
+	for _, p := range nodes {
+		p.launch()
+	}
+	for _, p := range nodes {
+		eventually(p.t, p.name+" to be ready", func() error {
+			if !p.alive() {
+				p.t.Fatalf("%s does not start", p.name)
+			}
+			_, err := p.get("/readyz")
+			return err
+		})
+		p.serving.Store(true)
+	}
+}
+
+func (p *process) alive() bool {
+	select {
+	case <-p.exited:
+		return false
+	default:
+		return p.cmd != nil
+	}
+}
+
+func (p *process) signal(s syscall.Signal) { p.cmd.Process.Signal(s) }
+
+func (p *process) kill() {
+	if p.serving.Swap(false) && !p.alive() {
+		p.t.Errorf("%s has ended by itself: %v", p.name, p.cmd.ProcessState)
+	}
+	if p.alive() {
+		p.signal(syscall.SIGKILL)
+		<-p.exited
+	}
+}
+
+// stop ends the process as a service manager does. Clients are not warned.
+func (p *process) stop() {
+	p.signal(syscall.SIGTERM)
+	select {
+	case <-p.exited:
+	case <-time.After(90 * time.Second):
+		p.signal(syscall.SIGQUIT) // for the stacks in its log
+		<-p.exited
+	}
+	if p.serving.Store(false); !p.cmd.ProcessState.Success() {
+		p.t.Fatalf("%s stopped with %v", p.name, p.cmd.ProcessState)
+	}
+}
+
+// mebibytes returns a line of /proc/PID/status, such as VmRSS.
+func (p *process) mebibytes(field string) int {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.pid.Load()))
+	must(p.t, err)
+	_, rest, _ := strings.Cut(string(status), field+":")
+	var kB int
+	_, err = fmt.Sscan(rest, &kB)
+	must(p.t, err)
+	return kB >> 10
+}
+
+var httpClient = &http.Client{Timeout: slack(requestTimeout), Transport: &http.Transport{MaxIdleConnsPerHost: 1024}}
+
+// refusal is an answer other than 200.
+type refusal struct {
+	status           int
+	retryAfter, body string
+}
+
+func (r *refusal) Error() string { return fmt.Sprintf("%d %.400s", r.status, r.body) }
+
+func hasStatus(err error, status int) bool {
+	r, ok := errors.AsType[*refusal](err)
+	return ok && r.status == status && (status != http.StatusTooManyRequests || r.retryAfter != "")
+}
+
+func (p *process) request(ctx context.Context, method, path string, header http.Header, body string) (string, error) {
+	req, err := http.NewRequestWithContext(ctx, method, p.url()+path, strings.NewReader(body))
+	if err != nil {
+		return "", err
+	}
+	req.Header = header
+	resp, err := httpClient.Do(req)
+	if err != nil {
+		return "", err
+	}
+	defer resp.Body.Close()
+	answer, err := io.ReadAll(resp.Body)
+	if resp.StatusCode != http.StatusOK {
+		err = fmt.Errorf("%s: %w", p.name, &refusal{resp.StatusCode, resp.Header.Get("Retry-After"), string(answer)})
+	}
+	return string(answer), err
+}
+
+func (p *process) get(path string) (string, error) {
+	return p.request(p.t.Context(), http.MethodGet, path, nil, "")
+}
+
+// query returns an answer as CSV without its header. parameters are those of the URL.
+func (p *process) query(ctx context.Context, statement string, parameters ...string) (string, error) {
+	answer, err := p.request(ctx, http.MethodPost, "/v1/query?"+strings.Join(append(parameters, "format=csv", "base="+base), "&"), nil, statement)
+	_, rows, _ := strings.Cut(answer, "\n")
+	return strings.TrimSpace(rows), err
+}
+
+func (p *process) number(ctx context.Context, statement string, parameters ...string) (int, error) {
+	answer, err := p.query(ctx, statement, parameters...)
+	if err != nil {
+		return 0, err
+	}
+	n, err := strconv.Atoi(answer)
+	if err != nil {
+		p.t.Errorf("%s answers %q to %s", p.name, answer, statement)
+	}
+	return n, err
+}
+
+// ask is query for a statement that must succeed.
+func (p *process) ask(statement string, parameters ...string) string {
+	p.t.Helper()
+	answer, err := p.query(p.t.Context(), statement, parameters...)
+	if err != nil {
+		p.t.Fatalf("%s: %v", statement, err)
+	}
+	return answer
+}
+
+// send posts CSV to a path below /v1/bases/. The key may be empty.
+func (p *process) send(ctx context.Context, path, key, rows string) error {
+	_, err := p.request(ctx, http.MethodPost, "/v1/bases/"+path, http.Header{"Content-Type": {"text/csv"}, "Muster-Batch": {key}}, rows)
+	return err
+}

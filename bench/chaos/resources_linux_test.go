@@ -1,0 +1,216 @@
+package chaos
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// smallVolume mounts a volume in memory. leave fills it up to so many free bytes, and empty undoes that.
+func smallVolume(t *testing.T) (dir string, leave func(bytes int64), empty func()) {
+	dir = t.TempDir()
+	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=1g"); err != nil {
+		t.Skipf("SKIPPED: a small volume cannot be mounted here (it takes root): %v", err)
+	}
+	filler, err := os.Create(filepath.Join(dir, "filler"))
+	t.Cleanup(func() { filler.Close(); must(t, syscall.Unmount(dir, syscall.MNT_DETACH)) })
+	must(t, err)
+	leave = func(bytes int64) {
+		eventually(t, "the volume to be filled", func() error {
+			var volume syscall.Statfs_t
+			must(t, syscall.Statfs(dir, &volume))
+			info, _ := filler.Stat()
+			return syscall.Fallocate(int(filler.Fd()), 0, info.Size(), int64(volume.Bavail)*volume.Bsize-bytes)
+		})
+	}
+	return dir, leave, func() { must(t, filler.Truncate(0)) }
+}
+
+func TestFault09FullDisk(t *testing.T) {
+	long(t)
+	volume, leave, empty := smallVolume(t)
+	c := newCluster(t)
+	small := c.add()
+	small.data = filepath.Join(volume, "data")
+	start(small)
+	c.form(3)
+	w := c.newWorkload().startClients()
+	for _, role := range []string{"leader", "follower"} {
+		if role == "follower" {
+			w.demote(small)
+		}
+		leave(100 << 20)
+		for _, p := range w.nodes {
+			eventually(t, "507 for the full disk of a "+role, func() error {
+				if err := w.keyedBatch(wideBatch)(t.Context(), p); !hasStatus(err, http.StatusInsufficientStorage) {
+					time.Sleep(500 * time.Millisecond)
+					return fmt.Errorf("the write ended with %w", err)
+				}
+				return nil
+			})
+			must(t, w.count(t.Context(), p))
+			p.ask("DELETE CONTACT 'nobody'")
+		}
+		empty()
+		w.awaitWrites(small)
+	}
+
+	// Without a single free byte it can write no image when it stops. The others go on without it.
+	small.serving.Store(false)
+	leave(0)
+	small.signal(syscall.SIGTERM)
+	<-small.exited
+	w.awaitWrites(w.nodes[1])
+	empty()
+	start(small)
+	w.check()
+}
+
+// wideContacts returns 10,000 contacts with a text each that does not repeat.
+func wideContacts(part, width int) string {
+	rows := []byte("id,text,other\n")
+	for i := part * 10_000; i < (part+1)*10_000; i++ {
+		rows = fmt.Appendf(rows, "c%d,x%0*x,x%d\n", i, width, uint32(i)*2654435761, i)
+	}
+	return string(rows)
+}
+
+func (c *cluster) createWideBase(parts, width int) {
+	c.nodes[0].ask("CREATE BASE wide")
+	for part := range parts {
+		must(c.t, c.nodes[0].send(c.t.Context(), "wide/contacts", "", wideContacts(part, width)))
+	}
+}
+
+// The limit is given by --memory and judged by the peak of resident memory, which needs no right to make a control group.
+func TestFault30MemoryLimit(t *testing.T) {
+	long(t)
+	const limit = 1024 // MiB
+	c := newCluster(t)
+	small := c.add()
+	small.flags = append(small.flags, "--memory", fmt.Sprint(limit))
+	start(small)
+	c.form(3)
+	w := c.newWorkload().startClients()
+	wantWithinLimit := func() {
+		t.Helper()
+		if peak := small.mebibytes("VmHWM"); peak > limit {
+			t.Fatalf("%s has used %d MiB of %d", small.name, peak, limit)
+		}
+	}
+	w.createWideBase(20, 400)
+	for _, door := range w.nodes[:2] { // it merges the answer, then it only has a share
+		var ended atomic.Int64
+		var hogs sync.WaitGroup
+		for range 32 {
+			hogs.Go(func() {
+				_, err := door.query(t.Context(), "SELECT text, count(*) FROM contacts GROUP BY text ORDER BY 2, 1 LIMIT 1", "base=wide")
+				if hasStatus(err, http.StatusTooManyRequests) {
+					ended.Add(1)
+				} else if err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		hogs.Wait()
+		t.Logf("through %s, %d statements were ended; the peak is %d MiB", door.name, ended.Load(), small.mebibytes("VmHWM"))
+		wantWithinLimit()
+		w.awaitWrites(door)
+	}
+
+	w.demote(small) // a follower cannot refuse what its leader has taken
+	for part, refusals := 20, 0; refusals < 3; wantWithinLimit() {
+		if err := w.nodes[1].send(t.Context(), "wide/contacts", "", wideContacts(part, 1000)); hasStatus(err, http.StatusInsufficientStorage) {
+			refusals++
+			time.Sleep(time.Second)
+		} else {
+			must(t, err)
+			part, refusals = part+1, 0
+		}
+	}
+	t.Logf("writes are refused at %s contacts; the peak is %d MiB", small.ask("COUNT", "base=wide"), small.mebibytes("VmHWM"))
+	small.ask("DROP BASE wide")
+	w.check()
+}
+
+// closedLoop returns how many requests a second succeed for clients that each wait for their answer.
+func closedLoop(t *testing.T, nodes []*process, clients int, duration time.Duration, send request) float64 {
+	var answered atomic.Int64
+	var all sync.WaitGroup
+	began := time.Now()
+	for i := range clients {
+		all.Go(func() {
+			for time.Since(began) < duration {
+				switch err := send(t.Context(), nodes[i%len(nodes)]); {
+				case err == nil:
+					answered.Add(1)
+				case !hasStatus(err, http.StatusTooManyRequests):
+					t.Error(err)
+					return
+				}
+			}
+		})
+	}
+	all.Wait()
+	return float64(answered.Load()) / time.Since(began).Seconds()
+}
+
+// openLoop sends requests at a rate, whatever becomes of them. It returns how many a second were answered in time once
+// the queues were full, and how many were told to come back later.
+func openLoop(t *testing.T, nodes []*process, rate float64, duration time.Duration, send request) (goodput float64, shed int64) {
+	const patience = 5 * time.Second
+	var answered, refused atomic.Int64
+	var all sync.WaitGroup
+	began := time.Now()
+	for i := 0; time.Since(began) < patience+duration; i++ {
+		time.Sleep(time.Until(began.Add(time.Duration(float64(i) / rate * float64(time.Second)))))
+		all.Go(func() {
+			ctx, cancel := context.WithTimeout(t.Context(), patience)
+			defer cancel()
+			if err := send(ctx, nodes[i%len(nodes)]); err == nil && time.Since(began) > patience {
+				answered.Add(1)
+			} else if hasStatus(err, http.StatusTooManyRequests) {
+				refused.Add(1)
+			}
+		})
+	}
+	defer all.Wait()
+	return float64(answered.Load()) / duration.Seconds(), refused.Load()
+}
+
+func TestFault31Overload(t *testing.T) {
+	long(t)
+	c := newCluster(t, "--leaves", "0", "--slow", "0")
+	c.direct = true
+	start(c.add())
+	c.form(3)
+	w := c.newWorkload()
+	w.createWideBase(10, 8)
+	rows := wideContacts(0, 8)
+	for name, send := range map[string]request{
+		"counts": func(ctx context.Context, p *process) error {
+			_, err := p.query(ctx, "COUNT text < other", "base=wide")
+			return err
+		},
+		"batches": func(ctx context.Context, p *process) error { return p.send(ctx, "wide/contacts", "", rows) },
+	} {
+		before := w.settle()
+		peak := closedLoop(t, w.nodes, 6, 4*time.Second, send)
+		w.startClients()
+		goodput, shed := openLoop(t, w.nodes, 10*peak, max(5*time.Second, scaled(15*time.Second)), send)
+		w.stopClients()
+		elections := mostElections(before, w.settle())
+		t.Logf("%s: %.0f a second at the peak, %.0f under ten times as many; %d shed, %d elections", name, peak, goodput, shed, elections)
+		if goodput*slack(time.Second).Seconds() < 0.7*peak || shed == 0 || elections > 0 {
+			t.Error("want 70 % of the peak, 429 for the rest, and no election")
+		}
+	}
+	w.check()
+}

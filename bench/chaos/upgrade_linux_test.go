@@ -1,0 +1,127 @@
+package chaos
+
+import (
+	"fmt"
+	"testing"
+	"time"
+)
+
+// restart stops a node and starts it with a binary, as one step of a rolling upgrade.
+func (w *workload) restart(p *process, binary string) {
+	w.t.Helper()
+	p.stop()
+	stopped := time.Now()
+	w.awaitWrites(w.serving()[0])
+	within(w.t, p.name+" has stopped; all groups took writes", stopped, 750*time.Millisecond) // an election takes longer
+	p.binary = binary
+	start(p)
+	w.settle()
+}
+
+func TestFault25RollingRestart(t *testing.T) {
+	long(t)
+	w := startCluster(t, 3).newWorkload().startClients()
+	for range scaled(3) {
+		for _, p := range w.nodes {
+			w.restart(p, p.binary)
+		}
+	}
+	w.check()
+	w.wantNone(w.failedTwice)
+	within(t, "99 % of the requests were answered", time.Now().Add(-percentile(w.latencies, 99)), time.Second)
+}
+
+func (c *cluster) awaitVersion(version uint64) {
+	c.t.Helper()
+	for _, p := range c.serving() {
+		eventually(c.t, fmt.Sprint("version ", version), func() error {
+			if got := p.status().Version; got != version {
+				return fmt.Errorf("%s is at %d", p.name, got)
+			}
+			return nil
+		})
+	}
+}
+
+// wantNoStart starts a stopped node with a binary that must refuse its folder.
+func (w *workload) wantNoStart(p *process, binary string) {
+	w.t.Helper()
+	before, usual := w.logged("format"), p.binary
+	p.binary = binary
+	p.launch()
+	select {
+	case <-p.exited:
+	case <-time.After(slack(10 * time.Second)):
+		w.t.Fatal("the old release runs on a finalized folder")
+	}
+	if p.binary = usual; w.logged("format") == before {
+		w.t.Error("the refusal does not name the format")
+	}
+}
+
+func TestFault26UpgradeAndDowngrade(t *testing.T) {
+	long(t)
+	current, next := currentBinary(t), nextBinary(t)
+	w := startCluster(t, 3, "--finalize", "manual").newWorkload().startClients()
+	version := w.settle().Version
+	for _, p := range w.nodes {
+		if w.restart(p, next); p != w.nodes[2] {
+			p.wantRefusal("upgrade all nodes", "admin", "finalize")
+		}
+	}
+	time.Sleep(2 * time.Second) // in which it would finalize by itself
+	w.awaitVersion(version)
+	w.restart(w.nodes[0], current)
+	w.restart(w.nodes[0], next)
+	w.nodes[1].admin("finalize")
+	w.awaitVersion(version + 1)
+	w.nodes[2].stop()
+	w.wantNoStart(w.nodes[2], current)
+	start(w.nodes[2])
+	w.check()
+	w.wantNone(w.failedTwice)
+}
+
+func TestFault26UpgradeFinalizesItself(t *testing.T) {
+	long(t)
+	next := nextBinary(t)
+	w := startCluster(t, 3).newWorkload().startClients()
+	version := w.settle().Version
+	for _, p := range w.nodes {
+		w.awaitVersion(version)
+		w.restart(p, next)
+	}
+	w.awaitVersion(version + 1)
+	w.check()
+	w.wantNone(w.failedTwice)
+}
+
+func TestFault26FolderOfThePreviousRelease(t *testing.T) {
+	long(t)
+	previous, current := previousBinary(t), currentBinary(t)
+	c := newCluster(t)
+	p := c.add()
+	clusterFlags := p.flags
+	startWith := func(binary string, flags ...string) {
+		p.binary, p.flags = binary, flags
+		start(p)
+	}
+	startWith(previous)
+	w := c.newWorkload().startClients()
+	p.ask("CREATE LIVE SEGMENT were_hit AS DID hit")
+	for _, end := range []func(){p.kill, p.stop} { // the other release reads the log, then the images
+		w.interrupt(p, end)
+		startWith(current, "--finalize", "manual")
+		p.wantRefusal("finalize", "query", "-c", "CREATE TOKEN early")
+		w.interrupt(p, end)
+		startWith(previous)
+	}
+	p.stop()
+	startWith(current)
+	p.stop()
+	w.wantNoStart(p, previous)
+	startWith(current, clusterFlags...)
+	w.form(3)
+	w.check()
+	w.checkReplicas("COUNT IN SEGMENT were_hit")
+}
