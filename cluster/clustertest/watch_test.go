@@ -301,3 +301,27 @@ func TestTransitionsSurviveFaults(t *testing.T) {
 		t.Errorf("SHOW TRIGGERS: %s", shown)
 	}
 }
+
+// TestHandOverRepeatsNothing: a leader that hands the catalog over saves how far its triggers are.
+func TestHandOverRepeatsNothing(t *testing.T) {
+	t.Parallel()
+	receiver, url, guard, repeated := startReceiver(t)
+	c := Start(t, Options{Nodes: 3, Configure: func(_ int, cfg *node.Config) { cfg.TriggerGuard = guard }})
+	c.createLiveShop(1)
+	c.Ask(0, "shop", "CREATE TRIGGER hook ON SEGMENT big POST '"+url+"' WITH (fields = (tag))")
+	want := newTally(t, "the writer")
+	transferTo := func(i int) func() {
+		return func() { c.Operate(node.Operation{Op: "transfer", Group: "meta", Node: Name(i)}) }
+	}
+	for i, handOver := range []func(){func() {}, transferTo(1), transferTo(2), func() { c.Stop(2) }} {
+		handOver()
+		c.Settle()
+		want.flip(c, 0, "ann")
+		c.Await("it is delivered", func(node.Status) bool {
+			return strings.HasPrefix(c.Ask(0, "shop", "SHOW TRIGGERS"), fmt.Sprintf("hook big active %d ", i+1))
+		})
+	}
+	if receiver.await(want, false); repeated.Load() > 0 {
+		t.Errorf("%d transitions were sent again", repeated.Load())
+	}
+}

@@ -215,6 +215,9 @@ func (n *Node) stepHere(ctx context.Context, step placement.Step) (none, error) 
 	case placement.Remove: // also of one that is no member: the committed entry proves that its node may delete it
 		return none{}, g.Remove(ctx, step.Replica, step.Index)
 	case placement.Transfer:
+		if g == n.meta {
+			defer n.delivery.pause()()
+		}
 		return none{}, g.Transfer(ctx, step.Replica)
 	}
 	return none{}, fmt.Errorf("%w: the step %q", command.ErrVersion, step.Action)

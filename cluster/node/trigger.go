@@ -22,12 +22,13 @@ type delivery struct {
 	open    context.Context // ends with the node
 	close   context.CancelFunc
 	running sync.Mutex
+	pauses  chan deliveryPause
 	// draining counts the erasures that wait for triggers.
 	draining atomic.Int32
 }
 
 func newDelivery(n *Node) *delivery {
-	d := &delivery{client: webhook.NewClient(n.cfg.TriggerGuard), serving: make(chan struct{})}
+	d := &delivery{client: webhook.NewClient(n.cfg.TriggerGuard), serving: make(chan struct{}), pauses: make(chan deliveryPause)}
 	d.Dispatcher = trigger.New(n.cat, triggerHost{n}, d.client, n.cfg.Logger)
 	d.open, d.close = context.WithCancel(context.Background())
 	return d
@@ -42,9 +43,44 @@ func (d *delivery) lead(term context.Context) {
 	defer context.AfterFunc(term, cancel)()
 	select {
 	case <-d.serving:
-		d.Run(ctx)
 	case <-ctx.Done():
 	}
+	for ctx.Err() == nil {
+		d.runUntilPaused(ctx)
+	}
+}
+
+// deliveryPause has channels that are closed when the positions are saved, and when delivery may go on.
+type deliveryPause struct{ saved, over chan struct{} }
+
+// runUntilPaused returns when a pause is over or ctx has ended.
+func (d *delivery) runUntilPaused(ctx context.Context) {
+	run, cancel := context.WithCancel(ctx)
+	var senders sync.WaitGroup
+	senders.Go(func() { d.Run(run) })
+	p := deliveryPause{saved: make(chan struct{})}
+	select {
+	case p = <-d.pauses:
+	case <-ctx.Done():
+	}
+	cancel()
+	senders.Wait()
+	close(p.saved)
+	select {
+	case <-p.over:
+	case <-ctx.Done():
+	}
+}
+
+// pause saves the positions and sends nothing until resume, so that the next leader repeats nothing that was accepted.
+func (d *delivery) pause() (resume func()) {
+	p := deliveryPause{make(chan struct{}), make(chan struct{})}
+	select {
+	case d.pauses <- p:
+		<-p.saved
+	default: // it does not deliver
+	}
+	return func() { close(p.over) }
 }
 
 func (d *delivery) isServing() bool {
