@@ -99,6 +99,13 @@ simulate:         ## the faults of a group of three in virtual time, at full siz
 bench-voters:     ## 16 groups of three voters beside 16 of one: entries a second, reads on a follower, idle cost; 30 seconds
 	$(GO) test ./cluster/replica -run xxx -bench ThreeVoters -benchtime 10x
 
+.PHONY: chaos-feeds bench-watch
+chaos-feeds:      ## 5,000 cuts, a restore of a million contacts, and watches and a trigger through 40 faults; some minutes
+	MUSTER_CHAOS=1 $(GO) test -count=1 -timeout 30m -p 1 -parallel 1 -run 'TestFault(29|36)|TestTransitionsSurviveFaults' ./cluster/node ./cluster/clustertest
+
+bench-watch:      ## from a write to its transition, at the leader and through a node without data
+	$(GO) test ./cluster/clustertest -run xxx -bench WatchHop -benchtime 2000x
+
 .PHONY: clients bench-doors
 clients: build    ## installs real drivers, runs them against a server with TLS and login, and follows the page for developers; needs Python 3.11
 	python3 -B bench/clients/table.py
