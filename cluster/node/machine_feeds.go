@@ -124,7 +124,7 @@ func (m *machine) readAttachments(r io.Reader) (received bool, err error) {
 	aside := filepath.Join(m.liveConfig.Feed.Dir, receivedDir)
 	for ; ; received = true {
 		head := make([]byte, len(attachmentName)+1+4)
-		if _, err := io.ReadFull(r, head); err == io.EOF { //nolint:errorlint // damage may wrap io.EOF
+		if _, err := io.ReadFull(r, head); err == io.EOF { // not errors.Is: damage may wrap it
 			return received, nil
 		} else if err != nil {
 			return false, err
