@@ -61,24 +61,21 @@ func (n *Network) beginHandshake(s *socket) *list.Element {
 }
 
 func (n *Network) serveSocket(s *socket, place *list.Element) {
-	p, service, err := n.handshake(s)
+	p, err := n.handshake(s)
 	n.mu.Lock()
 	n.handshakes.Remove(place)
 	n.mu.Unlock()
-	switch {
-	case err != nil:
+	if err != nil {
 		_ = s.Close()
-	case service != nil:
-		service.deliver(s)
-	default:
-		l := newLink(s, p.from, p.service)
-		l.incoming = true
-		l.readFrames()
+		return
 	}
+	l := newLink(s, p.from, p.service)
+	l.incoming = true
+	l.readFrames()
 }
 
-// handshake reads the preface and answers it. The listener is nil for a connection of calls.
-func (n *Network) handshake(s *socket) (preface, *serviceListener, error) {
+// handshake reads the preface and answers it.
+func (n *Network) handshake(s *socket) (preface, error) {
 	_ = s.SetDeadline(time.Now().Add(handshakeTimeout))
 	if n.cfg.ServerTLS != nil {
 		s.Conn = tls.Server(s.raw, n.cfg.ServerTLS)
@@ -89,14 +86,14 @@ func (n *Network) handshake(s *socket) (preface, *serviceListener, error) {
 		if plain, ok := errors.AsType[tls.RecordHeaderError](err); ok && plain.Conn != nil {
 			answerHTTP(s.raw)
 		}
-		return p, nil, err
+		return p, err
 	}
-	service, refusal := n.judge(p)
+	refusal := n.judge(p)
 	if refusal != nil {
 		n.logRefusal(s.RemoteAddr(), refusal)
 	}
 	_, err = s.Write(appendFrame(nil, frameVerdict, n.encodeError(refusal)))
-	return p, service, errors.Join(refusal, err, s.SetDeadline(time.Time{}))
+	return p, errors.Join(refusal, err, s.SetDeadline(time.Time{}))
 }
 
 // answerHTTP tells somebody who does not speak TLS, most likely a client, what the port is for.
@@ -108,31 +105,25 @@ func answerHTTP(c net.Conn) {
 // errNotServed is normal while a node starts or stops.
 var errNotServed = errors.New("it does not serve this now")
 
-func (n *Network) judge(p preface) (*serviceListener, error) {
+func (n *Network) judge(p preface) error {
 	cluster, guest := n.cfg.Cluster(), p.service == guestService
 	joining := guest && (cluster == "" || p.cluster == "")
 	switch {
 	case p.version != protocolVersion:
-		return nil, fmt.Errorf("it speaks version %d of the nodes' protocol and the caller version %d; upgrade one release at a time", protocolVersion, p.version)
+		return fmt.Errorf("it speaks version %d of the nodes' protocol and the caller version %d; upgrade one release at a time", protocolVersion, p.version)
 	case p.cluster != cluster && !joining:
-		return nil, fmt.Errorf("it belongs to the cluster %q and the caller to %q; check the address", cluster, p.cluster)
+		return fmt.Errorf("it belongs to the cluster %q and the caller to %q; check the address", cluster, p.cluster)
 	case p.to != n.cfg.Node && !guest:
-		return nil, fmt.Errorf("the node at this address is %q, not %q", n.cfg.Node, p.to)
+		return fmt.Errorf("the node at this address is %q, not %q", n.cfg.Node, p.to)
+	case p.service != callService && !guest:
+		return fmt.Errorf("%w: %q", errNotServed, p.service)
 	}
-	if err := n.cfg.Admit(p.from); err != nil || guest || p.service == callService {
-		return nil, err
-	}
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if service := n.services[p.service]; service != nil && service.ctx.Err() == nil {
-		return service, nil
-	}
-	return nil, fmt.Errorf("%w: %q", errNotServed, p.service)
+	return n.cfg.Admit(p.from)
 }
 
 // logRefusal writes at most a line a second, and none for those who only look whether the port is open.
 func (n *Network) logRefusal(from net.Addr, err error) {
-	if errors.Is(err, io.EOF) || errors.Is(err, net.ErrClosed) || errors.Is(err, errNotServed) {
+	if errors.Is(err, io.EOF) || errors.Is(err, net.ErrClosed) {
 		return
 	}
 	n.mu.Lock()

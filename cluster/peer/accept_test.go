@@ -73,10 +73,7 @@ func TestFault38StrangersAreRefusedAndLogged(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			log := make(logLines, 10)
-			a, b := overTLS(t, set, func(a, b *Config) { c.change(a, b); b.Logger = slog.New(slog.NewTextHandler(log, nil)) })
-			b.Listen("raft")
-			_, err := a.Dial(t.Context(), "b", "raft")
-			wantError(t, err, ErrUnreachable)
+			a, _ := overTLS(t, set, func(a, b *Config) { c.change(a, b); b.Logger = slog.New(slog.NewTextHandler(log, nil)) })
 			wantError(t, callEcho(t.Context(), a, ""), ErrUnreachable)
 			select {
 			case line := <-log:

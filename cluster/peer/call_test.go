@@ -270,19 +270,3 @@ func TestCloseBreaksCallsAndWaitsForHandlers(t *testing.T) {
 		wantError(t, s.Recv(new(int)), ErrBroken)
 	})
 }
-
-func TestRawConnections(t *testing.T) {
-	simulate(t, func(t *testing.T, p *pair) {
-		l := p.b.Listen("raft")
-		near, err := p.a.Dial(t.Context(), "b", "raft")
-		wantError(t, err, nil)
-		far, _ := l.Accept()
-		time.AfterFunc(time.Hour, func() { near.Write([]byte("late")); near.Close() })
-		if got, err := io.ReadAll(far); string(got) != "late" {
-			t.Errorf("read %q, %v", got, err)
-		}
-		l.Close()
-		_, err = p.a.Dial(t.Context(), "b", "raft")
-		wantError(t, err, ErrUnreachable)
-	})
-}

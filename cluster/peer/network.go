@@ -1,7 +1,6 @@
-// Package peer connects the nodes of a cluster: one port with mutual TLS, which carries raw connections for raft
-// and calls for everything else.
+// Package peer connects the nodes of a cluster: one port with mutual TLS, which carries calls and streams.
 //
-// A connection starts with a preface that names the cluster, both nodes and a service. A connection for calls
+// A connection starts with a preface that names the cluster, both nodes and a service. It then
 // carries one call at a time and waits in a pool between calls, so a large message delays no other call.
 //
 // The package does not know who the members are, and it never repeats a call: its errors say whether that is safe.
@@ -43,7 +42,6 @@ type Network struct {
 	mu          sync.Mutex
 	closed      bool
 	handlers    map[string]handler
-	services    map[string]*serviceListener
 	sockets     map[*socket]struct{}
 	idle        map[string][]*link // by node, the last used at the end
 	handshakes  list.List          // of *socket, the oldest first
@@ -69,7 +67,6 @@ func New(cfg Config) *Network {
 	n := &Network{
 		cfg:      cfg,
 		handlers: map[string]handler{},
-		services: map[string]*serviceListener{},
 		sockets:  map[*socket]struct{}{},
 		idle:     map[string][]*link{},
 	}
