@@ -88,6 +88,7 @@ func TestFault26UpgradeFinalizesItself(t *testing.T) {
 	w := startCluster(t, 3).newWorkload().startClients()
 	version := w.settle().Version
 	for _, p := range w.nodes {
+		time.Sleep(2 * time.Second) // in which it would finalize too early
 		w.awaitVersion(version)
 		w.restart(p, next)
 	}
