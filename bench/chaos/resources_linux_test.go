@@ -202,8 +202,8 @@ func TestFault31Overload(t *testing.T) {
 		"batches": func(ctx context.Context, p *process) error { return p.send(ctx, "wide/contacts", "", rows) },
 	} {
 		before := w.settle()
-		peak := closedLoop(t, w.nodes, 6, 4*time.Second, send)
 		w.startClients()
+		peak := closedLoop(t, w.nodes, 12, 4*time.Second, send)
 		goodput, shed := openLoop(t, w.nodes, 10*peak, max(5*time.Second, scaled(15*time.Second)), send)
 		w.stopClients()
 		elections := mostElections(before, w.settle())

@@ -172,6 +172,7 @@ func (x *execution) carryOut(ctx context.Context, t *parsed) (err error) {
 		}
 	}
 	x.tree = t
+	defer x.clockCheck.Close()
 	if err := x.syncCatalog(ctx, t.stmt); err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/musterdb/muster/cluster/admission"
 	"github.com/musterdb/muster/cluster/consistency"
@@ -12,8 +13,11 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// requestsPerWorker is how many reads, and how many writes, a node of a cluster takes at once under an overload.
-const requestsPerWorker = 16
+// How many requests a node of a cluster takes at once under an overload. A read keeps all nodes busy.
+const (
+	readsPerWorker  = 8
+	writesPerWorker = 16
+)
 
 // guards refuse what a node has no room or no time for.
 type guards struct {
@@ -24,7 +28,7 @@ type guards struct {
 }
 
 func newGuards(cfg Config) guards {
-	places := requestsPerWorker * cfg.Workers
+	places := readsPerWorker * cfg.Workers
 	return guards{admission.NewMemory(cfg.Memory), admission.NewQueue(places), admission.NewQueue(places), new(admission.Backlog)}
 }
 
@@ -73,17 +77,33 @@ func (n *Node) checkRoom(id groupID, commands []replica.Proposal) error {
 	return nil
 }
 
-// admitRead runs the evaluation of a task when its turn has come.
-func (n *Node) admitRead(ctx context.Context, t *task, evaluate func(context.Context) error) error {
-	if n.network != nil && t.op != opBoundaries {
-		queue := n.guards.reads
-		if t.demand.Level == consistency.Local {
-			queue = n.guards.localReads
-		}
+// admitRead runs the evaluation of a task when its turn has come. A statement that is bound again keeps its place: one that
+// has waited beside writes always is, and would mostly be shed the second time.
+func (n *Node) admitRead(ctx context.Context, t *task, evaluate func(context.Context) error) (err error) {
+	if n.network == nil || t.op == opBoundaries {
+		return n.guardMemory(ctx, t, evaluate)
+	}
+	queue := n.guards.reads
+	if t.demand.Level == consistency.Local {
+		queue = n.guards.localReads
+	}
+	check, _ := ctx.Value(clockCheckKey{}).(*ClockCheck)
+	arrived := time.Now()
+	if check == nil || !check.place.CompareAndSwap(queue, nil) {
 		if err := queue.Enter(ctx); err != nil {
 			return err
 		}
-		defer queue.Leave()
+	}
+	defer func() {
+		if check == nil || !errors.Is(err, ErrClockBehind) || !check.place.CompareAndSwap(nil, queue) {
+			queue.Leave()
+		}
+	}()
+	// Shares begin to evaluate before their stamps are compared. After a wait that work would be in vain, so ask for the stamps alone.
+	if check != nil && check.compared.Load() == 0 && time.Since(arrived) > time.Millisecond {
+		if _, err := stampInspection.ask(ctx, n, t.asked, t.schema, none{}); err != nil {
+			return err
+		}
 	}
 	return n.guardMemory(ctx, t, evaluate)
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"sync/atomic"
 
+	"github.com/musterdb/muster/cluster/admission"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -19,7 +20,15 @@ var ErrClockBehind = errors.New("a group has a write that is later than the stat
 // stamped afterwards was not acknowledged before the statement began.
 type ClockCheck struct {
 	clock    int64
-	compared atomic.Uint32 // a bit for each group
+	compared atomic.Uint32                   // a bit for each group
+	place    atomic.Pointer[admission.Queue] // in which the statement keeps its place between two attempts
+}
+
+// Close must be called at the end of the statement.
+func (c *ClockCheck) Close() {
+	if queue := c.place.Swap(nil); queue != nil {
+		queue.Leave()
+	}
 }
 
 type clockCheckKey struct{}
