@@ -22,7 +22,7 @@ linters:
   settings:
     misspell:
       locale: UK
-      ignore-rules: [analyze, color, flavored] # words of SQL, of the terminal and of a standard
+      ignore-rules: [analyze, color, flavored, finalize, finalized, finalizes] # words of SQL, of the terminal, of a standard and of the command line
     errcheck:
       exclude-functions:
         - (io.Closer).Close

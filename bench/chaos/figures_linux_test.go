@@ -82,13 +82,22 @@ func cpuSeconds(nodes ...*process) (seconds float64) {
 	return seconds
 }
 
+// idle takes as long as the replicas need to hash their states once, which is most of what they do then.
 func (f *figures) idle() {
-	const seconds = 8
-	time.Sleep(2 * time.Second)
-	alone, clustered := cpuSeconds(f.alone), cpuSeconds(f.nodes...)
-	time.Sleep(seconds * time.Second)
-	f.compare("idle, % of a core for each node", "%.1f", 100*(cpuSeconds(f.alone)-alone)/seconds, 100*(cpuSeconds(f.nodes...)-clustered)/seconds/3)
-	alone, clustered = float64(f.alone.mebibytes("RssAnon")), 0
+	const samples, seconds = 15, 3
+	var percents [2][]float64
+	var means [2]float64
+	for range samples {
+		before := [2]float64{cpuSeconds(f.alone), cpuSeconds(f.nodes...) / 3}
+		time.Sleep(seconds * time.Second)
+		for i, after := range [2]float64{cpuSeconds(f.alone), cpuSeconds(f.nodes...) / 3} {
+			percent := 100 * (after - before[i]) / seconds
+			percents[i], means[i] = append(percents[i], percent), means[i]+percent/samples
+		}
+	}
+	f.compare("idle, % of a core for each node, in the first 45 s", "%.1f", means[0], means[1])
+	f.compare("the same in the quietest 3 s", "%.1f", percentile(percents[0], 0), percentile(percents[1], 0))
+	alone, clustered := float64(f.alone.mebibytes("RssAnon")), 0.0
 	for _, p := range f.nodes {
 		clustered += float64(p.mebibytes("RssAnon")) / 3
 	}

@@ -1,7 +1,9 @@
 package chaos
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -51,7 +53,7 @@ func TestFault09FullDisk(t *testing.T) {
 			eventually(t, "507 for the full disk of a "+role, func() error {
 				if err := w.keyedBatch(wideBatch)(t.Context(), p); !hasStatus(err, http.StatusInsufficientStorage) {
 					time.Sleep(500 * time.Millisecond)
-					return fmt.Errorf("the write ended with %w", err)
+					return cmp.Or(err, errors.New("the write was taken"))
 				}
 				return nil
 			})
@@ -109,7 +111,7 @@ func TestFault30MemoryLimit(t *testing.T) {
 	for _, door := range w.nodes[:2] { // it merges the answer, then it only has a share
 		var ended atomic.Int64
 		var hogs sync.WaitGroup
-		for range 32 {
+		for range 14 { // few enough for none to be shed
 			hogs.Go(func() {
 				_, err := door.query(t.Context(), "SELECT text, count(*) FROM contacts GROUP BY text ORDER BY 2, 1 LIMIT 1", "base=wide")
 				if hasStatus(err, http.StatusTooManyRequests) {
