@@ -57,8 +57,8 @@ var reasons = map[Reason]Status{
 	Stopping:   {503, 14, "57P01"},
 	Busy:       {503, 14, "53000"},
 
-	NoLeader:       {503, 14, "57P03"},
-	Overloaded:     {429, 8, "53000"},
+	NoLeader:       {503, 14, "57000"},
+	Overloaded:     {429, 8, "53300"},
 	OutcomeUnknown: {503, 2, "40003"},
 	Expired:        {401, 16, "28000"},
 }
