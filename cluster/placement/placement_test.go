@@ -152,6 +152,19 @@ func TestRemovalKeepsAQuorum(t *testing.T) {
 	}
 }
 
+func TestNodeThatDiesWhileJoiningCanBeRemoved(t *testing.T) {
+	m := newModel(t, 1, 3, 3)
+	m.join()
+	m.round()
+	m.o.Up["n4"] = false
+	if err := m.table.SetState("n4", Removing, &m.o); err != nil {
+		t.Fatal(err)
+	}
+	if m.settle(); len(m.table.Nodes) != 3 {
+		t.Errorf("%+v", m.table.Nodes)
+	}
+}
+
 // TestRandomOperations: whatever an operator does, and whenever one node fails meanwhile, every group keeps a quorum and ends with
 // three voters.
 func TestRandomOperations(t *testing.T) {

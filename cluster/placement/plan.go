@@ -77,7 +77,7 @@ func (t *Table) placeVoters(group int, o *Observation) {
 				t.takeVote(group, r.Node)
 			}
 		case t.Node(r.Node).State != Active || o.Lost[r.Node]:
-			if g.voters() > want || t.addVoter(group, o) {
+			if g.voters() > want || t.addVoter(group, o) || t.keepLeaving(group, o) {
 				t.takeVote(group, r.Node)
 			}
 		}
@@ -104,6 +104,17 @@ func (t *Table) addVoter(group int, o *Observation) bool {
 		t.giveVote(group, nodes[0])
 	}
 	return len(nodes) > 0
+}
+
+// keepLeaving calls off a move whose target is gone: a replica that was leaving stays. It still has all that it voted for.
+func (t *Table) keepLeaving(group int, o *Observation) bool {
+	r := find(t.Groups[group].Replicas, func(r Replica) bool {
+		return r.Role == Leaving && t.Node(r.Node).State == Active && slices.Contains(o.Groups[group].Open, r.ID)
+	})
+	if r != nil {
+		r.Role = Voter
+	}
+	return r != nil
 }
 
 // balanceVoters moves one replica of each group that is at rest, from a full node to an empty one. It says whether nothing is left to move.
