@@ -30,7 +30,7 @@ type strangers struct {
 
 // delay counts an answer to a client, and returns how long it is to wait.
 func (s *strangers) delay(client string, now time.Time) time.Duration {
-	addr, _ := netip.ParseAddr(hostName(client)) // what is no address shares a slot
+	addr, _ := netip.ParseAddr(hostName(client))      // what is no address shares a slot
 	network, _ := addr.Prefix(min(addr.BitLen(), 64)) // the length fits the address
 	const free = strangerBurst * strangerInterval
 	s.mu.Lock()
