@@ -170,6 +170,7 @@ func TestErasureReachesEveryDisk(t *testing.T) {
 // another node is lost afterwards, so the new replicas are needed.
 func TestReplicasAreRebuilt(t *testing.T) {
 	c := startShop(t, Options{Nodes: 3, OnDisk: true, Configure: func(_ int, cfg *node.Config) { cfg.Cluster.ReplaceAfter = time.Second }})
+	c.Ask(0, "shop", "TRACK seen FOR 'other' (n = 0)")
 	c.track(0, 100)
 	c.Stop(2)
 	replicaOn3 := func() string { return c.Node(1).Catalog().Placement().Groups[3].Replicas[2].ID }
@@ -177,6 +178,14 @@ func TestReplicasAreRebuilt(t *testing.T) {
 	if err := os.RemoveAll(filepath.Join(c.Dir(2), "d03")); err != nil {
 		t.Fatal(err)
 	}
+	c.Stop(0) // without a majority nothing is rebuilt, and every start must refuse the replica again
+	for start := range 2 {
+		if c.Restart(2); !strings.Contains(strings.Join(c.Node(2).Notes(), ""), "on n3: group d03") {
+			t.Fatalf("start %d has not noticed the loss: %q", start, c.Node(2).Notes())
+		}
+		c.Kill(2)
+	}
+	c.Restart(0)
 	c.Restart(2)
 	if c.Settle(); replicaOn3() == before {
 		t.Errorf("the empty replica votes under its old id, %s", before)
@@ -184,6 +193,9 @@ func TestReplicasAreRebuilt(t *testing.T) {
 	c.Kill(0)
 	spare := c.Add()
 	c.Await("n1 is replaced", func(st node.Status) bool { return st.Settled && st.Nodes[0].Replicas == 0 })
+	if _, err := c.Try(1, "shop", "DELETE CONTACT 'other' NOW"); err == nil || !strings.Contains(err.Error(), "disk of n1") {
+		t.Errorf("an erasure while a replaced node is away: %v", err)
+	}
 	c.Stop(1)
 	c.want(spare, "SELECT sum(n) FROM seen", "100")
 	c.Restart(0)
@@ -248,21 +260,21 @@ func TestRightsHoldOnEveryNode(t *testing.T) {
 	}
 }
 
-// TestRecoveryFromSeveralFolders: of four nodes none has all groups, and any two do.
+// TestRecoveryFromSeveralFolders: of four nodes none has all groups, and any three have every acknowledged write.
 func TestRecoveryFromSeveralFolders(t *testing.T) {
 	c := startShop(t, Options{Nodes: 4, OnDisk: true})
+	c.Stop(3) // so its replicas are behind
 	c.track(0, 100)
-	c.Await("no replica lags", func(st node.Status) bool {
-		return !slices.ContainsFunc(st.Groups, func(g node.GroupStatus) bool {
-			return slices.ContainsFunc(g.Replicas, func(r node.ReplicaStatus) bool { return r.Lag > 0 })
-		})
-	})
 	c.KillAll()
+	os.Remove(filepath.Join(c.Dir(0), "muster.json"))
+	if _, err := node.Open(node.Config{Dir: c.Dir(0), Recover: true}); err == nil || !strings.Contains(err.Error(), "member of a cluster") {
+		t.Fatalf("a member without its marker: %v", err)
+	}
 	found, err := node.Recovery{Dir: c.Dir(3)}.Run(t.Context())
 	if err != nil || strings.Count(strings.Join(found, ""), "are lost") != 4 {
 		t.Fatalf("from one folder: %q, %v", found, err)
 	}
-	if _, err := (node.Recovery{Dir: c.Dir(3), Others: []string{c.Dir(2)}, Confirmed: true}).Run(t.Context()); err != nil {
+	if _, err := (node.Recovery{Dir: c.Dir(3), Others: []string{c.Dir(2), c.Dir(1)}, Confirmed: true}).Run(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	c.Restart(3)

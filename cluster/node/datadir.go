@@ -46,6 +46,9 @@ type membership struct {
 	Addresses map[string]string        `json:"addresses"` // by node; replaced, never changed
 }
 
+// memberFlag is an empty file in the folder of a member. If the marker is lost, it keeps the node from starting alone beside its cluster.
+func memberFlag(dir string) string { return filepath.Join(dir, metaGroup.String(), "member") }
+
 // markerFile is the marker of an open node. That of an ephemeral node is in memory only.
 type markerFile struct {
 	dir     string
@@ -57,7 +60,12 @@ type markerFile struct {
 func (f *markerFile) open(dir string, recover bool) (err error) {
 	var found markerContent
 	if f.dir = dir; dir != "" {
-		if found, err = openDataDir(dir, recover); err != nil {
+		found, err = openDataDir(dir, recover)
+		if _, absent := os.Stat(memberFlag(dir)); absent == nil && found.Product == "" {
+			return fmt.Errorf("%s is missing or damaged, and the node was a member of a cluster; remove it there and join with an empty folder, or, if no other node will ever run again, delete %s and start once with --recover",
+				filepath.Join(dir, marker), memberFlag(dir))
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -61,7 +61,7 @@ func (n *Node) DropBase(ctx context.Context, name string) error {
 	n.liveBases.Delete(res.Schema.Base)
 	// Groups without a shard are told too: a write that is under way must not make one.
 	_, err = n.everyGroup(ctx, groupsOfBase(res.Schema), writeRequest{Base: res.Schema.Base}, &change.DropBase{})
-	return err
+	return committed(err)
 }
 
 // ChangeSchema edits the schema of a base: edit gets the newest version, which it must not change, and

@@ -1,7 +1,8 @@
-// Package node owns the groups of this node: the meta group with the catalog and the 16 data groups with
-// the shards. It brings writes to the groups that hold their contacts, brings schema changes to shards
-// before the first write that needs them, keeps the housekeeping of shards going, and asks all shards of
-// a base when a plan is evaluated. Statements that read contacts go through part, which hides where a group is, and what belongs to
-// a group's leader is in lead.go. It does not parse or bind statements (cluster/api) and does not know
+// Package node is one server of a cluster: it owns its replicas of the catalog's group and of any of the 16 data groups, and reaches
+// the others through their leaders (route.go). It brings writes to the groups that hold their contacts, brings schema changes to
+// shards before the first write that needs them, keeps the housekeeping of shards going, asks all shards of a base when a plan is
+// evaluated, and moves replicas. What belongs to a group's leader is in lead.go.
+//
+// It does not parse or bind statements (cluster/api), does not decide where replicas belong (cluster/placement), and does not know
 // how a group replicates (cluster/replica) or how a shard stores (engine).
 package node

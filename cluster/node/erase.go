@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 
 	"github.com/musterdb/muster/cluster/live"
@@ -79,7 +80,12 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 		_, err := cutLogCall.ask(ctx, n, id, none{})
 		return err
 	})
-	return cmp.Or(n.eraseFromTriggers(ctx, sch, e.IDs), unrecorded, stale, uncut)
+	return cmp.Or(n.eraseFromTriggers(ctx, sch, e.IDs), unrecorded, stale, uncut, n.notErasedFrom(n.nodesAway()))
+}
+
+// nodesAway returns the members that do not answer. They may still have the files of replicas that were rebuilt elsewhere.
+func (n *Node) nodesAway() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(n.members())), func(node string) bool { return !n.reports.get(node).failed })
 }
 
 // hadBoundaries says whether the groups of a base may hold boundaries. It waits for a CREATE that is finding some.
@@ -117,8 +123,15 @@ func (n *Node) cutLog(ctx context.Context, g *replica.Group) error {
 	if !errors.As(err, &pending) {
 		return err
 	}
+	return n.notErasedFrom(pending.Nodes)
+}
+
+func (n *Node) notErasedFrom(nodes []string) error {
+	if len(nodes) == 0 {
+		return nil
+	}
 	var names []string
-	for _, node := range pending.Nodes {
+	for _, node := range nodes {
 		names = append(names, n.nameOf(node))
 	}
 	return diag.New(diag.Unavailable, diag.Span{}, "the contacts are deleted, but not yet erased from the disk of %s", someOf(names)).

@@ -62,6 +62,9 @@ func (n *Node) holdReplicas(t *placement.Table) error {
 			}
 		}
 	})
+	if err == nil && n.cfg.Dir != "" {
+		err = os.WriteFile(memberFlag(n.cfg.Dir), nil, 0o600)
+	}
 	if err == nil {
 		err = forGroups(allGroups[:metaGroup], n.deleteUnnamed)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"runtime"
+	"slices"
 	"time"
 
 	"github.com/musterdb/muster/cluster/feed"
@@ -118,11 +119,17 @@ func isDone(f *replica.Future) bool {
 	}
 }
 
+// tendsLive says whether this node should bring a base's live segments up to date now. To wait for a group without a leader would hold
+// up the changes of all schemas.
+func (n *Node) tendsLive(sch *schema.Schema) bool {
+	return n.meta.Leads() && live.Any(sch) && !slices.ContainsFunc(groupsOfBase(sch), func(id groupID) bool { return n.leaderOf(id) == "" })
+}
+
 // followTables brings rows of look-ups and lists to the groups, and whatever else they have missed. What fails is tried again, and
 // refresh logs it.
 func (u *upkeep) followTables() {
 	for _, sch := range u.n.cat.Bases() {
-		if u.n.meta.Leads() {
+		if u.n.tendsLive(sch) {
 			_ = u.n.syncLive(u.ctx, sch, nil)
 		}
 	}
@@ -147,7 +154,7 @@ type liveSegment struct {
 func (u *upkeep) refresh(before map[liveSegment]renewal) map[liveSegment]renewal {
 	renewed := map[liveSegment]renewal{}
 	for _, sch := range u.n.cat.Bases() {
-		if !live.Any(sch) || !u.n.meta.Leads() {
+		if !u.n.tendsLive(sch) {
 			continue
 		}
 		now := u.n.Clock(sch)

@@ -97,6 +97,9 @@ func (n *Node) writeHere(ctx context.Context, g *dataGroup, req writeRequest) (a
 		return a, err
 	}
 	defer leave()
+	if req.Converts { // rows must wait for it, also if its sender has gone
+		ctx = context.WithoutCancel(ctx)
+	}
 	var results []replica.Result
 	if req.OneEntry {
 		results, err = g.ProposeList(ctx, req.Commands)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -87,6 +88,7 @@ func decodeReached(text string) (all map[string]uint64) {
 // reached keeps the files up to date.
 type reached struct {
 	groups []*replica.Group
+	owed   map[string]uint64 // of damaged replicas, which the next start must refuse again
 	files  []*os.File
 	last   []byte
 	stop   chan struct{}
@@ -98,7 +100,14 @@ func (n *Node) watchReached() {
 	if n.cfg.Dir == "" {
 		return
 	}
-	r, err := startReached(n.cfg.Dir, n.replicas())
+	owed := map[string]uint64{}
+	for id := range metaGroup {
+		if _, damaged := n.damaged.Load(id); damaged {
+			key := reachedKey(id.String(), n.replicaID(id))
+			owed[key] = n.had[key]
+		}
+	}
+	r, err := startReached(n.cfg.Dir, n.replicas(), owed)
 	if err != nil {
 		n.cfg.Logger.Warn("it cannot be written down how far the groups are: a log that loses its end later may not be noticed", "err", err)
 		return
@@ -116,8 +125,8 @@ func (n *Node) stopReached() error {
 }
 
 // startReached writes the files, durably if need be, and goes on with it.
-func startReached(dir string, groups []*replica.Group) (*reached, error) {
-	r := &reached{groups: groups, stop: make(chan struct{}), done: make(chan struct{})}
+func startReached(dir string, groups []*replica.Group, owed map[string]uint64) (*reached, error) {
+	r := &reached{groups: groups, owed: owed, stop: make(chan struct{}), done: make(chan struct{})}
 	for _, g := range groups {
 		f, err := os.OpenFile(filepath.Join(dir, g.Name(), reachedName), os.O_CREATE|os.O_RDWR, 0o600)
 		if err != nil {
@@ -147,7 +156,7 @@ func (r *reached) run() {
 }
 
 func (r *reached) write(sync bool) error {
-	all := map[string]uint64{}
+	all := maps.Clone(r.owed)
 	for _, g := range r.groups {
 		all[reachedKey(g.Name(), g.ID())] = g.Reached()
 	}

@@ -150,7 +150,6 @@ func (n *Node) editPlacement(ctx context.Context, edit func(*placement.Table) er
 // observe joins the reports of the nodes that are up.
 func (n *Node) observe(t *placement.Table) *placement.Observation {
 	o := &placement.Observation{Up: map[string]bool{}, Lost: map[string]bool{}}
-	unfit := map[string]bool{} // replicas that could not take over, whatever their leaders say
 	var terms [placement.Groups]uint64
 	for _, m := range t.Nodes {
 		h := n.heardOf(m.ID)
@@ -170,16 +169,13 @@ func (n *Node) observe(t *placement.Table) *placement.Observation {
 			if r.Leading.Leader != "" && r.Term > terms[group] {
 				g.Configuration, terms[group] = r.Leading, r.Term
 			}
-			if r.Incomplete {
-				unfit[r.ID] = true
-			}
 		}
 	}
 	for group := range o.Groups {
 		g := &o.Groups[group]
 		g.Members = slices.Clone(g.Members)
 		for i, m := range g.Members {
-			g.Members[i].CaughtUp = m.CaughtUp && slices.Contains(g.Open, m.ID) && (m.Voter || !unfit[m.ID])
+			g.Members[i].CaughtUp = m.CaughtUp && slices.Contains(g.Open, m.ID)
 		}
 	}
 	return o

@@ -1,34 +1,38 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"syscall"
+
+	"github.com/musterdb/muster/cluster/replica"
 )
 
 // Recovery makes a node that is alone of what is left of a cluster that has lost its quorum for good.
 type Recovery struct {
 	Dir    string   // of a stopped node, which becomes the new one
-	Others []string // data folders of other stopped nodes; they are only read
+	Others []string // data folders of other stopped nodes; they stay usable
 	// Confirmed carries it out. Without it, Run only says what it would do.
 	Confirmed bool
 }
 
 // survivor is the folder of a node, locked.
 type survivor struct {
-	dir     string
-	marker  markerContent
-	reached map[string]uint64
+	dir    string
+	marker markerContent
 }
 
-// holds returns how far the survivor's replica of a group had come, and whether it has one.
-func (s *survivor) holds(id groupID) (uint64, bool) {
-	replicaID := s.marker.Member.Replicas[id]
-	_, err := os.Stat(filepath.Join(s.dir, id.String()))
-	return s.reached[reachedKey(id.String(), replicaID)], replicaID != "" && err == nil
+// lastEntry returns where the survivor's replica of a group ends. It is zero if there is none, or an empty one.
+func (s *survivor) lastEntry(id groupID) (replica.EntryID, error) {
+	dir := filepath.Join(s.dir, id.String())
+	if _, err := os.Stat(dir); err != nil || s.marker.Member.Replicas[id] == "" {
+		return replica.EntryID{}, nil
+	}
+	return replica.LastEntry(dir, id.String())
 }
 
 // Run takes the most advanced replica of each group, with all entries of its log, committed or not. It returns what was found and
@@ -57,12 +61,8 @@ func (r Recovery) gather() (found []string, err error) {
 		}
 	}
 	for _, id := range allGroups {
-		best, index := mostAdvanced(all, id)
-		if best == nil {
-			found = append(found, fmt.Sprintf("%s: no folder has it, so all its contacts are lost", id))
-		} else {
-			found = append(found, fmt.Sprintf("%s: from %s, up to entry %d at least", id, best.dir, index))
-		}
+		best, said := mostAdvanced(all, id)
+		found = append(found, said...)
 		if r.Confirmed {
 			if err := r.take(id, best); err != nil {
 				return found, fmt.Errorf("group %s: %w", id, err)
@@ -71,6 +71,9 @@ func (r Recovery) gather() (found []string, err error) {
 	}
 	if !r.Confirmed {
 		return found, nil
+	}
+	if err := os.RemoveAll(memberFlag(r.Dir)); err != nil {
+		return found, err
 	}
 	syscall.Sync() // the copies, before the marker
 	return found, writeMarker(r.Dir, markerContent{Product: "muster", Format: all[0].marker.Format})
@@ -88,16 +91,28 @@ func openSurvivor(dir string) (*survivor, *os.File, error) {
 		return nil, nil, fmt.Errorf("%s is not the folder of a node of a cluster; `muster serve --data %[1]s` starts it as it is", dir)
 	}
 	lock, err := lockDataDir(dir)
-	return &survivor{dir, m, readReached(dir)}, lock, err
+	return &survivor{dir, m}, lock, err
 }
 
-func mostAdvanced(all []*survivor, id groupID) (best *survivor, highest uint64) {
+// mostAdvanced returns the survivor whose log of a group is the newest, as raft compares logs, and says what it found. If all replicas
+// are damaged it takes one of them, of which the start keeps what can be read.
+func mostAdvanced(all []*survivor, id groupID) (best *survivor, said []string) {
+	var newest replica.EntryID
+	var damaged *survivor
 	for _, s := range all {
-		if index, ok := s.holds(id); ok && (best == nil || index > highest) {
-			best, highest = s, index
+		if last, err := s.lastEntry(id); err != nil {
+			damaged, said = cmp.Or(damaged, s), append(said, fmt.Sprintf("%s: the replica in %s cannot be read whole: %v", id, s.dir, err))
+		} else if cmp.Or(cmp.Compare(last.Term, newest.Term), cmp.Compare(last.Index, newest.Index)) > 0 {
+			best, newest = s, last
 		}
 	}
-	return best, highest
+	switch {
+	case best != nil:
+		return best, append(said, fmt.Sprintf("%s: from %s, up to entry %d", id, best.dir, newest.Index))
+	case damaged != nil:
+		return damaged, append(said, fmt.Sprintf("%s: from %s, as far as it can be read", id, damaged.dir))
+	}
+	return nil, []string{fmt.Sprintf("%s: no folder has it, so all its contacts are lost", id)}
 }
 
 // take gives the recovered folder a survivor's replica of a group, or none.

@@ -45,7 +45,6 @@ type replicaReport struct {
 	Term, Applied, Elections uint64
 	Problem                  string // why it has stopped
 	Rebuild                  bool   // a new replica would not have the problem
-	Incomplete               bool   // it lacks something that does not come through the log, so it should not vote yet
 	Leading                  placement.Configuration
 }
 

@@ -69,6 +69,9 @@ func (n *Node) Rewrite(ctx context.Context, q *plan.Query, sch *schema.Schema, p
 // cause returns the error that was the first: those of groups that were ended for its sake say only that.
 func cause(errs []error) error {
 	first := firstError(errs)
+	if isOutcomeUnknown(first) {
+		return first
+	}
 	for _, err := range errs {
 		if err != nil && !errors.Is(err, context.Canceled) && !isCanceled(err) {
 			return err

@@ -2,11 +2,13 @@ package node
 
 import (
 	"context"
+	"errors"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/command"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -88,6 +90,7 @@ func (n *Node) changeSchemaHere(ctx context.Context, req schemaChange) (a schema
 	case done: // by the leader before this one
 		a.Schema.value = earlier.Schema
 		_, err = n.tellSchema(ctx, groupsOfBase(now), now, true)
+		err = committed(err)
 	case now.Version != req.From.Version:
 		err = catalog.ErrStale
 	case req.Converts:
@@ -130,7 +133,17 @@ func (n *Node) commitChange(ctx context.Context, now *schema.Schema, req schemaC
 	if dropping := drops(now, next); !next.Converting() && (dropping || live.Any(now) || live.Any(next)) {
 		_, err = n.tellSchema(ctx, groupsOfBase(next), next, dropping)
 	}
-	return next, err
+	return next, committed(err)
+}
+
+// committed says of a group that could not be told that the change of the catalog stands.
+func committed(err error) error {
+	known, ok := errors.AsType[*diag.Error](err)
+	if !ok || known.Code != diag.Unavailable {
+		return err
+	}
+	return diag.New(diag.Unavailable, diag.Span{}, "the change is made, but a group does not have it yet (%s)", known.Msg).
+		WithHint("do not repeat it: the group gets it when it is back").Because(diag.OutcomeUnknown)
 }
 
 // tellSchema brings a schema to those of the groups that have a shard of its base. With live segments or a change of types it goes to

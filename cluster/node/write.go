@@ -1,14 +1,17 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/musterdb/muster/cluster/command"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -53,14 +56,18 @@ type Written struct {
 	Refused  uint64 // rows that Rewrite could not change; Rejected then holds a few of them
 }
 
-// firstError returns one error of several: they mostly have one cause.
+// firstError returns one error of several: they mostly have one cause. One that leaves an outcome open comes before the others, which
+// would let a client take its batch for unwritten.
 func firstError(errs []error) error {
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
+	if i := slices.IndexFunc(errs, isOutcomeUnknown); i >= 0 {
+		return errs[i]
 	}
-	return nil
+	return cmp.Or(errs...)
+}
+
+func isOutcomeUnknown(err error) bool {
+	known, ok := errors.AsType[*diag.Error](err)
+	return ok && known.Reason == diag.OutcomeUnknown
 }
 
 func sum(results []Written) Written {

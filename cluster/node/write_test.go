@@ -10,6 +10,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/command"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -244,5 +245,13 @@ func TestNewerCommandStopsTheGroup(t *testing.T) {
 		if err := n.Ready(); err == nil || !strings.Contains(err.Error(), "start the Muster that wrote it, or a newer one") {
 			t.Errorf("%s: the node is ready: %v", name, err)
 		}
+	}
+}
+
+func TestUnknownOutcomeIsNotHidden(t *testing.T) {
+	unknown := diag.New(diag.Unavailable, diag.Span{}, "unknown").Because(diag.OutcomeUnknown)
+	errs := []error{nil, errBaseDropped, unknown}
+	if !errors.Is(firstError(errs), unknown) || !errors.Is(cause(errs), unknown) {
+		t.Errorf("%v, %v", firstError(errs), cause(errs))
 	}
 }

@@ -1,0 +1,52 @@
+package replica
+
+import (
+	"errors"
+	"io"
+	"path/filepath"
+)
+
+// EntryID names an entry of a log.
+type EntryID struct{ Term, Index uint64 }
+
+// LastEntry verifies the image and the log of a replica that is not open, and returns where they end, committed or not. It applies nothing.
+func LastEntry(dir, name string) (last EntryID, err error) {
+	cfg, err := Config{Dir: dir, Name: name, StateMachine: imageReader{}}.withDefaults()
+	if err != nil {
+		return last, err
+	}
+	g := &Group{cfg: cfg}
+	defer func() { err = errors.Join(err, g.closeFiles()) }()
+	if err := g.openFiles(); err != nil {
+		return last, err
+	}
+	r := &recovery{cfg: cfg, images: g.images, fsm: newMachine(cfg)}
+	if err := r.restoreImage(); err != nil {
+		return last, err
+	}
+	if g.log, err = openLog(cfg, filepath.Join(dir, "log"), func(error) {}); err != nil {
+		return last, err
+	}
+	r.log, last = g.log, EntryID{r.term, r.index}
+	_, end, err := r.logBounds()
+	if err != nil || r.contradictsImage() {
+		return last, err
+	}
+	for last.Index < end {
+		entry, err := r.read(last.Index + 1)
+		if err != nil {
+			return last, err
+		}
+		last = EntryID{entry.Term, entry.Index}
+	}
+	return last, nil
+}
+
+// imageReader is a state machine that can only be restored, and keeps nothing.
+type imageReader struct{ StateMachine }
+
+// Restore reads an image to its end, which verifies it.
+func (imageReader) Restore(r io.Reader) error {
+	_, err := io.Copy(io.Discard, r)
+	return err
+}
