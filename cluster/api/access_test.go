@@ -298,6 +298,27 @@ func TestWritesTellNoStoredValue(t *testing.T) {
 	}
 }
 
+// TestIngestReachesNoDefinition: who may only ingest reads no hidden condition, and changes no static segment and no PERSONAL type.
+func TestIngestReachesNoDefinition(t *testing.T) {
+	root := openService(t)
+	converse(t, root, "UPSERT CONTACT 'c' SET n = 4711\nALTER ATTRIBUTE n PERSONAL\nCREATE STATIC SEGMENT s AS n = 4711")
+	s := withToken(t, root, "i ROLES ingest ON shop")
+	sch, err := s.Fit(t.Context(), "shop", "contacts", nil)
+	if err != nil || strings.Contains(sch.Segments[0].Text, "4711") {
+		t.Errorf("the schema after Fit: %+v, %v", sch, err)
+	}
+	load, _ := s.OpenLoad(t.Context(), "shop", "file", false)
+	part := &change.Upsert{Cols: []change.Column{node.MemberColumn(sch.Segments[0].Attr, 1, change.OpNull, 0)}}
+	part.IDs.AppendString("c")
+	block := intake.Block{Producer: load.Producer, Number: 1, Change: change.Encode(nil, &change.Change{Parts: []change.Part{part}})}
+	if _, err := s.LoadBlocks(t.Context(), "shop", []intake.Block{block}); !hasCode(err, diag.Invalid) {
+		t.Errorf("a block that removes a member: %v", err)
+	}
+	if _, err := do(s, "UPSERT CONTACT 'd' SET n = 1.5"); err == nil {
+		t.Error("a write has widened the type")
+	}
+}
+
 func TestStatementsBelongToTheirPrincipal(t *testing.T) {
 	root := openService(t)
 	converse(t, root, watchable)
@@ -414,5 +435,11 @@ func BenchmarkCountWithToken(b *testing.B) {
 				}
 			}
 		})
+	}
+}
+
+func TestWrongPasswordsCountByNetwork(t *testing.T) {
+	if networkOf("[2001:db8::1]:1") != networkOf("[2001:db8::2]:2") || networkOf("[::ffff:192.0.2.1]:1") == networkOf("[::ffff:192.0.2.2]:1") {
+		t.Error("an IPv6 network is one client, and an IPv4 address is another")
 	}
 }

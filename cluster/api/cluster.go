@@ -29,8 +29,13 @@ func (s *Service) ClusterMetrics() node.Status { return s.node.Status() }
 
 // syncCatalog makes a statement see the schemas and rights of now. Those that an operator needs when there is no quorum do not wait.
 func (x *execution) syncCatalog(ctx context.Context, stmt ast.Stmt) error {
-	if show, ok := stmt.(*ast.Show); ok && (show.Kind == ast.ShowNodes || show.Kind == ast.ShowGroups) {
+	switch stmt := stmt.(type) {
+	case *ast.Kill:
 		return nil
+	case *ast.Show:
+		if stmt.Kind == ast.ShowNodes || stmt.Kind == ast.ShowGroups || stmt.Kind == ast.ShowQueries {
+			return nil
+		}
 	}
 	if !onlyReads(stmt) {
 		consistency.Of(ctx).Raise()

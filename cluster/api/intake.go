@@ -45,7 +45,11 @@ func (r revocableBody) Read(p []byte) (int, error) {
 // Fit makes a place in the schema for the fields of rows: see [intake.Writer.Fit].
 func (s *Session) Fit(ctx context.Context, base, target string, fields []write.Field) (*schema.Schema, error) {
 	return guarded(ctx, s, ingestRule, base, func(ctx context.Context) (*schema.Schema, error) {
-		return s.intake.Fit(ctx, base, target, fields)
+		sch, err := s.intake.Fit(ctx, base, target, fields)
+		if err != nil {
+			return nil, err
+		}
+		return s.policy(sch).Schema(sch), nil
 	})
 }
 

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"net"
+	"net/netip"
 	"slices"
 	"strconv"
 	"time"
@@ -32,7 +33,7 @@ func (s *Service) Login(ctx context.Context, c auth.Credentials, client string) 
 	}
 	var err error = errNoCredentials
 	if !none {
-		session.who, err = s.logins.Login(ctx, c, hostOf(client), time.Now())
+		session.who, err = s.logins.Login(ctx, c, networkOf(client), time.Now())
 	}
 	if err == nil {
 		err = session.who.Admit()
@@ -42,6 +43,15 @@ func (s *Service) Login(ctx context.Context, c auth.Credentials, client string) 
 		return nil, err
 	}
 	return session, nil
+}
+
+// networkOf names whose wrong passwords count together. One machine has all addresses of an IPv6 network.
+func networkOf(client string) string {
+	host := hostOf(client)
+	if ip, err := netip.ParseAddr(host); err == nil && ip.Unmap().Is6() {
+		return netip.PrefixFrom(ip, 64).Masked().String()
+	}
+	return host
 }
 
 func hostOf(client string) string {

@@ -121,7 +121,7 @@ func TestHostsAndOrigins(t *testing.T) {
 
 func TestProblemDetails(t *testing.T) {
 	d := openDoor(t)
-	for accept, want := range map[string]string{"*/*": problemMedia, "text/csv": problemMedia, jsonMedia: jsonMedia, jsonMedia + "," + problemMedia: problemMedia} {
+	for accept, want := range map[string]string{"*/*": jsonMedia, "text/csv": jsonMedia, jsonMedia: jsonMedia, jsonMedia + "," + problemMedia: problemMedia} {
 		r := d.send("GET", "/v1/bases/none/schema", nil, "Accept", accept)
 		var p problemDetails
 		json.Unmarshal([]byte(r.body), &p)

@@ -88,13 +88,18 @@ func (w *negotiator) FlushError() error {
 	return http.NewResponseController(w.ResponseWriter).Flush()
 }
 
+// asksForProblems says whether a client names the media type of RFC 9457. Others may rely on errors being application/json.
+func asksForProblems(accept []string) bool {
+	return strings.Contains(strings.Join(accept, ","), problemMedia) && quality(accept, problemMedia) >= quality(accept, jsonMedia)
+}
+
 func (w *negotiator) begin(size int) {
 	if w.begun {
 		return
 	}
 	w.begun = true
 	h := w.Header()
-	if accept := w.request.Header["Accept"]; h.Get("Content-Type") == problemMedia && quality(accept, jsonMedia) > quality(accept, problemMedia) {
+	if h.Get("Content-Type") == problemMedia && !asksForProblems(w.request.Header["Accept"]) {
 		h.Set("Content-Type", jsonMedia)
 	}
 	if size >= minCompressed && h.Get("Content-Encoding") == "" && h.Get(unbufferedHeader) == "" {

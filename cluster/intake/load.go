@@ -168,6 +168,9 @@ func (w *Writer) checkBlock(sch *schema.Schema, ch *change.Change) error {
 			if slices.ContainsFunc(p.Cols, increments) {
 				return errors.New("a block sets values, and does not add to them")
 			}
+			if slices.ContainsFunc(p.Cols, func(c change.Column) bool { return sch.HidesMembers(schema.AttrID(c.ID)) }) {
+				return errors.New("a block does not change the members of a segment")
+			}
 		case *change.Objects:
 			if p.Delete {
 				return errors.New("a block removes objects")

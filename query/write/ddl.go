@@ -447,6 +447,8 @@ func MarkPersonal(s *ast.MarkPersonal, sch *schema.Schema) (*schema.Schema, erro
 		return nil, noAttribute(s.Name, sch)
 	}
 	out := edit(sch)
-	out.Attrs[i].Personal = !s.Not
+	if out.Attrs[i].Personal = !s.Not; !s.Not {
+		out.Attrs[i].Inferred = false // or any write could change its type
+	}
 	return out, nil
 }
