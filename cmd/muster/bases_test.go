@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"runtime/debug"
 	"testing"
 	"time"
@@ -19,6 +20,15 @@ import (
 // TestThousandBases makes 1,000 bases of 100 contacts with their events and holds the process to 1 GB,
 // before and after a restart. It runs with MUSTER_SOAK=1; otherwise 50 bases are held to their share.
 func TestThousandBases(t *testing.T) {
+	if os.Getenv("MUSTER_OWN_PROCESS") == "" { // what earlier tests left resident must not count
+		own := exec.Command(os.Args[0], "-test.v", "-test.run=^TestThousandBases$")
+		own.Env = append(os.Environ(), "MUSTER_OWN_PROCESS=1")
+		out, err := own.CombinedOutput()
+		if t.Logf("%s", out); err != nil {
+			t.Fatal(err)
+		}
+		return
+	}
 	bases, limit := 50, int64(300<<20) // the process itself takes a good part of it
 	if os.Getenv("MUSTER_SOAK") != "" {
 		bases, limit = 1000, 1<<30

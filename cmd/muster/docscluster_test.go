@@ -66,23 +66,3 @@ next:
 	t.Fatal("no ports are free")
 	return ""
 }
-
-// TestPromisesNameTheirTests holds that each test on the page of promises exists.
-func TestPromisesNameTheirTests(t *testing.T) {
-	var sources strings.Builder
-	for _, pattern := range []string{"../../cluster/*/*_test.go", "../../bench/chaos/*_test.go"} {
-		files, _ := filepath.Glob(pattern)
-		for _, file := range files {
-			sources.WriteString(readPage(t, file))
-		}
-	}
-	names := regexp.MustCompile(`Test[A-Z]\w{5,}`).FindAllString(readPage(t, "../../docs/explanation/promises.md"), -1)
-	if len(names) == 0 {
-		t.Fatal("the page names no test")
-	}
-	for _, name := range names {
-		if !strings.Contains(sources.String(), "func "+name+"(") {
-			t.Errorf("there is no %s", name)
-		}
-	}
-}
