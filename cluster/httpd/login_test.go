@@ -125,7 +125,11 @@ func TestProblemDetails(t *testing.T) {
 		r := d.send("GET", "/v1/bases/none/schema", nil, "Accept", accept)
 		var p problemDetails
 		json.Unmarshal([]byte(r.body), &p)
-		if r.head.Get("Content-Type") != want || p != (problemDetails{p.Error, "urn:muster:error:UNKNOWN_NAME", "Unknown name", 404, p.Error.Message, p.Error.Code}) {
+		form := problemDetails{Error: p.Error}
+		if want == problemMedia {
+			form = problemDetails{p.Error, "urn:muster:error:UNKNOWN_NAME", "Unknown name", 404, p.Error.Message, diag.Name}
+		}
+		if r.head.Get("Content-Type") != want || p != form || p.Error.Code != diag.Name {
 			t.Errorf("%s: %v %s", accept, r.head, r.body)
 		}
 	}

@@ -88,9 +88,16 @@ func (w *negotiator) FlushError() error {
 	return http.NewResponseController(w.ResponseWriter).Flush()
 }
 
-// asksForProblems says whether a client names the media type of RFC 9457. Others may rely on errors being application/json.
-func asksForProblems(accept []string) bool {
-	return strings.Contains(strings.Join(accept, ","), problemMedia) && quality(accept, problemMedia) >= quality(accept, jsonMedia)
+// asksForProblems says whether the request of an answer names the media type of RFC 9457. Other clients may rely on the plain form.
+func asksForProblems(w http.ResponseWriter) bool {
+	switch w := w.(type) {
+	case *negotiator:
+		accept := w.request.Header["Accept"]
+		return strings.Contains(strings.Join(accept, ","), problemMedia) && quality(accept, problemMedia) >= quality(accept, jsonMedia)
+	case interface{ Unwrap() http.ResponseWriter }:
+		return asksForProblems(w.Unwrap())
+	}
+	return false
 }
 
 func (w *negotiator) begin(size int) {
@@ -99,9 +106,6 @@ func (w *negotiator) begin(size int) {
 	}
 	w.begun = true
 	h := w.Header()
-	if h.Get("Content-Type") == problemMedia && !asksForProblems(w.request.Header["Accept"]) {
-		h.Set("Content-Type", jsonMedia)
-	}
 	if size >= minCompressed && h.Get("Content-Encoding") == "" && h.Get(unbufferedHeader) == "" {
 		h.Add("Vary", "Accept-Encoding")
 		w.compress(chooseCoding(w.request.Header["Accept-Encoding"], h.Get("Content-Type")))

@@ -76,12 +76,12 @@ func (c components) operation(r *route) object {
 		"200": object{"description": "OK", "content": c.content(r.answer)},
 		"default": object{
 			"description": "An error, as RFC 9457 describes it. 429 and 503 have Retry-After.",
-			"content":     c.content(content{problemMedia: problemDetails{}, jsonMedia: problemDetails{}}),
+			"content":     c.content(content{problemMedia: problemDetails{}, jsonMedia: plainError{}}),
 		},
 	}
 	for status, answer := range r.others {
 		responses[strconv.Itoa(status)] = object{
-			"description": http.StatusText(status), "content": c.content(content{jsonMedia: anyOf{answer, problemDetails{}}, problemMedia: problemDetails{}}),
+			"description": http.StatusText(status), "content": c.content(content{jsonMedia: anyOf{answer, plainError{}}, problemMedia: problemDetails{}}),
 		}
 	}
 	op := object{"operationId": r.name, "summary": r.summary, "parameters": params, "responses": responses}

@@ -65,6 +65,11 @@ const (
 	problemMedia = "application/problem+json"
 )
 
+// plainError is an error as application/json.
+type plainError struct {
+	Error Problem `json:"error"`
+}
+
 // problemDetails is an error as RFC 9457 has it, with the extensions error and code.
 type problemDetails struct {
 	Error  Problem   `json:"error"`
@@ -78,6 +83,10 @@ type problemDetails struct {
 func writeProblem(w http.ResponseWriter, status int, p Problem) {
 	if status == http.StatusUnauthorized {
 		w.Header()["Www-Authenticate"] = []string{`Bearer realm="Muster"`, `Basic realm="Muster", charset="UTF-8"`}
+	}
+	if !asksForProblems(w) {
+		writeJSON(w, status, plainError{p})
+		return
 	}
 	title := capital(strings.ToLower(strings.ReplaceAll(string(p.Code), "_", " ")))
 	writeAs(problemMedia, w, status, problemDetails{p, "urn:muster:error:" + string(p.Code), title, status, p.Message, p.Code})

@@ -111,7 +111,7 @@ func (s *server) ready(w http.ResponseWriter, r *http.Request) {
 func (s *server) nothing(w http.ResponseWriter, r *http.Request) {
 	refuse(w, http.StatusNotFound, "there is nothing at "+r.Method+" "+r.URL.Path,
 		"the URL of a server has no path, like http://127.0.0.1:7070; under it are POST /v1/query, POST /v1/bases/{base}/contacts, "+
-			"POST /v1/bases/{base}/events/{type}, objects/{type}, lookups/{name} and lists/{name}, POST /v1/statements, GET /healthz, /readyz and /metrics; GET /v1/openapi.json lists all")
+			"POST /v1/bases/{base}/events/{type}, objects/{type}, lookups/{name} and lists/{name}, POST /v1/statements, GET /healthz, /readyz and /metrics")
 }
 
 // methods are those that one path takes.
