@@ -13,6 +13,7 @@ func (n *Node) FirstReplicaOf(base string) *replica.Group {
 
 // TamperWithShard gives that replica an event that is in no log.
 func (n *Node) TamperWithShard(base string) error {
+	n.WarmLive(n.running) // nothing else may touch the shard meanwhile
 	sch, _ := n.cat.Base(base)
 	g := n.local(groupsOfBase(sch)[0])
 	_, err := g.sm.shard(sch.Base).Apply(events(sch, 1), g.LastStamp())
@@ -21,6 +22,7 @@ func (n *Node) TamperWithShard(base string) error {
 
 // TamperWithFeed gives that replica a transition that follows from no log.
 func (n *Node) TamperWithFeed(base string) error {
+	n.WarmLive(n.running) // nothing else may touch the shard meanwhile
 	sch, _ := n.cat.Base(base)
 	g := n.local(groupsOfBase(sch)[0])
 	f := g.sm.live(sch.Base).Feed()

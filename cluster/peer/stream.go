@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/binary"
@@ -54,7 +55,7 @@ func (s *Stream) Send(v any) error {
 	return nil
 }
 
-// encode waits for room in the window and returns the frames to write, which are valid until the next encode.
+// encode waits for room in the window and returns the frames to write. Large ones are valid until the next encode.
 func (s *Stream) encode(v any) ([]byte, error) {
 	l := s.link
 	l.mu.Lock()
@@ -77,7 +78,9 @@ func (s *Stream) encode(v any) ([]byte, error) {
 	s.sent += size
 	s.writingLarge = size > maxKeptMessage
 	frames := s.codec.out.Bytes()
-	s.codec.out.Reset()
+	if s.codec.out.Reset(); !s.writingLarge { // the next call may get the codec before the write has returned; a large one is dropped
+		frames = bytes.Clone(frames)
+	}
 	return frames, nil
 }
 
