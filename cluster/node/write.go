@@ -32,7 +32,7 @@ type Batch struct {
 // hold their part, of which the result says what is known, and sending the same Batch again completes it.
 func (n *Node) Write(ctx context.Context, sch *schema.Schema, ch *change.Change, batch Batch) (Written, error) {
 	if n.network != nil {
-		defer n.guards.writes.Add()()
+		defer n.guards.writes.Add(change.RowCount(ch))()
 	}
 	spread := sch.Options.Spread
 	parts := change.Split(ch, spread, func(id []byte) int { return change.GroupOf(id, spread) })
