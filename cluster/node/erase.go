@@ -53,11 +53,7 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 		return err
 	}
 	n.drainTriggers(ctx, sch)
-	var held []groupID
-	for _, id := range e.IDs {
-		held = append(held, groupOfContact(id, sch))
-	}
-	held = slices.Compact(slices.Sorted(slices.Values(held)))
+	held := groupsOfContacts(e.IDs, sch)
 	if e.replayed {
 		held = groupsOfBase(sch)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"sync"
 
 	"github.com/musterdb/muster/cluster/feed"
@@ -39,6 +40,17 @@ func groupsOfBase(sch *schema.Schema) []groupID {
 // groupOfContact returns the group that holds a contact.
 func groupOfContact(id []byte, sch *schema.Schema) groupID {
 	return groupID(sch.Options.First + change.GroupOf(id, sch.Options.Spread))
+}
+
+// groupsOfContacts returns the groups that hold contacts, each once and in order.
+func groupsOfContacts[ID string | []byte](ids []ID, sch *schema.Schema) (some []groupID) {
+	for _, id := range ids {
+		if g := groupOfContact([]byte(id), sch); !slices.Contains(some, g) {
+			some = append(some, g)
+		}
+	}
+	slices.Sort(some)
+	return some
 }
 
 // dataGroup is this node's replica of a data group.

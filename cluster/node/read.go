@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"errors"
-	"slices"
 	"sync"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -46,14 +45,7 @@ func groupsAsked(q *plan.Query, sch *schema.Schema) []groupID {
 	if !ok {
 		return groupsOfBase(sch)
 	}
-	var some []groupID
-	for _, id := range ids {
-		if g := groupOfContact([]byte(id), sch); !slices.Contains(some, g) {
-			some = append(some, g)
-		}
-	}
-	slices.Sort(some)
-	return some
+	return groupsOfContacts(ids, sch)
 }
 
 // Count returns how many rows of the base satisfy a plan's condition.
