@@ -64,7 +64,7 @@ matrix:           ## every combination of roles × every request of docs/referen
 	MUSTER_MATRIX=all $(GO) test -count=1 -v -run 'TestMatrix$$' ./cluster/flightd
 
 # The packages that decode what comes over a port.
-DOORS = cluster/(listener|httpd|flightd|auth|consistency|peer|node|tables|command)|engine/tabular|query/(lex|parse|tree|bind|complete|calendar|wire)|storage/change
+DOORS = cluster/(listener|httpd|flightd|auth|consistency|peer|node|tables|command)|engine/(tabular|wire)|query/(lex|parse|tree|bind|complete|calendar)|storage/change
 
 .PHONY: fuzz-doors bench-flood
 fuzz-doors:       ## the fuzz targets of all decoders of strangers' bytes, for FUZZTIME each

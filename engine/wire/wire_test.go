@@ -37,7 +37,7 @@ func (t table) Values(schema.Type) []schema.Value {
 
 var age = &plan.Attr{ID: 20, T: plan.Of(schema.KindInt)}
 
-func encoded(t *testing.T, where plan.Expr, wholeLists bool) Encoded {
+func encoded(t testing.TB, where plan.Expr, wholeLists bool) Encoded {
 	t.Helper()
 	e, err := Encode(&plan.Query{Where: where}, wholeLists)
 	if err != nil {
@@ -119,6 +119,20 @@ func TestDamage(t *testing.T) {
 	if _, _, err := Decode(encoded(t, deep, false).Bytes, nil); err == nil {
 		t.Error("any depth is taken")
 	}
+}
+
+// FuzzDecode: any bytes are a plan or an error.
+func FuzzDecode(f *testing.F) {
+	did := &plan.Did{Sel: &plan.Selector{Keep: map[schema.EventID]int64{1: 2}, Filter: &plan.In{X: age}}}
+	list := &plan.In{X: age, List: 1, Values: table{}.Values(schema.Type{})}
+	for _, x := range []plan.Expr{&plan.And{Terms: []plan.Expr{did, did, age}}, list, &plan.Look{Key: age, Lookup: 2, Rows: table{}}} {
+		f.Add(encoded(f, x, false).Bytes)
+	}
+	f.Fuzz(func(t *testing.T, sent []byte) {
+		if q, _, err := Decode(sent, table{}); err == nil && q == nil {
+			t.Fatal("neither a plan nor an error")
+		}
+	})
 }
 
 // TestFields fails where a change of package plan changes what other releases read.
