@@ -100,8 +100,8 @@ bench-voters:     ## 16 groups of three voters beside 16 of one: entries a secon
 	$(GO) test ./cluster/replica -run xxx -bench ThreeVoters -benchtime 10x
 
 .PHONY: chaos-feeds bench-watch
-chaos-feeds:      ## 5,000 cuts, a restore of a million contacts, and watches and a trigger through 40 faults; some minutes
-	MUSTER_CHAOS=1 $(GO) test -count=1 -timeout 30m -p 1 -parallel 1 -run 'TestFault(29|36)|TestTransitionsSurviveFaults' ./cluster/node ./cluster/clustertest
+chaos-feeds:      ## 5,000 cuts, a restore of a million contacts, and watches, a trigger and schema changes through faults; some minutes
+	MUSTER_CHAOS=1 $(GO) test -count=1 -timeout 30m -p 1 -parallel 1 -run 'TestFault(29|36)|TestTransitionsSurviveFaults|TestSchemaChangesThroughFailures' ./cluster/node ./cluster/clustertest
 
 bench-watch:      ## from a write to its transition, at the leader and through a node without data
 	$(GO) test ./cluster/clustertest -run xxx -bench WatchHop -benchtime 2000x

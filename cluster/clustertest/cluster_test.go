@@ -124,6 +124,16 @@ func TestSchemaChangesThroughFailures(t *testing.T) {
 		c.Restart(0)
 		c.Settle()
 	}
+	for k := 0; os.Getenv("MUSTER_CHAOS") != "" && k < 64 && !t.Failed(); k++ { // the lead moves on before a change has ended
+		if k%8 == 7 {
+			c.Stop(0)
+			c.Settle()
+			c.Restart(0)
+			c.Settle()
+		}
+		c.Operate(node.Operation{Op: "transfer", Group: "meta", Node: Name(k % 3)})
+		time.Sleep(250 * time.Millisecond)
+	}
 	done.Store(true)
 	editors.Wait()
 	c.want(0, "SELECT sum(TRY_CAST(n AS INT)) FROM seen", fmt.Sprint(stop()))

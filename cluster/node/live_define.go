@@ -6,8 +6,10 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -170,7 +172,7 @@ func (n *Node) tellLive(ctx context.Context, groups []groupID, sch *schema.Schem
 		return change.Result{}, err
 	}
 	turns := make(chan struct{}, max(1, n.cfg.Workers-1)) // a core is left to writers
-	return inParallel(groups, func(id groupID) (res change.Result, err error) {
+	tell := func(id groupID) (res change.Result, err error) {
 		st := b.told[id]
 		if b.told[id] = nil; st == nil {
 			st, err = n.liveStateOf(ctx, id, sch.Base, before)
@@ -182,6 +184,16 @@ func (n *Node) tellLive(ctx context.Context, groups []groupID, sch *schema.Schem
 		}
 		if err == nil {
 			b.told[id] = &liveState{Version: sch.Version, definitions: b.definitions}
+		}
+		return res, err
+	}
+	return inParallel(groups, func(id groupID) (change.Result, error) {
+		res, err := tell(id)
+		// A group refuses an update if one of the leader before has arrived late. It is asked again what it has.
+		if err != nil && refusal(err).Code == diag.Internal {
+			if res, err = tell(id); err == nil && req.Converts { // who got the misfits is not known
+				err = catalog.ErrStale
+			}
 		}
 		return res, err
 	})

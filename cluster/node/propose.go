@@ -84,6 +84,9 @@ func (n *Node) proposeOne(ctx context.Context, id groupID, req writeRequest, cmd
 
 // writeHere proposes commands to a group that this node leads.
 func (n *Node) writeHere(ctx context.Context, g *dataGroup, req writeRequest) (a writeAnswer, err error) {
+	if a, done := g.earlierAnswer(&req); done {
+		return a, nil
+	}
 	if req.IfHeld && g.sm.shard(req.Base) == nil {
 		if s, err := g.currentShard(ctx, req.Base); s == nil {
 			return a, err
@@ -126,6 +129,22 @@ func (n *Node) writeHere(ctx context.Context, g *dataGroup, req writeRequest) (a
 		err = fmt.Errorf("%w: %w", replica.ErrOutcomeUnknown, err)
 	}
 	return a, err
+}
+
+// earlierAnswer answers a request that an earlier leader has carried out. Neither a lack of room nor a newer schema may refuse it now.
+func (g *dataGroup) earlierAnswer(req *writeRequest) (a writeAnswer, done bool) {
+	if !req.Again {
+		return a, false
+	}
+	for _, cmd := range req.Commands {
+		res, known := g.sm.recent.find(cmd.Producer).(change.Result)
+		if !known {
+			return writeAnswer{}, false
+		}
+		a.Outcomes = append(a.Outcomes, outcome{Result: res})
+	}
+	a.Index = visibleIndex(g.Group)
+	return a, true
 }
 
 // currentShard returns the shard of a base, or nil, once the replica has applied all that was acknowledged.

@@ -61,7 +61,11 @@ func (c nodeCall[Q, A]) serve(n *Node, f func(context.Context, Q) (A, error)) {
 		if !n.isOpen() {
 			return a, replica.ErrClosed
 		}
-		return f(ctx, q)
+		if a, err = f(ctx, q); err != nil && !misrouted(err) && (n.running.Err() != nil || n.removed.Load()) {
+			// The caller's user must not hear of this node's end: another node takes over.
+			err = fmt.Errorf("%w: %s", replica.ErrOutcomeUnknown, err.Error())
+		}
+		return a, err
 	})
 }
 

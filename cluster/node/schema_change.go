@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -35,6 +36,7 @@ type schemaChange struct {
 	Command  replica.Proposal
 	Live     asJSON[*schema.Schema] // the edited schema, if it has live segments
 	Converts bool
+	Again    bool // an earlier attempt may have taken effect
 }
 
 type schemaChanged struct {
@@ -71,6 +73,7 @@ func (n *Node) requestChange(ctx context.Context, req schemaChange) (*schema.Sch
 	err := n.onceInCatalog(ctx, func(producer command.Producer) (err error) {
 		req.Command.Producer = producer
 		a, err = changeSchemaCall.askOnce(ctx, n, req)
+		req.Again = true
 		return err
 	})
 	if err == nil && len(a.Misfits) > 0 {
@@ -86,19 +89,31 @@ func (n *Node) changeSchemaHere(ctx context.Context, req schemaChange) (a schema
 	if err != nil {
 		return a, err
 	}
-	switch earlier, done := n.catalog.recent.find(req.Command.Producer).(catalogResult); {
-	case done: // by the leader before this one
-		a.Schema.value = earlier.Schema
-		_, err = n.tellSchema(ctx, groupsOfBase(now), now, true)
-		err = committed(err)
+	switch {
 	case now.Version != req.From.Version:
-		err = catalog.ErrStale
+		a.Schema.value, err = n.finishEarlier(ctx, now, req)
 	case req.Converts:
 		return n.convert(ctx, now, req)
 	default:
 		a.Schema.value, err = n.commitChange(ctx, now, req)
 	}
 	return a, err
+}
+
+// finishEarlier answers a change that was not made from the newest schema: ErrStale, unless an earlier leader has committed it.
+// Only the log knows that, for a replica that began from an image has no recent results. It takes the command for a duplicate or
+// refuses it.
+func (n *Node) finishEarlier(ctx context.Context, now *schema.Schema, req schemaChange) (*schema.Schema, error) {
+	if !req.Again || req.Command.Payload == nil || now.Version < req.From.Version {
+		return nil, catalog.ErrStale
+	}
+	res, err := n.meta.Propose(ctx, req.Command)
+	if err != nil || !res.Duplicate {
+		return nil, cmp.Or[error](err, catalog.ErrStale)
+	}
+	earlier, _ := n.catalog.recent.find(req.Command.Producer).(catalogResult)
+	_, err = n.tellSchema(ctx, groupsOfBase(now), now, true)
+	return cmp.Or(earlier.Schema, now), committed(err)
 }
 
 // replace is commitChange for an edit that the catalog's leader has made itself.

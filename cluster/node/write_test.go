@@ -255,3 +255,20 @@ func TestUnknownOutcomeIsNotHidden(t *testing.T) {
 		t.Errorf("%v, %v", firstError(errs), cause(errs))
 	}
 }
+
+// TestWriteSentAgainGetsItsAnswer: what has happened since the first attempt took effect does not refuse the second.
+func TestWriteSentAgainGetsItsAnswer(t *testing.T) {
+	n := open(t, Config{})
+	sch := withEvent(t, n, 1)
+	g := &dataGroup{Group: n.replicaOf(0), sm: newMachine(n.alloc, nil)}
+	g.sm.recent = newRecentResults(1)
+	producer := command.Producer{ID: command.ProducerID{1}, Epoch: 1, Seq: 1}
+	g.sm.recent.add(producer, change.Result{Events: 3})
+	if err := n.DropBase(t.Context(), sch.Name); err != nil {
+		t.Fatal(err)
+	}
+	a, err := n.writeHere(t.Context(), g, writeRequest{Base: sch.Base, Rows: refOf(sch), Commands: []replica.Proposal{{Producer: producer}}, Again: true})
+	if err != nil || len(a.Outcomes) != 1 || a.Outcomes[0].Result.Events != 3 {
+		t.Errorf("%+v, %v", a, err)
+	}
+}
