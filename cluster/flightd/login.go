@@ -41,6 +41,9 @@ func credentialsOf(header string) (auth.Credentials, error) {
 		return auth.Credentials{}, nil
 	case strings.EqualFold(scheme, "Bearer") && value != "":
 		return auth.Credentials{Token: value}, nil
+	case strings.EqualFold(scheme, "Bearer"):
+		return auth.Credentials{}, diag.New(diag.Unauthenticated, diag.Span{}, "the header authorization has no token after Bearer").
+			WithHint("check whether the variable or the file that should hold the token is empty")
 	case strings.EqualFold(scheme, "Basic"):
 		pair, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(value, "="))
 		if user, password, ok := strings.Cut(string(pair), ":"); ok && err == nil {

@@ -122,7 +122,11 @@ func matchColumns(columns *arrow.Schema, names []string) ([]string, error) {
 		return nil, nil
 	}
 	if columns.NumFields() != len(names) {
-		return nil, invalid("the statement has %s and got %s", phrase.Counted(uint64(len(names)), "parameter"), phrase.Counted(uint64(columns.NumFields()), "value"))
+		err := invalid("the statement has %s and got %s", phrase.Counted(uint64(len(names)), "parameter"), phrase.Counted(uint64(columns.NumFields()), "value"))
+		if len(names) > 0 && columns.NumFields() > len(names) {
+			err = err.WithHint(`a list is one value, in Python (["PL", "DE"],)`)
+		}
+		return nil, err
 	}
 	if !slices.ContainsFunc(names, func(name string) bool { return name[0] > '9' && columns.HasField(name) }) {
 		return names, nil

@@ -205,6 +205,7 @@ func TestLogin(t *testing.T) {
 	for _, header := range []string{"Basic YW5u", "Basic", "Bearer", "Basic !", "Basic YW5uOng=", "Bearer x", "Bearer " + noLogin, "Digest x", ""} {
 		d.want("…Unauthenticated desc = UNAUTHENTICATED: …", d.with("authorization", header).ask("COUNT"))
 	}
+	d.want("…no token after Bearer…", d.with("authorization", "Bearer ").ask("COUNT"))
 	ctx, err := d.Client.Client.AuthenticateBasicToken(d.ctx, "ann", "long: and secret")
 	d.must(err)
 	info, err := d.Execute(ctx, "COUNT")

@@ -101,6 +101,7 @@ func TestParameters(t *testing.T) {
 		{"DID buy SINCE ?", "…outside the years…", []any{"", arrow.FixedWidthTypes.Timestamp_s, "[9000000000000000]"}},
 		{"age = ?", "…one row of parameters…", []any{"", intType, "[1, 2]"}},
 		{"age IN (?, ?)", "…has 2 parameters and got 1 value", []any{"", intType, "[1]"}},
+		{"age IN ?", "…got 2 values; a list is one value…", []any{"", intType, "[1]", "", intType, "[2]"}},
 		{"age = ?", "…no value for the parameter $1…", nil},
 	} {
 		d.want(c.want, d.fetch(d.prepared("SELECT id FROM contacts WHERE "+c.where, c.columns...).Execute(d.ctx)))
