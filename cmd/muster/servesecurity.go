@@ -110,6 +110,9 @@ func (f *securityFlags) open(logger *slog.Logger, addresses ...string) (s securi
 	if s.remote && (!s.tls || !s.login) {
 		logger.Warn("--insecure: other machines reach this server without full protection", "tls", s.tls, "login", s.login)
 	}
+	if f.AdminTokenFile != "" && !s.login {
+		logger.Warn("--admin-token-file is not used, and everybody who reaches the port may do everything; add --login to require a login")
+	}
 	return s, nil
 }
 

@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"io"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -41,6 +42,17 @@ func TestExposure(t *testing.T) {
 		got, err := tc.flags.decide(strings.Fields(tc.addresses)...)
 		if tc.refusal == "" && (err != nil || got != tc.want) || tc.refusal != "" && (err == nil || !strings.Contains(err.Error(), tc.refusal)) {
 			t.Errorf("%+v: %+v, %v", tc, got, err)
+		}
+	}
+}
+
+func TestUnusedAdminTokenWarns(t *testing.T) {
+	for _, login := range []bool{false, true} {
+		var log strings.Builder
+		flags := securityFlags{AdminTokenFile: "token", Login: login}
+		_, err := flags.open(slog.New(slog.NewTextHandler(&log, nil)), "127.0.0.1:1")
+		if warned := strings.Contains(log.String(), "add --login"); err != nil || warned == login {
+			t.Errorf("login %v: %v, and the log has %q", login, err, log.String())
 		}
 	}
 }
