@@ -20,8 +20,6 @@ type Worker struct {
 	ctx  context.Context
 
 	memo  []memo
-	over  SourceCursor
-	root  Source
 	steps uint
 	used  int64 // bytes that timelines and the like hold now
 
@@ -31,6 +29,9 @@ type Worker struct {
 // scratch is the memory of a worker that depends on no program.
 type scratch struct {
 	scan.Stack
+	over SourceCursor
+	root Source
+
 	accs  []*accumulators // used as a stack
 	deep  int
 	srcs  []*Source // likewise
@@ -65,6 +66,8 @@ type scratch struct {
 
 	askers  []*leafAsker // likewise
 	askerAt int
+
+	stacked bool // a source, joint, pair or asker was used since the last Close
 }
 
 // jointScratch is the memory of a joint that is being asked.
@@ -114,12 +117,21 @@ func (w *Worker) Close() {
 	w.scratch = nil
 	w.prog.leaves.Count(w.found)
 	s.Top, s.deep, s.srcAt, s.jointAt, s.fewAt, s.pairAt, s.askerAt = 0, 0, 0, 0, 0, 0, 0
-	s.gathered.chunk = column.Chunk{}
+	s.over, s.root, s.gathered.chunk = SourceCursor{}, Source{}, column.Chunk{}
 	clear(s.postings)
+	s.leaf, s.term, s.props = column.Chunk{}, column.Chunk{}, propCell{} // they alias the view's memory
+	if s.stacked {
+		s.clearStacks()
+	}
+	scratches.Put(s)
+}
+
+// clearStacks drops what the stacks hold of a view's memory.
+func (s *scratch) clearStacks() {
+	s.stacked = false
 	for _, a := range s.askers {
 		*a = leafAsker{}
 	}
-	s.leaf, s.term, s.props = column.Chunk{}, column.Chunk{}, propCell{} // they alias the view's memory
 	for _, j := range s.joints {
 		j.forget()
 	}
@@ -130,7 +142,6 @@ func (w *Worker) Close() {
 		v[0].clear()
 		v[1].clear()
 	}
-	scratches.Put(s)
 }
 
 // acc returns the accumulators of the next depth; endAcc gives them back.
@@ -150,6 +161,7 @@ func (w *Worker) source() *Source {
 		w.srcs = append(w.srcs, &Source{})
 	}
 	w.srcAt++
+	w.stacked = true
 	return w.srcs[w.srcAt-1]
 }
 
@@ -161,6 +173,7 @@ func (w *Worker) joint() *jointScratch {
 		w.joints = append(w.joints, &jointScratch{})
 	}
 	w.jointAt++
+	w.stacked = true
 	return w.joints[w.jointAt-1]
 }
 
@@ -172,6 +185,7 @@ func (w *Worker) versus() *[2]Ints {
 		w.pairs = append(w.pairs, new([2]Ints))
 	}
 	w.pairAt++
+	w.stacked = true
 	return w.pairs[w.pairAt-1]
 }
 
@@ -183,6 +197,7 @@ func (w *Worker) asker() *leafAsker {
 		w.askers = append(w.askers, &leafAsker{})
 	}
 	w.askerAt++
+	w.stacked = true
 	return w.askers[w.askerAt-1]
 }
 
