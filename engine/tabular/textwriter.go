@@ -43,6 +43,9 @@ func newTextWriter(w io.Writer, f rowtext.Form, s *arrow.Schema) (*textWriter, e
 
 // Write writes the rows of a record.
 func (t *textWriter) Write(rec arrow.Record) error {
+	if rec.NumRows() <= textRows { // slicing takes longer than writing a count
+		return t.part(rec)
+	}
 	for from := int64(0); from < rec.NumRows(); from += textRows {
 		part := rec.NewSlice(from, min(from+textRows, rec.NumRows()))
 		err := t.part(part)
@@ -130,14 +133,21 @@ func (d *Document) Write(rec arrow.Record) error {
 	if d.rows || rec.NumRows() == 0 {
 		return d.textWriter.Write(rec)
 	}
-	first, err := d.enc.Append(nil, rec.NewSlice(0, 1))
-	if err != nil {
+	head := rec
+	if rec.NumRows() > textRows {
+		head = rec.NewSlice(0, textRows)
+		defer head.Release()
+	}
+	first, err := d.enc.Append(nil, head)
+	if err == nil {
+		err = d.WritePiece(first)
+	}
+	if err != nil || rec.NumRows() <= textRows {
 		return err
 	}
-	if err := d.WritePiece(first); err != nil {
-		return err
-	}
-	return d.textWriter.Write(rec.NewSlice(1, rec.NumRows()))
+	rest := rec.NewSlice(textRows, rec.NumRows())
+	defer rest.Release()
+	return d.textWriter.Write(rest)
 }
 
 // WritePiece writes rows that were encoded: each has a comma before it, which the first does not need.
