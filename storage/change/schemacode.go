@@ -84,7 +84,11 @@ func (e *encoder) segments(s *schema.Schema) {
 
 func (d *decoder) segments(s *schema.Schema) {
 	for n := d.count(schema.MaxSegments, "segments"); n > 0 && d.err == nil; n-- {
-		s.Segments = append(s.Segments, schema.Segment{ID: schema.SegmentID(d.uint32()), Attr: schema.AttrID(d.uint32())})
+		seg := schema.Segment{ID: schema.SegmentID(d.uint32()), Attr: schema.AttrID(d.uint32())}
+		if d.err == nil && !seg.Static() {
+			d.fail("static segment %d has no attribute", seg.ID)
+		}
+		s.Segments = append(s.Segments, seg)
 	}
 }
 
