@@ -141,6 +141,11 @@ func bare(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Pointer, reflect.Interface:
 		if !v.IsNil() {
+			if x, ok := reflect.TypeAssert[*ast.InWindow](v); ok { // the printer brackets a value that has an aggregate anywhere
+				for p, ok := x.X.(*ast.Paren); ok; p, ok = x.X.(*ast.Paren) {
+					x.X = p.X
+				}
+			}
 			bare(v.Elem())
 		}
 	case reflect.Slice:
