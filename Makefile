@@ -63,12 +63,9 @@ fuzz:             ## every fuzz target for FUZZTIME, then random bases against t
 matrix:           ## every combination of roles × every request of docs/reference/access.md × HTTP and Flight SQL
 	MUSTER_MATRIX=all $(GO) test -count=1 -v -run 'TestMatrix$$' ./cluster/flightd
 
-# The packages that decode what comes over a port.
-DOORS = cluster/(listener|httpd|flightd|auth|consistency|peer|node|tables|command)|engine/(tabular|wire)|query/(lex|parse|tree|bind|complete|calendar)|storage/change
-
 .PHONY: fuzz-doors bench-flood
-fuzz-doors:       ## the fuzz targets of all decoders of strangers' bytes, for FUZZTIME each
-	@bash .ci/fuzz "$(FUZZTIME)" '/($(DOORS))(/|$$)'
+fuzz-doors:       ## the fuzz targets of all decoders of strangers' bytes, for FUZZTIME each, JOBS (default 2) side by side
+	@bash .ci/fuzz-doors "$(FUZZTIME)" "$(or $(JOBS),2)"
 
 bench-flood:      ## latency and memory of a server on loopback while clients stall and flood its HTTP port; 90 seconds, Linux
 	MUSTER_FLOOD=$(or $(EACH),5s) $(GO) test -count=1 -v -run 'TestFloods$$' ./cmd/muster
