@@ -10,7 +10,10 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"github.com/hashicorp/raft"
 
 	"github.com/musterdb/muster/cluster/command"
 )
@@ -128,7 +131,32 @@ func TestFault17OldLeaderHealsWhileWriting(t *testing.T) {
 	})
 }
 
-// TestFault17TermChangesOnlyInMainLoop holds the guard itself, since the race that it prevents is too narrow to be met by chance.
+// TestFault17HeartbeatOvertakesAnEntry is the schedule that chance does not meet: the new leader's heartbeat reaches the old one
+// between taking a proposal and handing it to raft. If the term rose beside the main loop, the entry would be written with the index
+// and term of one of the new leader's, and applied in its place.
+func TestFault17HeartbeatOvertakesAnEntry(t *testing.T) {
+	simulate(t, inMemory, func(s *sim) {
+		for round := range sized(5, 200) {
+			s.settle()
+			old, next := s.leader(), s.follower()
+			s.network.isolate(old.name)
+			next.g().transport.receiveCampaign(s.Context(), envelope{From: old.id, Term: next.g().Term()})
+			next = s.leader(old)
+			s.write(next, 2)
+			synctest.Wait() // the old leader's main loop waits for work
+			if !old.peers.receiveHeartbeat(heartbeat{Envelope: next.g().transport.envelope(raft.ServerID(old.id), next.g().Term())}) {
+				s.Fatal("the heartbeat was refused: the test tests nothing")
+			}
+			_, err := old.g().submit(s.Context(), Proposal{Kind: kindAdd, Payload: fmt.Append(nil, "overtaken ", round)})
+			s.must(err)
+			synctest.Wait()
+			s.network.heal()
+		}
+		s.settle()
+	})
+}
+
+// TestFault17TermChangesOnlyInMainLoop holds the guard itself.
 func TestFault17TermChangesOnlyInMainLoop(t *testing.T) {
 	simulate(t, onDisk, func(s *sim) {
 		old := s.leader()
