@@ -107,7 +107,7 @@ func (b *base) write(text string, params values) {
 func (b *base) Eval(text string, clockMS int64) (oracle.Answer, error) {
 	b.setClock(clockMS)
 	want, got := b.send(text, nil, &b.questions)
-	if ahead := max(got.clock-want.clock, want.clock-got.clock); ahead > 0 && want.err == nil && got.err == nil && b.clock.Load()+ahead <= b.latest {
+	if ahead := max(got.clock-want.clock, want.clock-got.clock); ahead > 0 && b.clock.Load()+ahead <= b.latest {
 		// The script has stepped back, and a group still has a later stamp, such as that of a new leader's first entry.
 		b.t.Logf("a stamp is %d ms ahead of the script's clock, so both are asked at that time", ahead)
 		return b.Eval(text, b.clock.Load()+ahead)

@@ -139,9 +139,11 @@ func (s *statements) defineEvent(e *schema.EventType, next *schema.Schema) {
 	}
 	what += clause(" (%s)", listed(e.Props, declared))
 	if p, ok := e.PropByID(e.IDProp); ok && !e.Object {
-		what += " ID " + quoted(p.Name)
+		what += " ID " + quoted(p.Name) // without KEEP: an id is free once its event is removed, and each server has its own moment for that
+	} else if e.Keep > 0 {
+		what += fmt.Sprintf(" KEEP %.0fd", e.Keep.Hours()/24)
 	}
-	s.define("CREATE %s", what) // without KEEP: two servers forget at different moments
+	s.define("CREATE %s", what)
 }
 
 var operators = map[oracle.OpKind]string{oracle.OpAdd: "+", oracle.OpSetAdd: "+", oracle.OpSetRemove: "-"}
