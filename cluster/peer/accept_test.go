@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -121,6 +122,16 @@ func (n *Network) openSockets() int {
 
 func TestFault40StalledHandshakesKeepNobodyOut(t *testing.T) {
 	a, b := overTLS(t, makeCerts(t), nil)
+	compareLatency := func() {}
+	if os.Getenv("MUSTER_CHAOS") != "" { // the gate shares its machine, and cannot judge times
+		alone := callP99(t, a)
+		compareLatency = func() {
+			beside := callP99(t, a)
+			if t.Logf("the p99 of a call is %v alone and %v beside the handshakes", alone, beside); beside >= 2*alone {
+				t.Error("want less than twice")
+			}
+		}
+	}
 	for i := range 2000 {
 		c, err := net.Dial("tcp", a.cfg.Address("b"))
 		wantError(t, err, nil)
@@ -134,6 +145,22 @@ func TestFault40StalledHandshakesKeepNobodyOut(t *testing.T) {
 	if open := b.openSockets(); open > maxHandshakes+200 { // some are closed and not yet forgotten
 		t.Errorf("%d connections are open", open)
 	}
+	compareLatency()
+}
+
+// callP99 returns the lowest p99 of several rounds, since whatever else the machine does only adds to it.
+func callP99(t *testing.T, from *Network) time.Duration {
+	lowest, latencies := time.Hour, make([]time.Duration, 1000)
+	for range 30 {
+		for i := range latencies {
+			began := time.Now()
+			wantError(t, callEcho(t.Context(), from, "timed"), nil)
+			latencies[i] = time.Since(began)
+		}
+		slices.Sort(latencies)
+		lowest = min(lowest, latencies[len(latencies)*99/100])
+	}
+	return lowest
 }
 
 func TestAStalledHandshakeTimesOut(t *testing.T) {
