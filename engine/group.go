@@ -95,6 +95,7 @@ func (g *groupTables) join(ctx context.Context, pool *Pool) (*group.Table, error
 		if err != nil {
 			return nil, err
 		}
+		clear(g.free[n-n/2:]) // their memory is released
 		g.free = g.free[:n-n/2]
 	}
 	if len(g.free) == 0 {

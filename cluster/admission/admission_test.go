@@ -8,14 +8,7 @@ import (
 	"testing/fstest"
 	"testing/synctest"
 	"time"
-
-	"github.com/musterdb/muster/query/diag"
 )
-
-func saysTryLater(err error) bool {
-	known, ok := errors.AsType[*diag.Error](err)
-	return ok && known.Reason == diag.Overloaded
-}
 
 func TestQueueShedsOnlyThoseWhoWaitLong(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -24,7 +17,7 @@ func TestQueueShedsOnlyThoseWhoWaitLong(t *testing.T) {
 		if err := errors.Join(q.Enter(t.Context()), q.Enter(t.Context())); err != nil {
 			t.Fatal(err)
 		}
-		if err := q.Enter(t.Context()); !saysTryLater(err) {
+		if err := q.Enter(t.Context()); !IsRefusal(err) {
 			t.Errorf("a full queue answered %v", err)
 		}
 	})
@@ -40,7 +33,7 @@ func TestMemoryStopsWritesAndThenStatements(t *testing.T) {
 				time.Sleep(time.Second)
 				return ctx.Err()
 			})
-			if saysTryLater(err) != (percent == 95) || m.Full() != (percent >= 85) {
+			if IsRefusal(err) != (percent == 95) || m.Full() != (percent >= 85) {
 				t.Errorf("at %d %%: the statement ended with %v, full is %v", percent, err, m.Full())
 			}
 			time.Sleep(time.Second)
@@ -74,7 +67,7 @@ func TestBacklogRefusesWhenWritesAreManyAndLate(t *testing.T) {
 		b.Add(1)
 		late := b.Admit(2)
 		oldest()
-		if young := b.Admit(2); few != nil || !saysTryLater(late) || young != nil {
+		if young := b.Admit(2); few != nil || !IsRefusal(late) || young != nil {
 			t.Errorf("few: %v; many and late: %v; many and young: %v", few, late, young)
 		}
 	})

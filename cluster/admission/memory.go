@@ -5,6 +5,7 @@ import (
 	"context"
 	"runtime/debug"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/musterdb/muster/query/diag"
@@ -27,19 +28,28 @@ type Memory struct {
 	resident func() int64
 	collect  func()
 
+	reclaiming sync.Mutex    // taken before mu
+	retrying   chan struct{} // the turn of Retry
+	reserved   atomic.Int64  // changed under mu
+
 	mu                 sync.Mutex
 	used               int64
 	sampled, collected time.Time
+	reclaimed          time.Time
+	live               int64     // what was resident after reclaim, less what statements have released since
 	statements         list.List // of context.CancelCauseFunc
 	watching           bool
 }
 
-// NewMemory returns a guard for a limit in bytes, or nil without a limit.
-func NewMemory(limit int64) *Memory {
+// NewMemory returns a guard for a limit in bytes, or nil without a limit. A nil resident asks the system.
+func NewMemory(limit int64, resident func() int64) *Memory {
 	if limit <= 0 {
 		return nil
 	}
-	return &Memory{limit: limit, resident: residentBytes, collect: debug.FreeOSMemory}
+	if resident == nil {
+		resident = residentBytes
+	}
+	return &Memory{limit: limit, resident: resident, collect: debug.FreeOSMemory, retrying: make(chan struct{}, 1)}
 }
 
 // Full says whether writes that need memory should be refused.
@@ -59,21 +69,27 @@ func FullError(server string) error {
 		WithHint("reads and deletes still work; delete data, add nodes, or give it more memory (serve --memory)").Because(diag.MemoryFull)
 }
 
-// above also has garbage given back to the system, since it may be all that is too much.
-func (m *Memory) above(percent int64) bool {
-	now := time.Now()
-	if now.Sub(m.sampled) >= sampleEvery {
+func (m *Memory) watermark(percent int64) int64 { return m.limit / 100 * percent }
+
+func (m *Memory) sample() {
+	if now := time.Now(); now.Sub(m.sampled) >= sampleEvery {
 		m.used, m.sampled = m.resident(), now
 	}
-	above := m.used > m.limit/100*percent
-	if above && now.Sub(m.collected) >= collectEvery {
-		m.collected = now
+}
+
+// above also has garbage given back to the system, since it may be all that is too much.
+func (m *Memory) above(percent int64) bool {
+	m.sample()
+	above := m.used > m.watermark(percent)
+	if above && time.Since(m.collected) >= collectEvery {
+		m.collected = time.Now()
 		go m.collect()
 	}
 	return above
 }
 
 // Run runs a statement that may hold much memory, and ends it if the process comes close to its limit.
+// That is the last resort against memory that no Reservation counts.
 func (m *Memory) Run(ctx context.Context, statement func(context.Context) error) error {
 	if m == nil {
 		return statement(ctx)
@@ -104,7 +120,7 @@ func (m *Memory) leave(statement *list.Element) {
 	m.statements.Remove(statement)
 }
 
-// watch samples while statements run. What each of them holds is not known, so all end at the watermark.
+// watch samples while statements run. What each holds beside its reservation is not known, so all end at the watermark.
 func (m *Memory) watch() {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -4,6 +4,7 @@ package admission
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/musterdb/muster/query/diag"
@@ -39,6 +40,12 @@ func (q *Queue) Enter(ctx context.Context) error {
 
 // Leave gives a place back.
 func (q *Queue) Leave() { <-q.places }
+
+// IsRefusal says whether an error tells the client to try later.
+func IsRefusal(err error) bool {
+	known, ok := errors.AsType[*diag.Error](err)
+	return ok && known.Reason == diag.Overloaded
+}
 
 func tryLater(format string, args ...any) *diag.Error {
 	return diag.New(diag.Unavailable, diag.Span{}, format, args...).Because(diag.Overloaded)

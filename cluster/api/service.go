@@ -93,6 +93,9 @@ func (s *Service) Metrics() *Metrics { return s.metrics }
 // Leaves says what the answers that the node keeps have done and take.
 func (s *Service) Leaves() leaf.Stats { return s.node.Leaves() }
 
+// ReservedMemory returns the bytes that statements have reserved on this node.
+func (s *Service) ReservedMemory() int64 { return s.node.ReservedMemory() }
+
 // Sink takes an answer. Begin comes once before the records; a statement that answers no rows calls
 // Message instead. A record is valid during the call only.
 type Sink interface {

@@ -40,8 +40,10 @@ type Config struct {
 	Workers int
 	// Disk says when writes are refused for want of space; zero fields take the defaults.
 	Disk replica.DiskConfig
-	// Memory is how many bytes the process may use. Close to it, writes are refused and large statements end. 0 is no limit.
+	// Memory is how many bytes the process may use. Close to it, writes and large statements are refused. 0 is no limit.
 	Memory int64
+	// Resident returns how many bytes the process uses; nil asks the system.
+	Resident func() int64
 	// Limits are those of every group; zero fields take the defaults.
 	Limits replica.Limits
 	// Recover starts with what is there where a part of the data folder is missing or older than the rest, and logs what is

@@ -69,7 +69,7 @@ func (p *localPart) resolve(ctx context.Context, exchange population.Exchange) (
 	}
 	if p.op == opBoundaries {
 		err = p.findBoundaries(ctx, shards, recorded, exchange)
-	} else if p.still, err = engine.HoldShare(ctx, p.n.pool, shards, p.query, p.schema, recorded, exchange); err == nil {
+	} else if p.still, err = engine.HoldShare(p.reserving(ctx), p.n.pool, shards, p.query, p.schema, recorded, exchange); err == nil {
 		for i, s := range p.still.Shards() {
 			p.shards[groups[i].id] = s
 		}
@@ -80,6 +80,7 @@ func (p *localPart) resolve(ctx context.Context, exchange population.Exchange) (
 
 func (p *localPart) evaluate(ctx context.Context, add func(groupID, arrow.Record) error) (out partial, err error) {
 	defer p.noteIndexes(ctx)
+	ctx = p.reserving(ctx)
 	groups, shards := p.held(p.asked)
 	if p.still != nil {
 		out.overall = engine.Overall(p.still.Shards())

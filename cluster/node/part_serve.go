@@ -60,8 +60,16 @@ func (n *Node) serveShare(ctx context.Context, s *peer.Stream) error {
 		return err
 	}
 	p := &servedPart{&localPart{task: t, n: n, of: req.Groups, first: req.First}, s, req.Shares - 1, nodes}
+	n.openReservation(t)
+	defer t.memory.ReleaseAll()
 	defer p.close()
-	return n.guardMemory(ctx, t, p.serve)
+	err = n.guardMemory(ctx, t, p.serve)
+	if refusal, ok := errors.AsType[*diag.Error](err); ok && refusal.Reason == diag.Overloaded {
+		named := *refusal
+		named.Msg = "on the node " + n.nameOf(n.id) + ", " + named.Msg
+		return &named
+	}
+	return err
 }
 
 func (p *servedPart) serve(ctx context.Context) (err error) {

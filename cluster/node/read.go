@@ -7,9 +7,11 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/admission"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/answer"
+	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
@@ -76,11 +78,31 @@ func (n *Node) Select(ctx context.Context, q *plan.Query, sch *schema.Schema, em
 }
 
 // gather has all shares evaluate a task at once, and joins what they answer. Nothing goes to emit before all have answered, so
-// it can begin anew whenever a replica goes away.
+// it can begin anew whenever a replica goes away, or a node refuses it memory.
 func (n *Node) gather(ctx context.Context, t *task, emit func(arrow.Record) error) (partial, error) {
-	j := &joiner{query: t.query, emit: emit}
+	n.openReservation(t)
+	defer t.memory.ReleaseAll()
+	j := &joiner{query: t.query, account: t.account(), emit: emit}
 	defer j.reset()
-	err := n.admitRead(ctx, t, func(ctx context.Context) error { return n.evaluateShares(ctx, t, j) })
+	admitted := false
+	attempt := func() error {
+		err := n.admitRead(ctx, t, func(ctx context.Context) error {
+			admitted = true
+			if err := n.evaluateShares(ctx, t, j); err != nil {
+				return err
+			}
+			return j.sortGroups()
+		})
+		if err != nil {
+			j.reset()
+			t.memory.ReleaseAll()
+		}
+		return err
+	}
+	err := attempt()
+	if admitted && admission.IsRefusal(err) { // it waits without memory and without a place in the queue
+		err = n.guards.memory.Retry(ctx, err, attempt)
+	}
 	if err == nil && emit != nil {
 		err = j.finish()
 	}
@@ -108,9 +130,10 @@ func (n *Node) evaluateShares(ctx context.Context, t *task, j *joiner) error {
 
 // joiner makes one answer of those of the shares.
 type joiner struct {
-	query *plan.Query
-	emit  func(arrow.Record) error
-	total partial
+	query   *plan.Query
+	account reserve.Account
+	emit    func(arrow.Record) error
+	total   partial
 
 	mu     sync.Mutex // of add
 	groups *answer.GroupMerger
@@ -128,6 +151,7 @@ func (j *joiner) reset() {
 func (j *joiner) groupMerger() *answer.GroupMerger {
 	if j.groups == nil {
 		j.groups = answer.NewGroupMerger(j.query, 1, j.emit)
+		j.groups.ReserveFrom(j.account)
 	}
 	return j.groups
 }
@@ -140,6 +164,7 @@ func (j *joiner) add(id groupID, rec arrow.Record) error {
 	}
 	if j.ranked == nil {
 		j.ranked = answer.NewMerger(j.query, schema.Groups, j.emit)
+		j.ranked.ReserveFrom(j.account)
 	}
 	return j.ranked.Add(int(id), rec)
 }
@@ -163,10 +188,18 @@ func (j *joiner) join(p partial) error {
 	return nil
 }
 
+// sortGroups is the last step that may be refused memory.
+func (j *joiner) sortGroups() error {
+	if !j.query.Grouped || j.emit == nil {
+		return nil
+	}
+	j.groupMerger().Know(j.total.overall)
+	return j.groups.Sort()
+}
+
 // finish hands the answer's rows to emit.
 func (j *joiner) finish() (err error) {
 	if j.query.Grouped {
-		j.groupMerger().Know(j.total.overall)
 		return j.groups.Done(0)
 	}
 	for id := 0; j.ranked != nil && id < schema.Groups && err == nil; id++ {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/admission"
 	"github.com/musterdb/muster/cluster/consistency"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/group"
@@ -49,6 +50,7 @@ type task struct {
 	schema *schema.Schema
 	asked  []groupID // whose rows make the answer
 	demand consistency.Demand
+	memory *admission.Reservation // on this node; nil if the task is never refused
 }
 
 // newTask follows the request's consistency, unless something is written with the answer, or the plan needs transitions that
@@ -114,6 +116,7 @@ func (n *Node) read(ctx context.Context, t *task, use func(*reading) error) erro
 		}
 	}
 	return n.onShares(ctx, ids, t.demand.Level, func(shares []share) error {
+		t.memory.ReleaseAll() // of the attempt before
 		r := &reading{task: t, n: n, shares: shares}
 		if err := r.open(ctx); err != nil {
 			r.close()
@@ -125,6 +128,9 @@ func (n *Node) read(ctx context.Context, t *task, use func(*reading) error) erro
 
 // begin opens a task whose groups answer in turn. The caller closes the reading.
 func (n *Node) begin(ctx context.Context, t *task) (opened *reading, err error) {
+	if t.relative() {
+		n.openReservation(t)
+	}
 	err = n.read(ctx, t, func(r *reading) error {
 		opened = r
 		return nil
@@ -162,6 +168,9 @@ func (r *reading) open(ctx context.Context) error {
 func (r *reading) close() {
 	for _, p := range r.parts {
 		p.close()
+	}
+	if r.op.inTurn() { // the answers of others outlive their reading: see gather
+		r.memory.ReleaseAll()
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/cluster/consistency"
 	"github.com/musterdb/muster/cluster/placement"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -29,7 +30,7 @@ type guards struct {
 
 func newGuards(cfg Config) guards {
 	places := readsPerWorker * cfg.Workers
-	return guards{admission.NewMemory(cfg.Memory), admission.NewQueue(places), admission.NewQueue(places), new(admission.Backlog)}
+	return guards{admission.NewMemory(cfg.Memory, cfg.Resident), admission.NewQueue(places), admission.NewQueue(places), new(admission.Backlog)}
 }
 
 // shortage says what a node has too little of to store more.
@@ -107,6 +108,34 @@ func (n *Node) admitRead(ctx context.Context, t *task, evaluate func(context.Con
 	}
 	return n.guardMemory(ctx, t, evaluate)
 }
+
+// openReservation gives a task its part in the node's pool of memory, which the caller releases. Live segments cannot
+// do without their boundaries, so these are never refused.
+func (n *Node) openReservation(t *task) {
+	if t.op != opBoundaries {
+		t.memory = n.guards.memory.NewReservation()
+	}
+}
+
+// account returns the task's reservation as the engine takes it.
+func (t *task) account() reserve.Account {
+	if t.memory == nil {
+		return nil
+	}
+	return t.memory
+}
+
+// reserving returns the context for a step that may be refused memory. A group's turn is no such step: rows may have been
+// sent or written by then, and a refusal promises that nothing was.
+func (t *task) reserving(ctx context.Context) context.Context {
+	if t.memory == nil {
+		return ctx
+	}
+	return reserve.With(ctx, t.memory)
+}
+
+// ReservedMemory returns the bytes that statements have reserved on this node.
+func (n *Node) ReservedMemory() int64 { return n.guards.memory.Reserved() }
 
 // guardMemory ends a statement that groups, sorts or ranks when memory runs out. Others hold little.
 func (n *Node) guardMemory(ctx context.Context, t *task, evaluate func(context.Context) error) error {

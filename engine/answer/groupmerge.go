@@ -6,6 +6,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/engine/group"
+	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
@@ -22,6 +23,9 @@ type GroupMerger struct {
 	left   int // parts that are not done
 	budget int64
 	known  []*scalar.Value
+
+	account reserve.Account
+	sorted  *finisher // after Sort
 }
 
 // NewGroupMerger returns a merger of so many parts. The answer's records, of AnswerSchema, go to emit, which
@@ -32,6 +36,12 @@ func NewGroupMerger(q *plan.Query, parts int, emit func(arrow.Record) error) *Gr
 
 // SetBudget changes the bytes that may be held. Call it before the first Add.
 func (m *GroupMerger) SetBudget(bytes int64) { m.table, m.budget = group.New(m.query, bytes), bytes }
+
+// ReserveFrom has the merger reserve what it holds from an account. Call it before the first Add.
+func (m *GroupMerger) ReserveFrom(a reserve.Account) {
+	m.account = a
+	m.table.ReserveFrom(a)
+}
 
 // Know says what relatives of the statement came to that have one value for all rows (Known.Overall). Call it
 // before the first Done.
@@ -55,26 +65,40 @@ func (m *GroupMerger) Done(int) error {
 	if m.left--; m.left > 0 {
 		return nil
 	}
-	if err := m.table.Seed(); err != nil {
-		return Failure(err)
+	if err := m.Sort(); err != nil {
+		return err
 	}
-	return Failure(m.finish())
+	return Failure(m.send())
 }
 
 // Close lets go of what is held; further calls do nothing.
-func (m *GroupMerger) Close() { m.table = nil }
+func (m *GroupMerger) Close() { m.table, m.sorted = nil, nil }
 
-func (m *GroupMerger) finish() error {
-	f, err := newFinisher(m.query, m.known, m.budget)
-	if err != nil || m.query.Limit == 0 {
-		return err
+// Sort does all that takes memory ahead of the last Done, which then only sends. Nothing may be added afterwards.
+func (m *GroupMerger) Sort() error {
+	if m.sorted != nil {
+		return nil
 	}
-	for slot := range m.table.Len() {
+	if err := m.table.Seed(); err != nil {
+		return Failure(err)
+	}
+	f, err := newFinisher(m.query, m.known, m.budget)
+	if err != nil {
+		return Failure(err)
+	}
+	f.lease.Account = m.account
+	for slot := 0; slot < m.table.Len() && m.query.Limit != 0; slot++ {
 		if err := f.offer(m.table, slot); err != nil {
-			return err
+			return Failure(err)
 		}
 	}
 	f.sort()
+	m.sorted = f
+	return nil
+}
+
+func (m *GroupMerger) send() error {
+	f := m.sorted
 	b := NewBatcher(AnswerSchema(m.query), m.emit)
 	defer b.Release()
 	for _, r := range f.rows {
@@ -96,6 +120,7 @@ type finisher struct {
 	spare    *groupRow // a row that was not kept
 	used     int64
 	budget   int64
+	lease    reserve.Lease
 }
 
 func newFinisher(q *plan.Query, known []*scalar.Value, budget int64) (*finisher, error) {
@@ -251,6 +276,9 @@ func (f *finisher) keep(row *groupRow) error {
 	if f.used += row.bytes(); f.used > f.budget {
 		return diag.New(diag.Limit, diag.Span{}, "too many groups: the answer needs more than %d MiB to be put in order", f.budget>>20).
 			WithHint("add a LIMIT, or group by something with fewer values")
+	}
+	if err := f.lease.Cover(f.used); err != nil {
+		return err
 	}
 	if f.query.Limit < 0 {
 		f.rows = append(f.rows, row)

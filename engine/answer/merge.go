@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 
+	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
@@ -29,6 +30,7 @@ type Merger struct {
 	left   int64 // rows to be sent off; −1: no limit
 	held   int64
 	budget int64
+	lease  reserve.Lease
 }
 
 type part struct {
@@ -44,6 +46,9 @@ func NewMerger(q *plan.Query, parts int, emit func(arrow.Record) error) *Merger 
 
 // SetBudget changes the bytes that may be held.
 func (m *Merger) SetBudget(bytes int64) { m.budget = bytes }
+
+// ReserveFrom has the merger reserve what it holds from an account.
+func (m *Merger) ReserveFrom(a reserve.Account) { m.lease.Account = a }
 
 // AddCount adds a part's count.
 func (m *Merger) AddCount(n uint64) { m.total += n }
@@ -65,6 +70,9 @@ func (m *Merger) Add(p int, rec arrow.Record) error {
 	if m.held += recordBytes(rec); m.held > m.budget {
 		return diag.New(diag.Limit, diag.Span{}, "the answer needs more than %d MiB to be put in order", m.budget>>20).
 			WithHint("add a LIMIT, or leave out ORDER BY")
+	}
+	if err := m.lease.Cover(m.held); err != nil {
+		return err
 	}
 	rec.Retain()
 	m.parts[p].records = append(m.parts[p].records, rec)

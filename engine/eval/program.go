@@ -5,6 +5,7 @@ import (
 
 	"github.com/musterdb/muster/engine/answer"
 	"github.com/musterdb/muster/engine/leaf"
+	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
@@ -170,13 +171,17 @@ func (w *Worker) Bits(ctx context.Context, chunk int, out []uint64) error {
 	return answer.Failure(w.prog.where.eval(w, s, w.alive(chunk), out[:kernel.Words(s.n)]))
 }
 
-// Reserve counts bytes against the budget.
+// Reserve counts bytes against the budget, and reserves them from the statement's account.
 func (w *Worker) Reserve(bytes int64) error {
 	if w.used += bytes; w.used > w.prog.budget {
 		return diag.New(diag.Limit, diag.Span{}, "the statement needs more than its %d MiB of memory", w.prog.budget>>20).
 			WithHint("narrow the condition, or shorten the windows")
 	}
-	return nil
+	if w.lease.Covers(w.used) {
+		return nil
+	}
+	w.lease.Account = reserve.From(w.ctx)
+	return w.lease.Cover(w.used)
 }
 
 // Unreserve takes back what Reserve counted.

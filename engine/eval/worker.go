@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/musterdb/muster/engine/answer"
+	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/scan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/column"
@@ -21,7 +22,8 @@ type Worker struct {
 
 	memo  []memo
 	steps uint
-	used  int64 // bytes that timelines and the like hold now
+	used  int64         // bytes that timelines and the like hold now
+	lease reserve.Lease // for the most that they have held
 
 	found [4]int64 // chunks by leaf.Source
 }
@@ -115,6 +117,7 @@ func (w *Worker) Close() {
 		return
 	}
 	w.scratch = nil
+	w.lease.Release()
 	w.prog.leaves.Count(w.found)
 	s.Top, s.deep, s.srcAt, s.jointAt, s.fewAt, s.pairAt, s.askerAt = 0, 0, 0, 0, 0, 0, 0
 	s.over, s.root, s.gathered.chunk = SourceCursor{}, Source{}, column.Chunk{}

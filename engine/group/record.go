@@ -33,6 +33,7 @@ func Schema(q *plan.Query) *arrow.Schema {
 // Send hands all groups to emit in records of Schema, which emit must Retain to keep. The table must not be
 // used afterwards.
 func (t *Table) Send(emit func(arrow.Record) error) error {
+	defer t.lease.Release()
 	if t.counts() {
 		return t.sendCounts(emit)
 	}

@@ -3,6 +3,7 @@ package group
 import (
 	"slices"
 
+	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
@@ -17,6 +18,7 @@ type Table struct {
 	tallies []tally
 	budget  int64
 	used    int64
+	lease   reserve.Lease
 	width   int64 // bytes of a slot's states at least
 }
 
@@ -31,12 +33,20 @@ func New(q *plan.Query, budget int64) *Table {
 	return t
 }
 
+// ReserveFrom has the table reserve from an account as it grows.
+func (t *Table) ReserveFrom(a reserve.Account) { t.lease.Account = a }
+
 // Len returns the number of groups.
 func (t *Table) Len() int { return t.keys.len() }
 
+func (t *Table) mayAdd(groups int) bool {
+	need := t.used + int64(groups)*t.width
+	return need <= t.budget && t.lease.Cover(need) == nil
+}
+
 // Expect makes room for so many more groups, to save growing step by step.
 func (t *Table) Expect(groups int) {
-	if need := int64(groups) * t.width; t.used+need > t.budget {
+	if !t.mayAdd(groups) {
 		return
 	}
 	t.keys.expect(t.Len() + groups)
@@ -44,7 +54,7 @@ func (t *Table) Expect(groups int) {
 
 // Room makes room for so many groups by Append.
 func (t *Table) Room(groups int) {
-	if need := int64(groups) * t.width; t.used+need > t.budget {
+	if !t.mayAdd(groups) {
 		return
 	}
 	t.keys.end = slices.Grow(t.keys.end, groups)
@@ -84,7 +94,7 @@ func (t *Table) check() error {
 		return diag.New(diag.Limit, diag.Span{}, "too many groups: %d of them need more than the statement's %d MiB of memory", t.Len(), t.budget>>20).
 			WithHint("group by something with fewer values, or narrow the condition")
 	}
-	return nil
+	return t.lease.Cover(t.used)
 }
 
 // Rows adds n rows to total i of a slot, which must be a count, or of contacts as ByContact says.
@@ -234,7 +244,7 @@ func (t *Table) Add(i int, slot int32, v scalar.Value) error {
 
 func (t *Table) checkTotal(i int) error {
 	if t.used <= t.budget {
-		return nil
+		return t.lease.Cover(t.used)
 	}
 	const message = "%s over too many values: they need more than the statement's %d MiB of memory"
 	switch t.query.Totals[i].Fn {

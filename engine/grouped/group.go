@@ -8,6 +8,7 @@ import (
 	"github.com/musterdb/muster/engine/answer"
 	"github.com/musterdb/muster/engine/eval"
 	"github.com/musterdb/muster/engine/group"
+	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/scan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -56,6 +57,7 @@ type grouper struct {
 }
 
 func (g *grouper) run(ctx context.Context) error {
+	g.table.ReserveFrom(reserve.From(ctx))
 	if len(g.prog.Query().Group) == 0 {
 		if err := g.table.Seed(); err != nil {
 			return err

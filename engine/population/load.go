@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"github.com/musterdb/muster/engine/eval"
 	"github.com/musterdb/muster/engine/exact"
+	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
@@ -29,6 +31,9 @@ type run struct {
 	budget   int64
 	limits
 	used atomic.Int64
+
+	leaseMu sync.Mutex
+	lease   reserve.Lease // for the most that was used
 }
 
 // limits say when contacts are sorted instead of counted, and in how many buckets they are counted. Tests have
@@ -48,11 +53,14 @@ func (r *run) each(f func(ctx context.Context, shard int) error) error {
 
 // take counts bytes against the budget. What a relative needs while it is found is given back as a whole.
 func (r *run) take(bytes int64) error {
-	if r.used.Add(bytes) > r.budget {
+	used := r.used.Add(bytes)
+	if used > r.budget {
 		return diag.New(diag.Limit, diag.Span{}, "what is asked of the whole population needs more than the statement's %d MiB of memory", r.budget>>20).
 			WithHint("narrow the population with AMONG")
 	}
-	return nil
+	r.leaseMu.Lock()
+	defer r.leaseMu.Unlock()
+	return r.lease.Cover(used)
 }
 
 // population is the members of a plan.Ranked with their values, in all shards.

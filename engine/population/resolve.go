@@ -5,6 +5,7 @@ import (
 
 	"github.com/musterdb/muster/engine/answer"
 	"github.com/musterdb/muster/engine/eval"
+	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
@@ -36,7 +37,7 @@ func Resolve(ctx context.Context, base Base, q *plan.Query) ([]eval.Known, error
 func newRun(ctx context.Context, base Base, q *plan.Query) *run {
 	return &run{
 		ctx: ctx, pool: base.Pool, query: q, schema: base.Schema, views: base.Views, history: base.History, budget: base.Budget,
-		known: make([]eval.Known, len(base.Views)), limits: usual, exchange: base.Exchange,
+		known: make([]eval.Known, len(base.Views)), limits: usual, exchange: base.Exchange, lease: reserve.Lease{Account: reserve.From(ctx)},
 	}
 }
 
@@ -46,7 +47,8 @@ func (r *run) all() error {
 			return err
 		}
 	}
-	return nil
+	r.lease.Release() // only what is kept stays reserved
+	return r.lease.Cover(r.used.Load())
 }
 
 // resolve is one, after which only what is kept counts against the budget.

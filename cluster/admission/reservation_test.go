@@ -1,0 +1,79 @@
+package admission
+
+import (
+	"errors"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// poolOf returns a guard whose pool has so many bytes once the garbage is collected.
+func poolOf(bytes, garbage int64) *Memory {
+	m := NewMemory(100, func() int64 { return statementWatermark - bytes + garbage })
+	m.collect = func() { garbage = 0 }
+	return m
+}
+
+func TestStatementsShareOnePool(t *testing.T) {
+	m := poolOf(50, 40)
+	a, b := m.NewReservation(), m.NewReservation()
+	if err := errors.Join(a.Reserve(30), b.Reserve(20)); err != nil {
+		t.Fatalf("garbage has kept a statement out: %v", err)
+	}
+	if err := b.Reserve(1); !IsRefusal(err) {
+		t.Fatalf("an empty pool answered %v", err)
+	}
+	a.ReleaseAll()
+	a.Release(30) // a table that ends after its statement
+	if err := b.Reserve(30); err != nil || m.Reserved() != 50 {
+		t.Errorf("%v; %d bytes are reserved, want 50", err, m.Reserved())
+	}
+}
+
+// grow is a statement that reserves a byte every 10 ms.
+func grow(t *testing.T, m *Memory, bytes int) error {
+	r := m.NewReservation()
+	attempt := func() (err error) {
+		defer r.ReleaseAll()
+		for i := 0; i < bytes && err == nil; i++ {
+			err = r.Reserve(1)
+			time.Sleep(10 * time.Millisecond)
+		}
+		return err
+	}
+	if err := attempt(); err != nil {
+		return m.Retry(t.Context(), err, attempt)
+	}
+	return nil
+}
+
+func TestRefusedStatementsTakeTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := poolOf(50, 0)
+		var all sync.WaitGroup
+		for range 14 {
+			all.Go(func() {
+				if err := grow(t, m, 50); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		all.Wait()
+	})
+}
+
+func TestWaitingForMemoryEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m, began := poolOf(10, 0), time.Now()
+		if err := grow(t, m, 11); !IsRefusal(err) || time.Since(began) > maxDrainWait {
+			t.Errorf("a statement that never fits: %v after %v", err, time.Since(began))
+		}
+		slow := m.NewReservation()
+		slow.Reserve(5)
+		time.AfterFunc(maxRetryWait*3/2, slow.ReleaseAll)
+		if first, second := grow(t, m, 6), grow(t, m, 6); !IsRefusal(first) || second != nil {
+			t.Errorf("beside a statement that goes on: %v; beside one that ends in time: %v", first, second)
+		}
+	})
+}
