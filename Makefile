@@ -46,6 +46,10 @@ cross:            ## builds for arm64, where no assembly of ours runs, and tests
 	GOOS=darwin GOARCH=arm64 $(GO) vet ./storage/...
 	$(GO) test -tags noasm ./storage/kernel
 
+.PHONY: arm64
+arm64:            ## the fixed hashes of states and answers on arm64; needs qemu-user
+	GOOS=linux GOARCH=arm64 $(GO) test -exec qemu-aarch64 -count=1 -run TestFault32HashVectors ./engine/enginetest
+
 generate:         ## writes generated files anew
 	$(GO) generate $(PKGS)
 
@@ -125,7 +129,7 @@ kill-living:      ## ROUNDS rounds of kill -9 of server, watchers and webhook re
 	MUSTER_KILL_LIVING=$(ROUNDS) $(GO) test -count=1 -timeout 1h -v -run 'TestKillLiving$$' ./cmd/muster
 
 chaos:            ## every fault test of the cluster with all its rounds; SCALE=0.2 takes a fifth of the rounds on real processes
-	MUSTER_CHAOS=1 MUSTER_CHAOS_SCALE=$(SCALE) $(GO) test -p 1 -count=1 -timeout 1h -v -run '^TestFault[0-9]' \
+	MUSTER_CHAOS=1 MUSTER_CHAOS_SCALE=$(SCALE) $(GO) test -p 1 -parallel 3 -count=1 -timeout 1h -v -run '^TestFault[0-9]' \
 		$$(git grep -l '^func TestFault[0-9]' -- '*_test.go' | sed 's|^|./|; s|/[^/]*$$||' | sort -u)
 
 bench-cluster:    ## three nodes in turns with one: questions, events, fail-over, moves, idle CPU and memory

@@ -80,6 +80,7 @@ func TestFault02KillFollower(t *testing.T) {
 }
 
 func TestFault03KillAll(t *testing.T) {
+	sideBySide(t)
 	w := startCluster(t, 3).newWorkload().startClients()
 	for round := range scaled(20) {
 		w.interrupt(w.nodes[round%3], func() {
@@ -122,6 +123,7 @@ func TestFault16PauseLeader(t *testing.T) {
 
 func TestFault01CopyOutlivesALeader(t *testing.T) {
 	long(t)
+	sideBySide(t)
 	const rows = 2_000_000
 	w := startCluster(t, 3).newWorkload().startClients()
 	file, text := filepath.Join(w.dir, "events.csv"), []byte("contact,time,n\n")

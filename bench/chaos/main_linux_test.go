@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"sync"
 	"testing"
 	"time"
 )
@@ -16,6 +17,7 @@ const previousRelease = "b20e896"
 var (
 	full     = os.Getenv("MUSTER_CHAOS") != ""
 	buildDir string
+	building sync.Mutex
 )
 
 func TestMain(m *testing.M) {
@@ -30,6 +32,13 @@ func TestMain(m *testing.M) {
 func long(t *testing.T) {
 	if !full {
 		t.Skip("make chaos runs it")
+	}
+}
+
+// sideBySide is for a test that mostly waits and has no tight bound of time. Such tests run together, after the others.
+func sideBySide(t *testing.T) {
+	if full {
+		t.Parallel()
 	}
 }
 
@@ -107,6 +116,8 @@ func build(t *testing.T, variable, tags string, tree func() string) string {
 	if given := os.Getenv(variable); given != "" {
 		return given
 	}
+	building.Lock()
+	defer building.Unlock()
 	binary := filepath.Join(buildDir, variable, "muster")
 	if _, err := os.Stat(binary); err != nil {
 		if out, err := exec.Command("go", "build", "-C", tree(), "-tags", tags, "-ldflags", "-s -w", "-o", binary, "./cmd/muster").CombinedOutput(); err != nil {

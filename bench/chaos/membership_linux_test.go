@@ -31,6 +31,7 @@ func (c *cluster) logged(text string) (times int) {
 
 func TestFault20KillDuringAMove(t *testing.T) {
 	long(t)
+	sideBySide(t)
 	w := startCluster(t, 4).newWorkload().startClients()
 	steps, roles := []string{"order", "add learner", "promote", "transfer", "remove"}, []string{"source", "target", "reconciler"}
 	cases := w.random.Perm(len(steps) * len(roles))
@@ -86,6 +87,7 @@ func (p *process) wantRefusal(reason string, args ...string) {
 
 func TestFault21RemoveNodes(t *testing.T) {
 	long(t)
+	sideBySide(t)
 	w := startCluster(t, 4).newWorkload().startClients()
 	leader := w.catalogLeader()
 	w.remove(leader)
@@ -113,6 +115,7 @@ func TestFault21RemoveNodes(t *testing.T) {
 
 func TestFault22RecoverALostQuorum(t *testing.T) {
 	long(t)
+	sideBySide(t)
 	w := startCluster(t, 3).newWorkload().startClients()
 	time.Sleep(2 * time.Second)
 	w.check() // the survivor knows of every commit, so nothing may be lost
@@ -137,6 +140,7 @@ func TestFault22RecoverALostQuorum(t *testing.T) {
 
 func TestFault25AddDrainRemove(t *testing.T) {
 	long(t)
+	sideBySide(t)
 	w := startCluster(t, 3).newWorkload().startClients()
 	start(w.add())
 	if n := w.settle().Nodes[3]; n.Replicas != 12 {

@@ -38,6 +38,7 @@ func TestFault12LeaderInMinority(t *testing.T) {
 
 func TestFault13OneWayCut(t *testing.T) {
 	long(t)
+	sideBySide(t)
 	w := startCluster(t, 3).newWorkload().startClients()
 	for _, cut := range []struct {
 		name  string
@@ -68,6 +69,7 @@ func TestFault13OneWayCut(t *testing.T) {
 
 func TestFault14Bridge(t *testing.T) {
 	long(t)
+	sideBySide(t)
 	w := startCluster(t, 3).newWorkload().startClients()
 	bridge := w.others(w.catalogLeader())[0]
 	before := w.settle()
@@ -94,6 +96,7 @@ func (w *workload) keepWriting(through *process, duration, bound time.Duration) 
 // TLS lets no duplicate of bytes through. Commands come twice when a reset swallows their answer.
 func TestFault15BadNetwork(t *testing.T) {
 	long(t)
+	sideBySide(t)
 	w := startCluster(t, 3).newWorkload().startClients()
 	w.network.set(faults{delay: 75 * time.Millisecond, jitter: 50 * time.Millisecond}) // 200 ms there and back
 	for period := range scaled(12) {

@@ -37,6 +37,7 @@ func smallVolume(t *testing.T) (dir string, leave func(bytes int64), empty func(
 
 func TestFault09FullDisk(t *testing.T) {
 	long(t)
+	sideBySide(t)
 	volume, leave, empty := smallVolume(t)
 	c := newCluster(t)
 	small := c.add()
@@ -94,7 +95,8 @@ func (c *cluster) createWideBase(parts, width int) {
 // The limit is given by --memory and judged by the peak of resident memory, which needs no right to make a control group.
 func TestFault30MemoryLimit(t *testing.T) {
 	long(t)
-	const limit = 1024 // MiB
+	const limit = 1024    // MiB
+	const statements = 14 // few enough for none to be shed
 	c := newCluster(t)
 	small := c.add()
 	small.flags = append(small.flags, "--memory", fmt.Sprint(limit))
@@ -109,21 +111,25 @@ func TestFault30MemoryLimit(t *testing.T) {
 	}
 	w.createWideBase(20, 400)
 	for _, door := range w.nodes[:2] { // it merges the answer, then it only has a share
-		var ended atomic.Int64
+		var refused atomic.Int64
 		var hogs sync.WaitGroup
-		for range 14 { // few enough for none to be shed
+		for range statements {
 			hogs.Go(func() {
 				_, err := door.query(t.Context(), "SELECT text, count(*) FROM contacts GROUP BY text ORDER BY 2, 1 LIMIT 1", "base=wide")
 				if hasStatus(err, http.StatusTooManyRequests) {
-					ended.Add(1)
+					if refused.Add(1) == 1 {
+						t.Log(err)
+					}
 				} else if err != nil {
 					t.Error(err)
 				}
 			})
 		}
 		hogs.Wait()
-		t.Logf("through %s, %d statements were ended; the peak is %d MiB", door.name, ended.Load(), small.mebibytes("VmHWM"))
-		wantWithinLimit()
+		t.Logf("through %s, %d statements were refused; the peak is %d MiB", door.name, refused.Load(), small.mebibytes("VmHWM"))
+		if wantWithinLimit(); refused.Load() == statements {
+			t.Error("no statement was answered, although each fits by itself")
+		}
 		w.awaitWrites(door)
 	}
 

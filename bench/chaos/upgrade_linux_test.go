@@ -99,7 +99,8 @@ func TestFault26UpgradeFinalizesItself(t *testing.T) {
 
 func TestFault26FolderOfThePreviousRelease(t *testing.T) {
 	long(t)
-	previous, current := previousBinary(t), currentBinary(t)
+	previous, current := previousBinary(t), currentBinary(t) // the compiler would slow the other tests
+	sideBySide(t)
 	c := newCluster(t)
 	p := c.add()
 	clusterFlags := p.flags
