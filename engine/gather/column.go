@@ -33,7 +33,15 @@ func grown[T any](s []T, n, least int) []T {
 	if cap(s) == 0 {
 		return make([]T, n, max(n, least))
 	}
-	return slices.Grow(s, n)[:len(s)+n]
+	return withRoom(s, n)[:len(s)+n]
+}
+
+// withRoom returns s with room for n more elements. It doubles, where append would copy a long slice for each quarter more.
+func withRoom[T any](s []T, n int) []T {
+	if cap(s)-len(s) >= n {
+		return s
+	}
+	return slices.Grow(s, max(n, len(s)))
 }
 
 // begin makes place for the offsets of n more cells of TEXT or SET.
@@ -45,7 +53,7 @@ func (c *cells) begin(n int) {
 	if len(c.ends) == 0 {
 		c.ends = append(c.ends, 0)
 	}
-	c.ends = slices.Grow(c.ends, n)
+	c.ends = withRoom(c.ends, n)
 }
 
 // allValid notes n more cells that are not null.

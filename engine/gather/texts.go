@@ -1,7 +1,6 @@
 package gather
 
 import (
-	"encoding/binary"
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -22,7 +21,7 @@ func (c *cells) addTexts(from *column.Chunk, rows []uint32, most int) int {
 	}
 	if from.Enc() == column.Plain {
 		n := len(c.ends)
-		c.text, c.ends = from.AppendTexts(c.text, c.ends, rows, most)
+		c.text, c.ends = from.AppendTexts(withRoom(c.text, len(rows)*short), c.ends, rows, most)
 		return len(c.ends) - n
 	}
 	valid, dict := from.Valid(), from.Dict()
@@ -46,10 +45,10 @@ const short = 16
 // fewTexts is the most texts of a dictionary that are looked up once for a stride, not for each row.
 const fewTexts = 128
 
-// fewText is a short text of a dictionary as two words.
+// fewText is a short text of a dictionary, padded.
 type fewText struct {
-	low, high uint64
-	n         int
+	text [short]byte
+	n    int
 }
 
 // fewOf sets t to the texts of a dictionary by code; false if it has too many or one of them is not short.
@@ -63,9 +62,7 @@ func fewOf(t *[fewTexts]fewText, dict *column.Dict) bool {
 		if len(text) > short {
 			return false
 		}
-		var b [short]byte
-		copy(b[:], text)
-		t[code] = fewText{binary.LittleEndian.Uint64(b[:]), binary.LittleEndian.Uint64(b[8:]), len(text)}
+		t[code].n = copy(t[code].text[:], text)
 	}
 	return true
 }
@@ -74,14 +71,27 @@ func fewOf(t *[fewTexts]fewText, dict *column.Dict) bool {
 func (c *cells) addFewTexts(from *column.Chunk, t *[fewTexts]fewText, rows []uint32) {
 	valid, codes := from.Valid(), from.U8()
 	n := len(c.text)
-	text := slices.Grow(c.text, (len(rows)+1)*short)
+	text := withRoom(c.text, (len(rows)+1)*short)
 	text = text[:cap(text)]
 	ends := c.ends[:len(c.ends)+len(rows)]
 	out := ends[len(c.ends):]
+	// Four texts are looked up before one is stored, since a load may have to wait for the addresses of all stores before it.
+	for ; valid == nil && len(rows) >= 4; rows, out = rows[4:], out[4:] {
+		w, x, y, z := &t[codes[rows[0]]%fewTexts], &t[codes[rows[1]]%fewTexts], &t[codes[rows[2]]%fewTexts], &t[codes[rows[3]]%fewTexts]
+		to, atX := (*[4 * short]byte)(text[n:]), w.n
+		atY := atX + x.n
+		atZ := atY + y.n
+		size := atZ + z.n
+		*(*[short]byte)(to[:]) = w.text
+		*(*[short]byte)(to[atX:]) = x.text
+		*(*[short]byte)(to[atY:]) = y.text
+		*(*[short]byte)(to[atZ:]) = z.text
+		out[3], out[2], out[1], out[0] = int32(n+size), int32(n+atZ), int32(n+atY), int32(n+atX)
+		n += size
+	}
 	for i, row := range rows {
 		few := &t[codes[row]%fewTexts]
-		binary.LittleEndian.PutUint64(text[n:], few.low)
-		binary.LittleEndian.PutUint64(text[n+8:], few.high)
+		*(*[short]byte)(text[n:]) = few.text
 		if valid == nil || valid[row>>6]>>(row&63)&1 != 0 {
 			n += few.n
 		}

@@ -121,6 +121,41 @@ func (h *heap) appendTo(dst []byte, ref uint32) []byte {
 	return append(dst, h.get(ref)...)
 }
 
+// short returns a short entry behind its length, with whatever follows it, or nil.
+func (h *heap) short(ref uint32) *[1 + shortEntry]byte {
+	if page := int(ref >> 16); page < len(h.pages) { // that of a large entry is beyond maxPages
+		if p, at := h.pages[page], int(ref&0xffff); at+shortEntry < len(p) && p[at] <= shortEntry {
+			return (*[1 + shortEntry]byte)(p[at:])
+		}
+	}
+	return nil
+}
+
+// copyShort copies the entries of rows into dst from an offset, and their ends into ends, while they are short and there is room. It
+// finds four entries before it stores one: where speculative store bypass is off, as in many virtual machines, a load waits for the
+// addresses of all stores before it.
+func (h *heap) copyShort(dst []byte, at int, ends []int32, refs, rows []uint32) (taken, end int) {
+	rows = rows[:min(len(rows), len(ends))]
+	for ; taken+4 <= len(rows) && at+4*shortEntry <= len(dst); taken += 4 {
+		r, out, to := (*[4]uint32)(rows[taken:]), (*[4]int32)(ends[taken:]), (*[4 * shortEntry]byte)(dst[at:])
+		a, b, c, d := h.short(refs[r[0]]), h.short(refs[r[1]]), h.short(refs[r[2]]), h.short(refs[r[3]])
+		if a == nil || b == nil || c == nil || d == nil {
+			break
+		}
+		atB := int(a[0])
+		atC := atB + int(b[0])
+		atD := atC + int(c[0])
+		size := atD + int(d[0])
+		*(*[shortEntry]byte)(to[:]) = [shortEntry]byte(a[1:])
+		*(*[shortEntry]byte)(to[atB:]) = [shortEntry]byte(b[1:])
+		*(*[shortEntry]byte)(to[atC:]) = [shortEntry]byte(c[1:])
+		*(*[shortEntry]byte)(to[atD:]) = [shortEntry]byte(d[1:])
+		out[0], out[1], out[2], out[3] = int32(at+atB), int32(at+atC), int32(at+atD), int32(at+size)
+		at += size
+	}
+	return taken, at
+}
+
 // drop forgets an entry.
 func (h *heap) drop(a *slab.Arena, ref uint32) {
 	if ref&bigRef != 0 {

@@ -37,7 +37,15 @@ func (c *Chunk) Text(i int) []byte {
 // longer than most. Null rows have no text.
 func (c *Chunk) AppendTexts(dst []byte, ends []int32, rows []uint32, most int) ([]byte, []int32) {
 	refs, valid := c.refs(), c.valid
-	for _, row := range rows {
+	for i := 0; i < len(rows); i++ {
+		if valid == nil && i%16 == 0 { // not after every long text, since a column of those would pay for each try
+			taken, size := c.heap.copyShort(dst[:min(cap(dst), most)], len(dst), ends[len(ends):cap(ends)], refs, rows[i:])
+			dst, ends = dst[:size], ends[:len(ends)+taken]
+			if i += taken; i == len(rows) {
+				break
+			}
+		}
+		row := rows[i]
 		if valid == nil || valid[row>>6]>>(row&63)&1 != 0 {
 			dst = c.heap.appendTo(dst, refs[row])
 		}
