@@ -20,7 +20,8 @@ type StreamSink interface {
 	// Encode appends the rows of a record, which is valid during the call, as they leave. Many goroutines
 	// call it at once.
 	Encode(dst []byte, rec arrow.Record) ([]byte, error)
-	// Encoded takes what Encode made of so many rows, in the order of the answer. It is valid during the call.
+	// Encoded takes what Encode made of so many rows, in the order of the answer. It is valid during the call,
+	// and for ever if the call fails.
 	Encoded(piece []byte, rows int64) error
 }
 

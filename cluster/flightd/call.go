@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/health/grpc_health_v1"
+	"google.golang.org/grpc/mem"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/peer"
 	"google.golang.org/protobuf/proto"
@@ -126,6 +127,37 @@ func (c *call) SendMsg(m any) error {
 	}
 	return nil
 }
+
+// maxCopiedMessage is the longest message for which a copy costs less than the wait for gRPC's writer.
+const maxCopiedMessage = 32 << 10
+
+// sendEncoded sends a message in its wire form. gRPC writes later, so a long message is lent to it, and the call waits until it is
+// given back. After an error gRPC may still read it.
+func (c *call) sendEncoded(message []byte) error {
+	if len(message) <= maxCopiedMessage {
+		return c.SendMsg(mem.Copy(message, mem.DefaultBufferPool()))
+	}
+	lent := loan{returned: make(chan struct{})}
+	if err := c.SendMsg(mem.NewBuffer(&message, lent)); err != nil {
+		return err
+	}
+	defer c.awaitClient().Stop()
+	select {
+	case <-lent.returned:
+		return nil
+	case <-c.ctx.Done():
+		return context.Canceled
+	}
+}
+
+// loan is the pool of one buffer.
+type loan struct {
+	mem.NopBufferPool
+	returned chan struct{}
+}
+
+// Put is called when gRPC no longer reads the buffer.
+func (l loan) Put(*[]byte) { close(l.returned) }
 
 // RecvMsg receives a message, which counts against the budget until the next one is asked for.
 func (c *call) RecvMsg(m any) error {

@@ -2,7 +2,6 @@ package flightd
 
 import (
 	"fmt"
-	"sync"
 
 	"github.com/apache/arrow/go/v17/arrow/flight"
 	"google.golang.org/grpc/encoding"
@@ -17,38 +16,17 @@ const (
 	bodyField   protowire.Number = 1000
 )
 
-// encodedData is a FlightData in its wire form.
-type encodedData []byte
-
-// codec is protobuf's, but sends encodedData as it is, and bounds what it decodes: two bytes of a repeated field take sixteen
+// codec is protobuf's, but sends a mem.Buffer as it is, and bounds what it decodes: two bytes of a repeated field take sixteen
 // in memory.
 type codec struct{ encoding.CodecV2 }
 
-// Marshal copies, because gRPC sends later.
+// Marshal encodes a message to a client.
 func (c codec) Marshal(v any) (mem.BufferSlice, error) {
-	if data, ok := v.(encodedData); ok {
-		return mem.BufferSlice{mem.Copy(data, &sendBuffers)}, nil
+	if data, ok := v.(mem.Buffer); ok {
+		return mem.BufferSlice{data}, nil
 	}
 	return c.CodecV2.Marshal(v)
 }
-
-// sendBuffers stands in for gRPC's pool, which clears a whole MiB for every message above 32 KiB.
-var sendBuffers unclearedPool
-
-type unclearedPool struct{ pool sync.Pool }
-
-// Get returns a buffer that the caller must fill wholly.
-func (p *unclearedPool) Get(size int) *[]byte {
-	buf, ok := p.pool.Get().(*[]byte)
-	if !ok || cap(*buf) < size || cap(*buf) > 8*size {
-		return new(make([]byte, size, size+size/4))
-	}
-	*buf = (*buf)[:size]
-	return buf
-}
-
-// Put takes a buffer back.
-func (p *unclearedPool) Put(buf *[]byte) { p.pool.Put(buf) }
 
 var errLongRequest = fmt.Errorf("LIMIT: a message has at most %d MiB beside its rows", maxRequest>>20)
 

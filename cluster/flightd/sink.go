@@ -73,7 +73,7 @@ func (s *sink) Encode(dst []byte, rec arrow.Record) ([]byte, error) {
 func (s *sink) Encoded(piece []byte, _ int64) error {
 	for len(piece) > 0 {
 		end := 4 + binary.LittleEndian.Uint32(piece)
-		if err := s.call.SendMsg(encodedData(piece[4:end])); err != nil {
+		if err := s.call.sendEncoded(piece[4:end]); err != nil {
 			return err
 		}
 		piece = piece[end:]

@@ -149,5 +149,8 @@ func (l *Listener) handshake(c *conn) net.Conn {
 	if secure.Handshake() != nil {
 		return nil
 	}
+	if c.grpc {
+		return coalescingConn{secure, c}
+	}
 	return secure
 }

@@ -43,6 +43,9 @@ type conn struct {
 	grpc   bool          // goes to Listener.GRPC
 
 	inTable, inClient *list.Element // while it is pending; guarded by table.mu
+
+	writing sync.Mutex // TLS also writes while it reads: alerts and new keys
+	unsent  *[]byte    // the records of a coalescingConn's Write so far
 }
 
 func newTable(limit int) *table { return &table{limit: limit, clients: map[netip.Prefix]*client{}} }

@@ -46,8 +46,8 @@ const largestBuffer = 16 << 20
 
 // Stream is Select for a plan that Streams, whose rows leave as bytes: encode appends those of a record, which
 // is valid during the call, and is called by many workers at once; write gets the pieces in order, on the
-// calling goroutine. A piece is valid during the call. begin is called before all that, once the answer is sure to be one
-// of this schema.
+// calling goroutine. A piece is valid during the call, and for ever if the call fails. begin is called before all that, once
+// the answer is sure to be one of this schema.
 func (n *Node) Stream(ctx context.Context, q *plan.Query, sch *schema.Schema, begin func() error,
 	encode func(dst []byte, rec arrow.Record) ([]byte, error), write func(piece []byte, rows int64) error,
 ) error {
@@ -71,7 +71,7 @@ func (n *Node) Stream(ctx context.Context, q *plan.Query, sch *schema.Schema, be
 	}
 	use := func(e encoded) error {
 		err := write(*e.bytes, e.rows)
-		if cap(*e.bytes) <= largestBuffer {
+		if err == nil && cap(*e.bytes) <= largestBuffer {
 			buffers.Put(e.bytes)
 		}
 		return err
