@@ -5,6 +5,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/engine/answer"
 	"github.com/musterdb/muster/engine/gather"
 	"github.com/musterdb/muster/engine/rows"
 	"github.com/musterdb/muster/query/plan"
@@ -18,6 +19,17 @@ const (
 	fewestRows = 64      // the least that pieces shrink to where rows are wide
 	pieceBytes = 1 << 20 // what the names of a piece's rows may take, as texts repeat them in each row
 )
+
+// longPieceBytes leaves room in a batch for rows that are wider than those seen so far.
+const longPieceBytes = answer.MaxBatchBytes / 8 * 7
+
+type longPiecesKey struct{}
+
+// WithLongPieces has the pieces of a Stream grow to whole batches after the first few. It is for a form that is cheap to encode, and
+// whose readers pay for each message.
+func WithLongPieces(ctx context.Context) context.Context {
+	return context.WithValue(ctx, longPiecesKey{}, true)
+}
 
 // Stream hands out the rows of an unordered SELECT over contacts or events of many shards: one shard after
 // the other, each in its own order, up to the plan's limit. The pool's workers choose rows, copy them and
@@ -36,6 +48,7 @@ func Stream[T any](ctx context.Context, pool *Pool, shards []*Shard, q *plan.Que
 		defer rec.Release()
 		return encode(rec)
 	})
+	s.mayGrow = ctx.Value(longPiecesKey{}) != nil
 	return s.run(use)
 }
 
@@ -67,6 +80,7 @@ type stream[T any] struct {
 	left    int64 // rows to go; −1: no limit
 	rows    int   // the most of a piece
 	ahead   int   // the most pieces under way
+	mayGrow bool  // the first full piece is yet to set rows
 }
 
 // openShard is a shard that is pinned. It is let go when nothing of it is under way any more.
@@ -94,6 +108,7 @@ type piece[T any] struct {
 	picked   *rows.Picked
 	from, to int
 	next     int // the first row that is left out; to if none is
+	bytes    int // of its batch
 	out      T
 }
 
@@ -318,7 +333,7 @@ func (s *stream[T]) gather(ctx context.Context, p *piece[T]) error {
 	if err != nil {
 		return err
 	}
-	p.next = next
+	p.next, p.bytes = next, b.Bytes()
 	if p.out, err = s.finish(b); err == nil {
 		s.giveBatch(b)
 	}
@@ -349,12 +364,15 @@ func (s *stream[T]) useFirst(use func(T) error) error {
 		return err
 	}
 	if p.next < p.to {
-		s.rows = max(s.rows/2, fewestRows)
+		s.rows, s.mayGrow = max(min(s.rows, (p.to-p.from)/2), fewestRows), false
 		s.pieces[0] = &piece[T]{of: p.of, picked: p.picked, from: p.next, to: p.to}
 		if err := s.begin(s.pieces[0]); err != nil {
 			return err
 		}
 		return use(p.out)
+	}
+	if s.mayGrow && p.to-p.from == s.rows {
+		s.rows, s.mayGrow = min(longPieceBytes/(p.bytes/s.rows+1), answer.MaxBatchRows), false
 	}
 	s.pieces = s.pieces[1:]
 	s.leave(p.of)

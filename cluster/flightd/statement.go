@@ -13,6 +13,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/flight/flightsql"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
@@ -153,7 +154,7 @@ func changedRows(r change.Result) int64 {
 }
 
 func (c *call) query(req api.Request, to api.Sink) (api.Stats, error) {
-	stats, err := c.session.Query(c.ctx, req, to)
+	stats, err := c.session.Query(engine.WithLongPieces(c.ctx), req, to) // gRPC for Go clears a MiB for each message above 32 KiB
 	if cfg := &c.server.cfg; cfg.Slow > 0 && stats.Elapsed >= cfg.Slow && stats.Kind != api.KindWatch {
 		cfg.Logger.Warn("a statement over Flight was slow", "client", c.client(), "base", phrase.Short(req.Base),
 			"kind", stats.Kind.String(), "rows", stats.Rows, "took", stats.Elapsed)

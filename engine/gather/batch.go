@@ -64,6 +64,9 @@ func (b *Batch) scratch(n int) []int64 {
 // Rows returns the number of rows.
 func (b *Batch) Rows() int { return b.rows }
 
+// Bytes returns about what the rows take.
+func (b *Batch) Bytes() int { return b.bytes(b.rows) + b.others }
+
 // Room returns how many rows may be added.
 func (b *Batch) Room() int { return b.maxRows - b.rows }
 
