@@ -71,7 +71,7 @@ matrix:           ## every combination of roles × every request of docs/referen
 fuzz-doors:       ## the fuzz targets of all decoders of strangers' bytes, for FUZZTIME each, JOBS (default 2) side by side
 	@bash .ci/fuzz-doors "$(FUZZTIME)" "$(or $(JOBS),2)"
 
-bench-flood:      ## latency and memory of a server on loopback while clients stall and flood its HTTP port; 90 seconds, Linux
+bench-flood:      ## latency and memory of a server on loopback while clients stall and flood each of its ports; five minutes, Linux with chrt
 	MUSTER_FLOOD=$(or $(EACH),5s) $(GO) test -count=1 -v -run 'TestFloods$$' ./cmd/muster
 
 bench:            ## load, memory, restart and Q1–Q20 over a generated base, written into PAGE; CONTACTS=10000000 for the published table

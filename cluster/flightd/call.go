@@ -40,7 +40,11 @@ func callOf(ctx context.Context) *call { return ctx.Value(callKey{}).(*call) }
 // intercept stands before every handler. The handler gets a goroutine of its own, because nothing but the return of this function ends
 // its wait for a client.
 func (s *Server) intercept(impl any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
+	from, _ := peer.FromContext(stream.Context())
+	c := &call{ServerStream: stream, server: s, conn: from.Addr.(meteredAddr).conn, done: make(chan error, 1)}
+	c.ctx = context.WithValue(stream.Context(), callKey{}, c)
 	if info.FullMethod == grpc_health_v1.Health_Check_FullMethodName {
+		c.holdBack()
 		return stream.SendMsg(s.health())
 	}
 	select {
@@ -48,14 +52,15 @@ func (s *Server) intercept(impl any, stream grpc.ServerStream, info *grpc.Stream
 	default:
 		return statusOf(stream, busy("calls"))
 	}
-	from, _ := peer.FromContext(stream.Context())
-	c := &call{ServerStream: stream, server: s, conn: from.Addr.(meteredAddr).conn, done: make(chan error, 1)}
-	c.ctx = context.WithValue(stream.Context(), callKey{}, c)
 	go func() {
 		defer func() { <-s.calls }()
 		c.end(c.handle(impl, handler))
 	}()
-	return statusOf(stream, <-c.done)
+	err := <-c.done
+	if c.session == nil { // nothing ends a call before its login has returned
+		c.holdBack()
+	}
+	return statusOf(stream, err)
 }
 
 func (c *call) handle(impl any, handler grpc.StreamHandler) (err error) {

@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -18,8 +19,10 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/flight"
 	"github.com/apache/arrow/go/v17/arrow/ipc"
+	"github.com/apache/arrow/go/v17/arrow/memory"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/listener"
 )
 
 // longContacts is a batch of 12 MB, three times what a gRPC client takes at once.
@@ -60,8 +63,11 @@ func TestLongAnswers(t *testing.T) {
 	impatient := doorTo(t, d.svc, Config{Stall: time.Second})
 	_, r := impatient.open("SELECT note FROM contacts")
 	d.eventually("a reader that stalls is given up", impatient.idle)
+	d.ask("SELECT upper(note) FROM contacts") // not into the piece that gRPC has yet to send
 	for r.Next() {
-		continue
+		if strings.Contains(strings.Join(rowTexts(r.Record()), ""), "X") {
+			t.Error("an answer has rows of another")
+		}
 	}
 	d.want("…the call stalled…", r.Err())
 }
@@ -124,5 +130,38 @@ func TestKeepalivePings(t *testing.T) {
 		if got, err := io.ReadAll(c); !errors.Is(err, os.ErrDeadlineExceeded) || bytes.Contains(got, []byte("too_many_pings")) {
 			t.Fatalf("%q, %v", got, err)
 		}
+	}
+}
+
+func TestBatchesGrow(t *testing.T) {
+	const contacts = 400_000
+	d := newDoor(t, false, Config{})
+	b := array.NewRecordBuilder(memory.DefaultAllocator, arrow.NewSchema([]arrow.Field{{Name: "id", Type: textType}}, nil))
+	for i := range contacts {
+		b.Field(0).(*array.StringBuilder).Append(fmt.Sprint("c", i))
+	}
+	d.want(fmt.Sprint(contacts), d.ingest("contacts", appendMode, b.NewRecord()))
+	_, r := d.open("SELECT id FROM contacts")
+	ids, rows, longest := map[string]bool{}, 0, 0
+	for r.Next() {
+		batch := rowTexts(r.Record())
+		rows, longest = rows+len(batch), max(longest, len(batch))
+		for _, id := range batch {
+			ids[id] = true
+		}
+	}
+	// With many workers all pieces are under way before the first is known.
+	if rows != contacts+2 || len(ids) != rows || longest < 20_000 && runtime.GOMAXPROCS(0) <= 16 {
+		t.Errorf("%d rows with %d ids, at most %d in a batch: %v", rows, len(ids), longest, r.Err())
+	}
+}
+
+func TestStrangersArePaced(t *testing.T) {
+	d, begin := newDoor(t, true, Config{Exposed: true}), time.Now()
+	for range listener.StrangerBurst + 20 {
+		d.want("…Unauthenticated…", d.ask("COUNT"))
+	}
+	if took := time.Since(begin); took < 19*listener.StrangerInterval {
+		t.Errorf("all were answered in %v", took)
 	}
 }

@@ -19,13 +19,27 @@ const noLogin = "none"
 func (c *call) login() error {
 	svc := c.server.service.Load()
 	if svc == nil {
+		c.probation().Lift() // nobody can log in yet
 		return diag.New(diag.Unavailable, diag.Span{}, "recovering: the server reads its data folder").WithHint("try again in a moment")
 	}
 	given, err := credentialsOf(c.header("authorization"))
 	if err == nil {
 		c.session, err = svc.Login(c.ctx, given, c.client())
 	}
+	if err == nil {
+		c.probation().Lift()
+	}
 	return err
+}
+
+func (c *call) probation() *listener.Probation { return listener.ProbationOf(c.conn.Conn) }
+
+// holdBack waits for the turn of an answer to a call without a valid login. Such a call has no place among maxCalls.
+func (c *call) holdBack() {
+	if s := c.server; s.cfg.Exposed && s.service.Load() != nil {
+		c.probation().CountRequest()
+		s.strangers.HoldBack(c.ctx, c.client()) // if too many wait, the answer costs no more than a reset
+	}
 }
 
 // client returns where the call comes from.

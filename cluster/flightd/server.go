@@ -23,6 +23,7 @@ import (
 	"google.golang.org/grpc/reflection"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/listener"
 )
 
 // Limits of the door.
@@ -45,6 +46,8 @@ type Config struct {
 	UploadBytes int64
 	// Proxies are the networks whose x-forwarded-for names the client.
 	Proxies []netip.Prefix
+	// Exposed says that other machines may reach the door, so that calls without a valid login are paced.
+	Exposed bool
 	// Slow is the time from which a statement is logged; 0 logs none.
 	Slow   time.Duration
 	Logger *slog.Logger
@@ -52,12 +55,13 @@ type Config struct {
 
 // Server is the door. Until Open it answers every call with UNAVAILABLE.
 type Server struct {
-	cfg      Config
-	grpc     *grpc.Server
-	service  atomic.Pointer[api.Service]
-	draining atomic.Bool
-	uploads  budget
-	calls    chan struct{} // one element for each handler that runs
+	cfg       Config
+	grpc      *grpc.Server
+	service   atomic.Pointer[api.Service]
+	draining  atomic.Bool
+	uploads   budget
+	strangers listener.Strangers
+	calls     chan struct{} // one element for each handler that runs
 }
 
 // New returns a door that does not listen yet.

@@ -110,6 +110,7 @@ func (u *upload) reserve(bytes int64) error {
 		return nil
 	}
 	if !u.buffers.take(bytes, u.buffered) {
+		u.noRoom = true
 		return diag.New(diag.Unavailable, diag.Span{}, "the server holds %d MiB of long requests at once, and is busy with as many", u.buffers.most>>20).
 			WithHint("send the request again after a second").Because(diag.Busy)
 	}

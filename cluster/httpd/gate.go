@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/musterdb/muster/cluster/listener"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -55,5 +56,6 @@ func (g *Gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		(*open).ServeHTTP(w, r)
 		return
 	}
+	listener.ProbationIn(r.Context()).Lift() // nobody can log in yet, and what is sent meanwhile must not count against the client later
 	g.shut.ServeHTTP(w, r)
 }

@@ -2,7 +2,6 @@ package httpd
 
 import (
 	"context"
-	"hash/maphash"
 	"net/http"
 	"net/netip"
 	"strings"
@@ -20,16 +19,25 @@ type callerKey struct{}
 func callerOf(r *http.Request) *caller { return r.Context().Value(callerKey{}).(*caller) }
 
 // identified gives a request its caller, and the client's address in place of a proxy's. Where other machines reach the door,
-// it paces callers that do not log in.
+// it paces callers that do not log in, and those whose body found no room: each of their tries costs a new connection.
 func identified(cfg Config, next http.Handler) http.Handler {
-	pacer := &strangers{seed: maphash.MakeSeed()}
+	pacer := new(listener.Strangers)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		who := &caller{}
 		r = r.WithContext(context.WithValue(r.Context(), callerKey{}, who))
 		r.RemoteAddr = clientOf(r, cfg.Proxies)
 		next.ServeHTTP(w, r)
-		if who.session == nil && (r.TLS != nil || cfg.Remote || len(cfg.Proxies) > 0) {
-			pacer.holdBack(r.Context(), r.RemoteAddr)
+		body, _ := r.Body.(*upload)
+		refused := body != nil && body.noRoom
+		if refused {
+			body.unreserve(body.buffered) // not only after the wait
+		}
+		if who.session != nil && !refused || r.TLS == nil && !cfg.Remote && len(cfg.Proxies) == 0 {
+			return
+		}
+		listener.ProbationIn(r.Context()).CountRequest()
+		if !pacer.HoldBack(r.Context(), r.RemoteAddr) { // the answer is short, and so still in the server's buffer
+			panic(http.ErrAbortHandler)
 		}
 	})
 }
@@ -48,6 +56,7 @@ func (s *server) loggedIn(next http.HandlerFunc) http.HandlerFunc {
 			return
 		}
 		callerOf(r).session = session
+		listener.ProbationIn(r.Context()).Lift()
 		next(w, r)
 	}
 }

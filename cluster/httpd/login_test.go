@@ -9,9 +9,11 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/listener"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/diag"
 )
@@ -156,10 +158,10 @@ func TestDrainFailsOnlyReadiness(t *testing.T) {
 func TestStrangersArePaced(t *testing.T) {
 	handler, admin := lockedHandler(t, Config{Remote: true})
 	begin := time.Now()
-	for range strangerBurst + 10 {
+	for range listener.StrangerBurst + 10 {
 		handler.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "http://localhost/healthz", nil))
 	}
-	if took := time.Since(begin); took < 9*strangerInterval {
+	if took := time.Since(begin); took < 9*listener.StrangerInterval {
 		t.Errorf("all were answered in %v", took)
 	}
 	for range 600 {
@@ -167,7 +169,26 @@ func TestStrangersArePaced(t *testing.T) {
 		r.Header.Set("Authorization", admin)
 		handler.ServeHTTP(httptest.NewRecorder(), r)
 	}
-	if time.Since(begin) > 600*strangerInterval {
+	if time.Since(begin) > 600*listener.StrangerInterval {
 		t.Error("a caller who logged in at the same address had to wait")
 	}
+}
+
+func TestBodiesWithoutRoomArePaced(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cfg, begin := Config{Remote: true, BulkBytes: 1 << 20}, time.Now()
+		handler := patient(cfg, identified(cfg, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			callerOf(r).session = new(api.Session)
+			uploadOf(w, r).buffers.now.Store(cfg.BulkBytes)
+			readBody(w, r, maxStatementBody)
+		})))
+		for range listener.StrangerBurst + 10 {
+			for _, size := range []int{10, 2 * freeBuffer} {
+				handler.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest(http.MethodPost, "/", strings.NewReader(strings.Repeat(" ", size))))
+			}
+		}
+		if took := time.Since(begin); took != 10*listener.StrangerInterval {
+			t.Errorf("all were answered in %v", took)
+		}
+	})
 }

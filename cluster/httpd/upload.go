@@ -27,6 +27,7 @@ type upload struct {
 
 	buffers  *inFlight // counts the bodies that are whole in memory; nil if nobody does
 	buffered int64     // bytes of it that this one has
+	noRoom   bool      // it was refused more, and the request with it
 
 	mu      sync.Mutex
 	left    time.Duration // how long the client may still let the server wait

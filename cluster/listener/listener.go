@@ -1,5 +1,6 @@
 // Package listener owns what happens to a connection before a server reads from it: the limits of connections, the
-// TLS handshake with its deadline, and the answer to a wrong protocol. It knows nothing of requests or logins.
+// TLS handshake with its deadline, and the answer to a wrong protocol. It also paces clients without a login. It reads no
+// requests: the servers tell it who has logged in.
 package listener
 
 import (
@@ -127,28 +128,33 @@ func (l *Listener) greet(c *conn) {
 
 // handshake returns the connection as the server reads it, or nil.
 func (l *Listener) handshake(c *conn) net.Conn {
-	if c.SetDeadline(time.Now().Add(l.cfg.Handshake)) != nil || c.peek() != nil {
+	if c.SetDeadline(time.Now().Add(l.cfg.Handshake)) != nil {
 		return nil
 	}
-	want, got := l.cfg.Plain, detect(c.first)
+	got, err := c.Peek()
+	if err != nil {
+		return nil
+	}
+	want := l.cfg.Plain
 	if l.cfg.TLS != nil {
-		want = tlsRecord
+		want = TLS
 	}
 	c.grpc = l.cfg.GRPC && l.cfg.TLS == nil && got == HTTP2
-	if c.grpc || want == Unknown || got == want && want != tlsRecord {
+	if c.grpc || want == Unknown || got == want && want != TLS {
 		return c
 	}
 	if !l.table.pace(c, l.cfg.Handshake) || c.SetDeadline(time.Now().Add(l.cfg.Handshake)) != nil {
 		return nil
 	}
 	if got != want {
-		explain(c, got, l.cfg.Speaks)
+		c.Explain(got, l.cfg.Speaks)
 		return nil
 	}
 	secure := tls.Server(c, l.cfg.TLS)
 	if secure.Handshake() != nil {
 		return nil
 	}
+	c.probation = newProbation(c, secure.ConnectionState().NegotiatedProtocol == "h2")
 	if c.grpc {
 		return coalescingConn{secure, c}
 	}

@@ -15,7 +15,7 @@ const (
 	Unknown Protocol = iota
 	HTTP1
 	HTTP2 // without TLS, as gRPC speaks it
-	tlsRecord
+	TLS
 	postgres
 )
 
@@ -31,15 +31,15 @@ func detect(first []byte) Protocol {
 	}
 	switch string(first[:2]) {
 	case "\x16\x03":
-		return tlsRecord
+		return TLS
 	case "\x00\x00": // the length of a startup message
 		return postgres
 	}
 	return Unknown
 }
 
-// explain sends a sentence in the form that clients of a protocol show to their users.
-func explain(c *conn, to Protocol, sentence string) {
+// Explain sends a sentence in the form that clients of a protocol show to their users.
+func (c *Peeked) Explain(to Protocol, sentence string) {
 	switch to {
 	case HTTP2:
 		_ = c.SetReadDeadline(time.Now().Add(time.Second))

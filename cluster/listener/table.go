@@ -2,7 +2,6 @@ package listener
 
 import (
 	"container/list"
-	"io"
 	"net"
 	"net/netip"
 	"sync"
@@ -16,6 +15,16 @@ const (
 	handshakeBurst    = 256
 )
 
+// An address whose handshakes lead to no login more often than wasteRate gets slowHandshakes. That does not apply while somebody is
+// logged in from it: pools open connections that they never use, and a proxy passes on anybody's.
+var (
+	wasteRate      = rate{interval: 50 * time.Millisecond, burst: 100}
+	slowHandshakes = rate{interval: 50 * time.Millisecond, burst: 20}
+)
+
+// maxPenalty is how long that lasts after the last such handshake.
+const maxPenalty = 30 * time.Second
+
 // table counts the open connections, in all and by client.
 type table struct {
 	limit int
@@ -28,21 +37,22 @@ type table struct {
 
 // client is one IPv4 address or one IPv6 network of 64 bits.
 type client struct {
-	open    int
-	pending list.List
-	paidAt  time.Time // when the handshakes so far would have begun, at one for each interval
+	open, loggedIn            int
+	pending                   list.List
+	handshakes, wasted, reads bucket
 }
 
 // conn is a connection that is counted until it is closed.
 type conn struct {
-	net.Conn
-	table  *table
-	client *client
-	first  []byte        // read to tell the protocol, and not yet by the server
-	gone   chan struct{} // closed when it is no longer counted
-	grpc   bool          // goes to Listener.GRPC
+	Peeked
+	table     *table
+	client    *client
+	probation *Probation
+	gone      chan struct{} // closed when it is no longer counted
+	grpc      bool          // goes to Listener.GRPC
 
 	inTable, inClient *list.Element // while it is pending; guarded by table.mu
+	paced, loggedIn   bool          // guarded by table.mu
 
 	writing sync.Mutex // TLS also writes while it reads: alerts and new keys
 	unsent  *[]byte    // the records of a coalescingConn's Write so far
@@ -57,11 +67,7 @@ func (t *table) stats() Stats {
 }
 
 func (t *table) clientAt(addr net.Addr) *client {
-	var key netip.Prefix
-	if tcp, ok := addr.(*net.TCPAddr); ok {
-		ip := tcp.AddrPort().Addr().Unmap()
-		key, _ = ip.Prefix(min(ip.BitLen(), 64)) // the length fits the address
-	}
+	key := NetworkOf(addr)
 	if t.clients[key] == nil {
 		if len(t.clients) >= 2*t.limit {
 			for key, c := range t.clients {
@@ -85,7 +91,7 @@ func (t *table) admit(raw net.Conn) *conn {
 		t.counts.Refused++
 		return nil
 	}
-	c := &conn{Conn: raw, table: t, client: from, gone: make(chan struct{})}
+	c := &conn{Peeked: Peeked{Conn: raw}, table: t, client: from, gone: make(chan struct{})}
 	c.inTable, c.inClient = t.pending.PushBack(c), from.pending.PushBack(c)
 	t.counts.Open++
 	from.open++
@@ -112,6 +118,11 @@ func (t *table) remove(c *conn) {
 	if t.endPending(c) {
 		t.counts.Failed++
 	}
+	if c.loggedIn {
+		c.client.loggedIn--
+	} else if c.paced && c.client.loggedIn == 0 {
+		wasteRate.reserve(&c.client.wasted, maxPenalty)
+	}
 	t.counts.Open--
 	c.client.open--
 }
@@ -132,50 +143,51 @@ func (t *table) established(c *conn) {
 	t.endPending(c)
 }
 
+// loggedIn ends the penalty of a connection's address, and gives it back some quanta of readRate.
+func (t *table) loggedIn(c *conn, quanta int64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	readRate.refund(&c.client.reads, quanta)
+	if wasteRate.exceeded(c.client.wasted) {
+		c.client.handshakes = bucket{}
+	}
+	c.client.wasted = bucket{}
+	select {
+	case <-c.gone:
+	default:
+		c.loggedIn = true
+		c.client.loggedIn++
+	}
+}
+
 // pace waits for a connection's turn among the handshakes of its client. It returns false if that takes longer than
 // patience, or the connection is closed meanwhile.
 func (t *table) pace(c *conn, patience time.Duration) bool {
 	t.mu.Lock()
-	debt := max(time.Until(c.client.paidAt), 0) + handshakeInterval
-	wait := debt - handshakeBurst*handshakeInterval
-	if wait <= patience {
-		c.client.paidAt = time.Now().Add(debt)
+	allowed := rate{handshakeInterval, handshakeBurst}
+	if wasteRate.exceeded(c.client.wasted) {
+		allowed = slowHandshakes
 	}
+	wait, granted := allowed.reserve(&c.client.handshakes, patience)
+	c.paced = true
 	t.mu.Unlock()
-	if wait <= 0 {
-		return true
+	if wait == 0 {
+		return granted
 	}
 	select {
-	case <-time.After(min(wait, patience)):
-		return wait <= patience
+	case <-time.After(wait):
+		return granted
 	case <-c.gone:
 		return false
 	}
 }
 
-// peek reads the bytes that tell the protocol.
-func (c *conn) peek() error {
-	c.first = make([]byte, detectBytes)
-	_, err := io.ReadFull(c.Conn, c.first)
-	return err
-}
-
-// Read gives the bytes that peek took before all others.
+// Read keeps to the pace of a probation.
 func (c *conn) Read(p []byte) (int, error) {
-	if len(c.first) == 0 {
-		return c.Conn.Read(p)
+	if c.probation.pacesReads() {
+		return c.probation.read(p)
 	}
-	n := copy(p, c.first)
-	c.first = c.first[n:]
-	return n, nil
-}
-
-// CloseWrite lets a server end its answer without resetting a client that still sends.
-func (c *conn) CloseWrite() error {
-	if tcp, ok := c.Conn.(*net.TCPConn); ok {
-		return tcp.CloseWrite()
-	}
-	return nil
+	return c.Peeked.Read(p)
 }
 
 // Close frees the connection's place.

@@ -24,8 +24,9 @@ type ClusterConfig struct {
 	// Listener accepts the other nodes, and is closed with the node. They reach it at Address, by default its own.
 	Listener net.Listener
 	Address  string
-	// ServerTLS and ClientTLS are mutual. Dial is for tests.
+	// ServerTLS and ClientTLS are mutual. DoorTLS is for clients that come to this port by mistake. Dial is for tests.
 	ServerTLS, ClientTLS *tls.Config
+	DoorTLS              *tls.Config
 	Dial                 func(ctx context.Context, address string) (net.Conn, error)
 	// Name is what people call the node, from the time when it becomes a member; default n1, n2 …
 	Name string
@@ -102,7 +103,7 @@ func (n *Node) connect() error {
 	n.catalog.recent = newRecentResults(recentCatalogResults)
 	n.network = peer.New(peer.Config{
 		Node: n.id, Cluster: n.clusterID, Address: n.addressOf, Admit: n.admit,
-		ServerTLS: c.ServerTLS, ClientTLS: c.ClientTLS, Dial: c.Dial, Errors: travelling, Logger: n.cfg.Logger,
+		ServerTLS: c.ServerTLS, ClientTLS: c.ClientTLS, DoorTLS: c.DoorTLS, Dial: c.Dial, Errors: travelling, Logger: n.cfg.Logger,
 	})
 	n.peers = replica.NewPeers(n.network)
 	go func() {

@@ -3,7 +3,6 @@ package peer
 import (
 	"container/list"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -15,8 +14,6 @@ const (
 	handshakeTimeout = 5 * time.Second
 	maxHandshakes    = 1024
 	acceptPause      = 50 * time.Millisecond // after an error, such as too many open files
-
-	wrongPort = "This port of Muster is for the other nodes of its cluster. Clients use the address of --http.\n"
 )
 
 // Serve accepts other nodes until the listener or the network is closed. It returns nil after Close.
@@ -78,14 +75,14 @@ func (n *Network) serveSocket(s *socket, place *list.Element) {
 func (n *Network) handshake(s *socket) (preface, error) {
 	_ = s.SetDeadline(time.Now().Add(handshakeTimeout))
 	if n.cfg.ServerTLS != nil {
-		s.Conn = tls.Server(s.raw, n.cfg.ServerTLS)
+		if err := n.acceptTLS(s); err != nil {
+			n.logRefusal(s.RemoteAddr(), err)
+			return preface{}, err
+		}
 	}
 	p, err := readPreface(s)
 	if err != nil {
 		n.logRefusal(s.RemoteAddr(), err)
-		if plain, ok := errors.AsType[tls.RecordHeaderError](err); ok && plain.Conn != nil {
-			answerHTTP(s.raw)
-		}
 		return p, err
 	}
 	refusal := n.judge(p)
@@ -94,12 +91,6 @@ func (n *Network) handshake(s *socket) (preface, error) {
 	}
 	_, err = s.Write(appendFrame(nil, frameVerdict, n.encodeError(refusal)))
 	return p, errors.Join(refusal, err, s.SetDeadline(time.Time{}))
-}
-
-// answerHTTP tells somebody who does not speak TLS, most likely a client, what the port is for.
-func answerHTTP(c net.Conn) {
-	fmt.Fprintf(c, "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s", len(wrongPort), wrongPort)
-	_, _ = io.CopyN(io.Discard, c, 1<<20) // closing on unread bytes resets the connection and loses the answer
 }
 
 // errNotServed is normal while a node starts or stops.

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/certs"
+	"github.com/musterdb/muster/cluster/listener"
 )
 
 func makeCerts(t testing.TB) *certs.Set {
@@ -109,9 +110,33 @@ func TestHTTPIsToldWhatThePortIsFor(t *testing.T) {
 	answer, err := http.Post("http://"+a.cfg.Address("b")+"/v1/query", "text/plain", strings.NewReader("COUNT"))
 	wantError(t, err, nil)
 	defer answer.Body.Close()
-	if body, _ := io.ReadAll(answer.Body); string(body) != wrongPort {
+	if body, _ := io.ReadAll(answer.Body); string(body) != wrongPort+"\n" {
 		t.Errorf("got %q", body)
 	}
+}
+
+func TestTheCertificateForClientsLetsNobodyIn(t *testing.T) {
+	set := makeCerts(t)
+	a, _ := overTLS(t, set, func(a, b *Config) {
+		a.ClientTLS, b.ClientTLS, b.DoorTLS = &tls.Config{InsecureSkipVerify: true}, set.PeerClientConfig(), set.ServerConfig()
+	})
+	wantError(t, callEcho(t.Context(), a, ""), ErrUnreachable)
+	a.cfg.ClientTLS = set.PeerClientConfig()
+	wantError(t, callEcho(t.Context(), a, ""), nil)
+}
+
+func TestOnlyUnknownAddressesArePaced(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h, from, begin := &New(Config{}).hosts, &net.TCPAddr{IP: net.IPv4(127, 0, 0, 2)}, time.Now()
+		const knownAfter = time.Second + listener.StrangerInterval/2
+		time.AfterFunc(knownAfter, func() { h.add(from) })
+		for range 10 * listener.StrangerBurst {
+			h.awaitTurn(t.Context(), from)
+		}
+		if took := time.Since(begin); took != knownAfter {
+			t.Errorf("the connections waited for %v", took)
+		}
+	})
 }
 
 func (n *Network) openSockets() int {

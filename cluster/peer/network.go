@@ -13,6 +13,7 @@ import (
 	"log/slog"
 	"maps"
 	"net"
+	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -28,6 +29,9 @@ type Config struct {
 	ServerTLS, ClientTLS *tls.Config                                                 // mutual; nil only with a Dial of tests
 	Dial                 func(ctx context.Context, address string) (net.Conn, error) // default TCP
 
+	// DoorTLS, if not nil, has the certificate that clients trust. Those who come to this port by mistake read under it where to go.
+	DoorTLS *tls.Config
+
 	Errors []error // sentinels that keep their identity across a call, matched by text
 	Logger *slog.Logger
 }
@@ -38,6 +42,7 @@ type Network struct {
 	ctx     context.Context // ends with Close
 	cancel  context.CancelFunc
 	running sync.WaitGroup
+	hosts   hosts
 
 	mu          sync.Mutex
 	closed      bool
@@ -66,6 +71,7 @@ func New(cfg Config) *Network {
 	cfg.Errors = append(slices.Clone(cfg.Errors), context.Canceled, context.DeadlineExceeded, ErrBroken, ErrTooLarge)
 	n := &Network{
 		cfg:      cfg,
+		hosts:    hosts{known: map[netip.Prefix]bool{}},
 		handlers: map[string]handler{},
 		sockets:  map[*socket]struct{}{},
 		idle:     map[string][]*link{},

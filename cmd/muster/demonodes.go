@@ -40,7 +40,7 @@ func (d *demoNodes) start(ctx context.Context, io streams, count int, cfg node.C
 		if i > 0 {
 			door, err = listen("127.0.0.1:0")
 		}
-		if err := cmp.Or(err, flags.configure(ctx, &cfg, set)); err != nil {
+		if err := cmp.Or(err, flags.configure(ctx, &cfg, security{set: set})); err != nil {
 			return err
 		}
 		if err = d.open(cfg, door); err == nil && i == 0 {

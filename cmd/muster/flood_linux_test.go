@@ -1,47 +1,25 @@
 package main
 
 import (
-	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/apache/arrow/go/v17/arrow/flight"
+	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/metadata"
+
 	"github.com/musterdb/muster/cluster/certs"
 )
-
-// flood is bad clients of one kind. Each connects, sends its bytes, waits for the server to close, and begins again.
-type flood struct {
-	name    string
-	clients int
-	secure  bool // the bytes follow a TLS handshake
-	bytes   string
-}
-
-func floodsWith(token string) []flood {
-	post := func(path, token string, announced int) string {
-		return fmt.Sprintf("POST %s HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer %s\r\nContent-Type: text/csv\r\nContent-Length: %d\r\n\r\n", path, token, announced)
-	}
-	return []flood{
-		{"silent connections", 2200, false, ""},
-		{"stalled handshakes", 1000, false, "\x16\x03\x01\x3f\x00\x01"},
-		{"wrong protocol", 50, false, "GET / HTTP/1.1\r\n\r\n"},
-		{"wrong tokens", 50, true, post("/v1/query", token+"x", 0)},
-		{"requests without login", 50, true, strings.Repeat("GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n", 1000)},
-		{"stalled headers", 500, true, "GET / HTTP/1.1\r\nX: " + strings.Repeat("x", 60_000)},
-		{"stalled statements", 500, true, post("/v1/query", token, 16<<20) + "COUNT"},
-		{"stalled long statements", 50, true, post("/v1/query", token, 16<<20) + strings.Repeat(" ", 3<<20)},
-		{"stalled rows", 500, true, post("/v1/bases/shop/contacts", token, 100_000) + "id\nc1\nc2\nc3\nc4\n"},
-	}
-}
 
 // floodedServer is a server of the test's own, with a client that behaves.
 type floodedServer struct {
@@ -49,39 +27,73 @@ type floodedServer struct {
 	t      *testing.T
 	trust  *tls.Config
 	client *http.Client
-	dials  atomic.Int64
+
+	port, address string        // the flag of the port that is flooded, and where it is
+	each          time.Duration // of measuring beside one flood
+	shrink        int           // divides all sizes; 1 in a full run
 }
 
-// TestFloods holds that a client is served while others misbehave from another address of loopback. With MUSTER_FLOOD=5s it runs
-// each flood at its full size for that long, and also holds the latency.
+// TestFloods holds that a client is served while others misbehave from another address of loopback, and that each port says what it
+// speaks. With MUSTER_FLOOD=5s it runs each flood at its full size for that long, and also holds the latency.
 func TestFloods(t *testing.T) {
 	if order := os.Getenv("MUSTER_FLOOD_CLIENTS"); order != "" {
 		runFlood(t, order)
 		return
 	}
-	each, err := time.ParseDuration(os.Getenv("MUSTER_FLOOD"))
-	full, shrink := err == nil, 1
-	if !full {
-		each, shrink = 100*time.Millisecond, 25
+	for _, port := range [][2]string{{"http", "HTTP over TLS"}, {"flight", "Arrow Flight SQL"}, {"peer", "the protocol between the nodes"}} {
+		t.Run(port[0], func(t *testing.T) {
+			s := startFloodedServer(t, port[0])
+			for _, scheme := range []string{"http://", "https://"} {
+				if url := scheme + s.address; url != s.url {
+					mustSay(t, muster(t, exitFailed, "query", "-c", "SHOW BASES", "--url", url, "--ca", s.ca), "This port of Muster speaks "+port[1])
+				}
+			}
+			for kind, f := range floodsOf(s.port, s.token) {
+				t.Run(f.name, func(t *testing.T) {
+					s.t = t
+					s.measure(kind, f)
+				})
+			}
+		})
 	}
-	limit := 4096 / shrink
-	s := &floodedServer{tlsProcess: startTLSProcess(t, "--max-connections", fmt.Sprint(limit)), t: t}
+}
+
+func startFloodedServer(t *testing.T, port string) *floodedServer {
+	s := &floodedServer{t: t, port: port, each: 60 * time.Millisecond, shrink: 25}
+	if each, err := time.ParseDuration(os.Getenv("MUSTER_FLOOD")); err == nil {
+		s.each, s.shrink = each, 1
+	}
+	s.tlsProcess = startTLSProcess(t, "--max-connections", fmt.Sprint(s.maxConnections()), "--"+port, "127.0.0.1:0")
 	s.trust, _ = certs.ClientConfig(s.ca)
 	s.client = &http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{TLSClientConfig: s.trust}}
-	rows := (&shopBase{t: t, dir: t.TempDir()}).file("in.csv", contactsCSV(1_000_000/shrink))
+	rows := (&shopBase{t: t, dir: t.TempDir()}).file("in.csv", contactsCSV(1_000_000/s.shrink))
 	muster(t, exitOK, "query", "--url", s.url, "--ca", s.ca, "--token", s.token, "-c", "CREATE BASE shop; USE shop; COPY contacts FROM '"+rows+"'")
-	for i, f := range floodsWith(s.token) {
-		quiet := s.p99(each / 2)
-		stop := s.startFlood(i, f.clients/shrink)
-		time.Sleep(each / 2)
-		s.client.CloseIdleConnections() // a new connection must get in too
-		flooded := s.p99(each)
-		open, memory := s.metric("muster_http_connections"), s.metric("process_resident_memory_bytes")>>20
-		made := stop()
-		t.Logf("%-24s p99 %v, quiet %v: %.2f×; %d connections made, %d open; %d MiB", f.name, flooded, quiet, float64(flooded)/float64(quiet), made, open, memory)
-		if open > limit || memory > 1024 || full && flooded > 2*quiet {
-			t.Errorf("%s: beyond the bounds", f.name)
-		}
+	named := s.url
+	switch port {
+	case "flight":
+		_, named, _ = strings.Cut(s.said, "Flight SQL is at")
+	case "peer":
+		named = s.ask(http.MethodPost, "/v1/query", "SHOW NODES")
+	}
+	if s.address = regexp.MustCompile(`127\.0\.0\.1:\d+`).FindString(named); s.address == "" {
+		t.Fatalf("no address of --%s in %q", port, named)
+	}
+	return s
+}
+
+func (s *floodedServer) maxConnections() int { return 4096 / s.shrink }
+
+func (s *floodedServer) measure(kind int, f flood) {
+	time.Sleep(s.each / 10) // the connections of the flood before are closing
+	quiet := s.p99(s.each / 2)
+	stop := s.startFlood(kind, f.clients/s.shrink)
+	time.Sleep(s.each / 2)
+	flooded := s.p99(s.each)
+	open, files, memory := s.metric("muster_http_connections"), s.metric("process_open_fds"), s.metric("process_resident_memory_bytes")>>20
+	made := stop()
+	s.t.Logf("%-6s %-24s p99 %v, quiet %v: %.2f×; %d connections made, %d files open; %d MiB", s.port, f.name, flooded, quiet, float64(flooded)/float64(quiet), made, files, memory)
+	if open > s.maxConnections() || memory > 1024 || s.shrink == 1 && (flooded > 2*quiet || files > s.maxConnections() || made < f.clients) {
+		s.t.Error("beyond the bounds")
 	}
 }
 
@@ -89,8 +101,12 @@ func TestFloods(t *testing.T) {
 // stop returns how many connections they made.
 func (s *floodedServer) startFlood(kind, clients int) (stop func() int) {
 	self, _ := os.Executable()
-	cmd := exec.Command(self, "-test.run=^TestFloods$")
-	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", fmt.Sprintf("MUSTER_FLOOD_CLIENTS=%d %d %q %q %q", kind, clients, s.url, s.ca, s.token))
+	args := []string{self, "-test.run=^TestFloods$"}
+	if s.shrink == 1 { // real ones compute on other machines, so these get only the time that server and client leave
+		args = append([]string{"chrt", "--idle", "0"}, args...)
+	}
+	cmd := exec.Command(args[0], args[1:]...)
+	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", fmt.Sprintf("MUSTER_FLOOD_CLIENTS=%q %d %d %q %q %q", s.port, kind, clients, s.address, s.ca, s.token))
 	in, _ := cmd.StdinPipe()
 	out, _ := cmd.StdoutPipe()
 	if err := cmd.Start(); err != nil {
@@ -108,43 +124,22 @@ func (s *floodedServer) startFlood(kind, clients int) (stop func() int) {
 	}
 }
 
-// runFlood is the process of startFlood. It ends with its standard input.
-func runFlood(t *testing.T, order string) {
-	s, kind, clients := &floodedServer{t: t}, 0, 0
-	if _, err := fmt.Sscanf(order, "%d %d %q %q %q", &kind, &clients, &s.url, &s.ca, &s.token); err != nil {
-		t.Fatal(err)
+// connect returns a way to ask over a new connection: by Flight on its port, else by HTTP.
+func (s *floodedServer) connect() (ask func(statement string)) {
+	if s.port != "flight" {
+		s.client.CloseIdleConnections()
+		return func(statement string) { s.ask(http.MethodPost, "/v1/query?base=shop", statement) }
 	}
-	s.trust, _ = certs.ClientConfig(s.ca)
-	s.trust.ServerName = "localhost"
-	f := floodsWith(s.token)[kind]
-	for range clients {
-		go s.misbehave(t.Context(), f, net.IPv4(127, 0, 0, byte(2+kind)))
-	}
-	for end := time.Now().Add(20 * time.Second); s.dials.Load() == 0 && time.Now().Before(end); {
-		time.Sleep(time.Millisecond)
-	}
-	fmt.Println("begun")
-	io.Copy(io.Discard, os.Stdin)
-	fmt.Println(s.dials.Load())
-}
-
-// misbehave connects ten times a second at most: the clients share their cores with the server.
-func (s *floodedServer) misbehave(ctx context.Context, f flood, from net.IP) {
-	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: from}}
-	for ; ctx.Err() == nil; time.Sleep(100 * time.Millisecond) {
-		raw, err := dialer.DialContext(ctx, "tcp", strings.TrimPrefix(s.url, "https://"))
-		if err != nil {
-			continue
+	c := overFlight(s.t, "https://"+s.address, credentials.NewTLS(s.trust))
+	ctx := metadata.AppendToOutgoingContext(s.t.Context(), "authorization", "Bearer "+s.token, "base", "shop")
+	return func(statement string) {
+		answer, err := c.Client.DoGet(ctx, &flight.Ticket{Ticket: []byte(statement)})
+		for err == nil {
+			_, err = answer.Recv()
 		}
-		s.dials.Add(1)
-		c, stop := raw, context.AfterFunc(ctx, func() { raw.Close() })
-		if f.secure {
-			c = tls.Client(raw, s.trust)
+		if !errors.Is(err, io.EOF) {
+			s.t.Fatal(err)
 		}
-		io.Copy(c, io.LimitReader(strings.NewReader(f.bytes), int64(len(f.bytes)))) // in pieces, without a copy of the whole
-		io.Copy(io.Discard, c)
-		stop()
-		raw.Close()
 	}
 }
 
@@ -165,9 +160,10 @@ func (s *floodedServer) ask(method, path, body string) string {
 
 func (s *floodedServer) p99(during time.Duration) time.Duration {
 	var took []time.Duration
+	ask := s.connect()
 	for end := time.Now().Add(during); len(took) == 0 || time.Now().Before(end); {
 		begin := time.Now()
-		s.ask(http.MethodPost, "/v1/query?base=shop", fmt.Sprint("COUNT n > ", len(took)))
+		ask(fmt.Sprint("COUNT n > ", len(took)))
 		took = append(took, time.Since(begin))
 	}
 	slices.Sort(took)

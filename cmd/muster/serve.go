@@ -19,6 +19,7 @@ import (
 	"github.com/musterdb/muster/cluster/admission"
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/flightd"
+	"github.com/musterdb/muster/cluster/listener"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/storage/schema"
@@ -143,7 +144,7 @@ func (c *serveCmd) openNode(ctx context.Context, s *serving) error {
 		Memory:    cmp.Or(int64(c.Memory)<<20, admission.SystemMemory()),
 		FeedBytes: int64(c.Transitions) << 20 / schema.Groups, TriggerGuard: guard,
 	}
-	if err := c.Cluster.configure(ctx, &cfg, s.security.set); err != nil {
+	if err := c.Cluster.configure(ctx, &cfg, s.security); err != nil {
 		return err
 	}
 	if s.node, err = node.Open(cfg); err != nil {
@@ -197,6 +198,7 @@ func listenOn(flag, addr string) (net.Listener, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot listen on %s: %w", addr, err)
 	}
+	listener.DeferAccept(l.(*net.TCPListener))
 	return l, nil
 }
 

@@ -24,7 +24,8 @@ type clusterFlags struct {
 }
 
 // configure opens the peer listener, if there is to be one. The end of ctx ends the wait of a node that is joining.
-func (f *clusterFlags) configure(ctx context.Context, cfg *node.Config, set *certs.Set) error {
+func (f *clusterFlags) configure(ctx context.Context, cfg *node.Config, s security) error {
+	set := s.set
 	cfg.ManualFinalize = f.Finalize == "manual"
 	if err := f.check(set); err != nil || f.Peer == "" {
 		return err
@@ -39,7 +40,7 @@ func (f *clusterFlags) configure(ctx context.Context, cfg *node.Config, set *cer
 		address = net.JoinHostPort(host, strconv.Itoa(l.Addr().(*net.TCPAddr).Port))
 	}
 	cfg.Cluster = &node.ClusterConfig{
-		Listener: l, Address: address, ServerTLS: set.PeerServerConfig(), ClientTLS: set.PeerClientConfig(),
+		Listener: l, Address: address, ServerTLS: set.PeerServerConfig(), ClientTLS: set.PeerClientConfig(), DoorTLS: s.doorTLS(),
 		Name: f.Name, Release: version, Join: f.Join, Standby: f.Standby, GiveUp: ctx.Done(), ReplaceAfter: f.ReplaceAfter,
 	}
 	return nil

@@ -38,7 +38,10 @@ func (c *serveCmd) listenFlight(_ context.Context, s *serving) (err error) {
 			return err
 		}
 	}
-	s.flight = flightd.New(flightd.Config{Version: version, Stall: c.Stall, Slow: c.Slow, Proxies: c.Door.Proxies, Logger: s.logger})
+	s.flight = flightd.New(flightd.Config{
+		Version: version, Stall: c.Stall, Slow: c.Slow, Proxies: c.Door.Proxies, Logger: s.logger,
+		Exposed: s.security.tls || s.security.remote || len(c.Door.Proxies) > 0,
+	})
 	go func() { s.failed <- s.flight.Serve(port.GRPC()) }()
 	s.onStop(func() error {
 		s.flight.Stop(0)

@@ -1,12 +1,15 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
@@ -18,6 +21,8 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
+
+	"github.com/musterdb/muster/cluster/certs"
 )
 
 // overFlight returns a client of the server at a URL of HTTP.
@@ -66,6 +71,26 @@ func TestFlightPorts(t *testing.T) {
 	mustSay(t, show(exitFailed, split, "http://"+own), "speaks Arrow Flight SQL")
 	remote := serveCmd{HTTP: "127.0.0.1:0", Flight: flightFlags{"0.0.0.0:0"}}
 	mustSay(t, fmt.Sprint(remote.openSecurity(t.Context(), &serving{})), "needs TLS and login")
+}
+
+// Without a login the server would take minutes to read this much. The answer by Flight takes many TLS records.
+func TestLongMessagesOverHTTP2(t *testing.T) {
+	p := startTLSProcess(t)
+	trust, _ := certs.ClientConfig(p.ca)
+	ctx, cancel := context.WithTimeout(metadata.AppendToOutgoingContext(t.Context(), "authorization", "Bearer "+p.token), time.Minute)
+	defer cancel()
+	byFlight, byHTTP := overFlight(t, p.url, credentials.NewTLS(trust)), &http.Transport{TLSClientConfig: trust, ForceAttemptHTTP2: true}
+	statement := "SHOW BASES" + strings.Repeat(" ", 2<<20)
+	for range 4 {
+		if info, err := byFlight.Execute(ctx, statement); err != nil || !strings.Contains(string(info.Endpoint[0].Ticket.Ticket), statement) {
+			t.Fatal("no ticket with the statement: ", err)
+		}
+		req, _ := http.NewRequestWithContext(ctx, http.MethodPost, p.url+"/v1/query", strings.NewReader(statement))
+		req.Header.Set("Authorization", "Bearer "+p.token)
+		if resp, err := byHTTP.RoundTrip(req); err != nil || resp.StatusCode != http.StatusOK || resp.ProtoMajor != 2 {
+			t.Fatal(resp, err)
+		}
+	}
 }
 
 func TestFlightIngestSurvivesKill(t *testing.T) {

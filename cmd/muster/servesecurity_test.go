@@ -58,7 +58,10 @@ func TestUnusedAdminTokenWarns(t *testing.T) {
 }
 
 // tlsProcess is a server on loopback that requires TLS and login.
-type tlsProcess struct{ url, ca, token string }
+type tlsProcess struct {
+	url, ca, token string
+	said           string // what it logged at its start
+}
 
 func startTLSProcess(t *testing.T, more ...string) tlsProcess {
 	path, err := binary()
@@ -78,7 +81,7 @@ func startTLSProcess(t *testing.T, more ...string) tlsProcess {
 		said += lines.Text()
 		if m := started.FindStringSubmatch(said); m != nil {
 			go io.Copy(io.Discard, stderr)
-			return tlsProcess{m[2], filepath.Join(dir, "ca.crt"), m[1]}
+			return tlsProcess{m[2], filepath.Join(dir, "ca.crt"), m[1], said}
 		}
 	}
 	t.Fatalf("the server ended at its start: %s", said)

@@ -1,0 +1,130 @@
+package listener
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"net"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// A client of HTTP/2 need not wait for answers, and most of its frames reach no handler, so Strangers cannot slow it down. Until
+// somebody logs in on such a connection, its bytes are read at the pace of its address.
+const (
+	freeBytes    = 20 << 10 // of each connection: the preface and one whole TLS record
+	readQuantum  = 16 << 10
+	requestBytes = 1 << 10 // what a request counts beside its own bytes, which may be a dozen
+	readPatience = time.Minute
+)
+
+// readRate is in quanta. The burst has room for clients that send a body first, and their password when they are asked for it.
+var readRate = rate{interval: 500 * time.Millisecond, burst: 128}
+
+var errNoLogin = errors.New("the client's address has sent too much without a login")
+
+// Probation is a connection with TLS until somebody logs in on it. It is nil for other connections, and then its methods do nothing.
+type Probation struct {
+	conn   *conn
+	http2  bool
+	left   atomic.Int64 // bytes
+	taken  atomic.Int64 // quanta
+	lift   sync.Once
+	lifted chan struct{}
+}
+
+func newProbation(c *conn, http2 bool) *Probation {
+	p := &Probation{conn: c, http2: http2, lifted: make(chan struct{})}
+	p.left.Store(freeBytes)
+	return p
+}
+
+// ProbationOf returns the probation of a connection that a Listener has handed out.
+func ProbationOf(c net.Conn) *Probation {
+	switch c := c.(type) {
+	case *conn:
+		return c.probation
+	case *tls.Conn:
+		return ProbationOf(c.NetConn())
+	case coalescingConn:
+		return c.raw.probation
+	}
+	return nil
+}
+
+type probationKey struct{}
+
+// WithProbation is the ConnContext of an http.Server whose handlers use ProbationIn.
+func WithProbation(ctx context.Context, c net.Conn) context.Context {
+	return context.WithValue(ctx, probationKey{}, ProbationOf(c))
+}
+
+// ProbationIn returns the probation of a request's connection.
+func ProbationIn(ctx context.Context) *Probation {
+	p, _ := ctx.Value(probationKey{}).(*Probation)
+	return p
+}
+
+// Lift ends the probation, and gives the address back what the connection has taken.
+func (p *Probation) Lift() {
+	if p == nil {
+		return
+	}
+	p.lift.Do(func() {
+		close(p.lifted)
+		p.conn.table.loggedIn(p.conn, p.taken.Load())
+	})
+}
+
+// CountRequest counts a request that had no valid login.
+func (p *Probation) CountRequest() {
+	if p != nil {
+		p.left.Add(-requestBytes)
+	}
+}
+
+func (p *Probation) pacesReads() bool {
+	if p == nil || !p.http2 {
+		return false
+	}
+	select {
+	case <-p.lifted:
+		return false
+	default:
+		return true
+	}
+}
+
+// read waits until the connection may be read.
+func (p *Probation) read(into []byte) (int, error) {
+	for p.left.Load() <= 0 && p.pacesReads() {
+		if err := p.refill(); err != nil {
+			return 0, err
+		}
+	}
+	n, err := p.conn.Peeked.Read(into[:min(len(into), readQuantum)])
+	p.left.Add(-int64(n))
+	return n, err
+}
+
+func (p *Probation) refill() error {
+	c := p.conn
+	c.table.mu.Lock()
+	wait, granted := readRate.reserve(&c.client.reads, readPatience)
+	c.table.mu.Unlock()
+	if granted {
+		p.taken.Add(1)
+	}
+	select {
+	case <-p.lifted:
+	case <-c.gone:
+		return net.ErrClosed
+	case <-time.After(wait):
+		if !granted {
+			return errNoLogin
+		}
+		p.left.Add(readQuantum)
+	}
+	return nil
+}
