@@ -27,6 +27,13 @@ func sized(short, long int) int {
 	return short
 }
 
+// sideBySide runs the long form of a test beside others: it waits much for the disk, and its time is virtual.
+func sideBySide(t *testing.T) {
+	if os.Getenv("MUSTER_CHAOS") == "1" {
+		t.Parallel()
+	}
+}
+
 // sim is a group of three voters in virtual time, with the timers of production.
 type sim struct {
 	*testing.T

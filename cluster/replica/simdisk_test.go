@@ -75,10 +75,12 @@ func (s *sim) powerCuts(rounds int, lose func([]byte)) {
 }
 
 func TestFault04PowerCut(t *testing.T) {
+	sideBySide(t)
 	simulate(t, onDisk, func(s *sim) { s.powerCuts(sized(6, 300), vanish) })
 }
 
 func TestFault05TornWrite(t *testing.T) {
+	sideBySide(t)
 	simulate(t, onDisk, func(s *sim) {
 		s.powerCuts(sized(9, 500), func(written []byte) {
 			rest := written[s.random.IntN(len(written)):]
@@ -134,6 +136,7 @@ func (s *sim) wantDamaged(n *simNode, edits ...func(*Config)) {
 }
 
 func TestFault06FlippedBitInLog(t *testing.T) {
+	sideBySide(t)
 	simulate(t, onDisk, func(s *sim) {
 		for range sized(3, 100) {
 			leader, follower := s.leader(), s.follower()
@@ -193,6 +196,7 @@ func (s *sim) harmImage(n *simNode, file string) {
 }
 
 func TestFault07DamagedImage(t *testing.T) {
+	sideBySide(t)
 	simulate(t, onDisk, func(s *sim) {
 		leader := s.leader()
 		s.write(leader, 30)
@@ -218,6 +222,7 @@ func TestFault07DamagedImage(t *testing.T) {
 }
 
 func TestFault08SyncFailsOnce(t *testing.T) {
+	sideBySide(t)
 	simulate(t, onDisk, func(s *sim) {
 		for round := range sized(4, 100) {
 			victim := []*simNode{s.leader(), s.follower()}[round%2]

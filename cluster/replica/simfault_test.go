@@ -56,6 +56,7 @@ func (s *sim) readers(pause time.Duration) (stop func()) {
 }
 
 func TestFault12LeaderInMinority(t *testing.T) {
+	sideBySide(t)
 	simulate(t, inMemory, func(s *sim) {
 		defer s.readers(50 * time.Millisecond)()
 		stop := s.load(3, 100*time.Millisecond)
@@ -84,6 +85,7 @@ func TestFault12LeaderInMinority(t *testing.T) {
 // TestFault16PausedLeader: raft's main loop stands still, so the old leader still takes itself for one when the others have gone
 // on. Readers come while it is cut off, when answers from before are still on their way to it, and when it hears its peers again.
 func TestFault16PausedLeader(t *testing.T) {
+	sideBySide(t)
 	simulate(t, simOptions{disk: true, configure: func(c *Config) { c.Limits.StallTimeout = time.Hour }}, func(s *sim) {
 		for range sized(10, 60) {
 			s.settle()
@@ -114,6 +116,7 @@ func TestFault16PausedLeader(t *testing.T) {
 
 // TestFault17OldLeaderHealsWhileWriting: elections are forced, so the old leader meets the new one before it has stepped down.
 func TestFault17OldLeaderHealsWhileWriting(t *testing.T) {
+	sideBySide(t)
 	simulate(t, inMemory, func(s *sim) {
 		defer s.readers(20 * time.Millisecond)()
 		stop := s.load(4, 10*time.Millisecond)
@@ -180,6 +183,7 @@ func (s *sim) replaceLeader(away *simNode) {
 
 // TestFault18ImageOntoLongerLog: a fallen leader's log reaches beyond the image that it is sent. It needs no restart.
 func TestFault18ImageOntoLongerLog(t *testing.T) {
+	sideBySide(t)
 	for _, options := range []simOptions{inMemory, onDisk} {
 		simulate(t, options, func(s *sim) {
 			for range sized(2, 100) {
@@ -202,6 +206,7 @@ func TestFault18ImageOntoLongerLog(t *testing.T) {
 // TestFault24RetriesTakeEffectOnce: eight batches of a producer are under way at once, each from two impatient senders, while
 // leaders change and replicas are rebuilt from images.
 func TestFault24RetriesTakeEffectOnce(t *testing.T) {
+	sideBySide(t)
 	simulate(t, inMemory, func(s *sim) {
 		var unknown atomic.Int64
 		deliver := func(seq int, patience time.Duration) {
@@ -243,6 +248,7 @@ func TestFault24RetriesTakeEffectOnce(t *testing.T) {
 
 // TestFault27ImageUnderLoad: all replicas write an image that takes as long as the test likes, and no write takes longer for it.
 func TestFault27ImageUnderLoad(t *testing.T) {
+	sideBySide(t)
 	simulate(t, onDisk, func(s *sim) {
 		leader, finish := s.leader(), make(chan struct{})
 		s.write(leader, 3)
