@@ -53,6 +53,7 @@ func (l *lineBuffer) more() (long bool, err error) {
 	if l.eof {
 		return false, io.ErrUnexpectedEOF
 	}
+	filled := len(l.buf) == cap(l.buf)
 	if l.pos > 0 {
 		l.buf = l.buf[:copy(l.buf, l.buf[l.pos:])]
 		l.pos = 0
@@ -60,8 +61,8 @@ func (l *lineBuffer) more() (long bool, err error) {
 	if len(l.buf) > MaxLineBytes {
 		return true, nil
 	}
-	if have, size := len(l.buf), cap(l.buf); have == size {
-		grown := make([]byte, have, max(256<<10, 2*size))
+	if have, size := len(l.buf), cap(l.buf); have == size || filled && size < bufferBytes { // most requests are short
+		grown := make([]byte, have, max(4<<10, min(8*size, bufferBytes), 2*size))
 		copy(grown, l.buf)
 		l.buf = grown
 	}

@@ -88,6 +88,7 @@ type Reader struct {
 	counter *counter
 	size    int64
 	closers []io.Closer
+	buffers []*bufio.Reader
 	next    int64            // number of the next source row
 	forms   map[string]*Form // of the columns, as they were learnt
 	err     error
@@ -230,7 +231,7 @@ func sniff(head []byte, named Format) Format {
 
 // decompress returns the plain stream; compression is told by the first bytes.
 func (r *Reader) decompress(opt Options) (*bufio.Reader, error) {
-	raw := bufio.NewReaderSize(r.counter, 256<<10)
+	raw := r.buffered(r.counter)
 	head, err := raw.Peek(4)
 	if err != nil && err != io.EOF {
 		return nil, err
@@ -252,7 +253,7 @@ func (r *Reader) decompress(opt Options) (*bufio.Reader, error) {
 	default:
 		plain = raw
 	}
-	return bufio.NewReaderSize(&limited{r: plain, in: r.counter, opt: opt}, 256<<10), nil
+	return r.buffered(&limited{r: plain, in: r.counter, opt: opt}), nil
 }
 
 // isZstd says whether a stream begins as one of zstd does: with a frame, or with one to be skipped, which pzstd and other
@@ -272,6 +273,7 @@ func (r *Reader) Next() (b *Batch, err error) {
 		}
 		if err != nil {
 			r.err = err
+			r.releaseBuffers()
 		}
 	}()
 	r.batch.reset(r.next)

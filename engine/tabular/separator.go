@@ -20,15 +20,15 @@ func asUTF8(r *bufio.Reader, d *Dialect) *bufio.Reader {
 		_, _ = r.Discard(3)
 	case bytes.HasPrefix(head, []byte("\xff\xfe")) && !bytes.HasPrefix(head, []byte("\xff\xfe\xff")), bytes.HasPrefix(head, []byte("\xfe\xff")):
 		decode := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewDecoder()
-		return bufio.NewReaderSize(transform.NewReader(r, decode), 256<<10)
+		return bufio.NewReaderSize(transform.NewReader(r, decode), bufferBytes)
 	case len(head) == 4 && head[1] == 0 && head[3] == 0 && head[0] != 0 && head[2] != 0: // no text has a NUL at every other byte
 		decode := unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM).NewDecoder()
-		return bufio.NewReaderSize(transform.NewReader(r, decode), 256<<10)
+		return bufio.NewReaderSize(transform.NewReader(r, decode), bufferBytes)
 	case len(head) == 4 && head[0] == 0 && head[2] == 0 && head[1] != 0 && head[3] != 0:
 		decode := unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM).NewDecoder()
-		return bufio.NewReaderSize(transform.NewReader(r, decode), 256<<10)
+		return bufio.NewReaderSize(transform.NewReader(r, decode), bufferBytes)
 	case d.charset != nil && !columnar(r):
-		return bufio.NewReaderSize(transform.NewReader(r, d.charset.NewDecoder()), 256<<10)
+		return bufio.NewReaderSize(transform.NewReader(r, d.charset.NewDecoder()), bufferBytes)
 	}
 	return r
 }
@@ -71,7 +71,7 @@ func withLineFeeds(r *bufio.Reader) *bufio.Reader {
 	if bytes.IndexByte(head, '\r') < 0 || bytes.IndexByte(head, '\n') >= 0 || head[len(head)-1] == '\r' && bytes.Count(head, []byte{'\r'}) == 1 {
 		return r
 	}
-	return bufio.NewReaderSize(returns{r}, 256<<10)
+	return bufio.NewReaderSize(returns{r}, bufferBytes)
 }
 
 type returns struct{ r io.Reader }
