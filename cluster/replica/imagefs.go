@@ -11,6 +11,7 @@ import (
 	"sort"
 	"strings"
 	"sync"
+	"sync/atomic"
 )
 
 // imageFS keeps images by id: a state file and a manifest each. An image
@@ -52,7 +53,8 @@ const (
 
 // diskImages keeps each image in a directory of its own under root.
 type diskImages struct {
-	root string
+	root    string
+	readers atomic.Int64 // of state files
 }
 
 // openDiskImages creates root and removes unfinished images.
@@ -146,7 +148,25 @@ func (d *diskImages) manifest(id string) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(f, maxManifest+1))
 }
 
-func (d *diskImages) state(id string) (io.ReadCloser, error) { return os.Open(d.path(id, stateName)) }
+func (d *diskImages) state(id string) (io.ReadCloser, error) {
+	d.readers.Add(1) // before the file is open, so that remove cannot miss it
+	f, err := os.Open(d.path(id, stateName))
+	if err != nil {
+		d.readers.Add(-1)
+		return nil, err
+	}
+	return stateReader{f, sync.OnceFunc(func() { d.readers.Add(-1) })}, nil
+}
+
+type stateReader struct {
+	*os.File
+	closed func()
+}
+
+func (r stateReader) Close() error {
+	defer r.closed()
+	return r.File.Close()
+}
 
 // remove renames first, so that a crash never leaves half an image listed.
 func (d *diskImages) remove(id string) error {
@@ -155,6 +175,9 @@ func (d *diskImages) remove(id string) error {
 	}
 	if err := syncDir(d.root); err != nil {
 		return err
+	}
+	if d.readers.Load() == 0 { // an image that is being sent stays whole for its reader
+		shrink(d.path(id+tmpSuffix, stateName))
 	}
 	if err := os.RemoveAll(filepath.Join(d.root, id+tmpSuffix)); err != nil {
 		return err
