@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"log/slog"
 	"time"
 
@@ -44,6 +45,12 @@ type Together interface {
 	// Apply for each in turn; none of them is refused. It returns nil if it has not: each is applied by itself then. Which
 	// it does is a function of state and arguments too.
 	ApplyTogether(index uint64, cmds []command.Command) (results []any)
+}
+
+// Prefetcher is what a StateMachine may be besides: one that replays the log faster if it knows what comes.
+type Prefetcher interface {
+	// Prefetch is shown the next commands of a replay, marks and those that will not take effect included. It may only fill caches.
+	Prefetch(cmds iter.Seq[*command.Command])
 }
 
 // Image is a pinned state. WriteTo is called at most once, from another

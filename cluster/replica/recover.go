@@ -202,18 +202,20 @@ func (r *recovery) replay(last uint64) error {
 		committed = r.cfg.Reached
 	}
 	var pending []*raft.Log
+	size := 0 // bytes read since the last batch
 	for index := r.index + 1; index <= last; index++ {
 		entry, damage := r.read(index)
 		if damage == nil {
 			r.follow(entry)
+			size += len(entry.Data)
 			pending, committed = append(pending, entry), max(committed, r.committedBy(entry))
 		}
 		ready := min(uint64(len(pending)), max(committed, r.index)-r.index)
-		if ready >= replayBatch || index == last || damage != nil {
+		if size >= replayBatchBytes || index == last || damage != nil {
 			if err := r.apply(pending[:ready]); err != nil {
 				return err
 			}
-			pending = slices.Delete(pending, 0, int(ready))
+			pending, size = slices.Delete(pending, 0, int(ready)), 0
 		}
 		if damage != nil {
 			return damage
@@ -222,7 +224,34 @@ func (r *recovery) replay(last uint64) error {
 	return nil
 }
 
-const replayBatch = 32
+// replayBatchBytes is how far a replay reads ahead of what it applies.
+const replayBatchBytes = 2 << 20
+
+// prefetch shows entries to a Prefetcher. It leaves it to their applying to report one that is damaged.
+func (r *recovery) prefetch(batch []*raft.Log) {
+	sm, able := r.fsm.sm.(Prefetcher)
+	if !able {
+		return
+	}
+	defer func() {
+		if p := recover(); p != nil { // applying says which entry is at fault
+			r.cfg.Logger.Error("looking ahead in the log panicked", "panic", p)
+		}
+	}()
+	sm.Prefetch(func(yield func(*command.Command) bool) {
+		for _, entry := range batch {
+			if entry.Type != raft.LogCommand {
+				continue
+			}
+			list, _ := command.DecodeAll(entry.Data)
+			for i := range list {
+				if !yield(&list[i]) {
+					return
+				}
+			}
+		}
+	})
+}
 
 // follow notes the configuration of an entry that is one.
 func (r *recovery) follow(entry *raft.Log) {
@@ -262,6 +291,7 @@ func (r *recovery) note(entry *raft.Log) {
 // apply hands entries to the state machine. A command that cannot be decoded
 // is damage; one that panics poisons the group before it has started.
 func (r *recovery) apply(batch []*raft.Log) error {
+	r.prefetch(batch)
 	for i, res := range r.fsm.ApplyBatch(batch) {
 		err, failed := res.(error)
 		if !failed {
