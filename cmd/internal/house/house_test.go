@@ -44,7 +44,7 @@ var floors = [][]string{
 	{"cluster/replica"},
 	{"cluster/peer", "cluster/admission"},
 	{"cluster/command", "cluster/consistency", "cluster/script"},
-	{"cluster/certs", "cluster/listener"},
+	{"cluster/certs", "cluster/listener", "cluster/yield"},
 	{"engine/enginetest"},
 	{"engine"},
 	{"engine/living"},
