@@ -83,7 +83,7 @@ func (c crowd) restAfter(ms int64) {
 	seg := pick(c.rng, c.schema.Segments...)
 	c.compare(seg.ID, "the snapshot", c.snapshot(c.follower, seg.ID))
 	c.leader.warmAll()
-	c.follower.Warm()
+	c.follower.Warm(func() {})
 }
 
 func TestSeveralChunks(t *testing.T) {

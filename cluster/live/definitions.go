@@ -8,6 +8,7 @@
 package live
 
 import (
+	"encoding/binary"
 	"errors"
 	"maps"
 	"slices"
@@ -33,15 +34,20 @@ type Definitions struct {
 	hash     uint64
 	tables   []*item
 	rules    *living.Rules
-	segments map[uint64]*living.Segment // by the hash of their needs
+	segments map[uint64]*living.Segment // by their meaning
+	relative []*schema.Segment
 }
 
 type items map[key]*item
 
-func (all items) keys() []key { return slices.SortedFunc(maps.Keys(all), compareKeys) }
+func (all items) keys() []key {
+	keys := slices.AppendSeq(make([]key, 0, len(all)), maps.Keys(all))
+	slices.SortFunc(keys, compareKeys)
+	return keys
+}
 
 func (all items) hash() uint64 {
-	var e section.Encoder
+	e := section.Encoder{B: make([]byte, 0, 16*len(all))}
 	for _, k := range all.keys() {
 		e.Fixed64(uint64(k.kind)<<32 | uint64(k.id))
 		e.Fixed64(all[k].hash)
@@ -84,9 +90,24 @@ func (all items) needs(id schema.SegmentID) items {
 	return out
 }
 
+// meaning returns a hash of the needs of a live segment. It is taken of every segment at each change, and most refer to nothing.
+func (all items) meaning(seg *schema.Segment) uint64 {
+	if len(seg.Uses)+len(seg.Tables) > 0 {
+		return all.needs(seg.ID).hash()
+	}
+	var hashes [24]byte
+	for i, k := range [...]key{{kind: namesKind}, {segmentKind, uint32(seg.ID)}, {boundariesKind, uint32(seg.ID)}} {
+		if it := all[k]; it != nil {
+			binary.LittleEndian.PutUint64(hashes[8*i:], it.hash)
+		}
+	}
+	return xxh3.Hash(hashes[:])
+}
+
 // schema returns what the items have of a base's schema and tables.
 func (all items) schema() (*schema.Schema, catalog.Tables) {
 	sch, rows := *all[key{kind: namesKind}].names, map[schema.TableID]*tables.Table{}
+	sch.Segments = make([]schema.Segment, 0, len(all)-1)
 	for _, k := range all.keys() {
 		switch it := all[k]; k.kind {
 		case segmentKind:
@@ -166,21 +187,25 @@ func (c *Cache) get(hash uint64, older *Definitions, read func() (items, error))
 	if all.hash() != hash || all[key{kind: namesKind}] == nil {
 		return nil, errors.New("the definitions of live segments are not those that their hash names")
 	}
-	d := &Definitions{items: all, hash: hash, segments: map[uint64]*living.Segment{}}
+	d := &Definitions{items: all, hash: hash, segments: make(map[uint64]*living.Segment, len(all))}
+	var segments []*living.Segment
 	for _, seg := range all.live() {
-		needs := all.needs(seg.ID)
-		meaning := needs.hash()
+		if all[key{boundariesKind, uint32(seg.ID)}] != nil {
+			d.relative = append(d.relative, seg)
+		}
+		meaning := all.meaning(seg)
 		if d.segments[meaning] = older.orNone().segments[meaning]; d.segments[meaning] == nil {
-			if d.segments[meaning], err = needs.define(seg); err != nil {
+			if d.segments[meaning], err = all.needs(seg.ID).define(seg); err != nil {
 				return nil, err
 			}
 		}
+		segments = append(segments, d.segments[meaning])
 	}
 	sch, _ := all.schema()
 	for _, t := range sch.Tables {
 		d.tables = append(d.tables, all[key{tableKind, uint32(t.ID)}])
 	}
-	d.rules = living.NewRules(sch, slices.Collect(maps.Values(d.segments)))
+	d.rules = living.NewRules(sch, segments, older.orNone().rules)
 	if c.all == nil {
 		c.all = map[uint64]weak.Pointer[Definitions]{}
 	}

@@ -3,6 +3,7 @@ package live
 import (
 	"errors"
 	"maps"
+	"reflect"
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -50,7 +51,7 @@ func (c *Cache) Draft(src *Source, older *Definitions) (*Definitions, error) {
 		if found := older.items[k]; found != nil {
 			all[k] = found
 		}
-		if older.segments[all.needs(seg.ID).hash()] != nil || all.sameCondition(older.items, seg.ID) && all.check(seg, src.Clock) == nil {
+		if older.segments[all.meaning(seg)] != nil || all.sameCondition(older.items, seg.ID) && all.check(seg, src.Clock) == nil {
 			continue
 		}
 		if err := all.renew(seg, src); err != nil {
@@ -75,15 +76,19 @@ func failure(seg *schema.Segment, err error) error {
 // collect returns the items that the catalog has: all but boundaries.
 func collect(src *Source, older items) (all items, err error) {
 	sch, names := src.Schema, key{kind: namesKind}
-	all = items{}
+	all = make(items, len(older)+1)
 	if all[names], err = itemOf(namesKind, &schema.Schema{Base: sch.Base, Options: sch.Options, Attrs: sch.Attrs, Events: sch.Events}, older[names]); err != nil {
 		return nil, err
 	}
 	usedTables := map[schema.TableID]bool{}
-	for _, seg := range usedSegments(sch) {
+	var seg schema.Segment
+	for _, used := range usedSegments(sch) {
+		seg = *used
 		seg.Attrs, seg.Events, seg.Props = nil, nil, nil // the binder goes by names
 		k := key{segmentKind, uint32(seg.ID)}
-		if all[k], err = itemOf(segmentKind, &seg, older[k]); err != nil {
+		if old := older[k]; old != nil && reflect.DeepEqual(old.segment, &seg) {
+			all[k] = old
+		} else if all[k], err = itemOf(segmentKind, &seg, older[k]); err != nil {
 			return nil, err
 		}
 		for _, id := range seg.Tables {
@@ -101,11 +106,11 @@ func collect(src *Source, older items) (all items, err error) {
 }
 
 // usedSegments returns the live segments and all that they refer to.
-func usedSegments(sch *schema.Schema) (used []schema.Segment) {
+func usedSegments(sch *schema.Schema) (used []*schema.Segment) {
 	others := map[schema.SegmentID]*schema.Segment{}
 	for i := range sch.Segments {
 		if seg := &sch.Segments[i]; seg.Live() {
-			used = append(used, *seg)
+			used = append(used, seg)
 		} else {
 			others[seg.ID] = seg
 		}
@@ -113,7 +118,7 @@ func usedSegments(sch *schema.Schema) (used []schema.Segment) {
 	for i := 0; i < len(used); i++ {
 		for _, id := range used[i].Uses {
 			if seg := others[id]; seg != nil {
-				used = append(used, *seg)
+				used = append(used, seg)
 				delete(others, id)
 			}
 		}
@@ -163,16 +168,8 @@ func (all items) renew(seg *schema.Segment, src *Source) error {
 	return all.check(seg, src.Clock)
 }
 
-// Relative returns the live segments that have boundaries.
-func (d *Definitions) Relative() (out []*schema.Segment) {
-	for k := range d.orNone().items {
-		if k.kind == boundariesKind {
-			out = append(out, d.items[key{segmentKind, k.id}].segment)
-		}
-	}
-	slices.SortFunc(out, func(a, b *schema.Segment) int { return int(a.ID) - int(b.ID) })
-	return out
-}
+// Relative returns the live segments that have boundaries, ascending by id. The slice is read only.
+func (d *Definitions) Relative() []*schema.Segment { return d.orNone().relative }
 
 // Renewal is the boundaries of one segment, found anew.
 type Renewal struct {

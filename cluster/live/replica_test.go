@@ -77,7 +77,7 @@ func (r *replica) apply(e entry) {
 }
 
 func (r *replica) warmAll() {
-	for r.Warm() {
+	for r.Warm(func() {}) {
 	}
 }
 
@@ -103,9 +103,24 @@ func (r *replica) restart() {
 	must(r.t, err)
 	log := r.log
 	r.Shard, r.data, r.dataImage, r.log = shard, data, nil, nil
+	r.prefetch(log[:len(log)/2]) // a replay may know only a part of what comes
 	for _, e := range log {
 		r.apply(e)
 	}
+}
+
+func (r *replica) prefetch(log []entry) {
+	var rows []uint32
+	var until int64
+	for _, e := range log {
+		until = max(until, e.stamp)
+		for _, encoded := range e.changes {
+			ch, err := change.Decode(encoded)
+			must(r.t, err)
+			rows = r.AppendRows(rows, ch)
+		}
+	}
+	r.Prefetch(rows, until)
 }
 
 func (r *replica) files() map[string]string {

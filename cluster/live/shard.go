@@ -34,6 +34,7 @@ type Shard struct {
 	data *engine.Shard
 
 	mu      sync.Mutex      // held while a command is applied
+	waiting atomic.Bool     // a command waits for mu
 	tracker *living.Tracker // nil without definitions
 	staged  []byte          // the pieces so far of an update
 
@@ -84,7 +85,9 @@ func (s *Shard) publish() {
 
 // step moves the clock and does the work of one command.
 func (s *Shard) step(clock int64, work func()) {
+	s.waiting.Store(true)
 	s.mu.Lock()
+	s.waiting.Store(false)
 	defer s.mu.Unlock()
 	if s.tracker != nil {
 		s.tracker.Advance(clock)
@@ -201,10 +204,8 @@ func (s *Shard) openFeed(sch *schema.Schema, state []byte) (err error) {
 
 // define goes over to other definitions. before is the shard as it was under those that it has.
 func (s *Shard) define(to *Definitions, before *storage.View, clock int64) {
-	for _, seg := range s.Definitions().orNone().segments {
-		if to == nil || !to.rules.Has(seg.ID) {
-			s.Feed().Forget(seg.ID)
-		}
+	for _, id := range s.Definitions().orNone().rules.MissingIn(to.orNone().rules) {
+		s.Feed().Forget(id)
 	}
 	switch {
 	case to == nil && s.tracker == nil:
@@ -229,11 +230,16 @@ func (s *Shard) stopTracking() {
 	}
 }
 
-// Warm fills a slice of the cache of events. It returns false if there is nothing to do.
-func (s *Shard) Warm() bool {
+// Warm fills a slice of the cache of events. It returns false if there is nothing to do. It calls pause every few µs, and gives
+// the slice up when a command comes.
+func (s *Shard) Warm(pause func()) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.tracker == nil || !s.tracker.Warm() {
+	proceed := func() bool {
+		pause()
+		return !s.waiting.Load()
+	}
+	if s.tracker == nil || !s.tracker.Warm(proceed) {
 		return false
 	}
 	s.publish()

@@ -207,7 +207,7 @@ func (w *walk) disturb() {
 		w.note("the follower restarts")
 		w.follower.restart()
 	case p < 0.05:
-		w.follower.Warm()
+		w.follower.Warm(func() {})
 	case p < 0.07:
 		w.leader.Definitions().Prepare(w.now + pick(w.rng, 0, w.gen.Span()))
 	}

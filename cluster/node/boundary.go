@@ -20,7 +20,7 @@ func (n *Node) findBoundaries(ctx context.Context, q *plan.Query, sch *schema.Sc
 
 // findBoundaries gives the same in every share. The first keeps it.
 func (p *localPart) findBoundaries(ctx context.Context, shards []*engine.Shard, recorded population.History, exchange population.Exchange) error {
-	base := population.Base{Pool: p.n.pool, Schema: p.schema, History: recorded, Exchange: exchange, Budget: answer.DefaultBudget}
+	base := population.Base{Pool: backgroundPool{p.n.pool}, Schema: p.schema, History: recorded, Exchange: exchange, Budget: answer.DefaultBudget}
 	for _, shard := range shards {
 		pin, err := shard.Pin()
 		if err != nil {

@@ -127,6 +127,7 @@ func (n *Node) openGroups() error {
 func (n *Node) openData(id groupID) error {
 	sm := newMachine(n.alloc, n.leaves)
 	cfg := n.groupConfig(id, sm)
+	sm.bulkCores = n.bulkCores
 	sm.liveConfig = live.Config{Cache: &n.liveCache, Alloc: n.alloc, Feed: feed.Config{Dir: cfg.Dir, Keep: n.cfg.FeedBytes, Logger: n.cfg.Logger}}
 	if n.network != nil {
 		sm.recent = newRecentResults(recentDataResults)

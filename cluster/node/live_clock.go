@@ -3,13 +3,13 @@ package node
 import (
 	"cmp"
 	"context"
-	"runtime"
 	"slices"
 	"time"
 
 	"github.com/musterdb/muster/cluster/feed"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/cluster/yield"
 	"github.com/musterdb/muster/engine/living"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -178,16 +178,14 @@ func (u *upkeep) refresh(before map[liveSegment]renewal) map[liveSegment]renewal
 	return renewed
 }
 
-// WarmLive returns when the caches of events are full. It takes the shards in turn, so that a write waits for one slice at most.
+// WarmLive returns when the caches of events are full. It takes the shards in turn, and gives way to writes.
 func (n *Node) WarmLive(ctx context.Context) {
+	var pacer yield.Pacer
 	for more := true; more && ctx.Err() == nil; {
 		more = false
 		for _, g := range n.locals() {
 			for _, s := range g.sm.allLive() {
-				if s.Warm() {
-					more = true
-					runtime.Gosched()
-				}
+				more = s.Warm(pacer.Yield) || more
 			}
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/cluster/yield"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/change"
@@ -137,11 +138,14 @@ func (n *Node) prepareLive(ctx context.Context, next *schema.Schema) (done func(
 		return nil, err
 	}
 	src := n.liveSource(ctx, next)
+	yield.ToRequests() // each step takes a millisecond or two with a thousand segments
 	prepared, err := n.liveCache.Draft(src, before)
 	if err != nil {
 		return nil, err
 	}
+	yield.ToRequests()
 	prepared.Prepare(src.Clock)
+	yield.ToRequests()
 	b, err := n.lockLive(ctx, next)
 	if err != nil {
 		return nil, err
@@ -171,6 +175,7 @@ func (n *Node) tellLive(ctx context.Context, groups []groupID, sch *schema.Schem
 	if err := n.draft(ctx, b, sch, renewals); err != nil {
 		return change.Result{}, err
 	}
+	usual := sync.OnceValue(func() [][]byte { return live.Update(before, b.definitions, sch) })
 	turns := make(chan struct{}, max(1, n.cfg.Workers-1)) // a core is left to writers
 	tell := func(id groupID) (res change.Result, err error) {
 		st := b.told[id]
@@ -179,7 +184,11 @@ func (n *Node) tellLive(ctx context.Context, groups []groupID, sch *schema.Schem
 		}
 		if err == nil && !st.has(sch, b.definitions) {
 			turns <- struct{}{}
-			res, err = n.updateLive(ctx, id, req, live.Update(st.definitions, b.definitions, sch))
+			if st.definitions == before {
+				res, err = n.updateLive(ctx, id, req, usual())
+			} else {
+				res, err = n.updateLive(ctx, id, req, live.Update(st.definitions, b.definitions, sch))
+			}
 			<-turns
 		}
 		if err == nil {

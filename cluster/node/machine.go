@@ -56,6 +56,7 @@ type machine struct {
 	// lives are the shards that have had live segments, through which their changes go. The map is replaced, never changed.
 	lives      map[schema.BaseID]*live.Shard
 	liveConfig live.Config // with the group's folder as that of the feed
+	bulkCores  bulkCores   // of the node
 	recent     *recentResults
 }
 
@@ -125,6 +126,9 @@ func (m *machine) applyData(cmd *command.Command) (change.Result, error) {
 		return change.Result{}, errBaseDropped
 	}
 	if l := m.live(base); l != nil {
+		if l.Definitions() != nil && change.RowCount(ch) >= bulkRows {
+			defer m.bulkCores.take()()
+		}
 		return l.Apply(ch, cmd.Stamp)
 	}
 	return s.Apply(ch, cmd.Stamp)

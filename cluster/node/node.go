@@ -102,6 +102,7 @@ type Node struct {
 	timelines  history.Cache
 	renewing   sync.Mutex    // held while boundaries are renewed: older ones must not overtake those of an erasure
 	pacedLoads chan struct{} // a place for each entry of a load beside live segments that is under way
+	bulkCores  bulkCores
 
 	confirmed confirmations
 	stamps    [schema.Groups]atomic.Int64 // the newest that reads have met, ms
@@ -149,7 +150,8 @@ func newNode(cfg Config) *Node {
 	n := &Node{
 		cfg: cfg, cat: catalog.NewKnowing(uint64(len(cfg.behaviours))), alloc: slab.New(), handlers: map[string]any{},
 		imageGate: make(chan struct{}, 1), opened: make(chan struct{}), tookCatalog: make(chan error, 1),
-		pacedLoads: make(chan struct{}, cfg.Workers+1), // one waits for the disk
+		pacedLoads: make(chan struct{}, 2*cfg.Workers+1), // half of them wait for the disk
+		bulkCores:  make(bulkCores, cfg.Workers),
 	}
 	n.running, n.stop = context.WithCancel(context.Background())
 	n.catalog.Catalog, n.machineClock = n.cat, cfg.Clock

@@ -87,6 +87,9 @@ func (u *upkeep) imageLong() {
 		return
 	}
 	for _, g := range u.n.replicas() {
+		if len(u.n.pacedLoads) > 0 { // the next load has begun: it needs the cores, and asks again at its end
+			return
+		}
 		if g.ReplayTime() < longReplay || u.ctx.Err() != nil {
 			continue
 		}

@@ -70,7 +70,7 @@ func (s *site) contact() *contact {
 	c, ok := s.net.contacts.Get().(*contact)
 	if net := s.net; !ok {
 		c = &contact{
-			truths: make([]truth, len(net.terms)), attrs: make([]textCodes, len(net.attrs)), lists: make([]selected, net.selectors),
+			truths: make([]truth, len(net.terms)), attrs: make([]textCodes, len(net.attrs)), lists: make([]selected, len(net.bySelector)),
 			numbers: make([]measured, len(net.measures)), noted: make([]uint64, len(net.measures)), joint: &jointScratch{},
 		}
 	}
@@ -78,7 +78,12 @@ func (s *site) contact() *contact {
 	return c
 }
 
-func (c *contact) release() { c.net.contacts.Put(c) }
+// release forgets the site, because the runtime holds a pool for two collections, and with it the network of every change since.
+func (c *contact) release() {
+	pool := c.net.contacts
+	c.site = site{}
+	pool.Put(c)
+}
 
 // moveTo goes to a contact under a clock.
 func (c *contact) moveTo(row uint32, clock int64) {

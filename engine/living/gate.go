@@ -1,13 +1,13 @@
 package living
 
 import (
-	"math/bits"
 	"slices"
 	"sync"
 	"sync/atomic"
 
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -102,13 +102,17 @@ func (n *network) finishGates() {
 	}
 }
 
-// passGates clears the bits of the segments that the contact's attributes rule out, but at some gates.
-func (c *contact) passGates(segments []uint64, but []*gate) {
+// passGates clears the bits of the segments that the contact's attributes rule out, but at some gates. known has its classes as
+// far as a classifier has found them.
+func (c *contact) passGates(segments []uint64, known []*ruledOut, but []*gate) {
 	for i, g := range c.net.gates {
 		if slices.Contains(but, g) {
 			continue
 		}
-		out := c.classOf(i, g)
+		out := known[i]
+		if out == nil {
+			out = c.classOf(i, g)
+		}
 		if out == nil {
 			c.ruleOut(g, segments)
 			continue
@@ -117,54 +121,75 @@ func (c *contact) passGates(segments []uint64, but []*gate) {
 	}
 }
 
-// classOf returns what the contact's value rules out at gate i; nil for a text without a low code.
-func (c *contact) classOf(i int, g *gate) *ruledOut {
-	class, chunk := 0, c.column(g.attr)
-	if g.measure != noMeasure {
-		if chunk != nil {
-			class = 1 + countUpTo(g.starts, chunk.Int(c.place())-int64(g.clock)*c.clock)
+// noClass is that of a text without a low code.
+const noClass = -1
+
+// class returns the class of value i of a chunk, which may be nil.
+func (g *gate) class(chunk *column.Chunk, i int, clock int64) int {
+	switch {
+	case chunk == nil || i >= chunk.Len() || chunk.Null(i):
+		return 0
+	case g.measure != noMeasure:
+		return 1 + countUpTo(g.starts, chunk.Int(i)-int64(g.clock)*clock)
+	case chunk.Enc() != column.Plain:
+		if code := chunk.Code(i); code < maxCodes {
+			return 1 + int(code)
 		}
-		out := g.byClass[class].Load()
-		if out == nil {
-			out = c.newClass(g)
-			g.byClass[class].Store(out)
-		}
-		return out
 	}
-	if chunk != nil {
-		codes := c.texts(g.attr).codes
-		if len(codes) == 0 || codes[0] >= maxCodes {
-			return nil
-		}
-		class = 1 + int(codes[0])
-	}
-	known := &c.classes[i]
-	if class >= len(*known) {
-		*known = append(*known, make([]*ruledOut, class+1-len(*known))...)
-	}
-	if (*known)[class] == nil {
-		var text any
-		if chunk != nil {
-			text = string(chunk.Text(c.place()))
-		}
-		shared, ok := g.shared.Load(text)
-		if !ok {
-			shared, _ = g.shared.LoadOrStore(text, c.newClass(g))
-		}
-		(*known)[class] = shared.(*ruledOut)
-	}
-	return (*known)[class]
+	return noClass
 }
 
-// countUpTo returns how many of ascending values are at most v.
+// knownClass returns what a class rules out at gate i, nil if it was not met yet.
+func (s *site) knownClass(i int, g *gate, class int) *ruledOut {
+	if g.measure != noMeasure {
+		return g.byClass[class].Load()
+	}
+	if uint(class) < uint(len(s.classes[i])) {
+		return s.classes[i][class]
+	}
+	return nil
+}
+
+// classOf returns what the contact's value rules out at gate i; nil if it has no class.
+func (c *contact) classOf(i int, g *gate) *ruledOut {
+	chunk := c.column(g.attr)
+	class := g.class(chunk, c.place(), c.clock)
+	out := c.knownClass(i, g, class)
+	if out != nil || class == noClass {
+		return out
+	}
+	if g.measure != noMeasure {
+		out = c.newClass(g)
+		g.byClass[class].Store(out)
+		return out
+	}
+	var text any
+	if chunk != nil {
+		text = string(chunk.Text(c.place()))
+	}
+	shared, ok := g.shared.Load(text)
+	if !ok {
+		shared, _ = g.shared.LoadOrStore(text, c.newClass(g))
+	}
+	c.classes[i] = append(c.classes[i], make([]*ruledOut, max(0, class+1-len(c.classes[i])))...)
+	c.classes[i][class] = shared.(*ruledOut)
+	return c.classes[i][class]
+}
+
+// countUpTo returns how many of ascending values are at most v, without a branch that could not be predicted.
 func countUpTo(values []int64, v int64) int {
 	n := 0
-	for step := 1 << bits.Len(uint(len(values))) >> 1; step > 0; step >>= 1 {
-		if next := min(n+step, len(values)); values[next-1] <= v {
-			n = next
-		}
+	for left := len(values); left > 0; left /= 2 {
+		n += (left + 1) / 2 & -oneIf(values[n+left/2] <= v)
 	}
 	return n
+}
+
+func oneIf(b bool) int {
+	if b {
+		return 1
+	}
+	return 0
 }
 
 func (c *contact) newClass(g *gate) *ruledOut {

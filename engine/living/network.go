@@ -5,7 +5,6 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/musterdb/muster/engine/past"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
@@ -13,29 +12,19 @@ import (
 
 // network is the conditions of all segments, with what they share standing once. It is immutable and knows no shard.
 type network struct {
-	layout   past.Layout
+	vocabulary
 	formulas []formula // by place of the segment in the rules
 	branches []branch
-	terms    []term
-	measures []*measure
 	rungs    [][]rung // of each measure
 	gates    []*gate
-	contacts sync.Pool // of *contact: shards take turns with the few that are in the processor's cache
+	edges    []edge     // ascending
+	contacts *sync.Pool // of *contact: shards take turns with the few that are in the processor's cache
 
-	// The lists of terms here and in selectors have ^m in the place of all thresholds of measure m.
-	attrs  []schema.AttrID // that terms read
-	byAttr [][]int32       // the terms that read each
-	byType [][]*selector   // by slot: the selectors that take such events
-	edges  []edge          // ascending
-	byEdge [][]int32       // the terms of each
+	counters     [][]counter     // by measure: those that are counted with it, nil if it is no plain count
+	frequentSets []schema.AttrID // which have no gates
 
-	// What engine/scalar asks a contact for, by the node that it asks with.
-	tests  map[plan.Expr]test
-	values map[*plan.Agg]aggregate
-	props  map[*plan.Prop]property
-
-	selectors int   // how many there are
-	widths    []int // of each sheet: its tables
+	// The terms that each attribute, selector and edge can change, with ^m in the place of all thresholds of measure m.
+	byAttr, bySelector, byEdge [][]int32
 }
 
 // term is a condition without AND, OR and NOT around it.
@@ -59,6 +48,9 @@ type formula struct {
 	id    schema.SegmentID
 	first int32
 	rest  int32 // where the walk goes on for who has passed the gates
+	// Most segments have one term beside their gates, and need no walk. accepts is 0 for the others.
+	sole    int32
+	accepts truth
 }
 
 // branch goes on by the truth value of a term: to another branch, or to an end.
@@ -97,35 +89,25 @@ type linker struct {
 	schema *schema.Schema
 	env    scalar.Env
 
-	segment, term int32    // that are being linked
-	texts         []source // of each sheet
-	termByNode    map[plan.Expr]int32
-	termByKey     map[string]int32
-	selectorByKey map[string]*selector
-	measureByKey  map[string]*measure
-	termsByEdge   map[edge][]int32
+	segment, term int32 // that are being linked
 }
 
 func link(r *Rules, conds []plan.Expr, clock int64) *network {
-	n := &network{
-		layout: layoutOf(r.schema, conds),
-		tests:  map[plan.Expr]test{}, values: map[*plan.Agg]aggregate{}, props: map[*plan.Prop]property{},
-	}
-	n.byType = make([][]*selector, len(n.layout))
-	l := &linker{
-		network: n, schema: r.schema, termByKey: map[string]int32{}, selectorByKey: map[string]*selector{}, measureByKey: map[string]*measure{},
-		termsByEdge: map[edge][]int32{}, termByNode: map[plan.Expr]int32{},
-	}
+	n := &network{vocabulary: vocabularyFor(conds, layoutOf(r.schema, conds), r.inherited), contacts: new(sync.Pool)}
+	n.formulas, n.branches = make([]formula, 0, len(conds)), make([]branch, 0, len(n.termByNode)+spareTerms)
+	l := &linker{network: n, schema: r.schema}
+	var all []plan.Expr
 	gates := make([][]*gate, len(conds)) // of each conjunct
 	for i, s := range r.segments {
 		l.segment, l.env = int32(i), scalar.Env{Clock: clock, Zone: s.Zone}
-		for _, x := range conjuncts(nil, conds[i]) {
+		all = conjuncts(all[:0], conds[i])
+		for _, x := range all {
 			gates[i] = append(gates[i], l.require(x))
 		}
 	}
 	for i, s := range r.segments {
-		l.segment = int32(i)
-		n.formulas = append(n.formulas, l.formula(s.ID, conjuncts(nil, conds[i]), gates[i]))
+		l.segment, all = int32(i), conjuncts(all[:0], conds[i])
+		n.formulas = append(n.formulas, l.formula(s.ID, all, gates[i]))
 	}
 	n.edges = slices.SortedFunc(maps.Keys(l.termsByEdge), compareEdges)
 	for _, e := range n.edges {
@@ -133,6 +115,8 @@ func link(r *Rules, conds []plan.Expr, clock int64) *network {
 	}
 	n.finishGates()
 	l.gatherRungs()
+	l.gatherCounters()
+	l.findFrequentSets()
 	return n
 }
 
@@ -147,7 +131,19 @@ func (l *linker) formula(id schema.SegmentID, all []plan.Expr, gates []*gate) fo
 		return next
 	}
 	rest := chain(false, member)
-	return formula{id, chain(true, rest), rest}
+	f := formula{id: id, first: chain(true, rest), rest: rest}
+	if rest >= 0 && l.branches[rest].yes == member && l.branches[rest].no == notMember {
+		f.sole, f.accepts = l.branches[rest].term, l.branches[rest].accepts
+	}
+	return f
+}
+
+func (l *linker) findFrequentSets() {
+	for place, id := range l.attrs {
+		if a, ok := l.schema.AttrByID(id); ok && a.Type.Kind == schema.KindSet && len(l.termsByAttr[place]) >= leastGated {
+			l.frequentSets = append(l.frequentSets, id)
+		}
+	}
 }
 
 // gatherRungs lists the thresholds of each measure, and has the measure stand for them: if it stays, they all do.
@@ -159,6 +155,7 @@ func (l *linker) gatherRungs() {
 		}
 	}
 	gather := func(list []int32) []int32 {
+		list = slices.Clone(list)
 		for i, term := range list {
 			if m := l.terms[term].measure; m != noMeasure {
 				list[i] = ^m
@@ -167,13 +164,11 @@ func (l *linker) gatherRungs() {
 		slices.Sort(list)
 		return slices.Compact(list)
 	}
-	for _, lists := range [][][]int32{l.byAttr, l.byEdge} {
+	l.byAttr, l.bySelector = slices.Clone(l.termsByAttr), slices.Clone(l.termsBySelector)
+	for _, lists := range [][][]int32{l.byAttr, l.bySelector, l.byEdge} {
 		for i := range lists {
 			lists[i] = gather(lists[i])
 		}
-	}
-	for _, s := range l.selectorByKey {
-		s.terms = gather(s.terms)
 	}
 }
 
@@ -264,8 +259,8 @@ func (l *linker) prepare(x plan.Expr) {
 func (l *linker) attr(id schema.AttrID) int {
 	i := slices.Index(l.attrs, id)
 	if i < 0 {
-		i, l.attrs, l.byAttr = len(l.attrs), append(l.attrs, id), append(l.byAttr, nil)
+		i, l.attrs, l.termsByAttr = len(l.attrs), append(l.attrs, id), append(l.termsByAttr, nil)
 	}
-	l.byAttr[i] = appendNew(l.byAttr[i], l.term)
+	l.termsByAttr[i] = appendNew(l.termsByAttr[i], l.term)
 	return i
 }

@@ -59,6 +59,7 @@ type Rules struct {
 	segments []*Segment // ascending by id
 
 	compiling sync.Mutex
+	inherited *network                   // of the rules before, until a program is compiled
 	programs  atomic.Pointer[[]*program] // the newest first: shards are at different clocks
 }
 
@@ -73,11 +74,17 @@ type program struct {
 	from, to int64    // ms, both included
 }
 
-// NewRules returns the rules of segments that are bound to a schema.
-func NewRules(sch *schema.Schema, segments []*Segment) *Rules {
+// NewRules returns the rules of segments that are bound to a schema. If they only add segments to older rules, which may be nil,
+// what those have compiled is used again.
+func NewRules(sch *schema.Schema, segments []*Segment, older *Rules) *Rules {
 	r := &Rules{schema: sch, segments: slices.Clone(segments)}
 	slices.SortFunc(r.segments, func(a, b *Segment) int { return int(a.ID) - int(b.ID) })
 	r.programs.Store(new([]*program))
+	if older != nil {
+		if programs := *older.programs.Load(); len(programs) > 0 {
+			r.inherited = programs[0].network
+		}
+	}
 	return r
 }
 
@@ -85,6 +92,17 @@ func NewRules(sch *schema.Schema, segments []*Segment) *Rules {
 func (r *Rules) Has(id schema.SegmentID) bool {
 	_, ok := r.place(id)
 	return ok
+}
+
+// MissingIn returns the segments that other rules lack. nil has none.
+func (r *Rules) MissingIn(other *Rules) (ids []schema.SegmentID) {
+	for i := 0; r != nil && i < len(r.segments); i++ {
+		s := r.segments[i]
+		if kept := other != nil && (i < len(other.segments) && other.segments[i] == s || other.Has(s.ID)); !kept {
+			ids = append(ids, s.ID)
+		}
+	}
+	return ids
 }
 
 func (r *Rules) place(id schema.SegmentID) (int, bool) {
@@ -117,7 +135,7 @@ func (r *Rules) at(clock int64) *program {
 	if p := r.compiled(clock); p != nil {
 		return p
 	}
-	p := &program{rules: r, from: math.MinInt64, to: math.MaxInt64 - 1}
+	p := &program{rules: r, keys: make([]string, 0, len(r.segments)), from: math.MinInt64, to: math.MaxInt64 - 1}
 	conds := make([]plan.Expr, len(r.segments))
 	for i, s := range r.segments {
 		t := s.template(clock)
@@ -128,7 +146,7 @@ func (r *Rules) at(clock int64) *program {
 	if i := slices.IndexFunc(older, func(o *program) bool { return slices.Equal(o.keys, p.keys) }); i >= 0 {
 		p.network = older[i].network
 	} else {
-		p.network = link(r, conds, clock)
+		p.network, r.inherited = link(r, conds, clock), nil
 	}
 	r.programs.Store(new(append([]*program{p}, older[:min(len(older), keptPrograms-1)]...)))
 	return p
@@ -136,8 +154,12 @@ func (r *Rules) at(clock int64) *program {
 
 // differing returns the segments that two programs have with different templates.
 func differing(a, b *program) (ids []schema.SegmentID) {
+	old, k := a.rules.segments, 0
 	for i, s := range b.rules.segments {
-		if k, ok := a.rules.place(s.ID); ok && a.keys[k] != b.keys[i] {
+		for k < len(old) && old[k].ID < s.ID {
+			k++
+		}
+		if k < len(old) && old[k].ID == s.ID && a.keys[k] != b.keys[i] {
 			ids = append(ids, s.ID)
 		}
 	}

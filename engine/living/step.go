@@ -1,14 +1,13 @@
 package living
 
 import (
+	"math/bits"
 	"slices"
 
 	"github.com/musterdb/muster/engine/past"
-	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scan"
 	"github.com/musterdb/muster/engine/transition"
 	"github.com/musterdb/muster/storage"
-	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/tile"
@@ -19,10 +18,11 @@ type step struct {
 	site
 	sink transition.Sink
 
-	causes  [][]int32 // lists of terms
-	touches []uint64  // a row in the high half, and a place in causes
-	rows    []uint32  // that were evaluated before, ascending
-	ends    []int     // of the part of former that each has
+	routes  [][]*route // by slot; nil before its first event
+	causes  [][]int32  // lists of terms
+	touches []uint64   // a row in the high half, and a place in causes
+	rows    []uint32   // that were evaluated before, ascending
+	ends    []int      // of the part of former that each has
 	former  []former
 	clock   int64 // of before
 
@@ -31,7 +31,7 @@ type step struct {
 	suspects     []uint64 // bits of the segments that have a term that changed
 	places       []uint32 // of the suspects that the gates leave
 	moved        transition.Contact
-	fetcher      column.Fetcher
+	classifier   classifier
 }
 
 // former is the truth of a term before the step, or the value of measure ^term.
@@ -44,6 +44,7 @@ type former struct {
 
 func (s *step) use(here site) {
 	s.site, s.suspects = here, make([]uint64, kernel.Words(len(here.net.formulas)))
+	s.routes = make([][]*route, len(here.net.layout))
 }
 
 // touch says that terms may change for a row. A row without a contact has no value before.
@@ -68,7 +69,7 @@ func (s *step) touchAll(e *storage.Effects) {
 		var terms []int32
 		if slot, ok := s.net.layout.Slot(edited.Event); ok {
 			for _, sel := range s.net.byType[slot] {
-				terms = append(terms, sel.terms...)
+				terms = append(terms, s.net.bySelector[sel.number]...)
 			}
 		}
 		s.touchEach(edited.Rows, terms)
@@ -88,27 +89,22 @@ func (s *step) touchEach(rows []uint32, terms []int32) {
 
 // touchAppended leaves out the selectors that are known not to take an event.
 func (s *step) touchAppended(a *tile.Appended, slot int) {
-	var codes []uint32 // of the text that was read last
-	text := lacking
-	for _, sel := range s.net.byType[slot] {
-		t := sel.typeAt(slot)
-		if t.text != lacking && t.text != text {
-			text, codes = t.text, slices.Grow(codes[:0], a.Len())
-			for i := range a.Len() {
-				bits, valid := a.Cell(s.net.layout[slot].Props[text], i)
-				codes = append(codes, codeOf(past.Cell{Bits: bits, Valid: valid}))
-			}
-		}
+	if s.routes[slot] == nil {
+		s.routes[slot] = s.net.routesOf(slot)
+	}
+	for _, r := range s.routes[slot] {
 		for i := range a.Len() {
-			if t.text == lacking || s.recall(t.table, codes[i]) != truthOf(scalar.False) {
-				s.touch(a.Row(i), sel.terms)
+			var cell past.Cell
+			if r.text != lacking {
+				cell.Bits, cell.Valid = a.Cell(s.net.layout[slot].Props[r.text], i)
 			}
+			r.touch(s, a.Row(i), codeOf(cell))
 		}
 	}
 }
 
 // together is how many contacts are brought from memory at once.
-const together = 16
+const together = 32
 
 // before evaluates the terms that were touched.
 func (s *step) before(clock int64) {
@@ -177,7 +173,7 @@ func (s *step) after(clock int64, but []schema.SegmentID) {
 	defer c.release()
 	for i, row := range s.rows {
 		if i%together == 0 {
-			s.fetch(s.rows[i:min(i+together, len(s.rows))])
+			s.classifier.classify(&s.site, s.rows[i:min(i+together, len(s.rows))], clock)
 		}
 		formers := s.former[from:s.ends[i]]
 		if from = s.ends[i]; !s.view.Alive(row) {
@@ -189,23 +185,11 @@ func (s *step) after(clock int64, but []schema.SegmentID) {
 			s.compare(c, &formers[k])
 		}
 		if s.changes > 0 {
+			c.passGates(s.suspects, s.classifier.of(i%together), s.changedGates)
 			s.testSuspects(c, but)
 			s.give(c, false)
 		}
 	}
-}
-
-// fetch brings the ids of rows, and what gates read of them, from memory.
-func (s *step) fetch(rows []uint32) {
-	for _, g := range s.net.gates {
-		for _, row := range rows {
-			s.fetcher.Add(s.view.Column(s.net.attrs[g.attr], int(row>>16)), int(row&0xffff))
-		}
-	}
-	for _, row := range rows {
-		s.fetcher.Add(s.view.IDColumn(int(row>>16)).Chunk(), int(row&0xffff))
-	}
-	s.fetcher.Fetch()
 }
 
 func (s *step) compare(c *contact, f *former) {
@@ -220,15 +204,21 @@ func (s *step) compare(c *contact, f *former) {
 	if decides && v.value == was.value && v.state == was.state && c.clock == s.clock {
 		return
 	}
-	rungs := s.net.rungs[^f.term]
-	for i := range rungs {
-		r := &rungs[i]
-		now := r.of(v, c.clock)
-		if !decides {
-			now = c.evaluate(r.term) & anyTruth
+	for rungs := s.net.rungs[^f.term]; len(rungs) > 0; rungs = rungs[min(64, len(rungs)):] {
+		crossed := uint64(0) // collected without a branch, which could not be predicted
+		for i := range rungs[:min(64, len(rungs))] {
+			r := &rungs[i]
+			crossed |= uint64(oneIf(!decides)|oneIf(r.of(v, c.clock) != r.of(&was, s.clock))) << (i & 63)
 		}
-		if then := r.of(&was, s.clock); then != now {
-			s.suspect(c, r.term, then, now)
+		for ; crossed != 0; crossed &= crossed - 1 {
+			r := &rungs[bits.TrailingZeros64(crossed)]
+			now := r.of(v, c.clock)
+			if !decides {
+				now = c.evaluate(r.term) & anyTruth
+			}
+			if then := r.of(&was, s.clock); then != now {
+				s.suspect(c, r.term, then, now)
+			}
 		}
 	}
 }
@@ -247,15 +237,20 @@ func (s *step) suspect(c *contact, term int32, was, now truth) {
 }
 
 func (s *step) testSuspects(c *contact, but []schema.SegmentID) {
-	c.passGates(s.suspects, s.changedGates)
 	s.places = kernel.AppendRowsFrom(s.places[:0], s.suspects, 0)
 	for _, place := range s.places {
 		f := &s.net.formulas[place]
-		from := f.rest
-		if len(s.changedGates) > 0 {
-			from = f.first
+		var in, was bool
+		switch {
+		case len(s.changedGates) > 0:
+			in, was = c.isAndWas(f.first)
+		case f.accepts != 0: // its sole term is the one that has changed
+			t := c.truths[f.sole]
+			in, was = t&f.accepts != 0, t>>formerly&f.accepts != 0
+		default:
+			in, was = c.isAndWas(f.rest)
 		}
-		if in, was := c.isAndWas(from); in != was && !slices.Contains(but, f.id) {
+		if in != was && !slices.Contains(but, f.id) {
 			s.moved.Moves = append(s.moved.Moves, transition.MoveOf(f.id, in))
 		}
 	}
@@ -271,10 +266,13 @@ func (s *step) whole(rows []uint32, clock int64, created bool) {
 	s.index.Load(rows)
 	c := s.contact()
 	defer c.release()
-	for _, row := range rows {
+	for i, row := range rows {
+		if i%together == 0 {
+			s.classifier.classify(&s.site, rows[i:min(i+together, len(rows))], clock)
+		}
 		c.moveTo(row, clock)
 		kernel.Fill(s.suspects, len(s.net.formulas))
-		c.passGates(s.suspects, nil)
+		c.passGates(s.suspects, s.classifier.of(i%together), nil)
 		for place := range scan.RowsOf(s.suspects) {
 			if f := &s.net.formulas[place]; c.isMember(f.rest, 0) {
 				s.moved.Moves = append(s.moved.Moves, transition.MoveOf(f.id, created))

@@ -106,6 +106,10 @@ func (c *contact) measure(number int32) *measured {
 }
 
 func (c *contact) measureAnew(number int32) {
+	if counters := c.net.counters[number]; counters != nil {
+		c.count(counters)
+		return
+	}
 	m, v := c.net.measures[number], &c.numbers[number]
 	if m.sel == nil {
 		*v = measured{visit: c.visit, state: null}
@@ -147,6 +151,9 @@ func (c *contact) cellsOf(p property, events []past.Event) []int64 {
 }
 
 func (c *contact) days(events []past.Event, zone *calendar.Zone) int64 {
+	if len(events) < 2 {
+		return int64(len(events))
+	}
 	c.wholes = c.wholes[:0]
 	for _, e := range events {
 		c.wholes = append(c.wholes, zone.DayOf(e.Time))

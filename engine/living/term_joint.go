@@ -226,8 +226,11 @@ type keyedEvent struct {
 // manyPairs is from how many pairs on events are looked up by their keys.
 const manyPairs = 256
 
-// unmatched returns the events that none of the others fits, in scratch. self says whether an event may fit itself.
+// unmatched returns the events that none of the others fits, valid until the next call. self says whether an event may fit itself.
 func (c *contact) unmatched(events, others []past.Event, link *stepLink, self bool) []past.Event {
+	if len(events) == 0 || len(others) == 0 {
+		return events
+	}
 	j, byKey := c.joint, link.prop != nil && len(events)*len(others) >= manyPairs
 	key := func(p property, e past.Event) (uint64, bool) {
 		if !byKey {
@@ -242,7 +245,9 @@ func (c *contact) unmatched(events, others []past.Event, link *stepLink, self bo
 		}
 	}
 	byKeys := func(a, b keyedEvent) int { return cmp.Compare(a.key, b.key) }
-	slices.SortFunc(j.keyed, byKeys)
+	if byKey {
+		slices.SortFunc(j.keyed, byKeys)
+	}
 	tried := 0
 	for _, e := range events {
 		j.chosen[0] = e

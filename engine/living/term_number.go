@@ -37,14 +37,11 @@ func newThreshold(m *measure, span scan.Span, inside, ifNull scalar.Tri) thresho
 }
 
 func (t *threshold) of(v *measured, clock int64) truth {
-	out := t.outside
-	if uint64(v.value-int64(t.clock)*clock-t.lo) <= t.width {
-		out = t.inside
-	}
 	if v.state == null {
-		out = t.ifNull
+		return t.ifNull
 	}
-	return out
+	inside := truth(-oneIf(uint64(v.value-int64(t.clock)*clock-t.lo) <= t.width))
+	return t.inside&inside | t.outside&^inside
 }
 
 // threshold returns the threshold that a term is.

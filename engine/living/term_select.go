@@ -12,8 +12,7 @@ import (
 type selector struct {
 	number int
 	types  []selectedType
-	filter test    // nil takes all
-	terms  []int32 // that use it
+	filter test // nil takes all
 }
 
 // selectedType is one type of a selector's events.
@@ -41,13 +40,13 @@ func (l *linker) selector(x *plan.Selector, filter plan.Expr) *selector {
 		s = l.newSelector(x, filter)
 		l.selectorByKey[key] = s
 	}
-	s.terms = appendNew(s.terms, l.term)
+	l.termsBySelector[s.number] = appendNew(l.termsBySelector[s.number], l.term)
 	return s
 }
 
 func (l *linker) newSelector(x *plan.Selector, filter plan.Expr) *selector {
-	s := &selector{number: l.selectors}
-	l.selectors++
+	s := &selector{number: len(l.termsBySelector)}
+	l.termsBySelector = append(l.termsBySelector, nil)
 	var text property
 	if filter != nil {
 		s.filter = l.scalar(filter)

@@ -43,11 +43,23 @@ func (t *Tracker) Clock() int64 { return t.clock }
 // NextDue returns the first clock at which somebody may enter or leave without a write.
 func (t *Tracker) NextDue() int64 { return max(t.clock+1, min(t.program.to+1, t.due.next())) }
 
-// Warm fills a slice of the cache of events, in some 2 ms. It returns false if there is nothing to do.
-func (t *Tracker) Warm() bool { return t.index.Warm() }
+// Warm fills a slice of the cache of events, unless proceed stops it. It returns false if there is nothing to do.
+func (t *Tracker) Warm(proceed func() bool) bool { return t.index.Warm(proceed) }
 
 // Replaying says that nobody waits for the steps until Warm is called.
 func (t *Tracker) Replaying() { t.index.Replaying() }
+
+// Prefetch caches the events of some rows, and of those that pass an edge up to a clock, in one pass over each chunk. A replay
+// touches a few contacts in a hundred, and would otherwise load all. It reorders rows.
+func (t *Tracker) Prefetch(rows []uint32, until int64) {
+	ahead := schedule{view: t.view, edges: t.program.edges}
+	for chunk := 0; chunk < t.view.Chunks() && until > t.clock; chunk++ {
+		ahead.take(chunk, t.clock, until, func(p passing) { rows = append(rows, p.row) })
+	}
+	rows = slices.DeleteFunc(rows, func(row uint32) bool { return !t.view.Alive(row) })
+	slices.Sort(rows)
+	t.index.Load(rows)
+}
 
 // Bytes returns the memory of the cache of events.
 func (t *Tracker) Bytes() int64 { return t.index.Bytes() }

@@ -43,6 +43,7 @@ type Index struct {
 	bytes  int64
 	event  []byte // scratch
 
+	misses    int // passes for single rows since the last slice of Warm
 	replaying bool
 }
 

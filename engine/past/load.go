@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	// sliceEvents is about how many events one step of warming reads: writes wait for it, some 2 ms.
+	// sliceEvents is about how many events one step of warming reads, in some 3 ms. Its last quarter cannot be given up.
 	sliceEvents = 32 << 10
-	// freeMisses is how often a chunk is passed over for single rows. Each further pass warms a slice too, so that a replay of the
-	// log, or a load that leaves no time for Warm, does not pay for a pass at every write.
+	// freeMisses is how often a chunk is passed over for single rows. Each further pass warms a slice too unless Warm keeps up, so
+	// that a replay of the log, or a load that leaves no time for Warm, does not pay for a pass at every write.
 	freeMisses = 8
 	// renewEvery is after how many ms records are read anew, which drops the events that no window reaches any more.
 	renewEvery = calendar.Day
@@ -38,18 +38,21 @@ func (x *Index) Load(rows []uint32) {
 		if l == nil {
 			continue
 		}
-		if x.chunks[k].misses++; x.chunks[k].misses > freeMisses {
-			x.wantSlice(l, int(k))
+		c := x.chunks[k]
+		if c.misses, x.misses = c.misses+1, x.misses+1; min(c.misses, x.misses) > freeMisses {
+			c.warmed = x.wantSlice(l, int(k))
 		}
-		x.load(l, int(k))
+		x.search(l, int(k), func() bool { return true })
+		x.store(l, int(k))
 	}
 }
 
 // Replaying says that nobody waits for writes until Warm is called. A slice is a whole chunk so long, which is quicker in all.
 func (x *Index) Replaying() { x.replaying = true }
 
-// Warm loads a slice of what the cache lacks or has had for long. It returns false if there is nothing to do.
-func (x *Index) Warm() bool {
+// Warm loads a slice of what the cache lacks or has had for long. It returns false if there is nothing to do. It asks proceed
+// every few µs, and gives the slice up if that is false.
+func (x *Index) Warm(proceed func() bool) bool {
 	x.replaying = false
 	for k := 0; k < x.view.Chunks() && len(x.layout) > 0; k++ {
 		c, _ := x.at(uint32(k) << 16)
@@ -58,16 +61,20 @@ func (x *Index) Warm() bool {
 		}
 		if c.warmed < x.view.ChunkLen(k) {
 			l := loaders.Get().(*loader)
-			x.wantSlice(l, k)
-			x.load(l, k)
+			if warmed := x.wantSlice(l, k); x.search(l, k, proceed) {
+				x.store(l, k)
+				c.warmed, x.misses = warmed, 0
+			} else {
+				l.discard()
+			}
 			return true
 		}
 	}
 	return false
 }
 
-// wantSlice adds the next rows of a chunk's warming to those that are loaded.
-func (x *Index) wantSlice(l *loader, k int) {
+// wantSlice adds the next rows of a chunk's warming to those that are loaded, and returns how far it is with them.
+func (x *Index) wantSlice(l *loader, k int) (warmed int) {
 	events := 0
 	for i := range x.layout {
 		if t := x.view.Tile(x.layout[i].Event, k); t != nil {
@@ -83,9 +90,10 @@ func (x *Index) wantSlice(l *loader, k int) {
 	for w := c.warmed / 64; w < to; w++ {
 		l.wanted[w] |= live[w]
 	}
-	if c.warmed = to * 64; to == len(live) {
-		c.warmed = schema.ChunkRows // rows to come begin with empty records
+	if to == len(live) {
+		return schema.ChunkRows // rows to come begin with empty records
 	}
+	return to * 64
 }
 
 // loader is the scratch of one pass over a chunk. Between uses wanted and sizes are zero.
@@ -103,19 +111,34 @@ type found struct{ row, size uint32 }
 
 var loaders = sync.Pool{New: func() any { return new(loader) }}
 
-// load reads the wanted records of a chunk from the tiles, and gives the loader back.
-func (x *Index) load(l *loader, k int) {
+// discard gives a loader back without storing what it has found.
+func (l *loader) discard() {
+	clear(l.wanted[:])
+	clear(l.sizes[:])
+	loaders.Put(l)
+}
+
+// search finds the events of the wanted rows in the tiles of a chunk, unless proceed stops it.
+func (x *Index) search(l *loader, k int, proceed func() bool) (complete bool) {
 	l.found, l.bytes = l.found[:0], l.bytes[:0]
 	for slot := range x.layout {
 		if t := x.view.Tile(x.layout[slot].Event, k); t != nil {
 			since := x.layout[slot].since(x.clock)
 			blocks := t.Blocks()[t.From(since):]
 			for i, b := range blocks {
+				if !proceed() {
+					return false
+				}
 				blocks[min(i+1, len(blocks)-1)].Fetch(0)
 				l.read(b, slot, x.layout[slot].Props, since)
 			}
 		}
 	}
+	return true
+}
+
+// store makes records of what search has found, and gives the loader back.
+func (x *Index) store(l *loader, k int) {
 	c := x.chunks[k]
 	l.eachPage(len(c.pages), func(at int, which uint32, sizes []uint32) {
 		p := c.pages[at].resized(x.alloc, which, sizes)

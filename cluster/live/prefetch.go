@@ -1,0 +1,43 @@
+package live
+
+import "github.com/musterdb/muster/storage/change"
+
+// AppendRows appends the rows of the existing contacts that a change names. It is for the goroutine that applies.
+func (s *Shard) AppendRows(rows []uint32, ch *change.Change) []uint32 {
+	view := s.data.OwnView()
+	for _, p := range ch.Parts {
+		ids := contactsOf(p)
+		for i := 0; ids != nil && i < ids.Len(); i++ {
+			if row, ok := view.Lookup(ids.At(i)); ok {
+				rows = append(rows, row)
+			}
+		}
+	}
+	return rows
+}
+
+func contactsOf(p change.Part) *change.Strings {
+	switch p := p.(type) {
+	case *change.Upsert:
+		return &p.IDs
+	case *change.Track:
+		return &p.IDs
+	case *change.Objects:
+		return &p.IDs
+	case *change.Delete:
+		return &p.IDs
+	case *change.DeleteEvents:
+		return &p.IDs
+	}
+	return nil
+}
+
+// Prefetch is living.Tracker.Prefetch.
+func (s *Shard) Prefetch(rows []uint32, until int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.tracker != nil {
+		s.tracker.Prefetch(rows, until)
+		s.publish()
+	}
+}

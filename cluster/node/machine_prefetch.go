@@ -1,0 +1,43 @@
+package node
+
+import (
+	"encoding/binary"
+	"iter"
+
+	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+var _ replica.Prefetcher = (*machine)(nil)
+
+// Prefetch has the shards with live segments cache the events of the contacts that a replay is about to evaluate.
+func (m *machine) Prefetch(cmds iter.Seq[*command.Command]) {
+	lives := m.allLive()
+	if len(lives) == 0 {
+		return
+	}
+	mem := memories.Get().(*change.Memory)
+	defer memories.Put(mem)
+	rows, until := map[schema.BaseID][]uint32{}, map[schema.BaseID]int64{}
+	for cmd := range cmds {
+		if cmd.Kind != KindData && cmd.Kind != KindLive || len(cmd.Payload) < 4 {
+			continue
+		}
+		base := schema.BaseID(binary.LittleEndian.Uint32(cmd.Payload))
+		if lives[base] == nil {
+			continue
+		}
+		if until[base] = max(until[base], cmd.Stamp); cmd.Kind != KindData {
+			continue
+		}
+		mem.Reset()
+		if _, ch, err := decodeData(mem, cmd.Payload); err == nil {
+			rows[base] = lives[base].AppendRows(rows[base], ch)
+		}
+	}
+	for base, clock := range until {
+		lives[base].Prefetch(rows[base], clock)
+	}
+}
