@@ -18,6 +18,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/yield"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
@@ -417,6 +418,7 @@ func (l *loader) readAll(ctx context.Context, out chan<- block) {
 			send(ctx, out, block{err: known})
 			return
 		}
+		yield.ToRequests() // reading runs seconds ahead, and the answers of the lanes must not wait for it
 		l.content.add(b)
 		next, skip := l.prepare(ctx, number, b)
 		if skip {
