@@ -248,6 +248,13 @@ func (s *Shard) Pin() (*Pin, error) {
 // View returns the pinned state, valid until Release.
 func (p *Pin) View() *storage.View { return p.pin.View() }
 
+// Narrow is storage.Pin.Narrow, unless others read the same state.
+func (p *Pin) Narrow(events []schema.EventID) {
+	if !p.lent {
+		p.pin.Narrow(events)
+	}
+}
+
 // WriteImage writes the pinned state.
 func (p *Pin) WriteImage(w io.Writer) error { return storage.WriteImage(p.pin.View(), w) }
 

@@ -187,6 +187,10 @@ type Pin struct {
 // View returns what the pin keeps. It must not be used after Release.
 func (p *Pin) View() *View { return &p.view }
 
+// Narrow gives up the events of all but some types. Writers of the others then need not copy their lifetime columns, which are half a
+// megabyte for each chunk. Nobody may be reading the view.
+func (p *Pin) Narrow(events []schema.EventID) { p.view.Events.Narrow(p.arena, p.epoch, events) }
+
 // Release gives the pin back; further calls do nothing. It may be called from any goroutine, but from one
 // at a time.
 func (p *Pin) Release() {

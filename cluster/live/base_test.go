@@ -293,7 +293,11 @@ func (b *base) draft(sch *schema.Schema) {
 
 func (b *base) source(sch *schema.Schema) *live.Source {
 	find := func(q *plan.Query) ([]byte, error) {
-		views := []*storage.View{b.plain.Shards()[0].OwnView()}
+		pin, err := b.plain.Shards()[0].Pin()
+		must(b.t, err)
+		defer pin.Release()
+		pin.Narrow(boundary.Events(q))
+		views := []*storage.View{pin.View()}
 		return boundary.Find(b.t.Context(), population.Base{Pool: b.pool, Schema: sch, Views: views, Budget: answer.DefaultBudget}, q)
 	}
 	return &live.Source{Schema: sch, Tables: b.tables(sch), Clock: b.now, Find: find, Failed: unlessOverflow}

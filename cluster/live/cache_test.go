@@ -5,6 +5,10 @@ import (
 	"runtime"
 	"sync"
 	"testing"
+
+	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 func TestWarmingGivesWayToACommand(t *testing.T) {
@@ -28,4 +32,33 @@ func TestWarmingGivesWayToACommand(t *testing.T) {
 	}
 	c.track(0, contacts, 0, contacts, day, c.now)
 	c.restAfter(minute)
+}
+
+func TestNarrowPinSparesWritersOfOtherTypes(t *testing.T) {
+	const contacts = 30_000 // enough for lifetime columns that are changed in place
+	c := crowd{newBase(t, 20_000*day, 1, 0), rand.New(rand.NewPCG(1, 0))}
+	c.publish(numberedSchema(2))
+	c.track(0, 3*contacts, 0, contacts, day, c.now)
+	c.track(1, 3*contacts, 0, contacts, day, c.now)
+	pin := func() *engine.Pin {
+		p, err := c.leader.data.Pin()
+		must(t, err)
+		t.Cleanup(p.Release)
+		return p
+	}
+	writeCopies := func(eventType int) bool {
+		view, id := c.leader.data.OwnView(), c.schema.Events[eventType].ID
+		before := view.Tile(id, 0).Life()
+		c.track(eventType, 1, 0, contacts, day, c.now)
+		return view.Tile(id, 0).Life() != before
+	}
+	narrow := pin()
+	narrow.Narrow([]schema.EventID{c.schema.Events[0].ID})
+	hash := storage.StateHash(narrow.View())
+	if kept, other := writeCopies(0), writeCopies(1); !kept || other || storage.StateHash(narrow.View()) != hash {
+		t.Errorf("the pin has changed, or the wrong columns were copied: of its type %t, of the other %t", kept, other)
+	}
+	if pin(); !writeCopies(1) {
+		t.Error("columns that a whole pin reads were changed in place")
+	}
 }

@@ -21,12 +21,14 @@ func (n *Node) findBoundaries(ctx context.Context, q *plan.Query, sch *schema.Sc
 // findBoundaries gives the same in every share. The first keeps it.
 func (p *localPart) findBoundaries(ctx context.Context, shards []*engine.Shard, recorded population.History, exchange population.Exchange) error {
 	base := population.Base{Pool: backgroundPool{p.n.pool}, Schema: p.schema, History: recorded, Exchange: exchange, Budget: answer.DefaultBudget}
+	events := boundary.Events(p.query)
 	for _, shard := range shards {
 		pin, err := shard.Pin()
 		if err != nil {
 			return err
 		}
 		defer pin.Release()
+		pin.Narrow(events)
 		base.Views = append(base.Views, pin.View())
 	}
 	found, err := boundary.Find(ctx, base, p.query)

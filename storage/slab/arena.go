@@ -1,6 +1,7 @@
 package slab
 
 import (
+	"slices"
 	"sync"
 	"sync/atomic"
 )
@@ -20,9 +21,10 @@ type Arena struct {
 	top   atomic.Uint64 // newest held pin's epoch, 0 = none
 	used  atomic.Int64  // bytes held, the graveyard included
 
-	mu    sync.Mutex
-	pins  []uint64 // epochs of held pins, ascending
-	grave []buried
+	mu       sync.Mutex
+	pins     []uint64 // epochs of held pins, ascending
+	grave    []buried
+	narrowed map[uint64][]uint32 // by the epoch of a pin: the only owners whose buffers it reads
 }
 
 type buried struct {
@@ -84,6 +86,29 @@ func (a *Arena) Epoch() uint64 { return a.epoch.Load() }
 // Shared says whether a held pin can see a buffer that was made in that epoch.
 func (a *Arena) Shared(epoch uint64) bool { return epoch <= a.top.Load() }
 
+// SharedFor is Shared for a buffer of an owner that pins may do without: see Narrow.
+func (a *Arena) SharedFor(owner uint32, epoch uint64) bool {
+	if !a.Shared(epoch) {
+		return false
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.ContainsFunc(a.pins, func(pin uint64) bool {
+		owners, narrow := a.narrowed[pin]
+		return epoch <= pin && (!narrow || slices.Contains(owners, owner))
+	})
+}
+
+// Narrow says that a held pin reads the buffers of these owners only, of those that ask SharedFor.
+func (a *Arena) Narrow(pin uint64, owners []uint32) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.narrowed == nil {
+		a.narrowed = map[uint64][]uint32{}
+	}
+	a.narrowed[pin] = owners
+}
+
 // Pin keeps all memory that exists now until Release of the epoch it returns.
 func (a *Arena) Pin() uint64 {
 	a.mu.Lock()
@@ -105,6 +130,7 @@ func (a *Arena) Release(epoch uint64) {
 			break
 		}
 	}
+	delete(a.narrowed, epoch)
 	var top uint64
 	oldest := ^uint64(0)
 	if n := len(a.pins); n > 0 {

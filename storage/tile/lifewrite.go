@@ -86,7 +86,7 @@ func (tx *Tx) live(d *draft, n int, op func(i int) lifeOp) {
 		}
 		ms, top := tx.needs(l, d.ops, start)
 		fits := (l.ms != nil || !ms) && top <= l.countLimit()
-		if fits && !l.own && !tx.s.arena.Shared(l.epoch) {
+		if fits && !l.own && !tx.s.arena.SharedFor(uint32(d.key.event), l.epoch) {
 			return
 		}
 		if !fits || !l.own {

@@ -160,6 +160,19 @@ func (s *Store) Pin() *View {
 	return v
 }
 
+// Narrow takes the events of all but some types out of a view that was pinned with an epoch of an arena.
+func (v *View) Narrow(arena *slab.Arena, pin uint64, events []schema.EventID) {
+	var owners []uint32
+	for i := range v.types {
+		if t := &v.types[i]; slices.Contains(events, t.info.id) {
+			owners = append(owners, uint32(t.info.id))
+		} else {
+			t.tiles = nil
+		}
+	}
+	arena.Narrow(pin, owners)
+}
+
 // Tile is the events of one type in one chunk: blocks in time order whose spans do not overlap. A tile
 // holds at least one event.
 type Tile struct {

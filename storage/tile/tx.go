@@ -203,7 +203,7 @@ func (tx *Tx) publish(d *draft) {
 // applyOps does to dense columns what was to be done in place: to a copy if a pin was taken since the
 // change was prepared.
 func (tx *Tx) applyOps(d *draft) {
-	if len(d.ops) > 0 && !d.life.own && tx.s.arena.Shared(d.life.epoch) {
+	if len(d.ops) > 0 && !d.life.own && tx.s.arena.SharedFor(uint32(d.key.event), d.life.epoch) {
 		old := d.life
 		d.life = tx.copyLife(old, false, 0)
 		tx.s.arena.Free(old.mem)
