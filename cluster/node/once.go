@@ -64,7 +64,7 @@ func (n *Node) retryWrite(ctx context.Context, id groupID, attempt func(again bo
 	unknown := false
 	err := n.retry(ctx, id, func() error {
 		err := attempt(unknown)
-		unknown = unknown || errors.Is(err, replica.ErrOutcomeUnknown) || errors.Is(err, peer.ErrBroken)
+		unknown = unknown || mayHaveTakenEffect(err)
 		return err
 	})
 	if err == nil {
@@ -76,6 +76,10 @@ func (n *Node) retryWrite(ctx context.Context, id groupID, attempt func(again bo
 			WithHint("send it again with the same batch key to be sure that it counts once").Because(diag.OutcomeUnknown)
 	}
 	return refused
+}
+
+func mayHaveTakenEffect(err error) bool {
+	return errors.Is(err, replica.ErrOutcomeUnknown) || errors.Is(err, peer.ErrBroken)
 }
 
 // How many results a replica remembers. Those of the catalog hold whole schemas.

@@ -11,7 +11,7 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-const operateCall catalogCall[Operation, string] = "operate"
+const operateCall catalogCall[operateRequest, string] = "operate"
 
 // Operation is an operator's change of the cluster.
 type Operation struct {
@@ -22,9 +22,20 @@ type Operation struct {
 	Voters int    `json:"voters,omitempty"` // of init; default 3
 }
 
+type operateRequest struct {
+	Operation
+	Again bool // an earlier attempt may have taken effect
+}
+
 // Operate begins an operation and says what is happening. Replicas move afterwards, until Status is settled.
 func (n *Node) Operate(ctx context.Context, op Operation) (string, error) {
-	message, err := operateCall.ask(ctx, n, op)
+	var message string
+	req := operateRequest{Operation: op}
+	err := n.retry(ctx, metaGroup, func() (err error) {
+		message, err = operateCall.askOnce(ctx, n, req)
+		req.Again = req.Again || mayHaveTakenEffect(err)
+		return err
+	})
 	if err != nil {
 		return "", refusal(err)
 	}
@@ -32,7 +43,7 @@ func (n *Node) Operate(ctx context.Context, op Operation) (string, error) {
 	return message, nil
 }
 
-func (n *Node) operateHere(ctx context.Context, op Operation) (message string, err error) {
+func (n *Node) operateHere(ctx context.Context, op operateRequest) (message string, err error) {
 	n.probeNow(ctx)
 	switch t := n.cat.Placement(); {
 	case op.Op == "init":
@@ -51,7 +62,7 @@ func (n *Node) operateHere(ctx context.Context, op Operation) (message string, e
 	return message, err
 }
 
-func (op Operation) apply(t *placement.Table, o *placement.Observation) (string, error) {
+func (op operateRequest) apply(t *placement.Table, o *placement.Observation) (string, error) {
 	group, noGroup := placement.FindGroup(op.Group)
 	switch {
 	case op.Op == "join":
@@ -65,7 +76,11 @@ func (op Operation) apply(t *placement.Table, o *placement.Observation) (string,
 	case noGroup != nil:
 		return "", noGroup
 	case op.Op == "move":
-		return fmt.Sprintf("%s is moving from %s to %s", op.Group, op.Node, op.To), t.Move(group, op.Node, op.To, o)
+		message := fmt.Sprintf("%s is moving from %s to %s", op.Group, op.Node, op.To)
+		if op.Again && t.Moved(group, op.Node, op.To) {
+			return message, nil
+		}
+		return message, t.Move(group, op.Node, op.To, o)
 	}
 	return fmt.Sprintf("%s is being handed to %s", op.Group, op.Node), t.Lead(group, op.Node, o)
 }

@@ -134,6 +134,12 @@ func (t *Table) Move(group int, from, to string, o *Observation) error {
 	return nil
 }
 
+// Moved says whether the table is as Move leaves it.
+func (t *Table) Moved(group int, from, to string) bool {
+	g, source, target := &t.Groups[group], t.named(from), t.named(to)
+	return source != nil && target != nil && !g.votesOn(source.ID) && g.votesOn(target.ID)
+}
+
 // Lead makes a voter the leader of a group.
 func (t *Table) Lead(group int, name string, o *Observation) error {
 	n, err := t.voter(group, name)
