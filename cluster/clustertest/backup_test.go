@@ -94,10 +94,13 @@ func TestFault36RestoreIntoAnotherCluster(t *testing.T) {
 	c.loadCustomers(contacts)
 	c.Ask(1, "shop", "CREATE STATIC SEGMENT chosen AS tag < 't5'")
 	want := c.exportHash(2)
-	first, second := c.backUp(3, store), c.backUp(1, store)
-	if t.Logf("%s the backups wrote %d and %d of %d bytes", want, first.Added, second.Added, first.Bytes); second.Added > first.Added/2 {
-		t.Error("a backup of the same data wrote it again")
-	}
+	// Hash marks and housekeeping follow the writes for some seconds. Each changes the first blob of an image, which here is all of it.
+	first := c.backUp(3, store)
+	c.Await("a backup of the same data does not write it again", func(node.Status) bool {
+		next := c.backUp(1, store)
+		t.Logf("%s the backups wrote %d and %d of %d bytes", want, first.Added, next.Added, first.Bytes)
+		return next.Added <= first.Added/2
+	})
 
 	c.Ask(0, "", "CREATE BASE busy")
 	stop := inBackground(t, func(context.Context) { c.Try(0, "busy", "UPSERT CONTACT 'c' SET n = 1") })
