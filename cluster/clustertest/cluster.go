@@ -121,7 +121,7 @@ func (c *Cluster) Restart(i int) {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	cfg := node.Config{Leaves: 16 << 20, Cluster: &node.ClusterConfig{
-		Listener: l, Name: Name(i), Address: Name(i), GiveUp: ctx.Done(),
+		Listener: l, Name: Name(i), Address: Name(i), GiveUp: ctx.Done(), LeaderWait: patience / 3,
 		Dial: func(ctx context.Context, address string) (net.Conn, error) { return c.dial(ctx, i, address) },
 	}}
 	for _, other := range c.Running() {

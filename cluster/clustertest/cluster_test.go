@@ -55,7 +55,9 @@ func (c *Cluster) writers(through ...int) (stop func() int64) {
 }
 
 func startShop(t *testing.T, opt Options) *Cluster {
-	t.Parallel()
+	if opt.Nodes <= 5 { // more need the processors for themselves, or their heartbeats are late
+		t.Parallel()
+	}
 	c := Start(t, opt)
 	c.Ask(opt.Nodes-1, "", "CREATE BASE shop")
 	c.Ask(0, "shop", "CREATE EVENT seen (n INT)")
@@ -238,17 +240,22 @@ func TestMissingGroupIsNamed(t *testing.T) {
 	c.Isolate(1)
 	c.Await("n2 is down", func(st node.Status) bool { return !st.Nodes[1].Up })
 	var waiting sync.WaitGroup
+	var refused atomic.Bool
 	defer waiting.Wait()
+	defer refused.Store(true)
 	long := "UPSERT CONTACT 'c' SET note = '" + strings.Repeat("x", 1_000_000) + "'"
-	for _, statement := range append(slices.Repeat([]string{long}, 70), "COUNT") {
+	for _, statement := range append(slices.Repeat([]string{long}, 80), "COUNT") {
 		waiting.Go(func() {
-			_, err := c.Try(0, "small", statement)
-			if known, ok := errors.AsType[*diag.Error](err); !ok || known.Reason != diag.NoLeader || !strings.Contains(known.Msg, "d00") || !strings.Contains(known.Msg, "n2 (down)") {
-				t.Errorf("%.20s: %v", statement, err)
+			for again := true; again; again = !refused.Load() && !t.Failed() { // on a busy machine the first give up before the last wait
+				_, err := c.Try(0, "small", statement)
+				if known, ok := errors.AsType[*diag.Error](err); !ok || known.Reason != diag.NoLeader || !strings.Contains(known.Msg, "d00") || !strings.Contains(known.Msg, "n2 (down)") {
+					t.Errorf("%.20s: %v", statement, err)
+				}
 			}
 		})
 	}
 	c.Await("rows are refused", func(node.Status) bool { return c.Node(0).AdmitRows() != nil })
+	refused.Store(true)
 	if waiting.Wait(); c.Node(0).AdmitRows() != nil {
 		t.Error("rows are refused though nothing waits")
 	}

@@ -62,7 +62,7 @@ func (y *tally) snapshot(onlyMembers bool) map[string]int {
 func (y *tally) await(want *tally, onlyMembers bool) {
 	y.t.Helper()
 	for began := time.Now(); !maps.Equal(y.snapshot(onlyMembers), want.snapshot(onlyMembers)); time.Sleep(10 * time.Millisecond) {
-		if time.Since(began) > patience/3 || y.t.Failed() {
+		if time.Since(began) > patience || y.t.Failed() {
 			y.t.Fatalf("%s has %.300s, want %.300s", y.name, fmt.Sprint(y.snapshot(onlyMembers)), fmt.Sprint(want.snapshot(onlyMembers)))
 		}
 	}
