@@ -125,6 +125,25 @@ func (p *pair) weakReadsFollowSchema(t *testing.T) {
 	}
 }
 
+// majorityOfDataGroup returns two of five nodes that share a data group, and of which one has no vote in the catalog. Where the
+// replicas are depends on how soon each node was seen to be up.
+func majorityOfDataGroup(t *testing.T, groups []node.GroupStatus) [2]int {
+	for a := range 5 {
+		for b := range a {
+			bothVote := func(g node.GroupStatus) bool {
+				g.Replicas = slices.DeleteFunc(slices.Clone(g.Replicas), func(r node.ReplicaStatus) bool { return !r.Voter })
+				return holds(g, a) && holds(g, b)
+			}
+			// The first group keeps its majority, because an error that blames no group in particular names that one.
+			if slices.IndexFunc(groups, bothVote) > 0 && !bothVote(groups[schema.Groups]) {
+				return [2]int{a, b}
+			}
+		}
+	}
+	t.Fatalf("no such nodes: %+v", groups)
+	return [2]int{}
+}
+
 // TestMissingGroup loses two of five nodes: the catalog has a quorum and some data groups have none.
 func TestMissingGroup(t *testing.T) {
 	t.Parallel()
@@ -133,15 +152,15 @@ func TestMissingGroup(t *testing.T) {
 	for i := range 40 {
 		c.Ask(0, "shop", fmt.Sprintf("UPSERT CONTACT 'c%d' SET n = 1", i))
 	}
-	groups := slices.DeleteFunc(c.Settle().Groups, func(g node.GroupStatus) bool { return g.Name == "meta" })
+	groups := c.Settle().Groups
 	for i := range 5 { // every replica has every write
 		askAt(t, c.Service(i), consistency.Demand{Level: consistency.Bounded, MaxAge: 1}, "COUNT")
 	}
-	lost := slices.DeleteFunc(c.Running(), func(i int) bool { return !holds(groups[9], i) })[:2]
+	lost := majorityOfDataGroup(t, groups)
 	c.Kill(lost[0])
 	c.Kill(lost[1])
 	missing := map[string]bool{}
-	for _, g := range groups {
+	for _, g := range groups[:schema.Groups] {
 		missing[g.Name] = holds(g, lost[0]) && holds(g, lost[1])
 	}
 	c.Await("the other groups have leaders", func(st node.Status) bool {
