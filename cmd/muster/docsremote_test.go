@@ -2,7 +2,6 @@ package main
 
 import (
 	"crypto/tls"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -20,7 +19,8 @@ func TestDocsServeOtherMachines(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server, proxy := unusedAddress(t), unusedAddress(t)
+	ports := "127.0.0.1:" + unusedHundred(t)
+	server, proxy := ports+"01", ports+"02"
 	text := strings.NewReplacer(
 		"0.0.0.0:7070", server+" --tls --login", "db.example.com:7070", server, "127.0.0.1:7070", server, "db.example.com:443", proxy, "listen 443", "listen "+proxy,
 	).Replace(readPage(t, "../../docs/how-to/serve-other-machines.md"))
@@ -61,15 +61,6 @@ func needPrograms(t *testing.T, names ...string) {
 			t.Skipf("SKIPPED: there is no %s here to run the page with", name)
 		}
 	}
-}
-
-func unusedAddress(t *testing.T) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
 }
 
 // startUntilReady starts a command, and waits for /readyz at an address, with or without TLS.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"strconv"
 	"strings"
@@ -37,12 +36,7 @@ func overFlight(t *testing.T, address string, transport credentials.TransportCre
 }
 
 func TestFlightPorts(t *testing.T) {
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	own := free.Addr().String()
-	free.Close()
+	own := "127.0.0.1:" + unusedHundred(t) + "01"
 	split, shared, off := startTLSProcess(t, "--flight", own), startTLSProcess(t), startTLSProcess(t, "--flight", "off")
 	create := func(p tlsProcess, address string) error {
 		trust, err := credentials.NewClientTLSFromFile(p.ca, "")
@@ -57,6 +51,7 @@ func TestFlightPorts(t *testing.T) {
 	mustSay(t, fmt.Sprint(create(split, split.url)), "speaks HTTP")
 	mustSay(t, fmt.Sprint(create(off, off.url)), "speaks HTTP")
 	// The sentence is missed if this process stands still for a second after it has connected.
+	var err error
 	for range 3 {
 		if _, err = overFlight(t, shared.url, insecure.NewCredentials()).Execute(t.Context(), "COUNT"); status.Code(err) == codes.FailedPrecondition {
 			break
