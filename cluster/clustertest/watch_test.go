@@ -313,7 +313,9 @@ func TestHandOverRepeatsNothing(t *testing.T) {
 	transferTo := func(i int) func() {
 		return func() { c.Operate(node.Operation{Op: "transfer", Group: "meta", Node: Name(i)}) }
 	}
-	for i, handOver := range []func(){func() {}, transferTo(1), transferTo(2), func() { c.Stop(2) }} {
+	catalogTerm := func() int64 { return int64(c.Settle().Groups[schema.Groups].Term) }
+	steps, firstTerm := []func(){func() {}, transferTo(1), transferTo(2), func() { c.Stop(2) }}, catalogTerm()
+	for i, handOver := range steps {
 		handOver()
 		c.Settle()
 		want.flip(c, 0, "ann")
@@ -321,7 +323,10 @@ func TestHandOverRepeatsNothing(t *testing.T) {
 			return strings.HasPrefix(c.Ask(0, "shop", "SHOW TRIGGERS"), fmt.Sprintf("hook big active %d ", i+1))
 		})
 	}
-	if receiver.await(want, false); repeated.Load() > 0 {
+	receiver.await(want, false)
+	// On a busy machine a leader may also be deposed. It cannot save, so its last transition may come again.
+	unplanned := catalogTerm() - firstTerm - int64(len(steps)-1)
+	if t.Logf("%d elections were not planned", unplanned); repeated.Load() > max(0, unplanned) {
 		t.Errorf("%d transitions were sent again", repeated.Load())
 	}
 }
