@@ -30,6 +30,17 @@ func TestWarmingGivesWayToACommand(t *testing.T) {
 	if command.Wait(); pauses != 3 || c.leader.Bytes() != 0 {
 		t.Errorf("warming went on to block %d and cached %d bytes, though a command waited from block 3 on", pauses, c.leader.Bytes())
 	}
+	for try := 0; c.leader.Bytes() == 0; try++ {
+		if try == 20 {
+			t.Fatal("under steady commands nothing is ever cached")
+		}
+		c.leader.Warm(func() {
+			for command.Go(c.tick); !c.leader.CommandWaits(); {
+				runtime.Gosched()
+			}
+		})
+		command.Wait()
+	}
 	c.track(0, contacts, 0, contacts, day, c.now)
 	c.restAfter(minute)
 }

@@ -36,6 +36,7 @@ type Shard struct {
 	mu      sync.Mutex      // held while a command is applied
 	waiting atomic.Bool     // a command waits for mu
 	tracker *living.Tracker // nil without definitions
+	givenUp int             // slices of Warm in a row
 	staged  []byte          // the pieces so far of an update
 
 	// These are written under mu, and read without waiting for a command.
@@ -230,14 +231,24 @@ func (s *Shard) stopTracking() {
 	}
 }
 
+// maxGivenUp is how often in a row Warm gives a slice up. Under steady writes it would otherwise never finish one.
+const maxGivenUp = 8
+
 // Warm fills a slice of the cache of events. It returns false if there is nothing to do. It calls pause every few µs, and gives
 // the slice up when a command comes.
 func (s *Shard) Warm(pause func()) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	givenUp := s.givenUp
+	s.givenUp = 0
 	proceed := func() bool {
-		pause()
-		return !s.waiting.Load()
+		if givenUp == maxGivenUp {
+			return true
+		}
+		if pause(); s.waiting.Load() {
+			s.givenUp = givenUp + 1
+		}
+		return s.givenUp == 0
 	}
 	if s.tracker == nil || !s.tracker.Warm(proceed) {
 		return false
