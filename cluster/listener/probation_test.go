@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"io"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -76,5 +77,27 @@ func TestHandshakesWithoutALoginSlowTheirAddress(t *testing.T) {
 		atOnce("after the user has left", slowHandshakes.burst)
 		time.Sleep(maxPenalty)
 		atOnce("later", handshakeBurst)
+	})
+}
+
+// TestImpatientClientsCanEndAPenalty: an address opens 100 connections a second, and gives each up after a second.
+func TestImpatientClientsCanEndAPenalty(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		table := newTable(1000)
+		var passed atomic.Int64
+		for i := range 3000 {
+			c := onProbation(table, 1)
+			time.AfterFunc(time.Second, func() { c.Close() })
+			go func() {
+				if table.pace(c, 5*time.Second) && i >= 2900 {
+					passed.Add(1)
+				}
+			}()
+			time.Sleep(10 * time.Millisecond)
+		}
+		time.Sleep(2 * time.Second)
+		if n := passed.Load(); n < 19 || n > 21 {
+			t.Errorf("%d handshakes in the last second, want 20", n)
+		}
 	})
 }

@@ -164,13 +164,17 @@ func (t *table) loggedIn(c *conn, quanta int64) {
 // patience, or the connection is closed meanwhile.
 func (t *table) pace(c *conn, patience time.Duration) bool {
 	t.mu.Lock()
-	allowed := rate{handshakeInterval, handshakeBurst}
+	allowed, longest := rate{handshakeInterval, handshakeBurst}, patience
 	if wasteRate.exceeded(c.client.wasted) {
-		allowed = slowHandshakes
+		// In a long queue every client would give up before its turn, so none could log in and end the penalty.
+		allowed, longest = slowHandshakes, min(patience, slowHandshakes.interval)
 	}
-	wait, granted := allowed.reserve(&c.client.handshakes, patience)
+	wait, granted := allowed.reserve(&c.client.handshakes, longest)
 	c.paced = true
 	t.mu.Unlock()
+	if !granted {
+		wait = patience
+	}
 	if wait == 0 {
 		return granted
 	}
