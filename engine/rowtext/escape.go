@@ -3,7 +3,6 @@ package rowtext
 import (
 	"bytes"
 	"encoding/binary"
-	"slices"
 	"unicode/utf8"
 
 	"github.com/musterdb/muster/engine/scalar"
@@ -23,7 +22,17 @@ func has(x uint64, c byte) uint64 { return below(x^ones*uint64(c), 1) }
 
 // plainCSV says whether a CSV field stands without quotes. The empty text does not: bare it is null. Nor does one that
 // begins with an apostrophe, with which spreadsheets mark a text.
-func plainCSV(s []byte) bool { return len(s) > 0 && s[0] != '\'' && !hasCSV(s) }
+func plainCSV(s []byte) bool { return len(s) > 0 && !beginsWithApostrophe(s) && !hasCSV(s) }
+
+// beginsWithApostrophe passes over spaces, as a reader does that takes apostrophes for the quotes of a file.
+func beginsWithApostrophe(s []byte) bool {
+	for _, c := range s {
+		if c != ' ' {
+			return c == '\''
+		}
+	}
+	return false
+}
 
 // hasCSV says whether a text holds what must stand in quotes.
 func hasCSV(s []byte) bool {
@@ -53,7 +62,12 @@ func cleanCSV(ends []int32, text []byte) bool {
 	if bytes.IndexByte(s, '\'') < 0 {
 		return true
 	}
-	return !slices.ContainsFunc(ends, func(at int32) bool { return int(at) < len(text) && text[at] == '\'' })
+	for i, end := range ends[1:] {
+		if beginsWithApostrophe(text[ends[i]:end]) {
+			return false
+		}
+	}
+	return true
 }
 
 // appendCSVText appends a CSV field, in quotes if it needs them.

@@ -22,7 +22,7 @@ func TestWrittenTextsComeBack(t *testing.T) {
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
 	r := rand.New(rand.NewPCG(seed, 0))
-	letters := []string{"a", "7", " ", ";", "|", ":", "#", "\t", ",", "\"", "'", "\n", "\r", "é", "\u00a0", "^", "@x.de", "x", "sep=", "```", "[", "]", "-", "."}
+	letters := []string{"a", "7", " ", ";", "|", ":", "#", "\t", ",", "\"", "'", "\n", "\r", "é", "\u00a0", "^", "@x.de", "x", "sep=", "```", "[", "]", "-", ".", " '7'"}
 	text := func(most int) string {
 		var b strings.Builder
 		for range r.IntN(most + 1) {
