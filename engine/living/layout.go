@@ -9,8 +9,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// layoutOf returns what conditions read of events.
-func layoutOf(sch *schema.Schema, conds []plan.Expr) (layout past.Layout) {
+// layoutOf returns what conditions read of events, beside what an older layout has.
+func layoutOf(sch *schema.Schema, conds []plan.Expr, older past.Layout) past.Layout {
+	layout := slices.Clone(older)
 	of := func(event schema.EventID) *past.Type {
 		slot, ok := layout.Slot(event)
 		if !ok {
@@ -39,7 +40,7 @@ func layoutOf(sch *schema.Schema, conds []plan.Expr) (layout past.Layout) {
 			for e, id := range p.ByEvent {
 				t := of(e)
 				if i, ok := slices.BinarySearch(t.Props, id); !ok && id != schema.PropTime && id != schema.PropContact {
-					t.Props = slices.Insert(t.Props, i, id)
+					t.Props = slices.Insert(slices.Clip(t.Props), i, id)
 				}
 			}
 		}

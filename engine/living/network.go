@@ -93,7 +93,7 @@ type linker struct {
 }
 
 func link(r *Rules, conds []plan.Expr, clock int64) *network {
-	n := &network{vocabulary: vocabularyFor(conds, layoutOf(r.schema, conds), r.inherited), contacts: new(sync.Pool)}
+	n := &network{vocabulary: vocabularyFor(r.schema, conds, r.inherited), contacts: new(sync.Pool)}
 	n.formulas, n.branches = make([]formula, 0, len(conds)), make([]branch, 0, len(n.termByNode)+spareTerms)
 	l := &linker{network: n, schema: r.schema}
 	var all []plan.Expr

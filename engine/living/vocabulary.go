@@ -40,12 +40,14 @@ const spareTerms = 16
 
 // vocabularyFor returns what linking conditions begins with. That is the vocabulary of an older network if the conditions begin with
 // its own, and types and properties have the same places.
-func vocabularyFor(conds []plan.Expr, layout past.Layout, older *network) vocabulary {
-	samePlaces := func(a, b past.Type) bool { return a.Event == b.Event && slices.Equal(a.Props, b.Props) }
-	if older != nil && len(older.conds) <= len(conds) && slices.Equal(older.conds, conds[:len(older.conds)]) &&
-		slices.EqualFunc(older.layout, layout, samePlaces) {
-		return older.copyFor(conds, layout)
+func vocabularyFor(sch *schema.Schema, conds []plan.Expr, older *network) vocabulary {
+	if older != nil && len(older.conds) <= len(conds) && slices.Equal(older.conds, conds[:len(older.conds)]) {
+		layout := layoutOf(sch, conds[len(older.conds):], older.layout)
+		if slices.EqualFunc(older.layout, layout, func(a, b past.Type) bool { return a.Event == b.Event && slices.Equal(a.Props, b.Props) }) {
+			return older.copyFor(conds, layout)
+		}
 	}
+	layout := layoutOf(sch, conds, nil)
 	return vocabulary{
 		conds: conds, layout: layout, byType: make([][]*selector, len(layout)),
 		tests: map[plan.Expr]test{}, values: map[*plan.Agg]aggregate{}, props: map[*plan.Prop]property{},
