@@ -46,7 +46,7 @@ func (c bulkCores) take() (release func()) {
 	if c != nil {
 		select {
 		case c <- struct{}{}:
-			yield.ToRequests()
+			new(yield.Pacer).Yield()
 			return func() { <-c }
 		case <-time.After(bulkPatience):
 		}

@@ -138,14 +138,15 @@ func (n *Node) prepareLive(ctx context.Context, next *schema.Schema) (done func(
 		return nil, err
 	}
 	src := n.liveSource(ctx, next)
-	yield.ToRequests() // each step takes a millisecond or two with a thousand segments
+	var pacer yield.Pacer
+	pacer.Yield() // each step takes a millisecond or two with a thousand segments
 	prepared, err := n.liveCache.Draft(src, before)
 	if err != nil {
 		return nil, err
 	}
-	yield.ToRequests()
+	pacer.Yield()
 	prepared.Prepare(src.Clock)
-	yield.ToRequests()
+	pacer.Yield()
 	b, err := n.lockLive(ctx, next)
 	if err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/cluster/command"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/cluster/yield"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -86,6 +87,10 @@ func (n *Node) writeGroup(ctx context.Context, id groupID, sch *schema.Schema, c
 	pieces, err := cut(ch)
 	if err != nil {
 		return Written{}, err
+	}
+	if change.RowCount(ch) < bulkRows {
+		yield.BeginWrite()
+		defer yield.EndWrite()
 	}
 	commands := make([]replica.Proposal, len(pieces))
 	for i, piece := range pieces {

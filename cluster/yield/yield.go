@@ -8,7 +8,6 @@ package yield
 import (
 	"os"
 	"runtime"
-	"time"
 )
 
 // ToRequests returns when the goroutines that were runnable have had a turn, and those for which the network or the disk has
@@ -66,18 +65,4 @@ func (p pipe) awaitPoll() bool {
 	}
 	_, err = p.r.Read(b[:])
 	return err == nil
-}
-
-// slice is how long a Pacer keeps a processor from requests.
-const slice = 250 * time.Microsecond
-
-// Pacer is for one goroutine whose work has many places to yield at. Its first Yield does.
-type Pacer struct{ since time.Time }
-
-// Yield calls ToRequests if a slice has passed since the last time.
-func (p *Pacer) Yield() {
-	if time.Since(p.since) >= slice {
-		ToRequests()
-		p.since = time.Now()
-	}
 }

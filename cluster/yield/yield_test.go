@@ -40,3 +40,14 @@ func TestReaderRunsWithinFewTurns(t *testing.T) {
 		t.Errorf("in %d of %d rounds the reader waited for more than 3 turns", late, rounds)
 	}
 }
+
+func TestPacerRestsOnlyForWrites(t *testing.T) {
+	var during, after Pacer
+	BeginWrite()
+	during.Yield()
+	EndWrite()
+	after.Yield()
+	if during.rested.IsZero() || !after.rested.IsZero() {
+		t.Errorf("a pacer rested at %v during a write, and at %v after it", during.rested, after.rested)
+	}
+}

@@ -401,6 +401,7 @@ func (l *loader) advance(ctx context.Context, hashes []uint64, done bool) error 
 // readAll hands out the blocks that are not in yet.
 func (l *loader) readAll(ctx context.Context, out chan<- block) {
 	defer close(out)
+	var pacer yield.Pacer
 	for number := uint64(0); ; number++ {
 		l.mapped = number
 		b, err := l.reader.Next()
@@ -418,7 +419,7 @@ func (l *loader) readAll(ctx context.Context, out chan<- block) {
 			send(ctx, out, block{err: known})
 			return
 		}
-		yield.ToRequests() // reading runs seconds ahead, and the answers of the lanes must not wait for it
+		pacer.Yield() // reading runs seconds ahead, and the answers of the lanes must not wait for it
 		l.content.add(b)
 		next, skip := l.prepare(ctx, number, b)
 		if skip {
