@@ -49,10 +49,16 @@ func (s *step) use(here site) {
 
 // touch says that terms may change for a row. A row without a contact has no value before.
 func (s *step) touch(row uint32, terms []int32) {
-	if len(terms) > 0 && s.view.Alive(row) {
+	if len(terms) > 0 && s.alive(row) {
 		s.touches = append(s.touches, uint64(row)<<32|uint64(len(s.causes)))
 		s.causes = append(s.causes, terms)
 	}
+}
+
+// alive is View.Alive without a read from memory where nobody of the chunk was deleted.
+func (s *step) alive(row uint32) bool {
+	v, chunk := s.view, int(row>>16)
+	return int(row) < v.Rows() && v.ChunkLive(chunk) == v.ChunkLen(chunk) || v.Alive(row)
 }
 
 func (s *step) touchAll(e *storage.Effects) {
@@ -176,7 +182,7 @@ func (s *step) after(clock int64, but []schema.SegmentID) {
 			s.classifier.classify(&s.site, s.rows[i:min(i+together, len(s.rows))], clock)
 		}
 		formers := s.former[from:s.ends[i]]
-		if from = s.ends[i]; !s.view.Alive(row) {
+		if from = s.ends[i]; !s.alive(row) {
 			continue
 		}
 		c.moveTo(row, clock)
