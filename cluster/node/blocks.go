@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/musterdb/muster/cluster/command"
 	"github.com/musterdb/muster/cluster/live"
@@ -137,6 +138,12 @@ func (w *blockWriter) add(ctx context.Context, p replica.Proposal, of piece) err
 // much, and the writes of others wait behind an entry, and for a core.
 func (w *blockWriter) paced() bool { return live.Any(w.sch) }
 
+// loadGap is the pause after which a load has ended. The next file of a script begins sooner.
+const loadGap = 2 * time.Second
+
+// loading says whether a load beside live segments goes through this node.
+func (n *Node) loading() bool { return int64(n.cfg.Elapsed()) < n.loadingUntil.Load() }
+
 // flush writes the entry and waits for it: what comes behind must not take effect if something of it is refused.
 func (w *blockWriter) flush(ctx context.Context) error {
 	if len(w.list) == 0 {
@@ -145,6 +152,7 @@ func (w *blockWriter) flush(ctx context.Context) error {
 	if w.paced() {
 		w.n.pacedLoads <- struct{}{}
 		defer func() { <-w.n.pacedLoads }()
+		w.n.loadingUntil.Store(int64(w.n.cfg.Elapsed() + loadGap))
 	}
 	outcomes, err := w.n.propose(ctx, w.group, writeRequest{Base: w.sch.Base, Rows: refOf(w.sch), Commands: w.list, OneEntry: true})
 	if err != nil {

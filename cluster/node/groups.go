@@ -160,7 +160,7 @@ func (n *Node) groupConfig(id groupID, sm replica.StateMachine) replica.Config {
 		Dir: n.groupDir(id), Name: id.String(), NodeID: n.replicaID(id), Peers: n.peers, Alone: alone, Join: !alone,
 		Reached: n.had[reachedKey(id.String(), n.replicaID(id))], Recover: n.cfg.Recover, Lost: n.losses.add,
 		StateMachine: sm, Logger: n.cfg.Logger, Clock: n.cfg.Clock, ClockSetBack: n.clockSetBack,
-		Disk: n.disk, Fatal: n.cfg.Fatal, SnapshotGate: n.imageGate, Limits: n.cfg.Limits, Behaviours: n.cfg.behaviours,
+		Disk: n.disk, Fatal: n.cfg.Fatal, Loading: n.loading, SnapshotGate: n.imageGate, Limits: n.cfg.Limits, Behaviours: n.cfg.behaviours,
 		Lead: func(ctx context.Context) { n.lead(ctx, id) },
 	}
 }

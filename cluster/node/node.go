@@ -96,13 +96,14 @@ type Node struct {
 	ddl         sync.Mutex  // on the catalog's leader: one change of a schema at a time in the cluster
 	lagging     atomic.Bool // a change of a schema has not reached all groups
 
-	delivery   *delivery
-	liveCache  live.Cache
-	liveBases  sync.Map // of *liveBase, by schema.BaseID
-	timelines  history.Cache
-	renewing   sync.Mutex    // held while boundaries are renewed: older ones must not overtake those of an erasure
-	pacedLoads chan struct{} // a place for each entry of a load beside live segments that is under way
-	bulkCores  bulkCores
+	delivery     *delivery
+	liveCache    live.Cache
+	liveBases    sync.Map // of *liveBase, by schema.BaseID
+	timelines    history.Cache
+	renewing     sync.Mutex    // held while boundaries are renewed: older ones must not overtake those of an erasure
+	pacedLoads   chan struct{} // a place for each entry of a load beside live segments that is under way
+	loadingUntil atomic.Int64  // by Config.Elapsed
+	bulkCores    bulkCores
 
 	confirmed confirmations
 	stamps    [schema.Groups]atomic.Int64 // the newest that reads have met, ms

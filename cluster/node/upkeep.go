@@ -83,13 +83,10 @@ func (u *upkeep) imageLong() {
 	asked := u.imaged
 	u.imaged = false
 	u.mu.Unlock()
-	if !asked {
+	if !asked || u.n.loading() { // beside live segments the groups write them by their own policy, at a pace that spares writers
 		return
 	}
 	for _, g := range u.n.replicas() {
-		if len(u.n.pacedLoads) > 0 { // the next load has begun: it needs the cores, and asks again at its end
-			return
-		}
 		if g.ReplayTime() < longReplay || u.ctx.Err() != nil {
 			continue
 		}

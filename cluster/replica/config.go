@@ -105,7 +105,9 @@ type Config struct {
 	// SnapshotGate is shared by the groups of a node so that one image is
 	// written at a time: a channel of capacity 1. Nil means no sharing.
 	SnapshotGate chan struct{}
-	Limits       Limits
+	// Loading says whether a load needs the node's cores and disk. Limits.ReplayBudget is four times as long meanwhile. Nil is never.
+	Loading func() bool
+	Limits  Limits
 	// Behaviours are those of the cluster's versions, from 1 on; default are all that this program knows.
 	Behaviours []Behaviour
 

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/musterdb/muster/cluster/yield"
 )
 
 // retainedImages is how many images are kept: the newest, and the one before
@@ -284,6 +286,7 @@ type pacedFile struct {
 	file     imageFile
 	rate     int64 // bytes a second, 0 for as fast as it goes
 	stop     <-chan struct{}
+	pacer    yield.Pacer
 	unsynced int64
 	since    time.Time // when the present stretch of syncEvery bytes began
 }
@@ -297,6 +300,9 @@ func (w *pacedFile) Write(p []byte) (int, error) {
 	}
 	if w.unsynced == 0 {
 		w.since = time.Now()
+	}
+	if w.rate > 0 {
+		w.pacer.Yield()
 	}
 	n, err := w.file.Write(p)
 	w.unsynced += int64(n)

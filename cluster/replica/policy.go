@@ -9,6 +9,8 @@ import (
 const (
 	policyTick  = 500 * time.Millisecond
 	policyRetry = 30 * time.Second // after an image failed
+	// loadingBudgets is how many replay budgets a group may use up during a load, which would outdate each image in seconds.
+	loadingBudgets = 4
 	// followerGrace is for how long after its last answer the leader keeps the entries that a follower lacks.
 	followerGrace = time.Minute
 )
@@ -58,6 +60,9 @@ func (g *Group) wantsImage(lastWrite int64) bool {
 	l, now := g.cfg.Limits, g.monotonic()
 	behind := g.fsm.bytes.Load() - g.imagedBytes.Load()
 	replay := g.ReplayTime()
+	if g.cfg.Loading != nil && g.cfg.Loading() {
+		l.ReplayBudget *= loadingBudgets
+	}
 	if replay > l.ReplayBudget || behind > l.MaxLogBytes {
 		return true
 	}
