@@ -16,6 +16,9 @@ const (
 	fileMode   = 0o600
 	// maxUnwritten is how many blocks wait in memory for a disk that takes nothing, before transitions expire.
 	maxUnwritten = 64
+	// writebackBytes go to the disk together. Left alone, the kernel writes many seconds of all feeds at once, and the syncs of the
+	// logs wait for that.
+	writebackBytes = 256 << 10
 )
 
 func (f *Feed) path(file int64) string {
@@ -58,6 +61,8 @@ func (f *Feed) writeBlock(b *block) error {
 	}
 	if _, err = file.WriteAt(append(b.header(b.records), b.records...), b.address-b.file); err != nil {
 		err = errors.Join(err, file.Truncate(b.address-b.file)) // Erase would not find ids in half a block
+	} else if full := (b.end() - b.file) / writebackBytes * writebackBytes; full > b.address-b.file {
+		startWriteback(file, full)
 	}
 	return errors.Join(err, file.Close())
 }
