@@ -258,6 +258,9 @@ func (r *run) watchedWrites(ctx context.Context) error {
 	err = r.profiled(false, func() error { return r.writes(ctx) })
 	time.Sleep(probeWindow + 2*time.Second) // the last probes leave while nobody writes
 	stop()
+	if err == nil && len(r.entries) == 0 && r.For > 5*probeWindow { // in a shorter run one stall can outlast all probes
+		err = errors.New("no probe reached the watcher; load the base anew if its clock is ahead of the benchmark's")
+	}
 	if err == nil && len(r.entries) != len(r.exits) {
 		err = fmt.Errorf("of %d probes that entered, %d left", len(r.entries), len(r.exits))
 	}
