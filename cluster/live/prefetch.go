@@ -6,7 +6,7 @@ import "github.com/musterdb/muster/storage/change"
 func (s *Shard) AppendRows(rows []uint32, ch *change.Change) []uint32 {
 	view := s.data.OwnView()
 	for _, p := range ch.Parts {
-		ids := contactsOf(p)
+		ids := change.ContactIDs(p)
 		for i := 0; ids != nil && i < ids.Len(); i++ {
 			if row, ok := view.Lookup(ids.At(i)); ok {
 				rows = append(rows, row)
@@ -14,22 +14,6 @@ func (s *Shard) AppendRows(rows []uint32, ch *change.Change) []uint32 {
 		}
 	}
 	return rows
-}
-
-func contactsOf(p change.Part) *change.Strings {
-	switch p := p.(type) {
-	case *change.Upsert:
-		return &p.IDs
-	case *change.Track:
-		return &p.IDs
-	case *change.Objects:
-		return &p.IDs
-	case *change.Delete:
-		return &p.IDs
-	case *change.DeleteEvents:
-		return &p.IDs
-	}
-	return nil
 }
 
 // Prefetch is living.Tracker.Prefetch.

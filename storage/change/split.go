@@ -115,6 +115,12 @@ func contactsOf(p Part) (contacts, bool) {
 	return contacts{}, false
 }
 
+// ContactIDs returns the ids of the contacts that a part names, nil for a part without rows.
+func ContactIDs(p Part) *Strings {
+	who, _ := contactsOf(p)
+	return who.ids
+}
+
 func (c contacts) rows() int {
 	if c.codes != nil {
 		return len(c.codes)
