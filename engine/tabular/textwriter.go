@@ -42,13 +42,16 @@ func newTextWriter(w io.Writer, f rowtext.Form, s *arrow.Schema) (*textWriter, e
 }
 
 // Write writes the rows of a record.
-func (t *textWriter) Write(rec arrow.Record) error {
+func (t *textWriter) Write(rec arrow.Record) error { return inParts(rec, t.part) }
+
+// inParts gives write a record in parts of at most textRows.
+func inParts(rec arrow.Record, write func(arrow.Record) error) error {
 	if rec.NumRows() <= textRows { // slicing takes longer than writing a count
-		return t.part(rec)
+		return write(rec)
 	}
 	for from := int64(0); from < rec.NumRows(); from += textRows {
 		part := rec.NewSlice(from, min(from+textRows, rec.NumRows()))
-		err := t.part(part)
+		err := write(part)
 		part.Release()
 		if err != nil {
 			return err
@@ -129,25 +132,17 @@ func NewDocument(w io.Writer, s *arrow.Schema) (*Document, error) {
 }
 
 // Write writes the rows of a record.
-func (d *Document) Write(rec arrow.Record) error {
+func (d *Document) Write(rec arrow.Record) error { return inParts(rec, d.part) }
+
+func (d *Document) part(rec arrow.Record) error {
 	if d.rows || rec.NumRows() == 0 {
-		return d.textWriter.Write(rec)
+		return d.textWriter.part(rec)
 	}
-	head := rec
-	if rec.NumRows() > textRows {
-		head = rec.NewSlice(0, textRows)
-		defer head.Release()
-	}
-	first, err := d.enc.Append(nil, head)
-	if err == nil {
-		err = d.WritePiece(first)
-	}
-	if err != nil || rec.NumRows() <= textRows {
+	first, err := d.enc.Append(nil, rec)
+	if err != nil {
 		return err
 	}
-	rest := rec.NewSlice(textRows, rec.NumRows())
-	defer rest.Release()
-	return d.textWriter.Write(rest)
+	return d.WritePiece(first)
 }
 
 // WritePiece writes rows that were encoded: each has a comma before it, which the first does not need.
