@@ -60,8 +60,8 @@ func (n *Node) producerSession(id groupID) (s *producerSession, release func()) 
 }
 
 // retryWrite is retry for a write. attempt is told whether an earlier one may have taken effect, and so is the user if none succeeds.
-func (n *Node) retryWrite(ctx context.Context, id groupID, attempt func(again bool) error) error {
-	unknown := false
+// unknown says that of an attempt before this call.
+func (n *Node) retryWrite(ctx context.Context, id groupID, unknown bool, attempt func(again bool) error) error {
 	err := n.retry(ctx, id, func() error {
 		err := attempt(unknown)
 		unknown = unknown || mayHaveTakenEffect(err)

@@ -10,12 +10,16 @@ const maxPendingBytes = 64 << 20
 
 // pend counts commands as waiting until done is called.
 func (n *Node) pend(commands []replica.Proposal) (done func()) {
-	size := int64(0)
+	size := payloadBytes(commands)
+	n.pendingBytes.Add(size)
+	return func() { n.pendingBytes.Add(-size) }
+}
+
+func payloadBytes(commands []replica.Proposal) (size int64) {
 	for i := range commands {
 		size += int64(len(commands[i].Payload))
 	}
-	n.pendingBytes.Add(size)
-	return func() { n.pendingBytes.Add(-size) }
+	return size
 }
 
 // AdmitRows refuses a new batch while the groups of a cluster do not keep up. It is asked before any of the batch is written.

@@ -18,6 +18,7 @@ const writeCall groupCall[writeRequest, writeAnswer] = "write"
 
 func (n *Node) serveWrites() {
 	writeCall.serve(n, n.writeHere)
+	bundleCall.serve(n, n.writeBundleHere)
 	catalogWriteCall.serve(n, n.writeCatalogHere)
 }
 
@@ -42,31 +43,62 @@ type writeAnswer struct {
 	Index    uint64      // of the last command that took effect
 }
 
+func (a *writeAnswer) err() error {
+	if a.Refusal == nil {
+		return nil
+	}
+	return a.Refusal
+}
+
 type outcome struct {
 	Result   change.Result
 	Repeated bool // the client had sent the command before
 }
 
+// groupWrite is a request on its way to a group's leader, and what became of it.
+type groupWrite struct {
+	forGroup[writeRequest]
+	answer writeAnswer // beside an error, what is known to be done
+	err    error
+
+	releaseBytes, releaseSession func()
+}
+
+// end is called once, when the write has its outcome.
+func (w *groupWrite) end(ctx context.Context) {
+	noteIndex(ctx, w.Group, w.answer.Index)
+	w.releaseSession()
+	w.releaseBytes()
+}
+
 // propose brings commands to a group's log through its leader, exactly once. Beside an error it returns what is known to be done.
 func (n *Node) propose(ctx context.Context, id groupID, req writeRequest) ([]outcome, error) {
-	defer n.pend(req.Commands)()
-	session, release := n.producerSession(id)
-	defer release()
-	for i := range req.Commands {
-		if req.Commands[i].Producer.IsZero() {
-			req.Commands[i].Producer = session.next()
+	w := &groupWrite{forGroup: forGroup[writeRequest]{id, req}}
+	n.beginWrite(w)
+	n.sendWrite(ctx, w)
+	return w.answer.Outcomes, w.err
+}
+
+// beginWrite gives each command a producer, and counts it as waiting until the write's end.
+func (n *Node) beginWrite(w *groupWrite) {
+	commands := w.Request.Commands
+	session, release := n.producerSession(w.Group)
+	for i := range commands {
+		if commands[i].Producer.IsZero() {
+			commands[i].Producer = session.next()
 		}
 	}
-	var a writeAnswer
-	err := n.retryWrite(ctx, id, func(again bool) (err error) {
-		req.Again = again
-		if a, err = writeCall.askOnce(ctx, n, id, req); err == nil && a.Refusal != nil {
-			return a.Refusal
-		}
-		return err
+	w.releaseBytes, w.releaseSession = n.pend(commands), release
+}
+
+// sendWrite sends a write until a leader answers it, and ends it.
+func (n *Node) sendWrite(ctx context.Context, w *groupWrite) {
+	defer w.end(ctx)
+	w.err = n.retryWrite(ctx, w.Group, w.Request.Again, func(again bool) (err error) {
+		w.Request.Again = again
+		w.answer, err = writeCall.askOnce(ctx, n, w.Group, w.Request)
+		return cmp.Or(err, w.answer.err())
 	})
-	noteIndex(ctx, id, a.Index)
-	return a.Outcomes, err
 }
 
 // proposeOne is propose for a single command.

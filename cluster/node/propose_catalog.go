@@ -44,7 +44,7 @@ func (n *Node) onceInCatalog(ctx context.Context, attempt func(command.Producer)
 	session, release := n.producerSession(metaGroup)
 	defer release()
 	producer, answered := session.next(), false
-	err := n.retryWrite(ctx, metaGroup, func(bool) error {
+	err := n.retryWrite(ctx, metaGroup, false, func(bool) error {
 		err := attempt(producer)
 		answered = !misrouted(err)
 		return err

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/musterdb/muster/cluster/command"
@@ -37,17 +36,7 @@ func (n *Node) Write(ctx context.Context, sch *schema.Schema, ch *change.Change,
 	}
 	spread := sch.Options.Spread
 	parts := change.Split(ch, spread, func(id []byte) int { return change.GroupOf(id, spread) })
-	results := make([]Written, spread)
-	errs := make([]error, spread)
-	groups := groupsOfBase(sch)
-	var wg sync.WaitGroup
-	for i, part := range parts {
-		if part != nil {
-			wg.Go(func() { results[i], errs[i] = n.writeGroup(ctx, groups[i], sch, part, batch) })
-		}
-	}
-	wg.Wait()
-	return sum(results), firstError(errs)
+	return n.writeParts(ctx, groupsOfBase(sch), sch, parts, batch)
 }
 
 // Written is what a write did.
@@ -81,30 +70,48 @@ func sum(results []Written) Written {
 	return total
 }
 
-// writeGroup brings a change to one group, in as many commands as its size needs. Beside an error it returns what
-// is known to be done.
+// writeGroup is writeParts for one group.
 func (n *Node) writeGroup(ctx context.Context, id groupID, sch *schema.Schema, ch *change.Change, batch Batch) (Written, error) {
-	pieces, err := cut(ch)
-	if err != nil {
-		return Written{}, err
+	return n.writeParts(ctx, []groupID{id}, sch, []*change.Change{ch}, batch)
+}
+
+// writeParts brings each group its part, which may be nil, in as many commands as its size needs. Beside an error it returns what
+// is known to be done.
+func (n *Node) writeParts(ctx context.Context, groups []groupID, sch *schema.Schema, parts []*change.Change, batch Batch) (total Written, _ error) {
+	notBefore, short := int64(0), false
+	if n.network != nil {
+		notBefore = n.Clock(sch)
 	}
-	if change.RowCount(ch) < bulkRows {
+	writes, piecesOf := make([]*groupWrite, 0, len(parts)), make([][]*change.Change, 0, len(parts))
+	for i, part := range parts {
+		if part == nil {
+			continue
+		}
+		pieces, err := cut(part)
+		if err != nil {
+			return total, err
+		}
+		req := writeRequest{Base: sch.Base, Rows: refOf(sch), Commands: make([]replica.Proposal, len(pieces))}
+		for k, piece := range pieces {
+			req.Commands[k] = n.proposal(sch, piece, encodeData(nil, sch.Base, piece), batch.part(k))
+			req.Commands[k].NotBefore = notBefore
+		}
+		writes, piecesOf = append(writes, &groupWrite{forGroup: forGroup[writeRequest]{groups[i], req}}), append(piecesOf, pieces)
+		short = short || change.RowCount(part) < bulkRows
+	}
+	if short {
 		yield.BeginWrite()
 		defer yield.EndWrite()
 	}
-	commands := make([]replica.Proposal, len(pieces))
-	for i, piece := range pieces {
-		commands[i] = n.proposal(sch, piece, encodeData(nil, sch.Base, piece), batch.part(i))
-		if n.network != nil {
-			commands[i].NotBefore = n.Clock(sch)
+	n.proposeAll(ctx, writes)
+	errs := make([]error, len(writes))
+	for i, w := range writes {
+		for k := range w.answer.Outcomes {
+			total.count(&w.answer.Outcomes[k], change.RowCount(piecesOf[i][k]))
 		}
+		errs[i] = w.err
 	}
-	outcomes, err := n.propose(ctx, id, writeRequest{Base: sch.Base, Rows: refOf(sch), Commands: commands})
-	var total Written
-	for i := range outcomes {
-		total.count(&outcomes[i], change.RowCount(pieces[i]))
-	}
-	return total, err
+	return total, firstError(errs)
 }
 
 // count adds the outcome of a command of so many rows.
