@@ -71,9 +71,27 @@ type schedule struct {
 	stack  scan.Stack
 }
 
-func (s *schedule) use(edges []edge) {
-	if !slices.Equal(s.edges, edges) {
-		s.edges, s.queues = edges, nil
+// use goes over to other edges at a clock. Only the new ones are searched for: a write would wait for a search of all.
+func (s *schedule) use(edges []edge, clock int64) {
+	if slices.Equal(s.edges, edges) {
+		return
+	}
+	old := s.edges
+	s.edges = edges
+	for chunk := range s.queues {
+		q := &s.queues[chunk]
+		known := q.heap
+		q.heap = nil
+		for _, p := range known {
+			if i, kept := slices.BinarySearchFunc(edges, old[p.edge], compareEdges); kept {
+				q.push(passing{p.at, p.row, int32(i)})
+			}
+		}
+		for i, e := range edges {
+			if _, had := slices.BinarySearchFunc(old, e, compareEdges); !had && q.until > clock {
+				s.search(chunk, i, clock)
+			}
+		}
 	}
 }
 
@@ -116,25 +134,30 @@ func (s *schedule) take(chunk int, from, to int64, f func(passing)) bool {
 func (s *schedule) fill(chunk int, after, until int64) bool {
 	q := s.queue(chunk)
 	*q = queue{until: until}
-	for i, e := range s.edges {
-		span := scan.Span{Lo: after + 1 - e.after, Hi: until - e.after}
-		found := func(row int, instant int64) {
-			if span.Lo <= instant && instant <= span.Hi {
-				q.push(passing{instant + e.after, uint32(chunk<<16 | row), int32(i)})
-			}
-		}
-		if t := s.view.Tile(e.event, chunk); t != nil {
-			s.searchTile(t, e.prop, span, found)
-		} else if c := s.view.Column(e.attr, chunk); c != nil {
-			s.searchColumn(c, span, found)
-		} else if m := s.view.Members(e.attr, chunk); m != nil {
-			m.Each(found)
-		}
-		if q.until == 0 {
+	for i := range s.edges {
+		if s.search(chunk, i, after); q.until == 0 {
 			return false
 		}
 	}
 	return true
+}
+
+// search adds those to a chunk's queue who pass edge i after an instant.
+func (s *schedule) search(chunk, i int, after int64) {
+	q, e := s.queue(chunk), s.edges[i]
+	span := scan.Span{Lo: after + 1 - e.after, Hi: q.until - e.after}
+	found := func(row int, instant int64) {
+		if span.Lo <= instant && instant <= span.Hi {
+			q.push(passing{instant + e.after, uint32(chunk<<16 | row), int32(i)})
+		}
+	}
+	if t := s.view.Tile(e.event, chunk); t != nil {
+		s.searchTile(t, e.prop, span, found)
+	} else if c := s.view.Column(e.attr, chunk); c != nil {
+		s.searchColumn(c, span, found)
+	} else if m := s.view.Members(e.attr, chunk); m != nil {
+		m.Each(found)
+	}
 }
 
 // searchColumn calls found with the values in a span.

@@ -33,7 +33,7 @@ func NewTracker(alloc *slab.Allocator, view *storage.View, rules *Rules, clock i
 func (t *Tracker) use(p *program) {
 	t.program = p
 	t.index.Use(p.layout, t.clock)
-	t.due.use(p.edges)
+	t.due.use(p.edges, t.clock)
 	t.step.use(newSite(p.network, t.view, t.index))
 }
 
