@@ -75,34 +75,46 @@ func mix(x uint64) uint64 {
 
 // roll takes the block's events, by time and arrival, into the rows' hashes.
 func (h *header) roll(rolling []uint64, now *typeInfo) {
-	n := int(h.n)
-	order, sums := make([]uint32, n), make([]uint64, n)
-	sorted := true
+	sums := make([]uint64, h.n)
 	h.contents(sums, nil, now)
 	if h.info.object {
 		h.rollObjects(rolling, sums)
 		return
 	}
-	for i := range n {
-		order[i] = uint32(i)
-		sums[i] += mix(uint64(h.time(i)))
-		sorted = sorted && (i == 0 || h.time(i) >= h.time(i-1))
-	}
-	if !sorted {
-		slices.SortStableFunc(order, func(a, b uint32) int {
-			switch x, y := h.time(int(a)), h.time(int(b)); {
-			case x < y:
-				return -1
-			case x > y:
-				return 1
-			}
-			return 0
-		})
-	}
 	rows := h.rows()
-	for _, e := range order {
+	for _, e := range h.byTime() {
 		if r := int(rows[e]); r < len(rolling) {
-			rolling[r] = mix(rolling[r]*0x9E3779B97F4A7C15+sums[e]) | 1
+			rolling[r] = mix(rolling[r]*0x9E3779B97F4A7C15+sums[e]+mix(uint64(h.time(int(e))))) | 1
 		}
 	}
+}
+
+// byTime returns the block's events in order of time, then arrival. It is a radix sort, because every replica hashes all its blocks
+// again and again.
+func (h *header) byTime() []uint32 {
+	order, times := make([]uint32, h.n), make([]int64, h.n)
+	for i := range order {
+		order[i], times[i] = uint32(i), h.time(i)
+	}
+	if slices.IsSorted(times) {
+		return order
+	}
+	first, next := slices.Min(times), make([]uint32, h.n)
+	for span, shift := slices.Max(times)-first, 0; span>>shift > 0; shift += 8 {
+		var starts [256]uint32
+		for _, t := range times {
+			starts[byte((t-first)>>shift)]++
+		}
+		sum := uint32(0)
+		for digit, count := range starts {
+			starts[digit], sum = sum, sum+count
+		}
+		for _, e := range order {
+			at := &starts[byte((times[e]-first)>>shift)]
+			next[*at] = e
+			*at++
+		}
+		order, next = next, order
+	}
+	return order
 }
