@@ -16,7 +16,9 @@ import (
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -29,18 +31,46 @@ func (c *Cluster) want(i int, statement, want string) {
 
 // writers track events through some nodes, without batch keys and without sending anything again. stop returns how many.
 func (c *Cluster) writers(through ...int) (stop func() int64) {
+	return c.repeatWrites(through, func(i, k int) (int64, error) {
+		answer, err := c.Try(i, "shop", fmt.Sprintf("TRACK seen FOR 'c%d' (n = 1)", k%50))
+		if err == nil && !strings.HasSuffix(answer, "1 event stored") {
+			err = errors.New(answer)
+		}
+		return 1, err
+	})
+}
+
+// batchWriters are writers of batches for all groups.
+func (c *Cluster) batchWriters(through ...int) (stop func() int64) {
+	const events = 50
+	rows := "contact,time,n\n"
+	for k := range events {
+		rows += fmt.Sprintf("c%d,2026-01-01,1\n", k)
+	}
+	return c.repeatWrites(through, func(i, _ int) (int64, error) {
+		res, err := c.Service(i).Local().Ingest(c.t.Context(), intake.Request{
+			Base: "shop", Target: "seen", Event: true, Body: strings.NewReader(rows), Options: tabular.Options{Format: tabular.CSV},
+		})
+		if err == nil && res.Events != events {
+			err = fmt.Errorf("%+v", res)
+		}
+		return events, err
+	})
+}
+
+func (c *Cluster) repeatWrites(through []int, write func(i, k int) (events int64, err error)) (stop func() int64) {
 	var wg sync.WaitGroup
 	var done atomic.Bool
 	var added atomic.Int64
 	for w := range 4 * len(through) {
 		wg.Go(func() {
-			for k := 0; !done.Load(); k++ {
-				answer, err := c.Try(through[w%len(through)], "shop", fmt.Sprintf("TRACK seen FOR 'c%d' (n = 1)", (w+k)%50))
-				if err != nil || !strings.HasSuffix(answer, "1 event stored") {
-					c.t.Errorf("a write answered %q, %v", answer, err)
+			for k := w; !done.Load(); k++ {
+				events, err := write(through[w%len(through)], k)
+				if err != nil {
+					c.t.Errorf("a write answered: %v", err)
 					return
 				}
-				added.Add(1)
+				added.Add(events)
 				time.Sleep(time.Millisecond)
 			}
 		})
@@ -67,7 +97,7 @@ func startShop(t *testing.T, opt Options) *Cluster {
 // TestWritesCountOnce: a forwarded write takes effect once and gets its own answer, while leaders fail under it.
 func TestWritesCountOnce(t *testing.T) {
 	c := startShop(t, Options{Nodes: 3, OnDisk: true})
-	stop := c.writers(2)
+	stop, stopBatches := c.writers(2), c.batchWriters(2)
 	for victim := range 2 {
 		time.Sleep(200 * time.Millisecond)
 		c.Kill(victim)
@@ -75,7 +105,7 @@ func TestWritesCountOnce(t *testing.T) {
 		c.Restart(victim)
 		c.Settle()
 	}
-	total := fmt.Sprint(stop())
+	total := fmt.Sprint(stop() + stopBatches())
 	c.KillAll()
 	for i := range 3 {
 		c.Restart(i)
