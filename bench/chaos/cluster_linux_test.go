@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -24,6 +25,7 @@ type cluster struct {
 	random           *rand.Rand
 	network          *network
 	direct           bool     // without proxies
+	binary           string   // of new nodes, if it is not this tree's
 	flags            []string // of every node
 
 	mu    sync.Mutex // clients read nodes while the test adds one
@@ -62,7 +64,7 @@ func startCluster(t *testing.T, nodes int, flags ...string) *cluster {
 // add makes a node and does not start it.
 func (c *cluster) add() *process {
 	name := fmt.Sprint("n", len(c.nodes)+1)
-	p := &process{t: c.t, name: name, binary: currentBinary(c.t), data: filepath.Join(c.dir, name), log: filepath.Join(c.logs, name+".log")}
+	p := &process{t: c.t, name: name, binary: cmp.Or(c.binary, currentBinary(c.t)), data: filepath.Join(c.dir, name), log: filepath.Join(c.logs, name+".log")}
 	p.host = fmt.Sprintf("127.%d.%d.%d", 1+rand.N(254), rand.N(256), 1+rand.N(254))
 	proxy, err := net.Listen("tcp", p.host+proxyPort)
 	must(c.t, err)

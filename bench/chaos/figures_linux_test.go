@@ -29,6 +29,13 @@ func (f *figures) compare(what, format string, alone, clustered float64) {
 	row(what, fmt.Sprintf(format, alone), fmt.Sprintf(format, clustered))
 }
 
+// atMost fails the test, but lets it measure on.
+func (f *figures) atMost(what string, got, bound float64) {
+	if got > bound {
+		f.t.Errorf("%s: %.2f, and the aim is at most %v", what, got, bound)
+	}
+}
+
 func TestFigures(t *testing.T) {
 	contacts := int(setting("MUSTER_BENCH_CLUSTER", 0, 0))
 	if contacts == 0 {
@@ -123,6 +130,7 @@ func (f *figures) questions(through string, door *process) {
 				f.t.Fatalf("%s: one node and the cluster answer %v", text, answers)
 			}
 		}
+		f.atMost(q.Name+" above one node, ms", percentile(millis[1], 50)-percentile(millis[0], 50), 3)
 		for _, percent := range []int{50, 99} {
 			f.compare(fmt.Sprintf("%s through %s, p%d ms", q.Name, through, percent), "%.2f", percentile(millis[0], percent), percentile(millis[1], percent))
 		}
@@ -160,6 +168,7 @@ func (f *figures) failOver() {
 	}
 	w.check()
 	w.settle()
+	f.atMost("a fail-over, s", percentile(seconds, 100), 5)
 	row("kill -9 of a leader under load until all groups write, median and longest of 5, s", "", fmt.Sprintf("%.1f, %.1f", percentile(seconds, 50), percentile(seconds, 100)))
 }
 
@@ -190,10 +199,12 @@ func (f *figures) events() {
 	alone, clustered := percentile(rates[0], 50), percentile(rates[1], 50)
 	f.compare("events a second, 32 clients, 500 a batch, median of 3", "%.0f", alone, clustered)
 	f.compare("that as a share of one node's", "%.2f", 1, clustered/alone)
+	f.atMost("events of one node for each of the cluster", alone/clustered, 4)
 	f.compare("CPU for an event on each node, µs", "%.1f", percentile(cpu[0], 50), percentile(cpu[1], 50))
 	f.compare("a batch of one client, mean ms", "%.1f", 1e3/closedLoop(f.t, sides[0], 1, time.Second, send), 1e3/closedLoop(f.t, sides[1], 1, time.Second, send))
 	one, three := f.stalls(sides[0], send), f.stalls(sides[1], send)
 	f.compare("an image beside these 32 clients stalls Apply, median ms", "%.2f", percentile(one, 50), percentile(three, 50))
+	f.atMost("a stall, ms", percentile(three, 100), 5)
 	f.compare("the longest stall, ms", "%.2f", percentile(one, 100), percentile(three, 100))
 }
 

@@ -11,8 +11,11 @@ import (
 	"time"
 )
 
-// previousRelease is the commit of the last release, which knows no cluster.
-const previousRelease = "b20e896"
+// Commits of releases.
+const (
+	previousRelease = "fb3ffcf"
+	singleRelease   = "b20e896" // the last that knows no cluster
+)
 
 var (
 	full     = os.Getenv("MUSTER_CHAOS") != ""
@@ -99,12 +102,12 @@ func currentBinary(t *testing.T) string { return build(t, "MUSTER_BINARY", "", t
 
 func nextBinary(t *testing.T) string { return build(t, "MUSTER_BINARY_NEXT", "nextrelease", thisTree) }
 
-func previousBinary(t *testing.T) string {
-	return build(t, "MUSTER_BINARY_PREVIOUS", "", func() string {
+func releasedBinary(t *testing.T, variable, commit string) string {
+	return build(t, variable, "", func() string {
 		dir := t.TempDir()
 		archive := filepath.Join(dir, "tree.tar")
-		if out, err := exec.Command("git", "-C", thisTree(), "archive", "-o", archive, previousRelease).CombinedOutput(); err != nil {
-			t.Skipf("SKIPPED: this checkout lacks the previous release; set MUSTER_BINARY_PREVIOUS: %s", out)
+		if out, err := exec.Command("git", "-C", thisTree(), "archive", "-o", archive, commit).CombinedOutput(); err != nil {
+			t.Skipf("SKIPPED: this checkout lacks the release %s; set %s: %s", commit, variable, out)
 		}
 		must(t, exec.Command("tar", "-C", dir, "-xf", archive).Run())
 		return dir

@@ -97,9 +97,33 @@ func TestFault26UpgradeFinalizesItself(t *testing.T) {
 	w.wantNone(w.failedTwice)
 }
 
-func TestFault26FolderOfThePreviousRelease(t *testing.T) {
+func TestFault26UpgradeFromThePreviousRelease(t *testing.T) {
 	long(t)
-	previous, current := previousBinary(t), currentBinary(t) // the compiler would slow the other tests
+	const stateHashedAfter = 55 * time.Second
+	c := newCluster(t)
+	current := currentBinary(t)
+	c.binary = releasedBinary(t, "MUSTER_BINARY_PREVIOUS", previousRelease)
+	start(c.add())
+	c.form(3)
+	w := c.newWorkload().startClients()
+	w.nodes[0].ask("CREATE LIVE SEGMENT just_hit AS DID hit WITHIN 2s")
+	w.restart(w.nodes[0], current)
+	w.nodes[0].ask("CREATE LIVE SEGMENT hit_twice AS DID hit AT LEAST 2 TIMES WITHIN 1s")
+	time.Sleep(stateHashedAfter)
+	w.restart(w.nodes[1], current)
+	w.restart(w.nodes[0], c.binary)
+	w.restart(w.nodes[2], current)
+	w.restart(w.nodes[0], current)
+	w.check()
+	w.wantNone(w.failedTwice)
+	if w.logged("differ") > 0 {
+		t.Error("the releases have different hashes of states or transitions")
+	}
+}
+
+func TestFault26FolderOfASingleServer(t *testing.T) {
+	long(t)
+	previous, current := releasedBinary(t, "MUSTER_BINARY_SINGLE", singleRelease), currentBinary(t) // the compiler would slow the other tests
 	sideBySide(t)
 	c := newCluster(t)
 	p := c.add()
