@@ -87,6 +87,24 @@ func TestEveryMillisecond(t *testing.T) {
 	}
 }
 
+// The queue of due contacts outlasts a change of the segments, which gives its edges other numbers.
+func TestWindowsChangeWhileContactsAreDue(t *testing.T) {
+	b := newBase(t, 20_000*day, 1, 0)
+	b.publish(numberedSchema(1))
+	must(t, b.define("long", "DID e0 WITHIN 30ms", day))
+	b.apply(random.Op{Kind: random.Track, NowMS: b.now, Event: oracle.Event{Type: "e0", Contact: "a", TimeMS: b.now}})
+	for ms := range 35 {
+		if window, ok := map[int]string{2: "20ms", 4: "10ms"}[ms]; ok {
+			must(t, b.define("short", "DID e0 WITHIN "+window, day))
+		}
+		b.setClock(b.now + 1)
+		b.rest(b.leader)
+	}
+	if b.byTime != 2 {
+		t.Errorf("%d transitions by time, want one out of each segment", b.byTime)
+	}
+}
+
 // These walks found faults that the short one does not meet.
 func TestWalksThatFailed(t *testing.T) {
 	corpus := readCorpus(t)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -14,7 +15,6 @@ type classifier struct {
 	chunks  []*column.Chunk // by attribute, then contact
 	classes []*ruledOut     // by contact, then gate
 	fetcher column.Fetcher
-	fetched int // keeps the reads of sets from being left out
 }
 
 // of returns the classes of contact i.
@@ -40,11 +40,10 @@ func (k *classifier) classify(s *site, rows []uint32, clock int64) {
 	k.fetcher.Fetch()
 	for chunks := range slices.Chunk(k.chunks[k.gates*len(rows):], len(rows)) {
 		for i, row := range rows {
-			if c, at := chunks[i], int(row&0xffff); c != nil && at < c.Len() && !c.Null(at) {
-				k.fetched += c.SetLen(at)
-			}
+			k.fetcher.AddSet(chunks[i], int(row&0xffff))
 		}
 	}
+	k.fetcher.Fetch()
 	k.classes = slices.Grow(k.classes[:0], k.gates*len(rows))[:k.gates*len(rows)]
 	for at, g := range s.net.gates {
 		for i, row := range rows {
@@ -57,7 +56,9 @@ func (k *classifier) addChunks(s *site, attr schema.AttrID, rows []uint32) {
 	var chunk *column.Chunk
 	for i, row := range rows {
 		if i == 0 || row>>16 != rows[i-1]>>16 {
-			chunk = s.view.Column(attr, int(row>>16))
+			if chunk = s.view.Column(attr, int(row>>16)); chunk != nil {
+				kernel.FetchValue(chunk)
+			}
 		}
 		k.chunks = append(k.chunks, chunk)
 	}

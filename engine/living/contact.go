@@ -38,6 +38,7 @@ type contact struct {
 	noted   []uint64   // by measure: the visit in which a step noted it
 	failed  bool       // the term at hand met an error
 	id      []byte
+	fetched int64 // the clock of the last step that read most tables
 
 	event      past.Event // that a filter is asked of
 	joint      *jointScratch

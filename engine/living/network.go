@@ -20,6 +20,7 @@ type network struct {
 	edges    []edge     // ascending
 	contacts *sync.Pool // of *contact: shards take turns with the few that are in the processor's cache
 
+	packed       packed
 	counters     [][]counter     // by measure: those that are counted with it, nil if it is no plain count
 	frequentSets []schema.AttrID // which have no gates
 
@@ -30,9 +31,11 @@ type network struct {
 // term is a condition without AND, OR and NOT around it.
 type term struct {
 	threshold
-	test  test    // where it is no threshold, or the measure does not fit
-	gate  *gate   // that has it, if any
-	users []int32 // the places of the segments that have it
+	test test  // where it is no threshold, or the measure does not fit
+	gate *gate // that has it, if any
+	// The segments that have it: their places, or where their bits begin in packed.
+	users    []int32
+	userBits int32
 }
 
 // rung is one of the thresholds of a measure.
@@ -114,6 +117,7 @@ func link(r *Rules, conds []plan.Expr, clock int64) *network {
 		n.byEdge = append(n.byEdge, l.termsByEdge[e])
 	}
 	n.finishGates()
+	n.packUsers()
 	l.gatherRungs()
 	l.gatherCounters()
 	l.findFrequentSets()
@@ -154,6 +158,7 @@ func (l *linker) gatherRungs() {
 			l.rungs[t.measure] = append(l.rungs[t.measure], rung{t.threshold, int32(i)})
 		}
 	}
+	l.packed.rungs = pack(l.rungs)
 	gather := func(list []int32) []int32 {
 		list = slices.Clone(list)
 		for i, term := range list {

@@ -154,13 +154,13 @@ func (r *Rules) at(clock int64) *program {
 
 // differing returns the segments that two programs have with different templates.
 func differing(a, b *program) (ids []schema.SegmentID) {
-	old, k := a.rules.segments, 0
-	for i, s := range b.rules.segments {
-		for k < len(old) && old[k].ID < s.ID {
+	old, k := a.formulas, 0
+	for i, f := range b.formulas {
+		for k < len(old) && old[k].id < f.id {
 			k++
 		}
-		if k < len(old) && old[k].ID == s.ID && a.keys[k] != b.keys[i] {
-			ids = append(ids, s.ID)
+		if k < len(old) && old[k].id == f.id && a.keys[k] != b.keys[i] {
+			ids = append(ids, f.id)
 		}
 	}
 	return ids

@@ -126,6 +126,7 @@ func (s *step) before(clock int64) {
 	s.index.Load(s.rows)
 	c, touches := s.contact(), s.touches
 	defer c.release()
+	c.fetchTables(len(s.rows), clock)
 	for i, row := range s.rows {
 		if i%together == 0 {
 			s.index.Fetch(s.rows[i:min(i+together, len(s.rows))])
@@ -237,9 +238,7 @@ func (s *step) suspect(c *contact, term int32, was, now truth) {
 	if t.gate != nil && !slices.Contains(s.changedGates, t.gate) {
 		s.changedGates = append(s.changedGates, t.gate)
 	}
-	for _, place := range t.users {
-		s.suspects[place>>6] |= 1 << (place & 63)
-	}
+	s.net.addUsers(s.suspects, t)
 }
 
 func (s *step) testSuspects(c *contact, but []schema.SegmentID) {

@@ -130,10 +130,13 @@ func (c *contact) passes(filter test, e past.Event) bool {
 	return ok
 }
 
+// fewEvents are quicker to count than to search.
+const fewEvents = 8
+
 // firstFrom returns the place of the first event at or after an instant.
 func firstFrom(events []past.Event, from int64) int {
 	lo, hi := 0, len(events)
-	for hi-lo > 8 {
+	for hi-lo > fewEvents {
 		if mid := int(uint(lo+hi) >> 1); events[mid].Time < from {
 			lo = mid + 1
 		} else {

@@ -25,6 +25,16 @@ func (f *Fetcher) Add(c *Chunk, i int) {
 	}
 }
 
+// AddSet notes the elements of row i of a SET chunk, which may be nil. Finding them reads what Add notes.
+func (f *Fetcher) AddSet(c *Chunk, i int) {
+	if c == nil || c.enc != Sets || c.sets != nil || i >= c.Len() || c.Null(i) {
+		return
+	}
+	if ref := c.refs()[i]; ref&bigRef == 0 {
+		f.places = append(f.places, &c.heap.pages[ref>>16][ref&0xffff])
+	}
+}
+
 // Fetch reads what was noted, and forgets it.
 func (f *Fetcher) Fetch() {
 	sum := f.sum

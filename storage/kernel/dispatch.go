@@ -121,6 +121,16 @@ func Fetch[T uint8 | uint16 | uint32 | uint64](x []T) {
 	}
 }
 
+// FetchAll has a whole table brought from memory, which the caller is about to read at many places in no order.
+func FetchAll[T any](x []T) {
+	if size := len(x) * int(unsafe.Sizeof(x[0])); size > 0 {
+		active.fetch((*byte)(unsafe.Pointer(&x[0])), (size+cacheLine-1)/cacheLine)
+	}
+}
+
+// FetchValue is FetchAll of one value.
+func FetchValue[T any](x *T) { FetchAll(unsafe.Slice(x, 1)) }
+
 const (
 	cacheLine = 64 // bytes that come from memory together
 	fetched   = 12 // lines after which the CPU has noticed; more than that were slower
