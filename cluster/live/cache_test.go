@@ -73,3 +73,20 @@ func TestNarrowPinSparesWritersOfOtherTypes(t *testing.T) {
 		t.Error("columns that a whole pin reads were changed in place")
 	}
 }
+
+func TestCacheOfAnOlderLayoutIsFreed(t *testing.T) {
+	const contacts = 2000
+	c := crowd{newBase(t, 20_000*day, 1, 32<<20), rand.New(rand.NewPCG(1, 0))}
+	c.publish(numberedSchema(1))
+	c.track(0, 10*contacts, 0, contacts, 20*day, c.now)
+	var cached [2]int64
+	for i, condition := range []string{"DID e0 WITHIN 30d", "DID e0 WITHIN 60d"} { // both reach all events
+		must(t, c.define(segmentName(i), condition, minute))
+		for c.leader.Warm(func() {}) {
+			cached[i] = c.leader.Bytes()
+		}
+	}
+	if cached[0] == 0 || cached[1] != cached[0] {
+		t.Errorf("the same events take %d bytes", cached)
+	}
+}

@@ -185,7 +185,10 @@ func (n *Node) WarmLive(ctx context.Context) {
 		more = false
 		for _, g := range n.locals() {
 			for _, s := range g.sm.allLive() {
-				more = s.Warm(pacer.Yield) || more
+				if s.Warm(pacer.Yield) {
+					more = true
+					g.sm.alloc.Prefault(pacer.Yield)
+				}
 			}
 		}
 	}

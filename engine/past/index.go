@@ -40,6 +40,7 @@ type Index struct {
 	layout Layout
 	clock  int64
 	chunks []*chunk
+	stale  []*chunk // of older layouts; one is freed with each pass over a chunk, so that no write waits for all
 	bytes  int64
 	event  []byte // scratch
 
@@ -66,19 +67,30 @@ func (x *Index) Use(layout Layout, clock int64) {
 		return old.Event == now.Event && old.Keep == now.Keep && slices.Equal(old.Props, now.Props) && old.since(x.clock) <= now.since(clock)
 	})
 	if !covered {
-		x.Free()
+		x.stale, x.chunks = append(x.stale, x.chunks...), nil
 	}
 	x.layout, x.clock = layout, clock
 }
 
 // Free empties the cache.
 func (x *Index) Free() {
-	for _, c := range x.chunks {
-		for _, p := range c.pages {
-			x.alloc.Free(p)
-		}
+	x.stale, x.chunks = append(x.stale, x.chunks...), nil
+	for len(x.stale) > 0 {
+		x.freeStale()
 	}
-	x.chunks, x.bytes = nil, 0
+}
+
+// freeStale frees one stale chunk, if there is any.
+func (x *Index) freeStale() {
+	last := len(x.stale) - 1
+	if last < 0 {
+		return
+	}
+	for _, p := range x.stale[last].pages {
+		x.bytes -= int64(cap(p))
+		x.alloc.Free(p)
+	}
+	x.stale = slices.Delete(x.stale, last, last+1)
 }
 
 // Bytes returns the memory of the records.

@@ -38,6 +38,7 @@ func (x *Index) Load(rows []uint32) {
 		if l == nil {
 			continue
 		}
+		x.freeStale()
 		c := x.chunks[k]
 		if c.misses, x.misses = c.misses+1, x.misses+1; min(c.misses, x.misses) > freeMisses {
 			c.warmed = x.wantSlice(l, int(k))
@@ -54,6 +55,10 @@ func (x *Index) Replaying() { x.replaying = true }
 // every few µs, and gives the slice up if that is false.
 func (x *Index) Warm(proceed func() bool) bool {
 	x.replaying = false
+	if len(x.stale) > 0 {
+		x.freeStale()
+		return true
+	}
 	for k := 0; k < x.view.Chunks() && len(x.layout) > 0; k++ {
 		c, _ := x.at(uint32(k) << 16)
 		if x.clock-c.since > renewEvery {
@@ -100,8 +105,10 @@ func (x *Index) wantSlice(l *loader, k int) (warmed int) {
 type loader struct {
 	wanted [kernel.RowWords]uint64
 	sizes  [schema.ChunkRows]uint32 // of each row's record; while they are written, where the next event goes in its page
+	rows   []uint16                 // of wanted
 	found  []found
 	bytes  []byte // the events that were found
+	match  func(hits []uint64, rows []uint16)
 	hits   []uint64
 	props  []column.Chunk
 	valid  []bool // of props
@@ -110,6 +117,23 @@ type loader struct {
 type found struct{ row, size uint32 }
 
 var loaders = sync.Pool{New: func() any { return new(loader) }}
+
+// matcher returns what finds the wanted rows in a block. A write wants a few and Warm a range, and comparing with those is several
+// times as quick as looking each row up.
+func (l *loader) matcher() func(hits []uint64, rows []uint16) {
+	l.rows = kernel.AppendRows(l.rows[:0], l.wanted[:])
+	switch n := len(l.rows); {
+	case n > 0 && int(l.rows[n-1]-l.rows[0]) == n-1:
+		return func(hits []uint64, rows []uint16) { kernel.Range16(hits, rows, l.rows[0], l.rows[n-1]) }
+	case n > 0 && n <= kernel.MostFew:
+		var few kernel.Table16
+		for _, row := range l.rows {
+			few.Add(row)
+		}
+		return func(hits []uint64, rows []uint16) { kernel.Few16(hits, rows, &few) }
+	}
+	return func(hits []uint64, rows []uint16) { kernel.GatherBits(hits, &l.wanted, rows) }
+}
 
 // discard gives a loader back without storing what it has found.
 func (l *loader) discard() {
@@ -120,7 +144,7 @@ func (l *loader) discard() {
 
 // search finds the events of the wanted rows in the tiles of a chunk, unless proceed stops it.
 func (x *Index) search(l *loader, k int, proceed func() bool) (complete bool) {
-	l.found, l.bytes = l.found[:0], l.bytes[:0]
+	l.found, l.bytes, l.match = l.found[:0], l.bytes[:0], l.matcher()
 	for slot := range x.layout {
 		if t := x.view.Tile(x.layout[slot].Event, k); t != nil {
 			since := x.layout[slot].since(x.clock)
@@ -175,7 +199,7 @@ func (l *loader) eachPage(pages int, f func(at int, which uint32, sizes []uint32
 func (l *loader) read(b tile.Block, slot int, props []schema.PropID, since int64) {
 	rows, opened := b.Rows(), false
 	l.hits = slices.Grow(l.hits[:0], kernel.Words(len(rows)))[:kernel.Words(len(rows))]
-	kernel.GatherBits(l.hits, &l.wanted, rows)
+	l.match(l.hits, rows)
 	for w, word := range l.hits {
 		for ; word != 0; word &= word - 1 {
 			i := w<<6 + bits.TrailingZeros64(word)

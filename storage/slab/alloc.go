@@ -123,6 +123,28 @@ func (a *Allocator) Free(b []byte) {
 	a.freeRun(r, page, p)
 }
 
+// Prefault sees to a spare region whose memory the operating system has provided. The first touch of a region takes milliseconds,
+// which background work spends here and not while it holds a latch. pause is called between pages.
+func (a *Allocator) Prefault(pause func()) {
+	const pages, systemPage = regionSize / pageSize, 4 << 10
+	a.mu.Lock()
+	if a.empty > 0 {
+		a.mu.Unlock()
+		return
+	}
+	r := a.newRegion()
+	a.takePages(r, 0, pages)
+	a.mu.Unlock()
+	for at := 0; at < regionSize; at += systemPage {
+		r.mem[at] = 0
+		pause()
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.givePages(r, 0, pages)
+	r.dirty = 0
+}
+
 // Stats returns what the allocator holds now.
 func (a *Allocator) Stats() Stats {
 	a.mu.Lock()

@@ -2,7 +2,10 @@
 
 package slab
 
-import "testing"
+import (
+	"bytes"
+	"testing"
+)
 
 func TestFindRun(t *testing.T) {
 	for _, c := range []struct {
@@ -13,5 +16,26 @@ func TestFindRun(t *testing.T) {
 		if got := findRun(c.free, c.n); got != c.want {
 			t.Errorf("findRun(%b, %d) = %d, want %d", c.free, c.n, got, c.want)
 		}
+	}
+}
+
+func TestPrefaultKeepsOneSpareRegion(t *testing.T) {
+	a := New()
+	var meanwhile []byte
+	a.Prefault(func() {
+		if meanwhile == nil {
+			meanwhile = a.Allocate(pageSize)
+			copy(meanwhile, bytes.Repeat([]byte{1}, pageSize))
+		}
+	})
+	if bytes.Contains(meanwhile, []byte{0}) {
+		t.Error("memory that was allocated meanwhile is overwritten")
+	}
+	a.Prefault(func() { t.Fatal("a second spare region is made") })
+	for range regionSize / pageSize {
+		a.Allocate(pageSize)
+	}
+	if mapped := a.Stats().Mapped; mapped != 2*regionSize {
+		t.Errorf("%d bytes are mapped: the spare region is not used", mapped)
 	}
 }
