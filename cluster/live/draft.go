@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/yield"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
@@ -33,6 +34,8 @@ type Source struct {
 	// Failed is told of a segment that is new or changed and cannot be evaluated. If it returns nil, the segment keeps the boundaries
 	// that it had; where that does not help it has no members.
 	Failed func(error) error
+
+	pacer yield.Pacer // a draft takes milliseconds with a thousand segments
 }
 
 // Draft returns the definitions of a base as the catalog has it. A segment whose condition stays keeps the boundaries that it has
@@ -47,6 +50,7 @@ func (c *Cache) Draft(src *Source, older *Definitions) (*Definitions, error) {
 		return nil, err
 	}
 	for _, seg := range all.live() {
+		src.pacer.Yield()
 		k := key{boundariesKind, uint32(seg.ID)}
 		if found := older.items[k]; found != nil {
 			all[k] = found
@@ -83,6 +87,7 @@ func collect(src *Source, older items) (all items, err error) {
 	usedTables := map[schema.TableID]bool{}
 	var seg schema.Segment
 	for _, used := range usedSegments(sch) {
+		src.pacer.Yield()
 		seg = *used
 		seg.Attrs, seg.Events, seg.Props = nil, nil, nil // the binder goes by names
 		k := key{segmentKind, uint32(seg.ID)}

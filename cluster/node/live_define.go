@@ -138,13 +138,12 @@ func (n *Node) prepareLive(ctx context.Context, next *schema.Schema) (done func(
 		return nil, err
 	}
 	src := n.liveSource(ctx, next)
-	var pacer yield.Pacer
-	pacer.Yield() // each step takes a millisecond or two with a thousand segments
 	prepared, err := n.liveCache.Draft(src, before)
 	if err != nil {
 		return nil, err
 	}
-	pacer.Yield()
+	var pacer yield.Pacer
+	pacer.Yield() // compiling takes a millisecond or two with a thousand segments
 	prepared.Prepare(src.Clock)
 	pacer.Yield()
 	b, err := n.lockLive(ctx, next)

@@ -31,9 +31,24 @@ func (p *Pacer) Yield() {
 		return
 	}
 	ToRequests()
+	toThreadsSparingly()
 	if writes.Load() > 0 && time.Since(p.rested) >= rest {
 		time.Sleep(rest)
 		p.rested = time.Now()
 	}
 	p.yielded = time.Now()
+}
+
+var (
+	start = time.Now()
+	// keepCores is the time from start until which no pacer gives way to threads.
+	keepCores atomic.Int64
+)
+
+// toThreadsSparingly spends at most a third of the time on that. The thread of a busy program takes a whole time slice each time.
+func toThreadsSparingly() {
+	if began := time.Since(start); int64(began) >= keepCores.Load() {
+		toThreads()
+		keepCores.Store(int64(began + 3*(time.Since(start)-began)))
+	}
 }
