@@ -140,35 +140,6 @@ func (r *run) makeRoom(ctx context.Context) error {
 	return nil
 }
 
-// create makes the segments, while somebody writes and the caches are filled. Without segments nothing happens beside the writer.
-func (r *run) create(ctx context.Context) (err error) {
-	var statements []string
-	for i, cond := range conditions(r.Segments) {
-		statements = append(statements, fmt.Sprintf("s%d AS %s", i, cond))
-	}
-	statements = append(statements, "probe AS "+probeCondition)
-	for i, some := range [][]string{statements[:1], statements[1:]} {
-		r.besideCreate[i], err = r.beside(ctx, 2*time.Millisecond, func() error {
-			if r.Segments == 0 {
-				time.Sleep(r.For / 12)
-				return nil
-			}
-			for _, text := range some {
-				_, took, err := r.server.ask(ctx, "CREATE LIVE SEGMENT %s", text)
-				if r.creates = append(r.creates, took); err != nil {
-					return err
-				}
-			}
-			r.server.node.WarmLive(ctx)
-			return nil
-		})
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // checkedWrites holds that the members before the writes, and who entered and left, make those after.
 func (r *run) checkedWrites(ctx context.Context) error {
 	if r.Segments == 0 {

@@ -10,15 +10,16 @@ import (
 
 // figures are what one run measured.
 type figures struct {
-	creates                 bench.Spread
-	besideCreate            [2]bench.Spread // the first, the others
-	answers, entries, exits bench.Spread
-	besideLoad              bench.Spread
-	processor               time.Duration
-	loaded, evaluatedTwice  time.Duration
-	starts                  [2]time.Duration // after a stop, with replay
-	resident                int64
-	transitions             int
+	creates                             bench.Spread
+	stalls, besideSingle, betweenSingle bench.Spread // of the CREATEs that come one at a time
+	scriptStalls, besideScript          bench.Spread // of the others
+	answers, entries, exits             bench.Spread
+	besideLoad                          bench.Spread
+	processor                           time.Duration
+	loaded, evaluatedTwice              time.Duration
+	starts                              [2]time.Duration // after a stop, with replay
+	resident                            int64
+	transitions                         int
 }
 
 func report(w io.Writer, cfg Config, without, with *figures) {
@@ -36,12 +37,15 @@ func report(w io.Writer, cfg Config, without, with *figures) {
 	spread("from write to watcher", func(f *figures) bench.Spread { return f.entries })
 	spread("delay of exits by time alone", func(f *figures) bench.Spread { return f.exits })
 	spread("CREATE LIVE SEGMENT", func(f *figures) bench.Spread { return f.creates })
-	spread("single writes during the first CREATE", func(f *figures) bench.Spread { return f.besideCreate[0] })
-	spread("single writes during the others, sent without a pause", func(f *figures) bench.Spread { return f.besideCreate[1] })
+	spread("a single CREATE holds the writes of a group", func(f *figures) bench.Spread { return f.stalls })
+	spread("– single writes meanwhile", func(f *figures) bench.Spread { return f.besideSingle })
+	spread("– single writes in equal pauses between them", func(f *figures) bench.Spread { return f.betweenSingle })
+	spread("a CREATE of a script holds the writes of a group", func(f *figures) bench.Spread { return f.scriptStalls })
+	spread("– single writes meanwhile", func(f *figures) bench.Spread { return f.besideScript })
 	number("start after a stop, s", 1, func(f *figures) float64 { return f.starts[0].Seconds() })
 	number(fmt.Sprintf("start that replays %s of writes, s", cfg.For/2), 1, func(f *figures) float64 { return f.starts[1].Seconds() })
 	number(fmt.Sprintf("COPY of %d events, s", cfg.Base.Contacts), 1, func(f *figures) float64 { return f.loaded.Seconds() })
-	spread("single writes meanwhile", func(f *figures) bench.Spread { return f.besideLoad })
+	spread("– single writes meanwhile", func(f *figures) bench.Spread { return f.besideLoad })
 	number("evaluating all segments twice, s", 1, func(f *figures) float64 { return f.evaluatedTwice.Seconds() })
 	fmt.Fprintf(w, "\nThe %d transitions of the writes add up to the number of members in every segment.\n", with.transitions)
 }
@@ -50,5 +54,5 @@ func quantiles(s bench.Spread) string {
 	if len(s) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%.1f / %.1f / %.0f", s.Median().Seconds()*1e3, s.P99().Seconds()*1e3, s.At(1).Seconds()*1e3)
+	return fmt.Sprintf("%.1f / %.1f / %.1f", s.Median().Seconds()*1e3, s.P99().Seconds()*1e3, s.At(1).Seconds()*1e3)
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"sync"
@@ -50,16 +51,17 @@ type server struct {
 	node   *node.Node
 	door   *httptest.Server
 	client *client.Client
+	stalls *stallLog
 	took   time.Duration // to start
 }
 
 func open(dir string, c *clock) (*server, error) {
-	begin := time.Now()
-	n, err := node.Open(node.Config{Dir: dir, Clock: func() int64 { return c.now().UnixMilli() }})
+	begin, stalls := time.Now(), new(stallLog)
+	n, err := node.Open(node.Config{Dir: dir, Logger: slog.New(stalls), Clock: func() int64 { return c.now().UnixMilli() }})
 	if err != nil {
 		return nil, err
 	}
-	s := &server{node: n, took: time.Since(begin), door: httptest.NewServer(httpd.New(api.New(n, api.Config{}), httpd.Config{}))}
+	s := &server{node: n, stalls: stalls, took: time.Since(begin), door: httptest.NewServer(httpd.New(api.New(n, api.Config{}), httpd.Config{}))}
 	s.client, err = client.New(s.door.URL)
 	return s, err
 }

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/musterdb/muster/cluster/command"
 	"github.com/musterdb/muster/cluster/live"
@@ -134,6 +135,9 @@ func (m *machine) applyData(cmd *command.Command) (change.Result, error) {
 	return s.Apply(ch, cmd.Stamp)
 }
 
+// LiveDefined is logged when a shard has got other live segments, with the time for which that held its writes.
+const LiveDefined = "live segments defined"
+
 func (m *machine) applyLive(cmd *command.Command) (change.Result, error) {
 	if len(cmd.Payload) < 4 {
 		return change.Result{}, errNoBaseID
@@ -150,7 +154,13 @@ func (m *machine) applyLive(cmd *command.Command) (change.Result, error) {
 		m.lives = lives
 		m.mu.Unlock()
 	}
-	return m.live(base).Command(cmd.Payload[4:], cmd.Stamp)
+	l, began := m.live(base), time.Now()
+	before := l.Definitions()
+	res, err := l.Command(cmd.Payload[4:], cmd.Stamp)
+	if l.Definitions() != before {
+		m.liveConfig.Feed.Logger.Debug(LiveDefined, "base", base, "stall", time.Since(began))
+	}
+	return res, err
 }
 
 // ApplyTogether applies changes that add events of one type to one base.

@@ -48,4 +48,7 @@ func TestBenchLiving(t *testing.T) {
 	if !regexp.MustCompile(`The [1-9][0-9]{3,} transitions of the writes add up`).Match(out.Bytes()) {
 		t.Errorf("too few transitions:\n%s", out.String())
 	}
+	if !regexp.MustCompile(`a single CREATE holds.*\| [0-9]`).Match(out.Bytes()) {
+		t.Errorf("the stalls were not measured:\n%s", out.String())
+	}
 }
