@@ -74,6 +74,11 @@ func (c *call) handle(impl any, handler grpc.StreamHandler) (err error) {
 	if err := c.login(); err != nil {
 		return err
 	}
+	principal := c.session.Principal()
+	if !c.server.callers.enter(principal) {
+		return busy("calls of this login")
+	}
+	defer c.server.callers.leave(principal)
 	demand, err := consistency.Parse(c.header(levelHeader), c.header(tokenHeader))
 	if err != nil {
 		return err

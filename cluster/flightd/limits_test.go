@@ -20,6 +20,8 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/flight"
 	"github.com/apache/arrow/go/v17/arrow/ipc"
 	"github.com/apache/arrow/go/v17/arrow/memory"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials/insecure"
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/listener"
@@ -80,6 +82,26 @@ func TestStalledUpload(t *testing.T) {
 	d.must(err)
 	_, err = stream.Recv()
 	d.want("…the call stalled…", err)
+}
+
+func TestOneTokenLeavesCallsToOthers(t *testing.T) {
+	d := newDoor(t, true, Config{})
+	greedy, other := d.token("CREATE TOKEN greedy ROLES count ON shop"), d.token("CREATE TOKEN other ROLES count ON shop")
+	ctx, cancel := context.WithCancel(greedy.ctx)
+	defer cancel()
+	for range maxCalls / maxConnectionCalls {
+		client, err := flight.NewClientWithMiddleware(d.addr, nil, nil, grpc.WithTransportCredentials(insecure.NewCredentials()))
+		d.must(err)
+		defer client.Close()
+		for range maxConnectionCalls {
+			_, err := client.DoPut(ctx)
+			d.must(err)
+		}
+	}
+	d.eventually("the token is refused", func() bool { return strings.Contains(greedy.ask("COUNT"), "too many calls") })
+	d.eventually("another is served", func() bool { return other.ask("COUNT") == "2" })
+	cancel()
+	d.eventually("the token is served again", func() bool { return greedy.ask("COUNT") == "2" })
 }
 
 func TestUploadBudget(t *testing.T) {

@@ -30,7 +30,8 @@ import (
 const (
 	maxUploadMessage   = 64 << 20
 	maxRequest         = 8 << 20 // any other message; a handle holds a statement and its values
-	maxCalls           = 4096
+	maxCallerCalls     = 4096
+	maxCalls           = maxCallerCalls + 1024 // one caller cannot shut the others out
 	maxConnectionCalls = 256
 	// streamWindow is what a client may send to a call that does not read. gRPC widens it for the message that a call waits for.
 	streamWindow     = 128 << 10
@@ -60,6 +61,7 @@ type Server struct {
 	service   atomic.Pointer[api.Service]
 	draining  atomic.Bool
 	uploads   budget
+	callers   callers
 	strangers listener.Strangers
 	calls     chan struct{} // one element for each handler that runs
 }
