@@ -30,6 +30,7 @@ type passing struct {
 // queue has all that pass an edge in one chunk, after the tracker's clock and up to until, and some that no longer do.
 type queue struct {
 	heap  []passing // the earliest first
+	first int64     // the at of heap[0], which every write asks for
 	until int64     // 0: it has to be filled
 }
 
@@ -44,7 +45,7 @@ func (q *queue) push(p passing) {
 	for i := len(h) - 1; i > 0 && h[i].at < h[(i-1)/2].at; i = (i - 1) / 2 {
 		h[i], h[(i-1)/2] = h[(i-1)/2], h[i]
 	}
-	q.heap = h
+	q.heap, q.first = h, h[0].at
 }
 
 func (q *queue) pop() passing {
@@ -59,7 +60,7 @@ func (q *queue) pop() passing {
 		}
 		h[i], h[child] = h[child], h[i]
 	}
-	q.heap = h
+	q.heap, q.first = h, q.heap[0].at
 	return first
 }
 
@@ -106,7 +107,7 @@ func (s *schedule) next() int64 {
 	for chunk := 0; chunk < s.view.Chunks() && len(s.edges) > 0; chunk++ {
 		q := s.queue(chunk)
 		if next = min(next, q.until+1); len(q.heap) > 0 {
-			next = min(next, q.heap[0].at)
+			next = min(next, q.first)
 		}
 	}
 	return next
@@ -124,7 +125,7 @@ func (s *schedule) take(chunk int, from, to int64, f func(passing)) bool {
 	if to > q.until && !s.fill(chunk, from, to+horizon-(to+shift)%horizon) && !s.fill(chunk, from, to) {
 		return false
 	}
-	for len(q.heap) > 0 && q.heap[0].at <= to {
+	for len(q.heap) > 0 && q.first <= to {
 		f(q.pop())
 	}
 	return true

@@ -88,6 +88,7 @@ func (c *contact) fetchTables(rows int, clock int64) {
 	kernel.FetchAll(n.formulas)
 	kernel.FetchAll(n.branches)
 	kernel.FetchAll(n.rungs)
+	kernel.FetchAll(n.ladders)
 	kernel.FetchAll(n.counters)
 	kernel.FetchAll(n.packed.users)
 	kernel.FetchAll(n.packed.userBits)

@@ -16,6 +16,7 @@ type network struct {
 	formulas []formula // by place of the segment in the rules
 	branches []branch
 	rungs    [][]rung // of each measure
+	ladders  []ladder // of each measure
 	gates    []*gate
 	edges    []edge     // ascending
 	contacts *sync.Pool // of *contact: shards take turns with the few that are in the processor's cache
@@ -42,6 +43,29 @@ type term struct {
 type rung struct {
 	threshold
 	term int32
+}
+
+// ladder has, for each small value of a measure, the bits of the rungs that are true. Most counts are small and have few rungs.
+type ladder struct {
+	values uint16 // how many it knows: all or none
+	truths [15]uint16
+}
+
+func newLadder(rungs []rung) (l ladder) {
+	if len(rungs) > 16 || slices.ContainsFunc(rungs, func(r rung) bool { return r.clock != 0 }) {
+		return l
+	}
+	for value := range l.truths {
+		for i := range rungs {
+			l.truths[value] |= uint16(oneIf(rungs[i].of(&measured{value: int64(value)}, 0) == truthOf(scalar.True))) << i
+		}
+	}
+	l.values = uint16(len(l.truths))
+	return l
+}
+
+func (l *ladder) knows(v *measured) bool {
+	return v.state == fits && uint64(v.value) < uint64(l.values)
 }
 
 type test func(*contact) scalar.Tri
@@ -159,6 +183,9 @@ func (l *linker) gatherRungs() {
 		}
 	}
 	l.packed.rungs = pack(l.rungs)
+	for _, rungs := range l.rungs {
+		l.ladders = append(l.ladders, newLadder(rungs))
+	}
 	gather := func(list []int32) []int32 {
 		list = slices.Clone(list)
 		for i, term := range list {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/engine/past"
+	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scan"
 	"github.com/musterdb/muster/engine/transition"
 	"github.com/musterdb/muster/storage"
@@ -211,11 +212,25 @@ func (s *step) compare(c *contact, f *former) {
 	if decides && v.value == was.value && v.state == was.state && c.clock == s.clock {
 		return
 	}
-	for rungs := s.net.rungs[^f.term]; len(rungs) > 0; rungs = rungs[min(64, len(rungs)):] {
+	if l := &s.net.ladders[^f.term]; decides && l.knows(v) && l.knows(&was) {
+		now := l.truths[v.value]
+		for crossed := now ^ l.truths[was.value]; crossed != 0; crossed &= crossed - 1 {
+			i := bits.TrailingZeros16(crossed)
+			is := scalar.Truth(now>>i&1 != 0)
+			s.suspect(c, s.net.rungs[^f.term][i].term, truthOf(is.Not()), truthOf(is))
+		}
+		return
+	}
+	s.compareRungs(c, ^f.term, &was, v, decides)
+}
+
+// compareRungs finds the thresholds that a measure has crossed.
+func (s *step) compareRungs(c *contact, measure int32, was, v *measured, decides bool) {
+	for rungs := s.net.rungs[measure]; len(rungs) > 0; rungs = rungs[min(64, len(rungs)):] {
 		crossed := uint64(0) // collected without a branch, which could not be predicted
 		for i := range rungs[:min(64, len(rungs))] {
 			r := &rungs[i]
-			crossed |= uint64(oneIf(!decides)|oneIf(r.of(v, c.clock) != r.of(&was, s.clock))) << (i & 63)
+			crossed |= uint64(oneIf(!decides)|oneIf(r.of(v, c.clock) != r.of(was, s.clock))) << (i & 63)
 		}
 		for ; crossed != 0; crossed &= crossed - 1 {
 			r := &rungs[bits.TrailingZeros64(crossed)]
@@ -223,7 +238,7 @@ func (s *step) compare(c *contact, f *former) {
 			if !decides {
 				now = c.evaluate(r.term) & anyTruth
 			}
-			if then := r.of(&was, s.clock); then != now {
+			if then := r.of(was, s.clock); then != now {
 				s.suspect(c, r.term, then, now)
 			}
 		}
