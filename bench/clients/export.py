@@ -1,6 +1,7 @@
 """Compares an export by Flight with Arrow over HTTP, both with TLS and read by pyarrow. bench/doors does so with Go's clients."""
 
 import http.client
+import os
 import ssl
 import subprocess
 import sys
@@ -11,8 +12,10 @@ from statistics import median
 
 from harness import CACHE, Server, Skipped, python, serve
 
-ROWS, TURNS = 600_000, 15
+ROWS, TURNS = 600_000, 41
 EXPORT = "SELECT id, created_at, age, country FROM contacts"
+# By default glibc gives the buffers of gRPC back to the system after each message, and pays for their pages again.
+KEEP_MEMORY = {"MALLOC_TRIM_THRESHOLD_": "268435456", "MALLOC_MMAP_THRESHOLD_": "16777216"}
 
 
 def measure(server: Server) -> None:
@@ -28,24 +31,35 @@ def measure(server: Server) -> None:
         writer.write_table(contacts, max_chunksize=65536)
     connection = http.client.HTTPSConnection(address, context=ssl.create_default_context(cafile=server.ca))
 
-    def over_flight() -> pyarrow.Table:
-        return client.do_get(flight.Ticket(EXPORT), options).read_all()
+    Reading = Callable[[pyarrow.RecordBatchReader], int]
 
-    def over_http() -> pyarrow.Table:
+    def over_flight(read: Reading) -> int:
+        return read(client.do_get(flight.Ticket(EXPORT), options).to_reader())
+
+    def over_http(read: Reading) -> int:
         connection.request("POST", "/v1/query?base=shop&format=arrow", EXPORT, {"Authorization": bearer})
         answer = connection.getresponse()
-        table = pyarrow.ipc.open_stream(answer).read_all()
+        rows = read(pyarrow.ipc.open_stream(answer))
         answer.read()
-        return table
+        return rows
 
-    def rate(export: Callable[[], pyarrow.Table]) -> float:
-        begin = time.perf_counter()
-        if (rows := export().num_rows) != ROWS:
+    def timed(export: Callable[[Reading], int], read: Reading) -> tuple[float, float]:
+        """Returns the rows a second, and the client's processor time in ms."""
+        begin, processor = time.perf_counter(), time.process_time()
+        if (rows := export(read)) != ROWS:
             raise RuntimeError(f"{rows} of {ROWS} rows came")
-        return ROWS / (time.perf_counter() - begin)
+        return ROWS / (time.perf_counter() - begin), 1000 * (time.process_time() - processor)
 
-    a, b = map(median, zip(*[(rate(over_flight), rate(over_http)) for _ in range(TURNS)]))
-    print(f"export with TLS to pyarrow, rows/s, medians of {TURNS} turns: Flight {a:.0f}, Arrow over HTTP {b:.0f}, ratio {a / b:.2f}")
+    readings: dict[str, Reading] = {
+        "batch by batch": lambda reader: sum(batch.num_rows for batch in reader),
+        "into one table": lambda reader: reader.read_all().num_rows,
+    }
+    for how, read in readings.items():
+        a, a_ms, b, b_ms = map(median, zip(*[timed(over_flight, read) + timed(over_http, read) for _ in range(TURNS)]))
+        print(
+            f"export with TLS to pyarrow, {how}, rows/s, medians of {TURNS} turns: Flight {a:.0f}, Arrow over HTTP {b:.0f}, "
+            f"ratio {a / b:.2f}; the client computes for {a_ms:.0f} and {b_ms:.0f} ms"
+        )
 
 
 if __name__ == "__main__":
@@ -55,6 +69,8 @@ if __name__ == "__main__":
     else:
         try:
             CACHE.mkdir(parents=True, exist_ok=True)
-            sys.exit(subprocess.call([python(), "-B", __file__, "measure"]))
+            for settings in ({}, KEEP_MEMORY):
+                print(f"\nclient's settings: {settings or 'none'}", flush=True)
+                subprocess.check_call([python(), "-B", __file__, "measure"], env=os.environ | settings)
         except Skipped as why:
             print(f"SKIPPED the export to pyarrow: {why}")
