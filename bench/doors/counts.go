@@ -53,6 +53,13 @@ func (all crowd) count(length time.Duration) (rate, p99 float64, _ error) {
 	return float64(len(joined)) / time.Since(begin).Seconds(), quantile(joined, 0.99), cmp.Or(errs...)
 }
 
+// inShortTurns returns the run for a ratio near 1, which changes in the machine's speed would hide.
+func (r *run) inShortTurns() *run {
+	short := *r
+	short.rounds, short.turn = 7*r.rounds, r.turn/3
+	return &short
+}
+
 func (r *run) counts() error {
 	rate := func(connect dialer) func() (float64, error) {
 		return func() (float64, error) {
