@@ -52,6 +52,10 @@ func (r *run) create(ctx context.Context) (err error) {
 		r.besideSingle, r.betweenSingle = append(r.besideSingle, beside...), append(r.betweenSingle, between...)
 	}
 	r.stalls = append(r.stalls, r.server.stalls.taken()...)
+	// The log of these statements makes images due, which would be written during the next measurement.
+	before := processorTime()
+	r.server.node.WriteImages(ctx)
+	r.imaging = processorTime() - before
 	return nil
 }
 

@@ -293,7 +293,7 @@ func (n *Node) Close(ctx context.Context) error {
 		n.pool.Close()
 	}
 	if n.cfg.Dir != "" {
-		n.imageAll(ctx)
+		n.WriteImages(ctx)
 	}
 	return n.closeGroups()
 }
@@ -301,8 +301,8 @@ func (n *Node) Close(ctx context.Context) error {
 // shortReplay is the replay time up to which a group stops without an image: a base that was only read has none to write.
 const shortReplay = 10 * time.Millisecond
 
-// imageAll writes an image of each group whose log would take a while to replay. Without one nothing is lost.
-func (n *Node) imageAll(ctx context.Context) {
+// WriteImages writes an image of each group whose log would take a while to replay. Without one nothing is lost.
+func (n *Node) WriteImages(ctx context.Context) {
 	for _, g := range n.replicas() {
 		if g.ReplayTime() <= shortReplay {
 			continue
@@ -312,7 +312,7 @@ func (n *Node) imageAll(ctx context.Context) {
 			err = g.SnapshotNow(ctx)
 		}
 		if err != nil {
-			n.cfg.Logger.Warn("no image was written at the stop; the next start replays the log", "group", g.Name(), "err", err)
+			n.cfg.Logger.Warn("no image was written; the next start replays the log", "group", g.Name(), "err", err)
 		}
 	}
 }
