@@ -178,10 +178,15 @@ func wideIn16(out []uint64, x []uint16, set *[RowWords]uint64) {
 
 func wideFew16(out []uint64, x []uint16, t *Table16) {
 	n := split(out, x)
-	if n > 0 {
-		few16AVX2(&out[0], &x[0], n, &t.nibbles)
+	if n == 0 {
+		few16Go(out, x, t)
+		return
 	}
-	few16Go(out[n:], x[n*64:], t)
+	few16AVX2(&out[0], &x[0], n, &t.nibbles)
+	if rest := len(x) - n*64; rest > 0 { // as the end of the last 64, for blocks of events are short
+		few16AVX2(&out[n], &x[len(x)-64], 1, &t.nibbles)
+		out[n] >>= 64 - rest
+	}
 }
 
 func wideSetRows(out *[RowWords]uint64, rows []uint16) {
