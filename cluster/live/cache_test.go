@@ -90,3 +90,21 @@ func TestCacheOfAnOlderLayoutIsFreed(t *testing.T) {
 		t.Errorf("the same events take %d bytes", cached)
 	}
 }
+
+func TestSmallWritesLeaveWarmingToTheBackground(t *testing.T) {
+	const contacts = 20_000
+	c := crowd{newBase(t, 20_000*day, 1, 32<<20), rand.New(rand.NewPCG(1, 0))}
+	c.publish(numberedSchema(1))
+	c.track(0, 3*contacts, 0, contacts, 20*day, c.now)
+	must(t, c.define(segmentName(0), "DID e0 WITHIN 30d", minute))
+	var warming []int
+	for write := range 50 {
+		before := c.leader.Bytes()
+		if c.track(0, 3, 0, contacts, day, c.now); c.leader.Bytes() > before+50<<10 {
+			warming = append(warming, write)
+		}
+	}
+	if len(warming) != 1 || warming[0] < 20 {
+		t.Errorf("the writes %v have warmed a slice; want one, after a while without Warm", warming)
+	}
+}

@@ -15,9 +15,13 @@ import (
 const (
 	// sliceEvents is about how many events one step of warming reads, in some 3 ms. Its last quarter cannot be given up.
 	sliceEvents = 32 << 10
-	// freeMisses is how often a chunk is passed over for single rows. Each further pass warms a slice too unless Warm keeps up, so
-	// that a replay of the log, or a load that leaves no time for Warm, does not pay for a pass at every write.
+	// freeMisses is how often a replay of the log, or a load, passes over a chunk for its own rows. Each further pass warms a slice too
+	// unless Warm keeps up, so that they do not pay for a pass at every write.
 	freeMisses = 8
+	// loadRows is from how many missing rows of a chunk a write counts as a load.
+	loadRows = 24
+	// missesPerSlice is after how many passes another write warms one slice, if Warm has finished none. Somebody waits for it.
+	missesPerSlice = 32
 	// renewEvery is after how many ms records are read anew, which drops the events that no window reaches any more.
 	renewEvery = calendar.Day
 )
@@ -39,14 +43,18 @@ func (x *Index) Load(rows []uint32) {
 			continue
 		}
 		x.freeStale()
-		c := x.chunks[k]
-		if c.misses, x.misses = c.misses+1, x.misses+1; min(c.misses, x.misses) > freeMisses {
+		c, bulk := x.chunks[k], x.replaying || kernel.Count(l.wanted[:]) >= loadRows
+		if c.misses, x.misses = c.misses+1, x.misses+1; bulk && min(c.misses, x.misses) > freeMisses {
 			c.warmed = x.wantSlice(l, int(k))
 		}
-		x.search(l, int(k), func() bool { return true })
-		x.store(l, int(k))
+		x.search(l, int(k), always)
+		if x.store(l, int(k)); !bulk && x.misses >= missesPerSlice {
+			x.Warm(always)
+		}
 	}
 }
+
+func always() bool { return true }
 
 // Replaying says that nobody waits for writes until Warm is called. A slice is a whole chunk so long, which is quicker in all.
 func (x *Index) Replaying() { x.replaying = true }
