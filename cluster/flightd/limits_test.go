@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"os"
 	"runtime"
@@ -98,7 +99,12 @@ func TestOneTokenLeavesCallsToOthers(t *testing.T) {
 			d.must(err)
 		}
 	}
-	d.eventually("the token is refused", func() bool { return strings.Contains(greedy.ask("COUNT"), "too many calls") })
+	d.eventually("the token has all its calls", func() bool {
+		d.server.callers.mu.Lock()
+		defer d.server.callers.mu.Unlock()
+		return slices.Contains(slices.Collect(maps.Values(d.server.callers.calls)), maxCallerCalls)
+	})
+	d.want("…too many calls…", greedy.ask("COUNT"))
 	d.eventually("another is served", func() bool { return other.ask("COUNT") == "2" })
 	cancel()
 	d.eventually("the token is served again", func() bool { return greedy.ask("COUNT") == "2" })
