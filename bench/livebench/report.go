@@ -25,7 +25,11 @@ type figures struct {
 func report(w io.Writer, cfg Config, without, with *figures) {
 	fmt.Fprintf(w, "| | without | with %d live segments |\n|---|---:|---:|\n", cfg.Segments)
 	number := func(name string, decimals int, of func(*figures) float64) {
-		fmt.Fprintf(w, "| %s | %.*f | %.*f |\n", name, decimals, of(without), decimals, of(with))
+		alone := "" // not measured
+		if of(without) != 0 {
+			alone = fmt.Sprintf("%.*f", decimals, of(without))
+		}
+		fmt.Fprintf(w, "| %s | %s | %.*f |\n", name, alone, decimals, of(with))
 	}
 	spread := func(name string, of func(*figures) bench.Spread) {
 		fmt.Fprintf(w, "| %s, ms: p50 / p99 / slowest | %s | %s |\n", name, quantiles(of(without)), quantiles(of(with)))
