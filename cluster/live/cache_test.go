@@ -1,9 +1,8 @@
 package live_test
 
 import (
+	"math"
 	"math/rand/v2"
-	"runtime"
-	"sync"
 	"testing"
 
 	"github.com/musterdb/muster/engine"
@@ -11,35 +10,35 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// crowdWithEvents has contacts with so many events of each type on average, in the last 20 days.
+func crowdWithEvents(t *testing.T, contacts, eventTypes, each int) crowd {
+	seed, _ := setting(t, "MUSTER_SEED")
+	c := crowd{newBase(t, 20_000*day, 1, 32<<20), rand.New(rand.NewPCG(seed, 0))}
+	c.publish(numberedSchema(eventTypes))
+	for eventType := range eventTypes {
+		c.track(eventType, each*contacts, 0, contacts, 20*day, c.now)
+	}
+	return c
+}
+
 func TestWarmingGivesWayToACommand(t *testing.T) {
 	const contacts = 2000
-	c := crowd{newBase(t, 20_000*day, 1, 32<<20), rand.New(rand.NewPCG(1, 0))}
-	c.publish(numberedSchema(1))
-	c.track(0, 10*contacts, 0, contacts, 20*day, c.now)
+	c := crowdWithEvents(t, contacts, 1, 10)
 	must(t, c.define(segmentName(0), "DID e0 AT LEAST 11 TIMES WITHIN 30d", minute))
-	var command sync.WaitGroup
 	pauses := 0
 	c.leader.Warm(func() {
 		if pauses++; pauses == 3 { // it has found events by now
-			command.Go(c.tick)
-			for !c.leader.CommandWaits() {
-				runtime.Gosched()
-			}
+			c.tick() // never returns if the pause holds the shard
 		}
 	})
-	if command.Wait(); pauses != 3 || c.leader.Bytes() != 0 {
-		t.Errorf("warming went on to block %d and cached %d bytes, though a command waited from block 3 on", pauses, c.leader.Bytes())
+	if pauses != 3 || c.leader.Bytes() != 0 {
+		t.Errorf("warming went on to block %d and cached %d bytes, though a command came at block 3", pauses, c.leader.Bytes())
 	}
 	for try := 0; c.leader.Bytes() == 0; try++ {
 		if try == 20 {
 			t.Fatal("under steady commands nothing is ever cached")
 		}
-		c.leader.Warm(func() {
-			for command.Go(c.tick); !c.leader.CommandWaits(); {
-				runtime.Gosched()
-			}
-		})
-		command.Wait()
+		c.leader.Warm(c.tick)
 	}
 	c.track(0, contacts, 0, contacts, day, c.now)
 	c.restAfter(minute)
@@ -74,37 +73,46 @@ func TestNarrowPinSparesWritersOfOtherTypes(t *testing.T) {
 	}
 }
 
-func TestCacheOfAnOlderLayoutIsFreed(t *testing.T) {
-	const contacts = 2000
-	c := crowd{newBase(t, 20_000*day, 1, 32<<20), rand.New(rand.NewPCG(1, 0))}
-	c.publish(numberedSchema(1))
-	c.track(0, 10*contacts, 0, contacts, 20*day, c.now)
-	var cached [2]int64
-	for i, condition := range []string{"DID e0 WITHIN 30d", "DID e0 WITHIN 60d"} { // both reach all events
-		must(t, c.define(segmentName(i), condition, minute))
-		for c.leader.Warm(func() {}) {
-			cached[i] = c.leader.Bytes()
+func TestWarmingReadsWhatTheCacheLacksAndDropsTheRest(t *testing.T) {
+	c := crowdWithEvents(t, 30, 2, 4000) // one slice, whose pauses are one for each block and one for the records
+	warm := func(condition string) (blocks int, bytes int64) {
+		must(t, c.define(segmentName(0), condition, minute))
+		for c.leader.Warm(func() { blocks++ }) {
+		}
+		return blocks, c.leader.Bytes()
+	}
+	const first = "DID e0 WITHIN 30d"
+	ofType, bytes := warm(first)
+	for _, step := range []struct {
+		condition string
+		types     float64 // how much of the tiles it must read
+	}{
+		{first + " AND DID e1 WITHIN 15d", 0.75}, {first + " AND DID e1", 0.25}, {first + " AND DID e1[n = 1]", 1}, {first + " AND DID e1", 0}, {first, 0},
+	} {
+		if blocks, _ := warm(step.condition); math.Abs(float64(blocks)/float64(ofType)-step.types) > 0.15 {
+			t.Errorf("%s: %d blocks were read, want %.2f of the %d of one type", step.condition, blocks, step.types, ofType)
 		}
 	}
-	if cached[0] == 0 || cached[1] != cached[0] {
-		t.Errorf("the same events take %d bytes", cached)
+	if c.leader.Bytes() != bytes {
+		t.Errorf("the same events took %d bytes, and now %d", bytes, c.leader.Bytes())
+	}
+	if _, bytes := warm("n = 1"); bytes != 0 {
+		t.Errorf("%d bytes stay though no event is read", bytes)
 	}
 }
 
 func TestSmallWritesLeaveWarmingToTheBackground(t *testing.T) {
 	const contacts = 20_000
-	c := crowd{newBase(t, 20_000*day, 1, 32<<20), rand.New(rand.NewPCG(1, 0))}
-	c.publish(numberedSchema(1))
-	c.track(0, 3*contacts, 0, contacts, 20*day, c.now)
+	c := crowdWithEvents(t, contacts, 1, 3)
 	must(t, c.define(segmentName(0), "DID e0 WITHIN 30d", minute))
 	var warming []int
-	for write := range 50 {
+	for write := range 200 {
 		before := c.leader.Bytes()
 		if c.track(0, 3, 0, contacts, day, c.now); c.leader.Bytes() > before+50<<10 {
 			warming = append(warming, write)
 		}
 	}
-	if len(warming) != 1 || warming[0] < 20 {
+	if len(warming) != 1 || warming[0] < 100 {
 		t.Errorf("the writes %v have warmed a slice; want one, after a while without Warm", warming)
 	}
 }

@@ -18,7 +18,7 @@ func (s *Shard) AppendRows(rows []uint32, ch *change.Change) []uint32 {
 
 // Prefetch is living.Tracker.Prefetch.
 func (s *Shard) Prefetch(rows []uint32, until int64) {
-	s.mu.Lock()
+	s.lockToChange()
 	defer s.mu.Unlock()
 	if s.tracker != nil {
 		s.tracker.Prefetch(rows, until)

@@ -36,8 +36,11 @@ type Shard struct {
 	mu      sync.Mutex      // held while a command is applied
 	waiting atomic.Bool     // a command waits for mu
 	tracker *living.Tracker // nil without definitions
-	givenUp int             // slices of Warm in a row
+	changes uint64          // counts lockToChange
 	staged  []byte          // the pieces so far of an update
+
+	warming sync.Mutex // held by Warm, which lets mu go in its pauses
+	givenUp int        // its slices in a row
 
 	// These are written under mu, and read without waiting for a command.
 	feed              atomic.Pointer[feed.Feed] // from the first update on
@@ -84,11 +87,17 @@ func (s *Shard) publish() {
 	s.bytes.Store(bytes)
 }
 
-// step moves the clock and does the work of one command.
-func (s *Shard) step(clock int64, work func()) {
+// lockToChange takes mu, and has Warm give up a slice that it has begun.
+func (s *Shard) lockToChange() {
 	s.waiting.Store(true)
 	s.mu.Lock()
 	s.waiting.Store(false)
+	s.changes++
+}
+
+// step moves the clock and does the work of one command.
+func (s *Shard) step(clock int64, work func()) {
+	s.lockToChange()
 	defer s.mu.Unlock()
 	if s.tracker != nil {
 		s.tracker.Advance(clock)
@@ -234,26 +243,30 @@ func (s *Shard) stopTracking() {
 // maxGivenUp is how often in a row Warm gives a slice up. Under steady writes it would otherwise never finish one.
 const maxGivenUp = 8
 
-// Warm fills a slice of the cache of events. It returns false if there is nothing to do. It calls pause every few µs, and gives
-// the slice up when a command comes.
+// Warm fills a slice of the cache of events. It returns false if there is nothing to do. It calls pause every few µs, during which
+// commands go ahead, and gives the slice up when one comes.
 func (s *Shard) Warm(pause func()) bool {
+	s.warming.Lock()
+	defer s.warming.Unlock()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	givenUp := s.givenUp
-	s.givenUp = 0
+	changes, undisturbed := s.changes, true
 	proceed := func() bool {
-		if givenUp == maxGivenUp {
-			return true
+		if s.givenUp < maxGivenUp {
+			s.mu.Unlock()
+			pause()
+			s.mu.Lock()
+			undisturbed = s.changes == changes && !s.waiting.Load()
 		}
-		if pause(); s.waiting.Load() {
-			s.givenUp = givenUp + 1
-		}
-		return s.givenUp == 0
+		return undisturbed
 	}
 	if s.tracker == nil || !s.tracker.Warm(proceed) {
 		return false
 	}
-	s.publish()
+	if s.givenUp++; undisturbed {
+		s.givenUp = 0
+		s.publish()
+	}
 	return true
 }
 
@@ -276,7 +289,7 @@ func (s *Shard) Snapshot() (*living.Snapshot, uint64, error) {
 
 // Close ends the tracking and the feed, before the engine.Shard is closed. remove deletes the feed's files too.
 func (s *Shard) Close(remove bool) error {
-	s.mu.Lock()
+	s.lockToChange()
 	defer s.mu.Unlock()
 	s.stopTracking()
 	switch f := s.Feed(); {

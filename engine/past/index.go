@@ -15,62 +15,71 @@ import (
 
 // Index is the cache of one shard. It is used by one goroutine at a time, while no change is committed.
 type Index struct {
-	alloc  *slab.Allocator
-	view   *storage.View
-	layout Layout
-	clock  int64
-	chunks []*chunk
-	stale  []*chunk // of older layouts; one is freed with each pass over a chunk, so that no write waits for all
-	bytes  int64
-	event  []byte // scratch
+	alloc   *slab.Allocator
+	view    *storage.View
+	layout  Layout
+	version version
+	older   [math.MaxUint8 + 1]*olderLayout // by version, until Warm has rewritten all records
+	clock   int64
+	chunks  []*chunk
+	bytes   int64
+	event   []byte // scratch
 
-	misses    int // passes for single rows since the last slice of Warm
+	misses    int // passes for single rows since Warm last got on
 	replaying bool
 }
 
 type chunk struct {
-	pages  []page
-	loaded []uint64 // the rows whose records are complete
-	misses int      // passes over the tiles for single rows
-	warmed int      // rows that Warm has gone through
-	since  int64    // the clock at which it began to
+	pages    []page
+	versions []version // by row
+	misses   int       // passes over the tiles for single rows
+	warmed   int       // rows that Warm has gone through
+	renewing bool      // Warm reads current records anew too
+	since    int64     // the clock at which it last began to
 }
 
 // New returns an empty cache of a view's events.
 func New(alloc *slab.Allocator, view *storage.View) *Index {
-	return &Index{alloc: alloc, view: view, clock: math.MaxInt64}
+	return &Index{alloc: alloc, view: view, version: 1}
 }
 
-// Use says what is read from now on, at the clock or later. The cache is emptied if it may lack some of that.
+// Use says what is read from now on, at the clock or later. If records may lack some of that, Load and Warm complete them.
 func (x *Index) Use(layout Layout, clock int64) {
-	covered := clock >= x.clock && slices.EqualFunc(x.layout, layout, func(old, now Type) bool {
+	covered := slices.EqualFunc(x.layout, layout, func(old, now Type) bool {
 		return old.Event == now.Event && old.Keep == now.Keep && slices.Equal(old.Props, now.Props) && old.since(x.clock) <= now.since(clock)
 	})
 	if !covered {
-		x.stale, x.chunks = append(x.stale, x.chunks...), nil
+		x.older[x.version] = retired(x.layout, x.clock)
+		if x.version = x.version%math.MaxUint8 + 1; x.older[x.version] != nil { // all numbers are taken
+			x.Free()
+		}
+		for _, o := range &x.older {
+			if o != nil {
+				o.match(layout)
+			}
+		}
+		for _, c := range x.chunks {
+			c.warmed, c.misses = 0, 0
+		}
 	}
 	x.layout, x.clock = layout, clock
 }
 
 // Free empties the cache.
 func (x *Index) Free() {
-	x.stale, x.chunks = append(x.stale, x.chunks...), nil
-	for len(x.stale) > 0 {
-		x.freeStale()
+	for len(x.chunks) > 0 {
+		x.freeLastChunk()
 	}
+	clear(x.older[:])
 }
 
-// freeStale frees one stale chunk, if there is any.
-func (x *Index) freeStale() {
-	last := len(x.stale) - 1
-	if last < 0 {
-		return
-	}
-	for _, p := range x.stale[last].pages {
+func (x *Index) freeLastChunk() {
+	last := len(x.chunks) - 1
+	for _, p := range x.chunks[last].pages {
 		x.bytes -= int64(cap(p))
 		x.alloc.Free(p)
 	}
-	x.stale = slices.Delete(x.stale, last, last+1)
+	x.chunks = slices.Delete(x.chunks, last, last+1)
 }
 
 // Bytes returns the memory of the records.
@@ -82,14 +91,12 @@ func (x *Index) at(row uint32) (*chunk, int) {
 		x.chunks = append(x.chunks, &chunk{since: x.clock})
 	}
 	c, i := x.chunks[row>>16], int(row&0xffff)
-	if more := i>>6 + 1 - len(c.loaded); more > 0 {
-		c.loaded = append(c.loaded, make([]uint64, more)...)
-		c.pages = append(c.pages, make([]page, more*64/pageRows)...)
+	if more := i/pageRows + 1 - len(c.pages); more > 0 {
+		c.pages = append(c.pages, make([]page, more)...)
+		c.versions = append(c.versions, make([]version, more*pageRows)...)
 	}
 	return c, i
 }
-
-func (c *chunk) has(i int) bool { return c.loaded[i>>6]>>(i&63)&1 != 0 }
 
 func (x *Index) put(c *chunk, at int, p page) {
 	x.bytes += int64(cap(p) - cap(c.pages[at]))
@@ -99,7 +106,7 @@ func (x *Index) put(c *chunk, at int, p page) {
 // Read fills a history with the events of a row. It takes a pass over the chunk unless Load or Warm came before.
 func (x *Index) Read(row uint32, into *History) {
 	c, i := x.at(row)
-	if !c.has(i) {
+	if c.versions[i] != x.version {
 		x.Load([]uint32{row})
 	}
 	into.decode(x.layout, c.pages[i/pageRows].record(i%pageRows))
@@ -123,7 +130,7 @@ func (x *Index) Fetch(rows []uint32) {
 
 // Follow brings the cache up to a change that was committed.
 func (x *Index) Follow(e *storage.Effects) {
-	if len(x.layout) == 0 {
+	if len(x.layout) == 0 && x.bytes == 0 {
 		return
 	}
 	for _, row := range e.Created {
@@ -138,7 +145,7 @@ func (x *Index) Follow(e *storage.Effects) {
 		}
 		for _, row := range edited.Rows {
 			c, i := x.at(row)
-			c.loaded[i>>6] &^= 1 << (i & 63)
+			c.versions[i] = 0
 		}
 	}
 	for _, row := range e.Deleted {
@@ -148,7 +155,7 @@ func (x *Index) Follow(e *storage.Effects) {
 
 func (x *Index) empty(row uint32) {
 	c, i := x.at(row)
-	c.loaded[i>>6] |= 1 << (i & 63)
+	c.versions[i] = x.version
 	if p := c.pages[i/pageRows]; len(p.record(i%pageRows)) > 0 {
 		x.put(c, i/pageRows, p.resized(x.alloc, 1<<(i%pageRows), make([]uint32, pageRows)))
 	}
@@ -162,14 +169,22 @@ func (x *Index) add(a *tile.Appended) {
 	since := x.layout[slot].since(x.clock)
 	for k := range a.Len() {
 		c, i := x.at(a.Row(k))
-		if !c.has(i) || a.Time(k) < since {
-			continue
+		if c.versions[i] != x.version {
+			if o := x.older[c.versions[i]]; a.Time(k) >= o.from(slot) {
+				x.extend(c, i, o.Layout, o.types[slot].slot, a, k)
+			}
+		} else if a.Time(k) >= since {
+			x.extend(c, i, x.layout, slot, a, k)
 		}
-		x.event = appendHead(x.event[:0], slot, a.Time(k))
-		for _, prop := range x.layout[slot].Props {
-			cell, ok := a.Cell(prop, k)
-			x.event = appendCell(x.event, cell, ok)
-		}
-		x.put(c, i/pageRows, c.pages[i/pageRows].extended(x.alloc, i%pageRows, x.event))
 	}
+}
+
+// extend adds event k to record i of a chunk, which has a layout.
+func (x *Index) extend(c *chunk, i int, layout Layout, slot int, a *tile.Appended, k int) {
+	x.event = appendHead(x.event[:0], slot, a.Time(k))
+	for _, prop := range layout[slot].Props {
+		cell, ok := a.Cell(prop, k)
+		x.event = appendCell(x.event, cell, ok)
+	}
+	x.put(c, i/pageRows, c.pages[i/pageRows].extended(x.alloc, i%pageRows, x.event))
 }

@@ -1,6 +1,7 @@
 package past
 
 import (
+	"github.com/musterdb/muster/engine/scan"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
@@ -16,7 +17,7 @@ const (
 	// loadRows is from how many missing rows of a chunk a write counts as a load.
 	loadRows = 24
 	// missesPerSlice is after how many passes another write warms one slice, if Warm has finished none. Somebody waits for it.
-	missesPerSlice = 32
+	missesPerSlice = 128
 	// renewEvery is after how many ms records are read anew, which drops the events that no window reaches any more.
 	renewEvery = calendar.Day
 )
@@ -27,7 +28,7 @@ func (x *Index) Load(rows []uint32) {
 		k := rows[0] >> 16
 		var l *loader
 		for ; len(rows) > 0 && rows[0]>>16 == k; rows = rows[1:] {
-			if c, i := x.at(rows[0]); !c.has(i) {
+			if c, i := x.at(rows[0]); c.versions[i] != x.version {
 				if l == nil {
 					l = loaders.Get().(*loader)
 				}
@@ -37,7 +38,6 @@ func (x *Index) Load(rows []uint32) {
 		if l == nil {
 			continue
 		}
-		x.freeStale()
 		c, bulk := x.chunks[k], x.replaying || kernel.Count(l.wanted[:]) >= loadRows
 		if c.misses, x.misses = c.misses+1, x.misses+1; bulk && min(c.misses, x.misses) > freeMisses {
 			c.warmed = x.wantSlice(l, int(k))
@@ -55,17 +55,17 @@ func always() bool { return true }
 func (x *Index) Replaying() { x.replaying = true }
 
 // Warm loads a slice of what the cache lacks or has had for long. It returns false if there is nothing to do. It asks proceed
-// every few µs, and gives the slice up if that is false.
+// every few µs, and gives the slice up if that is false. Then, and only then, the index may have been used during proceed.
 func (x *Index) Warm(proceed func() bool) bool {
 	x.replaying = false
-	if len(x.stale) > 0 {
-		x.freeStale()
+	if len(x.layout) == 0 && len(x.chunks) > 0 {
+		x.freeLastChunk()
 		return true
 	}
 	for k := 0; k < x.view.Chunks() && len(x.layout) > 0; k++ {
 		c, _ := x.at(uint32(k) << 16)
 		if x.clock-c.since > renewEvery {
-			c.since, c.warmed = x.clock, 0
+			c.since, c.warmed, c.renewing = x.clock, 0, true
 		}
 		if c.warmed < x.view.ChunkLen(k) {
 			l := loaders.Get().(*loader)
@@ -77,7 +77,10 @@ func (x *Index) Warm(proceed func() bool) bool {
 			}
 			return true
 		}
+		c.renewing = false
 	}
+	clear(x.older[:])
+	x.misses = 0
 	return false
 }
 
@@ -96,7 +99,11 @@ func (x *Index) wantSlice(l *loader, k int) (warmed int) {
 		to = len(live)
 	}
 	for w := c.warmed / 64; w < to; w++ {
-		l.wanted[w] |= live[w]
+		for i := range scan.BitsOf(live[w]) {
+			if c.renewing || c.versions[w<<6+i] != x.version {
+				l.wanted[w] |= 1 << i
+			}
+		}
 	}
 	if to == len(live) {
 		return schema.ChunkRows // rows to come begin with empty records
