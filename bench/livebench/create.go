@@ -31,10 +31,13 @@ func (r *run) create(ctx context.Context) (err error) {
 	}
 	segments = append(segments, "probe AS "+probeCondition)
 	singly := len(segments) - 1 - r.Segments/20
+	if err := r.widenFew(ctx); err != nil {
+		return err
+	}
 	if r.besideSingle, err = r.besideCreate(ctx, segments[:1]...); err != nil {
 		return err
 	}
-	r.stalls = r.server.stalls.taken()
+	r.stalls = append(r.stalls, r.server.stalls.taken()...)
 	if r.besideScript, err = r.besideCreate(ctx, segments[1:singly]...); err != nil {
 		return err
 	}
@@ -51,7 +54,9 @@ func (r *run) create(ctx context.Context) (err error) {
 		}
 		r.besideSingle, r.betweenSingle = append(r.besideSingle, beside...), append(r.betweenSingle, between...)
 	}
-	r.stalls = append(r.stalls, r.server.stalls.taken()...)
+	if err := r.widenMany(ctx); err != nil {
+		return err
+	}
 	// The log of these statements makes images due, which would be written during the next measurement.
 	before := processorTime()
 	r.server.node.WriteImages(ctx)
@@ -61,17 +66,19 @@ func (r *run) create(ctx context.Context) (err error) {
 
 // besideCreate returns the times of single writes until segments are made and their caches are full.
 func (r *run) besideCreate(ctx context.Context, segments ...string) (bench.Spread, error) {
-	return r.beside(ctx, writePause, func() error {
-		for _, text := range segments {
-			_, took, err := r.server.ask(ctx, "CREATE LIVE SEGMENT %s", text)
-			if r.creates = append(r.creates, took); err != nil {
-				return err
-			}
+	return r.beside(ctx, writePause, func() error { return r.createAndWarm(ctx, segments...) })
+}
+
+func (r *run) createAndWarm(ctx context.Context, segments ...string) error {
+	for _, text := range segments {
+		_, took, err := r.server.ask(ctx, "CREATE LIVE SEGMENT %s", text)
+		if r.creates = append(r.creates, took); err != nil {
+			return err
 		}
-		r.server.node.WarmLive(ctx)
-		time.Sleep(aftermath)
-		return nil
-	})
+	}
+	r.server.node.WarmLive(ctx)
+	time.Sleep(aftermath)
+	return nil
 }
 
 func (r *run) besidePause(ctx context.Context, pause time.Duration) (bench.Spread, error) {

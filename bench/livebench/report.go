@@ -18,6 +18,7 @@ type figures struct {
 	processor, imaging                  time.Duration
 	loaded, evaluatedTwice              time.Duration
 	starts                              [2]time.Duration // after a stop, with replay
+	widenings                           []widening
 	resident                            int64
 	transitions                         int
 }
@@ -52,6 +53,10 @@ func report(w io.Writer, cfg Config, without, with *figures) {
 	number(fmt.Sprintf("COPY of %d events, s", cfg.Base.Contacts), 1, func(f *figures) float64 { return f.loaded.Seconds() })
 	spread("– single writes meanwhile", func(f *figures) bench.Spread { return f.besideLoad })
 	number("evaluating all segments twice, s", 1, func(f *figures) float64 { return f.evaluatedTwice.Seconds() })
+	fmt.Fprint(w, "\n| A CREATE adds to the cache | until it is full, s | batches meanwhile, ms: p50 / p99 / slowest | batches afterwards |\n|---|---:|---:|---:|\n")
+	for _, x := range with.widenings {
+		fmt.Fprintf(w, "| %s: `%s` | %.1f | %s | %s |\n", x.name, x.condition, x.filling.Seconds(), quantiles(x.beside), quantiles(x.after))
+	}
 	fmt.Fprintf(w, "\nThe %d transitions of the writes add up to the number of members in every segment.\n", with.transitions)
 }
 

@@ -78,12 +78,17 @@ func (r rows) changes(at time.Time) []byte {
 	return out
 }
 
-// traffic sends batches on their plan, whether or not those before are answered, and returns how long those of events took.
-func (r *run) traffic(ctx context.Context, length time.Duration) (answers bench.Spread, err error) {
+// traffic is trafficWhile for a time.
+func (r *run) traffic(ctx context.Context, length time.Duration) (bench.Spread, error) {
+	return r.trafficWhile(ctx, func(batch int) bool { return batch < int(length/batchEvery) })
+}
+
+// trafficWhile sends batches on their plan, whether or not those before are answered, and returns how long those of events took.
+func (r *run) trafficWhile(ctx context.Context, more func(batch int) bool) (answers bench.Spread, err error) {
 	var mu sync.Mutex
 	var sending sync.WaitGroup
 	begin := time.Now()
-	for i := 0; i < int(length/batchEvery) && ctx.Err() == nil; i++ {
+	for i := 0; more(i) && ctx.Err() == nil; i++ {
 		time.Sleep(time.Until(begin.Add(time.Duration(i) * batchEvery)))
 		target, body := r.batch(i%2 == 0)
 		sending.Go(func() {
