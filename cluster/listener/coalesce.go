@@ -9,7 +9,7 @@ import (
 const maxRecord = 16 << 10
 
 // coalescingConn sends the TLS records of one Write with one system call. crypto/tls makes one for each record, and each wakes the reader.
-// It takes one Write at a time. net/http cannot be given one, because it looks for a *tls.Conn.
+// It takes one Write at a time. net/http speaks HTTP/2 only over a bare *tls.Conn.
 type coalescingConn struct {
 	*tls.Conn
 	raw *conn

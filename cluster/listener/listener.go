@@ -34,7 +34,7 @@ type Config struct {
 	MaxConnections int
 }
 
-// Listener hands out connections that have begun to speak the right protocol. With TLS they are *tls.Conn whose
+// Listener hands out connections that have begun to speak the right protocol. With TLS their
 // handshake is done, so the server behind it needs no TLS of its own. The client must speak first.
 type Listener struct {
 	net.Listener
@@ -154,9 +154,13 @@ func (l *Listener) handshake(c *conn) net.Conn {
 	if secure.Handshake() != nil {
 		return nil
 	}
-	c.probation = newProbation(c, secure.ConnectionState().NegotiatedProtocol == "h2")
-	if c.grpc {
+	http2 := secure.ConnectionState().NegotiatedProtocol == "h2"
+	c.probation = newProbation(c, http2)
+	switch {
+	case c.grpc:
 		return coalescingConn{secure, c}
+	case !http2:
+		return &http1Conn{Conn: secure, speaks: l.cfg.Speaks}
 	}
 	return secure
 }

@@ -4,8 +4,11 @@ import (
 	"bytes"
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"io"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"strings"
 	"testing"
@@ -58,6 +61,30 @@ func TestWrongProtocolGetsASentence(t *testing.T) {
 		if got := rest(t, dial(t, l, first)); !strings.HasPrefix(got, want) || !strings.Contains(got, sentence) {
 			t.Errorf("%q: %q", first, got)
 		}
+	}
+}
+
+func TestWrongProtocolWithinTLSGetsASentence(t *testing.T) {
+	certified := httptest.NewTLSServer(nil)
+	certified.Close()
+	l := guarded(t, Config{TLS: certified.TLS})
+	server := http.Server{ConnContext: WithProbation, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		fmt.Fprintf(w, "TLS %t, probation %t", r.TLS != nil, ProbationIn(r.Context()) != nil)
+	})}
+	go server.Serve(l)
+	defer server.Close()
+	answer := func(first string) string {
+		c := tls.Client(dial(t, l, ""), &tls.Config{InsecureSkipVerify: true})
+		io.WriteString(c, first)
+		return rest(t, c)
+	}
+	for first, want := range greetings {
+		if got := answer(first); !strings.HasPrefix(got, want) || strings.Contains(got, sentence) == strings.HasPrefix(first, "GET") {
+			t.Errorf("%q: %q", first, got)
+		}
+	}
+	if got := answer("GET / HTTP/1.0\r\n\r\n"); !strings.HasSuffix(got, "TLS true, probation true") {
+		t.Errorf("a request is answered with %q", got)
 	}
 }
 

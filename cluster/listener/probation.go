@@ -47,6 +47,8 @@ func ProbationOf(c net.Conn) *Probation {
 		return c.probation
 	case *tls.Conn:
 		return ProbationOf(c.NetConn())
+	case *http1Conn:
+		return ProbationOf(c.Conn)
 	case coalescingConn:
 		return c.raw.probation
 	}
