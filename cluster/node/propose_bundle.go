@@ -3,12 +3,12 @@ package node
 import (
 	"context"
 	"errors"
-	"runtime/debug"
 	"slices"
 	"sync"
 
 	"github.com/musterdb/muster/cluster/peer"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/engine"
 )
 
 // A batch of a few hundred rows has a small part for each of 16 groups, and a call costs more than applying such a part. So the
@@ -75,23 +75,23 @@ func (n *Node) sendBundle(ctx context.Context, node string, bundle []*groupWrite
 	return unanswered
 }
 
-// writeBundleHere is writeHere for each part.
+// writeBundleHere answers writeCall for each part.
 func (n *Node) writeBundleHere(ctx context.Context, parts []forGroup[writeRequest]) ([]bundledAnswer, error) {
 	answers := make([]bundledAnswer, len(parts))
 	var writing sync.WaitGroup
 	for i, part := range parts {
-		if g := n.local(part.Group); g != nil && n.leads(g.Group) {
-			writing.Go(func() {
-				defer func() {
-					if p := recover(); p != nil { // the call's own guard does not reach this goroutine
-						n.cfg.Logger.Error("a write of another node panicked", "panic", p, "stack", string(debug.Stack()))
-						answers[i].Unknown = true
-					}
-				}()
-				a, err := n.writeHere(ctx, g, part.Request)
-				answers[i] = bundledAnswer{Answered: err == nil, Answer: a, Unknown: mayHaveTakenEffect(err)}
+		writing.Go(func() {
+			a := &answers[i]
+			err := engine.Guarded(func() (err error) { // the call's own guard does not reach this goroutine
+				a.Answer, err = nodeCall[forGroup[writeRequest], writeAnswer](writeCall).ask(ctx, n, n.id, part)
+				return err
 			})
-		}
+			bug, panicked := errors.AsType[*engine.PanicError](err)
+			if panicked {
+				n.cfg.Logger.Error("a write of another node panicked", "panic", bug.Cause, "stack", bug.Stack)
+			}
+			a.Answered, a.Unknown = err == nil, panicked || mayHaveTakenEffect(err)
+		})
 	}
 	writing.Wait()
 	return answers, nil
