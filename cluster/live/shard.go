@@ -261,6 +261,7 @@ func (s *Shard) Warm(pause func()) bool {
 		return undisturbed
 	}
 	if s.tracker == nil || !s.tracker.Warm(proceed) {
+		s.givenUp = 0
 		return false
 	}
 	if s.givenUp++; undisturbed {

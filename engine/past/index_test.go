@@ -241,3 +241,21 @@ func TestWarmingDropsWhatNoWindowReachesAnyMore(t *testing.T) {
 		t.Errorf("the cache takes %d bytes, and %d when its events are too old", bytes[0], bytes[1])
 	}
 }
+
+func TestCacheIsFreedWhileContactsCome(t *testing.T) {
+	m, more := newModel(t, 0), &change.Upsert{}
+	m.use(&m.schema.Events[0], days, nil)
+	m.compare(contacts)
+	for i := range schema.ChunkRows {
+		more.IDs.AppendString(strconv.Itoa(contacts + i))
+	}
+	m.apply(more)
+	m.use(&m.schema.Events[0], 0, nil)
+	for i := range 3 {
+		m.apply(&change.Upsert{IDs: idOf(-1 - i)}) // into the second chunk
+		m.index.Warm(func() bool { return true })
+	}
+	if m.index.Bytes() != 0 {
+		t.Errorf("%d bytes stay though no event is read", m.index.Bytes())
+	}
+}

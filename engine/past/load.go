@@ -59,7 +59,9 @@ func (x *Index) Replaying() { x.replaying = true }
 func (x *Index) Warm(proceed func() bool) bool {
 	x.replaying = false
 	if len(x.layout) == 0 && len(x.chunks) > 0 {
-		x.freeLastChunk()
+		for had := x.bytes; x.bytes == had && len(x.chunks) > 0; { // new contacts bring empty chunks back
+			x.freeLastChunk()
+		}
 		return true
 	}
 	for k := 0; k < x.view.Chunks() && len(x.layout) > 0; k++ {
