@@ -54,6 +54,7 @@ func (r *run) create(ctx context.Context) (err error) {
 		}
 		r.besideSingle, r.betweenSingle = append(r.besideSingle, beside...), append(r.betweenSingle, between...)
 	}
+	r.stalls = append(r.stalls, r.server.stalls.taken()...)
 	if err := r.widenMany(ctx); err != nil {
 		return err
 	}

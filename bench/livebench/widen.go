@@ -32,6 +32,7 @@ func (r *run) widenMany(ctx context.Context) error {
 	if _, _, err := r.server.ask(ctx, "ALTER EVENT open ADD (device TEXT)"); err != nil {
 		return err
 	}
+	r.alterStalls = r.server.stalls.taken()
 	return r.widen(ctx, widening{name: "a property of half of all events, beside all segments", condition: "DID open[device = 'phone'] WITHIN 30d"})
 }
 
