@@ -1,5 +1,6 @@
 // Package reserve is how the parts of a statement that grow with the data ask for memory: tables of groups, rows to be
-// ordered, populations and gathered events. It does not know how much there is; the Account in the statement's context does.
+// ordered, populations and gathered events. Decoders of uploads ask in the same way. It does not know how much there is; the
+// Account in the statement's context does.
 package reserve
 
 import "context"

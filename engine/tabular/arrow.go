@@ -27,6 +27,7 @@ type arrowReader struct {
 	}
 	scales map[string]int32 // guard.Frames.Scales
 	ipc    *ipc.Reader
+	memory *footprint
 	cols   []arrowColumn
 	record []arrow.Array // the leaves of the current record
 	at, n  int
@@ -45,7 +46,7 @@ type arrowColumn struct {
 // has no place in the column's type.
 type cellReader func(c *Column, row int, a arrow.Array, i int) (reason string)
 
-func newArrow(in io.Reader, r *bufio.Reader, compressed bool, opt Options) (src source, err error) {
+func newArrow(in io.Reader, r *bufio.Reader, compressed bool, opt Options, memory *footprint) (src source, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			src, err = nil, fmt.Errorf("the schema is damaged: %v", p)
@@ -53,11 +54,11 @@ func newArrow(in io.Reader, r *bufio.Reader, compressed bool, opt Options) (src 
 	}()
 	head, _ := r.Peek(12)
 	if !bytes.HasPrefix(head, magicArrow) {
-		return readArrow(guard.NewFrames(r, opt.MaxMemory, false), opt)
+		return readArrow(guard.NewFrames(r, opt.MaxMemory, false), opt, memory)
 	}
 	if _, whole := wholeFile(in, compressed, opt); !whole && len(head) == 12 && binary.LittleEndian.Uint32(head[8:]) == math.MaxUint32 {
 		_, _ = r.Discard(8)
-		return readArrow(guard.NewFrames(r, opt.MaxMemory, true), opt)
+		return readArrow(guard.NewFrames(r, opt.MaxMemory, true), opt, memory)
 	}
 	file, size, err := randomAccess(in, r, compressed, opt)
 	if err != nil {
@@ -68,7 +69,7 @@ func newArrow(in io.Reader, r *bufio.Reader, compressed bool, opt Options) (src 
 		return nil, err
 	}
 	out := &arrowFile{frames: f}
-	out.arrowReader, err = readArrow(f, opt)
+	out.arrowReader, err = readArrow(f, opt, memory)
 	return out, err
 }
 
@@ -86,12 +87,12 @@ func (f *arrowFile) done() (read, total int64) {
 func readArrow(f interface {
 	ipc.MessageReader
 	Err() error
-}, opt Options) (*arrowReader, error) {
-	rd, err := ipc.NewReaderFromMessageReader(f, ipc.WithAllocator(guard.NewMemory(opt.MaxMemory)))
+}, opt Options, memory *footprint) (*arrowReader, error) {
+	rd, err := ipc.NewReaderFromMessageReader(f, ipc.WithAllocator(guard.NewMemory(opt.MaxMemory).Within(&memory.Budget)))
 	if err != nil {
 		return nil, errors.Join(f.Err(), err)
 	}
-	out := &arrowReader{frames: f, ipc: rd}
+	out := &arrowReader{frames: f, ipc: rd, memory: memory}
 	switch f := f.(type) {
 	case *guard.Frames:
 		out.scales = f.Scales
@@ -140,7 +141,9 @@ func (r *arrowReader) fill(b *Batch) error {
 			continue
 		}
 		r.row++
-		r.add(b)
+		if err := r.add(b); err != nil {
+			return err
+		}
 		r.at++
 	}
 	return nil
@@ -150,6 +153,9 @@ func (r *arrowReader) fill(b *Batch) error {
 func (r *arrowReader) next() error {
 	r.record, r.at, r.n = r.record[:0], 0, 0
 	if !r.ipc.Next() {
+		if refused, ok := errors.AsType[guard.Refusal](r.ipc.Err()); ok {
+			return refused.Cause
+		}
 		if err := errors.Join(r.frames.Err(), r.ipc.Err()); err != nil {
 			return err
 		}
@@ -167,20 +173,25 @@ func (r *arrowReader) next() error {
 }
 
 // add adds the current row: all its cells, or a row error.
-func (r *arrowReader) add(b *Batch) {
+func (r *arrowReader) add(b *Batch) error {
 	for i := range r.cols {
 		c, a := &b.Columns[i], r.record[i]
 		if a == nil || a.IsNull(r.at) {
 			c.null(b.Rows)
 			continue
 		}
-		if reason := r.cols[i].read(c, b.Rows, plain(a), r.at); reason != "" {
+		reason := r.cols[i].read(c, b.Rows, plain(a), r.at)
+		if err := r.memory.addTexts(c); err != nil {
+			return fmt.Errorf("row %d, column %s: %w", r.row, c.Name, err)
+		}
+		if reason != "" {
 			b.cut(i)
 			b.addError(r.row, c.Name, "column "+c.Name+": "+reason, []byte(reason))
-			return
+			return nil
 		}
 	}
 	b.addRow(r.row)
+	return nil
 }
 
 // cut takes back the cells of the row being added from the first n columns.

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 	"unicode/utf8"
+	"unsafe"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
@@ -216,6 +217,7 @@ func (c *arrowColumn) list(t arrow.ListLikeType) {
 			return fmt.Sprintf("the set has %d values; the most is %d", to-from, schema.MaxSetValues)
 		}
 		had := uint32(col.Texts.Len())
+		col.uncounted += cellBytes * int(to-from)
 		for values := l.ListValues(); from < to; from++ {
 			if values.IsNull(int(from)) {
 				continue
@@ -262,26 +264,29 @@ func first[T int64 | float64](s []T) T {
 
 // addSetText adds a text to the elements of a SET.
 func addSetText(c *Column, text []byte) (reason string) {
+	c.uncounted += len(text)
 	if reason = checkText(text, schema.MaxSetValueBytes); reason == "" {
 		c.Texts.Append(text)
 	}
 	return reason
 }
 
-// bytesAt returns the bytes of a cell of texts or bytes, which is not null.
+// bytesAt returns the bytes of a cell of texts or bytes, which is not null. They are the array's own: a text may be too long to copy.
 func bytesAt(a arrow.Array, i int) []byte {
 	switch a := a.(type) {
 	case *array.String:
-		return []byte(a.Value(i))
+		return bytesOf(a.Value(i))
 	case *array.LargeString:
-		return []byte(a.Value(i))
+		return bytesOf(a.Value(i))
 	case *array.StringView:
-		return []byte(a.Value(i))
+		return bytesOf(a.Value(i))
 	case interface{ Value(int) []byte }: // Binary, LargeBinary, BinaryView, FixedSizeBinary
 		return a.Value(i)
 	}
 	return nil
 }
+
+func bytesOf(s string) []byte { return unsafe.Slice(unsafe.StringData(s), len(s)) }
 
 // checkText says why bytes are no text.
 func checkText(text []byte, limit int) string {
@@ -296,6 +301,7 @@ func checkText(text []byte, limit int) string {
 
 func readText(c *Column, row int, a arrow.Array, i int) string {
 	text := bytesAt(a, i)
+	c.uncounted += min(len(text), schema.MaxTextBytes)
 	if reason := checkText(text, schema.MaxTextBytes); reason != "" {
 		return reason
 	}

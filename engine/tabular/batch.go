@@ -54,6 +54,8 @@ type Column struct {
 	// Codes says which texts are equal, if the file does and if there are as many as Texts: text i is Dict.At(Codes[i]).
 	Codes []uint32
 	Dict  change.Strings
+
+	uncounted int // bytes of texts that were read for it, and that the reader's footprint does not have yet
 }
 
 // Coded says whether the column's texts have a dictionary that is worth using: at most half as many texts as the column.

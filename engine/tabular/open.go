@@ -16,6 +16,7 @@ import (
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
 
+	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/tabular/guard"
 	"github.com/musterdb/muster/engine/tabular/workbook"
 )
@@ -70,6 +71,8 @@ type Options struct {
 	MaxBytes  int64    // most bytes after decompression; 0 has no limit
 	MaxRatio  int64    // most decompressed bytes per compressed byte, after the first MiB; 0 has no limit
 	MaxMemory int64    // most memory for one block of a columnar file; 0 is DefaultMemory
+	// Account is asked for the memory that the reader holds. Its owner releases that. nil grants everything.
+	Account reserve.Account
 
 	named byte // what separates the fields of a file of this name; 0: its name does not say
 }
@@ -77,12 +80,13 @@ type Options struct {
 // DefaultMemory is the most memory that one row group or record batch may take.
 const DefaultMemory = 1 << 30
 
-// ErrTooLarge is the error of a stream that exceeds Options.MaxBytes or MaxRatio.
+// ErrTooLarge is the error of a stream that exceeds Options.MaxBytes or MaxRatio, or whose rows take too much memory.
 var ErrTooLarge = errors.New("the decompressed stream is too large")
 
 // Reader reads batches. It is not for concurrent use.
 type Reader struct {
 	accents accents
+	memory  *footprint
 	src     source
 	batch   Batch
 	counter *counter
@@ -138,7 +142,7 @@ func NewReader(in io.Reader, opt Options) (*Reader, error) {
 	if opt.MaxMemory == 0 {
 		opt.MaxMemory = DefaultMemory
 	}
-	r := &Reader{counter: &counter{r: in}, size: opt.Size, next: 1}
+	r := &Reader{counter: &counter{r: in}, size: opt.Size, next: 1, memory: newFootprint(opt)}
 	r.accents.join = opt.Dialect.joinsAccents()
 	plain, err := r.decompress(opt)
 	if err == nil {
@@ -169,9 +173,9 @@ func (r *Reader) open(in io.Reader, plain *bufio.Reader, opt Options) (source, e
 	case NDJSON, JSON:
 		return newJSON(plain, opt)
 	case Parquet:
-		return newParquet(in, plain, len(r.closers) > 0, opt)
+		return newParquet(in, plain, len(r.closers) > 0, opt, r.memory)
 	case Arrow, ArrowFile:
-		return newArrow(in, plain, len(r.closers) > 0, opt)
+		return newArrow(in, plain, len(r.closers) > 0, opt, r.memory)
 	case Workbook:
 		src, closer, err := newWorkbook(plain, opt)
 		if err == nil {
@@ -253,12 +257,20 @@ func (r *Reader) decompress(opt Options) (*bufio.Reader, error) {
 	default:
 		plain = raw
 	}
-	return r.buffered(&limited{r: plain, in: r.counter, opt: opt}), nil
+	return r.buffered(&limited{r: plain, in: r.counter, opt: opt, memory: r.memory}), nil
 }
 
 // isZstd says whether a stream begins as one of zstd does: with a frame, or with one to be skipped, which pzstd and other
 // tools write first.
 func isZstd(magic uint32) bool { return magic == 0xfd2fb528 || magic&^0xf == 0x184d2a50 }
+
+// damaged is the error of a decoder that has given up. A panic is also how its allocator refuses memory.
+func damaged(cause any) error {
+	if refused, ok := cause.(guard.Refusal); ok {
+		return refused.Cause
+	}
+	return fmt.Errorf("the file is damaged: %v", cause)
+}
 
 // Next returns the next batch, io.EOF after the last. Any other error ends the file. The batch is valid
 // until the next call.
@@ -269,7 +281,7 @@ func (r *Reader) Next() (b *Batch, err error) {
 	// The decoders of the columnar formats panic on hostile input; whatever gets past the checks ends here.
 	defer func() {
 		if p := recover(); p != nil {
-			b, err = nil, fmt.Errorf("the file is damaged: %v", p)
+			b, err = nil, damaged(p)
 		}
 		if err != nil {
 			r.err = err
@@ -277,6 +289,7 @@ func (r *Reader) Next() (b *Batch, err error) {
 		}
 	}()
 	r.batch.reset(r.next)
+	r.memory.nextBatch()
 	err = r.src.fill(&r.batch)
 	r.next += int64(r.batch.Source)
 	if errors.Is(err, io.EOF) && r.batch.Source > 0 {
@@ -385,10 +398,11 @@ func (c *counter) Read(p []byte) (int, error) {
 
 // limited bounds what comes out of a decompressor.
 type limited struct {
-	r   io.Reader
-	in  *counter
-	opt Options
-	n   int64
+	r      io.Reader
+	in     *counter
+	opt    Options
+	n      int64
+	memory *footprint // what is read for a batch may all be in memory at once
 }
 
 func (g *limited) Read(p []byte) (int, error) {
@@ -399,6 +413,9 @@ func (g *limited) Read(p []byte) (int, error) {
 	}
 	if g.opt.MaxRatio > 0 && g.n > 1<<20 && g.n > g.opt.MaxRatio*g.in.n {
 		return 0, fmt.Errorf("%w: more than %d times what was sent", ErrTooLarge, g.opt.MaxRatio)
+	}
+	if refused := g.memory.addToBatch(n); refused != nil {
+		return 0, refused
 	}
 	return n, err
 }

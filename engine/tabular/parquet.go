@@ -16,16 +16,18 @@ import (
 // parquetReader reads the leaves of a Parquet file column by column, a page at a time, without pqarrow:
 // that one decodes in goroutines, whose panics on hostile files nobody can recover.
 type parquetReader struct {
-	in    io.ReaderAt
-	size  int64
-	limit int64
-	mem   *guard.Memory
-	file  *file.Reader
-	cols  []parquetColumn
-	group int   // next row group
-	left  int64 // rows left in the current one
-	row   int64
-	total int64
+	in     io.ReaderAt
+	size   int64
+	limit  int64
+	mem    *guard.Memory // of the library
+	memory *footprint
+	pages  []*pages // of the row group
+	file   *file.Reader
+	cols   []parquetColumn
+	group  int   // next row group
+	left   int64 // rows left in the current one
+	row    int64
+	total  int64
 
 	scratch sync.Pool // of the library, which uses it to pass over values
 }
@@ -37,7 +39,7 @@ type parquetColumn struct {
 	levels levels
 	elem   Column // of a list: the type of an element
 	texts  bool   // the values are texts as they are stored
-	open   func(file.ColumnChunkReader) (values, error)
+	open   func(file.ColumnChunkReader, *footprint) (values, error)
 	values values
 }
 
@@ -48,13 +50,13 @@ type levels struct {
 	repDef int16 // definition level from which on a list has an element
 }
 
-func newParquet(in io.Reader, plain *bufio.Reader, compressed bool, opt Options) (src source, err error) {
+func newParquet(in io.Reader, plain *bufio.Reader, compressed bool, opt Options, memory *footprint) (src source, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			src, err = nil, fmt.Errorf("the Parquet footer is damaged: %v", p)
 		}
 	}()
-	r := &parquetReader{limit: opt.MaxMemory, mem: guard.NewMemory(opt.MaxMemory)}
+	r := &parquetReader{limit: opt.MaxMemory, mem: guard.NewMemory(opt.MaxMemory).Within(&memory.Budget), memory: memory}
 	if r.in, r.size, err = randomAccess(in, plain, compressed, opt); err != nil {
 		return nil, err
 	}
@@ -144,6 +146,10 @@ func (r *parquetReader) nextGroup() error {
 		return io.EOF
 	}
 	r.mem.Forget()
+	for _, p := range r.pages {
+		p.close()
+	}
+	r.pages = nil
 	rg := r.file.RowGroup(r.group)
 	r.group++
 	if r.left = rg.NumRows(); r.left == 0 {
@@ -183,14 +189,15 @@ func (r *parquetReader) openChunk(rg *file.RowGroupReader, c *parquetColumn) err
 		return err
 	}
 	leaf := r.file.MetaData().Schema.Column(c.leaf)
-	pages, err := newPages(r.in, r.size, r.limit, leaf, meta)
+	pages, err := newPages(r.in, r.size, r.limit, leaf, meta, r.memory)
 	if err != nil {
 		return err
 	}
+	r.pages = append(r.pages, pages)
 	if c.texts && readsTexts(meta.Encodings()) {
-		c.values = newTextPages(pages, c.levels)
+		c.values = newTextPages(pages, c.levels, r.memory)
 		return nil
 	}
-	c.values, err = c.open(file.NewColumnReader(leaf, pages, r.mem, &r.scratch))
+	c.values, err = c.open(file.NewColumnReader(leaf, pages, r.mem, &r.scratch), r.memory)
 	return err
 }

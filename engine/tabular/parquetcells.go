@@ -1,6 +1,7 @@
 package tabular
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"unicode/utf8"
@@ -47,8 +48,8 @@ type cellWriter[T any] struct {
 // openAs sets how a leaf's chunk is read: its values are of the physical type T.
 func openAs[T any](c *parquetColumn, w cellWriter[T]) {
 	lv, elem := &c.levels, &c.elem
-	c.open = func(chunk file.ColumnChunkReader) (values, error) {
-		cells, err := newCells(chunk, w, *lv)
+	c.open = func(chunk file.ColumnChunkReader, memory *footprint) (values, error) {
+		cells, err := newCells(chunk, w, *lv, memory)
 		if err == nil && lv.list {
 			return &listCells[T]{s: cells, one: *elem, narrow: chunk.Type() == parquet.Types.Float || isHalf(chunk)}, nil
 		}
@@ -62,12 +63,12 @@ func isHalf(chunk file.ColumnChunkReader) bool {
 	return half
 }
 
-func newCells[T any](chunk file.ColumnChunkReader, w cellWriter[T], lv levels) (*cells[T], error) {
+func newCells[T any](chunk file.ColumnChunkReader, w cellWriter[T], lv levels, memory *footprint) (*cells[T], error) {
 	r, ok := chunk.(batcher[T])
 	if !ok {
 		return nil, errors.New("the column's type is not the schema's")
 	}
-	return &cells[T]{r: r, chunk: chunk, write: w, levels: lv}, nil
+	return &cells[T]{r: r, chunk: chunk, write: w, levels: lv, memory: memory}, nil
 }
 
 // readAhead is how many levels of a leaf are decoded at once.
@@ -79,6 +80,7 @@ type cells[T any] struct {
 	chunk  file.ColumnChunkReader
 	write  cellWriter[T]
 	levels levels
+	memory *footprint
 	def    [readAhead]int16
 	rep    [readAhead]int16
 	vals   [readAhead]T
@@ -96,7 +98,25 @@ func (s *cells[T]) more() error {
 		return guard.ErrParquet
 	}
 	s.at, s.n, s.val, s.m = 0, int(total), 0, read
-	return err
+	return cmp.Or(err, s.memory.addToBatch(cellBytes*s.n+textBytes(s.vals[:read])))
+}
+
+// textBytes returns the length of values that are stored as bytes, 0 for others.
+func textBytes[T any](values []T) int {
+	switch values := any(values).(type) {
+	case []parquet.ByteArray:
+		return lengthOfAll(values)
+	case []parquet.FixedLenByteArray:
+		return lengthOfAll(values)
+	}
+	return 0
+}
+
+func lengthOfAll[T ~[]byte](values []T) (bytes int) {
+	for _, v := range values {
+		bytes += len(v)
+	}
+	return bytes
 }
 
 // load says whether there is another level.
@@ -183,7 +203,7 @@ type listCells[T any] struct {
 func (l *listCells[T]) fill(c *Column, row, n int, bad badRows) error {
 	for ; n > 0; row, n = row+1, n-1 {
 		why, err := l.next(c, row)
-		if err != nil {
+		if err = cmp.Or(err, l.s.memory.addTexts(c)); err != nil {
 			return err
 		}
 		if why != "" {

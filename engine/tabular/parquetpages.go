@@ -33,12 +33,15 @@ type pages struct {
 	deltas  deltas
 	page    file.Page
 	err     error
+
+	memory               *footprint
+	dictBytes, pageBytes int // that memory counts for the dictionary, and for the page at hand
 }
 
 // dictHeader is what old writers left out of a chunk's length: the header of its dictionary (PARQUET-816).
 const dictHeader = 100
 
-func newPages(in io.ReaderAt, size, limit int64, leaf *pq.Column, meta *metadata.ColumnChunkMetaData) (*pages, error) {
+func newPages(in io.ReaderAt, size, limit int64, leaf *pq.Column, meta *metadata.ColumnChunkMetaData, memory *footprint) (*pages, error) {
 	start := meta.DataPageOffset()
 	if meta.HasDictionaryPage() && meta.DictionaryPageOffset() > 0 && meta.DictionaryPageOffset() < start {
 		start = meta.DictionaryPageOffset()
@@ -50,8 +53,20 @@ func newPages(in io.ReaderAt, size, limit int64, leaf *pq.Column, meta *metadata
 	if how := meta.Compression(); !unpacks(how) {
 		return nil, fmt.Errorf("the column is compressed with %s, which cannot be read; write the file with zstd, snappy, gzip, brotli or lz4", how)
 	}
-	return &pages{in: in, at: start, end: min(start+length+dictHeader, size), left: meta.NumValues(), limit: limit, codec: meta.Compression(), leaf: leaf}, nil
+	return &pages{in: in, at: start, end: min(start+length+dictHeader, size), left: meta.NumValues(), limit: limit, codec: meta.Compression(), leaf: leaf, memory: memory}, nil
 }
+
+// hold counts memory in one of dictBytes and pageBytes.
+func (p *pages) hold(in *int, bytes int) error {
+	err := p.memory.Take(bytes)
+	if err == nil {
+		*in += bytes
+	}
+	return err
+}
+
+// close says that nothing of the chunk is in use any more.
+func (p *pages) close() { p.memory.Give(p.dictBytes + p.pageBytes) }
 
 // SetMaxPageHeaderSize is part of file.PageReader; the guard knows how long a header may be.
 func (p *pages) SetMaxPageHeaderSize(int) {}
@@ -85,6 +100,15 @@ func (p *pages) read(h guard.Page) error {
 	if h.Kind != guard.DictionaryPage && (h.Values == 0 || h.Kind != guard.DataPage && h.Kind != guard.DataPageV2) {
 		return nil
 	}
+	p.memory.Give(p.pageBytes)
+	p.pageBytes = 0
+	in, size := &p.pageBytes, h.Uncompressed+h.Compressed
+	if h.Kind == guard.DictionaryPage {
+		in, size = &p.dictBytes, size+h.Uncompressed // its texts are copied
+	}
+	if err := p.hold(in, int(size)); err != nil {
+		return err
+	}
 	data := make([]byte, h.Uncompressed) // the library keeps texts of a page beyond its end
 	levels := int(h.DefBytes + h.RepBytes)
 	if err := p.unpack(h, data, levels); err != nil {
@@ -108,6 +132,9 @@ func (p *pages) read(h guard.Page) error {
 		return err
 	}
 	if encoding != parquet.Encoding(h.Encoding) {
+		if err := p.hold(&p.pageBytes, 2*len(values)); err != nil { // deltas keeps them for its last text
+			return err
+		}
 		data = append(data[:levels:levels], values...)
 	}
 	n, buf := int32(h.Values), memory.NewBufferBytes(data)

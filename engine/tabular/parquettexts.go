@@ -18,6 +18,7 @@ type textPages struct {
 	pages  file.PageReader
 	levels levels
 	most   int // bytes of a text
+	memory *footprint
 
 	dict   change.Strings
 	faults map[uint32]string // texts of the dictionary that have no place in the column, with the reason
@@ -48,8 +49,8 @@ func readsTexts(encodings []parquet.Encoding) bool {
 	return true
 }
 
-func newTextPages(pages file.PageReader, lv levels) *textPages {
-	s := &textPages{pages: pages, levels: lv, most: schema.MaxTextBytes}
+func newTextPages(pages file.PageReader, lv levels, memory *footprint) *textPages {
+	s := &textPages{pages: pages, levels: lv, memory: memory, most: schema.MaxTextBytes}
 	s.def.width = uint(bits.Len16(uint16(lv.maxDef)))
 	if lv.list {
 		s.rep.width, s.most = 1, schema.MaxSetValueBytes
@@ -157,7 +158,8 @@ func plainText(b []byte) (text, rest []byte, ok bool) {
 	return b[4:end], b[end:], true
 }
 
-// load says whether there is another level, and decodes the next ones if need be.
+// load says whether there is another level, and decodes the next ones if need be. Texts of the dictionary are counted here, before
+// they are copied.
 func (s *textPages) load() (bool, error) {
 	if s.at < s.n {
 		return true, nil
@@ -181,8 +183,9 @@ func (s *textPages) load() (bool, error) {
 			}
 		}
 	}
+	bytes := cellBytes * s.n
 	if s.isPlain {
-		return true, nil
+		return true, s.memory.addToBatch(bytes)
 	}
 	if !s.codes.read(s.vals[:s.m]) {
 		return false, errFewValues
@@ -191,8 +194,9 @@ func (s *textPages) load() (bool, error) {
 		if int64(code) >= int64(len(s.names)) {
 			return false, guard.ErrParquet
 		}
+		bytes += min(int(s.dict.Off[code+1]-s.dict.Off[code]), s.most)
 	}
-	return true, nil
+	return true, s.memory.addToBatch(bytes)
 }
 
 // add adds the next value to the column's texts, or says why it has no place there.
@@ -203,6 +207,9 @@ func (s *textPages) add(c *Column) (reason string, err error) {
 			return "", errFewValues
 		}
 		s.plain = rest
+		if err := s.memory.addToBatch(len(text)); err != nil {
+			return "", err
+		}
 		if reason = checkText(text, s.most); reason == "" {
 			c.Texts.Append(text)
 		}

@@ -11,6 +11,8 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow/ipc"
 	"github.com/apache/arrow/go/v17/arrow/memory"
+
+	"github.com/musterdb/muster/engine/reserve"
 )
 
 // MagicArrow begins and ends an Arrow file.
@@ -25,19 +27,45 @@ var ErrMemory = errors.New("a block of the file needs more memory than allowed; 
 // Memory is an allocator with a limit on what is live. It panics with ErrMemory, as the interface has no
 // error; whoever decodes recovers.
 type Memory struct {
-	mem   memory.Allocator
-	limit int64
-	live  atomic.Int64
+	mem    memory.Allocator
+	limit  int64
+	live   atomic.Int64
+	budget *reserve.Budget // may be nil
 }
+
+// Refusal is what a Memory panics with if its budget has no room.
+type Refusal struct{ Cause error }
+
+func (r Refusal) Error() string { return r.Cause.Error() }
+
+func (r Refusal) Unwrap() error { return r.Cause }
 
 // NewMemory returns an allocator that hands out at most limit bytes at a time.
 func NewMemory(limit int64) *Memory {
 	return &Memory{mem: memory.NewGoAllocator(), limit: limit}
 }
 
+// Within has the allocator count what is live in a budget too. Only one goroutine may use it then.
+func (c *Memory) Within(budget *reserve.Budget) *Memory {
+	c.budget = budget
+	return c
+}
+
 func (c *Memory) take(n int) {
-	if n < 0 || c.live.Add(int64(n)) > c.limit {
+	if n < 0 || int64(n) > c.limit-c.live.Load() {
 		panic(ErrMemory)
+	}
+	if c.budget != nil {
+		if err := c.budget.Take(n); err != nil {
+			panic(Refusal{err})
+		}
+	}
+	c.live.Add(int64(n))
+}
+
+func (c *Memory) give(n int) {
+	if c.live.Add(-int64(n)); c.budget != nil {
+		c.budget.Give(n)
 	}
 }
 
@@ -55,18 +83,18 @@ func (c *Memory) Reallocate(size int, b []byte) []byte {
 	if more := size - len(b); more > 0 {
 		c.take(more)
 	} else {
-		c.live.Add(int64(more))
+		c.give(-more)
 	}
 	return c.mem.Reallocate(size, b)
 }
 
 // Forget counts nothing as live any more: the page buffers of a row group that was read are garbage, given
 // back or not.
-func (c *Memory) Forget() { c.live.Store(0) }
+func (c *Memory) Forget() { c.give(int(c.live.Load())) }
 
 // Free gives b back.
 func (c *Memory) Free(b []byte) {
-	c.live.Add(-int64(len(b)))
+	c.give(len(b))
 	c.mem.Free(b)
 }
 
