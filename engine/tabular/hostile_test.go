@@ -350,3 +350,17 @@ func comparePlain(t *testing.T, name string, rec arrow.Record, want [][]string) 
 		t.Errorf("%s has %d rows", name, row)
 	}
 }
+
+// The library says io.EOF of a buffer that lies behind its message.
+func TestDamageIsNotTheEndOfAFile(t *testing.T) {
+	const rows = 10
+	for _, stream := range [][]byte{nested(t, rows), nested(t, rows, ipc.WithLZ4())} {
+		for at := 0; at+4 <= len(stream); at += 4 {
+			data := bytes.Clone(stream)
+			copy(data[at:], "\x00\x00\x01\x00")
+			if got, err := countRows(data, Options{MaxMemory: 16 << 20}); err == nil && got != rows {
+				t.Errorf("with 65,536 at byte %d the stream has %d of %d rows, and no error", at, got, rows)
+			}
+		}
+	}
+}

@@ -292,8 +292,11 @@ func (r *Reader) Next() (b *Batch, err error) {
 	r.memory.nextBatch()
 	err = r.src.fill(&r.batch)
 	r.next += int64(r.batch.Source)
-	if errors.Is(err, io.EOF) && r.batch.Source > 0 {
+	switch {
+	case err == io.EOF && r.batch.Source > 0:
 		err = nil
+	case err != io.EOF && errors.Is(err, io.EOF): // of a part of the file; callers would take it for the end of the rows
+		err = damaged(err)
 	}
 	if err != nil {
 		return nil, err
