@@ -40,11 +40,11 @@ func (s *Session) fillList(ctx context.Context, req ListRequest) (things.ListRes
 	ctx, q := s.running.enter(ctx, s, ask)
 	defer s.running.leave(q)
 	defer interrupted(ctx, req.Interrupt)()
-	r, err := tabular.NewReader(req.Body, req.Options)
+	r, done, err := s.intake.ReadRows(req.Body, req.Options)
 	if err != nil {
 		return things.ListResult{}, s.explain(ctx, ask, unreadIn(ctx, err))
 	}
-	defer func() { _ = r.Close() }()
+	defer done()
 	read, rejected := int64(0), int64(0)
 	res, err := s.things.FillList(ctx, things.Base{Name: req.Base}, stmt, func(put func([]string) error) error {
 		for {

@@ -47,11 +47,11 @@ func (s *Session) FillSegment(ctx context.Context, req SegmentRequest) (SegmentR
 }
 
 func (s *Session) fillSegment(ctx context.Context, req SegmentRequest, stmt *ast.CreateSegment, q *query) (SegmentResult, error) {
-	r, err := tabular.NewReader(req.Body, req.Options)
+	r, done, err := s.intake.ReadRows(req.Body, req.Options)
 	if err != nil {
 		return SegmentResult{}, unreadIn(ctx, err)
 	}
-	defer func() { _ = r.Close() }()
+	defer done()
 	sch, err := s.node.Schema(req.Base)
 	if err == nil {
 		err = s.policy(sch).Mask.CheckStatement(stmt)

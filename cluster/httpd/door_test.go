@@ -30,7 +30,12 @@ func newDoor(t *testing.T, dir string) (*door, func()) {
 
 func configured(t *testing.T, dir string, cfg Config) (*door, func()) {
 	t.Helper()
-	n, err := node.Open(node.Config{Dir: dir})
+	return doorOfNode(t, node.Config{Dir: dir}, cfg)
+}
+
+func doorOfNode(t *testing.T, of node.Config, cfg Config) (*door, func()) {
+	t.Helper()
+	n, err := node.Open(of)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -104,7 +104,7 @@ func writeBatches(ctx context.Context, to *node.Node, sch *schema.Schema, batche
 		block.Memory = blockMemories.Get().(*change.Memory)
 		defer blockMemories.Put(block.Memory)
 		block.Memory.Reset()
-		if block.Change, block.Parts, err = change.DecodeParts(block.Memory, batches[i].change); err != nil {
+		if block.Change, block.Parts, err = change.DecodeParts(block.Memory, batches[i].change, nil); err != nil {
 			return nil, err
 		}
 	}

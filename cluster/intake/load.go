@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/tables"
+	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/change"
@@ -57,9 +58,12 @@ func (w *Writer) LoadBlocks(ctx context.Context, base string, blocks []Block) ([
 		all[i].Memory = blockMemories.Get().(*change.Memory)
 		defer blockMemories.Put(all[i].Memory)
 	}
+	memory := w.node.NewUpload()
+	defer memory.Close()
+	allow := blockBudget(memory)
 	var decoding sync.WaitGroup
 	for i, b := range blocks {
-		decoding.Go(func() { errs[i] = w.decodeBlock(sch, b, &all[i]) })
+		decoding.Go(func() { errs[i] = w.decodeBlock(sch, b, &all[i], allow) })
 	}
 	decoding.Wait()
 	for _, err := range errs {
@@ -86,13 +90,33 @@ func (w *Writer) LoadBlocks(ctx context.Context, base string, blocks []Block) ([
 // blockMemories is room for blocks while they are written.
 var blockMemories = sync.Pool{New: func() any { return new(change.Memory) }}
 
+// maxBlockMemory bounds the decoded blocks of one request. Equal values take no bytes in a block, so its length bounds nothing.
+const maxBlockMemory = 512 << 20
+
+var errLargeBlocks = diag.New(diag.Limit, diag.Span{}, "the blocks of the request take more than %d MiB of memory when they are unpacked", maxBlockMemory>>20).
+	WithHint("send fewer blocks at once")
+
+// blockBudget returns what the decoders of a request's blocks ask for memory, side by side.
+func blockBudget(account reserve.Account) (allow func(bytes int) error) {
+	var mu sync.Mutex
+	budget := reserve.Budget{Limit: maxBlockMemory, Over: errLargeBlocks, Lease: reserve.Lease{Account: account}}
+	return func(bytes int) error {
+		mu.Lock()
+		defer mu.Unlock()
+		return budget.Take(bytes)
+	}
+}
+
 // decodeBlock reads a block and makes sure that it may be written.
-func (w *Writer) decodeBlock(sch *schema.Schema, b Block, to *node.Block) error {
+func (w *Writer) decodeBlock(sch *schema.Schema, b Block, to *node.Block, allow func(bytes int) error) error {
 	if err := w.checkLoad(sch, b.Producer); err != nil {
 		return err
 	}
 	to.Memory.Reset()
-	ch, parts, err := change.DecodeParts(to.Memory, b.Change)
+	ch, parts, err := change.DecodeParts(to.Memory, b.Change, allow)
+	if err != nil && !errors.Is(err, change.ErrBytes) {
+		return err
+	}
 	if err == nil {
 		err = w.checkBlock(sch, ch)
 	}

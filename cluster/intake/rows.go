@@ -73,11 +73,11 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 	if err := w.checkTarget(&req); err != nil {
 		return nil, err
 	}
-	r, err := tabular.NewReader(req.Body, req.Options)
+	r, done, err := w.ReadRows(req.Body, req.Options)
 	if err != nil {
 		return nil, Unreadable(err)
 	}
-	defer func() { _ = r.Close() }()
+	defer done()
 	in := &upload{Writer: w, base: req.Base, stmt: stmt, key: req.BatchKey, reader: r, total: &Result{}}
 	if req.Bulk {
 		in.backlog = &backlog{}
@@ -88,6 +88,20 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 		return nil, in.partly(err)
 	}
 	return in.total, nil
+}
+
+// ReadRows returns a reader of a client's rows whose memory counts against the node's. Unless it fails, done must follow.
+func (w *Writer) ReadRows(body io.Reader, opt tabular.Options) (r *tabular.Reader, done func(), err error) {
+	memory := w.node.NewUpload()
+	opt.Account = memory
+	if r, err = tabular.NewReader(body, opt); err != nil {
+		memory.Close()
+		return nil, nil, err
+	}
+	return r, func() {
+		_ = r.Close()
+		memory.Close()
+	}, nil
 }
 
 func (in *upload) readAll(ctx context.Context) error {

@@ -134,7 +134,10 @@ func (t *task) reserving(ctx context.Context) context.Context {
 	return reserve.With(ctx, t.memory)
 }
 
-// ReservedMemory returns the bytes that statements have reserved on this node.
+// NewUpload returns the part in the node's pool of memory that the rows of one request have.
+func (n *Node) NewUpload() *admission.Upload { return n.guards.memory.NewUpload() }
+
+// ReservedMemory returns the bytes that statements and uploads have reserved on this node.
 func (n *Node) ReservedMemory() int64 { return n.guards.memory.Reserved() }
 
 // guardMemory ends a statement that groups, sorts or ranks when memory runs out. Others hold little.

@@ -232,7 +232,7 @@ func TestParts(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	for range 200 {
 		whole := Encode(nil, random(r))
-		ch, parts, err := DecodeParts(nil, whole)
+		ch, parts, err := DecodeParts(nil, whole, nil)
 		if err != nil || len(parts) != len(ch.Parts) {
 			t.Fatalf("%d of %d parts, %v", len(parts), len(ch.Parts), err)
 		}
@@ -242,7 +242,7 @@ func TestParts(t *testing.T) {
 			}
 		}
 		whole[0] = Version - 1
-		if _, parts, _ := DecodeParts(nil, whole); parts != nil {
+		if _, parts, _ := DecodeParts(nil, whole, nil); parts != nil {
 			t.Fatal("parts of another version's change are taken for this one's")
 		}
 	}
@@ -410,7 +410,13 @@ func FuzzDecode(f *testing.F) {
 		f.Add(Encode(nil, random(r)))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		ch, err := Decode(b)
+		left := 1 << 20 // a few bytes can stand for 512 MiB, and comparing those takes longer than the fuzzer waits
+		ch, _, err := DecodeParts(nil, b, func(bytes int) error {
+			if left -= bytes; left < 0 {
+				return errors.New("too large")
+			}
+			return nil
+		})
 		if err != nil {
 			return
 		}

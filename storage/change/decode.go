@@ -28,13 +28,13 @@ var ErrNewer = errors.New("a newer program wrote it")
 func Decode(b []byte) (*Change, error) { return DecodeIn(nil, b) }
 
 // DecodeIn is Decode with the change's arrays in m.
-func DecodeIn(m *Memory, b []byte) (*Change, error) { return decode(m, b, nil) }
+func DecodeIn(m *Memory, b []byte) (*Change, error) { return decode(m, b, nil, nil) }
 
 // DecodeParts is DecodeIn that also returns the bytes of each part, for AppendPart. There are none if another version
-// encoded the change.
-func DecodeParts(m *Memory, b []byte) (*Change, [][]byte, error) {
+// encoded the change. allow, unless it is nil, is asked for bytes before they are made; its refusal is returned as it is.
+func DecodeParts(m *Memory, b []byte, allow func(bytes int) error) (*Change, [][]byte, error) {
 	var parts [][]byte
-	ch, err := decode(m, b, func(part []byte) { parts = append(parts, part) })
+	ch, err := decode(m, b, allow, func(part []byte) { parts = append(parts, part) })
 	if err != nil || b[0] != Version {
 		return ch, nil, err
 	}
@@ -42,9 +42,9 @@ func DecodeParts(m *Memory, b []byte) (*Change, [][]byte, error) {
 }
 
 // decode is DecodeIn; it hands the bytes of each part to took, unless that is nil.
-func decode(m *Memory, b []byte, took func(part []byte)) (*Change, error) {
+func decode(m *Memory, b []byte, allow func(bytes int) error, took func(part []byte)) (*Change, error) {
 	d := newDecoder(b)
-	d.mem = m
+	d.mem, d.allow = m, allow
 	if d.version = d.byte(); d.err == nil && d.version > Version {
 		return nil, fmt.Errorf("%w: %w: version %d, this program knows %d to %d", ErrBytes, ErrNewer, d.version, oldest, Version)
 	}
@@ -52,7 +52,7 @@ func decode(m *Memory, b []byte, took func(part []byte)) (*Change, error) {
 		return nil, fmt.Errorf("%w: version %d, this program knows %d to %d", ErrBytes, d.version, oldest, Version)
 	}
 	ch := &Change{}
-	for n := d.count(maxParts, "parts"); n > 0 && d.err == nil; n-- {
+	for n := d.count(maxParts, "parts"); n > 0 && d.allowed(int(unsafe.Sizeof(Track{}))); n-- {
 		from := d.b
 		ch.Parts = append(ch.Parts, d.part())
 		if took != nil {
@@ -80,6 +80,7 @@ type decoder struct {
 	spare   int // bytes of arrays that may still be made
 	version byte
 	mem     *Memory
+	allow   func(bytes int) error // may be nil
 	err     error
 }
 
@@ -178,6 +179,15 @@ func (d *decoder) take(n int) bool {
 	if d.spare -= n; d.spare < 0 {
 		d.fail("the change holds more than %d bytes of values", maxDecoded)
 		return false
+	}
+	return d.allowed(n)
+}
+
+func (d *decoder) allowed(bytes int) bool {
+	if d.err == nil && d.allow != nil {
+		if d.err = d.allow(bytes); d.err != nil {
+			d.b = nil
+		}
 	}
 	return d.err == nil
 }
@@ -287,7 +297,7 @@ func (d *decoder) track() *Track {
 func (d *decoder) columns(rows, most int) []Column {
 	n := d.count(most, "columns")
 	var cols []Column
-	for ; n > 0 && d.err == nil; n-- {
+	for ; n > 0 && d.allowed(int(unsafe.Sizeof(Column{}))); n-- {
 		cols = append(cols, d.column(rows))
 	}
 	return cols
