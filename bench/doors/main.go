@@ -80,15 +80,17 @@ func (r *run) compare(what string, baseline side, others ...side) error {
 			taken[i] = append(taken[i], figure)
 		}
 	}
-	b := quantile(taken[len(others)], 0.5)
+	b := taken[len(others)]
 	for i, other := range others {
-		a := quantile(taken[i], 0.5)
-		fmt.Printf("| %s | %s: %.0f | %s: %.0f | %.2f |\n", what, other.name, a, baseline.name, b, a/b)
+		ratios := make([]float64, r.rounds) // within each round, since the speed of a shared machine drifts
+		for round, a := range taken[i] {
+			ratios[round] = a / b[round]
+		}
+		fmt.Printf("| %s | %s: %.0f | %s: %.0f | %.2f |\n", what, other.name, quantile(taken[i], 0.5), baseline.name, quantile(b, 0.5), quantile(ratios, 0.5))
 	}
 	return nil
 }
 
 func quantile(values []float64, q float64) float64 {
-	slices.Sort(values)
-	return values[int(q*float64(len(values)))]
+	return slices.Sorted(slices.Values(values))[int(q*float64(len(values)))]
 }

@@ -120,17 +120,18 @@ func ingestTable(s *server, t *table) error {
 	return err
 }
 
+// export keeps its connections, as a program does: TCP and gRPC both widen their windows during the first megabytes.
 func (r *run) export() error {
-	rate := func(connect dialer) func() (float64, error) {
+	conns, err := open(4, r.plain.overHTTP, r.plain.overFlight, r.secure.overHTTP, r.secure.overFlight)
+	if err != nil {
+		return err
+	}
+	defer conns.close()
+	rate := func(c connection) func() (float64, error) {
 		return func() (float64, error) {
-			conns, err := open(1, connect)
-			if err != nil {
-				return 0, err
-			}
-			defer conns.close()
 			begin, total := time.Now(), 0.0
 			for total == 0 || time.Since(begin) < r.turn {
-				rows, err := conns[0].export("SELECT id, signup_at, age, country FROM contacts")
+				rows, err := c.export("SELECT id, signup_at, age, country FROM contacts")
 				if err != nil || rows != int64(r.events/5) {
 					return 0, errors.Join(err, fmt.Errorf("%d rows came", rows))
 				}
@@ -140,6 +141,6 @@ func (r *run) export() error {
 		}
 	}
 	return errors.Join(
-		r.compare("export to Go, rows/s", side{"Arrow over HTTP", rate(r.plain.overHTTP)}, side{"Flight", rate(r.plain.overFlight)}),
-		r.compare("export with TLS to Go, rows/s", side{"Arrow over HTTP", rate(r.secure.overHTTP)}, side{"Flight", rate(r.secure.overFlight)}))
+		r.compare("export to Go, rows/s", side{"Arrow over HTTP", rate(conns[0])}, side{"Flight", rate(conns[1])}),
+		r.compare("export with TLS to Go, rows/s", side{"Arrow over HTTP", rate(conns[2])}, side{"Flight", rate(conns[3])}))
 }
