@@ -221,7 +221,8 @@ func TestRecordsThatLackAPropertyNameTheirBlocks(t *testing.T) {
 	}
 	m.index.Load(rows)
 	read := 0
-	m.index.Warm(func() bool { read++; return true })
+	for m.index.Warm(func() bool { read++; return true }) {
+	}
 	if all := len(m.shard.OwnView().Tile(et.ID, 0).Blocks()); read == 0 || read > all/2 {
 		t.Errorf("%d of %d blocks were read for the few events of one contact", read, all)
 	}

@@ -9,8 +9,10 @@ import (
 )
 
 const (
-	// sliceEvents is about how many events one step of warming reads, in some 3 ms. Its last quarter cannot be given up.
-	sliceEvents = 32 << 10
+	// sliceEvents is about how many events one step of warming reads, in 1 to 2 ms. A write may have to wait for all of it.
+	sliceEvents = 8 << 10
+	// loadSliceEvents is that of a step which a load takes along. Each step passes over the whole chunk, so long ones cost less in all.
+	loadSliceEvents = 32 << 10
 	// freeMisses is how often a replay of the log, or a load, passes over a chunk for its own rows. Each further pass warms a slice too
 	// unless Warm keeps up, so that they do not pay for a pass at every write.
 	freeMisses = 8
@@ -40,7 +42,7 @@ func (x *Index) Load(rows []uint32) {
 		}
 		c, bulk := x.chunks[k], x.replaying || kernel.Count(l.wanted[:]) >= loadRows
 		if c.misses, x.misses = c.misses+1, x.misses+1; bulk && min(c.misses, x.misses) > freeMisses {
-			c.warmed = x.wantSlice(l, int(k))
+			c.warmed = x.wantSlice(l, int(k), loadSliceEvents)
 		}
 		x.search(l, int(k), always)
 		if x.store(l, int(k)); !bulk && x.misses >= missesPerSlice {
@@ -71,7 +73,7 @@ func (x *Index) Warm(proceed func() bool) bool {
 		}
 		if c.warmed < x.view.ChunkLen(k) {
 			l := loaders.Get().(*loader)
-			if warmed := x.wantSlice(l, k); x.search(l, k, proceed) {
+			if warmed := x.wantSlice(l, k, sliceEvents); x.search(l, k, proceed) {
 				x.store(l, k)
 				c.warmed, x.misses = warmed, 0
 			} else {
@@ -86,8 +88,9 @@ func (x *Index) Warm(proceed func() bool) bool {
 	return false
 }
 
-// wantSlice adds the next rows of a chunk's warming to those that are loaded, and returns how far it is with them.
-func (x *Index) wantSlice(l *loader, k int) (warmed int) {
+// wantSlice adds the next rows of a chunk's warming, with about so many events, to those that are loaded, and returns how far it is
+// with them.
+func (x *Index) wantSlice(l *loader, k, wanted int) (warmed int) {
 	events := 0
 	for i := range x.layout {
 		if t := x.view.Tile(x.layout[i].Event, k); t != nil {
@@ -96,7 +99,7 @@ func (x *Index) wantSlice(l *loader, k int) (warmed int) {
 	}
 	live := x.view.Live(k)[:kernel.Words(x.view.ChunkLen(k))]
 	c, _ := x.at(uint32(k<<16 + x.view.ChunkLen(k) - 1))
-	to := min(len(live), c.warmed/64+1+len(live)*sliceEvents/(events+1))
+	to := min(len(live), c.warmed/64+1+len(live)*wanted/(events+1))
 	if x.replaying {
 		to = len(live)
 	}
