@@ -50,7 +50,7 @@ func metricsHandler(svc *api.Service, cfg Config) http.Handler {
 		gauge("muster_certificate_expiry_timestamp_seconds", "When the certificate for clients ends.", func() float64 { return float64(cfg.CertificateExpires().Unix()) })
 	}
 	gauge("muster_watches", "WATCH statements that run.", func() float64 { return float64(m.Watches.Load()) })
-	gauge("muster_reserved_memory_bytes", "Memory that running statements have reserved.", func() float64 { return float64(svc.ReservedMemory()) })
+	gauge("muster_reserved_memory_bytes", "Memory that running statements and uploads have reserved.", func() float64 { return float64(svc.ReservedMemory()) })
 	gauge("muster_leaf_bytes", "Memory of kept answers.", func() float64 { return float64(leaves().Bytes) })
 	gauge("muster_leaf_budget_bytes", "Memory that kept answers may take.", func() float64 { return float64(max(0, leaves().Budget)) })
 	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "muster_ready", Help: "1 if every group serves."}, func() float64 {
