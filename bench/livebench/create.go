@@ -58,6 +58,7 @@ func (r *run) create(ctx context.Context) (err error) {
 	if err := r.widenMany(ctx); err != nil {
 		return err
 	}
+	r.refreshStalls = r.server.stalls.take(node.LiveRefreshed)
 	// The log of these statements makes images due, which would be written during the next measurement.
 	before := processorTime()
 	r.server.node.WriteImages(ctx)
@@ -92,15 +93,15 @@ func (r *run) besidePause(ctx context.Context, pause time.Duration) (bench.Sprea
 // stallLog is a node's log that keeps for how long new definitions held the writes of a group.
 type stallLog struct {
 	mu     sync.Mutex
-	stalls bench.Spread
+	stalls map[string]bench.Spread // by message
 }
 
 func (l *stallLog) Handle(_ context.Context, r slog.Record) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for a := range r.Attrs {
-		if r.Message == node.LiveDefined && a.Key == "stall" {
-			l.stalls = append(l.stalls, a.Value.Duration())
+		if a.Key == "stall" {
+			l.stalls[r.Message] = append(l.stalls[r.Message], a.Value.Duration())
 		}
 	}
 	return nil
@@ -110,9 +111,13 @@ func (l *stallLog) Enabled(context.Context, slog.Level) bool { return true }
 func (l *stallLog) WithAttrs([]slog.Attr) slog.Handler       { return l }
 func (l *stallLog) WithGroup(string) slog.Handler            { return l }
 
-func (l *stallLog) taken() (stalls bench.Spread) {
+// taken returns the stalls of changes of the schema since the last call.
+func (l *stallLog) taken() bench.Spread { return l.take(node.LiveDefined) }
+
+func (l *stallLog) take(message string) bench.Spread {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	stalls, l.stalls = l.stalls, nil
+	stalls := l.stalls[message]
+	delete(l.stalls, message)
 	return stalls
 }

@@ -14,7 +14,8 @@ type figures struct {
 	stalls, besideSingle, betweenSingle bench.Spread // of the CREATEs that come one at a time
 	scriptStalls, besideScript          bench.Spread // of the others
 	answers, entries, exits             bench.Spread
-	alterStalls, besideLoad             bench.Spread
+	alterStalls, refreshStalls          bench.Spread
+	besideLoad                          bench.Spread
 	processor, imaging                  time.Duration
 	loaded, evaluatedTwice              time.Duration
 	starts                              [2]time.Duration // after a stop, with replay
@@ -48,6 +49,7 @@ func report(w io.Writer, cfg Config, without, with *figures) {
 	spread("a CREATE of a script holds the writes of a group", func(f *figures) bench.Spread { return f.scriptStalls })
 	spread("– single writes meanwhile", func(f *figures) bench.Spread { return f.besideScript })
 	spread("ALTER EVENT … ADD holds the writes of a group", func(f *figures) bench.Spread { return f.alterStalls })
+	spread("a refresh of ranks and populations holds the writes of a group", func(f *figures) bench.Spread { return f.refreshStalls })
 	number("processor time for an image of all groups, s", 1, func(f *figures) float64 { return f.imaging.Seconds() })
 	number("start after a stop, s", 1, func(f *figures) float64 { return f.starts[0].Seconds() })
 	number(fmt.Sprintf("start that replays %s of writes, s", cfg.For/2), 1, func(f *figures) float64 { return f.starts[1].Seconds() })

@@ -56,7 +56,7 @@ type server struct {
 }
 
 func open(dir string, c *clock) (*server, error) {
-	begin, stalls := time.Now(), new(stallLog)
+	begin, stalls := time.Now(), &stallLog{stalls: map[string]bench.Spread{}}
 	n, err := node.Open(node.Config{Dir: dir, Logger: slog.New(stalls), Clock: func() int64 { return c.now().UnixMilli() }})
 	if err != nil {
 		return nil, err

@@ -135,8 +135,11 @@ func (m *machine) applyData(cmd *command.Command) (change.Result, error) {
 	return s.Apply(ch, cmd.Stamp)
 }
 
-// LiveDefined is logged when a shard has got other live segments, with the time for which that held its writes.
-const LiveDefined = "live segments defined"
+// These are logged with the time for which they held the writes of a shard.
+const (
+	LiveDefined   = "live segments defined"   // with a new schema
+	LiveRefreshed = "live segments refreshed" // with new boundaries, or new rows of look-ups and lists
+)
 
 func (m *machine) applyLive(cmd *command.Command) (change.Result, error) {
 	if len(cmd.Payload) < 4 {
@@ -155,10 +158,14 @@ func (m *machine) applyLive(cmd *command.Command) (change.Result, error) {
 		m.mu.Unlock()
 	}
 	l, began := m.live(base), time.Now()
-	before := l.Definitions()
+	before, version := l.Definitions(), s.SchemaVersion()
 	res, err := l.Command(cmd.Payload[4:], cmd.Stamp)
 	if l.Definitions() != before {
-		m.liveConfig.Feed.Logger.Debug(LiveDefined, "base", base, "stall", time.Since(began))
+		what := LiveDefined
+		if s.SchemaVersion() == version {
+			what = LiveRefreshed
+		}
+		m.liveConfig.Feed.Logger.Debug(what, "base", base, "stall", time.Since(began))
 	}
 	return res, err
 }
