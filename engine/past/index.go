@@ -131,6 +131,7 @@ func (x *Index) Fetch(rows []uint32) {
 // Follow brings the cache up to a change that was committed.
 func (x *Index) Follow(e *storage.Effects) {
 	if len(x.layout) == 0 && x.bytes == 0 {
+		x.Free() // the versions of rows would not follow
 		return
 	}
 	for _, row := range e.Created {

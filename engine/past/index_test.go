@@ -260,3 +260,38 @@ func TestCacheIsFreedWhileContactsCome(t *testing.T) {
 		t.Errorf("%d bytes stay though no event is read", m.index.Bytes())
 	}
 }
+
+// The number of a layout comes round again. The row of a deleted contact must not keep it while nothing follows who takes its place.
+func TestRowOfADeletedContactOutlivesAllNumbersOfLayouts(t *testing.T) {
+	for layouts := int64(252); layouts < 255; layouts++ {
+		m := newModel(t, 0)
+		et := &m.schema.Events[0]
+		m.use(et, 1, nil)
+		m.deleteAll()
+		for i := range layouts {
+			m.use(et, 2+i, nil)
+			for m.index.Warm(func() bool { return true }) {
+			}
+		}
+		m.use(et, 0, nil)
+		for range 3 * contacts {
+			m.track()
+		}
+		m.use(et, days, nil)
+		m.compare(contacts)
+	}
+}
+
+// deleteAll removes all contacts, and has their rows given out again.
+func (m *model) deleteAll() {
+	all := &change.Delete{}
+	all.IDs.AppendString("busy")
+	for contact := range contacts {
+		all.IDs.AppendString(strconv.Itoa(contact))
+		m.events[contact] = nil
+	}
+	m.apply(all)
+	for range 20 {
+		m.apply(&change.Maintain{Stamp: m.clock})
+	}
+}
