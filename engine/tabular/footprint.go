@@ -1,9 +1,12 @@
 package tabular
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 
 	"github.com/musterdb/muster/engine/reserve"
+	"github.com/musterdb/muster/storage/change"
 )
 
 const (
@@ -11,27 +14,34 @@ const (
 	blocksInMemory = 4
 	// cellBytes is what a cell or an element of a SET takes beside its text.
 	cellBytes = 4
+	// spareBytes is what the columns of a batch may always keep.
+	spareBytes = 4 << 20
 )
 
 // footprint counts the memory of a Reader. What Take counts stays until Give; what addToBatch counts, until the next batch.
 type footprint struct {
 	reserve.Budget
-	batch int
+	batch, batchLimit int64
 }
 
 func newFootprint(opt Options) *footprint {
-	limit := blocksInMemory * opt.MaxMemory
-	return &footprint{Budget: reserve.Budget{
-		Limit: limit, Lease: reserve.Lease{Account: opt.Account},
-		Over: fmt.Errorf("%w: reading %d rows of it takes more than %d MiB of memory", ErrTooLarge, BatchRows, limit>>20),
-	}}
+	f := &footprint{batchLimit: blocksInMemory * cmp.Or(opt.MaxMemory, DefaultMemory)}
+	f.Limit, f.Lease.Account = f.batchLimit, opt.Account
+	f.Over = fmt.Errorf("%w: reading %d rows of it takes more than %d MiB of memory", ErrTooLarge, BatchRows, f.Limit>>20)
+	if opt.MaxMemory == 0 { // a user's own file may have any number of pages open; the offsets of a batch's texts have 32 bits
+		f.Limit = math.MaxInt64
+	}
+	return f
 }
 
 // addToBatch counts bytes of the batch at hand. Those of rejected rows count too, which bounds the time of a batch.
 func (f *footprint) addToBatch(bytes int) error {
+	if f.batch+int64(bytes) > f.batchLimit {
+		return f.Over
+	}
 	err := f.Take(bytes)
 	if err == nil {
-		f.batch += bytes
+		f.batch += int64(bytes)
 	}
 	return err
 }
@@ -46,7 +56,21 @@ func (f *footprint) addTexts(c *Column) error {
 	return f.addToBatch(bytes)
 }
 
-func (f *footprint) nextBatch() {
-	f.Give(f.batch)
+// keepBatch has what was added to the batch stay counted.
+func (f *footprint) keepBatch() { f.batch = 0 }
+
+// nextBatch takes a batch that was reset. Its columns keep the memory of their texts for the next rows, unless that is far more than
+// the last ones needed: each batch may fill another column.
+func (f *footprint) nextBatch(b *Batch) {
+	kept := 0
+	for i := range b.Columns {
+		c := &b.Columns[i]
+		kept += cap(c.Texts.Bytes) + cap(c.Dict.Bytes) + cellBytes*cap(c.Texts.Off)
+	}
+	for i := 0; i < len(b.Columns) && int64(kept) > 2*f.batch+spareBytes; i++ {
+		c := &b.Columns[i]
+		c.Texts, c.Dict, c.Codes = change.Strings{}, change.Strings{}, nil
+	}
+	f.Give(int(f.batch))
 	f.batch = 0
 }

@@ -18,6 +18,8 @@ import (
 	"github.com/apache/arrow/go/v17/parquet/compress"
 	"github.com/apache/arrow/go/v17/parquet/file"
 	pq "github.com/apache/arrow/go/v17/parquet/schema"
+
+	"github.com/musterdb/muster/engine/tabular/guard"
 )
 
 // smallMemory lets a reader hold 4 MiB. Each file of swelling stands for 16 MiB at least.
@@ -89,6 +91,14 @@ func parquetOf(t *testing.T, groups, leaves int, leaf func(name string) pq.Node,
 
 func textLeaf(name string) pq.Node {
 	return pq.NewByteArrayNode(name, parquet.Repetitions.Required, -1)
+}
+
+func intLeaf(name string) pq.Node { return pq.NewInt64Node(name, parquet.Repetitions.Required, -1) }
+
+func writeInts(values []int64) func(file.ColumnChunkWriter) (int64, error) {
+	return func(w file.ColumnChunkWriter) (int64, error) {
+		return w.(*file.Int64ColumnChunkWriter).WriteBatch(values, nil, nil)
+	}
 }
 
 func writeTexts(rows int, texts ...string) func(file.ColumnChunkWriter) (int64, error) {
@@ -181,11 +191,8 @@ func TestFewBytesStandForMany(t *testing.T) {
 func TestBuffersAndPagesCount(t *testing.T) {
 	unused := array.NewDictionaryArray(repeated("", 1).DataType(), array.MakeArrayOfNull(memory.DefaultAllocator, arrow.PrimitiveTypes.Int32, 1), oneText(strings.Repeat("a", 8<<20)))
 	for name, data := range map[string][]byte{
-		"Arrow": streamOf(t, unused, ipc.WithZstd()),
-		"Parquet": parquetOf(t, 1, 1, func(name string) pq.Node { return pq.NewInt64Node(name, parquet.Repetitions.Required, -1) },
-			func(w file.ColumnChunkWriter) (int64, error) {
-				return w.(*file.Int64ColumnChunkWriter).WriteBatch(make([]int64, 1<<20), nil, nil)
-			}, parquet.WithDictionaryDefault(false), parquet.WithDataPageSize(16<<20)),
+		"Arrow":   streamOf(t, unused, ipc.WithZstd()),
+		"Parquet": parquetOf(t, 1, 1, intLeaf, writeInts(make([]int64, 1<<20)), parquet.WithDictionaryDefault(false), parquet.WithDataPageSize(16<<20)),
 	} {
 		if _, err := countRows(data, Options{Account: &pool{4 << 20}}); !errors.Is(err, errEmptyPool) {
 			t.Errorf("%s: %v", name, err)
@@ -217,5 +224,83 @@ func TestLongFilesNeedNoMoreMemory(t *testing.T) {
 		if rows, err := countRows(data, Options{MaxMemory: 2 * smallMemory}); rows != batches*BatchRows || err != nil {
 			t.Errorf("%s: %d rows, %v", name, rows, err)
 		}
+	}
+}
+
+func TestColumnsDoNotKeepWhatEarlierBatchesNeeded(t *testing.T) {
+	const columns = 12
+	run := func(text string) arrow.Array {
+		return array.NewRunEndEncodedArray(int32s(BatchRows), oneText(text), BatchRows, 0)
+	}
+	var fields []arrow.Field
+	for i := range columns {
+		fields = append(fields, arrow.Field{Name: fmt.Sprint("x", i), Type: run("").DataType()})
+	}
+	var stream bytes.Buffer
+	s := arrow.NewSchema(fields, nil)
+	w := ipc.NewWriter(&stream, ipc.WithSchema(s))
+	for i := range columns {
+		arrays := slices.Repeat([]arrow.Array{run("")}, columns)
+		arrays[i] = run(strings.Repeat("a", 512)) // 4 MiB
+		if err := w.Write(array.NewRecord(s, arrays, BatchRows)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	r, err := NewReader(&stream, Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for range columns {
+		b, err := r.Next()
+		if err != nil {
+			t.Fatal(err)
+		}
+		kept := 0
+		for _, c := range b.Columns {
+			kept += cap(c.Texts.Bytes)
+		}
+		if kept > 24<<20 {
+			t.Fatalf("the batch from row %d on holds %d MiB", b.First, kept>>20)
+		}
+	}
+}
+
+func TestPlaceFarBehindTheDictionary(t *testing.T) {
+	values := make([]int64, 64)
+	for i := range values {
+		values[i] = int64(i)
+	}
+	whole := parquetOf(t, 1, 1, intLeaf, writeInts(values))
+	f, err := file.NewParquetReader(bytes.NewReader(whole))
+	if err != nil {
+		t.Fatal(err)
+	}
+	chunk, _ := f.MetaData().RowGroup(0).ColumnChunk(0)
+	page, err := guard.ReadPage(bytes.NewReader(whole), chunk.DataPageOffset(), int64(len(whole)), 1<<20)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const far = "\x00\x00\x00\x01" // 128 MiB of values
+	for name, places := range map[string]string{"a run": "\x20\x80\x01" + far, "packed": "\x20\x03" + far + strings.Repeat("\x00", 28) + "\x70\x00\x00\x00\x00"} {
+		data := bytes.Clone(whole)
+		copy(data[chunk.DataPageOffset()+page.Header+2:], places) // behind snappy's length and the tag of a literal
+		if n := allocated(func() { _, err = countRows(data, Options{}) }); err == nil || n > 16<<20 {
+			t.Errorf("%s: %d MiB were allocated: %v", name, n>>20, err)
+		}
+	}
+}
+
+func TestFileInMemoryStaysCounted(t *testing.T) {
+	values := make([]int64, 3<<17) // 3 MiB, as one page
+	for i := range values {
+		values[i] = rand.Int63()
+	}
+	data := parquetOf(t, 1, 1, intLeaf, writeInts(values), parquet.WithDictionaryDefault(false), parquet.WithDataPageSize(16<<20))
+	r, err := NewReader(bytes.NewReader(data), Options{Account: &pool{8 << 20}}) // without a size it is a stream
+	if err == nil {
+		_, err = r.Next()
+	}
+	if !errors.Is(err, errEmptyPool) {
+		t.Errorf("the file, its page and the page unpacked fit into 8 MiB: %v", err)
 	}
 }

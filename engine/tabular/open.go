@@ -3,6 +3,7 @@ package tabular
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -139,10 +140,8 @@ func Open(path string, opt Options) (*Reader, error) {
 // NewReader reads a stream. Parquet needs its end first: a stream that is no io.ReaderAt with a Size is read
 // into memory, up to MaxMemory.
 func NewReader(in io.Reader, opt Options) (*Reader, error) {
-	if opt.MaxMemory == 0 {
-		opt.MaxMemory = DefaultMemory
-	}
 	r := &Reader{counter: &counter{r: in}, size: opt.Size, next: 1, memory: newFootprint(opt)}
+	opt.MaxMemory = cmp.Or(opt.MaxMemory, DefaultMemory)
 	r.accents.join = opt.Dialect.joinsAccents()
 	plain, err := r.decompress(opt)
 	if err == nil {
@@ -152,6 +151,7 @@ func NewReader(in io.Reader, opt Options) (*Reader, error) {
 		_ = r.Close()
 		return nil, err
 	}
+	r.memory.keepBatch() // a file may have been read whole
 	return r, nil
 }
 
@@ -177,7 +177,7 @@ func (r *Reader) open(in io.Reader, plain *bufio.Reader, opt Options) (source, e
 	case Arrow, ArrowFile:
 		return newArrow(in, plain, len(r.closers) > 0, opt, r.memory)
 	case Workbook:
-		src, closer, err := newWorkbook(plain, opt)
+		src, closer, err := newWorkbook(plain, opt, r.memory)
 		if err == nil {
 			r.closers = append(r.closers, closer)
 		}
@@ -289,7 +289,7 @@ func (r *Reader) Next() (b *Batch, err error) {
 		}
 	}()
 	r.batch.reset(r.next)
-	r.memory.nextBatch()
+	r.memory.nextBatch(&r.batch)
 	err = r.src.fill(&r.batch)
 	r.next += int64(r.batch.Source)
 	switch {

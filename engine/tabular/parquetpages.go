@@ -23,16 +23,17 @@ import (
 // LZ4 nor BYTE_STREAM_SPLIT, stops at pages without values, and hands on pages that have fewer levels than they claim,
 // for which the decoders wait for ever.
 type pages struct {
-	in      io.ReaderAt
-	at, end int64 // in the file
-	left    int64 // values that no page had yet
-	limit   int64 // bytes of a page
-	codec   compress.Compression
-	leaf    *pq.Column
-	packed  []byte // a page as it is stored
-	deltas  deltas
-	page    file.Page
-	err     error
+	in         io.ReaderAt
+	at, end    int64 // in the file
+	left       int64 // values that no page had yet
+	limit      int64 // bytes of a page
+	codec      compress.Compression
+	leaf       *pq.Column
+	dictValues int64
+	packed     []byte // a page as it is stored
+	deltas     deltas
+	page       file.Page
+	err        error
 
 	memory               *footprint
 	dictBytes, pageBytes int // that memory counts for the dictionary, and for the page at hand
@@ -54,6 +55,25 @@ func newPages(in io.ReaderAt, size, limit int64, leaf *pq.Column, meta *metadata
 		return nil, fmt.Errorf("the column is compressed with %s, which cannot be read; write the file with zstd, snappy, gzip, brotli or lz4", how)
 	}
 	return &pages{in: in, at: start, end: min(start+length+dictHeader, size), left: meta.NumValues(), limit: limit, codec: meta.Compression(), leaf: leaf, memory: memory}, nil
+}
+
+// count counts a page that is about to be read. The one before it counts until the batch ends, since values may point into it.
+func (p *pages) count(h guard.Page) error {
+	before := p.pageBytes
+	p.memory.Give(before)
+	p.pageBytes = 0
+	if err := p.memory.addToBatch(before); err != nil {
+		return err
+	}
+	if h.Kind != guard.DictionaryPage {
+		return p.hold(&p.pageBytes, int(h.Uncompressed+h.Compressed))
+	}
+	p.dictValues = max(0, min(h.Values, h.Uncompressed))
+	decoded := h.Uncompressed
+	if t := p.leaf.PhysicalType(); t == parquet.Types.ByteArray || t == parquet.Types.FixedLenByteArray {
+		decoded += p.dictValues * int64(parquet.ByteArraySizeBytes)
+	}
+	return p.hold(&p.dictBytes, int(h.Uncompressed+h.Compressed+decoded))
 }
 
 // hold counts memory in one of dictBytes and pageBytes.
@@ -100,13 +120,7 @@ func (p *pages) read(h guard.Page) error {
 	if h.Kind != guard.DictionaryPage && (h.Values == 0 || h.Kind != guard.DataPage && h.Kind != guard.DataPageV2) {
 		return nil
 	}
-	p.memory.Give(p.pageBytes)
-	p.pageBytes = 0
-	in, size := &p.pageBytes, h.Uncompressed+h.Compressed
-	if h.Kind == guard.DictionaryPage {
-		in, size = &p.dictBytes, size+h.Uncompressed // its texts are copied
-	}
-	if err := p.hold(in, int(size)); err != nil {
+	if err := p.count(h); err != nil {
 		return err
 	}
 	data := make([]byte, h.Uncompressed) // the library keeps texts of a page beyond its end
@@ -221,6 +235,8 @@ func (p *pages) values(h guard.Page, b []byte) (encoding parquet.Encoding, value
 	case parquet.Encodings.PlainDict, parquet.Encodings.RLEDict:
 		if required && (len(b) == 0 || b[0] > 32 || !(&runs{b: b[1:], width: uint(b[0])}).covers(int(h.Values))) {
 			err = errFewValues
+		} else if len(b) > 0 && !p.nearDictionary(b, h.Values) {
+			err = errPastDictionary
 		}
 	case parquet.Encodings.RLE:
 		if required && (len(b) < 4 || !(&runs{b: b[4:], width: 1}).covers(int(h.Values))) {
@@ -230,6 +246,14 @@ func (p *pages) values(h guard.Page, b []byte) (encoding parquet.Encoding, value
 		err = fmt.Errorf("the values are encoded as %s, which cannot be read", encoding)
 	}
 	return encoding, b, err
+}
+
+var errPastDictionary = errors.New("a value lies past the end of its dictionary")
+
+// nearDictionary says whether the places of a page lie within the dictionary or not far behind it. The library makes room up to a
+// place before it refuses that. The width of honest places says so without unpacking them.
+func (p *pages) nearDictionary(b []byte, n int64) bool {
+	return b[0] <= 32 && (&runs{b: b[1:], width: uint(b[0])}).within(uint(bits.Len64(uint64(p.dictValues)|0xffff)), int(n))
 }
 
 // width returns the bytes of a leaf's value, 0 if they differ.

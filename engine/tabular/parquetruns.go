@@ -1,6 +1,9 @@
 package tabular
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"slices"
+)
 
 // runs reads Parquet's small numbers, which are levels and places in a dictionary: runs of one number, and stretches of
 // eight times as many as a byte says, packed bit by bit.
@@ -41,6 +44,25 @@ func (r *runs) covers(n int) bool {
 		r.left = 0
 	}
 	return n <= 0
+}
+
+// within says whether the first n numbers, as far as there are any, have at most so many bits. Nothing can be read afterwards.
+func (r *runs) within(bits uint, n int) bool {
+	var some [64]uint32
+	for ; n > 0 && r.next(); r.left = 0 {
+		all, left := r.same, min(r.left, n)
+		if n -= left; r.packed != nil {
+			all = 0
+		}
+		for ; r.packed != nil && r.width > bits && left > 0; left -= len(some) {
+			r.unpack(some[:min(left, len(some))])
+			all |= slices.Max(some[:min(left, len(some))])
+		}
+		if all>>bits != 0 {
+			return false
+		}
+	}
+	return true
 }
 
 // next begins the next run that is not empty.

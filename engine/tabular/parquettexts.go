@@ -207,9 +207,6 @@ func (s *textPages) add(c *Column) (reason string, err error) {
 			return "", errFewValues
 		}
 		s.plain = rest
-		if err := s.memory.addToBatch(len(text)); err != nil {
-			return "", err
-		}
 		if reason = checkText(text, s.most); reason == "" {
 			c.Texts.Append(text)
 		}

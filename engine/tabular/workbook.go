@@ -14,7 +14,7 @@ import (
 
 // newWorkbook reads a sheet of a workbook as a CSV without its doubts: numbers have a point and dates are ISO. The library
 // needs the whole file, which is held in memory.
-func newWorkbook(r *bufio.Reader, opt Options) (source, io.Closer, error) {
+func newWorkbook(r *bufio.Reader, opt Options, footprint *footprint) (source, io.Closer, error) {
 	data, err := io.ReadAll(io.LimitReader(r, opt.MaxMemory+1))
 	if err != nil {
 		return nil, nil, err
@@ -22,7 +22,7 @@ func newWorkbook(r *bufio.Reader, opt Options) (source, io.Closer, error) {
 	if int64(len(data)) > opt.MaxMemory {
 		return nil, nil, fmt.Errorf("the workbook has more than %d MB; save the sheet as CSV", opt.MaxMemory>>20)
 	}
-	rows, err := workbook.Open(data, opt.Dialect.Sheet, opt.MaxMemory)
+	rows, err := workbook.Open(data, opt.Dialect.Sheet, opt.MaxMemory, footprint.Take)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -33,7 +33,7 @@ func newWorkbook(r *bufio.Reader, opt Options) (source, io.Closer, error) {
 		form = *f
 		form.Canonical = true
 	}
-	s := &sheet{rows: rows}
+	s := &sheet{rows: rows, footprint: footprint}
 	c := &csvReader{say: say, form: &form, record: s.record}
 	s.to = c
 	if err = s.begin(opt.Dialect.Sheet == ""); err == nil && say.Header == HeaderFirst {
@@ -48,11 +48,12 @@ func newWorkbook(r *bufio.Reader, opt Options) (source, io.Closer, error) {
 
 // sheet hands the rows of a workbook to a csvReader.
 type sheet struct {
-	rows   *workbook.Rows
-	to     *csvReader
-	ahead  []sample // read to find the header, and not handed out yet
-	line   int
-	memory []byte
+	rows      *workbook.Rows
+	to        *csvReader
+	ahead     []sample // read to find the header, and not handed out yet
+	line      int
+	memory    []byte
+	footprint *footprint
 }
 
 // begin finds the row that names the columns. guess says that nobody named the sheet.
@@ -103,6 +104,9 @@ func (s *sheet) next() (sample, bool, error) {
 	join := s.to.say.joinsAccents()
 	r := sample{line: s.line, fields: make([]field, len(cells))}
 	for i, text := range cells {
+		if err := s.footprint.addToBatch(len(text)); err != nil { // cells share texts in the file
+			return sample{}, false, err
+		}
 		text = strings.TrimSuffix(strings.TrimSpace(text), " 00:00:00")
 		if join {
 			text = norm.NFC.String(text)

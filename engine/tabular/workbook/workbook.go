@@ -28,8 +28,8 @@ func IsOld(data []byte) bool { return bytes.HasPrefix(data, oldWorkbook) }
 var ErrOld = errors.New("the workbook is of the old .xls kind or has a password; save it as .xlsx or CSV, without one")
 
 // Open reads the workbook in data and begins with the rows of a sheet; no name stands for the first that is visible.
-// most bounds the bytes of what is unpacked.
-func Open(data []byte, sheet string, most int64) (rows *Rows, err error) {
+// most bounds the bytes of what is unpacked, and allow is asked for them first.
+func Open(data []byte, sheet string, most int64, allow func(bytes int) error) (rows *Rows, err error) {
 	// The library is written for workbooks of honest programs.
 	defer func() {
 		if p := recover(); p != nil {
@@ -39,7 +39,7 @@ func Open(data []byte, sheet string, most int64) (rows *Rows, err error) {
 	if IsOld(data) {
 		return nil, ErrOld
 	}
-	if err := check(data, most); err != nil {
+	if err := check(data, most, allow); err != nil {
 		return nil, err
 	}
 	f, err := excelize.OpenReader(bytes.NewReader(data), excelize.Options{UnzipSizeLimit: most, UnzipXMLSizeLimit: most})
@@ -48,6 +48,9 @@ func Open(data []byte, sheet string, most int64) (rows *Rows, err error) {
 	}
 	r := &Rows{file: f}
 	name, err := r.choose(sheet)
+	if err == nil {
+		err = r.checkSheet(name, most)
+	}
 	if err == nil {
 		err = r.plainFormats()
 	}
@@ -65,7 +68,7 @@ func Open(data []byte, sheet string, most int64) (rows *Rows, err error) {
 const spread = 8
 
 // check looks at what a workbook says of its parts before any is unpacked.
-func check(data []byte, most int64) error {
+func check(data []byte, most int64, allow func(bytes int) error) error {
 	z, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
 	switch {
 	case len(data) == 0:
@@ -90,7 +93,7 @@ func check(data []byte, most int64) error {
 	if !isWorkbook {
 		return errors.New("the file is a ZIP archive, but no .xlsx workbook; save the table as .xlsx or CSV")
 	}
-	return nil
+	return allow(int(total))
 }
 
 // choose returns the sheet to read.

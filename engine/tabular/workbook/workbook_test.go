@@ -196,7 +196,7 @@ func TestHostileWorkbooks(t *testing.T) {
 // TestNoWorkbook names what a file is that only its name calls a workbook.
 func TestNoWorkbook(t *testing.T) {
 	for text, want := range map[string]string{"": "it is empty", "id,n\n1,2\n": "it is no workbook"} {
-		if _, err := workbook.Open([]byte(text), "", 1<<20); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := workbook.Open([]byte(text), "", 1<<20, nil); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", text, err, want)
 		}
 	}
