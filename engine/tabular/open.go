@@ -292,10 +292,10 @@ func (r *Reader) Next() (b *Batch, err error) {
 	r.memory.nextBatch(&r.batch)
 	err = r.src.fill(&r.batch)
 	r.next += int64(r.batch.Source)
-	switch {
-	case err == io.EOF && r.batch.Source > 0:
+	switch ended := err == io.EOF; { //nolint:errorlint // a wrapped one is the end of a part of the file, not of its rows
+	case ended && r.batch.Source > 0:
 		err = nil
-	case err != io.EOF && errors.Is(err, io.EOF): // of a part of the file; callers would take it for the end of the rows
+	case !ended && errors.Is(err, io.EOF):
 		err = damaged(err)
 	}
 	if err != nil {
