@@ -304,3 +304,27 @@ func TestFileInMemoryStaysCounted(t *testing.T) {
 		t.Errorf("the file, its page and the page unpacked fit into 8 MiB: %v", err)
 	}
 }
+
+// busyOnce is an account that refuses its first request.
+type busyOnce struct{ asked bool }
+
+func (a *busyOnce) Reserve(int64) error {
+	if a.asked {
+		return nil
+	}
+	a.asked = true
+	return errEmptyPool
+}
+
+func (*busyOnce) Release(int64) {}
+
+// Who peeks at a stream may pass an error over. The bytes that were refused must not just be missing.
+func TestRefusedStreamStaysRefused(t *testing.T) {
+	const size = 1 << 20
+	in := &limited{r: bytes.NewReader(make([]byte, 2*size)), memory: newFootprint(Options{Account: &busyOnce{}})}
+	for range 2 {
+		if n, err := in.Read(make([]byte, size)); n > 0 || !errors.Is(err, errEmptyPool) {
+			t.Errorf("%d bytes, %v", n, err)
+		}
+	}
+}

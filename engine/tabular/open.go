@@ -401,24 +401,32 @@ func (c *counter) Read(p []byte) (int, error) {
 
 // limited bounds what comes out of a decompressor.
 type limited struct {
-	r      io.Reader
-	in     *counter
-	opt    Options
-	n      int64
-	memory *footprint // what is read for a batch may all be in memory at once
+	r       io.Reader
+	in      *counter
+	opt     Options
+	n       int64
+	memory  *footprint // what is read for a batch may all be in memory at once
+	refused error      // for good: the bytes are gone, and who peeks may pass an error over
 }
 
 func (g *limited) Read(p []byte) (int, error) {
+	if g.refused != nil {
+		return 0, g.refused
+	}
 	n, err := g.r.Read(p)
-	g.n += int64(n)
-	if g.opt.MaxBytes > 0 && g.n > g.opt.MaxBytes {
-		return 0, fmt.Errorf("%w: more than %d bytes", ErrTooLarge, g.opt.MaxBytes)
-	}
-	if g.opt.MaxRatio > 0 && g.n > 1<<20 && g.n > g.opt.MaxRatio*g.in.n {
-		return 0, fmt.Errorf("%w: more than %d times what was sent", ErrTooLarge, g.opt.MaxRatio)
-	}
-	if refused := g.memory.addToBatch(n); refused != nil {
-		return 0, refused
+	if g.refused = g.count(n); g.refused != nil {
+		return 0, g.refused
 	}
 	return n, err
+}
+
+func (g *limited) count(bytes int) error {
+	g.n += int64(bytes)
+	if g.opt.MaxBytes > 0 && g.n > g.opt.MaxBytes {
+		return fmt.Errorf("%w: more than %d bytes", ErrTooLarge, g.opt.MaxBytes)
+	}
+	if g.opt.MaxRatio > 0 && g.n > 1<<20 && g.n > g.opt.MaxRatio*g.in.n {
+		return fmt.Errorf("%w: more than %d times what was sent", ErrTooLarge, g.opt.MaxRatio)
+	}
+	return g.memory.addToBatch(bytes)
 }
