@@ -1,9 +1,12 @@
 package api
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"log/slog"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -83,6 +86,25 @@ func TestLiveSegmentsMoveUnasked(t *testing.T) {
 		if want, _ := sch.Segment(c.segment); err != nil || len(got) != 1 || got[0].Contact != "a" || got[0].Segment != want.ID || got[0].Entered != c.entered {
 			t.Fatalf("%+v: %+v, %v", c, got, err)
 		}
+	}
+}
+
+// refreshCounter is a log that counts how often a shard has got new boundaries.
+type refreshCounter struct{ atomic.Int64 }
+
+func (c *refreshCounter) Write(line []byte) (int, error) {
+	c.Add(int64(bytes.Count(line, []byte(node.LiveRefreshed))))
+	return len(line), nil
+}
+
+func TestWritesGoOnBetweenTheRefreshesOfTwoSegments(t *testing.T) {
+	var updates refreshCounter
+	s := newRecordedShop(t, node.Config{Logger: slog.New(slog.NewTextHandler(&updates, &slog.HandlerOptions{Level: slog.LevelDebug}))},
+		"UPSERT CONTACT 'a' SET n = 2", "CREATE LIVE SEGMENT best AS IN TOP 1 BY n", "CREATE LIVE SEGMENT above AS n > POPULATION(avg, n)",
+		"UPSERT CONTACT 'b' SET n = 3")
+	s.refresh()
+	if sch, _ := s.Schema("shop"); updates.Load() != 2*int64(sch.Options.Spread) {
+		t.Errorf("%d groups got %d updates, want one for each segment", sch.Options.Spread, updates.Load())
 	}
 }
 

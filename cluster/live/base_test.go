@@ -313,7 +313,6 @@ func unlessOverflow(err error) error {
 
 // renew finds all boundaries anew, after which their segments must have the oracle's members.
 func (b *base) renew() {
-	var renewals []live.Renewal
 	var renewed []*schema.Segment
 	d := b.leader.Definitions()
 	for _, seg := range d.Relative() {
@@ -322,16 +321,13 @@ func (b *base) renew() {
 		}
 		r, err := d.Renew(seg, b.source(b.schema))
 		if must(b.t, unlessOverflow(err)); err == nil {
-			renewals, renewed = append(renewals, r), append(renewed, seg)
+			b.note("renew segment %d", seg.ID)
+			to, err := b.leader.cfg.Cache.With(b.leader.Definitions(), r, b.now)
+			must(b.t, err)
+			b.update(b.schema, to)
+			renewed = append(renewed, seg)
 		}
 	}
-	if len(renewed) == 0 {
-		return
-	}
-	b.note("renew")
-	to, err := b.leader.cfg.Cache.With(d, renewals, b.now)
-	must(b.t, err)
-	b.update(b.schema, to)
 	for _, seg := range renewed {
 		b.compareWithOracle(seg)
 	}

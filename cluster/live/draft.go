@@ -191,20 +191,15 @@ func (d *Definitions) Renew(seg *schema.Segment, src *Source) (Renewal, error) {
 	return r, nil
 }
 
-// With returns the definitions with new boundaries, but for those of segments that have changed since these were found.
-func (c *Cache) With(d *Definitions, renewals []Renewal, clock int64) (*Definitions, error) {
-	if d == nil {
-		return nil, nil
+// With returns the definitions with new boundaries, unless their segment has changed since these were found.
+func (c *Cache) With(d *Definitions, r Renewal, clock int64) (*Definitions, error) {
+	k := key{boundariesKind, uint32(r.segment.ID)}
+	if d.orNone().items[k] == nil || r.needs[k] == nil || !r.needs.sameCondition(d.items, r.segment.ID) {
+		return d, nil
 	}
 	all := maps.Clone(d.items)
-	for _, r := range renewals {
-		k := key{boundariesKind, uint32(r.segment.ID)}
-		if all[k] == nil || r.needs[k] == nil || !r.needs.sameCondition(all, r.segment.ID) {
-			continue
-		}
-		if all[k] = r.needs[k]; all.check(r.segment, clock) != nil { // a type has changed
-			all[k] = d.items[k]
-		}
+	if all[k] = r.needs[k]; all.check(r.segment, clock) != nil { // a type has changed
+		all[k] = d.items[k]
 	}
 	return c.get(all.hash(), d, func() (items, error) { return all, nil })
 }

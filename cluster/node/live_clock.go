@@ -150,7 +150,7 @@ type liveSegment struct {
 }
 
 // refresh renews the boundaries that are due, given when each was renewed last, and returns when each is now. They are due at
-// multiples of REFRESH, so that those of many segments go to the groups together.
+// multiples of REFRESH.
 func (u *upkeep) refresh(before map[liveSegment]renewal) map[liveSegment]renewal {
 	renewed := map[liveSegment]renewal{}
 	for _, sch := range u.n.cat.Bases() {

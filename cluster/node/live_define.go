@@ -159,9 +159,9 @@ func (n *Node) prepareLive(ctx context.Context, next *schema.Schema) (done func(
 	}, nil
 }
 
-// tellLive brings groups to a schema with live segments, to the rows that its tables have now, and to new boundaries. The caller
-// holds ddl.
-func (n *Node) tellLive(ctx context.Context, groups []groupID, sch *schema.Schema, req writeRequest, renewals []live.Renewal) (change.Result, error) {
+// tellLive brings groups to a schema with live segments, to the rows that its tables have now, and to new boundaries if there are any.
+// The caller holds ddl.
+func (n *Node) tellLive(ctx context.Context, groups []groupID, sch *schema.Schema, req writeRequest, renewed *live.Renewal) (change.Result, error) {
 	ctx = context.WithoutCancel(ctx) // the next update is made from the outcome of this one
 	b, err := n.lockLive(ctx, sch)
 	if err != nil {
@@ -172,7 +172,7 @@ func (n *Node) tellLive(ctx context.Context, groups []groupID, sch *schema.Schem
 		sch = b.schema
 	}
 	before := b.definitions
-	if err := n.draft(ctx, b, sch, renewals); err != nil {
+	if err := n.draft(ctx, b, sch, renewed); err != nil {
 		return change.Result{}, err
 	}
 	usual := sync.OnceValue(func() [][]byte { return live.Update(before, b.definitions, sch) })
@@ -226,7 +226,7 @@ func liveProposal(base schema.BaseID, cmd []byte) replica.Proposal {
 }
 
 // draft brings a base's definitions up to date.
-func (n *Node) draft(ctx context.Context, b *liveBase, sch *schema.Schema, renewals []live.Renewal) (err error) {
+func (n *Node) draft(ctx context.Context, b *liveBase, sch *schema.Schema, renewed *live.Renewal) (err error) {
 	src, d := n.liveSource(ctx, sch), b.definitions
 	src.Failed = func(err error) error { // the catalog has the schema, and writes need it
 		n.cfg.Logger.Error("a live segment is not up to date", "base", sch.Name, "err", err)
@@ -239,8 +239,8 @@ func (n *Node) draft(ctx context.Context, b *liveBase, sch *schema.Schema, renew
 	if !known || !d.Follows(src.Tables) {
 		d, err = n.liveCache.Draft(src, d)
 	}
-	if err == nil && len(renewals) > 0 {
-		d, err = n.liveCache.With(d, renewals, src.Clock)
+	if err == nil && renewed != nil {
+		d, err = n.liveCache.With(d, *renewed, src.Clock)
 	}
 	if err != nil {
 		return err
@@ -266,21 +266,21 @@ func (n *Node) liveInStep(ctx context.Context, sch *schema.Schema) bool {
 }
 
 // syncLive is tellLive outside of a change of the schema, which must be the one to bring its own steps to the groups.
-func (n *Node) syncLive(ctx context.Context, sch *schema.Schema, renewals []live.Renewal) error {
-	if sch = n.newest(sch); !live.Any(sch) || len(renewals) == 0 && n.liveInStep(ctx, sch) {
+func (n *Node) syncLive(ctx context.Context, sch *schema.Schema, renewed *live.Renewal) error {
+	if sch = n.newest(sch); !live.Any(sch) || renewed == nil && n.liveInStep(ctx, sch) {
 		return nil
 	}
 	n.ddl.Lock()
 	defer n.ddl.Unlock()
 	sch, err := n.settledSchema(ctx, sch.Base)
 	if err == nil && live.Any(sch) {
-		_, err = n.tellLive(ctx, groupsOfBase(sch), sch, writeRequest{Base: sch.Base}, renewals)
+		_, err = n.tellLive(ctx, groupsOfBase(sch), sch, writeRequest{Base: sch.Base}, renewed)
 	}
 	return err
 }
 
 // renewBoundaries finds the boundaries of the segments for which due is true, and brings them to the groups. A segment for which that
-// fails keeps those that it has.
+// fails keeps those that it has. Each goes by itself, because the writes of a group wait while all segments of an update are evaluated.
 func (n *Node) renewBoundaries(ctx context.Context, sch *schema.Schema, due func(*schema.Segment) bool) error {
 	n.renewing.Lock()
 	defer n.renewing.Unlock()
@@ -292,18 +292,19 @@ func (n *Node) renewBoundaries(ctx context.Context, sch *schema.Schema, due func
 	if err != nil {
 		return err
 	}
-	var renewals []live.Renewal
 	var errs []error
 	for _, seg := range d.Relative() {
 		if !due(seg) {
 			continue
 		}
 		r, err := d.Renew(seg, n.liveSource(ctx, sch))
-		if errs = append(errs, err); err == nil {
-			renewals = append(renewals, r)
+		if err != nil {
+			errs = append(errs, err)
+		} else if err := n.syncLive(ctx, sch, &r); err != nil {
+			return firstError(append(errs, err))
 		}
 	}
-	return firstError(append(errs, n.syncLive(ctx, sch, renewals)))
+	return firstError(errs)
 }
 
 // RefreshLive is CatchUpLive that also renews all boundaries, whatever REFRESH says.
