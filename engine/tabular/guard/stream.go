@@ -36,9 +36,8 @@ type Memory struct {
 // Refusal is what a Memory panics with if its budget has no room.
 type Refusal struct{ Cause error }
 
+// Error makes it an error, which the library's readers keep when they recover.
 func (r Refusal) Error() string { return r.Cause.Error() }
-
-func (r Refusal) Unwrap() error { return r.Cause }
 
 // NewMemory returns an allocator that hands out at most limit bytes at a time.
 func NewMemory(limit int64) *Memory {
