@@ -7,6 +7,7 @@ import (
 	"runtime/metrics"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 )
 
@@ -15,6 +16,13 @@ import (
 func Machine() string {
 	return fmt.Sprintf("%s, %s/%s, %d cores, L3 %s, memory read at %.1f GB/s by all cores",
 		runtime.Version(), runtime.GOOS, runtime.GOARCH, runtime.NumCPU(), l3Size(), bandwidth())
+}
+
+// ProcessorTime returns how long this process has computed, in all its threads and in the kernel.
+func ProcessorTime() time.Duration {
+	var u syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u) // fails for wrong arguments only
+	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
 // l3Size returns the size of the last-level cache as the system says it.

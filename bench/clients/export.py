@@ -55,10 +55,12 @@ def measure(server: Server) -> None:
         "into one table": lambda reader: reader.read_all().num_rows,
     }
     for how, read in readings.items():
-        a, a_ms, b, b_ms = map(median, zip(*[timed(over_flight, read) + timed(over_http, read) for _ in range(TURNS)]))
+        turns = [timed(over_flight, read) + timed(over_http, read) for _ in range(TURNS)]
+        a, a_ms, b, b_ms = map(median, zip(*turns))
+        ratio = median(turn[0] / turn[2] for turn in turns)  # within each turn, since the speed of a shared machine drifts
         print(
             f"export with TLS to pyarrow, {how}, rows/s, medians of {TURNS} turns: Flight {a:.0f}, Arrow over HTTP {b:.0f}, "
-            f"ratio {a / b:.2f}; the client computes for {a_ms:.0f} and {b_ms:.0f} ms"
+            f"ratio {ratio:.2f}; the client computes for {a_ms:.0f} and {b_ms:.0f} ms"
         )
 
 

@@ -17,6 +17,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/flight/flightsql"
 	"github.com/apache/arrow/go/v17/arrow/memory"
 
+	"github.com/musterdb/muster/bench"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -127,20 +128,28 @@ func (r *run) export() error {
 		return err
 	}
 	defer conns.close()
-	rate := func(c connection) func() (float64, error) {
+	var exports, computed [4]float64 // of each connection; the client's processor time in ms
+	rate := func(i int) func() (float64, error) {
 		return func() (float64, error) {
-			begin, total := time.Now(), 0.0
-			for total == 0 || time.Since(begin) < r.turn {
-				rows, err := c.export("SELECT id, signup_at, age, country FROM contacts")
+			begin, before, total := time.Now(), bench.ProcessorTime(), 0.0
+			for ; total == 0 || time.Since(begin) < r.turn; exports[i]++ {
+				rows, err := conns[i].export("SELECT id, signup_at, age, country FROM contacts")
 				if err != nil || rows != int64(r.events/5) {
 					return 0, errors.Join(err, fmt.Errorf("%d rows came", rows))
 				}
 				total += float64(rows)
 			}
+			computed[i] += 1000 * (bench.ProcessorTime() - before).Seconds()
 			return total / time.Since(begin).Seconds(), nil
 		}
 	}
-	return errors.Join(
-		r.compare("export to Go, rows/s", side{"Arrow over HTTP", rate(conns[0])}, side{"Flight", rate(conns[1])}),
-		r.compare("export with TLS to Go, rows/s", side{"Arrow over HTTP", rate(conns[2])}, side{"Flight", rate(conns[3])}))
+	for i, what := range []string{"export to Go", "export with TLS to Go"} {
+		http, flight := 2*i, 2*i+1
+		if err := r.compare(what+", rows/s", side{"Arrow over HTTP", rate(http)}, side{"Flight", rate(flight)}); err != nil {
+			return err
+		}
+		a, b := computed[flight]/exports[flight], computed[http]/exports[http]
+		fmt.Printf("| – the client's processor time for one, mean ms | Flight: %.0f | Arrow over HTTP: %.0f | %.2f |\n", a, b, a/b)
+	}
+	return nil
 }

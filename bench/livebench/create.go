@@ -60,9 +60,9 @@ func (r *run) create(ctx context.Context) (err error) {
 	}
 	r.refreshStalls = r.server.stalls.take(node.LiveRefreshed)
 	// The log of these statements makes images due, which would be written during the next measurement.
-	before := processorTime()
+	before := bench.ProcessorTime()
 	r.server.node.WriteImages(ctx)
-	r.imaging = processorTime() - before
+	r.imaging = bench.ProcessorTime() - before
 	return nil
 }
 

@@ -251,21 +251,15 @@ func (r *run) profiled(load bool, work func() error) error {
 
 func (r *run) writes(ctx context.Context) (err error) {
 	debug.FreeOSMemory()
-	before := processorTime()
+	before := bench.ProcessorTime()
 	r.answers, err = r.traffic(ctx, r.For)
-	r.processor = processorTime() - before
+	r.processor = bench.ProcessorTime() - before
 	for _, u := range r.server.node.ProcessUsage() {
 		if u.Name == "resident" {
 			r.resident = u.Bytes
 		}
 	}
 	return err
-}
-
-func processorTime() time.Duration {
-	var u syscall.Rusage
-	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u) // fails for wrong arguments only
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
 // restarts times a start after a stop, and one that replays the log of half the writes.
