@@ -132,6 +132,9 @@ func TestTornTail(t *testing.T) {
 			t.Fatalf("cut at %d: the torn write is still in the file", cut)
 		}
 	}
+	torn := append([]byte(nil), whole...)
+	clear(torn[(begin+end)/2:]) // the last cut above is of one byte, which may have stayed as it was
+	writeFile(t, path, torn)
 	g, _ := start(t, Config{Dir: dir})
 	addN(t, g, n-1, 3)
 	closeGroup(t, g)
