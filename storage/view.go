@@ -90,6 +90,14 @@ func (v *View) Column(attr schema.AttrID, c int) *column.Chunk {
 	return v.cols[k].chunks[c]
 }
 
+// Columns returns Column of the first chunks; those behind them have no value. The slice is read only, and valid until a change.
+func (v *View) Columns(attr schema.AttrID) []*column.Chunk {
+	if k, ok := v.findColumn(attr); ok {
+		return v.cols[k].chunks
+	}
+	return nil
+}
+
 // Dict returns the dictionary of a TEXT or SET attribute, or nil if none of its values was ever set.
 func (v *View) Dict(attr schema.AttrID) *column.Dict {
 	if k, ok := v.findColumn(attr); ok {

@@ -15,9 +15,9 @@
 // A Tracker takes three kinds of step: the clock moves, a change is committed, the rules are replaced. It has two ways to find the
 // difference:
 //
-//   - By rows (step.go). For each contact that a write touches or that passes an edge (due.go), the terms that may change are
-//     evaluated before and after. Only segments with a term that did change are tested, their attributes all
-//     at once (gate.go). Events come from engine/past.
+//   - By rows (step.go). The contacts that a write touches (touch.go) or that pass an edge (due.go) go in batches of up to 64
+//     (batch.go). The terms that may change are evaluated before and after, each for the whole batch. Only segments with a term
+//     that did change are tested (finder.go), their attributes first (formula.go). Events come from engine/past.
 //   - By a sweep (sweep.go). engine/eval evaluates a segment over whole chunks before and after. That is the way where a template
 //     changes, or where the clock leaps.
 //

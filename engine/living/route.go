@@ -3,57 +3,70 @@ package living
 import (
 	"slices"
 
-	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/past"
 )
 
-// route leads from an event to the terms that it can change, through the selectors of its type that filter by one text, or through
+// route leads from an event to the inputs that it can change, through the selectors of its type that filter by one text, or through
 // all the others. It belongs to one shard, whose codes it has.
 type route struct {
-	slot, text int // as selectedType has them
+	slot, text int   // as selectedType has them
+	delay      int64 // as the selectors have it
 	selectors  []*selector
-	all        []int32   // their terms
-	byCode     [][]int32 // the terms of those that take a text; nil until all have met it
+	all        []int32   // their inputs
+	byCode     [][]int32 // the inputs of those that take a text; nil until it is learnt
 }
 
-// maxRouted bounds the terms that a route keeps for one text. Evaluating more takes much longer than finding them.
+// maxRouted bounds the inputs that a route keeps for one text. It leads to all of them then.
 const maxRouted = 64
 
 func (n *network) routesOf(slot int) (routes []*route) {
 	for _, sel := range n.byType[slot] {
 		text := sel.typeAt(slot).text
-		i := slices.IndexFunc(routes, func(r *route) bool { return r.text == text })
+		i := slices.IndexFunc(routes, func(r *route) bool { return r.text == text && r.delay == sel.delay })
 		if i < 0 {
-			i, routes = len(routes), append(routes, &route{slot: slot, text: text})
+			i, routes = len(routes), append(routes, &route{slot: slot, text: text, delay: sel.delay})
 		}
 		r := routes[i]
-		r.selectors, r.all = append(r.selectors, sel), append(r.all, n.bySelector[sel.number]...)
+		r.selectors, r.all = append(r.selectors, sel), append(r.all, n.selectorInput(sel))
 	}
 	return routes
 }
 
-// touch has a step touch the terms for an event of a row, given the code of its text.
-func (r *route) touch(s *step, row, code uint32) {
-	if r.text == lacking || code >= maxCodes {
-		s.touch(row, r.all)
-		return
+func (r *route) codeOf(n *network, e past.Arrival) uint32 {
+	if r.text == lacking {
+		return maxCodes
 	}
+	bits, valid := e.Events.Cell(n.layout[r.slot].Props[r.text], e.Place)
+	return codeOf(past.Cell{Bits: bits, Valid: valid})
+}
+
+// inputs returns those that an event can change. They are too many if its text is yet to be learnt.
+func (r *route) inputs(n *network, e past.Arrival) (inputs []int32, unlearnt bool) {
+	code := r.codeOf(n, e)
 	if int(code) < len(r.byCode) && r.byCode[code] != nil {
-		s.touch(row, r.byCode[code])
+		return r.byCode[code], false
+	}
+	return r.all, code < maxCodes
+}
+
+// learn asks all selectors whether they take the text of an event, which is committed.
+func (r *route) learn(b *batch, e past.Arrival) {
+	if _, unlearnt := r.inputs(b.net, e); !unlearnt {
 		return
 	}
-	found, keep := make([]int32, 0, maxRouted), true
+	history := &b.histories[0]
+	history.Clear()
+	b.index.ReadMore([]past.Arrival{e}, history)
+	found := []int32{}
 	for _, sel := range r.selectors {
-		takes, terms := s.recall(sel.typeAt(r.slot).table, code), s.net.bySelector[sel.number]
-		if takes == truthOf(scalar.False) {
-			continue
-		}
-		s.touch(row, terms)
-		if keep = keep && takes != 0 && len(found)+len(terms) <= maxRouted; keep {
-			found = append(found, terms...)
+		if b.contact(0).takes(sel, sel.typeAt(r.slot), history.Of(r.slot)[0]) {
+			found = append(found, b.net.selectorInput(sel))
 		}
 	}
-	if keep {
-		r.byCode = append(r.byCode, make([][]int32, max(0, int(code)+1-len(r.byCode)))...)
-		r.byCode[code] = append([]int32{}, found...)
+	if len(found) > maxRouted {
+		found = r.all
 	}
+	code := int(r.codeOf(b.net, e))
+	r.byCode = append(r.byCode, make([][]int32, max(0, code+1-len(r.byCode)))...)
+	r.byCode[code] = found
 }

@@ -83,11 +83,12 @@ func (s *Snapshot) membersByRows(place, chunk int, out []uint64) {
 	index.Load(rows)
 	clear(out)
 	here := newSite(net, s.view, index)
-	c := here.contact()
-	defer c.release()
-	for _, row := range rows {
-		if c.moveTo(row, s.clock); c.isMember(net.formulas[place].first, 0) {
-			out[c.place()>>6] |= 1 << (row & 63)
+	b := here.batch()
+	defer b.release()
+	for ; len(rows) > 0; rows = rows[len(b.rows):] {
+		b.take(rows, s.clock)
+		for i := range scan.BitsOf(b.members(&net.formulas[place], b.all).is) {
+			out[rows[i]&0xffff>>6] |= 1 << (rows[i] & 63)
 		}
 	}
 }

@@ -5,25 +5,28 @@ import (
 
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// compile returns the test of a term. engine/scalar evaluates every term; the frequent forms have shorter ways.
-func (l *linker) compile(x plan.Expr) test {
+// compile returns a term. engine/scalar can evaluate every term; the frequent forms have shorter ways.
+func (l *linker) compile(x plan.Expr) term {
+	t := term{threshold: l.threshold(x)}
+	switch t.lookup, t.attr = l.lookup(x); {
+	case t.attr != noAttr:
+	case t.measure != noMeasure && l.measures[t.measure].sel == nil:
+		t.attr = int32(l.measures[t.measure].attr)
+	default:
+		t.decide = l.ratio(x, oneByOne(l.test(x)))
+	}
+	return t
+}
+
+func (l *linker) test(x plan.Expr) test {
 	if t := l.tests[x]; t != nil {
 		return t
 	}
-	var short test
 	slow := l.scalar(x)
-	switch x := x.(type) {
-	case *plan.Cmp:
-		short = l.ratio(x, slow)
-	case *plan.SetHas:
-		short = l.setHas(x)
-	}
-	if short != nil {
-		return short
-	}
 	if a, ok := soleText(x).(*plan.Attr); ok && a.ID != schema.AttrIDOf {
 		return l.byCode(a, slow)
 	}
@@ -66,6 +69,13 @@ func soleText(x plan.Expr) (text plan.Expr) {
 // maxCodes bounds a table of truth values. Dictionaries give codes in order of first use, so the frequent texts have low ones.
 const maxCodes = 4096
 
+// truth is a scalar.Tri in a table, where 0 is none.
+type truth uint8
+
+func truthOf(t scalar.Tri) truth { return truth(t) + 1 }
+
+func (t truth) tri() scalar.Tri { return scalar.Tri(t - 1) }
+
 // table is where the truth values of one test of a text are remembered. All tests of one text share a sheet, with a line for each
 // code, so that those of a contact come from memory together.
 type table struct{ sheet, column int32 }
@@ -96,47 +106,18 @@ func (c *contact) remember(t table, code uint32, v scalar.Tri) scalar.Tri {
 
 // byCode makes a test of one text attribute once for each text.
 func (l *linker) byCode(x *plan.Attr, slow test) test {
-	place, table := l.attr(x.ID), l.table(source{attr: x.ID})
+	table := l.table(source{attr: x.ID})
 	return func(c *contact) scalar.Tri {
-		a, code := c.texts(place), uint32(0) // of null
-		if len(a.codes) > 0 {
-			code = a.codes[0] + 1
-		} else if a.chunk != nil {
-			return slow(c)
+		code := uint32(0) // of null
+		if chunk, place := column.At(c.view.Columns(x.ID), c.row()); chunk != nil && !chunk.Null(place) {
+			if chunk.Enc() == column.Plain {
+				return slow(c)
+			}
+			code = chunk.Code(place) + 1
 		}
 		if t := c.recall(table, code); t != 0 {
 			return t.tri()
 		}
 		return c.remember(table, code, slow(c))
-	}
-}
-
-func (l *linker) setHas(x *plan.SetHas) test {
-	attr, ok := x.X.(*plan.Attr)
-	if !ok {
-		return nil
-	}
-	place, table := l.attr(attr.ID), l.table(source{attr: attr.ID})
-	wanted := slices.Compact(slices.Sorted(slices.Values(x.Values)))
-	return func(c *contact) scalar.Tri {
-		a := c.texts(place)
-		if a.chunk == nil {
-			return scalar.Unknown
-		}
-		found := 0
-		for _, code := range a.codes {
-			t := c.recall(table, code)
-			if t == 0 {
-				_, ok := slices.BinarySearch(wanted, a.chunk.Dict().Text(code))
-				t = truthOf(c.remember(table, code, scalar.Truth(ok)))
-			}
-			if t == truthOf(scalar.True) {
-				found++
-			}
-		}
-		if x.Mode == plan.SetAll {
-			return scalar.Truth(found == len(wanted))
-		}
-		return scalar.Truth((found > 0) == (x.Mode == plan.SetAny))
 	}
 }

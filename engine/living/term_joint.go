@@ -92,6 +92,7 @@ type sequenceTerm struct {
 	links   []stepLink
 	keys    [sequence.MaxSteps]property
 	budget  int
+	wait    int64 // ms after the last positive step until it can be true; 0 with a budget, towards which younger events count too
 }
 
 func (l *linker) sequence(x *plan.Sequence) test {
@@ -99,10 +100,19 @@ func (l *linker) sequence(x *plan.Sequence) test {
 	if triesPairs(x) {
 		t.budget = pairBudget
 	}
+	for i := len(x.Steps) - 1; i >= 0 && x.Steps[i].Not && t.budget == 0; i-- {
+		if within := x.Steps[i].Within; within != nil {
+			t.wait = max(t.wait, within.MS)
+		}
+	}
 	var links []sequence.Link
 	for _, s := range x.Steps {
 		alone, link := sequence.Split(s.Sel.Filter)
-		t.sels, t.links, links = append(t.sels, l.selector(s.Sel, alone)), append(t.links, l.stepLink(link)), append(links, link)
+		delay := int64(0) // a new cart changes nothing until it can count as abandoned
+		if !s.Not && moving(x.Clock) {
+			delay = max(0, origin-x.Clock+t.wait)
+		}
+		t.sels, t.links, links = append(t.sels, l.delayedSelector(s.Sel, alone, delay)), append(t.links, l.stepLink(link)), append(links, link)
 	}
 	chain, keys := sequence.Chain(links)
 	t.pattern = sequence.New(x, chain, l.env.Zone)
@@ -124,7 +134,7 @@ func (t *sequenceTerm) test(c *contact) scalar.Tri {
 	for i, sel := range t.sels {
 		if i >= len(t.x.Steps) || t.x.Steps[i].Not {
 			lists = append(lists, between(c.selected(sel), from, clock))
-		} else if lists = append(lists, between(c.selected(sel), from, to)); len(lists[i]) == 0 {
+		} else if lists = append(lists, between(c.selected(sel), from, min(to, clock-t.wait))); len(lists[i]) == 0 {
 			return scalar.False
 		}
 	}

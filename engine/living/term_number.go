@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scan"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -15,33 +16,62 @@ import (
 
 // threshold tests whether a measure lies in a span.
 type threshold struct {
-	lo      int64
-	width   uint64 // the span's last value less lo
-	measure int32  // noMeasure if the term is no threshold
-	clock   int8   // 1 if the span is counted from the clock, else 0
+	span    scan.Span
+	measure int32 // noMeasure if the term is no threshold
+	moving  bool  // the span is counted from the clock
 
-	inside, outside, ifNull truth
+	inside, ifNull scalar.Tri // inside is true or false, and inside^1 the other
 }
 
 const noMeasure = -1
 
-func newThreshold(m *measure, span scan.Span, inside, ifNull scalar.Tri) threshold {
-	t := threshold{
-		lo: span.Lo, width: uint64(span.Hi - span.Lo), measure: m.number,
-		inside: truthOf(inside), outside: truthOf(inside.Not()), ifNull: truthOf(ifNull),
+// newThreshold does not count where it need not: a window has n events or more if it has the nth newest. Thresholds of all lengths of
+// windows share that measure, and so do those of recency.
+func (l *linker) newThreshold(m *measure, span scan.Span, inside, ifNull scalar.Tri) threshold {
+	if m.fn == plan.AggRecency && m.sel != nil && m.win.own == nil && m.win.from <= 0 { // clock − the time of the newest event
+		times := scan.Span{Lo: -max(span.Hi, -math.MaxInt64), Hi: -max(span.Lo, -math.MaxInt64)}
+		return threshold{span: times, moving: true, measure: l.newest(m, 1).number, inside: inside, ifNull: ifNull}
 	}
-	if span.Empty() {
-		t.inside = t.outside
+	if m.sel == nil || m.fn != plan.AggCount || m.win.own != nil || span.Hi < 0 || (span.Lo > 0) != (span.Hi == math.MaxInt64) {
+		return threshold{span: span, measure: m.number, inside: inside, ifNull: ifNull}
 	}
-	return t
+	n := span.Lo
+	if n <= 0 {
+		n, inside = span.Hi+1, inside.Not()
+	}
+	return threshold{
+		span: scan.Span{Lo: at(m.win.from, 0), Hi: math.MaxInt64}, moving: moving(m.win.from),
+		measure: l.newest(m, int(min(n, math.MaxInt32))).number, inside: inside, ifNull: inside.Not(),
+	}
 }
 
-func (t *threshold) of(v *measured, clock int64) truth {
-	if v.state == null {
+// ends returns those of the span under a clock.
+func (t *threshold) ends(clock int64) (lo, hi int64) {
+	clock &= -int64(oneIf(t.moving))
+	return min(t.span.Lo, math.MaxInt64-clock) + clock, min(t.span.Hi, math.MaxInt64-clock) + clock
+}
+
+// of tests a value that is not too large.
+func (t *threshold) of(v measured, clock int64) scalar.Tri {
+	switch lo, hi := t.ends(clock); {
+	case v.state == null:
 		return t.ifNull
+	case lo <= v.value && v.value <= hi:
+		return t.inside
 	}
-	inside := truth(-oneIf(uint64(v.value-int64(t.clock)*clock-t.lo) <= t.width))
-	return t.inside&inside | t.outside&^inside
+	return t.inside.Not()
+}
+
+// testThreshold gives a verdict on the wanted contacts, but for those whose values are too large, which it returns.
+func (b *batch) testThreshold(t *threshold, wanted mask, v *verdict) mask {
+	x := b.vector(t.measure, wanted)
+	lo, hi := t.ends(b.clock)
+	kernel.RangeI64(b.inside[:], x.values[:], lo, hi)
+	decided := wanted &^ (x.tooLarge | x.failed)
+	v.set(t.ifNull, decided&x.null)
+	v.set(t.inside, decided&^x.null&b.inside[0])
+	v.set(t.inside^1, decided&^x.null&^b.inside[0])
+	return wanted & x.tooLarge
 }
 
 // threshold returns the threshold that a term is.
@@ -65,14 +95,14 @@ func (l *linker) frequency(x *plan.Did) threshold {
 		count.Fn = plan.AggDays
 	}
 	span := scan.Span{Lo: int64(min(x.Min, math.MaxInt64)), Hi: int64(min(x.Max, math.MaxInt64))}
-	return newThreshold(l.measure(count), span, scalar.True, scalar.Truth(x.Max == 0))
+	return l.newThreshold(l.measure(count), span, scalar.True, scalar.Truth(x.Max == 0))
 }
 
 func (l *linker) comparison(x *plan.Cmp) threshold {
-	right, clock := x.Y, int8(0)
+	right, fromClock := x.Y, false
 	if sum, ok := right.(*plan.Arith); ok {
 		if a, ok := sum.Y.(*plan.Attr); ok && a.ID == clockAttr {
-			right, clock = sum.X, 1
+			right, fromClock = sum.X, true
 		}
 	}
 	c, ok := right.(*plan.Const)
@@ -89,9 +119,11 @@ func (l *linker) comparison(x *plan.Cmp) threshold {
 	default:
 		return threshold{measure: noMeasure}
 	}
-	t := newThreshold(m, span, scalar.Truth(x.Op != plan.Ne), scalar.Unknown)
-	t.clock = clock
-	return t
+	inside := scalar.Truth(x.Op != plan.Ne)
+	if fromClock {
+		return threshold{span: span, moving: true, measure: m.number, inside: inside, ifNull: scalar.Unknown}
+	}
+	return l.newThreshold(m, span, inside, scalar.Unknown)
 }
 
 // measureOf returns the measure that an expression is, or nil.
@@ -101,38 +133,49 @@ func (l *linker) measureOf(x plan.Expr) *measure {
 		return l.measure(x)
 	case *plan.Attr:
 		if scan.Integral(x.T.Kind) && x.T.Kind != schema.KindKey && !l.schema.HidesMembers(x.ID) {
-			return l.share(x, &measure{attr: l.attr(x.ID)})
+			return l.share(plan.String(x), &measure{attr: l.attr(x.ID)})
 		}
 	}
 	return nil
 }
 
-// ratio compiles the comparison of a quotient of two measures with a constant, as one of two products; nil for every other.
-func (l *linker) ratio(x *plan.Cmp, slow test) test {
+// ratio decides the comparison of a quotient of two measures with a constant as one of two products. It leaves the rest to slow.
+func (l *linker) ratio(cond plan.Expr, slow decide) decide {
+	x, ok := cond.(*plan.Cmp)
+	if !ok {
+		return slow
+	}
 	q, ok := x.X.(*plan.Arith)
 	k, fixed := x.Y.(*plan.Const)
 	if !ok || !fixed || q.Op != plan.Div || k.Value.Kind != schema.KindInt && k.Value.Kind != schema.KindDecimal {
-		return nil
+		return slow
 	}
 	above, below := l.measureOf(q.X), l.measureOf(q.Y)
 	if above == nil || below == nil || !q.X.Type().Numeric() || !q.Y.Type().Numeric() {
-		return nil
+		return slow
 	}
 	// a / 10^i : b / 10^j against k / 10^n is a · 10^(j+n) against b · k · 10^i. Factors below small keep the products in 63 bits.
 	const small = 1 << 31
 	left, right := math.Pow10(int(q.Y.Type().Scale+k.Value.Scale)), float64(k.Value.I)*math.Pow10(int(q.X.Type().Scale))
 	if left >= small || math.Abs(right) >= small {
-		return nil
+		return slow
 	}
-	sign := newThreshold(above, scan.IntSpan(x.Op, exact.FromInt(0), 0), scalar.Truth(x.Op != plan.Ne), scalar.Unknown)
-	return func(c *contact) scalar.Tri {
-		switch a, b := c.measure(above.number), c.measure(below.number); {
-		case a.state == tooLarge || b.state == tooLarge || uint64(a.value|b.value) >= small:
-			return slow(c)
-		case a.state == null || b.value == 0:
-			return scalar.Unknown
-		default:
-			return sign.of(&measured{value: a.value*int64(left) - b.value*int64(right)}, 0).tri()
+	signs, inside := scan.IntSpan(x.Op, exact.FromInt(0), 0), scalar.Truth(x.Op != plan.Ne)
+	return func(b *batch, contacts mask, v *verdict) {
+		over, under := b.vector(above.number, contacts), b.vector(below.number, contacts)
+		large := contacts & (over.tooLarge | under.tooLarge | over.failed | under.failed)
+		var in, out mask
+		for i := range scan.BitsOf(contacts &^ (large | over.null | under.null)) {
+			a, d := over.values[i], under.values[i]
+			difference := a*int64(left) - d*int64(right)
+			within, divides := oneIf(signs.Lo <= difference)&oneIf(difference <= signs.Hi), oneIf(d != 0)
+			large |= mask(oneIf(uint64(a|d) >= small)) << i
+			in, out = in|mask(divides&within)<<i, out|mask(divides&^within)<<i
+		}
+		v.set(inside, in&^large)
+		v.set(inside^1, out&^large)
+		if large != 0 {
+			slow(b, large, v)
 		}
 	}
 }

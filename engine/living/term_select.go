@@ -1,6 +1,7 @@
 package living
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/musterdb/muster/engine/past"
@@ -12,7 +13,9 @@ import (
 type selector struct {
 	number int
 	types  []selectedType
-	filter test // nil takes all
+	filter test  // nil takes all
+	whole  int   // the slot of its one type if it takes all events of that, else lacking
+	delay  int64 // ms: its terms look at no event that is younger
 }
 
 // selectedType is one type of a selector's events.
@@ -29,16 +32,19 @@ type selectedType struct {
 type selected struct {
 	visit  uint64
 	events []past.Event
-	own    []past.Event // memory for events, which may be the history's instead
 }
 
 // selector returns the shared form of a selector with another filter, and notes that the term uses it.
 func (l *linker) selector(x *plan.Selector, filter plan.Expr) *selector {
-	key := plan.String(&plan.Did{Sel: &plan.Selector{Events: x.Events, Filter: filter, Keep: x.Keep}})
+	return l.delayedSelector(x, filter, 0)
+}
+
+func (l *linker) delayedSelector(x *plan.Selector, filter plan.Expr, delay int64) *selector {
+	key := fmt.Sprint(delay, " ", plan.String(&plan.Did{Sel: &plan.Selector{Events: x.Events, Filter: filter, Keep: x.Keep}}))
 	s := l.selectorByKey[key]
 	if s == nil {
 		s = l.newSelector(x, filter)
-		l.selectorByKey[key] = s
+		s.delay, l.selectorByKey[key] = delay, s
 	}
 	l.termsBySelector[s.number] = appendNew(l.termsBySelector[s.number], l.term)
 	return s
@@ -63,41 +69,51 @@ func (l *linker) newSelector(x *plan.Selector, filter plan.Expr) *selector {
 		s.types = append(s.types, t)
 		l.byType[slot] = append(l.byType[slot], s)
 	}
+	if s.whole = lacking; filter == nil && len(s.types) == 1 && s.types[0].keep == 0 {
+		s.whole = s.types[0].slot
+	}
 	return s
 }
 
 // selected returns the contact's events that a selector takes, in total order.
 func (c *contact) selected(s *selector) []past.Event {
-	if list := &c.lists[s.number]; list.visit == c.visit {
-		return list.events
+	if s.whole != lacking {
+		return c.history.Of(s.whole)
 	}
-	return c.selectAnew(s)
+	return c.filtered(s)
 }
 
-func (c *contact) selectAnew(s *selector) []past.Event {
+func (c *contact) filtered(s *selector) []past.Event {
 	list := &c.lists[s.number]
-	list.visit, list.own = c.visit, list.own[:0]
+	if list.visit == c.visit {
+		return list.events
+	}
+	taken := list.events[:0]
 	for i := range s.types {
 		t := &s.types[i]
-		events := c.events(t.slot)
+		events := c.history.Of(t.slot)
 		if t.keep != 0 {
 			events = events[firstFrom(events, at(t.keep, c.clock)):]
 		}
-		if s.filter == nil && len(s.types) == 1 {
-			list.events = events
-			return events
+		if s.filter == nil {
+			taken = append(taken, events...)
+			continue
 		}
 		for _, e := range events {
-			if s.filter == nil || c.takes(s, t, e) {
-				list.own = append(list.own, e)
+			var known truth
+			if t.text != lacking {
+				known = c.recall(t.table, codeOf(c.history.Cell(e, t.text)))
+			}
+			if known == truthOf(scalar.True) || known == 0 && c.takes(s, t, e) {
+				taken = append(taken, e)
 			}
 		}
 	}
 	if len(s.types) > 1 {
-		past.Sort(list.own)
+		past.Sort(taken)
 	}
-	list.events = list.own
-	return list.own
+	list.visit, list.events = c.visit, taken
+	return taken
 }
 
 // takes says whether an event passes a selector's filter.
@@ -152,10 +168,15 @@ func firstFrom(events []past.Event, from int64) int {
 
 // between returns the events from one instant to another, both included.
 func between(events []past.Event, from, to int64) []past.Event {
-	if n := len(events); n > 0 && events[n-1].Time > to {
+	if endsAfter(events, to) {
 		events = events[:firstFrom(events, to+1)]
 	}
 	return events[firstFrom(events, from):]
+}
+
+// endsAfter says whether some events lie after an instant, which is rare.
+func endsAfter(events []past.Event, to int64) bool {
+	return len(events) > 0 && events[len(events)-1].Time > to
 }
 
 // window is a plan.Window of a template.

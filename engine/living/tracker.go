@@ -98,6 +98,11 @@ func (t *Tracker) Advance(to int64) {
 	if to == from {
 		return
 	}
+	if from < to && to < t.NextDue() {
+		t.index.Use(t.program.layout, from)
+		t.clock = to
+		return
+	}
 	before, after := t.snapshot(t.view, from), t.snapshot(t.view, to)
 	var swept []schema.SegmentID
 	if to < t.program.from || to > t.program.to {
@@ -111,8 +116,9 @@ func (t *Tracker) Advance(to int64) {
 	}
 	t.index.Use(t.program.layout, min(from, to))
 	for chunk := range t.view.Chunks() {
-		if t.due.take(chunk, from, to, func(p passing) { t.step.touch(p.row, t.program.byEdge[p.edge]) }) {
-			t.step.before(from)
+		if t.due.take(chunk, from, to, func(p passing) { t.step.touch(p.row, cause{inputs: t.program.edgeInputs(p.edge)}) }) {
+			t.step.begin(from)
+			t.step.before()
 			t.step.after(to, swept)
 		} else {
 			sweep(chunk, t.segmentsBut(swept), before, after, t.step.sink)
@@ -134,15 +140,24 @@ func (t *Tracker) segmentsBut(these []schema.SegmentID) (others []schema.Segment
 func (t *Tracker) Before(e *storage.Effects) {
 	t.effects = e
 	t.step.whole(e.Deleted, t.clock, false)
-	t.step.touchAll(e)
-	t.step.before(t.clock)
+	if t.step.touchAll(e, t.clock); !onlyAdds(e) {
+		t.step.before()
+	}
 }
+
+func onlyAdds(e *storage.Effects) bool { return len(e.Written)+len(e.Edited)+len(e.Deleted) == 0 }
 
 // After gives the transitions of the change that was committed.
 func (t *Tracker) After() {
-	t.index.Follow(t.effects)
-	t.due.follow(t.effects, t.clock)
-	t.step.after(t.clock, nil)
-	t.step.whole(t.effects.Created, t.clock, true)
-	t.effects = nil
+	e := t.effects
+	if t.effects = nil; onlyAdds(e) {
+		t.step.added()
+		t.index.Follow(e)
+	} else {
+		t.index.Follow(e)
+		t.step.after(t.clock, nil)
+	}
+	t.step.whole(e.Created, t.clock, true)
+	t.step.learn(e.Appended)
+	t.due.follow(e, t.clock)
 }

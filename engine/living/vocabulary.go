@@ -20,6 +20,7 @@ type vocabulary struct {
 	byType   [][]*selector   // by slot: the selectors that take such events
 	texts    []source        // of each sheet
 	widths   []int           // of each sheet: its tables
+	listed   []int32         // the numbers of the texts of all lookups
 
 	// What engine/scalar asks a contact for, by the node that it asks with.
 	tests  map[plan.Expr]test
@@ -30,6 +31,7 @@ type vocabulary struct {
 	termByKey     map[string]int32
 	selectorByKey map[string]*selector
 	measureByKey  map[string]*measure
+	numberByText  map[namedText]int32
 
 	termsByAttr, termsBySelector [][]int32
 	termsByEdge                  map[edge][]int32
@@ -53,22 +55,20 @@ func vocabularyFor(sch *schema.Schema, conds []plan.Expr, older *network) vocabu
 		tests: map[plan.Expr]test{}, values: map[*plan.Agg]aggregate{}, props: map[*plan.Prop]property{},
 		termByNode: map[plan.Expr]int32{}, termByKey: map[string]int32{},
 		selectorByKey: map[string]*selector{}, measureByKey: map[string]*measure{}, termsByEdge: map[edge][]int32{},
+		numberByText: map[namedText]int32{},
 	}
 }
 
 // copyFor returns a copy that can be appended to while shards use v.
 func (v *vocabulary) copyFor(conds []plan.Expr, layout past.Layout) vocabulary {
 	c := vocabulary{
-		conds: conds, layout: layout, terms: make([]term, len(v.terms), len(v.terms)+spareTerms),
+		conds: conds, layout: layout, terms: append(make([]term, 0, len(v.terms)+spareTerms), v.terms...),
 		measures: slices.Clip(v.measures), attrs: slices.Clip(v.attrs), byType: clipEach(v.byType),
-		texts: slices.Clip(v.texts), widths: slices.Clone(v.widths),
+		texts: slices.Clip(v.texts), widths: slices.Clone(v.widths), listed: slices.Clip(v.listed), numberByText: maps.Clone(v.numberByText),
 		tests: maps.Clone(v.tests), values: maps.Clone(v.values), props: maps.Clone(v.props),
 		termByNode: maps.Clone(v.termByNode), termByKey: maps.Clone(v.termByKey),
 		selectorByKey: maps.Clone(v.selectorByKey), measureByKey: maps.Clone(v.measureByKey),
 		termsByAttr: clipEach(v.termsByAttr), termsBySelector: clipEach(v.termsBySelector), termsByEdge: map[edge][]int32{},
-	}
-	for i, t := range v.terms {
-		c.terms[i] = term{threshold: t.threshold, test: t.test}
 	}
 	for e, terms := range v.termsByEdge {
 		c.termsByEdge[e] = slices.Clip(terms)

@@ -105,6 +105,10 @@ func (x *Index) put(c *chunk, at int, p page) {
 
 // Read fills a history with the events of a row. It takes a pass over the chunk unless Load or Warm came before.
 func (x *Index) Read(row uint32, into *History) {
+	if len(x.layout) == 0 { // records may be left of an earlier one
+		into.Clear()
+		return
+	}
 	c, i := x.at(row)
 	if c.versions[i] != x.version {
 		x.Load([]uint32{row})
@@ -112,20 +116,47 @@ func (x *Index) Read(row uint32, into *History) {
 	into.decode(x.layout, c.pages[i/pageRows].record(i%pageRows))
 }
 
-// Fetch has the records of rows brought from memory together.
-func (x *Index) Fetch(rows []uint32) {
+// Arrival is an event that a change adds.
+type Arrival struct {
+	Events *tile.Appended
+	Place  int
+	Slot   int // of its type
+}
+
+// ReadMore adds events to a history, as Follow will to the cache. They are in order of arrival, and of types of the layout.
+func (x *Index) ReadMore(events []Arrival, into *History) {
+	into.grow(x.layout)
+	for _, e := range events {
+		into.add(Event{e.Events.Time(e.Place), int32(e.Slot), int32(len(into.cells))})
+		for _, prop := range x.layout[e.Slot].Props {
+			bits, valid := e.Events.Cell(prop, e.Place)
+			into.cells = append(into.cells, Cell{bits, valid})
+		}
+		if len(x.layout[e.Slot].Props) == 0 {
+			into.cells = append(into.cells, Cell{})
+		}
+	}
+	into.sort()
+}
+
+// Fetch has the records of the first of some rows brought from memory together, and returns how many they are: at least one, and
+// more until they have a size in bytes.
+func (x *Index) Fetch(rows []uint32, size int) (fetched int) {
 	if len(x.layout) == 0 {
-		return
+		return len(rows)
 	}
 	for _, row := range rows {
 		if c, i := x.at(row); c.pages[i/pageRows] != nil {
-			kernel.Fetch([]byte(c.pages[i/pageRows][:pageHead]))
+			kernel.FetchAll(c.pages[i/pageRows][:pageHead])
 		}
 	}
-	for _, row := range rows {
-		c, i := x.at(row)
-		kernel.Fetch(c.pages[i/pageRows].record(i % pageRows))
+	for ; fetched < len(rows) && size > 0; fetched++ {
+		c, i := x.at(rows[fetched])
+		record := c.pages[i/pageRows].record(i % pageRows)
+		kernel.Fetch(record)
+		size -= len(record)
 	}
+	return fetched
 }
 
 // Follow brings the cache up to a change that was committed.

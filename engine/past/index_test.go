@@ -261,6 +261,39 @@ func TestCacheIsFreedWhileContactsCome(t *testing.T) {
 	}
 }
 
+// All that Fetch takes is decoded at once.
+func TestFetchEndsWithALongRecord(t *testing.T) {
+	m := newModel(t, 0)
+	m.use(&m.schema.Events[0], days, nil)
+	rows := []uint32{0, 1, 2} // the first is the busy contact
+	m.index.Load(rows)
+	if withBusy, without := m.index.Fetch(rows, 10_000), m.index.Fetch(rows[1:], 10_000); withBusy != 1 || without != 2 {
+		t.Errorf("it takes %d rows from the busy contact on, and %d of the two behind it", withBusy, without)
+	}
+}
+
+func TestHistoryLetsGoOfALongRecord(t *testing.T) {
+	m := newModel(t, 0)
+	m.use(&m.schema.Events[0], days, nil)
+	var h past.History
+	m.index.Read(0, &h)
+	long := len(h.Of(0))
+	if m.index.Read(1, &h); cap(h.Of(0)) > long/10 {
+		t.Errorf("after %d events it keeps room for %d", long, cap(h.Of(0)))
+	}
+}
+
+func TestRecordsAreNotReadWithoutALayout(t *testing.T) {
+	m := newModel(t, 0)
+	m.use(&m.schema.Events[0], days, nil)
+	var h past.History
+	m.index.Read(1, &h)
+	m.use(&m.schema.Events[0], 0, nil)
+	if m.index.Read(1, &h); len(h.Of(0)) != 0 {
+		t.Errorf("%d events are left", len(h.Of(0)))
+	}
+}
+
 // The number of a layout comes round again. The row of a deleted contact must not keep it while nothing follows who takes its place.
 func TestRowOfADeletedContactOutlivesAllNumbersOfLayouts(t *testing.T) {
 	for layouts := int64(252); layouts < 255; layouts++ {

@@ -54,13 +54,19 @@ type Cell struct {
 
 // History is the events of one contact. Index.Read fills it, and uses its memory again.
 type History struct {
-	bySlot [][]Event
-	filled []int32 // the slots that have events
-	cells  []Cell  // of each event from its Ref on, at least one
+	bySlot []list
+	late   int64  // below 0 while some list is out of order
+	cells  []Cell // of each event from its Ref on, at least one
+}
+
+// list is the events of one type.
+type list struct {
+	events []Event
+	last   int64 // the time of the last
 }
 
 // Of returns the events of a type in order of time, then arrival.
-func (h *History) Of(slot int) []Event { return h.bySlot[slot] }
+func (h *History) Of(slot int) []Event { return h.bySlot[slot].events }
 
 // Cell returns property i of the layout of an event's type.
 func (h *History) Cell(e Event, i int) Cell { return h.cells[int(e.Ref)+i] }
@@ -73,37 +79,63 @@ func Compare(a, b Event) int {
 	return cmp.Or(int(a.Slot-b.Slot), int(a.Ref-b.Ref))
 }
 
-func (h *History) decode(layout Layout, record []byte) {
-	for _, slot := range h.filled {
-		h.bySlot[slot] = h.bySlot[slot][:0]
+// keptCells bounds the memory that a history keeps for the next contact.
+const keptCells = 16 << 10
+
+// Clear drops all events.
+func (h *History) Clear() {
+	if len(h.cells) > keptCells {
+		*h = History{}
 	}
+	for i := range h.bySlot {
+		l := &h.bySlot[i]
+		l.events, l.last = l.events[:0], 0
+	}
+	h.cells = h.cells[:0]
+}
+
+func (h *History) grow(layout Layout) {
 	if len(h.bySlot) < len(layout) {
-		h.bySlot = make([][]Event, len(layout))
+		h.bySlot = append(h.bySlot, make([]list, len(layout)-len(h.bySlot))...)
 	}
-	h.filled, h.cells = h.filled[:0], h.cells[:0]
-	sorted := true
-	for len(record) > 0 {
-		head := uint64(binary.LittleEndian.Uint32(record)) | uint64(binary.LittleEndian.Uint16(record[4:]))<<32
-		record = record[headBytes:]
-		e := Event{Time: int64(head & (1<<timeBits - 1)), Slot: int32(head >> timeBits), Ref: int32(len(h.cells))}
-		if e.Slot == manySlots {
-			slot, n := binary.Uvarint(record)
-			e.Slot, record = int32(slot), record[n:]
-		}
-		record = h.decodeCells(record, len(layout[e.Slot].Props))
-		list := &h.bySlot[e.Slot]
-		if n := len(*list); n == 0 {
-			h.filled = append(h.filled, e.Slot)
-		} else if (*list)[n-1].Time > e.Time {
-			sorted = false
-		}
-		*list = append(*list, e)
-	}
-	if !sorted {
-		for _, slot := range h.filled {
-			Sort(h.bySlot[slot])
+}
+
+func (h *History) add(e Event) {
+	l := &h.bySlot[e.Slot]
+	h.late, l.last = h.late|(e.Time-l.last), e.Time
+	l.events = append(l.events, e)
+}
+
+// sort puts the lists in order if an event came late.
+func (h *History) sort() {
+	for i := 0; i < len(h.bySlot) && h.late < 0; i++ {
+		if l := &h.bySlot[i]; len(l.events) > 1 {
+			Sort(l.events)
+			l.last = l.events[len(l.events)-1].Time
 		}
 	}
+	h.late = 0
+}
+
+func (h *History) decode(layout Layout, record []byte) {
+	h.Clear()
+	h.grow(layout)
+	for at := 0; at < len(record); {
+		head := record[at : at+headBytes]
+		bits := uint64(binary.LittleEndian.Uint32(head)) | uint64(binary.LittleEndian.Uint16(head[4:]))<<32
+		e := Event{Time: int64(bits & (1<<timeBits - 1)), Slot: int32(bits >> timeBits), Ref: int32(len(h.cells))}
+		if at += headBytes; e.Slot == manySlots {
+			slot, n := binary.Uvarint(record[at:])
+			e.Slot, at = int32(slot), at+n
+		}
+		h.add(e)
+		if cells := len(layout[e.Slot].Props); cells == 1 && record[at]-firstCell < 0x80-firstCell { // a frequent text
+			h.cells, at = append(h.cells, Cell{int64(record[at] - firstCell), true}), at+1
+		} else {
+			at = len(record) - len(h.decodeCells(record[at:], cells))
+		}
+	}
+	h.sort()
 }
 
 func (h *History) decodeCells(record []byte, cells int) []byte {

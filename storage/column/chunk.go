@@ -48,8 +48,7 @@ const histogramRows = 16 << 10
 
 // Chunk is the values of up to schema.ChunkRows rows, or of any number of events.
 type Chunk struct {
-	alloc *slab.Arena
-	dict  *Dict
+	// What reading a cell needs stands first, in two lines of the processor's cache.
 	typ   schema.Type
 	enc   Encoding
 	width uint8
@@ -57,21 +56,24 @@ type Chunk struct {
 	index bool // Sets: keep postings
 	secs  bool // TIMESTAMP in seconds
 	n     int
-	nulls int
+	base  int64    // Narrow: added to raw; Const: the value, float bits or code itself
+	valid []uint64 // nil if there is no null; bits from n on are 0
+	data  []byte   // n*width bytes (Bits: words), then room that is zero
+	ms    []uint16 // TIMESTAMP in seconds: the rest in milliseconds; nil if all are 0
+
 	born  uint64 // epoch of the buffers
-	base  int64  // Narrow: added to raw; Const: the value, float bits or code itself
+	alloc *slab.Arena
+	dict  *Dict
+	nulls int
 
 	min, max   int64
 	fmin, fmax float64
 
-	valid []uint64 // nil if there is no null; bits from n on are 0
-	data  []byte   // n*width bytes (Bits: words), then room that is zero
-	ms    []uint16 // TIMESTAMP in seconds: the rest in milliseconds; nil if all are 0
-	hist  []uint32 // Codes of one byte: rows per code
-	fp    []uint16 // Plain: fingerprints
-	heap  heap     // Plain, Sets: what the u32 references of data point to
-	post  postings
-	sets  *Dict // Sets of an Alias: the entries by code
+	hist []uint32 // Codes of one byte: rows per code
+	fp   []uint16 // Plain: fingerprints
+	heap heap     // Plain, Sets: what the u32 references of data point to
+	post postings
+	sets *Dict // Sets of an Alias: the entries by code
 
 	sketch sketch
 }

@@ -82,6 +82,14 @@ func (c *Chunk) Fetch(i int) {
 	}
 }
 
+// offsetOf returns where row i lies in the chunk's data.
+func (c *Chunk) offsetOf(i int) int {
+	if c.enc == Bits {
+		return i >> 3
+	}
+	return i * int(c.width)
+}
+
 func (c *Chunk) putRaw(i int, v uint64) {
 	if c.sketch.codes != nil {
 		c.sketch.codes[i] = c.sketch.code(v)

@@ -129,7 +129,41 @@ func check(c *Chunk, model []cell) error {
 			}
 		}
 	}
+	if err := checkScattered(c, model); err != nil {
+		return err
+	}
 	return checkPostings(c, model)
+}
+
+// checkScattered reads every other one of 64 rows of a column that has the chunk between two that are missing.
+func checkScattered(c *Chunk, model []cell) error {
+	if c.Type().Kind == schema.KindFloat || c.Len() > schema.ChunkRows-2 {
+		return nil
+	}
+	const wanted = 0xd555_5555_5555_5555
+	rows := []uint32{0}
+	for k := range 62 { // the last lie behind the values
+		rows = append(rows, uint32(1<<16+k*(c.Len()+1)/60))
+	}
+	rows = append(rows, 2<<16)
+	var values [64]int64
+	var wantNull, wantEntries uint64
+	null, entries := IntsAt([]*Chunk{nil, c}, rows, wanted, &values)
+	for k, row := range rows {
+		switch i := int(row) - 1<<16; {
+		case uint64(wanted)>>k&1 == 0:
+		case i < 0 || i >= len(model) || !model[i].ok:
+			wantNull |= 1 << k
+		case c.Enc() == Plain || c.Enc() == Sets:
+			wantEntries |= 1 << k
+		case values[k] != c.Int(i):
+			return fmt.Errorf("IntsAt: row %d has %d, want %d", i, values[k], c.Int(i))
+		}
+	}
+	if null != wantNull || entries != wantEntries {
+		return fmt.Errorf("IntsAt: null %x and entries %x, want %x and %x", null, entries, wantNull, wantEntries)
+	}
+	return nil
 }
 
 func checkPostings(c *Chunk, model []cell) error {

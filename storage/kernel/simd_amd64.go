@@ -130,7 +130,9 @@ func wideSigned(fast func(*uint64, *uint64, int, uint64, uint64)) func([]uint64,
 		if n > 0 {
 			fast(&out[0], (*uint64)(unsafe.Pointer(&x[0])), n, uint64(lo), uint64(hi)-uint64(lo))
 		}
-		rangeI64Go(out[n:], x[n*64:], lo, hi)
+		if n*64 < len(x) {
+			rangeI64Go(out[n:], x[n*64:], lo, hi)
+		}
 	}
 }
 

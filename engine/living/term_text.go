@@ -1,0 +1,142 @@
+package living
+
+import (
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scan"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// lookup is a term that asks whether a TEXT or SET attribute has one of some texts, or all of them. The network numbers the texts
+// that such terms name, and a batch finds the holders of each number in one pass over the attribute.
+type lookup struct {
+	from, to int32 // its texts among those that the network has listed
+	all      bool
+	found    scalar.Tri // its value for who has them
+}
+
+const (
+	// unnamed is the number of all texts that no lookup names.
+	unnamed     = 1
+	firstNumber = 2
+	// maxListed bounds the texts of a lookup with IN. A longer list is quicker to test once for each code.
+	maxListed = 64
+)
+
+// lookup returns the lookup that a term is and the place of its attribute, or noAttr.
+func (l *linker) lookup(x plan.Expr) (lookup, int32) {
+	switch x := x.(type) {
+	case *plan.SetHas:
+		return l.newLookup(x.X, x.Values, x.Mode == plan.SetAll, scalar.Truth(x.Mode != plan.SetNone))
+	case *plan.Cmp:
+		if c, ok := x.Y.(*plan.Const); ok && (x.Op == plan.Eq || x.Op == plan.Ne) {
+			return l.lookupAmong(x.X, []schema.Value{c.Value}, scalar.Truth(x.Op == plan.Eq))
+		}
+	case *plan.In:
+		if !x.HasNull && len(x.Values) > 0 && len(x.Values) <= maxListed {
+			return l.lookupAmong(x.X, x.Values, scalar.True)
+		}
+	}
+	return lookup{}, noAttr
+}
+
+func (l *linker) lookupAmong(x plan.Expr, values []schema.Value, found scalar.Tri) (lookup, int32) {
+	var texts []string
+	for _, v := range values {
+		if texts = append(texts, v.S); v.Kind != schema.KindText || x.Type().Kind != schema.KindText {
+			return lookup{}, noAttr
+		}
+	}
+	return l.newLookup(x, texts, false, found)
+}
+
+func (l *linker) newLookup(x plan.Expr, texts []string, all bool, found scalar.Tri) (lookup, int32) {
+	a, ok := x.(*plan.Attr)
+	if !ok || a.ID == schema.AttrIDOf {
+		return lookup{}, noAttr
+	}
+	from, attr := int32(len(l.listed)), l.attr(a.ID)
+	for _, text := range texts {
+		key := namedText{attr, text}
+		if l.numberByText[key] == 0 {
+			l.numberByText[key] = int32(firstNumber + len(l.numberByText))
+		}
+		l.listed = append(l.listed, l.numberByText[key])
+	}
+	return lookup{from, int32(len(l.listed)), all, found}, int32(attr)
+}
+
+// namedText is a text of the attribute at a place.
+type namedText struct {
+	attr int
+	text string
+}
+
+// readTexts says for whom a batch has found the texts of an attribute.
+type readTexts struct {
+	round       uint64
+	known, null mask
+}
+
+func (b *batch) testTexts(t *term, wanted mask, v *verdict) {
+	read := &b.texts[t.attr]
+	if read.round != b.round {
+		*read = readTexts{round: b.round}
+	}
+	if missing := wanted &^ read.known; missing != 0 {
+		read.known, read.null = read.known|missing, read.null|b.findHolders(int(t.attr), missing)
+	}
+	ofAny, ofAll := mask(0), ^mask(0)
+	for _, number := range b.net.listed[t.from:t.to] {
+		ofAny, ofAll = ofAny|b.holders[number], ofAll&b.holders[number]
+	}
+	if t.all {
+		ofAny = ofAll
+	}
+	v.set(t.found, wanted&^read.null&ofAny)
+	v.set(t.found^1, wanted&^read.null&^ofAny)
+}
+
+// findHolders adds contacts to the holders of their texts of an attribute, and returns those whose value is null.
+func (b *batch) findHolders(attr int, contacts mask) (null mask) {
+	chunks := b.view.Columns(b.net.attrs[attr])
+	null, entries := column.IntsAt(chunks, b.rows, contacts, &b.gathered)
+	for i := range scan.BitsOf(contacts &^ (null | entries)) {
+		b.hold(b.numberOf(attr, uint32(b.gathered[i&63])), i)
+	}
+	for i := range scan.BitsOf(entries) {
+		chunk, place := column.At(chunks, b.rows[i])
+		if chunk.Enc() == column.Plain {
+			b.hold(max(unnamed, b.net.numberByText[namedText{attr, string(chunk.Text(place))}]), i)
+			continue
+		}
+		b.codes = chunk.AppendSet(b.codes[:0], place)
+		for _, code := range b.codes {
+			b.hold(b.numberOf(attr, code), i)
+		}
+	}
+	return null
+}
+
+func (b *batch) hold(number int32, i int) {
+	b.holders[number] |= 1 << i
+	b.held = append(b.held, number)
+}
+
+// numberOf returns the number of a code of an attribute.
+func (s *site) numberOf(attr int, code uint32) int32 {
+	if known := s.numbers[attr]; int(code) < len(known) && known[code] != 0 {
+		return known[code]
+	}
+	return s.findNumber(attr, code)
+}
+
+func (s *site) findNumber(attr int, code uint32) int32 {
+	number := max(unnamed, s.net.numberByText[namedText{attr, s.view.Dict(s.net.attrs[attr]).Text(code)}])
+	if known := &s.numbers[attr]; code < maxCodes {
+		*known = append(*known, make([]int32, max(0, int(code)+1-len(*known)))...)
+		(*known)[code] = number
+	}
+	return number
+}

@@ -1,0 +1,42 @@
+package column
+
+import "math/bits"
+
+// These read a few rows that lie anywhere in a column, which is given as its chunks. Any of those may be nil.
+
+// At returns the chunk that has a row, and the row's place in it; nil if the row lies beyond the values.
+func At(chunks []*Chunk, row uint32) (*Chunk, int) {
+	k, i := int(row>>16), int(row&0xffff)
+	if k < len(chunks) && chunks[k] != nil && i < chunks[k].n {
+		return chunks[k], i
+	}
+	return nil, 0
+}
+
+// IntsAt sets values[k] to Int of rows[k] for each bit k of wanted. It returns the bits of the rows that are null, and of the others
+// that have a plain text or a set, which it brings from memory instead.
+func IntsAt(chunks []*Chunk, rows []uint32, wanted uint64, values *[64]int64) (null, entries uint64) {
+	for ; wanted != 0; wanted &= wanted - 1 {
+		k := bits.TrailingZeros64(wanted) & 63
+		c, i := At(chunks, rows[k])
+		if c == nil {
+			null |= 1 << k
+			continue
+		}
+		if valid := c.valid; valid != nil {
+			null |= ^valid[i>>6] >> (i & 63) & 1 << k
+		}
+		switch {
+		case (c.enc == Narrow || c.enc == Codes) && !c.secs:
+			values[k] = c.base + int64(c.raw(i))
+		case c.enc == AllNull:
+			null |= 1 << k
+		case c.enc == Plain || c.enc == Sets:
+			c.heap.fetch(c.refs()[i])
+			entries |= 1 << k
+		default:
+			values[k] = c.Int(i)
+		}
+	}
+	return null, entries &^ null
+}
