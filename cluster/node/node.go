@@ -151,7 +151,7 @@ func newNode(cfg Config) *Node {
 	n := &Node{
 		cfg: cfg, cat: catalog.NewKnowing(uint64(len(cfg.behaviours))), alloc: slab.New(), handlers: map[string]any{},
 		imageGate: make(chan struct{}, 1), opened: make(chan struct{}), tookCatalog: make(chan error, 1),
-		pacedLoads: make(chan struct{}, 2*cfg.Workers+1), // half of them wait for the disk
+		pacedLoads: make(chan struct{}, cfg.Workers), // one that waits for the disk leaves its core to other writers
 		bulkCores:  make(bulkCores, cfg.Workers),
 	}
 	n.running, n.stop = context.WithCancel(context.Background())
