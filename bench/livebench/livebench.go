@@ -285,8 +285,12 @@ func (r *run) restarts(ctx context.Context) (err error) {
 
 func (r *run) load(ctx context.Context) (err error) {
 	r.server.node.WarmLive(ctx)
+	stopSyncs, err := timeSyncs(filepath.Join(r.dir, "synced"))
+	if err != nil {
+		return err
+	}
 	begin := time.Now()
-	r.besideLoad, err = r.beside(ctx, 20*time.Millisecond, func() error {
+	r.besideLoad, err = r.beside(ctx, loadPause, func() error {
 		return r.profiled(true, func() error {
 			for _, e := range gen.EventTypes {
 				if err := r.Copy(ctx, r.server.client, fmt.Sprintf("COPY %s FROM '%s'", e.Name, filepath.Join(r.dir, e.Name+".csv"))); err != nil {
@@ -297,5 +301,7 @@ func (r *run) load(ctx context.Context) (err error) {
 		})
 	})
 	r.loaded = time.Since(begin)
-	return err
+	syncs, failed := stopSyncs()
+	r.syncsBesideLoad = syncs
+	return errors.Join(err, failed)
 }

@@ -15,7 +15,7 @@ type figures struct {
 	scriptStalls, besideScript          bench.Spread // of the others
 	answers, entries, exits             bench.Spread
 	alterStalls, refreshStalls          bench.Spread
-	besideLoad                          bench.Spread
+	besideLoad, syncsBesideLoad         bench.Spread
 	processor, imaging                  time.Duration
 	loaded, evaluatedTwice              time.Duration
 	starts                              [2]time.Duration // after a stop, with replay
@@ -55,6 +55,7 @@ func report(w io.Writer, cfg Config, without, with *figures) {
 	number(fmt.Sprintf("start that replays %s of writes, s", cfg.For/2), 1, func(f *figures) float64 { return f.starts[1].Seconds() })
 	number(fmt.Sprintf("COPY of %d events, s", cfg.Base.Contacts), 1, func(f *figures) float64 { return f.loaded.Seconds() })
 	spread("– single writes meanwhile", func(f *figures) bench.Spread { return f.besideLoad })
+	spread("– syncs of a file of one byte meanwhile", func(f *figures) bench.Spread { return f.syncsBesideLoad })
 	number("evaluating all segments twice, s", 1, func(f *figures) float64 { return f.evaluatedTwice.Seconds() })
 	fmt.Fprint(w, "\n| A CREATE adds to the cache | until it is full, s | batches meanwhile, ms: p50 / p99 / slowest | batches afterwards |\n|---|---:|---:|---:|\n")
 	for _, x := range with.widenings {
