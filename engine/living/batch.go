@@ -10,7 +10,7 @@ type mask = uint64
 
 const (
 	batchRows = 64
-	// batchBytes ends a batch early, for its contacts' events are all decoded at once.
+	// batchBytes ends a batch early, for its contacts' cached events are all decoded at once. Those of one command come on top.
 	batchBytes = 256 << 10
 )
 
@@ -72,7 +72,8 @@ func (s *site) batch() *batch {
 // release forgets the site, because the runtime holds a pool for two collections, and with it the network of every change since.
 func (b *batch) release() {
 	pool := b.net.batches
-	b.site, b.rows = site{}, nil
+	b.moveTo(nil, 0)
+	b.site = site{}
 	pool.Put(b)
 }
 
@@ -83,6 +84,9 @@ func (b *batch) take(rows []uint32, clock int64) {
 }
 
 func (b *batch) moveTo(rows []uint32, clock int64) {
+	for i := range scan.BitsOf(b.decoded) {
+		b.histories[i].Shrink()
+	}
 	b.rows, b.all, b.clock, b.decoded = rows, 1<<len(rows)-1, clock, 0
 	for _, number := range b.held {
 		b.holders[number] = 0

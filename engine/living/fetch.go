@@ -4,7 +4,7 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// A step reads the tables of a network at thousands of places in no order. Between two batches of events they leave the processor's
+// A step reads the tables of a network at thousands of places in no order. Between two requests they leave the processor's
 // cache, and each place would wait for memory by itself. So they lie in a few arrays, which are fetched whole.
 
 const (

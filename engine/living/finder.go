@@ -39,8 +39,8 @@ type reading struct {
 	is       [2]mask
 }
 
-// read appends the readings of the terms whose inputs were touched. If the attributes stay as they are, it leaves out whom those of
-// a term's few segments rule out.
+// read appends the readings of the terms whose inputs were touched. If the attributes stay as they are, a term with few segments is
+// not read for a contact who fails the quick clauses of them all.
 func (b *batch) read(to []reading, attrsStay bool) []reading {
 	f := &b.finder
 	for _, input := range f.inputs {

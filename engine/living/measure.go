@@ -20,7 +20,7 @@ type measure struct {
 	attr   int // its place, where sel is nil
 	sel    *selector
 	win    window
-	newest int // above 0: it is the time of the so manyth newest event up to the window's end. Else fn says what it is
+	newest int // above 0: it is the time of the nth newest event up to the window's end. Else fn says what it is
 	fn     plan.AggFn
 	prop   property
 	zone   *calendar.Zone

@@ -108,7 +108,8 @@ func (s *step) added() {
 	s.forgetTouches()
 }
 
-// receive adds the new events to the histories of a batch, whose touches come first, and returns the other touches.
+// receive adds the new events to the histories of a batch, whose touches come first, and returns the other touches. It lacks those
+// that no route leads on, which no term looks at.
 func (s *step) receive(b *batch, touches []uint64) []uint64 {
 	b.decode(b.all)
 	for i, row := range b.rows {

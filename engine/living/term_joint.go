@@ -92,18 +92,27 @@ type sequenceTerm struct {
 	links   []stepLink
 	keys    [sequence.MaxSteps]property
 	budget  int
-	wait    int64 // ms after the last positive step until it can be true; 0 with a budget, towards which younger events count too
+	wait    int64 // ms: a younger event cannot be chosen
+}
+
+// waitOf returns for how many ms after its event a sequence such as an abandoned cart cannot be true. It is 0 of those with several
+// events or with links: they can run out of budget, and younger events count towards that.
+func waitOf(x *plan.Sequence) (wait int64) {
+	for _, s := range x.Steps[1:] {
+		if _, link := sequence.Split(s.Sel.Filter); !s.Not || link.Steps != 0 {
+			return 0
+		}
+		if s.Within != nil {
+			wait = max(wait, s.Within.MS)
+		}
+	}
+	return wait
 }
 
 func (l *linker) sequence(x *plan.Sequence) test {
-	t := &sequenceTerm{x: x, win: l.window(x.Window)}
+	t := &sequenceTerm{x: x, win: l.window(x.Window), wait: waitOf(x)}
 	if triesPairs(x) {
 		t.budget = pairBudget
-	}
-	for i := len(x.Steps) - 1; i >= 0 && x.Steps[i].Not && t.budget == 0; i-- {
-		if within := x.Steps[i].Within; within != nil {
-			t.wait = max(t.wait, within.MS)
-		}
 	}
 	var links []sequence.Link
 	for _, s := range x.Steps {

@@ -30,7 +30,7 @@ func (l *linker) lookup(x plan.Expr) (lookup, int32) {
 	case *plan.SetHas:
 		return l.newLookup(x.X, x.Values, x.Mode == plan.SetAll, scalar.Truth(x.Mode != plan.SetNone))
 	case *plan.Cmp:
-		if c, ok := x.Y.(*plan.Const); ok && (x.Op == plan.Eq || x.Op == plan.Ne) {
+		if c, ok := x.Y.(*plan.Const); ok && !x.Version && (x.Op == plan.Eq || x.Op == plan.Ne) {
 			return l.lookupAmong(x.X, []schema.Value{c.Value}, scalar.Truth(x.Op == plan.Eq))
 		}
 	case *plan.In:

@@ -28,7 +28,7 @@ func (s *step) alive(row uint32) bool {
 	return int(row) < v.Rows() && v.ChunkLive(chunk) == v.ChunkLen(chunk) || v.Alive(row)
 }
 
-// touchAll touches what a change is about to write, and begins.
+// touchAll touches what a change is about to write, and calls begin.
 func (s *step) touchAll(e *storage.Effects, clock int64) {
 	s.clock = clock
 	for _, w := range e.Written {

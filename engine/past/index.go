@@ -123,7 +123,7 @@ type Arrival struct {
 	Slot   int // of its type
 }
 
-// ReadMore adds events to a history, as Follow will to the cache. They are in order of arrival, and of types of the layout.
+// ReadMore adds events to a history that the cache has yet to follow. They are in order of arrival, and of types of the layout.
 func (x *Index) ReadMore(events []Arrival, into *History) {
 	into.grow(x.layout)
 	for _, e := range events {

@@ -278,6 +278,7 @@ func TestHistoryLetsGoOfALongRecord(t *testing.T) {
 	var h past.History
 	m.index.Read(0, &h)
 	long := len(h.Of(0))
+	h.Shrink()
 	if m.index.Read(1, &h); cap(h.Of(0)) > long/10 {
 		t.Errorf("after %d events it keeps room for %d", long, cap(h.Of(0)))
 	}

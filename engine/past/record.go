@@ -82,11 +82,15 @@ func Compare(a, b Event) int {
 // keptCells bounds the memory that a history keeps for the next contact.
 const keptCells = 16 << 10
 
-// Clear drops all events.
-func (h *History) Clear() {
+// Shrink gives up the events and the memory of a long history, and leaves a short one as it is.
+func (h *History) Shrink() {
 	if len(h.cells) > keptCells {
 		*h = History{}
 	}
+}
+
+// Clear drops all events.
+func (h *History) Clear() {
 	for i := range h.bySlot {
 		l := &h.bySlot[i]
 		l.events, l.last = l.events[:0], 0

@@ -32,7 +32,9 @@ func IntsAt(chunks []*Chunk, rows []uint32, wanted uint64, values *[64]int64) (n
 		case c.enc == AllNull:
 			null |= 1 << k
 		case c.enc == Plain || c.enc == Sets:
-			c.heap.fetch(c.refs()[i])
+			if c.sets == nil {
+				c.heap.fetch(c.refs()[i])
+			}
 			entries |= 1 << k
 		default:
 			values[k] = c.Int(i)
