@@ -59,6 +59,7 @@ type Feed struct {
 	mu sync.Mutex
 	contents
 	counts    counts
+	recent    recentMoves
 	end       cursor // behind the last record of tail
 	published cursor // readers go no further in tail
 	synced    int64  // the address before which the files are durable
@@ -87,7 +88,7 @@ func Open(cfg Config, state []byte) (*Feed, error) {
 			return nil, err
 		}
 	}
-	f.published = f.end
+	f.published, f.recent.opened = f.end, f.end.number
 	f.reconcileFiles()
 	return f, nil
 }
@@ -106,6 +107,7 @@ func (f *Feed) Add(c *transition.Contact) {
 	f.erasable = f.erasable || c.Deleted
 	f.counts.add(c.Stamp, c.Moves)
 	f.tail.records = f.end.encode(f.tail.records, c)
+	f.recent.note(c.Moves, f.end.number)
 	f.tail.size, f.tail.newest = len(f.tail.records), max(f.tail.newest, c.Stamp)
 	if int64(f.tail.size) >= min(maxBlockBytes, f.fileBytes) {
 		f.seal()
@@ -143,8 +145,12 @@ func (f *Feed) Flush() {
 }
 
 func (f *Feed) publish() {
+	from := f.published.number
 	f.published = f.end
 	for r := range f.readers {
+		if r.segments != nil && !f.closed && !f.recent.mayHave(r.segments, from) {
+			continue
+		}
 		select {
 		case r.wake <- struct{}{}:
 		default:

@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"slices"
 	"sort"
+
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // Why a reader cannot begin or go on.
@@ -27,9 +29,10 @@ type Reader struct {
 	spared  map[uint64][]byte // as of the last load
 
 	// Guarded by feed.mu.
-	address int64
-	wake    chan<- struct{}
-	erased  erasedIDs
+	address  int64
+	wake     chan<- struct{}
+	erased   erasedIDs
+	segments []schema.SegmentID // those of Skip, nil before it
 }
 
 // ReadNew returns a reader that begins at Next.

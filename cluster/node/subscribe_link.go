@@ -137,6 +137,9 @@ func (f *remoteFeed) Hash() uint64 { return f.last.Hash }
 
 func (f *remoteFeed) end() uint64 { return f.fetched.End }
 
+// Skip leaves that to the leader, which sends no records of other segments.
+func (f *remoteFeed) Skip([]schema.SegmentID) bool { return false }
+
 func (f *remoteFeed) needsFetch() bool {
 	return f.fetched.More && len(f.fetched.Records) == 0 && f.Number() < f.source.limit
 }

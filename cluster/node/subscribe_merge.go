@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"math"
 
 	"github.com/musterdb/muster/cluster/feed"
 	"github.com/musterdb/muster/engine"
@@ -17,8 +18,9 @@ const (
 
 // groupFeed reads the feed of one group at its leader.
 type groupFeed interface {
-	// Next, Number and Hash are those of a feed.Reader that may leave out the records of other segments.
+	// Next, Skip, Number and Hash are those of a feed.Reader that may leave out the records of other segments.
 	Next() (*feed.Record, error)
+	Skip([]schema.SegmentID) bool
 	Number() uint64
 	Hash() uint64
 	// needsFetch says that Next has nothing only because the records are still on another node.
@@ -53,7 +55,9 @@ func (b *transitionBatch) full() bool {
 // merge adds the transitions of some sources to a batch, the oldest first, and says whether it came to the end of all.
 func (s *Subscription) merge(sources []*feedSource, b *transitionBatch) (done bool, err error) {
 	for _, src := range sources {
-		if err := s.seek(src, b); err != nil {
+		if len(src.record.Moves) == 0 && src.limit == math.MaxUint64 && src.reader.Skip(s.segments) {
+			s.advance(src, src.reader.Number())
+		} else if err := s.seek(src, b); err != nil {
 			return false, err
 		}
 	}

@@ -1,0 +1,41 @@
+package feed
+
+import (
+	"slices"
+
+	"github.com/musterdb/muster/engine/transition"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Most readers follow a few segments of a thousand. They need not be woken for the transitions of the others, nor decode them.
+
+// recentMoves knows from which number on a segment has no transition. Segments with the same rest share a place, which only makes
+// that number larger.
+type recentMoves struct {
+	opened uint64 // nothing is known before this number
+	ends   [1024]uint64
+}
+
+func (m *recentMoves) note(moves []transition.Move, end uint64) {
+	for _, move := range moves {
+		m.ends[int(move.Segment())%len(m.ends)] = end
+	}
+}
+
+// mayHave says whether some segments may have a transition from a number on.
+func (m *recentMoves) mayHave(segments []schema.SegmentID, from uint64) bool {
+	return from < m.opened || slices.ContainsFunc(segments, func(s schema.SegmentID) bool { return m.ends[int(s)%len(m.ends)] > from })
+}
+
+// Skip goes behind the last transition, if it is known that none of those on the way is of some segments, and says whether it did.
+// From the first call on, the channel of Notify hears only of these segments and of the feed's closing.
+func (r *Reader) Skip(segments []schema.SegmentID) bool {
+	f := r.feed
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if r.segments = segments; f.closed || f.recent.mayHave(segments, r.Number()) {
+		return false
+	}
+	r.address, r.at, r.records, r.rest = f.tail.address, f.published, nil, nil
+	return true
+}
