@@ -83,11 +83,10 @@ func (v *View) Alive(row uint32) bool {
 // Column returns the values of an attribute in chunk c, or nil if no row there has one. The id has a
 // column of its own kind, IDColumn, and the members of static segments are no column: Members.
 func (v *View) Column(attr schema.AttrID, c int) *column.Chunk {
-	k, ok := v.findColumn(attr)
-	if !ok || c >= len(v.cols[k].chunks) {
-		return nil
+	if chunks := v.Columns(attr); c < len(chunks) {
+		return chunks[c]
 	}
-	return v.cols[k].chunks[c]
+	return nil
 }
 
 // Columns returns Column of the first chunks; those behind them have no value. The slice is read only, and valid until a change.

@@ -41,9 +41,8 @@ func (p page) extended(alloc *slab.Allocator, i int, more []byte) page {
 	_, to := p.bounds(i)
 	copy(p[to+len(more):], p[to:])
 	copy(p[to:], more)
-	head, both := (*[pageHead]byte)(p), uint64(len(more))*(1<<32+1)
-	for at, add := 4*i&^7, both<<(i&1*32); at <= pageHead-8; at, add = at+8, both { // two ends at once
-		binary.LittleEndian.PutUint64(head[at:], binary.LittleEndian.Uint64(head[at:])+add)
+	for ends := p[4*i : pageHead]; len(ends) >= 4; ends = ends[4:] {
+		binary.LittleEndian.PutUint32(ends, binary.LittleEndian.Uint32(ends)+uint32(len(more)))
 	}
 	return p
 }

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"unsafe"
 
-	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/slab"
 )
 
@@ -105,13 +104,6 @@ func (h *heap) first(ref uint32) byte {
 		return h.pages[page][ref&0xffff]
 	}
 	return 0
-}
-
-// fetch has a small entry brought from memory.
-func (h *heap) fetch(ref uint32) {
-	if page := int(ref >> 16); page < len(h.pages) && int(ref&0xffff) < len(h.pages[page]) {
-		kernel.FetchValue(&h.pages[page][ref&0xffff])
-	}
 }
 
 // shortEntry is the length up to which appendTo copies as much, whatever the entry's own.

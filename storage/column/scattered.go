@@ -14,7 +14,7 @@ func At(chunks []*Chunk, row uint32) (*Chunk, int) {
 }
 
 // IntsAt sets values[k] to Int of rows[k] for each bit k of wanted. It returns the bits of the rows that are null, and of the others
-// that have a plain text or a set, which it brings from memory instead.
+// that have a plain text or a set, which it brings from memory instead: their values mean nothing.
 func IntsAt(chunks []*Chunk, rows []uint32, wanted uint64, values *[64]int64) (null, entries uint64) {
 	for ; wanted != 0; wanted &= wanted - 1 {
 		k := bits.TrailingZeros64(wanted) & 63
@@ -33,7 +33,7 @@ func IntsAt(chunks []*Chunk, rows []uint32, wanted uint64, values *[64]int64) (n
 			null |= 1 << k
 		case c.enc == Plain || c.enc == Sets:
 			if c.sets == nil {
-				c.heap.fetch(c.refs()[i])
+				values[k] = int64(c.Warm(i)) // stored so that the read is not left out
 			}
 			entries |= 1 << k
 		default:

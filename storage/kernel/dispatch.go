@@ -128,9 +128,6 @@ func FetchAll[T any](x []T) {
 	}
 }
 
-// FetchValue is FetchAll of one value.
-func FetchValue[T any](x *T) { FetchAll(unsafe.Slice(x, 1)) }
-
 const (
 	cacheLine = 64 // bytes that come from memory together
 	fetched   = 12 // lines after which the CPU has noticed; more than that were slower
