@@ -117,6 +117,7 @@ func (s *step) receive(b *batch, touches []uint64) []uint64 {
 			s.arrivals = append(s.arrivals, s.causes[uint32(touches[0])].event)
 		}
 		s.index.ReadMore(s.arrivals, &b.histories[i])
+		clear(s.arrivals) // they alias the change
 	}
 	b.forgetEvents(s.readings)
 	return touches

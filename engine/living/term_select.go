@@ -95,6 +95,9 @@ func (c *contact) filtered(s *selector) []past.Event {
 		if t.keep != 0 {
 			events = events[firstFrom(events, at(t.keep, c.clock)):]
 		}
+		if s.filter == nil && len(s.types) == 1 {
+			return events
+		}
 		if s.filter == nil {
 			taken = append(taken, events...)
 			continue

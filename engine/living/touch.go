@@ -115,9 +115,8 @@ func (s *step) begin(clock int64) {
 	s.index.Load(s.rows)
 }
 
-// forgetTouches also lets go of the change, which causes and arrivals alias.
+// forgetTouches also lets go of the change, which causes alias.
 func (s *step) forgetTouches() {
 	clear(s.causes)
-	clear(s.arrivals[:cap(s.arrivals)])
 	s.touches, s.causes = s.touches[:0], s.causes[:0]
 }
