@@ -33,9 +33,9 @@ func (n *network) edgeInputs(edge int32) []int32 {
 // term is a condition without AND, OR and NOT around it.
 type term struct {
 	threshold
-	lookup
+	textTest
 	decide   decide // where it is neither of them, or the measure does not fit
-	attr     int32  // the place of the one that its threshold or lookup reads, or noAttr
+	attr     int32  // the place of the one that its threshold or text test reads, or noAttr
 	frequent bool   // that attribute is: the term is then evaluated for the whole batch
 }
 

@@ -12,7 +12,7 @@ import (
 // compile returns a term. engine/scalar can evaluate every term; the frequent forms have shorter ways.
 func (l *linker) compile(x plan.Expr) term {
 	t := term{threshold: l.threshold(x)}
-	switch t.lookup, t.attr = l.lookup(x); {
+	switch t.textTest, t.attr = l.textTest(x); {
 	case t.attr != noAttr:
 	case t.measure != noMeasure && l.measures[t.measure].sel == nil:
 		t.attr = int32(l.measures[t.measure].attr)

@@ -8,53 +8,53 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// lookup is a term that asks whether a TEXT or SET attribute has one of some texts, or all of them. The network numbers the texts
+// textTest is a term that asks whether a TEXT or SET attribute has one of some texts, or all of them. The network numbers the texts
 // that such terms name, and a batch finds the holders of each number in one pass over the attribute.
-type lookup struct {
+type textTest struct {
 	from, to int32 // its texts among those that the network has listed
 	all      bool
 	found    scalar.Tri // its value for who has them
 }
 
 const (
-	// unnamed is the number of all texts that no lookup names.
+	// unnamed is the number of all texts that no text test names.
 	unnamed     = 1
 	firstNumber = 2
-	// maxListed bounds the texts of a lookup with IN. A longer list is quicker to test once for each code.
+	// maxListed bounds the texts of a text test with IN. A longer list is quicker to test once for each code.
 	maxListed = 64
 )
 
-// lookup returns the lookup that a term is and the place of its attribute, or noAttr.
-func (l *linker) lookup(x plan.Expr) (lookup, int32) {
+// textTest returns the text test that a term is and the place of its attribute, or noAttr.
+func (l *linker) textTest(x plan.Expr) (textTest, int32) {
 	switch x := x.(type) {
 	case *plan.SetHas:
-		return l.newLookup(x.X, x.Values, x.Mode == plan.SetAll, scalar.Truth(x.Mode != plan.SetNone))
+		return l.newTextTest(x.X, x.Values, x.Mode == plan.SetAll, scalar.Truth(x.Mode != plan.SetNone))
 	case *plan.Cmp:
 		if c, ok := x.Y.(*plan.Const); ok && !x.Version && (x.Op == plan.Eq || x.Op == plan.Ne) {
-			return l.lookupAmong(x.X, []schema.Value{c.Value}, scalar.Truth(x.Op == plan.Eq))
+			return l.textTestAmong(x.X, []schema.Value{c.Value}, scalar.Truth(x.Op == plan.Eq))
 		}
 	case *plan.In:
 		if !x.HasNull && len(x.Values) > 0 && len(x.Values) <= maxListed {
-			return l.lookupAmong(x.X, x.Values, scalar.True)
+			return l.textTestAmong(x.X, x.Values, scalar.True)
 		}
 	}
-	return lookup{}, noAttr
+	return textTest{}, noAttr
 }
 
-func (l *linker) lookupAmong(x plan.Expr, values []schema.Value, found scalar.Tri) (lookup, int32) {
+func (l *linker) textTestAmong(x plan.Expr, values []schema.Value, found scalar.Tri) (textTest, int32) {
 	var texts []string
 	for _, v := range values {
 		if texts = append(texts, v.S); v.Kind != schema.KindText || x.Type().Kind != schema.KindText {
-			return lookup{}, noAttr
+			return textTest{}, noAttr
 		}
 	}
-	return l.newLookup(x, texts, false, found)
+	return l.newTextTest(x, texts, false, found)
 }
 
-func (l *linker) newLookup(x plan.Expr, texts []string, all bool, found scalar.Tri) (lookup, int32) {
+func (l *linker) newTextTest(x plan.Expr, texts []string, all bool, found scalar.Tri) (textTest, int32) {
 	a, ok := x.(*plan.Attr)
 	if !ok || a.ID == schema.AttrIDOf {
-		return lookup{}, noAttr
+		return textTest{}, noAttr
 	}
 	from, attr := int32(len(l.listed)), l.attr(a.ID)
 	for _, text := range texts {
@@ -64,7 +64,7 @@ func (l *linker) newLookup(x plan.Expr, texts []string, all bool, found scalar.T
 		}
 		l.listed = append(l.listed, l.numberByText[key])
 	}
-	return lookup{from, int32(len(l.listed)), all, found}, int32(attr)
+	return textTest{from, int32(len(l.listed)), all, found}, int32(attr)
 }
 
 // namedText is a text of the attribute at a place.

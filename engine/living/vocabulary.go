@@ -20,7 +20,7 @@ type vocabulary struct {
 	byType   [][]*selector   // by slot: the selectors that take such events
 	texts    []source        // of each sheet
 	widths   []int           // of each sheet: its tables
-	listed   []int32         // the numbers of the texts of all lookups
+	listed   []int32         // the numbers of the texts of all text tests
 
 	// What engine/scalar asks a contact for, by the node that it asks with.
 	tests  map[plan.Expr]test
