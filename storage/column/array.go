@@ -7,41 +7,87 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/memory"
+
+	"github.com/musterdb/muster/storage/slab"
 )
 
-// Array returns the chunk's raw values as an Arrow array without copying: unsigned integers as they are
-// stored (value = Base + raw), booleans, or float64. It is a view under the rules of the package: it dies
-// with the latch or pin, so it must not leave the engine. Encodings without a fixed width have none.
+// ArrayHolder is the headers of one Arrow array, which can be pointed at one buffer after another without allocating.
+// The zero value is ready for use, and must not be copied once it was used. The array data that it gives is valid until
+// its next use, and no longer than the latch or pin under which the values were read. It need not be released.
+type ArrayHolder struct {
+	data             array.Data
+	validity, values memory.Buffer
+	buffers          [2]*memory.Buffer
+	retained         bool
+}
+
+// Uint16s returns values without nulls as Arrow array data, without copying.
+func (h *ArrayHolder) Uint16s(values []uint16) arrow.ArrayData {
+	return h.hold(arrow.PrimitiveTypes.Uint16, len(values), bytesOf(values), nil, 0)
+}
+
+func (h *ArrayHolder) hold(t arrow.DataType, n int, values []byte, valid []uint64, nulls int) arrow.ArrayData {
+	if !h.retained { // the holder's own reference, so that an array made of the data can be released
+		h.data.Retain()
+		h.retained = true
+	}
+	h.values.Reset(values)
+	h.validity.Reset(bytesOf(valid))
+	h.buffers = [2]*memory.Buffer{nil, &h.values}
+	if nulls > 0 {
+		h.buffers[0] = &h.validity
+	}
+	h.data.Reset(t, n, h.buffers[:], nil, nulls, 0)
+	return &h.data
+}
+
+func bytesOf[T slab.Number](s []T) []byte {
+	var zero T
+	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(s))), len(s)*int(unsafe.Sizeof(zero)))
+}
+
+// ArrayInto returns the chunk's values as Arrow array data, without copying or allocating. Integers and dictionary codes
+// are unsigned and as they are stored: value = (Base + raw) * Unit + MS. BOOL and FLOAT are Arrow's booleans and float64.
+// It returns false for the encodings that are no such buffer; ReadInts and ReadFloats read numbers of any encoding.
+func (c *Chunk) ArrayInto(h *ArrayHolder) (arrow.ArrayData, bool) {
+	t := c.arrowType()
+	if t == nil {
+		return nil, false
+	}
+	size := c.n * int(c.width)
+	if c.enc == Bits {
+		size = (c.n + 63) / 64 * 8
+	}
+	return h.hold(t, c.n, c.data[:size], c.Valid(), c.nulls), true
+}
+
+// Array returns what ArrayInto does as an array with headers of its own. It is a view under the rules of the package: it
+// dies with the latch or pin, so it must not leave the engine.
 func (c *Chunk) Array() (arrow.Array, error) {
-	dt, err := c.arrowType()
-	if err != nil {
-		return nil, err
+	data, ok := c.ArrayInto(new(ArrayHolder))
+	if !ok {
+		return nil, fmt.Errorf("column: %v has no fixed-width array", c.enc)
 	}
-	var valid *memory.Buffer
-	if v := c.Valid(); v != nil {
-		valid = memory.NewBufferBytes(unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(v))), len(v)*8))
-	}
-	data := array.NewData(dt, c.n, []*memory.Buffer{valid, memory.NewBufferBytes(c.data)}, nil, c.nulls, 0)
-	defer data.Release()
 	return array.MakeFromData(data), nil
 }
 
-func (c *Chunk) arrowType() (arrow.DataType, error) {
+// arrowType returns the type of the chunk's buffer of values, or nil if that is no Arrow array.
+func (c *Chunk) arrowType() arrow.DataType {
 	switch c.enc {
 	case Bits:
-		return arrow.FixedWidthTypes.Boolean, nil
+		return arrow.FixedWidthTypes.Boolean
 	case Floats:
-		return arrow.PrimitiveTypes.Float64, nil
+		return arrow.PrimitiveTypes.Float64
 	case Narrow, Codes:
 		switch c.width {
 		case 1:
-			return arrow.PrimitiveTypes.Uint8, nil
+			return arrow.PrimitiveTypes.Uint8
 		case 2:
-			return arrow.PrimitiveTypes.Uint16, nil
+			return arrow.PrimitiveTypes.Uint16
 		case 4:
-			return arrow.PrimitiveTypes.Uint32, nil
+			return arrow.PrimitiveTypes.Uint32
 		}
-		return arrow.PrimitiveTypes.Uint64, nil
+		return arrow.PrimitiveTypes.Uint64
 	}
-	return nil, fmt.Errorf("column: %v has no fixed-width array", c.enc)
+	return nil
 }

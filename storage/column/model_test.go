@@ -2,6 +2,7 @@ package column
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -132,8 +133,11 @@ func check(c *Chunk, model []cell) error {
 	if err := checkScattered(c, model); err != nil {
 		return err
 	}
-	return checkPostings(c, model)
+	return errors.Join(checkPostings(c, model), checkArray(c, &holder), checkRead(c))
 }
+
+// holder serves all chunks, as a worker's does.
+var holder ArrayHolder
 
 // checkScattered reads every other one of 64 rows of a column that has the chunk between two that are missing.
 func checkScattered(c *Chunk, model []cell) error {
@@ -412,18 +416,6 @@ func TestSetGarbageIsCompacted(t *testing.T) {
 	}
 	if err := check(f.c, f.model); err != nil {
 		t.Fatal(err)
-	}
-}
-
-func TestArray(t *testing.T) {
-	f := newFixture(schema.Type{Kind: schema.KindInt})
-	for i := range 100 {
-		f.c.SetInt(i, int64(1000+i))
-	}
-	f.c.SetNull(3)
-	a, err := f.c.Array()
-	if err != nil || a.Len() != 100 || a.NullN() != 1 || !a.IsNull(3) || a.ValueStr(9) != "9" {
-		t.Fatalf("%v %v", a, err)
 	}
 }
 

@@ -1,6 +1,7 @@
 // Package slab owns the memory of columns, event blocks, indexes and dictionaries: a process-wide
 // Allocator that hands out mmap'd memory the garbage collector neither walks nor doubles, and an Arena
-// per shard that keeps freed memory alive while a reader's pin can still see it.
+// per shard that keeps freed memory alive while a reader's pin can still see it. Both are Arrow
+// allocators (memory.Allocator), and what they hand out has Arrow's alignment and padding of 64 bytes.
 //
 // Memory comes in size classes (see class.go): objects up to 32 KiB share 64-KiB spans, larger ones take
 // runs of 64-KiB pages in 4-MiB regions that ask for huge pages, and those beyond 2 MiB have a mapping
@@ -16,6 +17,8 @@ package slab
 import (
 	"fmt"
 	"unsafe"
+
+	"github.com/apache/arrow/go/v17/arrow/memory"
 )
 
 // Align is the alignment of every allocation: a cache line, and what Arrow asks for.
@@ -40,12 +43,13 @@ type Number interface {
 	~uint8 | ~uint16 | ~uint32 | ~uint64 | ~int64 | ~float64
 }
 
-// Source is where typed buffers come from: an Allocator or an Arena.
-type Source interface {
-	Allocate(size int) []byte
-	Reallocate(size int, b []byte) []byte
-	Free(b []byte)
-}
+// Source is the Arrow allocator that typed buffers come from: an Allocator or an Arena.
+type Source = memory.Allocator
+
+var (
+	_ Source = (*Allocator)(nil)
+	_ Source = (*Arena)(nil)
+)
 
 // Make returns n zeroed elements; the capacity is what the size class allows. It returns nil for n = 0.
 func Make[T Number](src Source, n int) []T {

@@ -5,12 +5,7 @@ import (
 	"sync"
 	"testing"
 	"unsafe"
-
-	"github.com/apache/arrow/go/v17/arrow/memory"
 )
-
-var _ memory.Allocator = (*Allocator)(nil)
-var _ memory.Allocator = (*Arena)(nil)
 
 func TestClasses(t *testing.T) {
 	last := 0
