@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/engine/exact"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scan"
+	"github.com/musterdb/muster/engine/text"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
@@ -488,11 +489,11 @@ func (c *compiler) match(x *plan.Match, neg bool) (node, error) {
 	if !ok || r.Type.Kind != schema.KindText {
 		return nil, nil
 	}
-	m, err := scalar.CompileMatch(x.Op, x.Pattern)
+	m, err := text.NewMatcher(x.Op, x.Pattern)
 	if err != nil {
 		return nil, err
 	}
-	return &textLeaf{Column: r, TextTest: scan.TextTest{Test: m}, neg: neg}, nil
+	return &textLeaf{Column: r, TextTest: scan.TextTest{Test: func(s string) bool { return m.Match(text.Bytes(s)) }}, neg: neg}, nil
 }
 
 func (c *compiler) setHas(x *plan.SetHas, neg bool) node {

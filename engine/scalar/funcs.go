@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"math"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/musterdb/muster/engine/exact"
+	"github.com/musterdb/muster/engine/text"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
@@ -145,7 +145,7 @@ var plainFunctions = map[plan.Fn]function{
 	plan.FnGreatest:   func(a []Value) (Value, error) { return extreme(a, 1), nil },
 	plan.FnLower:      func(a []Value) (Value, error) { return Text(strings.ToLower(a[0].S)), nil },
 	plan.FnUpper:      func(a []Value) (Value, error) { return Text(strings.ToUpper(a[0].S)), nil },
-	plan.FnLength:     func(a []Value) (Value, error) { return intValue(int64(utf8.RuneCountInString(a[0].S))), nil },
+	plan.FnLength:     func(a []Value) (Value, error) { return intValue(int64(text.Length(text.Bytes(a[0].S)))), nil },
 	plan.FnDomain:     func(a []Value) (Value, error) { return domain(a[0].S), nil },
 	plan.FnSize:       func(a []Value) (Value, error) { return intValue(int64(len(a[0].Set))), nil },
 	plan.FnVersion:    func(a []Value) (Value, error) { return a[0], nil },
@@ -197,13 +197,7 @@ func extreme(a []Value, sign int) Value {
 	return best
 }
 
-func domain(s string) Value {
-	at := strings.LastIndexByte(s, '@')
-	if at < 0 || at == len(s)-1 {
-		return Value{}
-	}
-	return Text(strings.ToLower(s[at+1:]))
-}
+func domain(s string) Value { return textOrNull(text.AppendDomain(nil, text.Bytes(s))) }
 
 // earthRadiusKM is the mean radius of the IUGG.
 const earthRadiusKM = 6371.0088

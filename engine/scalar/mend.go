@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/musterdb/muster/engine/exact"
+	"github.com/musterdb/muster/engine/text"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
@@ -35,57 +35,32 @@ func trimmed(a []Value) Value {
 	return Text(strings.Trim(a[0].S, a[1].S))
 }
 
-func replace(a []Value) (Value, error) {
-	s, from, to := a[0].S, a[1].S, a[2].S
-	if from == "" {
-		return a[0], nil
-	}
-	if grows := len(to) - len(from); grows > 0 && len(s)+strings.Count(s, from)*grows > schema.MaxTextBytes {
-		return Value{}, errLong("replace")
-	}
-	return Text(strings.ReplaceAll(s, from, to)), nil
-}
-
-// substring counts characters from 1; a start below 0 counts from the end, and 0 is the place before the first. A length
-// below 0 is none.
-func substring(a []Value) Value {
-	s := a[0].S
-	start, ok := a[1].Num.Fits(0)
+// textOrNull returns the result of a function of package text, whose bytes must not change afterwards.
+func textOrNull(b []byte, ok bool) Value {
 	if !ok {
 		return Value{}
 	}
-	length := int64(len(s)) + 1
-	if len(a) > 2 {
-		if length, ok = a[2].Num.Fits(0); !ok || length < 0 {
-			return Value{}
-		}
-	}
-	switch {
-	case start > 0:
-		start--
-	case start == 0:
-		length--
-	default:
-		start = max(int64(utf8.RuneCountInString(s))+start, 0)
-	}
-	from := runes(s, start)
-	return Text(s[from : from+runes(s[from:], length)])
+	return Text(text.String(b))
 }
 
-// runes returns how many bytes the first n characters take.
-func runes(s string, n int64) int {
-	if n <= 0 {
-		return 0
+func replace(a []Value) (Value, error) {
+	out, ok := text.AppendReplace(make([]byte, 0, len(a[0].S)), text.Bytes(a[0].S), text.Bytes(a[1].S), text.Bytes(a[2].S), schema.MaxTextBytes)
+	if !ok {
+		return Value{}, errLong("replace")
 	}
-	if n >= int64(len(s)) {
-		return len(s)
+	return Text(text.String(out)), nil
+}
+
+func substring(a []Value) Value {
+	start, ok := a[1].Num.Fits(0)
+	length := int64(text.ToEnd)
+	if ok && len(a) > 2 {
+		length, ok = a[2].Num.Fits(0)
 	}
-	for i := range s {
-		if n--; n < 0 {
-			return i
-		}
+	if !ok {
+		return Value{}
 	}
-	return len(s)
+	return textOrNull(text.Substring(text.Bytes(a[0].S), start, length))
 }
 
 // split returns the parts of a text between separators, without blanks round them: all that are not empty as a SET, or
@@ -115,18 +90,10 @@ func split(a []Value) (Value, error) {
 
 func part(s, by string, which exact.Number) Value {
 	n, ok := which.Fits(0)
-	if !ok || n == 0 {
+	if !ok {
 		return Value{}
 	}
-	if n < 0 {
-		n += int64(strings.Count(s, by)) + 2
-	}
-	for p := range strings.SplitSeq(s, by) {
-		if n--; n == 0 {
-			return Text(strings.TrimSpace(p))
-		}
-	}
-	return Value{}
+	return textOrNull(text.Part(text.Bytes(s), text.Bytes(by), n))
 }
 
 // concat joins texts; a null is left out.

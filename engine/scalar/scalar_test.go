@@ -6,8 +6,10 @@ import (
 	"math"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/musterdb/muster/engine/exact"
+	"github.com/musterdb/muster/engine/text"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
@@ -251,10 +253,7 @@ func TestMatch(t *testing.T) {
 		{plan.Contains, "", []string{"", "x"}, nil},
 		{plan.Contains, "%", []string{"5%"}, []string{"5"}},
 	} {
-		m, err := CompileMatch(c.op, c.pattern)
-		if err != nil {
-			t.Fatal(err)
-		}
+		m := matcher(t, c.op, c.pattern)
 		for _, s := range c.hit {
 			if !m(s) {
 				t.Errorf("%d %q misses %q", c.op, c.pattern, s)
@@ -267,14 +266,22 @@ func TestMatch(t *testing.T) {
 		}
 	}
 	check(t, []example{{&plan.Match{Op: plan.Like, X: nullText, Pattern: "%"}, "NULL"}, {&plan.Match{Op: plan.Matches, X: nullText, Pattern: "a"}, "NULL"}})
-	for _, p := range []string{"(", strings.Repeat("a", MaxRegexBytes+1), "a{1001}"} {
-		if _, err := CompileMatch(plan.Matches, p); err == nil {
+	for _, p := range []string{"(", strings.Repeat("a", text.MaxRegexBytes+1), "a{1001}"} {
+		if _, err := text.NewMatcher(plan.Matches, p); err == nil {
 			t.Errorf("the regular expression %.20q… is taken", p)
 		}
 	}
-	if _, err := CompileMatch(plan.Like, strings.Repeat("_", MaxLikeBytes+1)); err == nil {
+	if _, err := text.NewMatcher(plan.Like, strings.Repeat("_", text.MaxLikeBytes+1)); err == nil {
 		t.Error("a pattern of any length is taken")
 	}
+}
+
+func matcher(t *testing.T, op plan.MatchOp, pattern string) func(string) bool {
+	m, err := text.NewMatcher(op, pattern)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return func(s string) bool { return m.Match([]byte(s)) }
 }
 
 // slowLike is the definition of LIKE.
@@ -304,8 +311,8 @@ func TestLikeAgainstDefinition(t *testing.T) {
 	}
 	texts := words("aż", 5)
 	for _, p := range words("aż_%", 5) {
-		m := compileLike(p, false)
-		i := compileLike(strings.ToUpper(p), true)
+		m := matcher(t, plan.Like, p)
+		i := matcher(t, plan.ILike, strings.ToUpper(p))
 		for _, s := range texts {
 			want := slowLike([]rune(p), []rune(s))
 			if m(s) != want || i(s) != want {
@@ -495,12 +502,15 @@ func FuzzLike(f *testing.F) {
 		}
 		runes := func(s string) (out []rune) {
 			for s != "" {
-				c, n := next(s, false)
+				c, n := utf8.DecodeRuneInString(s)
+				if c == utf8.RuneError && n == 1 { // a broken byte equals only itself
+					c = -rune(s[0])
+				}
 				out, s = append(out, c), s[n:]
 			}
 			return out
 		}
-		if got, want := compileLike(p, false)(s), slowLike(runes(p), runes(s)); got != want {
+		if got, want := matcher(t, plan.Like, p)(s), slowLike(runes(p), runes(s)); got != want {
 			t.Fatalf("%q LIKE %q = %v, want %v", s, p, got, want)
 		}
 	})

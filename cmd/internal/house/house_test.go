@@ -59,7 +59,7 @@ var floors = [][]string{
 	{"engine/group", "engine/leaf", "engine/scan"},
 	{"engine/gather", "engine/rowtext"},
 	{"engine/scalar"},
-	{"engine/exact", "engine/digits", "engine/reserve", "engine/sequence", "engine/transition"},
+	{"engine/exact", "engine/digits", "engine/reserve", "engine/sequence", "engine/text", "engine/transition"},
 	{"engine/wire"},
 	{"query/manual"},
 	{"query/write"},
