@@ -36,6 +36,10 @@ tidy:             ## fails if go.mod and go.sum are not what `go mod tidy` makes
 vet:
 	$(GO) vet $(PKGS)
 
+.PHONY: modules
+modules:          ## fails if a module under bench/ would not build, without compiling its libraries
+	MUSTER_MODULES=1 $(GO) test -count=1 -run TestOtherModules ./cmd/internal/house
+
 lint: fmt vet     ## golangci-lint, built from the module proxy at a pinned version
 	$(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(LINT_VERSION) run $(PKGS)
 
