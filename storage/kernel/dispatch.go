@@ -27,6 +27,8 @@ type version struct {
 
 	few16 func(out []uint64, x []uint16, t *Table16)
 
+	find func(out []uint64, x []byte, n *Needle) bool
+
 	setRows func(out *[RowWords]uint64, rows []uint16)
 	fetch   func(p *byte, lines int)
 	rows32  func(dst []uint32, x []uint64, first uint32) []uint32
@@ -40,7 +42,7 @@ var portable = version{
 	name:   "portable",
 	range8: range8Go, range16: range16Go, range32: range32Go, range64: range64Go, rangeI64: rangeI64Go, rangeF64: rangeF64Go,
 	edges16: edges(range16Go), edges32: edges(range32Go),
-	split8: split8Go, in8: in8Go, in16: in16Go, few16: few16Go, setRows: setRowsGo, fetch: func(*byte, int) {}, rows32: appendRows[uint32],
+	split8: split8Go, in8: in8Go, in16: in16Go, few16: few16Go, find: findGo, setRows: setRowsGo, fetch: func(*byte, int) {}, rows32: appendRows[uint32],
 	and: andGo, andNot: andNotGo, or: orGo, count: countGo, andCount: andCountGo, andNotCount: andNotCountGo,
 }
 

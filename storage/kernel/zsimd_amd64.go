@@ -104,6 +104,12 @@ func in8TwoAVX2(out *uint64, x *uint8, n int, t *[2][16]uint8)
 //go:noescape
 func few16AVX2(out *uint64, x *uint16, n int, t *[4][16]uint8)
 
+// findAVX2 sets bit i of out where x[i+at[k]] | caseBit is want[k] for each k, or x[i] has highBit, for n > 0 words of 64 places.
+// It clears no bit, and returns the OR of the words that it found.
+//
+//go:noescape
+func findAVX2(out *uint64, x *uint8, n int, at *[4]int, want *[4]uint8, caseBit uint8, highBit uint8) uint64
+
 // lookUp16BT sets bit i of out where bit x[i] of a set of 65,536 is set, for n > 0 words of 64 values.
 //
 //go:noescape

@@ -998,6 +998,72 @@ few16AVX2:
 	VZEROUPPER
 	RET
 
+// func findAVX2(out *uint64, x *uint8, n int, at *[4]int, want *[4]uint8, caseBit uint8, highBit uint8) uint64
+// Requires: AVX, AVX2, MMX+
+TEXT ·findAVX2(SB), NOSPLIT, $0-56
+	MOVQ         out+0(FP), AX
+	MOVQ         x+8(FP), CX
+	MOVQ         n+16(FP), DX
+	MOVQ         at+24(FP), BX
+	MOVQ         want+32(FP), SI
+	MOVBLZX      caseBit+40(FP), DI
+	VMOVD        DI, X0
+	VPBROADCASTB X0, Y0
+	MOVBLZX      highBit+41(FP), DI
+	VMOVD        DI, X1
+	VPBROADCASTB X1, Y1
+	MOVQ         (BX), DI
+	VPBROADCASTB (SI), Y2
+	MOVQ         8(BX), R8
+	VPBROADCASTB 1(SI), Y3
+	MOVQ         16(BX), R9
+	VPBROADCASTB 2(SI), Y4
+	MOVQ         24(BX), BX
+	VPBROADCASTB 3(SI), Y5
+	XORQ         SI, SI
+
+findAVX2:
+	PREFETCHT0 1024(CX)
+	VPOR       (CX)(DI*1), Y0, Y7
+	VPCMPEQB   Y7, Y2, Y6
+	VPOR       (CX)(R8*1), Y0, Y7
+	VPCMPEQB   Y7, Y3, Y7
+	VPAND      Y7, Y6, Y6
+	VPOR       (CX)(R9*1), Y0, Y7
+	VPCMPEQB   Y7, Y4, Y7
+	VPAND      Y7, Y6, Y6
+	VPOR       (CX)(BX*1), Y0, Y7
+	VPCMPEQB   Y7, Y5, Y7
+	VPAND      Y7, Y6, Y6
+	VPAND      (CX), Y1, Y7
+	VPOR       Y7, Y6, Y6
+	VPMOVMSKB  Y6, R10
+	VPOR       32(CX)(DI*1), Y0, Y7
+	VPCMPEQB   Y7, Y2, Y6
+	VPOR       32(CX)(R8*1), Y0, Y7
+	VPCMPEQB   Y7, Y3, Y7
+	VPAND      Y7, Y6, Y6
+	VPOR       32(CX)(R9*1), Y0, Y7
+	VPCMPEQB   Y7, Y4, Y7
+	VPAND      Y7, Y6, Y6
+	VPOR       32(CX)(BX*1), Y0, Y7
+	VPCMPEQB   Y7, Y5, Y7
+	VPAND      Y7, Y6, Y6
+	VPAND      32(CX), Y1, Y7
+	VPOR       Y7, Y6, Y6
+	VPMOVMSKB  Y6, R11
+	SHLQ       $0x20, R11
+	ORQ        R11, R10
+	ORQ        R10, (AX)
+	ORQ        R10, SI
+	ADDQ       $0x40, CX
+	ADDQ       $0x08, AX
+	DECQ       DX
+	JNZ        findAVX2
+	MOVQ       SI, ret+48(FP)
+	VZEROUPPER
+	RET
+
 // func lookUp16BT(out *uint64, x *uint16, n int, set *uint64)
 TEXT ·lookUp16BT(SB), NOSPLIT, $0-32
 	MOVQ out+0(FP), AX

@@ -30,6 +30,7 @@ func main() {
 	low256("in8OneAVX2", 1)
 	low256("in8TwoAVX2", 2)
 	few256()
+	find256()
 	lookUp16()
 	setRows()
 	listRows()

@@ -1,0 +1,11 @@
+//go:build amd64 && !noasm
+
+package kernel
+
+func wideFind(out []uint64, x []byte, n *Needle) (found bool) {
+	words := min(len(out), max(len(x)-n.at[3], 0)/64)
+	if words > 0 {
+		found = findAVX2(&out[0], &x[0], words, &n.at, &n.want, n.caseBit, n.highBit) != 0
+	}
+	return words < len(out) && findGo(out[words:], x[64*words:], n) || found
+}
