@@ -85,7 +85,8 @@ func (v *View) appendAttributes(dst []byte, attrs []schema.Attribute, row uint32
 func appendCell(dst []byte, c *column.Chunk, i int) []byte {
 	switch c.Type().Kind {
 	case schema.KindText:
-		return appendText(dst, c.Text(i))
+		var buf column.TextBuffer
+		return appendText(dst, c.TextIn(&buf, i))
 	case schema.KindSet:
 		texts := make([]string, 0, c.SetLen(i))
 		for j := range c.SetLen(i) {

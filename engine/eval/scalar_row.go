@@ -24,7 +24,8 @@ func valueAt(c *column.Chunk, i int) schema.Value {
 	case schema.KindFloat:
 		v.F = c.Float(i)
 	case schema.KindText:
-		v.S = string(c.Text(i))
+		var buf column.TextBuffer
+		v.S = string(c.TextIn(&buf, i))
 	case schema.KindSet:
 		v.Set = setAt(c, i)
 	default:

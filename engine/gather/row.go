@@ -151,7 +151,8 @@ func (r *Row) read(k int, c *column.Chunk, row int) {
 	}
 	switch r.of.types[k].ID() {
 	case arrow.STRING:
-		r.SetText(k, c.Text(row))
+		var buf column.TextBuffer
+		r.SetText(k, c.TextIn(&buf, row))
 	case arrow.LIST:
 		r.set(k, c, row)
 	case arrow.FLOAT64:

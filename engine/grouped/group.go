@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/engine/group"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/scan"
+	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -165,7 +166,8 @@ func appendOwn(key *[]byte, r *eval.Row, col *eval.Column) bool {
 	case c == nil || i >= c.Len() || c.Null(i):
 		*key = group.AppendNull(*key)
 	case col.Type.Kind == schema.KindText:
-		*key = group.AppendText(*key, c.Text(i))
+		var buf column.TextBuffer
+		*key = group.AppendText(*key, c.TextIn(&buf, i))
 	case col.Type.Kind == schema.KindFloat:
 		*key = group.AppendFloat(*key, c.Float(i))
 	case scan.Integral(col.Type.Kind):

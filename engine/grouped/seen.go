@@ -212,7 +212,8 @@ func (x *rowExpr) takesStored(t *plan.Total) bool {
 func (g *grouper) addStored(total int, slot int32, c *column.Chunk, i int) error {
 	switch c.Type().Kind {
 	case schema.KindText:
-		return g.table.AddText(total, slot, c.Text(i))
+		var buf column.TextBuffer
+		return g.table.AddText(total, slot, c.TextIn(&buf, i))
 	case schema.KindFloat:
 		return g.table.AddFloatNumber(total, slot, c.Float(i))
 	}

@@ -108,7 +108,8 @@ func (b *batch) findHolders(attr int, contacts mask) (null mask) {
 	for i := range scan.BitsOf(entries) {
 		chunk, place := column.At(chunks, b.rows[i])
 		if chunk.Enc() == column.Plain {
-			b.hold(max(unnamed, b.net.numberByText[namedText{attr, string(chunk.Text(place))}]), i)
+			var buf column.TextBuffer
+			b.hold(max(unnamed, b.net.numberByText[namedText{attr, string(chunk.TextIn(&buf, place))}]), i)
 			continue
 		}
 		b.codes = chunk.AppendSet(b.codes[:0], place)

@@ -25,7 +25,7 @@ const (
 	Narrow                  // INT DECIMAL DATE TIMESTAMP KEY: unsigned, 1, 2, 4 or 8 bytes, value = Base + raw
 	Floats                  // FLOAT: float64
 	Codes                   // TEXT: codes of the dictionary, 1, 2 or 4 bytes, Base 0
-	Plain                   // TEXT: the texts themselves, with a 16-bit fingerprint each
+	Plain                   // TEXT: the texts themselves, with a byte of a hash each
 	Sets                    // SET: lists of codes of the dictionary
 )
 
@@ -69,11 +69,12 @@ type Chunk struct {
 	min, max   int64
 	fmin, fmax float64
 
-	hist []uint32 // Codes of one byte: rows per code
-	fp   []uint16 // Plain: fingerprints
-	heap heap     // Plain, Sets: what the u32 references of data point to
-	post postings
-	sets *Dict // Sets of an Alias: the entries by code
+	hist    []uint32 // Codes of one byte: rows per code
+	prints  []uint8  // Plain: the Print of each text
+	endings *endings // Plain: nil until a text has one
+	heap    heap     // Plain, Sets: what the u32 references of data point to
+	post    postings
+	sets    *Dict // Sets of an Alias: the entries by code
 
 	sketch sketch
 }
@@ -199,7 +200,8 @@ func (c *Chunk) Clone() *Chunk {
 	d.data = slab.Clone(c.alloc, c.data)
 	d.ms = slab.Clone(c.alloc, c.ms)
 	d.hist = slab.Clone(c.alloc, c.hist)
-	d.fp = slab.Clone(c.alloc, c.fp)
+	d.prints = slab.Clone(c.alloc, c.prints)
+	d.endings = c.endings.clone(c.alloc)
 	d.heap = c.heap.clone(c.alloc)
 	d.post = c.post.clone(c.alloc)
 	d.sketch = c.sketch.clone(c.alloc)
@@ -213,7 +215,8 @@ func (c *Chunk) Free() {
 	slab.Release(a, c.data)
 	slab.Release(a, c.ms)
 	slab.Release(a, c.hist)
-	slab.Release(a, c.fp)
+	slab.Release(a, c.prints)
+	c.endings.free(a)
 	c.heap.free(a)
 	c.post.free(a)
 	c.sketch.free(a)
@@ -222,8 +225,8 @@ func (c *Chunk) Free() {
 
 // Bytes returns the memory that the chunk's buffers take, without the dictionary.
 func (c *Chunk) Bytes() int64 {
-	n := cap(c.valid)*8 + cap(c.data) + cap(c.ms)*2 + cap(c.hist)*4 + cap(c.fp)*2 + c.sketch.bytes()
-	return int64(n) + c.heap.bytes() + c.post.bytes()
+	n := cap(c.valid)*8 + cap(c.data) + cap(c.ms)*2 + cap(c.hist)*4 + cap(c.prints) + c.sketch.bytes()
+	return int64(n) + c.heap.bytes() + c.endings.bytes() + c.post.bytes()
 }
 
 // extend makes the chunk n rows long, the new rows null.
@@ -329,8 +332,11 @@ func (c *Chunk) reserve(n int) {
 	if c.ms != nil && n > len(c.ms) {
 		c.ms = whole(growTo(c.alloc, c.ms, n))
 	}
-	if c.fp != nil && n > len(c.fp) {
-		c.fp = whole(growTo(c.alloc, c.fp, n))
+	if c.prints != nil && n > len(c.prints) {
+		c.prints = whole(growTo(c.alloc, c.prints, n))
+	}
+	if e := c.endings; e != nil && n > len(e.codes) {
+		e.codes = whole(growTo(c.alloc, e.codes, n))
 	}
 }
 
@@ -388,7 +394,8 @@ func (c *Chunk) AppendFrom(src *Chunk, i int) {
 		if src.enc != Plain && c.enc != Plain {
 			c.SetTextCode(n, src.Code(i))
 		} else {
-			c.SetText(n, src.Text(i))
+			var buf TextBuffer
+			c.SetText(n, src.TextIn(&buf, i))
 		}
 	case schema.KindSet:
 		c.SetCodes(n, src.AppendSet(nil, i))

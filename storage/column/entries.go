@@ -1,6 +1,7 @@
 package column
 
 import (
+	"bytes"
 	"slices"
 	"sync"
 	"unicode/utf8"
@@ -12,7 +13,7 @@ import (
 
 // readTexts reads the texts of a Plain chunk.
 func (c *Chunk) readTexts(d *section.Decoder) {
-	c.fp = growTo[uint16](c.alloc, nil, max(c.n, 1))
+	c.prints = growTo[uint8](c.alloc, nil, max(c.n, 1))
 	c.readEntries(d, schema.MaxTextBytes)
 }
 
@@ -34,29 +35,39 @@ func (c *Chunk) readEntries(d *section.Decoder, most int) {
 			continue
 		}
 		b := d.Bytes(most)
-		if c.fp != nil && !utf8.Valid(b) {
+		if c.prints != nil && !utf8.Valid(b) {
 			d.Fail("row %d: a text that is not UTF-8", i)
 		}
 		if d.Err() != nil {
 			return
 		}
-		refs[i] = c.heap.put(c.alloc, b)
-		if c.fp != nil {
-			c.fp[i] = Fingerprint(b)
+		if c.prints != nil {
+			c.putText(i, b)
+		} else {
+			refs[i] = c.heap.put(c.alloc, b)
 		}
 	}
 }
 
+// longestRun bounds the bytes that are searched for an @ before a run, which may end after its first entry.
+const longestRun = 2 << 10
+
 // readRun reads entries from row i on as long as their lengths take one byte and the last page of the heap has room for
 // them, and returns the first row that it did not read. An image has them as the page has, so they are copied together.
+// That does not hold of texts with endings, which are read one by one.
 func (c *Chunk) readRun(d *section.Decoder, refs []uint32, i int) int {
 	page := len(c.heap.pages) - 1
-	if page < 0 {
+	if page < 0 || c.endings != nil {
 		return i
 	}
 	first, room := uint32(page)<<16|uint32(len(c.heap.pages[page])), heapPage-len(c.heap.pages[page])
 	rest := d.Rest()
-	rest = rest[:min(len(rest), room)]
+	rest = rest[:min(len(rest), room, longestRun)]
+	if c.prints != nil && c.dict != nil {
+		if at := bytes.IndexByte(rest, '@'); at >= 0 { // its text may have an ending
+			rest = rest[:at]
+		}
+	}
 	from, at := i, 0
 	for ; i < c.n; i++ {
 		if c.Null(i) {
@@ -67,14 +78,14 @@ func (c *Chunk) readRun(d *section.Decoder, refs []uint32, i int) int {
 		}
 		refs[i] = first + uint32(at)
 		end := at + 1 + int(rest[at])
-		if c.fp != nil {
-			c.fp[i] = Fingerprint(rest[at+1 : end])
+		if c.prints != nil {
+			c.prints[i] = Print(rest[at+1 : end])
 		}
 		at = end
 	}
 	run := d.Raw(at)
 	// The lengths between the texts are ASCII, so no character reaches from one text into the next.
-	if c.fp != nil && !utf8.Valid(run) {
+	if c.prints != nil && !utf8.Valid(run) {
 		d.Fail("rows %d to %d: a text that is not UTF-8", from, i-1)
 		return c.n
 	}

@@ -93,9 +93,17 @@ func (h *heap) get(ref uint32) []byte {
 	if ref&bigRef != 0 {
 		return h.big[ref&^bigRef]
 	}
-	p := h.pages[ref>>16][ref&0xffff:]
-	n, k := binary.Uvarint(p)
-	return p[k : k+int(n) : k+int(n)]
+	return entryAt(h.pages[ref>>16], int(ref&0xffff))
+}
+
+// entryAt returns the small entry at an offset of a page. Its length is a varint of one or two bytes.
+func entryAt(page []byte, at int) []byte {
+	size := int(page[at])
+	if at++; size >= 0x80 {
+		size = size&0x7f | int(page[at])<<7
+		at++
+	}
+	return page[at : at+size : at+size]
 }
 
 // first returns the first byte of a small entry, 0 of what is none.

@@ -55,7 +55,14 @@ func (c *Chunk) appendValues(e *section.Encoder) {
 		if c.ms != nil {
 			section.Array(e, c.ms[:c.n])
 		}
-	case Plain, Sets:
+	case Plain:
+		var buf TextBuffer
+		for i := range c.n {
+			if !c.Null(i) {
+				e.Bytes(c.TextIn(&buf, i))
+			}
+		}
+	case Sets:
 		refs := c.refs()
 		for i := range c.n {
 			if !c.Null(i) {

@@ -94,7 +94,7 @@ func check(c *Chunk, model []cell) error {
 				return fmt.Errorf("row %d: %q, want %q", i, c.Text(i), m.text)
 			}
 			if c.Enc() == Plain {
-				if c.Fingerprints()[i] != Fingerprint([]byte(m.text)) {
+				if c.Prints()[i] != Print([]byte(m.text)) {
 					return fmt.Errorf("row %d: wrong fingerprint", i)
 				}
 				continue

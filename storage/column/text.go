@@ -1,17 +1,38 @@
 package column
 
 import (
+	"unsafe"
+
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
 )
 
-// Fingerprint returns the 16 bits that a Plain chunk keeps of a text: equal texts have equal ones.
+// Print returns the byte of a hash that a Plain chunk keeps of a text: equal texts have equal ones.
+func Print(text []byte) uint8 { return uint8(xxh3.Hash(text)) }
+
+// Prints returns the Print of each row of a Plain chunk; those of null rows are 0 and mean nothing.
+func (c *Chunk) Prints() []uint8 { return c.prints[:c.n] }
+
+// Fingerprint returns 16 bits of a text's hash.
+//
+// Deprecated: chunks keep a Print.
 func Fingerprint(text []byte) uint16 { return uint16(xxh3.Hash(text)) }
 
-// Fingerprints returns a Plain chunk's fingerprints; those of null rows are 0 and mean nothing.
-func (c *Chunk) Fingerprints() []uint16 { return c.fp[:c.n] }
+// Fingerprints computes the Fingerprint of each row of a Plain chunk; those of null rows are 0 and mean nothing.
+//
+// Deprecated: use Prints, which are stored.
+func (c *Chunk) Fingerprints() []uint16 {
+	out := make([]uint16, c.n)
+	var buf TextBuffer
+	for i := range out {
+		if !c.Null(i) {
+			out[i] = Fingerprint(c.TextIn(&buf, i))
+		}
+	}
+	return out
+}
 
 // Code returns the dictionary code of row i of a TEXT chunk that is not Plain.
 func (c *Chunk) Code(i int) uint32 {
@@ -21,33 +42,62 @@ func (c *Chunk) Code(i int) uint32 {
 	return uint32(c.raw(i))
 }
 
-// Text returns the text of row i of a TEXT chunk. It aliases memory and is read only; it is meaningless
-// for a null row.
-func (c *Chunk) Text(i int) []byte {
+// Text returns the text of row i of a TEXT chunk. It may alias memory and is read only; it is meaningless
+// for a null row. A text with an ending is put together in new memory, which TextIn avoids.
+func (c *Chunk) Text(i int) []byte { return c.joined(nil, i) }
+
+// TextBuffer has room for any e-mail address of a usual length.
+type TextBuffer [96]byte
+
+// TextIn is Text for loops: the result may lie in buf, and is then valid until buf is used again.
+func (c *Chunk) TextIn(buf *TextBuffer, i int) []byte { return c.joined(buf[:0], i) }
+
+// joined returns the text of row i, in buf if it is stored in two parts and fits.
+func (c *Chunk) joined(buf []byte, i int) []byte {
 	switch c.enc {
 	case Const, Codes:
 		return stringAsBytes(c.dict.Text(c.Code(i)))
 	case Plain:
-		return c.heap.get(c.refs()[i])
+		head := c.Head(i)
+		if c.endings == nil || c.endings.codes[i] == 0 {
+			return head
+		}
+		ending := c.Ending(c.endings.codes[i])
+		if size := len(head) + len(ending); size > cap(buf) {
+			buf = make([]byte, 0, size)
+		}
+		return append(append(buf, head...), ending...)
 	}
 	return nil
 }
 
 // AppendTexts appends the texts of rows of a Plain chunk to dst, and where each ends to ends, but stops when dst is
-// longer than most. Null rows have no text.
+// longer than most. Null rows have no text. It is fastest where dst has room for them.
 func (c *Chunk) AppendTexts(dst []byte, ends []int32, rows []uint32, most int) ([]byte, []int32) {
 	refs, valid := c.refs(), c.valid
-	for i := 0; i < len(rows); i++ {
-		if valid == nil && i%16 == 0 { // not after every long text, since a column of those would pay for each try
-			taken, size := c.heap.copyShort(dst[:min(cap(dst), most)], len(dst), ends[len(ends):cap(ends)], refs, rows[i:])
+	for i, retry := 0, 0; i < len(rows); i++ {
+		if i >= retry {
+			room, free := dst[:min(cap(dst), most)], ends[len(ends):cap(ends)]
+			var taken, size int
+			if valid == nil && c.endings == nil {
+				taken, size = c.heap.copyShort(room, len(dst), free, refs, rows[i:])
+			} else {
+				taken, size = c.copyParts(room, len(dst), free, rows[i:])
+			}
 			dst, ends = dst[:size], ends[:len(ends)+taken]
 			if i += taken; i == len(rows) {
 				break
+			}
+			if taken == 0 { // not after every long text, since a column of those would pay for each try
+				retry = i + 16
 			}
 		}
 		row := rows[i]
 		if valid == nil || valid[row>>6]>>(row&63)&1 != 0 {
 			dst = c.heap.appendTo(dst, refs[row])
+		}
+		if c.endings != nil {
+			dst = append(dst, c.Ending(c.endings.codes[row])...)
 		}
 		ends = append(ends, int32(len(dst)))
 		if len(dst) > most {
@@ -55,6 +105,60 @@ func (c *Chunk) AppendTexts(dst []byte, ends []int32, rows []uint32, most int) (
 		}
 	}
 	return dst, ends
+}
+
+// part is a head or an ending with whatever follows it. It is copied whole, in halves because those take one instruction.
+type part [2][16]byte
+
+const partSize = 32
+
+var noText struct {
+	head    part
+	endings endingTable
+}
+
+// copyParts is heap.copyShort for a chunk with nulls or endings, and heads of up to partSize bytes. For the same reason it finds
+// some rows before it copies one.
+func (c *Chunk) copyParts(dst []byte, at int, ends []int32, rows []uint32) (taken, end int) {
+	var found [32]struct {
+		head, ending *part
+		at, endingAt int32
+	}
+	refs, valid, pages := c.refs(), c.valid, c.heap.pages
+	table, codes := &noText.endings, []uint8(nil)
+	if c.endings != nil {
+		table, codes = c.endings.table, c.endings.codes
+	}
+	for rows = rows[:min(len(rows), len(ends))]; ; {
+		n := 0
+		for ; n < len(found) && taken < len(rows) && at+2*partSize <= len(dst); n, taken = n+1, taken+1 {
+			row, head, size, e := rows[taken], &noText.head, 0, &table.texts[0]
+			if valid == nil || valid[row>>6]>>(row&63)&1 != 0 {
+				page, from := int(refs[row]>>16), int(refs[row]&0xffff)
+				if page >= len(pages) || from+partSize >= len(pages[page]) || pages[page][from] > partSize {
+					break
+				}
+				head, size = (*part)(unsafe.Pointer(&pages[page][from+1])), int(pages[page][from])
+			}
+			if codes != nil {
+				e = &table.texts[codes[row]]
+			}
+			f := &found[n]
+			f.head, f.ending, f.at, f.endingAt = head, (*part)(unsafe.Pointer(e)), int32(at), int32(at+size)
+			at += size + int(e.size)
+			ends[taken] = int32(at)
+		}
+		for i := range found[:n] {
+			f := &found[i]
+			head, ending := (*part)(unsafe.Pointer(&dst[f.at])), (*part)(unsafe.Pointer(&dst[f.endingAt]))
+			h, e := *f.head, *f.ending
+			head[0], head[1] = h[0], h[1]
+			ending[0], ending[1] = e[0], e[1]
+		}
+		if n < len(found) {
+			return taken, at
+		}
+	}
 }
 
 func (c *Chunk) refs() []uint32 { return view[uint32](c.data, len(c.data)/4) }
@@ -101,7 +205,7 @@ func (c *Chunk) toPlain() {
 	if old.enc == AllNull && c.n > 0 {
 		c.valid = growTo[uint64](c.alloc, nil, (c.n+63)/64)
 	}
-	c.fp = growTo[uint16](c.alloc, nil, max(c.n, 1))
+	c.prints = growTo[uint8](c.alloc, nil, max(c.n, 1))
 	c.reserve(c.n)
 	for i := range c.n {
 		if !old.Null(i) {
@@ -114,7 +218,12 @@ func (c *Chunk) toPlain() {
 
 func (c *Chunk) setPlain(i int, text []byte) {
 	if c.place(i) {
-		c.heap.drop(c.alloc, c.refs()[i])
+		// Loads often write a row as it is. It then keeps its place among its neighbours, where searches are fastest.
+		var buf TextBuffer
+		if c.prints[i] == Print(text) && string(c.TextIn(&buf, i)) == string(text) {
+			return
+		}
+		c.dropText(i)
 	}
 	if c.heap.dirty() {
 		c.compactTexts(i)
@@ -122,15 +231,18 @@ func (c *Chunk) setPlain(i int, text []byte) {
 	c.putText(i, text)
 }
 
+// putText stores the text of a row that has none.
 func (c *Chunk) putText(i int, text []byte) {
-	c.refs()[i] = c.heap.put(c.alloc, text)
-	c.fp[i] = Fingerprint(text)
+	c.refs()[i] = c.heap.put(c.alloc, c.cutEnding(i, text))
+	c.prints[i] = Print(text)
 }
 
 func (c *Chunk) dropText(i int) {
 	c.heap.drop(c.alloc, c.refs()[i])
-	c.refs()[i] = 0
-	c.fp[i] = 0
+	c.refs()[i], c.prints[i] = 0, 0
+	if c.endings != nil {
+		c.endings.codes[i] = 0
+	}
 }
 
 // compactTexts writes the entries of all rows but one, which is about to be written, into a new heap.
@@ -149,6 +261,6 @@ func (c *Chunk) compactTexts(but int) {
 // NewPlain returns an empty TEXT chunk that is Plain from the start and needs no dictionary.
 func NewPlain(a *slab.Arena) *Chunk {
 	c := &Chunk{alloc: a, typ: schema.Type{Kind: schema.KindText}, born: a.Epoch(), enc: Plain, width: 4}
-	c.fp = growTo[uint16](a, nil, 1)
+	c.prints = growTo[uint8](a, nil, 1)
 	return c
 }
