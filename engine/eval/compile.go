@@ -179,6 +179,9 @@ func orOf(terms []node) node {
 
 // leaf compiles a condition that has a vector path; nil if it has none.
 func (c *compiler) leaf(x plan.Expr, in scope, neg bool) (node, error) {
+	if n, err := c.textCondition(x, neg); n != nil || err != nil {
+		return n, err
+	}
 	switch x := x.(type) {
 	case *plan.Const:
 		return constNode(!x.Value.Null() && (x.Value.I != 0) != neg), nil
@@ -192,8 +195,6 @@ func (c *compiler) leaf(x plan.Expr, in scope, neg bool) (node, error) {
 		return c.isNull(x, neg), nil
 	case *plan.IsDistinct:
 		return c.isDistinct(x, neg)
-	case *plan.Match:
-		return c.match(x, neg)
 	case *plan.SetHas:
 		return c.setHas(x, neg), nil
 	case *plan.Did:
@@ -338,7 +339,7 @@ func (c *compiler) compareColumn(op plan.CmpOp, x plan.Expr, v scalar.Value, neg
 	case k == schema.KindFloat:
 		return &floatLeaf{r, scan.FloatBounds(op, v.Num), turned}, nil
 	case k == schema.KindText:
-		return &textLeaf{Column: r, TextTest: compareText(op, v.S), neg: turned}, nil
+		return &textLeaf{Column: r, test: text.Chain{}.Compared(op, v.S), neg: turned}, nil
 	case scan.Integral(k):
 		return &spanLeaf{r, scan.IntSpan(op, number(v), r.Type.Scale), turned}, nil
 	}
@@ -356,21 +357,6 @@ func number(v scalar.Value) exact.Number {
 func (c *compiler) ids(ids []string, neg bool) node {
 	c.own = true
 	return &idNode{rows: c.view.LookupAll(ids), neg: neg}
-}
-
-// compareText returns the test of text op s; Ne gives that of Eq.
-func compareText(op plan.CmpOp, s string) scan.TextTest {
-	switch op {
-	case plan.Lt:
-		return scan.TextTest{Test: func(t string) bool { return t < s }}
-	case plan.Le:
-		return scan.TextTest{Test: func(t string) bool { return t <= s }}
-	case plan.Gt:
-		return scan.TextTest{Test: func(t string) bool { return t > s }}
-	case plan.Ge:
-		return scan.TextTest{Test: func(t string) bool { return t >= s }}
-	}
-	return scan.NewTextList([]string{s})
 }
 
 // in compiles column IN (constants). A miss is unknown where the list has a null, so NOT IN is never true.
@@ -402,10 +388,7 @@ func (c *compiler) in(x *plan.In, neg bool) (node, error) {
 	if neg && x.HasNull {
 		return constNode(false), nil
 	}
-	switch {
-	case r.Type.Kind == schema.KindText:
-		return &textLeaf{Column: r, TextTest: scan.NewTextList(textsOf(x.Values)), neg: neg}, nil
-	case scan.Integral(r.Type.Kind):
+	if scan.Integral(r.Type.Kind) {
 		return inInts(r, x.Values, neg), nil
 	}
 	return nil, nil
@@ -482,18 +465,6 @@ func (c *compiler) isDistinct(x *plan.IsDistinct, neg bool) (node, error) {
 		return nil, err
 	}
 	return orOf([]node{&nullLeaf{r, false}, differs}), nil
-}
-
-func (c *compiler) match(x *plan.Match, neg bool) (node, error) {
-	r, ok := c.column(x.X)
-	if !ok || r.Type.Kind != schema.KindText {
-		return nil, nil
-	}
-	m, err := text.NewMatcher(x.Op, x.Pattern)
-	if err != nil {
-		return nil, err
-	}
-	return &textLeaf{Column: r, TextTest: scan.TextTest{Test: func(s string) bool { return m.Match(text.Bytes(s)) }}, neg: neg}, nil
 }
 
 func (c *compiler) setHas(x *plan.SetHas, neg bool) node {

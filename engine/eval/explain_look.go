@@ -12,6 +12,8 @@ func describe(s *Step, n node) {
 	switch x := n.(type) {
 	case *textLeaf:
 		s.Path = PathCodes
+	case *idTextLeaf:
+		s.Path = PathTexts
 	case *nullLeaf:
 		s.Path = PathPresence
 	case *segmentLeaf:
@@ -72,7 +74,7 @@ func (t *traced) look(w *Worker, s *Source) error {
 	case *eventIDLeaf:
 		t.step.Scanned++
 		t.step.Bytes += uint64(8 * len(s.block.IDs()))
-	case *scalarNode, *jointNode, *memberLeaf, *codesLeaf, *versusNode:
+	case *scalarNode, *idTextLeaf, *jointNode, *memberLeaf, *codesLeaf, *versusNode:
 		t.step.Scanned++
 	}
 	return nil

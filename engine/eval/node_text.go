@@ -1,11 +1,12 @@
 package eval
 
 import (
-	"slices"
 	"sync"
 	"sync/atomic"
 
 	"github.com/musterdb/muster/engine/scan"
+	"github.com/musterdb/muster/engine/text"
+	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
 )
@@ -13,14 +14,14 @@ import (
 // textLeaf tests a TEXT column.
 type textLeaf struct {
 	Column
-	scan.TextTest
+	test  *text.Test
 	neg   bool
 	mu    sync.Mutex
 	codes atomic.Pointer[[]*scan.CodeSet] // one for each dictionary met: union members have their own
 }
 
 func (l *textLeaf) cost() int {
-	if l.Test != nil {
+	if l.test.List() == nil {
 		return 40
 	}
 	return 15
@@ -32,7 +33,7 @@ func (l *textLeaf) codeSet(w *Worker, d *column.Dict) (*scan.CodeSet, error) {
 	if s := l.find(d); s != nil {
 		return s, nil
 	}
-	s, err := l.CodesOf(w.ctx, d)
+	s, err := scan.CodesOf(w.ctx, &w.Stack, d, l.test)
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +80,10 @@ func (l *textLeaf) raw(w *Worker, s *Source, alive, out []uint64) error {
 	case column.AllNull:
 		v = scan.NoRow
 	case column.Plain:
-		v = l.testPlain(out, c, alive)
+		v = scan.AnyRow
+		if err := scan.TestPlain(w.ctx, &w.Stack, out, c, alive, l.test); err != nil {
+			return err
+		}
 	default:
 		codes, err := l.codeSet(w, c.Dict())
 		if err != nil {
@@ -91,25 +95,37 @@ func (l *textLeaf) raw(w *Worker, s *Source, alive, out []uint64) error {
 	return nil
 }
 
-// testPlain looks at the texts of the rows alive only; a short list is first tried by fingerprint.
-func (l *textLeaf) testPlain(out []uint64, c *column.Chunk, alive []uint64) scan.Verdict {
+// idTextLeaf tests the contact's id as a text.
+type idTextLeaf struct {
+	test *text.Test
+	neg  bool
+}
+
+func (l *idTextLeaf) cost() int { return 400 }
+
+func (l *idTextLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
+	var err error
+	if ids := w.view.IDColumn(s.chunk); ids.Chunk().Enc() == column.Plain {
+		err = scan.TestPlain(w.ctx, &w.Stack, out, ids.Chunk(), alive, l.test)
+	} else {
+		err = l.testNumbers(w, ids, alive, out)
+	}
+	if l.neg {
+		kernel.NotOf(out, out, s.n)
+	}
+	kernel.And(out, alive)
+	return err
+}
+
+// testNumbers tests ids that are stored as integers.
+func (l *idTextLeaf) testNumbers(w *Worker, ids *storage.IDs, alive, out []uint64) error {
 	clear(out)
-	have := kernel.Words(c.Len())
-	valid := c.Valid()
-	fp := c.Fingerprints()
-	for i, word := range alive[:min(have, len(alive))] {
-		if valid != nil {
-			word &= valid[i]
-		}
-		for j := range scan.BitsOf(word) {
-			row := i<<6 + j
-			if l.Prints != nil && !slices.Contains(l.Prints, fp[row]) {
-				continue
-			}
-			if l.Match(c.Text(row)) {
-				out[i] |= 1 << j
-			}
+	var id []byte
+	buffers := w.Texts()
+	for row := range scan.RowsOf(alive) {
+		if id = ids.Append(id[:0], row); l.test.Passes(buffers, id) {
+			out[row>>6] |= 1 << (row & 63)
 		}
 	}
-	return scan.AnyRow
+	return scan.Ended(w.ctx)
 }

@@ -2,7 +2,7 @@ package eval
 
 import (
 	"github.com/musterdb/muster/engine/scalar"
-	"github.com/musterdb/muster/engine/scan"
+	"github.com/musterdb/muster/engine/text"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
@@ -27,9 +27,9 @@ func (c *compiler) byValue(x plan.Expr, e *scalar.Expr, want scalar.Tri) node {
 	var n node
 	switch k := r.Type.Kind; {
 	case k == schema.KindText:
-		n = &textLeaf{Column: r, TextTest: scan.TextTest{Test: func(s string) bool {
-			return holds(schema.Value{Kind: schema.KindText, S: s})
-		}}}
+		n = &textLeaf{Column: r, test: text.Chain{}.Where(func(s []byte) bool {
+			return holds(schema.Value{Kind: schema.KindText, S: text.String(s)})
+		})}
 	case (k == schema.KindDate || k == schema.KindInt) && r.Props == nil:
 		values, ok := c.fewValues(&r, holds)
 		if !ok {

@@ -9,6 +9,7 @@ type Stack struct {
 	Top   int
 	table kernel.Table8
 	edge  []uint16 // rows that a byte did not decide
+	texts *textScratch
 }
 
 // Mark returns where the stack stands.

@@ -4,10 +4,10 @@ import (
 	"context"
 	"math"
 	"slices"
-	"unsafe"
 
 	"github.com/musterdb/muster/engine/exact"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/text"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
 )
@@ -79,41 +79,6 @@ func TestTable(w *Stack, out []uint64, c *column.Chunk, values []int64) Verdict 
 	return AnyRow
 }
 
-// TextTest is a test of single texts: membership of a list, or any pure function.
-type TextTest struct {
-	list   [][]byte          // sorted; nil if test is given
-	Prints []uint16          // fingerprints of a short list
-	Test   func(string) bool // nil if list is given
-}
-
-// shortList is the longest list whose fingerprints are compared before the texts.
-const shortList = 8
-
-// NewTextList returns membership of a list of texts.
-func NewTextList(texts []string) TextTest {
-	t := TextTest{list: make([][]byte, 0, len(texts))}
-	for _, s := range texts {
-		t.list = append(t.list, []byte(s))
-	}
-	slices.SortFunc(t.list, slices.Compare)
-	t.list = slices.CompactFunc(t.list, slices.Equal)
-	if len(t.list) <= shortList {
-		for _, b := range t.list {
-			t.Prints = append(t.Prints, column.Fingerprint(b))
-		}
-	}
-	return t
-}
-
-// Match may be given a text that aliases the shard's memory: test must not keep it.
-func (t *TextTest) Match(text []byte) bool {
-	if t.Test != nil {
-		return t.Test(unsafe.String(unsafe.SliceData(text), len(text)))
-	}
-	_, ok := slices.BinarySearchFunc(t.list, text, slices.Compare)
-	return ok
-}
-
 // CodeSet is the codes of one dictionary that pass a test: a condition over texts as one over codes.
 type CodeSet struct {
 	Dict   *column.Dict
@@ -132,8 +97,8 @@ const FewCodes = 3 * kernel.MostFew
 // textsPerCheck is how many texts are tested between two looks at the context.
 const textsPerCheck = 64
 
-// CodesOf tests every text of a dictionary once, or looks up each text of a list. It stops when ctx ends.
-func (t *TextTest) CodesOf(ctx context.Context, d *column.Dict) (*CodeSet, error) {
+// CodesOf tests every text of a dictionary once, or looks up each text of a shorter list. It stops when ctx ends.
+func CodesOf(ctx context.Context, w *Stack, d *column.Dict, t *text.Test) (*CodeSet, error) {
 	n := d.Len()
 	s := &CodeSet{Dict: d, N: n, bits: make([]uint64, kernel.Words(n)), lo: ^uint32(0)}
 	take := func(code uint32) {
@@ -146,30 +111,39 @@ func (t *TextTest) CodesOf(ctx context.Context, d *column.Dict) (*CodeSet, error
 			s.few = append(s.few, int64(code))
 		}
 	}
-	if t.Test == nil {
-		for _, text := range t.list {
-			if code, ok := d.Code(text); ok && int(code) < n {
+	if list := t.List(); list != nil && len(list.Texts()) <= n {
+		for _, listed := range list.Texts() {
+			if code, ok := d.Code(text.Bytes(listed)); ok && int(code) < n {
 				take(code)
 			}
 		}
-	} else {
-		for code := range uint32(n) {
-			if t.Test(d.Text(code)) {
-				take(code)
-			}
-			if code%textsPerCheck != 0 {
-				continue
-			}
-			// Done, not Err: a context's Err may let other statements go first, and the caller holds a lock that workers need.
-			select {
-			case <-ctx.Done():
-				return nil, ctx.Err()
-			default:
-			}
-		}
+	} else if err := eachPassing(ctx, w, d, n, t, take); err != nil {
+		return nil, err
 	}
 	s.solid = s.Passed > 0 && s.Passed == s.hi-s.lo+1
 	return s, nil
+}
+
+// eachPassing calls take with each code below n whose text passes.
+func eachPassing(ctx context.Context, w *Stack, d *column.Dict, n int, t *text.Test, take func(code uint32)) error {
+	buffers := w.Texts()
+	passes := func(s []byte) bool { return t.Passes(buffers, s) }
+	if n >= manyTexts && t.Shortcuts().TakesParts() {
+		shortcuts := t.Shortcuts()
+		passes = func(s []byte) bool { return shortcuts.PassesParts(s, nil) }
+	}
+	for code := range uint32(n) {
+		if passes(text.Bytes(d.Text(code))) {
+			take(code)
+		}
+		if code%textsPerCheck != 0 {
+			continue
+		}
+		if err := Ended(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Has says whether a code passes.

@@ -1,0 +1,183 @@
+package text
+
+import (
+	"regexp/syntax"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/kernel"
+)
+
+// Shortcuts are ways to decide a test without applying it to each whole text. They serve texts that are stored as a head and
+// an ending: the head is not empty and has no @, and the ending begins with the only one.
+type Shortcuts struct {
+	// Needles are texts without an @, one of which is found in each text that passes; nil if none are known.
+	Needles []kernel.Needle
+
+	test      *Test
+	automaton *automaton // reads the text before the chain is applied; nil if there is none
+	behindAt  []state    // the states in which it can be behind a head and its @
+}
+
+func newShortcuts(t *Test) *Shortcuts {
+	s := &Shortcuts{test: t}
+	if t.matcher != nil && t.chain.onlyCase() {
+		if a := t.matcher.automaton(); a != nil {
+			s.automaton = a.behind(t.chain)
+			s.behindAt = s.automaton.statesBehindAt()
+		}
+	}
+	// The results of the other functions are parts of their arguments, but for their case.
+	if !t.chain.has(plan.FnReplace) {
+		for _, l := range t.literals(t.chain.has(plan.FnLower, plan.FnUpper, plan.FnDomain)) {
+			s.Needles = append(s.Needles, kernel.NewNeedle(l.text, l.fold))
+		}
+	}
+	return s
+}
+
+// ByEnding says whether the texts with an ending pass, if that is known to be the same for every head.
+func (s *Shortcuts) ByEnding(b *Buffers, ending []byte) (passes, known bool) {
+	if s.test.chain.ignoresHead() {
+		return s.test.Passes(b, ending), true
+	}
+	a := s.automaton
+	for i, from := range s.behindAt {
+		accepts := a.accepts[a.run(from, ending[1:])]
+		if i > 0 && accepts != passes {
+			return false, false
+		}
+		passes = accepts
+	}
+	return passes, a != nil
+}
+
+// TakesParts says whether PassesParts may be called.
+func (s *Shortcuts) TakesParts() bool { return s.automaton != nil }
+
+// PassesParts tests the text that a head and an ending make, without putting it together. The ending may be empty.
+func (s *Shortcuts) PassesParts(head, ending []byte) bool {
+	a := s.automaton
+	at := a.run(a.start, head)
+	if at > a.matched {
+		at = a.run(at, ending)
+	}
+	return a.accepts[at]
+}
+
+// behind returns the automaton that matches a text where a matches the result of a chain that only changes the case.
+func (a *automaton) behind(c Chain) *automaton {
+	if len(c) == 0 {
+		return a
+	}
+	changed := *a
+	changed.change = func(r rune) rune {
+		for _, s := range c {
+			if s.fn == plan.FnLower {
+				r = unicode.ToLower(r)
+			} else {
+				r = unicode.ToUpper(r)
+			}
+		}
+		return r
+	}
+	for r := range changed.ascii {
+		changed.ascii[r] = a.classOf(changed.change(rune(r)))
+	}
+	return &changed
+}
+
+// statesBehindAt returns the states to which one or more characters other than @ and then an @ can lead.
+func (a *automaton) statesBehindAt() []state {
+	at, width := state(a.ascii['@']), a.matched
+	seen := make([]bool, len(a.next))
+	var out []state
+	for queue := []state{a.start}; len(queue) > 0; queue = queue[1:] {
+		for class := range width {
+			if to := a.next[queue[0]+class]; class != at && !seen[to] {
+				seen[to], queue, out = true, append(queue, to), append(out, a.next[to+at])
+			}
+		}
+	}
+	slices.Sort(out)
+	return slices.Compact(out)
+}
+
+// literal is a text that must be found, in either case if fold.
+type literal struct {
+	text string
+	fold bool
+}
+
+// maxLiterals is the number of alternatives up to which searching for each is faster than testing every text.
+const maxLiterals = 8
+
+// literals returns alternatives of which each text that passes contains one; nil if none are known.
+func (t *Test) literals(fold bool) (out []literal) {
+	switch {
+	case t.matcher != nil:
+		if tree := t.matcher.tree(); tree != nil {
+			return literalsOf(tree, fold)
+		}
+	case t.list != nil && len(t.list.texts) <= maxLiterals:
+		for _, text := range t.list.texts {
+			one := longestPiece(text, fold)
+			if one == nil {
+				return nil
+			}
+			out = append(out, one...)
+		}
+	}
+	return out
+}
+
+// literalsOf returns alternatives of which each match contains one. The parser bounds the depth of the tree.
+func literalsOf(re *syntax.Regexp, fold bool) (out []literal) {
+	switch re.Op {
+	case syntax.OpLiteral:
+		return longestPiece(string(re.Rune), fold || re.Flags&syntax.FoldCase != 0)
+	case syntax.OpCapture, syntax.OpPlus:
+		return literalsOf(re.Sub[0], fold)
+	case syntax.OpConcat:
+		for _, sub := range re.Sub {
+			if some := literalsOf(sub, fold); rarity(some) > rarity(out) {
+				out = some
+			}
+		}
+	case syntax.OpAlternate:
+		for _, sub := range re.Sub {
+			some := literalsOf(sub, fold)
+			if out = append(out, some...); some == nil || len(out) > maxLiterals {
+				return nil
+			}
+		}
+	}
+	return out
+}
+
+// rarity ranks alternatives by their shortest one, and then by their number; it is 0 for none.
+func rarity(alternatives []literal) int {
+	if len(alternatives) == 0 {
+		return 0
+	}
+	shortest := slices.MinFunc(alternatives, func(a, b literal) int { return len(a.text) - len(b.text) })
+	return (min(len(shortest.text), 4)+1)*maxLiterals - len(alternatives)
+}
+
+// longestPiece returns the longest part of a text that can be searched for by its bytes, or nil. It has no @, where a stored
+// text may be cut; no U+FFFD, which also stands for broken bytes; and with fold only ASCII.
+func longestPiece(text string, fold bool) []literal {
+	longest := ""
+	for piece := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == '@' || r == utf8.RuneError || fold && r >= utf8.RuneSelf }) {
+		if len(piece) > len(longest) {
+			longest = piece
+		}
+	}
+	if longest == "" {
+		return nil
+	}
+	return []literal{{longest, fold}}
+}
