@@ -37,17 +37,18 @@ type region struct {
 	owner [64]*span // span of a page, nil in runs
 }
 
-// span is one page cut into objects of one class.
+// span is a few neighbouring pages cut into objects of one class.
 type span struct {
 	reg     *region
-	page    int
+	page    int // the first
+	pages   int
 	class   int
 	fresh   int      // objects from here on were never handed out
 	n       int      // objects in use
 	cap     int      // objects in all
 	free    []uint16 // freed objects, used last in first out
 	listed  bool     // in class.partial
-	scratch bool     // the page held other data before: fresh objects need clearing too
+	scratch bool     // the pages held other data before: fresh objects need clearing too
 }
 
 // New returns an empty Allocator. A process needs one.
@@ -117,7 +118,7 @@ func (a *Allocator) Free(b []byte) {
 	}
 	page := int(p%regionSize) / pageSize
 	if s := r.owner[page]; s != nil {
-		a.freeSmall(s, int(p%pageSize))
+		a.freeSmall(s, int(p%regionSize)-s.page*pageSize)
 		return
 	}
 	a.freeRun(r, page, p)
@@ -181,10 +182,14 @@ func (a *Allocator) allocSmall(c int) (b []byte, dirty bool) {
 }
 
 func (a *Allocator) newSpan(c int) *span {
-	r, page := a.findPages(1)
-	s := &span{reg: r, page: page, class: c, cap: pageSize / classSize(c), listed: true, scratch: r.dirty>>page&1 != 0}
-	a.takePages(r, page, 1)
-	r.owner[page] = s
+	pages := spanPages(c)
+	r, page := a.findPages(pages)
+	s := &span{reg: r, page: page, pages: pages, class: c, cap: pages * pageSize / classSize(c), listed: true}
+	s.scratch = r.dirty&runMask(page, pages) != 0
+	a.takePages(r, page, pages)
+	for i := range pages {
+		r.owner[page+i] = s
+	}
 	return s
 }
 
@@ -207,7 +212,7 @@ func (a *Allocator) freeSmall(s *span, off int) {
 	}
 }
 
-// dropSpan gives a span's page back when its last object is freed.
+// dropSpan gives a span's pages back when its last object is freed.
 func (a *Allocator) dropSpan(s *span) {
 	cl := &a.classes[s.class]
 	if s.listed {
@@ -218,8 +223,8 @@ func (a *Allocator) dropSpan(s *span) {
 			}
 		}
 	}
-	s.reg.owner[s.page] = nil
-	a.givePages(s.reg, s.page, 1)
+	clear(s.reg.owner[s.page : s.page+s.pages])
+	a.givePages(s.reg, s.page, s.pages)
 }
 
 func (a *Allocator) allocRun(pages int) (b []byte, dirty bool) {

@@ -39,3 +39,28 @@ func TestPrefaultKeepsOneSpareRegion(t *testing.T) {
 		t.Errorf("%d bytes are mapped: the spare region is not used", mapped)
 	}
 }
+
+// TestEveryClassFillsItsSpans holds that objects of any size neither overlap nor leave much of their pages unused.
+func TestEveryClassFillsItsSpans(t *testing.T) {
+	for c := range numClasses {
+		a, size := New(), classSize(c)
+		objects := make([][]byte, regionSize*13/16/size)
+		for i := range objects {
+			objects[i] = a.Allocate(size)
+			objects[i][0], objects[i][size-1] = byte(i), byte(i)
+		}
+		if mapped := a.Stats().Mapped; mapped != regionSize {
+			t.Errorf("%d objects of %d bytes take %d", len(objects), size, mapped)
+		}
+		for i, b := range objects {
+			if b[0] != byte(i) || b[size-1] != byte(i) {
+				t.Fatalf("object %d of %d bytes is overwritten", i, size)
+			}
+			a.Free(b)
+		}
+		if r := a.regions[0]; r.used != 0 || r.owner != [64]*span{} {
+			t.Errorf("objects of %d bytes leave the pages %b in use", size, r.used)
+		}
+		a.dropRegion(a.regions[0])
+	}
+}

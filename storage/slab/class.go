@@ -2,34 +2,36 @@ package slab
 
 import "math/bits"
 
-// Sizes. Four classes to a doubling keep the waste of rounding up below a fifth.
+// Sizes. Sixteen classes to a doubling keep the waste of rounding up below a sixteenth.
 const (
 	pageSize   = 64 << 10
 	regionSize = 4 << 20
 	maxSmall   = 32 << 10
 	maxRun     = 2 << 20 // larger allocations have a mapping of their own
-	numClasses = 32      // classOf(maxSmall) + 1
+	stepBits   = 4       // a doubling has 2^stepBits classes
+	numClasses = 96      // classOf(maxSmall) + 1
 )
 
-// classOf returns the class of an object of n bytes, 0 < n <= maxSmall: 64, 128, 192, 256, 320, …
+// classOf returns the class of an object of n bytes, 0 < n <= maxSmall: 64, 128, … 2048, 2176, 2304, …
 func classOf(n int) int {
-	units := (n + Align - 1) / Align
-	if units <= 4 {
-		return units - 1
-	}
-	// units in (2^k, 2^(k+1)], k >= 2: four steps of 2^(k-2) each.
-	k := bits.Len(uint(units-1)) - 1
-	step := 1 << (k - 2)
-	return 4*(k-1) + (units-(1<<k)+step-1)/step - 1
+	last := (n - 1) / Align // the object's last unit of Align bytes
+	shift := max(bits.Len(uint(last))-stepBits-1, 0)
+	return shift<<stepBits + last>>shift
 }
 
 // classSize returns the bytes of an object of a class.
 func classSize(c int) int {
-	if c < 4 {
-		return (c + 1) * Align
+	shift := max(c>>stepBits-1, 0)
+	return (c - shift<<stepBits + 1) << shift * Align
+}
+
+// spanPages returns how many pages a span of a class takes: the fewest of which at most a sixteenth holds no object.
+func spanPages(c int) int {
+	pages, size := 1, classSize(c)
+	for pages*pageSize%size > pages*pageSize/16 {
+		pages++
 	}
-	k := c/4 + 1
-	return (1<<k + (c%4+1)<<(k-2)) * Align
+	return pages
 }
 
 func roundSize(n int) int {
