@@ -8,6 +8,7 @@ package column
 
 import (
 	"fmt"
+	"math/bits"
 
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
@@ -39,7 +40,7 @@ func (e Encoding) String() string {
 	return fmt.Sprintf("encoding(%d)", uint8(e))
 }
 
-// minRows is the capacity, in values, that a buffer starts with; it doubles from there.
+// minRows is the capacity, in values, that a buffer starts with.
 const minRows = 64
 
 // histogramRows is the length from which a chunk of one-byte codes counts its codes: below, a scan costs
@@ -343,19 +344,26 @@ func (c *Chunk) reserve(n int) {
 // whole returns s with all its capacity, which is zero beyond what was written.
 func whole[T slab.Number](s []T) []T { return s[:cap(s)] }
 
-// growTo returns s with at least n elements; it doubles the memory, and what is new is zero.
+// growTo returns s with at least n elements; what is new is zero.
 func growTo[T slab.Number](a *slab.Arena, s []T, n int) []T {
 	if n <= len(s) {
 		return s
 	}
 	if n > cap(s) {
-		t := slab.Make[T](a, max(n, 2*cap(s)))[:n]
+		t := slab.Make[T](a, grownCap(n))[:n]
 		copy(t, s)
 		slab.Release(a, s)
 		return t
 	}
 	// Memory beyond len was zero when it was made and has not been written since: buffers never shrink.
 	return s[:n]
+}
+
+// grownCap returns the capacity of a buffer that must hold n elements: the next of 2^k and 1.5 × 2^k. A buffer of a full
+// chunk therefore has no spare room, however it grew.
+func grownCap(n int) int {
+	step := 1 << max(bits.Len(uint(n-1))-2, 0)
+	return (n + step - 1) &^ (step - 1)
 }
 
 // dropCell clears the raw bits of row i, which is about to become null, and what refers to them.

@@ -73,6 +73,15 @@ func (h *header) place() int {
 	return max(at, 64)
 }
 
+// bytesFor returns the bytes that a block of h's shape takes with room for n events.
+func (h *header) bytesFor(n int) int {
+	var buf [16]lane
+	lanes := append(buf[:0], h.laneList()...)
+	shape := *h
+	shape.cap, shape.lanes = uint32(n), unsafe.SliceData(lanes)
+	return shape.place()
+}
+
 // perEvent returns the bytes that one more event takes, rounded up.
 func (h *header) perEvent() int {
 	n := 4 + int(h.resw)

@@ -319,7 +319,7 @@ func (tx *Tx) newLife(n int, ms bool, top uint32) *Life {
 	} else {
 		need += 2 * size
 	}
-	l.mem = tx.s.arena.Allocate(need + 8)
+	l.mem = tx.s.arena.Allocate(need)
 	at := 4 * size
 	l.last = view[uint32](l.mem, 0, size)
 	if width == 4 {

@@ -4,6 +4,7 @@ import (
 	"math/bits"
 
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/slab"
 )
 
 // sealAfter is how long (ms) before the stamp of Maintain a block's newest event must lie for the block
@@ -296,10 +297,10 @@ func (tx *Tx) merge(d *draft, from, to int, k uint8) int {
 	return int(g.n)
 }
 
-// shrink writes a block anew if a sixteenth of its room is empty or it has values of dropped properties.
+// shrink writes a block anew if that gives memory back or it has values of dropped properties.
 func (tx *Tx) shrink(d *draft, i int) {
 	h := d.blocks[i].h
-	worth := h.cap-h.n > h.cap/16 && h.size > 1
+	worth := slab.Size(h.bytesFor(int(h.n))) < len(h.bytes())
 	for _, l := range h.laneList() {
 		worth = worth || d.info.props[l.slot].dropped
 	}
