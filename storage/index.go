@@ -1,17 +1,20 @@
 package storage
 
 import (
+	"math/bits"
 	"runtime"
 	"slices"
+	"unsafe"
 
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/slab"
 )
 
-// keyIndex finds the row of an id. It is a directory of sub-tables by the top bits of the id's hash; a
-// sub-table holds 32-bit row numbers with 8 bits of hash each, and the ids themselves stay in their
-// column. A sub-table doubles up to maxSub slots and then splits in two, so no insert moves more than
-// maxSub entries (about half a millisecond). Loads lie between 7/16 and 7/8: 5 bytes a slot, 80 MB per
-// 10M contacts.
+// keyIndex finds the row of an id. It is a directory of sub-tables by the top bits of the id's hash. A slot
+// of a sub-table has 32 bits: the row in as many as rows need, and bits of the hash in the others. The ids
+// themselves stay in their column. A sub-table grows by a third or a half up to maxSub slots and then splits
+// in two, so no insert moves more than maxSub entries (about half a millisecond). Loads lie between 7/12 and
+// 7/8, which makes 4.6 to 6.9 bytes a contact.
 type keyIndex struct {
 	arena *slab.Arena
 	dir   []*subTable // 2^depth, by the top bits of the hash
@@ -19,19 +22,19 @@ type keyIndex struct {
 }
 
 type subTable struct {
-	depth uint // top bits that all its keys share
-	used  int  // rows
-	tombs int  // slots of removed rows
-	slots []uint32
-	tags  []uint8
+	slots   []uint32
+	rowMask uint32 // the bits of a slot that hold row + 1; they are never all set
+	depth   uint   // top bits that all its keys share
+	used    int    // rows
+	tombs   int    // slots of removed rows
 }
 
 const (
 	emptySlot = 0
-	tombSlot  = ^uint32(0) // a removed row; other slots hold row + 1
+	tombSlot  = ^uint32(0) // a removed row
 	minSub    = 16
 	maxSub    = 8192
-	maxDepth  = 22 // beyond, sub-tables double instead: hashes that share so many bits are no accident
+	maxDepth  = 22 // beyond, sub-tables grow instead: hashes that share so many bits are no accident
 )
 
 func newKeyIndex(a *slab.Arena) *keyIndex {
@@ -40,29 +43,73 @@ func newKeyIndex(a *slab.Arena) *keyIndex {
 	return x
 }
 
-// makeFor gives an empty index the room that so many rows need, so that none of them moves when others come.
+// makeFor gives an empty index the room that so many rows need, so that hardly any of them moves when others come.
 func (x *keyIndex) makeFor(rows int) {
 	x.free()
-	size := minSub
-	for size < maxSub && 8*(rows+1) > 7*size {
-		size *= 2
-	}
-	for x.depth = 0; rows>>x.depth > maxSub/4*3; {
+	for x.depth = 0; rows>>x.depth > maxSub/6*5; {
 		x.depth++
 	}
+	size := slotsFor(rows>>x.depth + rows>>x.depth/32) // some get more than their share
 	x.dir = make([]*subTable, 1<<x.depth)
 	for i := range x.dir {
 		x.dir[i] = x.newSub(x.depth, size)
 	}
 }
 
+// slotsFor returns the least size of a sub-table, 2^k or 1.5 × 2^k, that has room for one more than so many rows.
+func slotsFor(rows int) int {
+	size := minSub
+	for crowded(rows+1, size) {
+		size += 1 << (bits.Len(uint(size)) - 2)
+	}
+	return size
+}
+
+func crowded(taken, size int) bool { return 8*taken > 7*size }
+
 func (x *keyIndex) newSub(depth uint, size int) *subTable {
-	return &subTable{depth: depth, slots: slab.Make[uint32](x.arena, size), tags: slab.Make[uint8](x.arena, size)}
+	return &subTable{depth: depth, slots: slab.Make[uint32](x.arena, size), rowMask: 1<<16 - 1}
 }
 
 func (x *keyIndex) sub(hash uint64) *subTable { return x.dir[hash>>(64-x.depth)] }
 
-func tagOf(hash uint64) uint8 { return uint8(hash >> 32) }
+// home returns the slot at which the search for a hash begins. It depends on the lowest 26 bits, of which the lower ones
+// hardly count; tags are taken from bits 26 to 41, and the directory takes those above.
+func (s *subTable) home(hash uint64) int { return int(hash & (1<<26 - 1) * uint64(len(s.slots)) >> 26) }
+
+func (s *subTable) next(at int) int {
+	if at++; at == len(s.slots) {
+		return 0
+	}
+	return at
+}
+
+// tagOf returns the bits of a hash that its slot holds beside the row.
+func (s *subTable) tagOf(hash uint64) uint32 { return uint32(hash>>10) &^ s.rowMask }
+
+// rowAt returns the row in a slot that has one.
+func (s *subTable) rowAt(at int) uint32 { return s.slots[at]&s.rowMask - 1 }
+
+// candidate returns the first slot from `at` on that is empty or may hold a hash.
+func (s *subTable) candidate(hash uint64, at int) (_ int, taken bool) {
+	for tag := s.tagOf(hash); ; at = s.next(at) {
+		switch slot := s.slots[at]; {
+		case slot == emptySlot:
+			return at, false
+		case slot&^s.rowMask == tag && slot != tombSlot:
+			return at, true
+		}
+	}
+}
+
+// find returns the slot of the row for which same holds, or else the empty slot at which the search ends.
+func (s *subTable) find(hash uint64, same func(row uint32) bool) (int, bool) {
+	at, taken := s.candidate(hash, s.home(hash))
+	for taken && !same(s.rowAt(at)) {
+		at, taken = s.candidate(hash, s.next(at))
+	}
+	return at, taken
+}
 
 // lookup returns the row of a key among the ids of v.
 func (x *keyIndex) lookup(v *View, k *key) (uint32, bool) {
@@ -71,7 +118,7 @@ func (x *keyIndex) lookup(v *View, k *key) (uint32, bool) {
 	if !ok {
 		return 0, false
 	}
-	return s.slots[at] - 1, true
+	return s.rowAt(at), true
 }
 
 // together is how many keys are looked up side by side.
@@ -80,41 +127,28 @@ const together = 64
 // warm reads what looking keys up will read, so that the processor waits for all of them at once and not for one after
 // the other: in a large shard hardly anything of it is in a cache.
 func (x *keyIndex) warm(v *View, keys []key) {
-	var rows [together]uint32
 	for i := range keys {
 		s := x.sub(keys[i].hash)
-		h := keys[i].hash & uint64(len(s.slots)-1)
-		rows[i] = s.slots[h]
-		if s.tags[h] != tagOf(keys[i].hash) {
-			rows[i] = emptySlot
+		kernel.Fetch(s.slots[s.home(keys[i].hash):][:1])
+	}
+	var buf [together]uint32
+	rows := buf[:0]
+	for i := range keys {
+		s := x.sub(keys[i].hash)
+		if at, taken := s.candidate(keys[i].hash, s.home(keys[i].hash)); taken {
+			rows = append(rows, s.rowAt(at))
 		}
 	}
-	warmIDs(v, rows[:len(keys)])
+	warmIDs(v, rows)
 }
 
-// warmIDs reads where the ids of the rows of some slots are.
-func warmIDs(v *View, slots []uint32) {
+// warmIDs reads where the ids of some rows are.
+func warmIDs(v *View, rows []uint32) {
 	read := byte(0)
-	for _, slot := range slots {
-		if slot != emptySlot && slot != tombSlot {
-			read += v.ids[(slot-1)>>16].values.Warm(int((slot - 1) & 0xffff))
-		}
+	for _, row := range rows {
+		read += v.ids[row>>16].values.Warm(int(row & 0xffff))
 	}
 	runtime.KeepAlive(read)
-}
-
-// find returns the slot of the row for which same holds.
-func (s *subTable) find(hash uint64, same func(row uint32) bool) (int, bool) {
-	mask := uint64(len(s.slots) - 1)
-	tag := tagOf(hash)
-	for h := hash & mask; ; h = (h + 1) & mask {
-		switch slot := s.slots[h]; {
-		case slot == emptySlot:
-			return 0, false
-		case s.tags[h] == tag && slot != tombSlot && same(slot-1):
-			return int(h), true
-		}
-	}
 }
 
 // hashedRow is a row with the hash of its id.
@@ -156,7 +190,7 @@ func (x *keyIndex) insert(v *View, hash uint64, row uint32) {
 // subWithRoom returns the sub-table of a hash after it has got room for another row.
 func (x *keyIndex) subWithRoom(v *View, hash uint64) *subTable {
 	s := x.sub(hash)
-	for 8*(s.used+s.tombs+1) > 7*len(s.slots) {
+	for crowded(s.used+s.tombs+1, len(s.slots)) {
 		x.makeRoom(v, s)
 		s = x.sub(hash)
 	}
@@ -165,30 +199,40 @@ func (x *keyIndex) subWithRoom(v *View, hash uint64) *subTable {
 
 // putNew puts a row, whose id is in v already, unless there is one with the same id.
 func (s *subTable) putNew(v *View, k hashedRow) bool {
-	mask, tag := uint64(len(s.slots)-1), tagOf(k.hash)
-	h := k.hash & mask
-	for ; s.slots[h] != emptySlot; h = (h + 1) & mask {
-		if s.tags[h] != tag || s.slots[h] == tombSlot {
-			continue
-		}
-		other := s.slots[h] - 1
-		if v.ids[other>>16].same(int(other&0xffff), v.ids[k.row>>16], int(k.row&0xffff)) {
-			return false
-		}
+	at, twice := s.find(k.hash, func(other uint32) bool {
+		return v.ids[other>>16].same(int(other&0xffff), v.ids[k.row>>16], int(k.row&0xffff))
+	})
+	if !twice {
+		s.putAt(at, k.hash, k.row)
 	}
-	s.slots[h], s.tags[h] = k.row+1, tag
-	s.used++
-	return true
+	return !twice
 }
 
 func (s *subTable) put(hash uint64, row uint32) {
-	mask := uint64(len(s.slots) - 1)
-	h := hash & mask
-	for s.slots[h] != emptySlot {
-		h = (h + 1) & mask
+	at := s.home(hash)
+	for s.slots[at] != emptySlot {
+		at = s.next(at)
 	}
-	s.slots[h], s.tags[h] = row+1, tagOf(hash)
+	s.putAt(at, hash, row)
+}
+
+func (s *subTable) putAt(at int, hash uint64, row uint32) {
+	if row+1 >= s.rowMask {
+		s.widenRows(row)
+	}
+	s.slots[at] = s.tagOf(hash) | (row + 1)
 	s.used++
+}
+
+// widenRows takes as many bits from the tags as a row needs.
+func (s *subTable) widenRows(row uint32) {
+	mask := ^uint32(0) >> bits.LeadingZeros32(row+2)
+	for at, slot := range s.slots {
+		if slot != tombSlot {
+			s.slots[at] = slot &^ (mask ^ s.rowMask)
+		}
+	}
+	s.rowMask = mask
 }
 
 // remove takes a row out; it must be in the index.
@@ -203,14 +247,14 @@ func (x *keyIndex) remove(hash uint64, row uint32) {
 	s.tombs++
 }
 
-// makeRoom rids a full sub-table of its tombs, doubles it or splits it.
+// makeRoom rids a full sub-table of its tombs, and lets it grow or splits it unless they were many.
 func (x *keyIndex) makeRoom(v *View, s *subTable) {
 	size := len(s.slots)
 	switch {
-	case s.tombs > s.used:
+	case 2*s.tombs > s.used:
 		x.rebuild(v, s, size)
 	case size < maxSub || s.depth >= maxDepth:
-		x.rebuild(v, s, 2*size)
+		x.rebuild(v, s, slotsFor(s.used+s.tombs))
 	default:
 		x.split(v, s)
 	}
@@ -221,7 +265,6 @@ func (x *keyIndex) rebuild(v *View, s *subTable, size int) {
 	fresh := x.newSub(s.depth, size)
 	s.each(v, fresh.put)
 	slab.Release(x.arena, s.slots)
-	slab.Release(x.arena, s.tags)
 	*s = *fresh
 }
 
@@ -230,25 +273,24 @@ func (x *keyIndex) split(v *View, s *subTable) {
 	if s.depth == x.depth {
 		x.doubleDir()
 	}
-	low, high := x.newSub(s.depth+1, len(s.slots)), x.newSub(s.depth+1, len(s.slots))
-	bit := 63 - s.depth
-	var first uint64
+	bit, upper := 63-s.depth, 0
+	all := make([]hashedRow, 0, s.used)
 	s.each(v, func(hash uint64, row uint32) {
-		first = hash
-		if hash>>bit&1 == 0 {
-			low.put(hash, row)
-		} else {
-			high.put(hash, row)
-		}
+		all = append(all, hashedRow{hash, row})
+		upper += int(hash >> bit & 1)
 	})
+	lower := len(all) - upper
+	halves := [2]*subTable{x.newSub(s.depth+1, slotsFor(lower+lower/8)), x.newSub(s.depth+1, slotsFor(upper+upper/8))}
+	for _, k := range all {
+		halves[k.hash>>bit&1].put(k.hash, k.row)
+	}
 	// The directory's entries of s are neighbours: the lower half is for bit 0.
 	n := 1 << (x.depth - s.depth)
-	from := int(first>>(64-x.depth)) &^ (n - 1)
+	from := int(all[0].hash>>(64-x.depth)) &^ (n - 1)
 	for i := range n / 2 {
-		x.dir[from+i], x.dir[from+n/2+i] = low, high
+		x.dir[from+i], x.dir[from+n/2+i] = halves[0], halves[1]
 	}
 	slab.Release(x.arena, s.slots)
-	slab.Release(x.arena, s.tags)
 }
 
 func (x *keyIndex) doubleDir() {
@@ -262,14 +304,17 @@ func (x *keyIndex) doubleDir() {
 
 // each calls f for every row of a sub-table with the hash of its id.
 func (s *subTable) each(v *View, f func(hash uint64, row uint32)) {
-	for from := 0; from < len(s.slots); from += together {
-		some := s.slots[from:min(from+together, len(s.slots))]
-		warmIDs(v, some)
+	var buf [together]uint32
+	for some := range slices.Chunk(s.slots, together) {
+		rows := buf[:0]
 		for _, slot := range some {
 			if slot != emptySlot && slot != tombSlot {
-				row := slot - 1
-				f(v.ids[row>>16].hash(int(row&0xffff)), row)
+				rows = append(rows, slot&s.rowMask-1)
 			}
+		}
+		warmIDs(v, rows)
+		for _, row := range rows {
+			f(v.ids[row>>16].hash(int(row&0xffff)), row)
 		}
 	}
 }
@@ -280,7 +325,6 @@ func (x *keyIndex) free() {
 			continue
 		}
 		slab.Release(x.arena, s.slots)
-		slab.Release(x.arena, s.tags)
 	}
 	x.dir = nil
 }
@@ -290,7 +334,7 @@ func (x *keyIndex) bytes() int64 {
 	n := int64(len(x.dir)) * 8
 	for i, s := range x.dir {
 		if i == 0 || x.dir[i-1] != s {
-			n += int64(cap(s.slots)*4+cap(s.tags)) + 80
+			n += int64(cap(s.slots))*4 + int64(unsafe.Sizeof(*s))
 		}
 	}
 	return n
