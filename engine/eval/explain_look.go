@@ -149,9 +149,7 @@ func chunkBytes(c *column.Chunk) uint64 {
 		return 8
 	case column.Bits:
 		return n / 8
-	case column.Floats:
-		return 8 * n
-	case column.Narrow, column.Codes:
+	case column.Narrow, column.Codes, column.Floats, column.Scaled:
 		return n * uint64(c.Width())
 	}
 	return uint64(c.Bytes())

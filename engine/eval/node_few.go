@@ -206,10 +206,10 @@ func (v *fewValues) gather(c *column.Chunk, rows []uint16) *column.Chunk {
 	switch {
 	case c.Enc() == column.Bits:
 		gatherBits(v.values[:], c.Bits(), rows)
-	case c.Enc() == column.Floats:
+	case c.Enc() == column.Floats, c.Enc() == column.Scaled:
 		lo, hi, _ := c.FloatMinMax()
-		a.Lo, a.Hi = int64(math.Float64bits(lo)), int64(math.Float64bits(hi))
-		kernel.Gather64(v.values[:], c.U64(), rows)
+		a.Width, a.Lo, a.Hi = 8, int64(math.Float64bits(lo)), int64(math.Float64bits(hi))
+		column.GatherFloats(unsafe.Slice((*float64)(a.Values), len(rows)), c, rows)
 	case c.Unit() != 1: // an instant in parts becomes one number, in the order of the instants
 		a.Width, a.Base = 8, math.MinInt64
 		for i, r := range rows {

@@ -187,21 +187,12 @@ func (c *cells) addDecimals(values []int64) {
 
 func (c *cells) addFloats(from *column.Chunk, rows []uint32) {
 	c.floats = grown(c.floats, len(rows), c.was.rows)
-	out := c.floats[c.n:]
-	if from.Enc() != column.Floats {
-		for i, row := range rows {
-			out[i] = from.Float(int(row))
-		}
+	out := c.floats[c.n:][:len(rows)]
+	if first, _, ok := run(rows); ok {
+		from.ReadFloats(out, int(first))
 		return
 	}
-	values := from.F64()
-	if first, end, ok := run(rows); ok {
-		copy(out, values[first:end])
-		return
-	}
-	for i, row := range rows {
-		out[i] = values[row]
-	}
+	column.GatherFloats(out, from, rows)
 }
 
 // growBits adds n bits that are 0.

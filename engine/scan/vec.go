@@ -255,6 +255,12 @@ func TestFloats(out []uint64, c *column.Chunk, s FloatSpan) Verdict {
 			return AllRow
 		}
 		return NoRow
+	case c.Enc() == column.Scaled:
+		first, last, some := c.ScaledRange(s.Lo, s.Hi)
+		if !some {
+			return NoRow
+		}
+		return testStored(out, c, uint64(first), uint64(last))
 	}
 	kernel.RangeF64(out, c.F64(), s.Lo, s.Hi)
 	return AnyRow

@@ -47,8 +47,8 @@ func bytesOf[T slab.Number](s []T) []byte {
 }
 
 // ArrayInto returns the chunk's values as Arrow array data, without copying or allocating. Integers and dictionary codes
-// are unsigned and as they are stored: value = (Base + raw) * Unit + MS. BOOL and FLOAT are Arrow's booleans and float64.
-// It returns false for the encodings that are no such buffer; ReadInts and ReadFloats read numbers of any encoding.
+// are unsigned and as they are stored: value = (Base + raw) * Unit + MS. Bits and Floats are Arrow's booleans and float64.
+// It returns false for the other encodings, Scaled among them; ReadInts and ReadFloats read numbers of any encoding.
 func (c *Chunk) ArrayInto(h *ArrayHolder) (arrow.ArrayData, bool) {
 	t := c.arrowType()
 	if t == nil {

@@ -64,18 +64,23 @@ func arrowValue(a interface{ IsNull(i int) bool }, i int) any {
 	return a
 }
 
-// checkRead compares ReadInts and ReadFloats, of a range that begins within a word, with the rows one by one.
+// checkRead compares ReadInts, ReadFloats and GatherFloats, of a range that begins within a word, with the rows one by one.
 func checkRead(c *Chunk) error {
 	from := c.Len() / 3
 	ints, floats := make([]int64, c.Len()-from), make([]float64, c.Len()-from)
 	c.ReadInts(ints, from)
 	c.ReadFloats(floats, from)
+	rows, gathered := make([]uint32, len(ints)), make([]float64, len(ints))
+	for k := range rows {
+		rows[k] = uint32(from + k)
+	}
+	GatherFloats(gathered, c, rows)
 	for k := range ints {
 		i := from + k
 		switch kind := c.Type().Kind; {
 		case c.Null(i):
-		case kind == schema.KindFloat && floats[k] != c.Float(i):
-			return fmt.Errorf("row %d is read as %v, want %v", i, floats[k], c.Float(i))
+		case kind == schema.KindFloat && (floats[k] != c.Float(i) || gathered[k] != c.Float(i)):
+			return fmt.Errorf("row %d is read as %v and gathered as %v, want %v", i, floats[k], gathered[k], c.Float(i))
 		case kind != schema.KindFloat && ints[k] != c.Int(i):
 			return fmt.Errorf("row %d is read as %d, want %d", i, ints[k], c.Int(i))
 		}

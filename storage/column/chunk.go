@@ -28,9 +28,10 @@ const (
 	Codes                   // TEXT: codes of the dictionary, 1, 2 or 4 bytes, Base 0
 	Plain                   // TEXT: the texts themselves, with a byte of a hash each
 	Sets                    // SET: lists of codes of the dictionary
+	Scaled                  // FLOAT with few decimals: 32-bit integers over a power of ten; Floats in an image
 )
 
-var encodingNames = [...]string{"all-null", "const", "bits", "narrow", "floats", "codes", "plain", "sets"}
+var encodingNames = [...]string{"all-null", "const", "bits", "narrow", "floats", "codes", "plain", "sets", "scaled"}
 
 // String returns the encoding's name as SHOW STORAGE writes it.
 func (e Encoding) String() string {
@@ -53,9 +54,10 @@ type Chunk struct {
 	typ   schema.Type
 	enc   Encoding
 	width uint8
-	zone  bool // min, max (fmin, fmax) bound the values
-	index bool // Sets: keep postings
-	secs  bool // TIMESTAMP in seconds
+	zone  bool  // min, max (fmin, fmax) bound the values
+	index bool  // Sets: keep postings
+	secs  bool  // TIMESTAMP in seconds
+	scale uint8 // Scaled: the decimals
 	n     int
 	base  int64    // Narrow: added to raw; Const: the value, float bits or code itself
 	valid []uint64 // nil if there is no null; bits from n on are 0
@@ -109,9 +111,9 @@ func (c *Chunk) Enc() Encoding { return c.enc }
 // Len returns the number of rows.
 func (c *Chunk) Len() int { return c.n }
 
-// Width returns the bytes of a raw value: 1, 2, 4 or 8 for Narrow, Codes and Floats, 0 else.
+// Width returns the bytes of a raw value: 1, 2, 4 or 8 for Narrow, Codes, Floats and Scaled, 0 else.
 func (c *Chunk) Width() int {
-	if c.enc == Narrow || c.enc == Codes || c.enc == Floats {
+	if c.enc == Narrow || c.enc == Codes || c.enc == Floats || c.enc == Scaled {
 		return int(c.width)
 	}
 	return 0
@@ -160,7 +162,7 @@ func (c *Chunk) Valid() []uint64 {
 // overwriting, never too narrow. Codes give their code range, a TIMESTAMP milliseconds. ok is false if
 // there is no value, or the kind has no such bounds (FLOAT, SET, plain TEXT).
 func (c *Chunk) MinMax() (lo, hi int64, ok bool) {
-	if !c.zone || c.enc == Floats || c.enc == Plain || c.enc == Sets || c.typ.Kind == schema.KindFloat {
+	if !c.zone || c.enc == Plain || c.enc == Sets || c.typ.Kind == schema.KindFloat {
 		return 0, 0, false
 	}
 	return c.min, c.max, true
@@ -371,7 +373,7 @@ func (c *Chunk) dropCell(i int) {
 	switch c.enc {
 	case Bits:
 		c.data[i>>3] &^= 1 << (i & 7)
-	case Narrow, Codes:
+	case Narrow, Codes, Scaled:
 		if c.hist != nil {
 			c.hist[c.data[i]]--
 		}

@@ -1,7 +1,5 @@
 package column
 
-import "math"
-
 // ReadInts sets dst to what Int returns of the rows from `from` on, which must lie below Len. The values of null rows
 // mean nothing.
 func (c *Chunk) ReadInts(dst []int64, from int) {
@@ -47,19 +45,6 @@ func (c *Chunk) readNarrow(dst []int64, from int) {
 func addBase[T uint8 | uint16 | uint32 | uint64](dst []int64, raw []T, base int64) {
 	for i, v := range raw[:len(dst)] {
 		dst[i] = base + int64(v)
-	}
-}
-
-// ReadFloats sets dst to what Float returns of the rows from `from` on, which must lie below Len. The values of null rows
-// mean nothing.
-func (c *Chunk) ReadFloats(dst []float64, from int) {
-	switch c.enc {
-	case Const:
-		fill(dst, math.Float64frombits(uint64(c.base)))
-	case Floats:
-		copy(dst, c.F64()[from:][:len(dst)])
-	default:
-		clear(dst)
 	}
 }
 

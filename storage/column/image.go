@@ -22,6 +22,7 @@ const (
 // AppendImage appends a chunk to an image. Chunks with equal contents and encodings have equal bytes,
 // whatever their garbage and spare room.
 func (c *Chunk) AppendImage(e *section.Encoder) {
+	c = c.imageForm()
 	e.Byte(byte(c.enc))
 	e.Byte(c.width)
 	var flags byte
@@ -97,6 +98,7 @@ func ReadChunk(d *section.Decoder, a *slab.Arena, t schema.Type, dict *Dict, n i
 		c.Free()
 		return nil
 	}
+	c.toMemoryForm()
 	return c
 }
 

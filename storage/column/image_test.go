@@ -39,7 +39,7 @@ func FuzzReadChunk(f *testing.F) {
 	for k, typ := range kinds {
 		x := newFixture(typ)
 		for i := range 100 {
-			x.put(i, gen(r, typ, x.dict, 7))
+			x.put(i, gen(r, typ, x.dict, 7, false))
 		}
 		var e section.Encoder
 		x.dict.AppendImage(&e, x.dict.Mark())
@@ -124,8 +124,9 @@ func TestBoundsOfImages(t *testing.T) {
 					t.Errorf("%v %v, nulls %v, bound at %d changed by %d: %v", c.kind, c.values, nulls, step.at, step.by, err)
 				}
 			}
-			size := f.c.Width()
-			if f.c.MS() != nil {
+			written := f.c.imageForm()
+			size := written.Width()
+			if written.MS() != nil {
 				size = 2
 			}
 			if nulls && size > 0 {

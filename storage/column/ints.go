@@ -234,7 +234,7 @@ func (c *Chunk) startValid(i int) {
 // unConst writes a Const out, in an encoding that has room for v too.
 func (c *Chunk) unConst(v int64) {
 	k := c.base
-	c.encodeFor(min(k, v), max(k, v), false)
+	c.encodeFor(min(k, v), max(k, v), false, k%1000 != 0 || v%1000 != 0)
 	c.reserve(c.n)
 	for i := range c.n {
 		if !c.Null(i) {
@@ -291,18 +291,18 @@ func floorDiv(v, d int64) int64 {
 // one block), and the zone map is exact after it.
 func (c *Chunk) widen(v int64) {
 	old := *c
-	lo, hi := v, v
+	lo, hi, fractions := v, v, v%1000 != 0
 	c.zone = false
 	for i := range old.n {
 		if !old.Null(i) {
 			x := old.Int(i)
-			lo, hi = min(lo, x), max(hi, x)
+			lo, hi, fractions = min(lo, x), max(hi, x), fractions || x%1000 != 0
 			c.note(x)
 		}
 	}
 	c.data, c.ms, c.hist = nil, nil, nil
 	c.sketch.free(c.alloc)
-	c.encodeFor(lo, hi, v == lo)
+	c.encodeFor(lo, hi, v == lo, fractions)
 	c.reserve(old.n)
 	for i := range old.n {
 		if !old.Null(i) {
@@ -315,8 +315,9 @@ func (c *Chunk) widen(v int64) {
 }
 
 // encodeFor chooses base and width for values from lo to hi. With slack the unused part of the range is
-// split evenly below and above, so that values that keep falling do not cost an encoding each.
-func (c *Chunk) encodeFor(lo, hi int64, slack bool) {
+// split evenly below and above, so that values that keep falling do not cost an encoding each. fractions
+// says of a TIMESTAMP that some value is no whole second.
+func (c *Chunk) encodeFor(lo, hi int64, slack, fractions bool) {
 	switch c.typ.Kind {
 	case schema.KindText:
 		c.enc, c.base, c.width = Codes, 0, widthOf(uint64(hi))
@@ -325,12 +326,21 @@ func (c *Chunk) encodeFor(lo, hi int64, slack bool) {
 		}
 		return
 	case schema.KindTimestamp:
-		c.encodeTime(lo, hi, slack)
-		return
+		if !suitsMilliseconds(lo, hi, fractions) {
+			c.encodeTime(lo, hi, slack)
+			return
+		}
 	}
-	c.enc = Narrow
+	c.enc, c.secs = Narrow, false
 	c.width = widthOf(uint64(hi) - uint64(lo))
 	c.base = baseFor(lo, uint64(hi)-uint64(lo), c.width, slack, math.MinInt64)
+}
+
+// suitsMilliseconds says whether instants from lo to hi take less memory as milliseconds over a base than as seconds with
+// their fractions beside them. So it is with created_at, since the contacts of a chunk are created one after the other.
+func suitsMilliseconds(lo, hi int64, fractions bool) bool {
+	width := widthOf(uint64(hi) - uint64(lo))
+	return width < 4 || width == 4 && fractions
 }
 
 // encodeTime chooses seconds in 32 bits, or milliseconds in 64 if that is not enough.

@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"os"
 	"slices"
+	"strconv"
 	"testing"
 
 	"github.com/musterdb/muster/storage/schema"
@@ -203,7 +205,7 @@ func checkPostings(c *Chunk, model []cell) error {
 }
 
 // gen draws values from an archetype that changes over time, so that every change of encoding happens.
-func gen(r *rand.Rand, t schema.Type, d *Dict, phase int) cell {
+func gen(r *rand.Rand, t schema.Type, d *Dict, phase int, wholeSeconds bool) cell {
 	if r.IntN(8) == 0 {
 		return cell{}
 	}
@@ -214,14 +216,15 @@ func gen(r *rand.Rand, t schema.Type, d *Dict, phase int) cell {
 	case schema.KindBool:
 		v.i &= 1
 	case schema.KindTimestamp:
-		if phase < 6 {
-			v.i = 1_700_000_000_000 + r.Int64N(1<<40)/(1+999*int64(r.IntN(2)))
-			if phase < 4 {
+		if spans := []int64{1 << 7, 1 << 15, 1 << 30, 1 << 30, 1 << 36, 1 << 40}; phase < len(spans) {
+			v.i = 1_700_000_000_000 + r.Int64N(spans[phase]) - r.Int64N(spans[phase])
+			if phase < 4 && wholeSeconds {
 				v.i -= v.i % 1000
 			}
 		}
 	case schema.KindFloat:
-		v.f = []float64{1.5, r.NormFloat64(), math.Inf(1), -math.MaxFloat64, 0}[min(phase, r.IntN(5))]
+		v.f = []float64{1.5, float64(r.IntN(9) - 4), float64(r.IntN(1e4)) / 100, float64(r.IntN(2e8)-1e8) / 1e5,
+			r.NormFloat64(), math.Inf(1), -math.MaxFloat64, 0}[min(phase, r.IntN(8))]
 	case schema.KindText:
 		v.text = fmt.Sprintf("t%d", []int{1, r.IntN(3), r.IntN(300), r.IntN(1 << 20)}[min(phase, r.IntN(4))])
 		if r.IntN(500) == 0 {
@@ -246,10 +249,18 @@ func genSet(r *rand.Rand, d *Dict) []uint32 {
 var kinds = []schema.Type{{Kind: schema.KindBool}, {Kind: schema.KindInt}, {Kind: schema.KindFloat}, {Kind: schema.KindDecimal, Scale: 2},
 	{Kind: schema.KindText}, {Kind: schema.KindDate}, {Kind: schema.KindTimestamp}, {Kind: schema.KindSet}, {Kind: schema.KindKey}}
 
+// testSeed returns MUSTER_SEED, or a random seed.
+func testSeed() uint64 {
+	if seed, err := strconv.ParseUint(os.Getenv("MUSTER_SEED"), 10, 64); err == nil {
+		return seed
+	}
+	return rand.Uint64()
+}
+
 // TestModel writes random values in random places and compares the chunk, its clones, images and what
 // pins see with a plain slice.
 func TestModel(t *testing.T) {
-	seed := rand.Uint64()
+	seed := testSeed()
 	for _, typ := range kinds {
 		for _, n := range []int{1, 63, 64, 65, 1025, 17_000} {
 			t.Run(fmt.Sprint(typ, n), func(t *testing.T) {
@@ -285,7 +296,7 @@ func runModel(t *testing.T, f *fixture, r *rand.Rand, n int, seed uint64) {
 			if len(f.model) < n && r.IntN(3) > 0 {
 				i = len(f.model)
 			}
-			f.put(i, gen(r, f.typ, f.dict, phase))
+			f.put(i, gen(r, f.typ, f.dict, phase, n%2 == 1))
 		}
 		must(check(f.c, f.model))
 		if held != nil {
@@ -359,6 +370,43 @@ func TestEncodings(t *testing.T) {
 			t.Errorf("%v: %v", c.values, err)
 		}
 	}
+}
+
+func TestEncodingsOfInstants(t *testing.T) {
+	const now, day = 1_700_000_000_000, 86_400_000
+	for _, c := range []struct {
+		values []int64
+		bytes  int
+	}{
+		{[]int64{now + 1, now + 256}, 1},
+		{[]int64{now, now + 65_000}, 2},
+		{[]int64{-1, 65_534}, 2},
+		{[]int64{now, now + 66_000}, 4},
+		{[]int64{now + 1, now, now + 49*day}, 4},
+		{[]int64{now + 1, now, now + 50*day}, 6},
+		{[]int64{now, now + 1000*day}, 4},
+		{[]int64{math.MaxInt64 - 1, math.MaxInt64}, 1},
+		{[]int64{math.MinInt64, math.MinInt64 + 1}, 1},
+		{[]int64{now, math.MaxInt64}, 8},
+	} {
+		f := newFixture(schema.Type{Kind: schema.KindTimestamp})
+		for i, v := range c.values {
+			f.put(i, cell{ok: true, i: v})
+		}
+		f.checkImage(t, 0)
+		for _, chunk := range []*Chunk{f.c, f.restored()} {
+			if bytes := chunk.Width() + 2*min(len(chunk.MS()), 1); bytes != c.bytes {
+				t.Errorf("%v take %d bytes each, want %d", c.values, bytes, c.bytes)
+			}
+		}
+	}
+}
+
+// restored returns the chunk as it is read from its image.
+func (f *fixture) restored() *Chunk {
+	var e section.Encoder
+	f.c.AppendImage(&e)
+	return ReadChunk(section.NewDecoder(e.B), f.arena, f.typ, f.dict, f.c.Len())
 }
 
 // TestFallingValues sees to it that values which keep falling below the base do not cost an encoding each.

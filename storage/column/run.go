@@ -209,26 +209,6 @@ func (c *Chunk) grown(n, at int, present Present) {
 	c.n += n
 }
 
-// AppendFloats adds values of a FLOAT as SetFloat does one by one.
-func (c *Chunk) AppendFloats(vals []float64, present Present) {
-	for i, v := range vals {
-		if !present.At(i) {
-			c.AppendNull()
-			continue
-		}
-		if c.enc != Floats || v != v || c.n&63 == 0 || 8*(c.n+1) > len(c.data) {
-			c.SetFloat(c.n, v)
-			continue
-		}
-		c.f64()[c.n] = v + 0 // -0 becomes +0
-		c.fmin, c.fmax = min(c.fmin, v+0), max(c.fmax, v+0)
-		if c.valid != nil {
-			c.valid[c.n>>6] |= 1 << (c.n & 63) // of a word that is there, as the row before is in it
-		}
-		c.n++
-	}
-}
-
 // AddTexts adds n texts as SetText does one by one.
 func (c *Chunk) AddTexts(n int, text func(i int) []byte, present Present) {
 	i := 0

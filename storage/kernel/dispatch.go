@@ -36,6 +36,8 @@ type version struct {
 	and, andNot, or       func(dst, x []uint64)
 	count                 func(x []uint64) int
 	andCount, andNotCount func(x, y []uint64) int
+
+	unscale func(dst []float64, x []uint32, divisor float64)
 }
 
 var portable = version{
@@ -44,6 +46,7 @@ var portable = version{
 	edges16: edges(range16Go), edges32: edges(range32Go),
 	split8: split8Go, in8: in8Go, in16: in16Go, few16: few16Go, find: findGo, setRows: setRowsGo, fetch: func(*byte, int) {}, rows32: appendRows[uint32],
 	and: andGo, andNot: andNotGo, or: orGo, count: countGo, andCount: andCountGo, andNotCount: andNotCountGo,
+	unscale: unscaleGo,
 }
 
 // versions are those that the CPU can do, the fastest last. Files for one CPU add theirs before main.

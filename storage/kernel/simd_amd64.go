@@ -42,6 +42,7 @@ var avx2 = version{
 	andNot:   wideWords(andNotAVX2, andNotGo),
 	or:       wideWords(orAVX2, orGo),
 	count:    wideCount(countPOPCNT), andCount: widePair(andCountPOPCNT, andCountGo), andNotCount: widePair(andNotCountPOPCNT, andNotCountGo),
+	unscale: wideUnscale,
 }
 
 var avx512 = version{
@@ -72,6 +73,7 @@ var avx512 = version{
 	andNot:  wideWords(andNotAVX512, andNotGo),
 	or:      wideWords(orAVX512, orGo),
 	count:   wideCount(countAVX512), andCount: widePair(andCountAVX512, andCountGo), andNotCount: widePair(andNotCountAVX512, andNotCountGo),
+	unscale: wideUnscale,
 }
 
 // split returns how many whole words x answers, and checks that out has a word for each 64 values begun.

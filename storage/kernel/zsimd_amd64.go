@@ -189,3 +189,8 @@ func andCountPOPCNT(x *uint64, y *uint64, n int) int
 //
 //go:noescape
 func andNotCountPOPCNT(x *uint64, y *uint64, n int) int
+
+// unscaleAVX2 sets dst[i] = (x[i] - 2^31) / divisor for n > 0 times 8 values.
+//
+//go:noescape
+func unscaleAVX2(dst *float64, x *uint32, n int, divisor float64)

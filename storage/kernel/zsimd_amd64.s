@@ -1641,3 +1641,30 @@ andNotCountPOPCNT:
 	JNZ     andNotCountPOPCNT
 	MOVQ    BX, ret+24(FP)
 	RET
+
+// func unscaleAVX2(dst *float64, x *uint32, n int, divisor float64)
+// Requires: AVX, AVX2
+TEXT ·unscaleAVX2(SB), NOSPLIT, $0-32
+	MOVQ         dst+0(FP), AX
+	MOVQ         x+8(FP), CX
+	MOVQ         n+16(FP), DX
+	MOVQ         $0x8000000080000000, BX
+	VMOVQ        BX, X0
+	VPBROADCASTQ X0, X1
+	VBROADCASTSD divisor+24(FP), Y0
+
+unscaleAVX2:
+	VPXOR     (CX), X1, X2
+	VCVTDQ2PD X2, Y2
+	VDIVPD    Y0, Y2, Y2
+	VMOVUPD   Y2, (AX)
+	VPXOR     16(CX), X1, X2
+	VCVTDQ2PD X2, Y2
+	VDIVPD    Y0, Y2, Y2
+	VMOVUPD   Y2, 32(AX)
+	ADDQ      $0x20, CX
+	ADDQ      $0x40, AX
+	DECQ      DX
+	JNZ       unscaleAVX2
+	VZEROUPPER
+	RET

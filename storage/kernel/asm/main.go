@@ -39,6 +39,7 @@ func main() {
 	words256()
 	counts512()
 	counts256()
+	unscale256()
 	Generate()
 }
 
