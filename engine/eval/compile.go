@@ -280,7 +280,7 @@ func (c *compiler) compare(x *plan.Cmp, in scope, neg bool) (node, error) {
 			}
 			return nil, nil
 		}
-		left, op = x.Y, flip(op)
+		left, op = x.Y, op.Flipped()
 	}
 	if v.Null() {
 		return constNode(false), nil
@@ -291,30 +291,10 @@ func (c *compiler) compare(x *plan.Cmp, in scope, neg bool) (node, error) {
 	return c.compareColumn(op, left, v, neg)
 }
 
-// flip returns the operator with its sides exchanged.
-func flip(op plan.CmpOp) plan.CmpOp {
-	switch op {
-	case plan.Lt:
-		return plan.Gt
-	case plan.Le:
-		return plan.Ge
-	case plan.Gt:
-		return plan.Lt
-	case plan.Ge:
-		return plan.Le
-	}
-	return op
-}
-
-// negate returns the operator that holds of known values where op does not.
-func negate(op plan.CmpOp) plan.CmpOp {
-	return [...]plan.CmpOp{plan.Eq: plan.Ne, plan.Ne: plan.Eq, plan.Lt: plan.Ge, plan.Le: plan.Gt, plan.Gt: plan.Le, plan.Ge: plan.Lt}[op]
-}
-
 // compareColumn compiles column op constant; nil if x is no column, or their kinds differ.
 func (c *compiler) compareColumn(op plan.CmpOp, x plan.Expr, v scalar.Value, neg bool) (node, error) {
 	if neg {
-		op = negate(op)
+		op = op.Negated()
 	}
 	turned := op == plan.Ne
 	switch {

@@ -131,7 +131,7 @@ func (c *compiler) compareAgg(op plan.CmpOp, a *plan.Agg, v scalar.Value, whole 
 	}
 	known := op
 	if neg {
-		known = negate(op)
+		known = op.Negated()
 	}
 	switch {
 	case a.Fn == plan.AggCount && v.IsNumber():
@@ -144,7 +144,7 @@ func (c *compiler) compareAgg(op plan.CmpOp, a *plan.Agg, v scalar.Value, whole 
 		if !ok || !rounds {
 			return nil, nil
 		}
-		return c.condition(lastTime(flip(known), a.Sel, a.Window, t), ofContact, false)
+		return c.condition(lastTime(known.Flipped(), a.Sel, a.Window, t), ofContact, false)
 	case timed(a, plan.AggLast, plan.AggMax) && v.Kind == schema.KindTimestamp:
 		return c.condition(lastTime(known, a.Sel, a.Window, v.I), ofContact, false)
 	case timed(a, plan.AggFirst, plan.AggMin) && v.Kind == schema.KindTimestamp:
@@ -284,9 +284,9 @@ func extreme(op plan.CmpOp, a *plan.Agg, v plan.Expr) plan.Expr {
 	switch op {
 	case beyond, orEqual:
 		return some(op)
-	case negate(beyond):
+	case beyond.Negated():
 		return both(any, not(some(beyond)))
-	case negate(orEqual):
+	case orEqual.Negated():
 		return both(any, not(some(orEqual)))
 	case plan.Ne:
 		return either(some(beyond), both(any, not(some(orEqual))))

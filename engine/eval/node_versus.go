@@ -32,7 +32,7 @@ func (c *compiler) versus(x *plan.Cmp, neg bool) (node, error) {
 	}
 	op := x.Op
 	if neg {
-		op = negate(op)
+		op = op.Negated()
 	}
 	n.less = op == plan.Lt || op == plan.Le || op == plan.Ne
 	n.equal = op == plan.Eq || op == plan.Le || op == plan.Ge

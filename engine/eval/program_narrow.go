@@ -59,7 +59,7 @@ func (c *compiler) timeSpan(x plan.Expr) (plan.Window, bool) {
 	}
 	left, right, op := cmp.X, cmp.Y, cmp.Op
 	if !plan.IsPseudo(left, schema.PropTime) {
-		left, right, op = right, left, flip(op)
+		left, right, op = right, left, op.Flipped()
 	}
 	v, ok := c.constant(right)
 	if !ok || v.Kind != schema.KindTimestamp || !plan.IsPseudo(left, schema.PropTime) {

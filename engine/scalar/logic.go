@@ -139,7 +139,7 @@ func (c *compiler) compare(x *plan.Cmp) (test, error) {
 		if err != nil || v.Null() || w.Null() {
 			return Unknown, err
 		}
-		return Truth(holds(op, Compare(v, w))), nil
+		return Truth(op.Holds(Compare(v, w))), nil
 	}, nil
 }
 
@@ -154,25 +154,8 @@ func compareVersions(op plan.CmpOp, a, b eval) test {
 		if !ok {
 			return Unknown, nil
 		}
-		return Truth(holds(op, order)), nil
+		return Truth(op.Holds(order)), nil
 	}
-}
-
-// holds says whether an order satisfies an operator.
-func holds(op plan.CmpOp, order int) bool {
-	switch op {
-	case plan.Eq:
-		return order == 0
-	case plan.Ne:
-		return order != 0
-	case plan.Lt:
-		return order < 0
-	case plan.Le:
-		return order <= 0
-	case plan.Gt:
-		return order > 0
-	}
-	return order >= 0
 }
 
 func (c *compiler) in(x *plan.In) (test, error) {

@@ -22,4 +22,3 @@ func (c *compiler) match(x *plan.Match) (test, error) {
 		return Truth(m.Match(text.Bytes(got.S))), nil
 	}, nil
 }
-
