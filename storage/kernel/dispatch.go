@@ -38,6 +38,7 @@ type version struct {
 	andCount, andNotCount func(x, y []uint64) int
 
 	unscale func(dst []float64, x []uint32, divisor float64)
+	arithmetic
 }
 
 var portable = version{
@@ -46,7 +47,8 @@ var portable = version{
 	edges16: edges(range16Go), edges32: edges(range32Go),
 	split8: split8Go, in8: in8Go, in16: in16Go, few16: few16Go, find: findGo, setRows: setRowsGo, fetch: func(*byte, int) {}, rows32: appendRows[uint32],
 	and: andGo, andNot: andNotGo, or: orGo, count: countGo, andCount: andCountGo, andNotCount: andNotCountGo,
-	unscale: unscaleGo,
+	unscale:    unscaleGo,
+	arithmetic: portableArithmetic,
 }
 
 // versions are those that the CPU can do, the fastest last. Files for one CPU add theirs before main.

@@ -43,6 +43,8 @@ var avx2 = version{
 	or:       wideWords(orAVX2, orGo),
 	count:    wideCount(countPOPCNT), andCount: widePair(andCountPOPCNT, andCountGo), andNotCount: widePair(andNotCountPOPCNT, andNotCountGo),
 	unscale: wideUnscale,
+
+	arithmetic: avx2Arithmetic,
 }
 
 var avx512 = version{
@@ -74,6 +76,8 @@ var avx512 = version{
 	or:      wideWords(orAVX512, orGo),
 	count:   wideCount(countAVX512), andCount: widePair(andCountAVX512, andCountGo), andNotCount: widePair(andNotCountAVX512, andNotCountGo),
 	unscale: wideUnscale,
+
+	arithmetic: avx2Arithmetic,
 }
 
 // split returns how many whole words x answers, and checks that out has a word for each 64 values begun.

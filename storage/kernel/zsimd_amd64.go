@@ -194,3 +194,43 @@ func andNotCountPOPCNT(x *uint64, y *uint64, n int) int
 //
 //go:noescape
 func unscaleAVX2(dst *float64, x *uint32, n int, divisor float64)
+
+// widen8AVX2 sets dst = base + x for n > 0 times 16 values.
+//
+//go:noescape
+func widen8AVX2(dst *int64, x *uint8, n int, base int64)
+
+// widen16AVX2 sets dst = base + x for n > 0 times 16 values.
+//
+//go:noescape
+func widen16AVX2(dst *int64, x *uint16, n int, base int64)
+
+// widen32AVX2 sets dst = base + x for n > 0 times 16 values.
+//
+//go:noescape
+func widen32AVX2(dst *int64, x *uint32, n int, base int64)
+
+// addAVX2 sets dst = x + y for n > 0 times 16 values.
+//
+//go:noescape
+func addAVX2(dst *int64, x *int64, y *int64, n int)
+
+// subAVX2 sets dst = x − y for n > 0 times 16 values.
+//
+//go:noescape
+func subAVX2(dst *int64, x *int64, y *int64, n int)
+
+// mul32AVX2 sets dst = int32(x) · int32(y) for n > 0 times 16 values.
+//
+//go:noescape
+func mul32AVX2(dst *int64, x *int64, y *int64, n int)
+
+// greaterAVX2 sets the bits of n > 0 words where x > y.
+//
+//go:noescape
+func greaterAVX2(out *uint64, x *int64, y *int64, n int)
+
+// equalAVX2 sets the bits of n > 0 words where x = y.
+//
+//go:noescape
+func equalAVX2(out *uint64, x *int64, y *int64, n int)

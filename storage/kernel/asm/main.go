@@ -40,6 +40,7 @@ func main() {
 	counts512()
 	counts256()
 	unscale256()
+	arithmetic256()
 	Generate()
 }
 

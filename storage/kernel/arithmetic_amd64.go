@@ -1,0 +1,43 @@
+//go:build amd64 && !noasm
+
+package kernel
+
+var avx2Arithmetic = arithmetic{
+	widen8: wideWiden(widen8AVX2), widen16: wideWiden(widen16AVX2), widen32: wideWiden(widen32AVX2),
+	add: widePairwise(addAVX2, addGo), sub: widePairwise(subAVX2, subGo), mul32: widePairwise(mul32AVX2, mul32Go),
+	greater: wideCompare(greaterAVX2, greaterGo), equal: wideCompare(equalAVX2, equalGo),
+}
+
+// arithmeticRound is the number of values that the assembly writes in one round.
+const arithmeticRound = 16
+
+func wideWiden[T uint8 | uint16 | uint32](fast func(dst *int64, x *T, n int, base int64)) func([]int64, []T, int64) {
+	return func(dst []int64, x []T, base int64) {
+		n := len(x) / arithmeticRound
+		if n > 0 {
+			fast(&dst[0], &x[0], n, base)
+		}
+		widenGo(dst[n*arithmeticRound:], x[n*arithmeticRound:], base)
+	}
+}
+
+func widePairwise(fast func(dst, x, y *int64, n int), slow func(dst, x, y []int64)) func(dst, x, y []int64) {
+	return func(dst, x, y []int64) {
+		n := len(dst) / arithmeticRound
+		if n > 0 {
+			fast(&dst[0], &x[0], &y[0], n)
+		}
+		done := n * arithmeticRound
+		slow(dst[done:], x[done:], y[done:])
+	}
+}
+
+func wideCompare(fast func(out *uint64, x, y *int64, n int), slow func(out []uint64, x, y []int64)) func([]uint64, []int64, []int64) {
+	return func(out []uint64, x, y []int64) {
+		n := split(out, x)
+		if n > 0 {
+			fast(&out[0], &x[0], &y[0], n)
+		}
+		slow(out[n:], x[n*64:], y[n*64:])
+	}
+}

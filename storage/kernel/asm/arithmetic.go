@@ -1,0 +1,83 @@
+package main
+
+import (
+	"fmt"
+
+	. "github.com/mmcloughlin/avo/build"
+	. "github.com/mmcloughlin/avo/operand"
+	. "github.com/mmcloughlin/avo/reg"
+)
+
+// The kernels of arithmetic exist for AVX2 only: they wait for the cache, so wider vectors gain nothing.
+
+// arithmeticRound is the number of int64 that one round of a kernel writes.
+const arithmeticRound = 16
+
+func arithmetic256() {
+	widen256(8, func(from Mem, to VecVirtual) { VPMOVZXBQ(from, to) })
+	widen256(16, func(from Mem, to VecVirtual) { VPMOVZXWQ(from, to) })
+	widen256(32, func(from Mem, to VecVirtual) { VPMOVZXDQ(from, to) })
+	pairwise256("addAVX2", "x + y", func(y Mem, x VecVirtual) { VPADDQ(y, x, x) })
+	pairwise256("subAVX2", "x − y", func(y Mem, x VecVirtual) { VPSUBQ(y, x, x) })
+	pairwise256("mul32AVX2", "int32(x) · int32(y)", func(y Mem, x VecVirtual) { VPMULDQ(y, x, x) })
+	comparePairs256("greaterAVX2", "x > y", func(y Mem, x VecVirtual) { VPCMPGTQ(y, x, x) })
+	comparePairs256("equalAVX2", "x = y", func(y Mem, x VecVirtual) { VPCMPEQQ(y, x, x) })
+}
+
+func widen256(bits int, load func(from Mem, to VecVirtual)) {
+	name, size := fmt.Sprintf("widen%dAVX2", bits), bits/8
+	function(name, fmt.Sprintf("func(dst *int64, x *uint%d, n int, base int64)", bits),
+		fmt.Sprintf("%s sets dst = base + x for n > 0 times %d values.", name, arithmeticRound))
+	dst, x, n := pointer("dst"), pointer("x"), pointer("n")
+	base := spread("base", 64, YMM())
+	rounds(n, name, func() {
+		for i := 0; i < arithmeticRound; i += 4 {
+			v := YMM()
+			load(at(x, i*size), v)
+			VPADDQ(base, v, v)
+			VMOVDQU(v, at(dst, i*8))
+		}
+		ADDQ(U32(arithmeticRound*size), x)
+		ADDQ(U32(arithmeticRound*8), dst)
+	})
+	end()
+}
+
+func pairwise256(name, what string, op func(y Mem, x VecVirtual)) {
+	function(name, "func(dst, x, y *int64, n int)", fmt.Sprintf("%s sets dst = %s for n > 0 times %d values.", name, what, arithmeticRound))
+	dst, x, y, n := pointer("dst"), pointer("x"), pointer("y"), pointer("n")
+	rounds(n, name, func() {
+		for i := 0; i < arithmeticRound; i += 4 {
+			v := YMM()
+			VMOVDQU(at(x, i*8), v)
+			op(at(y, i*8), v)
+			VMOVDQU(v, at(dst, i*8))
+		}
+		for _, p := range []GPVirtual{dst, x, y} {
+			ADDQ(U32(arithmeticRound*8), p)
+		}
+	})
+	end()
+}
+
+func comparePairs256(name, what string, op func(y Mem, x VecVirtual)) {
+	function(name, "func(out *uint64, x, y *int64, n int)", name+" sets the bits of n > 0 words where "+what+".")
+	out, x, y, n := pointer("out"), pointer("x"), pointer("y"), pointer("n")
+	rounds(n, name, func() {
+		word := GP64()
+		XORQ(word, word)
+		for i := 60; i >= 0; i -= 4 {
+			v, four := YMM(), GP64()
+			VMOVDQU(at(x, i*8), v)
+			op(at(y, i*8), v)
+			VMOVMSKPD(v, four.As32())
+			SHLQ(U8(4), word)
+			ORQ(four, word)
+		}
+		MOVQ(word, at(out, 0))
+		ADDQ(U32(64*8), x)
+		ADDQ(U32(64*8), y)
+		ADDQ(U8(8), out)
+	})
+	end()
+}
