@@ -185,6 +185,11 @@ func exactly(op func(x, y exact.Number) (exact.Number, error)) binary {
 		if err != nil || v.Null() {
 			return v, err
 		}
+		if !v.Num.Quotient() { // a decimal would be taken for its rounded ms
+			if v.Num, err = exact.Div(v.Num, exact.FromInt(1)); err != nil {
+				return Value{}, err
+			}
+		}
 		return Milliseconds(v.Num)
 	}
 }

@@ -199,11 +199,10 @@ func extreme(a []Value, sign int) Value {
 
 func domain(s string) Value { return textOrNull(text.AppendDomain(nil, text.Bytes(s))) }
 
-// earthRadiusKM is the mean radius of the IUGG.
-const earthRadiusKM = 6371.0088
+// EarthRadiusKM is the mean radius of the IUGG.
+const EarthRadiusKM = 6371.0088
 
-// distance is the great-circle distance in km between (lat, lon) and (lat, lon) in degrees, by the
-// haversine formula; null for places that are not on the globe.
+// distance is DistanceKM, and null for places that are not on the globe.
 func distance(a []Value) Value {
 	var deg [4]float64
 	for i := range deg {
@@ -212,48 +211,54 @@ func distance(a []Value) Value {
 			return Value{}
 		}
 	}
+	return Number(exact.FromFloat(DistanceKM(deg[0], deg[1], deg[2], deg[3])))
+}
+
+// DistanceKM returns the great-circle distance between two places, given in degrees, by the haversine formula.
+func DistanceKM(lat1, lon1, lat2, lon2 float64) float64 {
 	const rad = math.Pi / 180
-	lat1, lat2 := float64(deg[0]*rad), float64(deg[2]*rad)
-	s := math.Sin(float64((deg[2] - deg[0]) * rad / 2))
-	t := math.Sin(float64((deg[3] - deg[1]) * rad / 2))
+	s := math.Sin(float64((lat2 - lat1) * rad / 2))
+	t := math.Sin(float64((lon2 - lon1) * rad / 2))
 	// The conversions keep a compiler from fusing steps: every node rounds alike.
-	h := float64(s*s) + float64(float64(math.Cos(lat1)*math.Cos(lat2))*float64(t*t))
-	return Number(exact.FromFloat(2 * earthRadiusKM * math.Asin(math.Sqrt(min(h, 1)))))
+	h := float64(s*s) + float64(float64(math.Cos(float64(lat1*rad))*math.Cos(float64(lat2*rad)))*float64(t*t))
+	return 2 * EarthRadiusKM * math.Asin(math.Sqrt(min(h, 1)))
 }
 
 // dateFunction is a function of a DATE or TIMESTAMP; the hour of a DATE is 0.
 func (c *compiler) dateFunction(fn plan.Fn) function {
+	if fn != plan.FnHour {
+		of := OfDay(fn, c.env)
+		return func(a []Value) (Value, error) { return intValue(of(c.day(a[0]))), nil }
+	}
 	return func(a []Value) (Value, error) {
-		day := c.day(a[0])
-		year, month, dom := calendar.DateOfDay(day)
-		switch fn {
-		case plan.FnHour:
-			if a[0].Kind == schema.KindDate {
-				return intValue(0), nil
-			}
-			return intValue(int64(c.env.Zone.Hour(a[0].I))), nil
-		case plan.FnWeekday:
-			return intValue(int64(calendar.Weekday(day))), nil
-		case plan.FnDay:
-			return intValue(int64(dom)), nil
-		case plan.FnMonth:
-			return intValue(int64(month)), nil
-		case plan.FnYearsSince:
-			return intValue(c.yearsSince(year, month, dom)), nil
+		if a[0].Kind == schema.KindDate {
+			return intValue(0), nil
 		}
-		return intValue(year), nil
+		return intValue(int64(c.env.Zone.Hour(a[0].I))), nil
 	}
 }
 
-// yearsSince counts the yearly returns up to the clock's day: 29 February returns on 1 March. For a day
-// to come it is negative.
-func (c *compiler) yearsSince(year int64, month, day int) int64 {
-	y, m, d := calendar.DateOfDay(c.env.Zone.DayOf(c.env.Clock))
-	years := y - year
-	if m < month || m == month && d < day {
-		years--
+// OfDay returns weekday, day, month, year or years_since as a function of a day.
+func OfDay(fn plan.Fn, env Env) func(day int64) int64 {
+	thisYear, thisMonth, today := env.Zone.Date(env.Clock)
+	return func(day int64) int64 {
+		year, month, dom := calendar.DateOfDay(day)
+		switch fn {
+		case plan.FnWeekday:
+			return int64(calendar.Weekday(day))
+		case plan.FnDay:
+			return int64(dom)
+		case plan.FnMonth:
+			return int64(month)
+		case plan.FnYear:
+			return year
+		}
+		// The yearly returns up to the clock's day: 29 February returns on 1 March. For a day to come it is negative.
+		if thisMonth < month || thisMonth == month && today < dom {
+			return thisYear - year - 1
+		}
+		return thisYear - year
 	}
-	return years
 }
 
 func (c *compiler) dateTrunc(x *plan.Call) (function, error) {

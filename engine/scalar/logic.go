@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"github.com/musterdb/muster/engine/exact"
+	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -97,14 +98,15 @@ func (c *compiler) lift(x eval, with schema.Kind) eval {
 	}
 	return func(r Row) (Value, error) {
 		v, err := x(r)
-		return c.liftValue(v, with), err
+		return Comparable(v, with, c.env.Zone), err
 	}
 }
 
-func (c *compiler) liftValue(v Value, with schema.Kind) Value {
+// Comparable returns what a value stands for beside one of a kind: a DATE its first midnight in the zone, a TEXT its hash.
+func Comparable(v Value, with schema.Kind, zone *calendar.Zone) Value {
 	switch {
 	case with == schema.KindTimestamp && v.Kind == schema.KindDate:
-		return whole(schema.KindTimestamp, c.env.Zone.Midnight(v.I))
+		return whole(schema.KindTimestamp, zone.Midnight(v.I))
 	case with == schema.KindKey && v.Kind == schema.KindText:
 		return whole(schema.KindKey, int64(HashKey(v.S)))
 	}
@@ -204,7 +206,7 @@ func (c *compiler) member(x *plan.In) func(Value) bool {
 	}
 	sorted := make([]Value, len(x.Values))
 	for i, v := range x.Values {
-		sorted[i] = c.liftValue(Of(v), x.X.Type().Kind)
+		sorted[i] = Comparable(Of(v), x.X.Type().Kind, c.env.Zone)
 	}
 	slices.SortFunc(sorted, Compare)
 	return func(v Value) bool {

@@ -3,6 +3,7 @@ package scalar
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
@@ -45,6 +46,12 @@ type StepRow interface {
 	Step(p *plan.StepProp) schema.Value
 }
 
+// OperandRow is a Row that has the values of the operands of CompileOver.
+type OperandRow interface {
+	Row
+	Operand(i int) Value
+}
+
 // Env is what a statement's expressions depend on besides the row.
 type Env struct {
 	Clock int64          // ms: the statement's clock
@@ -78,17 +85,21 @@ const maxDepth = 10_000
 
 // compiler holds what the compilation of one expression needs.
 type compiler struct {
-	env   Env
-	depth int
+	env      Env
+	operands []plan.Expr
+	depth    int
 }
 
 // Compile prepares an expression. The error names what can be wrong in a bound expression: a pattern or
 // regular expression that is too long or malformed, and nesting deeper than 10,000.
-func Compile(x plan.Expr, env Env) (*Expr, error) {
+func Compile(x plan.Expr, env Env) (*Expr, error) { return CompileOver(x, nil, env) }
+
+// CompileOver is Compile of an expression some of whose parts were evaluated before. It must be asked of an OperandRow.
+func CompileOver(x plan.Expr, operands []plan.Expr, env Env) (*Expr, error) {
 	if env.Zone == nil {
 		env.Zone = calendar.UTC
 	}
-	c := &compiler{env: env}
+	c := &compiler{env: env, operands: operands}
 	v, t, err := c.compile(x)
 	if err != nil {
 		return nil, err
@@ -102,6 +113,10 @@ func (c *compiler) compile(x plan.Expr) (eval, test, error) {
 		return nil, nil, fmt.Errorf("the expression nests deeper than %d levels; write it with fewer operators in a row", maxDepth)
 	}
 	defer func() { c.depth-- }()
+	if i := slices.Index(c.operands, x); i >= 0 {
+		v := func(r Row) (Value, error) { return r.(OperandRow).Operand(i), nil }
+		return v, testOf(v), nil
+	}
 	t, err := c.condition(x)
 	if err != nil {
 		return nil, nil, err
