@@ -95,8 +95,8 @@ func path(s *eval.Step) string {
 		return "events of each contact, held against each other"
 	case eval.PathKnown:
 		return "found before, by a pass over all contacts"
-	case eval.PathVersus:
-		return "two values of each contact, compared"
+	case eval.PathVectors:
+		return "vectors of values, computed for many rows at once"
 	}
 	switch {
 	case s.Life > 0 && s.Blocks == 0:

@@ -21,9 +21,13 @@ type compiler struct {
 	keep  *keeper
 	again *sharing // nil if nothing is asked for twice
 	memos int      // slots given out
-	slow  bool     // a term has no vector path
+	slow  bool     // evaluation may take long
 	own   bool     // a term is of this view, or keeps what it has found there
 	notes notes    // of EXPLAIN, else nil
+
+	byRows     int                // terms so far that are evaluated row by row
+	aggregates []*aggregate       // those that are computed once
+	filters    map[plan.Expr]node // of selectors, which the vector path and the path row by row share
 }
 
 // scope says of what a condition is asked.
@@ -64,7 +68,7 @@ func (c *compiler) conditionOf(x plan.Expr, in scope, neg bool) (node, error) {
 	if n != nil || err != nil {
 		return n, err
 	}
-	return c.fallback(x, in, neg)
+	return c.general(x, in, neg)
 }
 
 // ofContactOnly compiles a condition over an event that looks at its contact only.
@@ -177,7 +181,7 @@ func orOf(terms []node) node {
 	return &orNode{flat}
 }
 
-// leaf compiles a condition that has a vector path; nil if it has none.
+// leaf compiles a condition that has a node of its own; nil if it has none.
 func (c *compiler) leaf(x plan.Expr, in scope, neg bool) (node, error) {
 	if n, err := c.textCondition(x, neg); n != nil || err != nil {
 		return n, err
@@ -202,8 +206,8 @@ func (c *compiler) leaf(x plan.Expr, in scope, neg bool) (node, error) {
 			return c.did(x, neg)
 		}
 	case *plan.Nth:
-		if in == ofContact && x.Window.Own == nil {
-			return c.condition(nthAsCounts(x, c.env.Clock), in, neg)
+		if in == ofContact {
+			return c.nth(x, neg)
 		}
 	case *plan.Sequence, *plan.LastOf:
 		if in == ofContact {
@@ -275,9 +279,6 @@ func (c *compiler) compare(x *plan.Cmp, in scope, neg bool) (node, error) {
 	v, ok := c.constant(x.Y)
 	if !ok {
 		if v, ok = c.constant(x.X); !ok {
-			if in == ofContact {
-				return c.versus(x, neg)
-			}
 			return nil, nil
 		}
 		left, op = x.Y, op.Flipped()

@@ -77,7 +77,7 @@ func (c *compiler) textComparison(x *plan.Cmp, neg bool) node {
 	if n := c.textCompared(x.X, x.Op, x.Y, neg); n != nil {
 		return n
 	}
-	return c.textCompared(x.Y, flip(x.Op), x.X, neg)
+	return c.textCompared(x.Y, x.Op.Flipped(), x.X, neg)
 }
 
 func (c *compiler) textCompared(x plan.Expr, op plan.CmpOp, constant plan.Expr, neg bool) node {
@@ -92,7 +92,7 @@ func (c *compiler) textCompared(x plan.Expr, op plan.CmpOp, constant plan.Expr, 
 	}
 	v, ok := c.constant(constant)
 	if neg {
-		op = negate(op)
+		op = op.Negated()
 	}
 	switch {
 	case ok && length && v.IsNumber():

@@ -38,7 +38,7 @@ const (
 	PathRows                 // row by row
 	PathOrder                // the events of each contact against each other
 	PathKnown                // what was found for all contacts before
-	PathVersus               // two values of each contact
+	PathVectors              // an expression over vectors of values
 	PathMembers              // the members of a static segment
 )
 

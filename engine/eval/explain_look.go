@@ -34,8 +34,10 @@ func describe(s *Step, n node) {
 		s.Path = PathOrder
 	case *memberLeaf, *codesLeaf:
 		s.Path = PathKnown
-	case *versusNode:
-		s.Path = PathVersus
+	case *vectorNode:
+		if s.Path = PathVectors; x.values.byRow {
+			s.Path = PathRows
+		}
 	}
 }
 
@@ -74,7 +76,7 @@ func (t *traced) look(w *Worker, s *Source) error {
 	case *eventIDLeaf:
 		t.step.Scanned++
 		t.step.Bytes += uint64(8 * len(s.block.IDs()))
-	case *scalarNode, *idTextLeaf, *jointNode, *memberLeaf, *codesLeaf, *versusNode:
+	case *scalarNode, *idTextLeaf, *jointNode, *memberLeaf, *codesLeaf, *vectorNode:
 		t.step.Scanned++
 	}
 	return nil

@@ -1,80 +1,43 @@
 package eval
 
 import (
-	"github.com/musterdb/muster/engine/scan"
+	"github.com/musterdb/muster/engine/vector"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
 )
 
-// instantInts is the time of each contact's first or last event, or how long ago the last one was.
-type instantInts struct {
-	sel   *selector
-	win   plan.Window
-	first bool
-	ago   bool // clock − time
-	clock int64
-}
-
-// instantOf returns what an aggregate asks for, without its selector; false if that is no instant.
-func instantOf(a *plan.Agg, clock int64) (*instantInts, bool) {
-	x := &instantInts{win: a.Window, clock: clock}
-	switch {
-	case a.Fn == plan.AggRecency:
-		x.ago = true
-	case timed(a, plan.AggFirst, plan.AggMin):
-		x.first = true
-	case !timed(a, plan.AggLast, plan.AggMax):
-		return nil, false
-	}
-	return x, true
-}
-
-func (x *instantInts) Read(w *Worker, s *Source, out *Ints) error {
-	out.clear()
-	out.I64 = scan.Sized(&out.buf, s.n)
-	seen := w.Words(s.n)
-	clear(seen)
-	switch {
-	case s.rows != nil:
-		x.ofFew(w, s, out.I64, seen)
-	case x.byLife(w, s):
-		x.ofLife(w, s, out.I64, seen)
-	default:
-		if err := x.ofEvents(w, s, out.I64, seen); err != nil {
-			return err
-		}
-	}
-	if x.ago {
-		for i, t := range out.I64 {
-			out.I64[i] = x.clock - t
-		}
-	}
-	out.Valid = seen
-	out.Most = max(magnitude(x.clock), magnitude(x.win.To)) // events are not older than 1970
-	return nil
-}
-
-// byLife says whether the lifetime columns have the answer.
-func (x *instantInts) byLife(w *Worker, s *Source) bool {
-	if x.first || !x.sel.all() || len(x.sel.events) != 1 {
+// lastByLife says whether the aggregate is the time of the last event, and the lifetime columns have it.
+func (a *aggregate) lastByLife(w *Worker, s *Source) bool {
+	if a.fold.Fn != plan.AggMax || !a.sel.all() || len(a.sel.events) != 1 || !a.isLastTime() {
 		return false
 	}
-	t := w.view.Tile(x.sel.events[0], s.chunk)
-	return t == nil || lifeCovers(t, x.win)
+	t := w.view.Tile(a.sel.events[0], s.chunk)
+	return t == nil || lifeCovers(t, a.written.Window)
 }
 
-func (x *instantInts) few(w *Worker, s *Source) bool { return x.byLife(w, s) }
-
-// window returns that in which events of the one type count.
-func (x *instantInts) window() plan.Window {
-	return plan.Window{From: x.sel.from(x.sel.events[0], x.win), To: x.win.To}
-}
-
-func (x *instantInts) ofFew(w *Worker, s *Source, times []int64, seen []uint64) {
-	t, win := w.view.Tile(x.sel.events[0], s.chunk), x.window()
-	if t == nil {
-		return
+// lastTimes reads the aggregate from the lifetime columns.
+func (a *aggregate) lastTimes(w *Worker, s *Source) *vector.Vector {
+	t, win := w.view.Tile(a.sel.events[0], s.chunk), a.lifeWindow()
+	if t == nil || max(win.From, t.Start()) > min(win.To, t.Life().MaxTime()) {
+		return w.Nulls(s.n)
 	}
+	times, seen := vector.Buffer[int64](&w.Scratch, s.n), w.Words(s.n)
+	if s.rows != nil {
+		a.lastOfFew(w, s, times, seen)
+	} else {
+		a.lastOfAll(w, s, times, seen)
+	}
+	return w.OfInts(schema.KindTimestamp, times, seen, max(win.From, t.Start()), min(win.To, t.Life().MaxTime()))
+}
+
+// lifeWindow returns the window in which events of the one type count.
+func (a *aggregate) lifeWindow() plan.Window {
+	return plan.Window{From: a.sel.from(a.sel.events[0], a.written.Window), To: a.written.Window.To}
+}
+
+func (a *aggregate) lastOfFew(w *Worker, s *Source, times []int64, seen []uint64) {
+	t, win := w.view.Tile(a.sel.events[0], s.chunk), a.lifeWindow()
 	var some [64]int64
 	for i := range seen[:kernel.Words(len(s.rows))] {
 		rows := s.rows[i<<6 : min(i<<6+64, len(s.rows))]
@@ -84,11 +47,8 @@ func (x *instantInts) ofFew(w *Worker, s *Source, times []int64, seen []uint64) 
 	w.fewLater(t, win, s.rows, times, seen)
 }
 
-func (x *instantInts) ofLife(w *Worker, s *Source, times []int64, seen []uint64) {
-	t, win := w.view.Tile(x.sel.events[0], s.chunk), x.window()
-	if t == nil {
-		return
-	}
+func (a *aggregate) lastOfAll(w *Worker, s *Source, times []int64, seen []uint64) {
+	t, win := w.view.Tile(a.sel.events[0], s.chunk), a.lifeWindow()
 	life := t.Life()
 	secs, ms := life.LastSeconds(), life.LastMS()
 	if rows := life.Rows(); rows != nil {
@@ -111,30 +71,8 @@ func (x *instantInts) ofLife(w *Worker, s *Source, times []int64, seen []uint64)
 	bits, alive := w.RowBits(), w.alive(s.chunk)
 	setByLife(w, life, win.From, alive, s.n, bits)
 	copy(seen, bits[:len(seen)])
+	kernel.And(seen, alive) // the times of other rows are not corrected below
 	if life.MaxTime() > win.To {
 		w.settle(t, win, w.laterRows(t, win.To, s.n, alive), times, seen)
 	}
-}
-
-// ofEvents looks at every event in the window.
-func (x *instantInts) ofEvents(w *Worker, s *Source, times []int64, seen []uint64) error {
-	for c := w.cursor(x.sel, x.win, s.chunk); c.advance(); {
-		mark := w.Mark()
-		taken, err := c.events()
-		if err != nil {
-			return err
-		}
-		rows := c.block.Rows()
-		for i := range scan.RowsOf(taken) {
-			r, t := rows[i], c.block.Time(i)
-			if seen[r>>6]>>(r&63)&1 == 0 {
-				seen[r>>6] |= 1 << (r & 63)
-				times[r] = t
-			} else if (t < times[r]) == x.first {
-				times[r] = t
-			}
-		}
-		w.Release(mark)
-	}
-	return nil
 }

@@ -145,10 +145,6 @@ func TestOwnWindowsHaveNoShortCut(t *testing.T) {
 		for _, op := range []plan.CmpOp{plan.Lt, plan.Ge, plan.Ne} {
 			compareAnswers(t, m, &s.View, &plan.Cmp{Op: op, X: a, Y: evaltest.Const(evaltest.IntValue(schema.KindInt, 2))})
 		}
-		words, err := (&compiler{view: &s.View, env: m.Env}).intsOf(&plan.Total{Fn: plan.TotalMax, X: a, T: a.T}, 0)
-		if words != nil || err != nil {
-			t.Errorf("aggregate %d has a vector path (%v)", a.Fn, err)
-		}
 	}
 	x := &plan.Did{Sel: buys, Window: plan.Window{From: plan.MinTime, To: evaltest.Clock}, Min: 2, Max: 3, Days: true}
 	x.Without = &plan.Without{Sel: &plan.Selector{Events: []schema.EventID{evaltest.EventView}}, Window: x.Window}

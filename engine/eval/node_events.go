@@ -14,7 +14,6 @@ import (
 type selector struct {
 	events []schema.EventID
 	filter node                     // nil: all events
-	own    *anchor                  // the window is one of the contact's own too; nil: it is not
 	keep   map[schema.EventID]int64 // plan.Selector.Keep
 }
 
@@ -27,7 +26,7 @@ func (s *selector) from(event schema.EventID, win plan.Window) int64 {
 }
 
 // all says whether every event in the window is taken.
-func (s *selector) all() bool { return s.filter == nil && s.own == nil }
+func (s *selector) all() bool { return s.filter == nil }
 
 func (s *selector) cost() int {
 	if s.filter == nil {
@@ -52,9 +51,6 @@ type cursor struct {
 }
 
 func (w *Worker) cursor(sel *selector, win plan.Window, chunk int) cursor {
-	if sel.own != nil {
-		win = w.anchored(sel.own, chunk).around(sel.own, win)
-	}
 	c := cursor{w: w, sel: sel, asked: win, win: win, chunk: chunk}
 	c.nextType()
 	return c
@@ -119,9 +115,6 @@ func (c *cursor) events() ([]uint64, error) {
 	} else {
 		EventsWithin(w, alive, c.block, c.win)
 	}
-	if c.sel.own != nil {
-		c.sel.own.within(c, alive)
-	}
 	if c.sel.filter == nil {
 		return alive, nil
 	}
@@ -179,7 +172,7 @@ type didNode struct {
 func newDidNode(sel *selector, x *plan.Did, neg bool) *didNode {
 	d := &didNode{sel: sel, win: x.Window, min: x.Min, max: x.Max, neg: neg}
 	for i := range sel.events {
-		d.each = append(d.each, &selector{events: sel.events[i : i+1], filter: sel.filter, own: sel.own, keep: sel.keep})
+		d.each = append(d.each, &selector{events: sel.events[i : i+1], filter: sel.filter, keep: sel.keep})
 	}
 	return d
 }

@@ -117,7 +117,7 @@ func TestVersus(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, ok := p.where.(*versusNode); !ok {
+			if _, ok := p.where.(*vectorNode); !ok {
 				t.Errorf("no way for whole chunks: %s", evaltest.Show(x))
 			}
 			compareAnswers(t, m, &s.View, x)

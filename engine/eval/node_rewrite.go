@@ -22,7 +22,7 @@ func (c *compiler) selector(s *plan.Selector) (*selector, error) {
 	if s.Filter == nil {
 		return out, nil
 	}
-	n, err := c.condition(s.Filter, ofEvent, false)
+	n, err := c.filter(s.Filter)
 	if err != nil {
 		return nil, err
 	}
@@ -36,50 +36,60 @@ func (c *compiler) selector(s *plan.Selector) (*selector, error) {
 	return out, nil
 }
 
+// filter compiles the condition of a selector. It is compiled once, or the work would double with each level of filters
+// within filters.
+func (c *compiler) filter(x plan.Expr) (node, error) {
+	if n := c.filters[x]; n != nil {
+		return n, nil
+	}
+	n, err := c.condition(x, ofEvent, false)
+	if c.filters == nil {
+		c.filters = map[plan.Expr]node{}
+	}
+	c.filters[x] = n
+	return n, err
+}
+
 func (c *compiler) did(x *plan.Did, neg bool) (node, error) {
+	someOrNone := x.Min == 1 && x.Max == math.MaxUint64 || x.Max == 0 // a day with an event is an event
 	switch {
 	case x.Without != nil:
 		return c.jointNode(x, neg)
-	case x.Window.Own != nil:
-		return c.didOwn(x, neg)
+	case x.Days && !someOrNone:
+		return c.general(daysWithin(x), ofContact, neg)
 	}
-	return c.didWithin(x, nil, neg)
-}
-
-// didOwn compiles a condition over a window of the contact's own. Where the window is not known, no event lies in it, but
-// a number of events that may be 0 is not known either: DID FEWER THAN 3 TIMES is false.
-func (c *compiler) didOwn(x *plan.Did, neg bool) (node, error) {
-	own, err := c.anchor(x.Window)
-	if own == nil || err != nil {
-		return nil, err
-	}
-	n, err := c.didWithin(x, own, neg)
-	switch {
-	case n == nil || err != nil || x.Min > 0 || x.Max == 0:
-		return n, err
-	case neg:
-		return orOf([]node{own.known(true), n}), nil
-	}
-	return andOf([]node{own.known(false), n}), nil
-}
-
-// didWithin compiles a number of events in a window, which own narrows.
-func (c *compiler) didWithin(x *plan.Did, own *anchor, neg bool) (node, error) {
-	if x.Days {
-		if x.Min == 1 && x.Max == math.MaxUint64 || x.Max == 0 {
-			y := *x
-			y.Days = false // a day with an event is an event
-			x = &y
-		} else {
-			return nil, nil
-		}
-	}
-	sel, err := c.selector(x.Sel)
+	sel, err := c.selectorWithin(x.Sel, x.Window)
 	if err != nil {
 		return nil, err
 	}
-	sel.own = own
-	return newDidNode(sel, x, neg), nil
+	n := newDidNode(sel, x, neg)
+	if x.Window.Own == nil || x.Min > 0 || x.Max == 0 {
+		return n, nil
+	}
+	// Where the window is not known no event lies in it, but a number of events that may be 0 is not known either: DID
+	// FEWER THAN 3 TIMES is false.
+	known, err := c.windowKnown(x.Window, neg)
+	if err != nil {
+		return nil, err
+	}
+	if neg {
+		return orOf([]node{known, n}), nil
+	}
+	return andOf([]node{known, n}), nil
+}
+
+// daysWithin rewrites a condition on the number of days with an event.
+func daysWithin(x *plan.Did) plan.Expr {
+	days := &plan.Agg{Fn: plan.AggDays, Sel: x.Sel, Window: x.Window, Zone: x.Zone, T: plan.Of(schema.KindInt)}
+	bound := func(n uint64) plan.Expr { return plan.IntConst(schema.KindInt, int64(min(n, math.MaxInt64))) }
+	return orFalse(allOf(withinEnds(days, &plan.Ends{From: bound(x.Min), To: bound(x.Max)})))
+}
+
+func (c *compiler) nth(x *plan.Nth, neg bool) (node, error) {
+	if x.Window.Own != nil {
+		return c.general(nthWithinEnds(x, c.env.Clock), ofContact, neg)
+	}
+	return c.condition(nthAsCounts(x, c.env.Clock), ofContact, neg)
 }
 
 // exists is "an event of sel lies in the window".
@@ -124,10 +134,10 @@ func nthAsCounts(x *plan.Nth, clock int64) plan.Expr {
 }
 
 // compareAgg compiles aggregate op constant; whole is the comparison it came from. nil if it has no
-// vector path.
+// node of its own.
 func (c *compiler) compareAgg(op plan.CmpOp, a *plan.Agg, v scalar.Value, whole *plan.Cmp, neg bool) (node, error) {
 	if a.Window.Own != nil {
-		return c.compareOwn(op, a, v, whole, neg)
+		return nil, nil
 	}
 	known := op
 	if neg {
@@ -135,9 +145,9 @@ func (c *compiler) compareAgg(op plan.CmpOp, a *plan.Agg, v scalar.Value, whole 
 	}
 	switch {
 	case a.Fn == plan.AggCount && v.IsNumber():
-		return c.compareCount(op, a, nil, v.Num, neg)
+		return c.compareCount(op, a, v.Num, neg)
 	case a.Fn == plan.AggSum && a.Prop != nil && scan.Integral(a.Prop.T.Kind) && v.IsNumber():
-		return c.compareSum(op, a, nil, v.Num, whole, neg)
+		return c.compareSum(op, a, v.Num, whole, neg)
 	case a.Fn == plan.AggRecency && v.Kind == schema.KindDuration:
 		t, ok := subtract(c.env.Clock, v.I)
 		known, rounds := againstRounded(known, v)
@@ -153,26 +163,6 @@ func (c *compiler) compareAgg(op plan.CmpOp, a *plan.Agg, v scalar.Value, whole 
 		return c.condition(extreme(known, a, constantOf(whole)), ofContact, false)
 	}
 	return nil, nil
-}
-
-// compareOwn is compareAgg over a window of the contact's own, where every aggregate is null if that is not known.
-func (c *compiler) compareOwn(op plan.CmpOp, a *plan.Agg, v scalar.Value, whole *plan.Cmp, neg bool) (node, error) {
-	count := a.Fn == plan.AggCount
-	if !v.IsNumber() || !count && (a.Fn != plan.AggSum || a.Prop == nil || !scan.Integral(a.Prop.T.Kind)) {
-		return nil, nil
-	}
-	own, err := c.anchor(a.Window)
-	if own == nil || err != nil {
-		return nil, err
-	}
-	if !count {
-		return c.compareSum(op, a, own, v.Num, whole, neg)
-	}
-	n, err := c.compareCount(op, a, own, v.Num, neg)
-	if n == nil || err != nil {
-		return nil, err
-	}
-	return andOf([]node{own.known(false), n}), nil
 }
 
 func subtract(x, y int64) (int64, bool) {
@@ -193,7 +183,7 @@ func constantOf(whole *plan.Cmp) plan.Expr {
 	return whole.X
 }
 
-func (c *compiler) compareCount(op plan.CmpOp, a *plan.Agg, own *anchor, v exact.Number, neg bool) (node, error) {
+func (c *compiler) compareCount(op plan.CmpOp, a *plan.Agg, v exact.Number, neg bool) (node, error) {
 	s := scan.IntSpan(op, v, 0)
 	d := &plan.Did{Sel: a.Sel, Window: a.Window, Min: uint64(max(s.Lo, 0)), Max: math.MaxUint64}
 	switch {
@@ -202,10 +192,10 @@ func (c *compiler) compareCount(op plan.CmpOp, a *plan.Agg, own *anchor, v exact
 	case s.Hi < math.MaxInt64:
 		d.Max = uint64(s.Hi)
 	}
-	return c.didWithin(d, own, neg != (op == plan.Ne))
+	return c.did(d, neg != (op == plan.Ne))
 }
 
-func (c *compiler) compareSum(op plan.CmpOp, a *plan.Agg, own *anchor, v exact.Number, whole *plan.Cmp, neg bool) (node, error) {
+func (c *compiler) compareSum(op plan.CmpOp, a *plan.Agg, v exact.Number, whole *plan.Cmp, neg bool) (node, error) {
 	prop, ok := c.column(a.Prop)
 	if !ok {
 		return nil, nil
@@ -214,8 +204,7 @@ func (c *compiler) compareSum(op plan.CmpOp, a *plan.Agg, own *anchor, v exact.N
 	if err != nil {
 		return nil, err
 	}
-	sel.own = own
-	slow, err := c.exactly(whole, neg)
+	slow, err := c.rowByRow(whole, neg)
 	if err != nil {
 		return nil, err
 	}

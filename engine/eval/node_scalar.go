@@ -7,28 +7,20 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// scalarNode evaluates a condition row by row over the rows still alive. It is right for every condition
-// and used where there is no vector path.
+// scalarNode evaluates a condition row by row over the rows still alive. It is right for every condition, and used
+// where there is no vector path, or that gives up.
 type scalarNode struct {
 	expr   *scalar.Expr
 	events []eventsOf
 	want   scalar.Tri
 }
 
-func (c *compiler) fallback(x plan.Expr, _ scope, neg bool) (node, error) {
+func (c *compiler) rowByRow(x plan.Expr, neg bool) (node, error) {
 	e, err := scalar.Compile(x, c.env)
 	if err != nil {
 		return nil, err
 	}
-	want := scalar.True
-	if neg {
-		want = scalar.False
-	}
-	if n := c.byValue(x, e, want); n != nil {
-		return n, nil
-	}
-	c.slow = true
-	n := &scalarNode{expr: e, want: want}
+	n := &scalarNode{expr: e, want: scalar.Truth(!neg)}
 	n.events, err = c.eventsOf(usesOf(x).events)
 	return n, err
 }

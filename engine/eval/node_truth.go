@@ -48,14 +48,16 @@ func (n *complementNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 }
 
 // NeverUnknown says of some conditions that they are never unknown.
-func (b *Builder) NeverUnknown(x plan.Expr) bool {
+func (b *Builder) NeverUnknown(x plan.Expr) bool { return b.c.neverUnknown(x) }
+
+func (c *compiler) neverUnknown(x plan.Expr) bool {
 	switch x := x.(type) {
 	case *plan.IsTrue, *plan.Member, *plan.Did, *plan.Nth, *plan.Sequence, *plan.LastOf, *plan.IsNull, *plan.IsDistinct:
 		return true
 	case *plan.Not:
-		return b.NeverUnknown(x.X)
+		return c.neverUnknown(x.X)
 	case *plan.RelRef:
-		return x.Index < len(b.known) && b.known[x.Index].Bits != nil
+		return x.Index < len(c.known) && c.known[x.Index].Bits != nil
 	}
 	return false
 }

@@ -28,7 +28,7 @@ type Program struct {
 	reach  reach             // of a statement over an event type
 	memos  int
 	budget int64
-	slow   bool // a term of the condition is evaluated row by row
+	slow   bool // evaluation may take long
 	own    bool // it is of no use to other shards
 }
 

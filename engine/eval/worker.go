@@ -2,11 +2,12 @@ package eval
 
 import (
 	"context"
+	"slices"
 	"sync"
 
 	"github.com/musterdb/muster/engine/answer"
 	"github.com/musterdb/muster/engine/reserve"
-	"github.com/musterdb/muster/engine/scan"
+	"github.com/musterdb/muster/engine/vector"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
@@ -30,7 +31,7 @@ type Worker struct {
 
 // scratch is the memory of a worker that depends on no program.
 type scratch struct {
-	scan.Stack
+	vector.Scratch
 	over SourceCursor
 	root Source
 
@@ -61,15 +62,13 @@ type scratch struct {
 	lasts   [fewRows + 64]int64 // of existsFew
 	counted *[kernel.Rows]int64 // of lastCounted
 
-	anchors []*anchorTimes // the instants that windows lie round, by attribute
-
-	pairs  []*[2]Ints // the sides of comparisons, likewise used as a stack
-	pairAt int
+	inputs  []*vector.Vector // of the expressions that are being read, used as a stack
+	vectors []*keptVector
 
 	askers  []*leafAsker // likewise
 	askerAt int
 
-	stacked bool // a source, joint, pair or asker was used since the last Close
+	stacked bool // a source, joint or asker was used since the last Close
 }
 
 // jointScratch is the memory of a joint that is being asked.
@@ -104,9 +103,6 @@ func (p *Program) Worker() *Worker {
 	for i := range w.memo {
 		w.memo[i].chunk = -1
 	}
-	for _, t := range w.anchors {
-		t.chunk = -1
-	}
 	return w
 }
 
@@ -119,7 +115,8 @@ func (w *Worker) Close() {
 	w.scratch = nil
 	w.lease.Release()
 	w.prog.leaves.Count(w.found)
-	s.Top, s.deep, s.srcAt, s.jointAt, s.fewAt, s.pairAt, s.askerAt = 0, 0, 0, 0, 0, 0, 0
+	s.Reset()
+	s.deep, s.srcAt, s.jointAt, s.fewAt, s.askerAt = 0, 0, 0, 0, 0
 	s.over, s.root, s.gathered.chunk = SourceCursor{}, Source{}, column.Chunk{}
 	clear(s.postings)
 	s.leaf, s.term, s.props = column.Chunk{}, column.Chunk{}, propCell{} // they alias the view's memory
@@ -141,9 +138,10 @@ func (s *scratch) clearStacks() {
 	for _, x := range s.srcs {
 		*x = Source{}
 	}
-	for _, v := range s.pairs {
-		v[0].clear()
-		v[1].clear()
+	s.vectors = slices.Delete(s.vectors, min(len(s.vectors), freeKept), len(s.vectors))
+	for _, k := range s.vectors {
+		k.of, k.chunk, k.values = nil, -1, nil
+		k.memory.Reset()
 	}
 }
 
@@ -182,18 +180,6 @@ func (w *Worker) joint() *jointScratch {
 
 func (w *Worker) endJoint() { w.jointAt-- }
 
-// versus returns the memory of the two sides of the next comparison; endVersus gives it back.
-func (w *Worker) versus() *[2]Ints {
-	if w.pairAt == len(w.pairs) {
-		w.pairs = append(w.pairs, new([2]Ints))
-	}
-	w.pairAt++
-	w.stacked = true
-	return w.pairs[w.pairAt-1]
-}
-
-func (w *Worker) endVersus() { w.pairAt-- }
-
 // asker returns an asker to fill; endAsker gives it back.
 func (w *Worker) asker() *leafAsker {
 	if w.askerAt == len(w.askers) {
@@ -208,13 +194,14 @@ func (w *Worker) endAsker() { w.askerAt-- }
 
 // Begin makes the worker ready for another run.
 func (w *Worker) Begin(ctx context.Context) error {
-	w.ctx, w.Top, w.deep, w.srcAt, w.jointAt, w.fewAt, w.pairAt, w.askerAt, w.used = ctx, 0, 0, 0, 0, 0, 0, 0, 0
+	w.Release(0)
+	w.ctx, w.deep, w.srcAt, w.jointAt, w.fewAt, w.askerAt, w.used = ctx, 0, 0, 0, 0, 0, 0
 	w.props.id = 0
 	for i := range w.memo {
 		w.memo[i].chunk = -1
 	}
-	for _, t := range w.anchors {
-		t.chunk = -1
+	for _, k := range w.vectors {
+		k.chunk = -1
 	}
 	for _, k := range w.sums {
 		k.chunk = -1

@@ -4,8 +4,8 @@ import (
 	"math"
 	"math/bits"
 
-	"github.com/musterdb/muster/engine/eval"
 	"github.com/musterdb/muster/engine/group"
+	"github.com/musterdb/muster/engine/vector"
 	"github.com/musterdb/muster/storage/kernel"
 )
 
@@ -27,31 +27,24 @@ type unsigned interface {
 	~uint8 | ~uint16 | ~uint32 | ~uint64
 }
 
-// setNumbers takes the values of the members from what eval gives, and returns the bytes that it allocated.
-func (c *chunk) setNumbers(x *eval.Numbers) int64 {
-	switch {
-	case x.None:
-		c.members, c.n = nil, 0
-		return 0
-	case x.Valid != nil:
+// setNumbers takes the values of the members from the integers of a vector, and returns the bytes that it allocated.
+func (c *chunk) setNumbers(s *vector.Scratch, x *vector.Vector, stored bool) int64 {
+	if x.Valid != nil {
 		kernel.And(c.members, x.Valid)
 	}
 	if c.n = kernel.Count(c.members); c.n == 0 {
 		c.members = nil
 		return 0
 	}
-	c.base = x.Base
-	switch {
-	case x.U8 != nil:
-		return setStored(c, &c.u8, x.U8, x.Stored)
-	case x.U16 != nil:
-		return setStored(c, &c.u16, x.U16, x.Stored)
-	case x.U32 != nil:
-		return setStored(c, &c.u32, x.U32, x.Stored)
-	case x.U64 != nil:
-		return setStored(c, &c.u64, x.U64, x.Stored)
+	switch c.base = x.Base(); x.Width() {
+	case 1:
+		return setStored(c, &c.u8, x.U8(), stored)
+	case 2:
+		return setStored(c, &c.u16, x.U16(), stored)
+	case 4:
+		return setStored(c, &c.u32, x.U32(), stored)
 	}
-	return c.setInts(x.I64)
+	return c.setInts(s.Ints(x))
 }
 
 // setStored takes values that are stored in the view, or makes narrower ones of them.

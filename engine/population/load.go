@@ -3,7 +3,7 @@ package population
 import (
 	"context"
 	"errors"
-	"slices"
+	"math"
 	"sync"
 	"sync/atomic"
 
@@ -11,9 +11,12 @@ import (
 	"github.com/musterdb/muster/engine/exact"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scan"
+	"github.com/musterdb/muster/engine/vector"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -153,9 +156,7 @@ func (p *population) loadShard(ctx context.Context, i int, of *plan.Ranked) (*sh
 // loader fills the chunks of one shard.
 type loader struct {
 	*population
-	w       *eval.ByWorker
-	numbers eval.Numbers
-	values  []int64
+	w *eval.ByWorker
 }
 
 func (l *loader) load(ctx context.Context, s *shard, k int) error {
@@ -166,47 +167,64 @@ func (l *loader) load(ctx context.Context, s *shard, k int) error {
 		return err
 	}
 	c.members = members
-	took := int64(8 * len(members))
-	ok := false
-	if !l.wide {
-		var err error
-		if ok, err = l.w.Numbers(ctx, k, &l.numbers); err != nil {
+	values, err := l.w.Vector(ctx, k, members)
+	if err != nil {
+		return err
+	}
+	numbers := l.numbersOf(values, members)
+	if numbers == nil {
+		if numbers, err = l.byRow(ctx, k, n, members); err != nil {
 			return err
 		}
 	}
-	if ok {
-		took += c.setNumbers(&l.numbers)
-	} else {
-		more, err := l.byRow(ctx, c, k, n)
-		if err != nil {
-			return err
-		}
-		took += more
-	}
-	return l.take(took)
+	return l.take(int64(8*len(members)) + c.setNumbers(&l.w.Scratch, numbers, numbers == values && s.by.Stored()))
 }
 
-// byRow evaluates the values of a chunk row by row.
-func (l *loader) byRow(ctx context.Context, c *chunk, k, n int) (int64, error) {
-	l.values = slices.Grow(l.values[:0], n)[:n]
-	have := make([]uint64, len(c.members))
-	err := l.w.Each(ctx, k, c.members, func(row int, v scalar.Value) (err error) {
-		l.values[row], err = l.number(v)
+// numbersOf returns what number does of some rows of a vector; nil if there is no vector, or 64 bits may not suffice.
+func (l *loader) numbersOf(v *vector.Vector, rows []uint64) *vector.Vector {
+	s := &l.w.Scratch
+	if v != nil && v.Kind == schema.KindDuration {
+		v = s.Round(v, 0)
+	}
+	if v == nil || v.Kind == schema.KindNull || !l.wide && v.Kind != schema.KindFloat {
+		return v
+	}
+	numbers, rows := vector.Buffer[int64](s, v.Len()), s.Both(v.Len(), rows, v.Valid)
+	if v.Kind == schema.KindText {
+		var buf column.TextBuffer
+		for i := range scan.RowsOf(rows) {
+			numbers[i] = textNumber(v.Text(i, &buf))
+		}
+	} else {
+		for i, f := range s.Floats(v) {
+			numbers[i] = exact.RankFloat(f)
+		}
+	}
+	return s.OfInts(schema.KindInt, numbers, rows, math.MinInt64, math.MaxInt64)
+}
+
+// byRow evaluates the numbers of some of the n rows of a chunk one by one.
+func (l *loader) byRow(ctx context.Context, k, n int, rows []uint64) (*vector.Vector, error) {
+	numbers, have := make([]int64, n), make([]uint64, len(rows))
+	err := l.w.Each(ctx, k, rows, func(row int, v scalar.Value) (err error) {
+		numbers[row], err = l.number(v)
 		have[row>>6] |= 1 << (row & 63)
 		return err
 	})
-	if err != nil {
-		return 0, err
-	}
-	return c.setNumbers(&eval.Numbers{I64: l.values, Valid: have}), nil
+	return l.w.OfInts(schema.KindInt, numbers, have, math.MinInt64, math.MaxInt64), err
+}
+
+// textNumber returns the number of a text: its first bytes, in their order.
+func textNumber(text []byte) int64 {
+	w, _ := textWord(text)
+	return int64(w ^ 1<<63)
 }
 
 // number returns the whole number that a value is ranked by: the value itself, unless the population is wide.
 func (p *population) number(v scalar.Value) (int64, error) {
 	switch {
 	case v.Kind == schema.KindText:
-		w, _ := textWord([]byte(v.S))
-		return int64(w ^ 1<<63), nil
+		return textNumber([]byte(v.S)), nil
 	case p.wide || p.typ.Kind == schema.KindFloat:
 		return exact.RankFloat(numberOf(v).Float64()), nil
 	case !v.IsNumber():

@@ -55,6 +55,7 @@ var floors = [][]string{
 	{"engine/boundary"},
 	{"engine/population", "engine/rows", "engine/grouped"},
 	{"engine/eval", "engine/oracle"},
+	{"engine/vector"},
 	{"engine/answer"},
 	{"engine/group", "engine/leaf", "engine/scan"},
 	{"engine/gather", "engine/rowtext"},

@@ -1,0 +1,75 @@
+package eval
+
+import (
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// A window of the contact's own, such as WITHIN 7d AFTER first(visit).time, is a condition on each event that names values of
+// the event's contact. It needs no node of its own.
+
+// selectorWithin compiles a selector that takes events only between the ends that a window has for their contact.
+func (c *compiler) selectorWithin(s *plan.Selector, win plan.Window) (*selector, error) {
+	sel, err := c.selector(s)
+	if err != nil || win.Own == nil || len(sel.events) == 0 {
+		return sel, err
+	}
+	time := (&plan.Agg{Sel: s}).LastTime().Prop
+	within, err := c.general(allOf(withinEnds(time, win.Own)), ofEvent, false)
+	if sel.filter != nil && err == nil {
+		within = andOf([]node{sel.filter, within})
+	}
+	sel.filter = within
+	return sel, err
+}
+
+// withinEnds returns the conditions that an instant lies between the ends that there are.
+func withinEnds(at plan.Expr, ends *plan.Ends) (terms []plan.Expr) {
+	if ends.From != nil {
+		terms = append(terms, &plan.Cmp{Op: plan.Ge, X: at, Y: ends.From})
+	}
+	if ends.To != nil {
+		terms = append(terms, &plan.Cmp{Op: plan.Le, X: at, Y: ends.To})
+	}
+	return terms
+}
+
+// windowKnown compiles that no end of a contact's own window is null, or that one is if neg; nil if there is no such window.
+func (c *compiler) windowKnown(win plan.Window, neg bool) (node, error) {
+	if win.Own == nil {
+		return nil, nil
+	}
+	var terms []plan.Expr
+	for _, end := range []plan.Expr{win.Own.From, win.Own.To} {
+		if end != nil {
+			terms = append(terms, not(&plan.IsNull{X: end}))
+		}
+	}
+	return c.condition(allOf(terms), ofContact, neg)
+}
+
+// nthWithinEnds rewrites the N-th event in all history up to the clock lying in a window of the contact's own.
+func nthWithinEnds(x *plan.Nth, clock int64) plan.Expr {
+	at := (&plan.Agg{Sel: x.Sel, Window: plan.Window{From: plan.MinTime, To: clock}}).LastTime()
+	if x.N > 0 {
+		at.Fn, at.N = plan.AggSmallest, x.N
+	}
+	forAll := &plan.Ends{From: plan.IntConst(schema.KindTimestamp, x.Window.From), To: plan.IntConst(schema.KindTimestamp, x.Window.To)}
+	return orFalse(allOf(append(withinEnds(at, forAll), withinEnds(at, x.Window.Own)...)))
+}
+
+// allOf returns the conjunction of any number of terms.
+func allOf(terms []plan.Expr) plan.Expr {
+	switch len(terms) {
+	case 0:
+		return plan.IntConst(schema.KindBool, 1)
+	case 1:
+		return terms[0]
+	}
+	return &plan.And{Terms: terms}
+}
+
+// orFalse returns a condition that is false where x is unknown.
+func orFalse(x plan.Expr) plan.Expr {
+	return &plan.Call{Fn: plan.FnCoalesce, Args: []plan.Expr{x, plan.IntConst(schema.KindBool, 0)}, T: x.Type()}
+}

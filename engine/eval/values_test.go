@@ -1,0 +1,126 @@
+package eval
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"testing"
+
+	"github.com/musterdb/muster/engine/eval/evaltest"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scan"
+	"github.com/musterdb/muster/engine/vector"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+func bound(text string) (*plan.Query, error) {
+	stmt, err := parse.Statement(text)
+	if err != nil {
+		return nil, err
+	}
+	return bind.Query(stmt, evaltest.Schema(), bind.Options{Clock: evaltest.Clock})
+}
+
+// TestValues holds the vectors of random expressions against engine/scalar: over the model for contacts, and over the
+// stored rows for events. The sizes have one batch, several, and texts without a dictionary.
+func TestValues(t *testing.T) {
+	sizes := []struct{ rows, expressions int }{{1, 100}, {130, 1200}, {2100, 100}, {9000, 20}}
+	rounds := 1
+	if os.Getenv("MUSTER_LONG") != "" {
+		rounds = 30
+	}
+	for _, size := range sizes {
+		t.Run(strconv.Itoa(size.rows), func(t *testing.T) {
+			rng := evaltest.Rand(t)
+			m, s := evaltest.NewModel(t, rng, size.rows)
+			asked, answered := 0, 0
+			for range size.expressions * rounds {
+				w := evaltest.Writer{Rand: rng, OfEvents: rng.IntN(4) == 0}
+				text := fmt.Sprintf("SELECT %s FROM %s WHERE %s", w.Expression(evaltest.Forms[rng.IntN(len(evaltest.Forms))], 1+rng.IntN(3)),
+					map[bool]string{false: "contacts", true: "buy"}[w.OfEvents], []string{"TRUE", "TRUE", "a" + fmt.Sprint(evaltest.AttrSmall) + " > 80"}[rng.IntN(3)])
+				q, err := bound(text)
+				if err != nil {
+					continue // such as NULL where a type is needed
+				}
+				if asked++; compareValues(t, m, &s.View, q, text) {
+					answered++
+				}
+			}
+			// The others have numbers beyond 64 bits or infinities, which the model has on purpose.
+			if t.Logf("%d of %d had vectors", answered, asked); size.expressions >= 1000 && (asked < size.expressions*3/4 || answered < asked*3/4) {
+				t.Error("too few expressions were compared")
+			}
+		})
+	}
+}
+
+// compareValues compares the first item of a statement, and says whether every source had a vector.
+func compareValues(t *testing.T, m *evaltest.Model, v *storage.View, q *plan.Query, text string) (vectors bool) {
+	t.Helper()
+	b, err := NewBuilder(q, v.Schema(), v, nil, nil)
+	if err != nil {
+		t.Fatal(text, err)
+	}
+	values, err := b.Values(q.Items[0].X)
+	byRow, err2 := b.Expr(q.Items[0].X)
+	if err != nil || err2 != nil {
+		t.Fatal(text, err, err2)
+	}
+	if values == nil {
+		return false
+	}
+	w := b.Finish().Worker()
+	defer w.Close()
+	vectors = true
+	err = w.EachSource(context.Background(), func(s *Source, rows []uint64) (bool, error) {
+		given := slices.Clone(rows)
+		got, err := values.Read(w, s, rows)
+		if !slices.Equal(given, rows) {
+			t.Fatalf("%s: the rows were changed", text)
+		}
+		if got == nil || err != nil {
+			vectors = false
+			return false, err
+		}
+		stored := w.Row(nil)
+		for i := range scan.RowsOf(rows) {
+			var row scalar.Row = &stored
+			if stored.MoveTo(s, i); !s.isBlock {
+				row = evaltest.ModelRow{Model: m, Contact: m.ByID[string(stored.ID())]}
+			}
+			want, err := byRow.Scalar.Value(row)
+			if problem := differs(got, i, want, byRow.Type); err != nil || problem != "" {
+				t.Fatalf("%s\nrow %d of %s: %s (%v)", text, i, stored.ID(), problem, err)
+			}
+		}
+		return false, nil
+	})
+	if err != nil {
+		t.Fatal(text, err)
+	}
+	return vectors
+}
+
+// differs says how a row of a vector is not a value of a type, or breaks what a vector promises.
+func differs(v *vector.Vector, i int, want scalar.Value, t plan.Type) string {
+	got := v.Value(i)
+	switch {
+	case got.Null() != want.Null() || !got.Null() && scalar.Compare(got, want) != 0:
+		return fmt.Sprintf("got %q, want %q", got.Append(nil), want.Append(nil))
+	case got.Null() || t.Kind == schema.KindFloat:
+		return ""
+	case v.Kind != t.Kind || (v.Den != nil) != t.Quotient || v.Den == nil && v.Scale != t.Scale:
+		return fmt.Sprintf("the vector has %v(%d), the type is %+v", v.Kind, v.Scale, t)
+	case v.Int(i) < v.Lo || v.Int(i) > v.Hi:
+		return fmt.Sprintf("%d is not in [%d, %d]", v.Int(i), v.Lo, v.Hi)
+	case v.Den != nil && (v.Den.Int(i) < max(v.Den.Lo, 1) || v.Den.Int(i) > v.Den.Hi):
+		return fmt.Sprintf("the denominator %d is not in [%d, %d]", v.Den.Int(i), v.Den.Lo, v.Den.Hi)
+	}
+	return ""
+}

@@ -1,0 +1,319 @@
+package vector
+
+import (
+	"errors"
+	"math"
+	"math/bits"
+
+	"github.com/musterdb/muster/engine/exact"
+	"github.com/musterdb/muster/engine/scan"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Events is the events that an aggregate takes of the contacts of one chunk.
+type Events struct {
+	Contacts int      // rows of the chunk
+	Most     uint64   // no contact has more events
+	Wanted   []uint64 // the contacts that the result must be right for
+	// Each calls f with one block after the other, in the order of event types and then of time, until f returns an error.
+	// It may be called again.
+	Each func(f func(*Block) error) error
+	// Reserve is asked for the bytes that grow with the number of events. The caller takes them back afterwards.
+	Reserve func(bytes int64) error
+}
+
+// Block is events in their order of arrival.
+type Block struct {
+	Rows   []uint16 // of their contacts
+	Taken  []uint64 // those that count; nil: all
+	Values *Vector  // of the aggregate's argument, which may be any expression of an event; count has none
+	Times  *Vector  // for first and last
+}
+
+// ErrGaveUp says that an aggregate must be evaluated by engine/scalar. Events.Each returns it if it has no values.
+var ErrGaveUp = errors.New("the values have no vector")
+
+// Aggregate returns an aggregate of each contact of a chunk. It takes count, sum, avg, min, max, first, last, distinct,
+// median, mode, largest and smallest; the others are made of these.
+//
+// Most are one pass over the events into an array with a place for each contact, which stays in the processor's cache.
+// The others need the values of a contact together (sorted.go).
+func (s *Scratch) Aggregate(a *plan.Agg, events *Events) (*Vector, error) {
+	if a.Fn == plan.AggCount {
+		return s.count(events)
+	}
+	f := &fold{Scratch: s, Events: events, typ: a.Prop.T.Type, lo: math.MaxInt64, hi: math.MinInt64}
+	summed, extreme := a.Fn == plan.AggSum || a.Fn == plan.AggAvg, a.Fn == plan.AggMin || a.Fn == plan.AggMax
+	switch {
+	case a.Fn == plan.AggFirst || a.Fn == plan.AggLast:
+		return f.atEnd(a.Fn == plan.AggLast)
+	case summed && f.typ.Kind != schema.KindFloat:
+		return f.sum(a.Fn == plan.AggAvg)
+	case extreme && f.typ.Kind != schema.KindText:
+		return f.extreme(a.Fn == plan.AggMax)
+	case a.Fn == plan.AggDistinct:
+		mark := s.Mark()
+		if v, err := f.distinctByBits(); !errors.Is(err, errManyValues) {
+			return v, err
+		}
+		s.Release(mark)
+	}
+	return f.sorted(a)
+}
+
+// places returns an array with a place for each contact, the first n of them 0. Its length spares the checks of bounds.
+func places[T element](s *Scratch, n int) *[kernel.Rows]T {
+	x := Buffer[T](s, kernel.Rows)
+	clear(x[:n])
+	return (*[kernel.Rows]T)(x)
+}
+
+func (s *Scratch) noContacts() *[kernel.RowWords]uint64 {
+	return (*[kernel.RowWords]uint64)(zeros[uint64](s, kernel.RowWords))
+}
+
+// count has counters as wide as the greatest possible count demands.
+func (s *Scratch) count(events *Events) (*Vector, error) {
+	switch {
+	case events.Most <= math.MaxUint8:
+		return countInto(s, events, kernel.Count8, kernel.Count8Sel)
+	case events.Most <= math.MaxUint16:
+		return countInto(s, events, kernel.Count16, kernel.Count16Sel)
+	}
+	return countInto(s, events, kernel.Count32, kernel.Count32Sel)
+}
+
+func countInto[T uint8 | uint16 | uint32](s *Scratch, events *Events,
+	all func(*[kernel.Rows]T, []uint16), some func(*[kernel.Rows]T, []uint16, []uint64)) (*Vector, error) {
+	counts := places[T](s, events.Contacts)
+	err := events.Each(func(b *Block) error {
+		if b.Taken == nil {
+			all(counts, b.Rows)
+		} else {
+			some(counts, b.Rows, b.Taken)
+		}
+		return nil
+	})
+	return OfCounts(s, counts[:events.Contacts], events.Most), err
+}
+
+// fold is an aggregate with an argument, while it is computed. It sees values as words: integers that are equal where the
+// values are, and in their order unless they are texts.
+type fold struct {
+	*Scratch
+	*Events
+	typ    schema.Type // of the argument
+	lo, hi int64       // bounds of the words so far
+	texts  *interner
+}
+
+// words returns the words of the values of a block. Only those of some rows, none of them null, mean something; nil is all.
+func (f *fold) words(v *Vector, rows []uint64) ([]int64, error) {
+	if v.Kind != f.typ.Kind || v.Scale != f.typ.Scale || v.Den != nil {
+		return nil, ErrGaveUp
+	}
+	words, lo, hi := []int64(nil), int64(math.MinInt64), int64(math.MaxInt64)
+	switch v.Kind {
+	case schema.KindText:
+		if f.texts == nil {
+			f.texts = &interner{}
+		}
+		var ok bool
+		if words, ok = f.texts.intern(f.Scratch, v, f.copyOfRows(v.n, rows)); !ok {
+			return nil, ErrGaveUp
+		}
+		lo, hi = 0, int64(f.texts.Len())-1
+	case schema.KindFloat:
+		words = Buffer[int64](f.Scratch, v.n)
+		for i, x := range f.Floats(v)[:len(words)] {
+			words[i] = exact.RankFloat(x)
+		}
+	case schema.KindKey: // ordered as unsigned
+		words = Buffer[int64](f.Scratch, v.n)
+		for i, x := range f.Ints(v)[:len(words)] {
+			words[i] = x ^ math.MinInt64
+		}
+	default:
+		words, lo, hi = f.Ints(v), v.Lo, v.Hi
+	}
+	f.lo, f.hi = min(f.lo, lo), max(f.hi, hi)
+	return words, nil
+}
+
+// values is the inverse of words, for the contacts that have one. It overwrites the words.
+func (f *fold) values(words []int64, have *[kernel.RowWords]uint64) *Vector {
+	n := f.Contacts
+	words, valid := words[:n], have[:kernel.Words(n)]
+	if !kernel.Any(valid) {
+		return f.Nulls(n)
+	}
+	out := f.OfInts(f.typ.Kind, words, valid, f.lo, f.hi)
+	switch out.Scale = f.typ.Scale; f.typ.Kind {
+	case schema.KindText:
+		out.Dict = f.texts.dictionary()
+	case schema.KindFloat:
+		for i, rank := range words {
+			words[i] = int64(math.Float64bits(exact.FloatOfRank(rank)))
+		}
+	case schema.KindKey:
+		for i := range words {
+			words[i] ^= math.MinInt64
+		}
+	case schema.KindBool:
+		out = f.OfBits(n, Buffer[uint64](f.Scratch, len(valid)), valid)
+		kernel.RangeI64(out.Bits(), words, 1, 1)
+	}
+	return out
+}
+
+// each calls visit with the contacts and words of the events that count and are not null, block by block. With wantedOnly
+// it leaves out the events of other contacts, which pays where an event costs more than a few ns.
+func (f *fold) each(wantedOnly bool, visit func(rows []uint16, words []int64) error) error {
+	var wanted *[kernel.RowWords]uint64
+	if wantedOnly && kernel.Count(f.Wanted) < f.Contacts*3/4 {
+		wanted = f.noContacts()
+		copy(wanted[:], f.Wanted)
+	}
+	return f.Each(func(b *Block) error {
+		if b.Values.Kind == schema.KindNull {
+			return nil
+		}
+		taken := f.Both(len(b.Rows), b.Taken, b.Values.Valid)
+		if wanted != nil {
+			taken = f.Both(len(b.Rows), taken, takeBits(f.Scratch, wanted[:], b.Rows))
+		}
+		words, err := f.words(b.Values, taken)
+		if err != nil {
+			return err
+		}
+		if taken == nil {
+			return visit(b.Rows, words)
+		}
+		someRows, someWords, n := Buffer[uint16](f.Scratch, len(words)), Buffer[int64](f.Scratch, len(words)), 0
+		for i := range scan.RowsOf(taken) {
+			someRows[n], someWords[n] = b.Rows[i], words[i]
+			n++
+		}
+		return visit(someRows[:n], someWords[:n])
+	})
+}
+
+// sum returns the sums, or with mean the sums over the counts.
+func (f *fold) sum(mean bool) (*Vector, error) {
+	n := f.Contacts
+	sums, have := places[int64](f.Scratch, n), f.noContacts()
+	var counts *[kernel.Rows]uint32
+	if mean {
+		counts = places[uint32](f.Scratch, n)
+	}
+	err := f.each(false, func(rows []uint16, words []int64) error {
+		for i, word := range words[:len(rows)] {
+			sums[rows[i]] += word
+		}
+		if mean {
+			kernel.Count32(counts, rows)
+		} else {
+			kernel.SetRows(have, rows)
+		}
+		return nil
+	})
+	if err != nil || f.lo > f.hi {
+		return f.Nulls(n), err
+	}
+	var fitsLo, fitsHi bool
+	f.lo, fitsLo = mul64(min(f.lo, 0), int64(f.Most))
+	if f.hi, fitsHi = mul64(max(f.hi, 0), int64(f.Most)); !fitsLo || !fitsHi {
+		return nil, ErrGaveUp
+	}
+	if !mean {
+		return f.values(sums[:], have), nil
+	}
+	kernel.Range32(have[:], counts[:n], 1, math.MaxUint32)
+	out := f.values(sums[:], have)
+	if out.Kind != schema.KindNull {
+		out.Den = OfCounts(f.Scratch, counts[:n], f.Most)
+		out.Kind, out.Den.Lo = schema.KindDecimal, 1
+	}
+	return out, nil
+}
+
+func (f *fold) extreme(greatest bool) (*Vector, error) {
+	best, have := places[int64](f.Scratch, 0), f.noContacts()
+	if greatest {
+		fill(best[:f.Contacts], math.MinInt64)
+	} else {
+		fill(best[:f.Contacts], math.MaxInt64)
+	}
+	err := f.each(false, func(rows []uint16, words []int64) error {
+		if words = words[:len(rows)]; greatest {
+			for i, r := range rows {
+				best[r] = max(best[r], words[i])
+			}
+		} else {
+			for i, r := range rows {
+				best[r] = min(best[r], words[i])
+			}
+		}
+		kernel.SetRows(have, rows)
+		return nil
+	})
+	return f.values(best[:], have), err
+}
+
+// atEnd returns the value of the first or the last event, which may be null. Events of one instant come in their total
+// order, so the first is the one that came first, and the last the one that came last.
+func (f *fold) atEnd(last bool) (*Vector, error) {
+	found, have := places[int64](f.Scratch, f.Contacts), f.noContacts()
+	// An event replaces the one found if its key is at least the bar. For the first, keys count time backwards, and the bar
+	// is set one above the key.
+	bar, flip, above := places[int64](f.Scratch, 0), int64(-1), int64(1)
+	if fill(bar[:f.Contacts], math.MinInt64); last {
+		flip, above = 0, 0
+	}
+	err := f.Each(func(b *Block) error {
+		n := len(b.Rows)
+		times, valid, words := f.Ints(b.Times), f.copyOfRows(n, b.Values.Valid), []int64(nil)
+		if b.Values.Kind == schema.KindNull {
+			words = zeros[int64](f.Scratch, n)
+		} else if some, err := f.words(b.Values, f.Both(n, b.Taken, b.Values.Valid)); err != nil {
+			return err
+		} else {
+			words = some
+		}
+		for i := range scan.RowsOf(f.copyOfRows(n, b.Taken)) {
+			if r, key := b.Rows[i], times[i]^flip; key >= bar[r] {
+				bar[r], found[r] = key+above, words[i]
+				have[r>>6] = have[r>>6]&^(1<<(r&63)) | valid[i>>6]>>(i&63)&1<<(r&63)
+			}
+		}
+		return nil
+	})
+	return f.values(found[:], have), err
+}
+
+var errManyValues = errors.New("the values do not fit the bits of a word")
+
+// distinctByBits has a bit for each value, as long as all lie within 64 of each other: codes of a small dictionary, or the
+// days of two months.
+func (f *fold) distinctByBits() (*Vector, error) {
+	seen := places[uint64](f.Scratch, f.Contacts)
+	err := f.each(false, func(rows []uint16, words []int64) error {
+		if f.lo <= f.hi && uint64(f.hi-f.lo) >= 64 {
+			return errManyValues
+		}
+		for i, word := range words[:len(rows)] {
+			seen[rows[i]] |= 1 << (word & 63)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	counts := Buffer[uint8](f.Scratch, f.Contacts)
+	for i, word := range seen[:len(counts)] {
+		counts[i] = uint8(bits.OnesCount64(word))
+	}
+	return OfCounts(f.Scratch, counts, 64), nil
+}

@@ -1,0 +1,129 @@
+package vector
+
+import (
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
+	"github.com/apache/arrow/go/v17/arrow/memory"
+
+	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/tile"
+)
+
+// OfColumn returns the n values of a stored column that is no SET; nil is all null. The vector refers to the column's
+// Arrow buffers where they hold the values as a vector does, and has them decoded otherwise. It does not refer to c itself,
+// unless that has plain texts.
+func (s *Scratch) OfColumn(c *column.Chunk, n int) *Vector {
+	if c == nil || c.Enc() == column.AllNull {
+		return s.Nulls(n)
+	}
+	t := c.Type()
+	if c.Enc() == column.Plain {
+		return s.ofRowTexts((*plainTexts)(c), n, c.Valid())
+	}
+	v := s.vector(t.Kind, n)
+	v.Scale, v.Valid = t.Scale, c.Valid()
+	v.Lo, v.Hi, _ = c.MinMax()
+	if t.Kind == schema.KindText {
+		v.Dict = (*storedTexts)(c.Dict())
+	}
+	if data, ok := c.ArrayInto(&s.holder); ok && c.Unit() == 1 && v.adopt(data, c.Base()) {
+		return v
+	}
+	switch {
+	case t.Kind == schema.KindBool:
+		v.data = bytesOf(s.sameBits(n, c.Int(0) != 0))
+	case c.Enc() == column.Const:
+		v.base = c.Base()
+	case t.Kind == schema.KindFloat:
+		v.width, v.data = 8, bytesOf(Buffer[float64](s, n))
+		c.ReadFloats(v.f64(), 0)
+	default:
+		v.width, v.data = 8, bytesOf(Buffer[int64](s, n))
+		c.ReadInts(v.I64(), 0)
+	}
+	return v
+}
+
+// adopt takes the values of an Arrow array without copying, or returns false if a vector has no such layout.
+func (v *Vector) adopt(data arrow.ArrayData, base int64) bool {
+	switch id := data.DataType().ID(); {
+	case id == arrow.BOOL:
+	case id == arrow.FLOAT64:
+		v.width = 8
+	case v.Kind == schema.KindFloat:
+		return false
+	case id == arrow.UINT8:
+		v.width, v.base = 1, base
+	case id == arrow.UINT16:
+		v.width, v.base = 2, base
+	case id == arrow.UINT32:
+		v.width, v.base = 4, base
+	default:
+		return false
+	}
+	v.data = data.Buffers()[1].Bytes()
+	return true
+}
+
+// sameBits returns n bits that are all alike.
+func (s *Scratch) sameBits(n int, set bool) []uint64 {
+	if set {
+		return s.copyOfRows(n, nil)
+	}
+	return zeros[uint64](s, kernel.Words(n))
+}
+
+// OfIDs returns the ids of the n contacts of a chunk as a TEXT.
+func (s *Scratch) OfIDs(ids *storage.IDs, n int) *Vector {
+	return s.ofRowTexts((*idTexts)(ids), n, nil)
+}
+
+// rowNumbers are the codes of texts that are kept by row.
+var rowNumbers = func() (rows [kernel.Rows]uint16) {
+	for i := range rows {
+		rows[i] = uint16(i)
+	}
+	return rows
+}()
+
+func (s *Scratch) ofRowTexts(texts Dictionary, n int, valid []uint64) *Vector {
+	v := OfCounts(s, rowNumbers[:n], uint64(max(n-1, 0)))
+	v.Kind, v.Dict, v.Valid = schema.KindText, texts, valid
+	return v
+}
+
+// OfTimes returns the times of the events of a block.
+func (s *Scratch) OfTimes(b tile.Block) *Vector {
+	times, start, unit := Buffer[int64](s, b.Len()), b.Start(), b.Unit()
+	for i, t := range b.T()[:len(times)] {
+		times[i] = start + int64(t)*unit
+	}
+	r16, r32 := b.Res()
+	for i, ms := range r16 {
+		times[i] += int64(ms)
+	}
+	for i, ms := range r32 {
+		times[i] += int64(ms)
+	}
+	return s.OfInts(schema.KindTimestamp, times, nil, b.MinTime(), b.MaxTime())
+}
+
+// Array returns a vector as an Arrow array of a type with as many bits as the vector's values have: one for BOOL, else 64.
+// Values of that width are not copied, so the array lasts only as long as the vector. A quotient must be rounded before.
+func (s *Scratch) Array(v *Vector, t arrow.DataType) arrow.Array {
+	buffers, nulls := make([]*memory.Buffer, 2), 0
+	if v.Valid != nil {
+		buffers[0], nulls = memory.NewBufferBytes(bytesOf(v.Valid)), v.n-kernel.Count(v.Valid)
+	}
+	if v.Kind == schema.KindBool {
+		buffers[1] = memory.NewBufferBytes(bytesOf(v.Bits()))
+	} else {
+		buffers[1] = memory.NewBufferBytes(bytesOf(s.Ints(v)))
+	}
+	data := array.NewData(t, v.n, buffers, nil, nulls, 0)
+	defer data.Release()
+	return array.MakeFromData(data)
+}
