@@ -4,6 +4,7 @@ package livebench
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +18,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -49,6 +51,7 @@ type run struct {
 	rows   rows
 	probes sync.Map // when each was sent, by contact
 	probed int
+	inside atomic.Int64 // probes that the watcher has seen enter and not leave
 }
 
 // Run measures and writes a table in Markdown.
@@ -158,6 +161,7 @@ func (r *run) checkedWrites(ctx context.Context) error {
 		return err
 	}
 	defer sub.Close()
+	before, _ := r.server.node.Transitions(sch)
 	r.clock.start()
 	if err := r.watchedWrites(ctx); err != nil {
 		return err
@@ -167,7 +171,8 @@ func (r *run) checkedWrites(ctx context.Context) error {
 		return err
 	}
 	defer r.clock.start()
-	if err := r.addUp(ctx, sub, members); err != nil {
+	recorded, _ := r.server.node.Transitions(sch)
+	if err := r.addUp(ctx, sub, int(recorded-before), members); err != nil {
 		return err
 	}
 	for _, seg := range sch.Segments {
@@ -199,16 +204,17 @@ func (r *run) count(ctx context.Context, sch *schema.Schema) (map[schema.Segment
 	return members, r.server.node.RefreshLive(ctx, sch)
 }
 
-// addUp applies transitions to numbers of members until no more come.
-func (r *run) addUp(ctx context.Context, sub *node.Subscription, members map[schema.SegmentID]int64) error {
-	for {
-		soon, cancel := context.WithTimeout(ctx, time.Second)
+// longestWait is how long transitions that are recorded may take to arrive.
+const longestWait = time.Minute
+
+// addUp applies so many transitions to numbers of members.
+func (r *run) addUp(ctx context.Context, sub *node.Subscription, recorded int, members map[schema.SegmentID]int64) error {
+	for r.transitions < recorded {
+		soon, cancel := context.WithTimeout(ctx, longestWait)
 		list, err := sub.Next(soon, 4096)
 		cancel()
-		if errors.Is(err, context.DeadlineExceeded) {
-			return nil
-		} else if err != nil {
-			return err
+		if err != nil {
+			return fmt.Errorf("after %d of %d transitions: %w", r.transitions, recorded, err)
 		}
 		r.transitions += len(list)
 		for i := range list {
@@ -219,6 +225,7 @@ func (r *run) addUp(ctx context.Context, sub *node.Subscription, members map[sch
 			}
 		}
 	}
+	return nil
 }
 
 func (r *run) watchedWrites(ctx context.Context) error {
@@ -227,7 +234,8 @@ func (r *run) watchedWrites(ctx context.Context) error {
 		return err
 	}
 	err = r.profiled(false, func() error { return r.writes(ctx) })
-	time.Sleep(probeWindow + 2*time.Second) // the last probes leave while nobody writes
+	time.Sleep(probeWindow) // the last probes leave while nobody writes
+	err = cmp.Or(err, r.awaitProbes(ctx))
 	stop()
 	if err == nil && len(r.entries) == 0 && r.For > 5*probeWindow { // in a shorter run one stall can outlast all probes
 		err = errors.New("no probe reached the watcher; load the base anew if its clock is ahead of the benchmark's")
@@ -236,6 +244,14 @@ func (r *run) watchedWrites(ctx context.Context) error {
 		err = fmt.Errorf("of %d probes that entered, %d left", len(r.entries), len(r.exits))
 	}
 	return err
+}
+
+// awaitProbes returns when the watcher has seen all probes leave that it has seen enter, or has waited too long.
+func (r *run) awaitProbes(ctx context.Context) error {
+	for end := time.Now().Add(longestWait); r.inside.Load() > 0 && time.Now().Before(end) && ctx.Err() == nil; {
+		time.Sleep(batchEvery)
+	}
+	return ctx.Err()
 }
 
 func (r *run) profiled(load bool, work func() error) error {
@@ -250,6 +266,7 @@ func (r *run) profiled(load bool, work func() error) error {
 }
 
 func (r *run) writes(ctx context.Context) (err error) {
+	r.rows.Rand = rand.New(rand.NewPCG(r.Base.Seed, 3)) // how much was drawn so far depends on how long the steps before took
 	debug.FreeOSMemory()
 	before := bench.ProcessorTime()
 	r.answers, err = r.traffic(ctx, r.For)

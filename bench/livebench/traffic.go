@@ -130,8 +130,10 @@ func (r *run) watch(ctx context.Context) (stop func(), err error) {
 		defer w.Close()
 		for line, err := w.Next(); err == nil; line, err = w.Next() {
 			if sent, ok := r.probes.Load(line.Contact); ok && line.Entered() {
+				r.inside.Add(1)
 				r.entries = append(r.entries, r.clock.now().Sub(sent.(time.Time)))
 			} else if ok {
+				r.inside.Add(-1)
 				r.exits = append(r.exits, r.clock.now().Sub(sent.(time.Time))-probeWindow)
 			}
 		}

@@ -103,7 +103,7 @@ func TestCopyWhileWriting(t *testing.T) {
 			if e.IsDir() {
 				put(t, dir, live, e.Name())
 			}
-			time.Sleep(20 * time.Millisecond)
+			awaitReached(t, n, live)
 		}
 		text, err := os.ReadFile(filepath.Join(live, "muster.json"))
 		if err == nil {
@@ -132,7 +132,7 @@ func TestCopyWhileWriting(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Logf("%d refused", refused)
-	if torn > 1 { // on a busy machine it may be written down too late how far the groups are
+	if torn > 0 {
 		t.Errorf("%d copies were started though they lack writes in the middle", torn)
 	}
 }

@@ -40,7 +40,7 @@ func TestCancelAtEveryStage(t *testing.T) {
 	if got := mustDo(t, s, "SHOW STORAGE"); !strings.Contains(got, "kept by pins |  | 0") {
 		t.Errorf("pins are left:\n%s", got)
 	}
-	for range 100 { // those that were told to end
+	for range 3000 { // those that were told to end
 		if runtime.NumGoroutine() <= before+2 {
 			return
 		}

@@ -3,6 +3,7 @@ package api
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io/fs"
 	"log/slog"
@@ -91,11 +92,30 @@ func (r *ruin) build() {
 	r.image(s, 60)
 	mustAsk(r.t, s, "", "DROP BASE dropped")
 	r.want = r.answers(s)
-	time.Sleep(500 * time.Millisecond) // how far the groups are is written down a little later
+	awaitReached(r.t, n, dir)
 	r.killed = copied(r.t, dir)
 	n, _ = r.copyStopped(n, dir, &r.stopped)
 	if err := n.Close(context.Background()); err != nil {
 		r.t.Fatal(err)
+	}
+}
+
+// awaitReached returns when the directory of each group says how far all groups are now, which a node writes down a little later.
+func awaitReached(t *testing.T, n *node.Node, dir string) {
+	t.Helper()
+	groups := n.Status().Groups
+	for _, holder := range groups {
+		for end := time.Now().Add(time.Minute); ; time.Sleep(time.Millisecond) {
+			text, _ := os.ReadFile(filepath.Join(dir, holder.Name, "reached"))
+			_, line, _ := bytes.Cut(text, []byte(" "))
+			var reached map[string]uint64
+			if json.Unmarshal(line, &reached) == nil && !slices.ContainsFunc(groups, func(g node.GroupStatus) bool { return reached[g.Name] < g.Applied }) {
+				break
+			}
+			if time.Now().After(end) {
+				t.Fatalf("%s says %s of %+v", holder.Name, bytes.TrimSpace(text), groups)
+			}
+		}
 	}
 }
 

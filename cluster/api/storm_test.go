@@ -148,6 +148,9 @@ func TestStorm(t *testing.T) {
 		return nil
 	})
 	time.Sleep(stormTime(t))
+	for end := time.Now().Add(time.Minute); s.Leaves().Made == 0 && time.Now().Before(end); {
+		time.Sleep(20 * time.Millisecond)
+	}
 	close(stop)
 	wg.Wait()
 	if got := s.Leaves(); got.Made == 0 {

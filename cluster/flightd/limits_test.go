@@ -11,6 +11,7 @@ import (
 	"net"
 	"os"
 	"runtime"
+	"runtime/pprof"
 	"slices"
 	"strings"
 	"testing"
@@ -37,6 +38,13 @@ func (d *door) longContacts() arrow.Record {
 	return d.record("id", textType, "["+strings.Join(ids, ",")+"]", "note", textType, "["+strings.Join(notes, ",")+"]")
 }
 
+// waitsForWindow says whether gRPC's flow control holds some goroutine back.
+func waitsForWindow() bool {
+	var stacks strings.Builder
+	pprof.Lookup("goroutine").WriteTo(&stacks, 1)
+	return strings.Contains(stacks.String(), "(*writeQuota).get")
+}
+
 func TestLongAnswers(t *testing.T) {
 	d := newDoor(t, false, Config{})
 	rows := d.longContacts()
@@ -59,7 +67,7 @@ func TestLongAnswers(t *testing.T) {
 	d.eventually("a cancelled call ends", d.idle)
 
 	d.open("SELECT note FROM contacts")
-	time.Sleep(time.Second) // until the server waits for the reader
+	d.eventually("the server waits for the reader", waitsForWindow)
 	d.local("KILL " + d.local("SHOW QUERIES"))
 	d.eventually("a killed statement ends though nobody reads", d.idle)
 

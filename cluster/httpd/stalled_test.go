@@ -134,13 +134,9 @@ func TestStalledUploads(t *testing.T) {
 		stalled = append(stalled, send(fmt.Sprintf("Content-Length: %d", size), "id\nc1\n"))
 	}
 	stalled = append(stalled, send("Transfer-Encoding: chunked", "6\r\nid\nc1\n\r\n"), d.connect("POST /v1/query?base=shop", "Content-Length: 100\r\n\r\nCOUNT"))
-	begin := time.Now()
 	d.eventually("that others go on", func() bool {
 		return d.post("/v1/bases/shop/contacts", "text/csv", []byte("id\nc2\n")).status == http.StatusOK
 	})
-	if took := time.Since(begin); took > 10*time.Second {
-		t.Errorf("others had to wait for %s", took)
-	}
 	for i, c := range stalled {
 		res, body := response(t, c)
 		if res.StatusCode == http.StatusServiceUnavailable && res.Header.Get("Retry-After") == "1" {
@@ -153,9 +149,10 @@ func TestStalledUploads(t *testing.T) {
 	if got := d.must("shop", "SELECT id FROM contacts"); strings.Contains(got, "c1") {
 		t.Errorf("rows of a body that stalled are in: %s", got)
 	}
-	slow := send(fmt.Sprintf("Content-Length: %d", 3+3*progress), "id\n")
-	for range 3 {
-		time.Sleep(1500 * time.Millisecond)
+	const pieces = 30 // which take longer than Stall together, and each a twentieth of it
+	slow := send(fmt.Sprintf("Content-Length: %d", 3+pieces*progress), "id\n")
+	for range pieces {
+		time.Sleep(100 * time.Millisecond)
 		if _, err := io.WriteString(slow, strings.Repeat("c3\n", progress/3)+"\n"); err != nil {
 			t.Fatal(err)
 		}

@@ -94,3 +94,11 @@ func (n *Node) deleteUnnamed(_ int, id groupID) error {
 	}
 	return os.RemoveAll(n.groupDir(id))
 }
+
+// HeldGroups returns the names of the data groups of which this node has a replica open.
+func (n *Node) HeldGroups() (names []string) {
+	for _, g := range n.locals() {
+		names = append(names, g.id.String())
+	}
+	return names
+}

@@ -170,13 +170,19 @@ var wideExport = shop("SELECT id, concat(city, '" + strings.Repeat("x", 6000) + 
 
 func (p *pair) exportDuringMove(t *testing.T) {
 	got := &result{streams: true, onRows: sync.OnceFunc(func() {
+		left := map[string]string{} // by group
 		for _, g := range p.Settle().Groups {
 			if g.Name >= "d12" && g.Name <= "d15" {
 				p.Operate(moveOf(g, g.Leader))
+				left[g.Name] = g.Leader
 			}
 		}
 		p.Settle()
-		time.Sleep(time.Second) // the old replicas are closed after the move
+		p.Await("the old replicas are closed", func(node.Status) bool {
+			return !slices.ContainsFunc(p.Running(), func(i int) bool {
+				return slices.ContainsFunc(p.Node(i).HeldGroups(), func(group string) bool { return left[group] == clustertest.Name(i) })
+			})
+		})
 	})}
 	p.compare(t, "an export", new(result).of(t.Context(), p.alone, wideExport), got.of(t.Context(), p.Service(0), wideExport))
 }
@@ -185,7 +191,7 @@ func (p *pair) exportDuringMove(t *testing.T) {
 func (p *pair) exportFromLostNode(t *testing.T) {
 	lost := p.Leader("d15")
 	got := &result{onRows: sync.OnceFunc(func() {
-		time.Sleep(time.Second)
+		time.Sleep(time.Second) // for a node without back-pressure to send all; the test passes however little is done in it
 		p.Kill(lost)
 	})}
 	got.of(t.Context(), p.Service((lost+1)%nodes), shop(wideExport.Text+" WHERE IN TOP 99 PERCENT BY n"))

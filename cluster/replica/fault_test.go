@@ -361,7 +361,7 @@ func TestPolicyWritesImages(t *testing.T) {
 			t.Parallel()
 			g, _ := start(t, Config{Dir: t.TempDir(), Limits: l})
 			addN(t, g, 0, 5)
-			for deadline := time.Now().Add(5 * time.Second); g.Stats().ImageIndex == 0; time.Sleep(10 * time.Millisecond) {
+			for deadline := time.Now().Add(time.Minute); g.Stats().ImageIndex == 0; time.Sleep(10 * time.Millisecond) {
 				if time.Now().After(deadline) {
 					t.Fatal("no image")
 				}

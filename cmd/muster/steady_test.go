@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/intake"
@@ -15,12 +14,12 @@ import (
 	"github.com/musterdb/muster/engine/tabular"
 )
 
-// TestSteadyMemory writes the same contacts again and again, each time with values that were never there, for ten
-// seconds or with MUSTER_SOAK=1 for ten minutes: neither memory nor disk may grow after the first third.
+// TestSteadyMemory writes the same contacts again and again, each time with values that were never there, 300 times or
+// with MUSTER_SOAK=1 3,000 times: neither memory nor disk may grow after the first third.
 func TestSteadyMemory(t *testing.T) {
-	contacts, lasting := 5_000, 10*time.Second
+	contacts, rounds := 5_000, 300
 	if os.Getenv("MUSTER_SOAK") != "" {
-		contacts, lasting = 100_000, 10*time.Minute
+		contacts, rounds = 100_000, 3000
 	}
 	dir := t.TempDir()
 	n, err := node.Open(node.Config{Dir: dir})
@@ -37,11 +36,10 @@ func TestSteadyMemory(t *testing.T) {
 		t.Fatal(err)
 	}
 	var early, most [3]int64 // of the base, of the process, of the disk
-	begin, rounds := time.Now(), 0
-	for ; time.Since(begin) < lasting; rounds++ {
+	for round := range rounds {
 		body := bytes.NewBufferString("id,email,city,orders,tags\n")
 		for i := range contacts {
-			fmt.Fprintf(body, "c%d,c%d@%d.example,city %d,%d,t%d;t%d\n", i, i, rounds, (i+rounds)%900, i*rounds%70_000, i%50, rounds%60)
+			fmt.Fprintf(body, "c%d,c%d@%d.example,city %d,%d,t%d;t%d\n", i, i, round, (i+round)%900, i*round%70_000, i%50, round%60)
 		}
 		if _, err := svc.Local().Ingest(t.Context(), intake.Request{Base: "shop", Target: "contacts", Body: body, Options: tabular.Options{Format: tabular.CSV}}); err != nil {
 			t.Fatal(err)
@@ -52,7 +50,7 @@ func TestSteadyMemory(t *testing.T) {
 		}
 		now := [3]int64{usage(stats.Usage, ""), usage(n.ProcessUsage(), "resident"), size(t, dir)}
 		for i := range now {
-			if time.Since(begin) < lasting/3 {
+			if round < rounds/3 {
 				early[i] = max(early[i], now[i])
 			} else {
 				most[i] = max(most[i], now[i])

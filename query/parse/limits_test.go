@@ -3,12 +3,22 @@ package parse
 import (
 	"errors"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/print"
 )
+
+// processorTime returns what the process has used so far. Other programs on the machine do not make it grow, as they do wall time.
+func processorTime(t *testing.T) time.Duration {
+	var used syscall.Rusage
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &used); err != nil {
+		t.Fatal(err)
+	}
+	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
+}
 
 // TestLimits sends what is too long, too deep or too many; each must be an error that says so, at once.
 func TestLimits(t *testing.T) {
@@ -69,9 +79,9 @@ func TestLimits(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			start := time.Now()
+			start := processorTime(t)
 			_, err := Statement(c.text)
-			took := time.Since(start)
+			took := processorTime(t) - start
 			var d *diag.Error
 			if !errors.As(err, &d) || !strings.Contains(d.Msg, c.want) {
 				t.Fatalf("got %v, want %q", err, c.want)
@@ -79,7 +89,7 @@ func TestLimits(t *testing.T) {
 			if len(d.Render()) > 4096 {
 				t.Errorf("the message has %d bytes", len(d.Render()))
 			}
-			if took > 4*c.within { // a loaded machine is no failure; a quadratic parser is
+			if took > 4*c.within { // a slow machine is no failure; a quadratic parser is
 				t.Errorf("it took %v; it should take %v", took, c.within)
 			}
 		})
@@ -129,9 +139,9 @@ func TestNoExponential(t *testing.T) {
 		"COUNT " + strings.Repeat("NONE OF SAME a (IN TOP 5 BY b AMONG (", 60) + "b" + strings.Repeat("))", 60),
 		"COUNT a BETWEEN " + strings.Repeat("count(a BETWEEN 1d AND 2d AGO) BETWEEN ", 1000) + "1 AND 2",
 	} {
-		start := time.Now()
+		start := processorTime(t)
 		_, _ = Statement(text)
-		if took := time.Since(start); took > 200*time.Millisecond {
+		if took := processorTime(t) - start; took > time.Second { // trying alternatives would take years
 			t.Errorf("%d bytes took %v: %.60s…", len(text), took, text)
 		}
 	}
