@@ -35,6 +35,7 @@ type block struct {
 	hash    uint64 // of the transitions before it
 	newest  int64  // its largest stamp
 	records []byte // nil once they are in the file; appended to, never changed
+	ids     idFilter
 }
 
 func (b *block) end() int64 { return b.address + headerBytes + int64(b.size) }

@@ -145,7 +145,7 @@ func (r *Reader) Next() (*Record, error) {
 		}
 	}
 	if err := r.at.decode(r.records, &r.record); err != nil {
-		return nil, r.damaged(err)
+		return nil, r.feed.damaged(r.address, err)
 	}
 	if len(r.record.ID) == 0 && len(r.record.Moves) > 0 {
 		r.record.ID = r.spared[r.record.Number]
@@ -161,7 +161,7 @@ func (r *Reader) load() error {
 	}
 	r.records, err = r.feed.readBlock(&b, &r.buffer)
 	if errors.Is(err, errDamaged) || errors.Is(err, fs.ErrNotExist) {
-		return r.damaged(err)
+		return r.feed.damaged(r.address, err)
 	}
 	if err != nil { // such as too many open files, which passes
 		return fmt.Errorf("read transitions: %w", err)
@@ -203,15 +203,14 @@ func (c *contents) search(address int64) int {
 	return sort.Search(len(c.blocks), func(i int) bool { return c.blocks[i].end() > address })
 }
 
-// damaged expires the reader's block, unless that has happened since it was located.
-func (r *Reader) damaged(why error) error {
-	f := r.feed
+// damaged expires the block at an address, unless that has happened since it was located.
+func (f *Feed) damaged(address int64, why error) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.closed {
 		return ErrClosed
 	}
-	if i := f.search(r.address); i < len(f.blocks) && f.blocks[i].address == r.address {
+	if i := f.search(address); i < len(f.blocks) && f.blocks[i].address == address {
 		f.lose(i, why)
 	}
 	return ErrExpired

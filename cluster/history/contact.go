@@ -34,25 +34,24 @@ type Contact struct {
 	CompleteSince int64
 }
 
-// Contact reads the whole feed for the transitions of one contact in the segments that are live now, and lists at most limit of
-// them. Those of a deleted contact with the same id are not its own.
+// Contact returns the transitions of one contact in the segments that are live now, and lists at most limit of them. Those of a
+// deleted contact with the same id are not its own.
 func (s Shard) Contact(ctx context.Context, sch *schema.Schema, id string, limit int) (c Contact, err error) {
-	liveSince, from := map[schema.SegmentID]int64{}, int64(math.MaxInt64)
+	from := int64(math.MaxInt64)
 	for i := range sch.Segments {
 		if seg := &sch.Segments[i]; seg.Live() {
-			liveSince[seg.ID], from = seg.LiveSince, min(from, seg.LiveSince)
+			from = min(from, seg.LiveSince)
 		}
 	}
+	var liveSince map[schema.SegmentID]int64 // many contacts have no record
 	for range attempts {
 		c = Contact{Last: map[schema.SegmentID]Transition{}}
-		var r *feed.Reader
-		if r, err = s.Feed.ReadSince(from); err == nil {
-			err = read(ctx, r, s.Feed.Next(), func(record *feed.Record) {
-				if string(record.ID) == id {
-					c.add(record, liveSince, limit)
-				}
-			})
-		}
+		err = s.Feed.RecordsOf(ctx, []byte(id), from, func(record *feed.Record) {
+			if liveSince == nil {
+				liveSince = liveSinceOf(sch)
+			}
+			c.add(record, liveSince, limit)
+		})
 		if !errors.Is(err, feed.ErrExpired) {
 			break
 		}
@@ -60,6 +59,16 @@ func (s Shard) Contact(ctx context.Context, sch *schema.Schema, id string, limit
 	slices.Reverse(c.Newest)
 	c.CompleteSince = s.Feed.CompleteSince()
 	return c, err
+}
+
+func liveSinceOf(sch *schema.Schema) map[schema.SegmentID]int64 {
+	all := make(map[schema.SegmentID]int64, len(sch.Segments))
+	for i := range sch.Segments {
+		if seg := &sch.Segments[i]; seg.Live() {
+			all[seg.ID] = seg.LiveSince
+		}
+	}
+	return all
 }
 
 // add takes a record, while Newest is still in the feed's order.

@@ -1,0 +1,129 @@
+package feed
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"math/bits"
+
+	"github.com/zeebo/xxh3"
+)
+
+// idFilter is a Bloom filter of the ids in a full block, with all bits of an id in one word. It is made when a contact is first
+// looked for in the block, and is no part of the feed's state.
+type idFilter []uint64
+
+// filterBits is the size of a filter for each record. About one block in a thousand is then read in vain.
+const filterBits = 24
+
+// idProbe is what an id sets in filters.
+type idProbe struct{ place, bits uint64 }
+
+func probeOf(id []byte) idProbe {
+	hash := xxh3.Hash128(id)
+	p := idProbe{place: hash.Hi}
+	for i := range 8 {
+		p.bits |= 1 << (hash.Lo >> (6 * i) & 63)
+	}
+	return p
+}
+
+func (f idFilter) word(p idProbe) *uint64 {
+	i, _ := bits.Mul64(p.place, uint64(len(f)))
+	return &f[i]
+}
+
+// mayHave is true of every id while there is no filter.
+func (f idFilter) mayHave(p idProbe) bool { return f == nil || *f.word(p)&p.bits == p.bits }
+
+func filterOf(probes []idProbe) idFilter {
+	f := make(idFilter, len(probes)*filterBits/64+1)
+	for _, p := range probes {
+		*f.word(p) |= p.bits
+	}
+	return f
+}
+
+// RecordsOf calls use with the published records of an id, in their order. It may leave out those whose stamps are before an
+// instant. The first call reads all blocks, and later ones only those that have the id. The error is ErrExpired if a block was
+// dropped meanwhile.
+func (f *Feed) RecordsOf(ctx context.Context, id []byte, since int64, use func(*Record)) error {
+	blocks, err := f.blocksOf(probeOf(id), since)
+	s := idSearch{feed: f, id: id, use: use}
+	for i := 0; i < len(blocks) && err == nil; i++ {
+		if err = ctx.Err(); err == nil {
+			err = s.search(&blocks[i], i < len(blocks)-1)
+		}
+	}
+	return err
+}
+
+// blocksOf returns the full blocks that may have an id, and then what is published of the tail.
+func (f *Feed) blocksOf(p idProbe, since int64) (blocks []block, _ error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.closed {
+		return nil, ErrClosed
+	}
+	begun := false // a deletion counts whatever its stamp, which is earlier where the clock was set back
+	for i := range f.blocks {
+		if begun = begun || f.blocks[i].newest >= since; begun && f.blocks[i].ids.mayHave(p) {
+			blocks = append(blocks, f.blocks[i])
+		}
+	}
+	tail := f.tail
+	tail.records = tail.records[:f.published.offset]
+	return append(blocks, tail), nil
+}
+
+// idSearch is one call of RecordsOf.
+type idSearch struct {
+	feed *Feed
+	id   []byte
+	use  func(*Record)
+
+	buffer []byte
+	record Record
+	probes []idProbe
+}
+
+func (s *idSearch) search(b *block, full bool) (err error) {
+	records := b.records
+	if full && records == nil {
+		records, err = s.feed.readBlock(b, &s.buffer)
+		if errors.Is(err, errDamaged) || errors.Is(err, fs.ErrNotExist) {
+			return s.feed.damaged(b.address, err)
+		} else if err != nil {
+			return fmt.Errorf("read transitions: %w", err)
+		}
+	}
+	last, filter := bytes.LastIndex(records, s.id), full && b.ids == nil
+	if filter {
+		last, s.probes = len(records)-1, s.probes[:0]
+	}
+	for at := b.start(); at.offset <= last; {
+		if err := at.decode(records, &s.record); err != nil {
+			return s.feed.damaged(b.address, err)
+		}
+		if filter {
+			s.probes = append(s.probes, probeOf(s.record.ID))
+		}
+		if bytes.Equal(s.record.ID, s.id) {
+			s.use(&s.record)
+		}
+	}
+	if filter {
+		s.feed.keepFilter(b.address, filterOf(s.probes))
+	}
+	return nil
+}
+
+func (f *Feed) keepFilter(address int64, ids idFilter) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if i := f.search(address); i < len(f.blocks) && f.blocks[i].address == address {
+		f.blocks[i].ids = ids
+	}
+}
