@@ -51,12 +51,10 @@ func (p *Prepared) upsert(part int, c *change.Upsert) error {
 	st := &upsertStep{part: part, stamp: c.Stamp, cols: make([]upsertColumn, 0, len(c.Cols)), late: late}
 	if c.Existing {
 		c = p.existing(st, c)
-	}
-	t, err := p.targets(&c.IDs)
-	if err != nil {
+	} else if st.targets, err = p.targets(&c.IDs); err != nil {
 		return err
 	}
-	st.targets = t
+	t := st.targets
 	p.serve = p.s.alive + len(t.created)
 	for i := range c.Cols {
 		if p.droppedAttr(c.Cols[i].ID) {
@@ -73,21 +71,29 @@ func (p *Prepared) upsert(part int, c *change.Upsert) error {
 	return nil
 }
 
-// existing returns the rows of a part whose contact exists; the others do nothing.
+// existing finds the step's targets, and returns the rows of a part whose contact exists; the others do nothing.
 func (p *Prepared) existing(st *upsertStep, c *change.Upsert) *change.Upsert {
 	n := c.IDs.Len()
-	found := make([]uint32, 0, n)
-	for i := range n {
-		k := keyOf(c.IDs.At(i))
-		if _, ok := p.resolve(&k); ok {
-			found = append(found, uint32(i))
+	found, rows := make([]uint32, 0, n), make([]uint32, 0, n)
+	var keys [together]key
+	for from := 0; from < n; from += together {
+		some := keys[:min(together, n-from)]
+		for i := range some {
+			some[i].read(c.IDs.At(from + i))
+		}
+		p.s.index.warm(&p.s.View, some)
+		for i := range some {
+			if row, ok := p.resolve(&some[i]); ok {
+				found, rows = append(found, uint32(from+i)), append(rows, row)
+			}
 		}
 	}
-	if len(found) == n {
-		return c
+	if len(found) < n {
+		st.missing, st.origin = n-len(found), found
+		c = change.Pick(c, found).(*change.Upsert)
 	}
-	st.missing, st.origin = n-len(found), found
-	return change.Pick(c, found).(*change.Upsert)
+	st.targets = &targets{ids: &c.IDs, rows: rows}
+	return c
 }
 
 // droppedAttr says whether an attribute was there once. A change that was made before the drop and comes
