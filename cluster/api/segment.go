@@ -293,9 +293,7 @@ func appendIDs(to *change.Strings, rec arrow.Record) error {
 	if !ok {
 		return fmt.Errorf("the ids of contacts came as %s", rec.Column(0).DataType())
 	}
-	for i := range ids.Len() {
-		to.AppendString(ids.Value(i))
-	}
+	appendTexts(to, ids)
 	return nil
 }
 

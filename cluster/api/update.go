@@ -10,7 +10,6 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/engine/answer"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
@@ -142,46 +141,6 @@ func (x *execution) constants(sch *schema.Schema, sets []write.Assignment) ([]as
 		}
 	}
 	return out, nil
-}
-
-// updatePart makes the change of a batch of contacts, of which the first column is the id.
-func updatePart(p *write.UpdatePlan, consts []assigned, rec arrow.Record, misfits *misfits) (*change.Upsert, error) {
-	var ids change.Strings
-	if err := appendIDs(&ids, rec); err != nil {
-		return nil, err
-	}
-	part := &change.Upsert{Existing: true}
-	var rows change.Rows
-	values := make([]schema.Value, len(p.RowSets))
-	for i := range int(rec.NumRows()) {
-		if err := rowValues(p, rec, i, values); err != nil {
-			misfits.add(err)
-			continue
-		}
-		part.IDs.Append(ids.At(i))
-		rows.Begin()
-		for _, c := range consts {
-			rows.Put(uint32(c.attr.ID), c.attr.Type, c.op, c.v)
-		}
-		for k, set := range p.RowSets {
-			rows.Put(uint32(set.Attr.ID), set.Attr.Type, change.OpSet, values[k])
-		}
-	}
-	if part.IDs.Len() == 0 {
-		return nil, nil
-	}
-	part.Cols = rows.Columns()
-	return part, nil
-}
-
-// rowValues reads what a contact's own row makes of the attributes.
-func rowValues(p *write.UpdatePlan, rec arrow.Record, row int, into []schema.Value) (err error) {
-	for k, set := range p.RowSets {
-		if into[k], err = answer.ValueAt(rec.Column(set.Item), row, set.Attr.Type); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // deleteEvents carries out DELETE FROM an event type. Events are found by what is in them, which a change of the schema

@@ -1,0 +1,155 @@
+package api
+
+import (
+	"slices"
+
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
+
+	"github.com/musterdb/muster/engine/answer"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// updatePart makes the change of a batch of contacts, of which the first column is the id. It goes column by column, and copies:
+// the change may outlive the batch.
+func updatePart(p *write.UpdatePlan, consts []assigned, rec arrow.Record, misfits *misfits) (*change.Upsert, error) {
+	n := int(rec.NumRows())
+	part := &change.Upsert{Existing: true, Cols: repeated(consts, n)}
+	if err := appendIDs(&part.IDs, rec); err != nil {
+		return nil, err
+	}
+	refused := map[int]bool{}
+	for _, set := range p.RowSets {
+		part.Cols = append(part.Cols, storedColumn(set.Attr, rec.Column(set.Item), func(row int, why error) {
+			if !refused[row] {
+				refused[row] = true
+				misfits.add(why)
+			}
+		}))
+	}
+	switch len(refused) {
+	case n:
+		return nil, nil
+	case 0:
+		return part, nil
+	}
+	fitting := make([]uint32, 0, n-len(refused))
+	for row := range n {
+		if !refused[row] {
+			fitting = append(fitting, uint32(row))
+		}
+	}
+	return change.Pick(part, fitting).(*change.Upsert), nil
+}
+
+// repeated returns the columns that change n contacts in the same way.
+func repeated(consts []assigned, n int) []change.Column {
+	if len(consts) == 0 {
+		return nil
+	}
+	var row change.Rows
+	row.Begin()
+	for _, c := range consts {
+		row.Put(uint32(c.attr.ID), c.attr.Type, c.op, c.v)
+	}
+	one := &change.Upsert{Cols: row.Columns()}
+	one.IDs.AppendString("")
+	return change.Pick(one, make([]uint32, n)).(*change.Upsert).Cols
+}
+
+// storedColumn returns the column that stores values in an attribute. It tells misfit of those that are too large for it.
+func storedColumn(attr schema.Attribute, values arrow.Array, misfit func(row int, why error)) change.Column {
+	c := change.Column{ID: uint32(attr.ID), Type: attr.Type}
+	switch a := values.(type) {
+	case *array.Int64:
+		c.Ints = slices.Clone(a.Int64Values())
+	case *array.Timestamp:
+		c.Ints = widened(a.TimestampValues())
+	case *array.Date32:
+		c.Ints = widened(a.Date32Values())
+	case *array.Uint64:
+		c.Ints = widened(a.Uint64Values())
+	case *array.Float64:
+		c.Floats = slices.Clone(a.Float64Values())
+	case *array.Boolean:
+		c.Ints = make([]int64, a.Len())
+		for i := range c.Ints {
+			if a.Value(i) {
+				c.Ints[i] = 1
+			}
+		}
+	case *array.Decimal128:
+		c.Ints = make([]int64, a.Len())
+		for i, v := range a.Values() {
+			if c.Ints[i] = int64(v.LowBits()); v.HighBits() != c.Ints[i]>>63 && a.IsValid(i) {
+				_, why := answer.ValueAt(a, i, attr.Type)
+				misfit(i, why)
+			}
+		}
+	case *array.String:
+		appendTexts(&c.Texts, a)
+	default:
+		return storedByRows(attr, values, misfit)
+	}
+	markNulls(&c, values)
+	return c
+}
+
+func widened[T ~int32 | ~int64 | ~uint64](values []T) []int64 {
+	out := make([]int64, len(values))
+	for i, v := range values {
+		out[i] = int64(v)
+	}
+	return out
+}
+
+// appendTexts appends all texts of an array at once.
+func appendTexts(to *change.Strings, texts *array.String) {
+	if texts.Len() == 0 {
+		return
+	}
+	if len(to.Off) == 0 {
+		to.Off = append(make([]uint32, 0, 1+texts.Len()), 0)
+	}
+	offsets := texts.ValueOffsets()
+	shift := uint32(len(to.Bytes)) - uint32(offsets[0])
+	for _, end := range offsets[1:] {
+		to.Off = append(to.Off, uint32(end)+shift)
+	}
+	to.Bytes = append(to.Bytes, texts.ValueBytes()...)
+}
+
+// markNulls also clears what an array holds under its nulls, which would go into the log.
+func markNulls(c *change.Column, values arrow.Array) {
+	if values.NullN() == 0 {
+		return
+	}
+	c.Ops = slices.Repeat([]change.Op{change.OpSet}, values.Len())
+	for i := range c.Ops {
+		if values.IsValid(i) {
+			continue
+		}
+		if c.Ops[i] = change.OpNull; c.Ints != nil {
+			c.Ints[i] = 0
+		} else if c.Floats != nil {
+			c.Floats[i] = 0
+		}
+	}
+}
+
+// storedByRows is storedColumn for any array.
+func storedByRows(attr schema.Attribute, values arrow.Array, misfit func(row int, why error)) change.Column {
+	var rows change.Rows
+	for i := range values.Len() {
+		v, err := answer.ValueAt(values, i, attr.Type)
+		if err != nil {
+			misfit(i, err)
+			v = schema.Value{}
+		}
+		rows.Begin()
+		rows.Put(uint32(attr.ID), attr.Type, change.OpSet, v)
+	}
+	return rows.Columns()[0]
+}
