@@ -13,6 +13,8 @@ var (
 	timelineColumns   = []column{{"time", timeColumn}, {"what", textColumn}, {"name", textColumn}, {"value", textColumn}}
 	membershipColumns = []column{{"segment", textColumn}, {"kind", textColumn}, {"since", timeColumn}}
 	historyColumns    = []column{{"day", dateColumn}, {"members", intColumn}, {"entered", intColumn}, {"left", intColumn}}
+
+	batchMembershipColumns = append([]column{{"contact", textColumn}}, membershipColumns...)
 )
 
 // Columns returns the schema of the answer to a statement that cannot be run to learn it, because it takes parameters or measures
@@ -28,6 +30,9 @@ func Columns(stmt ast.Stmt) *arrow.Schema {
 	case *ast.ShowContact:
 		return schemaOf(timelineColumns)
 	case *ast.ShowSegmentsOf:
+		if stmt.ID == nil {
+			return schemaOf(batchMembershipColumns)
+		}
 		return schemaOf(membershipColumns)
 	case *ast.ShowHistory:
 		return schemaOf(historyColumns)

@@ -2,14 +2,13 @@ package describe
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 
 	"github.com/apache/arrow/go/v17/arrow"
-	"github.com/apache/arrow/go/v17/arrow/array"
 
+	"github.com/musterdb/muster/cluster/contactsets"
 	"github.com/musterdb/muster/cluster/history"
 	"github.com/musterdb/muster/cluster/policy"
 	"github.com/musterdb/muster/engine/eval"
@@ -61,13 +60,14 @@ func (x *Statement) showContact(ctx context.Context, stmt *ast.ShowContact) erro
 	if err != nil {
 		return err
 	}
-	in, err := x.segmentsOf(ctx, sch, id, &c, &recorded)
+	sets := contactsets.Sets(sch)
+	contacts, err := x.segmentsOf(ctx, sch, sets, []string{id}, 0)
 	if err != nil {
 		return err
 	}
 	rows := attributeRows(sch, &c, x.Policy(sch).Mask)
-	for _, s := range in {
-		rows = append(rows, []any{s.since, "segment", s.name, segmentKind(s.seg)})
+	for _, m := range contacts[0].In {
+		rows = append(rows, []any{since(m), "segment", setName(sets[m.Set]), segmentKind(sets[m.Set].Segment)})
 	}
 	rows = append(rows, objectRows(sch, &c, limit)...)
 	rows = append(rows, withTransitions(sch, eventRows(sch, &c), &recorded)...)
@@ -162,150 +162,6 @@ func propsText(props []eval.ContactProp) any {
 		text = append(text, value...)
 	}
 	return orNil(string(text))
-}
-
-// showSegmentsOf carries out SHOW SEGMENTS OF CONTACT.
-func (x *Statement) showSegmentsOf(ctx context.Context, stmt *ast.ShowSegmentsOf) error {
-	sch, err := x.Schema()
-	if err != nil {
-		return err
-	}
-	id, err := write.ContactID(stmt.ID, x.options(sch))
-	if err != nil {
-		return err
-	}
-	c, ok, err := x.Node.Contact(ctx, sch, id, x.Clock, 0)
-	if err != nil {
-		return err
-	}
-	if !ok {
-		return noContact(stmt.ID, id)
-	}
-	recorded, err := x.Node.ContactHistory(ctx, sch, id, 0)
-	if err != nil {
-		return err
-	}
-	in, err := x.segmentsOf(ctx, sch, id, &c, &recorded)
-	if err != nil {
-		return err
-	}
-	var rows [][]any
-	for _, s := range in {
-		rows = append(rows, []any{s.name, segmentKind(s.seg), s.since})
-	}
-	return x.table(membershipColumns, rows...)
-}
-
-// membership is a segment, or a part of a waterfall, that a contact is in, since when if that is known.
-type membership struct {
-	seg   *schema.Segment
-	name  string
-	since any // arrow.Timestamp or nil
-}
-
-// asked is a condition that is asked of a contact: of a plain segment, or of a part of a waterfall.
-type asked struct {
-	seg  *schema.Segment
-	part int // −1 of a segment
-}
-
-func (a asked) expr() ast.Expr {
-	if a.part < 0 {
-		return inSegment(a.seg.Name)
-	}
-	return inPart(a.seg.Name, &a.seg.Parts[a.part])
-}
-
-// segmentsOf returns the segments that a contact is in, in the order in which they were made.
-func (x *Statement) segmentsOf(ctx context.Context, sch *schema.Schema, id string, c *eval.Contact, recorded *history.Contact) ([]membership, error) {
-	since := make(map[schema.AttrID]int64, len(c.Lists))
-	for _, l := range c.Lists {
-		since[l.ID] = l.Value.I
-	}
-	holds, err := x.conditionsOf(ctx, sch, id)
-	if err != nil {
-		return nil, err
-	}
-	var in []membership
-	for i := range sch.Segments {
-		seg := &sch.Segments[i]
-		if at, ok := since[seg.Attr]; ok && seg.Static() {
-			in = append(in, membership{seg, seg.Name, arrow.Timestamp(at)})
-			continue
-		}
-		if holds[asked{seg, -1}] {
-			in = append(in, membership{seg, seg.Name, enteredAt(recorded, seg)})
-		}
-		for k, p := range seg.Parts {
-			if holds[asked{seg, k}] {
-				in = append(in, membership{seg, partName(seg, p), nil})
-			}
-		}
-	}
-	return in, nil
-}
-
-// askedAtOnce is how many conditions one statement asks of a contact: each is a column.
-const askedAtOnce = 64
-
-// conditionsOf returns the plain segments and parts of waterfalls whose conditions hold for a contact.
-func (x *Statement) conditionsOf(ctx context.Context, sch *schema.Schema, id string) (map[asked]bool, error) {
-	holds := map[asked]bool{}
-	var all []asked
-	mask := x.Policy(sch).Mask
-	for i := range sch.Segments {
-		seg := &sch.Segments[i]
-		if mask.Segment(seg.ID) {
-			continue
-		}
-		for k := range seg.Parts {
-			all = append(all, asked{seg, k})
-		}
-		if !seg.Static() && !seg.Waterfall() {
-			all = append(all, asked{seg, -1})
-		}
-	}
-	for some := range slices.Chunk(all, askedAtOnce) {
-		if err := x.askAll(ctx, sch, id, some, holds); err != nil {
-			return nil, err
-		}
-	}
-	return holds, nil
-}
-
-// askAll asks conditions together, or where they are too much for one statement half of them and then the others.
-func (x *Statement) askAll(ctx context.Context, sch *schema.Schema, id string, conds []asked, holds map[asked]bool) error {
-	err := x.askConditions(ctx, sch, id, conds, holds)
-	if len(conds) == 1 && errors.As(err, new(history.DroppedError)) { // one segment that cannot be told must not hide the contact
-		return nil
-	}
-	var d *diag.Error
-	if len(conds) == 1 || !errors.As(err, &d) || d.Code != diag.Limit {
-		return err
-	}
-	half := len(conds) / 2
-	if err := x.askAll(ctx, sch, id, conds[:half], holds); err != nil {
-		return err
-	}
-	return x.askAll(ctx, sch, id, conds[half:], holds)
-}
-
-func (x *Statement) askConditions(ctx context.Context, sch *schema.Schema, id string, conds []asked, holds map[asked]bool) error {
-	stmt := &ast.Select{
-		From:  ast.Ident{Name: bind.ContactsTable},
-		Where: &ast.Binary{Op: ast.OpEq, X: nameExpr("id"), Y: &ast.Literal{Kind: ast.LitText, Text: id}},
-	}
-	for _, a := range conds {
-		stmt.Items = append(stmt.Items, ast.Item{X: &ast.Paren{X: a.expr()}})
-	}
-	return x.internal(ctx, sch, stmt, func(rec arrow.Record) error {
-		for i, a := range conds {
-			if b, ok := rec.Column(i).(*array.Boolean); ok && rec.NumRows() > 0 && b.Value(0) {
-				holds[a] = true
-			}
-		}
-		return nil
-	})
 }
 
 // internal carries out a statement that is made here, under the clock of the one that it is part of.

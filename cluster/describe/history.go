@@ -170,11 +170,3 @@ func withTransitions(sch *schema.Schema, events [][]any, h *history.Contact) [][
 	}
 	return rows
 }
-
-// enteredAt returns when a member entered a segment, or nil if that is not recorded.
-func enteredAt(h *history.Contact, seg *schema.Segment) any {
-	if t, ok := h.Last[seg.ID]; ok && t.Entered() {
-		return arrow.Timestamp(t.At)
-	}
-	return nil
-}

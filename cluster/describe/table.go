@@ -31,8 +31,14 @@ func (x *Statement) table(cols []column, rows ...[]any) error {
 	if err := x.To.Begin(sch); err != nil {
 		return err
 	}
+	return x.record(sch, rows)
+}
+
+// record answers some rows of an answer that has begun.
+func (x *Statement) record(sch *arrow.Schema, rows [][]any) error {
 	b := array.NewRecordBuilder(memory.DefaultAllocator, sch)
 	defer b.Release()
+	b.Reserve(len(rows))
 	for _, row := range rows {
 		for i, cell := range row {
 			appendCell(b.Field(i), cell)

@@ -50,10 +50,12 @@ func ofContact(do func(*server, http.ResponseWriter, *http.Request, string) (any
 
 // askAbout runs a statement with the parameter $id, so that a route has the rights and the masks of that statement.
 func (s *server) askAbout(r *http.Request, id, statement string, to *rowSink) (api.Stats, error) {
-	in := &asked{
-		Base: r.PathValue("base"), Statement: statement, key: idempotencyKey(r),
-		values: map[string]schema.Value{"id": {Kind: schema.KindText, S: id}},
-	}
+	return s.askWith(r, statement, "id", schema.Value{Kind: schema.KindText, S: id}, to)
+}
+
+// askWith runs a statement that has one parameter, on the base in the path.
+func (s *server) askWith(r *http.Request, statement, name string, value schema.Value, to api.Sink) (api.Stats, error) {
+	in := &asked{Base: r.PathValue("base"), Statement: statement, key: idempotencyKey(r), values: map[string]schema.Value{name: value}}
 	stats, err := s.session(r).Query(r.Context(), in.request(), to)
 	s.diary.statement(r, in, stats, err)
 	return stats, err
@@ -95,13 +97,17 @@ func (s *server) getContact(w http.ResponseWriter, r *http.Request, id string) (
 	}
 	warn(w, stats.Warnings)
 	if row.Len() == 0 {
-		return nil, diag.New(diag.Name, diag.Span{}, "there is no contact %q", id).Because(noContact)
+		return nil, unknownContact(id)
 	}
 	return json.RawMessage(row.Bytes()), nil
 }
 
 // noContact tells a contact that does not exist from a base that does not.
 const noContact diag.Reason = "NO_CONTACT"
+
+func unknownContact(id string) error {
+	return diag.New(diag.Name, diag.Span{}, "there is no contact %q", id).Because(noContact)
+}
 
 type deletion struct {
 	Deleted bool `json:"deleted"` // false if there was no such contact

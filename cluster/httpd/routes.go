@@ -49,6 +49,7 @@ var parameters = map[string]string{
 	"field":           "An attribute that each transition carries; may be repeated.",
 	"from":            "start, or the position to go on after.",
 	"now":             "true: answer when nothing of the contact is left on disk.",
+	"refresh":         "How old the boundaries of ranks and populations may be, such as 5m. Without it they are exact.",
 	"load":            "For COPY: the load of which the body has blocks.",
 	"block":           "For COPY: the number of the block.",
 	"blocks":          "For COPY: the body has several blocks.",

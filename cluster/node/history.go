@@ -95,15 +95,15 @@ func (n *Node) ContactHistory(ctx context.Context, sch *schema.Schema, id string
 	if !live.Any(sch) {
 		return history.Contact{}, nil
 	}
-	n.tryCatchUpLive(ctx, sch)
+	n.tryCatchUpLive(ctx, sch, groupsOfContacts([]string{id}, sch))
 	return transitionsInspection.askContact(ctx, n, id, sch, contactQuestion{ID: id, Limit: limit})
 }
 
-// tryCatchUpLive is CatchUpLive for a linearizable request. Where nothing can be written, as on a full disk, what is recorded is
+// tryCatchUpLive is catchUpLive for a linearizable request. Where nothing can be written, as on a full disk, what is recorded is
 // still shown, and LiveLag tells of it.
-func (n *Node) tryCatchUpLive(ctx context.Context, sch *schema.Schema) {
+func (n *Node) tryCatchUpLive(ctx context.Context, sch *schema.Schema, groups []groupID) {
 	if n.network == nil || consistency.Of(ctx).Demand().Level == consistency.Linearizable {
-		_ = n.CatchUpLive(ctx, sch)
+		_ = n.catchUpLive(ctx, sch, groups)
 	}
 }
 
@@ -131,7 +131,7 @@ func (n *Node) CountLive(ctx context.Context, sch *schema.Schema, segments []sch
 	for _, id := range segments {
 		all[id] = &LiveCounts{Days: map[int64]feed.DayCount{}}
 	}
-	n.tryCatchUpLive(ctx, sch)
+	n.tryCatchUpLive(ctx, sch, groupsOfBase(sch))
 	shares, err := liveCountInspection.ask(ctx, n, groupsOfBase(sch), sch, liveCountQuestion{segments, from})
 	for _, shard := range slices.Concat(shares...) {
 		for i, t := range shard {

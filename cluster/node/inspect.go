@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/consistency"
+	"github.com/musterdb/muster/cluster/peer"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
@@ -98,8 +99,14 @@ func (c inspection[Q, A]) askNode(ctx context.Context, n *Node, node string, req
 			break
 		}
 	}
+	if c.name == contactSetsCall && peer.NotServed(err) {
+		return a, errNoInspection
+	}
 	return a, err
 }
+
+// errNoInspection says that a node does not know an inspection. Asking it again would not help, so this is no routing error.
+var errNoInspection = errors.New("the node is of a release without this call")
 
 // eachShard calls f with each shard. One that was closed meanwhile has told f nothing, which is an error unless its base was dropped.
 func (in inspected) eachShard(f func(*engine.Shard)) error {

@@ -48,10 +48,14 @@ func (n *Node) needsTick(g *dataGroup, s *live.Shard, grace int64) bool {
 
 // CatchUpLive returns when the feeds of a base have all transitions up to now.
 func (n *Node) CatchUpLive(ctx context.Context, sch *schema.Schema) error {
+	return n.catchUpLive(ctx, sch, groupsOfBase(sch))
+}
+
+func (n *Node) catchUpLive(ctx context.Context, sch *schema.Schema, groups []groupID) error {
 	if _, err := syncLiveCall.ask(ctx, n, refOf(sch)); err != nil {
 		return err
 	}
-	return forGroups(groupsOfBase(sch), func(_ int, id groupID) error {
+	return forGroups(groups, func(_ int, id groupID) error {
 		if _, err := tickCall.ask(ctx, n, id, sch.Base); err != nil {
 			return refusal(err)
 		}

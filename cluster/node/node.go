@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/contactsets"
 	"github.com/musterdb/muster/cluster/history"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
@@ -100,6 +101,7 @@ type Node struct {
 	liveCache    live.Cache
 	liveBases    sync.Map // of *liveBase, by schema.BaseID
 	timelines    history.Cache
+	conditions   contactsets.Cache
 	renewing     sync.Mutex    // held while boundaries are renewed: older ones must not overtake those of an erasure
 	pacedLoads   chan struct{} // a place for each entry of a load beside live segments that is under way
 	loadingUntil atomic.Int64  // by Config.Elapsed
@@ -139,6 +141,7 @@ func Open(cfg Config) (*Node, error) {
 		return nil, errors.Join(err, n.Close(context.Background()))
 	}
 	n.upkeep.every(storeLedgerEvery, func() { _ = n.storeLedger(n.upkeep.ctx) }) // the erasure has logged the failure
+	n.upkeep.every(sweepConditionsEvery, n.conditions.Sweep)
 	n.upkeep.keepLive()
 	n.followCluster()
 	if !cfg.offline {

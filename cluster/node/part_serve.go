@@ -18,6 +18,7 @@ import (
 func (n *Node) serveReads() {
 	stampInspection.serve(n)
 	contactInspection.serve(n)
+	contactSetsInspection.serve(n)
 	fewInspection.serve(n)
 	textsInspection.serve(n)
 	statsInspection.serve(n)

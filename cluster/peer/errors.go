@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/query/diag"
 )
@@ -24,6 +25,11 @@ var (
 
 func unreachable(who string, cause error) error {
 	return fmt.Errorf("%w: %s: %w", ErrUnreachable, who, cause)
+}
+
+// NotServed says whether a node has refused a call because it has no handler of that name. The refusal travels as a text.
+func NotServed(err error) bool {
+	return errors.Is(err, ErrUnreachable) && strings.Contains(err.Error(), errNotServed.Error())
 }
 
 // opaque keeps only the text of a connection's error. Its io.EOF must not look like the end of a stream,

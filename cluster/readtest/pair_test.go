@@ -23,16 +23,24 @@ import (
 // pair is a cluster in which no node holds every group, and a node that is alone. Both have one clock, which stands still.
 type pair struct {
 	*clustertest.Cluster
-	alone  *api.Service
-	clock  atomic.Int64
-	skew   [nodes]atomic.Int64 // of each node's clock, ms
-	latest int64               // that the clock has been
-	turn   int                 // counts the statements, which go through one node after the other
+	alone     *api.Service
+	aloneNode *node.Node
+	clock     atomic.Int64
+	skew      [nodes]atomic.Int64 // of each node's clock, ms
+	latest    int64               // that the clock has been
+	turn      int                 // counts the statements, which go through one node after the other
 }
 
 const nodes = 4
 
 func startPair(t *testing.T) *pair {
+	p := startAlone(t)
+	p.startCluster(t)
+	return p
+}
+
+// startAlone returns a pair that lacks its cluster.
+func startAlone(t *testing.T) *pair {
 	p := &pair{}
 	p.clock.Store(time.Date(2026, 4, 1, 12, 0, 0, 0, time.UTC).UnixMilli())
 	n, err := node.Open(node.Config{Clock: p.clock.Load})
@@ -40,11 +48,14 @@ func startPair(t *testing.T) *pair {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { n.Close(context.Background()) })
-	p.alone = api.New(n, api.Config{})
+	p.alone, p.aloneNode = api.New(n, api.Config{}), n
+	return p
+}
+
+func (p *pair) startCluster(t *testing.T) {
 	p.Cluster = clustertest.Start(t, clustertest.Options{Nodes: nodes, Configure: func(i int, cfg *node.Config) {
 		cfg.Clock = func() int64 { return p.clock.Load() + p.skew[i].Load() }
 	}})
-	return p
 }
 
 // setClock returns when no node takes the step for a skew between the machines.

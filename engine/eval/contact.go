@@ -49,7 +49,7 @@ func ReadContact(v *storage.View, sch *schema.Schema, id []byte, clock int64, li
 	if !ok {
 		return c, false, nil
 	}
-	if err := checkShown(sch, v.Schema()); err != nil {
+	if err := CheckShown(sch, v.Schema()); err != nil {
 		return c, false, err
 	}
 	c.Hash, c.SchemaVersion = v.ContactHash(row), v.Schema().Version

@@ -31,9 +31,9 @@ func CheckSchema(q *plan.Query, now *schema.Schema) error {
 	return c.err
 }
 
-// checkShown refuses to show a contact under a schema of before, where attributes or properties are gone since: their
+// CheckShown refuses to show a contact under a schema of before, where attributes or properties are gone since: their
 // values may be there under another id.
-func checkShown(sch, now *schema.Schema) error {
+func CheckShown(sch, now *schema.Schema) error {
 	if sch.Version >= now.Version {
 		return nil
 	}

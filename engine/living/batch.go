@@ -36,6 +36,7 @@ type batch struct {
 
 	histories [batchRows]past.History
 	decoded   mask
+	erred     bool // some term or filter has met an error since this was reset
 
 	one     contact
 	finder  finder

@@ -38,7 +38,11 @@ func (b *batch) contact(i int) *contact {
 func (c *contact) row() uint32 { return c.rows[c.at] }
 
 // check notes an error, which makes the term at hand unknown.
-func (c *contact) check(err error) { c.failed = c.failed || err != nil }
+func (c *contact) check(err error) {
+	if err != nil {
+		c.failed, c.erred = true, true
+	}
+}
 
 // property says for each slot where a property is among the cells of an event, or what it is instead.
 type property []int

@@ -21,6 +21,11 @@
 //   - By a sweep (sweep.go). engine/eval evaluates a segment over whole chunks before and after. That is the way where a template
 //     changes, or where the clock leaps.
 //
+// # One contact
+//
+// A Lookup (lookup.go) asks a network for the segments of one contact, outside of any step. Its templates follow the clock to the
+// millisecond, and it reads the contact's events from the tiles.
+//
 // # Replicas agree
 //
 // Both ways give transitions in the order of rows, and of segments within a row. Everything that a Tracker holds beside its clock

@@ -51,6 +51,7 @@ type linker struct {
 	*network
 	schema *schema.Schema
 	env    scalar.Env
+	exact  bool // the segment at hand has no edges
 
 	term      int32 // that is being linked
 	conjuncts []plan.Expr
@@ -61,7 +62,7 @@ func link(r *Rules, conds []plan.Expr, clock int64) *network {
 	n.formulas, n.clauses = make([]formula, 0, len(conds)), make([]clause, 0, len(n.termByNode)+spareTerms)
 	l := &linker{network: n, schema: r.schema}
 	for i, s := range r.segments {
-		l.env = scalar.Env{Clock: clock, Zone: s.Zone}
+		l.env, l.exact = scalar.Env{Clock: clock, Zone: s.Zone}, s.Refresh == Exact
 		n.formulas = append(n.formulas, l.formula(s.ID, conds[i]))
 	}
 	n.edges = slices.SortedFunc(maps.Keys(l.termsByEdge), compareEdges)
@@ -115,7 +116,9 @@ func (l *linker) termOf(x plan.Expr) int32 {
 	l.term = int32(len(l.terms))
 	l.termByKey[key], l.termByNode[x] = l.term, l.term
 	walk(x, l.prepare)
-	edgesOf(x, func(e edge) { l.termsByEdge[e] = appendNew(l.termsByEdge[e], l.term) })
+	if !l.exact {
+		edgesOf(x, func(e edge) { l.termsByEdge[e] = appendNew(l.termsByEdge[e], l.term) })
+	}
 	l.terms = append(l.terms, l.compile(x))
 	return l.term
 }

@@ -18,13 +18,16 @@ import (
 type Segment struct {
 	ID      schema.SegmentID
 	Zone    *calendar.Zone
-	Refresh int64 // ms, above 0: the steps in which the clock moves where a term has no edges
+	Refresh int64 // ms: the steps in which the clock moves where a term has no edges, or Exact
 	// Bind returns the condition under a clock, without relatives, in nodes of its own. It depends on nothing but the clock, and
 	// is called by several goroutines.
 	Bind func(clock int64) (plan.Expr, error)
 
 	newest atomic.Pointer[template]
 }
+
+// Exact is the Refresh of a segment whose clock does not move in steps. It has no edges, so it serves a Lookup and no Tracker.
+const Exact = 0
 
 // maxNodes bounds a condition, which is bound dozens of times for each template, and nobody can cancel that.
 const maxNodes = 20_000
@@ -70,8 +73,9 @@ const keptPrograms = 4
 type program struct {
 	*network
 	rules    *Rules
-	keys     []string // of each segment's template
-	from, to int64    // ms, both included
+	keys     []string  // of each segment's template
+	open     []formula // of the segments whose templates say nothing
+	from, to int64     // ms, both included
 }
 
 // NewRules returns the rules of segments that are bound to a schema. If they only add segments to older rules, which may be nil,
@@ -140,6 +144,9 @@ func (r *Rules) at(clock int64) *program {
 	for i, s := range r.segments {
 		t := s.template(clock)
 		conds[i], p.keys = t.cond, append(p.keys, t.key)
+		if isUnbound(t.cond) {
+			p.open = append(p.open, formula{id: s.ID})
+		}
 		p.from, p.to = max(p.from, t.from), min(p.to, t.to)
 	}
 	older := *r.programs.Load()

@@ -29,6 +29,14 @@ type template struct {
 
 // templateAt returns the template that holds at a clock.
 func (s *Segment) templateAt(clock int64) *template {
+	if s.Refresh == Exact {
+		return s.exactTemplate(clock)
+	}
+	return s.search(clock)
+}
+
+// search binds the condition, and finds for how long the plan keeps its form.
+func (s *Segment) search(clock int64) *template {
 	cond, key := s.abstract(clock)
 	rewrite(&cond, readClock)
 	differs := func(ms int) bool {
@@ -72,7 +80,9 @@ func (s *Segment) abstract(clock int64) (cond plan.Expr, key string) {
 		}
 		return now[i]
 	})
-	freezer(clock-clock%s.Refresh).visit(&cond, false)
+	if s.Refresh != Exact {
+		freezer(clock-clock%s.Refresh).visit(&cond, false)
+	}
 	return cond, s.keyOf(cond, clock) + keyOfSides(sides, laterSides, clock)
 }
 
@@ -113,7 +123,7 @@ func (s *Segment) keyOf(cond plan.Expr, clock int64) string {
 func (s *Segment) bound(clock int64) (cond plan.Expr, sides []int64) {
 	cond, err := s.Bind(clock)
 	if err != nil {
-		return plan.IntConst(schema.KindBool, 0), nil
+		return unbound(), nil
 	}
 	rewrite(&cond, func(x plan.Expr) plan.Expr {
 		folded := foldCalendar(x, clock, s.Zone)
@@ -123,6 +133,14 @@ func (s *Segment) bound(clock int64) (cond plan.Expr, sides []int64) {
 		return folded
 	})
 	return cond, sides
+}
+
+// unbound stands for a condition that cannot be bound: it is unknown of everybody.
+func unbound() plan.Expr { return &plan.Const{T: plan.Of(schema.KindBool)} }
+
+func isUnbound(cond plan.Expr) bool {
+	c, ok := cond.(*plan.Const)
+	return ok && c.Value.Null()
 }
 
 // foldCalendar computes what changes in steps as the clock moves, such as hour(now()): each step is a new template then.

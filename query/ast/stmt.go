@@ -151,8 +151,12 @@ type ShowContact struct {
 	Limit *Literal
 }
 
-// ShowSegmentsOf is SHOW SEGMENTS OF CONTACT 'id'.
-type ShowSegmentsOf struct{ ID Expr }
+// ShowSegmentsOf is SHOW SEGMENTS OF CONTACT 'id' or OF CONTACTS 'id', … [REFRESH EVERY duration].
+type ShowSegmentsOf struct {
+	ID      Expr     // nil with CONTACTS
+	IDs     []Expr   // nil with CONTACT
+	Refresh *Literal // nil without
+}
 
 // Kill is KILL n: ends the statement that SHOW QUERIES lists under that number.
 type Kill struct{ Query *Literal }

@@ -188,6 +188,7 @@ func Expressions(s Stmt) []Expr {
 		out.add(ifParam(s.Limit))
 	case *ShowSegmentsOf:
 		out.add(s.ID)
+		out.add(s.IDs...)
 	default:
 		return moreExpressions(s)
 	}

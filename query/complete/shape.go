@@ -57,7 +57,7 @@ var shapes = [][]clause{
 	{{"COUNT", slotCondition, false}, {"AS OF", slotInstant, false}},
 	selectShape,
 	{{"SHOW ATTRIBUTES", noSlot, false}}, {{"SHOW EVENTS", noSlot, false}}, {{"SHOW BASES", noSlot, false}},
-	{{"SHOW SEGMENTS", noSlot, false}, {"OF CONTACT", slotID, false}},
+	{{"SHOW SEGMENTS", noSlot, false}, {"OF CONTACT", slotID, true}, {"REFRESH EVERY", slotDuration, false}},
 	{{"SHOW CONTACT", slotID, false}, {"LIMIT", slotNumber, false}},
 	{{"SHOW HISTORY OF SEGMENT", slotSegment, false}, {"LIMIT", slotNumber, false}},
 	{{"SHOW QUERIES", noSlot, false}}, {{"SHOW STORAGE", noSlot, false}},

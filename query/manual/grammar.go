@@ -14,7 +14,7 @@ var conditions string
 // hookNames are the productions that stand for what hooks read, where the name is not the hook's own.
 var hookNames = map[string]string{
 	"cond": "condition", "need": "condition", "key": "value", "file": "text", "number": "int", "type": "typeName", "order": "orders",
-	"fields": "fields", "ids": "values", "listValues": "values", "group": "groups", "select": "selectStatement", "url": "value", "replay": "value",
+	"fields": "fields", "ids": "values", "contacts": "values", "listValues": "values", "group": "groups", "select": "selectStatement", "url": "value", "replay": "value",
 	"password": "value",
 }
 

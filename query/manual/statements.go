@@ -24,7 +24,7 @@ var Examples = map[string][]string{
 	"DESCRIBE":         {"DESCRIBE contacts", "DESCRIBE EVENT purchase"},
 	"SHOW CONTACT":     {"SHOW CONTACT 'anna' LIMIT 5"},
 	"SHOW HISTORY":     {"SHOW HISTORY OF SEGMENT buyers LIMIT 7"},
-	"SHOW SEGMENTS":    {"SHOW SEGMENTS", "SHOW SEGMENTS OF CONTACT 'anna'"},
+	"SHOW SEGMENTS":    {"SHOW SEGMENTS", "SHOW SEGMENTS OF CONTACT 'anna'", "SHOW SEGMENTS OF CONTACTS 'anna', 'ben' REFRESH EVERY 5m"},
 	"SHOW":             {"SHOW EVENTS", "SHOW LISTS", "SHOW STORAGE"},
 	"CREATE BASE":      {"CREATE BASE store WITH (timezone = 'Europe/Warsaw', spread = 4)"},
 	"CREATE ATTRIBUTE": {"CREATE ATTRIBUTE phone TEXT PERSONAL", "CREATE ATTRIBUTE IF NOT EXISTS phone TEXT PERSONAL"},

@@ -32,14 +32,37 @@ func (s *showStmt) node() (ast.Stmt, error) {
 }
 
 type showSegmentsStmt struct {
-	Of *keyHook `parser:"'SHOW' 'SEGMENTS' ( 'OF' 'CONTACT' @@ )?"`
+	One     *keyHook      `parser:"'SHOW' 'SEGMENTS' ( 'OF' ( 'CONTACT' @@"`
+	Some    *contactsHook `parser:"| 'CONTACTS' @@ )"`
+	Refresh *durationHook `parser:"( 'REFRESH' 'EVERY' @@ )? )?"`
 }
 
 func (s *showSegmentsStmt) node() (ast.Stmt, error) {
-	if s.Of == nil {
+	n := &ast.ShowSegmentsOf{}
+	switch {
+	case s.One != nil:
+		n.ID = s.One.X
+	case s.Some != nil:
+		n.IDs = s.Some.L
+	default:
 		return &ast.Show{Kind: ast.ShowSegments}, nil
 	}
-	return &ast.ShowSegmentsOf{ID: s.Of.X}, nil
+	if s.Refresh != nil {
+		n.Refresh = s.Refresh.X
+	}
+	return n, nil
+}
+
+// contactsHook is the ids after OF CONTACTS.
+type contactsHook struct{ L []ast.Expr }
+
+func (h *contactsHook) Parse(toks *lexer.PeekingLexer) error {
+	return read(toks, &h.L, func(p *parser) ([]ast.Expr, error) {
+		if p.punct("(") {
+			return nil, p.expected("an id in single quotes").hint("write the ids without brackets: OF CONTACTS 'c1', 'c2'")
+		}
+		return p.ids()
+	})
 }
 
 type showContactStmt struct {

@@ -253,6 +253,9 @@ func (g *generator) explored() ast.Stmt {
 	case 1:
 		return &ast.Describe{Kind: ast.DescribeKind(g.IntN(9)), Name: *g.name()}
 	case 2:
+		if g.one(2) {
+			return &ast.ShowSegmentsOf{IDs: several(g, 1, 2, g.key), Refresh: g.duration()}
+		}
 		return &ast.ShowSegmentsOf{ID: g.key()}
 	case 3:
 		return &ast.Kill{Query: &ast.Literal{Kind: ast.LitInt, Text: "17"}}

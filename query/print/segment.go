@@ -23,8 +23,7 @@ func (p *printer) explore(s ast.Stmt) {
 			p.words(" LIMIT ", s.Limit.Text)
 		}
 	case *ast.ShowSegmentsOf:
-		p.WriteString("SHOW SEGMENTS OF CONTACT ")
-		p.expr(s.ID, levelSum)
+		p.segmentsOf(s)
 	case *ast.Describe:
 		p.WriteString("DESCRIBE ")
 		if s.Kind != ast.DescribeAny {
@@ -93,6 +92,19 @@ func (p *printer) alterSegment(s *ast.AlterSegment) {
 		p.WriteString(" REMOVE ")
 	}
 	p.sums(s.IDs)
+}
+
+func (p *printer) segmentsOf(s *ast.ShowSegmentsOf) {
+	if s.ID != nil {
+		p.WriteString("SHOW SEGMENTS OF CONTACT ")
+		p.expr(s.ID, levelSum)
+	} else {
+		p.WriteString("SHOW SEGMENTS OF CONTACTS ")
+		p.sums(s.IDs)
+	}
+	if s.Refresh != nil {
+		p.words(" REFRESH EVERY ", s.Refresh.Text)
+	}
 }
 
 // group writes GROUP BY and HAVING.

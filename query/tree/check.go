@@ -26,7 +26,8 @@ var optional = map[string]bool{
 	"Select.Where": true, "Select.Group": true, "Select.Having": true, "Select.Order": true, "Select.Limit": true, "Select.AsOf": true,
 	"Update.Where": true, "DeleteEvents.Where": true,
 	"CreateSegment.Where": true, "CreateSegment.File": true, "CreateSegment.IDs": true, "CreateSegment.Refresh": true,
-	"ExplainContact.AsOf": true, "Describe.Name": true, "ShowContact.Limit": true, "ShowHistory.Limit": true, "CreateBase.Options": true,
+	"ExplainContact.AsOf": true, "Describe.Name": true, "ShowSegmentsOf.ID": true, "ShowSegmentsOf.IDs": true, "ShowSegmentsOf.Refresh": true,
+	"ShowContact.Limit": true, "ShowHistory.Limit": true, "CreateBase.Options": true,
 	"CreateEvent.Fields": true, "CreateEvent.ID": true, "CreateEvent.Keep": true, "AlterEvent.Add": true, "AlterEvent.Drop": true, "AlterEvent.Retype": true,
 	"Upsert.Set": true, "Track.Time": true, "Track.EventID": true, "Track.Props": true, "CopyFrom.Map": true, "CopyFrom.Options": true, "CopyFrom.RejectsTo": true, "CopyTo.Options": true,
 	"CreateSegment.Map": true, "CreateSegment.Options": true, "CreateSegment.RejectsTo": true,
@@ -65,6 +66,8 @@ func missing(v reflect.Value) string {
 		return needsIf(!x.Star && x.X == nil, "an x or star")
 	case ast.GroupSets:
 		return needsIf(len(x.Segments) == 0 && x.Waterfall == nil, "segments or a waterfall")
+	case ast.ShowSegmentsOf:
+		return needsIf((x.ID == nil) == (x.IDs == nil), "either id or ids")
 	case ast.CreateSegment:
 		return needsIf(x.Where == nil && x.File == nil && x.IDs == nil, "where, a file or ids")
 	case ast.CreateList:

@@ -103,6 +103,38 @@ func refreshOf(every *ast.Literal) (int64, error) {
 	return d.MS, nil
 }
 
+// MaxContactsAsked bounds the ids of SHOW SEGMENTS OF CONTACTS.
+const MaxContactsAsked = 1000
+
+// SegmentsOf binds SHOW SEGMENTS OF. It returns each id once, in the statement's order, and REFRESH EVERY in ms, 0 without.
+func SegmentsOf(s *ast.ShowSegmentsOf, opt bind.Options) (ids []string, refresh int64, err error) {
+	if s.Refresh != nil {
+		if refresh, err = refreshOf(s.Refresh); err != nil {
+			return nil, 0, err
+		}
+	}
+	if s.ID != nil {
+		id, err := ContactID(s.ID, opt)
+		return []string{id}, refresh, err
+	}
+	if err := bind.CheckParameters(s, opt.Params); err != nil {
+		return nil, 0, err
+	}
+	if ids, err = SegmentIDs(s.IDs, opt); err != nil {
+		return nil, 0, err
+	}
+	if len(ids) > MaxContactsAsked {
+		return nil, 0, diag.New(diag.Limit, s.IDs[len(s.IDs)-1].Span(), "the segments of at most %d contacts are asked at once, not of %d", MaxContactsAsked, len(ids)).
+			WithHint("ask several times, or list the members of one segment: SELECT id FROM contacts WHERE IN SEGMENT …")
+	}
+	seen := make(map[string]bool, len(ids))
+	return slices.DeleteFunc(ids, func(id string) bool {
+		twice := seen[id]
+		seen[id] = true
+		return twice
+	}), refresh, nil
+}
+
 // creatable checks what needs no look at the condition.
 func creatable(s *ast.CreateSegment, sch *schema.Schema, old *schema.Segment, exists bool) error {
 	if err := checkName(s.Name.At, "a segment", s.Name.Name, nil); err != nil {

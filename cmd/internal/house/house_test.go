@@ -34,7 +34,7 @@ var floors = [][]string{
 	{"cluster/policy", "cluster/audit"},
 	{"cluster/things", "cluster/merge"},
 	{"cluster/node"},
-	{"cluster/live"},
+	{"cluster/live", "cluster/contactsets"},
 	{"cluster/trigger"},
 	{"cluster/webhook"},
 	{"cluster/catalog"},

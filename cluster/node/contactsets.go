@@ -1,0 +1,116 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/musterdb/muster/cluster/contactsets"
+	"github.com/musterdb/muster/cluster/history"
+	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// sweepConditionsEvery is for how long at least the compiled conditions of a base that nobody asks are kept.
+const sweepConditionsEvery = 15 * time.Minute
+
+type contactSetsQuestion struct {
+	IDs      []string
+	Versions []uint64 // of the base's tables
+	Clock    int64
+	Refresh  int64
+}
+
+// ContactSets returns the sets of some contacts, in the order of their ids. refresh is contactsets.Question.Refresh. The node that
+// has a contact evaluates its conditions, so the contact's events do not travel.
+func (n *Node) ContactSets(ctx context.Context, sch *schema.Schema, ids []string, clock, refresh int64) ([]contactsets.Contact, error) {
+	groups := groupsOfContacts(ids, sch)
+	if live.Any(sch) {
+		n.tryCatchUpLive(ctx, sch, groups)
+	}
+	shares, err := contactSetsInspection.ask(ctx, n, groups, sch, contactSetsQuestion{ids, contactsets.Versions(sch, n.Tables(sch)), clock, refresh})
+	if errors.Is(err, errNoInspection) {
+		return n.storedContactSets(ctx, sch, ids, clock)
+	} else if err != nil {
+		return nil, err
+	}
+	all := make([]contactsets.Contact, len(ids))
+	for _, share := range shares {
+		for i, c := range share {
+			if c.Found {
+				all[i] = c
+			}
+		}
+	}
+	return all, nil
+}
+
+// contactSetsInspection answers for all ids. Those of other shares are not found.
+var contactSetsInspection = inspection[contactSetsQuestion, []contactsets.Contact]{contactSetsCall, func(ctx context.Context, in inspected, q contactSetsQuestion) ([]contactsets.Contact, error) {
+	lookup, err := in.n.conditions.Lookup(ctx, contactsets.Question{
+		Schema: in.schema, Versions: q.Versions, Clock: q.Clock, Refresh: q.Refresh,
+		Find: func(ctx context.Context, q *plan.Query) ([]byte, error) {
+			return in.n.findBoundaries(ctx, q, in.schema)
+		},
+	}, in.n.Tables)
+	all := make([]contactsets.Contact, len(q.IDs))
+	for i := 0; i < len(all) && err == nil; i++ {
+		all[i], err = in.setsOf(ctx, lookup, q.IDs[i])
+	}
+	return all, err
+}}
+
+// contactSetsCall is an inspection that nodes of the release before lack.
+const contactSetsCall = "contact sets"
+
+func (in inspected) setsOf(ctx context.Context, lookup *contactsets.Lookup, id string) (c contactsets.Contact, err error) {
+	home := groupOfContact([]byte(id), in.schema)
+	i := slices.IndexFunc(in.groups, func(g *dataGroup) bool { return g.id == home })
+	if i < 0 {
+		return c, nil
+	}
+	if shard := in.groups[i].sm.shard(in.schema.Base); shard != nil {
+		c, err = lookup.Contact(ctx, shard, []byte(id))
+	}
+	sets := lookup.Sets()
+	if err != nil || !slices.ContainsFunc(c.In, func(m contactsets.Member) bool { return sets[m.Set].Segment.Live() }) {
+		return c, err
+	}
+	err = in.n.eachHistory(ctx, in.groups[i:i+1], in.schema, func(ctx context.Context, _ int, shard history.Shard) error {
+		recorded, err := shard.Contact(ctx, in.schema, id, 0)
+		noteEntries(c, sets, &recorded)
+		return err
+	})
+	return c, err
+}
+
+// noteEntries says since when a contact is in its live segments.
+func noteEntries(c contactsets.Contact, sets []contactsets.Set, recorded *history.Contact) {
+	for i, m := range c.In {
+		if t, ok := recorded.Last[sets[m.Set].Segment.ID]; ok && t.Entered() {
+			c.In[i].Since = t.At
+		}
+	}
+}
+
+// storedContactSets is ContactSets during an upgrade, with the calls that every release has. All conditions are open.
+func (n *Node) storedContactSets(ctx context.Context, sch *schema.Schema, ids []string, clock int64) ([]contactsets.Contact, error) {
+	all, sets := make([]contactsets.Contact, len(ids)), contactsets.Sets(sch)
+	for i, id := range ids {
+		c, found, err := n.Contact(ctx, sch, id, clock, 0)
+		if err != nil {
+			return nil, err
+		} else if !found {
+			continue
+		}
+		recorded, err := n.ContactHistory(ctx, sch, id, 0)
+		if err != nil {
+			return nil, err
+		}
+		all[i] = contactsets.Stored(sch, &c)
+		noteEntries(all[i], sets, &recorded)
+	}
+	return all, nil
+}
