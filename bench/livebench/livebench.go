@@ -1,5 +1,6 @@
 // Package livebench owns the benchmark of live segments: the same writes, restarts and load on two copies of the benchmark's base,
-// one without live segments and one with them. It fails unless the transitions add up to the members.
+// one without live segments and one with them. It fails unless the transitions add up to the members. It also measures
+// what the segments of one contact cost (SegmentsOf).
 package livebench
 
 import (
@@ -112,14 +113,20 @@ func copyData(from, to string) error {
 
 func (r *run) data() string { return filepath.Join(r.dir, "data") }
 
-func (r *run) measure(ctx context.Context) (err error) {
+// start opens a server on a copy of the base.
+func (r *run) start() (err error) {
 	r.rows, r.clock.at = rows{r.Base, rand.New(rand.NewPCG(r.Base.Seed, 2))}, r.Base.Clock.Add(time.Hour)
 	r.clock.start()
 	if err := errors.Join(os.RemoveAll(r.data()), copyData(r.Data, r.data())); err != nil {
 		return err
 	}
 	syscall.Sync() // else the first writes would wait for the copy
-	if r.server, err = open(r.data(), &r.clock); err != nil {
+	r.server, err = open(r.data(), &r.clock)
+	return err
+}
+
+func (r *run) measure(ctx context.Context) (err error) {
+	if err := r.start(); err != nil {
 		return err
 	}
 	for _, step := range []func(context.Context) error{r.makeRoom, r.create, r.checkedWrites, r.restarts, r.load} {

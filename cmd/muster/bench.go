@@ -43,6 +43,7 @@ type benchCmd struct {
 	Loading string        `name:"profile-load" help:"File for a CPU profile of the load." placeholder:"FILE"`
 	ByHand  bool          `help:"Ask instead, in turns with Muster, programs written by hand for each of Q1–Q13 over flat arrays: what the machine allows. They need 1 GB of memory for 10 million contacts."`
 	Living  int           `help:"Measure instead what so many live segments cost writes, restarts and a load. The writes take as long as --clients says, or a minute." placeholder:"SEGMENTS"`
+	Contact int           `name:"segments-of" help:"Measure instead what SHOW SEGMENTS OF CONTACT costs with so many segments." placeholder:"SEGMENTS"`
 	Explain bool          `help:"Show first how each question is answered, and how much of the columns and events it reads."`
 	Page    string        `help:"Markdown page into which the figures are put as well, with a picture." placeholder:"FILE"`
 }
@@ -75,8 +76,8 @@ func (c *benchCmd) measure(ctx context.Context, io streams) (*bench.Chart, error
 	if c.Contacts < 1 {
 		return nil, usagef("--contacts must be at least 1")
 	}
-	if c.Living > 0 && (c.Plain || c.NoEvents || c.Page != "") {
-		return nil, usagef("--living needs the whole base and prints its figures: leave --plain, --no-events and --page out")
+	if (c.Living > 0 || c.Contact > 0) && (c.Plain || c.NoEvents || c.Page != "") {
+		return nil, usagef("--living and --segments-of need the whole base and print their figures: leave --plain, --no-events and --page out")
 	}
 	name := fmt.Sprintf("%d-%d", c.Contacts, map[bool]int{true: 12, false: 20}[c.Plain])
 	if c.NoEvents {
@@ -95,6 +96,9 @@ func (c *benchCmd) measure(ctx context.Context, io streams) (*bench.Chart, error
 		if err := c.load(ctx, io, cfg, files, data); err != nil {
 			return nil, err
 		}
+	}
+	if c.Contact > 0 {
+		return nil, c.segmentsOf(ctx, io, cfg, data)
 	}
 	if c.Living > 0 {
 		return nil, c.living(ctx, io, cfg, data)

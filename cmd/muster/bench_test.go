@@ -52,3 +52,14 @@ func TestBenchLiving(t *testing.T) {
 		t.Errorf("the stalls were not measured:\n%s", out.String())
 	}
 }
+
+func TestBenchSegmentsOf(t *testing.T) {
+	var out, failed bytes.Buffer
+	args := []string{"bench", "--contacts", "3000", "--dir", t.TempDir(), "--segments-of", "40", "--clients", "100ms"}
+	if code := run(context.Background(), args, streams{out: &out, err: &failed}); code != exitOK {
+		t.Fatalf("ended with %d: %s", code, failed.String())
+	}
+	if !regexp.MustCompile(`(?s)one contact, 40 segments \| 2000 \| [1-9].*the same, exact \| 3 \| [1-9]`).Match(out.Bytes()) {
+		t.Errorf("contacts are in no segments:\n%s", out.String())
+	}
+}

@@ -34,3 +34,11 @@ func (c *benchCmd) living(ctx context.Context, io streams, cfg gen.Config, data 
 		},
 	})
 }
+
+// segmentsOf measures the segments of single contacts on a copy of the data.
+func (c *benchCmd) segmentsOf(ctx context.Context, io streams, cfg gen.Config, data string) error {
+	return livebench.SegmentsOf(ctx, io.out, livebench.Config{
+		Base: cfg, Data: data, Segments: c.Contact, For: cmp.Or(c.Clients, 10*time.Second),
+		Profile: func(bool) (func() error, error) { return profileTo(c.Profile) },
+	})
+}
