@@ -46,7 +46,8 @@ func (m *matrix) ways() []way {
 func isRoute(request string) bool { return strings.Fields(request)[1][0] == '/' }
 
 // routeBodies are by the last part of the path.
-var routeBodies = map[string]string{"contacts": `{"id": "c7"}`, "c1": `{"age": 36}`, "merge": `{"from": "c7"}`, "uploaded": `{"id": "c1"}`}
+var routeBodies = map[string]string{"contacts": `{"id": "c7"}`, "c1": `{"age": 36}`, "merge": `{"from": "c7"}`, "uploaded": `{"id": "c1"}`,
+	"memberships": `{"ids": ["c1", "c2"]}`}
 
 func (m *matrix) overHTTP(request string) (reply, bool) {
 	if !isRoute(request) {

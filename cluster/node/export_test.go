@@ -9,6 +9,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/contactsets"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -103,4 +104,9 @@ func (n *Node) CopyCut(ctx context.Context, before func(group string)) (images i
 // SaveProgress does what a trigger's sender on this node would.
 func (n *Node) SaveProgress(ctx context.Context, p *catalog.Progress) error {
 	return triggerHost{n}.Save(ctx, 1, p)
+}
+
+// StoredContactSets is ContactSets where a node is of the release before.
+func (n *Node) StoredContactSets(ctx context.Context, sch *schema.Schema, ids []string, clock int64) ([]contactsets.Contact, error) {
+	return n.storedContactSets(ctx, sch, ids, clock)
 }

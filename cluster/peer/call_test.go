@@ -140,6 +140,9 @@ func TestCallsThatRunNoHandler(t *testing.T) {
 		}
 		_, err := Call[string, string](t.Context(), p.a, "b", "unknown", "")
 		wantError(t, err, ErrUnreachable)
+		if !NotServed(err) || NotServed(unreachable("b", io.EOF)) {
+			t.Errorf("NotServed does not tell %v from a node that is down", err)
+		}
 		_, err = CallAddress[string, string](t.Context(), p.a, "B", "echo", "")
 		wantError(t, err, ErrUnreachable)
 		wantError(t, callEcho(t.Context(), p.a, "pooled"), nil)
