@@ -45,6 +45,7 @@ var avx2 = version{
 	unscale: wideUnscale,
 
 	arithmetic: avx2Arithmetic,
+	addCodes8:  wideAddCodes(addCodes8AVX2), addCodes16: wideAddCodes(addCodes16AVX2),
 }
 
 var avx512 = version{
@@ -78,6 +79,7 @@ var avx512 = version{
 	unscale: wideUnscale,
 
 	arithmetic: avx2Arithmetic,
+	addCodes8:  wideAddCodes(addCodes8AVX2), addCodes16: wideAddCodes(addCodes16AVX2),
 }
 
 // split returns how many whole words x answers, and checks that out has a word for each 64 values begun.

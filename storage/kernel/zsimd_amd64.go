@@ -125,6 +125,16 @@ func setRowsBTS(out *[1024]uint64, rows *uint16, n int)
 //go:noescape
 func rows32BMI(out *uint32, x *uint64, n int, first uint32)
 
+// addCodes8AVX2 is AddCodes of whole words.
+//
+//go:noescape
+func addCodes8AVX2(dst *uint16, x *uint8, words int, mul uint16, add uint16)
+
+// addCodes16AVX2 is AddCodes of whole words.
+//
+//go:noescape
+func addCodes16AVX2(dst *uint16, x *uint16, words int, mul uint16, add uint16)
+
 // fetchLines has n > 0 cache lines brought from memory while the caller goes on.
 //
 //go:noescape

@@ -1242,6 +1242,88 @@ few:
 	JNZ  rows32BMI
 	RET
 
+// func addCodes8AVX2(dst *uint16, x *uint8, words int, mul uint16, add uint16)
+// Requires: AVX, AVX2
+TEXT ·addCodes8AVX2(SB), NOSPLIT, $0-28
+	MOVQ         dst+0(FP), AX
+	MOVQ         x+8(FP), CX
+	MOVQ         words+16(FP), DX
+	MOVWLZX      mul+24(FP), BX
+	VMOVD        BX, X0
+	VPBROADCASTW X0, Y0
+	MOVWLZX      add+26(FP), BX
+	VMOVD        BX, X1
+	VPBROADCASTW X1, Y1
+
+word:
+	VPMOVZXBW (CX), Y2
+	VPMULLW   Y0, Y2, Y2
+	VPADDW    Y1, Y2, Y2
+	VPADDW    (AX), Y2, Y2
+	VMOVDQU   Y2, (AX)
+	VPMOVZXBW 16(CX), Y2
+	VPMULLW   Y0, Y2, Y2
+	VPADDW    Y1, Y2, Y2
+	VPADDW    32(AX), Y2, Y2
+	VMOVDQU   Y2, 32(AX)
+	VPMOVZXBW 32(CX), Y2
+	VPMULLW   Y0, Y2, Y2
+	VPADDW    Y1, Y2, Y2
+	VPADDW    64(AX), Y2, Y2
+	VMOVDQU   Y2, 64(AX)
+	VPMOVZXBW 48(CX), Y2
+	VPMULLW   Y0, Y2, Y2
+	VPADDW    Y1, Y2, Y2
+	VPADDW    96(AX), Y2, Y2
+	VMOVDQU   Y2, 96(AX)
+	ADDQ      $0x00000040, CX
+	ADDQ      $0x00000080, AX
+	DECQ      DX
+	JNZ       word
+	VZEROUPPER
+	RET
+
+// func addCodes16AVX2(dst *uint16, x *uint16, words int, mul uint16, add uint16)
+// Requires: AVX, AVX2
+TEXT ·addCodes16AVX2(SB), NOSPLIT, $0-28
+	MOVQ         dst+0(FP), AX
+	MOVQ         x+8(FP), CX
+	MOVQ         words+16(FP), DX
+	MOVWLZX      mul+24(FP), BX
+	VMOVD        BX, X0
+	VPBROADCASTW X0, Y0
+	MOVWLZX      add+26(FP), BX
+	VMOVD        BX, X1
+	VPBROADCASTW X1, Y1
+
+word:
+	VMOVDQU (CX), Y2
+	VPMULLW Y0, Y2, Y2
+	VPADDW  Y1, Y2, Y2
+	VPADDW  (AX), Y2, Y2
+	VMOVDQU Y2, (AX)
+	VMOVDQU 32(CX), Y2
+	VPMULLW Y0, Y2, Y2
+	VPADDW  Y1, Y2, Y2
+	VPADDW  32(AX), Y2, Y2
+	VMOVDQU Y2, 32(AX)
+	VMOVDQU 64(CX), Y2
+	VPMULLW Y0, Y2, Y2
+	VPADDW  Y1, Y2, Y2
+	VPADDW  64(AX), Y2, Y2
+	VMOVDQU Y2, 64(AX)
+	VMOVDQU 96(CX), Y2
+	VPMULLW Y0, Y2, Y2
+	VPADDW  Y1, Y2, Y2
+	VPADDW  96(AX), Y2, Y2
+	VMOVDQU Y2, 96(AX)
+	ADDQ    $0x00000080, CX
+	ADDQ    $0x00000080, AX
+	DECQ    DX
+	JNZ     word
+	VZEROUPPER
+	RET
+
 // func fetchLines(p *byte, n int)
 // Requires: MMX+
 TEXT ·fetchLines(SB), NOSPLIT, $0-16

@@ -34,6 +34,8 @@ func main() {
 	lookUp16()
 	setRows()
 	listRows()
+	addCodes("addCodes8AVX2", 8)
+	addCodes("addCodes16AVX2", 16)
 	fetchLines()
 	words512()
 	words256()
