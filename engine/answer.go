@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/engine/eval"
 	"github.com/musterdb/muster/engine/leaf"
+	"github.com/musterdb/muster/engine/order"
 	"github.com/musterdb/muster/engine/rows"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
@@ -76,6 +77,19 @@ func (s *Shard) Select(ctx context.Context, q *plan.Query, sch *schema.Schema, e
 		}
 	}
 	return err
+}
+
+// Ranked hands the rows that each shard has of an ordered plan to emit, as Select does, from the pool's workers. The shards share
+// the bound of a limit, so together they may hand over fewer rows than each would alone.
+func Ranked(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema, emit func(shard int, rec arrow.Record) error) error {
+	a, bound := asked[*rows.Program]{q, sch, rows.Compile}, &order.Bound{}
+	return pool.Each(ctx, len(shards), func(ctx context.Context, i int) error {
+		add := func(rec arrow.Record) error { return emit(i, rec) }
+		if AsksForOne(q) {
+			return shards[i].Select(ctx, q, sch, add)
+		}
+		return a.pinned(shards[i], func(p *rows.Program) error { return p.Rank(ctx, bound, add) })
+	})
 }
 
 // program is a plan that eval, rows or grouped has compiled.

@@ -91,9 +91,7 @@ func (p *localPart) evaluate(ctx context.Context, add func(groupID, arrow.Record
 	case opGroups:
 		out.table, err = engine.GroupTable(ctx, p.n.pool, shards, p.query, p.schema)
 	case opRanked:
-		err = p.n.pool.Each(ctx, len(shards), func(ctx context.Context, i int) error {
-			return shards[i].Select(ctx, p.query, p.schema, func(rec arrow.Record) error { return add(groups[i].id, rec) })
-		})
+		err = engine.Ranked(ctx, p.n.pool, shards, p.query, p.schema, func(i int, rec arrow.Record) error { return add(groups[i].id, rec) })
 	case opExplain, opAnalyze:
 		out.explanation, out.rows, err = p.explain(ctx, add)
 	case opBoundaries:

@@ -1,15 +1,11 @@
 package answer
 
 import (
-	"bytes"
-	"cmp"
-	"container/heap"
-
 	"github.com/apache/arrow/go/v17/arrow"
-	"github.com/apache/arrow/go/v17/arrow/array"
 
+	"github.com/musterdb/muster/engine/gather"
+	"github.com/musterdb/muster/engine/order"
 	"github.com/musterdb/muster/engine/reserve"
-	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
 )
@@ -151,95 +147,31 @@ func (m *Merger) Close() {
 	}
 }
 
-// mergeOrdered merges the parts, each sorted in itself.
+// mergeOrdered merges the parts, each sorted in itself. A contact is in one part only, so its id decides between parts.
 func (m *Merger) mergeOrdered() error {
 	defer m.Close()
-	b := NewBatcher(AnswerSchema(m.query), m.emit)
-	defer b.Release()
-	h := &heads{order: m.query.Order}
+	runs := make([][]arrow.Record, len(m.parts))
 	for i := range m.parts {
-		if c := (&head{part: i, records: m.parts[i].records}); c.settle() {
-			h.heads = append(h.heads, c)
-		}
+		runs[i] = m.parts[i].records
 	}
-	heap.Init(h)
-	for ; len(h.heads) > 0 && m.left != 0; m.left-- {
-		first := h.heads[0]
-		if err := m.appendHead(b, first); err != nil {
-			return err
-		}
-		first.row++
-		if first.settle() {
-			heap.Fix(h, 0)
-		} else {
-			heap.Pop(h)
-		}
+	terms := append(OrderTerms(m.query), order.Term{Column: len(m.query.Items)})
+	return order.Merge(runs, terms, m.query.Limit, OutputOf(AnswerSchema(m.query), m.emit))
+}
+
+// OrderTerms returns the terms of ORDER BY, for rows that have a column for each item.
+func OrderTerms(q *plan.Query) []order.Term {
+	var terms []order.Term
+	for _, o := range q.Order {
+		terms = order.Then(terms, order.Term{Column: o.Item, Desc: o.Desc})
 	}
-	return b.Flush()
+	return terms
 }
 
-func (m *Merger) appendHead(b *Batcher, h *head) error {
-	cells := make([]scalar.Value, m.query.Visible)
-	size := 0
-	for i := range cells {
-		cells[i] = h.cell(i)
-		size += CellBytes(&cells[i])
+// OutputOf returns an output that makes records of a schema of the first columns of sorted rows.
+func OutputOf(s *arrow.Schema, emit func(arrow.Record) error) *order.Output {
+	out := &order.Output{Batch: gather.New(s, MaxBatchRows, MaxBatchBytes), Columns: make([]int, s.NumFields()), Emit: emit}
+	for k := range out.Columns {
+		out.Columns[k] = k
 	}
-	if err := b.Room(1, size); err != nil {
-		return err
-	}
-	for i := range cells {
-		if err := AppendCell(b.Build.Field(i), &cells[i], m.query.Items[i].X.Type()); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// head is the first row of a part that is not merged yet.
-type head struct {
-	part    int
-	records []arrow.Record
-	row     int
-}
-
-// settle moves past records that are used up; false at the part's end.
-func (h *head) settle() bool {
-	for len(h.records) > 0 && int64(h.row) >= h.records[0].NumRows() {
-		h.records, h.row = h.records[1:], 0
-	}
-	return len(h.records) > 0
-}
-
-func (h *head) cell(i int) scalar.Value { return CellAt(h.records[0].Column(i), h.row) }
-
-func (h *head) tie() []byte {
-	rec := h.records[0]
-	return rec.Column(int(rec.NumCols()) - 1).(*array.Binary).Value(h.row)
-}
-
-// heads is a heap of the parts' first rows. A contact is in one part only, so the contact's id decides
-// between parts and the part's number never has to.
-type heads struct {
-	order []plan.Order
-	heads []*head
-}
-
-func (h *heads) Len() int { return len(h.heads) }
-
-func (h *heads) Less(i, j int) bool {
-	a, b := h.heads[i], h.heads[j]
-	return cmp.Or(CompareCellsBy(h.order, a.cell, b.cell), bytes.Compare(a.tie(), b.tie()), cmp.Compare(a.part, b.part)) < 0
-}
-
-func (h *heads) Swap(i, j int) { h.heads[i], h.heads[j] = h.heads[j], h.heads[i] }
-
-// Push adds a head; use heap.Push.
-func (h *heads) Push(x any) { h.heads = append(h.heads, x.(*head)) }
-
-// Pop removes the head that heap.Pop has moved to the end.
-func (h *heads) Pop() any {
-	last := h.heads[len(h.heads)-1]
-	h.heads = h.heads[:len(h.heads)-1]
-	return last
+	return out
 }

@@ -24,9 +24,9 @@ func (b *Batch) Column(k int, c *column.Chunk, rows []uint32) int {
 	n := len(rows)
 	switch to.typ.ID() {
 	case arrow.STRING:
-		n = to.addTexts(c, rows, b.maxBytes)
+		n = to.addTexts(c, rows, b.textLimit(to))
 	case arrow.LIST:
-		n = to.addSets(c, rows, b.maxBytes, &b.set)
+		n = to.addSets(c, rows, b.textLimit(to), &b.set)
 	case arrow.BOOL:
 		to.addBits(c, rows)
 	case arrow.FLOAT64:
@@ -43,20 +43,13 @@ func (b *Batch) Column(k int, c *column.Chunk, rows []uint32) int {
 	return n
 }
 
-// Times adds instants to column k, which are not null.
-func (b *Batch) Times(k int, times []int64) {
-	to := &b.cols[k]
-	to.ints = append(to.ints, times...)
-	to.allValid(len(times))
-}
-
 // IDs adds contact ids to column k: of rows of a column of INT, which are printed, or of plain TEXT, as
 // storage.IDs has them. Rows need not ascend.
 func (b *Batch) IDs(k int, ids *column.Chunk, rows []uint32) int {
 	to := &b.cols[k]
 	to.begin(len(rows))
 	if ids.Type().Kind == schema.KindText {
-		n := to.addTexts(ids, rows, b.maxBytes)
+		n := to.addTexts(ids, rows, b.textLimit(to))
 		to.noteNulls(ids, rows[:n])
 		return n
 	}
@@ -76,7 +69,7 @@ func (b *Batch) IDs(k int, ids *column.Chunk, rows []uint32) int {
 func (c *cells) addNulls(n int) {
 	switch c.typ.ID() {
 	case arrow.NULL:
-	case arrow.STRING, arrow.LIST:
+	case arrow.STRING, arrow.BINARY, arrow.LIST:
 		c.begin(n)
 		for range n {
 			c.ends = append(c.ends, c.ends[len(c.ends)-1])
@@ -167,6 +160,8 @@ func (c *cells) zero(i int) {
 		c.decimals[i] = decimal128.Num{}
 	case len(c.floats) > 0:
 		c.floats[i] = 0
+	case len(c.bits) > 0:
+		c.bits[i>>3] &^= 1 << (i & 7)
 	}
 }
 

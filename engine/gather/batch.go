@@ -5,7 +5,6 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
-	"github.com/apache/arrow/go/v17/arrow/memory"
 )
 
 // Batch is a record under construction. Rows are added in strides: each column takes the same rows, then
@@ -13,16 +12,15 @@ import (
 type Batch struct {
 	schema   *arrow.Schema
 	cols     []cells
-	builders []array.Builder // of columns that are not copied, made when they are asked for
 	rows     int
 	maxRows  int
 	maxBytes int
 
-	fixed  int // bytes of a row without texts
-	others int // bytes of the cells that builders hold
+	fixed int // bytes of a row without texts
 
-	ints []int64 // scratch
-	set  setScratch
+	ints  []int64 // scratch
+	nulls []uint32
+	set   setScratch
 }
 
 // Stride is the most rows that are added at once.
@@ -32,7 +30,6 @@ const Stride = 1024
 func New(s *arrow.Schema, maxRows, maxBytes int) *Batch {
 	b := &Batch{schema: s, maxRows: maxRows, maxBytes: maxBytes}
 	b.cols = make([]cells, s.NumFields())
-	b.builders = make([]array.Builder, s.NumFields())
 	for i, f := range s.Fields() {
 		b.cols[i].typ = f.Type
 		b.fixed += widthOf(f.Type)
@@ -45,7 +42,7 @@ func widthOf(t arrow.DataType) int {
 	switch t.ID() {
 	case arrow.DECIMAL128:
 		return 17
-	case arrow.DATE32, arrow.STRING, arrow.LIST:
+	case arrow.DATE32, arrow.STRING, arrow.BINARY, arrow.LIST:
 		return 5
 	case arrow.BOOL:
 		return 1
@@ -65,42 +62,29 @@ func (b *Batch) scratch(n int) []int64 {
 func (b *Batch) Rows() int { return b.rows }
 
 // Bytes returns about what the rows take.
-func (b *Batch) Bytes() int { return b.bytes(b.rows) + b.others }
+func (b *Batch) Bytes() int { return b.bytes(b.rows) }
 
 // Room returns how many rows may be added.
 func (b *Batch) Room() int { return b.maxRows - b.rows }
 
-// Builder returns the builder of a column that is not copied. Cells are added to it after End has said how
-// many rows of the stride there are.
-func (b *Batch) Builder(k int) array.Builder {
-	if b.builders[k] == nil {
-		b.builders[k] = array.NewBuilder(memory.DefaultAllocator, b.schema.Field(k).Type)
-	}
-	return b.builders[k]
-}
+// strideBytes is the most text that a column takes in one stride, unless one cell is longer.
+const strideBytes = 2 << 20
+
+// textLimit returns the length of a column's texts at which it takes no more rows of a stride.
+func (b *Batch) textLimit(c *cells) int { return min(b.maxBytes, c.textBytes(b.rows)+strideBytes) }
 
 // End ends a stride of which every column has taken at least so many rows, and returns how many of them the
-// batch keeps: fewer if it is full, which at least one row never is. sizes, nil for none, are the bytes of
-// each row's cells that go to builders; they are to be added to those for the rows kept.
-func (b *Batch) End(taken int, sizes []int) int {
+// batch keeps: fewer if it is full, which at least one row never is.
+func (b *Batch) End(taken int) int {
 	from := b.rows
-	most := min(taken, b.maxRows-from)
-	for i := range sizes[:min(len(sizes), most)] { // in place: each becomes the sum up to its row
-		if i > 0 {
-			sizes[i] += sizes[i-1]
+	kept := min(taken, b.maxRows-from)
+	if b.bytes(from+kept) > b.maxBytes {
+		fit := sort.Search(kept, func(n int) bool { return b.bytes(from+n+1) > b.maxBytes })
+		if from == 0 {
+			fit = max(fit, 1)
 		}
+		kept = min(kept, fit)
 	}
-	other := func(n int) int {
-		if n == 0 || sizes == nil {
-			return b.others
-		}
-		return b.others + sizes[n-1]
-	}
-	kept := sort.Search(most, func(n int) bool { return b.bytes(from+n+1)+other(n+1) > b.maxBytes })
-	if kept == 0 && from == 0 {
-		kept = min(1, most)
-	}
-	b.others = other(kept)
 	b.rows = from + kept
 	for i := range b.cols {
 		b.cols[i].cut(b.rows)
@@ -122,11 +106,7 @@ func (b *Batch) bytes(rows int) int {
 func (b *Batch) View() arrow.Record {
 	arrays := make([]arrow.Array, len(b.cols))
 	for i := range b.cols {
-		if b.builders[i] != nil {
-			arrays[i] = b.builders[i].NewArray()
-		} else {
-			arrays[i] = b.cols[i].array(b.rows)
-		}
+		arrays[i] = b.cols[i].array(b.rows)
 	}
 	rec := array.NewRecord(b.schema, arrays, int64(b.rows))
 	for _, a := range arrays {
@@ -147,7 +127,7 @@ func (b *Batch) Take() arrow.Record {
 
 // Reset makes the batch empty; its memory is used again.
 func (b *Batch) Reset() {
-	b.rows, b.others = 0, 0
+	b.rows = 0
 	for i := range b.cols {
 		b.cols[i].reset()
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
+	"github.com/apache/arrow/go/v17/arrow/bitutil"
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
 	"github.com/apache/arrow/go/v17/arrow/memory"
 )
@@ -60,9 +61,7 @@ func (c *cells) begin(n int) {
 func (c *cells) allValid(n int) {
 	if len(c.valid) > 0 {
 		c.growValid(c.n + n)
-		for i := c.n; i < c.n+n; i++ {
-			c.valid[i>>3] |= 1 << (i & 7)
-		}
+		bitutil.SetBitsTo(c.valid, int64(c.n), int64(n), true)
 	}
 	c.n += n
 }
@@ -166,7 +165,7 @@ func (c *cells) buffers() []*memory.Buffer {
 	switch c.typ.ID() {
 	case arrow.NULL:
 		return nil
-	case arrow.STRING:
+	case arrow.STRING, arrow.BINARY:
 		return []*memory.Buffer{c.offsets(c.ends), memory.NewBufferBytes(c.text)}
 	case arrow.LIST:
 		return []*memory.Buffer{c.offsets(c.ends)}

@@ -1,5 +1,6 @@
-// Package gather owns the copying of chosen rows out of stored columns into Arrow records: a loop for each
-// encoding, into memory that is there beforehand. What it makes shares no memory with the columns.
+// Package gather owns the copying of chosen rows into Arrow records: out of stored columns, with a loop for each
+// encoding, out of other records, and out of computed values. What it makes shares no memory with what it reads.
 //
-// It does not choose rows (engine/eval) and does not write them as text (engine/rowtext).
+// It does not choose rows (engine/eval), does not put them in order (engine/order) and does not write them as text
+// (engine/rowtext).
 package gather

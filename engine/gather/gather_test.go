@@ -197,7 +197,7 @@ func TestColumns(t *testing.T) {
 			rows := chosen(rng, n)
 			for len(rows) > 0 {
 				k := min(len(rows), 1+rng.IntN(Stride))
-				if took := b.End(b.Column(0, c, rows[:k]), nil); took != k {
+				if took := b.End(b.Column(0, c, rows[:k])); took != k {
 					t.Fatalf("%s: %d of %d rows taken", s.name, took, k)
 				}
 				for _, row := range rows[:k] {
@@ -244,7 +244,7 @@ func TestFull(t *testing.T) {
 		var want []string
 		for len(rows) > 0 {
 			stride := rows[:min(len(rows), Stride)]
-			kept := b.End(b.Column(0, c, stride), make([]int, len(stride)))
+			kept := b.End(b.Column(0, c, stride))
 			for _, row := range stride[:kept] {
 				want = append(want, slow(c, int(row)))
 			}
@@ -260,16 +260,18 @@ func TestFull(t *testing.T) {
 		}
 		check(t, s.name, b.View(), want)
 	}
-	b := New(oneColumn(arrow.PrimitiveTypes.Int64), 100, 1000)
-	sizes := slices.Repeat([]int{400}, 10)
-	if kept := b.End(10, sizes); kept != 2 {
-		t.Errorf("%d rows of 409 bytes fit into 1,000", kept)
+	b := New(oneColumn(arrow.BinaryTypes.String), 100, 1000)
+	texts := func(n, size int) int {
+		return b.End(b.Texts(0, n, func(int) ([]byte, bool) { return make([]byte, size), true }))
 	}
-	if kept := b.End(1, []int{400}); kept != 0 {
+	if kept := texts(10, 400); kept != 2 {
+		t.Errorf("%d rows of 405 bytes fit into 1,000", kept)
+	}
+	if kept := texts(1, 400); kept != 0 {
 		t.Errorf("a full batch takes %d rows", kept)
 	}
 	b.Reset()
-	if kept := b.End(1, []int{4000}); kept != 1 {
+	if kept := texts(1, 4000); kept != 1 {
 		t.Errorf("an empty batch takes %d large rows", kept)
 	}
 }
@@ -286,9 +288,9 @@ func TestOwnMemory(t *testing.T) {
 			want = append(want, slow(c, int(row)))
 		}
 		b := New(oneColumn(arrowType(s.kind)), 1<<16, 1<<20)
-		b.End(b.Column(0, c, rows), nil)
+		b.End(b.Column(0, c, rows))
 		rec := b.Take()
-		b.End(b.Column(0, s.fill(rng, slab.NewArena(alloc), 500, true), rows), nil) // the batch goes on in other memory
+		b.End(b.Column(0, s.fill(rng, slab.NewArena(alloc), 500, true), rows)) // the batch goes on in other memory
 		c.Free()
 		s.fill(rng, slab.NewArena(alloc), 500, true)
 		check(t, s.name, rec, want)
@@ -311,15 +313,15 @@ func TestIDs(t *testing.T) {
 		for _, row := range rows {
 			want = append(want, slow(c, int(row)))
 		}
-		b.End(b.IDs(0, c, rows), nil)
+		b.End(b.IDs(0, c, rows))
 		check(t, "ids", b.View(), want)
 	}
 }
 
 func TestTimes(t *testing.T) {
 	b := New(oneColumn(arrowType(schema.KindTimestamp)), 1<<16, 1<<20)
-	b.Times(0, []int64{1, 2, 3})
-	b.End(3, nil)
+	b.Words(0, []int64{1, 2, 3}, nil)
+	b.End(3)
 	check(t, "times", b.View(), []string{"1", "2", "3"})
 }
 
@@ -336,7 +338,7 @@ func BenchmarkGather(b *testing.B) {
 		b.Run(s.name, func(b *testing.B) {
 			for b.Loop() {
 				batch.Reset()
-				batch.End(batch.Column(0, c, rows), nil)
+				batch.End(batch.Column(0, c, rows))
 			}
 			b.ReportMetric(b.Elapsed().Seconds()*1e9/float64(b.N)/Stride, "ns/cell")
 		})

@@ -85,7 +85,7 @@ func (p *Program) Gather(ctx context.Context, k *Picked, from, to int, b *gather
 		rows := k.sources[i]
 		until := min(to, base+rows.n)
 		if next < until {
-			took, err := w.project(c.Source(), rows.words, next-base, until-base, b)
+			took, err := w.copyRows(c.Source(), rows.words, next-base, until-base, b)
 			if next += took; err != nil || next < until {
 				return next, answer.Failure(err)
 			}
@@ -95,41 +95,30 @@ func (p *Program) Gather(ctx context.Context, k *Picked, from, to int, b *gather
 	return next, nil
 }
 
-// project adds the rows from a rank to a rank of those set, and returns how many the batch took.
-func (w *worker) project(s *eval.Source, rows []uint64, from, to int, b *gather.Batch) (took int, err error) {
-	var lines eval.Timelines
-	if w.prog.gathers() {
-		defer w.Release(w.Mark())
+// copyRows adds the rows from a rank to a rank of those set, and returns how many the batch took.
+func (w *worker) copyRows(s *eval.Source, rows []uint64, from, to int, b *gather.Batch) (took int, err error) {
+	defer w.Release(w.Mark())
+	p := w.projector(s)
+	defer p.close()
+	if slices.ContainsFunc(w.prog.items, item.computed) {
 		some := w.Words(s.Len())
 		between(some, rows, from, to)
-		if lines, err = w.itemLines(s, some); err != nil {
+		if err := p.read(some); err != nil {
 			return 0, err
 		}
-		defer w.Free(lines)
 	}
-	p := projector{w: w, s: s, b: b, row: w.Row(lines)}
-	numbers := make([]uint32, 0, gather.Stride)
-	for c := (cursorOf(rows, from)); took < to-from; {
-		numbers = c.take(numbers[:0], min(gather.Stride, to-from-took, b.Room()))
-		if len(numbers) == 0 {
-			return took, nil
-		}
-		kept, err := p.stride(numbers)
-		if took += kept; err != nil || kept < len(numbers) {
+	for c := cursorOf(rows, from); took < to-from && b.Room() > 0; {
+		stride := c.take(p.numbers[:0], min(gather.Stride, to-from-took, b.Room()))
+		taken, err := p.stride(b, stride)
+		if err != nil {
 			return took, err
+		}
+		kept := b.End(taken)
+		if took += kept; kept < len(stride) {
+			break
 		}
 	}
 	return took, nil
-}
-
-// gathers says whether an item needs events that are gathered by contact.
-func (p *Program) gathers() bool {
-	for i := range p.items {
-		if p.items[i].NeedsTimelines() {
-			return true
-		}
-	}
-	return false
 }
 
 // between sets out to the rows of rank from up to rank to.

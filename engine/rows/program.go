@@ -1,6 +1,8 @@
 package rows
 
 import (
+	"sync"
+
 	"github.com/musterdb/muster/engine/answer"
 	"github.com/musterdb/muster/engine/eval"
 	"github.com/musterdb/muster/engine/leaf"
@@ -12,9 +14,12 @@ import (
 // Program is a SELECT without groups, compiled for one shard's view and valid as long as that. Many goroutines may use it at once.
 type Program struct {
 	*eval.Program
-	items  []eval.Expr
+	items  []item
 	pruner *pruner // of an ordered statement, if there is one
 }
+
+// item is a column of the select list.
+type item struct{ eval.Expr }
 
 // Compile prepares a bound statement for a shard. Arguments and errors are those of [eval.CompileKeeping].
 func Compile(q *plan.Query, sch *schema.Schema, v *storage.View, known eval.Known, leaves *leaf.Set) (*Program, error) {
@@ -22,9 +27,9 @@ func Compile(q *plan.Query, sch *schema.Schema, v *storage.View, known eval.Know
 	if err != nil {
 		return nil, err
 	}
-	p := &Program{items: make([]eval.Expr, len(q.Items))}
+	p := &Program{items: make([]item, len(q.Items))}
 	for i, it := range q.Items {
-		if p.items[i], err = b.Expr(it.X); err != nil {
+		if p.items[i].Expr, err = b.Expr(it.X); err != nil {
 			return nil, answer.Failure(err)
 		}
 	}
@@ -38,18 +43,23 @@ func Compile(q *plan.Query, sch *schema.Schema, v *storage.View, known eval.Know
 // worker evaluates a program in one goroutine.
 type worker struct {
 	*eval.Worker
-	prog   *Program
-	ranked eval.Ints // scratch of the pruner
+	prog    *Program
+	ranked  eval.Ints // scratch of the pruner
+	strides *strideScratch
+	project projector
 }
 
-func (p *Program) worker() *worker { return &worker{Worker: p.Worker(), prog: p} }
+var strideScratches = sync.Pool{New: func() any { return &strideScratch{} }}
 
-// itemLines gathers the events that the select list needs of the rows.
-func (w *worker) itemLines(s *eval.Source, rows []uint64) (lines eval.Timelines, err error) {
-	for i := range w.prog.items {
-		if lines, err = w.AppendTimelines(lines, &w.prog.items[i], s, rows); err != nil {
-			return nil, err
-		}
-	}
-	return lines, nil
+func (p *Program) worker() *worker {
+	return &worker{Worker: p.Worker(), prog: p, strides: strideScratches.Get().(*strideScratch)}
 }
+
+// Close gives the scratch back. The worker must not be used then.
+func (w *worker) Close() {
+	w.Worker.Close()
+	strideScratches.Put(w.strides)
+}
+
+// computed says whether the item's cells are evaluated, not copied.
+func (it item) computed() bool { return it.Stored == nil && !it.IsID && !it.IsTime }

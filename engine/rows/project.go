@@ -4,106 +4,107 @@ import (
 	"github.com/musterdb/muster/engine/answer"
 	"github.com/musterdb/muster/engine/eval"
 	"github.com/musterdb/muster/engine/gather"
-	"github.com/musterdb/muster/engine/scalar"
 )
 
-// projector copies the select list of rows of one source into a batch.
+// projector copies the select list of rows of one source into batches.
 type projector struct {
-	w   *worker
-	s   *eval.Source
-	b   *gather.Batch
-	row eval.Row
-
-	contacts []uint32 // scratch: rows of events' contacts
-	times    []int64  // scratch
+	w      *worker
+	s      *eval.Source
+	isRead bool
+	lines  eval.Timelines
+	*strideScratch
 }
 
-// stride adds rows, at most gather.Stride of them, and returns how many the batch kept. Expressions are
-// evaluated first, as their cells must be known before the batch can say where it is full.
-func (p *projector) stride(rows []uint32) (kept int, err error) {
+// strideScratch has a place for each row of a stride.
+type strideScratch struct {
+	numbers, contacts [gather.Stride]uint32
+	words             [gather.Stride]int64
+}
+
+// projector returns the worker's projector, for a source. Close it before the worker's mark is released.
+func (w *worker) projector(s *eval.Source) *projector {
+	w.project = projector{w: w, s: s, strideScratch: w.strides}
+	return &w.project
+}
+
+func (p *projector) close() { p.w.Free(p.lines) }
+
+// read gets what the items need of some rows, the first time that it is called. Only these rows may be copied.
+func (p *projector) read(rows []uint64) (err error) {
+	if p.isRead {
+		return nil
+	}
+	p.isRead = true
+	for i := range p.w.prog.items {
+		if p.lines, err = p.w.AppendTimelines(p.lines, &p.w.prog.items[i].Expr, p.s, rows); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// stride adds the items of rows, at most gather.Stride of them, and returns how many rows all columns took. The caller ends the stride.
+func (p *projector) stride(b *gather.Batch, rows []uint32) (taken int, err error) {
 	if err := p.w.Err(); err != nil {
 		return 0, err
 	}
-	items := p.w.prog.items
-	var cells [][]scalar.Value
-	var sizes []int
-	taken := len(rows)
-	for k := range items {
-		if copied(&items[k]) {
-			taken = min(taken, p.copyItem(k, rows))
+	for k := range p.w.prog.items {
+		switch it := &p.w.prog.items[k]; {
+		case it.IsID:
+			taken = p.copyIDs(b, k, rows)
+		case it.IsTime:
+			b.Words(k, p.timesOf(rows), nil)
 			continue
+		case it.Stored != nil:
+			taken = b.Column(k, p.w.Column(p.s, it.Stored), rows)
+		default:
+			if taken, err = p.rowByRow(b, k, rows); err != nil {
+				return 0, err
+			}
 		}
-		if cells == nil {
-			cells, sizes = make([][]scalar.Value, len(items)), make([]int, len(rows))
+		rows = rows[:taken]
+	}
+	return len(rows), nil
+}
+
+// copyIDs adds the ids of the contacts of rows, which are contacts themselves or events, and returns how many the batch took.
+func (p *projector) copyIDs(b *gather.Batch, k int, rows []uint32) int {
+	if p.s.IsBlock() {
+		of := p.s.Block().Rows()
+		for i, row := range rows {
+			p.contacts[i] = uint32(of[row])
 		}
-		if cells[k], err = p.evaluate(&items[k], rows, sizes); err != nil {
+		rows = p.contacts[:len(rows)]
+	}
+	return b.IDs(k, p.w.prog.View().IDColumn(p.s.Chunk()).Chunk(), rows)
+}
+
+// timesOf returns the times of events, in scratch.
+func (p *projector) timesOf(rows []uint32) []int64 {
+	for i, row := range rows {
+		p.words[i] = p.s.Block().Time(int(row))
+	}
+	return p.words[:len(rows)]
+}
+
+// rowByRow adds item k of rows as package scalar computes it, and returns how many the batch took.
+func (p *projector) rowByRow(b *gather.Batch, k int, rows []uint32) (int, error) {
+	it, r := &p.w.prog.items[k], p.w.Row(p.lines)
+	for i, row := range rows {
+		r.MoveTo(p.s, int(row))
+		v, err := it.Scalar.Value(&r)
+		if err != nil {
+			return 0, err
+		}
+		if v, err = answer.CellOf(v, it.Type); err != nil {
+			return 0, err
+		}
+		if full, err := b.Cell(k, &v); full || err != nil {
+			return i + 1, err
+		}
+		if err := p.w.Check(); err != nil {
 			return 0, err
 		}
 	}
-	kept = p.b.End(taken, sizes)
-	for k := range cells {
-		if cells[k] == nil {
-			continue
-		}
-		to := p.b.Builder(k)
-		for i := range cells[k][:kept] {
-			if err := answer.AppendCell(to, &cells[k][i], items[k].Type); err != nil {
-				return kept, err
-			}
-		}
-	}
-	return kept, nil
-}
-
-// copied says whether the item's cells are copied, not evaluated.
-func copied(it *eval.Expr) bool { return it.Stored != nil || it.IsID || it.IsTime }
-
-// copyItem copies an item of rows and returns how many the batch took.
-func (p *projector) copyItem(k int, rows []uint32) int {
-	it := &p.w.prog.items[k]
-	switch {
-	case it.IsID:
-		return p.b.IDs(k, p.w.prog.View().IDColumn(p.s.Chunk()).Chunk(), p.contactsOf(rows))
-	case it.IsTime:
-		p.times = p.times[:0]
-		for _, i := range rows {
-			p.times = append(p.times, p.s.Block().Time(int(i)))
-		}
-		p.b.Times(k, p.times)
-		return len(rows)
-	}
-	return p.b.Column(k, p.w.Column(p.s, it.Stored), rows)
-}
-
-// contactsOf returns the rows of the contacts of rows, which are contacts themselves or events.
-func (p *projector) contactsOf(rows []uint32) []uint32 {
-	if !p.s.IsBlock() {
-		return rows
-	}
-	of := p.s.Block().Rows()
-	p.contacts = p.contacts[:0]
-	for _, i := range rows {
-		p.contacts = append(p.contacts, uint32(of[i]))
-	}
-	return p.contacts
-}
-
-// evaluate computes an item of rows and adds to sizes what its cells take.
-func (p *projector) evaluate(it *eval.Expr, rows []uint32, sizes []int) ([]scalar.Value, error) {
-	out := make([]scalar.Value, len(rows))
-	for i, row := range rows {
-		p.row.MoveTo(p.s, int(row))
-		v, err := it.Scalar.Value(&p.row)
-		if err != nil {
-			return nil, err
-		}
-		if out[i], err = answer.CellOf(v, it.Type); err != nil {
-			return nil, err
-		}
-		sizes[i] += answer.CellBytes(&out[i])
-		if err := p.w.Check(); err != nil {
-			return nil, err
-		}
-	}
-	return out, nil
+	return len(rows), nil
 }

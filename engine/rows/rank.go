@@ -1,186 +1,165 @@
 package rows
 
 import (
-	"math"
-	"math/bits"
+	"context"
+	"slices"
+
+	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/engine/answer"
 	"github.com/musterdb/muster/engine/eval"
-	"github.com/musterdb/muster/engine/scalar"
-	"github.com/musterdb/muster/engine/scan"
-	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/engine/gather"
+	"github.com/musterdb/muster/engine/order"
+	"github.com/musterdb/muster/engine/reserve"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/kernel"
-	"github.com/musterdb/muster/storage/schema"
 )
 
-// pruner finds the rows that can come before the last row that a ranking keeps, by the values of the first term
-// of the order, a chunk at once. What it lets through is compared exactly.
-type pruner struct {
-	item int
-	desc bool
-	typ  plan.Type
-	col  eval.Column    // a stored column, if there is no reader
-	ints eval.IntReader // an aggregate of events, or the time of an event
-}
-
-// prunerOf returns the pruner of an ordered statement, or nil if its first term has no vector path.
-func prunerOf(b *eval.Builder, q *plan.Query) (*pruner, error) {
-	if len(q.Order) == 0 || q.Limit < 0 || q.Grouped {
-		return nil, nil
-	}
-	x := q.Items[q.Order[0].Item].X
-	p := &pruner{item: q.Order[0].Item, desc: q.Order[0].Desc, typ: x.Type()}
-	if col, ok := b.Column(x); ok {
-		p.col = col
-		ordered := scan.Integral(col.Type.Kind) && col.Type.Kind != schema.KindKey || col.Type.Kind == schema.KindFloat
-		if !ordered || (col.Props == nil) != (q.From == 0) || col.Type != p.typ.Type {
-			return nil, nil
-		}
-		return p, nil
-	}
-	var err error
-	p.ints, err = b.Ints(&plan.Total{Fn: plan.TotalMax, X: x, T: x.Type()})
-	if p.ints == nil || err != nil {
-		return nil, err
-	}
-	return p, nil
-}
-
-// prune clears the rows of a source that come after last, a cell of the first term.
-func (p *pruner) prune(w *worker, s *eval.Source, rows []uint64, last scalar.Value) error {
-	if last.Null() { // nulls come last, so that every row may come before
+// Rank answers an ordered statement as Select does. bound is shared by the shards of the statement, so that each leaves out rows
+// that those of others have beaten; nil if the shard is asked alone.
+func (p *Program) Rank(ctx context.Context, bound *order.Bound, emit func(arrow.Record) error) error {
+	q := p.Query()
+	if q.Limit == 0 {
 		return nil
 	}
-	defer w.Release(w.Mark())
-	out := w.Words(s.Len())
-	if p.typ.Kind == schema.KindFloat {
-		p.floats(w, s, out, last.Num.Float64())
-		kernel.And(rows, out)
-		return nil
+	k := &ranking{worker: p.worker(), lease: reserve.Lease{Account: reserve.From(ctx)}}
+	defer k.Close()
+	defer k.lease.Release()
+	columns, terms := k.layOut()
+	k.sorter = order.NewSorter(columns, terms, q.Limit, bound)
+	defer k.sorter.Close()
+	err := k.EachSource(ctx, func(s *eval.Source, rows []uint64) (bool, error) { return false, k.rank(ctx, s, rows) })
+	if err != nil {
+		return answer.Failure(err)
 	}
-	v := last.I
-	if last.IsNumber() {
-		var ok bool
-		if v, ok = last.Num.Fits(answer.ScaleOf(p.typ)); !ok {
-			return nil
-		}
-	}
-	near := scan.Span{Lo: math.MinInt64, Hi: v}
-	if p.desc {
-		near = scan.Span{Lo: v, Hi: math.MaxInt64}
-	}
-	if p.ints != nil {
-		return p.byInts(w, s, rows, out, near)
-	}
-	c := w.Column(s, &p.col)
-	if c == nil {
-		clear(rows)
-		return nil
-	}
-	scan.Settle(out, s.Len(), c, scan.TestSpan(&w.Stack, out, c, near, nil), false)
-	kernel.And(rows, out)
-	return nil
+	out := answer.OutputOf(answer.PartialSchema(q), emit)
+	out.Columns[len(q.Items)] = k.id
+	return answer.Failure(k.sorter.Send(ctx, out))
 }
 
-func (p *pruner) floats(w *worker, s *eval.Source, out []uint64, last float64) {
-	near := scan.FloatSpan{Lo: math.Inf(-1), Hi: last}
-	if p.desc {
-		near = scan.FloatSpan{Lo: last, Hi: math.Inf(1)}
-	}
-	if c := w.Column(s, &p.col); c != nil {
-		scan.Settle(out, s.Len(), c, scan.TestFloats(out, c, near), false)
-	} else {
-		clear(out)
-	}
+// ranking is one run of an ordered statement over a shard. The sorter's rows have a column for each item, and those that break
+// ties: the contact's id, unless it is an item, and of events the time and the order of arrival.
+type ranking struct {
+	*worker
+	sorter  *order.Sorter
+	id      int   // the column of the contact's id
+	sources int64 // that were met so far
+	lease   reserve.Lease
 }
 
-// byInts compares what the reader gives, unless it must be evaluated row by row anyway.
-func (p *pruner) byInts(w *worker, s *eval.Source, rows, out []uint64, near scan.Span) error {
-	vals := &w.ranked
-	if err := p.ints.Read(w.Worker, s, vals); err != nil || vals.Slow {
-		return err
+// layOut returns the columns of the sorter's rows, and the terms of their order.
+func (k *ranking) layOut() (*arrow.Schema, []order.Term) {
+	q := k.prog.Query()
+	fields := answer.PartialSchema(q).Fields()[:len(q.Items)]
+	if k.id = slices.IndexFunc(k.prog.items, func(it item) bool { return it.IsID }); k.id < 0 {
+		k.id, fields = len(fields), append(fields, arrow.Field{Type: arrow.BinaryTypes.String})
 	}
-	switch {
-	case vals.None:
-		clear(out)
-	case vals.U32 != nil && vals.Base == 0: // counts
-		lo, hi := max(near.Lo, 0), min(near.Hi, math.MaxUint32)
-		if lo > hi {
-			clear(out)
-		} else {
-			kernel.Range32(out, vals.U32, uint32(lo), uint32(hi))
-		}
-	case vals.I64 != nil:
-		kernel.RangeI64(out, vals.I64, near.Lo, near.Hi)
-	default:
-		return nil
+	terms := order.Then(answer.OrderTerms(q), order.Term{Column: k.id})
+	if q.From != 0 {
+		terms = append(terms, order.Term{Column: len(fields)}, order.Term{Column: len(fields) + 1})
+		fields = append(fields, arrow.Field{Type: arrow.PrimitiveTypes.Int64}, arrow.Field{Type: arrow.PrimitiveTypes.Int64})
 	}
-	if vals.Valid != nil {
-		kernel.And(out, vals.Valid)
-	}
-	kernel.And(rows, out)
-	return nil
+	return arrow.NewSchema(fields, nil), terms
 }
 
-// firstRows is how many rows of a source are ranked before the others are compared with the last one kept.
-const firstRows = 128
+// firstSample is how many rows of a source are ranked at least before the others are compared with the bound again.
+const firstSample = 128
 
-// rank offers the rows of a source to the ranking, in growing batches: after each, rows that cannot be among
-// the first any more are passed over without being looked at one by one. kept follows the bytes it holds.
-func (w *worker) rank(k *ranking, s *eval.Source, rows []uint64, kept *int64) error {
-	defer w.Release(w.Mark())
-	left, batch := w.Words(s.Len()), w.Words(s.Len())
+// rank adds the rows of a source that may be in the answer. With a limit it takes samples that grow: each tightens the bound, and
+// rows beyond the bound are passed over without being copied.
+func (k *ranking) rank(ctx context.Context, s *eval.Source, rows []uint64) error {
+	k.sources++
+	limit := k.prog.Query().Limit
+	p := k.projector(s)
+	defer p.close()
+	left, sample := k.Words(s.Len()), k.Words(s.Len())
 	copy(left, rows)
-	for size := int64(firstRows); ; size *= 2 {
-		if p := w.prog.pruner; p != nil && k.full() && len(k.rows) > 0 {
-			if err := p.prune(w, s, left, k.rows[0].cells[p.item]); err != nil {
+	for size := max(firstSample, min(limit, int64(s.Len()))); ; size *= 2 {
+		if last := k.sorter.Last(); last != nil {
+			if err := p.prune(left, last); err != nil {
 				return err
 			}
 		}
-		if !kernel.Any(left) {
+		n := int64(kernel.Count(left))
+		if n == 0 {
 			return nil
 		}
-		copy(batch, left)
-		if w.prog.pruner != nil {
-			keepFirst(batch, max(size, k.limit-int64(len(k.rows))))
+		if err := p.read(left); err != nil {
+			return err
 		}
-		kernel.AndNot(left, batch)
-		if err := w.rankBatch(k, s, batch, kept); err != nil {
+		if limit < 0 || n <= 2*size {
+			return k.add(ctx, p, left)
+		}
+		takeSample(sample, left, int(n/size))
+		if err := k.add(ctx, p, sample); err != nil {
 			return err
 		}
 	}
 }
 
-// keepFirst clears all bits but the first n.
-func keepFirst(rows []uint64, n int64) {
-	for i, word := range rows {
-		if n == 0 {
-			clear(rows[i:])
-			return
+// takeSample moves the last of the words that have rows to sample, and each step-th before it. The sample is spread over the source
+// because the rows of many columns rise, so that the first ones would tell nothing of the bound.
+func takeSample(sample, rows []uint64, step int) {
+	skip := 0
+	for i, word := range slices.Backward(rows) {
+		if sample[i] = 0; word == 0 {
+			continue
 		}
-		for int64(bits.OnesCount64(word)) > n {
-			word &^= 1 << (63 - bits.LeadingZeros64(word))
+		if skip == 0 {
+			sample[i], rows[i], skip = word, 0, step
 		}
-		rows[i] = word
-		n -= int64(bits.OnesCount64(word))
+		skip--
 	}
 }
 
-func (w *worker) rankBatch(k *ranking, s *eval.Source, rows []uint64, kept *int64) error {
-	lines, err := w.itemLines(s, rows)
-	if err != nil {
-		return err
-	}
-	defer w.Free(lines)
-	r := w.Row(lines)
-	for i := range scan.RowsOf(rows) {
-		r.MoveTo(s, i)
-		if err := w.offer(k, &r, kept); err != nil {
-			return err
+// add copies rows of a source into the sorter.
+func (k *ranking) add(ctx context.Context, p *projector, rows []uint64) error {
+	for c := cursorOf(rows, 0); ; {
+		stride := c.take(p.numbers[:0], gather.Stride)
+		if len(stride) == 0 {
+			return nil
 		}
-		if err := w.Check(); err != nil {
-			return err
+		for len(stride) > 0 {
+			b := k.sorter.Rows()
+			taken, err := p.stride(b, stride)
+			if err != nil {
+				return err
+			}
+			stride = stride[b.End(k.addTies(p, b, stride[:taken])):]
+			if err := k.sorter.Trim(ctx); err != nil {
+				return err
+			}
+			if err := k.hold(); err != nil {
+				return err
+			}
 		}
 	}
-	return nil
+}
+
+// addTies adds the columns that are no items, and returns how many rows they took.
+func (k *ranking) addTies(p *projector, b *gather.Batch, rows []uint32) int {
+	column := len(k.prog.items)
+	if k.id == column {
+		rows = rows[:p.copyIDs(b, column, rows)]
+		column++
+	}
+	if p.s.IsBlock() {
+		b.Words(column, p.timesOf(rows), nil)
+		arrivals := p.words[:len(rows)]
+		for i, row := range rows {
+			arrivals[i] = k.sources<<32 | int64(row)
+		}
+		b.Words(column+1, arrivals, nil)
+	}
+	return len(rows)
+}
+
+// hold counts the sorter's rows against the budget, and reserves them.
+func (k *ranking) hold() error {
+	bytes, budget := k.sorter.Bytes(), k.prog.Budget()
+	if bytes > budget {
+		return diag.New(diag.Limit, diag.Span{}, "the statement needs more than its %d MiB of memory", budget>>20).
+			WithHint("add a LIMIT, narrow the condition, or leave out ORDER BY")
+	}
+	return k.lease.Cover(bytes)
 }

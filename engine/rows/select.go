@@ -19,11 +19,7 @@ func (p *Program) Select(ctx context.Context, emit func(arrow.Record) error) err
 	if len(p.Query().Order) == 0 {
 		return answer.Failure(p.selectPlain(ctx, emit))
 	}
-	w := p.worker()
-	defer w.Close()
-	b := answer.NewBatcher(answer.PartialSchema(p.Query()), emit)
-	defer b.Release()
-	return answer.Failure(w.selectOrdered(ctx, b))
+	return p.Rank(ctx, nil, emit)
 }
 
 // selectPlain copies rows out until the limit, chunk after chunk.

@@ -57,7 +57,7 @@ var floors = [][]string{
 	{"engine/eval", "engine/oracle"},
 	{"engine/vector"},
 	{"engine/answer"},
-	{"engine/group", "engine/leaf", "engine/scan"},
+	{"engine/group", "engine/order", "engine/leaf", "engine/scan"},
 	{"engine/gather", "engine/rowtext"},
 	{"engine/scalar"},
 	{"engine/exact", "engine/digits", "engine/reserve", "engine/sequence", "engine/text", "engine/transition"},

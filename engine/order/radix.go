@@ -1,0 +1,147 @@
+package order
+
+import (
+	"context"
+	"math/bits"
+	"slices"
+)
+
+// entry is a row, and the eight bytes of its key that it is being sorted by.
+type entry struct {
+	word uint64
+	row  uint32
+}
+
+// keyed is rows with their keys, and the memory to sort them in.
+type keyed struct {
+	bytes   []byte
+	offsets []uint32 // of each row's key in bytes, and of the end
+	entries []entry
+	spare   []entry
+	ties    []tie
+}
+
+// tie is entries whose keys have the first depth bytes in common.
+type tie struct{ from, to, depth int }
+
+// keyedBytes is what a row takes in a keyed beside its key.
+const keyedBytes = 4 + 2*16
+
+func (k *keyed) key(row uint32) Key { return k.bytes[k.offsets[row]:k.offsets[row+1]] }
+
+// checkRows is how many rows are packed or sorted between two looks at the context: a few milliseconds.
+const checkRows = 1 << 16
+
+// pack makes an entry of each of so many rows, except for those that come after last, if it is not nil.
+func (k *keyed) pack(ctx context.Context, p packer, rows int, last Key) error {
+	bytes, offsets, entries := k.bytes[:0], append(slices.Grow(k.offsets[:0], rows+1), 0), slices.Grow(k.entries[:0], rows)
+	for row := range rows {
+		from := len(bytes)
+		if cap(bytes)-from < 64 { // doubles, where append would copy the keys for each quarter more
+			bytes = slices.Grow(bytes, from+1024)
+		}
+		bytes = p.append(bytes, row)
+		if key := Key(bytes[from:]); last != nil && string(key) > string(last) {
+			bytes = bytes[:from]
+		} else {
+			entries = append(entries, entry{key.word(0), uint32(row)})
+		}
+		offsets = append(offsets, uint32(len(bytes)))
+		if row%checkRows == checkRows-1 && ctx.Err() != nil {
+			return ctx.Err()
+		}
+	}
+	k.bytes, k.offsets, k.entries = bytes, offsets, entries
+	return nil
+}
+
+// sort puts the first limit entries in the order of their keys, and drops the others. Equal keys stay in the order of their rows.
+func (k *keyed) sort(ctx context.Context, limit int) error {
+	k.spare = slices.Grow(k.spare[:0], len(k.entries))[:len(k.entries)]
+	k.ties = append(k.ties[:0], tie{to: len(k.entries)})
+	for work := 0; len(k.ties) > 0; {
+		t := k.ties[len(k.ties)-1]
+		k.ties = k.ties[:len(k.ties)-1]
+		part := k.entries[t.from:t.to]
+		if t.depth > 0 {
+			for i := range part {
+				part[i].word = k.key(part[i].row).word(t.depth)
+			}
+		}
+		sortWords(part, k.spare[t.from:t.to], limit-t.from)
+		k.noteTies(t, limit)
+		if work += len(part); work >= checkRows {
+			if work = 0; ctx.Err() != nil {
+				return ctx.Err()
+			}
+		}
+	}
+	k.entries = k.entries[:min(limit, len(k.entries))]
+	return nil
+}
+
+// noteTies finds the entries of a tie that its next eight bytes have not told apart. Where one of their keys has ended, all have.
+func (k *keyed) noteTies(t tie, limit int) {
+	for from := t.from; from < min(t.to, limit); {
+		to := from + 1
+		for to < t.to && k.entries[to].word == k.entries[from].word {
+			to++
+		}
+		if to-from > 1 && len(k.key(k.entries[from].row)) > t.depth+8 {
+			k.ties = append(k.ties, tie{from, to, t.depth + 8})
+		}
+		from = to
+	}
+}
+
+// fewEntries is the number of entries up to which inserting each beats counting them.
+const fewEntries = 24
+
+// sortWords sorts entries by their words, stably, as far as is needed for the first wanted ones and those that equal them. It deals
+// them out by the highest bits in which they differ. Each level settles at least four bits, which bounds the recursion.
+func sortWords(entries, spare []entry, wanted int) {
+	if len(entries) <= fewEntries {
+		insertWords(entries)
+		return
+	}
+	differ := uint64(0)
+	for i := range entries {
+		differ |= entries[i].word ^ entries[0].word
+	}
+	if differ == 0 {
+		return
+	}
+	width := min(8, bits.Len(uint(len(entries)))-1)
+	shift, mask := uint(max(0, bits.Len64(differ)-width))&63, uint8(1<<width-1)
+	var next [256]uint32 // where the next entry of each digit goes
+	for i := range entries {
+		next[uint8(entries[i].word>>shift)&mask]++
+	}
+	sum := uint32(0)
+	for d, n := range next[:1<<width] {
+		next[d], sum = sum, sum+n
+	}
+	for _, e := range entries {
+		d := uint8(e.word>>shift) & mask
+		spare[next[d]] = e
+		next[d]++
+	}
+	copy(entries, spare)
+	from := 0
+	for _, end := range next[:1<<width] {
+		if to := int(end); to-from > 1 && from < wanted {
+			sortWords(entries[from:to], spare[from:to], wanted-from)
+		}
+		from = int(end)
+	}
+}
+
+func insertWords(entries []entry) {
+	for i := 1; i < len(entries); i++ {
+		e, at := entries[i], i
+		for ; at > 0 && entries[at-1].word > e.word; at-- {
+			entries[at] = entries[at-1]
+		}
+		entries[at] = e
+	}
+}
