@@ -148,15 +148,6 @@ func CellAt(a arrow.Array, i int) scalar.Value {
 	return scalar.Value{}
 }
 
-// CellBytes is about what a cell takes in an answer.
-func CellBytes(v *scalar.Value) int {
-	n := 17 + len(v.S)
-	for _, s := range v.Set {
-		n += 4 + len(s)
-	}
-	return n
-}
-
 // TrueValue is the cell of TRUE.
 var TrueValue = scalar.Value{Value: schema.Value{Kind: schema.KindBool, I: 1}}
 
@@ -174,9 +165,3 @@ func CompareCellsBy(order []plan.Order, a, b func(item int) scalar.Value) int {
 	}
 	return 0
 }
-
-// RankedBytes is what a ranked row takes beside its cells.
-const RankedBytes = 96
-
-// ScalarBytes is the size of a scalar.Value, rounded up.
-const ScalarBytes = 160

@@ -7,6 +7,12 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// The largest record that leaves the engine. Only a row that is larger by itself makes a larger one.
+const (
+	MaxBatchRows  = 64 << 10
+	MaxBatchBytes = 2 << 20
+)
+
 // maxPrecision is the number of digits that a decimal128 column declares: every 128-bit total fits.
 const maxPrecision = 38
 

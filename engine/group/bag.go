@@ -17,7 +17,6 @@ type times struct {
 type bag struct {
 	all    []times
 	sorted int
-	sent   int // how many of those in order were sent off
 }
 
 // Sizes in bytes.

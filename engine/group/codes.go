@@ -65,23 +65,30 @@ func countAll[C Code](n []uint64, codes []C) {
 	}
 }
 
+// Summed is the number of some values and their sum, side by side so that adding one touches one line of the cache.
+type Summed struct {
+	N   uint64
+	Sum int64
+}
+
 // SumCodes counts the rows of each code and adds up base + their values. The caller knows that no sum passes
 // 64 bits.
-func SumCodes[C Code, V Word](n []uint64, sum []int64, codes []C, values []V, base int64, mask []uint64) {
+func SumCodes[C Code, V Word](sums []Summed, codes []C, values []V, base int64, mask []uint64) {
 	values = values[:len(codes)]
 	if mask == nil {
 		for i, c := range codes {
-			n[c]++
-			sum[c] += base + int64(values[i])
+			s := &sums[c]
+			s.N++
+			s.Sum += base + int64(values[i])
 		}
 		return
 	}
 	for w, word := range mask {
 		for ; word != 0; word &= word - 1 {
 			i := w<<6 + bits.TrailingZeros64(word)
-			c := codes[i]
-			n[c]++
-			sum[c] += base + int64(values[i])
+			s := &sums[codes[i]]
+			s.N++
+			s.Sum += base + int64(values[i])
 		}
 	}
 }
@@ -123,37 +130,6 @@ func ExtremeCodes[C Code, V Word](n []uint64, best []int64, sign int, codes []C,
 	for w, word := range mask {
 		for ; word != 0; word &= word - 1 {
 			add(w<<6 + bits.TrailingZeros64(word))
-		}
-	}
-}
-
-// AddCodes adds (off + codes[i]) · stride to the combined codes of rows.
-func AddCodes[C Code](combined []uint16, codes []C, off, stride int, mask []uint64) {
-	if mask == nil {
-		for i, c := range codes {
-			combined[i] += uint16((off + int(c)) * stride)
-		}
-		return
-	}
-	for w, word := range mask {
-		for ; word != 0; word &= word - 1 {
-			i := w<<6 + bits.TrailingZeros64(word)
-			combined[i] += uint16((off + int(codes[i])) * stride)
-		}
-	}
-}
-
-// AddCode adds a number to the combined codes of rows.
-func AddCode(combined []uint16, code int, mask []uint64) {
-	if mask == nil {
-		for i := range combined {
-			combined[i] += uint16(code)
-		}
-		return
-	}
-	for w, word := range mask {
-		for ; word != 0; word &= word - 1 {
-			combined[w<<6+bits.TrailingZeros64(word)] += uint16(code)
 		}
 	}
 }
@@ -243,31 +219,19 @@ func set(seen []uint64, from int, v uint16) {
 	}
 }
 
-// CountValues counts how often each of span values from lo on is there with each code:
-// n[codes[i] · span + base + values[i] − lo]. What lies outside goes to other, whose error ends it; other may be
-// nil where nothing does.
-func CountValues[C Code, V Word](n []uint64, lo int64, span int, codes []C, values []V, base int64, mask []uint64, other func(code int, v int64) error) error {
+// CountPairs counts how often each of span values is there with each code: n[codes[i] · span + values[i]].
+func CountPairs[C Code](n []uint64, span int, codes []C, values []uint16, mask []uint64) {
 	values = values[:len(codes)]
-	shift := base - lo // may wrap round, as the sum with the value then does again
 	if mask == nil {
 		for i, c := range codes {
-			if v := uint64(shift + int64(values[i])); v < uint64(span) {
-				n[int(c)*span+int(v)]++
-			} else if err := other(int(c), base+int64(values[i])); err != nil {
-				return err
-			}
+			n[int(c)*span+int(values[i])]++
 		}
-		return nil
+		return
 	}
 	for w, word := range mask {
 		for ; word != 0; word &= word - 1 {
 			i := w<<6 + bits.TrailingZeros64(word)
-			if v := uint64(shift + int64(values[i])); v < uint64(span) {
-				n[int(codes[i])*span+int(v)]++
-			} else if err := other(int(codes[i]), base+int64(values[i])); err != nil {
-				return err
-			}
+			n[int(codes[i])*span+int(values[i])]++
 		}
 	}
-	return nil
 }

@@ -33,6 +33,12 @@ func (d *distinct) add(slot int32, v scalar.Value) int64 {
 	return d.put(slot)
 }
 
+// addKey adds a value by its key.
+func (d *distinct) addKey(slot int32, key []byte) int64 {
+	d.buf = append(binary.LittleEndian.AppendUint32(d.buf[:0], uint32(slot)), key...)
+	return d.put(slot)
+}
+
 // put adds the value in buf.
 func (d *distinct) put(slot int32) int64 {
 	if _, fresh := d.values.find(d.buf); !fresh {
@@ -103,8 +109,16 @@ func (d *distinct) merge(slot int32, col arrow.Array, i int) (int64, error) {
 	grew := int64(0)
 	from, to := list.ValueOffsets(i)
 	for j := int(from); j < int(to); j++ {
-		d.buf = append(binary.LittleEndian.AppendUint32(d.buf[:0], uint32(slot)), values.Value(j)...)
-		grew += d.put(slot)
+		grew += d.addKey(slot, values.Value(j))
 	}
 	return grew, nil
+}
+
+func (d *distinct) join(slot int32, other tally, from int32) (grew int64) {
+	o := other.(*distinct)
+	o.begin()
+	for _, i := range o.order[o.start[from]:o.start[from+1]] {
+		grew += d.addKey(slot, o.values.key(int(i))[slotBytes:])
+	}
+	return grew
 }

@@ -91,6 +91,13 @@ func (e *extreme) merge(slot int32, col arrow.Array, i int) (int64, error) {
 	return e.add(slot, v), nil
 }
 
+func (e *extreme) join(slot int32, other tally, from int32) int64 {
+	if v := other.(*extreme).best[from]; !v.Null() {
+		return e.add(slot, v)
+	}
+	return 0
+}
+
 func bestAt(col arrow.Array, i int, t plan.Type) (scalar.Value, error) {
 	b, ok := col.(*array.Binary)
 	if !ok {
@@ -167,4 +174,15 @@ func (e *wordExtreme) merge(slot int32, col arrow.Array, i int) (int64, error) {
 		return 0, err
 	}
 	return e.add(slot, v), nil
+}
+
+func (e *wordExtreme) join(slot int32, other tally, from int32) int64 {
+	o := other.(*wordExtreme)
+	if o.has[from] {
+		e.addWord(slot, o.words[from])
+	}
+	if v, ok := o.wide[from]; ok {
+		return e.add(slot, v)
+	}
+	return 0
 }

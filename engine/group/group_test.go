@@ -1,6 +1,7 @@
 package group
 
 import (
+	"maps"
 	"math"
 	"math/rand/v2"
 	"strconv"
@@ -110,29 +111,35 @@ func fill(t testing.TB, table *Table, rng *rand.Rand, rows, groups int) {
 func rowsOf(t testing.TB, table *Table) map[string]string {
 	t.Helper()
 	out := map[string]string{}
-	r := Row{Values: make([]scalar.Value, 1), Totals: make([]scalar.Value, len(table.tallies))}
-	for slot := range table.Len() {
-		if err := table.Row(slot, &r); err != nil {
-			t.Fatal(err)
-		}
+	for slot := range int32(table.Len()) {
 		text := ""
-		for _, v := range r.Totals {
+		for i := range table.tallies {
+			v, err := table.Total(i, slot)
+			if err != nil {
+				t.Fatal(err)
+			}
 			text += string(v.Append(nil)) + "|"
 		}
-		out[r.Values[0].S] = text
+		name, _ := table.ValueText(0, slot)
+		out[string(name)] = text
 	}
 	return out
 }
 
-// TestMerge: a table sent and merged, in pieces and twice as many rows, is the table that added all rows; a
+// TestMerge: a table that is joined, or sent and merged in pieces, is the table that added all rows; a
 // list of values longer than a piece travels in several rows.
 func TestMerge(t *testing.T) {
 	q := everyTotal()
 	const budget = 64 << 20
-	all, merged := New(q, budget), New(q, budget)
+	all, merged, joined := New(q, budget), New(q, budget), New(q, budget)
 	for part := range 3 {
 		fill(t, all, rand.New(rand.NewPCG(1, uint64(part))), 30_000, 3)
 		one := New(q, budget)
+		fill(t, one, rand.New(rand.NewPCG(1, uint64(part))), 30_000, 3)
+		if err := joined.Join(one); err != nil {
+			t.Fatal(err)
+		}
+		one = New(q, budget)
 		fill(t, one, rand.New(rand.NewPCG(1, uint64(part))), 30_000, 3)
 		rows := int64(0)
 		err := one.Send(func(r arrow.Record) error {
@@ -143,10 +150,9 @@ func TestMerge(t *testing.T) {
 			t.Fatalf("%d rows, want more than the 3 groups (%v)", rows, err)
 		}
 	}
-	want, got := rowsOf(t, all), rowsOf(t, merged)
-	for k, v := range want {
-		if got[k] != v {
-			t.Errorf("group %s is %s, want %s", k, got[k], v)
+	for _, table := range []*Table{merged, joined} {
+		if got, want := rowsOf(t, table), rowsOf(t, all); !maps.Equal(got, want) {
+			t.Errorf("the groups are %v, want %v", got, want)
 		}
 	}
 }
@@ -187,9 +193,12 @@ func FuzzMerge(f *testing.F) {
 		if first == nil && second == nil && table.Len() != 1 {
 			t.Fatal("one key has made more groups than one")
 		}
-		r := Row{Values: make([]scalar.Value, 1), Totals: make([]scalar.Value, len(q.Totals))}
-		for slot := range table.Len() {
-			_ = table.Row(slot, &r)
+		for slot := range int32(table.Len()) {
+			table.Value(0, slot)
+			table.ValueText(0, slot)
+			for i := range q.Totals {
+				table.Total(i, slot)
+			}
 		}
 	})
 }
@@ -247,40 +256,31 @@ func checkCodes[C Code](t *testing.T, codes []C, values []uint16, mask []uint64)
 		rows++
 	}
 	CountCodes(count[:], codes, mask)
-	SumCodes(counted[:], sum[:], codes, values, base, mask)
+	var sums [256]Summed
+	SumCodes(sums[:], codes, values, base, mask)
+	for c, s := range sums {
+		counted[c], sum[c] = s.N, s.Sum
+	}
 	ExtremeCodes(extremes[:], best[:], 1, codes, values, base, mask)
 	gotRows, gotTotal := Sum(values, base, mask)
-	checkValues(t, codes, values, base, mask)
+	checkPairs(t, codes, mask)
 	if count != n || counted != n || extremes != n || sum != wantSum || best != wantBest || gotRows != rows || gotTotal != total {
 		t.Fatalf("%d rows of %T differ", len(codes), codes)
 	}
 }
 
-// checkValues holds CountValues against one row at a time, with a stretch that leaves values out on both sides.
-func checkValues[C Code](t *testing.T, codes []C, values []uint16, base int64, mask []uint64) {
+// checkPairs holds CountPairs against one row at a time.
+func checkPairs[C Code](t *testing.T, codes []C, mask []uint64) {
 	t.Helper()
-	const lo, span = 1000, 3000
-	times, others := make([]uint64, 256*span), 0
-	err := CountValues(times, lo, span, codes, values, base, mask, func(code int, v int64) error {
-		if v >= lo && v < lo+span {
-			t.Fatalf("%d lies inside", v)
-		}
-		others++
-		return nil
-	})
+	const span = 7
+	var got, want [256 * span]uint64
+	values := make([]uint16, len(codes))
 	for i, c := range codes {
-		if mask != nil && mask[i>>6]>>(i&63)&1 == 0 {
-			continue
-		}
-		if v := base + int64(values[i]); v >= lo && v < lo+span {
-			times[int(c)*span+int(v-lo)]--
-		} else {
-			others--
+		if values[i] = uint16(i % span); mask == nil || mask[i>>6]>>(i&63)&1 != 0 {
+			want[int(c)*span+i%span]++
 		}
 	}
-	for _, n := range times {
-		if n != 0 || others != 0 || err != nil {
-			t.Fatalf("%d rows of %T are counted wrongly (%v)", len(codes), codes, err)
-		}
+	if CountPairs(got[:], span, codes, values, mask); got != want {
+		t.Fatalf("%d rows of %T are counted wrongly", len(codes), codes)
 	}
 }

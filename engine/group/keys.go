@@ -30,10 +30,10 @@ func (k *keys) find(key []byte) (n int32, fresh bool) {
 	for at := h & mask; ; at = (at + 1) & mask {
 		i := k.index[at]
 		if i == 0 {
-			k.hash = append(k.hash, h)
-			n = k.append(key)
-			k.index[at] = uint32(n + 1)
-			return n, true
+			k.hash, k.text = append(k.hash, h), append(k.text, key...)
+			k.end = append(k.end, uint64(len(k.text)))
+			k.index[at] = uint32(k.len())
+			return int32(k.len() - 1), true
 		}
 		if k.hash[i-1] == h && bytes.Equal(k.key(int(i-1)), key) {
 			return int32(i - 1), false
@@ -89,13 +89,6 @@ func (k *keys) array(from, to int) arrow.Array {
 	}, nil, 0, 0)
 	defer data.Release()
 	return array.NewBinaryData(data)
-}
-
-// append adds a key that find will not find.
-func (k *keys) append(key []byte) int32 {
-	k.text = append(k.text, key...)
-	k.end = append(k.end, uint64(len(k.text)))
-	return int32(len(k.end) - 1)
 }
 
 func (k *keys) len() int { return len(k.end) }

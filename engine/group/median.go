@@ -13,11 +13,20 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// median is median(x): how often each value of a slot is there. Values of types that live in 64 bits are kept as
+// median is median(x), or another percentile. Those of one expression share its values.
+type median struct {
+	*multisets
+	percent uint8 // which of them is the answer; 0: their standard deviation
+	follows bool  // another total adds the values
+
+	sending int32 // the slot that is being sent off
+	sent    int   // how many of its values have been
+}
+
+// multisets is how often each value of each slot is there. Values of types that live in 64 bits are kept as
 // these, FLOATs by their ranks; others, and what arithmetic has made too large for that, have numbers in a table
 // of all values of all slots.
-type median struct {
-	percent uint8 // which of them is the answer; 0: their standard deviation
+type multisets struct {
 	of      plan.Type
 	words   bool           // the type lives in 64 bits
 	bags    []bag          // by slot: of words, or of the numbers of values
@@ -25,14 +34,24 @@ type median struct {
 	values  keys
 	scratch []times
 	buf     []byte
+
+	piles     []pile // by slot: words that came in bulk, and are in no bag yet
+	pileBytes int64
+	piled     uint64 // how many words the piles have, which bounds their counters
 }
 
 func newMedian(t *plan.Total) *median {
 	of := t.X.Type()
-	return &median{percent: t.Percent, of: of, words: inWords(of) || of.Kind == schema.KindFloat}
+	return &median{percent: t.Percent, multisets: &multisets{of: of, words: inWords(of) || of.Kind == schema.KindFloat}}
 }
 
-func (m *median) width() int64   { return bagBytes }
+func (m *median) width() int64 {
+	if m.follows {
+		return 0
+	}
+	return bagBytes
+}
+
 func (m *median) grow(slots int) { m.bags = grown(m.bags, slots) }
 
 func (m *median) add(slot int32, v scalar.Value) int64 { return m.addTimes(slot, v, 1) }
@@ -59,9 +78,10 @@ func (m *median) word(v scalar.Value) (int64, bool) {
 	return v.I, true
 }
 
-func (m *median) addFloat(slot int32, f float64) int64 { return m.addWord(slot, exact.RankFloat(f), 1) }
-
 func (m *median) addWord(slot int32, w int64, n uint64) int64 {
+	if m.follows {
+		return 0
+	}
 	return m.bags[slot].add(w, n, &m.scratch)
 }
 
@@ -72,6 +92,9 @@ func (m *median) addText(slot int32, text []byte) int64 {
 
 // addKey adds a value by its key n times.
 func (m *median) addKey(slot int32, key []byte, n uint64) int64 {
+	if m.follows {
+		return 0
+	}
 	number, fresh := m.values.find(key)
 	grew := int64(0)
 	if fresh {
@@ -94,6 +117,10 @@ func (m *median) addKey(slot int32, key []byte, n uint64) int64 {
 
 func (m *median) value(slot int32) (scalar.Value, error) {
 	b, wide := &m.bags[slot], m.wide[slot]
+	if p := m.pile(slot); p != nil && m.percent > 0 && len(b.all) == 0 && wide == nil {
+		return m.wordAt(p.at(m.percent)), nil
+	}
+	m.settle(slot)
 	switch {
 	case len(b.all) == 0 && wide == nil:
 		return scalar.Value{}, nil
@@ -221,17 +248,20 @@ func (m *median) field() arrow.DataType {
 func (m *median) begin() {}
 
 func (m *median) left(slot int32) bool {
-	_, ok := m.next(slot)
+	_, _, ok := m.next(slot)
 	return ok
 }
 
-// next returns the place of the next value of a slot to be sent.
-func (m *median) next(slot int32) (*bag, bool) {
-	if b := &m.bags[slot]; b.sent < len(b.all) {
-		return b, true
+// next returns the next value of the slot that is being sent off, and whether it is in the slot's own bag.
+func (m *median) next(slot int32) (x times, own, ok bool) {
+	all := m.bags[slot].all
+	if m.sent < len(all) {
+		return all[m.sent], true, true
 	}
-	b := m.wide[slot]
-	return b, b != nil && b.sent < len(b.all)
+	if b := m.wide[slot]; b != nil && m.sent-len(all) < len(b.all) {
+		return b.all[m.sent-len(all)], false, true
+	}
+	return x, false, false
 }
 
 // appendState appends values of a slot, up to a piece of them, and notes how many. Nothing may be added afterwards.
@@ -245,15 +275,18 @@ func (m *median) appendState(b array.Builder, slot int32) int {
 	}
 	words, values := lists[0].ValueBuilder().(*array.Int64Builder), lists[1].ValueBuilder().(*array.BinaryBuilder)
 	n := lists[2].ValueBuilder().(*array.Uint64Builder)
+	if slot != m.sending {
+		m.sending, m.sent = slot, 0
+	}
+	m.settle(slot)
 	m.bags[slot].sort(&m.scratch)
 	bytes := 24
 	for range pieceValues {
-		bag, ok := m.next(slot)
+		x, own, ok := m.next(slot)
 		if !ok || bytes > maxBytes/4 {
 			break
 		}
-		x := bag.all[bag.sent]
-		if m.words && bag == &m.bags[slot] {
+		if m.words && own {
 			words.Append(x.w)
 			bytes += 16
 		} else {
@@ -262,7 +295,7 @@ func (m *median) appendState(b array.Builder, slot int32) int {
 			bytes += len(key) + 12
 		}
 		n.Append(x.n)
-		bag.sent++
+		m.sent++
 	}
 	return bytes
 }
@@ -287,6 +320,28 @@ func (m *median) merge(slot int32, col arrow.Array, i int) (int64, error) {
 		grew += m.addKey(slot, key, n)
 	}
 	return grew, nil
+}
+
+func (m *median) join(slot int32, other tally, from int32) (grew int64) {
+	if m.follows {
+		return 0
+	}
+	o := other.(*median)
+	grew = m.joinPile(slot, o.multisets, from)
+	for _, x := range o.bags[from].all {
+		if m.words {
+			grew += m.addWord(slot, x.w, x.n)
+		} else {
+			grew += m.addKey(slot, o.values.key(int(x.w)), x.n)
+		}
+	}
+	if wide := o.wide[from]; wide != nil {
+		for _, x := range wide.all {
+			grew += m.addKey(slot, o.values.key(int(x.w)), x.n)
+		}
+	}
+	o.bags[from] = bag{}
+	return grew
 }
 
 // readable says whether a key is that of a value of the type.

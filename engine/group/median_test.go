@@ -131,11 +131,11 @@ func TestMedian(t *testing.T) {
 
 func medianOf(t *testing.T, table *Table) scalar.Value {
 	t.Helper()
-	r := Row{Totals: make([]scalar.Value, 1)}
-	if err := table.Row(0, &r); err != nil {
+	v, err := table.Total(0, 0)
+	if err != nil {
 		t.Fatal(err)
 	}
-	return r.Totals[0]
+	return v
 }
 
 // TestMedianMemory: values count against the budget, those that are the same but once.

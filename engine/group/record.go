@@ -7,7 +7,6 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/memory"
 
-	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
 )
@@ -192,11 +191,11 @@ func (t *Table) Merge(rec arrow.Record) error {
 	return nil
 }
 
-// Join adds the groups of another table of the query, which must not be used afterwards.
-func (t *Table) Join(other *Table) error { return other.Send(t.Merge) }
-
 // mergeColumn adds the states of total k to slots.
 func (t *Table) mergeColumn(k int, slots []int32, col arrow.Array) error {
+	if t.Follows(k) { // its states repeat those of another column
+		return nil
+	}
 	if y, ok := t.tallies[k].(columns); ok {
 		grew, err := y.mergeAll(slots, col)
 		if err != nil {
@@ -214,30 +213,6 @@ func (t *Table) mergeColumn(k int, slots []int32, col arrow.Array) error {
 			if err := t.checkTotal(k); err != nil {
 				return err
 			}
-		}
-	}
-	return nil
-}
-
-// Row is one group with its totals.
-type Row struct {
-	Values []scalar.Value // of Query.Group
-	Totals []scalar.Value
-}
-
-// Row sets out, whose slices are as long as the query has terms and totals, to the group of a slot. A total that
-// does not fit is exact.ErrOverflow.
-func (t *Table) Row(slot int, out *Row) error {
-	key := t.keys.key(slot)
-	var err error
-	for i, x := range t.query.Group {
-		if out.Values[i], key, err = readValue(key, x.Type()); err != nil {
-			return err
-		}
-	}
-	for i, y := range t.tallies {
-		if out.Totals[i], err = y.value(int32(slot)); err != nil {
-			return err
 		}
 	}
 	return nil

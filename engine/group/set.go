@@ -29,6 +29,23 @@ func (s *numbers) add(v, most uint64) (fresh bool, grew int64) {
 	return fresh, max(0, 8*int64(cap(s.table)+cap(s.bits)-before))
 }
 
+// has says whether a number is a member. It may miss one that is not where it is looked for first.
+func (s *numbers) has(v uint64) bool {
+	if v>>6 < uint64(len(s.bits)) {
+		return s.bits[v>>6]>>(v&63)&1 != 0
+	}
+	if v == 0 || len(s.table) == 0 {
+		return v == 0 && s.zero
+	}
+	return s.table[spread(v)&uint64(len(s.table)-1)] == v
+}
+
+// spread returns the hash of a number.
+func spread(v uint64) uint64 {
+	hi, lo := bits.Mul64(v, 0x9E3779B97F4A7C15)
+	return hi ^ lo
+}
+
 func (s *numbers) put(v uint64) bool {
 	switch {
 	case s.bits != nil:
@@ -42,8 +59,7 @@ func (s *numbers) put(v uint64) bool {
 		return fresh
 	}
 	mask := uint64(len(s.table) - 1)
-	hi, lo := bits.Mul64(v, 0x9E3779B97F4A7C15)
-	for at := (hi ^ lo) & mask; ; at = (at + 1) & mask {
+	for at := spread(v) & mask; ; at = (at + 1) & mask {
 		switch s.table[at] {
 		case v:
 			return false

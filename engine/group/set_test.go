@@ -8,7 +8,6 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
-	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -80,7 +79,6 @@ func TestManyTexts(t *testing.T) {
 			t.Fatalf("%d records, %v", records, err)
 		}
 	}
-	r := Row{Values: make([]scalar.Value, 1), Totals: make([]scalar.Value, 1)}
 	want := map[string]map[int]bool{}
 	for part := range 3 {
 		for i := range texts {
@@ -91,12 +89,11 @@ func TestManyTexts(t *testing.T) {
 			want[g][(i*(part+1)+17*part)%texts] = true
 		}
 	}
-	for slot := range merged.Len() {
-		if err := merged.Row(slot, &r); err != nil {
-			t.Fatal(err)
-		}
-		if got := string(r.Totals[0].Append(nil)); got != strconv.Itoa(len(want[r.Values[0].S])) {
-			t.Errorf("group %s has %s texts, want %d", r.Values[0].S, got, len(want[r.Values[0].S]))
+	for slot := range int32(merged.Len()) {
+		name, _ := merged.ValueText(0, slot)
+		n, err := merged.Total(0, slot)
+		if got := string(n.Append(nil)); err != nil || got != strconv.Itoa(len(want[string(name)])) {
+			t.Errorf("group %s has %s texts (%v), want %d", name, got, err, len(want[string(name)]))
 		}
 	}
 }

@@ -149,10 +149,25 @@ func (s *sum) merge(slot int32, col arrow.Array, i int) (int64, error) {
 		return 0, err
 	}
 	s.n[slot] += n
+	return s.addSum(slot, t), nil
+}
+
+func (s *sum) join(slot int32, other tally, from int32) int64 {
+	o := other.(*sum)
+	s.n[slot] += o.n[from]
+	s.whole[slot], _ = s.whole[slot].Add(o.whole[from]) // fewer than 2^63 words fit
+	if more := o.more[from]; more != nil {
+		return s.addSum(slot, more)
+	}
+	return 0
+}
+
+// addSum adds terms that are no words, and returns by how many bytes the state grew.
+func (s *sum) addSum(slot int32, terms *exact.Sum) int64 {
 	m, grew := s.other(slot)
 	before := m.Denominators()
-	m.Merge(t)
-	return grew + int64(m.Denominators()-before)*partBytes, nil
+	m.Merge(terms)
+	return grew + int64(m.Denominators()-before)*partBytes
 }
 
 // stateAt returns the number of terms and the state after it; 0 if there is none.
@@ -197,9 +212,11 @@ func (s *floatSum) sum(slot int32) (*exact.FloatSum, int64) {
 	return s.sums[slot], floatSumBytes
 }
 
-func (s *floatSum) add(slot int32, v scalar.Value) int64 {
+func (s *floatSum) add(slot int32, v scalar.Value) int64 { return s.addFloat(slot, v.Num.Float64()) }
+
+func (s *floatSum) addFloat(slot int32, x float64) int64 {
 	f, grew := s.sum(slot)
-	f.Add(v.Num.Float64())
+	f.Add(x)
 	s.n[slot]++
 	return grew
 }
@@ -243,4 +260,15 @@ func (s *floatSum) merge(slot int32, col arrow.Array, i int) (int64, error) {
 	f, grew := s.sum(slot)
 	f.Merge(t)
 	return grew, nil
+}
+
+func (s *floatSum) join(slot int32, other tally, from int32) int64 {
+	o := other.(*floatSum)
+	if o.n[from] == 0 {
+		return 0
+	}
+	s.n[slot] += o.n[from]
+	f, grew := s.sum(slot)
+	f.Merge(o.sums[from])
+	return grew
 }

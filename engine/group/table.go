@@ -1,7 +1,7 @@
 package group
 
 import (
-	"slices"
+	"reflect"
 
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/scalar"
@@ -20,6 +20,7 @@ type Table struct {
 	used    int64
 	lease   reserve.Lease
 	width   int64 // bytes of a slot's states at least
+	index   *Index
 }
 
 // New returns an empty table for a grouped query that may hold so many bytes.
@@ -27,10 +28,29 @@ func New(q *plan.Query, budget int64) *Table {
 	t := &Table{query: q, budget: budget, width: keyBytes}
 	for i := range q.Totals {
 		y := newTally(&q.Totals[i])
+		if m, ok := y.(*median); ok {
+			t.share(m, q.Totals[i].X)
+		}
 		t.tallies = append(t.tallies, y)
 		t.width += y.width()
 	}
 	return t
+}
+
+// share has a median read the values that an earlier one keeps of the same expression, if there is one.
+func (t *Table) share(m *median, x plan.Expr) {
+	for i, y := range t.tallies {
+		if first, ok := y.(*median); ok && reflect.DeepEqual(t.query.Totals[i].X, x) {
+			m.multisets, m.follows = first.multisets, true
+			return
+		}
+	}
+}
+
+// Follows says whether total i is found from what is added to another, so that nothing need be added to it.
+func (t *Table) Follows(i int) bool {
+	m, ok := t.tallies[i].(*median)
+	return ok && m.follows
 }
 
 // ReserveFrom has the table reserve from an account as it grows.
@@ -52,36 +72,12 @@ func (t *Table) Expect(groups int) {
 	t.keys.expect(t.Len() + groups)
 }
 
-// Room makes room for so many groups by Append.
-func (t *Table) Room(groups int) {
-	if !t.mayAdd(groups) {
-		return
-	}
-	t.keys.end = slices.Grow(t.keys.end, groups)
-	t.keys.text = slices.Grow(t.keys.text, 12*groups)
-	for _, y := range t.tallies {
-		y.grow(t.Len() + groups)
-		y.grow(t.Len())
-	}
-}
-
-// Append adds a group whose values no other group of the table has, and which will not be looked for: Slot must
-// not be called any more. It costs a fraction of Slot.
-func (t *Table) Append(key []byte) (int32, error) {
-	return t.put(t.keys.append(key), key)
-}
-
 // Slot returns the slot of the group whose values were appended to key, in the order of Query.Group.
 func (t *Table) Slot(key []byte) (int32, error) {
 	slot, fresh := t.keys.find(key)
 	if !fresh {
 		return slot, nil
 	}
-	return t.put(slot, key)
-}
-
-// put makes the states of a new slot.
-func (t *Table) put(slot int32, key []byte) (int32, error) {
 	for _, y := range t.tallies {
 		y.grow(int(slot) + 1)
 	}
@@ -89,12 +85,32 @@ func (t *Table) put(slot int32, key []byte) (int32, error) {
 	return slot, t.check()
 }
 
+// settle has the medians give up piles that take much of the budget, or what is missing of it.
+func (t *Table) settle() {
+	for _, y := range t.tallies {
+		if m, ok := y.(*median); ok && (m.pileBytes > t.budget/4 || m.pileBytes > 0 && t.used > t.budget) {
+			t.used += m.settleAll()
+		}
+	}
+}
+
 func (t *Table) check() error {
+	if t.used > t.budget {
+		t.settle()
+	}
 	if t.used > t.budget {
 		return diag.New(diag.Limit, diag.Span{}, "too many groups: %d of them need more than the statement's %d MiB of memory", t.Len(), t.budget>>20).
 			WithHint("group by something with fewer values, or narrow the condition")
 	}
-	return t.lease.Cover(t.used)
+	return t.cover()
+}
+
+// cover reserves what the table and its index take.
+func (t *Table) cover() error {
+	if t.index == nil {
+		return t.lease.Cover(t.used)
+	}
+	return t.lease.Cover(t.used + t.index.bytes)
 }
 
 // Rows adds n rows to total i of a slot, which must be a count, or of contacts as ByContact says.
@@ -107,25 +123,12 @@ func (t *Table) AddSum(i int, slot int32, n uint64, words int64) {
 	s.whole[slot].AddInt64(words)
 }
 
-// AddWord adds a word to total i of a slot, where Words says that it takes them.
+// AddWord adds a word to total i of a slot, as AddWords does.
 func (t *Table) AddWord(i int, slot int32, w int64) error {
-	switch y := t.tallies[i].(type) {
-	case *count:
-		y.n[slot]++
-	case *sum:
-		y.n[slot]++
-		y.whole[slot].AddInt64(w)
-	case *wordExtreme:
-		y.addWord(slot, w)
-	case *median:
-		return t.added(i, y.addWord(slot, w, 1))
+	if m, ok := t.tallies[i].(*median); ok {
+		return t.added(i, m.addWord(slot, w, 1))
 	}
-	return nil
-}
-
-// AddWords adds a word n times, more than none, to total i of a slot, a median that Words says takes words.
-func (t *Table) AddWords(i int, slot int32, w int64, n uint64) error {
-	return t.added(i, t.tallies[i].(*median).addWord(slot, w, n))
+	return t.AddWords(i, []int32{slot}, []int64{w}, []uint32{0})
 }
 
 // AddValues adds a value n times, more than none, to total i of a slot, a median; null counts for nothing.
@@ -151,22 +154,18 @@ func Words(t *plan.Total) bool {
 	return false
 }
 
-// Stored says how total i, a count of different values, takes them as they are stored: by AddText, or by
-// AddNumber.
-func (t *Table) Stored(i int) (texts, numbers bool) {
-	switch t.tallies[i].(type) {
-	case *textSets:
-		return true, false
-	case *wordSets:
-		return false, true
-	}
-	return false, false
+// CountsTexts says whether total i is a count of different TEXTs, which takes them by Text and AddCode too.
+func (t *Table) CountsTexts(i int) bool {
+	_, ok := t.tallies[i].(*textSets)
+	return ok
 }
 
-// AddText adds a text to total i of a slot: a count of different TEXTs, or the min, max or median of a TEXT.
+// AddText adds a text to total i of a slot, which is of TEXTs.
 func (t *Table) AddText(i int, slot int32, text []byte) error {
 	grew := int64(0)
 	switch y := t.tallies[i].(type) {
+	case *count:
+		y.n[slot]++
 	case *textSets:
 		grew = y.addText(slot, text)
 	case *extreme:
@@ -177,38 +176,15 @@ func (t *Table) AddText(i int, slot int32, text []byte) error {
 	return t.added(i, grew)
 }
 
-// Text returns the number that total i, a count of different TEXTs, gives a text, for AddCode. Texts that are fresh
-// no other call has numbered, nor will any.
-func (t *Table) Text(i int, text []byte, fresh bool) (code int32, err error) {
-	d := t.tallies[i].(*textSets)
-	if fresh {
-		code = d.texts.append(text)
-	} else if code, fresh = d.texts.find(text); !fresh {
-		return code, nil
-	}
-	t.used += keyBytes + 2*int64(len(text))
-	return code, t.checkTotal(i)
+// Text returns the number that total i, a count of different TEXTs, gives a text, for AddCode.
+func (t *Table) Text(i int, text []byte) (int32, error) {
+	code, grew := t.tallies[i].(*textSets).number(text)
+	return code, t.added(i, grew)
 }
-
-// Texts returns how many texts total i, a count of different TEXTs, has numbered.
-func (t *Table) Texts(i int) int { return t.tallies[i].(*textSets).texts.len() }
 
 // AddCode adds a text to total i of a slot by the number that Text gave it.
 func (t *Table) AddCode(i int, slot, code int32) error {
 	return t.added(i, t.tallies[i].(*textSets).addCode(slot, code))
-}
-
-// AddNumber adds a word to total i of a slot, a count of different words.
-func (t *Table) AddNumber(i int, slot int32, w int64) error {
-	return t.added(i, t.tallies[i].(*wordSets).addWord(slot, uint64(w)))
-}
-
-// AddFloatNumber adds a FLOAT to total i of a slot, a count of different FLOATs or the median of FLOATs.
-func (t *Table) AddFloatNumber(i int, slot int32, f float64) error {
-	if m, ok := t.tallies[i].(*median); ok {
-		return t.added(i, m.addFloat(slot, f))
-	}
-	return t.added(i, t.tallies[i].(*wordSets).addFloat(slot, f))
 }
 
 // added counts the bytes by which total i grew.
@@ -220,19 +196,6 @@ func (t *Table) added(i int, grew int64) error {
 	return t.checkTotal(i)
 }
 
-// AddFloat adds a FLOAT to total i of a slot, a sum or avg of FLOATs.
-func (t *Table) AddFloat(i int, slot int32, f float64) error {
-	s := t.tallies[i].(*floatSum)
-	sum, grew := s.sum(slot)
-	sum.Add(f)
-	s.n[slot]++
-	if grew == 0 {
-		return nil
-	}
-	t.used += grew
-	return t.check()
-}
-
 // Add adds a value to total i of a slot; null counts for nothing, except to count(*), which needs none.
 func (t *Table) Add(i int, slot int32, v scalar.Value) error {
 	y := t.tallies[i]
@@ -242,9 +205,11 @@ func (t *Table) Add(i int, slot int32, v scalar.Value) error {
 	return t.added(i, y.add(slot, v))
 }
 
+// checkTotal is check after total i has grown.
 func (t *Table) checkTotal(i int) error {
+	t.settle()
 	if t.used <= t.budget {
-		return t.lease.Cover(t.used)
+		return t.cover()
 	}
 	const message = "%s over too many values: they need more than the statement's %d MiB of memory"
 	switch t.query.Totals[i].Fn {
@@ -272,6 +237,23 @@ func (t *Table) Seed() error {
 	for i := range sets.Conds {
 		if _, err := t.Slot(AppendWord(nil, int64(i+1))); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// Join adds the groups of another table of the query, which must not be used afterwards.
+func (t *Table) Join(other *Table) error {
+	defer other.lease.Release()
+	for from := range int32(other.Len()) {
+		slot, err := t.Slot(other.keys.key(int(from)))
+		if err != nil {
+			return err
+		}
+		for i, y := range t.tallies {
+			if err := t.added(i, y.join(slot, other.tallies[i], from)); err != nil {
+				return err
+			}
 		}
 	}
 	return nil

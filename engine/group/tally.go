@@ -28,6 +28,9 @@ type tally interface {
 	appendState(b array.Builder, slot int32) (bytes int)
 	// merge adds state i of a column to a slot and returns by how many bytes the state grew.
 	merge(slot int32, col arrow.Array, i int) (int64, error)
+	// join adds the state of a slot of another tally of the same total, which it may take apart, and returns by how many bytes
+	// the state grew.
+	join(slot int32, other tally, from int32) int64
 }
 
 // lists is a tally whose states may be long, and then travel in several rows: appendState appends a part and
@@ -131,4 +134,9 @@ func (c *count) merge(slot int32, col arrow.Array, i int) (int64, error) {
 	}
 	c.n[slot] += n.Value(i)
 	return 0, nil
+}
+
+func (c *count) join(slot int32, other tally, from int32) int64 {
+	c.n[slot] += other.(*count).n[from]
+	return 0
 }

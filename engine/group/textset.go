@@ -13,7 +13,7 @@ type textSets struct {
 	texts keys
 	sets  []numbers
 
-	local []uint32 // of each text its number in the record being made, + 1
+	local []uint32 // of each text its number in the record being made, or in the table that it joins, + 1
 	sent  []uint32 // the texts of that record
 }
 
@@ -23,12 +23,17 @@ func (d *textSets) grow(slots int) { d.sets = grown(d.sets, slots) }
 func (d *textSets) add(slot int32, v scalar.Value) int64 { return d.addText(slot, []byte(v.S)) }
 
 func (d *textSets) addText(slot int32, text []byte) int64 {
+	code, grew := d.number(text)
+	return grew + d.addCode(slot, code)
+}
+
+// number returns the number of a text, and by how many bytes the texts grew.
+func (d *textSets) number(text []byte) (code int32, grew int64) {
 	code, fresh := d.texts.find(text)
-	grew := d.addCode(slot, code)
 	if fresh {
-		grew += keyBytes + 2*int64(len(text))
+		grew = keyBytes + 2*int64(len(text))
 	}
-	return grew
+	return code, grew
 }
 
 func (d *textSets) addCode(slot, code int32) int64 {
@@ -100,10 +105,8 @@ func (d *textSets) mergeAll(slots []int32, col arrow.Array) (int64, error) {
 	text := texts.ListValues().(*array.Binary)
 	numbered := make([]int32, text.Len())
 	for i := range numbered {
-		code, fresh := d.texts.find(text.Value(i))
-		if numbered[i] = code; fresh {
-			grew += keyBytes + 2*int64(len(text.Value(i)))
-		}
+		code, more := d.number(text.Value(i))
+		numbered[i], grew = code, grew+more
 	}
 	code := codes.ListValues().(*array.Uint32).Uint32Values()
 	for i, slot := range slots {
@@ -119,6 +122,21 @@ func (d *textSets) mergeAll(slots []int32, col arrow.Array) (int64, error) {
 		}
 	}
 	return grew, nil
+}
+
+func (d *textSets) join(slot int32, other tally, from int32) (grew int64) {
+	o := other.(*textSets)
+	if o.local == nil {
+		o.local = make([]uint32, o.texts.len())
+	}
+	o.sets[from].take(o.sets[from].n, func(v uint64) {
+		if o.local[v] == 0 {
+			code, more := d.number(o.texts.key(int(v)))
+			o.local[v], grew = uint32(code)+1, grew+more
+		}
+		grew += d.addCode(slot, int32(o.local[v]-1))
+	})
+	return grew
 }
 
 // textStates returns the lists of a column of states.

@@ -128,6 +128,20 @@ func numberValue(x exact.Number, t plan.Type) scalar.Value {
 	return v
 }
 
+// splitValue returns the key of the first value, which is of type t, and the bytes after it.
+func splitValue(b []byte, t plan.Type) (first, rest []byte, err error) {
+	switch {
+	case len(b) > 0 && b[0] == tagNull:
+		return b[:1], b[1:], nil
+	case len(b) > 8 && (b[0] == tagWord || b[0] == tagFloat):
+		return b[:9], b[9:], nil
+	case len(b) > 1 && b[0] == tagText && b[1] < 0x80 && len(b) >= 2+int(b[1]):
+		return b[:2+int(b[1])], b[2+int(b[1]):], nil
+	}
+	_, rest, err = readValue(b, t)
+	return b[:len(b)-len(rest)], rest, err
+}
+
 func readText(b []byte) (string, []byte, error) {
 	n, used := binary.Uvarint(b)
 	if used <= 0 || n > uint64(len(b)-used) {

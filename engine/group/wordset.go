@@ -31,6 +31,7 @@ func newDistinct(t *plan.Total) tally {
 type wordSets struct {
 	of   plan.Type
 	sets []numbers
+	most uint64 // the greatest word so far
 }
 
 func (d *wordSets) width() int64   { return numbersBytes }
@@ -53,7 +54,8 @@ func (d *wordSets) addFloat(slot int32, f float64) int64 {
 }
 
 func (d *wordSets) addWord(slot int32, w uint64) int64 {
-	_, grew := d.sets[slot].add(w, math.MaxUint64)
+	d.most = max(d.most, w)
+	_, grew := d.sets[slot].add(w, d.most)
 	return grew
 }
 
@@ -94,4 +96,10 @@ func (d *wordSets) merge(slot int32, col arrow.Array, i int) (int64, error) {
 		grew += d.addWord(slot, w)
 	}
 	return grew, nil
+}
+
+func (d *wordSets) join(slot int32, other tally, from int32) (grew int64) {
+	s := &other.(*wordSets).sets[from]
+	s.take(s.n, func(w uint64) { grew += d.addWord(slot, w) })
+	return grew
 }

@@ -4,12 +4,13 @@ import (
 	"math"
 
 	"github.com/musterdb/muster/engine/eval"
-	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/group"
 	"github.com/musterdb/muster/engine/scan"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/tile"
 )
 
@@ -17,14 +18,24 @@ import (
 // of a calendar unit in the base's zone. The calendar is asked once for each piece, not for each row.
 type pieces struct {
 	start []int64 // of each piece, ascending; the first holds the span's first instant
+	end   int64   // the span's last instant
 	shift uint    // instants are looked up by (ms − start[0]) >> shift
 	first []uint32
 }
 
-// cutTime makes the pieces of a term over instants; false if it looks at them otherwise than by date functions,
-// or there are too many.
-func (k *coder) cutTime(x, col plan.Expr, env scalar.Env, p *eval.Program) bool {
-	unit, ok := finestUnit(x, col)
+// cutsInto says whether an expression of one column can have a coder: of an instant, it may look only at its parts.
+func cutsInto(x, col plan.Expr) bool {
+	if col.Type().Kind != schema.KindTimestamp {
+		return true
+	}
+	_, ok := finestUnit([]plan.Expr{x}, col)
+	return ok
+}
+
+// cutTime makes the pieces of expressions over instants; false if they look at them otherwise than by date functions,
+// or there are more than most.
+func (k *coder) cutTime(xs []plan.Expr, col plan.Expr, p *eval.Program, most int) bool {
+	unit, ok := finestUnit(xs, col)
 	if !ok {
 		return false
 	}
@@ -34,19 +45,20 @@ func (k *coder) cutTime(x, col plan.Expr, env scalar.Env, p *eval.Program) bool 
 	}
 	k.pieces = &pieces{}
 	if any {
-		ok = k.pieces.cut(env.Zone, unit, lo, hi)
+		ok = k.pieces.cut(p.Env().Zone, unit, lo, hi, min(most, maxCodes-1))
 	}
 	return ok && k.of(len(k.pieces.start))
 }
 
-// finestUnit returns a unit within which an expression over an instant does not change.
-func finestUnit(x, col plan.Expr) (unit calendar.Unit, ok bool) {
+// finestUnit returns a unit within which expressions over an instant do not change.
+func finestUnit(xs []plan.Expr, col plan.Expr) (unit calendar.Unit, ok bool) {
 	unit, ok = calendar.UnitYear, true
+	coarsest := calendar.UnitSecond
 	var walk func(plan.Expr)
 	walk = func(x plan.Expr) {
 		if call, is := x.(*plan.Call); is {
 			if u, is := unitOf(call); is && plan.SameColumn(call.Args[len(call.Args)-1], col) {
-				unit = min(unit, u)
+				unit, coarsest = min(unit, u), max(coarsest, u)
 				return
 			}
 		}
@@ -58,12 +70,16 @@ func finestUnit(x, col plan.Expr) (unit calendar.Unit, ok bool) {
 			walk(y)
 		}
 	}
-	walk(x)
+	for _, x := range xs {
+		walk(x)
+	}
+	if unit == calendar.UnitWeek && coarsest > unit { // weeks and months do not nest
+		unit = calendar.UnitDay
+	}
 	return unit, ok
 }
 
-// unitOf returns the unit within which a date function does not change. A week is cut into days: weeks and
-// months do not nest.
+// unitOf returns the unit within which a date function does not change.
 func unitOf(x *plan.Call) (calendar.Unit, bool) {
 	switch x.Fn {
 	case plan.FnDateTrunc:
@@ -71,11 +87,7 @@ func unitOf(x *plan.Call) (calendar.Unit, bool) {
 		if !ok {
 			return 0, false
 		}
-		u, ok := calendar.ParseUnit(name.Value.S)
-		if u == calendar.UnitWeek {
-			u = calendar.UnitDay
-		}
-		return u, ok
+		return calendar.ParseUnit(name.Value.S)
 	case plan.FnHour:
 		return calendar.UnitHour, true
 	case plan.FnWeekday, plan.FnDay:
@@ -111,23 +123,35 @@ func (k *coder) timeSpan(p *eval.Program) (lo, hi int64, any, ok bool) {
 	return lo, hi, any, ok
 }
 
-// cut makes the pieces from lo to hi; false if there are too many.
-func (s *pieces) cut(zone *calendar.Zone, unit calendar.Unit, lo, hi int64) bool {
+// shortUnits are the lengths of the units that a span may have very many of.
+var shortUnits = map[calendar.Unit]int64{
+	calendar.UnitSecond: calendar.Second, calendar.UnitMinute: calendar.Minute, calendar.UnitHour: calendar.Hour,
+}
+
+// cut makes the pieces from lo to hi; false if there are more than most.
+func (s *pieces) cut(zone *calendar.Zone, unit calendar.Unit, lo, hi int64, most int) bool {
 	if lo > hi {
 		return true
 	}
+	if length, fixed := shortUnits[unit]; fixed && uint64(hi-lo)/uint64(length) > uint64(most) {
+		return false
+	}
+	s.end = hi
 	for at := lo; ; {
 		s.start = append(s.start, at)
 		next, ok := nextPiece(zone, unit, at)
-		if !ok || len(s.start) >= maxCodes {
+		if !ok {
 			return false
 		}
 		if next > hi {
 			break
 		}
+		if len(s.start) >= most {
+			return false
+		}
 		at = next
 	}
-	for s.shift = 10; uint64(hi-lo)>>s.shift > 4*uint64(len(s.start))+64; s.shift++ {
+	for s.shift = 10; uint64(hi-lo)>>s.shift > 4*uint64(len(s.start))+1024; s.shift++ {
 	}
 	s.first = make([]uint32, uint64(hi-lo)>>s.shift+1)
 	piece := 0
@@ -171,65 +195,61 @@ func (s *pieces) of(ms int64) int {
 	return piece
 }
 
-// fewPieces is the number of pieces in a block up to which comparing its events with each piece beats looking
-// each event up.
-const fewPieces = 16
-
-// timeStrips appends the pieces of rows of a source.
-func (k *coder) timeStrips(w *eval.Worker, s *eval.Source, rows []uint64, buf *[]uint16, out []strip) ([]strip, bool) {
-	if k.time {
-		return k.blockStrips(w, s, rows, buf, out), true
-	}
-	c := w.Column(s, &k.col)
-	if c == nil || c.Enc() == column.AllNull {
-		return append(out, strip{mask: rows, off: k.null()}), true
-	}
-	if c.Len() < s.Len() {
-		return out, false
-	}
-	codes := scan.Sized(buf, s.Len())
-	for i := range codes {
-		codes[i] = uint16(k.null())
-	}
-	if rows == nil {
-		rows = w.Words(s.Len())
-		kernel.Fill(rows, s.Len())
-	}
-	if valid := c.Valid(); valid == nil {
-		for i := range scan.RowsOf(rows) {
-			codes[i] = uint16(k.pieces.of(c.Int(i)))
+// codesOf sets codes to the pieces of the instants (base + raw) · unit. Those outside the span get the nearest.
+func codesOf[V group.Word](s *pieces, codes []uint16, raw []V, base, unit int64) {
+	codes = codes[:len(raw)]
+	start, first, shift, end := s.start, s.first, s.shift&63, s.end
+	for i, v := range raw {
+		ms := min(max((base+int64(v))*unit, start[0]), end)
+		piece := int(first[uint64(ms-start[0])>>shift])
+		for piece+1 < len(start) && start[piece+1] <= ms {
+			piece++
 		}
-	} else {
-		for i := range scan.RowsOf(rows) {
-			if valid[i>>6]>>(i&63)&1 != 0 {
-				codes[i] = uint16(k.pieces.of(c.Int(i)))
-			}
-		}
+		codes[i] = uint16(piece)
 	}
-	return append(out, strip{mask: rows, u16: codes}), true
 }
 
-// blockStrips appends the pieces of the events of a block, which mostly is one.
-func (k *coder) blockStrips(w *eval.Worker, s *eval.Source, rows []uint64, buf *[]uint16, out []strip) []strip {
-	start := k.pieces.start
-	first := k.pieces.of(max(s.Block().MinTime(), start[0]))
-	last := first
-	for last+1 < len(start) && start[last+1] <= s.Block().MaxTime() {
-		last++
+// columnCodes sets codes to the pieces of the instants of a column. Pieces begin at whole seconds, so milliseconds that are stored
+// apart decide nothing.
+func (s *pieces) columnCodes(codes []uint16, c *column.Chunk, b *codeBufs) {
+	switch narrow := c.Enc() == column.Narrow; {
+	case narrow && c.Width() == 4:
+		codesOf(s, codes, c.U32()[:len(codes)], c.Base(), c.Unit())
+	case narrow && c.Width() == 8:
+		codesOf(s, codes, c.U64()[:len(codes)], c.Base(), c.Unit())
+	default:
+		times := scan.Sized(&b.times, len(codes))
+		for i := range times {
+			times[i] = c.Int(i)
+		}
+		codesOf(s, codes, times, 0, 1)
 	}
+}
+
+// fewPieces is the number of pieces in a block up to which comparing its events with each piece beats giving each event a code.
+const fewPieces = 3
+
+// blockStrips appends the pieces of the events of a block, which mostly is one.
+func (s *pieces) blockStrips(w *eval.Worker, block tile.Block, rows []uint64, b *codeBufs, out []strip) []strip {
+	first, last := s.of(max(block.MinTime(), s.start[0])), s.of(min(block.MaxTime(), s.end))
 	if first == last {
 		return append(out, strip{mask: rows, off: first})
 	}
 	if last-first >= fewPieces {
-		return append(out, k.eachEvent(w, s, rows, buf))
+		codes := scan.Sized(&b.codes, block.Len())
+		if s.divide(codes, block, first, last) {
+			return append(out, strip{mask: rows, u16: codes, off: first})
+		}
+		codesOf(s, codes, block.Times(&b.times), 0, 1)
+		return append(out, strip{mask: rows, u16: codes})
 	}
 	for piece := first; piece <= last; piece++ {
-		win := plan.Window{From: start[piece], To: math.MaxInt64}
-		if piece+1 < len(start) {
-			win.To = start[piece+1] - 1
+		win := plan.Window{From: s.start[piece], To: math.MaxInt64}
+		if piece < last {
+			win.To = s.start[piece+1] - 1
 		}
-		mask := w.Words(s.Len())
-		eval.EventsWithin(w, mask, s.Block(), win)
+		mask := w.Words(block.Len())
+		eval.EventsWithin(w, mask, block, win)
 		if rows != nil {
 			kernel.And(mask, rows)
 		}
@@ -238,14 +258,25 @@ func (k *coder) blockStrips(w *eval.Worker, s *eval.Source, rows []uint64, buf *
 	return out
 }
 
-func (k *coder) eachEvent(w *eval.Worker, s *eval.Source, rows []uint64, buf *[]uint16) strip {
-	codes := scan.Sized(buf, s.Len())
-	if rows == nil {
-		rows = w.Words(s.Len())
-		kernel.Fill(rows, s.Len())
+// divide sets codes to the pieces of a block's events, counted from the first, by one multiplication each. That needs pieces of
+// one length, in whole units of the block; false if they are not. There are at least three. Events outside of the span get any code.
+func (s *pieces) divide(codes []uint16, block tile.Block, first, last int) bool {
+	start, unit := s.start[first:last+1], block.Unit()
+	length := start[2] - start[1]
+	for i := 3; i < len(start); i++ {
+		if start[i]-start[i-1] != length {
+			return false
+		}
 	}
-	for i := range scan.RowsOf(rows) {
-		codes[i] = uint16(k.pieces.of(s.Block().Time(i)))
+	border := start[1] - block.Start()
+	if length%unit != 0 || border%unit != 0 || start[1]-start[0] > length || min(block.MaxTime(), s.end)-start[len(start)-1] >= length {
+		return false
 	}
-	return strip{mask: rows, u16: codes}
+	// The dividend is below 2^17 and the divisor below 2^16, for which 40 bits of the reciprocal give the exact quotient.
+	shift, reciprocal := uint64((length-border)/unit), 1<<40/uint64(length/unit)+1
+	codes = codes[:len(block.T())]
+	for i, t := range block.T() {
+		codes[i] = uint16((uint64(t) + shift) * reciprocal >> 40)
+	}
+	return true
 }

@@ -1,13 +1,12 @@
 package grouped
 
 import (
+	"slices"
+
 	"github.com/musterdb/muster/engine/eval"
 	"github.com/musterdb/muster/engine/group"
-	"github.com/musterdb/muster/engine/scalar"
-	"github.com/musterdb/muster/engine/scan"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/column"
-	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/tile"
 )
@@ -15,15 +14,20 @@ import (
 // maxCodes is the number of codes that dense groups are counted by.
 const maxCodes = 1 << 16
 
-// coder gives the values of a term of GROUP BY small codes, so that rows are counted in a table and not by
-// hashing. A term has a coder if it looks at one column only, and the column has few values: a code is a
-// value of the column (or a stretch of time in which the term does not change), and the term is evaluated
-// once for each code. Two codes may stand for one value of the term.
+// Codes cost time whether or not rows have them. Beyond fewCodes, there must be a row for each code of dense groups, and
+// rowsForPiece for each piece of time, for which the calendar is asked.
+const (
+	fewCodes     = 1 << 12
+	rowsForPiece = 8
+)
+
+// coder gives rows small codes without evaluating anything for each. A code is a value of one column, a stretch of time, the
+// truth of a condition, or a set that the row is in. All terms that look at nothing but one column share its coder, and each is
+// evaluated once for each code. Two codes may stand for the same values of the terms.
 type coder struct {
-	expr *scalar.Expr // nil if the term is the column itself
-	typ  plan.Type
-	col  eval.Column
-	time bool // the column is the pseudo-property time of an event
+	terms []int // of GROUP BY; none if it is that of a total
+	col   eval.Column
+	time  bool // the column is the pseudo-property time of an event
 	// contact says that the column is of the contacts in a statement over an event type.
 	contact bool
 
@@ -43,40 +47,89 @@ func (k *coder) null() int {
 	return k.codes - 1
 }
 
-// coder returns the coder of an expression, or nil if it has none.
-func (c compiler) coder(x plan.Expr, r *rowExpr) *coder {
-	col, ok := eval.OnlyColumn(x)
-	if !ok {
-		return nil
+// termCoders gives a coder to each term that can have one.
+func (c compiler) termCoders() error {
+	p, terms := c.prog, c.Query().Group
+	type column struct {
+		x     plan.Expr
+		terms []int
 	}
-	if m, ok := col.(*plan.Member); ok {
-		yes := c.Member(m)
-		return &coder{expr: r.Scalar, typ: r.Type, codes: 2, cond: &condCoder{yes: yes, member: m}}
-	}
-	k := &coder{expr: r.Scalar, typ: r.Type, time: plan.IsPseudo(col, schema.PropTime)}
-	if !k.time {
-		if k.col, ok = c.Column(col); !ok {
-			return nil
+	var columns []column
+	for i, x := range terms {
+		k, err := c.ownCoder(x)
+		if err != nil {
+			return err
 		}
-		if c.Query().From == 0 && k.col.Props != nil {
+		if k != nil {
+			p.addCoder(k, []int{i})
+			continue
+		}
+		col, ok := eval.OnlyColumn(x)
+		if !ok || !cutsInto(x, col) {
+			continue
+		}
+		at := slices.IndexFunc(columns, func(o column) bool { return plan.SameColumn(o.x, col) })
+		if at < 0 {
+			at, columns = len(columns), append(columns, column{x: col})
+		}
+		columns[at].terms = append(columns[at].terms, i)
+	}
+	for _, col := range columns {
+		var xs []plan.Expr
+		for _, i := range col.terms {
+			xs = append(xs, terms[i])
+		}
+		if k := c.columnCoder(col.x, xs); k != nil {
+			p.addCoder(k, col.terms)
+		}
+	}
+	return nil
+}
+
+func (p *Program) addCoder(k *coder, terms []int) {
+	k.terms, p.coders = terms, append(p.coders, k)
+	for _, i := range terms {
+		p.terms[i].coder = k
+	}
+}
+
+// ownCoder returns the coder of a term that is sets, a condition, or a function of one membership; nil for another.
+func (c compiler) ownCoder(x plan.Expr) (*coder, error) {
+	if _, ok := x.(*plan.InSets); ok {
+		return &coder{lo: 1, codes: len(c.prog.sets.conds), sets: c.prog.sets}, nil
+	}
+	// A condition has two or three codes, where by its column it would have those of all the column's values.
+	if k, err := c.condCoder(x); k != nil || err != nil {
+		return k, err
+	}
+	if col, ok := eval.OnlyColumn(x); ok {
+		if m, ok := col.(*plan.Member); ok {
+			return &coder{codes: 2, cond: &condCoder{yes: c.Member(m), member: m}}, nil
+		}
+	}
+	return nil, nil
+}
+
+// columnCoder returns the coder of a column for some expressions of it, or nil if it has too many values.
+func (c compiler) columnCoder(col plan.Expr, xs []plan.Expr) *coder {
+	k, ok := &coder{time: plan.IsPseudo(col, schema.PropTime)}, true
+	if !k.time {
+		if k.col, ok = c.Column(col); !ok || c.Query().From == 0 && k.col.Props != nil {
 			return nil
 		}
 		k.contact = c.Query().From != 0 && k.col.Props == nil
-		if plan.SameColumn(x, col) && k.col.Type == r.Type.Type {
-			k.expr = nil
-		}
 	}
-	switch kind := col.Type().Kind; {
-	case k.time || kind == schema.KindTimestamp:
-		ok = k.cutTime(x, col, c.Env(), c.Program)
-	case kind == schema.KindText:
+	switch col.Type().Kind {
+	case schema.KindTimestamp:
+		ok = k.cutTime(xs, col, c.Program, max(fewCodes, c.prog.rows/rowsForPiece))
+	case schema.KindText:
 		ok = k.byDict(c.Program)
-	case kind == schema.KindBool || kind == schema.KindInt || kind == schema.KindDate || kind == schema.KindDecimal:
+	case schema.KindBool, schema.KindInt, schema.KindDate, schema.KindDecimal:
 		ok = k.byValue(c.Program)
 	default:
 		ok = false
 	}
-	if !ok || k.codes > maxCodes {
+	if !ok {
 		return nil
 	}
 	return k
@@ -86,7 +139,7 @@ func (c compiler) coder(x plan.Expr, r *rowExpr) *coder {
 func (k *coder) eachChunk(p *eval.Program, f func(*column.Chunk) bool) bool {
 	if k.col.Props == nil {
 		for chunk := range p.View().Chunks() {
-			if c := p.View().Column(k.col.Attr, chunk); c != nil && !f(c) {
+			if c := p.View().Column(k.col.Attr, chunk); c != nil && (c.Len() < p.View().ChunkLen(chunk) || !f(c)) {
 				return false
 			}
 		}
@@ -110,15 +163,18 @@ func (k *coder) eachChunk(p *eval.Program, f func(*column.Chunk) bool) bool {
 // byDict takes the codes of the dictionary.
 func (k *coder) byDict(p *eval.Program) bool {
 	if k.col.Props == nil {
-		if k.dict = p.View().Dict(k.col.Attr); k.dict == nil {
-			return k.eachChunk(p, func(c *column.Chunk) bool { return c.Enc() == column.AllNull }) && k.of(0)
+		k.dict = p.View().Dict(k.col.Attr)
+		if !k.eachChunk(p, func(c *column.Chunk) bool {
+			return c.Enc() == column.AllNull || k.dict != nil && c.Enc() != column.Plain
+		}) {
+			return false
 		}
-		return k.of(k.dict.Len())
+	} else {
+		k.eachChunk(p, func(c *column.Chunk) bool { // the blocks of events have nothing but codes
+			k.dict = c.Dict()
+			return k.dict == nil
+		})
 	}
-	k.eachChunk(p, func(c *column.Chunk) bool {
-		k.dict = c.Dict()
-		return k.dict == nil
-	})
 	if k.dict == nil {
 		return k.of(0)
 	}
@@ -151,20 +207,26 @@ func (k *coder) byValue(p *eval.Program) bool {
 	return ok && k.of(int(hi-lo)+1)
 }
 
-// appendKey appends the key of the term's value for a code.
-func (k *coder) appendKey(dst []byte, code int) ([]byte, error) {
-	if k.expr == nil {
-		switch {
-		case code == k.null():
-			return group.AppendNull(dst), nil
-		case k.dict != nil:
-			return group.AppendText(dst, k.dict.Text(uint32(code))), nil
-		case k.pieces == nil:
-			return group.AppendWord(dst, k.lo+int64(code)), nil
-		}
+// appendKey appends the key of an expression's value for a code.
+func (k *coder) appendKey(dst []byte, x *rowExpr, code int) ([]byte, error) {
+	switch {
+	case k.evaluates(x):
+		v, err := x.Scalar.Value(eval.OneValue{Value: k.value(code)})
+		return group.AppendValue(dst, v, x.Type), err
+	case code == k.null():
+		return group.AppendNull(dst), nil
+	case k.dict != nil:
+		return group.AppendText(dst, k.dict.Text(uint32(code))), nil
 	}
-	v, err := k.expr.Value(eval.OneValue{Value: k.value(code)})
-	return group.AppendValue(dst, v, k.typ), err
+	return group.AppendWord(dst, k.lo+int64(code)), nil
+}
+
+// evaluates says whether an expression is a function of what the codes stand for, and not that itself.
+func (k *coder) evaluates(x *rowExpr) bool {
+	if k.cond != nil || k.sets != nil {
+		return k.cond != nil && k.cond.member != nil
+	}
+	return x.Stored == nil
 }
 
 // value returns the column's value that a code stands for.
@@ -183,131 +245,4 @@ func (k *coder) value(code int) schema.Value {
 	default:
 		return schema.Value{Kind: t.Kind, Scale: t.Scale, I: k.lo + int64(code)}
 	}
-}
-
-// strip is rows of a source with their codes: off + u8[i] or off + u16[i], or off where there is neither. Rows
-// that are not in the mask have none; a nil mask takes all.
-type strip struct {
-	mask []uint64
-	u8   []uint8
-	u16  []uint16
-	off  int
-	// hist is how many rows each code of u8 has, if that is known and all rows count.
-	hist []uint32
-}
-
-// codeBufs is the memory of one coder in one run.
-type codeBufs struct {
-	codes   []uint16
-	contact []uint16 // of the contacts of a chunk, for a coder of contacts in a statement over events
-	chunk   int      // which; −1: none
-	strips  []strip
-	src     eval.Source
-}
-
-// strips appends the codes of rows (nil: all) of a source; false if the column has none there. They are
-// scratch of the worker, or lie in b.
-func (k *coder) strips(w *eval.Worker, s *eval.Source, rows []uint64, b *codeBufs, out []strip) (_ []strip, ok bool, err error) {
-	switch {
-	case k.cond != nil:
-		out, err = k.cond.strips(w, s, rows, out)
-		return out, true, err
-	case !k.contact:
-		out, ok = k.ownStrips(w, s, rows, &b.codes, out)
-		return out, ok, nil
-	case b.chunk != s.Chunk() && !k.contactCodes(w, s.Chunk(), b):
-		return out, false, nil
-	}
-	codes := scan.Sized(&b.codes, s.Len())
-	kernel.Gather16(codes, b.contact, s.Block().Rows())
-	return append(out, strip{mask: rows, u16: codes}), true, nil
-}
-
-// contactCodes gives each contact of a chunk its code.
-func (k *coder) contactCodes(w *eval.Worker, chunk int, b *codeBufs) bool {
-	b.chunk = -1
-	b.src = w.Contacts(chunk)
-	b.contact = scan.Sized(&b.contact, kernel.Rows)
-	clear(b.contact)
-	strips, ok := k.ownStrips(w, &b.src, nil, &b.codes, b.strips[:0])
-	if b.strips = strips; !ok {
-		return false
-	}
-	for i := range strips {
-		combine(b.contact[:b.src.Len()], &strips[i], 1)
-	}
-	b.chunk = chunk
-	return true
-}
-
-// ownStrips appends the codes of rows of a source whose own the column is.
-func (k *coder) ownStrips(w *eval.Worker, s *eval.Source, rows []uint64, buf *[]uint16, out []strip) ([]strip, bool) {
-	if k.pieces != nil {
-		return k.timeStrips(w, s, rows, buf, out)
-	}
-	c := w.Column(s, &k.col)
-	if c == nil || c.Enc() == column.AllNull {
-		return append(out, strip{mask: rows, off: k.null()}), true
-	}
-	if c.Len() < s.Len() {
-		return out, false
-	}
-	whole := rows == nil && c.Len() == s.Len()
-	if valid := c.Valid(); valid != nil {
-		null, some := w.Words(s.Len()), w.Words(s.Len())
-		kernel.NotOf(null, valid[:len(null)], s.Len())
-		copy(some, valid)
-		kernel.Trim(some, s.Len())
-		if rows != nil {
-			kernel.And(null, rows)
-			kernel.And(some, rows)
-		}
-		if kernel.Any(null) {
-			out = append(out, strip{mask: null, off: k.null()})
-			rows = some
-		}
-	}
-	out, ok := k.valueStrips(w, s, c, rows, buf, out)
-	if last := len(out) - 1; whole && ok && out[last].u8 != nil {
-		out[last].hist = c.Histogram()
-	}
-	return out, ok
-}
-
-// valueStrips appends the codes of rows that are not null.
-func (k *coder) valueStrips(w *eval.Worker, s *eval.Source, c *column.Chunk, rows []uint64, buf *[]uint16, out []strip) ([]strip, bool) {
-	st := strip{mask: rows}
-	switch c.Enc() {
-	case column.Const:
-		st.off = int(c.Base() - k.lo)
-		return append(out, st), true
-	case column.Bits:
-		yes, no := w.Words(s.Len()), w.Words(s.Len())
-		copy(yes, c.Bits())
-		kernel.Trim(yes, s.Len())
-		if rows == nil {
-			kernel.NotOf(no, yes, s.Len())
-		} else {
-			kernel.And(yes, rows)
-			copy(no, rows)
-			kernel.AndNot(no, yes)
-		}
-		return append(out, strip{mask: yes, off: int(1 - k.lo)}, strip{mask: no, off: int(0 - k.lo)}), true
-	case column.Codes, column.Narrow:
-		if c.Width() > 2 || c.Base() < k.lo { // wider than its values need
-			st.u16 = scan.Sized(buf, s.Len())
-			for i := range st.u16 {
-				st.u16[i] = uint16(c.Int(i) - k.lo)
-			}
-			return append(out, st), true
-		}
-		st.off = int(c.Base() - k.lo)
-		if c.Width() == 1 {
-			st.u8 = c.U8()[:s.Len()]
-		} else {
-			st.u16 = c.U16()[:s.Len()]
-		}
-		return append(out, st), true
-	}
-	return out, false
 }

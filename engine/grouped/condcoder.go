@@ -30,7 +30,7 @@ func (c compiler) condCoder(x plan.Expr) (*coder, error) {
 	if err != nil {
 		return nil, err
 	}
-	k := &coder{typ: x.Type(), codes: 2, cond: &condCoder{yes: yes}}
+	k := &coder{codes: 2, cond: &condCoder{yes: yes}}
 	if c.NeverUnknown(x) {
 		return k, nil
 	}
@@ -120,22 +120,4 @@ func (k *setCoder) each(w *eval.Worker, s *eval.Source, rows []uint64, f func(se
 		}
 	}
 	return nil
-}
-
-// addSets groups the rows of a source by the sets that they are in; false if it has to be done row by row.
-func (d *dense) addSets(k *setCoder, s *eval.Source, rows []uint64) (bool, error) {
-	var others []uint16
-	if len(d.keys) > 1 {
-		var ok bool
-		var err error
-		if others, ok, err = d.combine(s, rows); !ok || err != nil {
-			return ok, err
-		}
-	}
-	err := d.around(s, rows, func() error {
-		return k.each(d.g.w, s, rows, func(set int, rows []uint64) error {
-			return d.addStrip(s, &strip{mask: rows, u16: others, off: set * d.stride[k.key]})
-		})
-	})
-	return true, err
 }

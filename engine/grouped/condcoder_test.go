@@ -148,10 +148,10 @@ func TestConditionsAreBits(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(p.groups.coders) != 8 {
+	if len(p.coders) != 8 {
 		t.Fatal("eight conditions are grouped row by row")
 	}
-	for i, k := range p.groups.coders {
+	for i, k := range p.coders {
 		if k.codes != 2 || k.cond == nil {
 			t.Errorf("condition %d has %d codes", i, k.codes)
 		}

@@ -1,124 +1,185 @@
 package grouped
 
 import (
+	"encoding/binary"
+	"slices"
+
 	"github.com/musterdb/muster/engine/eval"
 	"github.com/musterdb/muster/engine/group"
 	"github.com/musterdb/muster/engine/scan"
-	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
 )
 
 // dense counts groups by codes: every term of GROUP BY has a coder, and the combinations are so few that a
-// total is a table with a place for each. Rows of a source come as strips; where one has no codes (a column
-// whose texts became too many), the source is grouped row by row.
+// total is a table with a place for each. Rows of a source come as strips.
 type dense struct {
-	g      *grouper
-	keys   []*coder
-	stride []int
-	codes  int      // combinations
-	slots  []int32  // of each code in the group.Table, −1 before its first use
-	rows   []uint64 // of each code
-	lanes  []lane   // of each total
+	g     *grouper
+	axes  []axis
+	codes int      // combinations
+	slots []int32  // of each code in the group.Table, −1 before its first use
+	rows  []uint64 // of each code, but for those that counter has
+	lanes []lane   // of each total
+	// counter is a lane that counts the rows of each code anyway, if there is one.
+	counter *sumLane
 
-	strips   []strip
-	bufs     []codeBufs // of each key
-	combined []uint16
-	bytes    []uint8
+	one     [1]strip
+	slotted *strip // the strip whose rows are in selection, and their slots in the grouper's
+	listed  selection
+}
+
+// axis is a coder's part in the combined code.
+type axis struct {
+	*coder
+	bufs   *codeBufs
+	size   int
+	stride int
+	// A coder is folded if it has far more codes than its terms have values, as the hours of a year have for hour(time). The
+	// codes with the same values are then one class, and the axis has a place for each class.
+	class []uint16 // by code; nil if it is not folded
+	first []int    // by class: a code
 }
 
 // maxLanes bounds the memory of the tables: each takes about a megabyte.
 const maxLanes = 16
 
-// codersOf returns the coders of a grouped statement, or nil if a term has none or there are too many
-// combinations.
-func (c compiler) codersOf(q *plan.Query, g *grouping) ([]*coder, error) {
-	if len(q.Totals) > maxLanes {
-		return nil, nil
+// newDense returns the dense way of a run; nil if a term has no coder, or there are too many combinations.
+func (g *grouper) newDense() *dense {
+	if !g.prog.coded() || len(g.feeds) > maxLanes {
+		return nil
 	}
-	most := maxCodes
-	for i := range q.Totals {
-		if group.ByContact(&q.Totals[i]) && q.From != 0 {
-			most = maxSeen
+	d := &dense{g: g}
+	for _, k := range g.prog.coders {
+		d.axes = append(d.axes, axis{coder: k, bufs: g.terms[k.terms[0]].bufs, size: k.codes})
+	}
+	most := min(maxCodes, max(fewCodes, g.prog.rows))
+	for i := 0; !d.layOut(most); i++ {
+		if i == len(d.axes) || len(d.axes) == 1 {
+			return nil
 		}
+		d.axes[i].fold(g)
 	}
-	keys := make([]*coder, 0, len(q.Group)) // not nil, also where there are no terms
-	codes := 1
-	for i, x := range q.Group {
-		k, err := c.termCoder(x, i, g)
-		if k == nil || err != nil {
-			return nil, err
-		}
-		if codes *= k.codes; codes > most {
-			return nil, nil
-		}
-		keys = append(keys, k)
-	}
-	return keys, nil
-}
-
-// termCoder returns the coder of a term of GROUP BY, nil if it has none.
-func (c compiler) termCoder(x plan.Expr, i int, g *grouping) (*coder, error) {
-	if _, ok := x.(*plan.InSets); ok {
-		return &coder{typ: x.Type(), lo: 1, codes: len(g.sets.conds), sets: g.sets}, nil
-	}
-	// A condition has two or three codes, where by its column it would have those of all the column's values.
-	if k, err := c.condCoder(x); k != nil || err != nil {
-		return k, err
-	}
-	return c.coder(x, &g.keys[i]), nil
-}
-
-func newDense(g *grouper, keys []*coder) *dense {
-	d := &dense{g: g, keys: keys, codes: 1, stride: make([]int, len(keys)), bufs: make([]codeBufs, len(keys))}
-	for i, k := range keys {
-		d.bufs[i].chunk = -1
-		d.stride[i] = d.codes
-		d.codes *= k.codes
-	}
-	d.slots = make([]int32, d.codes)
-	for i := range d.slots {
-		d.slots[i] = -1
-	}
-	d.rows = make([]uint64, d.codes)
-	for i := range g.prog.Query().Totals {
-		d.lanes = append(d.lanes, d.newLane(i))
+	d.slots, d.rows = slices.Repeat([]int32{-1}, d.codes), make([]uint64, d.codes)
+	for i := range g.feeds {
+		d.lanes = append(d.lanes, d.newLane(&g.feeds[i]))
 	}
 	return d
 }
 
-// add groups the rows of a source; false if it has to be done row by row.
-func (d *dense) add(s *eval.Source, rows []uint64) (bool, error) {
+// layOut gives the axes their strides; false if there are more than most combinations.
+func (d *dense) layOut(most int) bool {
+	d.codes = 1
+	for i := range d.axes {
+		d.axes[i].stride = d.codes
+		if d.codes *= d.axes[i].size; d.codes > most {
+			return false
+		}
+	}
+	return true
+}
+
+// fold finds the classes of an axis whose terms are all computed, if there are rows enough to pay for that. The statement must have
+// several terms: values are numbered that no row may have. For the same reason an error only leaves the axis as it is.
+func (a *axis) fold(g *grouper) {
+	if a.cond != nil || a.codes > g.prog.rows || slices.ContainsFunc(a.terms, func(i int) bool { return !a.evaluates(g.terms[i].rowExpr) }) {
+		return
+	}
+	class, classes := make([]uint16, a.codes), map[string]uint16{}
+	var first []int
+	var numbers []byte
+	for code := range class {
+		numbers = numbers[:0]
+		for _, i := range a.terms {
+			n, err := g.terms[i].ofCode(g, code)
+			if err != nil {
+				return
+			}
+			numbers = binary.LittleEndian.AppendUint32(numbers, uint32(n))
+		}
+		c, ok := classes[string(numbers)]
+		if !ok {
+			c, first = uint16(len(first)), append(first, code)
+			classes[string(numbers)] = c
+		}
+		class[code] = c
+	}
+	a.class, a.first, a.size = class, first, len(first)
+}
+
+// places returns the places on the axis of rows (nil: all) of a source.
+func (a *axis) places(w *eval.Worker, s *eval.Source, rows []uint64) ([]strip, error) {
+	strips, err := a.strips(w, s, rows, a.bufs)
+	if a.class == nil || err != nil {
+		return strips, err
+	}
+	for i := range strips {
+		switch st := &strips[i]; {
+		case st.u8 != nil:
+			*st = strip{mask: st.mask, u16: classesOf(&a.bufs.flat, a.class[st.off:], st.u8)}
+		case st.u16 != nil:
+			*st = strip{mask: st.mask, u16: classesOf(&a.bufs.flat, a.class[st.off:], st.u16)}
+		case rowsIn(s, st) > 0:
+			st.off = int(a.class[st.off])
+		}
+	}
+	return strips, nil
+}
+
+// classesOf returns the classes of codes. What stands in the place of a row that has no code gets any.
+func classesOf[C group.Code](buf *[]uint16, class []uint16, codes []C) []uint16 {
+	out := scan.Sized(buf, len(codes))
+	for i, c := range codes {
+		if int(c) < len(class) {
+			out[i] = class[c]
+		}
+	}
+	return out
+}
+
+// add groups the rows of a source.
+func (d *dense) add(s *eval.Source, rows []uint64) error {
 	w := d.g.w
-	defer w.Release(w.Mark())
 	if kernel.Count(rows) == s.Len() {
 		rows = nil
 	}
-	if k := d.g.prog.groups.sets; k != nil {
-		return d.addSets(k, s, rows)
-	}
 	if d.onlyRegions() {
-		return true, d.transpose(s, rows, 0, len(d.keys), func(masks [][]uint64) {
+		return d.transpose(s, rows, 0, len(d.axes), func(masks [][]uint64) {
 			countRegions(&w.Stack, d.rows, masks, rows, s.Len())
 		})
 	}
-	strips, ok, err := d.stripsOf(s, rows)
-	if !ok || err != nil {
-		return ok, err
-	}
-	err = d.around(s, rows, func() error {
-		for i := range strips {
-			if err := d.addStrip(s, &strips[i]); err != nil {
-				return err
-			}
+	for _, l := range d.lanes {
+		defer l.end()
+		if err := l.begin(s, rows); err != nil {
+			return err
 		}
-		return nil
+	}
+	if d.g.prog.sets != nil {
+		return d.addSets(s, rows)
+	}
+	strips, err := d.stripsOf(s, rows)
+	for i := 0; i < len(strips) && err == nil; i++ {
+		err = d.addStrip(s, &strips[i])
+	}
+	return err
+}
+
+// addSets groups the rows of a source by the sets that they are in.
+func (d *dense) addSets(s *eval.Source, rows []uint64) (err error) {
+	var others []uint16
+	if len(d.axes) > 1 {
+		if others, err = d.combine(s, rows); err != nil {
+			return err
+		}
+	}
+	stride := d.axes[slices.IndexFunc(d.axes, func(a axis) bool { return a.sets != nil })].stride
+	return d.g.prog.sets.each(d.g.w, s, rows, func(set int, rows []uint64) error {
+		d.one[0] = strip{mask: rows, u16: others, off: set * stride}
+		return d.addStrip(s, &d.one[0])
 	})
-	return true, err
 }
 
 // onlyRegions says whether rows are counted by few conditions, and nothing else is asked of them.
 func (d *dense) onlyRegions() bool {
-	if n := len(d.keys); n == 0 || n > maxRegions || n != d.bitKeys(0) {
+	if n := len(d.axes); n == 0 || n > maxRegions || n != d.bitAxes(0) {
 		return false
 	}
 	for _, l := range d.lanes {
@@ -129,28 +190,15 @@ func (d *dense) onlyRegions() bool {
 	return true
 }
 
-// around calls add between the beginning and the end of a source.
-func (d *dense) around(s *eval.Source, rows []uint64, add func() error) error {
-	for _, l := range d.lanes {
-		if err := l.begin(s, rows); err != nil {
-			return err
-		}
-	}
-	if err := add(); err != nil {
-		return err
-	}
-	for _, l := range d.lanes {
-		l.end()
-	}
-	return nil
-}
-
 func (d *dense) addStrip(s *eval.Source, st *strip) error {
 	n := rowsIn(s, st)
 	if n == 0 {
 		return nil
 	}
-	countStrip(d.rows, s, st, n)
+	defer d.g.w.Release(d.g.w.Mark())
+	if d.slotted = nil; d.counter == nil {
+		countStrip(d.rows, st, n)
+	}
 	for _, l := range d.lanes {
 		if err := l.add(s, st, n); err != nil {
 			return err
@@ -159,85 +207,53 @@ func (d *dense) addStrip(s *eval.Source, st *strip) error {
 	return nil
 }
 
-// rowsIn returns how many rows a strip has.
-func rowsIn(s *eval.Source, st *strip) int {
-	if st.mask == nil {
-		return s.Len()
-	}
-	return kernel.Count(st.mask)
-}
-
-// countStrip counts the rows of each code of a strip that has n of them.
-func countStrip(rows []uint64, _ *eval.Source, st *strip, n int) {
-	switch {
-	case st.hist != nil:
-		rows = rows[st.off:]
-		for code, n := range st.hist[:min(len(st.hist), len(rows))] { // codes are below len(rows)
-			rows[code] += uint64(n)
-		}
-	case st.u8 != nil:
-		group.CountCodes(rows[st.off:], st.u8, st.mask)
-	case st.u16 != nil:
-		group.CountCodes(rows[st.off:], st.u16, st.mask)
-	default:
-		rows[st.off] += uint64(n)
-	}
-}
-
 // stripsOf returns the combined codes of the rows of a source.
-func (d *dense) stripsOf(s *eval.Source, rows []uint64) (_ []strip, ok bool, err error) {
-	d.strips = d.strips[:0]
-	switch {
-	case len(d.keys) == 0:
-		d.strips = append(d.strips, strip{mask: rows})
-		return d.strips, true, nil
-	case len(d.keys) == 1:
-		d.strips, ok, err = d.keys[0].strips(d.g.w, s, rows, &d.bufs[0], d.strips)
-		return d.strips, ok, err
-	case len(d.keys) == d.bitKeys(0) && len(d.keys) <= 8:
-		codes := scan.Sized(&d.bytes, s.Len())
-		err = d.transpose(s, rows, 0, len(d.keys), func(masks [][]uint64) { group.CodesOfBits(codes, masks) })
-		d.strips = append(d.strips, strip{mask: rows, u8: codes})
-		return d.strips, true, err
+func (d *dense) stripsOf(s *eval.Source, rows []uint64) (_ []strip, err error) {
+	st := &d.one[0]
+	switch *st = (strip{mask: rows}); {
+	case len(d.axes) == 0:
+	case len(d.axes) == 1:
+		return d.axes[0].places(d.g.w, s, rows)
+	case len(d.axes) == d.bitAxes(0) && len(d.axes) <= 8:
+		st.u8 = scan.Sized(&d.g.bytes, s.Len())
+		err = d.transpose(s, rows, 0, len(d.axes), func(masks [][]uint64) { group.CodesOfBits(st.u8, masks) })
+	default:
+		st.u16, err = d.combine(s, rows)
 	}
-	combined, ok, err := d.combine(s, rows)
-	d.strips = append(d.strips[:0], strip{mask: rows, u16: combined})
-	return d.strips, ok, err
+	return d.one[:], err
 }
 
 // combine returns one code for each row of a source: that of all terms, but for sets.
-func (d *dense) combine(s *eval.Source, rows []uint64) ([]uint16, bool, error) {
-	combined := scan.Sized(&d.combined, s.Len())
+func (d *dense) combine(s *eval.Source, rows []uint64) ([]uint16, error) {
+	combined := scan.Sized(&d.g.combined, s.Len())
 	clear(combined)
-	for i := 0; i < len(d.keys); {
-		if n := min(d.bitKeys(i), 8); n > 1 {
-			codes, stride := scan.Sized(&d.bytes, s.Len()), d.stride[i]
-			err := d.transpose(s, rows, i, n, func(masks [][]uint64) { group.CodesOfBits(codes, masks) })
-			if err != nil {
-				return nil, false, err
+	for i := 0; i < len(d.axes); {
+		a := &d.axes[i]
+		if n := min(d.bitAxes(i), 8); n > 0 {
+			codes := scan.Sized(&d.g.bytes, s.Len())
+			if err := d.transpose(s, rows, i, n, func(masks [][]uint64) { group.CodesOfBits(codes, masks) }); err != nil {
+				return nil, err
 			}
-			group.AddCodes(combined, codes, 0, stride, nil)
+			kernel.AddCodes8(combined, codes, uint16(a.stride), 0)
 			i += n
 			continue
 		}
-		if k := d.keys[i]; k.sets == nil {
-			strips, ok, err := k.strips(d.g.w, s, rows, &d.bufs[i], d.strips[:0])
-			if d.strips = strips; !ok || err != nil {
-				return nil, ok, err
+		if a.sets == nil {
+			strips, err := a.places(d.g.w, s, rows)
+			if err != nil {
+				return nil, err
 			}
-			for j := range d.strips {
-				combine(combined, &d.strips[j], d.stride[i])
-			}
+			combine(combined, strips, a.stride)
 		}
 		i++
 	}
-	return combined, true, nil
+	return combined, nil
 }
 
-// bitKeys returns how many terms, from one on, are conditions that are never unknown.
-func (d *dense) bitKeys(from int) int {
+// bitAxes returns how many axes, from one on, are conditions that are never unknown.
+func (d *dense) bitAxes(from int) int {
 	n := 0
-	for from+n < len(d.keys) && d.keys[from+n].cond != nil && d.keys[from+n].cond.no == nil {
+	for from+n < len(d.axes) && d.axes[from+n].cond != nil && d.axes[from+n].cond.no == nil {
 		n++
 	}
 	return n
@@ -251,7 +267,7 @@ func (d *dense) transpose(s *eval.Source, rows []uint64, from, n int, f func(mas
 	var masks [8][]uint64
 	for i := range n {
 		masks[i] = w.Words(s.Len())
-		if err := d.keys[from+i].cond.yes.Eval(w, s, rows, masks[i]); err != nil {
+		if err := d.axes[from+i].cond.yes.Eval(w, s, rows, masks[i]); err != nil {
 			return err
 		}
 	}
@@ -259,84 +275,115 @@ func (d *dense) transpose(s *eval.Source, rows []uint64, from, n int, f func(mas
 	return nil
 }
 
-func combine(combined []uint16, st *strip, stride int) {
-	switch {
-	case st.u8 != nil:
-		group.AddCodes(combined, st.u8, st.off, stride, st.mask)
-	case st.u16 != nil:
-		group.AddCodes(combined, st.u16, st.off, stride, st.mask)
-	case st.off > 0:
-		group.AddCode(combined, st.off*stride, st.mask)
-	}
-}
-
 // slot returns the slot of a code's group.
 func (d *dense) slot(code int) (int32, error) {
-	if s := d.slots[code]; s >= 0 {
-		return s, nil
+	if d.slots[code] >= 0 {
+		return d.slots[code], nil
 	}
-	slot, err := d.newSlot(code, d.g.table.Slot)
-	d.slots[code] = slot
-	return slot, err
+	err := d.findSlots([]int{code})
+	return d.slots[code], err
 }
 
-// newSlot makes the key of a code's group and has the slot made or found.
-func (d *dense) newSlot(code int, slot func([]byte) (int32, error)) (int32, error) {
-	key, rest := d.g.key[:0], code
-	for _, k := range d.keys {
-		var err error
-		if key, err = k.appendKey(key, rest%k.codes); err != nil {
-			return 0, err
-		}
-		rest /= k.codes
+// findSlots finds the slots of at most slotStride codes that rows have.
+func (d *dense) findSlots(codes []int) error {
+	g := d.g
+	numbers, err := g.termNumbers(len(codes))
+	if err != nil {
+		return err
 	}
-	d.g.key = key
-	return slot(key)
+	for i := range d.axes {
+		a := &d.axes[i]
+		for k, code := range codes {
+			own := int(uint32(code) / uint32(a.stride) % uint32(a.size))
+			if a.class != nil {
+				own = a.first[own]
+			}
+			for _, term := range a.terms {
+				if numbers[term][k], err = g.terms[term].ofCode(g, own); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	slots, err := g.index.Slots(g.found[:len(codes)], numbers, places[:len(codes)])
+	for k := 0; k < len(codes) && err == nil; k++ {
+		d.slots[codes[k]] = slots[k]
+	}
+	return err
 }
 
-// distinct says whether no two codes stand for one group.
-func (d *dense) distinct() bool {
-	for _, k := range d.keys {
-		if k.expr != nil {
-			return false
+// slotStride is how many slots are looked for at once.
+const slotStride = 256
+
+// places lists the places of a stride.
+var places = func() (all [slotStride]uint32) {
+	for i := range all {
+		all[i] = uint32(i)
+	}
+	return all
+}()
+
+// slotsOf returns the rows of a strip and their slots, which last until the next strip.
+func (d *dense) slotsOf(s *eval.Source, st *strip) (_ selection, slots []int32, err error) {
+	g := d.g
+	slots = scan.Sized(&g.slots, s.Len())
+	if d.slotted == st {
+		return d.listed, slots, nil
+	}
+	d.slotted, d.listed = st, g.selected(s, st.mask, &g.list)
+	switch {
+	case st.u8 != nil:
+		err = gatherSlots(d, slots, st.u8, st.off, d.listed.list)
+	case st.u16 != nil:
+		err = gatherSlots(d, slots, st.u16, st.off, d.listed.list)
+	default:
+		var slot int32
+		slot, err = d.slot(st.off)
+		for _, row := range d.listed.list {
+			slots[row] = slot
 		}
 	}
-	return true
+	return d.listed, slots, err
 }
 
-// flush hands the tables to the groups.
-func (d *dense) flush() error {
-	used := 0
-	for _, n := range d.rows {
-		if n > 0 {
-			used++
-		}
-	}
-	slot := d.slot
-	if d.g.alone && d.g.table.Len() == 0 && d.distinct() {
-		d.g.table.Room(used)
-		slot = func(code int) (int32, error) { return d.newSlot(code, d.g.table.Append) }
-	} else {
-		d.g.table.Expect(used)
-	}
-	for code, n := range d.rows {
-		if n > 0 {
-			if err := d.flushCode(code, slot); err != nil {
+func gatherSlots[C group.Code](d *dense, slots []int32, codes []C, off int, rows []uint32) (err error) {
+	known := d.slots[off:]
+	for _, row := range rows {
+		slot := known[codes[row]]
+		if slot < 0 {
+			if slot, err = d.slot(off + int(codes[row])); err != nil {
 				return err
 			}
 		}
+		slots[row] = slot
 	}
 	return nil
 }
 
-func (d *dense) flushCode(code int, slotOf func(int) (int32, error)) error {
-	slot, err := slotOf(code)
-	if err != nil {
-		return err
+// flush hands the lanes to the table.
+func (d *dense) flush() error {
+	var used []int
+	for code := range d.rows {
+		if d.counter != nil {
+			d.rows[code] += d.counter.sums[code].N
+		}
+		if d.rows[code] > 0 {
+			used = append(used, code)
+		}
 	}
-	for _, l := range d.lanes {
-		if err := l.flush(code, slot); err != nil {
+	if d.g.table.Len() == 0 {
+		d.g.table.Expect(len(used))
+	}
+	for codes := range slices.Chunk(used, slotStride) {
+		if err := d.findSlots(codes); err != nil {
 			return err
+		}
+		for _, l := range d.lanes {
+			for _, code := range codes {
+				if err := l.flush(code, d.slots[code]); err != nil {
+					return err
+				}
+			}
 		}
 	}
 	return nil

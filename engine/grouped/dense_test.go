@@ -35,10 +35,13 @@ func groupedBy(t testing.TB, q *plan.Query, v *storage.View, slow bool) []string
 		t.Fatal(err)
 	}
 	if slow {
-		p.groups.coders = nil
-		for i := range p.groups.totals {
-			x := &p.groups.totals[i]
-			x.ints, x.coder, x.asStored = nil, nil, false
+		p.coders = slices.DeleteFunc(p.coders, func(k *coder) bool { return k.sets == nil })
+		for _, xs := range [][]rowExpr{p.terms, p.totals} {
+			for i := range xs {
+				if x := &xs[i]; x.Scalar != nil {
+					x.ints, x.coder, x.Stored, x.IsID = nil, nil, nil, false
+				}
+			}
 		}
 	}
 	if err := p.Groups(context.Background(), func(rec arrow.Record) error { return m.Add(0, rec) }); err != nil {
@@ -122,7 +125,7 @@ func TestDenseIsTaken(t *testing.T) {
 // by half an hour, and by a whole day.
 func TestPieces(t *testing.T) {
 	units := []calendar.Unit{
-		calendar.UnitMinute, calendar.UnitHour, calendar.UnitDay, calendar.UnitMonth, calendar.UnitQuarter, calendar.UnitYear,
+		calendar.UnitMinute, calendar.UnitHour, calendar.UnitDay, calendar.UnitWeek, calendar.UnitMonth, calendar.UnitQuarter, calendar.UnitYear,
 	}
 	rng := rand.New(rand.NewPCG(1, 1))
 	for _, name := range []string{"UTC", "Europe/Warsaw", "America/St_Johns", "Australia/Lord_Howe", "Pacific/Apia", "-03:30"} {
@@ -135,7 +138,7 @@ func TestPieces(t *testing.T) {
 				lo := from - rng.Int64N(1e7)
 				hi := lo + 20*evaltest.Day*int64(1+unit*unit)
 				s := &pieces{}
-				if !s.cut(zone, unit, lo, hi) {
+				if !s.cut(zone, unit, lo, hi, maxCodes) {
 					t.Fatalf("%s: no pieces", name)
 				}
 				for range 2000 {
@@ -203,17 +206,16 @@ func TestSumsAreHandedOver(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := p.Worker()
-	defer w.Close()
-	g := p.grouper(w, group.New(q, p.Budget()))
-	l := g.dense.lanes[0].(*sumLane)
-	err = w.EachSource(context.Background(), func(s *eval.Source, rows []uint64) (bool, error) {
+	g := p.grouper(t.Context(), group.New(q, p.Budget()))
+	defer g.close()
+	d := g.newDense()
+	l := d.lanes[0].(*sumLane)
+	err = g.w.EachSource(context.Background(), func(s *eval.Source, rows []uint64) (bool, error) {
 		l.bound = math.MaxInt64 - 1
-		_, err := g.dense.add(s, rows)
-		return false, err
+		return false, d.add(s, rows)
 	})
 	if err == nil {
-		err = g.dense.flush()
+		err = d.flush()
 	}
 	if err == nil {
 		err = g.table.Send(func(rec arrow.Record) error { return m.Add(0, rec) })

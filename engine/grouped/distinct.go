@@ -1,26 +1,31 @@
 package grouped
 
 import (
-	"math/bits"
+	"slices"
+	"sync"
 
 	"github.com/musterdb/muster/engine/eval"
-	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/engine/group"
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// contactLane is count(DISTINCT contact) of a statement over an event type: a bit for each contact of the chunk
-// and group, counted when the next chunk comes. Codes that stand for one group share their bits.
+// count(DISTINCT contact) over events. All events of a contact are in one chunk, so the contacts of a group are counted whenever the
+// next chunk comes.
+
+// contactLane is that count for few codes: a bit for each contact of the chunk and group. Codes that stand for one group share
+// their bits.
 type contactLane struct {
 	laneAt
-	n     []uint64                   // by slot
-	seen  []*[kernel.RowWords]uint64 // by slot; nil: none of the chunk
-	slots []int32                    // that have one
-	spare []*[kernel.RowWords]uint64
-	chunk int
+	byCode []*rowBits         // nil: none of the chunk
+	bySlot map[int32]*rowBits // the same
+	spare  []*rowBits
+	chunk  int
 }
 
-// maxSeen is the number of codes up to which contacts are noted in bits: 4 MiB of them.
-const maxSeen = 512
+type rowBits = [kernel.RowWords]uint64
+
+// maxSeen is the number of codes up to which contacts are noted in bits: 2 MiB of them.
+const maxSeen = 256
 
 func (l *contactLane) begin(s *eval.Source, _ []uint64) error {
 	if s.Chunk() != l.chunk {
@@ -30,134 +35,165 @@ func (l *contactLane) begin(s *eval.Source, _ []uint64) error {
 	return nil
 }
 
-// count adds the contacts of a chunk.
+// count adds the contacts of a chunk to the table.
 func (l *contactLane) count() {
-	for _, slot := range l.slots {
-		b := l.seen[slot]
-		l.n[slot] += uint64(kernel.Count(b[:]))
-		clear(b[:])
-		l.seen[slot], l.spare = nil, append(l.spare, b)
+	if len(l.bySlot) == 0 {
+		return
 	}
-	l.slots = l.slots[:0]
+	for slot, b := range l.bySlot {
+		l.d.g.table.Rows(l.total, slot, uint64(kernel.Count(b[:])))
+		clear(b[:])
+		l.spare = append(l.spare, b)
+	}
+	clear(l.bySlot)
+	clear(l.byCode)
 }
 
 // bits returns the bits of the group that a code stands for.
-func (l *contactLane) bits(code int) (*[kernel.RowWords]uint64, error) {
+func (l *contactLane) bits(code int) (*rowBits, error) {
+	if b := l.byCode[code]; b != nil {
+		return b, nil
+	}
 	slot, err := l.d.slot(code)
 	if err != nil {
 		return nil, err
 	}
-	if more := int(slot) + 1 - len(l.seen); more > 0 { // groups that were made row by row
-		l.seen, l.n = append(l.seen, make([]*[kernel.RowWords]uint64, more)...), append(l.n, make([]uint64, more)...)
+	if l.bySlot[slot] == nil {
+		if len(l.spare) == 0 {
+			l.spare = append(l.spare, new(rowBits))
+		}
+		l.bySlot[slot], l.spare = l.spare[len(l.spare)-1], l.spare[:len(l.spare)-1]
 	}
-	if b := l.seen[slot]; b != nil {
-		return b, nil
-	}
-	if len(l.spare) == 0 {
-		l.spare = append(l.spare, new([kernel.RowWords]uint64))
-	}
-	b := l.spare[len(l.spare)-1]
-	l.spare = l.spare[:len(l.spare)-1]
-	l.seen[slot], l.slots = b, append(l.slots, slot)
-	return b, nil
+	l.byCode[code] = l.bySlot[slot]
+	return l.byCode[code], nil
 }
 
 func (l *contactLane) add(s *eval.Source, st *strip, _ int) error {
-	rows := s.Block().Rows()
-	if st.u8 == nil && st.u16 == nil {
-		b, err := l.bits(st.off)
-		if err != nil {
-			return err
-		}
-		if st.mask == nil {
-			kernel.SetRows(b, rows)
-		} else {
-			kernel.SetRowsSel(b, rows, st.mask)
-		}
-		return nil
+	contacts := s.Block().Rows()
+	switch g := l.d.g; {
+	case st.u8 != nil:
+		return markContacts(l, st.u8, st.off, contacts, g.selected(s, st.mask, &g.list).list)
+	case st.u16 != nil:
+		return markContacts(l, st.u16, st.off, contacts, g.selected(s, st.mask, &g.list).list)
 	}
-	return st.each(s.Len(), func(i, code int) error {
-		b, err := l.bits(code)
-		if err == nil {
-			b[rows[i]>>6] |= 1 << (rows[i] & 63)
-		}
-		return err
-	})
+	b, err := l.bits(st.off)
+	switch {
+	case err != nil:
+	case st.mask == nil:
+		kernel.SetRows(b, contacts)
+	default:
+		kernel.SetRowsSel(b, contacts, st.mask)
+	}
+	return err
 }
 
-func (l *contactLane) flush(_ int, slot int32) error {
-	l.count()
-	l.d.g.table.Rows(l.total, slot, l.n[slot])
-	l.n[slot] = 0
+func markContacts[C group.Code](l *contactLane, codes []C, off int, contacts []uint16, events []uint32) (err error) {
+	byCode := l.byCode[off:]
+	for _, i := range events {
+		b := byCode[codes[i]]
+		if b == nil {
+			if b, err = l.bits(off + int(codes[i])); err != nil {
+				return err
+			}
+		}
+		b[contacts[i]>>6] |= 1 << (contacts[i] & 63)
+	}
 	return nil
 }
 
-// contactsOnce counts each contact of a slot once where rows are grouped one by one: the pairs of slot and row
-// of a chunk that were seen.
-type contactsOnce struct {
-	chunk int
-	table []uint64 // slot, row and a bit for used; open addressing
-	used  int
+func (l *contactLane) flush(int, int32) error {
+	l.count()
+	return nil
 }
 
-// first says whether a row of the chunk at hand is the first of its contact in a slot.
-func (c *contactsOnce) first(chunk int, row uint16, slot int32) bool {
-	if chunk != c.chunk || c.table == nil {
-		if c.chunk = chunk; len(c.table) != 1024 {
-			c.table = make([]uint64, 1024)
-		}
-		clear(c.table)
-		c.used = 0
-	}
-	if 2*(c.used+1) > len(c.table) {
-		old := c.table
-		c.table = make([]uint64, 2*len(old))
-		for _, key := range old {
-			if key != 0 {
-				c.put(key)
-			}
-		}
-	}
-	fresh := c.put(1<<63 | uint64(uint32(slot))<<16 | uint64(row))
-	if fresh {
-		c.used++
-	}
-	return fresh
+// contactPairs is that count for any number of groups. It lists the contact and the slot of each event of the chunk, and sorts the
+// list by contact. A pair is then new unless its contact is the last one that its slot has seen.
+type contactPairs struct {
+	*pairScratch
+	chunk  int
+	unique int // how many pairs were left when repeats were last dropped
+	held   int // bytes that are reserved
 }
 
-func (c *contactsOnce) put(key uint64) bool {
-	mask := uint64(len(c.table) - 1)
-	hi, lo := bits.Mul64(key, 0x9E3779B97F4A7C15)
-	for at := (hi ^ lo) & mask; ; at = (at + 1) & mask {
-		switch c.table[at] {
-		case key:
-			return false
-		case 0:
-			c.table[at] = key
-			return true
-		}
-	}
+type pairScratch struct {
+	pairs, sorted []uint64 // the slot, and below it 16 bits of the contact's row
+	last          []uint32 // by slot: one more than the row
+	next          [kernel.Rows]uint32
 }
 
-// floatLane is sum(x) and avg(x) of a FLOAT column.
-type floatLane struct {
-	laneAt
-	col eval.Column
-}
+// pairScratches keeps the memory of counts that have ended, up to fewPairs each.
+var pairScratches = sync.Pool{New: func() any { return &pairScratch{} }}
 
-func (l *floatLane) add(s *eval.Source, st *strip, _ int) error {
-	c := l.d.g.w.Column(s, &l.col)
-	if c == nil || c.Enc() == column.AllNull {
-		return nil
+// fewPairs is the number of pairs up to which repeats are left until the chunk ends.
+const fewPairs = 1 << 20
+
+// add notes events of a block.
+func (c *contactPairs) add(g *grouper, total int, s *eval.Source, events []uint32, slots []int32) error {
+	if s.Chunk() != c.chunk {
+		c.count(g.table, total)
+		c.chunk = s.Chunk()
 	}
-	return st.each(s.Len(), func(i, code int) error {
-		if i >= c.Len() || c.Null(i) {
-			return nil
-		}
-		slot, err := l.d.slot(code)
-		if err != nil {
+	if c.pairScratch == nil {
+		c.pairScratch = pairScratches.Get().(*pairScratch)
+	}
+	if len(c.pairs) > max(fewPairs, 2*c.unique) {
+		c.dropRepeats(g.table.Len())
+	}
+	from := len(c.pairs)
+	if need := 2*8*(from+len(events)) + 4*g.table.Len(); need > c.held {
+		if err := g.hold(need - c.held); err != nil {
 			return err
 		}
-		return l.d.g.table.AddFloat(l.total, slot, c.Float(i))
-	})
+		c.held = need
+	}
+	c.pairs = slices.Grow(c.pairs, len(events))[:from+len(events)]
+	pairs, contacts := c.pairs[from:], s.Block().Rows()
+	for k, i := range events {
+		pairs[k] = uint64(slots[i])<<16 | uint64(contacts[i])
+	}
+	return nil
+}
+
+// dropRepeats leaves each pair once.
+func (c *contactPairs) dropRepeats(slots int) {
+	pairs, next := c.pairs, &c.next
+	clear(next[:])
+	for _, p := range pairs {
+		next[uint16(p)]++
+	}
+	sum := uint32(0)
+	for row, n := range next {
+		next[row], sum = sum, sum+n
+	}
+	c.sorted = slices.Grow(c.sorted[:0], len(pairs))[:len(pairs)]
+	sorted := c.sorted
+	for _, p := range pairs {
+		sorted[next[uint16(p)]] = p
+		next[uint16(p)]++
+	}
+	c.last = append(c.last[:0], make([]uint32, slots)...)
+	last, n := c.last, 0
+	for _, p := range sorted { // writes each and keeps some, since which repeat cannot be predicted
+		row := uint32(uint16(p)) + 1
+		pairs[n] = p
+		n += int(min(last[p>>16]^row, 1))
+		last[p>>16] = row
+	}
+	c.pairs, c.unique = pairs[:n], n
+}
+
+// count adds the contacts of the chunk to the table.
+func (c *contactPairs) count(t *group.Table, total int) {
+	if c.pairScratch == nil {
+		return
+	}
+	c.dropRepeats(t.Len())
+	n := t.Counts(total)
+	for _, p := range c.pairs {
+		n[p>>16]++
+	}
+	if c.pairs = c.pairs[:0]; cap(c.pairs) <= fewPairs {
+		pairScratches.Put(c.pairScratch)
+	}
+	c.pairScratch, c.unique = nil, 0
 }

@@ -2,6 +2,7 @@ package grouped
 
 import (
 	"context"
+	"sync"
 
 	"github.com/apache/arrow/go/v17/arrow"
 
@@ -10,209 +11,199 @@ import (
 	"github.com/musterdb/muster/engine/group"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/scan"
-	"github.com/musterdb/muster/storage/column"
-	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/kernel"
 )
 
 // Groups answers a grouped statement with the shard's groups in records of group.Schema. What emit keeps it
 // must Retain; its error ends the evaluation and is returned.
 func (p *Program) Groups(ctx context.Context, emit func(arrow.Record) error) error {
-	w := p.Worker()
-	defer w.Close()
-	g := p.grouper(w, group.New(p.Query(), p.Budget()))
-	g.alone = true
-	if err := g.run(ctx); err != nil {
-		return answer.Failure(err)
+	table := group.New(p.Query(), p.Budget())
+	if err := p.GroupInto(ctx, table); err != nil {
+		return err
 	}
-	return answer.Failure(g.table.Send(emit))
+	return answer.Failure(table.Send(emit))
 }
 
 // GroupInto adds the shard's groups of a grouped statement to a table of the same plan, where those of other
 // shards may be. It saves what records cost where the shards of one process are asked one after the other.
 func (p *Program) GroupInto(ctx context.Context, t *group.Table) error {
-	w := p.Worker()
-	defer w.Close()
-	return answer.Failure(p.grouper(w, t).run(ctx))
+	g := p.grouper(ctx, t)
+	defer g.close()
+	return answer.Failure(g.run(ctx))
 }
 
-func (p *Program) grouper(w *eval.Worker, t *group.Table) *grouper {
-	g := &grouper{prog: p, w: w, table: t, once: make([]contactsOnce, len(p.Query().Totals))}
-	if p.groups.coders != nil {
-		g.dense = newDense(g, p.groups.coders)
-	}
+func (p *Program) grouper(ctx context.Context, t *group.Table) *grouper {
+	g := &grouper{prog: p, w: p.Worker(), table: t, index: t.Index(), scratch: scratches.Get().(*scratch)}
+	t.ReserveFrom(reserve.From(ctx))
+	g.lease.Account = reserve.From(ctx)
+	g.index.Renew()
+	g.newTerms()
+	g.newFeeds()
 	return g
 }
 
 // grouper is one run of a grouped statement over a shard.
 type grouper struct {
+	*scratch
 	prog  *Program
 	w     *eval.Worker
 	table *group.Table
-	alone bool   // nobody adds to the table, or looks into it, before or after the run
-	dense *dense // nil: row by row
-	key   []byte
-	text  []byte
-	sets  *setSlots      // of a GROUP BY a SET
-	set   int            // the number of the set at hand, of a GROUP BY sets
-	once  []contactsOnce // of each total
+	index *group.Index
+	terms []term
+	feeds []feed // of each total
+
+	held  int64 // bytes beside the table that grow with the statement or the data
+	lease reserve.Lease
+}
+
+// scratch is the memory of a grouper that depends on no program. Each array has a place for each row of a source.
+type scratch struct {
+	list, valid []uint32 // of rows
+	slots       []int32
+	words       []int64
+	combined    []uint16
+	bytes       []uint8
+	numbers     [][]int32   // by term
+	bufs        []*codeBufs // the first bufsUsed are in use
+	bufsUsed    int
+	key         []byte
+	found       [slotStride]int32
+}
+
+// scratches keeps the scratch of groupers that have ended.
+var scratches = sync.Pool{New: func() any { return &scratch{} }}
+
+// keptBuffers is for how many terms and coders the scratch is kept.
+const keptBuffers = 8
+
+func (g *grouper) close() {
+	g.w.Close()
+	g.lease.Release()
+	for _, b := range g.bufs[:g.bufsUsed] {
+		clear(b.strips[:cap(b.strips)]) // they alias the view's memory
+	}
+	if g.bufsUsed = 0; len(g.numbers) <= keptBuffers && len(g.bufs) <= keptBuffers {
+		scratches.Put(g.scratch)
+	}
+}
+
+// codeBufs returns the memory for one more coder.
+func (s *scratch) codeBufs() *codeBufs {
+	if s.bufsUsed == len(s.bufs) {
+		s.bufs = append(s.bufs, &codeBufs{})
+	}
+	b := s.bufs[s.bufsUsed]
+	s.bufsUsed, b.chunk = s.bufsUsed+1, -1
+	return b
+}
+
+// hold reserves so many more bytes.
+func (g *grouper) hold(bytes int) error {
+	g.held += int64(bytes)
+	if g.held > g.prog.Budget() {
+		return g.w.Reserve(g.held) // which refuses them
+	}
+	return g.lease.Cover(g.held)
 }
 
 func (g *grouper) run(ctx context.Context) error {
-	g.table.ReserveFrom(reserve.From(ctx))
-	if len(g.prog.Query().Group) == 0 {
+	if len(g.prog.terms) == 0 {
 		if err := g.table.Seed(); err != nil {
 			return err
 		}
 	}
-	err := g.w.EachSource(ctx, func(s *eval.Source, rows []uint64) (bool, error) {
-		if g.dense != nil {
-			if done, err := g.dense.add(s, rows); done || err != nil {
-				return false, err
-			}
+	d, add := g.newDense(), g.addHashed
+	if d != nil {
+		add = d.add
+	}
+	err := g.w.EachSource(ctx, func(s *eval.Source, rows []uint64) (bool, error) { return false, add(s, rows) })
+	if err == nil && d != nil {
+		err = d.flush()
+	}
+	for i := range g.feeds {
+		if pairs := g.feeds[i].pairs; pairs != nil && err == nil {
+			pairs.count(g.table, i)
 		}
-		return false, g.rowsOf(s, rows)
-	})
-	if err != nil || g.dense == nil {
-		return err
 	}
-	return g.dense.flush()
+	return err
 }
 
-// rowsOf adds the rows of a source one after the other, to each set that they are in if the statement groups by
-// sets.
-func (g *grouper) rowsOf(s *eval.Source, rows []uint64) error {
-	sets := g.prog.groups.sets
-	if sets == nil {
-		return g.rowByRow(s, rows)
-	}
-	return sets.each(g.w, s, rows, func(set int, rows []uint64) error {
-		g.set = set + 1
-		return g.rowByRow(s, rows)
-	})
+// selection is some rows of a source, as bits and as a list.
+type selection struct {
+	mask []uint64
+	list []uint32
 }
 
-// rowByRow adds the rows of a source one after the other, every expression by package scalar.
-func (g *grouper) rowByRow(s *eval.Source, rows []uint64) error {
-	w := g.w
-	lines, err := g.lines(s, rows)
+// selected returns the rows of a mask (nil: all), listed in buf.
+func (g *grouper) selected(s *eval.Source, mask []uint64, buf *[]uint32) selection {
+	mask = rowsOr(g.w, s, mask)
+	return selection{mask, kernel.AppendRowsFrom(scan.Sized(buf, s.Len()+64)[:0], mask, 0)}
+}
+
+// split returns those of some rows that are valid (nil: all), and a mask of the others; nil if there are none.
+func (g *grouper) split(s *eval.Source, rows selection, valid []uint64) (known selection, null []uint64) {
+	if valid == nil || kernel.AndNotCount(rows.mask, valid[:len(rows.mask)]) == 0 {
+		return rows, nil
+	}
+	some, null := g.w.Words(s.Len()), g.w.Words(s.Len())
+	copy(some, rows.mask)
+	copy(null, rows.mask)
+	kernel.And(some, valid[:len(some)])
+	kernel.AndNot(null, some)
+	return g.selected(s, some, &g.valid), null
+}
+
+// addHashed groups the rows of a source by the numbers of their values.
+func (g *grouper) addHashed(s *eval.Source, mask []uint64) error {
+	if g.index.Renew() {
+		g.forgetNumbers()
+	}
+	for i := range g.feeds {
+		defer g.feeds[i].end(g)
+		if err := g.feeds[i].begin(g, s, mask); err != nil {
+			return err
+		}
+	}
+	if g.prog.sets == nil {
+		return g.addNumbered(s, mask, 0)
+	}
+	return g.prog.sets.each(g.w, s, mask, func(set int, mask []uint64) error { return g.addNumbered(s, mask, set) })
+}
+
+// addNumbered adds rows to their groups. set is the one that they are in, if a term is sets.
+func (g *grouper) addNumbered(s *eval.Source, mask []uint64, set int) error {
+	defer g.w.Release(g.w.Mark())
+	rows := g.selected(s, mask, &g.list)
+	numbers, err := g.termNumbers(s.Len())
 	if err != nil {
 		return err
 	}
-	defer w.Free(lines)
-	r := w.Row(lines)
-	for i := range scan.RowsOf(rows) {
-		r.MoveTo(s, i)
-		slot, err := g.slot(&r)
-		if err != nil {
-			return err
-		}
-		if err := g.add(&r, slot); err != nil {
-			return err
-		}
-		if err := w.Check(); err != nil {
+	for i := range g.terms {
+		if err := g.terms[i].number(g, s, rows, set, numbers[i]); err != nil {
 			return err
 		}
 	}
-	return nil
+	slots, err := g.index.Slots(scan.Sized(&g.slots, s.Len()), numbers, rows.list)
+	for i := 0; i < len(g.feeds) && err == nil; i++ {
+		err = g.feeds[i].add(g, s, rows, slots)
+	}
+	return err
 }
 
-// lines gathers the events that the expressions need of the rows.
-func (g *grouper) lines(s *eval.Source, rows []uint64) (lines eval.Timelines, err error) {
-	for _, xs := range [][]rowExpr{g.prog.groups.keys, g.prog.groups.totals} {
-		for i := range xs {
-			if lines, err = g.w.AppendTimelines(lines, &xs[i].Expr, s, rows); err != nil {
+// termNumbers returns room for the numbers of n rows of each term.
+func (g *grouper) termNumbers(n int) ([][]int32, error) {
+	for len(g.numbers) < len(g.terms) {
+		g.numbers = append(g.numbers, nil)
+	}
+	numbers := g.numbers[:len(g.terms)]
+	for i := range numbers {
+		if more := n - cap(numbers[i]); more > 0 {
+			if err := g.hold(4 * more); err != nil {
 				return nil, err
 			}
+			numbers[i] = make([]int32, n)
 		}
+		numbers[i] = numbers[i][:n]
 	}
-	return lines, nil
-}
-
-func (g *grouper) slot(r *eval.Row) (int32, error) {
-	keys := g.prog.groups.keys
-	if len(keys) == 1 && keys[0].Type.Kind == schema.KindSet && keys[0].Stored != nil {
-		if c := r.Column(keys[0].Stored); c != nil && r.Index() < c.Len() && !c.Null(r.Index()) {
-			return g.setSlot(c, r)
-		}
-	}
-	return g.keySlot(r)
-}
-
-// keySlot finds the slot of a row by the values of its terms.
-func (g *grouper) keySlot(r *eval.Row) (int32, error) {
-	keys := g.prog.groups.keys
-	g.key = g.key[:0]
-	for i := range keys {
-		if keys[i].Scalar == nil { // sets
-			g.key = group.AppendWord(g.key, int64(g.set))
-			continue
-		}
-		if own := keys[i].Stored; own != nil && appendOwn(&g.key, r, own) {
-			continue
-		}
-		v, err := keys[i].Scalar.Value(r)
-		if err != nil {
-			return 0, err
-		}
-		g.key = group.AppendValue(g.key, v, keys[i].Type)
-	}
-	return g.table.Slot(g.key)
-}
-
-// appendOwn appends the key of a column's value without making a value of it; false for a SET.
-func appendOwn(key *[]byte, r *eval.Row, col *eval.Column) bool {
-	c, i := r.Column(col), r.Index()
-	switch {
-	case c == nil || i >= c.Len() || c.Null(i):
-		*key = group.AppendNull(*key)
-	case col.Type.Kind == schema.KindText:
-		var buf column.TextBuffer
-		*key = group.AppendText(*key, c.TextIn(&buf, i))
-	case col.Type.Kind == schema.KindFloat:
-		*key = group.AppendFloat(*key, c.Float(i))
-	case scan.Integral(col.Type.Kind):
-		*key = group.AppendWord(*key, c.Int(i))
-	default:
-		return false
-	}
-	return true
-}
-
-func (g *grouper) add(r *eval.Row, slot int32) error {
-	totals := g.prog.groups.totals
-	for i := range totals {
-		if totals[i].Scalar == nil {
-			g.table.Rows(i, slot, 1)
-			continue
-		}
-		if group.ByContact(&g.prog.Query().Totals[i]) {
-			if chunk, row := r.Contact(); !r.IsEvent() || g.once[i].first(chunk, uint16(row), slot) {
-				g.table.Rows(i, slot, 1)
-			}
-			continue
-		}
-		if err := g.addTotal(i, &totals[i], r, slot); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// addTotal adds the value of a row to a total that is not of rows or contacts.
-func (g *grouper) addTotal(i int, x *rowExpr, r *eval.Row, slot int32) error {
-	if x.Stored != nil && (x.asStored || x.ints != nil) {
-		c := r.Column(x.Stored)
-		switch {
-		case c == nil || r.Index() >= c.Len() || c.Null(r.Index()):
-			return nil
-		case x.asStored:
-			return g.addStored(i, slot, c, r.Index())
-		}
-		return g.table.AddWord(i, slot, c.Int(r.Index()))
-	}
-	v, err := x.Scalar.Value(r)
-	if err != nil {
-		return err
-	}
-	return g.table.Add(i, slot, v)
+	return numbers, nil
 }

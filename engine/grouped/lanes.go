@@ -17,219 +17,133 @@ type lane interface {
 	begin(s *eval.Source, rows []uint64) error
 	// add adds the n rows of a strip.
 	add(s *eval.Source, st *strip, n int) error
-	// end is called after the strips of a source.
+	// end is called after the strips of a source, and after an error.
 	end()
 	// flush hands over what is held of a code.
 	flush(code int, slot int32) error
 }
 
-// newLane returns the lane of total i.
-func (d *dense) newLane(i int) lane {
-	t := &d.g.prog.Query().Totals[i]
-	at := laneAt{d: d, total: i}
-	if t.Fn == plan.TotalRows {
-		return &rowsLane{at}
-	}
-	x := &d.g.prog.groups.totals[i]
-	if x.ints == nil {
-		return d.lookLane(at, t, x)
-	}
-	l := wordLane{laneAt: at, x: x, each: eachLane{laneAt: at, x: x}, n: make([]uint64, d.codes)}
-	switch t.Fn {
-	case plan.TotalCount:
-		return &countLane{l}
-	case plan.TotalSum, plan.TotalAvg:
-		return &sumLane{wordLane: l, sum: make([]int64, d.codes)}
-	case plan.TotalMedian:
-		return d.newMedianLane(l)
-	}
-	sign := 1
-	if t.Fn == plan.TotalMin {
-		sign = -1
-	}
-	return &extremeLane{wordLane: l, sign: sign, best: make([]int64, d.codes)}
-}
-
-// lookLane returns the lane of a total whose values are no words.
-func (d *dense) lookLane(at laneAt, t *plan.Total, x *rowExpr) lane {
-	from := d.g.prog.Query().From
+// newLane returns the lane of a total.
+func (d *dense) newLane(f *feed) lane {
+	t, at := &d.g.prog.Query().Totals[f.total], laneAt{d: d, total: f.total}
 	switch {
-	case group.ByContact(t) && from == 0:
+	case f.pairs != nil && d.codes <= maxSeen:
+		return &contactLane{laneAt: at, byCode: make([]*rowBits, d.codes), bySlot: map[int32]*rowBits{}, chunk: -1}
+	case f.pairs == nil && f.Scalar == nil:
 		return &rowsLane{at}
-	case group.ByContact(t):
-		return &contactLane{laneAt: at, n: make([]uint64, d.codes), seen: make([]*[kernel.RowWords]uint64, d.codes), chunk: -1}
-	case x.float != nil:
-		return &floatLane{at, *x.float}
-	}
-	if x.coder != nil {
-		if l := d.newCodesLane(at, x); l != nil {
+	case f.idle:
+		return &at
+	case f.coder != nil:
+		if l := d.newCodedLane(at, f.rowExpr, t.Fn); l != nil {
 			return l
 		}
 	}
-	if x.asStored {
-		return &storedLane{at, x}
+	fed := fedLane{at, f}
+	if f.ints == nil || !group.Words(t) {
+		return &fed
 	}
-	return &eachLane{laneAt: at, x: x}
+	switch l := (wordLane{fedLane: fed}); t.Fn {
+	case plan.TotalCount:
+		return &countLane{wordLane: l, n: make([]uint64, d.codes)}
+	case plan.TotalSum, plan.TotalAvg:
+		sums := &sumLane{wordLane: l, sums: make([]group.Summed, d.codes)}
+		if d.counter == nil {
+			d.counter = sums
+		}
+		return sums
+	case plan.TotalMin:
+		return &extremeLane{wordLane: l, sign: -1, n: make([]uint64, d.codes), best: make([]int64, d.codes)}
+	case plan.TotalMax:
+		return &extremeLane{wordLane: l, sign: 1, n: make([]uint64, d.codes), best: make([]int64, d.codes)}
+	}
+	return &fed
 }
 
-// laneAt is what all lanes know.
+// laneAt is what all lanes know, and a lane that does nothing.
 type laneAt struct {
 	d     *dense
 	total int
 }
 
-func (laneAt) begin(*eval.Source, []uint64) error { return nil }
-func (laneAt) end()                               {}
-func (laneAt) flush(int, int32) error             { return nil }
+func (laneAt) begin(*eval.Source, []uint64) error  { return nil }
+func (laneAt) add(*eval.Source, *strip, int) error { return nil }
+func (laneAt) end()                                {}
+func (laneAt) flush(int, int32) error              { return nil }
 
 // rowsLane is count(*): the rows that are counted anyway.
 type rowsLane struct{ laneAt }
-
-func (*rowsLane) add(*eval.Source, *strip, int) error { return nil }
 
 func (l *rowsLane) flush(code int, slot int32) error {
 	l.d.g.table.Rows(l.total, slot, l.d.rows[code])
 	return nil
 }
 
-// eachLane adds rows one after the other: totals and expressions without a table.
-type eachLane struct {
+// fedLane holds nothing: its rows go to the table, by the slots of their codes.
+type fedLane struct {
 	laneAt
-	x     *rowExpr
-	lines eval.Timelines
+	feed *feed
 }
 
-func (l *eachLane) begin(s *eval.Source, rows []uint64) (err error) {
-	if !l.x.NeedsTimelines() {
-		return nil
+func (l *fedLane) begin(s *eval.Source, rows []uint64) error { return l.feed.begin(l.d.g, s, rows) }
+func (l *fedLane) end()                                      { l.feed.end(l.d.g) }
+
+func (l *fedLane) add(s *eval.Source, st *strip, _ int) error {
+	rows, slots, err := l.d.slotsOf(s, st)
+	if err != nil {
+		return err
 	}
-	if rows == nil {
-		rows = l.d.g.w.Words(s.Len())
-		kernel.Fill(rows, s.Len())
-	}
-	l.lines, err = l.d.g.w.AppendTimelines(nil, &l.x.Expr, s, rows)
-	return err
+	return l.feed.add(l.d.g, s, rows, slots)
 }
 
-func (l *eachLane) end() {
-	l.d.g.w.Free(l.lines)
-	l.lines = nil
-}
-
-func (l *eachLane) add(s *eval.Source, st *strip, _ int) error {
-	w := l.d.g.w
-	r := w.Row(l.lines)
-	one := func(i, code int) error {
-		slot, err := l.d.slot(code)
-		if err != nil {
-			return err
-		}
-		r.MoveTo(s, i)
-		v, err := l.x.Scalar.Value(&r)
-		if err != nil {
-			return err
-		}
-		if err := l.d.g.table.Add(l.total, slot, v); err != nil {
-			return err
-		}
-		return w.Check()
-	}
-	return st.each(s.Len(), one)
-}
-
-// each calls f with the rows of a strip of a source of n rows, and their codes, until f fails.
-func (st *strip) each(n int, f func(i, code int) error) error {
-	if st.mask == nil {
-		for i := range n {
-			if err := f(i, st.code(i)); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
-	for i := range scan.RowsOf(st.mask) {
-		if err := f(i, st.code(i)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// code returns the code of a row of a strip.
-func (st *strip) code(i int) int {
-	switch {
-	case st.u8 != nil:
-		return st.off + int(st.u8[i])
-	case st.u16 != nil:
-		return st.off + int(st.u16[i])
-	}
-	return st.off
-}
-
-// wordLane is a total of words: what a column or an aggregate of events gives each row.
+// wordLane is a total of words that has a place for each code. A source whose values are no words, or too large to be added in 64
+// bits, is fed to the table.
 type wordLane struct {
-	laneAt
-	x    *rowExpr
-	n    []uint64 // rows of each code that have a value
+	fedLane
 	vals eval.Ints
-	mask []uint64
-	each eachLane // for sources whose values are no words, or too large to be added in 64 bits
+	fed  bool
 }
 
 func (l *wordLane) begin(s *eval.Source, rows []uint64) error {
-	w := l.d.g.w
-	l.mask = w.Words(s.Len())
-	if err := l.x.ints.Read(w, s, &l.vals); err != nil {
+	if err := l.feed.ints.Read(l.d.g.w, s, &l.vals); err != nil {
 		return err
 	}
-	if high, most := bits.Mul64(l.vals.Most, uint64(s.Len())); high != 0 || most > math.MaxInt64 {
-		l.vals.Slow = true
-	}
-	if l.vals.Slow {
-		return l.each.begin(s, rows)
+	high, most := bits.Mul64(l.vals.Most, uint64(s.Len()))
+	if l.fed = l.vals.Slow || high != 0 || most > math.MaxInt64; l.fed {
+		return l.fedLane.begin(s, rows)
 	}
 	return nil
 }
 
-func (l *wordLane) end() {
-	if l.vals.Slow {
-		l.each.end()
-	}
-}
-
-// passed adds a strip where there is nothing to add, or row by row, and says that it did.
-func (l *wordLane) passed(s *eval.Source, st *strip, n int) (bool, error) {
-	if l.vals.Slow {
-		return true, l.each.add(s, st, n)
-	}
-	return l.vals.None, nil
-}
-
 // known returns the rows of a strip that have a value: nil for all.
-func (l *wordLane) known(st *strip) []uint64 {
-	switch {
-	case l.vals.Valid == nil:
+func (l *wordLane) known(s *eval.Source, st *strip) []uint64 {
+	if l.vals.Valid == nil && !l.vals.None {
 		return st.mask
-	case st.mask == nil:
-		return l.vals.Valid
 	}
-	copy(l.mask, st.mask)
-	kernel.And(l.mask, l.vals.Valid[:len(l.mask)])
-	return l.mask
+	mask := l.d.g.w.Words(s.Len())
+	if clear(mask); !l.vals.None {
+		copy(mask, l.vals.Valid)
+	}
+	if st.mask != nil {
+		kernel.And(mask, st.mask)
+	}
+	return mask
 }
 
 // countLane is count(x).
-type countLane struct{ wordLane }
+type countLane struct {
+	wordLane
+	n []uint64
+}
 
 func (l *countLane) add(s *eval.Source, st *strip, n int) error {
-	if done, err := l.passed(s, st, n); done || err != nil {
-		return err
+	if l.fed {
+		return l.fedLane.add(s, st, n)
 	}
 	known := *st
-	if known.mask = l.known(st); l.vals.Valid != nil {
+	if known.mask = l.known(s, st); l.vals.Valid != nil || l.vals.None {
 		known.hist = nil
 	}
-	countStrip(l.n, s, &known, rowsIn(s, &known))
+	countStrip(l.n, &known, rowsIn(s, &known))
 	return nil
 }
 
@@ -242,29 +156,42 @@ func (l *countLane) flush(code int, slot int32) error {
 // are handed over, and begin anew.
 type sumLane struct {
 	wordLane
-	sum   []int64
+	sums  []group.Summed
 	bound uint64
 }
 
 func (l *sumLane) add(s *eval.Source, st *strip, n int) error {
-	if done, err := l.passed(s, st, n); done || err != nil {
-		return err
+	if l.fed || l.vals.None {
+		if l.d.counter == l {
+			countStrip(l.d.rows, st, n)
+		}
+		if !l.fed {
+			return nil
+		}
+		return l.fedLane.add(s, st, n)
 	}
 	if err := l.admit(n); err != nil {
 		return err
 	}
-	mask := l.known(st)
+	mask := l.known(s, st)
 	switch v := &l.vals; {
 	case v.U8 != nil:
-		sumStrip(l.n, l.sum, st, v.U8, v.Base, mask)
+		sumStrip(l.sums, st, v.U8, v.Base, mask)
 	case v.U16 != nil:
-		sumStrip(l.n, l.sum, st, v.U16, v.Base, mask)
+		sumStrip(l.sums, st, v.U16, v.Base, mask)
 	case v.U32 != nil:
-		sumStrip(l.n, l.sum, st, v.U32, v.Base, mask)
+		sumStrip(l.sums, st, v.U32, v.Base, mask)
 	case v.U64 != nil:
-		sumStrip(l.n, l.sum, st, v.U64, v.Base, mask)
+		sumStrip(l.sums, st, v.U64, v.Base, mask)
 	default:
-		sumStrip(l.n, l.sum, st, v.I64, 0, mask)
+		sumStrip(l.sums, st, v.I64, 0, mask)
+	}
+	if l.d.counter == l && l.vals.Valid != nil {
+		null := *st
+		null.mask, null.hist = l.d.g.w.Words(s.Len()), nil
+		copy(null.mask, rowsOr(l.d.g.w, s, st.mask))
+		kernel.AndNot(null.mask, mask)
+		countStrip(l.d.rows, &null, rowsIn(s, &null))
 	}
 	return nil
 }
@@ -277,37 +204,35 @@ func (l *sumLane) admit(n int) error {
 		return nil
 	}
 	l.bound = more
-	for code := range l.d.codes {
-		if l.n[code] == 0 {
+	for code, s := range l.sums {
+		if s.N == 0 {
 			continue
 		}
 		slot, err := l.d.slot(code)
 		if err != nil {
 			return err
 		}
-		if err := l.flush(code, slot); err != nil {
-			return err
-		}
-		l.n[code], l.sum[code] = 0, 0
+		l.d.g.table.AddSum(l.total, slot, 0, s.Sum)
+		l.sums[code].Sum = 0
 	}
 	return nil
 }
 
-func sumStrip[V group.Word](n []uint64, sum []int64, st *strip, values []V, base int64, mask []uint64) {
+func sumStrip[V group.Word](sums []group.Summed, st *strip, values []V, base int64, mask []uint64) {
 	switch {
 	case st.u8 != nil:
-		group.SumCodes(n[st.off:], sum[st.off:], st.u8, values, base, mask)
+		group.SumCodes(sums[st.off:], st.u8, values, base, mask)
 	case st.u16 != nil:
-		group.SumCodes(n[st.off:], sum[st.off:], st.u16, values, base, mask)
+		group.SumCodes(sums[st.off:], st.u16, values, base, mask)
 	default:
-		k, total := group.Sum(values, base, mask)
-		n[st.off] += k
-		sum[st.off] += total
+		n, sum := group.Sum(values, base, mask)
+		sums[st.off].N += n
+		sums[st.off].Sum += sum
 	}
 }
 
 func (l *sumLane) flush(code int, slot int32) error {
-	l.d.g.table.AddSum(l.total, slot, l.n[code], l.sum[code])
+	l.d.g.table.AddSum(l.total, slot, l.sums[code].N, l.sums[code].Sum)
 	return nil
 }
 
@@ -315,21 +240,22 @@ func (l *sumLane) flush(code int, slot int32) error {
 type extremeLane struct {
 	wordLane
 	sign int
+	n    []uint64 // rows of each code that have a value
 	best []int64
 	zero []uint8
 }
 
 func (l *extremeLane) add(s *eval.Source, st *strip, n int) error {
-	if done, err := l.passed(s, st, n); done || err != nil {
-		return err
+	if l.fed {
+		return l.fedLane.add(s, st, n)
 	}
-	mask := l.known(st)
+	if l.vals.None {
+		return nil
+	}
+	mask := l.known(s, st)
 	one := *st
-	if one.u8 == nil && one.u16 == nil {
-		if cap(l.zero) < s.Len() {
-			l.zero = make([]uint8, max(s.Len(), kernel.Rows))
-		}
-		one.u8 = l.zero[:s.Len()]
+	if one.constant() {
+		one.u8 = scan.Sized(&l.zero, s.Len())
 	}
 	switch v := &l.vals; {
 	case v.U8 != nil:

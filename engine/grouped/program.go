@@ -8,16 +8,32 @@ import (
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/tile"
 )
 
 // Program is a grouped statement, compiled for one shard's view and valid as long as that. Many goroutines may use it at once.
 type Program struct {
 	*eval.Program
-	groups *grouping
+	terms  []rowExpr
+	totals []rowExpr // of count(*) the zero rowExpr
+	coders []*coder  // of the terms that have one
+	sets   *setCoder // of the term that is sets, if there is one
+	rows   int       // about how many the statement reads
+}
+
+// rowExpr is one expression of a row.
+type rowExpr struct {
+	eval.Expr
+	ints eval.IntReader // nil if its values are no words
+	// coder gives the rows codes on which the value depends alone. A total has one only if it asks which values there are, or how often.
+	coder *coder
 }
 
 // compiler compiles the terms and the totals.
-type compiler struct{ *eval.Builder }
+type compiler struct {
+	*eval.Builder
+	prog *Program
+}
 
 // Compile prepares a bound statement for a shard. Arguments and errors are those of [eval.CompileKeeping].
 func Compile(q *plan.Query, sch *schema.Schema, v *storage.View, known eval.Known, leaves *leaf.Set) (*Program, error) {
@@ -25,83 +41,102 @@ func Compile(q *plan.Query, sch *schema.Schema, v *storage.View, known eval.Know
 	if err != nil {
 		return nil, err
 	}
-	groups, err := compiler{b}.grouping(q)
+	p := &Program{terms: make([]rowExpr, len(q.Group)), totals: make([]rowExpr, len(q.Totals)), rows: rowsRead(b.Program)}
+	c := compiler{b, p}
+	if err = c.terms(); err == nil {
+		err = c.totals()
+	}
 	if err != nil {
 		return nil, answer.Failure(err)
 	}
-	return &Program{Program: b.Finish(), groups: groups}, nil
+	p.Program = b.Finish()
+	return p, nil
 }
 
-// RowByRow says whether the condition, a term or a total has no vector path, so that evaluation may take long.
-func (p *Program) RowByRow() bool { return p.Program.RowByRow() || p.groups.slow(p.Query()) }
-
-// Dense says whether groups are counted by small codes, not by hashing.
-func (p *Program) Dense() bool { return p.groups.coders != nil }
-
-// grouping is the expressions that a grouped statement asks of each row.
-type grouping struct {
-	keys   []rowExpr
-	totals []rowExpr // of count(*) the zero rowExpr
-	coders []*coder  // of each key, nil if they are not dense
-	sets   *setCoder // of the key that is sets, if there is one
+// rowsRead returns the number of contacts, or of events in the blocks that a statement reads.
+func rowsRead(p *eval.Program) (n int) {
+	if p.Query().From == 0 {
+		return p.View().LiveCount()
+	}
+	p.EachTile(func(blocks []tile.Block) bool {
+		for _, b := range blocks {
+			n += b.Len()
+		}
+		return true
+	})
+	return n
 }
 
-// rowExpr is one expression of a row.
-type rowExpr struct {
-	eval.Expr
-	ints  eval.IntReader // of a total; nil if its values are no words
-	float *eval.Column   // of a sum or avg: the FLOAT column that it is of
-	// asStored says that a total takes values as the column, or the time of events, has them.
-	asStored bool
-	coder    *coder // of a total that asks only which values there are, or how often; nil if they may be many
-}
-
-func (c compiler) grouping(q *plan.Query) (*grouping, error) {
-	g := &grouping{keys: make([]rowExpr, len(q.Group)), totals: make([]rowExpr, len(q.Totals))}
-	var err error
-	if g.sets, err = c.setCoder(q); err != nil {
-		return nil, err
+func (c compiler) terms() (err error) {
+	p, q := c.prog, c.Query()
+	if p.sets, err = c.setCoder(q); err != nil {
+		return err
 	}
 	for i, x := range q.Group {
-		if g.sets != nil && g.sets.key == i {
-			g.keys[i].Type = x.Type()
-			continue
-		}
-		if g.keys[i].Expr, err = c.Expr(x); err != nil {
-			return nil, err
+		if p.sets != nil && p.sets.key == i {
+			p.terms[i].Type = x.Type()
+		} else if p.terms[i].Expr, err = c.Expr(x); err != nil {
+			return err
 		}
 	}
-	for i, t := range q.Totals {
-		if t.Fn == plan.TotalRows {
-			continue
-		}
-		if g.totals[i].Expr, err = c.Expr(t.X); err != nil {
-			return nil, err
-		}
-		if g.totals[i].ints, err = c.Ints(&q.Totals[i]); err != nil {
-			return nil, err
-		}
-		if x := &g.totals[i]; x.Stored != nil && x.Stored.Type.Kind == schema.KindFloat && (t.Fn == plan.TotalSum || t.Fn == plan.TotalAvg) {
-			x.float = x.Stored
-		}
-		g.totals[i].asStored = g.totals[i].takesStored(&q.Totals[i])
-		g.totals[i].coder = c.coded(&q.Totals[i], &g.totals[i])
+	if err := c.termCoders(); err != nil {
+		return err
 	}
-	if g.coders, err = c.codersOf(q, g); err != nil {
-		return nil, err
+	for i, x := range q.Group {
+		if t := &p.terms[i]; t.coder == nil {
+			if t.ints, err = c.Ints(&plan.Total{Fn: plan.TotalMax, X: x, T: x.Type()}); err != nil {
+				return err
+			}
+		}
 	}
-	return g, nil
+	return nil
 }
 
-// slow says whether rows are looked at one by one, which may take long.
-func (g *grouping) slow(q *plan.Query) bool {
-	if g.coders == nil {
-		return true
+func (c compiler) totals() (err error) {
+	for i := range c.Query().Totals {
+		t, x := &c.Query().Totals[i], &c.prog.totals[i]
+		if t.Fn == plan.TotalRows || group.ByContact(t) {
+			continue
+		}
+		if x.Expr, err = c.Expr(t.X); err != nil {
+			return err
+		}
+		if x.coder = c.totalCoder(t); x.coder == nil || t.Fn == plan.TotalDistinct {
+			if x.ints, err = c.Ints(&plan.Total{Fn: plan.TotalMax, X: t.X, T: t.X.Type()}); err != nil {
+				return err
+			}
+		}
 	}
-	for i, x := range g.totals {
-		if x.Scalar != nil && x.ints == nil && x.coder == nil && !group.ByContact(&q.Totals[i]) {
+	return nil
+}
+
+// Dense says whether groups are counted by small codes, not by hashing.
+func (p *Program) Dense() bool {
+	codes := 1
+	for _, k := range p.coders {
+		if codes *= k.codes; codes > maxCodes {
+			return false
+		}
+	}
+	return p.coded()
+}
+
+// coded says whether every term has a coder.
+func (p *Program) coded() bool {
+	for i := range p.terms {
+		if p.terms[i].coder == nil {
+			return false
+		}
+	}
+	return true
+}
+
+// RowByRow says whether the condition, a term or a total has no fast path, so that evaluation may take long.
+func (p *Program) RowByRow() bool {
+	for _, x := range p.totals {
+		if x.Scalar != nil && x.ints == nil && x.coder == nil {
 			return true
 		}
 	}
-	return false
+	return p.Program.RowByRow() || !p.Dense()
 }

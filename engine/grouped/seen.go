@@ -3,219 +3,158 @@ package grouped
 import (
 	"github.com/musterdb/muster/engine/eval"
 	"github.com/musterdb/muster/engine/group"
+	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scan"
 	"github.com/musterdb/muster/query/plan"
-	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
-	"github.com/musterdb/muster/storage/schema"
 )
 
-// codesLane is count(DISTINCT x), min(x) or max(x) of what has a coder: a bit for each group's code and each of
-// x that occurs with it. Values are looked at once for each bit, not for each row.
-type codesLane struct {
+// Totals that ask only which values there are, or how often, of an expression that has a coder. They note the codes that occur with
+// each group's code, and look at a value once for each pair, not for each row.
+
+// totalCoder returns the coder of such a total; nil if it has none, is another, or is faster by its words.
+func (c compiler) totalCoder(t *plan.Total) *coder {
+	switch t.Fn {
+	case plan.TotalDistinct, plan.TotalMin, plan.TotalMax, plan.TotalMedian:
+		if col, ok := eval.OnlyColumn(t.X); ok && (!group.Words(t) || !plan.SameColumn(col, t.X)) {
+			return c.columnCoder(col, []plan.Expr{t.X})
+		}
+	}
+	return nil
+}
+
+// codedLane is what the lanes of such totals have in common.
+type codedLane struct {
 	laneAt
-	k     *coder
-	rows  lane     // of sources without codes
+	x     *rowExpr
+	bufs  *codeBufs
+	codes []uint16 // of x, of the source at hand
+}
+
+// The pairs of a lane take at most 4 MiB.
+const (
+	maxSeenBits = 1 << 25
+	maxTimes    = 1 << 19
+)
+
+// newCodedLane returns the lane of a total with a coder; nil if that is too large.
+func (d *dense) newCodedLane(at laneAt, x *rowExpr, fn plan.TotalFn) lane {
+	words := kernel.Words(x.coder.codes)
+	switch {
+	case fn == plan.TotalMedian && d.codes*x.coder.codes <= maxTimes:
+		return &timesLane{codedLane: codedLane{laneAt: at, x: x, bufs: d.g.codeBufs()}, times: make([]uint64, d.codes*x.coder.codes)}
+	case fn != plan.TotalMedian && d.codes*words <= maxSeenBits/64:
+		return &seenLane{codedLane: codedLane{laneAt: at, x: x, bufs: d.g.codeBufs()}, words: words, seen: make([]uint64, d.codes*words)}
+	}
+	return nil
+}
+
+func (l *codedLane) begin(s *eval.Source, rows []uint64) (err error) {
+	l.codes, err = l.x.coder.flatten(l.d.g.w, s, rows, l.bufs)
+	return err
+}
+
+// value returns the value of x that a code stands for.
+func (l *codedLane) value(code int) (scalar.Value, error) {
+	return l.x.Scalar.Value(eval.OneValue{Value: l.x.coder.value(code)})
+}
+
+// seenLane is count(DISTINCT x), min(x) or max(x): a bit for each pair.
+type seenLane struct {
+	codedLane
 	words int      // of the bits of a group's code
 	seen  []uint64 // by the group's code
-	slow  bool     // the source at hand has no codes
-	fresh bool     // no text has a number yet
 	texts []int32  // of each code of x: its text's number, + 1
-
-	codes  []uint16 // of x, of the source at hand
-	strips []strip
-	bufs   codeBufs
 }
 
-// maxSeenBits bounds the bits of a codesLane: 4 MiB.
-const maxSeenBits = 1 << 25
-
-// coded returns the coder of a total that asks only which values there are, or how often; nil if it has none, or is another.
-func (c compiler) coded(t *plan.Total, r *rowExpr) *coder {
-	switch {
-	case group.ByContact(t) || r.ints != nil:
-		return nil
-	case t.Fn == plan.TotalDistinct || t.Fn == plan.TotalMin || t.Fn == plan.TotalMax || t.Fn == plan.TotalMedian:
-		return c.coder(t.X, r)
-	}
-	return nil
-}
-
-// newCodesLane returns the lane of a total with a coder; nil if that is too large.
-func (d *dense) newCodesLane(at laneAt, x *rowExpr) lane {
-	words := kernel.Words(x.coder.codes)
-	l := codesLane{laneAt: at, k: x.coder, rows: &eachLane{laneAt: at, x: x}, words: words}
-	if x.asStored {
-		l.rows = &storedLane{at, x}
-	}
-	l.bufs.chunk = -1
-	if d.g.prog.Query().Totals[at.total].Fn == plan.TotalMedian {
-		return d.newMedianCodesLane(l)
-	}
-	if d.codes*words > maxSeenBits/64 {
-		return nil
-	}
-	l.seen = make([]uint64, d.codes*words)
-	return &l
-}
-
-func (l *codesLane) begin(s *eval.Source, rows []uint64) error {
-	strips, ok, err := l.k.strips(l.d.g.w, s, rows, &l.bufs, l.strips[:0])
-	if err != nil {
-		return err
-	}
-	if l.strips, l.slow = strips, !ok; l.slow {
-		return l.rows.begin(s, rows)
-	}
-	codes := scan.Sized(&l.codes, s.Len())
-	clear(codes)
-	for i := range strips {
-		combine(codes, &strips[i], 1)
-	}
-	return nil
-}
-
-func (l *codesLane) end() {
-	if l.slow {
-		l.rows.end()
-	}
-}
-
-func (l *codesLane) add(s *eval.Source, st *strip, n int) error {
-	if l.slow {
-		return l.rows.add(s, st, n)
-	}
-	seen, values := l.seen[st.off*l.words:], l.codes[:s.Len()]
-	switch {
+func (l *seenLane) add(_ *eval.Source, st *strip, _ int) error {
+	switch seen := l.seen[st.off*l.words:]; {
 	case st.u8 != nil:
-		group.MarkCodes(seen, l.words, st.u8, values, st.mask)
+		group.MarkCodes(seen, l.words, st.u8, l.codes, st.mask)
 	case st.u16 != nil:
-		group.MarkCodes(seen, l.words, st.u16, values, st.mask)
+		group.MarkCodes(seen, l.words, st.u16, l.codes, st.mask)
 	default:
-		group.Mark(seen, values, st.mask)
+		group.Mark(seen, l.codes, st.mask)
 	}
 	return nil
 }
 
-func (l *codesLane) flush(code int, slot int32) error {
-	counts, numbers := l.d.g.table.Stored(l.total)
-	add := l.adder(counts, numbers)
-	if l.texts == nil && counts {
-		l.texts, l.fresh = make([]int32, l.k.codes), l.d.g.alone && l.d.g.table.Texts(l.total) == 0
-	}
+func (l *seenLane) flush(code int, slot int32) error {
 	for x := range scan.RowsOf(l.seen[code*l.words : (code+1)*l.words]) {
-		if x == l.k.null() && l.k.expr == nil {
-			continue
-		}
-		if err := add(slot, x); err != nil {
+		if err := l.addCode(slot, x); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// adder returns what adds the value of a code to a total that counts texts or numbers, or is another.
-func (l *codesLane) adder(texts, numbers bool) func(slot int32, x int) error {
+// addCode adds the value that a code stands for.
+func (l *seenLane) addCode(slot int32, code int) error {
+	k, g := l.x.coder, l.d.g
 	switch {
-	case l.k.expr != nil || l.k.pieces != nil:
-		return l.addValue
-	case l.k.dict != nil && texts:
-		return l.addNumbered
-	case l.k.dict != nil:
-		return l.addText
-	case numbers:
-		return l.addNumber
-	}
-	return l.addValue
-}
-
-// addNumber adds a whole number.
-func (l *codesLane) addNumber(slot int32, x int) error {
-	return l.d.g.table.AddNumber(l.total, slot, l.k.lo+int64(x))
-}
-
-// addValue adds the value that a code stands for.
-func (l *codesLane) addValue(slot int32, x int) error {
-	v, err := l.d.g.prog.groups.totals[l.total].Scalar.Value(eval.OneValue{Value: l.k.value(x)})
-	if err != nil {
-		return err
-	}
-	return l.d.g.table.Add(l.total, slot, v)
-}
-
-// addText adds the text of a code.
-func (l *codesLane) addText(slot int32, x int) error {
-	return l.d.g.table.AddText(l.total, slot, l.text(x))
-}
-
-// addNumbered adds the text of a code to a count of different ones, which is told each text once.
-func (l *codesLane) addNumbered(slot int32, x int) error {
-	if l.texts[x] == 0 {
-		n, err := l.d.g.table.Text(l.total, l.text(x), l.fresh)
+	case k.evaluates(l.x):
+		v, err := l.value(code)
 		if err != nil {
 			return err
 		}
-		l.texts[x] = n + 1
+		return g.table.Add(l.total, slot, v)
+	case code == k.null():
+		return nil
+	case k.dict == nil:
+		return g.table.AddWord(l.total, slot, k.lo+int64(code))
+	case !g.table.CountsTexts(l.total):
+		return g.table.AddText(l.total, slot, l.text(code))
 	}
-	return l.d.g.table.AddCode(l.total, slot, l.texts[x]-1)
+	if l.texts == nil {
+		l.texts = make([]int32, k.codes)
+	}
+	if l.texts[code] == 0 { // a count of different texts is told each text once
+		n, err := g.table.Text(l.total, l.text(code))
+		if err != nil {
+			return err
+		}
+		l.texts[code] = n + 1
+	}
+	return g.table.AddCode(l.total, slot, l.texts[code]-1)
 }
 
 // text returns the text of a code, until the next call.
-func (l *codesLane) text(x int) []byte {
-	l.d.g.text = append(l.d.g.text[:0], l.k.dict.Text(uint32(x))...)
-	return l.d.g.text
+func (l *seenLane) text(code int) []byte {
+	l.d.g.key = append(l.d.g.key[:0], l.x.coder.dict.Text(uint32(code))...)
+	return l.d.g.key
 }
 
-// storedLane is count(DISTINCT x) of a column, min or max of a TEXT without a coder, or the median of a TEXT or
-// FLOAT: many values.
-type storedLane struct {
-	laneAt
-	x *rowExpr
+// timesLane is median(x): a count for each pair.
+type timesLane struct {
+	codedLane
+	times []uint64 // by the group's code · codes of x + code of x
 }
 
-func (l *storedLane) add(s *eval.Source, st *strip, _ int) error {
-	var c *column.Chunk
-	if !l.x.IsTime {
-		if c = l.d.g.w.Column(s, l.x.Stored); c == nil || c.Enc() == column.AllNull {
-			return nil
-		}
+func (l *timesLane) add(s *eval.Source, st *strip, _ int) error {
+	switch span := l.x.coder.codes; {
+	case st.u8 != nil:
+		group.CountPairs(l.times[st.off*span:], span, st.u8, l.codes, st.mask)
+	case st.u16 != nil:
+		group.CountPairs(l.times[st.off*span:], span, st.u16, l.codes, st.mask)
+	default:
+		group.CountCodes(l.times[st.off*span:], l.codes, st.mask)
 	}
-	return st.each(s.Len(), func(i, code int) error {
-		if c != nil && (i >= c.Len() || c.Null(i)) {
-			return nil
+	return nil
+}
+
+func (l *timesLane) flush(code int, slot int32) error {
+	span := l.x.coder.codes
+	for x, n := range l.times[code*span : (code+1)*span] {
+		if n == 0 {
+			continue
 		}
-		slot, err := l.d.slot(code)
+		v, err := l.value(x)
 		if err != nil {
 			return err
 		}
-		if c == nil {
-			return l.d.g.table.AddNumber(l.total, slot, s.Block().Time(i))
+		if err := l.d.g.table.AddValues(l.total, slot, v, n); err != nil {
+			return err
 		}
-		return l.d.g.addStored(l.total, slot, c, i)
-	})
-}
-
-// takesStored says whether a total takes the column's values as they are stored.
-func (x *rowExpr) takesStored(t *plan.Total) bool {
-	switch {
-	case group.ByContact(t) || x.Stored == nil && !x.IsTime:
-		return false
-	case t.Fn == plan.TotalDistinct:
-		return x.Type.Kind != schema.KindSet
-	case t.Fn == plan.TotalMedian:
-		return x.Type.Kind == schema.KindText || x.Type.Kind == schema.KindFloat
 	}
-	return (t.Fn == plan.TotalMin || t.Fn == plan.TotalMax) && x.Type.Kind == schema.KindText
-}
-
-// addStored adds a column's value that is not null to a total that is stored.
-func (g *grouper) addStored(total int, slot int32, c *column.Chunk, i int) error {
-	switch c.Type().Kind {
-	case schema.KindText:
-		var buf column.TextBuffer
-		return g.table.AddText(total, slot, c.TextIn(&buf, i))
-	case schema.KindFloat:
-		return g.table.AddFloatNumber(total, slot, c.Float(i))
-	}
-	return g.table.AddNumber(total, slot, c.Int(i))
+	return nil
 }
