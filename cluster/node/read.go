@@ -11,6 +11,8 @@ import (
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/answer"
+	"github.com/musterdb/muster/engine/group"
+	"github.com/musterdb/muster/engine/grouped"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
@@ -58,6 +60,9 @@ func (n *Node) Count(ctx context.Context, q *plan.Query, sch *schema.Schema) (ui
 
 // Select hands the rows of a plan to emit, from the calling goroutine. A record is valid during the call.
 func (n *Node) Select(ctx context.Context, q *plan.Query, sch *schema.Schema, emit func(arrow.Record) error) (err error) {
+	if rows := grouped.PerContact(q, sch); rows != nil {
+		q = rows
+	}
 	switch {
 	case q.Grouped:
 		_, err = n.gather(ctx, newTask(ctx, opGroups, q, sch), emit)
@@ -77,6 +82,15 @@ func (n *Node) Select(ctx context.Context, q *plan.Query, sch *schema.Schema, em
 	return r.rows(ctx, emit, func() error { return nil })
 }
 
+// Groups calls use with the states of a grouped plan's totals, for a caller who wants more of them than the answer has. use is
+// called again if the statement begins anew, and must not keep the table.
+func (n *Node) Groups(ctx context.Context, q *plan.Query, sch *schema.Schema, use func(*group.Table) error) error {
+	t := newTask(ctx, opGroups, q, sch)
+	t.inspect = use
+	_, err := n.gather(ctx, t, nil)
+	return err
+}
+
 // gather has all shares evaluate a task at once, and joins what they answer. Nothing goes to emit before all have answered, so
 // it can begin anew whenever a replica goes away, or a node refuses it memory.
 func (n *Node) gather(ctx context.Context, t *task, emit func(arrow.Record) error) (partial, error) {
@@ -90,6 +104,9 @@ func (n *Node) gather(ctx context.Context, t *task, emit func(arrow.Record) erro
 			admitted = true
 			if err := n.evaluateShares(ctx, t, j); err != nil {
 				return err
+			}
+			if t.inspect != nil {
+				return j.groupMerger().Inspect(t.inspect)
 			}
 			return j.sortGroups()
 		})

@@ -51,6 +51,8 @@ type task struct {
 	asked  []groupID // whose rows make the answer
 	demand consistency.Demand
 	memory *admission.Reservation // on this node; nil if the task is never refused
+	// inspect, if it is not nil, gets the joined groups in the place of an answer.
+	inspect func(*group.Table) error
 }
 
 // newTask follows the request's consistency, unless something is written with the answer, or the plan needs transitions that

@@ -167,6 +167,9 @@ func (r *reading) rows(sch *schema.Schema, q *plan.Query) ([][]oracle.Cell, erro
 		out = appendRows(out, rec, q)
 		return nil
 	}
+	if rows := grouped.PerContact(q, sch); rows != nil {
+		q = rows
+	}
 	if q.Grouped {
 		err := r.groups(sch, q, emit)
 		return out, err
