@@ -57,9 +57,9 @@ func (x *Statement) describe(ctx context.Context, stmt *ast.Describe) error {
 	case what.column != nil:
 		return x.describeColumn(ctx, sch, what)
 	case what.event != nil:
-		return x.overview(ctx, &profiler{x, sch, what.event.ID}, "property", properties(what.event))
+		return x.overview(ctx, &profiler{Statement: x, sch: sch, from: what.event.ID}, "property", properties(what.event))
 	}
-	return x.overview(ctx, &profiler{x, sch, 0}, "attribute", attributes(sch))
+	return x.overview(ctx, &profiler{Statement: x, sch: sch}, "attribute", attributes(sch))
 }
 
 // described is what DESCRIBE was asked for; nothing set means the contacts.
@@ -219,7 +219,7 @@ func percent(part, whole int64) string {
 
 // describeColumn shows all there is to say of an attribute or a property.
 func (x *Statement) describeColumn(ctx context.Context, sch *schema.Schema, d described) error {
-	p, c := &profiler{Statement: x, sch: sch}, d.column
+	p, c := &profiler{Statement: x, sch: sch, top: topOfOne}, d.column
 	if d.event != nil {
 		p.from = d.event.ID
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
 
 	"github.com/musterdb/muster/engine/answer"
+	"github.com/musterdb/muster/engine/group"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
@@ -32,7 +33,7 @@ type profiled struct {
 	min, max any   // text or nil
 	avg      any
 	top      []topValue
-	topped   bool // top holds all values, by their counts
+	topped   bool // top holds the frequent values, by their counts
 }
 
 // topValue is a frequent value; of a SET an element.
@@ -46,6 +47,8 @@ type profiler struct {
 	*Statement
 	sch  *schema.Schema
 	from schema.EventID
+	// top is how many frequent values are wanted of a column, however many values it has; 0 in an overview.
+	top int
 }
 
 // base returns a plan over the table without anything to answer.
@@ -115,9 +118,12 @@ func (p *profiler) totals(ctx context.Context, cols []*profiled) error {
 				return err
 			}
 		}
-		if few {
+		switch {
+		case few:
 			err = p.byGroups(ctx, c)
-		} else {
+		case p.top > 0 && !plan.IsContact(c.x):
+			err = p.byFrequencies(ctx, c)
+		default:
 			err = p.byTotals(ctx, c)
 		}
 		if err != nil {
@@ -155,6 +161,31 @@ func (p *profiler) byTotals(ctx context.Context, col *profiled) error {
 	err := p.askTotals(ctx, col, true)
 	if isLimit(err) {
 		err = p.askTotals(ctx, col, false)
+	}
+	return err
+}
+
+// byFrequencies finds the distinct values, the bounds and the frequent values in one pass. It asks for a median, whose state is how
+// often each value is there. If that takes too much memory, groups would take more, so that only totals are left.
+func (p *profiler) byFrequencies(ctx context.Context, col *profiled) error {
+	q := p.base()
+	q.Totals = []plan.Total{{Fn: plan.TotalMedian, Percent: 50, X: col.x, T: col.x.Type()}}
+	if err := p.Policy(p.sch).Permit(q); err != nil {
+		return err
+	}
+	var f group.Frequencies
+	err := p.Node.Groups(ctx, q, p.sch, func(t *group.Table) (err error) {
+		f, err = t.Frequencies(0, 0, p.top)
+		return err
+	})
+	if col.topped = true; isLimit(err) {
+		return p.byTotals(ctx, col)
+	}
+	if col.distinct = f.Distinct; f.Distinct > 0 && col.typ.Kind != schema.KindKey {
+		col.min, col.max = string(f.Min.Append(nil)), string(f.Max.Append(nil))
+	}
+	for _, x := range f.Top {
+		col.top = append(col.top, topValue{string(x.Value.Append(nil)), int64(x.Rows)})
 	}
 	return err
 }
