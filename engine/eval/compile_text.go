@@ -1,7 +1,6 @@
 package eval
 
 import (
-	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scan"
 	"github.com/musterdb/muster/engine/text"
 	"github.com/musterdb/muster/query/plan"
@@ -96,20 +95,12 @@ func (c *compiler) textCompared(x plan.Expr, op plan.CmpOp, constant plan.Expr, 
 	}
 	switch {
 	case ok && length && v.IsNumber():
-		return c.textNode(of, lengthTest(of.Chain, op, v), op == plan.Ne)
+		span := scan.IntSpan(op, v.Num, 0)
+		return c.textNode(of, of.LengthWithin(span.Lo, span.Hi), op == plan.Ne)
 	case !ok || length || v.Kind != schema.KindText, of.byIndex() && (op == plan.Eq || op == plan.Ne):
 		return nil
 	}
 	return c.textNode(of, of.Compared(op, v.S), op == plan.Ne)
-}
-
-// lengthTest returns the test of length(chain) op v. Ne gives that of Eq.
-func lengthTest(chain text.Chain, op plan.CmpOp, v scalar.Value) *text.Test {
-	span := scan.IntSpan(op, v.Num, 0)
-	return chain.Where(func(result []byte) bool {
-		n := int64(text.Length(result))
-		return span.Lo <= n && n <= span.Hi
-	})
 }
 
 // textNode returns the node of the rows of which a test is true, or false if neg.

@@ -3,6 +3,7 @@ package scan
 import (
 	"context"
 	"math/bits"
+	"slices"
 
 	"github.com/musterdb/muster/engine/text"
 	"github.com/musterdb/muster/storage/column"
@@ -13,9 +14,9 @@ import (
 type textScratch struct {
 	text.Buffers
 	searcher column.Searcher
-	rows     [64]uint32
+	rows     [3 * 64]uint32 // fewer than two words' rows, and room for the kernel that lists them
 	ends     [64]int32
-	joined   []byte // the texts of those rows
+	joined   []byte // the texts of some of them
 }
 
 // Texts returns the stack's buffers for testing texts.
@@ -66,17 +67,9 @@ func TestPlain(ctx context.Context, w *Stack, out []uint64, c *column.Chunk, ali
 		s.shortcuts = t.Shortcuts()
 		s.byEndings()
 		s.byNeedles()
+		s.byHeads()
 	}
-	for word, rows := range s.open {
-		if rows == 0 {
-			continue
-		}
-		out[word] |= s.byTexts(word, rows)
-		if err := Ended(ctx); err != nil {
-			return err
-		}
-	}
-	return nil
+	return s.byTexts(ctx)
 }
 
 // Ended returns the context's error if it has ended. It asks Done first, because a context's Err may let other statements go
@@ -134,7 +127,7 @@ func (s *plainScan) byNeedles() {
 	if needles == nil {
 		return
 	}
-	inEnding := s.foundInEndings(needles)
+	inEnding := s.foundInEndings()
 	searched, found := 0, 0
 	for word, rows := range s.open {
 		if inEnding != nil {
@@ -153,58 +146,78 @@ func (s *plainScan) byNeedles() {
 }
 
 // foundInEndings returns the rows whose ending may contain a needle; nil if there are no endings.
-func (s *plainScan) foundInEndings(needles []kernel.Needle) []uint64 {
+func (s *plainScan) foundInEndings() []uint64 {
 	if s.codes == nil {
 		return nil
 	}
 	var found kernel.Table8
-	places := s.stack.Words(64)
 	for _, n := s.chunk.EndingCodes(); n > 1; n-- {
-		for k := range needles {
-			if kernel.Find(places, s.chunk.Ending(uint8(n-1)), &needles[k]) {
-				found.Add(uint8(n - 1))
-			}
+		if code := uint8(n - 1); s.shortcuts.NeedleIn(s.chunk.Ending(code)) {
+			found.Add(code)
 		}
 	}
 	return s.among(s.codes, &found)
 }
 
-// byTexts returns those of a word's rows whose texts pass.
-func (s *plainScan) byTexts(word int, rows uint64) (passed uint64) {
-	c, first := s.chunk, word<<6
-	switch {
-	case s.shortcuts != nil && s.shortcuts.TakesParts():
-		var ending []byte
-		for i := range BitsOf(rows) {
-			if s.codes != nil {
-				ending = c.Ending(s.codes[first+i])
+// byHeads closes the rows whose head is that of no text of the test's list.
+func (s *plainScan) byHeads() {
+	heads := s.shortcuts.Heads
+	if heads == nil {
+		return
+	}
+	for word, rows := range s.open {
+		if rows != 0 {
+			s.open[word] = heads.Select(s.chunk, word<<6, rows)
+		}
+	}
+}
+
+// byTexts tests the open rows, 64 at a time.
+func (s *plainScan) byTexts(ctx context.Context) error {
+	test := s.byJoinedTexts
+	if s.shortcuts != nil && s.shortcuts.PassesParts != nil {
+		test = s.byParts
+	}
+	rows := s.rows[:0]
+	for word := range s.open {
+		if s.open[word] != 0 {
+			rows = kernel.AppendRowsFrom(rows, s.open[word:word+1], uint32(word<<6))
+		}
+		if len(rows) < 64 && word+1 < len(s.open) {
+			continue
+		}
+		for some := range slices.Chunk(rows, 64) {
+			for i := range BitsOf(test(some)) {
+				s.out[some[i]>>6] |= 1 << (some[i] & 63)
 			}
-			passed |= bit(s.shortcuts.PassesParts(c.Head(first+i), ending)) << i
 		}
-	case s.codes == nil:
-		for i := range BitsOf(rows) {
-			passed |= bit(s.test.Passes(&s.Buffers, c.Head(first+i))) << i
+		rows = rows[:0]
+		if err := Ended(ctx); err != nil {
+			return err
 		}
-	default:
-		passed = s.byJoinedTexts(first, rows)
+	}
+	return nil
+}
+
+// byParts returns a bit for each of some rows that passes.
+func (s *plainScan) byParts(rows []uint32) (passed uint64) {
+	c, passes := s.chunk, s.shortcuts.PassesParts
+	var ending []byte
+	for i, row := range rows {
+		if s.codes != nil {
+			ending = c.Ending(s.codes[row])
+		}
+		passed |= bit(passes(c.Head(int(row)), ending)) << (i & 63)
 	}
 	return passed
 }
 
-// byJoinedTexts puts the texts of some rows together before it tests one: bytes that were stored a moment ago are slow to read.
-func (s *plainScan) byJoinedTexts(first int, rows uint64) (passed uint64) {
-	list := s.rows[:0]
-	for i := range BitsOf(rows) {
-		list = append(list, uint32(first+i))
-	}
-	for len(list) > 0 {
-		texts, ends := s.chunk.AppendTexts(s.joined, s.ends[:0], list, joinedBytes)
-		from := int32(0)
-		for k, end := range ends {
-			passed |= bit(s.test.Passes(&s.Buffers, texts[from:end])) << (list[k] & 63)
-			from = end
-		}
-		list = list[len(ends):]
+// byJoinedTexts is byParts for a test that needs whole texts.
+func (s *plainScan) byJoinedTexts(rows []uint32) (passed uint64) {
+	for done := 0; done < len(rows); {
+		texts, ends := s.chunk.AppendTexts(s.joined, s.ends[:0], rows[done:], joinedBytes)
+		passed |= s.test.PassEach(&s.Buffers, texts, ends) << done
+		done += len(ends)
 	}
 	return passed
 }

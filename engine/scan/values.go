@@ -128,9 +128,9 @@ func CodesOf(ctx context.Context, w *Stack, d *column.Dict, t *text.Test) (*Code
 func eachPassing(ctx context.Context, w *Stack, d *column.Dict, n int, t *text.Test, take func(code uint32)) error {
 	buffers := w.Texts()
 	passes := func(s []byte) bool { return t.Passes(buffers, s) }
-	if n >= manyTexts && t.Shortcuts().TakesParts() {
-		shortcuts := t.Shortcuts()
-		passes = func(s []byte) bool { return shortcuts.PassesParts(s, nil) }
+	if n >= manyTexts && t.Shortcuts().PassesParts != nil {
+		passesParts := t.Shortcuts().PassesParts
+		passes = func(s []byte) bool { return passesParts(s, nil) }
 	}
 	for code := range uint32(n) {
 		if passes(text.Bytes(d.Text(code))) {

@@ -64,7 +64,10 @@ func stepOf(call *plan.Call) (s step, ok bool) {
 }
 
 // Buffers is scratch for the results of a chain. It is of one goroutine.
-type Buffers struct{ spare, last []byte }
+type Buffers struct {
+	spare, last []byte
+	results     []byte // of several texts
+}
 
 // apply returns the result, which is valid until the buffers are used again, or false if it is null.
 func (c Chain) apply(b *Buffers, text []byte) (_ []byte, ok bool) {

@@ -16,25 +16,35 @@ import (
 type Shortcuts struct {
 	// Needles are texts without an @, one of which is found in each text that passes; nil if none are known.
 	Needles []kernel.Needle
+	// Heads has the head of each text that passes; nil if the test is no long list.
+	Heads *HeadFilter
+	// PassesParts tests the text that a head and an ending make without putting it together; nil if there is no such way. It takes
+	// any text as a head with an empty ending too.
+	PassesParts func(head, ending []byte) bool
 
 	test      *Test
+	literals  []literal  // of the needles
 	automaton *automaton // reads the text before the chain is applied; nil if there is none
 	behindAt  []state    // the states in which it can be behind a head and its @
 }
 
 func newShortcuts(t *Test) *Shortcuts {
-	s := &Shortcuts{test: t}
+	s := &Shortcuts{test: t, PassesParts: t.holdsOfParts}
 	if t.matcher != nil && t.chain.onlyCase() {
 		if a := t.matcher.automaton(); a != nil {
 			s.automaton = a.behind(t.chain)
-			s.behindAt = s.automaton.statesBehindAt()
+			s.behindAt, s.PassesParts = s.automaton.statesBehindAt(), s.automaton.matchParts
 		}
 	}
 	// The results of the other functions are parts of their arguments, but for their case.
 	if !t.chain.has(plan.FnReplace) {
-		for _, l := range t.literals(t.chain.has(plan.FnLower, plan.FnUpper, plan.FnDomain)) {
-			s.Needles = append(s.Needles, kernel.NewNeedle(l.text, l.fold))
-		}
+		s.literals = t.literals(t.chain.has(plan.FnLower, plan.FnUpper, plan.FnDomain))
+	}
+	for _, l := range s.literals {
+		s.Needles = append(s.Needles, kernel.NewNeedle(l.text, l.fold))
+	}
+	if t.list != nil && s.Needles == nil && t.chain.onlyCase() {
+		s.Heads = t.list.heads()
 	}
 	return s
 }
@@ -55,12 +65,17 @@ func (s *Shortcuts) ByEnding(b *Buffers, ending []byte) (passes, known bool) {
 	return passes, a != nil
 }
 
-// TakesParts says whether PassesParts may be called.
-func (s *Shortcuts) TakesParts() bool { return s.automaton != nil }
+// NeedleIn says whether an ending may contain the text of a needle.
+func (s *Shortcuts) NeedleIn(ending []byte) bool {
+	return slices.ContainsFunc(s.literals, func(l literal) bool {
+		if l.fold {
+			return !IsASCII(ending) || strings.Contains(strings.ToLower(String(ending)), strings.ToLower(l.text))
+		}
+		return strings.Contains(String(ending), l.text)
+	})
+}
 
-// PassesParts tests the text that a head and an ending make, without putting it together. The ending may be empty.
-func (s *Shortcuts) PassesParts(head, ending []byte) bool {
-	a := s.automaton
+func (a *automaton) matchParts(head, ending []byte) bool {
 	at := a.run(a.start, head)
 	if at > a.matched {
 		at = a.run(at, ending)
@@ -124,7 +139,7 @@ func (t *Test) literals(fold bool) (out []literal) {
 		}
 	case t.list != nil && len(t.list.texts) <= maxLiterals:
 		for _, text := range t.list.texts {
-			one := longestPiece(text, fold)
+			one := pieceOf(text, fold)
 			if one == nil {
 				return nil
 			}
@@ -138,7 +153,7 @@ func (t *Test) literals(fold bool) (out []literal) {
 func literalsOf(re *syntax.Regexp, fold bool) (out []literal) {
 	switch re.Op {
 	case syntax.OpLiteral:
-		return longestPiece(string(re.Rune), fold || re.Flags&syntax.FoldCase != 0)
+		return pieceOf(string(re.Rune), fold || re.Flags&syntax.FoldCase != 0)
 	case syntax.OpCapture, syntax.OpPlus:
 		return literalsOf(re.Sub[0], fold)
 	case syntax.OpConcat:
@@ -167,9 +182,12 @@ func rarity(alternatives []literal) int {
 	return (min(len(shortest.text), 4)+1)*maxLiterals - len(alternatives)
 }
 
-// longestPiece returns the longest part of a text that can be searched for by its bytes, or nil. It has no @, where a stored
+// pieceOf returns a long part of a text that can be searched for by its bytes, or nil. It has no @, where a stored
 // text may be cut; no U+FFFD, which also stands for broken bytes; and with fold only ASCII.
-func longestPiece(text string, fold bool) []literal {
+func pieceOf(text string, fold bool) []literal {
+	if head, _, _ := strings.Cut(text, "@"); len(head) >= 4 { // a domain is seldom as rare
+		text = head
+	}
 	longest := ""
 	for piece := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == '@' || r == utf8.RuneError || fold && r >= utf8.RuneSelf }) {
 		if len(piece) > len(longest) {

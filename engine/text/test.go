@@ -18,6 +18,8 @@ type Test struct {
 	matcher *Matcher
 	list    *Set
 
+	holdsOfParts func(head, ending []byte) bool // the whole test of a text in two parts; may be nil
+
 	shortcuts func() *Shortcuts
 }
 
@@ -47,18 +49,33 @@ func (c Chain) In(list *Set) *Test {
 
 // Compared returns the test of the chain's result op s, bytewise. Ne gives the test of Eq, for the caller to negate.
 func (c Chain) Compared(op plan.CmpOp, s string) *Test {
-	other := Bytes(s)
-	switch op {
-	case plan.Lt:
-		return c.Where(func(result []byte) bool { return bytes.Compare(result, other) < 0 })
-	case plan.Le:
-		return c.Where(func(result []byte) bool { return bytes.Compare(result, other) <= 0 })
-	case plan.Gt:
-		return c.Where(func(result []byte) bool { return bytes.Compare(result, other) > 0 })
-	case plan.Ge:
-		return c.Where(func(result []byte) bool { return bytes.Compare(result, other) >= 0 })
+	if op == plan.Eq || op == plan.Ne {
+		return c.In(NewSet(1, func(int) string { return s }))
 	}
-	return c.In(NewSet(1, func(int) string { return s }))
+	other := Bytes(s)
+	byOrder := [3]bool{op == plan.Lt || op == plan.Le, op == plan.Le || op == plan.Ge, op == plan.Gt || op == plan.Ge}
+	t := c.Where(func(result []byte) bool { return byOrder[1+bytes.Compare(result, other)] })
+	if len(c) == 0 {
+		t.holdsOfParts = func(head, ending []byte) bool {
+			n := min(len(head), len(other))
+			order := bytes.Compare(head, other[:n])
+			if order == 0 {
+				order = bytes.Compare(ending, other[n:])
+			}
+			return byOrder[1+order]
+		}
+	}
+	return t
+}
+
+// LengthWithin returns the test that the chain's result has from lo to hi characters.
+func (c Chain) LengthWithin(lo, hi int64) *Test {
+	within := func(n int) bool { return lo <= int64(n) && int64(n) <= hi }
+	t := c.Where(func(result []byte) bool { return within(Length(result)) })
+	if c.onlyCase() {
+		t.holdsOfParts = func(head, ending []byte) bool { return within(Length(head) + Length(ending)) }
+	}
+	return t
 }
 
 // IsNull returns the test that the chain gives null.
@@ -88,6 +105,32 @@ func (t *Test) Passes(b *Buffers, text []byte) bool {
 		}
 	}
 	return t.holds(text)
+}
+
+// PassEach tests at most 64 texts that lie one behind the other, and returns a bit for each that passes.
+func (t *Test) PassEach(b *Buffers, texts []byte, ends []int32) (passed uint64) {
+	from := int32(0)
+	if t.list == nil || len(t.list.texts) < longList {
+		for i, end := range ends {
+			if t.Passes(b, texts[from:end]) {
+				passed |= 1 << i
+			}
+			from = end
+		}
+		return passed
+	}
+	var results [64][]byte
+	var null uint64
+	b.results = b.results[:0]
+	for i, end := range ends {
+		result, ok := t.chain.apply(b, texts[from:end])
+		if !ok {
+			null |= 1 << i
+		}
+		b.results = append(b.results, result...)
+		results[i], from = b.results[len(b.results)-len(result):], end
+	}
+	return t.list.hasEach(results[:len(ends)]) &^ null
 }
 
 // List returns the texts that pass, if the test is membership of the text itself in a list; else nil.

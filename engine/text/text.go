@@ -1,5 +1,6 @@
 // Package text has the language's functions and tests of texts, on bytes and without allocating: changes of case,
-// parts of texts, patterns and lists. It knows nothing of rows, nulls or columns.
+// parts of texts, patterns and lists. A Test joins them to a condition over one text, with the
+// shortcuts that engine/scan takes over a column.
 //
 // A function whose result is a part of its argument returns that part. The others append to a buffer, which must not
 // overlap their arguments. Nothing here changes or keeps a text that it is given to test.

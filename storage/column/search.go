@@ -34,15 +34,22 @@ func (s *Searcher) Search(c *Chunk, word int, rows uint64, needles []kernel.Need
 			continue
 		}
 		page := c.heap.pages[first>>16][first&0xffff:]
-		places := s.places[:kernel.Words(int(last-first)+int(entrySize(len(c.heap.get(last)))))+1]
+		size := int(last-first) + int(entrySize(len(c.heap.get(last))))
+		places := s.places[:kernel.Words(size)+1]
 		clear(places)
 		some := false
 		for k := range needles {
 			some = kernel.Find(places[:len(places)-1], page, &needles[k]) || some
 		}
-		if some {
-			found |= rowsWith(places, page, refs, first, together)
+		if !some {
+			continue
 		}
+		kernel.Trim(places[:len(places)-1], size)
+		owners, ok := s.ownersOf(places, page, refs, first, c.validWord(word))
+		if !ok {
+			owners = rowsWith(places, page, refs, first, together)
+		}
+		found |= owners & together
 	}
 	return found | rows
 }
@@ -63,7 +70,30 @@ func (s *Searcher) span(c *Chunk, refs []uint32, rows uint64) (first, last uint3
 	return first, last, rows & s.inside[0]
 }
 
-// rowsWith returns the rows that have a marked place in their entry. span begins at the reference first, and so do the places.
+// fewPlaces is the number of marked places up to which finding the row of each beats looking at each row.
+const fewPlaces = 12
+
+// ownersOf returns the rows in whose entries the marked places lie. It takes the last row that begins before a place, and returns
+// false if that is not the one, or the places are many. span begins at the reference first, and so do the places.
+func (s *Searcher) ownersOf(places []uint64, span []byte, refs []uint32, first uint32, valid uint64) (owners uint64, ok bool) {
+	if kernel.Count(places) > fewPlaces {
+		return 0, false
+	}
+	for k, marks := range places {
+		for ; marks != 0; marks &= marks - 1 {
+			place := k<<6 + bits.TrailingZeros64(marks)
+			kernel.Range32(s.inside[:], refs, first, first+uint32(place))
+			i := bits.Len64(s.inside[0]&valid) - 1
+			if at := int(refs[i] - first); place >= at+int(entrySize(len(entryAt(span, at)))) {
+				return 0, false
+			}
+			owners |= 1 << i
+		}
+	}
+	return owners, true
+}
+
+// rowsWith returns the rows that have a marked place in their entry.
 func rowsWith(places []uint64, span []byte, refs []uint32, first uint32, rows uint64) (found uint64) {
 	for ; rows != 0; rows &= rows - 1 {
 		i := bits.TrailingZeros64(rows)

@@ -107,58 +107,58 @@ func (c *Chunk) AppendTexts(dst []byte, ends []int32, rows []uint32, most int) (
 	return dst, ends
 }
 
-// part is a head or an ending with whatever follows it. It is copied whole, in halves because those take one instruction.
-type part [2][16]byte
-
+// partSize is how many bytes copyParts copies for a head or an ending, whatever its length.
 const partSize = 32
 
-var noText struct {
-	head    part
-	endings endingTable
+// nullEntry stands for the entry of a null row.
+var nullEntry [1 + partSize]byte
+
+// entryWithRoom returns the entry of a row, behind its length and with whatever follows it; nil if it is long or ends its page.
+func (c *Chunk) entryWithRoom(refs []uint32, row uint32) *[1 + partSize]byte {
+	if c.valid != nil && c.valid[row>>6]>>(row&63)&1 == 0 {
+		return &nullEntry
+	}
+	if page, at := int(refs[row]>>16), int(refs[row]&0xffff); page < len(c.heap.pages) {
+		if p := c.heap.pages[page]; at+partSize < len(p) && p[at] <= partSize {
+			return (*[1 + partSize]byte)(unsafe.Pointer(&p[at]))
+		}
+	}
+	return nil
 }
 
 // copyParts is heap.copyShort for a chunk with nulls or endings, and heads of up to partSize bytes. For the same reason it finds
 // some rows before it copies one.
 func (c *Chunk) copyParts(dst []byte, at int, ends []int32, rows []uint32) (taken, end int) {
-	var found [32]struct {
-		head, ending *part
-		at, endingAt int32
-	}
-	refs, valid, pages := c.refs(), c.valid, c.heap.pages
-	table, codes := &noText.endings, []uint8(nil)
-	if c.endings != nil {
-		table, codes = c.endings.table, c.endings.codes
-	}
+	var entries [32]*[1 + partSize]byte
+	refs := c.refs()
 	for rows = rows[:min(len(rows), len(ends))]; ; {
-		n := 0
-		for ; n < len(found) && taken < len(rows) && at+2*partSize <= len(dst); n, taken = n+1, taken+1 {
-			row, head, size, e := rows[taken], &noText.head, 0, &table.texts[0]
-			if valid == nil || valid[row>>6]>>(row&63)&1 != 0 {
-				page, from := int(refs[row]>>16), int(refs[row]&0xffff)
-				if page >= len(pages) || from+partSize >= len(pages[page]) || pages[page][from] > partSize {
-					break
-				}
-				head, size = (*part)(unsafe.Pointer(&pages[page][from+1])), int(pages[page][from])
+		some := rows[taken:min(len(rows), taken+len(entries), taken+max(len(dst)-at, 0)/(2*partSize))]
+		for i, row := range some {
+			if entries[i] = c.entryWithRoom(refs, row); entries[i] == nil {
+				some = some[:i]
+				break
 			}
-			if codes != nil {
-				e = &table.texts[codes[row]]
+		}
+		for i, row := range some {
+			copyPart(dst, at, unsafe.Pointer(&entries[i][1]))
+			at += int(entries[i][0])
+			if e := c.endings; e != nil {
+				ending := &e.table.texts[e.codes[row]]
+				copyPart(dst, at, unsafe.Pointer(ending))
+				at += int(ending.size)
 			}
-			f := &found[n]
-			f.head, f.ending, f.at, f.endingAt = head, (*part)(unsafe.Pointer(e)), int32(at), int32(at+size)
-			at += size + int(e.size)
-			ends[taken] = int32(at)
+			ends[taken+i] = int32(at)
 		}
-		for i := range found[:n] {
-			f := &found[i]
-			head, ending := (*part)(unsafe.Pointer(&dst[f.at])), (*part)(unsafe.Pointer(&dst[f.endingAt]))
-			h, e := *f.head, *f.ending
-			head[0], head[1] = h[0], h[1]
-			ending[0], ending[1] = e[0], e[1]
-		}
-		if n < len(found) {
+		if taken += len(some); len(some) < len(entries) {
 			return taken, at
 		}
 	}
+}
+
+// copyPart copies partSize bytes to dst[at:], which has room for them, in halves because those take one instruction.
+func copyPart(dst []byte, at int, part unsafe.Pointer) {
+	from, to := (*[2][16]byte)(part), (*[2][16]byte)(unsafe.Pointer(&dst[at]))
+	to[0], to[1] = from[0], from[1]
 }
 
 func (c *Chunk) refs() []uint32 { return view[uint32](c.data, len(c.data)/4) }
