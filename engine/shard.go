@@ -70,6 +70,10 @@ func ReadShard(alloc *slab.Allocator, r io.Reader) (*Shard, error) {
 // must be called before the shard is asked anything.
 func (s *Shard) Keep(store *leaf.Store) { s.leaves = store.Set() }
 
+// SetGroup tells the shard which data group it is in, which spares it the ids of other groups in long lists. It must be called
+// before the shard is asked anything.
+func (s *Shard) SetGroup(group int) { s.st.SetGroup(group) }
+
 // Close gives the shard's memory back, once. Pins that are held stay valid; whoever asks the shard
 // afterwards gets ErrShardClosed, or nothing where there is no error to give.
 func (s *Shard) Close() {

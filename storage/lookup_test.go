@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
 )
 
@@ -40,6 +41,40 @@ func TestLookupAll(t *testing.T) {
 		if !slices.Equal(slices.Compact(got), slices.Compact(slices.Clone(want))) || len(got) < 5 {
 			t.Errorf("%s: %v, want %v", n, got, want)
 		}
+	}
+}
+
+// TestLookupListInGroups holds that the shard of a group finds its own ids of a list, and looks for no others.
+func TestLookupListInGroups(t *testing.T) {
+	ids := make([]string, 3000)
+	var u change.Upsert
+	for i := range ids {
+		ids[i] = fmt.Sprint([]string{"", "c"}[i%2], i)
+		u.IDs.AppendString(ids[i])
+	}
+	list := NewIDList(len(ids), func(i int) string { return ids[i] })
+	for _, spread := range []int{1, 4, 16} {
+		sch := testSchema()
+		sch.Options.Spread, sch.Options.First = spread, schema.Groups-spread
+		s := New(slab.New(), sch)
+		mustApply(t, s, &u)
+		for g := range spread {
+			var want []uint32
+			for row, id := range ids {
+				if change.GroupOf([]byte(id), spread) == g {
+					want = append(want, uint32(row))
+				}
+			}
+			s.SetGroup(sch.Options.First + g)
+			pin := s.Pin()
+			for _, v := range []*View{&s.View, pin.View()} {
+				if got := v.LookupList(list); !slices.Equal(slices.Sorted(slices.Values(got)), want) {
+					t.Errorf("group %d of %d finds %d ids, not its %d", g, spread, len(got), len(want))
+				}
+			}
+			pin.Release()
+		}
+		s.Free()
 	}
 }
 

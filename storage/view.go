@@ -15,16 +15,18 @@ import (
 type View struct {
 	Events *tile.View // the events of all types
 
-	schema *schema.Schema
-	rows   int
-	alive  int
-	live   []liveBits
-	ids    []*IDs
-	cols   []attrColumn // ascending by id
-	index  *keyIndex    // nil in a pin
-	dead   []uint32     // deleted rows whose events are yet to be swept, oldest first
-	sweep  sweep        // deleted rows whose events are being swept
-	free   []uint32     // swept rows; the last is given out first
+	schema  *schema.Schema
+	group   int // the data group, if grouped
+	grouped bool
+	rows    int
+	alive   int
+	live    []liveBits
+	ids     []*IDs
+	cols    []attrColumn // ascending by id
+	index   *keyIndex    // nil in a pin
+	dead    []uint32     // deleted rows whose events are yet to be swept, oldest first
+	sweep   sweep        // deleted rows whose events are being swept
+	free    []uint32     // swept rows; the last is given out first
 
 	commit   uint64       // number of the last commit (journal.go)
 	marks    []eventMarks // ascending by type
@@ -122,41 +124,6 @@ func (v *View) AppendID(dst []byte, row uint32) []byte {
 		return dst
 	}
 	return v.ids[row>>16].Append(dst, int(row&0xffff))
-}
-
-// fewIDs is how many contacts a pin looks for one by one.
-const fewIDs = 4
-
-// LookupAll returns the rows of those contacts that there are, in no order. A pin goes through its ids once.
-func (v *View) LookupAll(ids []string) (rows []uint32) {
-	if v.index == nil && len(ids) > fewIDs {
-		return v.scanFor(ids)
-	}
-	for _, id := range ids {
-		if row, ok := v.Lookup([]byte(id)); ok {
-			rows = append(rows, row)
-		}
-	}
-	return rows
-}
-
-func (v *View) scanFor(ids []string) (rows []uint32) {
-	wanted := make(map[string]struct{}, len(ids))
-	for _, id := range ids {
-		wanted[id] = struct{}{}
-	}
-	var id []byte
-	for c := range v.Chunks() {
-		for i := range v.ChunkLen(c) {
-			if id = v.ids[c].Append(id[:0], i); len(id) == 0 {
-				continue
-			}
-			if _, ok := wanted[string(id)]; ok {
-				rows = append(rows, uint32(c<<16|i))
-			}
-		}
-	}
-	return rows
 }
 
 // Lookup returns the row of a contact. In a pin, which has no index, it searches all ids.

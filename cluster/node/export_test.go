@@ -61,7 +61,7 @@ func (n *Node) ReadCut(ctx context.Context, sch *schema.Schema, contacts []strin
 			got.CatalogVersion = cat.BaseByID(sch.Base).Version
 			return err
 		}
-		m := newMachine(n.alloc, n.leaves)
+		m := newMachine(0, n.alloc, n.leaves)
 		defer m.close()
 		image.Next(bytes.Index(image.Bytes(), []byte(imageName)))
 		err := m.Restore(&image)

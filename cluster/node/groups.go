@@ -125,7 +125,7 @@ func (n *Node) openGroups() error {
 
 // openData opens the node's replica of a data group. In a cluster damage is no error: the replica is rebuilt from its peers.
 func (n *Node) openData(id groupID) error {
-	sm := newMachine(n.alloc, n.leaves)
+	sm := newMachine(id, n.alloc, n.leaves)
 	cfg := n.groupConfig(id, sm)
 	sm.bulkCores = n.bulkCores
 	sm.liveConfig = live.Config{Cache: &n.liveCache, Alloc: n.alloc, Feed: feed.Config{Dir: cfg.Dir, Keep: n.cfg.FeedBytes, Logger: n.cfg.Logger}}

@@ -47,6 +47,7 @@ func decodeData(mem *change.Memory, payload []byte) (schema.BaseID, *change.Chan
 
 // machine is the state machine of one data group: the shards of all bases that the group holds.
 type machine struct {
+	group  groupID
 	alloc  *slab.Allocator // of all shards of the node
 	leaves *leaf.Store     // likewise
 	mu     sync.RWMutex    // guards the maps; shards have latches of their own
@@ -61,8 +62,8 @@ type machine struct {
 	recent     *recentResults
 }
 
-func newMachine(alloc *slab.Allocator, leaves *leaf.Store) *machine {
-	return &machine{alloc: alloc, leaves: leaves, shards: map[schema.BaseID]*engine.Shard{}, dropped: map[schema.BaseID]bool{}}
+func newMachine(group groupID, alloc *slab.Allocator, leaves *leaf.Store) *machine {
+	return &machine{group: group, alloc: alloc, leaves: leaves, shards: map[schema.BaseID]*engine.Shard{}, dropped: map[schema.BaseID]bool{}}
 }
 
 // shard returns the group's shard of a base, nil if nothing was written to it yet.
@@ -245,6 +246,7 @@ func (m *machine) ensure(base schema.BaseID) *engine.Shard {
 	}
 	s := engine.NewShard(m.alloc)
 	s.Keep(m.leaves)
+	s.SetGroup(int(m.group))
 	m.shards[base] = s
 	return s
 }

@@ -15,7 +15,7 @@ func TestAttachmentsAreReadWithCare(t *testing.T) {
 		b, _ := binary.Append([]byte("MUSTATT1"), binary.LittleEndian, []uint32{1, 7, uint32(len(name)), size, expired})
 		return append(b, name+"abc"...)
 	}
-	m := newMachine(nil, nil)
+	m := newMachine(0, nil, nil)
 	m.liveConfig.Feed.Dir = t.TempDir()
 	read := func(rest ...[]byte) (names string) {
 		if _, err := m.readAttachments(bytes.NewReader(slices.Concat(rest...))); err != nil {

@@ -194,7 +194,7 @@ func noEOF(err error) error {
 
 // Restore replaces the group's shards by an image's, built aside.
 func (m *machine) Restore(r io.Reader) error {
-	fresh := newMachine(m.alloc, m.leaves)
+	fresh := newMachine(m.group, m.alloc, m.leaves)
 	fresh.liveConfig = m.liveConfig
 	images, err := fresh.read(r)
 	var received bool
@@ -301,6 +301,7 @@ func (m *machine) readShard(r io.Reader, base schema.BaseID) error {
 		return fmt.Errorf("base %d: %w", base, err)
 	}
 	s.Keep(m.leaves)
+	s.SetGroup(int(m.group))
 	if old := m.shards[base]; old != nil {
 		old.Close()
 	}

@@ -87,7 +87,7 @@ func TestHostileImage(t *testing.T) {
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
 	r := rand.New(rand.NewPCG(seed, 0))
-	m := newMachine(slab.New(), nil)
+	m := newMachine(0, slab.New(), nil)
 	m.ensure(7)
 	for i := range 300 {
 		b := make([]byte, r.IntN(200))

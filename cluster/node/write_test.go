@@ -260,7 +260,7 @@ func TestUnknownOutcomeIsNotHidden(t *testing.T) {
 func TestWriteSentAgainGetsItsAnswer(t *testing.T) {
 	n := open(t, Config{})
 	sch := withEvent(t, n, 1)
-	g := &dataGroup{Group: n.replicaOf(0), sm: newMachine(n.alloc, nil)}
+	g := &dataGroup{Group: n.replicaOf(0), sm: newMachine(0, n.alloc, nil)}
 	g.sm.recent = newRecentResults(1)
 	producer := command.Producer{ID: command.ProducerID{1}, Epoch: 1, Seq: 1}
 	g.sm.recent.add(producer, change.Result{Events: 3})

@@ -56,9 +56,10 @@ func newBase(spread, batch int, leaves int64) *Base {
 	b := &Base{Spread: spread, Batch: batch, alloc: slab.New(), pool: engine.NewPool(2), Log: make([][]Entry, spread)}
 	b.leaves = leaf.NewStore(b.alloc, leaves)
 	b.leaves.Askings = 1
-	for range spread {
+	for group := range spread {
 		s := engine.NewShard(b.alloc)
 		s.Keep(b.leaves)
+		s.SetGroup(group)
 		b.shards = append(b.shards, s)
 	}
 	return b
@@ -240,6 +241,7 @@ func (b *Base) restore(i int) error {
 	s, err := engine.ReadShard(b.alloc, bytes.NewReader(img))
 	if err == nil {
 		s.Keep(b.leaves)
+		s.SetGroup(i)
 	}
 	if err != nil {
 		return err

@@ -335,11 +335,6 @@ func number(v scalar.Value) exact.Number {
 	return exact.FromInt(v.I)
 }
 
-func (c *compiler) ids(ids []string, neg bool) node {
-	c.own = true
-	return &idNode{rows: c.view.LookupAll(ids), neg: neg}
-}
-
 // in compiles column IN (constants). A miss is unknown where the list has a null, so NOT IN is never true.
 func (c *compiler) in(x *plan.In, neg bool) (node, error) {
 	if len(x.Values) == 0 {
@@ -373,26 +368,6 @@ func (c *compiler) in(x *plan.In, neg bool) (node, error) {
 		return inInts(r, x.Values, neg), nil
 	}
 	return nil, nil
-}
-
-func textsOf(values []schema.Value) []string {
-	out := make([]string, len(values))
-	for i, v := range values {
-		out[i] = v.S
-	}
-	return out
-}
-
-func (c *compiler) inIDs(x *plan.In, neg bool) node {
-	for _, v := range x.Values {
-		if v.Kind != schema.KindText {
-			return nil
-		}
-	}
-	if neg && x.HasNull {
-		return constNode(false)
-	}
-	return c.ids(textsOf(x.Values), neg)
 }
 
 // inInts turns a list into the column's integers; values that the column cannot hold drop out.

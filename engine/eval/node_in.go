@@ -4,9 +4,12 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/engine/scan"
+	"github.com/musterdb/muster/engine/text"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // intsLeaf is membership of an integer column in a list of more than one span.
@@ -66,19 +69,58 @@ func (l *intsLeaf) test(w *Worker, out []uint64, c *column.Chunk, alive []uint64
 
 // idNode is a contact with one of a list of ids, looked up when the program was compiled.
 type idNode struct {
-	rows []uint32
+	rows []uint32 // ascending
 	neg  bool
 }
 
-func (l *idNode) cost() int { return 1 + len(l.rows)/16 }
+// idLists keeps long lists of ids as they are dealt to the shards, each of which compiles the statement.
+var idLists text.PerList[*storage.IDList]
+
+// inIDs compiles id IN (constants); nil if they are no texts.
+func (c *compiler) inIDs(x *plan.In, neg bool) node {
+	switch {
+	case x.Values[0].Kind != schema.KindText:
+		return nil
+	case neg && x.HasNull:
+		return constNode(false)
+	}
+	list := idLists.Of(x.Values, func() *storage.IDList {
+		return storage.NewIDList(len(x.Values), func(i int) string { return x.Values[i].S })
+	})
+	return c.contactsAt(c.view.LookupList(list), neg)
+}
+
+func (c *compiler) ids(ids []string, neg bool) node { return c.contactsAt(c.view.LookupAll(ids), neg) }
+
+func (c *compiler) contactsAt(rows []uint32, neg bool) node {
+	c.own = true
+	return &idNode{rows: inOrder(rows, c.view.Chunks()), neg: neg}
+}
+
+// inOrder sorts the rows of a view. Where they are many, bits are faster than comparisons.
+func inOrder(rows []uint32, chunks int) []uint32 {
+	if len(rows) < 64*chunks {
+		slices.Sort(rows)
+		return rows
+	}
+	all := make([]uint64, chunks*kernel.RowWords)
+	for _, row := range rows {
+		all[row>>6] |= 1 << (row & 63)
+	}
+	return kernel.AppendRowsFrom(rows[:0], all, 0)
+}
+
+func (l *idNode) cost() int { return 1 + min(len(l.rows)/16, 10) }
 
 func (l *idNode) eval(_ *Worker, s *Source, alive, out []uint64) error {
 	clear(out)
-	for _, row := range l.rows {
-		if int(row/kernel.Rows) == s.chunk {
-			r := row % kernel.Rows
-			out[r>>6] |= 1 << (r & 63)
+	first, _ := slices.BinarySearch(l.rows, uint32(s.chunk*kernel.Rows))
+	for _, row := range l.rows[first:] {
+		if int(row/kernel.Rows) != s.chunk {
+			break
 		}
+		r := row % kernel.Rows
+		out[r>>6] |= 1 << (r & 63)
 	}
 	if l.neg {
 		kernel.NotOf(out, out, s.n)

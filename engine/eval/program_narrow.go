@@ -34,8 +34,7 @@ func (c *compiler) narrow(q *plan.Query) (rest plan.Expr, ids []node, r reach) {
 			r.win.From, r.win.To = max(r.win.From, win.From), min(r.win.To, win.To)
 			continue
 		}
-		if list, ok := plan.ContactIn(t); ok {
-			n := c.ids(list, false).(*idNode)
+		if n := c.contactIn(t); n != nil {
 			r.keep(n.rows)
 			ids = append(ids, c.gather(n))
 			continue
@@ -49,6 +48,18 @@ func (c *compiler) narrow(q *plan.Query) (rest plan.Expr, ids []node, r reach) {
 		return left[0], ids, r
 	}
 	return &plan.And{Terms: left}, ids, r
+}
+
+// contactIn returns the contacts that a term names by their ids; nil if it is of another form.
+func (c *compiler) contactIn(x plan.Expr) *idNode {
+	var n node
+	if in, ok := x.(*plan.In); ok && len(in.Values) > 0 && plan.IsPseudo(in.X, schema.PropContact) {
+		n = c.inIDs(in, false)
+	} else if ids, ok := plan.ContactIn(x); ok {
+		n = c.ids(ids, false)
+	}
+	named, _ := n.(*idNode)
+	return named
 }
 
 // timeSpan returns the window that a condition on the time of the event asks for.

@@ -174,7 +174,9 @@ func BenchmarkPlainTexts(b *testing.B) {
 		all = append(all, texts[i]...)
 		rows[i], offsets[i+1] = uint32(i), int32(len(all))
 	}
-	perRow := func(b *testing.B) { b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*len(texts)), "ns/row") }
+	perRow := func(b *testing.B) {
+		b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*len(texts)), "ns/row")
+	}
 	b.Run("write", func(b *testing.B) {
 		for b.Loop() {
 			f.c.Free()
