@@ -3,9 +3,11 @@ package population
 import (
 	"context"
 	"math"
+	"slices"
 
 	"github.com/musterdb/muster/engine/eval"
 	"github.com/musterdb/muster/engine/scan"
+	"github.com/musterdb/muster/engine/text"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
@@ -58,7 +60,6 @@ type values struct {
 	kind schema.Kind
 	ids  *storage.IDs  // of the id, else nil
 	col  *column.Chunk // nil: all null
-	buf  []byte
 }
 
 func (g *same) values(v *storage.View, k int) values {
@@ -87,23 +88,60 @@ func (x *values) known(rows []uint64) {
 	}
 }
 
-// at returns the value of a row that has one, as a word or as a text. The text of an id is a buffer's, until the
-// next call.
-func (x *values) at(row int) (word uint64, text []byte) {
+// read sets a batch to the values of the first of some rows, which have one: as many as fit, and one at least.
+func (x *values) read(b *batch, rows []uint32) {
+	rows = rows[:min(len(rows), together)]
+	b.n, b.texts = len(rows), b.texts[:0]
 	switch {
 	case x.ids != nil:
-		x.buf = x.ids.Append(x.buf[:0], row)
-		return 0, x.buf
+		for i, row := range rows {
+			b.texts = x.ids.Append(b.texts, int(row))
+			b.ends[i+1] = int32(len(b.texts))
+		}
 	case x.kind == schema.KindText:
-		return 0, x.col.Text(row)
+		var ends []int32
+		b.texts, ends = x.col.AppendTexts(slices.Grow(b.texts, bytesAtOnce), b.ends[1:1], rows, bytesAtOnce)
+		b.n = len(ends)
 	case x.kind == schema.KindFloat:
-		return math.Float64bits(x.col.Float(row) + 0), nil // −0 + 0 is 0
+		for i, row := range rows {
+			b.words[i] = math.Float64bits(x.col.Float(int(row)) + 0) // −0 + 0 is 0
+		}
+	default:
+		for i, row := range rows {
+			b.words[i] = uint64(x.col.Int(int(row)))
+		}
 	}
-	return uint64(x.col.Int(row)), nil
+}
+
+// reader reads values that are no codes in batches. It is of one goroutine.
+type reader struct {
+	batch
+	rows []uint32
+}
+
+// checkEvery is the number of batches between two looks at the context: about a millisecond.
+const checkEvery = 128
+
+// each calls f with each batch of the values of some rows of a chunk, and with the rows that they are of.
+func (r *reader) each(ctx context.Context, x *values, rows []uint64, f func(b *batch, rows []uint32) error) error {
+	r.rows = kernel.AppendRowsFrom(r.rows[:0], rows, 0)
+	for n, left := 1, r.rows; len(left) > 0; n, left = n+1, left[r.n:] {
+		x.read(&r.batch, left)
+		err := f(&r.batch, left[:r.n])
+		if err == nil && n%checkEvery == 0 {
+			err = ctx.Err()
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // coded says whether the values are codes of a dictionary.
-func (x *values) coded() bool { return x.col != nil && x.col.Enc() == column.Codes }
+func (x *values) coded() bool {
+	return x.kind == schema.KindText && x.col != nil && x.col.Enc() != column.Plain
+}
 
 // fillAll counts the contacts of the base that decide.
 func (g *same) fillAll() error {
@@ -129,6 +167,7 @@ func (g *same) fill(ctx context.Context, i int) error {
 	var dict *column.Dict
 	var codes []uint32 // rows of each code of dict
 	var rows []uint64
+	var r reader
 	for k := range v.Chunks() {
 		if rows, err = g.decisive(ctx, w, v, k, rows); err != nil {
 			return err
@@ -140,19 +179,18 @@ func (g *same) fill(ctx context.Context, i int) error {
 		if x.coded() {
 			dict = x.col.Dict()
 			codes = longer(codes, dict.Len())
-			_ = eachBit(rows, func(row int) error {
+			for row := range scan.RowsOf(rows) {
 				codes[x.col.Code(row)]++
-				return nil
-			})
+			}
 			continue
 		}
-		if err := g.fillChunk(f, &x, rows); err != nil {
+		if err := r.each(ctx, &x, rows, f.addBatch); err != nil {
 			return err
 		}
 	}
 	for code, n := range codes {
 		if n > 0 {
-			if err := f.add(0, []byte(dict.Text(uint32(code))), n); err != nil {
+			if err := f.add(0, text.Bytes(dict.Text(uint32(code))), n); err != nil {
 				return err
 			}
 		}
@@ -160,15 +198,14 @@ func (g *same) fill(ctx context.Context, i int) error {
 	return f.flush()
 }
 
-// fillChunk counts rows by values that are no codes.
-func (g *same) fillChunk(f *filler, x *values, rows []uint64) error {
-	return eachBit(rows, func(row int) error {
-		word, text := x.at(row)
-		if x.ids != nil {
-			text = append([]byte(nil), text...)
+// addBatch counts a row for each value.
+func (f *filler) addBatch(b *batch, _ []uint32) error {
+	for i := range b.n {
+		if err := f.add(b.words[i], b.text(i), 1); err != nil {
+			return err
 		}
-		return f.add(word, text, 1)
-	})
+	}
+	return nil
 }
 
 // longer returns s with n elements at least, new ones zero.
@@ -234,63 +271,103 @@ func (g *same) answer(ctx context.Context, i int) (eval.Relative, error) {
 // answerer looks up the values of one shard.
 type answerer struct {
 	*same
-	dict  *column.Dict
-	codes []uint32 // rows of each code of dict
-	n     []uint32 // scratch
+	reader reader
+	stack  scan.Stack
+	found  [together]uint32
+	n      []uint32 // scratch
+
+	counted *scan.CodeSet // the codes of the shard's dictionary that have rows in the tally
+	codes   []uint32      // how many
 }
 
-// checkEvery is the number of values looked up between two looks at the context: about a millisecond.
-const checkEvery = 8192
-
-// each calls f with the rows that have values, and how many contacts with an equal one were counted.
-func (a *answerer) each(ctx context.Context, x *values, rows []uint64, f func(row int, n uint32)) error {
-	if x.coded() {
-		a.lookUp(x.col.Dict())
-		return eachBit(rows, func(row int) error {
-			f(row, a.codes[x.col.Code(row)])
-			return nil
-		})
-	}
-	return eachBit(rows, func(row int) error {
-		f(row, a.tally.rows(x.at(row)))
-		if row%checkEvery == 0 {
-			return ctx.Err()
-		}
-		return nil
-	})
-}
-
-// lookUp looks up all texts of a dictionary.
+// lookUp finds the rows of each text of a dictionary. It goes through the dictionary or the tally, whichever has fewer.
 func (a *answerer) lookUp(d *column.Dict) {
-	if a.dict == d {
+	if a.counted != nil && a.counted.Dict == d {
 		return
 	}
-	a.dict, a.codes = d, make([]uint32, d.Len())
-	for code := range a.codes {
-		a.codes[code] = a.tally.rows(0, []byte(d.Text(uint32(code))))
+	a.counted = scan.NewCodeSet(d)
+	a.codes = make([]uint32, a.counted.N)
+	if a.tally.size() >= len(a.codes) || !a.lookUpTally(d) {
+		a.lookUpDict(d)
+	}
+	for code, n := range a.codes {
+		if n > 0 {
+			a.counted.Add(uint32(code))
+		}
+	}
+}
+
+// lookUpTally looks the tally's texts up in a dictionary. It returns false if that may have missed some: a snapshot can
+// still have rows with a text that the dictionary has forgotten since.
+func (a *answerer) lookUpTally(d *column.Dict) bool {
+	for i := range a.tally.stripes {
+		s := &a.tally.stripes[i]
+		for k, n := range s.n {
+			if code, ok := d.Code(s.at(uint32(k))); ok && int(code) < len(a.codes) {
+				a.codes[code] = n
+			}
+		}
+	}
+	return !d.HasForgotten()
+}
+
+// lookUpDict looks a dictionary's texts up in the tally.
+func (a *answerer) lookUpDict(d *column.Dict) {
+	for b, from := &a.reader.batch, 0; from < len(a.codes); from += b.n {
+		for b.n, b.texts = 0, b.texts[:0]; b.n < min(together, len(a.codes)-from) && len(b.texts) < bytesAtOnce; b.n++ {
+			b.texts = append(b.texts, d.Text(uint32(from+b.n))...)
+			b.ends[b.n+1] = int32(len(b.texts))
+		}
+		a.tally.rowsOf(b, &a.found)
+		copy(a.codes[from:], a.found[:b.n])
 	}
 }
 
 // bits keeps the rows for which the answer is true.
 func (a *answerer) bits(ctx context.Context, x *values, rows []uint64) ([]uint64, error) {
-	some := a.of.Fn == plan.SameAny
-	err := a.each(ctx, x, rows, func(row int, n uint32) {
-		if (n > 0) != some {
-			rows[row>>6] &^= 1 << (row & 63)
-		}
-	})
+	defer a.stack.Release(a.stack.Mark())
+	counted := a.stack.RowBits()[:len(rows)]
+	var err error
+	if x.coded() {
+		a.lookUp(x.col.Dict())
+		scan.Settle(counted, x.col.Len(), x.col, scan.TestCodes(&a.stack, counted, x.col, a.counted), false)
+	} else {
+		err = a.reader.each(ctx, x, rows, func(b *batch, rows []uint32) error {
+			a.tally.rowsOf(b, &a.found)
+			for i, row := range rows {
+				counted[row>>6] |= uint64(min(a.found[i], 1)) << (row & 63)
+			}
+			return nil
+		})
+	}
+	if a.of.Fn == plan.SameAny {
+		kernel.And(rows, counted)
+	} else {
+		kernel.AndNot(rows, counted)
+	}
 	return rows, err
 }
 
 // counts returns the numbers of the rows of a chunk.
 func (a *answerer) counts(ctx context.Context, x *values, rows []uint64, n int) (scan.Codes, error) {
 	a.n = longer(a.n, kernel.Rows)
-	most := uint32(0)
 	clear(a.n)
-	err := a.each(ctx, x, rows, func(row int, n uint32) {
-		a.n[row] = n + 1
-		most = max(most, n+1)
-	})
+	var err error
+	if x.coded() {
+		a.lookUp(x.col.Dict())
+		for row := range scan.RowsOf(rows) {
+			a.n[row] = a.codes[x.col.Code(row)] + 1
+		}
+	} else {
+		err = a.reader.each(ctx, x, rows, func(b *batch, rows []uint32) error {
+			a.tally.rowsOf(b, &a.found)
+			for i, row := range rows {
+				a.n[row] = a.found[i] + 1
+			}
+			return nil
+		})
+	}
+	most := slices.Max(a.n[:n])
 	out := scan.Codes{Less: 1}
 	switch {
 	case most <= math.MaxUint8:

@@ -4,11 +4,14 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"testing"
 
+	"github.com/musterdb/muster/engine/eval/evaltest"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -23,35 +26,56 @@ func TestSame(t *testing.T) {
 			if rng.IntN(2) == 0 {
 				cond = &plan.Did{Sel: agg(plan.AggCount, plan.Of(schema.KindInt)).Sel, Window: plan.Window{From: plan.MinTime, To: testClock}, Min: 1, Max: 2}
 			}
-			total, fit := map[string]int{}, map[string]int{}
-			key := func(c *contact) string {
-				v := ask(t, a, c)
-				if v.IsNumber() && v.Num.Sign() == 0 {
-					return "0" // −0 = 0
-				}
-				return fmt.Sprintf("%v %q", v.Null(), v.Append(nil))
-			}
-			for _, c := range w.contacts {
-				total[key(c)]++
-				if ask(t, cond, c).Tri() == scalar.True {
-					fit[key(c)]++
-				}
-			}
-			for fn := plan.SameAny; fn <= plan.SameCount; fn++ {
-				known, err := w.resolve(l, testBudget, &plan.Same{Fn: fn, Attr: a, Cond: cond})
-				if err != nil {
-					t.Fatal(err)
-				}
-				got := w.known(known, 0)
-				for _, c := range w.contacts {
-					want := wantSame(fn, ask(t, a, c).Null(), total[key(c)], fit[key(c)])
-					if v := got[c.id]; string(v.Append(nil)) != want {
-						t.Fatalf("%d of same %d: contact %s: got %q, want %q", fn, a.ID, c.id, v.Append(nil), want)
-					}
-				}
-			}
+			checkSame(t, w, l, a, cond)
 		}
 	})
+}
+
+// TestSameOfPlainTexts asks of addresses too many for a dictionary, of which some are too long to share a batch.
+func TestSameOfPlainTexts(t *testing.T) {
+	rng := evaltest.Rand(t)
+	w := newWorld(t, rng, 7000, 1)
+	for _, c := range w.contacts {
+		if n := rng.IntN(20_000); n > 1000 {
+			c.attrs[aAccount] = schema.Value{Kind: schema.KindText, S: fmt.Sprint(strings.Repeat("x", max(n-19_900, 0)*200), n, "@mail.org")}
+		}
+	}
+	w.spread(t, rng, 1)
+	if w.shards[0].Column(aAccount, 0).Enc() != column.Plain {
+		t.Fatal("the addresses are not plain")
+	}
+	checkSame(t, w, usual, attr(aAccount), attr(aOK))
+}
+
+func checkSame(t *testing.T, w *world, l limits, a *plan.Attr, cond plan.Expr) {
+	t.Helper()
+	total, fit := map[string]int{}, map[string]int{}
+	key := func(c *contact) string {
+		v := ask(t, a, c)
+		if v.IsNumber() && v.Num.Sign() == 0 {
+			return "0" // −0 = 0
+		}
+		return fmt.Sprintf("%v %q", v.Null(), v.Append(nil))
+	}
+	for _, c := range w.contacts {
+		total[key(c)]++
+		if ask(t, cond, c).Tri() == scalar.True {
+			fit[key(c)]++
+		}
+	}
+	for fn := plan.SameAny; fn <= plan.SameCount; fn++ {
+		known, err := w.resolve(l, testBudget, &plan.Same{Fn: fn, Attr: a, Cond: cond})
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := w.known(known, 0)
+		for _, c := range w.contacts {
+			want := wantSame(fn, ask(t, a, c).Null(), total[key(c)], fit[key(c)])
+			if v := got[c.id]; string(v.Append(nil)) != want {
+				t.Fatalf("%d of same %d: contact %s: got %q, want %q", fn, a.ID, c.id, v.Append(nil), want)
+			}
+		}
+	}
 }
 
 // wantSame returns the answer as text, of a value that so many contacts have, some of which fit.

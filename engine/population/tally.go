@@ -3,6 +3,7 @@ package population
 import (
 	"bytes"
 	"math/bits"
+	"runtime"
 	"sync"
 
 	"github.com/zeebo/xxh3"
@@ -48,17 +49,76 @@ func (t *tally) hash(word uint64, text []byte) uint64 {
 	return hashWord(word)
 }
 
-// rows returns how many rows were added with a value. Nothing may be added meanwhile.
-func (t *tally) rows(word uint64, text []byte) uint32 {
-	h := t.hash(word, text)
-	if t.texts {
-		word = h
+// together is how many values are looked up side by side.
+const together = 64
+
+// batch is up to `together` values: words, or texts that lie one behind the other.
+type batch struct {
+	n      int
+	words  [together]uint64 // of a text its hash, once it is looked up
+	hashes [together]uint64
+	ends   [1 + together]int32 // text i is texts[ends[i]:ends[i+1]]
+	texts  []byte
+}
+
+func (b *batch) text(i int) []byte { return b.texts[b.ends[i]:b.ends[i+1]] }
+
+// rowsOf sets out[i] to how many rows were added with value i. Nothing may be added meanwhile. Little of a large tally is in the
+// processor's cache, so each step is taken for all values before the next one, and their waits for memory overlap.
+func (t *tally) rowsOf(b *batch, out *[together]uint32) {
+	for i := range b.n {
+		if b.hashes[i] = t.hash(b.words[i], b.text(i)); t.texts {
+			b.words[i] = b.hashes[i]
+		}
 	}
-	s := &t.stripes[h>>(64-stripeBits)]
-	if i, ok := s.find(h, word, text); ok {
-		return s.n[i]
+	for i, h := range b.hashes[:b.n] {
+		out[i] = t.stripeOf(h).first(h)
 	}
-	return 0
+	read := uint64(0)
+	for i, h := range b.hashes[:b.n] {
+		read += t.stripeOf(h).warm(out[i])
+	}
+	runtime.KeepAlive(read)
+	for i, h := range b.hashes[:b.n] {
+		if out[i] == 0 {
+			continue
+		}
+		s := t.stripeOf(h)
+		k, ok := s.find(h, b.words[i], b.text(i))
+		if out[i] = 0; ok {
+			out[i] = s.n[k]
+		}
+	}
+}
+
+func (t *tally) stripeOf(hash uint64) *stripe { return &t.stripes[hash>>(64-stripeBits)] }
+
+// size returns the number of values. Nothing may be added meanwhile.
+func (t *tally) size() (n int) {
+	for i := range t.stripes {
+		n += len(t.stripes[i].n)
+	}
+	return n
+}
+
+// first returns what the index has at the place where the search for a hash begins.
+func (s *stripe) first(h uint64) uint32 {
+	if len(s.index) == 0 {
+		return 0
+	}
+	return s.index[h&uint64(len(s.index)-1)]
+}
+
+// warm reads what is kept of the value that an entry of the index names, so that it is near when it is compared.
+func (s *stripe) warm(entry uint32) (read uint64) {
+	if len(s.word) == 0 {
+		return 0
+	}
+	i := max(entry, 1) - 1
+	if read = s.word[i] + uint64(s.n[i]); s.end != nil && s.end[i] > 0 {
+		read += uint64(s.text[s.end[i]-1])
+	}
+	return read
 }
 
 // find returns the number of a value, or the place of the index where it belongs.
@@ -124,26 +184,32 @@ func (s *stripe) grow(texts bool) {
 type filler struct {
 	*tally
 	waiting [stripes][]waiting
+	text    [stripes][]byte // of those values, one behind the other
 }
 
 type waiting struct {
 	hash, word uint64
-	text       []byte
-	rows       uint32
+	size, rows uint32
 }
 
-// atOnce is how many values are added under one hold of a stripe's lock.
-const atOnce = 128
+// A stripe's lock is taken for so many values, or so many bytes of their texts.
+const (
+	atOnce      = 128
+	bytesAtOnce = 8 << 10
+)
 
-// add adds rows with a value. text must stay as it is until flush.
+// add adds rows with a value.
 func (f *filler) add(word uint64, text []byte, rows uint32) error {
-	h := f.hash(word, text)
-	if f.texts {
-		word = h
+	if !f.texts {
+		text = nil
 	}
+	h := f.hash(word, text)
 	i := h >> (64 - stripeBits)
-	f.waiting[i] = append(f.waiting[i], waiting{h, word, text, rows})
-	if len(f.waiting[i]) < atOnce {
+	if f.texts {
+		word, f.text[i] = h, append(f.text[i], text...)
+	}
+	f.waiting[i] = append(f.waiting[i], waiting{h, word, uint32(len(text)), rows})
+	if len(f.waiting[i]) < atOnce && len(f.text[i]) < bytesAtOnce {
 		return nil
 	}
 	return f.flushStripe(int(i))
@@ -163,10 +229,20 @@ func (f *filler) flushStripe(i int) error {
 	s := &f.stripes[i]
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	grew := int64(0)
-	for _, w := range f.waiting[i] {
-		grew += s.add(w.hash, w.word, w.text, f.texts, w.rows)
+	var entries [atOnce]uint32
+	for k, w := range f.waiting[i] {
+		entries[k] = s.first(w.hash)
 	}
-	f.waiting[i] = f.waiting[i][:0]
+	read := uint64(0)
+	for _, entry := range entries[:len(f.waiting[i])] {
+		read += s.warm(entry)
+	}
+	runtime.KeepAlive(read)
+	grew, text := int64(0), f.text[i]
+	for _, w := range f.waiting[i] {
+		grew += s.add(w.hash, w.word, text[:w.size], f.texts, w.rows)
+		text = text[w.size:]
+	}
+	f.waiting[i], f.text[i] = f.waiting[i][:0], f.text[i][:0]
 	return f.take(grew)
 }

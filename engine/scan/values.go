@@ -97,44 +97,51 @@ const FewCodes = 3 * kernel.MostFew
 // textsPerCheck is how many texts are tested between two looks at the context.
 const textsPerCheck = 64
 
+// NewCodeSet returns an empty set of the codes that a dictionary has now.
+func NewCodeSet(d *column.Dict) *CodeSet {
+	n := d.Len()
+	return &CodeSet{Dict: d, N: n, bits: make([]uint64, kernel.Words(n)), lo: ^uint32(0)}
+}
+
+// Add adds a code below N that is not in the set.
+func (s *CodeSet) Add(code uint32) {
+	s.bits[code>>6] |= 1 << (code & 63)
+	if code < 256 {
+		s.table.Add(uint8(code))
+	}
+	s.lo, s.hi = min(s.lo, code), max(s.hi, code)
+	if s.Passed++; s.Passed <= FewCodes {
+		s.few = append(s.few, int64(code))
+	}
+	s.solid = s.Passed == s.hi-s.lo+1
+}
+
 // CodesOf tests every text of a dictionary once, or looks up each text of a shorter list. It stops when ctx ends.
 func CodesOf(ctx context.Context, w *Stack, d *column.Dict, t *text.Test) (*CodeSet, error) {
-	n := d.Len()
-	s := &CodeSet{Dict: d, N: n, bits: make([]uint64, kernel.Words(n)), lo: ^uint32(0)}
-	take := func(code uint32) {
-		s.bits[code>>6] |= 1 << (code & 63)
-		if code < 256 {
-			s.table.Add(uint8(code))
-		}
-		s.lo, s.hi = min(s.lo, code), max(s.hi, code)
-		if s.Passed++; s.Passed <= FewCodes {
-			s.few = append(s.few, int64(code))
+	s := NewCodeSet(d)
+	list := t.List()
+	if list == nil || len(list.Texts()) > s.N {
+		return s, s.addPassing(ctx, w, t)
+	}
+	for _, listed := range list.Texts() {
+		if code, ok := d.Code(text.Bytes(listed)); ok && int(code) < s.N {
+			s.Add(code)
 		}
 	}
-	if list := t.List(); list != nil && len(list.Texts()) <= n {
-		for _, listed := range list.Texts() {
-			if code, ok := d.Code(text.Bytes(listed)); ok && int(code) < n {
-				take(code)
-			}
-		}
-	} else if err := eachPassing(ctx, w, d, n, t, take); err != nil {
-		return nil, err
-	}
-	s.solid = s.Passed > 0 && s.Passed == s.hi-s.lo+1
 	return s, nil
 }
 
-// eachPassing calls take with each code below n whose text passes.
-func eachPassing(ctx context.Context, w *Stack, d *column.Dict, n int, t *text.Test, take func(code uint32)) error {
+// addPassing adds each code whose text passes.
+func (s *CodeSet) addPassing(ctx context.Context, w *Stack, t *text.Test) error {
 	buffers := w.Texts()
-	passes := func(s []byte) bool { return t.Passes(buffers, s) }
-	if n >= manyTexts && t.Shortcuts().PassesParts != nil {
+	passes := func(b []byte) bool { return t.Passes(buffers, b) }
+	if s.N >= manyTexts && t.Shortcuts().PassesParts != nil {
 		passesParts := t.Shortcuts().PassesParts
-		passes = func(s []byte) bool { return passesParts(s, nil) }
+		passes = func(b []byte) bool { return passesParts(b, nil) }
 	}
-	for code := range uint32(n) {
-		if passes(text.Bytes(d.Text(code))) {
-			take(code)
+	for code := range uint32(s.N) {
+		if passes(text.Bytes(s.Dict.Text(code))) {
+			s.Add(code)
 		}
 		if code%textsPerCheck != 0 {
 			continue

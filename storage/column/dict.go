@@ -27,6 +27,7 @@ type Dict struct {
 	used   int          // bytes of the last page in use
 	mem    atomic.Int64 // bytes that the dictionary takes
 	gone   []uint64     // codes of texts that were forgotten; replaced, never changed
+	forgot atomic.Bool  // Forget has taken a text out
 }
 
 // DictMark is a state of a dictionary: how far it was and what it would do with the next text. The writer

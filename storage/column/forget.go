@@ -59,9 +59,13 @@ func (d *Dict) Forget(used []uint64) {
 	}
 	if popcount(gone) > before {
 		d.gone = gone // never changed in place: marks share it
+		d.forgot.Store(true)
 		d.rehash(d.Len())
 	}
 }
+
+// HasForgotten says whether Forget has taken a text out, which Code finds no more while a pin may have its code. Any goroutine may ask.
+func (d *Dict) HasForgotten() bool { return d.forgot.Load() }
 
 // AddForgotten gives a code to nothing: it stands for a text that was forgotten before an image was written.
 func (d *Dict) AddForgotten() {
