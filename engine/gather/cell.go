@@ -1,6 +1,8 @@
 package gather
 
 import (
+	"math"
+
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
 
@@ -48,8 +50,8 @@ func (c *cells) addSet(texts []string) {
 	c.ends = append(c.ends, int32(len(c.elems)-1))
 }
 
-// Words adds values that live in 64 bits to column k: of a DECIMAL unscaled, of a BOOL 0 or 1. nulls are the places in
-// words that stand for null.
+// Words adds values that live in 64 bits to column k: of a DECIMAL unscaled, of a BOOL 0 or 1, of a FLOAT its bits. nulls are
+// the places in words that stand for null.
 func (b *Batch) Words(k int, words []int64, nulls []uint32) {
 	c := &b.cols[k]
 	c.addWords(words)
@@ -63,6 +65,11 @@ func (c *cells) addWords(words []int64) {
 		c.growBits(len(words))
 		for i, w := range words {
 			c.bits[(c.n+i)>>3] |= byte(w&1) << ((c.n + i) & 7)
+		}
+	case arrow.FLOAT64:
+		c.floats = grown(c.floats, len(words), c.was.rows)
+		for i, w := range words {
+			c.floats[c.n+i] = math.Float64frombits(uint64(w))
 		}
 	case arrow.DATE32:
 		c.addDays(words)

@@ -12,7 +12,7 @@ import (
 type (
 	Code interface{ ~uint8 | ~uint16 }
 	Word interface {
-		~uint8 | ~uint16 | ~uint32 | ~uint64 | ~int64
+		~uint8 | ~uint16 | ~uint32 | ~int64
 	}
 )
 

@@ -4,7 +4,6 @@ import (
 	"math"
 
 	"github.com/musterdb/muster/engine/eval"
-	"github.com/musterdb/muster/engine/group"
 	"github.com/musterdb/muster/engine/scan"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
@@ -195,34 +194,17 @@ func (s *pieces) of(ms int64) int {
 	return piece
 }
 
-// codesOf sets codes to the pieces of the instants (base + raw) · unit. Those outside the span get the nearest.
-func codesOf[V group.Word](s *pieces, codes []uint16, raw []V, base, unit int64) {
-	codes = codes[:len(raw)]
+// codes sets codes to the pieces of instants. Those outside the span get the nearest.
+func (s *pieces) codes(codes []uint16, times []int64) {
+	codes = codes[:len(times)]
 	start, first, shift, end := s.start, s.first, s.shift&63, s.end
-	for i, v := range raw {
-		ms := min(max((base+int64(v))*unit, start[0]), end)
+	for i, ms := range times {
+		ms = min(max(ms, start[0]), end)
 		piece := int(first[uint64(ms-start[0])>>shift])
 		for piece+1 < len(start) && start[piece+1] <= ms {
 			piece++
 		}
 		codes[i] = uint16(piece)
-	}
-}
-
-// columnCodes sets codes to the pieces of the instants of a column. Pieces begin at whole seconds, so milliseconds that are stored
-// apart decide nothing.
-func (s *pieces) columnCodes(codes []uint16, c *column.Chunk, b *codeBufs) {
-	switch narrow := c.Enc() == column.Narrow; {
-	case narrow && c.Width() == 4:
-		codesOf(s, codes, c.U32()[:len(codes)], c.Base(), c.Unit())
-	case narrow && c.Width() == 8:
-		codesOf(s, codes, c.U64()[:len(codes)], c.Base(), c.Unit())
-	default:
-		times := scan.Sized(&b.times, len(codes))
-		for i := range times {
-			times[i] = c.Int(i)
-		}
-		codesOf(s, codes, times, 0, 1)
 	}
 }
 
@@ -240,7 +222,7 @@ func (s *pieces) blockStrips(w *eval.Worker, block tile.Block, rows []uint64, b 
 		if s.divide(codes, block, first, last) {
 			return append(out, strip{mask: rows, u16: codes, off: first})
 		}
-		codesOf(s, codes, block.Times(&b.times), 0, 1)
+		s.codes(codes, w.Ints(w.OfTimes(block)))
 		return append(out, strip{mask: rows, u16: codes})
 	}
 	for piece := first; piece <= last; piece++ {

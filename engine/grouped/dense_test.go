@@ -39,7 +39,7 @@ func groupedBy(t testing.TB, q *plan.Query, v *storage.View, slow bool) []string
 		for _, xs := range [][]rowExpr{p.terms, p.totals} {
 			for i := range xs {
 				if x := &xs[i]; x.Scalar != nil {
-					x.ints, x.coder, x.Stored, x.IsID = nil, nil, nil, false
+					x.values, x.coder, x.Stored, x.IsID = nil, nil, nil, false
 				}
 			}
 		}

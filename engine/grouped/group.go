@@ -60,7 +60,7 @@ type grouper struct {
 type scratch struct {
 	list, valid []uint32 // of rows
 	slots       []int32
-	words       []int64
+	texts       []int32 // their numbers
 	combined    []uint16
 	bytes       []uint8
 	numbers     [][]int32   // by term
@@ -120,10 +120,8 @@ func (g *grouper) run(ctx context.Context) error {
 	if err == nil && d != nil {
 		err = d.flush()
 	}
-	for i := range g.feeds {
-		if pairs := g.feeds[i].pairs; pairs != nil && err == nil {
-			pairs.count(g.table, i)
-		}
+	for i := 0; i < len(g.feeds) && err == nil; i++ {
+		err = g.feeds[i].flush(g)
 	}
 	return err
 }
@@ -158,12 +156,6 @@ func (g *grouper) addHashed(s *eval.Source, mask []uint64) error {
 	if g.index.Renew() {
 		g.forgetNumbers()
 	}
-	for i := range g.feeds {
-		defer g.feeds[i].end(g)
-		if err := g.feeds[i].begin(g, s, mask); err != nil {
-			return err
-		}
-	}
 	if g.prog.sets == nil {
 		return g.addNumbered(s, mask, 0)
 	}
@@ -185,7 +177,12 @@ func (g *grouper) addNumbered(s *eval.Source, mask []uint64, set int) error {
 	}
 	slots, err := g.index.Slots(scan.Sized(&g.slots, s.Len()), numbers, rows.list)
 	for i := 0; i < len(g.feeds) && err == nil; i++ {
-		err = g.feeds[i].add(g, s, rows, slots)
+		f, mark := &g.feeds[i], g.w.Mark()
+		if err = f.begin(g, s, mask); err == nil {
+			err = f.add(g, s, rows, slots)
+		}
+		f.end(g)
+		g.w.Release(mark)
 	}
 	return err
 }

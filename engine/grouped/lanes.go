@@ -7,8 +7,10 @@ import (
 	"github.com/musterdb/muster/engine/eval"
 	"github.com/musterdb/muster/engine/group"
 	"github.com/musterdb/muster/engine/scan"
+	"github.com/musterdb/muster/engine/vector"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // lane is one total of dense groups.
@@ -39,12 +41,13 @@ func (d *dense) newLane(f *feed) lane {
 		}
 	}
 	fed := fedLane{at, f}
-	if f.ints == nil || !group.Words(t) {
+	if t.Fn == plan.TotalCount {
+		return &countLane{fed, make([]uint64, d.codes)}
+	}
+	if f.values == nil || !group.Words(t) {
 		return &fed
 	}
 	switch l := (wordLane{fedLane: fed}); t.Fn {
-	case plan.TotalCount:
-		return &countLane{wordLane: l, n: make([]uint64, d.codes)}
 	case plan.TotalSum, plan.TotalAvg:
 		sums := &sumLane{wordLane: l, sums: make([]group.Summed, d.codes)}
 		if d.counter == nil {
@@ -95,53 +98,52 @@ func (l *fedLane) add(s *eval.Source, st *strip, _ int) error {
 	return l.feed.add(l.d.g, s, rows, slots)
 }
 
-// wordLane is a total of words that has a place for each code. A source whose values are no words, or too large to be added in 64
-// bits, is fed to the table.
+// wordLane is a total of words that has a place for each code. A source whose values have no vector, or are too large to be added in
+// 64 bits, is fed to the table.
 type wordLane struct {
 	fedLane
-	vals eval.Ints
-	fed  bool
+	v     *vector.Vector // nil: the source is fed
+	most  uint64         // no value is greater in magnitude
+	words []int64        // unless the vector is narrow
 }
 
 func (l *wordLane) begin(s *eval.Source, rows []uint64) error {
-	if err := l.feed.ints.Read(l.d.g.w, s, &l.vals); err != nil {
+	if err := l.fedLane.begin(s, rows); err != nil {
 		return err
 	}
-	high, most := bits.Mul64(l.vals.Most, uint64(s.Len()))
-	if l.fed = l.vals.Slow || high != 0 || most > math.MaxInt64; l.fed {
-		return l.fedLane.begin(s, rows)
+	v := l.feed.vector
+	if l.v = nil; v == nil || v.Den != nil || v.Kind == schema.KindNull {
+		return nil
+	}
+	l.most = max(uint64(max(v.Lo, -v.Lo)), uint64(max(v.Hi, -v.Hi))) // −2^63 is its own negation, and 2^63 as a uint64
+	if high, all := bits.Mul64(l.most, uint64(s.Len())); high == 0 && all <= math.MaxInt64 {
+		l.v = v
+	}
+	if l.words = nil; v.Width() == 0 || v.Width() == 8 {
+		l.words = l.d.g.w.Ints(v)
 	}
 	return nil
 }
 
 // known returns the rows of a strip that have a value: nil for all.
 func (l *wordLane) known(s *eval.Source, st *strip) []uint64 {
-	if l.vals.Valid == nil && !l.vals.None {
-		return st.mask
-	}
-	mask := l.d.g.w.Words(s.Len())
-	if clear(mask); !l.vals.None {
-		copy(mask, l.vals.Valid)
-	}
-	if st.mask != nil {
-		kernel.And(mask, st.mask)
-	}
-	return mask
+	return l.d.g.w.Both(s.Len(), st.mask, l.v.Valid)
 }
 
 // countLane is count(x).
 type countLane struct {
-	wordLane
+	fedLane
 	n []uint64
 }
 
 func (l *countLane) add(s *eval.Source, st *strip, n int) error {
-	if l.fed {
+	v := l.feed.vector
+	if v == nil {
 		return l.fedLane.add(s, st, n)
 	}
 	known := *st
-	if known.mask = l.known(s, st); l.vals.Valid != nil || l.vals.None {
-		known.hist = nil
+	if v.Valid != nil {
+		known.mask, known.hist = l.d.g.w.Both(s.Len(), st.mask, v.Valid), nil
 	}
 	countStrip(l.n, &known, rowsIn(s, &known))
 	return nil
@@ -161,12 +163,9 @@ type sumLane struct {
 }
 
 func (l *sumLane) add(s *eval.Source, st *strip, n int) error {
-	if l.fed || l.vals.None {
+	if l.v == nil {
 		if l.d.counter == l {
 			countStrip(l.d.rows, st, n)
-		}
-		if !l.fed {
-			return nil
 		}
 		return l.fedLane.add(s, st, n)
 	}
@@ -174,19 +173,17 @@ func (l *sumLane) add(s *eval.Source, st *strip, n int) error {
 		return err
 	}
 	mask := l.known(s, st)
-	switch v := &l.vals; {
-	case v.U8 != nil:
-		sumStrip(l.sums, st, v.U8, v.Base, mask)
-	case v.U16 != nil:
-		sumStrip(l.sums, st, v.U16, v.Base, mask)
-	case v.U32 != nil:
-		sumStrip(l.sums, st, v.U32, v.Base, mask)
-	case v.U64 != nil:
-		sumStrip(l.sums, st, v.U64, v.Base, mask)
+	switch v := l.v; v.Width() {
+	case 1:
+		sumStrip(l.sums, st, v.U8(), v.Base(), mask)
+	case 2:
+		sumStrip(l.sums, st, v.U16(), v.Base(), mask)
+	case 4:
+		sumStrip(l.sums, st, v.U32(), v.Base(), mask)
 	default:
-		sumStrip(l.sums, st, v.I64, 0, mask)
+		sumStrip(l.sums, st, l.words, 0, mask)
 	}
-	if l.d.counter == l && l.vals.Valid != nil {
+	if l.d.counter == l && l.v.Valid != nil {
 		null := *st
 		null.mask, null.hist = l.d.g.w.Words(s.Len()), nil
 		copy(null.mask, rowsOr(l.d.g.w, s, st.mask))
@@ -198,7 +195,7 @@ func (l *sumLane) add(s *eval.Source, st *strip, n int) error {
 
 // admit makes sure that n more values fit.
 func (l *sumLane) admit(n int) error {
-	more := l.vals.Most * uint64(n) // begin has seen that it fits
+	more := l.most * uint64(n) // begin has seen that it fits
 	if l.bound+more <= math.MaxInt64 {
 		l.bound += more
 		return nil
@@ -246,28 +243,23 @@ type extremeLane struct {
 }
 
 func (l *extremeLane) add(s *eval.Source, st *strip, n int) error {
-	if l.fed {
+	if l.v == nil {
 		return l.fedLane.add(s, st, n)
-	}
-	if l.vals.None {
-		return nil
 	}
 	mask := l.known(s, st)
 	one := *st
 	if one.constant() {
 		one.u8 = scan.Sized(&l.zero, s.Len())
 	}
-	switch v := &l.vals; {
-	case v.U8 != nil:
-		extremeStrip(l, &one, v.U8, v.Base, mask)
-	case v.U16 != nil:
-		extremeStrip(l, &one, v.U16, v.Base, mask)
-	case v.U32 != nil:
-		extremeStrip(l, &one, v.U32, v.Base, mask)
-	case v.U64 != nil:
-		extremeStrip(l, &one, v.U64, v.Base, mask)
+	switch v := l.v; v.Width() {
+	case 1:
+		extremeStrip(l, &one, v.U8(), v.Base(), mask)
+	case 2:
+		extremeStrip(l, &one, v.U16(), v.Base(), mask)
+	case 4:
+		extremeStrip(l, &one, v.U32(), v.Base(), mask)
 	default:
-		extremeStrip(l, &one, v.I64, 0, mask)
+		extremeStrip(l, &one, l.words, 0, mask)
 	}
 	return nil
 }

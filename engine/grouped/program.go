@@ -24,7 +24,7 @@ type Program struct {
 // rowExpr is one expression of a row.
 type rowExpr struct {
 	eval.Expr
-	ints eval.IntReader // nil if its values are no words
+	values *eval.Values // nil if it has no vector, or needs none
 	// coder gives the rows codes on which the value depends alone. A total has one only if it asks which values there are, or how often.
 	coder *coder
 }
@@ -83,8 +83,8 @@ func (c compiler) terms() (err error) {
 		return err
 	}
 	for i, x := range q.Group {
-		if t := &p.terms[i]; t.coder == nil {
-			if t.ints, err = c.Ints(&plan.Total{Fn: plan.TotalMax, X: x, T: x.Type()}); err != nil {
+		if t := &p.terms[i]; t.coder == nil && (!t.IsID || q.From == 0) {
+			if t.values, err = c.Values(x); err != nil {
 				return err
 			}
 		}
@@ -101,11 +101,10 @@ func (c compiler) totals() (err error) {
 		if x.Expr, err = c.Expr(t.X); err != nil {
 			return err
 		}
-		if x.coder = c.totalCoder(t); x.coder == nil || t.Fn == plan.TotalDistinct {
-			if x.ints, err = c.Ints(&plan.Total{Fn: plan.TotalMax, X: t.X, T: t.X.Type()}); err != nil {
-				return err
-			}
+		if x.values, err = c.Values(t.X); err != nil {
+			return err
 		}
+		x.coder = c.totalCoder(t)
 	}
 	return nil
 }
@@ -134,7 +133,7 @@ func (p *Program) coded() bool {
 // RowByRow says whether the condition, a term or a total has no fast path, so that evaluation may take long.
 func (p *Program) RowByRow() bool {
 	for _, x := range p.totals {
-		if x.Scalar != nil && x.ints == nil && x.coder == nil {
+		if x.Scalar != nil && x.values == nil && x.coder == nil {
 			return true
 		}
 	}

@@ -83,7 +83,6 @@ func combine(combined []uint16, strips []strip, stride int) {
 type codeBufs struct {
 	codes   []uint16
 	flat    []uint16 // of flatten
-	times   []int64
 	contact []uint16 // of the contacts of a chunk, for a coder of contacts in a statement over events
 	chunk   int      // which; −1: none
 	strips  []strip
@@ -160,7 +159,7 @@ func (k *coder) valueStrips(w *eval.Worker, s *eval.Source, c *column.Chunk, row
 	switch enc := c.Enc(); {
 	case k.pieces != nil:
 		st.u16 = scan.Sized(&b.codes, s.Len())
-		k.pieces.columnCodes(st.u16, c, b)
+		k.pieces.codes(st.u16, w.Ints(w.OfColumn(c, s.Len())))
 	case enc == column.Const:
 		st.off = int(c.Base() - k.lo)
 	case enc == column.Bits:
@@ -177,8 +176,8 @@ func (k *coder) valueStrips(w *eval.Worker, s *eval.Source, c *column.Chunk, row
 		return append(out, strip{mask: yes, off: int(1 - k.lo)}, strip{mask: no, off: int(0 - k.lo)})
 	case enc != column.Codes && enc != column.Narrow || c.Width() > 2 || c.Base() < k.lo: // wider than its values need
 		st.u16 = scan.Sized(&b.codes, s.Len())
-		for i := range st.u16 {
-			st.u16[i] = uint16(c.Int(i) - k.lo)
+		for i, v := range w.Ints(w.OfColumn(c, s.Len())) {
+			st.u16[i] = uint16(v - k.lo)
 		}
 	case c.Width() == 1:
 		st.off, st.u8 = int(c.Base()-k.lo), c.U8()[:s.Len()]

@@ -2,11 +2,11 @@ package grouped
 
 import (
 	"encoding/binary"
-	"math"
 
 	"github.com/musterdb/muster/engine/eval"
 	"github.com/musterdb/muster/engine/group"
 	"github.com/musterdb/muster/engine/scan"
+	"github.com/musterdb/muster/engine/vector"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -14,9 +14,9 @@ import (
 // term is a term of GROUP BY in one run. It gives rows the numbers that the table's index has for their values.
 type term struct {
 	*rowExpr
-	index  int
-	bufs   *codeBufs // of its coder
-	values values
+	index int
+	bufs  *codeBufs // of its coder
+	texts textNumbers
 
 	// known is one more than the number of each code, 0 until it is needed. Codes are those of the coder, or for the contact's id the
 	// rows of a chunk.
@@ -43,6 +43,7 @@ func (g *grouper) forgetNumbers() {
 	for i := range g.terms {
 		clear(g.terms[i].known)
 		clear(g.terms[i].sets)
+		g.terms[i].texts.forget()
 	}
 }
 
@@ -90,14 +91,16 @@ func (t *term) number(g *grouper, s *eval.Source, rows selection, set int, numbe
 	case t.IsID && s.IsBlock():
 		return t.byContact(g, s, rows, numbers)
 	}
-	ok, err := t.values.read(g.w, t.rowExpr, s)
-	if err != nil {
-		return err
+	if t.values != nil {
+		v, err := t.values.Read(g.w, s, rows.mask)
+		if err != nil {
+			return err
+		}
+		if v != nil {
+			return t.byVector(g, s, v, rows, numbers)
+		}
 	}
-	if !ok {
-		return t.rowByRow(g, s, rows, numbers)
-	}
-	return t.byValues(g, s, rows, numbers)
+	return t.rowByRow(g, s, rows, numbers)
 }
 
 func fill(numbers []int32, mask []uint64, n int32) {
@@ -140,10 +143,9 @@ func (t *term) byContact(g *grouper, s *eval.Source, rows selection, numbers []i
 	})
 }
 
-// byValues numbers rows by the values that were read.
-func (t *term) byValues(g *grouper, s *eval.Source, rows selection, numbers []int32) error {
-	v := &t.values
-	rows, null := g.split(s, rows, v.valid)
+// byVector numbers rows by their values.
+func (t *term) byVector(g *grouper, s *eval.Source, v *vector.Vector, rows selection, numbers []int32) error {
+	rows, null := g.split(s, rows, v.Valid)
 	if null != nil {
 		n, err := g.index.Number(t.index, group.AppendNull(g.key[:0]))
 		if err != nil {
@@ -152,18 +154,19 @@ func (t *term) byValues(g *grouper, s *eval.Source, rows selection, numbers []in
 		fill(numbers, null, n)
 	}
 	switch {
-	case v.words != nil:
-		return g.index.NumberWords(t.index, numbers, v.words, rows.list)
-	case v.floats != nil:
-		words := scan.Sized(&g.words, s.Len())
-		for _, row := range rows.list {
-			words[row] = int64(math.Float64bits(v.floats[row]))
-		}
-		return g.index.NumberWords(t.index, numbers, words, rows.list)
+	case len(rows.list) == 0:
+		return nil
+	case v.Kind == schema.KindText:
+		return t.texts.set(g, numbers, v, rows.list, func(text []byte) (int32, error) {
+			g.key = group.AppendText(g.key[:0], text)
+			return g.index.Number(t.index, g.key)
+		})
+	case v.Den == nil:
+		return g.index.NumberWords(t.index, numbers, g.w.Ints(v), rows.list)
 	}
 	for _, row := range rows.list {
 		var err error
-		g.key = group.AppendText(g.key[:0], v.texts.TextIn(&v.text, int(row)))
+		g.key = group.AppendValue(g.key[:0], v.Value(int(row)), t.Type)
 		if numbers[row], err = g.index.Number(t.index, g.key); err != nil {
 			return err
 		}

@@ -4,7 +4,9 @@
 // There are three ways:
 //   - Without an order, [Program.Pick] finds the rows of a chunk and [Program.Gather] copies a range of them into a batch.
 //     The two are apart so that many goroutines can copy the rows of one chunk.
-//   - With an order, a heap keeps the first rows. Once it is full, a pruner compares the first term of the order with the last
-//     row kept, a chunk at once, and only the rows that pass are evaluated.
+//   - With an order, [Program.Rank] copies rows into a sorter of package order. With a limit it first compares the terms of the order
+//     with the last row that can be in the answer, a source at once, and copies only the rows that pass.
 //   - [Single] reads stored columns of one contact by its id, and compiles nothing.
+//
+// Stored columns are copied as they are. Every other item comes from a vector, or row by row where a source has none for it.
 package rows

@@ -8,9 +8,11 @@ import (
 	"github.com/musterdb/muster/engine/answer"
 	"github.com/musterdb/muster/engine/eval"
 	"github.com/musterdb/muster/engine/gather"
+	"github.com/musterdb/muster/engine/vector"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // Picked are the rows of one chunk that satisfy a statement's condition: contacts, or events, in the order
@@ -25,7 +27,13 @@ type Picked struct {
 type pickedRows struct {
 	words []uint64 // empty where there are none
 	n     int
+	// cells has, by item, aggregates of many contacts by their ranks; nil for the other items. The rows are copied in several pieces,
+	// and each would read all events of the chunk for them.
+	cells []*vector.Vector
 }
+
+// manyPicked is the number of contacts from which their aggregates are evaluated as they are picked.
+const manyPicked = 4096
 
 // Len returns the number of rows.
 func (k *Picked) Len() int { return k.n }
@@ -59,7 +67,37 @@ func (w *worker) pick(c *eval.SourceCursor) (pickedRows, error) {
 	if n == 0 {
 		return pickedRows{}, nil
 	}
-	return pickedRows{slices.Clone(out), n}, nil
+	picked := pickedRows{words: slices.Clone(out), n: n}
+	if limit := w.prog.Query().Limit; n >= manyPicked && !c.Source().IsBlock() && (limit < 0 || limit >= manyPicked) {
+		picked.cells, err = w.aggregates(c.Source(), out, n)
+	}
+	return picked, err
+}
+
+// aggregates returns pickedRows.cells of n rows, in memory of their own. Texts are left out, since theirs is that of the worker.
+func (w *worker) aggregates(s *eval.Source, rows []uint64, n int) (cells []*vector.Vector, err error) {
+	var own *vector.Scratch
+	var list []uint32
+	p := w.projector(s)
+	for k, it := range w.prog.items {
+		if it.values == nil || !it.NeedsTimelines() || it.Type.Kind == schema.KindText {
+			continue
+		}
+		if own == nil {
+			own, cells = &vector.Scratch{}, make([]*vector.Vector, len(w.prog.items))
+			list = kernel.AppendRowsFrom(vector.Buffer[uint32](&w.Scratch, n+64)[:0], rows, 0)
+		}
+		mark := w.Mark()
+		v, err := p.cells(k, rows)
+		if err != nil {
+			return nil, err
+		}
+		if v != nil {
+			cells[k] = vector.Take(own, v, list)
+		}
+		w.Release(mark)
+	}
+	return cells, nil
 }
 
 // NewBatch returns a batch for the rows of an unordered SELECT.
@@ -85,7 +123,7 @@ func (p *Program) Gather(ctx context.Context, k *Picked, from, to int, b *gather
 		rows := k.sources[i]
 		until := min(to, base+rows.n)
 		if next < until {
-			took, err := w.copyRows(c.Source(), rows.words, next-base, until-base, b)
+			took, err := w.copyRows(c.Source(), rows, next-base, until-base, b)
 			if next += took; err != nil || next < until {
 				return next, answer.Failure(err)
 			}
@@ -96,10 +134,15 @@ func (p *Program) Gather(ctx context.Context, k *Picked, from, to int, b *gather
 }
 
 // copyRows adds the rows from a rank to a rank of those set, and returns how many the batch took.
-func (w *worker) copyRows(s *eval.Source, rows []uint64, from, to int, b *gather.Batch) (took int, err error) {
+func (w *worker) copyRows(s *eval.Source, picked pickedRows, from, to int, b *gather.Batch) (took int, err error) {
 	defer w.Release(w.Mark())
-	p := w.projector(s)
+	p, rows := w.projector(s), picked.words
 	defer p.close()
+	for k, v := range picked.cells {
+		if v != nil {
+			p.items[k] = itemCells{vector: v, isRead: true, byRank: true}
+		}
+	}
 	if slices.ContainsFunc(w.prog.items, item.computed) {
 		some := w.Words(s.Len())
 		between(some, rows, from, to)
@@ -109,6 +152,7 @@ func (w *worker) copyRows(s *eval.Source, rows []uint64, from, to int, b *gather
 	}
 	for c := cursorOf(rows, from); took < to-from && b.Room() > 0; {
 		stride := c.take(p.numbers[:0], min(gather.Stride, to-from-took, b.Room()))
+		p.rank = from + took
 		taken, err := p.stride(b, stride)
 		if err != nil {
 			return took, err

@@ -1,6 +1,7 @@
 package rows
 
 import (
+	"slices"
 	"sync"
 
 	"github.com/musterdb/muster/engine/answer"
@@ -14,12 +15,24 @@ import (
 // Program is a SELECT without groups, compiled for one shard's view and valid as long as that. Many goroutines may use it at once.
 type Program struct {
 	*eval.Program
-	items  []item
-	pruner *pruner // of an ordered statement, if there is one
+	items []item
 }
 
 // item is a column of the select list.
-type item struct{ eval.Expr }
+type item struct {
+	eval.Expr
+	values *eval.Values // of an item that is computed, or compared with the bound of a limit; nil if it has no vector
+}
+
+// computed says whether the item's cells are evaluated, not copied.
+func (it item) computed() bool { return it.Stored == nil && !it.IsID && !it.IsTime }
+
+const (
+	// maxVectors is the number of items that get vectors. Each holds up to a megabyte while a source is copied.
+	maxVectors = 64
+	// fewContacts is the number of contacts, named by their ids, up to which evaluating each beats evaluating their chunks.
+	fewContacts = 4
+)
 
 // Compile prepares a bound statement for a shard. Arguments and errors are those of [eval.CompileKeeping].
 func Compile(q *plan.Query, sch *schema.Schema, v *storage.View, known eval.Known, leaves *leaf.Set) (*Program, error) {
@@ -27,14 +40,22 @@ func Compile(q *plan.Query, sch *schema.Schema, v *storage.View, known eval.Know
 	if err != nil {
 		return nil, err
 	}
-	p := &Program{items: make([]item, len(q.Items))}
-	for i, it := range q.Items {
-		if p.items[i].Expr, err = b.Expr(it.X); err != nil {
+	p, vectors := &Program{items: make([]item, len(q.Items))}, maxVectors
+	if ids, ok := q.Asks(); ok && len(ids) <= fewContacts {
+		vectors = 0
+	}
+	for i := range q.Items {
+		it, x := &p.items[i], q.Items[i].X
+		if it.Expr, err = b.Expr(x); err != nil {
 			return nil, answer.Failure(err)
 		}
-	}
-	if p.pruner, err = prunerOf(b, q); err != nil {
-		return nil, answer.Failure(err)
+		prunes := q.Limit >= 0 && !it.IsID && slices.ContainsFunc(q.Order, func(o plan.Order) bool { return o.Item == i })
+		if vectors > 0 && (it.computed() || prunes) {
+			if it.values, err = b.Values(x); err != nil {
+				return nil, answer.Failure(err)
+			}
+			vectors--
+		}
 	}
 	p.Program = b.Finish()
 	return p, nil
@@ -44,7 +65,6 @@ func Compile(q *plan.Query, sch *schema.Schema, v *storage.View, known eval.Know
 type worker struct {
 	*eval.Worker
 	prog    *Program
-	ranked  eval.Ints // scratch of the pruner
 	strides *strideScratch
 	project projector
 }
@@ -60,6 +80,3 @@ func (w *worker) Close() {
 	w.Worker.Close()
 	strideScratches.Put(w.strides)
 }
-
-// computed says whether the item's cells are evaluated, not copied.
-func (it item) computed() bool { return it.Stored == nil && !it.IsID && !it.IsTime }

@@ -1,126 +1,187 @@
 package rows
 
 import (
+	"bytes"
 	"math"
 
-	"github.com/musterdb/muster/engine/eval"
 	"github.com/musterdb/muster/engine/exact"
 	"github.com/musterdb/muster/engine/order"
 	"github.com/musterdb/muster/engine/scan"
-	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/engine/vector"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// pruner finds the rows that can come before the last row that a ranking keeps, by the values of the first term
-// of the order, a chunk at once. What it lets through is compared exactly.
-type pruner struct {
-	item int
-	desc bool
-	typ  plan.Type
-	col  eval.Column    // a stored column, if there is no reader
-	ints eval.IntReader // an aggregate of events, or the time of an event
+// fewTies is the number of rows up to which sorting them costs less than comparing a further term.
+const fewTies = 16
+
+// prune clears rows of the source that come after last, the key of a row. It compares a term of all rows at once, and the next term of
+// those that tie. It stops at a term that has no vector, so it may leave rows that the sorter drops.
+func (p *projector) prune(rows []uint64, terms []order.Term, last order.Key) error {
+	w, n := p.w, p.s.Len()
+	tied, before, equal := p.masks[0], p.masks[1], p.masks[2]
+	copy(tied, rows)
+	for i, t := range terms {
+		if i > 0 && kernel.Count(tied) <= fewTies {
+			return nil
+		}
+		v, err := p.orderedBy(t.Column, rows)
+		if v == nil || err != nil {
+			return err
+		}
+		mark := w.Mark()
+		c := comparison{w: w, v: v, desc: t.Desc, rows: tied, before: before, equal: equal}
+		rest, ok := c.with(last)
+		if w.Release(mark); !ok {
+			return nil
+		}
+		// Of the rows that were tied, those go that are neither before nor equal.
+		kernel.And(equal, tied)
+		kernel.AndNot(tied, before)
+		kernel.AndNot(tied, equal)
+		kernel.AndNot(rows, tied)
+		copy(tied, equal)
+		kernel.Trim(tied, n)
+		last = rest
+	}
+	return nil
 }
 
-// prunerOf returns the pruner of an ordered statement, or nil if its first term has no vector path.
-func prunerOf(b *eval.Builder, q *plan.Query) (*pruner, error) {
-	if len(q.Order) == 0 || q.Limit < 0 || q.Grouped {
+// orderedBy returns the cells of column k of the sorter for some rows; nil if they have no vector.
+func (p *projector) orderedBy(k int, rows []uint64) (*vector.Vector, error) {
+	switch items := p.w.prog.items; {
+	case k < len(items) && !items[k].IsID:
+		return p.cells(k, rows)
+	case p.s.IsBlock():
 		return nil, nil
 	}
-	x := q.Items[q.Order[0].Item].X
-	p := &pruner{item: q.Order[0].Item, desc: q.Order[0].Desc, typ: x.Type()}
-	if col, ok := b.Column(x); ok {
-		p.col = col
-		ordered := scan.Integral(col.Type.Kind) && col.Type.Kind != schema.KindKey || col.Type.Kind == schema.KindFloat
-		if !ordered || (col.Props == nil) != (q.From == 0) || col.Type != p.typ.Type {
-			return nil, nil
+	return p.w.OfIDs(p.w.prog.View().IDColumn(p.s.Chunk()), p.s.Len()), nil
+}
+
+// comparison compares the cells of some rows with one term of a key. It sets before and equal, at least for these rows.
+type comparison struct {
+	w                   *worker
+	v                   *vector.Vector
+	desc                bool
+	rows, before, equal []uint64
+}
+
+// with compares with the first term of a key and returns the others; false if it cannot.
+func (c *comparison) with(key order.Key) (rest order.Key, ok bool) {
+	v := c.v
+	rest, null := key.Null()
+	switch {
+	case null: // which comes last
+		if kernel.Fill(c.before, v.Len()); v.Valid != nil {
+			copy(c.before, v.Valid)
 		}
-		return p, nil
+		kernel.NotOf(c.equal, c.before, v.Len())
+		return rest, true
+	case v.Kind == schema.KindNull: // no row ties, so that the rest of the key is not needed
+		clear(c.before)
+		clear(c.equal)
+		return nil, true
+	case v.Kind == schema.KindKey:
+		return nil, false
+	case v.Kind == schema.KindText:
+		var text []byte
+		text, rest = key.Text(c.desc)
+		c.withText(text)
+		return rest, true
 	}
-	var err error
-	p.ints, err = b.Ints(&plan.Total{Fn: plan.TotalMax, X: x, T: x.Type()})
-	if p.ints == nil || err != nil {
-		return nil, err
-	}
-	return p, nil
-}
-
-// prune clears the rows of the source that come after last.
-func (p *projector) prune(rows []uint64, last order.Key) error {
-	if p.w.prog.pruner == nil {
-		return nil
-	}
-	return p.w.prog.pruner.prune(p.w, p.s, rows, last)
-}
-
-func (p *pruner) prune(w *worker, s *eval.Source, rows []uint64, last order.Key) error {
-	if _, null := last.Null(); null { // nulls come last, so that every row may come before
-		return nil
-	}
-	v, _, ok := last.Int(p.desc)
+	word, rest, ok := key.Int(c.desc)
 	if !ok {
-		return nil
+		return nil, false
 	}
-	defer w.Release(w.Mark())
-	out := w.Words(s.Len())
-	if p.typ.Kind == schema.KindFloat {
-		p.floats(w, s, out, exact.FloatOfRank(v))
-		kernel.And(rows, out)
-		return nil
-	}
-	near := scan.Span{Lo: math.MinInt64, Hi: v}
-	if p.desc {
-		near = scan.Span{Lo: v, Hi: math.MaxInt64}
-	}
-	if p.ints != nil {
-		return p.byInts(w, s, rows, out, near)
-	}
-	c := w.Column(s, &p.col)
-	if c == nil {
-		clear(rows)
-		return nil
-	}
-	scan.Settle(out, s.Len(), c, scan.TestSpan(&w.Stack, out, c, near, nil), false)
-	kernel.And(rows, out)
-	return nil
-}
-
-func (p *pruner) floats(w *worker, s *eval.Source, out []uint64, last float64) {
-	near := scan.FloatSpan{Lo: math.Inf(-1), Hi: last}
-	if p.desc {
-		near = scan.FloatSpan{Lo: last, Hi: math.Inf(1)}
-	}
-	if c := w.Column(s, &p.col); c != nil {
-		scan.Settle(out, s.Len(), c, scan.TestFloats(out, c, near), false)
+	if v.Kind == schema.KindFloat {
+		c.withFloat(exact.FloatOfRank(word))
 	} else {
-		clear(out)
+		c.withWord(word)
+	}
+	if v.Valid != nil {
+		kernel.And(c.before, v.Valid[:len(c.before)])
+		kernel.And(c.equal, v.Valid[:len(c.equal)])
+	}
+	kernel.AndNot(c.before, c.equal)
+	return rest, true
+}
+
+// withFloat sets equal, and before to the rows that do not come after.
+func (c *comparison) withFloat(f float64) {
+	floats := c.w.Floats(c.v)
+	if kernel.RangeF64(c.equal, floats, f, f); c.desc {
+		kernel.RangeF64(c.before, floats, f, math.Inf(1))
+	} else {
+		kernel.RangeF64(c.before, floats, math.Inf(-1), f)
 	}
 }
 
-// byInts compares what the reader gives, unless it must be evaluated row by row anyway.
-func (p *pruner) byInts(w *worker, s *eval.Source, rows, out []uint64, near scan.Span) error {
-	vals := &w.ranked
-	if err := p.ints.Read(w.Worker, s, vals); err != nil || vals.Slow {
-		return err
+// withWord sets equal, and before to the rows that do not come after.
+func (c *comparison) withWord(word int64) {
+	if c.desc {
+		c.within(c.before, word, math.MaxInt64)
+	} else {
+		c.within(c.before, math.MinInt64, word)
+	}
+	if kernel.AndCount(c.before, c.rows) > fewTies {
+		c.within(c.equal, word, word)
+	} else {
+		clear(c.equal) // all stay
+	}
+}
+
+// within sets out to the rows whose integers lie in [lo, hi].
+func (c *comparison) within(out []uint64, lo, hi int64) {
+	v := c.v
+	lo, hi = max(lo, v.Lo), min(hi, v.Hi)
+	width := v.Width()
+	narrow := width == 1 || width == 2 || width == 4
+	if narrow {
+		lo = max(lo, v.Base())
 	}
 	switch {
-	case vals.None:
+	case lo > hi || narrow && uint64(lo-v.Base())>>(8*width) > 0:
 		clear(out)
-	case vals.U32 != nil && vals.Base == 0: // counts
-		lo, hi := max(near.Lo, 0), min(near.Hi, math.MaxUint32)
-		if lo > hi {
-			clear(out)
-		} else {
-			kernel.Range32(out, vals.U32, uint32(lo), uint32(hi))
-		}
-	case vals.I64 != nil:
-		kernel.RangeI64(out, vals.I64, near.Lo, near.Hi)
+	case width == 1:
+		kernel.Range8(out, v.U8(), uint8(lo-v.Base()), uint8(min(uint64(hi-v.Base()), math.MaxUint8)))
+	case width == 2:
+		kernel.Range16(out, v.U16(), uint16(lo-v.Base()), uint16(min(uint64(hi-v.Base()), math.MaxUint16)))
+	case width == 4:
+		kernel.Range32(out, v.U32(), uint32(lo-v.Base()), uint32(min(uint64(hi-v.Base()), math.MaxUint32)))
 	default:
-		return nil
+		kernel.RangeI64(out, c.w.Ints(v), lo, hi)
 	}
-	if vals.Valid != nil {
-		kernel.And(out, vals.Valid)
+}
+
+// withText compares each text of a small dictionary once, else the text of each row.
+func (c *comparison) withText(text []byte) {
+	v := c.v
+	clear(c.before)
+	clear(c.equal)
+	const before, equal, after = 1, 2, 3
+	var known []uint8 // by code; 0: not yet
+	if v.Dict.Len() < kernel.Count(c.rows) {
+		known = vector.Buffer[uint8](&c.w.Scratch, v.Dict.Len())
+		clear(known)
 	}
-	kernel.And(rows, out)
-	return nil
+	for i := range scan.RowsOf(c.w.Both(v.Len(), c.rows, v.Valid)) {
+		code, place := int(v.Int(i)), uint8(0)
+		if known != nil {
+			place = known[code]
+		}
+		if place == 0 {
+			sign := bytes.Compare(v.Dict.Text(code, &c.w.strides.text), text)
+			if c.desc {
+				sign = -sign
+			}
+			if place = uint8(equal + sign); known != nil {
+				known[code] = place
+			}
+		}
+		if place == before {
+			c.before[i>>6] |= 1 << (i & 63)
+		} else if place != after {
+			c.equal[i>>6] |= 1 << (i & 63)
+		}
+	}
 }

@@ -25,8 +25,9 @@ func (p *Program) Rank(ctx context.Context, bound *order.Bound, emit func(arrow.
 	k := &ranking{worker: p.worker(), lease: reserve.Lease{Account: reserve.From(ctx)}}
 	defer k.Close()
 	defer k.lease.Release()
-	columns, terms := k.layOut()
-	k.sorter = order.NewSorter(columns, terms, q.Limit, bound)
+	var columns *arrow.Schema
+	columns, k.terms = k.layOut()
+	k.sorter = order.NewSorter(columns, k.terms, q.Limit, bound)
 	defer k.sorter.Close()
 	err := k.EachSource(ctx, func(s *eval.Source, rows []uint64) (bool, error) { return false, k.rank(ctx, s, rows) })
 	if err != nil {
@@ -42,6 +43,7 @@ func (p *Program) Rank(ctx context.Context, bound *order.Bound, emit func(arrow.
 type ranking struct {
 	*worker
 	sorter  *order.Sorter
+	terms   []order.Term
 	id      int   // the column of the contact's id
 	sources int64 // that were met so far
 	lease   reserve.Lease
@@ -74,9 +76,12 @@ func (k *ranking) rank(ctx context.Context, s *eval.Source, rows []uint64) error
 	defer p.close()
 	left, sample := k.Words(s.Len()), k.Words(s.Len())
 	copy(left, rows)
+	for i := range p.masks {
+		p.masks[i] = k.Words(s.Len())
+	}
 	for size := max(firstSample, min(limit, int64(s.Len()))); ; size *= 2 {
 		if last := k.sorter.Last(); last != nil {
-			if err := p.prune(left, last); err != nil {
+			if err := p.prune(left, k.terms, last); err != nil {
 				return err
 			}
 		}
