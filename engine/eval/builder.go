@@ -72,6 +72,3 @@ func (b *Builder) Member(x *plan.Member) *Condition {
 
 // Column returns what x names, if it is a stored column.
 func (b *Builder) Column(x plan.Expr) (Column, bool) { return b.c.column(x) }
-
-// Ints compiles the values that a total takes for whole sources at once; nil if they must be evaluated row by row.
-func (b *Builder) Ints(t *plan.Total) (IntReader, error) { return b.c.intsOf(t, b.scope()) }

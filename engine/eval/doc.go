@@ -41,7 +41,7 @@
 // # What the packages above use
 //
 // A [Builder] compiles further conditions and values into the program: [Condition], [Expr] for one [Row] at a time, and
-// [IntReader] for a whole source. [Worker.EachSource] hands out the matching rows. Nodes are not visible outside.
+// [Values] for a whole source. [Worker.EachSource] hands out the matching rows. Nodes are not visible outside.
 //
 // # Files
 //
