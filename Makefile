@@ -6,6 +6,7 @@ ROUNDS   ?= 50
 STEPS    ?= 1000000
 CONTACTS  ?= 1000000
 BENCH_DIR ?= /tmp/muster-bench
+PYTHON    ?= python3
 LINT_VERSION := v2.15.0
 
 # One set of flags for all builds, so that what one command has compiled serves the next.
@@ -91,11 +92,15 @@ bench-living: CONTACTS = 10000000
 bench-living:     ## writes, restarts and a load without and with 1,000 live segments; ten minutes and 10 GB of disk
 	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --living 1000
 
+.PHONY: bench-contact
+bench-contact:    ## the segments of single contacts, among 1,000 of all kinds; ARGS=--keep takes the base that `make bench` has loaded
+	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --segments-of 1000 $(ARGS)
+
 bench-export:     ## rows a second through HTTP to clients of several kinds, over the base that `make bench` has loaded
 	MUSTER_BENCH_DATA=$(abspath $(BENCH_DIR)/data-$(CONTACTS)-20) $(GO) test ./cmd/muster -run xxx -bench Export -benchtime 7x
 
-bench-peers:      ## Muster, DuckDB and others asked the same in turns, their answers compared; needs a C++ compiler
-	cd bench/peers && $(GO) run -tags duckdb_arrow . -contacts $(CONTACTS) -dir $(abspath $(BENCH_DIR)) $(if $(PAGE),-page $(abspath $(PAGE)))
+bench-peers:      ## Muster, DuckDB and ClickHouse asked the same in turns, their answers compared; needs a C++ compiler, and chdb in PYTHON
+	cd bench/peers && $(GO) run -tags duckdb_arrow . -contacts $(CONTACTS) -dir $(abspath $(BENCH_DIR)) -python $(PYTHON) $(if $(PAGE),-page $(abspath $(PAGE))) $(ARGS)
 
 .PHONY: simulate bench-voters
 simulate:         ## the faults of a group of three in virtual time, at full size; some minutes

@@ -10,7 +10,7 @@ import (
 )
 
 // Publish puts what a command has measured into a page, between the lines <!-- measured by COMMAND --> and
-// <!-- end -->, with a chart beside the page, which the text may show. The rest of the page stays.
+// <!-- end -->, with a chart beside the page unless that is nil. The rest of the page stays.
 func Publish(page, command, text string, chart *Chart) error {
 	old, err := os.ReadFile(page)
 	if err != nil {
@@ -22,14 +22,18 @@ func Publish(page, command, text string, chart *Chart) error {
 	if !found || !ended {
 		return fmt.Errorf("%s has no place for what %s measures: it wants the lines %s and <!-- end -->", page, command, strings.TrimSpace(begin))
 	}
-	picture := strings.Join(strings.FieldsFunc(command, func(r rune) bool { return r == ' ' || r == '-' }), "-") + ".svg"
-	var svg bytes.Buffer
-	if err := chart.Write(&svg); err != nil {
-		return err
+	shown := ""
+	if chart != nil {
+		picture := strings.Join(strings.FieldsFunc(command, func(r rune) bool { return r == ' ' || r == '-' }), "-") + ".svg"
+		var svg bytes.Buffer
+		if err := chart.Write(&svg); err != nil {
+			return err
+		}
+		if err := os.WriteFile(filepath.Join(filepath.Dir(page), picture), svg.Bytes(), 0o644); err != nil {
+			return err
+		}
+		shown = fmt.Sprintf("![%s](%s)\n\n", chart.Title, picture)
 	}
-	if err := os.WriteFile(filepath.Join(filepath.Dir(page), picture), svg.Bytes(), 0o644); err != nil {
-		return err
-	}
-	text = fmt.Sprintf("%s\n%s\n\n![%s](%s)\n\n%s\n", begin, time.Now().UTC().Format(time.DateOnly), chart.Title, picture, strings.TrimSpace(text))
+	text = fmt.Sprintf("%s\n%s\n\n%s%s\n", begin, time.Now().UTC().Format(time.DateOnly), shown, strings.TrimSpace(text))
 	return os.WriteFile(page, []byte(head+text+"<!-- end -->"+tail), 0o644)
 }

@@ -18,7 +18,9 @@ type Question struct {
 	Format   string
 	Prepared bool // the statement is prepared once, and the contact's id is its parameter
 	Fuller   bool // asks an attribute that only the fuller base of 20 attributes has
-	Times    int  // how many statements make the question, with Constants.Segment counting up; 0: one
+	Ordered  bool // the order of its rows is a part of the answer
+	Writes   bool
+	Times    int // how many statements make the question, with Constants.Segment counting up; 0: one
 }
 
 // condition is a condition with constants, which stands in a question and in stored segments.

@@ -18,8 +18,9 @@ import (
 
 // duck is DuckDB in memory in this process.
 type duck struct {
-	db   *sql.DB
-	conn *sql.Conn // one client asks
+	db      *sql.DB
+	conn    *sql.Conn // one client asks
+	version string
 }
 
 // duckSays is DuckDB's dialect. A contact's names are taken as text: its driver reads all names of an ENUM for each answer.
@@ -31,12 +32,13 @@ var duckSays = &dialect{
 	tagged: func(tags []string) string {
 		return "(list_contains(tags, '" + strings.Join(tags, "') OR list_contains(tags, '") + "'))"
 	},
+	choice: "$1",
 	attributes: `id, country::VARCHAR, city::VARCHAR, plan::VARCHAR, gender::VARCHAR, age, signup_date, last_open, ltv, orders, email_opt_in, sms_opt_in,
   tags::VARCHAR[], email, first_name::VARCHAR, phone, birthday, timezone::VARCHAR, lat, lon, lists::VARCHAR[]`,
 }
 
-// openDuck loads the Parquet files. Each statement's time goes to says.
-func openDuck(ctx context.Context, files string, threads int, says io.Writer) (*duck, error) {
+// openDuck loads the Parquet files on all cores, and then keeps to so many threads. The times of long statements go to says.
+func openDuck(ctx context.Context, files string, threads int, prepared bool, says io.Writer) (*duck, error) {
 	db, err := sql.Open("duckdb", "")
 	if err != nil {
 		return nil, err
@@ -45,8 +47,11 @@ func openDuck(ctx context.Context, files string, threads int, says io.Writer) (*
 	if err != nil {
 		return nil, err
 	}
-	d := &duck{db, conn}
-	for _, s := range append([]string{fmt.Sprintf("SET threads = %d", threads), "SET TimeZone = 'UTC'"}, duckLoad(files)...) {
+	d, statements := &duck{db: db, conn: conn}, append([]string{"SET TimeZone = 'UTC'"}, duckLoad(files)...)
+	if prepared {
+		statements = append(statements, duckPrepare()...)
+	}
+	for _, s := range append(statements, fmt.Sprintf("SET threads = %d", threads)) {
 		begin := time.Now()
 		if _, err := conn.ExecContext(ctx, s); err != nil {
 			return nil, fmt.Errorf("%s: %w", s, err)
@@ -56,24 +61,18 @@ func openDuck(ctx context.Context, files string, threads int, says io.Writer) (*
 			fmt.Fprintf(says, "DuckDB: %s: %.1f s\n", what, took.Seconds())
 		}
 	}
-	return d, nil
+	return d, conn.QueryRowContext(ctx, "SELECT version()").Scan(&d.version)
 }
 
 func (d *duck) close() error {
 	return errors.Join(d.conn.Close(), d.db.Close())
 }
 
-func (d *duck) version(ctx context.Context) (v string, err error) {
-	err = d.conn.QueryRowContext(ctx, "SELECT version()").Scan(&v)
-	return v, err
-}
-
 // duckLoad returns the statements that load the files into the tables which suit DuckDB best: numbers as narrow as they
-// are, names as ENUM, tags in a table of their own, events in the order of time, so that a window reads what lies in it.
+// are, names as ENUM, tags in a table of their own, events in the order of time, so that a window reads what lies in it,
+// and once more in the order of contacts.
 func duckLoad(files string) []string {
-	file := func(name string) string {
-		return "'" + strings.ReplaceAll(filepath.Join(files, name+".parquet"), "'", "''") + "'"
-	}
+	file := func(name string) string { return fileName(files, name) }
 	var out []string
 	enum := func(name, from, column string) {
 		out = append(out, fmt.Sprintf("CREATE TYPE %s_name AS ENUM (SELECT DISTINCT %s FROM %s WHERE %[2]s IS NOT NULL ORDER BY 1)", name, column, from))
@@ -88,17 +87,17 @@ func duckLoad(files string) []string {
 SELECT id::BIGINT AS id, country::country_name AS country, city::city_name AS city, plan::plan_name AS plan, gender::gender_name AS gender,
   age::UTINYINT AS age, signup_date::TIMESTAMP AS signup_date, last_open::TIMESTAMP AS last_open, ltv::DECIMAL(9,2) AS ltv, orders::UTINYINT AS orders,
   email_opt_in, sms_opt_in, tags::tag_name[] AS tags, email, first_name::first_name_name AS first_name, phone, birthday,
-  timezone::timezone_name AS timezone, lat, lon, lists::list_name[] AS lists
+  timezone::timezone_name AS timezone, lat, lon, lists::list_name[] AS lists, NULL::INT AS score
 FROM `+file("contacts"), "CREATE TABLE tags AS\nSELECT id AS contact, unnest(tags) AS tag FROM contacts")
-	for _, e := range []string{"open", "visit", "click", "add_to_cart", "purchase"} {
+	for _, e := range eventTables {
 		amount := ""
 		if e == "purchase" {
 			amount = ", amount::DECIMAL(9,2) AS amount"
 		}
 		out = append(out, fmt.Sprintf("CREATE TABLE %s AS\nSELECT contact::BIGINT AS contact, time::TIMESTAMP AS time, category::category_name AS category%s FROM %s ORDER BY time",
-			e, amount, file(e)))
+			e, amount, file(e)), fmt.Sprintf("CREATE TABLE %s AS\nFROM %s ORDER BY contact, time", e+byContact, e))
 	}
-	return append(out, duckPrepare()...)
+	return append(out, everydayTables(func(name, _, query string) string { return "CREATE TABLE " + name + " AS\n" + query }, "category_name")...)
 }
 
 // fileName returns the quoted name of a Parquet file.
@@ -129,10 +128,10 @@ type (
 	duckPrepared struct{ *duck }
 )
 
-func (duckRaw) name() string { return "DuckDB" }
+func (d duckRaw) name() string { return "DuckDB " + strings.TrimPrefix(d.version, "v") }
 
 func (d duckRaw) ask(ctx context.Context, q *question, c *bench.Constants) (answer, time.Duration, bool, error) {
-	return d.answer(ctx, q, q.raw, c)
+	return d.answer(ctx, q, q.in, c)
 }
 
 func (duckPrepared) name() string { return "DuckDB, prepared" }
@@ -147,23 +146,22 @@ func (d *duck) answer(ctx context.Context, q *question, in sqlText, c *bench.Con
 	if in == nil {
 		return nil, 0, false, nil
 	}
-	begin := time.Now()
-	asked := in(duckSays, c)
+	asked, begin := in(duckSays, c), bench.ProcessorTime()
 	switch q.Format {
 	case "arrow":
 		n, err := d.arrowRows(ctx, asked)
-		return answer{text(n)}, time.Since(begin), true, err
+		return answer{text(n)}, bench.ProcessorTime() - begin, true, err
 	case "csv":
 		done, err := d.conn.ExecContext(ctx, "COPY ("+asked+") TO '/dev/null' (FORMAT csv)")
 		if err != nil {
 			return nil, 0, true, err
 		}
-		took := time.Since(begin)
+		took := bench.ProcessorTime() - begin
 		n, err := done.RowsAffected()
 		return answer{text(n)}, took, true, err
 	}
 	all, err := query(ctx, d.conn, asked)
-	took = time.Since(begin)
+	took = bench.ProcessorTime() - begin
 	return textRows(all), took, true, err
 }
 
@@ -212,7 +210,7 @@ func textRows(all [][]any) answer {
 			}
 			values[i] = text(v)
 		}
-		out = append(out, strings.Join(values, " | "))
+		out = append(out, strings.Join(values, between))
 	}
-	return answerOf(out)
+	return out
 }

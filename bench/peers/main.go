@@ -1,5 +1,5 @@
 // Command peers asks Muster and other databases the same questions over the same data, side by side, and prints how
-// long each took. It compares their answers first: who answers otherwise than Muster stops the run. It is a module of
+// much processor time each took. It compares their answers first: who answers otherwise than Muster stops the run. It is a module of
 // its own, so that Muster depends on none of them.
 package main
 
@@ -14,7 +14,6 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -32,21 +31,19 @@ const command = "make bench-peers"
 type config struct {
 	contacts, runs, threads int
 	dir, page               string
-	only, also              string
+	only, also, python      string
 }
-
-// smallBase is up to how many contacts peers beside DuckDB are asked unless they are named: each holds the base once more.
-const smallBase = 1_000_000
 
 func main() {
 	var c config
 	flag.IntVar(&c.contacts, "contacts", 1_000_000, "contacts of the base; events come to about ten times as many")
 	flag.StringVar(&c.dir, "dir", "/tmp/muster-bench", "folder of `muster bench`; the base is made there if it is not")
-	flag.IntVar(&c.runs, "runs", 7, "runs of each question by each peer")
-	flag.IntVar(&c.threads, "threads", runtime.NumCPU(), "threads of each peer")
+	flag.IntVar(&c.runs, "runs", 5, "runs of each question; a peer stops earlier once they have taken it 1.5 s")
+	flag.IntVar(&c.threads, "threads", 1, "threads of each peer; with one they need the least processor time")
 	flag.StringVar(&c.only, "only", "", "only these questions, such as Q2,Q8")
-	flag.StringVar(&c.also, "also", "", "peers beside DuckDB: some of sqlite, clickhouse, polars and duckdb-python, or none; by default the first three with up to 1,000,000 contacts")
-	flag.StringVar(&c.page, "page", "", "Markdown page into which the table is put as well, with a picture")
+	flag.StringVar(&c.also, "also", "clickhouse", "peers beside DuckDB: some of "+strings.Join(known, ", ")+", or none")
+	flag.StringVar(&c.python, "python", "python3", "the Python that has the packages of peers: chdb for ClickHouse, polars, duckdb")
+	flag.StringVar(&c.page, "page", "", "Markdown page into which the table is put as well")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
@@ -65,7 +62,7 @@ func (c *config) run(ctx context.Context, out, says io.Writer) (err error) {
 	if c.runs < 1 || c.runs > maxRuns {
 		return fmt.Errorf("-runs must be from 1 to %d", maxRuns)
 	}
-	asked, err := questions(c.only)
+	asked, err := questions(base(c.contacts), c.only)
 	if err != nil {
 		return err
 	}
@@ -86,17 +83,17 @@ func (c *config) run(ctx context.Context, out, says io.Writer) (err error) {
 	if err != nil {
 		return err
 	}
-	figures, err := measure(ctx, base(c.contacts), asked, peers, c.runs)
+	figures, err := measure(ctx, base(c.contacts), asked, peers, c.runs, says)
 	if err != nil {
 		return err
 	}
 	var said bytes.Buffer
-	fmt.Fprintf(&said, "%d contacts; %s\n%s; commit %s\n\n", c.contacts, bench.Machine(), about, commit(ctx))
-	writeTable(&said, asked, peers, figures)
+	fmt.Fprintf(&said, "%d contacts; %s; commit %s\n\n%s\n\n", c.contacts, bench.Machine(), commit(ctx), about)
+	writeTable(&said, new(bench.Fixed(base(c.contacts))), asked, peers, figures)
 	if _, err := out.Write(said.Bytes()); err != nil || c.page == "" {
 		return err
 	}
-	return bench.Publish(c.page, command, said.String(), chart(c.contacts, asked, peers, figures))
+	return bench.Publish(c.page, command, said.String(), nil)
 }
 
 // paths returns the folders of the Parquet files and of Muster's data.
@@ -117,7 +114,7 @@ func (c *config) makeBase(ctx context.Context, says io.Writer) error {
 		if err != nil {
 			return err
 		}
-		cmd := exec.CommandContext(ctx, "go", "run", "./cmd/muster", "bench", "--contacts", strconv.Itoa(c.contacts), "--dir", dir, "--runs", "0")
+		cmd := exec.CommandContext(ctx, "go", "run", "./cmd/muster", "bench", "--contacts", strconv.Itoa(c.contacts), "--dir", dir, "--runs", "0", "--leaves", "0")
 		cmd.Dir, cmd.Stdout, cmd.Stderr = filepath.Join("..", ".."), says, says
 		if err := cmd.Run(); err != nil {
 			return errors.Join(err, os.RemoveAll(data)) // half a base would be taken for a whole one next time
@@ -136,44 +133,45 @@ func (c *config) open(ctx context.Context, says io.Writer) (peers []peer, about 
 		return nil, "", err
 	}
 	peers = append(peers, m)
-	d, err := openDuck(ctx, files, c.threads, says)
+	d, err := openDuck(ctx, files, c.threads, slices.Contains(c.others(), "prepared"), says)
 	if err != nil {
 		return peers, "", err
 	}
-	peers = append(peers, duckRaw{d}, duckPrepared{d})
-	version, err := d.version(ctx)
-	if err != nil {
-		return peers, "", err
-	}
+	peers = append(peers, duckRaw{d})
+	about = fmt.Sprintf("Processor time, the least of up to %d runs. Threads of each peer: %d. The ratio is the better peer's time divided by Muster's.", c.runs, c.threads)
 	for _, name := range c.others() {
 		var p peer
-		if name == "sqlite" {
+		began := time.Now()
+		switch name {
+		case "prepared":
+			p = duckPrepared{d}
+		case "sqlite":
 			p, err = openLite(ctx, d)
-		} else {
-			p, err = openPython(name, files, c.threads, says)
+		default:
+			p, err = openPython(c.python, name, files, c.threads, says)
 		}
 		if errors.Is(err, errAbsent) {
-			fmt.Fprintf(says, "%s is left out: %v\n", name, err)
+			absent := fmt.Sprintf("**The peer %s is missing**, so the ratios are without it: %v.", name, err)
+			fmt.Fprintln(says, absent, "`pip install chdb polars duckdb` installs the peers of", c.python)
+			about += " " + absent
 			continue
 		}
 		if err != nil {
 			return peers, "", fmt.Errorf("%s: %w", name, err)
 		}
+		fmt.Fprintf(says, "%s is loaded: %.1f s\n", p.name(), time.Since(began).Seconds())
 		peers = append(peers, p)
 	}
-	return peers, fmt.Sprintf("DuckDB %s, in memory; %d threads each", version, c.threads), nil
+	return peers, about, nil
 }
 
-// known are the peers that can be asked beside DuckDB.
-var known = []string{"sqlite", "clickhouse", "polars", "duckdb-python"}
+// known are the peers that can be asked beside DuckDB. prepared is DuckDB over aggregates that were computed before.
+var known = []string{"clickhouse", "prepared", "sqlite", "polars", "duckdb-python"}
 
 // others are the peers beside DuckDB.
 func (c *config) others() []string {
-	switch {
-	case c.also == "none" || c.also == "" && c.contacts > smallBase:
+	if c.also == "none" || c.also == "" {
 		return nil
-	case c.also == "":
-		return known[:3]
 	}
 	return strings.Split(c.also, ",")
 }
@@ -184,5 +182,5 @@ func commit(ctx context.Context) string {
 	if err != nil {
 		return "unknown"
 	}
-	return strings.TrimSpace(string(out)) + ", " + time.Now().UTC().Format(time.DateOnly)
+	return strings.TrimSpace(string(out))
 }

@@ -3,6 +3,8 @@ package main
 import (
 	"context"
 	"fmt"
+	"io"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -15,82 +17,139 @@ import (
 // were prepared: events lie on whole seconds, so that they are those of every clock in it.
 const maxRuns = 98
 
+// enough is after how much processor time a database is not asked a question again. Long runs differ little.
+const enough = 1500 * time.Millisecond
+
 // preparedClock is the instant for which aggregates are computed.
 func preparedClock() time.Time { return bench.Drawn(base(1), 0).Clock }
 
 // figure is how a question went.
 type figure struct {
-	answer answer         // with the published constants
-	runs   []bench.Spread // of each peer; empty for those that were not asked
+	runs      []bench.Spread // of each peer; empty for those that have no words for it
+	byContact []bool         // the peer is quicker with its events in the order of contacts
 }
 
-// given is an answer of a peer in one round.
-type given struct {
-	answer answer
-	took   time.Duration
-	ok     bool
+// measurement is the turns of some peers, of which Muster is the first.
+type measurement struct {
+	questions []question
+	peers     []peer
+	figures   []figure
+	says      io.Writer
 }
 
-// measure has the peers ask all questions in turns, and compares their answers after each round. The first round has
-// the published constants and is not timed; every other has constants of its own, the same for all peers.
-func measure(ctx context.Context, cfg gen.Config, questions []question, peers []peer, runs int) ([]figure, error) {
-	figures := make([]figure, len(questions))
-	for i := range figures {
-		figures[i].runs = make([]bench.Spread, len(peers))
+// measure has the peers ask all questions in turns, and compares their answers. The first round has the published constants; every
+// other has constants of its own, the same for all peers. Questions that write come after all others, since work follows them.
+func measure(ctx context.Context, cfg gen.Config, questions []question, peers []peer, runs int, says io.Writer) ([]figure, error) {
+	m := measurement{questions, peers, make([]figure, len(questions)), says}
+	for i := range m.figures {
+		m.figures[i] = figure{make([]bench.Spread, len(peers)), make([]bool, len(peers))}
 	}
-	for round := range runs + 1 {
-		c := bench.Drawn(cfg, round)
-		if round == 0 {
-			c = bench.Fixed(cfg)
-			c.Clock = preparedClock()
-		}
-		all := make([][]given, len(peers))
-		for p, by := range peers {
-			var err error
-			if all[p], err = turn(ctx, questions, by, c, round); err != nil {
-				return nil, err
-			}
-		}
-		for i := range questions {
-			if err := compare(&questions[i], &c, peers, all, i); err != nil {
-				return nil, err
-			}
+	for _, writes := range []bool{false, true} {
+		for round := range runs {
+			c := bench.Drawn(cfg, round)
 			if round == 0 {
-				figures[i].answer = all[0][i].answer
+				c = bench.Fixed(cfg)
+				c.Clock = preparedClock()
+			}
+			if err := m.round(ctx, round, writes, &c); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return m.figures, nil
+}
+
+// round gives each peer a turn. Each round begins with another question, because the first finds caches full of what the peer
+// before has read. Muster answers in every round, so that each answer of a peer is compared.
+func (m *measurement) round(ctx context.Context, round int, writes bool, c *bench.Constants) error {
+	wanted := make([]answer, len(m.questions))
+	for p, by := range m.peers {
+		began, asked := time.Now(), 0
+		for k := range m.questions {
+			i := (k + round) % len(m.questions)
+			if m.questions[i].Writes != writes || p > 0 && sum(m.figures[i].runs[p]) >= enough {
 				continue
 			}
-			for p := range peers {
-				if all[p][i].ok {
-					figures[i].runs[p] = append(figures[i].runs[p], all[p][i].took)
-				}
+			if asked++; asked == 1 {
+				settle()
+			}
+			if err := m.ask(ctx, i, p, round, c, &wanted[i]); err != nil {
+				return fmt.Errorf("%s: %s: %w", m.questions[i].Name, by.name(), err)
 			}
 		}
-	}
-	return figures, nil
-}
-
-// turn asks a peer all questions. Each round begins with another one, because the first finds caches full of what the
-// peer before has read.
-func turn(ctx context.Context, questions []question, by peer, c bench.Constants, round int) ([]given, error) {
-	out := make([]given, len(questions))
-	for k := range questions {
-		i := (k + round) % len(questions)
-		g := &out[i]
-		var err error
-		if g.answer, g.took, g.ok, err = by.ask(ctx, &questions[i], &c); err != nil {
-			return nil, fmt.Errorf("%s: %s: %w", by.name(), questions[i].Name, err)
-		}
-	}
-	return out, nil
-}
-
-// compare fails if a peer answers question i otherwise than the first.
-func compare(q *question, c *bench.Constants, peers []peer, all [][]given, i int) error {
-	for p := 1; p < len(peers); p++ {
-		if all[p][i].ok && !slices.Equal(all[p][i].answer, all[0][i].answer) {
-			return fmt.Errorf("%s is answered differently\n%s\nconstants: %+v\n%s:\n%s\n%s:\n%s", q.Name, q.Text(c), *c,
-				peers[0].name(), strings.Join(all[0][i].answer, "\n"), peers[p].name(), strings.Join(all[p][i].answer, "\n"))
+		if took := time.Since(began); took > time.Second {
+			fmt.Fprintf(m.says, "round %d, %s: %.0f s\n", round+1, by.name(), took.Seconds())
 		}
 	}
 	return nil
+}
+
+// ask times a question. In the first round a peer tries both orders of events, and the quicker one counts and stays.
+func (m *measurement) ask(ctx context.Context, i, p, round int, c *bench.Constants, muster *answer) error {
+	q, f := m.questions[i], &m.figures[i]
+	q.byContact = f.byContact[p]
+	a, took, ok, err := m.peers[p].ask(ctx, &q, c)
+	if err != nil || !ok {
+		return err
+	}
+	if round == 0 && p > 0 && q.mayWantContacts {
+		other := q
+		other.byContact = true
+		if b, t, _, err := m.peers[p].ask(ctx, &other, c); err != nil {
+			return err
+		} else if t < took {
+			a, took, q, f.byContact[p] = b, t, other, true
+		}
+	}
+	f.runs[p] = append(f.runs[p], took)
+	if again := q.comparable(round); again != nil {
+		if a, _, ok, err = m.peers[p].ask(ctx, again, c); err != nil || !ok {
+			return err
+		}
+	}
+	if p == 0 {
+		*muster = a
+	} else if !a.agrees(*muster, &q) {
+		return fmt.Errorf("it is answered differently\n%.1000s\nconstants: %+v\nMuster, %d rows:\n%.2000s\nthe peer, %d rows:\n%.2000s", q.Text(c), *c,
+			len(*muster), strings.Join(*muster, "\n"), len(a), strings.Join(a, "\n"))
+	}
+	return nil
+}
+
+// comparable returns what is asked, untimed, where the timed answer does not show what was done: after a write its check, and in
+// the first round an export's rows. Else it is nil.
+func (q question) comparable(round int) *question {
+	if round == 0 && q.Format != "" {
+		q.Format = ""
+		return &q
+	}
+	return q.check
+}
+
+// settle returns when the process has stopped working, or after a minute: Muster and DuckDB share it, and its processor time.
+func settle() {
+	const glance = 20 * time.Millisecond
+	runtime.GC()
+	for end := time.Now().Add(time.Minute); time.Now().Before(end); {
+		before := bench.ProcessorTime()
+		if time.Sleep(glance); bench.ProcessorTime()-before < glance/10 {
+			return
+		}
+	}
+}
+
+func sum(runs bench.Spread) (all time.Duration) {
+	for _, took := range runs {
+		all += took
+	}
+	return all
+}
+
+// ratio returns the least time of the best peer over Muster's, 0 if no peer has answered.
+func (f *figure) ratio() float64 {
+	others := slices.Concat(f.runs[1:]...)
+	if len(others) == 0 {
+		return 0
+	}
+	return float64(slices.Min(others)) / float64(max(slices.Min(f.runs[0]), time.Microsecond))
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -31,10 +32,9 @@ func openMuster(ctx context.Context, cfg gen.Config, data string) (*muster, erro
 		return nil, err
 	}
 	m := &muster{node: n, svc: api.New(n, api.Config{})}
-	for _, text := range bench.Segments(bench.Fixed(cfg)) {
-		if _, err := m.svc.Local().Query(ctx, api.Request{Base: bench.Base, Text: text}, &rows{}); err != nil {
-			return nil, err
-		}
+	create, _ := bench.EverydaySchema()
+	if err := m.run(ctx, append(bench.Segments(bench.Fixed(cfg)), create...)); err != nil {
+		return nil, errors.Join(err, n.Close(ctx))
 	}
 	m.exports, err = bench.NewProcess(m.svc, httpd.New(m.svc, httpd.Config{Version: "peers"}), bench.Base, nil)
 	return m, err
@@ -42,18 +42,31 @@ func openMuster(ctx context.Context, cfg gen.Config, data string) (*muster, erro
 
 func (m *muster) name() string { return "Muster" }
 
-func (m *muster) close() error { return m.node.Close(context.Background()) }
+func (m *muster) run(ctx context.Context, statements []string) error {
+	for _, text := range statements {
+		if _, err := m.svc.Local().Query(ctx, api.Request{Base: bench.Base, Text: text}, &rows{}); err != nil {
+			return fmt.Errorf("%s: %w", text, err)
+		}
+	}
+	return nil
+}
+
+// close leaves the base as `muster bench` has made it.
+func (m *muster) close() error {
+	_, drop := bench.EverydaySchema()
+	return errors.Join(m.run(context.Background(), drop), m.node.Close(context.Background()))
+}
 
 func (m *muster) ask(ctx context.Context, q *question, c *bench.Constants) (answer, time.Duration, bool, error) {
-	begin := time.Now()
+	text, begin := q.Text(c), bench.ProcessorTime()
 	if q.Format != "" {
 		n, err := m.exports.Ask(ctx, &q.Question, c)
-		return answer{strconv.FormatInt(n, 10)}, time.Since(begin), true, err
+		return answer{strconv.FormatInt(n, 10)}, bench.ProcessorTime() - begin, true, err
 	}
 	var got rows
 	defer got.release()
-	_, err := m.svc.Local().Query(ctx, api.Request{Base: bench.Base, Text: q.Text(c)}, &got)
-	took := time.Since(begin)
+	_, err := m.svc.Local().Query(ctx, api.Request{Base: bench.Base, Text: text}, &got)
+	took := bench.ProcessorTime() - begin
 	return got.answer(), took, true, err
 }
 
@@ -87,14 +100,14 @@ func (r *rows) answer() answer {
 		for i := range int(rec.NumRows()) {
 			var values []string
 			for k, col := range rec.Columns() {
-				if rec.ColumnName(k) != "created_at" { // Muster's own
+				if name := rec.ColumnName(k); name != "created_at" && name != "score" { // the files lack them
 					values = append(values, text(arrowValue(col, i)))
 				}
 			}
-			out = append(out, strings.Join(values, " | "))
+			out = append(out, strings.Join(values, between))
 		}
 	}
-	return answerOf(out)
+	return out
 }
 
 // arrowValue returns a value as the drivers of other databases do.

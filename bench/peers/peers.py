@@ -1,13 +1,15 @@
 """Answers the questions of bench/peers with what has a Python package: python3 peers.py PEER FILES THREADS.
 
 It says in a line of JSON what it is, or why it cannot be asked. Then each line that comes in is answered by one that goes
-out: {"sql", "question", "constants", "export"} by {"rows", "seconds"}, or by {"unknown": true}. Times are this process's own.
+out: {"sql", "question", "constants", "export"} by {"rows", "seconds"}, or by {"unknown": true}; {"load"} by {}.
+Times are the processor time of this process.
 """
 
 import datetime
 import decimal
 import json
 import os
+import shutil
 import sys
 import time
 
@@ -26,20 +28,35 @@ def plain(value):
 
 
 class ClickHouse:
-    """ClickHouse's engine in this process. It takes the statements that load from the other side."""
+    """ClickHouse's engine in this process. Its tables lie beside the files, and serve again while the statements that load are the same."""
 
     def __init__(self, files, threads):
+        import chdb
         from chdb import session
 
-        self.session = session.Session()
-        self.session.query(f"SET max_threads = {threads}")
-        self.version = "ClickHouse " + json.loads(str(self.session.query("SELECT version()", "JSONCompactEachRow")))[0]
+        self.open, self.folder, self.threads = session.Session, files + "-clickhouse", threads
+        self.version = "ClickHouse " + chdb.engine_version
+
+    def load(self, statements):
+        made, note = json.dumps([self.version, statements]), os.path.join(self.folder, "loaded.json")
+        loaded = os.path.exists(note) and open(note).read() == made
+        if not loaded:
+            shutil.rmtree(self.folder, ignore_errors=True)
+        self.session = self.open(self.folder)
+        for statement in ["CREATE DATABASE IF NOT EXISTS bench", "USE bench", "SET session_timezone = 'UTC', max_query_size = 10000000"]:
+            self.session.query(statement)
+        if not loaded:
+            for statement in statements:
+                self.session.query(statement)
+            with open(note, "w") as out:
+                out.write(made)
+        self.session.query(f"SET max_threads = {self.threads}, use_query_condition_cache = 0")
 
     def ask(self, ask):
         form = {"arrow": "ArrowStream", "csv": "CSV"}.get(ask["export"], "JSONCompactEachRow")
-        begin = time.perf_counter()
+        begin = time.process_time()
         got = self.session.query(ask["sql"], form)
-        seconds = time.perf_counter() - begin
+        seconds = time.process_time() - begin
         if ask["export"]:
             got = self.session.query(f"SELECT count(*) FROM ({ask['sql']})", "JSONCompactEachRow")
         return [json.loads(line) for line in str(got).splitlines() if line], seconds
@@ -52,19 +69,23 @@ class DuckDB:
         import duckdb
 
         self.db = duckdb.connect(":memory:")
-        self.db.execute(f"SET threads = {threads}")
+        self.threads = threads
         self.db.execute("SET TimeZone = 'UTC'")
         self.version = "DuckDB " + duckdb.__version__ + " for Python"
 
+    def load(self, statements):
+        for statement in statements + [f"SET threads = {self.threads}"]:
+            self.db.execute(statement)
+
     def ask(self, ask):
-        begin = time.perf_counter()
+        begin = time.process_time()
         if ask["export"] == "csv":
             rows = self.db.execute(f"COPY ({ask['sql']}) TO '/dev/null' (FORMAT csv)").fetchall()
         elif ask["export"]:
             rows = [[self.db.sql(ask["sql"]).to_arrow_table().num_rows]]
         else:
             rows = self.db.execute(ask["sql"]).fetchall()
-        return rows, time.perf_counter() - begin
+        return rows, time.process_time() - begin
 
 
 class Polars:
@@ -89,11 +110,11 @@ class Polars:
         constants = ask["constants"]
         constants["now"] = datetime.datetime.fromisoformat(constants["Clock"].replace("Z", "+00:00"))
         question = getattr(self, ask["question"].replace(" ", "_"), None)
-        if question is None:
+        if question is None or ask["question"].startswith("Q12") and not ask["export"]:  # it only counts their rows
             return None, 0
-        begin = time.perf_counter()
+        begin = time.process_time()
         rows = question(constants)
-        return rows, time.perf_counter() - begin
+        return rows, time.process_time() - begin
 
     def within(self, event, c, **window):
         return getattr(self, event).filter(rolls("time", c, **window))
@@ -176,7 +197,12 @@ def main():
     say({"version": peer.version})
     for line in sys.stdin:
         try:
-            rows, seconds = peer.ask(json.loads(line))
+            ask = json.loads(line)
+            if "load" in ask:
+                peer.load(ask["load"])
+                say({})
+                continue
+            rows, seconds = peer.ask(ask)
             say({"unknown": True} if rows is None else {"rows": plain(rows), "seconds": seconds})
         except Exception as failed:  # the other side stops the run and says why
             say({"error": str(failed)})

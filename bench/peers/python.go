@@ -9,7 +9,6 @@ import (
 	"io"
 	"os/exec"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/musterdb/muster/bench"
@@ -30,6 +29,7 @@ type python struct {
 // asked is a line for the script, told is its answer.
 type (
 	asked struct {
+		Load      []string         `json:"load,omitempty"`
 		SQL       string           `json:"sql"`
 		Question  string           `json:"question"`
 		Constants *bench.Constants `json:"constants"`
@@ -49,8 +49,8 @@ type (
 var errAbsent = errors.New("it is not installed")
 
 // openPython starts a peer and has it load the files. The process ends with its input.
-func openPython(which, files string, threads int, says io.Writer) (*python, error) {
-	p := &python{cmd: exec.Command("python3", "-c", script, which, files, strconv.Itoa(threads))}
+func openPython(interpreter, which, files string, threads int, says io.Writer) (*python, error) {
+	p := &python{cmd: exec.Command(interpreter, "-c", script, which, files, strconv.Itoa(threads))}
 	var load []string
 	switch which {
 	case "clickhouse":
@@ -79,9 +79,9 @@ func openPython(which, files string, threads int, says io.Writer) (*python, erro
 		return nil, errors.Join(fmt.Errorf("%w: %s", errAbsent, hello.Absent), p.close())
 	}
 	p.title = hello.Version
-	for _, s := range load {
-		if _, err := p.tell(asked{SQL: s}); err != nil {
-			return nil, errors.Join(fmt.Errorf("%s: %w", s, err), p.close())
+	if len(load) > 0 {
+		if _, err := p.tell(asked{Load: load}); err != nil {
+			return nil, errors.Join(err, p.close())
 		}
 	}
 	return p, nil
@@ -109,36 +109,13 @@ func (p *python) tell(line asked) (t told, err error) {
 func (p *python) ask(_ context.Context, q *question, c *bench.Constants) (answer, time.Duration, bool, error) {
 	line := asked{Question: q.Name, Constants: c, Export: q.Format}
 	if p.says != nil {
-		line.SQL = q.raw(p.says, c)
+		if line.SQL = q.in(p.says, c); line.SQL == "" {
+			return nil, 0, false, nil
+		}
 	}
 	t, err := p.tell(line)
 	if err != nil || t.Unknown {
 		return nil, 0, false, err
 	}
 	return textRows(t.Rows), time.Duration(t.Seconds * float64(time.Second)), true, nil
-}
-
-// houseSays is ClickHouse's dialect.
-var houseSays = &dialect{
-	instant: func(t time.Time) string { return "toDateTime64('" + t.UTC().Format(instant) + "', 3, 'UTC')" },
-	after: func(column string, d time.Duration) string {
-		return fmt.Sprintf("%s + INTERVAL %d SECOND", column, int(d.Seconds()))
-	},
-	tagged: func(tags []string) string { return "hasAny(tags, ['" + strings.Join(tags, "', '") + "'])" },
-	attributes: `id, country, city, plan, gender, age, signup_date, last_open, ltv, orders, email_opt_in, sms_opt_in, tags,
-  email, first_name, phone, toDateTime64(birthday, 3, 'UTC'), timezone, lat, lon, lists`,
-}
-
-// houseLoad returns the statements that load the files into ClickHouse: contacts in the order of ids, tags in that of
-// tags, events in that of time.
-func houseLoad(files string) []string {
-	file := func(name string) string { return "file(" + fileName(files, name) + ")" }
-	out := []string{`CREATE TABLE contacts ENGINE = MergeTree ORDER BY id AS
-SELECT * REPLACE (toInt64(id) AS id, toLowCardinality(country) AS country, toLowCardinality(city) AS city, toLowCardinality(plan) AS plan,
-  toLowCardinality(gender) AS gender, toUInt8(age) AS age, toUInt8(orders) AS orders, arrayMap(t -> toLowCardinality(assumeNotNull(t)), tags) AS tags)
-FROM ` + file("contacts"), "CREATE TABLE tags ENGINE = MergeTree ORDER BY tag AS\nSELECT id AS contact, arrayJoin(tags) AS tag FROM contacts"}
-	for _, e := range []string{"open", "visit", "click", "add_to_cart", "purchase"} {
-		out = append(out, fmt.Sprintf("CREATE TABLE %s ENGINE = MergeTree ORDER BY time AS\nSELECT * REPLACE (toInt64(contact) AS contact, toLowCardinality(category) AS category) FROM %s", e, file(e)))
-	}
-	return out
 }

@@ -2,11 +2,13 @@ package main
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/musterdb/muster/bench"
+	"github.com/musterdb/muster/bench/gen"
 )
 
 // question is one of the benchmark's questions with its words in SQL. Muster's words are in package bench.
@@ -16,8 +18,26 @@ type question struct {
 	// prepared is said over what a job has computed before: the events' aggregates as columns of the contacts, tags in
 	// the order of tags, an index on ids. Nil where none of these helps.
 	prepared sqlText
-	// wantRaw and wantPrepared are how many times as fast as DuckDB Muster is to be.
-	wantRaw, wantPrepared float64
+
+	mayWantContacts bool      // events in the order of contacts may serve it better
+	byContact       bool      // it is asked over those
+	saysLess        bool      // the peers' one row has some of the numbers in Muster's answer
+	check           *question // shows what a write has done
+}
+
+// eventTables are the tables of events in the order of time. Those in the order of contacts have the ending byContact.
+var eventTables = []string{"open", "visit", "click", "add_to_cart", "purchase"}
+
+const byContact = "_by_contact"
+
+var eventTable = regexp.MustCompile(`(FROM|JOIN) (` + strings.Join(eventTables, "|") + `)\b`)
+
+// in returns the question in a dialect, which is empty if that has no words for it.
+func (q *question) in(s *dialect, c *bench.Constants) string {
+	if q.byContact {
+		return eventTable.ReplaceAllString(q.raw(s, c), "${0}"+byContact)
+	}
+	return q.raw(s, c)
 }
 
 // sqlText is a question in SQL with constants. Windows are said by their two ends, so that no database computes them.
@@ -29,6 +49,7 @@ type dialect struct {
 	after   func(column string, d time.Duration) string // the instant so long after a column's
 	tagged  func(tags []string) string                  // a contact has one of the tags
 	cents   bool                                        // purchase.amount is in cents
+	choice  string                                      // $1 or $2: which of two wordings it takes (everyday.go); empty if neither
 	// attributes are the columns of a contact in the order in which Muster answers them.
 	attributes string
 }
@@ -135,17 +156,17 @@ func buyers(having func(*dialect, *bench.Constants) string) sqlText {
 }
 
 // questions returns those that are asked: all that have words in SQL, or only the named ones, with commas between.
-func questions(only string) ([]question, error) {
+func questions(base gen.Config, only string) ([]question, error) {
 	var names []string
 	if only != "" {
 		names = strings.Split(only, ",")
 	}
-	chosen, err := bench.Named(bench.Questions(), names)
+	chosen, err := bench.Named(append(bench.Questions(), bench.Everyday(base)...), names)
 	if err != nil {
 		return nil, err
 	}
 	var out []question
-	all := inSQL()
+	all := slices.Concat(inSQL(), eventsInSQL(), contactsInSQL(bench.ListedIDs(base)), rowsInSQL())
 	for _, q := range chosen {
 		if i := slices.IndexFunc(all, func(s question) bool { return s.Name == q.Name }); i >= 0 {
 			all[i].Question = q
@@ -174,12 +195,12 @@ func inSQL() []question {
 		}
 	}
 	return []question{
-		{Question: named("Q1"), wantRaw: 38, raw: where("contacts", func(c *bench.Constants) string { return "country = '" + c.Country + "'" })},
-		{Question: named("Q2"), wantRaw: 45, raw: where("contacts", q2)},
-		{Question: named("Q3"), wantRaw: 12, raw: where("contacts", q3)},
-		{Question: named("Q4"), wantRaw: 300, raw: tagged("tags"), prepared: tagged("tags_in_order")},
+		{Question: named("Q1"), raw: where("contacts", func(c *bench.Constants) string { return "country = '" + c.Country + "'" })},
+		{Question: named("Q2"), raw: where("contacts", q2)},
+		{Question: named("Q3"), raw: where("contacts", q3)},
+		{Question: named("Q4"), raw: tagged("tags"), prepared: tagged("tags_in_order")},
 		{
-			Question: named("Q5"), wantRaw: 100, wantPrepared: 10,
+			Question: named("Q5"),
 			raw: func(s *dialect, c *bench.Constants) string {
 				return distinct("purchase", s.within(30*day, c))
 			},
@@ -188,24 +209,24 @@ func inSQL() []question {
 			},
 		},
 		{
-			Question: named("Q6"), wantRaw: 200, wantPrepared: 10,
+			Question: named("Q6"),
 			raw:      buyers(func(*dialect, *bench.Constants) string { return "count(*) >= 2" }),
 			prepared: where("profiles", func(*bench.Constants) string { return "purchases_90d >= 2" }),
 		},
 		{
-			Question: named("Q7"), wantRaw: 100, wantPrepared: 9,
+			Question: named("Q7"),
 			raw:      buyers(spent),
 			prepared: where("profiles", func(c *bench.Constants) string { return fmt.Sprintf("spent_90d > %d", c.Spend) }),
 		},
 		{
-			Question: named("Q8"), wantRaw: 200, wantPrepared: 10,
-			raw: func(s *dialect, c *bench.Constants) string { return "SELECT count(*) FROM contacts WHERE " + q8(s, c) },
+			Question: named("Q8"),
+			raw:      func(s *dialect, c *bench.Constants) string { return "SELECT count(*) FROM contacts WHERE " + q8(s, c) },
 			prepared: func(s *dialect, c *bench.Constants) string {
 				return "SELECT count(*) FROM profiles WHERE " + q8Prepared(s, c)
 			},
 		},
 		{
-			Question: named("Q9"), wantRaw: 35,
+			Question: named("Q9"),
 			// Who has bought before the window has done so before the cart: only purchases within it can come after.
 			raw: func(s *dialect, c *bench.Constants) string {
 				last := "(SELECT contact, max(time) AS at FROM %s WHERE " + s.within(2*time.Hour, c) + " GROUP BY contact)"
@@ -217,7 +238,7 @@ func inSQL() []question {
 			},
 		},
 		{
-			Question: named("Q10"), wantRaw: 170,
+			Question: named("Q10"),
 			raw: func(s *dialect, c *bench.Constants) string {
 				return "SELECT country, count(*) FROM contacts WHERE " + q8(s, c) + " GROUP BY country"
 			},
@@ -226,7 +247,7 @@ func inSQL() []question {
 			},
 		},
 		{
-			Question: named("Q11"), wantRaw: 200,
+			Question: named("Q11"),
 			raw: func(s *dialect, c *bench.Constants) string {
 				return regions("contacts", c, "id IN "+s.who("purchase", 30*day, c))
 			},
@@ -234,10 +255,10 @@ func inSQL() []question {
 				return regions("profiles", c, "coalesce("+s.since("bought", 30*day, c)+", FALSE)")
 			},
 		},
-		{Question: named("Q12"), wantRaw: 5, raw: export},
-		{Question: named("Q12 csv"), wantRaw: 3.5, raw: export},
-		{Question: named("Q13"), wantRaw: 40, raw: func(s *dialect, c *bench.Constants) string { return "SELECT count(*) FROM contacts WHERE " + q13(s, c) }},
-		{Question: named("Q14"), wantRaw: 10, raw: one("contacts"), prepared: one("profiles")},
+		{Question: named("Q12"), raw: export},
+		{Question: named("Q12 csv"), raw: export},
+		{Question: named("Q13"), raw: func(s *dialect, c *bench.Constants) string { return "SELECT count(*) FROM contacts WHERE " + q13(s, c) }},
+		{Question: named("Q14"), raw: one("contacts"), prepared: one("profiles")},
 		{Question: named("Q15"), raw: q15},
 		{Question: named("Q18"), raw: where("contacts", func(c *bench.Constants) string { return "city LIKE '%" + c.Digits + "%'" })},
 		{Question: named("Q18 plain"), raw: where("contacts", func(c *bench.Constants) string { return "email LIKE '%" + c.Domain + "'" })},

@@ -41,7 +41,7 @@ var liteTables = []struct{ declare, fill string }{
   email_opt_in::BIGINT, sms_opt_in::BIGINT, '{' || array_to_string(list_sort(tags::VARCHAR[]), ' ') || '}', email, first_name::VARCHAR, phone,
   strftime(birthday, '%Y-%m-%d 00:00:00.000'), timezone::VARCHAR, lat, lon, '{' || array_to_string(list_sort(lists::VARCHAR[]), ' ') || '}' FROM contacts`,
 	},
-	{"tags (tag, contact, PRIMARY KEY (tag, contact)) WITHOUT ROWID", "SELECT tag::VARCHAR, contact FROM tags_in_order"},
+	{"tags (tag, contact, PRIMARY KEY (tag, contact)) WITHOUT ROWID", "SELECT tag::VARCHAR, contact FROM tags ORDER BY tag, contact"},
 	{"open (contact, time, category)", liteEvents("open", "")},
 	{"visit (contact, time, category)", liteEvents("visit", "")},
 	{"click (contact, time, category)", liteEvents("click", "")},
@@ -112,11 +112,12 @@ func (s *lite) name() string { return "SQLite " + s.version }
 func (s *lite) close() error { return errors.Join(s.conn.Close(), s.db.Close()) }
 
 func (s *lite) ask(ctx context.Context, q *question, c *bench.Constants) (answer, time.Duration, bool, error) {
-	if q.Format != "" {
+	asked := q.raw(liteSays, c)
+	if q.Format != "" || asked == "" {
 		return nil, 0, false, nil
 	}
-	begin := time.Now()
-	all, err := query(ctx, s.conn, q.raw(liteSays, c))
-	took := time.Since(begin)
+	begin := bench.ProcessorTime()
+	all, err := query(ctx, s.conn, asked)
+	took := bench.ProcessorTime() - begin
 	return textRows(all), took, true, err
 }
