@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/engine/scan"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -269,28 +270,55 @@ func codesOf[T unsigned](ctx context.Context, p *parts, t *tailer, k, n int) ([]
 		return nil, err
 	}
 	tied := make([]uint64, len(c.members))
-	some := false
-	of := p.of
-	if c.u8 != nil {
-		of = p.table(c)
+	if 2*len(p.keys) <= fewScans {
+		byScans(p, c, out, tied)
+	} else {
+		_ = eachBit(c.members, func(row int) error {
+			part, among := p.of(p.key(c.value(row)))
+			out[row] = T(part)
+			tied[row>>6] |= kernel.Bit(among >= 0) << (row & 63)
+			return nil
+		})
 	}
-	_ = eachBit(c.members, func(row int) error {
-		part, among := of(p.key(c.value(row)))
-		out[row] = T(part)
-		if among >= 0 {
-			some = true
-			tied[row>>6] |= 1 << (row & 63)
-		}
-		return nil
-	})
-	if !some {
+	if !kernel.Any(tied) {
 		return out, nil
 	}
+	last, among := uint64(0), -1 // most ties are in one key
 	return out, t.each(ctx, k, tied, func(row int, tail []uint64) error {
-		_, among := of(p.key(c.value(row)))
+		if key := p.key(c.value(row)); key != last || among < 0 {
+			_, among = p.of(key)
+			last = key
+		}
 		out[row] += T(p.between(among, tail))
 		return nil
 	})
+}
+
+// byScans sets out to what of says of each member of a chunk, and tied to those that have boundaries between them. It finds
+// the members between two keys of boundaries, and those with one, by a scan each.
+func byScans[T unsigned](p *parts, c *chunk, out []T, tied []uint64) {
+	rows := make([]uint64, len(tied))
+	assign := func(lo, hi uint64) {
+		p.rowsOf(c, rows, &span{lo: lo, hi: hi})
+		part, among := p.of(lo)
+		for row := range scan.RowsOf(rows) {
+			out[row] = T(part)
+		}
+		if among >= 0 {
+			kernel.Or(tied, rows)
+		}
+	}
+	next := uint64(0)
+	for _, key := range p.keys {
+		if next < key {
+			assign(next, key-1)
+		}
+		assign(key, key)
+		if next = key + 1; next == 0 { // the greatest key there is
+			return
+		}
+	}
+	assign(next, math.MaxUint64)
 }
 
 // between returns how many of the boundaries between contacts with one key are not behind a tail.
@@ -309,17 +337,4 @@ func (p *parts) between(among int, tail []uint64) int {
 		lo++
 	}
 	return lo
-}
-
-// table returns of for a chunk whose values are bytes, as a table.
-func (p *parts) table(c *chunk) func(uint64) (uint32, int) {
-	var part [256]uint32
-	var tied [256]int
-	for raw := range part {
-		part[raw], tied[raw] = p.of(p.key(c.base + int64(raw)))
-	}
-	return func(key uint64) (uint32, int) {
-		raw := uint8(p.value(key) - c.base)
-		return part[raw], tied[raw]
-	}
 }

@@ -441,6 +441,9 @@ func overlap(spans []span, lo, hi uint64) (from, to int) {
 	return from, to
 }
 
+// fewScans is the number of scans of a chunk that cost less than one search for each of its rows.
+const fewScans = 32
+
 func (w *keyWords) countChunk(c *chunk, b *buckets) {
 	lo, hi := w.chunkKeys(c)
 	from, to := overlap(b.spans, lo, hi)
@@ -449,7 +452,13 @@ func (w *keyWords) countChunk(c *chunk, b *buckets) {
 	case c.u8 != nil:
 		w.countBytes(c, b)
 	case to == from+1:
-		w.countOne(c, b.of(from), b.los[from], b.shift[from])
+		w.countOne(c, c.members, b.of(from), b.los[from], b.shift[from])
+	case to-from <= fewScans:
+		rows := make([]uint64, len(c.members))
+		for i := from; i < to; i++ {
+			w.rowsOf(c, rows, &b.spans[i])
+			w.countOne(c, rows, b.of(i), b.los[i], b.shift[i])
+		}
 	default:
 		_ = eachBit(c.members, func(row int) error {
 			b.add(w.key(c.value(row)))
@@ -473,9 +482,9 @@ func (w *keyWords) countBytes(c *chunk, b *buckets) {
 	}
 }
 
-// countOne counts the keys of a chunk in the buckets of one span. The distance of a key from lo is that of the
+// countOne counts the keys of some members of a chunk in the buckets of one span. The distance of a key from lo is that of the
 // values, upwards or downwards.
-func (w *keyWords) countOne(c *chunk, n []uint32, lo uint64, shift uint8) {
+func (w *keyWords) countOne(c *chunk, rows []uint64, n []uint32, lo uint64, shift uint8) {
 	first := uint64(w.value(lo)) - uint64(c.base)
 	sign, off := uint64(0), -first
 	if w.desc {
@@ -483,11 +492,11 @@ func (w *keyWords) countOne(c *chunk, n []uint32, lo uint64, shift uint8) {
 	}
 	switch {
 	case c.u16 != nil:
-		countInto(n, c.u16, c.members, sign, off, shift)
+		countInto(n, c.u16, rows, sign, off, shift)
 	case c.u32 != nil:
-		countInto(n, c.u32, c.members, sign, off, shift)
+		countInto(n, c.u32, rows, sign, off, shift)
 	default:
-		countInto(n, c.u64, c.members, sign, off, shift)
+		countInto(n, c.u64, rows, sign, off, shift)
 	}
 }
 
@@ -547,18 +556,27 @@ func (w *keyWords) fetch(ctx context.Context, shard int, spans []span, f func(sp
 
 // rowsIn sets out to the members of a chunk whose keys lie in spans.
 func (w *keyWords) rowsIn(c *chunk, out []uint64, spans []span) {
-	if len(spans) == 1 {
-		lo, hi := w.value(spans[0].lo), w.value(spans[0].hi)
-		c.within(out, min(lo, hi), max(lo, hi))
+	clear(out)
+	if len(spans) <= fewScans {
+		rows := make([]uint64, len(out))
+		for i := range spans {
+			w.rowsOf(c, rows, &spans[i])
+			kernel.Or(out, rows)
+		}
 		return
 	}
-	clear(out)
 	_ = eachBit(c.members, func(row int) error {
 		if spanOf(spans, w.key(c.value(row))) >= 0 {
 			out[row>>6] |= 1 << (row & 63)
 		}
 		return nil
 	})
+}
+
+// rowsOf sets out to the members of a chunk whose keys lie in a span.
+func (o *order) rowsOf(c *chunk, out []uint64, s *span) {
+	lo, hi := o.value(s.lo), o.value(s.hi)
+	c.within(out, min(lo, hi), max(lo, hi))
 }
 
 // equal returns the tails of the contacts with a key.
