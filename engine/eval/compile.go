@@ -8,6 +8,7 @@ import (
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scan"
 	"github.com/musterdb/muster/engine/text"
+	"github.com/musterdb/muster/engine/vector"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
@@ -98,8 +99,15 @@ func (c *compiler) memo() int {
 // junction compiles AND, or OR if any.
 func (c *compiler) junction(terms []plan.Expr, in scope, neg, any bool) (node, error) {
 	nodes := make([]node, 0, len(terms))
-	for _, t := range terms {
-		n, err := c.condition(t, in, neg)
+	for i := 0; i < len(terms); i++ {
+		var n node
+		var err error
+		if any == neg && i+1 < len(terms) && vector.IsRange(terms[i], terms[i+1]) {
+			n, err = c.computedRange(terms[i:i+2], in, neg)
+			i++
+		} else {
+			n, err = c.condition(terms[i], in, neg)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -114,6 +122,15 @@ func (c *compiler) junction(terms []plan.Expr, in scope, neg, any bool) (node, e
 		c.notes.joined(n, nodes)
 	}
 	return n, nil
+}
+
+// computedRange compiles the two halves of a range as one term.
+func (c *compiler) computedRange(halves []plan.Expr, in scope, neg bool) (node, error) {
+	n, err := c.general(&plan.And{Terms: halves}, in, neg)
+	if c.notes != nil && err == nil {
+		c.notes[n] = []Part{{X: halves[0], Not: neg}, {X: halves[1], Not: neg}}
+	}
+	return n, err
 }
 
 // andOf joins terms; ranges of one column become one range.

@@ -106,7 +106,7 @@ func (a *aggregate) compute(w *Worker, s *Source, rows []uint64) (*vector.Vector
 	reserved := int64(0)
 	defer func() { w.Unreserve(reserved) }()
 	v, err := w.Aggregate(&a.fold, &vector.Events{
-		Contacts: s.n, Most: mostEvents(w, a.sel, a.written.Window, s.chunk), Wanted: rows,
+		Contacts: s.n, Most: mostEvents(w, a.sel, a.written.Window, s.chunk), OneType: len(a.sel.events) == 1, Wanted: rows,
 		Each: func(f func(*vector.Block) error) error { return a.eachBlock(w, s.chunk, f) },
 		Reserve: func(bytes int64) error {
 			reserved += bytes
@@ -134,7 +134,7 @@ func (a *aggregate) eachBlock(w *Worker, chunk int, f func(*vector.Block) error)
 	c.reads = a.reads
 	for mark := w.Mark(); c.advance(); w.Release(mark) {
 		*s = Source{n: c.block.Len(), chunk: chunk, isBlock: true, event: c.event, block: c.block}
-		*block = vector.Block{Rows: c.block.Rows()}
+		*block = vector.Block{Rows: c.block.Rows(), Times: c.block}
 		if !c.whole() {
 			taken, err := c.events()
 			if err != nil {
@@ -168,9 +168,6 @@ func (a *aggregate) readArgument(w *Worker, s *Source, block *vector.Block) (err
 	}
 	if block.Values, err = a.arg.Read(w, s, rows); block.Values == nil && err == nil {
 		return vector.ErrGaveUp
-	}
-	if a.fold.Fn == plan.AggFirst || a.fold.Fn == plan.AggLast {
-		block.Times = w.OfTimes(s.block)
 	}
 	return err
 }

@@ -16,6 +16,7 @@ import (
 type Events struct {
 	Contacts int      // rows of the chunk
 	Most     uint64   // no contact has more events
+	OneType  bool     // all are of one event type
 	Wanted   []uint64 // the contacts that the result must be right for
 	// Each calls f with one block after the other, in the order of event types and then of time, until f returns an error.
 	// It may be called again.
@@ -26,10 +27,10 @@ type Events struct {
 
 // Block is events in their order of arrival.
 type Block struct {
-	Rows   []uint16 // of their contacts
-	Taken  []uint64 // those that count; nil: all
-	Values *Vector  // of the aggregate's argument, which may be any expression of an event; count has none
-	Times  *Vector  // for first and last
+	Rows   []uint16                       // of their contacts
+	Taken  []uint64                       // those that count; nil: all
+	Values *Vector                        // of the aggregate's argument, which may be any expression of an event; count has none
+	Times  interface{ Time(i int) int64 } // in ms, not below 0
 }
 
 // ErrGaveUp says that an aggregate must be evaluated by engine/scalar. Events.Each returns it if it has no values.
@@ -107,6 +108,9 @@ type fold struct {
 	typ    schema.Type // of the argument
 	lo, hi int64       // bounds of the words so far
 	texts  *interner
+	ranks  []int32 // of the codes of texts, in the order of the texts; nil if they are too many to be sorted
+
+	blockLo, earlierHi int64 // bounds of the words of the last block, and of those before it
 }
 
 // words returns the words of the values of a block. Only those of some rows, none of them null, mean something; nil is all.
@@ -138,7 +142,7 @@ func (f *fold) words(v *Vector, rows []uint64) ([]int64, error) {
 	default:
 		words, lo, hi = f.Ints(v), v.Lo, v.Hi
 	}
-	f.lo, f.hi = min(f.lo, lo), max(f.hi, hi)
+	f.blockLo, f.earlierHi, f.lo, f.hi = lo, f.hi, min(f.lo, lo), max(f.hi, hi)
 	return words, nil
 }
 
@@ -266,25 +270,35 @@ func (f *fold) extreme(greatest bool) (*Vector, error) {
 // order, so the first is the one that came first, and the last the one that came last.
 func (f *fold) atEnd(last bool) (*Vector, error) {
 	found, have := places[int64](f.Scratch, f.Contacts), f.noContacts()
-	// An event replaces the one found if its key is at least the bar. For the first, keys count time backwards, and the bar
-	// is set one above the key.
-	bar, flip, above := places[int64](f.Scratch, 0), int64(-1), int64(1)
-	if fill(bar[:f.Contacts], math.MinInt64); last {
-		flip, above = 0, 0
+	// An event replaces the one that was found if its key is at least the bar. For the first, keys count time backwards, and
+	// the bar is set above the key.
+	bars, origin, sign, above := places[int64](f.Scratch, f.Contacts), int64(1<<62), int64(-1), int64(1)
+	if last {
+		origin, sign, above = 0, 1, 0
 	}
-	err := f.Each(func(b *Block) error {
+	once, twice := f.noContacts(), f.noContacts()
+	err := f.Each(func(b *Block) (err error) {
 		n := len(b.Rows)
-		times, valid, words := f.Ints(b.Times), f.copyOfRows(n, b.Values.Valid), []int64(nil)
-		if b.Values.Kind == schema.KindNull {
-			words = zeros[int64](f.Scratch, n)
-		} else if some, err := f.words(b.Values, f.Both(n, b.Taken, b.Values.Valid)); err != nil {
-			return err
-		} else {
-			words = some
+		taken, valid, words := f.copyOfRows(n, b.Taken), f.copyOfRows(n, b.Values.Valid), Buffer[int64](f.Scratch, n)
+		if f.OneType && !last {
+			kernel.AndNot(taken, takeBits(f.Scratch, once[:], b.Rows))
 		}
-		for i := range scan.RowsOf(f.copyOfRows(n, b.Taken)) {
-			if r, key := b.Rows[i], times[i]^flip; key >= bar[r] {
-				bar[r], found[r] = key+above, words[i]
+		if b.Values.Kind != schema.KindNull {
+			if words, err = f.words(b.Values, f.Both(n, taken, valid)); err != nil {
+				return err
+			}
+		}
+		// The blocks of one type follow each other in time, so only contacts with two events in a block need their times.
+		if f.OneType {
+			if last {
+				*once, *twice = [kernel.RowWords]uint64{}, [kernel.RowWords]uint64{}
+			}
+			overwrite(found, have, once, twice, b.Rows, taken, words, valid)
+			kernel.And(taken, takeBits(f.Scratch, twice[:], b.Rows))
+		}
+		for i := range scan.RowsOf(taken) {
+			if r, key := b.Rows[i], origin+sign*b.Times.Time(i); key >= bars[r] {
+				bars[r], found[r] = key+above, words[i]
 				have[r>>6] = have[r>>6]&^(1<<(r&63)) | valid[i>>6]>>(i&63)&1<<(r&63)
 			}
 		}
@@ -293,27 +307,59 @@ func (f *fold) atEnd(last bool) (*Vector, error) {
 	return f.values(found[:], have), err
 }
 
+// overwrite gives contacts the word and the validity of their events that are taken, and notes who had one, and who more.
+func overwrite(found *[kernel.Rows]int64, have, once, twice *[kernel.RowWords]uint64, rows []uint16, taken []uint64, words []int64, valid []uint64) {
+	for w, some := range taken {
+		for known := valid[w]; some != 0; some &= some - 1 {
+			i := bits.TrailingZeros64(some)
+			r := rows[w<<6+i]
+			at, bit := r>>6, uint64(1)<<(r&63)
+			found[r] = words[w<<6+i]
+			have[at] = have[at]&^bit | bit&-(known>>i&1)
+			twice[at] |= once[at] & bit
+			once[at] |= bit
+		}
+	}
+}
+
 var errManyValues = errors.New("the values do not fit the bits of a word")
 
-// distinctByBits has a bit for each value, as long as all lie within 64 of each other: codes of a small dictionary, or the
-// days of two months.
+// distinctByBits has a bit for each value, as long as all lie within 64 of each other, as the codes of a small dictionary do.
+// Values that rise from block to block, as days do, may go further: the bits of those that are over are counted and used again.
 func (f *fold) distinctByBits() (*Vector, error) {
-	seen := places[uint64](f.Scratch, f.Contacts)
+	seen, counts := places[uint64](f.Scratch, f.Contacts)[:], places[uint32](f.Scratch, f.Contacts)[:f.Contacts]
+	count := func(keep uint64) {
+		for r, word := range seen[:len(counts)] {
+			counts[r] += uint32(bits.OnesCount64(word &^ keep))
+			seen[r] = word & keep
+		}
+	}
+	counted := int64(math.MinInt64) // values below it are in counts
 	err := f.each(false, func(rows []uint16, words []int64) error {
-		if f.lo <= f.hi && uint64(f.hi-f.lo) >= 64 {
+		if f.blockLo < counted || uint64(f.hi-f.blockLo) >= 64 {
 			return errManyValues
 		}
+		if uint64(f.hi-max(f.lo, counted)) >= 64 {
+			const behind = 2 // days, by which the bounds of a block lag where the clocks change
+			counted = f.hi - min(63, f.hi-f.blockLo+behind)
+			count(bitsBetween(counted, f.earlierHi))
+		}
 		for i, word := range words[:len(rows)] {
-			seen[rows[i]] |= 1 << (word & 63)
+			(*[kernel.Rows]uint64)(seen)[rows[i]] |= 1 << (word & 63)
 		}
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	counts := Buffer[uint8](f.Scratch, f.Contacts)
-	for i, word := range seen[:len(counts)] {
-		counts[i] = uint8(bits.OnesCount64(word))
+	count(0)
+	return OfCounts(f.Scratch, counts, f.Most), nil
+}
+
+// bitsBetween returns the bits of the values from lo to hi, which are at most 64.
+func bitsBetween(lo, hi int64) uint64 {
+	if lo > hi {
+		return 0
 	}
-	return OfCounts(f.Scratch, counts, 64), nil
+	return bits.RotateLeft64(math.MaxUint64>>(63-(hi-lo)), int(lo&63))
 }

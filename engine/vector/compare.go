@@ -3,11 +3,13 @@ package vector
 import (
 	"bytes"
 	"math"
+	"sync"
 
 	"github.com/musterdb/muster/engine/exact"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scan"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -19,6 +21,8 @@ func (b *batch) compare(op plan.CmpOp, x, y *Vector) *Vector {
 	switch {
 	case x.Kind != y.Kind && (!x.numeric() || !y.numeric()), x.Kind == schema.KindKey && op != plan.Eq && op != plan.Ne:
 		return nil
+	case x.Kind == schema.KindText && x.Dict == y.Dict && x.Dict.Lasting() && (op == plan.Eq || op == plan.Ne):
+		b.compareInts(out.Bits(), op, x, y)
 	case x.Kind == schema.KindText:
 		b.compareTexts(out, op, x, y)
 	case x.Kind == schema.KindFloat || y.Kind == schema.KindFloat:
@@ -60,6 +64,10 @@ func (b *batch) compareInts(out []uint64, op plan.CmpOp, x, y *Vector) {
 // compareAsFloats compares numbers of any form exactly. Rounding to the nearest FLOAT never inverts an order, so only
 // numbers that round to the same FLOAT need their exact values.
 func (b *batch) compareAsFloats(out *Vector, op plan.CmpOp, x, y *Vector) {
+	if x.Kind == schema.KindFloat && y.constant() && (y.Den == nil || y.Den.constant()) {
+		b.compareFloatsWith(out.Bits(), op, x, y.number(0))
+		return
+	}
 	p, q := b.Floats(x), b.Floats(y)
 	less, equal, greater := -kernel.Bit(op.Holds(-1)), -kernel.Bit(op.Holds(0)), -kernel.Bit(op.Holds(1))
 	bits, rows, exactly := out.Bits(), b.known(out), x.isFloat() && y.isFloat()
@@ -80,6 +88,23 @@ func (b *batch) compareAsFloats(out *Vector, op plan.CmpOp, x, y *Vector) {
 	}
 }
 
+// compareFloatsWith compares FLOATs with a constant.
+func (b *batch) compareFloatsWith(out []uint64, op plan.CmpOp, x *Vector, c exact.Number) {
+	near := c.Float64()
+	lo, hi, atNear := math.Inf(-1), math.Inf(1), op.Holds(exact.Cmp(exact.FromFloat(near), c))
+	if op.Holds(-1) != atNear {
+		lo = near
+	}
+	if op.Holds(1) != atNear {
+		hi = near
+	}
+	// The range is the FLOATs that have the answer of the nearest one.
+	kernel.RangeF64(out, b.Floats(x), lo, hi)
+	if !atNear {
+		kernel.NotOf(out, out, b.n)
+	}
+}
+
 // isFloat says whether every value is exactly a FLOAT.
 func (v *Vector) isFloat() bool {
 	return v.Kind == schema.KindFloat || v.wide == nil && v.Den == nil && v.Scale == 0 && v.within(maxExactFloat)
@@ -93,6 +118,42 @@ func (b *batch) compareTexts(out *Vector, op plan.CmpOp, x, y *Vector) {
 		order := bytes.Compare(x.Dict.Text(int(xs[i]), &b.spare[0]), y.Dict.Text(int(ys[i]), &b.spare[1]))
 		bits[i>>6] |= holds[order+1] << (i & 63)
 	}
+}
+
+// translator gives texts the codes of another dictionary, so that = compares codes. It keeps a table for each pair of
+// dictionaries that it has met.
+type translator struct {
+	tables sync.Map // [2]Dictionary to *Vector
+}
+
+// translate returns x with the dictionary of y, and −1 for a text that is not in it; x itself where that would not pay.
+// The result is for comparing with y by = and <> only.
+func (t *translator) translate(b *batch, x, y *Vector) *Vector {
+	to, stored := y.Dict.(*storedTexts)
+	if !stored || x.Dict == y.Dict || !x.Dict.Lasting() || x.Dict.Len() > maxDomain {
+		return x
+	}
+	key := [2]Dictionary{x.Dict, to}
+	found, _ := t.tables.Load(key)
+	table, _ := found.(*Vector)
+	if table == nil || x.Hi >= int64(table.n) {
+		if x.Dict.Len() > kernel.Count(b.all) {
+			return x
+		}
+		own := new(Scratch)
+		codes := fill(Buffer[int64](own, x.Dict.Len()), -1)
+		for i := range codes {
+			if code, ok := (*column.Dict)(to).Code(x.Dict.Text(i, &b.spare[0])); ok {
+				codes[i] = int64(code)
+			}
+		}
+		table = own.narrowed(own.OfInts(schema.KindText, codes, nil, -1, int64(to.Len())))
+		table.Dict = to
+		t.tables.Store(key, table)
+	}
+	out := b.takeAt(table, x)
+	out.Valid = x.Valid
+	return out
 }
 
 // hashes returns texts as the KEYs that they are compared with.

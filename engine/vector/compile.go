@@ -239,7 +239,7 @@ func (c *compiler) eachOperand(x plan.Expr, f func(plan.Expr)) {
 func (c *compiler) loop(x plan.Expr) operation {
 	switch x := x.(type) {
 	case *plan.And:
-		return &junction{c.all(x.Terms), false}
+		return c.and(x)
 	case *plan.Or:
 		return &junction{c.all(x.Terms), true}
 	case *plan.Not:

@@ -1,6 +1,8 @@
 package vector
 
 import (
+	"reflect"
+
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/text"
 	"github.com/musterdb/muster/query/plan"
@@ -29,7 +31,39 @@ func (c *compiler) compare(x *plan.Cmp) operation {
 	left, right := c.comparable(x.X, x.Y.Type().Kind), c.comparable(x.Y, x.X.Type().Kind)
 	setHorizon(left, right)
 	setHorizon(right, left)
+	if x.X.Type().Kind == schema.KindText && x.Y.Type().Kind == schema.KindText && (x.Op == plan.Eq || x.Op == plan.Ne) {
+		t := new(translator)
+		return &binary{left, right, func(b *batch, p, q *Vector) *Vector { return b.compare(x.Op, t.translate(b, p, q), q) }}
+	}
 	return &binary{left, right, func(b *batch, p, q *Vector) *Vector { return b.compare(x.Op, p, q) }}
+}
+
+// IsRange says whether two conditions compare one computed value with constants, as the two halves of BETWEEN do. Their
+// conjunction evaluates it once.
+func IsRange(x, y plan.Expr) bool {
+	isBound := func(x *plan.Cmp) bool {
+		k, ok := plan.AsConst(x.Y)
+		return ok && !x.Version && !k.Value.Null() && (k.T.Kind == x.X.Type().Kind || k.T.Numeric())
+	}
+	lo, isCmp := x.(*plan.Cmp)
+	hi, isCmp2 := y.(*plan.Cmp)
+	return isCmp && isCmp2 && !IsInput(lo.X) && isBound(lo) && isBound(hi) && (lo.X == hi.X || reflect.DeepEqual(lo.X, hi.X))
+}
+
+func (c *compiler) and(x *plan.And) operation {
+	if len(x.Terms) != 2 || !IsRange(x.Terms[0], x.Terms[1]) {
+		return &junction{c.all(x.Terms), false}
+	}
+	first, second := x.Terms[0].(*plan.Cmp), x.Terms[1].(*plan.Cmp)
+	lo, hi := c.compile(first.Y), c.compile(second.Y)
+	return &unary{c.compile(first.X), func(b *batch, v *Vector) *Vector {
+		above, below := b.compare(first.Op, v, lo.eval(b)), b.compare(second.Op, v, hi.eval(b))
+		if above == nil || below == nil {
+			return nil
+		}
+		kernel.And(above.Bits(), below.Bits())
+		return above
+	}}
 }
 
 // setHorizon tells a distance the constant that it is compared with.

@@ -247,7 +247,7 @@ func (s *Scratch) Restrict(v *Vector, rows []uint64) *Vector {
 	return out
 }
 
-// slice returns n rows of a vector without copying; from is a multiple of 64.
+// slice returns n rows of a vector without copying. from is a multiple of 64 if the vector has bits.
 func (s *Scratch) slice(v *Vector, from, n int) *Vector {
 	out := s.alias(v)
 	out.n = n

@@ -39,6 +39,9 @@ func (f *fold) sorted(a *plan.Agg) (*Vector, error) {
 	if err != nil {
 		return nil, err
 	}
+	if f.texts != nil && a.Fn != plan.AggDistinct && f.texts.Len() < len(g.words)/16 {
+		f.rankTexts()
+	}
 	start := uint32(0)
 	for r := range scan.RowsOf(have[:]) {
 		word, known, err := f.ofContact(a, g.byContact[start:ends[r]])
@@ -131,24 +134,42 @@ func sortWords(words []int64) {
 	}
 }
 
+// rankTexts sorts the dictionary, which pays if it is small beside the events.
+func (f *fold) rankTexts() {
+	codes := make([]int64, f.texts.Len())
+	for i := range codes {
+		codes[i] = int64(i)
+	}
+	slices.SortFunc(codes, f.compareTexts)
+	f.ranks = make([]int32, len(codes))
+	for rank, code := range codes {
+		f.ranks[code] = int32(rank)
+	}
+}
+
 func (f *fold) compareTexts(x, y int64) int {
+	if f.ranks != nil {
+		return int(f.ranks[x] - f.ranks[y])
+	}
 	return bytes.Compare(f.texts.Text(int(x), &f.spare[0]), f.texts.Text(int(y), &f.spare[1]))
 }
 
 // mode returns the most frequent of sorted words, the lowest value of those that tie.
 func (f *fold) mode(words []int64) (best int64, tied bool) {
-	most := 0
-	for from, to := 0, 1; from < len(words); from, to = to, to+1 {
-		for to < len(words) && words[to] == words[from] {
-			to++
+	most, run := 0, 0
+	for i, word := range words {
+		run = run&-int(kernel.Bit(i > 0 && word == words[i-1])) + 1
+		most = max(most, run)
+	}
+	found := false
+	for i, word := range words[:len(words)-most+1] {
+		if word != words[i+most-1] {
+			continue
 		}
-		if n := to - from; n > most {
-			best, most, tied = words[from], n, false
-		} else if n == most {
-			if tied = true; f.texts != nil && f.compareTexts(words[from], best) < 0 {
-				best = words[from]
-			}
+		if !found || f.texts != nil && f.compareTexts(word, best) < 0 {
+			best = word
 		}
+		tied, found = found, true
 	}
 	return best, tied
 }

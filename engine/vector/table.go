@@ -116,7 +116,7 @@ func (made *table) fill(b *batch, t *tabulated, kind schema.Kind, size int) {
 		return
 	}
 	made.nullForNull = results.Null(size) && kernel.Count(results.Valid) == size
-	made.results = new(Scratch).Clone(results)
+	made.results = new(Scratch).Clone(b.narrowed(results))
 	if results.Kind == schema.KindBool && size <= 256 {
 		made.trueCodes, made.validCodes = table8(results.Bits()), table8(results.Valid)
 	}
@@ -160,18 +160,12 @@ func (t *table) lookUp(b *batch, x *Vector) *Vector {
 		results.Valid = nil
 	}
 	var out *Vector
-	switch at := b.Plus(x, -t.lo); {
-	case at.width == 1 && at.base == 0 && t.trueCodes != nil:
-		out = b.OfBits(b.n, b.codesIn(at, t.trueCodes), nil)
-		if results.Valid != nil {
+	if at := b.Plus(x, -t.lo); at.width == 1 && at.base == 0 && t.trueCodes != nil {
+		if out = b.OfBits(b.n, b.codesIn(at, t.trueCodes), nil); results.Valid != nil {
 			out.Valid = b.codesIn(at, t.validCodes)
 		}
-	case at.width == 1 && at.base == 0:
-		out = Take(b.Scratch, results, at.U8())
-	case at.width == 2 && at.base == 0:
-		out = Take(b.Scratch, results, at.U16())
-	default:
-		out = Take(b.Scratch, results, b.Ints(at))
+	} else {
+		out = b.takeAt(results, at)
 	}
 	out.Valid = b.Both(b.n, out.Valid, x.Valid)
 	return out

@@ -2,6 +2,7 @@ package vector
 
 import (
 	"math"
+	"slices"
 	"sync/atomic"
 
 	"github.com/musterdb/muster/engine/scan"
@@ -132,7 +133,7 @@ type dayFunction struct {
 type dayTable struct {
 	first  int64
 	values []int64
-	lo, hi int64 // of the values
+	narrow *Vector // the same in as few bytes as they need, which the processor's cache has room for
 }
 
 func (f *dayFunction) apply(b *batch, days *Vector) *Vector {
@@ -143,7 +144,7 @@ func (f *dayFunction) apply(b *batch, days *Vector) *Vector {
 	if days.constant() {
 		out = b.repeated(schema.KindInt, b.n, f.of(days.base))
 	} else if t := f.tableFor(b, days); t != nil {
-		out = Take(b.Scratch, b.OfInts(schema.KindInt, t.values, nil, t.lo, t.hi), b.Ints(b.Plus(days, -t.first)))
+		out = b.takeAt(t.narrow, b.Plus(days, -t.first))
 	} else {
 		days = b.Restrict(days, b.wanted)
 		out = f.each(b, days)
@@ -178,8 +179,8 @@ func (f *dayFunction) tableFor(b *batch, days *Vector) *dayTable {
 	if old.first <= first && last < end {
 		return old
 	}
-	// Blocks of events come in the order of time. A table that grows does so by half, so that it is made few times.
-	slack := int64(len(old.values) / 2)
+	// Blocks of events come in the order of time. A table that grows leaves room, so that it is made few times.
+	slack := int64(min(len(old.values), 256))
 	if first = min(first, old.first); first < old.first {
 		first -= slack
 	}
@@ -189,15 +190,16 @@ func (f *dayFunction) tableFor(b *batch, days *Vector) *dayTable {
 	if size := last - first + 1; size > maxDomain || size-int64(len(old.values)) > 1024+4*int64(kernel.Count(b.all)) {
 		return nil
 	}
-	t := &dayTable{first: first, values: make([]int64, last-first+1), lo: math.MaxInt64, hi: math.MinInt64}
+	t := &dayTable{first: first, values: make([]int64, last-first+1)}
 	for i := range t.values {
 		if day := first + int64(i); old.first <= day && day < end {
 			t.values[i] = old.values[day-old.first]
 		} else {
 			t.values[i] = f.of(day)
 		}
-		t.lo, t.hi = min(t.lo, t.values[i]), max(t.hi, t.values[i])
 	}
+	own := new(Scratch)
+	t.narrow = own.narrowed(own.OfInts(schema.KindInt, t.values, nil, slices.Min(t.values), slices.Max(t.values)))
 	f.table.Store(t)
 	return t
 }

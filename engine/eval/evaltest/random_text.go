@@ -105,7 +105,7 @@ var operators = map[string][]string{
 		"({text} IS NULL)", "({number} IS DISTINCT FROM {number})", "({text} IS DISTINCT FROM {text})", "({number} IN (0, 2.5, 40, NULL))",
 		"({exact} IN (1, 2, 3, 4, 5, 6, 7, 8, 20, 21, 22, 23, 24, 25, 26, 27, 28.5))", "({text} IN ('books', 'toys'))",
 		"({text} ILIKE '%o%s')", "(distance_km({exact}, {exact}, 40, 30) {op} 900)", "(ANNIVERSARY({moment}) WITHIN NEXT 40d)",
-		"coalesce({bool}, {bool})", "(split({text}, 'o') HAS 'ks')", "(({bool}) = ({bool}))",
+		"coalesce({bool}, {bool})", "(split({text}, 'o') HAS 'ks')", "(({bool}) = ({bool}))", "({number} BETWEEN 2 AND 40.5)",
 	},
 	"text": {
 		"lower({text})", "upper({text})", "domain({text})", "trim({text})", "trim({text}, 'bs')", "substring({text}, 2, 3)", "substring({text}, -3)",
