@@ -75,7 +75,8 @@ type Chunk struct {
 	hist    []uint32 // Codes of one byte: rows per code
 	prints  []uint8  // Plain: the Print of each text
 	endings *endings // Plain: nil until a text has one
-	heap    heap     // Plain, Sets: what the u32 references of data point to
+	heap    heap     // Plain: what the u32 references of data point to
+	store   setStore // Sets: the codes, whose numbers for each row are in data
 	post    postings
 	sets    *Dict // Sets of an Alias: the entries by code
 
@@ -206,6 +207,7 @@ func (c *Chunk) Clone() *Chunk {
 	d.prints = slab.Clone(c.alloc, c.prints)
 	d.endings = c.endings.clone(c.alloc)
 	d.heap = c.heap.clone(c.alloc)
+	d.store = c.store.clone(c.alloc)
 	d.post = c.post.clone(c.alloc)
 	d.sketch = c.sketch.clone(c.alloc)
 	return &d
@@ -221,6 +223,7 @@ func (c *Chunk) Free() {
 	slab.Release(a, c.prints)
 	c.endings.free(a)
 	c.heap.free(a)
+	c.store.free(a)
 	c.post.free(a)
 	c.sketch.free(a)
 	*c = Chunk{alloc: a, dict: c.dict, typ: c.typ, index: c.index, born: a.Epoch()}
@@ -229,7 +232,7 @@ func (c *Chunk) Free() {
 // Bytes returns the memory that the chunk's buffers take, without the dictionary.
 func (c *Chunk) Bytes() int64 {
 	n := cap(c.valid)*8 + cap(c.data) + cap(c.ms)*2 + cap(c.hist)*4 + cap(c.prints) + c.sketch.bytes()
-	return int64(n) + c.heap.bytes() + c.endings.bytes() + c.post.bytes()
+	return int64(n) + c.heap.bytes() + c.endings.bytes() + c.store.bytes() + c.post.bytes()
 }
 
 // extend makes the chunk n rows long, the new rows null.

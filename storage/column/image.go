@@ -64,12 +64,7 @@ func (c *Chunk) appendValues(e *section.Encoder) {
 			}
 		}
 	case Sets:
-		refs := c.refs()
-		for i := range c.n {
-			if !c.Null(i) {
-				e.Bytes(c.heap.get(refs[i]))
-			}
-		}
+		c.appendSetEntries(e)
 	}
 }
 
@@ -113,7 +108,7 @@ func (c *Chunk) checkHead(d *section.Decoder, flags byte) {
 	case schema.KindText:
 		ok = c.dict != nil && (ok || c.enc == Codes && (c.width == 1 || c.width == 2 || c.width == 4) && c.base == 0) || c.enc == Plain && c.width == 4
 	case schema.KindSet:
-		ok = c.enc == AllNull && c.width == 0 || c.enc == Sets && c.width == 4
+		ok = c.enc == AllNull && c.width == 0 || c.enc == Sets && c.width == setsImageWidth
 	default:
 		ok = ok || c.enc == Narrow && (c.width == 1 || c.width == 2 || c.width == 4 || c.width == 8)
 	}

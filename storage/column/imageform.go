@@ -20,6 +20,10 @@ func (c *Chunk) imageForm() *Chunk {
 		return &d
 	case c.enc == Narrow && c.typ.Kind == schema.KindTimestamp && !c.secs && c.width < 8:
 		return c.inSeconds()
+	case c.enc == Sets:
+		d := *c
+		d.width = setsImageWidth
+		return &d
 	}
 	return c
 }

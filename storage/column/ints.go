@@ -65,8 +65,10 @@ func (c *Chunk) Warm(i int) byte {
 	switch at := i * int(c.width); {
 	case at >= len(c.data):
 		return 0
-	case c.enc == Plain, c.enc == Sets:
+	case c.enc == Plain:
 		return c.heap.first(c.refs()[i])
+	case c.enc == Sets && c.data[i] > 0:
+		return byte(c.SetCode(i, 0))
 	default:
 		return c.data[at]
 	}

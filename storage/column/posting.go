@@ -11,10 +11,11 @@ import (
 )
 
 // denseRows is the number of rows from which a posting is bits; below sparseRows it is a list again. The
-// gap keeps a row that comes and goes from converting each time.
+// gap keeps a row that comes and goes from converting each time. A list is smaller up to 4,096 rows, but from
+// denseRows on bits are read so much faster that they are worth their memory.
 const (
-	denseRows  = 1024
-	sparseRows = 768
+	denseRows  = 2048
+	sparseRows = 1536
 )
 
 // posting is the rows of one chunk that hold one value: ascending numbers, or bits.
@@ -41,7 +42,10 @@ func (p *posting) add(a *slab.Arena, row uint32) {
 		p.toWords(a, row)
 		return
 	}
-	p.rows = growTo(a, p.rows, p.n+1)
+	if p.n == cap(p.rows) { // in small steps, for a chunk has hundreds of lists
+		p.rows = slab.Grow(a, p.rows, p.n+1+p.n/8)
+	}
+	p.rows = p.rows[:p.n+1]
 	copy(p.rows[at+1:], p.rows[at:p.n])
 	p.rows[at] = r
 	p.n++
@@ -72,7 +76,6 @@ func (p *posting) remove(a *slab.Arena, row uint32) {
 		if at, found := slices.BinarySearch(p.rows, uint16(row)); found {
 			copy(p.rows[at:], p.rows[at+1:])
 			p.n--
-			p.rows[p.n] = 0 // growTo relies on zeroes beyond the length
 			p.rows = p.rows[:p.n]
 		}
 		return
@@ -88,7 +91,7 @@ func (p *posting) remove(a *slab.Arena, row uint32) {
 }
 
 func (p *posting) toRows(a *slab.Arena) {
-	rows := growTo[uint16](a, nil, p.n)
+	rows := slab.Make[uint16](a, p.n)
 	k := 0
 	for w, word := range p.words {
 		for ; word != 0; word &= word - 1 {
@@ -111,7 +114,7 @@ const firstCodes = 256
 
 // postings is the rows of each code that some row holds.
 type postings struct {
-	first *[firstCodes]posting // with n = 0 where no row holds the code; nil if none of them is held
+	first []posting // by code, up to the greatest that was held; with n = 0 where no row holds the code
 	rest  map[uint32]*posting
 }
 
@@ -120,17 +123,17 @@ func (m *postings) find(code uint32) *posting {
 	if code >= firstCodes {
 		return m.rest[code]
 	}
-	if m.first == nil || m.first[code].n == 0 {
+	if int(code) >= len(m.first) || m.first[code].n == 0 {
 		return nil
 	}
 	return &m.first[code]
 }
 
-// of returns the posting of a code, which the caller adds rows to.
+// of returns the posting of a code, which the caller adds rows to before it asks for another.
 func (m *postings) of(code uint32) *posting {
 	if code < firstCodes {
-		if m.first == nil {
-			m.first = new([firstCodes]posting)
+		for int(code) >= len(m.first) {
+			m.first = append(m.first, posting{})
 		}
 		return &m.first[code]
 	}
@@ -157,7 +160,7 @@ func (m *postings) forget(code uint32) {
 // all yields the codes that are held, the first ones in their order.
 func (m *postings) all() iter.Seq2[uint32, *posting] {
 	return func(yield func(uint32, *posting) bool) {
-		for code := range uint32(firstCodes) {
+		for code := range uint32(len(m.first)) {
 			if p := m.find(code); p != nil && !yield(code, p) {
 				return
 			}
@@ -184,10 +187,7 @@ func (m *postings) free(a *slab.Arena) {
 }
 
 func (m *postings) bytes() int64 {
-	n := int64(len(m.rest)) * 80
-	if m.first != nil {
-		n += int64(unsafe.Sizeof(*m.first))
-	}
+	n := int64(len(m.rest))*80 + int64(cap(m.first))*int64(unsafe.Sizeof(posting{}))
 	for _, p := range m.all() {
 		n += int64(cap(p.rows)*2 + cap(p.words)*8)
 	}

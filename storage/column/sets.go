@@ -5,51 +5,34 @@ import (
 	"slices"
 )
 
-// A set's entry in the heap is its elements' codes, ascending: one byte 1, 2 or 4, the width, then the
-// codes in little endian of that width.
+// A set's entry is its elements' codes, ascending: one byte 1, 2 or 4, the width, then the codes in little
+// endian of that width. Images and the dictionaries of events' sets hold entries; an attribute has a setStore.
 
 // SetLen returns the number of elements of row i of a SET chunk; 0 for a null row and the empty set.
-func (c *Chunk) SetLen(i int) int {
-	e := c.setEntry(i)
-	if len(e) == 0 {
-		return 0
-	}
-	return (len(e) - 1) / int(e[0])
-}
+func (c *Chunk) SetLen(i int) int { return c.setAt(i).len() }
 
 // SetCode returns the dictionary code of element j of row i of a SET chunk; codes ascend.
-func (c *Chunk) SetCode(i, j int) uint32 {
-	return entryCode(c.setEntry(i), j)
+func (c *Chunk) SetCode(i, j int) uint32 { return c.setAt(i).at(j) }
+
+func (c *Chunk) setAt(i int) codeList {
+	switch {
+	case c.enc != Sets:
+		return codeList{}
+	case c.sets == nil:
+		return c.store.get(c.data, i) // a null row has no codes
+	case c.Null(i):
+		return codeList{}
+	}
+	return listOf(stringAsBytes(c.sets.Text(uint32(c.raw(i)))))
 }
 
-func (c *Chunk) setEntry(i int) []byte {
-	if c.enc != Sets || c.Null(i) {
-		return nil
-	}
-	if c.sets != nil {
-		return stringAsBytes(c.sets.Text(uint32(c.raw(i))))
-	}
-	return c.heap.get(c.refs()[i])
-}
-
-func entryCode(e []byte, j int) uint32 {
-	switch e[0] {
-	case 1:
-		return uint32(e[1+j])
-	case 2:
-		return uint32(binary.LittleEndian.Uint16(e[1+2*j:]))
-	}
-	return binary.LittleEndian.Uint32(e[1+4*j:])
-}
+func entryCode(e []byte, j int) uint32 { return listOf(e).at(j) }
 
 // AppendSet appends the codes of row i of a SET chunk to dst, ascending.
 func (c *Chunk) AppendSet(dst []uint32, i int) []uint32 {
-	e := c.setEntry(i)
-	if len(e) == 0 {
-		return dst
-	}
-	for j := range (len(e) - 1) / int(e[0]) {
-		dst = append(dst, entryCode(e, j))
+	codes := c.setAt(i)
+	for j := range codes.len() {
+		dst = append(dst, codes.at(j))
 	}
 	return dst
 }
@@ -57,7 +40,13 @@ func (c *Chunk) AppendSet(dst []uint32, i int) []uint32 {
 // SetCodes stores a set; i may be at or beyond Len, rows between are null. codes are dictionary codes,
 // ascending and without repetition.
 func (c *Chunk) SetCodes(i int, codes []uint32) {
-	c.putSet(i, codes)
+	if c.enc != Sets {
+		c.startSets()
+	}
+	if c.place(i) {
+		c.unpost(i)
+	}
+	c.store.set(c.alloc, c.data, i, codes)
 	if c.index {
 		for _, code := range codes {
 			c.post.of(code).add(c.alloc, uint32(i))
@@ -65,24 +54,41 @@ func (c *Chunk) SetCodes(i int, codes []uint32) {
 	}
 }
 
-// putSet stores a set that no posting knows of yet.
-func (c *Chunk) putSet(i int, codes []uint32) {
+// AppendSets adds sets; that of element i is codes[off[i]:off[i+1]].
+func (c *Chunk) AppendSets(codes, off []uint32, present Present) {
+	run, first := &setRun{codes, off, present}, c.n
 	if c.enc != Sets {
 		c.startSets()
 	}
-	if c.place(i) {
-		c.unpost(i)
-		c.heap.drop(c.alloc, c.refs()[i])
+	c.reserve(first + run.len())
+	c.store.appendRun(c.alloc, c.data, first, run)
+	c.grown(run.len(), 0, present)
+	if c.index {
+		c.postAll(first, run)
 	}
-	if c.heap.dirty() {
-		c.compactTexts(i)
+}
+
+// postAll makes the values of sets that were added from row first on know their rows.
+func (c *Chunk) postAll(first int, run *setRun) {
+	for i := range run.len() {
+		row := uint32(first + i)
+		for _, code := range run.at(i) {
+			p := c.post.of(code)
+			if p.words == nil {
+				p.add(c.alloc, row)
+				continue
+			}
+			if int(row>>6) >= len(p.words) { // room for all rows at once
+				p.words = growTo(c.alloc, p.words, (c.n+63)/64)
+			}
+			p.words[row>>6] |= 1 << (row & 63) // a new row, so its bit is not set
+			p.n++
+		}
 	}
-	var buf [256]byte
-	c.refs()[i] = c.heap.put(c.alloc, appendEntry(buf[:0], codes))
 }
 
 func (c *Chunk) startSets() {
-	c.enc, c.width = Sets, 4
+	c.enc, c.width = Sets, 1
 	if c.n > 0 {
 		c.valid = growTo[uint64](c.alloc, nil, (c.n+63)/64)
 	}
@@ -125,8 +131,7 @@ func appendEntry(dst []byte, codes []uint32) []byte {
 
 func (c *Chunk) dropSet(i int) {
 	c.unpost(i)
-	c.heap.drop(c.alloc, c.refs()[i])
-	c.refs()[i] = 0
+	c.store.set(c.alloc, c.data, i, nil)
 }
 
 // unpost takes row i out of its values' postings.
@@ -134,12 +139,9 @@ func (c *Chunk) unpost(i int) {
 	if !c.index {
 		return
 	}
-	e := c.setEntry(i)
-	if len(e) == 0 {
-		return
-	}
-	for j := range (len(e) - 1) / int(e[0]) {
-		code := entryCode(e, j)
+	codes := c.setAt(i)
+	for j := range codes.len() {
+		code := codes.at(j)
 		p := c.post.find(code)
 		if p.remove(c.alloc, uint32(i)); p.n == 0 {
 			p.free(c.alloc)
