@@ -5,6 +5,8 @@ import (
 	"math/bits"
 	"slices"
 
+	"github.com/apache/arrow/go/v17/arrow/memory"
+
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/section"
 	"github.com/musterdb/muster/storage/slab"
@@ -45,6 +47,23 @@ func (c *Chunk) AppendImage(e *section.Encoder) {
 		section.Array(e, c.valid[:(c.n+63)/64])
 	}
 	c.appendValues(e)
+}
+
+// imageForm returns a copy of c as images have it. What had to be decoded for that is on the Go heap.
+func (c *Chunk) imageForm() *Chunk {
+	if c.packedInstants() {
+		return c.inSeconds(memory.DefaultAllocator)
+	}
+	d := *c
+	switch c.enc {
+	case Scaled:
+		values := make([]float64, c.n)
+		c.expandFloats(values)
+		d.enc, d.width, d.data = Floats, 8, bytesOf(values)
+	case Sets:
+		d.width = setsImageWidth
+	}
+	return &d
 }
 
 func (c *Chunk) appendValues(e *section.Encoder) {
@@ -93,7 +112,10 @@ func ReadChunk(d *section.Decoder, a *slab.Arena, t schema.Type, dict *Dict, n i
 		c.Free()
 		return nil
 	}
-	c.toMemoryForm()
+	if c.enc == Floats {
+		c.scaleFloats()
+	}
+	c.packInstants()
 	return c
 }
 

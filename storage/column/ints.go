@@ -162,6 +162,9 @@ func (c *Chunk) setInt(i int, v int64) {
 		}
 		c.unConst(v)
 	}
+	if c.packedInstants() && !c.fits(v) {
+		c.unpackInstants()
+	}
 	if !c.fits(v) {
 		c.widen(v)
 	}
@@ -171,6 +174,7 @@ func (c *Chunk) setInt(i int, v int64) {
 	}
 	c.put(i, v)
 	c.note(v)
+	c.packInstants()
 	if c.hist == nil && c.enc == Codes && c.width == 1 && c.n == histogramRows {
 		c.makeHistogram()
 	}
@@ -236,7 +240,7 @@ func (c *Chunk) startValid(i int) {
 // unConst writes a Const out, in an encoding that has room for v too.
 func (c *Chunk) unConst(v int64) {
 	k := c.base
-	c.encodeFor(min(k, v), max(k, v), false, k%1000 != 0 || v%1000 != 0)
+	c.encodeFor(min(k, v), max(k, v), false)
 	c.reserve(c.n)
 	for i := range c.n {
 		if !c.Null(i) {
@@ -293,18 +297,18 @@ func floorDiv(v, d int64) int64 {
 // one block), and the zone map is exact after it.
 func (c *Chunk) widen(v int64) {
 	old := *c
-	lo, hi, fractions := v, v, v%1000 != 0
+	lo, hi := v, v
 	c.zone = false
 	for i := range old.n {
 		if !old.Null(i) {
 			x := old.Int(i)
-			lo, hi, fractions = min(lo, x), max(hi, x), fractions || x%1000 != 0
+			lo, hi = min(lo, x), max(hi, x)
 			c.note(x)
 		}
 	}
 	c.data, c.ms, c.hist = nil, nil, nil
 	c.sketch.free(c.alloc)
-	c.encodeFor(lo, hi, v == lo, fractions)
+	c.encodeFor(lo, hi, v == lo)
 	c.reserve(old.n)
 	for i := range old.n {
 		if !old.Null(i) {
@@ -317,9 +321,8 @@ func (c *Chunk) widen(v int64) {
 }
 
 // encodeFor chooses base and width for values from lo to hi. With slack the unused part of the range is
-// split evenly below and above, so that values that keep falling do not cost an encoding each. fractions
-// says of a TIMESTAMP that some value is no whole second.
-func (c *Chunk) encodeFor(lo, hi int64, slack, fractions bool) {
+// split evenly below and above, so that values that keep falling do not cost an encoding each.
+func (c *Chunk) encodeFor(lo, hi int64, slack bool) {
 	switch c.typ.Kind {
 	case schema.KindText:
 		c.enc, c.base, c.width = Codes, 0, widthOf(uint64(hi))
@@ -328,21 +331,12 @@ func (c *Chunk) encodeFor(lo, hi int64, slack, fractions bool) {
 		}
 		return
 	case schema.KindTimestamp:
-		if !suitsMilliseconds(lo, hi, fractions) {
-			c.encodeTime(lo, hi, slack)
-			return
-		}
+		c.encodeTime(lo, hi, slack)
+		return
 	}
-	c.enc, c.secs = Narrow, false
+	c.enc = Narrow
 	c.width = widthOf(uint64(hi) - uint64(lo))
 	c.base = baseFor(lo, uint64(hi)-uint64(lo), c.width, slack, math.MinInt64)
-}
-
-// suitsMilliseconds says whether instants from lo to hi take less memory as milliseconds over a base than as seconds with
-// their fractions beside them. So it is with created_at, since the contacts of a chunk are created one after the other.
-func suitsMilliseconds(lo, hi int64, fractions bool) bool {
-	width := widthOf(uint64(hi) - uint64(lo))
-	return width < 4 || width == 4 && fractions
 }
 
 // encodeTime chooses seconds in 32 bits, or milliseconds in 64 if that is not enough.

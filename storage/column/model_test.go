@@ -217,7 +217,10 @@ func gen(r *rand.Rand, t schema.Type, d *Dict, phase int, wholeSeconds bool) cel
 		v.i &= 1
 	case schema.KindTimestamp:
 		if spans := []int64{1 << 7, 1 << 15, 1 << 30, 1 << 30, 1 << 36, 1 << 40}; phase < len(spans) {
-			v.i = 1_700_000_000_000 + r.Int64N(spans[phase]) - r.Int64N(spans[phase])
+			v.i = 1_700_000_000_000 + r.Int64N(spans[phase])
+			if phase > 2 && r.IntN(4) == 0 { // below the base
+				v.i -= spans[phase]
+			}
 			if phase < 4 && wholeSeconds {
 				v.i -= v.i % 1000
 			}
@@ -378,15 +381,14 @@ func TestEncodingsOfInstants(t *testing.T) {
 		values []int64
 		bytes  int
 	}{
-		{[]int64{now + 1, now + 256}, 1},
-		{[]int64{now, now + 65_000}, 2},
-		{[]int64{-1, 65_534}, 2},
+		{[]int64{now + 1, now + 255}, 1},
+		{[]int64{now + 1, now + 256, now + 65_000}, 2},
+		{[]int64{-1, 64_535}, 2},
 		{[]int64{now, now + 66_000}, 4},
 		{[]int64{now + 1, now, now + 49*day}, 4},
 		{[]int64{now + 1, now, now + 50*day}, 6},
-		{[]int64{now, now + 1000*day}, 4},
-		{[]int64{math.MaxInt64 - 1, math.MaxInt64}, 1},
-		{[]int64{math.MinInt64, math.MinInt64 + 1}, 1},
+		{[]int64{now + 1, now + 2, now - 1}, 6},
+		{[]int64{math.MaxInt64 - 1, math.MaxInt64}, 6},
 		{[]int64{now, math.MaxInt64}, 8},
 	} {
 		f := newFixture(schema.Type{Kind: schema.KindTimestamp})
@@ -397,6 +399,29 @@ func TestEncodingsOfInstants(t *testing.T) {
 		for _, chunk := range []*Chunk{f.c, f.restored()} {
 			if bytes := chunk.Width() + 2*min(len(chunk.MS()), 1); bytes != c.bytes {
 				t.Errorf("%v take %d bytes each, want %d", c.values, bytes, c.bytes)
+			}
+		}
+	}
+}
+
+// TestRestoringLeavesNoTrace writes the same values to two chunks, of which one is read from its image now and then.
+func TestRestoringLeavesNoTrace(t *testing.T) {
+	seed := testSeed()
+	r := rand.New(rand.NewPCG(seed, 0))
+	for round := range 400 {
+		typ := schema.Type{Kind: []schema.Kind{schema.KindTimestamp, schema.KindFloat}[round%2]}
+		f, twin := newFixture(typ), newFixture(typ)
+		twin.arena, twin.c = f.arena, New(f.arena, typ, nil)
+		for step := range 40 {
+			i, v := r.IntN(4), gen(r, typ, nil, step/5, round%8 == 0)
+			f.put(i, v)
+			twin.put(i, v)
+			twin.c = twin.restored()
+			var want, got section.Encoder
+			f.c.AppendImage(&want)
+			twin.c.AppendImage(&got)
+			if !bytes.Equal(got.B, want.B) {
+				t.Fatalf("seed %d: the images of %v differ after step %d", seed, typ, step)
 			}
 		}
 	}

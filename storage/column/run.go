@@ -77,6 +77,7 @@ func appendSome[T int64 | uint32](c *Chunk, vals []T, at int, present Present) i
 		c.note(hi)
 	}
 	c.grown(n, at, present)
+	c.packInstants()
 	return n
 }
 
