@@ -1,6 +1,8 @@
 package storage
 
 import (
+	"unsafe"
+
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -11,7 +13,8 @@ type Stats struct {
 	IDs, Index, Live              int64
 	Attributes                    []AttributeStats // the hidden ones of static segments come last
 	Events                        []EventStats     // ascending by id
-	Arena                         int64            // all that the shard holds, what only pins keep included
+	Dropped                       int64            // events of dropped types that are yet to be freed
+	Arena                         int64            // all that the shard holds outside the Go heap, what only pins keep included
 	Pinned                        int64            // what only pins keep
 	Pins                          int
 }
@@ -48,11 +51,17 @@ func (s *Shard) Totals() Totals {
 	return t
 }
 
+// Headers lie on the Go heap. They are most of a small shard.
+const (
+	chunkHeader = int64(unsafe.Sizeof(column.Chunk{}))
+	dictHeader  = int64(unsafe.Sizeof(column.Dict{}))
+)
+
 // Stats returns where the shard's memory goes. It needs the latch that a reader needs.
 func (s *Shard) Stats() Stats {
 	st := Stats{Contacts: s.alive, Rows: s.rows, Unswept: s.Unswept(), Free: len(s.free), Index: s.index.bytes(), Pins: s.arena.Pins()}
 	for c := range s.ids {
-		st.IDs += s.ids[c].values.Bytes()
+		st.IDs += chunkHeader + s.ids[c].values.Bytes()
 		st.Live += int64(cap(s.live[c].words)) * 8
 	}
 	for k := range s.cols {
@@ -65,6 +74,7 @@ func (s *Shard) Stats() Stats {
 		id := s.schema.Events[i].ID
 		st.Events = append(st.Events, EventStats{id, s.Events.Events(id), s.Events.Bytes(id)})
 	}
+	st.Dropped = s.store.DroppedBytes()
 	st.Arena, st.Pinned = s.arena.Used()
 	return st
 }
@@ -73,12 +83,12 @@ func (col *attrColumn) stats() AttributeStats {
 	st := AttributeStats{ID: col.id, Encodings: map[column.Encoding]int{}}
 	for _, c := range col.chunks {
 		if c != nil {
-			st.Values += c.Bytes()
+			st.Values += chunkHeader + c.Bytes()
 			st.Encodings[c.Enc()]++
 		}
 	}
 	if col.dict != nil {
-		st.Dict, st.Entries = col.dict.Bytes(), col.dict.Len()
+		st.Dict, st.Entries = dictHeader+col.dict.Bytes(), col.dict.Len()
 	}
 	return st
 }

@@ -82,7 +82,7 @@ func (n *Node) usage(sch *schema.Schema, all shareStats) []Usage {
 		st.IDs += one.IDs
 		st.Index += one.Index
 		st.Live += one.Live
-		st.Arena += one.Arena
+		st.Dropped += one.Dropped
 		st.Pinned += one.Pinned
 		for _, a := range one.Attributes {
 			values[a.ID] += a.Values
@@ -126,11 +126,21 @@ func (n *Node) usage(sch *schema.Schema, all shareStats) []Usage {
 		}
 		out = append(out, Usage{part, t.Name, held.Table(t.ID).Bytes()})
 	}
-	kept, cached := all.Leaves, all.Live
-	if cached > 0 {
-		out = append(out, Usage{"live segments", "events by contact", cached})
+	if st.Dropped > 0 {
+		out = append(out, Usage{"event", "(dropped)", st.Dropped})
 	}
-	return append(out, Usage{"kept answers", "", kept}, Usage{"kept by pins", "", st.Pinned}, Usage{"total", "", st.Arena + kept + cached})
+	if all.Live > 0 {
+		out = append(out, Usage{"live segments", "events by contact", all.Live})
+	}
+	return withTotal(append(out, Usage{"kept answers", "", all.Leaves}, Usage{"kept by pins", "", st.Pinned}))
+}
+
+func withTotal(parts []Usage) []Usage {
+	total := Usage{Part: "total"}
+	for _, p := range parts {
+		total.Bytes += p.Bytes
+	}
+	return append(parts, total)
 }
 
 // Leaves says what the answers that the node keeps have done and take.

@@ -27,6 +27,14 @@ func (v *View) Bytes(event schema.EventID) int64 {
 	return total
 }
 
+// DroppedBytes returns the memory of dropped event types that is yet to be given back.
+func (s *Store) DroppedBytes() (total int64) {
+	for _, t := range s.doomed {
+		total += t.bytes()
+	}
+	return total
+}
+
 func (t *Tile) bytes() int64 {
 	total := int64(unsafe.Sizeof(*t)) + int64(cap(t.starts))*4 + int64(cap(t.blocks))*int64(unsafe.Sizeof(Block{}))
 	for _, b := range t.blocks {
