@@ -292,6 +292,13 @@ func (s *Shard) Totals() storage.Totals {
 	return s.st.Totals()
 }
 
+// NeedsMaintain says whether a Maintain at this stamp (ms) would remove something or give memory back.
+func (s *Shard) NeedsMaintain(stamp int64) bool {
+	s.latch.RLock()
+	defer s.latch.RUnlock()
+	return !s.closed && s.st.NeedsMaintain(stamp)
+}
+
 // Stats returns where the shard's memory goes.
 func (s *Shard) Stats() storage.Stats {
 	s.latch.RLock()

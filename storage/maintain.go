@@ -29,6 +29,12 @@ type maintainStep struct {
 	tx    *tile.Tx
 }
 
+// NeedsMaintain says whether a Maintain at this stamp (ms) would remove something or give memory back. It needs the latch
+// that a reader needs.
+func (s *Shard) NeedsMaintain(stamp int64) bool {
+	return s.Unswept() > 0 || s.store.NeedsMaintain(stamp)
+}
+
 func (p *Prepared) maintain(c *change.Maintain) error {
 	st := &maintainStep{sweep: p.s.sweep, dead: p.s.dead, seen: len(p.s.dead), tx: p.tx}
 	for range maintainSweeps {

@@ -152,6 +152,7 @@ type state struct {
 type Catalog struct {
 	mu         sync.RWMutex
 	st         state
+	revision   uint64           // see Revision
 	byProducer map[uint64]*Load // the loads of st
 	// rows are those of the tables of each base. The inner maps are never changed, only replaced.
 	rows map[schema.BaseID]map[schema.TableID]*tables.Table
@@ -192,6 +193,13 @@ func (c *Catalog) Bases() []*schema.Schema {
 		all = append(all, c.st.Bases[name])
 	}
 	return all
+}
+
+// Revision returns a number that rises whenever a schema may have changed. It counts in this process only.
+func (c *Catalog) Revision() uint64 {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	return c.revision
 }
 
 // Apply applies one command. It answers a Result, or an error if it refuses, which changes nothing. A command that it does
@@ -236,6 +244,7 @@ func (c *Catalog) apply(index uint64, in *Command) (Result, error) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.revision++
 	return c.applyLocked(index, in)
 }
 

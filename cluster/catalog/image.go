@@ -111,6 +111,7 @@ func (c *Catalog) Restore(r io.Reader) error {
 	defer c.mu.Unlock()
 	fresh.st.Principals.Succeed(&c.st.Principals)
 	c.st, c.byProducer, c.rows = fresh.st, fresh.byProducer, fresh.rows
+	c.revision++
 	return nil
 }
 

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sync"
 	"time"
 
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/feed"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
@@ -123,6 +125,24 @@ func isDone(f *replica.Future) bool {
 	}
 }
 
+// liveBases remembers which bases have live segments, so that the others cost nothing until the catalog changes.
+type liveBases struct {
+	mu       sync.Mutex
+	revision uint64
+	bases    []*schema.Schema
+}
+
+// of returns the bases of a catalog that have live segments. The slice is read only.
+func (l *liveBases) of(cat *catalog.Catalog) []*schema.Schema {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if revision := cat.Revision(); revision != l.revision { // read before the bases, so that no change is missed
+		l.revision = revision
+		l.bases = slices.DeleteFunc(cat.Bases(), func(sch *schema.Schema) bool { return !live.Any(sch) })
+	}
+	return l.bases
+}
+
 // tendsLive says whether this node should bring a base's live segments up to date now. To wait for a group without a leader would hold
 // up the changes of all schemas.
 func (n *Node) tendsLive(sch *schema.Schema) bool {
@@ -132,7 +152,7 @@ func (n *Node) tendsLive(sch *schema.Schema) bool {
 // followTables brings rows of look-ups and lists to the groups, and whatever else they have missed. What fails is tried again, and
 // refresh logs it.
 func (u *upkeep) followTables() {
-	for _, sch := range u.n.cat.Bases() {
+	for _, sch := range u.live.of(u.n.cat) {
 		if u.n.tendsLive(sch) {
 			_ = u.n.syncLive(u.ctx, sch, nil)
 		}
@@ -157,7 +177,7 @@ type liveSegment struct {
 // multiples of REFRESH.
 func (u *upkeep) refresh(before map[liveSegment]renewal) map[liveSegment]renewal {
 	renewed := map[liveSegment]renewal{}
-	for _, sch := range u.n.cat.Bases() {
+	for _, sch := range u.live.of(u.n.cat) {
 		if !u.n.tendsLive(sch) {
 			continue
 		}

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"sync"
 
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
@@ -102,11 +103,19 @@ func (img *groupImage) writeLives(w io.Writer) error {
 	return nil
 }
 
+// pieceBuffers spares each of a group's many small shards a buffer that is far larger than its image.
+var pieceBuffers = sync.Pool{New: func() any { return bufio.NewWriterSize(nil, maxPiece) }}
+
 func writeShard(w io.Writer, base schema.BaseID, write func(io.Writer) error) error {
 	if _, err := w.Write(binary.LittleEndian.AppendUint32(nil, uint32(base))); err != nil {
 		return err
 	}
-	pieces := bufio.NewWriterSize(pieceWriter{w}, maxPiece)
+	pieces := pieceBuffers.Get().(*bufio.Writer)
+	pieces.Reset(pieceWriter{w})
+	defer func() {
+		pieces.Reset(nil)
+		pieceBuffers.Put(pieces)
+	}()
 	if err := write(pieces); err != nil {
 		return fmt.Errorf("write the image of base %d: %w", base, err)
 	}
@@ -296,7 +305,7 @@ func readBases(r io.Reader, what string, f func(schema.BaseID) error) error {
 
 func (m *machine) readShard(r io.Reader, base schema.BaseID) error {
 	pieces := &pieceReader{r: r}
-	s, err := engine.ReadShard(m.alloc, bufio.NewReaderSize(pieces, 1<<16))
+	s, err := engine.ReadShard(m.alloc, bufio.NewReader(pieces))
 	if err != nil {
 		return fmt.Errorf("base %d: %w", base, err)
 	}

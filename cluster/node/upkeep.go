@@ -25,6 +25,8 @@ type upkeep struct {
 	due    map[target]bool
 	imaged bool // images are asked for
 	wake   chan struct{}
+
+	live liveBases
 }
 
 // target is one shard.
@@ -115,12 +117,16 @@ func (u *upkeep) run() {
 // housekeep does what is due. What is refused stays due until the next tick.
 func (u *upkeep) housekeep() {
 	for _, t := range u.takeDue() {
-		if t.group.sm.shard(t.base) == nil || u.n.local(t.group.id) != t.group {
+		s := t.group.sm.shard(t.base)
+		if s == nil || u.n.local(t.group.id) != t.group {
 			continue // dropped or moved meanwhile
 		}
 		if !t.group.Leads() { // another node does it, or this one when it leads again
 			u.later(t.group, t.base)
 			continue
+		}
+		if !s.NeedsMaintain(u.n.keep.now(u.n.cfg.Clock(), u.n.cfg.Elapsed())) {
+			continue // a proposal costs an fsync and leads to an image, and small bases have thousands of shards
 		}
 		if _, err := u.n.maintain(u.ctx, t); err != nil && u.ctx.Err() == nil {
 			u.n.cfg.Logger.Warn("housekeeping was refused; it is tried again in a minute", "group", t.group.Name(), "err", err)

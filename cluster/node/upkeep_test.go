@@ -95,3 +95,20 @@ func TestEventsAreTidied(t *testing.T) {
 		t.Errorf("%d bytes, %d after the tick", before, after)
 	}
 }
+
+// TestIdleShardsWriteNothing: a shard with nothing to remove or give back costs no entry of the log.
+func TestIdleShardsWriteNothing(t *testing.T) {
+	n := open(t, Config{})
+	sch := withEvent(t, n, 1)
+	ch := events(sch, 10)
+	clear(ch.Parts[0].(*change.Track).Times) // long ago, so that their block is sealed
+	if _, err := n.Write(t.Context(), sch, ch, Batch{}); err != nil {
+		t.Fatal(err)
+	}
+	g := n.local(0)
+	before := g.Reached()
+	u := &upkeep{n: n, ctx: t.Context(), due: map[target]bool{{g, sch.Base}: true}}
+	if u.housekeep(); g.Reached() != before || len(u.due) != 0 {
+		t.Errorf("the log went from %v to %v, and %d shards stay due", before, g.Reached(), len(u.due))
+	}
+}

@@ -2,6 +2,7 @@ package tile
 
 import (
 	"math/bits"
+	"slices"
 
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
@@ -44,6 +45,36 @@ func (tx *Tx) Maintain(stamp int64, budget int) (left bool) {
 		}
 	}
 	return budget <= 0
+}
+
+// NeedsMaintain says whether Maintain at this stamp (ms) would remove events or give memory back. It is for a reader of
+// the store's own view.
+func (s *Store) NeedsMaintain(stamp int64) bool {
+	if len(s.doomed) > 0 || s.indexed {
+		return true
+	}
+	for i := range s.types {
+		t := &s.types[i]
+		for c, tile := range t.tiles {
+			if tile != nil && (t.expired(c, stamp) || tile.untidy(stamp) && tile.worthTidying(t.info, stamp)) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// worthTidying says whether tidy would merge or shrink a block.
+func (t *Tile) worthTidying(info *typeInfo, stamp int64) bool {
+	d := draft{starts: t.starts, blocks: t.blocks}
+	for i := max(0, after(t.starts, t.todo)-1); i < len(t.blocks); i++ {
+		if h := t.blocks[i].h; h.max <= stamp-sealAfter {
+			if from, to, _ := d.family(i, stamp); to-from > 1 || h.wasteful(info) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // Expired calls f for every tile that Maintain removed events from.
@@ -241,7 +272,9 @@ func (tx *Tx) tidy(d *draft, stamp int64, budget int) int {
 			i = from
 			continue
 		}
-		tx.shrink(d, i)
+		if h.wasteful(d.info) {
+			tx.replace(d, i, tx.combine(d, h.span, h.k, source{h: h}))
+		}
 		i++
 	}
 	d.todo = todo
@@ -297,14 +330,8 @@ func (tx *Tx) merge(d *draft, from, to int, k uint8) int {
 	return int(g.n)
 }
 
-// shrink writes a block anew if that gives memory back or it has values of dropped properties.
-func (tx *Tx) shrink(d *draft, i int) {
-	h := d.blocks[i].h
-	worth := slab.Size(h.bytesFor(int(h.n))) < len(h.bytes())
-	for _, l := range h.laneList() {
-		worth = worth || d.info.props[l.slot].dropped
-	}
-	if worth {
-		tx.replace(d, i, tx.combine(d, h.span, h.k, source{h: h}))
-	}
+// wasteful says whether a block would take less memory if it were written anew, or has values of dropped properties.
+func (h *header) wasteful(info *typeInfo) bool {
+	return slab.Size(h.bytesFor(int(h.n))) < len(h.bytes()) ||
+		slices.ContainsFunc(h.laneList(), func(l lane) bool { return info.props[l.slot].dropped })
 }

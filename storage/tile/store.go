@@ -73,6 +73,8 @@ type Store struct {
 	index  indexCache
 	ids    map[tileKey]*idTable // of types with an ID
 	scr    *scratch             // while a Tx is open or an image is read
+
+	indexed bool // index, which is the writer's alone, held something at the last Commit
 }
 
 // New returns a store without event types. All its memory comes from the arena.

@@ -157,6 +157,13 @@ func (w *world) sweep() {
 
 func (w *world) maintain() {
 	stamp := int64(1_700_000_000_000) + w.rng.Int64N(500*day)
+	needed, before := w.s.NeedsMaintain(stamp), w.blocks()
+	excused := w.s.indexed || len(w.s.doomed) > 0 // these are no blocks of a tile
+	defer func() {
+		if changed := !slices.Equal(before, w.blocks()); changed != needed && !excused {
+			w.t.Fatalf("Maintain was needed: %v, and changed blocks: %v", needed, changed)
+		}
+	}()
 	for left, rounds := true, 0; left; rounds++ {
 		w.do(func(tx *Tx) { left = tx.Maintain(stamp, 1+w.rng.IntN(3000)) })
 		if rounds > 100_000 {
@@ -168,6 +175,18 @@ func (w *world) maintain() {
 			w.events[e.ID] = slices.DeleteFunc(w.events[e.ID], func(ev event) bool { return ev.ms <= stamp-e.Keep.Milliseconds() })
 		}
 	}
+}
+
+// blocks returns the blocks of all tiles.
+func (w *world) blocks() (all []Block) {
+	for i := range w.s.types {
+		for _, tile := range w.s.types[i].tiles {
+			if tile != nil {
+				all = append(all, tile.blocks...)
+			}
+		}
+	}
+	return all
 }
 
 // changeSchema drops or adds a property or a type, or changes a retention.

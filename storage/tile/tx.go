@@ -173,6 +173,7 @@ func (tx *Tx) Commit() {
 	s.freeDoomed(freeAtCommit)
 	total, _ := s.arena.Used()
 	s.index.trim(total)
+	s.indexed = len(s.index.byBlock) > 0
 	s.giveScratch()
 	s.tx = nil
 }
