@@ -1,5 +1,7 @@
 package column
 
+import "github.com/musterdb/muster/storage/kernel"
+
 // ReadInts sets dst to what Int returns of the rows from `from` on, which must lie below Len. The values of null rows
 // mean nothing.
 func (c *Chunk) ReadInts(dst []int64, from int) {
@@ -21,13 +23,15 @@ func (c *Chunk) ReadInts(dst []int64, from int) {
 func (c *Chunk) readNarrow(dst []int64, from int) {
 	switch c.width {
 	case 1:
-		addBase(dst, c.U8()[from:], c.base)
+		kernel.Widen8(dst, c.U8()[from:][:len(dst)], c.base)
 	case 2:
-		addBase(dst, c.U16()[from:], c.base)
+		kernel.Widen16(dst, c.U16()[from:][:len(dst)], c.base)
 	case 4:
-		addBase(dst, c.U32()[from:], c.base)
+		kernel.Widen32(dst, c.U32()[from:][:len(dst)], c.base)
 	default:
-		addBase(dst, c.U64()[from:], c.base)
+		for i, raw := range c.U64()[from:][:len(dst)] {
+			dst[i] = c.base + int64(raw)
+		}
 	}
 	if !c.secs {
 		return
@@ -39,12 +43,6 @@ func (c *Chunk) readNarrow(dst []int64, from int) {
 		for i, ms := range c.ms[from:][:len(dst)] {
 			dst[i] += int64(ms)
 		}
-	}
-}
-
-func addBase[T uint8 | uint16 | uint32 | uint64](dst []int64, raw []T, base int64) {
-	for i, v := range raw[:len(dst)] {
-		dst[i] = base + int64(v)
 	}
 }
 
