@@ -50,23 +50,7 @@ func (a *aggregate) lastOfFew(w *Worker, s *Source, times []int64, seen []uint64
 func (a *aggregate) lastOfAll(w *Worker, s *Source, times []int64, seen []uint64) {
 	t, win := w.view.Tile(a.sel.events[0], s.chunk), a.lifeWindow()
 	life := t.Life()
-	secs, ms := life.LastSeconds(), life.LastMS()
-	if rows := life.Rows(); rows != nil {
-		for i, r := range rows {
-			if int(r) < s.n {
-				times[r] = int64(secs[i])*1000 + msAt(ms, i)
-			}
-		}
-	} else {
-		for i := range times {
-			times[i] = int64(secs[i]) * 1000
-		}
-		if ms != nil {
-			for i := range times {
-				times[i] += int64(ms[i])
-			}
-		}
-	}
+	life.ReadLast(times)
 	defer w.Release(w.Mark())
 	bits, alive := w.RowBits(), w.alive(s.chunk)
 	setByLife(w, life, win.From, alive, s.n, bits)

@@ -284,39 +284,41 @@ func lifeCost(l *tile.Life, n int) int {
 	return n / 8
 }
 
-// setByLife sets the rows of alive whose last event is at or after from, and maybe others of them that are not alive.
+// setByLife sets the rows of alive whose last event is at or after from, and maybe others of them that are not alive. The
+// unit of a row's last event decides, but for the rows of the unit in which the window begins.
 func setByLife(w *Worker, l *tile.Life, from int64, alive []uint64, n int, bits *[kernel.RowWords]uint64) {
+	if from > l.MaxTime() {
+		return
+	}
 	if l.Rows() != nil {
 		setListedByLife(l, from, bits)
 		return
 	}
-	secs, ms := l.LastSeconds(), l.LastMS()
-	edge := scan.FloorDiv(from, 1000)
 	defer w.Release(w.Mark())
-	out := w.Words(n)
+	later, edge := w.Words(n), w.Words(n)
 	if from <= 0 {
-		positive(out, l, n)
-		kernel.Or(bits[:len(out)], out)
+		kernel.Range8(later, l.Units()[:n], 1, math.MaxUint8)
+		kernel.Or(bits[:len(later)], later)
 		return
 	}
-	if ms == nil {
-		edge = scan.CeilDiv(from, 1000)
-	}
-	if edge > math.MaxUint32 || setByUnits(w, l, from, edge, alive, n, bits) {
-		return
-	}
-	if from <= edge*1000 {
-		kernel.Range32(out, secs[:n], uint32(edge), math.MaxUint32)
-	} else {
-		at := w.Words(n)
-		kernel.Edges32(out, at, secs[:n], uint32(edge), math.MaxUint32)
-		for i := range scan.RowsOf(at) {
-			if int64(secs[i]) == edge && msAt(ms, i) < from-edge*1000 {
-				out[i>>6] &^= 1 << (i & 63)
-			}
+	second := uint32(from / 1000)
+	unit, hasOffsets := l.Unit(second)
+	kernel.Split8(later, edge, l.Units()[:n], unit)
+	kernel.Or(bits[:len(later)], later)
+	kernel.And(edge, alive)
+	rows, few := w.EdgeRows(edge, n)
+	if !few {
+		if hasOffsets { // they leave the rows of one second to be looked at
+			unsure := w.Words(n)
+			kernel.Edges16(later, unsure, l.Offsets()[:n], uint16(second), math.MaxUint16)
+			kernel.And(later, edge)
+			kernel.AndNot(later, unsure)
+			kernel.Or(bits[:len(later)], later)
+			kernel.And(edge, unsure)
 		}
+		rows = w.ListRows(edge)
 	}
-	kernel.Or(bits[:len(out)], out)
+	l.MarkSince(bits, rows, from)
 }
 
 // setListedByLife is setByLife where the rows with events are listed. Whether a row is in the window cannot be predicted,
@@ -334,52 +336,11 @@ func setListedByLife(l *tile.Life, from int64, bits *[kernel.RowWords]uint64) {
 	}
 }
 
-// setByUnits is setByLife by the units of each row's last event: only rows in the unit in which the window begins
-// look at the time. It says whether that is the way: the window begins within the units, and not where very many
-// events lie.
-func setByUnits(w *Worker, l *tile.Life, from, edge int64, alive []uint64, n int, bits *[kernel.RowWords]uint64) bool {
-	u, ok := l.Unit(uint32(edge))
-	if !ok {
-		return false
-	}
-	later, at := w.Words(n), w.Words(n)
-	kernel.Split8(later, at, l.Units()[:n], u)
-	kernel.And(at, alive)
-	rows, few := w.EdgeRows(at, n)
-	if !few {
-		return false
-	}
-	kernel.Or(bits[:len(later)], later)
-	secs, ms := l.LastSeconds(), l.LastMS()
-	for _, r := range rows {
-		// With no branch on what was read but for the one that is hardly ever taken, many reads are under way at once.
-		t := int64(secs[r])
-		if t == edge && msAt(ms, int(r)) < from-edge*1000 {
-			t--
-		}
-		bits[r>>6] |= (uint64(t-edge)>>63 ^ 1) << (r & 63)
-	}
-	return true
-}
-
 func msAt(ms []uint16, i int) int64 {
 	if ms == nil {
 		return 0
 	}
 	return int64(ms[i])
-}
-
-// positive finds the rows that have events at all.
-func positive(out []uint64, l *tile.Life, n int) {
-	c8, c16, c32 := l.Counts()
-	switch {
-	case c8 != nil:
-		kernel.Range8(out, c8[:n], 1, math.MaxUint8)
-	case c16 != nil:
-		kernel.Range16(out, c16[:n], 1, math.MaxUint16)
-	default:
-		kernel.Range32(out, c32[:n], 1, math.MaxUint32)
-	}
 }
 
 // mostEvents returns a number that no row's count of a selector's events in a window exceeds.

@@ -303,8 +303,11 @@ func (d *didNode) existsFew(w *Worker, s *Source, out []uint64) {
 			continue
 		}
 		life, from := t.Life(), d.sel.from(e, d.win)
-		if from <= 0 && life.Rows() == nil { // who has none is known from the time where no event is at 0
-			from = t.Start()
+		if life.MaxTime() <= d.win.To {
+			for i := range seen {
+				out[i] |= life.AnySince(s.rows[i<<6:min(i<<6+64, len(s.rows))], from)
+			}
+			continue
 		}
 		times := w.lasts[:len(s.rows)+63]
 		for i := range seen {

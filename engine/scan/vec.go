@@ -143,8 +143,13 @@ func (w *Stack) EdgeRows(at []uint64, n int) (rows []uint16, few bool) {
 	if kernel.Count(at) > n/16 {
 		return nil, false
 	}
-	w.edge = kernel.AppendRows(w.edge[:0], at)
-	return w.edge, true
+	return w.ListRows(at), true
+}
+
+// ListRows returns the rows whose bits are set. They last until the next call of it or of EdgeRows.
+func (w *Stack) ListRows(set []uint64) []uint16 {
+	w.edge = kernel.AppendRows(w.edge[:0], set)
+	return w.edge
 }
 
 func testBits(out []uint64, c *column.Chunk, s Span) Verdict {

@@ -50,35 +50,30 @@ func (c *census) add(rows []uint16, times []int64) (first, last int64) {
 // life returns the lifetime columns of what was counted, as mergeLife does. ms says whether some time may have
 // milliseconds.
 func (c *census) life(tx *Tx, ms bool) *Life {
-	n, most := 0, uint64(0) // the word with the greatest count is the greatest
+	n, latest, most := 0, uint64(0), uint64(0) // the word with the greatest count is the greatest
 	for _, w := range c {
 		n += int(min(w, 1))
-		most = max(most, w)
+		latest, most = max(latest, w&censusTime), max(most, w)
 	}
 	if n == 0 {
 		return nil
 	}
 	top := uint32(most >> censusShift)
 	ms = ms && slices.ContainsFunc(c[:], func(w uint64) bool { return w&censusTime%1000 != 0 })
-	l := tx.newLife(n, ms, top)
+	l := tx.newLife(n, ms, top, int64(latest))
 	l.n, l.maxCount = n, top
 	words := c[:]
 	if l.rows != nil {
 		words = c.list(l.rows)
 	}
-	latest := uint64(0)
 	for i, w := range words {
-		l.last[i] = uint32(w & censusTime / 1000)
-		latest = max(latest, w&censusTime)
-	}
-	l.maxTime = int64(latest)
-	for i := range l.ms {
-		l.ms[i] = uint16(words[i] & censusTime % 1000)
+		if w != 0 {
+			l.setLast(i, int64(w&censusTime))
+		}
 	}
 	countAll(l.c8, words)
 	countAll(l.c16, words)
 	countAll(l.c32, words)
-	l.settleUnits()
 	return l
 }
 
@@ -101,12 +96,28 @@ func countAll[T uint8 | uint16 | uint32](counts []T, words []uint64) {
 	}
 }
 
-// lifeOf makes the lifetime columns of a tile of which all blocks were counted.
-func (r *imageReader) lifeOf(tx *Tx, t *Tile) *Life {
-	if t.n > censusMost || t.object {
+// censusFrom is the number of events from which a census, with its passes over all rows, costs less than sumLife.
+const censusFrom = 4096
+
+// censusFor returns an empty census for a tile, or nil if sumLife is to count its events.
+func (r *imageReader) censusFor(t *Tile) *census {
+	switch {
+	case t.n < censusFrom || t.n > censusMost || t.object:
+		return nil
+	case r.census == nil:
+		r.census = new(census)
+	default:
+		clear(r.census[:])
+	}
+	return r.census
+}
+
+// lifeOf makes the lifetime columns of a tile; c is nil or has counted all its blocks.
+func (t *Tile) lifeOf(tx *Tx, c *census) *Life {
+	if c == nil {
 		return t.sumLife(tx)
 	}
-	return r.census.life(tx, slices.ContainsFunc(t.blocks, func(b Block) bool { return b.h.resw > 0 }))
+	return c.life(tx, slices.ContainsFunc(t.blocks, func(b Block) bool { return b.h.resw > 0 }))
 }
 
 // sumLife makes the lifetime columns of any tile.

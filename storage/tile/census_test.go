@@ -23,13 +23,13 @@ func TestCensus(t *testing.T) {
 				w.do(func(tx *Tx) { w.append(tx, e, b) })
 				tile := w.s.Tile(e.ID, 0)
 				tx := w.s.Begin()
-				ir := &imageReader{s: w.s}
+				counted, times := new(census), []int64(nil)
 				for _, b := range tile.blocks {
-					if first, last := ir.census.add(b.h.rows(), b.h.times(&ir.times)); first != b.h.min || last != b.h.max {
+					if first, last := counted.add(b.h.rows(), b.h.times(&times)); first != b.h.min || last != b.h.max {
 						t.Errorf("a block from %d to %d, want %d to %d", first, last, b.h.min, b.h.max)
 					}
 				}
-				got, want := ir.lifeOf(tx, tile), tile.sumLife(tx)
+				got, want := tile.lifeOf(tx, counted), tile.sumLife(tx)
 				got.mem, want.mem = nil, nil
 				if !reflect.DeepEqual(got, want) {
 					t.Errorf("%s", fmt.Sprintf("%d events of %d rows, times of %d ms: %d rows with events, want %d", n, rows, step, got.n, want.n))

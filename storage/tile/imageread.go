@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"math/bits"
+	"slices"
 	"time"
 
 	"github.com/musterdb/muster/storage/column"
@@ -48,7 +49,7 @@ type imageReader struct {
 	p    []byte // what is left of the payload
 	bad  string // why the section is damaged; the first reason stays
 
-	census census
+	census *census
 	times  []int64
 }
 
@@ -270,12 +271,12 @@ func (r *imageReader) readTile() {
 		}
 		end = h.spanEnd()
 	}
-	clear(r.census[:])
+	counted := r.censusFor(tile)
 	for _, b := range tile.blocks {
-		r.checkTimes(b.h)
+		r.checkTimes(b.h, counted)
 	}
 	if r.bad == "" {
-		tile.life = r.lifeOf(tx, tile)
+		tile.life = tile.lifeOf(tx, counted)
 		tile.life.own = false
 		if key := (tileKey{t.info.id, chunk}); t.info.hasID && tile.n >= tableFrom {
 			r.s.buildIDs(key, tile.blocks, 0)
@@ -481,10 +482,14 @@ func tailBits(words []uint64, n int) bool {
 	return n&63 != 0 && bits.Len64(words[n>>6]) > n&63
 }
 
-// checkTimes holds residuals below the unit, sets the bounds of time and counts the events.
-func (r *imageReader) checkTimes(h *header) {
+// checkTimes holds residuals below the unit, sets the bounds of time and counts the events in c unless it is nil.
+func (r *imageReader) checkTimes(h *header, c *census) {
 	times := h.times(&r.times)
-	h.min, h.max = r.census.add(h.rows(), times)
+	if c != nil {
+		h.min, h.max = c.add(h.rows(), times)
+	} else {
+		h.min, h.max = slices.Min(times), slices.Max(times)
+	}
 	if h.info.object {
 		for i, row := range h.rows() {
 			if times[i] != placeOf(uint32(row)) {

@@ -1,13 +1,13 @@
 package tile
 
 import (
-	"math"
 	"slices"
-	"unsafe"
+
+	"github.com/musterdb/muster/storage/slab"
 )
 
 // denseAt is the number of rows with events from which lifetime columns have a place for every row of the
-// chunk: a row costs 7 bytes when listed and 6 when not, and listed rows cannot be changed in place.
+// chunk: a row costs 7 bytes when listed and 4 when not, and listed rows cannot be changed in place.
 const denseAt = 16384
 
 const chunkRows = 1 << 16
@@ -18,19 +18,27 @@ const chunkRows = 1 << 16
 //
 // Few rows are listed ascending in Rows and the columns are parallel to it; from 16,384 rows on Rows is
 // nil and the columns have one value for each of 65,536 rows, with count 0 for those without events.
+// Dense columns hold a time as a unit and an offset (lifeunits.go).
 type Life struct {
-	mem      []byte
-	rows     []uint16
-	last     []uint32
-	ms       []uint16
-	c8       []uint8
-	c16      []uint16
-	c32      []uint32
-	units    []uint8 // dense: unitOf(last)
-	unitBase int64   // the unit since 1970 whose byte is 0; −1 until there is one
-	n        int     // rows with events
+	mem []byte // of all columns but older
+	ms  []uint16
+	c8  []uint8
+	c16 []uint16
+	c32 []uint32
+
+	rows []uint16 // listed
+	last []uint32 // listed: seconds
+
+	units    []uint8  // dense
+	offsets  []uint16 // dense: seconds within the unit, or a place in older
+	unitBase int64    // the unit since 1970 whose byte would be 0
+	older    []uint32 // seconds of the rows of olderUnit; a free place holds the next value of freed
+	freed    uint32   // a free place of older + 1, or 0
+
+	n        int // rows with events
 	maxCount uint32
 	maxTime  int64
+	arena    *slab.Arena
 	epoch    uint64 // of the arena when mem was made
 	own      bool   // made by the open Tx and seen by nobody else
 }
@@ -41,43 +49,33 @@ func (l *Life) Len() int { return l.n }
 // Rows returns the rows that have events, ascending, or nil if the columns have a place for every row.
 func (l *Life) Rows() []uint16 { return l.rows }
 
-// LastSeconds returns the time of each row's last event in seconds since 1970, rounded down.
-func (l *Life) LastSeconds() []uint32 { return l.last }
+// LastSeconds returns the time of each row's last event in seconds since 1970, rounded down. For dense columns it
+// allocates them; ReadLast does not.
+func (l *Life) LastSeconds() []uint32 {
+	if l.rows != nil {
+		return l.last
+	}
+	all := make([]uint32, chunkRows)
+	for row := range all {
+		all[row] = l.denseSeconds(row)
+	}
+	return all
+}
 
 // LastMS returns the ms that LastSeconds leaves out; nil if all are zero.
 func (l *Life) LastMS() []uint16 { return l.ms }
 
-// Units returns for dense columns a byte that says in which unit of 65,536 seconds, about 18 hours, each row's last
-// event was, later units having greater bytes. It decides most rows of a window, and is a quarter of LastSeconds. It is
-// nil for listed rows.
-func (l *Life) Units() []uint8 { return l.units }
-
-// Unit returns the byte in Units of a time in seconds. ok is false if it is the first or the last one, which stand for
-// all that is earlier or later too.
-func (l *Life) Unit(seconds uint32) (u uint8, ok bool) {
-	u = l.unitOf(seconds)
-	return u, l.units != nil && 0 < u && u < math.MaxUint8
-}
-
-// unitOf returns the byte of Units for a time in seconds.
-func (l *Life) unitOf(seconds uint32) uint8 {
-	return uint8(min(max(int64(seconds>>unitShift)-l.unitBase, 0), math.MaxUint8))
-}
-
-const unitShift = 16
-
-// unitRoom is the number of units after the latest event that are left free when a base is chosen: a month and a half.
-const unitRoom = 60
-
-// settleUnits chooses a base anew if the latest event has no unit of its own.
-func (l *Life) settleUnits() {
-	last := l.maxTime / 1000 >> unitShift
-	if l.units == nil || l.unitBase >= 0 && last-l.unitBase < math.MaxUint8 {
+// ReadLast sets times[row] to the time (ms) of the last event of each row below len(times). That of a row without
+// events becomes 0 or stays as it is.
+func (l *Life) ReadLast(times []int64) {
+	if l.rows == nil {
+		l.readDense(times)
 		return
 	}
-	l.unitBase = max(last-math.MaxUint8+unitRoom, 0)
-	for i, s := range l.last {
-		l.units[i] = l.unitOf(s)
+	for i, row := range l.rows {
+		if int(row) < len(times) {
+			times[row] = l.lastAt(i)
+		}
 	}
 }
 
@@ -93,7 +91,7 @@ func (l *Life) MaxTime() int64 { return l.maxTime }
 // place returns where a row's values are, or false if the row has none.
 func (l *Life) place(row uint16) (int, bool) {
 	if l.rows == nil {
-		return int(row), l.count(int(row)) > 0
+		return int(row), l.units[row] != noUnit
 	}
 	return slices.BinarySearch(l.rows, row)
 }
@@ -110,38 +108,13 @@ func (l *Life) Last(row uint16) (int64, bool) {
 // LastSince returns a bit for each of at most 64 rows that has an event at or after from, and sets times to when the
 // last one was. Rows that are looked up together wait for memory together.
 func (l *Life) LastSince(rows []uint16, from int64, times *[64]int64) (have uint64) {
-	if l.rows != nil {
-		for i, r := range rows {
-			if t, ok := l.Last(r); ok && t >= from {
-				times[i] = t
-				have |= 1 << i
-			}
-		}
-		return have
+	if l.rows == nil {
+		return l.denseLastSince(rows, from, times)
 	}
-	at, last := times[:len(rows)], (*[chunkRows]uint32)(l.last)
 	for i, r := range rows {
-		at[i] = int64(last[r]) * 1000
-	}
-	if l.ms != nil {
-		ms := (*[chunkRows]uint16)(l.ms)
-		for i, r := range rows {
-			at[i] += int64(ms[r])
-		}
-	}
-	for i, t := range at {
-		bit := uint64(0)
-		if t >= from {
-			bit = 1
-		}
-		have |= bit << i
-	}
-	if from > 0 {
-		return have
-	}
-	for i, t := range at { // 0 is also what rows without events have
-		if t == 0 && l.count(int(rows[i])) == 0 {
-			have &^= 1 << i
+		if t, ok := l.Last(r); ok && t >= from {
+			times[i] = t
+			have |= 1 << i
 		}
 	}
 	return have
@@ -157,7 +130,12 @@ func (l *Life) Count(row uint16) uint32 {
 }
 
 func (l *Life) lastAt(i int) int64 {
-	t := int64(l.last[i]) * 1000
+	var t int64
+	if l.rows != nil {
+		t = int64(l.last[i]) * 1000
+	} else {
+		t = int64(l.denseSeconds(i)) * 1000
+	}
 	if l.ms != nil {
 		t += int64(l.ms[i])
 	}
@@ -186,9 +164,10 @@ func (l *Life) setCount(i int, c uint32) {
 }
 
 func (l *Life) setLast(i int, ms int64) {
-	l.last[i] = uint32(ms / 1000)
-	if l.unitBase >= 0 { // else settleUnits comes
-		l.units[i] = l.unitOf(l.last[i])
+	if l.rows != nil {
+		l.last[i] = uint32(ms / 1000)
+	} else {
+		l.setDense(i, uint32(ms/1000))
 	}
 	if l.ms != nil {
 		l.ms[i] = uint16(ms % 1000)
@@ -204,8 +183,4 @@ func (l *Life) countLimit() uint32 {
 		return 1<<16 - 1
 	}
 	return 1<<32 - 1
-}
-
-func view[T any](mem []byte, off, n int) []T {
-	return unsafe.Slice((*T)(unsafe.Pointer(&mem[off])), n)
 }

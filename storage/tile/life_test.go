@@ -1,6 +1,8 @@
 package tile
 
 import (
+	"math"
+	"math/rand/v2"
 	"testing"
 	"time"
 )
@@ -61,6 +63,41 @@ func TestLifeDense(t *testing.T) {
 	w.do(func(tx *Tx) { tx.Maintain(at+10*day*365, 1<<30) })
 	if w.s.Tile(e.ID, 0) != nil || w.s.Events(e.ID) != 0 {
 		t.Fatal("events are left after the last was retained")
+	}
+}
+
+// TestLifeOfOlderRows has rows of dense columns fall behind the units, come back, and arrive with old events.
+func TestLifeOfOlderRows(t *testing.T) {
+	seed := testSeed(t)
+	w, r := newWorld(t, seed), rand.New(rand.NewPCG(seed, 1))
+	e := &w.sc.Events[0]
+	for step, days := range []int64{0, 400, 410, 500, 1500, 1500} {
+		epoch := w.arena.Pin()
+		pinned, want := w.s.Pin(), w.freeze()
+		if step%2 == 0 { // then the columns are changed in place
+			w.arena.Release(epoch)
+		}
+		b := &Batch{Event: e.ID}
+		for range 2 * denseAt / (step + 1) {
+			b.Rows = append(b.Rows, r.Uint32N(uint32(30_000+7000*step)))
+			b.Times = append(b.Times, r.Int64N((days+100)*day/1000)*1000+r.Int64N(int64(1+step/3*999)))
+		}
+		w.do(func(tx *Tx) { w.append(tx, e, b) })
+		w.do(func(tx *Tx) { tx.Sweep(0, []uint64{math.MaxUint64}, Cursor{}, 1<<30) })
+		w.events[e.ID] = filter(w.events[e.ID], func(ev event) bool { return ev.row >= 64 })
+		check(t, &w.s.View, w.sc, w.freeze())
+		if step%2 == 1 {
+			checkPinned(t, w, pinned, want)
+			w.arena.Release(epoch)
+		}
+		l := w.s.Tile(e.ID, 0).Life()
+		if l.Rows() != nil || (len(l.older) > 0) != (step > 0) || len(l.older) > l.Len()+64 {
+			t.Fatalf("step %d: %d rows, %d of them listed, and %d places for older ones", step, l.Len(), len(l.Rows()), len(l.older))
+		}
+	}
+	w.s.Free()
+	if held, _ := w.arena.Used(); held != 0 {
+		t.Errorf("%d bytes leak", held)
 	}
 }
 

@@ -4,6 +4,8 @@ import (
 	"math/bits"
 	"slices"
 	"unsafe"
+
+	"github.com/musterdb/muster/storage/slab"
 )
 
 // lifeOp adds to one row's count, and raises its last if ms is later; ms is -1 for events removed. If exact
@@ -117,7 +119,7 @@ func (tx *Tx) dropLife(d *draft) {
 // retire frees columns that the draft has no more: now if nobody else can have seen them, else at Commit.
 func (tx *Tx) retire(l *Life) {
 	if l.own {
-		tx.s.arena.Free(l.mem)
+		l.free()
 	} else {
 		tx.lives = append(tx.lives, l)
 	}
@@ -155,9 +157,13 @@ func (l *Life) apply(ops []lifeOp) {
 		was := l.count(int(o.row))
 		now := uint32(int64(was) + int64(o.add))
 		l.setCount(int(o.row), now)
+		if o.ms > l.maxTime {
+			l.maxTime = o.ms
+			l.makeUnitFor(o.ms)
+		}
 		switch {
 		case now == 0:
-			l.setLast(int(o.row), 0)
+			l.clearDense(int(o.row))
 			l.n--
 			continue
 		case was == 0:
@@ -167,9 +173,7 @@ func (l *Life) apply(ops []lifeOp) {
 			l.setLast(int(o.row), o.ms)
 		}
 		l.maxCount = max(l.maxCount, now)
-		l.maxTime = max(l.maxTime, o.ms)
 	}
-	l.settleUnits()
 }
 
 // mergeLife returns new columns that hold old, which are listed or nil, and what happened since; nil if no row is left
@@ -178,41 +182,39 @@ func (tx *Tx) mergeLife(old *Life, sums *rowSums) *Life {
 	if old == nil {
 		old = &Life{rows: []uint16{}}
 	}
-	n, top := 0, old.maxCount
-	old.splice(sums, func(from, to int) { n += to - from }, func(_ uint16, count uint32, _ int64) {
+	n, top, latest := 0, old.maxCount, old.maxTime
+	old.splice(sums, func(from, to int) { n += to - from }, func(_ uint16, count uint32, last int64) {
 		n++
-		top = max(top, count)
+		top, latest = max(top, count), max(latest, last)
 	})
 	if n == 0 {
 		return nil
 	}
-	l := tx.newLife(n, sums.ms || old.ms != nil, top)
-	l.n, l.maxCount, l.maxTime = n, top, old.maxTime
+	l := tx.newLife(n, sums.ms || old.ms != nil, top, latest)
+	l.n, l.maxCount = n, top
 	at := 0
 	old.splice(sums, func(from, to int) {
 		l.take(at, old, from, to)
 		at += to - from
 	}, func(row uint16, count uint32, last int64) {
 		l.set(at, row, count, last)
-		l.maxTime = max(l.maxTime, last)
 		at++
 	})
 	if sums.fewer {
 		l.maxTime = l.latest()
 	}
-	l.settleUnits()
 	return l
 }
 
 // copyLife returns a copy of dense columns with room for milliseconds if ms, and for counts up to top.
 func (tx *Tx) copyLife(old *Life, ms bool, top uint32) *Life {
-	l := tx.newLife(chunkRows, ms || old.ms != nil, max(top, old.countLimit()))
-	copy(l.last, old.last)
+	l := tx.newLife(chunkRows, ms || old.ms != nil, max(top, old.countLimit()), old.maxTime)
+	copy(l.offsets, old.offsets)
 	copy(l.ms, old.ms)
 	copy(l.units, old.units)
 	l.takeCounts(0, old, 0, chunkRows)
-	l.unitBase = old.unitBase
-	l.n, l.maxCount, l.maxTime = old.n, old.maxCount, old.maxTime
+	l.unitBase, l.older, l.freed = old.unitBase, slab.Clone(l.arena, old.older), old.freed
+	l.n, l.maxCount = old.n, old.maxCount
 	return l
 }
 
@@ -296,57 +298,50 @@ func (l *Life) set(at int, row uint16, count uint32, last int64) {
 
 // latest returns when the last event of all rows was.
 func (l *Life) latest() (ms int64) {
-	for i := range l.last {
+	for i := range max(len(l.last), len(l.units)) {
 		ms = max(ms, l.lastAt(i))
 	}
 	return ms
 }
 
-// newLife allocates columns for n rows: dense if they are many.
-func (tx *Tx) newLife(n int, ms bool, top uint32) *Life {
-	l := &Life{own: true, epoch: tx.s.arena.Epoch(), unitBase: -1}
-	size, dense := n, n >= denseAt
-	if dense {
-		size = chunkRows
-	}
+// newLife allocates columns for n rows, dense if they are many, with counts up to top and times up to latest.
+func (tx *Tx) newLife(n int, ms bool, top uint32, latest int64) *Life {
+	l := &Life{arena: tx.s.arena, own: true, epoch: tx.s.arena.Epoch(), maxTime: latest, unitBase: unitBaseFor(latest)}
 	width := max(1, int(widthFor(uint64(top))))
-	need := 4*size + width*size
-	if ms {
-		need += 2 * size
-	}
+	dense, perRow := n >= denseAt, 6+width
 	if dense {
-		need += size
-	} else {
-		need += 2 * size
-	}
-	l.mem = tx.s.arena.Allocate(need)
-	at := 4 * size
-	l.last = view[uint32](l.mem, 0, size)
-	if width == 4 {
-		l.c32 = view[uint32](l.mem, at, size)
-		at += 4 * size
+		n, perRow = chunkRows, 3+width
 	}
 	if ms {
-		l.ms = view[uint16](l.mem, at, size)
-		at += 2 * size
+		perRow += 2
 	}
-	if !dense {
-		l.rows = view[uint16](l.mem, at, size)
-		at += 2 * size
-	}
-	switch width {
-	case 2:
-		l.c16 = view[uint16](l.mem, at, size)
-		at += 2 * size
-	case 1:
-		l.c8 = view[uint8](l.mem, at, size)
-		at += size
-	}
-	if dense {
-		l.units = view[uint8](l.mem, at, size)
-	}
+	l.mem = l.arena.Allocate(n * perRow)
+	rest := l.mem // wide columns first, so that all are aligned
+	l.last = carve[uint32](&rest, n, !dense)
+	l.c32 = carve[uint32](&rest, n, width == 4)
+	l.rows = carve[uint16](&rest, n, !dense)
+	l.offsets = carve[uint16](&rest, n, dense)
+	l.ms = carve[uint16](&rest, n, ms)
+	l.c16 = carve[uint16](&rest, n, width == 2)
+	l.c8 = carve[uint8](&rest, n, width == 1)
+	l.units = carve[uint8](&rest, n, dense)
 	return l
 }
 
+// carve takes a column of n values from the front of mem if it is wanted, and returns nil else.
+func carve[T any](mem *[]byte, n int, wanted bool) []T {
+	if !wanted {
+		return nil
+	}
+	column := unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(*mem))), n)
+	*mem = (*mem)[n*int(unsafe.Sizeof(column[0])):]
+	return column
+}
+
+func (l *Life) free() {
+	l.arena.Free(l.mem)
+	slab.Release(l.arena, l.older)
+}
+
 // Bytes returns the memory of the columns.
-func (l *Life) Bytes() int64 { return int64(cap(l.mem)) + int64(unsafe.Sizeof(*l)) }
+func (l *Life) Bytes() int64 { return int64(cap(l.mem)+4*cap(l.older)) + int64(unsafe.Sizeof(*l)) }

@@ -109,7 +109,7 @@ func (s *Store) freeDoomed(blocks int) {
 		}
 		if len(t.blocks) == 0 {
 			if t.life != nil {
-				s.arena.Free(t.life.mem)
+				t.life.free()
 			}
 			s.doomed = s.doomed[:last]
 		}

@@ -358,7 +358,16 @@ func checkLife(t testing.TB, where string, l *Life, want []event) {
 			t.Fatalf("%s: row %d has last %d %v count %d, want %d %d (bounds %d, %d)", where, row, ms, ok, l.Count(row), last[row], count[row], l.MaxTime(), l.MaxCount())
 		}
 	}
-	checkUnits(t, where, l)
+	if len(last) > 1000 { // for the others it is not worth the memory
+		times := make([]int64, chunkRows)
+		l.ReadLast(times)
+		for row, ms := range last {
+			if times[row] != ms {
+				t.Fatalf("%s: the last of row %d is read as %d, want %d", where, row, times[row], ms)
+			}
+		}
+	}
+	checkUnits(t, where, l, last)
 	checkSince(t, where, l, last)
 }
 
@@ -372,7 +381,7 @@ func checkSince(t testing.TB, where string, l *Life, last map[uint16]int64) {
 		}
 		from = ms
 	}
-	for _, from := range []int64{math.MinInt64, 0, 1, from, from + 1} {
+	for _, from := range []int64{math.MinInt64, 0, 1, from, from + 1, math.MaxInt64} {
 		var times [64]int64
 		have := l.LastSince(rows, from, &times)
 		for i, row := range rows {
@@ -380,19 +389,37 @@ func checkSince(t testing.TB, where string, l *Life, last map[uint16]int64) {
 				t.Fatalf("%s: row %d has an event since %d: %b, at %d; want %v, at %d", where, row, from, have>>i&1, times[i], ok, ms)
 			}
 		}
+		if without := l.AnySince(rows, from); without != have {
+			t.Fatalf("%s: since %d the rows %b have events, and %b without the times", where, from, have, without)
+		}
 	}
 }
 
 // checkUnits holds the units of dense columns to the times, and the latest time to having a unit of its own.
-func checkUnits(t testing.TB, where string, l *Life) {
+func checkUnits(t testing.TB, where string, l *Life, last map[uint16]int64) {
 	t.Helper()
 	units, base := l.Units(), l.unitBase
 	if (units == nil) != (l.Rows() != nil) || units != nil && l.MaxTime()/1000>>16-base > 254 {
 		t.Fatalf("%s: %d units from %d on for %d rows until %d", where, len(units), base, l.Len(), l.MaxTime())
 	}
+	seconds, byUnit := l.LastSeconds(), map[uint8][]uint16{}
 	for i, u := range units {
-		if want := min(max(int64(l.LastSeconds()[i]>>16)-base, 0), 255); int64(u) != want {
-			t.Fatalf("%s: row %d has unit %d, want %d", where, i, u, want)
+		ms, some := last[uint16(i)]
+		if want := max(ms/1000>>16-base, 1); some && int64(u) != want || !some && u != 0 || int64(seconds[i]) != ms/1000 {
+			t.Fatalf("%s: row %d has unit %d and second %d; its last is at %d: %v", where, i, u, seconds[i], ms, some)
+		}
+		if some {
+			byUnit[u] = append(byUnit[u], uint16(i))
+		}
+	}
+	for _, rows := range byUnit {
+		var marks [chunkRows / 64]uint64
+		from := last[rows[len(rows)/2]]
+		l.MarkSince(&marks, rows, from)
+		for _, r := range rows {
+			if marked := marks[r>>6]>>(r&63)&1 != 0; marked != (last[r] >= from) {
+				t.Fatalf("%s: row %d, last at %d, is marked since %d: %v", where, r, last[r], from, marked)
+			}
 		}
 	}
 }

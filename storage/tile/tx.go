@@ -160,7 +160,7 @@ func (tx *Tx) Commit() {
 		s.arena.Free(h.bytes())
 	}
 	for _, l := range tx.lives {
-		s.arena.Free(l.mem)
+		l.free()
 	}
 	s.doomed = append(s.doomed, tx.doomed...)
 	tx.dropTypesIDs()
@@ -207,7 +207,7 @@ func (tx *Tx) applyOps(d *draft) {
 	if len(d.ops) > 0 && !d.life.own && tx.s.arena.SharedFor(uint32(d.key.event), d.life.epoch) {
 		old := d.life
 		d.life = tx.copyLife(old, false, 0)
-		tx.s.arena.Free(old.mem)
+		old.free()
 	}
 	d.life.apply(d.ops)
 }
@@ -222,7 +222,7 @@ func (tx *Tx) Abort() {
 	}
 	for _, d := range tx.order {
 		if d.life != nil && d.life.own {
-			s.arena.Free(d.life.mem)
+			d.life.free()
 		}
 		s.index.dropTile(d.key)
 		if d.partial || s.Tile(d.key.event, d.key.chunk) == nil {
