@@ -71,31 +71,6 @@ func (p *Prepared) upsert(part int, c *change.Upsert) error {
 	return nil
 }
 
-// existing finds the step's targets, and returns the rows of a part whose contact exists; the others do nothing.
-func (p *Prepared) existing(st *upsertStep, c *change.Upsert) *change.Upsert {
-	n := c.IDs.Len()
-	found, rows := make([]uint32, 0, n), make([]uint32, 0, n)
-	var keys [together]key
-	for from := 0; from < n; from += together {
-		some := keys[:min(together, n-from)]
-		for i := range some {
-			some[i].read(c.IDs.At(from + i))
-		}
-		p.s.index.warm(&p.s.View, some)
-		for i := range some {
-			if row, ok := p.resolve(&some[i]); ok {
-				found, rows = append(found, uint32(from+i)), append(rows, row)
-			}
-		}
-	}
-	if len(found) < n {
-		st.missing, st.origin = n-len(found), found
-		c = change.Pick(c, found).(*change.Upsert)
-	}
-	st.targets = &targets{ids: &c.IDs, rows: rows}
-	return c
-}
-
 // droppedAttr says whether an attribute was there once. A change that was made before the drop and comes
 // after it does what it would have done just before: its values for the attribute vanish.
 func (p *Prepared) droppedAttr(id uint32) bool {
@@ -328,13 +303,30 @@ func (s *Shard) storeColumn(u *upsertColumn, rows []uint32) {
 		n := w.fresh(rows, i)
 		if n == 0 {
 			w.apply(rows[i], i)
-			n = 1
+			n = 1 + w.overwrite(rows, i+1)
 		} else {
 			w.appendRun(rows[i], i, n)
 		}
 		i += n
 	}
 	w.leave()
+}
+
+// overwrite sets the whole numbers from element i on, as long as their rows have cells in the chunk at hand, and returns how many.
+// That is what an UPDATE mostly brings.
+func (w *writer) overwrite(rows []uint32, i int) int {
+	src, c := w.u.src, w.chunk
+	if c == nil || src.Ops != nil || len(src.Ints) == 0 {
+		return 0
+	}
+	first, cells := uint32(w.c)<<16, uint32(c.Len())
+	for n, row := range rows[i:] {
+		if row-first >= cells {
+			return n
+		}
+		c.SetInt(int(row-first), src.Ints[i+n])
+	}
+	return len(rows) - i
 }
 
 // fresh returns how many elements from i on are set, or null, in rows that follow one another and are behind all that the
