@@ -6,12 +6,16 @@ type arithmetic struct {
 	widen8          func(dst []int64, x []uint8, base int64)
 	widen16         func(dst []int64, x []uint16, base int64)
 	widen32         func(dst []int64, x []uint32, base int64)
+	scale16         func(dst []int64, x []uint16, base int64, unit uint32)
+	scale32         func(dst []int64, x []uint32, base int64, unit uint32)
+	divide          func(dst, x []int64, from, by int64)
 	add, sub, mul32 func(dst, x, y []int64)
 	greater, equal  func(out []uint64, x, y []int64)
 }
 
 var portableArithmetic = arithmetic{
 	widen8: widenGo[uint8], widen16: widenGo[uint16], widen32: widenGo[uint32],
+	scale16: scaleGo[uint16], scale32: scaleGo[uint32], divide: divideGo,
 	add: addGo, sub: subGo, mul32: mul32Go, greater: greaterGo, equal: equalGo,
 }
 
@@ -23,6 +27,23 @@ func Widen16(dst []int64, x []uint16, base int64) { active.widen16(dst[:len(x)],
 
 // Widen32 sets dst[i] = base + x[i] for all of x.
 func Widen32(dst []int64, x []uint32, base int64) { active.widen32(dst[:len(x)], x, base) }
+
+// Scale16 sets dst[i] = base + x[i] · unit for all of x.
+func Scale16(dst []int64, x []uint16, base int64, unit uint32) {
+	active.scale16(dst[:len(x)], x, base, unit)
+}
+
+// Scale32 sets dst[i] = base + x[i] · unit for all of x.
+func Scale32(dst []int64, x []uint32, base int64, unit uint32) {
+	active.scale32(dst[:len(x)], x, base, unit)
+}
+
+// MaxDividend bounds what Divide divides.
+const MaxDividend = 1 << 50
+
+// Divide sets dst[i] = (x[i] − from) / by, rounded down, for all of dst, which may be x. by is positive. Where x[i] − from is
+// not between 0 and MaxDividend, the result means nothing.
+func Divide(dst, x []int64, from, by int64) { active.divide(dst, x[:len(dst)], from, by) }
 
 // Add sets dst[i] = x[i] + y[i] for all of dst, which may be x or y.
 func Add(dst, x, y []int64) { active.add(dst, x[:len(dst)], y[:len(dst)]) }
@@ -51,6 +72,22 @@ func widenGo[T uint8 | uint16 | uint32](dst []int64, x []T, base int64) {
 	dst = dst[:len(x)]
 	for i, v := range x {
 		dst[i] = base + int64(v)
+	}
+}
+
+func scaleGo[T uint16 | uint32](dst []int64, x []T, base int64, unit uint32) {
+	dst = dst[:len(x)]
+	for i, v := range x {
+		dst[i] = base + int64(v)*int64(unit)
+	}
+}
+
+// divideGo multiplies by the inverse. Half a unit more puts the exact quotient at least 0.5 / by from an integer, and the
+// two roundings move it by less than MaxDividend · 2^−52 / by.
+func divideGo(dst, x []int64, from, by int64) {
+	inverse := 1 / float64(by)
+	for i, v := range x[:len(dst)] {
+		dst[i] = int64((float64(v-from) + 0.5) * inverse)
 	}
 }
 

@@ -35,20 +35,29 @@ func TestArithmetic(t *testing.T) {
 			checkInts(t, "Mul32", n, func(dst []int64) { Mul32(dst, x, y) }, func(i int) int64 { return x[i] << 32 >> 32 * (y[i] << 32 >> 32) })
 			check(t, "Greater", n, func(out []uint64) { Greater(out, x, y) }, func(i int) bool { return x[i] > y[i] })
 			check(t, "Equal", n, func(out []uint64) { Equal(out, x, y) }, func(i int) bool { return x[i] == y[i] })
-			checkWiden(t, Widen8, x, base)
-			checkWiden(t, Widen16, x, base)
-			checkWiden(t, Widen32, x, base)
+			checkWiden(t, Widen8, x, base, 1)
+			checkWiden(t, Widen16, x, base, 1)
+			checkWiden(t, Widen32, x, base, 1)
+			unit := rng.Uint32() >> rng.IntN(32)
+			checkWiden(t, func(dst []int64, x []uint16, base int64) { Scale16(dst, x, base, unit) }, x, base, unit)
+			checkWiden(t, func(dst []int64, x []uint32, base int64) { Scale32(dst, x, base, unit) }, x, base, unit)
+			for _, by := range []int64{1, 3, 24, 49, 3_600_000, 86_400_000, 1 + rng.Int64N(MaxDividend>>rng.IntN(50))} {
+				for i := range x { // on both sides of a multiple
+					x[i] = base + min(max(rng.Int64N(MaxDividend>>rng.IntN(3))/by*by-rng.Int64N(2), 0), MaxDividend)
+				}
+				checkInts(t, "Divide", n, func(dst []int64) { Divide(dst, x, base, by) }, func(i int) int64 { return (x[i] - base) / by })
+			}
 		}
 	})
 }
 
-func checkWiden[T uint8 | uint16 | uint32](t *testing.T, widen func([]int64, []T, int64), from []int64, base int64) {
+func checkWiden[T uint8 | uint16 | uint32](t *testing.T, widen func([]int64, []T, int64), from []int64, base int64, unit uint32) {
 	t.Helper()
 	x := make([]T, len(from))
 	for i, v := range from {
 		x[i] = T(v)
 	}
-	checkInts(t, "Widen", len(x), func(dst []int64) { widen(dst, x, base) }, func(i int) int64 { return base + int64(x[i]) })
+	checkInts(t, "Widen", len(x), func(dst []int64) { widen(dst, x, base) }, func(i int) int64 { return base + int64(x[i])*int64(unit) })
 }
 
 // checkInts runs f on n values with a guard behind them.

@@ -220,6 +220,22 @@ func widen16AVX2(dst *int64, x *uint16, n int, base int64)
 //go:noescape
 func widen32AVX2(dst *int64, x *uint32, n int, base int64)
 
+// scale16AVX2 sets dst = base + x · uint32(unit) for n > 0 times 16 values.
+//
+//go:noescape
+func scale16AVX2(dst *int64, x *uint16, n int, base int64, unit int64)
+
+// scale32AVX2 sets dst = base + x · uint32(unit) for n > 0 times 16 values.
+//
+//go:noescape
+func scale32AVX2(dst *int64, x *uint32, n int, base int64, unit int64)
+
+// divideAVX2 sets dst = floor((2^52 + x − from − almost) · inverse) for n > 0 times 16 values.
+// The last three are the bits of floats.
+//
+//go:noescape
+func divideAVX2(dst *int64, x *int64, n int, from int64, two52 uint64, almost uint64, inverse uint64)
+
 // addAVX2 sets dst = x + y for n > 0 times 16 values.
 //
 //go:noescape

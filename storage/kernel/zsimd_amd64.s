@@ -1841,6 +1841,143 @@ widen32AVX2:
 	VZEROUPPER
 	RET
 
+// func scale16AVX2(dst *int64, x *uint16, n int, base int64, unit int64)
+// Requires: AVX, AVX2
+TEXT ·scale16AVX2(SB), NOSPLIT, $0-40
+	MOVQ         dst+0(FP), AX
+	MOVQ         x+8(FP), CX
+	MOVQ         n+16(FP), DX
+	MOVQ         base+24(FP), BX
+	VMOVQ        BX, X0
+	VPBROADCASTQ X0, Y0
+	MOVQ         unit+32(FP), BX
+	VMOVQ        BX, X1
+	VPBROADCASTQ X1, Y1
+
+scale16AVX2:
+	VPMOVZXWQ (CX), Y2
+	VPMULUDQ  Y1, Y2, Y2
+	VPADDQ    Y0, Y2, Y2
+	VMOVDQU   Y2, (AX)
+	VPMOVZXWQ 8(CX), Y2
+	VPMULUDQ  Y1, Y2, Y2
+	VPADDQ    Y0, Y2, Y2
+	VMOVDQU   Y2, 32(AX)
+	VPMOVZXWQ 16(CX), Y2
+	VPMULUDQ  Y1, Y2, Y2
+	VPADDQ    Y0, Y2, Y2
+	VMOVDQU   Y2, 64(AX)
+	VPMOVZXWQ 24(CX), Y2
+	VPMULUDQ  Y1, Y2, Y2
+	VPADDQ    Y0, Y2, Y2
+	VMOVDQU   Y2, 96(AX)
+	ADDQ      $0x00000020, CX
+	ADDQ      $0x00000080, AX
+	DECQ      DX
+	JNZ       scale16AVX2
+	VZEROUPPER
+	RET
+
+// func scale32AVX2(dst *int64, x *uint32, n int, base int64, unit int64)
+// Requires: AVX, AVX2
+TEXT ·scale32AVX2(SB), NOSPLIT, $0-40
+	MOVQ         dst+0(FP), AX
+	MOVQ         x+8(FP), CX
+	MOVQ         n+16(FP), DX
+	MOVQ         base+24(FP), BX
+	VMOVQ        BX, X0
+	VPBROADCASTQ X0, Y0
+	MOVQ         unit+32(FP), BX
+	VMOVQ        BX, X1
+	VPBROADCASTQ X1, Y1
+
+scale32AVX2:
+	VPMOVZXDQ (CX), Y2
+	VPMULUDQ  Y1, Y2, Y2
+	VPADDQ    Y0, Y2, Y2
+	VMOVDQU   Y2, (AX)
+	VPMOVZXDQ 16(CX), Y2
+	VPMULUDQ  Y1, Y2, Y2
+	VPADDQ    Y0, Y2, Y2
+	VMOVDQU   Y2, 32(AX)
+	VPMOVZXDQ 32(CX), Y2
+	VPMULUDQ  Y1, Y2, Y2
+	VPADDQ    Y0, Y2, Y2
+	VMOVDQU   Y2, 64(AX)
+	VPMOVZXDQ 48(CX), Y2
+	VPMULUDQ  Y1, Y2, Y2
+	VPADDQ    Y0, Y2, Y2
+	VMOVDQU   Y2, 96(AX)
+	ADDQ      $0x00000040, CX
+	ADDQ      $0x00000080, AX
+	DECQ      DX
+	JNZ       scale32AVX2
+	VZEROUPPER
+	RET
+
+// func divideAVX2(dst *int64, x *int64, n int, from int64, two52 uint64, almost uint64, inverse uint64)
+// Requires: AVX, AVX2
+TEXT ·divideAVX2(SB), NOSPLIT, $0-56
+	MOVQ         dst+0(FP), AX
+	MOVQ         x+8(FP), CX
+	MOVQ         n+16(FP), DX
+	MOVQ         from+24(FP), BX
+	VMOVQ        BX, X0
+	VPBROADCASTQ X0, Y0
+	MOVQ         two52+32(FP), BX
+	VMOVQ        BX, X1
+	VPBROADCASTQ X1, Y1
+	MOVQ         almost+40(FP), BX
+	VMOVQ        BX, X2
+	VPBROADCASTQ X2, Y2
+	MOVQ         inverse+48(FP), BX
+	VMOVQ        BX, X3
+	VPBROADCASTQ X3, Y3
+
+divideAVX2:
+	VMOVDQU  (CX), Y4
+	VPSUBQ   Y0, Y4, Y4
+	VPOR     Y1, Y4, Y4
+	VSUBPD   Y2, Y4, Y4
+	VMULPD   Y3, Y4, Y4
+	VROUNDPD $0x09, Y4, Y4
+	VADDPD   Y1, Y4, Y4
+	VPXOR    Y1, Y4, Y4
+	VMOVDQU  Y4, (AX)
+	VMOVDQU  32(CX), Y4
+	VPSUBQ   Y0, Y4, Y4
+	VPOR     Y1, Y4, Y4
+	VSUBPD   Y2, Y4, Y4
+	VMULPD   Y3, Y4, Y4
+	VROUNDPD $0x09, Y4, Y4
+	VADDPD   Y1, Y4, Y4
+	VPXOR    Y1, Y4, Y4
+	VMOVDQU  Y4, 32(AX)
+	VMOVDQU  64(CX), Y4
+	VPSUBQ   Y0, Y4, Y4
+	VPOR     Y1, Y4, Y4
+	VSUBPD   Y2, Y4, Y4
+	VMULPD   Y3, Y4, Y4
+	VROUNDPD $0x09, Y4, Y4
+	VADDPD   Y1, Y4, Y4
+	VPXOR    Y1, Y4, Y4
+	VMOVDQU  Y4, 64(AX)
+	VMOVDQU  96(CX), Y4
+	VPSUBQ   Y0, Y4, Y4
+	VPOR     Y1, Y4, Y4
+	VSUBPD   Y2, Y4, Y4
+	VMULPD   Y3, Y4, Y4
+	VROUNDPD $0x09, Y4, Y4
+	VADDPD   Y1, Y4, Y4
+	VPXOR    Y1, Y4, Y4
+	VMOVDQU  Y4, 96(AX)
+	ADDQ     $0x00000080, CX
+	ADDQ     $0x00000080, AX
+	DECQ     DX
+	JNZ      divideAVX2
+	VZEROUPPER
+	RET
+
 // func addAVX2(dst *int64, x *int64, y *int64, n int)
 // Requires: AVX, AVX2
 TEXT ·addAVX2(SB), NOSPLIT, $0-32

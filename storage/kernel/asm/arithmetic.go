@@ -17,6 +17,9 @@ func arithmetic256() {
 	widen256(8, func(from Mem, to VecVirtual) { VPMOVZXBQ(from, to) })
 	widen256(16, func(from Mem, to VecVirtual) { VPMOVZXWQ(from, to) })
 	widen256(32, func(from Mem, to VecVirtual) { VPMOVZXDQ(from, to) })
+	scale256(16, func(from Mem, to VecVirtual) { VPMOVZXWQ(from, to) })
+	scale256(32, func(from Mem, to VecVirtual) { VPMOVZXDQ(from, to) })
+	divide256()
 	pairwise256("addAVX2", "x + y", func(y Mem, x VecVirtual) { VPADDQ(y, x, x) })
 	pairwise256("subAVX2", "x − y", func(y Mem, x VecVirtual) { VPSUBQ(y, x, x) })
 	pairwise256("mul32AVX2", "int32(x) · int32(y)", func(y Mem, x VecVirtual) { VPMULDQ(y, x, x) })
@@ -38,6 +41,54 @@ func widen256(bits int, load func(from Mem, to VecVirtual)) {
 			VMOVDQU(v, at(dst, i*8))
 		}
 		ADDQ(U32(arithmeticRound*size), x)
+		ADDQ(U32(arithmeticRound*8), dst)
+	})
+	end()
+}
+
+func scale256(bits int, load func(from Mem, to VecVirtual)) {
+	name, size := fmt.Sprintf("scale%dAVX2", bits), bits/8
+	function(name, fmt.Sprintf("func(dst *int64, x *uint%d, n int, base, unit int64)", bits),
+		fmt.Sprintf("%s sets dst = base + x · uint32(unit) for n > 0 times %d values.", name, arithmeticRound))
+	dst, x, n := pointer("dst"), pointer("x"), pointer("n")
+	base, unit := spread("base", 64, YMM()), spread("unit", 64, YMM())
+	rounds(n, name, func() {
+		for i := 0; i < arithmeticRound; i += 4 {
+			v := YMM()
+			load(at(x, i*size), v)
+			VPMULUDQ(unit, v, v)
+			VPADDQ(base, v, v)
+			VMOVDQU(v, at(dst, i*8))
+		}
+		ADDQ(U32(arithmeticRound*size), x)
+		ADDQ(U32(arithmeticRound*8), dst)
+	})
+	end()
+}
+
+// divide256 divides in float64, since AVX2 has no division of integers. An integer below 2^52 is the fraction of the float
+// 2^52 + x, so OR and a subtraction convert it, and an addition and XOR convert it back.
+func divide256() {
+	const name = "divideAVX2"
+	function(name, "func(dst, x *int64, n int, from int64, two52, almost, inverse uint64)",
+		fmt.Sprintf("%s sets dst = floor((2^52 + x − from − almost) · inverse) for n > 0 times %d values.", name, arithmeticRound),
+		"The last three are the bits of floats.")
+	dst, x, n := pointer("dst"), pointer("x"), pointer("n")
+	from, two52, almost, inverse := spread("from", 64, YMM()), spread("two52", 64, YMM()), spread("almost", 64, YMM()), spread("inverse", 64, YMM())
+	rounds(n, name, func() {
+		for i := 0; i < arithmeticRound; i += 4 {
+			v := YMM()
+			VMOVDQU(at(x, i*8), v)
+			VPSUBQ(from, v, v)
+			VPOR(two52, v, v)
+			VSUBPD(almost, v, v)
+			VMULPD(inverse, v, v)
+			VROUNDPD(U8(9), v, v) // down, without an exception
+			VADDPD(two52, v, v)
+			VPXOR(two52, v, v)
+			VMOVDQU(v, at(dst, i*8))
+		}
+		ADDQ(U32(arithmeticRound*8), x)
 		ADDQ(U32(arithmeticRound*8), dst)
 	})
 	end()
