@@ -97,16 +97,13 @@ func (s *Scratch) ofRowTexts(texts Dictionary, n int, valid []uint64) *Vector {
 
 // OfTimes returns the times of the events of a block.
 func (s *Scratch) OfTimes(b tile.Block) *Vector {
-	times, start, unit := Buffer[int64](s, b.Len()), b.Start(), b.Unit()
-	for i, t := range b.T()[:len(times)] {
-		times[i] = start + int64(t)*unit
-	}
-	r16, r32 := b.Res()
-	for i, ms := range r16 {
-		times[i] += int64(ms)
-	}
-	for i, ms := range r32 {
-		times[i] += int64(ms)
+	times := Buffer[int64](s, b.Len())
+	kernel.Scale16(times, b.T(), b.Start(), uint32(b.Unit()))
+	switch r16, r32 := b.Res(); {
+	case r16 != nil:
+		kernel.Add(times, times, s.Ints(OfCounts(s, r16, 0)))
+	case r32 != nil:
+		kernel.Add(times, times, s.Ints(OfCounts(s, r32, 0)))
 	}
 	return s.OfInts(schema.KindTimestamp, times, nil, b.MinTime(), b.MaxTime())
 }

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/musterdb/muster/engine/exact"
+	"github.com/musterdb/muster/engine/scan"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -134,10 +135,43 @@ func (s *Scratch) over(x, den *Vector) *Vector {
 	return s.mul(x, den)
 }
 
+// floorDiv returns x / by, rounded down, for a positive by. It gives up where the bounds lie too far apart for kernel.Divide.
+func (s *Scratch) floorDiv(x *Vector, by int64) *Vector {
+	if x == nil || !x.within(math.MaxInt64/2) || by > kernel.MaxDividend {
+		return nil
+	}
+	first, last := scan.FloorDiv(x.Lo, by), scan.FloorDiv(x.Hi, by)
+	switch {
+	case first == last:
+		return s.repeated(schema.KindInt, x.n, first)
+	case x.Lo >= 0 && x.Hi <= kernel.MaxDividend:
+		first = 0 // which spares adding it
+	case x.Hi-first*by > kernel.MaxDividend:
+		return nil
+	}
+	out := Buffer[int64](s, x.n)
+	kernel.Divide(out, s.Ints(x), first*by, by)
+	return s.Plus(s.OfInts(schema.KindInt, out, nil, scan.FloorDiv(x.Lo, by)-first, last-first), first)
+}
+
+// floorMod returns what floorDiv leaves.
+func (s *Scratch) floorMod(x *Vector, by int64) *Vector {
+	rest := s.sub(x, s.times(s.floorDiv(x, by), by))
+	if rest != nil {
+		rest.Lo, rest.Hi = max(rest.Lo, 0), min(rest.Hi, by-1)
+	}
+	return rest
+}
+
 // quotient returns x / den, rounded half away from zero. Rows whose denominator is not positive are null for the caller.
 func (s *Scratch) quotient(x, den *Vector) *Vector {
 	if x == nil || den == nil || !x.within(math.MaxInt64/2) || !den.within(math.MaxInt64/2) {
 		return nil
+	}
+	if den.constant() && den.base > 0 && x.Lo >= 0 {
+		if q := s.floorDiv(s.Plus(x, den.base/2), den.base); q != nil {
+			return q
+		}
 	}
 	out := Buffer[int64](s, x.n)
 	nums, dens := s.Ints(x)[:len(out)], s.Ints(den)[:len(out)]
@@ -147,8 +181,8 @@ func (s *Scratch) quotient(x, den *Vector) *Vector {
 		q := uint64(0)
 		switch {
 		case d == 0:
-		case (twice|d)>>32 == 0: // three times as fast on many processors
-			q = uint64(uint32(twice) / uint32(d))
+		case (twice|d)>>52 == 0: // a float64 cannot round this up to the next integer, and divides three times as fast
+			q = uint64(int64(float64(int64(twice)) / float64(int64(d))))
 		default:
 			q = twice / d
 		}

@@ -11,8 +11,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// farthest bounds the instants, in ms, whose calendar is computed here: some 30,000 years round 1970.
-const farthest = 1_000_000_000_000_000
+// farthest bounds the instants, in ms, whose calendar is computed here: some 15,000 years round 1970. kernel.Divide takes
+// the distance between any two.
+const farthest = 500_000_000_000_000
 
 // maxOffsetChanges is the most changes of a zone's offset that are searched for each row. Beyond it the zone is asked.
 const maxOffsetChanges = 512
@@ -63,49 +64,19 @@ func (b *batch) days(zone *calendar.Zone, t *Vector) *Vector {
 }
 
 // wholeDays returns ms / Day, rounded down.
-func (b *batch) wholeDays(ms *Vector) *Vector {
-	if ms == nil || !ms.within(2*farthest) {
-		return nil
-	}
-	first, last := scan.FloorDiv(ms.Lo, calendar.Day), scan.FloorDiv(ms.Hi, calendar.Day)
-	if first == last {
-		return b.repeated(schema.KindInt, b.n, first)
-	}
-	out := Buffer[int64](b.Scratch, b.n)
-	for i, v := range b.Ints(ms)[:len(out)] {
-		out[i] = first + int64(uint64(v-first*calendar.Day)/calendar.Day)
-	}
-	return b.OfInts(schema.KindInt, out, nil, first, last)
-}
+func (b *batch) wholeDays(ms *Vector) *Vector { return b.floorDiv(ms, calendar.Day) }
 
 // hours returns the local hour of each TIMESTAMP, and 0 of a DATE.
 func (b *batch) hours(zone *calendar.Zone, t *Vector) *Vector {
 	if t.Kind == schema.KindDate {
 		return as(schema.KindInt, b.repeated(schema.KindInt, b.n, 0), t)
 	}
-	local := b.local(zone, t)
-	if local == nil {
-		return nil
-	}
-	out, midnight := Buffer[uint8](b.Scratch, b.n), scan.FloorDiv(local.Lo, calendar.Day)*calendar.Day
-	for i, v := range b.Ints(local)[:len(out)] {
-		out[i] = uint8(uint64(v-midnight) / calendar.Hour % 24)
-	}
-	return as(schema.KindInt, OfCounts(b.Scratch, out, 23), t)
+	return as(schema.KindInt, b.floorMod(b.floorDiv(b.local(zone, t), calendar.Hour), 24), t)
 }
 
 // truncated returns the instants at which the local second, minute or hour of each instant begins; unit is its ms.
 func (b *batch) truncated(zone *calendar.Zone, t *Vector, unit int64) *Vector {
-	local := b.local(zone, t)
-	if local == nil {
-		return nil
-	}
-	out, midnight := Buffer[int64](b.Scratch, b.n), scan.FloorDiv(local.Lo, calendar.Day)*calendar.Day
-	clocks := b.Ints(local)[:len(out)]
-	for i, ms := range b.Ints(t)[:len(out)] {
-		out[i] = ms - int64(uint32(uint64(clocks[i]-midnight)%calendar.Hour)%uint32(unit))
-	}
-	return b.OfInts(schema.KindTimestamp, out, t.Valid, t.Lo-unit, t.Hi)
+	return as(schema.KindTimestamp, b.sub(t, b.floorMod(b.local(zone, t), unit)), t)
 }
 
 // monthsLater returns the instants some months later on the local calendar.
