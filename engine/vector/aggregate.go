@@ -186,7 +186,7 @@ func (f *fold) each(wantedOnly bool, visit func(rows []uint16, words []int64) er
 		}
 		taken := f.Both(len(b.Rows), b.Taken, b.Values.Valid)
 		if wanted != nil {
-			taken = f.Both(len(b.Rows), taken, takeBits(f.Scratch, wanted[:], b.Rows))
+			taken = f.Both(len(b.Rows), taken, takeBits(f.Scratch, wanted[:], b.Rows, 0))
 		}
 		words, err := f.words(b.Values, taken)
 		if err != nil {
@@ -281,7 +281,7 @@ func (f *fold) atEnd(last bool) (*Vector, error) {
 		n := len(b.Rows)
 		taken, valid, words := f.copyOfRows(n, b.Taken), f.copyOfRows(n, b.Values.Valid), Buffer[int64](f.Scratch, n)
 		if f.OneType && !last {
-			kernel.AndNot(taken, takeBits(f.Scratch, once[:], b.Rows))
+			kernel.AndNot(taken, takeBits(f.Scratch, once[:], b.Rows, 0))
 		}
 		if b.Values.Kind != schema.KindNull {
 			if words, err = f.words(b.Values, f.Both(n, taken, valid)); err != nil {
@@ -294,7 +294,7 @@ func (f *fold) atEnd(last bool) (*Vector, error) {
 				*once, *twice = [kernel.RowWords]uint64{}, [kernel.RowWords]uint64{}
 			}
 			overwrite(found, have, once, twice, b.Rows, taken, words, valid)
-			kernel.And(taken, takeBits(f.Scratch, twice[:], b.Rows))
+			kernel.And(taken, takeBits(f.Scratch, twice[:], b.Rows, 0))
 		}
 		for i := range scan.RowsOf(taken) {
 			if r, key := b.Rows[i], origin+sign*b.Times.Time(i); key >= bars[r] {

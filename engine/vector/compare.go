@@ -140,18 +140,17 @@ func (t *translator) translate(b *batch, x, y *Vector) *Vector {
 		if x.Dict.Len() > kernel.Count(b.all) {
 			return x
 		}
-		own := new(Scratch)
-		codes := fill(Buffer[int64](own, x.Dict.Len()), -1)
+		codes := fill(Buffer[int64](b.Scratch, x.Dict.Len()), -1)
 		for i := range codes {
 			if code, ok := (*column.Dict)(to).Code(x.Dict.Text(i, &b.spare[0])); ok {
 				codes[i] = int64(code)
 			}
 		}
-		table = own.narrowed(own.OfInts(schema.KindText, codes, nil, -1, int64(to.Len())))
+		table = b.asTable(b.OfInts(schema.KindText, codes, nil, -1, int64(to.Len())))
 		table.Dict = to
 		t.tables.Store(key, table)
 	}
-	out := b.takeAt(table, x)
+	out := b.lookUp(table, 0, x)
 	out.Valid = x.Valid
 	return out
 }

@@ -247,7 +247,7 @@ func (s *Scratch) Restrict(v *Vector, rows []uint64) *Vector {
 	return out
 }
 
-// slice returns n rows of a vector without copying. from is a multiple of 64 if the vector has bits.
+// slice returns n rows of a vector without copying; from is a multiple of 64.
 func (s *Scratch) slice(v *Vector, from, n int) *Vector {
 	out := s.alias(v)
 	out.n = n
@@ -265,8 +265,8 @@ func (s *Scratch) slice(v *Vector, from, n int) *Vector {
 	return out
 }
 
-// Clone copies a vector into this scratch; a dictionary is shared. Its bits get the room of a whole chunk, from which
-// [Take] reads fastest.
+// Clone copies a vector into this scratch; a dictionary is shared. Bits and bytes, and wider values unless they are few, get
+// the room of a whole chunk, from which [Take] reads without checking rows.
 func (s *Scratch) Clone(v *Vector) *Vector {
 	cloneBits := func(bits []uint64) []uint64 {
 		return append(Buffer[uint64](s, max(len(bits), kernel.RowWords))[:0], bits...)
@@ -275,7 +275,11 @@ func (s *Scratch) Clone(v *Vector) *Vector {
 	if size := v.n * int(v.width); v.Kind == schema.KindBool {
 		out.data = bytesOf(cloneBits(v.Bits()))
 	} else {
-		out.data = append(Buffer[uint8](s, size)[:0], v.data[:size]...)
+		room := size
+		if v.width == 1 || v.n > kernel.Rows/16 {
+			room = max(v.n, kernel.Rows) * int(v.width)
+		}
+		out.data = append(Buffer[uint8](s, room)[:0], v.data[:size]...)
 	}
 	if v.Valid != nil {
 		out.Valid = cloneBits(v.Valid)

@@ -45,7 +45,7 @@ func (t *tabulated) eval(b *batch) *Vector {
 	if found == nil || found.results == nil {
 		return t.inner.eval(b)
 	}
-	return found.lookUp(b, x)
+	return found.resultsOf(b, x)
 }
 
 // find returns the table that has all values of x, or nil.
@@ -116,7 +116,7 @@ func (made *table) fill(b *batch, t *tabulated, kind schema.Kind, size int) {
 		return
 	}
 	made.nullForNull = results.Null(size) && kernel.Count(results.Valid) == size
-	made.results = new(Scratch).Clone(b.narrowed(results))
+	made.results = b.asTable(results)
 	if results.Kind == schema.KindBool && size <= 256 {
 		made.trueCodes, made.validCodes = table8(results.Bits()), table8(results.Valid)
 	}
@@ -143,7 +143,7 @@ func table8(bits []uint64) *kernel.Table8 {
 	return t
 }
 
-func (t *table) lookUp(b *batch, x *Vector) *Vector {
+func (t *table) resultsOf(b *batch, x *Vector) *Vector {
 	results, null := t.results, t.hi-t.lo+1
 	if results.Kind == schema.KindNull || x.Kind == schema.KindNull && results.Null(int(null)) {
 		return b.Nulls(b.n)
@@ -160,12 +160,12 @@ func (t *table) lookUp(b *batch, x *Vector) *Vector {
 		results.Valid = nil
 	}
 	var out *Vector
-	if at := b.Plus(x, -t.lo); at.width == 1 && at.base == 0 && t.trueCodes != nil {
-		if out = b.OfBits(b.n, b.codesIn(at, t.trueCodes), nil); results.Valid != nil {
-			out.Valid = b.codesIn(at, t.validCodes)
+	if x.width == 1 && x.base == t.lo && t.trueCodes != nil {
+		if out = b.OfBits(b.n, b.codesIn(x, t.trueCodes), nil); results.Valid != nil {
+			out.Valid = b.codesIn(x, t.validCodes)
 		}
 	} else {
-		out = b.takeAt(results, at)
+		out = b.lookUp(results, t.lo, x)
 	}
 	out.Valid = b.Both(b.n, out.Valid, x.Valid)
 	return out

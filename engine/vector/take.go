@@ -14,97 +14,106 @@ type index interface {
 }
 
 // Take returns the values of some rows of a vector, in their order: those of the contacts of events, for example.
-func Take[I index](s *Scratch, v *Vector, rows []I) *Vector {
+func Take[I index](s *Scratch, v *Vector, rows []I) *Vector { return take(s, v, rows, 0) }
+
+// lookUp returns the entries of a table whose first is for the integer first.
+func (s *Scratch) lookUp(table *Vector, first int64, at *Vector) *Vector {
+	switch at.width {
+	case 1:
+		return take(s, table, at.U8(), at.base-first)
+	case 2:
+		return take(s, table, at.U16(), at.base-first)
+	}
+	return take(s, table, s.Ints(at), -first)
+}
+
+// take is Take of the rows that lie an offset further. A row that there is not gets any value, since the codes of null
+// rows are arbitrary.
+func take[I index](s *Scratch, v *Vector, rows []I, offset int64) *Vector {
 	out := s.alias(v)
 	out.n = len(rows)
 	switch {
 	case v.Kind == schema.KindBool:
-		out.data = bytesOf(takeBits(s, v.Bits(), rows))
+		out.data = bytesOf(takeBits(s, v.Bits(), rows, offset))
 	case v.width == 1:
-		out.data = takeValues(s, v.U8(), rows)
+		out.data = takeValues(s, v.U8(), rows, offset)
 	case v.width == 2:
-		out.data = takeValues(s, v.U16(), rows)
+		out.data = takeValues(s, v.U16(), rows, offset)
 	case v.width == 4:
-		out.data = takeValues(s, v.U32(), rows)
+		out.data = takeValues(s, v.U32(), rows, offset)
 	case v.width == 8:
-		out.data = takeValues(s, v.I64(), rows)
+		out.data = takeValues(s, v.I64(), rows, offset)
 	}
 	if v.Valid != nil {
-		out.Valid = takeBits(s, v.Valid, rows)
+		out.Valid = takeBits(s, v.Valid, rows, offset)
 	}
 	if v.Den != nil {
-		out.Den = Take(s, v.Den, rows)
+		out.Den = take(s, v.Den, rows, offset)
 	}
 	return out
 }
 
-// takeAt is Take of the rows that the integers of a vector name.
-func (s *Scratch) takeAt(v, rows *Vector) *Vector {
-	if rows.width > 0 && rows.width <= 2 && 0 < rows.base && rows.base < int64(v.n) && v.Kind != schema.KindBool && v.Valid == nil && v.Den == nil {
-		v, rows = s.slice(v, int(rows.base), v.n-int(rows.base)), s.Plus(rows, -rows.base)
-	}
-	switch {
-	case rows.width == 1 && rows.base == 0 && v.Kind != schema.KindBool:
-		return Take(s, v, rows.U8())
-	case rows.width == 2 && rows.base == 0:
-		return Take(s, v, rows.U16())
-	case v.Kind == schema.KindBool && v.n <= kernel.Rows: // for which there is a kernel
-		return Take(s, v, lowBits[uint16](s, s.Ints(rows), 0))
-	}
-	return Take(s, v, s.Ints(rows))
-}
-
-// narrowed returns a vector in one or two bytes a row if its bounds allow that.
-func (s *Scratch) narrowed(v *Vector) *Vector {
-	switch span := uint64(v.Hi - v.Lo); {
-	case v.width != 8 || v.Kind == schema.KindFloat || span > math.MaxUint16:
-		return v
-	case span > math.MaxUint8:
-		return narrowedTo[uint16](s, v)
-	}
-	return narrowedTo[uint8](s, v)
-}
-
-func narrowedTo[T uint8 | uint16](s *Scratch, v *Vector) *Vector {
-	out := s.alias(v)
-	out.width, out.base, out.data = uint8(unsafe.Sizeof(T(0))), v.Lo, bytesOf(lowBits[T](s, v.I64(), v.Lo))
-	return out
-}
-
-// lowBits returns as many bits of each value less a base as a T has.
-func lowBits[T uint8 | uint16](s *Scratch, values []int64, base int64) []T {
-	out := Buffer[T](s, len(values))[:len(values)]
-	for i, x := range values {
-		out[i] = T(x - base)
-	}
-	return out
-}
-
-// takeValues reads the last value for a row that there is not, without a branch: the codes of null rows are arbitrary.
-func takeValues[T element, I index](s *Scratch, values []T, rows []I) []byte {
+func takeValues[T element, I index](s *Scratch, values []T, rows []I, offset int64) []byte {
 	out := Buffer[T](s, len(rows))[:len(rows)]
+	if len(values) <= kernel.Rows && cap(values) >= kernel.Rows { // no row can lie outside
+		all, shift := (*[kernel.Rows]T)(values[:kernel.Rows]), uint16(offset)
+		for i, r := range rows {
+			out[i] = all[uint16(r)+shift]
+		}
+		return bytesOf(out)
+	}
 	last := uint64(len(values) - 1)
 	for i, r := range rows {
-		at := uint64(r)
+		at := uint64(int64(r) + offset)
 		out[i] = values[at^(at^last)&-kernel.Bit(at > last)]
 	}
 	return bytesOf(out)
 }
 
-func takeBits[I index](s *Scratch, bits []uint64, rows []I) []uint64 {
+func takeBits[I index](s *Scratch, bits []uint64, rows []I, offset int64) []uint64 {
 	out := Buffer[uint64](s, kernel.Words(len(rows)))
-	if narrow, ok := any(rows).([]uint16); ok && cap(bits) >= kernel.RowWords {
+	if len(bits) <= kernel.RowWords && cap(bits) >= kernel.RowWords {
+		narrow, ok := any(rows).([]uint16)
+		if !ok || offset != 0 {
+			narrow = lowBits[uint16](s, rows, offset)
+		}
 		kernel.GatherBits(out, (*[kernel.RowWords]uint64)(bits[:kernel.RowWords]), narrow)
 		return out
 	}
 	for w := range out {
 		word := uint64(0)
 		for i, r := range rows[w<<6 : min(w<<6+64, len(rows))] {
-			if at := uint(r) >> 6; at < uint(len(bits)) {
-				word |= bits[at] >> (uint(r) & 63) & 1 << (i & 63)
+			if at := uint64(int64(r) + offset); at>>6 < uint64(len(bits)) {
+				word |= bits[at>>6] >> (at & 63) & 1 << (i & 63)
 			}
 		}
 		out[w] = word
 	}
+	return out
+}
+
+// lowBits returns as many bits of each value plus an offset as a T has.
+func lowBits[T uint8 | uint16, I index](s *Scratch, values []I, offset int64) []T {
+	out := Buffer[T](s, len(values))[:len(values)]
+	for i, x := range values {
+		out[i] = T(int64(x) + offset)
+	}
+	return out
+}
+
+// asTable returns a copy of a vector in memory of its own, in as few bytes a row as its bounds allow, so that it stays in
+// the processor's cache.
+func (s *Scratch) asTable(v *Vector) *Vector {
+	if span := uint64(v.Hi - v.Lo); v.width == 8 && v.Kind != schema.KindFloat && span <= math.MaxUint8 {
+		v = narrowed[uint8](s, v)
+	} else if v.width == 8 && v.Kind != schema.KindFloat && span <= math.MaxUint16 {
+		v = narrowed[uint16](s, v)
+	}
+	return new(Scratch).Clone(v)
+}
+
+func narrowed[T uint8 | uint16](s *Scratch, v *Vector) *Vector {
+	out := s.alias(v)
+	out.width, out.base, out.data = uint8(unsafe.Sizeof(T(0))), v.Lo, bytesOf(lowBits[T](s, v.I64(), -v.Lo))
 	return out
 }

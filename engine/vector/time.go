@@ -115,7 +115,7 @@ func (f *dayFunction) apply(b *batch, days *Vector) *Vector {
 	if days.constant() {
 		out = b.repeated(schema.KindInt, b.n, f.of(days.base))
 	} else if t := f.tableFor(b, days); t != nil {
-		out = b.takeAt(t.narrow, b.Plus(days, -t.first))
+		out = b.lookUp(t.narrow, t.first, days)
 	} else {
 		days = b.Restrict(days, b.wanted)
 		out = f.each(b, days)
@@ -169,8 +169,7 @@ func (f *dayFunction) tableFor(b *batch, days *Vector) *dayTable {
 			t.values[i] = f.of(day)
 		}
 	}
-	own := new(Scratch)
-	t.narrow = own.narrowed(own.OfInts(schema.KindInt, t.values, nil, slices.Min(t.values), slices.Max(t.values)))
+	t.narrow = b.asTable(b.OfInts(schema.KindInt, t.values, nil, slices.Min(t.values), slices.Max(t.values)))
 	f.table.Store(t)
 	return t
 }
