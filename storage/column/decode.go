@@ -21,23 +21,21 @@ func (c *Chunk) ReadInts(dst []int64, from int) {
 }
 
 func (c *Chunk) readNarrow(dst []int64, from int) {
-	switch c.width {
-	case 1:
+	switch unit := c.Unit(); {
+	case c.width == 1 && unit == 1:
 		kernel.Widen8(dst, c.U8()[from:][:len(dst)], c.base)
-	case 2:
-		kernel.Widen16(dst, c.U16()[from:][:len(dst)], c.base)
-	case 4:
-		kernel.Widen32(dst, c.U32()[from:][:len(dst)], c.base)
+	case c.width == 1:
+		for i, raw := range c.U8()[from:][:len(dst)] {
+			dst[i] = (c.base + int64(raw)) * unit
+		}
+	case c.width == 2:
+		kernel.Scale16(dst, c.U16()[from:][:len(dst)], c.base*unit, uint32(unit))
+	case c.width == 4:
+		kernel.Scale32(dst, c.U32()[from:][:len(dst)], c.base*unit, uint32(unit))
 	default:
 		for i, raw := range c.U64()[from:][:len(dst)] {
-			dst[i] = c.base + int64(raw)
+			dst[i] = (c.base + int64(raw)) * unit
 		}
-	}
-	if !c.secs {
-		return
-	}
-	for i := range dst {
-		dst[i] *= 1000
 	}
 	if c.ms != nil {
 		for i, ms := range c.ms[from:][:len(dst)] {
