@@ -11,6 +11,7 @@ import (
 	"net"
 	"os"
 	"runtime"
+	"regexp"
 	"runtime/pprof"
 	"slices"
 	"strings"
@@ -38,11 +39,11 @@ func (d *door) longContacts() arrow.Record {
 	return d.record("id", textType, "["+strings.Join(ids, ",")+"]", "note", textType, "["+strings.Join(notes, ",")+"]")
 }
 
-// waitsForWindow says whether gRPC's flow control holds some goroutine back.
-func waitsForWindow() bool {
+// waitsForReader says whether some call is blocked until gRPC has sent its last piece.
+func waitsForReader() bool {
 	var stacks strings.Builder
-	pprof.Lookup("goroutine").WriteTo(&stacks, 1)
-	return strings.Contains(stacks.String(), "(*writeQuota).get")
+	pprof.Lookup("goroutine").WriteTo(&stacks, 2)
+	return regexp.MustCompile(`\[select.*\n.*\(\*call\)\.sendEncoded`).MatchString(stacks.String())
 }
 
 func TestLongAnswers(t *testing.T) {
@@ -67,7 +68,7 @@ func TestLongAnswers(t *testing.T) {
 	d.eventually("a cancelled call ends", d.idle)
 
 	d.open("SELECT note FROM contacts")
-	d.eventually("the server waits for the reader", waitsForWindow)
+	d.eventually("the server waits for the reader", waitsForReader)
 	d.local("KILL " + d.local("SHOW QUERIES"))
 	d.eventually("a killed statement ends though nobody reads", d.idle)
 
