@@ -19,14 +19,15 @@ func (p *Prepared) existing(st *upsertStep, c *change.Upsert) *change.Upsert {
 	n := c.IDs.Len()
 	found, rows := make([]uint32, 0, n), make([]uint32, 0, n)
 	var keys [together]key
+	var held [together]uint32
 	for at := 0; at < n; {
 		some, before := keys[:min(together, n-at)], len(rows)
 		for i := range some {
 			some[i].read(c.IDs.At(at + i))
 		}
-		p.s.index.warm(&p.s.View, some)
+		indexed := p.s.index.lookupAll(&p.s.View, some, &held)
 		for i := range some {
-			if row, ok := p.resolve(&some[i]); ok {
+			if row, ok := p.resolveFrom(&some[i], held[i], indexed>>i&1 != 0); ok {
 				found, rows = append(found, uint32(at+i)), append(rows, row)
 			}
 		}

@@ -124,22 +124,34 @@ func (x *keyIndex) lookup(v *View, k *key) (uint32, bool) {
 // together is how many keys are looked up side by side.
 const together = 64
 
-// warm reads what looking keys up will read, so that the processor waits for all of them at once and not for one after
-// the other: in a large shard hardly anything of it is in a cache.
-func (x *keyIndex) warm(v *View, keys []key) {
+// lookupAll is lookup for at most `together` keys: it sets rows[i] and bit i of found for each that it finds. Each step is
+// taken for all keys before the next, so that the processor waits for all of them at once and not for one after the other:
+// in a large shard hardly anything of it is in a cache.
+func (x *keyIndex) lookupAll(v *View, keys []key, rows *[together]uint32) (found uint64) {
 	for i := range keys {
 		s := x.sub(keys[i].hash)
-		kernel.Fetch(s.slots[s.home(keys[i].hash):][:1])
+		rows[i] = s.slots[s.home(keys[i].hash)] // stored so that the read is not left out
 	}
-	var buf [together]uint32
-	rows := buf[:0]
 	for i := range keys {
 		s := x.sub(keys[i].hash)
-		if at, taken := s.candidate(keys[i].hash, s.home(keys[i].hash)); taken {
-			rows = append(rows, s.rowAt(at))
+		at, taken := s.candidate(keys[i].hash, s.home(keys[i].hash))
+		rows[i], found = s.rowAt(at), found|kernel.Bit(taken)<<i
+	}
+	read := byte(0)
+	for left := found; left != 0; left &= left - 1 {
+		row := rows[bits.TrailingZeros64(left)]
+		read += v.ids[row>>16].values.Warm(int(row & 0xffff))
+	}
+	runtime.KeepAlive(read)
+	for left := found; left != 0; left &= left - 1 {
+		i := bits.TrailingZeros64(left)
+		if row := rows[i]; !v.ids[row>>16].equal(int(row&0xffff), &keys[i]) { // another id with the same tag
+			var ok bool
+			rows[i], ok = x.lookup(v, &keys[i])
+			found &^= kernel.Bit(!ok) << i
 		}
 	}
-	warmIDs(v, rows)
+	return found
 }
 
 // warmIDs reads where the ids of some rows are.

@@ -44,3 +44,24 @@ func TestIndexStaysSmall(t *testing.T) {
 		}
 	}
 }
+
+// TestLookupAllPassesOverEqualTags gives all ids the same hash.
+func TestLookupAllPassesOverEqualTags(t *testing.T) {
+	sch := benchSchema(1)
+	s := New(slab.New(), sch)
+	defer s.Free()
+	batch := benchBatch(sch, rand.New(rand.NewPCG(1, 0)), 0, 5)
+	mustApply(t, s, batch)
+	x, keys := newKeyIndex(s.arena), make([]key, 5)
+	defer x.free()
+	for row := range keys {
+		keys[row] = keyOf(batch.IDs.At(row))
+		if keys[row].hash = 7; row != 3 {
+			x.dir[0].put(7, uint32(row))
+		}
+	}
+	var rows [together]uint32
+	if found := x.lookupAll(&s.View, keys, &rows); found != 0b10111 || rows[0] != 0 || rows[2] != 2 || rows[4] != 4 {
+		t.Errorf("found %b, in the rows %v", found, rows[:5])
+	}
+}

@@ -69,11 +69,9 @@ func (v *View) LookupList(l *IDList) (rows []uint32) {
 	rows = make([]uint32, 0, n)
 	for _, keys := range parts {
 		for some := range slices.Chunk(keys, together) {
-			v.index.warm(v, some)
-			for i := range some {
-				if row, ok := v.index.lookup(v, &some[i]); ok {
-					rows = append(rows, row)
-				}
+			var held [together]uint32
+			for found := v.index.lookupAll(v, some, &held); found != 0; found &= found - 1 {
+				rows = append(rows, held[bits.TrailingZeros64(found)])
 			}
 		}
 	}

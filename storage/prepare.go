@@ -172,7 +172,13 @@ func (p *Prepared) finish() {
 
 // resolve returns the row of a contact as the parts so far leave it.
 func (p *Prepared) resolve(k *key) (row uint32, ok bool) {
-	if row, ok := p.s.index.lookup(&p.s.View, k); ok && (len(p.gone) == 0 || !p.gone[row]) {
+	row, ok = p.s.index.lookup(&p.s.View, k)
+	return p.resolveFrom(k, row, ok)
+}
+
+// resolveFrom is resolve for a key of which the index has said whether it holds it, and in which row.
+func (p *Prepared) resolveFrom(k *key, row uint32, indexed bool) (uint32, bool) {
+	if indexed && (len(p.gone) == 0 || !p.gone[row]) {
 		return row, true
 	}
 	if e := p.s.match.find(k); e != nil {
@@ -208,14 +214,15 @@ type targets struct {
 func (p *Prepared) targets(ids *change.Strings) (*targets, error) {
 	t, first := &targets{ids: ids, rows: make([]uint32, ids.Len())}, len(p.s.created)
 	var keys [together]key
+	var rows [together]uint32
 	for from := 0; from < len(t.rows); from += together {
 		some := keys[:min(together, len(t.rows)-from)]
 		for i := range some {
 			some[i].read(ids.At(from + i))
 		}
-		p.s.index.warm(&p.s.View, some)
+		indexed := p.s.index.lookupAll(&p.s.View, some, &rows)
 		for i := range some {
-			if err := p.target(t, from+i, &some[i]); err != nil {
+			if err := p.target(t, from+i, &some[i], rows[i], indexed>>i&1 != 0); err != nil {
 				return nil, err
 			}
 		}
@@ -224,12 +231,12 @@ func (p *Prepared) targets(ids *change.Strings) (*targets, error) {
 	return t, nil
 }
 
-// target resolves id i.
-func (p *Prepared) target(t *targets, i int, k *key) error {
+// target resolves id i, given what the index says of it.
+func (p *Prepared) target(t *targets, i int, k *key, row uint32, indexed bool) error {
 	if len(k.id) == 0 || len(k.id) > schema.MaxIDBytes {
 		return fmt.Errorf("row %d: a contact id of %d bytes; ids have 1 to %d", i, len(k.id), schema.MaxIDBytes)
 	}
-	row, ok := p.resolve(k)
+	row, ok := p.resolveFrom(k, row, indexed)
 	if !ok {
 		var err error
 		if row, err = p.reserve(k); err != nil {
