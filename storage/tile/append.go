@@ -38,6 +38,7 @@ type scratch struct {
 	rows   rowSums
 	adds   *[chunkRows]int32 // of a Life's rows; all zero between uses
 	iota   []uint32
+	times  []int64    // of a block that is being copied
 	ops    [][]lifeOp // for drafts to use
 }
 

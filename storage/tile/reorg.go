@@ -1,5 +1,7 @@
 package tile
 
+import "math"
+
 // source is events of one block to be written into another; sel nil takes all.
 type source struct {
 	h   *header
@@ -38,7 +40,7 @@ func (tx *Tx) take(g *header, src source) {
 		g.takeRest(at, h, sel)
 		g.bound(at, src, sel)
 	} else {
-		g.takeTimes(at, h, sel)
+		g.takeTimes(at, h.times(&tx.s.scr.times), sel)
 	}
 	if ids := g.ids(); ids != nil {
 		if from := h.ids(); from != nil {
@@ -102,17 +104,18 @@ func (h *header) boundsOf(sel []uint32) (lo, hi int64) {
 	return lo, hi
 }
 
-// takeTimes converts times to the units of another span.
-func (g *header) takeTimes(at int, h *header, sel []uint32) {
-	ts, start, unit := g.t()[at:], g.start(), g.unit()
+// takeTimes stores the selected times (ms) in the units of the block's span.
+func (g *header) takeTimes(at int, times []int64, sel []uint32) {
+	ts, start, unit, shift := g.t()[at:], g.start(), g.unit(), g.k-minK
 	r16, r32 := g.res16(), g.res32()
+	lo, hi := g.min, g.max
+	if at == 0 {
+		lo, hi = math.MaxInt64, math.MinInt64
+	}
 	for i, j := range sel {
-		ms := h.time(int(j))
-		if at+i == 0 {
-			g.min, g.max = ms, ms
-		}
-		g.min, g.max = min(g.min, ms), max(g.max, ms)
-		t := (ms - start) / unit
+		ms := times[j]
+		lo, hi = min(lo, ms), max(hi, ms)
+		t := (ms - start) / 1000 >> shift // a division by unit would take many times as long
 		ts[i] = uint16(t)
 		rest := ms - start - t*unit
 		if r16 != nil {
@@ -121,6 +124,7 @@ func (g *header) takeTimes(at int, h *header, sel []uint32) {
 			r32[at+i] = uint32(rest)
 		}
 	}
+	g.min, g.max = lo, hi
 }
 
 // combine lays out a block of some span that holds the events of sources; there must be one at least.
@@ -194,12 +198,12 @@ func (tx *Tx) split(d *draft, i int) {
 		return
 	}
 	mid := h.start() + (h.end()-h.start())/2
-	var left, right []uint32
-	for e := range h.n {
-		if h.time(int(e)) < mid {
-			left = append(left, e)
+	left, right := make([]uint32, 0, h.n), make([]uint32, 0, h.n)
+	for e, ms := range h.times(&tx.s.scr.times) {
+		if ms < mid {
+			left = append(left, uint32(e))
 		} else {
-			right = append(right, e)
+			right = append(right, uint32(e))
 		}
 	}
 	tx.s.index.drop(indexKey{d.key, h.span})
