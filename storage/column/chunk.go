@@ -364,10 +364,13 @@ func growTo[T slab.Number](a *slab.Arena, s []T, n int) []T {
 	return s[:n]
 }
 
-// grownCap returns the capacity of a buffer that must hold n elements: the next of 2^k and 1.5 × 2^k. A buffer of a full
-// chunk therefore has no spare room, however it grew.
+// grownCap returns the capacity of a buffer that must hold n elements: the next of two steps to a doubling, and of four for
+// the second half of a chunk. A buffer of a full chunk therefore has no spare room, however it grew.
 func grownCap(n int) int {
 	step := 1 << max(bits.Len(uint(n-1))-2, 0)
+	if n > schema.ChunkRows/2 {
+		step /= 2
+	}
 	return (n + step - 1) &^ (step - 1)
 }
 

@@ -44,7 +44,7 @@ func TestPrefaultKeepsOneSpareRegion(t *testing.T) {
 func TestEveryClassFillsItsSpans(t *testing.T) {
 	for c := range numClasses {
 		a, size := New(), classSize(c)
-		objects := make([][]byte, regionSize*13/16/size)
+		objects := make([][]byte, regionSize*11/16/size)
 		for i := range objects {
 			objects[i] = a.Allocate(size)
 			objects[i][0], objects[i][size-1] = byte(i), byte(i)

@@ -6,10 +6,10 @@ import "math/bits"
 const (
 	pageSize   = 64 << 10
 	regionSize = 4 << 20
-	maxSmall   = 32 << 10
+	maxSmall   = 256 << 10
 	maxRun     = 2 << 20 // larger allocations have a mapping of their own
 	stepBits   = 4       // a doubling has 2^stepBits classes
-	numClasses = 96      // classOf(maxSmall) + 1
+	numClasses = 144     // classOf(maxSmall) + 1
 )
 
 // classOf returns the class of an object of n bytes, 0 < n <= maxSmall: 64, 128, … 2048, 2176, 2304, …

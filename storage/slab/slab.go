@@ -3,7 +3,7 @@
 // per shard that keeps freed memory alive while a reader's pin can still see it. Both are Arrow
 // allocators (memory.Allocator), and what they hand out has Arrow's alignment and padding of 64 bytes.
 //
-// Memory comes in size classes (see class.go): objects up to 32 KiB share spans, larger ones take
+// Memory comes in size classes (see class.go): objects up to 256 KiB share spans, larger ones take
 // runs of 64-KiB pages in 4-MiB regions that ask for huge pages, and those beyond 2 MiB have a mapping
 // of their own. One Allocator serves all shards, so that a thousand small bases cost what they hold.
 // Reuse is deterministic: the lowest free place is taken first.
