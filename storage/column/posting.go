@@ -173,6 +173,16 @@ func (m *postings) all() iter.Seq2[uint32, *posting] {
 	}
 }
 
+// trim gives back the room that lists have for more rows.
+func (m *postings) trim(a *slab.Arena) {
+	for _, p := range m.all() {
+		if old := p.rows; slab.Size(2*len(old)) < 2*cap(old) {
+			p.rows = slab.Clone(a, old)
+			slab.Release(a, old)
+		}
+	}
+}
+
 func (m *postings) clone(a *slab.Arena) (d postings) {
 	for code, p := range m.all() {
 		*d.of(code) = posting{n: p.n, rows: slab.Clone(a, p.rows), words: slab.Clone(a, p.words)}

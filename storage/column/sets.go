@@ -3,6 +3,8 @@ package column
 import (
 	"encoding/binary"
 	"slices"
+
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // A set's entry is its elements' codes, ascending: one byte 1, 2 or 4, the width, then the codes in little
@@ -65,6 +67,9 @@ func (c *Chunk) AppendSets(codes, off []uint32, present Present) {
 	c.grown(run.len(), 0, present)
 	if c.index {
 		c.postAll(first, run)
+	}
+	if c.n == schema.ChunkRows {
+		c.post.trim(c.alloc)
 	}
 }
 

@@ -17,13 +17,14 @@ type setStore struct {
 
 const (
 	groupRows = 256
+	stride    = 16  // rows whose lengths are two words
 	maxInline = 255 // fits a byte, and the codes of a group can be counted in 16 bits
 )
 
 // setGroup is the codes of groupRows rows.
 type setGroup struct {
 	codeList
-	starts [groupRows / 8]uint16 // how many codes lie before every eighth row
+	starts [groupRows / stride]uint16 // how many codes lie before the first row of each stride
 }
 
 // codeList is codes of 1, 2 or 4 bytes each, in little endian.
@@ -104,16 +105,18 @@ func (l *codeList) replace(a *slab.Arena, j, n int, codes []uint32) {
 	l.resize(a, after, 0)
 }
 
-// sumBytes adds up the eight bytes of a word.
-func sumBytes(w uint64) int {
+// sumLengths adds up the first n lengths of the stride that begins at a row. The memory of lengths has whole strides.
+func sumLengths(lengths []byte, first, n int) int {
 	const even = 0x00ff00ff00ff00ff
-	return int((w&even + w>>8&even) * 0x0001000100010001 >> 48)
+	words := lengths[first : first+stride]
+	low := binary.LittleEndian.Uint64(words) & (1<<(8*n) - 1)
+	high := binary.LittleEndian.Uint64(words[8:]) & (1<<(8*max(n-8, 0)) - 1)
+	return int((low&even + low>>8&even + high&even + high>>8&even) * 0x0001000100010001 >> 48)
 }
 
-// start returns how many codes of the group lie before a row of the chunk. The memory of lengths has whole words.
+// start returns how many codes of the group lie before a row of the chunk.
 func (g *setGroup) start(lengths []byte, row int) int {
-	eight := binary.LittleEndian.Uint64(lengths[row&^7 : row&^7+8])
-	return int(g.starts[row%groupRows/8]) + sumBytes(eight&(1<<(row&7*8)-1))
+	return int(g.starts[row%groupRows/stride]) + sumLengths(lengths, row-row%stride, row%stride)
 }
 
 // recount sets the starts of the group that begins at a row.
@@ -121,8 +124,8 @@ func (g *setGroup) recount(lengths []byte, first int) {
 	before := 0
 	for k := range g.starts {
 		g.starts[k] = uint16(before)
-		if row := first + 8*k; row < len(lengths) {
-			before += sumBytes(binary.LittleEndian.Uint64(lengths[row : row+8]))
+		if row := first + stride*k; row < len(lengths) {
+			before += sumLengths(lengths, row, stride)
 		}
 	}
 }
@@ -163,7 +166,7 @@ func (s *setStore) set(a *slab.Arena, lengths []byte, row int, codes []uint32) {
 	g := s.group(row)
 	g.replace(a, g.start(lengths, row), old, codes)
 	lengths[row] = byte(len(codes))
-	for k := row%groupRows/8 + 1; k < len(g.starts); k++ {
+	for k := row%groupRows/stride + 1; k < len(g.starts); k++ {
 		g.starts[k] += uint16(len(codes) - old)
 	}
 }

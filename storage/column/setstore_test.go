@@ -62,3 +62,24 @@ func orNull(v cell) cell {
 	}
 	return v
 }
+
+// TestFullChunkOfSetsHasNoSpareRoom compares a chunk that grew with the same chunk read from its image.
+func TestFullChunkOfSetsHasNoSpareRoom(t *testing.T) {
+	f := newFixture(schema.Type{Kind: schema.KindSet})
+	codes, off := make([]uint32, 512), make([]uint32, 513)
+	for i := range codes {
+		codes[i], off[i+1] = f.dict.Add([]byte{byte(i % 50)}), uint32(i+1)
+	}
+	for f.c.Len() < schema.ChunkRows {
+		f.c.AppendSets(codes, off, nil)
+		for i := range codes {
+			f.model = append(f.model, cell{ok: true, set: codes[i : i+1]})
+		}
+	}
+	if err := check(f.c, f.model); err != nil {
+		t.Fatal(err)
+	}
+	if grown, read := f.c.Bytes(), f.restored().Bytes(); grown != read {
+		t.Errorf("the chunk takes %d bytes, and %d when it is read", grown, read)
+	}
+}
