@@ -22,11 +22,16 @@ type joint struct {
 	loose bool        // it is asked of events in no order
 	extra []plan.Expr // whose events the ends of windows and the filters look at
 	need  []need      // asked first
-	near  *near       // asked then, if it is not nil
-	quick *lastQuick  // answers for most rows, if it is not nil
+	quick shortcut    // asked then; may be nil
 	keys  keyTables
 	// inline says that every event is gathered with its key.
 	inline bool
+}
+
+// shortcut answers for most rows of a chunk without gathering their events.
+type shortcut interface {
+	// answer sets in out the rows of some that match, or that do not if neg, and clears in some those that it answered for.
+	answer(w *Worker, s *Source, some, out []uint64, neg bool) error
 }
 
 // need is an event without which the answer for a row is that of a simpler condition.
@@ -280,5 +285,8 @@ func (j *jointScratch) forget() {
 	l := &j.rows
 	clear(l.blocks[:cap(l.blocks)])
 	l.of = nil
+	if j.passes != nil {
+		clear(j.passes.firstRefs)
+	}
 	j.row = jointRow{Row: Row{some: j.row.some}, keys: j.row.keys, last: j.row.last}
 }

@@ -2,13 +2,11 @@ package eval
 
 import (
 	"cmp"
-	"iter"
 	"math"
 	"slices"
 
 	"github.com/musterdb/muster/engine/scan"
 	"github.com/musterdb/muster/engine/sequence"
-	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/tile"
@@ -28,7 +26,7 @@ type lastQuick struct {
 const maxQuick = 100
 
 // quick returns the way by bits, or nil.
-func (a *lastOf) quick(j *joint) *lastQuick {
+func (a *lastOf) quick(j *joint) shortcut {
 	of := &j.parts[0]
 	same := a.link.Same
 	if !j.inline || len(of.sel.events) != 1 || a.x.N > maxQuick || of.own != nil || j.parts[1].own != nil {
@@ -59,23 +57,25 @@ type quickRows struct {
 	some   []int32  // likewise: events of one row
 }
 
+func (j *jointScratch) quickRows() *quickRows {
+	if j.quick == nil {
+		j.quick = new(quickRows)
+	}
+	return j.quick
+}
+
 // seenAll marks a row that needs no older events. It is greater than any number that seen can come to.
 const seenAll = math.MaxUint8
 
 // answer sets the rows of some that match, and clears in some those that it answered for.
 func (q *lastQuick) answer(w *Worker, s *Source, some, out []uint64, neg bool) error {
 	defer w.Release(w.Mark())
-	j := w.joint()
+	k := w.joint().quickRows()
 	defer w.endJoint()
-	if j.quick == nil {
-		j.quick = new(quickRows)
-	}
-	k := j.quick
-	clear(k.values[:s.n])
 	clear(k.seen[:s.n])
 	clear(k.met[:s.n])
 	clear(k.slow[:])
-	if ok, err := q.note(w, s, k); !ok || err != nil {
+	if ok, err := q.j.noteClasses(w, s, &k.values); !ok || err != nil {
 		return err
 	}
 	if ok, err := q.count(w, s, k); !ok || err != nil {
@@ -91,94 +91,6 @@ func (q *lastQuick) answer(w *Worker, s *Source, some, out []uint64, neg bool) e
 	return nil
 }
 
-// note sets the bits of the values, of all rows; false if a block's are in no dictionary.
-func (q *lastQuick) note(w *Worker, s *Source, k *quickRows) (bool, error) {
-	p := &q.j.parts[1]
-	for c := w.cursor(p.sel, p.win, s.chunk); c.advance(); {
-		mark := w.Mark()
-		l, taken, ok, err := q.taken(w, &c)
-		if !ok || err != nil {
-			return false, err
-		}
-		rows := c.block.Rows()
-		if taken == nil && l.u8 != nil {
-			for i, code := range l.u8[:len(rows)] {
-				k.values[rows[i]] |= 1 << l.classes[code]
-			}
-		} else {
-			for i := range eventsOfBlock(taken, len(rows)) {
-				k.values[rows[i]] |= l.bit(i)
-			}
-		}
-		w.Release(mark)
-	}
-	return true, nil
-}
-
-// taken returns the classes of the values of a block and its events that are taken, nil for all; false if the values
-// are in no dictionary.
-func (q *lastQuick) taken(w *Worker, c *cursor) (l classLane, taken []uint64, ok bool, err error) {
-	if !c.whole() {
-		if taken, err = c.events(); err != nil {
-			return l, nil, false, err
-		}
-	}
-	l, ok = q.lane(w, c)
-	return l, taken, ok, w.ctx.Err()
-}
-
-// eventsOfBlock yields the events that are taken of n; nil takes all.
-func eventsOfBlock(taken []uint64, n int) iter.Seq[int] {
-	if taken != nil {
-		return scan.RowsOf(taken)
-	}
-	return func(yield func(int) bool) {
-		for i := range n {
-			if !yield(i) {
-				return
-			}
-		}
-	}
-}
-
-// classLane is the classes of the values of a block.
-type classLane struct {
-	classes []uint8
-	u8      []uint8 // codes, where there are no nulls
-	values  *column.Chunk
-}
-
-// lane returns the classes of a block's values; false if they are in no dictionary.
-func (q *lastQuick) lane(w *Worker, c *cursor) (classLane, bool) {
-	if !c.block.PropInto(q.j.typeOf(c.event).key, &w.term) || w.term.Enc() == column.AllNull {
-		return classLane{}, true
-	}
-	l := classLane{values: &w.term}
-	if l.values.Enc() == column.Plain || l.values.Dict() == nil {
-		return l, false
-	}
-	l.classes = q.j.keys.classesOf(l.values.Dict())
-	if l.values.Enc() == column.Codes && l.values.Width() == 1 && l.values.Base() == 0 && l.values.Valid() == nil {
-		l.u8 = l.values.U8()
-	}
-	return l, l.classes != nil
-}
-
-// bit returns the bit of the value of event i, 0 for null.
-func (l *classLane) bit(i int) uint64 {
-	if i < len(l.u8) {
-		return 1 << l.classes[l.u8[i]]
-	}
-	return l.slowBit(i)
-}
-
-func (l *classLane) slowBit(i int) uint64 {
-	if l.values == nil || i >= l.values.Len() || l.values.Null(i) {
-		return 0
-	}
-	return 1 << l.classes[l.values.Code(i)]
-}
-
 // count goes through the blocks of part 0 from the newest on.
 func (q *lastQuick) count(w *Worker, s *Source, k *quickRows) (bool, error) {
 	p := &q.j.parts[0]
@@ -190,7 +102,7 @@ func (q *lastQuick) count(w *Worker, s *Source, k *quickRows) (bool, error) {
 	for n := len(k.blocks) - 1; n >= 0; n-- {
 		c := &k.blocks[n]
 		mark := w.Mark()
-		l, taken, ok, err := q.taken(w, c)
+		l, taken, ok, err := q.j.classesIn(w, c)
 		if !ok || err != nil {
 			return false, err
 		}

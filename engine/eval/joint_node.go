@@ -36,8 +36,8 @@ func (c *compiler) joint(x plan.Expr) (*joint, error) {
 	return nil, nil
 }
 
-// jointNode evaluates a joint over a chunk: the rows that can match are found by bits, and the events of those are
-// gathered and asked row by row.
+// jointNode evaluates a joint over a chunk: the rows that can match are found by bits, a shortcut answers for most of
+// them, and the events of the others are gathered and asked row by row.
 type jointNode struct {
 	*joint
 	events []eventsOf
@@ -113,17 +113,7 @@ func (n *jointNode) narrow(w *Worker, s *Source, some, out []uint64) error {
 		}
 		kernel.Or(out, answer)
 	}
-	if n.near == nil || !kernel.Any(some) {
-		return nil
-	}
-	all := w.Words(s.n)
-	copy(all, some)
-	err := n.near.narrow(w, s, n.joint, some)
-	if n.neg {
-		kernel.AndNot(all, some)
-		kernel.Or(out, all)
-	}
-	return err
+	return nil
 }
 
 // piece asks the rows from a number to a number.

@@ -46,6 +46,10 @@ func (c *compiler) without(x *plan.Did) (*joint, error) {
 		return nil, err
 	}
 	j.index(nil, 0)
+	j.keyBy([]link{{}, l})
+	if j.quick = newUnmet(j, x, &l); j.quick != nil {
+		return j, nil
+	}
 	if x.Window.Own == nil || x.Min > 0 {
 		j.need = append(j.need, need{j.parts[0].exists(), constNode(x.Min == 0)})
 	}
@@ -53,7 +57,6 @@ func (c *compiler) without(x *plan.Did) (*joint, error) {
 		plain := newDidNode(j.parts[0].sel, x, false)
 		j.need = append(j.need, need{j.parts[1].exists(), plain})
 	}
-	j.keyBy([]link{{}, l})
 	return j, nil
 }
 

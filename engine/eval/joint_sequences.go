@@ -50,8 +50,8 @@ func (c *compiler) sequence(x *plan.Sequence) (*joint, error) {
 		}
 	}
 	slices.SortStableFunc(j.need, func(a, b need) int { return a.did.cost() - b.did.cost() })
-	j.near = nearOf(x)
 	j.keyBy(a.links)
+	j.quick = newBackward(j, x, chain, c.zone())
 	return j, nil
 }
 

@@ -53,10 +53,6 @@ type scratch struct {
 
 	sums []*keptSums // by slot
 
-	near  *[nearWords]uint64 // a table of events, and the keys and times of a block
-	keys  []uint64
-	times []int64
-
 	postings []posting // of the values that a setLeaf asks for
 
 	lasts   [fewRows + 64]int64 // of existsFew
@@ -73,9 +69,10 @@ type scratch struct {
 
 // jointScratch is the memory of a joint that is being asked.
 type jointScratch struct {
-	rows  jointRows
-	row   jointRow
-	quick *quickRows
+	rows   jointRows
+	row    jointRow
+	quick  *quickRows
+	passes *passScratch
 }
 
 // scratches keeps the scratch of closed workers.

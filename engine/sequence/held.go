@@ -18,7 +18,7 @@ type alternative struct {
 // waiting is the choices that wait for the next positive step.
 type waiting struct {
 	absent []absent
-	within span // of the step waited for
+	within Span // of the step waited for
 	all    []held
 	heap   []int32 // of those that may yet be continued, the one that reaches furthest first
 	open   []int32 // in order of time: those that a forbidden event ends
@@ -37,7 +37,7 @@ func (w *waiting) reset() {
 
 // add takes a choice whose last event is at an instant.
 func (w *waiting) add(at, reach int64) {
-	h := held{at: at, reach: reach, until: min(w.within.end(at), reach)}
+	h := held{at: at, reach: reach, until: min(w.within.End(at), reach)}
 	if w.alone && len(w.heap) > 0 && h.until >= w.last && h.reach >= w.all[w.heap[0]].reach {
 		w.heap, w.open, w.all = w.heap[:0], w.open[:0], w.all[:0]
 	}
@@ -129,7 +129,7 @@ func (w *waiting) forbid(at int64, bits uint32, dst []alternative) []alternative
 // before it.
 func (w *waiting) mayEnd(from, at int64, bits uint32) bool {
 	for _, a := range w.absent {
-		if a.bit&bits != 0 && a.span.end(from) >= at-a.span.slack() {
+		if a.bit&bits != 0 && a.span.End(from) >= at-a.span.slack() {
 			return true
 		}
 	}
@@ -139,7 +139,7 @@ func (w *waiting) mayEnd(from, at int64, bits uint32) bool {
 // endsBy returns the bits of the events that are forbidden at an instant after a choice.
 func (w *waiting) endsBy(from, at int64, bits uint32) (ends uint32) {
 	for _, a := range w.absent {
-		if a.bit&bits != 0 && a.span.end(from) >= at {
+		if a.bit&bits != 0 && a.span.End(from) >= at {
 			ends |= a.bit
 		}
 	}
@@ -169,7 +169,7 @@ func (w *waiting) survives(clock int64) bool {
 // over says whether all steps with NOT and WITHIN after an instant have come to their end by the clock.
 func (w *waiting) over(at, clock int64) bool {
 	for _, a := range w.absent {
-		if a.span.d != nil && a.span.end(at) > clock {
+		if a.span.d != nil && a.span.End(at) > clock {
 			return false
 		}
 	}

@@ -51,7 +51,7 @@ func (m *Matcher) many(p *Pattern, events []Event, drop uint32) (bool, error) {
 
 // begins sets m.ways, and ends the choices that events of the instant forbid.
 func (m *Matcher) begins(p *Pattern, at int64, union uint32) {
-	m.ways = append(m.ways[:0], way{0, alternative{0, p.spanning.end(at)}})
+	m.ways = append(m.ways[:0], way{0, alternative{0, p.spanning.End(at)}})
 	for i := range p.steps {
 		w := &m.waits[i]
 		if i+1 < len(p.steps) && p.steps[i+1].next {

@@ -94,7 +94,7 @@ func (m *Matcher) begin(p *Pattern) {
 	for i := range p.steps {
 		w := &m.waits[i]
 		w.reset()
-		w.absent, w.within = p.gap(i), span{}
+		w.absent, w.within = p.gap(i), Span{}
 		if i+1 < len(p.steps) {
 			w.within = p.steps[i+1].within
 		}
@@ -133,7 +133,7 @@ func (m *Matcher) one(p *Pattern, at int64, fits uint32) bool {
 func (m *Matcher) keep(i int, at, reach int64, adjacent bool) {
 	w := &m.waits[i]
 	if adjacent {
-		w.next, w.nextSet = held{at: at, reach: reach, until: min(w.within.end(at), reach)}, true
+		w.next, w.nextSet = held{at: at, reach: reach, until: min(w.within.End(at), reach)}, true
 		return
 	}
 	w.add(at, reach)
@@ -143,7 +143,7 @@ func (m *Matcher) keep(i int, at, reach int64, adjacent bool) {
 // the event forbids.
 func (m *Matcher) enter(p *Pattern, i int, at int64, fits uint32) (reach int64, ok bool) {
 	if i == 0 {
-		return p.spanning.end(at), true
+		return p.spanning.End(at), true
 	}
 	w := &m.waits[i-1]
 	if p.steps[i].next {

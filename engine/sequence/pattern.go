@@ -26,14 +26,20 @@ const HasKey = 1 << 31
 // forever is the end of what has no end.
 const forever = math.MaxInt64
 
-// span is a length of time from an instant on; nil has no end.
-type span struct {
+// Span is a length of time from an instant on. The zero value has no end.
+type Span struct {
 	d    *calendar.Duration
 	zone *calendar.Zone
 }
 
-// end returns the last instant of the span that begins at an instant.
-func (s span) end(from int64) int64 {
+// NewSpan returns the span of a duration, whose months are those of a zone.
+func NewSpan(d *calendar.Duration, zone *calendar.Zone) Span { return Span{d, zone} }
+
+// Bounded says whether the span has an end.
+func (s Span) Bounded() bool { return s.d != nil }
+
+// End returns the last instant of the span that begins at an instant.
+func (s Span) End(from int64) int64 {
 	if s.d == nil {
 		return forever
 	}
@@ -46,8 +52,11 @@ func (s span) end(from int64) int64 {
 	return s.zone.Add(from, *s.d)
 }
 
+// Horizon returns an instant that no span which begins at from or earlier ends after.
+func (s Span) Horizon(from int64) int64 { return min(s.End(from), forever-s.slack()) + s.slack() }
+
 // slack is how much later an earlier instant's end may be: months step the local calendar, whose clocks jump.
-func (s span) slack() int64 {
+func (s Span) slack() int64 {
 	if s.d == nil || s.d.Months == 0 {
 		return 0
 	}
@@ -57,7 +66,7 @@ func (s span) slack() int64 {
 // absent is a step with NOT: the bit of its events and how long after the previous positive step they count.
 type absent struct {
 	bit  uint32
-	span span
+	span Span
 }
 
 // positive is a step for which an event is chosen.
@@ -65,7 +74,7 @@ type positive struct {
 	step   int
 	bit    uint32
 	next   bool
-	within span
+	within Span
 	absent []absent // between the positive step before and this one
 }
 
@@ -73,7 +82,7 @@ type positive struct {
 type Pattern struct {
 	steps    []positive
 	trailing []absent
-	spanning span
+	spanning Span
 	clock    int64
 	need     uint32 // bits of the positive steps
 	judged   uint32 // bits of steps whose filter depends on earlier ones
@@ -94,7 +103,7 @@ type Links struct {
 // New prepares a sequence of at most MaxSteps steps.
 func New(x *plan.Sequence, links *Links, zone *calendar.Zone) *Pattern {
 	uses := links.Uses[:]
-	p := &Pattern{spanning: span{x.Spanning, zone}, clock: x.Clock, uses: uses, byKey: links.ByKey}
+	p := &Pattern{spanning: Span{x.Spanning, zone}, clock: x.Clock, uses: uses, byKey: links.ByKey}
 	var held []absent
 	for i, s := range x.Steps {
 		bit := uint32(1) << i
@@ -103,12 +112,12 @@ func New(x *plan.Sequence, links *Links, zone *calendar.Zone) *Pattern {
 		}
 		if s.Not {
 			p.absents |= bit
-			held = append(held, absent{bit, span{s.Within, zone}})
+			held = append(held, absent{bit, Span{s.Within, zone}})
 			continue
 		}
 		p.need |= bit
 		p.adjacent = p.adjacent || s.Next
-		p.steps = append(p.steps, positive{step: i, bit: bit, next: s.Next, within: span{s.Within, zone}, absent: held})
+		p.steps = append(p.steps, positive{step: i, bit: bit, next: s.Next, within: Span{s.Within, zone}, absent: held})
 		held = nil
 	}
 	p.trailing = held

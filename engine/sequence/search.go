@@ -89,7 +89,7 @@ func (s *search) pick(m *Matcher, i int) (bool, error) {
 	if i > 0 {
 		prev := s.picked[i-1]
 		at := s.events[prev].Time
-		until = min(st.within.end(at), s.p.spanning.end(s.events[s.picked[0]].Time))
+		until = min(st.within.End(at), s.p.spanning.End(s.events[s.picked[0]].Time))
 		lo = s.instant(prev)
 		limit, err := s.allowed(m, i-1, min(until, s.p.clock))
 		if err != nil {
@@ -195,7 +195,7 @@ func (s *search) allowed(m *Matcher, i int, until int64) (int64, error) {
 // chosen later; forever if there is none.
 func (s *search) first(m *Matcher, i int, a absent, until int64) (int64, error) {
 	prev := s.picked[i]
-	end := min(until, a.span.end(s.events[prev].Time))
+	end := min(until, a.span.End(s.events[prev].Time))
 	for e := s.instant(prev); e < len(s.events) && s.events[e].Time <= end; e++ {
 		bad, err := s.forbidden(m, i, a, e)
 		if err != nil {
@@ -223,7 +223,7 @@ func (s *search) forbidden(m *Matcher, i int, a absent, e int) (bool, error) {
 func (s *search) owe(m *Matcher, i int, at int64) error {
 	prev := s.events[s.picked[i]].Time
 	for _, a := range s.p.gap(i) {
-		if a.span.end(prev) < at {
+		if a.span.End(prev) < at {
 			continue
 		}
 		lo, _ := slices.BinarySearchFunc(s.events, at, func(x Event, at int64) int {
@@ -253,7 +253,7 @@ func (s *search) finish(m *Matcher) (bool, error) {
 	}
 	at := s.events[s.picked[n-1]].Time
 	for _, a := range s.p.trailing {
-		if a.span.d != nil && a.span.end(at) > s.p.clock {
+		if a.span.d != nil && a.span.End(at) > s.p.clock {
 			return false, nil
 		}
 		first, err := s.first(m, n-1, a, s.p.clock)
