@@ -5,13 +5,16 @@
 // # From a condition to nodes
 //
 // [Compile] runs once for a statement and shard, and turns the condition into a tree of nodes. AND and OR become nodes
-// with their terms in the order of their cost. NOT is pushed down to the terms. For each term the compiler looks for a vector
-// path (compiler.leaf): a constant becomes bounds of the column's own integers, a pattern becomes a set of dictionary codes,
-// and a condition over events becomes as few counts and tests of existence as possible.
+// with their terms in the order of their cost. NOT is pushed down to the terms. A term takes the first of three ways that fits:
 //
-// A term without a vector path is evaluated row by row by engine/scalar, with the contacts' events gathered once a chunk. That
-// is right for every condition, so a new kind of expression needs no node. The tests hold both paths against the model of
-// package evaltest.
+//  1. A node that reads the stored form (compiler.leaf): a constant becomes bounds of the column's own integers, a pattern
+//     becomes a set of dictionary codes, and a condition over events becomes as few counts and tests of existence as possible.
+//  2. Vectors (compiler.general): engine/vector computes the term from inputs, which are read here. They are columns,
+//     aggregates of a contact, and conditions that have a node.
+//  3. Row by row, by engine/scalar, with the contacts' events gathered once a chunk. That is right for every condition, so a
+//     new kind of expression needs no code here. A source whose vectors may not fit 64 bits goes this way too.
+//
+// The tests hold all three against the model of package evaltest.
 //
 // # Truth
 //
@@ -28,12 +31,12 @@
 // # Who owns memory
 //
 // Goroutines share a [Program] and its nodes, so a node keeps nothing of a chunk. That belongs to a [Worker]:
-//   - Sets of rows come from its stack. Who takes some calls Mark before and Release after.
+//   - Sets of rows and vectors come from its stack. Who takes some calls Mark before and Release after.
 //   - Counters, sources and the like are stacks too (acc and endAcc), because nodes call each other.
 //   - An answer that is needed several times in a chunk has a slot, which the compiler gives out.
 //   - What grows with the data, as [Timelines] do, counts against the program's budget.
 //
-// Scratch goes back to a pool at Close, so vector paths allocate nothing once it is warm. Close must forget whatever points into
+// Scratch goes back to a pool at Close, so nothing is allocated for a row once it is warm. Close must forget whatever points into
 // the view, whose memory lies outside the Go heap and may be freed.
 //
 // [Common] uses one program for many shards. A node that depends on the view it was compiled for must set compiler.own.
@@ -49,6 +52,6 @@
 //	node_*             the kinds of nodes, each with the part of the compiler that makes it
 //	joint*             conditions that need several events of a contact together: sequences, WITHOUT, the last n
 //	scalar_*           the path row by row
-//	ints*              columns and aggregates as whole numbers, a source at once
+//	values, input*     expressions on vectors, and what they read
 //	explain*           nodes that note their work
 package eval
