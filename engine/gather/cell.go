@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/bitutil"
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
 
 	"github.com/musterdb/muster/engine/scalar"
@@ -56,6 +57,21 @@ func (b *Batch) Words(k int, words []int64, nulls []uint32) {
 	c := &b.cols[k]
 	c.addWords(words)
 	c.endStride(len(words), nulls)
+}
+
+// Array is Words of an Arrow array of int64 without an offset.
+func (b *Batch) Array(k int, words arrow.ArrayData) {
+	validity, values := words.Buffers()[0], words.Buffers()[1]
+	b.nulls = b.nulls[:0]
+	if words.NullN() > 0 {
+		valid := validity.Bytes()
+		for i := range words.Len() {
+			if bitutil.BitIsNotSet(valid, i) {
+				b.nulls = append(b.nulls, uint32(i))
+			}
+		}
+	}
+	b.Words(k, arrow.Int64Traits.CastFromBytes(values.Bytes())[:words.Len()], b.nulls)
 }
 
 // addWords adds values, and leaves it to the caller to count them.

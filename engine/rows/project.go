@@ -30,9 +30,9 @@ type itemCells struct {
 
 // strideScratch has a place for each row of a stride.
 type strideScratch struct {
-	numbers, contacts, ranks, nulls [gather.Stride]uint32
-	words                           [gather.Stride]int64
-	text                            column.TextBuffer
+	numbers, contacts, ranks [gather.Stride]uint32
+	words                    [gather.Stride]int64
+	text                     column.TextBuffer
 }
 
 // projector returns the worker's projector, for a source. What it reads lies on the worker's stack: close it before that is released.
@@ -128,13 +128,7 @@ func (p *projector) copyCells(b *gather.Batch, k int, rows []uint32) int {
 		})
 	}
 	defer p.w.Release(p.w.Mark())
-	some, nulls := vector.Take(&p.w.Scratch, v, rows), p.nulls[:0]
-	for i := 0; i < len(rows) && some.Valid != nil; i++ {
-		if some.Null(i) {
-			nulls = append(nulls, uint32(i))
-		}
-	}
-	b.Words(k, p.w.Ints(some), nulls)
+	b.Array(k, p.w.Array(vector.Take(&p.w.Scratch, v, rows)))
 	return len(rows)
 }
 

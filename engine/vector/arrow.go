@@ -2,8 +2,6 @@ package vector
 
 import (
 	"github.com/apache/arrow/go/v17/arrow"
-	"github.com/apache/arrow/go/v17/arrow/array"
-	"github.com/apache/arrow/go/v17/arrow/memory"
 
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/column"
@@ -108,19 +106,6 @@ func (s *Scratch) OfTimes(b tile.Block) *Vector {
 	return s.OfInts(schema.KindTimestamp, times, nil, b.MinTime(), b.MaxTime())
 }
 
-// Array returns a vector as an Arrow array of a type with as many bits as the vector's values have: one for BOOL, else 64.
-// Values of that width are not copied, so the array lasts only as long as the vector. A quotient must be rounded before.
-func (s *Scratch) Array(v *Vector, t arrow.DataType) arrow.Array {
-	buffers, nulls := make([]*memory.Buffer, 2), 0
-	if v.Valid != nil {
-		buffers[0], nulls = memory.NewBufferBytes(bytesOf(v.Valid)), v.n-kernel.Count(v.Valid)
-	}
-	if v.Kind == schema.KindBool {
-		buffers[1] = memory.NewBufferBytes(bytesOf(v.Bits()))
-	} else {
-		buffers[1] = memory.NewBufferBytes(bytesOf(s.Ints(v)))
-	}
-	data := array.NewData(t, v.n, buffers, nil, nulls, 0)
-	defer data.Release()
-	return array.MakeFromData(data)
-}
+// Array returns the integers of a vector, or the bits of its FLOATs, as an Arrow array of int64. Values of that width are not
+// copied. The array lasts as long as the vector, and until the scratch reads a column or makes another array.
+func (s *Scratch) Array(v *Vector) arrow.ArrayData { return s.holder.Int64s(s.Ints(v), v.Valid) }

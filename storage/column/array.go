@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/memory"
 
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/slab"
 )
 
@@ -24,6 +25,15 @@ type ArrayHolder struct {
 // Uint16s returns values without nulls as Arrow array data, without copying.
 func (h *ArrayHolder) Uint16s(values []uint16) arrow.ArrayData {
 	return h.hold(arrow.PrimitiveTypes.Uint16, len(values), bytesOf(values), nil, 0)
+}
+
+// Int64s returns values as Arrow array data, without copying. valid has a bit for each that is not null, or is nil.
+func (h *ArrayHolder) Int64s(values []int64, valid []uint64) arrow.ArrayData {
+	nulls := 0
+	if valid != nil {
+		nulls = len(values) - kernel.Count(valid)
+	}
+	return h.hold(arrow.PrimitiveTypes.Int64, len(values), bytesOf(values), valid, nulls)
 }
 
 func (h *ArrayHolder) hold(t arrow.DataType, n int, values []byte, valid []uint64, nulls int) arrow.ArrayData {
