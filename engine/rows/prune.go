@@ -18,7 +18,7 @@ const fewTies = 16
 // prune clears rows of the source that come after last, the key of a row. It compares a term of all rows at once, and the next term of
 // those that tie. It stops at a term that has no vector, so it may leave rows that the sorter drops.
 func (p *projector) prune(rows []uint64, terms []order.Term, last order.Key) error {
-	w, n := p.w, p.s.Len()
+	w, wanted := p.w, p.w.prog.Query().Limit
 	tied, before, equal := p.masks[0], p.masks[1], p.masks[2]
 	copy(tied, rows)
 	for i, t := range terms {
@@ -35,13 +35,15 @@ func (p *projector) prune(rows []uint64, terms []order.Term, last order.Key) err
 		if w.Release(mark); !ok {
 			return nil
 		}
-		// Of the rows that were tied, those go that are neither before nor equal.
+		// Of the rows that were tied, those go that are neither before nor equal. The equal ones go too if those before fill the answer.
+		if wanted -= int64(kernel.AndCount(before, tied)); wanted <= 0 {
+			clear(equal)
+		}
 		kernel.And(equal, tied)
 		kernel.AndNot(tied, before)
 		kernel.AndNot(tied, equal)
 		kernel.AndNot(rows, tied)
 		copy(tied, equal)
-		kernel.Trim(tied, n)
 		last = rest
 	}
 	return nil
@@ -126,7 +128,7 @@ func (c *comparison) withWord(word int64) {
 	if kernel.AndCount(c.before, c.rows) > fewTies {
 		c.within(c.equal, word, word)
 	} else {
-		clear(c.equal) // all stay
+		clear(c.equal) // all stay, and are too few for a further term
 	}
 }
 
