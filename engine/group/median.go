@@ -2,6 +2,7 @@ package group
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -32,6 +33,7 @@ type multisets struct {
 	bags    []bag          // by slot: of words, or of the numbers of values
 	wide    map[int32]*bag // by slot: of the numbers of values that are no words, of a type of words
 	values  keys
+	nearest []float64 // of quotients: the FLOAT that is nearest to each of the values, made when a median is chosen
 	scratch []times
 	buf     []byte
 
@@ -216,7 +218,18 @@ func (m *median) comparer(pivot held) func(held) int {
 		return func(x held) int { return bytes.Compare(m.text(x), text) }
 	}
 	v := m.valueOf(pivot)
-	return func(x held) int { return scalar.Compare(m.valueOf(x), v) }
+	if m.words || !v.IsNumber() {
+		return func(x held) int { return scalar.Compare(m.valueOf(x), v) }
+	}
+	for i := len(m.nearest); i < m.values.len(); i++ {
+		m.nearest = append(m.nearest, m.valueOf(held{times: times{w: int64(i)}}).Num.Float64())
+	}
+	return func(x held) int { // rounding keeps the order, so only numbers with one nearest FLOAT need a closer look
+		if c := cmp.Compare(m.nearest[x.w], m.nearest[pivot.w]); c != 0 || x.w == pivot.w {
+			return c
+		}
+		return scalar.Compare(m.valueOf(x), v)
+	}
 }
 
 // text returns the bytes of a TEXT.

@@ -22,6 +22,7 @@ type dense struct {
 	// counter is a lane that counts the rows of each code anyway, if there is one.
 	counter *sumLane
 
+	missing []int // scratch: codes whose slots are to be found
 	one     [1]strip
 	slotted *strip // the strip whose rows are in selection, and their slots in the grouper's
 	listed  selection
@@ -299,7 +300,9 @@ func (d *dense) findSlots(codes []int) error {
 				own = a.first[own]
 			}
 			for _, term := range a.terms {
-				if numbers[term][k], err = g.terms[term].ofCode(g, own); err != nil {
+				if known := g.terms[term].known; own < len(known) && known[own] > 0 {
+					numbers[term][k] = known[own] - 1
+				} else if numbers[term][k], err = g.terms[term].ofCode(g, own); err != nil {
 					return err
 				}
 			}
@@ -346,43 +349,60 @@ func (d *dense) slotsOf(s *eval.Source, st *strip) (_ selection, slots []int32, 
 	return d.listed, slots, err
 }
 
-func gatherSlots[C group.Code](d *dense, slots []int32, codes []C, off int, rows []uint32) (err error) {
+// gatherSlots sets the slots of rows by their codes. Those that are not known yet are found together, and the rows are then gone over again.
+func gatherSlots[C group.Code](d *dense, slots []int32, codes []C, off int, rows []uint32) error {
+	const sought = -2
 	known := d.slots[off:]
+	d.missing = d.missing[:0]
 	for _, row := range rows {
-		slot := known[codes[row]]
-		if slot < 0 {
-			if slot, err = d.slot(off + int(codes[row])); err != nil {
-				return err
-			}
+		if slots[row] = known[codes[row]]; slots[row] == -1 {
+			known[codes[row]], d.missing = sought, append(d.missing, off+int(codes[row]))
 		}
-		slots[row] = slot
+	}
+	if len(d.missing) == 0 {
+		return nil
+	}
+	err := d.findAll(d.missing)
+	for _, row := range rows {
+		slots[row] = known[codes[row]]
+	}
+	return err
+}
+
+// findAll is findSlots of any number of codes.
+func (d *dense) findAll(codes []int) error {
+	for some := range slices.Chunk(codes, slotStride) {
+		if err := d.findSlots(some); err != nil {
+			return err
+		}
 	}
 	return nil
 }
 
 // flush hands the lanes to the table.
 func (d *dense) flush() error {
-	var used []int
+	d.missing = d.missing[:0]
 	for code := range d.rows {
 		if d.counter != nil {
 			d.rows[code] += d.counter.sums[code].N
 		}
-		if d.rows[code] > 0 {
-			used = append(used, code)
+		if d.rows[code] > 0 && d.slots[code] < 0 {
+			d.missing = append(d.missing, code)
 		}
 	}
 	if d.g.table.Len() == 0 {
-		d.g.table.Expect(len(used))
+		d.g.table.Expect(len(d.missing))
 	}
-	for codes := range slices.Chunk(used, slotStride) {
-		if err := d.findSlots(codes); err != nil {
-			return err
-		}
-		for _, l := range d.lanes {
-			for _, code := range codes {
-				if err := l.flush(code, d.slots[code]); err != nil {
-					return err
-				}
+	if err := d.findAll(d.missing); err != nil {
+		return err
+	}
+	for _, l := range d.lanes {
+		for code, n := range d.rows {
+			if n == 0 {
+				continue
+			}
+			if err := l.flush(code, d.slots[code]); err != nil {
+				return err
 			}
 		}
 	}

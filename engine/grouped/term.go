@@ -5,6 +5,7 @@ import (
 
 	"github.com/musterdb/muster/engine/eval"
 	"github.com/musterdb/muster/engine/group"
+	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scan"
 	"github.com/musterdb/muster/engine/vector"
 	"github.com/musterdb/muster/storage/kernel"
@@ -23,6 +24,7 @@ type term struct {
 	known []int32
 	chunk int
 	sets  map[string]int32 // of a stored SET: the numbers by the codes of the texts, so that each combination is put in order once
+	elems []string         // scratch
 }
 
 func (g *grouper) newTerms() {
@@ -226,7 +228,12 @@ func (t *term) ofSet(g *grouper, r *eval.Row) (int32, error) {
 	if n, ok := t.sets[string(codes)]; ok {
 		return n, nil
 	}
-	n, err := t.ofRow(g, r)
+	t.elems = t.elems[:0]
+	for at := 0; at < len(codes); at += 4 {
+		t.elems = append(t.elems, c.Dict().Text(binary.LittleEndian.Uint32(codes[at:])))
+	}
+	g.key = group.AppendValue(g.key[:0], scalar.NewSet(t.elems), t.Type)
+	n, err := g.index.Number(t.index, g.key)
 	if t.sets == nil {
 		t.sets = map[string]int32{}
 	}
