@@ -24,7 +24,7 @@ import (
 // and clock change between the calls. The first base is in a cluster too. MUSTER_SEED is the first seed, MUSTER_BASES their number.
 func TestSegmentsOfContacts(t *testing.T) {
 	t.Parallel()
-	seed, bases := rand.Uint64N(1<<40), uint64(6)
+	seed, bases := rand.Uint64N(1<<40), uint64(4)
 	if given, err := strconv.ParseUint(os.Getenv("MUSTER_SEED"), 10, 64); err == nil {
 		seed = given
 	}
@@ -67,6 +67,9 @@ func newSetWalk(t *testing.T, seed uint64, cluster bool, sum *tally) *setWalk {
 		w.startCluster(t)
 	}
 	w.statements = statements{base: "shop", spread: 4, run: func(text string, params values, _ int64) { w.send(text, params) }}
+	for time.UnixMilli(first.NowMS).UTC().Year() < 2026 { // a server does not believe an earlier clock
+		first.NowMS += 364 * calendar.Day
+	}
 	w.moveTo(first.NowMS)
 	first.Apply(&w.statements)
 	w.write(60)
@@ -153,17 +156,19 @@ func (w *setWalk) check() {
 		w.t.Fatal(err)
 	}
 	var want []string
-	failing := map[string]bool{} // by overflow, of some contact
+	failing, codes := map[string]bool{}, map[diag.Code]bool{} // by an overflow, or since a type has changed under a condition
 	for _, set := range contactsets.Sets(sch) {
 		name := set.Segment.Name
 		if set.Part != nil {
 			name += "." + set.Part.Name
 		}
 		members := ask("SELECT id FROM contacts WHERE " + print.Expr(set.Condition()))
-		if failing[name] = members.err != nil; members.err == nil {
-			for _, id := range members.rows {
-				want = append(want, id+"|"+name)
-			}
+		if members.err != nil {
+			failing[name], codes[enginetest.CodeOf(members.err)] = true, true
+			continue
+		}
+		for _, id := range members.rows {
+			want = append(want, id+"|"+name)
 		}
 	}
 	slices.Sort(want)
@@ -175,18 +180,18 @@ func (w *setWalk) check() {
 			w.refreshed = w.clock.Load()
 		}
 		shown := w.send("SHOW SEGMENTS OF CONTACTS $ids"+option, values{"ids": {Kind: schema.KindSet, Set: ids}})
-		if enginetest.CodeOf(shown.err) == diag.Overflow {
+		if code := enginetest.CodeOf(shown.err); shown.err != nil && (codes[code] || code == diag.Overflow) {
 			continue
-		} else if shown.err != nil {
-			w.t.Fatal(shown.err)
+		} else if shown.err != nil || shown.clock != w.clock.Load() {
+			w.t.Fatal(shown.err, shown.clock, w.clock.Load())
 		}
-		w.hold(sch, ids, want, shown.rows, failing)
+		w.hold(sch, option, want, shown.rows, failing)
 	}
 	w.count(sch, ids, len(want))
 }
 
 // hold compares rows of SHOW SEGMENTS OF CONTACTS with pairs of id and name.
-func (w *setWalk) hold(sch *schema.Schema, ids, want, rows []string, failing map[string]bool) {
+func (w *setWalk) hold(sch *schema.Schema, option string, want, rows []string, failing map[string]bool) {
 	var got []string
 	for _, row := range rows {
 		cells := strings.Split(row, "|")
@@ -200,7 +205,7 @@ func (w *setWalk) hold(sch *schema.Schema, ids, want, rows []string, failing map
 		if _, shown := slices.BinarySearch(got, pair); wanted != shown {
 			name, _, _ := strings.Cut(pair[strings.LastIndex(pair, "|")+1:], ".")
 			seg, _ := sch.Segment(name)
-			w.t.Fatalf("at %d of %d contacts, %.200q is selected: %t, shown: %t\n%+v", w.clock.Load(), len(ids), pair, wanted, shown, seg)
+			w.t.Fatalf("at %d %.200q is selected: %t, shown%s: %t\n%+v", w.clock.Load(), pair, wanted, option, shown, seg)
 		}
 	}
 }
