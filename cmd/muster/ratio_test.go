@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"math"
 	"os"
 	"runtime"
 	"sync"
@@ -20,6 +21,17 @@ import (
 // for each contact on all cores. They are about five times what was measured.
 var ratioBounds = map[string]float64{
 	"Q1": 4, "Q2": 8, "Q3": 8, "Q4": 4, "Q5": 4, "Q6": 5, "Q7": 11, "Q8": 20, "Q10": 25, "Q13": 50,
+}
+
+// everydayBounds are the same for bench.Everyday, in processor time. They are two to five times what was measured, and below what
+// evaluation row by row takes. A question without a bound fails.
+var everydayBounds = map[string]float64{
+	"large purchase": 12, "category spend": 18, "each month": 20, "order value": 37, "categories": 40, "active days": 50, "click rate": 55,
+	"last category": 80, "favourite": 240, "morning readers": 125, "after sign-up": 18, "after first click": 105, "rfm": 400, "funnel": 150,
+	"cart not bought": 55, "ltv per order": 20, "near a place": 70, "birthday": 75, "domain": 12, "contains": 25, "lower": 31, "pattern": 70,
+	"listed ids": 500, "static segments": 10, "same city": 18, "by department": 26, "percentiles": 110, "country and plan": 40, "age bands": 30,
+	"top spenders": 40, "weekly revenue": 180, "send time": 380, "top 100": 70, "sorted export": 240, "export of totals": 130, "describe": 80,
+	"update": 230,
 }
 
 // quietly takes the progress of a load and says nothing.
@@ -53,8 +65,9 @@ func TestRatios(t *testing.T) {
 		t.Skip("SKIPPED: make ratios measures")
 	}
 	ctx := t.Context()
-	base := gen.Config{Seed: 1, Contacts: 4 * gen.ChunkContacts, Clock: bench.Clock, Plain: true}
-	_, process := benchService(t, base)
+	base := gen.Config{Seed: 1, Contacts: 4 * gen.ChunkContacts, Clock: bench.Clock}
+	svc, process := benchService(t, base)
+	t.Run("everyday", func(t *testing.T) { everydayRatios(t, base, svc, process) })
 	codes := make([]byte, base.Contacts)
 	for _, q := range bench.Questions() {
 		bound, ok := ratioBounds[q.Name]
@@ -76,6 +89,45 @@ func TestRatios(t *testing.T) {
 			t.Errorf("%s takes %.1f times as long as comparing a byte for each contact, and should take %g times at most: has it lost its fast path?", q.Name, ratio, bound)
 		}
 	}
+}
+
+// everydayRatios holds the everyday questions to their bounds, by processor time. A question is asked again until it is within its
+// bound, since nothing makes a run look faster than it is; with MUSTER_RATIOS=all every time, which gives the figures for the bounds.
+func everydayRatios(t *testing.T, base gen.Config, svc *api.Service, process *bench.Process) {
+	create, _ := bench.EverydaySchema()
+	for _, text := range create {
+		if _, _, err := ask(t.Context(), svc, bench.Base, text, false); err != nil {
+			t.Fatal(err)
+		}
+	}
+	codes := make([]byte, base.Contacts)
+	for _, q := range bench.Everyday(base) {
+		bound, ratio := everydayBounds[q.Name], math.Inf(1)
+		var question, reference bench.Spread
+		for round := 0; round < 9 && (round < 2 || ratio > bound || os.Getenv("MUSTER_RATIOS") == "all"); round++ {
+			runtime.GC() // of what the question before has left
+			c, before := bench.Drawn(base, round), bench.ProcessorTime()
+			if _, err := process.Ask(t.Context(), &q, &c); err != nil {
+				t.Fatal(q.Name, err)
+			}
+			question, reference = append(question, bench.ProcessorTime()-before), append(reference, processorTimeOfBytes(codes))
+			ratio = float64(question.At(0)) / float64(reference.At(0))
+		}
+		t.Logf("%-18s takes %6.1f times a pass of plain Go (%s, %s); at most %g", q.Name, ratio, question.At(0), reference.At(0), bound)
+		if ratio > bound {
+			t.Errorf("%q takes %.1f times the processor time of comparing a byte for each contact, and should take %g times at most: has it lost its fast path?", q.Name, ratio, bound)
+		}
+	}
+}
+
+// processorTimeOfBytes returns that of one compareBytes, as the mean of several: the system counts it coarsely.
+func processorTimeOfBytes(codes []byte) time.Duration {
+	const passes = 32
+	before := bench.ProcessorTime()
+	for range passes {
+		compareBytes(codes)
+	}
+	return (bench.ProcessorTime() - before) / passes
 }
 
 // compareBytes counts a value among bytes on all cores, and says how long that took.
