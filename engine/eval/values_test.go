@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/musterdb/muster/engine/eval/evaltest"
@@ -16,6 +17,7 @@ import (
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -42,21 +44,49 @@ func TestValues(t *testing.T) {
 			asked, answered := 0, 0
 			for range size.expressions * rounds {
 				w := evaltest.Writer{Rand: rng, OfEvents: rng.IntN(4) == 0}
-				text := fmt.Sprintf("SELECT %s FROM %s WHERE %s", w.Expression(evaltest.Forms[rng.IntN(len(evaltest.Forms))], 1+rng.IntN(3)),
-					map[bool]string{false: "contacts", true: "buy"}[w.OfEvents], []string{"TRUE", "TRUE", "a" + fmt.Sprint(evaltest.AttrSmall) + " > 80"}[rng.IntN(3)])
+				text := "SELECT " + w.Expression(evaltest.Forms[rng.IntN(len(evaltest.Forms))], 1+rng.IntN(3))
+				if most := []int{0, 0, 5, 8}[rng.IntN(4)]; w.OfEvents { // all rows, some, or few
+					text += fmt.Sprintf(" FROM buy WHERE coalesce(qty, 0) >= %d", most)
+				} else {
+					text += fmt.Sprintf(" FROM contacts WHERE coalesce(a%d, 0) >= %d", evaltest.AttrSmall, 10*most)
+				}
 				q, err := bound(text)
 				if err != nil {
 					continue // such as NULL where a type is needed
 				}
-				if asked++; compareValues(t, m, &s.View, q, text) {
-					answered++
+				if asked++; !compareValues(t, m, &s.View, q, text) {
+					continue
 				}
+				answered++
 			}
 			// The others have numbers beyond 64 bits or infinities, which the model has on purpose.
 			if t.Logf("%d of %d had vectors", answered, asked); size.expressions >= 1000 && (asked < size.expressions*3/4 || answered < asked*3/4) {
 				t.Error("too few expressions were compared")
 			}
 		})
+	}
+}
+
+// TestDomains has addresses whose endings are codes beside texts that are stored whole, in some batches only.
+func TestDomains(t *testing.T) {
+	m, s := evaltest.NewModel(t, evaltest.Rand(t), 9000)
+	up, texts := &change.Upsert{Stamp: evaltest.Clock}, []schema.Value{}
+	for i, text := range []string{"a@b@Example1.com", "@example1.com", "nobody", "x@", "x@EXAMPLE1.com", "x@" + strings.Repeat("long", 10)} {
+		c := m.Contacts[i*600]
+		c.Attrs[evaltest.AttrUnique] = evaltest.TextValue(text)
+		up.IDs.AppendString(c.ID)
+		texts = append(texts, c.Attrs[evaltest.AttrUnique])
+	}
+	up.Cols = []change.Column{evaltest.NewColumn(uint32(evaltest.AttrUnique), evaltest.Type(schema.KindText), texts)}
+	evaltest.Apply(t, s, up)
+	if codes, _ := s.Column(evaltest.AttrUnique, 0).EndingCodes(); codes == nil {
+		t.Fatal("the addresses have no endings")
+	}
+	for _, from := range []string{"domain(a%d) FROM contacts", "upper(domain(a%d)) FROM contacts", "domain(contact.a%d) FROM buy"} {
+		text := "SELECT " + fmt.Sprintf(from, evaltest.AttrUnique)
+		if q, err := bound(text); err != nil || !compareValues(t, m, &s.View, q, text) {
+			t.Errorf("%s has no vectors (%v)", text, err)
+		}
 	}
 }
 
@@ -87,6 +117,15 @@ func compareValues(t *testing.T, m *evaltest.Model, v *storage.View, q *plan.Que
 		if got == nil || err != nil {
 			vectors = false
 			return false, err
+		}
+		if byRow.Type.Kind == schema.KindBool {
+			passed, want := w.Words(s.n), len(text)%2 == 0
+			done, err := values.test(w, s, rows, want, passed)
+			for i := 0; i < s.n && done; i++ {
+				if is := rows[i>>6]>>(i&63)&1 != 0 && got.Value(i).Tri() == scalar.Truth(want); is != (passed[i>>6]>>(i&63)&1 != 0) {
+					t.Fatalf("%s\nrow %d: as a condition it is not what it is as a value (%v)", text, i, err)
+				}
+			}
 		}
 		stored := w.Row(nil)
 		for i := range scan.RowsOf(rows) {

@@ -46,6 +46,7 @@ func (s *Scratch) Aggregate(a *plan.Agg, events *Events) (*Vector, error) {
 		return s.count(events)
 	}
 	f := &fold{Scratch: s, Events: events, typ: a.Prop.T.Type, lo: math.MaxInt64, hi: math.MinInt64}
+	f.leaveOutUnwanted(3) // looking a contact up costs a third of what most aggregates do with an event
 	summed, extreme := a.Fn == plan.AggSum || a.Fn == plan.AggAvg, a.Fn == plan.AggMin || a.Fn == plan.AggMax
 	switch {
 	case a.Fn == plan.AggFirst || a.Fn == plan.AggLast:
@@ -105,8 +106,9 @@ func countInto[T uint8 | uint16 | uint32](s *Scratch, events *Events,
 type fold struct {
 	*Scratch
 	*Events
-	typ    schema.Type // of the argument
-	lo, hi int64       // bounds of the words so far
+	typ    schema.Type              // of the argument
+	lo, hi int64                    // bounds of the words so far
+	wanted *[kernel.RowWords]uint64 // the contacts whose events are looked at; nil: all
 	texts  *interner
 	ranks  []int32 // of the codes of texts, in the order of the texts; nil if they are too many to be sorted
 
@@ -172,22 +174,29 @@ func (f *fold) values(words []int64, have *[kernel.RowWords]uint64) *Vector {
 	return out
 }
 
-// each calls visit with the contacts and words of the events that count and are not null, block by block. With wantedOnly
-// it leaves out the events of other contacts, which pays where an event costs more than a few ns.
-func (f *fold) each(wantedOnly bool, visit func(rows []uint16, words []int64) error) error {
-	var wanted *[kernel.RowWords]uint64
-	if wantedOnly && kernel.Count(f.Wanted) < f.Contacts*3/4 {
-		wanted = f.noContacts()
-		copy(wanted[:], f.Wanted)
+// leaveOutUnwanted makes taken leave out the events of the contacts that are not wanted, if these are more than some quarters of all.
+func (f *fold) leaveOutUnwanted(quarters int) {
+	if f.Contacts-kernel.Count(f.Wanted) > f.Contacts*quarters/4 {
+		f.wanted = f.noContacts()
+		copy(f.wanted[:], f.Wanted)
 	}
+}
+
+// taken returns the events of a block that are looked at; nil is all.
+func (f *fold) taken(b *Block) []uint64 {
+	if f.wanted == nil {
+		return b.Taken
+	}
+	return f.Both(len(b.Rows), b.Taken, takeBits(f.Scratch, f.wanted[:], b.Rows, 0))
+}
+
+// each calls visit with the contacts and words of the events that are taken and not null, block by block.
+func (f *fold) each(visit func(rows []uint16, words []int64) error) error {
 	return f.Each(func(b *Block) error {
 		if b.Values.Kind == schema.KindNull {
 			return nil
 		}
-		taken := f.Both(len(b.Rows), b.Taken, b.Values.Valid)
-		if wanted != nil {
-			taken = f.Both(len(b.Rows), taken, takeBits(f.Scratch, wanted[:], b.Rows, 0))
-		}
+		taken := f.Both(len(b.Rows), f.taken(b), b.Values.Valid)
 		words, err := f.words(b.Values, taken)
 		if err != nil {
 			return err
@@ -212,7 +221,7 @@ func (f *fold) sum(mean bool) (*Vector, error) {
 	if mean {
 		counts = places[uint32](f.Scratch, n)
 	}
-	err := f.each(false, func(rows []uint16, words []int64) error {
+	err := f.each(func(rows []uint16, words []int64) error {
 		for i, word := range words[:len(rows)] {
 			sums[rows[i]] += word
 		}
@@ -250,7 +259,7 @@ func (f *fold) extreme(greatest bool) (*Vector, error) {
 	} else {
 		fill(best[:f.Contacts], math.MaxInt64)
 	}
-	err := f.each(false, func(rows []uint16, words []int64) error {
+	err := f.each(func(rows []uint16, words []int64) error {
 		if words = words[:len(rows)]; greatest {
 			for i, r := range rows {
 				best[r] = max(best[r], words[i])
@@ -279,7 +288,7 @@ func (f *fold) atEnd(last bool) (*Vector, error) {
 	once, twice := f.noContacts(), f.noContacts()
 	err := f.Each(func(b *Block) (err error) {
 		n := len(b.Rows)
-		taken, valid, words := f.copyOfRows(n, b.Taken), f.copyOfRows(n, b.Values.Valid), Buffer[int64](f.Scratch, n)
+		taken, valid, words := f.copyOfRows(n, f.taken(b)), f.copyOfRows(n, b.Values.Valid), Buffer[int64](f.Scratch, n)
 		if f.OneType && !last {
 			kernel.AndNot(taken, takeBits(f.Scratch, once[:], b.Rows, 0))
 		}
@@ -335,7 +344,7 @@ func (f *fold) distinctByBits() (*Vector, error) {
 		}
 	}
 	counted := int64(math.MinInt64) // values below it are in counts
-	err := f.each(false, func(rows []uint16, words []int64) error {
+	err := f.each(func(rows []uint16, words []int64) error {
 		if f.blockLo < counted || uint64(f.hi-f.blockLo) >= 64 {
 			return errManyValues
 		}

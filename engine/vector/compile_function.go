@@ -140,7 +140,11 @@ var textLoops = map[plan.Fn]func([]byte, *arguments) ([]byte, outcome){
 
 func (c *compiler) call(x *plan.Call) operation {
 	if loop := textLoops[x.Fn]; loop != nil {
-		return &textFunction{args: c.all(x.Args), lenient: x.Fn == plan.FnConcat, append: loop}
+		f := &textFunction{args: c.all(x.Args), lenient: x.Fn == plan.FnConcat, append: loop}
+		if in, ok := f.args[0].(input); ok && x.Fn == plan.FnDomain {
+			return &domains{tabulated{input: in, inner: f, typ: x.T}}
+		}
+		return f
 	}
 	switch x.Fn {
 	case plan.FnLength:

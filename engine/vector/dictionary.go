@@ -37,6 +37,18 @@ func (c *plainTexts) Text(row int, buf *column.TextBuffer) []byte {
 	return (*column.Chunk)(c).TextIn(buf, row)
 }
 
+// endingTexts is the endings of the e-mail addresses in a chunk of plain texts; see column.Chunk.EndingCodes.
+type endingTexts column.Chunk
+
+func (c *endingTexts) Len() int {
+	_, n := (*column.Chunk)(c).EndingCodes()
+	return n
+}
+func (c *endingTexts) Lasting() bool { return true }
+func (c *endingTexts) Text(code int, _ *column.TextBuffer) []byte {
+	return (*column.Chunk)(c).Ending(uint8(code))
+}
+
 // idTexts is the ids of a chunk of contacts. The code is the row.
 type idTexts storage.IDs
 

@@ -3,6 +3,7 @@ package vector
 import (
 	"context"
 
+	"github.com/musterdb/muster/engine/scan"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
@@ -115,8 +116,11 @@ func (s *Scratch) evalAll(ctx context.Context, op operation, t plan.Type, inputs
 // false where Eval returns nil.
 func (e *Expr) Test(ctx context.Context, s *Scratch, inputs []*Vector, n int, rows []uint64, want bool, out []uint64) bool {
 	clear(out)
+	defer s.Release(s.Mark())
+	if wanted := kernel.Count(rows); wanted < n/sparse {
+		return e.testListed(ctx, s, inputs, kernel.AppendRowsFrom(Buffer[uint32](s, wanted+64)[:0], rows, 0), want, out)
+	}
 	b, mark := s.begin(ctx, inputs, rows), s.Mark()
-	defer s.Release(mark)
 	for ; b.next(n); s.Release(mark) {
 		v := e.root.eval(b)
 		if v == nil {
@@ -125,6 +129,25 @@ func (e *Expr) Test(ctx context.Context, s *Scratch, inputs []*Vector, n int, ro
 		copy(out[b.from>>6:], b.rowsWhere(v, want))
 	}
 	return b.from >= n
+}
+
+// sparse is how many rows there must be for each wanted one, for it to pay that the wanted ones are brought together first.
+const sparse = 6
+
+// testListed is Test of a list of rows.
+func (e *Expr) testListed(ctx context.Context, s *Scratch, inputs []*Vector, rows []uint32, want bool, out []uint64) bool {
+	s.listed = s.listed[:0]
+	for _, v := range inputs {
+		s.listed = append(s.listed, Take(s, v, rows))
+	}
+	passed := Buffer[uint64](s, kernel.Words(len(rows)))
+	if !e.Test(ctx, s, s.listed, len(rows), s.copyOfRows(len(rows), nil), want, passed) {
+		return false
+	}
+	for i := range scan.RowsOf(passed) {
+		out[rows[i]>>6] |= 1 << (rows[i] & 63)
+	}
+	return true
 }
 
 // rowsWhere returns the wanted rows for which a condition has a truth value. They may be changed.

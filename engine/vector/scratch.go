@@ -25,6 +25,7 @@ type Scratch struct {
 	holder column.ArrayHolder
 	spare  [3]column.TextBuffer // for the texts of one row that a dictionary has to put together
 	batch  batch
+	listed []*Vector // the inputs of Expr.testListed
 }
 
 // extent is how much of a Scratch is in use.

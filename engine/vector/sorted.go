@@ -61,8 +61,9 @@ func (f *fold) sorted(a *plan.Agg) (*Vector, error) {
 // gather fills g and sets have to the contacts with a word. It returns where the words of each end in g.byContact.
 func (f *fold) gather(g *gathered, have *[kernel.RowWords]uint64) (*[kernel.Rows]uint32, error) {
 	ends := places[uint32](f.Scratch, f.Contacts)
+	f.leaveOutUnwanted(1)
 	g.rows, g.words = g.rows[:0], g.words[:0]
-	err := f.each(true, func(rows []uint16, words []int64) error {
+	err := f.each(func(rows []uint16, words []int64) error {
 		if err := f.Reserve(int64(len(rows)) * gatheredBytes); err != nil {
 			return err
 		}

@@ -37,13 +37,20 @@ type table struct {
 }
 
 func (t *tabulated) eval(b *batch) *Vector {
-	x := t.input.eval(b)
+	if out := t.byTable(b, t.input.eval(b)); out != nil {
+		return out
+	}
+	return t.inner.eval(b)
+}
+
+// byTable returns the results for some values of the input; nil if there is no table for them.
+func (t *tabulated) byTable(b *batch, x *Vector) *Vector {
 	found := t.find(x)
 	if found == nil {
 		found = t.make(b, x)
 	}
 	if found == nil || found.results == nil {
-		return t.inner.eval(b)
+		return nil
 	}
 	return found.resultsOf(b, x)
 }

@@ -131,6 +131,36 @@ func appendJoined(dst []byte, row *arguments) ([]byte, outcome) {
 	return dst, madeText
 }
 
+// domains is domain() of an input. A stored address has its ending as a code, and the domain is a function of that.
+type domains struct{ tabulated }
+
+func (d *domains) eval(b *batch) *Vector {
+	x := d.input.eval(b)
+	plain, isPlain := x.Dict.(*plainTexts)
+	if !isPlain {
+		return d.inner.eval(b)
+	}
+	codes, n := (*column.Chunk)(plain).EndingCodes()
+	if codes == nil {
+		return d.inner.eval(b)
+	}
+	endings := b.lookUp(OfCounts(b.Scratch, codes, uint64(n-1)), 0, x)
+	endings.Kind, endings.Dict, endings.Valid = schema.KindText, (*endingTexts)(plain), x.Valid
+	out, whole := d.byTable(b, endings), Buffer[uint64](b.Scratch, kernel.Words(b.n))
+	if out == nil {
+		return d.inner.eval(b)
+	}
+	between(whole, endings, 0, 0)
+	if kernel.And(whole, b.known(x)); !kernel.Any(whole) {
+		return out
+	}
+	m := b.merger(d.typ, b.n) // the ending of a text that is stored whole is empty, which makes its row of out null
+	if !m.put(0, out, b.wanted) || !m.put(0, b.only(whole, d.inner), whole) {
+		return nil
+	}
+	return m.result()
+}
+
 func lengths(b *batch, x *Vector) *Vector {
 	out, codes, rows := Buffer[uint32](b.Scratch, b.n), b.Ints(x), b.known(x)
 	for i := range scan.RowsOf(rows) {

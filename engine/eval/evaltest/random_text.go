@@ -29,12 +29,19 @@ func (w Writer) Expression(form string, depth int) string {
 	case aggregates[form] != nil && w.Rand.IntN(3) == 0 && !w.OfEvents:
 		choices = aggregates[form]
 	}
-	return hole.ReplaceAllStringFunc(choices[w.Rand.IntN(len(choices))], func(name string) string {
+	text := choices[w.Rand.IntN(len(choices))]
+	if w.OfEvents {
+		text = attribute.ReplaceAllString(text, "contact.$0")
+	}
+	return hole.ReplaceAllStringFunc(text, func(name string) string {
 		return w.Expression(name[1:len(name)-1], depth-1)
 	})
 }
 
-var hole = regexp.MustCompile(`\{[a-z]+\}`)
+var (
+	hole      = regexp.MustCompile(`\{[a-z]+\}`)
+	attribute = regexp.MustCompile(`^(a[0-9]+|created_at|id)$`)
+)
 
 func names(ids ...schema.AttrID) (out []string) {
 	for _, id := range ids {
@@ -50,7 +57,7 @@ var leaves = map[string][]string{
 		"size({set})", "bucket('b')"),
 	"float":    append(names(AttrFloat), "TRY_CAST({exact} AS FLOAT)", "TRY_CAST({exact} AS FLOAT)", "TRY_CAST(0.1 AS FLOAT)"),
 	"number":   {"{exact}", "{exact}", "{float}"},
-	"bool":     append(names(AttrBool), "TRUE", "{set} HAS 'books'", "{set} IS NULL", "IN SEGMENT s0", "{key} = '3'", "{key} = {text}"),
+	"bool":     append(names(AttrBool), "TRUE", "{set} HAS 'books'", "{set} IS NULL", "{key} = '3'", "{key} = {text}"),
 	"text":     append(names(AttrText, AttrText, AttrText, AttrUnique, AttrNever), "id", "'books'", "''", "' 12.50 '", "'Europe/Paris'"),
 	"time":     append(names(AttrTime, AttrSecs), "created_at", "now()"),
 	"date":     append(names(AttrDate, AttrDate), "today()"),
@@ -80,7 +87,7 @@ var aggregates = map[string][]string{
 		"{fold}({events}.amount{window})", "{fold}({any}.qty{window})", "largest({any}.qty{window}, 2)", "{end}({any}{window}).qty",
 	},
 	"float":    {"sum({events}.price{window})", "avg({events}.price{window})", "{fold}({events}.price{window})", "{end}(buy).price"},
-	"bool":     {"DID {any}{window}", "DID {any} ON AT LEAST 2 DAYS{window}", "{end}(buy{window}).ok", "mode(buy.ref) = '1'"},
+	"bool":     {"IN SEGMENT s0", "DID {any}{window}", "DID {any} ON AT LEAST 2 DAYS{window}", "{end}(buy{window}).ok", "mode(buy.ref) = '1'"},
 	"text":     {"{fold}({any}.cat{window})", "{end}({any}{window}).cat"},
 	"time":     {"{end}({any}{window}).time", "{fold}({events}.at{window})"},
 	"duration": {"recency({any}{window})", "gap({any}{window})"},
