@@ -140,14 +140,17 @@ func (l *eventList) since(row uint16, time int64) []listedEvent {
 // nearEvents is the events of a list that lie round a period of time, chained by row. The period only moves forward. Where a
 // sequence has a short bound these events are few and stay in the processor's cache, which the whole list does not.
 type nearEvents struct {
-	list       *eventList // whose periods begin in ascending order
-	from, to   int        // those periods
-	first      uint32     // the place of their first event
-	rows       rowBits    // of their events
-	last       [kernel.Rows]uint32
-	before     []uint32 // by place; in last and here a place is one more than it is, and 0 ends a chain
-	everLinked rowBits  // rows of which last means something
-	found      []listedEvent
+	list     *eventList // whose periods begin in ascending order
+	from, to int        // the periods at hand
+	first    uint32     // the place of their first event
+	rows     rowBits    // of their events
+
+	// The chains go from later places to earlier ones. They hold a place plus one, and end with 0.
+	last       [kernel.Rows]uint32 // by row
+	before     []uint32            // by place
+	everLinked rowBits             // rows of which last means something
+
+	found []listedEvent // scratch of within
 }
 
 func (n *nearEvents) begin(l *eventList) {
@@ -155,8 +158,8 @@ func (n *nearEvents) begin(l *eventList) {
 	clear(n.everLinked[:])
 }
 
-// moveTo moves to the events within two instants, and some more. It returns false if those are more than most or most of the list.
-func (n *nearEvents) moveTo(from, to int64, most int) bool {
+// moveTo moves to the events within two instants, and some more. It returns false if those are more than limit, or than half the list.
+func (n *nearEvents) moveTo(from, to int64, limit int) bool {
 	l := n.list
 	for n.from < len(l.periods) && l.periods[n.from].to < from {
 		n.from++
@@ -165,7 +168,7 @@ func (n *nearEvents) moveTo(from, to int64, most int) bool {
 		n.to++
 	}
 	first, end := l.placeOf(n.from), l.placeOf(n.to)
-	if end-first > min(most, len(l.added)/2) {
+	if end-first > min(limit, len(l.added)/2) {
 		return false
 	}
 	for i := len(n.before); i < end; i++ {

@@ -140,8 +140,8 @@ func (p *passes) each(how pass, f func(rows []uint16, events []sequence.Event)) 
 			clear(p.asked[:])
 			break
 		}
-		for ; how.onlyLatest && satisfied < len(l.added) && i+1 < len(blocks) && l.added[satisfied].time > blocks[i+1].block.MaxTime(); satisfied++ {
-			p.asked.clear(l.addedRows[satisfied])
+		if how.onlyLatest && i+1 < len(blocks) {
+			satisfied = p.dropLaterThan(blocks[i+1].block.MaxTime(), l, satisfied)
 		}
 	}
 	if how.fills != nil {
@@ -150,7 +150,16 @@ func (p *passes) each(how pass, f func(rows []uint16, events []sequence.Event)) 
 	return p.w.ctx.Err()
 }
 
-// blocksOf returns a cursor at each block of a pass, in the order of time.
+// dropLaterThan stops asking the rows of a list's events from a place on, while those are later than an instant. It returns the
+// place that it came to.
+func (p *passes) dropLaterThan(time int64, l *eventList, place int) int {
+	for ; place < len(l.added) && l.added[place].time > time; place++ {
+		p.asked.clear(l.addedRows[place])
+	}
+	return place
+}
+
+// blocksOf returns a cursor at each block of a pass, in the order of time, or against it for onlyLatest.
 func (p *passes) blocksOf(how pass) []cursor {
 	of := &p.joint.parts[how.part]
 	p.blocks = p.blocks[:0]

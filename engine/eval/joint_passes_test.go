@@ -124,6 +124,24 @@ func TestPasses(t *testing.T) {
 	}
 }
 
+// TestWithoutByClasses holds WITHOUT against the events put in order, with fewer and with more values than a word has bits.
+func TestWithoutByClasses(t *testing.T) {
+	rng := evaltest.Rand(t)
+	for _, categories := range []int{5, 64, 65, 300} {
+		s := classShard(t, rng, 1000, categories)
+		same := &plan.Cmp{Op: plan.Eq, X: evaltest.Prop("cat"), Y: &plan.StepProp{Prop: evaltest.Prop("cat")}}
+		all := plan.Window{From: plan.MinTime, To: evaltest.Clock}
+		x := &plan.Did{
+			Sel: &plan.Selector{Events: []schema.EventID{evaltest.EventView}}, Window: all, Min: 5, Max: 6,
+			Without: &plan.Without{Sel: &plan.Selector{Events: []schema.EventID{evaltest.EventBuy}, Filter: same}, Window: all},
+		}
+		want, _ := passedBits(t, s, x, func(j *joint) { j.quick = nil })
+		if got, left := passedBits(t, s, x, func(*joint) {}); !slices.Equal(got, want) || left > 0 {
+			t.Fatalf("%d categories: %d rows by passes, which leave %d; %d in order", categories, kernel.Count(got), left, kernel.Count(want))
+		}
+	}
+}
+
 // passedBits answers a joint after a change to it, and says how many contacts its shortcut leaves.
 func passedBits(t *testing.T, s *storage.Shard, x plan.Expr, change func(*joint)) (rows []uint64, left int) {
 	t.Helper()
