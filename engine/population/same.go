@@ -27,6 +27,7 @@ func (r *run) same(x *plan.Same) (int64, error) {
 	if err := g.fillAll(); err != nil {
 		return 0, err
 	}
+	g.tally.seal()
 	out := make([]eval.Relative, len(r.views))
 	err = r.each(func(ctx context.Context, i int) (err error) {
 		out[i], err = g.answer(ctx, i)
@@ -271,10 +272,11 @@ func (g *same) answer(ctx context.Context, i int) (eval.Relative, error) {
 // answerer looks up the values of one shard.
 type answerer struct {
 	*same
-	reader reader
-	stack  scan.Stack
-	found  [together]uint32
-	n      []uint32 // scratch
+	reader   reader
+	stack    scan.Stack
+	found    [together]uint32
+	n        []uint32 // scratch
+	integers []int64  // of numbers
 
 	counted *scan.CodeSet // the codes of the shard's dictionary that have rows in the tally
 	codes   []uint32      // how many
@@ -323,15 +325,30 @@ func (a *answerer) lookUpDict(d *column.Dict) {
 	}
 }
 
+// numbers returns the values of a tally of integers.
+func (a *answerer) numbers() []int64 {
+	if a.integers == nil {
+		for i := range a.tally.stripes {
+			for _, word := range a.tally.stripes[i].word {
+				a.integers = append(a.integers, int64(word))
+			}
+		}
+	}
+	return a.integers
+}
+
 // bits keeps the rows for which the answer is true.
 func (a *answerer) bits(ctx context.Context, x *values, rows []uint64) ([]uint64, error) {
 	defer a.stack.Release(a.stack.Mark())
 	counted := a.stack.RowBits()[:len(rows)]
 	var err error
-	if x.coded() {
-		a.lookUp(x.col.Dict())
-		scan.Settle(counted, x.col.Len(), x.col, scan.TestCodes(&a.stack, counted, x.col, a.counted), false)
-	} else {
+	switch c := x.col; {
+	case x.coded():
+		a.lookUp(c.Dict())
+		scan.Settle(counted, c.Len(), c, scan.TestCodes(&a.stack, counted, c, a.counted), false)
+	case c != nil && c.Enc() == column.Narrow && c.Width() <= 2 && c.Unit() == 1 && a.tally.size() <= c.Len():
+		scan.Settle(counted, c.Len(), c, scan.TestTable(&a.stack, counted, c, a.numbers()), false)
+	default:
 		err = a.reader.each(ctx, x, rows, func(b *batch, rows []uint32) error {
 			a.tally.rowsOf(b, &a.found)
 			for i, row := range rows {

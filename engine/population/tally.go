@@ -7,6 +7,8 @@ import (
 	"sync"
 
 	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/engine/scan"
 )
 
 // tally counts rows by a value that is a word or a text, and is filled by many goroutines at once. It is cut in
@@ -15,6 +17,7 @@ type tally struct {
 	texts   bool
 	take    func(bytes int64) error
 	stripes [stripes]stripe
+	filter  []uint64 // made by seal: two bits of one word for the hash of each value
 }
 
 const (
@@ -63,28 +66,50 @@ type batch struct {
 
 func (b *batch) text(i int) []byte { return b.texts[b.ends[i]:b.ends[i+1]] }
 
-// rowsOf sets out[i] to how many rows were added with value i. Nothing may be added meanwhile. Little of a large tally is in the
-// processor's cache, so each step is taken for all values before the next one, and their waits for memory overlap.
-func (t *tally) rowsOf(b *batch, out *[together]uint32) {
-	for i := range b.n {
-		if b.hashes[i] = t.hash(b.words[i], b.text(i)); t.texts {
-			b.words[i] = b.hashes[i]
+// seal ends the adding. Its filter takes two to four bytes a value, which valueBytes allows for.
+func (t *tally) seal() {
+	t.filter = make([]uint64, max(1<<bits.Len(uint(t.size()))/4, 1))
+	for i := range t.stripes {
+		for _, h := range t.stripes[i].word {
+			if !t.texts {
+				h = hashWord(h)
+			}
+			t.filter[h&uint64(len(t.filter)-1)] |= filterBits(h)
 		}
 	}
-	for i, h := range b.hashes[:b.n] {
-		out[i] = t.stripeOf(h).first(h)
+}
+
+func filterBits(hash uint64) uint64 { return 1<<(hash>>52&63) | 1<<(hash>>46&63) }
+
+// rowsOf sets out[i] to how many rows a sealed tally has with value i. Little of a large tally is in the processor's cache, so
+// each step is taken for all values before the next one, and their waits for memory overlap.
+func (t *tally) rowsOf(b *batch, out *[together]uint32) {
+	hashes := b.hashes[:b.n]
+	for i := range hashes {
+		if t.texts {
+			hashes[i] = xxh3.Hash(b.text(i))
+			b.words[i] = hashes[i]
+		} else {
+			hashes[i] = hashWord(b.words[i])
+		}
+	}
+	var likely uint64
+	for i, h := range hashes {
+		missing := filterBits(h) &^ t.filter[h&uint64(len(t.filter)-1)]
+		likely |= ^(missing | -missing) >> 63 << (i & 63)
+	}
+	clear(out[:])
+	for i := range scan.BitsOf(likely) {
+		out[i] = t.stripeOf(hashes[i]).first(hashes[i])
 	}
 	read := uint64(0)
-	for i, h := range b.hashes[:b.n] {
-		read += t.stripeOf(h).warm(out[i])
+	for i := range scan.BitsOf(likely) {
+		read += t.stripeOf(hashes[i]).warm(out[i])
 	}
 	runtime.KeepAlive(read)
-	for i, h := range b.hashes[:b.n] {
-		if out[i] == 0 {
-			continue
-		}
-		s := t.stripeOf(h)
-		k, ok := s.find(h, b.words[i], b.text(i))
+	for i := range scan.BitsOf(likely) {
+		s := t.stripeOf(hashes[i])
+		k, ok := s.find(hashes[i], b.words[i], b.text(i))
 		if out[i] = 0; ok {
 			out[i] = s.n[k]
 		}
