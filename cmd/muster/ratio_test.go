@@ -23,12 +23,12 @@ var ratioBounds = map[string]float64{
 	"Q1": 4, "Q2": 8, "Q3": 8, "Q4": 4, "Q5": 4, "Q6": 5, "Q7": 11, "Q8": 20, "Q10": 25, "Q13": 50,
 }
 
-// everydayBounds are the same for bench.Everyday, in processor time. They are two to five times what was measured, and below what
+// everydayBounds are the same for bench.Everyday, in processor time. They are two to six times what was measured, and below what
 // evaluation row by row takes. A question without a bound fails.
 var everydayBounds = map[string]float64{
 	"large purchase": 12, "category spend": 18, "each month": 20, "order value": 37, "categories": 40, "active days": 50, "click rate": 55,
-	"last category": 80, "favourite": 240, "morning readers": 125, "after sign-up": 18, "after first click": 105, "rfm": 400, "funnel": 150,
-	"cart not bought": 55, "ltv per order": 20, "near a place": 70, "birthday": 75, "domain": 12, "contains": 25, "lower": 31, "pattern": 70,
+	"last category": 80, "favourite": 240, "morning readers": 125, "after sign-up": 18, "after first click": 105, "rfm": 400, "funnel": 45,
+	"cart not bought": 16, "ltv per order": 20, "near a place": 70, "birthday": 75, "domain": 12, "contains": 25, "lower": 31, "pattern": 70,
 	"listed ids": 500, "static segments": 10, "same city": 18, "by department": 26, "percentiles": 110, "country and plan": 40, "age bands": 30,
 	"top spenders": 40, "weekly revenue": 180, "send time": 380, "top 100": 70, "sorted export": 240, "export of totals": 130, "describe": 80,
 	"update": 230,
