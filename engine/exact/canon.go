@@ -3,6 +3,7 @@ package exact
 import (
 	bin "encoding/binary"
 	"math/big"
+	"math/bits"
 )
 
 // The forms of a canonical number.
@@ -29,6 +30,44 @@ func (x Number) AppendCanonical(dst []byte) []byte {
 
 // reduced returns a quotient as a decimal if it is one that 128 bits hold, else reduced.
 func (x Number) reduced() Number {
+	if y, ok := x.reduced64(); ok {
+		return y
+	}
+	return x.reducedBig()
+}
+
+// reduced64 is reduced of a fraction of 64-bit numbers, as nearly all are; false for others.
+func (x Number) reduced64() (Number, bool) {
+	n, d := x.n.abs(), x.d.abs()
+	if n.hi != 0 || d.hi != 0 {
+		return x, false
+	}
+	common := gcd(n.lo, d.lo)
+	num, _ := uint128{0, n.lo / common}.signed(x.n.Hi < 0)
+	den := d.lo / common
+	twos, fives := bits.TrailingZeros64(den), 0
+	rest := den >> twos
+	for ; rest%5 == 0; rest /= 5 {
+		fives++
+	}
+	if decimals := max(twos, fives); rest == 1 && decimals <= MaxScale { // den divides 10^decimals
+		factor, _ := pow10[decimals].QuoRound(Uint(den))
+		if digits, ok := num.Mul(factor); ok {
+			return Decimal(digits, uint8(decimals)), true
+		}
+	}
+	return newQuotient(num, Uint(den)), true
+}
+
+// gcd returns the greatest common divisor; y is not 0.
+func gcd(x, y uint64) uint64 {
+	for x != 0 {
+		x, y = y%x, x
+	}
+	return y
+}
+
+func (x Number) reducedBig() Number {
 	r := x.rat()
 	d := new(big.Int).Set(r.Denom())
 	for decimals := range MaxScale + 1 {

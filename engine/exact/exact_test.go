@@ -347,3 +347,25 @@ func TestFloatArithmetic(t *testing.T) {
 		t.Errorf("3 · 0.5: %v %v", x, err)
 	}
 }
+
+// TestQuotientsWithoutBig holds the short ways of reducing and rounding a quotient against those with math/big.
+func TestQuotientsWithoutBig(t *testing.T) {
+	for _, n := range append(corners(), Int(6), Int(-250), Int(1<<40)) {
+		for _, d := range append(corners(), Int(3), Int(4), Int(375), Int(1<<40), Int(1e18)) {
+			if d.Cmp(Int(1)) <= 0 {
+				continue
+			}
+			x := newQuotient(n, d)
+			if got, want := x.reduced(), x.reducedBig(); got != want {
+				t.Errorf("%v / %v is reduced to %#v, want %#v", n, d, got, want)
+			}
+			for _, scale := range []uint8{0, 1, 6, 18} {
+				got, err := x.Unscaled(scale)
+				want := quoRoundBig(new(big.Int).Mul(n.Big(), pow10[scale].Big()), d.Big())
+				if want.IsInt64() != (err == nil) || err == nil && got != want.Int64() {
+					t.Errorf("%v / %v with %d decimals is %d (%v), want %v", n, d, scale, got, err, want)
+				}
+			}
+		}
+	}
+}

@@ -109,6 +109,12 @@ func (x Number) Unscaled(scale uint8) (int64, error) {
 	if x.form == decimal && x.scale == scale {
 		return int64Of(x.n)
 	}
+	if x.form == quotient && scale <= MaxScale { // without math/big, where 128 bits suffice
+		if n, ok := x.n.Mul(pow10[scale]); ok {
+			rounded, _ := n.QuoRound(x.d)
+			return int64Of(rounded)
+		}
+	}
 	y, err := x.decimal(int(scale))
 	if err != nil {
 		return 0, err
