@@ -93,7 +93,7 @@ func Ranked(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch
 }
 
 // program is a plan that eval, rows or grouped has compiled.
-type program interface{ RowByRow() bool }
+type program interface{ MayTakeLong() bool }
 
 // asked is a plan, and what compiles it for a shard.
 type asked[P program] struct {
@@ -123,7 +123,7 @@ func (a asked[P]) answer(ctx context.Context, s *Shard, f func(context.Context, 
 			return nil
 		}
 		return a.compiled(v, s.known, s.leaves, func(p P) error {
-			if short = !p.RowByRow(); short {
+			if short = !p.MayTakeLong(); short {
 				return f(held(ctx), p)
 			}
 			return nil

@@ -140,6 +140,7 @@ type Explained struct {
 	*Program
 	Where *Step // nil: all rows
 	tests []*traced
+	byRow bool // a term is evaluated row by row
 	clock func() int64
 }
 
@@ -155,7 +156,7 @@ func Explain(p *Program, leaves *leaf.Set, clock func() int64) (*Explained, erro
 		return nil, answer.Failure(err)
 	}
 	p.memos = c.memos
-	e := &Explained{Program: p, clock: clock}
+	e := &Explained{Program: p, byRow: c.byRows > 0, clock: clock}
 	if all, ok := p.where.(constNode); !ok || !bool(all) {
 		e.Where, p.where = e.trace(p.where, c.notes)
 	}
@@ -366,7 +367,7 @@ func (e *Explained) asks(from, step *Step, events bool) bool {
 // sample evaluates the condition over the first rows that there are.
 func (e *Explained) sample(ctx context.Context, w *Worker) error {
 	left := kernel.Rows
-	if e.RowByRow() {
+	if e.byRow {
 		left = sampleRows
 	}
 	for chunk := 0; chunk < e.Chunks() && left > 0; chunk++ {

@@ -96,8 +96,9 @@ func (p *Program) scope() scope {
 	return ofContact
 }
 
-// RowByRow says whether a term of the condition has no vector path, so that evaluation may take long.
-func (p *Program) RowByRow() bool { return p.slow }
+// MayTakeLong says whether a chunk may take more than a fraction of a millisecond: a term is evaluated row by row, reads
+// plain texts, or is an aggregate other than a count, a sum or the time of the last event.
+func (p *Program) MayTakeLong() bool { return p.slow }
 
 // Chunks returns the number of chunks that the program is evaluated over.
 func (p *Program) Chunks() int { return p.view.Chunks() }

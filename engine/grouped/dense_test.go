@@ -115,7 +115,7 @@ func TestDenseIsTaken(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if p.RowByRow() {
+		if p.MayTakeLong() {
 			t.Errorf("%s is grouped row by row", name)
 		}
 	}

@@ -130,12 +130,12 @@ func (p *Program) coded() bool {
 	return true
 }
 
-// RowByRow says whether the condition, a term or a total has no fast path, so that evaluation may take long.
-func (p *Program) RowByRow() bool {
+// MayTakeLong says whether the condition may, or a term or a total has no fast path.
+func (p *Program) MayTakeLong() bool {
 	for _, x := range p.totals {
 		if x.Scalar != nil && x.values == nil && x.coder == nil {
 			return true
 		}
 	}
-	return p.Program.RowByRow() || !p.Dense()
+	return p.Program.MayTakeLong() || !p.Dense()
 }
