@@ -5,6 +5,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -68,4 +69,13 @@ func TestSchemaWhenPrepared(t *testing.T) {
 			t.Errorf("%s: prepared with %v, answered with %v", text, p.Schema, to.got)
 		}
 	}
+}
+
+// TestGroupsOfContactsAreOrderedByWideSums: only the rows of the answer must fit into 64 bits.
+func TestGroupsOfContactsAreOrderedByWideSums(t *testing.T) {
+	const huge = "TRACK hit FOR 'a' (points = 9223372036854775807)"
+	s := newRecordedShop(t, node.Config{}, "CREATE EVENT hit (points INT)", huge, huge, "TRACK hit FOR 'b' (points = 1)")
+	s.shows("SELECT contact FROM hit GROUP BY contact ORDER BY sum(points) DESC", "a\nb",
+		"SELECT contact, sum(points) AS total FROM hit GROUP BY contact ORDER BY total LIMIT 1", "b | 1",
+		"SELECT contact, sum(points) FROM hit GROUP BY contact", "OVERFLOW")
 }

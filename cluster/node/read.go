@@ -61,7 +61,15 @@ func (n *Node) Count(ctx context.Context, q *plan.Query, sch *schema.Schema) (ui
 // Select hands the rows of a plan to emit, from the calling goroutine. A record is valid during the call.
 func (n *Node) Select(ctx context.Context, q *plan.Query, sch *schema.Schema, emit func(arrow.Record) error) (err error) {
 	if rows := grouped.PerContact(q, sch); rows != nil {
-		q = rows
+		begun := false
+		_, err = n.gather(ctx, newTask(ctx, opRanked, rows, sch), func(rec arrow.Record) error {
+			begun = true
+			return emit(rec)
+		})
+		// Rows are sorted by cells of 64 bits. Groups may have larger sums, as long as these are not in the answer.
+		if d, ok := errors.AsType[*diag.Error](err); begun || !ok || d.Code != diag.Overflow {
+			return err
+		}
 	}
 	switch {
 	case q.Grouped:
