@@ -29,6 +29,7 @@ type compiler struct {
 	byRows     int                // terms so far that are evaluated row by row
 	aggregates []*aggregate       // those that are computed once
 	filters    map[plan.Expr]node // of selectors, which the vector path and the path row by row share
+	windows    map[endsKey]node
 }
 
 // scope says of what a condition is asked.

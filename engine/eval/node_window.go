@@ -1,6 +1,8 @@
 package eval
 
 import (
+	"fmt"
+
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -14,8 +16,10 @@ func (c *compiler) selectorWithin(s *plan.Selector, win plan.Window) (*selector,
 	if err != nil || win.Own == nil || len(sel.events) == 0 {
 		return sel, err
 	}
-	time := (&plan.Agg{Sel: s}).LastTime().Prop
-	within, err := c.general(allOf(withinEnds(time, win.Own)), ofEvent, false)
+	within, err := c.ofEnds(endsKey{ends: win.Own, events: fmt.Sprint(s.Events)}, func() (node, error) {
+		time := (&plan.Agg{Sel: s}).LastTime().Prop
+		return c.general(allOf(withinEnds(time, win.Own)), ofEvent, false)
+	})
 	if sel.filter != nil && err == nil {
 		within = andOf([]node{sel.filter, within})
 	}
@@ -45,7 +49,27 @@ func (c *compiler) windowKnown(win plan.Window, neg bool) (node, error) {
 			terms = append(terms, not(&plan.IsNull{X: end}))
 		}
 	}
-	return c.condition(allOf(terms), ofContact, neg)
+	return c.ofEnds(endsKey{ends: win.Own, neg: neg}, func() (node, error) { return c.condition(allOf(terms), ofContact, neg) })
+}
+
+// endsKey names a condition on the ends of a window: that events of some types lie between them, or else that they are known.
+type endsKey struct {
+	ends   *plan.Ends
+	events string
+	neg    bool
+}
+
+// ofEnds compiles such a condition once, or the work would double with each level of windows within the ends of windows.
+func (c *compiler) ofEnds(key endsKey, compile func() (node, error)) (node, error) {
+	if n := c.windows[key]; n != nil {
+		return n, nil
+	}
+	n, err := compile()
+	if c.windows == nil {
+		c.windows = map[endsKey]node{}
+	}
+	c.windows[key] = n
+	return n, err
 }
 
 // nthWithinEnds rewrites the N-th event in all history up to the clock lying in a window of the contact's own.

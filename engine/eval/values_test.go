@@ -163,3 +163,22 @@ func differs(v *vector.Vector, i int, want scalar.Value, t plan.Type) string {
 	}
 	return ""
 }
+
+// TestWindowsWithinWindows holds that a further level of windows does not double the work of compiling.
+func TestWindowsWithinWindows(t *testing.T) {
+	_, s := evaltest.NewModel(t, evaltest.Rand(t), 130)
+	allocations := func(depth int) float64 {
+		q, err := bound("COUNT DID view SINCE " + strings.Repeat("first(buy SINCE ", depth) + "first(buy).time" + strings.Repeat(").time", depth))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return testing.AllocsPerRun(1, func() {
+			if _, err := Compile(q, s.Schema(), &s.View); err != nil {
+				t.Fatal(err)
+			}
+		})
+	}
+	if shallow, deep := allocations(8), allocations(16); deep > 8*shallow {
+		t.Errorf("compiling 8 levels allocates %v times, and 16 levels %v times", shallow, deep)
+	}
+}
