@@ -164,6 +164,15 @@ func differs(v *vector.Vector, i int, want scalar.Value, t plan.Type) string {
 	return ""
 }
 
+// TestDistanceOfQuotients has a latitude whose numerator is the same for all rows, and that is on the globe for some only.
+func TestDistanceOfQuotients(t *testing.T) {
+	m, s := evaltest.NewModel(t, evaltest.Rand(t), 130)
+	text := "SELECT distance_km(45000 / bucket('a'), 0, 0, 0) FROM contacts"
+	if q, err := bound(text); err != nil || !compareValues(t, m, &s.View, q, text) {
+		t.Errorf("%s has no vectors (%v)", text, err)
+	}
+}
+
 // TestWindowsWithinWindows holds that a further level of windows does not double the work of compiling.
 func TestWindowsWithinWindows(t *testing.T) {
 	_, s := evaltest.NewModel(t, evaltest.Rand(t), 130)

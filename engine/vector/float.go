@@ -99,7 +99,7 @@ func (d *distance) eval(b *batch) *Vector {
 		}
 		rows = b.Both(b.n, rows, v.Valid)
 		deg[k] = b.Floats(v)
-		if limit := [2]float64{90, 180}[k%2]; !v.constant() || !(math.Abs(deg[k][0]) <= limit) {
+		if limit := [2]float64{90, 180}[k%2]; !v.constant() || v.Den != nil || !(math.Abs(deg[k][0]) <= limit) {
 			kernel.RangeF64(onGlobe, deg[k], -limit, limit) // a NaN is in a null row, whose bit does not count
 			kernel.And(rows, onGlobe)
 		}
