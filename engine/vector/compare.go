@@ -137,7 +137,7 @@ func (t *translator) translate(b *batch, x, y *Vector) *Vector {
 	found, _ := t.tables.Load(key)
 	table, _ := found.(*Vector)
 	if table == nil || x.Hi >= int64(table.n) {
-		if x.Dict.Len() > kernel.Count(b.all) {
+		if x.Dict.Len() > kernel.Count(b.all) || to.forgot() {
 			return x
 		}
 		codes := fill(Buffer[int64](b.Scratch, x.Dict.Len()), -1)
@@ -145,6 +145,9 @@ func (t *translator) translate(b *batch, x, y *Vector) *Vector {
 			if code, ok := (*column.Dict)(to).Code(x.Dict.Text(i, &b.spare[0])); ok {
 				codes[i] = int64(code)
 			}
+		}
+		if to.forgot() { // meanwhile
+			return x
 		}
 		table = b.asTable(b.OfInts(schema.KindText, codes, nil, -1, int64(to.Len())))
 		table.Dict = to

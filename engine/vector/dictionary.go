@@ -28,6 +28,9 @@ func (d *storedTexts) Text(code int, _ *column.TextBuffer) []byte {
 	return text.Bytes((*column.Dict)(d).Text(uint32(code)))
 }
 
+// forgot says that looking a text up may miss the code that rows of a snapshot have for it.
+func (d *storedTexts) forgot() bool { return (*column.Dict)(d).HasForgotten() }
+
 // plainTexts is a chunk that has a text of its own for each row. The code is the row.
 type plainTexts column.Chunk
 
@@ -144,10 +147,11 @@ func (in *interner) code(s []byte) int64 {
 	return code
 }
 
-// intern returns the codes of some rows of a TEXT, none of them null; false if the texts are too many.
+// intern returns the codes of some rows of a TEXT, none of them null; false if the texts are too many, or some were forgotten
+// meanwhile.
 func (in *interner) intern(s *Scratch, v *Vector, rows []uint64) ([]int64, bool) {
 	stored, isStored := v.Dict.(*storedTexts)
-	if isStored && in.Len() == 0 {
+	if isStored && in.Len() == 0 && !stored.forgot() {
 		in.stored, in.offset = stored, stored.Len()
 	}
 	from := s.Ints(v)
@@ -169,7 +173,7 @@ func (in *interner) intern(s *Scratch, v *Vector, rows []uint64) ([]int64, bool)
 			return nil, false
 		}
 	}
-	return out, true
+	return out, in.stored == nil || !in.stored.forgot()
 }
 
 // tableOf returns the table of a dictionary; nil if it would not pay.
