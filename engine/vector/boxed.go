@@ -35,6 +35,9 @@ func (o *boxed) eval(b *batch) *Vector {
 			return nil
 		}
 	}
+	if b.crowded() {
+		return nil
+	}
 	m := b.merger(o.typ, b.n)
 	for row.i = range scan.RowsOf(b.wanted) {
 		v, err := o.expr.Value(row)

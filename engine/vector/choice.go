@@ -130,7 +130,7 @@ func (m *merger) putInts(to *Vector, at int, v *Vector, rows []uint64) {
 
 // putTexts copies texts, and before them those of the rows that have codes of another dictionary so far.
 func (m *merger) putTexts(at int, v *Vector, rows []uint64) bool {
-	if m.out.Dict != nil && m.out.Dict != Dictionary(m.texts) && !m.copyTexts(0, m.out, m.out.Valid) {
+	if m.s.crowded() || m.out.Dict != nil && m.out.Dict != Dictionary(m.texts) && !m.copyTexts(0, m.out, m.out.Valid) {
 		return false
 	}
 	return m.copyTexts(at, v, rows)

@@ -68,8 +68,12 @@ type Texts struct {
 	lasting bool
 }
 
-// maxTextsBytes bounds the texts of one vector. An operation that would make more gives up.
-const maxTextsBytes = 16 << 20
+// The bounds of the texts of one vector, and of those that wait in a scratch while another is made. An operation that would
+// go beyond them gives up.
+const (
+	maxTextsBytes = 16 << 20
+	maxHeldBytes  = 2 * maxTextsBytes
+)
 
 // Len implements Dictionary.
 func (t *Texts) Len() int { return len(t.ends) }

@@ -146,6 +146,15 @@ func (s *Scratch) newTexts() *Texts {
 	return t
 }
 
+// crowded says whether the texts in use are more than maxHeldBytes.
+func (s *Scratch) crowded() bool {
+	held := 0
+	for _, t := range s.texts[:s.extent().texts] {
+		held += len(t.bytes)
+	}
+	return held > maxHeldBytes
+}
+
 // Nulls returns n rows that are null.
 func (s *Scratch) Nulls(n int) *Vector {
 	v := s.vector(schema.KindNull, n)

@@ -58,6 +58,9 @@ func (f *textFunction) eval(b *batch) *Vector {
 			kernel.And(rows, v.Valid)
 		}
 	}
+	if b.crowded() {
+		return nil
+	}
 	codes, texts := zeros[int64](b.Scratch, b.n), b.newTexts()
 	for row.i = range scan.RowsOf(rows) {
 		var made outcome
