@@ -64,9 +64,6 @@ func (r *Row) Contact() (chunk, row int) { return r.chunk, r.row }
 // AppendID appends the id of the row's contact.
 func (r *Row) AppendID(dst []byte) []byte { return r.w.view.AppendID(dst, rowNumber(r.chunk, r.row)) }
 
-// Time returns the time of a row that is an event, in ms.
-func (r *Row) Time() int64 { return r.block.Time(r.i) }
-
 // Column returns the chunk that has the row's own value at Index; nil if all are null. It lasts until another property
 // is asked for.
 func (r *Row) Column(col *Column) *column.Chunk {
