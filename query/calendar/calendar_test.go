@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unsafe"
 )
 
 func at(t *testing.T, s string) int64 {
@@ -304,5 +305,16 @@ func TestTables(t *testing.T) {
 		if hour := ms / Hour % 24; err != nil || hour != want {
 			t.Errorf("noon in %s is %d:00 UTC, not %d:00: %v", zone, hour, want, err)
 		}
+	}
+}
+
+// A contact's text is a view of a shard's memory, which is unmapped when the base is dropped.
+func TestZoneOutlivesItsName(t *testing.T) {
+	const name = "+13:47"
+	memory := []byte(name)
+	zone := Find(unsafe.String(&memory[0], len(memory)))
+	clear(memory)
+	if zone.Name() != name || Find(name) != zone {
+		t.Errorf("the zone %s is now called %q", name, zone.Name())
 	}
 }

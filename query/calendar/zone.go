@@ -81,6 +81,7 @@ func Load(name string) (*Zone, error) {
 	if z := zones[name]; z != nil {
 		return z, nil
 	}
+	name = strings.Clone(name) // it is kept, and may be a view of a shard's memory
 	z, err := load(name)
 	if err != nil {
 		return nil, err
