@@ -19,6 +19,7 @@ import (
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/wire"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
@@ -162,13 +163,17 @@ func (r *reading) matching(sch *schema.Schema, q *plan.Query) ([]string, error) 
 
 // rows answers a SELECT.
 func (r *reading) rows(sch *schema.Schema, q *plan.Query) ([][]oracle.Cell, error) {
+	if perContact := grouped.PerContact(q, sch); perContact != nil {
+		// As a node does, it asks for groups if a sum is too large for a row's cell.
+		out, err := r.rows(sch, perContact)
+		if d, ok := errors.AsType[*diag.Error](err); !ok || d.Code != diag.Overflow {
+			return out, err
+		}
+	}
 	var out [][]oracle.Cell
 	emit := func(rec arrow.Record) error {
 		out = appendRows(out, rec, q)
 		return nil
-	}
-	if rows := grouped.PerContact(q, sch); rows != nil {
-		q = rows
 	}
 	if q.Grouped {
 		err := r.groups(sch, q, emit)
