@@ -22,6 +22,7 @@ func TestFault30StatementsReserveMemory(t *testing.T) {
 		holder, door, neither = 1, 0, 2 // the first node has no data, and the others are holders
 		limit, watermark      = 1000 << 20, 880 << 20
 	)
+	wideAnswerOfSmallTable := "SELECT n" + strings.Repeat(", n + count(*)", 40) + " FROM contacts WHERE n < 2000000 GROUP BY n"
 	var short atomic.Int64
 	short.Store(neither)
 	c := clustertest.Start(t, clustertest.Options{Nodes: nodes, Configure: func(i int, cfg *node.Config) {
@@ -39,15 +40,15 @@ func TestFault30StatementsReserveMemory(t *testing.T) {
 		short.Store(at)
 		time.Sleep(20 * time.Millisecond) // the last sample of resident memory expires
 		for text, refusedAt := range map[string][3]bool{
-			"COUNT n > 5":                                                   {},
-			"SELECT count(*), max(n) FROM contacts":                         {},
-			"SELECT id FROM contacts ORDER BY n LIMIT 3":                    {},
-			"SELECT n, count(*) FROM contacts GROUP BY n LIMIT 1":           {holder: true, door: true},
-			"SELECT count(DISTINCT n) FROM contacts":                        {holder: true, door: true},
-			"SELECT n, count(*) FROM contacts WHERE n < 2000000 GROUP BY n": {door: true}, // a small table, many rows to sort
-			"SELECT id FROM contacts ORDER BY n":                            {holder: true, door: true},
-			"COUNT IN TOP 10 BY n * n":                                      {holder: true},
-			"SELECT id FROM contacts WHERE IN TOP 10 BY n * n":              {holder: true},
+			"COUNT n > 5":                                         {},
+			"SELECT count(*), max(n) FROM contacts":               {},
+			"SELECT id FROM contacts ORDER BY n LIMIT 3":          {},
+			"SELECT n, count(*) FROM contacts GROUP BY n LIMIT 1": {holder: true, door: true},
+			"SELECT count(DISTINCT n) FROM contacts":              {holder: true, door: true},
+			wideAnswerOfSmallTable:                                {door: true},
+			"SELECT id FROM contacts ORDER BY n":                  {holder: true, door: true},
+			"COUNT IN TOP 10 BY n * n":                            {holder: true},
+			"SELECT id FROM contacts WHERE IN TOP 10 BY n * n":    {holder: true},
 		} {
 			err := new(result).of(t.Context(), c.Service(door), shop(text)).err
 			switch named := strings.Contains(fmt.Sprint(err), "on the node n"); {
