@@ -123,12 +123,13 @@ func tooLarge() error {
 }
 
 func boundaryOf(r plan.Relative, s population.Summary, clock int64) boundary {
-	b := boundary{shape: shapeOf(r), empty: s.Empty, value: valueOf(s.Value)}
+	b := boundary{shape: shapeOf(r), empty: s.Empty}
+	b.value = valueOf(s.Value, b.typ)
 	if isTypicalRecency(r) && !s.Value.Null() {
 		b.instant = clock - s.Value.I
 	}
 	for _, c := range s.Cuts {
-		b.cuts = append(b.cuts, cut{valueOf(c.Value), c.ID})
+		b.cuts = append(b.cuts, cut{valueOf(c.Value, b.typ), c.ID})
 	}
 	if !b.counted() { // a count that decides nothing must not make the boundary a new one
 		for i := range s.Counts {

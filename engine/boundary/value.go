@@ -16,12 +16,18 @@ type value struct {
 	num, den exact.Int128
 }
 
-func valueOf(v scalar.Value) value {
+// valueOf returns a value of an expression of a type. A number has the same form whether it was evaluated in a vector or alone.
+func valueOf(v scalar.Value, t plan.Type) value {
 	if !v.IsNumber() && !v.Num.Quotient() {
 		return value{Value: v.Value}
 	}
 	if v.Num.Float() {
 		return value{Value: schema.Value{Kind: schema.KindFloat, F: v.Num.Float64()}}
+	}
+	if (t.Kind == schema.KindInt || t.Kind == schema.KindDecimal) && !t.Quotient && !v.Num.Quotient() {
+		if i, ok := v.Num.Fits(t.Scale); ok {
+			return value{Value: schema.Value{Kind: t.Kind, Scale: t.Scale, I: i}}
+		}
 	}
 	out := value{Value: schema.Value{Kind: v.Kind, Scale: uint8(v.Num.Scale())}}
 	num, den := v.Num.Fraction()
