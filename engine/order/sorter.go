@@ -21,8 +21,8 @@ type Sorter struct {
 	keys        *keyed
 }
 
-// keyeds keeps the memory of closed sorters, up to keptEntries rows each.
-var keyeds = sync.Pool{New: func() any { return &keyed{} }}
+// closed keeps the memory of closed sorters, up to keptEntries rows each. The sorter of a statement's next shard needs as much.
+var closed = sync.Pool{New: func() any { return &Sorter{keys: &keyed{}} }}
 
 const keptEntries = 1 << 18
 
@@ -35,7 +35,11 @@ func NewSorter(s *arrow.Schema, terms []Term, limit int64, bound *Bound) *Sorter
 	if bound == nil {
 		bound = &Bound{}
 	}
-	return &Sorter{schema: s, terms: terms, limit: int(limit), bound: bound, rows: unbounded(s), keys: keyeds.Get().(*keyed)}
+	old := closed.Get().(*Sorter)
+	if old.rows == nil || !old.schema.Equal(s) {
+		old.rows = unbounded(s)
+	}
+	return &Sorter{schema: s, terms: terms, limit: int(limit), bound: bound, rows: old.rows, keys: old.keys}
 }
 
 // unbounded returns a batch that is never full. Whoever adds to it holds Sorter.Bytes against a budget, which is far below 2 GiB.
@@ -43,10 +47,11 @@ func unbounded(s *arrow.Schema) *gather.Batch { return gather.New(s, math.MaxInt
 
 // Close gives the sorter's memory back. The sorter must not be used then.
 func (s *Sorter) Close() {
-	if k := s.keys; cap(k.entries) <= keptEntries && cap(k.bytes) <= 64*keptEntries {
-		keyeds.Put(k)
+	if k := s.keys; cap(k.entries) <= keptEntries && cap(k.bytes) <= 64*keptEntries && s.rows.Bytes() <= crowdedBytes {
+		s.rows.Reset()
+		closed.Put(&Sorter{schema: s.schema, rows: s.rows, keys: k})
 	}
-	s.keys = nil
+	s.keys, s.rows = nil, nil
 }
 
 // Rows returns the batch that rows are to be added to, until the next Trim.
