@@ -1,6 +1,6 @@
 version: "2"
 run:
-  timeout: 10m
+  timeout: 20m
 issues:
   max-same-issues: 0
   max-issues-per-linter: 0

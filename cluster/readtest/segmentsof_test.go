@@ -107,12 +107,12 @@ func (w *setWalk) send(text string, params values) *result {
 
 func (w *setWalk) write(times int) {
 	for range times {
-		w.gen.Follow(w.statements.schema, w.clock.Load())
+		w.gen.Follow(w.schema, w.clock.Load())
 		for _, op := range w.gen.Writes() {
 			op.Apply(&w.statements)
 		}
 	}
-	w.gen.Follow(w.statements.schema, w.clock.Load())
+	w.gen.Follow(w.schema, w.clock.Load())
 }
 
 // addSegment makes or replaces a segment, which may be refused.

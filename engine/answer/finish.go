@@ -124,10 +124,12 @@ func (f *finisher) sortedSlots() (sorted []int32, err error) {
 // offer adds the slots that satisfy HAVING to a sorter.
 func (f *finisher) offer(ctx context.Context, sorter *order.Sorter, columns []groupColumn, slots []int32) error {
 	slots, err := f.passing(slots)
-	for kept := 0; len(slots) > 0 && err == nil; slots = slots[kept:] {
+	for len(slots) > 0 && err == nil {
+		var kept int
 		if kept, err = f.add(sorter.Rows(), columns, slots); err != nil {
 			return err
 		}
+		slots = slots[kept:]
 		if err = sorter.Trim(ctx); err == nil {
 			err = f.hold(sorter.Bytes())
 		}

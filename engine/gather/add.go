@@ -184,7 +184,7 @@ func (c *cells) addFloats(from *column.Chunk, rows []uint32) {
 	c.floats = grown(c.floats, len(rows), c.was.rows)
 	out := c.floats[c.n:][:len(rows)]
 	if first, _, ok := run(rows); ok {
-		from.ReadFloats(out, int(first))
+		from.ReadFloats(out, first)
 		return
 	}
 	column.GatherFloats(out, from, rows)

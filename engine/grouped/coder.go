@@ -112,7 +112,8 @@ func (c compiler) ownCoder(x plan.Expr) (*coder, error) {
 
 // columnCoder returns the coder of a column for some expressions of it, or nil if it has too many values.
 func (c compiler) columnCoder(col plan.Expr, xs []plan.Expr) *coder {
-	k, ok := &coder{time: plan.IsPseudo(col, schema.PropTime)}, true
+	k := &coder{time: plan.IsPseudo(col, schema.PropTime)}
+	var ok bool
 	if !k.time {
 		if k.col, ok = c.Column(col); !ok || c.Query().From == 0 && k.col.Props != nil {
 			return nil

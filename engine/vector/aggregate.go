@@ -120,7 +120,8 @@ func (f *fold) words(v *Vector, rows []uint64) ([]int64, error) {
 	if v.Kind != f.typ.Kind || v.Scale != f.typ.Scale || v.Den != nil {
 		return nil, ErrGaveUp
 	}
-	words, lo, hi := []int64(nil), int64(math.MinInt64), int64(math.MaxInt64)
+	var words []int64
+	lo, hi := int64(math.MinInt64), int64(math.MaxInt64)
 	switch v.Kind {
 	case schema.KindText:
 		if f.texts == nil {

@@ -184,7 +184,8 @@ func (c *compiler) round(x *plan.Call) operation {
 		if c.reads[x.Args[1]] != noInput {
 			return nil
 		}
-		v, ok := c.value(x.Args[1]), false
+		v := c.value(x.Args[1])
+		var ok bool
 		if decimals, ok = v.Num.Fits(0); !ok || !v.IsNumber() || decimals < -schema.MaxScale || decimals > schema.MaxScale {
 			return nil
 		}
