@@ -135,9 +135,8 @@ func CodesOf(ctx context.Context, w *Stack, d *column.Dict, t *text.Test) (*Code
 func (s *CodeSet) addPassing(ctx context.Context, w *Stack, t *text.Test) error {
 	buffers := w.Texts()
 	passes := func(b []byte) bool { return t.Passes(buffers, b) }
-	if s.N >= manyTexts && t.Shortcuts().PassesParts != nil {
-		passesParts := t.Shortcuts().PassesParts
-		passes = func(b []byte) bool { return passesParts(b, nil) }
+	if s.N >= manyTexts && t.Shortcuts().PassesWhole != nil {
+		passes = t.Shortcuts().PassesWhole
 	}
 	for code := range uint32(s.N) {
 		if passes(text.Bytes(s.Dict.Text(code))) {

@@ -21,6 +21,8 @@ type Shortcuts struct {
 	// PassesParts tests the text that a head and an ending make without putting it together; nil if there is no such way. It takes
 	// any text as a head with an empty ending too.
 	PassesParts func(head, ending []byte) bool
+	// PassesWhole tests a text that is in one piece, without buffers; nil if there is no such way.
+	PassesWhole func(text []byte) bool
 
 	test      *Test
 	literals  []literal  // of the needles
@@ -35,6 +37,11 @@ func newShortcuts(t *Test) *Shortcuts {
 			s.automaton = a.behind(t.chain)
 			s.behindAt, s.PassesParts = s.automaton.statesBehindAt(), s.automaton.matchParts
 		}
+	}
+	if t.matcher != nil && t.matcher.quick && len(t.chain) == 0 {
+		s.PassesWhole = t.matcher.Match
+	} else if s.PassesParts != nil {
+		s.PassesWhole = func(text []byte) bool { return s.PassesParts(text, nil) }
 	}
 	// The results of the other functions are parts of their arguments, but for their case.
 	if !t.chain.has(plan.FnReplace) {
