@@ -22,7 +22,11 @@ func TestFault30StatementsReserveMemory(t *testing.T) {
 		holder, door, neither = 1, 0, 2 // the first node has no data, and the others are holders
 		limit, watermark      = 1000 << 20, 880 << 20
 	)
-	wideAnswerOfSmallTable := "SELECT n" + strings.Repeat(", n + count(*)", 40) + " FROM contacts WHERE n < 2000000 GROUP BY n"
+	items := []byte("n")
+	for i := range 40 {
+		items = fmt.Appendf(items, ", count(*) + %d", i)
+	}
+	wideAnswerOfSmallTable := "SELECT " + string(items) + " FROM contacts WHERE n < 2000000 GROUP BY n"
 	var short atomic.Int64
 	short.Store(neither)
 	c := clustertest.Start(t, clustertest.Options{Nodes: nodes, Configure: func(i int, cfg *node.Config) {
