@@ -53,7 +53,12 @@ func caster(sch *schema.Schema, c schema.Conversion) column.Cast {
 	if err != nil {
 		zone = calendar.UTC // a base's zone was checked, and every node has the same tables
 	}
-	return func(v schema.Value) (schema.Value, bool) { return scalar.Convert(v, c.Type, zone, c.Lossy) }
+	return func(v schema.Value) (schema.Value, bool) {
+		if v.Kind == schema.KindBool && c.Words != (schema.Words{}) {
+			v = schema.Value{Kind: schema.KindText, S: c.Words.Of(v.I != 0)}
+		}
+		return scalar.Convert(v, c.Type, zone, c.Lossy)
+	}
 }
 
 // ReadShard reads a shard from its image.

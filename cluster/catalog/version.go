@@ -9,9 +9,15 @@ var firstOps = []Op{
 	OpPutTrigger, OpDropTrigger, OpPauseTrigger, OpResumeTrigger, OpResendParked, OpDropParked, OpEraseTransitions, OpAdvanceTrigger,
 }
 
+// VersionOfForms is the first version of the cluster under which a schema has forms (schema.Form).
+const VersionOfForms = 3
+
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
-	if slices.Contains(firstOps, c.Op) {
+	switch {
+	case c.Schema != nil && c.Schema.HasForms(), c.Options != nil && c.Options.KeepKinds:
+		return VersionOfForms
+	case slices.Contains(firstOps, c.Op):
 		return 1
 	}
 	return 2

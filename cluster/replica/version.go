@@ -21,6 +21,7 @@ type Behaviour struct {
 var behaviours = []Behaviour{
 	{MaxProducers: 100_000, ProducerTTL: 30 * 24 * time.Hour},
 	{MaxProducers: 100_000, ProducerTTL: 30 * 24 * time.Hour}, // several nodes, users and tokens
+	{MaxProducers: 100_000, ProducerTTL: 30 * 24 * time.Hour}, // the catalog remembers how columns are written, and what loads brought
 }
 
 // NewestVersion returns the newest version of the cluster that this program knows.

@@ -127,10 +127,19 @@ func (e *encoder) conversions(s *schema.Schema) {
 		e.uint(uint64(c.From))
 		e.uint(uint64(c.To))
 		e.typ(c.Type)
-		e.bool(c.Lossy)
+		if c.Words == (schema.Words{}) {
+			e.bool(c.Lossy)
+		} else {
+			e.byte(byWords)
+			e.string(c.Words.True)
+			e.string(c.Words.False)
+		}
 		e.bool(c.Pending)
 	}
 }
+
+// byWords stands in the place of Lossy where a BOOL becomes the two words that follow. Such a conversion loses nothing.
+const byWords = 2
 
 func (d *decoder) conversions(s *schema.Schema) {
 	n := d.count(schema.MaxConversions, "conversions")
@@ -138,9 +147,16 @@ func (d *decoder) conversions(s *schema.Schema) {
 		d.fail("no conversions where there are some")
 	}
 	for ; n > 0 && d.err == nil; n-- {
-		s.Conversions = append(s.Conversions, schema.Conversion{
-			Event: schema.EventID(d.uint32()), From: d.uint32(), To: d.uint32(), Type: d.typ(), Lossy: d.bool(), Pending: d.bool(),
-		})
+		c := schema.Conversion{Event: schema.EventID(d.uint32()), From: d.uint32(), To: d.uint32(), Type: d.typ()}
+		how := d.byteBelow(byWords+1, "kind of conversion")
+		if c.Lossy = how == 1; how == byWords {
+			c.Words = schema.Words{True: d.string(schema.MaxWordBytes), False: d.string(schema.MaxWordBytes)}
+			if c.Words.True == c.Words.False {
+				d.fail("a conversion has one word for true and for false")
+			}
+		}
+		c.Pending = d.bool()
+		s.Conversions = append(s.Conversions, c)
 	}
 }
 

@@ -13,6 +13,10 @@ type Conversion struct {
 	Lossy bool `json:",omitempty"`
 	// Declares says that the type is declared from now on: it does not widen by itself. Shards are not told.
 	Declares bool `json:",omitempty"`
+	// Spells says that the old type is remembered as Form.Was. Shards are not told.
+	Spells bool `json:",omitempty"`
+	// Words are the texts that TRUE and FALSE become.
+	Words Words `json:",omitzero"`
 	// Pending means that the shards have the values under both ids, while nobody reads those of To and nobody writes.
 	// Afterwards From is gone, and what a change that was made before says of From is converted on arrival.
 	Pending bool `json:",omitempty"`
@@ -93,6 +97,7 @@ func (s *Schema) FinishConversions() {
 		c.Pending = false
 		for k := range s.Attrs {
 			if a := &s.Attrs[k]; c.Event == 0 && uint32(a.ID) == c.From {
+				a.Form = a.Form.after(c, a.Type)
 				a.ID, a.Type, a.Inferred = AttrID(c.To), c.Type, a.Inferred && !c.Declares
 			}
 		}
@@ -107,6 +112,7 @@ func (s *Schema) FinishConversions() {
 func (e *EventType) finish(c *Conversion) {
 	for i := range e.Props {
 		if p := &e.Props[i]; uint32(p.ID) == c.From {
+			p.Form = p.Form.after(c, p.Type)
 			p.ID, p.Type, p.Inferred = PropID(c.To), c.Type, p.Inferred && !c.Declares
 		}
 	}

@@ -129,6 +129,7 @@ type Attribute struct {
 	Type     Type
 	Personal bool // PERSONAL: erased first, masked where roles say so
 	Inferred bool `json:",omitempty"` // made by an open schema: the type widens when a value needs it (Widen)
+	Form     Form `json:",omitzero"`
 }
 
 // Property is one property of an event type.
@@ -137,6 +138,7 @@ type Property struct {
 	Name     string
 	Type     Type
 	Inferred bool `json:",omitempty"` // as an attribute's
+	Form     Form `json:",omitzero"`
 }
 
 // EventType is one type of event of a base.
@@ -281,6 +283,9 @@ type BaseOptions struct {
 	Spread   int    // groups that hold the base: 1, 4 or 16; default 16
 	// First is the first of these groups, a multiple of Spread. The node that makes the base chooses it.
 	First int `json:",omitempty"`
+	// KeepKinds lets inferred types widen among numbers and among times only: no write makes a TEXT or a SET of one.
+	// Shards are not told.
+	KeepKinds bool `json:",omitempty"`
 }
 
 // Schema is one version of one base's names and types. A published Schema is never changed: a change

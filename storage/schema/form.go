@@ -1,0 +1,102 @@
+package schema
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// Form is how the files and requests that filled an attribute or a property have written its values. It decides for a
+// later file that does not show its own form. The catalog keeps it, and shards are not told.
+type Form struct {
+	// Marks, Orders and Separators have a character for each form that was seen. One that has several decides nothing.
+	Marks      string `json:",omitempty"` // before decimals: . and ,
+	Orders     string `json:",omitempty"` // of dates: d for the day first, m for the month first
+	Separators string `json:",omitempty"` // between the values of a SET; w for cells that hold one value each
+
+	Nulls string `json:",omitempty"` // the texts that stand for no value, one a line
+	Words Words  `json:",omitzero"`  // for the values of a BOOL
+
+	// Was is the type that a TEXT had before it widened by itself. A text that is a value of that type is stored as
+	// the values of that time were printed, so that one value has one spelling.
+	Was Type `json:",omitzero"`
+}
+
+// Words are how TRUE and FALSE are spelt, such as yes and no. The zero Words are true and false.
+type Words struct{ True, False string }
+
+// Of returns the word for a value.
+func (w Words) Of(value bool) string {
+	if value {
+		return cmp.Or(w.True, "true")
+	}
+	return cmp.Or(w.False, "false")
+}
+
+// Limits of a Form.
+const (
+	MaxNullWords = 16
+	MaxWordBytes = 32
+)
+
+// NullWords returns the texts that stand for no value.
+func (f Form) NullWords() []string {
+	return strings.FieldsFunc(f.Nulls, func(r rune) bool { return r == '\n' })
+}
+
+// With returns the form after values that were written in another have joined. Was stays, and so do the first Words.
+// What is no part of a form is left out, for the other form may come from a client.
+func (f Form) With(other Form) Form {
+	f.Marks = union(f.Marks, other.Marks, ",.")
+	f.Orders = union(f.Orders, other.Orders, "dm")
+	f.Separators = union(f.Separators, other.Separators, "\t\n !#$%&'*+,-./:;=?@\\^_|~w")
+	nulls := f.NullWords()
+	for _, word := range other.NullWords() {
+		if len(nulls) < MaxNullWords && len(word) <= MaxWordBytes && !slices.Contains(nulls, word) {
+			nulls = append(nulls, word)
+		}
+	}
+	slices.Sort(nulls)
+	f.Nulls = strings.Join(nulls, "\n")
+	if f.Words == (Words{}) && other.Words.valid() {
+		f.Words = other.Words
+	}
+	return f
+}
+
+// valid says whether the words tell the two values apart.
+func (w Words) valid() bool {
+	return w.True != "" && w.False != "" && w.True != w.False && len(w.True) <= MaxWordBytes && len(w.False) <= MaxWordBytes
+}
+
+// union returns those of the allowed characters that one of two texts has.
+func union(a, b, allowed string) string {
+	return strings.Map(func(r rune) rune {
+		if strings.ContainsRune(a, r) || strings.ContainsRune(b, r) {
+			return r
+		}
+		return -1
+	}, allowed)
+}
+
+// after returns the form of an attribute or property whose type has changed.
+func (f Form) after(c *Conversion, was Type) Form {
+	switch {
+	case c.Type.Kind != KindText && c.Type.Kind != KindSet:
+		f.Was = Type{}
+	case c.Declares:
+		return Form{}
+	case c.Spells:
+		f.Was = was
+	}
+	return f
+}
+
+// HasForms says whether the schema holds anything that programs before version 3 of the cluster do not know.
+func (s *Schema) HasForms() bool {
+	formed := func(p Property) bool { return p.Form != Form{} }
+	return s.Options.KeepKinds ||
+		slices.ContainsFunc(s.Attrs, func(a Attribute) bool { return a.Form != Form{} }) ||
+		slices.ContainsFunc(s.Events, func(e EventType) bool { return slices.ContainsFunc(e.Props, formed) }) ||
+		slices.ContainsFunc(s.Conversions, func(c Conversion) bool { return c.Spells })
+}
