@@ -25,6 +25,7 @@ type Dialect struct {
 	Sets      byte   // between the values of a SET in one cell; 0: what the cells show; sets = 'whole' has one value a cell
 	Sheet     string // of a workbook; empty: the first
 	Each      string // of JSON: the key of an array, each element of which is a row with what they share
+	ExactIDs  bool   // ids are taken as they are written, not as PlainID reads them
 
 	charset  encoding.Encoding // nil: UTF-8, or what a byte-order mark says
 	encoding string
@@ -41,7 +42,7 @@ const (
 
 // DialectOptions are the names that Set takes.
 func DialectOptions() []string {
-	return []string{"dates", "decimal", "timezone", "encoding", "null", "delimiter", "header", "sets", "sheet", "each"}
+	return []string{"dates", "decimal", "timezone", "encoding", "null", "delimiter", "header", "sets", "sheet", "each", "ids"}
 }
 
 // Set sets one option by the name and the text that COPY … WITH has for it. null may be set several times.
@@ -76,6 +77,10 @@ func (d *Dialect) Set(name, value string) (err error) {
 		d.Sheet = value
 	case "each":
 		d.Each = value
+	case "ids":
+		if d.ExactIDs = value == "exact"; !d.ExactIDs && value != "plain" {
+			return fmt.Errorf("ids are 'plain' or 'exact', not %q", value)
+		}
 	default:
 		return fmt.Errorf("there is no option %q; a file's options are %s", name, strings.Join(DialectOptions(), ", "))
 	}
@@ -126,50 +131,4 @@ func (d *Dialect) Encoding() string { return d.encoding }
 // isNull says whether a text stands for a value that is not known.
 func (d *Dialect) isNull(text []byte) bool {
 	return slices.ContainsFunc(d.Nulls, func(s string) bool { return s == string(text) })
-}
-
-// Form says how the texts of one column are written: what its dialect or its Evidence says. Nil stands for texts that are
-// read each for itself, where one that can be read in two ways is an error.
-type Form struct {
-	Dates *calendar.Pattern // nil: by Order
-	Order calendar.Order    // of dates; 0: any, if it leaves one day only
-	Mark  scalar.Mark       // of decimals; 0: any, if it leaves one number only
-	Zone  *calendar.Zone    // of times without a zone; nil: the base's
-	Sets  byte              // between the values of a SET; 0: what the cells show
-
-	Canonical bool // numbers have a decimal point, whatever else could be made of 1.234: so a workbook's cells are read
-}
-
-// of returns the form of a column of that name: "Created date (UTC)" says of which zone its times are.
-func (f *Form) of(name string) *Form {
-	if f != nil && f.Zone != nil {
-		return f
-	}
-	name = strings.ToLower(name)
-	for _, end := range []string{"(utc)", " utc", "_utc", "(gmt)"} {
-		if strings.HasSuffix(name, end) {
-			out := Form{}
-			if f != nil {
-				out = *f
-			}
-			out.Zone = calendar.UTC
-			return &out
-		}
-	}
-	return f
-}
-
-// form returns the form that the dialect gives to all columns, nil if it says nothing of it.
-func (d *Dialect) form() *Form {
-	f := Form{Dates: d.Dates, Zone: d.Zone, Sets: d.Sets}
-	switch d.Decimal {
-	case '.':
-		f.Mark = scalar.Point
-	case ',':
-		f.Mark = scalar.Comma
-	}
-	if f == (Form{}) {
-		return nil
-	}
-	return &f
 }

@@ -7,6 +7,9 @@ const OptionNull = "null"
 const (
 	OptionEach   = "each"    // the key of an array of which each element is a row
 	OptionDryRun = "dry_run" // show what would be written, and write nothing
+
+	OptionOnlyEmpty    = "only_empty"    // a row sets only the attributes that are null
+	OptionOnlyExisting = "only_existing" // a row creates no contact
 )
 
 // optionHeader says whether a file names its columns.
@@ -14,7 +17,8 @@ const optionHeader = "header"
 
 // FileOptions are the options that WITH has where a statement reads a file.
 var FileOptions = []string{
-	"dates", "decimal", "timezone", "encoding", OptionNull, "delimiter", optionHeader, "sets", "sheet", OptionEach, OptionDryRun,
+	"dates", "decimal", "timezone", "encoding", OptionNull, "delimiter", optionHeader, "sets", "sheet", OptionEach, "ids",
+	"format", "json", "empty", OptionOnlyEmpty, OptionOnlyExisting, OptionDryRun,
 }
 
 // OptionExcel is the option of a file that is written for spreadsheets.
@@ -25,5 +29,9 @@ var ExportOptions = []string{OptionExcel, "delimiter", "decimal"}
 
 // IsSwitch says whether an option is true or false, and true where its name stands alone.
 func IsSwitch(option string) bool {
-	return option == optionHeader || option == OptionDryRun || option == OptionExcel
+	switch option {
+	case optionHeader, OptionDryRun, OptionExcel, OptionOnlyEmpty, OptionOnlyExisting:
+		return true
+	}
+	return false
 }

@@ -1,0 +1,73 @@
+package tabular
+
+import (
+	"bytes"
+	"fmt"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/musterdb/muster/engine/scalar"
+)
+
+// Mend says what was taken from a text to make an id of it.
+type Mend uint8
+
+// What PlainID takes away.
+const (
+	MendBlanks   Mend = 1 << iota // blanks round it, also those that cannot be seen
+	MendDecimals                  // the .0 that pandas gives to whole numbers once one of them is missing
+)
+
+// PlainID returns the id that a cell means, a part of the cell. It refuses a number that a spreadsheet has rounded.
+func PlainID(cell []byte) (id []byte, mend Mend, err error) {
+	if id = bytes.TrimFunc(cell, isBlank); len(id) < len(cell) {
+		mend = MendBlanks
+	}
+	digits := leadingDigits(id)
+	if digits == 0 || digits == len(id) {
+		return id, mend, nil
+	}
+	if id[digits] == '.' && digits+1 < len(id) && len(bytes.TrimLeft(id[digits+1:], "0")) == 0 {
+		return id[:digits], mend | MendDecimals, nil
+	}
+	return id, mend, CheckUnrounded(id)
+}
+
+// MayMend is a quick look at the ends of a cell: where it is false, PlainID returns the cell as it is.
+func MayMend(cell []byte) bool {
+	if len(cell) == 0 {
+		return false
+	}
+	first, last := cell[0], cell[len(cell)-1]
+	return first <= ' ' || last <= ' ' || first >= utf8.RuneSelf || last >= utf8.RuneSelf || first-'0' <= 9 && last-'0' <= 9 && leadingDigits(cell) < len(cell)
+}
+
+// CheckUnrounded refuses an id such as 6.20123E+12, which several ids have become.
+func CheckUnrounded(id []byte) error {
+	if len(id) < 4 || leadingDigits(id) != 1 {
+		return nil
+	}
+	rest, marked := id[1:], id[1] == '.' || id[1] == ','
+	if marked {
+		rest = rest[1+leadingDigits(rest[1:]):]
+	}
+	if len(rest) < 2 || rest[0]|0x20 != 'e' {
+		return nil
+	}
+	exponent, signed := bytes.CutPrefix(rest[1:], []byte{'+'})
+	if n := len(exponent); !marked && !signed || n == 0 || n > 3 || leadingDigits(exponent) < n { // 1e23 may be a hexadecimal code
+		return nil
+	}
+	return fmt.Errorf("%s has an exponent, as a spreadsheet shows a long number whose last digits it has lost; export the column as text, or say ids = 'exact' if that is the id", scalar.Quote(string(id)))
+}
+
+func isBlank(r rune) bool {
+	return unicode.IsSpace(r) || r == '\u200b' || r == '\u2060' || r == '\ufeff'
+}
+
+func leadingDigits(text []byte) (n int) {
+	for n < len(text) && text[n]-'0' <= 9 {
+		n++
+	}
+	return n
+}
