@@ -324,30 +324,40 @@ func (b *Batch) spreadNulls() {
 	}
 }
 
-// seal ends a batch: it drops validity that says nothing and computes the hash.
-func (b *Batch) seal() {
+// seal ends a batch: it computes the hash, if that is wanted, and drops validity that says nothing.
+func (b *Batch) seal(hashed bool) {
+	b.spreadNulls()
+	if hashed {
+		b.Hash = b.hash()
+	}
+	for i := range b.Columns {
+		c := &b.Columns[i]
+		if c.Untyped && c.Kinds == nil && !c.Filled {
+			c.Filled = slices.ContainsFunc(c.Valid, func(w uint64) bool { return w != 0 })
+		}
+		c.dropValid(b.Rows)
+	}
+}
+
+// hash must stay as it is from release to release: a load that was cut off compares it.
+func (b *Batch) hash() uint64 {
 	var h xxh3.Hasher
 	var word [8]byte
 	num := func(v int) {
 		binary.LittleEndian.PutUint64(word[:], uint64(v))
 		_, _ = h.Write(word[:])
 	}
-	b.spreadNulls()
 	num(b.Source)
 	num(b.Rows)
 	for i := range b.Columns {
-		if c := &b.Columns[i]; c.Untyped && c.Kinds == nil && !c.Filled {
-			c.Filled = slices.ContainsFunc(c.Valid, func(w uint64) bool { return w != 0 })
-		}
 		b.buf = b.Columns[i].hash(&h, num, b.buf[:0])
-		b.Columns[i].dropValid(b.Rows)
 	}
 	for _, e := range b.RowErrors {
 		num(int(e.Row))
 		_, _ = h.WriteString(e.Reason)
 	}
 	num(int(b.dirt.Sum64()))
-	b.Hash = h.Sum64()
+	return h.Sum64()
 }
 
 // hash adds a column to the hash; buf is memory for it, which is returned.

@@ -72,6 +72,7 @@ type Options struct {
 	MaxBytes  int64    // most bytes after decompression; 0 has no limit
 	MaxRatio  int64    // most decompressed bytes per compressed byte, after the first MiB; 0 has no limit
 	MaxMemory int64    // most memory for one block of a columnar file; 0 is DefaultMemory
+	Unhashed  bool     // Batch.Hash stays 0, for a reader whose batches are not compared
 	// Account is asked for the memory that the reader holds. Its owner releases that. nil grants everything.
 	Account reserve.Account
 
@@ -87,6 +88,7 @@ var ErrTooLarge = errors.New("the decompressed stream is too large")
 // Reader reads batches. It is not for concurrent use.
 type Reader struct {
 	accents accents
+	hashed  bool
 	memory  *footprint
 	src     source
 	batch   Batch
@@ -140,7 +142,7 @@ func Open(path string, opt Options) (*Reader, error) {
 // NewReader reads a stream. Parquet needs its end first: a stream that is no io.ReaderAt with a Size is read
 // into memory, up to MaxMemory.
 func NewReader(in io.Reader, opt Options) (*Reader, error) {
-	r := &Reader{counter: &counter{r: in}, size: opt.Size, next: 1, memory: newFootprint(opt)}
+	r := &Reader{counter: &counter{r: in}, size: opt.Size, next: 1, hashed: !opt.Unhashed, memory: newFootprint(opt)}
 	opt.MaxMemory = cmp.Or(opt.MaxMemory, DefaultMemory)
 	r.accents.join = opt.Dialect.joinsAccents()
 	plain, err := r.decompress(opt)
@@ -301,7 +303,7 @@ func (r *Reader) Next() (b *Batch, err error) {
 	if err != nil {
 		return nil, err
 	}
-	r.batch.seal()
+	r.batch.seal(r.hashed)
 	r.accents.read(&r.batch)
 	r.form()
 	return &r.batch, nil
@@ -330,16 +332,23 @@ func (r *Reader) OnlyHeader() bool {
 	return ok && r.next == 1 && errors.Is(r.err, io.EOF) && c.say.Header == HeaderFirst
 }
 
+// Delimiter returns the byte between the fields of a CSV; 0 for other formats.
+func (r *Reader) Delimiter() byte {
+	if c, ok := r.src.(*csvReader); ok {
+		return c.comma
+	}
+	return 0
+}
+
 // Separator returns what separates the fields of a text, as people write it; nothing of other formats.
 func (r *Reader) Separator() string {
-	c, ok := r.src.(*csvReader)
-	switch {
-	case !ok || c.comma == 0:
+	switch r.Delimiter() {
+	case 0:
 		return ""
-	case c.comma == '\t':
+	case '\t':
 		return "a tab"
 	}
-	return "'" + string(rune(c.comma)) + "'"
+	return "'" + string(rune(r.Delimiter())) + "'"
 }
 
 // Apart returns a word of the texts so far whose accents stand behind their letters, as Macs write them: it does not equal

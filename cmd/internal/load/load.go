@@ -274,12 +274,7 @@ func (l *loader) notice() {
 	} else if l.reader.HeaderIsRow() {
 		l.report.notes = append(l.report.notes, topTaken)
 	}
-	if n := l.reader.Unnamed(); n > 0 {
-		l.report.notes = append(l.report.notes, fmt.Sprintf("column %d has values and no name, so it was left out; name it in the first line to load it", n))
-	}
-	if word := l.reader.Apart(); word != "" {
-		l.report.notes = append(l.report.notes, fmt.Sprintf("the accents of %q and others stand behind their letters, as Macs write them, so they do not equal what is typed elsewhere; to join them write WITH (encoding = 'utf-8-mac')", word))
-	}
+	l.report.notes = append(l.report.notes, l.reader.Notes()...)
 }
 
 // sendAll sends the blocks that are not in yet. Nothing of the load runs when it returns.
