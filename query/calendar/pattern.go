@@ -14,6 +14,7 @@ type Pattern struct {
 	parts []patternPart
 	timed bool  // it names the time of day
 	days  bool  // numbers of days, as spreadsheets count them
+	epoch bool  // numbers of the unit that text names, since 1970
 	order Order // not 0: it names day, month and year alone, each apart from the next, and is read by their order
 }
 
@@ -42,7 +43,7 @@ const (
 )
 
 // PatternForms says what a pattern is made of, for messages.
-const PatternForms = "YYYY or YY, MM or MMM (Jan), DD, HH, mm, ss, SSS, A (AM or PM), Z (the zone), such as 'DD.MM.YYYY' or 'MM/DD/YYYY HH:mm'"
+const PatternForms = "YYYY or YY, MM or MMM (Jan), DD, HH, mm, ss, SSS, A (AM or PM), Z (the zone), such as 'DD.MM.YYYY' or 'MM/DD/YYYY HH:mm'; numbers are read by 'seconds', 'milliseconds' or 'microseconds' since 1970, or by 'serial' as a spreadsheet's days"
 
 const maxPattern = 64
 
@@ -53,6 +54,11 @@ const Serial = "serial"
 func ParsePattern(text string) (*Pattern, error) {
 	if strings.EqualFold(text, Serial) {
 		return &Pattern{text: Serial, days: true}, nil
+	}
+	for unit := range epochDecimals {
+		if strings.EqualFold(text, unit) {
+			return &Pattern{text: unit, epoch: true, timed: true}, nil
+		}
 	}
 	if len(text) > maxPattern {
 		return nil, fmt.Errorf("a pattern of dates has at most %d characters", maxPattern)
@@ -149,8 +155,8 @@ func (p *Pattern) orderOfParts() Order {
 // String returns the pattern as it was written.
 func (p *Pattern) String() string { return p.text }
 
-// Counts says whether the pattern reads numbers of days.
-func (p *Pattern) Counts() bool { return p.days }
+// Counts says whether the pattern reads numbers: of days, or of seconds or their parts since 1970.
+func (p *Pattern) Counts() bool { return p.days || p.epoch }
 
 // Timed says whether the pattern names a time of day.
 func (p *Pattern) Timed() bool { return p.timed }
@@ -175,6 +181,9 @@ func (p *Pattern) Day(text string) (int64, error) {
 }
 
 func (p *Pattern) read(text string) (w written, err error) {
+	if p.epoch {
+		return readCount(text, p.text)
+	}
 	if p.days {
 		day, ofDay, ok := ReadSerial(text)
 		if !ok {
@@ -201,7 +210,7 @@ func (p *Pattern) read(text string) (w written, err error) {
 		}
 		return w, err
 	}
-	s := scanner{s: strings.Trim(text, " \t\r\n\u00a0")}
+	s := scanner{s: strings.Trim(text, margins)}
 	w.precision, w.orders = ToDay, MonthFirst
 	var clock clockParts
 	for i := range p.parts {
@@ -303,6 +312,6 @@ func (w *written) part(s *scanner, part patternPart, tight bool, clock *clockPar
 		clock.half = s.half()
 		s.failed = s.failed || clock.half == 0
 	case partZone:
-		w.offsetBehind(s)
+		w.zoneBehind(s)
 	}
 }

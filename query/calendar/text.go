@@ -30,6 +30,7 @@ type moment struct {
 	ofDay     int64 // ms since midnight
 	offset    int64
 	zoned     bool
+	zone      *Zone // whose clock it is, where the text names one and has no offset
 	precision Precision
 }
 
@@ -58,6 +59,8 @@ func (z *Zone) at(m moment) int64 {
 	switch {
 	case m.zoned:
 		return m.day*Day + m.ofDay - m.offset
+	case m.zone != nil:
+		return m.zone.Instant(m.day*Day + m.ofDay)
 	case m.precision <= ToDay:
 		return z.Midnight(m.day)
 	}

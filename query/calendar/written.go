@@ -21,6 +21,9 @@ const (
 // pivot is the last year that two digits name in this century: 49 is 2049, 50 is 1950, as spreadsheets read them.
 const pivot = 49
 
+// margins are the characters that may stand round a date.
+const margins = " \t\r\n\u00a0"
+
 // ErrOrder is what a text is refused with that names one day by one order and another by another.
 var ErrOrder = errors.New("the day and the month cannot be told apart")
 
@@ -32,9 +35,10 @@ type written struct {
 	named     bool  // the month is a word: a is the month, b the day
 	moment          // day is not set
 	separator byte
-	short     bool // the year has two digits
-	compacted bool // nothing separates the numbers
-	midnight  bool // no time of day but 00:00 is written
+	shared    string // the abbreviation behind the time, if several zones have it
+	short     bool   // the year has two digits
+	compacted bool   // nothing separates the numbers
+	midnight  bool   // no time of day but 00:00 is written
 }
 
 // Spelling is how a date is written.
@@ -52,10 +56,10 @@ type Spelling struct {
 // one whose month is a word has every order.
 func Spell(s string) (Spelling, bool) {
 	w, ok := readWritten(s)
-	if !ok || w.ofDay >= Day {
+	if !ok || w.ofDay >= Day || w.shared != "" {
 		return Spelling{}, false
 	}
-	out := Spelling{Precision: w.precision, Separator: w.separator, ShortYear: w.short, Compact: w.compacted, Zoned: w.zoned}
+	out := Spelling{Precision: w.precision, Separator: w.separator, ShortYear: w.short, Compact: w.compacted, Zoned: w.zoned || w.zone != nil}
 	first := int64(0)
 	for _, o := range []Order{YearFirst, DayFirst, MonthFirst} {
 		day, err := w.dayBy(o)
@@ -92,6 +96,9 @@ func (w *written) resolve(allowed Order) error {
 	if err == nil && w.ofDay >= Day {
 		return errTimeOfDay
 	}
+	if err == nil && w.shared != "" {
+		return errShared(w.shared)
+	}
 	return err
 }
 
@@ -114,10 +121,10 @@ func (w *written) dayBy(o Order) (int64, error) {
 }
 
 // readWritten takes a text apart. It knows the forms of spreadsheets and of the usual exports:
-// 2026-1-5, 20260115, 19.07.2026 9:05, 7/19/26 2:00 PM, 15 Jan 2026, Jan 15, 2026, each with seconds, UTC or an offset
-// behind the time, with or without a blank before it.
+// 2026-1-5, 20260115, 19.07.2026 9:05, 7/19/26 2:00 PM, 15 Jan 2026, Jan 15, 2026, 20260115T140011 and
+// Thu Jan 15 14:00:11 2026, each with seconds, and with a zone behind the time, with or without a blank before it.
 func readWritten(s string) (w written, ok bool) {
-	p := scanner{s: strings.Trim(s, " \t\r\n\u00a0")}
+	p := scanner{s: strings.Trim(s, margins)}
 	w.precision = ToDay
 	if p.s == "" {
 		return w, false
@@ -131,7 +138,11 @@ func readWritten(s string) (w written, ok bool) {
 		return w, false
 	}
 	if p.s != "" {
-		w.clock(&p)
+		if w.compacted = false; w.precision > ToDay {
+			w.afterClock(&p)
+		} else {
+			w.clock(&p)
+		}
 	}
 	w.midnight = w.ofDay == 0
 	return w, !p.failed && p.s == ""
@@ -210,11 +221,26 @@ func (w *written) namedMonthFirst(p *scanner) {
 	}
 	p.failed = p.failed || m == 0
 	p.skip(' ')
+	_ = p.take(' ') // C pads the day with a blank
 	w.a, w.named, w.orders = m, true, AnyOrder
 	w.b, _ = p.short()
 	_ = p.take(',')
 	p.skip(' ')
-	w.yearOf(p)
+	if strings.HasPrefix(p.s[leadingDigits(p.s):], ":") {
+		w.clockBeforeYear(p)
+	} else {
+		w.yearOf(p)
+	}
+}
+
+// clockBeforeYear reads the end of Tue Mar 10 14:00:00 UTC 2026.
+func (w *written) clockBeforeYear(p *scanner) {
+	last := strings.LastIndexByte(p.s, ' ')
+	clock := scanner{s: p.s[:max(last, 0)]}
+	w.timeOfDay(&clock)
+	p.s = p.s[last+1:]
+	w.year = p.digits(4)
+	p.failed = p.failed || clock.failed || clock.s != "" || p.s != ""
 }
 
 // yearOf reads a year of four digits or two.
@@ -241,38 +267,57 @@ func (w *written) clock(p *scanner) {
 	if !p.take('T') {
 		p.skip(' ')
 		p.blanks()
+		p.s = strings.TrimPrefix(p.s, "at ")
+	} else if leadingDigits(p.s) > 2 {
+		w.compactClock(p)
+		return
 	}
+	w.timeOfDay(p)
+}
+
+// timeOfDay reads 9:05, 14:00:11.5 or 2:00 PM, and its zone.
+func (w *written) timeOfDay(p *scanner) {
 	var t clockParts
 	t.hour, _ = p.short()
 	p.skip(':')
 	t.minute = p.digits(2)
 	if w.precision = ToMinute; p.take(':') {
-		t.second, w.precision = p.digits(2), ToSecond
-		if p.take('.') || p.take(',') {
-			t.milli, w.precision = p.fraction(), ToMilli
-		}
+		w.seconds(p, &t)
 	}
 	p.blanks()
-	if t.half = p.half(); t.half != 0 {
-		p.blanks()
+	t.half = p.half()
+	w.ofDay = t.ofDay()
+	w.afterClock(p)
+}
+
+// compactClock reads the 1400, 140011 or 140011.5 behind the T of 20260115T140011.
+func (w *written) compactClock(p *scanner) {
+	t := clockParts{hour: p.digits(2), minute: p.digits(2)}
+	if w.precision = ToMinute; leadingDigits(p.s) > 0 {
+		w.seconds(p, &t)
 	}
-	if w.ofDay = t.ofDay(); p.s != "" {
-		w.offsetBehind(p)
+	w.ofDay = t.ofDay()
+	w.afterClock(p)
+}
+
+func (w *written) seconds(p *scanner, t *clockParts) {
+	t.second, w.precision = p.digits(2), ToSecond
+	if p.take('.') || p.take(',') {
+		t.milli, w.precision = p.fraction(), ToMilli
 	}
 }
 
-// offsetBehind reads Z, UTC, GMT, -0500, -05:00, +02 or GMT+0200.
-func (w *written) offsetBehind(p *scanner) {
-	for _, name := range []string{"UTC", "GMT", "Z"} {
-		if rest, ok := strings.CutPrefix(p.s, name); ok {
-			p.s, w.zoned = rest, true
-			break
-		}
+// afterClock reads all that may stand behind a time of day.
+func (w *written) afterClock(p *scanner) {
+	p.blanks()
+	numeric := beginsWithSign(p.s)
+	if w.zoneBehind(p); !w.zoned || p.failed || p.s == "" {
+		return
 	}
-	if p.s != "" {
-		p.zone(&w.moment)
-		p.failed = p.failed || !w.zoned
+	if numeric {
+		p.goZone(w.offset)
 	}
+	p.remarks()
 }
 
 // number reads up to 14 digits and says how many.
@@ -309,7 +354,7 @@ func (p *scanner) blanks() { p.s = strings.TrimLeft(p.s, " \u202f\u00a0") }
 
 // half reads AM or PM and returns 'a', 'p' or 0.
 func (p *scanner) half() byte {
-	if len(p.s) < 2 || p.s[1]|0x20 != 'm' {
+	if leadingLetters(p.s) != 2 || p.s[1]|0x20 != 'm' { // America/Lima begins alike
 		return 0
 	}
 	c := p.s[0] | 0x20
@@ -373,8 +418,8 @@ func ReadDay(s string, allowed Order) (int64, error) {
 	return w.day, nil
 }
 
-// ReadInstant returns the instant that a text names as people write it, by one of the orders allowed: with UTC or an
-// offset that one, else by the zone's local clock; a day is its first midnight.
+// ReadInstant returns the instant that a text names as people write it, by one of the orders allowed: with a zone
+// of its own that one, else by the zone's local clock; a day is its first midnight.
 func (z *Zone) ReadInstant(s string, allowed Order) (ms int64, p Precision, err error) {
 	w, ok := readWritten(s)
 	if !ok {

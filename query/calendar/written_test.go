@@ -46,7 +46,7 @@ func TestDatesAsWritten(t *testing.T) {
 		{"15.13.2026", AnyOrder, "there is no month 13"},
 		{"15.01.2026 25:00", AnyOrder, "there is no such time"},
 		{"15.01.2026 13:00 PM", AnyOrder, "there is no such time"},
-		{"7/19/2026 10:00 PDT", AnyOrder, "not a date"},
+		{"7/19/2026 10:00 XYZ", AnyOrder, "not a date"},
 		{"1 2 2026", AnyOrder, "not a date"},
 		{"2026-01", AnyOrder, "not a date"},
 		{"10.5", AnyOrder, "not a date"},
@@ -149,7 +149,9 @@ func TestOrdersAgainstTime(t *testing.T) {
 }
 
 func FuzzWritten(f *testing.F) {
-	for _, s := range []string{"19.07.2026 12:05", "7/19/26 2:00 PM", "20260115140011", "Thu, 15 Jan 2026 10:00:00 +0000", "2026-01-15 14:00:11 -0500"} {
+	for _, s := range []string{"19.07.2026 12:05", "7/19/26 2:00 PM", "20260115140011", "Thu, 15 Jan 2026 10:00:00 +0000", "2026-01-15 14:00:11 -0500",
+		"Tue Mar 10 14:00:00 PST 2026", "20260310T140000+01[Europe/Paris]", "2026-03-10 14:00:00 +0300 +03 m=+0.1", "-1767225600.5"} {
+		f.Add(s, Seconds)
 		f.Add(s, "DD.MM.YYYY")
 		f.Add(s, "ddd, D MMM YYYY HH:mm:ss Z")
 	}
