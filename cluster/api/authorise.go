@@ -120,6 +120,9 @@ func (m *masks) of(sch *schema.Schema) *policy.Mask {
 // admit authorises a statement before anything else looks at it.
 func (x *execution) admit(stmt ast.Stmt) error {
 	x.admitted, x.rule = stmt, policy.RuleOf(stmt)
+	if s, ok := stmt.(*ast.AlterBase); ok {
+		x.req.Base = s.Name.Name
+	}
 	if x.anonymous() {
 		return nil
 	}

@@ -62,6 +62,8 @@ func (x *execution) bound(stmt ast.Stmt) error {
 		return x.bound(stmt.Query)
 	case *ast.Count, *ast.Select, *ast.Overlap:
 		_, err = x.plan(stmt, sch, opt)
+	case *ast.MergeContact:
+		_, _, err = write.MergeContact(stmt, opt)
 	case *ast.Watch:
 		_, err = bindWatch(stmt, sch)
 	case *ast.Describe:
@@ -134,7 +136,7 @@ func boundChange(stmt ast.Stmt, sch *schema.Schema, opt bind.Options) (err error
 		_, err = write.CreateLookup(stmt, sch, opt)
 	case *ast.CreateList:
 		_, err = write.CreateList(stmt, sch, opt)
-	case *ast.CreateAttribute, *ast.CreateEvent, *ast.CreateObject, *ast.AlterEvent, *ast.AlterAttribute, *ast.MarkPersonal:
+	case *ast.CreateAttribute, *ast.CreateEvent, *ast.CreateObject, *ast.AlterEvent, *ast.AlterAttribute, *ast.MarkPersonal, *ast.AlterBase:
 		_, err = edited(stmt, sch, opt)
 	case *ast.Drop:
 		err = boundDrop(stmt, sch, opt)

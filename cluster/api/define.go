@@ -57,6 +57,8 @@ func (x *execution) define(ctx context.Context, stmt ast.Stmt) error {
 // edited returns the schema as a statement leaves it, with a change of type begun that it asks for.
 func edited(stmt ast.Stmt, now *schema.Schema, opt bind.Options) (*schema.Schema, error) {
 	switch stmt := stmt.(type) {
+	case *ast.AlterBase:
+		return write.AlterBase(stmt, now)
 	case *ast.CreateAttribute:
 		return write.CreateAttribute(stmt, now)
 	case *ast.CreateEvent:
@@ -107,6 +109,8 @@ func (x *execution) renameBase(ctx context.Context, stmt *ast.Rename) error {
 // defined says what a statement over a base's schema did.
 func defined(stmt ast.Stmt) string {
 	switch stmt := stmt.(type) {
+	case *ast.AlterBase:
+		return "base " + stmt.Name.Name + " changed"
 	case *ast.CreateAttribute:
 		return "attribute " + stmt.Name.Name + " created"
 	case *ast.MarkPersonal:

@@ -19,6 +19,8 @@ func (x *execution) checkKey(stmt ast.Stmt) error {
 	switch stmt.(type) {
 	case *ast.Upsert, *ast.Track, *ast.DeleteContact, *ast.UpsertObject, *ast.DeleteObject:
 		return nil
+	case *ast.MergeContact: // which doubles nothing when it is repeated
+		return nil
 	}
 	if kind := kindOf(stmt); x.req.IdempotencyKey == "" || kind != KindWrite && kind != KindDefine {
 		return nil

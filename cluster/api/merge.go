@@ -3,12 +3,16 @@ package api
 import (
 	"cmp"
 	"context"
+	"errors"
 	"unicode/utf8"
 
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/merge"
 	"github.com/musterdb/muster/cluster/policy"
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -35,4 +39,37 @@ func (s *Session) Merge(ctx context.Context, base, source, target string) (merge
 		res, err := merge.Contacts(ctx, s.node, sch, source, target)
 		return res, s.explain(ctx, Request{}, err)
 	})
+}
+
+// mergeContact carries out MERGE CONTACT. Like Merge it goes on when its caller leaves, but it can be killed.
+func (x *execution) mergeContact(ctx context.Context, stmt *ast.MergeContact) error {
+	sch, err := x.schema()
+	if err != nil {
+		return err
+	}
+	from, into, err := write.MergeContact(stmt, x.options(sch))
+	if err != nil {
+		return err
+	}
+	lasting, cancel := context.WithTimeout(context.WithoutCancel(ctx), x.statementTime())
+	defer cancel()
+	defer context.AfterFunc(ctx, func() {
+		if _, ended := errors.AsType[*diag.Error](context.Cause(ctx)); ended { // by KILL, the time limit or lost access
+			cancel()
+		}
+	})()
+	res, err := merge.Contacts(lasting, x.node, sch, from, into)
+	moved := change.Result{Events: res.Events, Duplicates: res.Duplicates, Objects: res.Objects}
+	x.wrought.Add(&moved)
+	switch {
+	case err != nil:
+		return err
+	case !res.Merged:
+		return x.to.Message(summary(change.Result{Missing: 1}))
+	}
+	x.wrought.Add(&change.Result{Updated: 1, Deleted: 1})
+	if res == (merge.Result{Merged: true}) {
+		return x.to.Message("1 contact merged")
+	}
+	return x.to.Message("1 contact merged, " + summary(moved))
 }

@@ -68,7 +68,7 @@ func kindOf(stmt ast.Stmt) Kind {
 		return KindCount
 	case *ast.Select, *ast.CopyTo:
 		return KindSelect
-	case *ast.Upsert, *ast.Track, *ast.Update, *ast.DeleteContact, *ast.DeleteEvents, *ast.UpsertObject, *ast.DeleteObject, *ast.UpsertLookup, *ast.DeleteLookup:
+	case *ast.Upsert, *ast.Track, *ast.Update, *ast.DeleteContact, *ast.MergeContact, *ast.DeleteEvents, *ast.UpsertObject, *ast.DeleteObject, *ast.UpsertLookup, *ast.DeleteLookup:
 		return KindWrite
 	case *ast.Show, *ast.ShowContact, *ast.ShowSegmentsOf, *ast.ShowHistory, *ast.ShowParked, *ast.ShowAudit, *ast.Describe, *ast.Explain, *ast.ExplainContact:
 		return KindShow

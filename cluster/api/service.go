@@ -254,6 +254,8 @@ func (x *execution) statement(ctx context.Context, stmt ast.Stmt) error {
 		return x.track(ctx, stmt)
 	case *ast.DeleteContact:
 		return x.deleteContact(ctx, stmt)
+	case *ast.MergeContact:
+		return x.mergeContact(ctx, stmt)
 	case *ast.Update:
 		return x.update(ctx, stmt)
 	case *ast.DeleteEvents:

@@ -1,6 +1,11 @@
 package catalog
 
-import "slices"
+import (
+	"regexp"
+	"slices"
+
+	"github.com/musterdb/muster/storage/schema"
+)
 
 // firstOps are the operations of version 1 of the cluster. The list is released, and never changes.
 var firstOps = []Op{
@@ -17,8 +22,18 @@ func (c *Command) NeedsVersion() uint64 {
 	switch {
 	case c.Schema != nil && c.Schema.HasForms(), c.Options != nil && c.Options.KeepKinds:
 		return VersionOfForms
+	case c.Change != nil && c.Change.Segment != nil && readsEpochs(c.Change.Segment):
+		return VersionOfForms
 	case slices.Contains(firstOps, c.Op):
 		return 1
 	}
 	return 2
+}
+
+// epochs finds in a canonical condition what reads times since 1970: to_timestamp, and parse_date by such a pattern.
+var epochs = regexp.MustCompile(`(?is)\bto_timestamp\(|\bparse_date\(.*, '(milli|micro)?seconds'\)`)
+
+// readsEpochs says whether a segment has a condition that the programs of before could not bind.
+func readsEpochs(seg *schema.Segment) bool {
+	return seg.Attr == 0 && epochs.MatchString(seg.Text) || slices.ContainsFunc(seg.Parts, func(p schema.Part) bool { return epochs.MatchString(p.Text) })
 }

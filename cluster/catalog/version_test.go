@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // apply returns what a command does, or the error that it stops the group with.
@@ -97,6 +98,19 @@ func TestNewerImage(t *testing.T) {
 		c := filled(t)
 		if err := c.Restore(strings.NewReader(newer)); !errors.Is(err, command.ErrVersion) || len(c.Bases()) == 0 {
 			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestConditionsOfEpochsNeedTheirVersion(t *testing.T) {
+	for text, want := range map[string]uint64{
+		"to_timestamp(n) > now()": VersionOfForms, "parse_date(s, 'milliseconds') IS NULL": VersionOfForms,
+		"parse_date(s, 'DD.MM.YYYY') IS NULL": 1, "unit IN ('days', 'seconds')": 1,
+	} {
+		for _, seg := range []*schema.Segment{{Text: text}, {Parts: []schema.Part{{Text: text}}}} {
+			if got := (&Command{Op: OpPutSegment, Change: &SegmentChange{Segment: seg}}).NeedsVersion(); got != want {
+				t.Errorf("%s needs version %d, want %d", text, got, want)
+			}
 		}
 	}
 }

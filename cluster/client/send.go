@@ -52,11 +52,11 @@ func repeatablePost(path, contentType string, body []byte) *request {
 	return r
 }
 
-// prepareFailover lets a statement go to another server if it reads, or takes effect once with a key.
+// prepareFailover lets a statement go to another server if it reads, doubles nothing, or takes effect once with a key.
 func (r *request) prepareFailover(statement string) {
 	switch stmt, _ := parse.Statement(statement); stmt.(type) {
 	case *ast.Count, *ast.Select, *ast.Overlap, *ast.Describe, *ast.Explain, *ast.ExplainContact,
-		*ast.Show, *ast.ShowContact, *ast.ShowSegmentsOf, *ast.ShowHistory, *ast.ShowParked:
+		*ast.Show, *ast.ShowContact, *ast.ShowSegmentsOf, *ast.ShowHistory, *ast.ShowParked, *ast.MergeContact:
 		r.repeatable = true
 	case *ast.Upsert, *ast.Track, *ast.DeleteContact, *ast.UpsertObject, *ast.DeleteObject:
 		r.repeatable = true

@@ -115,6 +115,8 @@ func ruleOfWrite(stmt ast.Stmt) Rule {
 		return Base("UPDATE", auth.Ingest|auth.Read)
 	case *ast.DeleteContact:
 		return Base("DELETE CONTACT", auth.Erase)
+	case *ast.MergeContact:
+		return Base("MERGE CONTACT", auth.Ingest|auth.Erase)
 	case *ast.DeleteEvents:
 		return Base("DELETE FROM", auth.Erase|auth.Read)
 	}
@@ -144,6 +146,8 @@ func ruleOfDefinition(stmt ast.Stmt) Rule {
 			return Server("DROP BASE")
 		}
 		return Base("DROP "+s.Kind.String(), auth.Define|when(s.Kind == ast.KindAttribute || s.Kind == ast.KindEvent || s.Kind == ast.KindObject, auth.Erase))
+	case *ast.AlterBase:
+		return Base("ALTER BASE", auth.Define)
 	case *ast.CreateBase:
 		return Server("CREATE BASE")
 	case *ast.CreateTrigger:

@@ -3,7 +3,9 @@ package oracle
 import (
 	"math/big"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"github.com/musterdb/muster/query/ast"
@@ -28,7 +30,7 @@ func (c *compiler) call(e *ast.Call, sc scope) (node, error) {
 		lo, hi = n[0], n[1]
 	}
 	switch {
-	case hi == 0 && fn != "now" && fn != "today" && fn != "set":
+	case hi == 0 && fn != "now" && fn != "today" && fn != "row_number" && fn != "set":
 		return node{}, diag.New(diag.Name, e.Fn.At, "there is no function %q", e.Fn.Name)
 	case len(e.Args) < lo || len(e.Args) > hi:
 		return node{}, diag.New(diag.Invalid, e.At, "%s takes %d arguments", fn, lo)
@@ -44,6 +46,10 @@ func (c *compiler) call(e *ast.Call, sc scope) (node, error) {
 		return c.localHour(e, sc)
 	case "distance_km":
 		return c.distance(e, sc)
+	case "to_timestamp":
+		return c.toTimestamp(e, sc)
+	case "row_number":
+		return node{}, diag.New(diag.Invalid, e.At, "row_number() stands in the list of COPY")
 	case "coalesce", "least", "greatest":
 		return c.choice(fn, e, sc)
 	case "date_trunc":
@@ -62,7 +68,7 @@ func (c *compiler) call(e *ast.Call, sc scope) (node, error) {
 func arity(fn string) (lo, hi int) {
 	switch fn {
 	case "abs", "lower", "upper", "length", "domain", "hour", "weekday", "day", "month", "year",
-		"years_since", "version", "size", "bucket", "local_hour":
+		"years_since", "version", "size", "bucket", "local_hour", "to_timestamp":
 		return 1, 1
 	case "distance_km":
 		return 4, 4
@@ -92,6 +98,21 @@ func (c *compiler) bucket(e *ast.Call, sc scope) (node, error) {
 		h := xxh3.HashString(*salt.lit + "\x00" + en.c.id)
 		return integer(int64(h % 10000))
 	}}, nil
+}
+
+// toTimestamp is the instant so many seconds after 1970, to the nearest ms; null outside the years 1 to 9999.
+func (c *compiler) toTimestamp(e *ast.Call, sc scope) (node, error) {
+	x, err := c.wants(e.Args[0], sc, kInt, kDecimal, kFloat)
+	if err != nil {
+		return x, err
+	}
+	return mapped(x, typ{kind: kTimestamp}, func(_ *env, v val) val {
+		ms, err := strconv.ParseInt(new(big.Rat).Mul(v.r, big.NewRat(1000, 1)).FloatString(0), 10, 64)
+		if year := time.UnixMilli(ms).UTC().Year(); err != nil || year < 1 || year > 9999 {
+			return null
+		}
+		return instant(ms)
+	}), nil
 }
 
 // choice is COALESCE, least and greatest; the latter two are null if any argument is.

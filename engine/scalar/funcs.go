@@ -1,6 +1,7 @@
 package scalar
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"strings"
@@ -30,6 +31,8 @@ func (c *compiler) call(x *plan.Call) (eval, error) {
 		return concat(args), nil
 	case plan.FnSet:
 		return setOf(args), nil
+	case plan.FnRowNumber:
+		return rowNumber, nil
 	}
 	f, err := c.function(x)
 	if err != nil {
@@ -92,6 +95,37 @@ func bucket(args []eval) eval {
 	}
 }
 
+// FileRow is a Row of a file.
+type FileRow interface {
+	Row
+	// Number returns the row's place among those of its file, from 1.
+	Number() int64
+}
+
+func rowNumber(r Row) (Value, error) {
+	row, ok := r.(FileRow)
+	if !ok {
+		return Value{}, errors.New("row_number() is asked of a row that has no number")
+	}
+	return intValue(row.Number()), nil
+}
+
+// toTimestamp makes an instant of seconds since 1970. One outside the years 1 to 9999 is null, or with a second argument
+// the row's error.
+func toTimestamp(x *plan.Call) function {
+	const decimalsOfMS = 3
+	return func(a []Value) (Value, error) {
+		ms, err := a[0].Num.Unscaled(decimalsOfMS)
+		switch {
+		case err == nil && ms >= calendar.FirstInstant && ms <= calendar.LastInstant:
+			return whole(schema.KindTimestamp, ms), nil
+		case len(a) > 1:
+			return Value{}, &CastError{x.T, a[0].Num.String() + " seconds since 1970 are not in the years 1 to 9999; divide milliseconds by 1000"}
+		}
+		return Value{}, nil
+	}
+}
+
 // Bucket returns xxh3_64(salt ‖ 0x00 ‖ contact id) mod 10000. It is the same for ever: the vectors in the
 // test are part of the documentation.
 func Bucket(salt string, id []byte) int64 {
@@ -127,6 +161,8 @@ func (c *compiler) function(x *plan.Call) (function, error) {
 		return c.parseDate(x)
 	case plan.FnParseNumber:
 		return parseNumber(x)
+	case plan.FnToTimestamp:
+		return toTimestamp(x), nil
 	}
 	if f, ok := mendFunctions[x.Fn]; ok {
 		return f, nil

@@ -381,6 +381,7 @@ func TestFunctions(t *testing.T) {
 		{call(plan.FnHour, i, night), "0"}, {call(plan.FnWeekday, i, night), "7"}, {call(plan.FnDay, i, night), "1"}, {call(plan.FnMonth, i, night), "3"}, {call(plan.FnYear, i, night), "2026"}, {call(plan.FnHour, i, date("2026-03-01")), "0"}, {call(plan.FnWeekday, i, date("2026-03-02")), "1"},
 		// The clock is 1 March 2026, 01:30 in Warsaw.
 		{call(plan.FnYearsSince, i, date("2000-02-29")), "26"}, {call(plan.FnYearsSince, i, date("2000-03-01")), "26"}, {call(plan.FnYearsSince, i, date("2000-03-02")), "25"}, {call(plan.FnYearsSince, i, date("2026-03-02")), "-1"},
+		{call(plan.FnToTimestamp, ts, num("1767225600.0005")), "2026-01-01T00:00:00.001Z"}, {call(plan.FnToTimestamp, ts, num("253402300800")), "NULL"}, {call(plan.FnToTimestamp, ts, nullInt), "NULL"},
 		{call(plan.FnSize, i, set("a", "b", "a")), "2"}, {call(plan.FnSize, i, set()), "0"},
 		{call(plan.FnDistanceKM, i, num("52.23"), num("21.01"), num("52.23"), num("21.01")), "0"}, {call(plan.FnDistanceKM, f, num("91"), num("0"), num("0"), num("0")), "NULL"},
 		{call(plan.FnRound, i, call(plan.FnDistanceKM, f, num("52.2297"), num("21.0122"), num("50.0647"), num("19.945"))), "252"}, // Warsaw to Kraków

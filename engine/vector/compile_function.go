@@ -208,6 +208,10 @@ func (c *compiler) calendarCall(x *plan.Call) operation {
 		return &unary{c.compile(x.Args[0]), func(b *batch, t *Vector) *Vector { return b.hours(zone, t) }}
 	case plan.FnWeekday, plan.FnDay, plan.FnMonth, plan.FnYear, plan.FnYearsSince:
 		return c.ofDay(x.Args[0], schema.KindInt, scalar.OfDay(x.Fn, c.env))
+	case plan.FnToTimestamp:
+		if isExact(x.Args[0].Type().Kind) {
+			return &unary{c.compile(x.Args[0]), (*batch).sinceEpoch}
+		}
 	case plan.FnDateTrunc:
 		return c.dateTrunc(x)
 	case plan.FnReturns:

@@ -79,6 +79,27 @@ func (b *batch) truncated(zone *calendar.Zone, t *Vector, unit int64) *Vector {
 	return as(schema.KindTimestamp, b.sub(t, b.floorMod(b.local(zone, t), unit)), t)
 }
 
+// sinceEpoch returns the instants that lie some seconds after 1970. It gives up where one may be outside the years 1 to 9999.
+func (b *batch) sinceEpoch(seconds *Vector) *Vector {
+	msOfUnit := [...]int64{1000, 100, 10, 1} // by the scale
+	v := b.Round(seconds, len(msOfUnit)-1)
+	if v == nil || v.Kind == schema.KindNull {
+		return v
+	}
+	if v.Den != nil || int(v.Scale) >= len(msOfUnit) {
+		return nil
+	}
+	unit := msOfUnit[v.Scale]
+	if v.Lo < calendar.FirstInstant/unit || v.Hi > calendar.LastInstant/unit {
+		return nil
+	}
+	out := Buffer[int64](b.Scratch, b.n)
+	for i, n := range b.Ints(v)[:b.n] {
+		out[i] = n * unit
+	}
+	return b.OfInts(schema.KindTimestamp, out, v.Valid, v.Lo*unit, v.Hi*unit)
+}
+
 // monthsLater returns the instants some months later on the local calendar.
 func (b *batch) monthsLater(zone *calendar.Zone, t *Vector, months int) *Vector {
 	out, instants, rows := Buffer[int64](b.Scratch, b.n), b.Ints(t), b.known(t)

@@ -1,5 +1,7 @@
 package ast
 
+import "slices"
+
 // Stmt is one statement.
 type Stmt interface{ stmt() }
 
@@ -169,6 +171,12 @@ type CreateBase struct {
 	IfNotExists bool
 }
 
+// AlterBase is ALTER BASE name WITH (key = value, …).
+type AlterBase struct {
+	Name    Ident
+	Options []Option
+}
+
 // Option is key = value of a WITH list.
 type Option struct {
 	Key   Ident
@@ -280,6 +288,9 @@ type DeleteContact struct {
 	Now bool
 }
 
+// MergeContact is MERGE CONTACT 'id' INTO 'id'; each is a text literal or a parameter.
+type MergeContact struct{ From, Into Expr }
+
 // CopyFrom is COPY target FROM 'file' ([*,] column = expression, …) [WITH (options)] [ON ERROR SKIP [REJECTS TO 'file']]
 // [AGAIN]. Without a list every column of the file is mapped to the name it has, with * every one that the list does
 // not mention.
@@ -288,10 +299,24 @@ type CopyFrom struct {
 	File      *Literal
 	Star      bool
 	Map       []Assign
+	By        *Name    // of contact BY attribute = …: what is assigned to ContactField is no id, but a value of this attribute
 	Options   []Option // FileOptions, in lower case
 	SkipBad   bool
 	RejectsTo *Literal
 	Again     bool
+}
+
+// ContactField returns the name to which the list assigns what says whose a row is.
+func (s *CopyFrom) ContactField() string {
+	if s.Target.Name == "contacts" {
+		return "id"
+	}
+	return "contact"
+}
+
+// ContactAt returns the place of the assignment to ContactField in the list, or -1.
+func (s *CopyFrom) ContactAt() int {
+	return slices.IndexFunc(s.Map, func(a Assign) bool { return Dotted(a.Name.Parts) == s.ContactField() })
 }
 
 // CopyTo is COPY (SELECT …) TO 'file'.
@@ -336,6 +361,8 @@ type Show struct{ Kind ShowKind }
 func (*Count) stmt()           {}
 func (*Select) stmt()          {}
 func (*CreateBase) stmt()      {}
+func (*AlterBase) stmt()       {}
+func (*MergeContact) stmt()    {}
 func (*Use) stmt()             {}
 func (*CreateAttribute) stmt() {}
 func (*CreateEvent) stmt()     {}

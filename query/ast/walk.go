@@ -172,6 +172,8 @@ func Expressions(s Stmt) []Expr {
 		out.assigns(s.Map)
 	case *DeleteContact:
 		out.add(s.ID)
+	case *MergeContact:
+		out.add(s.From, s.Into)
 	case *DeleteEvents:
 		out.add(s.Where)
 	case *CreateSegment:

@@ -17,6 +17,9 @@ import (
 // call binds a function of single values.
 func (b *binder) call(x *ast.Call) (plan.Expr, error) {
 	f, ok := typing.Functions[x.Fn.Name]
+	if x.Fn.Name == "row_number" {
+		f, ok = typing.RowNumber, true
+	}
 	if !ok {
 		if a, total := rowsTotal(x); total {
 			if b.scope.group != nil {
@@ -29,6 +32,9 @@ func (b *binder) call(x *ast.Call) (plan.Expr, error) {
 	if n := len(x.Args); n < f.Min || n > f.Max {
 		return nil, diag.New(diag.Invalid, x.At, "%s takes %s, not %d", x.Fn.Name, f.Arity(), n).WithHint("write %s", f.Usage)
 	}
+	if f.Fn == plan.FnRowNumber {
+		return b.rowNumber(x)
+	}
 	if f.Takes == typing.NoArgument {
 		if x.Fn.Name == "now" {
 			return plan.IntConst(schema.KindTimestamp, b.clock), nil
@@ -38,6 +44,9 @@ func (b *binder) call(x *ast.Call) (plan.Expr, error) {
 	args, err := b.operands(x.Args)
 	if err != nil {
 		return nil, err
+	}
+	if f.Fn == plan.FnToTimestamp {
+		return b.toTimestamp(&args[0])
 	}
 	t, err := b.arguments(x, f, args)
 	if err != nil {
@@ -64,6 +73,15 @@ func (b *binder) call(x *ast.Call) (plan.Expr, error) {
 		return b.localHour(out, x.Args[0].Span())
 	}
 	return b.yearsThen(out, x.At)
+}
+
+// rowNumber binds row_number(): only the rows of a file have an order of their own.
+func (b *binder) rowNumber(x *ast.Call) (plan.Expr, error) {
+	if b.scope.Kind != names.OfFile {
+		return nil, diag.New(diag.Invalid, x.At, "row_number() is the number of a row of a file, and stands in the list of COPY … FROM").
+			WithHint("contacts are ranked by IN TOP 10 BY x or ntile(10, x), and an answer is sorted by ORDER BY")
+	}
+	return &plan.Call{Fn: plan.FnRowNumber, T: plan.Of(schema.KindInt)}, nil
 }
 
 // truncated computes date_trunc of a constant, so that it may end a window.

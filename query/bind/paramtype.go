@@ -4,6 +4,7 @@ import (
 	"strconv"
 
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -33,6 +34,9 @@ func Samples(stmt ast.Stmt, clock int64) map[string]schema.Value {
 				instants(w.Period.X, w.Period.Y)
 			} else if w != nil {
 				instants(w.X)
+			}
+			if c, ok := x.(*ast.Call); ok && c.Fn.Name == "to_timestamp" && len(c.Args) == 1 {
+				set(c.Args[0], schema.Value{Kind: schema.KindInt, I: clock/calendar.Second + int64(len(out))})
 			}
 			if l, ok := x.(*ast.Literal); ok && l.Kind == ast.LitParam { // later ones are shorter, as BETWEEN … AGO needs
 				set(x, schema.Value{Kind: schema.KindText, S: strconv.Itoa(max(1, 1000-len(out))) + "s"})
@@ -100,6 +104,10 @@ func ParameterTypes(stmt ast.Stmt, sch *schema.Schema, bound map[ast.Span]plan.T
 					if _, ok := ast.Bare(pair[1]).(*ast.Param); ok && (x.Op < ast.OpAdd || bound[pair[0].Span()].Numeric()) {
 						like(typeOf(pair[0]), pair[1])
 					}
+				}
+			case *ast.Call:
+				if x.Fn.Name == "to_timestamp" {
+					like(schema.Type{Kind: schema.KindFloat}, x.Args...)
 				}
 			case *ast.Between:
 				like(typeOf(x.X), x.Lo, x.Hi)

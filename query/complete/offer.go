@@ -118,7 +118,9 @@ func (o *offers) clauses() {
 func (o *offers) condition(f *frame) bool {
 	switch f.phase {
 	case pOperand:
-		o.operands(f)
+		if o.operands(f); f.role == roleMap && o.shape[0].words == "COPY" {
+			o.add(KindSnippet, "row_number()", "the number of the file's row, from 1")
+		}
 	case pAgg:
 		o.aggregateArgument(f)
 	case pAfter:
@@ -319,7 +321,9 @@ func (o *offers) names(f *frame) {
 			o.keywords("OF")
 		}
 	case pEquals:
-		o.signs("=")
+		if o.signs("="); o.mayFindBy(f) {
+			o.keywords("BY")
+		}
 	case pType:
 		o.keywords("TEXT,INT,DECIMAL(2),BOOL,DATE,TIMESTAMP,SET,FLOAT,KEY")
 	case pOption:
@@ -337,7 +341,10 @@ func (o *offers) names(f *frame) {
 			o.fileOptions(ast.ExportOptions)
 			return
 		}
-		o.keywords("timezone = ,schema = open,schema = strict,spread = 16")
+		if o.shape[0].words == "CREATE BASE" {
+			o.keywords("timezone = ,schema = open,schema = strict,spread = 16")
+		}
+		o.keywords("widen_to_text = false")
 	case pOptionValue:
 		o.option(f)
 	case pDone, pSorted, pFieldsOpen:
@@ -360,6 +367,8 @@ func (o *offers) option(f *frame) {
 	switch strings.Join(f.path, "") {
 	case "schema":
 		o.keywords("open,strict")
+	case "widen_to_text":
+		o.keywords("true,false")
 	case "spread":
 		o.keywords("1,4,16")
 	case "timezone":
@@ -369,6 +378,8 @@ func (o *offers) option(f *frame) {
 	case "dates":
 		o.add(KindValue, "'DD.MM.YYYY'", "the day first")
 		o.add(KindValue, "'MM/DD/YYYY'", "the month first")
+		o.add(KindValue, "'seconds'", "since 1970")
+		o.add(KindValue, "'milliseconds'", "since 1970")
 	case "decimal":
 		o.add(KindValue, "','", "12,50")
 		o.add(KindValue, "'.'", "12.50")

@@ -79,6 +79,8 @@ var shapes = [][]clause{
 	{{"CREATE ATTRIBUTE", slotType, false}, {"PERSONAL", noSlot, false}},
 	{{"CREATE EVENT", slotFields, false}, {"ID", slotNew, false}, {"KEEP", slotDuration, false}},
 	{{"CREATE BASE", slotNew, false}, {"WITH", slotOptions, false}},
+	{{"ALTER BASE", slotBase, false}, {"WITH", slotOptions, true}},
+	{{"MERGE CONTACT", slotID, false}, {"INTO", slotID, true}},
 	{{"UPSERT CONTACT", slotID, false}, {"SET", slotAssign, false}},
 	{{"UPDATE", slotContacts, false}, {"SET", slotAssign, true}, {"WHERE", slotCondition, true}},
 	{{"UPSERT OBJECT", slotObject, false}, {"FOR", slotID, true}}, {{"UPSERT LOOKUP", slotLookup, false}},
@@ -129,7 +131,7 @@ var copyShape = []clause{{"COPY", noSlot, false}, {"TO", slotFile, true}, {"WITH
 
 // starts are offered where a statement begins.
 var starts = strings.Split("COUNT,SELECT,DESCRIBE,SHOW,EXPLAIN,EXPLAIN ANALYZE,EXPLAIN ENGLISH,EXPLAIN CONTACT,CREATE SEGMENT,CREATE STATIC SEGMENT,CREATE WATERFALL,CREATE OBJECT,CREATE LOOKUP,CREATE LIST,CREATE ATTRIBUTE,CREATE EVENT,CREATE BASE,UPSERT CONTACT,UPDATE contacts,"+
-	"TRACK,DELETE CONTACT,DELETE FROM,COPY,OVERLAP,WATCH SEGMENT,UPSERT OBJECT,UPSERT LOOKUP,DELETE OBJECT,ALTER,DROP,RENAME,USE,KILL,CREATE TRIGGER,PAUSE TRIGGER,RESUME TRIGGER,RESEND PARKED OF TRIGGER", ",")
+	"TRACK,DELETE CONTACT,DELETE FROM,MERGE CONTACT,COPY,OVERLAP,WATCH SEGMENT,UPSERT OBJECT,UPSERT LOOKUP,DELETE OBJECT,ALTER,DROP,RENAME,USE,KILL,CREATE TRIGGER,PAUSE TRIGGER,RESUME TRIGGER,RESEND PARKED OF TRIGGER", ",")
 
 // shapeOf returns the shape that words in capitals begin, and how many words of them are its first clause's.
 func shapeOf(words []string) (shape []clause, n int) {

@@ -234,6 +234,9 @@ func (m *machine) comma(w word) {
 		f.phase = pNew
 	case roleMap:
 		f.phase, f.cmp = pTarget, nil
+		if ev := m.target(); ev != nil && f.events == nil { // as before BY
+			f.events = []*schema.EventType{ev}
+		}
 	case roleOptions:
 		f.phase = pOption
 	case roleIDs, roleNone:

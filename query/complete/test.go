@@ -393,6 +393,8 @@ func (m *machine) plain(w word) {
 		if m.isPunct(w, "=") {
 			t := f.target
 			f.phase, f.cmp, f.said = pOperand, &t, false
+		} else if m.upper(w) == "BY" && m.mayFindBy(f) {
+			f.phase, f.events = pTarget, nil // an attribute follows
 		}
 	case pOption:
 		f.path, f.phase = []string{m.name(w)}, pOptionValue
@@ -430,4 +432,9 @@ func (m *machine) assigned(w word) {
 		f.target = ref{a.Type.Kind, "", a.Name}
 	}
 	f.phase = pEquals
+}
+
+// mayFindBy tells whether BY can follow the name that is assigned to.
+func (m *machine) mayFindBy(f *frame) bool {
+	return f.role == roleMap && m.shape[0].words == "COPY" && (f.target.name == "contact" || f.target.name == "id" && m.target() == nil)
 }

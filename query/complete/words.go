@@ -12,7 +12,7 @@ var clauseWords = func() map[string]bool {
 	m := map[string]bool{}
 	for _, w := range strings.Fields(`ENGLISH EVERY FORMAT JSON LISTS LOOKUP LOOKUPS OBJECT OBJECTS OVERLAP POPULATION REFRESH START WATCH WATERFALL WATERFALLS
 		ADD AGAIN ALTER ANALYZE ASC ATTRIBUTE ATTRIBUTES BASE BASES BY CALENDAR CONTACT COPY COUNT CREATE DELETE
-		DESC DESCRIBE DROP ERROR EVENTS EXISTS EXPLAIN HISTORY IF KEEP KEY KILL LIVE NOW OF PERIODS PERSONAL QUERIES REJECTS REMOVE RENAME REPLACE SEGMENTS
+		DESC DESCRIBE DROP ERROR EVENTS EXISTS EXPLAIN HISTORY IF KEEP KEY KILL INTO LIVE MERGE NOW OF PERIODS PERSONAL QUERIES REJECTS REMOVE RENAME REPLACE SEGMENTS
 		SET SHOW SKIP STATIC STORAGE THAN TIME TO TRACK UPDATE UPSERT USE ZONE
 		PARKED PAUSE POST RESEND RESUME TRIGGER TRIGGERS
 		AUDIT GRANT GRANTS GROUPS NODES PASSWORD REVOKE ROLES TOKEN TOKENS USER USERS
@@ -77,6 +77,7 @@ var functions = []function{
 	{"split", "split(text, ',' [, n])", "the parts as a SET, or the n-th", false, schema.KindNull},
 	{"regexp_replace", "regexp_replace(text, 'RE2', 'new')", "every match", false, schema.KindText},
 	{"parse_date", "parse_date(text, 'DD.MM.YYYY')", "null where it does not fit", false, schema.KindDate},
+	{"to_timestamp", "to_timestamp(seconds)", "the instant so long after 1970", false, schema.KindTimestamp},
 	{"parse_number", "parse_number(text [, ','])", "null where it does not fit", false, schema.KindDecimal},
 	{"coalesce", "coalesce(a, b, …)", "the first that is not null", false, schema.KindNull},
 	{"round", "round(x [, decimals])", "rounded half away from zero", false, schema.KindDecimal},
@@ -109,8 +110,8 @@ var help = map[string]string{
 	"COUNT": "how many contacts match a condition", "SELECT": "columns of contacts or events, groups and totals", "EXPLAIN": "how a statement would run",
 	"EXPLAIN ANALYZE": "run a statement and measure it", "SHOW": "what there is", "DESCRIBE": "statistics of a name", "CREATE": "a base, attribute, event or segment",
 	"CREATE SEGMENT": "a stored condition", "CREATE STATIC SEGMENT": "a stored list of contacts", "CREATE ATTRIBUTE": "of contacts", "CREATE EVENT": "a type of event", "CREATE BASE": "a base of its own contacts",
-	"DROP": "a base, attribute, event or segment", "RENAME": "a base, attribute, event or segment", "ALTER": "an event or a static segment", "USE": "another base",
-	"UPSERT CONTACT": "set attributes of one contact", "UPDATE contacts": "set attributes where a condition holds", "TRACK": "add one event", "DELETE CONTACT": "erase one contact", "DELETE FROM": "delete events",
+	"DROP": "a base, attribute, event or segment", "RENAME": "a base, attribute, event or segment", "ALTER": "a base, an attribute, an event or a static segment", "USE": "another base",
+	"UPSERT CONTACT": "set attributes of one contact", "UPDATE contacts": "set attributes where a condition holds", "TRACK": "add one event", "DELETE CONTACT": "erase one contact", "MERGE CONTACT": "move all that one contact has to another", "DELETE FROM": "delete events",
 	"WATCH SEGMENT": "who enters and who leaves, as it happens", "COPY": "load a file, or write one", "KILL": "end a statement that runs",
 	"CREATE WATERFALL": "segments of which a contact is in the first that fits", "CREATE OBJECT": "a type of things that contacts have", "CREATE LOOKUP": "rows that a property of events points to",
 	"CREATE LIST": "values for IN LIST", "OVERLAP": "how many contacts are in which segments at once", "EXPLAIN ENGLISH": "a statement as a sentence", "EXPLAIN CONTACT": "why a contact is in a segment or not",

@@ -26,6 +26,7 @@ var narrowed = map[string]string{
 	"selectStatement":         `"SELECT" items "FROM" name ("WHERE" condition)? ("GROUP" "BY" groups)? ("HAVING" condition)? ("ORDER" "BY" orders)? ("LIMIT" limit)? ("AS" "OF" sum)?`,
 	"trackStatement":          `"TRACK" name "FOR" value ("AT" (value | "now" "(" ")" (("+" | "-") duration)?))? ("ID" value)? ("(" assigns? ")")?`,
 	"alterPrincipalStatement": `"ALTER" (("TOKEN" | "USER") name "WITH" "(" principalOptions ")" | "USER" name "PASSWORD" value ("WITH" "(" principalOptions ")")?)`,
+	"copyFromStatement":       `"COPY" (name "FROM" text ("(" mapping ")")? | "contacts" "FROM" text "(" contactsMapping ")") ("WITH" "(" fileOptions ")")? ("ON" "ERROR" "SKIP" ("REJECTS" "TO" text)?)? "AGAIN"?`,
 	"updateStatement":         `"UPDATE" "contacts" "SET" assigns "WHERE" condition`,
 	"deleteEventsStatement":   `"DELETE" "FROM" name "WHERE" condition`,
 }

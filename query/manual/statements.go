@@ -27,6 +27,8 @@ var Examples = map[string][]string{
 	"SHOW SEGMENTS":    {"SHOW SEGMENTS", "SHOW SEGMENTS OF CONTACT 'anna'", "SHOW SEGMENTS OF CONTACTS 'anna', 'ben' REFRESH EVERY 5m"},
 	"SHOW":             {"SHOW EVENTS", "SHOW LISTS", "SHOW STORAGE"},
 	"CREATE BASE":      {"CREATE BASE store WITH (timezone = 'Europe/Warsaw', spread = 4)"},
+	"ALTER BASE":       {"ALTER BASE store WITH (widen_to_text = false)"},
+	"MERGE CONTACT":    {"MERGE CONTACT 'visitor-7' INTO 'anna'"},
 	"CREATE ATTRIBUTE": {"CREATE ATTRIBUTE phone TEXT PERSONAL", "CREATE ATTRIBUTE IF NOT EXISTS phone TEXT PERSONAL"},
 	"CREATE EVENT":     {"CREATE EVENT click (campaign TEXT, click_id TEXT) ID click_id KEEP 400d"},
 	"ALTER EVENT":      {"ALTER EVENT click ADD (url TEXT)", "ALTER EVENT purchase amount TYPE DECIMAL(4)"},

@@ -17,9 +17,12 @@ import (
 type mapping struct {
 	star bool // * comes first: the columns that the list does not mention, each to its own name
 	list []ast.Assign
+
+	by   *ast.Name // the attribute behind BY, or nil
+	byAt int       // the place in the list that has it
 }
 
-// mappingHook reads * { , name = sum } | name = sum { , name = sum }.
+// mappingHook reads * { , name = sum } | name = sum { , name = sum }, where one name may have BY attribute behind it.
 type mappingHook struct{ mapping }
 
 func (h *mappingHook) Parse(toks *lexer.PeekingLexer) error {
@@ -30,13 +33,35 @@ func (p *parser) mapping() (m mapping, err error) {
 	if m.star = p.takePunct("*"); m.star && !p.takePunct(",") {
 		return m, nil
 	}
+	at := -1
 	m.list, err = listOf(func(p *parser) (ast.Assign, error) {
 		if p.punct("*") {
 			return ast.Assign{}, p.expected("a name and = with its value").hint("* comes first: (*, id = customer_id)")
 		}
+		if at++; isWord(p.ahead(1), "BY") {
+			m.byAt = at
+			return p.assignBy(&m)
+		}
 		return p.assign()
 	})(p)
 	return m, err
+}
+
+// assignBy reads name BY attribute = sum.
+func (p *parser) assignBy(m *mapping) (a ast.Assign, err error) {
+	if m.by != nil {
+		return a, syntax(spanOf(p.ahead(1)), "BY is there twice").hint("rows find their contact by one attribute")
+	}
+	who, err := p.ident("contact or id")
+	if err != nil {
+		return a, err
+	}
+	if p.advance(); p.punct("=") {
+		return a, p.expected("an attribute after BY").hint("write %s BY email = …", print.Name(who))
+	}
+	a, err = p.assign()
+	m.by, a.Name = &ast.Name{Parts: a.Name.Parts}, ast.Name{Parts: []ast.Ident{who}}
+	return a, err
 }
 
 // fileOptionsHook reads option { , option }.

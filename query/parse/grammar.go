@@ -35,6 +35,11 @@ type createBaseStmt struct {
 	Options *optionsHook    `parser:"( 'WITH' '(' @@ ')' )?"`
 }
 
+type alterBaseStmt struct {
+	Name    baseName    `parser:"'ALTER' 'BASE' @@"`
+	Options optionsHook `parser:"'WITH' '(' @@ ')'"`
+}
+
 type useStmt struct {
 	Base baseName `parser:"'USE' @@"`
 }
@@ -105,6 +110,11 @@ type deleteContactStmt struct {
 	Now bool    `parser:"@'NOW'?"`
 }
 
+type mergeContactStmt struct {
+	From keyHook `parser:"'MERGE' 'CONTACT' @@"`
+	Into keyHook `parser:"'INTO' @@"`
+}
+
 type copyFromStmt struct {
 	Target  tableName        `parser:"'COPY' @@"`
 	File    fileHook         `parser:"'FROM' @@"`
@@ -127,6 +137,7 @@ type grammar struct {
 	Count           *countStmt           `parser:"  @@"`
 	Select          *selectStmt          `parser:"| @@"`
 	CreateBase      *createBaseStmt      `parser:"| @@"`
+	AlterBase       *alterBaseStmt       `parser:"| @@"`
 	Use             *useStmt             `parser:"| @@"`
 	CreateAttribute *createAttributeStmt `parser:"| @@"`
 	CreateEvent     *createEventStmt     `parser:"| @@"`
@@ -137,6 +148,7 @@ type grammar struct {
 	Upsert          *upsertStmt          `parser:"| @@"`
 	Track           *trackStmt           `parser:"| @@"`
 	DeleteContact   *deleteContactStmt   `parser:"| @@"`
+	MergeContact    *mergeContactStmt    `parser:"| @@"`
 	CopyFrom        *copyFromStmt        `parser:"| @@"`
 	CopyTo          *copyToStmt          `parser:"| @@"`
 	Show            *showStmt            `parser:"| @@"`

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/print"
 )
 
 // value returns the hook's value, or nil.
@@ -20,6 +21,10 @@ func (s *createBaseStmt) node() (ast.Stmt, error) {
 		n.Options = s.Options.L
 	}
 	return n, nil
+}
+
+func (s *alterBaseStmt) node() (ast.Stmt, error) {
+	return &ast.AlterBase{Name: s.Name.Ident, Options: s.Options.L}, nil
 }
 
 func (s *useStmt) node() (ast.Stmt, error) { return &ast.Use{Base: s.Base.Ident}, nil }
@@ -102,13 +107,32 @@ func (s *deleteContactStmt) node() (ast.Stmt, error) {
 	return &ast.DeleteContact{ID: s.ID.X, Now: s.Now}, nil
 }
 
+func (s *mergeContactStmt) node() (ast.Stmt, error) {
+	return &ast.MergeContact{From: s.From.X, Into: s.Into.X}, nil
+}
+
 func (s *copyFromStmt) node() (ast.Stmt, error) {
 	n := &ast.CopyFrom{Target: s.Target.Ident, File: s.File.X, Options: s.Options.list(), SkipBad: s.Skip, Again: s.Again}
-	if s.Map != nil {
-		n.Star, n.Map = s.Map.star, s.Map.list
-	}
 	if s.Rejects != nil {
 		n.RejectsTo = s.Rejects.X
+	}
+	if s.Map == nil {
+		return n, nil
+	}
+	n.Star, n.Map, n.By = s.Map.star, s.Map.list, s.Map.by
+	if n.By == nil {
+		return n, nil
+	}
+	who := &n.Map[s.Map.byAt].Name.Parts[0]
+	if who.Name == "contact" { // which COPY contacts takes for id
+		who.Name = n.ContactField()
+	}
+	if who.Name != n.ContactField() {
+		return nil, syntax(who.At, "BY finds the contact of a row, which COPY %s calls %s", print.Name(n.Target), n.ContactField()).
+			hint("write %s BY %s = …", n.ContactField(), print.Expr(n.By))
+	}
+	if n.ContactAt() < s.Map.byAt {
+		return nil, syntax(who.At, "the list says twice whose a row is").hint("leave out %s = …", who.Name)
 	}
 	return n, nil
 }

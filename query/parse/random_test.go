@@ -54,6 +54,7 @@ var everyNode = []reflect.Type{
 	reflect.TypeFor[ast.Count](), reflect.TypeFor[ast.Select](), reflect.TypeFor[ast.Update](), reflect.TypeFor[ast.DeleteEvents](),
 	reflect.TypeFor[ast.CreateSegment](), reflect.TypeFor[ast.AlterSegment](), reflect.TypeFor[ast.Explain](), reflect.TypeFor[ast.ExplainContact](),
 	reflect.TypeFor[ast.Describe](), reflect.TypeFor[ast.ShowContact](), reflect.TypeFor[ast.ShowSegmentsOf](), reflect.TypeFor[ast.ShowHistory](), reflect.TypeFor[ast.Kill](),
+	reflect.TypeFor[ast.AlterBase](), reflect.TypeFor[ast.MergeContact](),
 	reflect.TypeFor[ast.CreateBase](), reflect.TypeFor[ast.Use](), reflect.TypeFor[ast.CreateAttribute](), reflect.TypeFor[ast.CreateEvent](),
 	reflect.TypeFor[ast.AlterEvent](), reflect.TypeFor[ast.Drop](), reflect.TypeFor[ast.Rename](), reflect.TypeFor[ast.Upsert](),
 	reflect.TypeFor[ast.CreateTrigger](), reflect.TypeFor[ast.ControlTrigger](), reflect.TypeFor[ast.ShowParked](),

@@ -159,6 +159,9 @@ func (g *generator) definition() ast.Stmt {
 	if g.one(2) {
 		return &ast.Use{Base: g.ident()}
 	}
+	if g.one(2) {
+		return &ast.AlterBase{Name: g.ident(), Options: []ast.Option{{Key: g.ident(), Value: choose(g, "true", "false", "no way")}}}
+	}
 	return &ast.CreateBase{Name: g.ident(), Options: []ast.Option{{Key: g.ident(), Value: choose(g, "open", "4", "Europe/Paris")}}}
 }
 
@@ -177,11 +180,17 @@ func (g *generator) change() ast.Stmt {
 		}
 		return s
 	case 2:
+		if g.one(2) {
+			return &ast.MergeContact{From: g.key(), Into: g.key()}
+		}
 		return &ast.DeleteContact{ID: g.key(), Now: g.one(2)}
 	case 3:
 		s := &ast.CopyFrom{Target: g.ident(), File: g.text(), Star: g.one(2), Map: g.assigns(0), Options: g.fileOptions(ast.FileOptions), SkipBad: g.one(2), Again: g.one(2)}
 		if s.SkipBad && g.one(2) {
 			s.RejectsTo = g.text()
+		}
+		if len(s.Map) > 0 && g.one(2) {
+			s.By, s.Map[g.IntN(len(s.Map))].Name = g.name(), ast.Name{Parts: []ast.Ident{{Name: s.ContactField()}}}
 		}
 		return s
 	case 4:

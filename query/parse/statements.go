@@ -57,8 +57,11 @@ var forms = map[string]*form{
 		[]clause{{words: "SHOW SEGMENTS"}, {words: "OF CONTACT", joins: ","}, {words: "REFRESH EVERY"}}, production[showSegmentsStmt](), nil},
 	"KILL": {"KILL n", []clause{{words: "KILL"}}, production[killStmt](), nil},
 	"USE":  {"USE base", []clause{{words: "USE"}}, production[useStmt](), nil},
-	"CREATE BASE": {"CREATE BASE name [WITH (timezone = 'Europe/Warsaw', schema = open, spread = 4)]",
+	"CREATE BASE": {"CREATE BASE name [WITH (timezone = 'Europe/Warsaw', schema = open, spread = 4, widen_to_text = true)]",
 		[]clause{{words: "CREATE BASE"}, {words: "WITH ("}}, production[createBaseStmt](), nil},
+	"ALTER BASE": {"ALTER BASE name WITH (widen_to_text = false)",
+		[]clause{{words: "ALTER BASE"}, {words: "WITH (", need: true}}, production[alterBaseStmt](),
+		map[string]string{"RENAME": "write RENAME BASE name TO name"}},
 	"CREATE ATTRIBUTE": {"CREATE ATTRIBUTE name type [PERSONAL]",
 		[]clause{{words: "CREATE ATTRIBUTE"}, {words: "PERSONAL"}}, production[createAttributeStmt](), nil},
 	"ALTER ATTRIBUTE": {"ALTER ATTRIBUTE name TYPE type [ON ERROR NULL], or ALTER ATTRIBUTE name [NOT] PERSONAL",
@@ -77,7 +80,10 @@ var forms = map[string]*form{
 		[]clause{{words: "TRACK"}, {words: "FOR", need: true}, {words: "AT"}, {words: "ID"}, {words: "("}}, production[trackStmt](), nil},
 	"DELETE CONTACT": {"DELETE CONTACT 'id' [NOW]",
 		[]clause{{words: "DELETE CONTACT"}, {words: "NOW"}}, production[deleteContactStmt](), nil},
-	"COPY": {"COPY contacts | event | object | look-up FROM 'file' [([*,] column = expression, …)] [WITH (option = value, …)] [ON ERROR SKIP [REJECTS TO 'file']] [AGAIN]",
+	"MERGE CONTACT": {"MERGE CONTACT 'id' INTO 'id'",
+		[]clause{{words: "MERGE CONTACT"}, {words: "INTO", need: true}}, production[mergeContactStmt](),
+		map[string]string{"WITH": "the first contact goes INTO the second, which stays"}},
+	"COPY": {"COPY contacts | event | object | look-up FROM 'file' [([*,] [contact BY attribute = expression,] column = expression, …)] [WITH (option = value, …)] [ON ERROR SKIP [REJECTS TO 'file']] [AGAIN]",
 		[]clause{{words: "COPY"}, {words: "FROM", need: true}, {words: "("}, {words: "WITH ("}, {words: "ON ERROR SKIP"}, {words: "REJECTS TO"}, {words: "AGAIN"}},
 		production[copyFromStmt](), map[string]string{"TO": "a file is written by COPY (SELECT …) TO 'file.csv'"}},
 	"COPY (": {"COPY (SELECT …) TO 'file' [WITH (option = value, …)]",
@@ -110,7 +116,7 @@ var forms = map[string]*form{
 var insideCopy = &form{shape: forms["COPY ("].shape, clauses: forms["SELECT"].clauses}
 
 // firstWords are the words that begin a statement, for messages.
-var firstWords = []string{"COUNT", "SELECT", "CREATE", "USE", "ALTER", "DROP", "RENAME", "UPSERT", "UPDATE", "TRACK", "DELETE", "COPY", "OVERLAP",
+var firstWords = []string{"COUNT", "SELECT", "CREATE", "USE", "ALTER", "DROP", "RENAME", "UPSERT", "UPDATE", "TRACK", "DELETE", "MERGE", "COPY", "OVERLAP",
 	"WATCH", "PAUSE", "RESUME", "RESEND", "SHOW", "DESCRIBE", "EXPLAIN", "KILL", "GRANT", "REVOKE"}
 
 // namedKinds are the kinds of things that have names.
@@ -120,8 +126,8 @@ var namedKinds = []string{"BASE", "ATTRIBUTE", "EVENT", "SEGMENT", "WATERFALL", 
 var secondWords = map[string][]string{
 	"CREATE": append(slices.Clone(namedKinds), "TRIGGER", "TOKEN", "USER"), "DROP": append(slices.Clone(namedKinds), "TRIGGER", "PARKED", "TOKEN", "USER"),
 	"PAUSE": {"TRIGGER"}, "RESUME": {"TRIGGER"}, "RESEND": {"PARKED"},
-	"RENAME": namedKinds, "ALTER": {"EVENT", "OBJECT", "SEGMENT", "LIST", "TOKEN", "USER"},
-	"UPSERT": {"CONTACT", "OBJECT", "LOOKUP"}, "DELETE": {"CONTACT", "OBJECT", "LOOKUP", "FROM"}, "WATCH": {"SEGMENT"},
+	"RENAME": namedKinds, "ALTER": {"BASE", "ATTRIBUTE", "EVENT", "OBJECT", "SEGMENT", "LIST", "TOKEN", "USER"},
+	"UPSERT": {"CONTACT", "OBJECT", "LOOKUP"}, "DELETE": {"CONTACT", "OBJECT", "LOOKUP", "FROM"}, "WATCH": {"SEGMENT"}, "MERGE": {"CONTACT"},
 	"SHOW": {"BASES", "ATTRIBUTES", "EVENTS", "SEGMENTS", "WATERFALLS", "OBJECTS", "LOOKUPS", "LISTS", "TRIGGERS", "PARKED", "STORAGE", "QUERIES", "CONTACT", "HISTORY",
 		"TOKENS", "USERS", "GRANTS", "AUDIT", "NODES", "GROUPS"},
 }

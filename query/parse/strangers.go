@@ -36,7 +36,6 @@ var strangers = map[string]string{
 // strangeStatements are first words of other languages' statements.
 var strangeStatements = map[string]string{
 	"INSERT": "write UPSERT CONTACT 'id' SET …, or TRACK event FOR 'id' (…)",
-	"MERGE":  "write UPSERT CONTACT 'id' SET …",
 	"DID":    "a condition is counted by COUNT: COUNT DID purchase WITHIN 30d",
 	"NEVER":  "a condition is counted by COUNT: COUNT NEVER DID purchase",
 	"WHERE":  "a condition is counted by COUNT: COUNT DID purchase WITHIN 30d",
@@ -64,7 +63,9 @@ var strangeSeconds = map[string]string{
 	"CREATE COHORT": "write CREATE SEGMENT name AS condition", "SHOW WATERFALL": "write DESCRIBE WATERFALL name, or SHOW WATERFALLS",
 	"SHOW LIST": "write DESCRIBE LIST name, or SHOW LISTS", "UPSERT LIST": "write ALTER LIST name ADD 'value', …", "DELETE LIST": "write DROP LIST name",
 	"SHOW OBJECT": "write DESCRIBE OBJECT name, or SHOW OBJECTS", "SHOW LOOKUP": "write DESCRIBE LOOKUP name, or SHOW LOOKUPS", "ALTER WATERFALL": "write CREATE OR REPLACE WATERFALL name AS …",
-	"ALTER LOOKUP": "columns are fixed: DROP LOOKUP and CREATE it anew", "DELETE SEGMENT": "write DROP SEGMENT name", "DELETE EVENT": "write DROP EVENT name, or DELETE FROM name WHERE … for some of its events",
+	"MERGE INTO": "write UPSERT CONTACT 'id' SET …; two contacts become one by MERGE CONTACT 'id' INTO 'id'", "MERGE CONTACTS": "write MERGE CONTACT 'id' INTO 'id'",
+	"ALTER DATABASE": "write ALTER BASE name WITH (…)",
+	"ALTER LOOKUP":   "columns are fixed: DROP LOOKUP and CREATE it anew", "DELETE SEGMENT": "write DROP SEGMENT name", "DELETE EVENT": "write DROP EVENT name, or DELETE FROM name WHERE … for some of its events",
 }
 
 // wrongSecond reports a second word that makes no statement. The first has been passed over.
@@ -78,6 +79,8 @@ func wrongSecond(p *parser, first string, seconds []string) error {
 		return f.hint("write WATCH SEGMENT %s", shorten(p.tok.Value, maxShown))
 	case first == "RESEND":
 		return f.hint("write RESEND PARKED OF TRIGGER name; RESUME TRIGGER name FROM 'position' sends again what was delivered")
+	case first == "MERGE" && p.tok.Type == tokText:
+		return f.hint("write MERGE CONTACT %s INTO 'id'", shorten(p.tok.Value, maxShown))
 	case first == "DELETE" && p.tok.Type == tokText:
 		return f.hint("write DELETE CONTACT %s", shorten(p.tok.Value, maxShown))
 	case first == "DELETE" && wordOf(p.ahead(1)) == lex.Where:

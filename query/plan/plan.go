@@ -123,6 +123,10 @@ const (
 	FnParseDate
 	FnParseNumber // (x, '.' or ',' [, TRUE]): as FnParseDate
 	FnSet         // a SET of its arguments, which are TEXT; nulls are left out
+	// FnToTimestamp(seconds [, TRUE]): the TIMESTAMP so long after 1970, rounded to ms half away from zero. One outside the years
+	// 1 to 9999 is null, with a second argument an error of the row.
+	FnToTimestamp
+	FnRowNumber // of a file's row, from 1; only a mapping has it, so no node is ever sent it
 )
 
 // Call applies a function.

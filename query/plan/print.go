@@ -98,6 +98,7 @@ var fnText = [...]string{
 	"coalesce", "abs", "round", "least", "greatest", "lower", "upper", "length", "domain", "date_trunc", "hour", "weekday", "day", "month",
 	"year", "years_since", "bucket", "size", "version", "distance_km",
 	"local_hour", "returns", "trim", "concat", "replace", "substring", "regexp_replace", "split", "parse_date", "parse_number", "set",
+	"to_timestamp", "row_number",
 }
 
 func (p *printer) expr(x Expr) {

@@ -13,6 +13,9 @@ func (p *printer) stmt(s ast.Stmt) {
 		p.sel(s)
 	case *ast.CreateBase:
 		p.createBase(s)
+	case *ast.AlterBase:
+		p.named("ALTER BASE ", s.Name)
+		p.baseOptions(s.Options)
 	case *ast.Use:
 		p.named("USE ", s.Base)
 	case *ast.CreateAttribute:
@@ -57,6 +60,9 @@ func (p *printer) change(s ast.Stmt) {
 		p.WriteString("DELETE CONTACT ")
 		p.expr(s.ID, levelSum)
 		p.flag(s.Now, " NOW")
+	case *ast.MergeContact:
+		p.optional("MERGE CONTACT ", s.From, levelSum)
+		p.optional(" INTO ", s.Into, levelSum)
 	case *ast.CopyFrom:
 		p.copyFrom(s)
 	case *ast.CopyTo:
@@ -188,11 +194,15 @@ func endsInDid(x ast.Expr) bool {
 
 func (p *printer) createBase(s *ast.CreateBase) {
 	p.created("CREATE BASE ", s.IfNotExists, s.Name)
-	if len(s.Options) == 0 {
+	p.baseOptions(s.Options)
+}
+
+func (p *printer) baseOptions(options []ast.Option) {
+	if len(options) == 0 {
 		return
 	}
 	p.WriteString(" WITH (")
-	list(p, s.Options, func(o ast.Option) {
+	list(p, options, func(o ast.Option) {
 		p.name(o.Key)
 		p.words(" = ", optionValue(o.Value))
 	})
@@ -288,18 +298,25 @@ func (p *printer) copyFrom(s *ast.CopyFrom) {
 	p.named("COPY ", s.Target)
 	p.WriteString(" FROM ")
 	p.literal(s.File)
-	if s.Star {
-		p.WriteString(" (*")
-		if len(s.Map) > 0 {
-			p.WriteString(", ")
-			list(p, s.Map, p.assign)
-		}
-		p.WriteByte(')')
+	if s.Star || len(s.Map) > 0 {
+		p.mapping(s)
 	}
-	taken := s.Map
-	if s.Star {
-		taken = nil
-	}
-	p.source(taken, s.Options, s.SkipBad, s.RejectsTo)
+	p.source(nil, s.Options, s.SkipBad, s.RejectsTo)
 	p.flag(s.Again, " AGAIN")
+}
+
+// mapping writes the list of COPY.
+func (p *printer) mapping(s *ast.CopyFrom) {
+	p.WriteString(" (")
+	p.flag(s.Star, "*")
+	contact := s.ContactAt()
+	for i, a := range s.Map {
+		p.flag(i > 0 || s.Star, ", ")
+		if i == contact && s.By != nil {
+			p.words(s.ContactField(), " BY ")
+			a.Name = *s.By
+		}
+		p.assign(a)
+	}
+	p.WriteByte(')')
 }

@@ -29,7 +29,7 @@ var optional = map[string]bool{
 	"ExplainContact.AsOf": true, "Describe.Name": true, "ShowSegmentsOf.ID": true, "ShowSegmentsOf.IDs": true, "ShowSegmentsOf.Refresh": true,
 	"ShowContact.Limit": true, "ShowHistory.Limit": true, "CreateBase.Options": true,
 	"CreateEvent.Fields": true, "CreateEvent.ID": true, "CreateEvent.Keep": true, "AlterEvent.Add": true, "AlterEvent.Drop": true, "AlterEvent.Retype": true,
-	"Upsert.Set": true, "Track.Time": true, "Track.EventID": true, "Track.Props": true, "CopyFrom.Map": true, "CopyFrom.Options": true, "CopyFrom.RejectsTo": true, "CopyTo.Options": true,
+	"Upsert.Set": true, "Track.Time": true, "Track.EventID": true, "Track.Props": true, "CopyFrom.Map": true, "CopyFrom.By": true, "CopyFrom.Options": true, "CopyFrom.RejectsTo": true, "CopyTo.Options": true,
 	"CreateSegment.Map": true, "CreateSegment.Options": true, "CreateSegment.RejectsTo": true,
 	"CreateTrigger.Fields": true, "CreateTrigger.Batch": true, "CreateTrigger.Retry": true, "CreateTrigger.Secret": true, "ControlTrigger.From": true,
 	"CreateList.Map": true, "CreateList.Options": true, "CreateList.RejectsTo": true,
@@ -70,6 +70,8 @@ func missing(v reflect.Value) string {
 		return needsIf((x.ID == nil) == (x.IDs == nil), "either id or ids")
 	case ast.CreateSegment:
 		return needsIf(x.Where == nil && x.File == nil && x.IDs == nil, "where, a file or ids")
+	case ast.CopyFrom:
+		return needsIf(x.By != nil && x.ContactAt() < 0, "an assignment to "+x.ContactField()+" in its map, since it has by")
 	case ast.CreateList:
 		return needsIf(x.Values == nil && x.File == nil, "values or a file")
 	case ast.AlterEvent:

@@ -43,6 +43,7 @@ var stmts = []kind{
 	of[ast.CreateWaterfall]("create_waterfall"), of[ast.Overlap]("overlap"), of[ast.Watch]("watch"),
 	of[ast.CreatePrincipal]("create_principal"), of[ast.AlterPrincipal]("alter_principal"), of[ast.DropPrincipal]("drop_principal"),
 	of[ast.Grant]("grant"), of[ast.ShowAudit]("show_audit"), of[ast.MarkPersonal]("mark_personal"),
+	of[ast.AlterBase]("alter_base"), of[ast.MergeContact]("merge_contact"),
 }
 
 // Names of the kinds that have forms of their own.

@@ -65,9 +65,13 @@ var Functions = map[string]Function{
 	"parse_date":     {plan.FnParseDate, ATextToMend, 2, 2, "parse_date(born, 'DD.MM.YYYY')"},
 	"parse_number":   {plan.FnParseNumber, ATextToMend, 1, 2, "parse_number(price, ',')"},
 	"set":            {plan.FnSet, ATextToMend, 0, schema.MaxSetValues, "set('a', 'b')"},
+	"to_timestamp":   {plan.FnToTimestamp, ANumber, 1, 1, "to_timestamp(seconds), or parse_date(text, 'DD.MM.YYYY HH:mm') for a text"},
 	"now":            {0, NoArgument, 0, 0, "now()"},
 	"today":          {0, NoArgument, 0, 0, "today()"},
 }
+
+// RowNumber is row_number(), which is not among Functions because only the list of COPY has it.
+var RowNumber = Function{plan.FnRowNumber, NoArgument, 0, 0, "row_number()"}
 
 // FunctionNames returns the names of all functions, aggregates too, sorted.
 func FunctionNames() []string {
@@ -81,7 +85,7 @@ func FunctionNames() []string {
 }
 
 // ReadsDates are functions by which other databases make dates of texts; here a text is a date where one is needed.
-var ReadsDates = map[string]bool{"date": true, "to_date": true, "timestamp": true, "to_timestamp": true, "datetime": true,
+var ReadsDates = map[string]bool{"date": true, "to_date": true, "timestamp": true, "datetime": true,
 	"str_to_date": true, "parse_timestamp": true, "parse_datetime": true}
 
 // Foreign are what other databases call the functions.
@@ -90,7 +94,7 @@ var Foreign = map[string]string{
 	"dense_rank": "IN TOP 10 BY ltv, or ntile(10, ltv)", "percent_rank": "IN TOP 10 PERCENT BY ltv, or ntile(100, ltv)", "cume_dist": "IN TOP 10 PERCENT BY ltv, or ntile(100, ltv)",
 	"age": "years_since(birthday)", "lag": "a sequence, DID SEQUENCE (a THEN NEXT b)", "lead": "a sequence, DID SEQUENCE (a THEN NEXT b)",
 	"percentile_cont": "p90(amount) over the rows of a statement, or POPULATION(p90, ltv) in a condition", "percentile_disc": "p90(amount) over the rows of a statement, or POPULATION(p90, ltv) in a condition",
-	"to_date": "parse_date(x, 'DD.MM.YYYY'), or TRY_CAST(x AS DATE) for 2026-04-01", "date": "TRY_CAST(x AS DATE)", "timestamp": "TRY_CAST(x AS TIMESTAMP)", "to_timestamp": "TRY_CAST(x AS TIMESTAMP)", "nth_value": "largest(purchase.amount, 3)",
+	"to_date": "parse_date(x, 'DD.MM.YYYY'), or TRY_CAST(x AS DATE) for 2026-04-01", "date": "TRY_CAST(x AS DATE)", "timestamp": "TRY_CAST(x AS TIMESTAMP)", "from_unixtime": "to_timestamp(seconds)", "timestamp_seconds": "to_timestamp(seconds)", "timestamp_millis": "to_timestamp(ms / 1000)", "epoch_ms": "to_timestamp(ms / 1000)", "nth_value": "largest(purchase.amount, 3)",
 	"ifnull": "coalesce(a, b)", "nvl": "coalesce(a, b)", "len": "length(x)", "char_length": "length(x)", "current_date": "today()",
 	"getdate": "now()", "current_timestamp": "now()", "datediff": "a - b", "date_diff": "a - b", "days_between": "a - b, which is compared with 30d", "timestampdiff": "a - b", "dateadd": "x + 30d", "dayofweek": "weekday(x)", "ceil": "round(x), which rounds to the nearest: 2.3 to 2",
 	"floor": "round(x), which rounds to the nearest: 2.7 to 3", "cast": "TRY_CAST(x AS type)", "concat_ws": "concat(a, ' ', b)", "substr": "substring(x, 1, 2)", "left": "substring(x, 1, 2)", "right": "substring(x, -2)", "mid": "substring(x, 2, 3)",

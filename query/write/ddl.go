@@ -29,21 +29,50 @@ func CreateBase(s *ast.CreateBase) (schema.BaseOptions, error) {
 	if err := checkName(s.Name.At, "a base", s.Name.Name, nil); err != nil {
 		return opt, err
 	}
-	seen := map[string]bool{}
-	for _, o := range s.Options {
-		key := strings.ToLower(o.Key.Name)
-		if seen[key] {
-			return opt, diag.New(diag.Invalid, o.Key.At, "%s is given twice", key)
-		}
-		seen[key] = true
-		if err := baseOption(&opt, key, o); err != nil {
-			return opt, err
-		}
-	}
-	return opt, nil
+	err := setBaseOptions(&opt, s.Options)
+	return opt, err
 }
 
-var baseOptions = []string{"timezone", "schema", "spread"}
+// fixedOptions are the options that a base keeps as it was made, each with the reason.
+var fixedOptions = map[string]string{
+	"timezone": "the days of stored values and of live segments were counted in it",
+	"schema":   "every group of the base holds it with its data",
+	"spread":   "it says which group holds which contact",
+}
+
+// AlterBase returns the schema with the options of ALTER BASE; the same one if it has them already.
+func AlterBase(s *ast.AlterBase, sch *schema.Schema) (*schema.Schema, error) {
+	for _, o := range s.Options {
+		key := strings.ToLower(o.Key.Name)
+		if why, fixed := fixedOptions[key]; fixed {
+			return nil, diag.New(diag.Invalid, o.Key.At, "the option %s of a base cannot be changed: %s", key, why).
+				WithHint("ALTER BASE sets widen_to_text; for another %s create a base and copy the data into it", key)
+		}
+	}
+	out := edit(sch)
+	err := setBaseOptions(&out.Options, s.Options)
+	if out.Options == sch.Options {
+		out = sch
+	}
+	return edited(out, err)
+}
+
+func setBaseOptions(opt *schema.BaseOptions, given []ast.Option) error {
+	seen := map[string]bool{}
+	for _, o := range given {
+		key := strings.ToLower(o.Key.Name)
+		if seen[key] {
+			return diag.New(diag.Invalid, o.Key.At, "%s is given twice", key)
+		}
+		seen[key] = true
+		if err := baseOption(opt, key, o); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+var baseOptions = []string{"timezone", "schema", "spread", "widen_to_text"}
 
 func baseOption(opt *schema.BaseOptions, key string, o ast.Option) error {
 	switch key {
@@ -63,10 +92,15 @@ func baseOption(opt *schema.BaseOptions, key string, o ast.Option) error {
 		}
 		opt.Spread = n
 		return nil
+	case "widen_to_text":
+		if opt.KeepKinds = strings.EqualFold(o.Value, "false"); !opt.KeepKinds && !strings.EqualFold(o.Value, "true") {
+			return diag.New(diag.Invalid, o.At, "widen_to_text is true or false, not %s", phrase.Text(o.Value))
+		}
+		return nil
 	}
 	e := phrase.Unknown(o.Key.At, "option", o.Key.Name, baseOptions)
 	if e.Hint == "" {
-		e = e.WithHint("the options are timezone, schema and spread")
+		e = e.WithHint("the options are timezone, schema, spread and widen_to_text")
 	}
 	return e
 }

@@ -122,7 +122,7 @@ var operators = map[string][]string{
 	},
 	"time": {
 		"({time} + {duration})", "({time} - {duration})", "({date} + 5h)", "({time} - 1mo)", "date_trunc({unit}, {time})",
-		"TRY_CAST({date} AS TIMESTAMP)", "coalesce({time}, {time})", "least({time}, {time})",
+		"TRY_CAST({date} AS TIMESTAMP)", "coalesce({time}, {time})", "least({time}, {time})", "to_timestamp({number})",
 	},
 	"date": {"({date} + 3d)", "({date} - 13mo)", "TRY_CAST({time} AS DATE)", "date_trunc('month', {date})", "coalesce({date}, {date})"},
 	"duration": {

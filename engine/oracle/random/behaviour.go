@@ -170,7 +170,11 @@ func (run *Run) number(pl place, depth int) string {
 	case 5:
 		return "CASE WHEN " + run.cond(pl, 1) + " THEN " + sub() + pick(run, []string{"", " ELSE " + sub()}) + " END"
 	case 6:
-		return pick(run, []string{"hour(", "weekday(", "day(", "month(", "year("}) + run.timestamp(pl) + ")"
+		at := run.timestamp(pl)
+		if ok && run.chance(0.2) {
+			at = "to_timestamp(" + f.text + ")"
+		}
+		return pick(run, []string{"hour(", "weekday(", "day(", "month(", "year("}) + at + ")"
 	case 7:
 		if t, ok := run.field(pl, schema.KindText); ok {
 			return pick(run, []string{"length(" + t.text + ")", "TRY_CAST(" + t.text + " AS INT)", "TRY_CAST(" + t.text + " AS DECIMAL(2))"})

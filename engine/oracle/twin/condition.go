@@ -102,7 +102,9 @@ func (b *Base) number(pl place) Pair {
 	x, y := b.field(pl, "num"), b.field(pl, "num")
 	form := b.pick("%[1]s", "%[1]s + %[2]s", "%[1]s - %[2]s * 2", "abs(%[1]s)", "COALESCE(%[1]s, %[2]s, 7)", "CASE WHEN %[1]s > 1 THEN %[2]s ELSE 5 END", "-%[1]s")
 	of := func(x, y string) string { return fmt.Sprintf(form+"%.0[2]s", x, y) } // a form may leave the second out
-	switch b.r.IntN(5) {
+	switch b.r.IntN(6) {
+	case 5:
+		return Pair{"year(to_timestamp(" + x.Muster + " * 40000000 + 15000000))", "CAST(strftime('%Y', " + x.SQL + " * 40000000 + 15000000, 'unixepoch') AS INTEGER)"}
 	case 0:
 		return same(b.pick("1", "2", "0", "-1"))
 	case 1:
