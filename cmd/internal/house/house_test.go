@@ -97,6 +97,7 @@ var onlyImporters = map[string]struct {
 	"github.com/johannesboyne/gofakes3":     {[]string{"cluster/backup", "cmd/muster"}, "it is the bucket of the tests of backups"},
 	"github.com/anishathalye/porcupine":     {[]string{"bench/chaos"}, "histories are checked in one place"},
 	"github.com/rivo/uniseg":                {[]string{"cmd/internal/render"}, "how wide a text is has one answer"},
+	"github.com/pierrec/lz4":                {[]string{"engine/tabular"}, "only the pages of Parquet are unpacked with it"},
 	"github.com/xuri/excelize":              {[]string{"engine/tabular/workbook"}, "what a cell of a workbook shows has one answer"},
 	"google.golang.org/grpc":                {[]string{"cluster/flightd", "bench/doors", "cmd/muster"}, "Flight SQL is the one use of gRPC; the benchmark and the tests of serve are its clients"},
 	"google.golang.org/protobuf":            {[]string{"cluster/flightd"}, "the messages of Flight SQL"},

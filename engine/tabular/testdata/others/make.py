@@ -106,6 +106,7 @@ frame = pl.DataFrame({
 })
 frame.write_parquet(f"{folder}/polars.parquet")
 frame.write_ipc(f"{folder}/polars.arrow")
+frame.select("id", "n").write_ipc(f"{folder}/polars-lz4.arrow", compression="lz4")
 frame.write_ipc_stream(f"{folder}/polars.arrows")
 fastparquet.write(f"{folder}/fastparquet.parquet", pd.DataFrame({
     "id": ["a", "b", None], "n": [1, 2, 3], "x": [0.5, None, 2], "day": pd.to_datetime(["2026-01-02", None, "2300-01-01"]),
