@@ -14,6 +14,9 @@ import (
 // instant is how dates are read: the library knows times to the second.
 const instant = "yyyy-mm-dd hh:mm:ss"
 
+// noFormat is the number of no format, so that the library hands a cell on. Its General shows ten digits, as a narrow column does.
+const noFormat = -1
+
 // plainFormats changes the formats of the styles, before a cell is read.
 func (r *Rows) plainFormats() error {
 	code := instant
@@ -33,7 +36,7 @@ func (r *Rows) plainFormats() error {
 			}
 		}
 	}
-	date, general := styles.CellXfs.Xf[id].NumFmtID, 0
+	date, none := styles.CellXfs.Xf[id].NumFmtID, noFormat
 	for i := range styles.CellXfs.Xf {
 		xf := &styles.CellXfs.Xf[i]
 		if xf.NumFmtID == nil {
@@ -44,7 +47,7 @@ func (r *Rows) plainFormats() error {
 		case aDate:
 			xf.NumFmtID = date
 		case aNumber:
-			xf.NumFmtID = &general
+			xf.NumFmtID = &none
 		}
 	}
 	return nil
@@ -84,7 +87,7 @@ func kindOfFormat(format string) formatKind {
 		return aDate
 	}
 	first, _, _ := strings.Cut(bare, ";")
-	if whole, _, _ := strings.Cut(first, "."); strings.Count(whole, "0") > 1 && !strings.ContainsAny(whole, "#?,%e") {
+	if strings.Count(first, "0") > 1 && strings.Count(first, ".") != 1 && !strings.ContainsAny(first, "#?,%e") {
 		return aCode
 	}
 	return aNumber

@@ -63,6 +63,19 @@ func (r *Rows) partsOf(name string) (parts []string) {
 	return parts
 }
 
+// holdsValue says whether a part has a cell that is not empty.
+func (r *Rows) holdsValue(part string) bool {
+	for d := r.decoder(part); ; {
+		token, err := d.Token()
+		if err != nil {
+			return false
+		}
+		if start, ok := token.(xml.StartElement); ok && (start.Name.Local == "v" || start.Name.Local == "is") {
+			return true
+		}
+	}
+}
+
 // longestSharedText returns the bytes of the longest entry in the table of texts, with its tags.
 func (r *Rows) longestSharedText() (longest int64) {
 	d := r.decoder(sharedTextsPart)

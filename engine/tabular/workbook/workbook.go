@@ -15,8 +15,10 @@ import (
 
 // Rows are the rows of one sheet, from the first on. They are not for concurrent use.
 type Rows struct {
-	file *excelize.File
-	rows *excelize.Rows
+	file  *excelize.File
+	sheet string
+	// The library tells either what cells show or what they hold, and not of which type they are. So both are read side by side.
+	shown, held *excelize.Rows
 }
 
 var oldWorkbook = []byte("\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1")
@@ -47,15 +49,18 @@ func Open(data []byte, sheet string, most int64, allow func(bytes int) error) (r
 		return nil, fmt.Errorf("the workbook is damaged: %w", err)
 	}
 	r := &Rows{file: f}
-	name, err := r.choose(sheet)
+	r.sheet, err = r.choose(sheet)
 	if err == nil {
-		err = r.checkSheet(name, most)
+		err = r.checkSheet(r.sheet, most)
 	}
 	if err == nil {
 		err = r.plainFormats()
 	}
 	if err == nil {
-		r.rows, err = f.Rows(name)
+		r.shown, err = f.Rows(r.sheet)
+	}
+	if err == nil {
+		r.held, err = f.Rows(r.sheet)
 	}
 	if err != nil {
 		_ = f.Close()
@@ -118,21 +123,45 @@ func (r *Rows) Sheets() []string {
 	})
 }
 
+// Sheet returns the name of the sheet that is read.
+func (r *Rows) Sheet() string { return r.sheet }
+
+// mostOthers bounds the sheets that Others looks into.
+const mostOthers = 16
+
+// Others returns the names of the other visible sheets that hold anything, of the first few.
+func (r *Rows) Others() []string {
+	names := r.Sheets()
+	return slices.DeleteFunc(names[:min(len(names), mostOthers)], func(name string) bool {
+		return name == r.sheet || !slices.ContainsFunc(r.partsOf(name), r.holdsValue)
+	})
+}
+
 // Next returns the texts of the next row, none for an empty one; ok is false after the last. Cells at the end that hold
 // nothing are left out.
 func (r *Rows) Next() (cells []string, ok bool, err error) {
-	if !r.rows.Next() {
-		if err := r.rows.Error(); err != nil {
-			return nil, false, fmt.Errorf("the workbook is damaged: %w", err)
+	if !r.shown.Next() || !r.held.Next() {
+		return nil, false, damaged(errors.Join(r.shown.Error(), r.held.Error()))
+	}
+	if cells, err = r.shown.Columns(); err != nil {
+		return nil, true, damaged(err)
+	}
+	held, err := r.held.Columns(excelize.Options{RawCellValue: true})
+	for i, value := range held {
+		if i == len(cells) { // a format may show nothing of a number
+			cells = append(cells, "")
 		}
-		return nil, false, nil
+		cells[i] = cellText(cells[i], value)
 	}
-	cells, err = r.rows.Columns()
-	if err != nil {
-		err = fmt.Errorf("the workbook is damaged: %w", err)
+	return cells, true, damaged(err)
+}
+
+func damaged(err error) error {
+	if err == nil {
+		return nil
 	}
-	return cells, true, err
+	return fmt.Errorf("the workbook is damaged: %w", err)
 }
 
 // Close releases the workbook.
-func (r *Rows) Close() error { return errors.Join(r.rows.Close(), r.file.Close()) }
+func (r *Rows) Close() error { return errors.Join(r.shown.Close(), r.held.Close(), r.file.Close()) }
