@@ -119,6 +119,9 @@ func (c *column) appendJSON(dst []byte, i int) []byte {
 func (c *column) appendCSV(dst []byte, i int) []byte {
 	switch c.kind {
 	case schema.KindText:
+		if c.lookalikes[i] {
+			return quoted(dst, c.cell(i))
+		}
 		return appendCSVText(dst, c.cell(i))
 	case schema.KindSet:
 		var own [256]byte

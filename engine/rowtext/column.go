@@ -61,6 +61,8 @@ type column struct {
 	text     []byte           // TEXT
 	elems    texts            // SET
 
+	lookalikes map[int]bool // TEXT: the cells that stand in quotes for the sake of their row, see markLookalikes
+
 	day dayText // the day printed last
 }
 

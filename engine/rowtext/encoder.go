@@ -23,6 +23,7 @@ const (
 type Encoder struct {
 	form   Form
 	schema *arrow.Schema
+	names  *Names    // of CSV
 	before []joints  // by column
 	after  [2][]byte // what stands after a row, without and with the quote that the last cell leaves to it
 	joints int       // the most that a row takes beside its cells
@@ -38,6 +39,9 @@ func New(f Form, s *arrow.Schema) (*Encoder, error) {
 		return nil, errors.New("there is no such form")
 	}
 	e := &Encoder{form: f, schema: s}
+	if f == CSV {
+		e.names = namesOf(s)
+	}
 	after := [...]string{"\n", "}\n", "]"}[f]
 	e.after = [2][]byte{newJoint(after), newJoint(`"` + after)}
 	e.joints = len(e.after[1])
@@ -85,6 +89,9 @@ func (e *Encoder) Append(dst []byte, rec arrow.Record) ([]byte, error) {
 	cols, err := columns(rec)
 	if err != nil || rec.NumRows() == 0 {
 		return dst, err
+	}
+	if e.form == CSV {
+		e.names.markLookalikes(cols, int(rec.NumRows()))
 	}
 	if len(cols) > 0 {
 		return e.appendRows(dst, cols, int(rec.NumRows())), nil

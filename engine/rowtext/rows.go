@@ -96,7 +96,7 @@ func (e *Encoder) join(cols []column, strips []strip) []byte {
 		c, left := &cols[j], quote
 		quote = 0
 		if e.form == CSV {
-			c.asItIs = c.kind == schema.KindText && c.bare() && cleanCSV(c.ends, c.text)
+			c.asItIs = c.kind == schema.KindText && c.lookalikes == nil && c.bare() && cleanCSV(c.ends, c.text)
 		} else if c.kind == schema.KindText && c.valid == nil && cleanJSON(c.ends, c.text) {
 			c.asItIs, quote = true, 1
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/apache/arrow/go/v17/arrow"
 
@@ -24,8 +25,8 @@ type Sheet struct {
 	Zone  *calendar.Zone // nil: UTC
 }
 
-// byteOrderMark tells Excel that a file is UTF-8.
-const byteOrderMark = "\uFEFF"
+// ByteOrderMark tells Excel that a file is UTF-8.
+const ByteOrderMark = "\uFEFF"
 
 func (s *Sheet) delimiter() byte {
 	switch {
@@ -40,7 +41,7 @@ func (s *Sheet) delimiter() byte {
 // Head returns the line of names.
 func (s *Sheet) Head(of *arrow.Schema) (head []byte, err error) {
 	if s.Excel {
-		head = append(head, byteOrderMark...)
+		head = append(head, ByteOrderMark...)
 	}
 	for i, f := range of.Fields() {
 		if _, err := TypeOf(f.Type); err != nil {
@@ -49,7 +50,10 @@ func (s *Sheet) Head(of *arrow.Schema) (head []byte, err error) {
 		if i > 0 {
 			head = append(head, s.delimiter())
 		}
-		head = s.appendText(head, []byte(f.Name))
+		from := len(head)
+		if head = s.appendText(head, []byte(f.Name)); strings.ContainsAny(f.Name, ",;\t|") { // the header shows what separates
+			head = inQuotes(head, from)
+		}
 	}
 	return s.endLine(head), nil
 }
@@ -68,18 +72,33 @@ func (s *Sheet) Append(dst []byte, rec arrow.Record) ([]byte, error) {
 	if err != nil {
 		return dst, err
 	}
+	namesOf(rec.Schema()).markLookalikes(cols, int(rec.NumRows()))
 	for row := range int(rec.NumRows()) {
 		for i := range cols {
 			if i > 0 {
 				dst = append(dst, s.delimiter())
 			}
-			if !cols[i].null(row) {
-				dst = s.cell(dst, &cols[i], row)
+			if cols[i].null(row) {
+				continue
+			}
+			from := len(dst)
+			dst = s.cell(dst, &cols[i], row)
+			// Nothing shows the separator of a file of one column, so it is taken for a comma.
+			if cols[i].lookalikes[row] || len(cols) == 1 && bytes.IndexByte(dst[from:], ',') >= 0 {
+				dst = inQuotes(dst, from)
 			}
 		}
 		dst = s.endLine(dst)
 	}
 	return dst, nil
+}
+
+// inQuotes puts the last field in quotes unless it has them.
+func inQuotes(dst []byte, from int) []byte {
+	if dst[from] == '"' {
+		return dst
+	}
+	return append(slices.Insert(dst, from, '"'), '"')
 }
 
 func (s *Sheet) cell(dst []byte, c *column, row int) []byte {
@@ -105,13 +124,17 @@ func (s *Sheet) cell(dst []byte, c *column, row int) []byte {
 	return s.appendField(dst, c.appendPlain(nil, row))
 }
 
-// clock returns an instant as Excel reads one: without a zone, and without what is less than a second.
+// clock returns an instant as Excel reads one: without a zone, and without what is less than a second. Only the hour that the clock
+// shows a second time in autumn has its offset, for it would be read as the first.
 func (s *Sheet) clock(ms int64) string {
+	local, offset := ms, ""
 	if s.Zone != nil {
-		ms = s.Zone.Local(ms)
+		if local = s.Zone.Local(ms); s.Zone.Instant(local) != ms {
+			offset = time.UnixMilli(ms).In(time.FixedZone("", int(local-ms)/1000)).Format("-07:00")
+		}
 	}
-	text, _, _ := strings.Cut(strings.TrimSuffix(calendar.FormatTimestamp(ms), "Z"), ".")
-	return strings.Replace(text, "T", " ", 1)
+	text, _, _ := strings.Cut(strings.TrimSuffix(calendar.FormatTimestamp(local), "Z"), ".")
+	return strings.Replace(text, "T", " ", 1) + offset
 }
 
 // longFormula is the most bytes of a text in a formula of Excel: it takes 255 characters.
@@ -121,12 +144,12 @@ const longFormula = 255
 // formula that is just this text; where that is too long, an apostrophe before it keeps it a text.
 func (s *Sheet) appendText(dst, text []byte) []byte {
 	switch {
+	case s.Excel && needsLongMark(text):
+		text = append([]byte{'\''}, text...)
 	case !s.Excel || !mistaken(text):
 		if len(text) > 0 && text[0] == '\'' { // without quotes it would be the mark of a text, and not a part of this one
 			return quoted(dst, text)
 		}
-	case len(text) > longFormula:
-		text = append([]byte{'\''}, text...)
 	default:
 		text = slices.Concat([]byte(`="`), bytes.ReplaceAll(text, []byte{'"'}, []byte(`""`)), []byte{'"'})
 	}
@@ -134,6 +157,16 @@ func (s *Sheet) appendText(dst, text []byte) []byte {
 		return append(dst, `""`...) // null is an empty field
 	}
 	return s.appendField(dst, text)
+}
+
+// needsLongMark says whether a text gets an apostrophe. One that begins with its own gets another, so that the first is always the mark.
+func needsLongMark(text []byte) bool {
+	return len(text) > longFormula && (text[0] == '\'' || mistaken(text))
+}
+
+// IsLongMarked says whether a field is a text that is too long for a formula, behind the apostrophe that a Sheet gives it for Excel.
+func IsLongMarked(field []byte) bool {
+	return len(field) > 0 && field[0] == '\'' && needsLongMark(field[1:])
 }
 
 // mistaken says whether a spreadsheet takes a text for something else: a formula, a number, which loses zeros and the digits

@@ -56,6 +56,12 @@ func TestSheet(t *testing.T) {
 			out = out[len(want):]
 		}
 	}
+	const halfPastTwo = 1_792_888_200_000 // of the night in which the clock shows it twice
+	for ms, want := range map[int64]string{halfPastTwo: "2026-10-25 02:30:00", halfPastTwo + calendar.Hour: "2026-10-25 02:30:00+01:00"} {
+		if got := (&Sheet{Zone: warsaw}).clock(ms); got != want {
+			t.Errorf("%d is written %s, want %s", ms, got, want)
+		}
+	}
 	for text, want := range map[string]bool{"Marta": false, "MAR1": true, "Mar 5": true, "March": false, "1/2": true, " =1": true, "\t=1": true, "c-1": false, "": false, "-": true, "Decker 5": false, "March 5": true} {
 		if mistaken([]byte(text)) != want {
 			t.Errorf("%q is taken for something else: %v", text, !want)

@@ -29,6 +29,8 @@ type arrowReader struct {
 	ipc    *ipc.Reader
 	memory *footprint
 	cols   []arrowColumn
+	wanted *wanted
+	unread []bool        // by column
 	record []arrow.Array // the leaves of the current record
 	at, n  int
 	row    int64
@@ -92,7 +94,7 @@ func readArrow(f interface {
 	if err != nil {
 		return nil, errors.Join(f.Err(), err)
 	}
-	out := &arrowReader{frames: f, ipc: rd, memory: memory}
+	out := &arrowReader{frames: f, ipc: rd, memory: memory, wanted: opt.wanted()}
 	switch f := f.(type) {
 	case *guard.Frames:
 		out.scales = f.Scales
@@ -132,6 +134,7 @@ func (r *arrowReader) fill(b *Batch) error {
 		for _, c := range r.cols {
 			b.addColumn(c.col)
 		}
+		r.unread = r.wanted.unread(b)
 	}
 	for !b.full() {
 		if r.at == r.n {
@@ -184,7 +187,9 @@ func (r *arrowReader) add(b *Batch) error {
 		if err := r.memory.addTexts(c); err != nil {
 			return fmt.Errorf("row %d, column %s: %w", r.row, c.Name, err)
 		}
-		if reason != "" {
+		if reason != "" && r.unread[i] {
+			c.null(b.Rows)
+		} else if reason != "" {
 			b.cut(i)
 			b.addError(r.row, c.Name, "column "+c.Name+": "+reason, []byte(reason))
 			return nil

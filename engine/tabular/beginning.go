@@ -3,6 +3,8 @@ package tabular
 import (
 	"bytes"
 	"slices"
+
+	"github.com/musterdb/muster/engine/rowtext"
 )
 
 // sample is a row of the beginning of a file.
@@ -37,7 +39,7 @@ func (b beginning) rows(comma byte) []sample {
 			if len(bytes.TrimSpace(f.text)) > 0 {
 				s.filled++
 			}
-			s.fields = append(s.fields, field{bytes.Clone(f.text), f.quoted})
+			s.fields = append(s.fields, field{text: bytes.Clone(f.text), quoted: f.quoted})
 		}
 		line += bytes.Count(head[at:at+n], []byte{'\n'})
 		if at += n; s.filled > 0 {
@@ -45,6 +47,18 @@ func (b beginning) rows(comma byte) []sample {
 		} else if len(rows) > 0 {
 			rows[len(rows)-1].title = true
 		}
+	}
+	return withoutFooter(rows)
+}
+
+// withoutFooter leaves out the lines of one field that follow a table and a blank line: they may be more than its rows.
+func withoutFooter(rows []sample) []sample {
+	end := len(rows)
+	for end > 0 && len(rows[end-1].fields) == 1 && (rows[end-1].fields[0].quoted || !bytes.ContainsAny(rows[end-1].fields[0].text, ",;\t|")) {
+		end--
+	}
+	if end >= 2 && rows[end-1].title && len(rows[end-1].fields) > 1 && len(rows[end-2].fields) == len(rows[end-1].fields) {
+		return rows[:end]
 	}
 	return rows
 }
@@ -73,6 +87,9 @@ func (b beginning) separator(named byte) byte {
 	}
 	if best != 0 && b.steady(best) {
 		return best
+	}
+	if best == 0 && count['|'] > 0 && b.steady('|') { // whatever commas the cells have
+		return '|'
 	}
 	// The first line is a title, or of a column whose name holds a comma.
 	for _, c := range []byte{',', ';', '\t', '|', '^', ':'} {
@@ -103,7 +120,7 @@ func (b beginning) steady(comma byte) bool {
 	}
 	commented := slices.ContainsFunc(rows, isComment)
 	for _, r := range table {
-		if len(r.fields) != w && (!commented || cutComment(r.fields, w) == nil) {
+		if _, cut := beforeComment(r.fields, w); len(r.fields) != w && !(commented && cut) && !rowtext.IsTotal(r.fields[0].text) {
 			return false
 		}
 	}

@@ -6,9 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
+	"github.com/musterdb/muster/engine/rowtext"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -16,27 +18,36 @@ import (
 const MaxLineBytes = 16 << 20
 
 // csvReader reads RFC 4180: fields may be quoted, quoted fields may hold line breaks and doubled quotes.
-// An empty field is null, a quoted empty field is the empty text unless the file quotes texts without need. Blanks around names
+// An empty field is null; what a quoted one is, quoting says. Blanks around names
 // do not count, nor those around fields in a file that writes them beside every separator, nor do columns without a name,
-// nor rows without a value, which spreadsheets leave at the end.
+// nor lines that are no rows (otherlines.go).
 type csvReader struct {
+	quoting
 	lines    lineBuffer
 	comma    byte
 	quote    byte
 	escaped  bool // a quote within a quoted field has a backslash before it, as MySQL writes it
-	marked   bool // some field has a mark of spreadsheets, see unmark
 	comments bool // lines that begin with # are comments
 	say      Dialect
 	form     *Form // of every column
-	needless bool  // texts are in quotes without need
 	padded   bool  // the file writes blanks between separators and fields
 	dataTop  bool  // the header looks like a row
 	header   []string
+	names    *rowtext.Names // of a line of the file; nil until the rows begin
+	wanted   *wanted
 	nameless []bool // columns that are passed over; nil: none
-	unnamed  int    // the first of them that had a value, from 1; 0: none
-	fields   []field
-	spare    []byte // unescaped quoted fields of the row
-	open     bool   // the data ended within a quoted field
+	unnamed  int    // the first of them that has no name and had a value, from 1; 0: none
+	left     leftOut
+	note     string // of the file as a whole
+
+	fields []field
+	spare  []byte    // unescaped quoted fields of the row
+	open   bool      // the data ended within a quoted field
+	ahead  []heldRow // to be read before the next record
+
+	places    []extent // of a run of plain rows
+	careful   bool     // no rows are read as plain ones
+	carefulTo int64    // nor those before this line
 
 	record func() (csvRow, error) // reads the next row into fields: scan, or what a workbook has
 }
@@ -45,16 +56,19 @@ type csvReader struct {
 type field struct {
 	text   []byte
 	quoted bool
+	marked bool // as a text, for spreadsheets; the mark is gone
 }
 
 func newCSV(r *bufio.Reader, opt Options) (source, error) {
 	r = withLineFeeds(r)
 	l := layoutOf(r, opt.Dialect, opt.named)
-	_, _ = r.Discard(l.above)
+	head, _ := r.Peek(layoutBytes)
 	c := &csvReader{
 		lines: lineBuffer{r: r, line: int64(l.lines) + 1}, comma: l.comma, quote: l.quote, escaped: l.escaped, comments: l.commented, say: opt.Dialect, form: opt.Dialect.form(),
-		needless: l.quoted, padded: l.padded, dataTop: l.dataTop,
+		quoting: newQuoting(head, l, opt), padded: l.padded, dataTop: l.dataTop, wanted: opt.wanted(),
+		careful: l.comma >= utf8.RuneSelf || strings.IndexByte(" \r'=", l.comma) >= 0, // these have a meaning of their own beside a field
 	}
+	_, _ = r.Discard(l.above)
 	c.record = c.scan
 	if opt.Dialect.Header == HeaderNone {
 		return c, c.numberColumns(r)
@@ -72,10 +86,15 @@ func (c *csvReader) numberColumns(r *bufio.Reader) error {
 	if n := len(rows[0].fields); n > maxColumns {
 		return fmt.Errorf("line 1: %d columns; the most is %d", n, maxColumns)
 	}
-	for i := range rows[0].fields {
+	c.number(len(rows[0].fields))
+	return nil
+}
+
+func (c *csvReader) number(columns int) {
+	for i := range columns {
 		c.header = append(c.header, fmt.Sprintf("column%d", i+1))
 	}
-	return nil
+	c.names = rowtext.NewNames(nil)
 }
 
 func (c *csvReader) readHeader() error {
@@ -92,28 +111,37 @@ func (c *csvReader) readHeader() error {
 	if len(c.fields) > maxColumns {
 		return fmt.Errorf("line %d, the header: %d columns; the most is %d", row.line, len(c.fields), maxColumns)
 	}
-	seen := map[string]bool{}
+	if err := c.nameColumns(row.line); err != nil {
+		return err
+	}
+	c.names, c.foreign = rowtext.NewNames(c.header), c.foreign || allCapitals(c.header)
+	return nil
+}
+
+// nameColumns takes the fields for the names. What is wrong with the name of a column that nobody reads does not matter.
+func (c *csvReader) nameColumns(line int64) error {
+	seen, allFound := map[string]bool{}, c.wanted.among(c.fields)
 	for i, f := range c.fields {
 		name := strings.TrimSpace(string(f.text))
 		switch {
-		case name == "":
+		case name == "", (seen[name] || allFound && !utf8.ValidString(name)) && !c.wanted.has(name, i):
 			if c.nameless == nil {
 				c.nameless = make([]bool, len(c.fields))
 			}
 			c.nameless[i] = true
 		case seen[name]:
 			return &Problem{
-				fmt.Sprintf("line %d, the header: two columns are called %q", row.line, name),
+				fmt.Sprintf("line %d, the header: two columns are called %q", line, name),
 				"give one of them another name there; if the line is a row and names nothing say header = false",
 			}
 		case !utf8.ValidString(name):
-			return fmt.Errorf("line %d, the header: %s", row.line, notUTF8(f.text))
+			return fmt.Errorf("line %d, the header: %s", line, notUTF8(f.text))
 		}
 		seen[name] = true
 		c.header = append(c.header, name)
 	}
 	if len(seen) == 1 && seen[""] {
-		return &Problem{fmt.Sprintf("line %d, the header: no column has a name", row.line), "name the columns in that line, or say header = false"}
+		return &Problem{fmt.Sprintf("line %d, the header: no column has a name", line), "name the columns in that line, or say header = false"}
 	}
 	return nil
 }
@@ -128,6 +156,9 @@ func (c *csvReader) fill(b *Batch) error {
 		}
 	}
 	for !b.full() {
+		if c.addPlain(b) {
+			continue
+		}
 		row, err := c.row()
 		if err != nil {
 			return err
@@ -140,7 +171,7 @@ func (c *csvReader) fill(b *Batch) error {
 func (c *csvReader) add(b *Batch, row csvRow) {
 	column, reason := "", row.bad
 	if reason == "" {
-		column, reason = c.check()
+		column, reason = c.check(row.line)
 	}
 	if reason != "" {
 		b.addError(row.line, column, reason, row.raw)
@@ -149,35 +180,48 @@ func (c *csvReader) add(b *Batch, row csvRow) {
 	at := 0
 	for i, f := range c.fields {
 		if c.nameless != nil && c.nameless[i] {
-			if c.unnamed == 0 && len(bytes.TrimSpace(f.text)) > 0 {
-				c.unnamed = i + 1
-			}
+			c.passOver(i, f.text)
 			continue
 		}
 		col := &b.Columns[at]
 		at++
-		if len(f.text) == 0 && (!f.quoted || c.needless) || c.say.Nulls != nil && c.say.isNull(f.text) {
+		switch {
+		case c.say.Nulls != nil && c.say.isNull(f.text), len(f.text) == 0 && !f.quoted:
 			col.null(b.Rows)
-		} else {
+		case len(f.text) > 0:
 			col.text(b.Rows, f.text)
+		default:
+			if c.countEmpty(row.line); c.emptyIsText() {
+				col.text(b.Rows, nil)
+			} else {
+				col.null(b.Rows)
+			}
 		}
 	}
 	b.addRow(row.line)
 }
 
-// check says what is wrong with the fields of a row.
-func (c *csvReader) check() (column, reason string) {
-	if n := len(c.fields); n != len(c.header) && !c.cutEmpty() && !c.cutComment() {
+// passOver notes a value of a column that is left out.
+func (c *csvReader) passOver(column int, text []byte) {
+	if (c.unnamed == 0 || column+1 < c.unnamed) && c.header[column] == "" && len(bytes.TrimSpace(text)) > 0 {
+		c.unnamed = column + 1
+	}
+}
+
+// check says what is wrong with the fields of a row. A wrong one that nobody reads is emptied.
+func (c *csvReader) check(line int64) (column, reason string) {
+	if n := len(c.fields); n != len(c.header) && !c.cutEmpty() && !c.cutComment(line) {
 		return "", fmt.Sprintf("the row has %d field%s, the header has %d", n, plural(n), len(c.header))
 	}
-	if c.sums() {
-		return c.header[0], "the row looks like the totals below a table and not like one of its rows"
-	}
+	lead := slices.Index(c.nameless, false) // the column that is the batch's first
 	for i, f := range c.fields {
-		if len(f.text) > schema.MaxTextBytes {
+		switch long := len(f.text) > schema.MaxTextBytes; {
+		case !long && utf8.Valid(f.text), c.nameless != nil && c.nameless[i]:
+		case !c.wanted.has(c.header[i], i-max(lead, 0)):
+			c.fields[i] = field{}
+		case long:
 			return c.header[i], fmt.Sprintf("column %s: the field has %d bytes; the longest is %d", c.header[i], len(f.text), schema.MaxTextBytes)
-		}
-		if !utf8.Valid(f.text) {
+		default:
 			return c.header[i], fmt.Sprintf("column %s: %s", c.header[i], notUTF8(f.text))
 		}
 	}
@@ -198,31 +242,6 @@ func (c *csvReader) cutEmpty() bool {
 	return true
 }
 
-// cutComment takes away a comment behind the last value of a row, which makes fields of its own.
-func (c *csvReader) cutComment() bool {
-	if !c.comments {
-		return false
-	}
-	fields := cutComment(c.fields, len(c.header))
-	if fields != nil {
-		c.fields = fields
-	}
-	return fields != nil
-}
-
-// cutComment returns the fields of a row that has as many as its table up to a # in the last of them; nil if it has not.
-func cutComment(fields []field, width int) []field {
-	if len(fields) <= width || fields[width-1].quoted {
-		return nil
-	}
-	text, _, found := bytes.Cut(fields[width-1].text, []byte{'#'})
-	if !found {
-		return nil
-	}
-	fields[width-1].text = bytes.TrimRight(text, " ")
-	return fields[:width]
-}
-
 func plural(n int) string {
 	if n == 1 {
 		return ""
@@ -235,74 +254,29 @@ type csvRow struct {
 	line int64
 	raw  []byte
 	bad  string // why the fields could not be told apart
-}
 
-// blank says whether the row holds no value at all.
-func (c *csvReader) blank() bool {
-	for _, f := range c.fields {
-		if f.quoted && !c.needless || len(f.text) > 0 {
-			return false
-		}
-	}
-	return true
-}
-
-// comment says whether the row is a line of blanks or one such as "# end of the export" in a file of several columns, or the end of a block
-// that was copied from a page.
-func (c *csvReader) comment() bool {
-	if len(c.fields) != 1 || len(c.header) < 2 || c.fields[0].quoted {
-		return false
-	}
-	text := bytes.TrimLeft(c.fields[0].text, " \t")
-	return len(text) == 0 || text[0] == '#' || string(text) == "```"
-}
-
-// sums says whether the row looks like the totals that a spreadsheet has below a table: Total, numbers, and gaps where the
-// columns have none. Read as a row it would be a contact called Total.
-func (c *csvReader) sums() bool {
-	if len(c.fields) < 3 || len(c.fields[0].text) != len("total") || c.fields[0].text[0]|0x20 != 't' || !bytes.EqualFold(c.fields[0].text, []byte("total")) {
-		return false
-	}
-	numbers, gaps := 0, 0
-	for _, f := range c.fields[1:] {
-		if len(f.text) == 0 {
-			gaps++
-		} else if valueKind(string(f.text)) == 'n' {
-			numbers++
-		}
-	}
-	return numbers > 0 && gaps > 0 && numbers+gaps == len(c.fields)-1
-}
-
-// row reads the next row that holds anything.
-func (c *csvReader) row() (csvRow, error) {
-	for {
-		row, err := c.record()
-		if err != nil {
-			return row, err
-		}
-		// In a file of one column an empty line is a row with a null.
-		if row.bad == "" && len(c.header) != 1 && (c.blank() || c.comment()) {
-			continue
-		}
-		return row, nil
-	}
+	begins bool // a byte-order mark stood before it, as it does before a file
+	apart  bool // blank lines before it were left out
+	held   bool // it was read ahead, and is no note below the table
 }
 
 // scan reads one record. It parses what is in the buffer and starts again with more if that ends early.
 func (c *csvReader) scan() (csvRow, error) {
 	for {
-		row, n, ok := c.parseAny(c.lines.data(), c.lines.eof)
+		data, begins := bytes.CutPrefix(c.lines.data(), []byte(rowtext.ByteOrderMark))
+		row, n, ok := c.parseAny(data, c.lines.eof)
 		if ok {
 			if n == 0 {
 				return row, io.EOF
 			}
-			if c.marked {
-				c.unmark()
+			row.line, row.begins = c.lines.line, begins
+			row.raw = c.lines.take(len(c.lines.data()) - len(data) + n)
+			var err error
+			if !c.needless && row.bad == "" {
+				err = c.watchQuotes(row.line)
 			}
-			row.line = c.lines.line
-			row.raw = c.lines.take(n)
-			return row, nil
+			c.unmark()
+			return row, err
 		}
 		long, err := c.lines.more()
 		if err != nil {
@@ -311,7 +285,6 @@ func (c *csvReader) scan() (csvRow, error) {
 		if long {
 			return c.skipLong()
 		}
-		c.marked = c.marked || holdsMarks(c.lines.data(), c.comma)
 	}
 }
 

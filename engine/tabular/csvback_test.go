@@ -3,6 +3,7 @@ package tabular
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"math/rand/v2"
 	"strings"
 	"testing"
@@ -13,59 +14,79 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/memory"
 	"github.com/klauspost/compress/zstd"
 
+	"github.com/musterdb/muster/engine/rowtext"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// TestWrittenTextsComeBack writes random texts as CSV and reads them again: what is understood of other programs' files
-// must not change a file of our own.
+// TestWrittenTextsComeBack writes random texts in every format and with every option, and reads them again: what is understood of
+// other programs' files must not change a file of our own.
 func TestWrittenTextsComeBack(t *testing.T) {
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
 	r := rand.New(rand.NewPCG(seed, 0))
-	letters := []string{"a", "7", " ", ";", "|", ":", "#", "\t", ",", "\"", "'", "\n", "\r", "é", "\u00a0", "^", "@x.de", "x", "sep=", "```", "[", "]", "-", ".", " '7'"}
-	text := func(most int) string {
-		var b strings.Builder
-		for range r.IntN(most + 1) {
-			b.WriteString(letters[r.IntN(len(letters))])
-		}
-		return b.String()
-	}
 	for round := range 3000 {
-		width, rows := 1+r.IntN(4), r.IntN(5)
-		fields := make([]arrow.Field, width)
-		for i := range fields {
-			fields[i] = Field("n"+string(rune('a'+i))+strings.Repeat(" x", r.IntN(2)), schema.Type{Kind: schema.KindText})
-		}
-		s := arrow.NewSchema(fields, nil)
-		b := array.NewRecordBuilder(memory.DefaultAllocator, s)
-		for range rows {
-			for i := range fields {
-				if col := b.Field(i).(*array.StringBuilder); r.IntN(5) == 0 {
-					col.AppendNull()
-				} else {
-					col.Append(text(4))
-				}
-			}
-		}
-		rec := b.NewRecord()
+		rec := awkwardRecord(r)
 		var out bytes.Buffer
-		w, err := NewWriter(&out, CSV, s)
+		format := CSV
+		var w Writer
+		var err error
+		switch sheet := (rowtext.Sheet{Excel: r.IntN(2) == 0, Delimiter: "\x00,;|\t"[r.IntN(5)], Decimal: "\x00,"[r.IntN(2)]}); {
+		case round%200 < 4:
+			format = []Format{NDJSON, Parquet, Arrow, ArrowFile}[round%200]
+			fallthrough
+		case round%2 == 0:
+			w, err = NewWriter(&out, format, rec.Schema())
+		default:
+			w, err = NewSheetWriter(&out, &sheet, rec.Schema())
+		}
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := w.Write(rec); err != nil {
+		if err := errors.Join(w.Write(rec), w.Close()); err != nil {
 			t.Fatal(err)
 		}
-		if err := w.Close(); err != nil {
-			t.Fatal(err)
-		}
-		sameTexts(t, round, out.String(), rec)
+		sameTexts(t, round, format, out.String(), rec)
 	}
 }
 
-func sameTexts(t *testing.T, round int, file string, rec arrow.Record) {
+var awkwardPieces = []string{
+	"a", "7", " ", ";", "|", ":", "#", "\t", ",", "\"", "'", "\n", "\r", "é", "\u00a0", "^", "@x.de", "x", "sep=", "```", "[", "]", "-", ".", " '7'",
+	"007", "=", "+", "@", `="7"`, "'EC1A 1BB", "MAR1", "\ufeff", "\\", strings.Repeat("1", 254),
+}
+
+// awkwardRecord returns a few rows of texts, some of which look like totals or like the header.
+func awkwardRecord(r *rand.Rand) arrow.Record {
+	fields := make([]arrow.Field, 1+r.IntN(4))
+	for i := range fields {
+		fields[i] = Field("n"+string(rune('a'+i))+[]string{"", "", " x", " zip", ", y"}[r.IntN(5)], schema.Type{Kind: schema.KindText})
+	}
+	b := array.NewRecordBuilder(memory.DefaultAllocator, arrow.NewSchema(fields, nil))
+	for range r.IntN(5) {
+		kind, shift := r.IntN(8), r.IntN(2)
+		for i := range fields {
+			text := ""
+			for range r.IntN(5) {
+				text += awkwardPieces[r.IntN(len(awkwardPieces))]
+			}
+			switch {
+			case kind == 0:
+				text = fields[(i+shift)%len(fields)].Name
+			case kind == 1:
+				text = []string{"Total", "SUMME:", "12", "5", ""}[r.IntN(3)+2*min(max(i-shift, 0), 1)]
+			}
+			if col := b.Field(i).(*array.StringBuilder); r.IntN(5) == 0 {
+				col.AppendNull()
+			} else {
+				col.Append(text)
+			}
+		}
+	}
+	return b.NewRecord()
+}
+
+func sameTexts(t *testing.T, round int, format Format, file string, rec arrow.Record) {
 	t.Helper()
-	in, err := NewReader(strings.NewReader(file), Options{Format: CSV})
+	in, err := NewReader(strings.NewReader(file), Options{Format: format})
 	if err != nil {
 		t.Fatalf("round %d: %v\n%q", round, err, file)
 	}
@@ -75,7 +96,7 @@ func sameTexts(t *testing.T, round int, file string, rec arrow.Record) {
 	}
 	at := 0
 	for row := range int(rec.NumRows()) {
-		void := rec.NumCols() > 1 // a row of nulls alone is passed over where there are several columns
+		void := format == CSV && rec.NumCols() > 1 // a row of nulls alone is passed over where there are several columns
 		for i := range int(rec.NumCols()) {
 			void = void && rec.Column(i).IsNull(row)
 		}
@@ -84,6 +105,9 @@ func sameTexts(t *testing.T, round int, file string, rec arrow.Record) {
 		}
 		if at >= back.Rows {
 			t.Fatalf("round %d: row %d is missing\n%q", round, row, file)
+		}
+		if len(back.Columns) != int(rec.NumCols()) {
+			t.Fatalf("round %d: the columns are %q\n%q", round, in.Columns(), file)
 		}
 		for i := range int(rec.NumCols()) {
 			want, got := rec.Column(i).(*array.String), &back.Columns[i]

@@ -26,6 +26,9 @@ type Dialect struct {
 	Sheet     string // of a workbook; empty: the first
 	Each      string // of JSON: the key of an array, each element of which is a row with what they share
 	ExactIDs  bool   // ids are taken as they are written, not as PlainID reads them
+	Empty     Empty
+	JSON      []string // columns whose cells are JSON objects, of which each key becomes a dotted column
+	Format    Format   // of a file whose name does not say it, or says another
 
 	charset  encoding.Encoding // nil: UTF-8, or what a byte-order mark says
 	encoding string
@@ -40,12 +43,12 @@ const (
 	HeaderNone                // it is a row; the columns are column1, column2, …
 )
 
-// DialectOptions are the names that Set takes.
+// DialectOptions are the names that Set takes, but for format: a request has its Content-Type for that.
 func DialectOptions() []string {
-	return []string{"dates", "decimal", "timezone", "encoding", "null", "delimiter", "header", "sets", "sheet", "each", "ids"}
+	return []string{"dates", "decimal", "timezone", "encoding", "null", "delimiter", "header", "sets", "sheet", "each", "ids", "json", "empty"}
 }
 
-// Set sets one option by the name and the text that COPY … WITH has for it. null may be set several times.
+// Set sets one option by the name and the text that COPY … WITH has for it. null and json may be set several times.
 func (d *Dialect) Set(name, value string) (err error) {
 	switch name {
 	case "dates":
@@ -81,10 +84,30 @@ func (d *Dialect) Set(name, value string) (err error) {
 		if d.ExactIDs = value == "exact"; !d.ExactIDs && value != "plain" {
 			return fmt.Errorf("ids are 'plain' or 'exact', not %q", value)
 		}
+	case "json":
+		d.JSON = append(d.JSON, value)
+	case "empty":
+		if d.Empty = map[string]Empty{"text": EmptyText, "null": EmptyNull}[strings.ToLower(value)]; d.Empty == EmptyByFile {
+			return fmt.Errorf(`empty says what "" is, 'null' or 'text', not %q`, value)
+		}
+	case "format":
+		err = d.setFormat(value)
 	default:
 		return fmt.Errorf("there is no option %q; a file's options are %s", name, strings.Join(DialectOptions(), ", "))
 	}
 	return err
+}
+
+// setFormat takes the ending that a file of the format has.
+func (d *Dialect) setFormat(name string) error {
+	ending := "." + strings.ToLower(strings.TrimPrefix(name, "."))
+	if d.Format = extensions[ending]; d.Format == Auto || d.Format == Markdown {
+		return fmt.Errorf("the format is 'csv', 'tsv', 'xlsx', 'json', 'ndjson', 'parquet' or 'arrow', not %q", name)
+	}
+	if d.Delimiter == 0 && Tabbed("file"+ending) {
+		d.Delimiter = '\t'
+	}
+	return nil
 }
 
 // separatorByte reads a separator. A tab may be written \t, as nobody can type one.
@@ -121,6 +144,8 @@ func (d *Dialect) ofTable() string {
 		return "delimiter"
 	case d.Header == HeaderNone:
 		return "header"
+	case d.Format == CSV:
+		return "format"
 	}
 	return ""
 }

@@ -12,7 +12,6 @@ type layout struct {
 	comma, quote byte
 	above        int  // bytes above the header: a title, notes, comments
 	lines        int  // of them
-	quoted       bool // texts are in quotes without need, so that an empty one says nothing
 	padded       bool // blanks stand between separators and names, and so around every field
 	escaped      bool // quotes within quoted fields have a backslash before them
 	commented    bool // some lines are comments, which begin with #
@@ -49,7 +48,7 @@ func layoutOf(r *bufio.Reader, say Dialect, named byte) layout {
 	if rows = withoutComments(rows[i:]); say.Header == HeaderFirst {
 		l.dataTop = looksLikeRow(rows)
 	}
-	l.quoted, l.padded = quotedForNothing(rows), padded(rows)
+	l.padded = padded(rows)
 	return l
 }
 

@@ -64,10 +64,8 @@ func newJSON(r *bufio.Reader, opt Options) (*jsonReader, error) {
 		}
 		in = transform.NewReader(r, unicode.UTF16(order, unicode.IgnoreBOM).NewDecoder())
 	}
-	j := &jsonReader{lines: lineBuffer{r: in, line: 1}, row: jsonParser{each: opt.Dialect.Each, form: opt.Dialect.form()}, keys: opt.Keys}
-	if len(opt.Dialect.Nulls) > 0 {
-		j.row.isNull = opt.Dialect.isNull
-	}
+	j := &jsonReader{lines: lineBuffer{r: in, line: 1}, row: newJSONParser(opt), keys: opt.Keys}
+	j.row.each = opt.Dialect.Each
 	if opt.Format == JSON {
 		j.form = jsonValues
 		switch c, err := j.lines.peek(); {
@@ -348,13 +346,7 @@ func (b *Batch) addCells(p *jsonParser, line int64) {
 			b.addError(line, col.Name, fmt.Sprintf("column %s: the key occurs twice", col.Name), p.text)
 			return
 		}
-		if c.null {
-			col.null(b.Rows)
-			continue
-		}
-		col.Filled = col.Filled || c.kind != CellObjects
-		col.text(b.Rows, c.text)
-		col.Kinds = append(col.Kinds, c.kind)
+		col.addCell(b.Rows, c)
 	}
 	for i := range b.Columns {
 		if col := &b.Columns[i]; len(col.Kinds) == b.Rows {
@@ -362,6 +354,16 @@ func (b *Batch) addCells(p *jsonParser, line int64) {
 		}
 	}
 	b.addRow(line)
+}
+
+func (c *Column) addCell(row int, v cell) {
+	if v.null {
+		c.null(row)
+		return
+	}
+	c.Filled = c.Filled || v.kind != CellObjects
+	c.text(row, v.text)
+	c.Kinds = append(c.Kinds, v.kind)
 }
 
 // undo takes the cells of the row that is being added back.

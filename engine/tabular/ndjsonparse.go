@@ -3,6 +3,7 @@ package tabular
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"unicode/utf8"
 
@@ -35,7 +36,7 @@ func (p *jsonParser) columnAt(b *Batch) (int, error) {
 
 // columnOf returns a new column for a key.
 func (p *jsonParser) columnOf(name string) Column {
-	return Column{Name: name, Type: schema.Type{Kind: schema.KindText}, Untyped: true, Kinds: make([]CellKind, 0, 16), Form: p.form}
+	return Column{Name: name, Type: schema.Type{Kind: schema.KindText}, Untyped: true, Kinds: make([]CellKind, 0, 16), Form: p.form.of(name)}
 }
 
 // jsonParser reads one object by the grammar of RFC 8259.
@@ -48,13 +49,22 @@ type jsonParser struct {
 	each   string                 // the key of an array whose elements become rows
 	form   *Form                  // how all texts are written, if that was said
 	isNull func(text []byte) bool // whether a text stands for no value, if any were said to
-	spread bool                   // the text may have line breaks and blanks that say nothing
+	wanted *wanted
+	spread bool // the text may have line breaks and blanks that say nothing
 
 	cells    []cell
 	elements []span // of that array
 	spare    []byte // unescaped strings
 	path     []byte
 	guess    int // where in the batch's columns the next key probably is
+}
+
+func newJSONParser(opt Options) jsonParser {
+	p := jsonParser{form: opt.Dialect.form(), wanted: opt.wanted()}
+	if len(opt.Dialect.Nulls) > 0 {
+		p.isNull = opt.Dialect.isNull
+	}
+	return p
 }
 
 // cell is one value of the row being read.
@@ -169,19 +179,51 @@ func (p *jsonParser) member(depth int) error {
 	if p.each != "" && len(p.elements) == 0 && p.at < len(p.text) && p.text[p.at] == '[' && string(p.path) == p.each {
 		return p.list(depth + 1)
 	}
+	from := p.at
 	kind, text, null, err := p.value(depth)
+	if err == nil && len(text) > schema.MaxTextBytes {
+		err = faultf("column %s: the value has %d bytes; the longest is %d", p.path[:min(len(p.path), schema.MaxNameBytes)], len(text), schema.MaxTextBytes)
+	}
 	if err != nil {
-		return err
+		if err = p.unlessUnread(from, err); err != nil {
+			return err
+		}
+		kind, text, null = CellText, nil, true
 	}
 	if p.isNull != nil && kind == CellText && !null && p.isNull(text) {
 		null = true
 	}
-	if len(text) > schema.MaxTextBytes {
-		return faultf("column %s: the value has %d bytes; the longest is %d", p.path[:min(len(p.path), schema.MaxNameBytes)], len(text), schema.MaxTextBytes)
-	}
 	i, err := p.columnAt(p.batch)
 	p.cells = append(p.cells, cell{i, kind, null, text})
 	return err
+}
+
+// unlessUnread returns the fault of the value that begins at from. If nobody reads its key it passes over the value instead.
+func (p *jsonParser) unlessUnread(from int, fault error) error {
+	index, known := p.batch.names[string(p.path)]
+	if !known {
+		index = len(p.batch.Columns)
+	}
+	if !errors.As(fault, new(rowFault)) || p.wanted.has(string(p.path), index) {
+		return fault
+	}
+	depth, quoted := 0, false
+	for p.at = from; p.at < len(p.text); p.at++ {
+		switch c := p.text[p.at]; {
+		case quoted && c == '\\':
+			p.at++
+		case quoted, c == '"':
+			quoted = quoted != (c == '"')
+		case c == '[', c == '{':
+			depth++
+		case depth == 0 && (c == ',' || c == '}' || c == ']'):
+			return nil
+		case c == ']', c == '}':
+			depth--
+		}
+	}
+	p.at = len(p.text)
+	return p.errorf("the value does not end")
 }
 
 // words are the values that are written as one.

@@ -3,13 +3,66 @@ package tabular
 import "fmt"
 
 // Notes returns what an answer should say of the rows so far, as finished sentences: what was left out, and what the file
-// may have been meant to say otherwise. They name options as COPY and the parameters of HTTP both have them.
+// may have been meant to say otherwise.
 func (r *Reader) Notes() (notes []string) {
-	if n := r.Unnamed(); n > 0 {
-		notes = append(notes, fmt.Sprintf("column %d has values and no name, so it was left out; name it in the first line to load it", n))
+	if c, ok := r.src.(*csvReader); ok {
+		notes = c.notes()
 	}
 	if word := r.Apart(); word != "" {
 		notes = append(notes, fmt.Sprintf("the accents of %q and others stand behind their letters, as Macs write them, so they do not equal what is typed elsewhere; to join them write WITH (encoding = 'utf-8-mac')", word))
 	}
 	return notes
+}
+
+func (c *csvReader) notes() (notes []string) {
+	if c.note != "" {
+		notes = append(notes, c.note)
+	}
+	if c.unnamed > 0 {
+		notes = append(notes, fmt.Sprintf("column %d has values and no name, so it was left out; name it in the first line to load it", c.unnamed))
+	}
+	asRow := `; to load such a line as a row write its first cell as ="Total"`
+	if c.comma == 0 { // a workbook
+		asRow = ""
+	}
+	empty := `read as the empty text: %s of ""%s; if that stands for no value say empty = 'null'`
+	if c.foreign {
+		empty = `read as null: %s of ""%s; if that is the empty text say empty = 'text'`
+	}
+	for _, told := range []struct {
+		tally
+		thing, sentence string
+	}{
+		{c.left.totals, "line", "left out: %s of totals%s" + asRow},
+		{c.left.keptTotals, "row", "loaded: %s with a word for totals in quotes%s; without the quotes such a line is left out"},
+		{c.left.headers, "line", "left out: %s with the header once more%s"},
+		{c.left.footer, "line", "left out: %s of notes below the table%s"},
+		{c.left.comments, "line", "left out: %s of one field with a # in front%s"},
+		{c.left.ends, "comment", "left out: %s with a # behind the last value of a row%s"},
+		{c.empty, "cell", empty},
+	} {
+		if told.n > 0 {
+			notes = append(notes, fmt.Sprintf(told.sentence, fmt.Sprintf("%d %s%s", told.n, told.thing, plural(told.n)), told.where()))
+		}
+	}
+	return notes
+}
+
+// tally counts the places in a file that one note tells of.
+type tally struct {
+	n     int
+	first int64 // line
+}
+
+func (t *tally) add(line int64) {
+	if t.n++; t.n == 1 {
+		t.first = line
+	}
+}
+
+func (t tally) where() string {
+	if t.n == 1 {
+		return fmt.Sprintf(" (line %d)", t.first)
+	}
+	return fmt.Sprintf(" (the first in line %d)", t.first)
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/musterdb/muster/engine/reserve"
+	"github.com/musterdb/muster/engine/rowtext"
 	"github.com/musterdb/muster/engine/tabular/guard"
 	"github.com/musterdb/muster/engine/tabular/workbook"
 )
@@ -27,7 +28,7 @@ type Format uint8
 
 // The formats. An Arrow file and an Arrow stream are told apart by their first bytes.
 const (
-	Auto   Format = iota // by the name's extension, else by the first bytes
+	Auto   Format = iota // by the name's extension, else by the first bytes; a text that is no JSON is CSV
 	CSV                  // RFC 4180 with a header, UTF-8
 	NDJSON               // one JSON object per line
 	Parquet
@@ -76,7 +77,15 @@ type Options struct {
 	// Account is asked for the memory that the reader holds. Its owner releases that. nil grants everything.
 	Account reserve.Account
 
-	named byte // what separates the fields of a file of this name; 0: its name does not say
+	// Only names the columns that are read; nil: all are. In the others a cell that is no text or does not fit is null, and no
+	// error of its row. OnlyAndFirst says that the first column may be read too, whatever it is called.
+	Only         []string
+	OnlyAndFirst bool
+
+	named   byte        // what separates the fields of a file of this name; 0: its name does not say
+	marked  bool        // the text begins with a byte-order mark
+	file    io.ReaderAt // the input, if it can be read once more
+	looking bool        // this reader is the one that does so
 }
 
 // DefaultMemory is the most memory that one row group or record batch may take.
@@ -91,6 +100,7 @@ type Reader struct {
 	hashed  bool
 	memory  *footprint
 	src     source
+	rows    source // src, or what is made of its rows
 	batch   Batch
 	counter *counter
 	size    int64
@@ -145,6 +155,10 @@ func NewReader(in io.Reader, opt Options) (*Reader, error) {
 	r := &Reader{counter: &counter{r: in}, size: opt.Size, next: 1, hashed: !opt.Unhashed, memory: newFootprint(opt)}
 	opt.MaxMemory = cmp.Or(opt.MaxMemory, DefaultMemory)
 	r.accents.join = opt.Dialect.joinsAccents()
+	opt.Format = cmp.Or(opt.Dialect.Format, opt.Format)
+	if file, ok := wholeFile(in, false, opt); ok {
+		opt.file = file
+	}
 	plain, err := r.decompress(opt)
 	if err == nil {
 		r.src, err = r.open(in, plain, opt)
@@ -153,17 +167,26 @@ func NewReader(in io.Reader, opt Options) (*Reader, error) {
 		_ = r.Close()
 		return nil, err
 	}
+	if r.rows = r.src; len(opt.Dialect.JSON) > 0 {
+		r.rows = newCellObjects(r.src, opt)
+	}
 	r.memory.keepBatch() // a file may have been read whole
 	return r, nil
 }
 
 func (r *Reader) open(in io.Reader, plain *bufio.Reader, opt Options) (source, error) {
+	mark, _ := plain.Peek(len(rowtext.ByteOrderMark))
+	opt.marked = beginsFile(mark)
 	plain = r.accents.stream(asUTF8(plain, &opt.Dialect))
 	head, err := plain.Peek(8)
 	if err != nil && err != io.EOF {
 		return nil, err
 	}
-	switch sniff(head, opt.Format) {
+	format := sniff(head, opt.Format)
+	if format == Auto && isText(plain) {
+		format = CSV
+	}
+	switch format {
 	case CSV:
 		if opt.Dialect.ofTable() == "" && holdsObjects(plain) {
 			return newJSON(plain, opt)
@@ -187,7 +210,7 @@ func (r *Reader) open(in io.Reader, plain *bufio.Reader, opt Options) (source, e
 	case Markdown:
 		return nil, errors.New("a Markdown table is written, not read; read the rows as .csv, .ndjson, .parquet or .arrow")
 	}
-	return nil, errors.New("cannot tell the format; name the file .csv, .tsv, .xlsx, .ndjson, .json, .parquet or .arrow (or these with .gz, .zst)")
+	return nil, &Problem{"cannot tell the format: it is no text, no workbook, and neither Parquet nor Arrow", "save or export it as one of these; if it is a text say format = 'csv'"}
 }
 
 // wholeFile returns the input if any part of it can be read at any time.
@@ -292,7 +315,7 @@ func (r *Reader) Next() (b *Batch, err error) {
 	}()
 	r.batch.reset(r.next)
 	r.memory.nextBatch(&r.batch)
-	err = r.src.fill(&r.batch)
+	err = r.rows.fill(&r.batch)
 	r.next += int64(r.batch.Source)
 	switch ended := err == io.EOF; { //nolint:errorlint // a wrapped one is the end of a part of the file, not of its rows
 	case ended && r.batch.Source > 0:

@@ -24,8 +24,10 @@ type parquetReader struct {
 	pages  []*pages // of the row group
 	file   *file.Reader
 	cols   []parquetColumn
-	group  int   // next row group
-	left   int64 // rows left in the current one
+	wanted *wanted
+	unread []bool // by column
+	group  int    // next row group
+	left   int64  // rows left in the current one
 	row    int64
 	total  int64
 
@@ -56,7 +58,7 @@ func newParquet(in io.Reader, plain *bufio.Reader, compressed bool, opt Options,
 			src, err = nil, fmt.Errorf("the Parquet footer is damaged: %v", p)
 		}
 	}()
-	r := &parquetReader{limit: opt.MaxMemory, mem: guard.NewMemory(opt.MaxMemory).Within(&memory.Budget), memory: memory}
+	r := &parquetReader{limit: opt.MaxMemory, mem: guard.NewMemory(opt.MaxMemory).Within(&memory.Budget), memory: memory, wanted: opt.wanted()}
 	if r.in, r.size, err = randomAccess(in, plain, compressed, opt); err != nil {
 		return nil, err
 	}
@@ -94,6 +96,7 @@ func (r *parquetReader) fill(b *Batch) error {
 		for _, c := range r.cols {
 			b.addColumn(c.col)
 		}
+		r.unread = r.wanted.unread(b)
 	}
 	for !b.full() {
 		if r.left == 0 {
@@ -120,7 +123,11 @@ func (r *parquetReader) add(b *Batch, n int) error {
 			}
 			continue
 		}
-		if err := c.values.fill(col, b.Rows, n, bad); err != nil {
+		to := bad
+		if r.unread[i] {
+			to = nil
+		}
+		if err := c.values.fill(col, b.Rows, n, to); err != nil {
 			return fmt.Errorf("rows %d to %d: column %s: %w", r.row+1, r.row+int64(n), col.Name, err)
 		}
 	}

@@ -21,13 +21,13 @@ type values interface {
 	fill(c *Column, row, n int, bad badRows) error
 }
 
-// badRows are rows of a batch that have to go, with the first reason.
+// badRows are rows of a batch that have to go, with the first reason. Nil notes none.
 type badRows map[int]badCell
 
 type badCell struct{ column, reason string }
 
 func (b badRows) note(row int, column, reason string) {
-	if _, ok := b[row]; !ok {
+	if _, ok := b[row]; !ok && b != nil {
 		b[row] = badCell{column, "column " + column + ": " + reason}
 	}
 }

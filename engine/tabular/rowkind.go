@@ -122,24 +122,6 @@ func blankBeside(names []field, has func(text, blank []byte) bool) bool {
 	return found
 }
 
-// quotedForNothing says whether a text is in quotes although no program needs them there, as HubSpot, Salesforce and pandas
-// write all texts: "" is then no text but no value. Who writes quotes only where they are needed means the empty text by it.
-func quotedForNothing(rows []sample) bool {
-	return slices.ContainsFunc(rows, func(r sample) bool {
-		return slices.ContainsFunc(r.fields, func(f field) bool { return f.quoted && len(f.text) > 0 && isWord(f.text) })
-	})
-}
-
-// isWord says whether a text is of letters, digits and what stands within ids and addresses.
-func isWord(text []byte) bool {
-	for _, c := range text {
-		if c-'0' > 9 && (c|0x20)-'a' >= 26 && bytes.IndexByte([]byte("_-.@"), c) < 0 {
-			return false
-		}
-	}
-	return true
-}
-
 // singleQuoted says whether the fields that begin with a single quote end with one too, so that it stands around texts and
 // not in them.
 func singleQuoted(rows []sample) bool {

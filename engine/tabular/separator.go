@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"io"
+	"slices"
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
@@ -63,6 +64,12 @@ func isBinary(r *bufio.Reader) bool {
 	head, _ := r.Peek(layoutBytes)
 	line, _, _ := bytes.Cut(head, []byte{'\n'})
 	return bytes.IndexByte(line, 0) >= 0
+}
+
+// isText says whether the beginning of a stream has no control characters but those that lay out a text.
+func isText(r *bufio.Reader) bool {
+	head, _ := r.Peek(1 << 10)
+	return !slices.ContainsFunc(head, func(c byte) bool { return c < '\t' })
 }
 
 // withLineFeeds returns a text whose lines end in carriage returns alone, as old Macs wrote them, with line feeds.

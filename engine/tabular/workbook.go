@@ -10,6 +10,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/musterdb/muster/engine/tabular/workbook"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // newWorkbook reads a sheet of a workbook as a CSV without its doubts: numbers have a point and dates are ISO. The library
@@ -34,9 +35,15 @@ func newWorkbook(r *bufio.Reader, opt Options, footprint *footprint) (source, io
 		form.Canonical = true
 	}
 	s := &sheet{rows: rows, footprint: footprint}
-	c := &csvReader{say: say, form: &form, record: s.record}
+	c := &csvReader{say: say, form: &form, record: s.record, wanted: opt.wanted(), careful: true}
+	if say.Sheet == "" {
+		s.others = rows.Others()
+	}
+	if len(s.others) > 0 {
+		c.note = fmt.Sprintf("only the sheet %q was read; %s", rows.Sheet(), s.orOther())
+	}
 	s.to = c
-	if err = s.begin(opt.Dialect.Sheet == ""); err == nil && say.Header == HeaderFirst {
+	if err = s.begin(); err == nil && say.Header == HeaderFirst {
 		err = c.readHeader()
 	}
 	if err != nil {
@@ -49,15 +56,17 @@ func newWorkbook(r *bufio.Reader, opt Options, footprint *footprint) (source, io
 // sheet hands the rows of a workbook to a csvReader.
 type sheet struct {
 	rows      *workbook.Rows
+	others    []string // sheets that hold something, if nobody said which to read
 	to        *csvReader
 	ahead     []sample // read to find the header, and not handed out yet
 	line      int
+	apart     bool // rows of nothing were left out of ahead behind the last one that was handed out
 	memory    []byte
 	footprint *footprint
 }
 
-// begin finds the row that names the columns. guess says that nobody named the sheet.
-func (s *sheet) begin(guess bool) error {
+// begin finds the row that names the columns.
+func (s *sheet) begin() error {
 	for len(s.ahead) < layoutRows {
 		r, ok, err := s.next()
 		if err != nil {
@@ -80,19 +89,56 @@ func (s *sheet) begin(guess bool) error {
 	for i := range s.ahead {
 		s.ahead[i].fields = slices.Grow(s.ahead[i].fields, width)[:width]
 	}
-	if sheets := s.rows.Sheets(); guess && width == 1 && len(sheets) > 1 && strings.Contains(string(s.ahead[0].fields[0].text), " ") {
-		return fmt.Errorf("the first sheet, %q, has notes and no table; say which to read: sheet = '%s'", sheets[0], sheets[1])
+	if err := s.checkTable(width); err != nil {
+		return err
 	}
 	if s.to.say.Header == HeaderFirst {
 		s.ahead = s.ahead[headerOf(s.ahead):]
 		s.to.dataTop = looksLikeRow(s.ahead)
 		return nil
 	}
-	for i := range width {
-		s.to.header = append(s.to.header, fmt.Sprintf("column%d", i+1))
+	s.to.number(width)
+	return nil
+}
+
+// checkTable refuses a sheet that is no table, by its first rows.
+func (s *sheet) checkTable(width int) error {
+	switch {
+	case width == 0 && len(s.others) > 0:
+		return fmt.Errorf("the first sheet, %q, is empty; say which to read: %s", s.rows.Sheet(), s.choices())
+	case width != 1:
+		return nil
+	}
+	top := string(s.ahead[0].fields[0].text)
+	if s.to.say.Header == HeaderFirst && isWholeLine(top) {
+		do := "split them into columns there, or save the sheet as text and load that"
+		if len(s.others) > 0 {
+			do += "; " + s.orOther()
+		}
+		return &Problem{fmt.Sprintf("the sheet %q has whole lines of a table in one column: %.60q", s.rows.Sheet(), top), do}
+	}
+	if len(s.others) > 0 && (strings.Contains(top, " ") || len(top) > schema.MaxNameBytes) {
+		return fmt.Errorf("the first sheet, %q, has notes and no table; say which to read: %s", s.rows.Sheet(), s.choices())
 	}
 	return nil
 }
+
+// isWholeLine says whether a cell holds the header of a CSV, which a spreadsheet has opened with another separator. Within a name or
+// a sentence a blank follows a comma.
+func isWholeLine(text string) bool {
+	for _, mark := range []string{",", ";", "\t", "|"} {
+		if n := strings.Count(text, mark); n > strings.Count(text, mark+" ") || n > 0 && len(text) > schema.MaxNameBytes {
+			return true
+		}
+	}
+	return false
+}
+
+func (s *sheet) choices() string {
+	return "sheet = '" + strings.Join(s.others, "' or sheet = '") + "'"
+}
+
+func (s *sheet) orOther() string { return "to read another that has rows say " + s.choices() }
 
 // next reads a row.
 func (s *sheet) next() (sample, bool, error) {
@@ -142,5 +188,7 @@ func (s *sheet) record() (csvRow, error) {
 	for _, f := range c.fields {
 		s.memory = append(append(s.memory, f.text...), 0)
 	}
-	return csvRow{line: int64(r.line), raw: s.memory}, nil
+	row := csvRow{line: int64(r.line), raw: s.memory, apart: s.apart}
+	s.apart = r.title
+	return row, nil
 }

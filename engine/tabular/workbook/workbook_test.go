@@ -39,7 +39,9 @@ func sheets(t *testing.T, named map[string][][]any, order ...string) []byte {
 					must(t, f.SetCellStyle(name, cell, cell, id))
 					v = x.value
 				}
-				if v != nil {
+				if number, ok := v.(stored); ok {
+					must(t, f.SetCellDefault(name, cell, string(number)))
+				} else if v != nil {
 					must(t, f.SetCellValue(name, cell, v))
 				}
 			}
@@ -97,6 +99,9 @@ func read(data []byte, options ...string) (string, error) {
 	for _, e := range b.RowErrors {
 		fmt.Fprintf(&out, "\n%d! %s", e.Line, e.Reason)
 	}
+	for _, note := range r.Notes() {
+		fmt.Fprintf(&out, "\n%s", note)
+	}
 	return out.String(), nil
 }
 
@@ -118,6 +123,47 @@ func TestCells(t *testing.T) {
 	}
 	if got, err := read(data, "decimal", ","); err != nil || got != want {
 		t.Errorf("with a decimal comma, which no number of a workbook has: %v\n%s", err, got)
+	}
+}
+
+// stored is a number as it stands in the file.
+type stored string
+
+// TestNumbersKeepTheirDigits: no style takes digits from a number, and only zeros in front of a whole one are added.
+func TestNumbersKeepTheirDigits(t *testing.T) {
+	for _, c := range []struct{ held, format, want string }{
+		{"4006381333931", "0", "4006381333931"},
+		{"4006381333931", "General", "4006381333931"},
+		{"4006381333931", "0.00E+00", "4006381333931"},
+		{"1234567890.12", "#,##0.00", "1234567890.12"},
+		{"0.123456789012", "0%", "0.123456789012"},
+		{"1234567890123457", "", "1234567890123457"},
+		{"4.000123456789011E+15", "", "4000123456789011"},
+		{"-4.000123456789011e15", "@", "-4000123456789011"},
+		{"9007199254740993", "0", "9007199254740993"},
+		{"12345678901234567891", "", "12345678901234567891"},
+		{"1.2345678901234501E+17", "", "123456789012345010"},
+		{"1234567890123.456", "", "1234567890123.456"},
+		{"0.30000000000000004", "", "0.3"},
+		{"19.989999999999998", "0.00", "19.99"},
+		{"1E-3", "", "0.001"},
+		{"7.125", "000.00", "7.125"},
+		{"7.5", "00000", "7.5"},
+		{"1067", "00000", "01067"},
+		{"5550100", "000-0000", "555-0100"},
+		{"4000123456789011", "0000 0000 0000 0000", "4000 1234 5678 9011"},
+		{"40001234567891", "000000000000000000", "000040001234567891"},
+		{"0", "#,##0;-#,##0;;", "0"},
+		{"0.5", "hh:mm", "12:00"},
+	} {
+		var cell any = stored(c.held)
+		if c.format != "" {
+			cell = formatted{cell, c.format}
+		}
+		got, err := read(sheets(t, map[string][][]any{"a": {{"n"}, {cell}}}, "a"))
+		if _, got, _ = strings.Cut(got, "\n2: "); err != nil || got != c.want {
+			t.Errorf("%s under %q: %s, %v; want %s", c.held, c.format, got, err, c.want)
+		}
 	}
 }
 
@@ -143,7 +189,11 @@ func TestSheets(t *testing.T) {
 		options []string
 		want    string
 	}{
-		{"notes behind", sheets(t, map[string][][]any{"Data": table, "Read me": notes}, "Data", "Read me"), nil, want},
+		{"notes behind", sheets(t, map[string][][]any{"Data": table, "Read me": notes}, "Data", "Empty", "Read me"), nil, want + "\nonly the sheet \"Data\" was read; to read another that has rows say sheet = 'Read me'"},
+		{"nothing first", sheets(t, map[string][][]any{"Data": table}, "Empty", "Data"), nil, "the first sheet, \"Empty\", is empty; say which to read: sheet = 'Data'"},
+		{"lines in one column", sheets(t, map[string][][]any{"Raw": {{"id;city"}, {"c1;Oslo"}}}, "Raw"), nil, "the sheet \"Raw\" has whole lines of a table in one column"},
+		{"totals and notes", sheets(t, map[string][][]any{"Data": {{"id", "n"}, {"c1", 5}, {"Grand Total", 5}, {}, {"Made by a report"}}}, "Data"), nil,
+			"id TEXT; n INT; \n2: c1 5\nleft out: 1 line of totals (line 3)\nleft out: 1 line of notes below the table (line 5)"},
 		{"notes first", sheets(t, map[string][][]any{"Data": table, "Read me": notes}, "Read me", "Data"), nil, "the first sheet, \"Read me\", has notes and no table; say which to read: sheet = 'Data'"},
 		{"a sheet by name", sheets(t, map[string][][]any{"Data": table, "Read me": notes}, "Read me", "Data"), []string{"sheet", "data"}, want},
 		{"no such sheet", sheets(t, map[string][][]any{"Data": table}, "Data"), []string{"sheet", "Dat"}, "the workbook has no sheet \"Dat\"; its sheets are Data"},

@@ -1,0 +1,155 @@
+package rowtext
+
+import (
+	"bytes"
+	"strings"
+
+	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Files of other programs have lines that are no rows: totals, and the header once more where two files were joined. A reader
+// leaves them out, so a row that looks like one has its first cell in quotes. Writers and readers take what looks so from here.
+
+// totalWords are what spreadsheets and reports call a line of totals.
+var totalWords = []string{
+	"total", "totals", "grand total", "grand totals", "subtotal", "subtotals", "sub total", "sub-total", "overall total", "report total", "sum",
+	"summe", "gesamt", "gesamtsumme", "gesamtergebnis", "zwischensumme", "insgesamt", "ergebnis",
+	"total général", "total general", "totaux", "sous-total", "somme", "totales", "suma", "suma total", "total geral", "totais", "soma",
+	"totale", "totale complessivo", "totale generale", "totaal", "eindtotaal", "subtotaal",
+	"summa", "totalt", "totalsumma", "i alt", "yhteensä", "razem", "suma końcowa", "ogółem", "celkem", "celkový součet", "spolu",
+	"összesen", "végösszeg", "toplam", "genel toplam", "σύνολο", "итого", "всего", "общий итог", "разом", "всього",
+	"合計", "総計", "小計", "合计", "总计", "小计", "總計", "합계", "총합계",
+}
+
+// totalBeginnings has a bit for the first three bytes of each of them, by which nearly all other cells are told at once.
+var totalBeginnings, isTotalWord = func() (bits [1 << 10]uint64, all map[string]bool) {
+	all = map[string]bool{}
+	for _, word := range totalWords {
+		all[word] = true
+		letters := []rune(word)
+		for _, written := range []string{word, strings.ToUpper(word), strings.ToUpper(string(letters[0])) + string(letters[1:])} {
+			at := beginningOf([]byte(written))
+			bits[at>>6] |= 1 << (at & 63)
+		}
+	}
+	return bits, all
+}()
+
+// beginningOf hashes three bytes, in capitals or not.
+func beginningOf(text []byte) uint16 {
+	return uint16((uint32(text[0]) | uint32(text[1])<<8 | uint32(text[2])<<16 | 0x202020) * 0x9e3779b1 >> 16)
+}
+
+// longestTotal is more bytes than any cell has that names totals.
+const longestTotal = 64
+
+// IsTotal says whether a cell names a line of totals: Total, SUMME:, Grand Totals (3 records).
+func IsTotal(cell []byte) bool {
+	for len(cell) > 0 && cell[0] == ' ' {
+		cell = cell[1:]
+	}
+	if len(cell) < 3 || len(cell) > longestTotal {
+		return false
+	}
+	if at := beginningOf(cell); totalBeginnings[at>>6]>>(at&63)&1 == 0 {
+		return false
+	}
+	if end := bytes.IndexAny(cell, ":("); end >= 0 {
+		cell = cell[:end]
+	}
+	return isTotalWord[strings.ToLower(string(bytes.TrimSpace(cell)))]
+}
+
+// Names are the names of a file's columns.
+type Names struct {
+	all         [][]byte
+	first, last [64]uint32 // by the class of a byte: the lengths of the names that begin or end with one, as bits
+}
+
+// classOf is the same for a letter and its capital.
+func classOf(c byte) byte { return c&31 | c>>1&32 }
+
+// NewNames returns the names of a header.
+func NewNames(names []string) *Names {
+	n := &Names{}
+	for _, name := range names {
+		if name = strings.Trim(name, " "); name != "" {
+			n.all = append(n.all, []byte(name))
+			n.first[classOf(name[0])] |= 1 << (len(name) & 31)
+			n.last[classOf(name[len(name)-1])] |= 1 << (len(name) & 31)
+		}
+	}
+	return n
+}
+
+func namesOf(s *arrow.Schema) *Names {
+	names := make([]string, s.NumFields())
+	for i := range names {
+		names[i] = s.Field(i).Name
+	}
+	return NewNames(names)
+}
+
+// Has says whether a cell is one of the names, in any capitals and between any blanks.
+func (n *Names) Has(cell []byte) bool {
+	if len(cell) > 0 && (cell[0] == ' ' || cell[len(cell)-1] == ' ') {
+		cell = bytes.Trim(cell, " ")
+	}
+	if len(cell) == 0 || (n.first[classOf(cell[0])]&n.last[classOf(cell[len(cell)-1])])>>(len(cell)&31)&1 == 0 {
+		return false
+	}
+	for _, name := range n.all {
+		if len(name) == len(cell) && bytes.EqualFold(name, cell) {
+			return true
+		}
+	}
+	return false
+}
+
+// MayQuote says whether a writer of this package may put a text in quotes wherever it stands.
+func MayQuote(text []byte) bool {
+	return len(text) == 0 || text[0] == '\'' || text[0] == ' ' || text[len(text)-1] == ' ' || bytes.ContainsAny(text, ",;\t|\"\r\n") || beginsFile(text)
+}
+
+func beginsFile(text []byte) bool { return bytes.HasPrefix(text, []byte(ByteOrderMark)) }
+
+// markLookalikes notes the cells that need quotes for their row to be read as one.
+func (n *Names) markLookalikes(cols []column, rows int) {
+	if len(cols) == 0 || cols[0].kind != schema.KindText && cols[0].kind != schema.KindNull && cols[0].valid == nil {
+		return
+	}
+	for row := range rows {
+		for j := range cols {
+			c := &cols[j]
+			if c.null(row) || c.kind == schema.KindText && c.ends[row] == c.ends[row+1] {
+				continue
+			}
+			if c.kind == schema.KindText && n.misleads(cols, j, row) {
+				if c.lookalikes == nil {
+					c.lookalikes = map[int]bool{}
+				}
+				c.lookalikes[row] = true
+			}
+			break
+		}
+	}
+}
+
+// misleads looks at the first cell of a row that holds something, a text in column j.
+func (n *Names) misleads(cols []column, j, row int) bool {
+	cell := cols[j].cell(row)
+	if len(cols) > 1 && IsTotal(cell) || j == 0 && beginsFile(cell) {
+		return true
+	}
+	if !n.Has(cell) {
+		return false
+	}
+	for k := j + 1; k < len(cols); k++ {
+		if c := &cols[k]; c.null(row) || c.kind != schema.KindText || !n.Has(c.cell(row)) {
+			return false
+		}
+	}
+	return true
+}
