@@ -40,6 +40,7 @@ func (s *Session) fillList(ctx context.Context, req ListRequest) (things.ListRes
 	ctx, q := s.running.enter(ctx, s, ask)
 	defer s.running.leave(q)
 	defer interrupted(ctx, req.Interrupt)()
+	req.Options.Only, req.Options.OnlyAndFirst = []string{"value"}, true
 	r, done, err := s.intake.ReadRows(req.Body, req.Options)
 	if err != nil {
 		return things.ListResult{}, s.explain(ctx, ask, unreadIn(ctx, err))

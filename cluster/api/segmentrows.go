@@ -47,6 +47,7 @@ func (s *Session) FillSegment(ctx context.Context, req SegmentRequest) (SegmentR
 }
 
 func (s *Session) fillSegment(ctx context.Context, req SegmentRequest, stmt *ast.CreateSegment, q *query) (SegmentResult, error) {
+	req.Options.Only, req.Options.OnlyAndFirst = []string{cmp.Or(req.By, "id")}, true
 	r, done, err := s.intake.ReadRows(req.Body, req.Options)
 	if err != nil {
 		return SegmentResult{}, unreadIn(ctx, err)

@@ -7,7 +7,9 @@ import (
 	"io"
 	"math/rand/v2"
 	"net/http"
+	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -20,7 +22,7 @@ var everyType = []string{"b BOOL", "i INT", "f FLOAT", "d DECIMAL(3)", "t TEXT",
 func awkwardText(r *rand.Rand) string {
 	pieces := []string{
 		"a", ",", ";", "\"", "\n", "\t", "\\", " ", "'", "[", "]", "{", "ż", "😀", "e\u0301", "=1+2", "+48", "@x", "null", "NaN", "true", "007", "1.5",
-		"1,5", "2026-01-01", "01/02/2026", "|", "\r\n", "\r", "#", "//", "sep=;", "\u00a0", "```",
+		"1,5", "2026-01-01", "01/02/2026", "|", "\r\n", "\r", "#", "-", `="7"`, "//", "sep=;", "\u00a0", "```",
 	}
 	var b strings.Builder
 	for range r.IntN(6) {
@@ -100,6 +102,9 @@ func TestWhatIsWrittenComesBack(t *testing.T) {
 			c["t"], c["zip"] = "'1,51.5", "'00501"
 		}
 		c["id"] = fmt.Sprintf("%03d%s", i, strings.Trim(awkwardText(r), " \u00a0\t\r\n"))
+		if i == 1 { // a row that looks like totals
+			c = map[string]any{"id": "Total", "i": 12}
+		}
 		contacts = append(contacts, c)
 		for range r.IntN(4) {
 			e := randomValues(r)
@@ -118,6 +123,7 @@ func TestWhatIsWrittenComesBack(t *testing.T) {
 		"contacts": "SELECT id, b, i, f, d, t, zip, day, at, s FROM contacts ORDER BY id",
 		"seen":     "SELECT contact, time, n, b, i, f, d, t, zip, day, at, s FROM seen ORDER BY n",
 	}
+	fractions := regexp.MustCompile(`(T\d\d:\d\d:\d\d)\.\d{3}Z`) // of seconds, which a file for Excel does not have
 	for i, form := range []struct {
 		file, with, contentType string
 		typed                   bool // the file says the types, so that a base need not
@@ -125,6 +131,8 @@ func TestWhatIsWrittenComesBack(t *testing.T) {
 		{"x.csv", "", "text/csv", false},
 		{"x.tsv", "", "text/csv", false},
 		{"semicolons.csv", " WITH (delimiter = ';', decimal = ',')", "text/csv", false},
+		{"excel.csv", " WITH (excel)", "text/csv", false},
+		{"excel-commas.csv", " WITH (excel, delimiter = '|', decimal = ',')", "text/csv", false},
 		{"x.ndjson", "", "application/x-ndjson", false},
 		{"x.parquet", "", "application/vnd.apache.parquet", true},
 		{"x.arrow", "", "application/vnd.apache.arrow.file", true},
@@ -138,6 +146,9 @@ func TestWhatIsWrittenComesBack(t *testing.T) {
 			route := strings.Replace(table, "seen", "events/seen", 1)
 			sent.post(route, form.contentType, []byte(s.read(table+form.file)))
 			want := first.run(exitOK, question)
+			if strings.Contains(form.with, "excel") {
+				want = fractions.ReplaceAllString(want, "${1}Z")
+			}
 			if strings.Count(want, "\n") <= len(contacts) {
 				t.Fatalf("%s has few rows:\n%s", table, want)
 			}
@@ -148,6 +159,22 @@ func TestWhatIsWrittenComesBack(t *testing.T) {
 			}
 		}
 	}
+}
+
+// TestWhatTheReaderIsTold goes the way of its options and notes, and of a list's values, which are read twice.
+func TestWhatTheReaderIsTold(t *testing.T) {
+	s := newShop(t)
+	file := func(name, text string) string {
+		path := filepath.Join(s.dir, name)
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return "'" + path + "'"
+	}
+	people := file("people.dat", "id,street,more,code\n\"'-42\",Stra\xdfe,\"{\"\"size\"\": 42}\",\"\"\nTotal,,,1\n")
+	mustSay(t, s.run(exitOK, "COPY contacts FROM "+people+" (id = id, size = more.size, code = code) WITH (format = 'csv', json = 'more', empty = 'null')"), "1 line of totals (line 3)")
+	s.run(exitOK, "CREATE STATIC SEGMENT listed FROM "+people+"; CREATE STATIC SEGMENT named FROM "+file("ids.json", `["'-42"]`))
+	s.is("COUNT size = 42 AND code IS NULL AND IN SEGMENT listed AND IN SEGMENT named", "1")
 }
 
 // firstDifference shows where two answers part.

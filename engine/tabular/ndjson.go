@@ -28,7 +28,8 @@ type jsonReader struct {
 	row   jsonParser
 	rows  int64 // values that were read, of those that are not lines
 
-	keys []string // Options.Keys, until the first batch has its columns
+	listed string   // the column of values that stand in the array by themselves, if they may
+	keys   []string // Options.Keys, until the first batch has its columns
 
 	left   []span // elements of the last value that are still to become rows (Dialect.Each)
 	at     int64  // the line of that value
@@ -65,7 +66,9 @@ func newJSON(r *bufio.Reader, opt Options) (*jsonReader, error) {
 		in = transform.NewReader(r, unicode.UTF16(order, unicode.IgnoreBOM).NewDecoder())
 	}
 	j := &jsonReader{lines: lineBuffer{r: in, line: 1}, row: newJSONParser(opt), keys: opt.Keys}
-	j.row.each = opt.Dialect.Each
+	if j.row.each = opt.Dialect.Each; opt.OnlyAndFirst && len(opt.Only) > 0 {
+		j.listed = opt.Only[0]
+	}
 	if opt.Format == JSON {
 		j.form = jsonValues
 		switch c, err := j.lines.peek(); {
@@ -83,7 +86,7 @@ func newJSON(r *bufio.Reader, opt Options) (*jsonReader, error) {
 // open passes over the bracket of the array that holds the rows.
 func (r *jsonReader) open() {
 	r.lines.take(1)
-	r.form = jsonArray
+	r.form, r.row.bare = jsonArray, r.listed
 }
 
 func (r *jsonReader) fill(b *Batch) error {

@@ -50,7 +50,8 @@ type jsonParser struct {
 	form   *Form                  // how all texts are written, if that was said
 	isNull func(text []byte) bool // whether a text stands for no value, if any were said to
 	wanted *wanted
-	spread bool // the text may have line breaks and blanks that say nothing
+	bare   string // the column of a text or a number that is a row by itself, if it may be
+	spread bool   // the text may have line breaks and blanks that say nothing
 
 	cells    []cell
 	elements []span // of that array
@@ -100,10 +101,19 @@ func (p *jsonParser) document() error {
 	if p.at < len(p.text) && p.text[p.at] == '{' {
 		return p.object(1)
 	}
-	if _, _, _, err := p.value(1); err != nil {
+	kind, text, _, err := p.value(1)
+	switch {
+	case err != nil:
 		return err
+	case p.bare == "" || kind > CellNumber || len(text) > schema.MaxTextBytes:
+		return rowFault("it is not a JSON object")
+	case p.short() && !p.whole:
+		return p.errorf("the number may go on")
 	}
-	return rowFault("it is not a JSON object")
+	p.path = append(p.path, p.bare...)
+	i, err := p.columnAt(p.batch)
+	p.cells = append(p.cells, cell{i, kind, false, text})
+	return err
 }
 
 // notJSON is what of a text is not JSON.

@@ -78,7 +78,8 @@ type Options struct {
 	Account reserve.Account
 
 	// Only names the columns that are read; nil: all are. In the others a cell that is no text or does not fit is null, and no
-	// error of its row. OnlyAndFirst says that the first column may be read too, whatever it is called.
+	// error of its row. OnlyAndFirst says that the rows are a list of values: the first column may be read too, whatever it is
+	// called, and a JSON array may hold the values themselves, which are the column Only[0].
 	Only         []string
 	OnlyAndFirst bool
 

@@ -44,6 +44,15 @@ func TestOnlyWhatIsReadIsChecked(t *testing.T) {
 	}
 }
 
+func TestArrayOfValues(t *testing.T) {
+	const list, want = `["a", 1234, {"id": "b"}, true]`, "1/1: id=0\"a\"\n2/2: id=1\"1234\"\n3/3: id=0\"b\"\n4/4! it is not a JSON object\n"
+	for _, format := range []Format{NDJSON, JSON} {
+		if got, err := dump(oneByte{strings.NewReader(list)}, Options{Format: format, Only: []string{"id"}, OnlyAndFirst: true}); err != nil || got != want {
+			t.Errorf("%v\n%swant\n%s", err, got, want)
+		}
+	}
+}
+
 func TestObjectsInCells(t *testing.T) {
 	rec := textRecord("a", `{"age": 42, "home": {"city": "Oslo"}}`, "b", "[1]", "c", "", "d", `{"age": null, "tags": ["x"]}`, "e", `{"age": 1, "age": 2}`, "f", `{"age": 1} x`)
 	const want = `a x.age=142 x.home.city=0Oslo ~ | c ~ ~ ~ | d x.age=null ~ x.tags=3["x"] | ` +

@@ -2,6 +2,7 @@ package load
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"errors"
 	"io"
@@ -94,6 +95,9 @@ func (f *columnReader) open() (*tabular.Batch, error) {
 	}
 	if opt.dryRun {
 		return nil, diag.New(diag.Invalid, f.file.At, "dry_run shows what COPY would do")
+	}
+	if opt.Only = columnsIn(f.take); len(f.take) == 0 {
+		opt.Only, opt.OnlyAndFirst = []string{f.column}, true
 	}
 	for {
 		if f.rows, err = openFile(f.file, opt.Options); err != nil {
@@ -247,6 +251,9 @@ func (f *columnReader) nothing() error {
 
 // appendLine appends a line of CSV with one field, in quotes, which doubles those that it holds.
 func appendLine(buf, text []byte) []byte {
+	if text[0] == '\'' || text[0] == '=' { // the server takes one mark of spreadsheets away, and this is none
+		text = slices.Concat([]byte(`="`), bytes.ReplaceAll(text, []byte(`"`), []byte(`""`)), []byte(`"`))
+	}
 	buf = append(buf, '"')
 	for _, c := range text {
 		if c == '"' {

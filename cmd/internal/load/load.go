@@ -122,7 +122,9 @@ func (l *loader) open(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	opt.Keys = columnsIn(l.Stmt.Map)
+	if opt.Keys = columnsIn(l.Stmt.Map); !l.Stmt.Star {
+		opt.Only = opt.Keys
+	}
 	if l.reader, err = openFile(l.Stmt.File, opt.Options); err != nil {
 		return err
 	}
