@@ -46,7 +46,16 @@ func Segment(ctx context.Context, cfg SegmentConfig) (seg *client.Segment, hint 
 	if seg.Members == 0 && seg.Unknown > 0 && ids.column == "id" {
 		hint = ids.otherAttribute(s)
 	}
-	return seg, hint, nil
+	return seg, ids.withNotes(hint), nil
+}
+
+// withNotes returns a hint and what the reader says of the file, such as the lines that it left out.
+func (f *columnReader) withNotes(hint string) string {
+	notes := f.rows.Notes()
+	if hint != "" {
+		notes = append(notes, hint)
+	}
+	return strings.Join(notes, "\n  ")
 }
 
 // isContact says whether a text is a contact's id.
@@ -102,5 +111,5 @@ func List(ctx context.Context, cfg ListConfig) (list *client.List, hint string, 
 	if values.rows.HeaderIsRow() && len(s.Map) == 0 {
 		hint = phrase.Name(values.taken) + " in the first line was taken for the name of the column; if it is a value write WITH (header = false)"
 	}
-	return list, hint, nil
+	return list, values.withNotes(hint), nil
 }
