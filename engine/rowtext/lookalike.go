@@ -6,6 +6,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -60,6 +61,13 @@ func IsTotal(cell []byte) bool {
 		cell = cell[:end]
 	}
 	return isTotalWord[strings.ToLower(string(bytes.TrimSpace(cell)))]
+}
+
+// FitsTotals says whether a cell may stand behind that word: it is a number, a dash or nothing.
+func FitsTotals(cell []byte) bool {
+	text := strings.Trim(string(cell), " -–—")
+	number, ok := scalar.TakeApart(text)
+	return text == "" || ok && number.Marks != 0
 }
 
 // Names are the names of a file's columns.
@@ -140,16 +148,22 @@ func (n *Names) markLookalikes(cols []column, rows int) {
 // misleads looks at the first cell of a row that holds something, a text in column j.
 func (n *Names) misleads(cols []column, j, row int) bool {
 	cell := cols[j].cell(row)
-	if len(cols) > 1 && IsTotal(cell) || j == 0 && beginsFile(cell) {
+	switch {
+	case j == 0 && beginsFile(cell):
 		return true
+	case len(cols) == 1:
+		return len(cell) > 1 && n.Has(cell) // a reader takes one letter for a value
 	}
-	if !n.Has(cell) {
-		return false
-	}
-	for k := j + 1; k < len(cols); k++ {
-		if c := &cols[k]; c.null(row) || c.kind != schema.KindText || !n.Has(c.cell(row)) {
-			return false
+	totals, header := IsTotal(cell), n.Has(cell)
+	for k := j + 1; k < len(cols) && (totals || header); k++ {
+		switch c := &cols[k]; {
+		case c.null(row):
+			header = false
+		case c.kind == schema.KindText:
+			totals, header = totals && FitsTotals(c.cell(row)), header && n.Has(c.cell(row))
+		default:
+			totals, header = totals && FitsTotals(c.appendPlain(nil, row)), false
 		}
 	}
-	return true
+	return totals || header
 }

@@ -132,7 +132,7 @@ func (c *csvReader) isTotals(line int64) bool {
 		return false
 	}
 	for _, f := range c.fields[i+1:] {
-		if text := strings.Trim(string(f.text), " -–—"); text != "" && !c.say.isNull(f.text) && valueKind(text) != 'n' {
+		if !c.say.isNull(f.text) && !rowtext.FitsTotals(f.text) {
 			return false
 		}
 	}
