@@ -2,8 +2,10 @@ package api
 
 import (
 	"context"
+	"errors"
 
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
@@ -32,6 +34,9 @@ func (r *room) made(ctx context.Context, x *execution, sch *schema.Schema, fits 
 		if r.rounds > 1 && f.Type.Kind != schema.KindSet {
 			f.Type = schema.Type{Kind: schema.KindText}
 		}
+		if why := write.Stays(sch, r.target, f, x.options(sch)); why != "" {
+			return false, refusedWith(fits(a), why, sch, r.target, f)
+		}
 		fields = append(fields, f)
 	}
 	if len(fields) == 0 {
@@ -48,4 +53,14 @@ func (r *room) made(ctx context.Context, x *execution, sch *schema.Schema, fits 
 		}
 	}
 	return true, nil
+}
+
+// refusedWith adds to the error of a value why its type does not widen, and how it would.
+func refusedWith(err error, why string, sch *schema.Schema, target string, f write.Field) error {
+	known, ok := errors.AsType[*diag.Error](err)
+	if !ok {
+		return err
+	}
+	have, _ := sch.TypeOf(target, f.Name)
+	return known.WithHint("%s; %s would take the value", why, write.Retype(sch, target, f.Name, schema.Widen(have, f.Type)))
 }

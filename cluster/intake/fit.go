@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/write"
@@ -16,8 +17,8 @@ const fitRounds = 3
 
 // Fit makes a place for the fields of rows that are to go to a target (contacts, an event type, a type of objects or
 // a look-up) and answers the base's schema after it: all names that are missing are made in one change, of inferred
-// types, and inferred types widen, without loss, until they hold the fields. Declared ones stay as they are, and those
-// that a segment needs as they are: what does not fit them is rejected by row.
+// types, their forms are remembered, and inferred types widen, without loss, until they hold the fields. Declared ones stay
+// as they are, and those that write.Stays names: what does not fit them is rejected by row.
 //
 // Types do not tell everything: a number may have more digits than its column's type has room for. Where a value does
 // not fit after Fit, Fit with the type TEXT for its field makes room for it.
@@ -29,7 +30,10 @@ func (w *Writer) Fit(ctx context.Context, base, target string, fields []write.Fi
 			if err != nil {
 				return nil, err
 			}
-			return write.Widen(next, target, wanted, bind.Options{Clock: w.node.Clock(now), Tables: w.node.Tables(now)}), nil
+			if w.node.Catalog().ClusterVersion() < catalog.VersionOfForms {
+				return withoutForms(write.Widen(next, target, wanted, w.options(now))), nil
+			}
+			return write.Widen(write.Remember(next, target, wanted), target, wanted, w.options(now)), nil
 		})
 		var misfit *node.MisfitError
 		if !errors.As(err, &misfit) || round == fitRounds {
@@ -39,6 +43,20 @@ func (w *Writer) Fit(ctx context.Context, base, target string, fields []write.Fi
 			wanted = further(wanted, misfit.Schema, m)
 		}
 	}
+}
+
+func (w *Writer) options(sch *schema.Schema) bind.Options {
+	return bind.Options{Clock: w.node.Clock(sch), Tables: w.node.Tables(sch)}
+}
+
+// withoutForms lets the changes of types that an edited schema begins remember nothing, as the release before did.
+func withoutForms(sch *schema.Schema) *schema.Schema {
+	for i := range sch.Conversions {
+		if c := &sch.Conversions[i]; c.Pending {
+			c.Spells = false
+		}
+	}
+	return sch
 }
 
 // further asks for a wider type of a field whose values do not all fit the one that it was to have: TEXT, which holds

@@ -18,7 +18,6 @@ import (
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -62,8 +61,11 @@ type Result struct {
 	Rejected   int64      `json:"rejected"`
 	Errors     []RowError `json:"errors,omitempty"` // of the first rejected rows
 
+	New     []Typed           `json:"new,omitempty"`
+	Widened []Typed           `json:"widened,omitempty"`
 	Renamed map[string]string `json:"renamed,omitempty"`  // columns that went to a name in other letters: COUNTRY to country
-	LeftOut []string          `json:"left_out,omitempty"` // columns of durations, which no attribute or property holds
+	LeftOut []string          `json:"left_out,omitempty"` // columns that nothing is stored for
+	Notes   []string          `json:"notes,omitempty"`    // why, and how cells were read that could be read otherwise
 }
 
 // Ingest takes a batch. Rows that do not fit are rejected one by one; the others are durable and applied
@@ -78,7 +80,7 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 		return nil, Unreadable(err)
 	}
 	defer done()
-	in := &upload{Writer: w, base: req.Base, stmt: stmt, key: req.BatchKey, reader: r, total: &Result{}}
+	in := &upload{Writer: w, base: req.Base, stmt: stmt, key: req.BatchKey, reader: r, dialect: req.Options.Dialect, total: &Result{}}
 	if req.Bulk {
 		in.backlog = &backlog{}
 		in.backlog.changed.L = &in.backlog.mu
@@ -87,6 +89,7 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 	if err = cmp.Or(in.settle(), err); err != nil {
 		return nil, in.partly(err)
 	}
+	in.report()
 	return in.total, nil
 }
 
@@ -193,16 +196,10 @@ type upload struct {
 
 	backlog *backlog // of a bulk upload; until it is settled, total counts the queued rows too
 
-	reader *tabular.Reader
-	mapper *ingest.Mapper
-	plan   *write.MappingPlan // of mapper
-	sch    *schema.Schema     // of mapper
-	bound  int                // the rows' shape when mapper was bound
-	stays  map[string]bool    // names whose inferred type did not widen
-
-	version  uint64        // of the base's schema when mapper was bound
-	unmade   []write.Field // names that sch has and the base has not: nothing is made for rows that are refused
-	isUnmade bool          // there are some, or an event type without any
+	reader  *tabular.Reader
+	dialect tabular.Dialect
+	rows    *ingest.Import // nil before the first batch
+	sch     *schema.Schema // under which the last batch was mapped
 }
 
 func (in *upload) batch(ctx context.Context, b *tabular.Batch, number uint64) error {

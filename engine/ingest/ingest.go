@@ -1,14 +1,13 @@
-// Package ingest owns the way from a batch of rows to a change: it computes what a bound mapping says of
-// each row, checks ids and times, and sorts out the rows that do not fit, each with its reason. The
-// client's loader and the server's bulk doors share it. It reads no files (engine/tabular), makes no
-// attributes and writes nothing.
+// Package ingest owns the way from batches of rows to changes. An Import decides how each column is read and which names
+// and types the base needs for it. Its Mapper computes what the statement says of each row, checks ids and times, and sorts
+// out the rows that do not fit, each with its reason. The client's loader and the server's bulk doors share it. It reads no
+// files (engine/tabular) and writes nothing.
 package ingest
 
 import (
 	"fmt"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/tabular"
@@ -29,6 +28,15 @@ type Mapper struct {
 	time  *cell
 	event *cell
 	pool  change.Pooler
+	rules
+}
+
+// rules are what an Import has decided beside the plan.
+type rules struct {
+	forms    []*tabular.Form // of the columns
+	exactIDs bool
+	// way returns what to add to the reason of a value that does not fit a name, and that a type would hold; may be nil.
+	way func(name string, holds schema.Type) string
 }
 
 // cell is one target with how its value is computed.
@@ -36,13 +44,18 @@ type cell struct {
 	id     uint32
 	name   string
 	typ    schema.Type
+	form   schema.Form  // that is remembered of the name
 	column int          // the batch's column that is converted as it is, or −1
 	expr   *scalar.Expr // else
 }
 
-// New returns the mapper of a bound mapping that has nothing left to be created.
+// New returns the mapper of a bound mapping that has nothing left to be created. It takes ids as they are written.
 func New(p *write.MappingPlan, clock int64, zone *calendar.Zone) (*Mapper, error) {
-	m := &Mapper{plan: p, env: scalar.Env{Clock: clock, Zone: zone}}
+	return newMapper(p, clock, zone, rules{exactIDs: true})
+}
+
+func newMapper(p *write.MappingPlan, clock int64, zone *calendar.Zone, r rules) (*Mapper, error) {
+	m := &Mapper{plan: p, env: scalar.Env{Clock: clock, Zone: zone, File: file{r.forms, zone}}, rules: r}
 	text, instant := schema.Type{Kind: schema.KindText}, schema.Type{Kind: schema.KindTimestamp}
 	var err error
 	if m.id, err = m.optional("id", text, p.Contact); err != nil {
@@ -57,29 +70,15 @@ func New(p *write.MappingPlan, clock int64, zone *calendar.Zone) (*Mapper, error
 	if m.event, err = m.optional("event_id", schema.Type{Kind: schema.KindKey}, p.EventID); err != nil {
 		return nil, err
 	}
-	for _, a := range p.Attrs {
-		if err := m.add(uint32(a.Attr.ID), a.Attr.Name, a.Attr.Type, a.X); err != nil {
+	for _, t := range targetsOf(p) {
+		c, err := m.cell(t.id, t.name, t.typ, t.x)
+		if err != nil {
 			return nil, err
 		}
-	}
-	for _, a := range p.Props {
-		if err := m.add(uint32(a.Prop.ID), a.Prop.Name, a.Prop.Type, a.X); err != nil {
-			return nil, err
-		}
-	}
-	for _, c := range p.Columns {
-		col := p.Table.Columns[c.Column]
-		if err := m.add(uint32(c.Column), col.Name, col.Type, c.X); err != nil {
-			return nil, err
-		}
+		c.form = t.form
+		m.cells = append(m.cells, c)
 	}
 	return m, nil
-}
-
-func (m *Mapper) add(id uint32, name string, typ schema.Type, x plan.Expr) error {
-	c, err := m.cell(id, name, typ, x)
-	m.cells = append(m.cells, c)
-	return err
 }
 
 func (m *Mapper) optional(name string, typ schema.Type, x plan.Expr) (*cell, error) {
@@ -93,19 +92,25 @@ func (m *Mapper) optional(name string, typ schema.Type, x plan.Expr) (*cell, err
 // cell compiles a target. A column that is only converted takes the fast way, without a value per cell.
 func (m *Mapper) cell(id uint32, name string, typ schema.Type, x plan.Expr) (cell, error) {
 	c := cell{id: id, name: name, typ: typ, column: -1}
-	if cast, ok := x.(*plan.Cast); ok && cast.Must {
-		if prop, ok := cast.X.(*plan.Prop); ok && cast.T.Type == typ {
-			c.column = ColumnOf(prop)
-			return c, nil
-		}
-	}
-	if prop, ok := x.(*plan.Prop); ok {
-		c.column = ColumnOf(prop)
+	if column, ok := directColumn(x); ok {
+		c.column = column
 		return c, nil
 	}
 	var err error
 	c.expr, err = scalar.Compile(x, m.env)
 	return c, err
+}
+
+// directColumn returns the column that an expression is, converted or not.
+func directColumn(x plan.Expr) (int, bool) {
+	if cast, ok := x.(*plan.Cast); ok && cast.Must {
+		x = cast.X
+	}
+	prop, ok := x.(*plan.Prop)
+	if !ok {
+		return 0, false
+	}
+	return ColumnOf(prop), true
 }
 
 // ColumnOf returns the batch's column that a property of a file stands for.
@@ -117,6 +122,9 @@ type Result struct {
 	Lookup   *LookupRows // nil but for a look-up of which a row is left
 	Rows     int
 	Rejected []tabular.RowError // rows that could not be read, and rows that do not fit, by row
+
+	misfits []write.Field // types that would hold the numbers and times which did not fit, each once
+	mended  mendedIDs
 }
 
 // LookupRows are rows of a look-up: a key for each, and the values of the columns that are mapped, each with the
@@ -130,6 +138,7 @@ type LookupRows struct {
 // errors are among the rejected rows.
 func (m *Mapper) Map(b *tabular.Batch) Result {
 	t := &table{m: m, b: b, bad: map[int]badCell{}}
+	t.checkKeys()
 	t.ids = t.optional(m.id)
 	t.keys = t.optional(m.key)
 	cols := make([]change.Column, 0, len(m.cells)+1)
@@ -138,6 +147,9 @@ func (m *Mapper) Map(b *tabular.Batch) Result {
 	}
 	t.times, t.eventIDs = t.optional(m.time), t.optional(m.event)
 	t.checkObjects()
+	if !m.exactIDs {
+		t.mendIDs()
+	}
 	t.checkIDs(m.id, t.ids)
 	t.checkIDs(m.key, t.keys)
 	if m.plan.Event != nil && !m.plan.Event.Object {
@@ -162,6 +174,9 @@ type table struct {
 	bad map[int]badCell // by index of the row in the batch; the first stays
 
 	ids, keys, times, eventIDs *change.Column // nil where the mapping has none
+
+	misfits []write.Field
+	mended  mendedIDs
 }
 
 // badCell is why a row is rejected, and the column of the file that it lies at, if it lies at one.
@@ -187,52 +202,22 @@ func (t *table) optional(c *cell) *change.Column {
 	return &col
 }
 
-// column computes a target for every row. Rows that fail are rejected and hold nothing.
-func (t *table) column(c *cell) change.Column {
-	if c.column >= 0 {
-		col, errs := tabular.Convert(&t.b.Columns[c.column], t.b.Rows, c.id, c.typ, t.m.env.Zone)
-		for _, e := range errs {
-			t.reject(e.Row, t.b.Columns[c.column].Name, e.Reason+t.m.way(c, &t.b.Columns[c.column], e.Row))
+// checkKeys rejects rows with a key that can have no place.
+func (t *table) checkKeys() {
+	for _, r := range t.m.plan.Refused {
+		for i := 0; r.Column < len(t.b.Columns) && i < t.b.Rows; i++ {
+			if c := &t.b.Columns[r.Column]; !c.Null(i) {
+				t.reject(i, "", fmt.Sprintf("key %s: %s", scalar.Quote(c.Name), r.Reason))
+			}
 		}
-		return col
 	}
-	var rows change.Rows
-	r := &row{b: t.b, zone: t.m.env.Zone}
-	for i := range t.b.Rows {
-		rows.Begin()
-		r.i, r.lacks = i, false
-		v, err := t.value(c, r)
-		if err != nil {
-			t.reject(i, "", fmt.Sprintf("%s: %v", c.name, err))
-			rows.Put(c.id, c.typ, change.OpSkip, schema.Value{})
-			continue
-		}
-		if v.Null() && r.lacks {
-			rows.Put(c.id, c.typ, change.OpSkip, v)
-			continue
-		}
-		rows.Put(c.id, c.typ, change.OpSet, v)
-	}
-	cols := rows.Columns()
-	if len(cols) == 0 {
-		return change.Column{ID: c.id, Type: c.typ}
-	}
-	return cols[0]
-}
-
-func (t *table) value(c *cell, r *row) (schema.Value, error) {
-	v, err := c.expr.Value(r)
-	if err != nil {
-		return schema.Value{}, err
-	}
-	return scalar.Output(v, plan.Type{Type: c.typ})
 }
 
 // checkObjects rejects rows with an array of objects under a name that nothing has: no type is made for one.
 func (t *table) checkObjects() {
 	for i := range t.b.Columns {
 		c := &t.b.Columns[i]
-		if !t.m.plan.Whole || !hasKind(c, tabular.CellObjects) || t.m.takes(i) {
+		if !t.m.plan.Whole || !slices.Contains(c.Kinds, tabular.CellObjects) || t.m.takes(i) {
 			continue
 		}
 		for row, kind := range c.Kinds {
@@ -248,44 +233,9 @@ func (m *Mapper) takes(column int) bool {
 	return slices.ContainsFunc(m.cells, func(c cell) bool { return c.column == column })
 }
 
-// checkIDs rejects rows without a usable id of a contact, or key of an object or a look-up's row.
-func (t *table) checkIDs(c *cell, ids *change.Column) {
-	if c == nil {
-		return
-	}
-	if allIDs(ids) {
-		return
-	}
-	column, what := t.columnOf(c), t.what(c)
-	for i := range t.b.Rows {
-		switch {
-		case ids.Op(i) != change.OpSet || len(ids.Text(i)) == 0:
-			t.reject(i, column, what+" is empty")
-		case len(ids.Text(i)) > schema.MaxIDBytes:
-			t.reject(i, column, fmt.Sprintf("%s is longer than the %d bytes allowed", what, schema.MaxIDBytes))
-		case !utf8.Valid(ids.Text(i)):
-			t.reject(i, column, what+" is not valid UTF-8")
-		}
-	}
-}
-
-// allIDs says whether every row has a usable id.
-func allIDs(ids *change.Column) bool {
-	if ids.Ops != nil || ids.Codes != nil || !ids.Texts.Valid() {
-		return false
-	}
-	off := ids.Texts.Off
-	for i := 1; i < len(off); i++ {
-		if n := off[i] - off[i-1]; n == 0 || n > schema.MaxIDBytes {
-			return false
-		}
-	}
-	return true
-}
-
 // columnOf returns the name of the file's column that a target is converted from, empty if it is computed.
 func (t *table) columnOf(c *cell) string {
-	if c.column < 0 {
+	if c.column < 0 || c.column >= len(t.b.Columns) {
 		return ""
 	}
 	return t.b.Columns[c.column].Name
@@ -319,7 +269,7 @@ func (t *table) checkTimes(times *change.Column) {
 
 // result makes the part of the rows that are left.
 func (t *table) result(cols []change.Column) Result {
-	res := Result{Rows: t.b.Rows - len(t.bad), Rejected: t.rejected()}
+	res := Result{Rows: t.b.Rows - len(t.bad), Rejected: t.rejected(), misfits: t.misfits, mended: t.mended}
 	if res.Rows == 0 {
 		return res
 	}
@@ -376,7 +326,7 @@ func (t *table) part(cols []change.Column) change.Part {
 
 // pool gives a target's texts a dictionary if they repeat: the file's, if it has one and the texts are as they were.
 func (t *table) pool(col *change.Column, c *cell) {
-	if c.column >= 0 {
+	if c.column >= 0 && c.column < len(t.b.Columns) && c.form.Was.Kind == schema.KindNull {
 		if from := &t.b.Columns[c.column]; from.Type == c.typ && from.Coded() && len(from.Codes) == col.Texts.Len() {
 			col.Codes, col.Texts = from.Codes, from.Dict
 			return

@@ -9,7 +9,6 @@ import (
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
-	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
@@ -59,19 +58,11 @@ func mapped(t *testing.T, statement string, f tabular.Format, text string) Resul
 	if err != nil {
 		t.Fatal(err)
 	}
-	cols := make([]bind.Column, len(b.Columns))
-	for i := range b.Columns {
-		cols[i] = FileColumn(&b.Columns[i], b.Rows)
-	}
-	p, err := write.Mapping(stmt.(*ast.CopyFrom), cols, base(t), bind.Options{Clock: clock})
+	options := func(*schema.Schema) bind.Options { return bind.Options{Clock: clock} }
+	res, err := NewImport(Config{Stmt: stmt.(*ast.CopyFrom), Delimiter: r.Delimiter(), Skips: true, Options: options}, base(t)).Draft(b)
 	if err != nil {
 		t.Fatal(err)
 	}
-	m, err := New(p, clock, calendar.UTC)
-	if err != nil {
-		t.Fatal(err)
-	}
-	res := m.Map(b)
 	if _, err := r.Next(); !errors.Is(err, io.EOF) {
 		t.Fatalf("more than one batch: %v", err)
 	}

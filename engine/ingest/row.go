@@ -24,9 +24,29 @@ var errNotInFiles = errors.New("a file has columns, not contacts or events")
 
 // Prop returns a column's value.
 func (r *row) Prop(p *plan.Prop) schema.Value {
+	if ColumnOf(p) >= len(r.b.Columns) { // a key of JSON that only later rows have
+		r.lacks = true
+		return schema.Value{}
+	}
 	c := &r.b.Columns[ColumnOf(p)]
 	r.lacks = r.lacks || c.Missing(r.i)
-	return c.Value(r.i, r.zone)
+	if v := c.Value(r.i, r.zone); v.Kind != schema.KindText || !c.Form.IsNull(v.S) {
+		return v
+	}
+	return schema.Value{}
+}
+
+// numbers says whether the row's values in some columns are numbers of JSON.
+func (r *row) numbers(columns []int) bool {
+	for _, i := range columns {
+		if i >= len(r.b.Columns) {
+			continue
+		}
+		if c := &r.b.Columns[i]; !c.Null(r.i) && (c.Kinds == nil || c.Kinds[r.i] != tabular.CellNumber) {
+			return false
+		}
+	}
+	return true
 }
 
 // Attr is not asked of a file: the binder knows no attributes there.
@@ -49,17 +69,11 @@ func sortByRow(rows []tabular.RowError) {
 	slices.SortStableFunc(rows, func(a, b tabular.RowError) int { return int(a.Row - b.Row) })
 }
 
-// FileColumn says what the binder must know of a column. The cells of a JSON column may differ in type
-// from row to row: in expressions they are texts, which are read as what is needed there, and open schema
-// makes of the column what they show.
-func FileColumn(c *tabular.Column, rows int) bind.Column {
+// FileColumn says what the binder must know of a column before its values are surveyed. The cells of a JSON column may
+// differ in type from row to row: in expressions they are texts, which are read as what is needed there.
+func FileColumn(c *tabular.Column, _ int) bind.Column {
 	if c.Unsupported != "" {
 		return bind.Column{Name: c.Name, Unreadable: c.Unsupported}
 	}
-	if c.Kinds == nil {
-		return bind.Column{Name: c.Name, Type: c.Type, Text: c.Untyped, Empty: c.Untyped && !c.Filled}
-	}
-	var seen tabular.Evidence
-	seen.Add(&tabular.Batch{Rows: rows, Line: make([]int64, rows)}, c)
-	return bind.Column{Name: c.Name, Type: schema.Type{Kind: schema.KindText}, Text: true, Empty: !c.Filled, Infer: seen.Finding().Type}
+	return bind.Column{Name: c.Name, Type: c.Type, Text: c.Untyped, Empty: c.Untyped && !c.Filled, Keyed: c.Kinds != nil}
 }

@@ -16,6 +16,16 @@ import (
 type CastError struct {
 	To     plan.Type
 	Reason string // such as `"12,5" is not a number`
+	Value  Value  // that does not fit; null if a text could not be read
+}
+
+// File knows how the cells of a file are written.
+type File interface {
+	// Reader returns what makes of the operand of a cast the value that the file means by it, or nil if the operand is not
+	// of its cells. An error of the reader rejects the row.
+	Reader(*plan.Cast) func(Row, Value) (Value, error)
+	// Zone returns the zone of those times in an expression that have none.
+	Zone(plan.Expr) *calendar.Zone
 }
 
 // Error returns the reason.
@@ -25,6 +35,9 @@ func (c *compiler) cast(x *plan.Cast) (eval, error) {
 	v, err := c.value(x.X)
 	if err != nil {
 		return nil, err
+	}
+	if c.env.File != nil {
+		v = readBy(c.env.File.Reader(x), v, x.T)
 	}
 	zone := c.env.Zone
 	return func(r Row) (Value, error) {
@@ -37,10 +50,27 @@ func (c *compiler) cast(x *plan.Cast) (eval, error) {
 		case err == nil:
 			return out, nil
 		case x.Must:
-			return Value{}, &CastError{x.T, err.Error()}
+			return Value{}, &CastError{To: x.T, Reason: err.Error(), Value: got}
 		}
 		return rounded(got, x.T.Type), nil
 	}, nil
+}
+
+// readBy passes the values of an operand through a file's reader, if there is one.
+func readBy(read func(Row, Value) (Value, error), operand eval, to plan.Type) eval {
+	if read == nil {
+		return operand
+	}
+	return func(r Row) (Value, error) {
+		v, err := operand(r)
+		if err != nil || v.Null() {
+			return v, err
+		}
+		if v, err = read(r, v); err != nil {
+			return Value{}, &CastError{To: to, Reason: err.Error()}
+		}
+		return v, nil
+	}
 }
 
 // rounded is what TRY_CAST makes of a number that is no INT or DECIMAL as it stands: the nearest one,

@@ -17,7 +17,7 @@ import (
 
 // errLong is the error of a text that would be longer than a TEXT may be; it concerns one row.
 func errLong(fn string) error {
-	return &CastError{plan.Of(schema.KindText), fmt.Sprintf("%s would make a text of more than %d bytes", fn, schema.MaxTextBytes)}
+	return &CastError{To: plan.Of(schema.KindText), Reason: fmt.Sprintf("%s would make a text of more than %d bytes", fn, schema.MaxTextBytes)}
 }
 
 var mendFunctions = map[plan.Fn]function{
@@ -83,7 +83,7 @@ func split(a []Value) (Value, error) {
 		}
 	}
 	if err := CheckSet(parts); err != nil {
-		return Value{}, &CastError{plan.Of(schema.KindSet), err.Error()}
+		return Value{}, &CastError{To: plan.Of(schema.KindSet), Reason: err.Error()}
 	}
 	return NewSet(parts), nil
 }
@@ -128,7 +128,7 @@ func setOf(args []eval) eval {
 			}
 		}
 		if err := CheckSet(got); err != nil {
-			return Value{}, &CastError{plan.Of(schema.KindSet), err.Error()}
+			return Value{}, &CastError{To: plan.Of(schema.KindSet), Reason: err.Error()}
 		}
 		return NewSet(got), nil
 	}
@@ -208,6 +208,9 @@ func (c *compiler) parseDate(x *plan.Call) (function, error) {
 		return nil, err
 	}
 	zone := c.env.Zone
+	if c.env.File != nil {
+		zone = c.env.File.Zone(x)
+	}
 	return read(x, func(s string) (Value, error) {
 		if x.T.Kind == schema.KindDate {
 			day, err := pattern.Day(s)
@@ -243,7 +246,7 @@ func read(x *plan.Call, f func(string) (Value, error)) function {
 		case err == nil:
 			return v, nil
 		case must:
-			return Value{}, &CastError{x.T, unread(x.Fn, a[0].S, err)}
+			return Value{}, &CastError{To: x.T, Reason: unread(x.Fn, a[0].S, err)}
 		}
 		return Value{}, nil
 	}

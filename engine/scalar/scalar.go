@@ -59,6 +59,8 @@ type Env struct {
 	// Overall are the values that some of plan.Query.Relatives have for all rows, by index; nil: the row knows
 	// (RelativeRow).
 	Overall []*Value
+	// File says how the texts of a file are read where an expression is over its columns; else it is nil.
+	File File
 }
 
 // Expr is a compiled expression. It is immutable and may be used by several goroutines.

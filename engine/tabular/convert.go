@@ -1,7 +1,6 @@
 package tabular
 
 import (
-	"bytes"
 	"encoding/binary"
 	"fmt"
 	"math"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/typing"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -20,33 +20,36 @@ type CellError struct {
 	Reason string // such as `column amount: "12,5" is not a number`
 }
 
-// Convert returns the first rows cells of a column as values of a type, with OpNull for nulls and OpSkip for
-// cells with an error and those that a row does not have. The result may share the column's arrays, so it is valid as long as the batch is. A text becomes a value as TRY_CAST reads it,
-// except that an empty text is null for every type but TEXT; a SET is a JSON array of texts, else one
-// element. Dates and times without a zone are of the zone. Nothing is rounded: what does not fit is an error.
+// Convert returns the first rows cells of a column as values of a type, with OpNull for nulls and OpSkip for cells with an
+// error and those that a row does not have. The result may share the column's arrays, so it is valid as long as the batch is.
+// A text is read by the column's Form, or by what these cells show if no Survey has decided that; an empty one is null for
+// every type but TEXT. Dates and times without a zone are of the zone. Nothing is rounded: what does not fit is an error.
 func Convert(c *Column, rows int, id uint32, t schema.Type, zone *calendar.Zone) (change.Column, []CellError) {
-	cv := converter{in: c, zone: zone, out: change.Column{ID: id, Type: t}, rows: rows}
-	if c.Form != nil {
-		cv.form = *c.Form
-	}
-	if cv.form.Zone != nil {
-		cv.zone = cv.form.Zone
-	}
+	cv := converter{in: c, form: c.Form, zone: zone, out: change.Column{ID: id, Type: t}}
 	if rows > 0 && cv.shares() {
 		cv.share(rows)
 		return cv.out, nil
 	}
-	if t.Kind == schema.KindSet {
+	if c.Form == nil || !c.Form.decided {
+		var e Evidence
+		e.use.As(t, "")
+		e.add(c, rows, nil)
+		cv.form = e.findingIn(habits{commas: true}).Form
+	}
+	switch t.Kind {
+	case schema.KindSet:
 		cv.out.SetOff = append(make([]uint32, 0, rows+1), 0)
+	case schema.KindFloat:
+		cv.out.Floats = slices.Grow(cv.out.Floats, rows)
+	case schema.KindText:
+	default:
+		cv.out.Ints = slices.Grow(cv.out.Ints, rows)
 	}
 	if c.Unsupported != "" {
 		cv.out.Ops = make([]change.Op, 0, rows)
 	}
-	for i := 0; i < rows; i++ {
-		if cv.row(i); cv.again {
-			cv.restart()
-			i = -1
-		}
+	for i := range rows {
+		cv.row(i)
 	}
 	return cv.out, cv.errs
 }
@@ -90,14 +93,11 @@ func some[T any](s []T) []T {
 }
 
 type converter struct {
-	in            *Column
-	form          Form // of its texts
-	learnt, again bool // the form is what the cells show; begin anew by it
-	rows          int
-	unsure        *Doubt // whether a comma separates the values of a SET
-	zone          *calendar.Zone
-	out           change.Column
-	errs          []CellError
+	in   *Column
+	form *Form // of its texts
+	zone *calendar.Zone
+	out  change.Column
+	errs []CellError
 }
 
 func (cv *converter) row(i int) {
@@ -118,7 +118,7 @@ func (cv *converter) row(i int) {
 		cv.errs = append(cv.errs, CellError{i, "column " + cv.in.Name + ": " + err.Error()})
 	}
 	if op != change.OpSet {
-		cv.empty(i)
+		cv.empty()
 		cv.setOp(i, op)
 		return
 	}
@@ -139,7 +139,7 @@ func (cv *converter) setOp(i int, op change.Op) {
 }
 
 // empty adds the zero cell of a row that sets nothing.
-func (cv *converter) empty(int) {
+func (cv *converter) empty() {
 	switch cv.out.Type.Kind {
 	case schema.KindText:
 		cv.out.Texts.Append(nil)
@@ -164,21 +164,43 @@ func (cv *converter) cell(i int) (change.Op, error) {
 	case cv.in.Type == cv.out.Type && cv.in.Type.Kind == schema.KindFloat:
 		return cv.putFloat(cv.in.Floats[i])
 	}
-	v, err := scalar.Cast(scalar.Of(cv.in.value(i, cv.zone)), cv.out.Type, cv.zone)
+	v, err := cv.form.Cast(scalar.Of(cv.in.value(i, cv.zone)), cv.out.Type, cv.zone)
 	if err != nil {
 		return change.OpSkip, err
 	}
 	return cv.put(v)
 }
 
-// kinds says which cells of NDJSON become which types: a string and a number become whatever their text is.
+// Cast returns a value that is not null as one of a type, as a cell of the form's column would become it: a text is read, a
+// number where a time is needed counts from 1970, and a FLOAT is the short decimal that it was meant to be.
+func (f *Form) Cast(v scalar.Value, t schema.Type, zone *calendar.Zone) (scalar.Value, error) {
+	switch family := familyOf(t); {
+	case v.Kind == schema.KindText:
+		return f.Read(v.S, false, t, zone)
+	case v.IsNumber() && family == asDate:
+		return f.Read(v.Num.String(), true, t, zone)
+	case v.Kind == schema.KindDate:
+		zone = f.zoneOr(zone)
+	}
+	out, err := scalar.Cast(v, t, zone)
+	if err != nil && v.Kind == schema.KindFloat && t.Numeric() {
+		if short, ok := typing.Shortened(v.Num.String()); ok {
+			return f.Read(short, true, t, zone)
+		}
+	}
+	return out, err
+}
+
+// kindError says which cells of NDJSON become which types: a string and a number become whatever their text is.
 func (cv *converter) kindError(i int) error {
 	if cv.in.Kinds == nil {
 		return nil
 	}
 	k, to := cv.in.Kinds[i], cv.out.Type.Kind
 	switch {
-	case to == schema.KindText:
+	case k == CellSet && to != schema.KindSet && (to != schema.KindText || cv.form.inferred) && string(cv.in.Texts.At(i)) == emptyArray:
+		return orNull(emptyArray, fmt.Errorf("an empty array is no %s", cv.out.Type))
+	case to == schema.KindText && (k != CellSet || !cv.form.inferred):
 		return nil // an array as JSON
 	case k == CellBool && to != schema.KindBool:
 		return fmt.Errorf("a JSON boolean is no %s", cv.out.Type)
@@ -186,8 +208,6 @@ func (cv *converter) kindError(i int) error {
 		return fmt.Errorf("an array of objects is no %s; %s", cv.out.Type, WayOfObjects(cv.in.Name))
 	case k == CellSet && to != schema.KindSet, k == CellJSON:
 		return fmt.Errorf("a JSON array of this kind is no %s", cv.out.Type)
-	case k == CellNumber && (to == schema.KindDate || to == schema.KindTimestamp):
-		return fmt.Errorf("a JSON number is no %s; write a text such as \"2026-04-01T10:00:00Z\"", cv.out.Type)
 	}
 	return nil
 }
@@ -198,49 +218,58 @@ func WayOfObjects(name string) string {
 }
 
 func (cv *converter) fromText(i int) (change.Op, error) {
-	raw := cv.in.Texts.At(i)
-	if err := cv.kindError(i); err != nil {
-		return change.OpSkip, err
+	raw, t := cv.in.Texts.At(i), cv.out.Type
+	kind := CellText
+	if cv.in.Kinds != nil {
+		if kind = cv.in.Kinds[i]; kind == CellSet && cv.form.isNullIn(string(raw), t) {
+			return change.OpNull, nil
+		}
+		if err := cv.kindError(i); err != nil {
+			return change.OpSkip, err
+		}
 	}
-	t := cv.out.Type
 	if t.Kind == schema.KindText {
 		cv.out.Texts.Append(raw)
 		return change.OpSet, nil
 	}
 	if t.Kind != schema.KindKey { // blanks say nothing around what is no text
-		raw = bytes.Trim(raw, " ")
+		raw = trimBlanks(raw)
 	}
 	if len(raw) == 0 {
 		return change.OpNull, nil
 	}
-	// The parsers take a string and keep nothing of it.
-	text := unsafe.String(&raw[0], len(raw))
-	var v int64
-	var err error
-	switch t.Kind {
-	case schema.KindBool:
-		var b bool
-		b, err = scalar.ParseBool(text)
-		v = int64(scalar.Truth(b))
-	case schema.KindInt, schema.KindDecimal:
-		v, err = cv.fixed(text, t.Scale)
-	case schema.KindDate:
-		v, err = cv.day(text)
-	case schema.KindTimestamp:
-		v, err = cv.instant(text)
-	case schema.KindKey:
-		v = int64(scalar.HashKey(raw))
-	case schema.KindFloat:
-		return cv.float(text)
-	case schema.KindSet:
-		return cv.textToSet(string(raw))
-	default:
-		err = fmt.Errorf("no text is a %s", t)
+	text := unsafe.String(&raw[0], len(raw)) // the readers keep nothing of it
+	if t.Kind == schema.KindKey {
+		cv.out.Ints = append(cv.out.Ints, int64(scalar.HashKey(raw)))
+		return change.OpSet, nil
 	}
+	if cv.form.isNullIn(text, t) {
+		return change.OpNull, nil
+	}
+	return change.OpSet, cv.read(text, kind == CellNumber)
+}
+
+// read adds the value of a text, unless it has none.
+func (cv *converter) read(text string, json bool) error {
+	switch cv.out.Type.Kind {
+	case schema.KindSet:
+		values, err := cv.form.set(text)
+		if err == nil {
+			cv.putSet(values)
+		}
+		return err
+	case schema.KindFloat:
+		f, err := cv.form.float(text, json)
+		if err == nil {
+			_, err = cv.putFloat(f)
+		}
+		return err
+	}
+	v, err := cv.form.word(text, json, cv.out.Type, cv.zone)
 	if err == nil {
 		cv.out.Ints = append(cv.out.Ints, v)
 	}
-	return change.OpSet, err
+	return err
 }
 
 func (cv *converter) putSet(elems []string) {
@@ -260,6 +289,9 @@ func (cv *converter) putFloat(f float64) (change.Op, error) {
 
 // put adds a value that was cast to the type.
 func (cv *converter) put(v scalar.Value) (change.Op, error) {
+	if v.Null() {
+		return change.OpNull, nil
+	}
 	t := cv.out.Type
 	switch t.Kind {
 	case schema.KindText:
@@ -304,16 +336,12 @@ func (c *Column) value(i int, zone *calendar.Zone) schema.Value {
 	case v.Kind == schema.KindFloat:
 		v.F = c.Floats[i]
 	case c.Local:
-		v.I = zone.Instant(c.Ints[i])
+		v.I = c.Form.zoneOr(zone).Instant(c.Ints[i])
 	default:
 		v.I = c.Ints[i]
 	}
 	return v
 }
-
-// inferredScale is the number of decimals of an inferred DECIMAL: types never change, so it is the most
-// that a later value of the column may have.
-const inferredScale = 6
 
 func appendFloats(dst []byte, fs []float64) []byte {
 	for _, f := range fs {

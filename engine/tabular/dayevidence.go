@@ -2,84 +2,150 @@ package tabular
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 
 	"github.com/musterdb/muster/query/calendar"
 )
 
-// dayEvidence tells of cells that may be days although they are written like something else: 46024, as a spreadsheet counts
-// days, and 19.07.26, as versions have it too. The name of the column says more than they do.
+// dayEvidence tells how the dates of a column are written. Some cells may be days although they are written like something
+// else: 46024, as a spreadsheet counts days, and 19.07.26, as versions have it too. The column's name says more than they do.
 type dayEvidence struct {
-	named  bool  // the column is called like one of days or times
-	serial cell1 // the first number that may be a day
-	other  bool  // some cell is no such number
-	short  cell1 // the first date whose year has two digits, and is no date for certain
+	named  bool           // the column is called like one of days or times
+	orders calendar.Order // each of which is the only one of day first and month first by which some cell is a date
+	open   cell1          // the first date that is another day by the other order
+	joint  byte           // between the numbers of dates whose year is not first
+	clock  bool           // some date has a time of day
+
+	counted bool  // some cell is digits alone, which no option makes a date: 20260719, or seconds since 1970
+	vague   cell1 // the first date whose year has two digits, and that is no date for certain
+
+	shortYears bool  // some year has two digits
+	future     int64 // such dates that lie ahead
+	ahead      cell1 // the first of them
+
+	serial   cell1 // the first number that may be a spreadsheet's day
+	noSerial bool  // some cell is no such number
 }
 
-// dayWords are the words by which columns of days and times are known.
-var dayWords = []string{
-	"date", "day", "time", "timestamp", "datetime", "at", "on", "since", "until", "born", "birthday", "birthdate", "dob", "created", "updated",
-	"joined", "expires", "expiry", "datum", "fecha", "geburtsdatum",
-}
+// earliestCount is the first instant that a number in a new column is taken for by the option dates, in ms: smaller numbers
+// are likelier to be durations.
+const earliestCount = 100_000_000 * calendar.Second
 
-// namesDays says whether a column is called like one of days or times: signup_date, "Created At", birthday.
-func namesDays(name string) bool {
-	return slices.ContainsFunc(wordsOf(name), func(w string) bool { return slices.Contains(dayWords, w) })
-}
+// yearFirst says whether a text begins as Muster writes dates.
+func yearFirst(text string) bool { return len(text) >= 10 && text[4] == '-' && text[7] == '-' }
 
-// wordsOf returns the words of a name in small letters: order_date, "Order Date" and orderDate have two.
-func wordsOf(name string) []string {
-	var out []byte
-	for i := 0; i < len(name); i++ {
-		c := name[i]
-		if c == ' ' || c == '-' || c == '.' {
-			c = '_'
+// cell takes in a cell and says whether it is a date.
+func (d *dayEvidence) cell(e *Evidence, text string) bool {
+	if yearFirst(text) && e.form.Dates == nil {
+		if e.use.Declared {
+			return true // it shows no order, and no type is asked for
 		}
-		if c-'A' < 26 {
-			if i > 0 && name[i-1]-'a' < 26 {
-				out = append(out, '_')
-			}
-			c |= 0x20
+		if _, p, err := calendar.UTC.ParseInstant(text); err == nil {
+			d.clock, d.noSerial = d.clock || p > calendar.ToDay, true
+			return true
 		}
-		out = append(out, c)
 	}
-	return strings.Split(string(out), "_")
-}
-
-// number takes in a cell of a column whose name promises days, and says whether it is one by the option for such numbers.
-func (d *dayEvidence) number(e *Evidence, text string) bool {
-	_, ofDay, ok := calendar.ReadSerial(text)
-	if !ok {
-		d.other = true
+	if p := e.form.Dates; p != nil && d.byPattern(e, p, text) {
+		return true
+	}
+	if _, _, ok := calendar.ReadSerial(text); ok {
+		d.serial.keep(text, e.line)
+		return e.use.reads&asDate == 0 && d.named && d.count(false) // it stays under watch for the question
+	}
+	d.noSerial = true
+	if _, ok := sinceEpoch(text); ok {
+		return d.count(true)
+	}
+	how, ok := calendar.Spell(text)
+	if !ok || e.form.Dates != nil && how.Orders&calendar.YearFirst == 0 {
 		return false
 	}
-	if d.serial.line == 0 {
-		d.serial = keep(text, e.line)
-	}
-	if e.form.Dates == nil || !e.form.Dates.Counts() {
-		return false
-	}
-	e.clock = e.clock || ofDay != 0
+	d.spelt(e, text, how)
 	return true
 }
 
-// doubt asks of a column of numbers whether they are days, if all may be.
-func (d *dayEvidence) doubt(e *Evidence) *Doubt {
-	if d.serial.line == 0 || d.other || e.json || e.form.Dates != nil {
+func (d *dayEvidence) count(clock bool) bool {
+	d.counted, d.clock = true, d.clock || clock
+	return true
+}
+
+// byPattern takes in a cell that the option dates reads. Of numbers it reads only those that are meant as times.
+func (d *dayEvidence) byPattern(e *Evidence, p *calendar.Pattern, text string) bool {
+	at, precision, err := p.Parse(text, calendar.UTC)
+	if err != nil || p.Counts() && e.use.reads&asDate == 0 && (!d.named || p.Timed() && at < earliestCount) {
+		return false
+	}
+	d.clock = d.clock || precision > calendar.ToDay
+	if how, ok := calendar.Spell(text); ok && how.Orders&calendar.YearFirst == 0 {
+		d.orders |= orderOfPattern(p)
+	}
+	if hasShortYear(p, text) {
+		d.shortYear(e, text, at)
+	}
+	return true
+}
+
+func (d *dayEvidence) spelt(e *Evidence, text string, how calendar.Spelling) {
+	d.counted, d.clock = d.counted || how.Compact && !how.Zoned, d.clock || how.Precision > calendar.ToDay
+	if how.Orders == calendar.DayFirst || how.Orders == calendar.MonthFirst {
+		d.orders |= how.Orders
+	}
+	if how.Differ {
+		d.open.keep(text, e.line)
+	}
+	if how.Orders&calendar.YearFirst == 0 {
+		d.joint = max(d.joint, how.Separator)
+	}
+	if !how.ShortYear {
+		return
+	}
+	if how.Separator != '/' && how.Separator != 0 {
+		d.vague.keep(text, e.line)
+	}
+	at, _, _ := calendar.UTC.ReadInstant(text, how.Orders&-how.Orders)
+	d.shortYear(e, text, at)
+}
+
+func (d *dayEvidence) shortYear(e *Evidence, text string, at int64) {
+	if d.shortYears = true; e.now != 0 && at > e.now {
+		d.future++
+		d.ahead.keep(text, e.line)
+	}
+}
+
+// orderOfPattern returns which of day and month a pattern has first.
+func orderOfPattern(p *calendar.Pattern) calendar.Order {
+	for _, c := range []byte(p.String()) {
+		switch c | 0x20 {
+		case 'd':
+			return calendar.DayFirst
+		case 'm':
+			return calendar.MonthFirst
+		}
+	}
+	return 0
+}
+
+// serialDoubt asks of a new column of numbers whether they are days, if all may be.
+func (d *dayEvidence) serialDoubt(e *Evidence) *Doubt {
+	if !d.named || d.serial.text == "" || d.noSerial || e.all&asDate == 0 || e.json || e.form.Dates != nil {
 		return nil
 	}
 	day, _, _ := calendar.ReadSerial(d.serial.text)
-	return &Doubt{
-		Column: e.name, Line: d.serial.line, Value: d.serial.text,
-		Says:  fmt.Sprintf("may be a number or %s as spreadsheets count days; if it is a number, declare %s as one first", calendar.FormatDate(day), e.name),
-		Write: "dates = '" + calendar.Serial + "'",
-	}
+	return e.doubt(d.serial,
+		fmt.Sprintf("may be a number or %s as spreadsheets count days; if it is a number, declare %s as one first", calendar.FormatDate(day), e.name),
+		"dates = '"+calendar.Serial+"'")
 }
 
 // unsettled says whether a column of dates with short years may hold something else: neither its name, nor a time of day, nor
 // a number over 12 among dates with - between them says that they are dates.
-func (d *dayEvidence) unsettled(e *Evidence, may reading) bool {
-	orders := may & asDate
-	return d.short.line != 0 && !d.named && !e.clock && (e.joint != '-' || orders&(orders-1) != 0)
+func (d *dayEvidence) unsettled(order calendar.Order) bool {
+	return d.vague.text != "" && !d.named && !d.clock && (d.joint != '-' || order == 0)
+}
+
+// pattern writes an order as the option dates has it.
+func (d *dayEvidence) pattern(order calendar.Order, year string) string {
+	if order == calendar.MonthFirst {
+		return fmt.Sprintf("MM%cDD%[1]c%s", d.joint, year)
+	}
+	return fmt.Sprintf("DD%cMM%[1]c%s", d.joint, year)
 }

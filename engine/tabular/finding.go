@@ -1,22 +1,32 @@
 package tabular
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/typing"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Finding is what the cells of a column show.
+// Finding is what is decided of a column. For each of the decimal mark, the order of dates and the separator of sets the
+// first of these counts: the option, the column's own cells, the file's other columns, and what earlier files have shown.
+// What none of them says is a Doubt.
 type Finding struct {
 	Name   string
-	Type   schema.Type // the narrowest that loses nothing of what the cells say; of no kind if no cell holds a value
+	Type   schema.Type // the narrowest that loses nothing of what the cells say; of no kind if no cell holds a value, with a Reason if some hold words for none
 	Reason string      // for people: why it is a TEXT although it looks like another type, or how its cells are read
-	Form   *Form       // how the cells are written; nil if each says it itself
+	Form   *Form       // how the cells are written
+	Notes  []string    // what an answer should say of how they were read
 
+	evidence          *Evidence
 	number, date, set *Doubt
+	serial            *Doubt
+	guessed           bool   // Form.Mark is what programs mean, which no cell shows
+	leans             family // some cell has its value by the form alone
 }
 
 // Doubt is a question to the person who loads a file: a column whose cells can be read in two ways.
@@ -33,94 +43,247 @@ func (d *Doubt) Error() string {
 	return fmt.Sprintf("column %s, line %d: %q %s", d.Column, d.Line, d.Value, d.Says)
 }
 
+func (e *Evidence) doubt(at cell1, says, write string) *Doubt {
+	return &Doubt{Column: e.name, Line: at.line, Value: at.text, Says: says, Write: write}
+}
+
 // Doubt returns what must be asked before the column is read as a type; nil if nothing must.
 func (f *Finding) Doubt(t schema.Type) *Doubt {
-	switch {
-	case t.Numeric():
-		return f.number
-	case t.Kind == schema.KindDate || t.Kind == schema.KindTimestamp:
+	switch familyOf(t) {
+	case asNumber:
+		return cmp.Or(f.number, f.serial)
+	case asDate:
 		return f.date
-	case t.Kind == schema.KindSet:
+	case asSet:
 		return f.set
 	}
 	return nil
 }
 
-// Finding returns what the cells so far show.
-func (e *Evidence) Finding() Finding { return e.findingBy(Form{}) }
+// habits are the forms that the columns of a file show.
+type habits struct {
+	marks  scalar.Mark
+	orders calendar.Order
+	commas bool // commas stand between its fields
+}
 
-// findingBy returns what the cells show if the rest of the file is written in a form.
-func (e *Evidence) findingBy(others Form) Finding {
-	f, form, may := Finding{Name: e.name}, e.form, others.restrict(e.may)
-	switch {
-	case e.typed.Kind != schema.KindNull:
-		f.Type = e.typed
-	case e.seen == 0:
-	case may&asNumber != 0:
-		e.asNumber(&f, &form, may)
-	case may&asDate != 0 && e.days.unsettled(e, may):
-		f.Type.Kind = schema.KindText
-		f.Reason = fmt.Sprintf("%q may be a date; if it is, say dates = 'DD%cMM%[2]cYY' or as it is written", e.days.short.text, e.joint)
-	case may&asDate != 0:
-		e.asDate(&f, &form, may)
-	case e.may&asBool != 0, e.may&asWord != 0 && e.bothWords():
-		f.Type.Kind = schema.KindBool
-	case e.may&asArray != 0:
-		f.Type.Kind = schema.KindSet
-	default:
-		f.Type.Kind, f.Reason = schema.KindText, e.reason()
-	}
-	if form.Sets == 0 && !e.json {
-		e.asSet(&f, &form)
-	}
-	if form != (Form{}) {
-		f.Form = &form
-	}
+// Finding returns what the cells so far show.
+func (e *Evidence) Finding() Finding { return e.findingIn(habits{}) }
+
+func (e *Evidence) findingIn(file habits) Finding {
+	form := e.form
+	form.decided, form.inferred, form.faithful = true, e.use.Inferred, e.use.Faithful
+	f := Finding{Name: e.name, Form: &form, evidence: e}
+	f.decideMark(file)
+	f.decideOrder(file)
+	f.decideSeparator()
+	f.Type, f.Reason = f.infer()
+	f.decideNulls()
+	f.decideCentury()
 	return f
 }
 
-// bothWords says whether both words of a pair occur: a column of "yes" alone may get a third answer tomorrow.
-func (e *Evidence) bothWords() bool {
-	for i := range pairs {
-		if e.words == 3<<(2*i) {
-			return true
+// one returns the first of some sets of forms that is not empty if it has a single form, and which of the sets that is.
+func one[T scalar.Mark | calendar.Order](sets ...T) (form T, from int) {
+	for i, set := range sets {
+		if set != 0 && set&(set-1) == 0 {
+			return set, i
+		} else if set != 0 {
+			return 0, i
 		}
 	}
-	return false
+	return 0, len(sets)
 }
 
-func (e *Evidence) asNumber(f *Finding, form *Form, may reading) {
-	i := 0
-	switch {
-	case may&asNumber == asComma:
-		i, form.Mark = 1, scalar.Comma
-	case may&asNumber == asPoint:
-		form.Mark = scalar.Point
-	case e.form.Canonical && !strings.Contains(e.marked.text, ","):
-		form.Mark = scalar.Point
-	case e.marked.line != 0:
-		f.number = &Doubt{
-			Column: e.name, Line: e.marked.line, Value: e.marked.text,
-			Says: "may have decimals or thousands behind its mark", Write: "decimal = '.' or decimal = ','",
+// The sources of a form, in the order in which they count.
+const (
+	fromOption = iota
+	fromCells
+	fromFile
+	fromBefore
+	fromNowhere
+)
+
+func (f *Finding) decideMark(file habits) {
+	e, n := f.evidence, &f.evidence.numbers
+	own := n.marks
+	if e.form.Canonical && own != scalar.Comma && n.opened == scalar.Point {
+		own = scalar.Point
+	}
+	mark, from := one(e.form.Mark, own, file.marks, marksOf(e.use.Known.Marks))
+	if n.open.text == "" {
+		if from <= fromCells {
+			f.Form.Mark = mark
 		}
+		return
 	}
-	switch decimals := e.decimals[i]; {
-	case e.inexact || decimals > inferredScale || decimals+e.digits[i] > 18:
-		f.Type.Kind = schema.KindFloat
-	case decimals <= 0:
-		f.Type.Kind = schema.KindInt
+	// Programs write 1.200 for a type that has such decimals, between commas or in JSON.
+	if from == fromNowhere && n.opened == scalar.Point && e.use.fine && !e.use.New && (file.commas || e.json || e.typed.Kind == schema.KindText) {
+		mark, f.guessed = scalar.Point, true
+	}
+	switch f.Form.Mark = mark; {
+	case mark == 0:
+		f.number = e.doubt(n.open, "may have decimals or thousands behind its mark", "decimal = '.' or decimal = ','")
+		return
+	case from == fromBefore:
+		f.note("%q was read with decimal = '%s', as earlier rows were", n.open.text, e.use.Known.Marks)
+	}
+	f.leans |= asNumber
+}
+
+func (f *Finding) decideOrder(file habits) {
+	e, d := f.evidence, &f.evidence.days
+	order, from := one(e.form.Order, d.orders, file.orders, ordersOf(e.use.Known.Orders))
+	if from <= fromCells || d.open.text != "" {
+		f.Form.Order = order
+	}
+	switch {
+	case d.open.text == "":
+		return
+	case order == 0:
+		f.date = e.doubt(d.open, "may have its day or its month first",
+			fmt.Sprintf("dates = '%s' or dates = '%s'", d.pattern(calendar.DayFirst, "YYYY"), d.pattern(calendar.MonthFirst, "YYYY")))
+		return
+	case from == fromBefore:
+		f.note("%q was read with dates = '%s', as earlier rows were", d.open.text, d.pattern(order, "YYYY"))
+	}
+	f.leans |= asDate
+}
+
+func (f *Finding) decideSeparator() {
+	e := f.evidence
+	if e.form.Sets != 0 {
+		return
+	}
+	known := byte(0)
+	if s := e.use.Known.Separators; s == "w" {
+		known = wholeCell
+	} else if len(s) == 1 {
+		known = s[0]
+	}
+	if f.Form.Sets = e.sets.separator(known); f.Form.Sets == 0 {
+		f.set = e.sets.doubt(e)
+	} else {
+		f.leans |= asSet
+	}
+}
+
+// decideNulls reads as null the words that earlier rows had for it, and those among the values of a new column of a type.
+func (f *Finding) decideNulls() {
+	e := f.evidence
+	f.Form.addNulls(e.use.Known.NullWords())
+	words := slices.DeleteFunc(slices.Clone(e.nulls), func(w string) bool { return e.form.IsNull(w) || w == emptyArray && f.Type.Kind == schema.KindSet })
+	switch {
+	case len(words) == 0 || !e.use.New && (e.use.reads != 0 || e.use.Declared || e.use.Inferred):
+	case f.Type.Kind == schema.KindNull:
+	case f.Type.Kind != schema.KindText:
+		f.Form.addNulls(words)
+		f.Reason = joined(f.Reason, "null = '"+strings.Join(words, "', null = '")+"'")
+	case e.json && slices.Contains(words, emptyArray) && e.use.New:
+		f.Form.addNulls([]string{emptyArray})
+	case e.seen == 0:
+		f.Reason = fmt.Sprintf("if %q stands for no value, say null = '%s'", words[0], words[0])
+	}
+}
+
+// decideCentury keeps days of birth in the past, and tells of other short years that lie ahead.
+func (f *Finding) decideCentury() {
+	e, d := f.evidence, &f.evidence.days
+	switch {
+	case namesBirth(e.name) || e.use.birth:
+		f.Form.latest = e.now
+	case d.future > 0 && e.use.reads&asDate != 0:
+		f.note("%d of the dates, such as %q in line %d, have a year of two digits that was put into the future: 00 to 49 are 2000 to 2049", d.future, d.ahead.text, d.ahead.line)
+	}
+}
+
+func (f *Finding) note(format string, args ...any) {
+	if f.evidence.use.reads != 0 {
+		f.Notes = append(f.Notes, "column "+f.Name+": "+fmt.Sprintf(format, args...))
+	}
+}
+
+var textType = schema.Type{Kind: schema.KindText}
+
+// infer returns the type that a new name gets for the column.
+func (f *Finding) infer() (t schema.Type, reason string) {
+	e := f.evidence
+	switch {
+	case e.typed.Kind != schema.KindNull:
+		return e.typed, ""
+	case e.arrays, e.seen == 0 && slices.Equal(e.nulls, []string{emptyArray}):
+		return schema.Type{Kind: schema.KindSet}, ""
+	case e.seen == 0 && len(e.nulls) == 0:
+		return t, ""
+	case e.seen == 0 && !slices.ContainsFunc(e.nulls, mayBeValue):
+		return t, "only " + strings.Join(e.nulls, ", ")
+	case e.seen == 0 || e.quoted:
+		return textType, ""
+	case e.all&asDate != 0 && !e.days.counted:
+		return f.inferDates()
+	case e.all&asNumber != 0:
+		return f.inferNumbers()
+	case e.all&asTruth != 0 && (e.truth.plain() || e.truth.paired()):
+		return schema.Type{Kind: schema.KindBool}, ""
+	case e.all&asSet != 0 && (e.sets.json || e.sets.several || hasWord(e.name, setWords)):
+		return schema.Type{Kind: schema.KindSet}, ""
+	case e.numbers.phone.text != "":
+		return textType, "telephone numbers"
+	case e.odd.text != "":
+		return textType, fmt.Sprintf("%q in line %d", e.odd.text, e.odd.line)
+	}
+	return textType, ""
+}
+
+// mayBeValue says whether a word for no value is a text of its own too, as NA is Namibia and none is a plan.
+func mayBeValue(word string) bool {
+	certain := []string{"NULL", "null", `\N`, "n/a", "N/A", "#N/A", "NaN", "NaT", "<NA>", "undefined", emptyArray}
+	return !slices.Contains(certain, word) && !strings.HasPrefix(word, "0000-")
+}
+
+func (f *Finding) inferNumbers() (t schema.Type, reason string) {
+	e, n := f.evidence, &f.evidence.numbers
+	switch why := n.whyText(n.whole(f.Form.Mark)); {
+	case why != "":
+		return textType, why
+	case n.marks == scalar.AnyMark || e.form.Mark != 0 && n.marks&^e.form.Mark != 0:
+		return textType, "the numbers have a decimal point and a decimal comma"
+	case n.twin.text != "" && !n.negative && n.unit == "" && n.decimals[0] == 2 && !hasWord(e.name, moneyWords):
+		return textType, fmt.Sprintf("%s and %[1]s0 would be one number", n.twin.text)
+	}
+	if e.use.reads == 0 || e.use.New {
+		f.serial = e.days.serialDoubt(e)
+	}
+	if n.unit != "" {
+		reason = "in " + n.unit
+	}
+	if f.Form.Mark == scalar.Comma {
+		reason = joined(reason, "decimal comma")
+	}
+	return n.typeBy(f.Form), reason
+}
+
+func (f *Finding) inferDates() (t schema.Type, reason string) {
+	d := &f.evidence.days
+	switch {
+	case d.orders == calendar.DayFirst|calendar.MonthFirst:
+		return textType, "some dates have their day first and some their month"
+	case d.unsettled(f.Form.Order):
+		return textType, fmt.Sprintf("%q may be a date; if it is, say dates = '%s' or as it is written", d.vague.text, d.pattern(calendar.DayFirst, "YY"))
+	case f.Form.Order == 0 || d.joint == 0:
+	case d.shortYears:
+		reason = d.pattern(f.Form.Order, "YY")
 	default:
-		f.Type = schema.Type{Kind: schema.KindDecimal, Scale: uint8(max(decimals, 2))}
+		reason = d.pattern(f.Form.Order, "YYYY")
 	}
-	if f.number == nil {
-		f.number = e.days.doubt(e)
+	return f.dateType(), reason
+}
+
+func (f *Finding) dateType() schema.Type {
+	if f.evidence.days.clock {
+		return schema.Type{Kind: schema.KindTimestamp}
 	}
-	if e.unit != "" {
-		f.Reason = "in " + e.unit
-	}
-	if form.Mark == scalar.Comma {
-		f.Reason = joined(f.Reason, "decimal comma")
-	}
+	return schema.Type{Kind: schema.KindDate}
 }
 
 func joined(a, b string) string {
@@ -130,51 +293,86 @@ func joined(a, b string) string {
 	return a + ", " + b
 }
 
-func (e *Evidence) asDate(f *Finding, form *Form, may reading) {
-	f.Type.Kind = schema.KindDate
-	if e.clock {
-		f.Type.Kind = schema.KindTimestamp
-	}
-	form.Order = calendar.Order(may & asDate / asYearFirst)
+// Beside returns the type that holds the column's cells and the values of a type that is stored already.
+func (f *Finding) Beside(have schema.Type) schema.Type {
+	e, family := f.evidence, familyOf(have)
 	switch {
-	case form.Order == calendar.AnyOrder || form.Order == calendar.YearFirst:
-		form.Order = 0
-	case form.Order == calendar.DayFirst:
-		f.Reason = fmt.Sprintf("DD%cMM%cYYYY", e.joint, e.joint)
-	case form.Order == calendar.MonthFirst:
-		f.Reason = fmt.Sprintf("MM%cDD%cYYYY", e.joint, e.joint)
-	case e.unclear.line != 0:
-		form.Order = 0
-		f.date = &Doubt{
-			Column: e.name, Line: e.unclear.line, Value: e.unclear.text, Says: "may have its day or its month first",
-			Write: fmt.Sprintf("dates = 'DD%cMM%[1]cYYYY' or dates = 'MM%[1]cDD%[1]cYYYY'", e.joint),
-		}
+	case e.arrays:
+		return schema.Widen(have, schema.Type{Kind: schema.KindSet})
+	case e.typed.Kind != schema.KindNull && e.typed != textType:
+		return schema.Widen(have, e.typed)
+	case family == 0 || family == asSet:
+		return have
+	case e.all&family == 0, family == asNumber && e.numbers.whyText(have.Kind == schema.KindInt && e.numbers.whole(f.Form.Mark)) != "":
+		return textType
+	case family == asNumber:
+		return schema.Widen(have, e.numbers.typeBy(f.Form))
+	case family == asDate:
+		return schema.Widen(have, f.dateType())
 	}
+	return have
 }
 
-// asSet says how the cells would be read into a SET.
-func (e *Evidence) asSet(f *Finding, form *Form) {
-	by, doubt := e.sets.separator()
-	if form.Sets = by; doubt.line != 0 {
-		f.set = &Doubt{
-			Column: e.name, Line: doubt.line, Value: doubt.text, Says: "may be one value of a set or several",
-			Write: "sets = ',' or sets = 'whole'",
+// Shown returns what there is to remember of the column, once it is read as a type.
+func (f *Finding) Shown(t schema.Type) (shown schema.Form) {
+	e := f.evidence
+	switch familyOf(t) {
+	case 0:
+		return shown
+	case asNumber:
+		if n := &e.numbers; !f.guessed && !e.form.Canonical && (n.marks != 0 || n.open.text != "") {
+			shown.Marks = markLetters[n.marks|f.Form.Mark]
+		}
+	case asDate:
+		shown.Orders = orderLetters[(e.days.orders|f.Form.Order)&^calendar.YearFirst]
+	case asSet:
+		if by := f.Form.Sets; by == wholeCell {
+			shown.Separators = "w"
+		} else if by != 0 {
+			shown.Separators = string(by)
+		}
+	case asTruth:
+		if e.truth.paired() {
+			shown.Words = e.truth.words
 		}
 	}
+	for word := range strings.SplitSeq(f.Form.nulls, "\n") {
+		if !strings.ContainsAny(word, "0123456789") || typing.MeansNoValue(word) { // -1 may be a value in the next file
+			shown.Nulls += word + "\n"
+		}
+	}
+	return schema.Form{}.With(shown)
 }
 
-func (e *Evidence) reason() string {
-	switch e.why {
-	case whyZeros:
-		return "leading zeros"
-	case whyPhone:
-		return "telephone numbers"
-	case whyLong:
-		return "long ids"
-	case whyUnits:
-		return fmt.Sprintf("%q in line %d has another unit", e.last.text, e.last.line)
-	case whyMixed:
-		return fmt.Sprintf("%q in line %d", e.last.text, e.last.line)
+// The forms as schema.Form writes them.
+var (
+	markLetters  = map[scalar.Mark]string{scalar.Point: ".", scalar.Comma: ",", scalar.AnyMark: ",."}
+	orderLetters = map[calendar.Order]string{calendar.DayFirst: "d", calendar.MonthFirst: "m", calendar.DayFirst | calendar.MonthFirst: "dm"}
+)
+
+func marksOf(letters string) scalar.Mark     { return keyOf(markLetters, letters) }
+func ordersOf(letters string) calendar.Order { return keyOf(orderLetters, letters) }
+
+func keyOf[K comparable](m map[K]string, value string) (none K) {
+	for k, v := range m {
+		if v == value {
+			return k
+		}
 	}
-	return ""
+	return none
+}
+
+// Contradicts returns what the column shows now against how some of its cells were read by an earlier finding, or nil.
+func (f *Finding) Contradicts(before *Finding) *Doubt {
+	e, leans := f.evidence, before.leans&f.evidence.use.reads
+	const says = " than the rows behind it show"
+	switch {
+	case leans&asNumber != 0 && f.Form.Mark != before.Form.Mark:
+		return e.doubt(e.numbers.open, "was read with another decimal mark"+says, "decimal = '.' or decimal = ','")
+	case leans&asDate != 0 && f.Form.Order != before.Form.Order:
+		return e.doubt(e.days.open, "was read with another order of day and month"+says, "dates = 'DD/MM/YYYY' or dates = 'MM/DD/YYYY'")
+	case leans&asSet != 0 && f.Form.Sets != before.Form.Sets:
+		return e.sets.doubt(e)
+	}
+	return nil
 }

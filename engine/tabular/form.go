@@ -17,25 +17,30 @@ type Form struct {
 	Sets  byte              // between the values of a SET; 0: what the cells show
 
 	Canonical bool // numbers have a decimal point, whatever else could be made of 1.234: so a workbook's cells are read
+
+	decided  bool   // by Evidence; else Convert looks at the column first
+	nulls    string // texts that stand for no value in all but a TEXT, each between two line breaks
+	percent  bool   // the column's name has the unit, so 12% is 12
+	latest   int64  // ms; a year of two digits that would name a later day is of the century before. 0: no such rule
+	inferred bool   // of a type that widens: an empty array of JSON is no text
+	faithful bool   // of a type that cannot widen any more: 00501 is refused and not read as 501
 }
 
-// of returns the form of a column of that name: "Created date (UTC)" says of which zone its times are.
+// wholeCell is the separator of sets whose cells hold one value each.
+const wholeCell = 0xff
+
+// of returns the form of a column of that name.
 func (f *Form) of(name string) *Form {
-	if f != nil && f.Zone != nil {
+	zone := zoneInName(name)
+	if zone == nil || f != nil && f.Zone != nil {
 		return f
 	}
-	name = strings.ToLower(name)
-	for _, end := range []string{"(utc)", " utc", "_utc", "(gmt)"} {
-		if strings.HasSuffix(name, end) {
-			out := Form{}
-			if f != nil {
-				out = *f
-			}
-			out.Zone = calendar.UTC
-			return &out
-		}
+	out := Form{}
+	if f != nil {
+		out = *f
 	}
-	return f
+	out.Zone = zone
+	return &out
 }
 
 // form returns the form that the dialect gives to all columns, nil if it says nothing of it.
@@ -47,8 +52,67 @@ func (d *Dialect) form() *Form {
 	case ',':
 		f.Mark = scalar.Comma
 	}
+	f.addNulls(d.Nulls)
 	if f == (Form{}) {
 		return nil
 	}
 	return &f
+}
+
+func (f *Form) addNulls(words []string) {
+	for _, word := range words {
+		if word != "" && !strings.Contains(word, "\n") && !f.IsNull(word) {
+			f.nulls = strings.TrimSuffix(f.nulls, "\n") + "\n" + word + "\n"
+		}
+	}
+}
+
+// IsNull says whether a text stands for no value.
+func (f *Form) IsNull(text string) bool {
+	if f == nil || f.nulls == "" {
+		return false
+	}
+	text = strings.Trim(text, " ")
+	for word := range strings.SplitSeq(f.nulls[1:len(f.nulls)-1], "\n") {
+		if word == text {
+			return true
+		}
+	}
+	return false
+}
+
+// Joined returns the form of a text that is made of the cells of several columns: what they agree on. Rewritten says that
+// the text may have other marks than they have.
+func Joined(forms []*Form, rewritten bool) *Form {
+	out := &Form{decided: true}
+	var zones, separators int
+	for _, f := range forms {
+		if f == nil {
+			continue
+		}
+		out.Mark, out.Order, out.latest = out.Mark|f.Mark, out.Order|f.Order, max(out.latest, f.latest)
+		out.percent, out.Canonical = out.percent || f.percent, out.Canonical || f.Canonical
+		if f.Dates != nil {
+			out.Dates = f.Dates
+		}
+		if f.Zone != nil && (out.Zone == nil || out.Zone.Name() != f.Zone.Name()) {
+			out.Zone, zones = f.Zone, zones+1
+		}
+		if f.Sets != 0 && f.Sets != out.Sets {
+			out.Sets, separators = f.Sets, separators+1
+		}
+	}
+	if out.Mark == scalar.AnyMark {
+		out.Mark = 0
+	}
+	if zones > 1 {
+		out.Zone = nil
+	}
+	if separators > 1 {
+		out.Sets = 0
+	}
+	if rewritten {
+		out.Mark, out.Canonical = 0, true
+	}
+	return out
 }

@@ -109,11 +109,11 @@ func setText(a *array.List, row int) string {
 	for j := from; j < to; j++ {
 		elems = append(elems, a.ListValues().(*array.String).Value(int(j)))
 	}
-	return asSet(elems)
+	return setOf(elems)
 }
 
-// asSet renders a set: order and repetition do not matter.
-func asSet(elems []string) string { return fmt.Sprintf("%q", scalar.NewSet(elems).Set) }
+// setOf renders a set: order and repetition do not matter.
+func setOf(elems []string) string { return fmt.Sprintf("%q", scalar.NewSet(elems).Set) }
 
 // columnCells renders a converted column.
 func columnCells(t *testing.T, c *change.Column, rows int) []string {
@@ -130,7 +130,7 @@ func columnCells(t *testing.T, c *change.Column, rows int) []string {
 			for j := range c.SetLen(i) {
 				elems = append(elems, string(c.SetElem(i, j)))
 			}
-			out = append(out, asSet(elems))
+			out = append(out, setOf(elems))
 		default:
 			out = append(out, changeText(c, i))
 		}

@@ -1,57 +1,56 @@
 package tabular
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/zeebo/xxh3"
 )
 
-// setEvidence tells what separates the values of a SET in the cells of a CSV column. Arrays separate theirs themselves,
-// and next to them no other cell is taken apart, for so Muster writes its own files. Semicolons, bars and line breaks
-// separate wherever they occur. A comma may belong to a value (Berlin, Germany): it separates if some value also stands
-// alone in a cell, or at the beginning of one and behind a comma in another.
+// setEvidence tells what separates the values of a SET in the cells of a column. Arrays separate theirs themselves. A
+// semicolon, a bar or a line break separates if the column has no other of these and no comma. A comma may belong to a
+// value (Berlin, Germany): it separates if some value also stands alone in a cell, or at the beginning of one and behind a
+// comma in another.
 type setEvidence struct {
-	cells  int // that were looked at
-	arrays bool
-	other  byte             // ';', '|' or a line break, whichever came first
-	comma  cell1            // the first cell that holds one
-	places map[uint64]place // of the values, by hash
-	proven bool             // commas separate
+	json    bool // some cell is an array as JSON and Python write them
+	several bool // some array of another kind has more than one value
+
+	holds  [len(separators)]cell1 // the first cell with each separator
+	places map[uint64]place       // of the values, by hash
+	proven bool                   // commas separate
 }
 
-// setCells is the number of cells that tell how a column's sets are written.
-const setCells = 1024
+// separators are the characters that may stand between the values of a set.
+const separators = ",;|\n"
 
-func (s *setEvidence) open() bool { return s.cells < setCells }
+// maxPlaces bounds the different values that are kept to prove a comma. Where they do not, the statement asks.
+const maxPlaces = 1 << 18
 
-func (s *setEvidence) cell(text string, line int64) {
-	s.cells++
-	if text[0] == '[' && readArray(text, func(string) {}) {
-		s.arrays = true
-		return
+// cell takes in a cell and says whether it is an array. Separators are looked for if the column is read as a SET.
+func (s *setEvidence) cell(text string, read bool, line int64) bool {
+	values := 0
+	switch arrayOf(text, func(string) { values++ }) {
+	case jsonStyle:
+		s.json = true
+		return true
+	case bareStyle, quotedStyle:
+		s.several = s.several || values > 1
+		return true
 	}
-	if i := strings.IndexAny(text, ";|\n"); i >= 0 && s.other == 0 {
-		s.other = text[i]
+	if !read {
+		return false
 	}
-	if s.proven || s.other != 0 || quotedList(text) {
-		return
+	if strings.ContainsAny(text, separators) {
+		for i := range s.holds {
+			if indexSeparator(text, separators[i]) >= 0 {
+				s.holds[i].keep(text, line)
+			}
+		}
 	}
-	if s.places == nil {
-		s.places = map[uint64]place{}
+	if !s.proven {
+		s.prove(text)
 	}
-	first, rest, more := strings.Cut(text, ",")
-	if !more {
-		s.note(first, alone)
-		return
-	}
-	if s.note(first, leading); s.comma.line == 0 {
-		s.comma = keep(text, line)
-	}
-	for more {
-		var value string
-		value, rest, more = strings.Cut(rest, ",")
-		s.note(value, behind)
-	}
+	return false
 }
 
 // place is a set of places at which a value stands in its cell.
@@ -63,25 +62,76 @@ const (
 	behind
 )
 
+func (s *setEvidence) prove(text string) {
+	first, rest, more := strings.Cut(text, ",")
+	if !more {
+		s.note(first, alone)
+		return
+	}
+	s.note(first, leading)
+	for value := range strings.SplitSeq(rest, ",") {
+		s.note(value, behind)
+	}
+}
+
 // note adds a value; one that stands in two places proves that commas separate.
 func (s *setEvidence) note(value string, at place) {
 	if value = strings.TrimSpace(value); value == "" {
 		return
 	}
+	if s.places == nil {
+		s.places = map[uint64]place{}
+	}
 	h := xxh3.HashString(value)
-	s.proven = s.proven || s.places[h]&^at != 0
-	s.places[h] |= at
+	was := s.places[h]
+	s.proven = s.proven || was&^at != 0
+	if was&at == 0 && len(s.places) < maxPlaces {
+		s.places[h] = was | at
+	}
 }
 
-// separator returns what separates the values, 0 if nothing does. doubt is the first cell of which that cannot be told.
-func (s *setEvidence) separator() (by byte, doubt cell1) {
-	switch {
-	case s.arrays:
-		return wholeCell, cell1{}
-	case s.other != 0:
-		return s.other, cell1{}
-	case s.proven:
-		return ',', cell1{}
+// held returns the separators that the cells hold.
+func (s *setEvidence) held() (out string) {
+	for i := range s.holds {
+		if s.holds[i].text != "" {
+			out += separators[i : i+1]
+		}
 	}
-	return 0, s.comma
+	return out
+}
+
+// separator returns what separates the values: what the cells show, else the known one if it leaves no doubt. It is 0 if
+// nothing does, or if that cannot be told.
+func (s *setEvidence) separator(known byte) byte {
+	held := s.held()
+	switch {
+	case len(held) == 1 && (held != "," || s.proven):
+		return held[0]
+	case s.proven && known != ',':
+		return 0
+	case known == wholeCell && held == ",", strings.IndexByte(held, known) >= 0:
+		return known
+	}
+	return 0
+}
+
+// doubt asks what separates the values, if a cell holds a separator.
+func (s *setEvidence) doubt(e *Evidence) *Doubt {
+	held := s.held()
+	if held == "" {
+		return nil
+	}
+	last := s.holds[strings.IndexByte(separators, held[len(held)-1])]
+	if len(held) == 1 {
+		return e.doubt(last, "may be one value of a set or several", setOptions(held))
+	}
+	return e.doubt(last, fmt.Sprintf("may be one value of a set or several, for the column has both %q and %q", held[0], held[len(held)-1]), setOptions(held))
+}
+
+// setOptions lists the options that say which of some separators counts.
+func setOptions(held string) (out string) {
+	for _, c := range []byte(held) {
+		out += fmt.Sprintf("sets = '%s' or ", strings.ReplaceAll(string(c), "\n", `\n`))
+	}
+	return out + "sets = 'whole'"
 }

@@ -2,75 +2,157 @@ package tabular
 
 import (
 	"encoding/json"
-	"fmt"
+	"html"
 	"strings"
 
 	"github.com/musterdb/muster/engine/scalar"
-	"github.com/musterdb/muster/storage/change"
 )
 
-func (cv *converter) textToSet(text string) (change.Op, error) {
-	elems, err := cv.setValues(text)
-	if err == nil {
-		err = scalar.CheckSet(elems)
-	}
-	if err != nil {
-		return change.OpSkip, err
-	}
-	cv.putSet(elems)
-	return change.OpSet, nil
-}
+// emptyArray is the empty set, and in a column of another type a word for no value.
+const emptyArray = "[]"
 
-// setValues returns the values that one cell holds: those of an array, else what the column's separator separates, else
-// the text itself.
-func (cv *converter) setValues(text string) ([]string, error) {
-	var elems []string
-	if readArray(text, func(value string) { elems = append(elems, strings.Clone(value)) }) {
-		return elems, nil
+// set returns the values that one cell holds: those of an array, else what the column's separator separates, else the
+// text itself.
+func (f *Form) set(text string) (values []string, err error) {
+	style := arrayOf(text, func(value string) { values = append(values, value) })
+	if style != noArray && (style != bareStyle || f.Sets != wholeCell) {
+		return values, scalar.CheckSet(values)
 	}
-	if quotedList(text) {
-		cut := text + ","
-		for cut != "" {
-			n, _ := quotedItem(cut, func(value string) { elems = append(elems, value) })
-			cut = strings.TrimLeft(cut[n+1:], arrayBlanks)
-		}
-		return elems, nil
-	}
-	if cv.form.Sets == 0 && cv.in.Kinds == nil && cv.in.Untyped && strings.ContainsAny(text, ",;|\n") {
-		cv.learn()
-	}
-	switch {
-	case cv.unsure != nil && strings.Contains(text, ","):
-		return nil, fmt.Errorf("%s may be one value or several; say %s", scalar.Quote(text), cv.unsure.Write)
-	case cv.form.Sets == 0, cv.form.Sets == wholeCell:
-		return []string{text}, nil
-	}
-	for _, part := range strings.Split(text, string(cv.form.Sets)) {
-		if part = strings.TrimSpace(part); part != "" {
-			elems = append(elems, part)
+	if f.Sets == 0 {
+		if held := heldSeparators(text); held != "" {
+			return nil, twoReadings(scalar.Quote(text) + " may be one value or several; say " + setOptions(held))
 		}
 	}
-	return elems, nil
+	for values = values[:0]; text != ""; {
+		value := text
+		if i := indexSeparator(text, f.Sets); i >= 0 {
+			value, text = text[:i], text[i+1:]
+		} else {
+			text = ""
+		}
+		if value = strings.TrimSpace(value); value != "" {
+			values = append(values, value)
+		}
+	}
+	return values, scalar.CheckSet(values)
 }
 
-// wholeCell is the separator of sets whose cells hold one value each.
-const wholeCell = 0xff
+func heldSeparators(text string) (held string) {
+	for _, c := range []byte(separators) {
+		if indexSeparator(text, c) >= 0 {
+			held += string(c)
+		}
+	}
+	return held
+}
 
-// quotedList says whether a text is of values in quotes, as Mailchimp writes tags: "VIP","Newsletter".
-func quotedList(text string) bool {
-	if text == "" || text[0] != '"' {
+// indexSeparator returns the place of the first separator in a text, or -1. The semicolon that ends &amp; or &#39; is none.
+func indexSeparator(text string, separator byte) int {
+	for at := 0; separator != 0; at++ {
+		i := strings.IndexByte(text[at:], separator)
+		if i < 0 {
+			break
+		}
+		if at += i; separator != ';' || !endsEntity(text[:at]) {
+			return at
+		}
+	}
+	return -1
+}
+
+func endsEntity(text string) bool {
+	const longestEntity = len("&#x1F600")
+	text = text[max(0, len(text)-longestEntity):]
+	i := strings.LastIndexByte(text, '&')
+	return i >= 0 && len(html.UnescapeString(text[i:]+";")) < len(text)-i && !strings.Contains(text[i:], ";")
+}
+
+// arrayStyle is a way to write several values in one cell.
+type arrayStyle uint8
+
+const (
+	noArray     arrayStyle = iota
+	jsonStyle              // ["a","b"], ['a', 'b'] and [101, 102]
+	bareStyle              // {a,"b c"} as PostgreSQL writes arrays, and [a, b] as DuckDB and Java do
+	quotedStyle            // "a","b" as Mailchimp writes tags
+)
+
+// arrayOf says how a text is an array, if it is one, and then calls value with its values.
+func arrayOf(text string, value func(string)) arrayStyle {
+	if c := text[0]; c != '[' && c != '{' && c != '"' {
+		return noArray
+	}
+	var memory [16]string
+	values := memory[:0]
+	keep := func(v string) { values = append(values, v) }
+	style := jsonStyle
+	if !readArray(text, keep) {
+		if values, style = values[:0], bareStyle; !readBareArray(text, keep) {
+			if values, style = values[:0], quotedStyle; !readQuotedList(text, keep) {
+				return noArray
+			}
+		}
+	}
+	for _, v := range values {
+		value(v)
+	}
+	return style
+}
+
+// readBareArray reads an array whose values have quotes only where they need them. NULL without quotes is no value.
+func readBareArray(text string, value func(string)) bool {
+	if n := len(text); n < 2 || (text[0] != '{' || text[n-1] != '}') && (text[0] != '[' || text[n-1] != ']') {
 		return false
 	}
-	for s := text; ; {
-		n, ok := quotedItem(s, func(string) {})
+	quote := byte('"')
+	if text[0] == '[' {
+		quote = '\''
+	}
+	for s := strings.Trim(text[1:len(text)-1], arrayBlanks); s != ""; {
+		item, rest, ok := bareItem(s, quote)
 		if !ok {
+			return false
+		}
+		if s[0] == quote || item != "NULL" && item != "null" {
+			value(item)
+		}
+		if rest = strings.TrimLeft(rest, arrayBlanks); rest != "" && (rest[0] != ',' || len(rest) == 1) {
+			return false
+		}
+		s = strings.TrimLeft(strings.TrimPrefix(rest, ","), arrayBlanks)
+	}
+	return true
+}
+
+// bareItem reads the first value of such an array. Within quotes a backslash stands before a quote or another backslash.
+func bareItem(s string, quote byte) (item, rest string, ok bool) {
+	if s[0] != quote {
+		item, _, _ = strings.Cut(s, ",")
+		rest, item = s[len(item):], strings.TrimRight(item, arrayBlanks)
+		return item, rest, item != "" && !strings.ContainsAny(item, `{}[]"`)
+	}
+	var plain []byte
+	for n := 1; n < len(s); n++ {
+		if s[n] == quote {
+			return string(plain), s[n+1:], true
+		}
+		if s[n] == '\\' && n+1 < len(s) {
+			n++
+		}
+		plain = append(plain, s[n])
+	}
+	return "", "", false
+}
+
+// readQuotedList reads values in quotes with commas between them.
+func readQuotedList(s string, value func(string)) bool {
+	for {
+		n, ok := quotedItem(s, value)
+		if !ok || n < len(s) && s[n] != ',' {
 			return false
 		}
 		if n == len(s) {
 			return true
-		}
-		if s[n] != ',' {
-			return false
 		}
 		s = strings.TrimLeft(s[n+1:], arrayBlanks)
 	}

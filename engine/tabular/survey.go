@@ -1,38 +1,76 @@
 package tabular
 
 import (
-	"github.com/musterdb/muster/engine/scalar"
-	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/storage/schema"
 )
 
-// SurveyRows is how many rows of a file tell the types of its columns. A question that they leave open, such as which of
-// 01/02/2024 is the day, is worth the rest of the file.
+// SurveyRows is how many rows of a file [Survey.Enough] takes for enough. COPY does not stop there: it surveys all of them.
 const SurveyRows = 32 * BatchRows
 
-// Survey collects the evidence of all columns of a file.
+// Survey collects the evidence of all columns of a file. The zero Survey knows neither options nor a clock.
 type Survey struct {
-	columns []Evidence
+	Dialect   Dialect // for columns that have types; the others bring their Form
+	Delimiter byte    // between the fields of a CSV
+	Now       int64   // ms; it tells which years of two digits lie ahead
+
+	columns []*Evidence
 	rows    int64
+}
+
+// Use says what a column is read for. The zero Use asks for the type of a new name.
+type Use struct {
+	Known    schema.Form // what is remembered of the names that it goes to
+	New      bool        // one of these is made for the column, whose words for no value are then null
+	Inferred bool        // the type of one of them widens
+	Faithful bool        // it should widen and cannot: a number that would lose its spelling is refused
+	Declared bool        // no type is asked of the column, only its form
+
+	reads family
+	fine  bool // it is read as a type with three decimals or more
+	birth bool
+}
+
+// As adds that the column is read as a type for a name.
+func (u *Use) As(t schema.Type, name string) {
+	u.reads |= familyOf(t)
+	u.fine = u.fine || t.Kind == schema.KindFloat || t.Scale >= 3
+	u.birth = u.birth || namesBirth(name)
+}
+
+// Expect says what the columns are read for, by their places. Told before their cells are added, it keeps the evidence for
+// a type from ending at the first cell that does not fit.
+func (s *Survey) Expect(uses []Use) {
+	for i, u := range uses {
+		s.column(i).use = u
+	}
+}
+
+func (s *Survey) column(i int) *Evidence {
+	for len(s.columns) <= i {
+		e := &Evidence{now: s.Now}
+		if f := s.Dialect.form(); f != nil {
+			e.form = *f
+		}
+		s.columns = append(s.columns, e)
+	}
+	return s.columns[i]
 }
 
 // Add takes in a batch.
 func (s *Survey) Add(b *Batch) {
-	for len(s.columns) < len(b.Columns) {
-		s.columns = append(s.columns, Evidence{})
-	}
 	for i := range b.Columns {
-		s.columns[i].Add(b, &b.Columns[i])
+		s.column(i).Add(b, &b.Columns[i])
 	}
 	s.rows += int64(b.Source)
 }
 
-// Enough says whether more rows are not worth reading: the types are known well enough, and nothing must be asked.
+// Enough says whether the types are known well enough for a first look, and nothing must be asked.
 func (s *Survey) Enough() bool {
 	if s.rows < SurveyRows {
 		return false
 	}
 	for _, f := range s.Findings() {
-		if f.number != nil || f.date != nil {
+		if f.Doubt(f.Type) != nil {
 			return false
 		}
 	}
@@ -42,22 +80,20 @@ func (s *Survey) Enough() bool {
 // Findings returns what the columns show, in their order in the file. A file is written by one program in one way: what
 // one column leaves open, the others decide if they agree.
 func (s *Survey) Findings() []Finding {
-	out := make([]Finding, len(s.columns))
-	var marks scalar.Mark
-	var orders calendar.Order
-	for i := range s.columns {
-		if out[i] = s.columns[i].Finding(); out[i].Form != nil {
-			marks |= out[i].Form.Mark
-			orders |= out[i].Form.Order
+	file := habits{commas: s.Delimiter == ','}
+	for _, e := range s.columns {
+		is := e.all | e.use.reads
+		if n := &e.numbers; is&asNumber != 0 && (e.use.reads&asNumber != 0 || n.zeros.text == "" && n.twin.text == "") {
+			file.marks |= n.marks
+		}
+		if is&asDate != 0 && (e.use.reads&asDate != 0 || !e.days.unsettled(e.days.orders)) {
+			file.orders |= e.days.orders
 		}
 	}
-	for i := range out {
-		f, e := &out[i], &s.columns[i]
-		switch {
-		case f.number != nil && (marks == scalar.Point || marks == scalar.Comma):
-			*f = e.findingBy(Form{Mark: marks})
-		case f.date != nil && (orders == calendar.DayFirst || orders == calendar.MonthFirst):
-			*f = e.findingBy(Form{Order: orders})
+	out := make([]Finding, 0, len(s.columns))
+	for _, e := range s.columns {
+		if e.begun {
+			out = append(out, e.findingIn(file))
 		}
 	}
 	return out
@@ -67,22 +103,15 @@ func (s *Survey) Findings() []Finding {
 func (r *Reader) Learn(findings []Finding) {
 	r.forms = map[string]*Form{}
 	for i := range findings {
-		if f := &findings[i]; f.Form != nil {
-			r.forms[f.Name] = f.Form
-		}
+		r.forms[findings[i].Name] = findings[i].Form
 	}
 }
 
 // form gives the columns of a batch the forms that were learnt.
 func (r *Reader) form() {
-	if len(r.forms) == 0 {
-		return
-	}
-	for i := range r.batch.Columns {
-		if c := &r.batch.Columns[i]; c.Untyped {
-			if f := r.forms[c.Name]; f != nil {
-				c.Form = f
-			}
+	for i := 0; len(r.forms) > 0 && i < len(r.batch.Columns); i++ {
+		if c := &r.batch.Columns[i]; r.forms[c.Name] != nil {
+			c.Form = r.forms[c.Name]
 		}
 	}
 }

@@ -4,91 +4,170 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
+	"github.com/musterdb/muster/engine/exact"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/calendar"
-	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/query/typing"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // A text that is no value as Muster writes it may be one as people, spreadsheets and shops do: 95,30 · $1,234.50 ·
 // 19.07.2026 9:05. It is read by the form of its column, and without one if it has a single reading.
 
-// learn looks at the whole column when a cell is met that is not written as Muster writes it: what the other cells show
-// decides how all are read, those before it too.
-func (cv *converter) learn() {
-	if cv.learnt || !cv.in.Untyped {
-		return
+// ErrTwoReadings is wrapped by the error of a text that has two values, of which the form does not choose one.
+var ErrTwoReadings = errors.New("two readings")
+
+type twoReadings string
+
+func (e twoReadings) Error() string { return string(e) }
+func (twoReadings) Unwrap() error   { return ErrTwoReadings }
+
+// Read returns a cell's text as a value of a type, null if it stands for none. A DECIMAL may have plan.AnyScale. Times
+// without a zone are of the form's, else of zone. Json says that the cell is a number of JSON.
+func (f *Form) Read(text string, json bool, t schema.Type, zone *calendar.Zone) (scalar.Value, error) {
+	family := familyOf(t)
+	if family == 0 {
+		return scalar.Cast(scalar.Text(text), t, zone)
 	}
-	cv.learnt = true
-	e := Evidence{known: true}
-	e.add(cv.in, cv.rows, nil)
-	f := e.Finding()
-	if cv.form.Sets == 0 {
-		cv.unsure = f.set
+	if text = strings.Trim(text, " "); text == "" || f.isNullIn(text, t) {
+		return scalar.Value{}, nil
 	}
-	if f.Form == nil {
-		return
+	v, err := schema.Value{Kind: t.Kind, Scale: t.Scale}, error(nil)
+	switch {
+	case family == asSet:
+		values, err := f.set(text)
+		return scalar.NewSet(values), err
+	case t.Kind == schema.KindFloat:
+		v.F, err = f.float(text, json)
+	case t.Scale > schema.MaxScale:
+		x, err := f.number(text, json)
+		return scalar.Number(x), err
+	default:
+		v.I, err = f.word(text, json, t, zone)
 	}
-	if cv.form.Mark == 0 && f.Form.Mark == scalar.Comma {
-		cv.form.Mark, cv.again = scalar.Comma, true
-	}
-	if cv.form.Order == 0 {
-		cv.form.Order = f.Form.Order
-	}
-	if cv.form.Sets == 0 {
-		cv.form.Sets = f.Form.Sets
-	}
+	return scalar.Of(v), err
 }
 
-// restart forgets the cells that were converted so far.
-func (cv *converter) restart() {
-	cv.again, cv.errs = false, nil
-	cv.out = change.Column{ID: cv.out.ID, Type: cv.out.Type}
+// isNullIn says whether a text stands for no value of a type. For a SET an empty array is a value.
+func (f *Form) isNullIn(text string, t schema.Type) bool {
+	return f.nulls != "" && f.IsNull(text) && (t.Kind != schema.KindSet || text != emptyArray)
 }
 
-// fixed reads an INT or a DECIMAL.
-func (cv *converter) fixed(text string, scale uint8) (int64, error) {
-	if cv.form.Mark == scalar.Comma {
-		return scalar.ReadFixed(cv.number(text), scale, scalar.Comma)
+// word reads a value of one of the types that are stored as 64 bits.
+func (f *Form) word(text string, json bool, t schema.Type, zone *calendar.Zone) (int64, error) {
+	switch t.Kind {
+	case schema.KindInt, schema.KindDecimal:
+		return f.fixed(text, json, t.Scale)
+	case schema.KindTimestamp:
+		return f.instant(text, f.zoneOr(zone))
+	case schema.KindDate:
+		return f.day(text, f.zoneOr(zone))
+	case schema.KindBool:
+		b, err := scalar.ParseBool(text)
+		return int64(scalar.Truth(b)), orNull(text, err)
 	}
-	v, err := scalar.ParseFixed(text, scale)
-	if err == nil {
-		return v, nil
-	}
-	if _, wrong := scalar.ParseNumber(text); wrong == nil { // a number, which does not fit
-		return 0, err
-	}
-	cv.learn()
-	v, err = scalar.ReadFixed(cv.number(text), scale, cv.form.Mark)
-	return v, orNull(text, err)
+	return 0, fmt.Errorf("no text is a %s", t)
 }
 
-// noValue are texts that programs write where there is no value.
-var noValue = []string{"n/a", "na", "nan", "null", "none", "nil", "-", "--", "?", "#n/a", `\n`, "unknown", "(null)", "(blank)"}
+func (f *Form) zoneOr(base *calendar.Zone) *calendar.Zone {
+	if f != nil && f.Zone != nil {
+		return f.Zone
+	}
+	return base
+}
 
-// orNull adds to an error about such a text how to say what it means.
+// orNull adds to an error about a word for no value how to say what it means.
 func orNull(text string, err error) error {
-	if err == nil || !slices.ContainsFunc(noValue, func(s string) bool { return strings.EqualFold(s, strings.TrimSpace(text)) }) {
+	if err == nil || !typing.MeansNoValue(text) {
 		return err
 	}
 	return fmt.Errorf("%w; if it stands for no value, say null = '%s'", err, strings.TrimSpace(text))
 }
 
-// float reads a FLOAT.
-func (cv *converter) float(text string) (change.Op, error) {
-	f, err := 0.0, error(nil)
-	if cv.form.Mark != scalar.Comma {
-		f, err = scalar.ParseFloat(text)
+// byPoint says whether a text has the value that Muster's own parser gives it, if that reads it at all.
+func (f *Form) byPoint(text string, json bool) bool {
+	return json || !f.faithful && (f.Mark == scalar.Point || f.Mark == 0 && (f.Canonical || !mayBeThousands(text)))
+}
+
+// fixed reads an INT or a DECIMAL.
+func (f *Form) fixed(text string, json bool, scale uint8) (int64, error) {
+	if scale == 0 && !json && len(text) > 5 && text[len(text)-3] == '+' && rounded(text) {
+		return 0, fmt.Errorf("%s is a long number as a spreadsheet shows it, without its last digits; export the column as text", scalar.Quote(text))
 	}
-	if err != nil || cv.form.Mark == scalar.Comma {
-		cv.learn()
-		f, err = scalar.ReadFloat(cv.number(text), cv.form.Mark)
+	if f.byPoint(text, json) {
+		if v, err := scalar.ParseFixed(text, scale); err == nil {
+			return v, nil
+		}
 	}
+	x, err := f.number(text, json)
 	if err != nil {
-		return change.OpSkip, orNull(text, err)
+		return 0, err
 	}
-	return cv.putFloat(f)
+	if v, ok := x.Fits(scale); ok {
+		return v, nil
+	}
+	if f.byPoint(text, json) {
+		return scalar.ReadFixed(f.digits(text), scale, scalar.Point) // for its words
+	}
+	return scalar.ReadFixed(f.digits(text), scale, f.Mark)
+}
+
+// rounded says whether a text such as 6.20123E+12 has fewer digits than its number: spreadsheets write so from 12 digits on.
+func rounded(text string) bool {
+	exponent, err := strconv.Atoi(text[len(text)-2:])
+	return err == nil && exponent >= 11 && text[len(text)-4] == 'E' && len(text)-len("1.E+12") < exponent
+}
+
+// number reads a number exactly.
+func (f *Form) number(text string, json bool) (exact.Number, error) {
+	mark := f.Mark
+	if f.byPoint(text, json) {
+		if short, ok := typing.Shortened(text); ok {
+			text = short
+		}
+		if x, err := exact.Parse(text); err == nil {
+			return x, nil
+		}
+	} else if f.faithful {
+		if why := lostAsNumber(text); why != "" {
+			return exact.Number{}, fmt.Errorf("%s is no plain number (%s)", scalar.Quote(text), why)
+		}
+	}
+	if mark == 0 {
+		mark = scalar.AnyMark
+	}
+	x, err := scalar.ReadNumber(f.digits(text), mark)
+	if err == nil {
+		return x, nil
+	}
+	_, says := scalar.ReadFloat(f.digits(text), mark)
+	if errors.Is(err, scalar.ErrMark) {
+		return x, twoReadings(says.Error())
+	}
+	return x, orNull(text, says)
+}
+
+// lostAsNumber says what a text would lose as a number.
+func lostAsNumber(text string) string {
+	var n numberEvidence
+	if !n.cell(text, false, 0) {
+		return ""
+	}
+	return n.whyText(false)
+}
+
+// float reads a FLOAT, with all digits that were written.
+func (f *Form) float(text string, json bool) (float64, error) {
+	if f.byPoint(text, json) {
+		if x, err := scalar.ParseFloat(text); err == nil {
+			return x, nil
+		}
+	}
+	x, err := f.number(text, json)
+	return x.Float64(), err
 }
 
 // narrow returns a text with the wide digits and marks of East Asian keyboards as usual ones.
@@ -104,82 +183,164 @@ func narrow(text string) string {
 	}, text)
 }
 
-// number returns the text of a number. 12% is 0.12, but 12 where the column is called discount_percent: its name has the
-// unit already.
-func (cv *converter) number(text string) string {
+// digits returns the text of a number. 12% is 0.12, but 12 where the column is called discount_percent.
+func (f *Form) digits(text string) string {
 	text = narrow(text)
-	if cut, ok := strings.CutSuffix(strings.TrimSpace(text), "%"); ok && namesPercent(cv.in.Name) {
+	if cut, ok := strings.CutSuffix(strings.TrimSpace(text), "%"); ok && f.percent {
 		return cut
 	}
 	return text
 }
 
-func namesPercent(name string) bool {
-	name = strings.ToLower(name)
-	return strings.Contains(name, "percent") || strings.Contains(name, "%") || strings.HasSuffix(name, "pct")
-}
-
 // day reads a DATE.
-func (cv *converter) day(text string) (int64, error) {
-	if cv.form.Dates != nil {
-		if day, err := cv.form.Dates.Day(text); err == nil {
-			return day, nil
+func (f *Form) day(text string, zone *calendar.Zone) (int64, error) {
+	if f.Dates != nil {
+		if day, err := f.Dates.Day(text); err == nil {
+			return f.past(text, day), nil
 		}
 	}
-	day, err := scalar.ParseDay(text, cv.zone)
+	day, err := scalar.ParseDay(text, zone)
 	if err == nil {
 		return day, nil
 	}
-	cv.learn()
-	day, written := calendar.ReadDay(text, cv.order())
-	return day, cv.dateError(text, err, written)
+	if at, ok := sinceEpoch(text); ok && f.Dates == nil {
+		if at%calendar.Day == 0 {
+			return at / calendar.Day, nil
+		}
+		return 0, fmt.Errorf("%s is %s: it has a time of day, which a DATE does not", scalar.Quote(text), calendar.FormatTimestamp(at))
+	}
+	day, written := calendar.ReadDay(text, f.order())
+	return f.past(text, day), f.dateError(text, err, written)
 }
 
 // instant reads a TIMESTAMP.
-func (cv *converter) instant(text string) (int64, error) {
-	if cv.form.Dates != nil {
-		if at, _, err := cv.form.Dates.Parse(text, cv.zone); err == nil {
+func (f *Form) instant(text string, zone *calendar.Zone) (int64, error) {
+	if f.Dates != nil {
+		if at, _, err := f.Dates.Parse(text, zone); err == nil {
+			return f.pastInstant(text, at, zone), nil
+		}
+	}
+	if !yearFirst(text) && (f.Dates == nil || !f.Dates.Counts()) {
+		if at, ok := sinceEpoch(text); ok {
 			return at, nil
 		}
 	}
-	at, err := scalar.ParseInstant(text, cv.zone)
+	at, err := scalar.ParseInstant(text, zone)
 	if err == nil {
 		return at, nil
 	}
-	cv.learn()
-	at, _, written := cv.zone.ReadInstant(text, cv.order())
-	return at, cv.dateError(text, err, written)
+	at, _, written := zone.ReadInstant(text, f.order())
+	return f.pastInstant(text, at, zone), f.dateError(text, err, written)
+}
+
+// sinceEpoch reads a number of seconds or their parts since 1970, unless it may as well be a day with an hour: 2026071909.
+func sinceEpoch(text string) (ms int64, ok bool) {
+	if ms, ok = calendar.ReadEpoch(text); ok && len(text) == 10 && (text[:2] == "19" || text[:2] == "20") {
+		_, isDate := calendar.Spell(text + "00")
+		return ms, !isDate
+	}
+	return ms, ok
+}
+
+const monthsOfCentury = 1200
+
+// past returns a day, or the one a hundred years before if its year has two digits and it must not lie ahead.
+func (f *Form) past(text string, day int64) int64 {
+	if f.latest == 0 || day*calendar.Day <= f.latest || !hasShortYear(f.Dates, text) {
+		return day
+	}
+	return calendar.AddMonthsToDay(day, -monthsOfCentury)
+}
+
+func (f *Form) pastInstant(text string, at int64, zone *calendar.Zone) int64 {
+	if f.latest == 0 || at <= f.latest || !hasShortYear(f.Dates, text) {
+		return at
+	}
+	return zone.AddMonths(at, -monthsOfCentury)
+}
+
+// hasShortYear says whether the year of a date, which a pattern or none has read, has two digits.
+func hasShortYear(p *calendar.Pattern, text string) bool {
+	if how, ok := calendar.Spell(text); ok {
+		return how.ShortYear
+	}
+	return p != nil && strings.Count(strings.ToUpper(p.String()), "Y") == 2
 }
 
 // order returns the orders of day and month by which a date may be read. A pattern that was given is the only one for
 // dates whose year is not first.
-func (cv *converter) order() calendar.Order {
+func (f *Form) order() calendar.Order {
 	switch {
-	case cv.form.Dates != nil:
+	case f.Dates != nil:
 		return calendar.YearFirst
-	case cv.form.Order != 0:
-		return cv.form.Order | calendar.YearFirst
+	case f.Order != 0:
+		return f.Order | calendar.YearFirst
 	}
 	return calendar.AnyOrder
 }
 
 // dateError says why a text is no date: strict is what is wrong with it as Muster writes dates, written as people do.
-func (cv *converter) dateError(text string, strict, written error) error {
+func (f *Form) dateError(text string, strict, written error) error {
 	switch {
 	case written == nil:
 		return nil
 	case errors.Is(written, calendar.ErrOrder):
-		return fmt.Errorf("%s may have its day or its month first; say dates = 'DD/MM/YYYY' or dates = 'MM/DD/YYYY'", scalar.Quote(text))
-	case cv.form.Dates != nil:
-		return fmt.Errorf("%s is not a date written like %s", scalar.Quote(text), cv.form.Dates)
-	case errors.Is(written, calendar.ErrForm):
-		if day, _, ok := calendar.ReadSerial(text); ok {
-			return fmt.Errorf("%s is no date; if it is a spreadsheet's number of a day, %s, say dates = 'serial'", scalar.Quote(text), calendar.FormatDate(day))
-		}
+		return twoReadings(scalar.Quote(text) + " may have its day or its month first; say dates = 'DD/MM/YYYY' or dates = 'MM/DD/YYYY'")
+	case typing.MeansNoValue(text):
 		return orNull(text, strict)
+	case f.Dates != nil:
+		return fmt.Errorf("%s is not a date written like %s", scalar.Quote(text), f.Dates)
 	}
-	if _, _, err := calendar.UTC.ParseInstant(strings.TrimSpace(text)); err == nil {
+	if day, _, ok := calendar.ReadSerial(text); ok {
+		return fmt.Errorf("%s is no date; if it is a spreadsheet's number of a day, %s, say dates = 'serial'", scalar.Quote(text), calendar.FormatDate(day))
+	}
+	if _, _, number := plainNumber(text); number {
+		return fmt.Errorf("%s is no date; if it counts from 1970, say dates = 'seconds' or dates = 'milliseconds'", scalar.Quote(text))
+	}
+	if _, _, err := calendar.UTC.ParseInstant(text); err == nil || errors.Is(written, calendar.ErrForm) {
 		return strict
 	}
 	return fmt.Errorf("%s: %w", scalar.Quote(text), written)
+}
+
+// Respelt returns a text as the values of a TEXT are spelt that had another type before: 25.01.2026 as 2026-01-25. A text
+// that is no value of that type, or says more than its value, stays as it is.
+func (f *Form) Respelt(text string, known schema.Form, zone *calendar.Zone) string {
+	plain := *f
+	plain.faithful, plain.nulls, plain.Canonical = false, "", true
+	if known.Was.Numeric() && strings.Trim(text, " ") != "" && (lostAsNumber(text) != "" || strings.ContainsAny(text, "eE+")) {
+		return text
+	}
+	if known.Was.Kind == schema.KindBool && !slices.ContainsFunc([]string{"true", "false", "yes", "no", known.Words.True, known.Words.False}, func(word string) bool {
+		return strings.EqualFold(word, text)
+	}) {
+		return text // N may be a third answer beside T and F
+	}
+	v, err := plain.Read(text, false, known.Was, zone)
+	switch {
+	case err != nil || v.Null():
+		return text
+	case v.Kind == schema.KindBool:
+		return known.Words.Of(v.I != 0)
+	}
+	return string(v.Append(nil))
+}
+
+// Beside returns the narrowest type that holds a number or a time, and the values of a type of its family. It is that type
+// for any other text.
+func (f *Form) Beside(text string, json bool, have schema.Type) schema.Type {
+	column := Column{Untyped: true, Form: f}
+	column.Texts.AppendString(text)
+	if json {
+		column.Kinds = []CellKind{CellNumber}
+	}
+	var e Evidence
+	e.use.As(have, "")
+	e.add(&column, 1, nil)
+	e.form.percent = f.percent
+	found := e.Finding()
+	if wide := found.Beside(have); familyOf(wide) == familyOf(have) && found.Doubt(have) == nil {
+		return wide
+	}
+	return have
 }

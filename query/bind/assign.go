@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/typing"
@@ -40,6 +41,9 @@ func assignable(b *binder, e plan.Expr, t schema.Type) bool {
 		return from.Kind == schema.KindInt || from.Kind == schema.KindText || from.Kind == schema.KindDecimal
 	case from.Kind == schema.KindText:
 		return true // a text column of a typed file may well hold dates and numbers
+	case from.Numeric() && (t.Kind == schema.KindTimestamp || t.Kind == schema.KindDate):
+		_, isColumn := e.(*plan.Prop)
+		return isColumn && b.scope.Kind == names.OfFile // it counts from 1970
 	}
 	return from.Kind == schema.KindDate && t.Kind == schema.KindTimestamp
 }
@@ -123,7 +127,11 @@ func (b *binder) assignedNumber(name string, t schema.Type, o operand, c *plan.C
 	case c.T.Kind == schema.KindFloat:
 		return &plan.Cast{X: c, T: plan.Type{Type: t}, Must: true}, nil
 	}
-	i, scale := c.Value.I, c.Value.Scale
+	v := c.Value
+	if v.Scale > t.Scale {
+		v = typing.ShortValue(v)
+	}
+	i, scale := v.I, v.Scale
 	for ; scale > t.Scale && i%10 == 0; scale-- {
 		i /= 10
 	}

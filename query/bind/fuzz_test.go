@@ -154,7 +154,7 @@ func TestLimitsOfValues(t *testing.T) {
 		{"c1", strings.Repeat("x", schema.MaxTextBytes+1), "at most 1048576"},
 		{"c1", "\xff", "valid UTF-8"},
 		{"\xff", "x", "valid UTF-8"},
-		{"", "x", "not empty"},
+		{"", "x", "must not be empty"},
 	} {
 		opt := bind.Options{Params: map[string]schema.Value{"id": text(c.id), "city": text(c.city)}}
 		if _, err := write.Upsert(s.(*ast.Upsert), shop("UTC"), opt); err == nil || !strings.Contains(err.Error(), c.want) {

@@ -88,7 +88,7 @@ func TestTreesOfSets(t *testing.T) {
 	manyRefused(t, &ast.CreateWaterfall{Name: ast.Ident{Name: "a\x01"}, Parts: make([]ast.WaterfallPart, 1)}, "control characters")
 	parts := make([]ast.WaterfallPart, 257)
 	manyRefused(t, &ast.CreateWaterfall{Name: ast.Ident{Name: "w"}, Parts: parts}, "1 to 256 parts, not 257")
-	manyRefused(t, &ast.CreateWaterfall{Name: ast.Ident{Name: "w"}, Parts: parts[:2]}, "the name of a part is not empty")
+	manyRefused(t, &ast.CreateWaterfall{Name: ast.Ident{Name: "w"}, Parts: parts[:2]}, "the name of a part must not be empty")
 	long := &ast.Literal{Kind: ast.LitText, Text: strings.Repeat("x", schema.MaxSegmentText/2)}
 	is := &ast.Binary{Op: ast.OpEq, X: &ast.Name{Parts: []ast.Ident{{Name: "country"}}}, Y: long}
 	parts = []ast.WaterfallPart{{Name: ast.Ident{Name: "a"}, Where: is}, {Name: ast.Ident{Name: "b"}, Where: is}}
@@ -170,7 +170,7 @@ func TestLimitsOfTables(t *testing.T) {
 		fields[i] = ast.Field{Name: ast.Ident{Name: fmt.Sprint("c", i)}, Type: ast.TypeName{Name: "INT"}}
 	}
 	manyRefused(t, &ast.CreateLookup{Name: ast.Ident{Name: "l"}, Key: ast.Ident{Name: "k"}, Fields: fields}, "at most 500 columns")
-	manyRefused(t, &ast.CreateLookup{Name: ast.Ident{Name: "l"}, Key: ast.Ident{Name: ""}, Fields: fields[:1]}, "is not empty")
+	manyRefused(t, &ast.CreateLookup{Name: ast.Ident{Name: "l"}, Key: ast.Ident{Name: ""}, Fields: fields[:1]}, "must not be empty")
 	manyRefused(t, &ast.CreateList{Name: ast.Ident{Name: strings.Repeat("x", 256)}}, "at most 255 bytes")
 	for len(sch.Tables) < schema.MaxTables {
 		sch.Tables = append(sch.Tables, schema.Table{ID: sch.NextTable, Name: fmt.Sprint("t", len(sch.Tables))})

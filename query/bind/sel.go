@@ -91,6 +91,9 @@ func (b *binder) noTable(n ast.Ident) error {
 	if objects := names.Objects(b.sch); len(objects) > 0 {
 		return e.WithHint("write FROM contacts, or FROM one of the events or objects: %s", phrase.List(append(names.Events(b.sch), objects...)))
 	}
+	if len(b.sch.Events) == 0 {
+		return e.WithHint("write FROM contacts; the base has no events yet")
+	}
 	return e.WithHint("write FROM contacts, or FROM one of the events: %s", phrase.List(names.Events(b.sch)))
 }
 

@@ -13,7 +13,8 @@ import (
 // is what open schema makes of such a column where nothing is declared, as of JSON, whose values show it;
 // the zero Type makes it TEXT. Unreadable is what the file holds there if no type of Muster does, such as "list of
 // structs"; a statement that names such a column is refused, so that nothing is cleared by it. Empty marks a column
-// of texts that has had nothing but null: it clears what there is and makes nothing.
+// of texts that has had nothing but null: it clears what there is and makes nothing. Keyed marks a key of JSON: if
+// nothing can have its name, or Refused says why nothing is made for it, only the rows that have it are rejected.
 type Column struct {
 	Name       string
 	Type       schema.Type
@@ -21,6 +22,8 @@ type Column struct {
 	Infer      schema.Type
 	Unreadable string
 	Empty      bool
+	Keyed      bool
+	Refused    string
 }
 
 // column binds a name of a file's header. The plan's property id is the column's index.

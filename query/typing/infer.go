@@ -1,6 +1,8 @@
 package typing
 
 import (
+	"strings"
+
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
@@ -17,7 +19,7 @@ func Infer(v schema.Value) (schema.Type, bool) {
 	case schema.KindNull, schema.KindDuration:
 		return schema.Type{}, false
 	case schema.KindDecimal:
-		if v.Scale > inferredScale {
+		if ShortValue(v).Scale > inferredScale {
 			return schema.Type{Kind: schema.KindFloat}, true
 		}
 		return schema.Type{Kind: schema.KindDecimal, Scale: inferredScale}, true
@@ -48,4 +50,22 @@ func InferExpr(e plan.Expr) (schema.Type, bool) {
 		return schema.Type{Kind: schema.KindFloat}, true
 	}
 	return Infer(schema.Value{Kind: t.Kind, Scale: t.Scale})
+}
+
+// noValue are texts that programs write where there is no value, in small letters.
+var noValue = []string{
+	"n/a", "na", "n.a.", "nan", "nat", "<na>", "null", "none", "nil", "undefined", "unknown", "-", "--", "–", "—", "?", "#n/a", `\n`, "[]",
+	"(null)", "<null>", "(blank)", "(none)", "(not set)", "0000-00-00", "0000-00-00 00:00:00",
+}
+
+// MeansNoValue says whether a text is one that programs write where there is no value, such as NULL or n/a. Such a text
+// never changes a type.
+func MeansNoValue(text string) bool {
+	text = strings.Trim(text, " ")
+	for _, word := range noValue {
+		if len(word) == len(text) && word[0]|0x20 == text[0]|0x20 && strings.EqualFold(word, text) {
+			return true
+		}
+	}
+	return false
 }

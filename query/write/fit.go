@@ -11,10 +11,11 @@ import (
 )
 
 // Field is an attribute or a property that rows bring, with the narrowest type that holds their values. A field of
-// nulls alone has the type NULL, which makes nothing.
+// nulls alone has the type NULL, which makes nothing. Form is how they are written, as far as that is worth remembering.
 type Field struct {
 	Name string
 	Type schema.Type
+	Form schema.Form `json:",omitzero"`
 }
 
 // Fit returns the schema with a place for the fields of rows that go to a target: contacts, an event type, a type of
@@ -34,59 +35,32 @@ func Fit(sch *schema.Schema, target string, fields []Field) (*schema.Schema, err
 	return fitEvent(sch, target, m.out.NewEvent, fields)
 }
 
-// Widen returns the schema with changes of types begun for the inferred attributes or properties of a target that do not
-// hold a field. What a segment needs as it is stays so. The base's groups have to carry the changes out.
-func Widen(sch *schema.Schema, target string, fields []Field, opt bind.Options) *schema.Schema {
-	var list []schema.Conversion
-	if ev, ok := sch.Event(target); ok {
-		list = widerProperties(ev, fields)
-	} else if target == bind.ContactsTable {
-		list = widerAttributes(sch, fields)
-	}
-	list = slices.DeleteFunc(list, func(c schema.Conversion) bool { return brokenBy(sch, c, opt) != nil })
-	if len(list) == 0 {
-		return sch
-	}
-	out := edit(sch)
-	for _, c := range list {
-		out.Convert(c)
+// Remember returns the schema with the forms of fields added to those of their attributes or properties.
+func Remember(sch *schema.Schema, target string, fields []Field) *schema.Schema {
+	out := sch
+	for _, f := range fields {
+		if known := formOf(out, target, f.Name); known != nil && known.With(f.Form) != *known {
+			if out == sch {
+				out = edit(sch)
+			}
+			*formOf(out, target, f.Name) = known.With(f.Form)
+		}
 	}
 	return out
 }
 
-// widerAttributes returns the changes of types that fields need.
-func widerAttributes(sch *schema.Schema, fields []Field) (list []schema.Conversion) {
-	seen := typesOf(fields)
-	for _, a := range sch.Attrs {
-		if t, ok := wider(a.Type, a.Inferred, seen[a.Name]); ok {
-			list = append(list, schema.Conversion{From: uint32(a.ID), Type: t})
+// formOf returns the place of the form of a target's name in a schema; nil if it has none.
+func formOf(sch *schema.Schema, target, name string) *schema.Form {
+	if ev, ok := sch.Event(target); ok {
+		if i := slices.IndexFunc(ev.Props, func(p schema.Property) bool { return p.Name == name }); i >= 0 {
+			return &ev.Props[i].Form
+		} else if name == "time" && !ev.Object {
+			return &ev.TimeForm
 		}
+	} else if i := attributeAt(sch, name); i >= 0 && target == bind.ContactsTable {
+		return &sch.Attrs[i].Form
 	}
-	return list
-}
-
-func widerProperties(ev *schema.EventType, fields []Field) (list []schema.Conversion) {
-	seen := typesOf(fields)
-	for _, p := range ev.Props {
-		if t, ok := wider(p.Type, p.Inferred, seen[p.Name]); ok {
-			list = append(list, schema.Conversion{Event: ev.ID, From: uint32(p.ID), Type: t})
-		}
-	}
-	return list
-}
-
-// typesOf returns the type of each field; one that occurs twice has that which holds both.
-func typesOf(fields []Field) map[string]schema.Type {
-	types := make(map[string]schema.Type, len(fields))
-	for _, f := range fields {
-		types[f.Name] = schema.Widen(types[f.Name], f.Type)
-	}
-	return types
-}
-
-func wider(have schema.Type, inferred bool, seen schema.Type) (schema.Type, bool) {
-	t := schema.Widen(have, seen)
-	return t, inferred && t != have && t.Storable()
+	return nil
 }
 
 func fitAttributes(sch *schema.Schema, fields []Field) (*schema.Schema, error) {
@@ -118,11 +92,12 @@ func fitEvent(sch *schema.Schema, name string, isNew bool, fields []Field) (*sch
 			known[p.Name] = true
 		}
 	}
+	have := len(known)
 	lacking := lacks(fields, known, reservedProps)
 	if len(lacking) == 0 && !isNew {
 		return sch, nil
 	}
-	if err := mayInfer(sch, "property", lacking, len(known), schema.MaxProps); err != nil {
+	if err := mayInfer(sch, "property", lacking, have, schema.MaxProps); err != nil {
 		return nil, err
 	}
 	props := make([]schema.Property, len(lacking))
@@ -150,10 +125,9 @@ func mayInfer(sch *schema.Schema, what string, lacking []Field, have, most int) 
 	if len(lacking) == 0 {
 		return nil
 	}
-	many := "attributes"
-	owner := bind.ContactsTable
+	many, owner := "attributes", "contacts have"
 	if what == "property" {
-		many, owner = "properties", "an event"
+		many, owner = "properties", "an event has"
 	}
 	for _, f := range lacking {
 		if !f.Type.Storable() {
@@ -165,7 +139,7 @@ func mayInfer(sch *schema.Schema, what string, lacking []Field, have, most int) 
 			WithHint("declare it first, or leave it out")
 	}
 	if have+len(lacking) > most {
-		return diag.New(diag.Limit, diag.Span{}, "%s have at most %d %s; there are %d, and the rows bring %d more", owner, most, many, have, len(lacking)).
+		return diag.New(diag.Limit, diag.Span{}, "%s at most %d %s; there are %d, and the rows bring %d more", owner, most, many, have, len(lacking)).
 			WithHint("name the columns that you need; nothing was made")
 	}
 	return nil

@@ -3,12 +3,13 @@ package write
 import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/typing"
 	"github.com/musterdb/muster/storage/schema"
 )
 
 // Given returns what an assignment of a constant brings, with the type that open schema would give it; false if it brings
-// no value, or one that differs from row to row. Of x = x + 1 it is the 1.
+// no value, or one that differs from row to row. Of x = x + 1 it is the 1. A word for no value brings no type.
 func Given(a ast.Assign, sch *schema.Schema, opt bind.Options) (Field, bool) {
 	f := Field{Name: ast.Dotted(a.Name.Parts)}
 	b, err := constants(sch, opt)
@@ -21,6 +22,9 @@ func Given(a ast.Assign, sch *schema.Schema, opt bind.Options) (Field, bool) {
 	}
 	o, err := b.Operand(x)
 	if err != nil {
+		return f, false
+	}
+	if c, ok := plan.AsConst(o.E); ok && (typing.MeansNoValue(c.Value.S) || c.Value.Kind == schema.KindSet && len(c.Value.Set) == 0) {
 		return f, false
 	}
 	t, ok := typing.InferExpr(o.E)

@@ -1,6 +1,8 @@
 package write
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -22,6 +24,7 @@ import (
 type MappingPlan struct {
 	Event    *schema.EventType // nil: contacts, or Table
 	NewEvent bool
+	Beside   string        // of a new event type: another whose name is much like it
 	Table    *schema.Table // a look-up
 
 	Contact plan.Expr // TEXT: the contact's id; null rejects the row; nil of a look-up
@@ -39,7 +42,15 @@ type MappingPlan struct {
 
 	Whole   bool      // the statement takes all columns: a row with a value that has no place is rejected
 	Renamed []Renamed // columns that go to a name in other letters
-	LeftOut []string  // new names of durations, which nothing is made for: no attribute holds one
+	LeftOut []string  // columns, and new names of the list, that nothing is stored for; Notes say why
+	Refused []Refused // keys of JSON that can have no place: a row that has one is rejected
+	Notes   []string  // what an answer should say of the mapping
+}
+
+// Refused is a column by its index, and why rows that have a value in it are rejected.
+type Refused struct {
+	Column int
+	Reason string
 }
 
 // Renamed is a column that goes to a name which the target has in other letters.
@@ -66,6 +77,17 @@ type MappedColumn struct {
 // Mapping binds COPY … FROM over the columns of the file. Without a list every column is mapped to the
 // attribute or property that has its name.
 func Mapping(s *ast.CopyFrom, columns []bind.Column, sch *schema.Schema, opt bind.Options) (*MappingPlan, error) {
+	return mapping(&mapper{columns: columns, stmt: s, opt: opt}, sch)
+}
+
+// Outline is Mapping before the values of the columns are known. It tells which are read as what; the types of new names
+// mean nothing.
+func Outline(s *ast.CopyFrom, columns []bind.Column, sch *schema.Schema, opt bind.Options) (*MappingPlan, error) {
+	return mapping(&mapper{columns: columns, stmt: s, opt: opt, outline: true}, sch)
+}
+
+func mapping(m *mapper, sch *schema.Schema) (*MappingPlan, error) {
+	s, columns, opt := m.stmt, m.columns, m.opt
 	if err := bind.CheckParameters(s, opt.Params); err != nil {
 		return nil, err
 	}
@@ -73,7 +95,7 @@ func Mapping(s *ast.CopyFrom, columns []bind.Column, sch *schema.Schema, opt bin
 	if err != nil {
 		return nil, err
 	}
-	m := &mapper{binder: &binder{v, sch, opt.Clock}, columns: columns, stmt: s, out: &MappingPlan{Whole: len(s.Map) == 0}}
+	m.binder, m.out = &binder{v, sch, opt.Clock}, &MappingPlan{Whole: len(s.Map) == 0}
 	if err := checkColumns(s, columns); err != nil {
 		return nil, err
 	}
@@ -92,6 +114,7 @@ func Mapping(s *ast.CopyFrom, columns []bind.Column, sch *schema.Schema, opt bin
 			return nil, err
 		}
 	}
+	m.settleEventID()
 	return m.out, m.required()
 }
 
@@ -119,6 +142,8 @@ type mapper struct {
 	*binder
 	columns []bind.Column
 	stmt    *ast.CopyFrom
+	opt     bind.Options
+	outline bool
 	out     *MappingPlan
 	known   []string // fields, once it was asked
 }
@@ -145,7 +170,8 @@ func (m *mapper) table() error {
 	return m.unknownTable(n)
 }
 
-// unknownTable makes an event of a name that nothing has, if the base is open and it is no mistake.
+// unknownTable makes an event of a name that nothing has, if the base is open. One that is another name in other letters is
+// a mistake, and so is nearly the name of a look-up in a statement.
 func (m *mapper) unknownTable(n ast.Ident) error {
 	if _, ok := m.sch.Table(n.Name, true); ok {
 		return diag.New(diag.Invalid, n.At, "%s is a list, which COPY does not fill", phrase.Name(n.Name)).
@@ -158,12 +184,33 @@ func (m *mapper) unknownTable(n ast.Ident) error {
 		e.Hint = phrase.JoinHints(e.Hint, "create it with CREATE EVENT "+phrase.Name(n.Name)+" (…)")
 		return e
 	}
-	if near, ok := diag.Suggest(n.Name, known); ok && len(n.Name) > 3 {
+	near, alike := diag.Suggest(n.Name, known)
+	_, isLookup := m.sch.Table(near, false)
+	mistaken := isLookup && len(n.Name) > 3 && m.stmt.File != nil || letters(n.Name) == names.Contact
+	if i := slices.IndexFunc(known, func(name string) bool { return letters(name) == letters(n.Name) }); i >= 0 {
+		near, mistaken = known[i], true
+	}
+	if mistaken {
 		return diag.New(diag.Name, n.At, "there is no event %s", phrase.Name(n.Name)).
-			WithHint("did you mean %s? If not, create it first with CREATE EVENT %s (…)", phrase.Name(near), phrase.Name(n.Name))
+			WithHint("did you mean %s? If not, create it first with CREATE EVENT %s (…)", phrase.Name(cmp.Or(near, bind.ContactsTable)), phrase.Name(n.Name))
+	}
+	if alike && len(n.Name) > 3 {
+		m.out.Beside = near
 	}
 	m.out.Event, m.out.NewEvent = &schema.EventType{Name: n.Name}, true
 	return checkName(n.At, "an event", n.Name, reservedEvents)
+}
+
+// letters returns a name in small letters, without what stands between its words.
+func letters(name string) string { return strings.NewReplacer("_", "", ".", "").Replace(words(name)) }
+
+func (m *mapper) note(format string, args ...any) {
+	m.out.Notes = append(m.out.Notes, fmt.Sprintf(format, args...))
+}
+
+func (m *mapper) leaveOut(name, why string) {
+	m.out.LeftOut = append(m.out.LeftOut, name)
+	m.note("left out: %s, %s", phrase.Name(name), why)
 }
 
 func (m *mapper) assign(a ast.Assign) error {
@@ -231,18 +278,43 @@ func (m *mapper) assignEvent(n ast.Name, o typing.Operand) (err error) {
 		m.out.NewProps = append(m.out.NewProps, p)
 	}
 	x, err := m.Assigned(p.Name, p.Type, o)
-	if p.ID != 0 && p.ID == m.out.Event.IDProp && m.out.EventID == nil {
-		m.out.EventID = keyOf(x)
-	}
 	m.out.Props = append(m.out.Props, MappedProp{p, x})
 	return err
 }
 
-// inferMapped returns the type of a name that nobody declared: that of a typed column, TEXT for one of
-// text. Arithmetic on texts could be of any type and must be declared.
+// settleEventID says by what events are told apart: by what the list assigns to event_id, else by the ID of their type. A
+// column that is only called event_id does not replace that ID, and the answer says what becomes of it.
+func (m *mapper) settleEventID() {
+	ev := m.out.Event
+	if ev == nil || ev.Object {
+		return
+	}
+	listed := slices.ContainsFunc(m.stmt.Map, func(a ast.Assign) bool { return ast.Dotted(a.Name.Parts) == "event_id" })
+	byName := m.out.EventID != nil && !listed
+	keep := "to keep its text give the column another name"
+	if m.stmt.File != nil {
+		keep = "to keep its text write (*, source_id = event_id)"
+	}
+	i := slices.IndexFunc(m.out.Props, func(p MappedProp) bool { return p.Prop.ID != 0 && p.Prop.ID == ev.IDProp })
+	switch {
+	case i >= 0 && byName:
+		m.leaveOut("event_id", fmt.Sprintf("for the ID of %s is %s; %s", phrase.Name(ev.Name), phrase.Name(m.out.Props[i].Prop.Name), keep))
+	case byName && ev.HasID:
+		m.note("event_id stands in for the ID of %s, and only its hash is kept; %s", phrase.Name(ev.Name), keep)
+	case byName:
+		m.leaveOut("event_id", fmt.Sprintf("of which only a hash is kept and which drops no repeats; %s, and to drop repeats make that the ID in CREATE EVENT", keep))
+	}
+	if i >= 0 && !listed {
+		m.out.EventID = keyOf(m.out.Props[i].X)
+	}
+}
+
+// inferMapped returns the type of a name that nobody declared: that of a column, or that of an expression over columns
+// of the types that their values show. Arithmetic on texts could be of any type and must be declared.
 func (m *mapper) inferMapped(n ast.Name, o typing.Operand) (t schema.Type, known bool, err error) {
 	if c, ok := m.TextColumn(o.E); ok {
 		if c.Empty {
+			m.leaveOut(ast.Dotted(n.Parts), noValues)
 			return t, false, nil
 		}
 		if c.Infer.Storable() {
@@ -250,7 +322,7 @@ func (m *mapper) inferMapped(n ast.Name, o typing.Operand) (t schema.Type, known
 		}
 		return schema.Type{Kind: schema.KindText}, true, nil
 	}
-	if o.E.Type().Scale == plan.AnyScale {
+	if o = m.typed(o); o.E.Type().Scale == plan.AnyScale && !m.outline {
 		name := phrase.Name(ast.Dotted(n.Parts))
 		create := "CREATE ATTRIBUTE " + name + " DECIMAL(2)"
 		if ev := m.out.Event; ev != nil {
@@ -267,9 +339,30 @@ func (m *mapper) inferMapped(n ast.Name, o typing.Operand) (t schema.Type, known
 		}
 	}
 	if t, known = typing.InferExpr(o.E); !known && o.E.Type().Kind == schema.KindDuration {
-		m.out.LeftOut = append(m.out.LeftOut, ast.Dotted(n.Parts))
+		name := ast.Dotted(n.Parts)
+		m.leaveOut(name, fmt.Sprintf("a duration; take it as a number: (*, %s = %[1]s / 1 SECOND)", phrase.Name(name)))
 	}
 	return t, known, nil
+}
+
+// noValues is why nothing is made for a column of nulls.
+const noValues = "which has no values"
+
+// typed binds an operand anew over columns that have the types of their values, so that price * quantity has one too. One
+// that needs their texts stays as it is.
+func (m *mapper) typed(o typing.Operand) typing.Operand {
+	columns := slices.Clone(m.columns)
+	for i := range columns {
+		if c := &columns[i]; c.Text && c.Infer.Storable() {
+			c.Text, c.Type = false, c.Infer
+		}
+	}
+	if v, err := bind.OverColumns(columns, m.sch, m.opt); err == nil {
+		if typed, err := v.Operand(o.X); err == nil {
+			return typed
+		}
+	}
+	return o
 }
 
 // required checks that the rows say whose they are and, for events, when they happened.

@@ -89,7 +89,7 @@ func (b *binder) idText(x ast.Expr, what string) (string, error) {
 func checkID(at diag.Span, what, s string) error {
 	switch {
 	case s == "":
-		return diag.New(diag.Invalid, at, "%s is not empty", what)
+		return diag.New(diag.Invalid, at, "%s must not be empty", what)
 	case len(s) > schema.MaxIDBytes:
 		return diag.New(diag.Limit, at, "%s is at most %d bytes long", what, schema.MaxIDBytes)
 	case !utf8.ValidString(s):
@@ -102,7 +102,7 @@ func checkID(at diag.Span, what, s string) error {
 func checkName(at diag.Span, what, name string, reserved []string) error {
 	switch {
 	case name == "":
-		return diag.New(diag.Invalid, at, "the name of %s is not empty", what)
+		return diag.New(diag.Invalid, at, "the name of %s must not be empty", what)
 	case len(name) > schema.MaxNameBytes:
 		return diag.New(diag.Limit, at, "the name of %s is at most %d bytes long", what, schema.MaxNameBytes)
 	case !utf8.ValidString(name) || hasControl(name):

@@ -1,6 +1,7 @@
 package write
 
 import (
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -29,20 +30,32 @@ func (m *mapper) others() []ast.Assign {
 	}
 	renamed := m.inOtherLetters(mentioned)
 	out := make([]ast.Assign, 0, len(m.columns))
-	for _, c := range m.columns {
+	for i, c := range m.columns {
 		column, name := m.quoted(c.Name), renamed[c.Name]
 		switch {
 		case mentioned[c.Name]:
 		case name != "":
 			m.out.Renamed = append(m.out.Renamed, Renamed{c.Name, name})
 			out = append(out, ast.Assign{Name: m.quoted(name), X: &column})
-		case !c.Empty || slices.Contains(m.fields(), c.Name):
+		case slices.Contains(m.fields(), c.Name):
 			out = append(out, ast.Assign{Name: column, X: &column})
-		default:
+		case c.Empty:
 			out = append(out, m.cleared(column)...)
+		case refusal(c) != "":
+			m.out.Refused = append(m.out.Refused, Refused{i, refusal(c)})
+		default:
+			out = append(out, ast.Assign{Name: column, X: &column})
 		}
 	}
 	return out
+}
+
+// refusal says why nothing is made for a key of JSON.
+func refusal(c bind.Column) string {
+	if known, ok := errors.AsType[*diag.Error](checkName(diag.Span{}, "a key", c.Name, nil)); ok && c.Keyed {
+		return known.Msg
+	}
+	return c.Refused
 }
 
 func (m *mapper) quoted(name string) ast.Name {
@@ -58,6 +71,10 @@ func (m *mapper) cleared(column ast.Name) (out []ast.Assign) {
 		if strings.HasPrefix(field, name+".") && !slices.ContainsFunc(m.columns, own) {
 			out = append(out, ast.Assign{Name: m.quoted(field), X: &column})
 		}
+	}
+	below := func(c bind.Column) bool { return strings.HasPrefix(c.Name, name+".") }
+	if len(out) == 0 && !slices.ContainsFunc(m.columns, below) {
+		m.leaveOut(name, noValues)
 	}
 	return out
 }

@@ -28,7 +28,7 @@ func RetypeAttribute(s *ast.AlterAttribute, sch *schema.Schema, opt bind.Options
 	}
 	a := sch.Attrs[i]
 	out := edit(sch)
-	out.Attrs[i].Inferred = false
+	out.Attrs[i].Inferred, out.Attrs[i].Form.Was = false, schema.Type{}
 	c := schema.Conversion{From: uint32(a.ID), Type: t, Lossy: s.ToNull, Declares: true}
 	return retyped(s.Name, a.Type, a.Inferred, sch, out, c, opt)
 }
@@ -63,7 +63,7 @@ func RetypeProperty(s *ast.AlterEvent, sch *schema.Schema, opt bind.Options) (*s
 			WithHint("an ID of type INT may become TEXT, and each ID a KEY")
 	}
 	out := edit(sch)
-	out.Events[k].Props[i].Inferred = false
+	out.Events[k].Props[i].Inferred, out.Events[k].Props[i].Form.Was = false, schema.Type{}
 	c := schema.Conversion{Event: ev.ID, From: uint32(p.ID), Type: t, Lossy: s.ToNull, Declares: true}
 	return retyped(n, p.Type, p.Inferred, sch, out, c, opt)
 }
@@ -101,10 +101,7 @@ type broken struct {
 
 // brokenBy returns the first segment that a change of type would break, or nil.
 func brokenBy(sch *schema.Schema, c schema.Conversion, opt bind.Options) *broken {
-	by := propertyUsers(sch, schema.PropID(c.From))
-	if c.Event == 0 {
-		by = attributeUsers(sch, schema.AttrID(c.From))
-	}
+	by := usersOf(sch, c)
 	if len(by) == 0 {
 		return nil
 	}
@@ -117,6 +114,14 @@ func brokenBy(sch *schema.Schema, c schema.Conversion, opt bind.Options) *broken
 		}
 	}
 	return nil
+}
+
+// usersOf returns the segments whose conditions name what a change of type is about.
+func usersOf(sch *schema.Schema, c schema.Conversion) []*schema.Segment {
+	if c.Event == 0 {
+		return attributeUsers(sch, schema.AttrID(c.From))
+	}
+	return propertyUsers(sch, schema.PropID(c.From))
 }
 
 // reason says what is wrong with the segment.

@@ -87,7 +87,9 @@ func (f Form) after(c *Conversion, was Type) Form {
 	case c.Declares:
 		return Form{}
 	case c.Spells:
-		f.Was = was
+		if f.Was = was; c.Type.Kind == KindSet {
+			return Form{Separators: "w"}
+		}
 	}
 	return f
 }
@@ -97,6 +99,6 @@ func (s *Schema) HasForms() bool {
 	formed := func(p Property) bool { return p.Form != Form{} }
 	return s.Options.KeepKinds ||
 		slices.ContainsFunc(s.Attrs, func(a Attribute) bool { return a.Form != Form{} }) ||
-		slices.ContainsFunc(s.Events, func(e EventType) bool { return slices.ContainsFunc(e.Props, formed) }) ||
+		slices.ContainsFunc(s.Events, func(e EventType) bool { return e.TimeForm != Form{} || slices.ContainsFunc(e.Props, formed) }) ||
 		slices.ContainsFunc(s.Conversions, func(c Conversion) bool { return c.Spells })
 }

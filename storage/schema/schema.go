@@ -152,7 +152,8 @@ type EventType struct {
 	// Object makes it a type of objects, things that contacts have: an object is an event at time 0 whose first
 	// property, ObjectID, and event_id are its id, one of each id and contact. It has no time, history or retention,
 	// and a contact has at most MaxObjects of them.
-	Object bool `json:",omitempty"`
+	Object   bool `json:",omitempty"`
+	TimeForm Form `json:",omitzero"` // of the events' time
 }
 
 // ObjectID is the name of the first property of a type of objects, a TEXT.

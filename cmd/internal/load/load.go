@@ -56,7 +56,7 @@ func Copy(ctx context.Context, cfg Config) (*Report, error) {
 		return l.report, nil
 	}
 	err := l.run(ctx)
-	l.report.made = l.mapping.said
+	l.report.made = l.mapping.said()
 	if err != nil {
 		if l.report.empty() {
 			return nil, l.placed(err)

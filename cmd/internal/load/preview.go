@@ -13,7 +13,6 @@ import (
 	"github.com/musterdb/muster/cmd/internal/render"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/scalar"
-	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/phrase"
@@ -44,11 +43,14 @@ func (l *loader) preview(ctx context.Context) error {
 	if err != nil {
 		return unreadable(l.Stmt.File, err)
 	}
-	res, err := l.mapping.rows(ctx, b)
-	if err != nil {
-		return err
+	if err := l.mapping.survey(ctx, b); err != nil {
+		return l.mapping.orRow(err)
 	}
-	columns, rows := l.mapping.shown(b, &res)
+	res, err := l.mapping.rows.Draft(b)
+	if err != nil {
+		return l.mapping.orRow(err)
+	}
+	columns, rows := l.mapping.shown(&res)
 	var out strings.Builder
 	out.WriteString("Nothing was written. The file would become:\n")
 	about := make([][]string, len(columns))
@@ -72,6 +74,9 @@ func (l *loader) preview(ctx context.Context) error {
 			break
 		}
 		out.WriteString(bad.Where() + " does not fit: " + reason(bad) + "\n")
+	}
+	for _, note := range l.mapping.rows.Report().Notes {
+		out.WriteString(note + "\n")
 	}
 	if l.reader.HeaderIsRow() {
 		out.WriteString(topTaken + "\n")
@@ -102,17 +107,20 @@ func drawn(w io.Writer, names []string, cells [][]string) error {
 }
 
 // shown returns the columns of what a batch became, and how many rows there are.
-func (m *mapping) shown(b *tabular.Batch, res *ingest.Result) (out []shown, rows int) {
-	text := schema.Type{Kind: schema.KindText}
+func (m *mapping) shown(res *ingest.Result) (out []shown, rows int) {
+	p, text := m.rows.Plan(), schema.Type{Kind: schema.KindText}
+	if p == nil {
+		return nil, 0
+	}
 	key := func(name string, x plan.Expr, of func(int) []byte) {
-		out = append(out, shown{name, text.String(), m.from(b, name, x), "", func(i int) string { return string(of(i)) }})
+		out = append(out, shown{name, text.String(), m.from(name, x), "", func(i int) string { return string(of(i)) }})
 	}
 	cell := func(name string, t schema.Type, x plan.Expr, c *change.Column) {
-		note := strings.Trim(m.because(name), " ()")
-		if m.isNew(name) {
+		isNew, note := m.rows.Describe(name)
+		if isNew {
 			note = strings.TrimSuffix("new, "+note, ", ")
 		}
-		out = append(out, shown{phrase.Name(name), t.String(), m.from(b, name, x), note, func(i int) string { return cellText(c, i) }})
+		out = append(out, shown{phrase.Name(name), t.String(), m.from(name, x), note, func(i int) string { return cellText(c, i) }})
 	}
 	columns := map[uint32]*change.Column{}
 	by := func(cols []change.Column) {
@@ -122,32 +130,32 @@ func (m *mapping) shown(b *tabular.Batch, res *ingest.Result) (out []shown, rows
 	}
 	switch part := res.Part.(type) {
 	case *change.Upsert:
-		key("id", m.plan.Contact, part.IDs.At)
+		key("id", p.Contact, part.IDs.At)
 		by(part.Cols)
 	case *change.Track:
-		key("contact", m.plan.Contact, codedAt(&part.IDs, part.Codes))
-		out = append(out, shown{"time", "TIMESTAMP", m.from(b, "time", m.plan.Time), "", func(i int) string { return calendar.FormatTimestamp(part.Times[i]) }})
+		key("contact", p.Contact, codedAt(&part.IDs, part.Codes))
+		out = append(out, shown{"time", "TIMESTAMP", m.from("time", p.Time), "", func(i int) string { return calendar.FormatTimestamp(part.Times[i]) }})
 		by(part.Props)
 	case *change.Objects:
-		key("contact", m.plan.Contact, codedAt(&part.IDs, part.Codes))
-		key("id", m.plan.Key, part.Objects.At)
+		key("contact", p.Contact, codedAt(&part.IDs, part.Codes))
+		key("id", p.Key, part.Objects.At)
 		by(part.Props)
 	}
 	if res.Lookup != nil {
-		key(m.plan.Table.Key, m.plan.Key, res.Lookup.Keys.At)
+		key(p.Table.Key, p.Key, res.Lookup.Keys.At)
 		by(res.Lookup.Columns)
 	}
-	if c := columns[uint32(schema.AttrCreatedAt)]; c != nil && m.plan.Event == nil && m.plan.Table == nil {
-		cell("created_at", c.Type, m.plan.Time, c)
+	if c := columns[uint32(schema.AttrCreatedAt)]; c != nil && p.Event == nil && p.Table == nil {
+		cell("created_at", c.Type, p.Time, c)
 	}
-	for _, a := range m.plan.Attrs {
+	for _, a := range p.Attrs {
 		cell(a.Attr.Name, a.Attr.Type, a.X, columns[uint32(a.Attr.ID)])
 	}
-	for _, p := range m.plan.Props {
-		cell(p.Prop.Name, p.Prop.Type, p.X, columns[uint32(p.Prop.ID)])
+	for _, a := range p.Props {
+		cell(a.Prop.Name, a.Prop.Type, a.X, columns[uint32(a.Prop.ID)])
 	}
-	for _, c := range m.plan.Columns {
-		col := m.plan.Table.Columns[c.Column]
+	for _, c := range p.Columns {
+		col := p.Table.Columns[c.Column]
 		cell(col.Name, col.Type, c.X, columns[uint32(c.Column)])
 	}
 	return out, res.Rows
@@ -164,7 +172,7 @@ func codedAt(texts *change.Strings, codes []uint32) func(int) []byte {
 }
 
 // from returns what a name is taken from: as the statement says it, else the column.
-func (m *mapping) from(b *tabular.Batch, name string, x plan.Expr) string {
+func (m *mapping) from(name string, x plan.Expr) string {
 	for _, a := range m.stmt.Map {
 		if ast.Dotted(a.Name.Parts) == name {
 			return phrase.Expr(a.X)
@@ -174,18 +182,9 @@ func (m *mapping) from(b *tabular.Batch, name string, x plan.Expr) string {
 		x = cast.X
 	}
 	if prop, ok := x.(*plan.Prop); ok {
-		return phrase.Name(b.Columns[ingest.ColumnOf(prop)].Name)
+		return phrase.Name(prop.Name)
 	}
 	return ""
-}
-
-func (m *mapping) isNew(name string) bool {
-	for _, f := range m.unmade {
-		if f.Name == name {
-			return true
-		}
-	}
-	return false
 }
 
 // cellText returns a value as a file has it; NULL where it is cleared, nothing where it stays as it is.

@@ -1,0 +1,69 @@
+package load
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/musterdb/muster/engine/ingest"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/print"
+)
+
+// said returns the lines in which the report says what became of the file's columns.
+func (m *mapping) said() (lines []string) {
+	r := m.rows.Report()
+	if len(r.Renamed) > 0 {
+		into := make([]string, len(r.Renamed))
+		for i, to := range r.Renamed {
+			into[i] = phrase.Name(to.Column) + " into " + phrase.Name(to.Name)
+		}
+		lines = append(lines, "columns in other letters: "+strings.Join(into, ", "))
+	}
+	if len(r.New) > 0 {
+		lines = append(lines, "new"+m.owner()+": "+m.told(r.New))
+	}
+	for _, w := range r.Widened {
+		lines = append(lines, fmt.Sprintf("%s%s is %s now, which its values need", phrase.Name(w.Name), m.owner(), w.Type))
+	}
+	return append(lines, r.Notes...)
+}
+
+// told says of names their types and, where a type may surprise, why it is that one.
+func (m *mapping) told(names []ingest.Typed) string {
+	const most = 40
+	texts := make([]string, 0, min(len(names), most+1))
+	for i, n := range names {
+		if i == most {
+			texts = append(texts, fmt.Sprintf("and %d more", len(names)-most))
+			break
+		}
+		text := phrase.Name(n.Name) + " " + n.Type.String()
+		if n.Reason != "" {
+			text += " (" + n.Reason + ")"
+		}
+		texts = append(texts, text+m.beside(n.Name))
+	}
+	return strings.Join(texts, ", ")
+}
+
+// beside tells of a name that differs from a new attribute's in capitals alone: one of the two may be a mistake.
+func (m *mapping) beside(name string) string {
+	if m.owner() != "" {
+		return ""
+	}
+	for _, a := range m.rows.Schema().Attrs {
+		if a.Name != name && strings.EqualFold(a.Name, name) {
+			return " beside " + phrase.Name(a.Name)
+		}
+	}
+	return ""
+}
+
+// owner names what the new names belong to, if it is not the contacts.
+func (m *mapping) owner() string {
+	if m.stmt.Target.Name == bind.ContactsTable {
+		return ""
+	}
+	return " of " + print.Name(m.stmt.Target)
+}

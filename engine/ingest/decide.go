@@ -1,0 +1,290 @@
+package ingest
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// decision is how batches are mapped, and what the base needs for that.
+type decision struct {
+	columns []bind.Column      // with the types that their cells show
+	draft   *schema.Schema     // the base's schema with fields
+	plan    *write.MappingPlan // under draft
+	mapper  *Mapper
+	fields  []write.Field // new names, wider types and forms to remember
+	made    bool          // the target itself is new
+	// stays has the type that the cells of a name ask for and that it does not get.
+	stays map[string]schema.Type
+}
+
+func (d *decision) changes() bool { return d.made || len(d.fields) > 0 }
+
+// decide drafts the schema that the findings ask for, and binds the statement under it.
+func (im *Import) decide() (*decision, error) {
+	if err := im.sketch(); err != nil {
+		return nil, err
+	}
+	d := &decision{columns: im.columns, draft: im.sch, plan: im.outline, made: im.outline.NewEvent}
+	if err := im.draftNames(d); err != nil {
+		return nil, err
+	}
+	found := im.findings(d)
+	if err := im.draftTypes(d, found); err != nil {
+		return nil, err
+	}
+	if len(d.fields) > 0 || len(d.stays) > 0 {
+		found = im.findings(d)
+	}
+	if err := im.question(d, found); err != nil {
+		return nil, err
+	}
+	im.found = found
+	forms := make([]*tabular.Form, len(found))
+	for i := range found {
+		forms[i] = found[i].Form
+	}
+	zone, err := bind.Zone(d.draft)
+	if err != nil {
+		return nil, err
+	}
+	way := func(name string, holds schema.Type) string { return im.way(d, name, holds) }
+	d.mapper, err = newMapper(d.plan, im.cfg.Options(im.sch).Clock, zone, rules{forms, im.cfg.Dialect.ExactIDs, way})
+	return d, err
+}
+
+func (im *Import) findings(d *decision) []tabular.Finding {
+	im.survey.Expect(im.uses(d.plan, d))
+	return im.survey.Findings()
+}
+
+// bind binds the statement under the draft.
+func (im *Import) bind(d *decision) (err error) {
+	d.plan, err = write.Mapping(im.cfg.Stmt, d.columns, d.draft, im.cfg.Options(im.sch))
+	return err
+}
+
+// draftNames adds the names that the base lacks, with the types that their cells show.
+func (im *Import) draftNames(d *decision) (err error) {
+	if len(newFields(d.plan)) == 0 && !d.made {
+		return nil
+	}
+	d.columns = slices.Clone(d.columns)
+	for i, f := range im.survey.Findings() {
+		d.columns[i].Infer = f.Type
+		d.columns[i].Empty = d.columns[i].Empty || !f.Type.Storable() && f.Reason != ""
+	}
+	if err = im.bind(d); err != nil {
+		return err
+	}
+	d.fields = newFields(d.plan)
+	if d.draft, err = write.Fit(d.draft, im.cfg.Stmt.Target.Name, d.fields); err != nil {
+		return err
+	}
+	return im.bind(d)
+}
+
+func newFields(p *write.MappingPlan) (out []write.Field) {
+	for _, a := range p.NewAttrs {
+		out = append(out, write.Field{Name: a.Name, Type: a.Type})
+	}
+	for _, f := range p.NewProps {
+		out = append(out, write.Field{Name: f.Name, Type: f.Type})
+	}
+	return out
+}
+
+// isNew says whether a name is made by this import.
+func (im *Import) isNew(p *write.MappingPlan, name string) bool {
+	if slices.ContainsFunc(im.told.made, func(t Typed) bool { return t.Name == name }) {
+		return true
+	}
+	return im.lacks(p, name)
+}
+
+// lacks says whether a mapping sets a name that the base does not have yet.
+func (im *Import) lacks(p *write.MappingPlan, name string) bool {
+	if p.Table != nil || name == "" || name == "time" && p.Event != nil {
+		return false
+	}
+	_, has := im.sch.TypeOf(im.cfg.Stmt.Target.Name, name)
+	return !has || p.Event != nil && im.outline.NewEvent
+}
+
+// uses says what each column is read for. The decision is nil for an outline.
+func (im *Import) uses(p *write.MappingPlan, d *decision) []tabular.Use {
+	uses := make([]tabular.Use, len(im.columns))
+	for _, t := range allTargets(p) {
+		isNew := im.isNew(p, t.name)
+		for _, i := range columnsUnder(t.x) {
+			uses[i].Inferred = uses[i].Inferred || t.inferred || isNew
+		}
+		if isNew && d == nil && im.lacks(p, t.name) {
+			continue // its type is not known yet
+		}
+		readings := t.readings()
+		if i, direct := directColumn(t.x); direct && t.typ.Kind == schema.KindText {
+			readings = append(readings, reading{i, t.form.Was})
+		}
+		for _, r := range readings {
+			u := &uses[r.column]
+			u.As(r.as, t.name)
+			u.Known, u.New = u.Known.With(t.form), u.New || isNew
+			u.Faithful = u.Faithful || d != nil && d.stays[t.name].Kind == schema.KindText
+		}
+	}
+	for i := range uses {
+		uses[i].Declared = !uses[i].Inferred
+	}
+	return uses
+}
+
+// draftTypes adds the forms to remember and the wider types that the cells need.
+func (im *Import) draftTypes(d *decision, found []tabular.Finding) error {
+	var more []write.Field
+	for _, t := range allTargets(d.plan) {
+		f := write.Field{Name: t.name, Type: im.wider(d, &t, found)}
+		if shown := im.shown(d, &t, found); !im.denied[write.Field{Name: t.name, Form: shown}] {
+			f.Form = shown
+		}
+		if i := slices.IndexFunc(d.fields, func(made write.Field) bool { return made.Name == t.name }); i >= 0 {
+			d.fields[i].Form, d.fields[i].Type = f.Form, schema.Widen(d.fields[i].Type, f.Type)
+		} else if f.Type.Storable() || f.Form != (schema.Form{}) {
+			d.fields = append(d.fields, f)
+		}
+		if f.Type.Storable() {
+			more = append(more, f)
+		}
+	}
+	if len(more) == 0 {
+		return nil
+	}
+	target := im.cfg.Stmt.Target.Name
+	if wider := write.Widen(write.Remember(d.draft, target, more), target, more, im.cfg.Options(im.sch)); wider != d.draft {
+		wider.FinishConversions()
+		d.draft = wider
+	}
+	return im.bind(d)
+}
+
+// shown returns what the columns of a target add to the form that is remembered of it.
+func (im *Import) shown(d *decision, t *target, found []tabular.Finding) (shown schema.Form) {
+	if d.plan.Table != nil || t.name == "" || t.name == "created_at" && d.plan.Event == nil {
+		return shown
+	}
+	for _, r := range t.readings() {
+		if r.as.Kind == t.typ.Kind {
+			shown = shown.With(found[r.column].Shown(r.as))
+		}
+	}
+	if !t.inferred {
+		shown.Words = schema.Words{}
+	}
+	if t.form.With(shown) == t.form {
+		return schema.Form{}
+	}
+	return shown
+}
+
+// wider returns the type that a target is to widen to; none if it holds the cells or must stay.
+func (im *Import) wider(d *decision, t *target, found []tabular.Finding) schema.Type {
+	if !t.inferred {
+		return schema.Type{}
+	}
+	column, grown := t.typ, im.grown[t.name]
+	if i, direct := directColumn(t.x); direct {
+		column = found[i].Beside(t.typ)
+	}
+	// Numbers and times widen once a value does not fit, for 12.00 fits an INT. They widen for the whole column then.
+	if k := column.Kind; k != schema.KindText && k != schema.KindSet && schema.Widen(t.typ, grown) == t.typ {
+		return schema.Type{}
+	}
+	for _, want := range []schema.Type{schema.Widen(column, grown), schema.Widen(t.typ, grown)} {
+		if want != t.typ && im.mayWiden(t.name, want) {
+			return want
+		}
+		if want != t.typ && !d.stays[t.name].Storable() {
+			if d.stays == nil {
+				d.stays = map[string]schema.Type{}
+			}
+			d.stays[t.name] = want
+		}
+	}
+	return schema.Type{}
+}
+
+func (im *Import) mayWiden(name string, to schema.Type) bool {
+	f := write.Field{Name: name, Type: to}
+	return !im.denied[f] && write.Stays(im.sch, im.cfg.Stmt.Target.Name, f, im.cfg.Options(im.sch)) == ""
+}
+
+// grow notes the wider types that would hold values which did not fit, and says whether an inferred one may become so.
+func (im *Import) grow(misfits []write.Field) (grew bool) {
+	if len(misfits) == 0 {
+		return false
+	}
+	for _, t := range targetsOf(im.decision.plan) {
+		for _, f := range misfits {
+			want := schema.Widen(schema.Widen(t.typ, im.grown[t.name]), f.Type)
+			if f.Name != t.name || !t.inferred || want == im.grown[t.name] || !im.mayWiden(t.name, want) {
+				continue
+			}
+			if im.grown == nil {
+				im.grown = map[string]schema.Type{}
+			}
+			im.grown[t.name], grew = want, true
+		}
+	}
+	return grew
+}
+
+// way says how a name would take a value that does not fit it. Holds is the type of its family that would.
+func (im *Import) way(d *decision, name string, holds schema.Type) string {
+	target := im.cfg.Stmt.Target.Name
+	have, _ := d.draft.TypeOf(target, name)
+	if holds == have {
+		holds = d.stays[name]
+	}
+	if d.plan.Table != nil || !holds.Storable() {
+		return ""
+	}
+	alter := "; " + write.Retype(d.draft, target, name, holds) + " would take it"
+	if why := write.Stays(d.draft, target, write.Field{Name: name, Type: holds}, im.cfg.Options(im.sch)); why != "" {
+		return "; " + why + alter
+	}
+	return alter
+}
+
+// question returns what must be asked before rows are mapped by some findings. Where rows are rejected one by one, and no
+// type hangs on the answer, it is asked in the reason of each.
+func (im *Import) question(d *decision, found []tabular.Finding) error {
+	for i := range min(len(im.found), len(found)) {
+		if doubt := found[i].Contradicts(&im.found[i]); doubt != nil && !im.surveyed {
+			return im.ask(doubt)
+		}
+	}
+	for _, t := range allTargets(d.plan) {
+		if im.cfg.Skips && !im.lacks(d.plan, t.name) {
+			continue
+		}
+		for _, r := range t.readings() {
+			if doubt := found[r.column].Doubt(r.as); doubt != nil {
+				return im.ask(doubt)
+			}
+		}
+	}
+	return nil
+}
+
+func (im *Import) ask(doubt *tabular.Doubt) error {
+	if file := im.cfg.Stmt.File; file != nil {
+		return diag.New(diag.Invalid, file.At, "%s", doubt.Error()).
+			WithHint("say how it is written: WITH (%s)", strings.ReplaceAll(doubt.Write, " or ", ") or WITH ("))
+	}
+	return diag.New(diag.Invalid, diag.Span{}, "%s", doubt.Error()).WithHint("say how it is written with a parameter of the URL: %s", doubt.Write)
+}

@@ -1,0 +1,240 @@
+package ingest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"slices"
+
+	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Config says what an Import does.
+type Config struct {
+	Stmt      *ast.CopyFrom // it has no file for the rows of a request
+	Dialect   tabular.Dialect
+	Delimiter byte // between the fields of a CSV
+	Skips     bool // rows that do not fit are left out; else the first ends the import
+	Options   func(*schema.Schema) bind.Options
+	// Fit gives the base a place for fields and returns its schema, once all rows that were mapped before are written.
+	Fit func(context.Context, []write.Field) (*schema.Schema, error)
+}
+
+// Import turns the batches of one file or request into changes. Each column is decided once, from all its cells if Survey has
+// seen them. Else the batches are a stream: it is decided from the cells so far, and Map fails when later ones contradict how
+// earlier ones were read. The base gets names and wider types only when rows are about to go in. It is not for concurrent use.
+type Import struct {
+	cfg Config
+	sch *schema.Schema // of the base
+
+	survey   tabular.Survey
+	surveyed bool          // the whole file
+	columns  []bind.Column // that were seen
+	shape    int           // of the batch that showed them
+	crowd    crowd
+	outline  *write.MappingPlan // of columns under sch; nil if either has changed
+
+	decision *decision              // nil if it is to be made anew
+	found    []tabular.Finding      // by which the batches so far were read
+	grown    map[string]schema.Type // that values which did not fit have asked for
+	denied   map[write.Field]bool   // that the base was asked for and did not get
+	told     told
+}
+
+// NewImport begins an import into a base with a schema.
+func NewImport(cfg Config, sch *schema.Schema) *Import {
+	return &Import{cfg: cfg, sch: sch, survey: tabular.Survey{Dialect: cfg.Dialect, Delimiter: cfg.Delimiter, Now: cfg.Options(sch).Clock}}
+}
+
+// Schema returns the base's schema as the import knows it. The changes that Map returns are made under it.
+func (im *Import) Schema() *schema.Schema { return im.sch }
+
+// Use tells the import of a schema that somebody else has changed.
+func (im *Import) Use(sch *schema.Schema) { im.sch, im.outline, im.decision = sch, nil, nil }
+
+// Plan returns the mapping of the last batch; nil if no row could be read yet.
+func (im *Import) Plan() *write.MappingPlan {
+	if im.decision == nil {
+		return nil
+	}
+	return im.decision.plan
+}
+
+// NeedsSurvey says by a file's first batch whether its later cells may change how the columns are decided.
+func (im *Import) NeedsSurvey(first *tabular.Batch) (bool, error) {
+	if im.unread(first) {
+		return true, nil
+	}
+	err := im.outlineOf(first)
+	return err == nil && im.needsSurvey(), err
+}
+
+// Survey decides the columns from all batches of the file, which next gives from a reader of their own.
+func (im *Import) Survey(ctx context.Context, next func() (*tabular.Batch, error)) error {
+	for ctx.Err() == nil {
+		b, err := next()
+		if errors.Is(err, io.EOF) {
+			im.surveyed = im.outline != nil
+			return nil
+		}
+		if err == nil && !im.unread(b) {
+			err = im.see(b)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+// unread says whether no row could be read so far. That is to be told then, not which columns are missing.
+func (im *Import) unread(b *tabular.Batch) bool {
+	return im.columns == nil && b.Rows == 0 && len(b.RowErrors) > 0
+}
+
+// needsSurvey says whether a cell may change how others are read.
+func (im *Import) needsSurvey() bool {
+	return slices.ContainsFunc(im.columns, func(c bind.Column) bool { return c.Keyed }) ||
+		slices.ContainsFunc(allTargets(im.outline), func(t target) bool {
+			isText := func(i int) bool { return im.columns[i].Text }
+			return len(t.readings()) > 0 || t.form.Was.Storable() || im.isNew(im.outline, t.name) && slices.ContainsFunc(columnsUnder(t.x), isText)
+		})
+}
+
+// see adds a batch to the survey, which is told first what its columns are read for.
+func (im *Import) see(b *tabular.Batch) error {
+	err := im.outlineOf(b)
+	if err == nil {
+		im.survey.Add(b)
+	}
+	return err
+}
+
+// outlineOf binds the outline over the columns of a batch, if they are others than before.
+func (im *Import) outlineOf(b *tabular.Batch) error {
+	if im.crowd.add(b, im.sch, im.cfg.Stmt.Target.Name) || im.columns == nil || im.shape != b.Shape() {
+		im.columns, im.shape, im.outline, im.decision = make([]bind.Column, len(b.Columns)), b.Shape(), nil, nil
+		for i := range b.Columns {
+			im.columns[i] = FileColumn(&b.Columns[i], b.Rows)
+			im.columns[i].Refused = im.crowd.refusal(i)
+		}
+	}
+	return im.sketch()
+}
+
+// sketch binds the outline, unless it is bound.
+func (im *Import) sketch() (err error) {
+	if im.outline != nil {
+		return nil
+	}
+	p, err := write.Outline(im.cfg.Stmt, im.columns, im.sch, im.cfg.Options(im.sch))
+	if err != nil {
+		return err
+	}
+	im.outline = p
+	im.survey.Expect(im.uses(p, nil))
+	return nil
+}
+
+// maxRounds bounds how often a batch is mapped: for wider types, for the base's answer, and if others change it meanwhile.
+const maxRounds = 10
+
+// Map turns a batch into a change under Schema, valid as long as the batch is.
+func (im *Import) Map(ctx context.Context, b *tabular.Batch) (Result, error) {
+	res, err := im.Draft(b)
+	for round := 0; err == nil && im.decision != nil && im.decision.changes(); round++ {
+		if res.Rows == 0 || len(res.Rejected) > 0 && !im.cfg.Skips {
+			return Result{Rejected: res.Rejected}, nil
+		}
+		if round == maxRounds {
+			return Result{}, errRestless
+		}
+		if err = im.fit(ctx); err == nil {
+			res, err = im.mapped(b)
+		}
+	}
+	im.told.mended.add(res.mended)
+	return res, err
+}
+
+var errRestless = diag.New(diag.Conflict, diag.Span{}, "others change the base's schema all the time").
+	WithHint("make the attributes or the event type first, with CREATE ATTRIBUTE or CREATE EVENT")
+
+// Draft is Map that leaves the base as it is: the change is made under the schema that the base would get.
+func (im *Import) Draft(b *tabular.Batch) (Result, error) {
+	if im.unread(b) {
+		return Result{Rejected: Unread(b)}, nil
+	}
+	if im.surveyed && !im.knows(b) {
+		return Result{}, diag.New(diag.Conflict, diag.Span{}, "the file has changed while it was read").WithHint("run the statement again once it is written")
+	}
+	if !im.surveyed {
+		if err := im.see(b); err != nil {
+			return Result{}, err
+		}
+		if im.needsSurvey() {
+			im.decision = nil
+		}
+	}
+	return im.mapped(b)
+}
+
+// knows says whether the survey has seen the columns of a batch.
+func (im *Import) knows(b *tabular.Batch) bool {
+	same := func(c tabular.Column, seen bind.Column) bool { return c.Name == seen.Name }
+	return b.Shape() <= im.shape && slices.EqualFunc(b.Columns, im.columns[:min(len(b.Columns), len(im.columns))], same)
+}
+
+// mapped maps a batch by the decision, which is made anew for as long as numbers or times ask for wider types.
+func (im *Import) mapped(b *tabular.Batch) (res Result, err error) {
+	for range maxRounds {
+		if im.decision == nil {
+			if im.decision, err = im.decide(); err != nil {
+				return Result{}, err
+			}
+		}
+		for i := range min(len(b.Columns), len(im.found)) {
+			b.Columns[i].Form = im.found[i].Form
+		}
+		if res = im.decision.mapper.Map(b); !im.grow(res.misfits) {
+			return res, nil
+		}
+		im.decision = nil
+	}
+	return Result{}, errRestless
+}
+
+// fit has the base take over what the decision has drafted.
+func (im *Import) fit(ctx context.Context) error {
+	d := im.decision
+	sch, err := im.cfg.Fit(ctx, d.fields)
+	if err != nil {
+		return err
+	}
+	target := im.cfg.Stmt.Target.Name
+	for _, f := range d.fields {
+		was, _ := im.sch.TypeOf(target, f.Name)
+		had := !im.lacks(d.plan, f.Name)
+		is, _ := sch.TypeOf(target, f.Name)
+		switch {
+		case !had && is.Storable():
+			im.told.made = append(im.told.made, Typed{f.Name, is, im.reasonOf(d.plan, f.Name)})
+		case had && is != was && f.Type.Storable():
+			im.told.widened = append(im.told.widened, Typed{Name: f.Name, Type: is})
+		}
+		if im.denied == nil {
+			im.denied = map[write.Field]bool{}
+		}
+		im.denied[write.Field{Name: f.Name, Form: f.Form}] = true // remembered or not, it is asked once
+		im.denied[write.Field{Name: f.Name, Type: f.Type}] = had && is == was
+	}
+	im.told.beside = cmp.Or(im.told.beside, im.outline.Beside)
+	im.Use(sch)
+	return nil
+}

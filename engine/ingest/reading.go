@@ -1,0 +1,171 @@
+package ingest
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/typing"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// A column has one value wherever the statement uses it. In an expression a cell is its text, and where a number, a time or
+// a set is needed of that text, it is read by the forms of the columns that it was made of.
+
+// target is a name that rows set, with what is mapped to it.
+type target struct {
+	id       uint32
+	name     string
+	typ      schema.Type
+	inferred bool
+	form     schema.Form
+	x        plan.Expr
+}
+
+// targetsOf returns the attributes, properties or columns of a look-up that a mapping sets.
+func targetsOf(p *write.MappingPlan) []target {
+	out := make([]target, 0, len(p.Attrs)+len(p.Props)+len(p.Columns)+1)
+	for _, a := range p.Attrs {
+		out = append(out, target{uint32(a.Attr.ID), a.Attr.Name, a.Attr.Type, a.Attr.Inferred, a.Attr.Form, a.X})
+	}
+	for _, a := range p.Props {
+		out = append(out, target{uint32(a.Prop.ID), a.Prop.Name, a.Prop.Type, a.Prop.Inferred, a.Prop.Form, a.X})
+	}
+	for _, c := range p.Columns {
+		col := p.Table.Columns[c.Column]
+		out = append(out, target{id: uint32(c.Column), name: col.Name, typ: col.Type, x: c.X})
+	}
+	return out
+}
+
+// allTargets is targetsOf with the ids and the time.
+func allTargets(p *write.MappingPlan) []target {
+	time := target{name: "created_at", typ: schema.Type{Kind: schema.KindTimestamp}, x: p.Time}
+	if p.Event != nil {
+		time.name, time.form = "time", p.Event.TimeForm
+	}
+	all := append(targetsOf(p), time, target{x: p.Contact}, target{x: p.Key}, target{x: p.EventID})
+	return slices.DeleteFunc(all, func(t target) bool { return t.x == nil })
+}
+
+// reading is a column that is read as a type.
+type reading struct {
+	column int
+	as     schema.Type
+}
+
+// readings returns the columns whose cells a target reads as anything but texts.
+func (t *target) readings() (out []reading) {
+	walk(t.x, func(x plan.Expr) {
+		if cast, ok := x.(*plan.Cast); ok && cast.T.Kind != schema.KindText && cast.T.Kind != schema.KindKey {
+			from := sourcesOf(cast.X)
+			for i := 0; cast.X.Type().Kind == schema.KindText && !from.rewritten && i < len(from.columns); i++ {
+				as := cast.T.Type
+				if as.Scale == plan.AnyScale && t.typ.Numeric() {
+					as = t.typ
+				}
+				out = append(out, reading{from.columns[i], as})
+			}
+		}
+	})
+	return out
+}
+
+func walk(x plan.Expr, visit func(plan.Expr)) {
+	visit(x)
+	plan.Parts(x, func(part *plan.Expr) { walk(*part, visit) })
+}
+
+// columnsUnder returns all columns that an expression names.
+func columnsUnder(x plan.Expr) (out []int) {
+	walk(x, func(x plan.Expr) {
+		if p, ok := x.(*plan.Prop); ok {
+			out = append(out, ColumnOf(p))
+		}
+	})
+	return out
+}
+
+// sources are the columns whose cells become the value of an expression, not those that only choose among them.
+type sources struct {
+	columns   []int
+	rewritten bool // by replace or regexp_replace, so that the marks of the file may be gone
+}
+
+func sourcesOf(x plan.Expr) (s sources) {
+	s.add(x)
+	return s
+}
+
+func (s *sources) add(x plan.Expr) {
+	switch x := x.(type) {
+	case *plan.Prop:
+		s.columns = append(s.columns, ColumnOf(x))
+	case *plan.Call:
+		s.rewritten = s.rewritten || x.Fn == plan.FnReplace || x.Fn == plan.FnRegexpReplace
+		for _, arg := range x.Args {
+			if arg.Type().Kind == x.T.Kind || x.Fn == plan.FnParseDate {
+				s.add(arg)
+			}
+		}
+	case *plan.Case:
+		for _, when := range x.Whens {
+			s.add(when.Then)
+		}
+		s.add(x.Else)
+	}
+}
+
+// file reads the texts of expressions by the forms of the columns.
+type file struct {
+	forms []*tabular.Form
+	base  *calendar.Zone
+}
+
+func (f file) formOf(from sources) *tabular.Form {
+	var forms []*tabular.Form
+	for _, i := range from.columns {
+		if i < len(f.forms) {
+			forms = append(forms, f.forms[i])
+		}
+	}
+	return tabular.Joined(forms, from.rewritten)
+}
+
+// Zone is part of scalar.File.
+func (f file) Zone(x plan.Expr) *calendar.Zone {
+	if zone := f.formOf(sourcesOf(x)).Zone; zone != nil {
+		return zone
+	}
+	return f.base
+}
+
+// Reader is part of scalar.File. A number is read with all its decimals, for the cast to say whether they fit or to round
+// them. TRY_CAST makes null of a text that is no value, but does not choose between two.
+func (f file) Reader(cast *plan.Cast) func(scalar.Row, scalar.Value) (scalar.Value, error) {
+	from, to := sourcesOf(cast.X), cast.T.Type
+	if len(from.columns) == 0 && cast.X.Type().Kind != schema.KindFloat || to.Kind == schema.KindText {
+		return nil
+	}
+	form, read := f.formOf(from), to
+	if to.Kind == schema.KindInt || to.Kind == schema.KindDecimal {
+		read = typing.AnyNumber.Type
+	}
+	return func(r scalar.Row, v scalar.Value) (scalar.Value, error) {
+		if v.Kind != schema.KindText {
+			if out, err := form.Cast(v, to, f.base); err == nil {
+				return out, nil
+			}
+			return v, nil
+		}
+		out, err := form.Read(v.S, r.(*row).numbers(from.columns), read, f.base)
+		if err != nil && !cast.Must && !errors.Is(err, tabular.ErrTwoReadings) {
+			return v, nil
+		}
+		return out, err
+	}
+}

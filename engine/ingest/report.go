@@ -1,0 +1,65 @@
+package ingest
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Typed is a name with its type and, where that may surprise, why it is that one.
+type Typed struct {
+	Name   string
+	Type   schema.Type
+	Reason string
+}
+
+// Report is what an answer says of an import beside its rows.
+type Report struct {
+	New     []Typed
+	Widened []Typed
+	Renamed []write.Renamed
+	LeftOut []string // Notes say why
+	Notes   []string
+}
+
+// told is what an import has to report of the decisions before its last.
+type told struct {
+	made, widened []Typed
+	beside        string // an event type whose name is like that of the one that was made
+	mended        mendedIDs
+}
+
+// Report says what became of the columns so far.
+func (im *Import) Report() Report {
+	r := Report{New: im.told.made, Widened: im.told.widened}
+	if im.decision == nil {
+		return r
+	}
+	p := im.decision.plan
+	r.Renamed, r.LeftOut, r.Notes = p.Renamed, p.LeftOut, slices.Clone(p.Notes)
+	if im.told.beside != "" {
+		r.Notes = append(r.Notes, fmt.Sprintf("%s is a new event type; the base also has %s", phrase.Name(im.cfg.Stmt.Target.Name), phrase.Name(im.told.beside)))
+	}
+	for i := range im.found {
+		r.Notes = append(r.Notes, im.found[i].Notes...)
+	}
+	r.Notes = append(r.Notes, im.told.mended.notes()...)
+	return r
+}
+
+// Describe says of a name of the last batch's mapping whether the base lacks it, and why its column is read as it is.
+func (im *Import) Describe(name string) (lacking bool, reason string) {
+	return im.lacks(im.Plan(), name), im.reasonOf(im.Plan(), name)
+}
+
+func (im *Import) reasonOf(p *write.MappingPlan, name string) string {
+	for _, t := range targetsOf(p) {
+		if i, direct := directColumn(t.x); direct && t.name == name {
+			return im.found[i].Reason
+		}
+	}
+	return ""
+}

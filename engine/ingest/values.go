@@ -1,0 +1,118 @@
+package ingest
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// column computes a target for every row. Rows that fail are rejected and hold nothing.
+func (t *table) column(c *cell) change.Column {
+	var col change.Column
+	form := computed
+	switch {
+	case c.column >= len(t.b.Columns): // a key of JSON that only later rows have
+		return t.each(c, func(int) (schema.Value, change.Op) { return schema.Value{}, change.OpSkip })
+	case c.column >= 0:
+		col, form = t.converted(c), t.b.Columns[c.column].Form
+	default:
+		col = t.evaluated(c)
+	}
+	if c.form.Was.Kind != schema.KindNull && c.typ.Kind == schema.KindText {
+		t.respell(&col, c, form)
+	}
+	return col
+}
+
+// computed is the form in which Muster itself writes values.
+var computed = &tabular.Form{Mark: scalar.Point}
+
+func (t *table) converted(c *cell) change.Column {
+	from := &t.b.Columns[c.column]
+	col, errs := tabular.Convert(from, t.b.Rows, c.id, c.typ, t.m.env.Zone)
+	for _, e := range errs {
+		holds := c.typ
+		if v := from.Value(e.Row, t.m.env.Zone); v.Kind == schema.KindText && from.Form != nil {
+			holds = from.Form.Beside(v.S, from.Kinds != nil && from.Kinds[e.Row] == tabular.CellNumber, c.typ)
+		} else if !v.Null() {
+			holds = beside(scalar.Of(v), c.typ)
+		}
+		t.reject(e.Row, from.Name, t.misfit(c, holds, e.Reason))
+	}
+	return col
+}
+
+// beside returns the narrowest type of its family that holds a value beside those of a type.
+func beside(v scalar.Value, have schema.Type) schema.Type {
+	return computed.Beside(string(v.Append(nil)), false, have)
+}
+
+// misfit notes the type that would hold a value which does not fit, and returns the reason with the way to take it. A
+// reason that names an option has that already.
+func (t *table) misfit(c *cell, holds schema.Type, reason string) string {
+	if f := (write.Field{Name: c.name, Type: holds}); holds != c.typ && !slices.Contains(t.misfits, f) {
+		t.misfits = append(t.misfits, f)
+	}
+	if t.m.way == nil || c.id == 0 || strings.Contains(reason, " = '") {
+		return reason
+	}
+	return reason + t.m.way(c.name, holds)
+}
+
+func (t *table) evaluated(c *cell) change.Column {
+	r := &row{b: t.b, zone: t.m.env.Zone}
+	return t.each(c, func(i int) (schema.Value, change.Op) {
+		r.i, r.lacks = i, false
+		v, err := t.value(c, r)
+		if err != nil {
+			reason := fmt.Sprintf("%s: %v", c.name, err)
+			if unfit, ok := errors.AsType[*scalar.CastError](err); ok && unfit.To.Type == c.typ && !unfit.Value.Null() {
+				reason = t.misfit(c, beside(unfit.Value, c.typ), reason)
+			}
+			t.reject(i, "", reason)
+		}
+		if err != nil || v.Null() && r.lacks {
+			return schema.Value{}, change.OpSkip
+		}
+		return v, change.OpSet
+	})
+}
+
+func (t *table) value(c *cell, r *row) (schema.Value, error) {
+	v, err := c.expr.Value(r)
+	if err != nil {
+		return schema.Value{}, err
+	}
+	return scalar.Output(v, plan.Type{Type: c.typ})
+}
+
+// each makes a target's column of what a function gives for each row.
+func (t *table) each(c *cell, value func(row int) (schema.Value, change.Op)) change.Column {
+	var rows change.Rows
+	for i := range t.b.Rows {
+		rows.Begin()
+		v, op := value(i)
+		rows.Put(c.id, c.typ, op, v)
+	}
+	if cols := rows.Columns(); len(cols) > 0 {
+		return cols[0]
+	}
+	return change.Column{ID: c.id, Type: c.typ}
+}
+
+// respell writes the texts of a column that had another type as the values of that time are written.
+func (t *table) respell(col *change.Column, c *cell, form *tabular.Form) {
+	var texts change.Strings
+	for i := range t.b.Rows {
+		texts.AppendString(form.Respelt(string(col.Text(i)), c.form, t.m.env.Zone))
+	}
+	col.Texts = texts
+}

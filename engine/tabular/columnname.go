@@ -1,0 +1,76 @@
+package tabular
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/musterdb/muster/query/calendar"
+)
+
+// What the name of a column says of its cells, where these do not say enough.
+
+var (
+	dayWords = []string{
+		"date", "day", "time", "timestamp", "ts", "datetime", "at", "on", "since", "until", "created", "updated", "joined", "expires", "expiry",
+		"datum", "fecha",
+	}
+	birthWords = []string{"born", "birth", "birthday", "birthdate", "dateofbirth", "bday", "dob", "geburtsdatum", "geburtstag", "naissance", "nacimiento"}
+	laterWords = []string{"next", "expected", "due"}
+	moneyWords = []string{
+		"amount", "balance", "cost", "discount", "fee", "paid", "price", "revenue", "shipping", "spend", "spent", "subtotal", "sum", "tax", "taxes",
+		"total", "value", "betrag", "preis", "umsatz",
+	}
+	setWords = []string{"tags", "labels", "groups", "interests", "categories"}
+)
+
+// namesDays says whether a column is called like one of days or times: signup_date, "Created At", birthday.
+func namesDays(name string) bool { return hasWord(name, dayWords) || hasWord(name, birthWords) }
+
+// namesBirth says whether a column is called like one of days of birth, which are past.
+func namesBirth(name string) bool { return hasWord(name, birthWords) && !hasWord(name, laterWords) }
+
+func namesPercent(name string) bool {
+	name = strings.ToLower(name)
+	return strings.Contains(name, "percent") || strings.Contains(name, "%") || strings.HasSuffix(name, "pct")
+}
+
+func hasWord(name string, some []string) bool {
+	return slices.ContainsFunc(wordsOf(name), func(w string) bool { return slices.Contains(some, w) })
+}
+
+// wordsOf returns the words of a name in small letters: order_date, "Order Date", orderDate and UTCTime have two.
+func wordsOf(name string) []string {
+	small := func(i int) bool { return i >= 0 && i < len(name) && name[i]-'a' < 26 }
+	out := make([]byte, 0, len(name)+2)
+	for i := range len(name) {
+		c := name[i]
+		switch {
+		case c-'A' < 26 && (small(i-1) || small(i+1)):
+			out = append(out, ' ', c|0x20)
+		case c-'A' < 26:
+			out = append(out, c|0x20)
+		case c < 0x80 && !small(i):
+			out = append(out, ' ')
+		default:
+			out = append(out, c)
+		}
+	}
+	return strings.Fields(string(out))
+}
+
+var offsetInName = regexp.MustCompile(`(?i)(?:utc|gmt) ?([+-])(\d\d?)(?::?(\d\d))?`)
+
+// zoneInName returns the zone that a name such as "Created date (UTC)", createdUtc or "Time (GMT+2)" gives its times, or nil.
+func zoneInName(name string) *calendar.Zone {
+	if !hasWord(name, []string{"utc", "gmt"}) {
+		return nil
+	}
+	m := offsetInName.FindStringSubmatch(name)
+	if m == nil {
+		return calendar.UTC
+	}
+	twoDigits := func(s string) string { return ("00" + s)[len(s):] }
+	zone, _ := calendar.Load(m[1] + twoDigits(m[2]) + ":" + twoDigits(m[3]))
+	return zone
+}

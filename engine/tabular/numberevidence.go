@@ -1,0 +1,280 @@
+package tabular
+
+import (
+	"fmt"
+	"net/netip"
+	"strings"
+
+	"github.com/musterdb/muster/engine/exact"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/typing"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+const (
+	// longest is the number of digits that an inferred INT has at most: longer ones are ids, which spreadsheets and JSON
+	// readers would round.
+	longest = 15
+	// phoneDigits is the least number of digits of a telephone number.
+	phoneDigits = 7
+	// inferredScale is the most decimals of an inferred DECIMAL.
+	inferredScale = 6
+)
+
+// numberEvidence tells how the numbers of a column are written and which type holds them.
+type numberEvidence struct {
+	marks  scalar.Mark // each of which is the only one by which some cell is a number
+	open   cell1       // the first number that has another value by the other mark
+	opened scalar.Mark // the characters in such numbers
+
+	digits   int    // in front of the mark
+	decimals [2]int // behind it, by reading with a decimal point and with a comma
+	inexact  bool   // some number only FLOAT holds
+
+	unit            string // a currency or %
+	bare            bool   // some number but 0 has no unit
+	negative, short bool   // some number is; short ones have fewer digits than a telephone number
+
+	// The first cells whose spelling may say more than their value.
+	zeros, long, phone, plus, exponent, otherUnit, twin cell1
+
+	tenths *[2][maxVersion * 10 / 64]uint64 // numbers that were written like 1.1 and like 1.10, a bit for each
+}
+
+// maxVersion bounds the numbers of which 1.1 and 1.10 are told apart: the versions of programs are small.
+const maxVersion = 128
+
+// cell takes in a cell and says whether it is a number. Those of JSON have a point, and their spelling says nothing.
+func (n *numberEvidence) cell(text string, json bool, line int64) bool {
+	digits, decimals, plain := plainNumber(text)
+	if !plain || digits+decimals > longest {
+		return n.written(text, json, line)
+	}
+	n.plain(text, digits, decimals, json, line)
+	return true
+}
+
+// plainNumber counts the digits of the plainest numbers, such as -12.50, before and behind their point.
+func plainNumber(s string) (digits, decimals int, ok bool) {
+	if s[0] == '-' {
+		s = s[1:]
+	}
+	for digits < len(s) && s[digits]-'0' <= 9 {
+		digits++
+	}
+	if digits == 0 || s[0] == '0' && digits > 1 {
+		return 0, 0, false
+	}
+	if digits == len(s) {
+		return digits, 0, true
+	}
+	for i := digits + 1; i < len(s); i++ {
+		if s[i]-'0' > 9 {
+			return 0, 0, false
+		}
+	}
+	return digits, len(s) - digits - 1, s[digits] == '.' && digits+1 < len(s)
+}
+
+// mayBeThousands says whether the point of a plain number may stand between thousands, as in 1.200.
+func mayBeThousands(text string) bool {
+	if n := len(text); n < 5 || n > 8 || text[n-4] != '.' {
+		return false
+	}
+	digits, _, plain := plainNumber(text)
+	return plain && digits <= 3 && text[len(text)-4-digits] != '0'
+}
+
+// plain does for a plain number what written does, only faster.
+func (n *numberEvidence) plain(text string, digits, decimals int, json bool, line int64) {
+	n.digits, n.short = max(n.digits, digits), n.short || digits < phoneDigits
+	n.negative, n.bare = n.negative || text[0] == '-', n.bare || text != "0"
+	switch {
+	case decimals == 0:
+		return
+	case json:
+		n.decimals = [2]int{max(n.decimals[0], inferredScale), max(n.decimals[1], inferredScale)}
+		n.inexact = n.inexact || len(strings.TrimRight(text[len(text)-decimals:], "0")) > inferredScale
+		return
+	case mayBeThousands(text):
+		n.open.keep(text, line)
+		n.opened |= scalar.Point
+	default:
+		n.marks |= scalar.Point
+	}
+	if decimals > 1 || text[len(text)-1] != '0' { // 12.0 is how some programs write 12
+		n.decimals[0] = max(n.decimals[0], decimals)
+	}
+	if (decimals == 1 || decimals == 2 && text[len(text)-1] == '0') && digits <= 3 {
+		n.version(text, digits, decimals, line)
+	}
+}
+
+// version notes a number such as 1.1 or 1.10, and whether the column has it in the other spelling too.
+func (n *numberEvidence) version(text string, digits, decimals int, line int64) {
+	if text[0] == '-' || text[digits+1] == '0' {
+		return
+	}
+	at := 0
+	for _, c := range []byte(text[:digits]) {
+		at = at*10 + int(c-'0')
+	}
+	if at >= maxVersion {
+		return
+	}
+	if at = at*10 + int(text[digits+1]-'0'); n.tenths == nil {
+		n.tenths = new([2][maxVersion * 10 / 64]uint64)
+	}
+	n.tenths[decimals-1][at/64] |= 1 << (at % 64)
+	if n.tenths[2-decimals][at/64]>>(at%64)&1 == 1 {
+		n.twin.keep(text[:digits+2], line)
+	}
+}
+
+// written takes in any number as people write it.
+func (n *numberEvidence) written(text string, json bool, line int64) bool {
+	if short, ok := typing.Shortened(text); ok {
+		digits, decimals, _ := plainNumber(short)
+		n.plain(short, digits, decimals, json, line)
+		return true
+	}
+	if json {
+		n.byValue(text, inferredScale)
+		return true
+	}
+	text = narrow(text)
+	w, ok := scalar.TakeApart(text)
+	if !ok {
+		if looksLikePhone(text) {
+			n.phone.keep(text, line)
+		}
+		return false
+	}
+	n.spelling(&w, text, line)
+	switch {
+	case w.Marks != scalar.AnyMark:
+		n.marks |= w.Marks
+	case w.Marked() && strings.Contains(text, ","):
+		n.open.keep(text, line)
+		n.opened |= scalar.Comma
+	case w.Marked():
+		n.open.keep(text, line)
+		n.opened |= scalar.Point
+	}
+	if w.Exponent != "" {
+		x, err := w.Number(w.Marks & -w.Marks)
+		n.inexact = n.inexact || err != nil
+		n.byValue(x.String(), 0)
+		return true
+	}
+	n.digits = max(n.digits, w.Digits)
+	n.decimals = [2]int{max(n.decimals[0], w.Decimals[0]), max(n.decimals[1], w.Decimals[1])}
+	return true
+}
+
+// spelling notes what a number's text says beside its value.
+func (n *numberEvidence) spelling(w *scalar.Written, text string, line int64) {
+	whole := w.Decimals == [2]int{} && w.Unit == ""
+	switch {
+	case w.Zeros:
+		n.zeros.keep(text, line)
+	case w.Exponent != "":
+		n.exponent.keep(text, line)
+	case whole && w.Digits >= phoneDigits && (w.Plus || w.Grouped):
+		n.phone.keep(text, line)
+	case w.Plus:
+		n.plus.keep(text, line)
+	case whole && w.Digits > longest:
+		n.long.keep(text, line)
+	}
+	n.short = n.short || w.Digits < phoneDigits || !whole
+	n.negative = n.negative || strings.ContainsAny(text, "-−(") && w.Exponent == ""
+	if n.bare = n.bare || w.Unit == ""; w.Unit != "" && n.unit == "" {
+		n.unit = strings.Clone(w.Unit)
+	} else if w.Unit != "" && w.Unit != n.unit {
+		n.otherUnit.keep(text, line)
+	}
+}
+
+// byValue takes in a number of whose decimals only its value tells. If it has any, it counts as having at least some.
+func (n *numberEvidence) byValue(text string, least int) {
+	x, err := exact.Parse(text)
+	for d := 0; d <= inferredScale && err == nil; d++ {
+		if v, fits := x.Fits(uint8(d)); fits {
+			if d == 0 && (least == 0 || x.Scale() == 0) {
+				least = 0
+			}
+			n.digits = max(n.digits, min(len(fmt.Sprint(max(v, -v)))-d, 18))
+			n.decimals = [2]int{max(n.decimals[0], d, least), max(n.decimals[1], d, least)}
+			return
+		}
+	}
+	n.inexact = true
+}
+
+// looksLikePhone says whether a text is of digits with what stands between those of telephone numbers.
+func looksLikePhone(s string) bool {
+	digits := 0
+	for i := range len(s) {
+		switch c := s[i]; {
+		case c-'0' <= 9:
+			digits++
+		case c != ' ' && c != '-' && c != '(' && c != ')' && c != '/' && c != '.' && (c != '+' || i > 0):
+			return false
+		}
+	}
+	_, date := calendar.Spell(s)
+	_, noAddress := netip.ParseAddr(s)
+	return digits >= phoneDigits && !date && noAddress != nil
+}
+
+// whole says whether no number has decimals by a mark.
+func (n *numberEvidence) whole(mark scalar.Mark) bool { return !n.inexact && n.scale(mark) == 0 }
+
+func (n *numberEvidence) scale(mark scalar.Mark) int {
+	switch {
+	case mark == scalar.Comma:
+		return n.decimals[1]
+	case mark == 0 && n.marks == scalar.AnyMark:
+		return max(n.decimals[0], n.decimals[1])
+	}
+	return n.decimals[0]
+}
+
+// typeBy returns the narrowest type of the numbers, read by a form.
+func (n *numberEvidence) typeBy(f *Form) schema.Type {
+	decimals := n.scale(f.Mark)
+	if n.unit == "%" && !f.percent {
+		decimals += 2
+	}
+	switch {
+	case n.inexact || decimals > inferredScale || decimals > 0 && decimals+n.digits > 18:
+		return schema.Type{Kind: schema.KindFloat}
+	case decimals == 0:
+		return schema.Type{Kind: schema.KindInt}
+	}
+	return schema.Type{Kind: schema.KindDecimal, Scale: uint8(max(decimals, 2))}
+}
+
+// whyText says what the cells would lose as numbers; nothing if they lose nothing. Whole says that no number with decimals
+// is among them, nor stored beside them.
+func (n *numberEvidence) whyText(whole bool) string {
+	switch {
+	case n.zeros.text != "":
+		return "leading zeros"
+	case n.phone.text != "" && (!n.short || n.phone.text[0] == '+'):
+		return "telephone numbers"
+	case n.long.text != "" && !n.inexact:
+		return "long ids"
+	case n.otherUnit.text != "":
+		return fmt.Sprintf("%q in line %d has another unit", n.otherUnit.text, n.otherUnit.line)
+	case n.unit == "%" && n.bare:
+		return "some numbers are percentages and some are not"
+	case n.exponent.text != "" && whole:
+		return fmt.Sprintf("%q in line %d may be a code, or a number that a spreadsheet has rounded", n.exponent.text, n.exponent.line)
+	case n.plus.text != "" && whole && !n.negative:
+		return fmt.Sprintf("%q in line %d would lose its plus", n.plus.text, n.plus.line)
+	}
+	return ""
+}
