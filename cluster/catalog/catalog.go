@@ -154,6 +154,7 @@ type Catalog struct {
 	st         state
 	revision   uint64           // see Revision
 	byProducer map[uint64]*Load // the loads of st
+	traceBytes int              // of these
 	// rows are those of the tables of each base. The inner maps are never changed, only replaced.
 	rows map[schema.BaseID]map[schema.TableID]*tables.Table
 	// newest is the newest version of the cluster that this program knows.

@@ -106,11 +106,12 @@ func (c *Catalog) Restore(r io.Reader) error {
 	}
 	for _, l := range fresh.st.Loads {
 		fresh.byProducer[l.Producer] = l
+		fresh.traceBytes += len(l.Trace)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	fresh.st.Principals.Succeed(&c.st.Principals)
-	c.st, c.byProducer, c.rows = fresh.st, fresh.byProducer, fresh.rows
+	c.st, c.byProducer, c.traceBytes, c.rows = fresh.st, fresh.byProducer, fresh.traceBytes, fresh.rows
 	c.revision++
 	return nil
 }

@@ -22,7 +22,20 @@ type Load struct {
 	Rejected uint64        `json:"rejected"`         // of these, rows that were rejected
 	Done     bool          `json:"done"`
 	Content  uint64        `json:"content,omitempty"` // of a load that is done: the hash of its blocks' hashes; 0 is not known
+	// Trace is what the client needs to tell the rows that are in from the others, if the file changes. Only clients read it.
+	Trace []byte `json:"trace,omitempty"`
+	// Traceable is set in the answer to a client, if the cluster keeps traces. It is never stored.
+	Traceable bool `json:"traceable,omitempty"`
 }
+
+// Blank says whether nothing was ever announced under the load's key.
+func (l *Load) Blank() bool { return !l.Done && len(l.Hashes) == 0 && len(l.Trace) == 0 }
+
+// Limits of traces, in bytes. Beyond MaxTraces, the loads that finished first lose theirs.
+const (
+	MaxTrace  = 128 << 10
+	MaxTraces = 32 << 20
+)
 
 // LoadChange opens a load or moves it on.
 type LoadChange struct {
@@ -37,6 +50,10 @@ type LoadChange struct {
 	Rejected uint64        `json:"rejected,omitempty"`
 	Done     bool          `json:"done,omitempty"`
 	Content  uint64        `json:"content,omitempty"` // with Done
+	Trace    []byte        `json:"trace,omitempty"`   // advance: takes the place of the load's, unless it is empty
+	// Next makes an advance begin another run of the load, from block 0 and with the trace that it has, if any. From, In and Done are then what
+	// the sender saw, and must be so still. A client sends any number but 0; its node puts the run's producer there.
+	Next uint64 `json:"next,omitempty"`
 }
 
 // Load returns the load with that key.
@@ -64,14 +81,16 @@ func (c *Catalog) LoadOf(producer uint64) (Load, bool) {
 
 func (c *Catalog) remember(l *Load) {
 	if old := c.st.Loads[l.Key]; old != nil {
-		delete(c.byProducer, old.Producer)
+		c.forget(old)
 	}
+	c.traceBytes += len(l.Trace)
 	c.st.Loads[l.Key], c.byProducer[l.Producer] = l, l
 }
 
 func (c *Catalog) forget(l *Load) {
 	delete(c.st.Loads, l.Key)
 	delete(c.byProducer, l.Producer)
+	c.traceBytes -= len(l.Trace)
 }
 
 // openLoad returns the load with the key, made if it is new. A load that is not done is gone on with
@@ -85,13 +104,34 @@ func (c *Catalog) openLoad(index uint64, in *LoadChange) (Result, error) {
 		return Result{Load: *l}, nil
 	}
 	c.forgetOldLoads()
-	producer := max(index, in.Producer)
-	for c.byProducer[producer] != nil {
-		producer++
-	}
-	l = &Load{Key: in.Key, Base: in.Base, Producer: producer}
+	l = &Load{Key: in.Key, Base: in.Base, Producer: c.freeProducer(max(index, in.Producer))}
 	c.remember(l)
 	return Result{Load: *l}, nil
+}
+
+// freeProducer returns the first producer from one on that no load has.
+func (c *Catalog) freeProducer(from uint64) uint64 {
+	for c.byProducer[from] != nil {
+		from++
+	}
+	return from
+}
+
+// dropOldTraces keeps the traces within their limit. A load that is not done cannot go on without its trace, so it goes with it.
+func (c *Catalog) dropOldTraces() {
+	for c.traceBytes > MaxTraces {
+		var oldest *Load
+		for _, l := range c.st.Loads {
+			if len(l.Trace) > 0 && (oldest == nil || older(l, oldest)) {
+				oldest = l
+			}
+		}
+		c.forget(oldest)
+		if bare := *oldest; bare.Done {
+			bare.Trace = nil
+			c.remember(&bare)
+		}
+	}
 }
 
 // BatchPrefix begins the keys of loads that no COPY opened: their hashes say which rows of a batch with a key were
@@ -130,11 +170,21 @@ func (c *Catalog) advanceLoad(in *LoadChange) (Result, error) {
 	l := c.st.Loads[in.Key]
 	switch {
 	case l == nil || l.Producer != in.Producer:
-		return Result{}, diag.New(diag.Conflict, diag.Span{}, "this load was begun again by somebody else").
+		return Result{}, diag.New(diag.Conflict, diag.Span{}, "this load was begun again by somebody else at the same time").
 			WithHint("run the COPY once more; what is in stays in")
-	case l.Done, in.From != uint64(len(l.Hashes)):
+	case in.From != uint64(len(l.Hashes)), in.Next == 0 && l.Done, in.Next != 0 && (in.Done != l.Done || in.In != l.In):
 		return Result{}, diag.New(diag.Conflict, diag.Span{}, "another COPY loads this file at the same time").
 			WithHint("let it finish: every row counts once, whichever of the two brought it")
+	case len(in.Trace) > MaxTrace:
+		return Result{}, diag.New(diag.Limit, diag.Span{}, "the trace of a load takes at most %d bytes", MaxTrace)
+	case in.Next != 0:
+		next := &Load{Key: l.Key, Base: l.Base, Producer: c.freeProducer(max(in.Next, l.Producer)), Trace: l.Trace}
+		if len(l.Trace) == 0 {
+			next.Trace = in.Trace
+		}
+		c.remember(next)
+		c.dropOldTraces()
+		return Result{Load: *next}, nil
 	case in.In < l.In, in.In > in.From+uint64(len(in.Hashes)):
 		return Result{}, diag.New(diag.Invalid, diag.Span{}, "%d blocks cannot be in: %d were, and %d are announced", in.In, l.In, in.From+uint64(len(in.Hashes)))
 	}
@@ -145,6 +195,10 @@ func (c *Catalog) advanceLoad(in *LoadChange) (Result, error) {
 	if in.Done {
 		next.Done, next.Hashes, next.Content = true, nil, in.Content
 	}
+	if len(in.Trace) > 0 {
+		next.Trace = in.Trace
+	}
 	c.remember(&next)
+	c.dropOldTraces()
 	return Result{Load: next}, nil
 }

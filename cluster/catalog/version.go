@@ -17,6 +17,9 @@ var firstOps = []Op{
 // VersionOfForms is the first version of the cluster under which a schema has forms (schema.Form).
 const VersionOfForms = 3
 
+// VersionOfTraces is the first version of the cluster under which loads have traces, and groups remember what batches held.
+const VersionOfTraces = 3
+
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
 	switch {
@@ -24,6 +27,8 @@ func (c *Command) NeedsVersion() uint64 {
 		return VersionOfForms
 	case c.Change != nil && c.Change.Segment != nil && readsEpochs(c.Change.Segment):
 		return VersionOfForms
+	case c.Load != nil && (len(c.Load.Trace) > 0 || c.Load.Next != 0):
+		return VersionOfTraces
 	case slices.Contains(firstOps, c.Op):
 		return 1
 	}
