@@ -140,7 +140,7 @@ func (s *server) patchContact(w http.ResponseWriter, r *http.Request, id string)
 	}
 	req := intake.Request{Base: r.PathValue("base"), Target: "contacts", Body: bytes.NewReader(row), Options: tabular.Options{Format: tabular.JSON, MaxMemory: maxRowsPlain}}
 	if key := idempotencyKey(r); key != "" {
-		req.BatchKey = fmt.Sprintf("%s\x00%x", key, sha256.Sum256(row))
+		req.BatchKey, req.KeyOfBody = fmt.Sprintf("%s\x00%x", key, sha256.Sum256(row)), true
 	}
 	res, err := s.session(r).Ingest(r.Context(), req)
 	switch {

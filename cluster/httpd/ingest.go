@@ -67,7 +67,7 @@ func (s *server) ingest(w http.ResponseWriter, r *http.Request, req intake.Reque
 		fail(w, err)
 		return
 	}
-	if res.Repeated > 0 {
+	if res.Repeated > 0 && res.Created+res.Updated+res.Events+res.Objects == 0 {
 		markReplayed(w)
 	}
 	status := http.StatusOK
@@ -89,12 +89,28 @@ func (s *server) rows(w http.ResponseWriter, r *http.Request, req intake.Request
 
 // withRows calls take with a body of rows, of which at most a number of bytes are read.
 func withRows(w http.ResponseWriter, r *http.Request, most int64, take func(io.Reader) error) error {
-	err := take(http.MaxBytesReader(w, r.Body, most))
-	var tooLarge *http.MaxBytesError
-	if errors.As(err, &tooLarge) {
-		return bodyTooLarge(most)
+	if r.ContentLength > most {
+		return rowsTooLarge(r, most)
 	}
-	return err
+	return take(limitedRows{http.MaxBytesReader(w, r.Body, most)})
+}
+
+// rowsTooLarge refuses a body by the length that it announces.
+func rowsTooLarge(r *http.Request, most int64) error {
+	return diag.New(diag.Limit, diag.Span{}, "the body has %d bytes, more than the %d MiB allowed; no row is in", r.ContentLength, most>>20).
+		WithHint("send it in several batches")
+}
+
+// limitedRows ends with an error of the user at the limit, to which the reader of the rows adds how many are in.
+type limitedRows struct{ io.Reader }
+
+// Read is part of io.Reader.
+func (l limitedRows) Read(p []byte) (int, error) {
+	n, err := l.Reader.Read(p)
+	if over, ok := errors.AsType[*http.MaxBytesError](err); ok {
+		err = bodyTooLarge(over.Limit)
+	}
+	return n, err
 }
 
 func mediaType(r *http.Request) string {
@@ -157,6 +173,10 @@ func bodyFormat(r *http.Request) (tabular.Format, error) {
 type openLoadRequest struct {
 	Key   string `json:"key"`
 	Again bool   `json:"again"`
+	// File is the key of a load of events, whatever its columns and options. Key and Former are then those that earlier releases
+	// may have given it; their servers know Key alone.
+	File   string   `json:"file,omitempty"`
+	Former []string `json:"former,omitempty"`
 }
 
 // openLoad begins or goes on with a load of a file.
@@ -165,12 +185,13 @@ func (s *server) openLoad(w http.ResponseWriter, r *http.Request) {
 	if !readJSON(w, r, &in) {
 		return
 	}
-	load, err := s.session(r).OpenLoad(r.Context(), r.PathValue("base"), in.Key, in.Again)
-	if err != nil {
-		fail(w, err)
+	if in.File != "" {
+		load, err := s.session(r).FindLoad(r.Context(), r.PathValue("base"), in.File, append([]string{in.Key}, in.Former...))
+		answerJSON(w, load, err)
 		return
 	}
-	writeJSON(w, http.StatusOK, load)
+	load, err := s.session(r).OpenLoad(r.Context(), r.PathValue("base"), in.Key, in.Again)
+	answerJSON(w, load, err)
 }
 
 // advanceLoad records how far a load has come.
@@ -184,7 +205,7 @@ func (s *server) advanceLoad(w http.ResponseWriter, r *http.Request) {
 		fail(w, err)
 		return
 	}
-	load.Hashes = nil // the client has them
+	load.Hashes, load.Trace = nil, nil // the client has them
 	writeJSON(w, http.StatusOK, load)
 }
 
@@ -199,6 +220,10 @@ func (s *server) block(w http.ResponseWriter, r *http.Request) {
 	}
 	if err := errors.Join(err1, err2, err3); err != nil {
 		fail(w, diag.New(diag.Invalid, diag.Span{}, "a block names its load, its number and its schema: %v", err))
+		return
+	}
+	if r.ContentLength > maxBlockBody {
+		fail(w, rowsTooLarge(r, maxBlockBody))
 		return
 	}
 	body, err := readBody(w, r, maxBlockBody)

@@ -267,5 +267,5 @@ func TestBodyLimits(t *testing.T) {
 	d.post(contactsPath, jsonType, array).wants(t, http.StatusRequestEntityTooLarge, "LIMIT", "64 MiB")
 	d.ask("shop", "COUNT n = '"+strings.Repeat("x", 12<<20)+"'", "json").wants(t, http.StatusRequestEntityTooLarge, "LIMIT", "4 MiB")
 	d.ask("shop", "COUNT n = '"+strings.Repeat("x", 20<<20)+"'", "json").wants(t, http.StatusRequestEntityTooLarge, "LIMIT", "MiB")
-	d.is("COUNT", "1")
+	d.is("COUNT", "0")
 }

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -33,7 +34,12 @@ func ProblemOf(err error) Problem {
 }
 
 // status returns the HTTP status of an error.
-func (p Problem) status() int { return diag.StatusOf(p.Code, p.Reason).HTTP }
+func (p Problem) status() int {
+	if p.Reason == intake.KeyReused { // as the IETF's draft for Idempotency-Key has it
+		return http.StatusUnprocessableEntity
+	}
+	return diag.StatusOf(p.Code, p.Reason).HTTP
+}
 
 // fail answers with an error, if nothing was answered yet.
 func fail(w http.ResponseWriter, err error) {

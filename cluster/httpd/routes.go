@@ -69,7 +69,7 @@ var answerHeaders = map[string]string{
 	elapsedHeader:    "Milliseconds that the server took. A long answer has it as a trailer.",
 	"Muster-Message": "The message of a statement without rows.",
 	"Muster-Warning": "What is legal in the statement but rarely meant.",
-	replayedHeader:   "true: a write with this Idempotency-Key had taken effect before.",
+	replayedHeader:   "true: a write with this Idempotency-Key had taken effect before, and nothing was stored now.",
 
 	consistency.TokenHeader: "In a cluster, the session token. A long answer may have a newer one as a trailer.",
 }

@@ -23,8 +23,31 @@ func (w *Writer) OpenLoad(ctx context.Context, base, key string, again bool) (ca
 	if err != nil {
 		return catalog.Load{}, err
 	}
-	return w.node.OpenLoad(ctx, sch.Base, fmt.Sprintf("%d/%s", sch.Base, key), again)
+	l, err := w.node.OpenLoad(ctx, sch.Base, loadKey(sch, key), again)
+	l.Traceable = w.node.Catalog().ClusterVersion() >= catalog.VersionOfTraces
+	return l, err
 }
+
+// FindLoad is OpenLoad for a load that an earlier release may have recorded under another key: as long as nothing is recorded
+// under key, it returns the first of those.
+func (w *Writer) FindLoad(ctx context.Context, base, key string, former []string) (catalog.Load, error) {
+	l, err := w.OpenLoad(ctx, base, key, false)
+	if err != nil || !l.Blank() {
+		return l, err
+	}
+	sch, err := w.node.Schema(base)
+	if err != nil {
+		return l, err
+	}
+	for _, key := range former {
+		if was, ok := w.node.Catalog().Load(loadKey(sch, key)); ok && !was.Blank() {
+			return was, nil
+		}
+	}
+	return l, nil
+}
+
+func loadKey(sch *schema.Schema, key string) string { return fmt.Sprintf("%d/%s", sch.Base, key) }
 
 // AdvanceLoad records which blocks of a load will come next and how many are in.
 func (w *Writer) AdvanceLoad(ctx context.Context, base string, to *catalog.LoadChange) (catalog.Load, error) {

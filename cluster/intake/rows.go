@@ -29,14 +29,15 @@ const maxReported = 1000
 // column goes to the attribute, property or column of its name; contacts need id, events contact and time, objects
 // contact and id, look-ups their key.
 type Request struct {
-	Base     string
-	Target   string // contacts, an event type, a type of objects, or a look-up
-	Event    bool   // Target is an event type
-	Object   bool   // Target is a type of objects
-	Lookup   bool   // Target is a look-up
-	Body     io.Reader
-	Options  tabular.Options
-	BatchKey string // if not empty, the batch takes effect once, however often it is sent
+	Base      string
+	Target    string // contacts, an event type, a type of objects, or a look-up
+	Event     bool   // Target is an event type
+	Object    bool   // Target is a type of objects
+	Lookup    bool   // Target is a look-up
+	Body      io.Reader
+	Options   tabular.Options
+	BatchKey  string // if not empty, the batch takes effect once, however often it is sent
+	KeyOfBody bool   // BatchKey holds a hash of the body, so no other body comes with it
 	// Bulk writes rows while the next are read. An error then says less exactly which rows are in. It is ignored with a BatchKey.
 	Bulk bool
 }
@@ -80,7 +81,7 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 		return nil, Unreadable(err)
 	}
 	defer done()
-	in := &upload{Writer: w, base: req.Base, stmt: stmt, key: req.BatchKey, reader: r, dialect: req.Options.Dialect, total: &Result{}}
+	in := &upload{Writer: w, base: req.Base, stmt: stmt, key: req.BatchKey, ownKey: req.KeyOfBody, reader: r, dialect: req.Options.Dialect, total: &Result{}}
 	if req.Bulk {
 		in.backlog = &backlog{}
 		in.backlog.changed.L = &in.backlog.mu
@@ -161,10 +162,27 @@ func (in *upload) partly(err error) error {
 			said.Msg += ", and some of those behind them"
 		}
 	}
-	if in.key == "" {
-		said.Hint = strings.TrimPrefix(said.Hint+"; a Muster-Batch header lets a batch be sent again without counting twice", "; ")
-	}
+	said.Hint = in.wayOn(known)
 	return errors.Join(&said, err)
+}
+
+// wayOn is the hint of an error before which rows were stored. Followed to the letter, it stores none of them twice.
+func (in *upload) wayOn(cause *diag.Error) string {
+	const withKey = "a batch that has a Muster-Batch header from the start can be sent again without counting twice"
+	behind := fmt.Sprintf("send only the rows behind the first %d", in.total.Rows)
+	hint := cause.Hint + "; "
+	if cause.Hint == "" || strings.Contains(cause.Hint, "again") { // it was written for a body of which nothing is in
+		hint = ""
+	}
+	switch {
+	case cause.Code == diag.Limit && !in.torn:
+		return behind + ", in several batches, each with a key of its own if it has one"
+	case in.key != "" || in.total.Rejected == in.total.Rows && !in.torn:
+		return cause.Hint
+	case in.torn:
+		return hint + "events that are in count twice if they are sent once more; " + withKey
+	}
+	return hint + behind + ", or events count twice; " + withKey
 }
 
 // Unreadable is the error of a body that is not what it claims to be. It wraps the cause.
@@ -193,6 +211,9 @@ type upload struct {
 	total *Result // of what is written
 	begun bool    // a batch was about to be written
 	torn  bool    // of the batch that failed some rows are in, or may be
+
+	ownKey bool     // Request.KeyOfBody
+	hashes []uint64 // room for those of a batch's rows
 
 	backlog *backlog // of a bulk upload; until it is settled, total counts the queued rows too
 

@@ -179,6 +179,9 @@ func (n *Node) newProducer() uint64 { return uint64(n.cfg.Clock())<<10 | rand.Ui
 // AdvanceLoad records which blocks of a load will come next and how many are in. After the last block the groups write images, so that
 // a restart need not replay the load.
 func (n *Node) AdvanceLoad(ctx context.Context, to *catalog.LoadChange) (catalog.Load, error) {
+	if to.Next != 0 {
+		to.Next = n.newProducer()
+	}
 	res, err := n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpAdvanceLoad, Load: to})
 	if err == nil && res.Load.Done && n.cfg.Dir != "" {
 		n.upkeep.image()

@@ -56,9 +56,10 @@ func groupsOfContacts[ID string | []byte](ids []ID, sch *schema.Schema) (some []
 // dataGroup is this node's replica of a data group.
 type dataGroup struct {
 	*replica.Group
-	id    groupID
-	sm    *machine
-	gates gates
+	id     groupID
+	sm     *machine
+	gates  gates
+	claims openClaims
 }
 
 // local returns this node's replica of a data group, nil if it has none. A move may close it at any time.

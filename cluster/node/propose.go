@@ -18,6 +18,7 @@ const writeCall groupCall[writeRequest, writeAnswer] = "write"
 
 func (n *Node) serveWrites() {
 	writeCall.serve(n, n.writeHere)
+	claimCall.serve(n, n.claimHere)
 	bundleCall.serve(n, n.writeBundleHere)
 	catalogWriteCall.serve(n, n.writeCatalogHere)
 }

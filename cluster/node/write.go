@@ -25,6 +25,7 @@ const maxParts = 64
 type Batch struct {
 	Producer command.ProducerID
 	Seq      uint64
+	Content  uint64 // a hash of its rows that Write has remembered, for Claim; 0: none
 }
 
 // Write applies a change to a base and returns when it is durable and applied in all groups that it
@@ -84,20 +85,30 @@ func (n *Node) writeParts(ctx context.Context, groups []groupID, sch *schema.Sch
 	}
 	writes, piecesOf := make([]*groupWrite, 0, len(parts)), make([][]*change.Change, 0, len(parts))
 	for i, part := range parts {
-		if part == nil {
+		claims := batch.Content != 0 && i == batch.home(len(parts))
+		if part == nil && !claims {
 			continue
 		}
-		pieces, err := cut(part)
-		if err != nil {
-			return total, err
+		req := writeRequest{Base: sch.Base, Rows: refOf(sch)}
+		var pieces []*change.Change
+		if part != nil {
+			var err error
+			if pieces, err = cut(part); err != nil {
+				return total, err
+			}
+			short = short || change.RowCount(part) < bulkRows
 		}
-		req := writeRequest{Base: sch.Base, Rows: refOf(sch), Commands: make([]replica.Proposal, len(pieces))}
+		req.Commands = make([]replica.Proposal, len(pieces), len(pieces)+1)
 		for k, piece := range pieces {
 			req.Commands[k] = n.proposal(sch, piece, encodeData(nil, sch.Base, piece), batch.part(k))
 			req.Commands[k].NotBefore = notBefore
 		}
+		if claims {
+			nothing := &change.Change{}
+			pieces = append(pieces, nothing)
+			req.Commands = append(req.Commands, replica.Proposal{Kind: KindData, Payload: encodeData(nil, sch.Base, nothing), SchemaVersion: sch.Version, Producer: batch.claim()})
+		}
 		writes, piecesOf = append(writes, &groupWrite{forGroup: forGroup[writeRequest]{groups[i], req}}), append(piecesOf, pieces)
-		short = short || change.RowCount(part) < bulkRows
 	}
 	if short {
 		yield.BeginWrite()

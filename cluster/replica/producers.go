@@ -68,6 +68,18 @@ func (t *producerTable) judge(p command.Producer, now int64) verdict {
 	return fresh
 }
 
+// HighestSeq returns the highest sequence number of a producer that took effect, if this replica remembers the producer.
+func (g *Group) HighestSeq(id command.ProducerID) (seq uint64, ok bool) {
+	m := g.fsm
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	e := m.producers.byID[id]
+	if e == nil || m.steady-e.stamp > m.producers.ttl {
+		return 0, false
+	}
+	return e.highest, true
+}
+
 // record notes that a command judged fresh took effect.
 func (t *producerTable) record(p command.Producer, now int64) {
 	e := t.byID[p.ID]

@@ -21,7 +21,8 @@ type Behaviour struct {
 var behaviours = []Behaviour{
 	{MaxProducers: 100_000, ProducerTTL: 30 * 24 * time.Hour},
 	{MaxProducers: 100_000, ProducerTTL: 30 * 24 * time.Hour}, // several nodes, users and tokens
-	{MaxProducers: 100_000, ProducerTTL: 30 * 24 * time.Hour}, // the catalog remembers how columns are written, and what loads brought
+	// The catalog remembers how columns are written, and what loads brought. A batch with a key takes up to two producers in a group.
+	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour},
 }
 
 // NewestVersion returns the newest version of the cluster that this program knows.
