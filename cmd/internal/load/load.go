@@ -5,7 +5,6 @@ package load
 
 import (
 	"context"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -15,15 +14,13 @@ import (
 	"sync"
 	"time"
 
-	"github.com/zeebo/xxh3"
-
 	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cluster/yield"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
-	"github.com/musterdb/muster/query/print"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // Progress is told how far a load has come.
@@ -43,27 +40,40 @@ type Config struct {
 
 // Copy carries out COPY … FROM. The report says what is in even if an error ended the load.
 func Copy(ctx context.Context, cfg Config) (*Report, error) {
-	l := &loader{Config: cfg, room: make(chan struct{}, roomMost/roomUnit), moved: make(chan struct{}, 1), report: &Report{begin: time.Now(), reasons: map[string]int64{}}}
 	defer cfg.Progress.Done()
+	file, report := &input{name: cfg.Stmt.File}, &Report{begin: time.Now(), reasons: map[string]int64{}}
+	defer file.close()
+	for second := false; ; second = true {
+		l := &loader{Config: cfg, file: file, report: report, second: second, room: make(chan struct{}, roomMost/roomUnit), moved: make(chan struct{}, 1)}
+		err := l.load(ctx)
+		switch {
+		case err != nil && report.empty():
+			return nil, l.placed(err)
+		case err != nil || l.tracer == nil || !l.tracer.finishes:
+			return report, l.placed(err)
+		}
+		report.forgetRejected() // the second run tries them again
+	}
+}
+
+// load is one run. After one that only finishes the blocks of a load that was cut off, a second one sends the rest.
+func (l *loader) load(ctx context.Context) error {
 	defer l.close()
 	if err := l.open(ctx); err != nil {
-		return nil, l.placed(err)
+		l.report.notes = nil
+		return err
 	}
 	if l.dryRun {
-		if err := l.preview(ctx); err != nil {
-			return nil, l.placed(err)
-		}
-		return l.report, nil
+		return l.preview(ctx)
 	}
 	err := l.run(ctx)
-	l.report.made = l.mapping.said()
-	if err != nil {
-		if l.report.empty() {
-			return nil, l.placed(err)
-		}
-		return l.report, l.placed(err)
+	l.report.made = append(l.report.made, l.mapping.said()...)
+	if t := l.tracer; t != nil && t.refusal != nil && l.report.good == 0 && (err == nil || l.stoppedAtRow && t.sameStatement) {
+		l.report.forgetRejected()
+		l.report.notes = nil
+		return t.refusal
 	}
-	return l.report, nil
+	return err
 }
 
 // loader is one COPY under way.
@@ -75,6 +85,13 @@ type loader struct {
 	rejects *rejectFile
 	report  *Report
 	dryRun  bool
+
+	file         *input
+	second       bool           // the run before has finished the blocks of a load that was cut off
+	doubles      bool           // a row that is written twice counts twice
+	event        schema.EventID // of the target when the run began; 0 if it is none
+	tracer       *tracer        // nil for a load without a trace
+	stoppedAtRow bool           // a row did not fit
 
 	room chan struct{} // holds a place for each roomUnit of the blocks between reading and their end
 
@@ -104,7 +121,20 @@ func (l *loader) settled(ctx context.Context) error {
 }
 
 // progress is how much of the file is in, earlier runs included.
-type progress struct{ blocks, rows, rejected uint64 }
+type progress struct {
+	blocks, rows, rejected uint64
+	trace                  trace // if the load has one
+}
+
+// stored returns how many rows of the file are in, or were read if the load has no trace.
+func (l *loader) stored() int64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.tracer != nil {
+		return l.in.trace.Count
+	}
+	return int64(l.in.rows)
+}
 
 func (l *loader) placed(err error) error {
 	var known *diag.Error
@@ -118,14 +148,19 @@ func (l *loader) open(ctx context.Context) (err error) {
 	if l.Base == "" {
 		return diag.New(diag.Name, l.Stmt.Target.At, "COPY needs a base and none was named").WithHint("name it with --base or USE")
 	}
-	opt, err := readOptions(l.Stmt.Options)
+	opt, err := l.optionsOf(l.Stmt.Options)
 	if err != nil {
 		return err
 	}
-	if opt.Keys = columnsIn(l.Stmt.Map); !l.Stmt.Star {
-		opt.Only = opt.Keys
+	if l.file.isStream() && !opt.dryRun { // whether it must be read twice is to be known before it is read
+		if err = l.find(ctx); err == nil && l.doubles && !l.isBlank() && !l.Stmt.Again {
+			err = l.file.keep()
+		}
+		if err != nil {
+			return err
+		}
 	}
-	if l.reader, err = openFile(l.Stmt.File, opt.Options); err != nil {
+	if l.reader, err = l.file.open(opt.Options); err != nil {
 		return err
 	}
 	if l.mapping, err = newMapping(ctx, l.Client, l.Base, l.Stmt, opt, l.reader); err != nil {
@@ -136,13 +171,28 @@ func (l *loader) open(ctx context.Context) (err error) {
 		l.dryRun = true
 		return nil
 	}
+	return l.start(ctx)
+}
+
+// start finds out where the run begins.
+func (l *loader) start(ctx context.Context) (err error) {
+	if l.session == nil {
+		if err = l.find(ctx); err != nil {
+			return err
+		}
+	}
 	if err = l.begin(ctx); err != nil {
 		return err
 	}
+	listed := l.session.Rejected
+	if l.tracer != nil {
+		listed = l.startTraced()
+	} else {
+		l.report.before = int64(l.session.Rows)
+	}
 	l.announced = uint64(len(l.session.Hashes))
-	l.in = progress{l.session.In, l.session.Rows, l.session.Rejected}
-	l.report.before = int64(l.session.Rows)
-	l.rejects, err = openRejects(l.Stmt.RejectsTo, l.Stmt.File, l.session.Rejected)
+	l.in.blocks, l.in.rows, l.in.rejected = l.session.In, l.session.Rows, l.session.Rejected
+	l.rejects, err = openRejects(l.Stmt.RejectsTo, l.Stmt.File, listed)
 	return err
 }
 
@@ -218,23 +268,12 @@ func nearFile(path string) (string, bool) {
 	return filepath.Join(filepath.Dir(path), near), ok
 }
 
-// key names the load: the file's place and what its rows become. Whether bad rows are skipped and where
-// their list goes may differ from run to run.
-func (l *loader) key() string {
-	path, err := filepath.Abs(l.Stmt.File.Text)
-	if err != nil {
-		path = l.Stmt.File.Text
-	}
-	plain := &ast.CopyFrom{Target: l.Stmt.Target, File: &ast.Literal{Kind: ast.LitText, Text: path}, Star: l.Stmt.Star, Map: l.Stmt.Map, Options: l.Stmt.Options}
-	h := xxh3.HashString128(print.Stmt(plain)).Bytes()
-	return l.Stmt.Target.Name + "-" + hex.EncodeToString(h[:])
-}
-
 // block is one block of the file, mapped and ready to be sent.
 type block struct {
 	number   uint64
 	hash     uint64
 	source   int64 // rows of the file
+	tried    int64 // those of them that were not in before
 	good     int64
 	first    int64    // number of the first source row
 	target   string   // where it goes (client.Block)
@@ -243,6 +282,7 @@ type block struct {
 	rejected []tabular.RowError
 	read     int64
 	total    int64
+	trace    trace // of the load once the block is in, if it has one
 	err      error // the file cannot be read on, or a row stops the load
 }
 
@@ -253,9 +293,15 @@ func (l *loader) run(ctx context.Context) error {
 	if failed == nil {
 		failed = ctx.Err()
 	}
+	if failed == nil && l.tracer != nil && l.tracer.finishes {
+		return l.advance(ctx, nil, false)
+	}
 	if failed == nil {
 		l.notice()
 		return l.advance(ctx, nil, true)
+	}
+	if l.announced == 0 {
+		return l.interrupted(failed)
 	}
 	// What is in is recorded even if the load was interrupted: the next run goes on behind it.
 	last, stop := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
@@ -314,7 +360,7 @@ func (l *loader) interrupted(err error) error {
 		how += ", without AGAIN, which would begin from the first row"
 	}
 	if errors.Is(err, context.Canceled) {
-		return diag.New(diag.Canceled, diag.Span{}, "the load was interrupted; %d rows of the file are in", l.in.rows).WithHint("%s", how)
+		return diag.New(diag.Canceled, diag.Span{}, "the load was interrupted; %d rows of the file are in", l.stored()).WithHint("%s", how)
 	}
 	l.report.notes = append(l.report.notes, how+": no row counts twice")
 	return err
@@ -362,6 +408,9 @@ func (l *loader) announce(ctx context.Context, blocks []block) error {
 	for _, b := range blocks {
 		if b.err == nil && b.number >= l.announced {
 			hashes = append(hashes, b.hash)
+			if l.tracer != nil {
+				l.tracer.announce(&b)
+			}
 		}
 	}
 	if len(hashes) == 0 {
@@ -377,7 +426,7 @@ func (l *loader) announce(ctx context.Context, blocks []block) error {
 const announceWithin = 30 * time.Second
 
 // advance announces blocks and records what is in.
-func (l *loader) advance(ctx context.Context, hashes []uint64, done bool) error {
+func (l *loader) advance(ctx context.Context, hashes []uint64, done bool) (err error) {
 	l.mu.Lock()
 	in := l.in
 	l.mu.Unlock()
@@ -385,9 +434,15 @@ func (l *loader) advance(ctx context.Context, hashes []uint64, done bool) error 
 	if done {
 		whole = l.content.sum()
 	}
-	err := l.Client.AdvanceLoad(ctx, l.Base, &client.Advance{
+	var trace []byte
+	if l.tracer != nil {
+		if trace, err = l.traceOf(ctx, in.trace, done); err != nil {
+			return err
+		}
+	}
+	err = l.Client.AdvanceLoad(ctx, l.Base, &client.Advance{
 		Key: l.session.Key, Producer: l.session.Producer, From: l.announced, Hashes: hashes,
-		In: in.blocks, Rows: in.rows, Rejected: in.rejected, Done: done, Content: whole,
+		In: in.blocks, Rows: in.rows, Rejected: in.rejected, Done: done, Content: whole, Trace: trace,
 	})
 	if err == nil {
 		l.announced += uint64(len(hashes))
@@ -401,6 +456,9 @@ func (l *loader) readAll(ctx context.Context, out chan<- block) {
 	var pacer yield.Pacer
 	for number := uint64(0); ; number++ {
 		l.mapped = number
+		if l.tracer != nil && l.tracer.finishes && number == uint64(len(l.session.Hashes)) {
+			return
+		}
 		b, err := l.reader.Next()
 		if errors.Is(err, io.EOF) {
 			if number < uint64(len(l.session.Hashes)) {
@@ -417,7 +475,7 @@ func (l *loader) readAll(ctx context.Context, out chan<- block) {
 			return
 		}
 		pacer.Yield() // reading runs seconds ahead, and the answers of the lanes must not wait for it
-		l.content.add(b)
+		l.content.add(b.Hash)
 		next, skip := l.prepare(ctx, number, b)
 		if skip {
 			continue
@@ -466,29 +524,40 @@ func send(ctx context.Context, out chan<- block, b block) bool {
 
 // prepare maps a block. One that was announced before must be the same still; one that is in is skipped.
 func (l *loader) prepare(ctx context.Context, number uint64, b *tabular.Batch) (next block, skip bool) {
-	if number < uint64(len(l.session.Hashes)) && l.session.Hashes[number] != b.Hash {
+	if l.tracer == nil && number < uint64(len(l.session.Hashes)) && l.session.Hashes[number] != b.Hash {
 		return block{err: l.changed(b.First, "has other rows from row")}, false
 	}
 	if number < l.session.In {
 		return block{}, true
 	}
-	next = block{number: number, hash: b.Hash, source: int64(b.Source), first: b.First}
+	next = block{number: number, hash: b.Hash, source: int64(b.Source), tried: int64(b.Source), first: b.First}
 	next.read, next.total = l.reader.Progress()
-	next.err = l.mapping.block(ctx, b, &next)
-	if next.err == nil && len(next.rejected) > 0 && !l.Stmt.SkipBad {
-		next.err = l.badRow(next.rejected[0], b.First)
+	if l.tracer != nil {
+		l.prepareTraced(ctx, b, &next)
+	} else {
+		l.mapBlock(ctx, b, &next)
 	}
 	return next, false
 }
 
+// mapBlock fills a block with rows. Rows that were rejected when the block was announced do not stop it now.
+func (l *loader) mapBlock(ctx context.Context, b *tabular.Batch, next *block) {
+	next.err = l.mapping.block(ctx, b, next)
+	if next.err == nil && len(next.rejected) > 0 && !l.Stmt.SkipBad && (l.tracer == nil || !l.tracer.finishes) {
+		next.err, l.stoppedAtRow = l.badRow(next.rejected[0], b.First), true
+	}
+}
+
 func (l *loader) changed(row int64, how string) error {
-	return diag.New(diag.Conflict, l.Stmt.File.At, "a load of this file was cut off after %d rows, and the file has changed since: it %s %d on", l.session.Rows, how, row).
+	return diag.New(diag.Conflict, l.Stmt.File.At, "a load of this file was cut off after %d rows, and the file has changed since: it %s %d on", l.stored(), how, row).
 		WithHint("give back the file as it was to go on, or write AGAIN to load this one from its first row")
 }
 
 func (l *loader) badRow(bad tabular.RowError, first int64) error {
 	in := "no row is in"
-	if first > 1 {
+	if l.tracer != nil && l.tracer.read.Rows >= first {
+		in = fmt.Sprintf("%d rows of the file are in", l.tracer.read.Count)
+	} else if first > 1 {
 		in = fmt.Sprintf("the %d rows before row %d are in", first-1, first)
 	}
 	e := diag.New(diag.Invalid, l.Stmt.File.At, "%s of %s does not fit: %s; %s", bad.Where(), l.Stmt.File.Text, reason(bad), in)
@@ -527,7 +596,7 @@ func (l *loader) take(b block, w *client.Written) error {
 		l.report.add(w)
 		rejected += w.Rejected
 	}
-	if err := l.rejects.write(b.rejected); err != nil {
+	if err := l.rejects.write(l.tracer.unlisted(b.rejected)); err != nil {
 		return fmt.Errorf("the file for rejected rows cannot be written: %w", err)
 	}
 	l.report.count(b)
@@ -535,6 +604,7 @@ func (l *loader) take(b block, w *client.Written) error {
 	l.in.blocks++
 	l.in.rows += uint64(b.source)
 	l.in.rejected += rejected
+	l.in.trace = b.trace
 	l.mu.Unlock()
 	select {
 	case l.moved <- struct{}{}:

@@ -22,9 +22,10 @@ import (
 // Report says what a load did.
 type Report struct {
 	begin   time.Time
-	read    int64 // source rows of this run
+	read    int64 // source rows that this run tried to store
 	good    int64
 	before  int64 // source rows that earlier runs brought in
+	behind  bool  // the file was found to begin with these
 	written client.Written
 	created string // what is created beside what is loaded: contacts, but of a look-up its rows
 	reasons map[string]int64
@@ -60,7 +61,7 @@ func (r *Report) add(w *client.Written) {
 }
 
 func (r *Report) count(b block) {
-	r.read += b.source
+	r.read += b.tried
 	r.good += b.good
 	for _, bad := range b.rejected {
 		text := kind(bad)
@@ -70,6 +71,14 @@ func (r *Report) count(b block) {
 		r.reasons[text]++
 	}
 }
+
+// forgetRejected leaves only the rows that were stored.
+func (r *Report) forgetRejected() {
+	r.read = r.good
+	clear(r.reasons)
+}
+
+func (r *Report) note(text string) { r.notes = append(r.notes, text) }
 
 // maxReasons bounds how many reasons are told apart, which may hold a value each.
 const maxReasons = 1000
@@ -125,6 +134,9 @@ func (r *Report) String() string {
 		fmt.Fprintf(&b, "; %s events were in already by their id", render.Thousands(int64(r.written.Duplicates)))
 	}
 	r.writeReasons(&b)
+	if r.behind {
+		b.WriteString("\n  the file begins with the rows that are in, so only its new and mended rows were stored")
+	}
 	for _, n := range slices.Concat(r.made, r.notes) {
 		fmt.Fprintf(&b, "\n  %s", n)
 	}
