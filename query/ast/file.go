@@ -10,6 +10,7 @@ const (
 
 	OptionOnlyEmpty    = "only_empty"    // a row sets only the attributes that are null
 	OptionOnlyExisting = "only_existing" // a row creates no contact
+	OptionAllowEmpty   = "allow_empty"   // a file without rows may empty a segment or a list
 )
 
 // optionHeader says whether a file names its columns.
@@ -18,7 +19,7 @@ const optionHeader = "header"
 // FileOptions are the options that WITH has where a statement reads a file.
 var FileOptions = []string{
 	"dates", "decimal", "timezone", "encoding", OptionNull, "delimiter", optionHeader, "sets", "sheet", OptionEach, "ids",
-	"format", "json", "empty", OptionOnlyEmpty, OptionOnlyExisting, OptionDryRun,
+	"format", "json", "empty", OptionOnlyEmpty, OptionOnlyExisting, OptionAllowEmpty, OptionDryRun,
 }
 
 // OptionExcel is the option of a file that is written for spreadsheets.
@@ -30,7 +31,7 @@ var ExportOptions = []string{OptionExcel, "delimiter", "decimal"}
 // IsSwitch says whether an option is true or false, and true where its name stands alone.
 func IsSwitch(option string) bool {
 	switch option {
-	case optionHeader, OptionDryRun, OptionExcel, OptionOnlyEmpty, OptionOnlyExisting:
+	case optionHeader, OptionDryRun, OptionExcel, OptionOnlyEmpty, OptionOnlyExisting, OptionAllowEmpty:
 		return true
 	}
 	return false
