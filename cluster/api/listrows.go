@@ -1,16 +1,20 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/intake/valuelist"
 	"github.com/musterdb/muster/cluster/policy"
 	"github.com/musterdb/muster/cluster/things"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -20,8 +24,10 @@ type ListRequest struct {
 	Base    string
 	List    string
 	Replace bool
-	Body    io.Reader
-	Options tabular.Options
+	// AllowEmpty lets a body without rows replace a list that has values.
+	AllowEmpty bool
+	Body       io.Reader
+	Options    tabular.Options
 	// Interrupt, if there is one, is called when the request has been killed: it ends a wait for Body.
 	Interrupt func()
 }
@@ -40,35 +46,69 @@ func (s *Session) fillList(ctx context.Context, req ListRequest) (things.ListRes
 	ctx, q := s.running.enter(ctx, s, ask)
 	defer s.running.leave(q)
 	defer interrupted(ctx, req.Interrupt)()
-	req.Options.Only, req.Options.OnlyAndFirst = []string{"value"}, true
-	r, done, err := s.intake.ReadRows(req.Body, req.Options)
+	r, done, err := s.readValues(req.Body, "value", req.Options)
 	if err != nil {
 		return things.ListResult{}, s.explain(ctx, ask, unreadIn(ctx, err))
 	}
 	defer done()
-	read, rejected := int64(0), int64(0)
-	res, err := s.things.FillList(ctx, things.Base{Name: req.Base}, stmt, func(put func([]string) error) error {
-		for {
-			b, err := r.Next()
-			if errors.Is(err, io.EOF) {
-				return someUsed(read, rejected, "a value")
-			}
-			if err != nil {
-				return unreadIn(ctx, err)
-			}
-			values, without, err := valuesOf(b)
-			if err != nil {
-				return err
-			}
-			read, rejected = read+int64(b.Rows), rejected+without
-			q.done.Add(int64(len(values)))
-			if err := put(values); err != nil {
-				return err
+	rows := &listRows{Session: s, req: req, query: q}
+	res, err := s.things.FillList(ctx, things.Base{Name: req.Base}, stmt, func(put func([]string) error) error { return rows.all(ctx, r, put) })
+	res.Rejected, res.Header = rows.rejected, rows.header
+	return res, s.explain(ctx, ask, err)
+}
+
+// listRows turns rows into the values of a list.
+type listRows struct {
+	*Session
+	req      ListRequest
+	query    *query
+	read     int64  // rows
+	rejected int64  // of them, those without a value
+	header   string // what of the first line was taken for the column's name, unless that is value
+}
+
+func (l *listRows) all(ctx context.Context, r *tabular.Reader, put func([]string) error) error {
+	for {
+		b, err := r.Next()
+		if err != nil && !errors.Is(err, io.EOF) {
+			return unreadIn(ctx, err)
+		}
+		if names := r.Columns(); l.read == 0 && len(names) > 0 && !slices.Contains(names, "value") {
+			if valuelist.FromHeader(r, b, l.req.Options) {
+				l.header = names[0]
+			} else if b != nil {
+				if err := valuelist.CheckRows(b); err != nil {
+					return unreadIn(ctx, err)
+				}
 			}
 		}
-	})
-	res.Rejected = rejected
-	return res, s.explain(ctx, ask, err)
+		if b == nil {
+			return cmp.Or(someUsed(l.read, l.rejected, "a value"), l.keepValues())
+		}
+		values, without, err := valuesOf(b)
+		if err != nil {
+			return err
+		}
+		l.read, l.rejected = l.read+int64(b.Rows), l.rejected+without
+		l.query.done.Add(int64(len(values)))
+		if err := put(values); err != nil {
+			return err
+		}
+	}
+}
+
+// keepValues refuses to put no rows in the place of a list that has values.
+func (l *listRows) keepValues() error {
+	sch, err := l.node.Schema(l.req.Base)
+	if err != nil || l.read > 0 || l.req.AllowEmpty {
+		return err
+	}
+	if old, ok := sch.Table(l.req.List, true); ok {
+		if n := l.node.Tables(sch).Table(old.ID).Len(); n > 0 {
+			return noRows("list", l.req.List, phrase.Counted(uint64(n), "value"))
+		}
+	}
+	return nil
 }
 
 // valuesOf returns the values of a batch and how many rows have none.

@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/answer"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -66,6 +67,10 @@ func folded(text string) string {
 // add takes in the value of a row and says whether it has one.
 func (f *byAttribute) add(text string) (bool, error) {
 	key := folded(text)
+	if f.attr.Type.Kind == schema.KindInt { // no INT is written as 17850.0
+		plain, _, _ := tabular.PlainID([]byte(key))
+		key = string(plain)
+	}
 	if key == "" {
 		return false, nil
 	}

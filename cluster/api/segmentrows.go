@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/intake"
+	"github.com/musterdb/muster/cluster/intake/valuelist"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/policy"
 	"github.com/musterdb/muster/engine/tabular"
@@ -26,8 +27,10 @@ type SegmentRequest struct {
 	Segment string
 	By      string // an attribute; empty: id
 	Replace bool
-	Body    io.Reader
-	Options tabular.Options
+	// AllowEmpty lets a body without rows replace a segment that has members.
+	AllowEmpty bool
+	Body       io.Reader
+	Options    tabular.Options
 	// Interrupt, if there is one, is called when the request has been killed: it ends a wait for Body.
 	Interrupt func()
 }
@@ -47,8 +50,7 @@ func (s *Session) FillSegment(ctx context.Context, req SegmentRequest) (SegmentR
 }
 
 func (s *Session) fillSegment(ctx context.Context, req SegmentRequest, stmt *ast.CreateSegment, q *query) (SegmentResult, error) {
-	req.Options.Only, req.Options.OnlyAndFirst = []string{cmp.Or(req.By, "id")}, true
-	r, done, err := s.intake.ReadRows(req.Body, req.Options)
+	r, done, err := s.readValues(req.Body, cmp.Or(req.By, "id"), req.Options)
 	if err != nil {
 		return SegmentResult{}, unreadIn(ctx, err)
 	}
@@ -68,11 +70,26 @@ func (s *Session) fillSegment(ctx context.Context, req SegmentRequest, stmt *ast
 	if err != nil {
 		return SegmentResult{}, existsAlready(err, req.Segment)
 	}
-	rows := &memberRows{building: b, query: q, column: cmp.Or(req.By, "id"), by: by}
+	rows := &memberRows{building: b, query: q, column: cmp.Or(req.By, "id"), by: by, exact: req.Options.Dialect.ExactIDs, allowEmpty: req.AllowEmpty}
 	b.fill = func() (node.Written, error) { return rows.fill(ctx, r) }
 	res, err := b.finish(ctx, req.Replace)
 	res.Rejected, res.FirstUnknown = rows.rejected, rows.examples
 	return res, err
+}
+
+// readValues is ReadRows for the rows of a segment or a list, of which one column is read.
+func (s *Session) readValues(body io.Reader, column string, opt tabular.Options) (r *tabular.Reader, done func(), err error) {
+	if body, err = valuelist.CheckStart(body); err != nil {
+		return nil, nil, err
+	}
+	opt.Only, opt.OnlyAndFirst = []string{column}, true
+	return s.intake.ReadRows(body, opt)
+}
+
+// noRows refuses to empty a segment or a list: a download that failed has no rows either.
+func noRows(kind, name, has string) error {
+	return diag.New(diag.Invalid, diag.Span{}, "there are no rows, so the %s %s keeps its %s", kind, phrase.Name(name), has).
+		WithHint("a first line is the name of the column unless header = false; to empty the %s write WITH (allow_empty), or ?allow_empty=true in a request", kind)
 }
 
 // unreadIn says why rows cannot be read: once ctx has ended, because it has.
@@ -92,6 +109,10 @@ type memberRows struct {
 	read     int64        // rows
 	rejected int64        // of them, those without a value in the column
 	examples []string     // values of no contact
+
+	exact      bool // ids are taken as they are written
+	allowEmpty bool
+	capitals   map[string]string // of addressesWithCapitals, once a row has an address
 }
 
 // fill adds the contacts that the rows name.
@@ -102,7 +123,7 @@ func (m *memberRows) fill(ctx context.Context, r *tabular.Reader) (node.Written,
 			total.Missing, m.examples = m.by.missing()
 		}
 	}
-	if err == nil && total.Missing > 0 && total.Missing == uint64(m.read-m.rejected) {
+	if err == nil && total.Missing == uint64(m.read-m.rejected) && (m.read > 0 || !m.allowEmpty) {
 		err = m.keepMembers(ctx)
 	}
 	return total, err
@@ -117,6 +138,9 @@ func (m *memberRows) keepMembers(ctx context.Context) error {
 	members, err := m.node.CountMembers(ctx, old.Attr, m.sch)
 	if err != nil || members == 0 {
 		return err
+	}
+	if m.read == 0 {
+		return noRows("segment", m.seg.Name, phrase.Counted(members, "member"))
 	}
 	return diag.New(diag.Invalid, diag.Span{}, "no contact has one of the %d values of %s; the segment %s keeps its %s",
 		m.read-m.rejected, phrase.Name(m.column), phrase.Name(m.seg.Name), phrase.Counted(members, "member")).
@@ -155,7 +179,8 @@ func (m *memberRows) batch(ctx context.Context, b *tabular.Batch) (unknown uint6
 	}
 	m.read += int64(b.Rows)
 	m.query.done.Add(int64(b.Rows))
-	part := &change.Upsert{Existing: true}
+	var ids change.Strings
+	var loose []looseID
 	for i := range b.Rows {
 		has := cells.Op(i) == change.OpSet && len(cells.Text(i)) > 0
 		switch {
@@ -166,23 +191,26 @@ func (m *memberRows) batch(ctx context.Context, b *tabular.Batch) (unknown uint6
 		case has && len(cells.Text(i)) > schema.MaxIDBytes: // no contact has one
 			unknown++
 		case has:
-			part.IDs.Append(cells.Text(i))
+			l, ok, err := m.loose(ctx, cells.Text(i))
+			if err != nil {
+				return 0, err
+			}
+			if l.bad.Row, l.bad.Line = b.Row[i], b.Line[i]; ok {
+				loose = append(loose, l)
+			} else {
+				ids.Append(cells.Text(i))
+			}
 		}
 		if !has {
 			m.rejected++
 		}
 	}
-	if part.IDs.Len() == 0 {
-		return unknown, nil
+	missing, err := m.add(ctx, &ids)
+	if err != nil {
+		return 0, err
 	}
-	part.Cols = []change.Column{node.MemberColumn(m.seg.Attr, part.IDs.Len(), change.OpFill, m.clock)}
-	done, err := m.node.Write(ctx, m.sch, &change.Change{Parts: []change.Part{part}}, node.Batch{})
-	if err == nil && done.Missing > 0 && len(m.examples) < maxExamples {
-		var more []string
-		more, err = m.examplesOf(ctx, &part.IDs, maxExamples-len(m.examples))
-		m.examples = append(m.examples, more...)
-	}
-	return unknown + done.Missing, err
+	more, err := m.addLoose(ctx, loose)
+	return unknown + missing + more, err
 }
 
 // textsOf returns the cells of a column as texts. A row that cannot be read is an error: what is made of rows all or

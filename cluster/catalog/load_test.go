@@ -151,3 +151,34 @@ func TestBasesAndImage(t *testing.T) {
 		t.Error("a torn image was taken")
 	}
 }
+
+func TestNextRunAndTraces(t *testing.T) {
+	c := New()
+	change := func(op Op, ch LoadChange) (Load, error) {
+		res, err := c.apply(1, &Command{Op: op, Load: &ch})
+		return res.Load, err
+	}
+	trace := make([]byte, MaxTrace)
+	var l Load
+	for n := range MaxTraces/MaxTrace + 1 {
+		l, _ = change(OpOpenLoad, LoadChange{Key: strings.Repeat("k", n+1)})
+		l, _ = change(OpAdvanceLoad, LoadChange{Key: l.Key, Producer: l.Producer, Hashes: []uint64{1}, In: 1, Done: true, Trace: trace})
+	}
+	if first, _ := c.Load("k"); !first.Done || first.Trace != nil || c.traceBytes != MaxTraces {
+		t.Errorf("the traces take %d bytes, that of the first load %d", c.traceBytes, len(first.Trace))
+	}
+	next := LoadChange{Key: l.Key, Producer: l.Producer, Next: 1}
+	if _, err := change(OpAdvanceLoad, next); err == nil {
+		t.Error("a run was begun by a client that had not seen the last one end")
+	}
+	next.In, next.Done = 1, true
+	if run, err := change(OpAdvanceLoad, next); err != nil || run.Done || run.Producer == l.Producer || len(run.Trace) != MaxTrace {
+		t.Errorf("the next run has the producer %d after %d: %v", run.Producer, l.Producer, err)
+	}
+	if _, err := change(OpAdvanceLoad, next); err == nil {
+		t.Error("two runs were begun after one")
+	}
+	if (&Command{Op: OpAdvanceLoad, Load: &next}).NeedsVersion() != VersionOfTraces {
+		t.Error("the release before would stop at a next run")
+	}
+}

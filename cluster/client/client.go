@@ -389,12 +389,38 @@ type Segment struct {
 // FillSegment makes a static segment of rows in CSV with a column called id, or as the attribute by which the contacts are
 // found. It is made whole or not at all.
 func (c *Client) FillSegment(ctx context.Context, base, segment, by string, replace bool, rows io.Reader) (*Segment, error) {
-	var out Segment
-	how := url.Values{}
-	if by != "id" {
-		how.Set("by", by)
+	return c.FillSegmentWith(ctx, base, segment, Filling{By: by, Replace: replace}, rows)
+}
+
+// Filling says how rows become a static segment or a list.
+type Filling struct {
+	Replace    bool
+	AllowEmpty bool   // no rows may replace members or values
+	By         string // of a segment: the attribute by which the contacts are found; empty: id
+	ExactIDs   bool   // of a segment: an id names only the contact that has it as it is written
+}
+
+func (f Filling) query() string {
+	q := url.Values{}
+	if f.Replace {
+		q.Set("replace", "true")
 	}
-	return &out, c.fill(ctx, base, "/segments/"+url.PathEscape(segment), how, replace, rows, &out)
+	if f.AllowEmpty {
+		q.Set("allow_empty", "true")
+	}
+	if f.By != "" && f.By != "id" {
+		q.Set("by", f.By)
+	}
+	if f.ExactIDs {
+		q.Set("ids", "exact")
+	}
+	return q.Encode()
+}
+
+// FillSegmentWith is FillSegment with all that can be said of it.
+func (c *Client) FillSegmentWith(ctx context.Context, base, segment string, how Filling, rows io.Reader) (*Segment, error) {
+	var out Segment
+	return &out, c.fill(ctx, base, "/segments/"+url.PathEscape(segment), how, rows, &out)
 }
 
 // List is what became of a list.
@@ -408,16 +434,18 @@ type List struct {
 
 // FillList makes a list of rows in CSV with a column called value. It is made whole or not at all.
 func (c *Client) FillList(ctx context.Context, base, list string, replace bool, rows io.Reader) (*List, error) {
+	return c.FillListWith(ctx, base, list, Filling{Replace: replace}, rows)
+}
+
+// FillListWith is FillList with all that can be said of it.
+func (c *Client) FillListWith(ctx context.Context, base, list string, how Filling, rows io.Reader) (*List, error) {
 	var out List
-	return &out, c.fill(ctx, base, "/lists/"+url.PathEscape(list), url.Values{}, replace, rows, &out)
+	return &out, c.fill(ctx, base, "/lists/"+url.PathEscape(list), how, rows, &out)
 }
 
 // fill sends rows in CSV that make something.
-func (c *Client) fill(ctx context.Context, base, what string, how url.Values, replace bool, rows io.Reader, out any) error {
-	if replace {
-		how.Set("replace", "true")
-	}
-	path := "/v1/bases/" + url.PathEscape(base) + what + "?" + how.Encode()
+func (c *Client) fill(ctx context.Context, base, what string, how Filling, rows io.Reader, out any) error {
+	path := "/v1/bases/" + url.PathEscape(base) + what + "?" + how.query()
 	resp, err := c.do(ctx, http.MethodPost, path, "text/csv", rows)
 	if err != nil {
 		return err

@@ -14,7 +14,7 @@ func (s *server) segment(w http.ResponseWriter, r *http.Request) {
 	fill(s.diary, w, r, func(b filling) (api.SegmentResult, error) {
 		return s.session(r).FillSegment(r.Context(), api.SegmentRequest{
 			Base: r.PathValue("base"), Segment: r.PathValue("segment"), Interrupt: b.interrupt,
-			Replace: b.replace, Options: b.options, Body: b.body, By: r.URL.Query().Get("by"),
+			Replace: b.replace, AllowEmpty: b.allowEmpty, Options: b.options, Body: b.body, By: r.URL.Query().Get("by"),
 		})
 	})
 }
@@ -24,17 +24,18 @@ func (s *server) list(w http.ResponseWriter, r *http.Request) {
 	fill(s.diary, w, r, func(b filling) (things.ListResult, error) {
 		return s.session(r).FillList(r.Context(), api.ListRequest{
 			Base: r.PathValue("base"), List: r.PathValue("list"), Interrupt: b.interrupt,
-			Replace: b.replace, Options: b.options, Body: b.body,
+			Replace: b.replace, AllowEmpty: b.allowEmpty, Options: b.options, Body: b.body,
 		})
 	})
 }
 
 // filling is a body that one thing is made of, all or nothing.
 type filling struct {
-	body      io.Reader
-	options   tabular.Options
-	replace   bool
-	interrupt func()
+	body       io.Reader
+	options    tabular.Options
+	replace    bool
+	allowEmpty bool
+	interrupt  func()
 }
 
 // fill has a thing made of the body and answers with what came of it.
@@ -47,7 +48,7 @@ func fill[T any](d diary, w http.ResponseWriter, r *http.Request, from func(fill
 	}
 	opt.MaxBytes = 4 * maxIDsBody
 	p := sending(w, r)
-	b := filling{options: opt, replace: r.URL.Query().Get("replace") == "true", interrupt: p.lose}
+	b := filling{options: opt, replace: r.URL.Query().Get("replace") == "true", allowEmpty: r.URL.Query().Get("allow_empty") == "true", interrupt: p.lose}
 	var res T
 	err = withRows(w, r, maxIDsBody, func(body io.Reader) (err error) {
 		b.body = body

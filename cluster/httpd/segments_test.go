@@ -112,3 +112,43 @@ func TestSchemaIsLean(t *testing.T) {
 	}
 	d.is("COUNT IN SEGMENT long OR IN SEGMENT short", "5")
 }
+
+func TestNoRowsReplaceNothing(t *testing.T) {
+	d := seven(t)
+	d.must("shop", "CREATE STATIC SEGMENT s ('c1')")
+	d.must("shop", "CREATE LIST l ('c1')")
+	for _, c := range []struct{ path, contentType, body, want string }{
+		{"lists/l?replace=true", csvType, "Unauthorized", "keeps its 1 value"},
+		{"lists/l?replace=true", csvType, "<html>\n<body>\nsign in\n</body>\n</html>\n", "web page"},
+		{"lists/l?replace=true", ndjsonType, "", "keeps its 1 value"},
+		{"lists/l?replace=true", jsonType, `{"message":"Bad credentials"}`, "an error in JSON"},
+		{"segments/s?replace=true", csvType, "id\n", "keeps its 1 member"},
+		{"segments/s?replace=true&by=n", jsonType, "[]", "keeps its 1 member"},
+		{"segments/s?replace=true&allow_empty=true", csvType, "id\n", `"members":0`},
+		{"lists/l?replace=true&allow_empty=true", jsonType, "[]", `"values":0}`},
+		{"lists/l?replace=true", csvType, "DE\nAT\n", `"values":1,"header":"DE"}`},
+		{"lists/l?replace=true", csvType, "value\nAT\n", `"values":1}`},
+		{"lists/l?replace=true", jsonType, ` [ "a,]\"", "b\\", 7 ]`, `"values":3}`},
+		{"segments/s?replace=true", jsonType, `["c1","c2"]`, `"members":2`},
+		{"segments/s?replace=true", jsonType, `["c1",`, `"error"`},
+	} {
+		if r := d.post("/v1/bases/shop/"+c.path, c.contentType, []byte(c.body)); !strings.Contains(r.body, c.want) {
+			t.Errorf("%s %s\n got %d %s\nwant %s", c.path, c.body, r.status, r.body, c.want)
+		}
+	}
+}
+
+func TestSegmentOfLooseIDs(t *testing.T) {
+	d := openDoor(t)
+	for _, id := range []string{"17850", "2", "2.0", "ann@example.com", "Bob@Example.com", "eve@example.com", "Eve@example.com"} {
+		d.must("shop", fmt.Sprintf("UPSERT CONTACT '%s' SET n = 1", id))
+	}
+	const path = "/v1/bases/shop/segments/s?replace=true"
+	r := d.post(path, jsonType, []byte(`["17850.0", "2.0", "Ann@Example.com\u00a0", "bob@example.com", "Eve@example.com", "9.0", " "]`))
+	if want := `"members":5,"unknown":1,"rejected":1,"first_unknown":["9"]`; !strings.Contains(r.body, want) {
+		t.Errorf("got %s, want %s", r.body, want)
+	}
+	d.is("SELECT id FROM contacts WHERE IN SEGMENT s ORDER BY id", "17850\n2.0\nBob@Example.com\nEve@example.com\nann@example.com")
+	d.post(path, csvType, []byte("id\n2\n6.20123E+12\n")).wants(t, 400, "INVALID", "line 3", "exponent")
+	d.post(path+"&ids=exact", csvType, []byte("id\n17850.0\n")).wants(t, 400, "INVALID", "keeps its 5 members")
+}

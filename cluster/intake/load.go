@@ -41,6 +41,7 @@ func (w *Writer) FindLoad(ctx context.Context, base, key string, former []string
 	}
 	for _, key := range former {
 		if was, ok := w.node.Catalog().Load(loadKey(sch, key)); ok && !was.Blank() {
+			was.Traceable = l.Traceable
 			return was, nil
 		}
 	}

@@ -49,6 +49,8 @@ type ListResult struct {
 	Replaced bool   `json:"replaced,omitempty"`
 	Values   uint64 `json:"values"`
 	Rejected int64  `json:"rejected,omitempty"` // rows without a value
+	// Header is what of the first line was taken for the name of the column, unless that is value. It is not in the list.
+	Header string `json:"header,omitempty"`
 }
 
 // String says it in words.

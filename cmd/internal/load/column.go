@@ -3,6 +3,7 @@ package load
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/intake/valuelist"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
@@ -37,10 +39,14 @@ type columnReader struct {
 	client   *client.Client
 	column   string // its name; of a file without it the first is taken
 	progress Progress
-	// isValue says whether the name of the first column is itself a value: many lists of ids have no header. It may be nil.
+	// isValue says whether the name of the first column is itself a value: many lists of ids have no header. It is nil
+	// for a list.
 	isValue func(string) (bool, error)
 
+	in      input
+	opt     options
 	rows    *tabular.Reader
+	header  string // what of the first line was taken for the name of the column, if that may surprise
 	sch     *schema.Schema
 	mapper  *ingest.Mapper
 	bound   int // the rows' shape when mapper was bound
@@ -55,18 +61,18 @@ type columnReader struct {
 }
 
 // send hands the rows to fill, which has them made into a thing.
-func (f *columnReader) send(ctx context.Context, base, thing string, name ast.Ident, fill func(io.Reader) error) (err error) {
+func (f *columnReader) send(ctx context.Context, base, thing string, name ast.Ident, fill func(client.Filling, io.Reader) error) (err error) {
 	if base == "" {
 		return diag.New(diag.Name, name.At, "%s needs a base and none was named", thing).WithHint("name it with --base or USE")
 	}
 	if f.sch, err = f.client.Schema(ctx, base); err != nil {
 		return err
 	}
+	defer f.close()
 	first, err := f.open()
 	if err != nil {
 		return err
 	}
-	defer func() { _ = f.rows.Close() }()
 	if f.bad, err = openRejects(f.rejects, f.file, 0); err != nil {
 		return err
 	}
@@ -78,7 +84,7 @@ func (f *columnReader) send(ctx context.Context, base, thing string, name ast.Id
 		defer close(ended)
 		in.CloseWithError(f.all(first))
 	}()
-	err = fill(out)
+	err = fill(client.Filling{AllowEmpty: f.opt.allowEmpty, ExactIDs: f.opt.Dialect.ExactIDs}, out)
 	_ = out.Close() // the server may have answered before it had all
 	<-ended
 	if f.failed != nil {
@@ -88,42 +94,92 @@ func (f *columnReader) send(ctx context.Context, base, thing string, name ast.Id
 }
 
 // open opens the file and reads its first rows; nil if it has none. One whose header is a row is read as one without.
-func (f *columnReader) open() (*tabular.Batch, error) {
-	opt, err := readOptions(f.options)
-	if err != nil {
+func (f *columnReader) open() (b *tabular.Batch, err error) {
+	if f.opt, err = readOptions(f.options); err != nil {
 		return nil, err
 	}
-	if opt.dryRun {
+	if f.opt.dryRun {
 		return nil, diag.New(diag.Invalid, f.file.At, "dry_run shows what COPY would do")
 	}
-	if opt.Only = columnsIn(f.take); len(f.take) == 0 {
-		opt.Only, opt.OnlyAndFirst = []string{f.column}, true
+	if f.opt.Only = columnsIn(f.take); len(f.take) == 0 {
+		f.opt.Only, f.opt.OnlyAndFirst = []string{f.column}, true
 	}
-	for {
-		if f.rows, err = openFile(f.file, opt.Options); err != nil {
-			return nil, err
+	f.in.name = f.file
+	if err := f.in.keep(); err != nil {
+		return nil, err
+	}
+	if err := f.in.checkStart(); err != nil {
+		return nil, err
+	}
+	if b, err = f.first(); err != nil {
+		return nil, err
+	}
+	if is, err := f.headerIsValue(); err != nil {
+		return nil, err
+	} else if is {
+		f.opt.Dialect.Header = tabular.HeaderNone
+		return f.first()
+	}
+	return b, f.checkName(b)
+}
+
+// first begins the file, and reads its first rows; nil if it has none.
+func (f *columnReader) first() (_ *tabular.Batch, err error) {
+	f.closeReader()
+	if f.rows, err = f.in.open(f.opt.Options); err != nil {
+		return nil, err
+	}
+	b, err := f.rows.Next()
+	if err != nil && !errors.Is(err, io.EOF) {
+		return nil, unreadable(f.file, err)
+	}
+	return b, nil
+}
+
+// checkName looks at a column that is taken only because it is the first.
+func (f *columnReader) checkName(b *tabular.Batch) error {
+	columns := f.rows.Columns()
+	if len(f.take) > 0 || len(columns) == 0 || strings.EqualFold(f.choose(columns), f.column) {
+		return nil
+	}
+	if valuelist.FromHeader(f.rows, b, f.opt.Options) && !f.saysHeader() {
+		f.header = columns[0]
+	}
+	if b != nil {
+		if err := valuelist.CheckRows(b); err != nil {
+			return unreadable(f.file, err)
 		}
-		b, err := f.rows.Next()
-		if err != nil && !errors.Is(err, io.EOF) {
-			return nil, errors.Join(unreadable(f.file, err), f.rows.Close())
-		}
-		if err != nil {
-			b = nil
-		}
-		is, err := f.headerIsValue(&opt)
-		if !is || err != nil {
-			return b, err
-		}
-		opt.Dialect.Header = tabular.HeaderNone
+	}
+	return nil
+}
+
+// headerHint says which first line was taken for a name, if one was that the statement does not speak of.
+func (f *columnReader) headerHint() string {
+	if f.header == "" {
+		return ""
+	}
+	return phrase.Name(f.header) + " in the first line was taken for the name of the column; if it is a value write WITH (header = false)"
+}
+
+func (f *columnReader) saysHeader() bool {
+	return slices.ContainsFunc(f.options, func(o ast.Option) bool { return o.Key.Name == "header" })
+}
+
+func (f *columnReader) closeReader() {
+	if f.rows != nil {
 		_ = f.rows.Close()
 	}
 }
 
+func (f *columnReader) close() {
+	f.closeReader()
+	f.in.close()
+}
+
 // headerIsValue says whether the file's first line is no header but a value like the others.
-func (f *columnReader) headerIsValue(opt *options) (bool, error) {
+func (f *columnReader) headerIsValue() (bool, error) {
 	columns := f.rows.Columns()
-	said := slices.ContainsFunc(f.options, func(o ast.Option) bool { return o.Key.Name == "header" })
-	if said || opt.Dialect.Header == tabular.HeaderNone || len(columns) == 0 || len(f.take) > 0 || f.isValue == nil {
+	if f.saysHeader() || len(columns) == 0 || len(f.take) > 0 || f.isValue == nil {
 		return false, nil
 	}
 	if name := f.choose(columns); !strings.EqualFold(name, f.column) {
@@ -208,6 +264,9 @@ func (f *columnReader) batch(b *tabular.Batch) error {
 	bad := b.RowErrors
 	if b.Rows > 0 {
 		cells, bad = f.mapper.IDs(b)
+		if bad, f.failed = f.withoutRounded(b, &cells, bad); f.failed != nil {
+			return f.failed
+		}
 	}
 	if len(bad) > 0 && !f.skipBad {
 		f.failed = f.refused(bad[0])
@@ -232,6 +291,36 @@ func (f *columnReader) batch(b *tabular.Batch) error {
 	done, total := f.rows.Progress()
 	f.progress.Update(f.read, done, total)
 	return nil
+}
+
+// withoutRounded adds the ids that a spreadsheet has rounded to the rows that cannot be read, and empties their cells. The server
+// would refuse them too, but it knows neither their lines nor ON ERROR SKIP.
+func (f *columnReader) withoutRounded(b *tabular.Batch, cells *change.Column, bad []tabular.RowError) ([]tabular.RowError, error) {
+	if f.isValue == nil || f.column != "id" || f.opt.Dialect.ExactIDs {
+		return bad, nil
+	}
+	bad = slices.Clone(bad)
+	for i := range b.Rows {
+		if cells.Op(i) != change.OpSet || !tabular.MayMend(cells.Text(i)) {
+			continue
+		}
+		_, _, rounded := tabular.PlainID(cells.Text(i))
+		if rounded == nil {
+			continue
+		}
+		if exists, err := f.isValue(string(cells.Text(i))); err != nil {
+			return nil, err
+		} else if exists {
+			continue
+		}
+		if cells.Ops == nil {
+			cells.Ops = slices.Repeat([]change.Op{change.OpSet}, b.Rows)
+		}
+		cells.Ops[i] = change.OpNull
+		bad = append(bad, tabular.RowError{Row: b.Row[i], Line: b.Line[i], Reason: rounded.Error()})
+	}
+	slices.SortStableFunc(bad, func(x, y tabular.RowError) int { return cmp.Compare(x.Row, y.Row) })
+	return bad, nil
 }
 
 // refused is the error of a row that cannot be read: without it people, or values, would be missing and nobody told.

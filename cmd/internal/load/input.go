@@ -3,8 +3,10 @@ package load
 import (
 	"errors"
 	"io"
+	"math"
 	"os"
 
+	"github.com/musterdb/muster/cluster/intake/valuelist"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
@@ -52,22 +54,32 @@ func (in *input) open(opt tabular.Options) (*tabular.Reader, error) {
 		return openFile(in.name, opt)
 	}
 	opt.Size = in.size
-	return in.rowsOf(io.NewSectionReader(in.copy, 0, in.size), opt)
-}
-
-// rowsOf reads other bytes as it would those of the file.
-func (in *input) rowsOf(content io.Reader, opt tabular.Options) (*tabular.Reader, error) {
 	if opt.Format == tabular.Auto {
 		opt.Format, _ = tabular.FormatOf(in.name.Text)
 	}
 	if opt.Dialect.Delimiter == 0 && tabular.Tabbed(in.name.Text) {
 		opt.Dialect.Delimiter = '\t'
 	}
-	r, err := tabular.NewReader(content, opt)
+	r, err := tabular.NewReader(io.NewSectionReader(in.copy, 0, in.size), opt)
 	if err != nil {
 		return nil, unreadable(in.name, err)
 	}
 	return r, nil
+}
+
+// checkStart refuses a web page. The input must not be a stream. What else is wrong with it is for open to say.
+func (in *input) checkStart() error {
+	f := in.copy
+	if f == nil {
+		if f, _ = os.Open(in.name.Text); f == nil {
+			return nil
+		}
+		defer f.Close()
+	}
+	if _, err := valuelist.CheckStart(io.NewSectionReader(f, 0, math.MaxInt64)); errors.As(err, new(*tabular.Problem)) {
+		return unreadable(in.name, err)
+	}
+	return nil
 }
 
 // each reads the input through. It must not be a stream.

@@ -152,6 +152,9 @@ func (l *loader) open(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	if opt.allowEmpty {
+		return diag.New(diag.Invalid, l.Stmt.File.At, "allow_empty is for a segment or a list; COPY removes nothing").WithHint("leave it out")
+	}
 	if l.file.isStream() && !opt.dryRun { // whether it must be read twice is to be known before it is read
 		if err = l.find(ctx); err == nil && l.doubles && !l.isBlank() && !l.Stmt.Again {
 			err = l.file.keep()

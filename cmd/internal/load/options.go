@@ -12,7 +12,8 @@ import (
 // options are what WITH says of a file and of what is done with it.
 type options struct {
 	tabular.Options
-	dryRun bool
+	dryRun     bool
+	allowEmpty bool
 }
 
 // readOptions reads the options of a statement, whose names the parser has checked.
@@ -22,6 +23,10 @@ func readOptions(list []ast.Option) (o options, err error) {
 		case ast.OptionDryRun:
 			if o.dryRun, err = strconv.ParseBool(x.Value); err != nil {
 				err = fmt.Errorf("dry_run is true or false, not %q", x.Value)
+			}
+		case ast.OptionAllowEmpty:
+			if o.allowEmpty, err = strconv.ParseBool(x.Value); err != nil {
+				err = fmt.Errorf("allow_empty is true or false, not %q", x.Value)
 			}
 		default:
 			err = o.Dialect.Set(x.Key.Name, x.Value)

@@ -1,11 +1,13 @@
 package load
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"strings"
 
 	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
@@ -34,8 +36,9 @@ func Segment(ctx context.Context, cfg SegmentConfig) (seg *client.Segment, hint 
 	if len(s.Map) > 0 {
 		ids.column = ast.Dotted(s.Map[0].Name.Parts)
 	}
-	err = ids.send(ctx, cfg.Base, "a segment", s.Name, func(rows io.Reader) (err error) {
-		seg, err = cfg.Client.FillSegment(ctx, cfg.Base, s.Name.Name, ids.column, s.Replace, rows)
+	err = ids.send(ctx, cfg.Base, "a segment", s.Name, func(how client.Filling, rows io.Reader) (err error) {
+		how.By, how.Replace = ids.column, s.Replace
+		seg, err = cfg.Client.FillSegmentWith(ctx, cfg.Base, s.Name.Name, how, rows)
 		return err
 	})
 	if err != nil {
@@ -46,7 +49,7 @@ func Segment(ctx context.Context, cfg SegmentConfig) (seg *client.Segment, hint 
 	if seg.Members == 0 && seg.Unknown > 0 && ids.column == "id" {
 		hint = ids.otherAttribute(s)
 	}
-	return seg, ids.withNotes(hint), nil
+	return seg, ids.withNotes(cmp.Or(hint, ids.headerHint())), nil
 }
 
 // withNotes returns a hint and what the reader says of the file, such as the lines that it left out.
@@ -58,9 +61,15 @@ func (f *columnReader) withNotes(hint string) string {
 	return strings.Join(notes, "\n  ")
 }
 
-// isContact says whether a text is a contact's id.
+// isContact says whether a text names a contact.
 func isContact(ctx context.Context, cfg SegmentConfig, text string) (bool, error) {
-	a, err := cfg.Client.Ask(ctx, client.Statement{Base: cfg.Base, Text: "SELECT id FROM contacts WHERE id = $id", Params: map[string]any{"id": text}}, "csv")
+	where, params := "id = $id", map[string]any{"id": text}
+	if plain, _, _ := tabular.PlainID([]byte(text)); strings.Contains(text, "@") {
+		where, params["id"] = "lower(id) = lower($id)", string(plain)
+	} else if string(plain) != text {
+		where, params["plain"] = "id = $id OR id = $plain", string(plain)
+	}
+	a, err := cfg.Client.Ask(ctx, client.Statement{Base: cfg.Base, Text: "SELECT id FROM contacts WHERE " + where + " LIMIT 1", Params: params}, "csv")
 	if err != nil {
 		return false, err
 	}
@@ -99,8 +108,9 @@ func List(ctx context.Context, cfg ListConfig) (list *client.List, hint string, 
 	if len(s.Map) > 0 && ast.Dotted(s.Map[0].Name.Parts) != "value" {
 		return nil, "", diag.New(diag.Invalid, s.Map[0].Name.Span(), "a list has values and nothing else").WithHint("write (value = %s)", phrase.Expr(s.Map[0].X))
 	}
-	err = values.send(ctx, cfg.Base, "a list", s.Name, func(rows io.Reader) (err error) {
-		list, err = cfg.Client.FillList(ctx, cfg.Base, s.Name.Name, s.Replace, rows)
+	err = values.send(ctx, cfg.Base, "a list", s.Name, func(how client.Filling, rows io.Reader) (err error) {
+		how.Replace = s.Replace
+		list, err = cfg.Client.FillListWith(ctx, cfg.Base, s.Name.Name, how, rows)
 		return err
 	})
 	if err != nil {
@@ -108,8 +118,5 @@ func List(ctx context.Context, cfg ListConfig) (list *client.List, hint string, 
 	}
 	list.Rejected += values.skipped
 	list.Unread = values.unread
-	if values.rows.HeaderIsRow() && len(s.Map) == 0 {
-		hint = phrase.Name(values.taken) + " in the first line was taken for the name of the column; if it is a value write WITH (header = false)"
-	}
-	return list, values.withNotes(hint), nil
+	return list, values.withNotes(values.headerHint()), nil
 }

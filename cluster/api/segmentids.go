@@ -1,0 +1,146 @@
+package api
+
+import (
+	"bytes"
+	"context"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/storage/change"
+)
+
+// An id in the rows of a segment names the contact that has it as it is written. If there is none, it names the one that has it
+// as tabular.PlainID reads it, and an e-mail address names the one that has it in other letters.
+
+// looseID is an id that may stand for another.
+type looseID struct {
+	written string
+	others  []string         // in the order in which they are tried
+	bad     tabular.RowError // has a reason if the id must exist as it is written
+}
+
+// loose returns what an id may stand for; false if only for itself.
+func (m *memberRows) loose(ctx context.Context, id []byte) (l looseID, ok bool, err error) {
+	isAddress := bytes.IndexByte(id, '@') >= 0
+	if m.exact || !isAddress && !tabular.MayMend(id) {
+		return l, false, nil
+	}
+	l.written = string(id)
+	plain, _, unfit := tabular.PlainID(id)
+	if unfit != nil {
+		l.bad.Reason = unfit.Error()
+		return l, true, nil
+	}
+	l.others = []string{string(plain)}
+	if isAddress {
+		if m.capitals == nil {
+			if m.capitals, err = m.addressesWithCapitals(ctx); err != nil {
+				return l, false, err
+			}
+		}
+		small := strings.ToLower(l.others[0])
+		l.others = append(l.others, small, m.capitals[small])
+	}
+	l.others = slices.DeleteFunc(slices.Compact(l.others), func(other string) bool { return other == "" || other == l.written })
+	return l, len(l.others) > 0 || len(plain) == 0, nil
+}
+
+// addressesWithCapitals returns the ids that are addresses with capitals, by their small letters, and at most maxNamed. A caller
+// who may not read ids gets none.
+func (m *memberRows) addressesWithCapitals(ctx context.Context) (map[string]string, error) {
+	id := &ast.Name{Parts: []ast.Ident{{Name: "id"}}}
+	where := &ast.Binary{
+		Op: ast.OpAnd,
+		X:  &ast.Binary{Op: ast.OpContains, X: id, Y: &ast.Literal{Kind: ast.LitText, Text: "@"}},
+		Y:  &ast.Binary{Op: ast.OpNe, X: id, Y: &ast.Call{Fn: ast.Ident{Name: "lower"}, Args: []ast.Expr{id}}},
+	}
+	q, err := bind.Rows(bind.ContactsTable, where, m.sch, bind.Options{Clock: m.clock, Tables: m.node.Tables(m.sch)})
+	found, size := map[string]string{}, 0
+	if err != nil || m.policy(m.sch).Permit(q) != nil {
+		return found, err
+	}
+	var mu sync.Mutex
+	_, err = m.node.Rewrite(ctx, q, m.sch, func(rec arrow.Record) (*change.Upsert, error) {
+		var ids change.Strings
+		err := appendIDs(&ids, rec)
+		mu.Lock()
+		defer mu.Unlock()
+		for i := 0; i < ids.Len() && len(found) < maxNamed && size < maxNamedBytes; i++ {
+			id := string(ids.At(i))
+			small := strings.ToLower(id)
+			found[small], size = max(found[small], id), size+2*len(id) // of several always the same one
+		}
+		return nil, err
+	})
+	return found, err
+}
+
+// addLoose adds the contacts that ids stand for, and returns how many there are not.
+func (m *memberRows) addLoose(ctx context.Context, all []looseID) (unknown uint64, err error) {
+	var written, meant change.Strings
+	for _, l := range all {
+		written.AppendString(l.written)
+	}
+	missing, err := m.write(ctx, &written)
+	if err != nil || missing == 0 {
+		return 0, err
+	}
+	for _, l := range all {
+		tries := l.others
+		if missing < uint64(len(all)) { // only then is it not known of each
+			tries = append([]string{l.written}, tries...)
+		}
+		id, err := m.firstContact(ctx, tries, len(l.others) > 0)
+		switch {
+		case err != nil:
+			return 0, err
+		case id == l.written:
+		case id != "":
+			meant.AppendString(id)
+		case l.bad.Reason != "":
+			return 0, unreadRow(l.bad)
+		default:
+			m.rejected++
+		}
+	}
+	return m.add(ctx, &meant)
+}
+
+// firstContact returns the first of some ids that a contact has, or nothing. With orLast, the last is returned unasked.
+func (m *memberRows) firstContact(ctx context.Context, ids []string, orLast bool) (string, error) {
+	for i, id := range ids {
+		if orLast && i == len(ids)-1 {
+			return id, nil
+		}
+		if _, ok, err := m.node.Contact(ctx, m.sch, id, m.clock, 1); ok || err != nil {
+			return id, err
+		}
+	}
+	return "", nil
+}
+
+// add makes contacts members, and returns how many of the ids nobody has. It keeps a few of those.
+func (m *memberRows) add(ctx context.Context, ids *change.Strings) (unknown uint64, err error) {
+	if unknown, err = m.write(ctx, ids); err == nil && unknown > 0 && len(m.examples) < maxExamples {
+		var more []string
+		more, err = m.examplesOf(ctx, ids, maxExamples-len(m.examples))
+		m.examples = append(m.examples, more...)
+	}
+	return unknown, err
+}
+
+func (m *memberRows) write(ctx context.Context, ids *change.Strings) (unknown uint64, err error) {
+	if ids.Len() == 0 {
+		return 0, nil
+	}
+	part := &change.Upsert{Existing: true, IDs: *ids, Cols: []change.Column{node.MemberColumn(m.seg.Attr, ids.Len(), change.OpFill, m.clock)}}
+	done, err := m.node.Write(ctx, m.sch, &change.Change{Parts: []change.Part{part}}, node.Batch{})
+	return done.Missing, err
+}

@@ -1,0 +1,111 @@
+// Package valuelist owns what is suspect in the ids of a static segment or the values of a list: what a download that failed has
+// left in their place, and a first value that was taken for a name. It reads no rows itself.
+package valuelist
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/klauspost/compress/gzip"
+	"github.com/klauspost/compress/zstd"
+
+	"github.com/musterdb/muster/engine/tabular"
+)
+
+const (
+	headBytes     = 4096      // of blanks, at most, before what is looked at
+	telling       = 16        // bytes behind them that tell a page
+	packedBytes   = 192 << 10 // hold the first block of zstd
+	maxZstdWindow = 8 << 20   // no page needs more
+)
+
+var page = regexp.MustCompile(`(?i)^<(!doctype|!--|\?xml|(html|head|body|title|meta|link|script|style|div|span|center|pre|h[1-6]|p|a|b|br|table|error)[\s>/])`)
+
+// failedDownload is the error of something that is not what was to be fetched.
+func failedDownload(what string) error {
+	return &tabular.Problem{Says: "it is " + what + ", as a download that failed leaves it; nothing was made or replaced", Do: "fetch the rows once more, and see that the login holds"}
+}
+
+// CheckStart refuses a web page, also one that is compressed. It returns a reader of all of in.
+func CheckStart(in io.Reader) (io.Reader, error) {
+	raw := bufio.NewReaderSize(in, packedBytes)
+	magic, err := raw.Peek(2)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return nil, err
+	}
+	head, err := plainHead(raw, string(magic))
+	if err == nil && page.Match(head) {
+		err = failedDownload("a web page")
+	}
+	return raw, err
+}
+
+const magicGzip, magicZstd = "\x1f\x8b", "\x28\xb5"
+
+// plainHead returns the first bytes that are no blanks, unpacked. It leaves raw as it is.
+func plainHead(raw *bufio.Reader, magic string) ([]byte, error) {
+	if magic != magicGzip && magic != magicZstd {
+		return firstText(raw)
+	}
+	packed, err := raw.Peek(packedBytes)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return nil, err
+	}
+	var head []byte
+	if plain, err := unpack(bytes.NewReader(packed), magic); err == nil { // damage is told by the reader of the rows
+		head, _ = firstText(bufio.NewReaderSize(plain, headBytes))
+	}
+	return head, nil
+}
+
+// firstText waits for no more bytes than tell what they are.
+func firstText(r *bufio.Reader) ([]byte, error) {
+	for n := 4; ; n += telling {
+		head, err := r.Peek(min(n, headBytes))
+		head = bytes.TrimLeft(head, " \t\r\n\ufeff")
+		if err != nil && !errors.Is(err, io.EOF) {
+			return head, err
+		}
+		told := len(head) > 0 && (head[0] != '<' || len(head) >= telling)
+		if told || err != nil || n >= headBytes {
+			return head, nil
+		}
+	}
+}
+
+// unpack starts no goroutine, so its reader need not be closed.
+func unpack(in io.Reader, magic string) (io.Reader, error) {
+	if magic == magicGzip {
+		return gzip.NewReader(in)
+	}
+	return zstd.NewReader(in, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxZstdWindow), zstd.WithDecoderMaxWindow(maxZstdWindow))
+}
+
+// CheckRows refuses one row that is the error of a web service, such as {"error": "Unauthorized"}. It is for rows in which no
+// column has the name that is looked for.
+func CheckRows(b *tabular.Batch) error {
+	if b.First != 1 || b.Source != 1 {
+		return nil
+	}
+	for i := range b.Columns {
+		c := &b.Columns[i]
+		key, _, _ := strings.Cut(strings.ToLower(c.Name), ".")
+		if c.Kinds != nil && slices.Contains([]string{"error", "errors", "message", "detail"}, key) {
+			return failedDownload("an error in JSON")
+		}
+	}
+	return nil
+}
+
+// FromHeader says whether a reader has taken the names of its columns from the first line of a table.
+func FromHeader(r *tabular.Reader, b *tabular.Batch, opt tabular.Options) bool {
+	if b == nil {
+		return r.OnlyHeader()
+	}
+	return opt.Dialect.Header == tabular.HeaderFirst && len(b.Columns) > 0 && b.Columns[0].Untyped && b.Columns[0].Kinds == nil
+}

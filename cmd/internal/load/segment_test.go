@@ -1,0 +1,42 @@
+package load
+
+import "testing"
+
+func TestFailedDownload(t *testing.T) {
+	s := newShop(t, "UPSERT CONTACT 'a' SET country = 'DE'", "CREATE STATIC SEGMENT optout ('a')", "CREATE LIST blocked ('DE')")
+	for _, c := range []struct{ name, text, want string }{
+		{"x.csv", "<html><body>Please sign in</body></html>\n", "web page"},
+		{"x.csv.gz", "\n\n<!DOCTYPE html>\n<html>\n<body>\nPlease sign in\n</body>\n</html>\n", "web page"},
+		{"x.csv", "Unauthorized", "keeps its 1"},
+		{"x.csv", "id\n", "WITH (allow_empty)"},
+		{"x.csv", "", "empty"},
+		{"x.ndjson", "", "keeps its 1"},
+		{"x.json", "[]", "keeps its 1"},
+		{"x.json", `{"error": "Unauthorized"}`, "an error in JSON"},
+	} {
+		s.file(c.name, c.text)
+		s.says("CREATE OR REPLACE STATIC SEGMENT optout FROM '@/"+c.name+"' ON ERROR SKIP", "error:", c.want)
+		s.says("CREATE OR REPLACE LIST blocked FROM '@/"+c.name+"' ON ERROR SKIP", "error:", c.want)
+	}
+	s.is("COUNT IN SEGMENT optout AND country IN LIST blocked", "1")
+	s.file("x.csv", "id\n")
+	s.says("CREATE OR REPLACE STATIC SEGMENT optout FROM '@/x.csv' WITH (allow_empty)", "Members:0")
+	s.says("CREATE OR REPLACE LIST blocked FROM '@/x.csv' WITH (allow_empty)", "Values:0")
+	s.file("x.csv", "DE\nAT\n")
+	s.says("CREATE LIST dach FROM '@/x.csv'", "Values:1", "DE in the first line was taken")
+}
+
+func TestFileOfIDs(t *testing.T) {
+	s := newShop(t, "UPSERT CONTACT '17850' SET n = 1", "UPSERT CONTACT 'ann@example.com' SET n = 1", "UPSERT CONTACT '1.5E+3' SET n = 1")
+	const create = "CREATE OR REPLACE STATIC SEGMENT s FROM "
+	s.file("x.json.gz", `["ann@example.com", 17850]`)
+	s.says(create+"'@/x.json.gz'", "Members:2")
+	s.says("CREATE LIST l FROM '@/x.json.gz'", "Values:2")
+	s.file("x.csv", "Ann@Example.com\n17850.0\n1.5E+3\n6.20123E+12\n")
+	s.says(create+"'@/x.csv'", "error:", "row 4", "exponent")
+	s.says(create+"'@/x.csv' ON ERROR SKIP", "Members:3 Unknown:0 Rejected:0 Unread:1")
+	s.says(create+"'@/x.csv' WITH (ids = 'exact', header = false)", "Members:1 Unknown:3")
+	s.says("CREATE OR REPLACE LIST l FROM '@/x.csv' WITH (header = false)", "Values:4")
+	s.ask("UPSERT CONTACT 'v' SET version = '17850.0'")
+	s.is("COUNT version IN LIST l", "1")
+}

@@ -1,0 +1,153 @@
+package load
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/httpd"
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/parse"
+)
+
+// shop is a server in this process with a base of that name, and a folder of files.
+type shop struct {
+	t      *testing.T
+	client *client.Client
+	dir    string
+	// dies makes the client seem killed at its next block: that arrives, and nothing after it.
+	dies, dead atomic.Bool
+}
+
+func newShop(t *testing.T, statements ...string) *shop {
+	t.Helper()
+	n, err := node.Open(node.Config{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, door := &shop{t: t, dir: t.TempDir()}, httpd.New(api.New(n, api.Config{}), httpd.Config{})
+	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if s.dies.Load() && r.URL.Query().Has("load") && !s.dead.Swap(true) {
+			door.ServeHTTP(httptest.NewRecorder(), r)
+			panic(http.ErrAbortHandler)
+		}
+		if s.dead.Load() {
+			http.Error(w, "gone", http.StatusBadGateway)
+			return
+		}
+		door.ServeHTTP(w, r)
+	}))
+	t.Cleanup(func() {
+		srv.Close()
+		_ = n.Close(context.Background())
+	})
+	if s.client, err = client.New(srv.URL); err != nil {
+		t.Fatal(err)
+	}
+	for _, text := range append([]string{"CREATE BASE shop"}, statements...) {
+		s.ask(text)
+	}
+	return s
+}
+
+// ask returns an answer as CSV without its header.
+func (s *shop) ask(text string) string {
+	s.t.Helper()
+	a, err := s.client.Query(s.t.Context(), "shop", text, "csv")
+	if err != nil {
+		s.t.Fatalf("%s: %v", text, err)
+	}
+	defer a.Body.Close()
+	all, _ := io.ReadAll(a.Body)
+	_, rows, _ := strings.Cut(strings.ReplaceAll(string(all), "\r\n", "\n"), "\n")
+	return strings.TrimSpace(rows)
+}
+
+func (s *shop) is(question, want string) {
+	s.t.Helper()
+	if got := s.ask(question); got != want {
+		s.t.Errorf("%s\n got %s\nwant %s", question, got, want)
+	}
+}
+
+// file writes a file, with gzip if its name says so, and returns its path.
+func (s *shop) file(name, text string) string {
+	s.t.Helper()
+	content := bytes.NewBufferString(text)
+	if strings.HasSuffix(name, ".gz") {
+		content = &bytes.Buffer{}
+		z := gzip.NewWriter(content)
+		_, _ = io.WriteString(z, text)
+		_ = z.Close()
+	}
+	path := filepath.Join(s.dir, name)
+	if err := os.WriteFile(path, content.Bytes(), 0o600); err != nil {
+		s.t.Fatal(err)
+	}
+	return path
+}
+
+type silent struct{}
+
+func (silent) Update(_, _, _ int64) {}
+func (silent) Done()                {}
+
+// statement reads a statement in which @ stands for the folder.
+func (s *shop) statement(text string) ast.Stmt {
+	s.t.Helper()
+	stmt, err := parse.Statement(strings.ReplaceAll(text, "'@/", "'"+s.dir+"/"))
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return stmt
+}
+
+// says carries out a statement that reads a file. What comes of it, with "error:" before an error, must hold some words.
+func (s *shop) says(text string, words ...string) {
+	s.t.Helper()
+	var made any
+	var hint string
+	var err error
+	switch stmt := s.statement(text).(type) {
+	case *ast.CopyFrom:
+		made, err = Copy(s.t.Context(), Config{Client: s.client, Base: "shop", Stmt: stmt, Progress: silent{}})
+	case *ast.CreateSegment:
+		made, hint, err = Segment(s.t.Context(), SegmentConfig{s.client, "shop", stmt, silent{}})
+	case *ast.CreateList:
+		made, hint, err = List(s.t.Context(), ListConfig{s.client, "shop", stmt, silent{}})
+	}
+	said := fmt.Sprintf("%+v %s", made, hint)
+	if err != nil {
+		said = "error: " + err.Error()
+	}
+	if err != nil && (len(words) == 0 || words[0] != "error:") {
+		s.t.Errorf("%s: %s", text, said)
+	}
+	for _, w := range words {
+		if !strings.Contains(said, w) {
+			s.t.Errorf("%s does not say %q:\n%s", text, w, said)
+		}
+	}
+}
+
+// killed runs a COPY that ends in its first request of blocks.
+func (s *shop) killed(text string) {
+	s.t.Helper()
+	s.dies.Store(true)
+	s.says(text, "error:")
+	if s.dies.Store(false); !s.dead.Swap(false) {
+		s.t.Fatalf("%s sent no block", text)
+	}
+}
