@@ -8,15 +8,24 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/policy"
+	"github.com/musterdb/muster/engine/ingest"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
 
 var ingestRule = policy.Base("ingest", auth.Ingest)
 
+// findRule asks for read where rows find their contacts by an attribute: what becomes of a row tells who has its value.
+var findRule = policy.Base("finding contacts by an attribute", auth.Ingest|auth.Read)
+
 // Ingest takes a batch of rows: see [intake.Writer.Ingest].
 func (s *Session) Ingest(ctx context.Context, req intake.Request) (*intake.Result, error) {
-	return guarded(ctx, s, ingestRule, req.Base, func(ctx context.Context) (*intake.Result, error) {
+	rule := ingestRule
+	if req.Permit = s.permit; req.By != "" {
+		rule = findRule
+	}
+	return guarded(ctx, s, rule, req.Base, func(ctx context.Context) (*intake.Result, error) {
 		if err := s.node.AdmitRows(); err != nil {
 			return nil, err
 		}
@@ -26,6 +35,15 @@ func (s *Session) Ingest(ctx context.Context, req intake.Request) (*intake.Resul
 		return s.intake.Ingest(ctx, req)
 	})
 }
+
+// FindContacts returns whom the rows of a block of a load name: see [intake.Writer.FindContacts].
+func (s *Session) FindContacts(ctx context.Context, base string, sought intake.Sought) ([]ingest.Match, error) {
+	return guarded(ctx, s, findRule, base, func(ctx context.Context) ([]ingest.Match, error) {
+		return s.intake.FindContacts(ctx, base, sought, s.permit)
+	})
+}
+
+func (s *Session) permit(q *plan.Query, sch *schema.Schema) error { return s.policy(sch).Permit(q) }
 
 // revocableBody gives no byte that arrives after its sender's access has ended. The request's context ends a moment later.
 type revocableBody struct {

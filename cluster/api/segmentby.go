@@ -8,16 +8,16 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/finder"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/answer"
-	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/names"
-	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -43,30 +43,16 @@ func findBy(sch *schema.Schema, name string) (*byAttribute, error) {
 	if name == "" || name == "id" {
 		return nil, nil
 	}
-	attr, ok := sch.Attr(name)
-	if !ok {
-		return nil, names.UnknownAttribute(sch, &ast.Name{Parts: []ast.Ident{{Name: name}}})
+	attr, err := write.FoundBy(sch, &ast.Name{Parts: []ast.Ident{{Name: name}}})
+	if err != nil {
+		return nil, err
 	}
-	switch attr.Type.Kind {
-	case schema.KindText, schema.KindInt, schema.KindSet:
-		return &byAttribute{attr: attr, at: map[string]int{}}, nil
-	}
-	return nil, diag.New(diag.Type, diag.Span{}, "contacts are not found by %s, which is %s", phrase.Name(name), attr.Type).
-		WithHint("take their id, or an attribute of type TEXT, INT or SET")
-}
-
-// folded is a value as it is compared: without the blanks round it, and an e-mail address in small letters.
-func folded(text string) string {
-	text = strings.Trim(text, " \t\r\n\u00a0\u200b\ufeff")
-	if strings.Contains(text, "@") {
-		text = strings.ToLower(text)
-	}
-	return text
+	return &byAttribute{attr: attr, at: map[string]int{}}, nil
 }
 
 // add takes in the value of a row and says whether it has one.
 func (f *byAttribute) add(text string) (bool, error) {
-	key := folded(text)
+	key := finder.Folded(text)
 	if f.attr.Type.Kind == schema.KindInt { // no INT is written as 17850.0
 		plain, _, _ := tabular.PlainID([]byte(key))
 		key = string(plain)
@@ -126,16 +112,12 @@ func (f *byAttribute) part(b *building, rec arrow.Record) (*change.Upsert, error
 
 // has says whether a contact's value, or one of a SET, is named.
 func (f *byAttribute) has(v schema.Value) (any bool) {
-	texts := v.Set
-	if v.Kind != schema.KindSet {
-		texts = []string{string(scalar.AppendText(nil, v))}
-	}
-	for _, text := range texts {
-		if n, ok := f.at[folded(text)]; ok {
+	finder.Keys(v, func(key string) {
+		if n, ok := f.at[key]; ok {
 			f.found[n].Store(true)
 			any = true
 		}
-	}
+	})
 	return any
 }
 

@@ -303,6 +303,7 @@ type Written struct {
 	Duplicates uint64 `json:"duplicates"`
 	Objects    uint64 `json:"objects"`
 	Repeated   uint64 `json:"repeated"` // rows that were in by an earlier sending of the block
+	Missing    uint64 `json:"missing"`  // rows of contacts that do not exist and were not to be created
 	Rejected   uint64 `json:"rejected"` // rows that only the server could tell not to fit
 	Errors     []struct {
 		Reason string `json:"reason"`
@@ -317,6 +318,7 @@ func (w *Written) Add(by *Written) {
 	w.Duplicates += by.Duplicates
 	w.Objects += by.Objects
 	w.Repeated += by.Repeated
+	w.Missing += by.Missing
 	w.Rejected += by.Rejected
 	w.Errors = append(w.Errors, by.Errors...)
 }

@@ -53,6 +53,9 @@ func (s *server) ingest(w http.ResponseWriter, r *http.Request, req intake.Reque
 		return
 	}
 	opt, err := bodyOptions(r)
+	if err == nil {
+		err = readWhose(r, &req)
+	}
 	if err != nil {
 		s.diary.rows(r, nil, err)
 		fail(w, err)

@@ -114,7 +114,7 @@ func statementAnswer() content {
 func batchRoute(path, name, of string, handle func(*server, http.ResponseWriter, *http.Request)) route {
 	return route{
 		pattern: "POST /v1/bases/{base}/" + path, name: name, summary: "Store a batch of " + of, handle: handle, bulk: true,
-		params: slices.Concat([]string{idempotencyHeader, batchHeader}, tabular.DialectOptions(), []string{"load", "block", "blocks", "schema"}),
+		params: slices.Concat([]string{idempotencyHeader, batchHeader}, whoseParams, tabular.DialectOptions(), []string{"load", "block", "blocks", "schema"}),
 		body:   rowsBody, answer: anyOf{intake.Result{}, []intake.Result{}}, others: map[int]any{http.StatusUnprocessableEntity: intake.Result{}},
 	}
 }

@@ -41,6 +41,9 @@ type filling struct {
 // fill has a thing made of the body and answers with what came of it.
 func fill[T any](d diary, w http.ResponseWriter, r *http.Request, from func(filling) (T, error)) {
 	opt, err := bodyOptions(r)
+	if err == nil {
+		err = noContactOptions(r)
+	}
 	if err != nil {
 		d.rows(r, nil, err)
 		fail(w, err)

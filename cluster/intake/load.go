@@ -59,7 +59,11 @@ func (w *Writer) AdvanceLoad(ctx context.Context, base string, to *catalog.LoadC
 	if l, ok := w.node.Catalog().LoadOf(to.Producer); ok && l.Base != sch.Base { // the caller's roles are those on this base
 		return catalog.Load{}, w.checkLoad(sch, to.Producer)
 	}
-	return w.node.AdvanceLoad(ctx, to)
+	l, err := w.node.AdvanceLoad(ctx, to)
+	if err == nil && (l.Done || l.Producer != to.Producer) {
+		w.finders.End(ctx, to.Producer)
+	}
+	return l, err
 }
 
 // Block is one block of a load: an encoded change with one part, made under a version of the schema.
@@ -103,7 +107,7 @@ func (w *Writer) LoadBlocks(ctx context.Context, base string, blocks []Block) ([
 	for i, res := range done {
 		w.wrote(res.Result, len(res.Rejected))
 		in := &upload{total: &Result{
-			Created: res.Created, Updated: res.Updated, Events: res.Events, Duplicates: res.Duplicates, Objects: res.Objects, Repeated: res.Repeated,
+			Created: res.Created, Updated: res.Updated, Events: res.Events, Duplicates: res.Duplicates, Objects: res.Objects, Repeated: res.Repeated, Missing: res.Missing,
 		}}
 		in.refused(res.Rejected)
 		out[i] = in.total

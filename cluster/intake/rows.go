@@ -12,6 +12,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/finder"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/tables"
 	"github.com/musterdb/muster/engine/ingest"
@@ -40,6 +41,11 @@ type Request struct {
 	KeyOfBody bool   // BatchKey holds a hash of the body, so no other body comes with it
 	// Bulk writes rows while the next are read. An error then says less exactly which rows are in. It is ignored with a BatchKey.
 	Bulk bool
+
+	By           string        // the attribute by which rows find their contacts; empty: they have ids
+	Permit       finder.Permit // of the plans that find them
+	OnlyEmpty    bool          // a row of contacts sets only the attributes that are null
+	OnlyExisting bool          // a row of contacts creates none
 }
 
 // RowError is a row that was rejected.
@@ -59,6 +65,7 @@ type Result struct {
 	Duplicates uint64     `json:"duplicates"`
 	Objects    uint64     `json:"objects,omitempty"`  // created or changed
 	Repeated   uint64     `json:"repeated,omitempty"` // rows that an earlier sending of the same batch brought in
+	Missing    uint64     `json:"missing,omitempty"`  // rows of contacts that do not exist and were not to be created
 	Rejected   int64      `json:"rejected"`
 	Errors     []RowError `json:"errors,omitempty"` // of the first rejected rows
 
@@ -72,7 +79,7 @@ type Result struct {
 // Ingest takes a batch. Rows that do not fit are rejected one by one; the others are durable and applied
 // when it returns.
 func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
-	stmt := &ast.CopyFrom{Target: ast.Ident{Name: req.Target}}
+	stmt := req.statement()
 	if err := w.checkTarget(&req); err != nil {
 		return nil, err
 	}
@@ -82,6 +89,9 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 	}
 	defer done()
 	in := &upload{Writer: w, base: req.Base, stmt: stmt, key: req.BatchKey, ownKey: req.KeyOfBody, reader: r, dialect: req.Options.Dialect, total: &Result{}}
+	f := finder.New(w.node)
+	defer f.Close()
+	in.find = req.findWith(f)
 	if req.Bulk {
 		in.backlog = &backlog{}
 		in.backlog.changed.L = &in.backlog.mu
@@ -217,6 +227,7 @@ type upload struct {
 
 	backlog *backlog // of a bulk upload; until it is settled, total counts the queued rows too
 
+	find    ingest.Find
 	reader  *tabular.Reader
 	dialect tabular.Dialect
 	rows    *ingest.Import // nil before the first batch
@@ -280,6 +291,7 @@ func (in *upload) stored(done node.Written) {
 	in.total.Events += done.Events
 	in.total.Duplicates += done.Duplicates
 	in.total.Repeated += done.Repeated
+	in.total.Missing += done.Missing
 }
 
 func (in *upload) count(rows int64, rejected []tabular.RowError) {

@@ -1,17 +1,19 @@
 package intake
 
 import (
+	"github.com/musterdb/muster/cluster/finder"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/storage/change"
 )
 
 // Writer takes rows into the bases of a node. Its methods are safe for concurrent use.
 type Writer struct {
-	node  *node.Node
-	wrote func(done change.Result, rejected int)
+	node    *node.Node
+	wrote   func(done change.Result, rejected int)
+	finders *finder.Loads
 }
 
 // New returns the writer of a node. wrote is told what each write did and how many rows were rejected, for metrics.
 func New(n *node.Node, wrote func(done change.Result, rejected int)) *Writer {
-	return &Writer{node: n, wrote: wrote}
+	return &Writer{node: n, wrote: wrote, finders: finder.NewLoads(n)}
 }

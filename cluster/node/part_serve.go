@@ -21,6 +21,7 @@ func (n *Node) serveReads() {
 	contactSetsInspection.serve(n)
 	fewInspection.serve(n)
 	textsInspection.serve(n)
+	knownInspection.serve(n)
 	statsInspection.serve(n)
 	sinceInspection.serve(n)
 	transitionsInspection.serve(n)

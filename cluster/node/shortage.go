@@ -137,6 +137,15 @@ func (t *task) reserving(ctx context.Context) context.Context {
 // NewUpload returns the part in the node's pool of memory that the rows of one request have.
 func (n *Node) NewUpload() *admission.Upload { return n.guards.memory.NewUpload() }
 
+// NewAccount returns a part in the node's pool of memory for what outlasts a request, and what gives all of it back.
+func (n *Node) NewAccount() (account reserve.Account, release func()) {
+	r := n.guards.memory.NewReservation()
+	if r == nil {
+		return nil, func() {}
+	}
+	return r, r.ReleaseAll
+}
+
 // ReservedMemory returns the bytes that statements and uploads have reserved on this node.
 func (n *Node) ReservedMemory() int64 { return n.guards.memory.Reserved() }
 

@@ -41,7 +41,7 @@ func (m *mendedIDs) notes() (out []string) {
 func (t *table) mendIDs() {
 	t.checkUnrounded(t.m.key)
 	t.checkUnrounded(t.m.event)
-	if t.ids == nil || !t.someToMend() {
+	if t.ids == nil || t.m.plan.ByText || !t.someToMend() {
 		return
 	}
 	var plain change.Strings

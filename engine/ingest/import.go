@@ -23,7 +23,8 @@ type Config struct {
 	Skips     bool // rows that do not fit are left out; else the first ends the import
 	Options   func(*schema.Schema) bind.Options
 	// Fit gives the base a place for fields and returns its schema, once all rows that were mapped before are written.
-	Fit func(context.Context, []write.Field) (*schema.Schema, error)
+	Fit  func(context.Context, []write.Field) (*schema.Schema, error)
+	Find Find // needed where the statement has BY
 }
 
 // Import turns the batches of one file or request into changes. Each column is decided once, from all its cells if Survey has
@@ -45,6 +46,7 @@ type Import struct {
 	grown    map[string]schema.Type // that values which did not fit have asked for
 	denied   map[write.Field]bool   // that the base was asked for and did not get
 	told     told
+	matches  []Match // of the batch at hand; nil until they are found
 }
 
 // NewImport begins an import into a base with a schema.
@@ -147,7 +149,7 @@ const maxRounds = 10
 
 // Map turns a batch into a change under Schema, valid as long as the batch is.
 func (im *Import) Map(ctx context.Context, b *tabular.Batch) (Result, error) {
-	res, err := im.Draft(b)
+	res, err := im.Draft(ctx, b)
 	for round := 0; err == nil && im.decision != nil && im.decision.changes(); round++ {
 		if res.Rows == 0 || len(res.Rejected) > 0 && !im.cfg.Skips {
 			return Result{Rejected: res.Rejected}, nil
@@ -156,7 +158,7 @@ func (im *Import) Map(ctx context.Context, b *tabular.Batch) (Result, error) {
 			return Result{}, errRestless
 		}
 		if err = im.fit(ctx); err == nil {
-			res, err = im.mapped(b)
+			res, err = im.mapped(ctx, b)
 		}
 	}
 	im.told.mended.add(res.mended)
@@ -167,7 +169,8 @@ var errRestless = diag.New(diag.Conflict, diag.Span{}, "others change the base's
 	WithHint("make the attributes or the event type first, with CREATE ATTRIBUTE or CREATE EVENT")
 
 // Draft is Map that leaves the base as it is: the change is made under the schema that the base would get.
-func (im *Import) Draft(b *tabular.Batch) (Result, error) {
+func (im *Import) Draft(ctx context.Context, b *tabular.Batch) (Result, error) {
+	im.matches = nil
 	if im.unread(b) {
 		return Result{Rejected: Unread(b)}, nil
 	}
@@ -182,7 +185,7 @@ func (im *Import) Draft(b *tabular.Batch) (Result, error) {
 			im.decision = nil
 		}
 	}
-	return im.mapped(b)
+	return im.mapped(ctx, b)
 }
 
 // knows says whether the survey has seen the columns of a batch.
@@ -192,7 +195,7 @@ func (im *Import) knows(b *tabular.Batch) bool {
 }
 
 // mapped maps a batch by the decision, which is made anew for as long as numbers or times ask for wider types.
-func (im *Import) mapped(b *tabular.Batch) (res Result, err error) {
+func (im *Import) mapped(ctx context.Context, b *tabular.Batch) (res Result, err error) {
 	for range maxRounds {
 		if im.decision == nil {
 			if im.decision, err = im.decide(); err != nil {
@@ -201,6 +204,9 @@ func (im *Import) mapped(b *tabular.Batch) (res Result, err error) {
 		}
 		for i := range min(len(b.Columns), len(im.found)) {
 			b.Columns[i].Form = im.found[i].Form
+		}
+		if err := im.match(ctx, b); err != nil {
+			return Result{}, err
 		}
 		if res = im.decision.mapper.Map(b); !im.grow(res.misfits) {
 			return res, nil

@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
@@ -28,6 +29,8 @@ type Mapper struct {
 	time  *cell
 	event *cell
 	pool  change.Pooler
+
+	matches []Match // of the rows of the batch, where the plan has By
 	rules
 }
 
@@ -151,6 +154,9 @@ func (m *Mapper) Map(b *tabular.Batch) Result {
 		t.mendIDs()
 	}
 	t.checkIDs(m.id, t.ids)
+	if m.plan.By != "" {
+		t.takeMatches()
+	}
 	t.checkIDs(m.key, t.keys)
 	if m.plan.Event != nil && !m.plan.Event.Object {
 		t.checkTimes(t.times)
@@ -246,6 +252,8 @@ func (t *table) what(c *cell) string {
 	switch p := t.m.plan; {
 	case p.Table != nil:
 		return "the " + p.Table.Key
+	case p.By != "" && c == t.m.id:
+		return "the " + phrase.Name(p.By)
 	case p.Event != nil && c == t.m.id:
 		return "the contact"
 	}
@@ -308,7 +316,10 @@ func (t *table) part(cols []change.Column) change.Part {
 			skipNulls(t.times)
 			cols = append(cols, *t.times)
 		}
-		return &change.Upsert{IDs: t.ids.Texts, Cols: cols}
+		for i := 0; t.m.plan.OnlyEmpty && i < len(cols); i++ {
+			onlyFill(&cols[i], t.b.Rows)
+		}
+		return &change.Upsert{Existing: t.m.plan.OnlyExisting || t.m.plan.By != "", IDs: t.ids.Texts, Cols: cols}
 	case ev.Object:
 		return &change.Objects{Event: ev.ID, IDs: t.ids.Texts, Objects: t.keys.Texts, Props: cols}
 	}

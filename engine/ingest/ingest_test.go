@@ -59,7 +59,7 @@ func mapped(t *testing.T, statement string, f tabular.Format, text string) Resul
 		t.Fatal(err)
 	}
 	options := func(*schema.Schema) bind.Options { return bind.Options{Clock: clock} }
-	res, err := NewImport(Config{Stmt: stmt.(*ast.CopyFrom), Delimiter: r.Delimiter(), Skips: true, Options: options}, base(t)).Draft(b)
+	res, err := NewImport(Config{Stmt: stmt.(*ast.CopyFrom), Delimiter: r.Delimiter(), Skips: true, Options: options}, base(t)).Draft(t.Context(), b)
 	if err != nil {
 		t.Fatal(err)
 	}

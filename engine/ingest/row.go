@@ -36,6 +36,9 @@ func (r *row) Prop(p *plan.Prop) schema.Value {
 	return schema.Value{}
 }
 
+// Number is part of scalar.FileRow.
+func (r *row) Number() int64 { return r.b.Row[r.i] }
+
 // numbers says whether the row's values in some columns are numbers of JSON.
 func (r *row) numbers(columns []int) bool {
 	for _, i := range columns {

@@ -37,6 +37,8 @@ type MappingPlan struct {
 	Props   []MappedProp   // of an object without "id"; null stores null
 	Columns []MappedColumn // of a look-up; null stores null
 
+	Whose
+
 	NewAttrs []schema.Attribute
 	NewProps []schema.Property
 
@@ -102,8 +104,11 @@ func mapping(m *mapper, sch *schema.Schema) (*MappingPlan, error) {
 	if err := m.table(); err != nil {
 		return nil, err
 	}
-	assigns := s.Map
-	if len(assigns) == 0 || s.Star {
+	if err := m.whose(); err != nil {
+		return nil, err
+	}
+	assigns := m.stmt.Map
+	if len(assigns) == 0 || m.stmt.Star {
 		assigns = slices.Concat(m.others(), assigns)
 	}
 	if err := twice(assigns); err != nil {

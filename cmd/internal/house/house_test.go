@@ -32,7 +32,7 @@ var floors = [][]string{
 	{"cluster/describe", "cluster/intake"},
 	{"cluster/why"},
 	{"cluster/policy", "cluster/audit"},
-	{"cluster/things", "cluster/merge"},
+	{"cluster/things", "cluster/merge", "cluster/finder"},
 	{"cluster/node"},
 	{"cluster/live", "cluster/contactsets"},
 	{"cluster/trigger"},

@@ -59,7 +59,7 @@ func (l *loader) key(star bool, list []ast.Assign, options []ast.Option) string 
 	if err != nil {
 		path = l.Stmt.File.Text
 	}
-	plain := &ast.CopyFrom{Target: l.Stmt.Target, File: &ast.Literal{Kind: ast.LitText, Text: path}, Star: star, Map: list, Options: options}
+	plain := &ast.CopyFrom{Target: l.Stmt.Target, File: &ast.Literal{Kind: ast.LitText, Text: path}, Star: star, Map: list, By: l.Stmt.By, Options: options}
 	h := xxh3.HashString128(print.Stmt(plain)).Bytes()
 	return l.Stmt.Target.Name + "-" + hex.EncodeToString(h[:])
 }

@@ -98,6 +98,9 @@ func (f *columnReader) open() (b *tabular.Batch, err error) {
 	if f.opt, err = readOptions(f.options); err != nil {
 		return nil, err
 	}
+	if f.opt.ofContacts != nil {
+		return nil, write.OnlyForContacts(*f.opt.ofContacts, "a segment or a list")
+	}
 	if f.opt.dryRun {
 		return nil, diag.New(diag.Invalid, f.file.At, "dry_run shows what COPY would do")
 	}

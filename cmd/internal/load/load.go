@@ -92,6 +92,7 @@ type loader struct {
 	event        schema.EventID // of the target when the run began; 0 if it is none
 	tracer       *tracer        // nil for a load without a trace
 	stoppedAtRow bool           // a row did not fit
+	hasSought    bool           // the run has asked for the contacts of a block
 
 	room chan struct{} // holds a place for each roomUnit of the blocks between reading and their end
 
@@ -169,7 +170,7 @@ func (l *loader) open(ctx context.Context) (err error) {
 	if l.mapping, err = newMapping(ctx, l.Client, l.Base, l.Stmt, opt, l.reader); err != nil {
 		return err
 	}
-	l.mapping.settled = l.settled
+	l.mapping.settled, l.mapping.find = l.settled, l.findContacts
 	if opt.dryRun {
 		l.dryRun = true
 		return nil

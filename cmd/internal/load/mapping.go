@@ -32,6 +32,7 @@ type mapping struct {
 
 	surveyed bool                        // the file was looked through, if it can be read twice
 	settled  func(context.Context) error // waits until all blocks before are in
+	find     ingest.Find
 }
 
 func newMapping(ctx context.Context, c *client.Client, base string, stmt *ast.CopyFrom, opt options, r *tabular.Reader) (*mapping, error) {
@@ -48,6 +49,9 @@ func newMapping(ctx context.Context, c *client.Client, base string, stmt *ast.Co
 				return nil, err
 			}
 			return c.Fit(ctx, base, stmt.Target.Name, fields)
+		},
+		Find: func(ctx context.Context, values []string, more bool) ([]ingest.Match, error) {
+			return m.find(ctx, values, more)
 		},
 	}, sch)
 	return m, nil

@@ -14,6 +14,7 @@ type options struct {
 	tabular.Options
 	dryRun     bool
 	allowEmpty bool
+	ofContacts *ast.Option // one of those that only rows of contacts take; nil if there is none
 }
 
 // readOptions reads the options of a statement, whose names the parser has checked.
@@ -28,6 +29,8 @@ func readOptions(list []ast.Option) (o options, err error) {
 			if o.allowEmpty, err = strconv.ParseBool(x.Value); err != nil {
 				err = fmt.Errorf("allow_empty is true or false, not %q", x.Value)
 			}
+		case ast.OptionOnlyEmpty, ast.OptionOnlyExisting: // the mapping reads them
+			o.ofContacts = &x
 		default:
 			err = o.Dialect.Set(x.Key.Name, x.Value)
 		}

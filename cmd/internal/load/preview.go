@@ -46,7 +46,7 @@ func (l *loader) preview(ctx context.Context) error {
 	if err := l.mapping.survey(ctx, b); err != nil {
 		return l.mapping.orRow(err)
 	}
-	res, err := l.mapping.rows.Draft(b)
+	res, err := l.mapping.rows.Draft(ctx, b)
 	if err != nil {
 		return l.mapping.orRow(err)
 	}
@@ -174,9 +174,13 @@ func codedAt(texts *change.Strings, codes []uint32) func(int) []byte {
 // from returns what a name is taken from: as the statement says it, else the column.
 func (m *mapping) from(name string, x plan.Expr) string {
 	for _, a := range m.stmt.Map {
-		if ast.Dotted(a.Name.Parts) == name {
-			return phrase.Expr(a.X)
+		if ast.Dotted(a.Name.Parts) != name {
+			continue
 		}
+		if m.stmt.By != nil && name == m.stmt.ContactField() {
+			return "BY " + phrase.Expr(m.stmt.By) + " = " + phrase.Expr(a.X)
+		}
+		return phrase.Expr(a.X)
 	}
 	if cast, ok := x.(*plan.Cast); ok {
 		x = cast.X

@@ -50,6 +50,7 @@ func (r *Report) add(w *client.Written) {
 	r.written.Events += w.Events
 	r.written.Duplicates += w.Duplicates
 	r.written.Repeated += w.Repeated
+	r.written.Missing += w.Missing
 	r.good -= int64(w.Rejected) // which the block counts as good
 	for i := range w.Rejected {
 		text := "other reasons"
@@ -129,6 +130,9 @@ func (r *Report) String() string {
 	fmt.Fprintf(&b, " (%s, %s rows/s)", took.Round(10*time.Millisecond), render.Thousands(int64(float64(r.read)/took.Seconds())))
 	if w := r.written; w.Created > 0 {
 		fmt.Fprintf(&b, "; %s created", render.Counted(int64(w.Created), r.created))
+	}
+	if n := r.written.Missing; n > 0 {
+		fmt.Fprintf(&b, "; %s named no contact and changed nothing", render.Counted(int64(n), "row"))
 	}
 	if r.written.Duplicates > 0 {
 		fmt.Fprintf(&b, "; %s events were in already by their id", render.Thousands(int64(r.written.Duplicates)))

@@ -1,0 +1,26 @@
+package client
+
+import "context"
+
+// Sought is the values by which the rows of one block of a load name their contacts.
+type Sought struct {
+	Load   uint64   `json:"load,omitempty"` // its producer; 0 asks without a load
+	Block  uint64   `json:"block"`
+	First  bool     `json:"first,omitempty"` // of a run of the statement
+	Again  bool     `json:"again,omitempty"` // the block may have been sent before, and is to get the answer of then
+	By     string   `json:"by"`              // the attribute
+	Values []string `json:"values"`
+	More   bool     `json:"more,omitempty"` // further blocks are likely to follow
+}
+
+// Match is whom a row names: one contact, several, or nobody.
+type Match struct {
+	ID      string `json:"id"`
+	Several bool   `json:"several"`
+}
+
+// FindContacts returns whom each value names. The blocks before must be recorded as in.
+func (c *Client) FindContacts(ctx context.Context, base string, s Sought) (found []Match, err error) {
+	err = c.decodePatiently(ctx, loadStep(base, "/loads/find", s), &found)
+	return found, err
+}

@@ -1,0 +1,259 @@
+// Package finder owns how rows name contacts by an attribute instead of an id: which values are equal, how the contacts of
+// many rows are found without reading the base for each block, and what a load must remember of it to go on after a cut.
+//
+// It writes no rows and does not know who asks: every plan that it runs passes the Permit of its caller.
+package finder
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
+
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/engine/answer"
+	"github.com/musterdb/muster/engine/ingest"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/names"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+const blanks = " \t\r\n\u00a0\u200b\ufeff"
+
+// Folded is a value as it is compared: without the blanks round it, and an e-mail address in small letters.
+func Folded(text string) string {
+	text = strings.Trim(text, blanks)
+	if strings.Contains(text, "@") {
+		text = strings.ToLower(text)
+	}
+	return text
+}
+
+// Keys calls f with each folded value by which a contact is found that has v: a SET has several.
+func Keys(v schema.Value, f func(key string)) {
+	switch v.Kind {
+	case schema.KindInt:
+		f(strconv.FormatInt(v.I, 10))
+	case schema.KindText:
+		f(Folded(v.S))
+	case schema.KindSet:
+		for _, text := range v.Set {
+			f(Folded(text))
+		}
+	}
+}
+
+// Permit refuses a plan that the caller may not run, and writes the caller's limits into one that it may.
+type Permit func(*plan.Query, *schema.Schema) error
+
+// Question asks for the contacts of a block of rows.
+type Question struct {
+	Base   string
+	By     string   // the attribute
+	Values []string // of each row; an empty one names nobody
+	More   bool     // further blocks are likely to follow
+	Permit Permit
+}
+
+// Finder finds the contacts of the blocks of one file or request. It is used by one goroutine at a time.
+type Finder struct {
+	node     *node.Node
+	index    *index // of all contacts, as they were when it was made; nil without
+	tooLarge bool   // there was no room for one
+}
+
+// New returns a finder, which Close must end.
+func New(n *node.Node) *Finder { return &Finder{node: n} }
+
+// Close gives back the finder's memory.
+func (f *Finder) Close() {
+	if f.index != nil {
+		f.index.release()
+		f.index = nil
+	}
+}
+
+// search is a question with its names bound.
+type search struct {
+	Question
+	sch  *schema.Schema
+	attr schema.Attribute
+	all  *plan.Query // id and value of every contact that has one
+}
+
+func (f *Finder) bind(q Question) (s search, err error) {
+	s.Question = q
+	if s.sch, err = f.node.Schema(q.Base); err != nil {
+		return s, err
+	}
+	if s.attr, err = write.FoundBy(s.sch, &ast.Name{Parts: []ast.Ident{{Name: q.By}}}); err != nil {
+		return s, err
+	}
+	if s.all, err = bind.Rows(bind.ContactsTable, nil, s.sch, bind.Options{Clock: f.node.Clock(s.sch)}); err != nil {
+		return s, err
+	}
+	s.all.Where = &plan.Not{X: &plan.IsNull{X: names.Attr(s.attr)}}
+	s.all.Items = append(s.all.Items, plan.Item{Name: s.attr.Name, X: names.Attr(s.attr)})
+	s.all.Visible = len(s.all.Items)
+	return s, q.Permit(s.all, s.sch)
+}
+
+// Find returns whom each value names. A few rows are asked of the shards. For many it reads the attribute of all contacts
+// once, and finds them as they were then; only if the node has no room for that are the shards asked for each block.
+func (f *Finder) Find(ctx context.Context, q Question) ([]ingest.Match, error) {
+	s, err := f.bind(q)
+	if err != nil {
+		return nil, err
+	}
+	if s.attr.ID == schema.AttrIDOf {
+		return f.byID(ctx, &s)
+	}
+	if f.index != nil && (f.index.base != s.sch.Base || f.index.attr != s.attr.ID) {
+		f.Close()
+	}
+	if f.index == nil && q.More && !f.tooLarge {
+		f.index, err = f.readIndex(ctx, &s)
+		if f.tooLarge = errors.Is(err, errNoRoom); err != nil && !f.tooLarge {
+			return nil, err
+		}
+	}
+	if f.index == nil {
+		return f.ask(ctx, &s, q.Values)
+	}
+	found := make([]ingest.Match, len(q.Values))
+	for i, value := range q.Values {
+		found[i] = f.index.find(Folded(value))
+	}
+	return found, f.renew(ctx, &s, found)
+}
+
+// byID finds the contacts whose ids the values are.
+func (f *Finder) byID(ctx context.Context, s *search) ([]ingest.Match, error) {
+	known, err := f.node.Known(ctx, s.sch, s.Values)
+	found := make([]ingest.Match, len(s.Values))
+	for i, id := range s.Values {
+		if known[i] {
+			found[i].ID = id
+		}
+	}
+	return found, err
+}
+
+// renew asks again for the rows whose contact was deleted or merged since the index was made: an event would bring it back.
+func (f *Finder) renew(ctx context.Context, s *search, found []ingest.Match) error {
+	var rows []int
+	var ids []string
+	for i, m := range found {
+		if m.ID != "" {
+			rows, ids = append(rows, i), append(ids, m.ID)
+		}
+	}
+	known, err := f.node.Known(ctx, s.sch, ids)
+	if err != nil {
+		return err
+	}
+	var gone []int
+	var values []string
+	for k, i := range rows {
+		if !known[k] {
+			gone, values = append(gone, i), append(values, s.Values[i])
+		}
+	}
+	now, err := f.ask(ctx, s, values)
+	for k := range now {
+		found[gone[k]] = now[k]
+	}
+	return err
+}
+
+// ask has the shards look for values.
+func (f *Finder) ask(ctx context.Context, s *search, values []string) ([]ingest.Match, error) {
+	byKey := make(map[string]*ingest.Match, len(values))
+	for _, value := range values {
+		if key := Folded(value); key != "" {
+			byKey[key] = &ingest.Match{}
+		}
+	}
+	found := make([]ingest.Match, len(values))
+	if len(byKey) == 0 {
+		return found, nil
+	}
+	q := *s.all
+	if narrow := mayHave(s.attr, byKey); narrow != nil {
+		q.Where = narrow
+	}
+	err := f.each(ctx, s, &q, func(id string, v schema.Value) error {
+		Keys(v, func(key string) {
+			if m := byKey[key]; m != nil {
+				add(m, id)
+			}
+		})
+		return nil
+	})
+	for i, value := range values {
+		if m := byKey[Folded(value)]; m != nil {
+			found[i] = *m
+		}
+	}
+	return found, err
+}
+
+// add notes that a contact has a value. Two values of its SET may fold into one.
+func add(m *ingest.Match, id string) {
+	switch {
+	case m.Several, m.ID == id:
+	case m.ID == "":
+		m.ID = strings.Clone(id)
+	default:
+		*m = ingest.Match{Several: true}
+	}
+}
+
+// mayHave returns a condition that holds for all contacts with one of the keys and for few others; nil of a SET, whose values
+// no function folds.
+func mayHave(attr schema.Attribute, keys map[string]*ingest.Match) plan.Expr {
+	in := &plan.In{X: names.Attr(attr)}
+	switch text := plan.Of(schema.KindText); attr.Type.Kind {
+	case schema.KindText:
+		trimmed := &plan.Call{Fn: plan.FnTrim, Args: []plan.Expr{in.X, plan.TextConst(blanks)}, T: text}
+		in.X = &plan.Call{Fn: plan.FnLower, Args: []plan.Expr{trimmed}, T: text}
+		for key := range keys {
+			in.Values = append(in.Values, schema.Value{Kind: schema.KindText, S: strings.ToLower(key)})
+		}
+	case schema.KindInt:
+		for key := range keys {
+			n, _ := strconv.ParseInt(key, 10, 64) // what is no number asks for 0, and finds nobody by its key
+			in.Values = append(in.Values, schema.Value{Kind: schema.KindInt, I: n})
+		}
+	default:
+		return nil
+	}
+	return in
+}
+
+// each calls visit with the id and the value of each contact that a plan answers. Both are valid during the call.
+func (f *Finder) each(ctx context.Context, s *search, q *plan.Query, visit func(id string, v schema.Value) error) error {
+	return f.node.Select(ctx, q, s.sch, func(rec arrow.Record) error {
+		ids, ok := rec.Column(0).(*array.String)
+		if !ok {
+			return fmt.Errorf("the ids of contacts came as %s", rec.Column(0).DataType())
+		}
+		for i := range ids.Len() {
+			v, err := answer.ValueAt(rec.Column(1), i, s.attr.Type)
+			if err == nil {
+				err = visit(ids.Value(i), v)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}

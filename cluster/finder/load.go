@@ -1,0 +1,166 @@
+package finder
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/engine/ingest"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// A block takes effect once because each group drops what it has had of it. That holds only if the block is the same when it
+// is sent again, and by then a value may name another contact, in another group: the block itself may have changed it. So the
+// catalog notes whom the rows of a block named before the block is sent, and a block that comes again gets the same answer.
+//
+// A load has one such note. Its client asks for a block only when those before it are recorded as in. The note has hashes of
+// ids, which an erasure need not look for.
+
+// Block is the place of a question in a load.
+type Block struct {
+	Load   uint64 `json:"load,omitempty"` // its producer
+	Number uint64 `json:"block,omitempty"`
+	First  bool   `json:"first,omitempty"` // of a run of the statement
+	Again  bool   `json:"again,omitempty"` // the block may have been sent before
+}
+
+// Loads keeps the finders of the loads that go through a node. Its methods are safe for concurrent use.
+type Loads struct {
+	node *node.Node
+	mu   sync.Mutex
+	idle map[uint64]*waiting // by producer
+}
+
+// waiting is a finder between two blocks.
+type waiting struct {
+	*Finder
+	expiry *time.Timer
+}
+
+// keptFor is how long a finder waits for the next block of a load whose client may be gone.
+const keptFor = time.Minute
+
+// NewLoads returns the keeper of a node.
+func NewLoads(n *node.Node) *Loads { return &Loads{node: n, idle: map[uint64]*waiting{}} }
+
+// take returns the load's finder, which nobody else has until it is put back.
+func (l *Loads) take(load uint64) *Finder {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	w := l.idle[load]
+	if w == nil {
+		return New(l.node)
+	}
+	delete(l.idle, load)
+	w.expiry.Stop()
+	return w.Finder
+}
+
+func (l *Loads) put(load uint64, f *Finder) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.idle[load] != nil { // of the same load, run twice at once
+		f.Close()
+		return
+	}
+	w := &waiting{Finder: f}
+	l.idle[load] = w
+	w.expiry = time.AfterFunc(keptFor, func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		if l.idle[load] == w {
+			delete(l.idle, load)
+			f.Close()
+		}
+	})
+}
+
+// Find is Finder.Find for a block of a load of the base.
+func (l *Loads) Find(ctx context.Context, base schema.BaseID, b Block, q Question) ([]ingest.Match, error) {
+	f := l.take(b.Load)
+	defer l.put(b.Load, f)
+	if b.First { // contacts may have been added for the row that stopped the run before
+		f.Close()
+	}
+	found, err := f.Find(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	if note, _ := l.node.Catalog().Load(noteKey(b.Load)); b.Again && len(note.Hashes) == 1+len(found) && note.Hashes[0] == b.Number {
+		return found, f.restore(ctx, q, b.Load, note.Hashes[1:], found)
+	}
+	return found, l.note(ctx, base, b, found)
+}
+
+// End forgets what was kept for a load that is done. A note that cannot be emptied does no harm, and goes as old loads do.
+func (l *Loads) End(ctx context.Context, load uint64) {
+	l.take(load).Close()
+	if note, ok := l.node.Catalog().Load(noteKey(load)); ok && !note.Done {
+		_, _ = l.node.AdvanceLoad(ctx, &catalog.LoadChange{Key: note.Key, Base: note.Base, Producer: note.Producer, From: uint64(len(note.Hashes)), Done: true})
+	}
+}
+
+// noteKey names the load of the catalog whose hashes are the note: the number of the block, and a word for each row. The
+// keys of clients begin with a digit.
+func noteKey(load uint64) string { return fmt.Sprint("found ", load) }
+
+// The words of rows without a contact.
+const (
+	nobody = iota
+	several
+)
+
+func wordOf(load uint64, m ingest.Match) uint64 {
+	switch {
+	case m.Several:
+		return several
+	case m.ID == "":
+		return nobody
+	}
+	return xxh3.HashStringSeed(m.ID, load) | 2
+}
+
+func (l *Loads) note(ctx context.Context, base schema.BaseID, b Block, found []ingest.Match) error {
+	words := append(make([]uint64, 0, 1+len(found)), b.Number)
+	for _, m := range found {
+		words = append(words, wordOf(b.Load, m))
+	}
+	note, err := l.node.OpenLoad(ctx, base, noteKey(b.Load), true)
+	if err == nil {
+		_, err = l.node.AdvanceLoad(ctx, &catalog.LoadChange{Key: note.Key, Base: base, Producer: note.Producer, Hashes: words})
+	}
+	return err
+}
+
+// restore puts those whom the rows named by a note in the place of those whom they name now. A contact that is gone is nobody.
+func (f *Finder) restore(ctx context.Context, q Question, load uint64, words []uint64, found []ingest.Match) error {
+	moved := map[uint64][]int{} // rows by their word
+	for i, word := range words {
+		if word == wordOf(load, found[i]) {
+			continue
+		}
+		if found[i] = (ingest.Match{Several: word == several}); word > several {
+			moved[word] = append(moved[word], i)
+		}
+	}
+	if len(moved) == 0 {
+		return nil
+	}
+	s, err := f.bind(q)
+	if err != nil {
+		return err
+	}
+	s.all.Where = nil
+	return f.each(ctx, &s, s.all, func(id string, _ schema.Value) error {
+		for _, i := range moved[wordOf(load, ingest.Match{ID: id})] {
+			found[i].ID = strings.Clone(id)
+		}
+		return nil
+	})
+}

@@ -1,0 +1,72 @@
+package httpd
+
+import (
+	"encoding/json"
+	"net/http"
+	"strconv"
+
+	"github.com/musterdb/muster/cluster/intake"
+	"github.com/musterdb/muster/engine/ingest"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/write"
+)
+
+func init() {
+	parameters[ast.OptionOnlyEmpty] = "true: a row of contacts sets only the attributes that are null."
+	parameters[ast.OptionOnlyExisting] = "true: a row of contacts creates none; the answer counts such rows as missing."
+	register(route{
+		pattern: "POST /v1/bases/{base}/loads/find", name: "findContacts", summary: "For COPY: find the contacts of a block by an attribute",
+		handle: (*server).findContacts, bulk: true, body: intake.Sought{}, answer: []ingest.Match{},
+	})
+}
+
+// whoseParams say which contacts a batch is about, and what of them it may change.
+var whoseParams = []string{"by", ast.OptionOnlyEmpty, ast.OptionOnlyExisting}
+
+// readWhose puts them into a request.
+func readWhose(r *http.Request, req *intake.Request) (err error) {
+	req.By = r.URL.Query().Get("by")
+	if req.OnlyEmpty, err = switchParam(r, ast.OptionOnlyEmpty); err == nil {
+		req.OnlyExisting, err = switchParam(r, ast.OptionOnlyExisting)
+	}
+	return err
+}
+
+// switchParam reads a parameter that is true or false, and true where its name stands alone.
+func switchParam(r *http.Request, name string) (bool, error) {
+	given := r.URL.Query()
+	if given.Get(name) == "" {
+		return given.Has(name), nil
+	}
+	on, err := strconv.ParseBool(given.Get(name))
+	if err != nil {
+		return false, diag.New(diag.Invalid, diag.Span{}, "%s is true or false, not %q", name, given.Get(name))
+	}
+	return on, nil
+}
+
+// noContactOptions refuses the options of rows of contacts where a segment or a list is made.
+func noContactOptions(r *http.Request) error {
+	for _, name := range []string{ast.OptionOnlyEmpty, ast.OptionOnlyExisting} {
+		if r.URL.Query().Has(name) {
+			return write.OnlyForContacts(ast.Option{Key: ast.Ident{Name: name}}, "a segment or a list")
+		}
+	}
+	return nil
+}
+
+func (s *server) findContacts(w http.ResponseWriter, r *http.Request) {
+	body, err := readBody(w, r, maxBlockBody)
+	if err != nil {
+		fail(w, err)
+		return
+	}
+	var in intake.Sought
+	if err := json.Unmarshal(body, &in); err != nil {
+		fail(w, diag.New(diag.Invalid, diag.Span{}, "the body cannot be read: %v", err))
+		return
+	}
+	found, err := s.session(r).FindContacts(r.Context(), r.PathValue("base"), in)
+	answerJSON(w, found, err)
+}

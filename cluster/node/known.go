@@ -1,0 +1,58 @@
+package node
+
+import (
+	"context"
+	"errors"
+
+	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// knownCall is an inspection that nodes of earlier releases lack.
+const knownCall = "known contacts"
+
+// knownInspection answers for all ids. Those of other shares are not known.
+var knownInspection = inspection[[]string, []bool]{knownCall, func(_ context.Context, in inspected, ids []string) ([]bool, error) {
+	known, byGroup := make([]bool, len(ids)), map[groupID][]int{}
+	for i, id := range ids {
+		home := groupOfContact([]byte(id), in.schema)
+		byGroup[home] = append(byGroup[home], i)
+	}
+	for _, g := range in.groups {
+		shard := g.sm.shard(in.schema.Base)
+		if shard == nil {
+			continue
+		}
+		err := shard.Read(func(view *storage.View) error {
+			for _, i := range byGroup[g.id] {
+				_, known[i] = view.Lookup([]byte(ids[i]))
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return known, nil
+}}
+
+// Known says of each id whether a contact has it. It reads nothing but the indexes of ids.
+func (n *Node) Known(ctx context.Context, sch *schema.Schema, ids []string) ([]bool, error) {
+	known := make([]bool, len(ids))
+	if len(ids) == 0 {
+		return known, nil
+	}
+	shares, err := knownInspection.ask(ctx, n, groupsOfContacts(ids, sch), sch, ids)
+	if errors.Is(err, errNoInspection) { // during an upgrade
+		err = nil
+		for i := 0; i < len(ids) && err == nil; i++ {
+			_, known[i], err = n.Contact(ctx, sch, ids[i], n.Clock(sch), 0)
+		}
+	}
+	for _, share := range shares {
+		for i := range min(len(share), len(known)) {
+			known[i] = known[i] || share[i]
+		}
+	}
+	return known, err
+}

@@ -1,0 +1,76 @@
+package ingest
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/storage/change"
+)
+
+// Match is whom a row names by an attribute. The zero Match is nobody.
+type Match struct {
+	ID      string `json:"id,omitempty"`
+	Several bool   `json:"several,omitempty"` // contacts have the value; ID is empty
+}
+
+// Find returns whom each value of the attribute of BY names; an empty one names nobody. more says that further batches are
+// likely to follow.
+type Find func(ctx context.Context, values []string, more bool) ([]Match, error)
+
+// match finds the contacts of a batch, once however often it is mapped.
+func (im *Import) match(ctx context.Context, b *tabular.Batch) (err error) {
+	m := im.decision.mapper
+	if m.plan.By != "" && im.matches == nil {
+		if im.matches, err = im.cfg.Find(ctx, m.sought(b), b.Source == tabular.BatchRows); err == nil && len(im.matches) != b.Rows {
+			err = fmt.Errorf("contacts were sought for %d rows, and the answer is about %d", b.Rows, len(im.matches))
+		}
+	}
+	m.matches = im.matches
+	return err
+}
+
+// sought returns the value by which each row names its contact; nothing for a row that has no usable one.
+func (m *Mapper) sought(b *tabular.Batch) []string {
+	t := &table{m: m, b: b, bad: map[int]badCell{}}
+	if t.ids = t.optional(m.id); !m.exactIDs {
+		t.mendIDs()
+	}
+	t.checkIDs(m.id, t.ids)
+	values := make([]string, b.Rows)
+	for i := range values {
+		if _, bad := t.bad[i]; !bad {
+			values[i] = string(t.ids.Text(i))
+		}
+	}
+	return values
+}
+
+// takeMatches puts the ids of the contacts in the place of the values that name them, and rejects the rows without one.
+func (t *table) takeMatches() {
+	var ids change.Strings
+	for i, m := range t.m.matches {
+		ids.AppendString(m.ID)
+		if _, bad := t.bad[i]; bad || m.ID != "" {
+			continue
+		}
+		who := "no contact has "
+		if m.Several {
+			who = "several contacts have "
+		}
+		t.reject(i, t.columnOf(t.m.id), who+t.what(t.m.id)+" "+scalar.Quote(string(t.ids.Text(i))))
+	}
+	t.ids.Texts = ids
+}
+
+// onlyFill makes a column set only what is null, and clear nothing.
+func onlyFill(c *change.Column, rows int) {
+	ops := make([]change.Op, rows)
+	for i := range ops {
+		if c.Op(i) == change.OpSet {
+			ops[i] = change.OpFill
+		}
+	}
+	c.Ops = ops
+}
