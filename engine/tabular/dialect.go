@@ -73,7 +73,9 @@ func (d *Dialect) Set(name, value string) (err error) {
 			d.Header = HeaderFirst
 		}
 	case "sets":
-		if d.Sets = wholeCell; value != "whole" {
+		if d.Sets = wholeCell; value == `\n` || value == "\n" {
+			d.Sets = '\n'
+		} else if value != "whole" {
 			d.Sets, err = separatorByte("what separates the values of a set", value)
 		}
 	case "sheet":

@@ -86,7 +86,7 @@ func (e *Evidence) add(c *Column, rows int, lines []int64) {
 	if !c.Untyped && c.Type.Kind != schema.KindText {
 		return
 	}
-	for i := 0; i < rows && e.wanted() != 0; i++ {
+	for i := 0; i < rows && (e.use.reads != 0 || e.wanted() != 0); i++ {
 		if c.Null(i) {
 			continue
 		}
@@ -140,7 +140,16 @@ func (e *Evidence) wanted() family {
 	if e.typed.Kind != schema.KindNull {
 		return e.use.reads
 	}
-	return e.all | e.use.reads
+	return e.all | e.watched()
+}
+
+// watched returns the families that the column may be read as, whatever its type is. Where nobody has said its use, that is a
+// SET: numbers and dates show themselves.
+func (e *Evidence) watched() family {
+	if u := &e.use; u.reads == 0 && !u.Declared && !u.Inferred {
+		return asSet
+	}
+	return e.use.reads
 }
 
 // cell takes in one cell. It keeps nothing of text but copies.
@@ -179,7 +188,7 @@ func (e *Evidence) families(text string, kind CellKind, wanted family) (is famil
 	if wanted&asTruth != 0 && e.truth.cell(text) {
 		is |= asTruth
 	}
-	if wanted&asSet != 0 && e.sets.cell(text, e.use.reads&asSet != 0, e.line) {
+	if wanted&asSet != 0 && e.sets.cell(text, e.watched()&asSet != 0, e.line) {
 		is |= asSet
 	}
 	return is

@@ -3,6 +3,7 @@ package tabular
 import (
 	"cmp"
 	"fmt"
+	"math/bits"
 	"slices"
 	"strings"
 
@@ -225,6 +226,8 @@ func (f *Finding) infer() (t schema.Type, reason string) {
 		return f.inferNumbers()
 	case e.all&asTruth != 0 && (e.truth.plain() || e.truth.paired()):
 		return schema.Type{Kind: schema.KindBool}, ""
+	case e.all&asTruth != 0 && bits.OnesCount16(e.truth.seen) > 1:
+		return textType, "its words for true and false are not one pair"
 	case e.all&asSet != 0 && (e.sets.json || e.sets.several || hasWord(e.name, setWords)):
 		return schema.Type{Kind: schema.KindSet}, ""
 	case e.numbers.phone.text != "":
