@@ -241,7 +241,7 @@ func TestConvertErrors(t *testing.T) {
 		{"amount", schema.Type{Kind: schema.KindFloat}, "[12.5 1255 NULL 3]", "[]"},
 		{"flag", schema.Type{Kind: schema.KindBool}, "[ERROR NULL true false]", `[{0 column flag: "maybe" is not true or false}]`},
 		{"day", schema.Type{Kind: schema.KindDate}, "[2011-12-31 2011-12-31 ERROR 2011-12-31]", `[{2 column day: "2011-12-31 08:00" has a time of day, which a DATE does not}]`},
-		{"tags", schema.Type{Kind: schema.KindSet}, `[["a" "b"] ["a,b"] NULL ["x"]]`, "[]"},
+		{"tags", schema.Type{Kind: schema.KindSet}, `[["a" "b"] ERROR NULL ["x"]]`, `[{1 column tags: "a,b" may be one value or several; say sets = ',' or sets = 'whole'}]`},
 	} {
 		col, _ := b.Column(c.column)
 		out, errs := Convert(col, b.Rows, 1, c.t, calendar.UTC)
