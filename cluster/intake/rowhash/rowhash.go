@@ -29,19 +29,33 @@ func Rows(dst []uint64, b *tabular.Batch) []uint64 {
 	return dst
 }
 
+// addColumn has loops of their own for the kinds of columns that large files consist of.
 func addColumn(rows []uint64, c *tabular.Column) {
 	name := xxh3.HashString(c.Name)
-	cell := func(i int) uint64 { return Cell(c, i) }
-	if c.Type.Kind == schema.KindText && c.Coded() {
+	switch {
+	case c.Type.Kind == schema.KindText && c.Coded():
 		texts := make([]uint64, c.Dict.Len())
 		for i := range texts {
-			texts[i] = xxh3.Hash(c.Dict.At(i))
+			texts[i] = Pair(name, xxh3.Hash(c.Dict.At(i)))
 		}
-		cell = func(i int) uint64 { return texts[c.Codes[i]] }
-	}
-	for i := range rows {
-		if !c.Null(i) {
-			rows[i] += Pair(name, cell(i))
+		for i := range rows {
+			if !c.Null(i) {
+				rows[i] += texts[c.Codes[i]]
+			}
+		}
+	case c.Valid == nil && len(c.Ints) == len(rows):
+		for i, v := range c.Ints {
+			rows[i] += Pair(name, uint64(v))
+		}
+	case c.Valid == nil && c.Type.Kind == schema.KindText:
+		for i := range rows {
+			rows[i] += Pair(name, xxh3.Hash(c.Texts.At(i)))
+		}
+	default:
+		for i := range rows {
+			if !c.Null(i) {
+				rows[i] += Pair(name, Cell(c, i))
+			}
 		}
 	}
 }
