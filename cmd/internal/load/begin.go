@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/zeebo/xxh3"
 
@@ -64,22 +65,46 @@ func (l *loader) key(star bool, list []ast.Assign, options []ast.Option) string 
 	return l.Stmt.Target.Name + "-" + hex.EncodeToString(h[:])
 }
 
-// fileKey names a load of events, whatever its columns and options. Only a time that the statement itself gives makes the same
-// rows other events.
-func (l *loader) fileKey() string {
-	time := assigned("time", l.Stmt)
-	if len(columnsIn(time)) > 0 {
-		time = nil
-	}
-	return l.key(false, time, nil) + "-file"
+// fileKey names a load of events, whatever its options and properties. The same rows are other events only if their contact
+// or their time is taken from other columns, or if the statement itself gives another time.
+func (l *loader) fileKey() string { return l.keyOfSources(l.sources("contact"), l.sources("time")) }
+
+func (l *loader) keyOfSources(contact, time []string) string {
+	text := fmt.Sprintf("%q %q", contact, time)
+	return l.key(false, []ast.Assign{{Name: ast.Name{Parts: []ast.Ident{l.Stmt.Target}}, X: &ast.Literal{Kind: ast.LitText, Text: text}}}, nil) + "-file"
 }
 
-// formerKeys are those that a release without traces gave to this statement, also before an error asked for one more option.
+// sources returns the columns that a name is taken from, in small letters and sorted; without any, what the list says of it.
+func (l *loader) sources(name string) []string {
+	said := assigned(name, l.Stmt)
+	if len(said) == 0 {
+		return []string{name}
+	}
+	columns := columnsIn(said)
+	if len(columns) == 0 {
+		return []string{print.Expr(said[0].X)}
+	}
+	for i := range columns {
+		columns[i] = strings.ToLower(columns[i])
+	}
+	slices.Sort(columns)
+	return slices.Compact(columns)
+}
+
+// formerKeys are those under which the file may have been loaded: by a release without traces, also before an error asked for
+// one more option, or before the list took a further column for a contact or a time that was missing.
 func (l *loader) formerKeys() []string {
 	s := l.Stmt
 	keys := []string{l.key(s.Star, s.Map, s.Options), l.key(s.Star, s.Map, nil)}
 	for i := range s.Options {
 		keys = append(keys, l.key(s.Star, s.Map, slices.Delete(slices.Clone(s.Options), i, i+1)))
+	}
+	contact, time := l.sources("contact"), l.sources("time")
+	for i := range contact {
+		keys = append(keys, l.keyOfSources(slices.Delete(slices.Clone(contact), i, i+1), time))
+	}
+	for i := range time {
+		keys = append(keys, l.keyOfSources(contact, slices.Delete(slices.Clone(time), i, i+1)))
 	}
 	return keys
 }

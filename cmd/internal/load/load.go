@@ -167,7 +167,7 @@ func (l *loader) open(ctx context.Context) (err error) {
 	if l.reader, err = l.file.open(opt.Options); err != nil {
 		return err
 	}
-	if l.mapping, err = newMapping(ctx, l.Client, l.Base, l.Stmt, opt, l.reader); err != nil {
+	if l.mapping, err = newMapping(ctx, l.Client, l.Base, l.Stmt, opt, l.file, l.reader); err != nil {
 		return err
 	}
 	l.mapping.settled, l.mapping.find = l.settled, l.findContacts

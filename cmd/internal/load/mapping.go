@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/url"
-	"os"
 	"time"
 
 	"github.com/musterdb/muster/cluster/client"
@@ -25,6 +24,7 @@ import (
 type mapping struct {
 	stmt    *ast.CopyFrom
 	options options
+	file    *input
 	reader  *tabular.Reader
 	rows    *ingest.Import
 	sizes   [maxLanes]int // of the parts of the block before, with some more
@@ -35,12 +35,12 @@ type mapping struct {
 	find     ingest.Find
 }
 
-func newMapping(ctx context.Context, c *client.Client, base string, stmt *ast.CopyFrom, opt options, r *tabular.Reader) (*mapping, error) {
+func newMapping(ctx context.Context, c *client.Client, base string, stmt *ast.CopyFrom, opt options, file *input, r *tabular.Reader) (*mapping, error) {
 	sch, err := c.Schema(ctx, base)
 	if err != nil {
 		return nil, err
 	}
-	m := &mapping{stmt: stmt, options: opt, reader: r}
+	m := &mapping{stmt: stmt, options: opt, file: file, reader: r}
 	m.rows = ingest.NewImport(ingest.Config{
 		Stmt: stmt, Dialect: opt.Dialect, Delimiter: r.Delimiter(), Skips: stmt.SkipBad,
 		Options: func(*schema.Schema) bind.Options { return bind.Options{Clock: time.Now().UnixMilli()} },
@@ -57,19 +57,9 @@ func newMapping(ctx context.Context, c *client.Client, base string, stmt *ast.Co
 	return m, nil
 }
 
-// reopen opens the file once more; nil if that would not begin it anew.
-func (m *mapping) reopen() (*tabular.Reader, error) { return m.reopenWith(m.options.Options) }
-
-func (m *mapping) reopenWith(opt tabular.Options) (*tabular.Reader, error) {
-	if st, err := os.Stat(m.stmt.File.Text); err != nil || !st.Mode().IsRegular() {
-		return nil, nil
-	}
-	return openFile(m.stmt.File, opt)
-}
-
 // survey has the columns decided from the whole file before its first block is mapped. A pipe is decided as it comes.
 func (m *mapping) survey(ctx context.Context, first *tabular.Batch) error {
-	if m.surveyed {
+	if m.surveyed || m.file.isStream() {
 		return nil
 	}
 	m.surveyed = true
@@ -78,8 +68,8 @@ func (m *mapping) survey(ctx context.Context, first *tabular.Batch) error {
 	}
 	opt := m.options.Options
 	opt.Unhashed = true
-	again, err := m.reopenWith(opt)
-	if again == nil || err != nil {
+	again, err := m.file.open(opt)
+	if err != nil {
 		return err
 	}
 	defer func() { _ = again.Close() }()
