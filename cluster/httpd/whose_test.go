@@ -2,11 +2,16 @@ package httpd
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/musterdb/muster/engine/oracle"
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 func TestRowsFindContactsByAnAttribute(t *testing.T) {
@@ -82,4 +87,77 @@ func TestOnlyEmptyAndOnlyExisting(t *testing.T) {
 	d.post("/v1/bases/shop/events/visit?only_empty=true", jsonMedia, event).wants(t, http.StatusBadRequest, "INVALID", "rows of contacts")
 	d.post("/v1/bases/shop/contacts?only_empty=perhaps", jsonMedia, []byte(`{"id": "a"}`)).wants(t, http.StatusBadRequest, "INVALID", "true or false")
 	d.post("/v1/bases/shop/segments/s?only_empty=true", jsonMedia, []byte(`{"id": "a"}`)).wants(t, http.StatusBadRequest, "INVALID", "rows of contacts")
+}
+
+// TestOnlyEmptyAgainstTheOracle sends random rows with and without only_empty. The oracle gets each cell as an UPDATE, and has
+// the members of a live segment for each value.
+func TestOnlyEmptyAgainstTheOracle(t *testing.T) {
+	seed := rand.Uint64()
+	t.Logf("seed %d", seed)
+	r, d := rand.New(rand.NewPCG(seed, 0)), openDoor(t)
+	attrs := []struct {
+		typ            schema.Type
+		cells, written [2]string
+	}{
+		{schema.Type{Kind: schema.KindBool}, [2]string{"false", "true"}, [2]string{"FALSE", "TRUE"}},
+		{schema.Type{Kind: schema.KindInt}, [2]string{"0", "70000"}, [2]string{"0", "70000"}},
+		{schema.Type{Kind: schema.KindFloat}, [2]string{"0", "0.5"}, [2]string{"0", "0.5"}},
+		{schema.Type{Kind: schema.KindDecimal, Scale: 2}, [2]string{"0", "1.25"}, [2]string{"0", "1.25"}},
+		{schema.Type{Kind: schema.KindText}, [2]string{`""`, `"x"`}, [2]string{"''", "'x'"}},
+		{schema.Type{Kind: schema.KindKey}, [2]string{`"k"`, `"l"`}, [2]string{"'k'", "'l'"}},
+		{schema.Type{Kind: schema.KindDate}, [2]string{`"1970-01-01"`, `"2026-01-01"`}, [2]string{"'1970-01-01'", "'2026-01-01'"}},
+		{schema.Type{Kind: schema.KindTimestamp}, [2]string{`"1970-01-01"`, `"2026-01-01 10:00"`}, [2]string{"'1970-01-01 00:00'", "'2026-01-01 10:00'"}},
+		{schema.Type{Kind: schema.KindSet}, [2]string{`["a"]`, `["b", "c"]`}, [2]string{"set('a')", "set('b', 'c')"}},
+	}
+	sch := schema.New(1, "shop", schema.BaseOptions{})
+	for i, a := range attrs {
+		d.must("shop", fmt.Sprintf("CREATE ATTRIBUTE a%d %s", i, a.typ))
+		d.must("shop", fmt.Sprintf("CREATE LIVE SEGMENT s%d AS a%[1]d = %s", i, a.written[0]))
+		sch.Attrs = append(sch.Attrs, schema.Attribute{ID: sch.NextAttr, Name: fmt.Sprint("a", i), Type: a.typ})
+		sch.NextAttr++
+	}
+	db, err := oracle.New(sch)
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	must(err)
+	for range 12 {
+		onlyEmpty, body := r.IntN(3) > 0, ""
+		for range 20 {
+			id := fmt.Sprint("c", r.IntN(40))
+			must(db.Upsert(id, 1, nil))
+			body += fmt.Sprintf(`{"id": %q`, id)
+			for _, i := range r.Perm(len(attrs))[:3] {
+				cell, written, where := "null", "NULL", "TRUE"
+				if k := r.IntN(3); k < 2 {
+					cell, written = attrs[i].cells[k], attrs[i].written[k]
+				}
+				if onlyEmpty {
+					where = fmt.Sprintf("a%d IS NULL", i)
+				}
+				body += fmt.Sprintf(`, "a%d": %s`, i, cell)
+				update, err := parse.Statement(fmt.Sprintf("UPDATE contacts SET a%d = %s WHERE id = '%s' AND %s", i, written, id, where))
+				must(err)
+				_, err = db.Change(update, 1)
+				must(err)
+			}
+			body += "}\n"
+		}
+		if res := d.post(fmt.Sprint("/v1/bases/shop/contacts?only_empty=", onlyEmpty), "application/x-ndjson", []byte(body)).result(t); res.Rejected > 0 {
+			t.Fatal(res.Errors)
+		}
+	}
+	for i, a := range attrs {
+		first, second := fmt.Sprintf("a%d = %s", i, a.written[0]), fmt.Sprintf("a%d = %s", i, a.written[1])
+		for asked, meant := range map[string]string{first: first, second: second, fmt.Sprintf("ENTERED SEGMENT s%d WITHIN 1d AND %s", i, first): first} {
+			count, err := parse.Statement("COUNT " + meant)
+			must(err)
+			want, err := db.Eval(count, 1)
+			must(err)
+			d.is("SELECT id FROM contacts WHERE "+asked+" ORDER BY id", strings.Join(slices.Sorted(slices.Values(want.IDs)), "\n"))
+		}
+	}
 }

@@ -71,6 +71,7 @@ func TestReads(t *testing.T) {
 	p := startPair(t)
 	p.fillShop(t, 6000)
 	t.Run("statements", p.statements)
+	t.Run("rows find their contacts", p.rowsFindContacts)
 	t.Run("prepare", p.prepare)
 	t.Run("explain", p.explain)
 	t.Run("older schema and tables", p.olderVersions)
@@ -96,6 +97,23 @@ func (p *pair) statements(t *testing.T) {
 			"SELECT n FROM contacts WHERE id = 'c5'", "SELECT id, ntile(7, city) FROM contacts WHERE IN SEGMENT best",
 			"COUNT city = 'City 1'", "SELECT code FROM contacts ORDER BY code LIMIT 3") // an odd number, so each goes through each node
 	}
+}
+
+// rowsFindContacts: a node finds contacts in the groups of others, by their ids and by an attribute.
+func (p *pair) rowsFindContacts(t *testing.T) {
+	p.same(t, "UPDATE contacts SET mail = id || '@x' WHERE n < 500")
+	for by, header := range map[string]string{"id": "contact", "mail": "mail"} {
+		rows := []byte(header + ",time\n")
+		for i := range 100 {
+			rows = fmt.Appendf(rows, "c%d%s,2026-03-01\n", i*70, map[string]string{"mail": "@X"}[by])
+		}
+		path := "/v1/bases/shop/events/found?by=" + by
+		want, got := post(t, p.alone, path, "text/csv", string(rows)), post(t, p.Service(2), path, "text/csv", string(rows))
+		if got.Code != http.StatusOK || got.Body.String() != want.Body.String() {
+			t.Errorf("by %s: %s, want %s", by, got.Body, want.Body)
+		}
+	}
+	p.same(t, "SELECT contact FROM found ORDER BY 1")
 }
 
 // prepare: a node knows a name that was made through another one just now.
