@@ -120,7 +120,7 @@ func toTimestamp(x *plan.Call) function {
 		case err == nil && ms >= calendar.FirstInstant && ms <= calendar.LastInstant:
 			return whole(schema.KindTimestamp, ms), nil
 		case len(a) > 1:
-			return Value{}, &CastError{To: x.T, Reason: a[0].Num.String() + " seconds since 1970 are not in the years 1 to 9999; divide milliseconds by 1000"}
+			return Value{}, &CastError{To: x.T, Reason: Quote(a[0].Num.String()) + " seconds since 1970 are not in the years 1 to 9999; divide milliseconds by 1000"}
 		}
 		return Value{}, nil
 	}
