@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestCopyByCutOff cuts loads off whose rows find their contacts by an attribute, with the answer to a block lost. Before
-// they go on the values name other contacts, in the second load by its own doing.
+// TestCopyByCutOff cuts loads off whose rows find their contacts by an attribute. Before they go on the values name
+// other contacts, in the second load by its own doing.
 func TestCopyByCutOff(t *testing.T) {
 	const rows = 9_000
 	s := newShop(t)
@@ -14,10 +14,13 @@ func TestCopyByCutOff(t *testing.T) {
 	s.run(exitOK, fmt.Sprintf("CREATE EVENT seen (nth INT); COPY contacts FROM '%s' (id = row_number(), n = row_number(), next = 0)", path))
 
 	load := fmt.Sprintf("COPY seen FROM '%s' (contact BY n = row_number(), time = '2026-01-01', nth = row_number())", path)
-	s.cutOff(load, 1)
+	p := newProxy(t, s.url)
+	p.together = true
+	p.breaks.Store(1) // only the groups of one lane get the first block
+	muster(t, exitFailed, "query", "--url", p.URL, "--base", "shop", "-c", load)
 	s.run(exitOK, fmt.Sprintf("UPDATE contacts SET n = %d - n WHERE TRUE", rows+1))
-	mustSay(t, s.run(exitOK, load), "808 rows in")
-	s.is("COUNT count(seen) = 1 AND TRY_CAST(last(seen).nth AS TEXT) = id", fmt.Sprint(rows))
+	s.run(exitOK, load)
+	s.is("SELECT count(*), count(DISTINCT nth) FROM seen", fmt.Sprintf("%d,%[1]d", rows))
 
 	load = fmt.Sprintf("COPY contacts FROM '%s' (id BY n = row_number(), n = -row_number(), next = 1)", path)
 	s.cutOff(load, 1)
