@@ -67,7 +67,7 @@ func (m *memberRows) addressesWithCapitals(ctx context.Context) (map[string]stri
 		return found, err
 	}
 	var mu sync.Mutex
-	_, err = m.node.Rewrite(ctx, q, m.sch, func(rec arrow.Record) (*change.Upsert, error) {
+	_, err = m.rewriteRows(ctx, q, m.sch, func(rec arrow.Record) (*change.Upsert, error) {
 		var ids change.Strings
 		err := appendIDs(&ids, rec)
 		mu.Lock()

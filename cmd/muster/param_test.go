@@ -44,11 +44,14 @@ func TestSegmentsOfFiles(t *testing.T) {
 			t.Errorf("%s: %s, want %s", name, out, want)
 		}
 	}
-	from("a.csv", "contact,x\nc1,1\nc2,2\nnobody,3\n", "segment list created with 2 members; of 1 id there is no contact (nobody)")
+	from("a.csv", "contact,x\nc1,1\nc2,2\nnobody,3\n", "segment list created with 2 members; of 1 id there is no contact (nobody)\n"+
+		"  hint: contact in the first line was taken for the name of the column; if it is a value write WITH (header = false)")
 	from("b.csv", "x,id\n1,c1\n2,\"c 3\"\n3,\"\"\"4\"\n4,\n", "segment list replaced with 3 members; 1 row without an id")
 	from("c.ndjson", "{\"id\": 7}\n{\"id\": \"c1\"}\n{\"x\": 1}\n", "segment list replaced with 2 members; 1 row without an id")
 	from("d.csv.gz", string(gzipOf("id\nc2\n")), "segment list replaced with 1 member")
-	from("e.csv", "id\n", "segment list replaced with 0 members")
+	empty := "CREATE OR REPLACE STATIC SEGMENT list FROM '" + s.file("e.csv", "id\n") + "'"
+	mustSay(t, s.run(exitFailed, empty), "keeps its 1 member")
+	mustSay(t, s.run(exitOK, empty+" WITH (allow_empty)"), "replaced with 0 members")
 	out := muster(t, exitFailed, "query", "--url", s.url, "--base", "shop", "-c", "CREATE STATIC SEGMENT list FROM '"+s.dir+"/a.csv'")
 	mustSay(t, out, "there is a segment list already")
 	out = muster(t, exitFailed, "query", "--url", s.url, "--base", "shop", "-c", "CREATE STATIC SEGMENT l2 FROM '"+s.dir+"/a.cvs'")

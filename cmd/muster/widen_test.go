@@ -18,7 +18,7 @@ func TestLateZeros(t *testing.T) {
 	}
 	fmt.Fprintf(&b, "last,00501\n")
 	said := s.run(exitOK, "COPY contacts FROM '"+s.file("late.csv", b.String())+"'")
-	mustSay(t, said, "zip is TEXT now")
+	mustSay(t, said, "zip TEXT (leading zeros)")
 	s.is("SELECT zip FROM contacts WHERE id IN ('c0', 'last') ORDER BY zip", "00501\n10000")
 	s.is("COUNT zip = '00501'", "1")
 	s.is("COUNT zip IS NULL", "0")

@@ -95,7 +95,7 @@ func TestCutOffAndChanged(t *testing.T) {
 	s := newShop(t, createBuy)
 	s.file("o.csv", head+orders(0, 200))
 	s.killed(copyBuy)
-	s.says(copyBuy+" (contact = n, time = time)", "error:", "other columns or options was cut off")
+	s.says(copyBuy+" (contact = lower(contact), time = time)", "error:", "other columns or options was cut off")
 	s.file("o.csv", head+orders(1, 201))
 	s.says(copyBuy, "error:", "has changed since")
 	s.file("o.csv", head+orders(0, 200))
