@@ -98,6 +98,8 @@ type converter struct {
 	zone *calendar.Zone
 	out  change.Column
 	errs []CellError
+
+	values []string // memory for those of one set
 }
 
 func (cv *converter) row(i int) {
@@ -253,9 +255,9 @@ func (cv *converter) fromText(i int) (change.Op, error) {
 func (cv *converter) read(text string, json bool) error {
 	switch cv.out.Type.Kind {
 	case schema.KindSet:
-		values, err := cv.form.set(text)
-		if err == nil {
-			cv.putSet(values)
+		var err error
+		if cv.values, err = cv.form.set(cv.values[:0], text); err == nil {
+			cv.putSet(cv.values)
 		}
 		return err
 	case schema.KindFloat:

@@ -46,6 +46,7 @@ type csvReader struct {
 	ahead  []heldRow // to be read before the next record
 
 	places    []extent // of a run of plain rows
+	doubled   []bool   // by column: some field of the run has doubled quotes
 	careful   bool     // no rows are read as plain ones
 	carefulTo int64    // nor those before this line
 

@@ -11,7 +11,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Nearly all rows of a CSV are plain: one line, as many fields as the header, no quote within a field and no mark. A run of them is read
+// Nearly all rows of a CSV are plain: one line, as many fields as the header, no quote but round a field or doubled within it, and no mark. A run of them is read
 // in two steps: the fields are found, 64 bytes at a time, and then copied column by column. Any other row ends the run and is left to
 // csvReader.row, which would give the same for all of them.
 
@@ -57,6 +57,9 @@ func (c *csvReader) addPlain(b *Batch) bool {
 			c.dropNulls(data, places)
 		}
 		b.Columns[at].addPlaces(b.Rows, data, places, width)
+		if c.doubled[i] {
+			b.Columns[at].undouble(b.Rows, c.quote)
+		}
 		at++
 	}
 	for i := range rows {
@@ -80,6 +83,7 @@ func (c *csvReader) dropNulls(data []byte, places []extent) {
 func (c *csvReader) split(data []byte, most int) (rows, n int) {
 	width, comma := len(c.header), c.comma
 	c.places = slices.Grow(c.places[:0], most*width)[:most*width]
+	c.doubled = append(c.doubled[:0], make([]bool, width)...)
 	signs := signsOf{ones * uint64(comma), ones * uint64(c.quote)}
 	base, found := -scanBytes, uint64(0) // the bits of found are the signs in data[base:] that were not looked at
 	for ; rows < most; rows++ {
@@ -101,6 +105,9 @@ func (c *csvReader) split(data []byte, most int) (rows, n int) {
 					quotes++
 					continue
 				case quotes == 1 && sign == comma:
+					continue
+				case sign == c.quote && quotes == 2 && data[at-1] == c.quote && c.mayDouble(row[:i]):
+					quotes, c.doubled[i] = 1, true
 					continue
 				case sign == c.quote, quotes == 1, (sign == '\n') != (i == width-1):
 					return rows, n
@@ -126,6 +133,11 @@ func (c *csvReader) split(data []byte, most int) (rows, n int) {
 		n = from
 	}
 	return rows, n
+}
+
+// mayDouble says whether the field behind some may have doubled quotes: nothing compares its text before they are undone.
+func (c *csvReader) mayDouble(before []extent) bool {
+	return len(before) > 0 && before[0].to > before[0].from && c.say.Nulls == nil
 }
 
 // plainlyQuoted says whether the quotes round a text tell nothing new of it or of the file.
@@ -198,4 +210,19 @@ func (c *Column) addPlaces(row int, data []byte, places []extent, step int) {
 		ends[i] = uint32(n)
 	}
 	c.Texts.Bytes = texts[:n]
+}
+
+// undouble leaves one of each two quotes in the cells from a row on.
+func (c *Column) undouble(row int, quote byte) {
+	texts, off := c.Texts.Bytes, c.Texts.Off[row:]
+	from, to := off[0], off[0]
+	for i := 1; i < len(off); i++ {
+		for ; from < off[i]; from, to = from+1, to+1 {
+			if texts[to] = texts[from]; texts[from] == quote {
+				from++
+			}
+		}
+		off[i] = to
+	}
+	c.Texts.Bytes = texts[:to]
 }

@@ -39,6 +39,10 @@ func (d *dayEvidence) cell(e *Evidence, text string) bool {
 		if e.use.Declared {
 			return true // it shows no order, and no type is asked for
 		}
+		if _, plain := plainInstant(text, calendar.UTC); plain {
+			d.clock, d.noSerial = true, true
+			return true
+		}
 		if _, p, err := calendar.UTC.ParseInstant(text); err == nil {
 			d.clock, d.noSerial = d.clock || p > calendar.ToDay, true
 			return true

@@ -188,7 +188,7 @@ func (e *Evidence) families(text string, kind CellKind, wanted family) (is famil
 	if wanted&asTruth != 0 && e.truth.cell(text) {
 		is |= asTruth
 	}
-	if wanted&asSet != 0 && e.sets.cell(text, e.watched()&asSet != 0, e.line) {
+	if wanted&asSet != 0 && e.sets.cell(text, e.watched()&asSet != 0, e.use.Declared, e.line) {
 		is |= asSet
 	}
 	return is

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/calendar"
 )
 
 // TestPlainNumbers holds the short way for plain numbers to the general one.
@@ -65,5 +66,26 @@ func TestEvidenceInAnyOrder(t *testing.T) {
 		if a, b := decided(column), decided(other); a.Type != b.Type || *a.Form != *b.Form {
 			t.Fatalf("%q is %s, %+v; %q is %s, %+v", column, a.Type, a.Form, other, b.Type, b.Form)
 		}
+	}
+}
+
+// TestPlainInstants holds the short way for times to the general one, on right texts and on damaged ones.
+func TestPlainInstants(t *testing.T) {
+	berlin, _ := calendar.Load("Europe/Berlin")
+	r, taken := rand.New(rand.NewPCG(27, 2)), 0
+	for range 20_000 {
+		text := []byte([]string{"2024-02-29T23:59:59Z", "2026-03-29 02:30:00", "2026-10-25T02:30:00", "0001-12-31 10:00:00Z"}[r.IntN(4)])
+		for range r.IntN(3) {
+			text[r.IntN(len(text))] = "0123456789012369 -:TZ"[r.IntN(21)]
+		}
+		got, ok := plainInstant(string(text), berlin)
+		if want, _, err := berlin.ParseInstant(string(text)); ok && (err != nil || got != want) {
+			t.Fatalf("%s is %d, want %d, %v", text, got, want, err)
+		} else if ok {
+			taken++
+		}
+	}
+	if taken < 5000 {
+		t.Errorf("only %d texts went the short way", taken)
 	}
 }

@@ -27,7 +27,10 @@ const separators = ",;|\n"
 const maxPlaces = 1 << 18
 
 // cell takes in a cell and says whether it is an array. Separators are looked for if the column is read as a SET.
-func (s *setEvidence) cell(text string, read bool, line int64) bool {
+func (s *setEvidence) cell(text string, read, declared bool, line int64) bool {
+	if declared && strings.HasPrefix(text, `["`) && strings.HasSuffix(text, `"]`) {
+		return true // nothing hangs on whether it is well formed, which is found when it is read
+	}
 	values := 0
 	switch arrayOf(text, func(string) { values++ }) {
 	case jsonStyle:

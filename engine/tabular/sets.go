@@ -12,8 +12,8 @@ import (
 const emptyArray = "[]"
 
 // set returns the values that one cell holds: those of an array, else what the column's separator separates, else the
-// text itself.
-func (f *Form) set(text string) (values []string, err error) {
+// text itself. It appends them to values, which is empty.
+func (f *Form) set(values []string, text string) ([]string, error) {
 	style := arrayOf(text, func(value string) { values = append(values, value) })
 	if style != noArray && (style != bareStyle || f.Sets != wholeCell) {
 		return values, scalar.CheckSet(values)

@@ -38,7 +38,7 @@ func (f *Form) Read(text string, json bool, t schema.Type, zone *calendar.Zone) 
 	v, err := schema.Value{Kind: t.Kind, Scale: t.Scale}, error(nil)
 	switch {
 	case family == asSet:
-		values, err := f.set(text)
+		values, err := f.set(nil, text)
 		return scalar.NewSet(values), err
 	case t.Kind == schema.KindFloat:
 		v.F, err = f.float(text, json)
@@ -215,6 +215,9 @@ func (f *Form) day(text string, zone *calendar.Zone) (int64, error) {
 
 // instant reads a TIMESTAMP.
 func (f *Form) instant(text string, zone *calendar.Zone) (int64, error) {
+	if at, ok := plainInstant(text, zone); ok && f.Dates == nil {
+		return at, nil
+	}
 	if f.Dates != nil {
 		if at, _, err := f.Dates.Parse(text, zone); err == nil {
 			return f.pastInstant(text, at, zone), nil
@@ -231,6 +234,32 @@ func (f *Form) instant(text string, zone *calendar.Zone) (int64, error) {
 	}
 	at, _, written := zone.ReadInstant(text, f.order())
 	return f.pastInstant(text, at, zone), f.dateError(text, err, written)
+}
+
+// plainInstant reads the times of nearly all files, 2026-07-19T09:05:00 with or without a Z, faster than Zone.ParseInstant.
+func plainInstant(s string, zone *calendar.Zone) (ms int64, ok bool) {
+	const length = len("2026-07-19T09:05:00")
+	utc := len(s) == length+1 && s[length] == 'Z'
+	if !utc && len(s) != length || !yearFirst(s) || s[10] != 'T' && s[10] != ' ' || s[13] != ':' || s[16] != ':' {
+		return 0, false
+	}
+	var parts [7]int // of two digits each
+	for i, at := range [...]int{0, 2, 5, 8, 11, 14, 17} {
+		tens, units := s[at]-'0', s[at+1]-'0'
+		if tens > 9 || units > 9 {
+			return 0, false
+		}
+		parts[i] = int(tens*10 + units)
+	}
+	year, month, day := int64(parts[0]*100+parts[1]), parts[2], parts[3]
+	if year < 1 || month < 1 || month > 12 || day < 1 || day > 28 && day > calendar.DaysIn(year, month) || parts[4] > 23 || parts[5] > 59 || parts[6] > 59 {
+		return 0, false
+	}
+	ms = calendar.DayOfDate(year, month, day)*calendar.Day + int64(parts[4]*3600+parts[5]*60+parts[6])*calendar.Second
+	if !utc {
+		ms = zone.Instant(ms)
+	}
+	return ms, true
 }
 
 // sinceEpoch reads a number of seconds or their parts since 1970, unless it may as well be a day with an hour: 2026071909.
