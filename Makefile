@@ -132,7 +132,7 @@ walk-living:      ## STEPS random writes and moves of the clock under live segme
 	cd cluster/live && MUSTER_STEPS=$(STEPS) $(GO) test -count=1 -timeout 0 -v -run 'TestWalk$$'
 
 differential-cluster: ## all scripts and FOR (default 5m) of random bases through four nodes whose groups move, against one node
-	MUSTER_CLUSTER_TIME=$(or $(FOR),5m) $(GO) test -count=1 -timeout 0 -v -run 'TestDifferential$$' ./cluster/readtest
+	MUSTER_CLUSTER_TIME=$(or $(FOR),5m) $(GO) test -count=1 -timeout 0 -v -run 'TestDifferential$$' ./cluster/clustertest/readtest
 
 kill-living:      ## ROUNDS rounds of kill -9 of server, watchers and webhook receiver; what they hold must equal the members
 	MUSTER_KILL_LIVING=$(ROUNDS) $(GO) test -count=1 -timeout 1h -v -run 'TestKillLiving$$' ./cmd/muster

@@ -12,11 +12,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/cluster/policy"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"errors"
 
-	"github.com/musterdb/muster/cluster/audit"
+	"github.com/musterdb/muster/cluster/api/audit"
+	"github.com/musterdb/muster/cluster/api/internal/objects"
+	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/intake"
-	"github.com/musterdb/muster/cluster/policy"
-	"github.com/musterdb/muster/cluster/things"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/complete"
 	"github.com/musterdb/muster/query/diag"
@@ -122,7 +122,7 @@ func rowsWritten(result any) (rows int64) {
 		}
 	case SegmentResult:
 		return int64(r.Members)
-	case things.ListResult:
+	case objects.ListResult:
 		return int64(r.Values)
 	}
 	return rows

@@ -12,10 +12,10 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
-	"github.com/musterdb/muster/cluster/consistency"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/cluster/policy"
+	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"

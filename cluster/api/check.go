@@ -3,9 +3,9 @@ package api
 import (
 	"context"
 
+	"github.com/musterdb/muster/cluster/api/internal/describe"
+	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
-	"github.com/musterdb/muster/cluster/describe"
-	"github.com/musterdb/muster/cluster/policy"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/complete"

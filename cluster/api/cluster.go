@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/musterdb/muster/cluster/consistency"
+	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/cluster/policy"
+	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/query/ast"
 )
 

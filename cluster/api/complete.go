@@ -10,8 +10,8 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 
-	"github.com/musterdb/muster/cluster/describe"
-	"github.com/musterdb/muster/cluster/policy"
+	"github.com/musterdb/muster/cluster/api/internal/describe"
+	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/query/complete"
 	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/storage/schema"

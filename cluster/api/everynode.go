@@ -8,8 +8,8 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"github.com/musterdb/muster/cluster/audit"
-	"github.com/musterdb/muster/cluster/describe"
+	"github.com/musterdb/muster/cluster/api/audit"
+	"github.com/musterdb/muster/cluster/api/internal/describe"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/diag"
 )

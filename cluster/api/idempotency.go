@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/musterdb/muster/cluster/command"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"

@@ -4,10 +4,10 @@ import (
 	"context"
 	"io"
 
+	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/intake"
-	"github.com/musterdb/muster/cluster/policy"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/write"

@@ -8,10 +8,10 @@ import (
 	"io"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/api/internal/objects"
+	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/intake/valuelist"
-	"github.com/musterdb/muster/cluster/policy"
-	"github.com/musterdb/muster/cluster/things"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/phrase"
@@ -32,15 +32,18 @@ type ListRequest struct {
 	Interrupt func()
 }
 
+// ListResult says what became of the rows of a list.
+type ListResult = objects.ListResult
+
 // FillList makes a list of rows: all of them or, after an error, no list, which a row that cannot be read, or whose value
 // is too long, is too. Rows without a value are counted and left out.
-func (s *Session) FillList(ctx context.Context, req ListRequest) (things.ListResult, error) {
-	return guarded(ctx, s, policy.Base("CREATE LIST", auth.Define), req.Base, func(ctx context.Context) (things.ListResult, error) {
+func (s *Session) FillList(ctx context.Context, req ListRequest) (objects.ListResult, error) {
+	return guarded(ctx, s, policy.Base("CREATE LIST", auth.Define), req.Base, func(ctx context.Context) (objects.ListResult, error) {
 		return s.fillList(ctx, req)
 	})
 }
 
-func (s *Session) fillList(ctx context.Context, req ListRequest) (things.ListResult, error) {
+func (s *Session) fillList(ctx context.Context, req ListRequest) (objects.ListResult, error) {
 	stmt := &ast.CreateList{Name: ast.Ident{Name: req.List}, Replace: req.Replace}
 	ask := Request{Base: req.Base, Text: "CREATE LIST " + req.List + " FROM rows"}
 	ctx, q := s.running.enter(ctx, s, ask)
@@ -48,11 +51,11 @@ func (s *Session) fillList(ctx context.Context, req ListRequest) (things.ListRes
 	defer interrupted(ctx, req.Interrupt)()
 	r, done, err := s.readValues(req.Body, "value", req.Options)
 	if err != nil {
-		return things.ListResult{}, s.explain(ctx, ask, unreadIn(ctx, err))
+		return objects.ListResult{}, s.explain(ctx, ask, unreadIn(ctx, err))
 	}
 	defer done()
 	rows := &listRows{Session: s, req: req, query: q}
-	res, err := s.things.FillList(ctx, things.Base{Name: req.Base}, stmt, func(put func([]string) error) error { return rows.all(ctx, r, put) })
+	res, err := s.things.FillList(ctx, objects.Base{Name: req.Base}, stmt, func(put func([]string) error) error { return rows.all(ctx, r, put) })
 	res.Rejected, res.Header = rows.rejected, rows.header
 	return res, s.explain(ctx, ask, err)
 }

@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/musterdb/muster/cluster/audit"
+	"github.com/musterdb/muster/cluster/api/audit"
+	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
-	"github.com/musterdb/muster/cluster/policy"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
 )

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"unicode/utf8"
 
+	"github.com/musterdb/muster/cluster/api/internal/merge"
+	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
-	"github.com/musterdb/muster/cluster/merge"
-	"github.com/musterdb/muster/cluster/policy"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/write"
@@ -25,6 +25,9 @@ func CheckContactID(id string) error {
 }
 
 var mergeRule = policy.Base("merge", auth.Ingest|auth.Erase)
+
+// MergeResult says what a merge of two contacts has moved.
+type MergeResult = merge.Result
 
 // Merge moves one contact into another: see [merge.Contacts]. It goes on when its caller leaves, because an unfinished merge
 // has events on both contacts.

@@ -9,7 +9,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/zeebo/xxh3"
 
-	"github.com/musterdb/muster/cluster/policy"
+	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/engine/answer"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"

@@ -12,7 +12,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
-	"github.com/musterdb/muster/cluster/describe"
+	"github.com/musterdb/muster/cluster/api/internal/describe"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/complete"
 	"github.com/musterdb/muster/query/diag"

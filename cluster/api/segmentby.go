@@ -8,7 +8,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
-	"github.com/musterdb/muster/cluster/finder"
+	"github.com/musterdb/muster/cluster/intake/finder"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/answer"
 	"github.com/musterdb/muster/engine/tabular"

@@ -7,10 +7,10 @@ import (
 	"io"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/intake/valuelist"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/cluster/policy"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"

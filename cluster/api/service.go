@@ -9,12 +9,12 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
-	"github.com/musterdb/muster/cluster/audit"
+	"github.com/musterdb/muster/cluster/api/audit"
+	"github.com/musterdb/muster/cluster/api/internal/objects"
+	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/cluster/policy"
-	"github.com/musterdb/muster/cluster/things"
 	"github.com/musterdb/muster/engine/leaf"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
@@ -51,7 +51,7 @@ type Service struct {
 	singles  *singles
 	filling  filling
 	frequent frequent
-	things   *things.Keeper
+	things   *objects.Keeper
 	intake   *intake.Writer
 	logins   *auth.Authenticator
 	masks    masks
@@ -73,7 +73,7 @@ func New(n *node.Node, cfg Config) *Service {
 	watching, endWatches := context.WithCancel(context.Background())
 	metrics := newMetrics()
 	s := &Service{
-		node: n, cfg: cfg, metrics: metrics, things: things.New(n), intake: intake.New(n, metrics.wrote),
+		node: n, cfg: cfg, metrics: metrics, things: objects.New(n), intake: intake.New(n, metrics.wrote),
 		prepared: newPrepared(), texts: newTexts(), singles: newSingles(), watching: watching, endWatches: endWatches,
 		logins: auth.NewAuthenticator(n.Catalog()), audit: audit.New(cfg.AuditDir, cfg.Logger),
 	}

@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
+	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/backup"
-	"github.com/musterdb/muster/cluster/policy"
 	"github.com/musterdb/muster/storage/schema"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
-	"github.com/musterdb/muster/cluster/policy"
 	"github.com/musterdb/muster/engine/rows"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/plan"

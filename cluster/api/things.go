@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/musterdb/muster/cluster/tables"
-	"github.com/musterdb/muster/cluster/things"
+	"github.com/musterdb/muster/cluster/api/internal/objects"
+	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/write"
@@ -14,31 +14,31 @@ import (
 
 // thing carries out the statements about objects, look-ups and lists. done is false for all others.
 func (x *execution) thing(ctx context.Context, stmt ast.Stmt) (done bool, err error) {
-	var do func(things.Base) error
+	var do func(objects.Base) error
 	switch stmt := stmt.(type) {
 	case *ast.UpsertObject:
-		do = func(b things.Base) error { return x.upsertObject(ctx, b, stmt) }
+		do = func(b objects.Base) error { return x.upsertObject(ctx, b, stmt) }
 	case *ast.DeleteObject:
-		do = func(b things.Base) error { return x.deleteObject(ctx, b, stmt) }
+		do = func(b objects.Base) error { return x.deleteObject(ctx, b, stmt) }
 	case *ast.UpsertLookup:
-		do = func(b things.Base) error { return x.upsertLookup(ctx, b, stmt) }
+		do = func(b objects.Base) error { return x.upsertLookup(ctx, b, stmt) }
 	case *ast.DeleteLookup:
-		do = func(b things.Base) error { return x.deleteLookup(ctx, b, stmt) }
+		do = func(b objects.Base) error { return x.deleteLookup(ctx, b, stmt) }
 	case *ast.CreateLookup:
-		do = func(b things.Base) error {
+		do = func(b objects.Base) error {
 			return x.done(x.things.CreateLookup(ctx, b, stmt), "look-up %s created", stmt.Name.Name)
 		}
 	case *ast.CreateList:
-		do = func(b things.Base) error { return x.createList(ctx, b, stmt) }
+		do = func(b objects.Base) error { return x.createList(ctx, b, stmt) }
 	case *ast.AlterList:
-		do = func(b things.Base) error { return x.alterList(ctx, b, stmt) }
+		do = func(b objects.Base) error { return x.alterList(ctx, b, stmt) }
 	case *ast.Drop:
 		if stmt.Kind == ast.KindLookup || stmt.Kind == ast.KindList {
-			do = func(b things.Base) error { return x.done(x.things.DropTable(ctx, b, stmt), "%s", defined(stmt)) }
+			do = func(b objects.Base) error { return x.done(x.things.DropTable(ctx, b, stmt), "%s", defined(stmt)) }
 		}
 	case *ast.Rename:
 		if stmt.Kind == ast.KindLookup || stmt.Kind == ast.KindList {
-			do = func(b things.Base) error { return x.done(x.things.RenameTable(ctx, b, stmt), "%s", defined(stmt)) }
+			do = func(b objects.Base) error { return x.done(x.things.RenameTable(ctx, b, stmt), "%s", defined(stmt)) }
 		}
 	}
 	if do == nil {
@@ -48,10 +48,10 @@ func (x *execution) thing(ctx context.Context, stmt ast.Stmt) (done bool, err er
 	if err != nil {
 		return false, err
 	}
-	return true, do(things.Base{Name: sch.Name, Params: x.req.Params, Batch: x.batch(sch)})
+	return true, do(objects.Base{Name: sch.Name, Params: x.req.Params, Batch: x.batch(sch)})
 }
 
-func (x *execution) upsertObject(ctx context.Context, b things.Base, stmt *ast.UpsertObject) error {
+func (x *execution) upsertObject(ctx context.Context, b objects.Base, stmt *ast.UpsertObject) error {
 	room := room{target: stmt.Object.Name, set: stmt.Set}
 	for {
 		res, err := x.things.UpsertObject(ctx, b, stmt)
@@ -76,7 +76,7 @@ func (x *execution) upsertObject(ctx context.Context, b things.Base, stmt *ast.U
 	}
 }
 
-func (x *execution) deleteObject(ctx context.Context, b things.Base, stmt *ast.DeleteObject) error {
+func (x *execution) deleteObject(ctx context.Context, b objects.Base, stmt *ast.DeleteObject) error {
 	res, err := x.things.DeleteObject(ctx, b, stmt)
 	if err != nil {
 		return err
@@ -84,13 +84,13 @@ func (x *execution) deleteObject(ctx context.Context, b things.Base, stmt *ast.D
 	return x.wrote(res)
 }
 
-func (x *execution) upsertLookup(ctx context.Context, b things.Base, stmt *ast.UpsertLookup) error {
+func (x *execution) upsertLookup(ctx context.Context, b objects.Base, stmt *ast.UpsertLookup) error {
 	done, err := x.things.UpsertLookup(ctx, b, stmt)
 	x.wrought.Add(&change.Result{Created: done.Created, Updated: done.Updated, Deleted: done.Deleted})
 	return x.done(err, "%s", rowsText(done))
 }
 
-func (x *execution) deleteLookup(ctx context.Context, b things.Base, stmt *ast.DeleteLookup) error {
+func (x *execution) deleteLookup(ctx context.Context, b objects.Base, stmt *ast.DeleteLookup) error {
 	done, err := x.things.DeleteLookup(ctx, b, stmt)
 	x.wrought.Add(&change.Result{Created: done.Created, Updated: done.Updated, Deleted: done.Deleted})
 	return x.done(err, "%s", rowsText(done))
@@ -109,12 +109,12 @@ func rowsText(done tables.Done) string {
 	return "1 key did not exist"
 }
 
-func (x *execution) createList(ctx context.Context, b things.Base, stmt *ast.CreateList) error {
+func (x *execution) createList(ctx context.Context, b objects.Base, stmt *ast.CreateList) error {
 	res, err := x.things.CreateList(ctx, b, stmt)
 	return x.done(err, "%s", res)
 }
 
-func (x *execution) alterList(ctx context.Context, b things.Base, stmt *ast.AlterList) error {
+func (x *execution) alterList(ctx context.Context, b objects.Base, stmt *ast.AlterList) error {
 	done, values, err := x.things.AlterList(ctx, b, stmt)
 	text := ""
 	if n := done.Updated; n > 0 {

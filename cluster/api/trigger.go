@@ -5,8 +5,8 @@ import (
 	"context"
 	"errors"
 
+	"github.com/musterdb/muster/cluster/api/internal/describe"
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/describe"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/query/ast"

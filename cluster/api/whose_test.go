@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/musterdb/muster/cluster/finder"
 	"github.com/musterdb/muster/cluster/intake"
+	"github.com/musterdb/muster/cluster/intake/finder"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"

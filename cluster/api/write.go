@@ -5,9 +5,9 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/musterdb/muster/cluster/api/internal/objects"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/cluster/things"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/plan"
@@ -94,7 +94,7 @@ var operations = map[write.SetOp]change.Op{
 
 // constant computes a value that does not depend on a row.
 func (x *execution) constant(sch *schema.Schema, e plan.Expr) (schema.Value, error) {
-	return things.Constant(sch, x.clock, e)
+	return objects.Constant(sch, x.clock, e)
 }
 
 // track carries out TRACK. The type and properties that open schema infers are made first, or get wider types.

@@ -20,10 +20,10 @@ import (
 	"sync"
 
 	"github.com/musterdb/muster/cluster/auth"
-	"github.com/musterdb/muster/cluster/command"
-	"github.com/musterdb/muster/cluster/placement"
+	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/replica"
-	"github.com/musterdb/muster/cluster/tables"
+	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
 )

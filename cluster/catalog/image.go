@@ -12,9 +12,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/replica"
-	"github.com/musterdb/muster/cluster/tables"
+	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/storage/schema"
 )
 

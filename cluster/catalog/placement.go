@@ -1,7 +1,7 @@
 package catalog
 
 import (
-	"github.com/musterdb/muster/cluster/placement"
+	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/query/diag"
 )
 

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/musterdb/muster/cluster/tables"
+	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/musterdb/muster/cluster/consistency"
+	"github.com/musterdb/muster/cluster/protocol/consistency"
 )
 
 // freshness is the consistency of a client's reads, and the session token of all that it has read and written.

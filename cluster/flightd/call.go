@@ -14,7 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/musterdb/muster/cluster/api"
-	"github.com/musterdb/muster/cluster/consistency"
+	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/query/diag"
 )
 

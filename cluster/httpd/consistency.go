@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/musterdb/muster/cluster/consistency"
+	"github.com/musterdb/muster/cluster/protocol/consistency"
 )
 
 // consistent makes a request follow the consistency that it names, and gives its answer the session token.

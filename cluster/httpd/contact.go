@@ -14,7 +14,6 @@ import (
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/intake"
-	"github.com/musterdb/muster/cluster/merge"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
@@ -31,7 +30,7 @@ func init() {
 		route{pattern: "DELETE" + path, name: "deleteContact", summary: "Delete a contact with all that it has", handle: ofContact((*server).deleteContact),
 			params: []string{"now", idempotencyHeader}, answer: deletion{}},
 		route{pattern: "POST" + path + "/merge", name: "mergeContact", summary: "Merge another contact into this one", handle: ofContact((*server).mergeContact),
-			body: mergeRequest{}, answer: merge.Result{}},
+			body: mergeRequest{}, answer: api.MergeResult{}},
 	)
 }
 

@@ -1,6 +1,7 @@
 package httpd
 
 import (
+	"cmp"
 	"encoding"
 	"encoding/json"
 	"net/http"
@@ -143,12 +144,16 @@ func (c components) schema(t reflect.Type) object {
 	if t.PkgPath() != reflect.TypeFor[route]().PkgPath() {
 		name = capital(path.Base(t.PkgPath())) + name
 	}
+	name = cmp.Or(releasedNames[name], name)
 	if c[name] == nil {
 		c[name] = object{} // ends the recursion of a type that holds itself
 		c[name] = c.fields(t)
 	}
 	return object{"$ref": "#/components/schemas/" + name}
 }
+
+// releasedNames keeps the names of schemas whose Go types have moved, for clients that were generated from the document.
+var releasedNames = map[string]string{"ObjectsListResult": "ThingsListResult"}
 
 func capital(name string) string { return strings.ToUpper(name[:1]) + name[1:] }
 

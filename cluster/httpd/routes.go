@@ -7,9 +7,8 @@ import (
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/consistency"
 	"github.com/musterdb/muster/cluster/intake"
-	"github.com/musterdb/muster/cluster/things"
+	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/complete"
 )
@@ -143,7 +142,7 @@ func init() {
 		batchRoute("objects/{type}", "storeObjects", "objects", (*server).objects),
 		batchRoute("lookups/{lookup}", "storeLookupRows", "rows of a look-up", (*server).lookups),
 		route{pattern: "POST /v1/bases/{base}/lists/{list}", name: "fillList", summary: "Create a list", handle: (*server).list, bulk: true,
-			params: append([]string{"replace", "allow_empty"}, tabular.DialectOptions()...), body: rowsBody, answer: things.ListResult{}},
+			params: append([]string{"replace", "allow_empty"}, tabular.DialectOptions()...), body: rowsBody, answer: api.ListResult{}},
 		route{pattern: "POST /v1/bases/{base}/segments/{segment}", name: "fillSegment", summary: "Create a static segment", handle: (*server).segment, bulk: true,
 			params: append([]string{"replace", "allow_empty", "by"}, tabular.DialectOptions()...), body: rowsBody, answer: api.SegmentResult{}},
 		route{pattern: "GET /v1/bases/{base}/watch", name: "watch", summary: "Stream who enters and leaves live segments", handle: (*server).watch,

@@ -5,7 +5,6 @@ import (
 	"net/http"
 
 	"github.com/musterdb/muster/cluster/api"
-	"github.com/musterdb/muster/cluster/things"
 	"github.com/musterdb/muster/engine/tabular"
 )
 
@@ -21,7 +20,7 @@ func (s *server) segment(w http.ResponseWriter, r *http.Request) {
 
 // list makes a list of the values that the body holds.
 func (s *server) list(w http.ResponseWriter, r *http.Request) {
-	fill(s.diary, w, r, func(b filling) (things.ListResult, error) {
+	fill(s.diary, w, r, func(b filling) (api.ListResult, error) {
 		return s.session(r).FillList(r.Context(), api.ListRequest{
 			Base: r.PathValue("base"), List: r.PathValue("list"), Interrupt: b.interrupt,
 			Replace: b.replace, AllowEmpty: b.allowEmpty, Options: b.options, Body: b.body,

@@ -8,8 +8,8 @@ import (
 	"sync"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/cluster/tables"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"

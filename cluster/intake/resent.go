@@ -7,9 +7,9 @@ import (
 	"fmt"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/command"
 	"github.com/musterdb/muster/cluster/intake/rowhash"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/diag"

@@ -3,7 +3,7 @@ package intake
 import (
 	"context"
 
-	"github.com/musterdb/muster/cluster/finder"
+	"github.com/musterdb/muster/cluster/intake/finder"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"

@@ -1,7 +1,7 @@
 package intake
 
 import (
-	"github.com/musterdb/muster/cluster/finder"
+	"github.com/musterdb/muster/cluster/intake/finder"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/storage/change"
 )

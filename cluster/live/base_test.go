@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/live"
-	"github.com/musterdb/muster/cluster/tables"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/answer"
 	"github.com/musterdb/muster/engine/boundary"

@@ -6,8 +6,8 @@ import (
 	"maps"
 	"math"
 
-	"github.com/musterdb/muster/cluster/command"
-	"github.com/musterdb/muster/cluster/feed"
+	"github.com/musterdb/muster/cluster/live/feed"
+	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/section"

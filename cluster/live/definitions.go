@@ -1,5 +1,5 @@
 // Package live owns the live segments of a shard as a part of its group's state: their Definitions, the commands that bring these
-// and move the clock, and their part of an image. It joins a tracker (engine/living) to a feed (cluster/feed). It does not decide
+// and move the clock, and their part of an image. It joins a tracker (engine/living) to a feed (cluster/live/feed). It does not decide
 // when a command is proposed (cluster/node).
 //
 // Transitions must be a function of the group's own log, and the catalog is another log. So all that a condition needs of the
@@ -18,7 +18,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/tables"
+	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/engine/living"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"

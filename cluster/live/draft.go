@@ -6,8 +6,8 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/admission/yield"
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/yield"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"

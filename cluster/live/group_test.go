@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/musterdb/muster/cluster/feed"
 	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )

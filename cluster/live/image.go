@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"math"
 
-	"github.com/musterdb/muster/cluster/feed"
+	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/storage/section"
 )

@@ -9,8 +9,8 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"github.com/musterdb/muster/cluster/command"
-	"github.com/musterdb/muster/cluster/tables"
+	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/engine/boundary"
 	"github.com/musterdb/muster/storage/schema"
 )

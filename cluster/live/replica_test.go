@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/musterdb/muster/cluster/feed"
 	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/slab"

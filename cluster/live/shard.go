@@ -7,8 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/musterdb/muster/cluster/command"
-	"github.com/musterdb/muster/cluster/feed"
+	"github.com/musterdb/muster/cluster/live/feed"
+	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/living"
 	"github.com/musterdb/muster/query/bind"

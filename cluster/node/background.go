@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/musterdb/muster/cluster/yield"
+	"github.com/musterdb/muster/cluster/admission/yield"
 	"github.com/musterdb/muster/engine"
 )
 

@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/backup"
-	"github.com/musterdb/muster/cluster/peer"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/cluster/transport/peer"
 )
 
 // On cutStream the node that writes a backup sends a holdRequest, then an empty cutMessage to have the groups pinned, and another to

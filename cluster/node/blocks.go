@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/musterdb/muster/cluster/command"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/musterdb/muster/cluster/peer"
+	"github.com/musterdb/muster/cluster/transport/peer"
 )
 
 // Broadcast names a question about what the layers above keep on each node, such as its running statements.

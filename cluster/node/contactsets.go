@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/musterdb/muster/cluster/contactsets"
-	"github.com/musterdb/muster/cluster/history"
 	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/live/contactsets"
+	"github.com/musterdb/muster/cluster/live/history"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )

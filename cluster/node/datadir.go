@@ -12,7 +12,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/musterdb/muster/cluster/placement"
+	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/replica"
 )
 

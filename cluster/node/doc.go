@@ -3,6 +3,6 @@
 // shards before the first write that needs them, keeps the housekeeping of shards going, asks all shards of a base when a plan is
 // evaluated, and moves replicas. What belongs to a group's leader is in lead.go.
 //
-// It does not parse or bind statements (cluster/api), does not decide where replicas belong (cluster/placement), and does not know
+// It does not parse or bind statements (cluster/api), does not decide where replicas belong (cluster/catalog/placement), and does not know
 // how a group replicates (cluster/replica) or how a shard stores (engine).
 package node

@@ -9,7 +9,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/contactsets"
+	"github.com/musterdb/muster/cluster/live/contactsets"
 	"github.com/musterdb/muster/storage/schema"
 )
 

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/musterdb/muster/cluster/consistency"
+	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/storage/schema"
 )

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/musterdb/muster/cluster/feed"
+	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/live"
-	"github.com/musterdb/muster/cluster/placement"
+	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/musterdb/muster/cluster/consistency"
-	"github.com/musterdb/muster/cluster/feed"
-	"github.com/musterdb/muster/cluster/history"
 	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/live/feed"
+	"github.com/musterdb/muster/cluster/live/history"
+	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/living"
 	"github.com/musterdb/muster/query/plan"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/musterdb/muster/cluster/placement"
+	"github.com/musterdb/muster/cluster/catalog/placement"
 )
 
 // holdRetry is how long a node waits after it could not open or delete a replica.

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/musterdb/muster/cluster/consistency"
-	"github.com/musterdb/muster/cluster/peer"
+	"github.com/musterdb/muster/cluster/protocol/consistency"
+	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/peer"
-	"github.com/musterdb/muster/cluster/placement"
+	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/query/diag"
 )
 

@@ -7,11 +7,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/musterdb/muster/cluster/admission/yield"
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/feed"
 	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/cluster/replica"
-	"github.com/musterdb/muster/cluster/yield"
 	"github.com/musterdb/muster/engine/living"
 	"github.com/musterdb/muster/storage/schema"
 )

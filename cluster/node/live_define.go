@@ -6,10 +6,10 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/musterdb/muster/cluster/admission/yield"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
-	"github.com/musterdb/muster/cluster/yield"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/change"

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/musterdb/muster/cluster/command"
 	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/leaf"
 	"github.com/musterdb/muster/query/diag"

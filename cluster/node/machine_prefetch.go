@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 	"iter"
 
-	"github.com/musterdb/muster/cluster/command"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/contactsets"
-	"github.com/musterdb/muster/cluster/history"
 	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/live/contactsets"
+	"github.com/musterdb/muster/cluster/live/history"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/engine"

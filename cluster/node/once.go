@@ -7,9 +7,9 @@ import (
 	"sync"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/command"
-	"github.com/musterdb/muster/cluster/peer"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/cluster/replica/command"
+	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/query/diag"
 )
 

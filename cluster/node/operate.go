@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/musterdb/muster/cluster/peer"
-	"github.com/musterdb/muster/cluster/placement"
+	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/query/diag"
 )
 

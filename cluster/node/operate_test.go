@@ -3,7 +3,7 @@ package node
 import (
 	"testing"
 
-	"github.com/musterdb/muster/cluster/placement"
+	"github.com/musterdb/muster/cluster/catalog/placement"
 )
 
 // TestMoveSentAgain: a move whose answer was lost with the catalog's leader does not fail on its own effect.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
-	"github.com/musterdb/muster/cluster/peer"
+	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/population"
 	"github.com/musterdb/muster/engine/wire"

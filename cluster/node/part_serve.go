@@ -8,8 +8,8 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
-	"github.com/musterdb/muster/cluster/peer"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/engine/population"
 	"github.com/musterdb/muster/engine/wire"
 	"github.com/musterdb/muster/query/diag"

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/musterdb/muster/cluster/peer"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/engine"
 )
 

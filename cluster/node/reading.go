@@ -8,7 +8,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/admission"
-	"github.com/musterdb/muster/cluster/consistency"
+	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/group"
 	"github.com/musterdb/muster/engine/population"

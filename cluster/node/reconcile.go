@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/command"
-	"github.com/musterdb/muster/cluster/placement"
+	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/cluster/replica/command"
 )
 
 // The catalog's leader is the one reconciler. It edits the placement, and has the leader of each group change its members step by step.

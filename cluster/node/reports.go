@@ -9,9 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/musterdb/muster/cluster/command"
-	"github.com/musterdb/muster/cluster/placement"
+	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/cluster/replica/command"
 )
 
 // Every node exchanges reports with every other one a few times a second. They tell who is up and who leads, also when the catalog has

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/feed"
-	"github.com/musterdb/muster/cluster/peer"
+	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/wire"
 	"github.com/musterdb/muster/query/diag"

@@ -6,9 +6,9 @@ import (
 	"errors"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/command"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"

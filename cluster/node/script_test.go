@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/musterdb/muster/cluster/script"
+	"github.com/musterdb/muster/cluster/clustertest/script"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/musterdb/muster/cluster/consistency"
+	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/query/diag"

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/admission"
-	"github.com/musterdb/muster/cluster/consistency"
-	"github.com/musterdb/muster/cluster/placement"
+	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/query/diag"

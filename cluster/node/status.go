@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/musterdb/muster/cluster/placement"
+	"github.com/musterdb/muster/cluster/catalog/placement"
 )
 
 // Status is the cluster as one node sees it. It needs no quorum, and may be a second old.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/musterdb/muster/cluster/feed"
+	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/cluster/replica"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/musterdb/muster/cluster/feed"
+	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"

@@ -6,8 +6,8 @@ import (
 	"io"
 	"sync/atomic"
 
-	"github.com/musterdb/muster/cluster/feed"
-	"github.com/musterdb/muster/cluster/peer"
+	"github.com/musterdb/muster/cluster/live/feed"
+	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/storage/schema"
 )
 

@@ -7,7 +7,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/musterdb/muster/cluster/feed"
+	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/storage/schema"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"math"
 
-	"github.com/musterdb/muster/cluster/feed"
+	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/musterdb/muster/cluster/feed"
-	"github.com/musterdb/muster/cluster/peer"
+	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/storage/schema"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/tables"
+	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
 )

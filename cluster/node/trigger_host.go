@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/trigger"
+	"github.com/musterdb/muster/cluster/live/trigger"
 	"github.com/musterdb/muster/engine/rowtext"
 	"github.com/musterdb/muster/storage/schema"
 )

@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/admission/yield"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
-	"github.com/musterdb/muster/cluster/yield"
+	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"

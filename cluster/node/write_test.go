@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/musterdb/muster/cluster/command"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"

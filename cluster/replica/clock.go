@@ -3,7 +3,7 @@ package replica
 import (
 	"time"
 
-	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/replica/command"
 )
 
 // maxAhead is how far the newest stamp of a group may lie ahead of the wall clock and still count as now.

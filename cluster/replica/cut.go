@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/replica/command"
 )
 
 // cuts is how far a replica has to clear its disk, and how far it has. The index of the newest cut mark is part of every image,

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/replica/command"
 )
 
 // Errors of a group. They are wrapped with detail; test with errors.Is.

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/replica/command"
 )
 
 // The leader of a group of several members writes hash marks. Every replica takes a hash at each, and asks the voters for theirs.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/musterdb/muster/cluster/yield"
+	"github.com/musterdb/muster/cluster/admission/yield"
 )
 
 // retainedImages is how many images are kept: the newest, and the one before

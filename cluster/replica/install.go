@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/musterdb/muster/cluster/peer"
+	"github.com/musterdb/muster/cluster/transport/peer"
 )
 
 // A follower that needs entries which the leader no longer has gets an image. The leader offers it, the follower replies, and

@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/replica/command"
 )
 
 // What belongs to the leader of a group, such as housekeeping that is proposed, begins when this node has come to lead it and

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/musterdb/muster/cluster/peer"
+	"github.com/musterdb/muster/cluster/transport/peer"
 )
 
 // The names of the calls between replicas.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/replica/command"
 )
 
 // dedupeWindow is how many sequences below the highest one are remembered

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/replica/command"
 )
 
 func pid(n byte) command.ProducerID { return command.ProducerID{n} }

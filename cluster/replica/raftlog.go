@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/replica/command"
 )
 
 // raftLog is the log store as a running raft sees it. It follows the configurations that pass, keeps the newest entries in memory,

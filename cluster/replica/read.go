@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/musterdb/muster/cluster/peer"
+	"github.com/musterdb/muster/cluster/transport/peer"
 )
 
 // A read is linearizable if it sees the commit index that a leader had after the read began, and no newer leader had been

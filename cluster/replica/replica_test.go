@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/replica/command"
 )
 
 // journal is a state machine that remembers every payload in order. Kind 2

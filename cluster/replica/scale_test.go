@@ -15,7 +15,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/replica/command"
 )
 
 // imageBytes returns what an image of the group would hold now.

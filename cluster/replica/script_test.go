@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/musterdb/muster/cluster/command"
-	"github.com/musterdb/muster/cluster/script"
+	"github.com/musterdb/muster/cluster/clustertest/script"
+	"github.com/musterdb/muster/cluster/replica/command"
 )
 
 // TestScripts plays the scripts of testdata (package script) with a group on disk.

@@ -15,8 +15,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/musterdb/muster/cluster/command"
-	"github.com/musterdb/muster/cluster/peer"
+	"github.com/musterdb/muster/cluster/replica/command"
+	"github.com/musterdb/muster/cluster/transport/peer"
 )
 
 // sized returns the size of a test: short, or long with MUSTER_CHAOS=1.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/replica/command"
 )
 
 func TestFault33PoisonedLeaderGivesUp(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/musterdb/muster/cluster/peer"
+	"github.com/musterdb/muster/cluster/transport/peer"
 )
 
 // transport is raft's way to the other replicas of one group. This file sends, receive.go receives. A replica's address is its id.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/replica/command"
 )
 
 // Behaviour is what all replicas of a group must do alike beside what the bytes of a command say. It stands under the

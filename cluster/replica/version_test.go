@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/musterdb/muster/cluster/command"
+	"github.com/musterdb/muster/cluster/replica/command"
 )
 
 // TestClusterVersion raises the version of the cluster in a group's log. What stands under it changes there, also for who

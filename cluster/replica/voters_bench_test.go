@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/musterdb/muster/cluster/certs"
-	"github.com/musterdb/muster/cluster/peer"
+	"github.com/musterdb/muster/cluster/transport/certs"
+	"github.com/musterdb/muster/cluster/transport/peer"
 )
 
 // loopbackPeers connects three nodes by TLS.

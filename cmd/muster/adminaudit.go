@@ -3,7 +3,7 @@ package main
 import (
 	"fmt"
 
-	"github.com/musterdb/muster/cluster/audit"
+	"github.com/musterdb/muster/cluster/api/audit"
 )
 
 // auditFolder is the folder of the audit log in a data folder.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/musterdb/muster/cluster/certs"
+	"github.com/musterdb/muster/cluster/transport/certs"
 )
 
 // adminCertsCmd makes or renews a set of certificates.

@@ -8,8 +8,8 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/musterdb/muster/cluster/certs"
 	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/transport/certs"
 )
 
 const defaultURL = "http://127.0.0.1:7070"

@@ -10,10 +10,10 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/api"
-	"github.com/musterdb/muster/cluster/certs"
 	"github.com/musterdb/muster/cluster/flightd"
 	"github.com/musterdb/muster/cluster/httpd"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/transport/certs"
 )
 
 const mostDemoNodes = 9

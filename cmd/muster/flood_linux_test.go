@@ -18,7 +18,7 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/metadata"
 
-	"github.com/musterdb/muster/cluster/certs"
+	"github.com/musterdb/muster/cluster/transport/certs"
 )
 
 // floodedServer is a server of the test's own, with a client that behaves.

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/musterdb/muster/cluster/certs"
+	"github.com/musterdb/muster/cluster/transport/certs"
 )
 
 // flood is bad clients of one kind. Each connects, sends its bytes, waits for the server to close, and begins again.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/musterdb/muster/cluster/certs"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/transport/certs"
 )
 
 // clusterFlags connect a server to other nodes.

@@ -21,7 +21,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
-	"github.com/musterdb/muster/cluster/certs"
+	"github.com/musterdb/muster/cluster/transport/certs"
 )
 
 // overFlight returns a client of the server at a URL of HTTP.

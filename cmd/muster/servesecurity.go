@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/musterdb/muster/cluster/certs"
 	"github.com/musterdb/muster/cluster/httpd"
+	"github.com/musterdb/muster/cluster/transport/certs"
 )
 
 // securityFlags say how clients must come.

@@ -1,6 +1,6 @@
 // Package living derives who enters and who leaves the live segments of a shard. It keeps no membership: the members are a
 // function of the shard's state, the Rules and the clock, and a transition is a difference of that function across one step. It
-// does not keep transitions (cluster/feed), and does not decide when the clock moves or what the rules are (cluster/node).
+// does not keep transitions (cluster/live/feed), and does not decide when the clock moves or what the rules are (cluster/node).
 //
 // # From a condition to a network
 //

@@ -1,5 +1,5 @@
 // Package transition owns the form in which transitions pass from who derives them (engine/living) to who keeps them
-// (cluster/feed). A transition is one contact entering or leaving one live segment.
+// (cluster/live/feed). A transition is one contact entering or leaving one live segment.
 package transition
 
 import "github.com/musterdb/muster/storage/schema"

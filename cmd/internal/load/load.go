@@ -14,8 +14,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/musterdb/muster/cluster/admission/yield"
 	"github.com/musterdb/muster/cluster/client"
-	"github.com/musterdb/muster/cluster/yield"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"

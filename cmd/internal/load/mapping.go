@@ -8,8 +8,8 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/client"
-	"github.com/musterdb/muster/cluster/tables"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"

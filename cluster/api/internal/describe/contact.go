@@ -1,0 +1,184 @@
+package describe
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/musterdb/muster/cluster/api/internal/policy"
+	"github.com/musterdb/muster/cluster/live/contactsets"
+	"github.com/musterdb/muster/cluster/live/history"
+	"github.com/musterdb/muster/engine/eval"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// defaultTimeline is how many events SHOW CONTACT shows without LIMIT, mostTimeline how many it may.
+const (
+	defaultTimeline = 100
+	mostTimeline    = 100_000
+)
+
+// showContact carries out SHOW CONTACT: the attributes that are not null, the segments that the contact is in,
+// its objects, its newest events and transitions, and how many older ones there are.
+func (x *Statement) showContact(ctx context.Context, stmt *ast.ShowContact) error {
+	sch, err := x.Schema()
+	if err != nil {
+		return err
+	}
+	opt := x.options(sch)
+	params := opt.Params
+	if err := bind.CheckParameters(stmt, params); err != nil {
+		return err
+	}
+	opt.Params = bind.UsedParameters(&ast.ShowContact{ID: stmt.ID}, params)
+	id, err := write.ContactID(stmt.ID, opt)
+	if err != nil {
+		return err
+	}
+	limit, err := timelineLimit(stmt.Limit, params)
+	if err != nil {
+		return err
+	}
+	c, ok, err := x.Node.Contact(ctx, sch, id, x.Clock, limit)
+	if err != nil {
+		return err
+	}
+	if !ok {
+		return noContact(stmt.ID, id)
+	}
+	recorded, err := x.visibleHistory(ctx, sch, id, limit)
+	if err != nil {
+		return err
+	}
+	sets := contactsets.Sets(sch)
+	contacts, err := x.segmentsOf(ctx, sch, sets, []string{id}, 0)
+	if err != nil {
+		return err
+	}
+	rows := attributeRows(sch, &c, x.Policy(sch).Mask)
+	for _, m := range contacts[0].In {
+		rows = append(rows, []any{since(m), "segment", setName(sets[m.Set]), segmentKind(sets[m.Set].Segment)})
+	}
+	rows = append(rows, objectRows(sch, &c, limit)...)
+	rows = append(rows, withTransitions(sch, eventRows(sch, &c), &recorded)...)
+	if c.More > 0 {
+		rows = append(rows, []any{nil, "more", nil, fmt.Sprintf("%s; LIMIT %d shows all", phrase.Counted(uint64(c.More), "older event"), c.More+len(c.Events))})
+	}
+	return x.table(timelineColumns, rows...)
+}
+
+func timelineLimit(l *ast.Literal, params map[string]schema.Value) (int, error) {
+	l, err := bind.Limit(l, params)
+	if err != nil {
+		return 0, err
+	}
+	if l == nil {
+		return defaultTimeline, nil
+	}
+	n, err := strconv.ParseUint(l.Text, 10, 63)
+	if err != nil || n > mostTimeline {
+		return 0, diag.New(diag.Limit, l.At, "a timeline shows at most %d events", mostTimeline).WithHint("for more, ask SELECT … FROM the event type WHERE contact = '…'")
+	}
+	return int(n), nil
+}
+
+func noContact(x ast.Expr, id string) error {
+	prefix := []rune(id)
+	prefix = prefix[:max(1, min(3, len(prefix)-1))]
+	return diag.New(diag.Name, x.Span(), "there is no contact %s", phrase.Text(id)).
+		WithHint("ids are compared byte by byte; SELECT id FROM contacts WHERE id STARTS WITH %s LIMIT 10 shows some", phrase.Text(string(prefix)))
+}
+
+// visibleHistory returns a contact's newest transitions. Those of hidden segments count neither for the limit nor among the older ones.
+func (x *Statement) visibleHistory(ctx context.Context, sch *schema.Schema, id string, limit int) (history.Contact, error) {
+	mask := x.Policy(sch).Mask
+	if mask == nil {
+		return x.Node.ContactHistory(ctx, sch, id, limit)
+	}
+	h, err := x.Node.ContactHistory(ctx, sch, id, mostTimeline)
+	visible := slices.DeleteFunc(h.Newest, func(t history.Transition) bool { return mask.Segment(t.Segment()) })
+	h.Newest, h.More = visible[:min(limit, len(visible))], max(0, len(visible)-limit)
+	return h, err
+}
+
+func attributeRows(sch *schema.Schema, c *eval.Contact, mask *policy.Mask) [][]any {
+	var rows [][]any
+	for _, a := range c.Attrs {
+		if mask.Attribute(a.ID) {
+			continue
+		}
+		attr, _ := sch.AttrByID(a.ID)
+		rows = append(rows, []any{nil, "attribute", attr.Name, string(scalar.AppendText(nil, a.Value))})
+	}
+	return rows
+}
+
+// objectRows lists at most a number of objects and says how many there are beside them.
+func objectRows(sch *schema.Schema, c *eval.Contact, limit int) [][]any {
+	var rows [][]any
+	for i, o := range c.Objects {
+		if left := len(c.Objects) - i; i == limit {
+			return append(rows, []any{nil, "more", nil, fmt.Sprintf("%s; LIMIT %d shows all", phrase.Counted(uint64(left), "more object"), len(c.Objects))})
+		}
+		ev, _ := sch.EventByID(o.Event)
+		rows = append(rows, []any{nil, "object", ev.Name, propsText(o.Props)})
+	}
+	return rows
+}
+
+func eventRows(sch *schema.Schema, c *eval.Contact) [][]any {
+	var rows [][]any
+	for _, e := range c.Events {
+		ev, _ := sch.EventByID(e.Event)
+		rows = append(rows, []any{arrow.Timestamp(e.Time), "event", ev.Name, propsText(e.Props)})
+	}
+	return rows
+}
+
+// propsText writes the properties of an event as TRACK would: amount = 12.50, category = 'shoes'.
+func propsText(props []eval.ContactProp) any {
+	var text []byte
+	for i, p := range props {
+		if i > 0 {
+			text = append(text, ", "...)
+		}
+		text = append(text, phrase.Name(p.Name)...)
+		text = append(text, " = "...)
+		value := scalar.AppendText(nil, p.Value)
+		switch p.Value.Kind {
+		case schema.KindText, schema.KindDate, schema.KindTimestamp:
+			value = []byte(lex.Quote(string(value), '\''))
+		}
+		text = append(text, value...)
+	}
+	return orNil(string(text))
+}
+
+// internal carries out a statement that is made here, under the clock of the one that it is part of.
+func (x *Statement) internal(ctx context.Context, sch *schema.Schema, stmt *ast.Select, use func(arrow.Record) error) error {
+	q, err := x.Bind(stmt, sch, bind.Options{Clock: x.Clock, Tables: x.Node.Tables(sch)})
+	if err != nil {
+		return err
+	}
+	return x.Node.Select(ctx, q, sch, use)
+}
+
+func nameExpr(parts ...string) *ast.Name {
+	n := &ast.Name{}
+	for _, p := range parts {
+		n.Parts = append(n.Parts, ast.Ident{Name: p, Quoted: true})
+	}
+	return n
+}
+
+func inSegment(name string) ast.Expr { return inPart(name, nil) }

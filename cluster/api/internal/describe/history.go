@@ -1,0 +1,172 @@
+package describe
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/musterdb/muster/cluster/live/feed"
+	"github.com/musterdb/muster/cluster/live/history"
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// defaultDays is how many days SHOW HISTORY shows without LIMIT.
+const defaultDays = 30
+
+// showHistory carries out SHOW HISTORY OF SEGMENT: a row for each day of the segment's life, with the members at its end.
+func (x *Statement) showHistory(ctx context.Context, stmt *ast.ShowHistory) error {
+	sch, err := x.Schema()
+	if err != nil {
+		return err
+	}
+	seg, err := bind.ShowHistory(stmt, sch)
+	if err != nil {
+		return err
+	}
+	days, err := historyLimit(stmt.Limit, x.Options(sch).Params)
+	if err != nil {
+		return err
+	}
+	zone, err := bind.Zone(sch)
+	if err != nil {
+		return err
+	}
+	today := zone.DayOf(x.options(sch).Clock)
+	first := max(today-days+1, min(today, zone.DayOf(seg.LiveSince)))
+	counts, err := x.Node.CountLive(ctx, sch, []schema.SegmentID{seg.ID}, first)
+	if err != nil {
+		return err
+	}
+	rows := dayRows(counts[seg.ID], first, today)
+	for _, row := range rows {
+		withhold(row, x.Policy(sch).Tells)
+	}
+	return x.table(historyColumns, rows...)
+}
+
+// dayRows lists the days from first to last. What is recorded for later days, by a clock that ran ahead, counts on the last.
+func dayRows(c *node.LiveCounts, first, last int64) [][]any {
+	if first > last {
+		return nil
+	}
+	days := make([]feed.DayCount, last-first+1)
+	for _, d := range c.Days {
+		sum := &days[min(d.Day, last)-first]
+		sum.Entered, sum.Left = sum.Entered+d.Entered, sum.Left+d.Left
+	}
+	rows, members := make([][]any, len(days)), c.Members
+	for i, d := range slices.Backward(days) {
+		rows[i] = []any{arrow.Date32(first + int64(i)), members, int64(d.Entered), int64(d.Left)}
+		members -= d.Net()
+	}
+	return rows
+}
+
+func historyLimit(l *ast.Literal, params map[string]schema.Value) (int64, error) {
+	l, err := bind.Limit(l, params)
+	if err != nil {
+		return 0, err
+	}
+	if l == nil {
+		return defaultDays, nil
+	}
+	n, err := strconv.ParseUint(l.Text, 10, 63)
+	if err != nil || n > feed.KeptDays {
+		return 0, diag.New(diag.Limit, l.At, "the daily counts of a segment are kept for %d days", feed.KeptDays).WithHint("write LIMIT %d", feed.KeptDays)
+	}
+	return int64(n), nil
+}
+
+// liveState is how the live segments of a base stand today.
+type liveState struct {
+	counts map[schema.SegmentID]*node.LiveCounts
+	today  int64
+	lag    int64 // ms
+}
+
+// liveStateOf returns the state of those of some segments that are live.
+func (x *Statement) liveStateOf(ctx context.Context, sch *schema.Schema, segments ...schema.Segment) (liveState, error) {
+	var live []schema.SegmentID
+	for i := range segments {
+		if segments[i].Live() {
+			live = append(live, segments[i].ID)
+		}
+	}
+	zone, err := bind.Zone(sch)
+	if err != nil {
+		return liveState{}, err
+	}
+	s := liveState{today: zone.DayOf(x.Node.Clock(sch))}
+	if len(live) > 0 {
+		lag, err := x.Node.LiveLag(ctx, sch) // before counting, which catches up
+		if err != nil {
+			return s, err
+		}
+		s.lag = lag.Milliseconds()
+	}
+	s.counts, err = x.Node.CountLive(ctx, sch, live, s.today)
+	return s, err
+}
+
+// liveColumns end the rows of SHOW SEGMENTS.
+var liveColumns = []column{{"entered_today", intColumn}, {"left_today", intColumn}, {"lag_seconds", floatColumn}, {"refresh", textColumn}}
+
+// cells returns the liveColumns of a segment.
+func (s liveState) cells(seg *schema.Segment) []any {
+	if !seg.Live() {
+		return make([]any, len(liveColumns))
+	}
+	d := s.counts[seg.ID].Days[s.today]
+	return []any{int64(d.Entered), int64(d.Left), float64(s.lag) / 1000, calendar.FormatDuration(seg.Refresh)}
+}
+
+// liveFacts returns what DESCRIBE SEGMENT says only of a live segment.
+func (x *Statement) liveFacts(ctx context.Context, sch *schema.Schema, seg *schema.Segment) ([][]any, error) {
+	if !seg.Live() {
+		return nil, nil
+	}
+	s, err := x.liveStateOf(ctx, sch, *seg)
+	if err != nil {
+		return nil, err
+	}
+	since, err := x.Node.HistorySince(ctx, sch)
+	if err != nil {
+		return nil, err
+	}
+	d := s.counts[seg.ID].Days[s.today]
+	return [][]any{
+		{"entered today", nil, int64(d.Entered), nil}, {"left today", nil, int64(d.Left), nil},
+		fact("live since", string(calendar.AppendTimestamp(nil, seg.LiveSince))),
+		fact("history since", string(calendar.AppendTimestamp(nil, max(seg.LiveSince, since)))),
+		fact("lag", calendar.FormatDuration(s.lag)), fact("refresh", calendar.FormatDuration(seg.Refresh)),
+	}, nil
+}
+
+// withTransitions puts a contact's transitions among the rows of its events, the newest first. A transition stands above an event of
+// the same instant, which may have caused it.
+func withTransitions(sch *schema.Schema, events [][]any, h *history.Contact) [][]any {
+	names := map[schema.SegmentID]string{}
+	for i := range sch.Segments {
+		names[sch.Segments[i].ID] = sch.Segments[i].Name
+	}
+	var rows [][]any
+	for _, t := range h.Newest {
+		rows = append(rows, []any{arrow.Timestamp(t.At), t.Verb(), names[t.Segment()], nil})
+	}
+	rows = append(rows, events...)
+	slices.SortStableFunc(rows, func(a, b []any) int { return cmp.Compare(b[0].(arrow.Timestamp), a[0].(arrow.Timestamp)) })
+	if h.More > 0 {
+		rows = append(rows, []any{nil, "more", nil, fmt.Sprintf("%s; LIMIT %d shows all", phrase.Counted(uint64(h.More), "older transition"), h.More+len(h.Newest))})
+	}
+	return rows
+}

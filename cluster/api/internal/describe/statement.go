@@ -1,0 +1,92 @@
+package describe
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/musterdb/muster/cluster/api/audit"
+	"github.com/musterdb/muster/cluster/api/internal/explaincontact"
+	"github.com/musterdb/muster/cluster/api/internal/policy"
+	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Sink takes an answer. The record is valid during the call only.
+type Sink interface {
+	Begin(*arrow.Schema) error
+	Record(arrow.Record) error
+}
+
+// Statement is one SHOW, DESCRIBE or EXPLAIN under way, with what it needs of its request.
+type Statement struct {
+	Node *node.Node
+	Base string // empty if the request names none
+	To   Sink
+
+	Schema  func() (*schema.Schema, error)    // the newest of Base
+	Options func(*schema.Schema) bind.Options // reads the clock
+	Bind    explaincontact.Binder
+	Running func(context.Context) []Running // the other statements under way, as far as the caller may see them
+
+	Who    *auth.Principal // nil if the caller did not have to log in
+	Policy func(*schema.Schema) policy.Policy
+	Bases  func(auth.Roles) []*schema.Schema // on which the caller has some roles
+	Audit  func(context.Context, audit.Filter) ([]AuditEntry, error)
+
+	// Clock is the statement's clock in ms. Answer sets it if the statement has one.
+	Clock int64
+}
+
+// Answer carries out the statement.
+func (x *Statement) Answer(ctx context.Context, stmt ast.Stmt) error {
+	switch stmt := stmt.(type) {
+	case *ast.Explain:
+		return x.explain(ctx, stmt)
+	case *ast.ExplainContact:
+		return x.explainContact(ctx, stmt)
+	case *ast.Show:
+		return x.show(ctx, stmt)
+	case *ast.ShowAudit:
+		return x.showAudit(ctx, stmt)
+	case *ast.ShowParked:
+		return x.showParked(stmt)
+	case *ast.Describe:
+		return x.describe(ctx, stmt)
+	case *ast.ShowContact:
+		return x.showContact(ctx, stmt)
+	case *ast.ShowHistory:
+		return x.showHistory(ctx, stmt)
+	case *ast.ShowSegmentsOf:
+		return x.showSegmentsOf(ctx, stmt)
+	}
+	return fmt.Errorf("a %T describes nothing", stmt)
+}
+
+// options notes the clock, so that all questions of the statement are asked under one.
+func (x *Statement) options(sch *schema.Schema) bind.Options {
+	opt := x.Options(sch)
+	x.Clock = opt.Clock
+	return opt
+}
+
+// countRows runs a plan that was made here without Bind, if the caller may.
+func (x *Statement) countRows(ctx context.Context, q *plan.Query, sch *schema.Schema) (uint64, error) {
+	if err := x.Policy(sch).Permit(q); err != nil {
+		return 0, err
+	}
+	return x.Node.Count(ctx, q, sch)
+}
+
+// selectRows is countRows for a plan with rows.
+func (x *Statement) selectRows(ctx context.Context, q *plan.Query, sch *schema.Schema, use func(arrow.Record) error) error {
+	if err := x.Policy(sch).Permit(q); err != nil {
+		return err
+	}
+	return x.Node.Select(ctx, q, sch, use)
+}

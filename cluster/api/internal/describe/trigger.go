@@ -1,0 +1,118 @@
+package describe
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live/trigger"
+	"github.com/musterdb/muster/cluster/webhook"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// TriggerNames returns the names of a base's triggers.
+func TriggerNames(c *catalog.Catalog, sch *schema.Schema) (names []string) {
+	for _, t := range c.Triggers(sch.Base) {
+		names = append(names, t.Name)
+	}
+	return names
+}
+
+// FindTrigger returns the trigger that a statement names.
+func FindTrigger(c *catalog.Catalog, sch *schema.Schema, n ast.Ident) (*catalog.Trigger, error) {
+	if t := c.Trigger(sch.Base, n.Name); t != nil {
+		return t, nil
+	}
+	err := phrase.Unknown(n.At, "trigger", n.Name, TriggerNames(c, sch))
+	err.Hint = cmp.Or(err.Hint, "SHOW TRIGGERS lists those there are")
+	return nil, err
+}
+
+func (x *Statement) showTriggers(ctx context.Context, sch *schema.Schema) error {
+	status, err := x.Node.TriggerStatus(ctx, sch)
+	if err != nil {
+		return err
+	}
+	liveLag, _ := x.Node.LiveLag(ctx, sch) // a group without a leader shows as the triggers' last error
+	var rows [][]any
+	clock := x.Node.Clock(sch)
+	for _, t := range x.Node.Catalog().Triggers(sch.Base) {
+		if x.Policy(sch).Mask.CheckTrigger(&t.TriggerDefinition) != nil {
+			continue
+		}
+		st, lag := status[t.ID], liveLag
+		if st.Oldest != 0 {
+			lag = max(lag, time.Duration(clock-st.Oldest)*time.Millisecond)
+		}
+		var errorAt any
+		if st.Error != "" {
+			errorAt = arrow.Timestamp(st.ErrorAt.UnixMilli())
+		}
+		rows = append(rows, []any{
+			t.Name, t.SegmentName(sch), triggerState(t, st), int64(st.Delivered), int64(len(t.Parked)), float64(lag.Milliseconds()) / 1000,
+			orNil(cmp.Or(t.Reason, st.Error)), errorAt, int64(t.Skipped), triggerSends(t), webhook.Origin(t.URL), triggerOptions(t), t.Position,
+		})
+	}
+	return x.table([]column{
+		{"trigger", textColumn}, {"segment", textColumn}, {"state", textColumn}, {"delivered", intColumn}, {"parked", intColumn}, {"lag_seconds", floatColumn},
+		{"last_error", textColumn}, {"error_at", timeColumn}, {"skipped", intColumn},
+		{"sends", textColumn}, {"receiver", textColumn}, {"options", textColumn}, {"position", textColumn},
+	}, rows...)
+}
+
+func triggerState(t *catalog.Trigger, st trigger.Status) string {
+	switch {
+	case t.Paused:
+		return "paused"
+	case st.Failing:
+		return "retrying"
+	}
+	return "active"
+}
+
+func triggerSends(t *catalog.Trigger) string {
+	if t.Entered && t.Left {
+		return "both"
+	}
+	return trigger.Direction(t.Entered)
+}
+
+// triggerOptions leaves out the secret.
+func triggerOptions(t *catalog.Trigger) string {
+	text := fmt.Sprintf("batch = %d, retry = %s", t.Batch, calendar.FormatDuration(t.Retry))
+	if len(t.Fields) == 0 {
+		return text
+	}
+	fields := make([]string, len(t.Fields))
+	for i, name := range t.Fields {
+		fields[i] = phrase.Name(name)
+	}
+	return "fields = (" + strings.Join(fields, ", ") + "), " + text
+}
+
+func (x *Statement) showParked(stmt *ast.ShowParked) error {
+	sch, err := x.Schema()
+	if err != nil {
+		return err
+	}
+	t, err := FindTrigger(x.Node.Catalog(), sch, stmt.Trigger)
+	if err == nil {
+		err = x.Policy(sch).Mask.CheckTrigger(&t.TriggerDefinition)
+	}
+	if err != nil {
+		return err
+	}
+	var rows [][]any
+	for _, tr := range t.Parked {
+		rows = append(rows, []any{tr.Contact, trigger.Direction(tr.Entered), arrow.Timestamp(tr.At), tr.Error, tr.Key})
+	}
+	return x.table([]column{{"contact", textColumn}, {"transition", textColumn}, {"at", timeColumn}, {"error", textColumn}, {"key", textColumn}}, rows...)
+}

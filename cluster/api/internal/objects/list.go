@@ -1,0 +1,186 @@
+package objects
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// filling are the lists that this process fills. One that is being built and is not among them is what a request
+// left that could not clean up.
+type filling struct {
+	mu  sync.Mutex
+	all map[tableKey]bool
+}
+
+type tableKey struct {
+	base schema.BaseID
+	id   schema.TableID
+}
+
+func (f *filling) set(k tableKey, on bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.all == nil {
+		f.all = map[tableKey]bool{}
+	}
+	if f.all[k] = on; !on {
+		delete(f.all, k)
+	}
+}
+
+func (f *filling) has(k tableKey) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.all[k]
+}
+
+// ListResult is what became of a list.
+type ListResult struct {
+	List     string `json:"list"`
+	Replaced bool   `json:"replaced,omitempty"`
+	Values   uint64 `json:"values"`
+	Rejected int64  `json:"rejected,omitempty"` // rows without a value
+	// Header is what of the first line was taken for the name of the column, unless that is value. It is not in the list.
+	Header string `json:"header,omitempty"`
+}
+
+// String says it in words.
+func (r ListResult) String() string {
+	how := "created"
+	if r.Replaced {
+		how = "replaced"
+	}
+	return "list " + r.List + " " + how + " with " + counted(r.Values, "value")
+}
+
+// CreateList carries out CREATE LIST with values. With a file it is the client's, which sends the rows.
+func (k *Keeper) CreateList(ctx context.Context, b Base, stmt *ast.CreateList) (ListResult, error) {
+	if stmt.File != nil {
+		return ListResult{}, diag.New(diag.Invalid, stmt.File.At, "the server reads no files").
+			WithHint("run the statement through the client, which reads the file and sends its values: muster query -c \"CREATE LIST …\"")
+	}
+	return k.FillList(ctx, b, stmt, func(put func([]string) error) error {
+		values, err := write.ListValues(stmt.Values, bind.Options{Params: b.Params})
+		if err != nil {
+			return err
+		}
+		return put(values)
+	})
+}
+
+// FillList makes a list: fill hands over its values with put, in as many calls as it likes. All of them are in it or,
+// after an error, there is no list.
+func (k *Keeper) FillList(ctx context.Context, b Base, stmt *ast.CreateList, fill func(put func([]string) error) error) (ListResult, error) {
+	key, replaced, err := k.beginList(ctx, b, stmt)
+	if err != nil {
+		return ListResult{}, err
+	}
+	defer k.filling.set(key, false)
+	res := ListResult{List: stmt.Name.Name, Replaced: replaced}
+	err = fill(func(values []string) error {
+		done, err := k.node.ChangeRows(ctx, key.base, key.id, rowsOf(values, false))
+		res.Values += done.Created
+		return err
+	})
+	if err == nil {
+		err = ctx.Err()
+	}
+	if err == nil {
+		// The outcome is waited for: cancelled on its way it could take effect when nobody cleans up any more.
+		_, err = k.node.PublishTable(context.WithoutCancel(ctx), key.base, key.id, stmt.Replace)
+	}
+	if err != nil {
+		return ListResult{}, k.abandon(ctx, key, err)
+	}
+	return res, nil
+}
+
+func rowsOf(values []string, remove bool) *tables.Change {
+	ch := &tables.Change{Delete: remove, Rows: make([]tables.Row, len(values))}
+	for i, v := range values {
+		ch.Rows[i].Key = v
+	}
+	return ch
+}
+
+// beginList makes the list that is to be filled.
+func (k *Keeper) beginList(ctx context.Context, b Base, stmt *ast.CreateList) (key tableKey, replaced bool, err error) {
+	if err := k.dropLeftover(ctx, b, stmt.Name); err != nil {
+		return key, false, err
+	}
+	_, err = k.change(context.WithoutCancel(ctx), b, func(now *schema.Schema, opt bind.Options) (*schema.Schema, error) {
+		t, err := write.CreateList(stmt, now, opt)
+		if err != nil {
+			return nil, err
+		}
+		_, replaced = now.Table(stmt.Name.Name, true)
+		k.filling.set(key, false) // of an attempt under an older schema
+		key = tableKey{now.Base, t.ID}
+		k.filling.set(key, true)
+		return withTable(now, t), nil
+	})
+	if err != nil {
+		k.filling.set(key, false)
+	}
+	return key, replaced, err
+}
+
+// dropLeftover drops what an earlier statement left of a list of that name. One that is being filled by a statement
+// that runs is a conflict.
+func (k *Keeper) dropLeftover(ctx context.Context, b Base, name ast.Ident) error {
+	sch, err := k.node.Schema(b.Name)
+	if err != nil {
+		return err
+	}
+	for i := range sch.Tables {
+		t := &sch.Tables[i]
+		if !t.Building || t.Name != name.Name {
+			continue
+		}
+		if k.filling.has(tableKey{sch.Base, t.ID}) {
+			return diag.New(diag.Conflict, name.At, "the list %s is being filled by another statement", phrase.Name(name.Name)).
+				WithHint("let it finish, or end it: SHOW QUERIES, KILL")
+		}
+		if err := k.node.DropBuildingTable(ctx, sch.Base, t.ID); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// cleanUpWithin is how long what is left of a list that could not be filled may take to drop.
+const cleanUpWithin = 10 * time.Second
+
+// abandon drops the list. What cannot be dropped now is dropped by the next CREATE of its name, or the next start.
+func (k *Keeper) abandon(ctx context.Context, key tableKey, err error) error {
+	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), cleanUpWithin)
+	defer stop()
+	_ = k.node.DropBuildingTable(ctx, key.base, key.id) // the cause is what is told
+	return err
+}
+
+// AlterList carries out ALTER LIST and returns how many values the list has then.
+func (k *Keeper) AlterList(ctx context.Context, b Base, stmt *ast.AlterList) (tables.Done, int, error) {
+	sch, opt, err := k.schema(b)
+	if err != nil {
+		return tables.Done{}, 0, err
+	}
+	p, err := write.AlterList(stmt, sch, opt)
+	if err != nil {
+		return tables.Done{}, 0, err
+	}
+	done, err := k.node.ChangeRows(ctx, sch.Base, p.Table.ID, rowsOf(p.Values, !p.Add))
+	if err != nil {
+		return done, 0, err
+	}
+	return done, k.node.Tables(sch).Table(p.Table.ID).Len(), nil
+}

@@ -1,0 +1,159 @@
+// Package contactsets owns the compiled conditions from which a node tells the segments of single contacts. They stay compiled until
+// the schema changes, or a list or look-up that they use. engine/living evaluates them, with one reading of the contact's events.
+//
+// What it cannot tell exactly it leaves open, and the caller asks a statement instead (cluster/api/internal/describe). That is so of conditions
+// that need other contacts, unless the caller accepts boundaries that were found earlier. The package knows one shard at a time, and
+// neither roles nor transitions.
+package contactsets
+
+import (
+	"context"
+	"errors"
+
+	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/engine/eval"
+	"github.com/musterdb/muster/engine/living"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Set is a set of contacts that has a name: a segment, or a part of a waterfall.
+type Set struct {
+	Segment *schema.Segment
+	Part    *schema.Part // nil of a segment
+}
+
+// Sets returns those of a schema, in the order in which the segments were made.
+func Sets(sch *schema.Schema) []Set {
+	sets := make([]Set, 0, len(sch.Segments))
+	for i := range sch.Segments {
+		seg := &sch.Segments[i]
+		for k := range seg.Parts {
+			sets = append(sets, Set{seg, &seg.Parts[k]})
+		}
+		if !seg.Waterfall() && !seg.Building {
+			sets = append(sets, Set{Segment: seg})
+		}
+	}
+	return sets
+}
+
+// Condition returns IN SEGMENT with the set's name.
+func (s Set) Condition() ast.Expr {
+	name := ast.SegmentName{Name: ast.Ident{Name: s.Segment.Name, Quoted: true}}
+	if s.Part != nil {
+		name.Part = &ast.Ident{Name: s.Part.Name, Quoted: true}
+	}
+	return &ast.InSegment{Names: []ast.SegmentName{name}}
+}
+
+// Contact is what is known of the sets of one contact. It travels between nodes.
+type Contact struct {
+	Found bool
+	In    []Member // ascending by Set
+}
+
+// Member says that a contact is in a set, or may be.
+type Member struct {
+	Set   int32 // its place among Sets
+	Open  bool  // its condition is yet to be asked
+	Since int64 // ms: when the contact was added to a static segment or entered a live one; 0 if that is not known
+}
+
+// Lookup tells the sets of contacts under one clock. It is used by one goroutine.
+type Lookup struct {
+	schema *schema.Schema
+	sets   []Set
+	rules  *living.Lookup // nil if all conditions are open
+	before []scalar.Tri   // by set: unknown where it is open whatever the rules say, else false
+	truths []scalar.Tri   // scratch
+}
+
+// Undecided returns a lookup that tells only the static segments.
+func Undecided(sch *schema.Schema) *Lookup {
+	l := &Lookup{schema: sch, sets: Sets(sch)}
+	for range l.sets {
+		l.before = append(l.before, scalar.Unknown)
+	}
+	return l
+}
+
+var errLong = errors.New("the contact has too many events to be read under the latch")
+
+// Contact returns the sets of a contact, without the instants of live segments. A long history is read through a pin, which
+// costs writers a copy of what they change meanwhile, and keeps none of them waiting.
+func (l *Lookup) Contact(ctx context.Context, shard *engine.Shard, id []byte) (c Contact, err error) {
+	err = shard.Read(func(view *storage.View) error {
+		row, found := view.Lookup(id)
+		switch {
+		case !found:
+			return nil
+		case l.rules != nil && l.rules.Events(view, row) > living.ShortHistory:
+			return errLong
+		}
+		c, err = l.read(ctx, view, row)
+		return err
+	})
+	if !errors.Is(err, errLong) {
+		return c, err
+	}
+	pin, err := shard.Pin()
+	if err != nil {
+		return c, err
+	}
+	defer pin.Release()
+	if row, found := pin.View().Lookup(id); found {
+		return l.read(ctx, pin.View(), row)
+	}
+	return c, nil
+}
+
+func (l *Lookup) read(ctx context.Context, view *storage.View, row uint32) (Contact, error) {
+	if err := eval.CheckShown(l.schema, view.Schema()); err != nil {
+		return Contact{}, err
+	}
+	l.truths = append(l.truths[:0], l.before...)
+	if l.rules != nil {
+		err := l.rules.Ask(ctx, view, row, func(id schema.SegmentID, t scalar.Tri) {
+			if l.before[id] != scalar.Unknown {
+				l.truths[id] = t
+			}
+		})
+		if err != nil {
+			return Contact{}, err
+		}
+	}
+	return l.members(func(attr schema.AttrID) (int64, bool) { return view.Joined(attr, row) }, l.truths), nil
+}
+
+// Stored returns the sets of a contact that was read whole, with all conditions open.
+func Stored(sch *schema.Schema, c *eval.Contact) Contact {
+	added := make(map[schema.AttrID]int64, len(c.Lists))
+	for _, l := range c.Lists {
+		added[l.ID] = l.Value.I
+	}
+	l := Undecided(sch)
+	return l.members(func(attr schema.AttrID) (int64, bool) {
+		at, ok := added[attr]
+		return at, ok
+	}, l.before)
+}
+
+func (l *Lookup) members(added func(schema.AttrID) (int64, bool), truths []scalar.Tri) Contact {
+	c := Contact{Found: true}
+	for i, s := range l.sets {
+		if s.Segment.Static() {
+			if at, ok := added(s.Segment.Attr); ok {
+				c.In = append(c.In, Member{Set: int32(i), Since: at})
+			}
+		} else if truths[i] != scalar.False {
+			c.In = append(c.In, Member{Set: int32(i), Open: truths[i] == scalar.Unknown})
+		}
+	}
+	return c
+}
+
+// Sets returns those of the lookup's schema.
+func (l *Lookup) Sets() []Set { return l.sets }

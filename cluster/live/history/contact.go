@@ -1,0 +1,91 @@
+package history
+
+import (
+	"context"
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/live/feed"
+	"github.com/musterdb/muster/engine/transition"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Transition is a move of a contact with its instant.
+type Transition struct {
+	transition.Move
+	At int64 // ms
+}
+
+// Verb returns "entered" or "left".
+func (t Transition) Verb() string {
+	if t.Entered() {
+		return "entered"
+	}
+	return "left"
+}
+
+// Contact is the transitions that are kept of one contact.
+type Contact struct {
+	Newest []Transition                    // the newest first
+	More   int                             // older ones that Newest leaves out
+	Last   map[schema.SegmentID]Transition // of each segment that has one
+	// CompleteSince is the instant from which on none was dropped.
+	CompleteSince int64
+}
+
+// Contact returns the transitions of one contact in the segments that are live now, and lists at most limit of them. Those of a
+// deleted contact with the same id are not its own.
+func (s Shard) Contact(ctx context.Context, sch *schema.Schema, id string, limit int) (c Contact, err error) {
+	from := int64(math.MaxInt64)
+	for i := range sch.Segments {
+		if seg := &sch.Segments[i]; seg.Live() {
+			from = min(from, seg.LiveSince)
+		}
+	}
+	var liveSince map[schema.SegmentID]int64 // many contacts have no record
+	for range attempts {
+		c = Contact{Last: map[schema.SegmentID]Transition{}}
+		err = s.Feed.RecordsOf(ctx, []byte(id), from, func(record *feed.Record) {
+			if liveSince == nil {
+				liveSince = liveSinceOf(sch)
+			}
+			c.add(record, liveSince, limit)
+		})
+		if !errors.Is(err, feed.ErrExpired) {
+			break
+		}
+	}
+	slices.Reverse(c.Newest)
+	c.CompleteSince = s.Feed.CompleteSince()
+	return c, err
+}
+
+func liveSinceOf(sch *schema.Schema) map[schema.SegmentID]int64 {
+	all := make(map[schema.SegmentID]int64, len(sch.Segments))
+	for i := range sch.Segments {
+		if seg := &sch.Segments[i]; seg.Live() {
+			all[seg.ID] = seg.LiveSince
+		}
+	}
+	return all
+}
+
+// add takes a record, while Newest is still in the feed's order.
+func (c *Contact) add(record *feed.Record, liveSince map[schema.SegmentID]int64, limit int) {
+	if record.Deleted {
+		c.Newest, c.More = nil, 0
+		clear(c.Last)
+		return
+	}
+	for _, m := range record.Moves {
+		if since, live := liveSince[m.Segment()]; !live || record.Stamp < since {
+			continue
+		}
+		t := Transition{m, record.Stamp}
+		c.Last[m.Segment()] = t
+		if c.Newest = append(c.Newest, t); len(c.Newest) > limit {
+			c.Newest, c.More = c.Newest[1:], c.More+1
+		}
+	}
+}

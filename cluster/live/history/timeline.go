@@ -1,0 +1,124 @@
+package history
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/live/feed"
+	"github.com/musterdb/muster/engine/transition"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// timeline is what a feed says of one segment from an instant on, in the feed's order. It has rows and no ids, so an erasure
+// leaves nothing in it to remove.
+type timeline struct {
+	entries []entry
+	loaded  bool
+	since   int64  // ms
+	next    uint64 // the number at which reading goes on
+	settled int    // the entries behind it are deletions without a number, which a reader from next gives again
+}
+
+type entry struct {
+	stamp int64
+	row   uint32
+	kind  entryKind
+}
+
+const entryBytes = 16
+
+type entryKind uint8
+
+const (
+	entered entryKind = iota
+	left
+	deleted // the earlier entries of the row are not those of whoever has it next
+)
+
+// update makes the timeline reach from an instant to the end of the feed. It fails with feed.ErrExpired if the feed does not
+// reach back that far, even where the timeline does: an answer must not depend on what was asked before.
+func (t *timeline) update(ctx context.Context, f *feed.Feed, segment schema.SegmentID, from int64) error {
+	for f.CompleteSince() <= from {
+		first, resumed := f.First(), t.loaded
+		err := t.readOn(ctx, f, segment, from)
+		switch {
+		case err == nil && f.CompleteSince() <= from:
+			return nil
+		case err != nil && (!errors.Is(err, feed.ErrExpired) || !resumed && first == f.First()):
+			return err
+		}
+		*t = timeline{}
+	}
+	return feed.ErrExpired
+}
+
+func (t *timeline) readOn(ctx context.Context, f *feed.Feed, segment schema.SegmentID, from int64) (err error) {
+	var r *feed.Reader
+	if t.loaded && t.since <= from {
+		r, err = f.Read(t.next)
+	} else if r, err = f.ReadSince(from); err == nil {
+		*t = timeline{loaded: true, since: from, next: r.Number()}
+	}
+	if err != nil {
+		return err
+	}
+	t.entries = t.entries[:t.settled]
+	return read(ctx, r, f.Next(), func(record *feed.Record) {
+		if kind, ok := kindOf(record, segment); ok {
+			t.entries = append(t.entries, entry{record.Stamp, record.Row, kind})
+		}
+		if n := len(record.Moves); n > 0 {
+			t.next, t.settled = record.Number+uint64(n), len(t.entries)
+		}
+	})
+}
+
+func kindOf(record *feed.Record, segment schema.SegmentID) (entryKind, bool) {
+	if record.Deleted {
+		return deleted, true
+	}
+	i, found := slices.BinarySearch(record.Moves, transition.MoveOf(segment, false))
+	if found {
+		return left, true
+	}
+	return entered, i < len(record.Moves) && record.Moves[i].Segment() == segment
+}
+
+// moved returns the rows of the contacts that have an entry of a kind in a window.
+func (t *timeline) moved(kind entryKind, from, to int64) (rows rowSet) {
+	for _, e := range t.entries {
+		if e.kind == deleted || e.kind == kind && from <= e.stamp && e.stamp <= to {
+			rows.put(e.row, e.kind != deleted)
+		}
+	}
+	return rows
+}
+
+// stayed turns the members of now into those who were members throughout a window and at the instant before it.
+func (t *timeline) stayed(rows rowSet, from, to int64) rowSet {
+	for _, e := range slices.Backward(t.entries) {
+		if e.stamp > to {
+			rows.put(e.row, e.kind == left)
+		}
+	}
+	for _, e := range t.entries {
+		if from <= e.stamp && (e.stamp <= to || e.kind == deleted) {
+			rows.put(e.row, false)
+		}
+	}
+	return rows
+}
+
+// rowSet has a bit for each row, and grows as they are set.
+type rowSet []uint64
+
+func (s *rowSet) put(row uint32, member bool) {
+	word, bit := int(row>>6), uint64(1)<<(row&63)
+	if member {
+		*s = append(*s, make([]uint64, max(0, word+1-len(*s)))...)
+		(*s)[word] |= bit
+	} else if word < len(*s) {
+		(*s)[word] &^= bit
+	}
+}
