@@ -6,10 +6,10 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
-	"github.com/musterdb/muster/engine/eval"
-	"github.com/musterdb/muster/engine/leaf"
-	"github.com/musterdb/muster/engine/order"
-	"github.com/musterdb/muster/engine/rows"
+	"github.com/musterdb/muster/engine/exec/cache"
+	"github.com/musterdb/muster/engine/exec/eval"
+	"github.com/musterdb/muster/engine/exec/order"
+	"github.com/musterdb/muster/engine/exec/rows"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
@@ -20,7 +20,7 @@ import (
 func Count(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema) (total uint64, err error) {
 	a := asked[*eval.Program]{q, sch, eval.CompileKeeping}
 	if common := eval.NewCommon(q, sch); common != nil {
-		a.compile = func(q *plan.Query, sch *schema.Schema, v *storage.View, known eval.Known, leaves *leaf.Set) (*eval.Program, error) {
+		a.compile = func(q *plan.Query, sch *schema.Schema, v *storage.View, known eval.Known, leaves *cache.Set) (*eval.Program, error) {
 			if leaves != nil && common.Keeps() {
 				return eval.CompileKeeping(q, sch, v, known, leaves)
 			}
@@ -99,11 +99,11 @@ type program interface{ MayTakeLong() bool }
 type asked[P program] struct {
 	plan    *plan.Query
 	schema  *schema.Schema
-	compile func(*plan.Query, *schema.Schema, *storage.View, eval.Known, *leaf.Set) (P, error)
+	compile func(*plan.Query, *schema.Schema, *storage.View, eval.Known, *cache.Set) (P, error)
 }
 
 // compiled compiles the plan for a view and calls f with the program, which is valid as long as the view.
-func (a asked[P]) compiled(v *storage.View, known eval.Known, leaves *leaf.Set, f func(P) error) error {
+func (a asked[P]) compiled(v *storage.View, known eval.Known, leaves *cache.Set, f func(P) error) error {
 	p, err := a.compile(a.plan, a.schema, v, known, leaves)
 	if err != nil {
 		return err

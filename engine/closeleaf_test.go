@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/musterdb/muster/engine/leaf"
+	"github.com/musterdb/muster/engine/exec/cache"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
@@ -19,7 +19,7 @@ import (
 func TestCloseUnderKeptStatements(t *testing.T) {
 	var clock atomic.Int64
 	pool := NewTimedPool(1, func() time.Duration { return time.Duration(clock.Add(int64(slice))) })
-	store := leaf.NewStore(slab.New(), 1<<20)
+	store := cache.NewStore(slab.New(), 1<<20)
 	store.Askings = 1
 	city := &plan.Attr{ID: schema.FirstAttrID, T: plan.Of(schema.KindText)}
 	shout := &plan.Call{Fn: plan.FnUpper, Args: []plan.Expr{city}, T: city.T}

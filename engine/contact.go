@@ -3,8 +3,8 @@ package engine
 import (
 	"github.com/apache/arrow/go/v17/arrow"
 
-	"github.com/musterdb/muster/engine/eval"
-	"github.com/musterdb/muster/engine/rows"
+	"github.com/musterdb/muster/engine/exec/eval"
+	"github.com/musterdb/muster/engine/exec/rows"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
 )

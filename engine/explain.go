@@ -3,9 +3,9 @@ package engine
 import (
 	"context"
 
-	"github.com/musterdb/muster/engine/eval"
-	"github.com/musterdb/muster/engine/grouped"
-	"github.com/musterdb/muster/engine/rows"
+	"github.com/musterdb/muster/engine/exec/eval"
+	"github.com/musterdb/muster/engine/exec/groupby"
+	"github.com/musterdb/muster/engine/exec/rows"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -70,14 +70,14 @@ func (s *Shard) Explain(ctx context.Context, q *plan.Query, sch *schema.Schema, 
 type Explained struct {
 	*eval.Explained
 	Rows    *rows.Program    // nil if the statement is grouped
-	Grouped *grouped.Program // nil if it is not
+	Grouped *groupby.Program // nil if it is not
 }
 
 func (p *Pin) explain(q *plan.Query, sch *schema.Schema, clock func() int64) (e *Explained, err error) {
 	e = &Explained{}
 	var condition *eval.Program
 	if q.Grouped {
-		if e.Grouped, err = grouped.Compile(q, sch, p.View(), p.known, nil); err != nil {
+		if e.Grouped, err = groupby.Compile(q, sch, p.View(), p.known, nil); err != nil {
 			return nil, err
 		}
 		condition = e.Grouped.Program

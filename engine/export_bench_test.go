@@ -11,7 +11,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/engine"
-	"github.com/musterdb/muster/engine/answer"
+	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/change"

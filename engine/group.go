@@ -6,9 +6,9 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
-	"github.com/musterdb/muster/engine/answer"
-	"github.com/musterdb/muster/engine/group"
-	"github.com/musterdb/muster/engine/grouped"
+	"github.com/musterdb/muster/engine/exec/aggregate"
+	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/exec/groupby"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -35,7 +35,7 @@ func Groups(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch
 }
 
 // GroupTable is Groups before the answer is made: the groups of many shards in one table, nil if there are no shards.
-func GroupTable(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema) (*group.Table, error) {
+func GroupTable(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema) (*aggregate.Table, error) {
 	t := groupTables{query: q}
 	err := pool.Each(ctx, len(shards), func(ctx context.Context, i int) error {
 		table := t.take()
@@ -53,43 +53,43 @@ func GroupTable(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query,
 
 // Groups hands the shard's groups of a grouped plan to emit, in records of group.Schema. emit must not wait.
 func (s *Shard) Groups(ctx context.Context, q *plan.Query, sch *schema.Schema, emit func(arrow.Record) error) error {
-	a := asked[*grouped.Program]{q, sch, grouped.Compile}
-	return a.answer(ctx, s, func(ctx context.Context, p *grouped.Program) error { return p.Groups(ctx, emit) })
+	a := asked[*groupby.Program]{q, sch, groupby.Compile}
+	return a.answer(ctx, s, func(ctx context.Context, p *groupby.Program) error { return p.Groups(ctx, emit) })
 }
 
 // GroupInto adds the shard's groups of a grouped plan to a table of that plan, which is of no use after an error.
-func (s *Shard) GroupInto(ctx context.Context, q *plan.Query, sch *schema.Schema, t *group.Table) error {
-	a := asked[*grouped.Program]{q, sch, grouped.Compile}
-	return a.answer(ctx, s, func(ctx context.Context, p *grouped.Program) error { return p.GroupInto(ctx, t) })
+func (s *Shard) GroupInto(ctx context.Context, q *plan.Query, sch *schema.Schema, t *aggregate.Table) error {
+	a := asked[*groupby.Program]{q, sch, groupby.Compile}
+	return a.answer(ctx, s, func(ctx context.Context, p *groupby.Program) error { return p.GroupInto(ctx, t) })
 }
 
 // groupTables are the tables that no worker is adding to. There are as many as workers were at it at once.
 type groupTables struct {
 	query *plan.Query
 	mu    sync.Mutex
-	free  []*group.Table
+	free  []*aggregate.Table
 }
 
-func (g *groupTables) take() *group.Table {
+func (g *groupTables) take() *aggregate.Table {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	last := len(g.free) - 1
 	if last < 0 {
-		return group.New(g.query, answer.BudgetOf(g.query))
+		return aggregate.New(g.query, answer.BudgetOf(g.query))
 	}
 	t := g.free[last]
 	g.free = g.free[:last]
 	return t
 }
 
-func (g *groupTables) give(t *group.Table) {
+func (g *groupTables) give(t *aggregate.Table) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.free = append(g.free, t)
 }
 
 // join makes one table of all, nil if there is none.
-func (g *groupTables) join(ctx context.Context, pool *Pool) (*group.Table, error) {
+func (g *groupTables) join(ctx context.Context, pool *Pool) (*aggregate.Table, error) {
 	for n := len(g.free); n > 1; n = len(g.free) {
 		err := pool.Each(ctx, n/2, func(_ context.Context, i int) error { return g.free[i].Join(g.free[n-1-i]) })
 		if err != nil {

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/engine"
-	"github.com/musterdb/muster/engine/leaf"
+	"github.com/musterdb/muster/engine/exec/cache"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -68,7 +68,7 @@ func BenchmarkRepeated(b *testing.B) {
 		events int
 	}{{"cold", false, 0}, {"kept", true, 0}, {"kept/100 events", true, 100}, {"kept/2500 events", true, 2500}} {
 		if mode.leaves {
-			store := leaf.NewStore(slab.New(), 256<<20)
+			store := cache.NewStore(slab.New(), 256<<20)
 			for _, s := range shards {
 				s.Keep(store)
 			}

@@ -6,8 +6,8 @@ import (
 	"io"
 	"sync"
 
-	"github.com/musterdb/muster/engine/eval"
-	"github.com/musterdb/muster/engine/leaf"
+	"github.com/musterdb/muster/engine/exec/cache"
+	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
@@ -27,7 +27,7 @@ type Shard struct {
 	latch  sync.RWMutex
 	st     *storage.Shard
 	closed bool // under the latch
-	leaves *leaf.Set
+	leaves *cache.Set
 
 	observer Observer // of the goroutine that applies
 
@@ -73,7 +73,7 @@ func ReadShard(alloc *slab.Allocator, r io.Reader) (*Shard, error) {
 
 // Keep has the shard keep the answers to conditions that are asked again and again, within the store's budget. It
 // must be called before the shard is asked anything.
-func (s *Shard) Keep(store *leaf.Store) { s.leaves = store.Set() }
+func (s *Shard) Keep(store *cache.Store) { s.leaves = store.Set() }
 
 // SetGroup tells the shard which data group it is in, which spares it the ids of other groups in long lists. It must be called
 // before the shard is asked anything.
@@ -235,7 +235,7 @@ type Pin struct {
 	pin    *storage.Pin
 	lent   bool // a Still's, which releases it
 	known  eval.Known
-	leaves *leaf.Set
+	leaves *cache.Set
 }
 
 // Pin takes a pin, which costs a copy of the headers. It must be released.

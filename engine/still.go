@@ -3,8 +3,8 @@ package engine
 import (
 	"context"
 
-	"github.com/musterdb/muster/engine/answer"
-	"github.com/musterdb/muster/engine/population"
+	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/exec/population"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"

@@ -5,9 +5,9 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
-	"github.com/musterdb/muster/engine/answer"
-	"github.com/musterdb/muster/engine/gather"
-	"github.com/musterdb/muster/engine/rows"
+	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/exec/gather"
+	"github.com/musterdb/muster/engine/exec/rows"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )

@@ -10,7 +10,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/cluster/api/internal/policy"
-	"github.com/musterdb/muster/engine/answer"
+	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/complete"

@@ -10,7 +10,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/memory"
 
 	"github.com/musterdb/muster/cluster/api/internal/describe"
-	"github.com/musterdb/muster/engine/gather"
+	"github.com/musterdb/muster/engine/exec/gather"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"

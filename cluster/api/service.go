@@ -15,7 +15,7 @@ import (
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/engine/leaf"
+	"github.com/musterdb/muster/engine/exec/cache"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lint"
@@ -91,7 +91,7 @@ func (s *Service) Notes() []string { return s.node.Notes() }
 func (s *Service) Metrics() *Metrics { return s.metrics }
 
 // Leaves says what the answers that the node keeps have done and take.
-func (s *Service) Leaves() leaf.Stats { return s.node.Leaves() }
+func (s *Service) Leaves() cache.Stats { return s.node.Leaves() }
 
 // ReservedMemory returns the bytes that statements have reserved on this node.
 func (s *Service) ReservedMemory() int64 { return s.node.ReservedMemory() }

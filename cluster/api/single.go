@@ -11,7 +11,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
-	"github.com/musterdb/muster/engine/rows"
+	"github.com/musterdb/muster/engine/exec/rows"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"

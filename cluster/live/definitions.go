@@ -1,5 +1,5 @@
 // Package live owns the live segments of a shard as a part of its group's state: their Definitions, the commands that bring these
-// and move the clock, and their part of an image. It joins a tracker (engine/living) to a feed (cluster/live/feed). It does not decide
+// and move the clock, and their part of an image. It joins a tracker (engine/incremental) to a feed (cluster/live/feed). It does not decide
 // when a command is proposed (cluster/node).
 //
 // Transitions must be a function of the group's own log, and the catalog is another log. So all that a condition needs of the
@@ -19,7 +19,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
-	"github.com/musterdb/muster/engine/living"
+	"github.com/musterdb/muster/engine/incremental"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/parse"
@@ -33,8 +33,8 @@ type Definitions struct {
 	items    items
 	hash     uint64
 	tables   []*item
-	rules    *living.Rules
-	segments map[uint64]*living.Segment // by their meaning
+	rules    *incremental.Rules
+	segments map[uint64]*incremental.Segment // by their meaning
 	relative []*schema.Segment
 }
 
@@ -134,10 +134,10 @@ func (all items) binder(seg *schema.Segment) func(clock int64) (*plan.Query, err
 var errNoBoundaries = errors.New("its ranks and populations have no boundaries yet")
 
 // define returns a live segment, of which the items are the needs.
-func (all items) define(seg *schema.Segment) (*living.Segment, error) {
+func (all items) define(seg *schema.Segment) (*incremental.Segment, error) {
 	zone, err := bind.Zone(all[key{kind: namesKind}].names)
 	bound, found := all.binder(seg), all[key{boundariesKind, uint32(seg.ID)}]
-	return &living.Segment{ID: seg.ID, Zone: zone, Refresh: max(1, seg.Refresh), Bind: func(clock int64) (plan.Expr, error) {
+	return &incremental.Segment{ID: seg.ID, Zone: zone, Refresh: max(1, seg.Refresh), Bind: func(clock int64) (plan.Expr, error) {
 		q, err := bound(clock)
 		switch {
 		case err != nil:
@@ -187,8 +187,8 @@ func (c *Cache) get(hash uint64, older *Definitions, read func() (items, error))
 	if all.hash() != hash || all[key{kind: namesKind}] == nil {
 		return nil, errors.New("the definitions of live segments are not those that their hash names")
 	}
-	d := &Definitions{items: all, hash: hash, segments: make(map[uint64]*living.Segment, len(all))}
-	var segments []*living.Segment
+	d := &Definitions{items: all, hash: hash, segments: make(map[uint64]*incremental.Segment, len(all))}
+	var segments []*incremental.Segment
 	for _, seg := range all.live() {
 		if all[key{boundariesKind, uint32(seg.ID)}] != nil {
 			d.relative = append(d.relative, seg)
@@ -205,7 +205,7 @@ func (c *Cache) get(hash uint64, older *Definitions, read func() (items, error))
 	for _, t := range sch.Tables {
 		d.tables = append(d.tables, all[key{tableKind, uint32(t.ID)}])
 	}
-	d.rules = living.NewRules(sch, segments, older.orNone().rules)
+	d.rules = incremental.NewRules(sch, segments, older.orNone().rules)
 	if c.all == nil {
 		c.all = map[uint64]weak.Pointer[Definitions]{}
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/replica/command"
-	"github.com/musterdb/muster/engine/boundary"
+	"github.com/musterdb/muster/engine/incremental/boundary"
 	"github.com/musterdb/muster/storage/schema"
 )
 

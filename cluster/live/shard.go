@@ -10,7 +10,7 @@ import (
 	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/engine"
-	"github.com/musterdb/muster/engine/living"
+	"github.com/musterdb/muster/engine/incremental"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage"
@@ -33,11 +33,11 @@ type Shard struct {
 	cfg  Config
 	data *engine.Shard
 
-	mu      sync.Mutex      // held while a command is applied
-	waiting atomic.Bool     // a command waits for mu
-	tracker *living.Tracker // nil without definitions
-	changes uint64          // counts lockToChange
-	staged  []byte          // the pieces so far of an update
+	mu      sync.Mutex           // held while a command is applied
+	waiting atomic.Bool          // a command waits for mu
+	tracker *incremental.Tracker // nil without definitions
+	changes uint64               // counts lockToChange
+	staged  []byte               // the pieces so far of an update
 
 	warming sync.Mutex // held by Warm, which lets mu go in its pauses
 	givenUp int        // its slices in a row
@@ -223,7 +223,7 @@ func (s *Shard) define(to *Definitions, before *storage.View, clock int64) {
 		s.stopTracking()
 		s.Feed().Clear()
 	case s.tracker == nil:
-		s.tracker = living.NewTracker(s.cfg.Alloc, s.data.OwnView(), to.rules, clock, s.Feed())
+		s.tracker = incremental.NewTracker(s.cfg.Alloc, s.data.OwnView(), to.rules, clock, s.Feed())
 		s.data.Observe(s.tracker)
 	default:
 		s.tracker.Redefine(to.rules, before)
@@ -275,7 +275,7 @@ func (s *Shard) Warm(pause func()) bool {
 var ErrNoSegments = diag.New(diag.Conflict, diag.Span{}, "the live segment was dropped or replaced just now").WithHint("ask again")
 
 // Snapshot returns the members of now, and the number of the first transition that they do not include.
-func (s *Shard) Snapshot() (*living.Snapshot, uint64, error) {
+func (s *Shard) Snapshot() (*incremental.Snapshot, uint64, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.tracker == nil {

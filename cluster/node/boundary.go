@@ -4,9 +4,9 @@ import (
 	"context"
 
 	"github.com/musterdb/muster/engine"
-	"github.com/musterdb/muster/engine/answer"
-	"github.com/musterdb/muster/engine/boundary"
-	"github.com/musterdb/muster/engine/population"
+	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/exec/population"
+	"github.com/musterdb/muster/engine/incremental/boundary"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )

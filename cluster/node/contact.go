@@ -7,8 +7,8 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/replica"
-	"github.com/musterdb/muster/engine/eval"
-	"github.com/musterdb/muster/engine/rows"
+	"github.com/musterdb/muster/engine/exec/eval"
+	"github.com/musterdb/muster/engine/exec/rows"
 	"github.com/musterdb/muster/storage/schema"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/musterdb/muster/cluster/live/history"
 	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/engine"
-	"github.com/musterdb/muster/engine/living"
+	"github.com/musterdb/muster/engine/incremental"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -211,7 +211,7 @@ func (n *Node) eachHistory(ctx context.Context, groups []*dataGroup, sch *schema
 }
 
 // memberRows is a history.Snapshot.
-type memberRows struct{ *living.Snapshot }
+type memberRows struct{ *incremental.Snapshot }
 
 // Rows joins the members of all chunks.
 func (s memberRows) Rows(ctx context.Context, segment schema.SegmentID) (rows []uint64, live bool, err error) {

@@ -12,7 +12,7 @@ import (
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/cluster/replica"
-	"github.com/musterdb/muster/engine/living"
+	"github.com/musterdb/muster/engine/incremental"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -34,7 +34,7 @@ func (g *dataGroup) feed(base schema.BaseID) *feed.Feed {
 }
 
 // liveSnapshot returns the members in the group's shard of a base, and the number of the first transition after them.
-func (g *dataGroup) liveSnapshot(base schema.BaseID) (*living.Snapshot, uint64, error) {
+func (g *dataGroup) liveSnapshot(base schema.BaseID) (*incremental.Snapshot, uint64, error) {
 	if s := g.sm.live(base); s != nil {
 		return s.Snapshot()
 	}

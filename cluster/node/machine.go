@@ -13,7 +13,7 @@ import (
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/engine"
-	"github.com/musterdb/muster/engine/leaf"
+	"github.com/musterdb/muster/engine/exec/cache"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -49,7 +49,7 @@ func decodeData(mem *change.Memory, payload []byte) (schema.BaseID, *change.Chan
 type machine struct {
 	group  groupID
 	alloc  *slab.Allocator // of all shards of the node
-	leaves *leaf.Store     // likewise
+	leaves *cache.Store    // likewise
 	mu     sync.RWMutex    // guards the maps; shards have latches of their own
 	shards map[schema.BaseID]*engine.Shard
 	// dropped are the bases that were dropped here, whose ids are never used again: a write that was under
@@ -62,7 +62,7 @@ type machine struct {
 	recent     *recentResults
 }
 
-func newMachine(group groupID, alloc *slab.Allocator, leaves *leaf.Store) *machine {
+func newMachine(group groupID, alloc *slab.Allocator, leaves *cache.Store) *machine {
 	return &machine{group: group, alloc: alloc, leaves: leaves, shards: map[schema.BaseID]*engine.Shard{}, dropped: map[schema.BaseID]bool{}}
 }
 

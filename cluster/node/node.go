@@ -18,7 +18,7 @@ import (
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/engine"
-	"github.com/musterdb/muster/engine/leaf"
+	"github.com/musterdb/muster/engine/exec/cache"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
 )
@@ -77,7 +77,7 @@ type Node struct {
 	meta    *replica.Group
 	data    [schema.Groups]atomic.Pointer[dataGroup]
 	alloc   *slab.Allocator // of all shards: small bases share what they do not fill
-	leaves  *leaf.Store
+	leaves  *cache.Store
 	pool    *engine.Pool
 	upkeep  *upkeep
 	apart   int // tests ask the groups as if a node had so many of them; 0 is all
@@ -159,7 +159,7 @@ func newNode(cfg Config) *Node {
 	}
 	n.running, n.stop = context.WithCancel(context.Background())
 	n.catalog.Catalog, n.machineClock = n.cat, cfg.Clock
-	n.leaves = leaf.NewStore(n.alloc, cfg.Leaves)
+	n.leaves = cache.NewStore(n.alloc, cfg.Leaves)
 	n.delivery = newDelivery(n)
 	return n
 }

@@ -10,8 +10,8 @@ import (
 
 	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/engine"
-	"github.com/musterdb/muster/engine/population"
-	"github.com/musterdb/muster/engine/wire"
+	"github.com/musterdb/muster/engine/exec/population"
+	"github.com/musterdb/muster/engine/exec/wire"
 )
 
 // remotePart is a share of another node.

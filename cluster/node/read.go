@@ -10,9 +10,9 @@ import (
 	"github.com/musterdb/muster/cluster/admission"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/engine"
-	"github.com/musterdb/muster/engine/answer"
-	"github.com/musterdb/muster/engine/group"
-	"github.com/musterdb/muster/engine/grouped"
+	"github.com/musterdb/muster/engine/exec/aggregate"
+	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/exec/groupby"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
@@ -60,7 +60,7 @@ func (n *Node) Count(ctx context.Context, q *plan.Query, sch *schema.Schema) (ui
 
 // Select hands the rows of a plan to emit, from the calling goroutine. A record is valid during the call.
 func (n *Node) Select(ctx context.Context, q *plan.Query, sch *schema.Schema, emit func(arrow.Record) error) (err error) {
-	if rows := grouped.PerContact(q, sch); rows != nil {
+	if rows := groupby.PerContact(q, sch); rows != nil {
 		begun := false
 		_, err = n.gather(ctx, newTask(ctx, opRanked, rows, sch), func(rec arrow.Record) error {
 			begun = true
@@ -92,7 +92,7 @@ func (n *Node) Select(ctx context.Context, q *plan.Query, sch *schema.Schema, em
 
 // Groups calls use with the states of a grouped plan's totals, for a caller who wants more of them than the answer has. use is
 // called again if the statement begins anew, and must not keep the table.
-func (n *Node) Groups(ctx context.Context, q *plan.Query, sch *schema.Schema, use func(*group.Table) error) error {
+func (n *Node) Groups(ctx context.Context, q *plan.Query, sch *schema.Schema, use func(*aggregate.Table) error) error {
 	t := newTask(ctx, opGroups, q, sch)
 	t.inspect = use
 	_, err := n.gather(ctx, t, nil)

@@ -10,10 +10,10 @@ import (
 	"github.com/musterdb/muster/cluster/admission"
 	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/engine"
-	"github.com/musterdb/muster/engine/group"
-	"github.com/musterdb/muster/engine/population"
+	"github.com/musterdb/muster/engine/exec/aggregate"
+	"github.com/musterdb/muster/engine/exec/population"
+	"github.com/musterdb/muster/engine/exec/wire"
 	"github.com/musterdb/muster/engine/scalar"
-	"github.com/musterdb/muster/engine/wire"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/change"
@@ -52,7 +52,7 @@ type task struct {
 	demand consistency.Demand
 	memory *admission.Reservation // on this node; nil if the task is never refused
 	// inspect, if it is not nil, gets the joined groups in the place of an answer.
-	inspect func(*group.Table) error
+	inspect func(*aggregate.Table) error
 }
 
 // newTask follows the request's consistency, unless something is written with the answer, or the plan needs transitions that
@@ -85,9 +85,9 @@ type part interface {
 
 // partial is what a share answers beside records.
 type partial struct {
-	rows        uint64          // that were counted
-	table       *group.Table    // of a local share; those of others come as records
-	overall     []*scalar.Value // nil if the share has no shard
+	rows        uint64           // that were counted
+	table       *aggregate.Table // of a local share; those of others come as records
+	overall     []*scalar.Value  // nil if the share has no shard
 	explanation *engine.Explanation
 	boundaries  []byte
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/engine"
-	"github.com/musterdb/muster/engine/wire"
+	"github.com/musterdb/muster/engine/exec/wire"
 	"github.com/musterdb/muster/query/diag"
 )
 

@@ -2,7 +2,7 @@ package node
 
 import (
 	"github.com/musterdb/muster/cluster/replica"
-	"github.com/musterdb/muster/engine/transition"
+	"github.com/musterdb/muster/engine/incremental/transition"
 )
 
 // FirstReplicaOf returns this node's replica of the first group of a base, or nil.

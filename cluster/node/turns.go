@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"github.com/musterdb/muster/engine"
-	"github.com/musterdb/muster/engine/eval"
+	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/storage/schema"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/engine"
-	"github.com/musterdb/muster/engine/leaf"
+	"github.com/musterdb/muster/engine/exec/cache"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -144,7 +144,7 @@ func withTotal(parts []Usage) []Usage {
 }
 
 // Leaves says what the answers that the node keeps have done and take.
-func (n *Node) Leaves() leaf.Stats { return n.leaves.Stats() }
+func (n *Node) Leaves() cache.Stats { return n.leaves.Stats() }
 
 // ProcessUsage returns the memory of the whole process: what shards have taken from the system, how much
 // of that nobody uses, and what the system counts as resident, now and at most.

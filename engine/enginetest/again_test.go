@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/engine/enginetest"
-	"github.com/musterdb/muster/engine/leaf"
+	"github.com/musterdb/muster/engine/exec/cache"
 	"github.com/musterdb/muster/engine/oracle"
 	"github.com/musterdb/muster/engine/oracle/script"
 	"github.com/musterdb/muster/storage/schema"
@@ -93,7 +93,7 @@ func TestScriptsAskedAgain(t *testing.T) {
 		t.Fatalf("no scripts (%v)", err)
 	}
 	var mu sync.Mutex
-	var sum leaf.Stats
+	var sum cache.Stats
 	t.Run("files", func(t *testing.T) {
 		for _, file := range files {
 			t.Run(filepath.Base(file), func(t *testing.T) {
@@ -111,7 +111,7 @@ func TestScriptsAskedAgain(t *testing.T) {
 	}
 }
 
-func askAgain(t *testing.T, file string) (sum leaf.Stats) {
+func askAgain(t *testing.T, file string) (sum cache.Stats) {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
@@ -133,7 +133,7 @@ func askAgain(t *testing.T, file string) (sum leaf.Stats) {
 	return sum
 }
 
-func addStats(sum *leaf.Stats, s leaf.Stats) {
+func addStats(sum *cache.Stats, s cache.Stats) {
 	sum.Kept += s.Kept
 	sum.Updated += s.Updated
 	sum.Made += s.Made

@@ -9,15 +9,15 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/engine"
-	"github.com/musterdb/muster/engine/answer"
-	"github.com/musterdb/muster/engine/eval"
-	"github.com/musterdb/muster/engine/group"
-	"github.com/musterdb/muster/engine/grouped"
+	"github.com/musterdb/muster/engine/exec/aggregate"
+	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/exec/eval"
+	"github.com/musterdb/muster/engine/exec/groupby"
+	"github.com/musterdb/muster/engine/exec/population"
+	"github.com/musterdb/muster/engine/exec/rows"
+	"github.com/musterdb/muster/engine/exec/wire"
 	"github.com/musterdb/muster/engine/oracle"
-	"github.com/musterdb/muster/engine/population"
-	"github.com/musterdb/muster/engine/rows"
 	"github.com/musterdb/muster/engine/scalar"
-	"github.com/musterdb/muster/engine/wire"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/parse"
@@ -31,7 +31,7 @@ type reader interface {
 	Count(ctx context.Context, q *plan.Query, sch *schema.Schema) (uint64, error)
 	Select(ctx context.Context, q *plan.Query, sch *schema.Schema, emit func(arrow.Record) error) error
 	Groups(ctx context.Context, q *plan.Query, sch *schema.Schema, emit func(arrow.Record) error) error
-	GroupInto(ctx context.Context, q *plan.Query, sch *schema.Schema, t *group.Table) error
+	GroupInto(ctx context.Context, q *plan.Query, sch *schema.Schema, t *aggregate.Table) error
 }
 
 // Eval answers a statement: its rows, and by two more questions the number of contacts or events and the ids
@@ -163,7 +163,7 @@ func (r *reading) matching(sch *schema.Schema, q *plan.Query) ([]string, error) 
 
 // rows answers a SELECT.
 func (r *reading) rows(sch *schema.Schema, q *plan.Query) ([][]oracle.Cell, error) {
-	if perContact := grouped.PerContact(q, sch); perContact != nil {
+	if perContact := groupby.PerContact(q, sch); perContact != nil {
 		// As a node does, it asks for groups if a sum is too large for a row's cell.
 		out, err := r.rows(sch, perContact)
 		if d, ok := errors.AsType[*diag.Error](err); !ok || d.Code != diag.Overflow {
@@ -201,7 +201,7 @@ func (r *reading) groups(sch *schema.Schema, q *plan.Query, emit func(arrow.Reco
 	m := answer.NewGroupMerger(q, 1, emit)
 	m.Know(r.overall)
 	defer m.Close()
-	table := group.New(q, answer.DefaultBudget)
+	table := aggregate.New(q, answer.DefaultBudget)
 	for i, of := range r.readers {
 		var err error
 		if i%2 == 0 {
@@ -324,7 +324,7 @@ func (p pinned) Select(ctx context.Context, q *plan.Query, sch *schema.Schema, e
 
 // Groups groups.
 func (p pinned) Groups(ctx context.Context, q *plan.Query, sch *schema.Schema, emit func(arrow.Record) error) error {
-	prog, err := grouped.Compile(q, sch, p.pin.View(), p.known, nil)
+	prog, err := groupby.Compile(q, sch, p.pin.View(), p.known, nil)
 	if err != nil {
 		return err
 	}
@@ -332,8 +332,8 @@ func (p pinned) Groups(ctx context.Context, q *plan.Query, sch *schema.Schema, e
 }
 
 // GroupInto adds groups to a table.
-func (p pinned) GroupInto(ctx context.Context, q *plan.Query, sch *schema.Schema, t *group.Table) error {
-	prog, err := grouped.Compile(q, sch, p.pin.View(), p.known, nil)
+func (p pinned) GroupInto(ctx context.Context, q *plan.Query, sch *schema.Schema, t *aggregate.Table) error {
+	prog, err := groupby.Compile(q, sch, p.pin.View(), p.known, nil)
 	if err != nil {
 		return err
 	}

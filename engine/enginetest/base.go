@@ -9,7 +9,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/engine"
-	"github.com/musterdb/muster/engine/leaf"
+	"github.com/musterdb/muster/engine/exec/cache"
 	"github.com/musterdb/muster/engine/oracle"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -34,7 +34,7 @@ type Base struct {
 	Log    [][]Entry // of each shard, if Keep is set
 
 	alloc   *slab.Allocator
-	leaves  *leaf.Store
+	leaves  *cache.Store
 	shards  []*engine.Shard
 	schema  *schema.Schema
 	newest  int64 // the newest stamp, as the coordinator knows it
@@ -54,7 +54,7 @@ func NewAfresh(spread, batch int) *Base { return newBase(spread, batch, 0) }
 
 func newBase(spread, batch int, leaves int64) *Base {
 	b := &Base{Spread: spread, Batch: batch, alloc: slab.New(), pool: engine.NewPool(2), Log: make([][]Entry, spread)}
-	b.leaves = leaf.NewStore(b.alloc, leaves)
+	b.leaves = cache.NewStore(b.alloc, leaves)
 	b.leaves.Askings = 1
 	for group := range spread {
 		s := engine.NewShard(b.alloc)
@@ -297,4 +297,4 @@ func refuse(code diag.Code, format string, args ...any) error {
 var _ oracle.Target = (*Base)(nil)
 
 // Leaves says how the answers that are kept were used.
-func (b *Base) Leaves() leaf.Stats { return b.leaves.Stats() }
+func (b *Base) Leaves() cache.Stats { return b.leaves.Stats() }

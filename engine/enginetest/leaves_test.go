@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/engine/enginetest"
-	"github.com/musterdb/muster/engine/leaf"
+	"github.com/musterdb/muster/engine/exec/cache"
 	"github.com/musterdb/muster/engine/oracle/script"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -17,17 +17,17 @@ import (
 // TestLeavesHold asks the same statements again and again while a base's history is written and the clock moves: with
 // what is kept of earlier askings, and afresh.
 func TestLeavesHold(t *testing.T) {
-	overHistories(t, 60, storm, func(sum leaf.Stats) bool {
+	overHistories(t, 60, storm, func(sum cache.Stats) bool {
 		return sum.Kept > 300 && sum.Updated > 50 && sum.Made > 50 && sum.Evicted > 0
 	})
 }
 
 // overHistories plays random histories, with so many statements each, until the time is up and leaves were used enough.
-func overHistories(t *testing.T, statements int, play func(*scenario) (leaf.Stats, error), enough func(leaf.Stats) bool) {
+func overHistories(t *testing.T, statements int, play func(*scenario) (cache.Stats, error), enough func(cache.Stats) bool) {
 	t.Helper()
 	seed, given := firstSeed(t)
 	t.Logf("seed %d", seed)
-	var sum leaf.Stats
+	var sum cache.Stats
 	for end := time.Now().Add(budget(time.Second)); ; seed++ {
 		for _, sc := range []*scenario{newScenario(seed, statements), newWhole(seed, statements)} {
 			s, err := play(sc)
@@ -48,7 +48,7 @@ func (sc *scenario) counts() []string {
 	return slices.DeleteFunc(slices.Clone(sc.statements), func(text string) bool { return !strings.HasPrefix(text, "COUNT ") })
 }
 
-func storm(sc *scenario) (leaf.Stats, error) {
+func storm(sc *scenario) (cache.Stats, error) {
 	r := rand.New(rand.NewPCG(sc.seed, 0x6c656166))
 	p := &player{sc: sc, oracle: &script.Oracle{}, base: enginetest.New(sc.spread, sc.batch), tally: new(tally)}
 	defer p.base.Close()
@@ -62,12 +62,12 @@ func storm(sc *scenario) (leaf.Stats, error) {
 			continue
 		}
 		if err := p.step(s); err != nil {
-			return leaf.Stats{}, fmt.Errorf("step %d (%s): %w", i, describe(s), err)
+			return cache.Stats{}, fmt.Errorf("step %d (%s): %w", i, describe(s), err)
 		}
 		if i > 0 && r.IntN(calm) == 0 {
 			for range 1 + r.IntN(6) {
 				if err := p.again(r, asked[r.IntN(len(asked))], s.stamp); err != nil {
-					return leaf.Stats{}, fmt.Errorf("after step %d (%s): %w", i, describe(s), err)
+					return cache.Stats{}, fmt.Errorf("after step %d (%s): %w", i, describe(s), err)
 				}
 			}
 		}
@@ -103,13 +103,13 @@ func (p *player) again(r *rand.Rand, text string, clock int64) error {
 // TestFewAsWhole asks many conditions, each of whole chunks first and then, after a few writes, of the few contacts that
 // these touched: whatever a condition is made of, both ways have to say the same.
 func TestFewAsWhole(t *testing.T) {
-	overHistories(t, 250, fewAsWhole, func(sum leaf.Stats) bool { return sum.Updated > 1000 })
+	overHistories(t, 250, fewAsWhole, func(sum cache.Stats) bool { return sum.Updated > 1000 })
 }
 
 // lastWrites are the steps of a history after which all conditions are asked.
 const lastWrites = 24
 
-func fewAsWhole(sc *scenario) (leaf.Stats, error) {
+func fewAsWhole(sc *scenario) (cache.Stats, error) {
 	b := enginetest.New(1, 1)
 	defer b.Close()
 	asked := sc.counts()
@@ -122,7 +122,7 @@ func fewAsWhole(sc *scenario) (leaf.Stats, error) {
 			continue
 		}
 		if err := askAll(b, asked, sc.clock); err != nil {
-			return leaf.Stats{}, fmt.Errorf("after step %d (%s): %w", i, describe(s), err)
+			return cache.Stats{}, fmt.Errorf("after step %d (%s): %w", i, describe(s), err)
 		}
 	}
 	return b.Leaves(), nil

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/musterdb/muster/engine/exact"
+	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )

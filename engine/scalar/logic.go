@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/musterdb/muster/engine/exact"
+	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"

@@ -1,7 +1,7 @@
 package scalar
 
 import (
-	"github.com/musterdb/muster/engine/text"
+	"github.com/musterdb/muster/engine/scalar/text"
 	"github.com/musterdb/muster/query/plan"
 )
 

@@ -6,8 +6,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/musterdb/muster/engine/exact"
-	"github.com/musterdb/muster/engine/text"
+	"github.com/musterdb/muster/engine/scalar/exact"
+	"github.com/musterdb/muster/engine/scalar/text"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"github.com/musterdb/muster/engine/exact"
-	"github.com/musterdb/muster/engine/text"
+	"github.com/musterdb/muster/engine/scalar/exact"
+	"github.com/musterdb/muster/engine/scalar/text"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/text/currency"
 
-	"github.com/musterdb/muster/engine/exact"
+	"github.com/musterdb/muster/engine/scalar/exact"
 )
 
 // Mark is a set of decimal marks.

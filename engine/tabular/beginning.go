@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/musterdb/muster/engine/rowtext"
+	"github.com/musterdb/muster/engine/tabular/rowtext"
 )
 
 // sample is a row of the beginning of a file.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/musterdb/muster/engine/rowtext"
+	"github.com/musterdb/muster/engine/tabular/rowtext"
 	"github.com/musterdb/muster/storage/schema"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"github.com/musterdb/muster/engine/rowtext"
+	"github.com/musterdb/muster/engine/tabular/rowtext"
 	"github.com/musterdb/muster/storage/schema"
 )
 

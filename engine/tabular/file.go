@@ -12,7 +12,7 @@ import (
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
 
-	"github.com/musterdb/muster/engine/rowtext"
+	"github.com/musterdb/muster/engine/tabular/rowtext"
 )
 
 // File is a file being written. It appears under its name only when Commit has written all of it; until

@@ -18,8 +18,8 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/musterdb/muster/engine/reserve"
-	"github.com/musterdb/muster/engine/rowtext"
 	"github.com/musterdb/muster/engine/tabular/guard"
+	"github.com/musterdb/muster/engine/tabular/rowtext"
 	"github.com/musterdb/muster/engine/tabular/workbook"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/musterdb/muster/engine/rowtext"
+	"github.com/musterdb/muster/engine/tabular/rowtext"
 )
 
 // A table has lines that are none of its rows: blank ones, comments, totals, its header once more, and notes below it. What might

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/musterdb/muster/engine/rowtext"
+	"github.com/musterdb/muster/engine/tabular/rowtext"
 )
 
 // Spreadsheets are told that 00501 is a text by an apostrophe before it or a formula round it: '00501 and ="00501". The

@@ -6,8 +6,8 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
-	"github.com/musterdb/muster/engine/rowtext"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/tabular/rowtext"
 )
 
 // Limits of what is collected before it is written: text, and the rows encoded at once.

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/musterdb/muster/engine/exact"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/typing"
 	"github.com/musterdb/muster/storage/schema"

@@ -15,7 +15,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/engine/answer"
+	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"

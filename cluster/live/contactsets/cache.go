@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/engine/living"
+	"github.com/musterdb/muster/engine/incremental"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -32,9 +32,9 @@ type base struct {
 	newest    atomic.Pointer[compiled]
 
 	mu     sync.Mutex
-	of     *compiled         // that the next two are of
-	ranked []*living.Segment // with boundaries
-	rules  *living.Rules     // of those and the own conditions
+	of     *compiled              // that the next two are of
+	ranked []*incremental.Segment // with boundaries
+	rules  *incremental.Rules     // of those and the own conditions
 }
 
 // Lookup returns the lookup of a question. rows returns the base's tables on this node.
@@ -89,8 +89,8 @@ func (b *base) compiled(ctx context.Context, ask Question, rows func(*schema.Sch
 }
 
 // withBoundaries returns the rules of the own conditions and of those that have boundaries, which it renews where they are too old.
-func (b *base) withBoundaries(ctx context.Context, all *compiled, ask Question) (*living.Rules, error) {
-	var ranked []*living.Segment
+func (b *base) withBoundaries(ctx context.Context, all *compiled, ask Question) (*incremental.Rules, error) {
+	var ranked []*incremental.Segment
 	for place, cond := range all.conditions {
 		if cond == nil || cond.ranked == nil {
 			continue
@@ -113,7 +113,7 @@ func (b *base) withBoundaries(ctx context.Context, all *compiled, ask Question) 
 				segments = append(segments, cond.own)
 			}
 		}
-		b.of, b.ranked, b.rules = all, ranked, living.NewRules(all.schema, segments, nil)
+		b.of, b.ranked, b.rules = all, ranked, incremental.NewRules(all.schema, segments, nil)
 	}
 	return b.rules, nil
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/engine/living"
+	"github.com/musterdb/muster/engine/incremental"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
@@ -35,8 +35,8 @@ type compiled struct {
 	zone       *calendar.Zone
 	versions   []uint64
 	sets       []Set
-	conditions []*condition  // by set; nil of a static segment
-	rules      *living.Rules // of the conditions of one contact; the id of each is the place of its set
+	conditions []*condition       // by set; nil of a static segment
+	rules      *incremental.Rules // of the conditions of one contact; the id of each is the place of its set
 }
 
 // condition is that of one set.
@@ -44,8 +44,8 @@ type condition struct {
 	bind   func(clock int64) (*plan.Query, error) // COUNT with the condition
 	tables []int                                  // that it uses, as places in the schema
 	nodes  int
-	own    *living.Segment // nil unless it depends on the contact alone
-	ranked *ranked         // nil unless it compares with the population
+	own    *incremental.Segment // nil unless it depends on the contact alone
+	ranked *ranked              // nil unless it compares with the population
 }
 
 // compile binds the conditions of a schema. It takes those from an older compilation of the same schema whose tables have not changed.
@@ -56,7 +56,7 @@ func compile(sch *schema.Schema, rows catalog.Tables, clock int64, older *compil
 	}
 	c := &compiled{schema: sch, zone: zone, versions: Versions(sch, rows), sets: Sets(sch)}
 	c.conditions = make([]*condition, len(c.sets))
-	var own []*living.Segment
+	var own []*incremental.Segment
 	room := maxAllNodes
 	for i, set := range c.sets {
 		if set.Segment.Static() {
@@ -71,7 +71,7 @@ func compile(sch *schema.Schema, rows catalog.Tables, clock int64, older *compil
 			own = append(own, c.conditions[i].own)
 		}
 	}
-	c.rules = living.NewRules(sch, own, nil)
+	c.rules = incremental.NewRules(sch, own, nil)
 	return c, nil
 }
 
@@ -115,8 +115,8 @@ func (c *compiled) newCondition(place int, rows catalog.Tables, clock int64, roo
 	return cond
 }
 
-func (c *compiled) segment(place int, bound func(clock int64) (plan.Expr, error)) *living.Segment {
-	return &living.Segment{ID: schema.SegmentID(place), Zone: c.zone, Refresh: living.Exact, Bind: bound}
+func (c *compiled) segment(place int, bound func(clock int64) (plan.Expr, error)) *incremental.Segment {
+	return &incremental.Segment{ID: schema.SegmentID(place), Zone: c.zone, Refresh: incremental.Exact, Bind: bound}
 }
 
 func isHistory(r plan.Relative) bool {
@@ -149,7 +149,7 @@ func (u *usedTables) List(id schema.TableID) bind.ListRows {
 }
 
 // lookup returns one in which the conditions are open that some rules lack, or that use a table of another version than the asker's.
-func (c *compiled) lookup(rules *living.Rules, clock int64, asked []uint64) *Lookup {
+func (c *compiled) lookup(rules *incremental.Rules, clock int64, asked []uint64) *Lookup {
 	l := &Lookup{schema: c.schema, sets: c.sets, rules: new(rules.Lookup(clock)), before: make([]scalar.Tri, len(c.sets))}
 	for i, cond := range c.conditions {
 		if cond != nil && (cond.own == nil && !rules.Has(schema.SegmentID(i)) || !cond.fits(c.versions, asked)) {

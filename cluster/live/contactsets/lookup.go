@@ -1,5 +1,5 @@
 // Package contactsets owns the compiled conditions from which a node tells the segments of single contacts. They stay compiled until
-// the schema changes, or a list or look-up that they use. engine/living evaluates them, with one reading of the contact's events.
+// the schema changes, or a list or look-up that they use. engine/incremental evaluates them, with one reading of the contact's events.
 //
 // What it cannot tell exactly it leaves open, and the caller asks a statement instead (cluster/api/internal/describe). That is so of conditions
 // that need other contacts, unless the caller accepts boundaries that were found earlier. The package knows one shard at a time, and
@@ -11,8 +11,8 @@ import (
 	"errors"
 
 	"github.com/musterdb/muster/engine"
-	"github.com/musterdb/muster/engine/eval"
-	"github.com/musterdb/muster/engine/living"
+	"github.com/musterdb/muster/engine/exec/eval"
+	"github.com/musterdb/muster/engine/incremental"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/storage"
@@ -66,9 +66,9 @@ type Member struct {
 type Lookup struct {
 	schema *schema.Schema
 	sets   []Set
-	rules  *living.Lookup // nil if all conditions are open
-	before []scalar.Tri   // by set: unknown where it is open whatever the rules say, else false
-	truths []scalar.Tri   // scratch
+	rules  *incremental.Lookup // nil if all conditions are open
+	before []scalar.Tri        // by set: unknown where it is open whatever the rules say, else false
+	truths []scalar.Tri        // scratch
 }
 
 // Undecided returns a lookup that tells only the static segments.
@@ -90,7 +90,7 @@ func (l *Lookup) Contact(ctx context.Context, shard *engine.Shard, id []byte) (c
 		switch {
 		case !found:
 			return nil
-		case l.rules != nil && l.rules.Events(view, row) > living.ShortHistory:
+		case l.rules != nil && l.rules.Events(view, row) > incremental.ShortHistory:
 			return errLong
 		}
 		c, err = l.read(ctx, view, row)

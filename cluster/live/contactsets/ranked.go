@@ -5,8 +5,8 @@ import (
 	"errors"
 	"sync/atomic"
 
-	"github.com/musterdb/muster/engine/boundary"
-	"github.com/musterdb/muster/engine/living"
+	"github.com/musterdb/muster/engine/incremental"
+	"github.com/musterdb/muster/engine/incremental/boundary"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
 )
@@ -22,8 +22,8 @@ type ranked struct {
 
 // bounded is a condition with boundaries in the place of its relatives.
 type bounded struct {
-	clock   int64           // under which they were found, ms
-	segment *living.Segment // nil if they are beyond the limits of boundaries
+	clock   int64                // under which they were found, ms
+	segment *incremental.Segment // nil if they are beyond the limits of boundaries
 }
 
 func newRanked() *ranked { return &ranked{finding: newLock()} }
@@ -34,7 +34,7 @@ func (b *bounded) young(clock, age int64) bool {
 }
 
 // boundedAt returns the condition of a set with boundaries that are young enough, nil if it cannot have any.
-func (c *compiled) boundedAt(ctx context.Context, place int, ask Question) (*living.Segment, error) {
+func (c *compiled) boundedAt(ctx context.Context, place int, ask Question) (*incremental.Segment, error) {
 	cond := c.conditions[place]
 	if b := cond.ranked.newest.Load(); b.young(ask.Clock, ask.Refresh) {
 		return b.segment, nil

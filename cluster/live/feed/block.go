@@ -9,7 +9,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"github.com/musterdb/muster/engine/transition"
+	"github.com/musterdb/muster/engine/incremental/transition"
 )
 
 const (

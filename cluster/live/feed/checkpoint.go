@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/replica"
-	"github.com/musterdb/muster/engine/transition"
+	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/section"
 )

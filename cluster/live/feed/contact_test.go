@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/musterdb/muster/engine/transition"
+	"github.com/musterdb/muster/engine/incremental/transition"
 )
 
 // TestRecordsOf holds that the filters hide no record, while blocks are added, and that they spare most blocks.

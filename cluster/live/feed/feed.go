@@ -1,5 +1,5 @@
 // Package feed owns the transitions of one shard: it numbers them 0, 1, 2 …, keeps the newest in files, counts them by day,
-// and gives them to readers. It does not derive them (engine/living) and knows no other shard (cluster/node).
+// and gives them to readers. It does not derive them (engine/incremental) and knows no other shard (cluster/node).
 //
 // A feed is part of its group's state. The group's log makes it durable, so files are synced only before an image. Files
 // hold full blocks alone; the block that is being filled is in memory and in the image. That is why the files do not
@@ -13,7 +13,7 @@ import (
 	"os"
 	"sync"
 
-	"github.com/musterdb/muster/engine/transition"
+	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/calendar"
 )
 

@@ -3,7 +3,7 @@ package feed
 import (
 	"slices"
 
-	"github.com/musterdb/muster/engine/transition"
+	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/storage/schema"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/cluster/live/feed"
-	"github.com/musterdb/muster/engine/transition"
+	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"

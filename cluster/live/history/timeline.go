@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/live/feed"
-	"github.com/musterdb/muster/engine/transition"
+	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/storage/schema"
 )
 

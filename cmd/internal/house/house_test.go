@@ -47,21 +47,21 @@ var floors = [][]string{
 	{"cluster/transport/certs", "cluster/listener", "cluster/admission/yield"},
 	{"engine/enginetest"},
 	{"engine"},
-	{"engine/living"},
-	{"engine/past"},
+	{"engine/incremental"},
+	{"engine/incremental/internal/eventcache"},
 	{"engine/ingest"},
 	{"engine/tabular"},
 	{"engine/tabular/guard", "engine/tabular/workbook"},
-	{"engine/boundary"},
-	{"engine/population", "engine/rows", "engine/grouped"},
-	{"engine/eval", "engine/oracle"},
-	{"engine/vector"},
-	{"engine/answer"},
-	{"engine/group", "engine/order", "engine/leaf", "engine/scan"},
-	{"engine/gather", "engine/rowtext"},
+	{"engine/incremental/boundary"},
+	{"engine/exec/population", "engine/exec/rows", "engine/exec/groupby"},
+	{"engine/exec/eval", "engine/oracle"},
+	{"engine/exec/vector"},
+	{"engine/exec/answer"},
+	{"engine/exec/aggregate", "engine/exec/order", "engine/exec/cache", "engine/internal/scan"},
+	{"engine/exec/gather", "engine/tabular/rowtext"},
 	{"engine/scalar"},
-	{"engine/exact", "engine/digits", "engine/reserve", "engine/sequence", "engine/text", "engine/transition"},
-	{"engine/wire"},
+	{"engine/scalar/exact", "engine/internal/digits", "engine/reserve", "engine/internal/sequence", "engine/scalar/text", "engine/incremental/transition"},
+	{"engine/exec/wire"},
 	{"query/manual"},
 	{"query/write"},
 	{"query/bind", "query/complete", "query/lint", "query/parse"},
@@ -253,7 +253,7 @@ func TestPureFloorsReadNoClock(t *testing.T) {
 	}
 	for _, f := range sources(t) {
 		pure := slices.ContainsFunc(pureFloors, func(d string) bool { return under(f.dir, d) })
-		if !pure || f.test || under(f.dir, "engine/oracle") || f.dir == "engine/eval/evaltest" || f.syntax.Name.Name == "main" {
+		if !pure || f.test || under(f.dir, "engine/oracle") || f.dir == "engine/exec/internal/evaltest" || f.syntax.Name.Name == "main" {
 			continue
 		}
 		if slices.Contains(f.imports(), "math/rand") || slices.Contains(f.imports(), "math/rand/v2") {

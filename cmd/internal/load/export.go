@@ -12,8 +12,8 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/ipc"
 
 	"github.com/musterdb/muster/cluster/client"
-	"github.com/musterdb/muster/engine/rowtext"
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/engine/tabular/rowtext"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"

@@ -11,7 +11,7 @@ import (
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/live/contactsets"
 	"github.com/musterdb/muster/cluster/live/history"
-	"github.com/musterdb/muster/engine/eval"
+	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/musterdb/muster/engine/eval"
+	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/print"
 )

@@ -3,7 +3,7 @@ package describe
 import (
 	"testing"
 
-	"github.com/musterdb/muster/engine/eval"
+	"github.com/musterdb/muster/engine/exec/eval"
 )
 
 // TestPathsHaveNames holds that what is asked of events in order, or was found before, is not called a column.

@@ -11,8 +11,8 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
 
-	"github.com/musterdb/muster/engine/answer"
-	"github.com/musterdb/muster/engine/group"
+	"github.com/musterdb/muster/engine/exec/aggregate"
+	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
@@ -173,8 +173,8 @@ func (p *profiler) byFrequencies(ctx context.Context, col *profiled) error {
 	if err := p.Policy(p.sch).Permit(q); err != nil {
 		return err
 	}
-	var f group.Frequencies
-	err := p.Node.Groups(ctx, q, p.sch, func(t *group.Table) (err error) {
+	var f aggregate.Frequencies
+	err := p.Node.Groups(ctx, q, p.sch, func(t *aggregate.Table) (err error) {
 		f, err = t.Frequencies(0, 0, p.top)
 		return err
 	})

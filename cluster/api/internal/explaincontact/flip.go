@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/musterdb/muster/engine/eval"
+	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"

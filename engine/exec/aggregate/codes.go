@@ -1,0 +1,237 @@
+package aggregate
+
+import (
+	"encoding/binary"
+	"math/bits"
+)
+
+// The loops over codes: small numbers that stand for the values of a group. Slices are indexed by code; mask
+// has a bit for each row that counts, and nil means that all do.
+
+// Code is a stored code. Word is a stored integer.
+type (
+	Code interface{ ~uint8 | ~uint16 }
+	Word interface {
+		~uint8 | ~uint16 | ~uint32 | ~int64
+	}
+)
+
+// CountCodes counts the rows of each code.
+func CountCodes[C Code](n []uint64, codes []C, mask []uint64) {
+	if mask == nil {
+		countAll(n, codes)
+		return
+	}
+	for w, word := range mask {
+		if word == 0 {
+			continue
+		}
+		part := codes[w<<6 : min(w<<6+64, len(codes))]
+		if word == ^uint64(0) {
+			for _, c := range part {
+				n[c]++
+			}
+			continue
+		}
+		for ; word != 0; word &= word - 1 {
+			n[part[bits.TrailingZeros64(word)]]++
+		}
+	}
+}
+
+// countAll keeps four counters of each code, so that runs of one code do not wait for each other.
+func countAll[C Code](n []uint64, codes []C) {
+	small, ok := any(codes).([]uint8)
+	if !ok || len(codes) < 1024 {
+		for _, c := range codes {
+			n[c]++
+		}
+		return
+	}
+	var four [4][256]uint32
+	i := 0
+	for ; i+4 <= len(small); i += 4 {
+		x := small[i : i+4 : i+4]
+		four[0][x[0]]++
+		four[1][x[1]]++
+		four[2][x[2]]++
+		four[3][x[3]]++
+	}
+	for ; i < len(small); i++ {
+		four[0][small[i]]++
+	}
+	for c := range min(256, len(n)) { // codes are below len(n)
+		n[c] += uint64(four[0][c]) + uint64(four[1][c]) + uint64(four[2][c]) + uint64(four[3][c])
+	}
+}
+
+// Summed is the number of some values and their sum, side by side so that adding one touches one line of the cache.
+type Summed struct {
+	N   uint64
+	Sum int64
+}
+
+// SumCodes counts the rows of each code and adds up base + their values. The caller knows that no sum passes
+// 64 bits.
+func SumCodes[C Code, V Word](sums []Summed, codes []C, values []V, base int64, mask []uint64) {
+	values = values[:len(codes)]
+	if mask == nil {
+		for i, c := range codes {
+			s := &sums[c]
+			s.N++
+			s.Sum += base + int64(values[i])
+		}
+		return
+	}
+	for w, word := range mask {
+		for ; word != 0; word &= word - 1 {
+			i := w<<6 + bits.TrailingZeros64(word)
+			s := &sums[codes[i]]
+			s.N++
+			s.Sum += base + int64(values[i])
+		}
+	}
+}
+
+// Sum returns the number of rows and the sum of base + their values. The caller knows that it does not pass 64
+// bits.
+func Sum[V Word](values []V, base int64, mask []uint64) (n uint64, sum int64) {
+	if mask == nil {
+		for _, v := range values {
+			sum += int64(v)
+		}
+		return uint64(len(values)), sum + base*int64(len(values))
+	}
+	for w, word := range mask {
+		n += uint64(bits.OnesCount64(word))
+		for ; word != 0; word &= word - 1 {
+			sum += int64(values[w<<6+bits.TrailingZeros64(word)])
+		}
+	}
+	return n, sum + base*int64(n)
+}
+
+// ExtremeCodes counts the rows of each code and keeps the greatest of best and base + their values if sign is
+// 1, the smallest if it is −1. What best holds of a code without rows does not matter.
+func ExtremeCodes[C Code, V Word](n []uint64, best []int64, sign int, codes []C, values []V, base int64, mask []uint64) {
+	add := func(i int) {
+		c, v := codes[i], base+int64(values[i])
+		if n[c] == 0 || sign > 0 && v > best[c] || sign < 0 && v < best[c] {
+			best[c] = v
+		}
+		n[c]++
+	}
+	if mask == nil {
+		for i := range codes {
+			add(i)
+		}
+		return
+	}
+	for w, word := range mask {
+		for ; word != 0; word &= word - 1 {
+			add(w<<6 + bits.TrailingZeros64(word))
+		}
+	}
+}
+
+// CodesOfBits gives each row a code: bit k of it is the row's bit in masks[k], of which there are at most eight.
+func CodesOfBits(codes []uint8, masks [][]uint64) {
+	for w := range (len(codes) + 63) >> 6 {
+		var m [8]uint64
+		for k, mask := range masks {
+			m[k] = mask[w]
+		}
+		exchangeBytes(&m)
+		var eight [64]uint8
+		for b, x := range m {
+			binary.LittleEndian.PutUint64(eight[8*b:], transposed(x))
+		}
+		copy(codes[w<<6:], eight[:])
+	}
+}
+
+// exchangeBytes exchanges byte i of word k with byte k of word i: first halves of words, then quarters, then bytes.
+func exchangeBytes(m *[8]uint64) {
+	for k := range 4 {
+		t := (m[k]>>32 ^ m[k+4]) & 0x00000000ffffffff
+		m[k+4] ^= t
+		m[k] ^= t << 32
+	}
+	for _, k := range [...]int{0, 1, 4, 5} {
+		t := (m[k]>>16 ^ m[k+2]) & 0x0000ffff0000ffff
+		m[k+2] ^= t
+		m[k] ^= t << 16
+	}
+	for k := 0; k < 8; k += 2 {
+		t := (m[k]>>8 ^ m[k+1]) & 0x00ff00ff00ff00ff
+		m[k+1] ^= t
+		m[k] ^= t << 8
+	}
+}
+
+// transposed exchanges bit k of byte i with bit i of byte k.
+func transposed(x uint64) uint64 {
+	t := (x ^ x>>7) & 0x00aa00aa00aa00aa
+	x ^= t ^ t<<7
+	t = (x ^ x>>14) & 0x0000cccc0000cccc
+	x ^= t ^ t<<14
+	t = (x ^ x>>28) & 0x00000000f0f0f0f0
+	return x ^ t ^ t<<28
+}
+
+// MarkCodes sets bit values[i] of the words of each code: seen from codes[i] · words on.
+func MarkCodes[C Code](seen []uint64, words int, codes []C, values []uint16, mask []uint64) {
+	values = values[:len(codes)]
+	if mask == nil {
+		for i, c := range codes {
+			set(seen, int(c)*words, values[i])
+		}
+		return
+	}
+	for w, word := range mask {
+		for ; word != 0; word &= word - 1 {
+			i := w<<6 + bits.TrailingZeros64(word)
+			set(seen, int(codes[i])*words, values[i])
+		}
+	}
+}
+
+// Mark sets the bits of values.
+func Mark(seen []uint64, values []uint16, mask []uint64) {
+	if mask == nil {
+		for _, v := range values {
+			set(seen, 0, v)
+		}
+		return
+	}
+	for w, word := range mask {
+		for ; word != 0; word &= word - 1 {
+			set(seen, 0, values[w<<6+bits.TrailingZeros64(word)])
+		}
+	}
+}
+
+// set writes only bits that are new: they are few, and rows that follow need not wait for the write.
+func set(seen []uint64, from int, v uint16) {
+	at := from + int(v>>6)
+	if bit := uint64(1) << (v & 63); seen[at]&bit == 0 {
+		seen[at] |= bit
+	}
+}
+
+// CountPairs counts how often each of span values is there with each code: n[codes[i] · span + values[i]].
+func CountPairs[C Code](n []uint64, span int, codes []C, values []uint16, mask []uint64) {
+	values = values[:len(codes)]
+	if mask == nil {
+		for i, c := range codes {
+			n[int(c)*span+int(values[i])]++
+		}
+		return
+	}
+	for w, word := range mask {
+		for ; word != 0; word &= word - 1 {
+			i := w<<6 + bits.TrailingZeros64(word)
+			n[int(codes[i])*span+int(values[i])]++
+		}
+	}
+}

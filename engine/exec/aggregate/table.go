@@ -1,0 +1,260 @@
+package aggregate
+
+import (
+	"reflect"
+
+	"github.com/musterdb/muster/engine/reserve"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Table is the groups of some rows and the states of their totals. Slots are numbered from 0. It is used
+// by one goroutine at a time.
+type Table struct {
+	query   *plan.Query
+	keys    keys
+	tallies []tally
+	budget  int64
+	used    int64
+	lease   reserve.Lease
+	width   int64 // bytes of a slot's states at least
+	index   *Index
+}
+
+// New returns an empty table for a grouped query that may hold so many bytes.
+func New(q *plan.Query, budget int64) *Table {
+	t := &Table{query: q, budget: budget, width: keyBytes}
+	for i := range q.Totals {
+		y := newTally(&q.Totals[i])
+		if m, ok := y.(*median); ok {
+			t.share(m, q.Totals[i].X)
+		}
+		t.tallies = append(t.tallies, y)
+		t.width += y.width()
+	}
+	return t
+}
+
+// share has a median read the values that an earlier one keeps of the same expression, if there is one.
+func (t *Table) share(m *median, x plan.Expr) {
+	for i, y := range t.tallies {
+		if first, ok := y.(*median); ok && reflect.DeepEqual(t.query.Totals[i].X, x) {
+			m.multisets, m.follows = first.multisets, true
+			return
+		}
+	}
+}
+
+// Follows says whether total i is found from what is added to another, so that nothing need be added to it.
+func (t *Table) Follows(i int) bool {
+	m, ok := t.tallies[i].(*median)
+	return ok && m.follows
+}
+
+// ReserveFrom has the table reserve from an account as it grows.
+func (t *Table) ReserveFrom(a reserve.Account) { t.lease.Account = a }
+
+// Len returns the number of groups.
+func (t *Table) Len() int { return t.keys.len() }
+
+func (t *Table) mayAdd(groups int) bool {
+	need := t.used + int64(groups)*t.width
+	return need <= t.budget && t.lease.Cover(need) == nil
+}
+
+// Expect makes room for so many more groups, to save growing step by step.
+func (t *Table) Expect(groups int) {
+	if !t.mayAdd(groups) {
+		return
+	}
+	t.keys.expect(t.Len() + groups)
+}
+
+// Slot returns the slot of the group whose values were appended to key, in the order of Query.Group.
+func (t *Table) Slot(key []byte) (int32, error) {
+	slot, fresh := t.keys.find(key)
+	if !fresh {
+		return slot, nil
+	}
+	for _, y := range t.tallies {
+		y.grow(int(slot) + 1)
+	}
+	t.used += t.width + 2*int64(len(key))
+	return slot, t.check()
+}
+
+// settle has the medians give up piles that take much of the budget, or what is missing of it.
+func (t *Table) settle() {
+	for _, y := range t.tallies {
+		if m, ok := y.(*median); ok && (m.pileBytes > t.budget/4 || m.pileBytes > 0 && t.used > t.budget) {
+			t.used += m.settleAll()
+		}
+	}
+}
+
+func (t *Table) check() error {
+	if t.used > t.budget {
+		t.settle()
+	}
+	if t.used > t.budget {
+		return diag.New(diag.Limit, diag.Span{}, "too many groups: %d of them need more than the statement's %d MiB of memory", t.Len(), t.budget>>20).
+			WithHint("group by something with fewer values, or narrow the condition")
+	}
+	return t.cover()
+}
+
+// cover reserves what the table and its index take.
+func (t *Table) cover() error {
+	if t.index == nil {
+		return t.lease.Cover(t.used)
+	}
+	return t.lease.Cover(t.used + t.index.bytes)
+}
+
+// Rows adds n rows to total i of a slot, which must be a count, or of contacts as ByContact says.
+func (t *Table) Rows(i int, slot int32, n uint64) { t.tallies[i].(*count).n[slot] += n }
+
+// AddSum adds n words that come to a sum to total i of a slot, a sum or avg that is no FLOAT.
+func (t *Table) AddSum(i int, slot int32, n uint64, words int64) {
+	s := t.tallies[i].(*sum)
+	s.n[slot] += n
+	s.whole[slot].AddInt64(words)
+}
+
+// AddWord adds a word to total i of a slot, as AddWords does.
+func (t *Table) AddWord(i int, slot int32, w int64) error {
+	if m, ok := t.tallies[i].(*median); ok {
+		return t.added(i, m.addWord(slot, w, 1))
+	}
+	return t.AddWords(i, []int32{slot}, []int64{w}, []uint32{0})
+}
+
+// AddValues adds a value n times, more than none, to total i of a slot, a median; null counts for nothing.
+func (t *Table) AddValues(i int, slot int32, v scalar.Value, n uint64) error {
+	if v.Null() {
+		return nil
+	}
+	return t.added(i, t.tallies[i].(*median).addTimes(slot, v, n))
+}
+
+// Words says whether a total is a count, a sum, an avg, a min, a max or a median whose values are words: INT or DECIMAL at
+// the scale of the expression's type, BOOL, DATE, TIMESTAMP or DURATION.
+func Words(t *plan.Total) bool {
+	if t.X == nil || t.Fn == plan.TotalDistinct || t.X.Type().Kind == schema.KindText || t.X.Type().Kind == schema.KindFloat {
+		return false
+	}
+	switch y := newTally(t).(type) {
+	case *count, *sum, *wordExtreme:
+		return true
+	case *median:
+		return y.words
+	}
+	return false
+}
+
+// CountsTexts says whether total i is a count of different TEXTs, which takes them by Text and AddCode too.
+func (t *Table) CountsTexts(i int) bool {
+	_, ok := t.tallies[i].(*textSets)
+	return ok
+}
+
+// AddText adds a text to total i of a slot, which is of TEXTs.
+func (t *Table) AddText(i int, slot int32, text []byte) error {
+	grew := int64(0)
+	switch y := t.tallies[i].(type) {
+	case *count:
+		y.n[slot]++
+	case *textSets:
+		grew = y.addText(slot, text)
+	case *extreme:
+		grew = y.addText(slot, text)
+	case *median:
+		grew = y.addText(slot, text)
+	}
+	return t.added(i, grew)
+}
+
+// Text returns the number that total i, a count of different TEXTs, gives a text, for AddCode.
+func (t *Table) Text(i int, text []byte) (int32, error) {
+	code, grew := t.tallies[i].(*textSets).number(text)
+	return code, t.added(i, grew)
+}
+
+// AddCode adds a text to total i of a slot by the number that Text gave it.
+func (t *Table) AddCode(i int, slot, code int32) error {
+	return t.added(i, t.tallies[i].(*textSets).addCode(slot, code))
+}
+
+// added counts the bytes by which total i grew.
+func (t *Table) added(i int, grew int64) error {
+	if grew == 0 {
+		return nil
+	}
+	t.used += grew
+	return t.checkTotal(i)
+}
+
+// Add adds a value to total i of a slot; null counts for nothing, except to count(*), which needs none.
+func (t *Table) Add(i int, slot int32, v scalar.Value) error {
+	y := t.tallies[i]
+	if v.Null() && t.query.Totals[i].Fn != plan.TotalRows {
+		return nil
+	}
+	return t.added(i, y.add(slot, v))
+}
+
+// checkTotal is check after total i has grown.
+func (t *Table) checkTotal(i int) error {
+	t.settle()
+	if t.used <= t.budget {
+		return t.cover()
+	}
+	const message = "%s over too many values: they need more than the statement's %d MiB of memory"
+	switch t.query.Totals[i].Fn {
+	case plan.TotalDistinct:
+		return diag.New(diag.Limit, diag.Span{}, message, "count(DISTINCT …)", t.budget>>20).
+			WithHint("narrow the condition, or count something with fewer values")
+	case plan.TotalMedian:
+		return diag.New(diag.Limit, diag.Span{}, message, "median(…)", t.budget>>20).
+			WithHint("narrow the condition, or round the values, as in median(round(ltv)); POPULATION(median, ltv) of all contacts needs no such memory")
+	}
+	return t.check()
+}
+
+// Seed makes the groups that exist also over nothing: the one of a query without GROUP BY, and each of one that
+// groups by sets alone.
+func (t *Table) Seed() error {
+	if len(t.query.Group) == 0 {
+		_, err := t.Slot(nil)
+		return err
+	}
+	sets, ok := t.query.Group[0].(*plan.InSets)
+	if !ok || len(t.query.Group) > 1 {
+		return nil
+	}
+	for i := range sets.Conds {
+		if _, err := t.Slot(AppendWord(nil, int64(i+1))); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Join adds the groups of another table of the query, which must not be used afterwards.
+func (t *Table) Join(other *Table) error {
+	defer other.lease.Release()
+	for from := range int32(other.Len()) {
+		slot, err := t.Slot(other.keys.key(int(from)))
+		if err != nil {
+			return err
+		}
+		for i, y := range t.tallies {
+			if err := t.added(i, y.join(slot, other.tallies[i], from)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,120 @@
+package answer
+
+import (
+	"cmp"
+
+	"github.com/musterdb/muster/engine/exec/aggregate"
+	"github.com/musterdb/muster/engine/exec/gather"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// groupRow is a group as expressions see it. Values and totals are made when they are asked for.
+type groupRow struct {
+	NoRow
+	table *aggregate.Table
+	slot  int32
+	err   error // the first that one of them gave, which was null then
+}
+
+var _ scalar.GroupRow = (*groupRow)(nil)
+
+// Group returns a value of the group.
+func (r *groupRow) Group(i int) scalar.Value { return r.note(r.table.Value(i, r.slot)) }
+
+// Total returns a total.
+func (r *groupRow) Total(i int) scalar.Value { return r.note(r.table.Total(i, r.slot)) }
+
+func (r *groupRow) note(v scalar.Value, err error) scalar.Value {
+	if err != nil {
+		r.err = cmp.Or(r.err, err)
+		return scalar.Value{}
+	}
+	return v
+}
+
+// groupColumn is a column with a cell for each group: an expression, a term or a total as it is, ranks, or else the slot itself.
+type groupColumn struct {
+	typ     plan.Type
+	expr    *scalar.Expr
+	term    int     // −1: none
+	total   int     // −1: none
+	ranks   []int64 // by slot
+	mayFail bool    // making a cell may overflow
+}
+
+func newGroupColumn(x plan.Expr, env scalar.Env) (c groupColumn, err error) {
+	c = groupColumn{typ: x.Type(), term: -1, total: -1}
+	if !c.typ.Quotient { // which its column rounds
+		switch x := x.(type) {
+		case *plan.GroupRef:
+			c.term = x.Index
+			return c, nil
+		case *plan.TotalRef:
+			c.total, c.mayFail = x.Index, c.typ.Kind == schema.KindFloat || c.typ.Kind == schema.KindDuration
+			return c, nil
+		}
+	}
+	c.expr, err = scalar.Compile(x, env)
+	c.mayFail = true
+	return c, err
+}
+
+// cell returns the cell of a group, of an expression, a term or a total.
+func (c *groupColumn) cell(r *groupRow) (scalar.Value, error) {
+	switch {
+	case c.term >= 0:
+		return r.table.Value(c.term, r.slot)
+	case c.total >= 0:
+		return r.table.Total(c.total, r.slot)
+	}
+	v, err := c.expr.Value(r)
+	if err != nil || r.err != nil {
+		return v, cmp.Or(r.err, err)
+	}
+	return CellOf(v, c.typ)
+}
+
+// add adds the cells of a stride of slots to column k of a batch, and returns how many it took. words is scratch.
+func (c *groupColumn) add(b *gather.Batch, k int, r *groupRow, slots []int32, words *aggregate.Column) (int, error) {
+	if c.term >= 0 && c.typ.Kind == schema.KindText {
+		return b.Texts(k, len(slots), func(i int) ([]byte, bool) { return r.table.ValueText(c.term, slots[i]) }), nil
+	}
+	if c.asWords(r.table, slots, words) {
+		b.Words(k, words.Words, words.Nulls)
+		return len(slots), nil
+	}
+	for i, slot := range slots {
+		r.slot = slot
+		v, err := c.cell(r)
+		if err != nil {
+			return 0, err
+		}
+		if full, err := b.Cell(k, &v); full || err != nil {
+			return i + 1, err
+		}
+	}
+	return len(slots), nil
+}
+
+// asWords sets out to the cells of the slots, if they can be had as words.
+func (c *groupColumn) asWords(t *aggregate.Table, slots []int32, out *aggregate.Column) bool {
+	switch kind := c.typ.Kind; {
+	case c.expr != nil || kind == schema.KindNull || kind == schema.KindFloat || kind == schema.KindText || kind == schema.KindSet:
+		return false
+	case c.term >= 0:
+		return t.ValueWords(c.term, slots, out)
+	case c.total >= 0:
+		return t.TotalWords(c.total, slots, out)
+	}
+	out.Words, out.Nulls = out.Words[:0], out.Nulls[:0]
+	for _, slot := range slots {
+		w := int64(slot)
+		if c.ranks != nil {
+			w = c.ranks[slot]
+		}
+		out.Words = append(out.Words, w)
+	}
+	return true
+}

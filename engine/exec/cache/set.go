@@ -1,0 +1,158 @@
+package cache
+
+import (
+	"sync"
+	"sync/atomic"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Question is what is asked of the contacts of a shard.
+type Question struct {
+	// Key is the same for two questions only if they are the same but for their instants. It has no codes of
+	// dictionaries or rows in it.
+	Key    string
+	Attrs  []schema.AttrID  // attributes that the answer depends on
+	Events []schema.EventID // event types that it depends on
+	// Edges are the instants that divide time for it: an event, or the value of an attribute, matters only by its being
+	// later than an edge or not.
+	Edges []Edge
+}
+
+// Edge is an instant that divides the times of events, or the values of a TIMESTAMP attribute.
+type Edge struct {
+	At     int64            // ms: what is at or before it lies on one side
+	Attr   schema.AttrID    // 0: events
+	Events []schema.EventID // of Attr 0
+}
+
+// Set is the leaves of one shard. A nil Set keeps nothing.
+type Set struct {
+	store *Store
+
+	mu     sync.RWMutex
+	leaves map[string]*Leaf
+	closed bool
+
+	// seen counts how often questions without a leaf were asked, by hash. Others that fall on the same place take it
+	// over, so that only what is asked again within a while gets a leaf. Nil until something was asked: many shards of
+	// small bases never are.
+	seen atomic.Pointer[[places]atomic.Uint64]
+}
+
+const places = 128
+
+// Find returns the leaf of a question, or nil if it has none yet. Every call is one asking.
+func (s *Set) Find(q *Question) *Leaf {
+	if s == nil {
+		return nil
+	}
+	if l := s.Peek(q); l != nil {
+		return l
+	}
+	h := xxh3.HashString(q.Key) &^ 0xff
+	place := &s.counts()[h>>8%places]
+	was := place.Load()
+	if was&^0xff != h {
+		was = h
+	}
+	if was&0xff+1 < uint64(s.store.Askings) {
+		place.Store(was + 1)
+		return nil
+	}
+	place.Store(0)
+	return s.add(q)
+}
+
+// counts returns seen, made if need be.
+func (s *Set) counts() *[places]atomic.Uint64 {
+	if s.seen.Load() == nil {
+		s.seen.CompareAndSwap(nil, new([places]atomic.Uint64))
+	}
+	return s.seen.Load()
+}
+
+// Peek returns the leaf of a question if it has one, and does not count as an asking.
+func (s *Set) Peek(q *Question) *Leaf {
+	if s == nil {
+		return nil
+	}
+	s.mu.RLock()
+	l := s.leaves[q.Key]
+	s.mu.RUnlock()
+	if l != nil && !l.asked.Load() {
+		l.asked.Store(true)
+	}
+	return l
+}
+
+// leafBytes is about what a leaf takes besides its key and its chunks.
+const leafBytes = 400
+
+func (s *Set) add(q *Question) *Leaf {
+	l := &Leaf{set: s, key: q.Key, attrs: q.Attrs, events: q.Events, edges: q.Edges}
+	if !l.take(leafBytes + int64(len(q.Key))) {
+		return nil
+	}
+	s.store.enlist(l)
+	s.mu.Lock()
+	old := s.leaves[q.Key]
+	if old == nil && !s.closed && !l.dead.Load() {
+		s.leaves[q.Key] = l
+		s.mu.Unlock()
+		return l
+	}
+	s.mu.Unlock()
+	s.store.delist(l)
+	l.end()
+	return old
+}
+
+// Count notes how the answers for so many chunks were found, by Source.
+func (s *Set) Count(found [Made + 1]int64) {
+	if s == nil {
+		return
+	}
+	for source, n := range found {
+		if n > 0 {
+			s.store.found[source].Add(n)
+		}
+	}
+}
+
+func (s *Set) remove(l *Leaf) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.leaves[l.key] == l {
+		delete(s.leaves, l.key)
+	}
+}
+
+// Close forgets all leaves and gives their memory back, that of answers which are being read or made when that ends. Who
+// still asks gets nothing kept.
+func (s *Set) Close() {
+	if s == nil {
+		return
+	}
+	s.mu.Lock()
+	s.leaves, s.closed = nil, true
+	s.mu.Unlock()
+	for _, l := range s.store.forget(s) {
+		l.end()
+	}
+}
+
+// Bytes returns what the leaves of the shard take.
+func (s *Set) Bytes() (total int64) {
+	if s == nil {
+		return 0
+	}
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	for _, l := range s.leaves {
+		total += l.fixed.Load() + l.bits.Load()
+	}
+	return total
+}

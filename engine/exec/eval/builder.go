@@ -1,0 +1,74 @@
+package eval
+
+import (
+	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/exec/cache"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Builder is a program whose condition is compiled, and to which engine/exec/rows and engine/exec/groupby add what they ask of the
+// matching rows. All of it is compiled together because it shares slots of the workers' memory: no Worker may be made
+// before Finish.
+type Builder struct {
+	*Program
+	c compiler
+}
+
+// NewBuilder compiles the condition of a statement. Arguments and errors are those of CompileKeeping.
+func NewBuilder(q *plan.Query, sch *schema.Schema, v *storage.View, known Known, leaves *cache.Set) (*Builder, error) {
+	zone, err := calendar.OfBase(q.Zone)
+	if err != nil {
+		return nil, diag.New(diag.Invalid, diag.Span{}, "%v", err)
+	}
+	if err := CheckSchema(q, v.Schema()); err != nil {
+		return nil, err
+	}
+	p := &Program{
+		query: q, schema: sch, view: v, budget: answer.BudgetOf(q),
+		from:   [1]schema.EventID{q.From},
+		env:    scalar.Env{Clock: q.Clock, Zone: zone, Overall: known.Overall()},
+		known:  known,
+		leaves: leaves,
+	}
+	b := &Builder{Program: p, c: compiler{view: v, env: p.env, known: known, keep: newKeeper(leaves, p), again: newSharing(p)}}
+	if err := p.compileWhere(&b.c); err != nil {
+		return nil, answer.Failure(err)
+	}
+	return b, nil
+}
+
+// Finish returns the program. The builder must not be used then.
+func (b *Builder) Finish() *Program {
+	b.memos, b.slow, b.own = b.c.memos, b.c.slow, b.c.own
+	return b.Program
+}
+
+// Condition is a condition beside the statement's own, such as a term of GROUP BY.
+type Condition struct{ root node }
+
+// Eval sets out to the rows of alive of which the condition is true. Both have kernel.Words(s.Len()) words and do not overlap.
+func (c *Condition) Eval(w *Worker, s *Source, alive, out []uint64) error {
+	return c.root.eval(w, s, alive, out)
+}
+
+// Condition compiles x, or NOT x if neg, for the statement's rows.
+func (b *Builder) Condition(x plan.Expr, neg bool) (*Condition, error) {
+	n, err := b.c.condition(x, b.scope(), neg)
+	if err != nil {
+		return nil, err
+	}
+	return &Condition{n}, nil
+}
+
+// Member compiles membership of a static segment, which cannot fail.
+func (b *Builder) Member(x *plan.Member) *Condition {
+	return &Condition{b.c.member(x, b.scope(), false)}
+}
+
+// Column returns what x names, if it is a stored column.
+func (b *Builder) Column(x plan.Expr) (Column, bool) { return b.c.column(x) }

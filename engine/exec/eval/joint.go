@@ -1,0 +1,292 @@
+package eval
+
+import (
+	"math"
+	"math/bits"
+	"slices"
+
+	"github.com/musterdb/muster/engine/internal/sequence"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/tile"
+)
+
+// joint is the events of several selectors of one condition, gathered together: each once, with a bit for every
+// selector that takes it. What asks for the order of events, or holds events against events, is asked of those.
+type joint struct {
+	parts []jointPart
+	types []jointType // in creation order
+	all   bool        // events that no part takes are gathered too, up to the clock
+	ask   asker
+	loose bool        // it is asked of events in no order
+	extra []plan.Expr // whose events the ends of windows and the filters look at
+	need  []need      // asked first
+	quick shortcut    // asked then; may be nil
+	keys  keyTables
+	// inline says that every event is gathered with its key.
+	inline bool
+}
+
+// shortcut answers for most rows of a chunk without gathering their events.
+type shortcut interface {
+	// answer sets in out the rows of some that match, or that do not if neg, and clears in some those that it answered for.
+	answer(w *Worker, s *Source, some, out []uint64, neg bool) error
+}
+
+// need is an event without which the answer for a row is that of a simpler condition.
+type need struct {
+	did   *didNode
+	other node
+}
+
+// jointPart is one selector; its window holds for all contacts, own narrows it.
+type jointPart struct {
+	sel *selector
+	win plan.Window
+	own *ends
+}
+
+// jointType is an event type with the parts that ask for it and the window of them all.
+type jointType struct {
+	event schema.EventID
+	parts []int
+	win   plan.Window
+	keep  int64         // the earliest event of the type that counts
+	key   schema.PropID // whose key is gathered; 0: none
+	keyed bool          // key is settled
+}
+
+// asker answers from the events of one row.
+type asker interface {
+	answer(r *jointRow) (bool, error)
+}
+
+func (j *joint) needs() []plan.Expr {
+	if j == nil {
+		return nil
+	}
+	return j.extra
+}
+
+// add adds a part.
+func (j *joint) add(c *compiler, sel *plan.Selector, filter plan.Expr, win plan.Window) error {
+	own, needs, err := c.ends(win)
+	if err != nil {
+		return err
+	}
+	s, err := c.selector(&plan.Selector{Events: sel.Events, Filter: filter, Keep: sel.Keep})
+	if err != nil {
+		return err
+	}
+	j.parts = append(j.parts, jointPart{s, win, own})
+	j.extra = append(j.extra, needs...)
+	return nil
+}
+
+// index lists the types; events names them if all of their events up to the clock are gathered.
+func (j *joint) index(events []schema.EventID, clock int64) {
+	j.all = events != nil
+	for _, p := range j.parts {
+		events = append(events[:len(events):len(events)], p.sel.events...)
+	}
+	events = slices.Clone(events)
+	slices.Sort(events)
+	for _, e := range slices.Compact(events) {
+		t := jointType{event: e, keep: math.MaxInt64, win: plan.Window{From: math.MaxInt64, To: math.MinInt64}}
+		for i, p := range j.parts {
+			if j.all {
+				t.win.From, t.win.To = min(t.win.From, p.win.From), clock
+			}
+			if slices.Contains(p.sel.events, e) {
+				t.parts = append(t.parts, i)
+				t.win.From, t.win.To = min(t.win.From, p.win.From), max(t.win.To, p.win.To)
+				t.keep = min(t.keep, p.sel.from(e, plan.Window{From: plan.MinTime}))
+			}
+		}
+		t.win.From = max(t.win.From, t.keep)
+		j.types = append(j.types, t)
+	}
+}
+
+// size returns about how many events of a chunk lie in the windows.
+func (j *joint) size(w *Worker, chunk int) (n int) {
+	for _, t := range j.types {
+		if tl := w.view.Tile(t.event, chunk); tl != nil {
+			n += tl.About(t.win.From, t.win.To)
+		}
+	}
+	return n
+}
+
+// jointRows is the events of a joint for the rows of a chunk.
+type jointRows struct {
+	of     *joint
+	blocks []jointBlock
+	start  []uint32 // of each row's events; one more than rows
+	at     []sequence.Event
+
+	rows []uint16 // scratch: of the events as they were found
+	raw  []sequence.Event
+
+	matcher sequence.Matcher
+}
+
+// jointBlock is a block whose events are named first, first+1, …: in order, at equal times.
+type jointBlock struct {
+	first uint32
+	eventBlock
+}
+
+const jointBytes = 2 + 2*24
+
+func (l *jointRows) bytes() int64 { return int64(len(l.at)) * jointBytes }
+
+// row returns the events of a row, in no order.
+func (l *jointRows) row(i int) []sequence.Event { return l.at[l.start[i]:l.start[i+1]] }
+
+// find returns the block and place of an event.
+func (l *jointRows) find(ref uint32) (*eventBlock, int) {
+	lo, hi := 0, len(l.blocks)
+	for hi-lo > 1 {
+		if mid := (lo + hi) / 2; l.blocks[mid].first <= ref {
+			lo = mid
+		} else {
+			hi = mid
+		}
+	}
+	return &l.blocks[lo].eventBlock, int(ref - l.blocks[lo].first)
+}
+
+// gather collects the events of the rows alive, and counts their memory.
+func (j *joint) gather(w *Worker, chunk int, alive []uint64) (*jointRows, error) {
+	l := &jointRows{}
+	mask := new([kernel.RowWords]uint64)
+	copy(mask[:], alive)
+	if err := j.gatherInto(l, w, chunk, mask); err != nil {
+		return nil, err
+	}
+	return l, w.Reserve(l.bytes())
+}
+
+// gatherInto is gather into memory that is used again, and is not counted.
+func (j *joint) gatherInto(l *jointRows, w *Worker, chunk int, mask *[kernel.RowWords]uint64) error {
+	l.of, l.blocks, l.rows, l.raw = j, l.blocks[:0], l.rows[:0], l.raw[:0]
+	n := w.view.ChunkLen(chunk)
+	l.start = append(l.start[:0], make([]uint32, n+1)...)
+	first := uint32(0)
+	for i := range j.types {
+		t := &j.types[i]
+		tl := w.view.Tile(t.event, chunk)
+		if tl == nil {
+			continue
+		}
+		for _, b := range tl.Blocks()[tl.From(t.win.From):] {
+			if b.MinTime() > t.win.To {
+				break
+			}
+			if b.MaxTime() < t.win.From {
+				continue
+			}
+			l.blocks = append(l.blocks, jointBlock{first, eventBlock{t.event, b}})
+			if err := l.block(w, t, b, chunk, first, mask); err != nil {
+				return err
+			}
+			first += uint32(b.Len())
+			if err := w.ctx.Err(); err != nil {
+				return err
+			}
+		}
+	}
+	l.sort()
+	return nil
+}
+
+// block collects the events of a block.
+func (l *jointRows) block(w *Worker, t *jointType, b tile.Block, chunk int, first uint32, mask *[kernel.RowWords]uint64) error {
+	defer w.Release(w.Mark())
+	n := b.Len()
+	taken, wanted := w.Words(n), w.Words(n)
+	clear(taken)
+	if l.of.all {
+		EventsWithin(w, taken, b, t.win)
+	}
+	var of [sequence.MaxSteps][]uint64
+	for k, p := range t.parts {
+		part := &l.of.parts[p]
+		c := cursor{w: w, sel: part.sel, win: part.win, chunk: chunk, event: t.event, block: b}
+		if c.win.From = part.sel.from(t.event, part.win); c.win.From > b.MaxTime() || c.win.To < b.MinTime() {
+			continue
+		}
+		var err error
+		if of[k], err = c.events(); err != nil {
+			return err
+		}
+		kernel.Or(taken, of[k])
+	}
+	kernel.GatherBits(wanted, mask, b.Rows())
+	kernel.And(taken, wanted)
+	l.take(t, b, first, taken, &of)
+	return nil
+}
+
+// take appends events with the bits of the parts that they are of.
+func (l *jointRows) take(t *jointType, b tile.Block, first uint32, taken []uint64, words *[sequence.MaxSteps][]uint64) {
+	rows, at, start, unit := b.Rows(), b.T(), b.Start(), b.Unit()
+	r16, r32 := b.Res()
+	from := len(l.raw)
+	for k, word := range taken {
+		for ; word != 0; word &= word - 1 {
+			i := k<<6 | bits.TrailingZeros64(word)
+			e := sequence.Event{Time: start + int64(at[i])*unit, Ref: first + uint32(i)}
+			switch {
+			case r16 != nil:
+				e.Time += int64(r16[i])
+			case r32 != nil:
+				e.Time += int64(r32[i])
+			}
+			for n, p := range t.parts {
+				if w := words[n]; w != nil {
+					e.Fits |= uint32(w[k]>>(i&63)&1) << p
+				}
+			}
+			l.start[rows[i]]++
+			l.rows = append(l.rows, rows[i])
+			l.raw = append(l.raw, e)
+		}
+	}
+	if t.key != 0 {
+		l.of.keys.add(b, t.key, first, l.raw[from:])
+	}
+}
+
+// sort puts the events in the order of their rows.
+func (l *jointRows) sort() {
+	total := uint32(0)
+	for i, n := range l.start {
+		l.start[i] = total
+		total += n
+	}
+	if cap(l.at) < len(l.raw) {
+		l.at = make([]sequence.Event, len(l.raw)+len(l.raw)/4)
+	}
+	l.at = l.at[:len(l.raw)]
+	for i, r := range l.rows {
+		l.at[l.start[r]] = l.raw[i]
+		l.start[r]++
+	}
+	// Each start is now its row's end, which is the next one's start.
+	copy(l.start[1:], l.start)
+	l.start[0] = 0
+}
+
+// forget drops what aliases the view's memory.
+func (j *jointScratch) forget() {
+	l := &j.rows
+	clear(l.blocks[:cap(l.blocks)])
+	l.of = nil
+	if j.passes != nil {
+		clear(j.passes.firstRefs)
+	}
+	j.row = jointRow{Row: Row{some: j.row.some}, keys: j.row.keys, last: j.row.last}
+}

@@ -1,0 +1,240 @@
+package eval
+
+import (
+	"errors"
+	"math"
+
+	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/engine/internal/sequence"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/kernel"
+)
+
+// jointOf compiles a condition or aggregate that is asked of the events of several selectors; nil if x is none.
+func (c *compiler) jointOf(x plan.Expr) (*joint, error) {
+	j, err := c.joint(x)
+	c.own = c.own || j != nil // it keeps the keys of the shard's texts
+	return j, err
+}
+
+func (c *compiler) joint(x plan.Expr) (*joint, error) {
+	switch x := x.(type) {
+	case *plan.Sequence:
+		return c.sequence(x)
+	case *plan.LastOf:
+		return c.lastOf(x)
+	case *plan.Did:
+		if x.Without != nil {
+			return c.without(x)
+		}
+	case *plan.Agg:
+		if x.Fn == plan.AggShare {
+			return c.share(x)
+		}
+	}
+	return nil, nil
+}
+
+// jointNode evaluates a joint over a chunk: the rows that can match are found by bits, a shortcut answers for most of
+// them, and the events of the others are gathered and asked row by row.
+type jointNode struct {
+	*joint
+	events []eventsOf
+	neg    bool
+}
+
+func (c *compiler) jointNode(x plan.Expr, neg bool) (node, error) {
+	j, err := c.jointOf(x)
+	if err != nil {
+		return nil, err
+	}
+	n := &jointNode{joint: j, neg: neg}
+	n.events, err = c.eventsOf(j.extra)
+	return n, err
+}
+
+func (n *jointNode) cost() int { return 2000 * (1 + len(n.events)) * len(n.parts) }
+
+// jointPiece is the number of events that are gathered at once: more are gathered in several passes. Tests change it.
+var jointPiece = 1 << 20
+
+func (n *jointNode) eval(w *Worker, s *Source, alive, out []uint64) error {
+	defer w.Release(w.Mark())
+	some := w.Words(s.n)
+	copy(some, alive)
+	clear(out)
+	if err := n.narrow(w, s, some, out); err != nil {
+		return err
+	}
+	if n.quick != nil && kernel.Any(some) {
+		if err := n.quick.answer(w, s, some, out, n.neg); err != nil {
+			return err
+		}
+	}
+	if !kernel.Any(some) {
+		return nil
+	}
+	lines, err := w.gatherAll(n.events, s, some)
+	if err != nil {
+		return err
+	}
+	defer w.Free(lines)
+	size := 1 + n.size(w, s.chunk)/jointPiece
+	for piece := range size {
+		if err := n.piece(w, s, some, out, lines, s.n*piece/size, s.n*(piece+1)/size); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// narrow clears the rows that lack an event which is needed, and sets those of them that are an answer anyway.
+func (n *jointNode) narrow(w *Worker, s *Source, some, out []uint64) error {
+	defer w.Release(w.Mark())
+	have, answer := w.Words(s.n), w.Words(s.n)
+	for _, d := range n.need {
+		if !kernel.Any(some) {
+			return nil
+		}
+		if err := d.did.raw(w, s, some, have); err != nil {
+			return err
+		}
+		lack := w.Words(s.n)
+		copy(lack, some)
+		kernel.AndNot(lack, have)
+		kernel.And(some, have)
+		if err := d.other.eval(w, s, lack, answer); err != nil {
+			return err
+		}
+		if n.neg {
+			kernel.AndNot(lack, answer)
+			answer = lack
+		}
+		kernel.Or(out, answer)
+	}
+	return nil
+}
+
+// piece asks the rows from a number to a number.
+func (n *jointNode) piece(w *Worker, s *Source, some, out []uint64, lines []*timeline, from, to int) error {
+	defer w.Release(w.Mark())
+	mask := w.RowBits()
+	copy(mask[:], some)
+	keepRows(mask[:], from, to)
+	if !kernel.Any(mask[:]) {
+		return nil
+	}
+	j := w.joint()
+	defer w.endJoint()
+	l, r := &j.rows, &j.row
+	if err := n.gatherInto(l, w, s.chunk, mask); err != nil {
+		return err
+	}
+	*r = jointRow{Row: Row{w: w, lines: lines, some: r.some}, of: l, keys: r.keys, last: r.last}
+	for i := range scan.RowsOf(mask[:len(some)]) {
+		r.MoveTo(s, i)
+		ok, err := r.ask(l)
+		if err != nil {
+			return err
+		}
+		if ok != n.neg {
+			out[i>>6] |= 1 << (i & 63)
+		}
+		if err := w.Check(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// keepRows clears all bits but those from a number to a number.
+func keepRows(bits []uint64, from, to int) {
+	clear(bits[:from>>6])
+	if from&63 != 0 {
+		bits[from>>6] &^= 1<<(from&63) - 1
+	}
+	if last := to >> 6; last < len(bits) {
+		bits[last] &= 1<<(to&63) - 1
+		clear(bits[last+1:])
+	}
+}
+
+// joint answers a condition from the gathered events.
+func (r *Row) joint(x plan.Expr) (bool, error) {
+	j, err := r.jointRow(x)
+	if err != nil {
+		return false, err
+	}
+	return j.ask(j.of)
+}
+
+func (r *Row) jointRow(x plan.Expr) (*jointRow, error) {
+	for _, l := range r.lines {
+		if l.of == x {
+			of := *r
+			of.isEvent = false
+			return &jointRow{Row: of, of: l.joint}, nil
+		}
+	}
+	return nil, diag.New(diag.Internal, diag.Span{}, "events of a condition were not gathered")
+}
+
+// jointRow is a contact with the events of a joint.
+type jointRow struct {
+	Row
+	of     *jointRows
+	events []sequence.Event // of the row, in total order unless the joint is loose
+	keys   []pairKey        // scratch of pairs
+	last   []int32          // scratch of newest
+	chosen [1]sequence.Event
+	step   stepRow // scratch of fits
+	judge  judge   // likewise
+}
+
+// ask answers for the row at hand.
+func (r *jointRow) ask(l *jointRows) (bool, error) {
+	if err := r.load(l); err != nil {
+		return false, err
+	}
+	ok, err := l.of.ask.answer(r)
+	if errors.Is(err, sequence.ErrBudget) {
+		return false, diag.New(diag.Limit, diag.Span{}, "the events of contact %q can be held against each other in too many ways", r.ID()).
+			WithHint("narrow the filters, or shorten the windows")
+	}
+	return ok, err
+}
+
+// load sets r.events.
+func (r *jointRow) load(l *jointRows) error {
+	r.of, r.events = l, l.row(r.row)
+	if !l.of.loose {
+		order(r.events)
+	}
+	for i := range l.of.parts {
+		p := &l.of.parts[i]
+		if p.own == nil {
+			continue
+		}
+		win, ok, err := p.own.of(&r.Row, p.win)
+		if err != nil {
+			return err
+		}
+		if !ok {
+			win = plan.Window{From: math.MaxInt64, To: math.MinInt64}
+		}
+		for k := range r.events {
+			if e := &r.events[k]; e.Time < win.From || e.Time > win.To {
+				e.Fits &^= 1 << i
+			}
+		}
+	}
+	return nil
+}
+
+// known says whether the ends of a part's window are: true where they are not the contact's own.
+func (r *jointRow) known(part int) (bool, error) {
+	p := &r.of.of.parts[part]
+	_, ok, err := p.own.of(&r.Row, p.win)
+	return ok, err
+}

@@ -1,0 +1,167 @@
+package eval
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"testing"
+
+	"github.com/musterdb/muster/engine/exec/internal/evaltest"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/slab"
+)
+
+// tick is the grid of busyShard's times and of the bounds that are asked, so that events meet each other and the ends of bounds.
+const tick = 6 * calendar.Hour
+
+// busyShard has contacts with a few events of each type within 40 days, some a millisecond beside a tick.
+func busyShard(t *testing.T, rng *rand.Rand, contacts int) *storage.Shard {
+	s := storage.New(slab.New(), evaltest.Schema())
+	t.Cleanup(s.Free)
+	ticks, categories := oneOf[int64](rng, 12, 160, 160), oneOf(rng, 3, 3, 3, 70)
+	nulls := rng.IntN(2) == 0
+	if contacts > 1000 {
+		ticks = 160
+	}
+	for e, cat := range []schema.PropID{evaltest.EventBuy: evaltest.PropCat, evaltest.EventView: evaltest.PropViewCat, evaltest.EventRare: 0} {
+		tr := &change.Track{Stamp: evaltest.Clock, Event: schema.EventID(e)}
+		values := make([]schema.Value, contacts*3)
+		for i := range values {
+			tr.IDs.AppendString(strconv.Itoa(rng.IntN(1 + rng.IntN(contacts))))
+			tr.Times = append(tr.Times, evaltest.Clock-rng.Int64N(ticks)*tick-rng.Int64N(8)/7)
+			if !nulls || rng.IntN(8) > 0 {
+				values[i] = evaltest.TextValue(fmt.Sprint("category ", rng.IntN(categories)))
+			}
+		}
+		if cat != 0 {
+			tr.Props = []change.Column{evaltest.NewColumn(uint32(cat), evaltest.Type(schema.KindText), values)}
+		}
+		if e > 0 {
+			evaltest.Apply(t, s, tr)
+		}
+	}
+	return s
+}
+
+func randomBound(rng *rand.Rand) *calendar.Duration {
+	return oneOf(rng, nil, nil, nil, &calendar.Duration{MS: rng.Int64N(4) * tick}, &calendar.Duration{MS: rng.Int64N(60) * tick}, &calendar.Duration{Months: 1})
+}
+
+// randomStep draws a selector whose category may be compared with that of one of some steps.
+func randomStep(rng *rand.Rand, before []int) *plan.Selector {
+	const buy, view, rare = evaltest.EventBuy, evaltest.EventView, evaltest.EventRare
+	sel := &plan.Selector{Events: oneOf(rng, []schema.EventID{buy}, []schema.EventID{buy}, []schema.EventID{view}, []schema.EventID{view}, []schema.EventID{rare}, []schema.EventID{buy, view})}
+	switch n := rng.IntN(8); {
+	case n == 0:
+		sel.Filter = &plan.Cmp{Op: plan.Ne, X: evaltest.Prop("cat"), Y: evaltest.Const(evaltest.TextValue("category 0"))}
+	case n <= 3 && len(before) > 0:
+		other := &plan.StepProp{Step: oneOf(rng, before...), Prop: evaltest.Prop("cat")}
+		sel.Filter = &plan.Cmp{Op: oneOf(rng, plan.Eq, plan.Eq, plan.Eq, plan.Eq, plan.Ne), X: evaltest.Prop("cat"), Y: other}
+	}
+	return sel
+}
+
+func randomPasses(rng *rand.Rand) plan.Expr {
+	window := func() plan.Window {
+		return plan.Window{From: evaltest.Clock - rng.Int64N(300)*tick, To: evaltest.Clock - rng.Int64N(3)/2*tick}
+	}
+	if rng.IntN(5) == 0 {
+		least := rng.Uint64N(3)
+		return &plan.Did{
+			Sel: randomStep(rng, nil), Window: window(), Min: least, Max: oneOf(rng, least, least+1, math.MaxUint64),
+			Without: &plan.Without{Sel: randomStep(rng, []int{0}), Window: window()},
+		}
+	}
+	x := &plan.Sequence{Clock: evaltest.Clock, Window: window(), Spanning: randomBound(rng)}
+	var positive []int
+	for i := range 1 + rng.IntN(5) {
+		s := plan.Step{Sel: randomStep(rng, positive)}
+		if i > 0 {
+			s.Within, s.Not = randomBound(rng), rng.IntN(3) == 0
+			s.Next = !s.Not && rng.IntN(15) == 0
+		}
+		if !s.Not {
+			positive = append(positive, i)
+		}
+		x.Steps, x.Events = append(x.Steps, s), append(x.Events, s.Sel.Events...)
+	}
+	slices.Sort(x.Events)
+	x.Events = slices.Compact(x.Events)
+	return x
+}
+
+// TestPasses holds sequences and WITHOUT that are answered in passes against the same with each contact's events put in order:
+// also with walks and lists that are cut short, and with keys that are not trusted.
+func TestPasses(t *testing.T) {
+	defer func(walk, piece int) { longestWalk, jointPiece = walk, piece }(longestWalk, jointPiece)
+	rng := evaltest.Rand(t)
+	asked, left := 0, 0
+	for _, contacts := range []int{60, 60, 60, 60, 60, 60, 60, 60, 1500} { // the last has many blocks
+		s := busyShard(t, rng, contacts)
+		for range 250 - contacts/12 {
+			x := randomPasses(rng)
+			where := oneOf[plan.Expr](rng, x, &plan.Not{X: x})
+			longestWalk, jointPiece = 256, 1<<20
+			want, _ := passedBits(t, s, where, func(j *joint) { j.quick = nil })
+			got, open := passedBits(t, s, where, func(*joint) {})
+			asked, left = asked+s.ChunkLen(0), left+open
+			longestWalk, jointPiece = oneOf(rng, 1, 2, 256), oneOf(rng, contacts, 3*contacts, 1<<20, 1<<20)
+			cut, _ := passedBits(t, s, where, func(j *joint) { j.keys.doubt.Store(rng.IntN(2) == 0) })
+			if !slices.Equal(got, want) || !slices.Equal(cut, want) {
+				t.Fatalf("%d rows by passes, %d by short ones, %d in order: %s", kernel.Count(got), kernel.Count(cut), kernel.Count(want), evaltest.Show(where))
+			}
+		}
+	}
+	if left > asked/5 {
+		t.Errorf("the passes left %d of %d contacts", left, asked)
+	}
+}
+
+// TestWithoutByClasses holds WITHOUT against the events put in order, with fewer and with more values than a word has bits.
+func TestWithoutByClasses(t *testing.T) {
+	rng := evaltest.Rand(t)
+	for _, categories := range []int{5, 64, 65, 300} {
+		s := classShard(t, rng, 1000, categories)
+		same := &plan.Cmp{Op: plan.Eq, X: evaltest.Prop("cat"), Y: &plan.StepProp{Prop: evaltest.Prop("cat")}}
+		all := plan.Window{From: plan.MinTime, To: evaltest.Clock}
+		x := &plan.Did{
+			Sel: &plan.Selector{Events: []schema.EventID{evaltest.EventView}}, Window: all, Min: 5, Max: 6,
+			Without: &plan.Without{Sel: &plan.Selector{Events: []schema.EventID{evaltest.EventBuy}, Filter: same}, Window: all},
+		}
+		want, _ := passedBits(t, s, x, func(j *joint) { j.quick = nil })
+		if got, left := passedBits(t, s, x, func(*joint) {}); !slices.Equal(got, want) || left > 0 {
+			t.Fatalf("%d categories: %d rows by passes, which leave %d; %d in order", categories, kernel.Count(got), left, kernel.Count(want))
+		}
+	}
+}
+
+// passedBits answers a joint after a change to it, and says how many contacts its shortcut leaves.
+func passedBits(t *testing.T, s *storage.Shard, x plan.Expr, change func(*joint)) (rows []uint64, left int) {
+	t.Helper()
+	p, err := Compile(evaltest.CountOf(x), s.Schema(), &s.View)
+	if err != nil {
+		t.Fatal(err)
+	}
+	n := p.where.(*jointNode)
+	change(n.joint)
+	w := p.Worker()
+	defer w.Close()
+	rows = make([]uint64, kernel.Words(s.ChunkLen(0)))
+	if err := w.Bits(t.Context(), 0, rows); err != nil {
+		t.Fatal(err)
+	}
+	some := slices.Clone(w.alive(0))
+	if n.quick != nil {
+		if err := n.quick.answer(w, &Source{n: s.ChunkLen(0)}, some, make([]uint64, len(rows)), false); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return rows, kernel.Count(some)
+}

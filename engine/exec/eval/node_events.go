@@ -1,0 +1,422 @@
+package eval
+
+import (
+	"math"
+
+	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/tile"
+)
+
+// selector is a plan's selector with its filter compiled.
+type selector struct {
+	events []schema.EventID
+	filter node                     // nil: all events
+	keep   map[schema.EventID]int64 // plan.Selector.Keep
+}
+
+// from returns the first instant of a window at which an event of a type counts.
+func (s *selector) from(event schema.EventID, win plan.Window) int64 {
+	if cut, ok := s.keep[event]; ok {
+		return max(win.From, cut)
+	}
+	return win.From
+}
+
+// all says whether every event in the window is taken.
+func (s *selector) all() bool { return s.filter == nil }
+
+func (s *selector) cost() int {
+	if s.filter == nil {
+		return 0
+	}
+	return s.filter.cost()
+}
+
+// cursor walks the blocks of one chunk that may hold events of a selector in a window: type after type,
+// and in time order within a type.
+type cursor struct {
+	w     *Worker
+	sel   *selector
+	asked plan.Window
+	win   plan.Window // of the type at hand: what it keeps of the window asked for
+	chunk int
+	next  int // index of the next type
+	rest  []tile.Block
+	event schema.EventID
+	block tile.Block
+	reads *Column // a property that is read of each block, or nil
+}
+
+func (w *Worker) cursor(sel *selector, win plan.Window, chunk int) cursor {
+	c := cursor{w: w, sel: sel, asked: win, win: win, chunk: chunk}
+	c.nextType()
+	return c
+}
+
+// nextType goes to the blocks of the next type, or returns false if there is none.
+func (c *cursor) nextType() bool {
+	if c.next == len(c.sel.events) {
+		return false
+	}
+	c.event = c.sel.events[c.next]
+	c.win.From = c.sel.from(c.event, c.asked)
+	c.next++
+	c.rest = nil
+	if t := c.w.view.Tile(c.event, c.chunk); t != nil {
+		c.rest = t.Blocks()[t.From(c.win.From):]
+	}
+	c.fetchNext()
+	return true
+}
+
+// advance moves to the next block, or returns false at the end.
+func (c *cursor) advance() bool {
+	for {
+		if len(c.rest) > 0 && c.rest[0].MinTime() <= c.win.To {
+			c.block, c.rest = c.rest[0], c.rest[1:]
+			if c.block.MaxTime() >= c.win.From {
+				c.fetchNext()
+				return true
+			}
+			continue
+		}
+		if !c.nextType() {
+			return false
+		}
+	}
+}
+
+// fetchNext has the next block brought from memory while this one is read: blocks are too small for the CPU to do so.
+func (c *cursor) fetchNext() {
+	if len(c.rest) == 0 {
+		return
+	}
+	var prop schema.PropID
+	if c.reads != nil {
+		prop = c.reads.Props[c.event]
+	}
+	c.rest[0].Fetch(prop)
+}
+
+// whole says whether all events of the block are taken.
+func (c *cursor) whole() bool {
+	return c.sel.all() && c.win.From <= c.block.MinTime() && c.block.MaxTime() <= c.win.To
+}
+
+// events returns a bit for each event of the block that is taken. It is scratch of the worker.
+func (c *cursor) events() ([]uint64, error) {
+	w, n := c.w, c.block.Len()
+	alive := w.Words(n)
+	if c.win.From <= c.block.MinTime() && c.block.MaxTime() <= c.win.To {
+		kernel.Fill(alive, n)
+	} else {
+		EventsWithin(w, alive, c.block, c.win)
+	}
+	if c.sel.filter == nil {
+		return alive, nil
+	}
+	s := w.source()
+	defer w.endSource()
+	*s = Source{n: n, chunk: c.chunk, isBlock: true, event: c.event, block: c.block}
+	out := w.Words(n)
+	return out, c.sel.filter.eval(w, s, alive, out)
+}
+
+// EventsWithin finds the events of a block in a window, exactly: those in the very units of its ends look at
+// their residual.
+func EventsWithin(w *Worker, out []uint64, b tile.Block, win plan.Window) {
+	start, unit := b.Start(), b.Unit()
+	r16, r32 := b.Res()
+	exact := r16 == nil && r32 == nil
+	lo, hi := int64(0), int64(math.MaxUint16)
+	if win.From > start {
+		lo = scan.FloorDiv(win.From-start, unit)
+		if exact {
+			lo = scan.CeilDiv(win.From-start, unit)
+		}
+	}
+	if win.To < b.End() {
+		hi = scan.FloorDiv(win.To-start, unit)
+	}
+	if lo > math.MaxUint16 || hi < 0 || lo > hi {
+		clear(out)
+		return
+	}
+	hi = min(hi, math.MaxUint16)
+	if exact {
+		kernel.Range16(out, b.T(), uint16(lo), uint16(hi))
+		return
+	}
+	defer w.Release(w.Mark())
+	at := w.Words(b.Len())
+	kernel.Edges16(out, at, b.T(), uint16(lo), uint16(hi))
+	for i := range scan.RowsOf(at) {
+		if ms := b.Time(i); ms < win.From || ms > win.To {
+			out[i>>6] &^= 1 << (i & 63)
+		}
+	}
+}
+
+// didNode is a number of matching events within bounds: existence where the bounds ask for no more.
+type didNode struct {
+	sel      *selector
+	each     []*selector // the same, type by type
+	win      plan.Window
+	min, max uint64
+	neg      bool
+}
+
+func newDidNode(sel *selector, x *plan.Did, neg bool) *didNode {
+	d := &didNode{sel: sel, win: x.Window, min: x.Min, max: x.Max, neg: neg}
+	for i := range sel.events {
+		d.each = append(d.each, &selector{events: sel.events[i : i+1], filter: sel.filter, keep: sel.keep})
+	}
+	return d
+}
+
+func (d *didNode) cost() int { return 60*len(d.sel.events) + d.sel.cost() }
+
+func (d *didNode) eval(w *Worker, s *Source, alive, out []uint64) error {
+	return evalRaw(d, w, s, alive, out)
+}
+
+func (d *didNode) raw(w *Worker, s *Source, alive, out []uint64) error {
+	neg := d.neg
+	var err error
+	switch {
+	case d.min > d.max:
+		clear(out)
+	case d.min == 0 && d.max == math.MaxUint64:
+		kernel.Fill(out, s.n)
+	case d.min == 1 && d.max == math.MaxUint64:
+		err = d.exists(w, s, alive, out)
+	case d.min == 0 && d.max == 0:
+		err = d.exists(w, s, alive, out)
+		neg = !neg
+	default:
+		err = d.counts(w, s, out)
+	}
+	if neg {
+		kernel.NotOf(out, out, s.n)
+	}
+	return err
+}
+
+// exists finds the rows with at least one event; those not alive may be in out or not.
+func (d *didNode) exists(w *Worker, s *Source, alive, out []uint64) error {
+	defer w.Release(w.Mark())
+	if s.rows != nil {
+		d.existsFew(w, s, out)
+		return nil
+	}
+	bits := w.RowBits()
+	for _, sel := range d.each {
+		if d.byLife(w, s, sel.events[0], alive, bits) {
+			continue
+		}
+		if err := d.byBlocks(w, s, sel, bits); err != nil {
+			return err
+		}
+	}
+	copy(out, bits[:len(out)])
+	kernel.Trim(out, s.n)
+	return nil
+}
+
+func (d *didNode) byBlocks(w *Worker, s *Source, sel *selector, bits *[kernel.RowWords]uint64) error {
+	for c := w.cursor(sel, d.win, s.chunk); c.advance(); {
+		if c.whole() {
+			kernel.SetRows(bits, c.block.Rows())
+			continue
+		}
+		mark := w.Mark()
+		taken, err := c.events()
+		if err != nil {
+			return err
+		}
+		kernel.SetRowsSel(bits, c.block.Rows(), taken)
+		w.Release(mark)
+	}
+	return nil
+}
+
+// byLife answers existence from the time of each row's last event, if it may and if that is cheaper: it may unless
+// many rows have later ones than those of the window.
+func (d *didNode) byLife(w *Worker, s *Source, event schema.EventID, alive []uint64, bits *[kernel.RowWords]uint64) bool {
+	t := w.view.Tile(event, s.chunk)
+	if t == nil {
+		return true
+	}
+	if !d.lifeAnswers(t, s.n) {
+		return false
+	}
+	life, win := t.Life(), plan.Window{From: d.sel.from(event, d.win), To: d.win.To}
+	if life.MaxTime() <= win.To {
+		setByLife(w, life, win.From, alive, s.n, bits)
+		return true
+	}
+	defer w.Release(w.Mark())
+	later := w.laterRows(t, win.To, s.n, alive)
+	if kernel.Count(later[:]) > fewRows {
+		return false
+	}
+	seen := w.RowBits()
+	setByLife(w, life, win.From, alive, s.n, seen)
+	w.settle(t, win, later, nil, seen[:])
+	kernel.Or(bits[:], seen[:])
+	return true
+}
+
+// lifeAnswers says whether the lifetime columns of a tile of a chunk of n rows tell of most rows what is asked, and are
+// the cheaper way.
+func (d *didNode) lifeAnswers(t *tile.Tile, n int) bool {
+	return d.sel.all() && lifeCovers(t, d.win) && t.About(d.win.From, d.win.To) >= lifeCost(t.Life(), n)
+}
+
+// lifeCost is the number of events whose rows are set in the time that lifetime columns take.
+func lifeCost(l *tile.Life, n int) int {
+	if l.Rows() != nil {
+		return l.Len()
+	}
+	return n / 8
+}
+
+// setByLife sets the rows of alive whose last event is at or after from, and maybe others of them that are not alive. The
+// unit of a row's last event decides, but for the rows of the unit in which the window begins.
+func setByLife(w *Worker, l *tile.Life, from int64, alive []uint64, n int, bits *[kernel.RowWords]uint64) {
+	if from > l.MaxTime() {
+		return
+	}
+	if l.Rows() != nil {
+		setListedByLife(l, from, bits)
+		return
+	}
+	defer w.Release(w.Mark())
+	later, edge := w.Words(n), w.Words(n)
+	if from <= 0 {
+		kernel.Range8(later, l.Units()[:n], 1, math.MaxUint8)
+		kernel.Or(bits[:len(later)], later)
+		return
+	}
+	second := uint32(from / 1000)
+	unit, hasOffsets := l.Unit(second)
+	kernel.Split8(later, edge, l.Units()[:n], unit)
+	kernel.Or(bits[:len(later)], later)
+	kernel.And(edge, alive)
+	rows, few := w.EdgeRows(edge, n)
+	if !few {
+		if hasOffsets { // they leave the rows of one second to be looked at
+			unsure := w.Words(n)
+			kernel.Edges16(later, unsure, l.Offsets()[:n], uint16(second), math.MaxUint16)
+			kernel.And(later, edge)
+			kernel.AndNot(later, unsure)
+			kernel.Or(bits[:len(later)], later)
+			kernel.And(edge, unsure)
+		}
+		rows = w.ListRows(edge)
+	}
+	l.MarkSince(bits, rows, from)
+}
+
+// setListedByLife is setByLife where the rows with events are listed. Whether a row is in the window cannot be predicted,
+// so only the second in which the window begins takes a branch.
+func setListedByLife(l *tile.Life, from int64, bits *[kernel.RowWords]uint64) {
+	rows, ms := l.Rows(), l.LastMS()
+	secs := l.LastSeconds()[:len(rows)]
+	edge := scan.FloorDiv(from, 1000)
+	for i, r := range rows {
+		before := edge - int64(secs[i])
+		if before == 0 && from-edge*1000 <= msAt(ms, i) {
+			before = -1
+		}
+		bits[r>>6] |= uint64(before) >> 63 << (r & 63)
+	}
+}
+
+func msAt(ms []uint16, i int) int64 {
+	if ms == nil {
+		return 0
+	}
+	return int64(ms[i])
+}
+
+// mostEvents returns a number that no row's count of a selector's events in a window exceeds.
+func mostEvents(w *Worker, sel *selector, win plan.Window, chunk int) uint64 {
+	most := uint64(0)
+	for _, e := range sel.events {
+		t := w.view.Tile(e, chunk)
+		if t == nil {
+			continue
+		}
+		n := uint64(inBlocks(t, win))
+		if l := t.Life(); l != nil {
+			n = min(n, uint64(l.MaxCount()))
+		}
+		most += n
+	}
+	return most
+}
+
+// inBlocks returns the number of events of the blocks that a window touches.
+func inBlocks(t *tile.Tile, win plan.Window) (n int) {
+	for _, b := range t.Blocks()[t.From(win.From):] {
+		if b.MinTime() > win.To {
+			break
+		}
+		n += b.Len()
+	}
+	return n
+}
+
+// counts finds the rows whose number of events lies in [min, max]. The counters are as wide as the
+// greatest possible count demands, so they never wrap.
+func (d *didNode) counts(w *Worker, s *Source, out []uint64) error {
+	most := mostEvents(w, d.sel, d.win, s.chunk)
+	if most < d.min {
+		clear(out)
+		return nil
+	}
+	acc := w.acc()
+	defer w.endAcc()
+	switch hi := min(d.max, most); {
+	case most <= math.MaxUint8:
+		return countInto(w, d, s, &acc.u8, kernel.Count8, kernel.Count8Sel, func(x []uint8) {
+			kernel.Range8(out, x, uint8(d.min), uint8(hi))
+		})
+	case most <= math.MaxUint16:
+		return countInto(w, d, s, &acc.u16, kernel.Count16, kernel.Count16Sel, func(x []uint16) {
+			kernel.Range16(out, x, uint16(d.min), uint16(hi))
+		})
+	default:
+		return countInto(w, d, s, &acc.u32, kernel.Count32, kernel.Count32Sel, func(x []uint32) {
+			kernel.Range32(out, x, uint32(d.min), uint32(min(hi, math.MaxUint32)))
+		})
+	}
+}
+
+func countInto[T uint8 | uint16 | uint32](w *Worker, d *didNode, s *Source, acc **[kernel.Rows]T,
+	all func(*[kernel.Rows]T, []uint16), some func(*[kernel.Rows]T, []uint16, []uint64), test func([]T)) error {
+	if *acc == nil {
+		*acc = new([kernel.Rows]T)
+	}
+	x, c := *acc, w.cursor(d.sel, d.win, s.chunk)
+	clear(x[:s.n]) // while the first block comes from memory
+	for c.advance() {
+		if c.whole() {
+			all(x, c.block.Rows())
+			continue
+		}
+		mark := w.Mark()
+		taken, err := c.events()
+		if err != nil {
+			return err
+		}
+		some(x, c.block.Rows(), taken)
+		w.Release(mark)
+	}
+	test(x[:s.n])
+	return nil
+}

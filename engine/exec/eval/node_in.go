@@ -1,0 +1,179 @@
+package eval
+
+import (
+	"slices"
+
+	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/engine/scalar/text"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// intsLeaf is membership of an integer column in a list of more than one span.
+type intsLeaf struct {
+	Column
+	values []int64 // ascending, without repetition
+	neg    bool
+}
+
+func (l *intsLeaf) cost() int { return 40 }
+
+func (l *intsLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
+	return evalRaw(l, w, s, alive, out)
+}
+
+func (l *intsLeaf) raw(w *Worker, s *Source, alive, out []uint64) error {
+	c := w.Column(s, &l.Column)
+	if c == nil {
+		clear(out)
+		return nil
+	}
+	scan.Settle(out, s.n, c, l.test(w, out, c, alive), l.neg)
+	return nil
+}
+
+func (l *intsLeaf) test(w *Worker, out []uint64, c *column.Chunk, alive []uint64) scan.Verdict {
+	values := l.values
+	if lo, hi, ok := c.MinMax(); ok {
+		from, _ := slices.BinarySearch(values, lo)
+		to, found := slices.BinarySearch(values, hi)
+		if found {
+			to++
+		}
+		values = values[from:max(from, to)]
+	}
+	switch {
+	case len(values) == 0 || c.Enc() == column.AllNull:
+		return scan.NoRow
+	case c.Enc() == column.Const || len(values) == 1:
+		return scan.TestEach(&w.Stack, out, c, values)
+	case c.Enc() == column.Narrow && c.Width() <= 2 && c.Unit() == 1:
+		return scan.TestTable(&w.Stack, out, c, values)
+	case len(values) <= scan.FewSpans:
+		return scan.TestEach(&w.Stack, out, c, values)
+	}
+	clear(out)
+	for row := range scan.RowsOf(alive) {
+		if row >= c.Len() {
+			break
+		}
+		if _, ok := slices.BinarySearch(values, c.Int(row)); ok {
+			out[row>>6] |= 1 << (row & 63)
+		}
+	}
+	return scan.AnyRow
+}
+
+// idNode is a contact with one of a list of ids, looked up when the program was compiled.
+type idNode struct {
+	rows []uint32 // ascending
+	neg  bool
+}
+
+// idLists keeps long lists of ids as they are dealt to the shards, each of which compiles the statement.
+var idLists text.PerList[*storage.IDList]
+
+// inIDs compiles id IN (constants); nil if they are no texts.
+func (c *compiler) inIDs(x *plan.In, neg bool) node {
+	switch {
+	case x.Values[0].Kind != schema.KindText:
+		return nil
+	case neg && x.HasNull:
+		return constNode(false)
+	}
+	list := idLists.Of(x.Values, func() *storage.IDList {
+		return storage.NewIDList(len(x.Values), func(i int) string { return x.Values[i].S })
+	})
+	return c.contactsAt(c.view.LookupList(list), neg)
+}
+
+func (c *compiler) ids(ids []string, neg bool) node { return c.contactsAt(c.view.LookupAll(ids), neg) }
+
+func (c *compiler) contactsAt(rows []uint32, neg bool) node {
+	c.own = true
+	return &idNode{rows: inOrder(rows, c.view.Chunks()), neg: neg}
+}
+
+// inOrder sorts the rows of a view. Where they are many, bits are faster than comparisons.
+func inOrder(rows []uint32, chunks int) []uint32 {
+	if len(rows) < 64*chunks {
+		slices.Sort(rows)
+		return rows
+	}
+	all := make([]uint64, chunks*kernel.RowWords)
+	for _, row := range rows {
+		all[row>>6] |= 1 << (row & 63)
+	}
+	return kernel.AppendRowsFrom(rows[:0], all, 0)
+}
+
+func (l *idNode) cost() int { return 1 + min(len(l.rows)/16, 10) }
+
+func (l *idNode) eval(_ *Worker, s *Source, alive, out []uint64) error {
+	clear(out)
+	first, _ := slices.BinarySearch(l.rows, uint32(s.chunk*kernel.Rows))
+	for _, row := range l.rows[first:] {
+		if int(row/kernel.Rows) != s.chunk {
+			break
+		}
+		r := row % kernel.Rows
+		out[r>>6] |= 1 << (r & 63)
+	}
+	if l.neg {
+		kernel.NotOf(out, out, s.n)
+	}
+	kernel.And(out, alive)
+	return nil
+}
+
+// timeLeaf is a range of the pseudo-property time of an event.
+type timeLeaf struct {
+	scan.Span
+	neg bool
+}
+
+func (l *timeLeaf) cost() int { return 20 }
+
+func (l *timeLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
+	return evalRaw(l, w, s, alive, out)
+}
+
+func (l *timeLeaf) raw(w *Worker, s *Source, _, out []uint64) error {
+	EventsWithin(w, out, s.block, plan.Window{From: l.Lo, To: l.Hi})
+	if l.neg {
+		kernel.NotOf(out, out, s.n)
+	}
+	return nil
+}
+
+// eventIDLeaf is equality of the pseudo-property event_id with a hash; 0 is no id, which is null.
+type eventIDLeaf struct {
+	id  uint64
+	neg bool
+}
+
+func (l *eventIDLeaf) cost() int { return 40 }
+
+func (l *eventIDLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
+	return evalRaw(l, w, s, alive, out)
+}
+
+func (l *eventIDLeaf) raw(w *Worker, s *Source, _, out []uint64) error {
+	ids := s.block.IDs()
+	if ids == nil || l.id == 0 {
+		clear(out)
+		return nil
+	}
+	kernel.Range64(out, ids, l.id, l.id)
+	if l.neg {
+		defer w.Release(w.Mark())
+		null := w.Words(s.n)
+		kernel.Range64(null, ids, 0, 0)
+		kernel.Or(out, null)
+		kernel.NotOf(out, out, s.n)
+	}
+	return nil
+}

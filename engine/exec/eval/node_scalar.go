@@ -1,0 +1,79 @@
+package eval
+
+import (
+	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/kernel"
+)
+
+// scalarNode evaluates a condition row by row over the rows still alive. It is right for every condition, and used
+// where there is no vector path, or that gives up.
+type scalarNode struct {
+	expr   *scalar.Expr
+	events []eventsOf
+	want   scalar.Tri
+}
+
+func (c *compiler) rowByRow(x plan.Expr, neg bool) (node, error) {
+	e, err := scalar.Compile(x, c.env)
+	if err != nil {
+		return nil, err
+	}
+	n := &scalarNode{expr: e, want: scalar.Truth(!neg)}
+	n.events, err = c.eventsOf(usesOf(x).events)
+	return n, err
+}
+
+func (n *scalarNode) cost() int { return 5000 * (1 + len(n.events)) }
+
+func (n *scalarNode) eval(w *Worker, s *Source, alive, out []uint64) error {
+	clear(out)
+	if !kernel.Any(alive) {
+		return nil
+	}
+	r := Row{w: w}
+	lines, err := w.gatherAll(n.events, s, alive)
+	if err != nil {
+		return err
+	}
+	defer w.Free(lines)
+	r.lines = lines
+	for i := range scan.RowsOf(alive) {
+		r.MoveTo(s, i)
+		t, err := n.expr.Test(&r)
+		if err != nil {
+			return err
+		}
+		if t == n.want {
+			out[i>>6] |= 1 << (i & 63)
+		}
+		if err := w.Check(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// gatherAll collects the events that expressions need of the contacts of the rows alive.
+func (w *Worker) gatherAll(events []eventsOf, s *Source, alive []uint64) ([]*timeline, error) {
+	if len(events) == 0 {
+		return nil, nil
+	}
+	contacts := alive
+	if s.isBlock {
+		defer w.Release(w.Mark())
+		bits := w.RowBits()
+		kernel.SetRowsSel(bits, s.block.Rows(), alive)
+		contacts = bits[:kernel.Words(w.view.ChunkLen(s.chunk))]
+	}
+	lines := make([]*timeline, 0, len(events))
+	for i := range events {
+		l, err := w.gather(&events[i], s.chunk, contacts)
+		if err != nil {
+			return nil, err
+		}
+		lines = append(lines, l)
+	}
+	return lines, nil
+}

@@ -1,0 +1,125 @@
+package eval
+
+import (
+	"context"
+
+	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// By is a condition over contacts and an expression of those for which it is true, compiled for one shard's view:
+// what ranks a population there. It is immutable; goroutines that use it at once have a ByWorker each.
+type By struct {
+	prog   *Program
+	expr   Expr
+	values *Values // nil: row by row
+}
+
+// CompileBy compiles a condition, nil for all contacts, and an expression of a statement whose relatives before
+// those at hand came to known.
+func CompileBy(q *plan.Query, among, by plan.Expr, sch *schema.Schema, v *storage.View, known Known) (*By, error) {
+	inner := &plan.Query{
+		Base: q.Base, Schema: q.Schema, Clock: q.Clock, Zone: q.Zone, Where: among,
+		Items: []plan.Item{{X: by}}, Visible: 1, Limit: -1,
+	}
+	build, err := NewBuilder(inner, sch, v, known, nil)
+	if err != nil {
+		return nil, err
+	}
+	b := &By{}
+	if b.expr, err = build.Expr(by); err != nil {
+		return nil, answer.Failure(err)
+	}
+	b.values, err = build.Values(by)
+	b.prog = build.Finish()
+	return b, answer.Failure(err)
+}
+
+// ByWorker evaluates a By in one goroutine.
+type ByWorker struct {
+	*Worker
+	by *By
+}
+
+// Worker returns a worker, to be closed.
+func (b *By) Worker() *ByWorker { return &ByWorker{Worker: b.prog.Worker(), by: b} }
+
+// Stored says whether the expression is a column. Narrow integers of its vectors then last as long as the view.
+func (b *By) Stored() bool {
+	if b.values == nil {
+		return false
+	}
+	_, ok := b.values.Column()
+	return ok
+}
+
+// Vector returns the values of some rows of a chunk, which last until the worker's next run. nil means that they must be
+// evaluated row by row: Each.
+func (w *ByWorker) Vector(ctx context.Context, chunk int, rows []uint64) (*vector.Vector, error) {
+	if err := w.Begin(ctx); err != nil || w.by.values == nil {
+		return nil, err
+	}
+	s := w.Contacts(chunk)
+	v, err := w.by.values.Read(w.Worker, &s, rows)
+	return v, answer.Failure(err)
+}
+
+// Each calls f with the values of some rows of a chunk that are not null, one after the other. f's error ends it
+// and is returned as it is.
+func (w *ByWorker) Each(ctx context.Context, chunk int, rows []uint64, f func(row int, v scalar.Value) error) error {
+	values, err := w.Vector(ctx, chunk, rows)
+	if err != nil {
+		return err
+	}
+	if values != nil {
+		for i := range scan.RowsOf(w.Both(values.Len(), rows, values.Valid)) {
+			if err := f(i, values.Value(i)); err != nil {
+				return err
+			}
+			if err := w.Check(); err != nil {
+				return answer.Failure(err)
+			}
+		}
+		return nil
+	}
+	var stopped error
+	err = w.each(chunk, rows, func(row int, v scalar.Value) error {
+		stopped = f(row, v)
+		return stopped
+	})
+	if stopped != nil {
+		return stopped
+	}
+	return answer.Failure(err)
+}
+
+func (w *ByWorker) each(chunk int, rows []uint64, f func(row int, v scalar.Value) error) error {
+	s := Source{n: w.view.ChunkLen(chunk), chunk: chunk}
+	lines, err := w.AppendTimelines(nil, &w.by.expr, &s, rows)
+	if err != nil {
+		return err
+	}
+	defer w.Free(lines)
+	r := Row{w: w.Worker, lines: lines}
+	for i := range scan.RowsOf(rows) {
+		r.MoveTo(&s, i)
+		v, err := w.by.expr.Scalar.Value(&r)
+		if err != nil {
+			return err
+		}
+		if !v.Null() {
+			if err := f(i, v); err != nil {
+				return err
+			}
+		}
+		if err := w.Check(); err != nil {
+			return err
+		}
+	}
+	return nil
+}

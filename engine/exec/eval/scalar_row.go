@@ -1,0 +1,232 @@
+package eval
+
+import (
+	"math"
+
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scalar/exact"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/tile"
+)
+
+// valueAt returns a column's value of row i; null if there is no column or no row i. Texts are copied.
+func valueAt(c *column.Chunk, i int) schema.Value {
+	if c == nil || i >= c.Len() || c.Null(i) {
+		return schema.Value{}
+	}
+	t := c.Type()
+	v := schema.Value{Kind: t.Kind, Scale: t.Scale}
+	switch t.Kind {
+	case schema.KindFloat:
+		v.F = c.Float(i)
+	case schema.KindText:
+		var buf column.TextBuffer
+		v.S = string(c.TextIn(&buf, i))
+	case schema.KindSet:
+		v.Set = setAt(c, i)
+	default:
+		v.I = c.Int(i)
+	}
+	return v
+}
+
+// setAt returns the texts of row i, sorted bytewise.
+func setAt(c *column.Chunk, i int) []string {
+	texts := make([]string, c.SetLen(i))
+	for j := range texts {
+		texts[j] = c.Dict().Text(c.SetCode(i, j))
+	}
+	return scalar.NewSet(texts).Set
+}
+
+// attrAt returns an attribute of a contact; of the hidden one of a static segment the instant of adding.
+func attrAt(v *storage.View, id schema.AttrID, chunk, row int) schema.Value {
+	if id == schema.AttrIDOf {
+		return schema.Value{Kind: schema.KindText, S: string(v.ID(rowNumber(chunk, row)))}
+	}
+	if at, ok := v.Joined(id, rowNumber(chunk, row)); ok {
+		return schema.Value{Kind: schema.KindTimestamp, I: at}
+	}
+	return valueAt(v.Column(id, chunk), row)
+}
+
+func rowNumber(chunk, row int) uint32 { return uint32(chunk)*kernel.Rows + uint32(row) }
+
+// propCell keeps the property column that was asked for last: rows are asked one after the other.
+type propCell struct {
+	block tile.Block
+	id    schema.PropID
+	ok    bool
+	chunk column.Chunk
+}
+
+func (c *propCell) at(b tile.Block, id schema.PropID) *column.Chunk {
+	if c.block != b || c.id != id {
+		c.block, c.id = b, id
+		c.ok = b.PropInto(id, &c.chunk)
+	}
+	if !c.ok {
+		return nil
+	}
+	return &c.chunk
+}
+
+// propAt returns a property, pseudo or not, of event i of a block.
+func (w *Worker) propAt(p *plan.Prop, event schema.EventID, b tile.Block, chunk, i int) schema.Value {
+	switch id := propIn(p, event); id {
+	case 0:
+		return schema.Value{}
+	case schema.PropTime:
+		return schema.Value{Kind: schema.KindTimestamp, I: b.Time(i)}
+	case schema.PropEventID:
+		if ids := b.IDs(); ids != nil && ids[i] != 0 {
+			return schema.Value{Kind: schema.KindKey, I: int64(ids[i])}
+		}
+		return schema.Value{}
+	case schema.PropContact:
+		return attrAt(w.view, schema.AttrIDOf, chunk, int(b.Rows()[i]))
+	default:
+		return valueAt(w.props.at(b, id), i)
+	}
+}
+
+// Row is the scalar.Row of a contact, or of an event with its contact.
+type Row struct {
+	w     *Worker
+	chunk int
+	row   int // of the contact in the chunk
+	lines []*timeline
+	some  []moment // scratch of within
+
+	aggregator scalar.Aggregator
+
+	isEvent bool
+	event   schema.EventID
+	block   tile.Block
+	i       int
+}
+
+var _ scalar.HistoryRow = (*Row)(nil)
+
+// MoveTo moves to row or event i of a source.
+func (r *Row) MoveTo(s *Source, i int) {
+	r.chunk, r.row, r.i = s.chunk, i, i
+	r.isEvent, r.event, r.block = s.isBlock, s.event, s.block
+	if s.isBlock {
+		r.row = int(s.block.Rows()[i])
+	}
+}
+
+// Attr returns an attribute of the contact.
+func (r *Row) Attr(id schema.AttrID) schema.Value { return attrAt(r.w.view, id, r.chunk, r.row) }
+
+// Prop returns a property of the event; a contact has none.
+func (r *Row) Prop(p *plan.Prop) schema.Value {
+	if !r.isEvent {
+		return schema.Value{}
+	}
+	return r.w.propAt(p, r.event, r.block, r.chunk, r.i)
+}
+
+// ID returns the contact's id.
+func (r *Row) ID() []byte { return r.w.view.ID(rowNumber(r.chunk, r.row)) }
+
+// line returns the gathered events of an expression.
+func (r *Row) line(x plan.Expr) (*timeline, []moment) {
+	for _, l := range r.lines {
+		if l.of == x {
+			return l, l.row(r.row)
+		}
+	}
+	panic("eval: an aggregate whose events were not gathered")
+}
+
+// Did answers from the gathered events.
+func (r *Row) Did(d *plan.Did) (bool, error) {
+	if d.Without != nil {
+		return r.joint(d)
+	}
+	l, events, known, err := r.within(d)
+	if !known || err != nil {
+		return d.Max == 0, err
+	}
+	n := uint64(len(events))
+	if d.Days {
+		n = uint64(l.days(events))
+	}
+	return d.Min <= n && n <= d.Max, nil
+}
+
+// Sequence answers from the gathered events.
+func (r *Row) Sequence(x *plan.Sequence) (bool, error) { return r.joint(x) }
+
+// LastOf answers from the gathered events.
+func (r *Row) LastOf(x *plan.LastOf) (bool, error) { return r.joint(x) }
+
+// Nth answers from the gathered events, which are all up to the clock.
+func (r *Row) Nth(x *plan.Nth) (bool, error) {
+	l, events := r.line(x)
+	n := uint64(len(events))
+	if n == 0 || x.N > n {
+		return false, nil
+	}
+	win, ok, err := l.own.of(r, x.Window)
+	if !ok || err != nil {
+		return false, err
+	}
+	sortMoments(events)
+	at := events[n-1].time
+	if x.N > 0 {
+		at = events[x.N-1].time
+	}
+	return win.From <= at && at <= win.To, nil
+}
+
+// Agg computes an aggregate over the gathered events.
+func (r *Row) Agg(a *plan.Agg) (scalar.Value, error) {
+	if a.Fn == plan.AggShare {
+		return r.share(a)
+	}
+	l, events, known, err := r.within(a)
+	if err != nil || !known {
+		return scalar.Value{}, err
+	}
+	switch a.Fn {
+	case plan.AggCount:
+		return scalar.Number(exact.FromUint(uint64(len(events)))), nil
+	case plan.AggDays:
+		return scalar.Number(exact.FromInt(int64(l.days(events)))), nil
+	}
+	if len(events) == 0 && a.Fn != plan.AggDistinct {
+		return scalar.Value{}, nil
+	}
+	switch a.Fn {
+	case plan.AggRecency:
+		return recency(r.w.prog.env.Clock, events), nil
+	case plan.AggFirst:
+		return scalar.Of(r.value(l, a, extremeMoment(events, -1))), nil
+	case plan.AggLast:
+		return scalar.Of(r.value(l, a, extremeMoment(events, 1))), nil
+	case plan.AggGap:
+		return scalar.Gap(extremeMoment(events, -1).time, extremeMoment(events, 1).time, len(events))
+	}
+	return r.aggregator.Of(a, len(events), func(i int) schema.Value { return r.value(l, a, events[i]) })
+}
+
+// value returns the aggregate's property of one event.
+func (r *Row) value(l *timeline, a *plan.Agg, m moment) schema.Value {
+	b := &l.blocks[m.block]
+	return r.w.propAt(a.Prop, b.event, b.block, r.chunk, int(m.i))
+}
+
+func recency(clock int64, events []moment) scalar.Value {
+	d, ok := subtract(clock, extremeMoment(events, 1).time)
+	if !ok {
+		d = math.MaxInt64
+	}
+	return scalar.Value{Value: schema.Value{Kind: schema.KindDuration, I: d}}
+}

@@ -1,0 +1,155 @@
+package eval
+
+import (
+	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// uses is what an expression looks at.
+type uses struct {
+	prop    bool        // properties of the event at hand
+	contact bool        // the contact: its attributes, id or events
+	events  []plan.Expr // the aggregates and the conditions over events in it
+	// relatives are the indexes of the *plan.RelRef in it, and row says whether it looks at anything else of a row:
+	// a relative may have one value for all.
+	relatives []int
+	row       bool
+	depth     int
+}
+
+// maxDepth is where walk stops: scalar.Compile refuses such an expression.
+const maxDepth = 20_000
+
+func usesOf(x plan.Expr) uses {
+	var u uses
+	u.walk(x)
+	u.row = u.prop || u.contact
+	u.contact = u.contact || len(u.relatives) > 0
+	return u
+}
+
+// walk does not enter selectors: their filters look at other events.
+func (u *uses) walk(x plan.Expr) {
+	switch x := x.(type) {
+	case *plan.Attr, *plan.IsTrue, *plan.Member:
+		u.contact = true
+	case *plan.Prop, *plan.StepProp:
+		u.prop = true
+	case *plan.RelRef:
+		u.relatives = append(u.relatives, x.Index)
+	case *plan.Agg, *plan.Did, *plan.Nth, *plan.Sequence, *plan.LastOf:
+		u.contact = true
+		u.events = append(u.events, x)
+	case *plan.Call:
+		u.contact = u.contact || x.Fn == plan.FnBucket
+	}
+	if u.depth++; u.depth > maxDepth {
+		u.prop, u.contact = true, true
+	} else {
+		for _, y := range Operands(x) {
+			u.walk(y)
+		}
+	}
+	u.depth--
+}
+
+// Operands returns the expressions directly under x.
+func Operands(x plan.Expr) []plan.Expr {
+	switch x := x.(type) {
+	case *plan.Arith:
+		return []plan.Expr{x.X, x.Y}
+	case *plan.AddCalendar:
+		return []plan.Expr{x.X}
+	case *plan.Neg:
+		return []plan.Expr{x.X}
+	case *plan.Call:
+		return x.Args
+	case *plan.Case:
+		out := make([]plan.Expr, 0, 2*len(x.Whens)+1)
+		for _, w := range x.Whens {
+			out = append(out, w.Cond, w.Then)
+		}
+		if x.Else != nil {
+			out = append(out, x.Else)
+		}
+		return out
+	case *plan.Cast:
+		return []plan.Expr{x.X}
+	case *plan.And:
+		return x.Terms
+	case *plan.Or:
+		return x.Terms
+	case *plan.Not:
+		return []plan.Expr{x.X}
+	case *plan.Cmp:
+		return []plan.Expr{x.X, x.Y}
+	case *plan.In:
+		return []plan.Expr{x.X}
+	case *plan.IsNull:
+		return []plan.Expr{x.X}
+	case *plan.IsDistinct:
+		return []plan.Expr{x.X, x.Y}
+	case *plan.Match:
+		return []plan.Expr{x.X}
+	case *plan.SetHas:
+		return []plan.Expr{x.X}
+	case *plan.SetCmp:
+		return []plan.Expr{x.X, x.Y}
+	case *plan.IsTrue:
+		return []plan.Expr{x.X}
+	case *plan.InSets:
+		return x.Conds
+	case *plan.Look:
+		return []plan.Expr{x.Key}
+	}
+	return nil
+}
+
+// propIn returns the id of a property for one type; 0 if the type lacks it.
+func propIn(p *plan.Prop, event schema.EventID) schema.PropID { return p.ByEvent[event] }
+
+// OnlyColumn returns the attribute or property that an expression is a function of, if it is of one.
+func OnlyColumn(x plan.Expr) (plan.Expr, bool) {
+	u := usesOf(x)
+	if len(u.events)+len(u.relatives) > 0 {
+		return nil, false
+	}
+	var found plan.Expr
+	one := true
+	eachColumn(x, func(col plan.Expr) {
+		if found != nil && !plan.SameColumn(found, col) {
+			one = false
+		}
+		found = col
+	})
+	return found, one && found != nil && !plan.IsContactID(found)
+}
+
+// eachColumn calls f with what an expression reads of a row: an attribute or property, or a static segment.
+func eachColumn(x plan.Expr, f func(plan.Expr)) {
+	switch x := x.(type) {
+	case *plan.Attr, *plan.Prop, *plan.Member:
+		f(x)
+		return
+	case *plan.Call:
+		if x.Fn == plan.FnBucket {
+			f(&plan.Attr{ID: schema.AttrIDOf, T: plan.Of(schema.KindText)})
+		}
+	}
+	for _, y := range Operands(x) {
+		eachColumn(y, f)
+	}
+}
+
+// OneValue is a row all of whose columns have one value.
+type OneValue struct {
+	answer.NoRow
+	Value schema.Value
+}
+
+// Attr returns the value.
+func (r OneValue) Attr(schema.AttrID) schema.Value { return r.Value }
+
+// Prop returns the value.
+func (r OneValue) Prop(*plan.Prop) schema.Value { return r.Value }

@@ -1,0 +1,120 @@
+package eval
+
+import (
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scalar/exact"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// ends are the compiled ends of a window that differ from contact to contact; each is nil where there is none.
+type ends struct{ from, to *end }
+
+// end is an instant of the contact: that of an attribute and a fixed time later, or what an expression gives.
+type end struct {
+	expr *scalar.Expr // nil: attr
+	attr schema.AttrID
+	plus int64 // ms
+}
+
+// ends compiles the ends of a window, and lists the expressions whose events they need. It returns nil where the
+// window is the same for all.
+func (c *compiler) ends(w plan.Window) (*ends, []plan.Expr, error) {
+	if w.Own == nil {
+		return nil, nil, nil
+	}
+	e := &ends{}
+	var needs []plan.Expr
+	for _, one := range []struct {
+		x   plan.Expr
+		out **end
+	}{{w.Own.From, &e.from}, {w.Own.To, &e.to}} {
+		if one.x == nil {
+			continue
+		}
+		var err error
+		if *one.out, err = c.end(one.x); err != nil {
+			return nil, nil, err
+		}
+		needs = append(needs, usesOf(one.x).events...)
+	}
+	return e, needs, nil
+}
+
+func (c *compiler) end(x plan.Expr) (*end, error) {
+	if a, ok := x.(*plan.Attr); ok && a.T.Kind == schema.KindTimestamp {
+		return &end{attr: a.ID}, nil
+	}
+	if sum, ok := x.(*plan.Arith); ok && sum.Op <= plan.Sub {
+		a, isAttr := sum.X.(*plan.Attr)
+		by, fixed := c.constant(sum.Y)
+		const longest = 1 << 60 // instants are far less, so that sums do not overflow
+		if isAttr && a.T.Kind == schema.KindTimestamp && fixed && by.Kind == schema.KindDuration && !by.Num.Quotient() && -longest < by.I && by.I < longest {
+			if sum.Op == plan.Sub {
+				by.I = -by.I
+			}
+			return &end{attr: a.ID, plus: by.I}, nil
+		}
+	}
+	e, err := scalar.Compile(x, c.env)
+	return &end{expr: e}, err
+}
+
+// of returns the instant for a row's contact; false if it is null.
+func (e *end) of(r *Row) (int64, bool, error) {
+	if e.expr != nil {
+		v, err := e.expr.Value(r)
+		return v.I, err == nil && !v.Null(), err
+	}
+	c := r.w.view.Column(e.attr, r.chunk)
+	if c == nil || r.row >= c.Len() || c.Null(r.row) {
+		return 0, false, nil
+	}
+	v := c.Int(r.row)
+	if sum := v + e.plus; (sum > v) == (e.plus > 0) {
+		return sum, true, nil
+	}
+	return 0, false, exact.ErrOverflow
+}
+
+// of narrows a window to the ends of a row's contact; false if one of them is null, so that nothing lies in it.
+func (e *ends) of(r *Row, w plan.Window) (plan.Window, bool, error) {
+	if e == nil {
+		return w, true, nil
+	}
+	if e.from != nil {
+		at, ok, err := e.from.of(r)
+		if !ok {
+			return w, false, err
+		}
+		w.From = max(w.From, at)
+	}
+	if e.to != nil {
+		at, ok, err := e.to.of(r)
+		if !ok {
+			return w, false, err
+		}
+		w.To = min(w.To, at)
+	}
+	return w, true, nil
+}
+
+// within returns the gathered events of an expression that lie between the ends of the row's contact. Where an end
+// is null there are none, and known is false: count and the like are null then, not 0.
+func (r *Row) within(x plan.Expr) (l *timeline, events []moment, known bool, err error) {
+	l, events = r.line(x)
+	if l.own == nil {
+		return l, events, true, nil
+	}
+	win, ok, err := l.own.of(r, l.win)
+	if err != nil || !ok {
+		return l, nil, false, err
+	}
+	r.some = r.some[:0]
+	for _, m := range events {
+		if win.From <= m.time && m.time <= win.To {
+			r.some = append(r.some, m)
+		}
+	}
+	return l, r.some, true, nil
+}

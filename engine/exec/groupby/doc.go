@@ -1,0 +1,25 @@
+// Package groupby owns the answer of one shard to GROUP BY and to totals. Package eval finds the rows and evaluates expressions
+// as vectors, package group keeps the table of groups with their totals, and package answer joins the tables of many shards and
+// applies HAVING and ORDER BY.
+//
+// # The hashed way
+//
+// It works for any statement. Each term gives the rows of a source the numbers that the table's index has for its values, and the
+// index turns the numbers into slots. A feed then adds each total's values to these slots. A source for which an expression has
+// no vector is evaluated row by row, for that expression alone.
+//
+// # The dense way
+//
+// It needs a coder for every term. A coder gives each row a small number without evaluating a term: a code of a dictionary, the
+// distance from the smallest value, a stretch of time, or the truth of a condition. Terms of one column share their coder. If the
+// codes have at most 65,536 combinations, a total is an array with a place for each: a lane. The rows of a source reach the lanes as
+// strips, each a mask with codes. A term is evaluated once for each code that occurs, when its slot is needed. Two codes may then
+// turn out to be one group. Totals that have no fixed size, such as medians, go through their feed.
+//
+// Both ways fill the same table, so each shard chooses for itself, and a lane whose sums could overflow hands them to the table
+// and begins again.
+//
+// # Groups by contact
+//
+// Events that are grouped by their contact need no table: [PerContact] makes a plan over contacts of them.
+package groupby

@@ -1,0 +1,206 @@
+package groupby
+
+import (
+	"context"
+	"sync"
+
+	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/musterdb/muster/engine/exec/aggregate"
+	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/exec/eval"
+	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/engine/reserve"
+	"github.com/musterdb/muster/storage/kernel"
+)
+
+// Groups answers a grouped statement with the shard's groups in records of group.Schema. What emit keeps it
+// must Retain; its error ends the evaluation and is returned.
+func (p *Program) Groups(ctx context.Context, emit func(arrow.Record) error) error {
+	table := aggregate.New(p.Query(), p.Budget())
+	if err := p.GroupInto(ctx, table); err != nil {
+		return err
+	}
+	return answer.Failure(table.Send(emit))
+}
+
+// GroupInto adds the shard's groups of a grouped statement to a table of the same plan, where those of other
+// shards may be. It saves what records cost where the shards of one process are asked one after the other.
+func (p *Program) GroupInto(ctx context.Context, t *aggregate.Table) error {
+	g := p.grouper(ctx, t)
+	defer g.close()
+	return answer.Failure(g.run(ctx))
+}
+
+func (p *Program) grouper(ctx context.Context, t *aggregate.Table) *grouper {
+	g := &grouper{prog: p, w: p.Worker(), table: t, index: t.Index(), scratch: scratches.Get().(*scratch)}
+	t.ReserveFrom(reserve.From(ctx))
+	g.lease.Account = reserve.From(ctx)
+	g.index.Renew()
+	g.newTerms()
+	g.newFeeds()
+	return g
+}
+
+// grouper is one run of a grouped statement over a shard.
+type grouper struct {
+	*scratch
+	prog  *Program
+	w     *eval.Worker
+	table *aggregate.Table
+	index *aggregate.Index
+	terms []term
+	feeds []feed // of each total
+
+	held  int64 // bytes beside the table that grow with the statement or the data
+	lease reserve.Lease
+}
+
+// scratch is the memory of a grouper that depends on no program. Each array has a place for each row of a source.
+type scratch struct {
+	list, valid []uint32 // of rows
+	slots       []int32
+	texts       []int32 // their numbers
+	combined    []uint16
+	bytes       []uint8
+	numbers     [][]int32   // by term
+	bufs        []*codeBufs // the first bufsUsed are in use
+	bufsUsed    int
+	key         []byte
+	found       [slotStride]int32
+}
+
+// scratches keeps the scratch of groupers that have ended.
+var scratches = sync.Pool{New: func() any { return &scratch{} }}
+
+// keptBuffers is for how many terms and coders the scratch is kept.
+const keptBuffers = 8
+
+func (g *grouper) close() {
+	g.w.Close()
+	g.lease.Release()
+	for _, b := range g.bufs[:g.bufsUsed] {
+		clear(b.strips[:cap(b.strips)]) // they alias the view's memory
+	}
+	if g.bufsUsed = 0; len(g.numbers) <= keptBuffers && len(g.bufs) <= keptBuffers {
+		scratches.Put(g.scratch)
+	}
+}
+
+// codeBufs returns the memory for one more coder.
+func (s *scratch) codeBufs() *codeBufs {
+	if s.bufsUsed == len(s.bufs) {
+		s.bufs = append(s.bufs, &codeBufs{})
+	}
+	b := s.bufs[s.bufsUsed]
+	s.bufsUsed, b.chunk = s.bufsUsed+1, -1
+	return b
+}
+
+// hold reserves so many more bytes.
+func (g *grouper) hold(bytes int) error {
+	g.held += int64(bytes)
+	if g.held > g.prog.Budget() {
+		return g.w.Reserve(g.held) // which refuses them
+	}
+	return g.lease.Cover(g.held)
+}
+
+func (g *grouper) run(ctx context.Context) error {
+	if len(g.prog.terms) == 0 {
+		if err := g.table.Seed(); err != nil {
+			return err
+		}
+	}
+	d, add := g.newDense(), g.addHashed
+	if d != nil {
+		add = d.add
+	}
+	err := g.w.EachSource(ctx, func(s *eval.Source, rows []uint64) (bool, error) { return false, add(s, rows) })
+	if err == nil && d != nil {
+		err = d.flush()
+	}
+	for i := 0; i < len(g.feeds) && err == nil; i++ {
+		err = g.feeds[i].flush(g)
+	}
+	return err
+}
+
+// selection is some rows of a source, as bits and as a list.
+type selection struct {
+	mask []uint64
+	list []uint32
+}
+
+// selected returns the rows of a mask (nil: all), listed in buf.
+func (g *grouper) selected(s *eval.Source, mask []uint64, buf *[]uint32) selection {
+	mask = rowsOr(g.w, s, mask)
+	return selection{mask, kernel.AppendRowsFrom(scan.Sized(buf, s.Len()+64)[:0], mask, 0)}
+}
+
+// split returns those of some rows that are valid (nil: all), and a mask of the others; nil if there are none.
+func (g *grouper) split(s *eval.Source, rows selection, valid []uint64) (known selection, null []uint64) {
+	if valid == nil || kernel.AndNotCount(rows.mask, valid[:len(rows.mask)]) == 0 {
+		return rows, nil
+	}
+	some, null := g.w.Words(s.Len()), g.w.Words(s.Len())
+	copy(some, rows.mask)
+	copy(null, rows.mask)
+	kernel.And(some, valid[:len(some)])
+	kernel.AndNot(null, some)
+	return g.selected(s, some, &g.valid), null
+}
+
+// addHashed groups the rows of a source by the numbers of their values.
+func (g *grouper) addHashed(s *eval.Source, mask []uint64) error {
+	if g.index.Renew() {
+		g.forgetNumbers()
+	}
+	if g.prog.sets == nil {
+		return g.addNumbered(s, mask, 0)
+	}
+	return g.prog.sets.each(g.w, s, mask, func(set int, mask []uint64) error { return g.addNumbered(s, mask, set) })
+}
+
+// addNumbered adds rows to their groups. set is the one that they are in, if a term is sets.
+func (g *grouper) addNumbered(s *eval.Source, mask []uint64, set int) error {
+	defer g.w.Release(g.w.Mark())
+	rows := g.selected(s, mask, &g.list)
+	numbers, err := g.termNumbers(s.Len())
+	if err != nil {
+		return err
+	}
+	for i := range g.terms {
+		if err := g.terms[i].number(g, s, rows, set, numbers[i]); err != nil {
+			return err
+		}
+	}
+	slots, err := g.index.Slots(scan.Sized(&g.slots, s.Len()), numbers, rows.list)
+	for i := 0; i < len(g.feeds) && err == nil; i++ {
+		f, mark := &g.feeds[i], g.w.Mark()
+		if err = f.begin(g, s, mask); err == nil {
+			err = f.add(g, s, rows, slots)
+		}
+		f.end(g)
+		g.w.Release(mark)
+	}
+	return err
+}
+
+// termNumbers returns room for the numbers of n rows of each term.
+func (g *grouper) termNumbers(n int) ([][]int32, error) {
+	for len(g.numbers) < len(g.terms) {
+		g.numbers = append(g.numbers, nil)
+	}
+	numbers := g.numbers[:len(g.terms)]
+	for i := range numbers {
+		if more := n - cap(numbers[i]); more > 0 {
+			if err := g.hold(4 * more); err != nil {
+				return nil, err
+			}
+			numbers[i] = make([]int32, n)
+		}
+		numbers[i] = numbers[i][:n]
+	}
+	return numbers, nil
+}

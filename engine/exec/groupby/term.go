@@ -1,0 +1,244 @@
+package groupby
+
+import (
+	"encoding/binary"
+
+	"github.com/musterdb/muster/engine/exec/aggregate"
+	"github.com/musterdb/muster/engine/exec/eval"
+	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// term is a term of GROUP BY in one run. It gives rows the numbers that the table's index has for their values.
+type term struct {
+	*rowExpr
+	index int
+	bufs  *codeBufs // of its coder
+	texts textNumbers
+
+	// known is one more than the number of each code, 0 until it is needed. Codes are those of the coder, or for the contact's id the
+	// rows of a chunk.
+	known []int32
+	chunk int
+	sets  map[string]int32 // of a stored SET: the numbers by the codes of the texts, so that each combination is put in order once
+	elems []string         // scratch
+}
+
+func (g *grouper) newTerms() {
+	g.terms = make([]term, len(g.prog.terms))
+	for i := range g.terms {
+		g.terms[i] = term{rowExpr: &g.prog.terms[i], index: i}
+	}
+	for _, k := range g.prog.coders {
+		b := g.codeBufs()
+		for _, i := range k.terms {
+			g.terms[i].bufs = b
+		}
+	}
+}
+
+// forgetNumbers follows Index.Renew.
+func (g *grouper) forgetNumbers() {
+	for i := range g.terms {
+		clear(g.terms[i].known)
+		clear(g.terms[i].sets)
+		g.terms[i].texts.forget()
+	}
+}
+
+// ofCode returns the number of the term's value for a code of its coder.
+func (t *term) ofCode(g *grouper, code int) (n int32, err error) {
+	k := t.coder
+	if t.known == nil {
+		t.known = make([]int32, k.codes)
+	}
+	if n := t.known[code]; n > 0 {
+		return n - 1, nil
+	}
+	key := func() (_ []byte, err error) {
+		g.key, err = k.appendKey(g.key[:0], t.rowExpr, code)
+		return g.key, err
+	}
+	if k.dict == nil && k.cond == nil && k.sets == nil && code != k.null() {
+		n, err = g.index.NumberBy(t.index, k.value(code).I, key)
+	} else if _, err = key(); err == nil {
+		n, err = g.index.Number(t.index, g.key)
+	}
+	if err == nil {
+		t.known[code] = n + 1
+	}
+	return n, err
+}
+
+// number sets numbers[row] for the rows of a source. set is the one that they are in, if the term is sets.
+func (t *term) number(g *grouper, s *eval.Source, rows selection, set int, numbers []int32) error {
+	defer g.w.Release(g.w.Mark())
+	switch {
+	case t.coder != nil && t.coder.sets != nil:
+		n, err := t.ofCode(g, set)
+		fill(numbers, rows.mask, n)
+		return err
+	case t.coder != nil:
+		codes := t.bufs.flat
+		if t.coder.terms[0] == t.index { // the others of the coder come later, and find the codes there
+			var err error
+			if codes, err = t.coder.flatten(g.w, s, rows.mask, t.bufs); err != nil {
+				return err
+			}
+		}
+		return t.lookUp(numbers, codes[:s.Len()], rows.list, func(code int) (int32, error) { return t.ofCode(g, code) })
+	case t.IsID && s.IsBlock():
+		return t.byContact(g, s, rows, numbers)
+	}
+	if t.values != nil {
+		v, err := t.values.Read(g.w, s, rows.mask)
+		if err != nil {
+			return err
+		}
+		if v != nil {
+			return t.byVector(g, s, v, rows, numbers)
+		}
+	}
+	return t.rowByRow(g, s, rows, numbers)
+}
+
+func fill(numbers []int32, mask []uint64, n int32) {
+	for i := range scan.RowsOf(mask) {
+		numbers[i] = n
+	}
+}
+
+// lookUp sets numbers[row] to that of codes[row]. fresh is called for a code whose number is not known, and must note it.
+func (t *term) lookUp(numbers []int32, codes []uint16, rows []uint32, fresh func(code int) (int32, error)) error {
+	known := t.known
+	for _, row := range rows {
+		code := int(codes[row])
+		if code < len(known) && known[code] > 0 {
+			numbers[row] = known[code] - 1
+			continue
+		}
+		n, err := fresh(code)
+		if err != nil {
+			return err
+		}
+		numbers[row], known = n, t.known
+	}
+	return nil
+}
+
+// byContact numbers events by their contacts' ids, each of which is looked at once.
+func (t *term) byContact(g *grouper, s *eval.Source, rows selection, numbers []int32) error {
+	if t.known == nil || t.chunk != s.Chunk() {
+		t.chunk = s.Chunk()
+		clear(scan.Sized(&t.known, kernel.Rows))
+	}
+	var id []byte
+	return t.lookUp(numbers, s.Block().Rows(), rows.list, func(row int) (int32, error) {
+		id = g.prog.View().AppendID(id[:0], uint32(t.chunk*kernel.Rows+row))
+		g.key = aggregate.AppendText(g.key[:0], id)
+		n, err := g.index.Number(t.index, g.key)
+		t.known[row] = n + 1
+		return n, err
+	})
+}
+
+// byVector numbers rows by their values.
+func (t *term) byVector(g *grouper, s *eval.Source, v *vector.Vector, rows selection, numbers []int32) error {
+	rows, null := g.split(s, rows, v.Valid)
+	if null != nil {
+		n, err := g.index.Number(t.index, aggregate.AppendNull(g.key[:0]))
+		if err != nil {
+			return err
+		}
+		fill(numbers, null, n)
+	}
+	switch {
+	case len(rows.list) == 0:
+		return nil
+	case v.Kind == schema.KindText:
+		return t.texts.set(g, numbers, v, rows.list, func(text []byte) (int32, error) {
+			g.key = aggregate.AppendText(g.key[:0], text)
+			return g.index.Number(t.index, g.key)
+		})
+	case v.Den == nil:
+		return g.index.NumberWords(t.index, numbers, g.w.Ints(v), rows.list)
+	}
+	for _, row := range rows.list {
+		var err error
+		g.key = aggregate.AppendValue(g.key[:0], v.Value(int(row)), t.Type)
+		if numbers[row], err = g.index.Number(t.index, g.key); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// rowByRow numbers rows by what package scalar makes of each.
+func (t *term) rowByRow(g *grouper, s *eval.Source, rows selection, numbers []int32) error {
+	lines, err := g.w.AppendTimelines(nil, &t.Expr, s, rows.mask)
+	if err != nil {
+		return err
+	}
+	defer g.w.Free(lines)
+	r := g.w.Row(lines)
+	number := t.ofRow
+	if t.Stored != nil && t.Type.Kind == schema.KindSet {
+		number = t.ofSet
+	}
+	for _, row := range rows.list {
+		r.MoveTo(s, int(row))
+		if numbers[row], err = number(g, &r); err != nil {
+			return err
+		}
+		if err := g.w.Check(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (t *term) ofRow(g *grouper, r *eval.Row) (int32, error) {
+	v, err := t.Scalar.Value(r)
+	if err != nil {
+		return 0, err
+	}
+	g.key = aggregate.AppendValue(g.key[:0], v, t.Type)
+	return g.index.Number(t.index, g.key)
+}
+
+// maxKnownSets is the number of different sets that a term remembers, and maxKnownSet the length of their codes in bytes.
+const (
+	maxKnownSets = 1 << 16
+	maxKnownSet  = 256
+)
+
+// ofSet is ofRow of a stored SET. All its chunks in a shard have one dictionary.
+func (t *term) ofSet(g *grouper, r *eval.Row) (int32, error) {
+	c, i := r.Column(t.Stored), r.Index()
+	if c == nil || i >= c.Len() || c.Null(i) || 4*c.SetLen(i) > maxKnownSet {
+		return t.ofRow(g, r)
+	}
+	codes := make([]byte, 0, maxKnownSet)
+	for j := range c.SetLen(i) {
+		codes = binary.LittleEndian.AppendUint32(codes, c.SetCode(i, j))
+	}
+	if n, ok := t.sets[string(codes)]; ok {
+		return n, nil
+	}
+	t.elems = t.elems[:0]
+	for at := 0; at < len(codes); at += 4 {
+		t.elems = append(t.elems, c.Dict().Text(binary.LittleEndian.Uint32(codes[at:])))
+	}
+	g.key = aggregate.AppendValue(g.key[:0], scalar.NewSet(t.elems), t.Type)
+	n, err := g.index.Number(t.index, g.key)
+	if t.sets == nil {
+		t.sets = map[string]int32{}
+	}
+	if err == nil && len(t.sets) < maxKnownSets {
+		t.sets[string(codes)] = n
+	}
+	return n, err
+}

@@ -1,0 +1,53 @@
+package order
+
+import (
+	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/musterdb/muster/engine/exec/gather"
+)
+
+// Output is where rows go that are in order.
+type Output struct {
+	Batch   *gather.Batch // empty; its bounds are those of the records
+	Columns []int         // for each column of the batch, the one that it is copied from
+	// Emit gets the records. It must Retain what it keeps.
+	Emit func(arrow.Record) error
+}
+
+// sources returns for each column of the batch its array in each record.
+func (o *Output) sources(records [][]gather.Array) [][]*gather.Array {
+	from := make([][]*gather.Array, len(o.Columns))
+	for k, column := range o.Columns {
+		for _, arrays := range records {
+			from[k] = append(from[k], &arrays[column])
+		}
+	}
+	return from
+}
+
+// add copies a stride of rows, and sends off the batch whenever it is full.
+func (o *Output) add(from [][]*gather.Array, places []gather.Place) error {
+	for len(places) > 0 {
+		taken := min(len(places), o.Batch.Room())
+		for k := range from {
+			taken = o.Batch.Copy(k, from[k], places[:taken])
+		}
+		kept := o.Batch.End(taken)
+		if places = places[kept:]; kept < taken || o.Batch.Room() == 0 {
+			if err := o.flush(); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// flush sends off the rows of the batch.
+func (o *Output) flush() error {
+	if o.Batch.Rows() == 0 {
+		return nil
+	}
+	rec := o.Batch.Take()
+	defer rec.Release()
+	return o.Emit(rec)
+}

@@ -1,0 +1,175 @@
+package rows
+
+import (
+	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/exec/eval"
+	"github.com/musterdb/muster/engine/exec/gather"
+	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// projector copies the select list of rows of one source into batches.
+type projector struct {
+	w      *worker
+	s      *eval.Source
+	items  []itemCells
+	isRead bool
+	lines  eval.Timelines
+	masks  [3][]uint64 // scratch of prune
+	rank   int         // of the first row of a stride, among those picked
+	*strideScratch
+}
+
+// itemCells is the cells of an item for the source at hand.
+type itemCells struct {
+	vector *vector.Vector // nil: row by row
+	isRead bool
+	byRank bool // the vector has a place for each row that was picked, not for each of the source
+}
+
+// strideScratch has a place for each row of a stride.
+type strideScratch struct {
+	numbers, contacts, ranks [gather.Stride]uint32
+	words                    [gather.Stride]int64
+	text                     column.TextBuffer
+}
+
+// projector returns the worker's projector, for a source. What it reads lies on the worker's stack: close it before that is released.
+func (w *worker) projector(s *eval.Source) *projector {
+	items := append(w.project.items[:0], make([]itemCells, len(w.prog.items))...)
+	w.project = projector{w: w, s: s, items: items, strideScratch: w.strides}
+	return &w.project
+}
+
+func (p *projector) close() { p.w.Free(p.lines) }
+
+// cells returns those of item k as a vector, with quotients rounded; nil if they must be evaluated row by row. Only those of the rows
+// of the first call mean something.
+func (p *projector) cells(k int, rows []uint64) (*vector.Vector, error) {
+	it, c := &p.w.prog.items[k], &p.items[k]
+	if c.isRead || it.values == nil {
+		return c.vector, nil
+	}
+	v, err := it.values.Read(p.w.Worker, p.s, rows)
+	if v != nil && v.Den != nil {
+		v = p.w.Round(p.w.Restrict(v, append(p.w.Words(p.s.Len())[:0], rows...)), int(answer.ScaleOf(it.Type)))
+	}
+	c.vector, c.isRead = v, true
+	return v, err
+}
+
+// read gets what the computed items need of some rows, the first time that it is called. Only these rows may be copied.
+func (p *projector) read(rows []uint64) error {
+	if p.isRead {
+		return nil
+	}
+	p.isRead = true
+	for k := range p.items {
+		it := &p.w.prog.items[k]
+		if !it.computed() {
+			continue
+		}
+		v, err := p.cells(k, rows)
+		if v == nil && err == nil {
+			p.lines, err = p.w.AppendTimelines(p.lines, &it.Expr, p.s, rows)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// stride adds the items of rows, at most gather.Stride of them, and returns how many rows all columns took. The caller ends the stride.
+func (p *projector) stride(b *gather.Batch, rows []uint32) (taken int, err error) {
+	if err := p.w.Err(); err != nil {
+		return 0, err
+	}
+	for k := range p.w.prog.items {
+		switch it := &p.w.prog.items[k]; {
+		case it.IsID:
+			taken = p.copyIDs(b, k, rows)
+		case it.IsTime:
+			b.Words(k, p.timesOf(rows), nil)
+			continue
+		case it.Stored != nil:
+			taken = b.Column(k, p.w.Column(p.s, it.Stored), rows)
+		case p.items[k].vector != nil:
+			taken = p.copyCells(b, k, rows)
+		default:
+			if taken, err = p.rowByRow(b, k, rows); err != nil {
+				return 0, err
+			}
+		}
+		rows = rows[:taken]
+	}
+	return len(rows), nil
+}
+
+// copyCells adds item k of rows from its vector, and returns how many the batch took.
+func (p *projector) copyCells(b *gather.Batch, k int, rows []uint32) int {
+	v := p.items[k].vector
+	if p.items[k].byRank {
+		rows = p.ranks[:len(rows)]
+		for i := range rows {
+			rows[i] = uint32(p.rank + i)
+		}
+	}
+	switch v.Kind {
+	case schema.KindNull:
+		return b.Column(k, nil, rows)
+	case schema.KindText:
+		return b.Texts(k, len(rows), func(i int) ([]byte, bool) {
+			if v.Null(int(rows[i])) {
+				return nil, false
+			}
+			return v.Text(int(rows[i]), &p.text), true
+		})
+	}
+	defer p.w.Release(p.w.Mark())
+	b.Array(k, p.w.Array(vector.Take(&p.w.Scratch, v, rows)))
+	return len(rows)
+}
+
+// copyIDs adds the ids of the contacts of rows, which are contacts themselves or events, and returns how many the batch took.
+func (p *projector) copyIDs(b *gather.Batch, k int, rows []uint32) int {
+	if p.s.IsBlock() {
+		of := p.s.Block().Rows()
+		for i, row := range rows {
+			p.contacts[i] = uint32(of[row])
+		}
+		rows = p.contacts[:len(rows)]
+	}
+	return b.IDs(k, p.w.prog.View().IDColumn(p.s.Chunk()).Chunk(), rows)
+}
+
+// timesOf returns the times of events, in scratch.
+func (p *projector) timesOf(rows []uint32) []int64 {
+	for i, row := range rows {
+		p.words[i] = p.s.Block().Time(int(row))
+	}
+	return p.words[:len(rows)]
+}
+
+// rowByRow adds item k of rows as package scalar computes it, and returns how many the batch took.
+func (p *projector) rowByRow(b *gather.Batch, k int, rows []uint32) (int, error) {
+	it, r := &p.w.prog.items[k], p.w.Row(p.lines)
+	for i, row := range rows {
+		r.MoveTo(p.s, int(row))
+		v, err := it.Scalar.Value(&r)
+		if err != nil {
+			return 0, err
+		}
+		if v, err = answer.CellOf(v, it.Type); err != nil {
+			return 0, err
+		}
+		if full, err := b.Cell(k, &v); full || err != nil {
+			return i + 1, err
+		}
+		if err := p.w.Check(); err != nil {
+			return 0, err
+		}
+	}
+	return len(rows), nil
+}

@@ -1,0 +1,189 @@
+package rows
+
+import (
+	"bytes"
+	"math"
+
+	"github.com/musterdb/muster/engine/exec/order"
+	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/engine/scalar/exact"
+	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// fewTies is the number of rows up to which sorting them costs less than comparing a further term.
+const fewTies = 16
+
+// prune clears rows of the source that come after last, the key of a row. It compares a term of all rows at once, and the next term of
+// those that tie. It stops at a term that has no vector, so it may leave rows that the sorter drops.
+func (p *projector) prune(rows []uint64, terms []order.Term, last order.Key) error {
+	w, wanted := p.w, p.w.prog.Query().Limit
+	tied, before, equal := p.masks[0], p.masks[1], p.masks[2]
+	copy(tied, rows)
+	for i, t := range terms {
+		if i > 0 && kernel.Count(tied) <= fewTies {
+			return nil
+		}
+		v, err := p.orderedBy(t.Column, rows)
+		if v == nil || err != nil {
+			return err
+		}
+		mark := w.Mark()
+		c := comparison{w: w, v: v, desc: t.Desc, rows: tied, before: before, equal: equal}
+		rest, ok := c.with(last)
+		if w.Release(mark); !ok {
+			return nil
+		}
+		// Of the rows that were tied, those go that are neither before nor equal. The equal ones go too if those before fill the answer.
+		if wanted -= int64(kernel.AndCount(before, tied)); wanted <= 0 {
+			clear(equal)
+		}
+		kernel.And(equal, tied)
+		kernel.AndNot(tied, before)
+		kernel.AndNot(tied, equal)
+		kernel.AndNot(rows, tied)
+		copy(tied, equal)
+		last = rest
+	}
+	return nil
+}
+
+// orderedBy returns the cells of column k of the sorter for some rows; nil if they have no vector.
+func (p *projector) orderedBy(k int, rows []uint64) (*vector.Vector, error) {
+	switch items := p.w.prog.items; {
+	case k < len(items) && !items[k].IsID:
+		return p.cells(k, rows)
+	case p.s.IsBlock():
+		return nil, nil
+	}
+	return p.w.OfIDs(p.w.prog.View().IDColumn(p.s.Chunk()), p.s.Len()), nil
+}
+
+// comparison compares the cells of some rows with one term of a key. It sets before and equal, at least for these rows.
+type comparison struct {
+	w                   *worker
+	v                   *vector.Vector
+	desc                bool
+	rows, before, equal []uint64
+}
+
+// with compares with the first term of a key and returns the others; false if it cannot.
+func (c *comparison) with(key order.Key) (rest order.Key, ok bool) {
+	v := c.v
+	rest, null := key.Null()
+	switch {
+	case null: // which comes last
+		if kernel.Fill(c.before, v.Len()); v.Valid != nil {
+			copy(c.before, v.Valid)
+		}
+		kernel.NotOf(c.equal, c.before, v.Len())
+		return rest, true
+	case v.Kind == schema.KindNull: // no row ties, so that the rest of the key is not needed
+		clear(c.before)
+		clear(c.equal)
+		return nil, true
+	case v.Kind == schema.KindKey:
+		return nil, false
+	case v.Kind == schema.KindText:
+		var text []byte
+		text, rest = key.Text(c.desc)
+		c.withText(text)
+		return rest, true
+	}
+	word, rest, ok := key.Int(c.desc)
+	if !ok {
+		return nil, false
+	}
+	if v.Kind == schema.KindFloat {
+		c.withFloat(exact.FloatOfRank(word))
+	} else {
+		c.withWord(word)
+	}
+	if v.Valid != nil {
+		kernel.And(c.before, v.Valid[:len(c.before)])
+		kernel.And(c.equal, v.Valid[:len(c.equal)])
+	}
+	kernel.AndNot(c.before, c.equal)
+	return rest, true
+}
+
+// withFloat sets equal, and before to the rows that do not come after.
+func (c *comparison) withFloat(f float64) {
+	floats := c.w.Floats(c.v)
+	if kernel.RangeF64(c.equal, floats, f, f); c.desc {
+		kernel.RangeF64(c.before, floats, f, math.Inf(1))
+	} else {
+		kernel.RangeF64(c.before, floats, math.Inf(-1), f)
+	}
+}
+
+// withWord sets equal, and before to the rows that do not come after.
+func (c *comparison) withWord(word int64) {
+	if c.desc {
+		c.within(c.before, word, math.MaxInt64)
+	} else {
+		c.within(c.before, math.MinInt64, word)
+	}
+	if kernel.AndCount(c.before, c.rows) > fewTies {
+		c.within(c.equal, word, word)
+	} else {
+		clear(c.equal) // all stay, and are too few for a further term
+	}
+}
+
+// within sets out to the rows whose integers lie in [lo, hi].
+func (c *comparison) within(out []uint64, lo, hi int64) {
+	v := c.v
+	lo, hi = max(lo, v.Lo), min(hi, v.Hi)
+	width := v.Width()
+	narrow := width == 1 || width == 2 || width == 4
+	if narrow {
+		lo = max(lo, v.Base())
+	}
+	switch {
+	case lo > hi || narrow && uint64(lo-v.Base())>>(8*width) > 0:
+		clear(out)
+	case width == 1:
+		kernel.Range8(out, v.U8(), uint8(lo-v.Base()), uint8(min(uint64(hi-v.Base()), math.MaxUint8)))
+	case width == 2:
+		kernel.Range16(out, v.U16(), uint16(lo-v.Base()), uint16(min(uint64(hi-v.Base()), math.MaxUint16)))
+	case width == 4:
+		kernel.Range32(out, v.U32(), uint32(lo-v.Base()), uint32(min(uint64(hi-v.Base()), math.MaxUint32)))
+	default:
+		kernel.RangeI64(out, c.w.Ints(v), lo, hi)
+	}
+}
+
+// withText compares each text of a small dictionary once, else the text of each row.
+func (c *comparison) withText(text []byte) {
+	v := c.v
+	clear(c.before)
+	clear(c.equal)
+	const before, equal, after = 1, 2, 3
+	var known []uint8 // by code; 0: not yet
+	if v.Dict.Len() < kernel.Count(c.rows) {
+		known = vector.Buffer[uint8](&c.w.Scratch, v.Dict.Len())
+		clear(known)
+	}
+	for i := range scan.RowsOf(c.w.Both(v.Len(), c.rows, v.Valid)) {
+		code, place := int(v.Int(i)), uint8(0)
+		if known != nil {
+			place = known[code]
+		}
+		if place == 0 {
+			sign := bytes.Compare(v.Dict.Text(code, &c.w.strides.text), text)
+			if c.desc {
+				sign = -sign
+			}
+			if place = uint8(equal + sign); known != nil {
+				known[code] = place
+			}
+		}
+		if place == before {
+			c.before[i>>6] |= 1 << (i & 63)
+		} else if place != after {
+			c.equal[i>>6] |= 1 << (i & 63)
+		}
+	}
+}

@@ -1,0 +1,375 @@
+package vector
+
+import (
+	"errors"
+	"math"
+	"math/bits"
+
+	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/engine/scalar/exact"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Events is the events that an aggregate takes of the contacts of one chunk.
+type Events struct {
+	Contacts int      // rows of the chunk
+	Most     uint64   // no contact has more events
+	OneType  bool     // all are of one event type
+	Wanted   []uint64 // the contacts that the result must be right for
+	// Each calls f with one block after the other, in the order of event types and then of time, until f returns an error.
+	// It may be called again.
+	Each func(f func(*Block) error) error
+	// Reserve is asked for the bytes that grow with the number of events. The caller takes them back afterwards.
+	Reserve func(bytes int64) error
+}
+
+// Block is events in their order of arrival.
+type Block struct {
+	Rows   []uint16                       // of their contacts
+	Taken  []uint64                       // those that count; nil: all
+	Values *Vector                        // of the aggregate's argument, which may be any expression of an event; count has none
+	Times  interface{ Time(i int) int64 } // in ms, not below 0
+}
+
+// ErrGaveUp says that an aggregate must be evaluated by engine/scalar. Events.Each returns it if it has no values.
+var ErrGaveUp = errors.New("the values have no vector")
+
+// Aggregate returns an aggregate of each contact of a chunk. It takes count, sum, avg, min, max, first, last, distinct,
+// median, mode, largest and smallest; the others are made of these.
+//
+// Most are one pass over the events into an array with a place for each contact, which stays in the processor's cache.
+// The others need the values of a contact together (sorted.go).
+func (s *Scratch) Aggregate(a *plan.Agg, events *Events) (*Vector, error) {
+	if a.Fn == plan.AggCount {
+		return s.count(events)
+	}
+	f := &fold{Scratch: s, Events: events, typ: a.Prop.T.Type, lo: math.MaxInt64, hi: math.MinInt64}
+	f.leaveOutUnwanted(3) // looking a contact up costs a third of what most aggregates do with an event
+	summed, extreme := a.Fn == plan.AggSum || a.Fn == plan.AggAvg, a.Fn == plan.AggMin || a.Fn == plan.AggMax
+	switch {
+	case a.Fn == plan.AggFirst || a.Fn == plan.AggLast:
+		return f.atEnd(a.Fn == plan.AggLast)
+	case summed && f.typ.Kind != schema.KindFloat:
+		return f.sum(a.Fn == plan.AggAvg)
+	case extreme && f.typ.Kind != schema.KindText:
+		return f.extreme(a.Fn == plan.AggMax)
+	case a.Fn == plan.AggDistinct:
+		mark := s.Mark()
+		if v, err := f.distinctByBits(); !errors.Is(err, errManyValues) {
+			return v, err
+		}
+		s.Release(mark)
+	}
+	return f.sorted(a)
+}
+
+// places returns an array with a place for each contact, the first n of them 0. Its length spares the checks of bounds.
+func places[T element](s *Scratch, n int) *[kernel.Rows]T {
+	x := Buffer[T](s, kernel.Rows)
+	clear(x[:n])
+	return (*[kernel.Rows]T)(x)
+}
+
+func (s *Scratch) noContacts() *[kernel.RowWords]uint64 {
+	return (*[kernel.RowWords]uint64)(zeros[uint64](s, kernel.RowWords))
+}
+
+// count has counters as wide as the greatest possible count demands.
+func (s *Scratch) count(events *Events) (*Vector, error) {
+	switch {
+	case events.Most <= math.MaxUint8:
+		return countInto(s, events, kernel.Count8, kernel.Count8Sel)
+	case events.Most <= math.MaxUint16:
+		return countInto(s, events, kernel.Count16, kernel.Count16Sel)
+	}
+	return countInto(s, events, kernel.Count32, kernel.Count32Sel)
+}
+
+func countInto[T uint8 | uint16 | uint32](s *Scratch, events *Events,
+	all func(*[kernel.Rows]T, []uint16), some func(*[kernel.Rows]T, []uint16, []uint64)) (*Vector, error) {
+	counts := places[T](s, events.Contacts)
+	err := events.Each(func(b *Block) error {
+		if b.Taken == nil {
+			all(counts, b.Rows)
+		} else {
+			some(counts, b.Rows, b.Taken)
+		}
+		return nil
+	})
+	return OfCounts(s, counts[:events.Contacts], events.Most), err
+}
+
+// fold is an aggregate with an argument, while it is computed. It sees values as words: integers that are equal where the
+// values are, and in their order unless they are texts.
+type fold struct {
+	*Scratch
+	*Events
+	typ    schema.Type              // of the argument
+	lo, hi int64                    // bounds of the words so far
+	wanted *[kernel.RowWords]uint64 // the contacts whose events are looked at; nil: all
+	texts  *interner
+	ranks  []int32 // of the codes of texts, in the order of the texts; nil if they are too many to be sorted
+
+	blockLo, earlierHi int64 // bounds of the words of the last block, and of those before it
+}
+
+// words returns the words of the values of a block. Only those of some rows, none of them null, mean something; nil is all.
+func (f *fold) words(v *Vector, rows []uint64) ([]int64, error) {
+	if v.Kind != f.typ.Kind || v.Scale != f.typ.Scale || v.Den != nil {
+		return nil, ErrGaveUp
+	}
+	var words []int64
+	lo, hi := int64(math.MinInt64), int64(math.MaxInt64)
+	switch v.Kind {
+	case schema.KindText:
+		if f.texts == nil {
+			f.texts = &interner{}
+		}
+		var ok bool
+		if words, ok = f.texts.intern(f.Scratch, v, f.copyOfRows(v.n, rows)); !ok {
+			return nil, ErrGaveUp
+		}
+		lo, hi = 0, int64(f.texts.Len())-1
+	case schema.KindFloat:
+		words = Buffer[int64](f.Scratch, v.n)
+		for i, x := range f.Floats(v)[:len(words)] {
+			words[i] = exact.RankFloat(x)
+		}
+	case schema.KindKey: // ordered as unsigned
+		words = Buffer[int64](f.Scratch, v.n)
+		for i, x := range f.Ints(v)[:len(words)] {
+			words[i] = x ^ math.MinInt64
+		}
+	default:
+		words, lo, hi = f.Ints(v), v.Lo, v.Hi
+	}
+	f.blockLo, f.earlierHi, f.lo, f.hi = lo, f.hi, min(f.lo, lo), max(f.hi, hi)
+	return words, nil
+}
+
+// values is the inverse of words, for the contacts that have one. It overwrites the words.
+func (f *fold) values(words []int64, have *[kernel.RowWords]uint64) *Vector {
+	n := f.Contacts
+	words, valid := words[:n], have[:kernel.Words(n)]
+	if !kernel.Any(valid) {
+		return f.Nulls(n)
+	}
+	out := f.OfInts(f.typ.Kind, words, valid, f.lo, f.hi)
+	switch out.Scale = f.typ.Scale; f.typ.Kind {
+	case schema.KindText:
+		out.Dict = f.texts.dictionary()
+	case schema.KindFloat:
+		for i, rank := range words {
+			words[i] = int64(math.Float64bits(exact.FloatOfRank(rank)))
+		}
+	case schema.KindKey:
+		for i := range words {
+			words[i] ^= math.MinInt64
+		}
+	case schema.KindBool:
+		out = f.OfBits(n, Buffer[uint64](f.Scratch, len(valid)), valid)
+		kernel.RangeI64(out.Bits(), words, 1, 1)
+	}
+	return out
+}
+
+// leaveOutUnwanted makes taken leave out the events of the contacts that are not wanted, if these are more than some quarters of all.
+func (f *fold) leaveOutUnwanted(quarters int) {
+	if f.Contacts-kernel.Count(f.Wanted) > f.Contacts*quarters/4 {
+		f.wanted = f.noContacts()
+		copy(f.wanted[:], f.Wanted)
+	}
+}
+
+// taken returns the events of a block that are looked at; nil is all.
+func (f *fold) taken(b *Block) []uint64 {
+	if f.wanted == nil {
+		return b.Taken
+	}
+	return f.Both(len(b.Rows), b.Taken, takeBits(f.Scratch, f.wanted[:], b.Rows, 0))
+}
+
+// each calls visit with the contacts and words of the events that are taken and not null, block by block.
+func (f *fold) each(visit func(rows []uint16, words []int64) error) error {
+	return f.Each(func(b *Block) error {
+		if b.Values.Kind == schema.KindNull {
+			return nil
+		}
+		taken := f.Both(len(b.Rows), f.taken(b), b.Values.Valid)
+		words, err := f.words(b.Values, taken)
+		if err != nil {
+			return err
+		}
+		if taken == nil {
+			return visit(b.Rows, words)
+		}
+		someRows, someWords, n := Buffer[uint16](f.Scratch, len(words)), Buffer[int64](f.Scratch, len(words)), 0
+		for i := range scan.RowsOf(taken) {
+			someRows[n], someWords[n] = b.Rows[i], words[i]
+			n++
+		}
+		return visit(someRows[:n], someWords[:n])
+	})
+}
+
+// sum returns the sums, or with mean the sums over the counts.
+func (f *fold) sum(mean bool) (*Vector, error) {
+	n := f.Contacts
+	sums, have := places[int64](f.Scratch, n), f.noContacts()
+	var counts *[kernel.Rows]uint32
+	if mean {
+		counts = places[uint32](f.Scratch, n)
+	}
+	err := f.each(func(rows []uint16, words []int64) error {
+		for i, word := range words[:len(rows)] {
+			sums[rows[i]] += word
+		}
+		if mean {
+			kernel.Count32(counts, rows)
+		} else {
+			kernel.SetRows(have, rows)
+		}
+		return nil
+	})
+	if err != nil || f.lo > f.hi {
+		return f.Nulls(n), err
+	}
+	var fitsLo, fitsHi bool
+	f.lo, fitsLo = mul64(min(f.lo, 0), int64(f.Most))
+	if f.hi, fitsHi = mul64(max(f.hi, 0), int64(f.Most)); !fitsLo || !fitsHi {
+		return nil, ErrGaveUp
+	}
+	if !mean {
+		return f.values(sums[:], have), nil
+	}
+	kernel.Range32(have[:], counts[:n], 1, math.MaxUint32)
+	out := f.values(sums[:], have)
+	if out.Kind != schema.KindNull {
+		out.Den = OfCounts(f.Scratch, counts[:n], f.Most)
+		out.Kind, out.Den.Lo = schema.KindDecimal, 1
+	}
+	return out, nil
+}
+
+func (f *fold) extreme(greatest bool) (*Vector, error) {
+	best, have := places[int64](f.Scratch, 0), f.noContacts()
+	if greatest {
+		fill(best[:f.Contacts], math.MinInt64)
+	} else {
+		fill(best[:f.Contacts], math.MaxInt64)
+	}
+	err := f.each(func(rows []uint16, words []int64) error {
+		if words = words[:len(rows)]; greatest {
+			for i, r := range rows {
+				best[r] = max(best[r], words[i])
+			}
+		} else {
+			for i, r := range rows {
+				best[r] = min(best[r], words[i])
+			}
+		}
+		kernel.SetRows(have, rows)
+		return nil
+	})
+	return f.values(best[:], have), err
+}
+
+// atEnd returns the value of the first or the last event, which may be null. Events of one instant come in their total
+// order, so the first is the one that came first, and the last the one that came last.
+func (f *fold) atEnd(last bool) (*Vector, error) {
+	found, have := places[int64](f.Scratch, f.Contacts), f.noContacts()
+	// An event replaces the one that was found if its key is at least the bar. For the first, keys count time backwards, and
+	// the bar is set above the key.
+	bars, origin, sign, above := places[int64](f.Scratch, f.Contacts), int64(1<<62), int64(-1), int64(1)
+	if last {
+		origin, sign, above = 0, 1, 0
+	}
+	once, twice := f.noContacts(), f.noContacts()
+	err := f.Each(func(b *Block) (err error) {
+		n := len(b.Rows)
+		taken, valid, words := f.copyOfRows(n, f.taken(b)), f.copyOfRows(n, b.Values.Valid), Buffer[int64](f.Scratch, n)
+		if f.OneType && !last {
+			kernel.AndNot(taken, takeBits(f.Scratch, once[:], b.Rows, 0))
+		}
+		if b.Values.Kind != schema.KindNull {
+			if words, err = f.words(b.Values, f.Both(n, taken, valid)); err != nil {
+				return err
+			}
+		}
+		// The blocks of one type follow each other in time, so only contacts with two events in a block need their times.
+		if f.OneType {
+			if last {
+				*once, *twice = [kernel.RowWords]uint64{}, [kernel.RowWords]uint64{}
+			}
+			overwrite(found, have, once, twice, b.Rows, taken, words, valid)
+			kernel.And(taken, takeBits(f.Scratch, twice[:], b.Rows, 0))
+		}
+		for i := range scan.RowsOf(taken) {
+			if r, key := b.Rows[i], origin+sign*b.Times.Time(i); key >= bars[r] {
+				bars[r], found[r] = key+above, words[i]
+				have[r>>6] = have[r>>6]&^(1<<(r&63)) | valid[i>>6]>>(i&63)&1<<(r&63)
+			}
+		}
+		return nil
+	})
+	return f.values(found[:], have), err
+}
+
+// overwrite gives contacts the word and the validity of their events that are taken, and notes who had one, and who more.
+func overwrite(found *[kernel.Rows]int64, have, once, twice *[kernel.RowWords]uint64, rows []uint16, taken []uint64, words []int64, valid []uint64) {
+	for w, some := range taken {
+		for known := valid[w]; some != 0; some &= some - 1 {
+			i := bits.TrailingZeros64(some)
+			r := rows[w<<6+i]
+			at, bit := r>>6, uint64(1)<<(r&63)
+			found[r] = words[w<<6+i]
+			have[at] = have[at]&^bit | bit&-(known>>i&1)
+			twice[at] |= once[at] & bit
+			once[at] |= bit
+		}
+	}
+}
+
+var errManyValues = errors.New("the values do not fit the bits of a word")
+
+// distinctByBits has a bit for each value, as long as all lie within 64 of each other, as the codes of a small dictionary do.
+// Values that rise from block to block, as days do, may go further: the bits of those that are over are counted and used again.
+func (f *fold) distinctByBits() (*Vector, error) {
+	seen, counts := places[uint64](f.Scratch, f.Contacts)[:], places[uint32](f.Scratch, f.Contacts)[:f.Contacts]
+	count := func(keep uint64) {
+		for r, word := range seen[:len(counts)] {
+			counts[r] += uint32(bits.OnesCount64(word &^ keep))
+			seen[r] = word & keep
+		}
+	}
+	counted := int64(math.MinInt64) // values below it are in counts
+	err := f.each(func(rows []uint16, words []int64) error {
+		if f.blockLo < counted || uint64(f.hi-f.blockLo) >= 64 {
+			return errManyValues
+		}
+		if uint64(f.hi-max(f.lo, counted)) >= 64 {
+			const behind = 2 // days, by which the bounds of a block lag where the clocks change
+			counted = f.hi - min(63, f.hi-f.blockLo+behind)
+			count(bitsBetween(counted, f.earlierHi))
+		}
+		for i, word := range words[:len(rows)] {
+			(*[kernel.Rows]uint64)(seen)[rows[i]] |= 1 << (word & 63)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	count(0)
+	return OfCounts(f.Scratch, counts, f.Most), nil
+}
+
+// bitsBetween returns the bits of the values from lo to hi, which are at most 64.
+func bitsBetween(lo, hi int64) uint64 {
+	if lo > hi {
+		return 0
+	}
+	return bits.RotateLeft64(math.MaxUint64>>(63-(hi-lo)), int(lo&63))
+}

@@ -1,0 +1,114 @@
+package vector_test
+
+import (
+	"errors"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/musterdb/muster/engine/exec/internal/evaltest"
+	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// block is events of a test: the contact and the integer, or the bits of the FLOAT, of each.
+type block struct {
+	rows   []uint16
+	values []int64
+}
+
+const contacts = 20
+
+// aggregate returns an aggregate of blocks, which it compares with engine/scalar; nil if it gives up.
+func aggregate(t *testing.T, fn plan.AggFn, kind schema.Kind, blocks []block) *vector.Vector {
+	t.Helper()
+	a, s := &plan.Agg{Fn: fn, Prop: &plan.Prop{T: plan.Of(kind)}}, new(vector.Scratch)
+	byContact, most := make([][]schema.Value, contacts), 0
+	for _, b := range blocks {
+		for i, r := range b.rows {
+			byContact[r] = append(byContact[r], schema.Value{Kind: kind, I: b.values[i], F: math.Float64frombits(uint64(b.values[i]))})
+			most = max(most, len(byContact[r]))
+		}
+	}
+	all := make([]uint64, 1)
+	kernel.Fill(all, contacts)
+	got, err := s.Aggregate(a, &vector.Events{
+		Contacts: contacts, Most: uint64(most), Wanted: all, Reserve: func(int64) error { return nil },
+		Each: func(f func(*vector.Block) error) error {
+			for _, b := range blocks {
+				if err := f(&vector.Block{Rows: b.rows, Values: s.OfInts(kind, b.values, nil, slices.Min(b.values), slices.Max(b.values))}); err != nil {
+					return err
+				}
+			}
+			return nil
+		},
+	})
+	if errors.Is(err, vector.ErrGaveUp) {
+		return nil
+	} else if err != nil {
+		t.Fatal(err)
+	}
+	for r, values := range byContact {
+		want, err := new(scalar.Aggregator).Of(a, len(values), func(i int) schema.Value { return values[i] })
+		if v := got.Value(r); err != nil || v.Null() != want.Null() || scalar.Compare(v, want) != 0 {
+			t.Fatalf("aggregate %d of %v: got %s, want %s (%v)", fn, values, v.Append(nil), want.Append(nil), err)
+		}
+	}
+	return got
+}
+
+func randomBlocks(rng *rand.Rand, n int, value func(block int) int64) []block {
+	blocks := make([]block, n)
+	for k := range blocks {
+		for range 1 + rng.IntN(30) {
+			blocks[k].rows, blocks[k].values = append(blocks[k].rows, uint16(rng.IntN(contacts))), append(blocks[k].values, value(k))
+		}
+	}
+	return blocks
+}
+
+// TestDistinctOfRisingValues has values that rise as days do, overlap from block to block, and at times fall back.
+func TestDistinctOfRisingValues(t *testing.T) {
+	rng := evaltest.Rand(t)
+	for range 400 {
+		start, step, width, falls := rng.Int64N(400)-200, rng.Int64N(40), 1+rng.Int64N(70), rng.IntN(4) == 0
+		aggregate(t, plan.AggDistinct, schema.KindInt, randomBlocks(rng, 12, func(k int) int64 {
+			if falls {
+				k %= 7
+			}
+			return start + int64(k)*step + rng.Int64N(width)
+		}))
+	}
+}
+
+// TestFloatTotalsAreRoundedOnce has prices, terms that cancel, and terms too far apart for two float64.
+func TestFloatTotalsAreRoundedOnce(t *testing.T) {
+	rng := evaltest.Rand(t)
+	for range 300 {
+		spread := []int{1, 60, 200, 2000}[rng.IntN(4)]
+		blocks := randomBlocks(rng, 1+rng.IntN(6), func(int) int64 {
+			f := math.Ldexp(float64(rng.IntN(20_000)-5_000)/100, rng.IntN(spread)-spread/2-40)
+			return int64(math.Float64bits(f))
+		})
+		for _, fn := range []plan.AggFn{plan.AggSum, plan.AggAvg} {
+			if aggregate(t, fn, schema.KindFloat, blocks) == nil {
+				t.Fatal("gave up")
+			}
+		}
+	}
+}
+
+func TestSumGivesUpBeyond64Bits(t *testing.T) {
+	for _, sign := range []int64{1, -1} {
+		for _, fn := range []plan.AggFn{plan.AggSum, plan.AggAvg} {
+			twice := func(v int64) []block { return []block{{[]uint16{3, 3}, []int64{sign * v, sign * v}}} }
+			if aggregate(t, fn, schema.KindInt, twice(math.MaxInt64/2)) == nil || aggregate(t, fn, schema.KindInt, twice(math.MaxInt64/2+2)) != nil {
+				t.Errorf("aggregate %d does not give up at the edge, with the sign %d", fn, sign)
+			}
+		}
+	}
+}

@@ -1,0 +1,92 @@
+package vector
+
+import (
+	"math"
+
+	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scalar/text"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// boxed is a function that has no loop here. engine/scalar evaluates it, and all that stands in it down to the inputs, for
+// one row after the other.
+type boxed struct {
+	expr     *scalar.Expr
+	operands []operation
+	typ      plan.Type
+}
+
+// operandRow is the scalar.OperandRow of one row of some vectors.
+type operandRow struct {
+	answer.NoRow
+	operands []*Vector
+	i        int
+}
+
+func (r *operandRow) Operand(k int) scalar.Value { return r.operands[k].Value(r.i) }
+
+func (o *boxed) eval(b *batch) *Vector {
+	row := &operandRow{operands: make([]*Vector, len(o.operands))}
+	for k, operand := range o.operands {
+		if row.operands[k] = operand.eval(b); row.operands[k] == nil {
+			return nil
+		}
+	}
+	if b.crowded() {
+		return nil
+	}
+	m := b.merger(o.typ, b.n)
+	for row.i = range scan.RowsOf(b.wanted) {
+		v, err := o.expr.Value(row)
+		if err != nil || b.ended() || !v.Null() && !m.set(row.i, &v) {
+			return nil
+		}
+	}
+	return m.result()
+}
+
+// set gives one row a value that is not null. It returns false if the merger's type has no place for it.
+func (m *merger) set(i int, v *scalar.Value) bool {
+	out, word, ok := m.out, v.I, v.Kind == m.typ.Kind
+	switch {
+	case m.typ.Kind == schema.KindFloat:
+		word, ok = int64(math.Float64bits(v.Num.Float64())), v.IsNumber()
+	case m.typ.Quotient:
+		var den int64
+		word, den, ok = fractionOf(v)
+		out.Den.set(i, den)
+	case m.typ.Numeric():
+		word, ok = v.Num.Fits(m.typ.Scale)
+		ok = ok && v.IsNumber() && m.typ.Scale <= schema.MaxScale
+	case v.Num.Quotient() || v.Kind == schema.KindSet:
+		return false
+	case ok && v.Kind == schema.KindText:
+		word, out.Dict = m.texts.add(text.Bytes(v.S)), m.texts
+		ok = !m.texts.full()
+	}
+	if m.typ.Kind == schema.KindBool {
+		out.Bits()[i>>6] |= uint64(word&1) << (i & 63)
+	} else {
+		out.set(i, word)
+	}
+	out.Valid[i>>6] |= 1 << (i & 63)
+	return ok
+}
+
+func (v *Vector) set(i int, word int64) {
+	v.I64()[i], v.Lo, v.Hi = word, min(v.Lo, word), max(v.Hi, word)
+}
+
+// fractionOf returns an exact number or a DURATION as num / den; false if 64 bits do not hold these.
+func fractionOf(v *scalar.Value) (num, den int64, ok bool) {
+	if v.Kind == schema.KindDuration && !v.Num.Quotient() {
+		return v.I, 1, true
+	}
+	n, d := v.Num.Fraction()
+	num, numFits := n.Int64()
+	den, denFits := d.Int64()
+	return num, den, numFits && denFits && v.Kind != schema.KindFloat
+}

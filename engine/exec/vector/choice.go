@@ -1,0 +1,155 @@
+package vector
+
+import (
+	"math"
+
+	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// choice is CASE or coalesce: each row gets the value of the first arm that takes it. An arm is asked for its rows only.
+type choice struct {
+	arms []arm
+	typ  plan.Type
+}
+
+// arm takes the rows of which when is true. Without a condition it takes those where its value is not null.
+type arm struct{ when, then operation }
+
+func (c *choice) eval(b *batch) *Vector {
+	m, open := b.merger(c.typ, b.n), b.copyOfRows(b.n, b.wanted)
+	for _, a := range c.arms {
+		mark, rows := b.Mark(), open
+		if a.when != nil {
+			truth := b.only(open, a.when)
+			if truth == nil {
+				return nil
+			}
+			rows = b.Both(b.n, open, b.rowsWhere(truth, true))
+		}
+		if kernel.Any(rows) && !m.put(0, b.only(rows, a.then), rows) {
+			return nil
+		}
+		if a.when == nil {
+			rows = m.out.Valid
+		}
+		kernel.AndNot(open, rows)
+		b.Release(mark)
+		if !kernel.Any(open) {
+			break
+		}
+	}
+	return m.result()
+}
+
+// extreme returns y where y op x, and x elsewhere: least with Lt, greatest with Gt.
+func (b *batch) extreme(op plan.CmpOp, t plan.Type, x, y *Vector) *Vector {
+	beyond := b.compare(op, y, x)
+	if beyond == nil {
+		return nil
+	}
+	m := b.merger(t, b.n)
+	if !m.put(0, x, b.rowsWhere(beyond, false)) || !m.put(0, y, b.rowsWhere(beyond, true)) {
+		return nil
+	}
+	return m.result()
+}
+
+// merger makes one vector of rows of several: the arms of a choice, or the batches of an expression. It takes all its
+// memory at the start, so the parts may be released as they were put. Each row is put once at most, and the others are null.
+type merger struct {
+	s     *Scratch
+	typ   plan.Type
+	out   *Vector
+	end   int    // no row from here on was put
+	texts *Texts // for texts that are not all of one lasting dictionary
+}
+
+func (s *Scratch) merger(t plan.Type, n int) merger {
+	m := merger{s: s, typ: t}
+	valid := zeros[uint64](s, kernel.Words(n))
+	if t.Kind == schema.KindBool {
+		m.out = s.OfBits(n, zeros[uint64](s, len(valid)), valid)
+		return m
+	}
+	m.out = s.OfInts(t.Kind, Buffer[int64](s, n), valid, math.MaxInt64, math.MinInt64)
+	switch {
+	case t.Quotient:
+		m.out.Den = s.OfInts(schema.KindInt, Buffer[int64](s, n), nil, math.MaxInt64, math.MinInt64)
+	case t.Kind == schema.KindText:
+		m.texts = s.newTexts()
+	default:
+		m.out.Scale = t.Scale
+	}
+	return m
+}
+
+// put takes some rows of v, whose first is row at of the result, a multiple of 64. It returns false to give up.
+func (m *merger) put(at int, v *Vector, rows []uint64) bool {
+	if v = m.s.conform(v, m.typ); v == nil || v.Kind == schema.KindNull {
+		return v != nil
+	}
+	rows = m.s.Both(v.n, rows, v.Valid)
+	switch {
+	case v.Kind == schema.KindBool:
+		kernel.Or(m.out.Bits()[at>>6:][:len(rows)], m.s.Both(v.n, rows, v.Bits()))
+	case v.Kind == schema.KindText && (!v.Dict.Lasting() || m.out.Dict != nil && m.out.Dict != v.Dict):
+		if !m.putTexts(at, v, rows) {
+			return false
+		}
+	case v.Den != nil:
+		den := m.s.shifted(v.Den, int(v.Scale))
+		if den == nil {
+			return false
+		}
+		m.putInts(m.out.Den, at, den, rows)
+		m.putInts(m.out, at, v, rows)
+	default:
+		m.putInts(m.out, at, v, rows)
+		m.out.Dict = v.Dict
+	}
+	kernel.Or(m.out.Valid[at>>6:][:len(rows)], rows)
+	m.end = max(m.end, at+v.n)
+	return true
+}
+
+func (m *merger) putInts(to *Vector, at int, v *Vector, rows []uint64) {
+	to.Lo, to.Hi = min(to.Lo, v.Lo), max(to.Hi, v.Hi)
+	dst := to.I64()[at : at+v.n]
+	if at >= m.end { // nothing can be overwritten
+		widen(dst, v)
+		return
+	}
+	src := m.s.Ints(v)
+	for i := range scan.RowsOf(rows) {
+		dst[i] = src[i]
+	}
+}
+
+// putTexts copies texts, and before them those of the rows that have codes of another dictionary so far.
+func (m *merger) putTexts(at int, v *Vector, rows []uint64) bool {
+	if m.s.crowded() || m.out.Dict != nil && m.out.Dict != Dictionary(m.texts) && !m.copyTexts(0, m.out, m.out.Valid) {
+		return false
+	}
+	return m.copyTexts(at, v, rows)
+}
+
+func (m *merger) copyTexts(at int, v *Vector, rows []uint64) bool {
+	dst, codes, dict := m.out.I64()[at:], m.s.Ints(v), v.Dict
+	for i := range scan.RowsOf(rows) {
+		if dst[i] = m.texts.add(dict.Text(int(codes[i]), &m.s.spare[0])); m.texts.full() {
+			return false
+		}
+	}
+	m.out.Dict, m.out.Lo, m.out.Hi = m.texts, 0, int64(m.texts.Len())-1
+	return true
+}
+
+func (m *merger) result() *Vector {
+	if !kernel.Any(m.out.Valid) {
+		return m.s.Nulls(m.out.n)
+	}
+	return m.out
+}

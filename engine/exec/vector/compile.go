@@ -1,0 +1,271 @@
+package vector
+
+import (
+	"math"
+	"slices"
+
+	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scalar/text"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// maxNodes bounds an expression, and with it the scratch of a batch and the depth of the recursion.
+const maxNodes = 2048
+
+// IsInput says whether a part of an expression is read from the rows, and not computed from other parts: a column, an
+// aggregate of a contact, a condition over events or segments, and a function that looks into a stored SET or at the id.
+func IsInput(x plan.Expr) bool {
+	switch x := x.(type) {
+	case *plan.Attr, *plan.Prop, *plan.StepProp, *plan.RelRef, *plan.Agg, *plan.GroupRef, *plan.TotalRef, *plan.InSets,
+		*plan.Did, *plan.Nth, *plan.Sequence, *plan.LastOf, *plan.IsTrue, *plan.Member:
+		return true
+	case *plan.SetHas:
+		return isStoredSet(x.X)
+	case *plan.IsNull:
+		return isStoredSet(x.X)
+	case *plan.Call:
+		return x.Fn == plan.FnBucket || x.Fn == plan.FnSize && isStoredSet(x.Args[0])
+	}
+	return false
+}
+
+func isStoredSet(x plan.Expr) bool {
+	switch x.(type) {
+	case *plan.Attr, *plan.Prop:
+		return x.Type().Kind == schema.KindSet
+	}
+	return false
+}
+
+// Compile prepares an expression; nil if it has no vector path. That is so for a SET, for a very large expression, and for
+// one that engine/scalar refuses.
+func Compile(x plan.Expr, env scalar.Env) *Expr {
+	c := &compiler{env: env, expr: &Expr{typ: x.Type()}, reads: map[plan.Expr]int{}, derived: map[plan.Expr]plan.Expr{}}
+	c.constants.others.lasting = true
+	if c.findInputs(x); c.failed || x.Type().Kind == schema.KindSet {
+		return nil
+	}
+	if c.expr.root = c.compile(x); c.failed {
+		return nil
+	}
+	return c.expr
+}
+
+type compiler struct {
+	env       scalar.Env
+	expr      *Expr
+	reads     map[plan.Expr]int       // of each part: the one input that it depends on, noInput or manyInputs
+	derived   map[plan.Expr]plan.Expr // of aggregates: what they are computed as
+	constants interner                // all constant texts, so that a CASE of them has one dictionary
+	nodes     int
+	table     *tabulated // that the part at hand lies in
+	failed    bool
+}
+
+const (
+	noInput    = -1
+	manyInputs = -2
+)
+
+// findInputs lists the inputs of x, and returns what it notes in reads.
+func (c *compiler) findInputs(x plan.Expr) int {
+	if c.nodes++; c.nodes > maxNodes {
+		c.failed = true
+		return manyInputs
+	}
+	read := noInput
+	if ref, ok := x.(*plan.RelRef); ok && ref.Index < len(c.env.Overall) && c.env.Overall[ref.Index] != nil {
+		c.reads[x] = read
+		return read
+	}
+	if a, ok := x.(*plan.Agg); ok && c.derived[x] == nil {
+		c.derived[x] = derive(a, c.env.Clock)
+	}
+	switch {
+	case c.derived[x] != nil:
+		read = c.findInputs(c.derived[x])
+	case IsInput(x):
+		c.failed = c.failed || x.Type().Kind == schema.KindSet
+		if read = slices.IndexFunc(c.expr.Inputs, func(y plan.Expr) bool { return x == y || plan.SameColumn(x, y) }); read < 0 {
+			read, c.expr.Inputs = len(c.expr.Inputs), append(c.expr.Inputs, x)
+		}
+	default:
+		plan.Parts(x, func(part *plan.Expr) {
+			if r := c.findInputs(*part); read == noInput {
+				read = r
+			} else if r != noInput && r != read {
+				read = manyInputs
+			}
+		})
+	}
+	c.reads[x] = read
+	return read
+}
+
+// derive returns an aggregate as arithmetic over simpler ones, or nil if it is one of those.
+func derive(a *plan.Agg, clock int64) plan.Expr {
+	count := func(sel *plan.Selector) plan.Expr {
+		return &plan.Agg{Fn: plan.AggCount, Sel: sel, Window: a.Window, T: plan.Of(schema.KindInt)}
+	}
+	duration := plan.Of(schema.KindDuration)
+	switch a.Fn {
+	case plan.AggRecency:
+		return &plan.Arith{Op: plan.Sub, X: plan.IntConst(schema.KindTimestamp, clock), Y: a.LastTime(), T: duration}
+	case plan.AggShare:
+		return &plan.Arith{Op: plan.Div, X: count(a.Sel), Y: count(&plan.Selector{Events: a.Sel.Events, Keep: a.Sel.Keep}), T: a.T}
+	case plan.AggGap:
+		first := a.LastTime()
+		first.Fn = plan.AggFirst
+		steps := &plan.Arith{Op: plan.Sub, X: count(a.Sel), Y: plan.IntConst(schema.KindInt, 1), T: plan.Of(schema.KindInt)}
+		return &plan.Arith{Op: plan.Div, X: &plan.Arith{Op: plan.Sub, X: a.LastTime(), Y: first, T: duration}, Y: steps, T: a.T}
+	}
+	return nil
+}
+
+func (c *compiler) compile(x plan.Expr) operation {
+	read := c.reads[x]
+	switch {
+	case read == noInput:
+		return c.constant(c.value(x))
+	case c.derived[x] != nil:
+		return c.compile(c.derived[x])
+	case IsInput(x):
+		return input(read)
+	case read == manyInputs || c.table != nil:
+		return c.operation(x)
+	}
+	kind := c.expr.Inputs[read].Type().Kind
+	if kind != schema.KindText && kind != schema.KindInt && kind != schema.KindDate {
+		return c.operation(x)
+	}
+	t, boxes := &tabulated{input: input(read), typ: x.Type()}, len(c.expr.ByText)
+	c.table = t
+	t.inner = c.operation(x)
+	c.table = nil
+	if kind != schema.KindText && len(c.expr.ByText) == boxes { // loops over integers are as fast as a table
+		return t.inner
+	}
+	return t
+}
+
+// value evaluates an expression that depends on no row.
+func (c *compiler) value(x plan.Expr) scalar.Value {
+	if k, ok := x.(*plan.Const); ok {
+		return scalar.Of(k.Value)
+	}
+	e, err := scalar.Compile(x, c.env)
+	if err != nil {
+		c.failed = true
+		return scalar.Value{}
+	}
+	v, err := e.Value(answer.NoRow{})
+	c.failed = c.failed || err != nil
+	return v
+}
+
+func (c *compiler) constant(v scalar.Value) operation {
+	k := Vector{Kind: v.Kind, base: v.I}
+	switch {
+	case v.Kind == schema.KindSet:
+		c.failed = true
+	case v.Kind == schema.KindText:
+		k.base, k.Dict = c.constants.code(text.Bytes(v.S)), &c.constants.others
+	case v.Kind == schema.KindFloat:
+		k.base = int64(math.Float64bits(v.Num.Float64()))
+	case v.Num.Quotient():
+		num, den, ok := fractionOf(&v)
+		if k.base = num; ok {
+			k.Den = &Vector{Kind: schema.KindInt, base: den, Lo: den, Hi: den}
+		} else {
+			k.wide = &v.Num
+		}
+	case v.IsNumber():
+		digits, ok := v.Num.Fits(uint8(v.Num.Scale()))
+		if k.base = digits; ok && v.Num.Scale() <= schema.MaxScale {
+			k.Scale = uint8(v.Num.Scale())
+		} else {
+			k.wide = &v.Num
+		}
+	}
+	if k.Lo, k.Hi = k.base, k.base; k.wide != nil {
+		k.Lo, k.Hi = math.MinInt64, math.MaxInt64
+	}
+	return &constant{k}
+}
+
+func (c *compiler) all(xs []plan.Expr) []operation {
+	ops := make([]operation, len(xs))
+	for i, x := range xs {
+		ops[i] = c.compile(x)
+	}
+	return ops
+}
+
+// operation compiles an expression that is neither constant nor an input.
+func (c *compiler) operation(x plan.Expr) operation {
+	overSets := false
+	plan.Parts(x, func(part *plan.Expr) { overSets = overSets || (*part).Type().Kind == schema.KindSet })
+	if !overSets {
+		if op := c.loop(x); op != nil {
+			return op
+		}
+	}
+	var operands []plan.Expr
+	c.eachOperand(x, func(y plan.Expr) { operands = append(operands, y) })
+	e, err := scalar.CompileOver(x, operands, c.env)
+	c.failed = c.failed || err != nil
+	if c.table != nil {
+		c.expr.ByText = append(c.expr.ByText, int(c.table.input))
+	} else {
+		c.expr.ByRow = true
+	}
+	return &boxed{expr: e, operands: c.all(operands), typ: x.Type()}
+}
+
+// eachOperand calls f with the inputs in x as they are written.
+func (c *compiler) eachOperand(x plan.Expr, f func(plan.Expr)) {
+	switch {
+	case c.reads[x] == noInput:
+	case IsInput(x):
+		f(x)
+	default:
+		plan.Parts(x, func(part *plan.Expr) { c.eachOperand(*part, f) })
+	}
+}
+
+// loop returns the operation that computes x with loops; nil if there is none.
+func (c *compiler) loop(x plan.Expr) operation {
+	switch x := x.(type) {
+	case *plan.And:
+		return c.and(x)
+	case *plan.Or:
+		return &junction{c.all(x.Terms), true}
+	case *plan.Not:
+		return &unary{c.compile(x.X), not}
+	case *plan.IsNull:
+		return isNull{c.compile(x.X)}
+	case *plan.IsDistinct:
+		return &isDistinct{c.comparable(x.X, x.Y.Type().Kind), c.comparable(x.Y, x.X.Type().Kind)}
+	case *plan.Cmp:
+		return c.compare(x)
+	case *plan.In:
+		return c.in(x)
+	case *plan.Match:
+		return c.match(x)
+	case *plan.Case:
+		return c.cases(x)
+	case *plan.Neg:
+		return &unary{c.compile(x.X), negative}
+	case *plan.Arith:
+		return c.arith(x)
+	case *plan.AddCalendar:
+		return c.addCalendar(x)
+	case *plan.Cast:
+		return c.cast(x)
+	case *plan.Call:
+		return c.call(x)
+	}
+	return nil
+}

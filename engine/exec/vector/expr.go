@@ -1,0 +1,224 @@
+package vector
+
+import (
+	"context"
+
+	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// batchRows is the number of rows that operations take at once: 16 KiB of int64, so that operands stay in the cache.
+const batchRows = 2048
+
+// Expr is a compiled expression. Several goroutines may use it at once, each with a Scratch of its own.
+type Expr struct {
+	// Inputs are the parts of the expression that the caller reads for it; see [IsInput].
+	Inputs []plan.Expr
+	// ByRow says that a function has no loop and no table, so that engine/scalar evaluates it for each row.
+	ByRow bool
+	// ByText lists the inputs for which the same holds if their texts are not in a dictionary.
+	ByText []int
+
+	root operation
+	typ  plan.Type
+}
+
+// IsInput says whether the expression is its one input, and computes nothing.
+func (e *Expr) IsInput() bool {
+	_, ok := e.root.(input)
+	return ok
+}
+
+// operation computes a part of an expression for the rows of a batch; nil if it gives up. Rows that are not wanted may
+// get any value within the bounds, or null.
+type operation interface {
+	eval(b *batch) *Vector
+}
+
+// batch is the rows at hand.
+type batch struct {
+	*Scratch
+	ctx     context.Context
+	inputs  []*Vector // of all rows
+	all     []uint64  // the wanted ones of all rows
+	from, n int
+	wanted  []uint64 // of the batch's rows
+	steps   uint
+}
+
+// begin makes the scratch's batch one of these inputs. Evaluations do not nest, since inputs are read before.
+func (s *Scratch) begin(ctx context.Context, inputs []*Vector, rows []uint64) *batch {
+	s.batch = batch{Scratch: s, ctx: ctx, inputs: inputs, all: rows}
+	return &s.batch
+}
+
+// next moves to the next batch of n rows that has a wanted one; false if there is none, or the context has ended.
+func (b *batch) next(n int) bool {
+	for b.from += b.n; b.from < n; b.from += b.n {
+		b.n = min(batchRows, n-b.from)
+		if b.wanted = b.all[b.from>>6:][:kernel.Words(b.n)]; kernel.Any(b.wanted) {
+			return b.from%(8*batchRows) != 7*batchRows || b.ctx.Err() == nil
+		}
+	}
+	return false
+}
+
+// only evaluates an operation for some of the wanted rows.
+func (b *batch) only(rows []uint64, op operation) *Vector {
+	wanted := b.wanted
+	b.wanted = rows
+	v := op.eval(b)
+	b.wanted = wanted
+	return v
+}
+
+// known returns the wanted rows of which a vector is not null. They may be changed.
+func (b *batch) known(v *Vector) []uint64 {
+	rows := b.copyOfRows(b.n, v.Valid)
+	kernel.And(rows, b.wanted)
+	return rows
+}
+
+// Eval returns the values of n rows, of which only those set in rows mean something. It needs the values of Inputs for
+// these rows. The result has the kind of the expression's type, or KindNull; its Scale is the type's unless it is a quotient.
+//
+// The result is nil if the rows must be evaluated by engine/scalar, or the context has ended.
+func (e *Expr) Eval(ctx context.Context, s *Scratch, inputs []*Vector, n int, rows []uint64) *Vector {
+	if in, ok := e.root.(input); ok {
+		return s.conform(inputs[in], e.typ)
+	}
+	return s.evalAll(ctx, e.root, e.typ, inputs, n, rows)
+}
+
+func (s *Scratch) evalAll(ctx context.Context, op operation, t plan.Type, inputs []*Vector, n int, rows []uint64) *Vector {
+	b := s.begin(ctx, inputs, rows)
+	if n <= batchRows {
+		if !b.next(n) {
+			return s.Nulls(n)
+		}
+		return s.conform(op.eval(b), t)
+	}
+	m := s.merger(t, n)
+	for mark := s.Mark(); b.next(n); s.Release(mark) {
+		if !m.put(b.from, op.eval(b), b.wanted) {
+			return nil
+		}
+	}
+	if b.from < n {
+		return nil
+	}
+	return m.result()
+}
+
+// Test sets out to those of rows for which a condition has the truth value want; unknown rows have neither. It returns
+// false where Eval returns nil.
+func (e *Expr) Test(ctx context.Context, s *Scratch, inputs []*Vector, n int, rows []uint64, want bool, out []uint64) bool {
+	clear(out)
+	defer s.Release(s.Mark())
+	if wanted := kernel.Count(rows); wanted < n/sparse {
+		return e.testListed(ctx, s, inputs, kernel.AppendRowsFrom(Buffer[uint32](s, wanted+64)[:0], rows, 0), want, out)
+	}
+	b, mark := s.begin(ctx, inputs, rows), s.Mark()
+	for ; b.next(n); s.Release(mark) {
+		v := e.root.eval(b)
+		if v == nil {
+			return false
+		}
+		copy(out[b.from>>6:], b.rowsWhere(v, want))
+	}
+	return b.from >= n
+}
+
+// sparse is how many rows there must be for each wanted one, for it to pay that the wanted ones are brought together first.
+const sparse = 6
+
+// testListed is Test of a list of rows.
+func (e *Expr) testListed(ctx context.Context, s *Scratch, inputs []*Vector, rows []uint32, want bool, out []uint64) bool {
+	s.listed = s.listed[:0]
+	for _, v := range inputs {
+		s.listed = append(s.listed, Take(s, v, rows))
+	}
+	passed := Buffer[uint64](s, kernel.Words(len(rows)))
+	if !e.Test(ctx, s, s.listed, len(rows), s.copyOfRows(len(rows), nil), want, passed) {
+		return false
+	}
+	for i := range scan.RowsOf(passed) {
+		out[rows[i]>>6] |= 1 << (rows[i] & 63)
+	}
+	return true
+}
+
+// rowsWhere returns the wanted rows for which a condition has a truth value. They may be changed.
+func (b *batch) rowsWhere(v *Vector, truth bool) []uint64 {
+	rows := b.known(v)
+	switch {
+	case v.Kind == schema.KindNull:
+	case truth:
+		kernel.And(rows, v.Bits())
+	default:
+		kernel.AndNot(rows, v.Bits())
+	}
+	return rows
+}
+
+// input is the operation that reads one of Expr.Inputs.
+type input int
+
+func (in input) eval(b *batch) *Vector {
+	if v := b.inputs[in]; v.n == b.n {
+		return v
+	}
+	return b.slice(b.inputs[in], b.from, b.n)
+}
+
+// constant is an operation whose value is the same for all rows.
+type constant struct{ value Vector }
+
+func (c *constant) eval(b *batch) *Vector {
+	switch c.value.Kind {
+	case schema.KindNull:
+		return b.Nulls(b.n)
+	case schema.KindBool:
+		return b.OfBits(b.n, b.sameBits(b.n, c.value.base != 0), nil)
+	}
+	return b.slice(&c.value, 0, b.n)
+}
+
+// unary is a function of one value that is null where that is. f gets no vector of KindNull.
+type unary struct {
+	x operation
+	f func(b *batch, x *Vector) *Vector
+}
+
+func (u *unary) eval(b *batch) *Vector {
+	x := u.x.eval(b)
+	if x == nil || x.Kind == schema.KindNull {
+		return x
+	}
+	return u.f(b, x)
+}
+
+// binary is a function of two values that is null where one of them is. f gets no vector of KindNull.
+type binary struct {
+	x, y operation
+	f    func(b *batch, x, y *Vector) *Vector
+}
+
+func (o *binary) eval(b *batch) *Vector {
+	x, y := o.x.eval(b), o.y.eval(b)
+	switch {
+	case x == nil || y == nil:
+		return nil
+	case x.Kind == schema.KindNull || y.Kind == schema.KindNull:
+		return b.Nulls(b.n)
+	}
+	return o.f(b, x, y)
+}
+
+// ended says whether the context has ended. It is for loops whose steps may take long, and looks at every 256th call.
+func (b *batch) ended() bool {
+	b.steps++
+	return b.steps%256 == 0 && b.ctx.Err() != nil
+}

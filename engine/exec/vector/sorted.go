@@ -1,0 +1,225 @@
+package vector
+
+import (
+	"bytes"
+	"math"
+	"slices"
+	"sync"
+
+	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scalar/exact"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// gathered is the words of events, which a counting sort brings together by contact. It grows with the events, so it is
+// not of the scratch.
+type gathered struct {
+	rows             []uint16
+	words, byContact []int64
+}
+
+// gatheredBytes is what an event takes in gathered.
+const gatheredBytes = 2 + 8 + 8
+
+var gatherings = sync.Pool{New: func() any { return new(gathered) }}
+
+// sorted computes an aggregate that needs the values of each contact together.
+func (f *fold) sorted(a *plan.Agg) (*Vector, error) {
+	g := gatherings.Get().(*gathered)
+	defer func() {
+		if cap(g.words)*gatheredBytes <= 4*keptBytes {
+			gatherings.Put(g)
+		}
+	}()
+	out, have := places[int64](f.Scratch, f.Contacts), f.noContacts()
+	ends, err := f.gather(g, have)
+	if err != nil {
+		return nil, err
+	}
+	if f.texts != nil && a.Fn != plan.AggDistinct && f.texts.Len() < len(g.words)/16 {
+		f.rankTexts()
+	}
+	start := uint32(0)
+	for r := range scan.RowsOf(have[:]) {
+		word, known, err := f.ofContact(a, g.byContact[start:ends[r]])
+		if err != nil {
+			return nil, ErrGaveUp
+		}
+		if out[r], start = word, ends[r]; !known {
+			have[r>>6] &^= 1 << (r & 63)
+		}
+	}
+	if a.Fn == plan.AggDistinct {
+		return f.OfInts(schema.KindInt, out[:f.Contacts], nil, 0, int64(f.Most)), nil
+	}
+	return f.values(out[:], have), nil
+}
+
+// gather fills g and sets have to the contacts with a word. It returns where the words of each end in g.byContact.
+func (f *fold) gather(g *gathered, have *[kernel.RowWords]uint64) (*[kernel.Rows]uint32, error) {
+	ends := places[uint32](f.Scratch, f.Contacts)
+	f.leaveOutUnwanted(1)
+	g.rows, g.words = g.rows[:0], g.words[:0]
+	err := f.each(func(rows []uint16, words []int64) error {
+		if err := f.Reserve(int64(len(rows)) * gatheredBytes); err != nil {
+			return err
+		}
+		kernel.Count32(ends, rows)
+		g.rows, g.words = append(g.rows, rows...), append(g.words, words[:len(rows)]...)
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	kernel.Range32(have[:], ends[:f.Contacts], 1, math.MaxUint32)
+	total := uint32(0)
+	for r, count := range ends[:f.Contacts] { // for now where they begin
+		ends[r], total = total, total+count
+	}
+	g.byContact = slices.Grow(g.byContact[:0], len(g.words))[:len(g.words)]
+	for i, r := range g.rows {
+		g.byContact[ends[r]] = g.words[i]
+		ends[r]++
+	}
+	return ends, nil
+}
+
+// ofContact returns the aggregate of the words of one contact, of which there is one at least. It may reorder them.
+func (f *fold) ofContact(a *plan.Agg, words []int64) (word int64, known bool, err error) {
+	n := len(words)
+	switch {
+	case a.Fn == plan.AggSum || a.Fn == plan.AggAvg:
+		return floatTotal(a, words)
+	case a.N > uint64(n):
+		return 0, false, nil
+	case n == 1 && a.Fn != plan.AggDistinct:
+		return words[0], true, nil
+	case a.Fn == plan.AggDistinct || a.Fn == plan.AggMode || f.texts == nil:
+		sortWords(words)
+	default:
+		slices.SortFunc(words, f.compareTexts)
+	}
+	switch a.Fn {
+	case plan.AggDistinct:
+		distinct := uint64(1)
+		for i, word := range words[1:] {
+			distinct += kernel.Bit(word != words[i])
+		}
+		return int64(distinct), true, nil
+	case plan.AggMode:
+		word, tied := f.mode(words)
+		return word, !tied || !a.Strict, nil
+	case plan.AggMedian:
+		return words[(n-1)/2], true, nil
+	case plan.AggLargest, plan.AggMax:
+		return words[n-max(int(a.N), 1)], true, nil
+	}
+	return words[max(int(a.N), 1)-1], true, nil
+}
+
+// sortWords sorts the few words that most contacts have without a branch on them, which could not be predicted.
+func sortWords(words []int64) {
+	if len(words) > 12 {
+		slices.Sort(words)
+		return
+	}
+	for i := 1; i < len(words); i++ {
+		next := words[i]
+		for k, word := range words[:i] {
+			words[k], next = min(word, next), max(word, next)
+		}
+		words[i] = next
+	}
+}
+
+// rankTexts sorts the dictionary, which pays if it is small beside the events.
+func (f *fold) rankTexts() {
+	codes := make([]int64, f.texts.Len())
+	for i := range codes {
+		codes[i] = int64(i)
+	}
+	slices.SortFunc(codes, f.compareTexts)
+	f.ranks = make([]int32, len(codes))
+	for rank, code := range codes {
+		f.ranks[code] = int32(rank)
+	}
+}
+
+func (f *fold) compareTexts(x, y int64) int {
+	if f.ranks != nil {
+		return int(f.ranks[x] - f.ranks[y])
+	}
+	return bytes.Compare(f.texts.Text(int(x), &f.spare[0]), f.texts.Text(int(y), &f.spare[1]))
+}
+
+// mode returns the most frequent of sorted words, the lowest value of those that tie.
+func (f *fold) mode(words []int64) (best int64, tied bool) {
+	most, run := 0, 0
+	for i, word := range words {
+		run = run&-int(kernel.Bit(i > 0 && word == words[i-1])) + 1
+		most = max(most, run)
+	}
+	found := false
+	for i, word := range words[:len(words)-most+1] {
+		if word != words[i+most-1] {
+			continue
+		}
+		if !found || f.texts != nil && f.compareTexts(word, best) < 0 {
+			best = word
+		}
+		tied, found = found, true
+	}
+	return best, tied
+}
+
+// floatTotal returns the sum or the mean of FLOATs, rounded once. Two float64 hold the exact sum of most contacts. The
+// others go to engine/scalar.
+func floatTotal(a *plan.Agg, ranks []int64) (rank int64, known bool, err error) {
+	high, low, lost := 0.0, 0.0, 0.0
+	for _, rank := range ranks {
+		var carry, rest float64
+		high, carry = twoSum(high, exact.FloatOfRank(rank))
+		low, rest = twoSum(low, carry)
+		lost += math.Abs(rest)
+	}
+	if total, n := high+low, float64(len(ranks)); lost == 0 && math.Abs(total) < 1e300 { // not so after an infinity
+		if a.Fn == plan.AggSum {
+			return exact.RankFloat(total), true, nil
+		}
+		if mean, ok := nearestMean(high, low, n); ok {
+			return exact.RankFloat(mean), true, nil
+		}
+	}
+	v, err := new(scalar.Aggregator).Of(a, len(ranks), func(i int) schema.Value {
+		return schema.Value{Kind: schema.KindFloat, F: exact.FloatOfRank(ranks[i])}
+	})
+	return exact.RankFloat(v.Num.Float64()), !v.Null(), err
+}
+
+// twoSum returns x + y rounded, and exactly what the rounding left out.
+func twoSum(x, y float64) (sum, rest float64) {
+	sum = x + y
+	part := sum - x
+	return sum, (x - (sum - part)) + (y - part)
+}
+
+// nearestMean returns the FLOAT nearest to (high + low) / n; false if that is not certain.
+func nearestMean(high, low, n float64) (float64, bool) {
+	high, low = twoSum(high, low)
+	mean := high / n
+	if low == 0 {
+		return mean, true
+	}
+	if math.Abs(mean) < 1e-280 {
+		return 0, false
+	}
+	if fraction, _ := math.Frexp(n); fraction == 0.5 { // dividing by a power of two rounds nothing
+		return mean, true
+	}
+	mean += (math.FMA(-mean, n, high) + low) / n
+	step := math.Abs(mean - math.Nextafter(mean, 0))
+	return mean, math.Abs(math.FMA(-mean, n, high)+low) < 0.499*step*n
+}

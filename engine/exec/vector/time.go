@@ -1,0 +1,196 @@
+package vector
+
+import (
+	"math"
+	"slices"
+	"sync/atomic"
+
+	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// farthest bounds the instants, in ms, whose calendar is computed here: some 15,000 years round 1970. kernel.Divide takes
+// the distance between any two.
+const farthest = 500_000_000_000_000
+
+// maxOffsetChanges is the most changes of a zone's offset that are searched for each row. Beyond it the zone is asked.
+const maxOffsetChanges = 512
+
+// as makes a vector of a kind of new integers, with the nulls of another.
+func as(kind schema.Kind, ints, nullsOf *Vector) *Vector {
+	if ints != nil {
+		ints.Kind, ints.Valid = kind, nullsOf.Valid
+	}
+	return ints
+}
+
+// local returns what the clocks of a zone show at instants, in ms since 1970.
+func (b *batch) local(zone *calendar.Zone, t *Vector) *Vector {
+	if !t.within(farthest) {
+		return nil
+	}
+	if zone.NextOffset(t.Lo) > t.Hi {
+		return b.Plus(t, zone.Offset(t.Lo))
+	}
+	out, instants := Buffer[int64](b.Scratch, b.n), b.Ints(t)[:b.n]
+	starts, offsets := Buffer[int64](b.Scratch, maxOffsetChanges)[:0], Buffer[int64](b.Scratch, maxOffsetChanges)[:0]
+	at := t.Lo
+	for ; at <= t.Hi && len(starts) < maxOffsetChanges; at = zone.NextOffset(at) {
+		starts, offsets = append(starts, at), append(offsets, zone.Offset(at))
+	}
+	for i, ms := range instants {
+		if ms >= at && ms <= t.Hi {
+			out[i] = zone.Local(ms)
+			continue
+		}
+		k := 0
+		for left := len(starts); left > 1; left -= left / 2 { // a search by halves without a branch on the data
+			k += left / 2 & -int(kernel.Bit(starts[k+left/2] <= ms))
+		}
+		out[i] = ms + offsets[k]
+	}
+	const maxOffset = 26 * calendar.Hour
+	return b.OfInts(schema.KindInt, out, nil, t.Lo-maxOffset, t.Hi+maxOffset)
+}
+
+// days returns the local day of each TIMESTAMP. A DATE is its own.
+func (b *batch) days(zone *calendar.Zone, t *Vector) *Vector {
+	if t.Kind == schema.KindDate {
+		return t
+	}
+	return as(schema.KindDate, b.wholeDays(b.local(zone, t)), t)
+}
+
+// wholeDays returns ms / Day, rounded down.
+func (b *batch) wholeDays(ms *Vector) *Vector { return b.floorDiv(ms, calendar.Day) }
+
+// hours returns the local hour of each TIMESTAMP, and 0 of a DATE.
+func (b *batch) hours(zone *calendar.Zone, t *Vector) *Vector {
+	if t.Kind == schema.KindDate {
+		return as(schema.KindInt, b.repeated(schema.KindInt, b.n, 0), t)
+	}
+	return as(schema.KindInt, b.floorMod(b.floorDiv(b.local(zone, t), calendar.Hour), 24), t)
+}
+
+// truncated returns the instants at which the local second, minute or hour of each instant begins; unit is its ms.
+func (b *batch) truncated(zone *calendar.Zone, t *Vector, unit int64) *Vector {
+	return as(schema.KindTimestamp, b.sub(t, b.floorMod(b.local(zone, t), unit)), t)
+}
+
+// sinceEpoch returns the instants that lie some seconds after 1970. It gives up where one may be outside the years 1 to 9999.
+func (b *batch) sinceEpoch(seconds *Vector) *Vector {
+	msOfUnit := [...]int64{1000, 100, 10, 1} // by the scale
+	v := b.Round(seconds, len(msOfUnit)-1)
+	if v == nil || v.Kind == schema.KindNull {
+		return v
+	}
+	if v.Den != nil || int(v.Scale) >= len(msOfUnit) {
+		return nil
+	}
+	unit := msOfUnit[v.Scale]
+	if v.Lo < calendar.FirstInstant/unit || v.Hi > calendar.LastInstant/unit {
+		return nil
+	}
+	out := Buffer[int64](b.Scratch, b.n)
+	for i, n := range b.Ints(v)[:b.n] {
+		out[i] = n * unit
+	}
+	return b.OfInts(schema.KindTimestamp, out, v.Valid, v.Lo*unit, v.Hi*unit)
+}
+
+// monthsLater returns the instants some months later on the local calendar.
+func (b *batch) monthsLater(zone *calendar.Zone, t *Vector, months int) *Vector {
+	out, instants, rows := Buffer[int64](b.Scratch, b.n), b.Ints(t), b.known(t)
+	lo, hi := int64(math.MaxInt64), int64(math.MinInt64)
+	for i := range scan.RowsOf(rows) {
+		out[i] = zone.AddMonths(instants[i], months)
+		lo, hi = min(lo, out[i]), max(hi, out[i])
+	}
+	if lo > hi {
+		return b.Nulls(b.n)
+	}
+	return b.OfInts(schema.KindTimestamp, out, rows, lo, hi)
+}
+
+// dayFunction is a function of a day, such as its month. Days are few beside rows, so it keeps a table of those it has met.
+type dayFunction struct {
+	kind  schema.Kind // of the result
+	of    func(day int64) int64
+	table atomic.Pointer[dayTable]
+}
+
+// dayTable has the values of the days from first on. It never changes.
+type dayTable struct {
+	first  int64
+	values []int64
+	narrow *Vector // the same in as few bytes as they need, which the processor's cache has room for
+}
+
+func (f *dayFunction) apply(b *batch, days *Vector) *Vector {
+	if days == nil || !days.within(farthest/calendar.Day) {
+		return nil
+	}
+	var out *Vector
+	if days.constant() {
+		out = b.repeated(schema.KindInt, b.n, f.of(days.base))
+	} else if t := f.tableFor(b, days); t != nil {
+		out = b.lookUp(t.narrow, t.first, days)
+	} else {
+		days = b.Restrict(days, b.wanted)
+		out = f.each(b, days)
+	}
+	if f.kind == schema.KindBool {
+		bits := Buffer[uint64](b.Scratch, kernel.Words(b.n))
+		between(bits, out, 1, 1)
+		return b.OfBits(b.n, bits, days.Valid)
+	}
+	return as(f.kind, out, days)
+}
+
+// each computes the function for each row.
+func (f *dayFunction) each(b *batch, days *Vector) *Vector {
+	out, in := Buffer[int64](b.Scratch, b.n), b.Ints(days)
+	lo, hi := int64(0), int64(0)
+	for i := range scan.RowsOf(days.Valid) {
+		out[i] = f.of(in[i])
+		lo, hi = min(lo, out[i]), max(hi, out[i])
+	}
+	return b.OfInts(schema.KindInt, out, nil, lo, hi)
+}
+
+// tableFor returns a table that has the days; nil if they are too many for the rows that are asked.
+func (f *dayFunction) tableFor(b *batch, days *Vector) *dayTable {
+	first, last := days.Lo, days.Hi
+	old := f.table.Load()
+	if old == nil {
+		old = &dayTable{first: first}
+	}
+	end := old.first + int64(len(old.values))
+	if old.first <= first && last < end {
+		return old
+	}
+	// Blocks of events come in the order of time. A table that grows leaves room, so that it is made few times.
+	slack := int64(min(len(old.values), 256))
+	if first = min(first, old.first); first < old.first {
+		first -= slack
+	}
+	if last = max(last, end-1); last >= end {
+		last += slack
+	}
+	if size := last - first + 1; size > maxDomain || size-int64(len(old.values)) > 1024+4*int64(kernel.Count(b.all)) {
+		return nil
+	}
+	t := &dayTable{first: first, values: make([]int64, last-first+1)}
+	for i := range t.values {
+		if day := first + int64(i); old.first <= day && day < end {
+			t.values[i] = old.values[day-old.first]
+		} else {
+			t.values[i] = f.of(day)
+		}
+	}
+	t.narrow = b.asTable(b.OfInts(schema.KindInt, t.values, nil, slices.Min(t.values), slices.Max(t.values)))
+	f.table.Store(t)
+	return t
+}

@@ -1,0 +1,85 @@
+package vector_test
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/musterdb/muster/engine/exec/eval"
+	"github.com/musterdb/muster/engine/exec/internal/evaltest"
+	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// expression binds an expression over the attributes of evaltest.Schema.
+func expression(t *testing.T, text string) plan.Expr {
+	t.Helper()
+	stmt, err := parse.Statement("SELECT " + text + " FROM contacts")
+	if err != nil {
+		t.Fatal(err)
+	}
+	q, err := bind.Query(stmt, evaltest.Schema(), bind.Options{Clock: evaltest.Clock})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return q.Items[0].X
+}
+
+// evaluate returns the values of an expression of one input; nil if it gives up. It compares them with engine/scalar.
+func evaluate(t *testing.T, text string, env scalar.Env, kind schema.Kind, values []int64) *vector.Vector {
+	t.Helper()
+	x, s := expression(t, text), new(vector.Scratch)
+	e := vector.Compile(x, env)
+	byRow, err := scalar.Compile(x, env)
+	if e == nil || e.ByRow || err != nil {
+		t.Fatalf("%s has no loops (%v)", text, err)
+	}
+	rows := make([]uint64, kernel.Words(len(values)))
+	kernel.Fill(rows, len(values))
+	input := s.OfInts(kind, values, nil, slices.Min(values), slices.Max(values))
+	got := e.Eval(context.Background(), s, []*vector.Vector{input}, len(values), rows)
+	for i := 0; got != nil && i < len(values); i++ {
+		want, err := byRow.Value(eval.OneValue{Value: schema.Value{Kind: kind, I: values[i]}})
+		if v := got.Value(i); err != nil || v.Null() != want.Null() || scalar.Compare(v, want) != 0 {
+			t.Fatalf("%s of %d in %s: got %s, want %s (%v)", text, values[i], env.Zone.Name(), v.Append(nil), want.Append(nil), err)
+		}
+	}
+	return got
+}
+
+// TestChangesOfTheClocks asks the parts of instants round each change of an offset. The zones change at midnight, by half an
+// hour, and by a whole day.
+func TestChangesOfTheClocks(t *testing.T) {
+	at := fmt.Sprint("a", evaltest.AttrTime)
+	for _, name := range []string{"Europe/Warsaw", "America/Sao_Paulo", "Australia/Lord_Howe", "Pacific/Apia", "Asia/Kathmandu"} {
+		zone, err := calendar.Load(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var instants []int64
+		for change := int64(0); change < evaltest.Clock; change = zone.NextOffset(change) {
+			for _, by := range []int64{-calendar.Day, -calendar.Hour, -1, 0, 1, 30 * calendar.Minute, calendar.Hour, 23 * calendar.Hour} {
+				instants = append(instants, change+by)
+			}
+		}
+		for _, text := range []string{
+			"hour(%s)", "weekday(%s)", "day(%s)", "month(%s)", "year(%s)", "years_since(%s)", "date_trunc('minute', %s)", "date_trunc('hour', %s)",
+			"date_trunc('day', %s)", "date_trunc('week', %s)", "date_trunc('quarter', %s)", "%s + 1mo", "TRY_CAST(TRY_CAST(%s AS DATE) AS TIMESTAMP)",
+		} {
+			// All at once, with more changes than are searched, and each change alone, where the days get a table.
+			sets := append(slices.Collect(slices.Chunk(instants, 8)), instants, append(instants[:16:16], 300*366*calendar.Day))
+			for _, some := range sets[max(0, len(sets)-25):] {
+				if evaluate(t, fmt.Sprintf(text, at), scalar.Env{Clock: evaltest.Clock, Zone: zone}, schema.KindTimestamp, some) == nil {
+					t.Fatalf("%s gave up in %s", text, name)
+				}
+			}
+		}
+	}
+}

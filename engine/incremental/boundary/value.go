@@ -1,0 +1,68 @@
+package boundary
+
+import (
+	"math/big"
+
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scalar/exact"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// value is an exact value. A quotient or a number beyond 64 bits, which a schema.Value cannot hold, is num / den.
+type value struct {
+	schema.Value
+	wide     bool
+	num, den exact.Int128
+}
+
+// valueOf returns a value of an expression of a type. A number has the same form whether it was evaluated in a vector or alone.
+func valueOf(v scalar.Value, t plan.Type) value {
+	if !v.IsNumber() && !v.Num.Quotient() {
+		return value{Value: v.Value}
+	}
+	if v.Num.Float() {
+		return value{Value: schema.Value{Kind: schema.KindFloat, F: v.Num.Float64()}}
+	}
+	if (t.Kind == schema.KindInt || t.Kind == schema.KindDecimal) && !t.Quotient && !v.Num.Quotient() {
+		if i, ok := v.Num.Fits(t.Scale); ok {
+			return value{Value: schema.Value{Kind: t.Kind, Scale: t.Scale, I: i}}
+		}
+	}
+	out := value{Value: schema.Value{Kind: v.Kind, Scale: uint8(v.Num.Scale())}}
+	num, den := v.Num.Fraction()
+	if i, ok := num.Int64(); ok && !v.Num.Quotient() {
+		out.I = i
+	} else {
+		out.wide, out.num, out.den = true, num, den
+	}
+	return out
+}
+
+// expr returns a constant, or a calculation of constants, that has the value.
+func (v value) expr(t plan.Type) plan.Expr {
+	if !v.wide {
+		return &plan.Const{Value: v.Value, T: t}
+	}
+	num := integer(v.num.Big())
+	if v.Scale > 0 || v.den == exact.Int(1) { // a decimal stays one
+		unit := schema.Value{Kind: schema.KindDecimal, Scale: v.Scale, I: 1}
+		return &plan.Arith{Op: plan.Mul, X: num, Y: &plan.Const{Value: unit, T: plan.Type{Type: unit.Type()}}, T: t}
+	}
+	quotient := &plan.Arith{Op: plan.Div, X: num, Y: integer(v.den.Big()), T: t}
+	if v.Kind != schema.KindDuration {
+		return quotient
+	}
+	quotient.T.Kind, t.Quotient = schema.KindDecimal, true
+	return &plan.Arith{Op: plan.Mul, X: plan.IntConst(schema.KindDuration, 1), Y: quotient, T: t}
+}
+
+// integer writes a whole number of any size by constants of 64 bits.
+func integer(n *big.Int) plan.Expr {
+	if n.IsInt64() {
+		return plan.IntConst(schema.KindInt, n.Int64())
+	}
+	t, radix := plan.Of(schema.KindInt), big.NewInt(1e18)
+	high, low := new(big.Int).QuoRem(n, radix, new(big.Int))
+	return &plan.Arith{Op: plan.Add, X: &plan.Arith{Op: plan.Mul, X: integer(high), Y: integer(radix), T: t}, Y: integer(low), T: t}
+}

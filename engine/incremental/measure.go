@@ -1,0 +1,233 @@
+package incremental
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/musterdb/muster/engine/incremental/internal/eventcache"
+	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/engine/scalar/exact"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// measure is a whole number of a contact: an attribute, an aggregate, or the time of an event. It is computed once, however many
+// thresholds it has.
+type measure struct {
+	number int32
+	attr   int // its place, where sel is nil
+	sel    *selector
+	win    window
+	newest int // above 0: it is the time of the nth newest event up to the window's end. Else fn says what it is
+	fn     plan.AggFn
+	prop   property
+	zone   *calendar.Zone
+}
+
+// measured is the value of a measure for one contact.
+type measured struct {
+	value int64
+	state measuredState
+}
+
+type measuredState uint8
+
+const (
+	fits measuredState = iota
+	null
+	tooLarge // a sum beyond 64 bits
+)
+
+// measure returns the shared form of an aggregate, nil if it is no measure.
+func (l *linker) measure(x *plan.Agg) *measure {
+	m := &measure{fn: x.Fn}
+	switch x.Fn {
+	case plan.AggCount, plan.AggDays, plan.AggRecency:
+	case plan.AggSum, plan.AggDistinct:
+		m.prop = l.property(x.Prop)
+		// Each type has dictionaries of its own, so the cells of two cannot be compared.
+		if x.Prop.T.Kind == schema.KindFloat || slices.Min(m.prop) < lacking || x.Fn == plan.AggDistinct && len(x.Sel.Events) > 1 {
+			return nil
+		}
+	default:
+		return nil
+	}
+	m.sel, m.win, m.zone = l.selector(x.Sel, x.Sel.Filter), l.window(x.Window), l.zone(x.Zone)
+	return l.share(plan.String(x), m)
+}
+
+// newest returns the measure that is the time of the nth newest event of another measure, whatever its window's length.
+func (l *linker) newest(of *measure, n int) *measure {
+	key := fmt.Sprintf("\x00newest %d of %d up to %d", n, of.sel.number, of.win.to)
+	return l.share(key, &measure{sel: of.sel, win: window{to: of.win.to}, newest: n})
+}
+
+// share returns the measure that the network has under a key, which is m if it had none.
+func (l *linker) share(key string, m *measure) *measure {
+	if l.measureByKey[key] == nil {
+		m.number, l.measureByKey[key], l.measures = int32(len(l.measures)), m, append(l.measures, m)
+	}
+	return l.measureByKey[key]
+}
+
+func (l *linker) zone(name string) *calendar.Zone {
+	if name != "" {
+		if zone, err := calendar.Load(name); err == nil { // the binder has loaded it
+			return zone
+		}
+	}
+	return l.env.Zone
+}
+
+// vector is the values of a measure for some contacts of a batch.
+type vector struct {
+	vectorState
+	values [batchRows]int64
+}
+
+type vectorState struct {
+	known, null, tooLarge mask
+	failed                mask // they met an error
+	ofEvents              bool
+}
+
+type usedVector struct {
+	round uint64
+	*vector
+}
+
+// vector returns that of a measure, in which at least the wanted contacts are known.
+func (b *batch) vector(number int32, wanted mask) *vector {
+	u := &b.vectorOf[number]
+	if u.round != b.round || wanted&^u.known != 0 {
+		b.measure(b.net.measures[number], wanted, u)
+	}
+	return u.vector
+}
+
+func (b *batch) measure(m *measure, wanted mask, u *usedVector) {
+	if u.round != b.round {
+		if b.used == len(b.vectors) {
+			b.vectors = append(b.vectors, new(vector))
+		}
+		*u, b.used = usedVector{b.round, b.vectors[b.used]}, b.used+1
+		u.vectorState = vectorState{ofEvents: m.sel != nil}
+	}
+	v := u.vector
+	switch wanted &^= v.known; {
+	case m.sel == nil:
+		null, _ := column.IntsAt(b.view.Columns(b.net.attrs[m.attr]), b.rows, wanted, &v.values)
+		v.null |= null
+	case m.newest > 0:
+		b.findNewest(m, wanted, v)
+	default:
+		b.aggregate(m, wanted, v)
+	}
+	v.known |= wanted
+}
+
+// These two may be called for the contact at hand in the middle of one of its terms.
+
+func (b *batch) findNewest(m *measure, contacts mask, v *vector) {
+	to, whole, newest, outer, some := at(m.win.to, b.clock), m.sel.whole, m.newest, b.one.failed, mask(0)
+	b.decode(contacts)
+	for i := range scan.BitsOf(contacts) {
+		var events []eventcache.Event
+		if whole != lacking {
+			events = b.histories[i&63].Of(whole)
+		} else {
+			events = b.contact(i).filtered(m.sel)
+		}
+		if endsAfter(events, to) {
+			events = between(events, 0, to)
+		}
+		if len(events) >= newest {
+			v.values[i&63] = events[len(events)-newest].Time
+			some |= 1 << (i & 63)
+		}
+	}
+	v.null, b.one.failed = v.null|contacts&^some, outer
+}
+
+func (b *batch) aggregate(m *measure, contacts mask, v *vector) {
+	outer := b.one.failed
+	b.decode(contacts)
+	for i := range scan.BitsOf(contacts) {
+		c := b.contact(i)
+		got := c.aggregate(m)
+		v.values[i&63] = got.value
+		if got.state != fits || c.failed {
+			v.null |= mask(oneIf(got.state == null)) << i
+			v.tooLarge |= mask(oneIf(got.state == tooLarge)) << i
+			v.failed |= mask(oneIf(c.failed)) << i
+		}
+	}
+	b.one.failed = outer
+}
+
+// measure returns a measure of the contact at hand.
+func (c *contact) measure(number int32) measured {
+	v := c.vector(number, 1<<c.at)
+	c.failed = c.failed || v.failed>>c.at&1 != 0
+	return measured{v.values[c.at], measuredState(v.null>>c.at&1)*null | measuredState(v.tooLarge>>c.at&1)*tooLarge}
+}
+
+func (c *contact) aggregate(m *measure) measured {
+	events, known := c.within(m.sel, &m.win)
+	switch {
+	case !known, m.fn == plan.AggRecency && len(events) == 0:
+		return measured{state: null}
+	case m.fn == plan.AggCount:
+		return measured{value: int64(len(events))}
+	case m.fn == plan.AggRecency:
+		return measured{value: c.clock - events[len(events)-1].Time}
+	case m.fn == plan.AggDays:
+		return measured{value: c.days(events, m.zone)}
+	case m.fn == plan.AggDistinct:
+		return measured{value: countDistinct(c.cellsOf(m.prop, events))}
+	}
+	return sum(c.cellsOf(m.prop, events))
+}
+
+// cellsOf returns the cells of a property that are not null, in scratch.
+func (c *contact) cellsOf(p property, events []eventcache.Event) []int64 {
+	c.wholes = c.wholes[:0]
+	for _, e := range events {
+		if i := p[e.Slot]; i != lacking && c.history.Cell(e, i).Valid {
+			c.wholes = append(c.wholes, c.history.Cell(e, i).Bits)
+		}
+	}
+	return c.wholes
+}
+
+func (c *contact) days(events []eventcache.Event, zone *calendar.Zone) int64 {
+	if len(events) < 2 {
+		return int64(len(events))
+	}
+	c.wholes = c.wholes[:0]
+	for _, e := range events {
+		c.wholes = append(c.wholes, zone.DayOf(e.Time))
+	}
+	return countDistinct(c.wholes)
+}
+
+func countDistinct(values []int64) int64 {
+	slices.Sort(values)
+	return int64(len(slices.Compact(values)))
+}
+
+func sum(values []int64) measured {
+	if len(values) == 0 {
+		return measured{state: null}
+	}
+	var total exact.Int128
+	for _, v := range values {
+		total.AddInt64(v)
+	}
+	if v, ok := total.Int64(); ok {
+		return measured{value: v}
+	}
+	return measured{state: tooLarge}
+}

@@ -1,0 +1,288 @@
+package incremental
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/musterdb/muster/engine/incremental/internal/eventcache"
+	"github.com/musterdb/muster/engine/internal/sequence"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Sequences, WITHOUT and the last n hold events of several selectors against each other.
+
+// jointScratch is the memory of one such term. Each selects all its events before it touches that: the ends of a window may be
+// another such term, while a link may not.
+type jointScratch struct {
+	chosen  [sequence.MaxSteps]eventcache.Event
+	events  []eventcache.Event
+	steps   []sequence.Event // Ref is the place in events
+	keyed   []keyedEvent
+	matcher sequence.Matcher
+	judge   judge
+}
+
+// pairBudget bounds the pairs of one contact's events that a term tries where no key leads from one to the other: beyond it the term
+// is unknown. It is far below that of a statement, because the writes of the whole group wait, at each write of that contact.
+const pairBudget = 250_000
+
+// triesPairs says whether a node is subject to pairBudget.
+func triesPairs(x plan.Expr) bool {
+	var links []sequence.Link
+	linked := false
+	plan.Selections(x, func(s *plan.Selector, _ *plan.Window) {
+		_, link := sequence.Split(s.Filter)
+		links, linked = append(links, link), linked || link.Steps != 0
+	})
+	if last, ok := x.(*plan.LastOf); ok {
+		return sequence.LinkOn(last).Same == nil
+	}
+	if !linked {
+		return false
+	}
+	chain, _ := sequence.Chain(links)
+	return chain.ByKey == 0
+}
+
+// stepLink is a compiled sequence.Link.
+type stepLink struct {
+	cond        test     // nil if every event fits
+	prop, other property // of a sequence.Same
+	step        int
+}
+
+func (l *linker) stepLink(x sequence.Link) (out stepLink) {
+	switch {
+	case x.Same != nil:
+		out = stepLink{prop: l.property(x.Same.Prop), other: l.property(x.Same.Other), step: x.Same.Step}
+		out.cond = func(c *contact) scalar.Tri {
+			return scalar.Truth(sameValue(c.valueOf(out.prop, c.event), c.valueOf(out.other, c.joint.chosen[out.step])))
+		}
+	case x.Cond != nil:
+		walk(x.Cond, l.prepare)
+		out.cond = l.scalar(x.Cond)
+	}
+	return out
+}
+
+func keyOf(v schema.Value) (uint64, bool) {
+	if v.Kind == schema.KindText {
+		return scalar.HashKey(v.S), true
+	}
+	return uint64(v.I), !v.Null()
+}
+
+func sameValue(a, b schema.Value) bool {
+	if a.Kind == b.Kind {
+		return !a.Null() && a.I == b.I && a.S == b.S
+	}
+	x, ok := keyOf(a)
+	y, ok2 := keyOf(b)
+	return ok && ok2 && x == y
+}
+
+// sequenceTerm is a compiled plan.Sequence.
+type sequenceTerm struct {
+	x       *plan.Sequence
+	pattern *sequence.Pattern
+	win     window
+	sels    []*selector // of each step; then, where a step is NEXT, of each once more without its filter
+	links   []stepLink
+	keys    [sequence.MaxSteps]property
+	budget  int
+	wait    int64 // ms: a younger event cannot be chosen
+}
+
+// waitOf returns for how many ms after its event a sequence such as an abandoned cart cannot be true. It is 0 of those with several
+// events or with links: they can run out of budget, and younger events count towards that.
+func waitOf(x *plan.Sequence) (wait int64) {
+	for _, s := range x.Steps[1:] {
+		if _, link := sequence.Split(s.Sel.Filter); !s.Not || link.Steps != 0 {
+			return 0
+		}
+		if s.Within != nil {
+			wait = max(wait, s.Within.MS)
+		}
+	}
+	return wait
+}
+
+func (l *linker) sequence(x *plan.Sequence) test {
+	t := &sequenceTerm{x: x, win: l.window(x.Window), wait: waitOf(x)}
+	if triesPairs(x) {
+		t.budget = pairBudget
+	}
+	var links []sequence.Link
+	for _, s := range x.Steps {
+		alone, link := sequence.Split(s.Sel.Filter)
+		delay := int64(0) // a new cart changes nothing until it can count as abandoned
+		if !s.Not && moving(x.Clock) {
+			delay = max(0, origin-x.Clock+t.wait)
+		}
+		t.sels, t.links, links = append(t.sels, l.delayedSelector(s.Sel, alone, delay)), append(t.links, l.stepLink(link)), append(links, link)
+	}
+	chain, keys := sequence.Chain(links)
+	t.pattern = sequence.New(x, chain, l.env.Zone)
+	for i, s := range x.Steps {
+		if keys[i] != nil {
+			t.keys[i] = l.property(keys[i])
+		}
+		if t.pattern.All() {
+			t.sels = append(t.sels, l.selector(s.Sel, nil))
+		}
+	}
+	return t.test
+}
+
+func (t *sequenceTerm) test(c *contact) scalar.Tri {
+	from, to, _ := t.win.ends(c)
+	clock := at(t.x.Clock, c.clock)
+	lists := make([][]eventcache.Event, 0, 4)
+	for i, sel := range t.sels {
+		if i >= len(t.x.Steps) || t.x.Steps[i].Not {
+			lists = append(lists, between(c.selected(sel), from, clock))
+		} else if lists = append(lists, between(c.selected(sel), from, min(to, clock-t.wait))); len(lists[i]) == 0 {
+			return scalar.False
+		}
+	}
+	j := c.joint
+	j.merge(lists, len(t.x.Steps))
+	j.judge, j.matcher.Budget = judge{c, t, t.pattern.At(clock)}, t.budget
+	ok, err := j.matcher.Match(&j.judge.pattern, j.steps, &j.judge)
+	c.check(err)
+	return scalar.Truth(ok)
+}
+
+// merge puts the events of lists in total order, each once, with the bits of the first steps lists that have it.
+func (j *jointScratch) merge(lists [][]eventcache.Event, steps int) {
+	j.events, j.steps = j.events[:0], j.steps[:0]
+	for {
+		first := -1
+		for i, list := range lists {
+			if len(list) > 0 && (first < 0 || eventcache.Compare(list[0], lists[first][0]) < 0) {
+				first = i
+			}
+		}
+		if first < 0 {
+			return
+		}
+		e := lists[first][0]
+		lists[first] = lists[first][1:]
+		if n := len(j.events); n == 0 || j.events[n-1] != e {
+			j.events, j.steps = append(j.events, e), append(j.steps, sequence.Event{Time: e.Time, Ref: uint32(n)})
+		}
+		if first < steps {
+			j.steps[len(j.steps)-1].Fits |= 1 << first
+		}
+	}
+}
+
+// judge is the sequence.Judge of a term for the contact at hand.
+type judge struct {
+	c       *contact
+	term    *sequenceTerm
+	pattern sequence.Pattern
+}
+
+func (j *judge) Fits(step int, e *sequence.Event, chosen []sequence.Event) (bool, error) {
+	events := j.c.joint.events
+	for i, s := range j.term.x.Steps[:step] {
+		if !s.Not && int(chosen[i].Ref) < len(events) { // a step that no filter reads may hold an event of another contact
+			j.c.joint.chosen[i] = events[chosen[i].Ref]
+		}
+	}
+	return j.c.passes(j.term.links[step].cond, events[e.Ref]), nil
+}
+
+func (j *judge) value(step int, e *sequence.Event) schema.Value {
+	return j.c.valueOf(j.term.keys[step], j.c.joint.events[e.Ref])
+}
+
+func (j *judge) Key(step int, e *sequence.Event) (uint64, bool) { return keyOf(j.value(step, e)) }
+
+func (j *judge) SameKey(step int, e *sequence.Event, other int, f *sequence.Event) bool {
+	return sameValue(j.value(step, e), j.value(other, f))
+}
+
+func (l *linker) without(x *plan.Did) test {
+	alone, linked := sequence.Split(x.Without.Sel.Filter)
+	sel, win, zone := l.selector(x.Sel, x.Sel.Filter), l.window(x.Window), l.zone(x.Zone)
+	otherSel, otherWin, link := l.selector(x.Without.Sel, alone), l.window(x.Without.Window), l.stepLink(linked)
+	return func(c *contact) scalar.Tri {
+		events, known := c.within(sel, &win)
+		if !known {
+			return scalar.Truth(x.Max == 0)
+		}
+		others, _ := c.within(otherSel, &otherWin)
+		left := c.unmatched(events, others, &link, false)
+		n := uint64(len(left))
+		if x.Days {
+			n = uint64(c.days(left, zone))
+		}
+		return scalar.Truth(x.Min <= n && n <= x.Max)
+	}
+}
+
+func (l *linker) lastOf(x *plan.LastOf) test {
+	of, sel := l.selector(x.Of, x.Of.Filter), l.selector(x.Sel, x.Sel.Filter)
+	win, link := l.window(x.Window), l.stepLink(sequence.LinkOn(x))
+	return func(c *contact) scalar.Tri {
+		events, _ := c.within(of, &win)
+		others, _ := c.within(sel, &win)
+		n := min(x.N, uint64(len(events)))
+		left := c.unmatched(events[len(events)-int(n):], others, &link, true)
+		return scalar.Truth(sequence.LastHolds(x, n, n-uint64(len(left))))
+	}
+}
+
+type keyedEvent struct {
+	key uint64
+	eventcache.Event
+}
+
+// manyPairs is from how many pairs on events are looked up by their keys.
+const manyPairs = 256
+
+// unmatched returns the events that none of the others fits, valid until the next call. self says whether an event may fit itself.
+func (c *contact) unmatched(events, others []eventcache.Event, link *stepLink, self bool) []eventcache.Event {
+	if len(events) == 0 || len(others) == 0 {
+		return events
+	}
+	j, byKey := c.joint, link.prop != nil && len(events)*len(others) >= manyPairs
+	key := func(p property, e eventcache.Event) (uint64, bool) {
+		if !byKey {
+			return 0, true
+		}
+		return keyOf(c.valueOf(p, e))
+	}
+	j.events, j.keyed = j.events[:0], j.keyed[:0]
+	for _, e := range others {
+		if k, ok := key(link.prop, e); ok {
+			j.keyed = append(j.keyed, keyedEvent{k, e})
+		}
+	}
+	byKeys := func(a, b keyedEvent) int { return cmp.Compare(a.key, b.key) }
+	if byKey {
+		slices.SortFunc(j.keyed, byKeys)
+	}
+	tried := 0
+	for _, e := range events {
+		j.chosen[0] = e
+		k, _ := key(link.other, e)
+		i, _ := slices.BinarySearchFunc(j.keyed, keyedEvent{key: k}, byKeys)
+		met := false
+		for ; !met && i < len(j.keyed) && j.keyed[i].key == k; i, tried = i+1, tried+1 {
+			met = (self || j.keyed[i].Event != e) && (link.cond == nil || c.passes(link.cond, j.keyed[i].Event))
+		}
+		if tried > pairBudget && link.prop == nil && link.cond != nil {
+			c.check(sequence.ErrBudget)
+			break
+		}
+		if !met {
+			j.events = append(j.events, e)
+		}
+	}
+	return j.events
+}

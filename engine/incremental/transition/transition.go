@@ -1,0 +1,37 @@
+// Package transition owns the form in which transitions pass from who derives them (engine/incremental) to who keeps them
+// (cluster/live/feed). A transition is one contact entering or leaving one live segment.
+package transition
+
+import "github.com/musterdb/muster/storage/schema"
+
+// Move is a transition without its contact and instant: a segment and a direction. Moves are ordered as their segments are.
+type Move uint64
+
+// MoveOf returns the move into a segment, or out of it.
+func MoveOf(segment schema.SegmentID, entered bool) Move {
+	if entered {
+		return Move(segment)<<1 | 1
+	}
+	return Move(segment) << 1
+}
+
+// Segment returns the segment that was entered or left.
+func (m Move) Segment() schema.SegmentID { return schema.SegmentID(m >> 1) }
+
+// Entered says whether the contact entered; else it left.
+func (m Move) Entered() bool { return m&1 != 0 }
+
+// Contact is the transitions of one contact at one instant.
+type Contact struct {
+	Stamp int64  // ms: the clock of the shard. It falls only where a clock that ran ahead was set back
+	Row   uint32 // in the shard; a later contact may get the row of a deleted one
+	ID    []byte
+	// Deleted says that the contact is gone. It leaves all its segments, and is told of even if it was in none.
+	Deleted bool
+	Moves   []Move // ascending
+}
+
+// Sink takes the transitions of one shard in their order. What it is given is valid during the call only.
+type Sink interface {
+	Add(*Contact)
+}

@@ -1,0 +1,216 @@
+package rowtext
+
+import (
+	"slices"
+	"sync"
+	"unsafe"
+
+	"github.com/musterdb/muster/engine/internal/digits"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Rows are made in two steps, a block at a time. First each column prints its cells into a strip, in a loop of its
+// own that knows its type; a column of texts that need no care is such a strip as it is. Then the cells of each row
+// are joined, which is nothing but copying: short bytes at once, whatever the length, since what is written too
+// much is written over by what follows.
+
+const (
+	blockRows = 512 // numbers of so many rows stay in the nearest cache
+	short     = 16  // bytes that are copied at once
+
+	blockBytes = 1 << 20 // about the most that the texts of a column in a block take, unless one is longer
+)
+
+// strip is the cells of a column as they stand in the answer, one after the other: cell i ends where i+1 begins.
+type strip struct {
+	joint []byte // what stands before each cell, readable to a multiple of short
+	ends  []int32
+	text  []byte
+}
+
+// block is memory for the strips of a block.
+type block struct {
+	strips []strip
+	own    []strip // those that were printed
+}
+
+var blocks = sync.Pool{New: func() any { return new(block) }}
+
+// appendRows appends rows of at least one column.
+func (e *Encoder) appendRows(dst []byte, cols []column, rows int) []byte {
+	b := blocks.Get().(*block)
+	defer blocks.Put(b)
+	b.strips = slices.Grow(b.strips[:0], len(cols))[:len(cols)]
+	for len(b.own) < len(cols) {
+		b.own = append(b.own, strip{})
+	}
+	after := e.join(cols, b.strips)
+	for from := 0; from < rows; {
+		to := blockEnd(cols, from, rows)
+		size := (to - from) * e.joints
+		for j := range cols {
+			s := &b.strips[j]
+			if c := &cols[j]; c.asItIs {
+				s.ends, s.text = c.ends[from:to+1], c.text
+			} else {
+				b.own[j].print(e.form, c, from, to)
+				s.ends, s.text = b.own[j].ends, b.own[j].text
+			}
+			size += int(s.ends[to-from] - s.ends[0])
+		}
+		if cap(dst)-len(dst) < size+short { // the rows to come will be much like these
+			dst = slices.Grow(dst, max(size+short, min((size+short)*(1+(rows-from)/(to-from)), blockBytes)))
+		}
+		dst = joinRows(dst, b.strips, after, to-from)
+		from = to
+	}
+	b.forget()
+	return dst
+}
+
+// blockEnd returns where the block that begins at a row ends: where texts are long it is shorter.
+func blockEnd(cols []column, from, rows int) int {
+	to := min(from+blockRows, rows)
+	for j := range cols {
+		for to > from+1 && cols[j].textBytes(from, to) > blockBytes {
+			to -= (to - from) / 2
+		}
+	}
+	return to
+}
+
+// forget lets go of the record's memory, and of what is too much to be kept.
+func (b *block) forget() {
+	clear(b.strips)
+	for j := range b.own {
+		if cap(b.own[j].text) > blockBytes {
+			b.own[j] = strip{}
+		}
+	}
+}
+
+// join looks which columns need no care, chooses what stands between them, and returns what stands after a row.
+func (e *Encoder) join(cols []column, strips []strip) []byte {
+	quote := 0
+	for j := range cols {
+		c, left := &cols[j], quote
+		quote = 0
+		if e.form == CSV {
+			c.asItIs = c.kind == schema.KindText && c.lookalikes == nil && c.bare() && cleanCSV(c.ends, c.text)
+		} else if c.kind == schema.KindText && c.valid == nil && cleanJSON(c.ends, c.text) {
+			c.asItIs, quote = true, 1
+		}
+		strips[j].joint = e.before[j][left][quote]
+	}
+	return e.after[quote]
+}
+
+// joinRows appends rows, for which there is room and short bytes more.
+func joinRows(dst []byte, strips []strip, after []byte, rows int) []byte {
+	quick := rows
+	for j := range strips {
+		quick = strips[j].quick(quick)
+	}
+	n := len(dst)
+	to := unsafe.Pointer(unsafe.SliceData(dst))
+	for i := range quick {
+		for j := range strips {
+			s := &strips[j]
+			n += put(unsafe.Add(to, n), unsafe.Pointer(unsafe.SliceData(s.joint)), len(s.joint))
+			ends := (*[2]int32)(unsafe.Add(unsafe.Pointer(unsafe.SliceData(s.ends)), 4*i)) // i is below quick
+			n += put(unsafe.Add(to, n), unsafe.Add(unsafe.Pointer(unsafe.SliceData(s.text)), ends[0]), int(ends[1]-ends[0]))
+		}
+		n += put(unsafe.Add(to, n), unsafe.Pointer(unsafe.SliceData(after)), len(after))
+	}
+	dst = dst[:n]
+	for i := quick; i < rows; i++ { // behind these there may be no bytes to read
+		for j := range strips {
+			s := &strips[j]
+			dst = append(append(dst, s.joint...), s.text[s.ends[i]:s.ends[i+1]]...)
+		}
+		dst = append(dst, after...)
+	}
+	return dst
+}
+
+// quick returns how many of the first rows have texts behind which short bytes can be read.
+func (s *strip) quick(rows int) int {
+	last := len(s.text) - short
+	for rows > 0 && int(s.ends[rows]) > last {
+		rows--
+	}
+	return rows
+}
+
+// put copies a text in steps of short bytes and returns its length. Up to short bytes more are read and written.
+func put(to, from unsafe.Pointer, n int) int {
+	*(*[short]byte)(to) = *(*[short]byte)(from)
+	for k := short; k < n; k += short {
+		*(*[short]byte)(unsafe.Add(to, k)) = *(*[short]byte)(unsafe.Add(from, k))
+	}
+	return n
+}
+
+// print makes the strip of rows of a column.
+func (s *strip) print(f Form, c *column, from, to int) {
+	s.ends = append(slices.Grow(s.ends[:0], to-from+1), 0)
+	s.text = slices.Grow(s.text[:0], (to-from+1)*len(digits.Room{}))
+	null := "null"
+	if f == CSV {
+		null = ""
+	}
+	switch c.kind {
+	case schema.KindInt:
+		s.printInts(c, null, from, to)
+	case schema.KindDecimal:
+		s.printDecimals(c, null, from, to)
+	default:
+		s.printAny(f, c, null, from, to)
+	}
+	s.text = slices.Grow(s.text, short)
+	s.text = s.text[:len(s.text)+short] // to be read, not to be used
+}
+
+func (s *strip) printInts(c *column, null string, from, to int) {
+	n, text := 0, s.text[:cap(s.text)]
+	ends := s.ends[:to-from+1]
+	for i, v := range c.ints[from:to] {
+		if c.valid != nil && c.null(from+i) {
+			n += copy(text[n:], null)
+		} else {
+			n += digits.PutInt((*digits.Room)(text[n:]), v)
+		}
+		ends[i+1] = int32(n)
+	}
+	s.ends, s.text = ends, text[:n]
+}
+
+func (s *strip) printDecimals(c *column, null string, from, to int) {
+	for i, v := range c.decimals[from:to] {
+		n := len(s.text)
+		switch low := int64(v.LowBits()); {
+		case c.valid != nil && c.null(from+i):
+			s.text = append(s.text, null...)
+		case c.scale == 2 && low>>63 == v.HighBits() && cap(s.text)-n >= len(digits.Room{}):
+			s.text = s.text[:n+digits.PutMoney((*digits.Room)(s.text[n:n+len(digits.Room{})]), low)]
+		default:
+			s.text = appendDecimal(s.text, v, c.scale)
+		}
+		s.ends = append(s.ends, int32(len(s.text)))
+	}
+}
+
+// printAny prints cells of any type, nulls among them.
+func (s *strip) printAny(f Form, c *column, null string, from, to int) {
+	for i := from; i < to; i++ {
+		switch {
+		case c.null(i):
+			s.text = append(s.text, null...)
+		case f == CSV:
+			s.text = c.appendCSV(s.text, i)
+		default:
+			s.text = c.appendJSON(s.text, i)
+		}
+		s.ends = append(s.ends, int32(len(s.text)))
+	}
+}
