@@ -14,8 +14,8 @@ var conditions string
 // hookNames are the productions that stand for what hooks read, where the name is not the hook's own.
 var hookNames = map[string]string{
 	"cond": "condition", "need": "condition", "key": "value", "file": "text", "number": "int", "type": "typeName", "order": "orders",
-	"fields": "fields", "ids": "values", "contacts": "values", "listValues": "values", "group": "groups", "select": "selectStatement", "url": "value", "replay": "value",
-	"password": "value",
+	"fields": "fields", "ids": "values", "contacts": "values", "listValues": "values", "group": "groups", "url": "value", "replay": "value",
+	"password": "value", "stored": "condition", "position": "text",
 }
 
 // narrowed are the statements of which the parser's production takes more than the statement may say, so that the
@@ -23,7 +23,6 @@ var hookNames = map[string]string{
 var narrowed = map[string]string{
 	"createSegmentStatement": `"CREATE" (("OR" "REPLACE" "SEGMENT" | "SEGMENT" ifNotExists) name "AS" condition | ("OR" "REPLACE" "STATIC" "SEGMENT" | "STATIC" "SEGMENT" ifNotExists) name body` +
 		` | ("OR" "REPLACE" "LIVE" "SEGMENT" | "LIVE" "SEGMENT" ifNotExists) name "AS" condition ("REFRESH" "EVERY" duration)?)`,
-	"selectStatement":         `"SELECT" items "FROM" name ("WHERE" condition)? ("GROUP" "BY" groups)? ("HAVING" condition)? ("ORDER" "BY" orders)? ("LIMIT" limit)? ("AS" "OF" sum)?`,
 	"trackStatement":          `"TRACK" name "FOR" value ("AT" (value | "now" "(" ")" (("+" | "-") duration)?))? ("ID" value)? ("(" assigns? ")")?`,
 	"alterPrincipalStatement": `"ALTER" (("TOKEN" | "USER") name "WITH" "(" principalOptions ")" | "USER" name "PASSWORD" value ("WITH" "(" principalOptions ")")?)`,
 	"copyFromStatement":       `"COPY" (name "FROM" text ("(" mapping ")")? | "contacts" "FROM" text "(" contactsMapping ")") ("WITH" "(" fileOptions ")")? ("ON" "ERROR" "SKIP" ("REJECTS" "TO" text)?)? "AGAIN"?`,
@@ -33,6 +32,7 @@ var narrowed = map[string]string{
 
 var (
 	production = regexp.MustCompile(`\b([A-Z][A-Za-z]*?)Stmt\b`)
+	clause     = regexp.MustCompile(`\b([A-Z][A-Za-z]*?)Clause\b`)
 	hook       = regexp.MustCompile(`\b([a-zA-Z]+?)Hook\b`)
 	replacing  = regexp.MustCompile(`\("OR" "REPLACE"\)\? ("[A-Z]+") ifNotExists`) // the two exclude each other
 	nameOf     = regexp.MustCompile(`\b(?:any|base|attribute|event|property|segment|waterfall|object|lookup|list|table|trigger|principal)Name\b`)
@@ -41,11 +41,12 @@ var (
 // Grammar returns the language's grammar as EBNF: X? may be left out, X* repeats. The statements are the parser's own
 // productions, the rest is a table that the tests hold against the parser.
 func Grammar() string {
-	text := strings.Replace(parse.EBNF(), "Grammar = ", "statement = explain | ", 1)
+	text := strings.Replace(parse.EBNF(), "Grammar = ", "statement = ", 1)
 	text = production.ReplaceAllStringFunc(text, func(s string) string {
 		s = strings.TrimSuffix(s, "Stmt")
 		return strings.ToLower(s[:1]) + s[1:] + "Statement"
 	})
+	text = clause.ReplaceAllStringFunc(text, func(s string) string { return strings.ToLower(s[:1]) + strings.TrimSuffix(s[1:], "Clause") })
 	text = hook.ReplaceAllStringFunc(text, func(s string) string {
 		s = strings.TrimSuffix(s, "Hook")
 		if n, ok := hookNames[s]; ok {

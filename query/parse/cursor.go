@@ -18,6 +18,8 @@ const maxChain = 10_000
 // parser is the part written by hand: conditions, expressions and what statements take over from them. It
 // stands at a token of the statement; the last token is always EOF.
 type parser struct {
+	source *lexer.PeekingLexer // participle's view of toks, at the token where this parser began; nil for a condition alone
+
 	toks []lexer.Token
 	at   int
 	tok  *lexer.Token // the next token
@@ -79,6 +81,9 @@ func (p *parser) end() bool { return p.tok.EOF() }
 
 // punct tells whether the next token is the given operator or bracket.
 func (p *parser) punct(s string) bool { return isPunct(p.tok, s) }
+
+// openAhead tells whether a bracket opens next.
+func (p *parser) openAhead() bool { return p.punct("(") }
 
 func isPunct(t *lexer.Token, s string) bool { return t.Type == tokPunct && t.Value == s }
 

@@ -1,36 +1,48 @@
 package parse
 
 import (
+	"strings"
+
 	"github.com/alecthomas/participle/v2/lexer"
 
 	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
 )
 
-// explaining passes over EXPLAIN [ ANALYZE | ENGLISH | FORMAT JSON ] if a statement begins with it. EXPLAIN
-// CONTACT is a statement of its own and left where it is.
-func explaining(p *parser) (*ast.Explain, error) {
-	if !p.is("EXPLAIN") || isWord(p.ahead(1), "CONTACT") {
-		return nil, nil
-	}
-	n := &ast.Explain{At: spanOf(p.advance())}
-	switch {
-	case p.is("ANALYZE"), p.is("ANALYSE"):
-		n.Mode = ast.ExplainAnalyze
-	case p.is("ENGLISH"):
-		n.Mode = ast.ExplainEnglish
-	case p.is("FORMAT"):
-		n.Mode = ast.ExplainJSON
-		p.advance()
-		if !p.is("JSON") {
-			return nil, p.expected("JSON after FORMAT").suggest("JSON").or("write EXPLAIN FORMAT JSON and the statement")
+type explainStmt struct {
+	Tokens []lexer.Token
+	Mode   string        `parser:"'EXPLAIN' ( @( 'ANALYZE' | 'ANALYSE' | 'ENGLISH' ) | @'FORMAT'"`
+	NoJSON formatMistake `parser:"( 'JSON' | @@ ) )?"`
+	Stmt   explainedHook `parser:"@@"`
+}
+
+var explainModes = map[string]ast.ExplainMode{
+	"ANALYZE": ast.ExplainAnalyze, "ANALYSE": ast.ExplainAnalyze, "ENGLISH": ast.ExplainEnglish, "FORMAT": ast.ExplainJSON,
+}
+
+func (s *explainStmt) node() (ast.Stmt, error) {
+	return &ast.Explain{Mode: explainModes[strings.ToUpper(s.Mode)], Stmt: s.Stmt.S, At: spanOf(&s.Tokens[0])}, nil
+}
+
+type formatMistake struct{}
+
+func (*formatMistake) Parse(toks *lexer.PeekingLexer) error {
+	return refuse(toks, func(p *parser) error {
+		return p.expected("JSON after FORMAT").suggest("JSON").or("write EXPLAIN FORMAT JSON and the statement")
+	})
+}
+
+// explainedHook runs the production of the statement after EXPLAIN, so that its mistakes are told by its own form. A second
+// EXPLAIN is refused first, which ends the recursion.
+type explainedHook struct{ S ast.Stmt }
+
+func (h *explainedHook) Parse(toks *lexer.PeekingLexer) error {
+	return read(toks, &h.S, func(p *parser) (ast.Stmt, error) {
+		if err := p.explained(); err != nil {
+			return nil, err
 		}
-	default:
-		return n, p.explained()
-	}
-	p.advance()
-	return n, p.explained()
+		return p.statement()
+	})
 }
 
 // explained answers for what may not follow EXPLAIN.
@@ -63,34 +75,37 @@ var explainHints = map[string]string{
 }
 
 type explainContactStmt struct {
-	Pos   lexer.Position
-	ID    keyHook       `parser:"'EXPLAIN' 'CONTACT' @@"`
-	Where explainedHook `parser:"@@"`
-	AsOf  *sumHook      `parser:"( 'AS' 'OF' @@ )?"`
+	Tokens  []lexer.Token
+	ID      keyHook       `parser:"'EXPLAIN' 'CONTACT' @@"`
+	Segment inSegmentHook `parser:"( @@"`
+	Where   needHook      `parser:"| 'WHERE' @@"`
+	Neither whereMistake  `parser:"| @@ )"`
+	AsOf    sumHook       `parser:"( 'AS' 'OF' @@ )?"`
 }
 
 func (s *explainContactStmt) node() (ast.Stmt, error) {
-	at := diag.Span{Start: s.Pos.Offset, End: s.Pos.Offset + len("EXPLAIN")}
-	return &ast.ExplainContact{ID: s.ID.X, Where: s.Where.X, AsOf: s.AsOf.value(), At: at}, nil
+	n := &ast.ExplainContact{ID: s.ID.X, Where: s.Where.X, AsOf: s.AsOf.X, At: spanOf(&s.Tokens[0])}
+	if s.Segment.X != nil {
+		n.Where = s.Segment.X
+	}
+	return n, nil
 }
 
-// explainedHook is WHERE condition | IN SEGMENT ….
-type explainedHook struct{ X ast.Expr }
+// inSegmentHook is the condition IN SEGMENT …, alone.
+type inSegmentHook struct{ X ast.Expr }
 
-func (h *explainedHook) Parse(toks *lexer.PeekingLexer) error {
-	return read(toks, &h.X, (*parser).explainedCondition)
+func (h *inSegmentHook) Parse(toks *lexer.PeekingLexer) error {
+	return readIf(toks, func(p *parser) bool { return p.word == lex.In && p.segmentRef() }, &h.X, (*parser).inSegment)
 }
 
-func (p *parser) explainedCondition() (ast.Expr, error) {
-	switch {
-	case p.take(lex.Where):
-		return p.condition()
-	case p.word == lex.In && p.segmentRef():
-		return p.inSegment()
-	}
-	f := p.expected("IN SEGMENT or WHERE")
-	if p.end() || p.punct(";") {
-		return nil, f.hint("write %s", explainContactShape)
-	}
-	return nil, f.suggest("WHERE").or("write WHERE before a condition: EXPLAIN CONTACT 'c1' WHERE country = 'PL'")
+type whereMistake struct{}
+
+func (*whereMistake) Parse(toks *lexer.PeekingLexer) error {
+	return refuse(toks, func(p *parser) error {
+		f := p.expected("IN SEGMENT or WHERE")
+		if p.end() || p.punct(";") {
+			return f.hint("write %s", explainContactShape)
+		}
+		return f.suggest("WHERE").or("write WHERE before a condition: EXPLAIN CONTACT 'c1' WHERE country = 'PL'")
+	})
 }

@@ -11,11 +11,15 @@ import (
 
 // The statements that look at what there is, and at what runs.
 
+// The word for a kind is itself the name if no name follows it.
 type describeStmt struct {
-	What describeHook `parser:"'DESCRIBE' @@"`
+	Kind string        `parser:"'DESCRIBE' ( (?= Ident ( Ident | Quoted ) ) @( 'BASE' | 'ATTRIBUTE' | 'EVENT' | 'SEGMENT' | 'OBJECT' | 'LOOKUP' | 'LIST' | 'WATERFALL' ) )?"`
+	Name describedHook `parser:"@@"`
 }
 
-func (s *describeStmt) node() (ast.Stmt, error) { n := s.What.n; return &n, nil }
+func (s *describeStmt) node() (ast.Stmt, error) {
+	return &ast.Describe{Kind: describeKinds[strings.ToUpper(s.Kind)], Name: s.Name.Name}, nil
+}
 
 type showStmt struct {
 	What string `parser:"'SHOW' @( 'BASES' | 'ATTRIBUTES' | 'EVENTS' | 'STORAGE' | 'QUERIES' | 'LISTS' | 'OBJECTS' | 'LOOKUPS' | 'WATERFALLS' | 'TRIGGERS' | 'TOKENS' | 'USERS' | 'GRANTS' | 'NODES' | 'GROUPS' )"`
@@ -118,30 +122,21 @@ func (p *parser) whole(what string) (*ast.Literal, error) {
 	return &ast.Literal{Kind: ast.LitInt, Text: p.prev().Value, At: at}, nil
 }
 
-// describeHook is what follows DESCRIBE: a word that says what a name is stands before it, and is itself the
-// name if nothing follows.
-type describeHook struct{ n ast.Describe }
+// describedHook is the name after DESCRIBE, which may have points.
+type describedHook struct{ ast.Name }
 
-func (h *describeHook) Parse(toks *lexer.PeekingLexer) error {
-	return read(toks, &h.n, (*parser).describe)
-}
-
-func (p *parser) describe() (n ast.Describe, err error) {
-	if p.end() {
-		return n, p.expected("a name after DESCRIBE").hint("write DESCRIBE contacts for all attributes, or DESCRIBE and the name of an attribute, event or segment")
-	}
-	next := p.ahead(1)
-	if kind, ok := describeKinds[strings.ToUpper(p.tok.Value)]; ok && p.tok.Type == tokIdent && (next.Type == tokIdent || next.Type == tokQuoted) {
-		n.Kind = kind
-		p.advance()
-	}
-	first, err := p.ident("the name of an attribute, event or segment")
-	if err != nil {
-		return n, err
-	}
-	rest, err := p.suffixes()
-	n.Name.Parts = append([]ast.Ident{first}, rest...)
-	return n, err
+func (h *describedHook) Parse(toks *lexer.PeekingLexer) error {
+	return read(toks, &h.Name, func(p *parser) (ast.Name, error) {
+		if p.end() {
+			return ast.Name{}, p.expected("a name after DESCRIBE").hint("write DESCRIBE contacts for all attributes, or DESCRIBE and the name of an attribute, event or segment")
+		}
+		first, err := p.ident("the name of an attribute, event or segment")
+		if err != nil {
+			return ast.Name{}, err
+		}
+		rest, err := p.suffixes()
+		return ast.Name{Parts: append([]ast.Ident{first}, rest...)}, err
+	})
 }
 
 var describeKinds = map[string]ast.DescribeKind{

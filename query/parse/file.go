@@ -71,11 +71,18 @@ func (h *fileOptionsHook) Parse(toks *lexer.PeekingLexer) error {
 	return read(toks, &h.L, func(p *parser) ([]ast.Option, error) { return p.fileOptions(ast.FileOptions) })
 }
 
-// exportOptionsHook reads the options of a file that is written.
-type exportOptionsHook struct{ fileOptionsHook }
+// exportOptionsHook reads the options of a file that is written, with their brackets.
+type exportOptionsHook struct{ L []ast.Option }
 
 func (h *exportOptionsHook) Parse(toks *lexer.PeekingLexer) error {
-	return read(toks, &h.L, func(p *parser) ([]ast.Option, error) { return p.fileOptions(ast.ExportOptions) })
+	return read(toks, &h.L, func(p *parser) ([]ast.Option, error) { return p.bracketedOptions(ast.ExportOptions) })
+}
+
+// sourceOptionsHook reads the options of the file of a segment or a list, with their brackets.
+type sourceOptionsHook struct{ L []ast.Option }
+
+func (h *sourceOptionsHook) Parse(toks *lexer.PeekingLexer) error {
+	return read(toks, &h.L, func(p *parser) ([]ast.Option, error) { return p.bracketedOptions(ast.FileOptions) })
 }
 
 // list returns the options, or none.
@@ -132,12 +139,8 @@ func knownOption(key ast.Ident, known []string) error {
 	return f.hint("the options are %s", oneOf(known))
 }
 
-// withOptions reads [ WITH ( options ) ].
-func (p *parser) withOptions(known []string) (options []ast.Option, err error) {
-	if !p.is("WITH") {
-		return nil, nil
-	}
-	p.advance()
+// bracketedOptions reads ( options ) after WITH.
+func (p *parser) bracketedOptions(known []string) (options []ast.Option, err error) {
 	open := spanOf(p.tok)
 	if err = p.needPunct("(", " and options after WITH"); err != nil {
 		return nil, err
@@ -148,74 +151,78 @@ func (p *parser) withOptions(known []string) (options []ast.Option, err error) {
 	return options, p.close(")", open)
 }
 
-// source is a file of which a segment or a list is made.
-type source struct {
-	file    *ast.Literal
-	take    []ast.Assign // the column that has the members, if it is said
-	options []ast.Option
-	skip    bool
-	rejects *ast.Literal
+// sourceClause is a file of which a segment or a list is made.
+type sourceClause struct {
+	File    fileHook          `parser:"@@"`
+	Column  columnHook        `parser:"@@?"`
+	Options sourceOptionsHook `parser:"( 'WITH' @@ )?"`
+	Skip    bool              `parser:"( @'ON'"`
+	NoWord  onErrorMistake    `parser:"( 'ERROR' | @@ ) ( 'SKIP' | @@ ) ( 'REJECTS' ( 'TO' | @@ )"`
+	Rejects fileHook          `parser:"@@ )? )?"`
+	Rest    restHook          `parser:"@@"`
 }
 
 // parts returns what the statement's node has of it.
-func (s *source) parts() (*ast.Literal, []ast.Assign, []ast.Option, bool, *ast.Literal) {
-	return s.file, s.take, s.options, s.skip, s.rejects
+func (s *sourceClause) parts() (*ast.Literal, []ast.Assign, []ast.Option, bool, *ast.Literal) {
+	return s.File.X, s.Column.L, s.Options.L, s.Skip, s.Rejects.X
 }
 
-// source reads 'file' [ ( name = sum ) ] [ WITH ( options ) ] [ ON ERROR SKIP [ REJECTS TO 'file' ] ].
-func (p *parser) source() (s source, err error) {
-	if s.file, err = p.file(); err != nil {
-		return s, err
+// ended refuses what follows the source, if the statement has one: nothing may.
+func (s *sourceClause) ended() error {
+	if s.File.X == nil || s.Rest.p.end() {
+		return nil
 	}
-	if p.punct("(") {
+	want := []string{"(column = …)", "WITH (…)", "ON ERROR SKIP", "the end of the statement"}
+	switch {
+	case s.Skip:
+		want = want[3:]
+	case len(s.Options.L) > 0:
+		want = want[2:]
+	case len(s.Column.L) > 0:
+		want = want[1:]
+	}
+	return s.Rest.p.expected(oneOf(want)).suggest("WITH", "ON")
+}
+
+// restHook passes over all that is left, and keeps a parser that stands before it.
+type restHook struct{ p *parser }
+
+func (h *restHook) Parse(toks *lexer.PeekingLexer) error {
+	h.p = parserAt(toks)
+	for !toks.Peek().EOF() {
+		toks.Next()
+	}
+	return nil
+}
+
+// columnHook reads ( name = sum ), which says where the members are.
+type columnHook struct{ L []ast.Assign }
+
+func (h *columnHook) Parse(toks *lexer.PeekingLexer) error {
+	return readIf(toks, (*parser).openAhead, &h.L, func(p *parser) ([]ast.Assign, error) {
 		open := spanOf(p.advance())
 		a, err := p.assign()
 		if err != nil {
-			return s, err
+			return nil, err
 		}
 		if p.punct(",") {
-			return s, p.expected(")").hint("one column says who or what is in it: (%s = …)", print.Name(a.Name.Parts[0]))
+			return nil, p.expected(")").hint("one column says who or what is in it: (%s = …)", print.Name(a.Name.Parts[0]))
 		}
-		s.take = []ast.Assign{a}
-		if err = p.close(")", open); err != nil {
-			return s, err
-		}
-	}
-	if s.options, err = p.withOptions(ast.FileOptions); err != nil {
-		return s, err
-	}
-	return s, p.onError(&s)
+		return []ast.Assign{a}, p.close(")", open)
+	})
 }
 
-// onError reads [ ON ERROR SKIP [ REJECTS TO 'file' ] ], behind which the statement ends.
-func (p *parser) onError(s *source) (err error) {
-	if p.is("ON") {
-		p.advance()
-		for _, w := range []string{"ERROR", "SKIP"} {
-			if !p.is(w) {
-				return p.expected(w).suggest(w)
-			}
-			p.advance()
+// onErrorMistake names the word of ON ERROR SKIP REJECTS TO that is missing.
+type onErrorMistake struct{}
+
+func (*onErrorMistake) Parse(toks *lexer.PeekingLexer) error {
+	return refuse(toks, func(p *parser) error {
+		switch {
+		case isWord(p.prev(), "ON"):
+			return p.expected("ERROR").suggest("ERROR")
+		case isWord(p.prev(), "ERROR"):
+			return p.expected("SKIP").suggest("SKIP")
 		}
-		if s.skip = true; p.is("REJECTS") {
-			p.advance()
-			if !p.is("TO") {
-				return p.expected("TO and the name of a file").suggest("TO")
-			}
-			p.advance()
-			s.rejects, err = p.file()
-		}
-	}
-	if err != nil || p.end() {
-		return err
-	}
-	want := []string{"(column = …)", "WITH (…)", "ON ERROR SKIP", "the end of the statement"}
-	if s.skip {
-		want = want[3:]
-	} else if len(s.options) > 0 {
-		want = want[2:]
-	} else if len(s.take) > 0 {
-		want = want[1:]
-	}
-	return p.expected(oneOf(want)).suggest("WITH", "ON")
+		return p.expected("TO and the name of a file").suggest("TO")
+	})
 }

@@ -2,32 +2,13 @@ package parse
 
 import (
 	"github.com/alecthomas/participle/v2"
-	"github.com/alecthomas/participle/v2/lexer"
 
 	"github.com/musterdb/muster/query/ast"
 )
 
 // The statements, one production each. The tags are the grammar; hooks read conditions, values and
-// names. Every production begins with the words by which dispatch has chosen it, and is LL(1).
-
-// countStmt, selectStmt and copyToStmt say what query.go reads by hand; TestByHand holds the two against each
-// other.
-type countStmt struct {
-	Where *condHook `parser:"'COUNT' @@?"`
-	AsOf  *sumHook  `parser:"( 'AS' 'OF' @@ )?"`
-}
-
-type selectStmt struct {
-	Items  itemsHook  `parser:"'SELECT' @@"`
-	From   tableName  `parser:"'FROM' @@"`
-	Where  *needHook  `parser:"( 'WHERE' @@ )?"`
-	Early  *sumHook   `parser:"( 'AS' 'OF' @@ )?"`
-	Group  *groupHook `parser:"( 'GROUP' 'BY' @@ )?"`
-	Having *needHook  `parser:"( 'HAVING' @@ )?"`
-	Order  *orderHook `parser:"( 'ORDER' 'BY' @@ )?"`
-	Limit  *limitHook `parser:"( 'LIMIT' @@ )?"`
-	AsOf   *sumHook   `parser:"( 'AS' 'OF' @@ )?"`
-}
+// names. Every production begins with the words by which dispatch has chosen it, and never goes back on a token that it
+// has taken. No production contains itself, so participle's recursion is bounded whatever the text.
 
 type createBaseStmt struct {
 	If      ifNotExistsHook `parser:"'CREATE' 'BASE' @@"`
@@ -125,16 +106,11 @@ type copyFromStmt struct {
 	Again   bool             `parser:"@'AGAIN'?"`
 }
 
-type copyToStmt struct {
-	Query   selectStmt         `parser:"'COPY' '(' @@ ')'"`
-	File    fileHook           `parser:"'TO' @@"`
-	Options *exportOptionsHook `parser:"( 'WITH' '(' @@ ')' )?"`
-}
-
 // grammar is the whole of it; it is built once and never run from its root, since dispatch knows the
 // production by the first two words and says more when there is none.
 type grammar struct {
-	Count           *countStmt           `parser:"  @@"`
+	Explain         *explainStmt         `parser:"  @@"`
+	Count           *countStmt           `parser:"| @@"`
 	Select          *selectStmt          `parser:"| @@"`
 	CreateBase      *createBaseStmt      `parser:"| @@"`
 	AlterBase       *alterBaseStmt       `parser:"| @@"`
@@ -201,12 +177,9 @@ func production[P any, N noder[P]]() func(*parser) (ast.Stmt, error) {
 		panic(err) // a production that grammar does not have
 	}
 	return func(p *parser) (ast.Stmt, error) {
-		toks, err := lexer.Upgrade(&replay{toks: p.toks[p.at:]})
-		if err != nil {
-			return nil, err
-		}
-		v, err := built.ParseFromLexer(toks, participle.AllowTrailing(true))
-		p.back(p.at + int(toks.RawCursor()))
+		toks := *p.source // a copy: whoever made the parser moves the original
+		v, err := built.ParseFromLexer(&toks, participle.AllowTrailing(true))
+		p.back(int(toks.RawCursor()))
 		if err != nil {
 			return nil, err
 		}

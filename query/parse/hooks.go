@@ -33,13 +33,24 @@ func read[T any](toks *lexer.PeekingLexer, into *T, f func(*parser) (T, error)) 
 	return err
 }
 
+// readIf runs a hook that is one of several alternatives, if the next tokens are its own.
+func readIf[T any](toks *lexer.PeekingLexer, ahead func(*parser) bool, into *T, f func(*parser) (T, error)) error {
+	if !ahead(parserAt(toks)) {
+		return participle.NextMatch
+	}
+	return read(toks, into, f)
+}
+
+// refuse runs a hook that reads nothing. Such hooks are named …Mistake and are the last of their alternatives: they say
+// more about what stands there than the statement's form could.
+func refuse(toks *lexer.PeekingLexer, why func(*parser) error) error {
+	return read(toks, &struct{}{}, func(p *parser) (struct{}, error) { return struct{}{}, why(p) })
+}
+
 // parserAt returns a parser that stands where participle does. Its tokens are participle's own.
 func parserAt(toks *lexer.PeekingLexer) *parser {
-	n := toks.RawCursor()
-	for !toks.Range(n, n+1)[0].EOF() {
-		n++
-	}
-	p := &parser{toks: toks.Range(0, n+1), at: int(toks.RawCursor())}
+	at := toks.RawCursor()
+	p := &parser{toks: toks.Range(0, at+lexer.RawCursor(tokensLeft(toks.Peek()))), at: int(at), source: toks}
 	p.load()
 	return p
 }
@@ -48,10 +59,11 @@ func parserAt(toks *lexer.PeekingLexer) *parser {
 type condHook struct{ X ast.Expr }
 
 func (h *condHook) Parse(toks *lexer.PeekingLexer) error {
-	if p := parserAt(toks); p.end() || p.asOfAhead() {
-		return participle.NextMatch
-	}
-	return read(toks, &h.X, (*parser).countCondition)
+	return readIf(toks, (*parser).conditionAhead, &h.X, (*parser).countCondition)
+}
+
+func (p *parser) conditionAhead() bool {
+	return !p.end() && (p.word != lex.As || p.wordAhead(1) != lex.Of)
 }
 
 // needHook is a condition that must be there.
@@ -113,6 +125,13 @@ type limitHook struct{ X *ast.Literal }
 
 func (h *limitHook) Parse(toks *lexer.PeekingLexer) error {
 	return read(toks, &h.X, (*parser).limit)
+}
+
+func (p *parser) limit() (*ast.Literal, error) {
+	if p.tok.Type == tokParam {
+		return p.paramLiteral(), nil
+	}
+	return p.whole("a whole number after LIMIT")
 }
 
 // durationHook is a duration.

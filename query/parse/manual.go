@@ -2,6 +2,7 @@ package parse
 
 import (
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -17,7 +18,7 @@ func Shapes() []Shape {
 	var out []Shape
 	seen := map[string]bool{}
 	for _, words := range slices.Sorted(maps.Keys(forms)) {
-		variant := strings.HasPrefix(words, "CREATE OR") || words == "CREATE LIVE" || words == "CREATE STATIC"
+		variant := strings.HasPrefix(words, "CREATE OR") || words == "CREATE LIVE" || words == "CREATE STATIC" || words == "EXPLAIN"
 		if text := forms[words].shape; !seen[text] && !variant {
 			seen[text] = true
 			out = append(out, Shape{words, text})
@@ -26,5 +27,22 @@ func Shapes() []Shape {
 	return out
 }
 
-// EBNF returns the grammar of statements. What hooks read by hand is named after the hook, such as condHook.
-func EBNF() string { return statements.String() }
+// unlisted matches what the productions have beside the language as it is taught.
+var unlisted = regexp.MustCompile(strings.Join([]string{
+	` \| \w+Mistake`, ` restHook`, // hooks that only serve messages
+	`\(\?= (?:[^()]|\([^()]*\))*\) `,              // look-aheads
+	` \("AS" "OF" earlyHook\)\?`, ` \| "ANALYSE"`, // second ways to write the same
+}, "|"))
+
+// loneWord and doubled match the brackets that have no use once unlisted is gone.
+var (
+	loneWord = regexp.MustCompile(`\(("[A-Z]+")\)`)
+	doubled  = regexp.MustCompile(`\((\([^()]*\))\)`)
+)
+
+// EBNF returns the grammar of statements, from which the manual and completion follow. What hooks read by hand is named
+// after the hook, such as condHook.
+func EBNF() string {
+	text := unlisted.ReplaceAllString(statements.String(), "")
+	return doubled.ReplaceAllString(loneWord.ReplaceAllString(text, "$1"), "$1")
+}

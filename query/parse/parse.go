@@ -1,7 +1,7 @@
 // Package parse owns the grammar of the segment language: it turns text into the tree of query/ast, or
-// says in the user's words why it cannot. Statements are read by participle, but for the queries, and conditions and
-// values by a hand-written Pratt parser that participle's hooks call. The parser knows no schema: whether a name
-// exists and what it means is for the binder.
+// says in the user's words why it cannot. Participle reads every statement, by the productions that grammar.go lists.
+// Their hooks read conditions, values, names and lists with a hand-written Pratt parser. The parser knows no schema:
+// whether a name exists and what it means is for the binder.
 //
 // All errors are *diag.Error with the statement's text. Time and memory are linear in the text, and
 // recursion is bounded (schema.MaxNesting), whatever the text.
@@ -21,21 +21,15 @@ import (
 
 // Statement parses one statement, with or without a semicolon after it.
 func Statement(text string) (ast.Stmt, error) {
-	toks, err := tokens(text)
+	scanned, err := scan(text)
 	if err != nil {
 		return nil, err
 	}
-	p := newParser(toks)
-	explain, err := explaining(p)
+	buf := bufferOf(text, scanned)
+	defer buf.release()
+	s, err := parserAt(&buf.start).statement()
 	if err != nil {
 		return nil, located(err, text)
-	}
-	s, err := p.statement()
-	if err != nil {
-		return nil, located(err, text)
-	}
-	if explain != nil {
-		explain.Stmt, s = s, explain
 	}
 	return s, nil
 }

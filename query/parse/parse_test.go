@@ -5,11 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/alecthomas/participle/v2"
-	"github.com/alecthomas/participle/v2/lexer"
-
 	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/query/print"
 )
 
@@ -211,58 +207,34 @@ const short = `SELECT id, email, sum(purchase.amount WITHIN 90d) AS spend FROM c
 	`DID purchase[category = 'shoes' AND amount > 50] AT LEAST 3 TIMES WITHIN 90d AND DID NOT open WITHIN 14d AND ` +
 	`(ltv / orders > 50 OR tags HAS ANY ('vip', 'gold')) AND email_opt_in ORDER BY spend DESC LIMIT 1000`
 
-// TestByHand holds what is read by hand against the grammar: both take the same texts.
-func TestByHand(t *testing.T) {
-	count, select_, copy_ := accepts[countStmt](t), accepts[selectStmt](t), accepts[copyToStmt](t)
-	var taken, refused int
-	for _, text := range samples(t) {
-		toks, err := tokens(text)
-		if err != nil {
-			continue
-		}
-		p := newParser(toks)
-		byGrammar := count
-		switch {
-		case p.word == lex.Select:
-			byGrammar = select_
-		case p.is("COPY") && isPunct(p.ahead(1), "("):
-			byGrammar = copy_
-		case !p.is("COUNT"):
-			continue
-		}
-		_, err = Statement(text)
-		if want := byGrammar(toks); (err == nil) != want && !strings.Contains(fmt.Sprint(err), "two AS OF") {
-			t.Errorf("%s\nby hand: %v; the grammar takes it: %v", text, err, want)
-		}
-		if err == nil {
-			taken++
-		} else {
-			refused++
-		}
-	}
-	if taken < 200 || refused < 200 {
-		t.Errorf("%d texts taken and %d refused; the test tests little", taken, refused)
-	}
-}
-
-// accepts tells whether a production takes a whole statement.
-func accepts[P any](t *testing.T) func([]lexer.Token) bool {
-	built, err := participle.ParserForProduction[P](statements)
+// TestBuffersAreClean parses texts of similar lengths in turns, so that each gets the buffer of another. Neither its
+// tokens nor their reuse may show in a tree or an error.
+func TestBuffersAreClean(t *testing.T) {
+	kept, err := Statement("SELECT a FROM contacts WHERE b")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return func(toks []lexer.Token) bool {
-		peeking, err := lexer.Upgrade(&replay{toks: toks})
-		if err == nil {
-			_, err = built.ParseFromLexer(peeking)
+	_, refused := Statement("SELECT a FROM contacts b")
+	said := render(refused)
+	for range 10 {
+		for _, text := range []string{"COUNT NOT NOT NOT NOT a", "COUNT 1 + 2 > 3", "COUNT NOT NOT a", "COUNT (a)"} {
+			if s, err := Statement(text); err != nil || print.Stmt(s) != text {
+				t.Fatalf("%s is read as %v, %v", text, s, err)
+			}
 		}
-		return err == nil
+	}
+	if got := print.Stmt(kept); got != "SELECT a FROM contacts WHERE b" || render(refused) != said {
+		t.Errorf("later statements changed a tree or an error: %s; %s", got, render(refused))
 	}
 }
 
 // long is 10 KB of conditions of many kinds.
 var long = "COUNT x = 0" + strings.Repeat(" OR (country = 'PL' AND ltv / orders > 50.25)", 115) +
 	strings.Repeat(" OR DID SEQUENCE (view THEN cart_add[product_id = view.product_id] WITHIN 1h) OR count(purchase WITHIN 90d) >= 3", 46)
+
+func BenchmarkParseCount(b *testing.B) {
+	benchmarkParse(b, "COUNT country = 'PL' AND DID purchase WITHIN 30d")
+}
 
 func BenchmarkParse300(b *testing.B) { benchmarkParse(b, short) }
 

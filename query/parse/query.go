@@ -1,150 +1,55 @@
 package parse
 
-import (
-	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/lex"
-)
+import "github.com/musterdb/muster/query/ast"
 
-// COUNT and SELECT are asked far more often than anything else and are read by hand. A token that cannot stand
-// where it does is left to the statement's form, as participle leaves it.
+// The statements that ask: COUNT, SELECT, and COPY of a SELECT.
 
-// countStatement reads COUNT [ condition ] [ AS OF sum ].
-func (p *parser) countStatement() (_ ast.Stmt, err error) {
-	p.advance()
-	n := &ast.Count{}
-	if !p.end() && !p.asOfAhead() {
-		if n.Where, err = p.countCondition(); err != nil {
-			return nil, err
-		}
-	}
-	n.AsOf, err = p.asOf()
-	return n, err
+type countStmt struct {
+	Where condHook `parser:"'COUNT' @@?"`
+	AsOf  sumHook  `parser:"( 'AS' 'OF' @@ )?"`
 }
 
-// asOfAhead tells whether AS OF comes next.
-func (p *parser) asOfAhead() bool { return p.word == lex.As && p.wordAhead(1) == lex.Of }
-
-// asOf reads [ AS OF sum ].
-func (p *parser) asOf() (ast.Expr, error) {
-	if !p.take(lex.As) {
-		return nil, nil
-	}
-	if !p.take(lex.Of) {
-		return nil, p.unexpected()
-	}
-	return p.sum()
+func (s *countStmt) node() (ast.Stmt, error) {
+	return &ast.Count{Where: s.Where.X, AsOf: s.AsOf.X}, nil
 }
 
-func (p *parser) selectStatement() (ast.Stmt, error) {
-	q, err := p.query()
-	if err != nil {
-		return nil, err
-	}
-	return q, nil
+type selectStmt struct {
+	Items  itemsHook `parser:"'SELECT' @@"`
+	From   tableName `parser:"'FROM' @@"`
+	Where  needHook  `parser:"( 'WHERE' @@ )?"`
+	Early  earlyHook `parser:"( 'AS' 'OF' @@ )?"`
+	Group  groupHook `parser:"( 'GROUP' 'BY' @@ )?"`
+	Having needHook  `parser:"( 'HAVING' @@ )?"`
+	Order  orderHook `parser:"( 'ORDER' 'BY' @@ )?"`
+	Limit  limitHook `parser:"( 'LIMIT' @@ )?"`
+	AsOf   sumHook   `parser:"( 'AS' 'OF' @@ )?"`
 }
 
-// copyToStatement reads COPY "(" SELECT … ")" TO 'file' [ WITH "(" options ")" ].
-func (p *parser) copyToStatement() (_ ast.Stmt, err error) {
-	p.advance()
-	p.advance()
-	if p.word != lex.Select {
-		return nil, p.unexpected()
-	}
-	n := &ast.CopyTo{}
-	if n.Query, err = p.query(); err != nil {
-		return nil, err
-	}
-	if !p.takePunct(")") {
-		return nil, p.unexpected()
-	}
-	if !p.is("TO") {
-		return nil, p.unexpected()
-	}
-	p.advance()
-	if n.File, err = p.file(); err != nil {
-		return nil, err
-	}
-	n.Options, err = p.withOptions(ast.ExportOptions)
-	return n, err
-}
+// earlyHook is the instant of an AS OF that stands before GROUP BY, and not at the end.
+type earlyHook struct{ sumHook }
 
-// query reads SELECT items FROM table and the clauses after it; AS OF may stand before GROUP BY as well.
-func (p *parser) query() (n *ast.Select, err error) {
-	p.advance()
-	n = &ast.Select{}
-	if n.Items, err = listOf((*parser).item)(p); err != nil {
-		return nil, err
-	}
-	p.inItem = false
-	if !p.take(lex.From) {
-		return nil, p.unexpected()
-	}
-	if n.From, err = p.ident("contacts or the name of an event"); err != nil {
-		return nil, err
-	}
-	if n.Where, err = p.optional(lex.Where); err != nil {
-		return nil, err
-	}
-	early, err := p.asOf()
-	if err != nil {
-		return nil, err
-	}
-	if err = p.grouping(n); err != nil {
-		return nil, err
-	}
-	if n.AsOf, err = p.asOf(); err != nil || early == nil {
-		return n, err
+func (s *selectStmt) node() (ast.Stmt, error) { return s.query() }
+
+func (s *selectStmt) query() (*ast.Select, error) {
+	n := &ast.Select{Items: s.Items.L, From: s.From.Ident, Where: s.Where.X, Group: s.Group.L, Having: s.Having.X,
+		Order: s.Order.L, Limit: s.Limit.X, AsOf: s.AsOf.X}
+	if s.Early.X == nil {
+		return n, nil
 	}
 	if n.AsOf != nil {
 		return nil, syntax(n.AsOf.Span(), "the statement has two AS OF").hint("write one of them")
 	}
-	n.AsOf = early
+	n.AsOf = s.Early.X
 	return n, nil
 }
 
-// grouping reads [ GROUP BY … ] [ HAVING … ] [ ORDER BY … ] [ LIMIT n ].
-func (p *parser) grouping(n *ast.Select) (err error) {
-	if n.Group, err = byList(p, lex.Group, (*parser).groupTerm); err != nil {
-		return err
-	}
-	if n.Having, err = p.optional(lex.Having); err != nil {
-		return err
-	}
-	if n.Order, err = byList(p, lex.Order, (*parser).order); err != nil {
-		return err
-	}
-	if p.take(lex.Limit) {
-		n.Limit, err = p.limit()
-	}
-	return err
+type copyToStmt struct {
+	Query   selectStmt        `parser:"'COPY' '(' @@ ')'"`
+	File    fileHook          `parser:"'TO' @@"`
+	Options exportOptionsHook `parser:"( 'WITH' @@ )?"`
 }
 
-// limit reads what follows LIMIT.
-func (p *parser) limit() (*ast.Literal, error) {
-	if p.tok.Type == tokParam {
-		return p.paramLiteral(), nil
-	}
-	return p.whole("a whole number after LIMIT")
-}
-
-// optional reads a condition if the word that begins its clause comes next.
-func (p *parser) optional(w lex.Word) (ast.Expr, error) {
-	if !p.take(w) {
-		return nil, nil
-	}
-	return p.condition()
-}
-
-// byList reads x { , x } after GROUP BY or ORDER BY, if that comes next.
-func byList[T any](p *parser, w lex.Word, one func(*parser) (T, error)) ([]T, error) {
-	if !p.take(w) {
-		return nil, nil
-	}
-	if !p.is("BY") {
-		return nil, p.unexpected()
-	}
-	p.advance()
-	out, err := listOf(one)(p)
-	p.inItem = false
-	return out, err
+func (s *copyToStmt) node() (ast.Stmt, error) {
+	query, err := s.Query.query()
+	return &ast.CopyTo{Query: query, File: s.File.X, Options: s.Options.L}, err
 }

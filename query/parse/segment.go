@@ -114,37 +114,32 @@ func (p *parser) valueInSegment(x ast.Expr, not bool) error {
 	return f.hint("write %s", form)
 }
 
-// segmentBody is what CREATE SEGMENT stores: one of a condition, a file and a list of ids.
-type segmentBody struct {
-	where ast.Expr
-	from  source
-	ids   []ast.Expr
-	at    diag.Span
+// bodyClause is what CREATE SEGMENT stores: one of a condition, a file and a list of ids.
+type bodyClause struct {
+	Tokens []lexer.Token
+	Where  storedHook   `parser:"  'AS' @@"`
+	From   sourceClause `parser:"| (?= 'FROM' Text ) 'FROM' @@"`
+	IDs    membersHook  `parser:"| @@"`
+	None   bodyMistake  `parser:"| @@"`
 }
 
-// bodyHook reads AS condition | FROM source | [ FROM ] ( [ 'id' { , 'id' } ] ).
-type bodyHook struct{ segmentBody }
+// storedHook is the condition of a segment.
+type storedHook struct{ X ast.Expr }
 
-func (h *bodyHook) Parse(toks *lexer.PeekingLexer) error {
-	return read(toks, &h.segmentBody, (*parser).segmentBody)
+func (h *storedHook) Parse(toks *lexer.PeekingLexer) error {
+	return read(toks, &h.X, (*parser).segmentCondition)
 }
 
-func (p *parser) segmentBody() (b segmentBody, err error) {
-	b.at = spanOf(p.tok)
-	switch {
-	case p.take(lex.As):
-		b.where, err = p.segmentCondition()
-	case p.word == lex.From && p.ahead(1).Type == tokText:
-		p.advance()
-		b.from, err = p.source()
-	case p.idsAhead():
-		p.take(lex.From)
-		b.ids, err = p.bracketedIDs()
-	default:
-		err = p.noBody()
-	}
-	return b, err
+// membersHook reads [ FROM ] ( [ 'id' { , 'id' } ] ).
+type membersHook struct{ L []ast.Expr }
+
+func (h *membersHook) Parse(toks *lexer.PeekingLexer) error {
+	return readIf(toks, (*parser).idsAhead, &h.L, (*parser).bracketedIDs)
 }
+
+type bodyMistake struct{}
+
+func (*bodyMistake) Parse(toks *lexer.PeekingLexer) error { return refuse(toks, (*parser).noBody) }
 
 // noBody reports what stands where the condition of a segment should begin.
 func (p *parser) noBody() error {
@@ -197,6 +192,7 @@ func (p *parser) idsAhead() bool {
 }
 
 func (p *parser) bracketedIDs() ([]ast.Expr, error) {
+	p.take(lex.From)
 	open := spanOf(p.advance())
 	if p.takePunct(")") {
 		return []ast.Expr{}, nil
@@ -237,13 +233,16 @@ type createSegmentStmt struct {
 	Kind    string          `parser:"@( 'STATIC' | 'LIVE' )? 'SEGMENT'"`
 	If      ifNotExistsHook `parser:"@@"`
 	Name    segmentName     `parser:"@@"`
-	Body    bodyHook        `parser:"@@"`
+	Body    bodyClause      `parser:"@@"`
 	Refresh *durationHook   `parser:"( 'REFRESH' 'EVERY' @@ )?"`
 }
 
 func (s *createSegmentStmt) node() (ast.Stmt, error) {
-	n := &ast.CreateSegment{Name: s.Name.Ident, IfNotExists: s.If.written(), Replace: s.Replace, Where: s.Body.where, IDs: s.Body.ids}
-	n.File, n.Map, n.Options, n.SkipBad, n.RejectsTo = s.Body.from.parts()
+	n := &ast.CreateSegment{Name: s.Name.Ident, IfNotExists: s.If.written(), Replace: s.Replace, Where: s.Body.Where.X, IDs: s.Body.IDs.L}
+	if err := s.Body.From.ended(); err != nil {
+		return nil, err
+	}
+	n.File, n.Map, n.Options, n.SkipBad, n.RejectsTo = s.Body.From.parts()
 	switch strings.ToUpper(s.Kind) {
 	case "STATIC":
 		n.Kind = ast.SegmentStatic
@@ -257,7 +256,7 @@ func (s *createSegmentStmt) node() (ast.Stmt, error) {
 		return nil, syntax(n.Refresh.At, "only a LIVE segment is refreshed").hint("write CREATE LIVE SEGMENT %s …, or leave REFRESH EVERY out", print.Name(n.Name))
 	}
 	if n.Kind != ast.SegmentStatic && n.Where == nil {
-		return nil, syntax(s.Body.at, "only a STATIC segment holds a list of contacts").
+		return nil, syntax(spanOf(&s.Body.Tokens[0]), "only a STATIC segment holds a list of contacts").
 			hint("write CREATE STATIC SEGMENT %s …, or AS and a condition", print.Name(n.Name))
 	}
 	return n, s.If.conflict(s.Replace)

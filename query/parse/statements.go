@@ -5,11 +5,11 @@ import "slices"
 // forms are the statements by their first word, or by their first two.
 var forms = map[string]*form{
 	"COUNT": {"COUNT condition [AS OF instant]",
-		[]clause{{words: "COUNT", joins: "AND OR"}, {words: "AS OF"}}, (*parser).countStatement, countHints},
+		[]clause{{words: "COUNT", joins: "AND OR"}, {words: "AS OF"}}, production[countStmt](), countHints},
 	"SELECT": {"SELECT columns FROM contacts [WHERE condition] [GROUP BY columns] [HAVING condition] [ORDER BY columns] [LIMIT n] [AS OF instant]",
 		[]clause{{words: "SELECT", joins: ", AS"}, {words: "FROM", need: true}, {words: "WHERE", joins: "AND OR"},
 			{words: "GROUP BY", joins: ","}, {words: "HAVING", joins: "AND OR"},
-			{words: "ORDER BY", joins: ", DESC ASC"}, {words: "LIMIT"}, {words: "AS OF"}}, (*parser).selectStatement, nil},
+			{words: "ORDER BY", joins: ", DESC ASC"}, {words: "LIMIT"}, {words: "AS OF"}}, production[selectStmt](), nil},
 	"UPDATE": {"UPDATE contacts SET attribute = value, … WHERE condition",
 		[]clause{{words: "UPDATE"}, {words: "SET", need: true, joins: ","}, {words: "WHERE", joins: "AND OR"}}, production[updateStmt](), updateHints},
 	"DELETE FROM": {"DELETE FROM event WHERE condition",
@@ -44,6 +44,7 @@ var forms = map[string]*form{
 	"DELETE OBJECT": {"DELETE OBJECT name 'id' FOR 'contact'", []clause{{words: "DELETE OBJECT"}, {words: "FOR", need: true}},
 		production[deleteObjectStmt](), deleteHints},
 	"DELETE LOOKUP": {"DELETE LOOKUP name 'key'", []clause{{words: "DELETE LOOKUP"}}, production[deleteLookupStmt](), deleteHints},
+	"EXPLAIN":       {"EXPLAIN [ANALYZE | ENGLISH | FORMAT JSON] statement", []clause{{words: "EXPLAIN"}}, production[explainStmt](), nil},
 	"EXPLAIN CONTACT": {explainContactShape, []clause{{words: "EXPLAIN CONTACT"}, {words: "WHERE", need: true, joins: "AND OR"}, {words: "AS OF"}},
 		production[explainContactStmt](), explainHints},
 	"ALTER SEGMENT": {"ALTER SEGMENT name ADD 'id', …, or ALTER SEGMENT name REMOVE 'id', …",
@@ -87,7 +88,7 @@ var forms = map[string]*form{
 		[]clause{{words: "COPY"}, {words: "FROM", need: true}, {words: "("}, {words: "WITH ("}, {words: "ON ERROR SKIP"}, {words: "REJECTS TO"}, {words: "AGAIN"}},
 		production[copyFromStmt](), map[string]string{"TO": "a file is written by COPY (SELECT …) TO 'file.csv'"}},
 	"COPY (": {"COPY (SELECT …) TO 'file' [WITH (option = value, …)]",
-		[]clause{{words: "COPY"}, {words: "(", need: true}, {words: "TO", need: true}, {words: "WITH ("}}, (*parser).copyToStatement, nil},
+		[]clause{{words: "COPY"}, {words: "(", need: true}, {words: "TO", need: true}, {words: "WITH ("}}, production[copyToStmt](), nil},
 	"SHOW": {"SHOW BASES | ATTRIBUTES | EVENTS | SEGMENTS | WATERFALLS | OBJECTS | LOOKUPS | LISTS | TRIGGERS | STORAGE | QUERIES | TOKENS | USERS | GRANTS | NODES | GROUPS | CONTACT 'id'", []clause{{words: "SHOW"}}, production[showStmt](), nil},
 
 	"CREATE TRIGGER":    createTriggerForm("CREATE TRIGGER"),

@@ -93,12 +93,17 @@ type createListStmt struct {
 	Replace bool            `parser:"'CREATE' ( @'OR' 'REPLACE' )?"`
 	If      ifNotExistsHook `parser:"'LIST' @@"`
 	Name    listName        `parser:"@@"`
-	Body    listBodyHook    `parser:"@@"`
+	Values  listedHook      `parser:"( @@"`
+	From    sourceClause    `parser:"| 'FROM' @@"`
+	Neither listMistake     `parser:"| @@ )"`
 }
 
 func (s *createListStmt) node() (ast.Stmt, error) {
-	n := &ast.CreateList{Name: s.Name.Ident, IfNotExists: s.If.written(), Replace: s.Replace, Values: s.Body.values}
-	n.File, n.Map, n.Options, n.SkipBad, n.RejectsTo = s.Body.from.parts()
+	n := &ast.CreateList{Name: s.Name.Ident, IfNotExists: s.If.written(), Replace: s.Replace, Values: s.Values.L}
+	if err := s.From.ended(); err != nil {
+		return nil, err
+	}
+	n.File, n.Map, n.Options, n.SkipBad, n.RejectsTo = s.From.parts()
 	return n, s.If.conflict(s.Replace)
 }
 
@@ -112,45 +117,38 @@ func (s *alterListStmt) node() (ast.Stmt, error) {
 	return &ast.AlterList{Name: s.Name.Ident, Add: strings.EqualFold(s.Change, "ADD"), Values: s.Values.L}, nil
 }
 
-// listBody is what CREATE LIST stores: values or a file.
-type listBody struct {
-	values []ast.Expr
-	from   source
+// listedHook reads "(" [ value { "," value } ] ")".
+type listedHook struct{ L []ast.Expr }
+
+func (h *listedHook) Parse(toks *lexer.PeekingLexer) error {
+	return readIf(toks, (*parser).openAhead, &h.L, (*parser).listed)
 }
 
-// listBodyHook reads "(" [ value { "," value } ] ")" | FROM source.
-type listBodyHook struct{ listBody }
-
-func (h *listBodyHook) Parse(toks *lexer.PeekingLexer) error {
-	return read(toks, &h.listBody, (*parser).listBody)
+func (p *parser) listed() ([]ast.Expr, error) {
+	open := spanOf(p.advance())
+	if p.takePunct(")") {
+		return []ast.Expr{}, nil
+	}
+	values, err := p.listValues()
+	if err != nil {
+		return nil, err
+	}
+	if p.tok.Type == tokText || p.tok.Type == tokInt || p.tok.Type == tokDecimal {
+		return nil, p.expected("a comma or )").hint("commas stand between the values of a list")
+	}
+	return values, p.close(")", open)
 }
 
-func (p *parser) listBody() (b listBody, err error) {
-	switch {
-	case p.is("FROM"):
-		p.advance()
-		b.from, err = p.source()
-	case p.punct("("):
-		open := spanOf(p.advance())
-		if p.takePunct(")") {
-			b.values = []ast.Expr{}
-			return b, nil
-		}
-		if b.values, err = p.listValues(); err != nil {
-			return b, err
-		}
-		if p.tok.Type == tokText || p.tok.Type == tokInt || p.tok.Type == tokDecimal {
-			return b, p.expected("a comma or )").hint("commas stand between the values of a list")
-		}
-		err = p.close(")", open)
-	default:
+type listMistake struct{}
+
+func (*listMistake) Parse(toks *lexer.PeekingLexer) error {
+	return refuse(toks, func(p *parser) error {
 		f := p.expected("( and the values, or FROM 'file'")
 		if p.is("AS") || p.punct("=") {
-			return b, f.hint("a list holds values: CREATE LIST eu ('AT', 'BE'); a condition is kept as a segment")
+			return f.hint("a list holds values: CREATE LIST eu ('AT', 'BE'); a condition is kept as a segment")
 		}
-		err = f.hint("write CREATE LIST eu ('AT', 'BE'), or CREATE LIST eu FROM 'eu.csv'")
-	}
-	return b, err
+		return f.hint("write CREATE LIST eu ('AT', 'BE'), or CREATE LIST eu FROM 'eu.csv'")
+	})
 }
 
 // listValuesHook is a list of values without brackets.

@@ -2,6 +2,8 @@ package parse
 
 import (
 	"io"
+	"math/bits"
+	"sync"
 
 	"github.com/alecthomas/participle/v2/lexer"
 
@@ -10,8 +12,8 @@ import (
 )
 
 // definition gives participle the kinds of tokens of the hand-written lexer. Of a token's position only the
-// offset is set, and in Line the number of the keyword; lines and columns are computed by diag, and only for
-// errors.
+// offset is what its name says: Line has the number of the keyword, and Column how many tokens are left. Lines and
+// columns are computed by diag, and only for errors.
 type definition struct{}
 
 // typeOf maps a kind of token to participle's numbers, which are negative; EOF is -1 in both.
@@ -38,7 +40,7 @@ func (definition) Symbols() map[string]lexer.TokenType {
 	}
 }
 
-// Lex is part of participle's contract. It is not called: production replays the tokens that were scanned.
+// Lex is part of participle's contract. It is not called: productions are given the tokens of a buffer.
 func (d definition) Lex(_ string, r io.Reader) (lexer.Lexer, error) {
 	text, err := io.ReadAll(io.LimitReader(r, lex.MaxStatement+1))
 	if err != nil {
@@ -61,9 +63,9 @@ func (r *replay) Next() (lexer.Token, error) {
 	return t, nil
 }
 
-// tokens scans the whole statement, so that the limits hold before the first rule of grammar is tried. A
+// scan scans the whole statement, so that the limits hold before the first rule of grammar is tried. A
 // semicolon at the end of the text is left out.
-func tokens(text string) ([]lexer.Token, error) {
+func scan(text string) ([]lex.Token, error) {
 	scanned, err := lex.All(text)
 	if err != nil {
 		return nil, err
@@ -72,16 +74,74 @@ func tokens(text string) ([]lexer.Token, error) {
 		scanned = scanned[:n+1]
 		scanned[n] = lex.Token{Kind: lex.EOF, Start: scanned[n].Start, End: scanned[n].Start}
 	}
+	return scanned, nil
+}
+
+// tokens returns the tokens of a text in participle's form.
+func tokens(text string) ([]lexer.Token, error) {
+	scanned, err := scan(text)
+	if err != nil {
+		return nil, err
+	}
 	out := make([]lexer.Token, len(scanned))
+	convert(out, text, scanned)
+	return out, nil
+}
+
+// convert writes the scanned tokens into as many empty ones of participle.
+func convert(out []lexer.Token, text string, scanned []lex.Token) {
 	for i, t := range scanned {
 		tok := &out[i]
-		tok.Type, tok.Value, tok.Pos.Offset = typeOf(t.Kind), text[t.Start:t.End], t.Start
+		tok.Type, tok.Value, tok.Pos.Offset, tok.Pos.Column = typeOf(t.Kind), text[t.Start:t.End], t.Start, len(scanned)-i
 		if t.Kind == lex.Ident {
 			tok.Pos.Line = int(lex.Lookup(tok.Value))
 		}
 	}
-	return out, nil
 }
+
+// buffer holds the tokens of one statement where participle reads them. Participle cannot be given a slice: it appends
+// token by token to its own, which allocates up to five times their size. So its slice is made once and filled again.
+type buffer struct {
+	start          lexer.PeekingLexer // at the first token
+	used, capacity int                // in tokens
+}
+
+// buffers are pooled by the power of two of their capacity, so that short statements keep no large buffer alive.
+var buffers [bits.UintSize]sync.Pool
+
+// bufferOf returns a buffer with the tokens of a text. Nothing may point to them after release.
+func bufferOf(text string, scanned []lex.Token) *buffer {
+	n := len(scanned)
+	b, _ := buffers[bits.Len(uint(n))].Get().(*buffer)
+	if b == nil || b.capacity < n {
+		start, _ := lexer.Upgrade(&blanks{left: n}) // it fails only if its lexer does
+		b = &buffer{start: *start, capacity: n}
+	}
+	b.used = n
+	convert(b.tokens(), text, scanned)
+	return b
+}
+
+func (b *buffer) tokens() []lexer.Token { return b.start.Range(0, lexer.RawCursor(b.used)) }
+
+func (b *buffer) release() {
+	clear(b.tokens())
+	buffers[bits.Len(uint(b.capacity))].Put(b)
+}
+
+// blanks makes participle allocate a number of tokens.
+type blanks struct{ left int }
+
+// Next returns an empty token; the last is EOF.
+func (b *blanks) Next() (lexer.Token, error) {
+	if b.left--; b.left == 0 {
+		return lexer.Token{Type: lexer.EOF}, nil
+	}
+	return lexer.Token{}, nil
+}
+
+// tokensLeft returns the number of tokens from this one to EOF, both included.
+func tokensLeft(t *lexer.Token) int { return t.Pos.Column }
 
 // wordOf returns the keyword that a token is: the scanner has put its number where the line would be.
 func wordOf(t *lexer.Token) lex.Word { return lex.Word(t.Pos.Line) }

@@ -4,8 +4,6 @@ import (
 	"github.com/alecthomas/participle/v2/lexer"
 
 	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/query/lex"
 )
 
 const watchShape = "WATCH SEGMENT name, … [FROM 'position' | FROM START] [WITH (fields = (attribute, …))]"
@@ -16,47 +14,44 @@ var watchHints = map[string]string{
 }
 
 type watchStmt struct {
-	Pos  lexer.Position
-	What watchHook `parser:"'WATCH' 'SEGMENT' @@"`
+	Tokens   []lexer.Token
+	Segments watchedHook      `parser:"'WATCH' 'SEGMENT' @@"`
+	Start    bool             `parser:"( 'FROM' ( @'START'"`
+	From     positionHook     `parser:"| @@ ) )?"`
+	Fields   watchOptionsHook `parser:"( 'WITH' @@ )?"`
 }
 
 func (s *watchStmt) node() (ast.Stmt, error) {
-	n := s.What.n
-	n.At = diag.Span{Start: s.Pos.Offset, End: s.What.n.At.End}
-	return &n, nil
+	n := &ast.Watch{Segment: s.Segments.L[0], Start: s.Start, From: s.From.X, Fields: s.Fields.L}
+	n.Others = append(n.Others, s.Segments.L[1:]...)
+	n.At = spanOf(&s.Tokens[0]).To(spanOf(&s.Tokens[len(s.Tokens)-1]))
+	return n, nil
 }
 
-// watchHook reads what follows WATCH SEGMENT.
-type watchHook struct{ n ast.Watch }
+// watchedHook is the segments of WATCH.
+type watchedHook struct{ L []ast.SegmentName }
 
-func (h *watchHook) Parse(toks *lexer.PeekingLexer) error {
-	return read(toks, &h.n, (*parser).watch)
+func (h *watchedHook) Parse(toks *lexer.PeekingLexer) error {
+	return read(toks, &h.L, listOf((*parser).segmentName))
 }
 
-func (p *parser) watch() (n ast.Watch, err error) {
-	n.At = spanOf(p.tok)
-	segments, err := listOf((*parser).segmentName)(p)
-	if err != nil {
-		return n, err
-	}
-	n.Segment, n.Others = segments[0], append(n.Others, segments[1:]...)
-	if p.take(lex.From) {
-		switch {
-		case p.is("START"):
-			n.Start = true
-			p.advance()
-		case p.tok.Type == tokText:
-			n.From, err = p.file()
-		default:
-			err = p.expected("'position' or START after FROM").suggest("START").or("a position is what WATCH last answered, in single quotes")
+// positionHook is the position from which a watch goes on.
+type positionHook struct{ X *ast.Literal }
+
+func (h *positionHook) Parse(toks *lexer.PeekingLexer) error {
+	return read(toks, &h.X, func(p *parser) (*ast.Literal, error) {
+		if p.tok.Type != tokText {
+			return nil, p.expected("'position' or START after FROM").suggest("START").or("a position is what WATCH last answered, in single quotes")
 		}
-	}
-	if err == nil && p.is("WITH") {
-		p.advance()
-		n.Fields, err = p.watchOptions()
-	}
-	n.At = p.spanSince(n.At)
-	return n, err
+		return p.file()
+	})
+}
+
+// watchOptionsHook is the WITH list of WATCH, with its brackets.
+type watchOptionsHook struct{ L []ast.Name }
+
+func (h *watchOptionsHook) Parse(toks *lexer.PeekingLexer) error {
+	return read(toks, &h.L, (*parser).watchOptions)
 }
 
 // watchOptions reads ( fields = ( name { , name } ) ).

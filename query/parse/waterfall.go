@@ -18,6 +18,7 @@ type createWaterfallStmt struct {
 	Replace bool            `parser:"'CREATE' ( @'OR' 'REPLACE' )?"`
 	If      ifNotExistsHook `parser:"'WATERFALL' @@"`
 	Name    waterfallName   `parser:"@@"`
+	NoAs    partsMistake    `parser:"( 'AS' | @@ )"`
 	Parts   partsHook       `parser:"@@"`
 }
 
@@ -31,7 +32,15 @@ func (n *waterfallName) Parse(t *lexer.PeekingLexer) error {
 	return named(t, &n.Ident, "the name of a waterfall")
 }
 
-// partsHook reads AS part { "," part }.
+type partsMistake struct{}
+
+func (*partsMistake) Parse(toks *lexer.PeekingLexer) error {
+	return refuse(toks, func(p *parser) error {
+		return p.expected("AS and the parts of the waterfall").suggest("AS").or("the form is " + waterfallShape)
+	})
+}
+
+// partsHook reads part { "," part }.
 type partsHook struct{ L []ast.WaterfallPart }
 
 func (h *partsHook) Parse(toks *lexer.PeekingLexer) error {
@@ -39,9 +48,6 @@ func (h *partsHook) Parse(toks *lexer.PeekingLexer) error {
 }
 
 func (p *parser) parts() ([]ast.WaterfallPart, error) {
-	if !p.take(lex.As) {
-		return nil, p.expected("AS and the parts of the waterfall").suggest("AS").or("the form is " + waterfallShape)
-	}
 	var out []ast.WaterfallPart
 	for {
 		part, err := p.part()
