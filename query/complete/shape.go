@@ -1,6 +1,13 @@
 package complete
 
-import "strings"
+import (
+	"math"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/musterdb/muster/query/parse"
+)
 
 // slot is what stands behind the words of a clause.
 type slot uint8
@@ -52,78 +59,108 @@ type clause struct {
 	need  bool // nothing after it can come before it
 }
 
-// shapes are the statements; the words of the first clause tell them apart, the longest fit wins.
-var shapes = [][]clause{
-	{{"COUNT", slotCondition, false}, {"AS OF", slotInstant, false}},
-	selectShape,
-	{{"SHOW ATTRIBUTES", noSlot, false}}, {{"SHOW EVENTS", noSlot, false}}, {{"SHOW BASES", noSlot, false}},
-	{{"SHOW SEGMENTS", noSlot, false}, {"OF CONTACT", slotID, true}, {"REFRESH EVERY", slotDuration, false}},
-	{{"SHOW CONTACT", slotID, false}, {"LIMIT", slotNumber, false}},
-	{{"SHOW HISTORY OF SEGMENT", slotSegment, false}, {"LIMIT", slotNumber, false}},
-	{{"SHOW QUERIES", noSlot, false}}, {{"SHOW STORAGE", noSlot, false}},
-	{{"DESCRIBE", slotDescribe, false}}, {{"DESCRIBE ATTRIBUTE", slotAttribute, false}}, {{"DESCRIBE EVENT", slotEvent, false}},
-	{{"DESCRIBE SEGMENT", slotSegment, false}}, {{"DESCRIBE BASE", slotBase, false}},
-	{{"CREATE SEGMENT", slotNew, false}, {"AS", slotCondition, true}},
-	{{"CREATE STATIC SEGMENT", slotNew, false}, {"AS", slotCondition, false}, {"FROM", slotFile, false}, {"WITH", slotFileOptions, false}, {"ON ERROR SKIP", noSlot, false}, {"REJECTS TO", slotFile, false}},
-	{{"CREATE OR REPLACE SEGMENT", slotNew, false}, {"AS", slotCondition, true}},
-	{{"CREATE OR REPLACE STATIC SEGMENT", slotNew, false}, {"AS", slotCondition, false}, {"FROM", slotFile, false}, {"WITH", slotFileOptions, false}, {"ON ERROR SKIP", noSlot, false}, {"REJECTS TO", slotFile, false}},
-	{{"CREATE LIVE SEGMENT", slotNew, false}, {"AS", slotCondition, true}, {"REFRESH EVERY", slotDuration, false}},
-	{{"CREATE OR REPLACE LIVE SEGMENT", slotNew, false}, {"AS", slotCondition, true}, {"REFRESH EVERY", slotDuration, false}},
-	{{"CREATE WATERFALL", slotNew, false}, {"AS", slotParts, true}}, {{"CREATE OR REPLACE WATERFALL", slotNew, false}, {"AS", slotParts, true}},
-	{{"CREATE OBJECT", slotFields, false}}, {{"CREATE LOOKUP", slotFields, false}, {"KEY", slotNew, true}},
-	{{"CREATE LIST", slotNew, false}, {"FROM", slotFile, false}, {"WITH", slotFileOptions, false}, {"ON ERROR SKIP", noSlot, false}, {"REJECTS TO", slotFile, false}},
-	{{"CREATE OR REPLACE LIST", slotNew, false}, {"FROM", slotFile, false}, {"WITH", slotFileOptions, false}, {"ON ERROR SKIP", noSlot, false}, {"REJECTS TO", slotFile, false}},
-	{{"OVERLAP", slotSegments, false}, {"AS OF", slotInstant, false}},
-	{{"WATCH SEGMENT", slotSegments, false}, {"FROM START", noSlot, false}, {"FROM", slotID, false}, {"WITH", slotWatchOptions, false}},
-	{{"EXPLAIN CONTACT", slotID, false}, {"IN SEGMENT", slotSegment, false}, {"WHERE", slotCondition, false}, {"AS OF", slotInstant, false}},
-	{{"CREATE ATTRIBUTE", slotType, false}, {"PERSONAL", noSlot, false}},
-	{{"CREATE EVENT", slotFields, false}, {"ID", slotNew, false}, {"KEEP", slotDuration, false}},
-	{{"CREATE BASE", slotNew, false}, {"WITH", slotOptions, false}},
-	{{"ALTER BASE", slotBase, false}, {"WITH", slotOptions, true}},
-	{{"MERGE CONTACT", slotID, false}, {"INTO", slotID, true}},
-	{{"UPSERT CONTACT", slotID, false}, {"SET", slotAssign, false}},
-	{{"UPDATE", slotContacts, false}, {"SET", slotAssign, true}, {"WHERE", slotCondition, true}},
-	{{"UPSERT OBJECT", slotObject, false}, {"FOR", slotID, true}}, {{"UPSERT LOOKUP", slotLookup, false}},
-	{{"DELETE OBJECT", slotObject, false}, {"FOR", slotID, true}}, {{"DELETE LOOKUP", slotLookup, false}},
-	{{"TRACK", slotEvent, false}, {"FOR", slotID, true}, {"AT", slotInstant, false}, {"ID", slotID, false}},
-	{{"DELETE CONTACT", slotID, false}, {"NOW", noSlot, false}},
-	{{"DELETE FROM", slotEvent, false}, {"WHERE", slotCondition, true}},
-	{{"COPY", slotTable, false}, {"FROM", slotFile, true}, {"WITH", slotFileOptions, false}, {"ON ERROR SKIP", noSlot, false}, {"REJECTS TO", slotFile, false}, {"AGAIN", noSlot, false}},
-	{{"ALTER SEGMENT", slotSegment, false}, {"ADD", slotIDs, false}, {"REMOVE", slotIDs, false}},
-	{{"ALTER ATTRIBUTE", slotAttribute, false}, {"TYPE", slotCast, true}, {"ON ERROR NULL", noSlot, false}},
-	{{"ALTER EVENT", slotEvent, false}, {"ADD", slotFields, false}, {"DROP", slotProperty, false}},
-	{{"ALTER LIST", slotList, false}, {"ADD", slotIDs, false}, {"REMOVE", slotIDs, false}},
-	{{"ALTER OBJECT", slotObject, false}, {"ADD", slotFields, false}, {"DROP", slotProperty, false}},
-	{{"SHOW OBJECTS", noSlot, false}}, {{"SHOW LOOKUPS", noSlot, false}}, {{"SHOW LISTS", noSlot, false}}, {{"SHOW WATERFALLS", noSlot, false}},
-	{{"DESCRIBE OBJECT", slotObject, false}}, {{"DESCRIBE LOOKUP", slotLookup, false}}, {{"DESCRIBE LIST", slotList, false}},
-	{{"DESCRIBE WATERFALL", slotWaterfall, false}},
-	{{"DROP OBJECT", slotObject, false}}, {{"DROP LOOKUP", slotLookup, false}}, {{"DROP LIST", slotList, false}}, {{"DROP WATERFALL", slotWaterfall, false}},
-	{{"RENAME OBJECT", slotObject, false}, {"TO", slotNew, true}}, {{"RENAME LOOKUP", slotLookup, false}, {"TO", slotNew, true}},
-	{{"RENAME LIST", slotList, false}, {"TO", slotNew, true}}, {{"RENAME WATERFALL", slotWaterfall, false}, {"TO", slotNew, true}},
-	{{"DROP SEGMENT", slotSegment, false}}, {{"DROP ATTRIBUTE", slotAttribute, false}}, {{"DROP EVENT", slotEvent, false}}, {{"DROP BASE", slotBase, false}},
-	{{"RENAME SEGMENT", slotSegment, false}, {"TO", slotNew, true}}, {{"RENAME ATTRIBUTE", slotAttribute, false}, {"TO", slotNew, true}},
-	{{"RENAME EVENT", slotEvent, false}, {"TO", slotNew, true}}, {{"RENAME BASE", slotBase, false}, {"TO", slotNew, true}},
-	append([]clause{{"CREATE TRIGGER", slotNew, false}}, triggerShape...), append([]clause{{"CREATE OR REPLACE TRIGGER", slotTrigger, false}}, triggerShape...),
-	{{"SHOW TRIGGERS", noSlot, false}}, {{"PAUSE TRIGGER", slotTrigger, false}}, {{"DROP TRIGGER", slotTrigger, false}},
-	{{"RESUME TRIGGER", slotTrigger, false}, {"FROM START", noSlot, false}},
-	{{"SHOW PARKED OF TRIGGER", slotTrigger, false}}, {{"RESEND PARKED OF TRIGGER", slotTrigger, false}}, {{"DROP PARKED OF TRIGGER", slotTrigger, false}},
-	{{"CREATE TOKEN", slotNew, false}, {"ROLES", slotNew, false}}, {{"CREATE USER", slotNew, false}, {"PASSWORD", slotID, true}, {"ROLES", slotNew, false}},
-	{{"ALTER TOKEN", slotNew, false}}, {{"ALTER USER", slotNew, false}, {"PASSWORD", slotID, false}}, {{"DROP TOKEN", slotNew, false}}, {{"DROP USER", slotNew, false}},
-	{{"GRANT", slotNew, false}, {"ON", slotBase, true}, {"TO", slotNew, true}}, {{"REVOKE", slotNew, false}, {"ON", slotBase, true}, {"FROM", slotNew, true}},
-	{{"SHOW TOKENS", noSlot, false}}, {{"SHOW USERS", noSlot, false}}, {{"SHOW GRANTS", noSlot, false}}, {{"SHOW NODES", noSlot, false}}, {{"SHOW GROUPS", noSlot, false}},
-	{{"SHOW AUDIT", noSlot, false}, {"OF", slotNew, false}, {"LIMIT", slotNumber, false}},
-	{{"USE", slotBase, false}},
-	{{"KILL", slotNumber, false}},
+// shapes returns the statements, as the parser's grammar has them. The words of the first clause tell them apart, the
+// longest fit wins.
+var shapes = sync.OnceValue(func() (all [][]clause) {
+	for _, parts := range outlines(parse.EBNF()) {
+		all = append(all, shapeFrom(parts))
+	}
+	slices.SortStableFunc(all, func(a, b []clause) int { return rank(a[0].words) - rank(b[0].words) })
+	return all
+})
+
+// shapeFrom gives the parts of a statement their slots. A later part whose hook has no slot is not offered.
+func shapeFrom(parts []part) []clause {
+	head := parts[0]
+	shape := []clause{{words: head.words, slot: slotOf(head)}}
+	if rest, ok := narrowed[strings.Replace(head.words, "OR REPLACE ", "", 1)]; ok {
+		return append(shape, rest...)
+	}
+	for _, p := range parts[1:] {
+		if s := slotOf(p); s != noSlot || len(p.hooks) == 0 {
+			shape = append(shape, clause{p.words, s, p.need})
+		}
+	}
+	return shape
 }
 
-var selectShape = []clause{
-	{"SELECT", slotItems, false}, {"FROM", slotTable, true}, {"WHERE", slotCondition, false}, {"GROUP BY", slotGroup, false}, {"HAVING", slotHaving, false},
-	{"ORDER BY", slotOrder, false}, {"LIMIT", slotNumber, false}, {"AS OF", slotInstant, false},
+// slotOf returns what is completed behind the words of a part.
+func slotOf(p part) slot {
+	if s, ok := slotAfter[p.words]; ok || len(p.hooks) == 0 {
+		return s
+	}
+	creates := strings.HasPrefix(p.words, "CREATE ")
+	kind, named := kindSlots[p.words[strings.LastIndexByte(p.words, ' ')+1:]]
+	switch {
+	case creates && slices.Contains(p.hooks, "fieldsHook"):
+		return slotFields
+	case creates && slices.Contains(p.hooks, "typeHook"):
+		return slotType
+	case creates:
+		return slotNew
+	case named && (strings.HasSuffix(p.hooks[0], "Name") || p.hooks[0] == "describedHook"):
+		return kind
+	}
+	return hookSlots[p.hooks[0]]
 }
 
-// triggerShape is what follows the name of a new trigger.
-var triggerShape = []clause{
-	{"ON SEGMENT", slotSegment, true}, {"ENTERED", noSlot, false}, {"LEFT", noSlot, false}, {"POST", slotID, true}, {"WITH", slotTriggerOptions, false},
+// hookSlots are the slots by the hook of the grammar that reads them.
+var hookSlots = map[string]slot{
+	"condHook": slotCondition, "needHook": slotCondition, "storedHook": slotCondition, "sumHook": slotInstant,
+	"itemsHook": slotItems, "groupHook": slotGroup, "orderHook": slotOrder, "limitHook": slotNumber, "numberHook": slotNumber,
+	"tableName": slotTable, "updateTable": slotContacts, "eventName": slotEvent, "baseName": slotBase, "segmentName": slotSegment,
+	"anyName": slotNew, "propertyName": slotNew, "principalName": slotNew, "scopeHook": slotNew, "describedHook": slotDescribe,
+	"keyHook": slotID, "urlHook": slotID, "passwordHook": slotID, "positionHook": slotID, "idsHook": slotIDs, "listValuesHook": slotIDs,
+	"fileHook": slotFile, "fieldsHook": slotFields, "assignsHook": slotAssign, "durationHook": slotDuration,
+	"segmentsHook": slotSegments, "watchedHook": slotSegments, "partsHook": slotParts,
+	"optionsHook": slotOptions, "fileOptionsHook": slotFileOptions, "sourceOptionsHook": slotFileOptions,
+	"triggerOptionsHook": slotTriggerOptions, "watchOptionsHook": slotWatchOptions,
+}
+
+// kindSlots are the slots of a name by the word before it.
+var kindSlots = map[string]slot{
+	"BASE": slotBase, "ATTRIBUTE": slotAttribute, "EVENT": slotEvent, "SEGMENT": slotSegment, "OBJECT": slotObject,
+	"LOOKUP": slotLookup, "LIST": slotList, "WATERFALL": slotWaterfall, "TRIGGER": slotTrigger,
+}
+
+// slotAfter are the words that say more about their slot than its hook does.
+var slotAfter = map[string]slot{
+	"HAVING": slotHaving, "DROP": slotProperty, "DELETE FROM": slotEvent, "CREATE OR REPLACE TRIGGER": slotTrigger,
+}
+
+// narrowed are the later clauses of the statements for which the grammar does not tell them: its production takes more
+// than the statement may say, or a hook reads their words.
+var narrowed = map[string][]clause{
+	"CREATE SEGMENT":      {{"AS", slotCondition, true}},
+	"CREATE LIVE SEGMENT": {{"AS", slotCondition, true}, {"REFRESH EVERY", slotDuration, false}},
+	"CREATE STATIC SEGMENT": {{"AS", slotCondition, false}, {"FROM", slotFile, false}, {"WITH", slotFileOptions, false},
+		{"ON ERROR SKIP", noSlot, false}, {"REJECTS TO", slotFile, false}},
+	"SHOW SEGMENTS":   {{"OF CONTACT", slotID, true}, {"REFRESH EVERY", slotDuration, false}},
+	"ALTER ATTRIBUTE": {{"TYPE", slotCast, true}, {"ON ERROR NULL", noSlot, false}},
+	"EXPLAIN CONTACT": {{"IN SEGMENT", slotSegment, false}, {"WHERE", slotCondition, false}, {"AS OF", slotInstant, false}},
+	"GRANT":           {{"ON", slotBase, true}, {"TO", slotNew, true}},
+	"REVOKE":          {{"ON", slotBase, true}, {"FROM", slotNew, true}},
+}
+
+// offeredFirst is the order in which the words after a first word are offered. Others follow in the order of the grammar.
+var offeredFirst = map[string]string{
+	"SHOW": "ATTRIBUTES,EVENTS,BASES,SEGMENTS,CONTACT,HISTORY OF SEGMENT,QUERIES,STORAGE,OBJECTS,LOOKUPS,LISTS,WATERFALLS,TRIGGERS,PARKED OF TRIGGER",
+	"CREATE": "SEGMENT,STATIC SEGMENT,OR REPLACE SEGMENT,OR REPLACE STATIC SEGMENT,LIVE SEGMENT,OR REPLACE LIVE SEGMENT," +
+		"WATERFALL,OR REPLACE WATERFALL,OBJECT,LOOKUP,LIST,OR REPLACE LIST,ATTRIBUTE,EVENT",
+	"DESCRIBE": "ATTRIBUTE,EVENT,SEGMENT",
+	"ALTER":    "BASE,SEGMENT,ATTRIBUTE,EVENT,LIST",
+	"DELETE":   "OBJECT,LOOKUP",
+	"DROP":     "OBJECT,LOOKUP,LIST,WATERFALL,SEGMENT,ATTRIBUTE,EVENT",
+	"RENAME":   "OBJECT,LOOKUP,LIST,WATERFALL,SEGMENT,ATTRIBUTE,EVENT",
+}
+
+// rank orders the statements that have the same first word.
+func rank(words string) int {
+	first, rest, _ := strings.Cut(words, " ")
+	if at := slices.Index(strings.Split(offeredFirst[first], ","), rest); at >= 0 {
+		return at
+	}
+	return math.MaxInt
 }
 
 // copyShape is what follows COPY (SELECT …).
@@ -135,9 +172,9 @@ var starts = strings.Split("COUNT,SELECT,DESCRIBE,SHOW,EXPLAIN,EXPLAIN ANALYZE,E
 
 // shapeOf returns the shape that words in capitals begin, and how many words of them are its first clause's.
 func shapeOf(words []string) (shape []clause, n int) {
-	for _, s := range shapes {
+	for _, s := range shapes() {
 		first := strings.Fields(s[0].words)
-		if len(first) > n && len(first) <= len(words) && equal(first, words[:len(first)]) {
+		if len(first) > n && len(first) <= len(words) && slices.Equal(first, words[:len(first)]) {
 			shape, n = s, len(first)
 		}
 	}
@@ -146,20 +183,11 @@ func shapeOf(words []string) (shape []clause, n int) {
 
 // following returns the words with which shapes go on after words that begin them.
 func following(words []string) (out []string) {
-	for _, s := range shapes {
+	for _, s := range shapes() {
 		first := strings.Fields(s[0].words)
-		if len(first) > len(words) && equal(first[:len(words)], words) {
+		if len(first) > len(words) && slices.Equal(first[:len(words)], words) {
 			out = append(out, strings.Join(first[len(words):], " "))
 		}
 	}
 	return out
-}
-
-func equal(a, b []string) bool {
-	for i := range a {
-		if a[i] != b[i] {
-			return false
-		}
-	}
-	return true
 }

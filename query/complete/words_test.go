@@ -35,7 +35,7 @@ func TestFunctionsExist(t *testing.T) {
 
 // TestShapes parses the words of each statement that is offered: none may be unknown or not yet there.
 func TestShapes(t *testing.T) {
-	for _, s := range shapes {
+	for _, s := range shapes() {
 		_, err := parse.Statement(s[0].words)
 		if err != nil && (strings.Contains(err.Error(), "expected a statement") || strings.Contains(err.Error(), "not yet")) {
 			t.Errorf("%s: %v", s[0].words, err)
