@@ -232,7 +232,7 @@ func textsOf(b *tabular.Batch, col *tabular.Column) (*change.Column, error) {
 // unreadRow refuses rows because of one of them.
 func unreadRow(bad tabular.RowError) error {
 	return diag.New(diag.Invalid, diag.Span{}, "%s cannot be read: %s; nothing was made or replaced", bad.Where(), bad.Reason).
-		WithHint("mend the row and send all of them again")
+		WithHint("fix the row and send all of them again")
 }
 
 // someUsed refuses rows none of which has what is asked of them: they are something else than they were taken for.

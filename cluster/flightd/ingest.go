@@ -113,5 +113,5 @@ func (c *call) ingest(req intake.Request, options map[string]string, body io.Rea
 		}
 		refusal.Msg += row.Reason
 	}
-	return nil, refusal.WithHint("send the mended rows alone; with the header muster-on-error: skip, rejected rows are no error")
+	return nil, refusal.WithHint("send the fixed rows alone; with the header muster-on-error: skip, rejected rows are no error")
 }

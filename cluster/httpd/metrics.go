@@ -33,11 +33,6 @@ func metricsHandler(svc *api.Service, cfg Config) http.Handler {
 	counter("muster_contacts_written_total", "Contacts created or updated.", func() float64 { return float64(m.ContactsWritten.Load()) })
 	counter("muster_events_written_total", "Events stored.", func() float64 { return float64(m.EventsWritten.Load()) })
 	counter("muster_rows_rejected_total", "Rows rejected with a reason.", func() float64 { return float64(m.RowsRejected.Load()) })
-	leaves := svc.Leaves
-	counter("muster_leaf_hits_total", "Chunks answered by what was kept of earlier askings.", func() float64 { return float64(leaves().Kept) })
-	counter("muster_leaf_updates_total", "Chunks answered by what was kept after some of their contacts were asked again.", func() float64 { return float64(leaves().Updated) })
-	counter("muster_leaf_misses_total", "Chunks of kept conditions that had to be evaluated.", func() float64 { return float64(leaves().Made + leaves().Missed) })
-	counter("muster_leaf_evictions_total", "Kept conditions that made room for others, counted in each shard.", func() float64 { return float64(leaves().Evicted) })
 	gauge := func(name, help string, value func() float64) {
 		reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value))
 	}
@@ -51,8 +46,15 @@ func metricsHandler(svc *api.Service, cfg Config) http.Handler {
 	}
 	gauge("muster_watches", "WATCH statements that run.", func() float64 { return float64(m.Watches.Load()) })
 	gauge("muster_reserved_memory_bytes", "Memory that running statements and uploads have reserved.", func() float64 { return float64(svc.ReservedMemory()) })
-	gauge("muster_leaf_bytes", "Memory of kept answers.", func() float64 { return float64(leaves().Bytes) })
-	gauge("muster_leaf_budget_bytes", "Memory that kept answers may take.", func() float64 { return float64(max(0, leaves().Budget)) })
+	cache := svc.Leaves
+	for _, prefix := range []string{"muster_cache_", "muster_leaf_"} { // dashboards may still read the second, older name
+		counter(prefix+"hits_total", "Chunks answered from the result cache.", func() float64 { return float64(cache().Kept) })
+		counter(prefix+"updates_total", "Chunks answered from the result cache after some of their contacts were evaluated again.", func() float64 { return float64(cache().Updated) })
+		counter(prefix+"misses_total", "Chunks of cached conditions that had to be evaluated.", func() float64 { return float64(cache().Made + cache().Missed) })
+		counter(prefix+"evictions_total", "Conditions evicted from the result cache, counted in each shard.", func() float64 { return float64(cache().Evicted) })
+		gauge(prefix+"bytes", "Memory of the result cache.", func() float64 { return float64(cache().Bytes) })
+		gauge(prefix+"budget_bytes", "Memory that the result cache may take.", func() float64 { return float64(max(0, cache().Budget)) })
+	}
 	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "muster_ready", Help: "1 if every group serves."}, func() float64 {
 		if svc.Ready() != nil {
 			return 0

@@ -144,7 +144,7 @@ func (in *upload) hopeless() error {
 	}
 	first := in.total.Errors[0]
 	return diag.New(diag.Invalid, diag.Span{}, "nearly no row fits, so the others were not read; of row %d: %s", first.Row, first.Reason).
-		WithHint("mend them and send all of them again")
+		WithHint("fix them and send all of them again")
 }
 
 // partly says of an error how many rows were in when it came: those of the batches that were written before.
@@ -207,7 +207,7 @@ func Unreadable(err error) error {
 	case errors.Is(err, tabular.ErrTooLarge):
 		known = diag.New(diag.Limit, diag.Span{}, "%v", err).WithHint("send the rows in several batches")
 	default:
-		known = diag.New(diag.Invalid, diag.Span{}, "the rows cannot be read: %v", err).WithHint("mend them and send all of them again")
+		known = diag.New(diag.Invalid, diag.Span{}, "the rows cannot be read: %v", err).WithHint("fix them and send all of them again")
 	}
 	return errors.Join(known, err)
 }

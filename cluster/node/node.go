@@ -315,7 +315,7 @@ func (n *Node) WriteImages(ctx context.Context) {
 			err = g.SnapshotNow(ctx)
 		}
 		if err != nil {
-			n.cfg.Logger.Warn("no image was written; the next start replays the log", "group", g.Name(), "err", err)
+			n.cfg.Logger.Warn("no snapshot was written; the next start replays the log", "group", g.Name(), "err", err)
 		}
 	}
 }

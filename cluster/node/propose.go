@@ -247,7 +247,7 @@ func refusal(err error) *diag.Error {
 	case errors.Is(err, replica.ErrDiskFull):
 		return diag.New(diag.Unavailable, diag.Span{}, "%v", err).Because(diag.DiskFull)
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
-		return diag.New(diag.Canceled, diag.Span{}, "the write was given up before it was known to be durable: %v", err).
+		return diag.New(diag.Canceled, diag.Span{}, "the write was cancelled before it was known to be durable: %v", err).
 			WithHint("send it again with the same batch key to be sure that it counts once")
 	case errors.Is(err, replica.ErrClosed):
 		return diag.New(diag.Unavailable, diag.Span{}, "the server is stopping; nothing was written").WithHint("send it again").Because(diag.Stopping)

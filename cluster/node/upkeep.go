@@ -93,7 +93,7 @@ func (u *upkeep) imageLong() {
 			continue
 		}
 		if err := g.SnapshotNow(u.ctx); err != nil && u.ctx.Err() == nil {
-			u.n.cfg.Logger.Warn("no image was written at the end of a load; a restart replays the log", "group", g.Name(), "err", err)
+			u.n.cfg.Logger.Warn("no snapshot was written at the end of a load; a restart replays the log", "group", g.Name(), "err", err)
 		}
 	}
 }

@@ -98,7 +98,7 @@ func (g *Group) tryCut(ctx context.Context, index uint64) (done bool, err error)
 	}
 	imaged, err := g.images.prune(1)
 	if err != nil {
-		return false, fmt.Errorf("group %s: removing old images: %w", g.cfg.Name, err)
+		return false, fmt.Errorf("group %s: removing old snapshots: %w", g.cfg.Name, err)
 	}
 	// A follower that is a moment behind would need the whole image.
 	limit := g.cfg.Limits.Heartbeat

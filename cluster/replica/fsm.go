@@ -436,4 +436,4 @@ func readHead(r io.Reader) (h imageHead, err error) {
 
 // errUnread means that a state machine was swapped before its image was
 // verified to the end, so it cannot be used.
-var errUnread = errors.New("image was not read to its end")
+var errUnread = errors.New("snapshot was not read to its end")

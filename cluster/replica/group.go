@@ -160,7 +160,7 @@ func (g *Group) openFiles() (err error) {
 	}
 	disk, err := openDiskImages(filepath.Join(g.cfg.Dir, "snap"))
 	if err != nil {
-		return fmt.Errorf("group %s: opening the images: %w", g.cfg.Name, err)
+		return fmt.Errorf("group %s: opening the snapshots: %w", g.cfg.Name, err)
 	}
 	g.images = newImageStore(g.cfg.Name, disk, g.cfg.Limits.SnapshotRate)
 	if g.cfg.wrapImages != nil {

@@ -264,7 +264,7 @@ func (m *memImages) publish(id string, manifest []byte) error {
 	defer m.mu.Unlock()
 	f := m.open[id]
 	if f == nil {
-		return fmt.Errorf("image %s: %w", id, fs.ErrNotExist)
+		return fmt.Errorf("snapshot %s: %w", id, fs.ErrNotExist)
 	}
 	delete(m.open, id)
 	m.images[id] = memImage{state: f.Bytes(), manifest: manifest}
@@ -293,7 +293,7 @@ func (m *memImages) get(id string) (memImage, error) {
 	defer m.mu.Unlock()
 	img, ok := m.images[id]
 	if !ok {
-		return img, fmt.Errorf("image %s: %w", id, fs.ErrNotExist)
+		return img, fmt.Errorf("snapshot %s: %w", id, fs.ErrNotExist)
 	}
 	return img, nil
 }

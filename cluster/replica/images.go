@@ -87,7 +87,7 @@ func (s *imageStore) begin(index, term uint64, config []byte, configIndex uint64
 	id := imageID(index, term)
 	file, err := s.fs.create(id)
 	if err != nil {
-		return nil, fmt.Errorf("creating image %s: %w", s.fs.path(id, stateName), err)
+		return nil, fmt.Errorf("creating snapshot %s: %w", s.fs.path(id, stateName), err)
 	}
 	sink := &imageSink{
 		store: s, id: id, paced: paced,
@@ -147,7 +147,7 @@ func (s *imageStore) load(id string) (*manifest, error) {
 		return nil, err
 	}
 	if m.group != s.group || imageID(m.index, m.term) != id {
-		return nil, fmt.Errorf("%w: it belongs to group %q, image %s", errManifest, m.group, imageID(m.index, m.term))
+		return nil, fmt.Errorf("%w: it belongs to group %q, snapshot %s", errManifest, m.group, imageID(m.index, m.term))
 	}
 	return m, nil
 }
@@ -259,7 +259,7 @@ func (k *imageSink) Close() error {
 		return nil
 	}
 	if err := k.finish(); err != nil {
-		return errors.Join(fmt.Errorf("writing image %s: %w", k.store.fs.path(k.id, stateName), err), k.Cancel())
+		return errors.Join(fmt.Errorf("writing snapshot %s: %w", k.store.fs.path(k.id, stateName), err), k.Cancel())
 	}
 	k.done = true
 	return nil

@@ -91,7 +91,7 @@ func (p *Peers) serveImage(ctx context.Context, s *peer.Stream) error {
 	}
 	if a, err = g.receiveImage(ctx, offer, s); err != nil {
 		if g.usable() == nil {
-			g.cfg.Logger.Warn("an image could not be received, the leader sends it again", "err", err)
+			g.cfg.Logger.Warn("a snapshot could not be received, the leader sends it again", "err", err)
 		}
 		return err
 	}
@@ -165,7 +165,7 @@ func (g *Group) install(ctx context.Context, offer imageOffer, sink *imageSink) 
 		return a, err
 	}
 	g.noteImage()
-	g.cfg.Logger.Info("image received", "index", offer.Index, "bytes", offer.Size)
+	g.cfg.Logger.Info("snapshot received", "index", offer.Index, "bytes", offer.Size)
 	_, err = g.images.prune(1) // no log leads from an older image to this one
 	return a, err
 }
@@ -227,7 +227,7 @@ func (m raftMachine) Restore(r io.ReadCloser) error {
 	m.g.raftLog.latest.Store(members)
 	err := m.restoreAt(r, image)
 	if err != nil { // the image is on disk, and the log no longer fits it
-		m.g.halt(fmt.Errorf("group %s has stopped on this node: restoring the leader's image: %w", m.group, err))
+		m.g.halt(fmt.Errorf("group %s has stopped on this node: restoring the leader's snapshot: %w", m.group, err))
 	}
 	return err
 }

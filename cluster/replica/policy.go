@@ -38,7 +38,7 @@ func (g *Group) policy() {
 			err = g.snapshot(g.ctx, true)
 		}
 		if err != nil && g.usable() == nil {
-			g.cfg.Logger.Error("writing an image failed, the log is kept", "err", err)
+			g.cfg.Logger.Error("writing a snapshot failed, the log is kept", "err", err)
 			sleep(g.ctx, policyRetry)
 		}
 	}
@@ -47,7 +47,7 @@ func (g *Group) policy() {
 // distrustImage has an image that cannot be read replaced by a new one.
 func (g *Group) distrustImage(id string, err error) {
 	if g.distrusted.Swap(&id) == nil {
-		g.cfg.Logger.Error("an image cannot be read, a new one is written", "image", g.images.fs.path(id, ""), "err", err)
+		g.cfg.Logger.Error("a snapshot cannot be read, a new one is written", "image", g.images.fs.path(id, ""), "err", err)
 	}
 	signal(g.cuts.wake)
 }
@@ -158,7 +158,7 @@ func (g *Group) writeImage(paced bool) error {
 		g.distrusted.Store(nil)
 	}
 	g.noteImage()
-	g.cfg.Logger.Info("image written", "applied", g.Applied(), "took", time.Since(began), "stall", time.Duration(g.fsm.stall.Load()))
+	g.cfg.Logger.Info("snapshot written", "applied", g.Applied(), "took", time.Since(began), "stall", time.Duration(g.fsm.stall.Load()))
 	return nil
 }
 
@@ -177,7 +177,7 @@ func (g *Group) noteImage() {
 func (g *Group) trim(keep int) error {
 	oldest, err := g.images.prune(keep)
 	if err != nil {
-		return fmt.Errorf("group %s: removing old images: %w", g.cfg.Name, err)
+		return fmt.Errorf("group %s: removing old snapshots: %w", g.cfg.Name, err)
 	}
 	if slowest := g.slowestFollower(followerGrace, oldest); slowest < oldest && g.log.diskBytes() < 4*g.cfg.Limits.MaxLogBytes {
 		oldest = max(slowest, 1) - 1 // raft reads the follower's last entry for its term

@@ -31,7 +31,7 @@ type recovery struct {
 }
 
 // errBehind says that the log ends before the image.
-var errBehind = errors.New("the log ends before the image")
+var errBehind = errors.New("the log ends before the snapshot")
 
 // readLog replays what the log has behind the image.
 func (r *recovery) readLog() error {
@@ -75,7 +75,7 @@ func (r *recovery) finish() (empty bool, err error) {
 func (r *recovery) setAside() error {
 	for _, id := range r.damaged {
 		if err := r.images.fs.setAside(id); err != nil {
-			return fmt.Errorf("group %s: setting image %s aside: %w", r.cfg.Name, id, err)
+			return fmt.Errorf("group %s: setting snapshot %s aside: %w", r.cfg.Name, id, err)
 		}
 	}
 	return nil
@@ -94,7 +94,7 @@ func (r *recovery) logBounds() (first, last uint64, err error) {
 func (r *recovery) restoreImage() error {
 	ids, err := r.images.fs.list()
 	if err != nil {
-		return fmt.Errorf("group %s: listing images: %w", r.cfg.Name, err)
+		return fmt.Errorf("group %s: listing snapshots: %w", r.cfg.Name, err)
 	}
 	for i := len(ids) - 1; i >= 0; i-- {
 		index, _ := parseImageID(ids[i])
@@ -106,7 +106,7 @@ func (r *recovery) restoreImage() error {
 		if !errors.Is(err, ErrDamaged) {
 			return err
 		}
-		r.cfg.Logger.Error("image is damaged, trying the one before it", "err", err)
+		r.cfg.Logger.Error("snapshot is damaged, trying the one before it", "err", err)
 		r.damaged = append(r.damaged, ids[i])
 		if r.firstDamage == nil {
 			r.firstDamage = err
@@ -134,7 +134,7 @@ func (r *recovery) tryImage(id string) error {
 			return r.newerImage(id, err)
 		}
 		if errors.Is(err, errUnread) || state.err == nil {
-			return fmt.Errorf("group %s: restoring image %s: %w", r.cfg.Name, id, err)
+			return fmt.Errorf("group %s: restoring snapshot %s: %w", r.cfg.Name, id, err)
 		}
 		var fe *frameError
 		if errors.As(state.err, &fe) {
@@ -148,13 +148,13 @@ func (r *recovery) tryImage(id string) error {
 }
 
 func (r *recovery) newerImage(id string, err error) error {
-	return fmt.Errorf("group %s does not start on this node, nothing was changed: the image %s: %w; %s", r.cfg.Name, r.images.fs.path(id, ""), err, remedyNewer)
+	return fmt.Errorf("group %s does not start on this node, nothing was changed: the snapshot %s: %w; %s", r.cfg.Name, r.images.fs.path(id, ""), err, remedyNewer)
 }
 
 func (r *recovery) imageDamage(id, file string, offset int64, err error) error {
 	index, _ := parseImageID(id)
 	return &DamageError{Group: r.cfg.Name, File: r.images.fs.path(id, file), Offset: offset, Index: index,
-		What: "the image cannot be read", Err: err, Remedy: "no older image and log make up for it: " + remedyRestore}
+		What: "the snapshot cannot be read", Err: err, Remedy: "no older snapshot and log make up for it: " + remedyRestore}
 }
 
 // checkReach verifies that image and log together reach from the beginning to
@@ -169,7 +169,7 @@ func (r *recovery) checkReach(first, last uint64) error {
 		return r.checkNeverLed()
 	case first > r.index+1:
 		return &DamageError{Group: r.cfg.Name, File: r.log.segmentOf(first), Offset: -1, Index: first,
-			What:   fmt.Sprintf("the log begins at entry %d, but the newest image ends at %d: what lay between is missing", first, r.index),
+			What:   fmt.Sprintf("the log begins at entry %d, but the newest snapshot ends at %d: what lay between is missing", first, r.index),
 			Remedy: remedyRestore}
 	case last < r.index:
 		return errBehind
@@ -190,7 +190,7 @@ func (r *recovery) checkNeverLed() error {
 	}
 	if term > firstTerm {
 		return &DamageError{Group: r.cfg.Name, File: r.images.fs.path("", ""), Offset: -1,
-			What: "images and log are missing, although the group has led before", Remedy: remedyRestore}
+			What: "snapshots and log are missing, although the group has led before", Remedy: remedyRestore}
 	}
 	return nil
 }

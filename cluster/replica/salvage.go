@@ -34,7 +34,7 @@ func (g *Group) recover(r *recovery) (empty bool, err error) {
 		err = g.keepTerm(r)
 	}
 	if errors.Is(err, errBehind) {
-		g.cfg.Logger.Warn("the log ends before the image, which has everything that it had; a new log is begun", "image", r.index)
+		g.cfg.Logger.Warn("the log ends before the snapshot, which has everything that it had; a new log is begun", "image", r.index)
 		err = g.renewLog(r)
 	}
 	if errors.Is(err, ErrDamaged) {
@@ -66,7 +66,7 @@ func (g *Group) withoutLog(r *recovery, damage error) error {
 		return damage
 	}
 	if whole {
-		g.cfg.Logger.Warn("the log is damaged, but what the group had is in the image; a new log is begun", "err", damage, "image", r.index)
+		g.cfg.Logger.Warn("the log is damaged, but what the group had is in the snapshot; a new log is begun", "err", damage, "image", r.index)
 		return g.renewLog(r)
 	}
 	if err := g.keepLog(); err != nil {
@@ -108,7 +108,7 @@ func (g *Group) keptLog() string { return filepath.Join(g.cfg.Dir, "snap", "log"
 func (g *Group) renewLog(r *recovery) error {
 	if r.index > r.imaged {
 		if err := r.images.write(r.fsm, false); err != nil {
-			return fmt.Errorf("group %s: writing an image of what could be read: %w", g.cfg.Name, err)
+			return fmt.Errorf("group %s: writing a snapshot of what could be read: %w", g.cfg.Name, err)
 		}
 		r.imaged = r.index
 	}

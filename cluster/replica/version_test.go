@@ -55,7 +55,7 @@ func TestClusterVersion(t *testing.T) {
 	check("from the log")
 	snapshot(t, g)
 	closeGroup(t, g)
-	refused("the image", "the image")
+	refused("the image", "the snapshot")
 	g, _ = start(t, Config{Dir: dir, Behaviours: two})
 	if g.Version() != 2 {
 		t.Errorf("from the image the group has version %d", g.Version())

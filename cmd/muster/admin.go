@@ -15,5 +15,5 @@ type adminCmd struct {
 	Audit    adminAuditCmd    `cmd:"" help:"Check that an audit log was not changed."`
 	Certs    adminCertsCmd    `cmd:"" help:"Make or renew the certificates of servers."`
 
-	SkipEntry adminSkipEntryCmd `cmd:"" help:"Give up the log entry at which all replicas of a group panic."`
+	SkipEntry adminSkipEntryCmd `cmd:"" help:"Skip the log entry at which all replicas of a group panic."`
 }

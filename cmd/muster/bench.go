@@ -32,26 +32,26 @@ type benchCmd struct {
 	Plain    bool   `help:"Only the 12 attributes of the benchmark, instead of 20."`
 	NoEvents bool   `help:"Only contacts, for bases that are larger than their events allow."`
 	Dir      string `help:"Folder for files and data; what is there from before is used again." default:"./bench-data" placeholder:"DIR"`
-	Leaves   int    `help:"Memory in MiB for answers that are kept, in a second round of all questions: the first evaluates each anew. 0 leaves it out." default:"${leaves}" placeholder:"MIB"`
+	Leaves   int    `help:"Memory in MiB of result cache, in a second round of all questions: the first evaluates each anew. 0 leaves it out." default:"${leaves}" placeholder:"MIB"`
 	Repeat   bool   `help:"Ask with the same constants every time, and not with others: only the clock moves on."`
 	Keep     bool   `help:"Do not load: ask the data that an earlier run loaded."`
 
-	Only    []string      `help:"Only these questions, such as Q2,Q8." placeholder:"NAME"`
-	Runs    int           `help:"Runs of each question by one client; 0 leaves them out." default:"21"`
+	Only    []string      `help:"Only these queries, such as Q2,Q8." placeholder:"NAME"`
+	Runs    int           `help:"Runs of each query by one client; 0 leaves them out." default:"21"`
 	Clients time.Duration `help:"How long each measurement with many clients takes; 0s leaves them out." default:"0s"`
-	Profile string        `help:"File for a CPU profile of the questions by one client, or with --runs 0 by many, for go tool pprof." placeholder:"FILE"`
+	Profile string        `help:"File for a CPU profile of the queries by one client, or with --runs 0 by many, for go tool pprof." placeholder:"FILE"`
 	Loading string        `name:"profile-load" help:"File for a CPU profile of the load." placeholder:"FILE"`
 	ByHand  bool          `help:"Ask instead, in turns with Muster, programs written by hand for each of Q1–Q13 over flat arrays: what the machine allows. They need 1 GB of memory for 10 million contacts."`
 	Living  int           `help:"Measure instead what so many live segments cost writes, restarts and a load. The writes take as long as --clients says, or a minute." placeholder:"SEGMENTS"`
 	Contact int           `name:"segments-of" help:"Measure instead what SHOW SEGMENTS OF CONTACT costs with so many segments." placeholder:"SEGMENTS"`
-	Explain bool          `help:"Show first how each question is answered, and how much of the columns and events it reads."`
+	Explain bool          `help:"Show first how each query is run, and how much of the columns and events it reads."`
 	Page    string        `help:"Markdown page into which the figures are put as well, with a picture." placeholder:"FILE"`
 }
 
 // Help is the example that --help shows.
 func (benchCmd) Help() string {
 	return "Examples:\n  muster bench --contacts 10000000 --dir /var/tmp/bench --clients 10s\n" +
-		"  muster bench --contacts 10000000 --dir /var/tmp/bench --keep --only Q2,Q8\n\nPrints Markdown: load, memory, restart and questions."
+		"  muster bench --contacts 10000000 --dir /var/tmp/bench --keep --only Q2,Q8\n\nPrints Markdown: load, memory, restart and queries."
 }
 
 // Run measures and prints.
@@ -126,7 +126,7 @@ func (c *benchCmd) load(ctx context.Context, io streams, cfg gen.Config, files, 
 	defer func() {
 		begin := time.Now()
 		err = errors.Join(err, n.Close(context.Background()))
-		fmt.Fprintf(io.out, "\nstop, with images: %s\n", time.Since(begin).Round(time.Millisecond))
+		fmt.Fprintf(io.out, "\nstop, with snapshots: %s\n", time.Since(begin).Round(time.Millisecond))
 	}()
 	svc := api.New(n, api.Config{})
 	url, closeDoor, err := openDoor(httpd.New(svc, httpd.Config{Version: version}))

@@ -20,7 +20,7 @@ func TestBench(t *testing.T) {
 	dir := t.TempDir()
 	measure("--dir", dir, "--runs", "1", "--clients", "30ms")
 	answered := regexp.MustCompile(`(?m)^\| (?:Q1|Q8|Q12|Q12 csv|Q14 prepared|Q18 plain|Q19) \| [^|]+ \| [1-9][0-9]* \|`)
-	anew, kept, twice := strings.Cut(out.String(), "The same with 256 MiB for answers that are kept")
+	anew, kept, twice := strings.Cut(out.String(), "The same with 256 MiB of result cache")
 	first, second := answered.FindAllString(anew, -1), answered.FindAllString(kept, -1)
 	if !twice || len(first) != 7 || !slices.Equal(first, second) {
 		t.Errorf("7 questions are to have the same answers twice, and have\n%q\n%q:\n%s", first, second, out.String())

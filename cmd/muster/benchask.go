@@ -51,7 +51,7 @@ func (c *benchCmd) ask(ctx context.Context, io streams, cfg gen.Config, data str
 	if err != nil || c.Leaves == 0 {
 		return chart, err
 	}
-	fmt.Fprintf(io.out, "\nThe same with %d MiB for answers that are kept, as `muster serve` has.\n", c.Leaves)
+	fmt.Fprintf(io.out, "\nThe same with %d MiB of result cache, as `muster serve` has.\n", c.Leaves)
 	err = c.over(ctx, io, cfg, data, c.Leaves, func(svc *api.Service, door http.Handler) error {
 		timings, err := c.round(ctx, io, cfg, questions, svc, door)
 		chart.Add("answers kept", timings)

@@ -175,7 +175,7 @@ func TestCopyStopsAndGoesOn(t *testing.T) {
 	s.run(exitOK, "CREATE ATTRIBUTE n INT; CREATE EVENT seen (n INT)")
 	path := s.file("in.csv", contactsCSV(30_000, 20_000))
 	load := fmt.Sprintf("COPY seen FROM '%s' (contact = id, time = '2026-01-01', n = n)", path)
-	mustSay(t, s.run(exitFailed, load), "line 20001", "no number", "16384 rows before row 16385 are in", "mend the row", "ON ERROR SKIP")
+	mustSay(t, s.run(exitFailed, load), "line 20001", "no number", "16384 rows before row 16385 are in", "fix the row", "ON ERROR SKIP")
 	s.is("COUNT", "16384")
 	s.file("in.csv", contactsCSV(30_000))
 	mustSay(t, s.run(exitOK, load), "13,616 rows in", "after 16,384 rows")

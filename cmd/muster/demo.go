@@ -22,11 +22,11 @@ import (
 type demoCmd struct {
 	Contacts int    `help:"Contacts of the shop, up to 10,000,000; events come to about five times as many." default:"200000"`
 	Seed     uint64 `help:"The same seed gives the same contacts." default:"1"`
-	HTTP     string `help:"Address of the HTTP door, loopback only; without it 127.0.0.1:7070, or another port if that is taken." placeholder:"HOST:PORT"`
-	Command  string `short:"c" help:"Answer these statements and exit." placeholder:"STMT" xor:"what"`
+	HTTP     string `help:"Address of the HTTP listener, loopback only; without it 127.0.0.1:7070, or another port if that is taken." placeholder:"HOST:PORT"`
+	Command  string `short:"c" help:"Run these statements and exit." placeholder:"STMT" xor:"what"`
 	Serve    bool   `help:"Serve until Ctrl-C, without a shell." xor:"what"`
 	Rate     int    `help:"Visits a second that keep arriving; 0 lets the shop stand still." default:"10"`
-	Nodes    int    `help:"Nodes of a cluster on this machine, up to 9, each with a door of its own." default:"1"`
+	Nodes    int    `help:"Nodes of a cluster on this machine, up to 9, each with a port of its own." default:"1"`
 
 	Triggers triggerFlags `embed:""`
 }
@@ -39,7 +39,7 @@ func (demoCmd) Help() string {
   muster demo --nodes 3
   muster demo --serve --http 127.0.0.1:7070
 
-Without a terminal it answers five questions and exits. Nothing is left on disk.`
+Without a terminal it runs five queries and exits. Nothing is left on disk.`
 }
 
 const (

@@ -30,15 +30,15 @@ const (
 // cli is the command line.
 type cli struct {
 	Serve   serveCmd   `cmd:"" help:"Run the server."`
-	Shell   shellCmd   `cmd:"" help:"Ask a server, interactively."`
-	Query   queryCmd   `cmd:"" help:"Ask a server, or load files into it."`
+	Shell   shellCmd   `cmd:"" help:"Open an interactive shell on a server."`
+	Query   queryCmd   `cmd:"" help:"Run statements on a server, or load files into it."`
 	Login   loginCmd   `cmd:"" help:"Keep a server and a token or password for later commands."`
 	Logout  logoutCmd  `cmd:"" help:"Remove what login has kept."`
 	Backup  backupCmd  `cmd:"" help:"Have a server write a backup while it runs."`
 	Admin   adminCmd   `cmd:"" help:"Set up and look after servers."`
 	Gen     genCmd     `cmd:"" help:"Write a synthetic base to files."`
-	Demo    demoCmd    `cmd:"" help:"Answer questions over a synthetic base in memory."`
-	Bench   benchCmd   `cmd:"" help:"Measure load, memory, restart and questions."`
+	Demo    demoCmd    `cmd:"" help:"Open a shell on a made-up shop in memory."`
+	Bench   benchCmd   `cmd:"" help:"Measure load, memory, restart and queries."`
 	Version versionCmd `cmd:"" help:"Print the version."`
 }
 

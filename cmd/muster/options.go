@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -9,6 +10,9 @@ import (
 
 	"github.com/alecthomas/kong"
 )
+
+// renamedOptions has today's name for each older one that a file of options may use.
+var renamedOptions = map[string]string{"leaves": "cache"}
 
 // optionsFile reads options from lines of name = value; # begins a comment.
 func optionsFile(r io.Reader) (kong.Resolver, error) {
@@ -21,6 +25,7 @@ func optionsFile(r io.Reader) (kong.Resolver, error) {
 		}
 		name, value, ok := strings.Cut(line, "=")
 		name = strings.TrimSpace(name)
+		name = cmp.Or(renamedOptions[name], name)
 		if _, twice := f[name]; !ok || name == "" || twice {
 			return nil, fmt.Errorf("line %d is not one of name = value, each name once: %q", n, line)
 		}

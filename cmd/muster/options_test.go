@@ -2,8 +2,11 @@ package main
 
 import (
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/alecthomas/kong"
 )
 
 // TestOptions: an option comes from the command line, else the environment, else the file. Each round the server refuses
@@ -27,6 +30,32 @@ func TestOptions(t *testing.T) {
 		mustSay(t, serve("--config", s.file("bad.conf", text)), want)
 	}
 	mustSay(t, serve("--config", filepath.Join(dir, "none")), "none", "no such file")
+}
+
+// TestCacheOptionHasTwoNames: the size of the result cache is read under its name and under the older one, wherever it stands.
+func TestCacheOptionHasTwoNames(t *testing.T) {
+	s := &shopBase{t, "", t.TempDir()}
+	for _, name := range []string{"cache", "leaves"} {
+		t.Run(name, func(t *testing.T) {
+			read := func(args ...string) (c cli) {
+				t.Helper()
+				parser := kong.Must(&c, kong.Configuration(optionsFile), kong.Vars{"leaves": "256"})
+				if _, err := parser.Parse(args); err != nil {
+					t.Fatal(err)
+				}
+				return c
+			}
+			got := []int{read("serve", "--"+name, "1").Serve.Leaves, read("bench", "--"+name, "2").Bench.Leaves,
+				read("serve", "--config", s.file("muster.conf", name+" = 3")).Serve.Leaves}
+			t.Setenv("MUSTER_"+strings.ToUpper(name), "4")
+			if got = append(got, read("serve").Serve.Leaves); !slices.Equal(got, []int{1, 2, 3, 4}) {
+				t.Errorf("the flags of serve and bench, the file and the environment give %v", got)
+			}
+		})
+	}
+	if _, err := optionsFile(strings.NewReader("cache = 1\nleaves = 2")); err == nil {
+		t.Error("a file may give both names")
+	}
 }
 
 // TestEphemeralInAnEnvironment: a server that is to keep nothing leaves the folder alone that the environment names.

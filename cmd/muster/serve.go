@@ -29,11 +29,11 @@ import (
 type serveCmd struct {
 	Data        string          `help:"Data folder, made if it does not exist." placeholder:"DIR" env:"MUSTER_DATA"`
 	Ephemeral   bool            `help:"Keep everything in memory; nothing is left at the end."`
-	HTTP        string          `help:"Address of the HTTP door. Beyond loopback it requires TLS and login." default:"127.0.0.1:7070" placeholder:"HOST:PORT" env:"MUSTER_HTTP"`
-	Leaves      int             `help:"Memory in MiB, at most, for the answers to conditions that are asked again and again; 0 keeps none, ${default} is usual." default:"${leaves}" placeholder:"MIB" env:"MUSTER_LEAVES"`
+	HTTP        string          `help:"Address of the HTTP listener. Beyond loopback it requires TLS and login." default:"127.0.0.1:7070" placeholder:"HOST:PORT" env:"MUSTER_HTTP"`
+	Leaves      int             `name:"cache" aliases:"leaves" help:"MiB for the result cache, which holds who matches frequent conditions; 0 turns it off, ${default} is usual. Also --leaves." default:"${leaves}" placeholder:"MIB" env:"MUSTER_CACHE,MUSTER_LEAVES"`
 	Memory      uint32          `help:"MiB that the process may use; 0 is what the machine or its container has. Writes are refused above 80 % of it. Linux only." placeholder:"MIB" env:"MUSTER_MEMORY"`
 	Transitions uint32          `help:"MiB of transitions of live segments that a base keeps, for watches to resume from; 0 is 1024, or 128 with --ephemeral." placeholder:"MIB" env:"MUSTER_TRANSITIONS"`
-	Stall       time.Duration   `help:"How long a client may send next to nothing of a body, or read nothing of a WATCH, before the server gives it up." default:"1m" placeholder:"TIME" env:"MUSTER_STALL"`
+	Stall       time.Duration   `help:"How long a client may send next to nothing of a body, or read nothing of a WATCH, before the server cancels the request." default:"1m" placeholder:"TIME" env:"MUSTER_STALL"`
 	Recover     bool            `help:"Start with what is there where a part of the data folder is missing or older than the rest; the log says what is gone. For one start after damage."`
 	Slow        time.Duration   `help:"Log statements that take as long; 0 logs none." default:"1s" placeholder:"TIME" env:"MUSTER_SLOW"`
 	Log         string          `help:"How much is logged: ${enum}." enum:"debug,info,warn,error" default:"info" env:"MUSTER_LOG"`
@@ -52,7 +52,7 @@ const usualLeaves = 256
 
 // Help is the example that --help shows.
 func (serveCmd) Help() string {
-	return "Example:\n  muster serve --data ./data --http 127.0.0.1:7070\n\nSIGINT and SIGTERM stop it: statements end, images are written, the next start is short."
+	return "Example:\n  muster serve --data ./data --http 127.0.0.1:7070\n\nSIGINT and SIGTERM stop it: statements end, snapshots are written, the next start is short."
 }
 
 // stopWithin is how long a stop may take before it goes on without images.
@@ -102,7 +102,7 @@ func (c *serveCmd) Run(ctx context.Context, io streams) (err error) {
 	case err = <-s.failed:
 	case <-ctx.Done():
 	}
-	announce(io, "stopping: finishing statements, writing images")
+	announce(io, "stopping: finishing statements, writing snapshots")
 	s.http.gate.Drain()
 	if s.flight != nil {
 		s.flight.Drain()

@@ -107,7 +107,7 @@ func (c *csvReader) readHeader() error {
 		return err
 	}
 	if row.bad != "" {
-		return &Problem{fmt.Sprintf("line %d, the header: %s", row.line, row.bad), "mend the line"}
+		return &Problem{fmt.Sprintf("line %d, the header: %s", row.line, row.bad), "fix the line"}
 	}
 	if len(c.fields) > maxColumns {
 		return fmt.Errorf("line %d, the header: %d columns; the most is %d", row.line, len(c.fields), maxColumns)

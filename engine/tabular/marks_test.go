@@ -47,7 +47,7 @@ func TestHeaderProblems(t *testing.T) {
 		"a,b,a\n1,2,3\n":            "give one of them another name there",
 		"":                          "its first line must name the columns",
 		"SQLite format 3\x00\x10":   "export it as CSV",
-		"1|\"a\"\r2|\"b\"\n3|\"c\"": "mend the line",
+		"1|\"a\"\r2|\"b\"\n3|\"c\"": "fix the line",
 	} {
 		_, err := NewReader(strings.NewReader(in), Options{Format: CSV})
 		var p *Problem

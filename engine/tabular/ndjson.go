@@ -296,7 +296,7 @@ func (r *jsonReader) skip(b *Batch, reason string) error {
 
 // malformed is the error of a text that is not JSON.
 func (r *jsonReader) malformed(reason string) error {
-	do := "mend it there and load all of it again"
+	do := "fix it there and load all of it again"
 	if strings.Contains(reason, " encoding = ") {
 		do = "say in which encoding it is"
 	}

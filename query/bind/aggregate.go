@@ -143,10 +143,10 @@ func (b *binder) noTotalHere(x *ast.Aggregate) error {
 		return err
 	}
 	if b.scope.total != nil {
-		return diag.New(diag.Invalid, x.At, "%s is a total over rows, and totals do not stand in totals", what).
+		return diag.New(diag.Invalid, x.At, "%s is an aggregate over rows, and such aggregates cannot be nested", what).
 			WithHint("inside %s(…) write an expression over one row, such as sum(purchase.amount)", b.scope.total.Fn.Name)
 	}
-	e := diag.New(diag.Invalid, x.At, "%s is a total over rows; it stands in a select list, after HAVING or in ORDER BY", what)
+	e := diag.New(diag.Invalid, x.At, "%s is an aggregate over rows; it stands in a select list, after HAVING or in ORDER BY", what)
 	if x.Star {
 		return e.WithHint("to count contacts write COUNT condition; how many events a contact has is count(event)")
 	}

@@ -123,7 +123,7 @@ func bindQuery(stmt ast.Stmt, sch *schema.Schema, opt Options) (*plan.Query, err
 	case *ast.Overlap:
 		err = b.overlap(q, s)
 	default:
-		err = diag.New(diag.Invalid, diag.Span{}, "this statement is no question")
+		err = diag.New(diag.Invalid, diag.Span{}, "this statement is not a query")
 	}
 	if err != nil {
 		return nil, err

@@ -55,7 +55,7 @@ func checkError(t *testing.T, text string, s ast.Stmt, columns []bind.Column) {
 	case !errors.As(err, &d):
 		t.Fatalf("%q: %v is no diag.Error", text, err)
 	case d.Msg == "" || d.Code == diag.Internal && d.Msg != "":
-		if !strings.Contains(d.Msg, "is no question") {
+		if !strings.Contains(d.Msg, "is not a query") {
 			t.Fatalf("%q: %v", text, d)
 		}
 	case d.Span.Start < 0 || d.Span.End > len(text) || d.Span.Start > d.Span.End:

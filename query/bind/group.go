@@ -85,7 +85,7 @@ func (b *binder) groups(q *plan.Query, s *ast.Select) error {
 		}
 	}
 	if s.Having != nil && len(s.Group) == 0 && !b.anyTotal(s) {
-		return diag.New(diag.Invalid, s.Having.Span(), "HAVING tests the totals of groups, and there are neither groups nor totals").
+		return diag.New(diag.Invalid, s.Having.Span(), "HAVING tests the aggregates of groups, and there are neither groups nor aggregates").
 			WithHint("write WHERE %s", phrase.Expr(s.Having))
 	}
 	sc := b.scope
@@ -167,8 +167,8 @@ func groupColumn(s *ast.Select, l *ast.Literal) (ast.Expr, error) {
 // addTerm adds x, which was written as written, unless it is there already.
 func (b *binder) addTerm(g *grouping, written, x ast.Expr) error {
 	if b.hasTotal(x) {
-		e := diag.New(diag.Invalid, written.Span(), "%s is a total over the rows of a group, so rows cannot be grouped by it", phrase.Expr(x))
-		return e.WithHint("group by what it is to be counted for, and test the total after HAVING")
+		e := diag.New(diag.Invalid, written.Span(), "%s is an aggregate over the rows of a group, so rows cannot be grouped by it", phrase.Expr(x))
+		return e.WithHint("group by what it is to be counted for, and test the aggregate after HAVING")
 	}
 	e, err := b.expr(x)
 	if err != nil {
@@ -310,5 +310,5 @@ func (b *binder) notGrouped(x ast.Expr, t plan.Type) error {
 
 func starInGroups(i ast.Item) error {
 	return diag.New(diag.Invalid, i.At, "* is every column of a row, but the statement answers groups of rows").
-		WithHint("name the columns: the terms of GROUP BY and totals such as count(*)")
+		WithHint("name the columns: the terms of GROUP BY and aggregates such as count(*)")
 }

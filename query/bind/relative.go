@@ -238,14 +238,14 @@ func (b *binder) relativeInGroup(x ast.Expr) error {
 	}
 	what := phrase.Expr(x)
 	if _, ok := x.(*ast.Population); ok {
-		return diag.New(diag.Invalid, x.Span(), "%s is a value of rows; in a grouped statement it needs a total round it", what).
+		return diag.New(diag.Invalid, x.Span(), "%s is a value of rows; in a grouped statement it needs an aggregate around it", what).
 			WithHint("it is the same in every row: write max(%s)", what)
 	}
 	if e.Type().Kind == schema.KindBool {
 		return diag.New(diag.Invalid, x.Span(), "%s is asked of each contact, but the statement answers groups", what).
 			WithHint("write sum(CASE WHEN %s THEN 1 ELSE 0 END) for how many contacts there are, or add (%[1]s) to GROUP BY", what)
 	}
-	return diag.New(diag.Invalid, x.Span(), "%s is one value of each contact; in a grouped statement it needs a total round it", what).
+	return diag.New(diag.Invalid, x.Span(), "%s is one value of each contact; in a grouped statement it needs an aggregate around it", what).
 		WithHint("write avg(%s), or add it to GROUP BY", what)
 }
 

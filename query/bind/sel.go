@@ -83,7 +83,7 @@ func (b *binder) noTable(n ast.Ident) error {
 		return e.WithHint("%s is a segment; write FROM contacts WHERE IN SEGMENT %[1]s", name)
 	}
 	if _, ok := b.sch.Table(n.Name, false); ok {
-		return e.WithHint("%s is a look-up, whose columns stand in questions about events; DESCRIBE LOOKUP %[1]s shows what is in it", name)
+		return e.WithHint("%s is a look-up, whose columns stand in queries about events; DESCRIBE LOOKUP %[1]s shows what is in it", name)
 	}
 	if _, ok := b.sch.Table(n.Name, true); ok {
 		return e.WithHint("%s is a list; DESCRIBE LIST %[1]s shows what is in it", name)

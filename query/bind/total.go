@@ -137,9 +137,9 @@ func totalShape(x *ast.Aggregate) error {
 		return diag.New(diag.Invalid, x.At, "%s(*) is nothing; only rows can be counted", name).WithHint("write count(*)")
 	case !ok && (name == "mode" || name == "largest" || name == "smallest"):
 		return diag.New(diag.Invalid, x.At, "%s(…) takes a property of one contact's events", name).
-			WithHint("the totals over rows are %s", totalNames)
+			WithHint("the aggregates over rows are %s", totalNames)
 	case !ok:
-		return diag.New(diag.Invalid, x.At, "%s(…) takes events of one contact", name).WithHint("the totals over rows are %s", totalNames)
+		return diag.New(diag.Invalid, x.At, "%s(…) takes events of one contact", name).WithHint("the aggregates over rows are %s", totalNames)
 	case x.Distinct && name != "count" && name != "distinct":
 		return diag.New(diag.Invalid, x.At, "DISTINCT counts different values; there is no %s(DISTINCT …)", name).
 			WithHint("write count(DISTINCT %s)", phrase.Expr(totalArgument(x)))
@@ -148,7 +148,7 @@ func totalShape(x *ast.Aggregate) error {
 	case len(x.Pick) > 0:
 		return diag.New(diag.Invalid, x.At, "%s(…) is a value and has no properties", name)
 	case x.Window != nil:
-		return diag.New(diag.Invalid, x.Window.At, "a window chooses events of one contact, and this is a total over rows").
+		return diag.New(diag.Invalid, x.Window.At, "a window chooses events of one contact, and this is an aggregate over rows").
 			WithHint("put the window into the inner aggregate, as in sum(sum(purchase.amount WITHIN 30d)), or write WHERE")
 	}
 	return nil
@@ -174,7 +174,7 @@ func (b *binder) behaviourInGroup(x ast.Expr) (plan.Expr, error) {
 	}
 	what := phrase.Expr(x)
 	if isAggregate {
-		return nil, diag.New(diag.Invalid, x.Span(), "%s is one value of each contact; in a grouped statement it needs a total round it", what).
+		return nil, diag.New(diag.Invalid, x.Span(), "%s is one value of each contact; in a grouped statement it needs an aggregate around it", what).
 			WithHint("write %s, or add it to GROUP BY", nested(a, e.Type()))
 	}
 	return nil, diag.New(diag.Invalid, x.Span(), "%s is asked of each contact, but the statement answers groups", what).

@@ -107,7 +107,7 @@ func functionNamed(name string) *function {
 
 // help is what is said of keywords that begin something.
 var help = map[string]string{
-	"COUNT": "how many contacts match a condition", "SELECT": "columns of contacts or events, groups and totals", "EXPLAIN": "how a statement would run",
+	"COUNT": "how many contacts match a condition", "SELECT": "columns of contacts or events, groups and aggregates", "EXPLAIN": "how a statement would run",
 	"EXPLAIN ANALYZE": "run a statement and measure it", "SHOW": "what there is", "DESCRIBE": "statistics of a name", "CREATE": "a base, attribute, event or segment",
 	"CREATE SEGMENT": "a stored condition", "CREATE STATIC SEGMENT": "a stored list of contacts", "CREATE ATTRIBUTE": "of contacts", "CREATE EVENT": "a type of event", "CREATE BASE": "a base of its own contacts",
 	"DROP": "a base, attribute, event or segment", "RENAME": "a base, attribute, event or segment", "ALTER": "a base, an attribute, an event or a static segment", "USE": "another base",

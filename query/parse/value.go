@@ -152,7 +152,7 @@ func (p *parser) noOperand() error {
 	f := p.expected(p.operandAfter())
 	switch {
 	case p.word == lex.Select:
-		return f.hint("there are no subselects: a condition on events is DID purchase …, a stored one IN SEGMENT name, a total over all contacts POPULATION(avg, ltv)")
+		return f.hint("there are no subselects: a condition on events is DID purchase …, a stored one IN SEGMENT name, an aggregate over all contacts POPULATION(avg, ltv)")
 	case p.word == lex.Not, p.word == lex.Did, p.word == lex.Never:
 		return f.hint("put the condition into brackets: (%s …)", p.word)
 	case p.punct("*"):

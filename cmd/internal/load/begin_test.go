@@ -51,7 +51,7 @@ func TestMendedAndGrown(t *testing.T) {
 	s.says(copyBuy, "error:", "loaded before")
 	s.file("o.csv", head+strings.TrimSpace(orders(0, 6, 3)))
 	s.says(copyBuy, "error:", "line 5", "3 rows of the file are in")
-	s.says(listing, "2 rows in, 1 rejected, after 3 rows", "only its new and mended rows")
+	s.says(listing, "2 rows in, 1 rejected, after 3 rows", "only its new and fixed rows")
 	if list, _ := os.ReadFile(filepath.Join(s.dir, "bad.csv")); strings.Count(string(list), "\n") != 2 || !strings.Contains(string(list), "\n5,n,") {
 		t.Errorf("the rejected rows are\n%s", list)
 	}
@@ -223,7 +223,7 @@ func TestLoadWithoutTrace(t *testing.T) {
 	}
 	mended := loaded("mended.csv", 5, 1)
 	s.file("mended.csv", head+orders(0, 5, 2))
-	s.says(mended, "error:", "grown or was mended", "AGAIN")
+	s.says(mended, "error:", "grown or was fixed", "AGAIN")
 	other := loaded("other.csv", 5, 0)
 	s.file("other.csv", head+orders(100, 110))
 	s.says(other, "10 rows in", "another file of this name")

@@ -332,7 +332,7 @@ func (f *columnReader) refused(bad tabular.RowError) error {
 	if how, ok := wayOut(bad.Reason); ok {
 		return e.WithHint("%s", how)
 	}
-	return e.WithHint("mend the row and run the statement again, or write ON ERROR SKIP to leave such rows out")
+	return e.WithHint("fix the row and run the statement again, or write ON ERROR SKIP to leave such rows out")
 }
 
 // nothing is the error of a file none of whose rows has what is looked for: it is another file than it was taken for.

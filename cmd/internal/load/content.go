@@ -50,8 +50,8 @@ func (l *loader) beginUntraced(ctx context.Context) error {
 		l.report.behind = true
 		return l.beginAnew(ctx, now.trace)
 	case now.head.sum() == was.Content, was.Rejected > 0 && now.rows == was.Rows:
-		return l.conflict("this file has grown or was mended since %d of its rows were loaded, and too little was kept of that load to go on behind them; nothing was loaded", was.Rows-was.Rejected).
-			WithHint("load a file of the new and mended rows alone; AGAIN at the end of the statement loads all rows, and those that are in count twice")
+		return l.conflict("this file has grown or was fixed since %d of its rows were loaded, and too little was kept of that load to go on behind them; nothing was loaded", was.Rows-was.Rejected).
+			WithHint("load a file of the new and fixed rows alone; AGAIN at the end of the statement loads all rows, and those that are in count twice")
 	default:
 		l.report.note("another file of this name was loaded before, and too little was kept of it to compare the two; events that both have are in twice")
 	}

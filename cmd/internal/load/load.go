@@ -568,7 +568,7 @@ func (l *loader) badRow(bad tabular.RowError, first int64) error {
 	if how, ok := wayOut(bad.Reason); ok {
 		return e.WithHint("%s", how)
 	}
-	const mend = "mend the row and run the statement again, which goes on there, or write ON ERROR SKIP"
+	const mend = "fix the row and run the statement again, which goes on there, or write ON ERROR SKIP"
 	if by := l.reader.Separator(); by != "" && strings.HasPrefix(bad.Reason, "the row has ") {
 		return e.WithHint("the fields were separated by %s, and one that holds it stands in quotes; if others separate them write WITH (delimiter = '…'), else %s", by, mend)
 	}

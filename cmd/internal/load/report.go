@@ -139,7 +139,7 @@ func (r *Report) String() string {
 	}
 	r.writeReasons(&b)
 	if r.behind {
-		b.WriteString("\n  the file begins with the rows that are in, so only its new and mended rows were stored")
+		b.WriteString("\n  the file begins with the rows that are in, so only its new and fixed rows were stored")
 	}
 	for _, n := range slices.Concat(r.made, r.notes) {
 		fmt.Fprintf(&b, "\n  %s", n)

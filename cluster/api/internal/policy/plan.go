@@ -32,7 +32,7 @@ func (p Policy) Permit(q *plan.Query) error {
 	}
 	switch {
 	case !p.Roles.Has(auth.Count), !q.Count && !q.Grouped:
-		return needsRead("a SELECT of single rows").WithHint("the role count allows COUNT, OVERLAP, and SELECT with GROUP BY or totals")
+		return needsRead("a SELECT of single rows").WithHint("the role count allows COUNT, OVERLAP, and SELECT with GROUP BY or aggregates")
 	case usesIDs(q):
 		return needsRead("using the ids of contacts").WithHint("the role count allows them in count(DISTINCT contact) only")
 	case p.Minimum > 0 && q.Grouped:
@@ -141,7 +141,7 @@ func (p Policy) dropSmallGroups(q *plan.Query) error {
 		}
 	})
 	if others {
-		return needsRead("under a minimum, any total other than a count of rows or contacts").WithHint("write count(*) or count(DISTINCT contact)")
+		return needsRead("under a minimum, any aggregate other than a count of rows or contacts").WithHint("write count(*) or count(DISTINCT contact)")
 	}
 	contacts := plan.Total{Fn: plan.TotalRows, T: plan.Of(schema.KindInt)}
 	if q.From != 0 {
