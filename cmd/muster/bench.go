@@ -32,7 +32,7 @@ type benchCmd struct {
 	Plain    bool   `help:"Only the 12 attributes of the benchmark, instead of 20."`
 	NoEvents bool   `help:"Only contacts, for bases that are larger than their events allow."`
 	Dir      string `help:"Folder for files and data; what is there from before is used again." default:"./bench-data" placeholder:"DIR"`
-	Leaves   int    `help:"Memory in MiB of result cache, in a second round of all questions: the first evaluates each anew. 0 leaves it out." default:"${leaves}" placeholder:"MIB"`
+	Leaves   int    `name:"cache" aliases:"leaves" help:"MiB of result cache for a second round of all queries; the first runs without it. 0 leaves that round out. Also --leaves." default:"${leaves}" placeholder:"MIB"`
 	Repeat   bool   `help:"Ask with the same constants every time, and not with others: only the clock moves on."`
 	Keep     bool   `help:"Do not load: ask the data that an earlier run loaded."`
 
