@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
@@ -56,8 +57,7 @@ func someEvents(r *rand.Rand, rows, contacts int) *change.Change {
 
 // TestApplyEvents holds that changes that are applied at once do and say what they do one after the other.
 func TestApplyEvents(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	const contacts = 70_000 // two chunks
 	one, all := eventsShard(t, contacts), eventsShard(t, contacts)

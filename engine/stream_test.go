@@ -14,6 +14,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -114,8 +115,7 @@ func serial(t *testing.T, shards []*Shard, q *plan.Query) (all []string) {
 // TestStreamOrder holds streams, of records and of what workers make of them, against the shards asked one
 // after the other: the same rows in the same order, up to the same limit.
 func TestStreamOrder(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	pool := NewPool(3)
 	defer pool.Close()

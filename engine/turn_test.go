@@ -12,6 +12,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -136,8 +137,7 @@ func TestPoolWorkersAtOnce(t *testing.T) {
 			most.Store(n)
 		}
 	}
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	var wg sync.WaitGroup
 	for client := range 12 {
 		wg.Go(func() {

@@ -3,12 +3,12 @@ package storage
 import (
 	"bytes"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
@@ -149,7 +149,7 @@ func (w *world) retype() {
 func TestConversions(t *testing.T) {
 	for _, ids := range []int{1, 20, 1200, 6000} {
 		t.Run(fmt.Sprint(ids), func(t *testing.T) {
-			w := newWorld(t, rand.Uint64(), ids)
+			w := newWorld(t, testseed.Draw(t), ids)
 			w.s.CastWith(plainCaster)
 			for range 20 {
 				w.step()
@@ -163,7 +163,7 @@ func TestConversions(t *testing.T) {
 
 // TestConversionIsUndone holds that a change of type that was begun leaves nothing behind once it is given up.
 func TestConversionIsUndone(t *testing.T) {
-	w := newWorld(t, rand.Uint64(), 500)
+	w := newWorld(t, testseed.Draw(t), 500)
 	w.s.CastWith(plainCaster)
 	for range 5 {
 		w.step()
@@ -279,7 +279,7 @@ func propTexts(v *View, event schema.EventID, p schema.PropID) []string {
 // TestConvertedEvents changes the type of a property of events that lie in blocks of all sizes.
 func TestConvertedEvents(t *testing.T) {
 	for _, n := range []int{1, 63, 64, 65, 767, 769, 5000} {
-		seed := rand.Uint64()
+		seed := testseed.Draw(t)
 		w := newWorld(t, seed, 1+n/3)
 		w.s.CastWith(plainCaster)
 		id, typ := uint32(schema.FirstPropID), schema.Type{Kind: schema.KindInt}

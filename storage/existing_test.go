@@ -3,11 +3,10 @@ package storage
 import (
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
-	"strconv"
 	"testing"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/slab"
 )
@@ -15,11 +14,7 @@ import (
 // TestExistingInRowOrder holds the rows that are found by reading on to those of the index: across chunks and gaps, past deleted
 // contacts, and of those that were deleted and have come back in another row.
 func TestExistingInRowOrder(t *testing.T) {
-	seed := rand.Uint64()
-	if given, err := strconv.ParseUint(os.Getenv("MUSTER_SEED"), 10, 64); err == nil {
-		seed = given
-	}
-	t.Logf("MUSTER_SEED=%d", seed)
+	seed := testseed.Draw(t)
 	rng := rand.New(rand.NewPCG(seed, 0))
 	for _, form := range []string{"%d", "c%d"} {
 		s := New(slab.New(), testSchema())

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/section"
 	"github.com/musterdb/muster/storage/slab"
@@ -82,7 +83,7 @@ func tryImage(t *testing.T, alloc *slab.Allocator, image []byte) (accepted bool)
 // TestResealedImages changes bytes of sections and makes the checksums fit: no panic, no leak, and what is
 // taken bears use.
 func TestResealedImages(t *testing.T) {
-	seed := rand.Uint64()
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	kinds, bodies, events := pieces(hostileWorld(t, seed))
 	alloc := slab.New()

@@ -2,10 +2,10 @@ package storage
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"testing"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
@@ -16,7 +16,7 @@ import (
 func TestJournalKnowsWhatChanged(t *testing.T) {
 	known := 0
 	for _, ids := range []int{3, 40, 3000} {
-		w := newWorld(t, rand.Uint64(), ids)
+		w := newWorld(t, testseed.Draw(t), ids)
 		for range 25 {
 			pin := w.s.Pin()
 			for range 1 + w.r.IntN(2) {

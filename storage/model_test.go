@@ -9,6 +9,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
@@ -387,7 +388,7 @@ func cloneModel(m map[string]*contact) map[string]*contact {
 func TestModel(t *testing.T) {
 	for _, ids := range []int{1, 20, 1200} {
 		t.Run(fmt.Sprint(ids), func(t *testing.T) {
-			w := newWorld(t, rand.Uint64(), ids)
+			w := newWorld(t, testseed.Draw(t), ids)
 			for range 30 {
 				w.step()
 			}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
@@ -250,7 +251,7 @@ func (z *zoo) reread() *Shard {
 // TestObjects holds objects against the model through upserts, removals, deleted contacts, sweeps, dropped
 // properties, pins and images, and their log against a second shard.
 func TestObjects(t *testing.T) {
-	seed := rand.Uint64()
+	seed := testseed.Draw(t)
 	for run, size := range []struct{ rows, contacts, ids, steps int }{{3, 4, 3, 300}, {65, 40, 5, 120}, {1025, 3000, 6, 25}, {4000, 300, 40, 12}} {
 		z := newZoo(t, seed+uint64(run))
 		for range size.steps {

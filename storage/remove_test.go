@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
@@ -317,7 +318,7 @@ func (d *diary) thereAndBack() *Shard {
 // TestDeleteEvents holds removals to a model: late and equal events, ids that may come again, lifetimes
 // with few rows and with many, pins and images in between.
 func TestDeleteEvents(t *testing.T) {
-	seed := rand.Uint64()
+	seed := testseed.Draw(t)
 	for i := range uint64(12) {
 		d := newDiary(t, seed+i, 40)
 		for range 40 {

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/section"
@@ -266,7 +267,7 @@ func TestDropAttribute(t *testing.T) {
 
 // TestNothingLeaks: a freed shard holds no memory.
 func TestNothingLeaks(t *testing.T) {
-	w := newWorld(t, rand.Uint64(), 300)
+	w := newWorld(t, testseed.Draw(t), 300)
 	for range 15 {
 		w.step()
 	}
@@ -285,7 +286,7 @@ func TestNothingLeaks(t *testing.T) {
 // TestSameLogSameBytes: two shards that apply the same changes write the same image, also if one was
 // restored in between and another was read through pins.
 func TestSameLogSameBytes(t *testing.T) {
-	w := newWorld(t, rand.Uint64(), 500)
+	w := newWorld(t, testseed.Draw(t), 500)
 	a, b := New(slab.New(), testSchema()), New(slab.New(), testSchema())
 	for i := range 30 {
 		parts := []change.Part{w.upsert(200, i%3 == 0), w.track(100), w.deleteSome(60), &change.Maintain{Stamp: w.clock}}
@@ -310,7 +311,7 @@ func TestSameLogSameBytes(t *testing.T) {
 // TestStateHashAndSpread: the sum of hashes is the same for 1, 4 and 16 shards, and a change of anything
 // changes it.
 func TestStateHashAndSpread(t *testing.T) {
-	w := newWorld(t, rand.Uint64(), 400)
+	w := newWorld(t, testseed.Draw(t), 400)
 	log := [][]change.Part{}
 	for range 10 {
 		log = append(log, []change.Part{w.upsert(300, true), w.track(200), w.deleteSome(30)})
@@ -363,7 +364,7 @@ func checkSensitive(t *testing.T, s *Shard) {
 // TestPinsBesideTheWriter reads through pins in other goroutines while the writer goes on. Run it under
 // the race detector.
 func TestPinsBesideTheWriter(t *testing.T) {
-	w := newWorld(t, rand.Uint64(), 300)
+	w := newWorld(t, testseed.Draw(t), 300)
 	var wg sync.WaitGroup
 	for range 40 {
 		pin := w.s.Pin()
@@ -386,7 +387,7 @@ func TestPinsBesideTheWriter(t *testing.T) {
 
 // TestDamagedImages flips bytes and cuts images short: an error each.
 func TestDamagedImages(t *testing.T) {
-	w := newWorld(t, rand.Uint64(), 50)
+	w := newWorld(t, testseed.Draw(t), 50)
 	for range 8 {
 		w.step()
 	}

@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 // cluster is the processes of one test.
@@ -37,9 +38,7 @@ func newCluster(t *testing.T, flags ...string) *cluster {
 	if testing.Short() {
 		t.Skip("it starts processes")
 	}
-	drawn := float64(rand.Uint32())
-	seed := uint64(setting("MUSTER_SEED", drawn, drawn))
-	t.Logf("MUSTER_SEED=%d", seed)
+	seed := testseed.Draw(t)
 	logs, err := os.MkdirTemp("", "muster-chaos-logs")
 	must(t, err)
 	c := &cluster{t: t, dir: t.TempDir(), certs: t.TempDir(), logs: logs, random: rand.New(rand.NewPCG(seed, 0)), network: newNetwork(), flags: flags}

@@ -70,6 +70,7 @@ func wantCode(t *testing.T, err error, want diag.Code) {
 }
 
 func TestMinimum(t *testing.T) {
+	t.Parallel()
 	root := openService(t)
 	manyContacts(t, root, 10)
 	converse(t, root, strings.Repeat("TRACK visit FOR 'c1' (page = 'rare')\n", 5)+`TRACK visit FOR 'c1' (page = 'home')
@@ -118,6 +119,7 @@ func TestMinimum(t *testing.T) {
 }
 
 func TestMaskedColumnsOfEveryType(t *testing.T) {
+	t.Parallel()
 	root := openService(t)
 	s := withToken(t, root, "r ROLES read ON shop")
 	for typ, value := range map[string]string{
@@ -141,6 +143,7 @@ func TestMaskedColumnsOfEveryType(t *testing.T) {
 }
 
 func TestMembersOfMaskedSegmentsAreNotShown(t *testing.T) {
+	t.Parallel()
 	root := openService(t)
 	converse(t, root, `CREATE ATTRIBUTE salary INT PERSONAL
 CREATE LIVE SEGMENT rich AS salary > 5
@@ -253,6 +256,7 @@ func TestExportsAndLimits(t *testing.T) {
 }
 
 func TestAnUploadEndsWithItsAccess(t *testing.T) {
+	t.Parallel()
 	root := openService(t)
 	converse(t, root, "CREATE ATTRIBUTE n INT")
 	s := withToken(t, root, "i ROLES ingest ON shop")
@@ -270,6 +274,7 @@ func TestAnUploadEndsWithItsAccess(t *testing.T) {
 }
 
 func TestWritesTellNoStoredValue(t *testing.T) {
+	t.Parallel()
 	root := openService(t)
 	converse(t, root, "CREATE ATTRIBUTE n INT\nUPSERT CONTACT 'c' SET n = 4711\nCREATE BASE other")
 	s := withToken(t, root, "i ROLES ingest ON shop")
@@ -300,6 +305,7 @@ func TestWritesTellNoStoredValue(t *testing.T) {
 
 // TestIngestReachesNoDefinition: who may only ingest reads no hidden condition, and changes no static segment and no PERSONAL type.
 func TestIngestReachesNoDefinition(t *testing.T) {
+	t.Parallel()
 	root := openService(t)
 	converse(t, root, "UPSERT CONTACT 'c' SET n = 4711\nALTER ATTRIBUTE n PERSONAL\nCREATE STATIC SEGMENT s AS n = 4711")
 	s := withToken(t, root, "i ROLES ingest ON shop")
@@ -339,6 +345,7 @@ func TestStatementsBelongToTheirPrincipal(t *testing.T) {
 }
 
 func TestManagingPrincipals(t *testing.T) {
+	t.Parallel()
 	root := openService(t)
 	page, _ := os.ReadFile("../../docs/reference/access.md")
 	_, example, _ := strings.Cut(string(page), "```sql")
@@ -371,6 +378,7 @@ func TestManagingPrincipals(t *testing.T) {
 }
 
 func TestOneFirstAdministrator(t *testing.T) {
+	t.Parallel()
 	root := New(openService(t).node, Config{RequireLogin: true}).Local()
 	_, err := root.Login(t.Context(), auth.Credentials{}, "")
 	wantCode(t, err, diag.Unauthenticated)
@@ -393,6 +401,7 @@ func TestOneFirstAdministrator(t *testing.T) {
 }
 
 func TestWithoutAnAuditLogAccessOnlyShrinks(t *testing.T) {
+	t.Parallel()
 	root, dir := openService(t), filepath.Join(t.TempDir(), "audit")
 	manyContacts(t, root, policy.MaxReadRows+1)
 	converse(t, root, "CREATE TOKEN old")
@@ -439,6 +448,7 @@ func BenchmarkCountWithToken(b *testing.B) {
 }
 
 func TestWrongPasswordsCountByNetwork(t *testing.T) {
+	t.Parallel()
 	if networkOf("[2001:db8::1]:1") != networkOf("[2001:db8::2]:2") || networkOf("[::ffff:192.0.2.1]:1") == networkOf("[::ffff:192.0.2.2]:1") {
 		t.Error("an IPv6 network is one client, and an IPv4 address is another")
 	}

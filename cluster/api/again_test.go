@@ -11,6 +11,7 @@ import (
 // TestNamesAgain drops attributes, properties, events and a base while they have data and makes them again
 // under the same name and another type: nothing of the old shows, before and after a restart.
 func TestNamesAgain(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	n, err := node.Open(node.Config{Dir: dir})
 	if err != nil {

@@ -25,6 +25,7 @@ var needNoRole = map[string]string{
 
 // TestEveryMethodIsGuarded calls each exported method for a token without roles.
 func TestEveryMethodIsGuarded(t *testing.T) {
+	t.Parallel()
 	root := openService(t)
 	mustDo(t, root, `CREATE BASE "COUNT"`) // so that one text is a base and a statement
 	s := reflect.ValueOf(withToken(t, root, "nobody"))
@@ -85,6 +86,7 @@ func matchesIn(t *testing.T, glob, pattern string) (found []string) {
 
 // TestEveryStatementHasARule: each kind of statement and of SHOW has a rule, and an example in the table that TestMatrix runs.
 func TestEveryStatementHasARule(t *testing.T) {
+	t.Parallel()
 	ruled := map[string]bool{}
 	table := matchesIn(t, "../../docs/reference/access.md", `(?s)\| needs \| requests \|(.*?)\n\n`)[0]
 	for example := range strings.SplitSeq(table, "`") {
@@ -108,6 +110,7 @@ func TestEveryStatementHasARule(t *testing.T) {
 }
 
 func TestNothingGoesRoundThePolicy(t *testing.T) {
+	t.Parallel()
 	if got := matchesIn(t, "../*d/*.go", `(\.As\(api\.|(?:svc|service)\.Local\(\))`); len(got) > 0 {
 		t.Errorf("a door makes a session without Login: %q", got)
 	}

@@ -13,6 +13,7 @@ import (
 // TestClockRanAhead has the wall clock run ahead for one write, and housekeeping meanwhile: nothing that is young is gone,
 // and windows are right as soon as the clock is, also after a restart.
 func TestClockRanAhead(t *testing.T) {
+	t.Parallel()
 	for _, ahead := range []time.Duration{6 * time.Hour, 4 * 24 * time.Hour, 400 * 24 * time.Hour} {
 		t.Run(ahead.String(), func(t *testing.T) { ranAhead(t, ahead) })
 	}

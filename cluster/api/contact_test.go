@@ -9,6 +9,7 @@ import (
 )
 
 func TestShowContact(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	for _, text := range []string{
 		"CREATE ATTRIBUTE tags SET", "CREATE ATTRIBUTE empty INT",
@@ -60,6 +61,7 @@ func TestShowContact(t *testing.T) {
 
 // TestSegmentsOfContactInManySegments: conditions are asked in batches.
 func TestSegmentsOfContactInManySegments(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	mustDo(t, s, "UPSERT CONTACT 'c1' SET n = 70")
 	for i := range 150 {
@@ -73,6 +75,7 @@ func TestSegmentsOfContactInManySegments(t *testing.T) {
 // TestSegmentsOfContactWithLongConditions: conditions that are too long for one statement together are asked one by
 // one, and the deepest segment that can be made can be asked.
 func TestSegmentsOfContactWithLongConditions(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	mustDo(t, s, "UPSERT CONTACT 'c1' SET a = 'x'")
 	for i := range 20 {

@@ -9,6 +9,7 @@ import (
 // TestCountsAreRows holds COUNT, which compiles a condition once for all shards where it can, against the rows that a
 // SELECT finds, which compiles it for each. The shards' dictionaries have other texts in another order.
 func TestCountsAreRows(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	for _, text := range []string{"CREATE ATTRIBUTE city TEXT", "CREATE ATTRIBUTE born DATE", "CREATE EVENT view (page TEXT, n INT)", "CREATE EVENT buy (page TEXT)"} {
 		mustDo(t, s, text)

@@ -18,6 +18,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 // TestDamage damages a file of a data folder in each round and starts it. Whatever happens, no answer is wrong: the start is
@@ -25,14 +26,13 @@ import (
 // before; or, after a start with Recover, it is said what is gone. MUSTER_DAMAGE is the number of rounds, MUSTER_SEED
 // repeats a run.
 func TestDamage(t *testing.T) {
-	rounds, seed := 8, uint64(time.Now().UnixNano())
+	if testing.Short() {
+		t.Skip("SKIPPED: -short: damages and starts many data folders")
+	}
+	rounds, seed := 8, testseed.Draw(t)
 	if n, err := strconv.Atoi(os.Getenv("MUSTER_DAMAGE")); err == nil {
 		rounds = n
 	}
-	if n, err := strconv.ParseUint(os.Getenv("MUSTER_SEED"), 10, 64); err == nil {
-		seed = n
-	}
-	t.Logf("seed %d", seed)
 	r := &ruin{t: t, rng: rand.New(rand.NewPCG(seed, 0)), seen: map[string]int{}}
 	r.build()
 	for round := range rounds {

@@ -34,6 +34,7 @@ func explored(t *testing.T) *Session {
 func lines(rows ...string) string { return strings.Join(rows, "\n") }
 
 func TestDescribe(t *testing.T) {
+	t.Parallel()
 	s := explored(t)
 	says(t, s,
 		"DESCRIBE contacts", lines(
@@ -81,6 +82,7 @@ func TestDescribe(t *testing.T) {
 }
 
 func TestDescribeSegmentsAndBases(t *testing.T) {
+	t.Parallel()
 	s := explored(t)
 	got := mustDo(t, s, "DESCRIBE poles")
 	for _, want := range []string{
@@ -117,6 +119,7 @@ func TestDescribeSegmentsAndBases(t *testing.T) {
 
 // TestDescribeEmpty: a base without contacts, an event type without events.
 func TestDescribeEmpty(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	mustDo(t, s, "CREATE EVENT buy (amount INT)")
 	says(t, s,

@@ -78,6 +78,7 @@ var times = regexp.MustCompile(`[0-9.,]+ (?:[µm]s|(rows a second))`)
 
 // TestExplainGolden holds what EXPLAIN and, without times, EXPLAIN ANALYZE answer to testdata/explain.txt.
 func TestExplainGolden(t *testing.T) {
+	t.Parallel()
 	s := explainBase(t)
 	var out strings.Builder
 	for _, stmt := range explained {
@@ -104,6 +105,7 @@ func TestExplainGolden(t *testing.T) {
 // TestExplainAgrees holds the numbers of EXPLAIN ANALYZE to the answers: what the condition lets pass is what
 // COUNT counts, nothing is read that is not there, and steps hand on what the one before them let pass.
 func TestExplainAgrees(t *testing.T) {
+	t.Parallel()
 	s := explainBase(t)
 	sch, err := s.Schema("shop")
 	if err != nil {
@@ -143,6 +145,7 @@ func TestExplainAgrees(t *testing.T) {
 
 // TestExplainRefuses: what EXPLAIN cannot explain is an error.
 func TestExplainRefuses(t *testing.T) {
+	t.Parallel()
 	s := explainBase(t)
 	for _, stmt := range []string{"EXPLAIN UPSERT CONTACT 'a'", "EXPLAIN COUNT nothing = 3", "EXPLAIN EXPLAIN COUNT TRUE"} {
 		if out, err := ask(s, "shop", stmt); err == nil {

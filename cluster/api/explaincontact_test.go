@@ -12,6 +12,7 @@ func rowsOf(t *testing.T, s *Session, text string) []string {
 }
 
 func TestExplainContact(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	for _, text := range []string{
 		"UPSERT CONTACT 'c1' SET created_at = '2026-01-01', country = 'PL', age = 30",
@@ -63,6 +64,7 @@ any of | null | true | null | null | null
 }
 
 func TestExplainContactInZone(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	mustDo(t, s, "DROP BASE shop")
 	mustDo(t, s, "CREATE BASE shop WITH (timezone = 'Europe/Warsaw')")
@@ -75,6 +77,7 @@ func TestExplainContactInZone(t *testing.T) {
 }
 
 func TestExplainForms(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	mustDo(t, s, "UPSERT CONTACT 'c1' SET age = 30")
 	if got := mustDo(t, s, "EXPLAIN ENGLISH COUNT age > 25"); got != "Counts the contacts for whom age is more than 25." {

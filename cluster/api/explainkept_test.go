@@ -7,6 +7,7 @@ import (
 
 // TestExplainKept holds what EXPLAIN ANALYZE and SHOW STORAGE tell of a condition that was asked before.
 func TestExplainKept(t *testing.T) {
+	t.Parallel()
 	s := explainBase(t)
 	const ask = "COUNT age > 20 AND DID purchase WITHIN 30d"
 	if got := must(t, s, "shop", "EXPLAIN ANALYZE "+ask); strings.Contains(got, "kept") {

@@ -13,6 +13,7 @@ const rowByRow = "row by row"
 
 // TestCookbookIsNotRowByRow explains each recipe of the cookbook over its own base.
 func TestCookbookIsNotRowByRow(t *testing.T) {
+	t.Parallel()
 	s, base, explained := serve(t, node.Config{}), "", 0
 	statement := regexp.MustCompile(`(?m)^((?:USE|CREATE|ALTER|UPSERT|TRACK|DELETE|COUNT) .*?);(?: -- .*)?$`)
 	for _, file := range []string{"cookbook.muster", "cookbook.md"} {
@@ -41,6 +42,7 @@ func TestCookbookIsNotRowByRow(t *testing.T) {
 
 // TestExplainSaysRowByRow has conditions of each kind that runs on vectors, and of the kinds that do not.
 func TestExplainSaysRowByRow(t *testing.T) {
+	t.Parallel()
 	s := explainBase(t)
 	must(t, s, "shop", "CREATE ATTRIBUTE tags SET")
 	must(t, s, "shop", "CREATE ATTRIBUTE likes SET")

@@ -12,6 +12,7 @@ import (
 // TestHintsMeanWhatWasWritten follows hints: what «» hold must stand in the hint of the mistake, and the statement with
 // it answers what was meant, counted by hand.
 func TestHintsMeanWhatWasWritten(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	for _, text := range []string{
 		"CREATE ATTRIBUTE history TEXT", "CREATE ATTRIBUTE news TEXT", "CREATE ATTRIBUTE age INT", "CREATE ATTRIBUTE ok BOOL", "CREATE ATTRIBUTE tags SET",
@@ -117,6 +118,7 @@ func hintOf(s *Session, text string) string {
 
 // TestSkippedDay: of a day that the base's zone passed over the error says so, not that dates are in the wrong order.
 func TestSkippedDay(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	must(t, s, "", "CREATE BASE samoa WITH (timezone = 'Pacific/Apia')")
 	must(t, s, "samoa", "CREATE EVENT e ()")

@@ -98,6 +98,7 @@ func youngSegment(t *testing.T) *recordedShop {
 }
 
 func TestHistoryOfAYoungSegment(t *testing.T) {
+	t.Parallel()
 	s := youngSegment(t)
 	s.run("CREATE SEGMENT loyal AS IN SEGMENT s FOR 6mo", "CREATE STATIC SEGMENT gone AS LEFT SEGMENT s WITHIN 7d")
 	s.finds(
@@ -128,6 +129,7 @@ func TestHistoryOfAYoungSegment(t *testing.T) {
 }
 
 func TestHistoryIsShown(t *testing.T) {
+	t.Parallel()
 	s := youngSegment(t)
 	s.shows(
 		"DESCRIBE SEGMENT s", "entered today | null | 1", // catches up with the clock, so that there is no lag
@@ -152,6 +154,7 @@ func TestHistoryIsShown(t *testing.T) {
 }
 
 func TestHistoryInsideALiveSegment(t *testing.T) {
+	t.Parallel()
 	s := youngSegment(t)
 	s.run("CREATE LIVE SEGMENT fresh AS ENTERED SEGMENT s WITHIN 2h REFRESH EVERY 1d", "CREATE LIVE SEGMENT settled AS IN SEGMENT s FOR 2h REFRESH EVERY 1d")
 	s.shows("SHOW SEGMENTS", "fresh | live | 1 |", "SHOW SEGMENTS", "settled | live | 0 |")
@@ -165,6 +168,7 @@ func TestHistoryInsideALiveSegment(t *testing.T) {
 }
 
 func TestHistoryThatWasDropped(t *testing.T) {
+	t.Parallel()
 	s := newRecordedShop(t, node.Config{FeedBytes: 1024}, "CREATE LIVE SEGMENT s AS n > 0", "CREATE SEGMENT fresh AS ENTERED SEGMENT s WITHIN 7d")
 	for i := range 300 {
 		s.after(time.Minute, fmt.Sprintf("UPSERT CONTACT 'a' SET n = %d", i%2))
@@ -186,6 +190,7 @@ func TestHistoryThatWasDropped(t *testing.T) {
 }
 
 func TestHistoryBeyondTheFirstChunk(t *testing.T) {
+	t.Parallel()
 	s := newRecordedShop(t, node.Config{}, "DROP BASE shop", "CREATE BASE shop WITH (spread = 1)")
 	manyContacts(t, s.Session, 66_000)
 	s.run("CREATE LIVE SEGMENT s AS IN TOP 2 BY n REFRESH EVERY 1d")
@@ -220,6 +225,7 @@ func idsWhere(contacts []hourly, holds func(hourly) bool) string {
 // TestHistoryAgainstModel notes each hour, by a plain query, who is in a segment. All answers about its history must follow from these
 // notes. Writes come at odd hours and windows end at even ones, so nobody moves twice in an hour.
 func TestHistoryAgainstModel(t *testing.T) {
+	t.Parallel()
 	const condition, seed = "n = 1 OR DID buy WITHIN 7h", 1
 	writes := []string{"TRACK buy FOR '%d'", "UPSERT CONTACT '%d' SET n = 0", "UPSERT CONTACT '%d' SET n = 1", "DELETE CONTACT '%d' NOW"}
 	r := rand.New(rand.NewPCG(seed, 0))

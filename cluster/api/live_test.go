@@ -18,6 +18,7 @@ import (
 
 // TestLiveSegmentsFollowTheCatalog changes all that a condition takes from the catalog. Each statement moves somebody.
 func TestLiveSegmentsFollowTheCatalog(t *testing.T) {
+	t.Parallel()
 	long := make([]string, 3000) // more than one command holds
 	for i := range long {
 		long[i] = fmt.Sprintf("'%0500d'", i)
@@ -98,6 +99,7 @@ func (c *refreshCounter) Write(line []byte) (int, error) {
 }
 
 func TestWritesGoOnBetweenTheRefreshesOfTwoSegments(t *testing.T) {
+	t.Parallel()
 	var updates refreshCounter
 	s := newRecordedShop(t, node.Config{Logger: slog.New(slog.NewTextHandler(&updates, &slog.HandlerOptions{Level: slog.LevelDebug}))},
 		"UPSERT CONTACT 'a' SET n = 2", "CREATE LIVE SEGMENT best AS IN TOP 1 BY n", "CREATE LIVE SEGMENT above AS n > POPULATION(avg, n)",
@@ -109,6 +111,7 @@ func TestWritesGoOnBetweenTheRefreshesOfTwoSegments(t *testing.T) {
 }
 
 func TestLiveSegmentsRefuse(t *testing.T) {
+	t.Parallel()
 	s := newRecordedShop(t, node.Config{}, "CREATE LIVE SEGMENT s AS DID ANY EVENT[amount > 1]")
 	s.shows(
 		"CREATE LIVE SEGMENT x AS n > 1 REFRESH EVERY 10ms", "once a second at most",
@@ -124,6 +127,7 @@ func TestLiveSegmentsRefuse(t *testing.T) {
 
 // TestEraseNowReachesBoundaries: the last contact of a rank stands in the log of every group, also once the segment is gone.
 func TestEraseNowReachesBoundaries(t *testing.T) {
+	t.Parallel()
 	for _, meanwhile := range []string{"COUNT TRUE", "DROP SEGMENT best"} {
 		s := newRecordedShop(t, node.Config{Dir: t.TempDir()},
 			"UPSERT CONTACT 'erased-id' SET n = 2", "UPSERT CONTACT 'b' SET n = 1", "CREATE LIVE SEGMENT best AS IN TOP 1 BY n")
@@ -141,6 +145,7 @@ func TestEraseNowReachesBoundaries(t *testing.T) {
 
 // TestLiveSegmentsGiveUpOnTooManyPairs: the list of members and the transitions agree on the contact whose term is unknown.
 func TestLiveSegmentsGiveUpOnTooManyPairs(t *testing.T) {
+	t.Parallel()
 	s := newRecordedShop(t, node.Config{}, "TRACK buy FOR 'busy' (amount = 1)", "TRACK buy FOR 'calm' (amount = 1)",
 		"CREATE LIVE SEGMENT steps AS DID NOT SEQUENCE (buy AS a THEN buy[amount < a.amount - 5000])",
 		"CREATE LIVE SEGMENT pairs AS DID buy AS a WITHOUT buy[amount < a.amount - 5000]")

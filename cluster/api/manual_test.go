@@ -43,6 +43,7 @@ func asCSV(s *Session, text string) (string, error) {
 
 // TestManual runs every example of docs/reference/language.md.
 func TestManual(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	for _, text := range manual.Sample {
 		mustDo(t, s, text)

@@ -6,6 +6,7 @@ import (
 )
 
 func TestMergeContactStatement(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	mustDo(t, s, "UPSERT CONTACT 'a' SET age = 1, city = 'Oslo'")
 	mustDo(t, s, "UPSERT CONTACT 'b' SET age = 2")
@@ -21,6 +22,7 @@ func TestMergeContactStatement(t *testing.T) {
 }
 
 func TestAlterBase(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	widens := func(want string) {
 		t.Helper()

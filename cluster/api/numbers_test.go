@@ -20,6 +20,7 @@ func (s *schemaSink) Begin(sch *arrow.Schema) error { s.got = sch; return nil }
 
 // TestChangedInNumbers: beside its message a write says in numbers what it did.
 func TestChangedInNumbers(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	for _, c := range []struct {
 		text string
@@ -43,6 +44,7 @@ func TestChangedInNumbers(t *testing.T) {
 
 // TestSchemaWhenPrepared: the schema that Prepare tells is that of the answer, whatever the parameters are, or there is none.
 func TestSchemaWhenPrepared(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	mustDo(t, s, "UPSERT CONTACT 'a' SET age = 1, city = 'Oslo'")
 	five := map[string]schema.Value{"x": {Kind: schema.KindInt, I: 5}}
@@ -73,6 +75,7 @@ func TestSchemaWhenPrepared(t *testing.T) {
 
 // TestGroupsOfContactsAreOrderedByWideSums: only the rows of the answer must fit into 64 bits.
 func TestGroupsOfContactsAreOrderedByWideSums(t *testing.T) {
+	t.Parallel()
 	const huge = "TRACK hit FOR 'a' (points = 9223372036854775807)"
 	s := newRecordedShop(t, node.Config{}, "CREATE EVENT hit (points INT)", huge, huge, "TRACK hit FOR 'b' (points = 1)")
 	s.shows("SELECT contact FROM hit GROUP BY contact ORDER BY sum(points) DESC", "a\nb",

@@ -55,6 +55,7 @@ func paramsShop(t *testing.T) *Session {
 
 // A condition counts the same with parameters, with their values written out, and stored in a segment or a waterfall.
 func TestParametersInConditions(t *testing.T) {
+	t.Parallel()
 	s, params := paramsShop(t), sampleParams()
 	for cond, written := range map[string]string{
 		"DID buy WITHIN $week":                                     "DID buy WITHIN 7d",
@@ -84,6 +85,7 @@ func TestParametersInConditions(t *testing.T) {
 }
 
 func TestParametersInStatements(t *testing.T) {
+	t.Parallel()
 	s, params := paramsShop(t), sampleParams()
 	for _, c := range [][2]string{
 		{"SELECT sum(count(buy WITHIN $week)) * 111 FROM contacts LIMIT $one", "222"},
@@ -115,6 +117,7 @@ func TestParametersInStatements(t *testing.T) {
 
 // The tree of a text is kept between requests, and no value may stay in it.
 func TestParametersLeaveTheTreeAlone(t *testing.T) {
+	t.Parallel()
 	s := paramsShop(t)
 	for i, period := range []string{"1d", "7d", "30d"} {
 		params := map[string]schema.Value{"p": {Kind: schema.KindText, S: period}}
@@ -126,6 +129,7 @@ func TestParametersLeaveTheTreeAlone(t *testing.T) {
 }
 
 func TestIfNotExists(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	for _, form := range []string{
 		"BASE ? other", "ATTRIBUTE ? n INT", "EVENT ? buy", "OBJECT ? pet (name TEXT)", "LOOKUP ? store (city TEXT) KEY store_id", "LIST ? l ('a')",

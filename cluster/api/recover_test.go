@@ -96,6 +96,7 @@ func forget(t *testing.T, dir string) {
 
 // TestOlderCatalog: a base that the groups hold is not deleted because a catalog does not know it, and comes back.
 func TestOlderCatalog(t *testing.T) {
+	t.Parallel()
 	f := folder{t, t.TempDir()}
 	f.with(false, "", "CREATE BASE old")
 	backup := copied(t, f.dir)
@@ -129,6 +130,7 @@ func TestOlderCatalog(t *testing.T) {
 
 // TestOlderSchema: what is new never shows data of what an older catalog has forgotten.
 func TestOlderSchema(t *testing.T) {
+	t.Parallel()
 	f := folder{t, t.TempDir()}
 	f.with(false, "", "CREATE BASE b")
 	f.with(false, "b", "CREATE ATTRIBUTE country TEXT", "UPSERT CONTACT 'c1' SET country = 'PL'", "CREATE SEGMENT pl AS country = 'PL'", "CREATE LIST l ('x')")
@@ -147,6 +149,7 @@ func TestOlderSchema(t *testing.T) {
 
 // TestOlderDrop: what was dropped stays dropped under a catalog that still has it.
 func TestOlderDrop(t *testing.T) {
+	t.Parallel()
 	f := folder{t, t.TempDir()}
 	f.with(false, "", "CREATE BASE a", "CREATE BASE b")
 	f.with(false, "b", "CREATE ATTRIBUTE x INT", "CREATE ATTRIBUTE y INT", "UPSERT CONTACT 'c1' SET x = 1, y = 1")

@@ -12,6 +12,7 @@ import (
 // TestSegmentsSurviveRestart: segments and members are there after a restart, and what a stop left of one that
 // was being filled is not.
 func TestSegmentsSurviveRestart(t *testing.T) {
+	t.Parallel()
 	ctx := context.Background()
 	dir := t.TempDir()
 	open := func() (*node.Node, *Session) {
@@ -59,6 +60,7 @@ func TestSegmentsSurviveRestart(t *testing.T) {
 // TestLeftoverIsDropped: a segment whose filling was given up without being cleaned up does not stand in the
 // way of the next.
 func TestLeftoverIsDropped(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	mustDo(t, s, "UPSERT CONTACT 'c1' SET n = 1")
 	b, err := s.beginStatic(context.Background(), "shop", &ast.CreateSegment{Name: ast.Ident{Name: "list"}, Kind: ast.SegmentStatic, IDs: []ast.Expr{}}, nil)

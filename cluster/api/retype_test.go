@@ -36,6 +36,7 @@ func filledShop(t *testing.T, contacts int) *Session {
 // TestReadersDuringTypeChanges: who asks while an attribute and a property get other types, again and again, has the whole
 // answer under one type or another, and never hears of the change.
 func TestReadersDuringTypeChanges(t *testing.T) {
+	t.Parallel()
 	const contacts = 4000
 	s := filledShop(t, contacts)
 	stop := make(chan struct{})
@@ -91,6 +92,7 @@ func (s *slowSink) Record(r arrow.Record) error {
 // TestChangesUnderAnAnswer: an attribute gets another type, and then is dropped, while an answer that asks for it leaves.
 // What is to come of the answer is as it was.
 func TestChangesUnderAnAnswer(t *testing.T) {
+	t.Parallel()
 	const contacts = 4000
 	s := filledShop(t, contacts)
 	for _, change := range []string{"ALTER ATTRIBUTE n TYPE TEXT", "DROP ATTRIBUTE n"} {
@@ -103,6 +105,7 @@ func TestChangesUnderAnAnswer(t *testing.T) {
 
 // TestWritesUnderATypeChange: UPDATE and DELETE FROM change every row once, however the types change under them.
 func TestWritesUnderATypeChange(t *testing.T) {
+	t.Parallel()
 	const contacts = 4000
 	s := filledShop(t, contacts)
 	must(t, s, "shop", "CREATE ATTRIBUTE visits INT")
@@ -134,6 +137,7 @@ func TestWritesUnderATypeChange(t *testing.T) {
 
 // TestStatementsWiden: statements widen inferred types as rows that are loaded do, and declared ones stay.
 func TestStatementsWiden(t *testing.T) {
+	t.Parallel()
 	s := serve(t, node.Config{})
 	must(t, s, "", "CREATE BASE shop")
 	must(t, s, "shop", "CREATE ATTRIBUTE declared INT")

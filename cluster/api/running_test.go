@@ -172,6 +172,7 @@ func TestShowQueriesAndKill(t *testing.T) {
 }
 
 func TestShortened(t *testing.T) {
+	t.Parallel()
 	for in, want := range map[string]string{
 		"  COUNT\n\tx  =  1 ":               "COUNT x = 1",
 		strings.Repeat("ü", 300):            strings.Repeat("ü", 199) + "…",
@@ -185,6 +186,7 @@ func TestShortened(t *testing.T) {
 }
 
 func TestPreparedStatementsAreForgotten(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	var ids []string
 	for i := range maxPrepared + 1 {

@@ -25,6 +25,7 @@ func says(t *testing.T, s *Session, cases ...string) {
 }
 
 func TestSegments(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	manyContacts(t, s, 1000)
 	says(t, s,
@@ -76,6 +77,7 @@ func TestSegments(t *testing.T) {
 
 // TestStaticSegmentIsKilled: what was filled when the statement was killed is dropped.
 func TestStaticSegmentIsKilled(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	manyContacts(t, s, 200_000)
 	ended := make(chan error)
@@ -105,6 +107,7 @@ func TestStaticSegmentIsKilled(t *testing.T) {
 }
 
 func TestUpdate(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	manyContacts(t, s, 30_000)
 	mustDo(t, s, "CREATE ATTRIBUTE tags SET")
@@ -135,6 +138,7 @@ func TestUpdate(t *testing.T) {
 }
 
 func TestDeleteEvents(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	for i := range 50 {
 		mustDo(t, s, fmt.Sprintf("TRACK buy FOR 'c%d' AT '2026-01-%02d' (amount = %d)", i%5, i%28+1, i))

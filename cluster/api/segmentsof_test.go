@@ -31,6 +31,7 @@ func (s *recordedShop) opens(id string, refresh time.Duration, want int) {
 }
 
 func TestSegmentsOfContactFollowClockAndTables(t *testing.T) {
+	t.Parallel()
 	const ask, window, listed, looked = "SHOW SEGMENTS OF CONTACT 'a'", "window | condition | null", "listed | condition | null", "looked | condition | null"
 	s := newRecordedShop(t, node.Config{}, "UPSERT CONTACT 'a' SET n = 1", "TRACK buy FOR 'a' (amount = 7)", "CREATE LIST good ('2')",
 		"CREATE LOOKUP price (kind TEXT) KEY amount", "CREATE SEGMENT window AS recency(buy) * 2 < 10m",
@@ -46,6 +47,7 @@ func TestSegmentsOfContactFollowClockAndTables(t *testing.T) {
 }
 
 func TestSegmentsOfContactKeepBoundariesOnlyIfAsked(t *testing.T) {
+	t.Parallel()
 	const exact, kept, best = "SHOW SEGMENTS OF CONTACT 'a'", "SHOW SEGMENTS OF CONTACT 'a' REFRESH EVERY 1h", "best | condition | null"
 	s := newRecordedShop(t, node.Config{}, "UPSERT CONTACT 'a' SET n = 5", "UPSERT CONTACT 'b' SET n = 1", "CREATE SEGMENT best AS IN TOP 1 BY n")
 	s.shows(exact, best, kept, best)
@@ -61,6 +63,7 @@ func TestSegmentsOfContactKeepBoundariesOnlyIfAsked(t *testing.T) {
 }
 
 func TestSegmentsOfContacts(t *testing.T) {
+	t.Parallel()
 	s := newRecordedShop(t, node.Config{}, "CREATE LIVE SEGMENT high AS n > 1", "CREATE SEGMENT best AS IN TOP 1 BY n")
 	s.after(time.Minute, "UPSERT CONTACT 'a' SET n = 5", "UPSERT CONTACT 'b' SET n = 1", "UPSERT CONTACT 'c' SET n = 2")
 	s.shows("SHOW SEGMENTS OF CONTACTS 'c', 'nobody', 'b', 'a', 'c'",
@@ -70,6 +73,7 @@ func TestSegmentsOfContacts(t *testing.T) {
 
 // TestSegmentsOfContactBeyondTheCompiledConditions: what these cannot tell, a statement does.
 func TestSegmentsOfContactBeyondTheCompiledConditions(t *testing.T) {
+	t.Parallel()
 	s := newRecordedShop(t, node.Config{}, "CREATE SEGMENT buyers AS DID buy AT LEAST 600 TIMES",
 		"CREATE SEGMENT pairs AS DID buy WITHOUT buy[amount > buy.amount + 1000000]", "CREATE SEGMENT now AS created_at IN (now(), now() - 1d)")
 	for id, events := range map[string]int{"short": 10, "pairs": 1000} {

@@ -53,6 +53,7 @@ func keptSingle(t *testing.T, s *Session, text string) bool {
 
 // TestSingle asks for contacts by their ids with and without the plan that is kept, while schema and contacts change.
 func TestSingle(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	for _, text := range []string{
 		"CREATE ATTRIBUTE city TEXT", "CREATE ATTRIBUTE tags SET", "CREATE ATTRIBUTE paid DECIMAL(2)", "CREATE ATTRIBUTE born DATE",
@@ -117,6 +118,7 @@ func TestSingle(t *testing.T) {
 
 // TestSinglePrepared: the same of a prepared statement, whose parameter has the id.
 func TestSinglePrepared(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	mustDo(t, s, "CREATE ATTRIBUTE city TEXT")
 	mustDo(t, s, "UPSERT CONTACT '17' SET city = 'Oslo'")

@@ -238,6 +238,7 @@ func TestStopUnderStatements(t *testing.T) {
 // TestLoadOfADroppedBase sends a block to a base that was dropped and made anew under its name while the
 // load ran: the ids in the block mean other attributes there.
 func TestLoadOfADroppedBase(t *testing.T) {
+	t.Parallel()
 	s := serve(t, node.Config{})
 	ctx := context.Background()
 	must(t, s, "", "CREATE BASE shop")
@@ -288,6 +289,7 @@ func wantConflict(t *testing.T, when string, f func() error) {
 
 // TestWriteAfterDrop: a write that was bound before its base was dropped makes no shard behind it.
 func TestWriteAfterDrop(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	n, err := node.Open(node.Config{Dir: dir})
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -144,8 +145,8 @@ func (m *mirror) check() {
 
 // TestSubscriberResumesAnywhere writes between all reads, also while members are listed across groups and chunks.
 func TestSubscriberResumesAnywhere(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	t.Parallel()
+	seed := testseed.Draw(t)
 	rng := rand.New(rand.NewPCG(seed, 0))
 	for spread, contacts := range map[int]int{1: 66_000, 16: 150} {
 		s := liveShop(t, node.Config{}, spread, contacts)
@@ -172,6 +173,7 @@ func TestSubscriberResumesAnywhere(t *testing.T) {
 const swapLowAndHigh = "UPDATE contacts SET n = 100 - n WHERE n <= 100"
 
 func TestPositionsThatAreRefused(t *testing.T) {
+	t.Parallel()
 	s := liveShop(t, node.Config{FeedBytes: 4 << 10}, 1, 100)
 	m := newMirror(t, s, "low")
 	m.take(1, 1)
@@ -195,6 +197,7 @@ func TestPositionsThatAreRefused(t *testing.T) {
 }
 
 func TestSubscriptionEndsWithItsSegment(t *testing.T) {
+	t.Parallel()
 	var clock atomic.Int64
 	s := liveShop(t, node.Config{Clock: func() int64 { return 1_790_000_000_000 + clock.Add(1) }}, 4, 100)
 	for i, end := range []string{"DROP SEGMENT low", "CREATE OR REPLACE SEGMENT low AS n < 60"} {
@@ -214,6 +217,7 @@ func TestSubscriptionEndsWithItsSegment(t *testing.T) {
 }
 
 func TestPositionsAfterRestore(t *testing.T) {
+	t.Parallel()
 	cfg := node.Config{Dir: t.TempDir(), FeedBytes: 16 << 10}
 	s := liveShop(t, cfg, 1, 100)
 	before, after := newMirror(t, s, "low"), newMirror(t, s, "low")
@@ -238,6 +242,7 @@ func TestPositionsAfterRestore(t *testing.T) {
 }
 
 func TestSubscriberSeesErasedContactLeave(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := liveShop(t, node.Config{Dir: dir, FeedBytes: 16 << 10}, 1, 100)
 	m := newMirror(t, s, "low")
@@ -252,6 +257,7 @@ func TestSubscriberSeesErasedContactLeave(t *testing.T) {
 }
 
 func TestEraseAfterLastLiveSegment(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := liveShop(t, node.Config{Dir: dir, FeedBytes: 16 << 10}, 1, 100)
 	for _, text := range []string{

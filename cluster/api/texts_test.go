@@ -14,6 +14,7 @@ import (
 // TestSameTextAgain asks the same words while the clock moves and the schema and segments change: the text is parsed
 // once, and means each time what it means then.
 func TestSameTextAgain(t *testing.T) {
+	t.Parallel()
 	var clock atomic.Int64
 	clock.Store(time.Date(2026, 11, 22, 10, 0, 0, 0, time.UTC).UnixMilli())
 	n, err := node.Open(node.Config{Clock: clock.Load})

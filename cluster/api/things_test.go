@@ -6,6 +6,7 @@ import (
 )
 
 func TestObjects(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	says(t, s,
 		"CREATE OBJECT pet (species TEXT, born DATE)", "object pet created",
@@ -38,6 +39,7 @@ func TestObjects(t *testing.T) {
 }
 
 func TestObjectsOfContact(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	for _, text := range []string{
 		"CREATE OBJECT pet (species TEXT)", "CREATE EVENT buy (n INT)", "UPSERT CONTACT 'c' SET created_at = '2026-01-01'",
@@ -65,6 +67,7 @@ func TestObjectsOfContact(t *testing.T) {
 }
 
 func TestLookups(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	says(t, s,
 		"CREATE LOOKUP store (type TEXT, n INT) KEY store_id", "look-up store created",
@@ -99,6 +102,7 @@ func TestLookups(t *testing.T) {
 }
 
 func TestLists(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	for i, c := range []string{"AT", "PL", "PL", "US"} {
 		mustDo(t, s, "UPSERT CONTACT 'c"+string(rune('0'+i))+"' SET country = '"+c+"', n = "+string(rune('0'+i)))
@@ -122,6 +126,7 @@ func TestLists(t *testing.T) {
 }
 
 func TestWaterfalls(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	manyContacts(t, s, 100)
 	says(t, s,
@@ -139,6 +144,7 @@ func TestWaterfalls(t *testing.T) {
 
 // TestDescribeThings shows objects, look-ups, lists and waterfalls, and what uses them.
 func TestDescribeThings(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	for _, text := range []string{
 		"CREATE OBJECT pet (n INT)", "UPSERT OBJECT pet 'p' FOR 'c' (n = 1)", "CREATE LOOKUP store (city TEXT) KEY store_id",
@@ -171,6 +177,7 @@ func TestDescribeThings(t *testing.T) {
 
 // TestCheckThings looks at statements and does not carry them out.
 func TestCheckThings(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	mustDo(t, s, "CREATE LIST eu ('AT')")
 	mustDo(t, s, "CREATE LOOKUP store (type TEXT) KEY store_id")

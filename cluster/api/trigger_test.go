@@ -201,6 +201,7 @@ func TestTriggerRefusals(t *testing.T) {
 }
 
 func TestSecretsStayOutOfQueriesAndLogs(t *testing.T) {
+	t.Parallel()
 	const text = "CREATE TRIGGER t ON SEGMENT s POST 'hidden' WITH (secret = 'hidden')"
 	for _, shown := range []string{shortened(text), complete.WithoutValues(text), complete.WithoutValues(strings.Repeat(" ", 2002-len(text)) + text)} {
 		if strings.Contains(shown, "hid") {
@@ -223,6 +224,7 @@ func TestErasureSparesOtherDeletedContacts(t *testing.T) {
 }
 
 func TestRecoverDropsTriggersThatLackSomething(t *testing.T) {
+	t.Parallel()
 	for _, drop := range []string{"DROP ATTRIBUTE score", "DROP SEGMENT adult; DROP ATTRIBUTE age"} {
 		f := newTriggered(t)
 		f.do("CREATE TRIGGER t" + f.post + " WITH (fields = (score))")

@@ -11,6 +11,7 @@ import (
 // TestUnknownValues holds that a value which nobody has is told beside an answer of nothing, and texts that hold numbers
 // where they are put in order.
 func TestUnknownValues(t *testing.T) {
+	t.Parallel()
 	s := openService(t)
 	for _, text := range []string{
 		"CREATE ATTRIBUTE country TEXT", "CREATE ATTRIBUTE mail TEXT PERSONAL", "CREATE ATTRIBUTE tags SET", "CREATE ATTRIBUTE history TEXT", "CREATE ATTRIBUTE zip TEXT", "CREATE ATTRIBUTE n INT",

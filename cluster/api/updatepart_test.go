@@ -3,9 +3,7 @@ package api
 import (
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"reflect"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -14,17 +12,15 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/memory"
 
 	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
 
 // TestStoredColumn holds the columns of an UPDATE to those made value by value, for slices of arrays with nulls and misfits.
 func TestStoredColumn(t *testing.T) {
-	seed := rand.Uint64()
-	if given, err := strconv.ParseUint(os.Getenv("MUSTER_SEED"), 10, 64); err == nil {
-		seed = given
-	}
-	t.Logf("MUSTER_SEED=%d", seed)
+	t.Parallel()
+	seed := testseed.Draw(t)
 	rng := rand.New(rand.NewPCG(seed, 0))
 	for typ, choices := range map[schema.Type][]string{
 		{Kind: schema.KindInt}:               {"0", "-7", "123456789012"},

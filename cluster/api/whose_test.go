@@ -13,6 +13,7 @@ import (
 )
 
 func TestFindingContactsNeedsItsRoles(t *testing.T) {
+	t.Parallel()
 	root := openService(t)
 	converse(t, root, `CREATE ATTRIBUTE email TEXT PERSONAL
 		UPSERT CONTACT 'c1' SET email = 'a@x', code = 'a@x'`)
@@ -41,6 +42,7 @@ func TestFindingContactsNeedsItsRoles(t *testing.T) {
 // TestIndexOfALoad holds that the blocks of a load share one reading of the base, which brings no deleted contact back, and
 // that a caller without the memory for it finds its contacts all the same.
 func TestIndexOfALoad(t *testing.T) {
+	t.Parallel()
 	root := openService(t)
 	converse(t, root, `UPSERT CONTACT 'c1' SET email = 'one'
 		UPSERT CONTACT 'c2' SET email = 'two'

@@ -7,13 +7,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/schema"
 )
 
 // TestExtension edits a schema at random: where the edit is an extension, the catalog comes to the same schema by it as by the
 // whole one, and it names only what is new or differs.
 func TestExtension(t *testing.T) {
-	seed := rand.Uint64()
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	opt := &schema.BaseOptions{TimeZone: "UTC", Spread: 1}
 	whole, parts := New(), New()

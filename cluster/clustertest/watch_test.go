@@ -10,7 +10,6 @@ import (
 	"net/http/httptest"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -19,6 +18,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/webhook"
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -249,11 +249,7 @@ func nodeWithout(st node.Status, group node.GroupStatus) string {
 // and replicas move.
 func TestTransitionsSurviveFaults(t *testing.T) {
 	t.Parallel()
-	seed, err := strconv.ParseUint(os.Getenv("MUSTER_SEED"), 10, 64)
-	if err != nil {
-		seed = rand.Uint64()
-	}
-	t.Logf("MUSTER_SEED=%d", seed)
+	seed := testseed.Draw(t)
 	rng, rounds := rand.New(rand.NewPCG(seed, 0)), 1
 	if os.Getenv("MUSTER_CHAOS") != "" {
 		rounds = 10

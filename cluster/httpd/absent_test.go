@@ -7,8 +7,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 	"unicode/utf16"
+
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 // stored is what a model of a base holds: by id, then by name.
@@ -53,9 +54,9 @@ func (s stored) csv(names []string) string {
 // TestAbsentKeys sends changes of contacts, objects and rows of a look-up as platforms do, several of one thing in a
 // request, and compares with a map: a key that is absent leaves the value, null clears it.
 func TestAbsentKeys(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	names := []string{"x", "y", "z"}
 	for _, name := range names {
@@ -95,6 +96,7 @@ func TestAbsentKeys(t *testing.T) {
 // TestNullsMakeNothing holds that a null clears what there is, also below the object that it stands for, and makes no
 // attribute where there is none, not even an error in a strict base.
 func TestNullsMakeNothing(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	d.post(contactsPath, jsonType, []byte(`{"id":"a","address":{"city":"Oslo","zip":"0150"},"n":1}`)).result(t)
 	d.post(contactsPath, jsonType, []byte(`[{"id":"a","nick":null,"n":null},{"id":"b","nick":null}]`)).result(t)
@@ -118,6 +120,7 @@ func TestNullsMakeNothing(t *testing.T) {
 
 // TestJSONAsSaved sends one array as different programs save it.
 func TestJSONAsSaved(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	const text = "[\n  {\"id\": \"żółć\", \"n\": 1},\n  {\"id\": \"b\", \"n\": 2}\n]\n"
 	wide := []byte{0xff, 0xfe}

@@ -7,6 +7,7 @@ import (
 
 // TestArrays holds what arrays of JSON become: sets of the texts of what they hold, also where that is declared.
 func TestArrays(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	d.must("shop", "CREATE EVENT declared (product_ids SET, note TEXT)")
 	for _, event := range []string{"declared", "n3"} {
@@ -29,6 +30,7 @@ func TestArrays(t *testing.T) {
 
 // TestLineItems makes an event of each item of an order.
 func TestLineItems(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	const order = `[{"contact":"a","time":"2026-01-01T10:00:00Z","order_no":"O-1","items":[{"sku":"x","price":12},{"sku":"y","price":3.5}]},
 		{"contact":"b","time":"2026-01-01T11:00:00Z","order_no":"O-2","items":[{"sku":"x","price":12}]}]`

@@ -19,6 +19,7 @@ func (d *door) says(request, body string, status int, want string, headers ...st
 }
 
 func TestOneContact(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	d.must("shop", "CREATE ATTRIBUTE age INT")
 	for _, id := range []string{"c1", "007", "a/b?c#d%", `o'k "ü" \`, " x ", "2026-01-01", "null", "merge"} {
@@ -49,6 +50,7 @@ func TestOneContact(t *testing.T) {
 }
 
 func TestIdempotencyKeySurvivesRestart(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	d, stop := newDoor(t, dir)
 	d.must("", "CREATE BASE shop")

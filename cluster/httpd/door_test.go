@@ -168,3 +168,9 @@ func (r reply) wants(t *testing.T, status int, code string, words ...string) {
 		}
 	}
 }
+
+func TestMain(m *testing.M) {
+	// An httptest.Server that closes breaks connections of the default transport, also those of the tests beside it.
+	http.DefaultClient.Transport = &http.Transport{}
+	m.Run()
+}

@@ -43,6 +43,7 @@ func offered(t *testing.T, c *client.Client, base, text string) []string {
 }
 
 func TestComplete(t *testing.T) {
+	t.Parallel()
 	d, c := desk(t)
 	for text, want := range map[string]string{
 		"COUNT cou|":                         "country · count(",
@@ -74,6 +75,7 @@ func TestComplete(t *testing.T) {
 }
 
 func TestCheck(t *testing.T) {
+	t.Parallel()
 	d, c := desk(t)
 	d.must("shop", "CREATE SEGMENT vip AS age > 3")
 	check := func(base, text string) *client.Checked {
@@ -117,6 +119,7 @@ func TestCheck(t *testing.T) {
 }
 
 func TestWarnings(t *testing.T) {
+	t.Parallel()
 	d, _ := desk(t)
 	r := d.ask("shop", "COUNT country <> 'PL' AND DID NOT purchase WITHIN 3d", "json")
 	if w := r.head.Values("Muster-Warning"); r.status != 200 || len(w) != 2 || !strings.Contains(w[0], "IS DISTINCT FROM 'PL'") {

@@ -34,6 +34,7 @@ func field(name string, kind schema.Kind, scale uint8) write.Field {
 
 // TestFitMakesWhatIsMissing holds that the names of rows are made at once, as inferred ones, and that what was declared stays.
 func TestFitMakesWhatIsMissing(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	d.must("shop", "CREATE ATTRIBUTE age INT")
 	before := d.send("GET", "/v1/bases/shop/schema", nil).schema(t)
@@ -58,6 +59,7 @@ func TestFitMakesWhatIsMissing(t *testing.T) {
 
 // TestFitMakesAllOrNothing holds that rows with too many names leave no attribute behind.
 func TestFitMakesAllOrNothing(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	fields := make([]write.Field, schema.MaxAttributes+1)
 	for i := range fields {
@@ -78,6 +80,7 @@ func TestFitMakesAllOrNothing(t *testing.T) {
 // TestFitWidens holds that an inferred type becomes one that holds what came before and what is to come, and reads back
 // as it was.
 func TestFitWidens(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	d.post(contactsPath, ndjsonType, []byte("{\"id\":\"a\",\"n\":12,\"day\":\"2026-04-01\",\"big\":99999999999999999}\n{\"id\":\"b\",\"n\":-3,\"day\":null}\n")).result(t)
 	d.post(visitsPath, ndjsonType, []byte("{\"contact\":\"a\",\"time\":\"2026-04-01\",\"amount\":12}\n")).result(t)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/klauspost/compress/zstd"
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 // alive fails unless the server answers.
@@ -100,8 +101,7 @@ func TestHostileColumnar(t *testing.T) {
 	d := openDoor(t)
 	d.post(contactsPath, ndjsonType, []byte(`{"id":"a","n":1,"s":["x"],"t":"y"}`+"\n"+`{"id":"b","d":1.5}`)).result(t)
 	stream, file := d.columnar("SELECT id, n, s, t, d FROM contacts")
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	most := peak(func() {
 		for range 300 {
@@ -219,6 +219,7 @@ func TestHostileBodies(t *testing.T) {
 // TestBodyThatBreaks holds that a connection which ends in the middle of a body takes no rows of a
 // JSON array that is not whole in the same batch of the reader.
 func TestBodyThatBreaks(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	pr, pw := io.Pipe()
 	go func() {

@@ -61,6 +61,7 @@ func gzipped(body []byte) []byte {
 
 // TestBulk brings the same three contacts in by every format, plain and compressed.
 func TestBulk(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	d.must("shop", "CREATE ATTRIBUTE n INT")
 	d.must("shop", "CREATE ATTRIBUTE name TEXT")
@@ -110,6 +111,7 @@ func TestBulk(t *testing.T) {
 }
 
 func TestBulkEvents(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	d.must("shop", "CREATE EVENT visit (page TEXT, seconds INT)")
 	for i, b := range []struct{ contentType, body string }{
@@ -126,6 +128,7 @@ func TestBulkEvents(t *testing.T) {
 
 // TestInference holds what open schema makes of JSON and CSV, and that strict schema makes nothing.
 func TestInference(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	d.post(contactsPath, ndjsonType, []byte(`{"id":"a","b":true,"i":7,"d":1.25,"f":1.23456789,"day":"2026-01-02","at":"2026-01-02T03:04:05Z","s":["x","y"],"t":"text","deep":{"er":1}}`)).result(t)
 	d.post(contactsPath, csvType, []byte("id,points\nb,17\n")).result(t)
@@ -147,6 +150,7 @@ func TestInference(t *testing.T) {
 }
 
 func TestRejectedRows(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	d.must("shop", "CREATE ATTRIBUTE n INT")
 	res := d.post(contactsPath, csvType, []byte("id,n\na,1\nb,many\n,3\nd,4,5\ne,\n"+strings.Repeat("x", 2000)+",1\n")).result(t)
@@ -176,6 +180,7 @@ not json
 }
 
 func TestRefusedBatches(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	for _, c := range []struct {
 		name, path, contentType, body string
@@ -217,6 +222,7 @@ func TestRefusedBatches(t *testing.T) {
 
 // TestBatchKey holds that a batch with a key counts once: sent again, by many at once, after a restart.
 func TestBatchKey(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	d, stop := newDoor(t, dir)
 	d.must("", "CREATE BASE shop")

@@ -154,6 +154,7 @@ func tool(t *testing.T, name string) string {
 
 // TestReadBack has other programs read answers in every format, and compares what they see.
 func TestReadBack(t *testing.T) {
+	t.Parallel()
 	r := newReadback(t)
 	for program, module := range map[string]string{"stdlib": "csv", "pyarrow": "pyarrow.parquet", "duckdb": "duckdb"} {
 		t.Run(program, func(t *testing.T) {

@@ -32,6 +32,7 @@ func (l *logged) take() string {
 
 // TestDiary: the log says what was refused, rejected or slow, and who sent it; it holds nothing of the contacts.
 func TestDiary(t *testing.T) {
+	t.Parallel()
 	var log logged
 	d, _ := configured(t, "", Config{Logger: slog.New(slog.NewTextHandler(&log, nil)), Slow: time.Nanosecond})
 	d.must("", "CREATE BASE shop")
@@ -66,6 +67,7 @@ func TestDiary(t *testing.T) {
 
 // TestMetricsOfBases: what each base holds, how long statements took and which version runs.
 func TestMetricsOfBases(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	d.must("shop", "UPSERT CONTACT 'a' SET n = 1")
 	d.must("shop", "CREATE LIVE SEGMENT unknown AS n IS NULL")

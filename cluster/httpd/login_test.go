@@ -43,6 +43,7 @@ func lockedDoor(t *testing.T, cfg Config) (*door, string) {
 func basic(pair string) string { return "Basic " + base64.StdEncoding.EncodeToString([]byte(pair)) }
 
 func TestEveryRouteButHealthNeedsALogin(t *testing.T) {
+	t.Parallel()
 	d, _ := lockedDoor(t, Config{})
 	for _, r := range append([]route{{pattern: "GET /nowhere"}, {pattern: "PUT /v1/query"}}, routes...) {
 		method, path := r.split()
@@ -60,6 +61,7 @@ func TestEveryRouteButHealthNeedsALogin(t *testing.T) {
 }
 
 func TestTokenAndPassword(t *testing.T) {
+	t.Parallel()
 	d, admin := lockedDoor(t, Config{})
 	ask := func(as, statement string, want int) {
 		t.Helper()
@@ -87,6 +89,7 @@ func TestTokenAndPassword(t *testing.T) {
 }
 
 func TestClientBehindProxies(t *testing.T) {
+	t.Parallel()
 	proxies := []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}
 	for _, tc := range [][3]string{
 		{"192.0.2.1:5", "192.0.2.9", "192.0.2.1:5"},
@@ -102,6 +105,7 @@ func TestClientBehindProxies(t *testing.T) {
 }
 
 func TestHostsAndOrigins(t *testing.T) {
+	t.Parallel()
 	const app = "https://app.example"
 	d, _ := lockedDoor(t, Config{Hosts: []string{"db.example"}, Origins: []string{app + ":443"}})
 	for _, tc := range []struct {
@@ -122,6 +126,7 @@ func TestHostsAndOrigins(t *testing.T) {
 }
 
 func TestProblemDetails(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	for accept, want := range map[string]string{"*/*": jsonMedia, "text/csv": jsonMedia, jsonMedia: jsonMedia, jsonMedia + "," + problemMedia: problemMedia} {
 		r := d.send("GET", "/v1/bases/none/schema", nil, "Accept", accept)
@@ -144,6 +149,7 @@ func TestProblemDetails(t *testing.T) {
 }
 
 func TestDrainFailsOnlyReadiness(t *testing.T) {
+	t.Parallel()
 	gate := NewGate(Config{})
 	gate.Open(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	gate.Drain()

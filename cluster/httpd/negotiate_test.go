@@ -19,6 +19,7 @@ func packedAs(coding, text string) string {
 }
 
 func TestCompressionBothWays(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	for coding := range encoders {
 		d.says("PATCH "+contactsPath+"/c", packedAs(coding, `{"t":"`+strings.Repeat("ab", 100_000)+`"}`), 200, "", "Content-Encoding", coding)
@@ -44,6 +45,7 @@ func TestCompressionBothWays(t *testing.T) {
 
 // TestCutOffAnswerHasNoEnd holds that compression does not make half an answer look whole, and that its encoder is freed.
 func TestCutOffAnswerHasNoEnd(t *testing.T) {
+	t.Parallel()
 	handler := negotiated(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Write(make([]byte, 1<<17))
 		panic(http.ErrAbortHandler)

@@ -20,6 +20,7 @@ func visits(rows ...string) []byte {
 }
 
 func TestKeyWithOtherRows(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	d, stop := newDoor(t, dir)
 	d.must("", "CREATE BASE shop")

@@ -83,6 +83,7 @@ func conforms(req *http.Request, got reply) error {
 }
 
 func TestOpenAPIDescribesTheHandlers(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	for _, statement := range []string{"CREATE OBJECT pet (a INT)", "CREATE LOOKUP store (city TEXT) KEY k", "CREATE LIVE SEGMENT everyone AS TRUE"} {
 		d.must("shop", statement)
@@ -111,6 +112,7 @@ func TestOpenAPIDescribesTheHandlers(t *testing.T) {
 }
 
 func TestRoutesNameTheirParameters(t *testing.T) {
+	t.Parallel()
 	var names, declared []string
 	for _, r := range routes {
 		if r.name == "" || r.summary == "" || slices.Contains(names, r.name) {

@@ -27,6 +27,7 @@ func typed(t *testing.T) *door {
 }
 
 func TestParameters(t *testing.T) {
+	t.Parallel()
 	d := typed(t)
 	for _, c := range []struct{ condition, params string }{
 		{"i = $i", `{"i": 9007199254740993}`}, // a float64 cannot tell it from …992
@@ -57,6 +58,7 @@ func TestParameters(t *testing.T) {
 
 // TestListParameters holds that IN and HAS take the values of a list one by one.
 func TestListParameters(t *testing.T) {
+	t.Parallel()
 	d := typed(t)
 	d.must("shop", "UPSERT CONTACT 'c2' SET i = 7, t = 'z', day = '2026-02-01'")
 	d.must("shop", "UPSERT CONTACT 'c3'")
@@ -80,6 +82,7 @@ func TestListParameters(t *testing.T) {
 }
 
 func TestParametersInTheURL(t *testing.T) {
+	t.Parallel()
 	d := typed(t)
 	q := url.Values{"base": {"shop"}, "format": {"csv"}, "param.1": {"x'y"}, "param.day": {"2026-01-02"}}
 	r := d.send("POST", "/v1/query?"+q.Encode(), strings.NewReader("COUNT t = $1 AND day = $day"))
@@ -89,6 +92,7 @@ func TestParametersInTheURL(t *testing.T) {
 }
 
 func TestBadParameters(t *testing.T) {
+	t.Parallel()
 	d := typed(t)
 	for _, c := range []struct{ body, code, word string }{
 		{`COUNT`, "INVALID", "not a JSON document with a statement"},

@@ -11,6 +11,7 @@ import (
 
 // TestPieces: an answer says before it begins whether it can be made in pieces by many workers, as long exports are, and keeps to it.
 func TestPieces(t *testing.T) {
+	t.Parallel()
 	sch := arrow.NewSchema([]arrow.Field{{Name: "n", Type: arrow.PrimitiveTypes.Int64}}, nil)
 	for _, f := range formats {
 		w := httptest.NewRecorder()

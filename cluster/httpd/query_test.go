@@ -16,6 +16,7 @@ import (
 
 // TestStatements carries out every kind of statement in one session.
 func TestStatements(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	for _, c := range []struct{ statement, want string }{
 		{"CREATE ATTRIBUTE email TEXT PERSONAL", "attribute email created"},
@@ -66,6 +67,7 @@ func seven(t *testing.T) *door {
 }
 
 func TestFormats(t *testing.T) {
+	t.Parallel()
 	d := seven(t)
 	const q = "SELECT id, n, name FROM contacts WHERE n < 2 ORDER BY n"
 	query := func(more string, headers ...string) reply {
@@ -158,6 +160,7 @@ func checkLines(t *testing.T, body string) {
 }
 
 func TestErrors(t *testing.T) {
+	t.Parallel()
 	d := seven(t)
 	for _, c := range []struct {
 		base, statement string
@@ -194,6 +197,7 @@ func TestErrors(t *testing.T) {
 
 // TestErrorAfterRows holds that an answer that fails when rows are out already is not taken for whole.
 func TestErrorAfterRows(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	var rows strings.Builder
 	for i := range 20_000 {
@@ -227,6 +231,7 @@ func TestErrorAfterRows(t *testing.T) {
 }
 
 func TestGuard(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	ask := func(headers ...string) reply {
 		return d.send("POST", "/v1/query?base=shop", strings.NewReader("COUNT"), headers...)
@@ -248,6 +253,7 @@ func TestGuard(t *testing.T) {
 
 // TestNoWritesByGet holds that what a link or an image of a page can request changes nothing.
 func TestNoWritesByGet(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	for _, path := range []string{
 		"/v1/query?base=shop&q=DROP+BASE+shop", "/v1/bases/shop/contacts", "/v1/bases/shop/events/e", "/v1/bases/shop/loads",
@@ -268,6 +274,7 @@ func TestNoWritesByGet(t *testing.T) {
 }
 
 func TestHealth(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	for path, words := range map[string][]string{
 		"/healthz": {`"ok"`, `"test"`},

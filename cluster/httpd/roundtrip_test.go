@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 // randomText returns a text that formats find hard.
@@ -37,9 +39,9 @@ func randomContact(r *rand.Rand, id string) map[string]any {
 
 // TestFormatsComeBack sends the answers of all formats that hold rows back: every base is as the first.
 func TestFormatsComeBack(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	declare := func(base string) {
 		for _, a := range []string{"b BOOL", "i INT", "f FLOAT", "d DECIMAL(3)", "t TEXT", "day DATE", "at TIMESTAMP", "s SET"} {

@@ -9,6 +9,7 @@ import (
 )
 
 func TestSegmentOfRows(t *testing.T) {
+	t.Parallel()
 	d := seven(t)
 	const path = "/v1/bases/shop/segments/list"
 	for _, c := range []struct{ path, contentType, body, want string }{
@@ -38,6 +39,7 @@ func TestSegmentOfRows(t *testing.T) {
 
 // TestSegmentByAttribute finds contacts by what they are called elsewhere.
 func TestSegmentByAttribute(t *testing.T) {
+	t.Parallel()
 	d := seven(t)
 	for id, email := range map[string]string{"c1": "Anna@example.com", "c2": "ben@example.com ", "c3": "ben@example.com"} {
 		d.must("shop", fmt.Sprintf("UPSERT CONTACT '%s' SET email = '%s'", id, email))
@@ -60,6 +62,7 @@ func TestSegmentByAttribute(t *testing.T) {
 
 // TestListOfRows: values that cannot be read or kept leave the list as it was.
 func TestListOfRows(t *testing.T) {
+	t.Parallel()
 	d := seven(t)
 	const path = "/v1/bases/shop/lists/names"
 	for _, c := range []struct{ path, body, want string }{
@@ -80,6 +83,7 @@ func TestListOfRows(t *testing.T) {
 
 // TestSegmentOfRowsIsAllOrNothing: rows that break off in the middle leave the segment as it was.
 func TestSegmentOfRowsIsAllOrNothing(t *testing.T) {
+	t.Parallel()
 	d := seven(t)
 	d.must("shop", "CREATE STATIC SEGMENT list ('c6')")
 	var b bytes.Buffer
@@ -103,6 +107,7 @@ func TestSegmentOfRowsIsAllOrNothing(t *testing.T) {
 
 // TestSchemaIsLean: the schema does not carry the whole of long conditions, which clients do not need to load.
 func TestSchemaIsLean(t *testing.T) {
+	t.Parallel()
 	d := seven(t)
 	d.must("shop", "CREATE SEGMENT long AS name IN ('"+strings.Repeat("ü", 5000)+"')")
 	d.must("shop", "CREATE SEGMENT short AS n > 1")
@@ -114,6 +119,7 @@ func TestSchemaIsLean(t *testing.T) {
 }
 
 func TestNoRowsReplaceNothing(t *testing.T) {
+	t.Parallel()
 	d := seven(t)
 	d.must("shop", "CREATE STATIC SEGMENT s ('c1')")
 	d.must("shop", "CREATE LIST l ('c1')")
@@ -139,6 +145,7 @@ func TestNoRowsReplaceNothing(t *testing.T) {
 }
 
 func TestSegmentOfLooseIDs(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	for _, id := range []string{"17850", "2", "2.0", "ann@example.com", "Bob@Example.com", "eve@example.com", "Eve@example.com"} {
 		d.must("shop", fmt.Sprintf("UPSERT CONTACT '%s' SET n = 1", id))

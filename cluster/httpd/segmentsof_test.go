@@ -11,6 +11,7 @@ import (
 )
 
 func TestSegmentsOfContacts(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	const odd, batch = `a/b?'ü"`, "POST /v1/bases/shop/memberships"
 	for _, text := range []string{

@@ -109,6 +109,7 @@ func TestKillOfStalledSender(t *testing.T) {
 
 // TestConnectionAfterKill: a connection whose statement was killed while its client read serves the next one.
 func TestConnectionAfterKill(t *testing.T) {
+	t.Parallel()
 	p := patience{until: func(time.Time) error { return nil }}
 	p.lose()
 	var set []time.Time

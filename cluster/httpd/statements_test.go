@@ -21,6 +21,7 @@ func (d *door) prepare(statement string) string {
 }
 
 func TestPreparedStatements(t *testing.T) {
+	t.Parallel()
 	d := typed(t)
 	id := d.prepare("SELECT id, d FROM contacts WHERE id = $id AND i > $min AND id <> $min2")
 	if r := d.send("GET", "/v1/statements", nil); !strings.Contains(r.body, `"params":["id","min","min2"]`) || !strings.Contains(r.body, id) {
@@ -57,6 +58,7 @@ func TestPreparedStatements(t *testing.T) {
 }
 
 func TestPrepareFindsMistakes(t *testing.T) {
+	t.Parallel()
 	d := typed(t)
 	for _, c := range []struct{ statement, code string }{
 		{"COUNT nothing = $1", "UNKNOWN_NAME"},

@@ -10,11 +10,13 @@ import (
 
 	"github.com/musterdb/muster/engine/oracle"
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/storage/schema"
 )
 
 func TestRowsFindContactsByAnAttribute(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	for _, text := range []string{
 		"CREATE ATTRIBUTE phones SET", "CREATE OBJECT pet (name TEXT)", "CREATE LOOKUP store (city TEXT) KEY code",
@@ -58,6 +60,7 @@ func TestRowsFindContactsByAnAttribute(t *testing.T) {
 }
 
 func TestOnlyEmptyAndOnlyExisting(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	const header, first, second = "id,b,i,f,m,t,d,s,tags,k,created_at\n",
 		",false,0,0.5,1.25,x,2026-01-01,2026-01-01T10:00:00Z,x,k1,2020-01-01\n", ",true,2,2.5,3.75,y,2026-02-02,2026-02-02T10:00:00Z,y,k2,2021-01-01\n"
@@ -92,8 +95,8 @@ func TestOnlyEmptyAndOnlyExisting(t *testing.T) {
 // TestOnlyEmptyAgainstTheOracle sends random rows with and without only_empty. The oracle gets each cell as an UPDATE, and has
 // the members of a live segment for each value.
 func TestOnlyEmptyAgainstTheOracle(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	t.Parallel()
+	seed := testseed.Draw(t)
 	r, d := rand.New(rand.NewPCG(seed, 0)), openDoor(t)
 	attrs := []struct {
 		typ            schema.Type

@@ -14,6 +14,7 @@ import (
 
 // TestMethods: each path says which methods it takes.
 func TestMethods(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	for _, c := range []struct{ method, path, allow string }{
 		{"GET", "/v1/statements/7", "DELETE, POST"}, {"DELETE", "/v1/statements", "GET, HEAD, POST"}, {"POST", "/healthz", "GET, HEAD"},
@@ -29,6 +30,7 @@ func TestMethods(t *testing.T) {
 
 // TestOldClients: HTTP/1.0 needs no Host, and health checks send none.
 func TestOldClients(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	for _, path := range []string{"/healthz", "/readyz"} {
 		if got := d.raw("GET " + path + " HTTP/1.0\r\n\r\n"); !strings.HasPrefix(got, "HTTP/1.0 200 ") {
@@ -83,6 +85,7 @@ func TestStatementBodies(t *testing.T) {
 
 // TestSchemaInWords: the schema names types as statements do, and programs that read the other form still can.
 func TestSchemaInWords(t *testing.T) {
+	t.Parallel()
 	d := openDoor(t)
 	for _, text := range []string{
 		"CREATE ATTRIBUTE email TEXT PERSONAL", "CREATE EVENT sale (amount DECIMAL(2), order_no TEXT) ID order_no KEEP 400d",

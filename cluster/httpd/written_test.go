@@ -9,15 +9,16 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 // TestErrorsTellWhatIsIn holds that an error never calls a row written that is not.
 func TestErrorsTellWhatIsIn(t *testing.T) {
+	t.Parallel()
 	var free atomic.Uint64
 	free.Store(1 << 40)
 	n, err := node.Open(node.Config{Dir: t.TempDir(), Disk: replica.DiskConfig{
@@ -55,12 +56,12 @@ func TestErrorsTellWhatIsIn(t *testing.T) {
 // TestMendedRows sends batches with a key again and again, each time with some of their rejected rows mended: each row
 // counts once, as soon as it fits.
 func TestMendedRows(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	d, stop := newDoor(t, dir)
 	d.must("", "CREATE BASE shop")
 	d.must("shop", "CREATE EVENT visit (n INT)")
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	const rows = 9000 // two batches of the reader
 	good, in := make([]bool, rows), make([]bool, rows)

@@ -19,6 +19,7 @@ import (
 	"github.com/musterdb/muster/engine/oracle/random"
 	"github.com/musterdb/muster/engine/oracle/script"
 	"github.com/musterdb/muster/engine/scalar/exact"
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -82,7 +83,7 @@ func (b *base) report() {
 			lines = append(lines, fmt.Sprintf("%s KEEP %dms", et.Name, et.Keep.Milliseconds()))
 		}
 	}
-	if _, alone := setting(b.t, "MUSTER_SEED"); !alone {
+	if _, alone := testseed.Given(b.t); !alone {
 		b.history = b.history[max(0, len(b.history)-6):]
 	}
 	for _, line := range b.history {

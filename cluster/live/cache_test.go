@@ -6,13 +6,14 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
 )
 
 // crowdWithEvents has contacts with so many events of each type on average, in the last 20 days.
 func crowdWithEvents(t *testing.T, contacts, eventTypes, each int) crowd {
-	seed, _ := setting(t, "MUSTER_SEED")
+	seed := testseed.Or(t, 0)
 	c := crowd{newBase(t, 20_000*day, 1, 32<<20), rand.New(rand.NewPCG(seed, 0))}
 	c.publish(numberedSchema(eventTypes))
 	for eventType := range eventTypes {

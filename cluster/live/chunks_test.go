@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/engine/oracle/random"
 	"github.com/musterdb/muster/engine/oracle/script"
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -87,9 +88,11 @@ func (c crowd) restAfter(ms int64) {
 }
 
 func TestSeveralChunks(t *testing.T) {
+	if testing.Short() {
+		t.Skip("SKIPPED: -short: writes 140,000 contacts")
+	}
 	const contacts, chunk, eventTypes = 140_000, 1 << 16, 70
-	seed, _ := setting(t, "MUSTER_SEED")
-	t.Logf("MUSTER_SEED=%d", seed)
+	seed := testseed.Or(t, 0)
 	c := crowd{newBase(t, time.Date(2026, 3, 28, 21, 0, 0, 0, time.UTC).UnixMilli(), 1, 32<<20), rand.New(rand.NewPCG(seed, 0))}
 	sch := numberedSchema(eventTypes)
 	sch.Events[1].Keep = 5 * time.Hour

@@ -5,10 +5,10 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/musterdb/muster/engine/oracle"
 	"github.com/musterdb/muster/engine/oracle/random"
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -17,11 +17,7 @@ import (
 func TestManySegmentsOverFewAttributes(t *testing.T) {
 	for name, c := range map[string]struct{ contacts, rows, writes int }{"single rows": {4, 1, 300}, "batches": {90, 130, 24}} {
 		t.Run(name, func(t *testing.T) {
-			seed, given := setting(t, "MUSTER_SEED")
-			if !given {
-				seed = uint64(time.Now().UnixMicro())
-			}
-			t.Logf("MUSTER_SEED=%d", seed)
+			seed := testseed.Draw(t)
 			rng := rand.New(rand.NewPCG(seed, 0))
 			b := baseWithManySegments(t, rng)
 			for range c.writes {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/engine/oracle/random"
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/storage/change"
@@ -35,15 +36,18 @@ func setting(t *testing.T, name string) (n uint64, given bool) {
 func pick[T any](rng *rand.Rand, from ...T) T { return from[rng.IntN(len(from))] }
 
 // TestWalk holds live segments to the oracle on random walks. A step is one write, a move of the clock, or a change of the
-// schema. The short form takes the same seeds each time. MUSTER_STEPS takes so many steps with seeds from the clock on, and
+// schema. It takes the same seeds each time. MUSTER_STEPS takes so many steps with new seeds, and
 // MUSTER_SEED repeats one walk.
 func TestWalk(t *testing.T) {
-	first, alone := setting(t, "MUSTER_SEED")
+	first, alone := testseed.Given(t)
 	steps, long := setting(t, "MUSTER_STEPS")
 	if !long {
 		steps = 16_000
+		if testing.Short() {
+			steps = 2_000
+		}
 	} else if !alone {
-		first = uint64(time.Now().UnixMicro())
+		first = testseed.Draw(t)
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(800)) // the heap is tiny
 	var sum struct{ steps, compared, transitions, byTime, files, failures int }

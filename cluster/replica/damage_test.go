@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 
 	"github.com/musterdb/muster/cluster/replica/command"
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 // recoverDir recovers a directory without starting raft: what a restart would
@@ -79,13 +80,7 @@ func patch(t testing.TB, path string, at int64, b ...byte) {
 
 // seeded returns a random source whose seed the test prints when it fails.
 func seeded(t testing.TB) *rand.Rand {
-	seed := uint64(time.Now().UnixNano())
-	t.Cleanup(func() {
-		if t.Failed() {
-			t.Logf("seed %d", seed)
-		}
-	})
-	return rand.New(rand.NewPCG(seed, 0))
+	return rand.New(rand.NewPCG(testseed.Draw(t), 0))
 }
 
 // filled makes a directory with n entries, one log batch each, and closes it.

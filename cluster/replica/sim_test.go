@@ -8,7 +8,6 @@ import (
 	"net"
 	"os"
 	"slices"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/cluster/transport/peer"
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 // sized returns the size of a test: short, or long with MUSTER_CHAOS=1.
@@ -72,11 +72,7 @@ var (
 
 // simulate runs a test, which also fails if it leaves a goroutine behind. The seed repeats its faults, not the order of goroutines.
 func simulate(t *testing.T, options simOptions, test func(*sim)) {
-	seed, err := strconv.ParseUint(os.Getenv("MUSTER_SEED"), 10, 64)
-	if err != nil {
-		seed = rand.Uint64()
-	}
-	t.Logf("MUSTER_SEED=%d", seed)
+	seed := testseed.Draw(t)
 	synctest.Test(t, func(t *testing.T) {
 		s := &sim{T: t, simOptions: options, network: newSimNetwork(), random: rand.New(rand.NewPCG(seed, 0))}
 		defer s.close()

@@ -8,6 +8,7 @@ import (
 )
 
 func TestSkipEntryNeedsItsPanic(t *testing.T) {
+	t.Parallel()
 	data := t.TempDir()
 	if err := os.MkdirAll(filepath.Join(data, "d03", "log"), 0o700); err != nil {
 		t.Fatal(err)

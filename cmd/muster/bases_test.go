@@ -20,6 +20,9 @@ import (
 // TestThousandBases makes 1,000 bases of 100 contacts with their events and holds the process to 1 GB,
 // before and after a restart. It runs with MUSTER_SOAK=1; otherwise 50 bases are held to their share.
 func TestThousandBases(t *testing.T) {
+	if testing.Short() {
+		t.Skip("SKIPPED: -short: measures memory")
+	}
 	if os.Getenv("MUSTER_OWN_PROCESS") == "" { // what earlier tests left resident must not count
 		own := exec.Command(os.Args[0], "-test.v", "-test.run=^TestThousandBases$")
 		own.Env = append(os.Environ(), "MUSTER_OWN_PROCESS=1")

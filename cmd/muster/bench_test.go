@@ -11,6 +11,9 @@ import (
 
 // TestBench holds that the benchmark runs to its end over a small base, and that every question has an answer.
 func TestBench(t *testing.T) {
+	if testing.Short() {
+		t.Skip("SKIPPED: -short: runs a benchmark")
+	}
 	var out, failed bytes.Buffer
 	measure := func(flags ...string) {
 		if code := run(context.Background(), append([]string{"bench", "--contacts", "3000"}, flags...), streams{out: &out, err: &failed}); code != exitOK {
@@ -40,6 +43,9 @@ func TestBench(t *testing.T) {
 
 // TestBenchLiving runs the benchmark of live segments over a small base. It fails by itself unless the transitions add up.
 func TestBenchLiving(t *testing.T) {
+	if testing.Short() {
+		t.Skip("SKIPPED: -short: runs a benchmark")
+	}
 	var out, failed bytes.Buffer
 	args := []string{"bench", "--contacts", "3000", "--dir", t.TempDir(), "--living", "100", "--clients", "300ms"}
 	if code := run(context.Background(), args, streams{out: &out, err: &failed}); code != exitOK {
@@ -54,6 +60,9 @@ func TestBenchLiving(t *testing.T) {
 }
 
 func TestBenchSegmentsOf(t *testing.T) {
+	if testing.Short() {
+		t.Skip("SKIPPED: -short: runs a benchmark")
+	}
 	var out, failed bytes.Buffer
 	args := []string{"bench", "--contacts", "3000", "--dir", t.TempDir(), "--segments-of", "40", "--clients", "100ms"}
 	if code := run(context.Background(), args, streams{out: &out, err: &failed}); code != exitOK {

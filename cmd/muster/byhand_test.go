@@ -10,6 +10,9 @@ import (
 
 // TestByHand holds that programs written by hand count what Muster does, over whole chunks and a part of one.
 func TestByHand(t *testing.T) {
+	if testing.Short() {
+		t.Skip("SKIPPED: -short: runs a benchmark")
+	}
 	ctx := t.Context()
 	base := gen.Config{Seed: 1, Contacts: 150_000, Clock: bench.Clock, Plain: true}
 	svc, process := benchService(t, base)

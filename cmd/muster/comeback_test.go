@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 // everyType are the attributes of a contact and the properties of an event in TestWhatIsWrittenComesBack.
@@ -90,8 +92,8 @@ func (b *backBase) post(route, contentType string, body []byte) {
 // TestWhatIsWrittenComesBack writes random contacts and events of every type in every format and loads the files into
 // bases of their own, by COPY and over HTTP: each is as the first.
 func TestWhatIsWrittenComesBack(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	t.Parallel()
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	s := newShop(t)
 	first := s.back("first", true)
@@ -163,6 +165,7 @@ func TestWhatIsWrittenComesBack(t *testing.T) {
 
 // TestWhatTheReaderIsTold goes the way of its options and notes, and of a list's values, which are read twice.
 func TestWhatTheReaderIsTold(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	file := func(name, text string) string {
 		path := filepath.Join(s.dir, name)
@@ -191,6 +194,7 @@ func firstDifference(got, want string) string {
 
 // TestDurationsAreTold holds that a column which no attribute holds is not passed over without a word.
 func TestDurationsAreTold(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	s.run(exitOK, "CREATE ATTRIBUTE came TIMESTAMP; CREATE ATTRIBUTE went TIMESTAMP; UPSERT CONTACT 'a' SET came = '2026-01-01 10:00', went = '2026-01-01 10:01:30'")
 	path := filepath.Join(s.dir, "stays.arrow")

@@ -90,6 +90,7 @@ var everyFile = []string{
 // TestCopyEveryFormat writes contacts of every type to every format, reads each back into a base of its
 // own and compares.
 func TestCopyEveryFormat(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	s.run(exitOK, `CREATE ATTRIBUTE b BOOL; CREATE ATTRIBUTE i INT; CREATE ATTRIBUTE f FLOAT; CREATE ATTRIBUTE d DECIMAL(3);
 		CREATE ATTRIBUTE t TEXT; CREATE ATTRIBUTE day DATE; CREATE ATTRIBUTE at TIMESTAMP; CREATE ATTRIBUTE tags SET;
@@ -137,6 +138,7 @@ func contactsCSV(n int, bad ...int) string {
 
 // TestCopySkips holds what ON ERROR SKIP says and lists.
 func TestCopySkips(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	s.run(exitOK, "CREATE ATTRIBUTE n INT")
 	path := s.file("in.csv", "id,n\na,1\nb,x\nc\nd,4,5\n,6\n\"e\ne\",7\nf,y\ng,8\n")
@@ -171,6 +173,7 @@ func TestCopySkips(t *testing.T) {
 
 // TestCopyStopsAndGoesOn loads a file with a bad row in its third block, mends it and goes on.
 func TestCopyStopsAndGoesOn(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	s.run(exitOK, "CREATE ATTRIBUTE n INT; CREATE EVENT seen (n INT)")
 	path := s.file("in.csv", contactsCSV(30_000, 20_000))
@@ -257,6 +260,7 @@ func (s *shopBase) cutOff(load string, blocks int64) string {
 // TestCopyCutOff holds that a load whose connection breaks goes on, counts every row once and lists every
 // rejected row once.
 func TestCopyCutOff(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	s.run(exitOK, "CREATE EVENT seen (n INT)")
 	bad := []int{1, 9_000, 17_000, 25_000, 33_000, 41_000}
@@ -283,6 +287,7 @@ func TestCopyCutOff(t *testing.T) {
 // TestCopyCutOffTogether loses the answer to a request that holds several blocks, as far as they are ready: every row
 // counts once all the same.
 func TestCopyCutOffTogether(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	s.run(exitOK, "CREATE EVENT seen (n INT)")
 	load := fmt.Sprintf("COPY seen FROM '%s' (contact = id, time = '2026-01-01', n = n)", s.file("in.csv", contactsCSV(200_000)))
@@ -300,6 +305,7 @@ func TestCopyCutOffTogether(t *testing.T) {
 // TestCopyChangedFile holds that a file which changed after a load was cut off is told at the row, also
 // in a block whose answer was lost.
 func TestCopyChangedFile(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	s.run(exitOK, "CREATE ATTRIBUTE n INT")
 	whole := contactsCSV(50_000)
@@ -384,6 +390,7 @@ func TestCopyTwiceAtOnce(t *testing.T) {
 // TestCopyNames holds that columns may be called what they like, and that open schema makes attributes of
 // them.
 func TestCopyNames(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	path := s.file("in.csv", "id,order,group,first,Order Completed,count,select,time\na,1,2,3,4,5,6,7\n")
 	s.run(exitOK, fmt.Sprintf(`COPY contacts FROM '%s' (id = id, "order" = "order", n = "Order Completed", first = first, c = count, s = "select", t = time)`, path))
@@ -417,6 +424,7 @@ func TestCopyWide(t *testing.T) {
 }
 
 func TestOutputFile(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	s.run(exitOK, "UPSERT CONTACT 'a' SET n = 1")
 	out := s.file("out.csv", "as it was")
@@ -444,6 +452,7 @@ func TestOutputFile(t *testing.T) {
 }
 
 func TestExitCodes(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	for _, c := range []struct {
 		code int
@@ -469,6 +478,7 @@ func TestExitCodes(t *testing.T) {
 }
 
 func TestHelpShowsExamples(t *testing.T) {
+	t.Parallel()
 	for _, command := range []string{"serve", "query", "gen", "demo", "bench", "version"} {
 		if out := muster(t, exitOK, command, "--help"); !strings.Contains(out, "Example") || !strings.Contains(out, "muster "+command+" ") {
 			t.Errorf("muster %s --help has no example:\n%s", command, out)
@@ -478,6 +488,7 @@ func TestHelpShowsExamples(t *testing.T) {
 
 // TestScriptFile runs statements of a file and of standard input's kind: comments, USE, several lines.
 func TestScriptFile(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	path := s.file("all.sql", "-- a script\nCREATE BASE two;\nUSE two;\nUPSERT CONTACT 'a;b'\n  SET n = 1; /* the end */\nSELECT id FROM contacts;\n")
 	out := muster(t, exitOK, "query", "--url", s.url, "--format", "csv", "-f", path)

@@ -8,6 +8,7 @@ import (
 // TestCopyByCutOff cuts loads off whose rows find their contacts by an attribute. Before they go on the values name
 // other contacts, in the second load by its own doing.
 func TestCopyByCutOff(t *testing.T) {
+	t.Parallel()
 	const rows = 9_000
 	s := newShop(t)
 	path := s.file("in.csv", contactsCSV(rows))
@@ -30,6 +31,7 @@ func TestCopyByCutOff(t *testing.T) {
 }
 
 func TestCopyByStopsAtAStranger(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	s.run(exitOK, "UPSERT CONTACT 'a' SET email = 'a@x', phone = 'b@x'")
 	path := s.file("in.csv", "mail,at\nA@x,1767225600\nb@x,1767225601.5\n")

@@ -15,6 +15,9 @@ import (
 // TestFullDisk runs a server over a small volume and fills it: writes are refused with the reason, reads
 // and deletes go on, and writing resumes when there is room.
 func TestFullDisk(t *testing.T) {
+	if testing.Short() {
+		t.Skip("SKIPPED: -short: fills a volume")
+	}
 	dir := t.TempDir()
 	mounted := filepath.Join(dir, "small")
 	if err := os.Mkdir(mounted, 0o700); err != nil {

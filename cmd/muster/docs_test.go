@@ -222,6 +222,7 @@ func (p *page) masked(text string) string {
 
 // TestDocsShowTheirBlocks holds that no block of a page stands in an HTML comment, which its readers do not see.
 func TestDocsShowTheirBlocks(t *testing.T) {
+	t.Parallel()
 	for _, name := range docsThatRun {
 		text, err := os.ReadFile(filepath.Join("..", "..", name))
 		if err != nil {
@@ -240,6 +241,7 @@ func TestDocsShowTheirBlocks(t *testing.T) {
 
 // TestDocsLinks holds that the links of the pages lead to files and headings that exist, and that a link leads to each page.
 func TestDocsLinks(t *testing.T) {
+	t.Parallel()
 	root := filepath.Join("..", "..")
 	var pages []string
 	for _, pattern := range []string{"*.md", "docs/*/*.md"} {

@@ -17,6 +17,9 @@ import (
 
 // TestDocsRunACluster runs the page's commands in one shell, on free ports, and compares the answers that it shows.
 func TestDocsRunACluster(t *testing.T) {
+	if testing.Short() {
+		t.Skip("SKIPPED: -short: starts a cluster of processes")
+	}
 	path, err := binary()
 	if err != nil {
 		t.Fatal(err)

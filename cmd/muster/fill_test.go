@@ -15,6 +15,7 @@ import (
 // TestFillRefusesUnreadRows: a segment or list is not made, nor a good one replaced, by a file of which a row cannot be
 // read: whoever stands in it would be missing and nobody told.
 func TestFillRefusesUnreadRows(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	s.run(exitOK, "UPSERT CONTACT 'c1' SET a = 1; UPSERT CONTACT 'c2' SET a = 1; UPSERT CONTACT 'c3' SET a = 1")
 	s.run(exitOK, fmt.Sprintf("CREATE STATIC SEGMENT optout FROM '%s'; CREATE LIST optout FROM '%[1]s'", s.file("ok.csv", "id\nc1\nc2\n")))
@@ -40,6 +41,7 @@ func TestFillRefusesUnreadRows(t *testing.T) {
 
 // TestFillSegmentByAttribute: lists of people are lists of addresses, and of ids in columns of any name or none.
 func TestFillSegmentByAttribute(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	s.run(exitOK, "UPSERT CONTACT 'a' SET email = 'Ann@example.com'; UPSERT CONTACT 'b' SET email = 'ben@example.com'; UPSERT CONTACT 'c' SET email = 'ben@example.com'")
 	mails := s.file("mails.csv", "E-Mail;Name\nann@example.com;Ann\nBEN@example.com ;Ben\nnobody@example.com;?\n")
@@ -73,6 +75,7 @@ func TestCopyRowTooLarge(t *testing.T) {
 
 // TestCopyBlockRefused: what the server refuses is told with the rows that it is about, also where some lanes have no row.
 func TestCopyBlockRefused(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	s.run(exitOK, "CREATE ATTRIBUTE a INT")
 	target, err := url.Parse(s.url)

@@ -36,6 +36,9 @@ type floodedServer struct {
 // TestFloods holds that a client is served while others misbehave from another address of loopback, and that each port says what it
 // speaks. With MUSTER_FLOOD=5s it runs each flood at its full size for that long, and also holds the latency.
 func TestFloods(t *testing.T) {
+	if testing.Short() {
+		t.Skip("SKIPPED: -short: floods servers")
+	}
 	if order := os.Getenv("MUSTER_FLOOD_CLIENTS"); order != "" {
 		runFlood(t, order)
 		return

@@ -12,6 +12,7 @@ import (
 
 // TestFormOfFile has the name of the -o file choose the form and the compression.
 func TestFormOfFile(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	s.run(exitOK, "UPSERT CONTACT 'c1' SET n = 7; UPSERT CONTACT 'c2' SET n = 8")
 	for _, name := range []string{"x.csv", "x.csv.gz", "x.ndjson", "x.parquet", "x.arrow", "x.arrows", "x.md", "x.txt"} {
@@ -58,6 +59,7 @@ func firstColumn(t *testing.T, path string) string {
 
 // TestBinaryForms: what is no text fills no terminal, and a file holds one answer.
 func TestBinaryForms(t *testing.T) {
+	t.Parallel()
 	terminal, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
 	if err != nil {
 		t.Skipf("no terminal to write to: %v", err)
@@ -80,6 +82,7 @@ func TestBinaryForms(t *testing.T) {
 
 // TestExcel writes CSV for spreadsheets, and the plain one beside it, which stays exact.
 func TestExcel(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	s.run(exitOK, "CREATE ATTRIBUTE spend DECIMAL(2); CREATE ATTRIBUTE code TEXT; UPSERT CONTACT 'Jürgen' SET spend = 95.30, code = '=1+2'")
 	query := "COPY (SELECT id, spend, code FROM contacts) TO '" + s.dir + "/"
@@ -104,6 +107,7 @@ func TestExcel(t *testing.T) {
 // TestMessagesSteerNothing holds that a message shows a statement's control characters and does not pass them on: this one
 // would set the terminal's title.
 func TestMessagesSteerNothing(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	out := s.run(exitFailed, "COUNT age = '\x1b]0;own\x07'")
 	mustSay(t, out, "age")

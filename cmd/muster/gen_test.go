@@ -16,6 +16,7 @@ import (
 // TestGenWritesTheSameBytes: the files of a base are a function of seed, size and clock, in every format; of Parquet
 // its rows are, for how well it is compressed depends on what else is.
 func TestGenWritesTheSameBytes(t *testing.T) {
+	t.Parallel()
 	for _, format := range []string{"parquet", "csv", "ndjson", "arrow"} {
 		t.Run(format, func(t *testing.T) {
 			write := func(seed string) map[string][]byte {
@@ -41,6 +42,7 @@ func TestGenWritesTheSameBytes(t *testing.T) {
 
 // TestGenLoads: the script beside the files declares and loads them.
 func TestGenLoads(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	url := testServer(t)
 	muster(t, exitOK, "gen", "--contacts", "300", "--compress", "zst", "--format", "ndjson", "--out", dir)

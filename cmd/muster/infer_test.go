@@ -8,6 +8,7 @@ import (
 
 // TestCopyInfersTypes: names that nobody declared get the type that their values show, and the answer says which.
 func TestCopyInfersTypes(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	path := s.file("c.csv", "customer_id,age,newsletter,signup,zip,price,qty,nothing\nc1,31,true,2026-01-02,01234,12,2,\nc2,44,false,2026-02-01,09999,12.50,1,\nc3,9,true,,10115,3,1,\n")
 	mustSay(t, s.run(exitOK, fmt.Sprintf("COPY contacts FROM '%s' (*, id = customer_id, total = price * qty)", path)),
@@ -38,6 +39,7 @@ func TestCopyInfersTypes(t *testing.T) {
 // TestCopyOtherLetters: a column goes to the declared name that differs in capitals or in what stands between its words
 // alone, unless two could be meant.
 func TestCopyOtherLetters(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	s.run(exitOK, "CREATE ATTRIBUTE country TEXT; CREATE ATTRIBUTE opted_in BOOL; CREATE ATTRIBUTE age INT; CREATE EVENT sale (Sum DECIMAL(2)); CREATE LOOKUP store (city TEXT) KEY store_id")
 	mustSay(t, s.run(exitOK, fmt.Sprintf("COPY contacts FROM '%s'", s.file("up.csv", "ID,COUNTRY,Opted In,Age,AGE\n1,PL,yes,3,4\n"))),
@@ -61,6 +63,7 @@ func TestCopyOtherLetters(t *testing.T) {
 
 // TestCopyWithoutHeader: a file whose first line is a row says what to write, so that no row is taken for names unseen.
 func TestCopyWithoutHeader(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	path := s.file("top.csv", "17|Ann\n18|Bea\n")
 	const says = "if it is a row write WITH (header = false)"
@@ -82,6 +85,7 @@ func TestCopyWithoutHeader(t *testing.T) {
 
 // TestCopyKeyTwice: a row that is rejected for its id does not widen the attribute that the same column goes to.
 func TestCopyKeyTwice(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	path := s.file("twice.csv", "n,x\n1,a\n,b\n3,c\n")
 	mustSay(t, s.run(exitFailed, fmt.Sprintf("COPY contacts FROM '%s' (*, id = n, number = n)", path)), "line 3", "the id is empty")
@@ -92,6 +96,7 @@ func TestCopyKeyTwice(t *testing.T) {
 
 // TestCopyAsks: what can be read in two ways is asked, and nothing is made until it is answered.
 func TestCopyAsks(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	path := s.file("days.csv", "id,day\n1,01/02/2026\n2,03/04/2026\n")
 	mustSay(t, s.run(exitFailed, fmt.Sprintf("COPY contacts FROM '%s'", path)), `"01/02/2026" may have its day or its month first`, "WITH (dates = 'DD/MM/YYYY') or WITH (dates = 'MM/DD/YYYY')")
@@ -107,6 +112,7 @@ func TestCopyAsks(t *testing.T) {
 
 // TestCopyRefusedLeavesNothing: a load of which no row goes in leaves no attribute, nor a file of too many columns.
 func TestCopyRefusedLeavesNothing(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	s.run(exitFailed, fmt.Sprintf("COPY contacts FROM '%s'", s.file("bad.csv", "id,age\n1,x\n2,3,4\n")))
 	var wide strings.Builder
@@ -122,6 +128,7 @@ func TestCopyRefusedLeavesNothing(t *testing.T) {
 
 // TestCopyDryRun shows what a file would become, and leaves neither rows nor names nor a trace of a load.
 func TestCopyDryRun(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	path := s.file("c.csv", "ID,zip,price,qty\nc1,01234,2.50,2\nc2,09999,1,1,1\n")
 	mustSay(t, s.run(exitOK, fmt.Sprintf("COPY contacts FROM '%s' (*, total = price * qty) WITH (dry_run)", path)),
@@ -133,6 +140,7 @@ func TestCopyDryRun(t *testing.T) {
 
 // TestCopyTomorrow: a file of the same name with other rows is another file; the same rows are loaded once.
 func TestCopyTomorrow(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	load := fmt.Sprintf("COPY seen FROM '%s'", s.file("daily.csv", "contact,time,n\na,2026-01-01,1\n"))
 	s.run(exitOK, load)

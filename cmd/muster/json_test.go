@@ -8,6 +8,7 @@ import (
 
 // TestCopyLeavesAbsentKeys holds that COPY of JSON changes what a row names, whoever else is in the file.
 func TestCopyLeavesAbsentKeys(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	s.run(exitOK, "CREATE ATTRIBUTE x INT; CREATE ATTRIBUTE y TEXT; UPSERT CONTACT 'a' SET x = 1, y = 'old'; UPSERT CONTACT 'b' SET x = 1, y = 'old'")
 	path := s.file("changes.ndjson", `{"id":"a","x":2}
@@ -25,6 +26,7 @@ func TestCopyLeavesAbsentKeys(t *testing.T) {
 
 // TestJSONFiles holds that a .json file is read however it is laid out, by all that reads files.
 func TestJSONFiles(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	array := s.file("people.json", "\xef\xbb\xbf[\n  {\"id\": \"c1\", \"n\": 1},\n  {\"id\": \"c3\", \"n\": 3},\n  {\n    \"id\": \"c5\",\n    \"n\": 5\n  }\n]\n")
 	s.run(exitOK, "CREATE ATTRIBUTE n INT; COPY contacts FROM '"+array+"'")
@@ -42,6 +44,7 @@ func TestJSONFiles(t *testing.T) {
 
 // TestCopyEach makes an event of each item of a file's orders.
 func TestCopyEach(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	orders := s.file("orders.json", `[
   {"contact": "a", "time": "2026-01-01", "no": "O-1", "items": [{"sku": "x", "n": 2}, {"sku": "y", "n": 1}]},
@@ -53,6 +56,7 @@ func TestCopyEach(t *testing.T) {
 
 // TestCopyLateKeys names a key that first occurs behind the first block: JSON has no header that would lack it.
 func TestCopyLateKeys(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	var rows strings.Builder
 	for i := range 9000 {
@@ -67,6 +71,7 @@ func TestCopyLateKeys(t *testing.T) {
 
 // TestJSONThatIsNone names what is wrong with a file and what leads on, also where no row of it can be read.
 func TestJSONThatIsNone(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	s.run(exitOK, "CREATE ATTRIBUTE ltv DECIMAL(2); CREATE ATTRIBUTE day DATE")
 	for i, c := range []struct{ text, says, options string }{

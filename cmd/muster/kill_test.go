@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 // TestKillDuringLoad kills the server at random moments of a load, starts it and runs the load again,
@@ -22,8 +24,7 @@ func TestKillDuringLoad(t *testing.T) {
 	if os.Getenv("MUSTER_SOAK") != "" {
 		rounds = 50
 	}
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	const lines, contacts = 300_000, 5_000
 	dir := t.TempDir()

@@ -19,6 +19,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 // killedSegments are the live segments of TestKillLiving. Each has a trigger of its name.
@@ -61,8 +63,7 @@ func TestKillLiving(t *testing.T) {
 	if err != nil {
 		rounds = 3
 	}
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	k := startKillRun(t, rand.New(rand.NewPCG(seed, 0)))
 	for round := range rounds {
 		if round%3 == 0 {

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 // TestKillDuringTypeChange kills the server at random moments of a change of type. After each start the base answers as
@@ -22,8 +24,7 @@ func TestKillDuringTypeChange(t *testing.T) {
 	if os.Getenv("MUSTER_SOAK") != "" {
 		rounds = 60
 	}
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	const contacts = 200_000
 	dir := t.TempDir()

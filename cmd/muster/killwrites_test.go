@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 // TestKillDuringWrites kills the server at random moments of statements that change many rows. After each start
@@ -24,8 +26,7 @@ func TestKillDuringWrites(t *testing.T) {
 	if os.Getenv("MUSTER_SOAK") != "" {
 		rounds = 60
 	}
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	const contacts = 50_000
 	dir := t.TempDir()

@@ -9,6 +9,7 @@ import (
 
 // TestCopyMends holds that COPY mends the values of a file by functions, and rejects the rows that they cannot read.
 func TestCopyMends(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	file := filepath.Join(s.dir, "people.csv")
 	const rows = "id;first;last;born;spent;tags;phone\n1; Anna ;Nowak;05.04.1991;1.234,50 €;red, blue;+48 22 123\n2;Jan;;31.12.1980;7,5;;\n3;Eva;B;31.02.1990;1;a;1\n4;Ida;C;;many;a;1\n"

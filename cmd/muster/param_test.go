@@ -10,6 +10,7 @@ import (
 )
 
 func TestParamValues(t *testing.T) {
+	t.Parallel()
 	for text, want := range map[string]any{
 		"30": json.Number("30"), "-3": json.Number("-3"), "12.50": json.Number("12.50"), "1e3": json.Number("1e3"),
 		"'30'": "30", "'it''s'": "it's", "PL": "PL", "007": "007", "": "", "true": true, "FALSE": false, "null": nil,
@@ -23,6 +24,7 @@ func TestParamValues(t *testing.T) {
 
 // TestParamsOfQuery gives parameters to statements, to those over files too.
 func TestParamsOfQuery(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	s.run(exitOK, "UPSERT CONTACT 'c1' SET country = 'PL', age = 31; UPSERT CONTACT 'c2' SET country = 'DE', age = 30")
 	out := muster(t, exitOK, "query", "--url", s.url, "--base", "shop", "--format", "csv", "--param", "country=PL", "--param", "$age=30", "--param", "1=c2",
@@ -34,6 +36,7 @@ func TestParamsOfQuery(t *testing.T) {
 
 // TestSegmentsOfFiles makes static segments of files of ids.
 func TestSegmentsOfFiles(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	s.run(exitOK, "UPSERT CONTACT 'c1'; UPSERT CONTACT 'c2'; UPSERT CONTACT 'c 3'; UPSERT CONTACT '\"4'; UPSERT CONTACT '7'")
 	from := func(name, text, want string) {
@@ -59,6 +62,7 @@ func TestSegmentsOfFiles(t *testing.T) {
 }
 
 func TestIfNotExistsFromFile(t *testing.T) {
+	t.Parallel()
 	address, file := testServer(t), filepath.Join(t.TempDir(), "ids.csv")
 	if err := os.WriteFile(file, []byte("id\na\n"), 0o600); err != nil {
 		t.Fatal(err)

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	_ "modernc.org/sqlite"
+	"github.com/musterdb/muster/engine/oracle/twin"
 )
 
 // retailFile is the UCI Online Retail file beside the repository: 541,909 real order lines.
@@ -239,6 +239,7 @@ COPY purchase FROM '%[1]s' (contact = CustomerID, time = InvoiceDate, amount = Q
 
 // TestRetailAgainstSQLite loads the file as a user would and compares every answer with SQLite's.
 func TestRetailAgainstSQLite(t *testing.T) {
+	twin.NeedSQLite(t)
 	path := retailFile(t)
 	url := testServer(t)
 	report := muster(t, exitOK, "query", "--url", url, "-c", fmt.Sprintf(retailLoad, path))

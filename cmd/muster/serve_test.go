@@ -17,6 +17,7 @@ func (p *process) shop(t *testing.T, dir string) *shopBase { return &shopBase{t,
 
 // TestDataFolderInUse holds that two servers never share a folder.
 func TestDataFolderInUse(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "data")
 	p := startProcess(t, dir)
 	out := muster(t, exitFailed, "serve", "--data", dir, "--http", "127.0.0.1:0")

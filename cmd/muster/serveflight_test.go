@@ -89,6 +89,9 @@ func TestLongMessagesOverHTTP2(t *testing.T) {
 }
 
 func TestFlightIngestSurvivesKill(t *testing.T) {
+	if testing.Short() {
+		t.Skip("SKIPPED: -short: kills processes")
+	}
 	dir := t.TempDir()
 	p := startProcess(t, dir)
 	muster(t, exitOK, "query", "--url", p.url, "-c", "CREATE BASE shop")

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net/http"
 	"net/http/httptest"
 	"os"
 	"os/exec"
@@ -57,14 +58,25 @@ func filledServer(t *testing.T, fill func(*api.Service) error) string {
 	return srv.URL
 }
 
+// binaryDir is the folder that binary has made, if it was called.
+var binaryDir string
+
+func TestMain(m *testing.M) {
+	// An httptest.Server that closes breaks connections of the default transport, also those of the tests beside it.
+	http.DefaultClient.Transport = &http.Transport{}
+	m.Run()
+	os.RemoveAll(binaryDir)
+}
+
 // binary builds the command once for all tests that need a process of its own.
 var binary = sync.OnceValues(func() (string, error) {
 	dir, err := os.MkdirTemp("", "muster-test-*")
 	if err != nil {
 		return "", err
 	}
+	binaryDir = dir
 	path := filepath.Join(dir, "muster")
-	out, err := exec.Command("go", "build", "-o", path, ".").CombinedOutput()
+	out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", path, ".").CombinedOutput()
 	if err != nil {
 		return "", fmt.Errorf("%w: %s", err, out)
 	}

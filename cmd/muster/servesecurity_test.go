@@ -16,6 +16,7 @@ import (
 
 // TestExposure holds the decision alone: it opens no socket.
 func TestExposure(t *testing.T) {
+	t.Parallel()
 	const local, remote = "127.0.0.1:1", "192.0.2.1:1"
 	all := exposure{remote: true, tls: true, login: true}
 	for _, tc := range []struct {
@@ -47,6 +48,7 @@ func TestExposure(t *testing.T) {
 }
 
 func TestUnusedAdminTokenWarns(t *testing.T) {
+	t.Parallel()
 	for _, login := range []bool{false, true} {
 		var log strings.Builder
 		flags := securityFlags{AdminTokenFile: "token", Login: login}

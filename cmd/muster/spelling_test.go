@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/url"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 // spelling is how the people of some region write a table.
@@ -99,11 +99,7 @@ func (s *spelling) load(b *backBase, text, list string, post bool, options ...st
 // declared or inferred types, through bare columns or expressions. Each part goes in as it was meant, or its refusal names
 // an option, with which it does.
 func TestAnySpellingGivesOneBase(t *testing.T) {
-	seed, err := strconv.ParseUint(os.Getenv("MUSTER_SEED"), 10, 64)
-	if err != nil {
-		seed = uint64(time.Now().UnixNano())
-	}
-	t.Logf("MUSTER_SEED=%d", seed)
+	seed := testseed.Draw(t)
 	server := testServer(t)
 	for round := range 48 {
 		t.Run(fmt.Sprint(round), func(t *testing.T) {

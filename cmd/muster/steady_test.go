@@ -17,6 +17,9 @@ import (
 // TestSteadyMemory writes the same contacts again and again, each time with values that were never there, 300 times or
 // with MUSTER_SOAK=1 3,000 times: neither memory nor disk may grow after the first third.
 func TestSteadyMemory(t *testing.T) {
+	if testing.Short() {
+		t.Skip("SKIPPED: -short: measures memory")
+	}
 	contacts, rounds := 5_000, 300
 	if os.Getenv("MUSTER_SOAK") != "" {
 		contacts, rounds = 100_000, 3000

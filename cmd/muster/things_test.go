@@ -12,10 +12,13 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 // TestCopyThings loads objects, look-ups and lists of files, and sends them as rows.
 func TestCopyThings(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	s.run(exitOK, "CREATE OBJECT pet (species TEXT); CREATE LOOKUP store (type TEXT, n INT) KEY store_id")
 	pets := s.file("pets.csv", "contact,id,species,born\nc1,p1,cat,2020-01-02\nc1,p2,dog,\nc2,p1,,\n,p9,cat,\nc3,,cat,\n")
@@ -90,8 +93,7 @@ func TestKillDuringThings(t *testing.T) {
 	if os.Getenv("MUSTER_SOAK") != "" {
 		rounds = 60
 	}
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	const rows = 40_000
 	dir := t.TempDir()

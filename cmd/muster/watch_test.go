@@ -16,6 +16,9 @@ import (
 
 // TestQueryWatchesAcrossRestarts: muster query goes on by itself after the server was stopped and after it was killed.
 func TestQueryWatchesAcrossRestarts(t *testing.T) {
+	if testing.Short() {
+		t.Skip("SKIPPED: -short: kills processes")
+	}
 	dir := t.TempDir()
 	var server atomic.Pointer[process]
 	server.Store(startProcess(t, dir))

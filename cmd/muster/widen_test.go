@@ -9,6 +9,7 @@ import (
 // TestLateZeros: a column of whole numbers becomes a TEXT where a later value would lose its zeros as a number, however far
 // behind the rows that its type was told from, and nothing that is in changes by it.
 func TestLateZeros(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	var b strings.Builder
 	b.WriteString("id,zip\n")
@@ -26,6 +27,7 @@ func TestLateZeros(t *testing.T) {
 
 // TestUnnamedColumn: a column without a name is passed over, and COPY says so if it had values.
 func TestUnnamedColumn(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	said := s.run(exitOK, "COPY contacts FROM '"+s.file("unnamed.csv", "id,,age,\nc1,x,31,\nc2,,44,\n")+"'")
 	mustSay(t, said, "column 2 has values and no name")

@@ -4,6 +4,7 @@ import "testing"
 
 // TestTablesShowTheZone asks the same of bases of one name in two zones, and for a format of files.
 func TestTablesShowTheZone(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	const ask = "CREATE EVENT buy (x INT); TRACK buy FOR 'a' AT '2026-10-31 23:00Z' (x = 1); TRACK buy FOR 'a' AT '2026-11-01 09:00Z' (x = 2); " +
 		"SELECT date_trunc('month', time) AS month, count(*) FROM buy GROUP BY 1 ORDER BY 1; SELECT time FROM buy ORDER BY time; "

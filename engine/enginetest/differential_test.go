@@ -9,20 +9,17 @@ import (
 	"github.com/musterdb/muster/engine/enginetest"
 	"github.com/musterdb/muster/engine/oracle/random"
 	"github.com/musterdb/muster/engine/oracle/script"
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 // firstSeed is MUSTER_SEED; without it a short run takes the same seeds each time, so that it never fails by
-// chance, and a long one those from the clock on.
+// chance, and a long one new ones.
 func firstSeed(t testing.TB) (seed uint64, given bool) {
-	if s := os.Getenv("MUSTER_SEED"); s != "" {
-		n, err := strconv.ParseUint(s, 10, 64)
-		if err != nil {
-			t.Fatalf("MUSTER_SEED: %v", err)
-		}
-		return n, true
+	if seed, given = testseed.Given(t); given {
+		return seed, true
 	}
 	if os.Getenv("MUSTER_SOAK") == "1" || os.Getenv("MUSTER_SELECTS") != "" {
-		return uint64(time.Now().UnixNano()), false
+		return testseed.Draw(t), false
 	}
 	return 1, false
 }

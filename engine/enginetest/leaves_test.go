@@ -262,6 +262,9 @@ eval COUNT DID e AND hour(at) = 3 -> ids a`
 
 // TestLeavesOfTwoChunks has contacts in both chunks of a shard enter and leave windows.
 func TestLeavesOfTwoChunks(t *testing.T) {
+	if testing.Short() {
+		t.Skip("SKIPPED: -short: asks bases of several chunks")
+	}
 	var text strings.Builder
 	text.WriteString("base UTC\nattribute at TIMESTAMP\nevent e\nas of 2026-03-01\n")
 	for i := range schema.ChunkRows + 500 {

@@ -62,6 +62,7 @@ func (w *twins) answer(t *testing.T, text string) [][]string {
 
 // TestAgainstSQLite asks engine, oracle and SQLite the same.
 func TestAgainstSQLite(t *testing.T) {
+	twin.NeedSQLite(t)
 	seed, given := firstSeed(t)
 	enough, asked, several := newQuota(time.Second), 0, 0
 	for s := seed; ; s++ {

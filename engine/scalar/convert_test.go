@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -33,7 +34,7 @@ func anyOf(r *rand.Rand, t schema.Type) schema.Value {
 // TestWideningLosesNothing takes values along the lattice. What a value becomes reads back as the value, and its text is
 // the same but for zeros behind a number and the midnight of a day; else it does not fit.
 func TestWideningLosesNothing(t *testing.T) {
-	seed := rand.Uint64()
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	warsaw, err := calendar.Load("Europe/Warsaw")
 	if err != nil {

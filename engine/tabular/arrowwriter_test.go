@@ -8,12 +8,12 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/ipc"
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 // TestArrowFrames: a stream is byte for byte the library's, whether records are written or made in pieces side by side.
 func TestArrowFrames(t *testing.T) {
-	seed := rand.Int63()
-	t.Logf("seed %d", seed)
+	seed := int64(testseed.Draw(t))
 	r := rand.New(rand.NewSource(seed))
 	var recs []arrow.Record
 	for _, rows := range []int64{0, 1, 63, 64, 65, 1000} {

@@ -16,14 +16,14 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/musterdb/muster/engine/tabular/rowtext"
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/schema"
 )
 
 // TestWrittenTextsComeBack writes random texts in every format and with every option, and reads them again: what is understood of
 // other programs' files must not change a file of our own.
 func TestWrittenTextsComeBack(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	titled := 0
 	for round := range 3000 {

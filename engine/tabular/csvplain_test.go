@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 // batchesOf returns all that a reader gives of a CSV. careful turns the reading of plain rows off.
@@ -27,8 +29,7 @@ func batchesOf(file []byte, opt Options, careful bool) (out []string) {
 
 // TestPlainRowsAreAsCarefulOnes compares the two ways to read a row. The hash has all cells.
 func TestPlainRowsAreAsCarefulOnes(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	plain := []string{"", "7", "Oslo", "Łódź", "¬\u008a¢", "n/a", "sixteen bytes ..", "seventeen bytes ..", strings.Repeat("long ", 30), `"a,b;c"`}
 	odd := []string{

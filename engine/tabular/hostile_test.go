@@ -16,6 +16,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/ipc"
 	"github.com/apache/arrow/go/v17/arrow/memory"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -151,8 +152,7 @@ func TestNestedArrow(t *testing.T) {
 
 // TestBitFlips reads damaged files: any answer is right but a panic or a big allocation.
 func TestBitFlips(t *testing.T) {
-	seed := rand.Int63()
-	t.Logf("seed %d", seed)
+	seed := int64(testseed.Draw(t))
 	r := rand.New(rand.NewSource(seed))
 	rec := randomRecord(r, 20)
 	rounds := 300

@@ -11,8 +11,9 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
-	"time"
 	"unicode/utf16"
+
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 // TestJSONValues reads JSON that is not one object a line.
@@ -129,8 +130,7 @@ func randomRow(r *rand.Rand, depth int) map[string]any {
 
 // TestJSONForms writes random rows in every form that JSON comes in: each is read as the lines are.
 func TestJSONForms(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	numbers := regexp.MustCompile(`(?m)^(\d+)/\d+`)
 	for range 10 {

@@ -13,13 +13,13 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
 	"github.com/apache/arrow/go/v17/arrow/memory"
 	"github.com/apache/arrow/go/v17/parquet"
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 // TestParquetEncodings reads the same rows from files that differ in how their pages are laid out: cells and hashes are
 // those of the first file, whose texts the library reads, and what a column says of equal texts is true.
 func TestParquetEncodings(t *testing.T) {
-	seed := rand.Int63()
-	t.Logf("seed %d", seed)
+	seed := int64(testseed.Draw(t))
 	r := rand.New(rand.NewSource(seed))
 	rec := randomRecord(r, 9_000)
 	want, dir, coded := cellsOf(rec), t.TempDir(), 0

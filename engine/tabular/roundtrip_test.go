@@ -17,6 +17,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
 	"github.com/apache/arrow/go/v17/arrow/memory"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -193,8 +194,7 @@ func batchCells(t *testing.T, b *Batch, i int, typ schema.Type) []string {
 
 // TestRoundTrip writes every type in every format and compression, and reads it back through Convert.
 func TestRoundTrip(t *testing.T) {
-	seed := rand.Int63()
-	t.Logf("seed %d", seed)
+	seed := int64(testseed.Draw(t))
 	dir := t.TempDir()
 	for _, rows := range []int{0, 1, 8191, 8193} {
 		rec := randomRecord(rand.New(rand.NewSource(seed)), rows)

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 	"unsafe"
+
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 func at(t *testing.T, s string) int64 {
@@ -41,7 +43,7 @@ func TestDaysAgainstTime(t *testing.T) {
 }
 
 func TestOffsetsAgainstTime(t *testing.T) {
-	seed := time.Now().UnixNano()
+	seed := int64(testseed.Draw(t))
 	rng := rand.New(rand.NewSource(seed))
 	t.Logf("seed %d", seed)
 	for _, name := range []string{"Europe/Warsaw", "America/New_York", "Asia/Kolkata", "Pacific/Apia", "Australia/Lord_Howe", "Africa/Casablanca", "UTC", "-05:00"} {

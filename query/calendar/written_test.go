@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 func TestDatesAsWritten(t *testing.T) {
@@ -108,8 +110,7 @@ func TestPatterns(t *testing.T) {
 
 // TestOrdersAgainstTime compares what is read with what package time wrote, for random days in many layouts.
 func TestOrdersAgainstTime(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	layouts := []struct {
 		layout, pattern string

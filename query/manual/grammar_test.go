@@ -5,11 +5,11 @@ import (
 	"flag"
 	"math/rand/v2"
 	"os"
-	"strconv"
 	"strings"
 	"testing"
 	"unicode"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/parse"
 )
@@ -173,10 +173,7 @@ func (d *deriver) item(toks, out []string) []string {
 // syntax error. What means nothing (two columns of a group, a step of no use) is the binder's business. MUSTER_SEED
 // asks others.
 func TestGrammarIsTheParsers(t *testing.T) {
-	seed := uint64(1)
-	if n, err := strconv.ParseUint(os.Getenv("MUSTER_SEED"), 10, 64); err == nil {
-		seed = n
-	}
+	seed := testseed.Or(t, 1)
 	d := &deriver{rules: rules(t, Grammar()), rng: rand.New(rand.NewPCG(seed, 1)), used: map[string]bool{}}
 	failed := 0
 	for range 30_000 {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/RoaringBitmap/roaring/v2"
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 // densities are numbers of rows of a chunk around which forms change.
@@ -16,8 +17,7 @@ var densities = []int{0, 1, 2, 63, 64, 65, 655, 4095, 4096, 4097, 6554, 65_535, 
 // TestModel packs sets of awkward densities, scattered and in runs, and compares what they answer with the words they came
 // from.
 func TestModel(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	forms := map[Form]int{}
 	for _, chunk := range []int{65_536, 4_100, 64, 1} {

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -197,7 +198,7 @@ func randomSchema(r *rand.Rand) *schema.Schema {
 }
 
 func TestRoundTrip(t *testing.T) {
-	seed := rand.Uint64()
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	for i := range 2000 {
 		ch := random(r)
@@ -251,7 +252,7 @@ func TestParts(t *testing.T) {
 // TestDamage cuts every change short at every byte and flips bits: an error or another valid change, never
 // a panic.
 func TestDamage(t *testing.T) {
-	seed := rand.Uint64()
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	for range 40 {
 		b := Encode(nil, random(r))

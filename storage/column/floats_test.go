@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -43,7 +44,7 @@ func TestEncodingsOfFloats(t *testing.T) {
 // TestScaledRange holds that exactly the raw values between the two that are returned lie within the bounds. Values rise
 // with raw values, so the neighbours of both tell.
 func TestScaledRange(t *testing.T) {
-	seed := testSeed()
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	for _, power := range powersOfTen {
 		c := floatFixture(0, 1/power).c

@@ -6,11 +6,10 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
-	"os"
 	"slices"
-	"strconv"
 	"testing"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/section"
 	"github.com/musterdb/muster/storage/slab"
@@ -252,18 +251,10 @@ func genSet(r *rand.Rand, d *Dict) []uint32 {
 var kinds = []schema.Type{{Kind: schema.KindBool}, {Kind: schema.KindInt}, {Kind: schema.KindFloat}, {Kind: schema.KindDecimal, Scale: 2},
 	{Kind: schema.KindText}, {Kind: schema.KindDate}, {Kind: schema.KindTimestamp}, {Kind: schema.KindSet}, {Kind: schema.KindKey}}
 
-// testSeed returns MUSTER_SEED, or a random seed.
-func testSeed() uint64 {
-	if seed, err := strconv.ParseUint(os.Getenv("MUSTER_SEED"), 10, 64); err == nil {
-		return seed
-	}
-	return rand.Uint64()
-}
-
 // TestModel writes random values in random places and compares the chunk, its clones, images and what
 // pins see with a plain slice.
 func TestModel(t *testing.T) {
-	seed := testSeed()
+	seed := testseed.Draw(t)
 	for _, typ := range kinds {
 		for _, n := range []int{1, 63, 64, 65, 1025, 17_000} {
 			t.Run(fmt.Sprint(typ, n), func(t *testing.T) {
@@ -406,7 +397,7 @@ func TestEncodingsOfInstants(t *testing.T) {
 
 // TestRestoringLeavesNoTrace writes the same values to two chunks, of which one is read from its image now and then.
 func TestRestoringLeavesNoTrace(t *testing.T) {
-	seed := testSeed()
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	for round := range 400 {
 		typ := schema.Type{Kind: []schema.Kind{schema.KindTimestamp, schema.KindFloat}[round%2]}

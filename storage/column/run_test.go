@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/section"
 	"github.com/musterdb/muster/storage/slab"
@@ -14,8 +15,7 @@ import (
 
 // TestAppendRun holds that values that are added at once make the chunk that they make one by one: its bytes are equal.
 func TestAppendRun(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	kinds := []schema.Kind{schema.KindInt, schema.KindBool, schema.KindTimestamp, schema.KindDate, schema.KindText, schema.KindFloat, schema.KindSet}
 	for round := range 60 {

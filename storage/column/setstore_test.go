@@ -4,12 +4,13 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/schema"
 )
 
 // TestSetsOfAnySize writes sets round the limits of a row's length and of a code's width, in runs and one by one.
 func TestSetsOfAnySize(t *testing.T) {
-	seed := testSeed()
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	f := newFixture(schema.Type{Kind: schema.KindSet})
 	for code := range 1<<16 + 1000 {

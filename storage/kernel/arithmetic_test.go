@@ -3,18 +3,14 @@ package kernel
 import (
 	"math"
 	"math/rand/v2"
-	"os"
 	"slices"
-	"strconv"
 	"testing"
+
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 func TestArithmetic(t *testing.T) {
-	seed, err := strconv.ParseUint(os.Getenv("MUSTER_SEED"), 10, 64)
-	if err != nil {
-		seed = rand.Uint64()
-	}
-	t.Logf("MUSTER_SEED=%d", seed)
+	seed := testseed.Draw(t)
 	eachVersion(t, func(t *testing.T) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		edges := []int64{math.MinInt64, math.MinInt32, -1, 0, 1, math.MaxInt32, math.MaxInt64}

@@ -3,19 +3,15 @@ package kernel
 import (
 	"bytes"
 	"math/rand/v2"
-	"os"
 	"slices"
-	"strconv"
 	"testing"
+
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 // TestFind holds that each version finds what the portable one does, which is at least every place of the text.
 func TestFind(t *testing.T) {
-	seed, err := strconv.ParseUint(os.Getenv("MUSTER_SEED"), 10, 64)
-	if err != nil {
-		seed = rand.Uint64()
-	}
-	t.Logf("MUSTER_SEED=%d", seed)
+	seed := testseed.Draw(t)
 	eachVersion(t, func(t *testing.T) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		draw := func(n int, letters string) []byte {

@@ -8,6 +8,8 @@ import (
 	"os/exec"
 	"slices"
 	"testing"
+
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 // lengths are those at which a loop over words, bytes or lanes may go wrong.
@@ -63,8 +65,7 @@ func random[T value](rng *rand.Rand, n int, edges []T, of func(uint64) T) []T {
 }
 
 func testRange[T value](t *testing.T, f func([]uint64, []T, T, T), edges []T, of func(uint64) T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	for _, n := range lengths {
 		for _, off := range offsets {
@@ -139,7 +140,7 @@ func TestEdges(t *testing.T) {
 
 func TestSplit8(t *testing.T) {
 	eachVersion(t, func(t *testing.T) {
-		rng := rand.New(rand.NewPCG(rand.Uint64(), 6))
+		rng := rand.New(rand.NewPCG(testseed.Draw(t), 6))
 		edges := []uint8{0, 1, 127, 128, 254, 255}
 		for _, n := range lengths {
 			x := random(rng, n, edges, func(u uint64) uint8 { return uint8(u) })
@@ -154,7 +155,7 @@ func TestSplit8(t *testing.T) {
 
 func testEdges[T uint16 | uint32](t *testing.T, f func(out, at []uint64, x []T, lo, hi T), edges []T, of func(uint64) T) {
 	t.Helper()
-	rng := rand.New(rand.NewPCG(rand.Uint64(), 5))
+	rng := rand.New(rand.NewPCG(testseed.Draw(t), 5))
 	for _, n := range lengths {
 		x := random(rng, n, edges, of)
 		for range 12 {
@@ -208,8 +209,7 @@ func testRangeI64(t *testing.T) {
 func TestIn(t *testing.T) { eachVersion(t, testIn) }
 
 func testIn(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	rng := rand.New(rand.NewPCG(seed, 2))
 	for _, n := range lengths {
 		for _, off := range offsets {
@@ -342,8 +342,7 @@ func randomWords(rng *rand.Rand, n int) []uint64 {
 func TestAccumulate(t *testing.T) { eachVersion(t, testAccumulate) }
 
 func testAccumulate(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	rng := rand.New(rand.NewPCG(seed, 4))
 	for _, n := range lengths {
 		rows := make([]uint16, n)
@@ -485,7 +484,7 @@ func TestGather(t *testing.T) {
 func TestGenerated(t *testing.T) {
 	dir := t.TempDir()
 	if out, err := exec.Command("go", "run", "./gen", dir).CombinedOutput(); err != nil {
-		t.Skipf("go run ./gen: %v %s", err, out)
+		t.Fatalf("go run ./gen: %v %s", err, out)
 	}
 	for _, name := range []string{"zcompare.go", "zaccum.go"} {
 		got, _ := os.ReadFile(name)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/bitmap"
 	"github.com/musterdb/muster/storage/section"
 	"github.com/musterdb/muster/storage/slab"
@@ -14,8 +15,7 @@ import (
 
 // TestModel edits chunks at random and compares them with a map, with pins that keep what was.
 func TestModel(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	for _, contacts := range []int{1, 64, 700, 65_536} {
 		for _, instants := range [][]int64{{5}, {1_700_000_000_000, 1_700_000_000_001}, {0, 86_400_000, 400 * 86_400_000}, {math.MinInt64, -1, math.MaxInt64}} {

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"unsafe"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -41,7 +42,7 @@ func encodedBytes(t *Tile) (n int64) {
 func TestHeaderShare(t *testing.T) {
 	const types, events = 300, 655_000
 	for _, ordered := range []bool{false, true} {
-		w := newWorld(t, testSeed(t))
+		w := newWorld(t, testseed.Draw(t))
 		w.sc.Events = nil
 		for i := range types {
 			w.sc.Events = append(w.sc.Events, schema.EventType{ID: schema.EventID(i + 1), Props: []schema.Property{

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/slab"
 )
 
@@ -184,7 +185,7 @@ func (w *idWorld) check() {
 // time, after their contact was deleted and its row given to another, after KEEP removed them, after changes that
 // were given up and from an image.
 func TestIDsCountOnce(t *testing.T) {
-	seed := testSeed(t)
+	seed := testseed.Draw(t)
 	for i := range uint64(20) {
 		w := newIDWorld(t, seed+i)
 		for range 60 {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
@@ -52,7 +53,7 @@ func hashes(v *View) []uint64 {
 // TestImageRoundTrip goes on with a store read from an image beside the one it was taken of: both must
 // stay the same, byte for byte.
 func TestImageRoundTrip(t *testing.T) {
-	seed := testSeed(t)
+	seed := testseed.Draw(t)
 	for i := range uint64(3) {
 		w := newWorld(t, seed+i)
 		w.run(15)
@@ -77,7 +78,7 @@ func TestImageRoundTrip(t *testing.T) {
 // TestSizes makes blocks of awkward sizes, at once and one event at a time in the end, and reads them back
 // from an image.
 func TestSizes(t *testing.T) {
-	seed := testSeed(t)
+	seed := testseed.Draw(t)
 	for _, n := range []int{0, 1, 2, 63, 64, 65, 255, 256, 511, 512, 513, 767, 768, 769, 65535, 65536, 65537} {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			w := newWorld(t, seed)
@@ -110,7 +111,7 @@ func (w *world) batchNoIDs(e *schema.EventType, n int) *Batch {
 
 // TestPinnedImage writes the image of a pin while the store goes on: it must be that of the pin's moment.
 func TestPinnedImage(t *testing.T) {
-	w := newWorld(t, testSeed(t))
+	w := newWorld(t, testseed.Draw(t))
 	for range 10 {
 		w.do(w.appendSome)
 	}
@@ -157,7 +158,7 @@ func cut(c change.Column, from, to int) change.Column {
 
 // TestHashIgnoresLayout compares stores whose events are the same and whose blocks are not.
 func TestHashIgnoresLayout(t *testing.T) {
-	seed := testSeed(t)
+	seed := testseed.Draw(t)
 	rng := rand.New(rand.NewPCG(seed, 2))
 	a, b := newWorld(t, seed), newWorld(t, seed)
 	e := &a.sc.Events[0]
@@ -186,7 +187,7 @@ func TestHashIgnoresLayout(t *testing.T) {
 
 // TestImageDamage flips bytes of an image and cuts it: each must be found, and nothing may stay behind.
 func TestImageDamage(t *testing.T) {
-	seed := testSeed(t)
+	seed := testseed.Draw(t)
 	w := newWorld(t, seed)
 	for range 5 {
 		w.do(w.appendSome)
@@ -272,7 +273,7 @@ func sections(img []byte) []byte {
 
 // TestReadMutations fuzzes images a little in the normal run.
 func TestReadMutations(t *testing.T) {
-	w := newWorld(t, testSeed(t))
+	w := newWorld(t, testseed.Draw(t))
 	w.sc.Events = w.sc.Events[:1]
 	w.do(func(tx *Tx) { w.setSchema(tx) })
 	for range 3 {

@@ -5,12 +5,14 @@ import (
 	"math/rand/v2"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 // TestLifeDense drives lifetime columns from listed to dense, through all widths of counts and from whole
 // seconds to milliseconds, beside pins, sweeps and retention.
 func TestLifeDense(t *testing.T) {
-	w := newWorld(t, testSeed(t))
+	w := newWorld(t, testseed.Draw(t))
 	e := &w.sc.Events[0]
 	const at = int64(1_700_000_000_000)
 	events := func(rows, each int, ms func(i int) int64) {
@@ -68,7 +70,7 @@ func TestLifeDense(t *testing.T) {
 
 // TestLifeOfOlderRows has rows of dense columns fall behind the units, come back, and arrive with old events.
 func TestLifeOfOlderRows(t *testing.T) {
-	seed := testSeed(t)
+	seed := testseed.Draw(t)
 	w, r := newWorld(t, seed), rand.New(rand.NewPCG(seed, 1))
 	e := &w.sc.Events[0]
 	for step, days := range []int64{0, 400, 410, 500, 1500, 1500} {

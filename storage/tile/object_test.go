@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
@@ -72,7 +73,7 @@ func TestObjectBlocks(t *testing.T) {
 // TestObjectImages changes bytes of an image of objects under checksums that fit: no panic, no leak, and what is
 // taken bears more objects.
 func TestObjectImages(t *testing.T) {
-	seed := rand.Uint64()
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	defer func() {
 		if p := recover(); p != nil {

@@ -5,13 +5,15 @@ import (
 	"slices"
 	"sync"
 	"testing"
+
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 // TestReadersBesideTheWriter reads the store under a latch, and pins of it without, while changes are
 // prepared. Under the race tag it shows that preparing writes nothing that a reader can see, and that no
 // memory goes while a pin can see it.
 func TestReadersBesideTheWriter(t *testing.T) {
-	w := newWorld(t, testSeed(t))
+	w := newWorld(t, testseed.Draw(t))
 	for range 5 {
 		w.do(w.appendSome)
 	}

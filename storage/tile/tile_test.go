@@ -7,17 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/schema"
 )
-
-func testSeed(t testing.TB) uint64 {
-	seed := uint64(time.Now().UnixNano())
-	if s := os.Getenv("TILE_SEED"); s != "" {
-		seed, _ = strconv.ParseUint(s, 10, 64)
-	}
-	t.Logf("TILE_SEED=%d", seed)
-	return seed
-}
 
 // times draws instants in a random manner: dense, spread over years, whole seconds, equal.
 func (w *world) times() func() int64 {
@@ -34,7 +26,7 @@ func (w *world) times() func() int64 {
 }
 
 func TestModel(t *testing.T) {
-	seed := testSeed(t)
+	seed := testseed.Draw(t)
 	worlds := uint64(4)
 	if n, err := strconv.Atoi(os.Getenv("TILE_WORLDS")); err == nil {
 		worlds = uint64(n)

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -118,7 +119,7 @@ func image(t testing.TB, tab *Table) []byte {
 // TestModel holds tables against a map through changes, and the states before against what they were; changes and
 // images go through their bytes.
 func TestModel(t *testing.T) {
-	seed := rand.Uint64()
+	seed := testseed.Draw(t)
 	for run, size := range []struct{ rows, keys, steps int }{{1, 3, 100}, {20, 40, 60}, {300, 3000, 20}} {
 		r := rand.New(rand.NewPCG(seed, uint64(run)))
 		tab, m := New(columns, 1), model{}
@@ -268,7 +269,7 @@ func TestValues(t *testing.T) {
 
 // TestDamage flips bits of changes and images: errors or other changes and tables, no panic.
 func TestDamage(t *testing.T) {
-	seed := rand.Uint64()
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	defer func() {
 		if p := recover(); p != nil {

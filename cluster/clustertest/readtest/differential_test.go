@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"github.com/musterdb/muster/engine/oracle"
 	"github.com/musterdb/muster/engine/oracle/random"
 	"github.com/musterdb/muster/engine/oracle/script"
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/print"
@@ -31,9 +31,7 @@ func TestDifferential(t *testing.T) {
 	if long > 0 {
 		scripts, seed = "*", uint64(time.Now().Unix())
 	}
-	if given, err := strconv.ParseUint(os.Getenv("MUSTER_SEED"), 10, 64); err == nil {
-		seed = given
-	}
+	seed = testseed.Or(t, seed)
 	d := &differential{pair: startPair(t)}
 	stop := d.keepMoving(seed)
 	defer stop()

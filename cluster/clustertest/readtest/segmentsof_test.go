@@ -14,6 +14,7 @@ import (
 	"github.com/musterdb/muster/cluster/live/contactsets"
 	"github.com/musterdb/muster/engine/enginetest"
 	"github.com/musterdb/muster/engine/oracle/random"
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/print"
@@ -24,10 +25,7 @@ import (
 // and clock change between the calls. The first base is in a cluster too. MUSTER_SEED is the first seed, MUSTER_BASES their number.
 func TestSegmentsOfContacts(t *testing.T) {
 	t.Parallel()
-	seed, bases := rand.Uint64N(1<<40), uint64(4)
-	if given, err := strconv.ParseUint(os.Getenv("MUSTER_SEED"), 10, 64); err == nil {
-		seed = given
-	}
+	seed, bases := testseed.Draw(t), uint64(4)
 	if given, err := strconv.ParseUint(os.Getenv("MUSTER_BASES"), 10, 64); err == nil {
 		bases = given
 	}

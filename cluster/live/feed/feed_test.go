@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/engine/incremental/transition"
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -25,8 +26,7 @@ func must[T any](v T, err error) T {
 }
 
 func random(t testing.TB) *rand.Rand {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	return rand.New(rand.NewPCG(seed, 0))
 }
 

@@ -15,6 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -211,8 +212,7 @@ func TestCancellingReachesAHandlerThatDoesNotRead(t *testing.T) {
 // Messages that nobody read may hold gob's description of a type, and must not reach the next call.
 func TestAbandonedStreamsLeaveNothingToTheNextCall(t *testing.T) {
 	type numbered struct{ Call, Place int }
-	seed := rand.Uint64()
-	t.Log("seed", seed)
+	seed := testseed.Draw(t)
 	simulate(t, func(t *testing.T, p *pair) {
 		p.b.Handle("three", func(_ context.Context, s *Stream) (err error) {
 			for i := 0; i < 3 && err == nil; i++ {

@@ -77,6 +77,7 @@ var floors = [][]string{
 	{"storage/column", "storage/change", "storage/bitmap"},
 	{"storage/kernel", "storage/slab", "storage/section"},
 	{"storage/schema"},
+	{"internal/testseed"},
 }
 
 // onlyImporters names who alone may import a library, and why: to swap or patch it, one folder changes.

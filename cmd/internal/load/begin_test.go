@@ -14,6 +14,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/ast"
 )
 
@@ -67,8 +68,7 @@ func TestMendedAndGrown(t *testing.T) {
 
 // TestGrowsAtRandom lets a file grow over the ends of blocks, mends some of its rows, and kills some of its loads.
 func TestGrowsAtRandom(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	r, s := rand.New(rand.NewPCG(seed, 0)), newShop(t, createBuy)
 	var bad []int
 	rows := 0

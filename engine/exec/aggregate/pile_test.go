@@ -5,11 +5,11 @@ import (
 	"maps"
 	"math"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strconv"
 	"testing"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -17,11 +17,7 @@ import (
 // seeded returns random numbers whose seed is logged, and taken from MUSTER_SEED if that is set.
 func seeded(t *testing.T) *rand.Rand {
 	t.Helper()
-	seed, err := strconv.ParseUint(os.Getenv("MUSTER_SEED"), 10, 64)
-	if err != nil {
-		seed = rand.Uint64()
-	}
-	t.Logf("MUSTER_SEED=%d", seed)
+	seed := testseed.Draw(t)
 	return rand.New(rand.NewPCG(seed, 7))
 }
 

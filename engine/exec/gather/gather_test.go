@@ -12,6 +12,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
@@ -181,8 +182,7 @@ func oneColumn(t arrow.DataType) *arrow.Schema {
 // TestColumns holds every encoding, with nulls and without, in strides of all lengths, against the chunk's
 // own methods; chunks with and without nulls follow each other in one batch.
 func TestColumns(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	alloc := slab.New()
 	arena := slab.NewArena(alloc)

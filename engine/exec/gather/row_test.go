@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
@@ -16,8 +17,7 @@ import (
 // TestRow holds the columns of single rows against the chunks' own methods, nulls and long texts among them. Two of
 // three rows are looked at and released at once, so that the next has their memory; the others when all are read.
 func TestRow(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	arena := slab.NewArena(slab.New())
 	const n = 700

@@ -6,6 +6,7 @@ import (
 	"github.com/musterdb/muster/engine/oracle"
 	"github.com/musterdb/muster/engine/oracle/random"
 	"github.com/musterdb/muster/engine/oracle/script"
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 // flawed is an oracle with one mistake.
@@ -35,7 +36,7 @@ func (f *flawed) Eval(text string, clockMS int64) (oracle.Answer, error) {
 
 // TestDuelSeesRed gives the duel systems that are one millisecond, one row or one clock wrong.
 func TestDuelSeesRed(t *testing.T) {
-	s := seed(t)
+	s := testseed.Draw(t)
 	if err := random.Duel(random.New(s, small), &script.Oracle{}, &script.Oracle{}, 100); err != nil {
 		t.Errorf("the oracle differs from itself: %v", err)
 	}

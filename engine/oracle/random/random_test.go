@@ -1,29 +1,16 @@
 package random_test
 
 import (
-	"cmp"
 	"errors"
-	"flag"
 	"fmt"
 	"testing"
-	"time"
 
 	"github.com/musterdb/muster/engine/oracle"
 	"github.com/musterdb/muster/engine/oracle/random"
 	"github.com/musterdb/muster/engine/oracle/script"
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/diag"
 )
-
-var seedFlag = flag.Uint64("seed", 0, "seed of the random runs; 0 takes the clock")
-
-func seed(t *testing.T) uint64 {
-	s := *seedFlag
-	if s == 0 {
-		s = uint64(time.Now().UnixNano())
-	}
-	t.Logf("seed %d (again: go test -run %s -seed %d)", s, t.Name(), s)
-	return s
-}
 
 func load(t *testing.T, run *random.Run) *script.Oracle {
 	t.Helper()
@@ -82,7 +69,7 @@ type measured struct{ telling, dull, refused, overflow, total int }
 func measure(t *testing.T, runOf func(seed uint64) *random.Run, next func(*random.Run) string, telling func(a oracle.Answer, contacts int) bool) measured {
 	t.Helper()
 	var m measured
-	s := cmp.Or(*seedFlag, measuredSeed)
+	s := testseed.Or(t, measuredSeed)
 	for i := range uint64(32) {
 		run := runOf(s + i)
 		o := load(t, run)
@@ -116,7 +103,7 @@ func measure(t *testing.T, runOf func(seed uint64) *random.Run, next func(*rando
 
 // TestThreeValuedLogic splits every condition: true, false and unknown make the whole.
 func TestThreeValuedLogic(t *testing.T) {
-	s := seed(t)
+	s := testseed.Draw(t)
 	for i := range uint64(4) {
 		run := random.New(s+i, small)
 		o := load(t, run)
@@ -137,7 +124,7 @@ func TestThreeValuedLogic(t *testing.T) {
 
 // TestSameSeedSameRun holds the promise that a printed seed gives the failure again.
 func TestSameSeedSameRun(t *testing.T) {
-	s := seed(t)
+	s := testseed.Draw(t)
 	answers := func() string {
 		run := random.New(s, small)
 		o := load(t, run)
@@ -156,7 +143,7 @@ func TestSameSeedSameRun(t *testing.T) {
 
 // TestLargeArchetype has a contact with more than 65,536 events in an hour.
 func TestLargeArchetype(t *testing.T) {
-	s := seed(t)
+	s := testseed.Draw(t)
 	run := random.New(s, random.Size{Contacts: 5, Writes: 50, Large: 65537})
 	o := load(t, run)
 	a, err := o.Eval("COUNT DID ANY EVENT AT LEAST 65537 TIMES WITHIN 1h OR DID ANY EVENT FEWER THAN 65536 TIMES WITHIN 1h", run.Clock())

@@ -3,10 +3,17 @@ package twin
 import (
 	"database/sql"
 	"fmt"
+	"slices"
 	"testing"
-
-	_ "modernc.org/sqlite" // the driver
 )
+
+// NeedSQLite skips a test that was built without the tag sqlite.
+func NeedSQLite(t testing.TB) {
+	t.Helper()
+	if !slices.Contains(sql.Drivers(), "sqlite") {
+		t.Skip("SKIPPED: it takes -tags sqlite, which make test-long gives")
+	}
+}
 
 // OpenSQLite returns an empty SQLite after statements, which LIKE texts as the language does.
 func OpenSQLite(t testing.TB, statements []string) *sql.DB {

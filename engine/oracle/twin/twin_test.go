@@ -4,24 +4,19 @@ import (
 	"flag"
 	"fmt"
 	"testing"
-	"time"
 
 	"github.com/musterdb/muster/engine/oracle/script"
 	"github.com/musterdb/muster/engine/oracle/twin"
+	"github.com/musterdb/muster/internal/testseed"
 )
 
-var (
-	seedFlag  = flag.Uint64("seed", 0, "seed of the random bases; 0 takes the clock")
-	basesFlag = flag.Int("bases", 8, "how many bases are asked")
-)
+var basesFlag = flag.Int("bases", 8, "how many bases are asked")
 
 // TestOracleAgainstSQLite holds the oracle to a database that others wrote from another text, on what both can say:
 // a shared misreading would have to be SQL's own.
 func TestOracleAgainstSQLite(t *testing.T) {
-	seed := *seedFlag
-	if seed == 0 {
-		seed = uint64(time.Now().UnixNano())
-	}
+	twin.NeedSQLite(t)
+	seed := testseed.Draw(t)
 	asked, telling := 0, 0
 	for i := range uint64(*basesFlag) {
 		b := twin.New(seed+i, twin.SQLite, 30)

@@ -7,6 +7,7 @@ import (
 	"math/rand"
 	"testing"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -77,8 +78,7 @@ func TestInt128AgainstBig(t *testing.T) {
 			checkInts(t, x, y)
 		}
 	}
-	seed := rand.Int63()
-	t.Logf("seed %d", seed)
+	seed := int64(testseed.Draw(t))
 	r := rand.New(rand.NewSource(seed))
 	for range 100_000 {
 		checkInts(t, randomInt(r), randomInt(r))
@@ -161,8 +161,7 @@ func fitsRatio(v *big.Rat) bool {
 }
 
 func TestNumbersAgainstBig(t *testing.T) {
-	seed := rand.Int63()
-	t.Logf("seed %d", seed)
+	seed := int64(testseed.Draw(t))
 	r := rand.New(rand.NewSource(seed))
 	for range 50_000 {
 		x, y := randomNumber(r), randomNumber(r)

@@ -6,6 +6,8 @@ import (
 	"math/big"
 	"math/rand"
 	"testing"
+
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 // bigSum is the obviously right sum: enough bits for every FLOAT, rounded once.
@@ -64,8 +66,7 @@ func checkSum(t *testing.T, r *rand.Rand, terms []float64) {
 }
 
 func TestFloatSumAgainstBig(t *testing.T) {
-	seed := rand.Int63()
-	t.Logf("seed %d", seed)
+	seed := int64(testseed.Draw(t))
 	r := rand.New(rand.NewSource(seed))
 	for range 3000 {
 		terms := make([]float64, r.Intn(40))

@@ -2,7 +2,6 @@ package text
 
 import (
 	"math/rand/v2"
-	"os"
 	"runtime"
 	"slices"
 	"strconv"
@@ -10,17 +9,14 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/schema"
 )
 
 // random returns a source whose seed is logged; MUSTER_SEED gives it back.
 func random(t *testing.T) *rand.Rand {
 	t.Helper()
-	seed, err := strconv.ParseUint(os.Getenv("MUSTER_SEED"), 10, 64)
-	if err != nil {
-		seed = rand.Uint64()
-	}
-	t.Logf("MUSTER_SEED=%d", seed)
+	seed := testseed.Draw(t)
 	return rand.New(rand.NewPCG(seed, 0))
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
 	"github.com/apache/arrow/go/v17/arrow/memory"
+	"github.com/musterdb/muster/internal/testseed"
 )
 
 func encoded(t testing.TB, f Form, recs ...arrow.Record) string {
@@ -31,8 +32,7 @@ func encoded(t testing.TB, f Form, recs ...arrow.Record) string {
 
 // TestAgainstSlow holds all forms against the standard library, of whole records and of slices of them.
 func TestAgainstSlow(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	for _, rows := range []int{0, 1, 63, 64, 65, 7, 7, 7, 7, 1023, 1024, 1025} {
 		rec := random(rng, rows)

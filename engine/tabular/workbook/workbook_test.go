@@ -14,6 +14,7 @@ import (
 
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/engine/tabular/workbook"
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -255,8 +256,7 @@ func TestNoWorkbook(t *testing.T) {
 // TestDamagedParts changes bytes of the parts of a workbook, which are then packed rightly again: whatever comes of it is an
 // error or rows, never a panic.
 func TestDamagedParts(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	whole := sheets(t, map[string][][]any{"Data": {{"id", "at", "n"}, {"c1", time.Unix(1784462707, 0), formatted{5, "000"}}}}, "Data")
 	in, err := zip.NewReader(bytes.NewReader(whole), int64(len(whole)))

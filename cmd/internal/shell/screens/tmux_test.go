@@ -27,6 +27,9 @@ const (
 // open opens a window of that size.
 func open(t *testing.T, s *server, width, height int, env ...string) *window {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("SKIPPED: -short: drives tmux")
+	}
 	if _, err := exec.LookPath("tmux"); err != nil {
 		t.Skip("SKIPPED: there is no tmux to drive the shell with; apt-get install tmux")
 	}

@@ -4,25 +4,20 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"strconv"
 	"testing"
 
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/diag"
 )
 
 // Rand returns a new seed, or that of MUSTER_SEED, and prints it.
 func Rand(t testing.TB) *rand.Rand {
 	t.Helper()
-	seed := rand.Uint64()
-	if s := os.Getenv("MUSTER_SEED"); s != "" {
-		seed, _ = strconv.ParseUint(s, 10, 64)
-	}
-	t.Logf("MUSTER_SEED=%d", seed)
+	seed := testseed.Draw(t)
 	return rand.New(rand.NewPCG(seed, 7))
 }
 

@@ -1,0 +1,5 @@
+//go:build sqlite
+
+package twin
+
+import _ "modernc.org/sqlite" // behind a tag, because it takes a minute to compile
