@@ -8,24 +8,37 @@ CONTACTS  ?= 1000000
 BENCH_DIR ?= /tmp/muster-bench
 PYTHON    ?= python3
 LINT_VERSION := v2.15.0
+RELEASED := 7aedbc4
 
 # One set of flags for all builds, so that what one command has compiled serves the next.
 export GOFLAGS := -trimpath $(filter-out -trimpath,$(shell $(GO) env GOFLAGS))
 
 .PHONY: differential-cluster build test race invariants lint fmt tidy vet cross zones fuzz bench bench-by-hand bench-living bench-export bench-peers ratios generate fresh damage walk-living kill-living chaos bench-cluster demo soak clean
 
-build:            ## the one binary, ./muster
+build:            ## the one binary, ./muster: static and without symbols
 	@test -e muster || echo "compiling Muster; the first time takes some minutes"
-	$(GO) build -o muster ./cmd/muster
+	CGO_ENABLED=0 $(GO) build -ldflags='-s -w' -o muster ./cmd/muster
 
-test:             ## all tests, as CI runs them
-	$(GO) test -timeout 30m $(PKGS)
+.PHONY: test-long test-rest apidiff
+test:             ## the short form: fewer random rounds, and no kills, faults of processes, benchmarks, tmux or SQLite
+	$(GO) test -short -vet=off -timeout 30m $(PKGS)
+
+test-long:        ## all tests at their full size
+	$(GO) test -tags sqlite -vet=off -timeout 30m $(PKGS)
+
+test-rest:        ## only the tests that `make test` leaves out or shortens, at their full size
+	@long=$$($(GO) run ./.ci/longtests $$(git ls-files '*_test.go' $(foreach m,$(shell git ls-files '*/go.mod'),':!$(dir $m)'))) && \
+	$(GO) test -tags sqlite -vet=off -timeout 30m $$long
+
+apidiff:          ## fails if a package of docs/reference/go-packages.md would break a program that compiled at RELEASED
+	@if git cat-file -e $(RELEASED); then $(GO) run -C .ci/apidiff . $(CURDIR) $(RELEASED); \
+	else echo "SKIPPED: this clone lacks the commit $(RELEASED); git fetch --unshallow gets it"; fi
 
 race:             ## the tests under the race detector; slabs come from the Go heap
-	$(GO) test -race -timeout 60m -p 1 $(PKGS)
+	$(GO) test -race -tags sqlite -timeout 60m -p 1 $(PKGS)
 
 invariants:       ## the tests with invariant checks: heap slabs, poison, valid() at each Apply
-	$(GO) test -tags invariants -timeout 30m $(PKGS)
+	$(GO) test -tags invariants,sqlite -timeout 30m $(PKGS)
 
 fmt:              ## fails if a file is not formatted
 	@out=$$(gofmt -l $$(git ls-files '*.go')); if [ -n "$$out" ]; then echo "not formatted:"; echo "$$out"; exit 1; fi
@@ -148,7 +161,7 @@ demo: build       ## a made-up shop in memory, and a shell; without a terminal i
 	./muster demo
 
 soak:             ## kill -9 rounds of a load, and random bases against the oracle, for an hour
-	MUSTER_SOAK=1 $(GO) test -count=1 -timeout 2h ./cmd/muster ./engine/...
+	MUSTER_SOAK=1 $(GO) test -tags sqlite -count=1 -timeout 2h ./cmd/muster ./engine/...
 
 clean:
 	rm -f muster

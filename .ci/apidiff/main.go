@@ -1,0 +1,82 @@
+// Command apidiff fails if a package that programs may import has changed since a commit so that such a program would not compile.
+//
+//	apidiff ROOT COMMIT
+//
+// The packages are those in the table of docs/reference/go-packages.md. Both trees are type-checked from their sources, and nothing is compiled.
+package main
+
+import (
+	"fmt"
+	"log"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+)
+
+const (
+	module = "github.com/musterdb/muster"
+	page   = "docs/reference/go-packages.md"
+)
+
+// accepted are the breaks that were made on purpose. The page tells users of each.
+var accepted = []string{
+	"engine/tabular: Finding: old is comparable, new is not",
+	"query/ast: ShowSegmentsOf: old is comparable, new is not",
+}
+
+func main() {
+	log.SetFlags(0)
+	if len(os.Args) != 3 {
+		log.Fatal("usage: apidiff ROOT COMMIT")
+	}
+	breaks, err := compare(os.Args[1], os.Args[2])
+	if err != nil {
+		log.Fatal(err)
+	}
+	breaks = slices.DeleteFunc(breaks, func(b string) bool { return slices.Contains(accepted, b) })
+	for _, b := range breaks {
+		fmt.Println(b)
+	}
+	if len(breaks) > 0 {
+		log.Fatalf("these changes since %s break programs; keep the old name as Deprecated or as an alias (%s)", os.Args[2], page)
+	}
+}
+
+var tableRow = regexp.MustCompile("(?m)^\\| `([a-z/.]+)` \\|")
+
+func compare(root, commit string) ([]string, error) {
+	text, err := os.ReadFile(filepath.Join(root, page))
+	if err != nil {
+		return nil, err
+	}
+	var patterns []string
+	for _, row := range tableRow.FindAllSubmatch(text, -1) {
+		patterns = append(patterns, module+"/"+string(row[1]))
+	}
+	if len(patterns) == 0 {
+		return nil, fmt.Errorf("%s lists no package", page)
+	}
+	released, err := os.MkdirTemp("", "muster-apidiff")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(released)
+	archive := filepath.Join(released, "tree.tar")
+	if _, err := output(root, "git", "archive", "-o", archive, commit); err != nil {
+		return nil, err
+	}
+	if _, err := output(released, "tar", "xf", archive); err != nil {
+		return nil, err
+	}
+	libraries := byFolder{}
+	before, err := load(released, patterns, libraries)
+	if err != nil {
+		return nil, err
+	}
+	after, err := load(root, patterns, libraries)
+	if err != nil {
+		return nil, err
+	}
+	return breaksBetween(before, after), nil
+}
