@@ -4,16 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
-	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/ipc"
-	"github.com/apache/arrow/go/v17/parquet"
-	"github.com/apache/arrow/go/v17/parquet/compress"
-	"github.com/apache/arrow/go/v17/parquet/pqarrow"
 	"github.com/musterdb/muster/engine/tabular/rowtext"
-	"github.com/musterdb/muster/storage/schema"
 )
 
 // Writer writes records of one schema. The types are those of Field. Close ends the format but does not
@@ -69,85 +63,3 @@ func (p *position) Seek(offset int64, whence int) (int64, error) {
 	}
 	return p.n, nil
 }
-
-// parquetWriter collects records into row groups.
-type parquetWriter struct {
-	w      *pqarrow.FileWriter
-	schema *arrow.Schema
-	rows   int64 // in the current row group
-	bytes  int64 // likewise, as Arrow has them
-}
-
-// The most rows of a row group written, and the bytes from which on one ends: a group is held in memory until
-// it is whole.
-const (
-	parquetGroupRows  = 1 << 20
-	parquetGroupBytes = 64 << 20
-)
-
-func newParquetWriter(w io.Writer, s *arrow.Schema, how ...parquet.WriterProperty) (*parquetWriter, error) {
-	how = append(how, parquet.WithCompression(compress.Codecs.Zstd), parquet.WithCreatedBy("muster"),
-		// The library's default, REPEATED, is not what the format says of the root: Snowflake and Impala take it for a list.
-		parquet.WithRootRepetition(parquet.Repetitions.Required))
-	for _, f := range s.Fields() {
-		if f.Type.ID() == arrow.UINT64 {
-			// The library compares unsigned bounds as signed ones, and readers pass over groups by what it writes.
-			how = append(how, parquet.WithStatsFor(f.Name, false))
-		}
-	}
-	props := parquet.NewWriterProperties(how...)
-	// A wrapper hides the stream's Close, which the library would call.
-	fw, err := pqarrow.NewFileWriter(parquetSchema(s), struct{ io.Writer }{w}, props, pqarrow.DefaultWriterProps())
-	if err != nil {
-		return nil, err
-	}
-	for _, f := range s.Fields() {
-		t, _ := rowtext.TypeOf(f.Type)
-		if t.Kind != schema.KindKey && t.Kind != schema.KindDuration {
-			continue
-		}
-		// Parquet has no word for these either.
-		if err := fw.AppendKeyValueMetadata(typeKey+":"+f.Name, t.String()); err != nil {
-			return nil, err
-		}
-	}
-	return &parquetWriter{w: fw, schema: parquetSchema(s)}, nil
-}
-
-// parquetSchema returns the schema with DURATION as its milliseconds.
-func parquetSchema(s *arrow.Schema) *arrow.Schema {
-	fields := s.Fields()
-	for i, f := range fields {
-		if f.Type.ID() == arrow.DURATION {
-			fields[i].Type = arrow.PrimitiveTypes.Int64
-		}
-	}
-	return arrow.NewSchema(fields, nil)
-}
-
-// Write writes the rows of a record.
-func (p *parquetWriter) Write(rec arrow.Record) error {
-	if rec.NumRows() == 0 {
-		return nil // a row group of nothing is one that some readers stumble over
-	}
-	cols := slices.Clone(rec.Columns())
-	for i, a := range cols {
-		if a.DataType().ID() != arrow.DURATION {
-			continue
-		}
-		d := a.Data()
-		cols[i] = array.NewInt64Data(array.NewData(arrow.PrimitiveTypes.Int64, d.Len(), d.Buffers(), nil, d.NullN(), d.Offset()))
-	}
-	if p.rows == 0 || p.rows+rec.NumRows() > parquetGroupRows || p.bytes > parquetGroupBytes {
-		p.w.NewBufferedRowGroup()
-		p.rows, p.bytes = 0, 0
-	}
-	p.rows += rec.NumRows()
-	for _, a := range cols {
-		p.bytes += int64(a.Data().SizeInBytes())
-	}
-	return p.w.WriteBuffered(array.NewRecord(p.schema, cols, rec.NumRows()))
-}
-
-// Close writes the last row group and the footer.
-func (p *parquetWriter) Close() error { return p.w.Close() }

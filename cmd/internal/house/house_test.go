@@ -231,6 +231,9 @@ func foreignImport(f file, path string) string {
 	if !strings.Contains(strings.SplitN(path, "/", 2)[0], ".") || under(path, module) {
 		return ""
 	}
+	if !f.test && (strings.HasSuffix(path, "/parquet/pqarrow") || strings.Contains(path, "/arrow/compute")) {
+		return "Arrow's compute kernels add 12 MB to the binary and a minute to its build"
+	}
 	hasPrefix := func(lib string) bool { return strings.HasPrefix(path, lib) }
 	if slices.ContainsFunc(everywhere, hasPrefix) || f.test && slices.ContainsFunc(testsOnly, hasPrefix) {
 		return ""
