@@ -2,6 +2,7 @@ package bind
 
 import (
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -72,19 +73,27 @@ func rendered(err error, text string) string {
 	return "not a diag.Error: " + err.Error()
 }
 
+// TestStatementsBind holds the telling part of each plan, or the code and the place of the error.
 func TestStatementsBind(t *testing.T) {
-	for _, s := range []string{
-		"COUNT country IN ('PL','DE') AND age BETWEEN 25 AND 40 AND email_opt_in",
-		"COUNT ltv / 3 > 50 OR tags HAS 'vip'",
-		"COUNT DID purchase[category = 'shoes' AND amount > 50] AT LEAST 3 TIMES WITHIN 90d",
-		"COUNT sum(purchase[category = 'books'].amount) WITHIN 60d > 75",
-		"COUNT recency(purchase) > 2mo AND signup_at WITHIN 30d AND birthday DURING '2026-04' TO '2026-06'",
-		"SELECT id, sum(purchase.amount WITHIN 90d) AS spend FROM contacts WHERE DID open ORDER BY spend DESC, age LIMIT 10",
-		"COUNT last(purchase).category = 'shoes' AND version(app) < version('2.10.1') AND signup_at + 1mo > now()",
-		"COUNT agee > 3", "COUNT age > 'x'", "COUNT country = \"PL\"", "COUNT DID country", "COUNT purchase", "COUNT x = NULL", "COUNT age = NULL",
-		"COUNT DID open WITHIN 500d",
+	for _, c := range [][2]string{
+		{"COUNT country IN ('PL','DE') AND age BETWEEN 25 AND 40 AND email_opt_in", `(and (in attr16 {"PL", "DE"}) (and (>= attr17 25) (<= attr17 40)) attr19)`},
+		{"COUNT ltv / 3 > 50 OR tags HAS 'vip'", `(or (> (/ attr18 3) 50) (has-any attr20 ["vip"]))`},
+		{"COUNT DID purchase[category = 'shoes' AND amount > 50] AT LEAST 3 TIMES WITHIN 90d", `(> prop1.16 50))] 1776938400001..1784714400000 3..)`},
+		{"COUNT sum(purchase[category = 'books'].amount) WITHIN 60d > 75", `(> (agg-sum event1[(= prop1.17 "books")] 1779530400001..1784714400000 prop1.16) 75)`},
+		{"COUNT recency(purchase) > 2mo AND signup_at WITHIN 30d", "duration:5270400000) (and (>= attr21 timestamp:1782122400001)"},
+		{"SELECT id, sum(purchase.amount WITHIN 90d) AS spend FROM contacts ORDER BY spend DESC, age LIMIT 10", "hidden item age: INT = attr17\norder 1 desc\norder 2\nlimit 10"},
+		{"COUNT version(app) < version('2.10.1') AND signup_at + 1mo > now()", `(version< (version attr24) (version "2.10.1")) (> (+1mo attr21) timestamp:1784714400000)`},
+		{"COUNT age = NULL", "where null"},
+		{"COUNT agee > 3", "UNKNOWN_NAME error at line 1, column 7"},
+		{"COUNT age > 'x'", "TYPE_MISMATCH error at line 1, column 7"},
+		{`COUNT country = "PL"`, "UNKNOWN_NAME error at line 1, column 17"},
+		{"COUNT DID country", "UNKNOWN_NAME error at line 1, column 11"},
+		{"COUNT purchase", "UNKNOWN_NAME error at line 1, column 7"},
+		{"COUNT DID open WITHIN 500d", "INVALID error at line 1, column 16"},
 	} {
-		t.Logf("%s\n%s", s, bound(s, shop("Europe/Warsaw")))
+		if got := bound(c[0], shop("Europe/Warsaw")); !strings.Contains(got, c[1]) {
+			t.Errorf("%s\n got %s\nwant %s", c[0], got, c[1])
+		}
 	}
 }
 
