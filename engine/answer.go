@@ -64,7 +64,7 @@ func (s *Shard) Select(ctx context.Context, q *plan.Query, sch *schema.Schema, e
 	}()
 	err := s.Read(func(v *storage.View) error {
 		return a.compiled(v, s.known, s.leaves, func(p *rows.Program) error {
-			return p.Select(held(ctx), func(r arrow.Record) error {
+			return p.Select(underLatch(ctx), func(r arrow.Record) error {
 				r.Retain()
 				copied = append(copied, r)
 				return nil
@@ -124,7 +124,7 @@ func (a asked[P]) answer(ctx context.Context, s *Shard, f func(context.Context, 
 		}
 		return a.compiled(v, s.known, s.leaves, func(p P) error {
 			if short = !p.MayTakeLong(); short {
-				return f(held(ctx), p)
+				return f(underLatch(ctx), p)
 			}
 			return nil
 		})

@@ -51,7 +51,7 @@ func GroupTable(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query,
 	return t.join(ctx, pool)
 }
 
-// Groups hands the shard's groups of a grouped plan to emit, in records of group.Schema. emit must not wait.
+// Groups hands the shard's groups of a grouped plan to emit, in records of aggregate.Schema. emit must not wait.
 func (s *Shard) Groups(ctx context.Context, q *plan.Query, sch *schema.Schema, emit func(arrow.Record) error) error {
 	a := asked[*groupby.Program]{q, sch, groupby.Compile}
 	return a.answer(ctx, s, func(ctx context.Context, p *groupby.Program) error { return p.Groups(ctx, emit) })

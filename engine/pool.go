@@ -45,7 +45,7 @@ type job struct {
 	// Under the pool's lock.
 	next   int           // the next task to hand out
 	tasks  int           // those handed in
-	round  int           // the tasks of a call of Each, 0 in a lane
+	round  int           // the tasks of a call of Each, 0 in a task queue
 	first  int           // the one that it begins with
 	paused []*turn       // tasks that let others go first
 	queued bool          // among those that wait

@@ -97,14 +97,14 @@ func BenchmarkPopulation(b *testing.B) {
 
 func holdAndCount(b *testing.B, pool *engine.Pool, shards []*engine.Shard, q *plan.Query, sch *schema.Schema) uint64 {
 	ctx := context.Background()
-	still, err := engine.Hold(ctx, pool, shards, q, sch, nil)
+	snapshot, err := engine.NewSnapshot(ctx, pool, shards, q, sch, nil, nil)
 	if err != nil {
 		b.Fatal(err)
 	}
-	defer still.Release()
+	defer snapshot.Release()
 	counts := make([]uint64, len(shards))
 	err = pool.Each(ctx, len(shards), func(ctx context.Context, i int) (err error) {
-		counts[i], err = still.Shards()[i].Count(ctx, q, sch)
+		counts[i], err = snapshot.Shards()[i].Count(ctx, q, sch)
 		return err
 	})
 	if err != nil {

@@ -31,9 +31,9 @@ type Shard struct {
 
 	observer Observer // of the goroutine that applies
 
-	still *Pin       // of a shard of a Still: it is read as the pin has it, and nothing else is used
-	known eval.Known // what a Still's statement has to know of all contacts
-	later *later     // of a shard of Later, which has nothing else
+	snapshot *Pin          // of a shard of a Snapshot: it is read as the pin has it, and nothing else is used
+	known    eval.Known    // what a Snapshot's statement has to know of all contacts
+	lazy     *lazySnapshot // of a view of Lazy, which has nothing else
 }
 
 // ErrShardClosed is returned by a shard after Close: its base was dropped, its group was brought to another
@@ -84,9 +84,9 @@ func (s *Shard) SetGroup(group int) { s.st.SetGroup(group) }
 func (s *Shard) Close() {
 	s.latch.Lock()
 	defer s.latch.Unlock()
-	if s.later != nil && !s.closed {
+	if s.lazy != nil && !s.closed {
 		s.closed = true
-		s.later.close()
+		s.lazy.close()
 	}
 	if !s.closed {
 		s.closed = true
@@ -211,10 +211,10 @@ func (s *Shard) isClosed() bool {
 
 // Read calls f with the shard as it is, under the read latch: f must be short and must not wait.
 func (s *Shard) Read(f func(*storage.View) error) error {
-	if s.still != nil {
-		return f(s.still.View())
+	if s.snapshot != nil {
+		return f(s.snapshot.View())
 	}
-	if s.later != nil {
+	if s.lazy != nil {
 		pin, err := s.Pin()
 		if err != nil {
 			return err
@@ -233,23 +233,23 @@ func (s *Shard) Read(f func(*storage.View) error) error {
 // Pin keeps the shard readable as it is now while changes go on.
 type Pin struct {
 	pin    *storage.Pin
-	lent   bool // a Still's, which releases it
+	lent   bool // a Snapshot's, which releases it
 	known  eval.Known
 	leaves *cache.Set
 }
 
 // Pin takes a pin, which costs a copy of the headers. It must be released.
 func (s *Shard) Pin() (*Pin, error) {
-	if s.still != nil {
-		return &Pin{pin: s.still.pin, lent: true, known: s.known, leaves: s.leaves}, nil
+	if s.snapshot != nil {
+		return &Pin{pin: s.snapshot.pin, lent: true, known: s.known, leaves: s.leaves}, nil
 	}
 	s.latch.RLock()
 	defer s.latch.RUnlock()
 	if s.closed {
 		return nil, ErrShardClosed
 	}
-	if s.later != nil {
-		return s.later.pin()
+	if s.lazy != nil {
+		return s.lazy.pin()
 	}
 	return &Pin{pin: s.st.Pin(), leaves: s.leaves}, nil
 }

@@ -63,7 +63,7 @@ func Records(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sc
 
 // stream is a Stream under way. All of it but what tasks do belongs to the caller's goroutine.
 type stream[T any] struct {
-	*lane
+	*taskQueue
 	ctx    context.Context
 	q      *plan.Query
 	sch    *schema.Schema
@@ -124,7 +124,7 @@ func newStream[T any](ctx context.Context, pool *Pool, shards []*Shard, q *plan.
 	finish func(*gather.Batch) (T, error),
 ) *stream[T] {
 	s := &stream[T]{
-		lane: pool.lane(ctx), ctx: ctx, q: q, sch: sch, finish: finish, shards: shards, left: q.Limit,
+		taskQueue: pool.taskQueue(ctx), ctx: ctx, q: q, sch: sch, finish: finish, shards: shards, left: q.Limit,
 		ahead: 2*pool.workers + 2, rows: pieceRows,
 	}
 	names := 1

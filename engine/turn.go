@@ -22,7 +22,7 @@ type turn struct {
 	extra    bool          // it went on without a worker, because its statement has ended
 }
 
-// Err is that of the statement. Before it answers it may wait for others.
+// Err is the preemption point: once the task has had its slice, it blocks while other statements run.
 func (t *turn) Err() error {
 	if err := t.Context.Err(); err != nil || t.pool.elapsed()-t.since < slice {
 		return err
@@ -38,10 +38,12 @@ func (t *turn) pause() {
 	if !p.putOff(t, resume) {
 		return
 	}
+	// The task is queued before its worker is replaced, so that the new worker can choose it again at once.
 	p.done.Go(p.work)
 	select {
 	case <-resume:
 	case <-t.Done():
+		// A worker may have taken the task in the same moment. It then hands over its place, which must be taken.
 		if !p.leave(t) {
 			<-resume
 		}
@@ -98,9 +100,9 @@ func (t *turn) charge() {
 	t.pool.clock += took / time.Duration(len(t.pool.waiting)+1)
 }
 
-// held returns the context for work under a latch, where a task must not wait for others: a writer who waits for
+// underLatch returns the context for work under a latch, where a task must not wait for others: a writer who waits for
 // the latch would keep them from it.
-func held(ctx context.Context) context.Context {
+func underLatch(ctx context.Context) context.Context {
 	if t, ok := ctx.(*turn); ok {
 		return t.Context
 	}

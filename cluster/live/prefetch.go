@@ -16,7 +16,7 @@ func (s *Shard) AppendRows(rows []uint32, ch *change.Change) []uint32 {
 	return rows
 }
 
-// Prefetch is living.Tracker.Prefetch.
+// Prefetch is incremental.Tracker.Prefetch.
 func (s *Shard) Prefetch(rows []uint32, until int64) {
 	s.lockToChange()
 	defer s.mu.Unlock()

@@ -23,7 +23,7 @@ type localPart struct {
 
 	groups     []*dataGroup
 	shards     [schema.Groups]*engine.Shard // nil where a group has nothing of the base
-	still      *engine.Still                // of a relative task
+	snapshot   *engine.Snapshot             // of a relative task
 	inTurn     bool                         // the shards are those of takeTurns
 	boundaries []byte
 }
@@ -69,8 +69,8 @@ func (p *localPart) resolve(ctx context.Context, exchange population.Exchange) (
 	}
 	if p.op == opBoundaries {
 		err = p.findBoundaries(ctx, shards, recorded, exchange)
-	} else if p.still, err = engine.HoldShare(p.reserving(ctx), p.n.pool, shards, p.query, p.schema, recorded, exchange); err == nil {
-		for i, s := range p.still.Shards() {
+	} else if p.snapshot, err = engine.NewSnapshot(p.reserving(ctx), p.n.pool, shards, p.query, p.schema, recorded, exchange); err == nil {
+		for i, s := range p.snapshot.Shards() {
 			p.shards[groups[i].id] = s
 		}
 	}
@@ -82,8 +82,8 @@ func (p *localPart) evaluate(ctx context.Context, add func(groupID, arrow.Record
 	defer p.noteIndexes(ctx)
 	ctx = p.reserving(ctx)
 	groups, shards := p.held(p.asked)
-	if p.still != nil {
-		out.overall = engine.Overall(p.still.Shards())
+	if p.snapshot != nil {
+		out.overall = engine.Overall(p.snapshot.Shards())
 	}
 	switch p.op {
 	case opCount:
@@ -133,8 +133,8 @@ func (p *localPart) turn(ctx context.Context, id groupID, limit int64, use func(
 func (p *localPart) noteIndexes(ctx context.Context) { p.n.progressOf(p.groups...).noteIndexes(ctx) }
 
 func (p *localPart) close() {
-	if p.still != nil {
-		p.still.Release()
+	if p.snapshot != nil {
+		p.snapshot.Release()
 	}
 	if p.inTurn {
 		p.n.turns.end(p)

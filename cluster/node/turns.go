@@ -21,7 +21,7 @@ type turns struct {
 func (p *localPart) takeTurns() error {
 	for id, s := range p.shards {
 		if s != nil {
-			p.shards[id] = s.Later()
+			p.shards[id] = s.Lazy()
 		}
 	}
 	p.inTurn = true
@@ -46,7 +46,7 @@ func (t *turns) keep(base schema.BaseID) error {
 		}
 		_, shards := p.held(p.of)
 		for _, s := range shards {
-			if err := s.Hold(); !errors.Is(err, engine.ErrShardClosed) {
+			if err := s.PinNow(); !errors.Is(err, engine.ErrShardClosed) {
 				errs = append(errs, err)
 			}
 		}

@@ -57,11 +57,11 @@ func (b *Base) reading(q *plan.Query) (*reading, error) {
 	if len(q.Relatives) == 0 {
 		return &reading{readers: readersOf(b.shards), shards: b.shards, pool: b.pool, end: func() {}}, nil
 	}
-	still, err := engine.Hold(context.Background(), b.pool, b.shards, q, b.schema, nil)
+	snapshot, err := engine.NewSnapshot(context.Background(), b.pool, b.shards, q, b.schema, nil, nil)
 	if err != nil {
 		return nil, err
 	}
-	return &reading{readersOf(still.Shards()), still.Shards(), b.pool, engine.Overall(still.Shards()), still.Release}, nil
+	return &reading{readersOf(snapshot.Shards()), snapshot.Shards(), b.pool, engine.Overall(snapshot.Shards()), snapshot.Release}, nil
 }
 
 func readersOf(shards []*engine.Shard) []reader {

@@ -35,7 +35,7 @@ func edgesOf(term plan.Expr, add func(edge)) {
 			add(edge{source{event: e, prop: schema.PropTime}, after})
 		}
 	}
-	walk(term, func(x plan.Expr) {
+	plan.Walk(term, func(x plan.Expr) {
 		plan.Selections(x, func(s *plan.Selector, w *plan.Window) {
 			if moving(w.From) {
 				ofEvents(s, origin-w.From+1)

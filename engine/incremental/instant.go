@@ -30,19 +30,6 @@ func movingConst(x plan.Expr) (*plan.Const, bool) {
 	return c, ok && isTime(c.Value.Kind) && moving(c.Value.I)
 }
 
-// walk calls f with an expression and with all that stands in it.
-func walk(x plan.Expr, f func(plan.Expr)) {
-	f(x)
-	plan.Parts(x, func(part *plan.Expr) { walk(*part, f) })
-}
-
-// rewrite puts what f returns in the place of each expression, the innermost first. A node may stand in several places, so f
-// must leave as it is what it has made.
-func rewrite(x *plan.Expr, f func(plan.Expr) plan.Expr) {
-	plan.Parts(*x, func(part *plan.Expr) { rewrite(part, f) })
-	*x = f(*x)
-}
-
 // mapInstants replaces each instant and duration that the clock may have had a part in, always in the same order.
 func mapInstants(x plan.Expr, f func(int64) int64) {
 	value := func(v *schema.Value) {
@@ -50,7 +37,7 @@ func mapInstants(x plan.Expr, f func(int64) int64) {
 			v.I = f(v.I)
 		}
 	}
-	walk(x, func(x plan.Expr) {
+	plan.Walk(x, func(x plan.Expr) {
 		switch x := x.(type) {
 		case *plan.Const:
 			value(&x.Value)

@@ -46,7 +46,7 @@ func layoutOf(sch *schema.Schema, conds []plan.Expr, older eventcache.Layout) ev
 		}
 	}
 	for _, x := range conds {
-		walk(x, read)
+		plan.Walk(x, read)
 	}
 	return layout
 }

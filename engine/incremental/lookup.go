@@ -75,7 +75,7 @@ func (s *Segment) exactTemplate(clock int64) *template {
 
 // listsMoving says whether an IN has an instant that follows the clock, which readClock cannot replace.
 func listsMoving(cond plan.Expr) (found bool) {
-	walk(cond, func(x plan.Expr) {
+	plan.Walk(cond, func(x plan.Expr) {
 		if in, ok := x.(*plan.In); ok && in.List == 0 {
 			found = found || slices.ContainsFunc(in.Values, func(v schema.Value) bool { return isTime(v.Kind) && moving(v.I) })
 		}

@@ -115,7 +115,7 @@ func (l *linker) termOf(x plan.Expr) int32 {
 	}
 	l.term = int32(len(l.terms))
 	l.termByKey[key], l.termByNode[x] = l.term, l.term
-	walk(x, l.prepare)
+	plan.Walk(x, l.prepare)
 	if !l.exact {
 		edgesOf(x, func(e edge) { l.termsByEdge[e] = appendNew(l.termsByEdge[e], l.term) })
 	}

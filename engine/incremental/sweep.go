@@ -62,7 +62,7 @@ func (s *Snapshot) program(seg *Segment) *eval.Program {
 		sch := s.rules.schema
 		q := &plan.Query{Base: sch.Base, Schema: s.view.Schema().Version, Clock: s.clock, Zone: seg.Zone.Name(), Where: seg.planAt(s.clock), Count: true, Limit: -1}
 		budgeted := false // engine/exec/eval would answer for contacts for which steps give up
-		walk(q.Where, func(x plan.Expr) { budgeted = budgeted || triesPairs(x) })
+		plan.Walk(q.Where, func(x plan.Expr) { budgeted = budgeted || triesPairs(x) })
 		if !budgeted {
 			p, _ = eval.Compile(q, sch, s.view)
 		}

@@ -38,7 +38,7 @@ func (s *Segment) templateAt(clock int64) *template {
 // search binds the condition, and finds for how long the plan keeps its form.
 func (s *Segment) search(clock int64) *template {
 	cond, key := s.abstract(clock)
-	rewrite(&cond, readClock)
+	plan.Rewrite(&cond, readClock)
 	differs := func(ms int) bool {
 		_, then := s.abstract(clock + int64(ms) + 1)
 		return then != key
@@ -107,7 +107,7 @@ func difference(from, to []int64, i int) int64 {
 // keyOf adds to the text of a plan what else its meaning depends on.
 func (s *Segment) keyOf(cond plan.Expr, clock int64) string {
 	key := []byte(plan.String(cond))
-	walk(cond, func(x plan.Expr) {
+	plan.Walk(cond, func(x plan.Expr) {
 		if call, ok := x.(*plan.Call); ok && call.Fn == plan.FnYearsSince {
 			key = fmt.Append(key, " day", s.Zone.DayOf(clock))
 		}
@@ -125,7 +125,7 @@ func (s *Segment) bound(clock int64) (cond plan.Expr, sides []int64) {
 	if err != nil {
 		return unbound(), nil
 	}
-	rewrite(&cond, func(x plan.Expr) plan.Expr {
+	plan.Rewrite(&cond, func(x plan.Expr) plan.Expr {
 		folded := foldCalendar(x, clock, s.Zone)
 		if c, ok := x.(*plan.Cmp); ok && folded != x {
 			sides = append(sides, c.X.(*plan.Const).Value.I, c.Y.(*plan.Const).Value.I)

@@ -48,7 +48,7 @@ func (l *linker) scalar(x plan.Expr) test {
 // soleText returns the TEXT attribute or property on which alone an expression depends, or nil.
 func soleText(x plan.Expr) (text plan.Expr) {
 	alone := true
-	walk(x, func(x plan.Expr) {
+	plan.Walk(x, func(x plan.Expr) {
 		switch x := x.(type) {
 		case *plan.Attr, *plan.Prop:
 			alone = alone && x.Type().Kind == schema.KindText && (text == nil || plan.String(text) == plan.String(x))

@@ -61,7 +61,7 @@ func (l *linker) stepLink(x sequence.Link) (out stepLink) {
 			return scalar.Truth(sameValue(c.valueOf(out.prop, c.event), c.valueOf(out.other, c.joint.chosen[out.step])))
 		}
 	case x.Cond != nil:
-		walk(x.Cond, l.prepare)
+		plan.Walk(x.Cond, l.prepare)
 		out.cond = l.scalar(x.Cond)
 	}
 	return out

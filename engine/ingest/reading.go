@@ -60,7 +60,7 @@ type reading struct {
 
 // readings returns the columns whose cells a target reads as anything but texts.
 func (t *target) readings() (out []reading) {
-	walk(t.x, func(x plan.Expr) {
+	plan.Walk(t.x, func(x plan.Expr) {
 		if cast, ok := x.(*plan.Cast); ok && cast.T.Kind != schema.KindText && cast.T.Kind != schema.KindKey {
 			from := sourcesOf(cast.X)
 			for i := 0; cast.X.Type().Kind == schema.KindText && !from.rewritten && i < len(from.columns); i++ {
@@ -75,14 +75,9 @@ func (t *target) readings() (out []reading) {
 	return out
 }
 
-func walk(x plan.Expr, visit func(plan.Expr)) {
-	visit(x)
-	plan.Parts(x, func(part *plan.Expr) { walk(*part, visit) })
-}
-
 // columnsUnder returns all columns that an expression names.
 func columnsUnder(x plan.Expr) (out []int) {
-	walk(x, func(x plan.Expr) {
+	plan.Walk(x, func(x plan.Expr) {
 		if p, ok := x.(*plan.Prop); ok {
 			out = append(out, ColumnOf(p))
 		}

@@ -3,7 +3,32 @@ package plan
 // Parts calls f with the place of each expression that stands directly in x, the filters of its selectors and the ends of
 // its windows included. f may put another expression there. One node may stand in several places of a plan.
 func Parts(x Expr, f func(*Expr)) {
-	v := visitor(f)
+	if v := visitor(f); !v.operands(x) {
+		v.behaviour(x)
+	}
+}
+
+// Operands returns the expressions that x is computed from for the same row: its Parts, but not those over events.
+func Operands(x Expr) (out []Expr) {
+	visitor(func(part *Expr) { out = append(out, *part) }).operands(x)
+	return out
+}
+
+// Walk calls f with an expression and with all that stands in it.
+func Walk(x Expr, f func(Expr)) {
+	f(x)
+	Parts(x, func(part *Expr) { Walk(*part, f) })
+}
+
+// Rewrite puts what f returns in the place of each expression, the innermost first. A node may stand in several places, so f
+// must leave as it is what it has made.
+func Rewrite(x *Expr, f func(Expr) Expr) {
+	Parts(*x, func(part *Expr) { Rewrite(part, f) })
+	*x = f(*x)
+}
+
+// operands visits the operands of an expression, and says whether it is of a kind that has some.
+func (v visitor) operands(x Expr) bool {
 	switch x := x.(type) {
 	case *Arith:
 		v.each(&x.X, &x.Y)
@@ -47,8 +72,9 @@ func Parts(x Expr, f func(*Expr)) {
 	case *InSets:
 		v.list(x.Conds)
 	default:
-		v.behaviour(x)
+		return false
 	}
+	return true
 }
 
 // RelativeParts is Parts of a relative.

@@ -380,13 +380,13 @@ func (tx *Tx) appendRun(d *draft, slot int, b *Batch, cols []values, run []uint3
 	if h.has(flagIDs) {
 		h.putIDs(at, b.IDs, run)
 	}
-	ls := h.laneList()
+	ls := h.vectorList()
 	for i := range ls {
-		tx.putLane(h, &ls[i], at, cols, run)
+		tx.putVector(h, &ls[i], at, cols, run)
 	}
 }
 
-func (tx *Tx) putLane(h *header, l *lane, at int, cols []values, run []uint32) {
+func (tx *Tx) putVector(h *header, l *vector, at int, cols []values, run []uint32) {
 	c := &tx.s.scr.cells
 	for j := range cols {
 		if cols[j].slot == l.slot {
@@ -402,33 +402,33 @@ func (tx *Tx) putLane(h *header, l *lane, at int, cols []values, run []uint32) {
 }
 
 // require says whether events fit the block as it is laid out, and if not, what it must become. The
-// bounds of the lanes of a block that fits are widened in place.
+// bounds of the vectors of a block that fits are widened in place.
 func (h *header) require(info *typeInfo, b *Batch, cols []values, run []uint32) (spec, bool) {
-	var buf [16]lane
-	lanes := append(buf[:0], h.laneList()...)
+	var buf [16]vector
+	vectors := append(buf[:0], h.vectorList()...)
 	fits := int(h.n)+len(run) <= int(h.cap)
-	for i := range lanes {
+	for i := range vectors {
 		s := stats{nulls: true}
-		if j := slices.IndexFunc(cols, func(v values) bool { return v.slot == lanes[i].slot }); j >= 0 {
+		if j := slices.IndexFunc(cols, func(v values) bool { return v.slot == vectors[i].slot }); j >= 0 {
 			s = cols[j].stats(run)
 		}
-		if lanes[i].fit(info.props[lanes[i].slot].typ.Kind, s, false) {
+		if vectors[i].fit(info.props[vectors[i].slot].typ.Kind, s, false) {
 			fits = false
 		}
-		bits := lanes[i].width == widthBits || lanes[i].flags&laneNulls != 0
+		bits := vectors[i].width == widthBits || vectors[i].flags&vectorNulls != 0
 		if bits && h.n&63 != 0 && !h.has(flagOwnMem) {
 			fits = false // the word that the next bit goes to can be seen by readers
 		}
 	}
 	for j := range cols {
-		if h.lane(cols[j].slot) != nil {
+		if h.vector(cols[j].slot) != nil {
 			continue
 		}
 		if s := cols[j].stats(run); s.some {
 			s.nulls = s.nulls || h.n > 0
-			l := lane{slot: cols[j].slot}
+			l := vector{slot: cols[j].slot}
 			l.fit(cols[j].kind, s, true)
-			lanes = append(lanes, l)
+			vectors = append(vectors, l)
 			fits = false
 		}
 	}
@@ -440,11 +440,11 @@ func (h *header) require(info *typeInfo, b *Batch, cols []values, run []uint32) 
 		sp.ids, fits = true, false
 	}
 	if fits {
-		copy(h.laneList(), lanes)
+		copy(h.vectorList(), vectors)
 		return sp, true
 	}
-	slices.SortFunc(lanes, func(a, b lane) int { return int(a.slot) - int(b.slot) })
-	sp.lanes = slices.Clone(lanes)
+	slices.SortFunc(vectors, func(a, b vector) int { return int(a.slot) - int(b.slot) })
+	sp.vectors = slices.Clone(vectors)
 	sp.cap = int(h.cap)
 	if need := int(h.n) + len(run); need > sp.cap {
 		sp.cap = grownCap(sp.cap, need)

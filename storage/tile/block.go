@@ -19,19 +19,19 @@ const (
 
 // header describes one block. A published header is never changed: a change makes a copy.
 type header struct {
-	mem   unsafe.Pointer // the slab allocation; nil only while a block is being laid out
-	info  *typeInfo      // the type as it was when the header was made: resolves slots of lanes
-	lanes *lane          // nl of them, by slot
-	min   int64          // ms of the oldest event held
-	max   int64          // ms of the newest
-	span  uint32         // start of the span in units of 2^16 s
-	n     uint32         // events
-	cap   uint32         // events that fit
-	size  uint32         // units of 64 bytes of the allocation
-	nl    uint16
-	k     uint8
-	resw  uint8 // bytes of a residual: 0, 2, 4
-	flags uint8
+	mem     unsafe.Pointer // the slab allocation; nil only while a block is being laid out
+	info    *typeInfo      // the type as it was when the header was made: resolves slots of vectors
+	vectors *vector        // nl of them, by slot
+	min     int64          // ms of the oldest event held
+	max     int64          // ms of the newest
+	span    uint32         // start of the span in units of 2^16 s
+	n       uint32         // events
+	cap     uint32         // events that fit
+	size    uint32         // units of 64 bytes of the allocation
+	nl      uint16
+	k       uint8
+	resw    uint8 // bytes of a residual: 0, 2, 4
+	flags   uint8
 }
 
 const (
@@ -40,8 +40,8 @@ const (
 	flagOwnMem              // mem was allocated by the open Tx
 )
 
-// lane describes the values of one property in a block.
-type lane struct {
+// vector describes a property vector: the values of one property in a block.
+type vector struct {
 	base  int64  // value = base + stored; 0 for FLOAT and codes
 	min   int64  // no value is less; of FLOAT the bits of the least value
 	max   int64  // no value is greater; of FLOAT the bits of the greatest value
@@ -55,11 +55,11 @@ type lane struct {
 const widthBits = 0xff // BOOL: a bit each
 
 const (
-	laneNulls = 1 << iota // has validity bits
-	laneSome              // some value is, or was, not null: min and max hold
+	vectorNulls = 1 << iota // has validity bits
+	vectorSome              // some value is, or was, not null: min and max hold
 )
 
-func (l *lane) empty() bool { return l.flags&laneSome == 0 }
+func (l *vector) empty() bool { return l.flags&vectorSome == 0 }
 
 // Block is one block as a reader sees it: a small value, valid as long as the view it came from. Its
 // slices alias the shard's memory and are read only. Index order is arrival order.
@@ -106,8 +106,8 @@ func (b Block) Rows() []uint16 { return b.h.rows() }
 // Fetch has the rows brought from memory, and the values of a property if p is not 0, while the caller reads other blocks.
 func (b Block) Fetch(p schema.PropID) {
 	kernel.Fetch(b.h.rows())
-	if l := b.h.laneOf(p); l != nil {
-		kernel.Fetch(b.h.laneBytes(l))
+	if l := b.h.vectorOf(p); l != nil {
+		kernel.Fetch(b.h.vectorBytes(l))
 	}
 }
 
@@ -159,7 +159,7 @@ func (b Block) Prop(p schema.PropID) *column.Chunk {
 // one of the view's schema: the values of one that was dropped may still lie here while their dictionary
 // is gone, and a pin taken before the drop still reads both.
 func (b Block) PropInto(p schema.PropID, c *column.Chunk) bool {
-	l := b.h.laneOf(p)
+	l := b.h.vectorOf(p)
 	if l == nil {
 		return false
 	}
@@ -170,16 +170,16 @@ func (b Block) PropInto(p schema.PropID, c *column.Chunk) bool {
 // PropBounds returns bounds of the values of an INT, DECIMAL, DATE or TIMESTAMP property as Chunk.MinMax does, without the
 // values; ok is false if all are null.
 func (b Block) PropBounds(p schema.PropID) (lo, hi int64, ok bool) {
-	l := b.h.laneOf(p)
+	l := b.h.vectorOf(p)
 	if l == nil {
 		return 0, 0, false
 	}
 	return l.min, l.max, true
 }
 
-// laneOf returns the lane of a property, or nil if the block has none.
-func (h *header) laneOf(p schema.PropID) *lane {
-	ls := h.laneList()
+// vectorOf returns the vector of a property, or nil if the block has none.
+func (h *header) vectorOf(p schema.PropID) *vector {
+	ls := h.vectorList()
 	for i := range ls {
 		if h.info.props[ls[i].slot].id == p {
 			return &ls[i]
@@ -188,10 +188,10 @@ func (h *header) laneOf(p schema.PropID) *lane {
 	return nil
 }
 
-func (h *header) alias(l *lane, p *propInfo, c *column.Chunk) {
+func (h *header) alias(l *vector, p *propInfo, c *column.Chunk) {
 	a := column.Alias{Type: p.typ, Dict: p.texts, Sets: p.sets, Len: int(h.n), Width: int(l.width), Base: l.base,
 		Lo: l.min, Hi: l.max, Values: unsafe.Add(h.mem, int(l.off)*8)}
-	if l.flags&laneNulls != 0 {
+	if l.flags&vectorNulls != 0 {
 		a.Valid = h.words(l.voff)[:(h.n+63)/64]
 	}
 	c.Alias(a)
@@ -206,7 +206,7 @@ func (h *header) spanEnd() uint32 { return h.span + 1<<(h.k-minK) }
 
 func (h *header) has(flag uint8) bool { return h.flags&flag != 0 }
 
-func (h *header) laneList() []lane { return unsafe.Slice(h.lanes, h.nl) }
+func (h *header) vectorList() []vector { return unsafe.Slice(h.vectors, h.nl) }
 
 // Offsets of the arrays that every block has; each array starts at a multiple of 8 bytes.
 func align8(n int) int { return (n + 7) &^ 7 }
@@ -254,9 +254,9 @@ func (h *header) time(i int) int64 {
 	return ms
 }
 
-// lane returns the lane of a slot, or nil.
-func (h *header) lane(slot uint16) *lane {
-	ls := h.laneList()
+// vector returns the vector of a slot, or nil.
+func (h *header) vector(slot uint16) *vector {
+	ls := h.vectorList()
 	for i := range ls {
 		if ls[i].slot == slot {
 			return &ls[i]

@@ -4,7 +4,7 @@ import (
 	"math"
 )
 
-// cells is some values of one property between two places: what a lane stores, widened.
+// cells is some values of one property between two places: what a vector stores, widened.
 type cells struct {
 	v  []uint64 // stored values: value - base
 	ok []uint8  // 1 where not null
@@ -21,8 +21,8 @@ func (c *cells) resize(n int) {
 	c.v, c.ok = resize(c.v, n), resize(c.ok, n)
 }
 
-// load reads the selected events' values of a lane; a nil lane is all null.
-func (c *cells) load(h *header, l *lane, sel []uint32) {
+// load reads the selected events' values of a vector; a nil vector is all null.
+func (c *cells) load(h *header, l *vector, sel []uint32) {
 	c.resize(len(sel))
 	if l == nil {
 		clear(c.v)
@@ -30,7 +30,7 @@ func (c *cells) load(h *header, l *lane, sel []uint32) {
 		return
 	}
 	loadValues(c.v, h, l, sel)
-	if l.flags&laneNulls != 0 {
+	if l.flags&vectorNulls != 0 {
 		loadBits(c.ok, h.words(l.voff), sel)
 	} else {
 		for i := range c.ok {
@@ -69,7 +69,7 @@ func (h *header) words(off uint32) []uint64 {
 	return sliceAt[uint64](h, int(off)*8, (int(h.cap)+63)/64)
 }
 
-func loadValues(dst []uint64, h *header, l *lane, sel []uint32) {
+func loadValues(dst []uint64, h *header, l *vector, sel []uint32) {
 	off, n := int(l.off)*8, int(h.n)
 	switch l.width {
 	case 0:
@@ -92,7 +92,7 @@ func loadValues(dst []uint64, h *header, l *lane, sel []uint32) {
 
 // store writes cells from event `at` on. The block's memory there must belong to the writer, bits below
 // `at` in the same word included.
-func (c *cells) store(h *header, l *lane, at int) {
+func (c *cells) store(h *header, l *vector, at int) {
 	end := at + len(c.v)
 	off := int(l.off) * 8
 	switch l.width {
@@ -107,7 +107,7 @@ func (c *cells) store(h *header, l *lane, at int) {
 	case widthBits:
 		storeBits(h.words(l.off), at, c.v)
 	}
-	if l.flags&laneNulls != 0 {
+	if l.flags&vectorNulls != 0 {
 		storeBits(h.words(l.voff), at, c.ok)
 	}
 }
@@ -139,8 +139,8 @@ func (c *cells) rebase(from, to int64) {
 	}
 }
 
-// fitFloat keeps the bounds of a FLOAT lane, whose values are stored as they are.
-func (l *lane) fitFloat(s stats) {
+// fitFloat keeps the bounds of a FLOAT vector, whose values are stored as they are.
+func (l *vector) fitFloat(s stats) {
 	l.width = 8
 	if l.empty() || floatOf(s.min) < floatOf(l.min) {
 		l.min = s.min

@@ -46,7 +46,7 @@ func nth(sel []uint32, i int) int {
 // older than a drop.
 func (h *header) addProps(sums []uint64, sel []uint32, now *typeInfo) {
 	var c column.Chunk
-	for _, l := range h.laneList() {
+	for _, l := range h.vectorList() {
 		p := &now.props[l.slot]
 		if p.dropped {
 			continue

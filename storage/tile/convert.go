@@ -38,12 +38,12 @@ func (tx *Tx) Convert(list []Conversion) {
 	}
 }
 
-// convertBlock writes block i anew with lanes for the values that conversions make of its own.
+// convertBlock writes block i anew with vectors for the values that conversions make of its own.
 func (tx *Tx) convertBlock(d *draft, i int, list []Conversion) {
 	h := d.blocks[i].h
 	var made []values
 	for k := range list {
-		if from := h.laneOf(list[k].From); from != nil {
+		if from := h.vectorOf(list[k].From); from != nil {
 			if v := h.converted(d, from, &list[k]); v != nil {
 				made = append(made, *v)
 			}
@@ -54,27 +54,27 @@ func (tx *Tx) convertBlock(d *draft, i int, list []Conversion) {
 	}
 	all := tx.s.scr.all(int(h.n))
 	src := source{h: h}
-	sp := spec{span: h.span, k: h.k, cap: int(h.cap), ids: h.has(flagIDs), res: h.resw > 0, lanes: h.addLanes(d.info, nil)}
+	sp := spec{span: h.span, k: h.k, cap: int(h.cap), ids: h.has(flagIDs), res: h.resw > 0, vectors: h.addVectors(d.info, nil)}
 	for k := range made {
-		l := lane{slot: made[k].slot}
+		l := vector{slot: made[k].slot}
 		l.fit(made[k].kind, made[k].stats(all), true)
-		sp.lanes = append(sp.lanes, l)
+		sp.vectors = append(sp.vectors, l)
 	}
-	slices.SortFunc(sp.lanes, func(a, b lane) int { return int(a.slot) - int(b.slot) })
+	slices.SortFunc(sp.vectors, func(a, b vector) int { return int(a.slot) - int(b.slot) })
 	g := tx.newHeader(d.info, sp)
 	tx.pending = append(tx.pending, g)
 	tx.take(g, src)
-	ls := g.laneList()
+	ls := g.vectorList()
 	for j := range ls {
 		if slices.ContainsFunc(made, func(v values) bool { return v.slot == ls[j].slot }) {
-			tx.putLane(g, &ls[j], 0, made, tx.s.scr.all(int(h.n)))
+			tx.putVector(g, &ls[j], 0, made, tx.s.scr.all(int(h.n)))
 		}
 	}
 	tx.replace(d, i, g)
 }
 
-// converted returns what a conversion makes of a lane's values, nil if all are null.
-func (h *header) converted(d *draft, from *lane, c *Conversion) *values {
+// converted returns what a conversion makes of a vector's values, nil if all are null.
+func (h *header) converted(d *draft, from *vector, c *Conversion) *values {
 	slot, _ := d.info.slot(c.To)
 	p := &d.info.props[slot]
 	var chunk column.Chunk

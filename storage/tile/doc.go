@@ -29,7 +29,7 @@
 //
 // # Properties
 //
-// The values of one property in a block are a lane, stored over a base in as few bytes as they need. Texts and sets are codes
+// The values of one property in a block are a vector, stored over a base in as few bytes as they need. Texts and sets are codes
 // of the property's dictionaries. Appending only adds to a dictionary, also in a change that is aborted. Forget takes out
 // what no event holds any more, so that erased texts leave the memory.
 //

@@ -207,7 +207,7 @@ func (v *values) floatStats(run []uint32) stats {
 	return s
 }
 
-// cells takes some events' values in the form a lane stores them.
+// cells takes some events' values in the form a vector stores them.
 func (v *values) cells(c *cells, run []uint32, base int64) {
 	c.resize(len(run))
 	if v.ok == nil {

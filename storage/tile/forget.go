@@ -14,7 +14,7 @@ type used struct {
 }
 
 // Forget takes the texts and sets that no event holds out of the properties' dictionaries at Commit, and
-// writes blocks anew whose lanes have bounds that no value reaches. It must stand alone in its change: it
+// writes blocks anew whose vectors have bounds that no value reaches. It must stand alone in its change: it
 // looks at the events as they are. It looks at all of them.
 func (tx *Tx) Forget() {
 	for i := range tx.types {
@@ -24,8 +24,8 @@ func (tx *Tx) Forget() {
 				continue
 			}
 			for b := range tile.blocks {
-				if lanes, loose := tile.blocks[b].h.tightLanes(t.info); loose {
-					tx.tighten(tx.draft(t, c), b, lanes)
+				if vectors, loose := tile.blocks[b].h.tightVectors(t.info); loose {
+					tx.tighten(tx.draft(t, c), b, vectors)
 				}
 			}
 		}
@@ -64,10 +64,10 @@ func (t *eventType) markUsed(p *propInfo, u used) {
 	}
 }
 
-// tightLanes returns the lanes that a block would have if it were written now, and whether bounds of one
+// tightVectors returns the vectors that a block would have if it were written now, and whether bounds of one
 // that it has tell of values that are gone.
-func (h *header) tightLanes(info *typeInfo) (lanes []lane, loose bool) {
-	for _, l := range h.laneList() {
+func (h *header) tightVectors(info *typeInfo) (vectors []vector, loose bool) {
+	for _, l := range h.vectorList() {
 		p := &info.props[l.slot]
 		if p.dropped {
 			continue
@@ -75,18 +75,18 @@ func (h *header) tightLanes(info *typeInfo) (lanes []lane, loose bool) {
 		var c column.Chunk
 		h.alias(&l, p, &c)
 		s := chunkStats(&c, p.typ.Kind)
-		fresh := lane{slot: l.slot}
+		fresh := vector{slot: l.slot}
 		if s.some {
 			fresh.fit(p.typ.Kind, s, true)
-			lanes = append(lanes, fresh)
+			vectors = append(vectors, fresh)
 		}
 		number := p.typ.Kind != schema.KindText && p.typ.Kind != schema.KindSet && p.typ.Kind != schema.KindBool
 		loose = loose || number && (!s.some || l.min != s.min || l.max != s.max)
 	}
-	return lanes, loose
+	return vectors, loose
 }
 
-// chunkStats describes all values of a lane.
+// chunkStats describes all values of a vector.
 func chunkStats(c *column.Chunk, kind schema.Kind) stats {
 	v := values{kind: kind, v: make([]int64, c.Len())}
 	all := make([]uint32, c.Len())
@@ -106,11 +106,11 @@ func chunkStats(c *column.Chunk, kind schema.Kind) stats {
 	return v.stats(all)
 }
 
-// tighten writes block i anew with other lanes.
-func (tx *Tx) tighten(d *draft, i int, lanes []lane) {
+// tighten writes block i anew with other vectors.
+func (tx *Tx) tighten(d *draft, i int, vectors []vector) {
 	h := d.blocks[i].h
 	src := source{h: h}
-	sp := spec{span: h.span, k: h.k, cap: int(h.n), ids: h.has(flagIDs), res: tx.anyRest(src, h.unit()), lanes: lanes}
+	sp := spec{span: h.span, k: h.k, cap: int(h.n), ids: h.has(flagIDs), res: tx.anyRest(src, h.unit()), vectors: vectors}
 	g := tx.newHeader(d.info, sp)
 	tx.pending = append(tx.pending, g)
 	tx.take(g, src)

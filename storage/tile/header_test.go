@@ -10,11 +10,11 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// headerBytes returns what a tile's blocks take beside their events: headers, lanes and lists.
+// headerBytes returns what a tile's blocks take beside their events: headers, vectors and lists.
 func headerBytes(t *Tile) (headers, slabs int64) {
 	headers = int64(unsafe.Sizeof(*t)) + int64(cap(t.starts)*4+cap(t.blocks)*8)
 	for _, b := range t.blocks {
-		headers += int64(unsafe.Sizeof(*b.h)) + int64(b.h.nl)*int64(unsafe.Sizeof(lane{}))
+		headers += int64(unsafe.Sizeof(*b.h)) + int64(b.h.nl)*int64(unsafe.Sizeof(vector{}))
 		slabs += int64(b.h.size) * 64
 	}
 	return headers, slabs
@@ -25,10 +25,10 @@ func encodedBytes(t *Tile) (n int64) {
 	for _, b := range t.blocks {
 		r16, r32 := b.Res()
 		n += int64(4*b.Len() + 2*len(r16) + 4*len(r32) + 8*len(b.IDs()))
-		ls := b.h.laneList()
+		ls := b.h.vectorList()
 		for i := range ls {
-			n += int64(len(b.h.laneBytes(&ls[i])))
-			if ls[i].flags&laneNulls != 0 {
+			n += int64(len(b.h.vectorBytes(&ls[i])))
+			if ls[i].flags&vectorNulls != 0 {
 				n += int64(b.Len()+63) / 64 * 8
 			}
 		}

@@ -151,8 +151,8 @@ func (w *imageWriter) writeDict(slot int, which uint8, d *column.Dict, m column.
 }
 
 // writeTile writes chunk u32, todo u32, number of blocks u32, then per block span u32, k u8, bytes of a
-// residual u8, flags u8 (1: ids), number of lanes u16, events u32, rows, times, residuals, ids; then per
-// lane slot u16, width u8, flags u8, base i64, min i64, max i64, values and validity words.
+// residual u8, flags u8 (1: ids), number of vectors u16, events u32, rows, times, residuals, ids; then per
+// vector slot u16, width u8, flags u8, base i64, min i64, max i64, values and validity words.
 func (w *imageWriter) writeTile(chunk int, t *Tile, slots []int) {
 	w.u32(uint32(chunk))
 	w.u32(t.todo)
@@ -169,7 +169,7 @@ func (w *imageWriter) writeBlock(h *header, slots []int) {
 	w.u8(h.resw)
 	w.u8(h.flags & flagIDs)
 	nl := uint16(0)
-	for _, l := range h.laneList() {
+	for _, l := range h.vectorList() {
 		if slots[l.slot] >= 0 {
 			nl++
 		}
@@ -181,29 +181,29 @@ func (w *imageWriter) writeBlock(h *header, slots []int) {
 	raw(w, h.res16())
 	raw(w, h.res32())
 	raw(w, h.ids())
-	ls := h.laneList()
+	ls := h.vectorList()
 	for i := range ls {
 		if slots[ls[i].slot] >= 0 {
-			w.writeLane(h, &ls[i], slots[ls[i].slot])
+			w.writeVector(h, &ls[i], slots[ls[i].slot])
 		}
 	}
 }
 
-func (w *imageWriter) writeLane(h *header, l *lane, slot int) {
+func (w *imageWriter) writeVector(h *header, l *vector, slot int) {
 	w.u16(uint16(slot))
 	w.u8(l.width)
 	w.u8(l.flags)
 	w.u64(uint64(l.base))
 	w.u64(uint64(l.min))
 	w.u64(uint64(l.max))
-	raw(w, h.laneBytes(l))
-	if l.flags&laneNulls != 0 {
+	raw(w, h.vectorBytes(l))
+	if l.flags&vectorNulls != 0 {
 		raw(w, h.words(l.voff)[:(h.n+63)/64])
 	}
 }
 
-// laneBytes returns the memory of a lane's values.
-func (h *header) laneBytes(l *lane) []byte {
+// vectorBytes returns the memory of a vector's values.
+func (h *header) vectorBytes(l *vector) []byte {
 	n := int(h.n) * int(l.width)
 	if l.width == widthBits {
 		n = (int(h.n) + 63) / 64 * 8

@@ -334,13 +334,13 @@ func (r *imageReader) readBlock(tx *Tx, info *typeInfo) *header {
 	}
 	var values, valid [][]byte
 	for range nl {
-		l, v, ok := r.readLane(info, n, sp.lanes)
+		l, v, ok := r.readVector(info, n, sp.vectors)
 		if r.bad != "" {
 			return nil
 		}
-		sp.lanes, values, valid = append(sp.lanes, l), append(values, v), append(valid, ok)
+		sp.vectors, values, valid = append(sp.vectors, l), append(values, v), append(valid, ok)
 	}
-	if info.object && (!sp.ids || len(sp.lanes) == 0 || sp.lanes[0].slot != objectSlot || sp.lanes[0].flags&laneNulls != 0) {
+	if info.object && (!sp.ids || len(sp.vectors) == 0 || sp.vectors[0].slot != objectSlot || sp.vectors[0].flags&vectorNulls != 0) {
 		r.fail("an object without an id")
 		return nil
 	}
@@ -352,13 +352,13 @@ func (r *imageReader) readBlock(tx *Tx, info *typeInfo) *header {
 	copy(bytesOf(h.res16()), times[2])
 	copy(bytesOf(h.res32()), times[2])
 	copy(bytesOf(h.ids()), times[3])
-	ls := h.laneList()
+	ls := h.vectorList()
 	for i := range ls {
-		copy(h.laneBytes(&ls[i]), values[i])
+		copy(h.vectorBytes(&ls[i]), values[i])
 		if valid[i] != nil {
 			copy(bytesOf(h.words(ls[i].voff)), valid[i])
 		}
-		r.checkLane(tx, h, &ls[i])
+		r.checkVector(tx, h, &ls[i])
 	}
 	if r.bad != "" {
 		tx.s.arena.Free(h.bytes())
@@ -367,12 +367,12 @@ func (r *imageReader) readBlock(tx *Tx, info *typeInfo) *header {
 	return h
 }
 
-func (r *imageReader) readLane(info *typeInfo, n int, before []lane) (l lane, values, valid []byte) {
-	l = lane{slot: r.u16(), width: r.u8(), flags: r.u8(), base: r.i64(), min: r.i64(), max: r.i64()}
+func (r *imageReader) readVector(info *typeInfo, n int, before []vector) (l vector, values, valid []byte) {
+	l = vector{slot: r.u16(), width: r.u8(), flags: r.u8(), base: r.i64(), min: r.i64(), max: r.i64()}
 	if r.bad != "" {
 		return
 	}
-	if int(l.slot) >= len(info.props) || len(before) > 0 && before[len(before)-1].slot >= l.slot || l.flags > laneNulls|laneSome {
+	if int(l.slot) >= len(info.props) || len(before) > 0 && before[len(before)-1].slot >= l.slot || l.flags > vectorNulls|vectorSome {
 		r.fail("property %d in the wrong place", l.slot)
 		return
 	}
@@ -386,14 +386,14 @@ func (r *imageReader) readLane(info *typeInfo, n int, before []lane) (l lane, va
 	} else {
 		values = r.take(n * int(l.width))
 	}
-	if l.flags&laneNulls != 0 {
+	if l.flags&vectorNulls != 0 {
 		valid = r.take(words)
 	}
 	return
 }
 
-// suits says whether a kind's values may be stored in such a lane.
-func (l *lane) suits(kind schema.Kind) bool {
+// suits says whether a kind's values may be stored in such a vector.
+func (l *vector) suits(kind schema.Kind) bool {
 	w := l.width
 	switch kind {
 	case schema.KindBool:
@@ -408,11 +408,11 @@ func (l *lane) suits(kind schema.Kind) bool {
 	return w == 0 || w == 1 || w == 2 || w == 4 || w == 8
 }
 
-// checkLane holds that values lie within the lane's bounds, codes within their dictionary, that null cells
+// checkVector holds that values lie within the vector's bounds, codes within their dictionary, that null cells
 // are 0 and that no bit lies beyond the last event.
-func (r *imageReader) checkLane(tx *Tx, h *header, l *lane) {
+func (r *imageReader) checkVector(tx *Tx, h *header, l *vector) {
 	p := &h.info.props[l.slot]
-	if l.flags&laneNulls != 0 && tailBits(h.words(l.voff), int(h.n)) || l.width == widthBits && tailBits(h.words(l.off), int(h.n)) {
+	if l.flags&vectorNulls != 0 && tailBits(h.words(l.voff), int(h.n)) || l.width == widthBits && tailBits(h.words(l.off), int(h.n)) {
 		r.fail("property %d has bits beyond its last value", p.id)
 	}
 	limit := int64(1)<<62 + (1<<62 - 1)
@@ -447,10 +447,10 @@ func (r *imageReader) checkLane(tx *Tx, h *header, l *lane) {
 	}
 }
 
-// withinBounds says whether a lane of integers has no nulls and all lie within its bounds. It may say no of lanes that are
+// withinBounds says whether a vector of integers has no nulls and all lie within its bounds. It may say no of vectors that are
 // right.
-func (h *header) withinBounds(l *lane) bool {
-	if l.flags&laneNulls != 0 || l.empty() || l.min > l.max {
+func (h *header) withinBounds(l *vector) bool {
+	if l.flags&vectorNulls != 0 || l.empty() || l.min > l.max {
 		return false
 	}
 	least, span, off, n := uint64(l.min)-uint64(l.base), uint64(l.max)-uint64(l.min), int(l.off)*8, int(h.n)

@@ -8,28 +8,28 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// spec is the shape of a block to be laid out. Offsets in its lanes are not yet known.
+// spec is the shape of a block to be laid out. Offsets in its vectors are not yet known.
 type spec struct {
-	span  uint32
-	k     uint8
-	cap   int
-	res   bool // some time is not a whole number of units
-	ids   bool
-	lanes []lane
+	span    uint32
+	k       uint8
+	cap     int
+	res     bool // some time is not a whole number of units
+	ids     bool
+	vectors []vector
 }
 
 // newHeader lays a block out and allocates its memory, with at least the capacity asked for and as much
 // as the allocation's size class has room for.
 func (tx *Tx) newHeader(info *typeInfo, sp spec) *header {
-	h := &header{info: info, span: sp.span, k: sp.k, cap: uint32(sp.cap), nl: uint16(len(sp.lanes)), flags: flagPending | flagOwnMem}
+	h := &header{info: info, span: sp.span, k: sp.k, cap: uint32(sp.cap), nl: uint16(len(sp.vectors)), flags: flagPending | flagOwnMem}
 	if sp.res {
 		h.resw = resWidth(sp.k)
 	}
 	if sp.ids {
 		h.flags |= flagIDs
 	}
-	if len(sp.lanes) > 0 {
-		h.lanes = &sp.lanes[0]
+	if len(sp.vectors) > 0 {
+		h.vectors = &sp.vectors[0]
 	}
 	b := tx.s.arena.Allocate(h.place())
 	h.size = uint32(cap(b) / 64)
@@ -48,7 +48,7 @@ func (h *header) fill(size int) {
 	h.place()
 }
 
-// place sets the offsets of the lanes for the block's capacity and returns the bytes it takes.
+// place sets the offsets of the vectors for the block's capacity and returns the bytes it takes.
 func (h *header) place() int {
 	n := int(h.cap)
 	at := h.idOff()
@@ -56,7 +56,7 @@ func (h *header) place() int {
 		at += 8 * n
 	}
 	words := 8 * ((n + 63) / 64)
-	ls := h.laneList()
+	ls := h.vectorList()
 	for i := range ls {
 		l := &ls[i]
 		l.off = uint32(at / 8)
@@ -66,7 +66,7 @@ func (h *header) place() int {
 			at += align8(int(l.width) * n)
 		}
 		l.voff = uint32(at / 8)
-		if l.flags&laneNulls != 0 {
+		if l.flags&vectorNulls != 0 {
 			at += words
 		}
 	}
@@ -75,10 +75,10 @@ func (h *header) place() int {
 
 // bytesFor returns the bytes that a block of h's shape takes with room for n events.
 func (h *header) bytesFor(n int) int {
-	var buf [16]lane
-	lanes := append(buf[:0], h.laneList()...)
+	var buf [16]vector
+	vectors := append(buf[:0], h.vectorList()...)
 	shape := *h
-	shape.cap, shape.lanes = uint32(n), unsafe.SliceData(lanes)
+	shape.cap, shape.vectors = uint32(n), unsafe.SliceData(vectors)
 	return shape.place()
 }
 
@@ -88,7 +88,7 @@ func (h *header) perEvent() int {
 	if h.has(flagIDs) {
 		n += 8
 	}
-	for _, l := range h.laneList() {
+	for _, l := range h.vectorList() {
 		if l.width != widthBits {
 			n += int(l.width)
 		}
@@ -129,19 +129,19 @@ func widthFor(top uint64) uint8 {
 	return 8
 }
 
-// stats is what the values to be stored in a lane need of it.
+// stats is what the values to be stored in a vector need of it.
 type stats struct {
 	min, max int64 // of the values that are not null; for FLOAT as floats' bits
 	some     bool  // some value is not null
 	nulls    bool
 }
 
-// fit widens a lane, whose offsets are then void, so that it can hold what s describes; it reports whether
-// it had to. A fresh lane holds no event yet.
-func (l *lane) fit(kind schema.Kind, s stats, fresh bool) bool {
+// fit widens a vector, whose offsets are then void, so that it can hold what s describes; it reports whether
+// it had to. A fresh vector holds no event yet.
+func (l *vector) fit(kind schema.Kind, s stats, fresh bool) bool {
 	was := *l
 	if s.nulls {
-		l.flags |= laneNulls
+		l.flags |= vectorNulls
 	}
 	switch {
 	case kind == schema.KindBool:
@@ -158,12 +158,12 @@ func (l *lane) fit(kind schema.Kind, s stats, fresh bool) bool {
 		l.fitInt(kind, s)
 	}
 	if s.some {
-		l.flags |= laneSome
+		l.flags |= vectorSome
 	}
-	return fresh || was.width != l.width || (was.flags^l.flags)&laneNulls != 0 || was.base != l.base
+	return fresh || was.width != l.width || (was.flags^l.flags)&vectorNulls != 0 || was.base != l.base
 }
 
-func (l *lane) fitInt(kind schema.Kind, s stats) {
+func (l *vector) fitInt(kind schema.Kind, s stats) {
 	l.min, l.max = min(l.min, s.min), max(l.max, s.max)
 	if l.width == 8 || s.min >= l.base && widthFor(uint64(l.max)-uint64(l.base)) <= l.width {
 		return
@@ -174,7 +174,7 @@ func (l *lane) fitInt(kind schema.Kind, s stats) {
 // widen chooses width, at least the one given, and base for values from l.min to l.max. As in package
 // column, 8 bytes have the least int64 as base, so that raw values are ordered as values are, and a
 // TIMESTAMP that is not constant takes 8 bytes (milliseconds).
-func (l *lane) widen(kind schema.Kind, least uint8) {
+func (l *vector) widen(kind schema.Kind, least uint8) {
 	top := uint64(l.max) - uint64(l.min)
 	l.width = max(widthFor(top), least)
 	if kind == schema.KindTimestamp && l.width > 0 {

@@ -333,5 +333,5 @@ func (tx *Tx) merge(d *draft, from, to int, k uint8) int {
 // wasteful says whether a block would take less memory if it were written anew, or has values of dropped properties.
 func (h *header) wasteful(info *typeInfo) bool {
 	return slab.Size(h.bytesFor(int(h.n))) < len(h.bytes()) ||
-		slices.ContainsFunc(h.laneList(), func(l lane) bool { return info.props[l.slot].dropped })
+		slices.ContainsFunc(h.vectorList(), func(l vector) bool { return info.props[l.slot].dropped })
 }

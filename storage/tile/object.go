@@ -217,7 +217,7 @@ func (p *objectPut) findIn(b int) (found bool) {
 			p.counts[r]++
 		}
 	}
-	l := h.lane(objectSlot)
+	l := h.vector(objectSlot)
 	c := &p.tx.s.scr.cells
 	c.load(h, l, sel)
 	for i, e := range sel {
@@ -270,7 +270,7 @@ func (p *objectPut) loadBlock(h *header, entries []int) {
 		sel[i] = p.entries[at].event
 	}
 	c := &p.tx.s.scr.cells
-	ls := h.laneList()
+	ls := h.vectorList()
 	for i := range ls {
 		l := &ls[i]
 		if l.slot == objectSlot || p.info.props[l.slot].dropped {

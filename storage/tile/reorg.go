@@ -25,7 +25,7 @@ func (tx *Tx) relayout(info *typeInfo, h *header, sp spec) *header {
 	return g
 }
 
-// take appends a source's events to a block that has room and lanes for them.
+// take appends a source's events to a block that has room and vectors for them.
 func (tx *Tx) take(g *header, src source) {
 	h := src.h
 	sel := src.sel
@@ -49,10 +49,10 @@ func (tx *Tx) take(g *header, src source) {
 			clear(ids[at:])
 		}
 	}
-	ls := g.laneList()
+	ls := g.vectorList()
 	for i := range ls {
 		l := &ls[i]
-		from := h.lane(l.slot)
+		from := h.vector(l.slot)
 		c := &tx.s.scr.cells
 		c.load(h, from, sel)
 		if from != nil {
@@ -135,12 +135,12 @@ func (tx *Tx) combine(d *draft, span uint32, k uint8, srcs ...source) *header {
 		sp.cap += s.len()
 		sp.ids = sp.ids || s.h.has(flagIDs)
 		sp.res = sp.res || tx.anyRest(s, unit)
-		sp.lanes = s.h.addLanes(d.info, sp.lanes)
+		sp.vectors = s.h.addVectors(d.info, sp.vectors)
 	}
-	for i := range sp.lanes {
+	for i := range sp.vectors {
 		for _, s := range srcs {
-			if s.h.lane(sp.lanes[i].slot) == nil {
-				sp.lanes[i].flags |= laneNulls
+			if s.h.vector(sp.vectors[i].slot) == nil {
+				sp.vectors[i].flags |= vectorNulls
 			}
 		}
 	}
@@ -169,26 +169,26 @@ func (tx *Tx) anyRest(s source, unit int64) bool {
 	return false
 }
 
-// addLanes widens lanes, sorted by slot, for the values of another block; dropped properties are left out.
-func (h *header) addLanes(info *typeInfo, lanes []lane) []lane {
-	for _, l := range h.laneList() {
+// addVectors widens vectors, sorted by slot, for the values of another block; dropped properties are left out.
+func (h *header) addVectors(info *typeInfo, vectors []vector) []vector {
+	for _, l := range h.vectorList() {
 		if info.props[l.slot].dropped {
 			continue
 		}
 		i := 0
-		for i < len(lanes) && lanes[i].slot < l.slot {
+		for i < len(vectors) && vectors[i].slot < l.slot {
 			i++
 		}
-		if i == len(lanes) || lanes[i].slot != l.slot {
-			lanes = append(lanes, lane{})
-			copy(lanes[i+1:], lanes[i:])
-			lanes[i] = l
+		if i == len(vectors) || vectors[i].slot != l.slot {
+			vectors = append(vectors, vector{})
+			copy(vectors[i+1:], vectors[i:])
+			vectors[i] = l
 			continue
 		}
-		s := stats{min: l.min, max: l.max, some: !l.empty(), nulls: l.flags&laneNulls != 0}
-		lanes[i].fit(info.props[l.slot].typ.Kind, s, false)
+		s := stats{min: l.min, max: l.max, some: !l.empty(), nulls: l.flags&vectorNulls != 0}
+		vectors[i].fit(info.props[l.slot].typ.Kind, s, false)
 	}
-	return lanes
+	return vectors
 }
 
 // split halves block i until its parts have fewer than splitAt events or count in seconds.

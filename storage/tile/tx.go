@@ -112,7 +112,7 @@ func (tx *Tx) mutable(d *draft, i int) *header {
 	c := *h
 	c.flags |= flagPending
 	if h.nl > 0 {
-		c.lanes = &append([]lane(nil), h.laneList()...)[0]
+		c.vectors = &append([]vector(nil), h.vectorList()...)[0]
 	}
 	tx.pending = append(tx.pending, &c)
 	d.unshare()

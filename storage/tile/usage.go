@@ -6,7 +6,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Bytes returns the memory of a type's events: blocks with their headers and lanes, lifetime columns, the tables of
+// Bytes returns the memory of a type's events: blocks with their headers and vectors, lifetime columns, the tables of
 // their ids and dictionaries.
 func (v *View) Bytes(event schema.EventID) int64 {
 	t := v.find(event)
@@ -38,7 +38,7 @@ func (s *Store) DroppedBytes() (total int64) {
 func (t *Tile) bytes() int64 {
 	total := int64(unsafe.Sizeof(*t)) + int64(cap(t.starts))*4 + int64(cap(t.blocks))*int64(unsafe.Sizeof(Block{}))
 	for _, b := range t.blocks {
-		total += int64(unsafe.Sizeof(*b.h)) + int64(b.h.nl)*int64(unsafe.Sizeof(lane{})) + int64(b.h.size)*64
+		total += int64(unsafe.Sizeof(*b.h)) + int64(b.h.nl)*int64(unsafe.Sizeof(vector{})) + int64(b.h.size)*64
 	}
 	total += t.idBytes
 	if t.life != nil {

@@ -281,7 +281,7 @@ type block struct {
 	good     int64
 	first    int64    // number of the first source row
 	target   string   // where it goes (client.Block)
-	parts    [][]byte // the change that each lane sends, empty for one that has none of its rows; of a look-up its rows
+	parts    [][]byte // the change that each sender sends, empty for one that has none of its rows; of a look-up its rows
 	schema   uint64
 	rejected []tabular.RowError
 	read     int64
@@ -478,7 +478,7 @@ func (l *loader) readAll(ctx context.Context, out chan<- block) {
 			send(ctx, out, block{err: known})
 			return
 		}
-		pacer.Yield() // reading runs seconds ahead, and the answers of the lanes must not wait for it
+		pacer.Yield() // reading runs seconds ahead, and the answers of the senders must not wait for it
 		l.content.add(b.Hash)
 		next, skip := l.prepare(ctx, number, b)
 		if skip {

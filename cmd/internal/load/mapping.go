@@ -27,8 +27,8 @@ type mapping struct {
 	file    *input
 	reader  *tabular.Reader
 	rows    *ingest.Import
-	sizes   [maxLanes]int // of the parts of the block before, with some more
-	memory  change.Memory // of a block's rows by group, until they are encoded
+	sizes   [maxSenders]int // of the parts of the block before, with some more
+	memory  change.Memory   // of a block's rows by group, until they are encoded
 
 	surveyed bool                        // the file was looked through, if it can be read twice
 	settled  func(context.Context) error // waits until all blocks before are in
@@ -124,12 +124,12 @@ func (m *mapping) block(ctx context.Context, b *tabular.Batch, to *block) error 
 	return nil
 }
 
-// deal encodes for each lane the rows whose contacts are in its groups.
+// deal encodes for each sender the rows whose contacts are in its groups.
 func (m *mapping) deal(part change.Part) [][]byte {
 	spread := max(1, m.rows.Schema().Options.Spread)
 	m.memory.Reset()
 	groups := change.SplitIn(&m.memory, &change.Change{Parts: []change.Part{part}}, spread, func(id []byte) int { return change.GroupOf(id, spread) })
-	out := make([][]byte, min(maxLanes, spread))
+	out := make([][]byte, min(maxSenders, spread))
 	for i := range out {
 		mine := &change.Change{}
 		for g := i; g < spread; g += len(out) {

@@ -46,7 +46,7 @@ func (m *GroupMerger) ReserveFrom(a reserve.Account) {
 // before the first Done.
 func (m *GroupMerger) Know(overall []*scalar.Value) { m.known = overall }
 
-// Add adds a record of group.Schema of a part, and keeps nothing of it.
+// Add adds a record of aggregate.Schema of a part, and keeps nothing of it.
 func (m *GroupMerger) Add(_ int, rec arrow.Record) error { return Failure(m.table.Merge(rec)) }
 
 // Join adds the groups of a table of the same plan, which must not be used afterwards.

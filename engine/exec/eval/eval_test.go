@@ -65,7 +65,7 @@ func compareAnswers(t testing.TB, m *evaltest.Model, v *storage.View, x plan.Exp
 func partsOf(x plan.Expr) []plan.Expr {
 	switch x := x.(type) {
 	case *plan.And, *plan.Or, *plan.Not, *plan.IsTrue:
-		return Operands(x)
+		return plan.Operands(x)
 	}
 	return nil
 }

@@ -169,7 +169,7 @@ func (e *Explained) trace(n node, said notes) (*Step, node) {
 		return e.traceKept(k, said)
 	}
 	s := &Step{Kind: StepTest, Parts: said[n]}
-	t := &traced{standIn: standIn{n}, step: s, clock: e.clock}
+	t := &traced{wrapper: wrapper{n}, step: s, clock: e.clock}
 	switch x := n.(type) {
 	case *andNode:
 		s.Kind, t.node = StepAll, &andNode{terms: e.traceAll(s, x.terms, said), rare: x.rare}
@@ -203,7 +203,7 @@ func (e *Explained) traceKept(k *keptNode, said notes) (*Step, node) {
 	if len(s.Parts) == 0 {
 		s.Parts = said[k]
 	}
-	return s, &tracedKept{keptNode{standIn{inner}, k.leaf, k.edges}, s, e.clock}
+	return s, &tracedKept{keptNode{wrapper{inner}, k.leaf, k.edges}, s, e.clock}
 }
 
 // tracedKept is a kept condition that notes its work. Its step is that of the condition.
@@ -246,7 +246,7 @@ func (e *Explained) traceFilter(s *Step, sel *selector, said notes) *selector {
 
 // traced is a node that notes its work. It takes part in no fusing of terms.
 type traced struct {
-	standIn
+	wrapper
 	step  *Step
 	clock func() int64
 	idle  bool // looks were counted by Expect

@@ -15,7 +15,7 @@ func (t *traced) few(w *Worker, s *Source) bool {
 // list notes the rows that are listed as those that pass, unless the node is asked of them yet.
 func (t *traced) list(w *Worker, s *Source, alive []uint64, buf []uint16) ([]uint16, error) {
 	st, began := t.step, t.clock()
-	rows, err := t.standIn.list(w, s, alive, buf)
+	rows, err := t.wrapper.list(w, s, alive, buf)
 	st.Nanos += t.clock() - began
 	if err != nil || len(rows) > fewRows { // then it is asked of all rows, and that is noted
 		return rows, err

@@ -41,19 +41,19 @@ type rareNode interface {
 	listed() bool
 }
 
-// standIn is what a node is made of that stands for another: it lists few rows as the other does.
-type standIn struct{ node }
+// wrapper forwards rareNode's methods to the node that it wraps.
+type wrapper struct{ node }
 
-func (n standIn) positive() bool {
+func (n wrapper) positive() bool {
 	r, ok := n.node.(rareNode)
 	return ok && r.positive()
 }
 
-func (n standIn) atMost(w *Worker, s *Source) int { return n.node.(rareNode).atMost(w, s) }
+func (n wrapper) atMost(w *Worker, s *Source) int { return n.node.(rareNode).atMost(w, s) }
 
-func (n standIn) listed() bool { return n.node.(rareNode).listed() }
+func (n wrapper) listed() bool { return n.node.(rareNode).listed() }
 
-func (n standIn) list(w *Worker, s *Source, alive []uint64, buf []uint16) ([]uint16, error) {
+func (n wrapper) list(w *Worker, s *Source, alive []uint64, buf []uint16) ([]uint16, error) {
 	return n.node.(rareNode).list(w, s, alive, buf)
 }
 
@@ -194,7 +194,7 @@ func (r *Column) few(w *Worker, s *Source) bool {
 	return true
 }
 
-// gather returns the values of a column that ref.few passed for few rows, until the next call.
+// gather returns the values of a column for few rows, until the next call.
 func (v *fewValues) gather(c *column.Chunk, rows []uint16) *column.Chunk {
 	if c == nil || c.Enc() == column.Const || c.Enc() == column.AllNull {
 		return c

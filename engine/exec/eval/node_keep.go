@@ -59,7 +59,7 @@ func (c *compiler) whole(x plan.Expr, neg bool) (node, error) {
 	if _, isConst := n.(constNode); isConst || err != nil {
 		return n, err
 	}
-	return &keptNode{standIn{n}, l, edges}, nil
+	return &keptNode{wrapper{n}, l, edges}, nil
 }
 
 // part does what whole does for a condition that is compiled already. It is for those that are evaluated for all rows,
@@ -75,7 +75,7 @@ func (c *compiler) part(n node, x plan.Expr, neg bool) node {
 		return n
 	}
 	if l, edges := c.keep.find(x, neg); l != nil {
-		return &keptNode{standIn{n}, l, edges}
+		return &keptNode{wrapper{n}, l, edges}
 	}
 	return n
 }
@@ -103,7 +103,7 @@ func worthKeeping(q *plan.Query) bool {
 
 // keptNode is a condition that has a leaf.
 type keptNode struct {
-	standIn
+	wrapper
 	leaf  *cache.Leaf
 	edges []cache.Edge
 }
@@ -166,7 +166,7 @@ type leafAsker struct {
 	node node
 }
 
-// Ask implements leaf.Asker. Few rows are asked alone.
+// Ask implements cache.Asker. Few rows are asked alone.
 func (a *leafAsker) Ask(alive, out []uint64) error {
 	n := kernel.Count(alive)
 	if n > fewRows || n > a.s.n/16 {
@@ -186,7 +186,7 @@ func (a *leafAsker) Ask(alive, out []uint64) error {
 	return nil
 }
 
-// Between implements leaf.Asker.
+// Between implements cache.Asker.
 func (a *leafAsker) Between(e cache.Edge, from, to int64, rows []uint64) (first, last int64) {
 	if from >= to {
 		return 1, 0

@@ -110,7 +110,7 @@ func (c *compiler) once(n node, x plan.Expr, neg bool) node {
 
 // sumSlot returns the slot of the sums that a comparison looks at, 0 if it is the only one.
 func (c *compiler) sumSlot(x plan.Expr) int {
-	for _, y := range Operands(x) {
+	for _, y := range plan.Operands(x) {
 		a, ok := y.(*plan.Agg)
 		if !ok {
 			continue

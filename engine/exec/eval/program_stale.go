@@ -78,7 +78,7 @@ func (c *staleness) walk(x plan.Expr) {
 	default:
 		c.behaviour(x)
 	}
-	for _, y := range Operands(x) {
+	for _, y := range plan.Operands(x) {
 		c.walk(y)
 	}
 	c.depth--

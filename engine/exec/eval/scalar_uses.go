@@ -47,63 +47,11 @@ func (u *uses) walk(x plan.Expr) {
 	if u.depth++; u.depth > maxDepth {
 		u.prop, u.contact = true, true
 	} else {
-		for _, y := range Operands(x) {
+		for _, y := range plan.Operands(x) {
 			u.walk(y)
 		}
 	}
 	u.depth--
-}
-
-// Operands returns the expressions directly under x.
-func Operands(x plan.Expr) []plan.Expr {
-	switch x := x.(type) {
-	case *plan.Arith:
-		return []plan.Expr{x.X, x.Y}
-	case *plan.AddCalendar:
-		return []plan.Expr{x.X}
-	case *plan.Neg:
-		return []plan.Expr{x.X}
-	case *plan.Call:
-		return x.Args
-	case *plan.Case:
-		out := make([]plan.Expr, 0, 2*len(x.Whens)+1)
-		for _, w := range x.Whens {
-			out = append(out, w.Cond, w.Then)
-		}
-		if x.Else != nil {
-			out = append(out, x.Else)
-		}
-		return out
-	case *plan.Cast:
-		return []plan.Expr{x.X}
-	case *plan.And:
-		return x.Terms
-	case *plan.Or:
-		return x.Terms
-	case *plan.Not:
-		return []plan.Expr{x.X}
-	case *plan.Cmp:
-		return []plan.Expr{x.X, x.Y}
-	case *plan.In:
-		return []plan.Expr{x.X}
-	case *plan.IsNull:
-		return []plan.Expr{x.X}
-	case *plan.IsDistinct:
-		return []plan.Expr{x.X, x.Y}
-	case *plan.Match:
-		return []plan.Expr{x.X}
-	case *plan.SetHas:
-		return []plan.Expr{x.X}
-	case *plan.SetCmp:
-		return []plan.Expr{x.X, x.Y}
-	case *plan.IsTrue:
-		return []plan.Expr{x.X}
-	case *plan.InSets:
-		return x.Conds
-	case *plan.Look:
-		return []plan.Expr{x.Key}
-	}
-	return nil
 }
 
 // propIn returns the id of a property for one type; 0 if the type lacks it.
@@ -137,7 +85,7 @@ func eachColumn(x plan.Expr, f func(plan.Expr)) {
 			f(&plan.Attr{ID: schema.AttrIDOf, T: plan.Of(schema.KindText)})
 		}
 	}
-	for _, y := range Operands(x) {
+	for _, y := range plan.Operands(x) {
 		eachColumn(y, f)
 	}
 }

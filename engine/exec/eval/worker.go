@@ -26,7 +26,7 @@ type Worker struct {
 	used  int64         // bytes that timelines and the like hold now
 	lease reserve.Lease // for the most that they have held
 
-	found [4]int64 // chunks by leaf.Source
+	found [4]int64 // chunks by cache.Source
 }
 
 // scratch is the memory of a worker that depends on no program.

@@ -65,7 +65,7 @@ func finestUnit(xs []plan.Expr, col plan.Expr) (unit calendar.Unit, ok bool) {
 			ok = false
 			return
 		}
-		for _, y := range eval.Operands(x) {
+		for _, y := range plan.Operands(x) {
 			walk(y)
 		}
 	}

@@ -13,14 +13,14 @@ import (
 // dense counts groups by codes: every term of GROUP BY has a coder, and the combinations are so few that a
 // total is a table with a place for each. Rows of a source come as strips.
 type dense struct {
-	g     *grouper
-	axes  []axis
-	codes int      // combinations
-	slots []int32  // of each code in the group.Table, −1 before its first use
-	rows  []uint64 // of each code, but for those that counter has
-	lanes []lane   // of each total
-	// counter is a lane that counts the rows of each code anyway, if there is one.
-	counter *sumLane
+	g            *grouper
+	axes         []axis
+	codes        int           // combinations
+	slots        []int32       // of each code in the aggregate.Table, −1 before its first use
+	rows         []uint64      // of each code, but for those that counter has
+	accumulators []accumulator // of each total
+	// counter is an accumulator that counts the rows of each code anyway, if there is one.
+	counter *sumAccumulator
 
 	missing []int // scratch: codes whose slots are to be found
 	one     [1]strip
@@ -40,12 +40,12 @@ type axis struct {
 	first []int    // by class: a code
 }
 
-// maxLanes bounds the memory of the tables: each takes about a megabyte.
-const maxLanes = 16
+// maxAccumulators bounds the memory of the tables: each takes about a megabyte.
+const maxAccumulators = 16
 
 // newDense returns the dense way of a run; nil if a term has no coder, or there are too many combinations.
 func (g *grouper) newDense() *dense {
-	if !g.prog.coded() || len(g.feeds) > maxLanes {
+	if !g.prog.coded() || len(g.feeds) > maxAccumulators {
 		return nil
 	}
 	d := &dense{g: g}
@@ -61,7 +61,7 @@ func (g *grouper) newDense() *dense {
 	}
 	d.slots, d.rows = slices.Repeat([]int32{-1}, d.codes), make([]uint64, d.codes)
 	for i := range g.feeds {
-		d.lanes = append(d.lanes, d.newLane(&g.feeds[i]))
+		d.accumulators = append(d.accumulators, d.newAccumulator(&g.feeds[i]))
 	}
 	return d
 }
@@ -147,7 +147,7 @@ func (d *dense) add(s *eval.Source, rows []uint64) error {
 			countRegions(&w.Stack, d.rows, masks, rows, s.Len())
 		})
 	}
-	for _, l := range d.lanes {
+	for _, l := range d.accumulators {
 		defer l.end()
 		if err := l.begin(s, rows); err != nil {
 			return err
@@ -183,8 +183,8 @@ func (d *dense) onlyRegions() bool {
 	if n := len(d.axes); n == 0 || n > maxRegions || n != d.bitAxes(0) {
 		return false
 	}
-	for _, l := range d.lanes {
-		if _, ok := l.(*rowsLane); !ok {
+	for _, l := range d.accumulators {
+		if _, ok := l.(*rowsAccumulator); !ok {
 			return false
 		}
 	}
@@ -200,7 +200,7 @@ func (d *dense) addStrip(s *eval.Source, st *strip) error {
 	if d.slotted = nil; d.counter == nil {
 		countStrip(d.rows, st, n)
 	}
-	for _, l := range d.lanes {
+	for _, l := range d.accumulators {
 		if err := l.add(s, st, n); err != nil {
 			return err
 		}
@@ -379,7 +379,7 @@ func (d *dense) findAll(codes []int) error {
 	return nil
 }
 
-// flush hands the lanes to the table.
+// flush hands the accumulators to the table.
 func (d *dense) flush() error {
 	d.missing = d.missing[:0]
 	for code := range d.rows {
@@ -396,7 +396,7 @@ func (d *dense) flush() error {
 	if err := d.findAll(d.missing); err != nil {
 		return err
 	}
-	for _, l := range d.lanes {
+	for _, l := range d.accumulators {
 		for code, n := range d.rows {
 			if n == 0 {
 				continue

@@ -191,7 +191,7 @@ func TestTimeOfEvents(t *testing.T) {
 	}
 }
 
-// TestSumsAreHandedOver: a lane whose sums may leave 64 bits hands them over and begins anew.
+// TestSumsAreHandedOver: an accumulator whose sums may leave 64 bits hands them over and begins anew.
 func TestSumsAreHandedOver(t *testing.T) {
 	_, s := evaltest.NewModel(t, rand.New(rand.NewPCG(2, 2)), 1500)
 	q := &plan.Query{
@@ -209,7 +209,7 @@ func TestSumsAreHandedOver(t *testing.T) {
 	g := p.grouper(t.Context(), aggregate.New(q, p.Budget()))
 	defer g.close()
 	d := g.newDense()
-	l := d.lanes[0].(*sumLane)
+	l := d.accumulators[0].(*sumAccumulator)
 	err = g.w.EachSource(context.Background(), func(s *eval.Source, rows []uint64) (bool, error) {
 		l.bound = math.MaxInt64 - 1
 		return false, d.add(s, rows)

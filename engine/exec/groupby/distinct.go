@@ -12,10 +12,10 @@ import (
 // count(DISTINCT contact) over events. All events of a contact are in one chunk, so the contacts of a group are counted whenever the
 // next chunk comes.
 
-// contactLane is that count for few codes: a bit for each contact of the chunk and group. Codes that stand for one group share
+// contactAccumulator is that count for few codes: a bit for each contact of the chunk and group. Codes that stand for one group share
 // their bits.
-type contactLane struct {
-	laneAt
+type contactAccumulator struct {
+	accumulatorAt
 	byCode []*rowBits         // nil: none of the chunk
 	bySlot map[int32]*rowBits // the same
 	spare  []*rowBits
@@ -27,7 +27,7 @@ type rowBits = [kernel.RowWords]uint64
 // maxSeen is the number of codes up to which contacts are noted in bits: 2 MiB of them.
 const maxSeen = 256
 
-func (l *contactLane) begin(s *eval.Source, _ []uint64) error {
+func (l *contactAccumulator) begin(s *eval.Source, _ []uint64) error {
 	if s.Chunk() != l.chunk {
 		l.count()
 		l.chunk = s.Chunk()
@@ -36,7 +36,7 @@ func (l *contactLane) begin(s *eval.Source, _ []uint64) error {
 }
 
 // count adds the contacts of a chunk to the table.
-func (l *contactLane) count() {
+func (l *contactAccumulator) count() {
 	if len(l.bySlot) == 0 {
 		return
 	}
@@ -50,7 +50,7 @@ func (l *contactLane) count() {
 }
 
 // bits returns the bits of the group that a code stands for.
-func (l *contactLane) bits(code int) (*rowBits, error) {
+func (l *contactAccumulator) bits(code int) (*rowBits, error) {
 	if b := l.byCode[code]; b != nil {
 		return b, nil
 	}
@@ -68,7 +68,7 @@ func (l *contactLane) bits(code int) (*rowBits, error) {
 	return l.byCode[code], nil
 }
 
-func (l *contactLane) add(s *eval.Source, st *strip, _ int) error {
+func (l *contactAccumulator) add(s *eval.Source, st *strip, _ int) error {
 	contacts := s.Block().Rows()
 	switch g := l.d.g; {
 	case st.u8 != nil:
@@ -87,7 +87,7 @@ func (l *contactLane) add(s *eval.Source, st *strip, _ int) error {
 	return err
 }
 
-func markContacts[C aggregate.Code](l *contactLane, codes []C, off int, contacts []uint16, events []uint32) (err error) {
+func markContacts[C aggregate.Code](l *contactAccumulator, codes []C, off int, contacts []uint16, events []uint32) (err error) {
 	byCode := l.byCode[off:]
 	for _, i := range events {
 		b := byCode[codes[i]]
@@ -101,7 +101,7 @@ func markContacts[C aggregate.Code](l *contactLane, codes []C, off int, contacts
 	return nil
 }
 
-func (l *contactLane) flush(int, int32) error {
+func (l *contactAccumulator) flush(int, int32) error {
 	l.count()
 	return nil
 }

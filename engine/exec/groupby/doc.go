@@ -12,11 +12,11 @@
 //
 // It needs a coder for every term. A coder gives each row a small number without evaluating a term: a code of a dictionary, the
 // distance from the smallest value, a stretch of time, or the truth of a condition. Terms of one column share their coder. If the
-// codes have at most 65,536 combinations, a total is an array with a place for each: a lane. The rows of a source reach the lanes as
+// codes have at most 65,536 combinations, a total is an array with a place for each: an accumulator. The rows of a source reach the accumulators as
 // strips, each a mask with codes. A term is evaluated once for each code that occurs, when its slot is needed. Two codes may then
 // turn out to be one group. Totals that have no fixed size, such as medians, go through their feed.
 //
-// Both ways fill the same table, so each shard chooses for itself, and a lane whose sums could overflow hands them to the table
+// Both ways fill the same table, so each shard chooses for itself, and an accumulator whose sums could overflow hands them to the table
 // and begins again.
 //
 // # Groups by contact

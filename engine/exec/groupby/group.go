@@ -14,7 +14,7 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// Groups answers a grouped statement with the shard's groups in records of group.Schema. What emit keeps it
+// Groups answers a grouped statement with the shard's groups in records of aggregate.Schema. What emit keeps it
 // must Retain; its error ends the evaluation and is returned.
 func (p *Program) Groups(ctx context.Context, emit func(arrow.Record) error) error {
 	table := aggregate.New(p.Query(), p.Budget())

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
-	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/plan"
@@ -109,7 +108,7 @@ func looksAt(x plan.Expr) (event, others bool) {
 	case *plan.Agg, *plan.Did, *plan.Nth, *plan.Sequence, *plan.LastOf:
 		return false, true
 	}
-	for _, y := range eval.Operands(x) {
+	for _, y := range plan.Operands(x) {
 		e, o := looksAt(y)
 		event, others = event || e, others || o
 	}

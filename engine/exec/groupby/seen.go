@@ -23,51 +23,51 @@ func (c compiler) totalCoder(t *plan.Total) *coder {
 	return nil
 }
 
-// codedLane is what the lanes of such totals have in common.
-type codedLane struct {
-	laneAt
+// codedAccumulator is what the accumulators of such totals have in common.
+type codedAccumulator struct {
+	accumulatorAt
 	x     *rowExpr
 	bufs  *codeBufs
 	codes []uint16 // of x, of the source at hand
 }
 
-// The pairs of a lane take at most 4 MiB.
+// The pairs of an accumulator take at most 4 MiB.
 const (
 	maxSeenBits = 1 << 25
 	maxTimes    = 1 << 19
 )
 
-// newCodedLane returns the lane of a total with a coder; nil if that is too large.
-func (d *dense) newCodedLane(at laneAt, x *rowExpr, fn plan.TotalFn) lane {
+// newCodedAccumulator returns the accumulator of a total with a coder; nil if that is too large.
+func (d *dense) newCodedAccumulator(at accumulatorAt, x *rowExpr, fn plan.TotalFn) accumulator {
 	words := kernel.Words(x.coder.codes)
 	switch {
 	case fn == plan.TotalMedian && d.codes*x.coder.codes <= maxTimes:
-		return &timesLane{codedLane: codedLane{laneAt: at, x: x, bufs: d.g.codeBufs()}, times: make([]uint64, d.codes*x.coder.codes)}
+		return &timesAccumulator{codedAccumulator: codedAccumulator{accumulatorAt: at, x: x, bufs: d.g.codeBufs()}, times: make([]uint64, d.codes*x.coder.codes)}
 	case fn != plan.TotalMedian && d.codes*words <= maxSeenBits/64:
-		return &seenLane{codedLane: codedLane{laneAt: at, x: x, bufs: d.g.codeBufs()}, words: words, seen: make([]uint64, d.codes*words)}
+		return &seenAccumulator{codedAccumulator: codedAccumulator{accumulatorAt: at, x: x, bufs: d.g.codeBufs()}, words: words, seen: make([]uint64, d.codes*words)}
 	}
 	return nil
 }
 
-func (l *codedLane) begin(s *eval.Source, rows []uint64) (err error) {
+func (l *codedAccumulator) begin(s *eval.Source, rows []uint64) (err error) {
 	l.codes, err = l.x.coder.flatten(l.d.g.w, s, rows, l.bufs)
 	return err
 }
 
 // value returns the value of x that a code stands for.
-func (l *codedLane) value(code int) (scalar.Value, error) {
+func (l *codedAccumulator) value(code int) (scalar.Value, error) {
 	return l.x.Scalar.Value(eval.OneValue{Value: l.x.coder.value(code)})
 }
 
-// seenLane is count(DISTINCT x), min(x) or max(x): a bit for each pair.
-type seenLane struct {
-	codedLane
+// seenAccumulator is count(DISTINCT x), min(x) or max(x): a bit for each pair.
+type seenAccumulator struct {
+	codedAccumulator
 	words int      // of the bits of a group's code
 	seen  []uint64 // by the group's code
 	texts []int32  // of each code of x: its text's number, + 1
 }
 
-func (l *seenLane) add(_ *eval.Source, st *strip, _ int) error {
+func (l *seenAccumulator) add(_ *eval.Source, st *strip, _ int) error {
 	switch seen := l.seen[st.off*l.words:]; {
 	case st.u8 != nil:
 		aggregate.MarkCodes(seen, l.words, st.u8, l.codes, st.mask)
@@ -79,7 +79,7 @@ func (l *seenLane) add(_ *eval.Source, st *strip, _ int) error {
 	return nil
 }
 
-func (l *seenLane) flush(code int, slot int32) error {
+func (l *seenAccumulator) flush(code int, slot int32) error {
 	for x := range scan.RowsOf(l.seen[code*l.words : (code+1)*l.words]) {
 		if err := l.addCode(slot, x); err != nil {
 			return err
@@ -89,7 +89,7 @@ func (l *seenLane) flush(code int, slot int32) error {
 }
 
 // addCode adds the value that a code stands for.
-func (l *seenLane) addCode(slot int32, code int) error {
+func (l *seenAccumulator) addCode(slot int32, code int) error {
 	k, g := l.x.coder, l.d.g
 	switch {
 	case k.evaluates(l.x):
@@ -119,18 +119,18 @@ func (l *seenLane) addCode(slot int32, code int) error {
 }
 
 // text returns the text of a code, until the next call.
-func (l *seenLane) text(code int) []byte {
+func (l *seenAccumulator) text(code int) []byte {
 	l.d.g.key = append(l.d.g.key[:0], l.x.coder.dict.Text(uint32(code))...)
 	return l.d.g.key
 }
 
-// timesLane is median(x): a count for each pair.
-type timesLane struct {
-	codedLane
+// timesAccumulator is median(x): a count for each pair.
+type timesAccumulator struct {
+	codedAccumulator
 	times []uint64 // by the group's code · codes of x + code of x
 }
 
-func (l *timesLane) add(s *eval.Source, st *strip, _ int) error {
+func (l *timesAccumulator) add(s *eval.Source, st *strip, _ int) error {
 	switch span := l.x.coder.codes; {
 	case st.u8 != nil:
 		aggregate.CountPairs(l.times[st.off*span:], span, st.u8, l.codes, st.mask)
@@ -142,7 +142,7 @@ func (l *timesLane) add(s *eval.Source, st *strip, _ int) error {
 	return nil
 }
 
-func (l *timesLane) flush(code int, slot int32) error {
+func (l *timesAccumulator) flush(code int, slot int32) error {
 	span := l.x.coder.codes
 	for x, n := range l.times[code*span : (code+1)*span] {
 		if n == 0 {

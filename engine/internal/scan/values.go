@@ -157,7 +157,7 @@ func (s *CodeSet) Has(code uint32) bool {
 	return int(code>>6) < len(s.bits) && s.bits[code>>6]>>(code&63)&1 == 1
 }
 
-// ZoneOfCodes says what the bounds of a chunk of codes tell of those in s; anyRow is that one must look.
+// ZoneOfCodes says what the bounds of a chunk of codes tell of those in s.
 func ZoneOfCodes(c *column.Chunk, s *CodeSet) Verdict {
 	switch lo, hi, ok := c.MinMax(); {
 	case s.lo > s.hi, ok && (hi < int64(s.lo) || int64(s.hi) < lo):

@@ -48,7 +48,7 @@ func Settle(out []uint64, n int, c *column.Chunk, v Verdict, neg bool) {
 	}
 }
 
-// ZoneOf says what the bounds of an integer chunk tell of the values within s; anyRow is that one must look.
+// ZoneOf says what the bounds of an integer chunk tell of the values within s.
 func ZoneOf(c *column.Chunk, s Span) Verdict {
 	lo, hi, ok := c.MinMax()
 	switch {
@@ -83,7 +83,7 @@ func TestSpan(w *Stack, out []uint64, c *column.Chunk, s Span, alive []uint64) V
 	return testRaw(out, c, s)
 }
 
-// testSketch is testSpan by the chunk's sketch: only rows whose byte is that of an end of s look at their values. It
+// testSketch is TestSpan by the chunk's sketch: only rows whose byte is that of an end of s look at their values. It
 // says whether that is the way: there is a sketch, and not very many rows lie at the ends.
 func testSketch(w *Stack, out []uint64, c *column.Chunk, s Span, alive []uint64) bool {
 	codes := c.Sketch()

@@ -11,23 +11,17 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Still is shards as they were at one moment, for one statement: what the statement has to know of all contacts
-// (plan.Query.Relatives) is found there, and the rest of it is evaluated there too, however often that asks and
-// whatever is written meanwhile.
-type Still struct {
+// Snapshot pins all shards of a base for one statement. What the statement must know of all contacts (plan.Query.Relatives)
+// is computed on it, and so is the rest of the statement, whatever is written meanwhile.
+type Snapshot struct {
 	pins   []*Pin
 	shards []*Shard
 }
 
-// Hold pins all shards of a base, one directly after the other, and has the pool's workers find what the plan's
-// relatives come to. It must be released.
-func Hold(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema, history population.History) (*Still, error) {
-	return HoldShare(ctx, pool, shards, q, sch, history, nil)
-}
-
-// HoldShare is Hold of some shards of a base, while other nodes hold the rest.
-func HoldShare(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema, history population.History, exchange population.Exchange) (*Still, error) {
-	s := &Still{}
+// NewSnapshot pins shards, one directly after the other, and has the pool's workers compute the plan's relatives. Exchange
+// is nil unless other nodes hold the rest of the base. The snapshot must be released.
+func NewSnapshot(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema, history population.History, exchange population.Exchange) (*Snapshot, error) {
+	s := &Snapshot{}
 	for _, shard := range shards {
 		pin, err := shard.Pin()
 		if err != nil {
@@ -36,6 +30,7 @@ func HoldShare(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, 
 		}
 		s.pins = append(s.pins, pin)
 	}
+	// All shards are pinned before anything is computed, so that their states are as close in time as can be.
 	views := make([]*storage.View, len(shards))
 	for i, p := range s.pins {
 		views[i] = p.View()
@@ -46,17 +41,17 @@ func HoldShare(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, 
 		return nil, err
 	}
 	for i, p := range s.pins {
-		s.shards = append(s.shards, &Shard{still: p, known: known[i], leaves: p.leaves})
+		s.shards = append(s.shards, &Shard{snapshot: p, known: known[i], leaves: p.leaves})
 	}
 	return s, nil
 }
 
 // Shards returns the shards in their order. They answer the plan and cannot be changed; they must not be used
 // after Release.
-func (s *Still) Shards() []*Shard { return s.shards }
+func (s *Snapshot) Shards() []*Shard { return s.shards }
 
 // Release lets the pinned state go.
-func (s *Still) Release() {
+func (s *Snapshot) Release() {
 	for _, p := range s.pins {
 		p.Release()
 	}

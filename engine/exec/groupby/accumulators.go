@@ -13,8 +13,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// lane is one total of dense groups.
-type lane interface {
+// accumulator is one total of dense groups.
+type accumulator interface {
 	// begin is called with each source and all its rows (nil: all), before its strips.
 	begin(s *eval.Source, rows []uint64) error
 	// add adds the n rows of a strip.
@@ -25,72 +25,74 @@ type lane interface {
 	flush(code int, slot int32) error
 }
 
-// newLane returns the lane of a total.
-func (d *dense) newLane(f *feed) lane {
-	t, at := &d.g.prog.Query().Totals[f.total], laneAt{d: d, total: f.total}
+// newAccumulator returns the accumulator of a total.
+func (d *dense) newAccumulator(f *feed) accumulator {
+	t, at := &d.g.prog.Query().Totals[f.total], accumulatorAt{d: d, total: f.total}
 	switch {
 	case f.pairs != nil && d.codes <= maxSeen:
-		return &contactLane{laneAt: at, byCode: make([]*rowBits, d.codes), bySlot: map[int32]*rowBits{}, chunk: -1}
+		return &contactAccumulator{accumulatorAt: at, byCode: make([]*rowBits, d.codes), bySlot: map[int32]*rowBits{}, chunk: -1}
 	case f.pairs == nil && f.Scalar == nil:
-		return &rowsLane{at}
+		return &rowsAccumulator{at}
 	case f.idle:
 		return &at
 	case f.coder != nil:
-		if l := d.newCodedLane(at, f.rowExpr, t.Fn); l != nil {
+		if l := d.newCodedAccumulator(at, f.rowExpr, t.Fn); l != nil {
 			return l
 		}
 	}
-	fed := fedLane{at, f}
+	fed := fedAccumulator{at, f}
 	if t.Fn == plan.TotalCount {
-		return &countLane{fed, make([]uint64, d.codes)}
+		return &countAccumulator{fed, make([]uint64, d.codes)}
 	}
 	if f.values == nil || !aggregate.Words(t) {
 		return &fed
 	}
-	switch l := (wordLane{fedLane: fed}); t.Fn {
+	switch l := (wordAccumulator{fedAccumulator: fed}); t.Fn {
 	case plan.TotalSum, plan.TotalAvg:
-		sums := &sumLane{wordLane: l, sums: make([]aggregate.Summed, d.codes)}
+		sums := &sumAccumulator{wordAccumulator: l, sums: make([]aggregate.Summed, d.codes)}
 		if d.counter == nil {
 			d.counter = sums
 		}
 		return sums
 	case plan.TotalMin:
-		return &extremeLane{wordLane: l, sign: -1, n: make([]uint64, d.codes), best: make([]int64, d.codes)}
+		return &extremeAccumulator{wordAccumulator: l, sign: -1, n: make([]uint64, d.codes), best: make([]int64, d.codes)}
 	case plan.TotalMax:
-		return &extremeLane{wordLane: l, sign: 1, n: make([]uint64, d.codes), best: make([]int64, d.codes)}
+		return &extremeAccumulator{wordAccumulator: l, sign: 1, n: make([]uint64, d.codes), best: make([]int64, d.codes)}
 	}
 	return &fed
 }
 
-// laneAt is what all lanes know, and a lane that does nothing.
-type laneAt struct {
+// accumulatorAt is what all accumulators know, and an accumulator that does nothing.
+type accumulatorAt struct {
 	d     *dense
 	total int
 }
 
-func (laneAt) begin(*eval.Source, []uint64) error  { return nil }
-func (laneAt) add(*eval.Source, *strip, int) error { return nil }
-func (laneAt) end()                                {}
-func (laneAt) flush(int, int32) error              { return nil }
+func (accumulatorAt) begin(*eval.Source, []uint64) error  { return nil }
+func (accumulatorAt) add(*eval.Source, *strip, int) error { return nil }
+func (accumulatorAt) end()                                {}
+func (accumulatorAt) flush(int, int32) error              { return nil }
 
-// rowsLane is count(*): the rows that are counted anyway.
-type rowsLane struct{ laneAt }
+// rowsAccumulator is count(*): the rows that are counted anyway.
+type rowsAccumulator struct{ accumulatorAt }
 
-func (l *rowsLane) flush(code int, slot int32) error {
+func (l *rowsAccumulator) flush(code int, slot int32) error {
 	l.d.g.table.Rows(l.total, slot, l.d.rows[code])
 	return nil
 }
 
-// fedLane holds nothing: its rows go to the table, by the slots of their codes.
-type fedLane struct {
-	laneAt
+// fedAccumulator holds nothing: its rows go to the table, by the slots of their codes.
+type fedAccumulator struct {
+	accumulatorAt
 	feed *feed
 }
 
-func (l *fedLane) begin(s *eval.Source, rows []uint64) error { return l.feed.begin(l.d.g, s, rows) }
-func (l *fedLane) end()                                      { l.feed.end(l.d.g) }
+func (l *fedAccumulator) begin(s *eval.Source, rows []uint64) error {
+	return l.feed.begin(l.d.g, s, rows)
+}
+func (l *fedAccumulator) end() { l.feed.end(l.d.g) }
 
-func (l *fedLane) add(s *eval.Source, st *strip, _ int) error {
+func (l *fedAccumulator) add(s *eval.Source, st *strip, _ int) error {
 	rows, slots, err := l.d.slotsOf(s, st)
 	if err != nil {
 		return err
@@ -98,17 +100,17 @@ func (l *fedLane) add(s *eval.Source, st *strip, _ int) error {
 	return l.feed.add(l.d.g, s, rows, slots)
 }
 
-// wordLane is a total of words that has a place for each code. A source whose values have no vector, or are too large to be added in
+// wordAccumulator is a total of words that has a place for each code. A source whose values have no vector, or are too large to be added in
 // 64 bits, is fed to the table.
-type wordLane struct {
-	fedLane
+type wordAccumulator struct {
+	fedAccumulator
 	v     *vector.Vector // nil: the source is fed
 	most  uint64         // no value is greater in magnitude
 	words []int64        // unless the vector is narrow
 }
 
-func (l *wordLane) begin(s *eval.Source, rows []uint64) error {
-	if err := l.fedLane.begin(s, rows); err != nil {
+func (l *wordAccumulator) begin(s *eval.Source, rows []uint64) error {
+	if err := l.fedAccumulator.begin(s, rows); err != nil {
 		return err
 	}
 	v := l.feed.vector
@@ -126,20 +128,20 @@ func (l *wordLane) begin(s *eval.Source, rows []uint64) error {
 }
 
 // known returns the rows of a strip that have a value: nil for all.
-func (l *wordLane) known(s *eval.Source, st *strip) []uint64 {
+func (l *wordAccumulator) known(s *eval.Source, st *strip) []uint64 {
 	return l.d.g.w.Both(s.Len(), st.mask, l.v.Valid)
 }
 
-// countLane is count(x).
-type countLane struct {
-	fedLane
+// countAccumulator is count(x).
+type countAccumulator struct {
+	fedAccumulator
 	n []uint64
 }
 
-func (l *countLane) add(s *eval.Source, st *strip, n int) error {
+func (l *countAccumulator) add(s *eval.Source, st *strip, n int) error {
 	v := l.feed.vector
 	if v == nil {
-		return l.fedLane.add(s, st, n)
+		return l.fedAccumulator.add(s, st, n)
 	}
 	known := *st
 	if v.Valid != nil {
@@ -149,25 +151,25 @@ func (l *countLane) add(s *eval.Source, st *strip, n int) error {
 	return nil
 }
 
-func (l *countLane) flush(code int, slot int32) error {
+func (l *countAccumulator) flush(code int, slot int32) error {
 	l.d.g.table.Rows(l.total, slot, l.n[code])
 	return nil
 }
 
-// sumLane is sum(x) and avg(x). Sums are of 64 bits as long as bound shows that none can pass them; then they
+// sumAccumulator is sum(x) and avg(x). Sums are of 64 bits as long as bound shows that none can pass them; then they
 // are handed over, and begin anew.
-type sumLane struct {
-	wordLane
+type sumAccumulator struct {
+	wordAccumulator
 	sums  []aggregate.Summed
 	bound uint64
 }
 
-func (l *sumLane) add(s *eval.Source, st *strip, n int) error {
+func (l *sumAccumulator) add(s *eval.Source, st *strip, n int) error {
 	if l.v == nil {
 		if l.d.counter == l {
 			countStrip(l.d.rows, st, n)
 		}
-		return l.fedLane.add(s, st, n)
+		return l.fedAccumulator.add(s, st, n)
 	}
 	if err := l.admit(n); err != nil {
 		return err
@@ -194,7 +196,7 @@ func (l *sumLane) add(s *eval.Source, st *strip, n int) error {
 }
 
 // admit makes sure that n more values fit.
-func (l *sumLane) admit(n int) error {
+func (l *sumAccumulator) admit(n int) error {
 	more := l.most * uint64(n) // begin has seen that it fits
 	if l.bound+more <= math.MaxInt64 {
 		l.bound += more
@@ -228,23 +230,23 @@ func sumStrip[V aggregate.Word](sums []aggregate.Summed, st *strip, values []V, 
 	}
 }
 
-func (l *sumLane) flush(code int, slot int32) error {
+func (l *sumAccumulator) flush(code int, slot int32) error {
 	l.d.g.table.AddSum(l.total, slot, l.sums[code].N, l.sums[code].Sum)
 	return nil
 }
 
-// extremeLane is min(x) and max(x).
-type extremeLane struct {
-	wordLane
+// extremeAccumulator is min(x) and max(x).
+type extremeAccumulator struct {
+	wordAccumulator
 	sign int
 	n    []uint64 // rows of each code that have a value
 	best []int64
 	zero []uint8
 }
 
-func (l *extremeLane) add(s *eval.Source, st *strip, n int) error {
+func (l *extremeAccumulator) add(s *eval.Source, st *strip, n int) error {
 	if l.v == nil {
-		return l.fedLane.add(s, st, n)
+		return l.fedAccumulator.add(s, st, n)
 	}
 	mask := l.known(s, st)
 	one := *st
@@ -264,7 +266,7 @@ func (l *extremeLane) add(s *eval.Source, st *strip, n int) error {
 	return nil
 }
 
-func extremeStrip[V aggregate.Word](l *extremeLane, st *strip, values []V, base int64, mask []uint64) {
+func extremeStrip[V aggregate.Word](l *extremeAccumulator, st *strip, values []V, base int64, mask []uint64) {
 	if st.u8 != nil {
 		aggregate.ExtremeCodes(l.n[st.off:], l.best[st.off:], l.sign, st.u8, values, base, mask)
 	} else {
@@ -272,7 +274,7 @@ func extremeStrip[V aggregate.Word](l *extremeLane, st *strip, values []V, base 
 	}
 }
 
-func (l *extremeLane) flush(code int, slot int32) error {
+func (l *extremeAccumulator) flush(code int, slot int32) error {
 	if l.n[code] == 0 {
 		return nil
 	}

@@ -12,29 +12,29 @@ import (
 	"github.com/musterdb/muster/storage/change"
 )
 
-// Blocks are sent in lanes, side by side: while the server waits for its disk in one, it works for the others. A lane
+// Blocks are sent in senders, side by side: while the server waits for its disk in one, it works for the others. A sender
 // has the contacts of some of the base's groups, so each group gets its rows in the file's order, and those of a block
 // only after all of the blocks before.
 //
 // The slower the disk, the more blocks wait, and the more go with the next request, which the server makes durable in one
 // write for each group.
 const (
-	maxLanes     = 4
-	underWayMost = 128     // blocks that are sent or wait for a lane
+	maxSenders   = 4
+	underWayMost = 128     // blocks that are sent or wait for a sender
 	sendMost     = 64      // blocks of a request
 	sendMostSize = 3 << 20 // from so many bytes on a request gets no further block: each group's part fits into one write
 )
 
-// fleet is the lanes of a load.
+// fleet is the senders of a load.
 type fleet struct {
 	*loader
-	lanes   [maxLanes]lane
+	senders [maxSenders]sender
 	stopped atomic.Bool // a block was refused: nothing is sent until what is under way has ended
 	ended   sync.WaitGroup
 }
 
-// lane sends one request at a time.
-type lane struct {
+// sender sends one request at a time.
+type sender struct {
 	queue chan *sending
 	took  []time.Duration // from sending a request to its answer, which says that it is durable
 }
@@ -42,12 +42,12 @@ type lane struct {
 // sending is a block under way.
 type sending struct {
 	block
-	results [maxLanes]result
-	left    atomic.Int32  // lanes that have still to do with it, and one for who hands it out
+	results [maxSenders]result
+	left    atomic.Int32  // senders that have still to do with it, and one for who hands it out
 	done    chan struct{} // closed when none is left
 }
 
-// result is what became of a lane's part of a block.
+// result is what became of a sender's part of a block.
 type result struct {
 	written client.Written
 	err     error
@@ -57,33 +57,33 @@ var errStopped = errors.New("an earlier block was refused")
 
 func (l *loader) newFleet(ctx context.Context) *fleet {
 	f := &fleet{loader: l}
-	for i := range f.lanes {
-		f.lanes[i].queue = make(chan *sending, underWayMost)
+	for i := range f.senders {
+		f.senders[i].queue = make(chan *sending, underWayMost)
 		f.ended.Go(func() { f.run(ctx, i) })
 	}
 	return f
 }
 
-// close ends the lanes. Requests that are under way come to their end.
+// close ends the senders. Requests that are under way come to their end.
 func (f *fleet) close() {
 	f.stopped.Store(true)
-	for i := range f.lanes {
-		close(f.lanes[i].queue)
+	for i := range f.senders {
+		close(f.senders[i].queue)
 	}
 	f.ended.Wait()
-	for i := range f.lanes {
-		f.report.took = append(f.report.took, f.lanes[i].took...)
+	for i := range f.senders {
+		f.report.took = append(f.report.took, f.senders[i].took...)
 	}
 }
 
-// send hands a block to the lanes. No more than underWayMost may be under way.
+// send hands a block to the senders. No more than underWayMost may be under way.
 func (f *fleet) send(b block) *sending {
 	s := &sending{block: b, done: make(chan struct{})}
 	s.left.Store(1)
 	for i, part := range b.parts {
 		if len(part) > 0 {
 			s.left.Add(1)
-			f.lanes[i].queue <- s
+			f.senders[i].queue <- s
 		}
 	}
 	s.leave()
@@ -96,7 +96,7 @@ func (s *sending) leave() {
 	}
 }
 
-// outcome returns what a block did that is done, and the first error of its lanes.
+// outcome returns what a block did that is done, and the first error of its senders.
 func (s *sending) outcome() (*client.Written, error) {
 	total := &client.Written{}
 	for i := range s.results {
@@ -108,9 +108,9 @@ func (s *sending) outcome() (*client.Written, error) {
 	return total, nil
 }
 
-// run sends what comes to a lane, as many blocks at once as have come.
+// run sends what comes to a sender, as many blocks at once as have come.
 func (f *fleet) run(ctx context.Context, i int) {
-	queue := f.lanes[i].queue
+	queue := f.senders[i].queue
 	for s := range queue {
 		list, size := []*sending{s}, len(s.parts[i])
 		for len(list) < sendMost && size < sendMostSize && len(queue) > 0 { // nobody else takes from it
@@ -131,20 +131,20 @@ func (f *fleet) run(ctx context.Context, i int) {
 	}
 }
 
-// sendList sends a lane's parts of blocks.
-func (f *fleet) sendList(ctx context.Context, lane int, list []*sending) error {
+// sendList sends a sender's parts of blocks.
+func (f *fleet) sendList(ctx context.Context, sender int, list []*sending) error {
 	blocks := make([]client.Block, len(list))
 	for i, s := range list {
-		blocks[i] = f.wire(s.block, s.parts[lane])
+		blocks[i] = f.wire(s.block, s.parts[sender])
 	}
 	began := time.Now()
 	all, err := f.Client.SendBlocks(ctx, f.Base, blocks)
 	if err != nil {
 		return err
 	}
-	f.lanes[lane].took = append(f.lanes[lane].took, time.Since(began))
+	f.senders[sender].took = append(f.senders[sender].took, time.Since(began))
 	for i, s := range list {
-		s.results[lane].written = all[i]
+		s.results[sender].written = all[i]
 	}
 	return nil
 }
