@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -136,6 +137,15 @@ func (im *Import) uses(p *write.MappingPlan, d *decision) []tabular.Use {
 			u.As(r.as, t.name)
 			u.Known, u.New = u.Known.With(t.form), u.New || isNew
 			u.Faithful = u.Faithful || d != nil && d.stays[t.name].Kind == schema.KindText
+		}
+	}
+	required := []plan.Expr{p.Contact, p.Key}
+	if p.Event != nil {
+		required = append(required, p.Time)
+	}
+	for _, x := range required {
+		if i, direct := directColumn(x); direct {
+			uses[i].Required = true
 		}
 	}
 	for i := range uses {

@@ -1,40 +1,15 @@
 package ingest
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"unicode/utf8"
 
-	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/tabular"
-	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
-
-// mendedIDs counts the ids of contacts that were not taken as they are written.
-type mendedIDs struct {
-	blanks, decimals uint64
-	example          string // of the latter
-}
-
-func (m *mendedIDs) add(more mendedIDs) {
-	m.blanks, m.decimals = m.blanks+more.blanks, m.decimals+more.decimals
-	if m.example == "" {
-		m.example = more.example
-	}
-}
-
-func (m *mendedIDs) notes() (out []string) {
-	const asWritten = "; ids = 'exact' takes them as they are written"
-	if m.blanks > 0 {
-		out = append(out, "the blanks round "+phrase.Counted(m.blanks, "id")+" were left out"+asWritten)
-	}
-	if m.decimals > 0 {
-		out = append(out, fmt.Sprintf("the decimals of %s such as %s were left out%s", phrase.Counted(m.decimals, "id"), m.example, asWritten))
-	}
-	return out
-}
 
 // mendIDs makes of the ids of contacts what they mean. It rejects rows in which a spreadsheet has rounded any kind of id,
 // for different ones would count as one.
@@ -45,17 +20,24 @@ func (t *table) mendIDs() {
 		return
 	}
 	var plain change.Strings
+	fractions := slices.ContainsFunc(columnsUnder(t.m.plan.Contact), func(i int) bool { return i < len(t.m.forms) && t.m.forms[i].HasFractions() })
 	for i := range t.b.Rows {
 		cell := t.ids.Text(i)
 		id, mend, err := tabular.PlainID(cell)
 		if err != nil {
 			t.reject(i, t.columnOf(t.m.id), err.Error())
 		}
+		if mend&tabular.MendDecimals != 0 && fractions {
+			id, mend = bytes.TrimSpace(cell), 0
+		}
 		if plain.Append(id); len(id) > 0 && mend&tabular.MendBlanks != 0 {
-			t.mended.blanks++
+			t.mended[blankIDs].add(cell)
 		}
 		if mend&tabular.MendDecimals != 0 {
-			t.mended.add(mendedIDs{decimals: 1, example: scalar.Quote(string(cell))})
+			t.mended[decimalIDs].add(cell)
+		}
+		if mend&tabular.MendNothing != 0 {
+			t.mended[groupedIDs].add(cell)
 		}
 	}
 	t.ids.Texts = plain

@@ -127,7 +127,7 @@ type Result struct {
 	Rejected []tabular.RowError // rows that could not be read, and rows that do not fit, by row
 
 	misfits []write.Field // types that would hold the numbers and times which did not fit, each once
-	mended  mendedIDs
+	mended  tallies
 }
 
 // LookupRows are rows of a look-up: a key for each, and the values of the columns that are mapped, each with the
@@ -182,7 +182,7 @@ type table struct {
 	ids, keys, times, eventIDs *change.Column // nil where the mapping has none
 
 	misfits []write.Field
-	mended  mendedIDs
+	mended  tallies
 }
 
 // badCell is why a row is rejected, and the column of the file that it lies at, if it lies at one.

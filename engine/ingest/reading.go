@@ -3,6 +3,7 @@ package ingest
 import (
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/tabular"
@@ -88,7 +89,7 @@ func columnsUnder(x plan.Expr) (out []int) {
 // sources are the columns whose cells become the value of an expression, not those that only choose among them.
 type sources struct {
 	columns   []int
-	rewritten bool // by replace or regexp_replace, so that the marks of the file may be gone
+	rewritten bool // with a decimal point of its own
 }
 
 func sourcesOf(x plan.Expr) (s sources) {
@@ -101,7 +102,7 @@ func (s *sources) add(x plan.Expr) {
 	case *plan.Prop:
 		s.columns = append(s.columns, ColumnOf(x))
 	case *plan.Call:
-		s.rewritten = s.rewritten || x.Fn == plan.FnReplace || x.Fn == plan.FnRegexpReplace
+		s.rewritten = s.rewritten || writesPoints(x)
 		for _, arg := range x.Args {
 			if arg.Type().Kind == x.T.Kind || x.Fn == plan.FnParseDate {
 				s.add(arg)
@@ -113,6 +114,15 @@ func (s *sources) add(x plan.Expr) {
 		}
 		s.add(x.Else)
 	}
+}
+
+// writesPoints says whether a call may put a point into a text, as replace(price, ',', '.') does.
+func writesPoints(x *plan.Call) bool {
+	if x.Fn != plan.FnReplace && x.Fn != plan.FnRegexpReplace || len(x.Args) < 3 {
+		return false
+	}
+	with, isConst := plan.AsConst(x.Args[2])
+	return !isConst || strings.Contains(with.Value.S, ".")
 }
 
 // file reads the texts of expressions by the forms of the columns.

@@ -1,9 +1,11 @@
 package ingest
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
+	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
@@ -29,7 +31,7 @@ type Report struct {
 type told struct {
 	made, widened []Typed
 	beside        string // an event type whose name is like that of the one that was made
-	mended        mendedIDs
+	mended        tallies
 }
 
 // Report says what became of the columns so far.
@@ -62,4 +64,47 @@ func (im *Import) reasonOf(p *write.MappingPlan, name string) string {
 		}
 	}
 	return ""
+}
+
+// The cells that an answer counts, because they were not taken as they are written or may be meant otherwise.
+const (
+	blankIDs = iota
+	decimalIDs
+	groupedIDs
+	respeltTexts
+)
+
+var tallyNotes = [...]struct{ noun, says string }{
+	blankIDs:     {"id", "the blanks round %s such as %s were left out; ids = 'exact' takes them as they are written"},
+	decimalIDs:   {"id", "the decimals of %s such as %s were left out; ids = 'exact' takes them as they are written"},
+	groupedIDs:   {"id", "the marks in %s such as %s were kept; if they stand between thousands, these are other contacts than those without them"},
+	respeltTexts: {"text", "the spelling of %s such as %s became that of the values from before the column was a TEXT; ALTER … TYPE TEXT ends that"},
+}
+
+type tallies [len(tallyNotes)]tally
+
+type tally struct {
+	n       uint64
+	example string
+}
+
+func (t *tally) add(cell []byte) {
+	if t.n++; t.example == "" {
+		t.example = scalar.Quote(string(cell))
+	}
+}
+
+func (t *tallies) add(more tallies) {
+	for i := range t {
+		t[i] = tally{t[i].n + more[i].n, cmp.Or(t[i].example, more[i].example)}
+	}
+}
+
+func (t *tallies) notes() (out []string) {
+	for i, note := range tallyNotes {
+		if t[i].n > 0 {
+			out = append(out, fmt.Sprintf(note.says, phrase.Counted(t[i].n, note.noun), t[i].example))
+		}
+	}
+	return out
 }

@@ -112,7 +112,22 @@ func (t *table) each(c *cell, value func(row int) (schema.Value, change.Op)) cha
 func (t *table) respell(col *change.Column, c *cell, form *tabular.Form) {
 	var texts change.Strings
 	for i := range t.b.Rows {
-		texts.AppendString(form.Respelt(string(col.Text(i)), c.form, t.m.env.Zone))
+		text := string(col.Text(i))
+		if !c.form.Was.Numeric() || !t.isString(c, i) {
+			text = form.Respelt(text, c.form, t.m.env.Zone)
+		}
+		if texts.AppendString(text); text != string(col.Text(i)) {
+			t.mended[respeltTexts].add(col.Text(i))
+		}
 	}
 	col.Texts = texts
+}
+
+// isString says whether a target's cell is a text in a format that has numbers too, so that its sender meant a text.
+func (t *table) isString(c *cell, row int) bool {
+	if c.column < 0 {
+		return false
+	}
+	from := &t.b.Columns[c.column]
+	return from.Kinds != nil && from.Kinds[row] == tabular.CellText || !from.Untyped && from.Type.Kind == schema.KindText
 }

@@ -33,8 +33,8 @@ func Convert(c *Column, rows int, id uint32, t schema.Type, zone *calendar.Zone)
 	if c.Form == nil || !c.Form.decided {
 		var e Evidence
 		e.use.As(t, "")
-		e.add(c, rows, nil)
-		cv.form = e.findingIn(habits{commas: true}).Form
+		e.add(c, rows, nil, nil)
+		cv.form = e.findingIn(habits{delimiter: ','}).Form
 	}
 	switch t.Kind {
 	case schema.KindSet:
@@ -181,6 +181,8 @@ func (f *Form) Cast(v scalar.Value, t schema.Type, zone *calendar.Zone) (scalar.
 		return f.Read(v.S, false, t, zone)
 	case v.IsNumber() && family == asDate:
 		return f.Read(v.Num.String(), true, t, zone)
+	case v.Kind == schema.KindFloat && t.Kind == schema.KindText && math.Abs(v.Num.Float64()) >= 1<<53:
+		return scalar.Value{}, fmt.Errorf("%s is a FLOAT that has lost its last digits; write the column as texts or integers", v.Num)
 	case v.Kind == schema.KindDate:
 		zone = f.zoneOr(zone)
 	}

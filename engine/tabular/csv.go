@@ -47,6 +47,7 @@ type csvReader struct {
 
 	places    []extent // of a run of plain rows
 	doubled   []bool   // by column: some field of the run has doubled quotes
+	ids       []string // Options.IDs
 	careful   bool     // no rows are read as plain ones
 	carefulTo int64    // nor those before this line
 
@@ -66,7 +67,7 @@ func newCSV(r *bufio.Reader, opt Options) (source, error) {
 	head, _ := r.Peek(layoutBytes)
 	c := &csvReader{
 		lines: lineBuffer{r: r, line: int64(l.lines) + 1}, comma: l.comma, quote: l.quote, escaped: l.escaped, comments: l.commented, say: opt.Dialect, form: opt.Dialect.form(),
-		quoting: newQuoting(head, l, opt), padded: l.padded, dataTop: l.dataTop, wanted: opt.wanted(),
+		quoting: newQuoting(head, l, opt), padded: l.padded, dataTop: l.dataTop, ids: opt.IDs, wanted: opt.wanted(),
 		careful: l.comma >= utf8.RuneSelf || strings.IndexByte(" \r'=", l.comma) >= 0, // these have a meaning of their own beside a field
 	}
 	_, _ = r.Discard(l.above)

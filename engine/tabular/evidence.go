@@ -25,6 +25,7 @@ type Evidence struct {
 	seen   int64  // cells that hold a value
 	line   int64  // of the cell that is being read
 	odd    cell1  // the first cell that left no family, if others came before it
+	passed bool   // over a value in a row that is rejected
 	quoted bool   // JSON has a cell as a string, which makes no type but a date
 
 	nulls  []string // words for no value that occur, sorted
@@ -76,22 +77,27 @@ func familyOf(t schema.Type) family {
 }
 
 // Add takes in the cells of a column of a batch.
-func (e *Evidence) Add(b *Batch, c *Column) { e.add(c, b.Rows, b.Line) }
+func (e *Evidence) Add(b *Batch, c *Column) { e.add(c, b.Rows, b.Line, nil) }
 
-// add takes in the first rows cells of a column; lines may be nil.
-func (e *Evidence) add(c *Column, rows int, lines []int64) {
+// add takes in the first rows cells of a column, but those of rejected rows, to which a required column adds. Lines and
+// rejected may be nil.
+func (e *Evidence) add(c *Column, rows int, lines []int64, rejected []bool) {
 	if !e.begun {
 		e.begin(c)
+	}
+	for i := 0; e.use.Required && c.Valid != nil && i < len(rejected); i++ {
+		rejected[i] = rejected[i] || c.Null(i)
 	}
 	if !c.Untyped && c.Type.Kind != schema.KindText {
 		return
 	}
 	for i := 0; i < rows && (e.use.reads != 0 || e.wanted() != 0); i++ {
-		if c.Null(i) {
+		text := trimBlanks(c.Texts.At(i))
+		if c.Null(i) || len(text) == 0 {
 			continue
 		}
-		text := trimBlanks(c.Texts.At(i))
-		if len(text) == 0 {
+		if rejected != nil && rejected[i] {
+			e.passed = true
 			continue
 		}
 		if e.line = int64(i + 1); lines != nil {
@@ -101,9 +107,14 @@ func (e *Evidence) add(c *Column, rows int, lines []int64) {
 		if c.Kinds != nil {
 			kind = c.Kinds[i]
 		}
-		e.cell(unsafe.String(&text[0], len(text)), kind)
+		if is := e.cell(unsafe.String(&text[0], len(text)), kind); e.use.Required && rejected != nil && e.use.reads&^is&asDate != 0 {
+			rejected[i] = true
+		}
 	}
 	for i, kind := range c.Kinds {
+		if rejected != nil && rejected[i] {
+			continue
+		}
 		if kind == CellSet && string(c.Texts.At(i)) == emptyArray {
 			e.noteNull(emptyArray)
 		} else if kind == CellSet {
@@ -152,11 +163,11 @@ func (e *Evidence) watched() family {
 	return e.use.reads
 }
 
-// cell takes in one cell. It keeps nothing of text but copies.
-func (e *Evidence) cell(text string, kind CellKind) {
+// cell takes in one cell and says which of the wanted families it is of. It keeps nothing of text but copies.
+func (e *Evidence) cell(text string, kind CellKind) family {
 	if (text[0]-'1' > 8 || e.form.nulls != "") && (typing.MeansNoValue(text) || e.form.IsNull(text)) {
 		e.noteNull(text)
-		return
+		return 0
 	}
 	is := e.families(text, kind, e.wanted())
 	e.quoted = e.quoted || e.json && kind == CellText && (is&asDate == 0 || !yearFirst(text))
@@ -165,6 +176,7 @@ func (e *Evidence) cell(text string, kind CellKind) {
 	}
 	e.all &= is
 	e.seen++
+	return is
 }
 
 // families says which of some families a cell is of.

@@ -63,9 +63,9 @@ func (f *Finding) Doubt(t schema.Type) *Doubt {
 
 // habits are the forms that the columns of a file show.
 type habits struct {
-	marks  scalar.Mark
-	orders calendar.Order
-	commas bool // commas stand between its fields
+	marks     scalar.Mark
+	orders    calendar.Order
+	delimiter byte // between its fields
 }
 
 // Finding returns what the cells so far show.
@@ -81,6 +81,7 @@ func (e *Evidence) findingIn(file habits) Finding {
 	f.Type, f.Reason = f.infer()
 	f.decideNulls()
 	f.decideCentury()
+	form.fractions = e.numbers.decimals[0] > 0 && e.numbers.fractions
 	return f
 }
 
@@ -118,9 +119,8 @@ func (f *Finding) decideMark(file habits) {
 		}
 		return
 	}
-	// Programs write 1.200 for a type that has such decimals, between commas or in JSON.
-	if from == fromNowhere && n.opened == scalar.Point && e.use.fine && !e.use.New && (file.commas || e.json || e.typed.Kind == schema.KindText) {
-		mark, f.guessed = scalar.Point, true
+	if from >= fromBefore {
+		mark, from = f.markOfSource(mark, file)
 	}
 	switch f.Form.Mark = mark; {
 	case mark == 0:
@@ -130,6 +130,21 @@ func (f *Finding) decideMark(file habits) {
 		f.note("%q was read with decimal = '%s', as earlier rows were", n.open.text, e.use.Known.Marks)
 	}
 	f.leans |= asNumber
+}
+
+// markOfSource returns the mark of a column that leaves it open in a file that does, given the one that is remembered. That may
+// be another source's, so it does not count where it makes the less likely number of the cells.
+func (f *Finding) markOfSource(known scalar.Mark, file habits) (mark scalar.Mark, from int) {
+	e := f.evidence
+	byProgram := file.delimiter == ',' || e.json || e.typed.Kind == schema.KindText
+	switch decimals := e.numbers.opened == known; {
+	case e.use.fine && !e.use.New && byProgram && e.numbers.opened == scalar.Point: // as Muster writes such a type
+		f.guessed = true
+		return scalar.Point, fromNowhere
+	case e.use.fine && !decimals, !e.use.fine && decimals && (known == scalar.Comma) != (file.delimiter == ';'):
+		return 0, fromNowhere
+	}
+	return known, fromBefore
 }
 
 func (f *Finding) decideOrder(file habits) {
@@ -214,6 +229,8 @@ func (f *Finding) infer() (t schema.Type, reason string) {
 		return e.typed, ""
 	case e.arrays, e.seen == 0 && slices.Equal(e.nulls, []string{emptyArray}):
 		return schema.Type{Kind: schema.KindSet}, ""
+	case e.seen == 0 && len(e.nulls) == 0 && e.passed:
+		return t, "only in rows that are rejected"
 	case e.seen == 0 && len(e.nulls) == 0:
 		return t, ""
 	case e.seen == 0 && !slices.ContainsFunc(e.nulls, mayBeValue):

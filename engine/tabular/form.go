@@ -18,12 +18,13 @@ type Form struct {
 
 	Canonical bool // numbers have a decimal point, whatever else could be made of 1.234: so a workbook's cells are read
 
-	decided  bool   // by Evidence; else Convert looks at the column first
-	nulls    string // texts that stand for no value in all but a TEXT, each between two line breaks
-	percent  bool   // the column's name has the unit, so 12% is 12
-	latest   int64  // ms; a year of two digits that would name a later day is of the century before. 0: no such rule
-	inferred bool   // of a type that widens: an empty array of JSON is no text
-	faithful bool   // of a type that cannot widen any more: 00501 is refused and not read as 501
+	decided   bool   // by Evidence; else Convert looks at the column first
+	nulls     string // texts that stand for no value in all but a TEXT, each between two line breaks
+	percent   bool   // the column's name has the unit, so 12% is 12
+	latest    int64  // ms; a year of two digits that would name a later day is of the century before. 0: no such rule
+	fractions bool   // some cells are numbers such as 1.5
+	inferred  bool   // of a type that widens: an empty array of JSON is no text
+	faithful  bool   // of a type that cannot widen any more: 00501 is refused and not read as 501
 }
 
 // wholeCell is the separator of sets whose cells hold one value each.
@@ -80,6 +81,9 @@ func (f *Form) IsNull(text string) bool {
 	}
 	return false
 }
+
+// HasFractions says whether the column has numbers such as 1.5, beside which 1.0 is no whole number that pandas has written.
+func (f *Form) HasFractions() bool { return f != nil && f.fractions }
 
 // Joined returns the form of a text that is made of the cells of several columns: what they agree on. Rewritten says that
 // the text may have other marks than they have.

@@ -3,6 +3,7 @@ package tabular
 import (
 	"bytes"
 	"fmt"
+	"regexp"
 	"unicode"
 	"unicode/utf8"
 
@@ -16,6 +17,7 @@ type Mend uint8
 const (
 	MendBlanks   Mend = 1 << iota // blanks round it, also those that cannot be seen
 	MendDecimals                  // the .0 that pandas gives to whole numbers once one of them is missing
+	MendNothing                   // nothing, though it may be a number with marks between its thousands: 1,001
 )
 
 // PlainID returns the id that a cell means, a part of the cell. It refuses a number that a spreadsheet has rounded.
@@ -27,11 +29,16 @@ func PlainID(cell []byte) (id []byte, mend Mend, err error) {
 	if digits == 0 || digits == len(id) {
 		return id, mend, nil
 	}
-	if id[digits] == '.' && digits+1 < len(id) && len(bytes.TrimLeft(id[digits+1:], "0")) == 0 {
+	if id[digits] == '.' && (string(id[digits+1:]) == "0" || string(id[digits+1:]) == "00") {
 		return id[:digits], mend | MendDecimals, nil
+	}
+	if digits <= 3 && grouped.Match(id) {
+		mend |= MendNothing
 	}
 	return id, mend, CheckUnrounded(id)
 }
+
+var grouped = regexp.MustCompile(`^[1-9]\d{0,2}((,\d{3})+|(\.\d{3}){1,2}|( \d{3})+)$`)
 
 // MayMend is a quick look at the ends of a cell: where it is false, PlainID returns the cell as it is.
 func MayMend(cell []byte) bool {

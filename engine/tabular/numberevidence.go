@@ -28,9 +28,10 @@ type numberEvidence struct {
 	open   cell1       // the first number that has another value by the other mark
 	opened scalar.Mark // the characters in such numbers
 
-	digits   int    // in front of the mark
-	decimals [2]int // behind it, by reading with a decimal point and with a comma
-	inexact  bool   // some number only FLOAT holds
+	digits    int    // in front of the mark
+	decimals  [2]int // behind it, by reading with a decimal point and with a comma
+	fractions bool   // some plain number has decimals that are not 0
+	inexact   bool   // some number only FLOAT holds
 
 	unit            string // a currency or %
 	bare            bool   // some number but 0 has no unit
@@ -103,6 +104,7 @@ func (n *numberEvidence) plain(text string, digits, decimals int, json bool, lin
 	default:
 		n.marks |= scalar.Point
 	}
+	n.fractions = n.fractions || strings.Trim(text[len(text)-decimals:], "0") != ""
 	if decimals > 1 || text[len(text)-1] != '0' { // 12.0 is how some programs write 12
 		n.decimals[0] = max(n.decimals[0], decimals)
 	}

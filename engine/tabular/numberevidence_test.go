@@ -52,7 +52,7 @@ func TestEvidenceInAnyOrder(t *testing.T) {
 		e.use.New = true
 		e.use.As(typeNamed(t, "INT"), "")
 		e.use.As(typeNamed(t, "DATE"), "")
-		e.add(&c, len(column), nil)
+		e.add(&c, len(column), nil, nil)
 		return e.Finding()
 	}
 	r := rand.New(rand.NewPCG(27, 1))

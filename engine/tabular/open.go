@@ -77,6 +77,8 @@ type Options struct {
 	// Account is asked for the memory that the reader holds. Its owner releases that. nil grants everything.
 	Account reserve.Account
 
+	// IDs are the columns that say whom a row is about; nil: id and contact. A line that has one is a row, whatever else it has.
+	IDs []string
 	// Only names the columns that are read; nil: all are. In the others a cell that is no text or does not fit is null, and no
 	// error of its row. OnlyAndFirst says that the rows are a list of values: the first column may be read too, whatever it is
 	// called, and a JSON array may hold the values themselves, which are the column Only[0].

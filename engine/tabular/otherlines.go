@@ -28,8 +28,8 @@ func (c *csvReader) row() (csvRow, error) {
 		if err != nil || row.bad != "" {
 			return row, err
 		}
-		// In a file of one column an empty line is a row with a null.
-		if len(c.header) != 1 && (c.blank() || c.comment(row.line)) {
+		// In a file of one column an empty line is a row with a null, unless all its rows have quotes.
+		if (len(c.header) != 1 || c.needless) && (c.blank() || c.comment(row.line)) {
 			apart = true
 			continue
 		}
@@ -128,7 +128,11 @@ func (c *csvReader) misleads(lead []byte) bool {
 // called Total.
 func (c *csvReader) isTotals(line int64) bool {
 	i := leadOf(c.fields)
-	if len(c.header) < 2 || i < 0 || c.fields[i].marked || !rowtext.IsTotal(c.fields[i].text) {
+	if last := len(c.fields) - 1; last == len(c.header) && i > 0 && rowtext.IsTotal(c.fields[last].text) {
+		c.left.totals.add(line) // Google Analytics names the line in a field of its own
+		return true
+	}
+	if len(c.header) < 2 || i < 0 || c.fields[i].marked || !rowtext.IsTotal(c.fields[i].text) || c.hasID() {
 		return false
 	}
 	for _, f := range c.fields[i+1:] {
@@ -142,6 +146,20 @@ func (c *csvReader) isTotals(line int64) bool {
 	}
 	c.left.totals.add(line)
 	return true
+}
+
+// hasID says whether the row names somebody, as that of a person called Suma does.
+func (c *csvReader) hasID() bool {
+	ids := c.ids
+	if ids == nil {
+		ids = []string{"id", "contact"}
+	}
+	for i, f := range c.fields[:min(len(c.fields), len(c.header))] {
+		if len(f.text) > 0 && !rowtext.IsTotal(f.text) && slices.ContainsFunc(ids, func(name string) bool { return strings.EqualFold(name, c.header[i]) }) {
+			return true
+		}
+	}
+	return false
 }
 
 // isHeader says whether the row is the header once more. If it has the names in another order the row is bad, for so are those below it.
@@ -176,7 +194,7 @@ func (c *csvReader) isHeader(row *csvRow) bool {
 
 // isAlone says whether only the first field of a row holds something, in a table of several columns.
 func (c *csvReader) isAlone() bool {
-	return len(c.header) > 1 && leadOf(c.fields) == 0 && leadOf(c.fields[1:]) < 0
+	return (len(c.header) > 1 || c.needless) && leadOf(c.fields) == 0 && leadOf(c.fields[1:]) < 0
 }
 
 // mostFooter is the most lines of notes below a table.
@@ -193,7 +211,8 @@ func (c *csvReader) passFooter(row csvRow) error {
 			text := strings.TrimSpace(string(c.fields[0].text))
 			lines.add(row.line)
 			// A line with all the separators is a whole row, and its first field may be the name of somebody.
-			prose = prose || strings.Count(text, " ") >= min(len(c.fields), 2) || strings.Contains(text, ": ")
+			blanks := strings.Count(text, " ")
+			prose = prose || blanks >= 2 || blanks == 1 && len(c.fields) < min(len(c.header), 2) || strings.Contains(text, ": ")
 			value = value || valueKind(text) == '@'
 		case row.bad != "" || leadOf(c.fields) >= 0:
 			if ended = row.bad == "" && c.isHeader(&row); ended {

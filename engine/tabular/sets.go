@@ -3,6 +3,7 @@ package tabular
 import (
 	"encoding/json"
 	"html"
+	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/engine/scalar"
@@ -73,12 +74,15 @@ type arrayStyle uint8
 const (
 	noArray     arrayStyle = iota
 	jsonStyle              // ["a","b"], ['a', 'b'] and [101, 102]
-	bareStyle              // {a,"b c"} as PostgreSQL writes arrays, and [a, b] as DuckDB and Java do
+	bareStyle              // {a,"b c"} as PostgreSQL writes arrays, [a, b] as DuckDB and Java do, and {'a'} as Python writes sets
 	quotedStyle            // "a","b" as Mailchimp writes tags
 )
 
 // arrayOf says how a text is an array, if it is one, and then calls value with its values.
 func arrayOf(text string, value func(string)) arrayStyle {
+	if text == "set()" { // Python's empty one
+		return bareStyle
+	}
 	if c := text[0]; c != '[' && c != '{' && c != '"' {
 		return noArray
 	}
@@ -105,7 +109,7 @@ func readBareArray(text string, value func(string)) bool {
 		return false
 	}
 	quote := byte('"')
-	if text[0] == '[' {
+	if text[0] == '[' || text[1] == '\'' && text[len(text)-2] == '\'' {
 		quote = '\''
 	}
 	for s := strings.Trim(text[1:len(text)-1], arrayBlanks); s != ""; {
@@ -113,7 +117,7 @@ func readBareArray(text string, value func(string)) bool {
 		if !ok {
 			return false
 		}
-		if s[0] == quote || item != "NULL" && item != "null" {
+		if s[0] == quote || !slices.Contains([]string{"NULL", "null", "None", "nan"}, item) {
 			value(item)
 		}
 		if rest = strings.TrimLeft(rest, arrayBlanks); rest != "" && (rest[0] != ',' || len(rest) == 1) {
@@ -196,7 +200,7 @@ func readArray(text string, value func(string)) bool {
 		if s == "]" {
 			return true
 		}
-		if s, ok = strings.CutPrefix(s, ","); !ok {
+		if s, ok = strings.CutPrefix(s, ","); !ok && !strings.HasPrefix(s, "'") { // NumPy writes no commas
 			return false
 		}
 		s = strings.TrimLeft(s, arrayBlanks)

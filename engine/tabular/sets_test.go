@@ -27,6 +27,7 @@ func TestSetsInCells(t *testing.T) {
 		{"bars and commas, told", []string{`"a|b, c"`}, "|", `["a" "b, c"]`},
 		{"entities", []string{`R&amp;D;it&#39;s`, `R&D;x`}, "", `["R&amp;D" "it&#39;s"] ["R&D" "x"]`},
 		{"PostgreSQL", []string{`"{a,""b \""c"",NULL}"`, `{}`}, "", `["a" "b \"c"] []`},
+		{"pandas", []string{`['a' 'b']`, `{'a'}`, `set()`, `"['a', None]"`}, "", `["a" "b"] ["a"] [] ["a"]`},
 		{"DuckDB", []string{`"[a, 'b, c']"`}, "", `["a" "b, c"]`},
 		{"lines", []string{"\"a\nb\""}, "", `["a" "b"]`},
 		{"commas that change places", []string{`"a,b"`, `"b,c"`}, "", `["a" "b"] ["b" "c"]`},

@@ -13,8 +13,9 @@ type Survey struct {
 	Delimiter byte    // between the fields of a CSV
 	Now       int64   // ms; it tells which years of two digits lie ahead
 
-	columns []*Evidence
-	rows    int64
+	columns  []*Evidence
+	rows     int64
+	rejected []bool // by the rows of the last batch
 }
 
 // Use says what a column is read for. The zero Use asks for the type of a new name.
@@ -23,6 +24,7 @@ type Use struct {
 	New      bool        // one of these is made for the column, whose words for no value are then null
 	Inferred bool        // the type of one of them widens
 	Faithful bool        // it should widen and cannot: a number that would lose its spelling is refused
+	Required bool        // a row is rejected if its cell is empty, or no time where one is read: its other cells say nothing
 	Declared bool        // no type is asked of the column, only its form
 
 	reads family
@@ -58,8 +60,13 @@ func (s *Survey) column(i int) *Evidence {
 
 // Add takes in a batch.
 func (s *Survey) Add(b *Batch) {
-	for i := range b.Columns {
-		s.column(i).Add(b, &b.Columns[i])
+	s.rejected = append(s.rejected[:0], make([]bool, b.Rows)...)
+	for _, required := range []bool{true, false} {
+		for i := range b.Columns {
+			if e := s.column(i); e.use.Required == required {
+				e.add(&b.Columns[i], b.Rows, b.Line, s.rejected)
+			}
+		}
 	}
 	s.rows += int64(b.Source)
 }
@@ -80,7 +87,7 @@ func (s *Survey) Enough() bool {
 // Findings returns what the columns show, in their order in the file. A file is written by one program in one way: what
 // one column leaves open, the others decide if they agree.
 func (s *Survey) Findings() []Finding {
-	file := habits{commas: s.Delimiter == ','}
+	file := habits{delimiter: s.Delimiter}
 	for _, e := range s.columns {
 		is := e.all | e.use.reads
 		if n := &e.numbers; is&asNumber != 0 && (e.use.reads&asNumber != 0 || n.zeros.text == "" && n.twin.text == "") {

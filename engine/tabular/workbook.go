@@ -35,7 +35,7 @@ func newWorkbook(r *bufio.Reader, opt Options, footprint *footprint) (source, io
 		form.Canonical = true
 	}
 	s := &sheet{rows: rows, footprint: footprint}
-	c := &csvReader{say: say, form: &form, record: s.record, wanted: opt.wanted(), careful: true}
+	c := &csvReader{ids: opt.IDs, say: say, form: &form, record: s.record, wanted: opt.wanted(), careful: true}
 	if say.Sheet == "" {
 		s.others = rows.Others()
 	}

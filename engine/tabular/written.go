@@ -333,18 +333,13 @@ func (f *Form) dateError(text string, strict, written error) error {
 }
 
 // Respelt returns a text as the values of a TEXT are spelt that had another type before: 25.01.2026 as 2026-01-25. A text
-// that is no value of that type, or says more than its value, stays as it is.
+// that is no value of that type, or may say more than its value, stays as it is.
 func (f *Form) Respelt(text string, known schema.Form, zone *calendar.Zone) string {
-	plain := *f
-	plain.faithful, plain.nulls, plain.Canonical = false, "", true
-	if known.Was.Numeric() && strings.Trim(text, " ") != "" && (lostAsNumber(text) != "" || strings.ContainsAny(text, "eE+")) {
+	if !onlyValue(text, known) {
 		return text
 	}
-	if known.Was.Kind == schema.KindBool && !slices.ContainsFunc([]string{"true", "false", "yes", "no", known.Words.True, known.Words.False}, func(word string) bool {
-		return strings.EqualFold(word, text)
-	}) {
-		return text // N may be a third answer beside T and F
-	}
+	plain := *f
+	plain.faithful, plain.nulls, plain.Canonical = false, "", true
 	v, err := plain.Read(text, false, known.Was, zone)
 	switch {
 	case err != nil || v.Null():
@@ -353,6 +348,18 @@ func (f *Form) Respelt(text string, known schema.Form, zone *calendar.Zone) stri
 		return known.Words.Of(v.I != 0)
 	}
 	return string(v.Append(nil))
+}
+
+// onlyValue says whether a text says no more than its value of a former type would: no unit, no code, no third answer.
+func onlyValue(text string, known schema.Form) bool {
+	switch familyOf(known.Was) {
+	case asNumber:
+		return text != "" && strings.Trim(strings.TrimPrefix(text, "-"), "0123456789.,") == "" && lostAsNumber(text) == ""
+	case asDate:
+		how, ok := calendar.Spell(text)
+		return ok && !how.Compact && (!how.ShortYear || how.Separator == '/')
+	}
+	return slices.ContainsFunc([]string{"true", "false", "yes", "no", known.Words.True, known.Words.False}, func(word string) bool { return strings.EqualFold(word, text) })
 }
 
 // Beside returns the narrowest type that holds a number or a time, and the values of a type of its family. It is that type
@@ -365,7 +372,7 @@ func (f *Form) Beside(text string, json bool, have schema.Type) schema.Type {
 	}
 	var e Evidence
 	e.use.As(have, "")
-	e.add(&column, 1, nil)
+	e.add(&column, 1, nil, nil)
 	e.form.percent = f.percent
 	found := e.Finding()
 	if wide := found.Beside(have); familyOf(wide) == familyOf(have) && found.Doubt(have) == nil {

@@ -12,23 +12,29 @@ import (
 // JavaScript's does. It is false for any other text.
 func Shortened(text string) (string, bool) {
 	const (
-		artefactDigits = 16 // a double prints that many or one more where it is no short decimal
-		longestText    = 26
+		artefactDigits = 15 // a double prints that many or up to two more where it is no short decimal
+		longestText    = 30
 		shortDigits    = 13
-		units          = 16 // in the last place, which a few operations lose
+		units          = 16    // in the last place, which a few products and sums lose
+		cancelled      = 1e-10 // what is left of the error of amounts up to a million when they are subtracted
 	)
-	if len(text) <= artefactDigits || len(text) > longestText {
+	if len(text) <= artefactDigits {
 		return "", false
 	}
-	whole, decimals, _ := strings.Cut(strings.TrimPrefix(text, "-"), ".")
-	if len(decimals) <= inferredScale || strings.Trim(whole, "0123456789") != "" || strings.Trim(decimals, "0123456789") != "" {
+	digits, exponent, _ := strings.Cut(strings.TrimPrefix(text, "-"), "e-")
+	whole, decimals, _ := strings.Cut(digits, ".")
+	if len(text) > longestText || len(decimals) <= inferredScale || strings.Trim(whole+decimals, "0123456789") != "" ||
+		len(strings.TrimLeft(whole+decimals, "0")) < artefactDigits || exponent != "" && (len(exponent) != 2 || exponent > "18") {
 		return "", false
 	}
-	x, _ := strconv.ParseFloat(text, 64)
+	x, err := strconv.ParseFloat(text, 64)
 	short := strings.TrimSuffix(strings.TrimRight(strconv.FormatFloat(x, 'f', inferredScale, 64), "0"), ".")
 	near, _ := strconv.ParseFloat(short, 64)
-	last := math.Nextafter(math.Abs(near), math.Inf(1)) - math.Abs(near)
-	return short, len(strings.TrimLeft(short, "-0.")) <= shortDigits && math.Abs(x-near) <= units*last
+	within := units * (math.Nextafter(math.Abs(near), math.Inf(1)) - math.Abs(near))
+	if _, kept, _ := strings.Cut(short, "."); len(kept) <= 3 {
+		within = max(within, cancelled)
+	}
+	return short, err == nil && len(strings.TrimLeft(short, "-0.")) <= shortDigits && math.Abs(x-near) <= within
 }
 
 // ShortValue is Shortened for a DECIMAL. It returns any other value as it is.

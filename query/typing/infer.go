@@ -54,7 +54,7 @@ func InferExpr(e plan.Expr) (schema.Type, bool) {
 
 // noValue are texts that programs write where there is no value, in small letters.
 var noValue = []string{
-	"n/a", "na", "n.a.", "nan", "nat", "<na>", "null", "none", "nil", "undefined", "unknown", "-", "--", "–", "—", "?", "#n/a", `\n`, "[]",
+	"n/a", "na", "n.a.", "nan", "nat", "<na>", "null", "none", "nil", "undefined", "unknown", "-", "--", "–", "—", "?", "#n/a", "#div/0!", "#value!", "#ref!", "#num!", "#name?", `\n`, "[]",
 	"(null)", "<null>", "(blank)", "(none)", "(not set)", "0000-00-00", "0000-00-00 00:00:00",
 }
 

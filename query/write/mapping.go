@@ -233,13 +233,21 @@ func (m *mapper) assign(a ast.Assign) error {
 	}
 	switch name := ast.Dotted(a.Name.Parts); name {
 	case "id":
-		m.out.Contact, err = m.Assigned(name, schema.Type{Kind: schema.KindText}, o)
+		m.out.Contact, err = m.assignedID(name, o)
 		return err
 	case "created_at":
 		m.out.Time, err = m.Assigned(name, schema.Type{Kind: schema.KindTimestamp}, o)
 		return err
 	}
 	return m.assignAttr(a.Name, o)
+}
+
+// assignedID binds the id of a contact. A column of FLOATs may be one: pandas makes it of whole numbers once one is missing.
+func (m *mapper) assignedID(name string, o typing.Operand) (plan.Expr, error) {
+	if column, ok := o.E.(*plan.Prop); ok && column.T.Kind == schema.KindFloat {
+		return &plan.Cast{X: column, T: plan.Of(schema.KindText), Must: true}, nil
+	}
+	return m.Assigned(name, schema.Type{Kind: schema.KindText}, o)
 }
 
 func (m *mapper) assignAttr(n ast.Name, o typing.Operand) error {
@@ -262,7 +270,7 @@ func (m *mapper) assignAttr(n ast.Name, o typing.Operand) error {
 func (m *mapper) assignEvent(n ast.Name, o typing.Operand) (err error) {
 	switch name := ast.Dotted(n.Parts); name {
 	case "contact":
-		m.out.Contact, err = m.Assigned(name, schema.Type{Kind: schema.KindText}, o)
+		m.out.Contact, err = m.assignedID(name, o)
 		return err
 	case "time":
 		m.out.Time, err = m.Assigned(name, schema.Type{Kind: schema.KindTimestamp}, o)

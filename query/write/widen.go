@@ -2,6 +2,8 @@ package write
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/phrase"
@@ -80,16 +82,26 @@ func (w *wider) stays(sch *schema.Schema, opt bind.Options) string {
 	if sch.Options.KeepKinds && isWords(w.Type) {
 		return "the base has widen_to_text = false"
 	}
-	var user *schema.Segment
+	by := usersOf(sch, w.Conversion)
 	if w.Type.Kind == schema.KindDecimal {
-		if b := brokenBy(sch, w.Conversion, opt); b != nil {
-			user = b.segment
+		if by = slices.DeleteFunc(by, func(g *schema.Segment) bool { return !printsNumbers(g) }); len(by) == 0 {
+			if b := brokenBy(sch, w.Conversion, opt); b != nil {
+				by = append(by, b.segment)
+			}
 		}
-	} else if by := usersOf(sch, w.Conversion); len(by) > 0 {
-		user = by[0]
 	}
-	if user == nil {
+	if len(by) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("the %s %s uses it", segmentWord(user), phrase.Name(user.Name))
+	return fmt.Sprintf("the %s %s uses it", segmentWord(by[0]), phrase.Name(by[0].Name))
+}
+
+// printsNumbers says whether a segment may make a text of a number, which then has more decimals. It looks at the canonical
+// text, in which there are only these ways to write that.
+func printsNumbers(g *schema.Segment) bool {
+	text := g.Text
+	for _, part := range g.Parts {
+		text += " " + part.Text
+	}
+	return slices.ContainsFunc([]string{"concat(", " || ", " AS TEXT)", " AS KEY)", " AS SET)"}, func(way string) bool { return strings.Contains(text, way) })
 }

@@ -234,6 +234,7 @@ func (l *loader) optionsOf(list []ast.Option) (options, error) {
 	if opt.Keys = columnsIn(l.Stmt.Map); !l.Stmt.Star {
 		opt.Only = opt.Keys
 	}
+	opt.IDs = columnsIn(slices.Concat(assigned("id", l.Stmt), assigned("contact", l.Stmt)))
 	return opt, err
 }
 

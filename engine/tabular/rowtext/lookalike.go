@@ -63,11 +63,11 @@ func IsTotal(cell []byte) bool {
 	return isTotalWord[strings.ToLower(string(bytes.TrimSpace(cell)))]
 }
 
-// FitsTotals says whether a cell may stand behind that word: it is a number, a dash or nothing.
+// FitsTotals says whether a cell may stand behind that word: it is a number, a dash, nothing, or such a word again.
 func FitsTotals(cell []byte) bool {
 	text := strings.Trim(string(cell), " -–—")
 	number, ok := scalar.TakeApart(text)
-	return text == "" || ok && number.Marks != 0
+	return text == "" || ok && number.Marks != 0 || IsTotal(cell)
 }
 
 // Names are the names of a file's columns.
