@@ -2,6 +2,7 @@ package ingest
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"strings"
 	"testing"
@@ -167,6 +168,40 @@ func TestUnreadableColumn(t *testing.T) {
 		_, err = write.Mapping(stmt.(*ast.CopyFrom), cols, base(t), bind.Options{Clock: clock})
 		if want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
 			t.Errorf("%s: %v, want %q", text, err, want)
+		}
+	}
+}
+
+// TestCrowdedRow: a row with more new keys than an event has room for is rejected alone, and nothing is made for it.
+func TestCrowdedRow(t *testing.T) {
+	row := `{"contact":"a","time":"2026-01-01","fresh":1`
+	crowded := row
+	for i := range schema.MaxProps {
+		crowded += fmt.Sprintf(`,"k%d":1`, i)
+	}
+	res := mapped(t, "COPY seen FROM 'f'", tabular.NDJSON, row+"}\n"+crowded+"}\n")
+	if len(res.Rejected) != 1 || res.Rejected[0].Row != 2 || !strings.Contains(res.Rejected[0].Reason, "more new keys than the 500 properties") {
+		t.Fatalf("rejected: %v", res.Rejected)
+	}
+	if props := res.Part.(*change.Track).Props; res.Rows != 1 || len(props) != 1 {
+		t.Errorf("%d rows with %d properties", res.Rows, len(props))
+	}
+}
+
+// TestZoneOfTypedTimes reads a time that a typed file has without a zone by the option.
+func TestZoneOfTypedTimes(t *testing.T) {
+	var dialect tabular.Dialect
+	dialect.Set("timezone", "Europe/Berlin")
+	const noon = 1_767_268_800_000 // 2026-01-01 12:00
+	b := &tabular.Batch{Source: 1, Rows: 1, Row: []int64{1}, Line: []int64{1}, Columns: []tabular.Column{
+		{Name: "at", Type: schema.Type{Kind: schema.KindTimestamp}, Local: true, Ints: []int64{noon}},
+	}}
+	for _, time := range []string{"at", "coalesce(at, at)"} {
+		stmt, _ := parse.Statement("COPY seen FROM 'f' (contact = 'a', time = " + time + ")")
+		options := func(*schema.Schema) bind.Options { return bind.Options{Clock: 2 * noon} }
+		res, err := NewImport(Config{Stmt: stmt.(*ast.CopyFrom), Dialect: dialect, Options: options}, base(t)).Draft(t.Context(), b)
+		if err != nil || res.Rows != 1 || res.Part.(*change.Track).Times[0] != noon-3_600_000 {
+			t.Errorf("%s: %+v, %v", time, res, err)
 		}
 	}
 }
