@@ -43,7 +43,6 @@ var editorOptions = map[string]any{
 	"comment-begin":             "--",
 	"bell-style":                "none",
 	"completion-list-separator": " ",
-	"multiline-column":          true,
 	"history-autosuggest":       true,
 	"keyseq-timeout":            50,
 	// The library asks the terminal where the cursor is before each key, and loses keys that come together
@@ -63,17 +62,33 @@ func newEditor(s *Shell) Editor {
 	}
 	if !s.style.Colour {
 		_ = e.lines.Config.Set("history-autosuggest", false)
-		_ = e.lines.Config.Set("multiline-column", false)
 		_ = e.lines.Config.Set("completion-selection-style", "")
 	}
 	e.lines.Prompt.Primary(func() string { return e.reserve() + s.prompt() })
 	e.lines.Prompt.Secondary(s.continuation)
 	e.lines.AcceptMultiline = func(line []rune) bool { return whole(string(line)) }
-	e.lines.SyntaxHighlighter = func(line []rune) string { return highlight(s.style, string(line)) }
+	e.lines.SyntaxHighlighter = e.draw
 	e.lines.Completer = e.complete
 	e.lines.PasteTransformer = e.paste
 	e.lines.History.Add("history", &source{history: s.history, editor: e})
 	return e
+}
+
+// draw colours the text, and decides on the marks before its lines, which the library draws next. It puts them on
+// consecutive rows of the screen, so below a line that wraps they would overwrite the text. Such a text gets none.
+func (e *lineEditor) draw(line []rune) string {
+	text, marks := string(line), e.shell.style.Colour
+	for l := range strings.Lines(text[:strings.LastIndex(text, "\n")+1]) {
+		marks = marks && e.wraps(l) == 0
+	}
+	_ = e.lines.Config.Set("multiline-column", marks)
+	return highlight(e.shell.style, text)
+}
+
+// wraps returns how many rows of the screen a line takes beyond its first.
+func (e *lineEditor) wraps(line string) int {
+	width, _ := e.shell.window()
+	return (render.Width(e.shell.place()) + 2 + render.Width(strings.ReplaceAll(line, "\t", "     "))) / max(1, width)
 }
 
 // reserve returns what makes room on the screen for the lines of the text and one more, without moving the
@@ -81,14 +96,14 @@ func newEditor(s *Shell) Editor {
 // them for characters without width. The library moves the cursor below the text and back again, which
 // ends elsewhere if there is nothing below.
 func (e *lineEditor) reserve() string {
-	width, height := e.shell.window()
+	_, height := e.shell.window()
 	text := string(*e.lines.Line())
 	if suggested := string(e.lines.History.Suggest(e.lines.Line())); strings.HasPrefix(suggested, text) {
 		text = suggested
 	}
 	rows := 1
 	for line := range strings.Lines(text) {
-		rows += (render.Width(e.shell.place()) + 2 + render.Width(strings.ReplaceAll(line, "\t", "     "))) / max(1, width)
+		rows += e.wraps(line)
 		if strings.HasSuffix(line, "\n") {
 			rows++
 		}

@@ -218,6 +218,21 @@ func TestPaste(t *testing.T) {
 	golden(t, "paste.txt", w.log.String())
 }
 
+// TestPasteOfWideLines holds that no mark of a further line is drawn over a line that wraps.
+func TestPasteOfWideLines(t *testing.T) {
+	w := open(t, serve(t), 80, 24)
+	w.start()
+	w.clear()
+	wide := "COUNT country IN ('PL', 'DE') AND DID purchase AT LEAST 3 TIMES WITHIN 90d AND DID NOT purchase[category = 'hats'];\n"
+	text := wide + wide + "COUNT orders = 77;"
+	w.paste(text)
+	w.wait("orders = 77;")
+	bare := strings.NewReplacer(" ", "", "\n", "").Replace
+	if got := w.screen(); !strings.Contains(bare(got), bare(text)) {
+		t.Errorf("the screen does not show what was pasted:\n%s", got)
+	}
+}
+
 // TestPager holds that what is taller than the window goes through the pager, and can be kept from it.
 func TestPager(t *testing.T) {
 	s := serve(t)
