@@ -73,16 +73,23 @@ func recipes(t *testing.T, corpus string) (page, bases string) {
 	t.Helper()
 	n := 0
 	for block := range strings.SplitSeq(corpus, "\n\n") {
-		id, title, ok := strings.Cut(strings.TrimPrefix(block, "# "), " ")
+		id, rest, ok := strings.Cut(strings.TrimPrefix(block, "# "), " ")
 		if !ok || len(id) != 3 || id[0] != 'S' {
 			continue
 		}
-		title, rest, _ := strings.Cut(title, "\n")
+		_, rest, _ = strings.Cut(rest, "\n")
+		title, ok := titles[id]
+		if !ok {
+			t.Errorf("%s of the corpus has no line in titles", id)
+		}
 		if c := chapters[id]; c != "" {
 			page += "\n## " + c + "\n"
 		}
 		shown, setUp := recipe(t, strings.ToLower(id), rest)
-		page += fmt.Sprintf("\n**%s**: %s.\n\n```sql answers\n%s```\n", id, title, shown)
+		page += fmt.Sprintf("\n### %s\n\n```sql answers\n%s```\n", title.heading, shown)
+		if title.note != "" {
+			page += "\n" + title.note + "\n"
+		}
 		if asksTenure.MatchString(shown) {
 			page += "\nThe answer is 0 because the sample's members were added just now.\n"
 		}
