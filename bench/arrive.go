@@ -99,12 +99,12 @@ func (s storm) run(ctx context.Context, w io.Writer, base gen.Config, by *Remote
 	if err := errors.Join(err, <-sending); err != nil {
 		return 0, err
 	}
-	how := "at once"
+	how := "closed loop"
 	if s.loop.Rate > 0 {
-		how = "on a plan"
+		how = "open loop"
 	}
 	writeRush(w, fmt.Sprintf("%s while %.0f events/s arrive", s.name, sent.PerSecond()*float64(s.batch)), how, rush)
-	writeRush(w, fmt.Sprintf("– batches of %d events, until durable", s.batch), "on a plan", sent)
+	writeRush(w, fmt.Sprintf("– batches of %d events, until durable", s.batch), "open loop", sent)
 	return rush.PerSecond(), nil
 }
 

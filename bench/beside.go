@@ -68,7 +68,7 @@ func largestFirst(counts []int64) []int64 {
 
 // WriteBeside writes the medians of both as a Markdown table, and how many times as long Muster takes.
 func WriteBeside(w io.Writer, all []Beside) {
-	fmt.Fprint(w, "| | question | by hand, ms | Muster, ms | times |\n|---|---|---:|---:|---:|\n")
+	fmt.Fprint(w, "| | query | by hand, ms | Muster, ms | times |\n|---|---|---:|---:|---:|\n")
 	for i := range all {
 		q := &all[i]
 		byHand, muster := q.ByHand.Median(), q.Muster.Median()

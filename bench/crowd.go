@@ -36,10 +36,10 @@ func Crowd(ctx context.Context, w io.Writer, base gen.Config, only []string, eac
 		}
 		rate := 0.0
 		for _, loop := range []Loop{{Clients: 1}, {Clients: ManyClients}, {Clients: ManyClients, Rate: steady}} {
-			how := "at once"
+			how := "closed loop"
 			if loop.Rate > 0 {
 				loop.Rate *= rate
-				how = "on a plan"
+				how = "open loop"
 			}
 			loop.For = each
 			rush, err := loop.Run(ctx, base, questions, by)

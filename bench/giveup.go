@@ -24,7 +24,7 @@ func GiveUp(ctx context.Context, w io.Writer, base gen.Config, timings []Timing,
 			continue
 		}
 		if !began {
-			fmt.Fprintf(w, "\n| given up | goes on for, median ms | at most |\n|---|---:|---:|\n")
+			fmt.Fprintf(w, "\n| cancelled | goes on for, median ms | at most |\n|---|---:|---:|\n")
 			began = true
 		}
 		var after Spread

@@ -93,7 +93,7 @@ func Questions() []Question {
 		{Name: "Q10", What: "Q8 by country", Text: func(c *Constants) string {
 			return "SELECT country, count(*) FROM contacts WHERE " + q8(c) + " GROUP BY country ORDER BY 2 DESC" + asOf(c)
 		}},
-		{Name: "Q11", What: "all regions of Q2, Q3 and Q5", Text: func(c *Constants) string { return "OVERLAP q2, q3, q5" + asOf(c) }},
+		{Name: "Q11", What: "overlap of Q2, Q3 and Q5", Text: func(c *Constants) string { return "OVERLAP q2, q3, q5" + asOf(c) }},
 		{Name: "Q12", What: "export 4 columns of Q2, Arrow", Text: export, Format: "arrow"},
 		{Name: "Q12 csv", What: "the same as CSV", Text: export, Format: "csv"},
 		count("Q13", "20 predicates", q13),
@@ -114,7 +114,7 @@ func Questions() []Question {
 		}},
 		count("dense", "visit, then a click within 1 h, 90 d", always("DID SEQUENCE (visit THEN click WITHIN 1h) WITHIN 90d")),
 		count("ntile", "third of three parts by ltv", always("ntile(3, ltv) = 3")),
-		{Name: "overlap 8", What: "all regions of 8 segments", Text: func(c *Constants) string { return "OVERLAP " + storedNames(8) + asOf(c) }},
+		{Name: "overlap 8", What: "overlap of 8 segments", Text: func(c *Constants) string { return "OVERLAP " + storedNames(8) + asOf(c) }},
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 // WriteTable writes the timings as a Markdown table. The spread is what four of five runs lie in; alone is the median of
 // runs without other questions between them.
 func WriteTable(w io.Writer, timings []Timing) {
-	fmt.Fprintln(w, "| | question | answer | median ms | four of five | p99 ms | alone |")
+	fmt.Fprintln(w, "| | query | answer | median ms | p10–p90 | p99 ms | alone |")
 	fmt.Fprintln(w, "|---|---|---:|---:|---:|---:|---:|")
 	for i := range timings {
 		t, alone := &timings[i], ""

@@ -13,7 +13,7 @@ import (
 
 // writeTable writes a line for each question, and then the minimum and the median of the ratios.
 func writeTable(w io.Writer, c *bench.Constants, questions []question, peers []peer, figures []figure) {
-	head, rule := "| | question |", "|---|---|"
+	head, rule := "| | query |", "|---|---|"
 	for _, p := range peers {
 		head, rule = head+" "+p.name()+", ms |", rule+"---:|"
 	}
@@ -37,7 +37,7 @@ func writeTable(w io.Writer, c *bench.Constants, questions []question, peers []p
 	if n := len(ratios); n > 0 {
 		slices.Sort(ratios)
 		slower, _ := slices.BinarySearch(ratios, 1)
-		fmt.Fprintf(w, "\nOver all %d questions the **minimum is %s** and the **median is %s**. Muster is slower than the better peer in %d of them.\n",
+		fmt.Fprintf(w, "\nOver all %d queries the **minimum is %s** and the **median is %s**. Muster is slower than the better peer in %d of them.\n",
 			n, number(ratios[0]), number((ratios[(n-1)/2]+ratios[n/2])/2), slower)
 	}
 }

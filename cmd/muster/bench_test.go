@@ -28,7 +28,7 @@ func TestBench(t *testing.T) {
 	if !twice || len(first) != 7 || !slices.Equal(first, second) {
 		t.Errorf("7 questions are to have the same answers twice, and have\n%q\n%q:\n%s", first, second, out.String())
 	}
-	for _, row := range []string{"| a mix of Q1–Q13 | 8 | on a plan |", "events/s arrive | 8 | at once |"} {
+	for _, row := range []string{"| a mix of Q1–Q13 | 8 | open loop |", "events/s arrive | 8 | closed loop |"} {
 		if !strings.Contains(out.String(), row) {
 			t.Errorf("there is no row %q:\n%s", row, out.String())
 		}

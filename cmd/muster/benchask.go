@@ -56,7 +56,7 @@ func (c *benchCmd) ask(ctx context.Context, io streams, cfg gen.Config, data str
 		timings, err := c.round(ctx, io, cfg, questions, svc, door)
 		chart.Add("answers kept", timings)
 		s := svc.Leaves()
-		fmt.Fprintf(io.out, "\n%.1f %% of the chunks of kept conditions were answered by what was kept.\n",
+		fmt.Fprintf(io.out, "\n%.1f %% of the chunks of cached conditions were answered from the result cache.\n",
 			100*float64(s.Kept+s.Updated)/float64(max(s.Kept+s.Updated+s.Made+s.Missed, 1)))
 		return err
 	})
