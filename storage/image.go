@@ -14,7 +14,7 @@ import (
 	"github.com/musterdb/muster/storage/tile"
 )
 
-// ImageVersion is the version of the format of docs/reference/format-image.md that WriteImage writes.
+// ImageVersion is the version of the format of docs/contributing/format-image.md that WriteImage writes.
 // ReadImage also reads version 3, which holds members of static segments as columns, version 2, whose schema knows no types of objects, and version 1, whose schema knows no
 // segments either.
 const ImageVersion = 4

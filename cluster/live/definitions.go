@@ -4,7 +4,7 @@
 //
 // Transitions must be a function of the group's own log, and the catalog is another log. So all that a condition needs of the
 // catalog is copied into each group: names, the segments that it refers to, look-ups, lists, and the boundaries of its ranks.
-// docs/reference/format-command.md has the bytes.
+// docs/contributing/format-command.md has the bytes.
 package live
 
 import (

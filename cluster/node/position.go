@@ -16,7 +16,7 @@ const (
 )
 
 // Position is a place in the transitions of a base. It is good for any of the base's live segments, except in the middle
-// of a listing of members. Positions may be compared with ==; their text is opaque (docs/reference/format-feed.md).
+// of a listing of members. Positions may be compared with ==; their text is opaque (docs/contributing/format-feed.md).
 type Position struct {
 	base schema.BaseID
 	// liveSince is that of the base's youngest live segment. The position says nothing of a younger one's members.

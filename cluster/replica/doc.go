@@ -61,7 +61,7 @@
 // the start is refused, unless Config.Recover accepts the loss, which a member of a cluster may not (salvage.go).
 //
 // The directory, the image and the log records are described byte by byte in
-// docs/reference/format-log.md.
+// docs/contributing/format-log.md.
 //
 // The scripts in testdata show producers and versions at work.
 package replica

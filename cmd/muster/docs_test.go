@@ -18,7 +18,7 @@ import (
 var docsThatRun = []string{
 	"README.md", "docs/tutorial/first-steps.md", "docs/how-to/load-files.md",
 	"docs/how-to/segment-from-ids.md", "docs/how-to/load-from-your-tools.md", "docs/how-to/load-without-ids.md", "docs/how-to/export-for-a-campaign.md", "docs/reference/http.md", "docs/reference/statements.md", "docs/reference/files.md", "docs/reference/watch.md",
-	"docs/reference/live-segments.md",
+	"docs/reference/live-segments.md", "docs/explanation/data-model.md", "docs/tutorial/for-sql-users.md", "docs/how-to/merge-contacts.md",
 	"docs/explanation/limits.md", "docs/how-to/abandoned-carts.md", "docs/how-to/rfm.md", "docs/how-to/revenue-per-email.md",
 	"docs/how-to/back-up-and-restore.md", "docs/how-to/run-as-a-service.md", "docs/reference/semantics.md", "docs/reference/cookbook.md",
 }
@@ -244,7 +244,7 @@ func TestDocsLinks(t *testing.T) {
 	t.Parallel()
 	root := filepath.Join("..", "..")
 	var pages []string
-	for _, pattern := range []string{"*.md", "docs/*/*.md"} {
+	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md"} {
 		found, err := filepath.Glob(filepath.Join(root, pattern))
 		if err != nil {
 			t.Fatal(err)

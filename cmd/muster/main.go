@@ -81,7 +81,7 @@ func run(ctx context.Context, args []string, io streams) int {
 	return exitCode(parsed.Run(), io)
 }
 
-const description = `Muster is a segmentation database: it counts and lists the contacts of a segment exactly, in about a millisecond.
+const description = `Muster is a segmentation database: it counts and lists the contacts of a segment exactly, most of them in milliseconds.
 
 Try it:    muster demo
 Begin:     muster serve --data ./data

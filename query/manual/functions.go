@@ -98,7 +98,7 @@ var Operators = []Entry{
 	{"ENTERED, LEFT", "ENTERED | LEFT SEGMENT a window, of a live segment", "BOOL", noNull, "LEFT SEGMENT buyers WITHIN 7d", "false"},
 	{"IN TOP, BOTTOM", "IN TOP n [PERCENT] BY x [AMONG a]", "BOOL; x has an order", noNull + "; false outside of the population", "IN TOP 1 BY ltv", "true"},
 	{"ntile", "ntile(n, x [DESC] [AMONG a])", "INT from 1 to n", "null outside of the population", "ntile(3, age)", "2"},
-	{"POPULATION", "POPULATION(avg | sum | min | max | median | p75 | stddev | count, x [AMONG a])", "as the total", "null over nobody; count 0", "POPULATION(median, ltv)", "500.00"},
+	{"POPULATION", "POPULATION(avg | sum | min | max | median | p75 | stddev | count, x [AMONG a])", "as the aggregate", "null over nobody; count 0", "POPULATION(median, ltv)", "500.00"},
 	{"OF SAME", "ANY | NONE | ALL OF SAME attribute (a)", "BOOL", noNull + "; false if the attribute is null", "ALL OF SAME account (age >= 20)", "true"},
 	{"COUNT OF SAME", "COUNT OF SAME attribute (a)", "INT", "null if the attribute is", "COUNT OF SAME account (DID purchase)", "2"},
 	{"look-up", "event[lookup.column …]", "the column's", "null where the key has no row", "DID purchase[store.city = 'Porto']", "true"},

@@ -40,7 +40,7 @@ func Page() (string, error) {
 	}
 	b.WriteString("\n## Operators and clauses\n\n")
 	table(&b, Operators)
-	b.WriteString("\n## Functions and aggregates\n\nAn aggregate is computed over the events of one contact. A total over contacts stands around it: `sum(count(purchase))`.\n\n")
+	b.WriteString("\n## Functions and aggregates\n\nAn aggregate is computed over the events of one contact. An aggregate over contacts stands around it: `sum(count(purchase))`.\n\n")
 	table(&b, Functions)
 	return b.String(), nil
 }

@@ -278,7 +278,7 @@ func TestDamage(t *testing.T) {
 	}
 }
 
-// TestGolden pins the bytes that docs/reference/format-change.md explains.
+// TestGolden pins the bytes that docs/contributing/format-change.md explains.
 func TestGolden(t *testing.T) {
 	u := &Upsert{Stamp: 1000}
 	u.IDs.AppendString("c1")

@@ -9,7 +9,7 @@ import (
 )
 
 // Version is the first byte of an encoded change. The format is written down in
-// docs/reference/format-change.md. Decode still reads version 3, whose event ids repeat near ones only, version 2,
+// docs/contributing/format-change.md. Decode still reads version 3, whose event ids repeat near ones only, version 2,
 // whose schemas have no types of objects, and version 1, whose schemas have no segments either; of the kinds they
 // have those up to kindDeleteObjects, DeleteEvents and Forget, and version 1 has no OpFill.
 const Version = 4

@@ -1,6 +1,6 @@
 // Package section owns the framing of image files: sections with kind, length and CRC32C, and bounded
 // reading and writing of what is in them. It does not know what the sections of a shard are; packages
-// storage and tile do. The format is written down in docs/reference/format-image.md.
+// storage and tile do. The format is written down in docs/contributing/format-image.md.
 //
 // Numbers are little endian. A damaged or hostile file gives an *Error with the section and the offset,
 // never a panic and never an allocation beyond what the file holds.

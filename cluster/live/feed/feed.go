@@ -4,7 +4,7 @@
 // A feed is part of its group's state. The group's log makes it durable, so files are synced only before an image. Files
 // hold full blocks alone; the block that is being filled is in memory and in the image. That is why the files do not
 // depend on when images were taken. Trouble with a file never fails the writer: it expires the transitions up to there.
-// docs/reference/format-feed.md has the bytes.
+// docs/contributing/format-feed.md has the bytes.
 package feed
 
 import (

@@ -59,7 +59,7 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
-// TestGolden holds the bytes of docs/reference/format-command.md still.
+// TestGolden holds the bytes of docs/contributing/format-command.md still.
 func TestGolden(t *testing.T) {
 	const want = "0107010007000000" + "7b68e5cf8b010000" + "2a00000000000000" + "0900000000000000" +
 		"01020300000000000000000000000010" + "05000000" + "4d00000000000000" + "7061796c6f6164" + "%"

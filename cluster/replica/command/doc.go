@@ -6,5 +6,5 @@
 // It does not own the payload, whose meaning belongs to the state machine the
 // group drives, nor the order of commands, which belongs to cluster/replica.
 //
-// The format is described byte by byte in docs/reference/format-command.md.
+// The format is described byte by byte in docs/contributing/format-command.md.
 package command
