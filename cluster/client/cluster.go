@@ -4,17 +4,17 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/protocol"
 )
 
 // ClusterStatus returns the nodes and groups as the server sees them.
-func (c *Client) ClusterStatus(ctx context.Context) (st node.Status, err error) {
+func (c *Client) ClusterStatus(ctx context.Context) (st protocol.Status, err error) {
 	err = c.call(ctx, http.MethodGet, "/v1/cluster", "", nil, &st)
 	return st, err
 }
 
 // Operate begins an operator's change of the cluster, and returns what the server says of it.
-func (c *Client) Operate(ctx context.Context, op node.Operation) (string, error) {
+func (c *Client) Operate(ctx context.Context, op protocol.Operation) (string, error) {
 	var answer struct{ Message string }
 	err := c.post(ctx, "/v1/cluster", op, &answer)
 	return answer.Message, err

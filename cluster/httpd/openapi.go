@@ -153,7 +153,14 @@ func (c components) schema(t reflect.Type) object {
 }
 
 // releasedNames keeps the names of schemas whose Go types have moved, for clients that were generated from the document.
-var releasedNames = map[string]string{"ObjectsListResult": "ThingsListResult"}
+var releasedNames = map[string]string{
+	"ObjectsListResult":     "ThingsListResult",
+	"ProtocolStatus":        "NodeStatus",
+	"ProtocolNodeStatus":    "NodeNodeStatus",
+	"ProtocolGroupStatus":   "NodeGroupStatus",
+	"ProtocolReplicaStatus": "NodeReplicaStatus",
+	"ProtocolOperation":     "NodeOperation",
+}
 
 func capital(name string) string { return strings.ToUpper(name[:1]) + name[1:] }
 

@@ -82,6 +82,29 @@ func conforms(req *http.Request, got reply) error {
 	return schema.Validate(body)
 }
 
+// Generated clients name their types after the schemas, which are named after Go packages and types.
+func TestSchemasKeepTheirNames(t *testing.T) {
+	const released = `
+		ApiPrepared ApiSegmentResult Asked BackupRequest BackupResult CatalogLoad CatalogLoadChange Checked CompleteCandidate
+		CompleteRequest CompleteResult Condition ContactSegments Deletion FieldsOf FitRequest Health IngestMatch IntakeResult
+		IntakeRowError IntakeSought IntakeTyped LookupOf Membership Memberships MembershipsRequest MergeRequest MergeResult Message
+		NamedType NodeGroupStatus NodeNodeStatus NodeOperation NodeReplicaStatus NodeStatus OpenLoadRequest PlainError Problem
+		ProblemDetails SchemaForm SchemaInWords SchemaType SchemaWords StoreBackupRequest StoreBackupResult Table ThingsListResult
+		Warning WriteField`
+	schemas := openAPIDocument("test")["components"].(object)["schemas"].(components)
+	names := strings.Fields(released)
+	for _, name := range names {
+		if schemas[name] == nil {
+			t.Errorf("the schema %s is gone; if its Go type was moved or renamed, add it to releasedNames", name)
+		}
+	}
+	for name := range schemas {
+		if !slices.Contains(names, name) {
+			t.Errorf("the schema %s is new; add it to this test", name)
+		}
+	}
+}
+
 func TestOpenAPIDescribesTheHandlers(t *testing.T) {
 	t.Parallel()
 	d := openDoor(t)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/query/diag"
 )
@@ -14,13 +15,7 @@ import (
 const operateCall catalogCall[operateRequest, string] = "operate"
 
 // Operation is an operator's change of the cluster.
-type Operation struct {
-	Op     string `json:"op"`               // init, join, drain, remove, move, transfer or finalize
-	Node   string `json:"node,omitempty"`   // a name, an id or a peer address; of a move, where the replica is
-	To     string `json:"to,omitempty"`     // of a move
-	Group  string `json:"group,omitempty"`  // of a move or a transfer
-	Voters int    `json:"voters,omitempty"` // of init; default 3
-}
+type Operation = protocol.Operation
 
 type operateRequest struct {
 	Operation

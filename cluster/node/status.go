@@ -9,52 +9,16 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/protocol"
 )
 
-// Status is the cluster as one node sees it. It needs no quorum, and may be a second old.
-type Status struct {
-	Cluster string        `json:"cluster"` // empty for a node that is alone
-	Version uint64        `json:"version"`
-	Settled bool          `json:"settled"` // every group has a leader, and nothing is left to move
-	Removed bool          `json:"removed"` // the node that was asked has left, and the rest is what it knew last
-	Nodes   []NodeStatus  `json:"nodes"`
-	Groups  []GroupStatus `json:"groups"`
-	Alarms  []string      `json:"alarms"`
-}
-
-// NodeStatus describes one node.
-type NodeStatus struct {
-	ID       string `json:"id"`
-	Name     string `json:"name"`
-	Address  string `json:"address"`
-	State    string `json:"state"`
-	Up       bool   `json:"up"`
-	Self     bool   `json:"self"` // it is the node that was asked
-	Release  string `json:"release"`
-	Knows    uint64 `json:"knows"`    // the newest version of the cluster
-	Replicas int    `json:"replicas"` // of data groups
-	Leads    int    `json:"leads"`    // data groups
-	Skew     int64  `json:"skew_ms"`  // its machine's clock minus that of the cluster
-}
-
-// GroupStatus describes one group.
-type GroupStatus struct {
-	Name     string          `json:"name"`
-	Leader   string          `json:"leader"` // a node's name; empty if none is known
-	Term     uint64          `json:"term"`
-	Applied  uint64          `json:"applied"` // the highest log index of any replica
-	Replicas []ReplicaStatus `json:"replicas"`
-	Pending  string          `json:"pending"` // what keeps it from being settled
-}
-
-// ReplicaStatus describes one replica, as it last reported.
-type ReplicaStatus struct {
-	Node      string `json:"node"` // its name
-	Voter     bool   `json:"voter"`
-	Lag       uint64 `json:"lag"` // entries behind Applied
-	Elections uint64 `json:"elections"`
-	Problem   string `json:"problem,omitempty"`
-}
+// The description of a cluster, as clients get it.
+type (
+	Status        = protocol.Status
+	NodeStatus    = protocol.NodeStatus
+	GroupStatus   = protocol.GroupStatus
+	ReplicaStatus = protocol.ReplicaStatus
+)
 
 // FreshStatus is Status after the other nodes were asked once more.
 func (n *Node) FreshStatus(ctx context.Context) Status {
@@ -99,7 +63,7 @@ func (n *Node) Status() Status {
 		g := groupStatus(t, group, o, all)
 		st.Groups, st.Settled = append(st.Groups, g), st.Settled && g.Pending == ""
 	}
-	st.raiseAlarms()
+	raiseAlarms(&st)
 	return st
 }
 
@@ -140,7 +104,7 @@ func groupStatus(t *placement.Table, group int, o *placement.Observation, of map
 // alarmSkew is how far a clock may be off without an alarm.
 const alarmSkew = time.Second
 
-func (st *Status) raiseAlarms() {
+func raiseAlarms(st *Status) {
 	alarm := func(format string, args ...any) { st.Alarms = append(st.Alarms, fmt.Sprintf(format, args...)) }
 	for _, m := range st.Nodes {
 		if skew := time.Duration(m.Skew) * time.Millisecond; !m.Up {

@@ -43,7 +43,7 @@ var floors = [][]string{
 	{"cluster/catalog/tables", "cluster/live/feed"},
 	{"cluster/replica"},
 	{"cluster/transport/peer", "cluster/admission"},
-	{"cluster/replica/command", "cluster/protocol/consistency", "cluster/clustertest/script"},
+	{"cluster/replica/command", "cluster/protocol", "cluster/clustertest/script"},
 	{"cluster/transport/certs", "cluster/listener", "cluster/admission/yield"},
 	{"engine/enginetest"},
 	{"engine"},
@@ -211,6 +211,26 @@ func TestArrowsPointDown(t *testing.T) {
 			}
 			if under(f.dir, "query") && under(to, "storage") && to != "storage/schema" {
 				t.Errorf("%s imports %s: query knows of storage only storage/schema", f.path, to)
+			}
+		}
+	}
+}
+
+// TestClientLinksNoServer follows the imports of the Go client: of cluster it may reach the protocol only, and of engine nothing.
+func TestClientLinksNoServer(t *testing.T) {
+	all, reached := sources(t), []string{"cluster/client"}
+	for i := 0; i < len(reached); i++ {
+		for _, f := range all {
+			if f.test || f.dir != reached[i] {
+				continue
+			}
+			for _, path := range f.imports() {
+				to, ours := strings.CutPrefix(path, module+"/")
+				if under(to, "engine") || under(to, "cluster") && !under(to, "cluster/protocol") {
+					t.Errorf("%s imports %s, which every program with the client would link", f.path, to)
+				} else if ours && !slices.Contains(reached, to) {
+					reached = append(reached, to)
+				}
 			}
 		}
 	}
