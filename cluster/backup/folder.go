@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/musterdb/muster/cluster/internal/durable"
 )
 
 // folder keeps objects as files below a directory.
@@ -30,14 +32,7 @@ func (f folder) put(ctx context.Context, name string, content []byte) error {
 	if err != nil {
 		return err
 	}
-	_, err = file.Write(content)
-	if err = errors.Join(err, file.Sync(), file.Close()); err == nil {
-		err = os.Rename(file.Name(), f.path(name))
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(file.Name()))
-	}
-	return syncDir(dir)
+	return durable.Publish(file, content, f.path(name))
 }
 
 // makeDirs returns when the names of all directories that it made are durable.
@@ -52,15 +47,7 @@ func makeDirs(dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	return syncDir(parent)
-}
-
-func syncDir(dir string) error {
-	file, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(file.Sync(), file.Close())
+	return durable.Sync(parent)
 }
 
 func (f folder) get(ctx context.Context, name string) (io.ReadCloser, error) {
@@ -77,7 +64,7 @@ func (f folder) remove(ctx context.Context, name string) error {
 	if err := os.Remove(f.path(name)); err != nil {
 		return unlessMissing(err)
 	}
-	return syncDir(filepath.Dir(f.path(name)))
+	return durable.Sync(filepath.Dir(f.path(name)))
 }
 
 // list includes unfinished files among the blobs only, so that Prune removes them.

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"github.com/musterdb/muster/cluster/backup"
+	"github.com/musterdb/muster/cluster/internal/durable"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
@@ -28,7 +29,7 @@ func Restore(ctx context.Context, store *backup.Store, m *backup.Manifest, dir s
 	if err != nil {
 		return err
 	}
-	err = replaceFile(filepath.Join(dir, ledgerName), ledger)
+	err = durable.ReplaceFile(filepath.Join(dir, ledgerName), ledger)
 	for i := 0; i < len(m.Files) && err == nil; i++ {
 		err = folder.add(m.Files[i].File, func(w io.Writer) error { return store.Copy(ctx, w, &m.Files[i]) })
 	}
@@ -86,7 +87,7 @@ func (w *folderWriter) finish(format int) error {
 		if w.reached[id.String()] == 0 {
 			return fmt.Errorf("it lacks the group %s", id)
 		}
-		if err := replaceFile(filepath.Join(w.dir, id.String(), reachedName), encodeReached(w.reached)); err != nil {
+		if err := durable.ReplaceFile(filepath.Join(w.dir, id.String(), reachedName), encodeReached(w.reached)); err != nil {
 			return err
 		}
 	}

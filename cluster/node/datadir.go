@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 
 	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/internal/durable"
 	"github.com/musterdb/muster/cluster/replica"
 )
 
@@ -178,28 +179,8 @@ func writeMarker(dir string, m markerContent) error {
 	if err != nil {
 		return err
 	}
-	if err := replaceFile(filepath.Join(dir, marker), append(text, '\n')); err != nil {
+	if err := durable.ReplaceFile(filepath.Join(dir, marker), append(text, '\n')); err != nil {
 		return fmt.Errorf("the data folder %s cannot be written: %w", dir, err)
 	}
 	return nil
-}
-
-// replaceFile puts a file in the place of another, durably.
-func replaceFile(path string, text []byte) error {
-	f, err := os.OpenFile(path+".tmp", os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(text)
-	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	if err := os.Rename(path+".tmp", path); err != nil {
-		return err
-	}
-	dir, err := os.Open(filepath.Dir(path))
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
 }

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/internal/durable"
 	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/storage/schema"
@@ -69,7 +70,7 @@ func writeFeedFile(group string, base schema.BaseID, name string, content []byte
 	if err := errors.Join(replica.MakeDir(group), replica.MakeDir(filepath.Dir(dir)), replica.MakeDir(dir)); err != nil {
 		return err
 	}
-	return replaceFile(filepath.Join(dir, name), content)
+	return durable.ReplaceFile(filepath.Join(dir, name), content)
 }
 
 // Attachment implements replica.Attacher.
@@ -168,11 +169,7 @@ func (m *machine) adoptReceived() error {
 	if err := os.Rename(feedsDir(filepath.Join(group, receivedDir)), feedsDir(group)); err != nil {
 		return err
 	}
-	dir, err := os.Open(group)
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
+	return durable.Sync(group)
 }
 
 // dropReceived removes what a Restore has left aside, also one that was cut off by a crash.

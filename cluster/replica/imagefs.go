@@ -12,6 +12,8 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+
+	"github.com/musterdb/muster/cluster/internal/durable"
 )
 
 // imageFS keeps images by id: a state file and a manifest each. An image
@@ -78,7 +80,7 @@ func (d *diskImages) removeSuffix(suffix string) error {
 			}
 		}
 	}
-	return syncDir(d.root)
+	return durable.Sync(d.root)
 }
 
 func (d *diskImages) path(id, file string) string { return filepath.Join(d.root, id, file) }
@@ -108,7 +110,7 @@ func (d *diskImages) publish(id string, manifest []byte) error {
 	if err := writeDurably(filepath.Join(tmp, manifestName), manifest); err != nil {
 		return err
 	}
-	if err := syncDir(tmp); err != nil {
+	if err := durable.Sync(tmp); err != nil {
 		return err
 	}
 	// An image of the same id is one that could not be read, or not be restored when it was received.
@@ -120,7 +122,7 @@ func (d *diskImages) publish(id string, manifest []byte) error {
 	if err := os.Rename(tmp, filepath.Join(d.root, id)); err != nil {
 		return err
 	}
-	return syncDir(d.root)
+	return durable.Sync(d.root)
 }
 
 func (d *diskImages) discard(id string) { _ = os.RemoveAll(filepath.Join(d.root, id+tmpSuffix)) }
@@ -173,7 +175,7 @@ func (d *diskImages) remove(id string) error {
 	if err := os.Rename(filepath.Join(d.root, id), filepath.Join(d.root, id+tmpSuffix)); err != nil {
 		return err
 	}
-	if err := syncDir(d.root); err != nil {
+	if err := durable.Sync(d.root); err != nil {
 		return err
 	}
 	if d.readers.Load() == 0 { // an image that is being sent stays whole for its reader
@@ -182,7 +184,7 @@ func (d *diskImages) remove(id string) error {
 	if err := os.RemoveAll(filepath.Join(d.root, id+tmpSuffix)); err != nil {
 		return err
 	}
-	return syncDir(d.root)
+	return durable.Sync(d.root)
 }
 
 func (d *diskImages) setAside(id string) error {
@@ -193,7 +195,7 @@ func (d *diskImages) setAside(id string) error {
 	if err := os.Rename(filepath.Join(d.root, id), to); err != nil {
 		return err
 	}
-	return syncDir(d.root)
+	return durable.Sync(d.root)
 }
 
 func (d *diskImages) removeAside() error { return d.removeSuffix(damagedSuffix) }
@@ -217,15 +219,7 @@ func MakeDir(dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	return syncDir(filepath.Dir(filepath.Clean(dir)))
-}
-
-func syncDir(dir string) error {
-	f, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return syncAndClose(f)
+	return durable.Sync(filepath.Dir(filepath.Clean(dir)))
 }
 
 // memImages keeps images of an ephemeral group in memory.

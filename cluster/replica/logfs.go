@@ -6,6 +6,8 @@ import (
 
 	"github.com/hashicorp/raft-wal/fs"
 	"github.com/hashicorp/raft-wal/types"
+
+	"github.com/musterdb/muster/cluster/internal/durable"
 )
 
 // syncable is what datasync needs of a file.
@@ -49,7 +51,7 @@ func (f *logFile) Sync() error {
 	}
 	err := f.WritableFile.Sync()
 	if err == nil && f.dir != "" {
-		err = syncDir(f.dir)
+		err = durable.Sync(f.dir)
 	}
 	f.named.Store(err == nil)
 	return err

@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/musterdb/muster/cluster/internal/durable"
 )
 
 // An entry at which every replica panics stops its group for good, for each start meets it again. The way out that loses nothing is
@@ -61,7 +63,7 @@ func SkipEntry(dir string, index uint64) error {
 		}
 		for _, n := range notes {
 			if n.index == index {
-				return errors.Join(os.Rename(n.path(dir, kind), n.path(dir, noteSkip)), syncDir(dir))
+				return errors.Join(os.Rename(n.path(dir, kind), n.path(dir, noteSkip)), durable.Sync(dir))
 			}
 		}
 	}

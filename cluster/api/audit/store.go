@@ -11,6 +11,8 @@ import (
 	"regexp"
 	"slices"
 	"sync"
+
+	"github.com/musterdb/muster/cluster/internal/durable"
 )
 
 // store keeps lines. resume and append are called one at a time.
@@ -108,21 +110,12 @@ func (f *folder) append(first uint64, lines []byte) error {
 		err = file.Sync()
 	}
 	if err == nil && f.size == 0 {
-		err = errors.Join(syncDir(f.dir), syncDir(filepath.Dir(f.dir)))
+		err = errors.Join(durable.Sync(f.dir), durable.Sync(filepath.Dir(f.dir)))
 	}
 	if err == nil {
 		f.size += int64(len(lines))
 	}
 	return err
-}
-
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	defer d.Close()
-	return d.Sync()
 }
 
 func (f *folder) newestFirst() iter.Seq2[[]byte, error] {

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"sort"
+
+	"github.com/musterdb/muster/cluster/internal/durable"
 )
 
 const (
@@ -177,14 +179,10 @@ func (f *Feed) removeStrays() error {
 
 // syncPath makes a file or directory durable. One that is gone has expired.
 func syncPath(path string) error {
-	file, err := os.Open(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
+	if err := durable.Sync(path); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return errors.Join(file.Sync(), file.Close())
+	return nil
 }
 
 // File is a file of a feed, as far as it was written at some moment.
