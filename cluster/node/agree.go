@@ -84,15 +84,15 @@ func (n *Node) newerThanCatalog() []newer {
 	next := n.cat.NextBase()
 	found := map[schema.BaseID]newer{}
 	for _, g := range n.locals() {
-		for _, base := range g.sm.droppedBases() {
+		for _, base := range g.sm.DroppedBases() {
 			if known[base] != nil || base >= next {
 				found[base] = newer{base: base, known: known[base], dropped: true}
 			}
 		}
 	}
 	for _, g := range n.locals() {
-		for _, base := range g.sm.bases() {
-			now, seen := known[base], schemaOf(g.sm.shard(base))
+		for _, base := range g.sm.Bases() {
+			now, seen := known[base], schemaOf(g.sm.Shard(base))
 			switch old := found[base]; {
 			case old.dropped, now == nil && base < next, now != nil && seen.Version <= now.Version:
 			case old.seen == nil || old.seen.Version < seen.Version:

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"time"
 
 	"github.com/musterdb/muster/cluster/admission/yield"
 	"github.com/musterdb/muster/engine"
@@ -28,28 +27,4 @@ type yielding struct {
 func (y *yielding) Err() error {
 	y.pacer.Yield()
 	return y.Context.Err()
-}
-
-const (
-	// bulkRows is from how many rows on a change takes milliseconds beside live segments.
-	bulkRows = 256
-	// bulkPatience bounds the wait for a core, which an entry that sweeps a whole shard may keep for seconds.
-	bulkPatience = 50 * time.Millisecond
-)
-
-// bulkCores has a place for each core. Such changes wait here and not in the scheduler's queues, where a single write would stand
-// behind all of them at each of its steps. nil has no bound.
-type bulkCores chan struct{}
-
-// take waits for a core, lets requests go first, and returns what gives it back.
-func (c bulkCores) take() (release func()) {
-	if c != nil {
-		select {
-		case c <- struct{}{}:
-			new(yield.Pacer).Yield()
-			return func() { <-c }
-		case <-time.After(bulkPatience):
-		}
-	}
-	return func() {}
 }

@@ -216,10 +216,10 @@ func (c *localCut) copy(ctx context.Context, to fileSink) error {
 
 // copyFeeds copies the kept transitions, after the group was pinned. A start cuts off what was added since.
 func (g *dataGroup) copyFeeds(to fileSink) error {
-	for _, f := range g.sm.feedFiles() {
-		content, err := g.sm.readFeedFile(f)
+	for _, f := range g.sm.FeedFiles() {
+		content, err := g.sm.ReadFeedFile(f)
 		if content != nil {
-			err = to(backup.File{Group: g.Name(), Base: uint32(f.base), Feed: f.Name}, func(w io.Writer) error {
+			err = to(backup.File{Group: g.Name(), Base: uint32(f.Base), Feed: f.Name}, func(w io.Writer) error {
 				_, err := w.Write(content)
 				return err
 			})

@@ -185,7 +185,7 @@ func (n *Node) visitIDs(sch *schema.Schema, visit func(id []byte)) error {
 	}
 	for _, group := range groupsOfBase(sch) {
 		g := n.local(group)
-		shard := g.sm.shard(sch.Base)
+		shard := g.sm.Shard(sch.Base)
 		if shard == nil {
 			continue
 		}

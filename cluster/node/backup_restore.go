@@ -10,6 +10,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/internal/durable"
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
@@ -78,7 +79,7 @@ func (w *folderWriter) add(f backup.File, write func(io.Writer) error) error {
 	if err := write(&content); err != nil {
 		return err
 	}
-	return writeFeedFile(group, schema.BaseID(f.Base), f.Feed, content.Bytes())
+	return fsm.WriteFeedFile(group, schema.BaseID(f.Base), f.Feed, content.Bytes())
 }
 
 // finish writes the marker, without which no node starts on the folder. It names no node and no cluster.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/storage/change"
@@ -111,7 +112,7 @@ func (w *blockWriter) writeAll(ctx context.Context, blocks []Block, part func(bl
 	return w.flush(ctx)
 }
 
-// appendPayload is encodeData of a piece of the block. A part that a group gets as it came is not encoded anew, unless
+// appendPayload is fsm.EncodeData of a piece of the block. A part that a group gets as it came is not encoded anew, unless
 // its sender wrote it longer than it has to be.
 func (b *Block) appendPayload(dst []byte, base schema.BaseID, piece *change.Change) []byte {
 	if len(piece.Parts) == 1 && len(b.Parts) == len(b.Change.Parts) {
@@ -119,7 +120,7 @@ func (b *Block) appendPayload(dst []byte, base schema.BaseID, piece *change.Chan
 			return change.AppendPart(binary.LittleEndian.AppendUint32(dst, uint32(base)), b.Parts[i])
 		}
 	}
-	return encodeData(dst, base, piece)
+	return fsm.EncodeData(dst, base, piece)
 }
 
 // add puts a piece into the next entry, after writing what it has no room beside.

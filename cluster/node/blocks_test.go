@@ -5,6 +5,7 @@ import (
 	"context"
 	"testing"
 
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/storage/change"
 )
@@ -70,7 +71,7 @@ func TestPayloadAsItCame(t *testing.T) {
 	}
 	b.Parts[1] = make([]byte, maxChangeBytes+1)
 	for _, piece := range []*change.Change{whole, change.Cut(whole, 2)[0], second} {
-		if got, want := b.appendPayload(nil, 7, piece), encodeData(nil, 7, piece); !bytes.Equal(got, want) {
+		if got, want := b.appendPayload(nil, 7, piece), fsm.EncodeData(nil, 7, piece); !bytes.Equal(got, want) {
 			t.Errorf("%+v became %x, want %x", piece, got, want)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/query/diag"
@@ -100,7 +101,7 @@ func (n *Node) connect() error {
 		return nil
 	}
 	n.cfg.Clock = func() int64 { return n.machineClock() + n.clockOffset.Load() }
-	n.catalog.recent = newRecentResults(recentCatalogResults)
+	n.catalog.recent = fsm.NewRecentResults(recentCatalogResults)
 	n.network = peer.New(peer.Config{
 		Node: n.id, Cluster: n.clusterID, Address: n.addressOf, Admit: n.admit,
 		ServerTLS: c.ServerTLS, ClientTLS: c.ClientTLS, DoorTLS: c.DoorTLS, Dial: c.Dial, Errors: travelling, Logger: n.cfg.Logger,

@@ -24,7 +24,7 @@ type contactAnswer struct {
 }
 
 var contactInspection = inspection[contactQuestion, contactAnswer]{"contact", func(_ context.Context, in inspected, q contactQuestion) (a contactAnswer, err error) {
-	if s := in.groups[0].sm.shard(in.schema.Base); s != nil {
+	if s := in.groups[0].sm.Shard(in.schema.Base); s != nil {
 		a.Contact, a.Found, err = s.Contact(in.schema, []byte(q.ID), q.Clock, q.Limit)
 	}
 	return a, err
@@ -44,7 +44,7 @@ func (n *Node) Single(one *rows.Single, id string, sch *schema.Schema) (row arro
 	if g == nil || !g.UpToDate() {
 		return nil, 0, errBehind
 	}
-	if s := g.sm.shard(sch.Base); s != nil {
+	if s := g.sm.Shard(sch.Base); s != nil {
 		row, err = s.Single(one, []byte(id))
 	}
 	return row, replica.Now(n.cfg.Clock(), g.LastStamp()), err

@@ -71,7 +71,7 @@ func (in inspected) setsOf(ctx context.Context, lookup *contactsets.Lookup, id s
 	if i < 0 {
 		return c, nil
 	}
-	if shard := in.groups[i].sm.shard(in.schema.Base); shard != nil {
+	if shard := in.groups[i].sm.Shard(in.schema.Base); shard != nil {
 		c, err = lookup.Contact(ctx, shard, []byte(id))
 	}
 	sets := lookup.Sets()

@@ -106,7 +106,7 @@ func (n *Node) eraseShard(ctx context.Context, g *dataGroup, e erasure) error {
 		return err
 	}
 	done, err := settle(g.Propose(ctx, housekeeping(base, &change.Forget{})))
-	if n.follow(g, base, done); err == nil && g.sm.live(base) != nil {
+	if n.follow(g, base, done); err == nil && g.sm.Live(base) != nil {
 		_, err = settle(g.Propose(ctx, liveProposal(base, live.Erase(e.IDs))))
 	}
 	return err

@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/contactsets"
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -61,13 +62,13 @@ func (n *Node) ReadCut(ctx context.Context, sch *schema.Schema, contacts []strin
 			got.CatalogVersion = cat.BaseByID(sch.Base).Version
 			return err
 		}
-		m := newMachine(0, n.alloc, n.leaves)
-		defer m.close()
-		image.Next(bytes.Index(image.Bytes(), []byte(imageName)))
+		m := fsm.New(fsm.Config{Alloc: n.alloc, Cache: n.leaves})
+		defer m.Close()
+		image.Next(bytes.Index(image.Bytes(), []byte("MUSTGRP")))
 		err := m.Restore(&image)
-		got.ShardVersion = max(got.ShardVersion, m.shard(sch.Base).SchemaVersion())
+		got.ShardVersion = max(got.ShardVersion, m.Shard(sch.Base).SchemaVersion())
 		for _, id := range contacts {
-			values, failed := attributesOf(m.shard(sch.Base), []byte(id), []schema.AttrID{attr.ID})
+			values, failed := attributesOf(m.Shard(sch.Base), []byte(id), []schema.AttrID{attr.ID})
 			got.Values[id], err = got.Values[id]+values[0].I, errors.Join(err, failed)
 		}
 		return err

@@ -47,7 +47,7 @@ func TestFirstGroup(t *testing.T) {
 			if got := counted(t, n, sch, "COUNT id IS NOT NULL"); got != want || !found || err != nil {
 				t.Errorf("%s: base %s has %d contacts, want %d; one is found: %v (%v)", when, b.name, got, want, found, err)
 			}
-			if s := n.local(groupID(b.first)).sm.shard(sch.Base); s == nil {
+			if s := n.local(groupID(b.first)).sm.Shard(sch.Base); s == nil {
 				t.Errorf("%s: group %d has nothing of base %s", when, b.first, b.name)
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/live/feed"
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -53,11 +54,23 @@ func groupsOfContacts[ID string | []byte](ids []ID, sch *schema.Schema) (some []
 	return some
 }
 
+// The kinds of commands of the data groups.
+const (
+	KindData = fsm.KindData
+	KindLive = fsm.KindLive
+)
+
+// These are logged with the time for which they held the writes of a shard.
+const (
+	LiveDefined   = fsm.LiveDefined
+	LiveRefreshed = fsm.LiveRefreshed
+)
+
 // dataGroup is this node's replica of a data group.
 type dataGroup struct {
 	*replica.Group
 	id     groupID
-	sm     *machine
+	sm     *fsm.Machine
 	gates  gates
 	claims openClaims
 }
@@ -126,19 +139,20 @@ func (n *Node) openGroups() error {
 
 // openData opens the node's replica of a data group. In a cluster damage is no error: the replica is rebuilt from its peers.
 func (n *Node) openData(id groupID) error {
-	sm := newMachine(id, n.alloc, n.leaves)
-	cfg := n.groupConfig(id, sm)
-	sm.bulkCores = n.bulkCores
-	sm.liveConfig = live.Config{Cache: &n.liveCache, Alloc: n.alloc, Feed: feed.Config{Dir: cfg.Dir, Keep: n.cfg.FeedBytes, Logger: n.cfg.Logger}}
-	if n.network != nil {
-		sm.recent = newRecentResults(recentDataResults)
+	cfg := fsm.Config{
+		Group: int(id), Alloc: n.alloc, Cache: n.leaves, BulkCores: n.bulkCores,
+		Live: live.Config{Cache: &n.liveCache, Alloc: n.alloc, Feed: feed.Config{Dir: n.groupDir(id), Keep: n.cfg.FeedBytes, Logger: n.cfg.Logger}},
 	}
-	g, err := replica.Open(cfg)
+	if n.network != nil {
+		cfg.Recent = fsm.NewRecentResults(recentDataResults)
+	}
+	sm := fsm.New(cfg)
+	g, err := replica.Open(n.groupConfig(id, sm))
 	if err == nil {
 		n.data[id].Store(&dataGroup{Group: g, id: id, sm: sm})
 		return nil
 	}
-	sm.close()
+	sm.Close()
 	if n.membership() == nil || !needsRebuild(err) {
 		return err
 	}
@@ -182,7 +196,7 @@ func (n *Node) closeGroups() error {
 	}
 	errs = append(errs, n.stopReached())
 	for _, g := range n.locals() {
-		g.sm.close()
+		g.sm.Close()
 	}
 	if n.lock != nil {
 		errs = append(errs, n.lock.Close())

@@ -90,7 +90,7 @@ func (n *Node) deleteUnnamed(_ int, id groupID) error {
 	n.damaged.Delete(id)
 	if g := n.data[id].Swap(nil); g != nil {
 		_ = g.Close() // nothing of it is needed any more
-		g.sm.close()
+		g.sm.Close()
 	}
 	return os.RemoveAll(n.groupDir(id))
 }

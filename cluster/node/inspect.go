@@ -111,12 +111,12 @@ var errNoInspection = errors.New("the node is of a release without this call")
 // eachShard calls f with each shard. One that was closed meanwhile has told f nothing, which is an error unless its base was dropped.
 func (in inspected) eachShard(f func(*engine.Shard)) error {
 	for _, g := range in.groups {
-		s := g.sm.shard(in.schema.Base)
+		s := g.sm.Shard(in.schema.Base)
 		if s == nil {
 			continue
 		}
 		f(s)
-		if err := s.Read(func(*storage.View) error { return nil }); err != nil && !g.sm.hasDropped(in.schema.Base) {
+		if err := s.Read(func(*storage.View) error { return nil }); err != nil && !g.sm.HasDropped(in.schema.Base) {
 			return err
 		}
 	}

@@ -19,7 +19,7 @@ var knownInspection = inspection[[]string, []bool]{knownCall, func(_ context.Con
 		byGroup[home] = append(byGroup[home], i)
 	}
 	for _, g := range in.groups {
-		shard := g.sm.shard(in.schema.Base)
+		shard := g.sm.Shard(in.schema.Base)
 		if shard == nil {
 			continue
 		}

@@ -42,7 +42,7 @@ func (n *Node) lead(term context.Context, id groupID) {
 	if id == metaGroup {
 		n.leadCatalog(ctx)
 	} else if g := n.local(id); g != nil {
-		for _, base := range g.sm.bases() {
+		for _, base := range g.sm.Bases() {
 			n.upkeep.poke(g, base)
 		}
 	}

@@ -27,7 +27,7 @@ const (
 
 // feed returns the transitions of the group's shard of a base, nil if the base never had a live segment.
 func (g *dataGroup) feed(base schema.BaseID) *feed.Feed {
-	if s := g.sm.live(base); s != nil {
+	if s := g.sm.Live(base); s != nil {
 		return s.Feed()
 	}
 	return nil
@@ -35,7 +35,7 @@ func (g *dataGroup) feed(base schema.BaseID) *feed.Feed {
 
 // liveSnapshot returns the members in the group's shard of a base, and the number of the first transition after them.
 func (g *dataGroup) liveSnapshot(base schema.BaseID) (*incremental.Snapshot, uint64, error) {
-	if s := g.sm.live(base); s != nil {
+	if s := g.sm.Live(base); s != nil {
 		return s.Snapshot()
 	}
 	return nil, 0, live.ErrNoSegments
@@ -68,7 +68,7 @@ func (n *Node) catchUpLive(ctx context.Context, sch *schema.Schema, groups []gro
 // tickHere moves the clock of a shard that this node leads, if something is due.
 func (n *Node) tickHere(ctx context.Context, g *dataGroup, base schema.BaseID) (none, error) {
 	err := g.ReadIndex(ctx)
-	if s := g.sm.live(base); err == nil && s != nil && n.needsTick(g, s, 0) {
+	if s := g.sm.Live(base); err == nil && s != nil && n.needsTick(g, s, 0) {
 		_, err = settle(g.Propose(ctx, liveProposal(base, live.Tick())))
 	}
 	return none{}, err
@@ -104,7 +104,7 @@ func (u *upkeep) keepLive() {
 func (u *upkeep) tick(before map[*live.Shard]*replica.Future) map[*live.Shard]*replica.Future {
 	pending := map[*live.Shard]*replica.Future{}
 	for _, g := range u.n.locals() {
-		for base, s := range g.sm.allLive() {
+		for base, s := range g.sm.AllLive() {
 			s.Definitions().Prepare(replica.Now(u.n.cfg.Clock(), g.LastStamp()))
 			if f := before[s]; f != nil && !isDone(f) {
 				pending[s] = f
@@ -208,10 +208,10 @@ func (n *Node) WarmLive(ctx context.Context) {
 	for more := true; more && ctx.Err() == nil; {
 		more = false
 		for _, g := range n.locals() {
-			for _, s := range g.sm.allLive() {
+			for _, s := range g.sm.AllLive() {
 				if s.Warm(pacer.Yield) {
 					more = true
-					g.sm.alloc.Prefault(pacer.Yield)
+					n.alloc.Prefault(pacer.Yield)
 				}
 			}
 		}

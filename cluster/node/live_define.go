@@ -69,7 +69,7 @@ type liveState struct {
 
 func liveStateHere(ctx context.Context, g *dataGroup, req liveStateRequest) (st liveState, err error) {
 	data, err := g.currentShard(ctx, req.Base)
-	if s := g.sm.live(req.Base); s != nil && data != nil {
+	if s := g.sm.Live(req.Base); s != nil && data != nil {
 		d := s.Definitions()
 		st = liveState{Version: data.SchemaVersion(), Hash: d.Hash(), HadBoundaries: s.HadBoundaries()}
 		if d != nil && st.Hash != req.Known {

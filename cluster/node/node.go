@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/live/contactsets"
 	"github.com/musterdb/muster/cluster/live/history"
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/engine"
@@ -105,7 +106,7 @@ type Node struct {
 	renewing     sync.Mutex    // held while boundaries are renewed: older ones must not overtake those of an erasure
 	pacedLoads   chan struct{} // a place for each entry of a load beside live segments that is under way
 	loadingUntil atomic.Int64  // by Config.Elapsed
-	bulkCores    bulkCores
+	bulkCores    fsm.BulkCores
 
 	confirmed confirmations
 	stamps    [schema.Groups]atomic.Int64 // the newest that reads have met, ms
@@ -155,7 +156,7 @@ func newNode(cfg Config) *Node {
 		cfg: cfg, cat: catalog.NewKnowing(uint64(len(cfg.behaviours))), alloc: slab.New(), handlers: map[string]any{},
 		imageGate: make(chan struct{}, 1), opened: make(chan struct{}), tookCatalog: make(chan error, 1),
 		pacedLoads: make(chan struct{}, cfg.Workers), // one that waits for the disk leaves its core to other writers
-		bulkCores:  make(bulkCores, cfg.Workers),
+		bulkCores:  make(fsm.BulkCores, cfg.Workers),
 	}
 	n.running, n.stop = context.WithCancel(context.Background())
 	n.catalog.Catalog, n.machineClock = n.cat, cfg.Clock

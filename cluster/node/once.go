@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/cluster/transport/peer"
@@ -88,55 +89,13 @@ const (
 	recentCatalogResults = 128
 )
 
-// recentResults are the results of the newest commands that had a producer. They are no part of the replicated state. Nil keeps none.
-type recentResults struct {
-	mu   sync.Mutex
-	ring []recentResult
-	next int
-}
-
-type recentResult struct {
-	producer command.Producer
-	value    any
-}
-
-func newRecentResults(size int) *recentResults {
-	return &recentResults{ring: make([]recentResult, size)}
-}
-
-// add remembers a result that is no refusal, and returns it.
-func (r *recentResults) add(producer command.Producer, value any) any {
-	if _, refused := value.(error); r == nil || refused || producer.IsZero() {
-		return value
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.ring[r.next], r.next = recentResult{producer, value}, (r.next+1)%len(r.ring)
-	return value
-}
-
-// find returns nil if the result is not known.
-func (r *recentResults) find(producer command.Producer) any {
-	if r == nil || producer.IsZero() {
-		return nil
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for i := range r.ring {
-		if r.ring[i].producer == producer {
-			return r.ring[i].value
-		}
-	}
-	return nil
-}
-
 // catalogMachine is the state machine of the catalog's group.
 type catalogMachine struct {
 	*catalog.Catalog
-	recent *recentResults
+	recent *fsm.RecentResults
 }
 
 // Apply applies a command to the catalog and remembers its result.
 func (m catalogMachine) Apply(index uint64, cmd *command.Command) any {
-	return m.recent.add(cmd.Producer, m.Catalog.Apply(index, cmd))
+	return m.recent.Add(cmd.Producer, m.Catalog.Apply(index, cmd))
 }

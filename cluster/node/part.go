@@ -33,7 +33,7 @@ func (p *localPart) confirm(ctx context.Context) (_ progress, err error) {
 		return nil, err
 	}
 	for _, g := range p.groups {
-		if p.shards[g.id] = g.sm.shard(p.schema.Base); p.shards[g.id] == nil && g.sm.hasDropped(p.schema.Base) {
+		if p.shards[g.id] = g.sm.Shard(p.schema.Base); p.shards[g.id] == nil && g.sm.HasDropped(p.schema.Base) {
 			return nil, gone(engine.ErrShardClosed)
 		}
 	}
@@ -41,12 +41,6 @@ func (p *localPart) confirm(ctx context.Context) (_ progress, err error) {
 		err = p.takeTurns()
 	}
 	return p.n.progressOf(p.groups...), err
-}
-
-func (m *machine) hasDropped(base schema.BaseID) bool {
-	m.mu.RLock()
-	defer m.mu.RUnlock()
-	return m.dropped[base]
 }
 
 // held returns the share's replicas among some groups that have a shard, and these shards.

@@ -120,7 +120,7 @@ func (n *Node) writeHere(ctx context.Context, g *dataGroup, req writeRequest) (a
 	if a, done := g.earlierAnswer(&req); done {
 		return a, nil
 	}
-	if req.IfHeld && g.sm.shard(req.Base) == nil {
+	if req.IfHeld && g.sm.Shard(req.Base) == nil {
 		if s, err := g.currentShard(ctx, req.Base); s == nil {
 			return a, err
 		}
@@ -145,7 +145,7 @@ func (n *Node) writeHere(ctx context.Context, g *dataGroup, req writeRequest) (a
 	a.Outcomes = make([]outcome, len(results))
 	for i, res := range results {
 		if res.Duplicate && req.Again {
-			res.Value = g.sm.recent.find(req.Commands[i].Producer)
+			res.Value = g.sm.ResultOf(req.Commands[i].Producer)
 		}
 		done, known := res.Value.(change.Result)
 		a.Outcomes[i], a.Index = outcome{done, res.Duplicate && !known}, max(a.Index, res.Index)
@@ -170,7 +170,7 @@ func (g *dataGroup) earlierAnswer(req *writeRequest) (a writeAnswer, done bool) 
 		return a, false
 	}
 	for _, cmd := range req.Commands {
-		res, known := g.sm.recent.find(cmd.Producer).(change.Result)
+		res, known := g.sm.ResultOf(cmd.Producer).(change.Result)
 		if !known {
 			return writeAnswer{}, false
 		}
@@ -185,7 +185,7 @@ func (g *dataGroup) currentShard(ctx context.Context, base schema.BaseID) (*engi
 	if err := g.ReadIndex(ctx); err != nil {
 		return nil, err
 	}
-	return g.sm.shard(base), nil
+	return g.sm.Shard(base), nil
 }
 
 // enter returns when the shard is ready for a request. leave is called when the request has its outcome.

@@ -80,7 +80,7 @@ func (n *Node) writeCatalogHere(ctx context.Context, p replica.Proposal) (out as
 		return out, err
 	}
 	if res.Duplicate {
-		res.Value = n.catalog.recent.find(p.Producer)
+		res.Value = n.catalog.recent.Find(p.Producer)
 	}
 	var known bool
 	if out.value, known = res.Value.(catalogResult); !known {

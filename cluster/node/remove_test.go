@@ -127,7 +127,7 @@ func TestSegmentUsage(t *testing.T) {
 	if _, lines := segment(); lines != 0 {
 		t.Error("a segment that was dropped is still told of")
 	}
-	if got := len(n.local(0).sm.shard(sch.Base).Stats().Attributes); got != 1 { // created_at
+	if got := len(n.local(0).sm.Shard(sch.Base).Stats().Attributes); got != 1 { // created_at
 		t.Errorf("%d columns are left", got)
 	}
 }

@@ -111,7 +111,7 @@ func (n *Node) finishEarlier(ctx context.Context, now *schema.Schema, req schema
 	if err != nil || !res.Duplicate {
 		return nil, cmp.Or[error](err, catalog.ErrStale)
 	}
-	earlier, _ := n.catalog.recent.find(req.Command.Producer).(catalogResult)
+	earlier, _ := n.catalog.recent.Find(req.Command.Producer).(catalogResult)
 	_, err = n.tellSchema(ctx, groupsOfBase(now), now, true)
 	return cmp.Or(earlier.Schema, now), committed(err)
 }
@@ -183,8 +183,8 @@ func shardVersions(ctx context.Context, g *dataGroup, _ none) (map[schema.BaseID
 		return nil, err
 	}
 	versions := map[schema.BaseID]uint64{}
-	for _, base := range g.sm.bases() {
-		if s := g.sm.shard(base); s != nil {
+	for _, base := range g.sm.Bases() {
+		if s := g.sm.Shard(base); s != nil {
 			versions[base] = s.SchemaVersion()
 		}
 	}

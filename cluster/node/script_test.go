@@ -82,7 +82,7 @@ func (s *scripted) with(sch *schema.Schema, words []string, number func(int) int
 	case "groups":
 		var names []string
 		for _, g := range s.n.locals() {
-			if g.sm.shard(sch.Base) != nil {
+			if g.sm.Shard(sch.Base) != nil {
 				names = append(names, g.Name())
 			}
 		}

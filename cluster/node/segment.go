@@ -6,6 +6,7 @@ import (
 	"reflect"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -94,7 +95,7 @@ func (n *Node) building(base schema.BaseID, id schema.SegmentID) (*schema.Schema
 		return nil, nil, diag.New(diag.Conflict, diag.Span{}, "the segment was begun again by somebody else while it was built").
 			WithHint("run the statement once more")
 	}
-	return nil, nil, errBaseDropped
+	return nil, nil, fsm.ErrBaseDropped
 }
 
 // DropBuilding gives a segment that is being built up, with the members that it has. That it is gone already

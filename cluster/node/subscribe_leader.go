@@ -36,7 +36,7 @@ func (f *localFeed) end() uint64 { return f.feed.Next() }
 func (f *localFeed) needsFetch() bool { return false }
 
 func (f *localFeed) fields(id []byte, attrs []schema.AttrID) ([]schema.Value, error) {
-	return attributesOf(f.group.sm.shard(f.base), id, attrs)
+	return attributesOf(f.group.sm.Shard(f.base), id, attrs)
 }
 
 // feedStart says where the reading of a feed begins.
@@ -115,7 +115,7 @@ func (n *Node) liveTimes(base schema.BaseID, groups []*dataGroup) (now, due int6
 	now, due = wall, math.MaxInt64
 	for _, g := range groups {
 		now = max(now, replica.Now(wall, g.LastStamp()))
-		if s := g.sm.live(base); s != nil {
+		if s := g.sm.Live(base); s != nil {
 			due = min(due, s.Due())
 		}
 	}

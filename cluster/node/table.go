@@ -7,6 +7,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -154,5 +155,5 @@ func (n *Node) buildingTable(base schema.BaseID, id schema.TableID) (*schema.Sch
 		return nil, nil, diag.New(diag.Conflict, diag.Span{}, "the list was begun again by somebody else while it was built").
 			WithHint("run the statement once more")
 	}
-	return nil, nil, errBaseDropped
+	return nil, nil, fsm.ErrBaseDropped
 }

@@ -16,7 +16,7 @@ func (n *Node) TamperWithShard(base string) error {
 	n.WarmLive(n.running) // nothing else may touch the shard meanwhile
 	sch, _ := n.cat.Base(base)
 	g := n.local(groupsOfBase(sch)[0])
-	_, err := g.sm.shard(sch.Base).Apply(events(sch, 1), g.LastStamp())
+	_, err := g.sm.Shard(sch.Base).Apply(events(sch, 1), g.LastStamp())
 	return err
 }
 
@@ -25,7 +25,7 @@ func (n *Node) TamperWithFeed(base string) error {
 	n.WarmLive(n.running) // nothing else may touch the shard meanwhile
 	sch, _ := n.cat.Base(base)
 	g := n.local(groupsOfBase(sch)[0])
-	f := g.sm.live(sch.Base).Feed()
+	f := g.sm.Live(sch.Base).Feed()
 	f.Add(&transition.Contact{Stamp: g.LastStamp(), ID: []byte("c0"), Moves: []transition.Move{transition.MoveOf(1, true)}})
 	f.Flush()
 	return nil

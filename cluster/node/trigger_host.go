@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/trigger"
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/engine/tabular/rowtext"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -28,7 +29,7 @@ func (h triggerHost) Save(ctx context.Context, base schema.BaseID, p *catalog.Pr
 func (h triggerHost) Open(ctx context.Context, t *catalog.Trigger) (trigger.Stream, error) {
 	sch := h.n.cat.BaseByID(t.Base)
 	if sch == nil {
-		return nil, errBaseDropped
+		return nil, fsm.ErrBaseDropped
 	}
 	from, err := ParsePosition(t.Position)
 	if err != nil {
@@ -83,7 +84,7 @@ func (h triggerHost) Fields(ctx context.Context, t *catalog.Trigger, contacts []
 	}
 	sch, attrs := h.n.cat.BaseByID(t.Base), make([]schema.AttrID, len(t.Fields))
 	if sch == nil {
-		return nil, errBaseDropped
+		return nil, fsm.ErrBaseDropped
 	}
 	for i, name := range t.Fields {
 		a, ok := sch.Attr(name)
@@ -130,7 +131,7 @@ func (n *Node) fieldsHere(ctx context.Context, g *dataGroup, q fieldsRequest) (o
 		}
 	}
 	for size := 0; len(objects) < len(q.Contacts) && size <= trigger.MaxFieldBytes; {
-		values, err := attributesOf(g.sm.shard(q.Base), []byte(q.Contacts[len(objects)]), q.Attrs)
+		values, err := attributesOf(g.sm.Shard(q.Base), []byte(q.Contacts[len(objects)]), q.Attrs)
 		if err != nil {
 			return nil, err
 		}

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -71,7 +72,7 @@ func (n *Node) settledSchema(ctx context.Context, base schema.BaseID) (*schema.S
 		now := n.cat.BaseByID(base)
 		switch {
 		case now == nil:
-			return nil, errBaseDropped
+			return nil, fsm.ErrBaseDropped
 		case !now.Converting():
 			return now, nil
 		}

@@ -79,7 +79,7 @@ func TestTypeChangeCutOff(t *testing.T) {
 	}
 	sum := int64(0)
 	for _, g := range n.locals()[:now.Options.Spread] {
-		if s := g.sm.shard(now.Base); s != nil {
+		if s := g.sm.Shard(now.Base); s != nil {
 			pin, err := s.Pin()
 			if err != nil {
 				t.Fatal(err)

@@ -117,7 +117,7 @@ func (u *upkeep) run() {
 // housekeep does what is due. What is refused stays due until the next tick.
 func (u *upkeep) housekeep() {
 	for _, t := range u.takeDue() {
-		s := t.group.sm.shard(t.base)
+		s := t.group.sm.Shard(t.base)
 		if s == nil || u.n.local(t.group.id) != t.group {
 			continue // dropped or moved meanwhile
 		}
@@ -144,7 +144,7 @@ func (u *upkeep) pokeRetention() {
 			continue
 		}
 		for _, g := range u.n.locals() {
-			if g.sm.shard(s.Base) != nil {
+			if g.sm.Shard(s.Base) != nil {
 				u.poke(g, s.Base)
 			}
 		}

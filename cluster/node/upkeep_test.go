@@ -14,7 +14,7 @@ func swept(t *testing.T, n *Node, sch *schema.Schema) {
 	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(5 * time.Millisecond) {
 		left := 0
 		for _, g := range n.locals()[:sch.Options.Spread] {
-			if s := g.sm.shard(sch.Base); s != nil {
+			if s := g.sm.Shard(sch.Base); s != nil {
 				left += s.Stats().Unswept
 			}
 		}
@@ -88,7 +88,7 @@ func TestEventsAreTidied(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	size := func() int64 { return n.local(0).sm.shard(sch.Base).Stats().Events[0].Bytes }
+	size := func() int64 { return n.local(0).sm.Shard(sch.Base).Stats().Events[0].Bytes }
 	before := size()
 	n.upkeep.housekeep()
 	if after := size(); after >= before {

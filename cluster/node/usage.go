@@ -23,7 +23,7 @@ type Usage struct {
 func (n *Node) Totals(sch *schema.Schema) storage.Totals {
 	var total storage.Totals
 	for _, g := range n.ownShare(sch).groups {
-		if s := g.sm.shard(sch.Base); s != nil {
+		if s := g.sm.Shard(sch.Base); s != nil {
 			t := s.Totals()
 			total.Contacts, total.Events, total.Bytes = total.Contacts+t.Contacts, total.Events+t.Events, total.Bytes+t.Bytes
 		}
@@ -46,7 +46,7 @@ type shareStats struct {
 
 var statsInspection = inspection[none, shareStats]{"stats", func(_ context.Context, in inspected, _ none) (st shareStats, err error) {
 	for _, g := range in.groups {
-		if s := g.sm.live(in.schema.Base); s != nil {
+		if s := g.sm.Live(in.schema.Base); s != nil {
 			st.Live += s.Bytes()
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/admission/yield"
 	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/query/diag"
@@ -96,17 +97,17 @@ func (n *Node) writeParts(ctx context.Context, groups []groupID, sch *schema.Sch
 			if pieces, err = cut(part); err != nil {
 				return total, err
 			}
-			short = short || change.RowCount(part) < bulkRows
+			short = short || change.RowCount(part) < fsm.BulkRows
 		}
 		req.Commands = make([]replica.Proposal, len(pieces), len(pieces)+1)
 		for k, piece := range pieces {
-			req.Commands[k] = n.proposal(sch, piece, encodeData(nil, sch.Base, piece), batch.part(k))
+			req.Commands[k] = n.proposal(sch, piece, fsm.EncodeData(nil, sch.Base, piece), batch.part(k))
 			req.Commands[k].NotBefore = notBefore
 		}
 		if claims {
 			nothing := &change.Change{}
 			pieces = append(pieces, nothing)
-			req.Commands = append(req.Commands, replica.Proposal{Kind: KindData, Payload: encodeData(nil, sch.Base, nothing), SchemaVersion: sch.Version, Producer: batch.claim()})
+			req.Commands = append(req.Commands, replica.Proposal{Kind: KindData, Payload: fsm.EncodeData(nil, sch.Base, nothing), SchemaVersion: sch.Version, Producer: batch.claim()})
 		}
 		writes, piecesOf = append(writes, &groupWrite{forGroup: forGroup[writeRequest]{groups[i], req}}), append(piecesOf, pieces)
 	}
@@ -160,7 +161,7 @@ func (n *Node) schemaSince(ctx context.Context, ref schemaRef) (*schema.Schema, 
 	if sch := n.cat.BaseByID(ref.Base); sch != nil {
 		return sch, nil
 	}
-	return nil, errBaseDropped
+	return nil, fsm.ErrBaseDropped
 }
 
 // conversionPoll is how often a write looks whether a change of types has ended.
@@ -195,7 +196,7 @@ func (n *Node) enterRows(ctx context.Context, g *dataGroup, ref schemaRef) (leav
 // takesRows says whether the group's shard is ready for rows under a schema. With live segments it is enough that it knows all
 // attributes, events and properties: who changed the schema is telling the groups, and no write should wait for a segment.
 func (g *dataGroup) takesRows(sch *schema.Schema) bool {
-	s := g.sm.shard(sch.Base)
+	s := g.sm.Shard(sch.Base)
 	if s == nil {
 		return false
 	}
@@ -207,7 +208,7 @@ func (g *dataGroup) takesRows(sch *schema.Schema) bool {
 // bringSchema brings a schema to a shard that this node leads. It is a command of its own, because with rows it may be too long for one.
 // The shard gets the newest: statements that are bound under it take what the group lacks for null.
 func (n *Node) bringSchema(ctx context.Context, g *dataGroup, sch *schema.Schema) error {
-	switch s := g.sm.shard(sch.Base); {
+	switch s := g.sm.Shard(sch.Base); {
 	case sch.Converting(), s != nil && s.SchemaVersion() >= sch.Version: // who begins a change of types needs the shard's answer
 		return nil
 	case live.Any(sch):
@@ -224,7 +225,7 @@ func (n *Node) bringSchema(ctx context.Context, g *dataGroup, sch *schema.Schema
 
 // housekeeping returns the command of a change that adds no data, and so passes when the disk is nearly full.
 func housekeeping(base schema.BaseID, part change.Part) replica.Proposal {
-	return replica.Proposal{Kind: KindData, Payload: encodeData(nil, base, &change.Change{Parts: []change.Part{part}}), Critical: true}
+	return replica.Proposal{Kind: KindData, Payload: fsm.EncodeData(nil, base, &change.Change{Parts: []change.Part{part}}), Critical: true}
 }
 
 // proposal makes the command of one piece, of which payload is the encoding.

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/query/diag"
@@ -80,7 +81,7 @@ func TestBatchSentAgain(t *testing.T) {
 		}
 		before := uint64(0)
 		for i, piece := range pieces[:(len(pieces)+1)/2] {
-			if _, err := settle(n.local(0).Propose(t.Context(), n.proposal(sch, piece, encodeData(nil, sch.Base, piece), batch.part(i)))); err != nil {
+			if _, err := settle(n.local(0).Propose(t.Context(), n.proposal(sch, piece, fsm.EncodeData(nil, sch.Base, piece), batch.part(i)))); err != nil {
 				t.Fatal(err)
 			}
 			before += uint64(change.RowCount(piece))
@@ -201,7 +202,7 @@ func TestReconcile(t *testing.T) {
 	}
 	reopen()
 	for i := range 4 {
-		if s := n.local(groupID(i)).sm.shard(sch.Base); s == nil || s.SchemaVersion() != to.Version || len(s.Stats().Events) != 0 {
+		if s := n.local(groupID(i)).sm.Shard(sch.Base); s == nil || s.SchemaVersion() != to.Version || len(s.Stats().Events) != 0 {
 			t.Errorf("group %d still has the events of a dropped type", i)
 		}
 	}
@@ -211,7 +212,7 @@ func TestReconcile(t *testing.T) {
 	reopen()
 	defer n.Close(context.Background())
 	for i := range 4 {
-		if n.local(groupID(i)).sm.shard(sch.Base) != nil {
+		if n.local(groupID(i)).sm.Shard(sch.Base) != nil {
 			t.Errorf("group %d still has the dropped base", i)
 		}
 	}
@@ -235,7 +236,7 @@ func TestNewerCommandStopsTheGroup(t *testing.T) {
 		g := n.local(0)
 		list := make([]replica.Proposal, 2)
 		for i := range list {
-			list[i] = replica.Proposal{Kind: KindData, Payload: encodeData(nil, sch.Base, events(sch, 5)), Producer: command.Producer{ID: [16]byte{1}, Seq: uint64(i + 1)}}
+			list[i] = replica.Proposal{Kind: KindData, Payload: fsm.EncodeData(nil, sch.Base, events(sch, 5)), Producer: command.Producer{ID: [16]byte{1}, Seq: uint64(i + 1)}}
 		}
 		list[1].Kind = c.kind
 		c.newer(list[1].Payload)
@@ -250,7 +251,7 @@ func TestNewerCommandStopsTheGroup(t *testing.T) {
 
 func TestUnknownOutcomeIsNotHidden(t *testing.T) {
 	unknown := diag.New(diag.Unavailable, diag.Span{}, "unknown").Because(diag.OutcomeUnknown)
-	errs := []error{nil, errBaseDropped, unknown}
+	errs := []error{nil, fsm.ErrBaseDropped, unknown}
 	if !errors.Is(firstError(errs), unknown) || !errors.Is(cause(errs), unknown) {
 		t.Errorf("%v, %v", firstError(errs), cause(errs))
 	}
@@ -260,10 +261,10 @@ func TestUnknownOutcomeIsNotHidden(t *testing.T) {
 func TestWriteSentAgainGetsItsAnswer(t *testing.T) {
 	n := open(t, Config{})
 	sch := withEvent(t, n, 1)
-	g := &dataGroup{Group: n.replicaOf(0), sm: newMachine(0, n.alloc, nil)}
-	g.sm.recent = newRecentResults(1)
+	recent := fsm.NewRecentResults(1)
+	g := &dataGroup{Group: n.replicaOf(0), sm: fsm.New(fsm.Config{Alloc: n.alloc, Recent: recent})}
 	producer := command.Producer{ID: command.ProducerID{1}, Epoch: 1, Seq: 1}
-	g.sm.recent.add(producer, change.Result{Events: 3})
+	recent.Add(producer, change.Result{Events: 3})
 	if err := n.DropBase(t.Context(), sch.Name); err != nil {
 		t.Fatal(err)
 	}

@@ -30,7 +30,7 @@ func TestReplayCachesOnlyWhomItTouches(t *testing.T) {
 	for i := range 20 { // each brings one more of the 700 contacts
 		check(n.Write(t.Context(), sch, events(sch, i+1), Batch{}))
 	}
-	whole, hash := g.sm.live(sch.Base).Bytes(), g.feed(sch.Base).Hash()
+	whole, hash := g.sm.Live(sch.Base).Bytes(), g.feed(sch.Base).Hash()
 	withoutImages, cancel := context.WithCancel(t.Context())
 	cancel()
 	check(nil, n.Close(withoutImages))
@@ -39,7 +39,7 @@ func TestReplayCachesOnlyWhomItTouches(t *testing.T) {
 	n.guards = newGuards(n.cfg)
 	defer n.closeGroups()
 	check(nil, n.open())
-	s := n.local(g.id).sm.live(sch.Base)
+	s := n.local(g.id).sm.Live(sch.Base)
 	if s.Bytes() > whole/4 || s.Feed().Next() != 20 || s.Feed().Hash() != hash {
 		t.Errorf("the replay cached %d of %d bytes, and gave %d transitions with the hash %x, want 20 with %x", s.Bytes(), whole, s.Feed().Next(), s.Feed().Hash(), hash)
 	}

@@ -1,4 +1,4 @@
-package node
+package fsm
 
 import (
 	"context"
@@ -15,11 +15,11 @@ import (
 // The replicas of a data group compare these hashes, also while they run different releases. What goes into them, here, in
 // feed.Feed.Hash and in storage.StateHash, can change only with a version of the cluster.
 
-var _ replica.Hasher = (*machine)(nil)
+var _ replica.Hasher = (*Machine)(nil)
 
 // QuickHash covers all transitions of live segments that the group has derived, also those that have expired.
-func (m *machine) QuickHash() (sum uint64) {
-	for base, l := range m.allLive() {
+func (m *Machine) QuickHash() (sum uint64) {
+	for base, l := range m.AllLive() {
 		if f := l.Feed(); f != nil {
 			sum += hashInBase(base, f.Hash())
 		}
@@ -28,7 +28,7 @@ func (m *machine) QuickHash() (sum uint64) {
 }
 
 // PinForHash pins every shard.
-func (m *machine) PinForHash() (replica.HashPin, error) {
+func (m *Machine) PinForHash() (replica.HashPin, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	pins := hashPins{}

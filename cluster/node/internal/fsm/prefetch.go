@@ -1,4 +1,4 @@
-package node
+package fsm
 
 import (
 	"encoding/binary"
@@ -10,11 +10,11 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-var _ replica.Prefetcher = (*machine)(nil)
+var _ replica.Prefetcher = (*Machine)(nil)
 
 // Prefetch has the shards with live segments cache the events of the contacts that a replay is about to evaluate.
-func (m *machine) Prefetch(cmds iter.Seq[*command.Command]) {
-	lives := m.allLive()
+func (m *Machine) Prefetch(cmds iter.Seq[*command.Command]) {
+	lives := m.AllLive()
 	if len(lives) == 0 {
 		return
 	}

@@ -1,4 +1,4 @@
-package node
+package fsm
 
 import (
 	"bufio"
@@ -20,7 +20,7 @@ import (
 // The image of a group: its name and version, the number of dropped bases (u32) and their ids (u32 each) ascending, the
 // number of shards (u32), then for each shard, in order of their bases, its base (u32) and its image in
 // pieces, each preceded by its length (u32), ended by length 0. From version 2 on the shards that have had live segments follow
-// in the same way, each with its live.Image. An image from another replica ends with an attachment (machine_feeds.go).
+// in the same way, each with its live.Image. An image from another replica ends with an attachment (feeds.go).
 const (
 	imageName     = "MUSTGRP"
 	imageVersion  = 2
@@ -38,10 +38,10 @@ type groupImage struct {
 }
 
 // Snapshot pins every shard.
-func (m *machine) Snapshot() (replica.Image, error) {
+func (m *Machine) Snapshot() (replica.Image, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	img := &groupImage{dropped: slices.Sorted(maps.Keys(m.dropped)), lives: map[schema.BaseID]*live.Image{}, logger: m.liveConfig.Feed.Logger}
+	img := &groupImage{dropped: slices.Sorted(maps.Keys(m.dropped)), lives: map[schema.BaseID]*live.Image{}, logger: m.cfg.Live.Feed.Logger}
 	for base, l := range m.lives {
 		img.lives[base] = l.Image()
 	}
@@ -202,9 +202,8 @@ func noEOF(err error) error {
 }
 
 // Restore replaces the group's shards by an image's, built aside.
-func (m *machine) Restore(r io.Reader) error {
-	fresh := newMachine(m.group, m.alloc, m.leaves)
-	fresh.liveConfig = m.liveConfig
+func (m *Machine) Restore(r io.Reader) error {
+	fresh := New(m.cfg)
 	images, err := fresh.read(r)
 	var received bool
 	if err == nil {
@@ -215,7 +214,7 @@ func (m *machine) Restore(r io.Reader) error {
 		err = fresh.takeFeeds(m, images, received)
 	}
 	if err != nil {
-		fresh.close()
+		fresh.Close()
 		return fmt.Errorf("read the image of a group: %w", err)
 	}
 	m.mu.Lock()
@@ -230,8 +229,8 @@ func (m *machine) Restore(r io.Reader) error {
 
 // takeFeeds gives a new machine its live segments. That cuts the files of the old one's feeds, so it comes last, when the image has
 // been read and verified whole.
-func (m *machine) takeFeeds(old *machine, images map[schema.BaseID][]byte, received bool) error {
-	for base, l := range old.allLive() {
+func (m *Machine) takeFeeds(old *Machine, images map[schema.BaseID][]byte, received bool) error {
+	for base, l := range old.AllLive() {
 		if err := l.Close(images[base] == nil); err != nil {
 			return err
 		}
@@ -256,7 +255,7 @@ func (m *machine) takeFeeds(old *machine, images map[schema.BaseID][]byte, recei
 }
 
 // read fills a new machine from an image, and returns the images of live segments.
-func (m *machine) read(r io.Reader) (lives map[schema.BaseID][]byte, err error) {
+func (m *Machine) read(r io.Reader) (lives map[schema.BaseID][]byte, err error) {
 	head := make([]byte, len(imageName)+1)
 	if _, err := io.ReadFull(r, head); err != nil {
 		return nil, noEOF(err)
@@ -303,14 +302,14 @@ func readBases(r io.Reader, what string, f func(schema.BaseID) error) error {
 	return nil
 }
 
-func (m *machine) readShard(r io.Reader, base schema.BaseID) error {
+func (m *Machine) readShard(r io.Reader, base schema.BaseID) error {
 	pieces := &pieceReader{r: r}
-	s, err := engine.ReadShard(m.alloc, bufio.NewReader(pieces))
+	s, err := engine.ReadShard(m.cfg.Alloc, bufio.NewReader(pieces))
 	if err != nil {
 		return fmt.Errorf("base %d: %w", base, err)
 	}
-	s.Keep(m.leaves)
-	s.SetGroup(int(m.group))
+	s.Keep(m.cfg.Cache)
+	s.SetGroup(m.cfg.Group)
 	if old := m.shards[base]; old != nil {
 		old.Close()
 	}

@@ -1,4 +1,6 @@
-package node
+// Package fsm owns the state machine of a data group: it applies the group's commands to the shards of all bases, writes and reads
+// the group's images, and hashes the state. It knows nothing of other groups, of leaders or of the catalog.
+package fsm
 
 import (
 	"encoding/binary"
@@ -26,8 +28,8 @@ const (
 	KindLive = 3 // a command of package live follows
 )
 
-// encodeData appends the payload of a data command to dst.
-func encodeData(dst []byte, base schema.BaseID, ch *change.Change) []byte {
+// EncodeData appends the payload of a data command to dst.
+func EncodeData(dst []byte, base schema.BaseID, ch *change.Change) []byte {
 	return change.Encode(binary.LittleEndian.AppendUint32(dst, uint32(base)), ch)
 }
 
@@ -45,43 +47,59 @@ func decodeData(mem *change.Memory, payload []byte) (schema.BaseID, *change.Chan
 	return schema.BaseID(binary.LittleEndian.Uint32(payload)), ch, err
 }
 
-// machine is the state machine of one data group: the shards of all bases that the group holds.
-type machine struct {
-	group  groupID
-	alloc  *slab.Allocator // of all shards of the node
-	leaves *cache.Store    // likewise
-	mu     sync.RWMutex    // guards the maps; shards have latches of their own
+// Config is what a machine gets from its node.
+type Config struct {
+	Group     int
+	Alloc     *slab.Allocator // shared by all shards of the node
+	Cache     *cache.Store    // the node's result cache
+	Live      live.Config     // with the group's folder as that of the feed
+	BulkCores BulkCores       // shared by all groups of the node
+	Recent    *RecentResults  // nil on a node without peers
+}
+
+// Machine is the state machine of one data group: the shards of all bases that the group holds.
+type Machine struct {
+	cfg    Config
+	mu     sync.RWMutex // guards the maps; shards have latches of their own
 	shards map[schema.BaseID]*engine.Shard
 	// dropped are the bases that were dropped here, whose ids are never used again: a write that was under
 	// way when its base was dropped must not make a new shard.
 	dropped map[schema.BaseID]bool
 	// lives are the shards that have had live segments, through which their changes go. The map is replaced, never changed.
-	lives      map[schema.BaseID]*live.Shard
-	liveConfig live.Config // with the group's folder as that of the feed
-	bulkCores  bulkCores   // of the node
-	recent     *recentResults
+	lives map[schema.BaseID]*live.Shard
 }
 
-func newMachine(group groupID, alloc *slab.Allocator, leaves *cache.Store) *machine {
-	return &machine{group: group, alloc: alloc, leaves: leaves, shards: map[schema.BaseID]*engine.Shard{}, dropped: map[schema.BaseID]bool{}}
+// New returns a machine without shards.
+func New(cfg Config) *Machine {
+	return &Machine{cfg: cfg, shards: map[schema.BaseID]*engine.Shard{}, dropped: map[schema.BaseID]bool{}}
 }
 
-// shard returns the group's shard of a base, nil if nothing was written to it yet.
-func (m *machine) shard(base schema.BaseID) *engine.Shard {
+// ResultOf returns what a recent command of a producer gave, or nil if that is not known.
+func (m *Machine) ResultOf(producer command.Producer) any { return m.cfg.Recent.Find(producer) }
+
+// Shard returns the group's shard of a base, nil if nothing was written to it yet.
+func (m *Machine) Shard(base schema.BaseID) *engine.Shard {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	return m.shards[base]
 }
 
-// bases returns the bases of which the group holds a shard, in order of their ids.
-func (m *machine) bases() []schema.BaseID {
+// Bases returns the bases of which the group holds a shard, in order of their ids.
+func (m *Machine) Bases() []schema.BaseID {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	return slices.Sorted(maps.Keys(m.shards))
 }
 
-// droppedBases returns the bases that the group was told to drop, in order of their ids.
-func (m *machine) droppedBases() []schema.BaseID {
+// HasDropped says whether the group was told to drop a base.
+func (m *Machine) HasDropped(base schema.BaseID) bool {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	return m.dropped[base]
+}
+
+// DroppedBases returns the bases that the group was told to drop, in order of their ids.
+func (m *Machine) DroppedBases() []schema.BaseID {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	return slices.Sorted(maps.Keys(m.dropped))
@@ -89,7 +107,7 @@ func (m *machine) droppedBases() []schema.BaseID {
 
 // Apply applies one change to the shard of its base. It answers a change.Result, or an error if the
 // change was refused and nothing was changed.
-func (m *machine) Apply(_ uint64, cmd *command.Command) any {
+func (m *Machine) Apply(_ uint64, cmd *command.Command) any {
 	var res change.Result
 	var err error
 	switch cmd.Kind {
@@ -108,10 +126,10 @@ func (m *machine) Apply(_ uint64, cmd *command.Command) any {
 	case err != nil:
 		return err
 	}
-	return m.recent.add(cmd.Producer, res)
+	return m.cfg.Recent.Add(cmd.Producer, res)
 }
 
-func (m *machine) applyData(cmd *command.Command) (change.Result, error) {
+func (m *Machine) applyData(cmd *command.Command) (change.Result, error) {
 	mem := memories.Get().(*change.Memory)
 	defer memories.Put(mem)
 	mem.Reset()
@@ -125,11 +143,11 @@ func (m *machine) applyData(cmd *command.Command) (change.Result, error) {
 	}
 	s := m.ensure(base)
 	if s == nil {
-		return change.Result{}, errBaseDropped
+		return change.Result{}, ErrBaseDropped
 	}
-	if l := m.live(base); l != nil {
-		if l.Definitions() != nil && change.RowCount(ch) >= bulkRows {
-			defer m.bulkCores.take()()
+	if l := m.Live(base); l != nil {
+		if l.Definitions() != nil && change.RowCount(ch) >= BulkRows {
+			defer m.cfg.BulkCores.take()()
 		}
 		return l.Apply(ch, cmd.Stamp)
 	}
@@ -142,23 +160,23 @@ const (
 	LiveRefreshed = "live segments refreshed" // with new boundaries, or new rows of look-ups and lists
 )
 
-func (m *machine) applyLive(cmd *command.Command) (change.Result, error) {
+func (m *Machine) applyLive(cmd *command.Command) (change.Result, error) {
 	if len(cmd.Payload) < 4 {
 		return change.Result{}, errNoBaseID
 	}
 	base := schema.BaseID(binary.LittleEndian.Uint32(cmd.Payload))
 	s := m.ensure(base)
 	if s == nil {
-		return change.Result{}, errBaseDropped
+		return change.Result{}, ErrBaseDropped
 	}
-	if m.live(base) == nil {
+	if m.Live(base) == nil {
 		lives := map[schema.BaseID]*live.Shard{base: live.NewShard(m.liveConfigOf(base), s)}
 		m.mu.Lock()
 		maps.Copy(lives, m.lives)
 		m.lives = lives
 		m.mu.Unlock()
 	}
-	l, began := m.live(base), time.Now()
+	l, began := m.Live(base), time.Now()
 	before, version := l.Definitions(), s.SchemaVersion()
 	res, err := l.Command(cmd.Payload[4:], cmd.Stamp)
 	if l.Definitions() != before {
@@ -166,13 +184,13 @@ func (m *machine) applyLive(cmd *command.Command) (change.Result, error) {
 		if s.SchemaVersion() == version {
 			what = LiveRefreshed
 		}
-		m.liveConfig.Feed.Logger.Debug(what, "base", base, "stall", time.Since(began))
+		m.cfg.Live.Feed.Logger.Debug(what, "base", base, "stall", time.Since(began))
 	}
 	return res, err
 }
 
 // ApplyTogether applies changes that add events of one type to one base.
-func (m *machine) ApplyTogether(_ uint64, cmds []command.Command) []any {
+func (m *Machine) ApplyTogether(_ uint64, cmds []command.Command) []any {
 	mem := memories.Get().(*change.Memory)
 	defer memories.Put(mem)
 	mem.Reset()
@@ -188,12 +206,12 @@ func (m *machine) ApplyTogether(_ uint64, cmds []command.Command) []any {
 		}
 		base, list[i] = of, ch
 	}
-	s := m.shard(base)
+	s := m.Shard(base)
 	if s == nil {
 		return nil
 	}
 	apply := s.ApplyEvents
-	if l := m.live(base); l != nil {
+	if l := m.Live(base); l != nil {
 		apply = l.ApplyEvents
 	}
 	done := apply(list, cmds[0].Stamp)
@@ -202,7 +220,7 @@ func (m *machine) ApplyTogether(_ uint64, cmds []command.Command) []any {
 	}
 	out := make([]any, len(done))
 	for i := range out {
-		out[i] = m.recent.add(cmds[i].Producer, done[i])
+		out[i] = m.cfg.Recent.Add(cmds[i].Producer, done[i])
 	}
 	return out
 }
@@ -210,8 +228,8 @@ func (m *machine) ApplyTogether(_ uint64, cmds []command.Command) []any {
 // eventOf returns the type of the events that a change adds.
 func eventOf(ch *change.Change) schema.EventID { return ch.Parts[0].(*change.Track).Event }
 
-// errBaseDropped is what a command over a base that was dropped is refused with.
-var errBaseDropped = diag.New(diag.Name, diag.Span{}, "the base was dropped while the statement ran").WithHint("nothing was changed")
+// ErrBaseDropped is what a command over a base that was dropped is refused with.
+var ErrBaseDropped = diag.New(diag.Name, diag.Span{}, "the base was dropped while the statement ran").WithHint("nothing was changed")
 
 // isDrop says whether the change removes the whole shard.
 func isDrop(ch *change.Change) bool {
@@ -221,7 +239,7 @@ func isDrop(ch *change.Change) bool {
 	})
 }
 
-func (m *machine) drop(base schema.BaseID) {
+func (m *Machine) drop(base schema.BaseID) {
 	m.mu.Lock()
 	s, l := m.shards[base], m.lives[base]
 	delete(m.shards, base)
@@ -235,8 +253,8 @@ func (m *machine) drop(base schema.BaseID) {
 }
 
 // ensure returns the shard of a base, made if there is none, or nil if the base was dropped.
-func (m *machine) ensure(base schema.BaseID) *engine.Shard {
-	if s := m.shard(base); s != nil {
+func (m *Machine) ensure(base schema.BaseID) *engine.Shard {
+	if s := m.Shard(base); s != nil {
 		return s
 	}
 	m.mu.Lock()
@@ -244,15 +262,15 @@ func (m *machine) ensure(base schema.BaseID) *engine.Shard {
 	if m.dropped[base] {
 		return nil
 	}
-	s := engine.NewShard(m.alloc)
-	s.Keep(m.leaves)
-	s.SetGroup(int(m.group))
+	s := engine.NewShard(m.cfg.Alloc)
+	s.Keep(m.cfg.Cache)
+	s.SetGroup(m.cfg.Group)
 	m.shards[base] = s
 	return s
 }
 
-// close gives the shards' memory back; whoever still asks one gets an error.
-func (m *machine) close() {
+// Close gives the shards' memory back; whoever still asks one gets an error.
+func (m *Machine) Close() {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	for base, s := range m.shards {
@@ -261,28 +279,28 @@ func (m *machine) close() {
 }
 
 // closeShard closes a shard with its live segments, if it has some. remove deletes their feed.
-func (m *machine) closeShard(s *engine.Shard, l *live.Shard, remove bool) {
+func (m *Machine) closeShard(s *engine.Shard, l *live.Shard, remove bool) {
 	if l != nil {
 		if err := l.Close(remove); err != nil {
-			m.liveConfig.Feed.Logger.Warn("the files of a feed could not be closed or removed", "err", err)
+			m.cfg.Live.Feed.Logger.Warn("the files of a feed could not be closed or removed", "err", err)
 		}
 	}
 	s.Close()
 }
 
-// live returns the group's shard of a base with its live segments, nil if the base never had one.
-func (m *machine) live(base schema.BaseID) *live.Shard { return m.allLive()[base] }
+// Live returns the group's shard of a base with its live segments, nil if the base never had one.
+func (m *Machine) Live(base schema.BaseID) *live.Shard { return m.AllLive()[base] }
 
-// allLive returns the shards that have had live segments. The map is read only.
-func (m *machine) allLive() map[schema.BaseID]*live.Shard {
+// AllLive returns the shards that have had live segments. The map is read only.
+func (m *Machine) AllLive() map[schema.BaseID]*live.Shard {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	return m.lives
 }
 
 // liveConfigOf gives each base a folder in the group's folder of feeds.
-func (m *machine) liveConfigOf(base schema.BaseID) live.Config {
-	cfg := m.liveConfig
+func (m *Machine) liveConfigOf(base schema.BaseID) live.Config {
+	cfg := m.cfg.Live
 	if cfg.Feed.Dir != "" {
 		cfg.Feed.Dir = feedDir(cfg.Feed.Dir, base)
 	}

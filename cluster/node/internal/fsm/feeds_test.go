@@ -1,4 +1,4 @@
-package node
+package fsm
 
 import (
 	"bytes"
@@ -15,13 +15,13 @@ func TestAttachmentsAreReadWithCare(t *testing.T) {
 		b, _ := binary.Append([]byte("MUSTATT1"), binary.LittleEndian, []uint32{1, 7, uint32(len(name)), size, expired})
 		return append(b, name+"abc"...)
 	}
-	m := newMachine(0, nil, nil)
-	m.liveConfig.Feed.Dir = t.TempDir()
+	m := New(Config{})
+	m.cfg.Live.Feed.Dir = t.TempDir()
 	read := func(rest ...[]byte) (names string) {
 		if _, err := m.readAttachments(bytes.NewReader(slices.Concat(rest...))); err != nil {
 			return "error: " + err.Error()
 		}
-		entries, _ := os.ReadDir(feedDir(filepath.Join(m.liveConfig.Feed.Dir, receivedDir), 7))
+		entries, _ := os.ReadDir(feedDir(filepath.Join(m.cfg.Live.Feed.Dir, receivedDir), 7))
 		for _, e := range entries {
 			names += e.Name()
 		}

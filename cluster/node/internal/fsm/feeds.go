@@ -1,4 +1,4 @@
-package node
+package fsm
 
 import (
 	"encoding/binary"
@@ -33,36 +33,37 @@ const (
 	receivedDir = "received"
 )
 
-// feedFile is a file of one of a group's feeds.
-type feedFile struct {
+// FeedFile is a file of one of a group's feeds.
+type FeedFile struct {
 	feed.File
-	base schema.BaseID
+	Base schema.BaseID
 	feed *feed.Feed
 }
 
-func (m *machine) feedFiles() (files []feedFile) {
-	lives := m.allLive()
+// FeedFiles lists the files of all feeds, in order of their bases.
+func (m *Machine) FeedFiles() (files []FeedFile) {
+	lives := m.AllLive()
 	for _, base := range slices.Sorted(maps.Keys(lives)) {
 		if f := lives[base].Feed(); f != nil {
 			for _, file := range f.Files() {
-				files = append(files, feedFile{file, base, f})
+				files = append(files, FeedFile{file, base, f})
 			}
 		}
 	}
 	return files
 }
 
-// readFeedFile returns nil if the file has expired, or its base was dropped.
-func (m *machine) readFeedFile(f feedFile) ([]byte, error) {
+// ReadFeedFile returns nil if the file has expired, or its base was dropped.
+func (m *Machine) ReadFeedFile(f FeedFile) ([]byte, error) {
 	content, err := f.feed.ReadFile(f.File)
-	if m.live(f.base) == nil {
+	if m.Live(f.Base) == nil {
 		return nil, nil
 	}
 	return content, err
 }
 
-// writeFeedFile returns when the file is durable in a group's directory.
-func writeFeedFile(group string, base schema.BaseID, name string, content []byte) error {
+// WriteFeedFile returns when the file is durable in a group's directory.
+func WriteFeedFile(group string, base schema.BaseID, name string, content []byte) error {
 	dir := feedDir(group, base)
 	if name != filepath.Base(name) || !filepath.IsLocal(name) {
 		return fmt.Errorf("%q is no name of a file of transitions", name)
@@ -74,8 +75,8 @@ func writeFeedFile(group string, base schema.BaseID, name string, content []byte
 }
 
 // Attachment implements replica.Attacher.
-func (m *machine) Attachment() (io.Reader, int64) {
-	a := &attachment{machine: m, files: m.feedFiles()}
+func (m *Machine) Attachment() (io.Reader, int64) {
+	a := &attachment{machine: m, files: m.FeedFiles()}
 	a.unread = binary.LittleEndian.AppendUint32(append([]byte(attachmentName), '0'+attachmentVersion), uint32(len(a.files)))
 	size := int64(len(a.unread))
 	for _, f := range a.files {
@@ -86,9 +87,9 @@ func (m *machine) Attachment() (io.Reader, int64) {
 
 // attachment has one file in memory at a time.
 type attachment struct {
-	machine *machine
+	machine *Machine
 	unread  []byte
-	files   []feedFile
+	files   []FeedFile
 }
 
 // Read implements io.Reader.
@@ -98,17 +99,17 @@ func (a *attachment) Read(p []byte) (int, error) {
 			return 0, io.EOF
 		}
 		f, expired := a.files[0], uint32(0)
-		content, err := a.machine.readFeedFile(f)
+		content, err := a.machine.ReadFeedFile(f)
 		if errors.Is(err, feed.ErrClosed) {
 			return 0, err
 		}
 		if err != nil { // the group needs the replica more than its history
-			a.machine.liveConfig.Feed.Logger.Warn("a file of transitions cannot be read; positions up to there expire on the new replica", "err", err)
+			a.machine.cfg.Live.Feed.Logger.Warn("a file of transitions cannot be read; positions up to there expire on the new replica", "err", err)
 		}
 		if content == nil { // the size was promised
 			content, expired = make([]byte, f.Size), 1
 		}
-		head, _ := binary.Append(nil, binary.LittleEndian, []uint32{uint32(f.base), uint32(len(f.Name)), uint32(f.Size), expired}) // numbers never fail
+		head, _ := binary.Append(nil, binary.LittleEndian, []uint32{uint32(f.Base), uint32(len(f.Name)), uint32(f.Size), expired}) // numbers never fail
 		a.unread, a.files = slices.Concat(head, []byte(f.Name), content), a.files[1:]
 	}
 	n := copy(p, a.unread)
@@ -117,12 +118,12 @@ func (a *attachment) Read(p []byte) (int, error) {
 }
 
 // readAttachments reads the rest of an image, and says whether it has put files aside for adoptReceived.
-func (m *machine) readAttachments(r io.Reader) (received bool, err error) {
-	if m.liveConfig.Feed.Dir == "" {
+func (m *Machine) readAttachments(r io.Reader) (received bool, err error) {
+	if m.cfg.Live.Feed.Dir == "" {
 		_, err := io.Copy(io.Discard, r)
 		return false, err
 	}
-	aside := filepath.Join(m.liveConfig.Feed.Dir, receivedDir)
+	aside := filepath.Join(m.cfg.Live.Feed.Dir, receivedDir)
 	for ; ; received = true {
 		head := make([]byte, len(attachmentName)+1+4)
 		if _, err := io.ReadFull(r, head); err == io.EOF { // not errors.Is: damage may wrap it
@@ -156,13 +157,13 @@ func readAttachedFile(r io.Reader, into string) error {
 	if _, err := io.ReadFull(r, body); err != nil || head.Expired != 0 {
 		return err
 	}
-	return writeFeedFile(into, schema.BaseID(head.Base), string(body[:head.NameLength]), body[head.NameLength:])
+	return WriteFeedFile(into, schema.BaseID(head.Base), string(body[:head.NameLength]), body[head.NameLength:])
 }
 
 // adoptReceived replaces all files of the feeds, which are closed: the old ones may have ids that were erased while the replica
 // was away. After a crash the image is read again.
-func (m *machine) adoptReceived() error {
-	group := m.liveConfig.Feed.Dir
+func (m *Machine) adoptReceived() error {
+	group := m.cfg.Live.Feed.Dir
 	if err := os.RemoveAll(feedsDir(group)); err != nil {
 		return err
 	}
@@ -173,10 +174,10 @@ func (m *machine) adoptReceived() error {
 }
 
 // dropReceived removes what a Restore has left aside, also one that was cut off by a crash.
-func (m *machine) dropReceived() {
-	if group := m.liveConfig.Feed.Dir; group != "" {
+func (m *Machine) dropReceived() {
+	if group := m.cfg.Live.Feed.Dir; group != "" {
 		if err := os.RemoveAll(filepath.Join(group, receivedDir)); err != nil {
-			m.liveConfig.Feed.Logger.Warn("received files of transitions could not be removed", "err", err)
+			m.cfg.Live.Feed.Logger.Warn("received files of transitions could not be removed", "err", err)
 		}
 	}
 }
