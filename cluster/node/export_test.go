@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/contactsets"
+	"github.com/musterdb/muster/cluster/live/watch"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -68,7 +69,7 @@ func (n *Node) ReadCut(ctx context.Context, sch *schema.Schema, contacts []strin
 		err := m.Restore(&image)
 		got.ShardVersion = max(got.ShardVersion, m.Shard(sch.Base).SchemaVersion())
 		for _, id := range contacts {
-			values, failed := attributesOf(m.Shard(sch.Base), []byte(id), []schema.AttrID{attr.ID})
+			values, failed := watch.AttributesOf(m.Shard(sch.Base), []byte(id), []schema.AttrID{attr.ID})
 			got.Values[id], err = got.Values[id]+values[0].I, errors.Join(err, failed)
 		}
 		return err

@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/trigger"
+	"github.com/musterdb/muster/cluster/live/watch"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/engine/tabular/rowtext"
 	"github.com/musterdb/muster/storage/schema"
@@ -39,30 +40,28 @@ func (h triggerHost) Open(ctx context.Context, t *catalog.Trigger) (trigger.Stre
 	if err != nil {
 		return nil, err
 	}
-	return triggerStream{sub}, nil
+	return triggerStream{sub, h.n.delivery}, nil
 }
 
 // triggerStream is a subscription as a trigger.Stream.
-type triggerStream struct{ *Subscription }
-
-type triggerPosition struct{ Position }
-
-// Listing says that the position lies among the members of FROM START.
-func (p triggerPosition) Listing() bool { return p.listing != 0 }
+type triggerStream struct {
+	*Subscription
+	delivery *delivery
+}
 
 // Position returns the place after all that Poll has returned.
-func (s triggerStream) Position() trigger.Position { return triggerPosition{s.Subscription.Position()} }
+func (s triggerStream) Position() trigger.Position { return s.Subscription.Position() }
 
 // Poll returns the next transitions, without fields: those are read when a request is made, as for parked ones.
 func (s triggerStream) Poll(ctx context.Context, most int) ([]trigger.Transition, bool, error) {
-	if s.node.delivery.draining.Load() > 0 { // it must not count as caught up while news of a leader is on its way
-		s.waited = false
+	if s.delivery.draining.Load() > 0 { // it must not count as caught up while news of a leader is on its way
+		s.ConfirmNextPoll()
 	}
 	polled, err := s.Subscription.Poll(ctx, most)
 	out := make([]trigger.Transition, len(polled))
 	for i := range polled {
 		t := &polled[i]
-		out[i] = trigger.Transition{Contact: t.Contact, Entered: t.Entered, Initial: t.Initial, At: t.At, Number: t.Number, After: triggerPosition{t.Position}}
+		out[i] = trigger.Transition{Contact: t.Contact, Entered: t.Entered, Initial: t.Initial, At: t.At, Number: t.Number, After: t.Position}
 	}
 	_, caughtUp := s.CaughtUp()
 	return out, caughtUp, err
@@ -131,7 +130,7 @@ func (n *Node) fieldsHere(ctx context.Context, g *dataGroup, q fieldsRequest) (o
 		}
 	}
 	for size := 0; len(objects) < len(q.Contacts) && size <= trigger.MaxFieldBytes; {
-		values, err := attributesOf(g.sm.Shard(q.Base), []byte(q.Contacts[len(objects)]), q.Attrs)
+		values, err := watch.AttributesOf(g.sm.Shard(q.Base), []byte(q.Contacts[len(objects)]), q.Attrs)
 		if err != nil {
 			return nil, err
 		}

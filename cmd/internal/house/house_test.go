@@ -34,7 +34,7 @@ var floors = [][]string{
 	{"cluster/api/internal/policy", "cluster/api/audit"},
 	{"cluster/api/internal/objects", "cluster/api/internal/merge", "cluster/intake/finder"},
 	{"cluster/node"},
-	{"cluster/node/internal/fsm"},
+	{"cluster/node/internal/fsm", "cluster/live/watch"},
 	{"cluster/live", "cluster/live/contactsets"},
 	{"cluster/live/trigger"},
 	{"cluster/webhook"},

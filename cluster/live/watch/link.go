@@ -1,4 +1,4 @@
-package node
+package watch
 
 import (
 	"context"
@@ -27,7 +27,7 @@ func (s *Subscription) dialRelay(ctx context.Context, node string) (_ *relayLink
 	open, cancel := context.WithCancel(context.Background())
 	defer context.AfterFunc(ctx, cancel)()
 	l := &relayLink{node: node, close: cancel, answers: make(chan *relayAnswer, 1)}
-	if l.stream, err = s.node.network.Open(open, node, relayStream); err == nil {
+	if l.stream, err = s.host.Network().Open(open, node, relayStream); err == nil {
 		err = l.stream.Send(relayHello{s.sch.Base, s.segments})
 	}
 	if err != nil {

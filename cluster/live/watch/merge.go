@@ -1,4 +1,4 @@
-package node
+package watch
 
 import (
 	"context"
@@ -44,12 +44,12 @@ type feedSource struct {
 // transitionBatch is the answer of one Poll.
 type transitionBatch struct {
 	transitions    []Transition
-	most           int
+	limit          int
 	records, bytes int
 }
 
 func (b *transitionBatch) full() bool {
-	return len(b.transitions) >= b.most || b.records >= maxPollRecords || b.bytes >= maxPollBytes
+	return len(b.transitions) >= b.limit || b.records >= maxPollRecords || b.bytes >= maxPollBytes
 }
 
 // merge adds the transitions of some sources to a batch, the oldest first, and says whether it came to the end of all.
@@ -153,8 +153,8 @@ func memoryOfValues(values []schema.Value) (bytes int) {
 	return bytes
 }
 
-// attributesOf returns values of a contact, all null if the shard does not hold it.
-func attributesOf(shard *engine.Shard, id []byte, attrs []schema.AttrID) ([]schema.Value, error) {
+// AttributesOf returns values of a contact, all null if the shard does not hold it.
+func AttributesOf(shard *engine.Shard, id []byte, attrs []schema.AttrID) ([]schema.Value, error) {
 	values := make([]schema.Value, len(attrs))
 	if shard == nil || len(id) == 0 || len(attrs) == 0 {
 		return values, nil

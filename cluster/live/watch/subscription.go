@@ -1,4 +1,4 @@
-package node
+package watch
 
 import (
 	"context"
@@ -14,8 +14,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// SubscribeOptions say which transitions a subscription gives.
-type SubscribeOptions struct {
+// Options say which transitions a subscription gives.
+type Options struct {
 	Segments []schema.SegmentID // live ones
 	From     *Position          // nil: from now on
 	Start    bool               // without From: the members come first
@@ -27,7 +27,7 @@ type Transition struct {
 	Segment schema.SegmentID
 	Contact string // empty if the id was erased before the subscription began
 	Entered bool
-	// Initial marks a member listed for SubscribeOptions.Start. It entered at or before At, and has no Number.
+	// Initial marks a member listed for Options.Start. It entered at or before At, and has no Number.
 	Initial bool
 	At      int64 // ms
 	// Group, counted within the base, and Number identify the transition.
@@ -42,7 +42,7 @@ type Transition struct {
 // Subscription gives the transitions of some live segments to one goroutine, those of each contact in their order. It pulls
 // from the feeds and holds no pin between calls, so a slow subscriber costs a block for each group and holds nobody back.
 type Subscription struct {
-	node     *Node
+	host     Host
 	sch      *schema.Schema
 	segments []schema.SegmentID // ascending
 	fields   []schema.AttrID
@@ -62,10 +62,10 @@ type Subscription struct {
 }
 
 // Subscribe begins a subscription, which must be closed. ctx is for this call only.
-func (n *Node) Subscribe(ctx context.Context, sch *schema.Schema, opt SubscribeOptions) (*Subscription, error) {
+func Subscribe(ctx context.Context, host Host, sch *schema.Schema, opt Options) (*Subscription, error) {
 	s := &Subscription{
-		node: n, sch: sch, segments: slices.Compact(slices.Sorted(slices.Values(opt.Segments))), fields: slices.Clone(opt.Fields),
-		at: Position{base: sch.Base, liveSince: youngestLive(sch)}, led: ledFeeds{node: n, base: sch.Base, wake: make(chan struct{}, 1)},
+		host: host, sch: sch, segments: slices.Compact(slices.Sorted(slices.Values(opt.Segments))), fields: slices.Clone(opt.Fields),
+		at: Position{base: sch.Base, liveSince: youngestLive(sch)}, led: ledFeeds{host: host, base: sch.Base, wake: make(chan struct{}, 1)},
 	}
 	err := s.stillLive(sch)
 	switch {
@@ -115,12 +115,12 @@ func (s *Subscription) watches(segment schema.SegmentID) bool {
 	return found
 }
 
-// Next waits for transitions and returns 1 to most of them. If ctx ends first it returns ctx's error and may be called
+// Next waits for transitions and returns 1 to limit of them. If ctx ends first it returns ctx's error and may be called
 // again. Every other error is final: a segment was dropped or is no longer live, the position expired, a group stays without
 // a leader, the node stops.
-func (s *Subscription) Next(ctx context.Context, most int) ([]Transition, error) {
+func (s *Subscription) Next(ctx context.Context, limit int) ([]Transition, error) {
 	for {
-		if batch, err := s.Poll(ctx, most); len(batch) > 0 || err != nil {
+		if batch, err := s.Poll(ctx, limit); len(batch) > 0 || err != nil {
 			return batch, err
 		}
 		if err := s.Wait(ctx); err != nil {
@@ -130,14 +130,14 @@ func (s *Subscription) Next(ctx context.Context, most int) ([]Transition, error)
 }
 
 // Poll is Next without waiting for transitions. Its work is bounded, so it may return nothing though it has not caught up.
-func (s *Subscription) Poll(ctx context.Context, most int) ([]Transition, error) {
+func (s *Subscription) Poll(ctx context.Context, limit int) ([]Transition, error) {
 	if s.err == nil {
 		s.followSchema()
 	}
 	if s.err != nil {
 		return nil, s.err
 	}
-	b := transitionBatch{most: max(most, 1)}
+	b := transitionBatch{limit: max(limit, 1)}
 	var err error
 	if s.sources == nil {
 		err = s.attach(ctx, s.at.groups)
@@ -160,7 +160,7 @@ func (s *Subscription) Poll(ctx context.Context, most int) ([]Transition, error)
 
 // read fills a batch from sources that are open.
 func (s *Subscription) read(ctx context.Context, b *transitionBatch) (err error) {
-	confirm := !s.waited || s.ending != nil || s.node.membership() == nil || time.Since(s.confirmed) >= confirmEvery
+	confirm := !s.waited || s.ending != nil || !s.host.InCluster() || time.Since(s.confirmed) >= confirmEvery
 	s.waited, s.caughtUp = false, false
 	if s.at.listing != 0 {
 		if s.ending != nil {
@@ -198,6 +198,9 @@ func (s *Subscription) Wait(ctx context.Context) error {
 	}
 	return ctx.Err()
 }
+
+// ConfirmNextPoll has the next Poll ask all leaders, even if it follows Wait.
+func (s *Subscription) ConfirmNextPoll() { s.waited = false }
 
 // CaughtUp says whether the last call of Next or Poll left nothing to read, and if so up to which instant all transitions
 // have been returned. In a cluster, a Poll that follows Wait may lack the writes of the last confirmEvery; the instant says so.
@@ -242,10 +245,10 @@ func (s *Subscription) followFields(sch *schema.Schema) error {
 
 // newestSchema returns nil if the base was dropped.
 func (s *Subscription) newestSchema() *schema.Schema {
-	if sch, ok := s.node.cat.Base(s.sch.Name); ok && sch.Base == s.sch.Base {
+	if sch, ok := s.host.Catalog().Base(s.sch.Name); ok && sch.Base == s.sch.Base {
 		return sch
 	}
-	return s.node.cat.BaseByID(s.sch.Base)
+	return s.host.Catalog().BaseByID(s.sch.Base)
 }
 
 // stillLive checks that all segments are live in a schema, and have been without a break.
@@ -275,9 +278,7 @@ func (s *Subscription) stillLive(sch *schema.Schema) error {
 
 // explain says in the user's words why a subscription ends.
 func (s *Subscription) explain(ctx context.Context, err error) error {
-	if s.node.network != nil { // the groups may have heard of a drop before this node's catalog
-		_ = s.node.meta.ReadIndex(ctx)
-	}
+	s.host.RefreshCatalog(ctx) // the groups may have heard of a drop before this node's catalog
 	switch s.followSchema(); {
 	case s.ending != nil:
 		return s.ending
@@ -287,8 +288,8 @@ func (s *Subscription) explain(ctx context.Context, err error) error {
 		return otherHistory()
 	case errors.Is(err, feed.ErrClosed), errors.Is(err, engine.ErrShardClosed), errors.Is(err, replica.ErrClosed):
 		return diag.New(diag.Unavailable, diag.Span{}, "the server is stopping").WithHint("go on from the last position").Because(diag.Stopping)
-	case misrouted(err):
-		return unread(err)
+	case s.host.Misrouted(err):
+		return s.host.ExplainMisrouted(err)
 	}
 	return err
 }

@@ -1,4 +1,4 @@
-package node
+package watch
 
 import (
 	"context"
@@ -16,32 +16,19 @@ import (
 
 // lostFeed says whether an error may be over once the feeds are opened again.
 func (s *Subscription) lostFeed(err error) bool {
-	return s.node.network != nil && (misrouted(err) || errors.Is(err, feed.ErrClosed))
+	return s.host.Network() != nil && (s.host.Misrouted(err) || errors.Is(err, feed.ErrClosed))
 }
 
 // attach opens the feeds of the position's groups, and those of further ones at their ends. It waits for elections.
 func (s *Subscription) attach(ctx context.Context, groups int) error {
-	n := s.node
-	for begin, pause := time.Now(), firstPause; ; pause = min(2*pause, longestPause) {
-		err := s.openSources(ctx, groups)
-		if err == nil {
-			return nil
+	return s.host.RetryAtLeaders(ctx, func() (failed int, again bool, err error) {
+		if err = s.openSources(ctx, groups); err == nil {
+			return 0, false, nil
 		}
-		opened := len(s.sources)
-		if s.detach(); !s.lostFeed(err) {
-			return err
-		}
-		failed := groupsOfBase(s.sch)[opened]
-		if time.Since(begin) > 2*n.cfg.Cluster.LeaderWait {
-			return n.noLeader(failed, err)
-		}
-		if err := n.sleep(ctx, pause); err != nil {
-			return err
-		}
-		if _, err := awaitLeaderCall.ask(ctx, n, failed, none{}); err != nil {
-			return err
-		}
-	}
+		failed = s.sch.Options.First + len(s.sources)
+		s.detach()
+		return failed, s.lostFeed(err), err
+	})
 }
 
 func (s *Subscription) openSources(ctx context.Context, groups int) error {
@@ -61,7 +48,7 @@ func (s *Subscription) openSources(ctx context.Context, groups int) error {
 // addSource opens the feed of the next group at its leader. A group that the position has not reached joins it at its end.
 func (s *Subscription) addSource(ctx context.Context) (err error) {
 	src := &feedSource{index: len(s.sources), limit: math.MaxUint64}
-	start := feedStart{Group: groupsOfBase(s.sch)[src.index], Number: s.at.numbers[src.index], AtEnd: src.index == s.at.groups}
+	start := feedStart{Group: s.sch.Options.First + src.index, Number: s.at.numbers[src.index], AtEnd: src.index == s.at.groups}
 	if src.reader, err = s.openFeed(ctx, start, src); err != nil {
 		return err
 	}
@@ -75,9 +62,9 @@ func (s *Subscription) addSource(ctx context.Context) (err error) {
 }
 
 func (s *Subscription) openFeed(ctx context.Context, start feedStart, src *feedSource) (groupFeed, error) {
-	leader := s.node.leaderOf(start.Group)
+	leader := s.host.LeaderOf(start.Group)
 	switch leader {
-	case s.node.id:
+	case s.host.ID():
 		return s.led.open(ctx, start)
 	case "":
 		return nil, replica.ErrNotLeader

@@ -1,4 +1,4 @@
-package node
+package watch
 
 import (
 	"context"
@@ -115,7 +115,7 @@ func (s *Subscription) givePage(group int, b *transitionBatch) error {
 }
 
 func (f *localFeed) page(ctx context.Context, q *pageRequest) (*memberPage, error) {
-	snapshot, number, err := f.group.liveSnapshot(f.base)
+	snapshot, number, err := f.snapshot()
 	if err != nil && f.feed.Closed() { // the replica has moved, or was replaced by an image
 		return nil, feed.ErrClosed
 	}

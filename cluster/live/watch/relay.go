@@ -1,4 +1,4 @@
-package node
+package watch
 
 import (
 	"bytes"
@@ -15,10 +15,14 @@ import (
 // A subscription has one stream to each other node that leads groups of its base. It sends a relayHello and then relayRequests,
 // each of which gets one relayAnswer. Between two answers the relay says at most once that there is something new. An error ends
 // the stream.
-const (
-	relayStream                           = "relay-feeds"
-	awaitLeaderCall groupCall[none, none] = "await-leader"
-)
+const relayStream = "relay-feeds"
+
+// Serve lets the subscriptions of other nodes read the feeds of the groups that a host leads.
+func Serve(host Host) {
+	if network := host.Network(); network != nil {
+		network.Handle(relayStream, func(ctx context.Context, stream *peer.Stream) error { return relayFeeds(ctx, host, stream) })
+	}
+}
 
 // What one answer has of one feed at most, and so what a slow subscriber holds of it.
 const (
@@ -61,16 +65,6 @@ type relayedRecord struct {
 	Fields []schema.Value
 }
 
-func (n *Node) serveFeeds() {
-	awaitLeaderCall.serve(n, func(ctx context.Context, g *dataGroup, _ none) (none, error) { return none{}, g.ReadIndex(ctx) })
-	liveLagCall.serve(n, func(_ context.Context, g *dataGroup, base schema.BaseID) (time.Duration, error) {
-		return n.liveLagOf(g, base), nil
-	})
-	if n.network != nil {
-		n.network.Handle(relayStream, n.relayFeeds)
-	}
-}
-
 // relay reads feeds for a subscription of another node.
 type relay struct {
 	led      ledFeeds
@@ -85,15 +79,15 @@ type relayCursor struct {
 	number, hash uint64 // before next
 }
 
-func (n *Node) relayFeeds(ctx context.Context, stream *peer.Stream) error {
+func relayFeeds(ctx context.Context, host Host, stream *peer.Stream) error {
 	var hello relayHello
 	if err := stream.Recv(&hello); err != nil {
 		return err
 	}
-	if !n.isOpen() {
+	if !host.IsOpen() {
 		return replica.ErrClosed
 	}
-	r := &relay{led: ledFeeds{node: n, base: hello.Base, wake: make(chan struct{}, 1)}, segments: hello.Segments}
+	r := &relay{led: ledFeeds{host: host, base: hello.Base, wake: make(chan struct{}, 1)}, segments: hello.Segments}
 	defer r.led.close()
 	requests := make(chan *relayRequest)
 	go func() {

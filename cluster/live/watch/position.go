@@ -1,4 +1,4 @@
-package node
+package watch
 
 import (
 	"encoding/base64"
@@ -37,6 +37,9 @@ func keyOfMember(row uint32, segment schema.SegmentID) memberKey {
 }
 
 func (k memberKey) row() int { return int(k >> 32) }
+
+// Listing says whether the position lies among the members of FROM START.
+func (p Position) Listing() bool { return p.listing != 0 }
 
 // String returns the position's text, which consists of letters, digits, - and _.
 func (p Position) String() string { return string(p.Append(nil)) }

@@ -1,13 +1,13 @@
-package node
+package watch
 
 import (
 	"context"
 	"math"
-	"slices"
-	"time"
 
+	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/engine/incremental"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -16,18 +16,18 @@ import (
 
 // ledFeeds are the feeds that one subscription reads on this node.
 type ledFeeds struct {
-	node   *Node
+	host   Host
 	base   schema.BaseID
 	wake   chan struct{}
 	feeds  []*localFeed
-	groups []*dataGroup // of feeds
+	groups []Group // of feeds
 }
 
 // localFeed is a groupFeed on this node.
 type localFeed struct {
 	*feed.Reader
 	feed  *feed.Feed
-	group *dataGroup
+	group Group
 	base  schema.BaseID
 }
 
@@ -36,12 +36,20 @@ func (f *localFeed) end() uint64 { return f.feed.Next() }
 func (f *localFeed) needsFetch() bool { return false }
 
 func (f *localFeed) fields(id []byte, attrs []schema.AttrID) ([]schema.Value, error) {
-	return attributesOf(f.group.sm.Shard(f.base), id, attrs)
+	return AttributesOf(f.group.State.Shard(f.base), id, attrs)
+}
+
+// snapshot returns the members in the shard, and the number of the first transition after them.
+func (f *localFeed) snapshot() (*incremental.Snapshot, uint64, error) {
+	if s := f.group.State.Live(f.base); s != nil {
+		return s.Snapshot()
+	}
+	return nil, 0, live.ErrNoSegments
 }
 
 // feedStart says where the reading of a feed begins.
 type feedStart struct {
-	Group  groupID
+	Group  int
 	Number uint64
 	AtEnd  bool // instead of Number
 }
@@ -50,14 +58,17 @@ var errNotStarted = diag.New(diag.Unavailable, diag.Span{}, "the live segment is
 	WithHint("try again in a second").Because(diag.Busy)
 
 func (l *ledFeeds) open(ctx context.Context, start feedStart) (_ *localFeed, err error) {
-	g := l.node.local(start.Group)
-	if g == nil || !l.node.leads(g.Group) {
+	g, held := l.host.Local(start.Group)
+	if !held || !l.host.Leads(g.Replica) {
 		return nil, replica.ErrNotLeader
 	}
-	if err := g.ReadIndex(ctx); err != nil { // a leader that was replaced would take a newer position for one of another history
+	if err := g.Replica.ReadIndex(ctx); err != nil { // a leader that was replaced would take a newer position for one of another history
 		return nil, err
 	}
-	f := &localFeed{feed: g.feed(l.base), group: g, base: l.base}
+	f := &localFeed{group: g, base: l.base}
+	if s := g.State.Live(l.base); s != nil {
+		f.feed = s.Feed()
+	}
 	if f.feed == nil {
 		return nil, errNotStarted
 	}
@@ -74,7 +85,7 @@ func (l *ledFeeds) open(ctx context.Context, start feedStart) (_ *localFeed, err
 // stillLed asks no other node.
 func (l *ledFeeds) stillLed() error {
 	for _, g := range l.groups {
-		if !l.node.leads(g.Group) {
+		if !l.host.Leads(g.Replica) {
 			return replica.ErrNotLeader
 		}
 	}
@@ -86,18 +97,18 @@ func (l *ledFeeds) confirm(ctx context.Context) (int64, error) {
 	if len(l.groups) == 0 {
 		return math.MaxInt64, nil
 	}
-	now, due := l.node.liveTimes(l.base, l.groups) // first: a write may be answered at any moment
-	if l.node.membership() == nil {
+	now, due := Times(l.host.Clock(), l.base, l.groups...) // first: a write may be answered at any moment
+	if !l.host.InCluster() {
 		return min(now, due-1), nil
 	}
 	groups := make([]*replica.Group, len(l.groups))
 	for i, g := range l.groups {
-		groups[i] = g.Group
+		groups[i] = g.Replica
 	}
 	if err := replica.ReadIndexes(ctx, groups...); err != nil {
 		return 0, err
 	}
-	_, due = l.node.liveTimes(l.base, l.groups)
+	_, due = Times(l.host.Clock(), l.base, l.groups...)
 	return min(now, due-1), nil
 }
 
@@ -108,43 +119,15 @@ func (l *ledFeeds) close() {
 	l.feeds, l.groups = nil, nil
 }
 
-// liveTimes returns the clock of some groups, and the first instant at which time alone may bring a transition that they have not
-// derived yet, ms.
-func (n *Node) liveTimes(base schema.BaseID, groups []*dataGroup) (now, due int64) {
-	wall := n.cfg.Clock()
+// Times returns the clock of some groups at a time of the wall clock, and the first instant at which time alone may bring a
+// transition that they have not derived yet, ms.
+func Times(wall int64, base schema.BaseID, groups ...Group) (now, due int64) {
 	now, due = wall, math.MaxInt64
 	for _, g := range groups {
-		now = max(now, replica.Now(wall, g.LastStamp()))
-		if s := g.sm.Live(base); s != nil {
+		now = max(now, replica.Now(wall, g.Replica.LastStamp()))
+		if s := g.State.Live(base); s != nil {
 			due = min(due, s.Due())
 		}
 	}
 	return now, due
-}
-
-const liveLagCall groupCall[schema.BaseID, time.Duration] = "live-lag"
-
-func (n *Node) liveLagOf(g *dataGroup, base schema.BaseID) time.Duration {
-	now, due := n.liveTimes(base, []*dataGroup{g})
-	return time.Duration(max(0, now-due)) * time.Millisecond
-}
-
-// LiveLag returns for how long something has been due in a base and is not derived yet.
-func (n *Node) LiveLag(ctx context.Context, sch *schema.Schema) (time.Duration, error) {
-	lags := make([]time.Duration, sch.Options.Spread)
-	err := forGroups(groupsOfBase(sch), func(i int, id groupID) (err error) {
-		lags[i], err = liveLagCall.ask(ctx, n, id, sch.Base)
-		return err
-	})
-	return slices.Max(lags), err
-}
-
-// LocalLiveLag is LiveLag for the groups that this node leads.
-func (n *Node) LocalLiveLag(sch *schema.Schema) (lag time.Duration) {
-	for _, id := range groupsOfBase(sch) {
-		if g := n.local(id); g != nil && n.leads(g.Group) {
-			lag = max(lag, n.liveLagOf(g, sch.Base))
-		}
-	}
-	return lag
 }
