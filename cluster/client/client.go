@@ -19,7 +19,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/query/write/field"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -160,7 +160,7 @@ func (c *Client) Schema(ctx context.Context, base string) (*schema.Schema, error
 
 // Fit makes a place for the fields of rows that are to go to a target (contacts, an event type, a type of objects or a
 // look-up): names that are missing are made, all in one change, and inferred types widen. It returns the schema after it.
-func (c *Client) Fit(ctx context.Context, base, target string, fields []write.Field) (*schema.Schema, error) {
+func (c *Client) Fit(ctx context.Context, base, target string, fields []field.Field) (*schema.Schema, error) {
 	var sch schema.Schema
 	err := c.decode(ctx, loadStep(base, "/schema/fit", map[string]any{"target": target, "fields": fields}), &sch)
 	return &sch, err

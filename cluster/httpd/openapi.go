@@ -154,6 +154,7 @@ func (c components) schema(t reflect.Type) object {
 
 // releasedNames keeps the names of schemas whose Go types have moved, for clients that were generated from the document.
 var releasedNames = map[string]string{
+	"FieldField":            "WriteField",
 	"ObjectsListResult":     "ThingsListResult",
 	"ProtocolStatus":        "NodeStatus",
 	"ProtocolNodeStatus":    "NodeNodeStatus",

@@ -7,16 +7,12 @@ import (
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/write/field"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Field is an attribute or a property that rows bring, with the narrowest type that holds their values. A field of
-// nulls alone has the type NULL, which makes nothing. Form is how they are written, as far as that is worth remembering.
-type Field struct {
-	Name string
-	Type schema.Type
-	Form schema.Form `json:",omitzero"`
-}
+// Field is an attribute or a property that rows bring.
+type Field = field.Field
 
 // Fit returns the schema with a place for the fields of rows that go to a target: contacts, an event type, a type of
 // objects or a look-up. Names that are not there are made, of an inferred type, and so is an event type; all of them

@@ -217,7 +217,7 @@ func TestArrowsPointDown(t *testing.T) {
 	}
 }
 
-// TestClientLinksNoServer follows the imports of the Go client: of cluster it may reach the protocol only, and of engine nothing.
+// TestClientLinksNoServer follows the imports of the Go client: of cluster it may reach the protocol only, and neither engine nor the binder.
 func TestClientLinksNoServer(t *testing.T) {
 	all, reached := sources(t), []string{"cluster/client"}
 	for i := 0; i < len(reached); i++ {
@@ -227,7 +227,7 @@ func TestClientLinksNoServer(t *testing.T) {
 			}
 			for _, path := range f.imports() {
 				to, ours := strings.CutPrefix(path, module+"/")
-				if under(to, "engine") || under(to, "cluster") && !under(to, "cluster/protocol") {
+				if under(to, "engine") || to == "query/bind" || under(to, "cluster") && !under(to, "cluster/protocol") {
 					t.Errorf("%s imports %s, which every program with the client would link", f.path, to)
 				} else if ours && !slices.Contains(reached, to) {
 					reached = append(reached, to)
