@@ -66,11 +66,14 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 		n.cfg.Logger.Warn("the boundaries of live segments could not be renewed, and may still name erased contacts", "base", sch.Name, "err", stale)
 		stale = nil
 	}
+	// Boundaries were renewed above and the shards are cleaned here, both before the logs are purged: the purge writes new images,
+	// which must not have the contacts any more.
 	for _, id := range held {
 		if _, err := eraseShardCall.ask(ctx, n, id, e); err != nil {
 			return err
 		}
 	}
+	// From here on a step that fails does not keep the others from erasing what they can.
 	unrecorded := n.recordErasure(ctx, e)
 	uncut := forGroups(cut, func(_ int, id groupID) error {
 		_, err := cutLogCall.ask(ctx, n, id, none{})

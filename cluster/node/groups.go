@@ -195,6 +195,8 @@ func (n *Node) closeGroups() error {
 		}
 	}
 	errs = append(errs, n.stopReached())
+	// The shards are freed after their replicas have closed, when nothing applies to them any more. The lock of the folder goes
+	// last.
 	for _, g := range n.locals() {
 		g.sm.Close()
 	}

@@ -54,6 +54,7 @@ func (n *Node) holdReplicas(t *placement.Table) error {
 			n.watchReached()
 		}
 	}()
+	// 1. The marker forgets the replicas that go, before a file of theirs is deleted.
 	err := n.marker.update(func(m *markerContent) {
 		m.Format, m.Member.Addresses = max(m.Format, formatOf(n.cat.ClusterVersion())), addressesOf(t)
 		for group, id := range m.Member.Replicas {
@@ -65,9 +66,11 @@ func (n *Node) holdReplicas(t *placement.Table) error {
 	if err == nil && n.cfg.Dir != "" {
 		err = os.WriteFile(memberFlag(n.cfg.Dir), nil, 0o600)
 	}
+	// 2. The directories that it does not name are deleted, also those that a crash has left.
 	if err == nil {
 		err = forGroups(allGroups[:metaGroup], n.deleteUnnamed)
 	}
+	// 3. Only then does it name the new replicas, so that none begins with the log of an old one.
 	if err == nil {
 		err = n.marker.update(func(m *markerContent) { m.Member.Replicas = want })
 	}

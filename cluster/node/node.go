@@ -132,12 +132,14 @@ func Open(cfg Config) (*Node, error) {
 	n.pool = engine.NewTimedPool(n.cfg.Workers, n.cfg.Elapsed)
 	n.keep = newKeepClock(n.cfg.Clock(), n.newestBefore(), n.cfg.Elapsed())
 	n.upkeep = startUpkeep(n)
+	// Calls of other nodes have arrived since open, and are refused until here: their handlers need the fields above.
 	close(n.opened)
 	if n.membership() == nil {
 		if err := n.awaitLead(); err != nil {
 			return nil, errors.Join(err, n.Close(context.Background()))
 		}
 	}
+	// After a restore, the contacts that were erased since the backup are erased again before a trigger or a client can see them.
 	if err := n.replayErasures(n.running); err != nil {
 		return nil, errors.Join(err, n.Close(context.Background()))
 	}
@@ -207,6 +209,7 @@ func (n *Node) open() error {
 	if err := n.connect(); err != nil {
 		return err
 	}
+	// The handlers are registered before a group opens: a replica that comes to lead calls them at once, and the map has no lock.
 	n.serveCalls()
 	if err := n.openGroups(); err != nil || n.membership() != nil {
 		return err
@@ -287,7 +290,9 @@ func (l *losses) list() []string {
 // Close stops the node: other nodes take over what it leads, statements that run are finished, every group writes an image for a short
 // restart unless ctx ends before, and the logs are closed.
 func (n *Node) Close(ctx context.Context) error {
+	// Triggers stop first: they save their positions in the catalog, which this node may not lead after the handover.
 	n.delivery.stop()
+	// The handover comes before stop, which ends the calls that it needs.
 	n.handOver(ctx)
 	n.stop()
 	if n.upkeep != nil {
@@ -296,6 +301,7 @@ func (n *Node) Close(ctx context.Context) error {
 	if n.pool != nil {
 		n.pool.Close()
 	}
+	// Images come after housekeeping has stopped, so that it writes nothing behind them for the next start to replay.
 	if n.cfg.Dir != "" {
 		n.WriteImages(ctx)
 	}

@@ -128,6 +128,7 @@ func (n *Node) replace(ctx context.Context, now, next *schema.Schema, producer c
 
 // commitChange brings a change to the catalog, and to the groups if data has no place any more or segments live. The caller holds ddl.
 func (n *Node) commitChange(ctx context.Context, now *schema.Schema, req schemaChange) (*schema.Schema, error) {
+	// Live segments are prepared before the commit: if that fails, the catalog is unchanged.
 	if edited := req.Live.value; edited != nil {
 		done, err := n.prepareLive(ctx, edited)
 		if err != nil {
@@ -139,6 +140,8 @@ func (n *Node) commitChange(ctx context.Context, now *schema.Schema, req schemaC
 		return nil, err
 	}
 	ctx = context.WithoutCancel(ctx) // what is begun is ended, whoever still waits for it
+	// The catalog first, the groups second: after a failure in between, the next leader finds groups that are behind the catalog and
+	// tells them.
 	res, err := n.writeCatalogHere(ctx, req.Command)
 	if err != nil {
 		return nil, err

@@ -32,7 +32,9 @@ func (p *localPart) takeTurns() error {
 	}
 	t.all[p] = true
 	t.mu.Unlock()
-	return eval.CheckSchema(p.query, p.n.newest(p.schema)) // behind the catalog's change comes keep
+	// Register first, check second: a schema change updates the catalog before it pins the registered scans. So either it finds
+	// this scan, or the check sees its schema.
+	return eval.CheckSchema(p.query, p.n.newest(p.schema))
 }
 
 // keep keeps the shards of a base for those who read them in turn.

@@ -35,7 +35,7 @@
 //
 // An image is written from a pin while writes go on: when replaying the log would take too long, when the log is large, or
 // when the group is quiet (policy.go). It exists once its manifest does. Two are kept, with the log from the older one on, so a
-// damaged image loses nothing. [Group.CutLog] gives up that reserve to get erased data off the disks of all members (cut.go).
+// damaged image loses nothing. [Group.CutLog] gives up that reserve to get erased data off the disks of all members (purge.go).
 // A follower that needs entries which are gone receives an image (install.go).
 //
 // # Leading and reading

@@ -56,7 +56,7 @@ type machine struct {
 	published atomic.Int64
 	reached   atomic.Uint64         // index of the newest entry that was more than a mark, or a later one
 	halted    atomic.Pointer[error] // why nothing more is applied
-	cuts      cuts
+	purge     purge
 	rate      applyRate
 	bytes     atomic.Int64 // command bytes applied since the start of this process
 	captured  atomic.Int64 // bytes at the last Snapshot
@@ -67,7 +67,7 @@ type machine struct {
 
 func newMachine(cfg Config) *machine {
 	m := &machine{group: cfg.Name, sm: cfg.StateMachine, behaviours: cfg.Behaviours, producers: newProducerTable(0, 0)}
-	m.cuts.wake = make(chan struct{}, 1)
+	m.purge.wake = make(chan struct{}, 1)
 	m.behave(1)
 	return m
 }
@@ -112,7 +112,7 @@ func (m *machine) applyEntry(log *raft.Log) any {
 	}
 	skipped := slices.ContainsFunc(m.skips, func(n entryNote) bool { return n.index == log.Index && n.sum == recordSum(log) })
 	if skipped {
-		m.cuts.request(log.Index)
+		m.purge.request(log.Index)
 	}
 	if log.Type != raft.LogCommand || skipped {
 		m.applied = log.Index
@@ -213,6 +213,7 @@ func (m *machine) applyCommand(index uint64, cmd *command.Command) (Result, erro
 		return res, nil
 	}
 	res.Value = value
+	// The producer is recorded last, and only for a command that took effect: one that was refused may be sent again.
 	if !cmd.Producer.IsZero() {
 		m.producers.record(cmd.Producer, m.steady)
 	}
@@ -265,9 +266,10 @@ func (m *machine) quarantine(index uint64, cause any, stack string) error {
 
 // publish makes progress visible to waiters.
 func (m *machine) publish() {
+	// The stamp is published before the index: a reader that is woken by the index must see a clock that covers the write.
 	m.published.Store(m.stamp)
 	m.progress.advance(m.applied)
-	m.cuts.request(m.cut)
+	m.purge.request(m.cut)
 }
 
 // Snapshot implements raft.FSM. Apart from the state machine's pin it copies
@@ -382,6 +384,7 @@ func (m *machine) restore(r io.Reader) error {
 	if err := producers.readFrom(r, head.producers); err != nil {
 		return fmt.Errorf("producers: %w", err)
 	}
+	// The state machine comes after all else that can be refused: it replaces its state in this call, which cannot be undone.
 	if err := m.sm.Restore(r); err != nil {
 		return err
 	}

@@ -56,7 +56,7 @@ type Group struct {
 	received    atomic.Pointer[imageSink] // an image that waits for raft to take it
 	installing  *manifest                 // of the one that raft took last
 	distrusted  atomic.Pointer[string]    // the id of an image that could not be read
-	cuts        *cuts
+	purge       *purge
 	lastImage   atomic.Int64 // monotonic ms of the last image
 	imagedBytes atomic.Int64 // machine.bytes covered by the newest image
 	imagedSpent atomic.Int64 // machine.spent, likewise
@@ -77,7 +77,7 @@ func Open(cfg Config) (*Group, error) {
 		imaging: newSemaphore(), led: make(chan struct{}), broken: make(chan struct{}), completed: make(chan struct{}),
 	}
 	g.ctx, g.cancel = context.WithCancel(context.Background())
-	g.closing, g.transport, g.cuts = g.ctx.Done(), newTransport(g), &g.fsm.cuts
+	g.closing, g.transport, g.purge = g.ctx.Done(), newTransport(g), &g.fsm.purge
 	g.fsm.onPoison = g.onPoison
 	if err := g.open(); err != nil {
 		var damage *DamageError
@@ -101,6 +101,7 @@ func (g *Group) open() (err error) {
 	if err := g.openFiles(); err != nil {
 		return err
 	}
+	// The entries to skip are read before the replay, which would stop at them otherwise.
 	if g.fsm.skips, err = readNotes(g.cfg.Dir, noteSkip); err != nil {
 		return err
 	}
@@ -113,6 +114,8 @@ func (g *Group) open() (err error) {
 	if err := errors.Join(r.setAside(), g.settleNotes()); err != nil {
 		return err
 	}
+	// Members are settled after the replay and before raft starts: the entry goes behind the recovered log, and nothing else appends
+	// yet.
 	if err := g.settleMembers(r, empty); err != nil {
 		return fmt.Errorf("group %s: writing its first configuration: %w", g.cfg.Name, err)
 	}
@@ -155,6 +158,7 @@ func (g *Group) openFiles() (err error) {
 	if err := MakeDir(g.cfg.Dir); err != nil {
 		return err
 	}
+	// Lock first: opening the images removes unfinished ones, which another process could be writing.
 	if g.lock, err = lockDir(g.cfg.Dir); err != nil {
 		return err
 	}
@@ -296,6 +300,7 @@ func (g *Group) Close() error {
 }
 
 func (g *Group) close() error {
+	// Cancel first: from here on usable fails, so a proposal that gets proposeMu after us does not touch the closed queue.
 	g.cancel()
 	// A leader that falls silent steps down, which settles the proposals that no majority takes.
 	defer time.AfterFunc(g.cfg.Limits.Heartbeat, g.transport.silence).Stop()
@@ -306,6 +311,7 @@ func (g *Group) close() error {
 	close(g.queue)
 	g.proposeMu.Unlock()
 	g.loops.Wait()
+	// Raft still runs while the proposals in flight are waited for: shut down earlier, it would leave their outcome unknown.
 	select {
 	case <-g.completed:
 	case <-time.After(closeDrain):
@@ -316,6 +322,7 @@ func (g *Group) close() error {
 		g.cfg.Peers.remove(g)
 	}
 	err := g.raft.Shutdown().Error()
+	// Raft has stopped applying, so no new pin can follow those that are released here, and the files can be closed.
 	g.hashes.releasePins()
 	g.imaging <- struct{}{} // for good: nothing writes into the directory after Close
 	return errors.Join(err, g.closeFiles())

@@ -110,6 +110,7 @@ func (d *diskImages) publish(id string, manifest []byte) error {
 	if err := writeDurably(filepath.Join(tmp, manifestName), manifest); err != nil {
 		return err
 	}
+	// The folder is synced before it gets its name: an image that is listed after a crash has all its files.
 	if err := durable.Sync(tmp); err != nil {
 		return err
 	}

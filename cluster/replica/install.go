@@ -154,6 +154,8 @@ func (g *Group) install(ctx context.Context, offer imageOffer, sink *imageSink) 
 		return reply{}, err
 	}
 	defer t.appending.release()
+	// Probe again, now that no append can come between: the log may have caught up while the bytes arrived, and the image would then
+	// drop entries that this replica has acknowledged.
 	if a, err := t.deliver(t.forRaft(offer.probe())); err != nil || offer.settledBy(a) {
 		return a, err
 	}
@@ -164,6 +166,7 @@ func (g *Group) install(ctx context.Context, offer imageOffer, sink *imageSink) 
 	if err != nil || !a.Accepted {
 		return a, err
 	}
+	// Older images are removed only now that raft has accepted this one: until then they are what a restart begins from.
 	g.noteImage()
 	g.cfg.Logger.Info("snapshot received", "index", offer.Index, "bytes", offer.Size)
 	_, err = g.images.prune(1) // no log leads from an older image to this one

@@ -44,6 +44,8 @@ func (g *Group) beginLeading() (end func()) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
+		// The term is read before the mark is written. If leadership is lost and won again meanwhile, leadTerm names the old term, and
+		// Leads stays false until the new one has its own mark.
 		term := g.Term()
 		for err := g.takeLead(ctx); err != nil; err = g.takeLead(ctx) {
 			if !sleep(ctx, g.cfg.Limits.Heartbeat) {
@@ -51,6 +53,7 @@ func (g *Group) beginLeading() (end func()) {
 			}
 			g.cfg.Logger.Error("leading, but the first entry failed", "err", err)
 		}
+		// Leads becomes true only here, when the mark is applied, and with it everything that earlier leaders committed.
 		g.leadTerm.Store(term)
 		g.ledOnce.Do(func() { close(g.led) })
 		if g.cfg.Lead != nil {

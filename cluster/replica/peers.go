@@ -153,5 +153,5 @@ func (p *Peers) statusOf(to address) status {
 	if err != nil {
 		return status{}
 	}
-	return status{Running: true, Term: g.Term(), Applied: g.Applied(), Cut: g.cuts.done.Load(), CutFailed: g.cuts.failed.Load()}
+	return status{Running: true, Term: g.Term(), Applied: g.Applied(), Cut: g.purge.done.Load(), CutFailed: g.purge.failed.Load()}
 }

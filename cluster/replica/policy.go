@@ -28,12 +28,12 @@ func (g *Group) policy() {
 		case <-g.broken:
 			return
 		case <-tick.C:
-		case <-g.cuts.wake:
+		case <-g.purge.wake:
 		}
 		if now := g.Reached(); now != reached { // what is applied counts, for a follower proposes nothing
 			reached, lastWrite = now, g.monotonic()
 		}
-		err := g.cutAsRequested()
+		err := g.purgeAsRequested()
 		if err == nil && g.wantsImage(lastWrite) {
 			err = g.snapshot(g.ctx, true)
 		}
@@ -49,7 +49,7 @@ func (g *Group) distrustImage(id string, err error) {
 	if g.distrusted.Swap(&id) == nil {
 		g.cfg.Logger.Error("a snapshot cannot be read, a new one is written", "image", g.images.fs.path(id, ""), "err", err)
 	}
-	signal(g.cuts.wake)
+	signal(g.purge.wake)
 }
 
 // wantsImage takes the time of the last write in monotonic ms.
@@ -94,6 +94,7 @@ func (g *Group) snapshot(ctx context.Context, paced bool) error {
 	if err := g.writeImage(paced); err != nil {
 		return err
 	}
+	// The log is trimmed only after the image is durable: at every moment an image and the log after it hold the whole state.
 	return g.trim(g.retained())
 }
 
@@ -143,6 +144,7 @@ func (g *Group) leaveSnapshot() {
 // writeImage writes an image, unless the newest one is up to date. Raft has no part in it: it would refuse on a follower that has
 // applied nothing since its start.
 func (g *Group) writeImage(paced bool) error {
+	// Loaded before the image is written, so that only an image that was distrusted earlier is set aside for the new one.
 	distrusted := g.distrusted.Load()
 	if m := g.images.newest(); g.Applied() == 0 || distrusted == nil && m != nil && m.fsmIndex >= g.Applied() {
 		return nil

@@ -109,8 +109,8 @@ func (g *Group) submit(ctx context.Context, list ...Proposal) (*Future, error) {
 		size += len(list[i].Payload) + command.ListOverhead
 		critical = critical && list[i].Critical
 	}
-	if most := command.MaxPayload; len(list) == 1 && len(list[0].Payload) > most || len(list) > 1 && size > most {
-		return nil, fmt.Errorf("%w: %d bytes, the limit is %d (1 MiB) per log entry; split the batch", command.ErrTooLarge, size, most)
+	if limit := command.MaxPayload; len(list) == 1 && len(list[0].Payload) > limit || len(list) > 1 && size > limit {
+		return nil, fmt.Errorf("%w: %d bytes, the limit is %d (1 MiB) per log entry; split the batch", command.ErrTooLarge, size, limit)
 	}
 	if err := g.usable(); err != nil {
 		return nil, err
@@ -120,6 +120,8 @@ func (g *Group) submit(ctx context.Context, list ...Proposal) (*Future, error) {
 			return nil, err
 		}
 	}
+	// The budget is taken before proposeMu: the wait for it can be long, and it guarantees room in the queues, so enqueue never
+	// blocks.
 	bytes := min(int64(size), g.cfg.Limits.OutstandingBytes)
 	if err := g.budget.acquire(ctx, bytes, g.closing); err != nil {
 		return nil, err
@@ -144,6 +146,8 @@ type inFlight struct {
 func (g *Group) enqueue(list []Proposal, f *Future) error {
 	g.proposeMu.Lock()
 	defer g.proposeMu.Unlock()
+	// Checked again under the lock: Close cancels first and then closes the queue under this lock, so nothing is sent to a closed
+	// queue.
 	if err := g.usable(); err != nil {
 		return err
 	}
@@ -192,6 +196,7 @@ func (g *Group) complete() {
 		if errors.Is(err, ErrPoisoned) && g.replicated() { // the others may apply it
 			p.ours.err = fmt.Errorf("%w: %w", ErrOutcomeUnknown, err)
 		}
+		// The budget is released before the caller is woken, so that its next proposal finds room.
 		if p.ours.bytes > 0 {
 			g.budget.release(p.ours.bytes)
 		}

@@ -58,7 +58,7 @@ func (l *raftLog) GetLog(index uint64, out *raft.Log) error {
 	damage := &DamageError{Group: l.group, File: l.segmentOf(index), Offset: -1, Index: index, What: "the log entry cannot be read", Err: err}
 	if index <= l.g.Applied() {
 		damage.Remedy = "it was applied before, so a snapshot replaces it"
-		if l.g.cuts.request(index) {
+		if l.g.purge.request(index) {
 			l.g.cfg.Logger.Error("the log is damaged", "err", damage)
 		}
 		return damage

@@ -76,6 +76,8 @@ func readIndexesOf(ctx context.Context, groups []*Group) ([]commitNotice, error)
 	}
 	ctx, cancel := context.WithTimeout(ctx, groups[0].callTimeout()) // the call before ours may take as long
 	defer cancel()
+	// The commit indexes were noted above, and the other leaders are being asked meanwhile. A confirmation counts only if it is
+	// asked for after the read began.
 	notices := p.confirm(ctx, claims)
 	for range byNode {
 		select {

@@ -88,7 +88,7 @@ func (g *Group) onPoison(p *PoisonError, entry entryNote) {
 func (g *Group) settleNotes() error {
 	for _, n := range g.fsm.skips {
 		if n.index <= g.Applied() {
-			g.cuts.request(n.index) // a crash may have come between the image and the cut
+			g.purge.request(n.index) // a crash may have come between the image and the cut
 		}
 	}
 	panics, err := readNotes(g.cfg.Dir, notePanic)

@@ -11,23 +11,23 @@ import (
 	"github.com/musterdb/muster/cluster/replica/command"
 )
 
-// cuts is how far a replica has to clear its disk, and how far it has. The index of the newest cut mark is part of every image,
-// and what is done is read from the disk, so a cut that a crash or an absence delays is made later.
-type cuts struct {
+// purge holds the log index up to which erased data must leave the disk, and the index reached. The index of the newest cut mark
+// is part of every image, and what is done is read from the disk, so a purge that a crash or an absence delays is made later.
+type purge struct {
 	wanted, done atomic.Uint64
 	failed       atomic.Bool
 	wake         chan struct{} // of the policy's loop
 }
 
 // request has everything up to an applied index removed from the disk soon, and says whether that is news.
-func (c *cuts) request(index uint64) bool {
+func (p *purge) request(index uint64) bool {
 	for {
-		old := c.wanted.Load()
+		old := p.wanted.Load()
 		if index <= old {
 			return false
 		}
-		if c.wanted.CompareAndSwap(old, index) {
-			signal(c.wake)
+		if p.wanted.CompareAndSwap(old, index) {
+			signal(p.wake)
 			return true
 		}
 	}
@@ -40,7 +40,7 @@ func (c *cuts) request(index uint64) bool {
 func (g *Group) CutLog(ctx context.Context) error {
 	if members := g.members(); !g.replicated() {
 		// A replica alone writes a plain mark, which older programs know. If one has joined meanwhile, it may have the old log.
-		if err := g.cutAlone(ctx); err != nil || g.members() == members {
+		if err := g.purgeAlone(ctx); err != nil || g.members() == members {
 			return err
 		}
 	}
@@ -48,13 +48,13 @@ func (g *Group) CutLog(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := g.cutThrough(ctx, res.Index); err != nil {
+	if err := g.purgeThrough(ctx, res.Index); err != nil {
 		return err
 	}
-	return g.awaitCuts(ctx, res.Index)
+	return g.awaitPurges(ctx, res.Index)
 }
 
-func (g *Group) cutAlone(ctx context.Context) error {
+func (g *Group) purgeAlone(ctx context.Context) error {
 	if err := g.mayPropose(ctx); err != nil {
 		return err
 	}
@@ -63,13 +63,13 @@ func (g *Group) cutAlone(ctx context.Context) error {
 	if _, err := g.mark(ctx, command.MarkPlain); err != nil { // the segment ends with this entry or before it
 		return err
 	}
-	return g.cutThrough(ctx, applied+1)
+	return g.purgeThrough(ctx, applied+1)
 }
 
-// cutThrough removes the images from before an applied index, and the segments with entries up to it.
-func (g *Group) cutThrough(ctx context.Context, index uint64) error {
+// purgeThrough removes the images from before an applied index, and the segments with entries up to it.
+func (g *Group) purgeThrough(ctx context.Context, index uint64) error {
 	for pause := time.Millisecond; ; pause = min(2*pause, policyTick) {
-		if done, err := g.tryCut(ctx, index); done || err != nil {
+		if done, err := g.tryPurge(ctx, index); done || err != nil {
 			return err
 		}
 		if !sleep(ctx, pause) {
@@ -78,15 +78,16 @@ func (g *Group) cutThrough(ctx context.Context, index uint64) error {
 	}
 }
 
-// tryCut is not done while the segment has entries that are not applied, or a reader: raft-wal deletes it after the last.
-func (g *Group) tryCut(ctx context.Context, index uint64) (done bool, err error) {
+// tryPurge is not done while the segment has entries that are not applied, or a reader: raft-wal deletes it after the last.
+func (g *Group) tryPurge(ctx context.Context, index uint64) (done bool, err error) {
 	if err := g.enterSnapshot(ctx); err != nil {
 		return false, err
 	}
 	defer g.leaveSnapshot()
-	if g.isCut(index) {
+	if g.isPurged(index) {
 		return true, nil
 	}
+	// The log is deleted in whole segments. So the segment is ended first, and the image must cover its last entry, not only index.
 	end := g.log.endSegmentOf(index)
 	if g.Applied() < end {
 		return false, nil
@@ -96,6 +97,7 @@ func (g *Group) tryCut(ctx context.Context, index uint64) (done bool, err error)
 			return false, err
 		}
 	}
+	// Older images go before the log: one that a crash left without the entries after it could not be replayed to the present.
 	imaged, err := g.images.prune(1)
 	if err != nil {
 		return false, fmt.Errorf("group %s: removing old snapshots: %w", g.cfg.Name, err)
@@ -106,10 +108,10 @@ func (g *Group) tryCut(ctx context.Context, index uint64) (done bool, err error)
 	if err := g.raftLog.deleteThrough(imaged); err != nil {
 		return false, err
 	}
-	return g.isCut(index), nil
+	return g.isPurged(index), nil
 }
 
-func (g *Group) isCut(index uint64) bool {
+func (g *Group) isPurged(index uint64) bool {
 	ids, err := g.images.fs.list()
 	if err != nil || len(ids) == 0 {
 		return false
@@ -118,27 +120,27 @@ func (g *Group) isCut(index uint64) bool {
 	return oldest >= index && g.log.beginsAfter(index)
 }
 
-// cutAsRequested is the part of the policy's loop that follows cut marks.
-func (g *Group) cutAsRequested() error {
-	index := g.cuts.wanted.Load()
-	if index <= g.cuts.done.Load() {
+// purgeAsRequested is the part of the policy's loop that follows cut marks.
+func (g *Group) purgeAsRequested() error {
+	index := g.purge.wanted.Load()
+	if index <= g.purge.done.Load() {
 		return nil
 	}
-	err := g.cutThrough(g.ctx, max(index, 2)) // see deleteThrough
-	if g.cuts.failed.Store(err != nil); err == nil {
-		g.cuts.done.Store(index)
+	err := g.purgeThrough(g.ctx, max(index, 2)) // see deleteThrough
+	if g.purge.failed.Store(err != nil); err == nil {
+		g.purge.done.Store(index)
 	}
 	return err
 }
 
-// awaitCuts waits for the other members to cut their logs.
-func (g *Group) awaitCuts(ctx context.Context, index uint64) error {
+// awaitPurges waits for the other members to cut their logs.
+func (g *Group) awaitPurges(ctx context.Context, index uint64) error {
 	servers := g.members().servers
 	pending := make([]string, len(servers))
 	var wg sync.WaitGroup
 	for i, s := range servers {
 		wg.Go(func() {
-			if id := string(s.ID); id != g.ID() && !g.awaitCut(ctx, id, index) {
+			if id := string(s.ID); id != g.ID() && !g.awaitPurge(ctx, id, index) {
 				pending[i] = NodeOf(id)
 			}
 		})
@@ -151,8 +153,8 @@ func (g *Group) awaitCuts(ctx context.Context, index uint64) error {
 	return &CutPendingError{Nodes: slices.Compact(pending)}
 }
 
-// awaitCut waits for one member as long as it answers and is not stuck before the mark.
-func (g *Group) awaitCut(ctx context.Context, id string, index uint64) bool {
+// awaitPurge waits for one member as long as it answers and is not stuck before the mark.
+func (g *Group) awaitPurge(ctx context.Context, id string, index uint64) bool {
 	term, began := g.Term(), time.Now()
 	answered := g.transport.followers.get(term, id).answered
 	if g.transport.followers.get(term, id).failing && time.Since(answered) > g.callTimeout() {
