@@ -48,7 +48,7 @@ type run struct {
 	figures
 	dir    string
 	clock  clock
-	server *server
+	server *subject
 	rows   rows
 	probes sync.Map // when each was sent, by contact
 	probed int

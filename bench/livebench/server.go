@@ -6,16 +6,15 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"net"
 	"net/http"
-	"net/http/httptest"
 	"sync"
 	"time"
 
 	"github.com/musterdb/muster/bench"
-	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/client"
-	"github.com/musterdb/muster/cluster/httpd"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/server"
 )
 
 // clock goes on from where the benchmark's base ends. It stands still while members are counted.
@@ -46,46 +45,51 @@ func (c *clock) start() {
 	c.since = time.Now()
 }
 
-// server is a node in this process with its HTTP door on loopback.
-type server struct {
+// subject is the server that is measured: it runs in this process and listens on loopback.
+type subject struct {
+	server *server.Server
 	node   *node.Node
-	door   *httptest.Server
+	http   *http.Client
 	client *client.Client
 	stalls *stallLog
 	took   time.Duration // to start
 }
 
-func open(dir string, c *clock) (*server, error) {
+func open(dir string, c *clock) (*subject, error) {
 	begin, stalls := time.Now(), &stallLog{stalls: map[string]bench.Spread{}}
-	n, err := node.Open(node.Config{Dir: dir, Logger: slog.New(stalls), Clock: func() int64 { return c.now().UnixMilli() }})
+	socket, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}
-	s := &server{node: n, stalls: stalls, took: time.Since(begin), door: httptest.NewServer(httpd.New(api.New(n, api.Config{}), httpd.Config{}))}
-	s.client, err = client.New(s.door.URL)
+	cfg := node.Config{Dir: dir, Logger: slog.New(stalls), Clock: func() int64 { return c.now().UnixMilli() }}
+	srv, err := server.Start(server.Config{Node: cfg, HTTP: socket, NoFlight: true})
+	if err != nil {
+		return nil, err
+	}
+	srv.Open()
+	s := &subject{server: srv, node: srv.Node(), http: &http.Client{Transport: &http.Transport{}}, stalls: stalls, took: time.Since(begin)}
+	s.client, err = client.New(srv.URL())
 	return s, err
 }
 
 // close stops the server. Without images the next start replays the log, as after kill -9.
-func (s *server) close(images bool) error {
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	if !images {
-		cancel()
+func (s *subject) close(images bool) error {
+	s.http.CloseIdleConnections()
+	if images {
+		return s.server.Stop(time.Minute, server.Unlimited)
 	}
-	s.door.Close()
-	return s.node.Close(ctx)
+	return s.server.Stop(time.Minute, 0)
 }
 
 // post returns the answer to a request, and how long it took.
-func (s *server) post(ctx context.Context, path, contentType string, body []byte) ([]byte, time.Duration, error) {
+func (s *subject) post(ctx context.Context, path, contentType string, body []byte) ([]byte, time.Duration, error) {
 	begin := time.Now()
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, s.door.URL+path, bytes.NewReader(body))
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, s.server.URL()+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, 0, err
 	}
 	req.Header.Set("Content-Type", contentType)
-	resp, err := s.door.Client().Do(req)
+	resp, err := s.http.Do(req)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -98,12 +102,12 @@ func (s *server) post(ctx context.Context, path, contentType string, body []byte
 }
 
 // ask returns the answer to a statement as CSV.
-func (s *server) ask(ctx context.Context, format string, args ...any) ([]byte, time.Duration, error) {
+func (s *subject) ask(ctx context.Context, format string, args ...any) ([]byte, time.Duration, error) {
 	return s.post(ctx, "/v1/query?format=csv&base="+bench.Base, "text/plain", fmt.Appendf(nil, format, args...))
 }
 
 // send writes rows of CSV to contacts, or to events/ and a type.
-func (s *server) send(ctx context.Context, target string, rows []byte) (time.Duration, error) {
+func (s *subject) send(ctx context.Context, target string, rows []byte) (time.Duration, error) {
 	_, took, err := s.post(ctx, "/v1/bases/"+bench.Base+"/"+target, "text/csv", rows)
 	return took, err
 }

@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
-	"net/http"
 	"os"
 	"path/filepath"
 	"time"
@@ -18,8 +16,8 @@ import (
 	"github.com/musterdb/muster/bench/gen"
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/client"
-	"github.com/musterdb/muster/cluster/httpd"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/server"
 	"github.com/musterdb/muster/cmd/internal/load"
 	"github.com/musterdb/muster/cmd/internal/render"
 	"github.com/musterdb/muster/query/ast"
@@ -119,22 +117,17 @@ func (c *benchCmd) files(ctx context.Context, io streams, cfg gen.Config, dir st
 
 // load brings the files in through the HTTP door, as a user would, and stops the node.
 func (c *benchCmd) load(ctx context.Context, io streams, cfg gen.Config, files, data string) (err error) {
-	n, err := node.Open(node.Config{Dir: data})
+	srv, err := startBench(node.Config{Dir: data})
 	if err != nil {
 		return err
 	}
 	defer func() {
 		begin := time.Now()
-		err = errors.Join(err, n.Close(context.Background()))
+		err = errors.Join(err, srv.Stop(0, server.Unlimited))
 		fmt.Fprintf(io.out, "\nstop, with snapshots: %s\n", time.Since(begin).Round(time.Millisecond))
 	}()
-	svc := api.New(n, api.Config{})
-	url, closeDoor, err := openDoor(httpd.New(svc, httpd.Config{Version: version}))
-	if err != nil {
-		return err
-	}
-	defer closeDoor()
-	cl, err := client.New(url)
+	svc := srv.Service()
+	cl, err := client.New(srv.URL())
 	if err != nil {
 		return err
 	}
@@ -158,15 +151,17 @@ func (c *benchCmd) load(ctx context.Context, io streams, cfg gen.Config, files, 
 	return memoryTable(ctx, io.out, svc)
 }
 
-// openDoor serves a handler at an address of its own.
-func openDoor(door http.Handler) (url string, closeDoor func(), err error) {
-	listener, err := listen("127.0.0.1:0")
+// startBench starts a server for a benchmark, on a free port.
+func startBench(cfg node.Config) (*server.Server, error) {
+	socket, err := listen("127.0.0.1:0")
 	if err != nil {
-		return "", nil, err
+		return nil, err
 	}
-	server := httpServer(door, slog.New(slog.DiscardHandler))
-	go func() { _ = server.Serve(listener) }() // ends with Close
-	return "http://" + listener.Addr().String(), func() { server.Close() }, nil
+	s, err := server.Start(server.Config{Node: cfg, HTTP: socket, NoFlight: true, Version: version})
+	if err == nil {
+		s.Open()
+	}
+	return s, err
 }
 
 func (c *benchCmd) loadOne(ctx context.Context, io streams, svc *api.Service, cl *client.Client, part parse.Part) error {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"runtime"
 	"runtime/pprof"
@@ -16,8 +15,8 @@ import (
 	"github.com/musterdb/muster/bench/byhand"
 	"github.com/musterdb/muster/bench/gen"
 	"github.com/musterdb/muster/cluster/api"
-	"github.com/musterdb/muster/cluster/httpd"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/server"
 )
 
 // ask asks a node over the data: first one that keeps no answers, then one that keeps them.
@@ -31,20 +30,20 @@ func (c *benchCmd) ask(ctx context.Context, io streams, cfg gen.Config, data str
 		return nil, usagef("%v", err)
 	}
 	if c.ByHand {
-		err = c.over(ctx, io, cfg, data, 0, func(svc *api.Service, door http.Handler) error {
-			chart, err = c.beside(ctx, io, cfg, questions, svc, door)
+		err = c.over(ctx, io, cfg, data, 0, func(srv *server.Server) error {
+			chart, err = c.beside(ctx, io, cfg, questions, srv)
 			return err
 		})
 		return chart, err
 	}
 	chart = &bench.Chart{}
-	err = c.over(ctx, io, cfg, data, 0, func(svc *api.Service, door http.Handler) error {
+	err = c.over(ctx, io, cfg, data, 0, func(srv *server.Server) error {
 		if c.Explain {
-			if err := explain(ctx, io, svc, questions, bench.Fixed(cfg)); err != nil {
+			if err := explain(ctx, io, srv.Service(), questions, bench.Fixed(cfg)); err != nil {
 				return err
 			}
 		}
-		timings, err := c.round(ctx, io, cfg, questions, svc, door)
+		timings, err := c.round(ctx, io, cfg, questions, srv)
 		chart.Add("evaluated anew", timings)
 		return err
 	})
@@ -52,10 +51,10 @@ func (c *benchCmd) ask(ctx context.Context, io streams, cfg gen.Config, data str
 		return chart, err
 	}
 	fmt.Fprintf(io.out, "\nThe same with %d MiB of result cache, as `muster serve` has.\n", c.Leaves)
-	err = c.over(ctx, io, cfg, data, c.Leaves, func(svc *api.Service, door http.Handler) error {
-		timings, err := c.round(ctx, io, cfg, questions, svc, door)
+	err = c.over(ctx, io, cfg, data, c.Leaves, func(srv *server.Server) error {
+		timings, err := c.round(ctx, io, cfg, questions, srv)
 		chart.Add("answers kept", timings)
-		s := svc.Leaves()
+		s := srv.Service().Leaves()
 		fmt.Fprintf(io.out, "\n%.1f %% of the chunks of cached conditions were answered from the result cache.\n",
 			100*float64(s.Kept+s.Updated)/float64(max(s.Kept+s.Updated+s.Made+s.Missed, 1)))
 		return err
@@ -65,41 +64,40 @@ func (c *benchCmd) ask(ctx context.Context, io streams, cfg gen.Config, data str
 
 // over starts a node over the data, which is the restart that is timed, with so many MiB for answers that are kept, and
 // stops it when f has asked.
-func (c *benchCmd) over(ctx context.Context, io streams, cfg gen.Config, data string, leaves int, f func(*api.Service, http.Handler) error) (err error) {
+func (c *benchCmd) over(ctx context.Context, io streams, cfg gen.Config, data string, leaves int, f func(*server.Server) error) (err error) {
 	begin := time.Now()
-	n, err := node.Open(node.Config{Dir: data, Leaves: int64(leaves) << 20})
+	srv, err := startBench(node.Config{Dir: data, Leaves: int64(leaves) << 20})
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, n.Close(context.Background())) }()
+	defer func() { err = errors.Join(err, srv.Stop(0, server.Unlimited)) }()
 	fmt.Fprintf(io.out, "\nrestart: %s\n\n", time.Since(begin).Round(time.Millisecond))
-	svc := api.New(n, api.Config{})
 	for _, text := range bench.Segments(bench.Fixed(cfg)) {
-		if _, _, err := ask(ctx, svc, bench.Base, text, false); err != nil {
+		if _, _, err := ask(ctx, srv.Service(), bench.Base, text, false); err != nil {
 			return err
 		}
 	}
-	return f(svc, httpd.New(svc, httpd.Config{Version: version}))
+	return f(srv)
 }
 
 // round asks by one client, then by many, and shows what memory it took.
-func (c *benchCmd) round(ctx context.Context, io streams, cfg gen.Config, questions []bench.Question, svc *api.Service, door http.Handler) (timings []bench.Timing, err error) {
+func (c *benchCmd) round(ctx context.Context, io streams, cfg gen.Config, questions []bench.Question, srv *server.Server) (timings []bench.Timing, err error) {
 	if c.Runs > 0 {
-		if timings, err = c.one(ctx, io, cfg, questions, svc, door); err != nil {
+		if timings, err = c.one(ctx, io, cfg, questions, srv); err != nil {
 			return nil, err
 		}
 	}
 	if c.Clients > 0 {
-		if err := c.many(ctx, io, cfg, door); err != nil {
+		if err := c.many(ctx, io, cfg, srv.URL()); err != nil {
 			return nil, err
 		}
 	}
-	return timings, memoryTable(ctx, io.out, svc)
+	return timings, memoryTable(ctx, io.out, srv.Service())
 }
 
 // beside asks by one client in this process, in turns with the programs that were written by hand.
-func (c *benchCmd) beside(ctx context.Context, io streams, cfg gen.Config, questions []bench.Question, svc *api.Service, door http.Handler) (*bench.Chart, error) {
-	process, err := bench.NewProcess(svc, door, bench.Base, nil)
+func (c *benchCmd) beside(ctx context.Context, io streams, cfg gen.Config, questions []bench.Question, srv *server.Server) (*bench.Chart, error) {
+	process, err := bench.NewProcess(srv.Service(), srv.Handler(), bench.Base, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -142,8 +140,8 @@ func explain(ctx context.Context, io streams, svc *api.Service, questions []benc
 }
 
 // one asks by one client in this process.
-func (c *benchCmd) one(ctx context.Context, io streams, cfg gen.Config, questions []bench.Question, svc *api.Service, door http.Handler) ([]bench.Timing, error) {
-	process, err := bench.NewProcess(svc, door, bench.Base, questions)
+func (c *benchCmd) one(ctx context.Context, io streams, cfg gen.Config, questions []bench.Question, srv *server.Server) ([]bench.Timing, error) {
+	process, err := bench.NewProcess(srv.Service(), srv.Handler(), bench.Base, questions)
 	if err != nil {
 		return nil, err
 	}
@@ -186,12 +184,7 @@ func profileTo(name string) (stop func() error, err error) {
 }
 
 // many asks by many clients over HTTP, with the server in the same process on the same cores.
-func (c *benchCmd) many(ctx context.Context, io streams, cfg gen.Config, door http.Handler) error {
-	url, closeDoor, err := openDoor(door)
-	if err != nil {
-		return err
-	}
-	defer closeDoor()
+func (c *benchCmd) many(ctx context.Context, io streams, cfg gen.Config, url string) error {
 	remote := bench.NewRemote(url, bench.Base, bench.ManyClients)
 	defer remote.Close()
 	fmt.Fprintln(io.out)

@@ -72,7 +72,7 @@ func (c *demoCmd) Run(ctx context.Context, io streams) (err error) {
 	if err := nodes.start(ctx, io, c.Nodes, node.Config{TriggerGuard: guard, Leaves: usualLeaves << 20}, listener); err != nil {
 		return err
 	}
-	svc := nodes.services[0]
+	svc := nodes.servers[0].Service()
 	cfg := shop.Config{Seed: c.Seed, Contacts: c.Contacts, Clock: time.Now().UTC()}
 	if err := c.fill(ctx, svc, cfg, io); err != nil {
 		return err

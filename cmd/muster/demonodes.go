@@ -4,15 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"log/slog"
 	"net"
 	"os"
 	"slices"
 
-	"github.com/musterdb/muster/cluster/api"
-	"github.com/musterdb/muster/cluster/flightd"
-	"github.com/musterdb/muster/cluster/httpd"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/server"
 	"github.com/musterdb/muster/cluster/transport/certs"
 )
 
@@ -20,16 +17,15 @@ const mostDemoNodes = 9
 
 // demoNodes are the nodes of the demo, all in this process and in memory.
 type demoNodes struct {
-	services []*api.Service
-	urls     []string
-	doors    []func()
-	closers  []func() error
+	servers []*server.Server
+	urls    []string
+	closers []func() error
 }
 
-// start opens the nodes. The first one's door is on a listener; those of the others are on free ports.
-func (d *demoNodes) start(ctx context.Context, io streams, count int, cfg node.Config, door net.Listener) error {
+// start opens the nodes. The first one serves on a socket, the others on free ports.
+func (d *demoNodes) start(ctx context.Context, io streams, count int, cfg node.Config, socket net.Listener) error {
 	if count == 1 {
-		return d.open(cfg, door)
+		return d.open(cfg, socket)
 	}
 	set, err := d.certificates()
 	if err != nil {
@@ -38,20 +34,20 @@ func (d *demoNodes) start(ctx context.Context, io streams, count int, cfg node.C
 	flags := clusterFlags{Peer: "127.0.0.1:0"}
 	for i := range count {
 		if i > 0 {
-			door, err = listen("127.0.0.1:0")
+			socket, err = listen("127.0.0.1:0")
 		}
 		if err := cmp.Or(err, flags.configure(ctx, &cfg, security{set: set})); err != nil {
 			return err
 		}
-		if err = d.open(cfg, door); err == nil && i == 0 {
+		if err = d.open(cfg, socket); err == nil && i == 0 {
 			flags.Join = []string{cfg.Cluster.Address}
-			_, err = d.services[0].Local().Operate(ctx, node.Operation{Op: "init"})
+			_, err = d.servers[0].Service().Local().Operate(ctx, node.Operation{Op: "init"})
 		}
 		if err != nil {
 			return err
 		}
 	}
-	_, err = awaitSettled(ctx, io, d.services[0].Local().ClusterStatus)
+	_, err = awaitSettled(ctx, io, d.servers[0].Service().Local().ClusterStatus)
 	return err
 }
 
@@ -67,32 +63,20 @@ func (d *demoNodes) certificates() (*certs.Set, error) {
 	return certs.Open(dir)
 }
 
-func (d *demoNodes) open(cfg node.Config, door net.Listener) error {
-	n, err := node.Open(cfg)
+func (d *demoNodes) open(cfg node.Config, socket net.Listener) error {
+	s, err := server.Start(server.Config{Node: cfg, HTTP: socket, Version: version})
 	if err != nil {
 		return err
 	}
-	svc := api.New(n, api.Config{})
-	server := httpServer(httpd.New(svc, httpd.Config{Version: version}), slog.New(slog.DiscardHandler))
-	server.RegisterOnShutdown(svc.EndWatches)
-	failed := make(chan error, 1)
-	d.services, d.urls = append(d.services, svc), append(d.urls, "http://"+door.Addr().String())
-	flight := flightd.New(flightd.Config{Version: version})
-	flight.Open(svc)
-	d.doors = append(d.doors, func() { failed <- server.Serve(shareWithFlight(door, flight)) })
-	d.closers = append(d.closers, func() error {
-		ended, cancel := context.WithCancel(context.Background())
-		cancel() // nothing is handed over or written
-		flight.Stop(0)
-		return errors.Join(untilDone(ended, server, failed), n.Close(ended))
-	})
+	d.servers, d.urls = append(d.servers, s), append(d.urls, s.URL())
+	d.closers = append(d.closers, func() error { return s.Stop(requestGrace, 0) }) // nothing is handed over or written
 	return nil
 }
 
 // serve lets clients in.
 func (d *demoNodes) serve() {
-	for _, serve := range d.doors {
-		go serve()
+	for _, s := range d.servers {
+		s.Open()
 	}
 }
 

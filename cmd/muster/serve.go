@@ -9,7 +9,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -18,10 +17,10 @@ import (
 
 	"github.com/musterdb/muster/cluster/admission"
 	"github.com/musterdb/muster/cluster/api"
-	"github.com/musterdb/muster/cluster/flightd"
 	"github.com/musterdb/muster/cluster/listener"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/cluster/server"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -55,61 +54,57 @@ func (serveCmd) Help() string {
 	return "Example:\n  muster serve --data ./data --http 127.0.0.1:7070\n\nSIGINT and SIGTERM stop it: statements end, snapshots are written, the next start is short."
 }
 
-// stopWithin is how long a stop may take before it goes on without images.
-const stopWithin = 60 * time.Second
+const (
+	// requestGrace is how long the requests of a protocol may go on after a stop has begun.
+	requestGrace = 20 * time.Second
+	// stopWithin is how long the node's stop may take before it goes on without images.
+	stopWithin = 60 * time.Second
+)
 
-// serving is what the steps of serve have opened so far.
+// serving is what the steps of serve have settled so far.
 type serving struct {
 	io       streams
-	begin    time.Time
 	logger   *slog.Logger
 	security security
-	http     *httpDoor
-	flight   *flightd.Server // nil if it is off
-	node     *node.Node
-	service  *api.Service
-	failed   chan error     // a door that stops serving sends its error, which ends the server
-	closers  []func() error // run in reverse at the end, also after a step that failed
+	cfg      server.Config
 }
 
-// onStop has something closed at the end, before all that was opened earlier.
-func (s *serving) onStop(closer func() error) { s.closers = append(s.closers, closer) }
-
-// Run opens the node and the doors, waits for the end, and closes them in reverse.
+// Run starts the server, waits for the end, and stops it.
 func (c *serveCmd) Run(ctx context.Context, io streams) (err error) {
-	s := &serving{io: io, begin: time.Now(), logger: newLogger(io, c.Log), failed: make(chan error, 8)}
-	defer func() {
-		for _, closer := range slices.Backward(s.closers) {
-			err = errors.Join(err, closer())
-		}
-	}()
-	for _, step := range []func(context.Context, *serving) error{
-		c.checkData,
-		c.openSecurity,
-		c.listenHTTP,
-		c.listenFlight,
-		c.openNode,
-		c.openService,
-		c.openFlight,
-		c.openHTTP,
-	} {
-		if err := step(ctx, s); err != nil {
-			return err
-		}
+	s, begin := &serving{io: io, logger: newLogger(io, c.Log)}, time.Now()
+	srv, err := c.start(ctx, s)
+	if err != nil {
+		return err
 	}
-	announce(io, "Muster %s serves %s (%s, ready after %s)", version, s.http.url, where(c.Data), time.Since(s.begin).Round(time.Millisecond))
+	defer func() { err = errors.Join(err, srv.Stop(requestGrace, stopWithin)) }()
+	if err := c.Security.ensureAdmin(ctx, s, srv.Service()); err != nil {
+		return err
+	}
+	srv.Open()
+	announce(io, "Muster %s serves %s (%s, ready after %s)", version, srv.URL(), where(c.Data), time.Since(begin).Round(time.Millisecond))
 	select {
-	case err = <-s.failed:
+	case err = <-srv.Failed():
 	case <-ctx.Done():
 	}
 	announce(io, "stopping: finishing statements, writing snapshots")
-	s.http.gate.Drain()
-	if s.flight != nil {
-		s.flight.Drain()
-	}
+	srv.Drain()
 	time.Sleep(c.Door.Drain)
-	s.service.EndWatches()
 	return err
+}
+
+// start turns the flags into a configuration, step by step, and starts a server with it.
+func (c *serveCmd) start(ctx context.Context, s *serving) (*server.Server, error) {
+	for _, step := range []func(context.Context, *serving) error{c.checkData, c.openSecurity, c.configureServer, c.openSockets, c.configureNode} {
+		if err := step(ctx, s); err != nil {
+			for _, socket := range []net.Listener{s.cfg.HTTP, s.cfg.Flight} {
+				if socket != nil {
+					socket.Close()
+				}
+			}
+			return nil, err
+		}
+	}
+	return server.Start(s.cfg)
 }
 
 // checkData settles where the data lives.
@@ -132,41 +127,44 @@ func (c *serveCmd) openSecurity(_ context.Context, s *serving) (err error) {
 	return err
 }
 
-// openNode reads the data folder.
-func (c *serveCmd) openNode(ctx context.Context, s *serving) error {
+// configureServer describes the service and the protocols.
+func (c *serveCmd) configureServer(_ context.Context, s *serving) error {
+	s.cfg = server.Config{
+		Service: api.Config{Logger: s.logger, RequireLogin: s.security.login},
+		Version: version, Logger: s.logger, Stall: c.Stall, Slow: c.Slow, AnswerEarly: true, NoFlight: c.Flight.Flight == "off",
+		Certificate: s.security.server, Remote: s.security.remote, Hosts: c.Security.Hosts, Origins: c.Security.CORS,
+		Proxies: c.Door.Proxies, MaxConnections: int(c.Door.MaxConnections),
+	}
+	if c.Data != "" {
+		s.cfg.Service.AuditDir = filepath.Join(c.Data, auditFolder)
+	}
+	return nil
+}
+
+// openSockets opens the ports for clients.
+func (c *serveCmd) openSockets(_ context.Context, s *serving) (err error) {
+	if s.cfg.HTTP, err = listenOn("--http", c.HTTP); err != nil || c.Flight.address() == "" {
+		return err
+	}
+	if s.cfg.Flight, err = listenOn("--flight", c.Flight.address()); err == nil {
+		announce(s.io, "Flight SQL is at %s%s", s.cfg.FlightScheme(), s.cfg.Flight.Addr())
+	}
+	return err
+}
+
+// configureNode describes the node, and opens its port for peers.
+func (c *serveCmd) configureNode(ctx context.Context, s *serving) error {
 	guard, err := c.Triggers.guard()
 	if err != nil {
 		return err
 	}
 	node.TuneCollector()
-	cfg := node.Config{
+	s.cfg.Node = node.Config{
 		Dir: c.Data, Logger: s.logger, Fatal: fatal(s.logger), Leaves: int64(c.Leaves) << 20, Recover: c.Recover,
 		Memory:    cmp.Or(int64(c.Memory)<<20, admission.SystemMemory()),
 		FeedBytes: int64(c.Transitions) << 20 / schema.Groups, TriggerGuard: guard,
 	}
-	if err := c.Cluster.configure(ctx, &cfg, s.security); err != nil {
-		return err
-	}
-	if s.node, err = node.Open(cfg); err != nil {
-		return err
-	}
-	s.onStop(func() error {
-		ctx, cancel := context.WithTimeout(context.Background(), stopWithin)
-		defer cancel()
-		return s.node.Close(ctx)
-	})
-	return nil
-}
-
-// openService makes the service that all doors ask.
-func (c *serveCmd) openService(ctx context.Context, s *serving) error {
-	cfg := api.Config{Logger: s.logger, RequireLogin: s.security.login}
-	if c.Data != "" {
-		cfg.AuditDir = filepath.Join(c.Data, auditFolder)
-	}
-	s.service = api.New(s.node, cfg)
-	s.onStop(s.service.Close)
-	return c.Security.ensureAdmin(ctx, s)
+	return c.Cluster.configure(ctx, &s.cfg.Node, s.security)
 }
 
 // announce says what whoever started the server waits for, however little is logged: in plain words at a terminal, else as a

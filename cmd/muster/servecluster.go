@@ -40,7 +40,7 @@ func (f *clusterFlags) configure(ctx context.Context, cfg *node.Config, s securi
 		address = net.JoinHostPort(host, strconv.Itoa(l.Addr().(*net.TCPAddr).Port))
 	}
 	cfg.Cluster = &node.ClusterConfig{
-		Listener: l, Address: address, ServerTLS: set.PeerServerConfig(), ClientTLS: set.PeerClientConfig(), DoorTLS: s.doorTLS(),
+		Listener: l, Address: address, ServerTLS: set.PeerServerConfig(), ClientTLS: set.PeerClientConfig(), DoorTLS: s.clientTLS(),
 		Name: f.Name, Release: version, Join: f.Join, Standby: f.Standby, GiveUp: ctx.Done(), ReplaceAfter: f.ReplaceAfter,
 	}
 	return nil

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/httpd"
 	"github.com/musterdb/muster/cluster/transport/certs"
 )
@@ -116,20 +117,18 @@ func (f *securityFlags) open(logger *slog.Logger, addresses ...string) (s securi
 	return s, nil
 }
 
-// doorTLS returns the configuration of a door that speaks these protocols, by their ALPN names; nil without TLS.
-func (s security) doorTLS(protocols ...string) *tls.Config {
+// clientTLS returns the configuration with which clients are met; nil without TLS.
+func (s security) clientTLS() *tls.Config {
 	if s.server == nil {
 		return nil
 	}
-	cfg := s.server.ServerConfig()
-	cfg.NextProtos = protocols
-	return cfg
+	return s.server.ServerConfig()
 }
 
 // ensureAdmin sees to it that somebody can log in.
-func (f *securityFlags) ensureAdmin(ctx context.Context, s *serving) error {
+func (f *securityFlags) ensureAdmin(ctx context.Context, s *serving, svc *api.Service) error {
 	if f.RecoverAdmin {
-		token, err := s.service.RecoverAdmin(ctx)
+		token, err := svc.RecoverAdmin(ctx)
 		if err == nil {
 			announce(s.io, "this token administers the server for an hour: %s", token)
 		}
@@ -142,7 +141,7 @@ func (f *securityFlags) ensureAdmin(ctx context.Context, s *serving) error {
 	if err != nil {
 		return err
 	}
-	token, err := s.service.FirstAdmin(ctx, given)
+	token, err := svc.FirstAdmin(ctx, given)
 	if token != "" && given == "" {
 		announce(s.io, "the token of the first administrator, shown only this once: %s", token)
 	}

@@ -27,6 +27,7 @@ var floors = [][]string{
 	{"bench"},
 	{"cluster/clustertest/readtest"},
 	{"cluster/clustertest"},
+	{"cluster/server"},
 	{"cluster/httpd", "cluster/flightd"},
 	{"cluster/api", "cluster/client"},
 	{"cluster/api/internal/describe", "cluster/intake"},
