@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/internal/rate"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 )
@@ -73,20 +74,20 @@ func TestLogin(t *testing.T) {
 func TestWrongPasswordsAreThrottled(t *testing.T) {
 	s, _ := withUsers()
 	a := NewAuthenticator(s)
-	for len(map[*bucket]bool{
+	for len(map[*rate.Bucket]bool{
 		a.bucket("h", ""): true, a.bucket("h", "anna"): true, a.bucket("h", "ben"): true,
 		a.bucket("i", ""): true, a.bucket("i", "anna"): true, a.bucket("", "anna"): true,
 	}) < 6 {
 		a = NewAuthenticator(s)
 	}
-	defer func(usual rate) { failuresOfHost = usual }(failuresOfHost)
-	failuresOfHost.interval = time.Hour // nothing refills during the test
+	defer func(usual rate.Limit) { failuresOfHost = usual }(failuresOfHost)
+	failuresOfHost.Interval = time.Hour // nothing refills during the test
 	try := func(host, user, password string) string {
 		return outcome(a.Login(t.Context(), Credentials{User: user, Password: password}, host, time.Now()))
 	}
 	try("h", "anna", password)
 	try("h", "ben", password)
-	for i := range failuresOfHost.burst {
+	for i := range failuresOfHost.Burst {
 		if got := try("h", "anna", fmt.Sprint(i)); got != "UNAUTHENTICATED" {
 			t.Fatalf("attempt %d: %s", i, got)
 		}

@@ -14,6 +14,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/musterdb/muster/cluster/internal/rate"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -58,8 +59,8 @@ const (
 
 // The rates of wrong passwords.
 var (
-	failuresOfHost = rate{time.Second, 10}
-	failuresOfUser = rate{time.Second / 4, 40} // from all hosts; one of them cannot use it up
+	failuresOfHost = rate.Limit{Interval: time.Second, Burst: 10}
+	failuresOfUser = rate.Limit{Interval: time.Second / 4, Burst: 40} // from all hosts; one of them cannot use it up
 )
 
 // ErrWrongCredentials does not say what was wrong, nor whether the user exists.
@@ -74,7 +75,7 @@ type Authenticator struct {
 	waiting atomic.Int32
 
 	seed     maphash.Seed
-	failures [1 << 12]bucket // by a hash of host and user, so that strangers cannot make it grow
+	failures [1 << 12]rate.Bucket // by a hash of host and user, so that strangers cannot make it grow
 
 	salt     string // of the keys of verified
 	mu       sync.RWMutex
@@ -157,19 +158,19 @@ func (a *Authenticator) byPassword(ctx context.Context, c Credentials, host stri
 	id.Principal = p
 	ofHost, ofUser, ofBoth := a.bucket(host, ""), a.bucket("", c.User), a.bucket(host, c.User)
 	// A cached password passes while others fail from the same host. ofBoth keeps the cache from answering guesses at full speed.
-	if ofBoth.empty(failuresOfHost) {
+	if failuresOfHost.Empty(ofBoth) {
 		return id, errThrottled
 	}
 	digest := a.digest("password", host, c.User, c.Password)
 	settled := func() (ok bool) {
-		if id.key, ok = a.recall(digest, verifier, now); !ok && (ofHost.empty(failuresOfHost) || ofUser.empty(failuresOfUser)) {
+		if id.key, ok = a.recall(digest, verifier, now); !ok && (failuresOfHost.Empty(ofHost) || failuresOfUser.Empty(ofUser)) {
 			err = errThrottled
 		}
 		return ok || err != nil
 	}
 	defer func() {
 		if err != nil && p != nil {
-			ofBoth.take(failuresOfHost)
+			failuresOfHost.Take(ofBoth)
 		}
 	}()
 	if settled() {
@@ -183,17 +184,23 @@ func (a *Authenticator) byPassword(ctx context.Context, c Credentials, host stri
 		return id, err
 	}
 	if id.key = verifier.derive(c.Password); !verifier.matches(id.key) || p == nil {
-		ofHost.take(failuresOfHost)
-		ofUser.take(failuresOfUser)
+		failuresOfHost.Take(ofHost)
+		failuresOfUser.Take(ofUser)
 		return id, ErrWrongCredentials
 	}
 	a.remember(digest, proof{verifier, id.key, now.Add(verifiedFor)})
 	return id, nil
 }
 
+func rateLimited(format string, args ...any) error {
+	err := diag.New(diag.RateLimited, diag.Span{}, format, args...).WithHint("try again in a second")
+	err.RetryAfter = time.Second
+	return err
+}
+
 var errThrottled = rateLimited("there were too many wrong passwords")
 
-func (a *Authenticator) bucket(host, user string) *bucket {
+func (a *Authenticator) bucket(host, user string) *rate.Bucket {
 	return &a.failures[maphash.Comparable(a.seed, [2]string{host, user})%uint64(len(a.failures))]
 }
 

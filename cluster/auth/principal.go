@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/musterdb/muster/cluster/internal/rate"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
@@ -44,7 +45,7 @@ type Limits struct {
 type lease struct {
 	valid    context.Context
 	end      context.CancelCauseFunc
-	requests bucket
+	requests rate.Bucket
 }
 
 func newLease() *lease {
@@ -89,7 +90,7 @@ func (p *Principal) ExpiryError() error {
 // Admit counts a request against the rate. The requests of one second may come at once.
 func (p *Principal) Admit() error {
 	perSecond := p.Limits.Rate
-	if perSecond == 0 || p.lease.requests.take(rate{time.Second / time.Duration(perSecond), perSecond}) {
+	if perSecond == 0 || (rate.Limit{Interval: time.Second / time.Duration(perSecond), Burst: perSecond}).Take(&p.lease.requests) {
 		return nil
 	}
 	return rateLimited("the %s may send %s a second", p, phrase.Counted(uint64(perSecond), "request"))

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/musterdb/muster/cluster/internal/rate"
 )
 
 // A client of HTTP/2 need not wait for answers, and most of its frames reach no handler, so Strangers cannot slow it down. Until
@@ -20,7 +22,7 @@ const (
 )
 
 // readRate is in quanta. The burst has room for clients that send a body first, and their password when they are asked for it.
-var readRate = rate{interval: 500 * time.Millisecond, burst: 128}
+var readRate = rate.Limit{Interval: 500 * time.Millisecond, Burst: 128}
 
 var errNoLogin = errors.New("the client's address has sent too much without a login")
 
@@ -112,9 +114,7 @@ func (p *Probation) read(into []byte) (int, error) {
 
 func (p *Probation) refill() error {
 	c := p.conn
-	c.table.mu.Lock()
-	wait, granted := readRate.reserve(&c.client.reads, readPatience)
-	c.table.mu.Unlock()
+	wait, granted := readRate.Reserve(&c.client.reads, readPatience)
 	if granted {
 		p.taken.Add(1)
 	}

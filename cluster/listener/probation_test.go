@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/musterdb/muster/cluster/internal/rate"
 )
 
 // onProbation returns a connection of HTTP/2 whose client sends without end.
@@ -19,7 +21,7 @@ func onProbation(table *table, from byte) *conn {
 
 func TestReadsArePacedUntilALogin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		table, burst := newTable(100), readRate.burst*readQuantum
+		table, burst := newTable(100), readRate.Burst*readQuantum
 		read := func(what string, c *conn, bytes int64, want time.Duration) {
 			begin := time.Now()
 			if _, err := io.CopyN(io.Discard, c, bytes); err != nil || time.Since(begin) != want {
@@ -28,18 +30,18 @@ func TestReadsArePacedUntilALogin(t *testing.T) {
 		}
 		flood := onProbation(table, 1)
 		read("the burst", flood, freeBytes+burst, 0)
-		read("beyond it", flood, 4*readQuantum, 4*readRate.interval)
+		read("beyond it", flood, 4*readQuantum, 4*readRate.Interval)
 		read("the first request of a neighbour", onProbation(table, 1), freeBytes, 0)
 		read("another address", onProbation(table, 2), burst, 0)
 		for range readQuantum / requestBytes {
 			flood.probation.CountRequest()
 		}
-		read("after requests", flood, readQuantum, 2*readRate.interval)
+		read("after requests", flood, readQuantum, 2*readRate.Interval)
 		time.AfterFunc(time.Millisecond, flood.probation.Lift)
 		read("a login during the wait", flood, 2*burst, time.Millisecond)
 		read("what was given back", onProbation(table, 1), burst, 0)
 
-		flood.client.reads.paidAt = time.Now().Add(time.Hour)
+		rate.Limit{Interval: time.Hour, Burst: 2}.Reserve(&flood.client.reads, time.Hour)
 		if _, err := io.CopyN(io.Discard, onProbation(table, 1), burst); !errors.Is(err, errNoLogin) {
 			t.Errorf("behind too many others: %v", err)
 		}
@@ -50,7 +52,7 @@ func TestHandshakesWithoutALoginSlowTheirAddress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		table := newTable(100)
 		waste := func() {
-			for range 2 * wasteRate.burst {
+			for range 2 * wasteRate.Burst {
 				c := onProbation(table, 1)
 				table.pace(c, 0)
 				c.Close()
@@ -67,14 +69,14 @@ func TestHandshakesWithoutALoginSlowTheirAddress(t *testing.T) {
 			}
 		}
 		waste()
-		atOnce("without a login", slowHandshakes.burst)
+		atOnce("without a login", slowHandshakes.Burst)
 		user := onProbation(table, 1)
 		user.probation.Lift()
 		waste()
 		atOnce("beside a user", handshakeBurst)
 		user.Close()
 		waste()
-		atOnce("after the user has left", slowHandshakes.burst)
+		atOnce("after the user has left", slowHandshakes.Burst)
 		time.Sleep(maxPenalty)
 		atOnce("later", handshakeBurst)
 	})

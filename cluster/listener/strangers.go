@@ -3,9 +3,10 @@ package listener
 import (
 	"context"
 	"hash/maphash"
-	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/musterdb/muster/cluster/internal/rate"
 )
 
 // Requests without a valid login fall under no token's limit. One address gets a burst of answers to them at once, and after
@@ -23,17 +24,13 @@ var slotSeed = maphash.MakeSeed()
 // The zero value is ready for use.
 type Strangers struct {
 	delayed atomic.Int64
-
-	mu    sync.Mutex
-	slots [4096]bucket
+	slots   [4096]rate.Bucket
 }
 
 // HoldBack waits for the turn of an answer to the client at an address. It returns false at once if too many wait already.
 func (s *Strangers) HoldBack(ctx context.Context, client string) bool {
 	slot := maphash.Comparable(slotSeed, network(parseHop(client))) % uint64(len(s.slots)) // what is no address shares a slot
-	s.mu.Lock()
-	delay, _ := rate{StrangerInterval, StrangerBurst}.reserve(&s.slots[slot], maxStrangerDelay)
-	s.mu.Unlock()
+	delay, _ := rate.Limit{Interval: StrangerInterval, Burst: StrangerBurst}.Reserve(&s.slots[slot], maxStrangerDelay)
 	if delay == 0 {
 		return true
 	}

@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"sync"
 	"time"
+
+	"github.com/musterdb/muster/cluster/internal/rate"
 )
 
 // One address may begin a burst of handshakes at once, and after it one for each interval. A handshake costs the
@@ -18,8 +20,8 @@ const (
 // An address whose handshakes lead to no login more often than wasteRate gets slowHandshakes. That does not apply while somebody is
 // logged in from it: pools open connections that they never use, and a proxy passes on anybody's.
 var (
-	wasteRate      = rate{interval: 50 * time.Millisecond, burst: 100}
-	slowHandshakes = rate{interval: 50 * time.Millisecond, burst: 20}
+	wasteRate      = rate.Limit{Interval: 50 * time.Millisecond, Burst: 100}
+	slowHandshakes = rate.Limit{Interval: 50 * time.Millisecond, Burst: 20}
 )
 
 // maxPenalty is how long that lasts after the last such handshake.
@@ -39,7 +41,7 @@ type table struct {
 type client struct {
 	open, loggedIn            int
 	pending                   list.List
-	handshakes, wasted, reads bucket
+	handshakes, wasted, reads rate.Bucket
 }
 
 // conn is a connection that is counted until it is closed.
@@ -121,7 +123,7 @@ func (t *table) remove(c *conn) {
 	if c.loggedIn {
 		c.client.loggedIn--
 	} else if c.paced && c.client.loggedIn == 0 {
-		wasteRate.reserve(&c.client.wasted, maxPenalty)
+		wasteRate.Reserve(&c.client.wasted, maxPenalty)
 	}
 	t.counts.Open--
 	c.client.open--
@@ -147,11 +149,11 @@ func (t *table) established(c *conn) {
 func (t *table) loggedIn(c *conn, quanta int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	readRate.refund(&c.client.reads, quanta)
-	if wasteRate.exceeded(c.client.wasted) {
-		c.client.handshakes = bucket{}
+	readRate.Refund(&c.client.reads, quanta)
+	if wasteRate.Exceeded(&c.client.wasted) {
+		c.client.handshakes.Reset()
 	}
-	c.client.wasted = bucket{}
+	c.client.wasted.Reset()
 	select {
 	case <-c.gone:
 	default:
@@ -164,12 +166,12 @@ func (t *table) loggedIn(c *conn, quanta int64) {
 // patience, or the connection is closed meanwhile.
 func (t *table) pace(c *conn, patience time.Duration) bool {
 	t.mu.Lock()
-	allowed, longest := rate{handshakeInterval, handshakeBurst}, patience
-	if wasteRate.exceeded(c.client.wasted) {
+	allowed, longest := rate.Limit{Interval: handshakeInterval, Burst: handshakeBurst}, patience
+	if wasteRate.Exceeded(&c.client.wasted) {
 		// In a long queue every client would give up before its turn, so none could log in and end the penalty.
-		allowed, longest = slowHandshakes, min(patience, slowHandshakes.interval)
+		allowed, longest = slowHandshakes, min(patience, slowHandshakes.Interval)
 	}
-	wait, granted := allowed.reserve(&c.client.handshakes, longest)
+	wait, granted := allowed.Reserve(&c.client.handshakes, longest)
 	c.paced = true
 	t.mu.Unlock()
 	if !granted {

@@ -46,7 +46,7 @@ var floors = [][]string{
 	{"cluster/replica"},
 	{"cluster/transport/peer", "cluster/admission"},
 	{"cluster/replica/command", "cluster/protocol", "cluster/clustertest/script"},
-	{"cluster/transport/certs", "cluster/listener", "cluster/internal/durable", "cluster/admission/yield"},
+	{"cluster/transport/certs", "cluster/listener", "cluster/internal", "cluster/admission/yield"},
 	{"engine/enginetest"},
 	{"engine"},
 	{"engine/incremental"},

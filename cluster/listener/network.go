@@ -1,0 +1,19 @@
+package listener
+
+import (
+	"net"
+	"net/netip"
+)
+
+// NetworkOf returns the addresses that count as one client: an IPv4 address, or an IPv6 network of 64 bits.
+func NetworkOf(addr net.Addr) netip.Prefix {
+	if tcp, ok := addr.(*net.TCPAddr); ok {
+		return network(tcp.AddrPort().Addr().Unmap())
+	}
+	return netip.Prefix{}
+}
+
+func network(ip netip.Addr) netip.Prefix {
+	prefix, _ := ip.Prefix(min(ip.BitLen(), 64)) // the length fits the address
+	return prefix
+}
