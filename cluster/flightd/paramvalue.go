@@ -2,7 +2,6 @@ package flightd
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 
+	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
@@ -63,21 +63,13 @@ func (r *cellReader) value(a arrow.Array, i int) (schema.Value, error) {
 	return r.temporal(a, i)
 }
 
-// float reads the shortest digits of a floating-point number as if they stood in the statement, as HTTP does with a JSON number. So
-// Python's 19.99 equals the DECIMAL 19.99.
+// float takes the shortest digits of a number, which for 32 bits are fewer than those of the same number in 64.
 func (r *cellReader) float(digits string) (schema.Value, error) {
 	f, err := strconv.ParseFloat(digits, 64)
-	switch {
-	case err != nil || math.IsInf(f, 0):
-		return r.refuse("is infinite")
-	case math.IsNaN(f): // the null of pandas
-		return schema.Value{}, nil
+	if v, ok := api.FloatParam(f); ok && err == nil {
+		return v, nil
 	}
-	whole, decimals, _ := strings.Cut(strconv.FormatFloat(f, 'f', -1, 64), ".")
-	if n, err := strconv.ParseInt(whole+decimals, 10, 64); err == nil && len(decimals) <= schema.MaxScale {
-		return schema.Value{Kind: schema.KindDecimal, I: n, Scale: uint8(len(decimals))}, nil
-	}
-	return schema.Value{Kind: schema.KindFloat, F: f}, nil
+	return r.refuse("is infinite")
 }
 
 func (r *cellReader) text(s string) (schema.Value, error) {

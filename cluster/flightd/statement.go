@@ -17,7 +17,6 @@ import (
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
-	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -137,7 +136,7 @@ func (c *call) update(h handle, values io.Reader) (count int64, message string, 
 		if err != nil {
 			return err
 		}
-		count, done = count+changedRows(stats.Changed), done+1
+		count, done = count+stats.ChangedRows(), done+1
 		return c.ctx.Err()
 	})
 	if known, ok := errors.AsType[*diag.Error](err); ok && done > 0 {
@@ -148,14 +147,9 @@ func (c *call) update(h handle, values io.Reader) (count int64, message string, 
 	return count, to.message, err
 }
 
-// changedRows does not count the contact that comes with its first event or object.
-func changedRows(r change.Result) int64 {
-	return int64(cmp.Or(r.Events+r.Objects+r.Removed, r.Created+r.Updated+r.Deleted))
-}
-
 func (c *call) query(req api.Request, to api.Sink) (api.Stats, error) {
 	stats, err := c.session.Query(engine.WithLongPieces(c.ctx), req, to) // gRPC for Go clears a MiB for each message above 32 KiB
-	if cfg := &c.server.cfg; cfg.Slow > 0 && stats.Elapsed >= cfg.Slow && stats.Kind != api.KindWatch {
+	if cfg := &c.server.cfg; stats.Slow(cfg.Slow) {
 		cfg.Logger.Warn("a statement over Flight was slow", "client", c.client(), "base", phrase.Short(req.Base),
 			"kind", stats.Kind.String(), "rows", stats.Rows, "took", stats.Elapsed)
 	}

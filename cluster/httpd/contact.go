@@ -56,7 +56,7 @@ func (s *server) askAbout(r *http.Request, id, statement string, to *rowSink) (a
 func (s *server) askWith(r *http.Request, statement, name string, value schema.Value, to api.Sink) (api.Stats, error) {
 	in := &asked{Base: r.PathValue("base"), Statement: statement, key: idempotencyKey(r), values: map[string]schema.Value{name: value}}
 	stats, err := s.session(r).Query(r.Context(), in.request(), to)
-	s.diary.statement(r, in, stats, err)
+	s.requestLog.statement(r, in, stats, err)
 	return stats, err
 }
 

@@ -57,7 +57,7 @@ func (s *server) ingest(w http.ResponseWriter, r *http.Request, req intake.Reque
 		err = readWhose(r, &req)
 	}
 	if err != nil {
-		s.diary.rows(r, nil, err)
+		s.requestLog.rows(r, nil, err)
 		fail(w, err)
 		return
 	}
@@ -65,7 +65,7 @@ func (s *server) ingest(w http.ResponseWriter, r *http.Request, req intake.Reque
 	req.Options = opt
 	req.Options.MaxBytes = maxRowsPlain
 	res, err := s.rows(w, r, req)
-	s.diary.rows(r, res, err)
+	s.requestLog.rows(r, res, err)
 	if err != nil {
 		fail(w, err)
 		return

@@ -14,22 +14,22 @@ import (
 // defaultSlow is from when on a statement is slow.
 const defaultSlow = time.Second
 
-// diary tells an operator what goes wrong and who sent it, never what contacts have: of a statement that was refused not even
+// requestLog tells an operator what goes wrong and who sent it, never what contacts have: of a statement that was refused not even
 // its words, which may be values that somebody forgot to quote.
-type diary struct {
+type requestLog struct {
 	log  *slog.Logger
 	slow time.Duration
 }
 
-func newDiary(cfg Config) diary {
-	d := diary{cfg.Logger, cfg.Slow}
-	if d.log == nil {
-		d.log = slog.New(slog.DiscardHandler)
+func newRequestLog(cfg Config) requestLog {
+	l := requestLog{cfg.Logger, cfg.Slow}
+	if l.log == nil {
+		l.log = slog.New(slog.DiscardHandler)
 	}
-	if d.slow == 0 {
-		d.slow = defaultSlow
+	if l.slow == 0 {
+		l.slow = defaultSlow
 	}
-	return d
+	return l
 }
 
 // from says who sent a request.
@@ -46,9 +46,8 @@ func from(r *http.Request) []any {
 var traceParent = regexp.MustCompile(`^[0-9a-f]{2}-([0-9a-f]{32})-[0-9a-f]{16}-`)
 
 // statement notes one that failed or took long.
-func (d diary) statement(r *http.Request, in *asked, stats api.Stats, err error) {
-	slow := d.slow > 0 && stats.Elapsed >= d.slow && stats.Kind != api.KindWatch
-	if err == nil && !slow {
+func (l requestLog) statement(r *http.Request, in *asked, stats api.Stats, err error) {
+	if err == nil && !stats.Slow(l.slow) {
 		return
 	}
 	said := append(from(r), "base", in.Base, "kind", stats.Kind.String(), "took", stats.Elapsed)
@@ -58,19 +57,19 @@ func (d diary) statement(r *http.Request, in *asked, stats api.Stats, err error)
 		if p.status() >= http.StatusInternalServerError {
 			level = slog.LevelWarn
 		}
-		d.log.Log(r.Context(), level, "statement failed", append(said, "code", p.Code, "line", p.Line, "column", p.Column)...)
+		l.log.Log(r.Context(), level, "statement failed", append(said, "code", p.Code, "line", p.Line, "column", p.Column)...)
 		return
 	}
-	d.log.InfoContext(r.Context(), "slow statement", append(said, "rows", stats.Rows, "statement", complete.WithoutValues(in.Statement))...)
+	l.log.InfoContext(r.Context(), "slow statement", append(said, "rows", stats.Rows, "statement", complete.WithoutValues(in.Statement))...)
 }
 
 // rows notes rows that were rejected, or a body that was refused.
-func (d diary) rows(r *http.Request, res *intake.Result, err error) {
+func (l requestLog) rows(r *http.Request, res *intake.Result, err error) {
 	said := append(from(r), "path", r.URL.Path)
 	switch {
 	case err != nil:
-		d.log.InfoContext(r.Context(), "rows refused", append(said, "code", ProblemOf(err).Code)...)
+		l.log.InfoContext(r.Context(), "rows refused", append(said, "code", ProblemOf(err).Code)...)
 	case res != nil && res.Rejected > 0:
-		d.log.InfoContext(r.Context(), "rows rejected", append(said, "rows", res.Rows, "rejected", res.Rejected)...)
+		l.log.InfoContext(r.Context(), "rows rejected", append(said, "rows", res.Rows, "rejected", res.Rejected)...)
 	}
 }

@@ -119,7 +119,7 @@ func (s *server) answer(w http.ResponseWriter, r *http.Request, run func(*asked,
 		return
 	}
 	stats, err := run(in, a)
-	s.diary.statement(r, in, stats, err)
+	s.requestLog.statement(r, in, stats, err)
 	a.end(stats, err)
 }
 

@@ -10,7 +10,7 @@ import (
 
 // segment makes a static segment of the ids that the body holds.
 func (s *server) segment(w http.ResponseWriter, r *http.Request) {
-	fill(s.diary, w, r, func(b filling) (api.SegmentResult, error) {
+	fill(s.requestLog, w, r, func(b filling) (api.SegmentResult, error) {
 		return s.session(r).FillSegment(r.Context(), api.SegmentRequest{
 			Base: r.PathValue("base"), Segment: r.PathValue("segment"), Interrupt: b.interrupt,
 			Replace: b.replace, AllowEmpty: b.allowEmpty, Options: b.options, Body: b.body, By: r.URL.Query().Get("by"),
@@ -20,7 +20,7 @@ func (s *server) segment(w http.ResponseWriter, r *http.Request) {
 
 // list makes a list of the values that the body holds.
 func (s *server) list(w http.ResponseWriter, r *http.Request) {
-	fill(s.diary, w, r, func(b filling) (api.ListResult, error) {
+	fill(s.requestLog, w, r, func(b filling) (api.ListResult, error) {
 		return s.session(r).FillList(r.Context(), api.ListRequest{
 			Base: r.PathValue("base"), List: r.PathValue("list"), Interrupt: b.interrupt,
 			Replace: b.replace, AllowEmpty: b.allowEmpty, Options: b.options, Body: b.body,
@@ -38,13 +38,13 @@ type filling struct {
 }
 
 // fill has a thing made of the body and answers with what came of it.
-func fill[T any](d diary, w http.ResponseWriter, r *http.Request, from func(filling) (T, error)) {
+func fill[T any](log requestLog, w http.ResponseWriter, r *http.Request, from func(filling) (T, error)) {
 	opt, err := bodyOptions(r)
 	if err == nil {
 		err = noContactOptions(r)
 	}
 	if err != nil {
-		d.rows(r, nil, err)
+		log.rows(r, nil, err)
 		fail(w, err)
 		return
 	}
@@ -59,7 +59,7 @@ func fill[T any](d diary, w http.ResponseWriter, r *http.Request, from func(fill
 	})
 	p.close(w)
 	if err != nil {
-		d.rows(r, nil, err)
+		log.rows(r, nil, err)
 		fail(w, err)
 		return
 	}

@@ -43,7 +43,7 @@ type Config struct {
 type server struct {
 	svc        *api.Service
 	cfg        Config
-	diary      diary
+	requestLog requestLog
 	prometheus http.Handler
 }
 
@@ -55,7 +55,7 @@ func New(svc *api.Service, cfg Config) http.Handler {
 	if cfg.BulkBytes <= 0 {
 		cfg.BulkBytes = defaultBulkBytes
 	}
-	s := &server{svc, cfg, newDiary(cfg), metricsHandler(svc, cfg)}
+	s := &server{svc, cfg, newRequestLog(cfg), metricsHandler(svc, cfg)}
 	bulk := &inFlight{most: cfg.BulkBytes}
 	mux, paths := http.NewServeMux(), map[string]methods{}
 	for _, route := range routes {
