@@ -65,12 +65,12 @@ func unknownNames(known, seen *schema.Schema) string {
 	return " without " + someOf(names)
 }
 
-// mostNamed is how many things a message names.
-const mostNamed = 5
+// maxNamed is how many things a message names.
+const maxNamed = 5
 
 func someOf(names []string) string {
-	if len(names) > mostNamed {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:mostNamed], ", "), len(names)-mostNamed)
+	if len(names) > maxNamed {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNamed], ", "), len(names)-maxNamed)
 	}
 	return strings.Join(names, ", ")
 }
@@ -145,8 +145,8 @@ func (n *Node) olderCatalog(all []newer) error {
 }
 
 func someFound(found []string) string {
-	if len(found) > mostNamed {
-		return fmt.Sprintf("%s; and %d more", strings.Join(found[:mostNamed], "; "), len(found)-mostNamed)
+	if len(found) > maxNamed {
+		return fmt.Sprintf("%s; and %d more", strings.Join(found[:maxNamed], "; "), len(found)-maxNamed)
 	}
 	return strings.Join(found, "; ")
 }

@@ -23,7 +23,7 @@ func (n *Node) serveBackups() {
 		return none{}, n.storeLedger(ctx)
 	})
 	if n.network != nil {
-		n.network.Handle(cutStream, n.serveCut)
+		n.network.Handle(cutStream, n.servePoint)
 	}
 }
 
@@ -39,7 +39,7 @@ func (n *Node) Backup(ctx context.Context, dir string) error {
 		return err
 	}
 	folder.paced, folder.limits = true, n.cfg.Limits
-	_, format, err := n.copyCut(ctx, folder.add)
+	_, format, err := n.copyPoint(ctx, folder.add)
 	if err == nil {
 		err = folder.finish(format)
 	}
@@ -63,7 +63,7 @@ func (n *Node) BackupToStore(ctx context.Context, location string, full bool) (d
 	if err != nil {
 		return done, diag.New(diag.Invalid, diag.Span{}, "%v", err)
 	}
-	// Before the cut, so that an erasure is either in the cut or on its way to the store.
+	// Before the backup point, so that an erasure is either in the backup point or on its way to the store.
 	err = n.addToBackups(ctx, catalog.Backups{Salt: string(backup.NewSalt()), Stores: []catalog.BackupStore{{Node: n.id, Location: location}}})
 	if err != nil {
 		return done, err
@@ -85,7 +85,7 @@ func (n *Node) writeToStore(ctx context.Context, store *backup.Store, full bool)
 		return backup.Summary{}, err
 	}
 	defer w.Close()
-	at, format, err := n.copyCut(ctx, w.Add)
+	at, format, err := n.copyPoint(ctx, w.Add)
 	if err != nil {
 		return backup.Summary{}, err
 	}
@@ -93,9 +93,9 @@ func (n *Node) writeToStore(ctx context.Context, store *backup.Store, full bool)
 	return w.Commit(at, format, backup.Salt(known.Salt), known.Ledger)
 }
 
-// copyCut takes a cut and gives its files to a sink. It returns when the cut was, and the format of the data.
-func (n *Node) copyCut(ctx context.Context, to fileSink) (at time.Time, format int, err error) {
-	c, err := n.takeCut(ctx)
+// copyPoint takes a backup point and gives its files to a sink. It returns when the backup point was, and the format of the data.
+func (n *Node) copyPoint(ctx context.Context, to fileSink) (at time.Time, format int, err error) {
+	c, err := n.takeBackupPoint(ctx)
 	if err != nil {
 		return at, 0, err
 	}

@@ -25,14 +25,14 @@ type cutMessage struct {
 	Bytes []byte
 }
 
-// remoteCut is another node's cutShare.
-type remoteCut struct {
+// remotePoint is another node's pointFragment.
+type remotePoint struct {
 	node   *Node
 	leader string
 	stream *peer.Stream
 }
 
-func (c *remoteCut) hold(ctx context.Context, q holdRequest) (err error) {
+func (c *remotePoint) hold(ctx context.Context, q holdRequest) (err error) {
 	if c.leader == "" {
 		return replica.ErrNotLeader
 	}
@@ -42,7 +42,7 @@ func (c *remoteCut) hold(ctx context.Context, q holdRequest) (err error) {
 	return c.named(takeTurn(c.stream, q))
 }
 
-func (c *remoteCut) pin(context.Context) error { return c.named(takeTurn(c.stream, cutMessage{})) }
+func (c *remotePoint) pin(context.Context) error { return c.named(takeTurn(c.stream, cutMessage{})) }
 
 // takeTurn sends a message and waits for an empty one.
 func takeTurn(stream *peer.Stream, message any) error {
@@ -52,7 +52,7 @@ func takeTurn(stream *peer.Stream, message any) error {
 	return stream.Recv(&cutMessage{})
 }
 
-func (c *remoteCut) copy(_ context.Context, to fileSink) error {
+func (c *remotePoint) copy(_ context.Context, to fileSink) error {
 	if err := c.stream.Send(cutMessage{}); err != nil {
 		return c.named(err)
 	}
@@ -69,7 +69,7 @@ func (c *remoteCut) copy(_ context.Context, to fileSink) error {
 	}
 }
 
-func (c *remoteCut) receiveFile(w io.Writer) error {
+func (c *remotePoint) receiveFile(w io.Writer) error {
 	for {
 		var m cutMessage
 		if err := c.stream.Recv(&m); err != nil || len(m.Bytes) == 0 {
@@ -81,24 +81,24 @@ func (c *remoteCut) receiveFile(w io.Writer) error {
 	}
 }
 
-func (c *remoteCut) named(err error) error {
+func (c *remotePoint) named(err error) error {
 	if err == nil {
 		return nil
 	}
 	return fmt.Errorf("node %s: %w", c.node.nameOf(c.leader), err)
 }
 
-func (c *remoteCut) close() {
+func (c *remotePoint) close() {
 	if c.stream != nil {
 		c.stream.Close()
 	}
 }
 
-func (n *Node) serveCut(ctx context.Context, stream *peer.Stream) error {
+func (n *Node) servePoint(ctx context.Context, stream *peer.Stream) error {
 	if !n.isOpen() {
 		return replica.ErrClosed
 	}
-	c := &localCut{node: n}
+	c := &localPoint{node: n}
 	defer c.close()
 	var q holdRequest
 	if err := stream.Recv(&q); err != nil {

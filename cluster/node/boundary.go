@@ -18,8 +18,8 @@ func (n *Node) findBoundaries(ctx context.Context, q *plan.Query, sch *schema.Sc
 	return found.boundaries, err
 }
 
-// findBoundaries gives the same in every share. The first keeps it.
-func (p *localPart) findBoundaries(ctx context.Context, shards []*engine.Shard, recorded population.History, exchange population.Exchange) error {
+// findBoundaries gives the same in every fragment. The first keeps it.
+func (p *localFragment) findBoundaries(ctx context.Context, shards []*engine.Shard, recorded population.History, exchange population.Exchange) error {
 	base := population.Base{Pool: backgroundPool{p.n.pool}, Schema: p.schema, History: recorded, Exchange: exchange, Budget: answer.DefaultBudget}
 	events := boundary.Events(p.query)
 	for _, shard := range shards {

@@ -30,15 +30,15 @@ func (n *Node) ContactSets(ctx context.Context, sch *schema.Schema, ids []string
 	if live.Any(sch) {
 		n.tryCatchUpLive(ctx, sch, groups)
 	}
-	shares, err := contactSetsInspection.ask(ctx, n, groups, sch, contactSetsQuestion{ids, contactsets.Versions(sch, n.Tables(sch)), clock, refresh})
+	fragments, err := contactSetsInspection.ask(ctx, n, groups, sch, contactSetsQuestion{ids, contactsets.Versions(sch, n.Tables(sch)), clock, refresh})
 	if errors.Is(err, errNoInspection) {
 		return n.storedContactSets(ctx, sch, ids, clock)
 	} else if err != nil {
 		return nil, err
 	}
 	all := make([]contactsets.Contact, len(ids))
-	for _, share := range shares {
-		for i, c := range share {
+	for _, fragment := range fragments {
+		for i, c := range fragment {
 			if c.Found {
 				all[i] = c
 			}
@@ -47,7 +47,7 @@ func (n *Node) ContactSets(ctx context.Context, sch *schema.Schema, ids []string
 	return all, nil
 }
 
-// contactSetsInspection answers for all ids. Those of other shares are not found.
+// contactSetsInspection answers for all ids. Those of other fragments are not found.
 var contactSetsInspection = inspection[contactSetsQuestion, []contactsets.Contact]{contactSetsCall, func(ctx context.Context, in inspected, q contactSetsQuestion) ([]contactsets.Contact, error) {
 	lookup, err := in.n.conditions.Lookup(ctx, contactsets.Question{
 		Schema: in.schema, Versions: q.Versions, Clock: q.Clock, Refresh: q.Refresh,

@@ -17,7 +17,7 @@ import (
 const (
 	eraseCall      catalogCall[erasure, none] = "erase"
 	eraseShardCall groupCall[erasure, none]   = "erase-shard"
-	cutLogCall     groupCall[none, none]      = "cut-log"
+	purgeLogCall   groupCall[none, none]      = "cut-log"
 )
 
 func (n *Node) serveErasures() {
@@ -25,7 +25,7 @@ func (n *Node) serveErasures() {
 	eraseShardCall.serve(n, func(ctx context.Context, g *dataGroup, e erasure) (none, error) {
 		return none{}, n.eraseShard(ctx, g, e)
 	})
-	cutLogCall.serve(n, func(ctx context.Context, g *dataGroup, _ none) (none, error) { return none{}, n.cutLog(ctx, g.Group) })
+	purgeLogCall.serve(n, func(ctx context.Context, g *dataGroup, _ none) (none, error) { return none{}, n.purgeLog(ctx, g.Group) })
 }
 
 // erasure names contacts that were deleted.
@@ -37,7 +37,7 @@ type erasure struct {
 }
 
 // EraseNow makes deleted contacts vanish from the disks of all nodes: it finishes the sweep of their events, rids dictionaries of their
-// texts and feeds of their ids, writes new images and cuts the logs, in every group that held one of them. Boundaries of live segments
+// texts and feeds of their ids, writes new images and purges the logs, in every group that held one of them. Boundaries of live segments
 // name contacts, and every group has them. If a node is away the error names it; it erases them when it is back.
 func (n *Node) EraseNow(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
 	if _, err := eraseCall.ask(ctx, n, erasure{Schema: refOf(sch), IDs: ids}); err != nil {
@@ -57,10 +57,10 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 	if e.replayed {
 		held = groupsOfBase(sch)
 	}
-	cut := held
+	purged := held
 	inBoundaries, stale := n.hadBoundaries(ctx, sch) // if they cannot be renewed, the rest is erased all the same
 	if inBoundaries {
-		cut, stale = groupsOfBase(sch), n.RefreshLive(ctx, sch)
+		purged, stale = groupsOfBase(sch), n.RefreshLive(ctx, sch)
 	}
 	if stale != nil && e.replayed { // or the backup could never be started
 		n.cfg.Logger.Warn("the boundaries of live segments could not be renewed, and may still name erased contacts", "base", sch.Name, "err", stale)
@@ -75,11 +75,11 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 	}
 	// From here on a step that fails does not keep the others from erasing what they can.
 	unrecorded := n.recordErasure(ctx, e)
-	uncut := forGroups(cut, func(_ int, id groupID) error {
-		_, err := cutLogCall.ask(ctx, n, id, none{})
+	unpurged := forGroups(purged, func(_ int, id groupID) error {
+		_, err := purgeLogCall.ask(ctx, n, id, none{})
 		return err
 	})
-	return cmp.Or(n.eraseFromTriggers(ctx, sch, e.IDs), unrecorded, stale, uncut, n.notErasedFrom(n.nodesAway()))
+	return cmp.Or(n.eraseFromTriggers(ctx, sch, e.IDs), unrecorded, stale, unpurged, n.notErasedFrom(n.nodesAway()))
 }
 
 // nodesAway returns the members that do not answer. They may still have the files of replicas that were rebuilt elsewhere.
@@ -115,8 +115,8 @@ func (n *Node) eraseShard(ctx context.Context, g *dataGroup, e erasure) error {
 	return err
 }
 
-// cutLog has all replicas of a group that this node leads drop their logs and older images.
-func (n *Node) cutLog(ctx context.Context, g *replica.Group) error {
+// purgeLog has all replicas of a group that this node leads drop their logs and older images.
+func (n *Node) purgeLog(ctx context.Context, g *replica.Group) error {
 	err := g.CutLog(ctx)
 	var pending *replica.CutPendingError
 	if !errors.As(err, &pending) {

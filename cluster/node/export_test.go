@@ -15,20 +15,20 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// slowShare is a node whose messages are late.
-type slowShare struct {
-	cutShare
+// slowFragment is a node whose messages are late.
+type slowFragment struct {
+	pointFragment
 	delay time.Duration
 }
 
-func (s slowShare) hold(ctx context.Context, q holdRequest) error {
+func (s slowFragment) hold(ctx context.Context, q holdRequest) error {
 	time.Sleep(s.delay)
-	return s.cutShare.hold(ctx, q)
+	return s.pointFragment.hold(ctx, q)
 }
 
-func (s slowShare) pin(ctx context.Context) error {
+func (s slowFragment) pin(ctx context.Context) error {
 	time.Sleep(s.delay)
-	return s.cutShare.pin(ctx)
+	return s.pointFragment.pin(ctx)
 }
 
 // CutContents is what a cut has of a base.
@@ -39,9 +39,9 @@ type CutContents struct {
 
 // ReadCut takes a cut in which one node is late. In a vector, each node pins by itself.
 func (n *Node) ReadCut(ctx context.Context, sch *schema.Schema, contacts []string, delay time.Duration, vector bool) (got CutContents, err error) {
-	c, groups := n.cutShares()
+	c, groups := n.pointFragments()
 	defer c.close()
-	if c[0] = (slowShare{c[0], delay}); vector {
+	if c[0] = (slowFragment{c[0], delay}); vector {
 		err = c.each(func(i int) error { return c[i:i+1].take(ctx, groups[i:], time.Minute) })
 	} else {
 		err = c.take(ctx, groups, time.Minute)
@@ -79,7 +79,7 @@ func (n *Node) ReadCut(ctx context.Context, sch *schema.Schema, contacts []strin
 
 // PinAfter holds the first group, lets something happen, and pins it. meanwhile may let proposals through behind the cut's back.
 func (n *Node) PinAfter(ctx context.Context, limit time.Duration, meanwhile func(release func())) error {
-	c := &localCut{node: n}
+	c := &localPoint{node: n}
 	defer c.close()
 	if err := c.hold(ctx, holdRequest{allGroups[:1], limit}); err != nil {
 		return err
@@ -90,7 +90,7 @@ func (n *Node) PinAfter(ctx context.Context, limit time.Duration, meanwhile func
 
 // CopyCut takes a cut, lets something happen before each image, and returns how many there were.
 func (n *Node) CopyCut(ctx context.Context, before func(group string)) (images int, err error) {
-	c, err := n.takeCut(ctx)
+	c, err := n.takeBackupPoint(ctx)
 	if err != nil {
 		return 0, err
 	}

@@ -52,8 +52,8 @@ func isHistory(r plan.Relative) bool {
 
 // HistorySince returns the instant from which on all transitions of a base are kept, math.MinInt64 if none was ever dropped.
 func (n *Node) HistorySince(ctx context.Context, sch *schema.Schema) (int64, error) {
-	shares, err := sinceInspection.ask(ctx, n, groupsOfBase(sch), sch, none{})
-	return slices.Max(append(shares, math.MinInt64)), err
+	fragments, err := sinceInspection.ask(ctx, n, groupsOfBase(sch), sch, none{})
+	return slices.Max(append(fragments, math.MinInt64)), err
 }
 
 var sinceInspection = inspection[none, int64]{"history since", func(_ context.Context, in inspected, _ none) (int64, error) {
@@ -71,7 +71,7 @@ func completeSince(groups []*dataGroup, sch *schema.Schema) int64 {
 }
 
 // historyRows answers a question about transitions for the shards of some groups (population.History).
-func (p *localPart) historyRows(ctx context.Context, groups []*dataGroup, x *plan.History) ([][]uint64, error) {
+func (p *localFragment) historyRows(ctx context.Context, groups []*dataGroup, x *plan.History) ([][]uint64, error) {
 	asked := p.of
 	if !slices.ContainsFunc(p.query.Relatives, func(r plan.Relative) bool { return !isHistory(r) }) { // no contact depends on another
 		asked = p.asked
@@ -132,8 +132,8 @@ func (n *Node) CountLive(ctx context.Context, sch *schema.Schema, segments []sch
 		all[id] = &LiveCounts{Days: map[int64]feed.DayCount{}}
 	}
 	n.tryCatchUpLive(ctx, sch, groupsOfBase(sch))
-	shares, err := liveCountInspection.ask(ctx, n, groupsOfBase(sch), sch, liveCountQuestion{segments, from})
-	for _, shard := range slices.Concat(shares...) {
+	fragments, err := liveCountInspection.ask(ctx, n, groupsOfBase(sch), sch, liveCountQuestion{segments, from})
+	for _, shard := range slices.Concat(fragments...) {
 		for i, t := range shard {
 			all[segments[i]].add(t)
 		}
@@ -171,7 +171,7 @@ func (c *LiveCounts) add(t feed.Totals) {
 
 // Transitions returns how many transitions a base has had in this node's replicas, and the size of those that are kept.
 func (n *Node) Transitions(sch *schema.Schema) (count uint64, bytes int64) {
-	for _, g := range n.ownShare(sch).groups {
+	for _, g := range n.ownFragment(sch).groups {
 		if f := g.feed(sch.Base); f != nil {
 			count, bytes = count+f.Next(), bytes+f.Bytes()
 		}

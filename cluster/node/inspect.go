@@ -12,7 +12,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// inspection is a read without a plan: one question to each share, and one short answer.
+// inspection is a read without a plan: one question to each fragment, and one short answer.
 type inspection[Q, A any] struct {
 	name   string
 	answer func(context.Context, inspected, Q) (A, error)
@@ -56,14 +56,14 @@ func (c inspection[Q, A]) serve(n *Node) {
 	})
 }
 
-// ask returns the answers of the shares of some groups, or none.
+// ask returns the answers of the fragments of some groups, or none.
 func (c inspection[Q, A]) ask(ctx context.Context, n *Node, ids []groupID, sch *schema.Schema, question Q) (answers []A, err error) {
 	demand := consistency.Of(ctx).Demand()
 	var reached []progress
-	err = n.onShares(ctx, ids, demand.Level, func(shares []share) error {
-		answers, reached = make([]A, len(shares)), make([]progress, len(shares))
-		return eachShare(ctx, shares, func(ctx context.Context, i int) error {
-			a, err := c.askNode(ctx, n, shares[i].node, inspectRequest[Q]{shares[i].of, demand, sentSchema{local: sch}, question})
+	err = n.onFragments(ctx, ids, demand.Level, func(fragments []fragment) error {
+		answers, reached = make([]A, len(fragments)), make([]progress, len(fragments))
+		return eachFragment(ctx, fragments, func(ctx context.Context, i int) error {
+			a, err := c.askNode(ctx, n, fragments[i].node, inspectRequest[Q]{fragments[i].of, demand, sentSchema{local: sch}, question})
 			answers[i], reached[i] = a.Answer, a.Progress
 			return err
 		})
@@ -123,8 +123,8 @@ func (in inspected) eachShard(f func(*engine.Shard)) error {
 	return nil
 }
 
-// ownShare returns the replicas that this node has of a base, as they are.
-func (n *Node) ownShare(sch *schema.Schema) inspected {
+// ownFragment returns the replicas that this node has of a base, as they are.
+func (n *Node) ownFragment(sch *schema.Schema) inspected {
 	ids := groupsOfBase(sch)
 	return inspected{n, sch, slices.DeleteFunc(n.locals(), func(g *dataGroup) bool { return !slices.Contains(ids, g.id) })}
 }

@@ -11,7 +11,7 @@ import (
 // knownCall is an inspection that nodes of earlier releases lack.
 const knownCall = "known contacts"
 
-// knownInspection answers for all ids. Those of other shares are not known.
+// knownInspection answers for all ids. Those of other fragments are not known.
 var knownInspection = inspection[[]string, []bool]{knownCall, func(_ context.Context, in inspected, ids []string) ([]bool, error) {
 	known, byGroup := make([]bool, len(ids)), map[groupID][]int{}
 	for i, id := range ids {
@@ -42,16 +42,16 @@ func (n *Node) Known(ctx context.Context, sch *schema.Schema, ids []string) ([]b
 	if len(ids) == 0 {
 		return known, nil
 	}
-	shares, err := knownInspection.ask(ctx, n, groupsOfContacts(ids, sch), sch, ids)
+	fragments, err := knownInspection.ask(ctx, n, groupsOfContacts(ids, sch), sch, ids)
 	if errors.Is(err, errNoInspection) { // during an upgrade
 		err = nil
 		for i := 0; i < len(ids) && err == nil; i++ {
 			_, known[i], err = n.Contact(ctx, sch, ids[i], n.Clock(sch), 0)
 		}
 	}
-	for _, share := range shares {
-		for i := range min(len(share), len(known)) {
-			known[i] = known[i] || share[i]
+	for _, fragment := range fragments {
+		for i := range min(len(fragment), len(known)) {
+			known[i] = known[i] || fragment[i]
 		}
 	}
 	return known, err

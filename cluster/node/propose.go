@@ -125,7 +125,7 @@ func (n *Node) writeHere(ctx context.Context, g *dataGroup, req writeRequest) (a
 			return a, err
 		}
 	}
-	if err := n.checkRoom(g.id, req.Commands); err != nil {
+	if err := n.checkCapacity(g.id, req.Commands); err != nil {
 		return a, err
 	}
 	leave, err := n.enter(ctx, g, &req)

@@ -99,7 +99,7 @@ func (n *Node) Groups(ctx context.Context, q *plan.Query, sch *schema.Schema, us
 	return err
 }
 
-// gather has all shares evaluate a task at once, and joins what they answer. Nothing goes to emit before all have answered, so
+// gather has all fragments evaluate a task at once, and joins what they answer. Nothing goes to emit before all have answered, so
 // it can begin anew whenever a replica goes away, or a node refuses it memory.
 func (n *Node) gather(ctx context.Context, t *task, emit func(arrow.Record) error) (partial, error) {
 	n.openReservation(t)
@@ -110,7 +110,7 @@ func (n *Node) gather(ctx context.Context, t *task, emit func(arrow.Record) erro
 	attempt := func() error {
 		err := n.admitRead(ctx, t, func(ctx context.Context) error {
 			admitted = true
-			if err := n.evaluateShares(ctx, t, j); err != nil {
+			if err := n.evaluateFragments(ctx, t, j); err != nil {
 				return err
 			}
 			if t.inspect != nil {
@@ -137,13 +137,13 @@ func (n *Node) gather(ctx context.Context, t *task, emit func(arrow.Record) erro
 	return j.total, nil
 }
 
-func (n *Node) evaluateShares(ctx context.Context, t *task, j *joiner) error {
+func (n *Node) evaluateFragments(ctx context.Context, t *task, j *joiner) error {
 	return n.read(ctx, t, func(r *reading) error {
 		defer r.close()
 		j.reset()
-		partials := make([]partial, len(r.parts))
-		err := eachShare(ctx, r.shares, func(ctx context.Context, i int) (err error) {
-			partials[i], err = r.parts[i].evaluate(ctx, j.add)
+		partials := make([]partial, len(r.opened))
+		err := eachFragment(ctx, r.fragments, func(ctx context.Context, i int) (err error) {
+			partials[i], err = r.opened[i].evaluate(ctx, j.add)
 			return err
 		})
 		for i := 0; i < len(partials) && err == nil; i++ {
@@ -153,7 +153,7 @@ func (n *Node) evaluateShares(ctx context.Context, t *task, j *joiner) error {
 	})
 }
 
-// joiner makes one answer of those of the shares.
+// joiner makes one answer of those of the fragments.
 type joiner struct {
 	query   *plan.Query
 	account reserve.Account

@@ -20,11 +20,11 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A plan is read in three steps. Each share of its groups is opened, on this node (part.go) or on another (part_remote.go,
-// part_serve.go), and confirms that its replicas are fresh enough. The shares then find the plan's relatives together. Then they
+// A plan is read in three steps. Each fragment of its groups is opened, on this node (fragment_local.go) or on another (fragment_remote.go,
+// fragment_serve.go), and confirms that its replicas are fresh enough. The fragments then find the plan's relatives together. Then they
 // answer: all at once (gather), or group by group (reading.turn).
 
-// readOp is what a share does with a plan. The numbers travel between nodes.
+// readOp is what a fragment does with a plan. The numbers travel between nodes.
 type readOp uint8
 
 const (
@@ -68,9 +68,9 @@ func newTask(ctx context.Context, op readOp, q *plan.Query, sch *schema.Schema) 
 // relative says whether all groups of the base must work together before any can answer.
 func (t *task) relative() bool { return len(t.query.Relatives) > 0 || t.op == opBoundaries }
 
-// part is a share that is open. Its methods are called in the order in which they stand; of evaluate and turn the task's readOp
+// openFragment is a fragment that is open. Its methods are called in the order in which they stand; of evaluate and turn the task's readOp
 // selects one.
-type part interface {
+type openFragment interface {
 	// confirm returns once the replicas are as fresh as the task demands.
 	confirm(ctx context.Context) (progress, error)
 	// resolve pins the shards and finds the relatives. It is called only for a relative task.
@@ -78,16 +78,16 @@ type part interface {
 	// evaluate answers for all groups. Many goroutines may call add at once.
 	evaluate(ctx context.Context, add func(groupID, arrow.Record) error) (partial, error)
 	// turn answers for one group, on the calling goroutine, with at least its first limit rows (−1: all). The groups of a remote
-	// part must be taken one at a time and in order.
+	// fragment must be taken one at a time and in order.
 	turn(ctx context.Context, id groupID, limit int64, use func(output) error) error
 	close()
 }
 
-// partial is what a share answers beside records.
+// partial is what a fragment answers beside records.
 type partial struct {
 	rows        uint64           // that were counted
-	table       *aggregate.Table // of a local share; those of others come as records
-	overall     []*scalar.Value  // nil if the share has no shard
+	table       *aggregate.Table // of a local fragment; those of others come as records
+	overall     []*scalar.Value  // nil if the fragment has no shard
 	explanation *engine.Explanation
 	boundaries  []byte
 }
@@ -98,15 +98,15 @@ type output struct {
 	removal *change.DeleteEvents
 }
 
-// reading is a task whose shares are open.
+// reading is a task whose fragments are open.
 type reading struct {
 	*task
-	n      *Node
-	shares []share
-	parts  []part // of each share
+	n         *Node
+	fragments []fragment
+	opened    []openFragment // of each fragment
 }
 
-// read opens the shares of a task and calls use, which must see that the reading is closed. Both are repeated while misrouted.
+// read opens the fragments of a task and calls use, which must see that the reading is closed. Both are repeated while misrouted.
 func (n *Node) read(ctx context.Context, t *task, use func(*reading) error) error {
 	ids := t.asked
 	if t.relative() {
@@ -117,9 +117,9 @@ func (n *Node) read(ctx context.Context, t *task, use func(*reading) error) erro
 			return err
 		}
 	}
-	return n.onShares(ctx, ids, t.demand.Level, func(shares []share) error {
+	return n.onFragments(ctx, ids, t.demand.Level, func(fragments []fragment) error {
 		t.memory.ReleaseAll() // of the attempt before
-		r := &reading{task: t, n: n, shares: shares}
+		r := &reading{task: t, n: n, fragments: fragments}
 		if err := r.open(ctx); err != nil {
 			r.close()
 			return err
@@ -142,19 +142,19 @@ func (n *Node) begin(ctx context.Context, t *task) (opened *reading, err error) 
 
 func (r *reading) open(ctx context.Context) error {
 	var encode func() (wire.Encoded, error)
-	for i, s := range r.shares {
+	for i, s := range r.fragments {
 		if s.node == r.n.id {
-			r.parts = append(r.parts, &localPart{task: r.task, n: r.n, of: s.of, first: i == 0})
+			r.opened = append(r.opened, &localFragment{task: r.task, n: r.n, of: s.of, first: i == 0})
 			continue
 		}
 		if encode == nil {
 			encode = sync.OnceValues(func() (wire.Encoded, error) { return wire.Encode(r.query, false) })
 		}
-		r.parts = append(r.parts, newRemotePart(ctx, r, i, encode))
+		r.opened = append(r.opened, newRemoteFragment(ctx, r, i, encode))
 	}
-	reached := make([]progress, len(r.parts))
-	err := eachShare(ctx, r.shares, func(ctx context.Context, i int) (err error) {
-		reached[i], err = r.parts[i].confirm(ctx)
+	reached := make([]progress, len(r.opened))
+	err := eachFragment(ctx, r.fragments, func(ctx context.Context, i int) (err error) {
+		reached[i], err = r.opened[i].confirm(ctx)
 		return err
 	})
 	if err == nil {
@@ -163,12 +163,12 @@ func (r *reading) open(ctx context.Context) error {
 	if err != nil || !r.relative() {
 		return err
 	}
-	exchanges := population.Relay(len(r.parts))
-	return eachShare(ctx, r.shares, func(ctx context.Context, i int) error { return r.parts[i].resolve(ctx, exchanges[i]) })
+	exchanges := population.Relay(len(r.opened))
+	return eachFragment(ctx, r.fragments, func(ctx context.Context, i int) error { return r.opened[i].resolve(ctx, exchanges[i]) })
 }
 
 func (r *reading) close() {
-	for _, p := range r.parts {
+	for _, p := range r.opened {
 		p.close()
 	}
 	if r.op.inTurn() { // the answers of others outlive their reading: see gather
@@ -176,9 +176,9 @@ func (r *reading) close() {
 	}
 }
 
-// shareOf returns the number of the share that has a group.
-func (r *reading) shareOf(id groupID) int {
-	return slices.IndexFunc(r.shares, func(s share) bool { return slices.Contains(s.of, id) })
+// fragmentOf returns the number of the fragment that has a group.
+func (r *reading) fragmentOf(id groupID) int {
+	return slices.IndexFunc(r.fragments, func(s fragment) bool { return slices.Contains(s.of, id) })
 }
 
 // turn hands a group's answer to use. If its replica has gone before the first output, another is asked: a long statement outlives
@@ -186,16 +186,16 @@ func (r *reading) shareOf(id groupID) int {
 func (r *reading) turn(ctx context.Context, id groupID, limit int64, use func(output) error) error {
 	began := false
 	take := func(from *reading) error {
-		i := from.shareOf(id)
-		err := from.parts[i].turn(ctx, id, limit, func(p output) error {
+		i := from.fragmentOf(id)
+		err := from.opened[i].turn(ctx, id, limit, func(p output) error {
 			began = true
 			return use(p)
 		})
 		if misrouted(err) && r.n.network != nil && (began || r.relative()) {
-			return diag.New(diag.Unavailable, diag.Span{}, "the node %s was lost while it answered for the group %s: %v", r.n.nameOf(from.shares[i].node), id, err).
+			return diag.New(diag.Unavailable, diag.Span{}, "the node %s was lost while it answered for the group %s: %v", r.n.nameOf(from.fragments[i].node), id, err).
 				WithHint("the answer is not complete; send the statement again")
 		}
-		return from.shares[i].blame(err)
+		return from.fragments[i].blame(err)
 	}
 	if err := take(r); !misrouted(err) || r.n.network == nil {
 		return gone(err)

@@ -35,7 +35,7 @@ func (n *Node) Rewrite(ctx context.Context, q *plan.Query, sch *schema.Schema, p
 	defer r.close()
 	results, errs := make([]Written, schema.Groups), make([]error, schema.Groups)
 	var wg sync.WaitGroup
-	for _, s := range r.shares {
+	for _, s := range r.fragments {
 		queue := make(chan groupID, len(s.of))
 		for _, id := range s.of {
 			if slices.Contains(r.asked, id) {

@@ -50,9 +50,9 @@ func (s shortage) alarms(node string) (all []string) {
 	return all
 }
 
-// checkRoom refuses commands for which a replica of a group has no room. The leader asks for all, since a follower
+// checkCapacity refuses commands for which a replica of a group has no room. The leader asks for all, since a follower
 // must take what is committed. Its own disk is guarded by the log.
-func (n *Node) checkRoom(id groupID, commands []replica.Proposal) error {
+func (n *Node) checkCapacity(id groupID, commands []replica.Proposal) error {
 	if !slices.ContainsFunc(commands, func(p replica.Proposal) bool { return !p.Critical }) {
 		return nil
 	}
@@ -100,7 +100,7 @@ func (n *Node) admitRead(ctx context.Context, t *task, evaluate func(context.Con
 			queue.Leave()
 		}
 	}()
-	// Shares begin to evaluate before their stamps are compared. After a wait that work would be in vain, so ask for the stamps alone.
+	// Fragments begin to evaluate before their stamps are compared. After a wait that work would be in vain, so ask for the stamps alone.
 	if check != nil && check.compared.Load() == 0 && time.Since(arrived) > time.Millisecond {
 		if _, err := stampInspection.ask(ctx, n, t.asked, t.schema, none{}); err != nil {
 			return err

@@ -11,7 +11,7 @@ import (
 )
 
 // A group's leader stamps writes by its own clock. If that is ahead of this node's, a window that ends now would miss an event that
-// was acknowledged. Shares therefore report their newest stamps, and Node.Clock is never behind those that were reported.
+// was acknowledged. Fragments therefore report their newest stamps, and Node.Clock is never behind those that were reported.
 
 // ErrClockBehind ends a read under a ClockCheck before it has answered or changed anything. The statement is to be bound again.
 var ErrClockBehind = errors.New("a group has a write that is later than the statement's clock")
@@ -56,15 +56,15 @@ func (n *Node) SyncClock(ctx context.Context, sch *schema.Schema) (err error) {
 	return err
 }
 
-// noteProgress takes note of how far the shares of a read are.
-func (n *Node) noteProgress(ctx context.Context, shares []progress) (err error) {
+// noteProgress takes note of how far the fragments of a read are.
+func (n *Node) noteProgress(ctx context.Context, fragments []progress) (err error) {
 	if n.network == nil {
 		return nil
 	}
 	check, _ := ctx.Value(clockCheckKey{}).(*ClockCheck)
 	wall := n.cfg.Clock()
 	noteIndex(ctx, metaGroup, visibleIndex(n.meta)) // the statement may be bound to more than SyncCatalog saw
-	for _, p := range shares {
+	for _, p := range fragments {
 		p.noteIndexes(ctx)
 		for _, g := range p {
 			n.noteStamp(g.Group, g.Stamp, wall)

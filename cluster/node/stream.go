@@ -84,10 +84,10 @@ func (n *Node) Stream(ctx context.Context, q *plan.Query, sch *schema.Schema, be
 
 // unmoving returns the shards of a node that is alone. They are read as one stream, in which the workers run ahead into the next shard.
 func (r *reading) unmoving() ([]*engine.Shard, bool) {
-	if r.n.network != nil || len(r.parts) > 1 {
+	if r.n.network != nil || len(r.opened) > 1 {
 		return nil, false
 	}
-	_, shards := r.parts[0].(*localPart).held(r.asked)
+	_, shards := r.opened[0].(*localFragment).held(r.asked)
 	return shards, true
 }
 

@@ -62,7 +62,7 @@ func (n *Node) Tables(sch *schema.Schema) catalog.Tables { return n.cat.Tables(s
 // more.
 func (n *Node) ChangeRows(ctx context.Context, base schema.BaseID, id schema.TableID, ch *tables.Change) (tables.Done, error) {
 	var total tables.Done
-	for _, piece := range cutRows(ch) {
+	for _, piece := range splitRows(ch) {
 		res, err := n.proposeCatalog(ctx, &catalogCommand{
 			Op: catalog.OpChangeRows, Base: base, Table: &catalog.TableChange{ID: id, Rows: piece.Encode()},
 		})
@@ -83,8 +83,8 @@ const (
 	maxRowBytes      = 512 << 10
 )
 
-// cutRows makes pieces of a change that a command has room for. A row that is longer than a piece is one of its own.
-func cutRows(ch *tables.Change) []*tables.Change {
+// splitRows makes pieces of a change that a command has room for. A row that is longer than a piece is one of its own.
+func splitRows(ch *tables.Change) []*tables.Change {
 	var out []*tables.Change
 	from, size := 0, 0
 	for i := range ch.Rows {

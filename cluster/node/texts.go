@@ -25,8 +25,8 @@ var fewInspection = inspection[fewQuestion, bool]{"few values", func(_ context.C
 
 // FewValues says whether an attribute has at most about a number of different values, so that its groups are few.
 // Each shard has texts of its own.
-func (n *Node) FewValues(ctx context.Context, sch *schema.Schema, attr schema.AttrID, most int64) (bool, error) {
-	answers, err := fewInspection.ask(ctx, n, groupsOfBase(sch), sch, fewQuestion{attr, most})
+func (n *Node) FewValues(ctx context.Context, sch *schema.Schema, attr schema.AttrID, limit int64) (bool, error) {
+	answers, err := fewInspection.ask(ctx, n, groupsOfBase(sch), sch, fewQuestion{attr, limit})
 	return !slices.Contains(answers, false), err
 }
 
@@ -80,12 +80,12 @@ const textsWait = time.Second
 // EachTexts calls f with the answer of each shard, until it returns false. The texts are valid during the call.
 func (n *Node) EachTexts(ctx context.Context, sch *schema.Schema, q TextsQuestion, f func(Texts) bool) error {
 	if n.network == nil { // every ORDER BY of a text asks, so nothing is copied
-		return n.ownShare(sch).eachTexts(q, f)
+		return n.ownFragment(sch).eachTexts(q, f)
 	}
 	ctx, cancel := context.WithTimeout(ctx, textsWait)
 	defer cancel()
-	shares, err := textsInspection.ask(ctx, n, groupsOfBase(sch), sch, q)
-	for _, t := range slices.Concat(shares...) {
+	fragments, err := textsInspection.ask(ctx, n, groupsOfBase(sch), sch, q)
+	for _, t := range slices.Concat(fragments...) {
 		if !f(t) {
 			break
 		}

@@ -164,5 +164,5 @@ func (n *Node) eraseFromTriggers(ctx context.Context, sch *schema.Schema, ids []
 	if n.delivery.isServing() {
 		n.delivery.AwaitRevisions(ctx, sch.Base) // a save that the catalog refuses is in its log all the same
 	}
-	return n.cutLog(ctx, n.meta)
+	return n.purgeLog(ctx, n.meta)
 }

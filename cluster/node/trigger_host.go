@@ -53,11 +53,11 @@ type triggerStream struct {
 func (s triggerStream) Position() trigger.Position { return s.Subscription.Position() }
 
 // Poll returns the next transitions, without fields: those are read when a request is made, as for parked ones.
-func (s triggerStream) Poll(ctx context.Context, most int) ([]trigger.Transition, bool, error) {
+func (s triggerStream) Poll(ctx context.Context, limit int) ([]trigger.Transition, bool, error) {
 	if s.delivery.draining.Load() > 0 { // it must not count as caught up while news of a leader is on its way
 		s.ConfirmNextPoll()
 	}
-	polled, err := s.Subscription.Poll(ctx, most)
+	polled, err := s.Subscription.Poll(ctx, limit)
 	out := make([]trigger.Transition, len(polled))
 	for i := range polled {
 		t := &polled[i]

@@ -9,16 +9,16 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// turns are the shares that come to one shard after the other. Some answer before they have come to the last one, or
+// turns are the fragments that come to one shard after the other. Some answer before they have come to the last one, or
 // write, and cannot begin anew: before a change of the schema takes values away, the shards are kept for them as they are.
 type turns struct {
 	mu  sync.Mutex
-	all map[*localPart]bool
+	all map[*localFragment]bool
 }
 
 // takeTurns begins a reading of shards in turn. An error is a CONFLICT if the schema has changed since the plan was bound
 // and what it asks for is gone; afterwards it stays, unless a write under the new schema comes before the change has.
-func (p *localPart) takeTurns() error {
+func (p *localFragment) takeTurns() error {
 	for id, s := range p.shards {
 		if s != nil {
 			p.shards[id] = s.Lazy()
@@ -28,7 +28,7 @@ func (p *localPart) takeTurns() error {
 	t := &p.n.turns
 	t.mu.Lock()
 	if t.all == nil {
-		t.all = map[*localPart]bool{}
+		t.all = map[*localFragment]bool{}
 	}
 	t.all[p] = true
 	t.mu.Unlock()
@@ -56,7 +56,7 @@ func (t *turns) keep(base schema.BaseID) error {
 	return errors.Join(errs...)
 }
 
-func (t *turns) end(p *localPart) {
+func (t *turns) end(p *localFragment) {
 	t.mu.Lock()
 	delete(t.all, p)
 	t.mu.Unlock()

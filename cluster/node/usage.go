@@ -22,7 +22,7 @@ type Usage struct {
 // Totals returns what this node's replicas hold of a base, objects among its events.
 func (n *Node) Totals(sch *schema.Schema) storage.Totals {
 	var total storage.Totals
-	for _, g := range n.ownShare(sch).groups {
+	for _, g := range n.ownFragment(sch).groups {
 		if s := g.sm.Shard(sch.Base); s != nil {
 			t := s.Totals()
 			total.Contacts, total.Events, total.Bytes = total.Contacts+t.Contacts, total.Events+t.Events, total.Bytes+t.Bytes
@@ -38,7 +38,7 @@ type Stats struct {
 	Usage    []Usage                  // where its memory is
 }
 
-// shareStats is what the shards of a share hold.
+// shareStats is what the shards of a fragment hold.
 type shareStats struct {
 	Shards       []storage.Stats
 	Leaves, Live int64 // bytes of kept answers, and of the events that live segments cache
@@ -56,12 +56,12 @@ var statsInspection = inspection[none, shareStats]{"stats", func(_ context.Conte
 
 // Stats asks every group of a base what it holds.
 func (n *Node) Stats(ctx context.Context, sch *schema.Schema) (Stats, error) {
-	shares, err := statsInspection.ask(ctx, n, groupsOfBase(sch), sch, none{})
+	fragments, err := statsInspection.ask(ctx, n, groupsOfBase(sch), sch, none{})
 	if err != nil {
 		return Stats{}, err
 	}
 	var all shareStats
-	for _, s := range shares {
+	for _, s := range fragments {
 		all = shareStats{append(all.Shards, s.Shards...), all.Leaves + s.Leaves, all.Live + s.Live}
 	}
 	st := Stats{Events: map[schema.EventID]int64{}, Usage: n.usage(sch, all)}

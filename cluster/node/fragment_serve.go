@@ -33,7 +33,7 @@ func (n *Node) serveReads() {
 		if !n.isOpen() {
 			return replica.ErrClosed
 		}
-		err := n.serveShare(ctx, s)
+		err := n.serveFragment(ctx, s)
 		if err != nil && (ctx.Err() != nil || n.pool.Closed()) { // whatever the engine made of it, another replica may answer
 			return replica.ErrClosed
 		}
@@ -41,15 +41,15 @@ func (n *Node) serveReads() {
 	})
 }
 
-// servedPart is a share of this node that another node has asked for.
-type servedPart struct {
-	*localPart
+// servedFragment is a fragment of this node that another node has asked for.
+type servedFragment struct {
+	*localFragment
 	stream *peer.Stream
-	others int // shares
+	others int // fragments
 	nodes  wire.Nodes
 }
 
-func (n *Node) serveShare(ctx context.Context, s *peer.Stream) error {
+func (n *Node) serveFragment(ctx context.Context, s *peer.Stream) error {
 	var req readRequest
 	if err := s.Recv(&req); err != nil {
 		return err
@@ -61,7 +61,7 @@ func (n *Node) serveShare(ctx context.Context, s *peer.Stream) error {
 	} else if err != nil {
 		return err
 	}
-	p := &servedPart{&localPart{task: t, n: n, of: req.Groups, first: req.First}, s, req.Shares - 1, nodes}
+	p := &servedFragment{&localFragment{task: t, n: n, of: req.Groups, first: req.First}, s, req.Shares - 1, nodes}
 	n.openReservation(t)
 	defer t.memory.ReleaseAll()
 	defer p.close()
@@ -74,7 +74,7 @@ func (n *Node) serveShare(ctx context.Context, s *peer.Stream) error {
 	return err
 }
 
-func (p *servedPart) serve(ctx context.Context) (err error) {
+func (p *servedFragment) serve(ctx context.Context) (err error) {
 	if _, err = p.confirm(ctx); err == nil {
 		err = p.send(&readMessage{Done: true})
 	}
@@ -119,12 +119,12 @@ func (n *Node) receiveTask(ctx context.Context, req *readRequest) (*task, wire.N
 }
 
 // send adds the progress to a message, since the asking node may stop reading after any of them.
-func (p *servedPart) send(m *readMessage) error {
+func (p *servedFragment) send(m *readMessage) error {
 	m.Progress = p.n.progressOf(p.groups...)
 	return p.stream.Send(m)
 }
 
-func (p *servedPart) sendOutput(id groupID, out output) error {
+func (p *servedFragment) sendOutput(id groupID, out output) error {
 	m, err := encodeOutput(id, out)
 	if err != nil {
 		return err
@@ -132,7 +132,7 @@ func (p *servedPart) sendOutput(id groupID, out output) error {
 	return p.send(m)
 }
 
-func (p *servedPart) sendRounds(ctx context.Context) error {
+func (p *servedFragment) sendRounds(ctx context.Context) error {
 	var exchange population.Exchange
 	if p.others > 0 {
 		exchange = func(_ context.Context, own []byte) (others [][]byte, err error) {
@@ -151,7 +151,7 @@ func (p *servedPart) sendRounds(ctx context.Context) error {
 }
 
 // sendPartial may keep a worker in Send, but not for a client: the asking node takes all records before it answers.
-func (p *servedPart) sendPartial(ctx context.Context) error {
+func (p *servedFragment) sendPartial(ctx context.Context) error {
 	out, err := p.evaluate(ctx, func(id groupID, rec arrow.Record) error { return p.sendOutput(id, output{record: rec}) })
 	if err == nil && out.table != nil {
 		err = out.table.Send(func(rec arrow.Record) error { return p.sendOutput(0, output{record: rec}) })
@@ -166,7 +166,7 @@ func (p *servedPart) sendPartial(ctx context.Context) error {
 	return p.send(last)
 }
 
-func (p *servedPart) sendTurns(ctx context.Context) error {
+func (p *servedFragment) sendTurns(ctx context.Context) error {
 	left := p.query.Limit
 	for _, id := range p.of {
 		if !slices.Contains(p.asked, id) {

@@ -17,11 +17,11 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// readStream is the stream on which a node answers for a share:
+// readStream is the stream on which a node answers for a fragment:
 //
 //	→ readRequest
 //	← Done, once the replicas are fresh
-//	← Round  → the Round of each other share, as often as relatives need it; then ← Done
+//	← Round  → the Round of each other fragment, as often as relatives need it; then ← Done
 //	← Record or Removal, any number; then Done. That is once, or once for each group that is asked in turn.
 const readStream = "read"
 

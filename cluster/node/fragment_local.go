@@ -14,12 +14,12 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// localPart is a share of this node, for its own statement or for that of another node.
-type localPart struct {
+// localFragment is a fragment of this node, for its own statement or for that of another node.
+type localFragment struct {
 	*task
 	n     *Node
 	of    []groupID
-	first bool // of the reading's shares: it does what only one has to
+	first bool // of the reading's fragments: it does what only one has to
 
 	groups     []*dataGroup
 	shards     [schema.Groups]*engine.Shard // nil where a group has nothing of the base
@@ -28,7 +28,7 @@ type localPart struct {
 	boundaries []byte
 }
 
-func (p *localPart) confirm(ctx context.Context) (_ progress, err error) {
+func (p *localFragment) confirm(ctx context.Context) (_ progress, err error) {
 	if p.groups, err = p.n.freshReplicas(ctx, p.of, p.schema, &p.demand); err != nil {
 		return nil, err
 	}
@@ -43,8 +43,8 @@ func (p *localPart) confirm(ctx context.Context) (_ progress, err error) {
 	return p.n.progressOf(p.groups...), err
 }
 
-// held returns the share's replicas among some groups that have a shard, and these shards.
-func (p *localPart) held(among []groupID) ([]*dataGroup, []*engine.Shard) {
+// held returns the fragment's replicas among some groups that have a shard, and these shards.
+func (p *localFragment) held(among []groupID) ([]*dataGroup, []*engine.Shard) {
 	groups, shards := make([]*dataGroup, 0, len(p.groups)), make([]*engine.Shard, 0, len(p.groups))
 	for _, g := range p.groups {
 		if p.shards[g.id] != nil && slices.Contains(among, g.id) {
@@ -54,7 +54,7 @@ func (p *localPart) held(among []groupID) ([]*dataGroup, []*engine.Shard) {
 	return groups, shards
 }
 
-func (p *localPart) resolve(ctx context.Context, exchange population.Exchange) (err error) {
+func (p *localFragment) resolve(ctx context.Context, exchange population.Exchange) (err error) {
 	groups, shards := p.held(p.of)
 	var unrecorded error // population turns errors into the user's words, and misrouted needs them as they are
 	recorded := func(ctx context.Context, x *plan.History) (rows [][]uint64, _ error) {
@@ -72,7 +72,7 @@ func (p *localPart) resolve(ctx context.Context, exchange population.Exchange) (
 	return cmp.Or(unrecorded, err)
 }
 
-func (p *localPart) evaluate(ctx context.Context, add func(groupID, arrow.Record) error) (out partial, err error) {
+func (p *localFragment) evaluate(ctx context.Context, add func(groupID, arrow.Record) error) (out partial, err error) {
 	defer p.noteIndexes(ctx)
 	ctx = p.reserving(ctx)
 	groups, shards := p.held(p.asked)
@@ -94,7 +94,7 @@ func (p *localPart) evaluate(ctx context.Context, add func(groupID, arrow.Record
 	return out, err
 }
 
-func (p *localPart) count(ctx context.Context, shards []*engine.Shard) (total uint64, err error) {
+func (p *localFragment) count(ctx context.Context, shards []*engine.Shard) (total uint64, err error) {
 	if len(shards) != 1 || !engine.AsksForOne(p.query) {
 		return engine.Count(ctx, p.n.pool, shards, p.query, p.schema)
 	}
@@ -105,7 +105,7 @@ func (p *localPart) count(ctx context.Context, shards []*engine.Shard) (total ui
 	return total, err
 }
 
-func (p *localPart) turn(ctx context.Context, id groupID, limit int64, use func(output) error) error {
+func (p *localFragment) turn(ctx context.Context, id groupID, limit int64, use func(output) error) error {
 	s := p.shards[id]
 	if s == nil {
 		return nil
@@ -124,9 +124,11 @@ func (p *localPart) turn(ctx context.Context, id groupID, limit int64, use func(
 }
 
 // noteIndexes comes after the shards are read, which may have taken writes since confirm.
-func (p *localPart) noteIndexes(ctx context.Context) { p.n.progressOf(p.groups...).noteIndexes(ctx) }
+func (p *localFragment) noteIndexes(ctx context.Context) {
+	p.n.progressOf(p.groups...).noteIndexes(ctx)
+}
 
-func (p *localPart) close() {
+func (p *localFragment) close() {
 	if p.snapshot != nil {
 		p.snapshot.Release()
 	}

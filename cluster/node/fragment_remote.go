@@ -14,10 +14,10 @@ import (
 	"github.com/musterdb/muster/engine/exec/wire"
 )
 
-// remotePart is a share of another node.
-type remotePart struct {
+// remoteFragment is a fragment of another node.
+type remoteFragment struct {
 	reading *reading
-	index   int // of its share
+	index   int // of its fragment
 	encode  func() (wire.Encoded, error)
 
 	open   context.Context // of the stream, which outlives the steps
@@ -26,13 +26,13 @@ type remotePart struct {
 	sent   wire.Encoded
 }
 
-func newRemotePart(ctx context.Context, r *reading, index int, encode func() (wire.Encoded, error)) *remotePart {
-	p := &remotePart{reading: r, index: index, encode: encode}
+func newRemoteFragment(ctx context.Context, r *reading, index int, encode func() (wire.Encoded, error)) *remoteFragment {
+	p := &remoteFragment{reading: r, index: index, encode: encode}
 	p.open, p.end = context.WithCancel(ctx)
 	return p
 }
 
-func (p *remotePart) confirm(ctx context.Context) (progress, error) {
+func (p *remoteFragment) confirm(ctx context.Context) (progress, error) {
 	defer context.AfterFunc(ctx, p.end)()
 	wholeSchema, wholeTables := false, false
 	for {
@@ -51,9 +51,9 @@ func (p *remotePart) confirm(ctx context.Context) (progress, error) {
 }
 
 // request opens the stream.
-func (p *remotePart) request(wholeSchema, wholeTables bool) (err error) {
-	r, s := p.reading, p.reading.shares[p.index]
-	req := readRequest{Op: r.op, Groups: s.of, Shares: len(r.shares), First: p.index == 0, Demand: r.demand}
+func (p *remoteFragment) request(wholeSchema, wholeTables bool) (err error) {
+	r, s := p.reading, p.reading.fragments[p.index]
+	req := readRequest{Op: r.op, Groups: s.of, Shares: len(r.fragments), First: p.index == 0, Demand: r.demand}
 	if !wholeTables {
 		p.sent, err = p.encode()
 	} else if p.sent, err = wire.Encode(r.query, true); err == nil {
@@ -72,7 +72,7 @@ func (p *remotePart) request(wholeSchema, wholeTables bool) (err error) {
 	return p.stream.Send(&req)
 }
 
-func (p *remotePart) receive(ctx context.Context) (m readMessage, err error) {
+func (p *remoteFragment) receive(ctx context.Context) (m readMessage, err error) {
 	if err = p.stream.Recv(&m); errors.Is(err, io.EOF) {
 		err = fmt.Errorf("%w: the answer ends early", peer.ErrBroken)
 	}
@@ -81,7 +81,7 @@ func (p *remotePart) receive(ctx context.Context) (m readMessage, err error) {
 }
 
 // step calls handle with each message up to the one that ends a step, and returns that.
-func (p *remotePart) step(ctx context.Context, handle func(*readMessage) error) (readMessage, error) {
+func (p *remoteFragment) step(ctx context.Context, handle func(*readMessage) error) (readMessage, error) {
 	defer context.AfterFunc(ctx, p.end)()
 	for {
 		m, err := p.receive(ctx)
@@ -94,7 +94,7 @@ func (p *remotePart) step(ctx context.Context, handle func(*readMessage) error) 
 	}
 }
 
-func (p *remotePart) resolve(ctx context.Context, exchange population.Exchange) error {
+func (p *remoteFragment) resolve(ctx context.Context, exchange population.Exchange) error {
 	_, err := p.step(ctx, func(m *readMessage) error {
 		others, err := exchange(ctx, m.Round)
 		for i := 0; i < len(others) && err == nil; i++ {
@@ -105,7 +105,7 @@ func (p *remotePart) resolve(ctx context.Context, exchange population.Exchange) 
 	return err
 }
 
-func (p *remotePart) evaluate(ctx context.Context, add func(groupID, arrow.Record) error) (partial, error) {
+func (p *remoteFragment) evaluate(ctx context.Context, add func(groupID, arrow.Record) error) (partial, error) {
 	last, err := p.step(ctx, func(m *readMessage) error {
 		return m.decodeOutput(func(got output) error { return add(m.Group, got.record) })
 	})
@@ -120,12 +120,12 @@ func (p *remotePart) evaluate(ctx context.Context, add func(groupID, arrow.Recor
 }
 
 // turn takes what the other node has sent ahead, as far as the stream's window lets it.
-func (p *remotePart) turn(ctx context.Context, _ groupID, _ int64, use func(output) error) error {
+func (p *remoteFragment) turn(ctx context.Context, _ groupID, _ int64, use func(output) error) error {
 	_, err := p.step(ctx, func(m *readMessage) error { return m.decodeOutput(use) })
 	return err
 }
 
-func (p *remotePart) close() {
+func (p *remoteFragment) close() {
 	if p.stream != nil {
 		p.stream.Close()
 	}

@@ -13,41 +13,41 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// share is the groups that one node is asked for, in order. They are asked together because that takes one request, one
+// fragment is the groups that one node is asked for, in order. They are asked together because that takes one request, one
 // confirmation of terms and one table of groups.
-type share struct {
+type fragment struct {
 	node string // empty if no node is known for them
 	of   []groupID
 }
 
-// shareError is a misrouted error of a share.
-type shareError struct {
-	share
+// fragmentError is a misrouted error of a fragment.
+type fragmentError struct {
+	fragment
 	error
 }
 
-// Unwrap returns why the share failed.
-func (e *shareError) Unwrap() error { return e.error }
+// Unwrap returns why the fragment failed.
+func (e *fragmentError) Unwrap() error { return e.error }
 
-// blame notes in a misrouted error that it is the share's.
-func (s share) blame(err error) error {
+// blame notes in a misrouted error that it is the fragment's.
+func (s fragment) blame(err error) error {
 	if misrouted(err) {
-		return &shareError{s, err}
+		return &fragmentError{s, err}
 	}
 	return err
 }
 
-// onShares divides groups into shares and calls attempt, again while it is misrouted. Then the error names a missing group.
-func (n *Node) onShares(ctx context.Context, ids []groupID, level consistency.Level, attempt func([]share) error) error {
+// onFragments divides groups into fragments and calls attempt, again while it is misrouted. Then the error names a missing group.
+func (n *Node) onFragments(ctx context.Context, ids []groupID, level consistency.Level, attempt func([]fragment) error) error {
 	if n.network == nil || len(ids) == 0 {
-		return gone(attempt(n.ownShares(ids)))
+		return gone(attempt(n.ownFragments(ids)))
 	}
 	var failures [schema.Groups]int
-	var failed *shareError
+	var failed *fragmentError
 	err := n.retry(ctx, ids[0], func() error {
-		shares, err := n.divide(ids, level, &failures)
+		fragments, err := n.divide(ids, level, &failures)
 		if err == nil {
-			err = attempt(shares)
+			err = attempt(fragments)
 		}
 		if failed = nil; errors.As(err, &failed) {
 			for _, id := range failed.of {
@@ -62,24 +62,24 @@ func (n *Node) onShares(ctx context.Context, ids []groupID, level consistency.Le
 	return gone(err)
 }
 
-// ownShares returns the shares of a node that is alone.
-func (n *Node) ownShares(ids []groupID) (all []share) {
+// ownFragments returns the fragments of a node that is alone.
+func (n *Node) ownFragments(ids []groupID) (all []fragment) {
 	for ; n.apart > 0 && len(ids) > n.apart; ids = ids[n.apart:] {
-		all = append(all, share{n.id, ids[:n.apart]})
+		all = append(all, fragment{n.id, ids[:n.apart]})
 	}
-	return append(all, share{n.id, ids})
+	return append(all, fragment{n.id, ids})
 }
 
 // divide returns whom to ask for groups, given how often each has failed.
-func (n *Node) divide(ids []groupID, level consistency.Level, failures *[schema.Groups]int) (all []share, _ error) {
+func (n *Node) divide(ids []groupID, level consistency.Level, failures *[schema.Groups]int) (all []fragment, _ error) {
 	for _, id := range ids {
 		node := n.readerOf(id, level, failures[id])
 		if node == "" {
-			return nil, share{of: []groupID{id}}.blame(replica.ErrNotLeader)
+			return nil, fragment{of: []groupID{id}}.blame(replica.ErrNotLeader)
 		}
-		i := slices.IndexFunc(all, func(s share) bool { return s.node == node })
+		i := slices.IndexFunc(all, func(s fragment) bool { return s.node == node })
 		if i < 0 {
-			i, all = len(all), append(all, share{node: node})
+			i, all = len(all), append(all, fragment{node: node})
 		}
 		all[i].of = append(all[i].of, id)
 	}
@@ -109,16 +109,16 @@ func (n *Node) readerOf(id groupID, level consistency.Level, failures int) strin
 	return nodes[failures%len(nodes)]
 }
 
-// eachShare asks all shares at once. The first that fails ends the others, and its error is returned.
-func eachShare(ctx context.Context, shares []share, ask func(ctx context.Context, i int) error) error {
-	if len(shares) == 1 {
-		return shares[0].blame(ask(ctx, 0))
+// eachFragment asks all fragments at once. The first that fails ends the others, and its error is returned.
+func eachFragment(ctx context.Context, fragments []fragment, ask func(ctx context.Context, i int) error) error {
+	if len(fragments) == 1 {
+		return fragments[0].blame(ask(ctx, 0))
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	errs := make([]error, len(shares))
+	errs := make([]error, len(fragments))
 	var wg sync.WaitGroup
-	for i, s := range shares {
+	for i, s := range fragments {
 		wg.Go(func() {
 			if errs[i] = s.blame(engine.Guarded(func() error { return ask(ctx, i) })); errs[i] != nil {
 				cancel()

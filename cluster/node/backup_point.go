@@ -12,16 +12,16 @@ import (
 	"github.com/musterdb/muster/cluster/replica"
 )
 
-// A cut takes two rounds. In the first, the leaders of all groups hold their proposals back. In the second, each pins its groups and
-// lets go. Take a moment between the rounds: all that was committed by then is in the cut, and nothing that was proposed later. So
+// A backup point takes two rounds. In the first, the leaders of all groups hold their proposals back. In the second, each pins its groups and
+// lets go. Take a moment between the rounds: all that was committed by then is in the backup point, and nothing that was proposed later. So
 // no write is in it without those that were answered before it began, and no group knows more than the catalog. A leader whose hold
-// ran out or whose term ended cannot vouch for that, and the cut is taken again.
+// ran out or whose term ended cannot vouch for that, and the backup point is taken again.
 
-// How long writers wait for a cut at most: in its first attempt, and in the later ones, each of which may take twice as long.
+// How long writers wait for a backup point at most: in its first attempt, and in the later ones, each of which may take twice as long.
 const (
-	firstHold   = 50 * time.Millisecond
-	longestHold = 1600 * time.Millisecond
-	cutAttempts = 12
+	firstHold     = 50 * time.Millisecond
+	longestHold   = 1600 * time.Millisecond
+	pointAttempts = 12
 )
 
 var errHoldExpired = errors.New("the nodes did not pin their groups in the time for which writes may be held")
@@ -29,8 +29,8 @@ var errHoldExpired = errors.New("the nodes did not pin their groups in the time 
 // fileSink takes a file of a backup: it calls write once.
 type fileSink func(f backup.File, write func(io.Writer) error) error
 
-// cutShare is the groups of a cut that one node leads. Its methods are called in this order; close also after an error.
-type cutShare interface {
+// pointFragment is the groups of a backup point that one node leads. Its methods are called in this order; close also after an error.
+type pointFragment interface {
 	hold(ctx context.Context, q holdRequest) error
 	pin(ctx context.Context) error
 	copy(ctx context.Context, to fileSink) error
@@ -38,17 +38,17 @@ type cutShare interface {
 }
 
 type holdRequest struct {
-	Groups []groupID // ascending, so that two cuts do not wait for each other
+	Groups []groupID // ascending, so that two backup points do not wait for each other
 	Limit  time.Duration
 }
 
-// backupCut is all groups, pinned at one moment. It must be closed.
-type backupCut []cutShare
+// backupPoint is all groups, pinned at one moment. It must be closed.
+type backupPoint []pointFragment
 
-// takeCut pins all groups. The cut ends with ctx.
-func (n *Node) takeCut(ctx context.Context) (_ backupCut, err error) {
-	for attempt := range cutAttempts {
-		err = forGroups(allGroups[:metaGroup], func(_ int, id groupID) error { // nobody is held for a cut that cannot succeed
+// takeBackupPoint pins all groups. The backup point ends with ctx.
+func (n *Node) takeBackupPoint(ctx context.Context) (_ backupPoint, err error) {
+	for attempt := range pointAttempts {
+		err = forGroups(allGroups[:metaGroup], func(_ int, id groupID) error { // nobody is held for a backup point that cannot succeed
 			_, err := awaitLeaderCall.ask(ctx, n, id, none{})
 			return err
 		})
@@ -59,7 +59,7 @@ func (n *Node) takeCut(ctx context.Context) (_ backupCut, err error) {
 			break
 		}
 		limit := min(firstHold<<attempt, longestHold)
-		c, groups := n.cutShares()
+		c, groups := n.pointFragments()
 		if err = c.take(ctx, groups, limit); err == nil {
 			return c, nil
 		}
@@ -71,16 +71,16 @@ func (n *Node) takeCut(ctx context.Context) (_ backupCut, err error) {
 	return nil, err
 }
 
-// take does the two rounds, given the groups of each share.
-func (c backupCut) take(ctx context.Context, groups [][]groupID, limit time.Duration) error {
+// take does the two rounds, given the groups of each fragment.
+func (c backupPoint) take(ctx context.Context, groups [][]groupID, limit time.Duration) error {
 	if err := c.each(func(i int) error { return c[i].hold(ctx, holdRequest{groups[i], limit}) }); err != nil {
 		return err
 	}
 	return c.each(func(i int) error { return c[i].pin(ctx) })
 }
 
-// cutShares returns a share for each node that leads, and its groups.
-func (n *Node) cutShares() (c backupCut, groups [][]groupID) {
+// pointFragments returns a fragment for each node that leads, and its groups.
+func (n *Node) pointFragments() (c backupPoint, groups [][]groupID) {
 	led := map[string][]groupID{}
 	for _, id := range allGroups {
 		leader := n.leaderOf(id)
@@ -88,15 +88,15 @@ func (n *Node) cutShares() (c backupCut, groups [][]groupID) {
 	}
 	for leader, ids := range led {
 		if groups = append(groups, ids); leader == n.id {
-			c = append(c, &localCut{node: n})
+			c = append(c, &localPoint{node: n})
 		} else {
-			c = append(c, &remoteCut{node: n, leader: leader})
+			c = append(c, &remotePoint{node: n, leader: leader})
 		}
 	}
 	return c, groups
 }
 
-func (c backupCut) each(f func(i int) error) error {
+func (c backupPoint) each(f func(i int) error) error {
 	errs := make([]error, len(c))
 	var wg sync.WaitGroup
 	for i := range c {
@@ -107,23 +107,23 @@ func (c backupCut) each(f func(i int) error) error {
 }
 
 // copy gives all files to a sink, one after the other.
-func (c backupCut) copy(ctx context.Context, to fileSink) error {
-	for _, share := range c {
-		if err := share.copy(ctx, to); err != nil {
+func (c backupPoint) copy(ctx context.Context, to fileSink) error {
+	for _, fragment := range c {
+		if err := fragment.copy(ctx, to); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (c backupCut) close() {
-	for _, share := range c {
-		share.close()
+func (c backupPoint) close() {
+	for _, fragment := range c {
+		fragment.close()
 	}
 }
 
-// localCut is this node's cutShare.
-type localCut struct {
+// localPoint is this node's pointFragment.
+type localPoint struct {
 	node    *Node
 	ids     []groupID
 	groups  []*replica.Group
@@ -133,7 +133,7 @@ type localCut struct {
 	pins    []*replica.Pin // nil once copied
 }
 
-func (c *localCut) hold(_ context.Context, q holdRequest) error {
+func (c *localPoint) hold(_ context.Context, q holdRequest) error {
 	for _, id := range q.Groups {
 		g := c.node.replicaOf(id)
 		if g == nil {
@@ -157,7 +157,7 @@ func (c *localCut) hold(_ context.Context, q holdRequest) error {
 	return nil
 }
 
-func (c *localCut) checkTerms() error {
+func (c *localPoint) checkTerms() error {
 	for i, g := range c.groups {
 		if !c.node.leads(g) || g.Term() != c.terms[i] {
 			return fmt.Errorf("group %s: %w", g.Name(), replica.ErrNotLeader)
@@ -166,7 +166,7 @@ func (c *localCut) checkTerms() error {
 	return nil
 }
 
-func (c *localCut) pin(ctx context.Context) error {
+func (c *localPoint) pin(ctx context.Context) error {
 	for _, g := range c.groups {
 		if err := g.WaitApplied(ctx, g.CommitIndex()); err != nil { // a follower may have applied more, and acted on it
 			return err
@@ -188,7 +188,7 @@ func (c *localCut) pin(ctx context.Context) error {
 }
 
 // copy begins with the feeds, whose oldest files expire as time passes.
-func (c *localCut) copy(ctx context.Context, to fileSink) error {
+func (c *localPoint) copy(ctx context.Context, to fileSink) error {
 	for i, id := range c.ids {
 		if id == metaGroup {
 			continue
@@ -231,7 +231,7 @@ func (g *dataGroup) copyFeeds(to fileSink) error {
 	return nil
 }
 
-func (c *localCut) close() {
+func (c *localPoint) close() {
 	if c.release != nil {
 		c.expiry.Stop()
 		c.release()
