@@ -46,6 +46,13 @@ func base(t *testing.T) *schema.Schema {
 // mapped maps the one batch of a text.
 func mapped(t *testing.T, statement string, f tabular.Format, text string) Result {
 	t.Helper()
+	return mappedInto(t, base(t), statement, f, text)
+}
+
+func openBase() *schema.Schema { return schema.New(1, "shop", schema.BaseOptions{Spread: 1}) }
+
+func mappedInto(t *testing.T, sch *schema.Schema, statement string, f tabular.Format, text string) Result {
+	t.Helper()
 	stmt, err := parse.Statement(statement)
 	if err != nil {
 		t.Fatal(err)
@@ -60,7 +67,7 @@ func mapped(t *testing.T, statement string, f tabular.Format, text string) Resul
 		t.Fatal(err)
 	}
 	options := func(*schema.Schema) bind.Options { return bind.Options{Clock: clock} }
-	res, err := NewImport(Config{Stmt: stmt.(*ast.CopyFrom), Delimiter: r.Delimiter(), Skips: true, Options: options}, base(t)).Draft(t.Context(), b)
+	res, err := NewImport(Config{Stmt: stmt.(*ast.CopyFrom), Delimiter: r.Delimiter(), Skips: true, Options: options}, sch).Draft(t.Context(), b)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -179,7 +186,7 @@ func TestCrowdedRow(t *testing.T) {
 	for i := range schema.MaxProps {
 		crowded += fmt.Sprintf(`,"k%d":1`, i)
 	}
-	res := mapped(t, "COPY seen FROM 'f'", tabular.NDJSON, row+"}\n"+crowded+"}\n")
+	res := mappedInto(t, openBase(), "COPY seen FROM 'f'", tabular.NDJSON, row+"}\n"+crowded+"}\n")
 	if len(res.Rejected) != 1 || res.Rejected[0].Row != 2 || !strings.Contains(res.Rejected[0].Reason, "more new keys than the 500 properties") {
 		t.Fatalf("rejected: %v", res.Rejected)
 	}
@@ -199,7 +206,7 @@ func TestZoneOfTypedTimes(t *testing.T) {
 	for _, time := range []string{"at", "coalesce(at, at)"} {
 		stmt, _ := parse.Statement("COPY seen FROM 'f' (contact = 'a', time = " + time + ")")
 		options := func(*schema.Schema) bind.Options { return bind.Options{Clock: 2 * noon} }
-		res, err := NewImport(Config{Stmt: stmt.(*ast.CopyFrom), Dialect: dialect, Options: options}, base(t)).Draft(t.Context(), b)
+		res, err := NewImport(Config{Stmt: stmt.(*ast.CopyFrom), Dialect: dialect, Options: options}, openBase()).Draft(t.Context(), b)
 		if err != nil || res.Rows != 1 || res.Part.(*change.Track).Times[0] != noon-3_600_000 {
 			t.Errorf("%s: %+v, %v", time, res, err)
 		}
