@@ -1,9 +1,11 @@
 package complete
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -37,63 +39,15 @@ type function struct {
 	result    schema.Kind // KindNull where it is that of the argument
 }
 
-var functions = []function{
-	{"count", "count(event [WITHIN d]) or count(*)", "how many events, contacts or values", true, schema.KindInt},
-	{"sum", "sum(event.property [WITHIN d])", "total", true, schema.KindNull},
-	{"avg", "avg(event.property [WITHIN d])", "average", true, schema.KindNull},
-	{"min", "min(event.property [WITHIN d])", "smallest value", true, schema.KindNull},
-	{"max", "max(event.property [WITHIN d])", "largest value", true, schema.KindNull},
-	{"distinct", "distinct(event.property [WITHIN d])", "how many different values", true, schema.KindInt},
-	{"days", "days(event [WITHIN d])", "on how many days", true, schema.KindInt},
-	{"first", "first(event).property", "of the earliest event", true, schema.KindNull},
-	{"last", "last(event).property", "of the latest event", true, schema.KindNull},
-	{"recency", "recency(event)", "time since the latest event", true, schema.KindDuration},
-	{"mode", "mode(event.property [, STRICT])", "the most frequent value", true, schema.KindNull},
-	{"share", "share(event[condition])", "which part of the events fits the condition", true, schema.KindDecimal},
-	{"median", "median(event.property [WITHIN d])", "the value in the middle", true, schema.KindNull},
-	{"p95", "p95(x)", "p1 to p99: 95 of 100 rows have at most that", false, schema.KindNull},
-	{"stddev", "stddev(x)", "standard deviation over rows", false, schema.KindFloat},
-	{"largest", "largest(event.property, n)", "the n-th largest value", true, schema.KindNull},
-	{"smallest", "smallest(event.property, n)", "the n-th smallest value", true, schema.KindNull},
-	{"gap", "gap(event)", "mean time between one event and the next", true, schema.KindDuration},
-	{"now", "now()", "the statement's clock", false, schema.KindTimestamp},
-	{"today", "today()", "the day of the clock", false, schema.KindDate},
-	{"date_trunc", "date_trunc('month', x)", "the beginning of the day, week, month, quarter or year", false, schema.KindTimestamp},
-	{"hour", "hour(x)", "0 to 23", false, schema.KindInt},
-	{"weekday", "weekday(x)", "1 is Monday, 7 Sunday", false, schema.KindInt},
-	{"day", "day(x)", "day of the month", false, schema.KindInt},
-	{"month", "month(x)", "1 to 12", false, schema.KindInt},
-	{"year", "year(x)", "the year", false, schema.KindInt},
-	{"years_since", "years_since(birthday)", "whole years, such as an age", false, schema.KindInt},
-	{"lower", "lower(text)", "in small letters", false, schema.KindText},
-	{"upper", "upper(text)", "in capitals", false, schema.KindText},
-	{"length", "length(text)", "how many characters", false, schema.KindInt},
-	{"domain", "domain(email)", "what stands after the @", false, schema.KindText},
-	{"concat", "concat(a, b, …)", "joined; nulls are left out", false, schema.KindText},
-	{"set", "set('a', 'b')", "a SET of texts", false, schema.KindSet},
-	{"trim", "trim(text)", "without blanks at its ends", false, schema.KindText},
-	{"replace", "replace(text, 'old', 'new')", "in every place", false, schema.KindText},
-	{"substring", "substring(text, from [, length])", "characters from 1", false, schema.KindText},
-	{"split", "split(text, ',' [, n])", "the parts as a SET, or the n-th", false, schema.KindNull},
-	{"regexp_replace", "regexp_replace(text, 'RE2', 'new')", "every match", false, schema.KindText},
-	{"parse_date", "parse_date(text, 'DD.MM.YYYY')", "null where it does not fit", false, schema.KindDate},
-	{"to_timestamp", "to_timestamp(seconds)", "the instant so long after 1970", false, schema.KindTimestamp},
-	{"parse_number", "parse_number(text [, ','])", "null where it does not fit", false, schema.KindDecimal},
-	{"coalesce", "coalesce(a, b, …)", "the first that is not null", false, schema.KindNull},
-	{"round", "round(x [, decimals])", "rounded half away from zero", false, schema.KindDecimal},
-	{"abs", "abs(x)", "without its sign", false, schema.KindDecimal},
-	{"least", "least(a, b, …)", "the smallest", false, schema.KindNull},
-	{"greatest", "greatest(a, b, …)", "the largest", false, schema.KindNull},
-	{"size", "size(set)", "how many values", false, schema.KindInt},
-	{"version", "version(text)", "compares 2.10 as later than 2.9", false, schema.KindNull},
-	{"distance_km", "distance_km(lat, lon, lat, lon)", "along the earth's surface", false, schema.KindFloat},
-	{"bucket", "bucket('name')", "0 to 9999, the same for ever: sampling", false, schema.KindInt},
-	{"ntile", "ntile(4, x [DESC] [AMONG condition])", "1 to n: in which of n equal parts of the contacts", false, schema.KindInt},
-	{"population", "POPULATION(avg, x [AMONG condition])", "over all contacts", false, schema.KindNull},
-	{"anniversary", "anniversary(birthday)", "every yearly return: = and windows", false, schema.KindDate},
-	{"local_hour", "local_hour(timezone)", "0 to 23 in the contact's time zone", false, schema.KindInt},
-	{"try_cast", "TRY_CAST(x AS type)", "null where it does not fit", false, schema.KindNull},
-}
+// functions are those of [plan.Functions] that are offered.
+var functions = func() (all []function) {
+	for _, f := range plan.Functions {
+		if f.Class != plan.Unlisted {
+			all = append(all, function{f.Name, cmp.Or(f.Short, f.Syntax), f.Help, f.Class == plan.EventAggregate, f.Result})
+		}
+	}
+	return all
+}()
 
 // functionNamed returns the function of that name in any case, or nil.
 func functionNamed(name string) *function {

@@ -1,5 +1,12 @@
 package manual
 
+import (
+	"cmp"
+	"slices"
+
+	"github.com/musterdb/muster/query/plan"
+)
+
 // Entry is one operator, function or clause of an expression.
 type Entry struct {
 	Name    string
@@ -44,9 +51,8 @@ var Sample = []string{
 }
 
 const (
-	anyNull  = "null if an operand is"
-	noNull   = "never null or unknown"
-	overNone = "null over no events"
+	anyNull = "null if an operand is"
+	noNull  = "never null or unknown"
 )
 
 // Operators are the tests and operators of expressions.
@@ -105,58 +111,13 @@ var Operators = []Entry{
 	{"JSON", "JSON 'tree'", "a condition as a JSON tree (tree.schema.json)", "", `JSON '{"type":"compare","op":">","x":{"name":"age"},"y":30}'`, "true"},
 }
 
-// Functions are the functions of single values and the aggregates over a contact's events.
-var Functions = []Entry{
-	{"abs", "abs(x)", "a number", anyNull, "abs(-3)", "3"},
-	{"anniversary", "ANNIVERSARY(d)", "DATE or TIMESTAMP; only before = and windows", "unknown if d is null", "ANNIVERSARY(birthday) = '2026-04-05'", "true"},
-	{"avg", "avg(event.property [window])", "a number; an exact quotient", overNone, "avg(purchase.amount)", "50.00000000"},
-	{"bucket", "bucket('name')", "INT from 0 to 9999, the same for ever", noNull, "bucket('experiment-42') >= 0", "true"},
-	{"coalesce", "coalesce(a, b, …)", "the widest type of its arguments", "null if all are", "coalesce(unknown, age)", "34"},
-	{"concat", "concat(a, b, …)", "TEXT", "nulls are left out", "concat(country, ' ', age)", "PL 34"},
-	{"count", "count(event[…] [window])", "INT", "0 over no events", "count(purchase WITHIN 30d)", "2"},
-	{"date_trunc", "date_trunc('month', x)", "DATE or TIMESTAMP", anyNull, "date_trunc('month', birthday)", "1991-04-01"},
-	{"day", "day(x)", "INT", anyNull, "day(birthday)", "5"},
-	{"days", "days(event[…] [window])", "INT", "0 over no events", "days(visit)", "2"},
-	{"distance_km", "distance_km(lat, lon, lat, lon)", "FLOAT", anyNull, "distance_km(lat, lon, 52.23, 21.01) < 1", "true"},
-	{"distinct", "distinct(event.property [window])", "INT", "0 over no values", "distinct(purchase.category)", "2"},
-	{"domain", "domain(email)", "TEXT", "null without an @", "domain(email)", "shop.example"},
-	{"first", "first(event[…] [window]).property", "the property's", overNone, "first(purchase).category", "shoes"},
-	{"gap", "gap(event[…] [window])", "the mean DURATION between neighbours", "null under two events", "gap(visit) = 29d", "true"},
-	{"greatest", "greatest(a, b, …)", "as coalesce", anyNull, "greatest(age, 40)", "40"},
-	{"hour", "hour(x)", "INT, in the base's zone", anyNull, "hour(signup_at)", "10"},
-	{"largest", "largest(event.property [window], n)", "the property's; equal ones counted apart", "null if there are fewer", "largest(purchase.amount, 2)", "50.00"},
-	{"last", "last(event[…] [window]).property", "the property's", overNone, "last(purchase).amount", "50.00"},
-	{"least", "least(a, b, …)", "as coalesce", anyNull, "least(age, 40)", "34"},
-	{"length", "length(text)", "INT, in characters", anyNull, "length(country)", "2"},
-	{"local_hour", "local_hour(zone)", "INT", "null if the text names no zone", "local_hour(timezone)", "14"},
-	{"lower", "lower(text)", "TEXT", anyNull, "lower(country)", "pl"},
-	{"max", "max(event.property [window])", "the property's", overNone, "max(purchase.amount)", "80.00"},
-	{"median", "median(event.property [window])", "the property's, nearest rank", overNone, "median(purchase.amount)", "50.00"},
-	{"min", "min(event.property [window])", "the property's", overNone, "min(purchase.amount)", "20.00"},
-	{"mode", "mode(event.property [window] [, STRICT])", "the property's; of those that tie the lowest, STRICT null", overNone, "mode(purchase.category)", "hats"},
-	{"month", "month(x)", "INT", anyNull, "month(birthday)", "4"},
-	{"now", "now()", "TIMESTAMP, the statement's clock", noNull, "now() = '2026-04-01 12:00'", "true"},
-	{"p95", "p1(x) to p99(x)", "x's, nearest rank; over the rows of a statement, as sum and median are", "null over no rows", "p95(ltv)", "1234.50"},
-	{"parse_date", "parse_date(text, 'DD.MM.YYYY')", "DATE, or TIMESTAMP if the pattern has an hour or is 'seconds', 'milliseconds' or 'microseconds' since 1970", "null if it does not fit", "parse_date('05.04.1991', 'DD.MM.YYYY') = birthday", "true"},
-	{"parse_number", "parse_number(text [, ','])", "a number that compares exactly; the decimal mark is a point, or the one given", "null if it does not fit", "parse_number('1.234,50', ',') = ltv", "true"},
-	{"recency", "recency(event[…])", "DURATION since the last", overNone, "recency(visit) < 3d", "true"},
-	{"regexp_replace", "regexp_replace(text, 'RE2', 'new')", "TEXT; every match, \\1 is its first group", anyNull, "regexp_replace(app, '[.].*', '')", "2"},
-	{"replace", "replace(text, 'old', 'new')", "TEXT; every place", anyNull, "replace(timezone, '/', ' ')", "Europe Warsaw"},
-	{"round", "round(x [, decimals])", "a number, half away from zero", anyNull, "round(ltv / age, 2)", "36.31"},
-	{"set", "set(a, b, …)", "SET of its texts; UPSERT and TRACK take ('a', 'b') too", "nulls are left out", "tags HAS ANY set('new', 'old')", "true"},
-	{"share", "share(event[…] [window])", "matching ÷ all, an exact quotient", "null with no event at all", "share(purchase[category = 'hats'])", "0.666667"},
-	{"size", "size(set)", "INT", anyNull, "size(tags)", "2"},
-	{"smallest", "smallest(event.property [window], n)", "as largest", "null if there are fewer", "smallest(purchase.amount, 4)", "NULL"},
-	{"split", "split(text, ',' [, n])", "SET of the parts, or the n-th as TEXT; from the end if n < 0", "null if there is no n-th", "split(timezone, '/', 2)", "Warsaw"},
-	{"stddev", "stddev(x)", "FLOAT, of the whole population; over the rows of a statement", "null over no rows", "stddev(ltv)", "0"},
-	{"substring", "substring(text, from [, length])", "TEXT, in characters from 1; from the end if from < 0", anyNull, "substring(country, 1, 1)", "P"},
-	{"sum", "sum(event.property [window])", "a number, exactly", overNone, "sum(purchase[category = 'hats'].amount)", "70.00"},
-	{"to_timestamp", "to_timestamp(seconds)", "TIMESTAMP, so long after 1970-01-01 00:00 UTC", "null outside the years 1 to 9999", "to_timestamp(1767225600) = '2026-01-01 00:00Z'", "true"},
-	{"today", "today()", "DATE of the clock", noNull, "today()", "2026-04-01"},
-	{"trim", "trim(text [, characters])", "TEXT without blanks, or these characters, at both ends", anyNull, "trim('  Anna ')", "Anna"},
-	{"upper", "upper(text)", "TEXT", anyNull, "upper('żółw')", "ŻÓŁW"},
-	{"version", "version(text)", "compares numbers with points; only in comparisons", "unknown if it is no version", "version(app) < version('2.10')", "true"},
-	{"weekday", "weekday(x)", "INT, Monday is 1", anyNull, "weekday(birthday)", "5"},
-	{"year", "year(x)", "INT", anyNull, "year(birthday)", "1991"},
-	{"years_since", "years_since(x)", "INT, whole years", anyNull, "years_since(birthday)", "34"},
-}
+// Functions are the functions of single values and the aggregates over a contact's events, by name.
+var Functions = func() (all []Entry) {
+	for _, f := range plan.Functions {
+		if f.Class.Listed() {
+			all = append(all, Entry{f.Name, f.Syntax, f.Types, f.Nulls, f.Example, f.Answer})
+		}
+	}
+	slices.SortFunc(all, func(a, b Entry) int { return cmp.Compare(a.Name, b.Name) })
+	return all
+}()

@@ -81,54 +81,6 @@ type Neg struct {
 	T Type
 }
 
-// Fn is a function of single values.
-type Fn uint8
-
-// The functions.
-const (
-	FnCoalesce Fn = iota
-	FnAbs
-	FnRound    // round(x [, decimals]): half away from zero
-	FnLeast    // null if any argument is null
-	FnGreatest // null if any argument is null
-	FnLower    // Unicode, by embedded tables
-	FnUpper
-	FnLength    // in code points
-	FnDomain    // the part of an e-mail address after the last @, lower case; null without one
-	FnDateTrunc // date_trunc(unit, x): Args[0] is a constant text
-	FnHour
-	FnWeekday // Monday is 1, Sunday 7
-	FnDay
-	FnMonth
-	FnYear
-	FnYearsSince // whole years from x to the clock, by days of the base's zone
-	FnBucket     // bucket(salt): needs the contact's id
-	FnSize       // elements of a set
-	FnVersion    // version(text): compared component by component; only inside Cmp
-	FnDistanceKM
-	// FnLocalHour(zone [, at]): the hour of the clock, or of the constant TIMESTAMP at, in the zone that a TEXT names;
-	// null if it names none. at is given where a segment is asked under another clock than the statement's.
-	FnLocalHour
-	// FnReturns(d, lo, hi): BOOL, whether the day of some yearly return of the DATE d after the day itself lies in
-	// [lo, hi], two constant DATEs; 29 February returns on 1 March in common years. Unknown where d is null.
-	FnReturns
-	FnTrim          // trim(x [, characters]): blanks without them
-	FnConcat        // nulls are left out; all arguments are TEXT
-	FnReplace       // every place
-	FnSubstring     // substring(x, from [, length]), in code points from 1
-	FnRegexpReplace // Args[1], a regular expression, and Args[2], with \1 for its first group, are constants
-	FnSplit         // split(x, separator): a SET; split(x, separator, n): the n-th part, a TEXT
-	// FnParseDate(x, pattern [, TRUE]): DATE or TIMESTAMP, by a constant calendar.Pattern. What does not fit is null, with a
-	// third argument an error of the row.
-	FnParseDate
-	FnParseNumber // (x, '.' or ',' [, TRUE]): as FnParseDate
-	FnSet         // a SET of its arguments, which are TEXT; nulls are left out
-	// FnToTimestamp(seconds [, TRUE]): the TIMESTAMP so long after 1970, rounded to ms half away from zero. One outside the years
-	// 1 to 9999 is null, with a second argument an error of the row.
-	FnToTimestamp
-	FnRowNumber // of a file's row, from 1; only a mapping has it, so no node is ever sent it
-)
-
 // Call applies a function.
 type Call struct {
 	Fn   Fn

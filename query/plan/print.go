@@ -94,12 +94,6 @@ var matchText = [...]string{"like", "ilike", "matches", "starts", "ends", "conta
 var modeText = [...]string{"any", "all", "none"}
 var aggText = [...]string{"count", "sum", "avg", "min", "max", "distinct", "days", "first", "last", "recency",
 	"median", "mode", "largest", "smallest", "share", "gap"}
-var fnText = [...]string{
-	"coalesce", "abs", "round", "least", "greatest", "lower", "upper", "length", "domain", "date_trunc", "hour", "weekday", "day", "month",
-	"year", "years_since", "bucket", "size", "version", "distance_km",
-	"local_hour", "returns", "trim", "concat", "replace", "substring", "regexp_replace", "split", "parse_date", "parse_number", "set",
-	"to_timestamp", "row_number",
-}
 
 func (p *printer) expr(x Expr) {
 	switch x := x.(type) {

@@ -1,6 +1,7 @@
 package typing
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/musterdb/muster/query/plan"
@@ -8,20 +9,20 @@ import (
 )
 
 // Argument says what a function takes.
-type Argument uint8
+type Argument = plan.Argument
 
-// What functions take. AnyValues are of one type, ANumber stands for several too.
+// What functions take; see [plan.Argument].
 const (
-	NoArgument Argument = iota
-	AnyValues
-	AText
-	ANumber
-	ATime // DATE or TIMESTAMP
-	AnInstant
-	ASet
-	ASalt // a constant text
-	AUnit // a unit of date_trunc, then a time
-	ATextToMend
+	NoArgument  = plan.NoArgument
+	AnyValues   = plan.AnyValues
+	AText       = plan.AText
+	ANumber     = plan.ANumber
+	ATime       = plan.ATime
+	AnInstant   = plan.AnInstant
+	ASet        = plan.ASet
+	ASalt       = plan.ASalt
+	AUnit       = plan.AUnit
+	ATextToMend = plan.ATextToMend
 )
 
 // Function is a function of single values: how many arguments it takes, and an example of it.
@@ -32,53 +33,27 @@ type Function struct {
 	Usage    string
 }
 
-const manyArguments = 100
-
-// Functions are the functions by their names, which are lower case.
-var Functions = map[string]Function{
-	"coalesce":       {plan.FnCoalesce, AnyValues, 1, manyArguments, "coalesce(a, b)"},
-	"least":          {plan.FnLeast, AnyValues, 1, manyArguments, "least(a, b)"},
-	"greatest":       {plan.FnGreatest, AnyValues, 1, manyArguments, "greatest(a, b)"},
-	"abs":            {plan.FnAbs, ANumber, 1, 1, "abs(x)"},
-	"round":          {plan.FnRound, ANumber, 1, 2, "round(x) or round(x, 2)"},
-	"lower":          {plan.FnLower, AText, 1, 1, "lower(name)"},
-	"upper":          {plan.FnUpper, AText, 1, 1, "upper(name)"},
-	"length":         {plan.FnLength, AText, 1, 1, "length(name)"},
-	"domain":         {plan.FnDomain, AText, 1, 1, "domain(email)"},
-	"date_trunc":     {plan.FnDateTrunc, AUnit, 2, 2, "date_trunc('month', x)"},
-	"hour":           {plan.FnHour, AnInstant, 1, 1, "hour(x)"},
-	"weekday":        {plan.FnWeekday, ATime, 1, 1, "weekday(x)"},
-	"day":            {plan.FnDay, ATime, 1, 1, "day(x)"},
-	"month":          {plan.FnMonth, ATime, 1, 1, "month(x)"},
-	"year":           {plan.FnYear, ATime, 1, 1, "year(x)"},
-	"years_since":    {plan.FnYearsSince, ATime, 1, 1, "years_since(birthday)"},
-	"bucket":         {plan.FnBucket, ASalt, 1, 1, "bucket('experiment-42')"},
-	"size":           {plan.FnSize, ASet, 1, 1, "size(tags)"},
-	"distance_km":    {plan.FnDistanceKM, ANumber, 4, 4, "distance_km(lat, lon, 52.23, 21.01)"},
-	"local_hour":     {plan.FnLocalHour, AText, 1, 1, "local_hour(timezone) = 9"},
-	"trim":           {plan.FnTrim, ATextToMend, 1, 2, "trim(name)"},
-	"concat":         {plan.FnConcat, ATextToMend, 1, manyArguments, "concat(first_name, ' ', last_name)"},
-	"replace":        {plan.FnReplace, ATextToMend, 3, 3, "replace(phone, ' ', '')"},
-	"substring":      {plan.FnSubstring, ATextToMend, 2, 3, "substring(zip, 1, 2)"},
-	"regexp_replace": {plan.FnRegexpReplace, ATextToMend, 3, 3, "regexp_replace(phone, '[^0-9]', '')"},
-	"split":          {plan.FnSplit, ATextToMend, 2, 3, "split(tags, ',') for a SET, or split(name, ' ', 1) for a part"},
-	"parse_date":     {plan.FnParseDate, ATextToMend, 2, 2, "parse_date(born, 'DD.MM.YYYY')"},
-	"parse_number":   {plan.FnParseNumber, ATextToMend, 1, 2, "parse_number(price, ',')"},
-	"set":            {plan.FnSet, ATextToMend, 0, schema.MaxSetValues, "set('a', 'b')"},
-	"to_timestamp":   {plan.FnToTimestamp, ANumber, 1, 1, "to_timestamp(seconds), or parse_date(text, 'DD.MM.YYYY HH:mm') for a text"},
-	"now":            {0, NoArgument, 0, 0, "now()"},
-	"today":          {0, NoArgument, 0, 0, "today()"},
-}
+// Functions are the functions of single values by their names, which are lower case. They come from [plan.Functions].
+var Functions = func() map[string]Function {
+	byName := map[string]Function{}
+	for _, f := range plan.Functions {
+		if f.Class == plan.Scalar {
+			byName[f.Name] = Function{f.Fn, f.Takes, f.Min, f.Max, cmp.Or(f.Usage, f.Syntax)}
+		}
+	}
+	return byName
+}()
 
 // RowNumber is row_number(), which is not among Functions because only the list of COPY has it.
 var RowNumber = Function{plan.FnRowNumber, NoArgument, 0, 0, "row_number()"}
 
 // FunctionNames returns the names of all functions, aggregates too, sorted.
 func FunctionNames() []string {
-	out := []string{"version", "anniversary", "count", "sum", "avg", "min", "max", "distinct", "days", "first", "last", "recency",
-		"median", "mode", "largest", "smallest", "share", "gap", "stddev", "p95"}
-	for n := range Functions {
-		out = append(out, n)
+	var out []string
+	for _, f := range plan.Functions {
+		if f.Class.Listed() {
+			out = append(out, f.Name)
+		}
 	}
 	slices.Sort(out)
 	return out
@@ -107,7 +82,7 @@ func (f Function) Arity() string {
 	switch {
 	case f.Max == 0:
 		return "no arguments"
-	case f.Max == manyArguments:
+	case f.Max == plan.ManyArguments:
 		return "1 to 100 arguments"
 	case f.Max == schema.MaxSetValues:
 		return "at most 10,000 values"

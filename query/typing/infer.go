@@ -8,8 +8,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// inferredScale is the scale of a DECIMAL that open schema infers: types never change, so the first value
-// must not decide how many decimals the later ones may have.
+// inferredScale is the scale of a DECIMAL that open schema infers. A type widens when a value needs it, but that converts
+// all stored values. Six decimals, whatever the first value has, spare most such changes of type.
 const inferredScale = 6
 
 // Infer returns the type that open schema gives a name when this is its first value, and false for null,
