@@ -119,7 +119,7 @@ func (m *masks) of(sch *schema.Schema) *policy.Mask {
 
 // admit authorises a statement before anything else looks at it.
 func (x *execution) admit(stmt ast.Stmt) error {
-	x.admitted, x.rule = stmt, policy.RuleOf(stmt)
+	x.admitted, x.rule = stmt, ruleOf(stmt)
 	if s, ok := stmt.(*ast.AlterBase); ok {
 		x.req.Base = s.Name.Name
 	}
@@ -156,7 +156,7 @@ func (x *execution) schema() (*schema.Schema, error) {
 	return sch, err
 }
 
-// bind returns the plan of a COUNT, SELECT or OVERLAP as the caller may run it, and the names of the columns that are masked.
+// bind returns the plan of a query as the caller may run it, and the names of the columns that are masked.
 func (s *Session) bind(stmt ast.Stmt, sch *schema.Schema, opt bind.Options) (q *plan.Query, masked []string, err error) {
 	if q, err = bind.Query(stmt, sch, opt); err != nil {
 		return nil, nil, err

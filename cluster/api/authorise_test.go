@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/parse"
@@ -90,7 +89,7 @@ func TestEveryStatementHasARule(t *testing.T) {
 	ruled := map[string]bool{}
 	table := matchesIn(t, "../../docs/reference/access.md", `(?s)\| needs \| requests \|(.*?)\n\n`)[0]
 	for example := range strings.SplitSeq(table, "`") {
-		if stmt, err := parse.Statement(example); err == nil && policy.RuleOf(stmt).Action != "" {
+		if stmt, err := parse.Statement(example); err == nil && ruleOf(stmt).Action != "" {
 			ruled[strings.TrimPrefix(fmt.Sprintf("%T", stmt), "*ast.")] = true
 			if show, ok := stmt.(*ast.Show); ok {
 				ruled["Show"+show.Kind.String()[:1]+strings.ToLower(show.Kind.String()[1:])] = true
@@ -104,7 +103,7 @@ func TestEveryStatementHasARule(t *testing.T) {
 	}
 	for _, kind := range kinds {
 		if !ruled[kind] {
-			t.Errorf("ast.%s needs a rule in policy.RuleOf and an example in the table of docs/reference/access.md", kind)
+			t.Errorf("ast.%s needs a rule in statementTable and an example in the table of docs/reference/access.md", kind)
 		}
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/musterdb/muster/cluster/api/internal/describe"
-	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
@@ -45,127 +44,75 @@ func (s *Session) Check(ctx context.Context, base, text string) Checked {
 
 // bound says why a statement does not bind.
 func (x *execution) bound(stmt ast.Stmt) error {
-	if _, exists := x.existing(stmt); exists || baseless(stmt) || len(bind.Parameters(stmt)) > 0 {
+	if _, exists := x.existing(stmt); exists || !ast.TraitsOf(stmt).NeedsBase || len(bind.Parameters(stmt)) > 0 {
 		return nil
 	}
 	sch, err := x.schema()
 	if err != nil {
 		return err
 	}
-	opt := x.options(sch)
-	switch stmt := stmt.(type) {
-	case *ast.Explain:
-		return x.bound(stmt.Stmt)
-	case *ast.ExplainContact:
-		return x.bound(&ast.Count{Where: stmt.Where, AsOf: stmt.AsOf})
-	case *ast.CopyTo:
-		return x.bound(stmt.Query)
-	case *ast.Count, *ast.Select, *ast.Overlap:
-		_, err = x.plan(stmt, sch, opt)
-	case *ast.MergeContact:
-		_, _, err = write.MergeContact(stmt, opt)
-	case *ast.Watch:
-		_, err = bindWatch(stmt, sch)
-	case *ast.Describe:
-		err = describe.Check(stmt, sch, x.basesWith(auth.Read))
-	case *ast.ShowHistory:
-		_, err = bind.ShowHistory(stmt, sch)
-	case *ast.CreateTrigger:
-		_, _, err = x.boundTrigger(stmt, sch)
-	case *ast.ControlTrigger:
-		_, _, err = x.boundControl(stmt, sch)
-	case *ast.ShowParked:
-		_, err = describe.FindTrigger(x.node.Catalog(), sch, stmt.Trigger)
-	case *ast.Upsert, *ast.Track, *ast.Update, *ast.DeleteEvents, *ast.UpsertObject, *ast.DeleteObject, *ast.UpsertLookup, *ast.DeleteLookup, *ast.AlterList:
-		err = boundWrite(stmt, sch, opt)
-	default:
-		err = boundChange(stmt, sch, opt)
+	if check := handlerOf(stmt).check; check != nil {
+		return check(x, stmt, sch, x.options(sch))
 	}
+	return nil
+}
+
+func checkExplain(x *execution, stmt *ast.Explain, _ *schema.Schema, _ bind.Options) error {
+	return x.bound(stmt.Stmt)
+}
+
+func checkExplainContact(x *execution, stmt *ast.ExplainContact, _ *schema.Schema, _ bind.Options) error {
+	return x.bound(&ast.Count{Where: stmt.Where, AsOf: stmt.AsOf})
+}
+
+func checkCopyTo(x *execution, stmt *ast.CopyTo, _ *schema.Schema, _ bind.Options) error {
+	return x.bound(stmt.Query)
+}
+
+func checkDescribe(x *execution, stmt *ast.Describe, sch *schema.Schema, _ bind.Options) error {
+	return describe.Check(stmt, sch, x.basesWith(auth.Read))
+}
+
+func checkShowParked(x *execution, stmt *ast.ShowParked, sch *schema.Schema, _ bind.Options) error {
+	_, err := describe.FindTrigger(x.node.Catalog(), sch, stmt.Trigger)
 	return err
 }
 
-// baseless tells the statements that are over no base, or that need none to be looked at.
-func baseless(stmt ast.Stmt) bool {
-	switch stmt := stmt.(type) {
-	case *ast.CreateBase, *ast.Use, *ast.Kill, *ast.CreatePrincipal, *ast.AlterPrincipal, *ast.DropPrincipal, *ast.Grant, *ast.ShowAudit:
-		return true
-	case *ast.Show:
-		return policy.RuleOf(stmt).Scope != policy.OnBase
-	case *ast.Drop:
-		return stmt.Kind == ast.KindBase
-	case *ast.Rename:
-		return stmt.Kind == ast.KindBase
-	}
-	return false
-}
-
-func boundWrite(stmt ast.Stmt, sch *schema.Schema, opt bind.Options) (err error) {
-	switch stmt := stmt.(type) {
-	case *ast.Upsert:
-		_, err = write.Upsert(stmt, sch, opt)
-	case *ast.Track:
-		_, err = write.Track(stmt, sch, opt)
-	case *ast.Update:
-		_, err = write.Update(stmt, sch, opt)
-	case *ast.DeleteEvents:
-		_, err = write.DeleteEvents(stmt, sch, opt)
-	case *ast.UpsertObject:
-		_, err = write.UpsertObject(stmt, sch, opt)
-	case *ast.DeleteObject:
-		_, err = write.DeleteObject(stmt, sch, opt)
-	case *ast.UpsertLookup:
-		_, err = write.UpsertLookup(stmt, sch, opt)
-	case *ast.DeleteLookup:
-		_, err = write.DeleteLookup(stmt, sch, opt)
-	case *ast.AlterList:
-		_, err = write.AlterList(stmt, sch, opt)
-	}
+func checkMerge(_ *execution, stmt *ast.MergeContact, _ *schema.Schema, opt bind.Options) error {
+	_, _, err := write.MergeContact(stmt, opt)
 	return err
 }
 
-// boundChange looks at the statements that change a schema.
-func boundChange(stmt ast.Stmt, sch *schema.Schema, opt bind.Options) (err error) {
-	switch stmt := stmt.(type) {
-	case *ast.CreateSegment:
-		_, err = write.CreateSegment(stmt, sch, opt)
-	case *ast.AlterSegment:
-		_, err = write.AlterSegment(stmt, sch, opt)
-	case *ast.CreateWaterfall:
-		_, err = write.CreateWaterfall(stmt, sch, opt)
-	case *ast.CreateLookup:
-		_, err = write.CreateLookup(stmt, sch, opt)
-	case *ast.CreateList:
-		_, err = write.CreateList(stmt, sch, opt)
-	case *ast.CreateAttribute, *ast.CreateEvent, *ast.CreateObject, *ast.AlterEvent, *ast.AlterAttribute, *ast.MarkPersonal, *ast.AlterBase:
-		_, err = edited(stmt, sch, opt)
-	case *ast.Drop:
-		err = boundDrop(stmt, sch, opt)
-	case *ast.Rename:
-		err = boundRename(stmt, sch, opt)
-	}
+func checkCreateTrigger(x *execution, stmt *ast.CreateTrigger, sch *schema.Schema, _ bind.Options) error {
+	_, _, err := x.boundTrigger(stmt, sch)
 	return err
 }
 
-func boundDrop(stmt *ast.Drop, sch *schema.Schema, opt bind.Options) (err error) {
+func checkControlTrigger(x *execution, stmt *ast.ControlTrigger, sch *schema.Schema, _ bind.Options) error {
+	_, _, err := x.boundControl(stmt, sch)
+	return err
+}
+
+func checkDrop(_ *execution, stmt *ast.Drop, sch *schema.Schema, _ bind.Options) (err error) {
 	switch stmt.Kind {
 	case ast.KindSegment, ast.KindWaterfall:
 		_, err = write.DropSegment(stmt, sch)
 	case ast.KindLookup, ast.KindList:
 		_, err = write.DropTable(stmt, sch)
 	default:
-		_, err = edited(stmt, sch, opt)
+		_, err = write.Drop(stmt, sch)
 	}
 	return err
 }
 
-func boundRename(stmt *ast.Rename, sch *schema.Schema, opt bind.Options) (err error) {
+func checkRename(_ *execution, stmt *ast.Rename, sch *schema.Schema, _ bind.Options) (err error) {
 	switch stmt.Kind {
 	case ast.KindSegment, ast.KindWaterfall:
 		_, err = write.RenameSegment(stmt, sch)
 	case ast.KindLookup, ast.KindList:
 		_, err = write.RenameTable(stmt, sch)
 	default:
-		_, err = edited(stmt, sch, opt)
+		_, err = write.Rename(stmt, sch)
 	}
 	return err
 }

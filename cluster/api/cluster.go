@@ -37,7 +37,7 @@ func (x *execution) syncCatalog(ctx context.Context, stmt ast.Stmt) error {
 			return nil
 		}
 	}
-	if !onlyReads(stmt) {
+	if !ast.TraitsOf(stmt).ReadOnly { // all others are linearizable, whatever the request asks for
 		consistency.Of(ctx).Raise()
 	}
 	return x.node.SyncCatalogAsAsked(ctx)

@@ -13,73 +13,68 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// define carries out a statement that changes which bases there are or what a base's schema names.
-func (x *execution) define(ctx context.Context, stmt ast.Stmt) error {
-	switch stmt := stmt.(type) {
-	case *ast.CreateBase:
-		return x.createBase(ctx, stmt)
-	case *ast.CreateSegment:
-		return x.createSegment(ctx, stmt)
-	case *ast.AlterSegment:
-		return x.alterSegment(ctx, stmt)
-	case *ast.CreateTrigger:
-		return x.createTrigger(ctx, stmt)
-	case *ast.ControlTrigger:
-		return x.controlTrigger(ctx, stmt)
-	case *ast.CreateWaterfall:
-		return x.createWaterfall(ctx, stmt)
-	case *ast.Drop:
-		switch stmt.Kind {
-		case ast.KindBase:
-			return x.done(x.node.DropBase(ctx, stmt.Name.Name), "base %s dropped", stmt.Name.Name)
-		case ast.KindSegment, ast.KindWaterfall:
-			return x.dropSegment(ctx, stmt)
-		}
-	case *ast.Rename:
-		switch stmt.Kind {
-		case ast.KindBase:
-			return x.renameBase(ctx, stmt)
-		case ast.KindSegment, ast.KindWaterfall:
-			return x.renameSegment(ctx, stmt)
-		}
-	}
+// editSchema carries out a statement that edits the newest schema of its base, and answers with a message.
+func editSchema[S ast.Stmt](ctx context.Context, x *execution, stmt S, edit func(S, *schema.Schema) (*schema.Schema, error), message string) error {
 	sch, err := x.schema()
 	if err != nil {
 		return err
 	}
-	if n, ok := retypes(stmt); ok {
-		return x.retype(ctx, sch.Name, stmt, n)
-	}
-	_, err = x.node.ChangeSchema(ctx, sch.Name, func(now *schema.Schema) (*schema.Schema, error) { return edited(stmt, now, x.options(now)) })
-	return x.done(err, "%s", defined(stmt))
+	_, err = x.node.ChangeSchema(ctx, sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
+		x.clock = x.node.Clock(now)
+		return edit(stmt, now)
+	})
+	return x.done(err, "%s", message)
 }
 
-// edited returns the schema as a statement leaves it, with a change of type begun that it asks for.
-func edited(stmt ast.Stmt, now *schema.Schema, opt bind.Options) (*schema.Schema, error) {
-	switch stmt := stmt.(type) {
-	case *ast.AlterBase:
-		return write.AlterBase(stmt, now)
-	case *ast.CreateAttribute:
-		return write.CreateAttribute(stmt, now)
-	case *ast.CreateEvent:
-		return write.CreateEvent(stmt, now)
-	case *ast.CreateObject:
-		return write.CreateObject(stmt, now)
-	case *ast.MarkPersonal:
-		return write.MarkPersonal(stmt, now)
-	case *ast.AlterAttribute:
-		return write.RetypeAttribute(stmt, now, opt)
-	case *ast.AlterEvent:
-		if stmt.Retype != nil {
-			return write.RetypeProperty(stmt, now, opt)
-		}
-		return write.AlterEvent(stmt, now)
-	case *ast.Drop:
-		return write.Drop(stmt, now)
-	case *ast.Rename:
-		return write.Rename(stmt, now)
+func (x *execution) markPersonal(ctx context.Context, stmt *ast.MarkPersonal) error {
+	return editSchema(ctx, x, stmt, write.MarkPersonal, "attribute "+stmt.Name.Name+" changed")
+}
+
+func (x *execution) alterAttribute(ctx context.Context, stmt *ast.AlterAttribute) error {
+	return retype(ctx, x, stmt, stmt.Name, write.RetypeAttribute)
+}
+
+func (x *execution) alterEvent(ctx context.Context, stmt *ast.AlterEvent) error {
+	if stmt.Retype != nil {
+		return retype(ctx, x, stmt, stmt.Retype.Name, write.RetypeProperty)
 	}
-	return nil, fmt.Errorf("the service does not know the statement %T", stmt)
+	what := "event "
+	if stmt.Object {
+		what = "object "
+	}
+	return editSchema(ctx, x, stmt, write.AlterEvent, what+stmt.Name.Name+" changed")
+}
+
+// alteredEvent returns the schema as ALTER EVENT leaves it, with a change of type begun if it asks for one.
+func alteredEvent(stmt *ast.AlterEvent, sch *schema.Schema, opt bind.Options) (*schema.Schema, error) {
+	if stmt.Retype != nil {
+		return write.RetypeProperty(stmt, sch, opt)
+	}
+	return write.AlterEvent(stmt, sch)
+}
+
+func (x *execution) drop(ctx context.Context, stmt *ast.Drop) error {
+	switch stmt.Kind {
+	case ast.KindBase:
+		return x.done(x.node.DropBase(ctx, stmt.Name.Name), "%s", droppedMessage(stmt))
+	case ast.KindSegment, ast.KindWaterfall:
+		return x.dropSegment(ctx, stmt)
+	case ast.KindLookup, ast.KindList:
+		return withBase((*execution).dropTable)(x, ctx, stmt)
+	}
+	return editSchema(ctx, x, stmt, write.Drop, droppedMessage(stmt))
+}
+
+func (x *execution) rename(ctx context.Context, stmt *ast.Rename) error {
+	switch stmt.Kind {
+	case ast.KindBase:
+		return x.renameBase(ctx, stmt)
+	case ast.KindSegment, ast.KindWaterfall:
+		return x.renameSegment(ctx, stmt)
+	case ast.KindLookup, ast.KindList:
+		return withBase((*execution).renameTable)(x, ctx, stmt)
+	}
+	return editSchema(ctx, x, stmt, write.Rename, renamedMessage(stmt))
 }
 
 // done answers that something was done, unless it was not.
@@ -103,33 +98,15 @@ func (x *execution) renameBase(ctx context.Context, stmt *ast.Rename) error {
 	if err := write.BaseName(stmt.To); err != nil {
 		return err
 	}
-	return x.done(x.node.RenameBase(ctx, stmt.Name.Name, stmt.To.Name), "base %s is called %s now", stmt.Name.Name, stmt.To.Name)
+	return x.done(x.node.RenameBase(ctx, stmt.Name.Name, stmt.To.Name), "%s", renamedMessage(stmt))
 }
 
-// defined says what a statement over a base's schema did.
-func defined(stmt ast.Stmt) string {
-	switch stmt := stmt.(type) {
-	case *ast.AlterBase:
-		return "base " + stmt.Name.Name + " changed"
-	case *ast.CreateAttribute:
-		return "attribute " + stmt.Name.Name + " created"
-	case *ast.MarkPersonal:
-		return "attribute " + stmt.Name.Name + " changed"
-	case *ast.CreateEvent:
-		return "event " + stmt.Name.Name + " created"
-	case *ast.CreateObject:
-		return "object " + stmt.Name.Name + " created"
-	case *ast.AlterEvent:
-		if stmt.Object {
-			return "object " + stmt.Name.Name + " changed"
-		}
-		return "event " + stmt.Name.Name + " changed"
-	case *ast.Drop:
-		return kindName(stmt.Kind) + " " + stmt.Name.Name + " dropped"
-	case *ast.Rename:
-		return kindName(stmt.Kind) + " " + stmt.Name.Name + " is called " + stmt.To.Name + " now"
-	}
-	return "done"
+func droppedMessage(stmt *ast.Drop) string {
+	return kindName(stmt.Kind) + " " + stmt.Name.Name + " dropped"
+}
+
+func renamedMessage(stmt *ast.Rename) string {
+	return kindName(stmt.Kind) + " " + stmt.Name.Name + " is called " + stmt.To.Name + " now"
 }
 
 func kindName(k ast.ObjectKind) string {

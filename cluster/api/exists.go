@@ -16,7 +16,7 @@ const fillingPoll = 20 * time.Millisecond
 
 // unlessExists carries out a statement, but no CREATE … IF NOT EXISTS of what exists. It looks again after a failure, because
 // programs that start together send the same statements at once.
-func (x *execution) unlessExists(ctx context.Context, stmt ast.Stmt, do func(context.Context, ast.Stmt) error) (err error) {
+func (x *execution) unlessExists(ctx context.Context, stmt ast.Stmt, run runFunc[ast.Stmt]) (err error) {
 	for again := true; ; {
 		if what, exists := x.existing(stmt); exists {
 			return x.to.Message(what + " exists already")
@@ -24,7 +24,7 @@ func (x *execution) unlessExists(ctx context.Context, stmt ast.Stmt, do func(con
 		if !again {
 			return err
 		}
-		if err = do(ctx, stmt); err == nil {
+		if err = run(x, ctx, stmt); err == nil {
 			return nil
 		}
 		if again = ctx.Err() == nil && x.filledByAnother(stmt, err); again {

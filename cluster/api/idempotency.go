@@ -14,15 +14,9 @@ import (
 )
 
 // checkKey refuses an idempotency key where it would promise too much. Only a statement that is one command of one group takes
-// effect once; one that reads needs no key.
+// effect once; one that reads, or that doubles nothing when it is repeated, needs no key.
 func (x *execution) checkKey(stmt ast.Stmt) error {
-	switch stmt.(type) {
-	case *ast.Upsert, *ast.Track, *ast.DeleteContact, *ast.UpsertObject, *ast.DeleteObject:
-		return nil
-	case *ast.MergeContact: // which doubles nothing when it is repeated
-		return nil
-	}
-	if kind := kindOf(stmt); x.req.IdempotencyKey == "" || kind != KindWrite && kind != KindDefine {
+	if t := ast.TraitsOf(stmt); x.req.IdempotencyKey == "" || !t.Changes() || t.Repeat != ast.RepeatNever {
 		return nil
 	}
 	return diag.New(diag.Invalid, diag.Span{}, "this statement cannot have an idempotency key; nothing was changed").

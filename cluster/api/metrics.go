@@ -47,37 +47,18 @@ type Kind uint8
 
 // The kinds.
 const (
-	KindUnread Kind = iota // it has no meaning, or is of another kind
-	KindCount
-	KindSelect
-	KindWrite
-	KindDefine
-	KindShow
-	KindWatch // lasts as long as its caller likes, so it has no latency; the last one
+	KindUnread = Kind(ast.StmtNone) // it did not parse
+	KindCount  = Kind(ast.StmtCount)
+	KindSelect = Kind(ast.StmtSelect)
+	KindWrite  = Kind(ast.StmtWrite)
+	KindDefine = Kind(ast.StmtDefine)
+	KindShow   = Kind(ast.StmtShow)
+	KindWatch  = Kind(ast.StmtWatch) // lasts as long as its caller likes, so it has no latency; the last one
 )
 
 // String returns the kind's name.
 func (k Kind) String() string {
 	return [...]string{"unread", "count", "select", "write", "define", "show", "watch"}[k]
-}
-
-// kindOf returns what a statement does.
-func kindOf(stmt ast.Stmt) Kind {
-	switch stmt.(type) {
-	case *ast.Count, *ast.Overlap:
-		return KindCount
-	case *ast.Select, *ast.CopyTo:
-		return KindSelect
-	case *ast.Upsert, *ast.Track, *ast.Update, *ast.DeleteContact, *ast.MergeContact, *ast.DeleteEvents, *ast.UpsertObject, *ast.DeleteObject, *ast.UpsertLookup, *ast.DeleteLookup:
-		return KindWrite
-	case *ast.Show, *ast.ShowContact, *ast.ShowSegmentsOf, *ast.ShowHistory, *ast.ShowParked, *ast.ShowAudit, *ast.Describe, *ast.Explain, *ast.ExplainContact:
-		return KindShow
-	case *ast.Watch:
-		return KindWatch
-	case nil:
-		return KindUnread
-	}
-	return KindDefine
 }
 
 // LatencyBounds are the upper ends of a histogram's buckets but the last, which has none.

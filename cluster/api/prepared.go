@@ -99,13 +99,10 @@ func (s *Session) tryBind(base string, stmt ast.Stmt, params []string) (*arrow.S
 		opt.Params[name] = schema.Value{}
 	}
 	var q *plan.Query
-	switch stmt := stmt.(type) {
-	case *ast.Count, *ast.Select, *ast.Overlap:
+	if ast.TraitsOf(stmt).Query {
 		q, err = s.plan(stmt, sch, opt)
-	case *ast.Watch:
-		_, err = bindWatch(stmt, sch)
-	default:
-		err = boundWrite(stmt, sch, opt)
+	} else if h := handlerOf(stmt); h.checkAtPrepare {
+		err = h.check(x, stmt, sch, opt)
 	}
 	var known *diag.Error
 	switch {

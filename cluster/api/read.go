@@ -16,7 +16,7 @@ import (
 	"github.com/musterdb/muster/query/phrase"
 )
 
-// read carries out COUNT and SELECT.
+// read carries out a query.
 func (x *execution) read(ctx context.Context, stmt ast.Stmt) error {
 	sch, err := x.schema()
 	if err != nil {
@@ -80,13 +80,17 @@ func (x *execution) count(n int64) error {
 	return x.to.Record(row)
 }
 
-// describe carries out SHOW, DESCRIBE and EXPLAIN.
-func (x *execution) describe(ctx context.Context, stmt ast.Stmt) error {
-	if e, ok := stmt.(*ast.Explain); ok && (e.Mode == ast.ExplainEnglish || e.Mode == ast.ExplainJSON) {
-		if err := x.bound(e.Stmt); err != nil { // only what means something is put into another form
+func (x *execution) explainStatement(ctx context.Context, stmt *ast.Explain) error {
+	if stmt.Mode == ast.ExplainEnglish || stmt.Mode == ast.ExplainJSON {
+		if err := x.bound(stmt.Stmt); err != nil { // only what means something is put into another form
 			return err
 		}
 	}
+	return x.describe(ctx, stmt)
+}
+
+// describe carries out SHOW, DESCRIBE and EXPLAIN.
+func (x *execution) describe(ctx context.Context, stmt ast.Stmt) error {
 	d := describe.Statement{
 		Node: x.node, Base: x.req.Base, To: x.to, Clock: x.clock,
 		Schema: x.schema, Options: x.options, Bind: x.plan, Running: x.others,

@@ -9,32 +9,24 @@ import (
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// retypes returns what ALTER … TYPE names, if the statement is one.
-func retypes(stmt ast.Stmt) (n ast.Ident, is bool) {
-	switch stmt := stmt.(type) {
-	case *ast.AlterAttribute:
-		return stmt.Name, true
-	case *ast.AlterEvent:
-		if stmt.Retype != nil {
-			return stmt.Retype.Name, true
-		}
+// retype carries out ALTER … TYPE of the attribute or property n. begin returns a schema in which the change is begun.
+func retype[S ast.Stmt](ctx context.Context, x *execution, stmt S, n ast.Ident, begin func(S, *schema.Schema, bind.Options) (*schema.Schema, error)) error {
+	sch, err := x.schema()
+	if err != nil {
+		return err
 	}
-	return n, false
-}
-
-// retype carries out ALTER … TYPE.
-func (x *execution) retype(ctx context.Context, base string, stmt ast.Stmt, n ast.Ident) error {
-	sch, err := x.node.ChangeSchema(ctx, base, func(now *schema.Schema) (*schema.Schema, error) {
+	sch, err = x.node.ChangeSchema(ctx, sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
 		if err := x.policy(now).Mask.CheckStatement(stmt); err != nil { // a misfit shows values
 			return nil, err
 		}
-		return edited(stmt, now, x.options(now))
+		return begin(stmt, now, x.options(now))
 	})
 	var misfit *node.MisfitError
 	if errors.As(err, &misfit) {

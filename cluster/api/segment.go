@@ -344,7 +344,7 @@ func (x *execution) dropSegment(ctx context.Context, stmt *ast.Drop) error {
 		next.Segments = slices.DeleteFunc(next.Segments, func(g schema.Segment) bool { return g.ID == id })
 		return next, nil
 	})
-	return x.done(err, "%s", defined(stmt))
+	return x.done(err, "%s", droppedMessage(stmt))
 }
 
 // renameSegment carries out RENAME SEGMENT.
@@ -360,5 +360,5 @@ func (x *execution) renameSegment(ctx context.Context, stmt *ast.Rename) error {
 		}
 		return withSegment(now, seg), nil
 	})
-	return x.done(err, "%s", defined(stmt))
+	return x.done(err, "%s", renamedMessage(stmt))
 }

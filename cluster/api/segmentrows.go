@@ -7,7 +7,6 @@ import (
 	"io"
 	"slices"
 
-	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/intake/valuelist"
 	"github.com/musterdb/muster/cluster/node"
@@ -40,7 +39,7 @@ type SegmentRequest struct {
 func (s *Session) FillSegment(ctx context.Context, req SegmentRequest) (SegmentResult, error) {
 	stmt := &ast.CreateSegment{Name: ast.Ident{Name: req.Segment}, Replace: req.Replace, Kind: ast.SegmentStatic, IDs: []ast.Expr{}}
 	ask := Request{Base: req.Base, Text: "CREATE STATIC SEGMENT " + req.Segment + " FROM rows"}
-	return guarded(ctx, s, policy.RuleOf(stmt), req.Base, func(ctx context.Context) (SegmentResult, error) {
+	return guarded(ctx, s, ruleOf(stmt), req.Base, func(ctx context.Context) (SegmentResult, error) {
 		ctx, q := s.running.enter(ctx, s, ask)
 		defer s.running.leave(q)
 		defer interrupted(ctx, req.Interrupt)()

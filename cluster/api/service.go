@@ -90,7 +90,7 @@ func (s *Service) Notes() []string { return s.node.Notes() }
 // Metrics returns the service's counters.
 func (s *Service) Metrics() *Metrics { return s.metrics }
 
-// Leaves says what the answers that the node keeps have done and take.
+// Leaves returns the hits, misses and bytes of the node's result cache.
 func (s *Service) Leaves() cache.Stats { return s.node.Leaves() }
 
 // ReservedMemory returns the bytes that statements have reserved on this node.
@@ -159,7 +159,7 @@ func (s *Session) run(ctx context.Context, req Request, p *parsed, to Sink) (Sta
 	}
 	stats := Stats{Rows: q.rows.Load(), Elapsed: time.Since(q.begin), Clock: x.clock, Warnings: x.warnings, Changed: x.wrought}
 	if x.tree != nil {
-		stats.Kind = kindOf(x.tree.stmt)
+		stats.Kind = Kind(ast.TraitsOf(x.tree.stmt).Kind)
 	}
 	err = s.explain(ctx, req, err)
 	s.metrics.statement(stats, err)
@@ -237,57 +237,8 @@ type execution struct {
 	timeLimit  *time.Timer // ends the statement
 
 	wrought  change.Result // what the statement did to contacts, events and objects
-	widened  string        // says which types room made wider
+	widened  string        // the notice about widened column types
 	warnings []diag.Warning
 	zero     bool         // the answer is a COUNT of 0
 	equals   []lint.Equal // texts that the statement asks for, looked up if it finds nothing
-}
-
-// statement carries out one statement.
-func (x *execution) statement(ctx context.Context, stmt ast.Stmt) error {
-	switch stmt := stmt.(type) {
-	case *ast.Count, *ast.Select, *ast.Overlap:
-		return x.read(ctx, stmt)
-	case *ast.Upsert:
-		return x.upsert(ctx, stmt)
-	case *ast.Track:
-		return x.track(ctx, stmt)
-	case *ast.DeleteContact:
-		return x.deleteContact(ctx, stmt)
-	case *ast.MergeContact:
-		return x.mergeContact(ctx, stmt)
-	case *ast.Update:
-		return x.update(ctx, stmt)
-	case *ast.DeleteEvents:
-		return x.deleteEvents(ctx, stmt)
-	case *ast.Show, *ast.ShowContact, *ast.ShowSegmentsOf, *ast.ShowHistory, *ast.ShowParked, *ast.ShowAudit, *ast.Describe, *ast.Explain, *ast.ExplainContact:
-		return x.describe(ctx, stmt)
-	case *ast.CreatePrincipal:
-		return x.createPrincipal(ctx, stmt)
-	case *ast.AlterPrincipal:
-		return x.alterPrincipal(ctx, stmt)
-	case *ast.DropPrincipal:
-		return x.dropPrincipal(ctx, stmt)
-	case *ast.Grant:
-		return x.grant(ctx, stmt)
-	case *ast.Kill:
-		return x.kill(ctx, stmt)
-	case *ast.CopyFrom:
-		return diag.New(diag.Invalid, diag.Span{Start: 0, End: 4}, "the server reads no files").
-			WithHint("run COPY through the client, which reads the file and sends its rows: muster query -c \"COPY …\"")
-	case *ast.CopyTo:
-		return diag.New(diag.Invalid, diag.Span{Start: 0, End: 4}, "the server writes no files").
-			WithHint("run COPY through the client, or ask the SELECT with format=csv, ndjson or arrow and keep the answer")
-	case *ast.Use:
-		return diag.New(diag.Invalid, diag.Span{Start: 0, End: 3}, "USE belongs to the client: requests are independent of each other").
-			WithHint("name the base in the request: /v1/query?base=%s", stmt.Base.Name)
-	case *ast.Watch:
-		return x.watch(ctx, stmt)
-	}
-	return x.unlessExists(ctx, stmt, func(ctx context.Context, stmt ast.Stmt) error {
-		if done, err := x.thing(ctx, stmt); done || err != nil {
-			return err
-		}
-		return x.define(ctx, stmt)
-	})
 }

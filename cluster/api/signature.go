@@ -41,8 +41,7 @@ func (s *Service) Outline(text string) (Outline, error) {
 	}
 	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(position(a), position(b)) })
 	created, _ := t.stmt.(*ast.CreatePrincipal)
-	kind := kindOf(t.stmt)
-	return Outline{Params: names, Rows: kind != KindWrite && kind != KindDefine, Secret: created != nil && created.Kind == ast.Token}, nil
+	return Outline{Params: names, Rows: !ast.TraitsOf(t.stmt).Changes(), Secret: created != nil && created.Kind == ast.Token}, nil
 }
 
 // Signature is what SQL drivers want to know of a statement before it runs.
@@ -83,16 +82,15 @@ func accessRefused(err error) bool {
 
 // signature notes the types of expressions in types, if that is not nil.
 func (x *execution) signature(stmt ast.Stmt, types map[ast.Span]plan.Type) (sig Signature, err error) {
-	switch stmt.(type) {
-	case *ast.Count, *ast.Select, *ast.Overlap, *ast.Watch:
-	default:
+	watch, watches := stmt.(*ast.Watch)
+	if !watches && !ast.TraitsOf(stmt).Query {
 		return Signature{Columns: describe.Columns(stmt)}, nil
 	}
 	sch, err := x.schema()
 	if err != nil {
 		return sig, err
 	}
-	if watch, ok := stmt.(*ast.Watch); ok {
+	if watches {
 		sig.Watched, err = bindWatch(watch, sch)
 		return sig, err
 	}
@@ -115,7 +113,7 @@ func (s *Session) SignatureUnbound(ctx context.Context, base, text string) (Sign
 	x := &execution{Session: s, req: Request{Base: base, Text: text, Params: bind.Samples(t.stmt, time.Now().UnixMilli())}}
 	types := map[ast.Span]plan.Type{}
 	sig, err := x.admittedSignature(ctx, t.stmt, types)
-	if err == nil && sig.Columns == nil && kindOf(t.stmt) == KindShow {
+	if err == nil && sig.Columns == nil && ast.TraitsOf(t.stmt).Kind == ast.StmtShow {
 		_, err = s.Query(ctx, x.req, columnsSink{&sig.Columns})
 	}
 	if len(x.req.Params) == 0 || hasCode(err, diag.Name) || hasCode(err, diag.Unavailable) || accessRefused(err) {

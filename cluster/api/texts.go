@@ -57,8 +57,7 @@ func (t *texts) parse(text string) (*parsed, error) {
 		return nil, err
 	}
 	made := &parsed{stmt: stmt}
-	switch stmt.(type) {
-	case *ast.Count, *ast.Select, *ast.Overlap:
+	if ast.TraitsOf(stmt).Query {
 		t.keep(text, made)
 	}
 	return made, nil

@@ -12,43 +12,27 @@ import (
 	"github.com/musterdb/muster/storage/change"
 )
 
-// thing carries out the statements about objects, look-ups and lists. done is false for all others.
-func (x *execution) thing(ctx context.Context, stmt ast.Stmt) (done bool, err error) {
-	var do func(objects.Base) error
-	switch stmt := stmt.(type) {
-	case *ast.UpsertObject:
-		do = func(b objects.Base) error { return x.upsertObject(ctx, b, stmt) }
-	case *ast.DeleteObject:
-		do = func(b objects.Base) error { return x.deleteObject(ctx, b, stmt) }
-	case *ast.UpsertLookup:
-		do = func(b objects.Base) error { return x.upsertLookup(ctx, b, stmt) }
-	case *ast.DeleteLookup:
-		do = func(b objects.Base) error { return x.deleteLookup(ctx, b, stmt) }
-	case *ast.CreateLookup:
-		do = func(b objects.Base) error {
-			return x.done(x.things.CreateLookup(ctx, b, stmt), "look-up %s created", stmt.Name.Name)
+// withBase hands the request's base to what carries out a statement about objects, look-ups or lists.
+func withBase[S ast.Stmt](run func(*execution, context.Context, objects.Base, S) error) runFunc[S] {
+	return func(x *execution, ctx context.Context, stmt S) error {
+		sch, err := x.schema()
+		if err != nil {
+			return err
 		}
-	case *ast.CreateList:
-		do = func(b objects.Base) error { return x.createList(ctx, b, stmt) }
-	case *ast.AlterList:
-		do = func(b objects.Base) error { return x.alterList(ctx, b, stmt) }
-	case *ast.Drop:
-		if stmt.Kind == ast.KindLookup || stmt.Kind == ast.KindList {
-			do = func(b objects.Base) error { return x.done(x.things.DropTable(ctx, b, stmt), "%s", defined(stmt)) }
-		}
-	case *ast.Rename:
-		if stmt.Kind == ast.KindLookup || stmt.Kind == ast.KindList {
-			do = func(b objects.Base) error { return x.done(x.things.RenameTable(ctx, b, stmt), "%s", defined(stmt)) }
-		}
+		return run(x, ctx, objects.Base{Name: sch.Name, Params: x.req.Params, Batch: x.batch(sch)}, stmt)
 	}
-	if do == nil {
-		return false, nil
-	}
-	sch, err := x.schema()
-	if err != nil {
-		return false, err
-	}
-	return true, do(objects.Base{Name: sch.Name, Params: x.req.Params, Batch: x.batch(sch)})
+}
+
+func (x *execution) createLookup(ctx context.Context, b objects.Base, stmt *ast.CreateLookup) error {
+	return x.done(x.things.CreateLookup(ctx, b, stmt), "look-up %s created", stmt.Name.Name)
+}
+
+func (x *execution) dropTable(ctx context.Context, b objects.Base, stmt *ast.Drop) error {
+	return x.done(x.things.DropTable(ctx, b, stmt), "%s", droppedMessage(stmt))
+}
+
+func (x *execution) renameTable(ctx context.Context, b objects.Base, stmt *ast.Rename) error {
+	return x.done(x.things.RenameTable(ctx, b, stmt), "%s", renamedMessage(stmt))
 }
 
 func (x *execution) upsertObject(ctx context.Context, b objects.Base, stmt *ast.UpsertObject) error {

@@ -54,12 +54,15 @@ func repeatablePost(path, contentType string, body []byte) *request {
 
 // prepareFailover lets a statement go to another server if it reads, doubles nothing, or takes effect once with a key.
 func (r *request) prepareFailover(statement string) {
-	switch stmt, _ := parse.Statement(statement); stmt.(type) {
-	case *ast.Count, *ast.Select, *ast.Overlap, *ast.Describe, *ast.Explain, *ast.ExplainContact,
-		*ast.Show, *ast.ShowContact, *ast.ShowSegmentsOf, *ast.ShowHistory, *ast.ShowParked, *ast.MergeContact:
+	stmt, err := parse.Statement(statement)
+	if err != nil {
+		return
+	}
+	repeat := ast.TraitsOf(stmt).Repeat
+	if repeat != ast.RepeatNever {
 		r.repeatable = true
-	case *ast.Upsert, *ast.Track, *ast.DeleteContact, *ast.UpsertObject, *ast.DeleteObject:
-		r.repeatable = true
+	}
+	if repeat == ast.RepeatWithKey {
 		r.header.Set("Idempotency-Key", rand.Text())
 	}
 }

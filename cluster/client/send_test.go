@@ -52,6 +52,19 @@ func TestNextServer(t *testing.T) {
 	}
 }
 
+func TestWhatIsSentAgain(t *testing.T) {
+	for statement, want := range map[string]struct{ repeatable, key bool }{
+		"OVERLAP a, b": {true, false}, "SHOW AUDIT": {true, false}, "MERGE CONTACT 'a' INTO 'b'": {true, false},
+		"DELETE CONTACT 'a'": {true, true}, "DROP SEGMENT a": {}, "UPSERT LOOKUP a 'k' (n = 1)": {}, "COUNT (": {},
+	} {
+		r := newRequest(http.MethodPost, "/v1/query", "", nil)
+		r.prepareFailover(statement)
+		if key := r.header.Get("Idempotency-Key") != ""; r.repeatable != want.repeatable || key != want.key {
+			t.Errorf("%s: repeatable %v, with a key %v; want %+v", statement, r.repeatable, key, want)
+		}
+	}
+}
+
 func TestCredentialsStayWithTheServer(t *testing.T) {
 	if _, err := Open(Config{URL: "https://a.example,http://b.example", Token: "t"}); err == nil { // Open connects to nothing
 		t.Error("a token may go to another machine without TLS")

@@ -21,24 +21,24 @@ func (k PrincipalKind) String() string { return [...]string{"TOKEN", "USER"}[k] 
 // Scope is role, … ON base, … or role, … ON *.
 type Scope struct {
 	Roles []Ident
-	Bases []Ident // none: *
+	Bases []Ident `ast:"optional"` // none: *
 }
 
 // CreatePrincipal is CREATE TOKEN name | USER name PASSWORD 'text' [ROLES scope] [WITH (options)].
 type CreatePrincipal struct {
 	Kind     PrincipalKind
 	Name     Ident
-	Password Expr // of a user: a text literal or a parameter
-	Scope    *Scope
-	Options  []Option
+	Password Expr     `ast:"optional"` // of a user: a text literal or a parameter
+	Scope    *Scope   `ast:"optional"`
+	Options  []Option `ast:"optional"`
 }
 
 // AlterPrincipal is ALTER TOKEN name | USER name [PASSWORD 'text'] [WITH (options)].
 type AlterPrincipal struct {
 	Kind     PrincipalKind
 	Name     Ident
-	Password Expr
-	Options  []Option
+	Password Expr     `ast:"optional"`
+	Options  []Option `ast:"optional"`
 }
 
 // DropPrincipal is DROP TOKEN | USER name.
@@ -56,8 +56,8 @@ type Grant struct {
 
 // ShowAudit is SHOW AUDIT [OF name] [LIMIT n].
 type ShowAudit struct {
-	Of    *Ident
-	Limit *Literal
+	Of    *Ident   `ast:"optional"`
+	Limit *Literal `ast:"optional"`
 }
 
 // MarkPersonal is ALTER ATTRIBUTE name [NOT] PERSONAL.

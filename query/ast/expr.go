@@ -1,6 +1,7 @@
 // Package ast owns the syntax tree of the segment language: what was written, with its positions, and
 // nothing of what it means. Text, JSON tree and English sentence are views of it. Nodes are plain data;
-// a tree is not changed once the parser has returned it.
+// a tree is not changed once the parser has returned it. A field that a node can be without has the tag
+// ast:"optional", which the JSON form and its schema follow.
 package ast
 
 import (
@@ -128,8 +129,8 @@ type Between struct {
 // contact IN (…) may hold one condition over contacts instead of values.
 type In struct {
 	X      Expr
-	Values []Expr
-	List   *Ident
+	Values []Expr `ast:"optional"`
+	List   *Ident `ast:"optional"`
 	Not    bool
 	At     Span
 }
@@ -184,7 +185,7 @@ type InWindow struct {
 // Call is a plain function of single values: lower(x), now(), bucket('salt').
 type Call struct {
 	Fn   Ident
-	Args []Expr
+	Args []Expr `ast:"optional"`
 	At   Span
 }
 
@@ -195,15 +196,15 @@ type Call struct {
 // Exactly one of Star, Sel and Arg is set. A bare name or dotted name is kept as Sel with Prop holding
 // the rest; whether it is an attribute or an event's property is for the binder to say.
 type Aggregate struct {
-	Fn       Ident // lower case: count sum avg min max distinct days first last recency …
-	Star     bool  // count(*)
-	Distinct bool  // count(DISTINCT x)
-	Sel      *Selector
-	Prop     []Ident // before the closing bracket
-	Arg      Expr    // an argument that is no selector: sum(ltv * 2), sum(sum(…))
-	Options  []Expr  // after a comma: largest(x.p, 3); a bare STRICT is a Name
-	Pick     []Ident // after the closing bracket: first(x).time
-	Window   *Window // inside or after the brackets; the printer writes it inside
+	Fn       Ident     // lower case: count sum avg min max distinct days first last recency …
+	Star     bool      // count(*)
+	Distinct bool      // count(DISTINCT x)
+	Sel      *Selector `ast:"optional"`
+	Prop     []Ident   `ast:"optional"` // before the closing bracket
+	Arg      Expr      `ast:"optional"` // an argument that is no selector: sum(ltv * 2), sum(sum(…))
+	Options  []Expr    `ast:"optional"` // after a comma: largest(x.p, 3); a bare STRICT is a Name
+	Pick     []Ident   `ast:"optional"` // after the closing bracket: first(x).time
+	Window   *Window   `ast:"optional"` // inside or after the brackets; the printer writes it inside
 	At       Span
 }
 
@@ -213,14 +214,14 @@ type When struct{ Cond, Then Expr }
 // Case is CASE WHEN c THEN x … [ELSE y] END.
 type Case struct {
 	Whens []When
-	Else  Expr
+	Else  Expr `ast:"optional"`
 	At    Span
 }
 
 // TypeName is a type as written, such as DECIMAL(2).
 type TypeName struct {
 	Name string
-	Args []int
+	Args []int `ast:"optional"`
 	At   Span
 }
 
@@ -233,9 +234,9 @@ type TryCast struct {
 
 // Selector names events: purchase, (open, click), ANY EVENT, each with an optional [condition].
 type Selector struct {
-	Events []Ident // empty for ANY EVENT
+	Events []Ident `ast:"optional"` // empty for ANY EVENT
 	Any    bool
-	Filter Expr // nil without brackets
+	Filter Expr `ast:"optional"` // nil without brackets
 	At     Span
 }
 
@@ -264,10 +265,10 @@ type Frequency struct {
 type Did struct {
 	Not, Never bool
 	Sel        *Selector
-	Freq       *Frequency
-	Window     *Window
-	As         *Ident   // the name under which Without sees the event; its own name is the implicit one
-	Without    *Without // nil without WITHOUT
+	Freq       *Frequency `ast:"optional"`
+	Window     *Window    `ast:"optional"`
+	As         *Ident     `ast:"optional"` // the name under which Without sees the event; its own name is the implicit one
+	Without    *Without   `ast:"optional"` // nil without WITHOUT
 	At         Span
 }
 
@@ -275,7 +276,7 @@ type Did struct {
 // name the event's properties as alias.property.
 type Without struct {
 	Sel    *Selector
-	Window *Window
+	Window *Window `ast:"optional"`
 	At     Span
 }
 
@@ -296,7 +297,7 @@ type KnownFor struct {
 // SegmentName names a segment, or a part of a waterfall.
 type SegmentName struct {
 	Name Ident
-	Part *Ident // nil without .part
+	Part *Ident `ast:"optional"` // nil without .part
 }
 
 // InSegment is IN SEGMENT name [AS OF instant | FOR duration], or IN ANY SEGMENT (name, …). NOT before it is
@@ -304,8 +305,8 @@ type SegmentName struct {
 type InSegment struct {
 	Names []SegmentName // one, unless Any
 	Any   bool
-	AsOf  Expr
-	For   *Literal
+	AsOf  Expr     `ast:"optional"`
+	For   *Literal `ast:"optional"`
 	At    Span
 }
 
@@ -329,18 +330,18 @@ const (
 // Window is a span of time, not yet resolved against a clock.
 type Window struct {
 	Kind   WindowKind
-	D, D2  *Literal // durations
-	X      Expr
-	Period *Period
-	Each   *EachOf
-	Zone   *Literal // IN TIME ZONE
+	D, D2  *Literal `ast:"optional"` // durations
+	X      Expr     `ast:"optional"`
+	Period *Period  `ast:"optional"`
+	Each   *EachOf  `ast:"optional"`
+	Zone   *Literal `ast:"optional"` // IN TIME ZONE
 	At     Span
 }
 
 // EachOf is IN EACH OF LAST N (PERIODS OF D | CALENDAR unit).
 type EachOf struct {
 	N    uint64
-	D    *Literal // nil: calendar units
+	D    *Literal `ast:"optional"` // nil: calendar units
 	Unit Unit
 }
 
@@ -378,7 +379,7 @@ type Period struct {
 	Kind PeriodKind
 	Unit Unit
 	N    uint64 // of LAST; 1 without a number
-	X, Y Expr   // of a range; Y nil without TO
+	X, Y Expr   `ast:"optional"` // of a range; Y nil without TO
 	At   Span
 }
 

@@ -3,7 +3,7 @@ package ast
 // ShowHistory is SHOW HISTORY OF SEGMENT name [LIMIT days].
 type ShowHistory struct {
 	Segment Ident
-	Limit   *Literal
+	Limit   *Literal `ast:"optional"`
 }
 
 func (*ShowHistory) stmt() {}

@@ -5,8 +5,8 @@ type Step struct {
 	Not    bool // THEN NOT
 	Next   bool // THEN NEXT: the next event among the types that the sequence names
 	Sel    *Selector
-	Window *Window // WITHIN d counts from the previous positive step
-	As     *Ident  // the name under which later steps see it; the event's own name is its implicit one
+	Window *Window `ast:"optional"` // WITHIN d counts from the previous positive step
+	As     *Ident  `ast:"optional"` // the name under which later steps see it; the event's own name is its implicit one
 	At     Span
 }
 
@@ -14,8 +14,8 @@ type Step struct {
 type Sequence struct {
 	Not, Never bool
 	Steps      []Step
-	Spanning   *Literal
-	Window     *Window
+	Spanning   *Literal `ast:"optional"`
+	Window     *Window  `ast:"optional"`
 	At         Span
 }
 
@@ -48,7 +48,7 @@ type InTop struct {
 	N       *Literal
 	Percent bool
 	By      Expr
-	Among   Expr // nil: everybody
+	Among   Expr `ast:"optional"` // nil: everybody
 	At      Span
 }
 
@@ -57,7 +57,7 @@ type Ntile struct {
 	N     uint64
 	X     Expr
 	Desc  bool
-	Among Expr
+	Among Expr `ast:"optional"`
 	At    Span
 }
 
@@ -65,7 +65,7 @@ type Ntile struct {
 type Population struct {
 	Fn    Ident
 	X     Expr
-	Among Expr
+	Among Expr `ast:"optional"`
 	At    Span
 }
 
@@ -139,9 +139,9 @@ func (x *Transition) Span() Span { return x.At }
 // GroupSets is a term of GROUP BY: SEGMENT (a, b, …), by which a contact counts in each segment that it is in,
 // or WATERFALL w, by which it counts in the one part that it is in. It stands nowhere else.
 type GroupSets struct {
-	Segments  []SegmentName
-	Waterfall *Ident
-	Alias     *Ident // AS name: what the statement calls the name of the group; nil: segment, or w
+	Segments  []SegmentName `ast:"optional"`
+	Waterfall *Ident        `ast:"optional"`
+	Alias     *Ident        `ast:"optional"` // AS name: what the statement calls the name of the group; nil: segment, or w
 	At        Span
 }
 

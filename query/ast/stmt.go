@@ -2,19 +2,19 @@ package ast
 
 import "slices"
 
-// Stmt is one statement.
+// Stmt is one statement. Each has a row in the table of statements.go.
 type Stmt interface{ stmt() }
 
 // Count is COUNT condition [AS OF instant]; Where is nil for COUNT alone, which counts all contacts.
 type Count struct {
-	Where Expr
-	AsOf  Expr
+	Where Expr `ast:"optional"`
+	AsOf  Expr `ast:"optional"`
 }
 
 // Item is one column of a select list. Star is SELECT *.
 type Item struct {
-	X     Expr
-	Alias *Ident
+	X     Expr   `ast:"optional"`
+	Alias *Ident `ast:"optional"`
 	Star  bool
 	At    Span
 }
@@ -28,13 +28,13 @@ type OrderItem struct {
 // Select is SELECT items FROM source [WHERE] [GROUP BY] [HAVING] [ORDER BY] [LIMIT] [AS OF].
 type Select struct {
 	Items  []Item
-	From   Ident // contacts, or an event type
-	Where  Expr
-	Group  []Expr // each an expression, an alias of the list or a 1-based column number
-	Having Expr
-	Order  []OrderItem
-	Limit  *Literal
-	AsOf   Expr
+	From   Ident       // contacts, or an event type
+	Where  Expr        `ast:"optional"`
+	Group  []Expr      `ast:"optional"` // each an expression, an alias of the list or a 1-based column number
+	Having Expr        `ast:"optional"`
+	Order  []OrderItem `ast:"optional"`
+	Limit  *Literal    `ast:"optional"`
+	AsOf   Expr        `ast:"optional"`
 }
 
 // Update is UPDATE contacts SET assignments WHERE condition. WHERE must be there, if only as WHERE TRUE,
@@ -42,13 +42,13 @@ type Select struct {
 type Update struct {
 	Table Ident // contacts; anything else is the binder's error
 	Set   []Assign
-	Where Expr
+	Where Expr `ast:"optional"`
 }
 
 // DeleteEvents is DELETE FROM event WHERE condition over the event.
 type DeleteEvents struct {
 	From  Ident
-	Where Expr
+	Where Expr `ast:"optional"`
 }
 
 // SegmentKind says how a segment holds its members.
@@ -72,16 +72,16 @@ type CreateSegment struct {
 	Name    Ident
 	Replace bool
 	Kind    SegmentKind
-	Where   Expr
-	File    *Literal
-	IDs     []Expr   // text literals or parameters
-	Refresh *Literal // of a live segment: REFRESH EVERY; nil without
+	Where   Expr     `ast:"optional"`
+	File    *Literal `ast:"optional"`
+	IDs     []Expr   `ast:"optional"` // text literals or parameters
+	Refresh *Literal `ast:"optional"` // of a live segment: REFRESH EVERY; nil without
 
 	// Of one of a file, as COPY has them. Map has one element at most: (email = "E-Mail") finds the contacts by email.
-	Map       []Assign
-	Options   []Option
+	Map       []Assign `ast:"optional"`
+	Options   []Option `ast:"optional"`
 	SkipBad   bool
-	RejectsTo *Literal
+	RejectsTo *Literal `ast:"optional"`
 
 	IfNotExists bool
 }
@@ -116,7 +116,7 @@ const (
 type ExplainContact struct {
 	ID    Expr // a text literal or a parameter
 	Where Expr
-	AsOf  Expr
+	AsOf  Expr `ast:"optional"`
 	At    Span // of EXPLAIN
 }
 
@@ -144,20 +144,20 @@ func (k DescribeKind) String() string { return describeText[k] }
 // Describe is DESCRIBE [BASE | ATTRIBUTE | EVENT | SEGMENT] name; event.property names a property.
 type Describe struct {
 	Kind DescribeKind
-	Name Name
+	Name Name `ast:"optional"`
 }
 
 // ShowContact is SHOW CONTACT 'id' [LIMIT n]: attributes and timeline.
 type ShowContact struct {
-	ID    Expr // a text literal or a parameter
-	Limit *Literal
+	ID    Expr     // a text literal or a parameter
+	Limit *Literal `ast:"optional"`
 }
 
 // ShowSegmentsOf is SHOW SEGMENTS OF CONTACT 'id' or OF CONTACTS 'id', … [REFRESH EVERY duration].
 type ShowSegmentsOf struct {
-	ID      Expr     // nil with CONTACTS
-	IDs     []Expr   // nil with CONTACT
-	Refresh *Literal // nil without
+	ID      Expr     `ast:"optional"` // nil with CONTACTS
+	IDs     []Expr   `ast:"optional"` // nil with CONTACT
+	Refresh *Literal `ast:"optional"` // nil without
 }
 
 // Kill is KILL n: ends the statement that SHOW QUERIES lists under that number.
@@ -166,7 +166,7 @@ type Kill struct{ Query *Literal }
 // CreateBase is CREATE BASE name [WITH (key = value, …)].
 type CreateBase struct {
 	Name    Ident
-	Options []Option
+	Options []Option `ast:"optional"`
 
 	IfNotExists bool
 }
@@ -205,9 +205,9 @@ type Field struct {
 // CreateEvent is CREATE EVENT name (fields) [ID property] [KEEP duration].
 type CreateEvent struct {
 	Name   Ident
-	Fields []Field
-	ID     *Ident
-	Keep   *Literal
+	Fields []Field  `ast:"optional"`
+	ID     *Ident   `ast:"optional"`
+	Keep   *Literal `ast:"optional"`
 
 	IfNotExists bool
 }
@@ -223,10 +223,10 @@ type AlterAttribute struct {
 type AlterEvent struct {
 	Object bool // ALTER OBJECT
 	Name   Ident
-	Add    []Field
-	Drop   *Ident
-	Retype *Field
-	ToNull bool // values that do not fit are lost
+	Add    []Field `ast:"optional"`
+	Drop   *Ident  `ast:"optional"`
+	Retype *Field  `ast:"optional"`
+	ToNull bool    // values that do not fit are lost
 }
 
 // ObjectKind is what DROP and RENAME name.
@@ -269,17 +269,17 @@ type Assign struct {
 
 // Upsert is UPSERT CONTACT 'id' [SET assignments].
 type Upsert struct {
-	ID  Expr // a text literal or a parameter
-	Set []Assign
+	ID  Expr     // a text literal or a parameter
+	Set []Assign `ast:"optional"`
 }
 
 // Track is TRACK event FOR 'id' [AT instant] [ID 'id'] [(property = value, …)].
 type Track struct {
 	Event   Ident
 	Contact Expr
-	Time    Expr // nil: the statement's clock
-	EventID Expr // nil: none
-	Props   []Assign
+	Time    Expr     `ast:"optional"` // nil: the statement's clock
+	EventID Expr     `ast:"optional"` // nil: none
+	Props   []Assign `ast:"optional"`
 }
 
 // DeleteContact is DELETE CONTACT 'id' [NOW].
@@ -298,11 +298,11 @@ type CopyFrom struct {
 	Target    Ident // contacts, or an event type
 	File      *Literal
 	Star      bool
-	Map       []Assign
-	By        *Name    // of contact BY attribute = …: what is assigned to ContactField is no id, but a value of this attribute
-	Options   []Option // FileOptions, in lower case
+	Map       []Assign `ast:"optional"`
+	By        *Name    `ast:"optional"` // of contact BY attribute = …: what is assigned to ContactField is no id, but a value of this attribute
+	Options   []Option `ast:"optional"` // FileOptions, in lower case
 	SkipBad   bool
-	RejectsTo *Literal
+	RejectsTo *Literal `ast:"optional"`
 	Again     bool
 }
 
@@ -323,7 +323,7 @@ func (s *CopyFrom) ContactAt() int {
 type CopyTo struct {
 	Query   *Select
 	File    *Literal
-	Options []Option // ExportOptions, in lower case
+	Options []Option `ast:"optional"` // ExportOptions, in lower case
 }
 
 // ShowKind is what SHOW lists.

@@ -3,7 +3,7 @@ package ast
 // CreateObject is CREATE OBJECT name (field type, …): a type of things that contacts have, each with an id.
 type CreateObject struct {
 	Name   Ident
-	Fields []Field
+	Fields []Field `ast:"optional"`
 
 	IfNotExists bool
 }
@@ -12,7 +12,7 @@ type CreateObject struct {
 // points to.
 type CreateLookup struct {
 	Name   Ident
-	Fields []Field
+	Fields []Field `ast:"optional"`
 	Key    Ident
 
 	IfNotExists bool
@@ -22,14 +22,14 @@ type CreateLookup struct {
 type CreateList struct {
 	Name    Ident
 	Replace bool
-	Values  []Expr   // text or number literals, a number perhaps under a minus, or parameters; may be empty but not nil: ()
-	File    *Literal // nil: Values
+	Values  []Expr   `ast:"optional"` // text or number literals, a number perhaps under a minus, or parameters; may be empty but not nil: ()
+	File    *Literal `ast:"optional"` // nil: Values
 
 	// Of one of a file, as COPY has them. Map has one element at most: (value = code).
-	Map       []Assign
-	Options   []Option
+	Map       []Assign `ast:"optional"`
+	Options   []Option `ast:"optional"`
 	SkipBad   bool
-	RejectsTo *Literal
+	RejectsTo *Literal `ast:"optional"`
 
 	IfNotExists bool
 }
@@ -46,7 +46,7 @@ type UpsertObject struct {
 	Object  Ident
 	ID      Expr // as Contact a text literal or a parameter
 	Contact Expr
-	Set     []Assign
+	Set     []Assign `ast:"optional"`
 }
 
 // DeleteObject is DELETE OBJECT name id FOR contact.
@@ -60,7 +60,7 @@ type DeleteObject struct {
 type UpsertLookup struct {
 	Lookup Ident
 	Key    Expr
-	Set    []Assign
+	Set    []Assign `ast:"optional"`
 }
 
 // DeleteLookup is DELETE LOOKUP name key.
@@ -72,7 +72,7 @@ type DeleteLookup struct {
 // WaterfallPart is name: condition, or as the last one a name alone, which takes the rest.
 type WaterfallPart struct {
 	Name  Ident
-	Where Expr // nil: the rest
+	Where Expr `ast:"optional"` // nil: the rest
 }
 
 // CreateWaterfall is CREATE [OR REPLACE] WATERFALL name AS part: condition, …: the first part whose condition is
@@ -88,16 +88,16 @@ type CreateWaterfall struct {
 // Overlap is OVERLAP a, b, … [AS OF x]: how many contacts are in exactly which of up to 16 segments.
 type Overlap struct {
 	Names []SegmentName
-	AsOf  Expr
+	AsOf  Expr `ast:"optional"`
 }
 
 // Watch is WATCH SEGMENT name, … [FROM 'position' | FROM START] [WITH (fields = (attribute, …))].
 type Watch struct {
 	Segment SegmentName
-	Others  []SegmentName // after the first
+	Others  []SegmentName `ast:"optional"` // after the first
 	Start   bool
-	From    *Literal
-	Fields  []Name
+	From    *Literal `ast:"optional"`
+	Fields  []Name   `ast:"optional"`
 	At      Span
 }
 

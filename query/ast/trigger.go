@@ -25,10 +25,10 @@ type CreateTrigger struct {
 	URL       Expr // as Secret a text literal or a parameter
 
 	// The options; nil where they are left out.
-	Fields []Name
-	Batch  *Literal
-	Retry  *Literal
-	Secret Expr
+	Fields []Name   `ast:"optional"`
+	Batch  *Literal `ast:"optional"`
+	Retry  *Literal `ast:"optional"`
+	Secret Expr     `ast:"optional"`
 
 	IfNotExists bool
 }
@@ -56,7 +56,7 @@ type ControlTrigger struct {
 	Action TriggerAction
 	Name   Ident
 	Start  bool
-	From   Expr // a text literal or a parameter
+	From   Expr `ast:"optional"` // a text literal or a parameter
 }
 
 // ShowParked is SHOW PARKED OF TRIGGER name.

@@ -147,117 +147,30 @@ func (e *expressions) assigns(as []Assign) {
 	}
 }
 
+func (e *expressions) parts(parts []WaterfallPart) {
+	for _, p := range parts {
+		e.add(p.Where)
+	}
+}
+
+func (e *expressions) query(s *Select) {
+	for _, i := range s.Items {
+		e.add(i.X)
+	}
+	e.add(s.Where)
+	e.add(s.Group...)
+	e.add(s.Having)
+	for _, o := range s.Order {
+		e.add(o.X)
+	}
+	e.add(ifParam(s.Limit), s.AsOf)
+}
+
 // Expressions returns the expressions of a statement in the order of the text; absent ones are left out.
 func Expressions(s Stmt) []Expr {
 	var out expressions
-	switch s := s.(type) {
-	case *Select:
-		return s.expressions()
-	case *CopyTo:
-		return s.Query.expressions()
-	case *Explain:
-		return Expressions(s.Stmt)
-	case *Count:
-		out.add(s.Where, s.AsOf)
-	case *Upsert:
-		out.add(s.ID)
-		out.assigns(s.Set)
-	case *Track:
-		out.add(s.Contact, s.Time, s.EventID)
-		out.assigns(s.Props)
-	case *Update:
-		out.assigns(s.Set)
-		out.add(s.Where)
-	case *CopyFrom:
-		out.assigns(s.Map)
-	case *DeleteContact:
-		out.add(s.ID)
-	case *MergeContact:
-		out.add(s.From, s.Into)
-	case *DeleteEvents:
-		out.add(s.Where)
-	case *CreateSegment:
-		out.add(s.Where)
-		out.add(s.IDs...)
-		out.assigns(s.Map)
-	case *AlterSegment:
-		out.add(s.IDs...)
-	case *ShowContact:
-		out.add(s.ID, ifParam(s.Limit))
-	case *ShowAudit:
-		out.add(ifParam(s.Limit))
-	case *ShowHistory:
-		out.add(ifParam(s.Limit))
-	case *ShowSegmentsOf:
-		out.add(s.ID)
-		out.add(s.IDs...)
-	default:
-		return moreExpressions(s)
-	}
-	return out
-}
-
-func (s *Select) expressions() []Expr {
-	var out []Expr
-	for _, i := range s.Items {
-		if i.X != nil {
-			out = append(out, i.X)
-		}
-	}
-	if s.Where != nil {
-		out = append(out, s.Where)
-	}
-	out = append(out, s.Group...)
-	if s.Having != nil {
-		out = append(out, s.Having)
-	}
-	for _, o := range s.Order {
-		out = append(out, o.X)
-	}
-	if limit := ifParam(s.Limit); limit != nil {
-		out = append(out, limit)
-	}
-	if s.AsOf != nil {
-		out = append(out, s.AsOf)
-	}
-	return out
-}
-
-// moreExpressions is Expressions of the statements about relations: objects, look-ups, lists, waterfalls.
-func moreExpressions(s Stmt) []Expr {
-	var out expressions
-	switch s := s.(type) {
-	case *CreateWaterfall:
-		for _, p := range s.Parts {
-			out.add(p.Where)
-		}
-	case *Overlap:
-		out.add(s.AsOf)
-	case *ExplainContact:
-		out.add(s.ID, s.Where, s.AsOf)
-	case *CreateTrigger:
-		out.add(s.URL, s.Secret)
-	case *CreatePrincipal:
-		out.add(s.Password)
-	case *AlterPrincipal:
-		out.add(s.Password)
-	case *ControlTrigger:
-		out.add(s.From)
-	case *CreateList:
-		out.add(s.Values...)
-		out.assigns(s.Map)
-	case *AlterList:
-		out.add(s.Values...)
-	case *UpsertObject:
-		out.add(s.ID, s.Contact)
-		out.assigns(s.Set)
-	case *DeleteObject:
-		out.add(s.ID, s.Contact)
-	case *UpsertLookup:
-		out.add(s.Key)
-		out.assigns(s.Set)
-	case *DeleteLookup:
-		out.add(s.Key)
+	if r := rowOf(s); r.gather != nil {
+		r.gather(s, &out)
 	}
 	return out
 }

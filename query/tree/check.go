@@ -6,45 +6,15 @@ import (
 	"github.com/musterdb/muster/query/ast"
 )
 
-// optional are the parts that a node can be without, as Type.Field. Every other part that is a pointer, an
-// expression, a name or a list must be there for the node to be printed.
-var optional = map[string]bool{
-	"In.Values": true, "In.List": true,
-	"Call.Args":     true,
-	"Aggregate.Sel": true, "Aggregate.Prop": true, "Aggregate.Arg": true, "Aggregate.Options": true, "Aggregate.Pick": true, "Aggregate.Window": true,
-	"Case.Else": true, "TypeName.Args": true,
-	"Selector.Events": true, "Selector.Filter": true,
-	"Did.Freq": true, "Did.Window": true, "Did.As": true, "Did.Without": true, "Without.Window": true,
-	"SegmentName.Part": true, "InSegment.AsOf": true, "InSegment.For": true,
-	"Window.D": true, "Window.D2": true, "Window.X": true, "Window.Period": true, "Window.Zone": true, "Window.Each": true,
-	"EachOf.D": true, "Period.X": true, "Period.Y": true,
-	"Step.Window": true, "Step.As": true, "Sequence.Spanning": true, "Sequence.Window": true,
-	"InTop.Among": true, "Ntile.Among": true, "Population.Among": true,
-	"GroupSets.Segments": true, "GroupSets.Waterfall": true, "GroupSets.Alias": true,
-
-	"Count.Where": true, "Count.AsOf": true, "Item.X": true, "Item.Alias": true,
-	"Select.Where": true, "Select.Group": true, "Select.Having": true, "Select.Order": true, "Select.Limit": true, "Select.AsOf": true,
-	"Update.Where": true, "DeleteEvents.Where": true,
-	"CreateSegment.Where": true, "CreateSegment.File": true, "CreateSegment.IDs": true, "CreateSegment.Refresh": true,
-	"ExplainContact.AsOf": true, "Describe.Name": true, "ShowSegmentsOf.ID": true, "ShowSegmentsOf.IDs": true, "ShowSegmentsOf.Refresh": true,
-	"ShowContact.Limit": true, "ShowHistory.Limit": true, "CreateBase.Options": true,
-	"CreateEvent.Fields": true, "CreateEvent.ID": true, "CreateEvent.Keep": true, "AlterEvent.Add": true, "AlterEvent.Drop": true, "AlterEvent.Retype": true,
-	"Upsert.Set": true, "Track.Time": true, "Track.EventID": true, "Track.Props": true, "CopyFrom.Map": true, "CopyFrom.By": true, "CopyFrom.Options": true, "CopyFrom.RejectsTo": true, "CopyTo.Options": true,
-	"CreateSegment.Map": true, "CreateSegment.Options": true, "CreateSegment.RejectsTo": true,
-	"CreateTrigger.Fields": true, "CreateTrigger.Batch": true, "CreateTrigger.Retry": true, "CreateTrigger.Secret": true, "ControlTrigger.From": true,
-	"CreateList.Map": true, "CreateList.Options": true, "CreateList.RejectsTo": true,
-	"CreateObject.Fields": true, "CreateLookup.Fields": true, "CreateList.Values": true, "CreateList.File": true,
-	"UpsertObject.Set": true, "UpsertLookup.Set": true, "WaterfallPart.Where": true, "Overlap.AsOf": true,
-	"Watch.Others": true, "Watch.From": true, "Watch.Fields": true,
-	"CreatePrincipal.Password": true, "CreatePrincipal.Scope": true, "CreatePrincipal.Options": true, "Scope.Bases": true,
-	"AlterPrincipal.Password": true, "AlterPrincipal.Options": true, "ShowAudit.Of": true, "ShowAudit.Limit": true,
-}
+// optional says whether a node can be without a part. Every other part that is a pointer, an expression, a name or a list
+// must be there for the node to be printed.
+func optional(f reflect.StructField) bool { return f.Tag.Get("ast") == "optional" }
 
 // missing names a part that a node cannot be printed without, or returns "".
 func missing(v reflect.Value) string {
 	for i := range v.NumField() {
 		f := v.Type().Field(i)
-		if skipped(f) || optional[v.Type().Name()+"."+f.Name] || !needed(f.Type) {
+		if skipped(f) || optional(f) || !needed(f.Type) {
 			continue
 		}
 		if v.Field(i).IsZero() || v.Field(i).Kind() == reflect.Slice && v.Field(i).Len() == 0 {

@@ -28,23 +28,13 @@ var exprs = []kind{
 	of[ast.Transition]("transition"), of[ast.GroupSets]("group_sets"),
 }
 
-var stmts = []kind{
-	of[ast.Count]("count"), of[ast.Select]("select"), of[ast.Update]("update"), of[ast.DeleteEvents]("delete_events"),
-	of[ast.CreateSegment]("create_segment"), of[ast.AlterSegment]("alter_segment"), of[ast.Explain]("explain"),
-	of[ast.ExplainContact]("explain_contact"), of[ast.Describe]("describe"), of[ast.ShowContact]("show_contact"),
-	of[ast.ShowSegmentsOf]("show_segments_of"), of[ast.ShowHistory]("show_history"), of[ast.Kill]("kill"), of[ast.CreateBase]("create_base"), of[ast.Use]("use"),
-	of[ast.CreateAttribute]("create_attribute"), of[ast.CreateEvent]("create_event"), of[ast.AlterEvent]("alter_event"), of[ast.AlterAttribute]("alter_attribute"),
-	of[ast.Drop]("drop"), of[ast.Rename]("rename"), of[ast.Upsert]("upsert"), of[ast.Track]("track"),
-	of[ast.DeleteContact]("delete_contact"), of[ast.CopyFrom]("copy_from"), of[ast.CopyTo]("copy_to"), of[ast.Show]("show"),
-	of[ast.CreateObject]("create_object"), of[ast.CreateLookup]("create_lookup"), of[ast.CreateList]("create_list"),
-	of[ast.AlterList]("alter_list"), of[ast.UpsertObject]("upsert_object"), of[ast.DeleteObject]("delete_object"),
-	of[ast.CreateTrigger]("create_trigger"), of[ast.ControlTrigger]("control_trigger"), of[ast.ShowParked]("show_parked"),
-	of[ast.UpsertLookup]("upsert_lookup"), of[ast.DeleteLookup]("delete_lookup"),
-	of[ast.CreateWaterfall]("create_waterfall"), of[ast.Overlap]("overlap"), of[ast.Watch]("watch"),
-	of[ast.CreatePrincipal]("create_principal"), of[ast.AlterPrincipal]("alter_principal"), of[ast.DropPrincipal]("drop_principal"),
-	of[ast.Grant]("grant"), of[ast.ShowAudit]("show_audit"), of[ast.MarkPersonal]("mark_personal"),
-	of[ast.AlterBase]("alter_base"), of[ast.MergeContact]("merge_contact"),
-}
+// stmts are the statements, under the names that the table of ast gives them.
+var stmts = func() (all []kind) {
+	for name, stmt := range ast.Statements() {
+		all = append(all, kind{name, reflect.TypeOf(stmt).Elem()})
+	}
+	return all
+}()
 
 // Names of the kinds that have forms of their own.
 const (

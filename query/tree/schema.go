@@ -117,7 +117,7 @@ func nodeSchema(name string, t reflect.Type, defs object) object {
 			continue
 		}
 		members[nameOf(f)] = valueSchema(f.Type, defs)
-		if needed(f.Type) && !optional[t.Name()+"."+f.Name] {
+		if needed(f.Type) && !optional(f) {
 			required = append(required, nameOf(f))
 		}
 	}

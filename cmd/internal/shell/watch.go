@@ -38,19 +38,10 @@ func (s *Shell) watch(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	if !reads(stmt) {
+	if !ast.TraitsOf(stmt).ReadOnly {
 		return wrong("ask a COUNT, SELECT or SHOW", `\watch repeats statements that only read`)
 	}
 	return s.repeat(ctx, stmt, every)
-}
-
-// reads says whether a statement changes nothing.
-func reads(stmt ast.Stmt) bool {
-	switch stmt.(type) {
-	case *ast.Count, *ast.Select, *ast.Show, *ast.Describe, *ast.Explain, *ast.ShowContact, *ast.ShowSegmentsOf, *ast.ShowHistory, *ast.ShowParked:
-		return true
-	}
-	return false
 }
 
 func (s *Shell) repeat(ctx context.Context, stmt ast.Stmt, every time.Duration) error {

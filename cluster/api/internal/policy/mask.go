@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"reflect"
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -144,11 +145,9 @@ func (c *checker) note(err error) {
 }
 
 func (c *checker) statement(stmt ast.Stmt) {
+	c.segmentFields(stmt)
 	switch s := stmt.(type) {
-	case *ast.Overlap:
-		c.references(s.Names...)
 	case *ast.Watch:
-		c.references(s.Segments()...)
 		c.attributes(s.Fields...)
 	case *ast.CreateTrigger:
 		c.named(ast.KindSegment, s.Segment)
@@ -176,6 +175,25 @@ func (c *checker) statement(stmt ast.Stmt) {
 		c.increments(s.Set)
 	case *ast.Update:
 		c.increments(s.Set)
+	}
+}
+
+// segmentFields checks the segments that a statement names in fields of its own. It goes by the fields' types, so that a new
+// statement cannot be forgotten here.
+func (c *checker) segmentFields(stmt ast.Stmt) {
+	fields := reflect.Indirect(reflect.ValueOf(stmt))
+	if !fields.IsValid() {
+		return
+	}
+	for i := range fields.NumField() {
+		if field := fields.Field(i); field.CanInterface() {
+			switch names := field.Addr().Interface().(type) {
+			case *ast.SegmentName:
+				c.references(*names)
+			case *[]ast.SegmentName:
+				c.references(*names...)
+			}
+		}
 	}
 }
 

@@ -1,4 +1,4 @@
-// Package policy owns what roles allow: the rule of each statement, what is masked without the role personal, and what becomes of a
+// Package policy owns what roles allow: the rules of requests, what is masked without the role personal, and what becomes of a
 // plan before it runs. It reads no data and does not know who asks: cluster/api applies it.
 package policy
 
@@ -46,46 +46,22 @@ func (r Rule) Announce() Rule {
 // AnyRole are the roles of a rule for which each role on the base will do.
 const AnyRole auth.Roles = 0
 
-// RuleOf returns the rule of a statement. One without a rule is left to administrators of the server.
-func RuleOf(stmt ast.Stmt) Rule {
-	switch s := stmt.(type) {
-	case *ast.Count:
-		return Base("COUNT", auth.Count)
-	case *ast.Overlap:
-		return Base("OVERLAP", auth.Count)
-	case *ast.Select, *ast.CopyTo: // Policy.Permit knows from the plan whether it answers rows
-		return Base("SELECT", auth.Count)
-	case *ast.Watch:
-		return Base("WATCH", auth.Export).Announce()
-	case *ast.Explain:
-		if s.Mode != ast.ExplainEnglish && s.Mode != ast.ExplainJSON {
-			return Base("EXPLAIN", auth.Read)
-		}
-		inner := RuleOf(s.Stmt)
-		return Rule{Action: "EXPLAIN", Scope: inner.Scope, Roles: inner.Roles}
-	case *ast.ExplainContact:
-		return Base("EXPLAIN CONTACT", auth.Read)
-	case *ast.Describe:
-		return Base("DESCRIBE", auth.Read)
-	case *ast.ShowContact, *ast.ShowSegmentsOf:
-		return Base("SHOW CONTACT", auth.Read)
-	case *ast.ShowHistory:
-		return Base("SHOW HISTORY", auth.Count)
-	case *ast.ShowParked:
-		return Base("SHOW PARKED", auth.Export)
-	case *ast.Show:
-		return ruleOfShow(s.Kind)
-	case *ast.Use:
-		return Login("USE")
-	case *ast.Kill:
-		return Login("KILL")
+// The functions below are the rules that depend on what a statement says. The others stand in the table of statements of cluster/api.
+// A definition needs erase where values of contacts are lost, and read where its answer shows some. What only takes access away
+// is not announced: that must work while the audit log cannot be written.
+
+// OfExplain returns the rule of EXPLAIN, given that of its statement. To put a statement into another form takes what running it takes.
+func OfExplain(s *ast.Explain, inner Rule) Rule {
+	if s.Mode != ast.ExplainEnglish && s.Mode != ast.ExplainJSON {
+		return Base("EXPLAIN", auth.Read)
 	}
-	return ruleOfWrite(stmt)
+	return Rule{Action: "EXPLAIN", Scope: inner.Scope, Roles: inner.Roles}
 }
 
-func ruleOfShow(kind ast.ShowKind) Rule {
-	action := "SHOW " + kind.String()
-	switch kind {
+// OfShow returns the rule of a SHOW that lists things of a kind.
+func OfShow(s *ast.Show) Rule {
+	action := "SHOW " + s.Kind.String()
+	switch s.Kind {
 	case ast.ShowBases, ast.ShowQueries, ast.ShowGrants:
 		return Login(action)
 	case ast.ShowAttributes, ast.ShowEvents, ast.ShowObjects, ast.ShowLookups, ast.ShowLists, ast.ShowSegments, ast.ShowWaterfalls:
@@ -98,89 +74,71 @@ func ruleOfShow(kind ast.ShowKind) Rule {
 	return Rule{}
 }
 
-// ruleOfWrite asks for read where a write has a condition: its answer says exactly how many rows matched.
-func ruleOfWrite(stmt ast.Stmt) Rule {
-	switch stmt.(type) {
-	case *ast.Upsert, *ast.UpsertObject, *ast.UpsertLookup:
-		return Base("UPSERT", auth.Ingest)
-	case *ast.Track:
-		return Base("TRACK", auth.Ingest)
-	case *ast.CopyFrom:
-		return Base("COPY", auth.Ingest)
-	case *ast.DeleteObject:
-		return Base("DELETE OBJECT", auth.Ingest)
-	case *ast.DeleteLookup:
-		return Base("DELETE LOOKUP", auth.Ingest)
-	case *ast.Update:
-		return Base("UPDATE", auth.Ingest|auth.Read)
-	case *ast.DeleteContact:
-		return Base("DELETE CONTACT", auth.Erase)
-	case *ast.MergeContact:
-		return Base("MERGE CONTACT", auth.Ingest|auth.Erase)
-	case *ast.DeleteEvents:
-		return Base("DELETE FROM", auth.Erase|auth.Read)
-	}
-	return ruleOfDefinition(stmt)
+// OfCreateSegment returns the rule of CREATE SEGMENT.
+func OfCreateSegment(s *ast.CreateSegment) Rule {
+	return Base("CREATE SEGMENT", auth.Define|when(s.Kind == ast.SegmentStatic && s.Where != nil, auth.Read))
 }
 
-// ruleOfDefinition asks for erase where values of contacts are lost, and for read where the answer shows some.
-func ruleOfDefinition(stmt ast.Stmt) Rule {
-	switch s := stmt.(type) {
-	case *ast.CreateAttribute, *ast.CreateEvent, *ast.CreateObject, *ast.CreateLookup, *ast.CreateList, *ast.CreateWaterfall:
-		return Base("CREATE", auth.Define)
-	case *ast.CreateSegment:
-		return Base("CREATE SEGMENT", auth.Define|when(s.Kind == ast.SegmentStatic && s.Where != nil, auth.Read))
-	case *ast.AlterSegment, *ast.AlterList:
-		return Base("ALTER", auth.Define)
-	case *ast.AlterAttribute:
-		return Base("ALTER", auth.Define|auth.Read|when(s.ToNull, auth.Erase))
-	case *ast.AlterEvent:
-		return Base("ALTER", auth.Define|when(s.Retype != nil, auth.Read)|when(s.ToNull || s.Drop != nil, auth.Erase))
-	case *ast.Rename:
-		if s.Kind == ast.KindBase {
-			return Server("RENAME BASE")
-		}
-		return Base("RENAME", auth.Define)
-	case *ast.Drop:
-		if s.Kind == ast.KindBase {
-			return Server("DROP BASE")
-		}
-		return Base("DROP "+s.Kind.String(), auth.Define|when(s.Kind == ast.KindAttribute || s.Kind == ast.KindEvent || s.Kind == ast.KindObject, auth.Erase))
-	case *ast.AlterBase:
-		return Base("ALTER BASE", auth.Define)
-	case *ast.CreateBase:
-		return Server("CREATE BASE")
-	case *ast.CreateTrigger:
-		return Base("CREATE TRIGGER", auth.Define|auth.Export).Announce()
-	case *ast.ControlTrigger:
-		return Base(s.Action.String()+" TRIGGER", auth.Define|auth.Export)
-	}
-	return ruleOfAccess(stmt)
+// OfAlterAttribute returns the rule of ALTER ATTRIBUTE … TYPE.
+func OfAlterAttribute(s *ast.AlterAttribute) Rule {
+	return Base("ALTER", auth.Define|auth.Read|when(s.ToNull, auth.Erase))
 }
 
-// ruleOfAccess does not announce what only takes access away: that must work while the audit log cannot be written.
-func ruleOfAccess(stmt ast.Stmt) Rule {
-	switch s := stmt.(type) {
-	case *ast.MarkPersonal:
-		if s.Not {
-			return Base("ALTER ATTRIBUTE NOT PERSONAL", auth.Admin).Announce()
-		}
-		return Base("ALTER ATTRIBUTE PERSONAL", auth.Admin)
-	case *ast.CreatePrincipal:
-		return Server("CREATE " + s.Kind.String()).Announce()
-	case *ast.AlterPrincipal:
-		return Server("ALTER " + s.Kind.String()).Announce()
-	case *ast.DropPrincipal:
-		return Server("DROP " + s.Kind.String())
-	case *ast.Grant:
-		if s.Revoke {
-			return Server("REVOKE")
-		}
-		return Server("GRANT").Announce()
-	case *ast.ShowAudit:
-		return Server("SHOW AUDIT")
+// OfAlterEvent returns the rule of ALTER EVENT and ALTER OBJECT.
+func OfAlterEvent(s *ast.AlterEvent) Rule {
+	return Base("ALTER", auth.Define|when(s.Retype != nil, auth.Read)|when(s.ToNull || s.Drop != nil, auth.Erase))
+}
+
+// OfRename returns the rule of RENAME.
+func OfRename(s *ast.Rename) Rule {
+	if s.Kind == ast.KindBase {
+		return Server("RENAME BASE")
 	}
-	return Rule{}
+	return Base("RENAME", auth.Define)
+}
+
+// OfDrop returns the rule of DROP.
+func OfDrop(s *ast.Drop) Rule {
+	if s.Kind == ast.KindBase {
+		return Server("DROP BASE")
+	}
+	return Base("DROP "+s.Kind.String(), auth.Define|when(s.Kind == ast.KindAttribute || s.Kind == ast.KindEvent || s.Kind == ast.KindObject, auth.Erase))
+}
+
+// OfControlTrigger returns the rule of a statement about a trigger that exists.
+func OfControlTrigger(s *ast.ControlTrigger) Rule {
+	return Base(s.Action.String()+" TRIGGER", auth.Define|auth.Export)
+}
+
+// OfMarkPersonal returns the rule of ALTER ATTRIBUTE … [NOT] PERSONAL.
+func OfMarkPersonal(s *ast.MarkPersonal) Rule {
+	if s.Not {
+		return Base("ALTER ATTRIBUTE NOT PERSONAL", auth.Admin).Announce()
+	}
+	return Base("ALTER ATTRIBUTE PERSONAL", auth.Admin)
+}
+
+// OfCreatePrincipal returns the rule of CREATE TOKEN and CREATE USER.
+func OfCreatePrincipal(s *ast.CreatePrincipal) Rule {
+	return Server("CREATE " + s.Kind.String()).Announce()
+}
+
+// OfAlterPrincipal returns the rule of ALTER TOKEN and ALTER USER.
+func OfAlterPrincipal(s *ast.AlterPrincipal) Rule {
+	return Server("ALTER " + s.Kind.String()).Announce()
+}
+
+// OfDropPrincipal returns the rule of DROP TOKEN and DROP USER.
+func OfDropPrincipal(s *ast.DropPrincipal) Rule {
+	return Server("DROP " + s.Kind.String())
+}
+
+// OfGrant returns the rule of GRANT and REVOKE.
+func OfGrant(s *ast.Grant) Rule {
+	if s.Revoke {
+		return Server("REVOKE")
+	}
+	return Server("GRANT").Announce()
 }
 
 func when(condition bool, roles auth.Roles) auth.Roles {

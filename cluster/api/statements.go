@@ -1,0 +1,83 @@
+package api
+
+import (
+	"github.com/musterdb/muster/cluster/api/internal/policy"
+	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/write"
+)
+
+// statementTable has a handler for each statement: the roles it needs, how it is checked and how it is carried out. Its name in
+// metrics, whether its tree is kept, whether it may read a follower and whether it takes an idempotency key follow from [ast.TraitsOf].
+func statementTable() []tableRow {
+	var (
+		upsert      = policy.Base("UPSERT", auth.Ingest)
+		create      = policy.Base("CREATE", auth.Define)
+		alter       = policy.Base("ALTER", auth.Define)
+		showContact = policy.Base("SHOW CONTACT", auth.Read)
+		selects     = policy.Base("SELECT", auth.Count) // Policy.Permit knows from the plan whether it answers rows
+	)
+	return []tableRow{
+		// Queries.
+		queryHandler[*ast.Count](policy.Base("COUNT", auth.Count)),
+		queryHandler[*ast.Overlap](policy.Base("OVERLAP", auth.Count)),
+		queryHandler[*ast.Select](selects),
+		handler[*ast.Watch]{rule: policy.Base("WATCH", auth.Export).Announce(), check: bindsUnder(bindWatch), run: (*execution).watch, checkAtPrepare: true},
+
+		// SHOW, DESCRIBE and EXPLAIN.
+		handler[*ast.Explain]{ruleBy: ruleOfExplain, check: checkExplain, run: (*execution).explainStatement},
+		handler[*ast.ExplainContact]{rule: policy.Base("EXPLAIN CONTACT", auth.Read), check: checkExplainContact, run: describes[*ast.ExplainContact]},
+		handler[*ast.Describe]{rule: policy.Base("DESCRIBE", auth.Read), check: checkDescribe, run: describes[*ast.Describe]},
+		handler[*ast.Show]{ruleBy: policy.OfShow, run: describes[*ast.Show]},
+		handler[*ast.ShowContact]{rule: showContact, run: describes[*ast.ShowContact]},
+		handler[*ast.ShowSegmentsOf]{rule: showContact, run: describes[*ast.ShowSegmentsOf]},
+		handler[*ast.ShowHistory]{rule: policy.Base("SHOW HISTORY", auth.Count), check: bindsUnder(bind.ShowHistory), run: describes[*ast.ShowHistory]},
+		handler[*ast.ShowParked]{rule: policy.Base("SHOW PARKED", auth.Export), check: checkShowParked, run: describes[*ast.ShowParked]},
+		handler[*ast.ShowAudit]{rule: policy.Server("SHOW AUDIT"), run: describes[*ast.ShowAudit]},
+
+		// Writes. One with a condition needs read, as its answer says exactly how many rows matched.
+		writeHandler(upsert, write.Upsert, (*execution).upsert),
+		writeHandler(upsert, write.UpsertObject, withBase((*execution).upsertObject)),
+		writeHandler(upsert, write.UpsertLookup, withBase((*execution).upsertLookup)),
+		writeHandler(policy.Base("TRACK", auth.Ingest), write.Track, (*execution).track),
+		writeHandler(policy.Base("DELETE OBJECT", auth.Ingest), write.DeleteObject, withBase((*execution).deleteObject)),
+		writeHandler(policy.Base("DELETE LOOKUP", auth.Ingest), write.DeleteLookup, withBase((*execution).deleteLookup)),
+		writeHandler(policy.Base("UPDATE", auth.Ingest|auth.Read), write.Update, (*execution).update).readingFirst(),
+		writeHandler(policy.Base("DELETE FROM", auth.Erase|auth.Read), write.DeleteEvents, (*execution).deleteEvents).readingFirst(),
+		writeHandler(alter, write.AlterList, withBase((*execution).alterList)),
+		handler[*ast.DeleteContact]{rule: policy.Base("DELETE CONTACT", auth.Erase), run: (*execution).deleteContact},
+		handler[*ast.MergeContact]{rule: policy.Base("MERGE CONTACT", auth.Ingest|auth.Erase), check: checkMerge, run: (*execution).mergeContact},
+
+		// Bases and what their schemas name.
+		handler[*ast.CreateBase]{rule: policy.Server("CREATE BASE"), run: (*execution).createBase},
+		editHandler(policy.Base("ALTER BASE", auth.Define), write.AlterBase, func(s *ast.AlterBase) string { return "base " + s.Name.Name + " changed" }),
+		editHandler(create, write.CreateAttribute, func(s *ast.CreateAttribute) string { return "attribute " + s.Name.Name + " created" }),
+		editHandler(create, write.CreateEvent, func(s *ast.CreateEvent) string { return "event " + s.Name.Name + " created" }),
+		editHandler(create, write.CreateObject, func(s *ast.CreateObject) string { return "object " + s.Name.Name + " created" }),
+		handler[*ast.AlterAttribute]{ruleBy: policy.OfAlterAttribute, check: binds(write.RetypeAttribute), run: (*execution).alterAttribute},
+		handler[*ast.AlterEvent]{ruleBy: policy.OfAlterEvent, check: binds(alteredEvent), run: (*execution).alterEvent},
+		handler[*ast.CreateSegment]{ruleBy: policy.OfCreateSegment, check: binds(write.CreateSegment), run: (*execution).createSegment},
+		handler[*ast.AlterSegment]{rule: alter, check: binds(write.AlterSegment), run: (*execution).alterSegment},
+		handler[*ast.CreateWaterfall]{rule: create, check: binds(write.CreateWaterfall), run: (*execution).createWaterfall},
+		handler[*ast.CreateLookup]{rule: create, check: binds(write.CreateLookup), run: withBase((*execution).createLookup)},
+		handler[*ast.CreateList]{rule: create, check: binds(write.CreateList), run: withBase((*execution).createList)},
+		handler[*ast.Drop]{ruleBy: policy.OfDrop, check: checkDrop, run: (*execution).drop},
+		handler[*ast.Rename]{ruleBy: policy.OfRename, check: checkRename, run: (*execution).rename},
+		handler[*ast.CreateTrigger]{rule: policy.Base("CREATE TRIGGER", auth.Define|auth.Export).Announce(), check: checkCreateTrigger, run: (*execution).createTrigger},
+		handler[*ast.ControlTrigger]{ruleBy: policy.OfControlTrigger, check: checkControlTrigger, run: (*execution).controlTrigger},
+
+		// Access and operations.
+		handler[*ast.MarkPersonal]{ruleBy: policy.OfMarkPersonal, check: bindsUnder(write.MarkPersonal), run: (*execution).markPersonal},
+		handler[*ast.CreatePrincipal]{ruleBy: policy.OfCreatePrincipal, run: (*execution).createPrincipal},
+		handler[*ast.AlterPrincipal]{ruleBy: policy.OfAlterPrincipal, run: (*execution).alterPrincipal},
+		handler[*ast.DropPrincipal]{ruleBy: policy.OfDropPrincipal, run: (*execution).dropPrincipal},
+		handler[*ast.Grant]{ruleBy: policy.OfGrant, run: (*execution).grant},
+		handler[*ast.Kill]{rule: policy.Login("KILL"), run: (*execution).kill},
+
+		// What the client carries out.
+		handler[*ast.CopyFrom]{rule: policy.Base("COPY", auth.Ingest), run: refuseCopyFrom},
+		handler[*ast.CopyTo]{rule: selects, check: checkCopyTo, run: refuseCopyTo},
+		handler[*ast.Use]{rule: policy.Login("USE"), run: refuseUse},
+	}
+}

@@ -1,0 +1,176 @@
+package ast
+
+import (
+	"iter"
+	"reflect"
+)
+
+// StmtKind is what a statement does, as metrics and logs name it.
+type StmtKind uint8
+
+// The kinds of statements.
+const (
+	StmtNone   StmtKind = iota // of a nil statement
+	StmtCount                  // answers numbers of contacts
+	StmtSelect                 // answers rows of contacts or events, or their groups
+	StmtWrite                  // changes contacts, events, objects or rows of look-ups
+	StmtDefine                 // changes anything else: a schema, a segment, access, the session
+	StmtShow                   // answers what there is, or explains
+	StmtWatch                  // answers until its caller ends it
+)
+
+// Repeat says whether a statement may be sent again when it is not known whether it took effect.
+type Repeat uint8
+
+// The answers to that. The zero value is the safe one.
+const (
+	RepeatNever   Repeat = iota
+	RepeatFreely         // a second run doubles nothing
+	RepeatWithKey        // it is one command of one group, which an idempotency key lets take effect once
+)
+
+// Traits are what server, client and shell must agree on about a statement.
+type Traits struct {
+	Kind StmtKind
+	// Query statements are bound to a plan that the engine runs.
+	Query bool
+	// ReadOnly statements change nothing, not even a file, and end by themselves. They may read a follower.
+	ReadOnly bool
+	Repeat   Repeat
+	// NeedsBase statements mean nothing without the schema of a base.
+	NeedsBase bool
+}
+
+// Changes says whether the statement answers with a message about what it changed, and not with rows.
+func (t Traits) Changes() bool { return t.Kind == StmtWrite || t.Kind == StmtDefine }
+
+// The traits that statements have.
+var (
+	counts        = Traits{Kind: StmtCount, Query: true, ReadOnly: true, Repeat: RepeatFreely, NeedsBase: true}
+	selects       = Traits{Kind: StmtSelect, Query: true, ReadOnly: true, Repeat: RepeatFreely, NeedsBase: true}
+	exports       = Traits{Kind: StmtSelect, NeedsBase: true}
+	watches       = Traits{Kind: StmtWatch, NeedsBase: true}
+	shows         = Traits{Kind: StmtShow, ReadOnly: true, Repeat: RepeatFreely, NeedsBase: true}
+	showsServer   = Traits{Kind: StmtShow, ReadOnly: true, Repeat: RepeatFreely}
+	writes        = Traits{Kind: StmtWrite, NeedsBase: true}
+	writesOnce    = Traits{Kind: StmtWrite, Repeat: RepeatWithKey, NeedsBase: true}
+	merges        = Traits{Kind: StmtWrite, Repeat: RepeatFreely, NeedsBase: true}
+	defines       = Traits{Kind: StmtDefine, NeedsBase: true}
+	definesServer = Traits{Kind: StmtDefine}
+)
+
+// statementTable has a row for each statement: its name in JSON, its traits, and its expressions in the order of the text.
+// The published schema of trees lists the statements in this order.
+func statementTable() []row {
+	return []row{
+		of("count", counts, func(s *Count, e *expressions) { e.add(s.Where, s.AsOf) }),
+		of("select", selects, func(s *Select, e *expressions) { e.query(s) }),
+		of("update", writes, func(s *Update, e *expressions) { e.assigns(s.Set); e.add(s.Where) }),
+		of("delete_events", writes, func(s *DeleteEvents, e *expressions) { e.add(s.Where) }),
+		of("create_segment", defines, func(s *CreateSegment, e *expressions) { e.add(s.Where); e.add(s.IDs...); e.assigns(s.Map) }),
+		of("alter_segment", defines, func(s *AlterSegment, e *expressions) { e.add(s.IDs...) }),
+		of("explain", shows, func(s *Explain, e *expressions) { e.add(Expressions(s.Stmt)...) }),
+		of("explain_contact", shows, func(s *ExplainContact, e *expressions) { e.add(s.ID, s.Where, s.AsOf) }),
+		of[*Describe]("describe", shows, nil),
+		of("show_contact", shows, func(s *ShowContact, e *expressions) { e.add(s.ID, ifParam(s.Limit)) }),
+		of("show_segments_of", shows, func(s *ShowSegmentsOf, e *expressions) { e.add(s.ID); e.add(s.IDs...) }),
+		of("show_history", shows, func(s *ShowHistory, e *expressions) { e.add(ifParam(s.Limit)) }),
+		of[*Kill]("kill", definesServer, nil),
+		of[*CreateBase]("create_base", definesServer, nil),
+		of[*Use]("use", definesServer, nil),
+		of[*CreateAttribute]("create_attribute", defines, nil),
+		of[*CreateEvent]("create_event", defines, nil),
+		of[*AlterEvent]("alter_event", defines, nil),
+		of[*AlterAttribute]("alter_attribute", defines, nil),
+		of[*Drop]("drop", defines, nil),
+		of[*Rename]("rename", defines, nil),
+		of("upsert", writesOnce, func(s *Upsert, e *expressions) { e.add(s.ID); e.assigns(s.Set) }),
+		of("track", writesOnce, func(s *Track, e *expressions) { e.add(s.Contact, s.Time, s.EventID); e.assigns(s.Props) }),
+		of("delete_contact", writesOnce, func(s *DeleteContact, e *expressions) { e.add(s.ID) }),
+		of("copy_from", defines, func(s *CopyFrom, e *expressions) { e.assigns(s.Map) }),
+		of("copy_to", exports, func(s *CopyTo, e *expressions) { e.query(s.Query) }),
+		of[*Show]("show", shows, nil),
+		of[*CreateObject]("create_object", defines, nil),
+		of[*CreateLookup]("create_lookup", defines, nil),
+		of("create_list", defines, func(s *CreateList, e *expressions) { e.add(s.Values...); e.assigns(s.Map) }),
+		of("alter_list", defines, func(s *AlterList, e *expressions) { e.add(s.Values...) }),
+		of("upsert_object", writesOnce, func(s *UpsertObject, e *expressions) { e.add(s.ID, s.Contact); e.assigns(s.Set) }),
+		of("delete_object", writesOnce, func(s *DeleteObject, e *expressions) { e.add(s.ID, s.Contact) }),
+		of("create_trigger", defines, func(s *CreateTrigger, e *expressions) { e.add(s.URL, s.Secret) }),
+		of("control_trigger", defines, func(s *ControlTrigger, e *expressions) { e.add(s.From) }),
+		of[*ShowParked]("show_parked", shows, nil),
+		of("upsert_lookup", writes, func(s *UpsertLookup, e *expressions) { e.add(s.Key); e.assigns(s.Set) }),
+		of("delete_lookup", writes, func(s *DeleteLookup, e *expressions) { e.add(s.Key) }),
+		of("create_waterfall", defines, func(s *CreateWaterfall, e *expressions) { e.parts(s.Parts) }),
+		of("overlap", counts, func(s *Overlap, e *expressions) { e.add(s.AsOf) }),
+		of[*Watch]("watch", watches, nil),
+		of("create_principal", definesServer, func(s *CreatePrincipal, e *expressions) { e.add(s.Password) }),
+		of("alter_principal", definesServer, func(s *AlterPrincipal, e *expressions) { e.add(s.Password) }),
+		of[*DropPrincipal]("drop_principal", definesServer, nil),
+		of[*Grant]("grant", definesServer, nil),
+		of("show_audit", showsServer, func(s *ShowAudit, e *expressions) { e.add(ifParam(s.Limit)) }),
+		of[*MarkPersonal]("mark_personal", defines, nil),
+		of[*AlterBase]("alter_base", defines, nil),
+		of("merge_contact", merges, func(s *MergeContact, e *expressions) { e.add(s.From, s.Into) }),
+	}
+}
+
+type row struct {
+	name   string
+	typ    reflect.Type // the pointer
+	traits Traits
+	gather func(Stmt, *expressions) // nil if the statement has no expressions
+}
+
+func of[S Stmt](name string, traits Traits, gather func(S, *expressions)) row {
+	r := row{name: name, typ: reflect.TypeFor[S](), traits: traits}
+	if gather != nil {
+		r.gather = func(s Stmt, e *expressions) { gather(s.(S), e) }
+	}
+	return r
+}
+
+// rows is filled by init, because the row of EXPLAIN looks up the row of its statement.
+var rows = map[reflect.Type]row{}
+
+func init() {
+	for _, r := range statementTable() {
+		rows[r.typ] = r
+	}
+}
+
+func rowOf(s Stmt) row { return rows[reflect.TypeOf(s)] }
+
+// Statements yields an empty statement of each type, with the name of the type in JSON.
+func Statements() iter.Seq2[string, Stmt] {
+	return func(yield func(string, Stmt) bool) {
+		for _, r := range statementTable() {
+			if !yield(r.name, reflect.New(r.typ.Elem()).Interface().(Stmt)) {
+				return
+			}
+		}
+	}
+}
+
+// TraitsOf returns the traits of a statement. Those of nil are zero, and promise nothing.
+func TraitsOf(s Stmt) Traits {
+	t := rowOf(s).traits
+	t.NeedsBase = t.NeedsBase && !aboutServer(s)
+	return t
+}
+
+// aboutServer tells the forms of SHOW, DROP and RENAME that name nothing within a base.
+func aboutServer(s Stmt) bool {
+	switch s := s.(type) {
+	case *Drop:
+		return s.Kind == KindBase
+	case *Rename:
+		return s.Kind == KindBase
+	case *Show:
+		switch s.Kind {
+		case ShowBases, ShowStorage, ShowQueries, ShowTokens, ShowUsers, ShowGrants, ShowNodes, ShowGroups:
+			return true
+		}
+	}
+	return false
+}
