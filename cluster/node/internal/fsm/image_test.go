@@ -7,8 +7,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
-	"time"
 
+	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/slab"
 )
 
@@ -45,9 +45,7 @@ func TestPieces(t *testing.T) {
 
 // TestHostileImage restores a group from bytes that are no image: an error, and what was there stays.
 func TestHostileImage(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
-	r := rand.New(rand.NewPCG(seed, 0))
+	r := rand.New(rand.NewPCG(testseed.Draw(t), 0))
 	m := New(Config{Alloc: slab.New()})
 	m.ensure(7)
 	for i := range 300 {
