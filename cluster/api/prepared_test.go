@@ -10,6 +10,9 @@ import (
 // TestPreparedMemory prepares statements whose trees are many times their texts: what is kept stays within its
 // bounds, and the statements used last are there.
 func TestPreparedMemory(t *testing.T) {
+	if testing.Short() {
+		t.Skip("SKIPPED: -short: fills a cache to its limit")
+	}
 	s := openService(t)
 	mustDo(t, s, "CREATE ATTRIBUTE n INT")
 	var before, after runtime.MemStats

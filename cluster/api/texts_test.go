@@ -59,6 +59,9 @@ func TestSameTextAgain(t *testing.T) {
 
 // TestTextsAreBounded: texts that come once are not kept, and of those that come again not more than the limits say.
 func TestTextsAreBounded(t *testing.T) {
+	if testing.Short() {
+		t.Skip("SKIPPED: -short: fills a cache to its limit")
+	}
 	kept := newTexts()
 	text := func(i int) string { return fmt.Sprintf("COUNT n = %d", i) }
 	for i := range 2 * maxTexts {

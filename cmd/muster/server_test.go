@@ -61,6 +61,10 @@ func filledServer(t *testing.T, fill func(*api.Service) error) string {
 // binaryDir is the folder that binary has made, if it was called.
 var binaryDir string
 
+// startEnv is the environment before any test has changed it. Under another home, go would miss its settings and its cache,
+// and compile everything anew.
+var startEnv = os.Environ()
+
 func TestMain(m *testing.M) {
 	// An httptest.Server that closes breaks connections of the default transport, also those of the tests beside it.
 	http.DefaultClient.Transport = &http.Transport{}
@@ -76,7 +80,9 @@ var binary = sync.OnceValues(func() (string, error) {
 	}
 	binaryDir = dir
 	path := filepath.Join(dir, "muster")
-	out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", path, ".").CombinedOutput()
+	build := exec.Command("go", "build", "-ldflags=-s -w", "-o", path, ".")
+	build.Env = startEnv
+	out, err := build.CombinedOutput()
 	if err != nil {
 		return "", fmt.Errorf("%w: %s", err, out)
 	}
