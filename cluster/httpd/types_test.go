@@ -55,7 +55,7 @@ func TestNothingTaken(t *testing.T) {
 		{contactsPath, `{"id":"a","n":"many"}`, `"many" is not a number`},
 		{contactsPath, `{"id":"\ud800"}`, "which stands for no character"},
 		{"/v1/bases/shop/events/my%20order", `{"contact":"a","time":"2026-01-01","day":"2026-01-01T10:00:00Z"}`, `ALTER EVENT "my order" day TYPE TIMESTAMP would take it`},
-		{"/v1/bases/shop/events/my%20order", `{"contact":"a","time":"2026-01-01","day":5}`, "say dates = 'seconds'"},
+		{"/v1/bases/shop/events/my%20order", `{"contact":"a","time":"2026-01-01","day":5}`, "say dates = 'seconds' or dates = 'milliseconds'"},
 	} {
 		r := d.post(c.path, jsonType, []byte(c.body))
 		if res := r.result(t); r.status != 422 || len(res.Errors) != 1 || !strings.HasSuffix(res.Errors[0].Reason, c.reason) && !strings.Contains(res.Errors[0].Reason, "write a text") {
