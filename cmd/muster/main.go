@@ -34,7 +34,7 @@ type cli struct {
 	Query   queryCmd   `cmd:"" help:"Run statements on a server, or load files into it."`
 	Login   loginCmd   `cmd:"" help:"Keep a server and a token or password for later commands."`
 	Logout  logoutCmd  `cmd:"" help:"Remove what login has kept."`
-	Backup  backupCmd  `cmd:"" help:"Have a server write a backup while it runs."`
+	Backup  backupCmd  `cmd:"" help:"Have a running server copy its data into a new folder; admin backup keeps many backups in a store."`
 	Admin   adminCmd   `cmd:"" help:"Set up and look after servers."`
 	Gen     genCmd     `cmd:"" help:"Write a synthetic base to files."`
 	Demo    demoCmd    `cmd:"" help:"Open a shell on a made-up shop in memory."`

@@ -120,7 +120,7 @@ func (b beginning) steady(comma byte) bool {
 	}
 	commented := slices.ContainsFunc(rows, isComment)
 	for _, r := range table {
-		if _, cut := beforeComment(r.fields, w); len(r.fields) != w && !(commented && cut) && !rowtext.IsTotal(r.fields[0].text) {
+		if _, cut := beforeComment(r.fields, w); len(r.fields) != w && (!commented || !cut) && !rowtext.IsTotal(r.fields[0].text) {
 			return false
 		}
 	}

@@ -82,10 +82,10 @@ func awkwardRecord(r *rand.Rand) arrow.Record {
 			for range r.IntN(5) {
 				text += awkwardPieces[r.IntN(len(awkwardPieces))]
 			}
-			switch {
-			case kind == 0:
+			switch kind {
+			case 0:
 				text = fields[(i+shift)%len(fields)].Name
-			case kind == 1:
+			case 1:
 				text = []string{"Total", "SUMME:", "12", "5", ""}[r.IntN(3)+2*min(max(i-shift, 0), 1)]
 			}
 			if col := b.Field(i).(*array.StringBuilder); r.IntN(5) == 0 {

@@ -35,7 +35,8 @@ func (f *Form) Read(text string, json bool, t schema.Type, zone *calendar.Zone) 
 	if text = strings.Trim(text, " "); text == "" || f.isNullIn(text, t) {
 		return scalar.Value{}, nil
 	}
-	v, err := schema.Value{Kind: t.Kind, Scale: t.Scale}, error(nil)
+	v := schema.Value{Kind: t.Kind, Scale: t.Scale}
+	var err error
 	switch {
 	case family == asSet:
 		values, err := f.set(nil, text)

@@ -1,5 +1,5 @@
 // Package rowhash owns how a row is known again: by a hash of its cells and of the names of their columns. The hash does not
-// depend on the order of the columns, on columns in which the row has no value, or on the rows beside it. Catalogs and logs keep
+// depend on the order of the columns, on columns in which the row has no value, or on the rows beside it. The catalog and logs keep
 // such hashes, so they never change from release to release. It does not decide what happens to a row that is known.
 package rowhash
 
