@@ -6,10 +6,10 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // eventsShard returns a shard with contacts and a type of events that have ids, a text and a number.

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/slab"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestExistingInRowOrder holds the rows that are found by reading on to those of the index: across chunks and gaps, past deleted

@@ -11,11 +11,11 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
+	"github.com/musterdb/muster/storage/testseed"
 	"github.com/musterdb/muster/storage/tile"
 )
 

@@ -16,7 +16,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/internal/testseed"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // cluster is the processes of one test.

@@ -18,7 +18,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/replica"
-	"github.com/musterdb/muster/internal/testseed"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestDamage damages a file of a data folder in each round and starts it. Whatever happens, no answer is wrong: the start is

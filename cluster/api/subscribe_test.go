@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // liveShop opens a node. Unless it has the base shop, that is made, with contacts c0 … and the live segments low, high and third.

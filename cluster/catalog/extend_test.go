@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestExtension edits a schema at random: where the edit is an extension, the catalog comes to the same schema by it as by the

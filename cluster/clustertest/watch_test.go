@@ -18,8 +18,8 @@ import (
 
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/webhook"
-	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // In these tests a contact is in the segment big while its n is 1, and its tag is its id.

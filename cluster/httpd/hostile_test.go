@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/klauspost/compress/zstd"
-	"github.com/musterdb/muster/internal/testseed"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // alive fails unless the server answers.

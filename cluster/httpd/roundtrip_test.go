@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/musterdb/muster/internal/testseed"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // randomText returns a text that formats find hard.

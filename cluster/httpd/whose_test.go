@@ -10,9 +10,9 @@ import (
 
 	"github.com/musterdb/muster/engine/oracle"
 	"github.com/musterdb/muster/engine/tabular"
-	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func TestRowsFindContactsByAnAttribute(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/replica"
-	"github.com/musterdb/muster/internal/testseed"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestErrorsTellWhatIsIn holds that an error never calls a row written that is not.

@@ -19,7 +19,6 @@ import (
 	"github.com/musterdb/muster/engine/oracle/random"
 	"github.com/musterdb/muster/engine/oracle/script"
 	"github.com/musterdb/muster/engine/scalar/exact"
-	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -28,6 +27,7 @@ import (
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // base does for a group what the catalog and a node do, and tells the oracle the same.

@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/engine"
-	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // crowdWithEvents has contacts with so many events of each type on average, in the last 20 days.

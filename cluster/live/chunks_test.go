@@ -8,10 +8,10 @@ import (
 
 	"github.com/musterdb/muster/engine/oracle/random"
 	"github.com/musterdb/muster/engine/oracle/script"
-	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 var intType = schema.Type{Kind: schema.KindInt}

@@ -8,8 +8,8 @@ import (
 
 	"github.com/musterdb/muster/engine/oracle"
 	"github.com/musterdb/muster/engine/oracle/random"
-	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestManySegmentsOverFewAttributes has what a walk seldom has: dozens of segments that share attributes, texts and measures, and

@@ -17,7 +17,7 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 
 	"github.com/musterdb/muster/cluster/replica/command"
-	"github.com/musterdb/muster/internal/testseed"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // recoverDir recovers a directory without starting raft: what a restart would

@@ -16,7 +16,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/cluster/transport/peer"
-	"github.com/musterdb/muster/internal/testseed"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // sized returns the size of a test: short, or long with MUSTER_CHAOS=1.

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/musterdb/muster/internal/testseed"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // everyType are the attributes of a contact and the properties of an event in TestWhatIsWrittenComesBack.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/musterdb/muster/internal/testseed"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestKillDuringLoad kills the server at random moments of a load, starts it and runs the load again,

@@ -20,7 +20,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/musterdb/muster/internal/testseed"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // killedSegments are the live segments of TestKillLiving. Each has a trigger of its name.

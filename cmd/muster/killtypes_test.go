@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/musterdb/muster/internal/testseed"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestKillDuringTypeChange kills the server at random moments of a change of type. After each start the base answers as

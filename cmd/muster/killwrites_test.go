@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/musterdb/muster/internal/testseed"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestKillDuringWrites kills the server at random moments of statements that change many rows. After each start

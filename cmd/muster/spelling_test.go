@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/engine/tabular"
-	"github.com/musterdb/muster/internal/testseed"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // spelling is how the people of some region write a table.

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/musterdb/muster/internal/testseed"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestCopyThings loads objects, look-ups and lists of files, and sends them as rows.

@@ -9,7 +9,7 @@ import (
 	"github.com/musterdb/muster/engine/enginetest"
 	"github.com/musterdb/muster/engine/oracle/random"
 	"github.com/musterdb/muster/engine/oracle/script"
-	"github.com/musterdb/muster/internal/testseed"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // firstSeed is MUSTER_SEED; without it a short run takes the same seeds each time, so that it never fails by

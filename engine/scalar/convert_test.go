@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // anyOf draws a value of a type, rarely an extreme one.

@@ -16,8 +16,8 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/musterdb/muster/engine/tabular/rowtext"
-	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestWrittenTextsComeBack writes random texts in every format and with every option, and reads them again: what is understood of

@@ -13,7 +13,7 @@ import (
 	"testing/iotest"
 	"unicode/utf16"
 
-	"github.com/musterdb/muster/internal/testseed"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestJSONValues reads JSON that is not one object a line.

@@ -13,7 +13,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
 	"github.com/apache/arrow/go/v17/arrow/memory"
 	"github.com/apache/arrow/go/v17/parquet"
-	"github.com/musterdb/muster/internal/testseed"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestParquetEncodings reads the same rows from files that differ in how their pages are laid out: cells and hashes are

@@ -8,7 +8,7 @@ import (
 	"time"
 	"unsafe"
 
-	"github.com/musterdb/muster/internal/testseed"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func at(t *testing.T, s string) int64 {

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"unicode"
 
-	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write docs/reference/language.md and grammar.ebnf anew")

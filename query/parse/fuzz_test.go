@@ -6,10 +6,10 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // samples are the statements of the golden files.
@@ -65,11 +65,11 @@ func checkStatement(t *testing.T, text string) {
 // TestShuffled parses statements put together at random from the words of the samples: neighbours
 // swapped, dropped, doubled and taken from elsewhere.
 func TestShuffled(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
+	seed := rand.Uint64()
 	if !testing.Verbose() {
 		seed = 1
 	}
-	t.Logf("seed %d", seed)
+	seed = testseed.Or(t, seed)
 	r := rand.New(rand.NewPCG(seed, 2))
 	texts := samples(t)
 	var parsed int

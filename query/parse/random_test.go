@@ -5,11 +5,11 @@ import (
 	"reflect"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/query/print"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestRandomTrees prints random trees of every kind of node and parses the text: it must be the same tree but
@@ -17,9 +17,9 @@ import (
 func TestRandomTrees(t *testing.T) {
 	seed, cases := uint64(1), 5_000
 	if testing.Verbose() {
-		seed, cases = uint64(time.Now().UnixNano()), 100_000
+		seed, cases = rand.Uint64(), 100_000
 	}
-	t.Logf("seed %d", seed)
+	seed = testseed.Or(t, seed)
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 3)), made: map[reflect.Type]int{}}
 	for range cases {
 		s := g.stmt()

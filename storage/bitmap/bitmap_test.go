@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/RoaringBitmap/roaring/v2"
-	"github.com/musterdb/muster/internal/testseed"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // densities are numbers of rows of a chunk around which forms change.

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/section"
 	"github.com/musterdb/muster/storage/slab"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestAppendRun holds that values that are added at once make the chunk that they make one by one: its bytes are equal.

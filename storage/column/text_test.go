@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/section"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func textRand(t *testing.T) *rand.Rand {

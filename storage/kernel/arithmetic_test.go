@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/musterdb/muster/internal/testseed"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func TestArithmetic(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/musterdb/muster/internal/testseed"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestFind holds that each version finds what the portable one does, which is at least every place of the text.

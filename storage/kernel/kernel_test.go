@@ -9,7 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/musterdb/muster/internal/testseed"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // lengths are those at which a loop over words, bytes or lanes may go wrong.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/slab"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // idWorld is a store of one type with an ID beside a map of what it holds.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/musterdb/muster/internal/testseed"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestLifeDense drives lifetime columns from listed to dense, through all widths of counts and from whole

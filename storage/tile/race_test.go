@@ -6,7 +6,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/musterdb/muster/internal/testseed"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestReadersBesideTheWriter reads the store under a latch, and pins of it without, while changes are

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // times draws instants in a random manner: dense, spread over years, whole seconds, equal.

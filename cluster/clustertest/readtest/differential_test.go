@@ -15,10 +15,10 @@ import (
 	"github.com/musterdb/muster/engine/oracle"
 	"github.com/musterdb/muster/engine/oracle/random"
 	"github.com/musterdb/muster/engine/oracle/script"
-	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/print"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestDifferential sends the corpus and random bases to a cluster whose replicas and leaders move, and to one node. No error

@@ -14,11 +14,11 @@ import (
 	"github.com/musterdb/muster/cluster/live/contactsets"
 	"github.com/musterdb/muster/engine/enginetest"
 	"github.com/musterdb/muster/engine/oracle/random"
-	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestSegmentsOfContacts holds SHOW SEGMENTS OF to a SELECT of each segment's members, on random bases whose data, schema, tables

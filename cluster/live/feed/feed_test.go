@@ -13,9 +13,9 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/engine/incremental/transition"
-	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func must[T any](v T, err error) T {

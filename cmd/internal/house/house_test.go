@@ -79,7 +79,7 @@ var floors = [][]string{
 	{"storage/column", "storage/change", "storage/bitmap"},
 	{"storage/kernel", "storage/slab", "storage/section"},
 	{"storage/schema"},
-	{"internal/testseed"},
+	{"storage/testseed"},
 }
 
 // onlyImporters names who alone may import a library, and why: to swap or patch it, one folder changes.

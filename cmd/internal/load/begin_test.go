@@ -14,8 +14,8 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/engine/tabular"
-	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 const (

@@ -9,9 +9,9 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // seeded returns random numbers whose seed is logged, and taken from MUSTER_SEED if that is set.

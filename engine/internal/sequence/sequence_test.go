@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func seedOf(t testing.TB) *rand.Rand {

@@ -8,8 +8,8 @@ import (
 	"github.com/musterdb/muster/engine/oracle"
 	"github.com/musterdb/muster/engine/oracle/random"
 	"github.com/musterdb/muster/engine/oracle/script"
-	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func load(t *testing.T, run *random.Run) *script.Oracle {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/musterdb/muster/engine/oracle/script"
 	"github.com/musterdb/muster/engine/oracle/twin"
-	"github.com/musterdb/muster/internal/testseed"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 var basesFlag = flag.Int("bases", 8, "how many bases are asked")

@@ -10,8 +10,8 @@ import (
 
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/scalar"
-	"github.com/musterdb/muster/internal/testseed"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // Rand returns a new seed, or that of MUSTER_SEED, and prints it.
