@@ -21,7 +21,6 @@ const (
 
 // accepted are the breaks that were made on purpose. The page tells users of each.
 var accepted = []string{
-	"engine/tabular: Finding: old is comparable, new is not",
 	"query/ast: ShowSegmentsOf: old is comparable, new is not",
 }
 

@@ -46,7 +46,7 @@ func (im *Import) Report() Report {
 		r.Notes = append(r.Notes, fmt.Sprintf("%s is a new event type; the base also has %s", phrase.Name(im.cfg.Stmt.Target.Name), phrase.Name(im.told.beside)))
 	}
 	for i := range im.found {
-		r.Notes = append(r.Notes, im.found[i].Notes...)
+		r.Notes = append(r.Notes, im.found[i].Notes()...)
 	}
 	r.Notes = append(r.Notes, im.told.mended.notes()...)
 	return r

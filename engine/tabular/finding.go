@@ -21,10 +21,10 @@ type Finding struct {
 	Type   schema.Type // the narrowest that loses nothing of what the cells say; of no kind if no cell holds a value, with a Reason if some hold words for none
 	Reason string      // for people: why it is a TEXT although it looks like another type, or how its cells are read
 	Form   *Form       // how the cells are written
-	Notes  []string    // what an answer should say of how they were read
 
 	evidence          *Evidence
 	number, date, set *Doubt
+	notes             string // each ends in a byte of 0; a list would keep findings from being compared
 	serial            *Doubt
 	guessed           bool   // Form.Mark is what programs mean, which no cell shows
 	leans             family // some cell has its value by the form alone
@@ -213,9 +213,14 @@ func (f *Finding) decideCentury() {
 	}
 }
 
+// Notes returns what an answer should say of how the cells were read.
+func (f *Finding) Notes() []string {
+	return strings.FieldsFunc(f.notes, func(r rune) bool { return r == 0 })
+}
+
 func (f *Finding) note(format string, args ...any) {
 	if f.evidence.use.reads != 0 {
-		f.Notes = append(f.Notes, "column "+f.Name+": "+fmt.Sprintf(format, args...))
+		f.notes += "column " + f.Name + ": " + fmt.Sprintf(format, args...) + "\x00"
 	}
 }
 
