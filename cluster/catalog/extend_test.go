@@ -72,6 +72,8 @@ func TestSameEvent(t *testing.T) {
 			f.Set(reflect.MakeSlice(f.Type(), 1, 1))
 		case reflect.Int64:
 			f.SetInt(1)
+		case reflect.Struct:
+			f.Field(0).SetString("x")
 		default:
 			f.SetUint(1)
 		}
