@@ -24,13 +24,20 @@ func valueOf(v scalar.Value, t plan.Type) value {
 	if v.Num.Float() {
 		return value{Value: schema.Value{Kind: schema.KindFloat, F: v.Num.Float64()}}
 	}
+	num, den := v.Num.Fraction()
+	if v.Num.Quotient() { // a vector and a single row may leave other common factors in it
+		reduced := new(big.Rat).SetFrac(num.Big(), den.Big())
+		num, _ = exact.FromBig(reduced.Num())
+		if den, _ = exact.FromBig(reduced.Denom()); reduced.IsInt() {
+			v.Num = exact.Decimal(num, 0)
+		}
+	}
 	if (t.Kind == schema.KindInt || t.Kind == schema.KindDecimal) && !t.Quotient && !v.Num.Quotient() {
 		if i, ok := v.Num.Fits(t.Scale); ok {
 			return value{Value: schema.Value{Kind: t.Kind, Scale: t.Scale, I: i}}
 		}
 	}
 	out := value{Value: schema.Value{Kind: v.Kind, Scale: uint8(v.Num.Scale())}}
-	num, den := v.Num.Fraction()
 	if i, ok := num.Int64(); ok && !v.Num.Quotient() {
 		out.I = i
 	} else {
