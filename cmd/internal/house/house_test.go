@@ -279,7 +279,7 @@ func TestPureFloorsReadNoClock(t *testing.T) {
 	}
 	for _, f := range sources(t) {
 		pure := slices.ContainsFunc(pureFloors, func(d string) bool { return under(f.dir, d) })
-		if !pure || f.test || under(f.dir, "engine/oracle") || f.dir == "engine/exec/internal/evaltest" || f.syntax.Name.Name == "main" {
+		if !pure || f.test || under(f.dir, "engine/oracle") || f.dir == "engine/exec/internal/evaltest" || f.dir == "storage/testseed" || f.syntax.Name.Name == "main" {
 			continue
 		}
 		if slices.Contains(f.imports(), "math/rand") || slices.Contains(f.imports(), "math/rand/v2") {
