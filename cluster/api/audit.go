@@ -73,7 +73,7 @@ func (x *execution) recordEnd(err error) {
 	if !x.audited() {
 		return
 	}
-	r, e := &x.wrought, x.event(x.rule, x.req.Base)
+	r, e := &x.written, x.event(x.rule, x.req.Base)
 	written := max(x.query.done.Load(), int64(max(r.Created+r.Updated, r.Events+r.Objects)+r.Removed+r.Deleted))
 	if err == nil || x.announced || x.query.answered || written > 0 {
 		e.Statement = x.tree.forAudit(x.req.Text)

@@ -22,7 +22,7 @@ func TestExplainKept(t *testing.T) {
 	if got := must(t, s, "shop", "SHOW STORAGE"); !strings.Contains(got, "kept answers") || strings.Contains(got, "kept answers |  | 0") {
 		t.Errorf("kept answers have no bytes:\n%s", got)
 	}
-	if got := s.Leaves(); got.Made != 4 || got.Leaves != 4 {
+	if got := s.CacheStats(); got.Made != 4 || got.Leaves != 4 {
 		t.Errorf("%+v", got)
 	}
 }

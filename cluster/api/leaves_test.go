@@ -175,7 +175,7 @@ func TestLeavesUnderLoad(t *testing.T) {
 			}
 			r := rand.New(rand.NewPCG(1, 99))
 			used := func() bool {
-				got := w.kept.Leaves()
+				got := w.kept.CacheStats()
 				return got.Kept > 0 && got.Updated > 0 && got.Made > 0 && (got.Evicted > 0 || leaves > 1<<20)
 			}
 			begin, rounds := time.Now(), 0
@@ -185,7 +185,7 @@ func TestLeavesUnderLoad(t *testing.T) {
 			}
 			close(stop)
 			wg.Wait()
-			t.Logf("%d rounds, %+v", rounds, w.kept.Leaves())
+			t.Logf("%d rounds, %+v", rounds, w.kept.CacheStats())
 			if !used() && !t.Failed() {
 				t.Error("leaves were hardly used")
 			}

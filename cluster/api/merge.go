@@ -63,14 +63,14 @@ func (x *execution) mergeContact(ctx context.Context, stmt *ast.MergeContact) er
 	})()
 	res, err := merge.Contacts(lasting, x.node, sch, from, into)
 	moved := change.Result{Events: res.Events, Duplicates: res.Duplicates, Objects: res.Objects}
-	x.wrought.Add(&moved)
+	x.written.Add(&moved)
 	switch {
 	case err != nil:
 		return err
 	case !res.Merged:
 		return x.to.Message(summary(change.Result{Missing: 1}))
 	}
-	x.wrought.Add(&change.Result{Updated: 1, Deleted: 1})
+	x.written.Add(&change.Result{Updated: 1, Deleted: 1})
 	if res == (merge.Result{Merged: true}) {
 		return x.to.Message("1 contact merged")
 	}

@@ -321,7 +321,7 @@ func (x *execution) alterSegment(ctx context.Context, stmt *ast.AlterSegment) er
 		op = change.OpNull
 	}
 	done, err := x.node.WriteMembers(ctx, sch, p.Segment.Attr, p.IDs, op, x.clock)
-	x.wrought.Add(&done.Result)
+	x.written.Add(&done.Result)
 	if err != nil {
 		return err
 	}

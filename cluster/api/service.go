@@ -90,8 +90,13 @@ func (s *Service) Notes() []string { return s.node.Notes() }
 // Metrics returns the service's counters.
 func (s *Service) Metrics() *Metrics { return s.metrics }
 
-// Leaves returns the hits, misses and bytes of the node's result cache.
-func (s *Service) Leaves() cache.Stats { return s.node.Leaves() }
+// CacheStats returns the hits, misses and bytes of the node's result cache.
+func (s *Service) CacheStats() cache.Stats { return s.node.CacheStats() }
+
+// Leaves is CacheStats.
+//
+// Deprecated: use CacheStats.
+func (s *Service) Leaves() cache.Stats { return s.CacheStats() }
 
 // ReservedMemory returns the bytes that statements have reserved on this node.
 func (s *Service) ReservedMemory() int64 { return s.node.ReservedMemory() }
@@ -157,7 +162,7 @@ func (s *Session) run(ctx context.Context, req Request, p *parsed, to Sink) (Sta
 	if len(x.equals) > 0 && err == nil && x.nothing() {
 		x.unknown(ctx)
 	}
-	stats := Stats{Rows: q.rows.Load(), Elapsed: time.Since(q.begin), Clock: x.clock, Warnings: x.warnings, Changed: x.wrought}
+	stats := Stats{Rows: q.rows.Load(), Elapsed: time.Since(q.begin), Clock: x.clock, Warnings: x.warnings, Changed: x.written}
 	if x.tree != nil {
 		stats.Kind = Kind(ast.TraitsOf(x.tree.stmt).Kind)
 	}
@@ -236,7 +241,7 @@ type execution struct {
 	clockCheck node.ClockCheck
 	timeLimit  *time.Timer // ends the statement
 
-	wrought  change.Result // what the statement did to contacts, events and objects
+	written  change.Result // what the statement did to contacts, events and objects
 	widened  string        // the notice about widened column types
 	warnings []diag.Warning
 	zero     bool         // the answer is a COUNT of 0

@@ -148,12 +148,12 @@ func TestStorm(t *testing.T) {
 		return nil
 	})
 	time.Sleep(stormTime(t))
-	for end := time.Now().Add(time.Minute); s.Leaves().Made == 0 && time.Now().Before(end); {
+	for end := time.Now().Add(time.Minute); s.CacheStats().Made == 0 && time.Now().Before(end); {
 		time.Sleep(20 * time.Millisecond)
 	}
 	close(stop)
 	wg.Wait()
-	if got := s.Leaves(); got.Made == 0 {
+	if got := s.CacheStats(); got.Made == 0 {
 		t.Errorf("no answer was kept: %+v", got)
 	}
 	if err := s.Ready(); err != nil {

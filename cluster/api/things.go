@@ -36,7 +36,7 @@ func (x *execution) renameTable(ctx context.Context, b objects.Base, stmt *ast.R
 }
 
 func (x *execution) upsertObject(ctx context.Context, b objects.Base, stmt *ast.UpsertObject) error {
-	room := room{target: stmt.Object.Name, set: stmt.Set}
+	widening := widening{target: stmt.Object.Name, set: stmt.Set}
 	for {
 		res, err := x.things.UpsertObject(ctx, b, stmt)
 		if err == nil {
@@ -46,7 +46,7 @@ func (x *execution) upsertObject(ctx context.Context, b objects.Base, stmt *ast.
 		if failed != nil {
 			return failed
 		}
-		made, failed := room.made(ctx, x, sch, func(a ast.Assign) error {
+		made, failed := widening.done(ctx, x, sch, func(a ast.Assign) error {
 			one := &ast.UpsertObject{Object: stmt.Object, ID: stmt.ID, Contact: stmt.Contact, Set: []ast.Assign{a}}
 			p, err := write.UpsertObject(one, sch, x.part(sch, one))
 			if err == nil && len(p.Sets) > 0 {
@@ -70,13 +70,13 @@ func (x *execution) deleteObject(ctx context.Context, b objects.Base, stmt *ast.
 
 func (x *execution) upsertLookup(ctx context.Context, b objects.Base, stmt *ast.UpsertLookup) error {
 	done, err := x.things.UpsertLookup(ctx, b, stmt)
-	x.wrought.Add(&change.Result{Created: done.Created, Updated: done.Updated, Deleted: done.Deleted})
+	x.written.Add(&change.Result{Created: done.Created, Updated: done.Updated, Deleted: done.Deleted})
 	return x.done(err, "%s", rowsText(done))
 }
 
 func (x *execution) deleteLookup(ctx context.Context, b objects.Base, stmt *ast.DeleteLookup) error {
 	done, err := x.things.DeleteLookup(ctx, b, stmt)
-	x.wrought.Add(&change.Result{Created: done.Created, Updated: done.Updated, Deleted: done.Deleted})
+	x.written.Add(&change.Result{Created: done.Created, Updated: done.Updated, Deleted: done.Deleted})
 	return x.done(err, "%s", rowsText(done))
 }
 

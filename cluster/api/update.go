@@ -165,7 +165,7 @@ func (x *execution) deleteEvents(ctx context.Context, stmt *ast.DeleteEvents) er
 		}
 		done, err := x.node.DeleteEvents(ctx, q, sch)
 		total += done.Removed
-		x.wrought.Add(&done.Result)
+		x.written.Add(&done.Result)
 		x.query.done.Add(int64(done.Removed))
 		if err != nil {
 			return partly(err, total, what, "deleted")

@@ -25,7 +25,7 @@ func (x *execution) options(sch *schema.Schema) bind.Options {
 
 // upsert carries out UPSERT CONTACT. Attributes that open schema infers are made first, or get wider types.
 func (x *execution) upsert(ctx context.Context, stmt *ast.Upsert) error {
-	room := room{target: bind.ContactsTable, set: stmt.Set}
+	widening := widening{target: bind.ContactsTable, set: stmt.Set}
 	for {
 		sch, err := x.schema()
 		if err != nil {
@@ -34,7 +34,7 @@ func (x *execution) upsert(ctx context.Context, stmt *ast.Upsert) error {
 		p, part, err := x.boundUpsert(sch, stmt, x.options(sch))
 		switch {
 		case err != nil:
-			made, failed := room.made(ctx, x, sch, func(a ast.Assign) error {
+			made, failed := widening.done(ctx, x, sch, func(a ast.Assign) error {
 				one := &ast.Upsert{ID: stmt.ID, Set: []ast.Assign{a}}
 				_, _, err := x.boundUpsert(sch, one, x.part(sch, one))
 				return err
@@ -99,7 +99,7 @@ func (x *execution) constant(sch *schema.Schema, e plan.Expr) (schema.Value, err
 
 // track carries out TRACK. The type and properties that open schema infers are made first, or get wider types.
 func (x *execution) track(ctx context.Context, stmt *ast.Track) error {
-	room := room{target: stmt.Event.Name, set: stmt.Props}
+	widening := widening{target: stmt.Event.Name, set: stmt.Props}
 	for {
 		sch, err := x.schema()
 		if err != nil {
@@ -108,7 +108,7 @@ func (x *execution) track(ctx context.Context, stmt *ast.Track) error {
 		p, part, err := x.boundTrack(sch, stmt, x.options(sch))
 		switch {
 		case err != nil:
-			made, failed := room.made(ctx, x, sch, func(a ast.Assign) error {
+			made, failed := widening.done(ctx, x, sch, func(a ast.Assign) error {
 				one := &ast.Track{Event: stmt.Event, Contact: stmt.Contact, Props: []ast.Assign{a}}
 				_, _, err := x.boundTrack(sch, one, x.part(sch, one))
 				return err
@@ -195,7 +195,7 @@ func (x *execution) apply(ctx context.Context, sch *schema.Schema, part change.P
 
 // add adds a write to what the statement did, whatever becomes of the rest of it.
 func (x *execution) add(res node.Written, rejected int) {
-	x.wrought.Add(&res.Result)
+	x.written.Add(&res.Result)
 	x.metrics.wrote(res.Result, rejected)
 }
 

@@ -46,7 +46,7 @@ func metricsHandler(svc *api.Service, cfg Config) http.Handler {
 	}
 	gauge("muster_watches", "WATCH statements that run.", func() float64 { return float64(m.Watches.Load()) })
 	gauge("muster_reserved_memory_bytes", "Memory that running statements and uploads have reserved.", func() float64 { return float64(svc.ReservedMemory()) })
-	cache := svc.Leaves
+	cache := svc.CacheStats
 	for _, prefix := range []string{"muster_cache_", "muster_leaf_"} { // dashboards may still read the second, older name
 		counter(prefix+"hits_total", "Chunks answered from the result cache.", func() float64 { return float64(cache().Kept) })
 		counter(prefix+"updates_total", "Chunks answered from the result cache after some of their contacts were evaluated again.", func() float64 { return float64(cache().Updated) })

@@ -63,7 +63,7 @@ func (n *Node) ReadCut(ctx context.Context, sch *schema.Schema, contacts []strin
 			got.CatalogVersion = cat.BaseByID(sch.Base).Version
 			return err
 		}
-		m := fsm.New(fsm.Config{Alloc: n.alloc, Cache: n.leaves})
+		m := fsm.New(fsm.Config{Alloc: n.alloc, Cache: n.results})
 		defer m.Close()
 		image.Next(bytes.Index(image.Bytes(), []byte("MUSTGRP")))
 		err := m.Restore(&image)

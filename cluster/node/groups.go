@@ -140,7 +140,7 @@ func (n *Node) openGroups() error {
 // openData opens the node's replica of a data group. In a cluster damage is no error: the replica is rebuilt from its peers.
 func (n *Node) openData(id groupID) error {
 	cfg := fsm.Config{
-		Group: int(id), Alloc: n.alloc, Cache: n.leaves, BulkCores: n.bulkCores,
+		Group: int(id), Alloc: n.alloc, Cache: n.results, BulkCores: n.bulkCores,
 		Live: live.Config{Cache: &n.liveCache, Alloc: n.alloc, Feed: feed.Config{Dir: n.groupDir(id), Keep: n.cfg.FeedBytes, Logger: n.cfg.Logger}},
 	}
 	if n.network != nil {

@@ -51,7 +51,7 @@ type Config struct {
 	// Recover starts with what is there where a part of the data folder is missing or older than the rest, and logs what is
 	// gone. Without it such a start is refused.
 	Recover bool
-	// Leaves is how many bytes the answers to conditions that are asked again and again may take; 0 keeps none.
+	// Leaves is the size of the result cache in bytes; 0 switches it off.
 	Leaves int64
 	// FeedBytes is how many bytes of transitions each shard with live segments keeps; 0 is feed.DefaultKeep.
 	FeedBytes int64
@@ -78,7 +78,7 @@ type Node struct {
 	meta    *replica.Group
 	data    [schema.Groups]atomic.Pointer[dataGroup]
 	alloc   *slab.Allocator // of all shards: small bases share what they do not fill
-	leaves  *cache.Store
+	results *cache.Store
 	pool    *engine.Pool
 	upkeep  *upkeep
 	apart   int // tests ask the groups as if a node had so many of them; 0 is all
@@ -162,7 +162,7 @@ func newNode(cfg Config) *Node {
 	}
 	n.running, n.stop = context.WithCancel(context.Background())
 	n.catalog.Catalog, n.machineClock = n.cat, cfg.Clock
-	n.leaves = cache.NewStore(n.alloc, cfg.Leaves)
+	n.results = cache.NewStore(n.alloc, cfg.Leaves)
 	n.delivery = newDelivery(n)
 	return n
 }

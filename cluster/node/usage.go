@@ -143,8 +143,13 @@ func withTotal(parts []Usage) []Usage {
 	return append(parts, total)
 }
 
-// Leaves says what the answers that the node keeps have done and take.
-func (n *Node) Leaves() cache.Stats { return n.leaves.Stats() }
+// CacheStats returns the hits, misses and bytes of the result cache.
+func (n *Node) CacheStats() cache.Stats { return n.results.Stats() }
+
+// Leaves is CacheStats.
+//
+// Deprecated: use CacheStats.
+func (n *Node) Leaves() cache.Stats { return n.CacheStats() }
 
 // ProcessUsage returns the memory of the whole process: what shards have taken from the system, how much
 // of that nobody uses, and what the system counts as resident, now and at most.

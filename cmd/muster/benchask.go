@@ -54,7 +54,7 @@ func (c *benchCmd) ask(ctx context.Context, io streams, cfg gen.Config, data str
 	err = c.over(ctx, io, cfg, data, c.Leaves, func(srv *server.Server) error {
 		timings, err := c.round(ctx, io, cfg, questions, srv)
 		chart.Add("answers kept", timings)
-		s := srv.Service().Leaves()
+		s := srv.Service().CacheStats()
 		fmt.Fprintf(io.out, "\n%.1f %% of the chunks of cached conditions were answered from the result cache.\n",
 			100*float64(s.Kept+s.Updated)/float64(max(s.Kept+s.Updated+s.Made+s.Missed, 1)))
 		return err

@@ -11,17 +11,17 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// room makes room for the values of a statement: where one does not fit the inferred type of its attribute or property,
+// widening fits types to the values of a statement: where one does not fit the inferred type of its attribute or property,
 // that gets a wider one, as it does for rows that are loaded.
-type room struct {
+type widening struct {
 	target string // contacts, an event type or a type of objects
 	set    []ast.Assign
 	rounds int
 }
 
-// made says whether a statement that failed is to be bound once more, because types are wider now. fits carries out one of
+// done says whether a statement that failed is to be bound once more, because types are wider now. fits carries out one of
 // its assignments up to the write.
-func (r *room) made(ctx context.Context, x *execution, sch *schema.Schema, fits func(ast.Assign) error) (bool, error) {
+func (r *widening) done(ctx context.Context, x *execution, sch *schema.Schema, fits func(ast.Assign) error) (bool, error) {
 	if r.rounds++; r.rounds > 2 { // for the values' own types, then for TEXT, which holds all
 		return false, nil
 	}
