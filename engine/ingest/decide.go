@@ -125,7 +125,7 @@ func (im *Import) uses(p *write.MappingPlan, d *decision) []tabular.Use {
 		for _, i := range columnsUnder(t.x) {
 			uses[i].Inferred = uses[i].Inferred || t.inferred || isNew
 		}
-		if isNew && d == nil && im.lacks(p, t.name) {
+		if d == nil && im.lacks(p, t.name) {
 			continue // its type is not known yet
 		}
 		readings := t.readings()

@@ -123,7 +123,7 @@ func (im *Import) outlineOf(b *tabular.Batch) error {
 	if im.crowd.add(b, im.sch, im.cfg.Stmt.Target.Name) || im.columns == nil || im.shape != b.Shape() {
 		im.columns, im.shape, im.outline, im.decision = make([]bind.Column, len(b.Columns)), b.Shape(), nil, nil
 		for i := range b.Columns {
-			im.columns[i] = FileColumn(&b.Columns[i], b.Rows)
+			im.columns[i] = FileColumn(&b.Columns[i])
 			im.columns[i].Refused = im.crowd.refusal(i)
 		}
 	}

@@ -160,8 +160,8 @@ func TestSizes(t *testing.T) {
 // it and is refused, one with a list takes the others.
 func TestUnreadableColumn(t *testing.T) {
 	cols := []bind.Column{
-		FileColumn(&tabular.Column{Name: "id", Type: schema.Type{Kind: schema.KindText}}, 1),
-		FileColumn(&tabular.Column{Name: "name", Unsupported: "list of structs"}, 1),
+		FileColumn(&tabular.Column{Name: "id", Type: schema.Type{Kind: schema.KindText}}),
+		FileColumn(&tabular.Column{Name: "name", Unsupported: "list of structs"}),
 	}
 	for text, want := range map[string]string{
 		"COPY contacts FROM 'a.parquet'":                        "column name of the file holds list of structs",

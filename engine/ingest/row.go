@@ -74,7 +74,7 @@ func sortByRow(rows []tabular.RowError) {
 
 // FileColumn says what the binder must know of a column before its values are surveyed. The cells of a JSON column may
 // differ in type from row to row: in expressions they are texts, which are read as what is needed there.
-func FileColumn(c *tabular.Column, _ int) bind.Column {
+func FileColumn(c *tabular.Column) bind.Column {
 	if c.Unsupported != "" {
 		return bind.Column{Name: c.Name, Unreadable: c.Unsupported}
 	}

@@ -232,7 +232,7 @@ func (f *columnReader) all(b *tabular.Batch) error {
 func (f *columnReader) bind(b *tabular.Batch) error {
 	cols, names := make([]bind.Column, len(b.Columns)), make([]string, len(b.Columns))
 	for i := range b.Columns {
-		cols[i], names[i] = ingest.FileColumn(&b.Columns[i], b.Rows), b.Columns[i].Name
+		cols[i], names[i] = ingest.FileColumn(&b.Columns[i]), b.Columns[i].Name
 	}
 	id := ast.Name{Parts: []ast.Ident{{Name: "id"}}}
 	take := ast.Assign{Name: id}
