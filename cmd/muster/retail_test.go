@@ -164,6 +164,7 @@ func retailSQLite(t *testing.T, path string) *sql.DB {
 		if f[6] == "" {
 			return
 		}
+		id := strings.TrimSuffix(f[6], ".0") // pandas wrote the file, and a load takes 17850.0 as 17850
 		at, err := time.Parse(time.DateTime, f[4])
 		if err != nil {
 			t.Fatal(err)
@@ -172,10 +173,10 @@ func retailSQLite(t *testing.T, path string) *sql.DB {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := contact.Exec(f[6], f[7]); err != nil {
+		if _, err := contact.Exec(id, f[7]); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := event.Exec(f[6], at.UnixMilli(), quantity*thousandths(t, f[5]), quantity, f[1], f[0], line); err != nil {
+		if _, err := event.Exec(id, at.UnixMilli(), quantity*thousandths(t, f[5]), quantity, f[1], f[0], line); err != nil {
 			t.Fatal(err)
 		}
 	})
