@@ -8,6 +8,8 @@ const (
 	OptionEach   = "each"    // the key of an array of which each element is a row
 	OptionDryRun = "dry_run" // show what would be written, and write nothing
 
+	OptionTriggers = "triggers" // false: no trigger sends the transitions that the statement causes
+
 	OptionOnlyEmpty    = "only_empty"    // a row sets only the attributes that are null
 	OptionOnlyExisting = "only_existing" // a row creates no contact
 	OptionAllowEmpty   = "allow_empty"   // a file without rows may empty a segment or a list
@@ -19,8 +21,11 @@ const optionHeader = "header"
 // FileOptions are the options that WITH has where a statement reads a file.
 var FileOptions = []string{
 	"dates", "decimal", "timezone", "encoding", OptionNull, "delimiter", optionHeader, "sets", "sheet", OptionEach, "ids",
-	"format", "json", "empty", OptionOnlyEmpty, OptionOnlyExisting, OptionAllowEmpty, OptionDryRun,
+	"format", "json", "empty", OptionOnlyEmpty, OptionOnlyExisting, OptionAllowEmpty, OptionDryRun, OptionTriggers,
 }
+
+// DefinitionOptions are the options that WITH has behind a segment, a waterfall or a list that is not read from a file.
+var DefinitionOptions = []string{OptionDryRun, OptionTriggers}
 
 // OptionExcel is the option of a file that is written for spreadsheets.
 const OptionExcel = "excel"
@@ -31,7 +36,7 @@ var ExportOptions = []string{OptionExcel, "delimiter", "decimal"}
 // IsSwitch says whether an option is true or false, and true where its name stands alone.
 func IsSwitch(option string) bool {
 	switch option {
-	case optionHeader, OptionDryRun, OptionExcel, OptionOnlyEmpty, OptionOnlyExisting, OptionAllowEmpty:
+	case optionHeader, OptionDryRun, OptionTriggers, OptionExcel, OptionOnlyEmpty, OptionOnlyExisting, OptionAllowEmpty:
 		return true
 	}
 	return false

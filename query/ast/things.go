@@ -26,6 +26,7 @@ type CreateList struct {
 	File    *Literal `ast:"optional"` // nil: Values
 
 	// Of one of a file, as COPY has them. Map has one element at most: (value = code).
+	// One of Values has only Options, which are DefinitionOptions then.
 	Map       []Assign `ast:"optional"`
 	Options   []Option `ast:"optional"`
 	SkipBad   bool
@@ -81,6 +82,7 @@ type CreateWaterfall struct {
 	Name    Ident
 	Replace bool
 	Parts   []WaterfallPart
+	Options []Option `ast:"optional"` // DefinitionOptions, in lower case
 
 	IfNotExists bool
 }

@@ -177,7 +177,7 @@ func (m *machine) baseFrame(s slot) frame {
 		f.phase = pText
 	case slotAssign:
 		f.role, f.phase = roleMap, pTarget
-	case slotOptions, slotFileOptions, slotExportOptions, slotTriggerOptions, slotWatchOptions:
+	case slotOptions, slotFileOptions, slotExportOptions, slotDefinitionOptions, slotTriggerOptions, slotWatchOptions:
 		f.phase = pOptionsOpen
 	case slotDuration:
 		f.phase = pDuration

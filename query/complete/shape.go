@@ -39,6 +39,7 @@ const (
 	slotOptions
 	slotFileOptions
 	slotExportOptions
+	slotDefinitionOptions
 	slotDuration
 	slotDescribe
 	slotObject
@@ -114,7 +115,7 @@ var hookSlots = map[string]slot{
 	"fileHook": slotFile, "fieldsHook": slotFields, "assignsHook": slotAssign, "durationHook": slotDuration,
 	"segmentsHook": slotSegments, "watchedHook": slotSegments, "partsHook": slotParts,
 	"optionsHook": slotOptions, "fileOptionsHook": slotFileOptions, "sourceOptionsHook": slotFileOptions,
-	"triggerOptionsHook": slotTriggerOptions, "watchOptionsHook": slotWatchOptions,
+	"triggerOptionsHook": slotTriggerOptions, "watchOptionsHook": slotWatchOptions, "definitionOptionsHook": slotDefinitionOptions,
 }
 
 // kindSlots are the slots of a name by the word before it.
@@ -131,10 +132,11 @@ var slotAfter = map[string]slot{
 // narrowed are the later clauses of the statements for which the grammar does not tell them: its production takes more
 // than the statement may say, or a hook reads their words.
 var narrowed = map[string][]clause{
-	"CREATE SEGMENT":      {{"AS", slotCondition, true}},
-	"CREATE LIVE SEGMENT": {{"AS", slotCondition, true}, {"REFRESH EVERY", slotDuration, false}},
+	"CREATE SEGMENT":      {{"AS", slotCondition, true}, {"WITH", slotDefinitionOptions, false}},
+	"CREATE LIVE SEGMENT": {{"AS", slotCondition, true}, {"REFRESH EVERY", slotDuration, false}, {"WITH", slotDefinitionOptions, false}},
 	"CREATE STATIC SEGMENT": {{"AS", slotCondition, false}, {"FROM", slotFile, false}, {"WITH", slotFileOptions, false},
 		{"ON ERROR SKIP", noSlot, false}, {"REJECTS TO", slotFile, false}},
+	"CREATE LIST":     {{"FROM", slotFile, false}, {"WITH", slotFileOptions, false}, {"ON ERROR SKIP", noSlot, false}, {"REJECTS TO", slotFile, false}},
 	"SHOW SEGMENTS":   {{"OF CONTACT", slotID, true}, {"REFRESH EVERY", slotDuration, false}},
 	"ALTER ATTRIBUTE": {{"TYPE", slotCast, true}, {"ON ERROR NULL", noSlot, false}},
 	"EXPLAIN CONTACT": {{"IN SEGMENT", slotSegment, false}, {"WHERE", slotCondition, false}, {"AS OF", slotInstant, false}},

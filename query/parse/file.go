@@ -85,6 +85,13 @@ func (h *sourceOptionsHook) Parse(toks *lexer.PeekingLexer) error {
 	return read(toks, &h.L, func(p *parser) ([]ast.Option, error) { return p.bracketedOptions(ast.FileOptions) })
 }
 
+// definitionOptionsHook reads the options of a segment, a waterfall or a list without a file, with their brackets.
+type definitionOptionsHook struct{ L []ast.Option }
+
+func (h *definitionOptionsHook) Parse(toks *lexer.PeekingLexer) error {
+	return read(toks, &h.L, func(p *parser) ([]ast.Option, error) { return p.bracketedOptions(ast.DefinitionOptions) })
+}
+
 // list returns the options, or none.
 func (h *fileOptionsHook) list() []ast.Option {
 	if h == nil {

@@ -83,6 +83,7 @@ func (g *generator) segments() ast.Stmt {
 	switch g.IntN(5) {
 	case 0:
 		s := &ast.CreateSegment{Name: g.ident(), Replace: g.one(2), Kind: ast.SegmentKind(g.IntN(3)), Where: g.cond()}
+		s.Options = g.fileOptions(ast.DefinitionOptions)
 		if s.Kind == ast.SegmentLive && g.one(2) {
 			s.Refresh = g.duration()
 		}
@@ -90,7 +91,7 @@ func (g *generator) segments() ast.Stmt {
 	case 1:
 		s := &ast.CreateSegment{Name: g.ident(), Kind: ast.SegmentStatic}
 		if g.one(2) {
-			s.IDs = several(g, 1, 2, g.key)
+			s.IDs, s.Options = several(g, 1, 2, g.key), g.fileOptions(ast.DefinitionOptions)
 			return s
 		}
 		s.File, s.Options, s.SkipBad = g.text(), g.fileOptions(ast.FileOptions), g.one(2)
@@ -104,7 +105,7 @@ func (g *generator) segments() ast.Stmt {
 	case 2:
 		return &ast.AlterSegment{Name: g.ident(), Add: g.one(2), IDs: several(g, 1, 2, g.key)}
 	case 3:
-		s := &ast.CreateWaterfall{Name: g.ident(), Replace: g.one(2)}
+		s := &ast.CreateWaterfall{Name: g.ident(), Replace: g.one(2), Options: g.fileOptions(ast.DefinitionOptions)}
 		s.Parts = several(g, 1, 3, func() ast.WaterfallPart { return ast.WaterfallPart{Name: g.ident(), Where: g.cond()} })
 		if g.one(2) {
 			s.Parts = append(s.Parts, ast.WaterfallPart{Name: g.ident()})
@@ -235,7 +236,7 @@ func (g *generator) table() ast.Stmt {
 	case 0:
 		s := &ast.CreateList{Name: g.ident(), Replace: g.one(2)}
 		if s.File = g.text(); g.one(2) {
-			s.File, s.Values = nil, several(g, 0, 3, g.listValue)
+			s.File, s.Values, s.Options = nil, several(g, 0, 3, g.listValue), g.fileOptions(ast.DefinitionOptions)
 			return s
 		}
 		s.Options, s.SkipBad = g.fileOptions(ast.FileOptions), g.one(2)

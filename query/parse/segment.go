@@ -229,12 +229,13 @@ func (p *parser) ids() ([]ast.Expr, error) {
 }
 
 type createSegmentStmt struct {
-	Replace bool            `parser:"'CREATE' ( @'OR' 'REPLACE' )?"`
-	Kind    string          `parser:"@( 'STATIC' | 'LIVE' )? 'SEGMENT'"`
-	If      ifNotExistsHook `parser:"@@"`
-	Name    segmentName     `parser:"@@"`
-	Body    bodyClause      `parser:"@@"`
-	Refresh *durationHook   `parser:"( 'REFRESH' 'EVERY' @@ )?"`
+	Replace bool                  `parser:"'CREATE' ( @'OR' 'REPLACE' )?"`
+	Kind    string                `parser:"@( 'STATIC' | 'LIVE' )? 'SEGMENT'"`
+	If      ifNotExistsHook       `parser:"@@"`
+	Name    segmentName           `parser:"@@"`
+	Body    bodyClause            `parser:"@@"`
+	Refresh *durationHook         `parser:"( 'REFRESH' 'EVERY' @@ )?"`
+	Options definitionOptionsHook `parser:"( 'WITH' @@ )?"`
 }
 
 func (s *createSegmentStmt) node() (ast.Stmt, error) {
@@ -243,6 +244,9 @@ func (s *createSegmentStmt) node() (ast.Stmt, error) {
 		return nil, err
 	}
 	n.File, n.Map, n.Options, n.SkipBad, n.RejectsTo = s.Body.From.parts()
+	if n.File == nil {
+		n.Options = s.Options.L
+	}
 	switch strings.ToUpper(s.Kind) {
 	case "STATIC":
 		n.Kind = ast.SegmentStatic

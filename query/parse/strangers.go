@@ -107,9 +107,12 @@ var segmentHints = map[string]string{
 
 const segmentShape = "CREATE [OR REPLACE] SEGMENT name AS condition, CREATE STATIC SEGMENT name AS condition | FROM 'file' | ('id', …), CREATE LIVE SEGMENT name AS condition [REFRESH EVERY 1h]"
 
-// segmentClauses returns the clauses of CREATE SEGMENT by its first words.
-func segmentClauses(first string) []clause {
-	return []clause{{words: first}, {words: "AS", need: true, joins: "AND OR"}}
+// definitionOptions is the last clause of a segment, a waterfall and a list. It is rare, so errors do not offer it.
+var definitionOptions = clause{words: "WITH (", silent: true}
+
+// segmentClauses returns the clauses of CREATE SEGMENT by its first words, with more of them behind the condition.
+func segmentClauses(first string, more ...clause) []clause {
+	return append(append([]clause{{words: first}, {words: "AS", need: true, joins: "AND OR"}}, more...), definitionOptions)
 }
 
 // textToken stands for a text in a form's hints.

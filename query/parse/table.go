@@ -90,12 +90,13 @@ func (s *deleteLookupStmt) node() (ast.Stmt, error) {
 }
 
 type createListStmt struct {
-	Replace bool            `parser:"'CREATE' ( @'OR' 'REPLACE' )?"`
-	If      ifNotExistsHook `parser:"'LIST' @@"`
-	Name    listName        `parser:"@@"`
-	Values  listedHook      `parser:"( @@"`
-	From    sourceClause    `parser:"| 'FROM' @@"`
-	Neither listMistake     `parser:"| @@ )"`
+	Replace bool                  `parser:"'CREATE' ( @'OR' 'REPLACE' )?"`
+	If      ifNotExistsHook       `parser:"'LIST' @@"`
+	Name    listName              `parser:"@@"`
+	Values  listedHook            `parser:"( @@"`
+	Options definitionOptionsHook `parser:"( 'WITH' @@ )?"`
+	From    sourceClause          `parser:"| 'FROM' @@"`
+	Neither listMistake           `parser:"| @@ )"`
 }
 
 func (s *createListStmt) node() (ast.Stmt, error) {
@@ -104,6 +105,9 @@ func (s *createListStmt) node() (ast.Stmt, error) {
 		return nil, err
 	}
 	n.File, n.Map, n.Options, n.SkipBad, n.RejectsTo = s.From.parts()
+	if n.File == nil {
+		n.Options = s.Options.L
+	}
 	return n, s.If.conflict(s.Replace)
 }
 

@@ -15,15 +15,17 @@ import (
 const waterfallShape = "CREATE [OR REPLACE] WATERFALL name AS part: condition, part: condition, …, rest"
 
 type createWaterfallStmt struct {
-	Replace bool            `parser:"'CREATE' ( @'OR' 'REPLACE' )?"`
-	If      ifNotExistsHook `parser:"'WATERFALL' @@"`
-	Name    waterfallName   `parser:"@@"`
-	NoAs    partsMistake    `parser:"( 'AS' | @@ )"`
-	Parts   partsHook       `parser:"@@"`
+	Replace bool                  `parser:"'CREATE' ( @'OR' 'REPLACE' )?"`
+	If      ifNotExistsHook       `parser:"'WATERFALL' @@"`
+	Name    waterfallName         `parser:"@@"`
+	NoAs    partsMistake          `parser:"( 'AS' | @@ )"`
+	Parts   partsHook             `parser:"@@"`
+	Options definitionOptionsHook `parser:"( 'WITH' @@ )?"`
 }
 
 func (s *createWaterfallStmt) node() (ast.Stmt, error) {
-	return &ast.CreateWaterfall{Name: s.Name.Ident, IfNotExists: s.If.written(), Replace: s.Replace, Parts: s.Parts.L}, s.If.conflict(s.Replace)
+	n := &ast.CreateWaterfall{Name: s.Name.Ident, IfNotExists: s.If.written(), Replace: s.Replace, Parts: s.Parts.L, Options: s.Options.L}
+	return n, s.If.conflict(s.Replace)
 }
 
 type waterfallName struct{ ast.Ident }
@@ -86,7 +88,7 @@ func (p *parser) part() (w ast.WaterfallPart, err error) {
 		w.Where, err = p.segmentCondition()
 		return w, err
 	}
-	if p.punct(",") || p.end() {
+	if p.punct(",") || p.end() || p.word == lex.With {
 		return w, nil
 	}
 	return w, p.noColon(w.Name)

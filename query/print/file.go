@@ -11,15 +11,19 @@ func (p *printer) source(taken []ast.Assign, options []ast.Option, skip bool, re
 		p.WriteByte(' ')
 		p.assigns(taken)
 	}
-	if len(options) > 0 {
-		p.WriteString(" WITH (")
-		list(p, options, p.fileOption)
-		p.WriteByte(')')
-	}
+	p.withOptions(options)
 	p.flag(skip, " ON ERROR SKIP")
 	if rejects != nil {
 		p.WriteString(" REJECTS TO ")
 		p.literal(rejects)
+	}
+}
+
+func (p *printer) withOptions(options []ast.Option) {
+	if len(options) > 0 {
+		p.WriteString(" WITH (")
+		list(p, options, p.fileOption)
+		p.WriteByte(')')
 	}
 }
 

@@ -73,6 +73,7 @@ func (p *printer) createSegment(s *ast.CreateSegment) {
 		p.WriteString(" FROM ")
 		p.literal(s.File)
 		p.source(s.Map, s.Options, s.SkipBad, s.RejectsTo)
+		return
 	}
 	if s.IDs != nil {
 		p.WriteString(" (")
@@ -82,6 +83,7 @@ func (p *printer) createSegment(s *ast.CreateSegment) {
 	if s.Refresh != nil {
 		p.words(" REFRESH EVERY ", s.Refresh.Text)
 	}
+	p.withOptions(s.Options)
 }
 
 func (p *printer) alterSegment(s *ast.AlterSegment) {

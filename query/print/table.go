@@ -72,6 +72,7 @@ func (p *printer) createList(s *ast.CreateList) {
 	p.WriteString(" (")
 	p.sums(s.Values)
 	p.WriteByte(')')
+	p.withOptions(s.Options)
 }
 
 // several writes the statements about several segments, and WATCH.
@@ -86,6 +87,7 @@ func (p *printer) several(s ast.Stmt) bool {
 			p.name(w.Name)
 			p.optional(": ", w.Where, levelOr)
 		})
+		p.withOptions(s.Options)
 	case *ast.Overlap:
 		p.WriteString("OVERLAP ")
 		list(p, s.Names, p.segmentName)
