@@ -93,7 +93,7 @@ type Overlap struct {
 	AsOf  Expr `ast:"optional"`
 }
 
-// Watch is WATCH SEGMENT name, … [FROM 'position' | FROM START] [WITH (fields = (attribute, …))].
+// Watch is WATCH SEGMENT name, … [FROM 'position' | FROM START] [WITH (fields = (item, …))].
 type Watch struct {
 	Segment SegmentName
 	Others  []SegmentName `ast:"optional"` // after the first
@@ -101,6 +101,7 @@ type Watch struct {
 	From    *Literal `ast:"optional"`
 	Fields  []Name   `ast:"optional"`
 	At      Span
+	Items   []Item `ast:"optional"` // the fields instead of Fields, if one of them is more than a name
 }
 
 // Segments returns all segments that are watched.

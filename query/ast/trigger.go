@@ -14,7 +14,7 @@ const (
 func (d Direction) String() string { return [...]string{"", "ENTERED", "LEFT"}[d] }
 
 // TriggerOptions are the options of CREATE TRIGGER, in lower case.
-var TriggerOptions = []string{"fields", "batch", "retry", "secret"}
+var TriggerOptions = []string{"fields", "batch", "retry", "secret", "headers"}
 
 // CreateTrigger is CREATE [OR REPLACE] TRIGGER name ON SEGMENT name [ENTERED | LEFT] POST 'url' [WITH (options)].
 type CreateTrigger struct {
@@ -31,6 +31,9 @@ type CreateTrigger struct {
 	Secret Expr     `ast:"optional"`
 
 	IfNotExists bool
+
+	Items   []Item   `ast:"optional"` // the fields instead of Fields, if one of them is more than a name
+	Headers []Header `ast:"optional"`
 }
 
 // TriggerAction is what a statement does to a trigger that exists.
@@ -43,20 +46,25 @@ const (
 	DropTrigger
 	ResendParked
 	DropParked
+	RotateSecret
 )
 
 // String returns the words before TRIGGER.
 func (a TriggerAction) String() string {
-	return [...]string{"PAUSE", "RESUME", "DROP", "RESEND PARKED OF", "DROP PARKED OF"}[a]
+	return [...]string{"PAUSE", "RESUME", "DROP", "RESEND PARKED OF", "DROP PARKED OF", "ROTATE SECRET OF"}[a]
 }
 
-// ControlTrigger is PAUSE | DROP | RESEND PARKED OF | DROP PARKED OF TRIGGER name, or RESUME TRIGGER name
-// [FROM 'position' | FROM START].
+// ControlTrigger is PAUSE | DROP | RESEND PARKED OF | DROP PARKED OF TRIGGER name, RESUME TRIGGER name
+// [FROM 'position' | FROM START | FROM NOW], or ROTATE SECRET OF TRIGGER name [TO 'secret'] [OVERLAP duration].
 type ControlTrigger struct {
 	Action TriggerAction
 	Name   Ident
 	Start  bool
-	From   Expr `ast:"optional"` // a text literal or a parameter
+	From   Expr `ast:"optional"` // as Secret a text literal or a parameter
+	Now    bool
+
+	Secret  Expr     `ast:"optional"`
+	Overlap *Literal `ast:"optional"`
 }
 
 // ShowParked is SHOW PARKED OF TRIGGER name.

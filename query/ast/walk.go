@@ -154,9 +154,7 @@ func (e *expressions) parts(parts []WaterfallPart) {
 }
 
 func (e *expressions) query(s *Select) {
-	for _, i := range s.Items {
-		e.add(i.X)
-	}
+	e.items(s.Items)
 	e.add(s.Where)
 	e.add(s.Group...)
 	e.add(s.Having)

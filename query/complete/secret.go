@@ -11,8 +11,11 @@ import (
 // prefixedSecret matches a trigger's secret, a token or a ticket wherever it stands: in a comment, or behind a quote that is not closed.
 var prefixedSecret = regexp.MustCompile(`(whsec_)[A-Za-z0-9+/=]+|(mst_)[A-Za-z0-9]{16,}|(mstk_)[\w-]{16,}`)
 
+// wellFormedHeaders matches the value of a trigger's option headers, and what may follow it.
+var wellFormedHeaders = regexp.MustCompile(`^\s*\((?:\s*'[^']*'\s*=\s*(?:'(?:[^']|'')*'|\$\w+)\s*,?)+\)\s*[,)]`)
+
 // WithoutSecrets returns statements as they may be shown to others or written to a file. The texts of CREATE TRIGGER, which are
-// its URL and its secret, become '…', also in the wrong quotes or place, and so do passwords. The statements may be cut off or have mistakes.
+// its URL, its secret and its headers, become '…', also in the wrong quotes or place, and so do passwords. The statements may be cut off or have mistakes.
 func WithoutSecrets(text string) string {
 	text = withoutPasswords(text)
 	var b strings.Builder
@@ -26,6 +29,8 @@ func WithoutSecrets(text string) string {
 		switch {
 		case word == ";":
 			trigger, creates, hide = false, false, false
+		case word == "SECRET" && previous == "ROTATE":
+			trigger, hide = true, true
 		case word == "TRIGGER" && (previous == "CREATE" || previous == "REPLACE"), word == "SEGMENT" && previous == "ON":
 			trigger, creates = true, true
 		case word == "TRIGGER":
@@ -33,6 +38,9 @@ func WithoutSecrets(text string) string {
 		case trigger && (word == "POST" || word == "SECRET"):
 			hide = true
 		case !creates && !hide:
+		case word == "=" && (previous == "HEADERS" || previous == "HEADER") && !wellFormedHeaders.MatchString(text[w.End:]):
+			// Nobody knows where a value with a mistake ends.
+			return prefixedSecret.ReplaceAllString(b.String()+text[copied:w.End], "${1}${2}${3}…") + " '…'"
 		case w.Kind == lex.Text, w.Kind == lex.Quoted && (previous == "POST" || previous == "=" || strings.Contains(word, "/")):
 			b.WriteString(text[copied:max(copied, w.Start)] + "'…'")
 			copied = w.End

@@ -111,7 +111,7 @@ var hookSlots = map[string]slot{
 	"itemsHook": slotItems, "groupHook": slotGroup, "orderHook": slotOrder, "limitHook": slotNumber, "numberHook": slotNumber,
 	"tableName": slotTable, "updateTable": slotContacts, "eventName": slotEvent, "baseName": slotBase, "segmentName": slotSegment,
 	"anyName": slotNew, "propertyName": slotNew, "principalName": slotNew, "scopeHook": slotNew, "describedHook": slotDescribe,
-	"keyHook": slotID, "urlHook": slotID, "passwordHook": slotID, "positionHook": slotID, "idsHook": slotIDs, "listValuesHook": slotIDs,
+	"keyHook": slotID, "urlHook": slotID, "secretHook": slotID, "passwordHook": slotID, "positionHook": slotID, "idsHook": slotIDs, "listValuesHook": slotIDs,
 	"fileHook": slotFile, "fieldsHook": slotFields, "assignsHook": slotAssign, "durationHook": slotDuration,
 	"segmentsHook": slotSegments, "watchedHook": slotSegments, "partsHook": slotParts,
 	"optionsHook": slotOptions, "fileOptionsHook": slotFileOptions, "sourceOptionsHook": slotFileOptions,
@@ -170,7 +170,7 @@ var copyShape = []clause{{"COPY", noSlot, false}, {"TO", slotFile, true}, {"WITH
 
 // starts are offered where a statement begins.
 var starts = strings.Split("COUNT,SELECT,DESCRIBE,SHOW,EXPLAIN,EXPLAIN ANALYZE,EXPLAIN ENGLISH,EXPLAIN CONTACT,CREATE SEGMENT,CREATE STATIC SEGMENT,CREATE WATERFALL,CREATE OBJECT,CREATE LOOKUP,CREATE LIST,CREATE ATTRIBUTE,CREATE EVENT,CREATE BASE,UPSERT CONTACT,UPDATE contacts,"+
-	"TRACK,DELETE CONTACT,DELETE FROM,MERGE CONTACT,COPY,OVERLAP,WATCH SEGMENT,UPSERT OBJECT,UPSERT LOOKUP,DELETE OBJECT,ALTER,DROP,RENAME,USE,KILL,CREATE TRIGGER,PAUSE TRIGGER,RESUME TRIGGER,RESEND PARKED OF TRIGGER", ",")
+	"TRACK,DELETE CONTACT,DELETE FROM,MERGE CONTACT,COPY,OVERLAP,WATCH SEGMENT,UPSERT OBJECT,UPSERT LOOKUP,DELETE OBJECT,ALTER,DROP,RENAME,USE,KILL,CREATE TRIGGER,PAUSE TRIGGER,RESUME TRIGGER,RESEND PARKED OF TRIGGER,ROTATE SECRET OF TRIGGER", ",")
 
 // shapeOf returns the shape that words in capitals begin, and how many words of them are its first clause's.
 func shapeOf(words []string) (shape []clause, n int) {

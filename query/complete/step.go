@@ -107,7 +107,10 @@ func (m *machine) push(w word) {
 	case f.phase == pFieldsOpen || f.slot == slotFields:
 		in.role, in.phase = roleFields, pNew
 	case f.phase == pOptionValue && (f.slot == slotTriggerOptions || f.slot == slotWatchOptions): // fields = (
-		in.role, in.cmp = roleList, nil
+		in.role, in.cmp = roleValue, nil
+		if !strings.EqualFold(strings.Join(f.path, ""), "fields") {
+			in.role, in.phase = roleNone, pText
+		}
 	case f.phase == pOptionsOpen:
 		in.role, in.phase = roleOptions, pOption
 	case f.phase == pDone && (f.slot == slotObject || f.slot == slotLookup || f.slot == slotEvent || f.slot == slotFile || f.slot == slotID || f.slot == slotInstant || f.slot == slotNew):

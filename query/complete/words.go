@@ -16,7 +16,7 @@ var clauseWords = func() map[string]bool {
 		ADD AGAIN ALTER ANALYZE ASC ATTRIBUTE ATTRIBUTES BASE BASES BY CALENDAR CONTACT COPY COUNT CREATE DELETE
 		DESC DESCRIBE DROP ERROR EVENTS EXISTS EXPLAIN HISTORY IF KEEP KEY KILL INTO LIVE MERGE NOW OF PERIODS PERSONAL QUERIES REJECTS REMOVE RENAME REPLACE SEGMENTS
 		SET SHOW SKIP STATIC STORAGE THAN TIME TO TRACK UPDATE UPSERT USE ZONE
-		PARKED PAUSE POST RESEND RESUME TRIGGER TRIGGERS
+		PARKED PAUSE POST RESEND RESUME ROTATE SECRET TRIGGER TRIGGERS
 		AUDIT GRANT GRANTS GROUPS NODES PASSWORD REVOKE ROLES TOKEN TOKENS USER USERS
 		BOOL INT FLOAT DECIMAL TEXT DATE TIMESTAMP`) {
 		m[w] = true
@@ -70,7 +70,7 @@ var help = map[string]string{
 	"CREATE WATERFALL": "segments of which a contact is in the first that fits", "CREATE OBJECT": "a type of things that contacts have", "CREATE LOOKUP": "rows that a property of events points to",
 	"CREATE LIST": "values for IN LIST", "OVERLAP": "how many contacts are in which segments at once", "EXPLAIN ENGLISH": "a statement as a sentence", "EXPLAIN CONTACT": "why a contact is in a segment or not",
 	"UPSERT OBJECT": "set properties of one object", "UPSERT LOOKUP": "set columns of one row", "DELETE OBJECT": "of one contact",
-	"CREATE TRIGGER": "post who enters or leaves a live segment to a URL", "PAUSE TRIGGER": "stop sending", "RESUME TRIGGER": "go on sending", "RESEND PARKED OF TRIGGER": "send again what kept failing",
+	"CREATE TRIGGER": "post who enters or leaves a live segment to a URL", "ROTATE SECRET OF TRIGGER": "sign with a new secret", "PAUSE TRIGGER": "stop sending", "RESUME TRIGGER": "go on sending", "RESEND PARKED OF TRIGGER": "send again what kept failing",
 	"DID SEQUENCE (": "events that follow one another", "SEQUENCE (": "events that follow one another: a THEN b", "WITHOUT": "… that no such event belongs to", "FOR": "… ANY OF LAST n events ON a property",
 	"IN TOP": "… n [PERCENT] BY a value", "IN BOTTOM": "… n [PERCENT] BY a value", "AMONG": "which contacts are ranked", "HAS NO": "has no such object", "SPANNING": "from the first step to the last",
 	"ANY OF SAME": "one of the contacts with the same value", "NONE OF SAME": "no contact with the same value", "ALL OF SAME": "each contact with the same value", "IN EACH OF LAST": "… n PERIODS OF d, or CALENDAR MONTHS",

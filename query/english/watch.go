@@ -15,12 +15,17 @@ func watch(s *ast.Watch) string {
 	case s.From != nil:
 		text = "reports who enters and who leaves " + segments + " after the position " + value(s.From)
 	}
-	var fields []string
-	for i := range s.Fields {
-		fields = append(fields, value(&s.Fields[i]))
+	return sentence(text + withFields(s.Columns()))
+}
+
+// withFields names what a watch or a trigger sends with each transition.
+func withFields(items []ast.Item) string {
+	if len(items) == 0 {
+		return ""
 	}
-	if len(fields) > 0 {
-		text += ", with " + list(fields, "and")
+	fields := make([]string, len(items))
+	for i, item := range items {
+		fields[i] = value(item.X)
 	}
-	return sentence(text)
+	return ", with " + list(fields, "and")
 }

@@ -15,7 +15,7 @@ var conditions string
 var hookNames = map[string]string{
 	"cond": "condition", "need": "condition", "key": "value", "file": "text", "number": "int", "type": "typeName", "order": "orders",
 	"fields": "fields", "ids": "values", "contacts": "values", "listValues": "values", "group": "groups", "url": "value", "replay": "value",
-	"password": "value", "stored": "condition", "position": "text",
+	"password": "value", "secret": "value", "stored": "condition", "position": "text",
 }
 
 // narrowed are the statements of which the parser's production takes more than the statement may say, so that the

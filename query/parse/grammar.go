@@ -151,6 +151,7 @@ type grammar struct {
 	CreateTrigger   *createTriggerStmt   `parser:"| @@"`
 	StopTrigger     *stopTriggerStmt     `parser:"| @@"`
 	ResumeTrigger   *resumeTriggerStmt   `parser:"| @@"`
+	RotateSecret    *rotateSecretStmt    `parser:"| @@"`
 	Parked          *parkedStmt          `parser:"| @@"`
 	CreatePrincipal *createPrincipalStmt `parser:"| @@"`
 	AlterPrincipal  *alterPrincipalStmt  `parser:"| @@"`

@@ -286,7 +286,8 @@ func (g *generator) trigger() ast.Stmt {
 	case 1:
 		return &ast.ControlTrigger{Action: ast.TriggerAction(g.IntN(5)), Name: g.ident()}
 	case 2:
-		return &ast.ControlTrigger{Action: ast.ResumeTrigger, Name: g.ident(), Start: true}
+		return choose(g, &ast.ControlTrigger{Action: ast.ResumeTrigger, Name: g.ident(), Start: true}, &ast.ControlTrigger{Action: ast.ResumeTrigger, Name: g.ident(), Now: true},
+			&ast.ControlTrigger{Action: ast.RotateSecret, Name: g.ident(), Secret: g.key(), Overlap: g.duration()})
 	case 3:
 		return &ast.ControlTrigger{Action: ast.ResumeTrigger, Name: g.ident(), From: g.key()}
 	}
@@ -296,6 +297,7 @@ func (g *generator) trigger() ast.Stmt {
 	}
 	if g.one(2) {
 		s.Batch, s.Secret = &ast.Literal{Kind: ast.LitInt, Text: "5"}, g.key()
+		s.Headers = several(g, 1, 2, func() ast.Header { return ast.Header{Name: g.text(), Value: g.key()} })
 	}
 	return s
 }

@@ -95,8 +95,10 @@ var forms = map[string]*form{
 	"CREATE OR TRIGGER": createTriggerForm("CREATE OR REPLACE TRIGGER"),
 	"PAUSE TRIGGER":     {"PAUSE TRIGGER name", []clause{{words: "PAUSE TRIGGER"}}, production[stopTriggerStmt](), nil},
 	"DROP TRIGGER":      {"DROP TRIGGER name", []clause{{words: "DROP TRIGGER"}}, production[stopTriggerStmt](), nil},
-	"RESUME TRIGGER": {"RESUME TRIGGER name [FROM 'position' | FROM START]", []clause{{words: "RESUME TRIGGER"}, {words: "FROM"}},
+	"RESUME TRIGGER": {"RESUME TRIGGER name [FROM 'position' | FROM START | FROM NOW]", []clause{{words: "RESUME TRIGGER"}, {words: "FROM"}},
 		production[resumeTriggerStmt](), nil},
+	"ROTATE SECRET": {"ROTATE SECRET OF TRIGGER name [TO 'whsec_…'] [OVERLAP 24h]", []clause{{words: "ROTATE SECRET OF TRIGGER"}, {words: "TO"}, {words: "OVERLAP"}},
+		production[rotateSecretStmt](), nil},
 	"SHOW PARKED": parkedForm("SHOW"), "RESEND PARKED": parkedForm("RESEND"), "DROP PARKED": parkedForm("DROP"),
 
 	"CREATE TOKEN": {"CREATE TOKEN name [ROLES role, … ON base, … | *] [" + principalOptionsShape + "]",
@@ -118,7 +120,7 @@ var insideCopy = &form{shape: forms["COPY ("].shape, clauses: forms["SELECT"].cl
 
 // firstWords are the words that begin a statement, for messages.
 var firstWords = []string{"COUNT", "SELECT", "CREATE", "USE", "ALTER", "DROP", "RENAME", "UPSERT", "UPDATE", "TRACK", "DELETE", "MERGE", "COPY", "OVERLAP",
-	"WATCH", "PAUSE", "RESUME", "RESEND", "SHOW", "DESCRIBE", "EXPLAIN", "KILL", "GRANT", "REVOKE"}
+	"WATCH", "PAUSE", "RESUME", "RESEND", "ROTATE", "SHOW", "DESCRIBE", "EXPLAIN", "KILL", "GRANT", "REVOKE"}
 
 // namedKinds are the kinds of things that have names.
 var namedKinds = []string{"BASE", "ATTRIBUTE", "EVENT", "SEGMENT", "WATERFALL", "OBJECT", "LOOKUP", "LIST"}
@@ -126,7 +128,7 @@ var namedKinds = []string{"BASE", "ATTRIBUTE", "EVENT", "SEGMENT", "WATERFALL", 
 // secondWords are the words that follow a first word that needs one.
 var secondWords = map[string][]string{
 	"CREATE": append(slices.Clone(namedKinds), "TRIGGER", "TOKEN", "USER"), "DROP": append(slices.Clone(namedKinds), "TRIGGER", "PARKED", "TOKEN", "USER"),
-	"PAUSE": {"TRIGGER"}, "RESUME": {"TRIGGER"}, "RESEND": {"PARKED"},
+	"PAUSE": {"TRIGGER"}, "RESUME": {"TRIGGER"}, "RESEND": {"PARKED"}, "ROTATE": {"SECRET"},
 	"RENAME": namedKinds, "ALTER": {"BASE", "ATTRIBUTE", "EVENT", "OBJECT", "SEGMENT", "LIST", "TOKEN", "USER"},
 	"UPSERT": {"CONTACT", "OBJECT", "LOOKUP"}, "DELETE": {"CONTACT", "OBJECT", "LOOKUP", "FROM"}, "WATCH": {"SEGMENT"}, "MERGE": {"CONTACT"},
 	"SHOW": {"BASES", "ATTRIBUTES", "EVENTS", "SEGMENTS", "WATERFALLS", "OBJECTS", "LOOKUPS", "LISTS", "TRIGGERS", "PARKED", "STORAGE", "QUERIES", "CONTACT", "HISTORY",

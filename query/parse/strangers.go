@@ -77,6 +77,8 @@ func wrongSecond(p *parser, first string, seconds []string) error {
 	switch {
 	case first == "WATCH" && p.nameHere():
 		return f.hint("write WATCH SEGMENT %s", shorten(p.tok.Value, maxShown))
+	case first == "ROTATE":
+		return f.hint("write ROTATE SECRET OF TRIGGER name")
 	case first == "RESEND":
 		return f.hint("write RESEND PARKED OF TRIGGER name; RESUME TRIGGER name FROM 'position' sends again what was delivered")
 	case first == "MERGE" && p.tok.Type == tokText:

@@ -60,11 +60,12 @@ func (s *stopTriggerStmt) node() (ast.Stmt, error) {
 type resumeTriggerStmt struct {
 	Name  triggerName `parser:"'RESUME' 'TRIGGER' @@"`
 	Start bool        `parser:"( 'FROM' ( @'START'"`
+	Now   bool        `parser:"| @'NOW'"`
 	From  replayHook  `parser:"| @@ ) )?"`
 }
 
 func (s *resumeTriggerStmt) node() (ast.Stmt, error) {
-	return &ast.ControlTrigger{Action: ast.ResumeTrigger, Name: s.Name.Ident, Start: s.Start, From: s.From.X}, nil
+	return &ast.ControlTrigger{Action: ast.ResumeTrigger, Name: s.Name.Ident, Start: s.Start, Now: s.Now, From: s.From.X}, nil
 }
 
 type parkedStmt struct {
@@ -101,7 +102,7 @@ type replayHook struct{ X ast.Expr }
 
 func (h *replayHook) Parse(toks *lexer.PeekingLexer) error {
 	return read(toks, &h.X, func(p *parser) (ast.Expr, error) {
-		return p.textOrParameter("'position' or START after FROM", "SHOW TRIGGERS and WATCH answer positions")
+		return p.textOrParameter("'position', START or NOW after FROM", "SHOW TRIGGERS and WATCH answer positions")
 	})
 }
 
@@ -137,7 +138,11 @@ func (p *parser) triggerOptions() (n ast.CreateTrigger, err error) {
 		}
 		switch option {
 		case "fields":
-			n.Fields, err = p.triggerFields()
+			var f sentFields
+			f, err = p.sentFields()
+			n.Fields, n.Items = f.names, f.items
+		case "headers":
+			n.Headers, err = p.headers()
 		case "batch":
 			n.Batch, err = p.whole("the number of transitions in a request")
 		case "retry":
@@ -149,24 +154,4 @@ func (p *parser) triggerOptions() (n ast.CreateTrigger, err error) {
 			return n, err
 		}
 	}
-}
-
-// triggerFields reads "(" name { "," name } ")"; names may have points.
-func (p *parser) triggerFields() ([]ast.Name, error) {
-	if !p.punct("(") {
-		return nil, p.expected("attributes in brackets").hint("write fields = (email, country)")
-	}
-	open := spanOf(p.advance())
-	fields, err := listOf(func(p *parser) (ast.Name, error) {
-		first, err := p.ident("the name of an attribute")
-		if err != nil {
-			return ast.Name{}, err
-		}
-		rest, err := p.suffixes()
-		return ast.Name{Parts: append([]ast.Ident{first}, rest...)}, err
-	})(p)
-	if err != nil {
-		return nil, err
-	}
-	return fields, p.close(")", open)
 }

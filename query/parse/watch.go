@@ -6,7 +6,7 @@ import (
 	"github.com/musterdb/muster/query/ast"
 )
 
-const watchShape = "WATCH SEGMENT name, … [FROM 'position' | FROM START] [WITH (fields = (attribute, …))]"
+const watchShape = "WATCH SEGMENT name, … [FROM 'position' | FROM START] [WITH (fields = (value [AS name], …))]"
 
 var watchHints = map[string]string{
 	"AND":   "the segments are joined by commas: WATCH SEGMENT a, b",
@@ -22,7 +22,7 @@ type watchStmt struct {
 }
 
 func (s *watchStmt) node() (ast.Stmt, error) {
-	n := &ast.Watch{Segment: s.Segments.L[0], Start: s.Start, From: s.From.X, Fields: s.Fields.L}
+	n := &ast.Watch{Segment: s.Segments.L[0], Start: s.Start, From: s.From.X, Fields: s.Fields.F.names, Items: s.Fields.F.items}
 	n.Others = append(n.Others, s.Segments.L[1:]...)
 	n.At = spanOf(&s.Tokens[0]).To(spanOf(&s.Tokens[len(s.Tokens)-1]))
 	return n, nil
@@ -48,24 +48,24 @@ func (h *positionHook) Parse(toks *lexer.PeekingLexer) error {
 }
 
 // watchOptionsHook is the WITH list of WATCH, with its brackets.
-type watchOptionsHook struct{ L []ast.Name }
+type watchOptionsHook struct{ F sentFields }
 
 func (h *watchOptionsHook) Parse(toks *lexer.PeekingLexer) error {
-	return read(toks, &h.L, (*parser).watchOptions)
+	return read(toks, &h.F, (*parser).watchOptions)
 }
 
-// watchOptions reads ( fields = ( name { , name } ) ).
-func (p *parser) watchOptions() ([]ast.Name, error) {
+// watchOptions reads ( fields = ( item { , item } ) ).
+func (p *parser) watchOptions() (sentFields, error) {
 	open := spanOf(p.tok)
 	for _, want := range []string{"(", "FIELDS", "="} {
 		if !p.punct(want) && !p.is(want) {
-			return nil, p.expected(want).hint("WATCH has one option: WITH (fields = (email, country))")
+			return sentFields{}, p.expected(want).hint("WATCH has one option: WITH (fields = (email, country))")
 		}
 		p.advance()
 	}
-	fields, err := p.triggerFields()
+	fields, err := p.sentFields()
 	if err != nil {
-		return nil, err
+		return fields, err
 	}
 	return fields, p.close(")", open)
 }

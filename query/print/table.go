@@ -100,9 +100,9 @@ func (p *printer) several(s ast.Stmt) bool {
 			p.WriteString(" FROM ")
 			p.literal(s.From)
 		}
-		if len(s.Fields) > 0 {
+		if fields := s.Columns(); len(fields) > 0 {
 			p.WriteString(" WITH (fields = (")
-			list(p, s.Fields, func(n ast.Name) { p.dotted(n.Parts) })
+			list(p, fields, p.item)
 			p.WriteString("))")
 		}
 	default:

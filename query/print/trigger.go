@@ -16,7 +16,13 @@ func (p *printer) trigger(s ast.Stmt) bool {
 	case *ast.ControlTrigger:
 		p.named(s.Action.String()+" TRIGGER ", s.Name)
 		p.flag(s.Start, " FROM START")
+		p.flag(s.Now, " FROM NOW")
 		p.optional(" FROM ", s.From, levelSum)
+		p.optional(" TO ", s.Secret, levelSum)
+		if s.Overlap != nil {
+			p.WriteString(" OVERLAP ")
+			p.literal(s.Overlap)
+		}
 	case *ast.ShowParked:
 		p.named("SHOW PARKED OF TRIGGER ", s.Trigger)
 	default:
@@ -31,10 +37,10 @@ func (p *printer) triggerOptions(s *ast.CreateTrigger) {
 		p.words(before, name, " = ")
 		before, end = ", ", ")"
 	}
-	if len(s.Fields) > 0 {
+	if fields := s.Columns(); len(fields) > 0 {
 		option("fields")
 		p.WriteByte('(')
-		list(p, s.Fields, func(n ast.Name) { p.dotted(n.Parts) })
+		list(p, fields, p.item)
 		p.WriteByte(')')
 	}
 	if s.Batch != nil {
@@ -48,6 +54,15 @@ func (p *printer) triggerOptions(s *ast.CreateTrigger) {
 	if s.Secret != nil {
 		option("secret")
 		p.expr(s.Secret, levelSum)
+	}
+	if len(s.Headers) > 0 {
+		option("headers")
+		p.WriteByte('(')
+		list(p, s.Headers, func(h ast.Header) {
+			p.literal(h.Name)
+			p.optional(" = ", h.Value, levelSum)
+		})
+		p.WriteByte(')')
 	}
 	p.WriteString(end)
 }

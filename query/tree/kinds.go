@@ -69,7 +69,7 @@ var words = map[reflect.Type][]string{
 		"within", "within_after", "within_before", "within_next", "between_ago", "before_ago", "since", "before", "during", "each_of",
 	},
 	reflect.TypeFor[ast.Direction]():     {"both", "entered", "left"},
-	reflect.TypeFor[ast.TriggerAction](): {"pause", "resume", "drop", "resend_parked", "drop_parked"},
+	reflect.TypeFor[ast.TriggerAction](): {"pause", "resume", "drop", "resend_parked", "drop_parked", "rotate_secret"},
 	reflect.TypeFor[ast.PrincipalKind](): {"token", "user"},
 }
 
