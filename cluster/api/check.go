@@ -78,6 +78,11 @@ func checkShowParked(x *execution, stmt *ast.ShowParked, sch *schema.Schema, _ b
 	return err
 }
 
+func checkShowHeld(x *execution, stmt *ast.ShowHeld, sch *schema.Schema, _ bind.Options) error {
+	_, err := describe.FindTrigger(x.node.Catalog(), sch, stmt.Trigger)
+	return err
+}
+
 func checkMerge(_ *execution, stmt *ast.MergeContact, _ *schema.Schema, opt bind.Options) error {
 	_, _, err := write.MergeContact(stmt, opt)
 	return err

@@ -34,6 +34,7 @@ func statementTable() []tableRow {
 		handler[*ast.ShowSegmentsOf]{rule: showContact, run: describes[*ast.ShowSegmentsOf]},
 		handler[*ast.ShowHistory]{rule: policy.Base("SHOW HISTORY", auth.Count), check: bindsUnder(bind.ShowHistory), run: describes[*ast.ShowHistory]},
 		handler[*ast.ShowParked]{rule: policy.Base("SHOW PARKED", auth.Export), check: checkShowParked, run: describes[*ast.ShowParked]},
+		handler[*ast.ShowHeld]{rule: policy.Base("SHOW HELD", auth.Export), check: checkShowHeld, run: describes[*ast.ShowHeld]},
 		handler[*ast.ShowAudit]{rule: policy.Server("SHOW AUDIT"), run: describes[*ast.ShowAudit]},
 
 		// Writes. One with a condition needs read, as its answer says exactly how many rows matched.

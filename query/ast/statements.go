@@ -99,6 +99,7 @@ func statementTable() []row {
 		of("create_trigger", defines, func(s *CreateTrigger, e *expressions) { e.trigger(s) }),
 		of("control_trigger", defines, func(s *ControlTrigger, e *expressions) { e.add(s.From, s.Secret) }),
 		of[*ShowParked]("show_parked", shows, nil),
+		of[*ShowHeld]("show_held", shows, nil),
 		of("upsert_lookup", writes, func(s *UpsertLookup, e *expressions) { e.add(s.Key); e.assigns(s.Set) }),
 		of("delete_lookup", writes, func(s *DeleteLookup, e *expressions) { e.add(s.Key) }),
 		of("create_waterfall", defines, func(s *CreateWaterfall, e *expressions) { e.parts(s.Parts) }),

@@ -14,7 +14,10 @@ const (
 func (d Direction) String() string { return [...]string{"", "ENTERED", "LEFT"}[d] }
 
 // TriggerOptions are the options of CREATE TRIGGER, in lower case.
-var TriggerOptions = []string{"fields", "batch", "retry", "secret", "headers"}
+var TriggerOptions = []string{
+	"fields", "batch", "retry", "secret", "headers",
+	"causes", "after", "expires", "once", "every", "hours", "zone", "rate", "brake", "cap", "channel",
+}
 
 // CreateTrigger is CREATE [OR REPLACE] TRIGGER name ON SEGMENT name [ENTERED | LEFT] POST 'url' [WITH (options)].
 type CreateTrigger struct {
@@ -34,6 +37,7 @@ type CreateTrigger struct {
 
 	Items   []Item   `ast:"optional"` // the fields instead of Fields, if one of them is more than a name
 	Headers []Header `ast:"optional"`
+	Guards  *Guards  `ast:"optional"`
 }
 
 // TriggerAction is what a statement does to a trigger that exists.

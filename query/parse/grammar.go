@@ -153,6 +153,7 @@ type grammar struct {
 	ResumeTrigger   *resumeTriggerStmt   `parser:"| @@"`
 	RotateSecret    *rotateSecretStmt    `parser:"| @@"`
 	Parked          *parkedStmt          `parser:"| @@"`
+	ShowHeld        *showHeldStmt        `parser:"| @@"`
 	CreatePrincipal *createPrincipalStmt `parser:"| @@"`
 	AlterPrincipal  *alterPrincipalStmt  `parser:"| @@"`
 	DropPrincipal   *dropPrincipalStmt   `parser:"| @@"`

@@ -282,7 +282,7 @@ func (g *generator) explored() ast.Stmt {
 func (g *generator) trigger() ast.Stmt {
 	switch g.IntN(6) {
 	case 0:
-		return &ast.ShowParked{Trigger: g.ident()}
+		return choose[ast.Stmt](g, &ast.ShowParked{Trigger: g.ident()}, &ast.ShowHeld{Trigger: g.ident()})
 	case 1:
 		return &ast.ControlTrigger{Action: ast.TriggerAction(g.IntN(5)), Name: g.ident()}
 	case 2:
@@ -298,6 +298,11 @@ func (g *generator) trigger() ast.Stmt {
 	if g.one(2) {
 		s.Batch, s.Secret = &ast.Literal{Kind: ast.LitInt, Text: "5"}, g.key()
 		s.Headers = several(g, 1, 2, func() ast.Header { return ast.Header{Name: g.text(), Value: g.key()} })
+	}
+	if g.one(2) {
+		channel, quota := g.ident(), &ast.Quota{Count: &ast.Literal{Kind: ast.LitInt, Text: "3"}, Per: g.duration()}
+		s.Guards = choose(g, &ast.Guards{After: g.duration(), Expires: g.duration(), Hours: g.text(), Zone: g.name(), Rate: quota, Brake: quota},
+			&ast.Guards{Causes: several(g, 1, 3, g.ident), Once: &ast.Literal{Kind: ast.LitBool, Text: "TRUE"}, Every: g.duration(), Cap: quota, Channel: &channel})
 	}
 	return s
 }

@@ -100,6 +100,7 @@ var forms = map[string]*form{
 	"ROTATE SECRET": {"ROTATE SECRET OF TRIGGER name [TO 'whsec_…'] [OVERLAP 24h]", []clause{{words: "ROTATE SECRET OF TRIGGER"}, {words: "TO"}, {words: "OVERLAP"}},
 		production[rotateSecretStmt](), nil},
 	"SHOW PARKED": parkedForm("SHOW"), "RESEND PARKED": parkedForm("RESEND"), "DROP PARKED": parkedForm("DROP"),
+	"SHOW HELD": {"SHOW HELD OF TRIGGER name", []clause{{words: "SHOW HELD OF TRIGGER"}}, production[showHeldStmt](), nil},
 
 	"CREATE TOKEN": {"CREATE TOKEN name [ROLES role, … ON base, … | *] [" + principalOptionsShape + "]",
 		[]clause{{words: "CREATE TOKEN"}, {words: "ROLES", joins: ","}, {words: "WITH ("}}, production[createPrincipalStmt](), nil},
@@ -131,6 +132,6 @@ var secondWords = map[string][]string{
 	"PAUSE": {"TRIGGER"}, "RESUME": {"TRIGGER"}, "RESEND": {"PARKED"}, "ROTATE": {"SECRET"},
 	"RENAME": namedKinds, "ALTER": {"BASE", "ATTRIBUTE", "EVENT", "OBJECT", "SEGMENT", "LIST", "TOKEN", "USER"},
 	"UPSERT": {"CONTACT", "OBJECT", "LOOKUP"}, "DELETE": {"CONTACT", "OBJECT", "LOOKUP", "FROM"}, "WATCH": {"SEGMENT"}, "MERGE": {"CONTACT"},
-	"SHOW": {"BASES", "ATTRIBUTES", "EVENTS", "SEGMENTS", "WATERFALLS", "OBJECTS", "LOOKUPS", "LISTS", "TRIGGERS", "PARKED", "STORAGE", "QUERIES", "CONTACT", "HISTORY",
+	"SHOW": {"BASES", "ATTRIBUTES", "EVENTS", "SEGMENTS", "WATERFALLS", "OBJECTS", "LOOKUPS", "LISTS", "TRIGGERS", "PARKED", "HELD", "STORAGE", "QUERIES", "CONTACT", "HISTORY",
 		"TOKENS", "USERS", "GRANTS", "AUDIT", "NODES", "GROUPS"},
 }

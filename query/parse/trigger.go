@@ -1,6 +1,7 @@
 package parse
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/alecthomas/participle/v2/lexer"
@@ -149,6 +150,9 @@ func (p *parser) triggerOptions() (n ast.CreateTrigger, err error) {
 			n.Retry, err = p.duration("a duration such as 1h")
 		case "secret":
 			n.Secret, err = p.textOrParameter("the secret in single quotes", "write secret = 'whsec_…'")
+		default:
+			n.Guards = cmp.Or(n.Guards, &ast.Guards{})
+			err = p.guard(option, n.Guards)
 		}
 		if err != nil || !p.takePunct(",") {
 			return n, err

@@ -25,6 +25,8 @@ func (p *printer) trigger(s ast.Stmt) bool {
 		}
 	case *ast.ShowParked:
 		p.named("SHOW PARKED OF TRIGGER ", s.Trigger)
+	case *ast.ShowHeld:
+		p.named("SHOW HELD OF TRIGGER ", s.Trigger)
 	default:
 		return false
 	}
@@ -63,6 +65,9 @@ func (p *printer) triggerOptions(s *ast.CreateTrigger) {
 			p.optional(" = ", h.Value, levelSum)
 		})
 		p.WriteByte(')')
+	}
+	if s.Guards != nil {
+		p.guards(s.Guards, option)
 	}
 	p.WriteString(end)
 }

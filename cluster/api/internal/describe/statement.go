@@ -56,6 +56,8 @@ func (x *Statement) Answer(ctx context.Context, stmt ast.Stmt) error {
 		return x.showAudit(ctx, stmt)
 	case *ast.ShowParked:
 		return x.showParked(stmt)
+	case *ast.ShowHeld:
+		return x.showHeld(stmt)
 	case *ast.Describe:
 		return x.describe(ctx, stmt)
 	case *ast.ShowContact:

@@ -1,0 +1,27 @@
+package ast
+
+// Guards are the options of CREATE TRIGGER that hold transitions back. Each is nil where it is left out.
+type Guards struct {
+	Causes  []Ident  `ast:"optional"`
+	After   *Literal `ast:"optional"`
+	Expires *Literal `ast:"optional"`
+	Once    *Literal `ast:"optional"` // TRUE or FALSE
+	Every   *Literal `ast:"optional"`
+	Hours   *Literal `ast:"optional"` // a text
+	Zone    *Name    `ast:"optional"` // an attribute
+	Rate    *Quota   `ast:"optional"`
+	Brake   *Quota   `ast:"optional"`
+	Cap     *Quota   `ast:"optional"`
+	Channel *Ident   `ast:"optional"`
+}
+
+// Quota is count PER duration.
+type Quota struct {
+	Count *Literal
+	Per   *Literal
+}
+
+// ShowHeld is SHOW HELD OF TRIGGER name.
+type ShowHeld struct{ Trigger Ident }
+
+func (*ShowHeld) stmt() {}

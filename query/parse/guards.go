@@ -1,0 +1,92 @@
+package parse
+
+import (
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/lex"
+)
+
+// The guards of a trigger.
+
+type showHeldStmt struct {
+	Name triggerName `parser:"'SHOW' 'HELD' 'OF' 'TRIGGER' @@"`
+}
+
+func (s *showHeldStmt) node() (ast.Stmt, error) { return &ast.ShowHeld{Trigger: s.Name.Ident}, nil }
+
+// guard reads the value of one of the options that ast.Guards has.
+func (p *parser) guard(option string, g *ast.Guards) (err error) {
+	switch option {
+	case "causes":
+		g.Causes, err = p.causes()
+	case "after":
+		g.After, err = p.duration("a duration such as 10m")
+	case "expires":
+		g.Expires, err = p.duration("a duration such as 6h")
+	case "every":
+		g.Every, err = p.duration("a duration such as 7d")
+	case "once":
+		if p.word != lex.True && p.word != lex.False {
+			return p.expected("TRUE or FALSE").hint("write once = TRUE, or every = 7d for once in a period")
+		}
+		g.Once = p.constant(ast.LitBool).(*ast.Literal)
+	case "hours":
+		if p.tok.Type != tokText {
+			return p.expected("hours in single quotes").hint("write hours = '09:00-20:00'")
+		}
+		text := p.advance()
+		g.Hours = &ast.Literal{Kind: ast.LitText, Text: lex.Unquote(text.Value), At: spanOf(text)}
+	case "zone":
+		g.Zone, err = p.zoneAttribute()
+	case "rate":
+		g.Rate, err = p.quota("rate = 100 PER 1m")
+	case "brake":
+		g.Brake, err = p.quota("brake = 5000 PER 1m")
+	case "cap":
+		g.Cap, err = p.quota("cap = 3 PER 7d")
+	case "channel":
+		if !p.nameHere() {
+			return p.expected("the name of a channel").hint("write channel = mail, without quotes")
+		}
+		name := identOf(p.advance())
+		g.Channel = &name
+	}
+	return err
+}
+
+func (p *parser) causes() ([]ast.Ident, error) {
+	if !p.punct("(") {
+		return nil, p.expected("causes in brackets").hint("write causes = (write, time)")
+	}
+	open := spanOf(p.advance())
+	causes, err := listOf(func(p *parser) (ast.Ident, error) { return p.ident("a cause such as write") })(p)
+	if err != nil {
+		return nil, err
+	}
+	return causes, p.close(")", open)
+}
+
+func (p *parser) zoneAttribute() (*ast.Name, error) {
+	if !p.nameHere() {
+		return nil, p.expected("the attribute that has each contact's zone").hint("write zone = tz; without the option the hours are those of the base's zone")
+	}
+	first := identOf(p.advance())
+	rest, err := p.suffixes()
+	return &ast.Name{Parts: append([]ast.Ident{first}, rest...)}, err
+}
+
+// quota reads int PER duration.
+func (p *parser) quota(example string) (q *ast.Quota, err error) {
+	if p.tok.Type != tokInt {
+		return nil, p.expected("a number PER a duration").hint("write %s", example)
+	}
+	q = &ast.Quota{}
+	if q.Count, err = p.whole("a number"); err != nil {
+		return nil, err
+	}
+	if !p.is("PER") {
+		return nil, p.expected("PER and a duration").hint("write %s", example)
+	}
+	p.advance()
+	q.Per, err = p.duration("a duration, as in " + example + ",")
+	return q, err
+}

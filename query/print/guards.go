@@ -1,0 +1,42 @@
+package print
+
+import "github.com/musterdb/muster/query/ast"
+
+// guards writes the guards of a trigger; option begins one.
+func (p *printer) guards(g *ast.Guards, option func(name string)) {
+	literal := func(name string, l *ast.Literal) {
+		if l != nil {
+			option(name)
+			p.literal(l)
+		}
+	}
+	quota := func(name string, q *ast.Quota) {
+		if q != nil {
+			literal(name, q.Count)
+			p.WriteString(" PER ")
+			p.literal(q.Per)
+		}
+	}
+	if len(g.Causes) > 0 {
+		option("causes")
+		p.WriteByte('(')
+		list(p, g.Causes, func(c ast.Ident) { p.named("", c) })
+		p.WriteByte(')')
+	}
+	literal("after", g.After)
+	literal("expires", g.Expires)
+	literal("once", g.Once)
+	literal("every", g.Every)
+	literal("hours", g.Hours)
+	if g.Zone != nil {
+		option("zone")
+		p.dotted(g.Zone.Parts)
+	}
+	quota("rate", g.Rate)
+	quota("brake", g.Brake)
+	quota("cap", g.Cap)
+	if g.Channel != nil {
+		option("channel")
+		p.named("", *g.Channel)
+	}
+}
