@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/musterdb/muster/cluster/api/internal/describe"
 	"github.com/musterdb/muster/cluster/catalog"
@@ -25,13 +26,13 @@ func (x *execution) boundTrigger(stmt *ast.CreateTrigger, sch *schema.Schema) (*
 	if err := x.node.CheckTriggerURL(t.URL); err != nil {
 		return nil, nil, diag.New(diag.Invalid, stmt.URL.Span(), "%v", err)
 	}
-	if _, err := webhook.ParseSecret(t.Secret); stmt.Secret != nil && err != nil {
-		return nil, nil, diag.New(diag.Invalid, stmt.Secret.Span(), "%v", err).
-			WithHint("leave the option out to get one, or make one with: echo whsec_$(openssl rand -base64 24)")
+	headers, err := x.boundHeaders(stmt, sch, t.URL)
+	if err = cmp.Or(checkSecret(t.Secret, stmt.Secret), err); err != nil {
+		return nil, nil, err
 	}
 	ch := &catalog.TriggerChange{Name: stmt.Name.Name, Replace: stmt.Replace, Definition: &catalog.TriggerDefinition{
 		Segment: t.Segment, Entered: stmt.Direction != ast.OnlyLeft, Left: stmt.Direction != ast.OnlyEntered,
-		URL: t.URL, Secret: t.Secret, Fields: t.Fields, Batch: t.Batch, Retry: t.Retry,
+		URL: t.URL, Secret: t.Secret, Fields: t.Fields, Batch: t.Batch, Retry: t.Retry, Headers: headers,
 	}}
 	old := x.node.Catalog().Trigger(sch.Base, ch.Name)
 	if old != nil {
@@ -51,7 +52,7 @@ func (x *execution) createTrigger(ctx context.Context, stmt *ast.CreateTrigger) 
 	}
 	did := "created"
 	if old != nil {
-		did = "replaced"
+		did = "replaced" + headersLost(old, ch.Definition)
 	}
 	switch {
 	case stmt.Secret != nil:
@@ -119,11 +120,30 @@ func (x *execution) controlTrigger(ctx context.Context, stmt *ast.ControlTrigger
 		return x.done(change(catalog.OpResendParked), "trigger %s resends %d parked", t.Name, len(t.Parked))
 	case ast.DropParked:
 		return x.done(change(catalog.OpDropParked), "trigger %s dropped %d parked", t.Name, len(t.Parked))
+	case ast.RotateSecret:
+		return x.rotateSecret(ctx, stmt, sch, t)
+	}
+	if stmt.Now {
+		return x.resumeFromNow(ctx, sch, t)
 	}
 	if ch.Position, err = x.resumePosition(ctx, sch, t, node.SubscribeOptions{From: from, Start: stmt.Start}); err != nil {
 		return err
 	}
 	return x.done(change(catalog.OpResumeTrigger), "trigger %s resumed", t.Name)
+}
+
+// resumeFromNow gives up what is parked too, which the trigger would send by itself once the receiver accepts a batch.
+func (x *execution) resumeFromNow(ctx context.Context, sch *schema.Schema, t *catalog.Trigger) error {
+	position, err := x.firstPosition(ctx, sch, t.Segment, node.SubscribeOptions{})
+	dropped := ""
+	if err == nil && len(t.Parked) > 0 {
+		dropped = fmt.Sprintf(", and dropped %d parked", len(t.Parked))
+		err = x.node.ChangeTrigger(ctx, sch, catalog.OpDropParked, &catalog.TriggerChange{Name: t.Name})
+	}
+	if err == nil {
+		err = x.node.ChangeTrigger(ctx, sch, catalog.OpResumeTrigger, &catalog.TriggerChange{Name: t.Name, Position: position})
+	}
+	return x.done(err, "trigger %s resumed from now%s", t.Name, dropped)
 }
 
 // resumePosition returns where RESUME sets a trigger, empty if it goes on where it was. That position is checked as well.
@@ -139,7 +159,7 @@ func (x *execution) resumePosition(ctx context.Context, sch *schema.Schema, t *c
 	position, err := x.firstPosition(ctx, sch, t.Segment, opt)
 	if known := (*diag.Error)(nil); errors.As(err, &known) && known.Code == diag.PositionExpired {
 		return "", diag.New(known.Code, known.Span, "%s", known.Msg).
-			WithHint("RESUME TRIGGER %s FROM START sends the members first; a trigger that is dropped and created again goes on from now", phrase.Name(t.Name))
+			WithHint("RESUME TRIGGER %s FROM START sends the members first; FROM NOW skips what is gone", phrase.Name(t.Name))
 	}
 	if stays {
 		return "", err

@@ -69,6 +69,7 @@ const (
 	OpResendParked     Op = "resend_parked"
 	OpDropParked       Op = "drop_parked"
 	OpEraseTransitions Op = "erase_transitions"
+	OpRotateSecret     Op = "rotate_secret"
 
 	OpAdoptBase Op = "adopt_base"
 
@@ -76,7 +77,7 @@ const (
 )
 
 var ops = append([]Op{
-	OpSetPlacement, OpAddToBackups, OpChangePrincipal, OpBeginMerge, OpExtendMerge, OpEndMerge,
+	OpSetPlacement, OpAddToBackups, OpChangePrincipal, OpBeginMerge, OpExtendMerge, OpEndMerge, OpRotateSecret,
 }, firstOps...)
 
 // commandVersion is the newest version of a Command that this program knows. It rises where the fields stay and their
@@ -271,7 +272,7 @@ func (c *Catalog) applyLocked(index uint64, in *Command) (Result, error) {
 		return c.changeSegment(in)
 	case OpPutTable, OpDropTable, OpPublishTable:
 		return c.changeTable(index, in)
-	case OpPutTrigger, OpDropTrigger, OpPauseTrigger, OpResumeTrigger, OpResendParked, OpDropParked, OpEraseTransitions:
+	case OpPutTrigger, OpDropTrigger, OpPauseTrigger, OpResumeTrigger, OpResendParked, OpDropParked, OpEraseTransitions, OpRotateSecret:
 		return Result{}, c.changeTrigger(index, in)
 	case OpAdvanceTrigger:
 		return Result{}, c.advanceTrigger(in)

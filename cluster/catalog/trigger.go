@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/musterdb/muster/query/diag"
@@ -23,6 +24,8 @@ type TriggerDefinition struct {
 	Fields  []string         `json:"fields,omitempty"` // attributes by name, which a change of type keeps
 	Batch   int              `json:"batch"`
 	Retry   int64            `json:"retry"` // ms for which a batch is tried before it is parked
+
+	Headers map[string]string `json:"headers,omitempty"` // their values are secrets
 }
 
 // Trigger is a trigger with how far it has delivered. It is no part of a schema, which clients and shards get: it has a secret,
@@ -37,7 +40,7 @@ type Trigger struct {
 	Rewound  uint64 `json:"rewound"`
 	Erasures uint64 `json:"erasures,omitempty"` // how many of the revisions were erasures
 	Paused   bool   `json:"paused,omitempty"`
-	Reason   string `json:"reason,omitempty"` // why it paused itself
+	Reason   string `json:"reason,omitempty"` // why it is paused, if no statement said so
 	// Every transition before Position is delivered, in Outbox or in Parked.
 	Position  string       `json:"position"`
 	Outbox    []Transition `json:"outbox,omitempty"` // to be sent next
@@ -45,6 +48,9 @@ type Trigger struct {
 	Resend    bool         `json:"resend,omitempty"` // Parked is to be tried once more
 	Delivered uint64       `json:"delivered,omitempty"`
 	Skipped   uint64       `json:"skipped,omitempty"` // transitions that were erased before they were delivered
+
+	// OldSecrets sign beside Secret, each until its instant in ms.
+	OldSecrets map[string]int64 `json:"old_secrets,omitempty"`
 }
 
 // Transition is one that a trigger has yet to deliver.
@@ -65,6 +71,8 @@ type TriggerChange struct {
 	Position   string             `json:"position,omitempty"`   // where a new trigger begins; OpResumeTrigger: empty goes on where it was
 	Progress   *Progress          `json:"progress,omitempty"`   // OpAdvanceTrigger
 	Contacts   []string           `json:"contacts,omitempty"`   // OpEraseTransitions, which is about all triggers of the base
+	Rotation   *Rotation          `json:"rotation,omitempty"`   // OpRotateSecret
+	Reason     string             `json:"reason,omitempty"`     // OpPauseTrigger
 }
 
 // Triggers returns the triggers of a base, the oldest first.
@@ -166,11 +174,16 @@ func (t *Trigger) revise(op Op, ch *TriggerChange, s *schema.Schema) error {
 		if err := t.Replaceable(ch); err != nil {
 			return err
 		}
+		if ch.Definition.Secret != t.Secret {
+			t.OldSecrets = nil
+		}
 		if t.TriggerDefinition = *ch.Definition; !t.fits(s) {
 			return ErrStale
 		}
 	case OpPauseTrigger:
-		t.Paused, t.Resend = true, false
+		t.Paused, t.Resend, t.Reason = true, false, cmp.Or(ch.Reason, t.Reason)
+	case OpRotateSecret:
+		return t.rotate(ch.Rotation)
 	case OpResumeTrigger:
 		t.Paused, t.Reason = false, ""
 		if ch.Position != "" {

@@ -20,6 +20,9 @@ const VersionOfForms = 3
 // VersionOfTraces is the first version of the cluster under which loads have traces, and groups remember what batches held.
 const VersionOfTraces = 3
 
+// VersionOfTriggerOptions is the first version of the cluster under which a trigger has headers, old secrets and expressions as fields.
+const VersionOfTriggerOptions = 3
+
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
 	switch {
@@ -29,10 +32,17 @@ func (c *Command) NeedsVersion() uint64 {
 		return VersionOfForms
 	case c.Load != nil && (len(c.Load.Trace) > 0 || c.Load.Next != 0):
 		return VersionOfTraces
+	case c.Trigger != nil && c.Trigger.hasOptions():
+		return VersionOfTriggerOptions
 	case slices.Contains(firstOps, c.Op):
 		return 1
 	}
 	return 2
+}
+
+// hasOptions says whether a change needs VersionOfTriggerOptions.
+func (ch *TriggerChange) hasOptions() bool {
+	return ch.Rotation != nil || ch.Reason != "" || ch.Definition != nil && len(ch.Definition.Headers) > 0
 }
 
 // epochs finds in a canonical condition what reads times since 1970: to_timestamp, and parse_date by such a pattern.

@@ -178,7 +178,7 @@ func (n *Node) memberReady() error {
 	case n.meta.Leader() == "" || n.cat.Placement() == nil:
 		return errors.New("this node has no contact with a leader of the catalog; `muster admin status` shows the nodes")
 	}
-	return nil
+	return n.triggersPaused()
 }
 
 // clusterNotes are the alarms of a node of a cluster.

@@ -57,6 +57,8 @@ type Config struct {
 	FeedBytes int64
 	// TriggerGuard says where triggers may post; the zero value allows public addresses only.
 	TriggerGuard webhook.Guard
+	// PauseTriggers pauses all triggers at the start, before this node sends anything. They stay paused until they are resumed.
+	PauseTriggers bool
 	// Cluster connects the node to others. Without it the node is alone.
 	Cluster *ClusterConfig
 	// ManualFinalize keeps the version of the cluster, and so the data format, until an operator raises it. Until then the
@@ -147,8 +149,8 @@ func Open(cfg Config) (*Node, error) {
 	n.upkeep.every(sweepConditionsEvery, n.conditions.Sweep)
 	n.upkeep.keepLive()
 	n.followCluster()
-	if !cfg.offline {
-		close(n.delivery.serving)
+	if err := n.startDelivery(); err != nil {
+		return nil, errors.Join(err, n.Close(context.Background()))
 	}
 	return n, nil
 }

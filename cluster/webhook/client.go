@@ -44,6 +44,7 @@ func checkRedirect(req *http.Request, via []*http.Request) error {
 		return http.ErrUseLastResponse
 	}
 	req.Header.Del("Referer") // the URL may hold a token
+	keepHeadersAtHome(req, via)
 	return nil
 }
 
@@ -55,6 +56,10 @@ type Message struct {
 	URL, Secret string
 	ID          string // the same in every attempt; without a point
 	Body        []byte // JSON
+	// Headers are added for the URL's host alone. Their values are secrets.
+	Headers map[string]string
+	// OldSecrets sign too, each before its instant.
+	OldSecrets map[string]time.Time
 }
 
 // StatusError is an answer other than 2xx.
@@ -70,7 +75,8 @@ func (e *StatusError) Error() string {
 
 // Post makes one attempt. Errors have no more of the URL than its host.
 func (c *Client) Post(ctx context.Context, m Message) error {
-	key, err := ParseSecret(m.Secret)
+	now := time.Now()
+	signatures, err := m.signatures(now)
 	if err != nil {
 		return err
 	}
@@ -78,12 +84,14 @@ func (c *Client) Post(ctx context.Context, m Message) error {
 	if err != nil {
 		return withoutURL(err)
 	}
-	timestamp := strconv.FormatInt(time.Now().Unix(), 10)
+	if err := addHeaders(req.Header, m.Headers); err != nil {
+		return err
+	}
 	req.Header.Set("Content-Type", "application/json")
 	req.Header.Set("User-Agent", "Muster")
 	req.Header.Set("Webhook-Id", m.ID)
-	req.Header.Set("Webhook-Timestamp", timestamp)
-	req.Header.Set("Webhook-Signature", signature(key, m.ID, timestamp, m.Body))
+	req.Header.Set("Webhook-Timestamp", timestampOf(now))
+	req.Header.Set("Webhook-Signature", signatures)
 	res, err := c.http.Do(req)
 	if err != nil {
 		return withoutURL(err)

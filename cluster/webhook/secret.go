@@ -6,7 +6,9 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"errors"
+	"strconv"
 	"strings"
+	"time"
 )
 
 const secretPrefix = "whsec_"
@@ -28,7 +30,29 @@ func ParseSecret(secret string) ([]byte, error) {
 	return key, nil
 }
 
-// signature returns the value of the header webhook-signature.
+// timestampOf returns the value of the header webhook-timestamp.
+func timestampOf(now time.Time) string { return strconv.FormatInt(now.Unix(), 10) }
+
+// signatures returns the value of the header webhook-signature. That of the newest secret comes first.
+func (m *Message) signatures(now time.Time) (string, error) {
+	secrets := []string{m.Secret}
+	for old, end := range m.OldSecrets {
+		if now.Before(end) {
+			secrets = append(secrets, old)
+		}
+	}
+	signed := make([]string, len(secrets))
+	for i, secret := range secrets {
+		key, err := ParseSecret(secret)
+		if err != nil {
+			return "", err
+		}
+		signed[i] = signature(key, m.ID, timestampOf(now), m.Body)
+	}
+	return strings.Join(signed, " "), nil
+}
+
+// signature returns one signature, with its version.
 func signature(key []byte, id, timestamp string, body []byte) string {
 	mac := hmac.New(sha256.New, key)
 	mac.Write([]byte(id + "." + timestamp + "."))

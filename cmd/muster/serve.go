@@ -43,6 +43,8 @@ type serveCmd struct {
 	Cluster  clusterFlags  `embed:""`
 	Flight   flightFlags   `embed:""`
 	Triggers triggerFlags  `embed:""`
+
+	PauseTriggers bool `help:"Pause all triggers before anything is sent, until RESUME TRIGGER. For a copy that was restored from a backup." env:"MUSTER_PAUSE_TRIGGERS"`
 }
 
 // usualLeaves is the memory in MiB that answers which are kept may take unless somebody says otherwise: those of 150
@@ -162,7 +164,7 @@ func (c *serveCmd) configureNode(ctx context.Context, s *serving) error {
 	s.cfg.Node = node.Config{
 		Dir: c.Data, Logger: s.logger, Fatal: fatal(s.logger), Leaves: int64(c.Leaves) << 20, Recover: c.Recover,
 		Memory:    cmp.Or(int64(c.Memory)<<20, admission.SystemMemory()),
-		FeedBytes: int64(c.Transitions) << 20 / schema.Groups, TriggerGuard: guard,
+		FeedBytes: int64(c.Transitions) << 20 / schema.Groups, TriggerGuard: guard, PauseTriggers: c.PauseTriggers,
 	}
 	return c.Cluster.configure(ctx, &s.cfg.Node, s.security)
 }

@@ -73,7 +73,8 @@ func (s *sender) message(ctx context.Context, from string, transitions []catalog
 		b.Data.Transitions = append(b.Data.Transitions, bodyTransition{tr.Key, tr.Contact, Direction(tr.Entered), tr.Initial, calendar.FormatTimestamp(tr.At), fields})
 	}
 	text, err := json.Marshal(&b)
-	return webhook.Message{URL: s.trigger.URL, Secret: s.trigger.Secret, ID: "msg_" + digest(keys), Body: text}, err
+	t := s.trigger
+	return webhook.Message{URL: t.URL, Secret: t.Secret, OldSecrets: t.OverlapEnds(), Headers: t.Headers, ID: "msg_" + digest(keys), Body: text}, err
 }
 
 // keyOf returns a transition's idempotency key. The instant is in it because numbers are given again after a backup was

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -58,7 +60,7 @@ func (x *Statement) showTriggers(ctx context.Context, sch *schema.Schema) error 
 		}
 		rows = append(rows, []any{
 			t.Name, t.SegmentName(sch), triggerState(t, st), int64(st.Delivered), int64(len(t.Parked)), float64(lag.Milliseconds()) / 1000,
-			orNil(cmp.Or(t.Reason, st.Error)), errorAt, int64(t.Skipped), triggerSends(t), webhook.Origin(t.URL), triggerOptions(t), t.Position,
+			orNil(cmp.Or(t.Reason, st.Error)), errorAt, int64(t.Skipped), triggerSends(t), webhook.Origin(t.URL), triggerOptions(t) + triggerSecrets(t), t.Position,
 		})
 	}
 	return x.table([]column{
@@ -96,6 +98,17 @@ func triggerOptions(t *catalog.Trigger) string {
 		fields[i] = phrase.Name(name)
 	}
 	return "fields = (" + strings.Join(fields, ", ") + "), " + text
+}
+
+// triggerSecrets names the headers without their values, and the end of a rotation.
+func triggerSecrets(t *catalog.Trigger) (text string) {
+	if names := slices.Sorted(maps.Keys(t.Headers)); len(names) > 0 {
+		text = ", headers = ('" + strings.Join(names, "' = '…', '") + "' = '…')"
+	}
+	if ends := slices.Sorted(maps.Values(t.OldSecrets)); len(ends) > 0 && ends[len(ends)-1] > time.Now().UnixMilli() {
+		text += ", an old secret signs until " + calendar.FormatTimestamp(ends[len(ends)-1])
+	}
+	return text
 }
 
 func (x *Statement) showParked(stmt *ast.ShowParked) error {

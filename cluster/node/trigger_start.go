@@ -1,0 +1,75 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/musterdb/muster/cluster/catalog"
+)
+
+const (
+	pausedAtStart = "a server was started with --pause-triggers; RESUME TRIGGER goes on where it was, and RESUME TRIGGER … FROM NOW skips what waits"
+	// pauseAgainAfter is how long a node of a cluster waits before it tries again to pause the triggers.
+	pauseAgainAfter = 100 * time.Millisecond
+)
+
+var errTriggersNotPaused = errors.New("this node was started with --pause-triggers, and has not yet paused them in the catalog")
+
+// startDelivery lets this node send triggers whenever it leads the catalog. With Config.PauseTriggers that waits until all are paused
+// there, so that a later start without the option and every other leader find them paused too. A member of a cluster does not wait for
+// the others here, and is not ready until it is done.
+func (n *Node) startDelivery() error {
+	switch {
+	case n.cfg.offline:
+	case !n.cfg.PauseTriggers:
+		close(n.delivery.serving)
+	case n.membership() == nil:
+		return n.pauseTriggers(n.running)
+	default:
+		ctx := n.upkeep.ctx
+		n.upkeep.loops.Go(func() {
+			for n.pauseTriggers(ctx) != nil { // for want of a leader, which Ready tells
+				select {
+				case <-time.After(pauseAgainAfter):
+				case <-ctx.Done():
+					return
+				}
+			}
+		})
+	}
+	return nil
+}
+
+// pauseTriggers pauses the triggers of all bases, and then lets delivery begin.
+func (n *Node) pauseTriggers(ctx context.Context) error {
+	if err := n.SyncCatalog(ctx); err != nil {
+		return err
+	}
+	all := n.cat.AllTriggers()
+	for _, t := range all {
+		sch := n.cat.BaseByID(t.Base)
+		if sch == nil || t.Paused && !t.Resend {
+			continue
+		}
+		ch := &catalog.TriggerChange{Name: t.Name}
+		if !t.Paused && n.needVersion(catalog.VersionOfTriggerOptions) == nil {
+			ch.Reason = pausedAtStart
+		}
+		if err := n.ChangeTrigger(ctx, sch, catalog.OpPauseTrigger, ch); err != nil {
+			return fmt.Errorf("the trigger %s of the base %s could not be paused: %w", t.Name, sch.Name, err)
+		}
+	}
+	n.cfg.Logger.Warn("all triggers are paused, as --pause-triggers asks; RESUME TRIGGER lets one go on", "triggers", len(all))
+	close(n.delivery.serving)
+	return nil
+}
+
+// triggersPaused says why a node that is to start with paused triggers is not ready.
+func (n *Node) triggersPaused() error {
+	if n.cfg.PauseTriggers && !n.delivery.isServing() {
+		return errTriggersNotPaused
+	}
+	return nil
+}
