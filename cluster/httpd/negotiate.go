@@ -88,16 +88,24 @@ func (w *negotiator) FlushError() error {
 	return http.NewResponseController(w.ResponseWriter).Flush()
 }
 
-// asksForProblems says whether the request of an answer names the media type of RFC 9457. Other clients may rely on the plain form.
-func asksForProblems(w http.ResponseWriter) bool {
+// requestOf returns the request that an answer belongs to, nil if it did not go through negotiated.
+func requestOf(w http.ResponseWriter) *http.Request {
 	switch w := w.(type) {
 	case *negotiator:
-		accept := w.request.Header["Accept"]
-		return strings.Contains(strings.Join(accept, ","), problemMedia) && quality(accept, problemMedia) >= quality(accept, jsonMedia)
+		return w.request
 	case interface{ Unwrap() http.ResponseWriter }:
-		return asksForProblems(w.Unwrap())
+		return requestOf(w.Unwrap())
 	}
-	return false
+	return nil
+}
+
+// asksForProblems says whether a request names the media type of RFC 9457. Other clients may rely on the plain form.
+func asksForProblems(r *http.Request) bool {
+	if r == nil {
+		return false
+	}
+	accept := r.Header["Accept"]
+	return strings.Contains(strings.Join(accept, ","), problemMedia) && quality(accept, problemMedia) >= quality(accept, jsonMedia)
 }
 
 func (w *negotiator) begin(size int) {

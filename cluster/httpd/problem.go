@@ -90,7 +90,12 @@ func writeProblem(w http.ResponseWriter, status int, p Problem) {
 	if status == http.StatusUnauthorized {
 		w.Header()["Www-Authenticate"] = []string{`Bearer realm="Muster"`, `Basic realm="Muster", charset="UTF-8"`}
 	}
-	if !asksForProblems(w) {
+	r := requestOf(w)
+	if p.mayPass() && fromEventSource(r) {
+		writeErrorEvent(w, p)
+		return
+	}
+	if !asksForProblems(r) {
 		writeJSON(w, status, plainError{p})
 		return
 	}

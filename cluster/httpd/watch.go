@@ -55,7 +55,7 @@ func (s *server) watch(w http.ResponseWriter, r *http.Request) {
 
 // BeginWatch makes the answer a stream: of server-sent events if the request accepts them and names no format, else NDJSON.
 func (a *answer) BeginWatch(watched *bind.Watched) error {
-	events := !a.r.URL.Query().Has("format") && strings.Contains(strings.Join(a.r.Header.Values("Accept"), ","), eventStream)
+	events := acceptsEvents(a.r)
 	if !events && a.format.tabular != tabular.Auto && a.format.tabular != tabular.NDJSON {
 		return diag.New(diag.Invalid, diag.Span{}, "WATCH does not answer as %s, which has no place for progress marks", a.format.name).
 			WithHint("ask with format=ndjson, or with Accept: %s", eventStream)

@@ -1,9 +1,10 @@
 // Package listener owns what happens to a connection before a server reads from it: the limits of connections, the
-// TLS handshake with its deadline, and the answer to a wrong protocol. It also paces clients without a login. It reads no
+// TLS handshake with its deadline, and the answer to a wrong protocol. It also paces clients without a login. It parses no
 // requests: the servers tell it who has logged in.
 package listener
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/tls"
@@ -44,12 +45,15 @@ type Listener struct {
 	closed context.Context
 	close  context.CancelFunc
 	grpc   *branch
+
+	turningAway chan struct{} // has an element for each connection that turnAway listens to
 }
 
 // Guard takes over a listener.
 func Guard(inner net.Listener, cfg Config) *Listener {
 	cfg.Handshake = cmp.Or(cfg.Handshake, defaultHandshake)
 	l := &Listener{Listener: inner, cfg: cfg, table: newTable(cmp.Or(cfg.MaxConnections, DefaultMaxConnections)), ready: make(chan net.Conn)}
+	l.turningAway = make(chan struct{}, maxTurningAway)
 	l.closed, l.close = context.WithCancel(context.Background())
 	if cfg.GRPC {
 		l.branchGRPC()
@@ -100,11 +104,42 @@ func (l *Listener) acceptAll() {
 			go l.greet(c)
 			continue
 		}
-		if l.cfg.TLS == nil && l.cfg.Plain == HTTP1 {
+		l.turnAway(raw)
+	}
+}
+
+// Bounds on listening to connections beyond the limit.
+const (
+	maxTurningAway = 32
+	turnAwayWithin = 250 * time.Millisecond
+)
+
+// turnAway closes a connection beyond the limit, on a port of plain HTTP after a 503. An EventSource gets none: it tries again after
+// a broken connection, and never after a status.
+func (l *Listener) turnAway(raw net.Conn) {
+	end := func(answer bool) {
+		if answer {
 			_, _ = raw.Write(tooManyConnections) // fits the empty buffer of a new socket
 		}
 		_ = raw.Close()
 	}
+	if l.cfg.TLS != nil || l.cfg.Plain != HTTP1 {
+		end(false)
+		return
+	}
+	select {
+	case l.turningAway <- struct{}{}:
+	default:
+		end(true)
+		return
+	}
+	go func() {
+		defer func() { <-l.turningAway }()
+		_ = raw.SetReadDeadline(time.Now().Add(turnAwayWithin))
+		head := make([]byte, 8<<10)
+		n, _ := raw.Read(head) // a silent client gets the answer too
+		end(!bytes.HasPrefix(head, []byte("GET ")) || !bytes.Contains(head[:n], []byte("text/event-stream")))
+	}()
 }
 
 // greet hands a connection to Accept, or closes it.

@@ -98,6 +98,22 @@ func TestStalledHandshakesEnd(t *testing.T) {
 	}
 }
 
+func TestEventSourceGetsNoStatus(t *testing.T) {
+	for accept, answered := range map[string]bool{"text/event-stream": false, "*/*": true} {
+		l := guarded(t, Config{Plain: HTTP1})
+		inner, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer inner.Close()
+		client := dial(t, &Listener{Listener: inner}, "GET / HTTP/1.1\r\nAccept: "+accept+"\r\n\r\n") // is sent before the wait for it begins
+		raw, _ := inner.Accept()
+		if l.turnAway(raw); strings.Contains(rest(t, client), "503") != answered {
+			t.Errorf("%s: want an answer: %v", accept, answered)
+		}
+	}
+}
+
 func TestStalledConnectionsGiveWay(t *testing.T) {
 	l := guarded(t, Config{Plain: HTTP1, MaxConnections: 2, Handshake: time.Hour})
 	stalled := dial(t, l, "")
