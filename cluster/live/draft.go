@@ -24,6 +24,11 @@ func Any(sch *schema.Schema) bool {
 	return false
 }
 
+// Reads says whether a live segment of a base reads a look-up or a list, be it through other segments.
+func Reads(sch *schema.Schema, table schema.TableID) bool {
+	return Any(sch) && slices.ContainsFunc(usedSegments(sch), func(seg *schema.Segment) bool { return slices.Contains(seg.Tables, table) })
+}
+
 // Source is what the leader makes Definitions of.
 type Source struct {
 	Schema *schema.Schema

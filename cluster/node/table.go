@@ -7,6 +7,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
@@ -57,9 +58,9 @@ func sameTable(a, b *schema.Table) bool {
 // Tables returns the rows of a base's look-ups and lists as they are now.
 func (n *Node) Tables(sch *schema.Schema) catalog.Tables { return n.cat.Tables(sch) }
 
-// ChangeRows stores or removes rows of a look-up or a list and returns when that is durable: a few thousand at a
-// time, so that after an error those of before are done, which the result says. Sending them again changes nothing
-// more.
+// ChangeRows stores or removes rows of a look-up or a list, and returns when that is durable and live segments judge every write by
+// it. It changes a few thousand at a time, so that after an error those of before are done, which the result says. Sending them again
+// changes nothing more.
 func (n *Node) ChangeRows(ctx context.Context, base schema.BaseID, id schema.TableID, ch *tables.Change) (tables.Done, error) {
 	var total tables.Done
 	for _, piece := range splitRows(ch) {
@@ -74,7 +75,23 @@ func (n *Node) ChangeRows(ctx context.Context, base schema.BaseID, id schema.Tab
 		total.Deleted += res.Rows.Deleted
 		total.Missing += res.Rows.Missing
 	}
-	return total, nil
+	return total, n.tellRows(ctx, base, id)
+}
+
+// tellRows returns when all groups have the rows of a table, if a live segment reads it.
+func (n *Node) tellRows(ctx context.Context, base schema.BaseID, id schema.TableID) error {
+	var err error
+	if !n.leads(n.meta) { // a segment that was made just before the rows were changed may read them
+		err = n.SyncCatalog(ctx)
+	}
+	if sch := n.cat.BaseByID(base); err == nil && sch != nil && live.Reads(sch, id) {
+		_, err = syncLiveCall.ask(ctx, n, refOf(sch))
+	}
+	if err == nil || ctx.Err() != nil {
+		return err
+	}
+	return diag.New(diag.Unavailable, diag.Span{}, "the rows are changed, but not all groups could be told, so live segments may still go by the old ones (%s)", refusal(err).Msg).
+		WithHint("send the change again, which does no harm; the groups also get it by themselves when they are back").Because(diag.OutcomeUnknown)
 }
 
 // What a command changes of rows at most, so that it has room for them, as text, and is short to apply.
