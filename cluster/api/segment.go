@@ -209,8 +209,11 @@ func (s *Session) dropLeftover(ctx context.Context, base string, name ast.Ident)
 func (b *building) finish(ctx context.Context, replace bool) (SegmentResult, error) {
 	key := segmentKey{b.sch.Base, b.seg.ID}
 	defer b.filling.set(key, false)
-	_, replaced := b.sch.Segment(b.seg.Name)
+	old, replaced := b.sch.Segment(b.seg.Name)
 	done, err := b.fill()
+	if err == nil && replaced && old.Static() {
+		err = b.node.KeepInstants(ctx, b.sch, old.Attr, b.seg.Attr)
+	}
 	if err == nil {
 		err = ctx.Err()
 	}

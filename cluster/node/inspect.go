@@ -99,7 +99,7 @@ func (c inspection[Q, A]) askNode(ctx context.Context, n *Node, node string, req
 			break
 		}
 	}
-	if (c.name == contactSetsCall || c.name == knownCall) && peer.NotServed(err) {
+	if (c.name == contactSetsCall || c.name == knownCall || c.name == stayingCall) && peer.NotServed(err) {
 		return a, errNoInspection
 	}
 	return a, err
