@@ -1,7 +1,6 @@
 package incremental
 
 import (
-	"math"
 	"slices"
 
 	"github.com/musterdb/muster/engine/internal/scan"
@@ -16,7 +15,7 @@ const (
 	horizon = 300_000
 	// shifts is in how many turns the chunks of a shard are searched, so that no write waits for all of them.
 	shifts = 8
-	// maxDue bounds the queue of a chunk. Where more pass at once, a sweep is quicker than they would be one by one.
+	// maxDue bounds how many pass an edge in one chunk and step. Where they are more, a sweep is quicker than they would be one by one.
 	maxDue = 2 * schema.ChunkRows
 )
 
@@ -27,137 +26,150 @@ type passing struct {
 	edge int32
 }
 
-// queue has all that pass an edge in one chunk, after the tracker's clock and up to until, and some that no longer do.
+// queue has all that are about to pass an edge in one chunk.
 type queue struct {
-	heap  []passing // the earliest first
-	first int64     // the at of heap[0], which every write asks for
-	until int64     // 0: it has to be filled
-}
-
-func (q *queue) push(p passing) {
-	if len(q.heap) == maxDue {
-		*q = queue{}
-	}
-	if p.at > q.until {
-		return
-	}
-	h := append(q.heap, p)
-	for i := len(h) - 1; i > 0 && h[i].at < h[(i-1)/2].at; i = (i - 1) / 2 {
-		h[i], h[(i-1)/2] = h[(i-1)/2], h[i]
-	}
-	q.heap, q.first = h, h[0].at
-}
-
-func (q *queue) pop() passing {
-	first, h := q.heap[0], q.heap[:len(q.heap)-1]
-	q.heap[0] = q.heap[len(h)]
-	for i, child := 0, 1; child < len(h); i, child = child, 2*child+1 {
-		if child+1 < len(h) && h[child+1].at < h[child].at {
-			child++
-		}
-		if h[i].at <= h[child].at {
-			break
-		}
-		h[i], h[child] = h[child], h[i]
-	}
-	q.heap, q.first = h, q.heap[0].at
-	return first
+	lanes []lane // by band
+	due   int64  // the earliest of theirs, which every write asks for
 }
 
 // schedule knows when the contacts of a shard pass edges.
 type schedule struct {
 	view   *storage.View
 	edges  []edge
+	bands  []band
 	queues []queue // by chunk
+	runs   []run   // scratch
 	stack  scan.Stack
 }
 
-// use goes over to other edges at a clock. Only the new ones are searched for: a write would wait for a search of all.
+// use goes over to other edges at a clock. Only the bands that differ are searched for: a write would wait for a search of all.
 func (s *schedule) use(edges []edge, clock int64) {
 	if slices.Equal(s.edges, edges) {
 		return
 	}
-	old := s.edges
-	s.edges = edges
+	old := s.bands
+	s.edges, s.bands = edges, bandsOf(edges)
+	places := make([]int, len(s.bands))
+	for i := range s.bands {
+		places[i] = slices.IndexFunc(old, s.bands[i].equal)
+	}
 	for chunk := range s.queues {
-		q := &s.queues[chunk]
-		known := q.heap
-		q.heap = nil
-		for _, p := range known {
-			if i, kept := slices.BinarySearchFunc(edges, old[p.edge], compareEdges); kept {
-				q.push(passing{p.at, p.row, int32(i)})
+		q, known := &s.queues[chunk], s.queues[chunk].lanes
+		*q = queue{lanes: make([]lane, len(s.bands))}
+		for i, place := range places {
+			if place >= 0 {
+				q.lanes[i] = known[place]
 			}
 		}
-		for i, e := range edges {
-			if _, had := slices.BinarySearchFunc(old, e, compareEdges); !had && q.until > clock {
-				s.search(chunk, i, clock)
-			}
-		}
+		s.extend(chunk, clock, clock)
 	}
 }
 
 func (s *schedule) queue(chunk int) *queue {
-	s.queues = append(s.queues, make([]queue, max(0, chunk+1-len(s.queues)))...)
+	for chunk >= len(s.queues) {
+		s.queues = append(s.queues, queue{lanes: make([]lane, len(s.bands))})
+	}
 	return &s.queues[chunk]
 }
 
 // next returns the first clock at which take may find something.
 func (s *schedule) next() int64 {
-	next := int64(math.MaxInt64)
+	next := int64(never)
 	for chunk := 0; chunk < s.view.Chunks() && len(s.edges) > 0; chunk++ {
-		q := s.queue(chunk)
-		if next = min(next, q.until+1); len(q.heap) > 0 {
-			next = min(next, q.first)
-		}
+		next = min(next, s.queue(chunk).due)
 	}
 	return next
 }
 
-// take calls f with those of a chunk who pass an edge as the clock moves, forward or back. It returns false instead if they are
-// too many.
+// take calls f with those of a chunk who pass an edge as the clock moves, forward or back, in no order. Some may have passed it only
+// with an instant that they no longer have. It returns false instead if, without these, they are too many.
 func (s *schedule) take(chunk int, from, to int64, f func(passing)) bool {
 	q := s.queue(chunk)
-	if to < from {
-		from, to, *q = to, from, queue{}
-		defer func() { *q = queue{} }()
+	if from < to && (to < q.due || to-from <= 2*horizon && s.takeListed(chunk, from, to, f)) {
+		return true
 	}
-	shift := int64(chunk % shifts * horizon / shifts)
-	if to > q.until && !s.fill(chunk, from, to+horizon-(to+shift)%horizon) && !s.fill(chunk, from, to) {
-		return false
-	}
-	for len(q.heap) > 0 && q.first <= to {
-		f(q.pop())
-	}
-	return true
+	clear(q.lanes)
+	s.extend(chunk, to, to)
+	return s.takeSearched(chunk, min(from, to), max(from, to), f)
 }
 
-// fill searches a chunk for all that pass an edge after one instant and up to another.
-func (s *schedule) fill(chunk int, after, until int64) bool {
-	q := s.queue(chunk)
-	*q = queue{until: until}
-	for i := range s.edges {
-		if s.search(chunk, i, after); q.until == 0 {
+// takeListed is take for a short step forward.
+func (s *schedule) takeListed(chunk int, from, to int64, f func(passing)) bool {
+	s.extend(chunk, from, to)
+	q, runs, n := s.queue(chunk), s.runs[:0], 0
+	q.due = never
+	for i := range q.lanes {
+		l := &q.lanes[i]
+		if l.first <= to {
+			runs = l.take(runs, &s.bands[i], from, to)
+		}
+		q.due = min(q.due, l.due())
+	}
+	for _, r := range runs {
+		n += len(r.entries)
+	}
+	for i := 0; i < len(runs) && n <= maxDue; i++ {
+		for _, e := range runs[i].entries {
+			f(passing{e.at() + runs[i].later, uint32(chunk<<16) | uint32(uint16(e)), runs[i].edge})
+		}
+	}
+	clear(runs)
+	s.runs = runs
+	return n <= maxDue
+}
+
+// takeSearched is take without the lanes, for a span of any length.
+func (s *schedule) takeSearched(chunk int, after, until int64, f func(passing)) bool {
+	var all []passing
+	for i, e := range s.edges {
+		s.search(chunk, e.source, scan.Span{Lo: after + 1 - e.after, Hi: until - e.after}, func(row int, instant int64) {
+			if len(all) <= maxDue {
+				all = append(all, passing{instant + e.after, uint32(chunk<<16 | row), int32(i)})
+			}
+		})
+		if len(all) > maxDue {
 			return false
 		}
 	}
+	for _, p := range all {
+		f(p)
+	}
 	return true
 }
 
-// search adds those to a chunk's queue who pass edge i after an instant.
-func (s *schedule) search(chunk, i int, after int64) {
-	q, e := s.queue(chunk), s.edges[i]
-	span := scan.Span{Lo: after + 1 - e.after, Hi: q.until - e.after}
-	found := func(row int, instant int64) {
+// extend has the lanes of a chunk, at one clock, reach beyond another. It searches only for what they do not list yet.
+func (s *schedule) extend(chunk int, clock, to int64) {
+	q := s.queue(chunk)
+	q.due = never
+	for i := range q.lanes {
+		l, b := &q.lanes[i], &s.bands[i]
+		if l.until < to {
+			listed := l.until
+			if listed == 0 {
+				listed, l.first = clock-b.width(), never
+			}
+			l.until = to + horizon - (to+int64(chunk%shifts*horizon/shifts))%horizon
+			s.search(chunk, b.source, scan.Span{Lo: listed + 1 - b.after, Hi: l.until - b.after}, func(row int, instant int64) {
+				l.add(b, row, instant, clock)
+			})
+		}
+		q.due = min(q.due, l.due())
+	}
+}
+
+// search calls found with the instants of a source that lie in a span.
+func (s *schedule) search(chunk int, src source, span scan.Span, found func(row int, instant int64)) {
+	inside := func(row int, instant int64) {
 		if span.Lo <= instant && instant <= span.Hi {
-			q.push(passing{instant + e.after, uint32(chunk<<16 | row), int32(i)})
+			found(row, instant)
 		}
 	}
-	if t := s.view.Tile(e.event, chunk); t != nil {
-		s.searchTile(t, e.prop, span, found)
-	} else if c := s.view.Column(e.attr, chunk); c != nil {
-		s.searchColumn(c, span, found)
-	} else if m := s.view.Members(e.attr, chunk); m != nil {
-		m.Each(found)
+	if t := s.view.Tile(src.event, chunk); t != nil {
+		s.searchTile(t, src.prop, span, inside)
+	} else if c := s.view.Column(src.attr, chunk); c != nil {
+		s.searchColumn(c, span, inside)
+	} else if m := s.view.Members(src.attr, chunk); m != nil {
+		m.Each(inside)
 	}
 }
 
@@ -200,23 +212,30 @@ func (s *schedule) searchTile(t *tile.Tile, prop schema.PropID, span scan.Span, 
 
 // follow adds what a committed change brings.
 func (s *schedule) follow(e *storage.Effects, clock int64) {
-	for from := 0; from < len(s.edges); {
-		to := from + 1
-		for to < len(s.edges) && s.edges[to].source == s.edges[from].source {
+	for from := 0; from < len(s.bands); {
+		src, to := s.bands[from].source, from+1
+		for to < len(s.bands) && s.bands[to].source == src {
 			to++
+		}
+		forget := func(row uint32) {
+			q := s.queue(int(row >> 16))
+			clear(q.lanes[from:to])
+			q.due = 0
 		}
 		add := func(row uint32, instant int64) {
 			q := s.queue(int(row >> 16))
-			for i := from; i < to && instant+s.edges[i].after <= q.until; i++ {
-				if at := instant + s.edges[i].after; at > clock {
-					q.push(passing{at, row, int32(i)})
+			for i := from; i < to; i++ {
+				l := &q.lanes[i]
+				l.add(&s.bands[i], int(row&0xffff), instant, clock)
+				if q.due = min(q.due, l.due()); src.event == 0 && len(l.entries)+len(l.fresh) > maxDue { // most were overwritten
+					forget(row)
 				}
 			}
 		}
-		if src := s.edges[from].source; src.event == 0 {
+		if src.event == 0 {
 			s.followAttr(e, src.attr, add)
 		} else {
-			s.followEvents(e, src, add)
+			s.followEvents(e, src, add, forget)
 		}
 		from = to
 	}
@@ -240,7 +259,7 @@ func (s *schedule) followAttr(e *storage.Effects, attr schema.AttrID, add func(r
 	}
 }
 
-func (s *schedule) followEvents(e *storage.Effects, src source, add func(row uint32, instant int64)) {
+func (s *schedule) followEvents(e *storage.Effects, src source, add func(row uint32, instant int64), forget func(row uint32)) {
 	for i := range e.Appended {
 		a := &e.Appended[i]
 		for k := 0; a.Event() == src.event && k < a.Len(); k++ {
@@ -254,7 +273,7 @@ func (s *schedule) followEvents(e *storage.Effects, src source, add func(row uin
 			continue
 		}
 		for _, row := range edited.Rows {
-			*s.queue(int(row >> 16)) = queue{}
+			forget(row)
 		}
 	}
 }

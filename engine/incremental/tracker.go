@@ -52,9 +52,8 @@ func (t *Tracker) Replaying() { t.index.Replaying() }
 // Prefetch caches the events of some rows, and of those that pass an edge up to a clock, in one pass over each chunk. A replay
 // touches a few contacts in a hundred, and would otherwise load all. It reorders rows.
 func (t *Tracker) Prefetch(rows []uint32, until int64) {
-	ahead := schedule{view: t.view, edges: t.program.edges}
 	for chunk := 0; chunk < t.view.Chunks() && until > t.clock; chunk++ {
-		ahead.take(chunk, t.clock, until, func(p passing) { rows = append(rows, p.row) })
+		t.due.takeSearched(chunk, t.clock, until, func(p passing) { rows = append(rows, p.row) })
 	}
 	rows = slices.DeleteFunc(rows, func(row uint32) bool { return !t.view.Alive(row) })
 	slices.Sort(rows)

@@ -33,7 +33,7 @@ func (m *moves) Add(c *transition.Contact) {
 	}
 }
 
-func rulesOf(t *testing.T, sch *schema.Schema, conditions ...string) *incremental.Rules {
+func rulesOf(t testing.TB, sch *schema.Schema, conditions ...string) *incremental.Rules {
 	zone, err := calendar.Load("UTC")
 	if err != nil {
 		t.Fatal(err)
