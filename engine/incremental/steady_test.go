@@ -130,6 +130,41 @@ func windowed(segments, lengths int) (conditions []string) {
 	return conditions
 }
 
+func TestCacheHoldsWhatWindowsReach(t *testing.T) {
+	s := newShop(t, 500, "DID ANY EVENT[sku = 's1'] WITHIN 10s")
+	s.run(10_000, 100, 50)
+	full := s.Bytes()
+	if s.run(40_000, 100, 50); s.Bytes() > full*5/4 {
+		t.Errorf("the events of one window took %d bytes, and after five windows %d", full, s.Bytes())
+	}
+	for end := s.Clock() + 10_001; s.NextDue() <= end; { // as the ticks of a shard that nobody writes to
+		s.Advance(s.NextDue())
+	}
+	if s.warm(); s.Bytes() != 0 {
+		t.Errorf("%d bytes stay when the last event has left its window", s.Bytes())
+	}
+}
+
+func TestWriteDropsWhatNoWindowReaches(t *testing.T) {
+	s := newShop(t, 1, "DID view AT LEAST 3 TIMES WITHIN 1m")
+	s.track(view, 10_000)
+	s.Advance(s.Clock() + 60_000)
+	if s.track(view, 1); s.Bytes() > 1000 {
+		t.Errorf("a contact with one event in the window has %d bytes", s.Bytes())
+	}
+}
+
+// More contacts are about to pass edges than may pass them in one step. That must not make each step search for them.
+func TestManyLengthsOfWindowsCostWhatPassesThem(t *testing.T) {
+	s := newShop(t, 5000, windowed(100, 100)...)
+	s.track(view, 5000)
+	for range 5 {
+		if s.Advance(s.Clock() + 1); s.NextDue() < start+30_000 {
+			t.Fatalf("the shard has to be looked at after %d ms, and no window is shorter than 30 s", s.NextDue()-start)
+		}
+	}
+}
+
 // BenchmarkSteadyState compares what an event costs while none leaves a window with what it costs when as many leave as arrive.
 func BenchmarkSteadyState(b *testing.B) {
 	for _, c := range []struct {

@@ -31,6 +31,7 @@ func (s *step) alive(row uint32) bool {
 // touchAll touches what a change is about to write, and calls begin.
 func (s *step) touchAll(e *storage.Effects, clock int64) {
 	s.clock = clock
+	s.index.Use(s.net.layout, clock) // the step of the clock before it has left the cache at its beginning
 	for _, w := range e.Written {
 		var inputs []int32
 		for _, attr := range w.Attrs {

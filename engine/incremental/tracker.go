@@ -43,8 +43,11 @@ func (t *Tracker) Clock() int64 { return t.clock }
 // NextDue returns the first clock at which somebody may enter or leave without a write.
 func (t *Tracker) NextDue() int64 { return max(t.clock+1, min(t.program.to+1, t.due.next())) }
 
-// Warm fills a slice of the cache of events, unless proceed stops it. It returns false if there is nothing to do.
-func (t *Tracker) Warm(proceed func() bool) bool { return t.index.Warm(proceed) }
+// Warm fills or trims a slice of the cache of events, unless proceed stops it. It returns false if there is nothing to do.
+func (t *Tracker) Warm(proceed func() bool) bool {
+	t.index.Use(t.program.layout, t.clock)
+	return t.index.Warm(proceed)
+}
 
 // Replaying says that nobody waits for the steps until Warm is called.
 func (t *Tracker) Replaying() { t.index.Replaying() }

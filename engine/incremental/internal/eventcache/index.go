@@ -34,8 +34,11 @@ type chunk struct {
 	versions []version // by row
 	misses   int       // passes over the tiles for single rows
 	warmed   int       // rows that Warm has gone through
-	renewing bool      // Warm reads current records anew too
-	since    int64     // the clock at which it last began to
+
+	// No event of a row, of a page or of the chunk is out of reach before these clocks.
+	rowExpiry  []second
+	pageExpiry []int64
+	expiry     int64
 }
 
 // New returns an empty cache of a view's events.
@@ -60,6 +63,10 @@ func (x *Index) Use(layout Layout, clock int64) {
 		}
 		for _, c := range x.chunks {
 			c.warmed, c.misses = 0, 0
+		}
+	} else if !slices.EqualFunc(x.layout, layout, func(old, now Type) bool { return old.From == now.From && old.Reach == now.Reach }) {
+		for _, c := range x.chunks {
+			c.expireAll()
 		}
 	}
 	x.layout, x.clock = layout, clock
@@ -88,12 +95,14 @@ func (x *Index) Bytes() int64 { return x.bytes }
 // at returns the chunk of a row, with room for it, and the row's place there.
 func (x *Index) at(row uint32) (*chunk, int) {
 	for int(row>>16) >= len(x.chunks) {
-		x.chunks = append(x.chunks, &chunk{since: x.clock})
+		x.chunks = append(x.chunks, &chunk{expiry: never})
 	}
 	c, i := x.chunks[row>>16], int(row&0xffff)
 	if more := i/pageRows + 1 - len(c.pages); more > 0 {
 		c.pages = append(c.pages, make([]page, more)...)
 		c.versions = append(c.versions, make([]version, more*pageRows)...)
+		c.rowExpiry = append(c.rowExpiry, slices.Repeat([]second{math.MaxUint32}, more*pageRows)...)
+		c.pageExpiry = append(c.pageExpiry, slices.Repeat([]int64{never}, more)...)
 	}
 	return c, i
 }
@@ -207,6 +216,7 @@ func (x *Index) add(a *tile.Appended) {
 			}
 		} else if a.Time(k) >= since {
 			x.extend(c, i, x.layout, slot, a, k)
+			c.expireAt(i, x.layout[slot].expiry(a.Time(k)))
 		}
 	}
 }

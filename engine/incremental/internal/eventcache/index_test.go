@@ -132,14 +132,11 @@ func (m *model) compare(n int) {
 	}
 }
 
-// cached returns the time and the cells of each event within reach.
+// cached returns the time and the cells of each event. None is beyond reach.
 func (m *model) cached(row uint32, slot int) (out []eventcache.Cell) {
 	var h eventcache.History
 	m.index.Read(row, &h)
 	for _, e := range h.Of(slot) {
-		if e.Time < m.clock-m.layout[slot].Reach {
-			continue
-		}
 		out = append(out, eventcache.Cell{Bits: e.Time})
 		for i := range m.layout[slot].Props {
 			if out = append(out, eventcache.Cell{}); h.Cell(e, i).Valid {
@@ -240,6 +237,30 @@ func TestWarmingDropsWhatNoWindowReachesAnyMore(t *testing.T) {
 	}
 	if bytes[0] == 0 || bytes[1] != 0 {
 		t.Errorf("the cache takes %d bytes, and %d when its events are too old", bytes[0], bytes[1])
+	}
+}
+
+// Nothing passes an edge in these cases.
+func TestTrimmingFollowsTheCalendarAndTheRetention(t *testing.T) {
+	for name, change := range map[string]func(m *model, t *eventcache.Type){
+		"a later beginning": func(m *model, t *eventcache.Type) { t.From = m.clock - 2*calendar.Day + 1 },
+		"the retention":     func(m *model, _ *eventcache.Type) { m.clock += (2*days - 2) * calendar.Day },
+	} {
+		m := newModel(t, 0)
+		of := eventcache.Type{Event: m.schema.Events[0].ID, Keep: 2 * days * calendar.Day}
+		var bytes [2]int64
+		for i := range bytes {
+			m.index.Use(eventcache.Layout{of}, m.clock)
+			for m.index.Warm(func() bool { return true }) {
+			}
+			if bytes[i] = m.index.Bytes(); i == 0 {
+				change(m, &of)
+			}
+		}
+		var busy eventcache.History
+		if m.index.Read(0, &busy); len(busy.Of(0)) != 2000 || bytes[1] > bytes[0]/5 {
+			t.Errorf("%s leaves %d events of two days, want 2000, and %d of %d bytes", name, len(busy.Of(0)), bytes[1], bytes[0])
+		}
 	}
 }
 

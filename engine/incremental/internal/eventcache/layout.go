@@ -19,7 +19,26 @@ type Type struct {
 	Keep        int64 // the type's retention, ms: under another one the tiles may lack what the cache has
 }
 
-func (t *Type) since(clock int64) int64 { return max(0, min(t.From, clock-t.Reach)) }
+// since returns the time of the oldest event that is read under a clock. No statement reads one beyond the retention.
+func (t *Type) since(clock int64) int64 {
+	since := max(0, min(t.From, clock-t.Reach))
+	if t.Keep > 0 {
+		return max(since, clock-t.Keep+1)
+	}
+	return since
+}
+
+// expiry returns the first clock under which an event of a time is no longer read.
+func (t *Type) expiry(time int64) int64 {
+	expiry := int64(never)
+	if time < t.From {
+		expiry = time + t.Reach + 1
+	}
+	if t.Keep > 0 {
+		return min(expiry, time+t.Keep)
+	}
+	return expiry
+}
 
 // Slot returns the place of a type.
 func (l Layout) Slot(event schema.EventID) (int, bool) {

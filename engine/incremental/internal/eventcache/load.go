@@ -1,8 +1,9 @@
 package eventcache
 
 import (
+	"slices"
+
 	"github.com/musterdb/muster/engine/internal/scan"
-	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/tile"
@@ -20,11 +21,9 @@ const (
 	loadRows = 24
 	// missesPerSlice is after how many passes another write warms one slice, if Warm has finished none. Somebody waits for it.
 	missesPerSlice = 128
-	// renewEvery is after how many ms records are read anew, which drops the events that no window reaches any more.
-	renewEvery = calendar.Day
 )
 
-// Load makes sure of the records of rows, which ascend, with one pass over each chunk that lacks some.
+// Load makes sure of the records of rows, which ascend, with one pass over each chunk that lacks some. It trims those that Warm has not.
 func (x *Index) Load(rows []uint32) {
 	for len(rows) > 0 && len(x.layout) > 0 {
 		k := rows[0] >> 16
@@ -35,6 +34,8 @@ func (x *Index) Load(rows []uint32) {
 					l = loaders.Get().(*loader)
 				}
 				l.wanted[i>>6] |= 1 << (i & 63)
+			} else if c.expiry <= x.clock && c.pageExpiry[i/pageRows] <= x.clock {
+				x.trimPage(c, i/pageRows)
 			}
 		}
 		if l == nil {
@@ -56,7 +57,7 @@ func always() bool { return true }
 // Replaying says that nobody waits for writes until Warm is called. A slice is a whole chunk so long, which is quicker in all.
 func (x *Index) Replaying() { x.replaying = true }
 
-// Warm loads a slice of what the cache lacks or has had for long. It returns false if there is nothing to do. It asks proceed
+// Warm loads a slice of what the cache lacks, or trims one. It returns false if there is nothing to do. It asks proceed
 // every few µs, and gives the slice up if that is false. Then, and only then, the index may have been used during proceed.
 func (x *Index) Warm(proceed func() bool) bool {
 	x.replaying = false
@@ -68,9 +69,6 @@ func (x *Index) Warm(proceed func() bool) bool {
 	}
 	for k := 0; k < x.view.Chunks() && len(x.layout) > 0; k++ {
 		c, _ := x.at(uint32(k) << 16)
-		if x.clock-c.since > renewEvery {
-			c.since, c.warmed, c.renewing = x.clock, 0, true
-		}
 		if c.warmed < x.view.ChunkLen(k) {
 			l := loaders.Get().(*loader)
 			if warmed := x.wantSlice(l, k, sliceEvents); x.search(l, k, proceed) {
@@ -81,10 +79,15 @@ func (x *Index) Warm(proceed func() bool) bool {
 			}
 			return true
 		}
-		c.renewing = false
 	}
 	clear(x.older[:])
 	x.misses = 0
+	if i := slices.IndexFunc(x.chunks, func(c *chunk) bool { return c.expiry <= x.clock }); i >= 0 {
+		if proceed() {
+			x.trimSlice(x.chunks[i])
+		}
+		return true
+	}
 	return false
 }
 
@@ -105,7 +108,7 @@ func (x *Index) wantSlice(l *loader, k, wanted int) (warmed int) {
 	}
 	for w := c.warmed / 64; w < to; w++ {
 		for i := range scan.BitsOf(live[w]) {
-			if c.renewing || c.versions[w<<6+i] != x.version {
+			if c.versions[w<<6+i] != x.version {
 				l.wanted[w] |= 1 << i
 			}
 		}

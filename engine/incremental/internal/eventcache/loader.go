@@ -186,6 +186,7 @@ func (x *Index) store(l *loader, k int) {
 	l.eachPage(func(_ int, _ uint32, sizes []uint32) { clear(sizes) })
 	for _, row := range l.rows {
 		c.versions[row], l.wanted[row>>6] = x.version, 0
+		x.trim(c, int(row)) // which finds its expiry
 	}
 	loaders.Put(l)
 }

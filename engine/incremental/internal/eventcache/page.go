@@ -41,10 +41,30 @@ func (p page) extended(alloc *slab.Allocator, i int, more []byte) page {
 	_, to := p.bounds(i)
 	copy(p[to+len(more):], p[to:])
 	copy(p[to:], more)
-	for ends := p[4*i : pageHead]; len(ends) >= 4; ends = ends[4:] {
-		binary.LittleEndian.PutUint32(ends, binary.LittleEndian.Uint32(ends)+uint32(len(more)))
+	p.moveEnds(i, len(more))
+	return p
+}
+
+// shortened returns the page without the last n bytes of record i.
+func (p page) shortened(alloc *slab.Allocator, i, n int) page {
+	if len(p)-n == pageHead {
+		alloc.Free(p)
+		return nil
+	}
+	_, to := p.bounds(i)
+	copy(p[to-n:], p[to:])
+	p.moveEnds(i, -n)
+	if p = p[:len(p)-n]; len(p) < cap(p)-cap(p)/4 { // some room stays for the next event
+		return alloc.Reallocate(len(p), p)
 	}
 	return p
+}
+
+// moveEnds moves the ends of record i and of those behind it by some bytes.
+func (p page) moveEnds(i, by int) {
+	for ends := p[4*i : pageHead]; len(ends) >= 4; ends = ends[4:] {
+		binary.LittleEndian.PutUint32(ends, binary.LittleEndian.Uint32(ends)+uint32(by))
+	}
 }
 
 // resized returns a page in which the records whose bits are set have the sizes given, and are yet to be written. The others are

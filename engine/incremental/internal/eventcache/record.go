@@ -38,6 +38,33 @@ func appendCell(dst []byte, cell int64, ok bool) []byte {
 	return binary.AppendUvarint(dst, uint64(cell)+firstCell)
 }
 
+// head reads the slot, up to manySlots, and the time of the event that a record begins with.
+func head(record []byte) (slot int, time int64) {
+	_ = record[headBytes-1]
+	bits := uint64(binary.LittleEndian.Uint32(record)) | uint64(binary.LittleEndian.Uint16(record[4:]))<<32
+	return int(bits >> timeBits), int64(bits & (1<<timeBits - 1))
+}
+
+// skim returns the slot, the time and the size of the event that a record begins with.
+func skim(layout Layout, record []byte) (slot int, time int64, size int) {
+	slot, time = head(record)
+	if size = headBytes; slot == manySlots {
+		long, n := binary.Uvarint(record[size:])
+		slot, size = int(long), size+n
+	}
+	for range layout[slot].Props {
+		if record[size] == wideCell {
+			size += 9
+			continue
+		}
+		for record[size] >= 0x80 {
+			size++
+		}
+		size++
+	}
+	return slot, time, size
+}
+
 // Event is one event of a History.
 type Event struct {
 	Time int64 // ms
@@ -125,12 +152,11 @@ func (h *History) decode(layout Layout, record []byte) {
 	h.Clear()
 	h.grow(layout)
 	for at := 0; at < len(record); {
-		head := record[at : at+headBytes]
-		bits := uint64(binary.LittleEndian.Uint32(head)) | uint64(binary.LittleEndian.Uint16(head[4:]))<<32
-		e := Event{Time: int64(bits & (1<<timeBits - 1)), Slot: int32(bits >> timeBits), Ref: int32(len(h.cells))}
+		slot, time := head(record[at:])
+		e := Event{Time: time, Slot: int32(slot), Ref: int32(len(h.cells))}
 		if at += headBytes; e.Slot == manySlots {
-			slot, n := binary.Uvarint(record[at:])
-			e.Slot, at = int32(slot), at+n
+			long, n := binary.Uvarint(record[at:])
+			e.Slot, at = int32(long), at+n
 		}
 		h.add(e)
 		if cells := len(layout[e.Slot].Props); cells == 1 && record[at]-firstCell < 0x80-firstCell { // a frequent text
