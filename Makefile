@@ -102,8 +102,8 @@ bench-by-hand:    ## Muster and programs written by hand for each question in tu
 	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --keep --by-hand --runs 41 $(if $(PAGE),--page $(PAGE))
 
 bench-living: CONTACTS = 10000000
-bench-living:     ## writes, restarts and a load without and with 1,000 live segments; ten minutes and 10 GB of disk
-	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --living 1000
+bench-living:     ## writes, restarts, a load and the steady state with 1,000 live segments; a quarter of an hour and 10 GB of disk; ARGS="--only steady"
+	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --living 1000 $(ARGS)
 
 .PHONY: bench-contact
 bench-contact:    ## the segments of single contacts, among 1,000 of all kinds; ARGS=--keep takes the base that `make bench` has loaded

@@ -25,11 +25,7 @@ func (r *run) create(ctx context.Context) (err error) {
 		r.besideScript, err = r.besidePause(ctx, r.For/2)
 		return err
 	}
-	var segments []string
-	for i, cond := range conditions(r.Segments) {
-		segments = append(segments, fmt.Sprintf("s%d AS %s", i, cond))
-	}
-	segments = append(segments, "probe AS "+probeCondition)
+	segments := namedSegments(r.Segments)
 	singly := len(segments) - 1 - r.Segments/20
 	if err := r.widenFew(ctx); err != nil {
 		return err
@@ -64,6 +60,14 @@ func (r *run) create(ctx context.Context) (err error) {
 	r.server.node.WriteImages(ctx)
 	r.imaging = bench.ProcessorTime() - before
 	return nil
+}
+
+// namedSegments returns what follows CREATE LIVE SEGMENT for n segments, and for that of the probes.
+func namedSegments(n int) (segments []string) {
+	for i, cond := range conditions(n) {
+		segments = append(segments, fmt.Sprintf("s%d AS %s", i, cond))
+	}
+	return append(segments, "probe AS "+probeCondition)
 }
 
 // besideCreate returns the times of single writes until segments are made and their caches are full.

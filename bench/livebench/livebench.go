@@ -1,6 +1,6 @@
 // Package livebench owns the benchmark of live segments: the same writes, restarts and load on two copies of the benchmark's base,
 // one without live segments and one with them. It fails unless the transitions add up to the members. It also measures
-// what the segments of one contact cost (SegmentsOf).
+// the steady state (Steady), and what the segments of one contact cost (SegmentsOf).
 package livebench
 
 import (
@@ -46,6 +46,7 @@ type Config struct {
 type run struct {
 	Config
 	figures
+	steadyFigures
 	dir    string
 	clock  clock
 	server *subject
@@ -73,6 +74,8 @@ func Run(ctx context.Context, w io.Writer, cfg Config) error {
 		}
 	}
 	report(w, cfg, &without.figures, &with.figures)
+	fmt.Fprintln(w)
+	with.steadyFigures.report(w, cfg)
 	return nil
 }
 
@@ -129,7 +132,8 @@ func (r *run) measure(ctx context.Context) (err error) {
 	if err := r.start(); err != nil {
 		return err
 	}
-	for _, step := range []func(context.Context) error{r.makeRoom, r.create, r.checkedWrites, r.restarts, r.load} {
+	steady := func(ctx context.Context) error { return r.steadyState(ctx, false) }
+	for _, step := range []func(context.Context) error{r.makeRoom, r.create, r.checkedWrites, r.restarts, r.load, steady} {
 		if err = step(ctx); err != nil {
 			break
 		}

@@ -39,6 +39,13 @@ func (c *clock) stop() {
 	c.at, c.since = c.at.Add(time.Since(c.since)), time.Time{}
 }
 
+// set has the clock stand at an instant.
+func (c *clock) set(at time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.at, c.since = at, time.Time{}
+}
+
 func (c *clock) start() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

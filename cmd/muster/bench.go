@@ -34,7 +34,7 @@ type benchCmd struct {
 	Repeat   bool   `help:"Ask with the same constants every time, and not with others: only the clock moves on."`
 	Keep     bool   `help:"Do not load: ask the data that an earlier run loaded."`
 
-	Only    []string      `help:"Only these queries, such as Q2,Q8." placeholder:"NAME"`
+	Only    []string      `help:"Only these queries, such as Q2,Q8. With --living, steady measures only the steady state." placeholder:"NAME"`
 	Runs    int           `help:"Runs of each query by one client; 0 leaves them out." default:"21"`
 	Clients time.Duration `help:"How long each measurement with many clients takes; 0s leaves them out." default:"0s"`
 	Profile string        `help:"File for a CPU profile of the queries by one client, or with --runs 0 by many, for go tool pprof." placeholder:"FILE"`

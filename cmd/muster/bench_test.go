@@ -54,6 +54,9 @@ func TestBenchLiving(t *testing.T) {
 	if !regexp.MustCompile(`The [1-9][0-9]* transitions of the writes add up`).Match(out.Bytes()) {
 		t.Errorf("no transition was added up:\n%s", out.String())
 	}
+	if !regexp.MustCompile(`leave each of [1-9][0-9] lengths .* takes [0-9.]+ times`).Match(out.Bytes()) {
+		t.Errorf("the steady state was not measured:\n%s", out.String())
+	}
 	if !regexp.MustCompile(`a single CREATE holds.*\| [0-9]`).Match(out.Bytes()) {
 		t.Errorf("the stalls were not measured:\n%s", out.String())
 	}

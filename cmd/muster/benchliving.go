@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/musterdb/muster/bench"
@@ -17,7 +18,11 @@ import (
 
 // living measures live segments on copies of the data.
 func (c *benchCmd) living(ctx context.Context, io streams, cfg gen.Config, data string) error {
-	return livebench.Run(ctx, io.out, livebench.Config{
+	measure := livebench.Run
+	if slices.Contains(c.Only, "steady") {
+		measure = livebench.Steady
+	}
+	return measure(ctx, io.out, livebench.Config{
 		Base: cfg, Data: data, Segments: c.Living, For: cmp.Or(c.Clients, time.Minute),
 		Copy: func(ctx context.Context, to *client.Client, text string) error {
 			stmt, err := parse.Statement(text)
