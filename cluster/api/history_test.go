@@ -162,7 +162,7 @@ func TestHistoryInsideALiveSegment(t *testing.T) {
 	s.refresh()
 	s.after(time.Minute, "UPSERT CONTACT 'e' SET n = 1", "UPSERT CONTACT 'a' SET n = 0")
 	s.finds(
-		"ENTERED SEGMENT fresh WITHIN 1d", "d", "LEFT SEGMENT fresh WITHIN 1d", "b", "IN SEGMENT fresh", "d e",
+		"ENTERED SEGMENT fresh WITHIN 1d", "d e", "LEFT SEGMENT fresh WITHIN 1d", "b", "IN SEGMENT fresh", "d e",
 		"ENTERED SEGMENT settled WITHIN 1d", "a b", "LEFT SEGMENT settled WITHIN 1d", "a", "IN SEGMENT fresh FOR 1m", "d",
 	)
 }

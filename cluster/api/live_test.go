@@ -69,9 +69,9 @@ func (s *recordedShop) restart(images bool) {
 
 // TestLiveSegmentsMoveUnasked sends no statement between the step of the clock and the transition.
 func TestLiveSegmentsMoveUnasked(t *testing.T) {
-	s := newRecordedShop(t, node.Config{}, "UPSERT CONTACT 'a' SET n = 2", "UPSERT CONTACT 'b' SET n = 1", "TRACK buy FOR 'a'",
+	s := newRecordedShop(t, node.Config{}, "UPSERT CONTACT 'a' SET n = 2", "UPSERT CONTACT 'b' SET n = 3", "TRACK buy FOR 'a'",
 		"CREATE LIVE SEGMENT recent AS DID buy WITHIN 1h", "CREATE LIVE SEGMENT best AS IN TOP 1 BY n REFRESH EVERY 1d",
-		"UPSERT CONTACT 'b' SET n = 3")
+		"DELETE CONTACT 'b'")
 	m := newMirror(t, s.Session, "recent", "best")
 	m.catchUp()
 	sch, _ := s.Schema("shop")
@@ -81,7 +81,7 @@ func TestLiveSegmentsMoveUnasked(t *testing.T) {
 		step    time.Duration
 		segment string
 		entered bool
-	}{{time.Hour, "recent", false}, {24 * time.Hour, "best", false}, {-25 * time.Hour, "recent", true}} {
+	}{{time.Hour, "recent", false}, {24 * time.Hour, "best", true}, {-25 * time.Hour, "recent", true}} {
 		s.after(c.step)
 		got, err := m.sub.Next(ctx, 10)
 		if want, _ := sch.Segment(c.segment); err != nil || len(got) != 1 || got[0].Contact != "a" || got[0].Segment != want.ID || got[0].Entered != c.entered {

@@ -23,6 +23,9 @@ const VersionOfTraces = 3
 // VersionOfTriggerOptions is the first version of the cluster under which a trigger has headers, old secrets and expressions as fields.
 const VersionOfTriggerOptions = 3
 
+// VersionOfCauses is the first version of the cluster under which transitions have causes and can be held back.
+const VersionOfCauses = 3
+
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
 	switch {

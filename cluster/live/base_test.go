@@ -1,6 +1,7 @@
 package live_test
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -39,20 +40,23 @@ type base struct {
 	rows   map[schema.TableID]*tables.Table
 	joins  bool // writes of one stamp travel as parts of one change
 
-	parsed   map[string]ast.Expr
-	inSteps  map[string]bool           // conditions whose clock moves in steps of REFRESH
-	relative map[schema.SegmentID]bool // live segments with boundaries
-	computed map[schema.SegmentID]bool // live segments that compare an instant which is not stored with the contact
-	history  []func() string           // for the report of a failure
+	parsed    map[string]ast.Expr
+	inSteps   map[string]bool           // conditions whose clock moves in steps of REFRESH
+	relative  map[schema.SegmentID]bool // live segments with boundaries
+	computed  map[schema.SegmentID]bool // live segments that compare an instant which is not stored with the contact
+	questions map[string]*question      // the conditions that ask for history
+	history   []func() string           // for the report of a failure
 
-	steps, compared int
+	wentBack bool // the clock has, which may uncover history that was thinned out
+
+	steps, compared, byRecord, duesChecked int
 }
 
 func newBase(t *testing.T, now int64, batch int, feedBytes int64) *base {
 	b := &base{
 		group: newGroup(t, now, feedBytes), oracle: &script.Oracle{}, plain: enginetest.NewAfresh(1, batch), pool: engine.NewPool(1),
 		rows: map[schema.TableID]*tables.Table{}, parsed: map[string]ast.Expr{}, inSteps: map[string]bool{}, relative: map[schema.SegmentID]bool{},
-		computed: map[schema.SegmentID]bool{},
+		computed: map[schema.SegmentID]bool{}, questions: map[string]*question{},
 	}
 	b.plain.Keep = true
 	t.Cleanup(func() {
@@ -94,7 +98,7 @@ func (b *base) report() {
 
 func (b *base) setClock(now int64) {
 	by := now - b.now
-	b.now = now
+	b.now, b.wentBack = now, b.wentBack || by < 0
 	b.steps++
 	b.note("the clock moves by %d", by)
 	b.oracle.SetClock(now)
@@ -299,9 +303,10 @@ func (b *base) source(sch *schema.Schema) *live.Source {
 		defer pin.Release()
 		pin.Narrow(boundary.Events(q))
 		views := []*storage.View{pin.View()}
-		return boundary.Find(b.t.Context(), population.Base{Pool: b.pool, Schema: sch, Views: views, Budget: answer.DefaultBudget}, q)
+		nobody := func(context.Context, *plan.History) ([][]uint64, error) { return make([][]uint64, 1), nil } // the shard answers it
+		return boundary.Find(b.t.Context(), population.Base{Pool: b.pool, Schema: sch, Views: views, History: nobody, Budget: answer.DefaultBudget}, q)
 	}
-	return &live.Source{Schema: sch, Tables: b.tables(sch), Clock: b.now, Find: find, Failed: unlessOverflow}
+	return &live.Source{Schema: sch, Tables: b.tables(sch), Clock: b.now, Derivation: b.derivation, Find: find, Failed: unlessOverflow}
 }
 
 // unlessOverflow passes over the one reason for which a condition that statements take may have no boundaries.
@@ -315,7 +320,12 @@ func unlessOverflow(err error) error {
 // renew finds all boundaries anew, after which their segments must have the oracle's members.
 func (b *base) renew() {
 	var renewed []*schema.Segment
+	var ids []schema.SegmentID
 	d := b.leader.Definitions()
+	rounds := len(d.Relative()) > 0 && d.Derivation() > 1
+	if rounds {
+		b.commit(entry{stamp: b.now, command: live.BeginRound(1)})
+	}
 	for _, seg := range d.Relative() {
 		if _, _, err := b.oracle.Members(b.parsed[seg.Text], b.now); err != nil {
 			continue
@@ -326,8 +336,11 @@ func (b *base) renew() {
 			to, err := b.leader.cfg.Cache.With(b.leader.Definitions(), r, b.now)
 			must(b.t, err)
 			b.update(b.schema, to)
-			renewed = append(renewed, seg)
+			renewed, ids = append(renewed, seg), append(ids, seg.ID)
 		}
+	}
+	if rounds {
+		b.commit(entry{stamp: b.now, command: live.EndRound(1, ids)})
 	}
 	for _, seg := range renewed {
 		b.compareWithOracle(seg)
@@ -337,11 +350,16 @@ func (b *base) renew() {
 // rest compares the members of all live segments, with a replica in the lead.
 func (b *base) rest(leading *replica) {
 	b.note("rest, due at %d", leading.Due())
-	b.catchUp(leading)
+	since := leading.Clock()
+	if b.catchUp(leading); since < b.now && b.leader.Clock() == b.now {
+		b.checkDue(since)
+	}
 	for i := range b.schema.Segments {
 		if seg := &b.schema.Segments[i]; seg.Live() {
 			b.compare(seg.ID, "the snapshot", b.snapshot(leading, seg.ID))
-			if !b.relative[seg.ID] {
+			if question := b.questions[seg.Text]; question != nil {
+				b.compareWithRecord(seg, question)
+			} else if !b.relative[seg.ID] {
 				b.compareWithOracle(seg)
 			}
 		}
@@ -382,7 +400,7 @@ func computesInstant(x plan.Expr) (found bool) {
 }
 
 func (b *base) compareWithOracle(seg *schema.Segment) {
-	if b.now%seg.Refresh != 0 && (b.computed[seg.ID] || b.movesInSteps(seg)) {
+	if len(b.open) > 0 || b.now%seg.Refresh != 0 && (b.computed[seg.ID] || b.movesInSteps(seg)) {
 		return
 	}
 	members, undecided, err := b.oracle.Members(b.parsed[seg.Text], b.now)

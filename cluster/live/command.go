@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/cluster/replica/command"
+	"github.com/musterdb/muster/engine/incremental"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/section"
@@ -19,11 +20,19 @@ const (
 	opPiece     = 2 // the place of the piece in its update (varint), and its bytes
 	opLastPiece = 3 // likewise; the update takes effect
 	opErase     = 4 // a count (varint), and so many feed.HashIDs
+
+	// From the second derivation on:
+	opUnder        = 5  // an Operation, and another command, which it is the reason of
+	opBeginRound   = 6  // the number of a round of finding boundaries (8 bytes)
+	opEndRound     = 7  // that number, a count and the segments that have got its boundaries (varints)
+	opAwaitHistory = 8  // a segment (varint)
+	opSeed         = 9  // see Seed
+	opEnd          = 10 // the id of an operation (8 bytes)
 )
 
-// derivation is the version of how transitions are derived. A program that would derive others from the same log needs a new one,
+// NewestDerivation is the newest version of how transitions are derived. A program that would derive others from the same log needs a new one,
 // and derives by the old one until an update says otherwise.
-const derivation = 1
+const NewestDerivation = incremental.DerivationOfCauses
 
 const pieceBytes = 1 << 20
 
@@ -68,7 +77,7 @@ func appendDifference(e *section.Encoder, from, to *Definitions) {
 			changed[k] = it
 		}
 	}
-	e.Uint(derivation)
+	e.Uint(uint64(to.Derivation()))
 	e.Fixed64(from.hash)
 	e.Fixed64(to.hash)
 	e.Uint(uint64(len(changed)))
@@ -81,8 +90,8 @@ func appendDifference(e *section.Encoder, from, to *Definitions) {
 
 // readDifference returns the definitions that a difference makes of others.
 func (c *Cache) readDifference(d *section.Decoder, from *Definitions) (*Definitions, error) {
-	if version := d.Uint(); version > derivation {
-		return nil, fmt.Errorf("%w: version %d of the derivation of live segments, this program knows up to %d", command.ErrVersion, version, derivation)
+	if version := d.Uint(); version > NewestDerivation {
+		return nil, fmt.Errorf("%w: version %d of the derivation of live segments, this program knows up to %d", command.ErrVersion, version, NewestDerivation)
 	}
 	if d.Fixed64() != from.orNone().hash {
 		d.Fail("the change of live segments was made for other definitions than the group has")

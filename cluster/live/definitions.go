@@ -55,6 +55,13 @@ func (all items) hash() uint64 {
 	return xxh3.Hash(e.B)
 }
 
+func (all items) derivation() int {
+	if it := all[key{kind: derivationKind}]; it != nil {
+		return int(it.bytes[0])
+	}
+	return 1
+}
+
 // live returns the live segments, ascending by id.
 func (all items) live() (out []*schema.Segment) {
 	for _, k := range all.keys() {
@@ -85,6 +92,7 @@ func (all items) needs(id schema.SegmentID) items {
 		}
 	}
 	add(key{kind: namesKind})
+	add(key{kind: derivationKind})
 	add(key{segmentKind, uint32(id)})
 	add(key{boundariesKind, uint32(id)})
 	return out
@@ -95,8 +103,8 @@ func (all items) meaning(seg *schema.Segment) uint64 {
 	if len(seg.Uses)+len(seg.Tables) > 0 {
 		return all.needs(seg.ID).hash()
 	}
-	var hashes [24]byte
-	for i, k := range [...]key{{kind: namesKind}, {segmentKind, uint32(seg.ID)}, {boundariesKind, uint32(seg.ID)}} {
+	var hashes [32]byte
+	for i, k := range [...]key{{kind: namesKind}, {segmentKind, uint32(seg.ID)}, {boundariesKind, uint32(seg.ID)}, {kind: derivationKind}} {
 		if it := all[k]; it != nil {
 			binary.LittleEndian.PutUint64(hashes[8*i:], it.hash)
 		}
@@ -137,12 +145,17 @@ var errNoBoundaries = errors.New("its ranks and populations have no boundaries y
 func (all items) define(seg *schema.Segment) (*incremental.Segment, error) {
 	zone, err := bind.Zone(all[key{kind: namesKind}].names)
 	bound, found := all.binder(seg), all[key{boundariesKind, uint32(seg.ID)}]
-	return &incremental.Segment{ID: seg.ID, Zone: zone, Refresh: max(1, seg.Refresh), Bind: func(clock int64) (plan.Expr, error) {
+	derivation := all.derivation()
+	relative := found != nil && derivation >= incremental.DerivationOfCauses
+	return &incremental.Segment{ID: seg.ID, Zone: zone, Refresh: max(1, seg.Refresh), Derivation: derivation, Relative: relative, Bind: func(clock int64) (plan.Expr, error) {
 		q, err := bound(clock)
-		switch {
-		case err != nil:
+		if err != nil {
 			return nil, err
-		case len(q.Relatives) == 0:
+		}
+		needed := all.needsBoundaries(q)
+		all.answerHistory(q)
+		switch {
+		case !needed:
 			return q.Where, nil
 		case found == nil:
 			return nil, errNoBoundaries
@@ -157,6 +170,17 @@ func (d *Definitions) orNone() *Definitions {
 		return &Definitions{}
 	}
 	return d
+}
+
+// Derivation returns the version of how transitions are derived under the definitions.
+func (d *Definitions) Derivation() int { return d.orNone().items.derivation() }
+
+// Reaches returns what the segments ask of each other's history at a clock.
+func (d *Definitions) Reaches(clock int64) []incremental.Reach {
+	if d == nil {
+		return nil
+	}
+	return d.rules.Reaches(clock)
 }
 
 // Prepare compiles what shards will need at a clock, so that no write waits for that.

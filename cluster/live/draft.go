@@ -34,6 +34,8 @@ type Source struct {
 	Schema *schema.Schema
 	Tables catalog.Tables
 	Clock  int64
+	// Derivation is the newest that all programs of the cluster know. 0 counts as the first.
+	Derivation int
 	// Find returns the boundaries that the relatives of a plan have now.
 	Find func(*plan.Query) ([]byte, error)
 	// Failed is told of a segment that is new or changed and cannot be evaluated. If it returns nil, the segment keeps the boundaries
@@ -89,6 +91,9 @@ func collect(src *Source, older items) (all items, err error) {
 	if all[names], err = itemOf(namesKind, &schema.Schema{Base: sch.Base, Options: sch.Options, Attrs: sch.Attrs, Events: sch.Events}, older[names]); err != nil {
 		return nil, err
 	}
+	if src.Derivation > 1 {
+		all[key{kind: derivationKind}] = newItem([]byte{byte(src.Derivation)})
+	}
 	usedTables := map[schema.TableID]bool{}
 	var seg schema.Segment
 	for _, used := range usedSegments(sch) {
@@ -138,6 +143,9 @@ func usedSegments(sch *schema.Schema) (used []*schema.Segment) {
 
 // sameCondition says whether a segment, and all that it refers to, is written as in other items.
 func (all items) sameCondition(other items, id schema.SegmentID) bool {
+	if all.derivation() != other.derivation() {
+		return false
+	}
 	for k, it := range all.needs(id) {
 		if k.kind == segmentKind && (other[k] == nil || other[k].hash != it.hash) {
 			return false
@@ -161,11 +169,12 @@ func (all items) renew(seg *schema.Segment, src *Source) error {
 	if err != nil {
 		return err
 	}
-	if len(q.Relatives) == 0 {
+	if !all.needsBoundaries(q) {
 		delete(all, k)
 		return all.check(seg, src.Clock)
 	}
 	q.Schema = src.Schema.Version
+	all.spareHistory(q)
 	encoded, err := src.Find(q)
 	if err != nil {
 		return err

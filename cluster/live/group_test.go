@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/live/feed"
+	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -22,14 +23,29 @@ type group struct {
 	reader  *feed.Reader
 	members map[schema.SegmentID]map[string]bool // those at creation, and the transitions since
 
+	derivation int
+	under      live.Operation             // of the writes to come
+	open       map[uint64]map[string]bool // operations, with the contacts that they have written to
+	recorded   map[schema.SegmentID]map[string][]recordedMove
+
 	transitions, byTime int
 }
 
 func newGroup(t *testing.T, now, feedBytes int64) *group {
-	return &group{t: t, now: now, leader: newReplica(t, feedBytes), follower: newReplica(t, feedBytes), members: map[schema.SegmentID]map[string]bool{}}
+	return &group{
+		t: t, now: now, leader: newReplica(t, feedBytes), follower: newReplica(t, feedBytes), members: map[schema.SegmentID]map[string]bool{},
+		derivation: live.NewestDerivation, open: map[uint64]map[string]bool{}, recorded: map[schema.SegmentID]map[string][]recordedMove{},
+	}
+}
+
+type recordedMove struct {
+	stamp, due int64
+	entered    bool
+	cause      transition.Cause
 }
 
 func (g *group) commit(e entry) {
+	e.under = g.under
 	g.leader.apply(e)
 	g.follower.apply(e)
 	a, b := g.leader.Feed(), g.follower.Feed()
@@ -37,8 +53,28 @@ func (g *group) commit(e entry) {
 		return
 	}
 	g.watch()
+	g.noteHeld(e)
 	if a.Next() != b.Next() || a.Hash() != b.Hash() {
 		g.t.Fatalf("the leader has %d transitions with the hash %x, the follower %d with %x", a.Next(), a.Hash(), b.Next(), b.Hash())
+	}
+}
+
+// noteHeld remembers whom an operation has written to.
+func (g *group) noteHeld(e entry) {
+	if e.under.ID == 0 || g.leader.Definitions().Derivation() < 2 {
+		return
+	}
+	for _, bytes := range e.changes {
+		ch, err := change.Decode(bytes)
+		must(g.t, err)
+		for _, p := range ch.Parts {
+			if u, ok := p.(*change.Upsert); ok {
+				for i := range u.IDs.Len() {
+					_, exists := g.leader.data.OwnView().Lookup(u.IDs.At(i))
+					g.open[e.under.ID][string(u.IDs.At(i))] = exists
+				}
+			}
+		}
 	}
 }
 
@@ -70,8 +106,14 @@ func (g *group) update(sch *schema.Schema, to *live.Definitions) {
 		g.catchUp(g.leader) // the feed is cleared with the last live segment, before the watcher could read on
 		g.write(&change.Schema{To: sch})
 	} else {
+		g.seed(to)
 		for _, command := range live.Update(g.leader.Definitions(), to, sch) {
-			g.commit(entry{stamp: g.now, command: command})
+			g.commit(entry{stamp: g.now, command: live.Under(g.under, command)})
+		}
+	}
+	if to == nil {
+		for id := range g.open {
+			clear(g.open[id])
 		}
 	}
 	before := g.members
@@ -81,7 +123,22 @@ func (g *group) update(sch *schema.Schema, to *live.Definitions) {
 		case seg.Live() && before[seg.ID] != nil:
 			g.members[seg.ID] = before[seg.ID]
 		case seg.Live():
-			g.members[seg.ID] = g.snapshot(g.leader, seg.ID)
+			g.members[seg.ID], g.recorded[seg.ID] = g.snapshot(g.leader, seg.ID), map[string][]recordedMove{}
+		}
+	}
+}
+
+// seed brings the history that definitions ask for.
+func (g *group) seed(to *live.Definitions) {
+	for _, reach := range to.Reaches(g.now) {
+		if !g.leader.Lacks(reach) {
+			continue
+		}
+		g.commit(entry{stamp: g.now, command: live.AwaitHistory(reach.Segment)})
+		commands, err := g.leader.Seed(g.t.Context(), reach)
+		must(g.t, err)
+		for _, command := range commands {
+			g.commit(entry{stamp: g.now, command: command})
 		}
 	}
 }
@@ -107,7 +164,16 @@ func (g *group) addUp(rec *feed.Record) {
 	if rec.Stamp > g.now || !slices.IsSorted(rec.Moves) {
 		g.t.Fatalf("at %d the feed has %+v", g.now, rec)
 	}
-	for _, move := range rec.Moves {
+	for operation, held := range g.open {
+		if held[id] && !rec.Deleted {
+			g.t.Fatalf("%.20q moves while the operation %d writes to it: %+v", id, operation, rec)
+		}
+		delete(held, id)
+	}
+	for i, move := range rec.Moves {
+		if all := g.recorded[move.Segment()]; all != nil {
+			all[id] = append(all[id], recordedMove{rec.Stamp, rec.DueOf(i), move.Entered(), rec.Cause})
+		}
 		switch in := g.members[move.Segment()]; {
 		case in == nil:
 			g.t.Fatalf("%.20q moves in segment %d, which was not live", id, move.Segment())
@@ -119,6 +185,11 @@ func (g *group) addUp(rec *feed.Record) {
 			g.t.Fatalf("%.20q leaves segment %d without being in it: %s", id, move.Segment(), g.condition(move.Segment()))
 		default:
 			delete(in, id)
+		}
+	}
+	for _, all := range g.recorded {
+		if rec.Deleted {
+			delete(all, id)
 		}
 	}
 	g.transitions += len(rec.Moves)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/engine/incremental"
 	"github.com/musterdb/muster/storage/section"
 )
 
@@ -15,16 +16,20 @@ type Image struct {
 	checkpoint    *feed.Checkpoint
 	definitions   *Definitions
 	clock         int64
+	tracked       *incremental.State // nil under the first derivation
 	hadBoundaries bool
 }
 
-// Image returns the state between two commands. It copies headers only.
+// Image returns the state between two commands. It copies headers, and the transitions that are held back.
 func (s *Shard) Image() *Image {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	img := &Image{staged: s.staged, definitions: s.Definitions(), clock: s.Clock(), hadBoundaries: s.HadBoundaries()}
 	if f := s.Feed(); f != nil {
 		img.checkpoint = f.Checkpoint()
+	}
+	if img.definitions.Derivation() >= incremental.DerivationOfCauses {
+		img.tracked = s.tracker.State()
 	}
 	return img
 }
@@ -50,6 +55,9 @@ func (img *Image) Encode() []byte {
 		e.Int(img.clock)
 		appendDifference(&e, nil, img.definitions)
 	}
+	if img.tracked != nil {
+		img.tracked.Encode(&e)
+	}
 	return e.B
 }
 
@@ -70,13 +78,20 @@ func ReadShard(cfg Config, data *engine.Shard, image []byte) (s *Shard, err erro
 			return nil, err
 		}
 	}
+	var tracked *incremental.State
+	if definitions.Derivation() >= incremental.DerivationOfCauses {
+		tracked = incremental.DecodeState(d)
+	}
 	if err := d.End(); err != nil {
 		return nil, err
 	}
 	if err := s.openFeed(data.OwnView().Schema(), bytes.Clone(state)); err != nil {
 		return nil, err
 	}
-	if s.define(definitions, nil, clock); s.tracker != nil {
+	if definitions != nil {
+		s.tracker = incremental.ResumeTracker(cfg.Alloc, data.OwnView(), definitions.rules, clock, s.Feed(), tracked)
+		data.Observe(s.tracker)
+		s.definitions.Store(definitions)
 		s.tracker.Replaying()
 	}
 	s.publish()

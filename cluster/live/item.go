@@ -29,6 +29,7 @@ const (
 	segmentKind                    // a live segment, or one that such refers to: a schema.Segment as JSON
 	tableKind                      // a look-up or list: a schema.Table as JSON, a line break, its rows
 	boundariesKind                 // of a live segment with relatives: a boundary.Set
+	derivationKind                 // one byte, the version of the derivation; without this item it is 1
 )
 
 func compareKeys(a, b key) int { return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.id, b.id)) }
@@ -63,6 +64,10 @@ func decodeItem(of kind, encoded []byte) (it *item, err error) {
 		}
 	case boundariesKind:
 		it.boundaries, err = boundary.Decode(encoded)
+	case derivationKind:
+		if len(encoded) != 1 || encoded[0] > NewestDerivation {
+			err = fmt.Errorf("the derivation %v", encoded)
+		}
 	default:
 		err = fmt.Errorf("an item of kind %d", of)
 	}

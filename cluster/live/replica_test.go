@@ -26,6 +26,7 @@ type entry struct {
 	stamp   int64
 	command []byte
 	changes [][]byte
+	under   live.Operation // of the changes
 }
 
 // replica is a group's state machine for one base.
@@ -56,6 +57,10 @@ func (r *replica) apply(e entry) {
 	if r.dataImage != nil {
 		r.log = append(r.log, e)
 	}
+	if id, ok := live.Ended(e.command); ok {
+		r.End(id, e.stamp)
+		return
+	}
 	if e.command != nil {
 		_, err := r.Command(e.command, e.stamp)
 		must(r.t, err)
@@ -67,11 +72,11 @@ func (r *replica) apply(e entry) {
 		must(r.t, err)
 		list = append(list, ch)
 	}
-	if len(list) > 1 && r.ApplyEvents(list, e.stamp) != nil {
+	if len(list) > 1 && e.under == (live.Operation{}) && r.ApplyEvents(list, e.stamp) != nil {
 		return
 	}
 	for _, ch := range list {
-		_, err := r.Apply(ch, e.stamp)
+		_, err := r.ApplyUnder(e.under, ch, e.stamp)
 		must(r.t, err)
 	}
 }

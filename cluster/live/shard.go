@@ -1,9 +1,11 @@
 package live
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -11,6 +13,7 @@ import (
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/incremental"
+	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage"
@@ -47,6 +50,7 @@ type Shard struct {
 	definitions       atomic.Pointer[Definitions]
 	clock, due, bytes atomic.Int64
 	hadBoundaries     atomic.Bool
+	pending           atomic.Pointer[Pending]
 }
 
 // NewShard returns a shard that has no live segments yet.
@@ -74,11 +78,18 @@ func (s *Shard) Bytes() int64 { return s.bytes.Load() }
 // HadBoundaries says whether the log or an image may hold ids and values of contacts of other groups.
 func (s *Shard) HadBoundaries() bool { return s.hadBoundaries.Load() }
 
+var nothingPending = &Pending{}
+
 func (s *Shard) publish() {
 	clock, due, bytes := int64(0), int64(math.MaxInt64), int64(0)
+	pending := nothingPending
 	if t := s.tracker; t != nil {
 		clock, due, bytes = t.Clock(), t.NextDue(), t.Bytes()
+		if operations, unconfirmed := t.Operations(), t.Unconfirmed(); len(operations)+len(unconfirmed) > 0 {
+			pending = &Pending{operations, unconfirmed}
+		}
 	}
+	s.pending.Store(pending)
 	if f := s.Feed(); f != nil {
 		f.Flush()
 	}
@@ -95,19 +106,33 @@ func (s *Shard) lockToChange() {
 	s.changes++
 }
 
-// step moves the clock and does the work of one command.
-func (s *Shard) step(clock int64, work func()) {
+// step moves the clock and does the work of one command. What the clock brings comes first, and is not the operation's doing.
+func (s *Shard) step(clock int64, op Operation, work func()) {
 	s.lockToChange()
 	defer s.mu.Unlock()
 	if s.tracker != nil {
 		s.tracker.Advance(clock)
+		s.under(op, transition.Write)
 	}
-	work()
+	if work(); op.Ends && s.tracker != nil { // also if the command was refused: those before it are in
+		s.tracker.End(op.ID)
+	}
 	s.publish()
 }
 
+// under tells the tracker of an operation, with a cause unless that has its own.
+func (s *Shard) under(op Operation, cause transition.Cause) {
+	op.Cause = cmp.Or(op.Cause, cause)
+	s.tracker.Under(op)
+}
+
 // Apply is engine.Shard.Apply. A newer schema that comes without definitions has no live segments.
-func (s *Shard) Apply(ch *change.Change, stamp int64) (res change.Result, err error) {
+func (s *Shard) Apply(ch *change.Change, stamp int64) (change.Result, error) {
+	return s.ApplyUnder(Operation{}, ch, stamp)
+}
+
+// ApplyUnder is Apply of a change that is a part of an operation.
+func (s *Shard) ApplyUnder(op Operation, ch *change.Change, stamp int64) (res change.Result, err error) {
 	clock, ends := stamp, false
 	for _, p := range ch.Parts {
 		switch p := p.(type) {
@@ -117,7 +142,7 @@ func (s *Shard) Apply(ch *change.Change, stamp int64) (res change.Result, err er
 			ends = ends || p.To.Version > s.data.SchemaVersion()
 		}
 	}
-	s.step(clock, func() {
+	s.step(clock, op, func() {
 		if ends {
 			s.define(nil, nil, clock)
 		}
@@ -128,24 +153,37 @@ func (s *Shard) Apply(ch *change.Change, stamp int64) (res change.Result, err er
 
 // ApplyEvents is engine.Shard.ApplyEvents.
 func (s *Shard) ApplyEvents(list []*change.Change, stamp int64) (res []change.Result) {
-	s.step(stamp, func() { res = s.data.ApplyEvents(list, stamp) })
+	s.step(stamp, Operation{}, func() { res = s.data.ApplyEvents(list, stamp) })
 	return res
 }
 
-// Command applies what Tick, Erase or Update gave. At an error that wraps command.ErrVersion or change.ErrNewer the group must stop.
+// Command applies a command of this package, but for that of End. At an error that wraps command.ErrVersion or change.ErrNewer the
+// group must stop.
 func (s *Shard) Command(payload []byte, stamp int64) (res change.Result, err error) {
+	var under Operation
+	if len(payload) > 0 && payload[0] == opUnder {
+		if under, payload, err = ReadOperation(payload[1:]); err != nil {
+			return res, err
+		}
+	}
 	d := section.NewDecoder(payload)
 	switch op := d.Byte(); op {
 	case opTick:
-		s.step(stamp, func() {})
+		s.step(stamp, under, func() {})
 	case opErase:
-		s.step(stamp, func() { err = s.erase(d) })
+		s.step(stamp, under, func() { err = s.erase(d) })
 	case opPiece, opLastPiece:
-		s.step(stamp, func() {
+		s.step(stamp, under, func() {
 			if err = s.stage(d); err == nil && op == opLastPiece {
-				res, err = s.update(stamp)
+				res, err = s.update(under, stamp)
 			}
 		})
+	case opBeginRound, opEndRound:
+		s.step(stamp, under, func() { err = s.round(op, d) })
+	case opAwaitHistory:
+		s.step(stamp, under, func() { err = s.awaitHistory(d) })
+	case opSeed:
+		s.step(stamp, under, func() { err = s.seed(d) })
 	default:
 		err = fmt.Errorf("%w: operation %d of live segments", command.ErrVersion, op)
 	}
@@ -175,7 +213,7 @@ func (s *Shard) stage(d *section.Decoder) error {
 	return nil
 }
 
-func (s *Shard) update(stamp int64) (res change.Result, err error) {
+func (s *Shard) update(op Operation, stamp int64) (res change.Result, err error) {
 	d := section.NewDecoder(s.staged)
 	s.staged = nil
 	to, err := s.cfg.Cache.readDifference(d, s.Definitions())
@@ -196,10 +234,26 @@ func (s *Shard) update(stamp int64) (res change.Result, err error) {
 			return res, err
 		}
 	}
-	if res, err = s.data.Apply(&change.Change{Parts: []change.Part{&change.Schema{To: sch}}}, stamp); err == nil {
-		s.define(to, before.View(), stamp)
+	cause := s.causeOfUpdate(to, sch)
+	if res, err = s.data.Apply(&change.Change{Parts: []change.Part{&change.Schema{To: sch}}}, stamp); err != nil {
+		return res, err
 	}
-	return res, err
+	if s.tracker != nil {
+		s.under(op, cause)
+	}
+	s.define(to, before.View(), stamp)
+	return res, nil
+}
+
+// causeOfUpdate tells the cause of an update's transitions by what it changes.
+func (s *Shard) causeOfUpdate(to *Definitions, sch *schema.Schema) transition.Cause {
+	switch {
+	case sch.Version > s.data.SchemaVersion():
+		return transition.Definition
+	case !slices.EqualFunc(s.Definitions().orNone().tables, to.tables, func(a, b *item) bool { return a.hash == b.hash }):
+		return transition.Write
+	}
+	return transition.Refresh
 }
 
 func (s *Shard) openFeed(sch *schema.Schema, state []byte) (err error) {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/engine/oracle/random"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/parse"
@@ -50,7 +51,7 @@ func TestWalk(t *testing.T) {
 		first = testseed.Draw(t)
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(800)) // the heap is tiny
-	var sum struct{ steps, compared, transitions, byTime, files, failures int }
+	var sum struct{ steps, compared, byRecord, dues, transitions, byTime, files, failures int }
 	corpus, seed := readCorpus(t), first
 	for ; sum.steps < int(steps) && sum.failures < 8; seed++ {
 		passed := t.Run("MUSTER_SEED="+strconv.FormatUint(seed, 10), func(t *testing.T) {
@@ -63,6 +64,8 @@ func TestWalk(t *testing.T) {
 			sum.files += w.leader.compareFiles(w.follower)
 			sum.steps += w.steps
 			sum.compared += w.compared
+			sum.byRecord += w.byRecord
+			sum.dues += w.duesChecked
 			sum.transitions += w.transitions
 			sum.byTime += w.byTime
 		})
@@ -74,7 +77,7 @@ func TestWalk(t *testing.T) {
 		}
 	}
 	t.Logf("seeds %d to %d: %+v", first, seed-1, sum)
-	if sum.byTime < sum.steps/25 || sum.compared < sum.steps/4 || sum.files == 0 {
+	if sum.byTime < sum.steps/25 || sum.compared < sum.steps/4 || sum.files == 0 && !testing.Short() || sum.byRecord == 0 || sum.dues == 0 {
 		t.Error("too little has moved by time alone, or was compared")
 	}
 }
@@ -92,7 +95,8 @@ type walk struct {
 	rng             *rand.Rand
 	gen             generator
 	turns, segments int
-	leaps           bool    // the clock also moves far beyond the windows
+	leaps           bool // the clock also moves far beyond the windows
+	goesBack        bool
 	warming         float64 // the chance that the leader fills its cache after a turn
 }
 
@@ -116,7 +120,9 @@ func newWalk(t *testing.T, seed uint64, corpus []*recording) *walk {
 	}
 	// Small feeds have many files, but the watcher must find all that one command brings.
 	w.base = newBase(t, first.NowMS, pick(rng, 1, 3, 1000), int64(max(contacts, w.segments))<<11)
-	w.joins = w.chance(0.4)
+	if w.joins, w.goesBack = w.chance(0.4), w.chance(0.5); w.chance(0.2) {
+		w.derivation = 1 // until the walk upgrades
+	}
 	w.apply(first)
 	return w
 }
@@ -126,7 +132,7 @@ func (w *walk) chance(p float64) bool { return w.rng.Float64() < p }
 func (w *walk) run() {
 	unwatched := w.rng.IntN(w.turns / 5)
 	for turn := range w.turns {
-		w.gen.Follow(w.schema, w.now)
+		w.gen.Follow(withoutAskers(w.schema), w.now)
 		if turn == unwatched {
 			for i := range w.segments {
 				w.redefine(i)
@@ -166,7 +172,16 @@ func (w *walk) survey() {
 }
 
 func (w *walk) turn() {
+	if w.chance(0.15) {
+		w.operate()
+	}
 	switch p := w.rng.Float64(); {
+	case p > 0.98:
+		w.ask(w.rng.IntN(3))
+	case p > 0.976 && w.derivation == 1:
+		w.note("upgrade")
+		w.derivation = live.NewestDerivation
+		w.draft(w.schema)
 	case p < 0.02:
 		w.redefine(w.rng.IntN(w.segments))
 	case p < 0.023:
@@ -223,7 +238,7 @@ func (w *walk) redefine(i int) { w.defineOneOf(i, pick(w.rng, 0, 6, 12), w.gen.C
 
 // defineOneOf looks among the first few conditions for one that time is about to change: many random ones hold for nobody or for all.
 func (w *walk) defineOneOf(i, few int, condition func() (text string, inSteps bool)) {
-	defer func() { w.gen.Follow(w.schema, w.now) }()
+	defer func() { w.gen.Follow(withoutAskers(w.schema), w.now) }()
 	for try := range 20 {
 		text, inSteps := condition()
 		if try < few && !w.changesSoon(text) {
@@ -261,7 +276,7 @@ func (w *walk) moveClock() {
 		if seg := w.someLive(); seg != nil && (w.leaps || seg.Refresh <= w.gen.Span()) {
 			w.setClock(w.now - w.now%seg.Refresh + seg.Refresh)
 		}
-	case p < 0.58:
+	case p < 0.58 && w.goesBack:
 		w.setClock(w.now - pick(w.rng, 1, w.gen.Span(), w.rng.Int64N(3*w.gen.Span()), w.anyLength()))
 	case p < 0.62:
 		w.setClock(w.now + w.anyLength())

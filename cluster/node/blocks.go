@@ -91,6 +91,8 @@ func (w *blockWriter) writeAll(ctx context.Context, blocks []Block, part func(bl
 			payloads.Put(mem)
 		}
 	}()
+	op := w.n.operationOf(ctx, w.sch)
+	op.Ends = false // no group knows which of its blocks is the last
 	for b := range blocks {
 		ch := part(b)
 		if ch == nil {
@@ -104,7 +106,7 @@ func (w *blockWriter) writeAll(ctx context.Context, blocks []Block, part func(bl
 			from := len(w.buf)
 			w.buf = blocks[b].appendPayload(w.buf, w.sch.Base, p)
 			next := w.n.proposal(w.sch, p, w.buf[from:], blocks[b].Batch.part(i))
-			if err := w.add(ctx, next, piece{b, change.RowCount(p)}); err != nil {
+			if err := w.add(ctx, asPart(op, next), piece{b, change.RowCount(p)}); err != nil {
 				return err
 			}
 		}

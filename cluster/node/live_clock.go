@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -94,9 +93,11 @@ func (u *upkeep) every(interval time.Duration, f func()) {
 func (u *upkeep) keepLive() {
 	var ticks map[*live.Shard]*replica.Future
 	var renewed map[liveSegment]renewal
+	var idle map[openOperation]time.Duration
 	u.every(tickEvery, func() { ticks = u.tick(ticks) })
 	u.every(refreshEvery, func() { renewed = u.refresh(renewed) })
 	u.every(refreshEvery, u.followTables)
+	u.every(refreshEvery, func() { idle = u.endIdleOperations(idle) })
 	u.every(tickEvery, func() { u.n.WarmLive(u.ctx) })
 }
 
@@ -157,49 +158,6 @@ func (u *upkeep) followTables() {
 			_ = u.n.syncLive(u.ctx, sch, nil)
 		}
 	}
-}
-
-// renewal is when the boundaries of a segment were last looked for, ms.
-type renewal struct {
-	at     int64
-	failed bool
-}
-
-// retryRefresh is after how many ms at most a renewal that failed is tried again.
-const retryRefresh = 60_000
-
-type liveSegment struct {
-	base schema.BaseID
-	id   schema.SegmentID
-}
-
-// refresh renews the boundaries that are due, given when each was renewed last, and returns when each is now. They are due at
-// multiples of REFRESH.
-func (u *upkeep) refresh(before map[liveSegment]renewal) map[liveSegment]renewal {
-	renewed := map[liveSegment]renewal{}
-	for _, sch := range u.live.of(u.n.cat) {
-		if !u.n.tendsLive(sch) {
-			continue
-		}
-		now := u.n.Clock(sch)
-		var tried []liveSegment
-		err := u.n.renewBoundaries(u.ctx, sch, func(seg *schema.Segment) bool {
-			key := liveSegment{sch.Base, seg.ID}
-			last := cmp.Or(before[key], renewal{at: seg.Created})
-			due := now/seg.Refresh != last.at/seg.Refresh || last.failed && now-last.at >= retryRefresh
-			if renewed[key] = last; due {
-				tried = append(tried, key)
-			}
-			return due
-		})
-		for _, key := range tried {
-			renewed[key] = renewal{now, err != nil}
-		}
-		if err != nil && u.ctx.Err() == nil {
-			u.n.cfg.Logger.Warn("live segments could not be refreshed; they keep their boundaries until the next time", "base", sch.Name, "err", err)
-		}
-	}
-	return renewed
 }
 
 // WarmLive returns when the caches of events are full. It takes the shards in turn, and gives way to writes.

@@ -17,10 +17,12 @@ import (
 )
 
 const (
-	syncLiveCall    catalogCall[schemaRef, none]           = "sync-live"
-	refreshLiveCall catalogCall[schemaRef, none]           = "refresh-live"
-	liveStateCall   groupCall[liveStateRequest, liveState] = "live-state"
-	tickCall        groupCall[schema.BaseID, none]         = "tick"
+	syncLiveCall    catalogCall[schemaRef, none]                 = "sync-live"
+	refreshLiveCall catalogCall[schemaRef, none]                 = "refresh-live"
+	confirmLiveCall catalogCall[schemaRef, none]                 = "confirm-live"
+	unconfirmedCall groupCall[schema.BaseID, []schema.SegmentID] = "unconfirmed"
+	liveStateCall   groupCall[liveStateRequest, liveState]       = "live-state"
+	tickCall        groupCall[schema.BaseID, none]               = "tick"
 )
 
 func (n *Node) serveLive() {
@@ -37,6 +39,14 @@ func (n *Node) serveLive() {
 	refreshLiveCall.serve(n, withSchema(func(ctx context.Context, sch *schema.Schema) error {
 		return n.renewBoundaries(ctx, sch, func(*schema.Segment) bool { return true })
 	}))
+	confirmLiveCall.serve(n, withSchema(func(ctx context.Context, sch *schema.Schema) error {
+		waiting := n.unconfirmed(ctx, sch)
+		return n.renewBoundaries(ctx, sch, func(seg *schema.Segment) bool { return waiting(seg.ID) })
+	}))
+	unconfirmedCall.serve(n, unconfirmedHere)
+	endOperationCall.serve(n, endOperationHere)
+	seedCall.serve(n, seedHere)
+	seedableCall.serve(n, seedableHere)
 	liveStateCall.serve(n, liveStateHere)
 	tickCall.serve(n, n.tickHere)
 }
@@ -124,7 +134,7 @@ func (n *Node) definitionsOf(ctx context.Context, sch *schema.Schema) (*live.Def
 
 func (n *Node) liveSource(ctx context.Context, sch *schema.Schema) *live.Source {
 	return &live.Source{
-		Schema: sch, Tables: n.Tables(sch), Clock: n.Clock(sch),
+		Schema: sch, Tables: n.Tables(sch), Clock: n.Clock(sch), Derivation: n.derivation(),
 		Find:   func(q *plan.Query) ([]byte, error) { return n.findBoundaries(ctx, q, sch) },
 		Failed: func(err error) error { return err },
 	}
@@ -146,6 +156,9 @@ func (n *Node) prepareLive(ctx context.Context, next *schema.Schema) (done func(
 	pacer.Yield() // compiling takes a millisecond or two with a thousand segments
 	prepared.Prepare(src.Clock)
 	pacer.Yield()
+	if err := n.checkReaches(ctx, next, before, prepared); err != nil {
+		return nil, err
+	}
 	b, err := n.lockLive(ctx, next)
 	if err != nil {
 		return nil, err
@@ -176,6 +189,10 @@ func (n *Node) tellLive(ctx context.Context, groups []groupID, sch *schema.Schem
 		return change.Result{}, err
 	}
 	usual := sync.OnceValue(func() [][]byte { return live.Update(before, b.definitions, sch) })
+	seeds := seedRequest{Base: sch.Base}
+	if renewed == nil {
+		seeds.Reaches = b.definitions.Reaches(n.Clock(sch))
+	}
 	turns := make(chan struct{}, max(1, n.cfg.Workers-1)) // a core is left to writers
 	tell := func(id groupID) (res change.Result, err error) {
 		st := b.told[id]
@@ -185,9 +202,9 @@ func (n *Node) tellLive(ctx context.Context, groups []groupID, sch *schema.Schem
 		if err == nil && !st.has(sch, b.definitions) {
 			turns <- struct{}{}
 			if st.definitions == before {
-				res, err = n.updateLive(ctx, id, req, usual())
+				res, err = n.updateLive(ctx, id, sch, req, seeds, usual())
 			} else {
-				res, err = n.updateLive(ctx, id, req, live.Update(st.definitions, b.definitions, sch))
+				res, err = n.updateLive(ctx, id, sch, req, seeds, live.Update(st.definitions, b.definitions, sch))
 			}
 			<-turns
 		}
@@ -208,9 +225,17 @@ func (n *Node) tellLive(ctx context.Context, groups []groupID, sch *schema.Schem
 	})
 }
 
-// updateLive proposes the pieces of an update. A node that has lost the catalog's lead stops, for the next leader sends its own.
-func (n *Node) updateLive(ctx context.Context, id groupID, req writeRequest, pieces [][]byte) (res change.Result, err error) {
-	for _, piece := range pieces {
+// updateLive proposes the pieces of an update, behind the history that it needs. A node that has lost the catalog's lead stops, for the next leader sends its own.
+func (n *Node) updateLive(ctx context.Context, id groupID, sch *schema.Schema, req writeRequest, seeds seedRequest, pieces [][]byte) (res change.Result, err error) {
+	if len(seeds.Reaches) > 0 {
+		if _, err := seedCall.ask(ctx, n, id, seeds); err != nil {
+			return res, err
+		}
+	}
+	for i, piece := range pieces {
+		if i == len(pieces)-1 {
+			piece = live.Under(n.operationOf(ctx, sch), piece)
+		}
 		if !n.leads(n.meta) {
 			return res, replica.ErrOutcomeUnknown
 		}
@@ -236,7 +261,7 @@ func (n *Node) draft(ctx context.Context, b *liveBase, sch *schema.Schema, renew
 	if !known && b.prepared != nil && b.preparedFor == sch.Version {
 		d, known = b.prepared, true
 	}
-	if !known || !d.Follows(src.Tables) {
+	if !known || !n.isCurrent(d, sch) {
 		d, err = n.liveCache.Draft(src, d)
 	}
 	if err == nil && renewed != nil {
@@ -250,6 +275,11 @@ func (n *Node) draft(ctx context.Context, b *liveBase, sch *schema.Schema, renew
 	return nil
 }
 
+// isCurrent says whether definitions that were made of a schema have all that can change without it.
+func (n *Node) isCurrent(d *live.Definitions, sch *schema.Schema) bool {
+	return d.Follows(n.Tables(sch)) && d.Derivation() == n.derivation()
+}
+
 func (b *liveBase) isOf(sch *schema.Schema) bool {
 	return b.schema != nil && b.schema.Version == sch.Version
 }
@@ -261,7 +291,7 @@ func (n *Node) liveInStep(ctx context.Context, sch *schema.Schema) bool {
 		return false
 	}
 	defer b.mu.Unlock()
-	return b.isOf(sch) && b.definitions.Follows(n.Tables(sch)) &&
+	return b.isOf(sch) && n.isCurrent(b.definitions, sch) &&
 		!slices.ContainsFunc(groupsOfBase(sch), func(id groupID) bool { return !b.told[id].has(sch, b.definitions) })
 }
 
@@ -277,34 +307,6 @@ func (n *Node) syncLive(ctx context.Context, sch *schema.Schema, renewed *live.R
 		_, err = n.tellLive(ctx, groupsOfBase(sch), sch, writeRequest{Base: sch.Base}, renewed)
 	}
 	return err
-}
-
-// renewBoundaries finds the boundaries of the segments for which due is true, and brings them to the groups. A segment for which that
-// fails keeps those that it has. Each goes by itself, because the writes of a group wait while all segments of an update are evaluated.
-func (n *Node) renewBoundaries(ctx context.Context, sch *schema.Schema, due func(*schema.Segment) bool) error {
-	n.renewing.Lock()
-	defer n.renewing.Unlock()
-	if err := n.syncLive(ctx, sch, nil); err != nil {
-		return err
-	}
-	sch = n.newest(sch)
-	d, err := n.definitionsOf(ctx, sch)
-	if err != nil {
-		return err
-	}
-	var errs []error
-	for _, seg := range d.Relative() {
-		if !due(seg) {
-			continue
-		}
-		r, err := d.Renew(seg, n.liveSource(ctx, sch))
-		if err != nil {
-			errs = append(errs, err)
-		} else if err := n.syncLive(ctx, sch, &r); err != nil {
-			return firstError(append(errs, err))
-		}
-	}
-	return firstError(errs)
 }
 
 // RefreshLive is CatchUpLive that also renews all boundaries, whatever REFRESH says.

@@ -21,6 +21,13 @@
 //   - By a sweep (sweep.go). engine/exec/eval evaluates a segment over whole chunks before and after. That is the way where a template
 //     changes, or where the clock leaps.
 //
+// # From a step to the record
+//
+// What a step derives passes a recorder (record.go), which gives it its cause. Transitions of a contact that a load or a merge is
+// still writing, and those that rest on old boundaries, wait in engine/incremental/internal/held. Those that time has brought get the
+// instant at which they came true (date.go). Where segments ask for the history of a segment (term_history.go), its transitions go
+// into a membership log and lead to more in the same step; seed.go brings the history from before that log.
+//
 // # One contact
 //
 // A Lookup (lookup.go) asks a network for the segments of one contact, outside of any step. Its templates follow the clock to the
@@ -29,6 +36,6 @@
 // # Replicas agree
 //
 // Both ways give transitions in the order of rows, and of segments within a row. Everything that a Tracker holds beside its clock
-// is a cache. A replica that began from an image therefore derives what one did that has run all along. A term that cannot be
+// and its State is a cache. A replica that began from an image therefore derives what one did that has run all along. A term that cannot be
 // evaluated for a contact, as a sum beyond 128 bits, is unknown: a step cannot fail.
 package incremental

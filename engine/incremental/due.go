@@ -3,6 +3,7 @@ package incremental
 import (
 	"slices"
 
+	"github.com/musterdb/muster/engine/incremental/internal/membership"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/column"
@@ -35,6 +36,7 @@ type queue struct {
 // schedule knows when the contacts of a shard pass edges.
 type schedule struct {
 	view   *storage.View
+	logs   membership.Logs
 	edges  []edge
 	bands  []band
 	queues []queue // by chunk
@@ -121,20 +123,29 @@ func (s *schedule) takeListed(chunk int, from, to int64, f func(passing)) bool {
 // takeSearched is take without the lanes, for a span of any length.
 func (s *schedule) takeSearched(chunk int, after, until int64, f func(passing)) bool {
 	var all []passing
-	for i, e := range s.edges {
-		s.search(chunk, e.source, scan.Span{Lo: after + 1 - e.after, Hi: until - e.after}, func(row int, instant int64) {
-			if len(all) <= maxDue {
-				all = append(all, passing{instant + e.after, uint32(chunk<<16 | row), int32(i)})
-			}
-		})
-		if len(all) > maxDue {
-			return false
+	s.each(chunk, after, until, func(p passing) bool {
+		if len(all) <= maxDue {
+			all = append(all, p)
 		}
+		return len(all) <= maxDue
+	})
+	if len(all) > maxDue {
+		return false
 	}
 	for _, p := range all {
 		f(p)
 	}
 	return true
+}
+
+// each calls f with those of a chunk who pass an edge after one instant and up to another. It goes to no other edge once f is false.
+func (s *schedule) each(chunk int, after, until int64, f func(passing) bool) {
+	for i, more := 0, true; i < len(s.edges) && more; i++ {
+		e := s.edges[i]
+		s.search(chunk, e.source, scan.Span{Lo: after + 1 - e.after, Hi: until - e.after}, func(row int, instant int64) {
+			more = f(passing{instant + e.after, uint32(chunk<<16 | row), int32(i)})
+		})
+	}
 }
 
 // extend has the lanes of a chunk, at one clock, reach beyond another. It searches only for what they do not list yet.
@@ -164,7 +175,9 @@ func (s *schedule) search(chunk int, src source, span scan.Span, found func(row 
 			found(row, instant)
 		}
 	}
-	if t := s.view.Tile(src.event, chunk); t != nil {
+	if id := segmentOfEvent(src.event); id != 0 {
+		s.logs[id].Each(chunk, inside)
+	} else if t := s.view.Tile(src.event, chunk); t != nil {
 		s.searchTile(t, src.prop, span, inside)
 	} else if c := s.view.Column(src.attr, chunk); c != nil {
 		s.searchColumn(c, span, inside)
@@ -274,6 +287,17 @@ func (s *schedule) followEvents(e *storage.Effects, src source, add func(row uin
 		}
 		for _, row := range edited.Rows {
 			forget(row)
+		}
+	}
+}
+
+// followHistory adds what a transition brings that is in a segment's log now.
+func (s *schedule) followHistory(id schema.SegmentID, row uint32, stamp, clock int64) {
+	q := s.queue(int(row >> 16))
+	for i := range s.bands {
+		if segmentOfEvent(s.bands[i].event) == id {
+			q.lanes[i].add(&s.bands[i], int(row&0xffff), stamp, clock)
+			q.due = min(q.due, q.lanes[i].due())
 		}
 	}
 }

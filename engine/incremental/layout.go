@@ -23,6 +23,9 @@ func layoutOf(sch *schema.Schema, conds []plan.Expr, older eventcache.Layout) ev
 		return &layout[slot]
 	}
 	read := func(x plan.Expr) {
+		if isHistory(x) {
+			return
+		}
 		_, whole := x.(*plan.Nth)
 		plan.Selections(x, func(s *plan.Selector, w *plan.Window) {
 			for _, e := range s.Events {

@@ -37,7 +37,7 @@ func (l Lookup) Ask(ctx context.Context, view *storage.View, row uint32, answer 
 	p, events := l.program, l.Events(view, row)
 	undecided := p.formulas
 	if events <= maxLookupEvents && events*len(p.termsBySelector) <= maxListedEvents {
-		site := newSite(p.network, view, nil)
+		site := newSite(p.network, view, nil, nil)
 		b := site.batch()
 		b.moveTo([]uint32{row}, l.clock)
 		b.histories[0].Search(view, p.layout, row, l.clock)

@@ -23,8 +23,17 @@ type Segment struct {
 	// is called by several goroutines.
 	Bind func(clock int64) (plan.Expr, error)
 
+	// Derivation is the version of how transitions are derived, the same for all segments of Rules. 0 counts as the first.
+	Derivation int
+	// Relative says that the condition has boundaries, so that its transitions wait for a round that confirms them.
+	Relative bool
+
 	newest atomic.Pointer[template]
 }
+
+// DerivationOfCauses is the first derivation in which transitions have causes and are held back, and the history of segments lies
+// in the shard. Replaying an older log must give the transitions that it gave.
+const DerivationOfCauses = 2
 
 // Exact is the Refresh of a segment whose clock does not move in steps. It has no edges, so it serves a Lookup and no Tracker.
 const Exact = 0
@@ -61,6 +70,9 @@ type Rules struct {
 	schema   *schema.Schema
 	segments []*Segment // ascending by id
 
+	derivation int
+	relative   []schema.SegmentID // ascending
+
 	compiling sync.Mutex
 	inherited *network                   // of the rules before, until a program is compiled
 	programs  atomic.Pointer[[]*program] // the newest first: shards are at different clocks
@@ -72,6 +84,7 @@ const keptPrograms = 4
 // program is the rules for a span of clocks.
 type program struct {
 	*network
+	histories
 	rules    *Rules
 	keys     []string  // of each segment's template
 	open     []formula // of the segments whose templates say nothing
@@ -83,6 +96,11 @@ type program struct {
 func NewRules(sch *schema.Schema, segments []*Segment, older *Rules) *Rules {
 	r := &Rules{schema: sch, segments: slices.Clone(segments)}
 	slices.SortFunc(r.segments, func(a, b *Segment) int { return int(a.ID) - int(b.ID) })
+	for _, s := range r.segments {
+		if r.derivation = s.Derivation; s.Relative {
+			r.relative = append(r.relative, s.ID)
+		}
+	}
 	r.programs.Store(new([]*program))
 	if older != nil {
 		if programs := *older.programs.Load(); len(programs) > 0 {
@@ -96,6 +114,11 @@ func NewRules(sch *schema.Schema, segments []*Segment, older *Rules) *Rules {
 func (r *Rules) Has(id schema.SegmentID) bool {
 	_, ok := r.place(id)
 	return ok
+}
+
+func (r *Rules) isRelative(id schema.SegmentID) bool {
+	_, found := slices.BinarySearch(r.relative, id)
+	return found
 }
 
 // MissingIn returns the segments that other rules lack. nil has none.
@@ -140,15 +163,16 @@ func (r *Rules) at(clock int64) *program {
 		return p
 	}
 	p := &program{rules: r, keys: make([]string, 0, len(r.segments)), from: math.MinInt64, to: math.MaxInt64 - 1}
-	conds := make([]plan.Expr, len(r.segments))
+	conds, templates := make([]plan.Expr, len(r.segments)), make([]*template, len(r.segments))
 	for i, s := range r.segments {
 		t := s.template(clock)
-		conds[i], p.keys = t.cond, append(p.keys, t.key)
+		conds[i], templates[i], p.keys = t.cond, t, append(p.keys, t.key)
 		if isUnbound(t.cond) {
 			p.open = append(p.open, formula{id: s.ID})
 		}
 		p.from, p.to = max(p.from, t.from), min(p.to, t.to)
 	}
+	p.histories = historiesOf(r.segments, templates)
 	older := *r.programs.Load()
 	if i := slices.IndexFunc(older, func(o *program) bool { return slices.Equal(o.keys, p.keys) }); i >= 0 {
 		p.network = older[i].network

@@ -2,6 +2,7 @@ package incremental
 
 import (
 	"github.com/musterdb/muster/engine/incremental/internal/eventcache"
+	"github.com/musterdb/muster/engine/incremental/internal/membership"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/column"
 )
@@ -11,14 +12,15 @@ type site struct {
 	net     *network
 	view    *storage.View
 	index   *eventcache.Index
+	logs    membership.Logs
 	cells   [][]column.Cells // by slot and property of the layout
 	sheets  [][]truth        // of tables; 0 where a text was not met yet
 	numbers [][]int32        // by place of an attribute and code: the number of the text in the network; 0 where it was not met yet
 }
 
-func newSite(net *network, view *storage.View, index *eventcache.Index) site {
+func newSite(net *network, view *storage.View, index *eventcache.Index, logs membership.Logs) site {
 	s := site{
-		net: net, view: view, index: index,
+		net: net, view: view, index: index, logs: logs,
 		cells: make([][]column.Cells, len(net.layout)), sheets: make([][]truth, len(net.widths)), numbers: make([][]int32, len(net.attrs)),
 	}
 	for slot, t := range net.layout {

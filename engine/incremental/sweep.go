@@ -6,6 +6,8 @@ import (
 
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/incremental/internal/eventcache"
+	"github.com/musterdb/muster/engine/incremental/internal/held"
+	"github.com/musterdb/muster/engine/incremental/internal/membership"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/query/diag"
@@ -23,6 +25,8 @@ type Snapshot struct {
 	rules    *Rules
 	view     *storage.View
 	clock    int64
+	held     *held.Moves
+	logs     membership.Logs
 	release  func()
 	compiled map[schema.SegmentID]*eval.Program // nil where it goes by rows
 }
@@ -44,7 +48,14 @@ func (s *Snapshot) Members(ctx context.Context, id schema.SegmentID, chunk int) 
 	if !s.rules.Has(id) {
 		return nil, diag.New(diag.Conflict, diag.Span{}, "the segment was dropped or replaced just now").WithHint("ask again")
 	}
-	return s.members(ctx, id, chunk), ctx.Err()
+	return s.recorded(ctx, id, chunk), ctx.Err()
+}
+
+// recorded returns the members without the transitions that are held back.
+func (s *Snapshot) recorded(ctx context.Context, id schema.SegmentID, chunk int) []uint64 {
+	rows := s.members(ctx, id, chunk)
+	s.held.Flip(id, chunk, rows)
+	return rows
 }
 
 func (s *Snapshot) members(ctx context.Context, id schema.SegmentID, chunk int) []uint64 {
@@ -64,7 +75,8 @@ func (s *Snapshot) program(seg *Segment) *eval.Program {
 		budgeted := false // engine/exec/eval would answer for contacts for which steps give up
 		plan.Walk(q.Where, func(x plan.Expr) { budgeted = budgeted || triesPairs(x) })
 		if !budgeted {
-			p, _ = eval.Compile(q, sch, s.view)
+			known := s.answerHistory(q)
+			p, _ = eval.CompileKnowing(q, sch, s.view, known)
 		}
 		if s.compiled == nil {
 			s.compiled = map[schema.SegmentID]*eval.Program{}
@@ -82,7 +94,7 @@ func (s *Snapshot) membersByRows(place, chunk int, out []uint64) {
 	rows := kernel.AppendRowsFrom(nil, s.view.Live(chunk)[:len(out)], uint32(chunk)<<16)
 	index.Load(rows)
 	clear(out)
-	here := newSite(net, s.view, index)
+	here := newSite(net, s.view, index, s.logs)
 	b := here.batch()
 	defer b.release()
 	for ; len(rows) > 0; rows = rows[len(b.rows):] {

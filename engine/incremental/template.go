@@ -25,6 +25,7 @@ type template struct {
 	cond     plan.Expr // as engine/scalar takes it: see readClock
 	key      string    // two templates with the same key mean the same
 	from, to int64     // ms, both included
+	history  []plan.History
 }
 
 // templateAt returns the template that holds at a clock.
@@ -47,7 +48,7 @@ func (s *Segment) search(clock int64) *template {
 	if differs(holds - 1) {
 		holds = sort.Search(holds-1, differs)
 	}
-	return &template{cond, key, clock, clock + int64(holds)}
+	return &template{cond, key, clock, clock + int64(holds), questionsIn(cond)}
 }
 
 // planAt returns what the template of a clock is under that clock, as a plan for engine/exec/eval.

@@ -7,6 +7,9 @@ import (
 )
 
 func (l *linker) did(x *plan.Did) test {
+	if h, ok := asHistory(x); ok {
+		return l.history(h)
+	}
 	if x.Without != nil {
 		return l.without(x)
 	}

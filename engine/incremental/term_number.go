@@ -82,7 +82,7 @@ func (l *linker) threshold(x plan.Expr) threshold {
 	case *plan.Cmp:
 		return l.comparison(x)
 	case *plan.Did:
-		if x.Without == nil {
+		if x.Without == nil && !isHistory(x) {
 			return l.frequency(x)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/engine/incremental/internal/eventcache"
+	"github.com/musterdb/muster/engine/incremental/internal/rowset"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/tile"
 )
@@ -56,6 +57,27 @@ func (s *step) touchAll(e *storage.Effects, clock int64) {
 		}
 	})
 	s.begin(clock)
+}
+
+// addTouched adds the rows that a change creates or writes to.
+func addTouched(to rowset.Set, e *storage.Effects) {
+	add := func(rows []uint32) {
+		for _, row := range rows {
+			to.Add(row)
+		}
+	}
+	add(e.Created)
+	for _, w := range e.Written {
+		add(w.Rows)
+	}
+	for _, edited := range e.Edited {
+		add(edited.Rows)
+	}
+	for i := range e.Appended {
+		for place := range e.Appended[i].Len() {
+			to.Add(e.Appended[i].Row(place))
+		}
+	}
 }
 
 func (s *step) touchEach(rows []uint32, inputs []int32) {

@@ -4,6 +4,9 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/engine/incremental/internal/eventcache"
+	"github.com/musterdb/muster/engine/incremental/internal/held"
+	"github.com/musterdb/muster/engine/incremental/internal/membership"
+	"github.com/musterdb/muster/engine/incremental/internal/rowset"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
@@ -21,11 +24,28 @@ type Tracker struct {
 	due     schedule
 	step    step
 	effects *storage.Effects // between Before and After
+
+	recorder recorder
+	held     *held.Moves
+	logs     membership.Logs // is changed, never replaced
+	passed   []passing       // scratch
 }
 
 // NewTracker begins with the members that a shard's own view has at a clock.
 func NewTracker(alloc *slab.Allocator, view *storage.View, rules *Rules, clock int64, sink transition.Sink) *Tracker {
-	t := &Tracker{alloc: alloc, view: view, clock: clock, index: eventcache.New(alloc, view), due: schedule{view: view}, step: step{sink: sink}}
+	t := ResumeTracker(alloc, view, rules, clock, sink, nil)
+	t.beginLogs(nil)
+	return t
+}
+
+// ResumeTracker goes on from the state that a tracker had with the same view, rules and clock. nil is that of the first derivation.
+func ResumeTracker(alloc *slab.Allocator, view *storage.View, rules *Rules, clock int64, sink transition.Sink, state *State) *Tracker {
+	if state == nil {
+		state = &State{&held.Moves{}, membership.Logs{}}
+	}
+	t := &Tracker{alloc: alloc, view: view, clock: clock, index: eventcache.New(alloc, view), held: state.held, logs: state.logs}
+	t.due, t.recorder = schedule{view: view, logs: t.logs}, recorder{sink: sink, origin: transition.OriginOf(transition.Write, false)}
+	t.step.sink = (*derived)(t)
 	t.use(rules.at(clock))
 	return t
 }
@@ -34,7 +54,7 @@ func (t *Tracker) use(p *program) {
 	t.program = p
 	t.index.Use(p.layout, t.clock)
 	t.due.use(p.edges, t.clock)
-	t.step.use(newSite(p.network, t.view, t.index))
+	t.step.use(newSite(p.network, t.view, t.index, t.logs))
 }
 
 // Clock returns the clock at which the transitions so far add up to the members.
@@ -72,12 +92,12 @@ func (t *Tracker) Close() { t.index.Free() }
 // Snapshot returns the members of now, given a pin of now. Its Release calls release.
 func (t *Tracker) Snapshot(pinned *storage.View, release func()) *Snapshot {
 	s := t.snapshot(pinned, t.clock)
-	s.release = release
+	s.release, s.held, s.logs = release, t.held.Clone(), t.logs.Clone()
 	return s
 }
 
 func (t *Tracker) snapshot(view *storage.View, clock int64) *Snapshot {
-	return &Snapshot{alloc: t.alloc, rules: t.program.rules, view: view, clock: clock}
+	return &Snapshot{alloc: t.alloc, rules: t.program.rules, view: view, clock: clock, held: t.held, logs: t.logs}
 }
 
 // Redefine goes over to other rules. before is a pin of the shard from before it got the schema that they are bound to. A segment
@@ -85,7 +105,23 @@ func (t *Tracker) snapshot(view *storage.View, clock int64) *Snapshot {
 func (t *Tracker) Redefine(rules *Rules, before *storage.View) {
 	old, was := t.program, t.snapshot(before, t.clock)
 	t.use(rules.at(t.clock))
-	t.sweepAll(differing(old, t.program), was, t.snapshot(t.view, t.clock))
+	for _, id := range old.rules.MissingIn(rules) {
+		t.held.Forget(id)
+	}
+	t.beginLogs(was) // with the members that were recorded, which the sweep then moves
+	changed := differing(old, t.program)
+	r := &t.recorder
+	r.before, r.sweeps = old.rules, true
+	t.sweepAll(changed, was, t.snapshot(t.view, t.clock))
+	t.record()
+	r.sweeps = false
+	confirmed := slices.DeleteFunc(t.held.Unconfirmed(), rules.isRelative)
+	if r.origin.Cause() == transition.Definition { // the boundaries of another condition were found just now
+		confirmed = append(confirmed, changed...)
+	}
+	t.release(t.held.Confirm(confirmed, nil))
+	r.before = nil
+	t.endLogs()
 }
 
 func (t *Tracker) sweepAll(segments []schema.SegmentID, before, after *Snapshot) {
@@ -105,8 +141,24 @@ func (t *Tracker) Advance(to int64) {
 		t.clock = to
 		return
 	}
+	r := &t.recorder
+	origin, rows := r.origin, r.rows
+	r.origin, r.rows, r.gathers = transition.OriginOf(transition.Time, false), nil, true
+	swept, crowded := t.pass(from, to)
+	if t.clock = to; from < to && len(r.moves) > 0 {
+		t.dateAll(from, t.passedBy(t.passed, crowded, from), swept)
+	}
+	t.record()
+	if t.passed = t.passed[:0]; cap(t.passed) > releaseAtOnce {
+		t.passed = nil
+	}
+	r.origin, r.rows, r.gathers = origin, rows, false
+}
+
+// pass derives what a move of the clock brings. It returns the segments whose templates have changed, and the chunks in which too
+// many have passed an edge to be noted in t.passed.
+func (t *Tracker) pass(from, to int64) (swept []schema.SegmentID, crowded []int) {
 	before, after := t.snapshot(t.view, from), t.snapshot(t.view, to)
-	var swept []schema.SegmentID
 	if to < t.program.from || to > t.program.to {
 		old := t.program
 		t.use(old.rules.at(to))
@@ -117,16 +169,21 @@ func (t *Tracker) Advance(to int64) {
 		t.index.Free()
 	}
 	t.index.Use(t.program.layout, min(from, to))
+	touch := func(p passing) {
+		t.step.touch(p.row, cause{inputs: t.program.edgeInputs(p.edge)})
+		t.passed = append(t.passed, p)
+	}
 	for chunk := range t.view.Chunks() {
-		if t.due.take(chunk, from, to, func(p passing) { t.step.touch(p.row, cause{inputs: t.program.edgeInputs(p.edge)}) }) {
+		if t.due.take(chunk, from, to, touch) {
 			t.step.begin(from)
 			t.step.before()
 			t.step.after(to, swept)
 		} else {
 			sweep(chunk, t.segmentsBut(swept), before, after, t.step.sink)
+			crowded = append(crowded, chunk)
 		}
 	}
-	t.clock = to
+	return swept, crowded
 }
 
 func (t *Tracker) segmentsBut(these []schema.SegmentID) (others []schema.SegmentID) {
@@ -141,6 +198,7 @@ func (t *Tracker) segmentsBut(these []schema.SegmentID) (others []schema.Segment
 // Before looks at the contacts that a change is about to touch. Those that it deletes leave their segments here.
 func (t *Tracker) Before(e *storage.Effects) {
 	t.effects = e
+	t.hold(func(rows rowset.Set) { addTouched(rows, e) })
 	t.step.whole(e.Deleted, t.clock, false)
 	if t.step.touchAll(e, t.clock); !onlyAdds(e) {
 		t.step.before()
@@ -162,4 +220,5 @@ func (t *Tracker) After() {
 	t.step.whole(e.Created, t.clock, true)
 	t.step.learn(e.Appended)
 	t.due.follow(e, t.clock)
+	t.record()
 }

@@ -24,6 +24,14 @@ const (
 	flagBits = iota
 )
 
+// A record with a cause begins with a zero, as no id is empty, and a byte that has its transition.Origin and one of these.
+const (
+	causeMark  = 0
+	causeBytes = 2
+	oneDue     = 1 << transition.OriginBits // a due instant follows the moves, that of them all
+	eachDue    = 2 * oneDue                 // one for each move follows
+)
+
 var errDamaged = errors.New("a block is damaged")
 
 // block is a run of records under one checksum. An address counts the bytes of all blocks that the feed ever had.
@@ -80,6 +88,10 @@ func (at *cursor) encode(records []byte, c *transition.Contact) []byte {
 	if c.Deleted {
 		head |= flagDeleted
 	}
+	dues := duesOf(c)
+	if origin := transition.OriginOf(c.Cause, c.Silent); origin != 0 || dues != 0 || head == causeMark {
+		records = append(records, causeMark, byte(origin)|dues)
+	}
 	records = append(binary.AppendUvarint(records, head), c.ID...)
 	records = binary.AppendVarint(records, c.Stamp-at.stamp)
 	hashed := len(records)
@@ -90,11 +102,35 @@ func (at *cursor) encode(records []byte, c *transition.Contact) []byte {
 		records = binary.AppendUvarint(records, uint64(m-last))
 		last = m
 	}
-	at.pass(c, records[hashed:], len(records))
+	end := len(records)
+	for i := 0; dues == eachDue && i < len(c.Moves) || dues == oneDue && i == 0; i++ {
+		records = binary.AppendVarint(records, c.Stamp-c.DueOf(i))
+	}
+	at.pass(c, records[hashed:end], len(records))
 	return records
 }
 
-// pass moves behind a record. The hash leaves out ids, which may be erased, and records without moves, which have no number.
+// duesOf says how many due instants a record needs.
+func duesOf(c *transition.Contact) (dues byte) {
+	for i := 0; i < len(c.Moves) && len(c.Due) > 0; i++ {
+		if c.DueOf(i) != c.DueOf(0) {
+			return eachDue
+		} else if c.DueOf(i) != c.Stamp {
+			dues = oneDue
+		}
+	}
+	return dues
+}
+
+// headOf returns where the head of a record stands, given where the record begins.
+func headOf(records []byte, offset int) int {
+	if offset+causeBytes <= len(records) && records[offset] == causeMark {
+		return offset + causeBytes
+	}
+	return offset
+}
+
+// pass moves behind a record. The hash leaves out causes, ids, which may be erased, and records without moves, which have no number.
 func (at *cursor) pass(c *transition.Contact, rowAndMoves []byte, end int) {
 	at.offset, at.stamp = end, c.Stamp
 	if len(c.Moves) > 0 {
@@ -103,9 +139,14 @@ func (at *cursor) pass(c *transition.Contact, rowAndMoves []byte, end int) {
 	}
 }
 
-// decode reads the record at the cursor and moves behind it. r.ID aliases records; r.Moves is reused.
+// decode reads the record at the cursor and moves behind it. r.ID aliases records; r.Moves and r.Due are reused.
 func (at *cursor) decode(records []byte, r *Record) error {
-	in := varints{b: records, at: at.offset}
+	in, cause := varints{b: records, at: headOf(records, at.offset)}, byte(0)
+	if in.at > at.offset {
+		cause = records[in.at-1]
+	}
+	origin := transition.Origin(cause % oneDue)
+	r.Cause, r.Silent = origin.Cause(), origin.Silent()
 	head := in.next()
 	if head>>flagBits > uint64(len(records)-in.at) {
 		return errDamaged
@@ -133,10 +174,19 @@ func (at *cursor) decode(records []byte, r *Record) error {
 		}
 		r.Moves[i] = last
 	}
+	end := in.at
+	r.Due = r.Due[:0]
+	for i := 0; cause >= oneDue && i < len(r.Moves); i++ {
+		if i == 0 || cause&eachDue != 0 {
+			r.Due = append(r.Due, r.Stamp-in.signed())
+		} else {
+			r.Due = append(r.Due, r.Due[0])
+		}
+	}
 	if in.failed {
 		return errDamaged
 	}
-	at.pass(&r.Contact, records[hashed:in.at], in.at)
+	at.pass(&r.Contact, records[hashed:end], in.at)
 	return nil
 }
 

@@ -138,7 +138,7 @@ type eraser struct {
 // foundID is the id of a record.
 type foundID struct {
 	id             []byte // aliases the block
-	offset         int    // of the record
+	offset         int    // of the record's head
 	number         uint64
 	row            uint32
 	deleted, moved bool
@@ -148,7 +148,7 @@ type foundID struct {
 func (e *eraser) erase(b *block, records []byte) (erased bool, err error) {
 	e.found = e.found[:0]
 	for at, r := b.start(), &e.record; at.offset < len(records); {
-		offset := at.offset
+		offset := headOf(records, at.offset)
 		if err := at.decode(records, r); err != nil {
 			return false, err
 		}

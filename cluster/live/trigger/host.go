@@ -12,6 +12,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/webhook"
+	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -55,8 +56,11 @@ type Position interface {
 type Transition struct {
 	Contact string // empty if it was erased
 	Entered bool
-	Initial bool   // a member listed by FROM START
-	At      int64  // ms
+	Initial bool  // a member listed by FROM START
+	At      int64 // ms
+	Due     int64 // when it came true, ms
+	Cause   transition.Cause
+	Silent  bool   // its user wanted no trigger to send it
 	Number  uint64 // in the feed of the contact's shard
 	After   Position
 }

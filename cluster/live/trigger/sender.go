@@ -136,7 +136,7 @@ func (s *sender) nextBatch(ctx context.Context) (_ *batch, err error) {
 	b := &batch{from: s.position.String()}
 	for size := 0; len(s.queue) > 0 && size < maxBatchIDBytes; s.queue = s.queue[1:] {
 		tr := &s.queue[0]
-		wanted, erased := tr.Entered && s.trigger.Entered || !tr.Entered && s.trigger.Left, tr.Contact == ""
+		wanted, erased := !tr.Silent && (tr.Entered && s.trigger.Entered || !tr.Entered && s.trigger.Left), tr.Contact == ""
 		if wanted && (erased && len(b.transitions) > 0 || !erased && b.skipped > 0) {
 			break
 		}

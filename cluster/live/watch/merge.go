@@ -76,6 +76,7 @@ func (s *Subscription) merge(sources []*feedSource, b *transitionBatch) (done bo
 		}
 		r := &oldest.record
 		t := Transition{Segment: r.Moves[0].Segment(), Entered: r.Moves[0].Entered(), At: r.Stamp, Group: oldest.index, Number: r.Number}
+		t.Due, t.Cause, t.Silent = r.DueOf(0), r.Cause, r.Silent
 		if err := s.readContact(&t, r.ID, b); err != nil {
 			return false, err
 		}

@@ -193,7 +193,7 @@ func (c *relayCursor) read(segments []schema.SegmentID, limit uint64, attrs []sc
 			break
 		}
 		r := relayedRecord{Record: *c.next, Hash: c.Hash()}
-		r.Record.ID, r.Record.Moves = bytes.Clone(r.Record.ID), slices.Clone(r.Record.Moves)
+		r.Record.ID, r.Record.Moves, r.Record.Due = bytes.Clone(r.Record.ID), slices.Clone(r.Record.Moves), slices.Clone(r.Record.Due)
 		if r.Fields, err = c.fields(r.Record.ID, attrs); err != nil {
 			break
 		}

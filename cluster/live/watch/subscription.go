@@ -9,6 +9,7 @@ import (
 	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
@@ -30,6 +31,10 @@ type Transition struct {
 	// Initial marks a member listed for Options.Start. It entered at or before At, and has no Number.
 	Initial bool
 	At      int64 // ms
+	// Due is when it came true, ms. It lies before At where time is the cause, by as long as the server was stopped.
+	Due    int64
+	Cause  transition.Cause // unknown of a listed member, and of what older versions recorded
+	Silent bool             // no trigger sends it
 	// Group, counted within the base, and Number identify the transition.
 	Group  int
 	Number uint64

@@ -50,7 +50,7 @@ var floors = [][]string{
 	{"engine/enginetest"},
 	{"engine"},
 	{"engine/incremental"},
-	{"engine/incremental/internal/eventcache"},
+	{"engine/incremental/internal"},
 	{"engine/ingest"},
 	{"engine/tabular"},
 	{"engine/tabular/guard", "engine/tabular/workbook"},

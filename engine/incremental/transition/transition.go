@@ -21,6 +21,9 @@ func (m Move) Segment() schema.SegmentID { return schema.SegmentID(m >> 1) }
 // Entered says whether the contact entered; else it left.
 func (m Move) Entered() bool { return m&1 != 0 }
 
+// Opposite returns the move that undoes this one.
+func (m Move) Opposite() Move { return m ^ 1 }
+
 // Contact is the transitions of one contact at one instant.
 type Contact struct {
 	Stamp int64  // ms: the clock of the shard. It falls only where a clock that ran ahead was set back
@@ -29,6 +32,19 @@ type Contact struct {
 	// Deleted says that the contact is gone. It leaves all its segments, and is told of even if it was in none.
 	Deleted bool
 	Moves   []Move // ascending
+	Cause   Cause
+	Silent  bool // no trigger sends them
+	// Due has, where time is the cause, the instant at which each move came true, ms. It ends where Moves does, so that who takes
+	// moves off the front need not care for it.
+	Due []int64
+}
+
+// DueOf returns the instant at which Moves[i] came true. It lies before Stamp by as long as the shard took to see it, or was stopped.
+func (c *Contact) DueOf(i int) int64 {
+	if len(c.Due) == 0 {
+		return c.Stamp
+	}
+	return c.Due[len(c.Due)-len(c.Moves)+i]
 }
 
 // Sink takes the transitions of one shard in their order. What it is given is valid during the call only.

@@ -26,6 +26,7 @@ import (
 const (
 	KindData = 2 // an encoded change follows
 	KindLive = 3 // a command of package live follows
+	KindPart = 4 // a live.Operation follows, and an encoded change that is a part of it
 )
 
 // EncodeData appends the payload of a data command to dst.
@@ -33,18 +34,38 @@ func EncodeData(dst []byte, base schema.BaseID, ch *change.Change) []byte {
 	return change.Encode(binary.LittleEndian.AppendUint32(dst, uint32(base)), ch)
 }
 
+// AsPart turns the payload of a data command into that of a part of an operation.
+func AsPart(op live.Operation, data []byte) []byte {
+	const operationBytes = 16 // or fewer
+	part := append(make([]byte, 0, len(data)+operationBytes), data[:4]...)
+	return append(live.AppendOperation(part, op), data[4:]...)
+}
+
 // memories is room for the changes of commands, which are gone once they are applied.
 var memories = sync.Pool{New: func() any { return new(change.Memory) }}
 
 var errNoBaseID = errors.New("the data command is shorter than its base id")
 
-// decodeData reads the payload of a data command; the change aliases it and has its arrays in mem.
-func decodeData(mem *change.Memory, payload []byte) (schema.BaseID, *change.Change, error) {
-	if len(payload) < 4 {
-		return 0, nil, errNoBaseID
+// data is what a command of the kinds KindData and KindPart says.
+type data struct {
+	base   schema.BaseID
+	op     live.Operation
+	change *change.Change
+}
+
+// decodeData reads such a command; the change aliases it and has its arrays in mem.
+func decodeData(mem *change.Memory, cmd *command.Command) (d data, err error) {
+	if len(cmd.Payload) < 4 {
+		return d, errNoBaseID
 	}
-	ch, err := change.DecodeIn(mem, payload[4:])
-	return schema.BaseID(binary.LittleEndian.Uint32(payload)), ch, err
+	rest := cmd.Payload[4:]
+	if d.base = schema.BaseID(binary.LittleEndian.Uint32(cmd.Payload)); cmd.Kind == KindPart {
+		if d.op, rest, err = live.ReadOperation(rest); err != nil {
+			return d, err
+		}
+	}
+	d.change, err = change.DecodeIn(mem, rest)
+	return d, err
 }
 
 // Config is what a machine gets from its node.
@@ -105,13 +126,13 @@ func (m *Machine) DroppedBases() []schema.BaseID {
 	return slices.Sorted(maps.Keys(m.dropped))
 }
 
-// Apply applies one change to the shard of its base. It answers a change.Result, or an error if the
-// change was refused and nothing was changed.
+// Apply applies one change to the shard of its base. It answers a change.Result, a live.Moved at the end of an operation, or an
+// error if the change was refused and nothing was changed.
 func (m *Machine) Apply(_ uint64, cmd *command.Command) any {
-	var res change.Result
+	var res any
 	var err error
 	switch cmd.Kind {
-	case KindData:
+	case KindData, KindPart:
 		res, err = m.applyData(cmd)
 	case KindLive:
 		res, err = m.applyLive(cmd)
@@ -133,10 +154,11 @@ func (m *Machine) applyData(cmd *command.Command) (change.Result, error) {
 	mem := memories.Get().(*change.Memory)
 	defer memories.Put(mem)
 	mem.Reset()
-	base, ch, err := decodeData(mem, cmd.Payload)
+	d, err := decodeData(mem, cmd)
 	if err != nil {
 		return change.Result{}, fmt.Errorf("decode a change: %w", err)
 	}
+	base, ch := d.base, d.change
 	if isDrop(ch) {
 		m.drop(base)
 		return change.Result{}, nil
@@ -149,7 +171,7 @@ func (m *Machine) applyData(cmd *command.Command) (change.Result, error) {
 		if l.Definitions() != nil && change.RowCount(ch) >= BulkRows {
 			defer m.cfg.BulkCores.take()()
 		}
-		return l.Apply(ch, cmd.Stamp)
+		return l.ApplyUnder(d.op, ch, cmd.Stamp)
 	}
 	return s.Apply(ch, cmd.Stamp)
 }
@@ -160,14 +182,14 @@ const (
 	LiveRefreshed = "live segments refreshed" // with new boundaries, or new rows of look-ups and lists
 )
 
-func (m *Machine) applyLive(cmd *command.Command) (change.Result, error) {
+func (m *Machine) applyLive(cmd *command.Command) (any, error) {
 	if len(cmd.Payload) < 4 {
-		return change.Result{}, errNoBaseID
+		return nil, errNoBaseID
 	}
 	base := schema.BaseID(binary.LittleEndian.Uint32(cmd.Payload))
 	s := m.ensure(base)
 	if s == nil {
-		return change.Result{}, ErrBaseDropped
+		return nil, ErrBaseDropped
 	}
 	if m.Live(base) == nil {
 		lives := map[schema.BaseID]*live.Shard{base: live.NewShard(m.liveConfigOf(base), s)}
@@ -177,6 +199,9 @@ func (m *Machine) applyLive(cmd *command.Command) (change.Result, error) {
 		m.mu.Unlock()
 	}
 	l, began := m.Live(base), time.Now()
+	if id, ok := live.Ended(cmd.Payload[4:]); ok {
+		return l.End(id, cmd.Stamp), nil
+	}
 	before, version := l.Definitions(), s.SchemaVersion()
 	res, err := l.Command(cmd.Payload[4:], cmd.Stamp)
 	if l.Definitions() != before {
@@ -200,11 +225,11 @@ func (m *Machine) ApplyTogether(_ uint64, cmds []command.Command) []any {
 		if cmds[i].Kind != KindData || len(cmds[i].Payload) < 4 || !change.OnlyEvents(cmds[i].Payload[4:]) {
 			return nil
 		}
-		of, ch, err := decodeData(mem, cmds[i].Payload)
-		if err != nil || i > 0 && (of != base || eventOf(ch) != eventOf(list[0])) {
+		d, err := decodeData(mem, &cmds[i])
+		if err != nil || i > 0 && (d.base != base || eventOf(d.change) != eventOf(list[0])) {
 			return nil
 		}
-		base, list[i] = of, ch
+		base, list[i] = d.base, d.change
 	}
 	s := m.Shard(base)
 	if s == nil {

@@ -22,19 +22,19 @@ func (m *Machine) Prefetch(cmds iter.Seq[*command.Command]) {
 	defer memories.Put(mem)
 	rows, until := map[schema.BaseID][]uint32{}, map[schema.BaseID]int64{}
 	for cmd := range cmds {
-		if cmd.Kind != KindData && cmd.Kind != KindLive || len(cmd.Payload) < 4 {
+		if cmd.Kind != KindData && cmd.Kind != KindLive && cmd.Kind != KindPart || len(cmd.Payload) < 4 {
 			continue
 		}
 		base := schema.BaseID(binary.LittleEndian.Uint32(cmd.Payload))
 		if lives[base] == nil {
 			continue
 		}
-		if until[base] = max(until[base], cmd.Stamp); cmd.Kind != KindData {
+		if until[base] = max(until[base], cmd.Stamp); cmd.Kind == KindLive {
 			continue
 		}
 		mem.Reset()
-		if _, ch, err := decodeData(mem, cmd.Payload); err == nil {
-			rows[base] = lives[base].AppendRows(rows[base], ch)
+		if d, err := decodeData(mem, cmd); err == nil {
+			rows[base] = lives[base].AppendRows(rows[base], d.change)
 		}
 	}
 	for base, clock := range until {

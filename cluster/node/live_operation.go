@@ -1,0 +1,148 @@
+package node
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
+	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// operationIdle is after how long without a command an operation counts as given up, as by a client that was killed.
+const operationIdle = time.Minute
+
+const endOperationCall groupCall[operationRef, live.Moved] = "end-operation"
+
+type operationRef struct {
+	Base schema.BaseID
+	ID   uint64
+}
+
+type operationKey struct{}
+
+// WithOperation has the writes and the changes of live segments under a context be parts of an operation. One with an ID needs
+// EndOperation, unless it Ends with each write.
+func WithOperation(ctx context.Context, op live.Operation) context.Context {
+	return context.WithValue(ctx, operationKey{}, op)
+}
+
+// derivation returns the version of how transitions are derived that all programs of the cluster know.
+func (n *Node) derivation() int {
+	if n.cat.ClusterVersion() < catalog.VersionOfCauses {
+		return 1
+	}
+	return live.NewestDerivation
+}
+
+// HoldsTransitions says whether operations mean anything in a base.
+func (n *Node) HoldsTransitions(sch *schema.Schema) bool { return live.Any(sch) && n.derivation() > 1 }
+
+// operationOf returns the operation of a context, or the zero one if the groups of a base have no use for it.
+func (n *Node) operationOf(ctx context.Context, sch *schema.Schema) live.Operation {
+	if op, ok := ctx.Value(operationKey{}).(live.Operation); ok && n.HoldsTransitions(sch) {
+		return op
+	}
+	return live.Operation{}
+}
+
+// asOneStep makes the commands of one write to a group parts of the context's operation, or of their own if they are several.
+func (n *Node) asOneStep(ctx context.Context, sch *schema.Schema, commands []replica.Proposal, batch Batch) {
+	op := n.operationOf(ctx, sch)
+	if op.ID == 0 && len(commands) > 1 && n.HoldsTransitions(sch) {
+		if op.ID, op.Ends = rand.Uint64()|1, true; batch.Producer != (Batch{}).Producer { // sent again, it goes on with the same one
+			op.ID = xxh3.HashSeed(batch.Producer[:], batch.Seq) | 1
+		}
+	}
+	for i := range commands {
+		part := op
+		part.Ends = op.Ends && i == len(commands)-1
+		commands[i] = asPart(part, commands[i])
+	}
+}
+
+func asPart(op live.Operation, p replica.Proposal) replica.Proposal {
+	if op != (live.Operation{}) {
+		p.Kind, p.Payload = fsm.KindPart, fsm.AsPart(op, p.Payload)
+	}
+	return p
+}
+
+// EndOperation records what an operation has held back, in the groups of some contacts or else in all. It returns how many
+// transitions the operation has caused; those of a group whose leader failed in between may be missing.
+func (n *Node) EndOperation(ctx context.Context, sch *schema.Schema, id uint64, contacts ...string) (live.Moved, error) {
+	all := live.Moved{}
+	if sch = n.newest(sch); !n.HoldsTransitions(sch) {
+		return all, nil
+	}
+	groups := groupsOfContacts(contacts, sch)
+	if len(contacts) == 0 {
+		groups = groupsOfBase(sch)
+		// Ranks follow a load while its contacts are still held. If that fails they do so at their next refresh.
+		_, _ = confirmLiveCall.ask(ctx, n, refOf(sch))
+	}
+	moved := make([]live.Moved, len(groups))
+	err := forGroups(groups, func(i int, group groupID) (err error) {
+		if moved[i], err = endOperationCall.ask(ctx, n, group, operationRef{sch.Base, id}); err != nil {
+			return refusal(err)
+		}
+		return nil
+	})
+	for _, m := range moved {
+		all.Add(m)
+	}
+	return all, err
+}
+
+// endOperationHere writes nothing to a group that the operation has not reached.
+func endOperationHere(ctx context.Context, g *dataGroup, ref operationRef) (live.Moved, error) {
+	if err := g.ReadIndex(ctx); err != nil {
+		return nil, err
+	}
+	s := g.sm.Live(ref.Base)
+	if s == nil {
+		return nil, nil
+	}
+	if _, open := s.Pending().Operations[ref.ID]; !open {
+		return nil, nil
+	}
+	res, err := g.Propose(ctx, liveProposal(ref.Base, live.End(ref.ID)))
+	moved, _ := res.Value.(live.Moved)
+	_, err = settle(res, err)
+	return moved, err
+}
+
+// openOperation is an operation in one shard as of its last command.
+type openOperation struct {
+	shard *live.Shard
+	id    uint64
+	stamp int64
+}
+
+// endIdleOperations is given since when this node has led the shard of each open operation without a command of it, and returns the
+// same for now. It does not go by stamps: after a stop of the server, a load must have time to go on.
+func (u *upkeep) endIdleOperations(before map[openOperation]time.Duration) map[openOperation]time.Duration {
+	idle, now := map[openOperation]time.Duration{}, u.n.cfg.Elapsed()
+	for _, g := range slices.DeleteFunc(slices.Clone(u.n.locals()), func(g *dataGroup) bool { return !g.Leads() }) {
+		for base, s := range g.sm.AllLive() {
+			for id, stamp := range s.Pending().Operations {
+				open := openOperation{s, id, stamp}
+				switch since, known := before[open]; {
+				case !known:
+					idle[open] = now
+				case now-since < operationIdle:
+					idle[open] = since
+				default:
+					_, _ = g.ProposeAsync(u.ctx, liveProposal(base, live.End(id))) // if it fails, the operation is found again
+				}
+			}
+		}
+	}
+	return idle
+}

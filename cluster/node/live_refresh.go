@@ -1,0 +1,128 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/engine/incremental"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// renewBoundaries finds the boundaries of the segments for which due is true, and brings them to the groups. A segment for which that
+// fails keeps those that it has. Each goes by itself, because the writes of a group wait while all segments of an update are evaluated.
+func (n *Node) renewBoundaries(ctx context.Context, sch *schema.Schema, due func(*schema.Segment) bool) error {
+	n.renewing.Lock()
+	defer n.renewing.Unlock()
+	if err := n.syncLive(ctx, sch, nil); err != nil {
+		return err
+	}
+	sch = n.newest(sch)
+	d, err := n.definitionsOf(ctx, sch)
+	if err != nil {
+		return err
+	}
+	segments := slices.DeleteFunc(slices.Clone(d.Relative()), func(seg *schema.Segment) bool { return !due(seg) })
+	tell := func(command []byte) error {
+		if len(segments) == 0 || d.Derivation() < incremental.DerivationOfCauses {
+			return nil
+		}
+		return forGroups(groupsOfBase(sch), func(_ int, id groupID) error {
+			_, err := n.proposeOne(ctx, id, writeRequest{Base: sch.Base}, liveProposal(sch.Base, command))
+			return err
+		})
+	}
+	// The round begins before any boundary is looked for, so that each group knows which of its writes they may lack.
+	round := rand.Uint64() | 1
+	if err := tell(live.BeginRound(round)); err != nil {
+		return err
+	}
+	var errs []error
+	var renewed []schema.SegmentID
+	for _, seg := range segments {
+		r, err := d.Renew(seg, n.liveSource(ctx, sch))
+		if err != nil {
+			errs = append(errs, err)
+		} else if err := n.syncLive(ctx, sch, &r); err != nil {
+			return firstError(append(errs, err))
+		} else {
+			renewed = append(renewed, seg.ID)
+		}
+	}
+	return firstError(append(errs, tell(live.EndRound(round, renewed))))
+}
+
+// unconfirmed returns what says whether transitions of a segment wait for new boundaries. The groups are asked at its first call; one
+// that does not answer could not take the boundaries either.
+func (n *Node) unconfirmed(ctx context.Context, sch *schema.Schema) func(schema.SegmentID) bool {
+	all := sync.OnceValue(func() []schema.SegmentID {
+		of := make([][]schema.SegmentID, sch.Options.Spread)
+		_ = forGroups(groupsOfBase(sch), func(i int, id groupID) (err error) {
+			of[i], err = unconfirmedCall.askOnce(ctx, n, id, sch.Base)
+			return err
+		})
+		return slices.Concat(of...)
+	})
+	return func(id schema.SegmentID) bool { return n.HoldsTransitions(sch) && slices.Contains(all(), id) }
+}
+
+func unconfirmedHere(_ context.Context, g *dataGroup, base schema.BaseID) ([]schema.SegmentID, error) {
+	if s := g.sm.Live(base); s != nil {
+		return s.Pending().Unconfirmed, nil
+	}
+	return nil, nil
+}
+
+// renewal is when the boundaries of a segment were last looked for.
+type renewal struct {
+	at     int64 // ms
+	failed bool
+	rested time.Duration // by Config.Elapsed: from when on they are renewed early for transitions that wait
+}
+
+const (
+	// retryRefresh is after how many ms at most a renewal that failed is tried again.
+	retryRefresh = 60_000
+	// restPerRefresh keeps early renewals to a twentieth of the time.
+	restPerRefresh = 19
+)
+
+type liveSegment struct {
+	base schema.BaseID
+	id   schema.SegmentID
+}
+
+// refresh renews the boundaries that are due, given when each was renewed last, and returns when each is now. They are due at
+// multiples of REFRESH, and earlier if transitions wait for them.
+func (u *upkeep) refresh(before map[liveSegment]renewal) map[liveSegment]renewal {
+	renewed := map[liveSegment]renewal{}
+	for _, sch := range u.live.of(u.n.cat) {
+		if !u.n.tendsLive(sch) {
+			continue
+		}
+		now, began, waiting := u.n.Clock(sch), u.n.cfg.Elapsed(), u.n.unconfirmed(u.ctx, sch)
+		var tried []liveSegment
+		err := u.n.renewBoundaries(u.ctx, sch, func(seg *schema.Segment) bool {
+			key := liveSegment{sch.Base, seg.ID}
+			last := cmp.Or(before[key], renewal{at: seg.Created})
+			due := now/seg.Refresh != last.at/seg.Refresh || last.failed && now-last.at >= retryRefresh ||
+				!last.failed && began >= last.rested && waiting(seg.ID)
+			if renewed[key] = last; due {
+				tried = append(tried, key)
+			}
+			return due
+		})
+		ended := u.n.cfg.Elapsed()
+		for _, key := range tried {
+			renewed[key] = renewal{now, err != nil, ended + restPerRefresh*(ended-began)}
+		}
+		if err != nil && u.ctx.Err() == nil {
+			u.n.cfg.Logger.Warn("live segments could not be refreshed; they keep their boundaries until the next time", "base", sch.Name, "err", err)
+		}
+	}
+	return renewed
+}

@@ -1,0 +1,72 @@
+package incremental
+
+import (
+	"github.com/musterdb/muster/engine/incremental/internal/held"
+	"github.com/musterdb/muster/engine/incremental/internal/membership"
+	"github.com/musterdb/muster/engine/incremental/transition"
+	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/section"
+)
+
+// Under says why the steps to come are taken, but for those of the clock.
+func (t *Tracker) Under(op transition.Operation) {
+	r := &t.recorder
+	if r.origin, r.rows = op.Origin(), nil; op.ID != 0 && t.program.rules.derivation >= DerivationOfCauses {
+		r.rows = t.held.Open(op, t.clock)
+	}
+}
+
+// Count is how many contacts entered a segment, and how many left it.
+type Count struct{ Entered, Left uint64 }
+
+// End records what an operation has held back. It returns how many of these transitions the operation itself caused.
+func (t *Tracker) End(id uint64) map[schema.SegmentID]Count {
+	rows, own := t.held.End(id)
+	counts, r := map[schema.SegmentID]Count{}, &t.recorder
+	r.rows, r.counted = nil, func(m transition.Move, origin transition.Origin) {
+		if origin == own {
+			c := counts[m.Segment()]
+			c.Entered, c.Left = c.Entered+uint64(oneIf(m.Entered())), c.Left+uint64(oneIf(!m.Entered()))
+			counts[m.Segment()] = c
+		}
+	}
+	t.release(rows)
+	r.counted = nil
+	return counts
+}
+
+// Operations returns the clock of the last step of each open operation, by its id.
+func (t *Tracker) Operations() map[uint64]int64 { return t.held.Stamps() }
+
+// Waiting returns how many transitions of a segment are held back.
+func (t *Tracker) Waiting(id schema.SegmentID) int64 { return t.held.Count(id) }
+
+// Unconfirmed returns the segments with transitions that wait for new boundaries, in no order.
+func (t *Tracker) Unconfirmed() []schema.SegmentID { return t.held.Unconfirmed() }
+
+// BeginRound says that boundaries are about to be found. round is not 0.
+func (t *Tracker) BeginRound(round uint64) { t.held.BeginRound(round) }
+
+// EndRound says which segments have got the boundaries of a round. For the contacts that were not written to since it began, the
+// derived members are now those of a statement, so their transitions are recorded.
+func (t *Tracker) EndRound(round uint64, segments []schema.SegmentID) {
+	t.release(t.held.EndRound(round, segments))
+}
+
+// State is what a Tracker has beside its clock and its caches.
+type State struct {
+	held *held.Moves
+	logs membership.Logs
+}
+
+// State returns a copy of the state.
+func (t *Tracker) State() *State { return &State{t.held.Clone(), t.logs.Clone()} }
+
+// Encode writes what DecodeState reads.
+func (s *State) Encode(e *section.Encoder) {
+	s.held.Encode(e)
+	s.logs.Encode(e)
+}
+
+// DecodeState reads a state, for one call of ResumeTracker.
+func DecodeState(d *section.Decoder) *State { return &State{held.Decode(d), membership.Decode(d)} }
