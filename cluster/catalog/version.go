@@ -31,7 +31,7 @@ func (c *Command) NeedsVersion() uint64 {
 	switch {
 	case c.Schema != nil && c.Schema.HasForms(), c.Options != nil && c.Options.KeepKinds:
 		return VersionOfForms
-	case c.Change != nil && c.Change.Segment != nil && readsEpochs(c.Change.Segment):
+	case c.Change != nil && c.Change.Segment != nil && hasNewWords(c.Change.Segment):
 		return VersionOfForms
 	case c.Load != nil && (len(c.Load.Trace) > 0 || c.Load.Next != 0):
 		return VersionOfTraces
@@ -51,7 +51,16 @@ func (ch *TriggerChange) hasOptions() bool {
 // epochs finds in a canonical condition what reads times since 1970: to_timestamp, and parse_date by such a pattern.
 var epochs = regexp.MustCompile(`(?is)\bto_timestamp\(|\bparse_date\(.*, '(milli|micro)?seconds'\)`)
 
-// readsEpochs says whether a segment has a condition that the programs of before could not bind.
-func readsEpochs(seg *schema.Segment) bool {
-	return seg.Attr == 0 && epochs.MatchString(seg.Text) || slices.ContainsFunc(seg.Parts, func(p schema.Part) bool { return epochs.MatchString(p.Text) })
+// valueSets finds values(…), and pickedColumns what may be a column of a look-up behind first(…) or last(…).
+var (
+	valueSets     = regexp.MustCompile(`\bvalues\(`)
+	pickedColumns = regexp.MustCompile(`\)\.(\pL[\pL\pN_]*|_\w*|"[^"]*")\.`)
+)
+
+// hasNewWords says whether a segment has a condition that the programs of before could not bind.
+func hasNewWords(seg *schema.Segment) bool {
+	has := func(text string) bool {
+		return epochs.MatchString(text) || valueSets.MatchString(text) || len(seg.Tables) > 0 && pickedColumns.MatchString(text)
+	}
+	return seg.Attr == 0 && has(seg.Text) || slices.ContainsFunc(seg.Parts, func(p schema.Part) bool { return has(p.Text) })
 }

@@ -206,7 +206,7 @@ func (c *compiler) nth(e *ast.Nth, sc scope) (node, error) {
 func (c *compiler) aggregate(a *ast.Aggregate, sc scope) (node, error) {
 	fn := strings.ToLower(a.Fn.Name)
 	switch fn {
-	case "median", "mode", "share", "largest", "smallest", "gap", "count", "sum", "avg", "min", "max", "distinct", "days", "recency", "first", "last":
+	case "median", "mode", "share", "largest", "smallest", "gap", "count", "sum", "avg", "min", "max", "distinct", "days", "recency", "first", "last", "values":
 	default:
 		return node{}, diag.New(diag.Name, a.Fn.At, "there is no function %q", a.Fn.Name)
 	}
@@ -299,12 +299,24 @@ func (c *compiler) aggregated(a *ast.Aggregate, fn string, sel selector) (node, 
 		if len(a.Pick) == 0 {
 			return node{}, nil
 		}
-		return c.property(sel.types, joinNames(a.Pick), a.At)
+		return c.propertyOrColumn(sel, a.Pick, a.At)
 	}
 	if len(a.Prop) == 0 {
 		return node{}, diag.New(diag.Invalid, a.At, "%s takes a property of the event", fn)
 	}
+	if fn == "values" {
+		return c.propertyOrColumn(sel, a.Prop, a.At)
+	}
 	return c.property(sel.types, joinNames(a.Prop), a.At)
+}
+
+// propertyOrColumn compiles a property of the events or, if they have none of that name, a column of a look-up.
+func (c *compiler) propertyOrColumn(sel selector, parts []ast.Ident, at diag.Span) (node, error) {
+	has := func(et *schema.EventType) bool { _, ok := propOf(et, joinNames(parts)); return ok }
+	if t, ok := c.s().Table(parts[0].Name, false); ok && len(parts) > 1 && !slices.ContainsFunc(sel.types, has) {
+		return c.lookedUp(t, joinNames(parts[1:]), at, scope{types: sel.types})
+	}
+	return c.property(sel.types, joinNames(parts), at)
 }
 
 // folder makes one value of a contact's events.

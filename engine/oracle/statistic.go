@@ -91,6 +91,8 @@ func (c *compiler) statistic(fn string, t typ, a *ast.Aggregate) (typ, func(*env
 		pick = func(vs []val) val { return vs[rank.Nearest(50, len(vs))] }
 	case "mode":
 		pick = func(vs []val) val { return modeOf(t, vs, len(a.Options) > 0) }
+	case "values":
+		return valuesOf(t, a.At)
 	case "largest", "smallest":
 		n := optionOf(a)
 		pick = func(vs []val) val {
@@ -115,6 +117,24 @@ func (c *compiler) statistic(fn string, t typ, a *ast.Aggregate) (typ, func(*env
 		sorted := slices.Clone(vs)
 		slices.SortStableFunc(sorted, func(a, b val) int { return compare(t.kind, a, b) })
 		return pick(sorted)
+	}, nil
+}
+
+// valuesOf is the set of texts or of the digits of whole numbers; null of none.
+func valuesOf(t typ, at diag.Span) (typ, func(*env, []val) val, error) {
+	if t.kind != kText && t.kind != kInt {
+		return t, nil, diag.New(diag.Type, at, "there is no set of %s", t)
+	}
+	return typ{kind: kSet}, func(_ *env, vs []val) val {
+		var texts []string
+		for _, v := range vs {
+			if t.kind == kInt {
+				v.s = v.r.FloatString(0)
+			}
+			texts = append(texts, v.s)
+		}
+		slices.Sort(texts)
+		return val{ok: len(texts) > 0, set: slices.Compact(texts)}
 	}, nil
 }
 

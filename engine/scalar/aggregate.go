@@ -2,6 +2,8 @@ package scalar
 
 import (
 	"errors"
+	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/musterdb/muster/engine/scalar/exact"
@@ -34,7 +36,7 @@ func Share(matching, all uint64) (Value, error) {
 // scratch, and is of one goroutine.
 type Aggregator struct{ sorted []Value }
 
-// Of returns sum, avg, min, max, distinct, median, mode, largest or smallest of the values of n events.
+// Of returns sum, avg, min, max, distinct, median, mode, largest, smallest or the set of the values of n events.
 func (g *Aggregator) Of(a *plan.Agg, n int, value func(i int) schema.Value) (Value, error) {
 	switch a.Fn {
 	case plan.AggSum, plan.AggAvg:
@@ -43,8 +45,31 @@ func (g *Aggregator) Of(a *plan.Agg, n int, value func(i int) schema.Value) (Val
 		return extremeOf(a, n, value), nil
 	case plan.AggDistinct:
 		return intValue(int64(distinct(n, value))), nil
+	case plan.AggValues:
+		return valuesOf(n, value)
 	}
 	return g.ranked(a, n, value), nil
+}
+
+var errManyValues = fmt.Errorf("a SET has at most %d values, and values(…) finds more for a contact", schema.MaxSetValues)
+
+// valuesOf returns the texts of n values as a SET; null if all are.
+func valuesOf(n int, value func(int) schema.Value) (Value, error) {
+	texts := map[string]struct{}{}
+	var text []byte
+	for i := range n {
+		if v := value(i); !v.Null() {
+			text = AppendText(text[:0], v)
+			texts[string(text)] = struct{}{}
+		}
+		if len(texts) > schema.MaxSetValues {
+			return Value{}, errManyValues
+		}
+	}
+	if len(texts) == 0 {
+		return Value{}, nil
+	}
+	return NewSet(slices.Collect(maps.Keys(texts))), nil
 }
 
 func extremeOf(a *plan.Agg, n int, value func(int) schema.Value) Value {

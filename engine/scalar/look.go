@@ -24,6 +24,9 @@ func (c *compiler) look(x *plan.Look) (eval, error) {
 		if err != nil || k.Null() {
 			return Value{}, err
 		}
+		if k.Kind == schema.KindSet {
+			return valuesOf(len(k.Set), func(i int) schema.Value { return x.Rows.Value(k.Set[i], x.Column) })
+		}
 		return Of(lookUp(x, k)), nil
 	}, nil
 }

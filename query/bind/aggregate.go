@@ -17,11 +17,12 @@ var aggFns = map[string]plan.AggFn{
 	"count": plan.AggCount, "sum": plan.AggSum, "avg": plan.AggAvg, "min": plan.AggMin, "max": plan.AggMax,
 	"distinct": plan.AggDistinct, "days": plan.AggDays, "first": plan.AggFirst, "last": plan.AggLast, "recency": plan.AggRecency,
 	"median": plan.AggMedian, "mode": plan.AggMode, "largest": plan.AggLargest, "smallest": plan.AggSmallest, "share": plan.AggShare, "gap": plan.AggGap,
+	"values": plan.AggValues,
 }
 
 // ofProperty says whether an aggregate is of a property: sum(x.p).
 func ofProperty(fn plan.AggFn) bool {
-	return fn >= plan.AggSum && fn <= plan.AggDistinct || fn >= plan.AggMedian && fn <= plan.AggSmallest
+	return fn >= plan.AggSum && fn <= plan.AggDistinct || fn >= plan.AggMedian && fn <= plan.AggSmallest || fn == plan.AggValues
 }
 
 // needsTime says whether an aggregate looks at when things happened, which objects do not.
@@ -173,11 +174,19 @@ func (b *binder) needsProperty(x *ast.Aggregate) error {
 	e := diag.New(diag.Invalid, x.At, "%s(…) takes a property of %s", name, what)
 	for _, p := range names.Props(events) {
 		ev := events[0]
-		if got, ok := names.FindProp(ev, p); ok && (got.Type.Numeric() || name == "distinct" || name == "mode") {
+		if got, ok := names.FindProp(ev, p); ok && suggests(name, got.Type) {
 			return e.WithHint("write %s(%s.%s%s)", name, phrase.Short(print.Selector(x.Sel)), phrase.Name(p), most)
 		}
 	}
 	return e.WithHint("write count(%s) for how many there are", phrase.Short(print.Selector(x.Sel)))
+}
+
+// suggests says whether a hint may name a property of a type for an aggregate.
+func suggests(fn string, t schema.Type) bool {
+	if fn == "values" {
+		return t.Kind == schema.KindText
+	}
+	return t.Numeric() || fn == "distinct" || fn == "mode"
 }
 
 func (b *binder) aggregateOf(x *ast.Aggregate, fn plan.AggFn) (plan.Expr, error) {
@@ -202,7 +211,7 @@ func (b *binder) aggregateOf(x *ast.Aggregate, fn plan.AggFn) (plan.Expr, error)
 			return nil, err
 		}
 		if out.Prop == nil {
-			return nil, names.NoProperty(at, types, ast.Dotted(parts))
+			return b.lookedUp(x, out, types, &ast.Name{Parts: parts})
 		}
 	}
 	if out.T, err = aggType(x, out); err == nil && fn == plan.AggRecency {
@@ -343,6 +352,8 @@ func aggType(x *ast.Aggregate, a *plan.Agg) (plan.Type, error) {
 		ok = typing.Ordered(t.Kind)
 	case plan.AggMode:
 		ok = t.Kind != schema.KindSet
+	case plan.AggValues:
+		return setOf(x, a.Prop.Name, t)
 	case plan.AggDistinct:
 		if t.Kind != schema.KindSet {
 			return plan.Of(schema.KindInt), nil

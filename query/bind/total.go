@@ -135,7 +135,7 @@ func totalShape(x *ast.Aggregate) error {
 	switch {
 	case x.Star && name != "count":
 		return diag.New(diag.Invalid, x.At, "%s(*) is nothing; only rows can be counted", name).WithHint("write count(*)")
-	case !ok && (name == "mode" || name == "largest" || name == "smallest"):
+	case !ok && (name == "mode" || name == "largest" || name == "smallest" || name == "values"):
 		return diag.New(diag.Invalid, x.At, "%s(…) takes a property of one contact's events", name).
 			WithHint("the aggregates over rows are %s", totalNames)
 	case !ok:

@@ -90,6 +90,7 @@ var aggregates = map[string]string{
 	"count": "the number of %s", "sum": "the sum of %s", "avg": "the average of %s", "min": "the lowest %s", "max": "the highest %s",
 	"distinct": "the number of different %s", "days": "the number of days with %s", "median": "the median of %s",
 	"mode": "the most frequent %s", "share": "the share of %s", "gap": "the mean time between %s", "recency": "the time since the last %s",
+	"values": "the values of %s",
 }
 
 // aggregate writes an aggregate over a contact's events, or over rows.

@@ -124,6 +124,13 @@ func (s Scope) ofStep(x *ast.Name) (meaning, error) {
 	}, nil
 }
 
+// Column binds a column of the look-up's row that the event points to; nil if the name is none.
+func (s Scope) Column(x *ast.Name) (*plan.Look, error) {
+	m, err := s.ofLookup(x)
+	look, _ := m.e.(*plan.Look)
+	return look, err
+}
+
 // ofLookup binds a column of the look-up's row that the event points to.
 func (s Scope) ofLookup(x *ast.Name) (meaning, error) {
 	t, ok := s.Schema.Table(x.Parts[0].Name, false)

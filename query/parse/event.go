@@ -13,7 +13,7 @@ import (
 var aggregates = map[string]bool{
 	"count": true, "sum": true, "avg": true, "min": true, "max": true, "distinct": true, "days": true,
 	"first": true, "last": true, "recency": true, "mode": true, "share": true, "median": true, "largest": true,
-	"smallest": true, "gap": true,
+	"smallest": true, "gap": true, "values": true,
 }
 
 // selector reads ( name | ( names ) | ANY EVENT ) [ "[" condition "]" ].

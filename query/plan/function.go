@@ -170,6 +170,11 @@ var Functions = []Function{
 		Types: "the property's; of those that tie the lowest, STRICT null", Nulls: overNone, Example: "mode(purchase.category)", Answer: "hats",
 	},
 	{
+		Name: "values", Class: EventAggregate, Result: schema.KindSet,
+		Syntax: "values(event.property [window])", Short: "values(event.property [WITHIN d])", Help: "the different values, as a SET",
+		Types: "SET, of TEXT or INT", Nulls: overNone, Example: "values(purchase.category) HAS 'hats'", Answer: "true",
+	},
+	{
 		Name: "share", Class: EventAggregate, Result: schema.KindDecimal,
 		Syntax: "share(event[…] [window])", Short: "share(event[condition])", Help: "which part of the events fits the condition",
 		Types: "matching ÷ all, an exact quotient", Nulls: "null with no event at all", Example: "share(purchase[category = 'hats'])", Answer: "0.666667",

@@ -267,6 +267,7 @@ const (
 	AggSmallest // the property's N-th smallest value, equal ones counted apart
 	AggShare    // matching events ÷ events of Sel without its Filter, a Quotient; null over none of the latter
 	AggGap      // mean time between neighbours, a DURATION and Quotient; null under two events
+	AggValues   // the different values of a TEXT or INT property as a SET; null if there is none
 )
 
 // Agg is one value of one contact: over no events count, distinct and days are 0, the rest is null.

@@ -93,7 +93,7 @@ var cmpText = [...]string{"=", "<>", "<", "<=", ">", ">="}
 var matchText = [...]string{"like", "ilike", "matches", "starts", "ends", "contains"}
 var modeText = [...]string{"any", "all", "none"}
 var aggText = [...]string{"count", "sum", "avg", "min", "max", "distinct", "days", "first", "last", "recency",
-	"median", "mode", "largest", "smallest", "share", "gap"}
+	"median", "mode", "largest", "smallest", "share", "gap", "values"}
 
 func (p *printer) expr(x Expr) {
 	switch x := x.(type) {

@@ -59,7 +59,7 @@ type LastOf struct {
 
 // Look is a column of the row of a look-up that the key points to; null where there is no such row.
 type Look struct {
-	Key    Expr // TEXT, INT or KEY
+	Key    Expr // TEXT, INT or KEY; a SET of keys gives the SET of their values, null if there is none
 	Lookup schema.TableID
 	Column int
 	Rows   LookupRows

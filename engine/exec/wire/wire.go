@@ -53,7 +53,7 @@ var nodeTypes = byName(
 
 // lastConstants has the last constant of each enumeration. An evaluator might take a later one for its default case.
 var lastConstants = byType(
-	plan.Div, plan.FnToTimestamp, plan.Ge, plan.Contains, plan.SetNone, plan.AggGap, plan.TotalMedian, plan.OverallStddev, plan.SameCount,
+	plan.Div, plan.FnToTimestamp, plan.Ge, plan.Contains, plan.SetNone, plan.AggValues, plan.TotalMedian, plan.OverallStddev, plan.SameCount,
 	plan.Stayed, schema.KindDuration,
 )
 
