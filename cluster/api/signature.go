@@ -91,7 +91,7 @@ func (x *execution) signature(stmt ast.Stmt, types map[ast.Span]plan.Type) (sig 
 		return sig, err
 	}
 	if watches {
-		sig.Watched, err = bindWatch(watch, sch)
+		sig.Watched, err = x.bindWatch(watch, sch, x.options(sch))
 		return sig, err
 	}
 	opt := x.options(sch)

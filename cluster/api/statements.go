@@ -23,7 +23,7 @@ func statementTable() []tableRow {
 		queryHandler[*ast.Count](policy.Base("COUNT", auth.Count)),
 		queryHandler[*ast.Overlap](policy.Base("OVERLAP", auth.Count)),
 		queryHandler[*ast.Select](selects),
-		handler[*ast.Watch]{rule: policy.Base("WATCH", auth.Export).Announce(), check: bindsUnder(bindWatch), run: (*execution).watch, checkAtPrepare: true},
+		handler[*ast.Watch]{rule: policy.Base("WATCH", auth.Export).Announce(), check: checkWatch, run: (*execution).watch, checkAtPrepare: true},
 
 		// SHOW, DESCRIBE and EXPLAIN.
 		handler[*ast.Explain]{ruleBy: ruleOfExplain, check: checkExplain, run: (*execution).explainStatement},

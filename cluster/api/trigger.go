@@ -34,6 +34,12 @@ func (x *execution) boundTrigger(stmt *ast.CreateTrigger, sch *schema.Schema) (*
 		Segment: t.Segment, Entered: stmt.Direction != ast.OnlyLeft, Left: stmt.Direction != ast.OnlyEntered,
 		URL: t.URL, Secret: t.Secret, Fields: t.Fields, Batch: t.Batch, Retry: t.Retry, Headers: headers,
 	}}
+	if t.Select != "" {
+		ch.Definition.Select = catalog.NewSelectList(t.Select, t.Needs, sch)
+	}
+	if err := x.policy(sch).Mask.CheckTrigger(ch.Definition); err != nil {
+		return nil, nil, err
+	}
 	old := x.node.Catalog().Trigger(sch.Base, ch.Name)
 	if old != nil {
 		err = cmp.Or(x.policy(sch).Mask.CheckTrigger(&old.TriggerDefinition), old.Replaceable(ch))

@@ -76,7 +76,7 @@ func (x *execution) subscribe(ctx context.Context, stmt *ast.Watch) (*bind.Watch
 	if err != nil {
 		return nil, nil, err
 	}
-	watched, err := bindWatch(stmt, sch)
+	watched, err := x.bindWatch(stmt, sch, x.options(sch))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -88,19 +88,29 @@ func (x *execution) subscribe(ctx context.Context, stmt *ast.Watch) (*bind.Watch
 		opt.Segments = append(opt.Segments, seg.ID)
 	}
 	for _, attr := range watched.Fields {
-		opt.Fields = append(opt.Fields, attr.ID)
+		if watched.Items == nil {
+			opt.Fields = append(opt.Fields, attr.ID)
+		}
 	}
 	sub, err := x.node.Subscribe(ctx, sch, opt)
 	return watched, sub, err
 }
 
 // bindWatch checks the names of a WATCH and the text of its position.
-func bindWatch(stmt *ast.Watch, sch *schema.Schema) (*bind.Watched, error) {
-	watched, err := bind.Watch(stmt, sch, bind.Options{})
+func (x *execution) bindWatch(stmt *ast.Watch, sch *schema.Schema, opt bind.Options) (*bind.Watched, error) {
+	watched, err := bind.Watch(stmt, sch, opt)
+	if err == nil && watched.Plan != nil {
+		err = x.policy(sch).Permit(watched.Plan)
+	}
 	if err == nil {
 		_, err = watchFrom(stmt, "")
 	}
 	return watched, err
+}
+
+func checkWatch(x *execution, stmt *ast.Watch, sch *schema.Schema, opt bind.Options) error {
+	_, err := x.bindWatch(stmt, sch, opt)
+	return err
 }
 
 // watchFrom returns the position after which a watch goes on: resume, else the statement's, else nil.
@@ -128,7 +138,7 @@ func (x *execution) relay(ctx context.Context, watched *bind.Watched, sub *node.
 	for marked, everCaughtUp := time.Now(), false; ; {
 		batch, err := sub.Poll(ctx, watchBatch)
 		if len(batch) > 0 {
-			err = x.sendTransitions(watched, batch, to)
+			err = x.sendTransitions(ctx, watched, batch, to)
 		}
 		if err != nil {
 			return err
@@ -146,7 +156,7 @@ func (x *execution) relay(ctx context.Context, watched *bind.Watched, sub *node.
 }
 
 // sendTransitions asks the policy of now: a field may have become PERSONAL, or a segment been given a condition that uses one.
-func (x *execution) sendTransitions(watched *bind.Watched, batch []node.Transition, to WatchSink) error {
+func (x *execution) sendTransitions(ctx context.Context, watched *bind.Watched, batch []node.Transition, to WatchSink) error {
 	if !x.anonymous() {
 		sch, err := x.baseFor(x.rule, x.req.Base)
 		if err == nil && sch.Base != x.under.Base {
@@ -161,6 +171,9 @@ func (x *execution) sendTransitions(watched *bind.Watched, batch []node.Transiti
 	}
 	if err := x.release(int64(len(batch))); err != nil {
 		return err
+	}
+	if watched.Items != nil {
+		return x.sendComputed(ctx, watched, batch, to)
 	}
 	return to.Transitions(batch)
 }

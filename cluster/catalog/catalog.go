@@ -364,10 +364,10 @@ func (c *Catalog) setSchema(in *Command) (Result, error) {
 	if err := keepSegments(now, in.Schema); err != nil {
 		return Result{}, err
 	}
+	in.Schema.Tables, in.Schema.NextTable = now.Tables, now.NextTable
 	if err := c.keepTriggers(now, in.Schema); err != nil {
 		return Result{}, err
 	}
-	in.Schema.Tables, in.Schema.NextTable = now.Tables, now.NextTable
 	c.st.Bases[in.Schema.Name] = in.Schema
 	return Result{Schema: in.Schema}, nil
 }

@@ -24,18 +24,20 @@ type TableChange struct {
 type Tables struct {
 	rows map[schema.TableID]*tables.Table
 	sch  *schema.Schema
+	// catalog is nil for tables that somebody keeps apart.
+	catalog *Catalog
 }
 
 // Tables returns the rows of a base's look-ups and lists as they are now.
 func (c *Catalog) Tables(sch *schema.Schema) Tables {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	return Tables{c.rows[sch.Base], sch}
+	return Tables{c.rows[sch.Base], sch, c}
 }
 
 // TablesOf returns tables that somebody keeps apart from the catalog.
 func TablesOf(sch *schema.Schema, rows map[schema.TableID]*tables.Table) Tables {
-	return Tables{rows, sch}
+	return Tables{rows: rows, sch: sch}
 }
 
 // Table returns the rows of a look-up or list, none if there is none with the id.
@@ -84,6 +86,9 @@ func (c *Catalog) changeTable(index uint64, in *Command) (Result, error) {
 		err = dropTable(next, rows, in.Table.ID)
 	case OpPublishTable:
 		err = publishTable(next, rows, in.Table.ID)
+	}
+	if err == nil {
+		err = c.keepTriggers(c.st.Bases[in.Name], next)
 	}
 	if err != nil {
 		return Result{}, err

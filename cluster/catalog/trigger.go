@@ -26,6 +26,7 @@ type TriggerDefinition struct {
 	Retry   int64            `json:"retry"` // ms for which a batch is tried before it is parked
 
 	Headers map[string]string `json:"headers,omitempty"` // their values are secrets
+	Select  *SelectList       `json:"select,omitempty"`  // instead of Fields
 }
 
 // Trigger is a trigger with how far it has delivered. It is no part of a schema, which clients and shards get: it has a secret,
@@ -232,13 +233,14 @@ func (d *TriggerDefinition) segmentIsLive(s *schema.Schema) bool {
 	return i >= 0 && s.Segments[i].Live()
 }
 
+// missingField returns the kind and the name of something that the fields need and a schema lacks, or "".
 func (d *TriggerDefinition) missingField(s *schema.Schema) string {
 	for _, name := range d.Fields {
 		if _, ok := s.Attr(name); !ok {
-			return name
+			return "attribute " + name
 		}
 	}
-	return ""
+	return d.Select.missing(s)
 }
 
 // SegmentName returns the name of the trigger's segment, empty if the schema does not have it.
@@ -259,8 +261,8 @@ func (c *Catalog) keepTriggers(now, next *schema.Schema) error {
 			return diag.New(diag.Conflict, diag.Span{}, "the live segment %s is used by the trigger %q", name, t.Name).
 				WithHint("drop the trigger first; CREATE OR REPLACE LIVE SEGMENT changes the condition and keeps it")
 		}
-		if name := t.missingField(next); name != "" {
-			return diag.New(diag.Conflict, diag.Span{}, "the attribute %s is used by the trigger %q", name, t.Name).
+		if what := t.missingField(next); what != "" {
+			return diag.New(diag.Conflict, diag.Span{}, "the %s is used by the trigger %q", what, t.Name).
 				WithHint("take it out of the fields with CREATE OR REPLACE TRIGGER, or drop the trigger first")
 		}
 	}

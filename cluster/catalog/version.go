@@ -45,7 +45,7 @@ func (c *Command) NeedsVersion() uint64 {
 
 // hasOptions says whether a change needs VersionOfTriggerOptions.
 func (ch *TriggerChange) hasOptions() bool {
-	return ch.Rotation != nil || ch.Reason != "" || ch.Definition != nil && len(ch.Definition.Headers) > 0
+	return ch.Rotation != nil || ch.Reason != "" || ch.Definition != nil && (len(ch.Definition.Headers) > 0 || ch.Definition.Select != nil)
 }
 
 // epochs finds in a canonical condition what reads times since 1970: to_timestamp, and parse_date by such a pattern.

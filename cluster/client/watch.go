@@ -38,6 +38,15 @@ type WatchLine struct {
 // Entered says whether the contact entered the segment.
 func (l *WatchLine) Entered() bool { return l.Transition == "entered" }
 
+// FieldError says why a field could not be computed for the contact and is null. It is empty if nothing failed.
+func (l *WatchLine) FieldError(name string) string {
+	var all map[string]string
+	if text, ok := l.Fields["@errors"]; !ok || json.Unmarshal(text, &all) != nil {
+		return ""
+	}
+	return all[name]
+}
+
 // Watch is a WATCH under way, for one goroutine. When its connection breaks or the server restarts, it goes on by itself
 // after the last line that Next returned, and tries until its context ends.
 type Watch struct {

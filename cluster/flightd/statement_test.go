@@ -174,6 +174,9 @@ func TestWatch(t *testing.T) {
 	d.want("CANCEL_STATUS_CANCELLED <nil> …CANCEL…", result.GetStatus(), err, next(r))
 	d.eventually("the watch ends", d.idle)
 
+	_, r = d.open("WATCH SEGMENT s FROM '" + position + "' WITH (fields = (age / 4, set(country), now() - now(), age * 9000000000000000000 AS big))")
+	d.want(`s,a,entered,…,12.5…PL…(null),{"big":"…`, next(r))
+
 	_, r = d.open("WATCH SEGMENT s FROM '" + position + "' WITH (fields = (ltv))")
 	d.want("s,a,entered,…", next(r))
 	d.local("ALTER ATTRIBUTE ltv TYPE TEXT")

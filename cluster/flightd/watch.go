@@ -4,6 +4,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/live/fields"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/query/bind"
@@ -16,14 +17,17 @@ import (
 // watchSchema returns the columns of a WATCH. Positions and progress marks are in the rows, because drivers drop a batch's metadata.
 func watchSchema(w *bind.Watched) *arrow.Schema {
 	text := schema.Type{Kind: schema.KindText}
-	fields := []arrow.Field{
+	columns := []arrow.Field{
 		column("segment", text), column("contact", text), column("transition", text), column("initial", schema.Type{Kind: schema.KindBool}),
 		column("at", schema.Type{Kind: schema.KindTimestamp}), column("position", text),
 	}
 	for _, attr := range w.Fields {
-		fields = append(fields, column("fields."+attr.Name, attr.Type))
+		columns = append(columns, column("fields."+attr.Name, attr.Type))
 	}
-	return arrow.NewSchema(fields, nil)
+	if w.Items != nil {
+		columns = append(columns, column("fields."+bind.FieldErrors, text))
+	}
+	return arrow.NewSchema(columns, nil)
 }
 
 func column(name string, t schema.Type) arrow.Field {
@@ -59,6 +63,9 @@ func (s *sink) Transitions(batch []node.Transition) error {
 					WithHint("watch again from the last position")
 			}
 			rows[i] = append(rows[i], t.Fields[k])
+		}
+		if t.FieldErrors != nil {
+			rows[i] = append(rows[i], string(fields.Values{Errors: t.FieldErrors}.AppendErrors(nil, s.watched.FieldNames())))
 		}
 	}
 	return s.rows(rows)

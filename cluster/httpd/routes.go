@@ -46,7 +46,7 @@ var parameters = map[string]string{
 	"allow_empty":     "true: a body without rows may replace one that is not empty.",
 	"by":              "The attribute by which the contacts are found, instead of id.",
 	"segment":         "A live segment; may be repeated.",
-	"field":           "An attribute that each transition carries; may be repeated.",
+	"field":           "An attribute that each transition carries, or an expression with or without AS and a name; may be repeated.",
 	"from":            "start, or the position to go on after.",
 	"now":             "true: answer when nothing of the contact is left on disk.",
 	"refresh":         "How old the boundaries of ranks and populations may be, such as 5m. Without it they are exact.",

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/live/fields"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/engine/tabular/rowtext"
@@ -44,10 +45,10 @@ func (s *server) watch(w http.ResponseWriter, r *http.Request) {
 	if q.Has("from") && !stmt.Start {
 		stmt.From = &ast.Literal{Kind: ast.LitText, Text: q.Get("from")}
 	}
-	for _, name := range q["field"] {
-		stmt.Fields = append(stmt.Fields, ast.Name{Parts: []ast.Ident{{Name: name}}})
-	}
-	s.answer(w, r, func(in *asked, to api.Sink) (api.Stats, error) {
+	s.answer(w, r, func(in *asked, to api.Sink) (_ api.Stats, err error) {
+		if stmt.Items, err = s.watchFields(r); err != nil {
+			return api.Stats{}, err
+		}
 		in.Base, in.Statement = r.PathValue("base"), print.Stmt(stmt)
 		return s.session(r).Query(r.Context(), in.request(), to)
 	})
@@ -60,7 +61,7 @@ func (a *answer) BeginWatch(watched *bind.Watched) error {
 		return diag.New(diag.Invalid, diag.Span{}, "WATCH does not answer as %s, which has no place for progress marks", a.format.name).
 			WithHint("ask with format=ndjson, or with Accept: %s", eventStream)
 	}
-	a.watchStream = &watchStream{out: a.w, events: events, stall: a.stall, fields: watched.Fields, heads: map[schema.SegmentID][]byte{}}
+	a.watchStream = &watchStream{out: a.w, events: events, stall: a.stall, fields: watched.FieldNames(), heads: map[schema.SegmentID][]byte{}}
 	for _, seg := range watched.Segments {
 		a.heads[seg.ID] = append(rowtext.AppendJSONText([]byte(`{"segment":`), seg.Name), `,"contact":`...)
 	}
@@ -79,7 +80,7 @@ type watchStream struct {
 	events bool // server-sent events, else NDJSON
 	stall  time.Duration
 	heads  map[schema.SegmentID][]byte // how the JSON of a transition begins
-	fields []schema.Attribute
+	fields []string                    // their names
 
 	buffer   []byte
 	position []byte     // of the last line
@@ -112,12 +113,8 @@ func (s *watchStream) appendTransition(b []byte, t *node.Transition) []byte {
 	}
 	b = appendAt(append(b, ','), t.At)
 	if len(s.fields) > 0 {
-		b = append(b, `"fields":{`...)
-		for i, field := range s.fields {
-			b = append(rowtext.AppendJSONText(b, field.Name), ':')
-			b = append(rowtext.AppendJSONValue(b, t.Fields[i]), ',')
-		}
-		b = append(b[:len(b)-1], "},"...)
+		b = append(b, `"fields":`...)
+		b = append(fields.Values{Values: t.Fields, Errors: t.FieldErrors}.AppendJSON(b, s.fields), ',')
 	}
 	return s.appendPosition(b)
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"regexp"
 	"strings"
 	"testing"
@@ -106,6 +107,17 @@ func TestWatchAsLinesAndEvents(t *testing.T) {
 	}
 }
 
+func TestExpressionsInTheURLOfAWatch(t *testing.T) {
+	_, d, _ := watchedShop(t, api.Config{ProgressEvery: time.Hour}, Config{})
+	d.must("shop", `UPSERT CONTACT 'anna' SET "ltv (EUR)" = 5, "ltv-1" = 6`)
+	query := url.Values{"segment": {"vip"}, "from": {"start"}, "field": {"ltv (EUR)", "ltv-1", "ltv-2", "upper(note) AS n"}}
+	w := d.watch("?" + query.Encode())
+	w.expect(firstMark)
+	if line, _ := w.lines.ReadString('\n'); !strings.Contains(line, `"fields":{"ltv (EUR)":5,"ltv-1":6,"ltv - 2":898,"n":"A \"B\""}`) {
+		t.Errorf("the member is %s", line)
+	}
+}
+
 func TestWatchRefusals(t *testing.T) {
 	d, _, _ := watchedShop(t, api.Config{}, Config{})
 	old := d.watch("?segment=vip")
@@ -116,7 +128,7 @@ func TestWatchRefusals(t *testing.T) {
 		"WATCH SEGMENT vip, vip": 400, "WATCH SEGMENT vip FROM 'x'": 400, "WATCH SEGMENT vip FROM ''": 400,
 		"WATCH SEGMENT vip WITH (fields = (ltv, ltv))": 400, "WATCH SEGMENT vip WITH (fields = (lvt))": 404,
 		"?from=start": 400, "?segment=": 400, "?segment=vip&format=csv": 400, "?segment=vip+FROM+START": 404,
-		"?segment=from": 200, "?segment=from&from=" + old.position: 410,
+		"?segment=vip&field=upper(note": 400, "?segment=vip&field=lvt": 404, "?segment=from": 200, "?segment=from&from=" + old.position: 410,
 	} {
 		if got := d.watch(what).resp.StatusCode; got != status {
 			t.Errorf("%s: status %d, want %d", what, got, status)

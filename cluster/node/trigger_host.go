@@ -7,10 +7,10 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live/fields"
 	"github.com/musterdb/muster/cluster/live/trigger"
 	"github.com/musterdb/muster/cluster/live/watch"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
-	"github.com/musterdb/muster/engine/tabular/rowtext"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -76,8 +76,11 @@ func (h triggerHost) Names(t *catalog.Trigger) (base, segment string) {
 	return "", ""
 }
 
-// Fields returns the trigger's attributes of some contacts as JSON objects.
+// Fields returns the trigger's fields of some contacts as JSON objects.
 func (h triggerHost) Fields(ctx context.Context, t *catalog.Trigger, contacts []string) ([]json.RawMessage, error) {
+	if t.Select != nil {
+		return h.computedFields(ctx, t, contacts)
+	}
 	objects := make([]json.RawMessage, len(contacts))
 	if len(t.Fields) == 0 {
 		return objects, nil
@@ -135,13 +138,8 @@ func (n *Node) fieldsHere(ctx context.Context, g *dataGroup, q fieldsRequest) (o
 		if err != nil {
 			return nil, err
 		}
-		var object []byte
-		for i, name := range q.Names {
-			object = rowtext.AppendJSONText(append(object, ','), name)
-			object = rowtext.AppendJSONValue(append(object, ':'), values[i])
-		}
-		object[0] = '{'
-		objects, size = append(objects, append(object, '}')), size+len(object)
+		object := fields.Values{Values: values}.AppendJSON(nil, q.Names)
+		objects, size = append(objects, object), size+len(object)
 	}
 	return objects, nil
 }

@@ -7,13 +7,17 @@ import (
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
 
 // Watched is what a WATCH names, each once and in the statement's order.
 type Watched struct {
 	Segments []*schema.Segment // all live
-	Fields   []schema.Attribute
+	// Fields are attributes. If there are Items, they are the names and the types of these, without ids.
+	Fields []schema.Attribute
+	Items  []ast.Item  // the fields, if one of them is more than an attribute
+	Plan   *plan.Query // of Items, as they were bound first
 }
 
 // Watch binds the names of WATCH SEGMENT.
@@ -35,6 +39,9 @@ func Watch(s *ast.Watch, sch *schema.Schema, opt Options) (*Watched, error) {
 		}
 		w.Segments = append(w.Segments, of.seg)
 	}
+	if len(s.Items) > 0 {
+		return w, w.compute(s, sch, opt)
+	}
 	for _, name := range s.Fields {
 		attr, ok := sch.Attr(ast.Dotted(name.Parts))
 		if !ok {
@@ -46,6 +53,29 @@ func Watch(s *ast.Watch, sch *schema.Schema, opt Options) (*Watched, error) {
 		w.Fields = append(w.Fields, attr)
 	}
 	return w, nil
+}
+
+func (w *Watched) compute(s *ast.Watch, sch *schema.Schema, opt Options) (err error) {
+	if err := CheckParameters(s, opt.Params); err != nil {
+		return err
+	}
+	w.Items = s.Columns()
+	if w.Plan, err = NewFields(w.Items, sch, opt); err != nil {
+		return err
+	}
+	for _, item := range w.Plan.Items {
+		w.Fields = append(w.Fields, schema.Attribute{Name: item.Name, Type: item.X.Type().Type})
+	}
+	return nil
+}
+
+// FieldNames returns what the fields are called.
+func (w *Watched) FieldNames() []string {
+	all := make([]string, len(w.Fields))
+	for i, f := range w.Fields {
+		all[i] = f.Name
+	}
+	return all
 }
 
 func unwatchable(of stored, at diag.Span) error {

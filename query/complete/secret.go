@@ -11,8 +11,8 @@ import (
 // prefixedSecret matches a trigger's secret, a token or a ticket wherever it stands: in a comment, or behind a quote that is not closed.
 var prefixedSecret = regexp.MustCompile(`(whsec_)[A-Za-z0-9+/=]+|(mst_)[A-Za-z0-9]{16,}|(mstk_)[\w-]{16,}`)
 
-// wellFormedHeaders matches the value of a trigger's option headers, and what may follow it.
-var wellFormedHeaders = regexp.MustCompile(`^\s*\((?:\s*'[^']*'\s*=\s*(?:'(?:[^']|'')*'|\$\w+)\s*,?)+\)\s*[,)]`)
+// wellFormedHeaders matches what follows the name of a trigger's option headers.
+var wellFormedHeaders = regexp.MustCompile(`^\s*=\s*\((?:\s*'[^']*'\s*=\s*(?:'(?:[^']|'')*'|\$\w+)\s*,?)+\)\s*[,)]`)
 
 // WithoutSecrets returns statements as they may be shown to others or written to a file. The texts of CREATE TRIGGER, which are
 // its URL, its secret and its headers, become '…', also in the wrong quotes or place, and so do passwords. The statements may be cut off or have mistakes.
@@ -38,7 +38,7 @@ func WithoutSecrets(text string) string {
 		case trigger && (word == "POST" || word == "SECRET"):
 			hide = true
 		case !creates && !hide:
-		case word == "=" && (previous == "HEADERS" || previous == "HEADER") && !wellFormedHeaders.MatchString(text[w.End:]):
+		case (word == "HEADERS" || word == "HEADER") && !wellFormedHeaders.MatchString(text[w.End:]):
 			// Nobody knows where a value with a mistake ends.
 			return prefixedSecret.ReplaceAllString(b.String()+text[copied:w.End], "${1}${2}${3}…") + " '…'"
 		case w.Kind == lex.Text, w.Kind == lex.Quoted && (previous == "POST" || previous == "=" || strings.Contains(word, "/")):

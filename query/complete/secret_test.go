@@ -16,8 +16,9 @@ func TestWithoutSecrets(t *testing.T) {
 		"CREATE TRIGGER t ON s 'https://h/token'":                                          "CREATE TRIGGER t ON s '…'",
 		`CREATE TRIGER t ON SEGMENT s "https://h/token"`:                                   "CREATE TRIGER t ON SEGMENT s '…'",
 		create + "$u with (headers = ('A' = 'it''s', 'B' = $b), batch = 5); COUNT a = 'b'": create + "$u with (headers = ('…' = '…', '…' = $b), batch = 5); COUNT a = 'b'",
-		create + "$u with (headers = (Authorization = Bearer a;b))":                        create + "$u with (headers = '…'",
-		create + "$u with (header = ('A' = 'it's mine'))":                                  create + "$u with (header = '…'",
+		create + "$u with (headers = (Authorization = Bearer a;b))":                        create + "$u with (headers '…'",
+		create + "$u with (headers: {A: mine})":                                            create + "$u with (headers '…'",
+		create + "$u with (header = ('A' = 'it's mine'))":                                  create + "$u with (header '…'",
 		"ROTATE SECRET OF TRIGGER t TO 'abc' OVERLAP 1h":                                   "ROTATE SECRET OF TRIGGER t TO '…' OVERLAP 1h",
 		"RESUME TRIGGER t FROM 'abc'; COUNT post = 'x'":                                    "RESUME TRIGGER t FROM 'abc'; COUNT post = 'x'",
 	} {

@@ -131,6 +131,13 @@ func (p *printer) sel(s *ast.Select) {
 	p.optional(" AS OF ", s.AsOf, levelSum)
 }
 
+// Items returns the canonical text of a select list.
+func Items(items []ast.Item) string {
+	var p printer
+	list(&p, items, p.item)
+	return p.String()
+}
+
 func (p *printer) item(i ast.Item) {
 	if i.Star {
 		p.WriteByte('*')

@@ -88,6 +88,10 @@ func retyped(n ast.Ident, was schema.Type, inferred bool, sch, out *schema.Schem
 		return nil, diag.New(diag.Conflict, n.At, "the %s %s would not be valid with %s as %s: %s", segmentWord(b.segment), phrase.Name(b.segment.Name), phrase.Name(n.Name), c.Type, b.reason()).
 			WithHint("write or drop %s first", phrase.Name(b.segment.Name))
 	}
+	if name := triggerBrokenBy(sch, c, opt); name != "" {
+		return nil, diag.New(diag.Conflict, n.At, "the fields of the trigger %s would not be valid with %s as %s", phrase.Name(name), phrase.Name(n.Name), c.Type).
+			WithHint(otherFields)
+	}
 	out = edit(sch) // until the groups have carried the change out, what was inferred stays so
 	out.Convert(c)
 	return out, nil
@@ -105,15 +109,28 @@ func brokenBy(sch *schema.Schema, c schema.Conversion, opt bind.Options) *broken
 	if len(by) == 0 {
 		return nil
 	}
-	after := sch.Clone()
-	after.Convert(c)
-	after.FinishConversions()
+	after := converted(sch, c)
 	for _, user := range by {
 		if err := bind.Valid(user, after, opt); err != nil && bind.Valid(user, sch, opt) == nil {
 			return &broken{user, err}
 		}
 	}
 	return nil
+}
+
+const otherFields = "give it other fields first, with CREATE OR REPLACE TRIGGER"
+
+// triggerBrokenBy returns the first trigger whose fields a change of type would break, or "".
+func triggerBrokenBy(sch *schema.Schema, c schema.Conversion, opt bind.Options) string {
+	return bind.BrokenTrigger(sch, func() *schema.Schema { return converted(sch, c) }, opt)
+}
+
+// converted returns a schema as it will be after a change of type.
+func converted(sch *schema.Schema, c schema.Conversion) *schema.Schema {
+	after := sch.Clone()
+	after.Convert(c)
+	after.FinishConversions()
+	return after
 }
 
 // usersOf returns the segments whose conditions name what a change of type is about.

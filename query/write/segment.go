@@ -229,6 +229,10 @@ func replaceable(n ast.Ident, at diag.Span, sch *schema.Schema, old, now *schema
 		}
 		return breaks(n, user, old, err)
 	}
+	if name := bind.BrokenTrigger(sch, func() *schema.Schema { return after }, opt); name != "" {
+		return diag.New(diag.Invalid, n.At, "the fields of the trigger %s use %s, and would not be valid any more", phrase.Name(name), phrase.Name(old.Name)).
+			WithHint(otherFields)
+	}
 	return nil
 }
 

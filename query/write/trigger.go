@@ -20,7 +20,7 @@ const (
 	maxBatch         = 1000
 	defaultRetry     = calendar.Hour
 	maxRetry         = 30 * calendar.Day
-	maxTriggerFields = 100
+	maxTriggerFields = bind.MaxFields
 )
 
 // Trigger is CREATE TRIGGER, bound. Whether URL and Secret are well formed is not checked here.
@@ -29,8 +29,11 @@ type Trigger struct {
 	URL     string
 	Secret  string
 	Fields  []string // names of attributes
-	Batch   int
-	Retry   int64 // ms
+	// Select is the canonical text of the fields instead, if one of them is more than an attribute. Needs is what it names.
+	Select string
+	Needs  *names.Needs
+	Batch  int
+	Retry  int64 // ms
 }
 
 // CreateTrigger binds CREATE TRIGGER.
@@ -53,7 +56,12 @@ func CreateTrigger(s *ast.CreateTrigger, sch *schema.Schema, opt bind.Options) (
 	if t.Secret, err = textOf(s, s.Secret, "the secret", opt); err != nil {
 		return nil, err
 	}
-	if t.Fields, err = triggerFields(s.Fields, sch); err != nil {
+	if len(s.Items) > 0 {
+		t.Select, t.Needs, err = bind.StoredFields(s.Columns(), sch, opt)
+	} else {
+		t.Fields, err = triggerFields(s.Fields, sch)
+	}
+	if err != nil {
 		return nil, err
 	}
 	if t.Batch, err = triggerBatch(s.Batch); err != nil {

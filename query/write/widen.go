@@ -90,10 +90,13 @@ func (w *wider) stays(sch *schema.Schema, opt bind.Options) string {
 			}
 		}
 	}
-	if len(by) == 0 {
-		return ""
+	if len(by) > 0 {
+		return fmt.Sprintf("the %s %s uses it", segmentWord(by[0]), phrase.Name(by[0].Name))
 	}
-	return fmt.Sprintf("the %s %s uses it", segmentWord(by[0]), phrase.Name(by[0].Name))
+	if name := triggerBrokenBy(sch, w.Conversion, opt); name != "" {
+		return fmt.Sprintf("the trigger %s computes a field of it", phrase.Name(name))
+	}
+	return ""
 }
 
 // printsNumbers says whether a segment may make a text of a number, which then has more decimals. It looks at the canonical

@@ -40,8 +40,10 @@ type Transition struct {
 	Number uint64
 	// Fields are the contact's values when the transition was read, not when it happened; null if the contact is gone.
 	// Transitions of one contact may share them.
-	Fields   []schema.Value
-	Position Position // after this transition
+	Fields []schema.Value
+	// FieldErrors are fields.Values.Errors, for a caller who computes the fields.
+	FieldErrors []string
+	Position    Position // after this transition
 }
 
 // Subscription gives the transitions of some live segments to one goroutine, those of each contact in their order. It pulls

@@ -36,7 +36,7 @@ var floors = [][]string{
 	{"cluster/api/internal/objects", "cluster/api/internal/merge", "cluster/intake/finder"},
 	{"cluster/node"},
 	{"cluster/node/internal/fsm", "cluster/live/watch"},
-	{"cluster/live", "cluster/live/contactsets"},
+	{"cluster/live", "cluster/live/contactsets", "cluster/live/fields"},
 	{"cluster/live/trigger"},
 	{"cluster/webhook"},
 	{"cluster/catalog"},

@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cmd/internal/render"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/print"
@@ -76,10 +77,7 @@ func Show(w *client.Watch, stmt *ast.Watch, cfg Config) error {
 }
 
 func newView(stmt *ast.Watch, cfg Config) (*view, error) {
-	v := &view{Config: cfg, stmt: stmt}
-	for _, name := range stmt.Fields {
-		v.fields = append(v.fields, ast.Dotted(name.Parts))
-	}
+	v := &view{Config: cfg, stmt: stmt, fields: bind.FieldNames(stmt.Columns())}
 	switch cfg.Format {
 	case "table":
 		v.table = newTable(v)
@@ -110,6 +108,9 @@ func (v *view) beginCSV() func(*client.WatchLine) {
 		cells := []string{line.Segment, line.Contact, line.Transition, strconv.FormatBool(line.Initial), calendar.FormatTimestamp(line.At.UnixMilli()), line.Position}
 		for _, name := range v.fields {
 			cells = append(cells, plain(line.Fields[name], ""))
+			if why := line.FieldError(name); why != "" {
+				v.note(fmt.Sprintf("%s of %s could not be computed: %s", name, line.Contact, why))
+			}
 		}
 		write(cells)
 	}

@@ -80,7 +80,11 @@ func (t *table) tooMany(line *client.WatchLine) bool {
 func (t *table) cells(line *client.WatchLine) string {
 	cells := []string{line.Segment, cmp.Or(line.Contact, "(erased)")}
 	for _, name := range t.view.fields {
-		cells = append(cells, name+": "+plain(line.Fields[name], "NULL"))
+		value := plain(line.Fields[name], "NULL")
+		if why := line.FieldError(name); why != "" {
+			value += " (" + why + ")"
+		}
+		cells = append(cells, name+": "+value)
 	}
 	for i := range cells[:len(cells)-1] {
 		cells[i] = t.view.Style.Harmless(cells[i], 0)

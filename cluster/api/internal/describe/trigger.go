@@ -90,6 +90,9 @@ func triggerSends(t *catalog.Trigger) string {
 // triggerOptions leaves out the secret.
 func triggerOptions(t *catalog.Trigger) string {
 	text := fmt.Sprintf("batch = %d, retry = %s", t.Batch, calendar.FormatDuration(t.Retry))
+	if t.Select != nil {
+		return "fields = (" + t.Select.Text + "), " + text
+	}
 	if len(t.Fields) == 0 {
 		return text
 	}

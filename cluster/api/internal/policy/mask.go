@@ -96,6 +96,14 @@ func (m *Mask) CheckTrigger(t *catalog.TriggerDefinition) error {
 	for _, name := range t.Fields {
 		c.note(m.CheckAttribute(name, diag.Span{}))
 	}
+	if t.Select != nil && m != nil {
+		for _, name := range t.Select.Attrs {
+			c.named(ast.KindAttribute, ast.Ident{Name: name})
+		}
+		for _, name := range t.Select.Segments {
+			c.named(ast.KindSegment, ast.Ident{Name: name})
+		}
+	}
 	return c.err
 }
 
@@ -105,6 +113,9 @@ func (m *Mask) CheckWatched(w *bind.Watched) error {
 	c := checker{Mask: m}
 	for _, seg := range w.Segments {
 		c.note(m.CheckSegment(seg.ID, diag.Span{}))
+	}
+	if w.Items != nil { // these are bound anew for each batch, and Permit has their plan
+		return c.err
 	}
 	for _, a := range w.Fields {
 		c.note(m.checkAttributeID(a.ID))

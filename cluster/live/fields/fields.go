@@ -1,0 +1,184 @@
+// Package fields owns the values that triggers and watches send beside a transition: it asks a select list of a batch of contacts
+// in one statement, keeps the failure of one value from the others, and writes them as JSON. It binds nothing and knows no roles.
+package fields
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
+
+	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/tabular/rowtext"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// maxTextBytes bounds the texts among the values of more than one contact.
+const maxTextBytes = 1 << 20
+
+// ErrTooLarge asks the caller to take fewer contacts at once.
+var ErrTooLarge = errors.New("the fields of these contacts are too large for one batch")
+
+// Values are the fields of one contact. All are null if the base does not have it.
+type Values struct {
+	Values []schema.Value
+	// Errors is nil, or has for each field why it could not be computed and is null; empty for the others.
+	Errors []string
+}
+
+// Select runs a plan. A record is valid during the call of emit.
+type Select func(ctx context.Context, q *plan.Query, emit func(arrow.Record) error) error
+
+// Of returns the select list of a plan for each of some contacts. A contact may stand there twice, and then shares its values.
+func Of(ctx context.Context, list *plan.Query, contacts []string, run Select) ([]Values, error) {
+	b := &batch{list: list, run: run, values: map[string]*Values{}}
+	var ids []string
+	for _, id := range contacts {
+		if b.values[id] == nil {
+			b.values[id] = &Values{Values: make([]schema.Value, len(list.Items))}
+			ids = append(ids, id)
+		}
+	}
+	erased := func(id string) bool { return id == "" }
+	if err := b.fill(ctx, slices.DeleteFunc(ids, erased), 0, len(list.Items)); err != nil {
+		return nil, err
+	}
+	all := make([]Values, len(contacts))
+	for i, id := range contacts {
+		all[i] = *b.values[id]
+	}
+	return all, nil
+}
+
+// batch is the contacts of one call.
+type batch struct {
+	list      *plan.Query
+	run       Select
+	values    map[string]*Values
+	textBytes int
+}
+
+// fill gets the fields from one place up to another of some contacts. A statement fails as a whole, so it halves what fails: first the
+// fields, so that the good ones are asked once for all contacts, and then the contacts.
+func (b *batch) fill(ctx context.Context, ids []string, from, to int) error {
+	if len(ids) == 0 {
+		return nil
+	}
+	before := b.textBytes
+	err := b.run(ctx, b.query(ids, from, to), func(rec arrow.Record) error { return b.take(rec, from) })
+	if b.tooLarge() {
+		return ErrTooLarge
+	}
+	why, ok := ofTheValues(err)
+	if !ok || ctx.Err() != nil {
+		return err
+	}
+	b.textBytes = before
+	switch half := len(ids) / 2; {
+	case to-from > 1:
+		if err := b.fill(ctx, ids, from, (from+to)/2); err != nil {
+			return err
+		}
+		return b.fill(ctx, ids, (from+to)/2, to)
+	case half > 0:
+		if err := b.fill(ctx, ids[:half], from, to); err != nil {
+			return err
+		}
+		return b.fill(ctx, ids[half:], from, to)
+	}
+	b.values[ids[0]].fail(from, why)
+	return nil
+}
+
+// ofTheValues says whether an error comes of what contacts have, and not of the state of the server.
+func ofTheValues(err error) (why string, ok bool) {
+	known, ok := errors.AsType[*diag.Error](err)
+	if !ok || known.Code != diag.Overflow && known.Code != diag.Invalid && known.Code != diag.Type && known.Code != diag.Limit {
+		return "", false
+	}
+	return known.Msg, true
+}
+
+func (v *Values) fail(field int, why string) {
+	if v.Errors == nil {
+		v.Errors = make([]string, len(v.Values))
+	}
+	v.Values[field], v.Errors[field] = schema.Value{}, why
+}
+
+func (b *batch) tooLarge() bool { return b.textBytes > maxTextBytes && len(b.values) > 1 }
+
+// query returns the plan of some fields of some contacts. Its first column is the id.
+func (b *batch) query(ids []string, from, to int) *plan.Query {
+	id, texts := &plan.Attr{ID: schema.AttrIDOf, T: plan.Of(schema.KindText)}, make([]schema.Value, len(ids))
+	for i := range ids {
+		texts[i] = schema.Value{Kind: schema.KindText, S: ids[i]}
+	}
+	q := *b.list
+	q.Items = append([]plan.Item{{X: id}}, q.Items[from:to]...)
+	q.Visible, q.Where = len(q.Items), &plan.In{X: id, Values: texts}
+	if len(ids) == 1 { // in this form only the contact's own group is asked
+		q.Where = &plan.Cmp{Op: plan.Eq, X: id, Y: &plan.Const{Value: texts[0], T: id.T}}
+	}
+	return &q
+}
+
+// take copies the rows of an answer whose fields begin at a place.
+func (b *batch) take(rec arrow.Record, from int) error {
+	ids := rec.Column(0).(*array.String)
+	for row := range int(rec.NumRows()) {
+		of := b.values[ids.Value(row)]
+		for i, column := range rec.Columns()[1:] {
+			v, err := answer.ValueAt(column, row, b.list.Items[from+i].X.Type().Type)
+			if why, ok := ofTheValues(err); ok {
+				of.fail(from+i, why)
+				continue
+			} else if err != nil {
+				return err
+			}
+			of.Values[from+i], b.textBytes = v.Clone(), b.textBytes+textBytes(v)
+		}
+		if b.tooLarge() {
+			return ErrTooLarge
+		}
+	}
+	return nil
+}
+
+func textBytes(v schema.Value) int {
+	n := len(v.S)
+	for _, text := range v.Set {
+		n += len(text) + len(`"",`)
+	}
+	return n
+}
+
+// AppendJSON appends the values as an object. There is at least one name.
+func (v Values) AppendJSON(b []byte, names []string) []byte {
+	b = append(b, '{')
+	for i, name := range names {
+		b = append(rowtext.AppendJSONText(b, name), ':')
+		b = append(rowtext.AppendJSONValue(b, v.Values[i]), ',')
+	}
+	if v.Errors != nil {
+		b = append(v.AppendErrors(append(b, `"`+bind.FieldErrors+`":`...), names), ',')
+	}
+	return append(b[:len(b)-1], '}')
+}
+
+// AppendErrors appends the errors, of which there are some, as an object of JSON.
+func (v Values) AppendErrors(b []byte, names []string) []byte {
+	b = append(b, '{')
+	for i, why := range v.Errors {
+		if why != "" {
+			b = append(rowtext.AppendJSONText(b, names[i]), ':')
+			b = append(rowtext.AppendJSONText(b, why), ',')
+		}
+	}
+	return append(b[:len(b)-1], '}')
+}

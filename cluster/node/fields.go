@@ -1,0 +1,76 @@
+package node
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+
+	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live/fields"
+	"github.com/musterdb/muster/cluster/live/trigger"
+	"github.com/musterdb/muster/cluster/protocol/consistency"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// ComputeFields returns a select list of some contacts, which sees every write that was answered before. list binds it under the
+// clock of now, and is called again if the clock or the schema moves on meanwhile.
+func (n *Node) ComputeFields(ctx context.Context, base schema.BaseID, contacts []string, list func(*schema.Schema) (*plan.Query, error)) ([]fields.Values, error) {
+	ctx, _ = consistency.With(ctx, consistency.Demand{}) // whatever the request allows: no value may be older than its transition
+	var check ClockCheck
+	defer check.Close()
+	for {
+		sch := n.cat.BaseByID(base)
+		if sch == nil {
+			return nil, diag.New(diag.Name, diag.Span{}, "the base was dropped")
+		}
+		checked := n.CheckClock(ctx, &check, sch.Name)
+		q, err := list(sch)
+		if err != nil {
+			return nil, err
+		}
+		values, err := fields.Of(checked, q, contacts, func(ctx context.Context, q *plan.Query, emit func(arrow.Record) error) error {
+			return n.Select(ctx, q, sch, emit)
+		})
+		if !errors.Is(err, ErrClockBehind) && !n.outdated(ctx, sch, err) {
+			return values, err
+		}
+	}
+}
+
+// outdated says whether a plan failed because its schema is no longer the newest.
+func (n *Node) outdated(ctx context.Context, sch *schema.Schema, err error) bool {
+	if known, ok := errors.AsType[*diag.Error](err); !ok || known.Code != diag.Conflict {
+		return false
+	}
+	n.TrySyncCatalog(ctx) // a shard may know of the change before this node's catalog does
+	now := n.cat.BaseByID(sch.Base)
+	return now == nil || now.Version != sch.Version
+}
+
+// computedFields is Fields of a trigger that has a select list.
+func (h triggerHost) computedFields(ctx context.Context, t *catalog.Trigger, contacts []string) ([]json.RawMessage, error) {
+	items, err := bind.ParseFields(t.Select.Text)
+	if err != nil {
+		return nil, err
+	}
+	all, err := h.n.ComputeFields(ctx, t.Base, contacts, func(sch *schema.Schema) (*plan.Query, error) {
+		q, err := bind.Fields(items, sch, bind.Options{Clock: h.n.Clock(sch), Tables: h.n.Tables(sch)})
+		if known, ok := errors.AsType[*diag.Error](err); ok && known.Code != diag.Unavailable {
+			return nil, errors.New("the fields no longer fit the base, and CREATE OR REPLACE TRIGGER can give others: " + known.Msg)
+		}
+		return q, err
+	})
+	if errors.Is(err, fields.ErrTooLarge) {
+		return nil, trigger.ErrTooLarge
+	}
+	names, objects := bind.FieldNames(items), make([]json.RawMessage, len(all))
+	for i, values := range all {
+		objects[i] = values.AppendJSON(nil, names)
+	}
+	return objects, err
+}

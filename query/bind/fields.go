@@ -1,0 +1,150 @@
+package bind
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/names"
+	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/print"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// The fields of a trigger or a watch are a select list over contacts, unless all of them are attributes.
+
+const (
+	// MaxFields bounds such a list.
+	MaxFields = 100
+	// FieldErrors is the name under which fields in JSON say which of them could not be computed.
+	FieldErrors = "@errors"
+)
+
+// FieldNames returns what fields are called: as the columns of a SELECT.
+func FieldNames(items []ast.Item) []string {
+	all := make([]string, len(items))
+	for i, item := range items {
+		if !item.Star {
+			all[i] = itemName(item)
+		}
+	}
+	return all
+}
+
+// Fields binds fields for one batch of contacts, which the caller makes the plan's condition. It refuses less than NewFields: what time
+// or a replaced segment has made of them is still evaluated.
+func Fields(items []ast.Item, sch *schema.Schema, opt Options) (*plan.Query, error) {
+	opt.PastRetention = true
+	return bindQuery(selectOf(items), sch, opt)
+}
+
+func selectOf(items []ast.Item) *ast.Select {
+	return &ast.Select{Items: items, From: ast.Ident{Name: ContactsTable}}
+}
+
+// NewFields binds the fields that a statement gives, and refuses those that are not of one contact.
+func NewFields(items []ast.Item, sch *schema.Schema, opt Options) (*plan.Query, error) {
+	if len(items) > MaxFields {
+		return nil, diag.New(diag.Limit, items[MaxFields].At, "there are at most %d fields", MaxFields).WithHint("ask for the others by the contact's id")
+	}
+	for _, item := range items {
+		if err := checkField(item, sch, opt); err != nil {
+			return nil, err
+		}
+	}
+	return bindQuery(selectOf(items), sch, opt)
+}
+
+func checkField(item ast.Item, sch *schema.Schema, opt Options) error {
+	if item.Star || itemName(item) == FieldErrors {
+		return diag.New(diag.Invalid, item.At, "a field is one value with a name other than %s", FieldErrors).WithHint("write fields = (email, country AS land)")
+	}
+	q, err := bindQuery(selectOf([]ast.Item{item}), sch, opt)
+	if err != nil {
+		return err
+	}
+	ofOthers := func(r plan.Relative) bool { _, own := r.(*plan.History); return !own }
+	switch what := phrase.Expr(item.X); {
+	case q.Count || q.Grouped:
+		return diag.New(diag.Invalid, item.At, "%s is an aggregate over contacts, and a field is a value of one contact", what).
+			WithHint("write an attribute alone, or an aggregate of the contact's events, such as count(purchase) or sum(purchase.amount WITHIN 30d)")
+	case slices.ContainsFunc(q.Relatives, ofOthers):
+		return diag.New(diag.Invalid, item.At, "%s compares with other contacts, so the whole base would be read for each transition", what).
+			WithHint("store it with UPDATE contacts SET name = … WHERE TRUE, and send that attribute")
+	}
+	return nil
+}
+
+// StoredFields binds fields that are to be stored and evaluated later. It returns their canonical text, with values in the place of
+// parameters, and what they name.
+func StoredFields(items []ast.Item, sch *schema.Schema, opt Options) (string, *names.Needs, error) {
+	if _, err := NewFields(items, sch, opt); err != nil {
+		return "", nil, err
+	}
+	items = slices.Clone(items)
+	for i := range items {
+		inlined, err := Inline(&ast.IsNull{X: items[i].X}, sch, opt) // Inline takes conditions
+		if err != nil {
+			return "", nil, err
+		}
+		items[i].X = inlined.(*ast.IsNull).X
+	}
+	text := print.Items(items)
+	if len(text) > schema.MaxSegmentText {
+		return "", nil, diag.New(diag.Limit, items[0].At, "the fields are at most %d bytes long, not %d", schema.MaxSegmentText, len(text)).
+			WithHint("keep many values in a list or a look-up")
+	}
+	needs := &names.Needs{}
+	b, err := newBinder(sch, opt, names.Scope{Needs: needs})
+	if err == nil {
+		err = b.items(b.newQuery(), items)
+	}
+	needs.Sort()
+	return text, needs, err
+}
+
+// ParseFields reads fields without their brackets, as StoredFields writes them.
+func ParseFields(text string) ([]ast.Item, error) {
+	stmt, err := parse.Statement("WATCH SEGMENT s WITH (fields = (" + text + "\n))")
+	if err != nil {
+		return nil, err
+	}
+	return stmt.(*ast.Watch).Columns(), nil
+}
+
+// TriggerFields is what Tables know besides, if they come from the catalog of a server.
+type TriggerFields interface {
+	// TriggerFields returns the texts of StoredFields by the names of the base's triggers.
+	TriggerFields() map[string]string
+}
+
+// BrokenTrigger returns the name of a trigger whose fields bind under one schema and not under the next, or "". It gives no reason,
+// which might quote what its caller may not see. next is called only if there are such fields.
+func BrokenTrigger(now *schema.Schema, next func() *schema.Schema, opt Options) string {
+	of, ok := opt.Tables.(TriggerFields)
+	if !ok {
+		return ""
+	}
+	var after *schema.Schema
+	texts := of.TriggerFields()
+	opt = Options{Clock: opt.Clock, Tables: opt.Tables}
+	for _, name := range slices.Sorted(maps.Keys(texts)) {
+		items, err := ParseFields(texts[name])
+		if err != nil {
+			continue
+		}
+		if after == nil {
+			after = next()
+		}
+		if _, err := Fields(items, after, opt); err == nil {
+			continue
+		}
+		if _, err := Fields(items, now, opt); err == nil {
+			return name
+		}
+	}
+	return ""
+}
