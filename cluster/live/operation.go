@@ -116,6 +116,16 @@ type Pending struct {
 // Pending returns that of the last command. It is read only.
 func (s *Shard) Pending() Pending { return *s.pending.Load() }
 
+// Undecided is incremental.Tracker.Undecided. It waits for a command that is being applied.
+func (s *Shard) Undecided(id schema.SegmentID) int64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.tracker == nil {
+		return 0
+	}
+	return s.tracker.Undecided(id)
+}
+
 // Waiting returns how many transitions of a segment are held back. It waits for a command that is being applied.
 func (s *Shard) Waiting(id schema.SegmentID) int64 {
 	s.mu.Lock()

@@ -38,6 +38,11 @@ type batch struct {
 	decoded   mask
 	erred     bool // some term or filter has met an error since this was reset
 
+	failing mask // some term has failed for them
+	doubted mask // some filter has
+	doubts  int  // counts the events for which one has
+	hopeful bool // such events pass
+
 	one     contact
 	finder  finder
 	fetched int64 // the clock of the last step that read most tables
@@ -88,7 +93,13 @@ func (b *batch) moveTo(rows []uint32, clock int64) {
 	for i := range scan.BitsOf(b.decoded) {
 		b.histories[i].Shrink()
 	}
-	b.rows, b.all, b.clock, b.decoded = rows, 1<<len(rows)-1, clock, 0
+	b.rows, b.all, b.decoded, b.failing, b.doubted = rows, 1<<len(rows)-1, 0, 0, 0
+	b.setClock(clock)
+}
+
+// setClock forgets all but the contacts and their histories.
+func (b *batch) setClock(clock int64) {
+	b.clock = clock
 	for _, number := range b.held {
 		b.holders[number] = 0
 	}

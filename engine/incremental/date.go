@@ -17,21 +17,17 @@ import (
 func (t *Tracker) dateAll(from int64, passed []passing, swept []schema.SegmentID) {
 	r := &t.recorder
 	t.net()
-	slices.SortFunc(passed, func(a, b passing) int { return cmp.Or(cmp.Compare(a.row, b.row), cmp.Compare(a.at, b.at)) })
+	slices.SortFunc(passed, func(a, b passing) int { return cmp.Compare(a.row, b.row) })
 	earlier := &pastTemplates{t: t, from: from, begins: map[schema.SegmentID][]int64{}, members: map[pastChunk][]uint64{}}
 	var instants []int64
 	for i := range r.moves {
 		g := &r.moves[i]
-		if i == 0 || g.row != r.moves[i-1].row {
-			for instants = instants[:0]; len(passed) > 0 && passed[0].row <= g.row; passed = passed[1:] {
-				if passed[0].row == g.row {
-					instants = append(instants, passed[0].at)
-				}
-			}
-			instants = slices.Compact(instants)
+		for len(passed) > 0 && passed[0].row < g.row {
+			passed = passed[1:]
 		}
 		id := g.move.Segment()
 		place, _ := t.program.rules.place(id)
+		instants = t.program.instantsFor(instants[:0], place, g.row, passed)
 		if !slices.Contains(swept, id) && len(instants) > 0 {
 			g.due = t.dueAmong(g, place, instants[0], instants[1:])
 			continue
@@ -84,7 +80,7 @@ func (p *pastTemplates) begin(id schema.SegmentID, back int) int64 {
 func (p *pastTemplates) happenedAt(g *gathered, clock int64) bool {
 	key := pastChunk{g.move.Segment(), int(g.row >> 16), clock}
 	if p.members[key] == nil {
-		p.members[key] = p.t.snapshot(p.t.view, clock).members(context.Background(), key.segment, key.chunk)
+		p.members[key] = p.t.snapshot(p.t.view, clock).evaluate(context.Background(), key.segment, key.chunk).sure
 	}
 	return p.members[key][g.row&0xffff>>6]>>(g.row&63)&1 != 0 == g.move.Entered()
 }
@@ -106,6 +102,17 @@ func (p *pastTemplates) due(g *gathered, instants []int64) int64 {
 		due = begin
 	}
 	return due
+}
+
+// instantsFor appends, ascending, when a row has passed the edges of the segment at a place. Its passings come first.
+func (n *network) instantsFor(instants []int64, place int, row uint32, passed []passing) []int64 {
+	for ; len(passed) > 0 && passed[0].row == row; passed = passed[1:] {
+		if _, has := slices.BinarySearch(n.crossings[passed[0].edge].places, int32(place)); has {
+			instants = append(instants, passed[0].at)
+		}
+	}
+	slices.Sort(instants)
+	return slices.Compact(instants)
 }
 
 // lastInstants is how many instants are tried one by one. Among earlier ones the search halves, and may find another change than the last.

@@ -25,18 +25,19 @@ type clause struct {
 // masks are contacts by the values of now, and by those of before the step.
 type masks struct{ is, was mask }
 
-// members returns which of some contacts are and were in a segment.
+// members returns which of some contacts are and were in a segment for sure.
 func (b *batch) members(f *formula, contacts mask) masks {
-	return b.pass(b.net.clauses[f.from:f.to], masks{contacts, contacts})
+	return b.pass(b.net.clauses[f.from:f.to], masks{contacts, contacts}, 0)
 }
 
-// pass returns those of some contacts who pass all clauses. A term is evaluated only for who has passed those before it.
-func (b *batch) pass(clauses []clause, left masks) masks {
+// pass returns those of some contacts who pass all clauses. A term is evaluated only for who has passed those before it. One that has
+// failed counts in favour of the hopeful, and against the others.
+func (b *batch) pass(clauses []clause, left masks, hopeful mask) masks {
 	for i := 0; i < len(clauses) && left.is|left.was != 0; i++ {
 		var passed masks
 		x := clauses[i]
 		if x.term < 0 {
-			passed = b.pass(clauses[i+1:][:^x.term], left)
+			passed = b.pass(clauses[i+1:][:^x.term], left, hopeful^mask(x.negated))
 			i += int(^x.term)
 		} else {
 			v := &b.verdicts[x.term]
@@ -44,6 +45,9 @@ func (b *batch) pass(clauses []clause, left masks) masks {
 				b.evaluate(x.term, left.is|left.was)
 			}
 			passed = masks{v.is[x.want&1], v.is[x.want&1] ^ v.flipped[x.want&1]}
+			if hope := hopeful ^ mask(x.negated); b.failing != 0 {
+				passed = masks{passed.is | v.failed&hope, passed.was | (v.failed^v.flippedFailed)&hope}
+			}
 		}
 		left = masks{left.is & (passed.is ^ mask(x.negated)), left.was & (passed.was ^ mask(x.negated))}
 	}

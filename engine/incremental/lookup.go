@@ -68,7 +68,7 @@ func (s *Segment) exactTemplate(clock int64) *template {
 	t := s.search(clock)
 	short := func(t *template) bool { return t.to-t.from < restless }
 	if isUnbound(t.cond) || listsMoving(t.cond) || short(t) && short(s.search(t.to+1)) { // the first may just be about to end
-		return &template{cond: unbound(), key: "open", from: clock, to: clock + lookAhead}
+		return &template{cond: unbindable, key: "open", from: clock, to: clock + lookAhead}
 	}
 	return t
 }

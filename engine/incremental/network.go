@@ -17,18 +17,17 @@ type network struct {
 	clauses           []clause
 	users, userStarts []int32    // see usersOf
 	edges             []edge     // ascending
+	crossings         []crossing // by edge
+	keeps             bool       // a contact for whom a term fails stays what it was
 	batches           *sync.Pool // of *batch: shards take turns with the few that are in the processor's cache
 
-	// An input is what can change terms: an attribute, a selector or an edge. They are numbered in this order.
+	// An input is what can change terms: an attribute or a selector. They are numbered in this order.
 	inputs  []int32   // 0, 1, 2 …
 	readers [][]int32 // the terms of each
 }
 
 func (n *network) attrInput(place int) int32         { return int32(place) }
 func (n *network) selectorInput(sel *selector) int32 { return int32(len(n.attrs) + sel.number) }
-func (n *network) edgeInputs(edge int32) []int32 {
-	return n.inputs[len(n.inputs)-len(n.edges)+int(edge):][:1]
-}
 
 // term is a condition without AND, OR and NOT around it.
 type term struct {
@@ -58,7 +57,7 @@ type linker struct {
 }
 
 func link(r *Rules, conds []plan.Expr, clock int64) *network {
-	n := &network{vocabulary: vocabularyFor(r.schema, conds, r.inherited), batches: new(sync.Pool)}
+	n := &network{vocabulary: vocabularyFor(r.schema, conds, r.inherited), batches: new(sync.Pool), keeps: r.derivation >= DerivationOfCauses}
 	n.formulas, n.clauses = make([]formula, 0, len(conds)), make([]clause, 0, len(n.termByNode)+spareTerms)
 	l := &linker{network: n, schema: r.schema}
 	for i, s := range r.segments {
@@ -67,14 +66,12 @@ func link(r *Rules, conds []plan.Expr, clock int64) *network {
 	}
 	n.edges = slices.SortedFunc(maps.Keys(l.termsByEdge), compareEdges)
 	n.readers = slices.Concat(n.termsByAttr, n.termsBySelector)
-	for _, e := range n.edges {
-		n.readers = append(n.readers, l.termsByEdge[e])
-	}
 	for i := range n.readers {
 		n.inputs = append(n.inputs, int32(i))
 	}
 	n.findUsers()
 	n.findFrequent()
+	n.findCrossings()
 	return n
 }
 
@@ -109,6 +106,9 @@ func (l *linker) termOf(x plan.Expr) int32 {
 		return t
 	}
 	key := plan.String(x)
+	if x == unbindable {
+		key = "\x00unbindable"
+	}
 	if t, ok := l.termByKey[key]; ok {
 		l.termByNode[x] = t
 		return t

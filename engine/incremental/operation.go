@@ -57,16 +57,22 @@ func (t *Tracker) EndRound(round uint64, segments []schema.SegmentID) {
 type State struct {
 	held *held.Moves
 	logs membership.Logs
+	kept keptMembers
 }
 
 // State returns a copy of the state.
-func (t *Tracker) State() *State { return &State{t.held.Clone(), t.logs.Clone()} }
+func (t *Tracker) State() *State {
+	return &State{t.held.Clone(), t.logs.Clone(), t.undecided.kept.clone()}
+}
 
 // Encode writes what DecodeState reads.
 func (s *State) Encode(e *section.Encoder) {
 	s.held.Encode(e)
 	s.logs.Encode(e)
+	s.kept.encode(e)
 }
 
 // DecodeState reads a state, for one call of ResumeTracker.
-func DecodeState(d *section.Decoder) *State { return &State{held.Decode(d), membership.Decode(d)} }
+func DecodeState(d *section.Decoder) *State {
+	return &State{held.Decode(d), membership.Decode(d), decodeKeptMembers(d)}
+}

@@ -226,7 +226,7 @@ func (t *Tracker) editLogs(edit func()) {
 	t.step.begin(t.clock)
 	t.step.before()
 	edit()
-	t.step.after(t.clock, nil)
+	t.step.after()
 }
 
 // emit gives the gathered transitions to the sink, in one record for each contact and origin.

@@ -59,7 +59,7 @@ func (r *route) learn(b *batch, e eventcache.Arrival) {
 	b.index.ReadMore([]eventcache.Arrival{e}, history)
 	found := []int32{}
 	for _, sel := range r.selectors {
-		if b.contact(0).takes(sel, sel.typeAt(r.slot), history.Of(r.slot)[0]) {
+		if b.contact(0).mayTake(sel, sel.typeAt(r.slot), history.Of(r.slot)[0]) {
 			found = append(found, b.net.selectorInput(sel))
 		}
 	}

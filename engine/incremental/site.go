@@ -16,6 +16,8 @@ type site struct {
 	cells   [][]column.Cells // by slot and property of the layout
 	sheets  [][]truth        // of tables; 0 where a text was not met yet
 	numbers [][]int32        // by place of an attribute and code: the number of the text in the network; 0 where it was not met yet
+
+	undecided *undecided // where steps are taken
 }
 
 func newSite(net *network, view *storage.View, index *eventcache.Index, logs membership.Logs) site {

@@ -1,6 +1,7 @@
 package incremental_test
 
 import (
+	"errors"
 	"math/rand/v2"
 	"strconv"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/musterdb/muster/engine/incremental"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/engine/oracle/script"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
@@ -161,6 +163,24 @@ func TestManyLengthsOfWindowsCostWhatPassesThem(t *testing.T) {
 	for range 5 {
 		if s.Advance(s.Clock() + 1); s.NextDue() < start+30_000 {
 			t.Fatalf("the shard has to be looked at after %d ms, and no window is shorter than 30 s", s.NextDue()-start)
+		}
+	}
+}
+
+func TestMembersStayWhileAConditionCannotBeBound(t *testing.T) {
+	s := newShop(t, 100, "age < 50")
+	segments := segmentsOf(t, s.schema, "age < 50")
+	bind := segments[0].Bind
+	segments[0].Bind = func(clock int64) (plan.Expr, error) {
+		if start+hour <= clock && clock < start+2*hour {
+			return nil, errors.New("not now")
+		}
+		return bind(clock)
+	}
+	s.Redefine(incremental.NewRules(s.schema, segments, nil), s.shard.OwnView())
+	for _, undecided := range []int64{100, 0} {
+		if s.Advance(s.Clock() + hour); s.moves != 0 || s.Undecided(1) != undecided {
+			t.Errorf("%d transitions and %d undecided contacts, want none and %d", s.moves, s.Undecided(1), undecided)
 		}
 	}
 }

@@ -5,7 +5,6 @@ import (
 
 	"github.com/musterdb/muster/engine/incremental/internal/eventcache"
 	"github.com/musterdb/muster/engine/incremental/transition"
-	"github.com/musterdb/muster/storage/schema"
 )
 
 // step finds transitions by rows: touch names the inputs that may change, before evaluates their terms, and after evaluates them
@@ -23,6 +22,7 @@ type step struct {
 	readings []reading
 	ends     []batchEnd
 	arrivals []eventcache.Arrival
+	passed   []passing
 	moved    transition.Contact
 }
 
@@ -68,8 +68,8 @@ func (s *step) before() {
 	s.forgetTouches()
 }
 
-// after evaluates them again and gives the transitions, but for those of some segments.
-func (s *step) after(clock int64, but []schema.SegmentID) {
+// after evaluates them again and gives the transitions.
+func (s *step) after() {
 	if len(s.rows) == 0 {
 		return
 	}
@@ -77,12 +77,12 @@ func (s *step) after(clock int64, but []schema.SegmentID) {
 	b, rows, readings := s.batch(), s.rows, s.readings
 	defer b.release()
 	for _, end := range s.ends {
-		b.moveTo(rows[:end.rows], clock)
+		b.moveTo(rows[:end.rows], s.clock)
 		for i, row := range b.rows {
 			b.all &^= mask(oneIf(!s.alive(row))) << i
 		}
 		b.compare(readings[:end.readings])
-		b.testSuspects(but)
+		b.testSuspects(nil)
 		b.give(s.sink, &s.moved, false)
 		rows, readings = rows[end.rows:], readings[end.readings:]
 	}

@@ -28,7 +28,10 @@ type Snapshot struct {
 	held     *held.Moves
 	logs     membership.Logs
 	release  func()
-	compiled map[schema.SegmentID]*eval.Program // nil where it goes by rows
+	compiled map[schema.SegmentID]compiled
+
+	undecided *undecided
+	censuses  map[schema.SegmentID]census
 }
 
 // View returns the shard as it was.
@@ -48,61 +51,88 @@ func (s *Snapshot) Members(ctx context.Context, id schema.SegmentID, chunk int) 
 	if !s.rules.Has(id) {
 		return nil, diag.New(diag.Conflict, diag.Span{}, "the segment was dropped or replaced just now").WithHint("ask again")
 	}
-	return s.recorded(ctx, id, chunk), ctx.Err()
+	found := s.evaluate(ctx, id, chunk)
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	s.count(id, chunk, found.open)
+	return s.recordedOf(found, id, chunk), nil
 }
 
 // recorded returns the members without the transitions that are held back.
 func (s *Snapshot) recorded(ctx context.Context, id schema.SegmentID, chunk int) []uint64 {
-	rows := s.members(ctx, id, chunk)
+	return s.recordedOf(s.evaluate(ctx, id, chunk), id, chunk)
+}
+
+func (s *Snapshot) recordedOf(found evaluated, id schema.SegmentID, chunk int) []uint64 {
+	rows := found.sure
+	s.undecided.kept.addTo(rows, id, chunk)
 	s.held.Flip(id, chunk, rows)
 	return rows
 }
 
-func (s *Snapshot) members(ctx context.Context, id schema.SegmentID, chunk int) []uint64 {
+// evaluated has the bits of the rows of a chunk that are in a segment for sure, and of those that are undecided, if any may be.
+type evaluated struct{ sure, open []uint64 }
+
+func (s *Snapshot) evaluate(ctx context.Context, id schema.SegmentID, chunk int) evaluated {
 	place, _ := s.rules.place(id)
-	out := make([]uint64, kernel.Words(s.view.ChunkLen(chunk)))
-	if p := s.program(s.rules.segments[place]); (p == nil || p.Bits(ctx, chunk, out) != nil) && ctx.Err() == nil {
-		s.membersByRows(place, chunk, out)
+	seg, out := s.rules.segments[place], evaluated{sure: make([]uint64, kernel.Words(s.view.ChunkLen(chunk)))}
+	switch p := s.program(seg); {
+	case p.unbindable:
+		out.open = slices.Clone(s.view.Live(chunk)[:len(out.sure)])
+	case (p.Program == nil || p.Bits(ctx, chunk, out.sure) != nil) && ctx.Err() == nil:
+		return s.evaluateByRows(place, chunk)
 	}
 	return out
 }
 
-func (s *Snapshot) program(seg *Segment) *eval.Program {
+// compiled is how a snapshot evaluates a segment.
+type compiled struct {
+	*eval.Program      // nil where it goes by rows
+	unbindable    bool // and all are undecided
+}
+
+func (s *Snapshot) program(seg *Segment) compiled {
 	p, ok := s.compiled[seg.ID]
 	if !ok {
 		sch := s.rules.schema
 		q := &plan.Query{Base: sch.Base, Schema: s.view.Schema().Version, Clock: s.clock, Zone: seg.Zone.Name(), Where: seg.planAt(s.clock), Count: true, Limit: -1}
 		budgeted := false // engine/exec/eval would answer for contacts for which steps give up
 		plan.Walk(q.Where, func(x plan.Expr) { budgeted = budgeted || triesPairs(x) })
-		if !budgeted {
+		if p.unbindable = q.Where == unbindable && seg.Derivation >= DerivationOfCauses; !budgeted {
 			known := s.answerHistory(q)
-			p, _ = eval.CompileKnowing(q, sch, s.view, known)
+			p.Program, _ = eval.CompileKnowing(q, sch, s.view, known)
 		}
 		if s.compiled == nil {
-			s.compiled = map[schema.SegmentID]*eval.Program{}
+			s.compiled = map[schema.SegmentID]compiled{}
 		}
 		s.compiled[seg.ID] = p
 	}
 	return p
 }
 
-// membersByRows answers where a statement would end with an error because of some contact: here its term is unknown.
-func (s *Snapshot) membersByRows(place, chunk int, out []uint64) {
+// evaluateByRows answers where a statement would end with an error because of some contact.
+func (s *Snapshot) evaluateByRows(place, chunk int) evaluated {
+	words := kernel.Words(s.view.ChunkLen(chunk))
+	out := evaluated{make([]uint64, words), make([]uint64, words)}
 	net, index := s.rules.at(s.clock).network, eventcache.New(s.alloc, s.view)
 	defer index.Free()
 	index.Use(net.layout, s.clock)
-	rows := kernel.AppendRowsFrom(nil, s.view.Live(chunk)[:len(out)], uint32(chunk)<<16)
+	rows := kernel.AppendRowsFrom(nil, s.view.Live(chunk)[:words], uint32(chunk)<<16)
 	index.Load(rows)
-	clear(out)
 	here := newSite(net, s.view, index, s.logs)
 	b := here.batch()
 	defer b.release()
 	for ; len(rows) > 0; rows = rows[len(b.rows):] {
 		b.take(rows, s.clock)
-		for i := range scan.BitsOf(b.members(&net.formulas[place], b.all).is) {
-			out[rows[i]&0xffff>>6] |= 1 << (rows[i] & 63)
+		sure := b.members(&net.formulas[place], b.all)
+		open := b.open(&net.formulas[place], b.all, sure)
+		for i := range scan.BitsOf(sure.is | open.is) {
+			out.sure[rows[i]&0xffff>>6] |= sure.is >> i & 1 << (rows[i] & 63)
+			out.open[rows[i]&0xffff>>6] |= open.is >> i & 1 << (rows[i] & 63)
 		}
 	}
+	return out
 }
 
 // sweep gives the differences of segments, which ascend, in one chunk of two snapshots that have the same contacts.
@@ -113,7 +143,9 @@ func sweep(chunk int, segments []schema.SegmentID, before, after *Snapshot, sink
 	}
 	var all []difference
 	for _, id := range segments {
-		d := difference{id, before.members(context.Background(), id, chunk), after.members(context.Background(), id, chunk)}
+		was, is := before.evaluate(context.Background(), id, chunk), after.evaluate(context.Background(), id, chunk)
+		after.undecided.kept.addTo(was.sure, id, chunk)
+		d := difference{id, was.sure, after.undecided.settleChunk(id, chunk, was.sure, was, is)}
 		if !slices.Equal(d.was, d.is) {
 			all = append(all, d)
 		}

@@ -108,6 +108,9 @@ func difference(from, to []int64, i int) int64 {
 // keyOf adds to the text of a plan what else its meaning depends on.
 func (s *Segment) keyOf(cond plan.Expr, clock int64) string {
 	key := []byte(plan.String(cond))
+	if s.Derivation >= DerivationOfCauses && mayFail(cond) {
+		key = append(key, " keeps"...)
+	}
 	plan.Walk(cond, func(x plan.Expr) {
 		if call, ok := x.(*plan.Call); ok && call.Fn == plan.FnYearsSince {
 			key = fmt.Append(key, " day", s.Zone.DayOf(clock))
@@ -119,12 +122,12 @@ func (s *Segment) keyOf(cond plan.Expr, clock int64) string {
 	return string(key)
 }
 
-// bound returns the plan under a clock, with constants for what asks the calendar about the clock. A condition that cannot be
-// bound has no members. sides has the two values of each comparison of times that became a constant.
+// bound returns the plan under a clock, with constants for what asks the calendar about the clock. sides has the
+// two values of each comparison of times that became a constant.
 func (s *Segment) bound(clock int64) (cond plan.Expr, sides []int64) {
 	cond, err := s.Bind(clock)
 	if err != nil {
-		return unbound(), nil
+		return unbindable, nil
 	}
 	plan.Rewrite(&cond, func(x plan.Expr) plan.Expr {
 		folded := foldCalendar(x, clock, s.Zone)
@@ -136,8 +139,8 @@ func (s *Segment) bound(clock int64) (cond plan.Expr, sides []int64) {
 	return cond, sides
 }
 
-// unbound stands for a condition that cannot be bound: it is unknown of everybody.
-func unbound() plan.Expr { return &plan.Const{T: plan.Of(schema.KindBool)} }
+// unbindable stands for a condition that cannot be bound: a term that fails for everybody.
+var unbindable plan.Expr = &plan.Const{T: plan.Of(schema.KindBool)}
 
 func isUnbound(cond plan.Expr) bool {
 	c, ok := cond.(*plan.Const)

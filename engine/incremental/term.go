@@ -13,6 +13,8 @@ import (
 func (l *linker) compile(x plan.Expr) term {
 	t := term{threshold: l.threshold(x)}
 	switch t.textTest, t.attr = l.textTest(x); {
+	case x == unbindable:
+		t.decide = func(b *batch, contacts mask, v *verdict) { b.fail(v, contacts) }
 	case t.attr != noAttr:
 	case t.measure != noMeasure && l.measures[t.measure].sel == nil:
 		t.attr = int32(l.measures[t.measure].attr)

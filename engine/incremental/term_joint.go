@@ -24,9 +24,18 @@ type jointScratch struct {
 	judge   judge
 }
 
-// pairBudget bounds the pairs of one contact's events that a term tries where no key leads from one to the other: beyond it the term
-// is unknown. It is far below that of a statement, because the writes of the whole group wait, at each write of that contact.
-const pairBudget = 250_000
+const (
+	// pairBudget bounds the pairs of one contact's events that a term tries where no key leads from one to the other: beyond it the
+	// term fails. It is far below that of a statement, because the writes of the whole group wait, at each write of that contact.
+	pairBudget = 250_000
+	// sequencePairs is the same for a sequence. The first derivation gave it pairBudget in a matcher's units.
+	sequencePairs = 50_000
+	// pairsPerEvent more are tried for each event, which pays for looking it up in an index.
+	pairsPerEvent = 8
+)
+
+// budgetFor returns a budget of pairs for so many events, in a matcher's units.
+func budgetFor(pairs, events int) int { return (pairs + pairsPerEvent*events) * sequence.PairCost }
 
 // triesPairs says whether a node is subject to pairBudget.
 func triesPairs(x plan.Expr) bool {
@@ -51,6 +60,7 @@ type stepLink struct {
 	cond        test     // nil if every event fits
 	prop, other property // of a sequence.Same
 	step        int
+	narrowing   *narrowing // or nil
 }
 
 func (l *linker) stepLink(x sequence.Link) (out stepLink) {
@@ -62,7 +72,10 @@ func (l *linker) stepLink(x sequence.Link) (out stepLink) {
 		}
 	case x.Cond != nil:
 		plan.Walk(x.Cond, l.prepare)
-		out.cond = l.scalar(x.Cond)
+		out.cond = l.filter(x.Cond)
+	}
+	if x.Cond != nil && l.keeps {
+		out.narrowing = l.narrowing(x.Cond)
 	}
 	return out
 }
@@ -91,7 +104,7 @@ type sequenceTerm struct {
 	sels    []*selector // of each step; then, where a step is NEXT, of each once more without its filter
 	links   []stepLink
 	keys    [sequence.MaxSteps]property
-	budget  int
+	limited bool  // by pairBudget
 	wait    int64 // ms: a younger event cannot be chosen
 }
 
@@ -110,10 +123,7 @@ func waitOf(x *plan.Sequence) (wait int64) {
 }
 
 func (l *linker) sequence(x *plan.Sequence) test {
-	t := &sequenceTerm{x: x, win: l.window(x.Window), wait: waitOf(x)}
-	if triesPairs(x) {
-		t.budget = pairBudget
-	}
+	t := &sequenceTerm{x: x, win: l.window(x.Window), wait: waitOf(x), limited: triesPairs(x)}
 	var links []sequence.Link
 	for _, s := range x.Steps {
 		alone, link := sequence.Split(s.Sel.Filter)
@@ -149,10 +159,22 @@ func (t *sequenceTerm) test(c *contact) scalar.Tri {
 	}
 	j := c.joint
 	j.merge(lists, len(t.x.Steps))
-	j.judge, j.matcher.Budget = judge{c, t, t.pattern.At(clock)}, t.budget
+	j.judge, j.matcher.Budget = judge{c: c, term: t, pattern: t.pattern.At(clock)}, t.budget(c.net, len(j.events))
 	ok, err := j.matcher.Match(&j.judge.pattern, j.steps, &j.judge)
+	j.judge.indexes = nil
 	c.check(err)
 	return scalar.Truth(ok)
+}
+
+// budget returns that of the matcher for so many events; 0 is a statement's.
+func (t *sequenceTerm) budget(n *network, events int) int {
+	switch {
+	case !t.limited:
+		return 0
+	case n.keeps:
+		return budgetFor(sequencePairs, events)
+	}
+	return pairBudget
 }
 
 // merge puts the events of lists in total order, each once, with the bits of the first steps lists that have it.
@@ -184,16 +206,38 @@ type judge struct {
 	c       *contact
 	term    *sequenceTerm
 	pattern sequence.Pattern
+	indexes []*pairIndex // by step, as they are needed
 }
 
-func (j *judge) Fits(step int, e *sequence.Event, chosen []sequence.Event) (bool, error) {
+// choose makes the events of the steps before one those that links read.
+func (j *judge) choose(step int, chosen []sequence.Event) {
 	events := j.c.joint.events
 	for i, s := range j.term.x.Steps[:step] {
 		if !s.Not && int(chosen[i].Ref) < len(events) { // a step that no filter reads may hold an event of another contact
 			j.c.joint.chosen[i] = events[chosen[i].Ref]
 		}
 	}
-	return j.c.passes(j.term.links[step].cond, events[e.Ref]), nil
+}
+
+func (j *judge) Fits(step int, e *sequence.Event, chosen []sequence.Event) (bool, error) {
+	j.choose(step, chosen)
+	return j.c.passes(j.term.links[step].cond, j.c.joint.events[e.Ref]), nil
+}
+
+// Next implements sequence.Narrower.
+func (j *judge) Next(step, from int, chosen []sequence.Event) (place, looked int) {
+	n, all := j.term.links[step].narrowing, j.c.joint
+	if n == nil {
+		return from, 0
+	}
+	if j.indexes == nil {
+		j.indexes = make([]*pairIndex, len(j.term.links))
+	}
+	if j.indexes[step] == nil {
+		j.indexes[step] = j.c.newPairIndex(n, all.events, func(place int) bool { return all.steps[place].Fits>>step&1 != 0 })
+	}
+	j.choose(step, chosen)
+	return j.indexes[step].next(j.c, from)
 }
 
 func (j *judge) value(step int, e *sequence.Event) schema.Value {
@@ -250,6 +294,9 @@ func (c *contact) unmatched(events, others []eventcache.Event, link *stepLink, s
 	if len(events) == 0 || len(others) == 0 {
 		return events
 	}
+	if c.net.keeps && link.prop == nil && link.cond != nil {
+		return c.unmatchedInPairs(events, others, link, self)
+	}
 	j, byKey := c.joint, link.prop != nil && len(events)*len(others) >= manyPairs
 	key := func(p property, e eventcache.Event) (uint64, bool) {
 		if !byKey {
@@ -281,6 +328,37 @@ func (c *contact) unmatched(events, others []eventcache.Event, link *stepLink, s
 			break
 		}
 		if !met {
+			j.events = append(j.events, e)
+		}
+	}
+	return j.events
+}
+
+// unmatchedInPairs is unmatched for a link that is more than one equality.
+func (c *contact) unmatchedInPairs(events, others []eventcache.Event, link *stepLink, self bool) []eventcache.Event {
+	j, left := c.joint, budgetFor(pairBudget, len(events)+len(others))
+	next := func(from int) int { return from }
+	if link.narrowing != nil && len(events)*len(others) >= manyPairs {
+		index := c.newPairIndex(link.narrowing, others, func(int) bool { return true })
+		next = func(from int) int {
+			place, looked := index.next(c, from)
+			left -= looked * sequence.LookCost
+			return place
+		}
+	}
+	j.events = j.events[:0]
+	for _, e := range events {
+		j.chosen[0] = e
+		i := next(0)
+		for i < len(others) && (!self && others[i] == e || !c.passes(link.cond, others[i])) {
+			left -= sequence.PairCost
+			i = next(i + 1)
+		}
+		if left < 0 {
+			c.check(sequence.ErrBudget)
+			break
+		}
+		if i >= len(others) {
 			j.events = append(j.events, e)
 		}
 	}

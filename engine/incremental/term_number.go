@@ -67,6 +67,7 @@ func (b *batch) testThreshold(t *threshold, wanted mask, v *verdict) mask {
 	x := b.vector(t.measure, wanted)
 	lo, hi := t.ends(b.clock)
 	kernel.RangeI64(b.inside[:], x.values[:], lo, hi)
+	b.fail(v, wanted&x.failed&^x.tooLarge)
 	decided := wanted &^ (x.tooLarge | x.failed)
 	v.set(t.ifNull, decided&x.null)
 	v.set(t.inside, decided&^x.null&b.inside[0])

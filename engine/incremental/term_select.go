@@ -55,7 +55,7 @@ func (l *linker) newSelector(x *plan.Selector, filter plan.Expr) *selector {
 	l.termsBySelector = append(l.termsBySelector, nil)
 	var text property
 	if filter != nil {
-		s.filter = l.scalar(filter)
+		s.filter = l.filter(filter)
 		if p, ok := soleText(filter).(*plan.Prop); ok {
 			text = l.property(p)
 		}
@@ -128,7 +128,18 @@ func (c *contact) takes(s *selector, t *selectedType, e eventcache.Event) bool {
 	if known := c.recall(t.table, code); known != 0 {
 		return known == truthOf(scalar.True)
 	}
-	return c.remember(t.table, code, scalar.Truth(c.passes(s.filter, e))) == scalar.True
+	doubts := c.doubts
+	passes := c.passes(s.filter, e)
+	if c.doubts == doubts {
+		c.remember(t.table, code, scalar.Truth(passes))
+	}
+	return passes
+}
+
+// mayTake says whether an event passes a selector's filter, or leaves that in doubt.
+func (c *contact) mayTake(s *selector, t *selectedType, e eventcache.Event) bool {
+	doubts := c.doubts
+	return c.takes(s, t, e) || c.doubts != doubts
 }
 
 // codeOf returns the place of a text in a filter's table, where null has the first.
@@ -139,8 +150,7 @@ func codeOf(cell eventcache.Cell) uint32 {
 	return uint32(cell.Bits) + 1
 }
 
-// passes asks a filter of an event. One for which it fails does not pass, and the term stays known: the event may lie outside of
-// the term's window.
+// passes asks a filter of an event. The term does not fail with it: the event may lie outside of the term's window.
 func (c *contact) passes(filter test, e eventcache.Event) bool {
 	outer, failed := c.event, c.failed
 	c.event, c.failed = e, false

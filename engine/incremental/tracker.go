@@ -29,6 +29,8 @@ type Tracker struct {
 	held     *held.Moves
 	logs     membership.Logs // is changed, never replaced
 	passed   []passing       // scratch
+
+	undecided *undecided
 }
 
 // NewTracker begins with the members that a shard's own view has at a clock.
@@ -41,11 +43,11 @@ func NewTracker(alloc *slab.Allocator, view *storage.View, rules *Rules, clock i
 // ResumeTracker goes on from the state that a tracker had with the same view, rules and clock. nil is that of the first derivation.
 func ResumeTracker(alloc *slab.Allocator, view *storage.View, rules *Rules, clock int64, sink transition.Sink, state *State) *Tracker {
 	if state == nil {
-		state = &State{&held.Moves{}, membership.Logs{}}
+		state = &State{&held.Moves{}, membership.Logs{}, keptMembers{}}
 	}
 	t := &Tracker{alloc: alloc, view: view, clock: clock, index: eventcache.New(alloc, view), held: state.held, logs: state.logs}
 	t.due, t.recorder = schedule{view: view, logs: t.logs}, recorder{sink: sink, origin: transition.OriginOf(transition.Write, false)}
-	t.step.sink = (*derived)(t)
+	t.step.sink, t.undecided = (*derived)(t), newUndecided(state.kept)
 	t.use(rules.at(clock))
 	return t
 }
@@ -55,6 +57,7 @@ func (t *Tracker) use(p *program) {
 	t.index.Use(p.layout, t.clock)
 	t.due.use(p.edges, t.clock)
 	t.step.use(newSite(p.network, t.view, t.index, t.logs))
+	t.step.undecided = t.undecided
 }
 
 // Clock returns the clock at which the transitions so far add up to the members.
@@ -92,12 +95,12 @@ func (t *Tracker) Close() { t.index.Free() }
 // Snapshot returns the members of now, given a pin of now. Its Release calls release.
 func (t *Tracker) Snapshot(pinned *storage.View, release func()) *Snapshot {
 	s := t.snapshot(pinned, t.clock)
-	s.release, s.held, s.logs = release, t.held.Clone(), t.logs.Clone()
+	s.release, s.held, s.logs, s.undecided = release, t.held.Clone(), t.logs.Clone(), t.undecided.clone()
 	return s
 }
 
 func (t *Tracker) snapshot(view *storage.View, clock int64) *Snapshot {
-	return &Snapshot{alloc: t.alloc, rules: t.program.rules, view: view, clock: clock, held: t.held, logs: t.logs}
+	return &Snapshot{alloc: t.alloc, rules: t.program.rules, view: view, clock: clock, held: t.held, logs: t.logs, undecided: t.undecided}
 }
 
 // Redefine goes over to other rules. before is a pin of the shard from before it got the schema that they are bound to. A segment
@@ -107,6 +110,7 @@ func (t *Tracker) Redefine(rules *Rules, before *storage.View) {
 	t.use(rules.at(t.clock))
 	for _, id := range old.rules.MissingIn(rules) {
 		t.held.Forget(id)
+		t.undecided.forget(id)
 	}
 	t.beginLogs(was) // with the members that were recorded, which the sweep then moves
 	changed := differing(old, t.program)
@@ -169,16 +173,14 @@ func (t *Tracker) pass(from, to int64) (swept []schema.SegmentID, crowded []int)
 		t.index.Free()
 	}
 	t.index.Use(t.program.layout, min(from, to))
-	touch := func(p passing) {
-		t.step.touch(p.row, cause{inputs: t.program.edgeInputs(p.edge)})
-		t.passed = append(t.passed, p)
-	}
+	done := 0 // of t.passed. Small chunks share their batches
 	for chunk := range t.view.Chunks() {
-		if t.due.take(chunk, from, to, touch) {
-			t.step.begin(from)
-			t.step.before()
-			t.step.after(to, swept)
-		} else {
+		listed := t.due.take(chunk, from, to, func(p passing) { t.passed = append(t.passed, p) })
+		if !listed || len(t.passed)-done >= manyPassings || chunk == t.view.Chunks()-1 {
+			t.step.elapse(t.passed[done:], from, to, swept)
+			done = len(t.passed)
+		}
+		if !listed {
 			sweep(chunk, t.segmentsBut(swept), before, after, t.step.sink)
 			crowded = append(crowded, chunk)
 		}
@@ -215,7 +217,7 @@ func (t *Tracker) After() {
 		t.index.Follow(e)
 	} else {
 		t.index.Follow(e)
-		t.step.after(t.clock, nil)
+		t.step.after()
 	}
 	t.step.whole(e.Created, t.clock, true)
 	t.step.learn(e.Appended)

@@ -34,6 +34,10 @@ func (m *moves) Add(c *transition.Contact) {
 }
 
 func rulesOf(t testing.TB, sch *schema.Schema, conditions ...string) *incremental.Rules {
+	return incremental.NewRules(sch, segmentsOf(t, sch, conditions...), nil)
+}
+
+func segmentsOf(t testing.TB, sch *schema.Schema, conditions ...string) []*incremental.Segment {
 	zone, err := calendar.Load("UTC")
 	if err != nil {
 		t.Fatal(err)
@@ -44,7 +48,7 @@ func rulesOf(t testing.TB, sch *schema.Schema, conditions ...string) *incrementa
 		if err != nil {
 			t.Fatal(err)
 		}
-		s := &incremental.Segment{ID: schema.SegmentID(i + 1), Zone: zone, Refresh: hour, Bind: func(clock int64) (plan.Expr, error) {
+		s := &incremental.Segment{ID: schema.SegmentID(i + 1), Zone: zone, Refresh: hour, Derivation: incremental.DerivationOfCauses, Bind: func(clock int64) (plan.Expr, error) {
 			q, err := bind.Query(stmt, sch, bind.Options{Clock: clock})
 			if err != nil {
 				return nil, err
@@ -56,7 +60,7 @@ func rulesOf(t testing.TB, sch *schema.Schema, conditions ...string) *incrementa
 		}
 		segments = append(segments, s)
 	}
-	return incremental.NewRules(sch, segments, nil)
+	return segments
 }
 
 func ids(id string) (s change.Strings) {

@@ -1,7 +1,8 @@
 package incremental
 
 import (
-	"github.com/musterdb/muster/engine/internal/scan"
+	"math/bits"
+
 	"github.com/musterdb/muster/engine/scalar"
 )
 
@@ -11,6 +12,8 @@ type verdict struct {
 	known   mask
 	is      [4]mask // by scalar.Tri, with room that spares a check of bounds. Only false and true are read
 	flipped [2]mask // the bits of false and true that were otherwise before the step
+
+	failed, flippedFailed mask // see failure.go
 }
 
 func (v *verdict) knows(round uint64, contacts mask) bool {
@@ -44,16 +47,21 @@ func (b *batch) evaluate(term int32, wanted mask) {
 	default:
 		t.decide(b, wanted, v)
 	}
+	if inDoubt := wanted & b.doubted &^ v.failed; inDoubt != 0 && t.attr == noAttr && !b.hopeful {
+		b.reconsider(term, inDoubt, v)
+	}
 }
 
-// oneByOne decides by a test of each contact. One who meets an error stays unknown.
+// oneByOne decides by a test of each contact.
 func oneByOne(t test) decide {
 	return func(b *batch, contacts mask, v *verdict) {
 		b.decode(contacts)
-		for i := range scan.BitsOf(contacts) {
-			c := b.contact(i)
-			if truth := t(c); !c.failed {
-				v.set(truth, 1<<i)
+		for ; contacts != 0; contacts &= contacts - 1 { // an iterator would be allocated here
+			c := b.contact(bits.TrailingZeros64(contacts))
+			if truth := t(c); c.failed {
+				b.fail(v, contacts&-contacts)
+			} else {
+				v.set(truth, contacts&-contacts)
 			}
 		}
 	}

@@ -3,6 +3,7 @@ package sequence
 import (
 	"cmp"
 	"errors"
+	"math"
 )
 
 // ErrBudget says that the events of one contact can be chosen in more ways than are tried.
@@ -21,6 +22,22 @@ type Judge interface {
 	// SameKey says whether equal keys stand for equal values.
 	SameKey(step int, e *Event, other int, f *Event) bool
 }
+
+// Narrower is a Judge that can pass over events without trying each.
+type Narrower interface {
+	// Next returns a place among the events, from one on, before which none fits a step; None if none does at all. It also says at
+	// how many entries of an index it has looked.
+	Next(step, from int, chosen []Event) (place, looked int)
+}
+
+// None lies behind all places.
+const None = math.MaxInt
+
+// What a Matcher spends of its budget on trying an event against those that are chosen, and on a look into an index.
+const (
+	PairCost = 20
+	LookCost = 4
+)
 
 // Matcher holds the memory of matching. It is used by one goroutine at a time.
 type Matcher struct {

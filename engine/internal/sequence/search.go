@@ -19,6 +19,8 @@ type search struct {
 	fit    [MaxSteps][]int32 // of each positive step: the events that may be its own, unless they come NEXT
 	tries  int
 	limits []int64 // of one choice: see allowed
+
+	narrower Narrower // the judge, if it is one
 }
 
 // owed is an event that a step with NOT forbids unless it is chosen, which it can only be at its own instant.
@@ -48,7 +50,8 @@ func (m *Matcher) choose(p *Pattern, events []Event, judge Judge) (bool, error) 
 		s.later[i] = after
 		after |= p.uses[p.steps[i].step]
 	}
-	defer func() { s.events, s.judge, s.p = nil, nil, nil }()
+	s.narrower, _ = judge.(Narrower)
+	defer func() { s.events, s.judge, s.narrower, s.p = nil, nil, nil, nil }()
 	s.list()
 	return s.from(m, 0)
 }
@@ -101,16 +104,32 @@ func (s *search) pick(m *Matcher, i int) (bool, error) {
 		}
 	}
 	from, _ := slices.BinarySearch(s.fit[i], int32(lo))
-	for _, e := range s.fit[i][from:] {
-		if s.events[e].Time > until {
+	for left := s.fit[i][from:]; len(left) > 0; left = left[1:] {
+		if e := s.skip(m, st.step, int(left[0])); e != int(left[0]) {
+			k, _ := slices.BinarySearch(left, int32(min(e, len(s.events))))
+			left = left[k:]
+		}
+		if len(left) == 0 || s.events[left[0]].Time > until {
 			break
 		}
-		ok, err := s.take(m, i, int(e))
-		if ok || err != nil {
+		if ok, err := s.take(m, i, int(left[0])); ok || err != nil {
 			return ok, err
 		}
 	}
 	return false, nil
+}
+
+// narrowAfter is the number of tries on one contact after which an index pays.
+const narrowAfter = 256
+
+// skip returns the first event from one on that is worth trying for a step. What it spends is noticed at the next try.
+func (s *search) skip(m *Matcher, step, e int) int {
+	if s.narrower == nil || s.tries < narrowAfter || s.p.uses[step] == 0 {
+		return e
+	}
+	e, looked := s.narrower.Next(step, e, s.chosen)
+	m.left -= looked * LookCost
+	return e
 }
 
 // next tries the one event that may be that of a step with NEXT.
@@ -156,7 +175,7 @@ func (s *search) take(m *Matcher, i, e int) (bool, error) {
 
 func (s *search) fits(m *Matcher, step, e int) (bool, error) {
 	s.tries++
-	if err := m.spend(20); err != nil {
+	if err := m.spend(PairCost); err != nil {
 		return false, err
 	}
 	if s.p.uses[step] == 0 {
@@ -196,7 +215,8 @@ func (s *search) allowed(m *Matcher, i int, until int64) (int64, error) {
 func (s *search) first(m *Matcher, i int, a absent, until int64) (int64, error) {
 	prev := s.picked[i]
 	end := min(until, a.span.End(s.events[prev].Time))
-	for e := s.instant(prev); e < len(s.events) && s.events[e].Time <= end; e++ {
+	step := stepOf(a.bit)
+	for e := s.skip(m, step, s.instant(prev)); e < len(s.events) && s.events[e].Time <= end; e = s.skip(m, step, e+1) {
 		bad, err := s.forbidden(m, i, a, e)
 		if err != nil {
 			return 0, err
@@ -232,7 +252,8 @@ func (s *search) owe(m *Matcher, i int, at int64) error {
 			}
 			return 1
 		})
-		for e := lo; e < len(s.events) && s.events[e].Time == at; e++ {
+		step := stepOf(a.bit)
+		for e := s.skip(m, step, lo); e < len(s.events) && s.events[e].Time == at; e = s.skip(m, step, e+1) {
 			bad, err := s.forbidden(m, i, a, e)
 			if err != nil {
 				return err
