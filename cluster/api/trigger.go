@@ -165,7 +165,8 @@ func (x *execution) resumePosition(ctx context.Context, sch *schema.Schema, t *c
 	position, err := x.firstPosition(ctx, sch, t.Segment, opt)
 	if known := (*diag.Error)(nil); errors.As(err, &known) && known.Code == diag.PositionExpired {
 		return "", diag.New(known.Code, known.Span, "%s", known.Msg).
-			WithHint("RESUME TRIGGER %s FROM START sends the members first; FROM NOW skips what is gone", phrase.Name(t.Name))
+			WithHint("RESUME TRIGGER %s FROM NOW sends nothing twice, and nothing of what happened until now; "+
+				"FROM START sends every member as entered, also those that were sent before, and nobody who has left", phrase.Name(t.Name))
 	}
 	if stays {
 		return "", err

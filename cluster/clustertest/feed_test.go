@@ -79,6 +79,38 @@ func TestImagesBringFeeds(t *testing.T) {
 	readAt(added)
 }
 
+// TestImagesBringThinnedFeeds: a position of a quiet segment holds on a replica that was built after others had filled the feed.
+func TestImagesBringThinnedFeeds(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it rebuilds a replica")
+	}
+	t.Parallel()
+	c := Start(t, Options{Nodes: 3, OnDisk: true, Configure: func(_ int, cfg *node.Config) { cfg.FeedBytes = 16 << 10 }})
+	c.createLiveShop(1)
+	c.Ask(0, "shop", "UPSERT CONTACT 'first' SET m = 0")
+	c.Ask(0, "shop", "CREATE LIVE SEGMENT busy AS m = 1")
+	begin, want := c.subscribe(0, node.SubscribeOptions{}).Position(), newTally(t, "the writer")
+	sch, _ := c.Node(0).Schema("shop")
+	group := fmt.Sprintf("d%02d", sch.Options.First)
+	c.Stop(2)
+	for i := range 60 {
+		if c.Ask(0, "shop", fmt.Sprintf("UPSERT CONTACT '%d%s' SET m = 1", i, strings.Repeat("x", 1000))); i%20 == 0 {
+			want.flip(c, 0, fmt.Sprint("quiet", i))
+		}
+	}
+	c.Try(0, "shop", "DELETE CONTACT 'first' NOW") // cuts the logs, and names the node that is away
+	c.Restart(2)
+	c.Settle()
+	c.Operate(node.Operation{Op: "transfer", Group: group, Node: Name(2)})
+	c.Settle()
+	for _, through := range []int{0, 2} {
+		newTally(t, "a watch").drain(c.subscribe(through, node.SubscribeOptions{From: &begin})).await(want, false)
+	}
+	if _, err := c.Try(0, "shop", "COUNT ENTERED SEGMENT busy WITHIN 1h"); !strings.Contains(fmt.Sprint(err), "further than the history") {
+		t.Errorf("the busy segment has lost nothing: %v", err)
+	}
+}
+
 // TestWatchThroughNodeWithoutData: of two nodes the second has no replica of a data group.
 func TestWatchThroughNodeWithoutData(t *testing.T) {
 	t.Parallel()

@@ -28,6 +28,7 @@ const (
 	opAwaitHistory = 8  // a segment (varint)
 	opSeed         = 9  // see Seed
 	opEnd          = 10 // the id of an operation (8 bytes)
+	opBranch       = 11 // nothing follows: the group was restored from a backup
 )
 
 // NewestDerivation is the newest version of how transitions are derived. A program that would derive others from the same log needs a new one,
@@ -38,6 +39,9 @@ const pieceBytes = 1 << 20
 
 // Tick returns the command that moves a shard's clock while nobody writes.
 func Tick() []byte { return []byte{opTick} }
+
+// Branch returns the command that tells a shard's feed that it was restored from a backup.
+func Branch() []byte { return []byte{opBranch} }
 
 // Erase returns the command that takes the ids of some deleted contacts out of a shard's transitions.
 func Erase(ids [][]byte) []byte {

@@ -89,6 +89,7 @@ func ReadShard(cfg Config, data *engine.Shard, image []byte) (s *Shard, err erro
 		return nil, err
 	}
 	if definitions != nil {
+		s.keepAs(definitions)
 		s.tracker = incremental.ResumeTracker(cfg.Alloc, data.OwnView(), definitions.rules, clock, s.Feed(), tracked)
 		data.Observe(s.tracker)
 		s.definitions.Store(definitions)

@@ -34,7 +34,7 @@ func (s *Shard) Seed(ctx context.Context, r incremental.Reach) (commands [][]byt
 	if err != nil {
 		return nil, err
 	}
-	since := s.Feed().CompleteSince()
+	since := s.Feed().CompleteSince(r.Segment)
 	for rows := slices.Sorted(maps.Keys(past)); len(commands) == 0 || len(rows) > 0; {
 		var contacts section.Encoder
 		n := 0
@@ -71,7 +71,7 @@ const (
 // readPast returns the transitions that a feed has within a reach, by the rows of the contacts that still exist.
 func readPast(ctx context.Context, f *feed.Feed, r incremental.Reach) (map[uint32][]incremental.PastTransition, error) {
 	end := f.Next()
-	reader, err := f.ReadSince(r.From)
+	reader, err := f.ReadSince(r.From, r.Segment)
 	if err != nil {
 		return nil, err
 	}

@@ -170,6 +170,10 @@ func (s *Shard) Command(payload []byte, stamp int64) (res change.Result, err err
 	switch op := d.Byte(); op {
 	case opTick:
 		s.step(stamp, under, func() {})
+	case opBranch:
+		if f := s.Feed(); f != nil {
+			f.Branch(stamp) // before the clock moves
+		}
 	case opErase:
 		s.step(stamp, under, func() { err = s.erase(d) })
 	case opPiece, opLastPiece:
@@ -271,6 +275,7 @@ func (s *Shard) define(to *Definitions, before *storage.View, clock int64) {
 	for _, id := range s.Definitions().orNone().rules.MissingIn(to.orNone().rules) {
 		s.Feed().Forget(id)
 	}
+	s.keepAs(to)
 	switch {
 	case to == nil && s.tracker == nil:
 	case to == nil:
@@ -284,6 +289,13 @@ func (s *Shard) define(to *Definitions, before *storage.View, clock int64) {
 	}
 	s.definitions.Store(to)
 	s.hadBoundaries.Store(s.HadBoundaries() || len(to.Relative()) > 0)
+}
+
+// keepAs has the feed thin its files under definitions that only programs with thinned files can read.
+func (s *Shard) keepAs(d *Definitions) {
+	if d.Derivation() >= incremental.DerivationOfCauses {
+		s.Feed().KeepBySegment()
+	}
 }
 
 func (s *Shard) stopTracking() {

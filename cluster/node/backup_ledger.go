@@ -200,28 +200,14 @@ func (n *Node) visitIDs(sch *schema.Schema, visit func(id []byte)) error {
 			return nil
 		})
 		if f := g.feed(sch.Base); f != nil && err == nil {
-			for err = feed.ErrExpired; errors.Is(err, feed.ErrExpired); { // a damaged block expires when it is read
-				err = visitFeed(f, visit)
-			}
+			err = f.Visit(func(r *feed.Record) bool {
+				visit(r.ID)
+				return true
+			})
 		}
 		if err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-func visitFeed(f *feed.Feed, visit func(id []byte)) error {
-	r, err := f.Read(f.First())
-	if err != nil {
-		return err
-	}
-	defer r.Close()
-	for {
-		record, err := r.Next()
-		if record == nil {
-			return err
-		}
-		visit(record.ID)
-	}
 }

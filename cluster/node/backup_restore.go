@@ -92,5 +92,8 @@ func (w *folderWriter) finish(format int) error {
 			return err
 		}
 	}
+	if err := durable.ReplaceFile(filepath.Join(w.dir, restoredName), nil); err != nil {
+		return err
+	}
 	return writeMarker(w.dir, markerContent{Product: "muster", Format: format})
 }

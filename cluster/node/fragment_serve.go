@@ -25,6 +25,7 @@ func (n *Node) serveReads() {
 	stayingInspection.serve(n)
 	statsInspection.serve(n)
 	sinceInspection.serve(n)
+	segmentSinceInspection.serve(n)
 	transitionsInspection.serve(n)
 	liveCountInspection.serve(n)
 	if n.network == nil {

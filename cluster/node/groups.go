@@ -141,7 +141,8 @@ func (n *Node) openGroups() error {
 func (n *Node) openData(id groupID) error {
 	cfg := fsm.Config{
 		Group: int(id), Alloc: n.alloc, Cache: n.results, BulkCores: n.bulkCores,
-		Live: live.Config{Cache: &n.liveCache, Alloc: n.alloc, Feed: feed.Config{Dir: n.groupDir(id), Keep: n.cfg.FeedBytes, Logger: n.cfg.Logger}},
+		Live:   live.Config{Cache: &n.liveCache, Alloc: n.alloc, Feed: feed.Config{Dir: n.groupDir(id), Keep: n.cfg.FeedBytes, Logger: n.cfg.Logger}},
+		Unsent: func(base schema.BaseID) (feed.Unsent, bool) { return n.unsent(id, base) },
 	}
 	if n.network != nil {
 		cfg.Recent = fsm.NewRecentResults(recentDataResults)

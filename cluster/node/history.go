@@ -25,16 +25,17 @@ func (n *Node) prepareHistory(ctx context.Context, q *plan.Query, sch *schema.Sc
 	if err := n.CatchUpLive(ctx, sch); err != nil {
 		return err
 	}
-	since, err := n.HistorySince(ctx, sch)
-	if err != nil {
-		return err
-	}
 	for _, r := range q.Relatives {
-		if x, ok := r.(*plan.History); ok {
-			seg := segmentAsked(x, sch)
-			if err := history.Covers(x, seg, since, n.Clock(sch)); err != nil {
-				return err
-			}
+		x, ok := r.(*plan.History)
+		if !ok {
+			continue
+		}
+		since, err := n.HistorySince(ctx, sch, x.Segment)
+		if err == nil {
+			err = history.Covers(x, segmentAsked(x, sch), since, n.Clock(sch))
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return nil
@@ -50,9 +51,16 @@ func isHistory(r plan.Relative) bool {
 	return ok
 }
 
-// HistorySince returns the instant from which on all transitions of a base are kept, math.MinInt64 if none was ever dropped.
-func (n *Node) HistorySince(ctx context.Context, sch *schema.Schema) (int64, error) {
-	fragments, err := sinceInspection.ask(ctx, n, groupsOfBase(sch), sch, none{})
+// HistorySince returns the instant from which on all transitions of some segments of a base are kept, math.MinInt64 if none was ever
+// dropped. Without segments, nothing is kept from before it.
+func (n *Node) HistorySince(ctx context.Context, sch *schema.Schema, segments ...schema.SegmentID) (int64, error) {
+	var fragments []int64
+	var err error
+	if n.derivation() == 1 { // no feed is thinned, and some nodes may know only this question
+		fragments, err = sinceInspection.ask(ctx, n, groupsOfBase(sch), sch, none{})
+	} else {
+		fragments, err = segmentSinceInspection.ask(ctx, n, groupsOfBase(sch), sch, segments)
+	}
 	return slices.Max(append(fragments, math.MinInt64)), err
 }
 
@@ -60,11 +68,15 @@ var sinceInspection = inspection[none, int64]{"history since", func(_ context.Co
 	return completeSince(in.groups, in.schema), nil
 }}
 
-func completeSince(groups []*dataGroup, sch *schema.Schema) int64 {
+var segmentSinceInspection = inspection[[]schema.SegmentID, int64]{"history of segments since", func(_ context.Context, in inspected, of []schema.SegmentID) (int64, error) {
+	return completeSince(in.groups, in.schema, of...), nil
+}}
+
+func completeSince(groups []*dataGroup, sch *schema.Schema, segments ...schema.SegmentID) int64 {
 	since := int64(math.MinInt64)
 	for _, g := range groups {
 		if f := g.feed(sch.Base); f != nil {
-			since = max(since, f.CompleteSince())
+			since = max(since, f.CompleteSince(segments...))
 		}
 	}
 	return since
@@ -85,7 +97,7 @@ func (p *localFragment) historyRows(ctx context.Context, groups []*dataGroup, x 
 		return err
 	})
 	if errors.Is(err, feed.ErrExpired) {
-		return nil, history.Dropped(x, seg, completeSince(groups, p.schema), p.n.Clock(p.schema))
+		return nil, history.Dropped(x, seg, completeSince(groups, p.schema, x.Segment), p.n.Clock(p.schema))
 	}
 	return rows, err
 }

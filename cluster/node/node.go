@@ -109,6 +109,7 @@ type Node struct {
 	pacedLoads   chan struct{} // a place for each entry of a load beside live segments that is under way
 	loadingUntil atomic.Int64  // by Config.Elapsed
 	bulkCores    fsm.BulkCores
+	caughtUpOnce atomic.Bool // the catalog has been up to date since the start
 
 	confirmed confirmations
 	stamps    [schema.Groups]atomic.Int64 // the newest that reads have met, ms
@@ -141,12 +142,16 @@ func Open(cfg Config) (*Node, error) {
 			return nil, errors.Join(err, n.Close(context.Background()))
 		}
 	}
+	if err := n.branchFeeds(n.running); err != nil {
+		return nil, errors.Join(err, n.Close(context.Background()))
+	}
 	// After a restore, the contacts that were erased since the backup are erased again before a trigger or a client can see them.
 	if err := n.replayErasures(n.running); err != nil {
 		return nil, errors.Join(err, n.Close(context.Background()))
 	}
 	n.upkeep.every(storeLedgerEvery, func() { _ = n.storeLedger(n.upkeep.ctx) }) // the erasure has logged the failure
 	n.upkeep.every(sweepConditionsEvery, n.conditions.Sweep)
+	n.upkeep.every(tidyFeedsEvery, n.upkeep.tidyFeeds)
 	n.upkeep.keepLive()
 	n.followCluster()
 	if err := n.startDelivery(); err != nil {

@@ -15,7 +15,7 @@ import (
 
 const (
 	stateName    = "MUSTFED"
-	stateVersion = 1
+	stateVersion = 2 // a feed without branches, and without thinned files in memory, still writes 1
 	// Bounds on what a state may claim.
 	maxRecordsBytes = 16 << 20
 	maxAddress      = 1 << 60
@@ -25,7 +25,8 @@ const (
 type Checkpoint struct {
 	feed *Feed
 	contents
-	counts counts
+	counts  counts
+	thinned [][]byte // the files that are in memory
 }
 
 // Checkpoint returns the feed as it is now. It copies headers only.
@@ -34,6 +35,11 @@ func (f *Feed) Checkpoint() *Checkpoint {
 	defer f.mu.Unlock()
 	c := &Checkpoint{feed: f, contents: f.contents, counts: f.counts.clone()}
 	c.blocks = slices.Clone(c.blocks)
+	for _, t := range f.thinned {
+		if t.content != nil {
+			c.thinned = append(c.thinned, t.content)
+		}
+	}
 	return c
 }
 
@@ -65,7 +71,11 @@ func (c *Checkpoint) Sync() error {
 
 // State returns what Open needs beside the files. It includes the blocks that are in no file, and has no checksum of its own.
 func (c *Checkpoint) State() []byte {
-	e := &section.Encoder{B: append([]byte(stateName), '0'+stateVersion)}
+	version := byte(1)
+	if len(c.thinned)+len(c.branches) > 0 {
+		version = stateVersion
+	}
+	e := &section.Encoder{B: append([]byte(stateName), '0'+version)}
 	e.Int(c.completeSince)
 	e.Bool(c.erasable)
 	e.Uint(uint64(c.block(0).file))
@@ -81,24 +91,47 @@ func (c *Checkpoint) State() []byte {
 		e.Uint(uint64(b.size))
 		e.B = append(e.B, b.records...)
 	}
-	c.counts.encode(e)
+	if c.counts.encode(e); version > 1 {
+		encodeBranches(e, c.branches)
+		e.Uint(uint64(len(c.thinned)))
+		for _, content := range c.thinned {
+			e.Bytes(content)
+		}
+	}
 	return e.B
 }
 
-func (f *Feed) restore(state []byte) error {
+// restore returns the thinned files that the state has.
+func (f *Feed) restore(state []byte) (thinned []*thinFile, _ error) {
 	head := make([]byte, len(stateName)+1)
 	d := section.NewDecoder(state[copy(head, state):])
-	_, err := replica.HeadVersion(head, stateName, stateVersion)
+	version, err := replica.HeadVersion(head, stateName, stateVersion)
 	if err == nil {
 		f.completeSince, f.erasable = d.Int(), d.Bool()
 		f.decodeBlocks(d)
-		f.counts.decode(d)
+		if f.counts.decode(d); version > 1 {
+			f.branches = decodeBranches(d)
+			thinned = decodeThinned(d)
+		}
 		err = d.End()
 	}
 	if err != nil {
-		return fmt.Errorf("read the state of a feed: %w", err)
+		return nil, fmt.Errorf("read the state of a feed: %w", err)
 	}
-	return nil
+	return thinned, nil
+}
+
+func decodeThinned(d *section.Decoder) (files []*thinFile) {
+	for range d.Count(d.Left()) {
+		content := bytes.Clone(d.Bytes(maxThinnedSize))
+		t, err := readTable(int64(len(content)), bytes.NewReader(content).ReadAt)
+		if err != nil {
+			d.Fail("a thinned file: %w", err)
+			return nil
+		}
+		t.content, files = content, append(files, t)
+	}
+	return files
 }
 
 func (f *Feed) decodeBlocks(d *section.Decoder) {

@@ -3,9 +3,7 @@ package feed
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
 	"math/bits"
 
 	"github.com/zeebo/xxh3"
@@ -48,7 +46,7 @@ func filterOf(probes []idProbe) idFilter {
 
 // RecordsOf calls use with the published records of an id, in their order. It may leave out those whose stamps are before an
 // instant. The first call reads all blocks, and later ones only those that have the id. The error is ErrExpired if a block was
-// dropped meanwhile.
+// dropped or thinned meanwhile. The records of thinned blocks have the moves that are kept, which need not follow Number.
 func (f *Feed) RecordsOf(ctx context.Context, id []byte, since int64, use func(*Record)) error {
 	blocks, err := f.blocksOf(probeOf(id), since)
 	s := idSearch{feed: f, id: id, use: use}
@@ -60,22 +58,40 @@ func (f *Feed) RecordsOf(ctx context.Context, id []byte, since int64, use func(*
 	return err
 }
 
+// foundBlock is a block with where its records are.
+type foundBlock struct {
+	block
+	thinned *thinFile // nil for a whole block
+	content []byte    // of that file
+}
+
 // blocksOf returns the full blocks that may have an id, and then what is published of the tail.
-func (f *Feed) blocksOf(p idProbe, since int64) (blocks []block, _ error) {
+func (f *Feed) blocksOf(p idProbe, since int64) (blocks []foundBlock, _ error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.closed {
 		return nil, ErrClosed
 	}
 	begun := false // a deletion counts whatever its stamp, which is earlier where the clock was set back
+	mayHave := func(b *block) bool {
+		begun = begun || b.newest >= since
+		return begun && b.ids.mayHave(p)
+	}
+	for _, t := range f.thinned {
+		for i := range t.blocks {
+			if mayHave(&t.blocks[i]) {
+				blocks = append(blocks, foundBlock{t.blocks[i], t, t.content})
+			}
+		}
+	}
 	for i := range f.blocks {
-		if begun = begun || f.blocks[i].newest >= since; begun && f.blocks[i].ids.mayHave(p) {
-			blocks = append(blocks, f.blocks[i])
+		if mayHave(&f.blocks[i]) {
+			blocks = append(blocks, foundBlock{block: f.blocks[i]})
 		}
 	}
 	tail := f.tail
 	tail.records = tail.records[:f.published.offset]
-	return append(blocks, tail), nil
+	return append(blocks, foundBlock{block: tail}), nil
 }
 
 // idSearch is one call of RecordsOf.
@@ -84,28 +100,31 @@ type idSearch struct {
 	id   []byte
 	use  func(*Record)
 
-	buffer []byte
-	record Record
-	probes []idProbe
+	buffer  []byte
+	record  Record
+	decoder decoder
+	probes  []idProbe
 }
 
-func (s *idSearch) search(b *block, full bool) (err error) {
+func (s *idSearch) search(b *foundBlock, full bool) (err error) {
 	records := b.records
-	if full && records == nil {
-		records, err = s.feed.readBlock(b, &s.buffer)
-		if errors.Is(err, errDamaged) || errors.Is(err, fs.ErrNotExist) {
-			return s.feed.damaged(b.address, err)
-		} else if err != nil {
-			return fmt.Errorf("read transitions: %w", err)
-		}
+	if s.decoder.thinned = b.thinned != nil; b.thinned != nil {
+		records, err = s.feed.readThinned(b.thinned, &b.block, b.content, &s.buffer)
+	} else if full && records == nil {
+		records, err = readBlock(s.feed.path(b.file), &b.block, &s.buffer)
+	}
+	if isDamage(err) {
+		return s.damaged(b, err)
+	} else if err != nil {
+		return fmt.Errorf("read transitions: %w", err)
 	}
 	last, filter := bytes.LastIndex(records, s.id), full && b.ids == nil
 	if filter {
 		last, s.probes = len(records)-1, s.probes[:0]
 	}
 	for at := b.start(); at.offset <= last; {
-		if err := at.decode(records, &s.record); err != nil {
-			return s.feed.damaged(b.address, err)
+		if err := s.decoder.decode(&at, records, &s.record); err != nil {
+			return s.damaged(b, err)
 		}
 		if filter {
 			s.probes = append(s.probes, probeOf(s.record.ID))
@@ -115,15 +134,27 @@ func (s *idSearch) search(b *block, full bool) (err error) {
 		}
 	}
 	if filter {
-		s.feed.keepFilter(b.address, filterOf(s.probes))
+		s.feed.keepFilter(b, filterOf(s.probes))
 	}
 	return nil
 }
 
-func (f *Feed) keepFilter(address int64, ids idFilter) {
+func (s *idSearch) damaged(b *foundBlock, why error) error {
+	if b.thinned == nil {
+		return s.feed.damaged(b.address, why)
+	}
+	s.feed.damagedThinned(b.thinned, why)
+	return ErrExpired
+}
+
+func (f *Feed) keepFilter(of *foundBlock, ids idFilter) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if i := f.search(address); i < len(f.blocks) && f.blocks[i].address == address {
-		f.blocks[i].ids = ids
+	among := contents{blocks: f.blocks}
+	if of.thinned != nil {
+		among.blocks = of.thinned.blocks
+	}
+	if i := among.search(of.address); i < len(among.blocks) && among.blocks[i].address == of.address {
+		among.blocks[i].ids = ids
 	}
 }

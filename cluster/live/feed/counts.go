@@ -140,6 +140,15 @@ func (c *counts) moved() (segments []schema.SegmentID) {
 	return slices.Compact(segments)
 }
 
+// segments returns those that have had a transition and were not forgotten.
+func (c *counts) segments() map[schema.SegmentID]bool {
+	all := make(map[schema.SegmentID]bool, len(c.past))
+	for _, s := range slices.AppendSeq(c.moved(), maps.Keys(c.past)) {
+		all[s] = true
+	}
+	return all
+}
+
 func (c *counts) endDay() {
 	for _, s := range c.moved() {
 		p, d := c.past[s], c.current(s)

@@ -27,6 +27,8 @@ func HashID(id []byte) uint64 { return xxh3.Hash(id) }
 // Erase overwrites the ids in all records of the deleted contacts that have one of some HashIDs. Numbers, sizes and hashes stay, so older
 // checkpoints still fit the files. A file that cannot be rewritten expires; the error says that one could not be removed either.
 func (f *Feed) Erase(idHashes []uint64) error {
+	f.rewriting.Lock()
+	defer f.rewriting.Unlock()
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if !f.erasable || f.closed {
@@ -37,6 +39,7 @@ func (f *Feed) Erase(idHashes []uint64) error {
 		e.spareFrom = min(e.spareFrom, r.address)
 	}
 	f.eraseBlocks(&e)
+	f.eraseThinned(&e)
 	for r := range f.readers {
 		ids := e.spared
 		if n := len(r.erased.ids); n > 0 && n+len(ids) <= maxSpared {
@@ -57,12 +60,15 @@ func (f *Feed) Erase(idHashes []uint64) error {
 // Clear expires all transitions; the numbers go on. It is for when the last live segment has gone: from then on the feed does
 // not hear of deleted contacts, so Erase could not find their ids. For later segments the feed is complete again.
 func (f *Feed) Clear() {
+	f.rewriting.Lock()
+	defer f.rewriting.Unlock()
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.closed { // an empty feed goes on: in a replay it may be empty only because the first run removed its files
 		return
 	}
-	f.expire(len(f.blocks))
+	f.expireThinned()
+	f.dropBlocks(len(f.blocks))
 	f.tail = block{file: f.tail.end(), address: f.tail.end(), first: f.end.number, hash: f.end.hash, newest: math.MinInt64}
 	f.end, f.completeSince = f.tail.start(), math.MinInt64
 	f.erasable = true // the next Erase makes sure that the files are gone
@@ -79,7 +85,7 @@ func (f *Feed) eraseBlocks(e *eraser) {
 	}
 	for end := written; end > 0; {
 		begin := f.search(f.blocks[end-1].file)
-		if err := f.eraseFile(e, f.blocks[begin:end]); err != nil {
+		if err := e.eraseFile(f.path(f.blocks[begin].file), f.blocks[begin:end]); err != nil {
 			f.lose(end-1, err)
 			return
 		}
@@ -87,42 +93,71 @@ func (f *Feed) eraseBlocks(e *eraser) {
 	}
 }
 
+// eraseThinned goes on where eraseBlocks has ended.
+func (f *Feed) eraseThinned(e *eraser) {
+	e.decoder.thinned = true
+	if e.spareFrom < f.block(0).address { // addresses in thinned files are not those of the feed
+		e.spareFrom = 0
+	} else {
+		e.spareFrom = math.MaxInt64
+	}
+	for i, t := range slices.Backward(f.thinned) {
+		var err error
+		switch {
+		case len(t.blocks) == 0:
+		case t.content == nil:
+			err = e.eraseFile(f.thinPath(t), t.blocks)
+		default:
+			t.content = bytes.Clone(t.content)
+			_, err = e.eraseIn(t.content, t.blocks)
+		}
+		if err != nil {
+			f.loseThinned(i, err)
+			return
+		}
+	}
+}
+
 // eraseFile replaces the file of some blocks, if it has an id to erase.
-func (f *Feed) eraseFile(e *eraser, blocks []block) error {
-	file := blocks[0].file
-	path := f.path(file)
+func (e *eraser) eraseFile(path string, blocks []block) error {
 	stored, err := os.ReadFile(path)
 	if err != nil {
 		return err
 	}
+	if changed, err := e.eraseIn(stored, blocks); !changed || err != nil {
+		return err
+	}
+	if err := writeSynced(path+".tmp", stored); err != nil {
+		return err
+	}
+	return os.Rename(path+".tmp", path)
+}
+
+// eraseIn overwrites ids in the bytes of a file.
+func (e *eraser) eraseIn(stored []byte, blocks []block) (changed bool, _ error) {
+	file := blocks[0].file
 	if int64(len(stored)) < blocks[len(blocks)-1].end()-file {
-		return errDamaged
+		return false, errDamaged
 	}
 	expired := stored[:blocks[0].address-file]
 	clear(expired)
-	changed := len(expired) > 0
+	changed = len(expired) > 0
 	for _, b := range slices.Backward(blocks) {
 		place := stored[b.address-file : b.end()-file]
 		records, err := b.verify(place)
 		if err != nil {
-			return err
+			return false, err
 		}
 		erased, err := e.erase(&b, records)
 		if err != nil {
-			return err
+			return false, err
 		}
 		if erased {
 			copy(place, b.header(records))
 			changed = true
 		}
 	}
-	if !changed {
-		return nil
-	}
-	if err := writeSynced(path+".tmp", stored); err != nil {
-		return err
-	}
-	return os.Rename(path+".tmp", path)
+	return changed, nil
 }
 
 // eraser is given blocks newest first. Whoever had a row before that row's deletion is a deleted contact.
@@ -131,6 +166,7 @@ type eraser struct {
 	deleted   map[uint32]bool // rows
 	spared    map[uint64][]byte
 	spareFrom int64 // the address of the slowest reader
+	decoder   decoder
 	record    Record
 	found     []foundID
 }
@@ -149,7 +185,7 @@ func (e *eraser) erase(b *block, records []byte) (erased bool, err error) {
 	e.found = e.found[:0]
 	for at, r := b.start(), &e.record; at.offset < len(records); {
 		offset := headOf(records, at.offset)
-		if err := at.decode(records, r); err != nil {
+		if err := e.decoder.decode(&at, records, r); err != nil {
 			return false, err
 		}
 		e.found = append(e.found, foundID{r.ID, offset, r.Number, r.Row, r.Deleted, len(r.Moves) > 0})

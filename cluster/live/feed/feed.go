@@ -4,7 +4,8 @@
 // A feed is part of its group's state. The group's log makes it durable, so files are synced only before an image. Files
 // hold full blocks alone; the block that is being filled is in memory and in the image. That is why the files do not
 // depend on when images were taken. Trouble with a file never fails the writer: it expires the transitions up to there.
-// docs/contributing/format-feed.md has the bytes.
+// Old files are thinned (thin.go), so that a busy segment does not push out the transitions of the others. A reader therefore names
+// its segments. docs/contributing/format-feed.md has the bytes.
 package feed
 
 import (
@@ -12,9 +13,12 @@ import (
 	"math"
 	"os"
 	"sync"
+	"sync/atomic"
+	"weak"
 
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // DefaultKeep is Config.Keep where that is 0. A feed in memory keeps an eighth of it.
@@ -30,9 +34,11 @@ const (
 // Config describes a feed.
 type Config struct {
 	Dir    string         // made when the first block is full; empty keeps everything in memory
-	Keep   int64          // bytes; beyond them the oldest file is dropped
+	Keep   int64          // bytes; see shares.go
 	Zone   *calendar.Zone // of the daily counts; default UTC
 	Logger *slog.Logger   // default discards
+	// Unsent is asked when files are thinned. Until it knows, every segment is taken to have a trigger. nil is no triggers.
+	Unsent func() (_ Unsent, known bool)
 }
 
 func (cfg Config) withDefaults() Config {
@@ -56,6 +62,12 @@ type Feed struct {
 	fileBytes int64 // a file ends with the block that reaches this size
 	unflushed bool  // the writer's own
 
+	// rewriting is held, before mu, by whoever replaces files: a draft, Erase, Clear and Close.
+	rewriting     sync.Mutex
+	generation    uint64 // of the newest thinned file
+	rooted        bool   // the directory is durable
+	thinningAside atomic.Bool
+
 	mu sync.Mutex
 	contents
 	counts    counts
@@ -66,13 +78,23 @@ type Feed struct {
 	failing   bool   // the last write failed, which was logged
 	closed    bool
 	readers   map[*Reader]struct{}
+	listings  []weak.Pointer[listing]
+	oldest    oldestStamp
+
+	bySegment bool                        // old files are thinned; else they are dropped whole
+	thinned   []*thinFile                 // oldest first, without a gap up to blocks; replaced, never changed
+	gone      map[schema.SegmentID]expiry // by all of thinned
+	claimed   int64                       // bytes of all their parts
+	losses    uint64                      // counts how often files have expired other than by a draft
+	retryAt   int64                       // after a draft has failed, the address of the tail at which the next begins; else 0
 }
 
 // contents says which transitions a feed has, and where.
 type contents struct {
 	blocks        []block // the full ones, oldest first, without a gap up to tail
 	tail          block   // is being filled
-	completeSince int64
+	completeSince int64   // of blocks
+	branches      []branch
 	erasable      bool // a contact was ever deleted, or the feed cleared
 }
 
@@ -84,9 +106,11 @@ func Open(cfg Config, state []byte) (*Feed, error) {
 	f.completeSince, f.tail.newest = math.MinInt64, math.MinInt64
 	f.counts = newCounts(cfg.Zone)
 	if state != nil {
-		if err := f.restore(state); err != nil {
+		thinned, err := f.restore(state)
+		if err != nil {
 			return nil, err
 		}
+		f.adoptThinned(thinned)
 	}
 	f.published, f.recent.opened = f.end, f.end.number
 	f.reconcileFiles()
@@ -98,10 +122,16 @@ func (f *Feed) Add(c *transition.Contact) {
 	if len(c.Moves) == 0 && !c.Deleted {
 		return
 	}
+	if backlog := f.add(c); backlog {
+		f.clearBacklog()
+	}
+}
+
+func (f *Feed) add(c *transition.Contact) (backlog bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.closed {
-		return
+		return false
 	}
 	f.unflushed = true
 	f.erasable = f.erasable || c.Deleted
@@ -109,9 +139,11 @@ func (f *Feed) Add(c *transition.Contact) {
 	f.tail.records = f.end.encode(f.tail.records, c)
 	f.recent.note(c.Moves, f.end.number)
 	f.tail.size, f.tail.newest = len(f.tail.records), max(f.tail.newest, c.Stamp)
-	if int64(f.tail.size) >= min(maxBlockBytes, f.fileBytes) {
-		f.seal()
+	if int64(f.tail.size) < min(maxBlockBytes, f.fileBytes) {
+		return false
 	}
+	f.seal()
+	return f.hasBacklog()
 }
 
 // seal ends the tail and begins the next one.
@@ -125,23 +157,25 @@ func (f *Feed) seal() {
 	}
 	f.end = f.tail.start()
 	f.writeBlocks()
-	old := 0
-	for f.blocks[old].file != full.file && f.tail.address-f.blocks[old].file > f.cfg.Keep {
-		old++
+	if !f.bySegment {
+		f.expire(f.overdue(f.cfg.Keep))
 	}
-	f.expire(old)
 	f.publish()
 }
 
-// Flush shows readers what was added, and wakes them. It touches no file.
+// Flush shows readers what was added, and wakes them. Then it sees to the files that are due to be thinned.
 func (f *Feed) Flush() {
 	if !f.unflushed {
 		return
 	}
 	f.unflushed = false
 	f.mu.Lock()
-	defer f.mu.Unlock()
 	f.publish()
+	due := f.mustThin()
+	f.mu.Unlock()
+	if due {
+		f.thinSoon()
+	}
 }
 
 func (f *Feed) publish() {
@@ -172,27 +206,6 @@ func (f *Feed) Hash() uint64 {
 	return f.published.hash
 }
 
-// First returns the number of the oldest transition that is kept.
-func (f *Feed) First() uint64 {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return f.block(0).first
-}
-
-// CompleteSince returns the instant from which on no transition has expired, math.MinInt64 if none ever has.
-func (f *Feed) CompleteSince() int64 {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return f.completeSince
-}
-
-// Bytes returns the size of what is kept.
-func (f *Feed) Bytes() int64 {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return f.tail.address + int64(f.tail.size) - f.block(0).address
-}
-
 // block returns a block by its index; the tail comes after the full ones.
 func (c *contents) block(i int) *block {
 	if i == len(c.blocks) {
@@ -204,9 +217,11 @@ func (c *contents) block(i int) *block {
 // Close ends the readers with ErrClosed. The feed does not touch its files again, so another may be opened on them.
 func (f *Feed) Close() error {
 	f.mu.Lock()
-	defer f.mu.Unlock()
 	f.closed = true
 	f.publish()
+	f.mu.Unlock()
+	f.rewriting.Lock() // a draft ends when it next tries to save
+	defer f.rewriting.Unlock()
 	return nil
 }
 

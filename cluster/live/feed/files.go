@@ -21,6 +21,8 @@ const (
 	// writebackBytes go to the disk together. Left alone, the kernel writes many seconds of all feeds at once, and the syncs of the
 	// logs wait for that.
 	writebackBytes = 256 << 10
+
+	lostFile = "a file of transitions is missing or damaged; positions up to there have expired"
 )
 
 func (f *Feed) path(file int64) string {
@@ -70,8 +72,8 @@ func (f *Feed) writeBlock(b *block) error {
 }
 
 // readBlock returns the records of a block that is in a file. They alias *buffer, which is grown if need be.
-func (f *Feed) readBlock(b *block, buffer *[]byte) ([]byte, error) {
-	file, err := os.Open(f.path(b.file))
+func readBlock(path string, b *block, buffer *[]byte) ([]byte, error) {
+	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
@@ -83,8 +85,24 @@ func (f *Feed) readBlock(b *block, buffer *[]byte) ([]byte, error) {
 	return b.verify(*buffer)
 }
 
-// expire drops the oldest n blocks, and the files that hold no others.
+// isDamage is false of errors that pass, such as too many open files.
+func isDamage(err error) bool { return errors.Is(err, errDamaged) || errors.Is(err, fs.ErrNotExist) }
+
+// expire drops the oldest n blocks, and with them all that is thinned: what is kept of a segment has no gap.
 func (f *Feed) expire(n int) {
+	if n > 0 {
+		f.expireThinned()
+		f.dropBlocks(n)
+	}
+}
+
+func (f *Feed) expireThinned() {
+	f.losses++
+	f.setThinned(nil)
+}
+
+// dropBlocks drops the oldest n blocks, and the files that hold no others.
+func (f *Feed) dropBlocks(n int) {
 	if n == 0 {
 		return
 	}
@@ -94,18 +112,18 @@ func (f *Feed) expire(n int) {
 			f.removeFile(f.path(b.file))
 		}
 	}
-	f.completeSince = f.blocks[n-1].newest + 1
+	f.completeSince, f.oldest = f.blocks[n-1].newest+1, oldestStamp{}
 	f.blocks = slices.Delete(f.blocks, 0, n)
 }
 
-// lose expires a block that cannot be read, and with it all older ones: what is kept has no gap.
+// lose expires a block that cannot be read, and with it all older ones.
 func (f *Feed) lose(i int, why error) {
-	f.cfg.Logger.Warn("a file of transitions is missing or damaged; positions up to there have expired",
-		"file", f.path(f.blocks[i].file), "first_kept", f.block(i+1).first, "err", why)
+	f.cfg.Logger.Warn(lostFile, "file", f.path(f.blocks[i].file), "first_kept", f.block(i+1).first, "err", why)
 	f.expire(i + 1)
 }
 
 func (f *Feed) removeFile(path string) {
+	f.keepForListings(path)
 	if err := os.RemoveAll(path); err != nil {
 		f.cfg.Logger.Error("a file of expired transitions cannot be removed", "file", path, "err", err)
 	}
@@ -166,6 +184,9 @@ func (f *Feed) removeStrays() error {
 	for _, file := range f.files(0) {
 		used[f.path(file)] = true
 	}
+	for _, t := range f.thinned {
+		used[f.thinPath(t)] = t.content == nil
+	}
 	for _, e := range entries {
 		if path := filepath.Join(f.cfg.Dir, e.Name()); !used[path] {
 			err = errors.Join(err, os.RemoveAll(path))
@@ -183,39 +204,6 @@ func syncPath(path string) error {
 		return err
 	}
 	return nil
-}
-
-// File is a file of a feed, as far as it was written at some moment.
-type File struct {
-	Name string
-	Size int64
-}
-
-// Files lists the files while the writer goes on. Every earlier checkpoint can be opened on copies of them.
-func (f *Feed) Files() (files []File) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	written := f.blocks[:f.written()]
-	for i, b := range written {
-		if i+1 == len(written) || written[i+1].file != b.file {
-			files = append(files, File{filepath.Base(f.path(b.file)), b.end() - b.file})
-		}
-	}
-	return files
-}
-
-// ReadFile returns the bytes of a file that Files has listed, nil if it has expired since or is too short.
-func (f *Feed) ReadFile(file File) ([]byte, error) {
-	stored, err := os.ReadFile(filepath.Join(f.cfg.Dir, file.Name))
-	switch {
-	case f.Closed(): // the directory may be gone, or another feed's
-		return nil, ErrClosed
-	case errors.Is(err, fs.ErrNotExist), err == nil && int64(len(stored)) < file.Size:
-		return nil, nil
-	case err != nil:
-		return nil, err
-	}
-	return stored[:file.Size], nil
 }
 
 func writeSynced(path string, stored []byte) error {

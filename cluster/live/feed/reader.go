@@ -3,7 +3,6 @@ package feed
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
 	"sort"
 
@@ -18,7 +17,8 @@ var (
 )
 
 // Reader gives the records of a feed in their order, to one goroutine. It holds one block in memory and never holds the
-// writer back: if it falls behind what is kept, it gets ErrExpired. It must be closed.
+// writer back: if it falls behind what is kept of the segments that it names, it gets ErrExpired. Moves of other segments may be
+// missing. Where numbers are, it gives a record that has only the Number at which they go on. It must be closed.
 type Reader struct {
 	feed    *Feed
 	records []byte // of the block at address, as far as they were published
@@ -28,6 +28,12 @@ type Reader struct {
 	rest    *Record           // what is left of the record in which the reader began
 	spared  map[uint64][]byte // as of the last load
 
+	named    []schema.SegmentID
+	least    uint64 // the number at which it was asked to begin
+	branches []branch
+	thinned  *thinReader // while it is before the whole blocks
+	piece    Record      // the last that thinned gave
+
 	// Guarded by feed.mu.
 	address  int64
 	wake     chan<- struct{}
@@ -36,20 +42,23 @@ type Reader struct {
 }
 
 // ReadNew returns a reader that begins at Next.
-func (f *Feed) ReadNew() *Reader {
+func (f *Feed) ReadNew(segments ...schema.SegmentID) *Reader {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	r := f.newReader(len(f.blocks))
+	r := f.newReader(len(f.blocks), segments)
 	r.at = f.published
 	return r
 }
 
 // Read returns a reader that begins with the transition of a number, from First to Next. Its first record lacks the moves
 // before that. Records without moves that stand directly before the transition are given too.
-func (f *Feed) Read(from uint64) (*Reader, error) {
+func (f *Feed) Read(from uint64, segments ...schema.SegmentID) (*Reader, error) {
 	f.mu.Lock()
-	first, next := f.block(0).first, f.published.number
-	r := f.newReader(sort.Search(len(f.blocks), func(i int) bool { return f.block(i+1).first >= from }))
+	first, next := f.expiryOf(segments).number, f.published.number
+	r := f.newReader(sort.Search(len(f.blocks), func(i int) bool { return f.block(i+1).first >= from }), segments)
+	if len(f.thinned) > 0 && from <= f.block(0).first {
+		r.enterThinned(from)
+	}
 	f.mu.Unlock()
 	var err error
 	switch {
@@ -68,6 +77,7 @@ func (f *Feed) Read(from uint64) (*Reader, error) {
 }
 
 func (r *Reader) skipTo(number uint64) error {
+	r.least = number
 	for r.at.number < number {
 		record, err := r.Next()
 		if err != nil {
@@ -76,7 +86,9 @@ func (r *Reader) skipTo(number uint64) error {
 		if record == nil {
 			return ErrAhead
 		}
-		if r.at.number > number {
+		if record.Number >= number { // the block was thinned meanwhile
+			r.rest = record
+		} else if r.at.number > number {
 			record.Moves, record.Number = record.Moves[number-record.Number:], number
 			r.rest = record
 		}
@@ -86,14 +98,8 @@ func (r *Reader) skipTo(number uint64) error {
 
 // ReadSince returns a reader that begins with the first kept record whose stamp is at or after an instant. Later records
 // have earlier stamps only where the clock was set back. CompleteSince, asked afterwards, says whether some are missing.
-func (f *Feed) ReadSince(instant int64) (*Reader, error) {
-	f.mu.Lock()
-	i := slices.IndexFunc(f.blocks, func(b block) bool { return b.newest >= instant })
-	if i < 0 {
-		i = len(f.blocks)
-	}
-	r := f.newReader(i)
-	f.mu.Unlock()
+func (f *Feed) ReadSince(instant int64, segments ...schema.SegmentID) (*Reader, error) {
+	r := f.readerNear(instant, segments)
 	for {
 		record, err := r.Next()
 		if err != nil {
@@ -107,9 +113,28 @@ func (f *Feed) ReadSince(instant int64) (*Reader, error) {
 	}
 }
 
-func (f *Feed) newReader(block int) *Reader {
+// readerNear returns a reader at the first block that reaches an instant.
+func (f *Feed) readerNear(instant int64, segments []schema.SegmentID) *Reader {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	reaches := func(b block) bool { return b.newest >= instant }
+	i := slices.IndexFunc(f.blocks, reaches)
+	if i < 0 {
+		i = len(f.blocks)
+	}
+	r := f.newReader(i, segments)
+	for _, t := range f.thinned {
+		if i := slices.IndexFunc(t.blocks, reaches); i >= 0 {
+			r.enterThinned(max(t.blocks[i].first, f.expiryOf(segments).number))
+			break
+		}
+	}
+	return r
+}
+
+func (f *Feed) newReader(block int, segments []schema.SegmentID) *Reader {
 	b := f.block(block)
-	r := &Reader{feed: f, address: b.address, at: b.start()}
+	r := &Reader{feed: f, address: b.address, at: b.start(), named: segments, branches: f.branches}
 	f.readers[r] = struct{}{}
 	return r
 }
@@ -130,7 +155,7 @@ func (r *Reader) Number() uint64 {
 	return r.at.number
 }
 
-// Hash returns what Feed.Hash was after the last record that the reader gave, skipped or began in.
+// Hash returns what Feed.Hash was after the last record that the reader gave, skipped or began in, or NoHash.
 func (r *Reader) Hash() uint64 { return r.at.hash }
 
 // Next returns the next record, valid until the next call, or nil if there is none yet.
@@ -139,37 +164,55 @@ func (r *Reader) Next() (*Record, error) {
 		r.rest = nil
 		return rest, nil
 	}
-	if r.at.offset >= len(r.records) {
-		if err := r.load(); err != nil || r.at.offset >= len(r.records) {
+	if r.thinned == nil && r.at.offset >= len(r.records) {
+		if err := r.load(); err != nil {
 			return nil, err
 		}
+	}
+	if r.thinned != nil {
+		return r.nextThinned()
+	}
+	if r.at.offset >= len(r.records) {
+		return nil, nil
 	}
 	if err := r.at.decode(r.records, &r.record); err != nil {
 		return nil, r.feed.damaged(r.address, err)
 	}
-	if len(r.record.ID) == 0 && len(r.record.Moves) > 0 {
-		r.record.ID = r.spared[r.record.Number]
-	}
+	r.spare(&r.record)
 	return &r.record, nil
 }
 
-// load gets the block that has the next record. The file is read without the lock.
-func (r *Reader) load() error {
-	b, inFile, err := r.locate()
-	if r.records = b.records; err != nil || !inFile {
-		return err
+// spare gives a record the id that was erased while the reader was open.
+func (r *Reader) spare(record *Record) {
+	if len(record.ID) == 0 && len(record.Moves) > 0 {
+		record.ID = r.spared[record.Number]
 	}
-	r.records, err = r.feed.readBlock(&b, &r.buffer)
-	if errors.Is(err, errDamaged) || errors.Is(err, fs.ErrNotExist) {
-		return r.feed.damaged(r.address, err)
-	}
-	if err != nil { // such as too many open files, which passes
-		return fmt.Errorf("read transitions: %w", err)
-	}
+}
+
+// takeSpared follows the reading of a file, which Erase may have replaced just now.
+func (r *Reader) takeSpared() {
 	r.feed.mu.Lock()
 	defer r.feed.mu.Unlock()
-	r.spared = r.erased.ids // Erase may have replaced the file just now
-	return nil
+	r.spared = r.erased.ids
+}
+
+// load gets the block that has the next record, or goes over to the thinned files. A file is read without the lock.
+func (r *Reader) load() error {
+	for {
+		b, inFile, err := r.locate()
+		if r.records = b.records; err != nil || !inFile {
+			return err
+		}
+		switch r.records, err = readBlock(r.feed.path(b.file), &b, &r.buffer); {
+		case isDamage(err):
+			_ = r.feed.damaged(r.address, err) // either way the block is no longer the feed's, and locate says what follows
+		case err != nil:
+			return fmt.Errorf("read transitions: %w", err)
+		default:
+			r.takeSpared()
+			return nil
+		}
+	}
 }
 
 // locate returns the block that has the next record, or the tail.
@@ -180,7 +223,12 @@ func (r *Reader) locate() (b block, inFile bool, err error) {
 	if f.closed {
 		return b, false, ErrClosed
 	}
-	i := f.search(r.address + headerBytes + int64(r.at.offset))
+	address := r.address + headerBytes + int64(r.at.offset)
+	if len(f.thinned) > 0 && address < f.block(0).address {
+		r.enterThinned(max(r.at.number, r.least))
+		return b, false, nil
+	}
+	i := f.search(address)
 	if b = *f.block(i); b.address != r.address {
 		if b.first != r.at.number {
 			return block{}, false, ErrExpired

@@ -36,6 +36,6 @@ func (r *Reader) Skip(segments []schema.SegmentID) bool {
 	if r.segments = segments; f.closed || f.recent.mayHave(segments, r.Number()) {
 		return false
 	}
-	r.address, r.at, r.records, r.rest = f.tail.address, f.published, nil, nil
+	r.address, r.at, r.records, r.rest, r.thinned = f.tail.address, f.published, nil, nil, nil
 	return true
 }

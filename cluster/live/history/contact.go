@@ -30,8 +30,17 @@ type Contact struct {
 	Newest []Transition                    // the newest first
 	More   int                             // older ones that Newest leaves out
 	Last   map[schema.SegmentID]Transition // of each segment that has one
-	// CompleteSince is the instant from which on none was dropped.
-	CompleteSince int64
+	// CompleteSince is the instant from which on none was dropped, but for the segments in CompleteSinceOf.
+	CompleteSince   int64
+	CompleteSinceOf map[schema.SegmentID]int64
+}
+
+// Since returns the instant from which on no transition of a segment was dropped.
+func (c *Contact) Since(segment schema.SegmentID) int64 {
+	if since, own := c.CompleteSinceOf[segment]; own {
+		return since
+	}
+	return c.CompleteSince
 }
 
 // Contact returns the transitions of one contact in the segments that are live now, and lists at most limit of them. Those of a
@@ -44,7 +53,7 @@ func (s Shard) Contact(ctx context.Context, sch *schema.Schema, id string, limit
 		}
 	}
 	var liveSince map[schema.SegmentID]int64 // many contacts have no record
-	for range attempts {
+	read := func() {
 		c = Contact{Last: map[schema.SegmentID]Transition{}}
 		err = s.Feed.RecordsOf(ctx, []byte(id), from, func(record *feed.Record) {
 			if liveSince == nil {
@@ -52,12 +61,13 @@ func (s Shard) Contact(ctx context.Context, sch *schema.Schema, id string, limit
 			}
 			c.add(record, liveSince, limit)
 		})
-		if !errors.Is(err, feed.ErrExpired) {
-			break
-		}
+	}
+	read()
+	for i := 1; i < attempts && errors.Is(err, feed.ErrExpired); i++ { // these are short: the first has made most filters
+		s.Feed.Undisturbed(read)
 	}
 	slices.Reverse(c.Newest)
-	c.CompleteSince = s.Feed.CompleteSince()
+	c.CompleteSince, c.CompleteSinceOf = s.Feed.Reach()
 	return c, err
 }
 

@@ -47,7 +47,7 @@ func Dropped(x *plan.History, seg *schema.Segment, completeSince, now int64) err
 		works = longest("FOR", x.To-completeSince)
 	}
 	return DroppedError{diag.New(diag.Limit, diag.Span{}, "%s reaches back further than the history of %s is kept, which is since %s", word, phrase.Name(seg.Name), instant(completeSince)).
-		WithHint("%sthe server keeps as many transitions as --transitions has room for", works)}
+		WithHint("%sa segment keeps as many transitions as its share of --transitions has room for", works)}
 }
 
 // longest begins a hint with the longest round duration within some ms, if there is one.

@@ -39,13 +39,13 @@ const (
 // update makes the timeline reach from an instant to the end of the feed. It fails with feed.ErrExpired if the feed does not
 // reach back that far, even where the timeline does: an answer must not depend on what was asked before.
 func (t *timeline) update(ctx context.Context, f *feed.Feed, segment schema.SegmentID, from int64) error {
-	for f.CompleteSince() <= from {
-		first, resumed := f.First(), t.loaded
+	for f.CompleteSince(segment) <= from {
+		first, resumed := f.First(segment), t.loaded
 		err := t.readOn(ctx, f, segment, from)
 		switch {
-		case err == nil && f.CompleteSince() <= from:
+		case err == nil && f.CompleteSince(segment) <= from:
 			return nil
-		case err != nil && (!errors.Is(err, feed.ErrExpired) || !resumed && first == f.First()):
+		case err != nil && (!errors.Is(err, feed.ErrExpired) || !resumed && first == f.First(segment)):
 			return err
 		}
 		*t = timeline{}
@@ -56,8 +56,8 @@ func (t *timeline) update(ctx context.Context, f *feed.Feed, segment schema.Segm
 func (t *timeline) readOn(ctx context.Context, f *feed.Feed, segment schema.SegmentID, from int64) (err error) {
 	var r *feed.Reader
 	if t.loaded && t.since <= from {
-		r, err = f.Read(t.next)
-	} else if r, err = f.ReadSince(from); err == nil {
+		r, err = f.Read(t.next, segment)
+	} else if r, err = f.ReadSince(from, segment); err == nil {
 		*t = timeline{loaded: true, since: from, next: r.Number()}
 	}
 	if err != nil {

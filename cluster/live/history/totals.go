@@ -51,7 +51,7 @@ func (s Shard) growth(ctx context.Context, segment schema.SegmentID, from, end u
 	if from == end {
 		return 0, nil
 	}
-	r, err := s.Feed.Read(from)
+	r, err := s.Feed.Read(from, segment)
 	if err != nil {
 		return 0, err
 	}

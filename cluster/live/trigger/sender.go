@@ -76,7 +76,7 @@ func pauseReason(err error) string {
 	case errors.Is(err, catalog.ErrParkedFull):
 		return catalog.ErrParkedFull.Msg + "; " + catalog.ErrParkedFull.Hint
 	case errors.As(err, &known) && known.Code == diag.PositionExpired:
-		return fmt.Sprintf("%s: %s; RESUME TRIGGER … FROM START sends the members and goes on", known.Code, known.Msg)
+		return fmt.Sprintf("%s: %s; RESUME TRIGGER … FROM NOW gives up what was not sent; FROM START sends all members again", known.Code, known.Msg)
 	}
 	return ""
 }

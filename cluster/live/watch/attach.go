@@ -32,15 +32,18 @@ func (s *Subscription) attach(ctx context.Context, groups int) error {
 }
 
 func (s *Subscription) openSources(ctx context.Context, groups int) error {
-	var history uint32
-	for i := range groups {
+	for range s.at.groups {
 		if err := s.addSource(ctx); err != nil {
 			return err
 		}
-		history += s.sources[i].hash
 	}
-	if history != s.at.history {
+	if !s.witness.confirms(&s.at) {
 		return otherHistory()
+	}
+	for len(s.sources) < groups {
+		if err := s.addSource(ctx); err != nil {
+			return err
+		}
 	}
 	return nil
 }
@@ -57,7 +60,7 @@ func (s *Subscription) addSource(ctx context.Context) (err error) {
 		s.at.groups++
 		s.advance(src, src.reader.Number())
 	}
-	src.hash = uint32(src.reader.Hash())
+	s.takeWitness(src)
 	return nil
 }
 
@@ -87,6 +90,7 @@ func (s *Subscription) detach() {
 		l.close()
 	}
 	s.sources, s.links, s.page, s.caughtUp, s.confirmed = nil, nil, nil, false, time.Time{}
+	s.witness = witness{}
 }
 
 // confirmEvery is how often a subscription that waits has the leaders confirm that they still lead. In between it trusts them to

@@ -16,11 +16,12 @@ import (
 
 // ledFeeds are the feeds that one subscription reads on this node.
 type ledFeeds struct {
-	host   Host
-	base   schema.BaseID
-	wake   chan struct{}
-	feeds  []*localFeed
-	groups []Group // of feeds
+	host     Host
+	base     schema.BaseID
+	segments []schema.SegmentID
+	wake     chan struct{}
+	feeds    []*localFeed
+	groups   []Group // of feeds
 }
 
 // localFeed is a groupFeed on this node.
@@ -73,8 +74,8 @@ func (l *ledFeeds) open(ctx context.Context, start feedStart) (_ *localFeed, err
 		return nil, errNotStarted
 	}
 	if start.AtEnd {
-		f.Reader = f.feed.ReadNew()
-	} else if f.Reader, err = f.feed.Read(start.Number); err != nil {
+		f.Reader = f.feed.ReadNew(l.segments...)
+	} else if f.Reader, err = f.feed.Read(start.Number, l.segments...); err != nil {
 		return nil, err
 	}
 	f.Notify(l.wake)

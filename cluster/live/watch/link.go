@@ -135,6 +135,9 @@ func (f *remoteFeed) Number() uint64 { return f.last.Record.Number + uint64(len(
 // Hash implements groupFeed.
 func (f *remoteFeed) Hash() uint64 { return f.last.Hash }
 
+// Branch implements groupFeed.
+func (f *remoteFeed) Branch() uint32 { return f.last.Branch }
+
 func (f *remoteFeed) end() uint64 { return f.fetched.End }
 
 // Skip leaves that to the leader, which sends no records of other segments.

@@ -18,11 +18,12 @@ const (
 
 // groupFeed reads the feed of one group at its leader.
 type groupFeed interface {
-	// Next, Skip, Number and Hash are those of a feed.Reader that may leave out the records of other segments.
+	// Next, Skip, Number, Hash and Branch are those of a feed.Reader that may leave out the records of other segments.
 	Next() (*feed.Record, error)
 	Skip([]schema.SegmentID) bool
 	Number() uint64
 	Hash() uint64
+	Branch() uint32
 	// needsFetch says that Next has nothing only because the records are still on another node.
 	needsFetch() bool
 	// end returns the number after the feed's last transition.
@@ -34,11 +35,11 @@ type groupFeed interface {
 
 // feedSource is the feed of one group as a subscription reads it.
 type feedSource struct {
-	index  int // of the group within the base
-	reader groupFeed
-	record feed.Record // the moves of the reader's last record that the position has not passed
-	hash   uint32      // its part of Position.history
-	limit  uint64      // no record is read from this number on
+	index   int // of the group within the base
+	reader  groupFeed
+	record  feed.Record // the moves of the reader's last record that the position has not passed
+	witness witness     // of its number in the position
+	limit   uint64      // no record is read from this number on
 }
 
 // transitionBatch is the answer of one Poll.
@@ -126,9 +127,8 @@ func (s *Subscription) pass(src *feedSource, n int) {
 
 // advance sets a source's number in the position: one within or at the end of its reader's last record.
 func (s *Subscription) advance(src *feedSource, number uint64) {
-	hash := uint32(src.reader.Hash())
-	s.at.history += hash - src.hash
-	s.at.numbers[src.index], src.hash = number, hash
+	s.takeWitness(src)
+	s.at.numbers[src.index], s.at.history, s.at.branch = number, s.witness.history(), s.witness.branch
 }
 
 // readContact sets the contact and the fields of the transition that a batch gets next, unless it has its fields.

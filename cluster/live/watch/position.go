@@ -12,6 +12,8 @@ import (
 
 const (
 	positionVersion = 1
+	branchedVersion = 2 // with Position.branch
+	noHistory       = 0
 	maxPositionText = 512
 )
 
@@ -22,7 +24,9 @@ type Position struct {
 	// liveSince is that of the base's youngest live segment. The position says nothing of a younger one's members.
 	liveSince int64
 	// history is the sum of the feeds' hashes at numbers. After a backup was restored, the same numbers mean other transitions.
+	// It is noHistory where a feed was thinned there; branch, the sum of the feeds' marks of restores, is always known.
 	history uint32
+	branch  uint32
 	groups  int                   // how many of numbers count: all of the base, or those that a listing has reached
 	numbers [schema.Groups]uint64 // of the next transition of each group
 	listing uint32                // 0, or a hash of the segments whose members are being listed
@@ -41,6 +45,14 @@ func (k memberKey) row() int { return int(k >> 32) }
 // Listing says whether the position lies among the members of FROM START.
 func (p Position) Listing() bool { return p.listing != 0 }
 
+// NumberIn returns the number of the next transition in a group of the base, and false if a listing has not reached that.
+func (p Position) NumberIn(group int) (number uint64, reached bool) {
+	if group < 0 || group >= p.groups {
+		return 0, false
+	}
+	return p.numbers[group], true
+}
+
 // String returns the position's text, which consists of letters, digits, - and _.
 func (p Position) String() string { return string(p.Append(nil)) }
 
@@ -50,6 +62,10 @@ func (p Position) Append(dst []byte) []byte {
 	b = binary.AppendUvarint(b, uint64(p.base))
 	b = binary.AppendVarint(b, p.liveSince)
 	b = binary.AppendUvarint(b, uint64(p.history))
+	if p.branch != 0 {
+		b[0] = branchedVersion
+		b = binary.AppendUvarint(b, uint64(p.branch))
+	}
 	b = append(b, byte(p.groups))
 	for _, number := range p.numbers[:p.groups] {
 		b = binary.AppendUvarint(b, number)
@@ -64,8 +80,12 @@ func (p Position) Append(dst []byte) []byte {
 func ParsePosition(text string) (Position, error) {
 	raw, _ := base64.RawURLEncoding.DecodeString(text[:min(len(text), maxPositionText)])
 	d := section.NewDecoder(raw)
-	d.Byte()
-	p := Position{base: schema.BaseID(d.Uint32()), liveSince: d.Int(), history: d.Uint32(), groups: d.Count(schema.Groups)}
+	version := d.Byte()
+	p := Position{base: schema.BaseID(d.Uint32()), liveSince: d.Int(), history: d.Uint32()}
+	if version == branchedVersion {
+		p.branch = d.Uint32()
+	}
+	p.groups = d.Count(schema.Groups)
 	for i := range p.groups {
 		p.numbers[i] = d.Uint()
 	}

@@ -62,6 +62,7 @@ type relayedRecords struct {
 type relayedRecord struct {
 	Record feed.Record
 	Hash   uint64 // of the feed behind it
+	Branch uint32 // likewise
 	Fields []schema.Value
 }
 
@@ -77,6 +78,12 @@ type relayCursor struct {
 	*localFeed
 	next         *feed.Record
 	number, hash uint64 // before next
+	branch       uint32
+}
+
+// pass notes that all that the reader has given lies behind.
+func (c *relayCursor) pass() {
+	c.next, c.number, c.hash, c.branch = nil, c.Number(), c.Hash(), c.Branch()
 }
 
 func relayFeeds(ctx context.Context, host Host, stream *peer.Stream) error {
@@ -87,7 +94,7 @@ func relayFeeds(ctx context.Context, host Host, stream *peer.Stream) error {
 	if !host.IsOpen() {
 		return replica.ErrClosed
 	}
-	r := &relay{led: ledFeeds{host: host, base: hello.Base, wake: make(chan struct{}, 1)}, segments: hello.Segments}
+	r := &relay{led: ledFeeds{host: host, base: hello.Base, segments: hello.Segments, wake: make(chan struct{}, 1)}, segments: hello.Segments}
 	defer r.led.close()
 	requests := make(chan *relayRequest)
 	go func() {
@@ -146,7 +153,8 @@ func (r *relay) answer(ctx context.Context, q *relayRequest) (a *relayAnswer, er
 		if err != nil {
 			return nil, err
 		}
-		c := &relayCursor{localFeed: f, number: f.Number(), hash: f.Hash()}
+		c := &relayCursor{localFeed: f}
+		c.pass()
 		r.cursors, a.Feeds = append(r.cursors, c), []relayedRecords{{Records: []relayedRecord{c.place()}}}
 	case q.Page != nil:
 		a.Page, err = r.cursors[len(r.cursors)-1].pageWithFields(ctx, q.Page)
@@ -174,13 +182,13 @@ func (c *relayCursor) lookAhead(segments []schema.SegmentID) (more bool, err err
 				return true, nil
 			}
 		}
-		c.number, c.hash = c.Number(), c.Hash()
+		c.pass()
 	}
 	return true, nil
 }
 
 func (c *relayCursor) place() relayedRecord {
-	return relayedRecord{Record: feed.Record{Number: c.number}, Hash: c.hash}
+	return relayedRecord{Record: feed.Record{Number: c.number}, Hash: c.hash, Branch: c.branch}
 }
 
 func (c *relayCursor) read(segments []schema.SegmentID, limit uint64, attrs []schema.AttrID) (out relayedRecords, err error) {
@@ -192,13 +200,13 @@ func (c *relayCursor) read(segments []schema.SegmentID, limit uint64, attrs []sc
 		if out.More, err = c.lookAhead(segments); c.next == nil || c.number >= limit {
 			break
 		}
-		r := relayedRecord{Record: *c.next, Hash: c.Hash()}
+		r := relayedRecord{Record: *c.next, Hash: c.Hash(), Branch: c.Branch()}
 		r.Record.ID, r.Record.Moves, r.Record.Due = bytes.Clone(r.Record.ID), slices.Clone(r.Record.Moves), slices.Clone(r.Record.Due)
 		if r.Fields, err = c.fields(r.Record.ID, attrs); err != nil {
 			break
 		}
 		out.Records = append(out.Records, r)
-		c.next, c.number, c.hash = nil, c.Number(), c.Hash()
+		c.pass()
 		size += recordBytes + len(r.Record.ID) + moveBytes*len(r.Record.Moves) + memoryOfValues(r.Fields)
 	}
 	out.Records = append(out.Records, c.place())

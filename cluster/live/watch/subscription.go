@@ -62,6 +62,7 @@ type Subscription struct {
 
 	// While it is attached:
 	sources   []*feedSource // as many as at.groups
+	witness   witness       // of all sources
 	led       ledFeeds
 	links     []*relayLink
 	page      *memberPage // of a listing
@@ -74,6 +75,7 @@ func Subscribe(ctx context.Context, host Host, sch *schema.Schema, opt Options) 
 		host: host, sch: sch, segments: slices.Compact(slices.Sorted(slices.Values(opt.Segments))), fields: slices.Clone(opt.Fields),
 		at: Position{base: sch.Base, liveSince: youngestLive(sch)}, led: ledFeeds{host: host, base: sch.Base, wake: make(chan struct{}, 1)},
 	}
+	s.led.segments = s.segments
 	err := s.stillLive(sch)
 	switch {
 	case err != nil:
@@ -214,7 +216,7 @@ func (s *Subscription) ConfirmNextPoll() { s.waited = false }
 func (s *Subscription) CaughtUp() (clock int64, ok bool) { return s.clock, s.caughtUp }
 
 // Position returns the place after all that was returned. It also moves past the transitions of other segments, so storing
-// it now and then keeps the position of a quiet segment from expiring.
+// it now and then spares the next subscription the reading of those.
 func (s *Subscription) Position() Position { return s.at }
 
 // Close ends the subscription.

@@ -57,7 +57,7 @@ func (a *asker) lastTransition(x ast.Expr) string {
 			return t.Verb() + " " + a.shown(t.At)
 		}
 	}
-	switch since := max(seg.LiveSince, a.history.CompleteSince); {
+	switch since := max(seg.LiveSince, a.history.Since(seg.ID)); {
 	case since > a.clock || a.history.More > 0:
 		return ""
 	case asked != nil:

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/exec/cache"
@@ -70,12 +71,14 @@ func decodeData(mem *change.Memory, cmd *command.Command) (d data, err error) {
 
 // Config is what a machine gets from its node.
 type Config struct {
-	Group     int
-	Alloc     *slab.Allocator // shared by all shards of the node
-	Cache     *cache.Store    // the node's result cache
-	Live      live.Config     // with the group's folder as that of the feed
-	BulkCores BulkCores       // shared by all groups of the node
-	Recent    *RecentResults  // nil on a node without peers
+	Group int
+	Alloc *slab.Allocator // shared by all shards of the node
+	Cache *cache.Store    // the node's result cache
+	Live  live.Config     // with the group's folder as that of the feed
+	// Unsent is feed.Config.Unsent for each base. It may be nil.
+	Unsent    func(schema.BaseID) (_ feed.Unsent, known bool)
+	BulkCores BulkCores      // shared by all groups of the node
+	Recent    *RecentResults // nil on a node without peers
 }
 
 // Machine is the state machine of one data group: the shards of all bases that the group holds.
@@ -328,6 +331,9 @@ func (m *Machine) liveConfigOf(base schema.BaseID) live.Config {
 	cfg := m.cfg.Live
 	if cfg.Feed.Dir != "" {
 		cfg.Feed.Dir = feedDir(cfg.Feed.Dir, base)
+	}
+	if unsent := m.cfg.Unsent; unsent != nil {
+		cfg.Feed.Unsent = func() (feed.Unsent, bool) { return unsent(base) }
 	}
 	return cfg
 }

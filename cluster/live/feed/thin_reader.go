@@ -1,0 +1,150 @@
+package feed
+
+import (
+	"slices"
+	"sort"
+)
+
+// NoHash is what Reader.Hash returns among thinned records, where the transitions that make the hash are gone.
+const NoHash = 0
+
+// thinnedAddress is that of a Reader among thinned records.
+const thinnedAddress = -1
+
+// thinReader is the part of a Reader that goes through thinned files. Reader.at has only the number and the hash meanwhile.
+type thinReader struct {
+	file    *thinFile // nil before the first block
+	block   int       // in file
+	records []byte
+	at      cursor
+	decoder decoder
+	whole   Record // the last one that was decoded
+	given   int    // of its moves
+	pending bool   // some of it is yet to be given
+}
+
+// enterThinned has the reader go on among thinned records. The caller holds feed.mu.
+func (r *Reader) enterThinned(number uint64) {
+	r.address, r.at, r.records = thinnedAddress, cursor{number: number, hash: NoHash}, nil
+	if b := r.feed.block(0); number == b.first {
+		r.at.hash = b.hash
+	}
+	r.thinned = &thinReader{decoder: decoder{thinned: true}}
+}
+
+// nextThinned is Next. It gives a record in pieces where moves between those that are kept are gone.
+func (r *Reader) nextThinned() (*Record, error) {
+	for t := r.thinned; r.thinned != nil; {
+		switch {
+		case t.pending:
+			if piece := r.nextPiece(); piece != nil {
+				return piece, nil
+			}
+		case t.at.offset < len(t.records):
+			if err := t.decoder.decode(&t.at, t.records, &t.whole); err != nil {
+				r.feed.damagedThinned(t.file, err)
+				return nil, ErrExpired
+			}
+			r.spare(&t.whole)
+			t.given, t.pending = 0, true
+		default:
+			if err := r.loadThinned(); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return r.place(), nil
+}
+
+// place returns the record that tells of a leap to the reader's number.
+func (r *Reader) place() *Record {
+	r.piece = Record{Number: r.at.number}
+	return &r.piece
+}
+
+// nextPiece returns nil if the rest of the last record lies before the reader.
+func (r *Reader) nextPiece() *Record {
+	t := r.thinned
+	numbers, number := t.decoder.numbers, t.whole.Number
+	for t.given < len(numbers) && numbers[t.given] < r.at.number {
+		t.given++
+	}
+	if t.given < len(numbers) {
+		number = numbers[t.given]
+	} else if len(numbers) > 0 || number < r.at.number {
+		t.pending = false
+		return nil
+	}
+	if number > r.at.number {
+		r.at = cursor{number: number, hash: NoHash}
+		return r.place()
+	}
+	r.piece = t.whole
+	if r.piece.Number, t.pending = number, len(numbers) > 0; t.pending {
+		end := t.given + runLength(numbers[t.given:])
+		r.piece.Moves, r.piece.Due = r.piece.Moves[t.given:end], r.piece.Due[:min(end, len(r.piece.Due))]
+		t.given, r.at = end, cursor{number: numbers[end-1] + 1, hash: NoHash}
+	}
+	return &r.piece
+}
+
+// loadThinned gets the next block. Behind the last one the reader goes over to the whole ones.
+func (r *Reader) loadThinned() error {
+	for t := r.thinned; ; {
+		b, content, err := r.locateThinned()
+		if err != nil || r.thinned == nil {
+			return err
+		}
+		t.records, t.at = nil, b.start()
+		if t.records, err = r.feed.readThinned(t.file, &b, content, &r.buffer); !isDamage(err) {
+			if err != nil {
+				t.file = nil // the next call finds the block again
+			}
+			r.takeSpared()
+			return err
+		}
+		r.feed.damagedThinned(t.file, err) // either way the file is no longer the feed's, and the reader looks again
+	}
+}
+
+// readThinned returns the records of a block, from the content of its file if that is in memory.
+func (f *Feed) readThinned(t *thinFile, b *block, content []byte, buffer *[]byte) ([]byte, error) {
+	if content != nil {
+		return b.verify(content[b.address:b.end()])
+	}
+	return readBlock(f.thinPath(t), b, buffer)
+}
+
+func (r *Reader) locateThinned() (b block, content []byte, err error) {
+	f, t := r.feed, r.thinned
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.closed {
+		return b, nil, ErrClosed
+	}
+	if r.at.number < f.expiryOf(r.named).number {
+		return b, nil, ErrExpired
+	}
+	file, i := slices.Index(f.thinned, t.file), t.block+1
+	if file < 0 {
+		file, i = f.searchThinned(r.at.number)
+	}
+	for ; file < len(f.thinned); file, i = file+1, 0 {
+		if t.file, t.block = f.thinned[file], i; i < len(t.file.blocks) {
+			return t.file.blocks[i], t.file.content, nil
+		}
+	}
+	whole := f.block(0)
+	r.address, r.at, r.thinned = whole.address, whole.start(), nil
+	return b, nil, nil
+}
+
+// searchThinned returns the first block that may have a record from a number on.
+func (f *Feed) searchThinned(number uint64) (file, i int) {
+	file = sort.Search(len(f.thinned), func(i int) bool { return f.thinned[i].end >= number })
+	if file == len(f.thinned) {
+		return file, 0
+	}
+	blocks := f.thinned[file].blocks
+	return file, sort.Search(len(blocks)-1, func(i int) bool { return blocks[i+1].first >= number })
+}
