@@ -136,7 +136,7 @@ func TestHistoryIsShown(t *testing.T) {
 		"SHOW SEGMENTS", "s | live | 2 | n > 0 | 2026-04-01 12:00:00Z | 1 | 1 | 0 | 1m",
 		"SHOW SEGMENTS OF CONTACT 'a'", "s | live | null",
 		"SHOW SEGMENTS OF CONTACT 'b'", "s | live | 2026-04-01 12:20:00Z",
-		"SHOW CONTACT 'b'", "12:20:00Z | entered | s | null\n2026-04-01 12:20:00Z | event | buy",
+		"SHOW CONTACT 'b'", "12:20:00Z | entered | s | write\n2026-04-01 12:20:00Z | event | buy",
 		"SHOW CONTACT 'c' LIMIT 0", "1 older transition; LIMIT 1 shows all",
 		"EXPLAIN CONTACT 'a' IN SEGMENT s", "unchanged since 2026-04-01T21:00:00.000+09:00 | true",
 		"EXPLAIN CONTACT 'c' IN SEGMENT s", "left 2026-04-01T21:20:00.000+09:00 | false",

@@ -114,3 +114,26 @@ func TestConditionsOfEpochsNeedTheirVersion(t *testing.T) {
 		}
 	}
 }
+
+func TestOptionsOfTriggersAndNewValuesNeedTheirVersion(t *testing.T) {
+	segment := func(text string, tables ...schema.TableID) *Command {
+		return &Command{Op: OpPutSegment, Change: &SegmentChange{Segment: &schema.Segment{Text: text, Tables: tables}}}
+	}
+	trigger := func(d TriggerDefinition) *Command {
+		return &Command{Op: OpPutTrigger, Trigger: &TriggerChange{Definition: &d}}
+	}
+	for want, commands := range map[uint64][]*Command{
+		1: {trigger(TriggerDefinition{Fields: []string{"a"}}), {Op: OpPauseTrigger, Trigger: &TriggerChange{}}, segment("last(buy).a.b = 1"), segment("last(buy).a IN LIST l", 1)},
+		VersionOfTriggerOptions: {
+			trigger(TriggerDefinition{Select: &SelectList{}}), trigger(TriggerDefinition{Headers: map[string]string{"A": "b"}}),
+			{Op: OpPauseTrigger, Trigger: &TriggerChange{Reason: "why"}}, {Op: OpRotateSecret, Trigger: &TriggerChange{Rotation: &Rotation{}}},
+			segment("values(buy.sku) HAS 'a'"), segment("last(buy).product.kind = 'a'", 1),
+		},
+	} {
+		for _, c := range commands {
+			if got := c.NeedsVersion(); got != want {
+				t.Errorf("%s needs version %d, want %d", c.Encode(), got, want)
+			}
+		}
+	}
+}

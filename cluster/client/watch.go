@@ -33,6 +33,12 @@ type WatchLine struct {
 	Fields     map[string]json.RawMessage `json:"fields"`
 	Position   string                     `json:"position"`
 	JSON       []byte                     `json:"-"` // as the server sent it, with its line end
+
+	// Cause is write, time, load, merge, delete, definition or refresh, and Due when the transition came true. A listed member has
+	// neither, nor has what an older server recorded.
+	Cause  string    `json:"cause"`
+	Due    time.Time `json:"due"`
+	Silent bool      `json:"silent"` // no trigger sends it
 }
 
 // Entered says whether the contact entered the segment.

@@ -161,13 +161,13 @@ func TestWatch(t *testing.T) {
 	}
 	info, r := d.open("WATCH SEGMENT s FROM START WITH (fields = (country, ltv))")
 	member := next(r)
-	d.want("s,b,entered,true,…,DE,(null)", member)
+	d.want("s,b,entered,true,…,DE,(null),(null),(null),false", member)
 	for r.Next() && r.Record().Column(4).IsNull(0) { // until the mark that says that all members were sent
 		continue
 	}
 	position := strings.Split(rowTexts(r.Record())[0], ",")[5]
 	d.local("UPSERT CONTACT 'a' SET age = 50")
-	d.want("s,a,entered,false,…,PL,19.99", next(r))
+	d.want("s,a,entered,false,…,PL,19.99,write,2…,false", next(r))
 	result, err := d.CancelFlightInfo(d.token("CREATE TOKEN other ROLES read ON shop").ctx, &flight.CancelFlightInfoRequest{Info: info})
 	d.want("CANCEL_STATUS_NOT_CANCELLABLE <nil>", result.GetStatus(), err)
 	result, err = d.CancelFlightInfo(d.ctx, &flight.CancelFlightInfoRequest{Info: info})
@@ -175,7 +175,7 @@ func TestWatch(t *testing.T) {
 	d.eventually("the watch ends", d.idle)
 
 	_, r = d.open("WATCH SEGMENT s FROM '" + position + "' WITH (fields = (age / 4, set(country), now() - now(), age * 9000000000000000000 AS big))")
-	d.want(`s,a,entered,…,12.5…PL…(null),{"big":"…`, next(r))
+	d.want(`s,a,entered,…,12.5…PL…(null),{"big":"…"},write,…`, next(r))
 
 	_, r = d.open("WATCH SEGMENT s FROM '" + position + "' WITH (fields = (ltv))")
 	d.want("s,a,entered,…", next(r))

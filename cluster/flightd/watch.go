@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/cluster/live/fields"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
@@ -16,10 +17,10 @@ import (
 
 // watchSchema returns the columns of a WATCH. Positions and progress marks are in the rows, because drivers drop a batch's metadata.
 func watchSchema(w *bind.Watched) *arrow.Schema {
-	text := schema.Type{Kind: schema.KindText}
+	text, flag, instant := schema.Type{Kind: schema.KindText}, schema.Type{Kind: schema.KindBool}, schema.Type{Kind: schema.KindTimestamp}
 	columns := []arrow.Field{
-		column("segment", text), column("contact", text), column("transition", text), column("initial", schema.Type{Kind: schema.KindBool}),
-		column("at", schema.Type{Kind: schema.KindTimestamp}), column("position", text),
+		column("segment", text), column("contact", text), column("transition", text), column("initial", flag),
+		column("at", instant), column("position", text),
 	}
 	for _, attr := range w.Fields {
 		columns = append(columns, column("fields."+attr.Name, attr.Type))
@@ -27,6 +28,8 @@ func watchSchema(w *bind.Watched) *arrow.Schema {
 	if w.Items != nil {
 		columns = append(columns, column("fields."+bind.FieldErrors, text))
 	}
+	// These come last, so that the others have the places at which programs read them.
+	columns = append(columns, column("cause", text), column("due", instant), column("silent", flag))
 	return arrow.NewSchema(columns, nil)
 }
 
@@ -64,11 +67,24 @@ func (s *sink) Transitions(batch []node.Transition) error {
 			}
 			rows[i] = append(rows[i], t.Fields[k])
 		}
-		if t.FieldErrors != nil {
-			rows[i] = append(rows[i], string(fields.Values{Errors: t.FieldErrors}.AppendErrors(nil, s.watched.FieldNames())))
-		}
+		rows[i] = append(rows[i], s.afterFields(t)...)
 	}
 	return s.rows(rows)
+}
+
+// afterFields returns the cells of a transition that follow its fields.
+func (s *sink) afterFields(t *node.Transition) []any {
+	var failed, cause, due any
+	if t.FieldErrors != nil {
+		failed = string(fields.Values{Errors: t.FieldErrors}.AppendErrors(nil, s.watched.FieldNames()))
+	}
+	if t.Cause != transition.Unknown {
+		cause, due = t.Cause.String(), arrow.Timestamp(t.Due)
+	}
+	if s.watched.Items == nil {
+		return []any{cause, due, t.Silent}
+	}
+	return []any{failed, cause, due, t.Silent}
 }
 
 // Progress sends a mark.

@@ -8,6 +8,7 @@ import (
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/live/fields"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/engine/tabular/rowtext"
 	"github.com/musterdb/muster/query/ast"
@@ -115,6 +116,13 @@ func (s *watchStream) appendTransition(b []byte, t *node.Transition) []byte {
 	if len(s.fields) > 0 {
 		b = append(b, `"fields":`...)
 		b = append(fields.Values{Values: t.Fields, Errors: t.FieldErrors}.AppendJSON(b, s.fields), ',')
+	}
+	if t.Cause != transition.Unknown {
+		b = append(append(append(b, `"cause":"`...), t.Cause.String()...), `","due":"`...)
+		b = append(calendar.AppendTimestamp(b, t.Due), `",`...)
+	}
+	if t.Silent {
+		b = append(b, `"silent":true,`...)
 	}
 	return s.appendPosition(b)
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/engine/incremental/transition"
 )
 
 // watchedShop returns two doors to a base whose live segment vip has anna: one as usual, and one with limits for watching.
@@ -65,7 +66,9 @@ func (d *door) watch(what string, headers ...string) *watcher {
 
 var positionMember, atMember = regexp.MustCompile(`"position":"([\w-]+)"`), regexp.MustCompile(`"at":"[\dT:.-]+Z"`)
 
-// expect compares the beginnings of the next lines, in which AT and P stand for the instant and the position.
+var dueMember = regexp.MustCompile(`"due":"2[\dT:.-]+Z"`)
+
+// expect compares the beginnings of the next lines, in which AT, DUE and P stand for the instants and the position.
 func (w *watcher) expect(lines ...string) {
 	w.t.Helper()
 	for _, want := range lines {
@@ -73,7 +76,7 @@ func (w *watcher) expect(lines ...string) {
 		if m := positionMember.FindStringSubmatch(got); m != nil {
 			w.position = m[1]
 		}
-		if got = atMember.ReplaceAllString(got, "AT"); w.position != "" {
+		if got = dueMember.ReplaceAllString(atMember.ReplaceAllString(got, "AT"), "DUE"); w.position != "" {
 			got = strings.ReplaceAll(got, w.position, "P")
 		}
 		if err != nil || !strings.HasPrefix(got, want) {
@@ -89,14 +92,14 @@ func TestWatchAsLinesAndEvents(t *testing.T) {
 	w := d.watch("WATCH SEGMENT vip FROM START WITH (fields = (note, ltv))")
 	w.expect(firstMark, `{"segment":"vip","contact":"anna","transition":"entered","initial":true,AT,"fields":{"note":"a \"b\"","ltv":900},"position":"P"}`, caughtUpMark)
 	d.must("shop", "UPSERT CONTACT 'ben' SET ltv = 501")
-	w.expect(`{"segment":"vip","contact":"ben","transition":"entered",AT,"fields":{"note":null,"ltv":501},"position":"P"}`)
+	w.expect(`{"segment":"vip","contact":"ben","transition":"entered",AT,"fields":{"note":null,"ltv":501},"cause":"write",DUE,"position":"P"}`)
 	d.must("shop", "DELETE CONTACT 'anna'")
 
 	const left = `{"segment":"vip","contact":"anna","transition":"left",AT,`
-	d.watch("WATCH SEGMENT vip FROM '"+w.position+"'").expect(firstMark, left+`"position":"P"}`, caughtUpMark)
+	d.watch("WATCH SEGMENT vip FROM '"+w.position+"'").expect(firstMark, left+`"cause":"delete",DUE,"position":"P"}`, caughtUpMark)
 	d.watch("?segment=vip&from="+w.position).expect(firstMark, left)
 	events := d.watch("?segment=vip&from=start&field=ltv", "Accept", eventStream, "Last-Event-ID", w.position)
-	events.expect("event: progress\n", `data: {"position":"P"}`, "id: P\n", "\n", "data: "+left+`"fields":{"ltv":null},"position":"P"}`, "id: P\n", "\n")
+	events.expect("event: progress\n", `data: {"position":"P"}`, "id: P\n", "\n", "data: "+left+`"fields":{"ltv":null},"cause":"delete",DUE,"position":"P"}`, "id: P\n", "\n")
 	events.expect("event: progress\n", `data: {AT,"position":"P"}`, "id: P\n", "\n")
 	d.must("shop", "DELETE CONTACT 'anna' NOW")
 	d.watch("?segment=vip&from="+w.position).expect(firstMark, `{"segment":"vip","contact":null,"transition":"left"`)
@@ -115,6 +118,13 @@ func TestExpressionsInTheURLOfAWatch(t *testing.T) {
 	w.expect(firstMark)
 	if line, _ := w.lines.ReadString('\n'); !strings.Contains(line, `"fields":{"ltv (EUR)":5,"ltv-1":6,"ltv - 2":898,"n":"A \"B\""}`) {
 		t.Errorf("the member is %s", line)
+	}
+}
+
+func TestLineOfALateAndSilentTransition(t *testing.T) {
+	line := (&watchStream{}).appendTransition(nil, &node.Transition{Contact: "c", At: 2000, Due: 1000, Cause: transition.Time, Silent: true})
+	if want := `"at":"1970-01-01T00:00:02Z","cause":"time","due":"1970-01-01T00:00:01Z","silent":true,"position":""}`; !strings.HasSuffix(string(line), want) {
+		t.Errorf("the line is %s", line)
 	}
 }
 

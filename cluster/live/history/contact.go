@@ -14,7 +14,9 @@ import (
 // Transition is a move of a contact with its instant.
 type Transition struct {
 	transition.Move
-	At int64 // ms
+	At     int64 // ms
+	Due    int64 // when it came true, ms
+	Origin transition.Origin
 }
 
 // Verb returns "entered" or "left".
@@ -88,11 +90,11 @@ func (c *Contact) add(record *feed.Record, liveSince map[schema.SegmentID]int64,
 		clear(c.Last)
 		return
 	}
-	for _, m := range record.Moves {
+	for i, m := range record.Moves {
 		if since, live := liveSince[m.Segment()]; !live || record.Stamp < since {
 			continue
 		}
-		t := Transition{m, record.Stamp}
+		t := Transition{m, record.Stamp, record.DueOf(i), transition.OriginOf(record.Cause, record.Silent)}
 		c.Last[m.Segment()] = t
 		if c.Newest = append(c.Newest, t); len(c.Newest) > limit {
 			c.Newest, c.More = c.Newest[1:], c.More+1

@@ -75,7 +75,7 @@ func (m *model) write() {
 	for s := range schema.SegmentID(modelSegments) {
 		if in := p.memberAt(s, m.clock); c.Deleted && in || !c.Deleted && m.IntN(2) == 0 {
 			c.Moves = append(c.Moves, transition.MoveOf(s, !in))
-			p.moves = append(p.moves, Transition{transition.MoveOf(s, !in), m.clock})
+			p.moves = append(p.moves, Transition{Move: transition.MoveOf(s, !in), At: m.clock, Due: m.clock})
 		}
 	}
 	if c.Deleted {

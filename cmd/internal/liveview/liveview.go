@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 
 	"github.com/musterdb/muster/cluster/client"
@@ -100,7 +101,7 @@ func (v *view) beginCSV() func(*client.WatchLine) {
 		_ = out.Write(cells) // a buffer takes everything
 		out.Flush()
 	}
-	write(append([]string{"segment", "contact", "transition", "initial", "at", "position"}, v.fields...))
+	write(v.columns())
 	return func(line *client.WatchLine) {
 		if line.Progress {
 			return
@@ -112,8 +113,24 @@ func (v *view) beginCSV() func(*client.WatchLine) {
 				v.note(fmt.Sprintf("%s of %s could not be computed: %s", name, line.Contact, why))
 			}
 		}
-		write(cells)
+		due := ""
+		if !line.Due.IsZero() {
+			due = calendar.FormatTimestamp(line.Due.UnixMilli())
+		}
+		write(append(cells, line.Cause, due, strconv.FormatBool(line.Silent)))
 	}
+}
+
+// columns returns the names of CSV. Those of the cause come last and give way to a field's, so that programs find the others by place and by name.
+func (v *view) columns() []string {
+	names := append([]string{"segment", "contact", "transition", "initial", "at", "position"}, v.fields...)
+	for _, name := range []string{"cause", "due", "silent"} {
+		for slices.Contains(names, name) {
+			name = "@" + name
+		}
+		names = append(names, name)
+	}
+	return names
 }
 
 // plain returns a JSON value as text: a string without its quotes.

@@ -1,6 +1,7 @@
 package liveview
 
 import (
+	"encoding/json"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -16,8 +17,8 @@ import (
 
 const lines = `{"segment":"vip","contact":"anna, jr","transition":"entered","initial":true,"at":"2026-12-01T10:00:00Z","fields":{"note":1.50},"position":"p1"}
 {"@progress":{"at":"2026-12-01T10:00:01Z","position":"p2"}}
-{"segment":"lapsed","contact":"ben","transition":"entered","at":"2026-12-01T10:00:02Z","fields":{"note":"\u001b[2J"},"position":"p3"}
-{"segment":"vip","contact":null,"transition":"left","at":"2026-12-01T10:00:03Z","fields":{"note":null},"position":"p4"}
+{"segment":"lapsed","contact":"ben","transition":"entered","at":"2026-12-01T10:00:02Z","fields":{"note":"\u001b[2J"},"cause":"time","due":"2026-12-01T09:00:00Z","position":"p3"}
+{"segment":"vip","contact":null,"transition":"left","at":"2026-12-01T10:00:03Z","fields":{"note":null},"cause":"load","due":"2026-12-01T10:00:03Z","silent":true,"position":"p4"}
 `
 
 func TestFormats(t *testing.T) {
@@ -32,13 +33,13 @@ func TestFormats(t *testing.T) {
 	for format, want := range map[string]string{
 		"parquet": "",
 		"ndjson":  lines + goOn,
-		"csv": "segment,contact,transition,initial,at,position,note\n" +
-			"vip,\"anna, jr\",entered,true,2026-12-01T10:00:00Z,p1,1.50\n" +
-			"lapsed,ben,entered,false,2026-12-01T10:00:02Z,p3,\x1b[2J\n" +
-			"vip,,left,false,2026-12-01T10:00:03Z,p4,\n" + goOn,
+		"csv": "segment,contact,transition,initial,at,position,note,cause,due,silent\n" +
+			"vip,\"anna, jr\",entered,true,2026-12-01T10:00:00Z,p1,1.50,,,false\n" +
+			"lapsed,ben,entered,false,2026-12-01T10:00:02Z,p3,\x1b[2J,time,2026-12-01T09:00:00Z,false\n" +
+			"vip,,left,false,2026-12-01T10:00:03Z,p4,,load,2026-12-01T10:00:03Z,true\n" + goOn,
 		"table": "2026-12-01 11:00:00    member   vip     anna, jr  note: 1.50\n" +
-			"2026-12-01 11:00:02  + entered  lapsed  ben       note: \ufffd[2J\n" +
-			"2026-12-01 11:00:03  - left     vip     (erased)  note: NULL\n" +
+			"2026-12-01 11:00:02  + entered  lapsed  ben       note: \ufffd[2J  (time, due 2026-12-01 10:00:00)\n" +
+			"2026-12-01 11:00:03  - left     vip     (erased)  note: NULL  (load, silent)\n" +
 			"1 member, 1 entered, 1 left as of 11:00:03\n" + goOn,
 	} {
 		w, err := c.Watch(t.Context(), "shop", "")
@@ -50,6 +51,19 @@ func TestFormats(t *testing.T) {
 		if w.Close(); err == nil || out.String() != want {
 			t.Errorf("%s ends with %v after\n%s\nwant\n%s", format, err, out.String(), want)
 		}
+	}
+}
+
+func TestFieldsKeepTheirColumns(t *testing.T) {
+	stmt, _ := parse.Statement("WATCH SEGMENT vip WITH (fields = (due, sum(buy.n), n + 1 AS m))")
+	var notes strings.Builder
+	v, _ := newView(stmt.(*ast.Watch), Config{Format: "csv", Notes: &notes})
+	v.add(&client.WatchLine{Contact: "c", Fields: map[string]json.RawMessage{"sum(buy.n)": []byte("3"), "@errors": []byte(`{"m":"too much"}`)}})
+	if got := v.buffer.String(); !strings.Contains(got, "position,due,sum(buy.n),m,cause,@due,silent\n") || !strings.Contains(got, ",3,") {
+		t.Errorf("the file is %s", got)
+	}
+	if !strings.Contains(notes.String(), "m of c could not be computed: too much") {
+		t.Errorf("the notes are %s", &notes)
 	}
 }
 

@@ -59,7 +59,7 @@ func (t *table) add(line *client.WatchLine) {
 		t.hidden++
 		return
 	}
-	text := t.fit(t.local(line.At, time.DateTime) + "  " + what + "  " + t.cells(line))
+	text := t.fit(t.local(line.At, time.DateTime) + "  " + what + "  " + t.cells(line) + t.cause(line))
 	fmt.Fprintln(&t.view.buffer, strings.Replace(text, what, t.view.Style.Paint(colour, what), 1))
 }
 
@@ -93,6 +93,21 @@ func (t *table) cells(line *client.WatchLine) string {
 		cells[i] += strings.Repeat(" ", t.widths[i]-width)
 	}
 	return strings.Join(cells, "  ")
+}
+
+// cause returns what follows the cells. It names the instant at which a transition was due only if that is a second or more earlier.
+func (t *table) cause(line *client.WatchLine) string {
+	if line.Cause == "" {
+		return ""
+	}
+	text := "  (" + line.Cause
+	if line.At.Sub(line.Due) >= time.Second {
+		text += ", due " + t.local(line.Due, time.DateTime)
+	}
+	if line.Silent {
+		text += ", silent"
+	}
+	return text + ")"
 }
 
 // fit makes a line harmless, and cuts it so that a terminal does not wrap it.

@@ -161,7 +161,7 @@ func withTransitions(sch *schema.Schema, events [][]any, h *history.Contact) [][
 	}
 	var rows [][]any
 	for _, t := range h.Newest {
-		rows = append(rows, []any{arrow.Timestamp(t.At), t.Verb(), names[t.Segment()], nil})
+		rows = append(rows, []any{arrow.Timestamp(t.At), t.Verb(), names[t.Segment()], orNil(causeOf(t))})
 	}
 	rows = append(rows, events...)
 	slices.SortStableFunc(rows, func(a, b []any) int { return cmp.Compare(b[0].(arrow.Timestamp), a[0].(arrow.Timestamp)) })
@@ -169,4 +169,17 @@ func withTransitions(sch *schema.Schema, events [][]any, h *history.Contact) [][
 		rows = append(rows, []any{nil, "more", nil, fmt.Sprintf("%s; LIMIT %d shows all", phrase.Counted(uint64(h.More), "older transition"), h.More+len(h.Newest))})
 	}
 	return rows
+}
+
+// causeOf is empty for what was recorded without a cause. It names the instant at which a transition was due only if that is a second or
+// more earlier.
+func causeOf(t history.Transition) string {
+	text := t.Origin.Cause().String()
+	if t.At-t.Due >= calendar.Second {
+		text += ", due " + calendar.FormatTimestamp(t.Due)
+	}
+	if t.Origin.Silent() {
+		text += ", silent"
+	}
+	return text
 }
