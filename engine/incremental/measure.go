@@ -51,6 +51,11 @@ func (l *linker) measure(x *plan.Agg) *measure {
 		if x.Prop.T.Kind == schema.KindFloat || slices.Min(m.prop) < lacking || x.Fn == plan.AggDistinct && len(x.Sel.Events) > 1 {
 			return nil
 		}
+	case plan.AggMin, plan.AggMax:
+		kind := x.Prop.T.Kind
+		if m.prop = l.property(x.Prop); kind != schema.KindInt && kind != schema.KindDecimal || len(x.Sel.Events) > 1 {
+			return nil
+		}
 	default:
 		return nil
 	}
@@ -188,7 +193,16 @@ func (c *contact) aggregate(m *measure) measured {
 	case m.fn == plan.AggDistinct:
 		return measured{value: countDistinct(c.cellsOf(m.prop, events))}
 	}
-	return sum(c.cellsOf(m.prop, events))
+	switch values := c.cellsOf(m.prop, events); {
+	case len(values) == 0:
+		return measured{state: null}
+	case m.fn == plan.AggMin:
+		return measured{value: slices.Min(values)}
+	case m.fn == plan.AggMax:
+		return measured{value: slices.Max(values)}
+	default:
+		return sum(values)
+	}
 }
 
 // cellsOf returns the cells of a property that are not null, in scratch.
@@ -219,9 +233,6 @@ func countDistinct(values []int64) int64 {
 }
 
 func sum(values []int64) measured {
-	if len(values) == 0 {
-		return measured{state: null}
-	}
 	var total exact.Int128
 	for _, v := range values {
 		total.AddInt64(v)

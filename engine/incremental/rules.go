@@ -68,7 +68,8 @@ func (s *Segment) template(clock int64) *template {
 // Rules are the live segments of a base. They are immutable, and shared by the base's shards on a node.
 type Rules struct {
 	schema   *schema.Schema
-	segments []*Segment // ascending by id
+	segments []*Segment         // ascending by id
+	ids      []schema.SegmentID // theirs, among which each transition is looked up
 
 	derivation int
 	relative   []schema.SegmentID // ascending
@@ -97,6 +98,7 @@ func NewRules(sch *schema.Schema, segments []*Segment, older *Rules) *Rules {
 	r := &Rules{schema: sch, segments: slices.Clone(segments)}
 	slices.SortFunc(r.segments, func(a, b *Segment) int { return int(a.ID) - int(b.ID) })
 	for _, s := range r.segments {
+		r.ids = append(r.ids, s.ID)
 		if r.derivation = s.Derivation; s.Relative {
 			r.relative = append(r.relative, s.ID)
 		}
@@ -133,7 +135,7 @@ func (r *Rules) MissingIn(other *Rules) (ids []schema.SegmentID) {
 }
 
 func (r *Rules) place(id schema.SegmentID) (int, bool) {
-	return slices.BinarySearchFunc(r.segments, id, func(s *Segment, id schema.SegmentID) int { return int(s.ID) - int(id) })
+	return slices.BinarySearch(r.ids, id)
 }
 
 // Prepare compiles what trackers will need at a clock and in the second after it, so that no write waits for that.
