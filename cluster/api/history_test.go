@@ -153,6 +153,19 @@ func TestHistoryIsShown(t *testing.T) {
 	)
 }
 
+func TestUndecidedContactsAreShown(t *testing.T) {
+	t.Parallel()
+	const huge = "9000000000000000000"
+	s := youngSegment(t)
+	s.run("UPSERT CONTACT 'early' SET n = "+huge, "CREATE LIVE SEGMENT cube AS n * n * n > 0", "CREATE LIVE SEGMENT rest AS NOT IN SEGMENT cube")
+	s.shows("SHOW SEGMENTS", "cube | live | 2 | n * n * n > 0 | 2026-04-01 13:00:00Z | 0 | 0 | 0 | 1m | 1")
+	s.run("UPSERT CONTACT 'a' SET n = " + huge)
+	s.shows("SHOW SEGMENTS", "rest | live | 1 | NOT IN SEGMENT cube | 2026-04-01 13:00:00Z | 0 | 0 | 0 | 1m | 2")
+	s.finds("LEFT SEGMENT cube WITHIN 1d OR ENTERED SEGMENT rest WITHIN 1d", "")
+	s.run("UPSERT CONTACT 'a' SET n = 0")
+	s.shows("SHOW SEGMENTS", "cube | live | 1 | n * n * n > 0 | 2026-04-01 13:00:00Z | 0 | 1 | 0 | 1m | 1")
+}
+
 func TestHistoryInsideALiveSegment(t *testing.T) {
 	t.Parallel()
 	s := youngSegment(t)

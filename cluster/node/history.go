@@ -129,8 +129,9 @@ var transitionsInspection = inspection[contactQuestion, history.Contact]{"transi
 
 // LiveCounts are the members of a live segment, as its transitions add up, and its transitions by local day.
 type LiveCounts struct {
-	Members int64
-	Days    map[int64]feed.DayCount
+	Members   int64
+	Days      map[int64]feed.DayCount
+	Undecided int64 // contacts for whom the condition fails or costs too much, and who stay what they were
 }
 
 // CountLive returns the counts of live segments, with their days from one on. A segment is evaluated only when it is first asked for
@@ -167,6 +168,9 @@ var liveCountInspection = inspection[liveCountQuestion, [][]feed.Totals]{"live c
 			if err != nil && !errors.Is(err, live.ErrNoSegments) { // what was dropped just now has no members
 				return err
 			}
+			if s := in.groups[i].sm.Live(in.schema.Base); s != nil { // after Totals, which has had the segment evaluated once
+				t.Undecided = s.Undecided(id)
+			}
 			totals[i] = append(totals[i], t)
 		}
 		return nil
@@ -174,7 +178,7 @@ var liveCountInspection = inspection[liveCountQuestion, [][]feed.Totals]{"live c
 }}
 
 func (c *LiveCounts) add(t feed.Totals) {
-	c.Members += t.Members
+	c.Members, c.Undecided = c.Members+t.Members, c.Undecided+t.Undecided
 	for _, d := range t.Days {
 		sum := c.Days[d.Day]
 		c.Days[d.Day] = feed.DayCount{Day: d.Day, Entered: sum.Entered + d.Entered, Left: sum.Left + d.Left}

@@ -15,9 +15,10 @@
 // A Tracker takes three kinds of step: the clock moves, a change is committed, the rules are replaced. It has two ways to find the
 // difference:
 //
-//   - By rows (step.go). The contacts that a write touches (touch.go) or that pass an edge (due.go) go in batches of up to 64
-//     (batch.go). The terms that may change are evaluated before and after, each for the whole batch. Only segments with a term
-//     that did change are tested (finder.go), their attributes first (formula.go). Events come from engine/incremental/internal/eventcache.
+//   - By rows (step.go). The contacts that a write touches (touch.go) or that pass an edge (due.go, passing.go) go in batches of
+//     up to 64 (batch.go). The terms that may change are evaluated before and after, each for the whole batch. Only segments
+//     with a term that did change are tested (finder.go), their attributes first (formula.go). Events come from
+//     engine/incremental/internal/eventcache.
 //   - By a sweep (sweep.go). engine/exec/eval evaluates a segment over whole chunks before and after. That is the way where a template
 //     changes, or where the clock leaps.
 //
@@ -36,6 +37,6 @@
 // # Replicas agree
 //
 // Both ways give transitions in the order of rows, and of segments within a row. Everything that a Tracker holds beside its clock
-// and its State is a cache. A replica that began from an image therefore derives what one did that has run all along. A term that cannot be
-// evaluated for a contact, as a sum beyond 128 bits, is unknown: a step cannot fail.
+// and its State is a cache. A replica that began from an image therefore derives what one did that has run all along.
+// A step cannot fail: a contact for whom a term does (failure.go) stays what it was (undecided.go).
 package incremental

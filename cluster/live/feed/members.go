@@ -10,6 +10,8 @@ type Totals struct {
 	// this only after SetMembers, until it is closed.
 	Members int64
 	Counted bool
+	// Undecided is for how many contacts the segment cannot be evaluated. The feed does not know that: it is for who passes Totals on.
+	Undecided int64
 
 	net       int64 // entered − left, from some moment on
 	forgotten int

@@ -119,7 +119,7 @@ func (x *Statement) liveStateOf(ctx context.Context, sch *schema.Schema, segment
 }
 
 // liveColumns end the rows of SHOW SEGMENTS.
-var liveColumns = []column{{"entered_today", intColumn}, {"left_today", intColumn}, {"lag_seconds", floatColumn}, {"refresh", textColumn}}
+var liveColumns = []column{{"entered_today", intColumn}, {"left_today", intColumn}, {"lag_seconds", floatColumn}, {"refresh", textColumn}, {"undecided", intColumn}}
 
 // cells returns the liveColumns of a segment.
 func (s liveState) cells(seg *schema.Segment) []any {
@@ -127,7 +127,7 @@ func (s liveState) cells(seg *schema.Segment) []any {
 		return make([]any, len(liveColumns))
 	}
 	d := s.counts[seg.ID].Days[s.today]
-	return []any{int64(d.Entered), int64(d.Left), float64(s.lag) / 1000, calendar.FormatDuration(seg.Refresh)}
+	return []any{int64(d.Entered), int64(d.Left), float64(s.lag) / 1000, calendar.FormatDuration(seg.Refresh), s.counts[seg.ID].Undecided}
 }
 
 // liveFacts returns what DESCRIBE SEGMENT says only of a live segment.
@@ -149,6 +149,7 @@ func (x *Statement) liveFacts(ctx context.Context, sch *schema.Schema, seg *sche
 		fact("live since", string(calendar.AppendTimestamp(nil, seg.LiveSince))),
 		fact("history since", string(calendar.AppendTimestamp(nil, max(seg.LiveSince, since)))),
 		fact("lag", calendar.FormatDuration(s.lag)), fact("refresh", calendar.FormatDuration(seg.Refresh)),
+		{"undecided", nil, s.counts[seg.ID].Undecided, nil},
 	}, nil
 }
 
