@@ -12,7 +12,7 @@ const (
 
 	NoLeader       Reason = "NO_LEADER"       // a group has no quorum that this node can reach
 	Overloaded     Reason = "OVERLOADED"      // nothing was written; send it again after a second
-	OutcomeUnknown Reason = "OUTCOME_UNKNOWN" // only a write with a batch key is safe to send again
+	OutcomeUnknown Reason = "OUTCOME_UNKNOWN" // a write may be in, or a part of it; only one with a key is safe to send again
 )
 
 // MemoryFull is a reason of Unavailable: delete data or add memory first.
@@ -78,4 +78,19 @@ func StatusOf(code Code, why Reason) Status {
 func (e *Error) Because(why Reason) *Error {
 	e.Reason = why
 	return e
+}
+
+// SaysTryAgain says whether programs take the error for a refusal that left nothing behind, and send the request again.
+func (e *Error) SaysTryAgain() bool {
+	return e.Code == RateLimited || e.Code == Unavailable && e.Reason != OutcomeUnknown && e.Reason != DiskFull && e.Reason != MemoryFull
+}
+
+// AfterChanges returns a copy of the error for a request that has taken effect in part, and would do that part twice if it were
+// sent again. It no longer says "try again", by its reason or by its hint.
+func (e *Error) AfterChanges(hint string) *Error {
+	said := *e
+	if said.Hint = hint; e.SaysTryAgain() {
+		said.Code, said.Reason, said.RetryAfter = Unavailable, OutcomeUnknown, 0
+	}
+	return &said
 }
