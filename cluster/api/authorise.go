@@ -40,8 +40,10 @@ func (s *Session) authorise(rule policy.Rule, base string) error {
 	case rule.Scope == policy.OnBase:
 		_, err := s.baseFor(rule, base)
 		return err
-	case rule.Scope == policy.Anywhere, s.administers():
+	case rule.Scope == policy.Anywhere, s.administers(), rule.Scope == policy.Monitors && s.who.Monitors():
 		return nil
+	case rule.Scope == policy.Monitors:
+		return s.lacks(rule, auth.Monitor, "*")
 	}
 	return s.lacks(rule, auth.Admin, "*")
 }
@@ -263,8 +265,17 @@ func (s *Session) endedBy(err error) error {
 	return said.WithHint("rows that came before may be stored")
 }
 
-// RequireAdmin refuses a caller who does not administer the server. what names the operator's request, such as "metrics".
+// RequireAdmin refuses a caller who does not administer the server. what names the operator's request, such as "profile".
 func (s *Session) RequireAdmin(ctx context.Context, what string) error {
-	_, err := guardedLocally(ctx, s, policy.Server(what), "", func(context.Context) (any, error) { return nil, nil })
+	return s.require(ctx, policy.Server(what))
+}
+
+// RequireMonitor is RequireAdmin for what the role monitor may see too, such as "metrics".
+func (s *Session) RequireMonitor(ctx context.Context, what string) error {
+	return s.require(ctx, policy.Monitor(what))
+}
+
+func (s *Session) require(ctx context.Context, rule policy.Rule) error {
+	_, err := guardedLocally(ctx, s, rule, "", func(context.Context) (any, error) { return nil, nil })
 	return err
 }

@@ -13,7 +13,7 @@ import (
 
 // ClusterStatus returns the nodes and groups as this node sees them.
 func (s *Session) ClusterStatus(ctx context.Context) (node.Status, error) {
-	return guardedLocally(ctx, s, policy.Server("cluster status"), "", func(ctx context.Context) (node.Status, error) {
+	return guardedLocally(ctx, s, policy.Monitor("cluster status"), "", func(ctx context.Context) (node.Status, error) {
 		return s.node.FreshStatus(ctx), nil
 	})
 }

@@ -67,7 +67,9 @@ func (x *execution) hashPassword(ctx context.Context, stmt ast.Stmt, password as
 func (x *execution) grantsOf(scope *ast.Scope) (map[schema.BaseID]auth.Roles, error) {
 	var roles auth.Roles
 	for _, role := range scope.Roles {
-		roles |= auth.RoleNamed(role.Name)
+		if roles |= auth.RoleNamed(role.Name); roles.Has(auth.Monitor) && len(scope.Bases) > 0 {
+			return nil, diag.New(diag.Invalid, role.At, "monitor is a role on the whole server, not on a base").WithHint("write monitor ON *, in a statement of its own")
+		}
 	}
 	grants := map[schema.BaseID]auth.Roles{}
 	for _, base := range scope.Bases {
@@ -126,7 +128,7 @@ func (x *execution) grant(ctx context.Context, stmt *ast.Grant) error {
 			}
 		}
 		for _, base := range slices.AppendSeq(slices.Collect(maps.Keys(grants)), maps.Keys(p.Grants)) {
-			if kept := p.On(base) & revoked(base); kept != 0 {
+			if kept := p.Holds(base) & revoked(base); kept != 0 {
 				return nil, diag.New(diag.Invalid, stmt.Name.At, "the %s would keep %s through a wider role or a role on *; nothing was changed", p, kept).
 					WithHint("SHOW GRANTS lists its roles; revoke that one, and grant what is to stay")
 			}

@@ -72,7 +72,18 @@ func (p *Principal) String() string {
 
 // On returns the roles on a base, with those that they include.
 func (p *Principal) On(base schema.BaseID) Roles {
-	return (p.Grants[base] | p.Grants[EveryBase]).WithIncluded()
+	return (p.Grants[base] | p.Grants[EveryBase]).WithIncluded() &^ Monitor
+}
+
+// Monitors says whether the principal may see the metrics and the state of the cluster.
+func (p *Principal) Monitors() bool { return p.Grants[EveryBase]&(Monitor|Admin) != 0 }
+
+// Holds is On with Monitor, for comparing with what was granted.
+func (p *Principal) Holds(base schema.BaseID) Roles {
+	if p.Monitors() {
+		return p.On(base) | Monitor
+	}
+	return p.On(base)
 }
 
 // Valid returns a context that ends when the principal is dropped, or changed other than by a grant. Its cause tells the caller so.
@@ -99,7 +110,7 @@ func (p *Principal) Admit() error {
 // keeps says whether a revision allows all that the one before did, on the same terms.
 func (p *Principal) keeps(old *Principal) bool {
 	for base, roles := range old.Grants {
-		if !p.On(base).Has(roles) {
+		if !p.Holds(base).Has(roles) {
 			return false
 		}
 	}

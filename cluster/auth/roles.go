@@ -23,8 +23,10 @@ const (
 	Erase
 	Personal
 	Admin
+	// Monitor is about the server and is held on EveryBase only. It is no role on any base: see Principal.Monitors.
+	Monitor
 
-	// All is what Admin includes.
+	// All is what Admin includes on a base.
 	All = Admin<<1 - 1
 )
 

@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -26,6 +27,9 @@ const VersionOfTriggerOptions = 3
 // VersionOfCauses is the first version of the cluster under which transitions have causes and can be held back.
 const VersionOfCauses = 3
 
+// VersionOfMonitor is the first version of the cluster with the role monitor. Older programs would take it for a role on every base.
+const VersionOfMonitor = 3
+
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
 	switch {
@@ -37,6 +41,8 @@ func (c *Command) NeedsVersion() uint64 {
 		return VersionOfTraces
 	case c.Trigger != nil && c.Trigger.hasOptions():
 		return VersionOfTriggerOptions
+	case c.Principal != nil && c.Principal.Put != nil && c.Principal.Put.Grants[auth.EveryBase].Has(auth.Monitor):
+		return VersionOfMonitor
 	case slices.Contains(firstOps, c.Op):
 		return 1
 	}

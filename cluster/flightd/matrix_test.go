@@ -121,7 +121,10 @@ func holders() []holder {
 	ladder, others := []string{"count", "read", "export"}, []string{"ingest", "define", "erase", "personal"}
 	basic := []string{"a login", "any role"}
 	every := slices.Concat(basic, ladder, others, []string{"admin"})
-	all := []holder{{"admin ON elsewhere", basic[:1]}, {"admin ON shop", every}, {"admin ON *", append(slices.Clone(every), "admin on *")}}
+	all := []holder{
+		{"admin ON elsewhere", basic[:1]}, {"admin ON shop", every}, {"admin ON *", append(slices.Clone(every), "admin on *", "monitor on *")},
+		{"monitor ON *", []string{"a login", "monitor on *"}},
+	}
 	for n := 1; n < 4<<len(others); n++ {
 		granted := slices.Clone(ladder[max(0, n%4-1) : n%4])
 		for i, role := range others {
@@ -208,7 +211,7 @@ func (m *matrix) check(h holder, w way, rights []right) {
 		m.checked++
 		canary := canaries.MatchString(got.text)
 		leaks := canary && (!h.may("personal") || request == "GET /metrics") ||
-			!h.may("admin on *") && strings.Contains(strings.ReplaceAll(got.text, "shoqq", ""), foreignBase)
+			!h.may("admin on *") && request != "GET /metrics" && strings.Contains(strings.ReplaceAll(got.text, "shoqq", ""), foreignBase)
 		if sawCanary = sawCanary || canary; leaks || !expected(got) {
 			m.Errorf("%s, %s: %s\n  leaks: %v, %.200s", h.scope, w.name, request, leaks, got)
 		}

@@ -12,7 +12,7 @@ import (
 )
 
 func (s *server) metrics(w http.ResponseWriter, r *http.Request) {
-	if err := s.session(r).RequireAdmin(r.Context(), "metrics"); err != nil {
+	if err := s.session(r).RequireMonitor(r.Context(), "metrics"); err != nil {
 		fail(w, err)
 		return
 	}

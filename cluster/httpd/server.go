@@ -92,7 +92,7 @@ func (s *server) health(w http.ResponseWriter, _ *http.Request) {
 	writeJSON(w, http.StatusOK, health{Status: "ok", Version: s.cfg.Version})
 }
 
-// ready says whether every group serves. Reasons and notes may name bases and folders, so only administrators get them.
+// ready says whether every group serves. Reasons and notes may name bases and folders, so only those who may monitor get them.
 func (s *server) ready(w http.ResponseWriter, r *http.Request) {
 	status, answer := http.StatusOK, health{Status: "ready", Notes: s.svc.Notes()}
 	if err := s.svc.Ready(); err != nil {
@@ -100,7 +100,7 @@ func (s *server) ready(w http.ResponseWriter, r *http.Request) {
 	}
 	if answer.Reason != "" || len(answer.Notes) > 0 {
 		session, err := s.svc.Login(r.Context(), credentialsOf(r), r.RemoteAddr)
-		if err != nil || session.RequireAdmin(r.Context(), "readiness") != nil {
+		if err != nil || session.RequireMonitor(r.Context(), "readiness") != nil {
 			answer = health{Status: answer.Status}
 		}
 	}

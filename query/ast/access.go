@@ -1,7 +1,7 @@
 package ast
 
 // Roles are the names of the roles, in lower case.
-var Roles = []string{"count", "read", "export", "ingest", "define", "erase", "personal", "admin"}
+var Roles = []string{"count", "read", "export", "ingest", "define", "erase", "personal", "admin", "monitor"}
 
 // PrincipalOptions are the options of tokens and users, in lower case.
 var PrincipalOptions = []string{"expires", "minimum", "rate", "memory", "time"}

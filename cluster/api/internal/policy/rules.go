@@ -15,6 +15,7 @@ const (
 	OnServer Scope = iota // admin on *, whatever Rule.Roles says
 	OnBase                // all of Rule.Roles, and at least one role, on the request's base
 	Anywhere              // a login is enough; the answer has only what concerns the caller
+	Monitors              // monitor or admin on *; the answer has nothing of contacts
 )
 
 // Rule says what a request needs.
@@ -33,6 +34,9 @@ func Base(action string, roles auth.Roles) Rule {
 
 // Server returns the rule of an action for administrators of the server.
 func Server(action string) Rule { return Rule{Action: action} }
+
+// Monitor returns the rule of an action that shows the state of the server and changes nothing.
+func Monitor(action string) Rule { return Rule{Action: action, Scope: Monitors} }
 
 // Login returns the rule of an action for everybody who has logged in.
 func Login(action string) Rule { return Rule{Action: action, Scope: Anywhere} }
@@ -68,7 +72,9 @@ func OfShow(s *ast.Show) Rule {
 		return Base(action, AnyRole)
 	case ast.ShowTriggers:
 		return Base(action, auth.Export)
-	case ast.ShowStorage, ast.ShowTokens, ast.ShowUsers, ast.ShowNodes, ast.ShowGroups:
+	case ast.ShowNodes, ast.ShowGroups:
+		return Monitor(action)
+	case ast.ShowStorage, ast.ShowTokens, ast.ShowUsers:
 		return Server(action)
 	}
 	return Rule{}
