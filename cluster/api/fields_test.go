@@ -47,10 +47,12 @@ func TestTriggerComputesFields(t *testing.T) {
 	f.receives(1, `a:entered{"big":20,`+cart+`}`)
 	f.do("UPSERT CONTACT 'a' SET age = 2, score = 9000000000000000000")
 	f.shows("active | 2 | 0 |")
+	f.mu.Lock()
 	if got := f.received[0]; !strings.HasPrefix(got, `a:left{"big":null,`+cart+`,"@errors":{"big":"`) {
 		t.Errorf("after an overflow: %s", got)
 	}
 	f.received = nil
+	f.mu.Unlock()
 	f.do("ALTER EVENT cart amount TYPE DECIMAL(1); DELETE CONTACT 'old'")
 	f.receives(3, `old:left{"big":null,"last(cart).sku":null,"total":null,"items":null,"n":null,"is_new":null}`)
 	f.do("CREATE OR REPLACE TRIGGER t" + f.post + "; DROP EVENT cart; DROP LOOKUP product")

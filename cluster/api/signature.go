@@ -40,8 +40,17 @@ func (s *Service) Outline(text string) (Outline, error) {
 		return math.MaxInt
 	}
 	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(position(a), position(b)) })
-	created, _ := t.stmt.(*ast.CreatePrincipal)
-	return Outline{Params: names, Rows: !ast.TraitsOf(t.stmt).Changes(), Secret: created != nil && created.Kind == ast.Token}, nil
+	return Outline{Params: names, Rows: !ast.TraitsOf(t.stmt).Changes(), Secret: answersSecret(t.stmt)}, nil
+}
+
+func answersSecret(stmt ast.Stmt) bool {
+	switch s := stmt.(type) {
+	case *ast.CreatePrincipal:
+		return s.Kind == ast.Token
+	case *ast.ControlTrigger:
+		return s.Action == ast.RotateSecret && s.Secret == nil
+	}
+	return false
 }
 
 // Signature is what SQL drivers want to know of a statement before it runs.

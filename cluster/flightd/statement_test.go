@@ -29,6 +29,7 @@ func TestStatements(t *testing.T) {
 		{"UPDATE contacts SET age = age + 1 WHERE TRUE", "2 <nil>"}, {"TRACK buy FOR 'new'", "1 <nil>"}, {"DELETE FROM buy WHERE TRUE", "2 <nil>"},
 		{"CREATE LOOKUP l (n INT) KEY k", "0 <nil>"}, {"UPSERT LOOKUP l 'k' (n = 1)", "1 <nil>"}, {"DELETE CONTACT 'nobody'", "0 <nil>"},
 		{"CREATE TOKEN lost", "…run it as a query"},
+		{"ROTATE SECRET OF TRIGGER lost", "…run it as a query"},
 	} {
 		n, err := d.ExecuteUpdate(d.ctx, c[0])
 		d.want(c[1], n, err)
