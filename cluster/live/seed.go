@@ -3,10 +3,12 @@ package live
 import (
 	"context"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/engine/incremental"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/section"
 )
@@ -16,6 +18,31 @@ func (s *Shard) Lacks(r incremental.Reach) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.tracker != nil && s.tracker.Lacks(r)
+}
+
+// upToNow is how long before the clock a window may end to count as reaching it, ms: a statement has read the clock just before.
+const upToNow = 1000
+
+// Recorded answers a statement's question from the history that the shard keeps for live segments, with a bit for each row. ok is
+// false if that does not reach far enough.
+func (s *Shard) Recorded(x plan.History, liveSince int64) (rows []uint64, ok bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.tracker == nil || !s.Definitions().rules.Has(x.Segment) {
+		return nil, false
+	}
+	from := max(x.From, liveSince)
+	reach := incremental.Reach{Segment: x.Segment, From: from, WholeFrom: from}
+	if x.To >= s.tracker.Clock()-upToNow {
+		x.To, reach.WholeFrom = max(x.To, s.tracker.Clock()), math.MaxInt64
+	}
+	if s.tracker.Lacks(reach) {
+		return nil, false
+	}
+	if x.Fn == plan.Stayed && x.From <= liveSince {
+		return nil, true
+	}
+	return s.tracker.Recorded(&x), true
 }
 
 // AwaitHistory returns the command from which on a shard keeps the history of a segment.

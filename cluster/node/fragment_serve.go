@@ -26,6 +26,7 @@ func (n *Node) serveReads() {
 	statsInspection.serve(n)
 	sinceInspection.serve(n)
 	segmentSinceInspection.serve(n)
+	keptInspection.serve(n)
 	transitionsInspection.serve(n)
 	liveCountInspection.serve(n)
 	if n.network == nil {

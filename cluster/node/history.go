@@ -34,11 +34,36 @@ func (n *Node) prepareHistory(ctx context.Context, q *plan.Query, sch *schema.Sc
 		if err == nil {
 			err = history.Covers(x, segmentAsked(x, sch), since, n.Clock(sch))
 		}
-		if err != nil {
+		if _, dropped := errors.AsType[history.DroppedError](err); err != nil && (!dropped || !n.keptInShards(ctx, sch, x)) {
 			return err
 		}
 	}
 	return nil
+}
+
+// keptInShards says whether all shards can answer a question from the history that they keep for live segments.
+func (n *Node) keptInShards(ctx context.Context, sch *schema.Schema, x *plan.History) bool {
+	if n.derivation() == 1 || x.Direct && x.Fn == plan.Stayed && x.From <= segmentAsked(x, sch).LiveSince {
+		return false
+	}
+	fragments, err := keptInspection.ask(ctx, n, groupsOfBase(sch), sch, *x)
+	return err == nil && !slices.Contains(fragments, false)
+}
+
+var keptInspection = inspection[plan.History, bool]{"history in shards", func(_ context.Context, in inspected, x plan.History) (bool, error) {
+	return !slices.ContainsFunc(in.groups, func(g *dataGroup) bool {
+		_, ok := g.recorded(in.schema, &x)
+		return !ok
+	}), nil
+}}
+
+// recorded is live.Shard.Recorded.
+func (g *dataGroup) recorded(sch *schema.Schema, x *plan.History) (rows []uint64, ok bool) {
+	i := slices.IndexFunc(sch.Segments, func(seg schema.Segment) bool { return seg.ID == x.Segment })
+	if s := g.sm.Live(sch.Base); s != nil && i >= 0 {
+		return s.Recorded(*x, sch.Segments[i].LiveSince)
+	}
+	return nil, false
 }
 
 // segmentAsked returns the segment of a question, from the schema that it was bound to.
@@ -93,6 +118,11 @@ func (p *localFragment) historyRows(ctx context.Context, groups []*dataGroup, x 
 	err := p.n.eachHistory(ctx, groups, p.schema, func(ctx context.Context, i int, shard history.Shard) (err error) {
 		if slices.Contains(asked, groups[i].id) {
 			rows[i], err = p.n.timelines.Rows(ctx, shard, x, seg.LiveSince)
+		}
+		if errors.Is(err, feed.ErrExpired) {
+			if kept, ok := groups[i].recorded(p.schema, x); ok {
+				rows[i], err = kept, nil
+			}
 		}
 		return err
 	})

@@ -84,7 +84,7 @@ func seedableHere(ctx context.Context, g *dataGroup, req seedRequest) ([]int64, 
 	since := slices.Repeat([]int64{math.MinInt64}, len(req.Reaches))
 	for i, reach := range req.Reaches {
 		if s := g.sm.Live(req.Base); s != nil && s.Lacks(reach) {
-			since[i] = s.Feed().CompleteSince()
+			since[i] = s.Feed().CompleteSince(reach.Segment)
 		}
 	}
 	return since, nil

@@ -9,6 +9,8 @@ import (
 
 	"github.com/musterdb/muster/engine/incremental/internal/membership"
 	"github.com/musterdb/muster/engine/incremental/internal/rowset"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -20,6 +22,15 @@ import (
 func (t *Tracker) Lacks(r Reach) bool {
 	log := t.logs[r.Segment]
 	return t.program.rules.Has(r.Segment) && (log == nil || r.From < log.Since || r.WholeFrom < log.WholeSince)
+}
+
+// Recorded returns a bit for each row, set where a question about history is true. The tracker must not lack its reach.
+func (t *Tracker) Recorded(x *plan.History) []uint64 {
+	rows := make([]uint64, kernel.Words(t.view.Rows()))
+	for chunk := range t.view.Chunks() {
+		t.logs[x.Segment].Rows(chunk, x.Fn, x.From, x.To, rows[chunk*schema.ChunkRows/64:][:kernel.Words(t.view.ChunkLen(chunk))])
+	}
+	return rows
 }
 
 // AwaitHistory keeps the history of a live segment from now on, and is ready for Seed until the rules change.
