@@ -150,6 +150,13 @@ differential-cluster: ## all scripts and FOR (default 5m) of random bases throug
 kill-living:      ## ROUNDS rounds of kill -9 of server, watchers and webhook receiver; what they hold must equal the members
 	MUSTER_KILL_LIVING=$(ROUNDS) $(GO) test -count=1 -timeout 1h -v -run 'TestKillLiving$$' ./cmd/muster
 
+.PHONY: kill-guards model-guards
+kill-guards:      ## 100 rounds, or KILLS, of kill -9 on three nodes; triggers with guards send no mail too many and miss none
+	MUSTER_KILL_GUARDS=$(or $(KILLS),100) $(GO) test -count=1 -timeout 1h -v -run 'TestFault41GuardsSurviveKills$$' ./bench/chaos
+
+model-guards:     ## the guards of triggers against their model, on ROUNDS random histories in virtual time
+	MUSTER_GUARD_HISTORIES=$(ROUNDS) $(GO) test -count=1 -timeout 1h -v -run 'TestGuardsAgainstModel$$' ./cluster/live/trigger
+
 chaos:            ## every fault test of the cluster with all its rounds; SCALE=0.2 takes a fifth of the rounds on real processes
 	MUSTER_CHAOS=1 MUSTER_CHAOS_SCALE=$(SCALE) $(GO) test -p 1 -parallel 3 -count=1 -timeout 1h -v -run '^TestFault[0-9]' \
 		$$(git grep -l '^func TestFault[0-9]' -- '*_test.go' | sed 's|^|./|; s|/[^/]*$$||' | sort -u)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api/internal/describe"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/query/ast"
@@ -30,9 +31,13 @@ func (x *execution) boundTrigger(stmt *ast.CreateTrigger, sch *schema.Schema) (*
 	if err = cmp.Or(checkSecret(t.Secret, stmt.Secret), err); err != nil {
 		return nil, nil, err
 	}
+	guards, err := guard.Bind(stmt, sch)
+	if err != nil {
+		return nil, nil, err
+	}
 	ch := &catalog.TriggerChange{Name: stmt.Name.Name, Replace: stmt.Replace, Definition: &catalog.TriggerDefinition{
 		Segment: t.Segment, Entered: stmt.Direction != ast.OnlyLeft, Left: stmt.Direction != ast.OnlyEntered,
-		URL: t.URL, Secret: t.Secret, Fields: t.Fields, Batch: t.Batch, Retry: t.Retry, Headers: headers,
+		URL: t.URL, Secret: t.Secret, Fields: t.Fields, Batch: t.Batch, Retry: t.Retry, Headers: headers, Guards: guards,
 	}}
 	if t.Select != "" {
 		ch.Definition.Select = catalog.NewSelectList(t.Select, t.Needs, sch)
@@ -121,7 +126,10 @@ func (x *execution) controlTrigger(ctx context.Context, stmt *ast.ControlTrigger
 	case ast.PauseTrigger:
 		return x.done(change(catalog.OpPauseTrigger), "trigger %s paused", t.Name)
 	case ast.DropTrigger:
-		return x.done(change(catalog.OpDropTrigger), "trigger %s dropped", t.Name)
+		if err = change(catalog.OpDropTrigger); err == nil && t.Guarding != nil {
+			_ = x.node.SweepGuards(ctx, sch) // else the catalog's leader does it
+		}
+		return x.done(err, "trigger %s dropped", t.Name)
 	case ast.ResendParked:
 		return x.done(change(catalog.OpResendParked), "trigger %s resends %d parked", t.Name, len(t.Parked))
 	case ast.DropParked:

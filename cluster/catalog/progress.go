@@ -11,11 +11,12 @@ type Progress struct {
 	ID       uint64 `json:"id"`
 	Revision uint64 `json:"revision"` // that the sender works under
 
-	Position   string   `json:"position"`
-	Delivered  uint64   `json:"delivered,omitempty"`   // transitions
-	Skipped    uint64   `json:"skipped,omitempty"`     // transitions of erased contacts
-	OutboxDone bool     `json:"outbox_done,omitempty"` // all of it is delivered or parked
-	Unpark     []string `json:"unpark,omitempty"`      // keys of parked transitions that were delivered
+	Position   string        `json:"position"`
+	Delivered  uint64        `json:"delivered,omitempty"`   // transitions
+	Skipped    uint64        `json:"skipped,omitempty"`     // transitions of erased contacts
+	OutboxDone bool          `json:"outbox_done,omitempty"` // all of it is delivered or parked
+	Unpark     []string      `json:"unpark,omitempty"`      // keys of parked transitions that were delivered, or that guards took back
+	Guards     GuardProgress `json:"guards,omitzero"`
 
 	// These count under the newest revision only.
 	Outbox     []Transition `json:"outbox,omitempty"`
@@ -54,6 +55,7 @@ func (c *Catalog) advanceTrigger(in *Command) error {
 	}
 	next.Delivered += p.Delivered
 	next.Skipped += p.Skipped
+	next.advanceGuards(p)
 	next.Resend = next.Resend && !p.ResendDone
 	if p.OutboxDone || len(p.Outbox) > 0 {
 		next.Outbox = p.Outbox

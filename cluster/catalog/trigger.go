@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/live/guard"
+	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -24,6 +26,7 @@ type TriggerDefinition struct {
 	Fields  []string         `json:"fields,omitempty"` // attributes by name, which a change of type keeps
 	Batch   int              `json:"batch"`
 	Retry   int64            `json:"retry"` // ms for which a batch is tried before it is parked
+	Guards  *guard.Rules     `json:"guards,omitempty"`
 
 	Headers map[string]string `json:"headers,omitempty"` // their values are secrets
 	Select  *SelectList       `json:"select,omitempty"`  // instead of Fields
@@ -42,13 +45,14 @@ type Trigger struct {
 	Erasures uint64 `json:"erasures,omitempty"` // how many of the revisions were erasures
 	Paused   bool   `json:"paused,omitempty"`
 	Reason   string `json:"reason,omitempty"` // why it is paused, if no statement said so
-	// Every transition before Position is delivered, in Outbox or in Parked.
+	// Every transition before Position is delivered, in Outbox or in Parked; with Guarding it may also wait in a ledger, or be held back.
 	Position  string       `json:"position"`
 	Outbox    []Transition `json:"outbox,omitempty"` // to be sent next
 	Parked    []Transition `json:"parked,omitempty"` // the oldest first
 	Resend    bool         `json:"resend,omitempty"` // Parked is to be tried once more
 	Delivered uint64       `json:"delivered,omitempty"`
 	Skipped   uint64       `json:"skipped,omitempty"` // transitions that were erased before they were delivered
+	Guarding  *Guarding    `json:"guarding,omitempty"`
 
 	// OldSecrets sign beside Secret, each until its instant in ms.
 	OldSecrets map[string]int64 `json:"old_secrets,omitempty"`
@@ -62,6 +66,11 @@ type Transition struct {
 	Initial bool   `json:"initial,omitempty"` // a member listed by FROM START
 	At      int64  `json:"at"`                // ms
 	Error   string `json:"error,omitempty"`   // why it is parked
+
+	Cause   transition.Cause `json:"cause,omitempty"`
+	Due     int64            `json:"due,omitempty"`     // ms, where the cause is known
+	Guarded bool             `json:"guarded,omitempty"` // a ledger says whether it may be sent
+	Arrival Arrival          `json:"arrival,omitzero"`
 }
 
 // TriggerChange is one change of a trigger of the command's base.
@@ -74,6 +83,7 @@ type TriggerChange struct {
 	Contacts   []string           `json:"contacts,omitempty"`   // OpEraseTransitions, which is about all triggers of the base
 	Rotation   *Rotation          `json:"rotation,omitempty"`   // OpRotateSecret
 	Reason     string             `json:"reason,omitempty"`     // OpPauseTrigger
+	At         int64              `json:"at,omitempty"`         // OpResumeTrigger of one with a brake: now, ms
 }
 
 // Triggers returns the triggers of a base, the oldest first.
@@ -164,6 +174,7 @@ func (c *Catalog) addTrigger(index uint64, s *schema.Schema, ch *TriggerChange) 
 		return ErrStale
 	}
 	t := &Trigger{ID: index, Base: s.Base, Name: ch.Name, TriggerDefinition: *ch.Definition, Position: ch.Position}
+	t.defineGuards()
 	c.st.Triggers[s.Base] = append(c.st.Triggers[s.Base], t)
 	return nil
 }
@@ -181,12 +192,14 @@ func (t *Trigger) revise(op Op, ch *TriggerChange, s *schema.Schema) error {
 		if t.TriggerDefinition = *ch.Definition; !t.fits(s) {
 			return ErrStale
 		}
+		t.defineGuards()
 	case OpPauseTrigger:
 		t.Paused, t.Resend, t.Reason = true, false, cmp.Or(ch.Reason, t.Reason)
 	case OpRotateSecret:
 		return t.rotate(ch.Rotation)
 	case OpResumeTrigger:
 		t.Paused, t.Reason = false, ""
+		t.resumeGuards(ch)
 		if ch.Position != "" {
 			t.Position, t.Outbox, t.Rewound = ch.Position, nil, t.Revision
 		}
@@ -225,7 +238,7 @@ func eraseTransitions(all []*Trigger, contacts []string) {
 }
 
 func (d *TriggerDefinition) fits(s *schema.Schema) bool {
-	return d.segmentIsLive(s) && d.missingField(s) == ""
+	return d.segmentIsLive(s) && d.missingField(s) == "" && d.hasZone(s)
 }
 
 func (d *TriggerDefinition) segmentIsLive(s *schema.Schema) bool {
@@ -264,6 +277,10 @@ func (c *Catalog) keepTriggers(now, next *schema.Schema) error {
 		if what := t.missingField(next); what != "" {
 			return diag.New(diag.Conflict, diag.Span{}, "the %s is used by the trigger %q", what, t.Name).
 				WithHint("take it out of the fields with CREATE OR REPLACE TRIGGER, or drop the trigger first")
+		}
+		if !t.hasZone(next) {
+			return diag.New(diag.Conflict, diag.Span{}, "the attribute %s has the zones for the sending hours of the trigger %q", t.Guards.Zone, t.Name).
+				WithHint("take the option zone out with CREATE OR REPLACE TRIGGER, or drop the trigger first")
 		}
 	}
 	return nil

@@ -43,6 +43,8 @@ func (c *Command) NeedsVersion() uint64 {
 		return VersionOfTriggerOptions
 	case c.Principal != nil && c.Principal.Put != nil && c.Principal.Put.Grants[auth.EveryBase].Has(auth.Monitor):
 		return VersionOfMonitor
+	case c.Trigger != nil && c.Trigger.hasGuards():
+		return VersionOfGuards
 	case slices.Contains(firstOps, c.Op):
 		return 1
 	}

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"github.com/musterdb/muster/cluster/live/feed"
+	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/incremental"
 	"github.com/musterdb/muster/storage/section"
@@ -18,6 +19,7 @@ type Image struct {
 	clock         int64
 	tracked       *incremental.State // nil under the first derivation
 	hadBoundaries bool
+	guards        *guard.Image // nil if there are none
 }
 
 // Image returns the state between two commands. It copies headers, and the transitions that are held back.
@@ -26,7 +28,7 @@ func (s *Shard) Image() *Image {
 	defer s.mu.Unlock()
 	img := &Image{staged: s.staged, definitions: s.Definitions(), clock: s.Clock(), hadBoundaries: s.HadBoundaries()}
 	if f := s.Feed(); f != nil {
-		img.checkpoint = f.Checkpoint()
+		img.checkpoint, img.guards = f.Checkpoint(), s.guards.Image()
 	}
 	if img.definitions.Derivation() >= incremental.DerivationOfCauses {
 		img.tracked = s.tracker.State()
@@ -58,6 +60,9 @@ func (img *Image) Encode() []byte {
 	if img.tracked != nil {
 		img.tracked.Encode(&e)
 	}
+	if img.guards != nil {
+		img.guards.Encode(&e)
+	}
 	return e.B
 }
 
@@ -81,6 +86,11 @@ func ReadShard(cfg Config, data *engine.Shard, image []byte) (s *Shard, err erro
 	var tracked *incremental.State
 	if definitions.Derivation() >= incremental.DerivationOfCauses {
 		tracked = incremental.DecodeState(d)
+	}
+	if d.Err() == nil && d.Left() > 0 {
+		if err := s.guards.Read(d); err != nil {
+			return nil, err
+		}
 	}
 	if err := d.End(); err != nil {
 		return nil, err

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/musterdb/muster/cluster/live/feed"
+	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/incremental"
@@ -35,6 +36,8 @@ type Config struct {
 type Shard struct {
 	cfg  Config
 	data *engine.Shard
+
+	guards guard.Ledger // of triggers; it outlasts the live segments
 
 	mu      sync.Mutex           // held while a command is applied
 	waiting atomic.Bool          // a command waits for mu
@@ -146,7 +149,7 @@ func (s *Shard) ApplyUnder(op Operation, ch *change.Change, stamp int64) (res ch
 		if ends {
 			s.define(nil, nil, clock)
 		}
-		res, err = s.data.Apply(ch, stamp)
+		res, err = s.applyToData(ch, stamp)
 	})
 	return res, err
 }
@@ -188,6 +191,8 @@ func (s *Shard) Command(payload []byte, stamp int64) (res change.Result, err err
 		s.step(stamp, under, func() { err = s.awaitHistory(d) })
 	case opSeed:
 		s.step(stamp, under, func() { err = s.seed(d) })
+	case opGuard:
+		s.step(stamp, under, func() { err = s.guards.Apply(d.Rest(), stamp, guardedShard{s}) })
 	default:
 		err = fmt.Errorf("%w: operation %d of live segments", command.ErrVersion, op)
 	}

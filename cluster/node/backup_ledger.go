@@ -199,6 +199,7 @@ func (n *Node) visitIDs(sch *schema.Schema, visit func(id []byte)) error {
 			}
 			return nil
 		})
+		g.ledger(sch.Base).VisitIDs(visit)
 		if f := g.feed(sch.Base); f != nil && err == nil {
 			err = f.Visit(func(r *feed.Record) bool {
 				visit(r.ID)

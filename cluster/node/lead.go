@@ -117,6 +117,7 @@ func (n *Node) tidy(ctx context.Context, unbuiltBefore int64) error {
 	if err := n.dropUnbuilt(ctx, unbuiltBefore); err != nil {
 		n.cfg.Logger.Warn("segments or lists whose building was cut off could not be dropped; the next CREATE of their names does", "err", err)
 	}
+	n.sweepAllGuards(ctx)
 	return errors.Join(forGroups(allGroups[:metaGroup], func(_ int, id groupID) error {
 		if err := n.bringToCatalog(ctx, id); err != nil {
 			return fmt.Errorf("bring group %s to the catalog: %w", id, err)

@@ -105,6 +105,9 @@ func (n *Node) CheckTriggerURL(url string) error { return n.cfg.TriggerGuard.Che
 
 // ChangeTrigger carries out one of the catalog's operations on triggers.
 func (n *Node) ChangeTrigger(ctx context.Context, sch *schema.Schema, op catalog.Op, ch *catalog.TriggerChange) error {
+	if t := n.cat.Trigger(sch.Base, ch.Name); op == catalog.OpResumeTrigger && t != nil && t.Rules().Brake.Given() {
+		ch.At = n.Clock(sch)
+	}
 	_, err := n.proposeCatalog(ctx, &catalogCommand{Op: op, Name: sch.Name, Base: sch.Base, Trigger: ch})
 	return err
 }
@@ -112,6 +115,7 @@ func (n *Node) ChangeTrigger(ctx context.Context, sch *schema.Schema, op catalog
 const triggerStatusCall catalogCall[schema.BaseID, map[uint64]trigger.Status] = "trigger-status"
 
 func (n *Node) serveTriggers() {
+	n.serveGuards()
 	fieldsCall.serve(n, n.fieldsHere)
 	triggerStatusCall.serve(n, func(_ context.Context, base schema.BaseID) (map[uint64]trigger.Status, error) {
 		all := map[uint64]trigger.Status{}
@@ -146,6 +150,14 @@ func (n *Node) eraseFromTriggers(ctx context.Context, sch *schema.Schema, ids []
 	if !n.cat.HadTriggers(sch.Base) {
 		return nil
 	}
+	if err := n.reviseTriggers(ctx, sch, ids); err != nil {
+		return err
+	}
+	return n.purgeLog(ctx, n.meta)
+}
+
+// reviseTriggers takes ids out of the catalog, and ends the senders that may have read them.
+func (n *Node) reviseTriggers(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
 	var contacts []string
 	for _, id := range ids {
 		contacts = append(contacts, string(id))
@@ -164,5 +176,5 @@ func (n *Node) eraseFromTriggers(ctx context.Context, sch *schema.Schema, ids []
 	if n.delivery.isServing() {
 		n.delivery.AwaitRevisions(ctx, sch.Base) // a save that the catalog refuses is in its log all the same
 	}
-	return n.purgeLog(ctx, n.meta)
+	return nil
 }

@@ -62,7 +62,7 @@ func (s triggerStream) Poll(ctx context.Context, limit int) ([]trigger.Transitio
 	for i := range polled {
 		t := &polled[i]
 		out[i] = trigger.Transition{Contact: t.Contact, Entered: t.Entered, Initial: t.Initial, At: t.At, Number: t.Number, After: t.Position}
-		out[i].Due, out[i].Cause, out[i].Silent = t.Due, t.Cause, t.Silent
+		out[i].Due, out[i].Cause, out[i].Silent, out[i].Row = t.Due, t.Cause, t.Silent, t.Row
 	}
 	_, caughtUp := s.CaughtUp()
 	return out, caughtUp, err

@@ -41,6 +41,12 @@ func (t *Tracker) Operations() map[uint64]int64 { return t.held.Stamps() }
 // Waiting returns how many transitions of a segment are held back.
 func (t *Tracker) Waiting(id schema.SegmentID) int64 { return t.held.Count(id) }
 
+// Unsettled says that the recorded transitions of a contact may not tell whether it is in a segment.
+func (t *Tracker) Unsettled(row uint32, id schema.SegmentID) bool {
+	_, touched := t.held.Holder(row)
+	return touched || t.held.Has(row, id)
+}
+
 // Unconfirmed returns the segments with transitions that wait for new boundaries, in no order.
 func (t *Tracker) Unconfirmed() []schema.SegmentID { return t.held.Unconfirmed() }
 

@@ -2,6 +2,8 @@
 // and saves how far it has come. It does not derive transitions, keep state (cluster/catalog) or open connections
 // (cluster/webhook).
 //
+// A trigger with guards has a gate between its stream and its requests (gate*.go), which asks cluster/live/guard what may be sent.
+//
 // A trigger has one request under way at a time, and a transition is parked if an earlier one of its contact is. So a receiver
 // that drops the keys it has seen gets the transitions of each contact once and in order.
 package trigger
@@ -11,6 +13,7 @@ import (
 	"encoding/json"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/storage/schema"
@@ -22,11 +25,25 @@ type Host interface {
 	Open(ctx context.Context, t *catalog.Trigger) (Stream, error)
 	// Save writes progress to the catalog.
 	Save(ctx context.Context, base schema.BaseID, p *catalog.Progress) error
+	// Ledgers returns those of the guards in the shards of a trigger's base.
+	Ledgers(t *catalog.Trigger) (Ledgers, error)
 	// Names returns what a trigger's base and segment are called now.
 	Names(t *catalog.Trigger) (base, segment string)
 	// Fields returns a trigger's attributes of some contacts as JSON objects, nil for each if it sends none. It may answer
 	// ErrTooLarge for several contacts that have more than MaxFieldBytes.
 	Fields(ctx context.Context, t *catalog.Trigger, contacts []string) ([]json.RawMessage, error)
+}
+
+// Ledgers are what the shards of a base keep for the guards of one trigger. The methods are safe for concurrent use.
+type Ledgers interface {
+	Shards() int
+	ShardOf(contact string) int
+	// Clock returns the time of the base, ms.
+	Clock() int64
+	// Report changes nothing.
+	Report(ctx context.Context, shard int) (guard.Report, error)
+	// Step writes a step to the log of a shard's group, and reports when it is applied.
+	Step(ctx context.Context, shard int, step *guard.Step) (guard.Report, error)
 }
 
 // Poster makes one attempt to deliver a message.
@@ -36,7 +53,7 @@ type Poster interface {
 
 // Stream gives the transitions of one segment to one goroutine.
 type Stream interface {
-	// Poll returns up to most transitions without waiting, and whether that was all there is.
+	// Poll returns up to most transitions without waiting, and whether that was all there is. Directly after Wait it may miss the latest.
 	Poll(ctx context.Context, most int) (_ []Transition, caughtUp bool, _ error)
 	// Wait returns when Poll may have more, and several times a second anyway.
 	Wait(ctx context.Context) error
@@ -62,5 +79,6 @@ type Transition struct {
 	Cause   transition.Cause
 	Silent  bool   // its user wanted no trigger to send it
 	Number  uint64 // in the feed of the contact's shard
+	Row     uint32 // of the contact in its shard
 	After   Position
 }

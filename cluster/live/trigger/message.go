@@ -38,6 +38,8 @@ type bodyTransition struct {
 	Transition string          `json:"transition"`
 	Initial    bool            `json:"initial,omitempty"`
 	At         string          `json:"at"`
+	Due        string          `json:"due,omitempty"`
+	Cause      string          `json:"cause,omitempty"`
 	Fields     json.RawMessage `json:"fields,omitempty"`
 }
 
@@ -70,7 +72,11 @@ func (s *sender) message(ctx context.Context, from string, transitions []catalog
 			return webhook.Message{}, ErrTooLarge
 		}
 		keys = append(keys, tr.Key...)
-		b.Data.Transitions = append(b.Data.Transitions, bodyTransition{tr.Key, tr.Contact, Direction(tr.Entered), tr.Initial, calendar.FormatTimestamp(tr.At), fields})
+		out := bodyTransition{Key: tr.Key, Contact: tr.Contact, Transition: Direction(tr.Entered), Initial: tr.Initial, At: calendar.FormatTimestamp(tr.At), Fields: fields}
+		if out.Cause = tr.Cause.String(); out.Cause != "" {
+			out.Due = calendar.FormatTimestamp(tr.Due)
+		}
+		b.Data.Transitions = append(b.Data.Transitions, out)
 	}
 	text, err := json.Marshal(&b)
 	t := s.trigger

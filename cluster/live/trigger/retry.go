@@ -1,6 +1,7 @@
 package trigger
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -43,6 +44,7 @@ type batch struct {
 	skipped     int  // transitions of erased contacts; such a batch has no others
 
 	delivered []string // keys
+	withdrawn []string // keys of those that guards have put off or held back
 	parked    []catalog.Transition
 	gaveUp    bool // for a failure that is not the content's
 }
@@ -86,12 +88,13 @@ func (s *sender) send(ctx context.Context, b *batch, part []catalog.Transition) 
 	if len(part) == 0 {
 		return nil
 	}
-	failure, err := s.post(ctx, b, part)
+	part, failure, err := s.post(ctx, b, part)
 	if err != nil {
 		return err
 	}
 	s.timers.retryUntil = time.Time{}
 	switch {
+	case len(part) == 0:
 	case failure == nil:
 		for _, tr := range part {
 			b.delivered = append(b.delivered, tr.Key)
@@ -122,28 +125,28 @@ func (s *sender) park(b *batch, why string, transitions ...catalog.Transition) {
 	}
 }
 
-// post sends one request until it is accepted or given up; failure is then that of the last attempt. err ends the sender.
-func (s *sender) post(ctx context.Context, b *batch, part []catalog.Transition) (failure, err error) {
-	m, err := s.message(ctx, b.from, part)
-	if errors.Is(err, ErrTooLarge) {
-		return err, nil
-	}
-	if err != nil {
-		return nil, err
-	}
+// post sends one request until it is accepted or given up; failure is then that of the last attempt, and sent is what guards have left
+// in it. err ends the sender.
+func (s *sender) post(ctx context.Context, b *batch, part []catalog.Transition) (sent []catalog.Transition, failure, err error) {
+	r := &request{transitions: part}
 	if s.timers.retryUntil.IsZero() && !b.resent {
 		s.timers.retryUntil = time.Now().Add(time.Duration(s.trigger.Retry) * time.Millisecond)
 	}
 	deadline := s.timers.retryUntil
 	for attempt := 1; ; attempt++ {
-		if err := s.awaitTurn(ctx); err != nil {
-			return nil, err
+		err := s.prepare(ctx, b, r)
+		if part = r.transitions; errors.Is(err, ErrTooLarge) {
+			return part, err, nil
 		}
-		if failure = s.poster.Post(ctx, m); failure == nil {
-			return nil, nil
+		if err != nil || len(part) == 0 {
+			return nil, nil, err
+		}
+		failure = s.poster.Post(ctx, r.message)
+		if err := s.gate.settle(ctx, part, failure); err != nil || failure == nil {
+			return part, nil, err
 		}
 		if ctx.Err() != nil || statusOf(failure) == http.StatusGone {
-			return nil, failure
+			return nil, nil, failure
 		}
 		s.noteFailure(failure)
 		var answer *webhook.StatusError
@@ -151,10 +154,36 @@ func (s *sender) post(ctx context.Context, b *batch, part []catalog.Transition) 
 			s.notBefore = time.Now().Add(answer.RetryAfter)
 		}
 		if b.resent || time.Until(deadline) <= 0 || b.rejected(failure) && (len(part) > 1 || attempt >= rejectedAttempts) {
-			return failure, nil
+			return part, failure, nil
 		}
 		s.notBefore = time.Now().Add(max(time.Until(s.notBefore), min(backOff(attempt-1), time.Until(deadline))))
 	}
+}
+
+// request is transitions with their message, whose fields stay the same from one attempt to the next.
+type request struct {
+	transitions []catalog.Transition
+	message     webhook.Message // without a body until it is made
+}
+
+// prepare returns when an attempt may begin. Guards have the last word, and may take transitions out of the request.
+func (s *sender) prepare(ctx context.Context, b *batch, r *request) (err error) {
+	for len(r.transitions) > 0 {
+		if r.message.Body == nil {
+			if r.message, err = s.message(ctx, b.from, r.transitions); err != nil {
+				return err
+			}
+		}
+		if err := s.awaitTurn(ctx); err != nil {
+			return err
+		}
+		cleared, err := s.gate.clear(ctx, b, r.transitions)
+		if err != nil || len(cleared) == len(r.transitions) {
+			return err
+		}
+		*r = request{transitions: cleared}
+	}
+	return nil
 }
 
 // awaitTurn returns nil when the next request may begin.
@@ -191,24 +220,33 @@ func (s *sender) resend(ctx context.Context, probe bool) error {
 	}
 	s.held, s.retryParked, s.newlyHeld, s.timers.parkedTried = map[string]bool{}, false, false, time.Now()
 	for rest, done := t.Parked, false; !done; {
-		n := 0
-		for size := 0; n < min(len(rest), t.Batch) && size < maxBatchIDBytes; n++ {
-			size += len(rest[n].Contact)
-		}
+		n := fitting(rest, min(t.Batch, cmp.Or(t.Rules().Rate.Count, t.Batch)), contactOf)
 		b := &batch{resent: true, probe: probe}
 		if err := s.send(ctx, b, rest[:n]); err != nil {
 			return err
 		}
+		p := catalog.Progress{Unpark: slices.Concat(b.delivered, b.withdrawn), Delivered: b.deliveredWithoutGuards(rest[:n]), Park: b.parked}
 		rest = rest[n:]
 		if done = len(rest) == 0 || b.gaveUp; done {
 			maps.Copy(s.held, contactsOf(rest))
 		}
-		p := catalog.Progress{Unpark: b.delivered, Delivered: uint64(len(b.delivered)), Park: b.parked, ResendDone: done}
+		p.ResendDone = done
 		if err := s.save(ctx, p, s.position); err != nil {
 			return err
 		}
 	}
-	return nil
+	return s.gate.followParked(ctx)
+}
+
+// deliveredWithoutGuards counts among the transitions of a batch those that no ledger has counted.
+func (b *batch) deliveredWithoutGuards(transitions []catalog.Transition) uint64 {
+	n := len(b.delivered)
+	for _, tr := range transitions {
+		if tr.Guarded && slices.Contains(b.delivered, tr.Key) {
+			n--
+		}
+	}
+	return uint64(n)
 }
 
 func contactsOf(transitions []catalog.Transition) map[string]bool {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -31,6 +32,7 @@ type sender struct {
 	status  *status
 	timers  *timers
 	stream  Stream
+	gate    *gate        // nil for a trigger that never had guards
 	queue   []Transition // read and not yet in a batch
 
 	position Position         // all before it is delivered, parked or in the outbox
@@ -52,7 +54,7 @@ func (s *sender) run(ctx context.Context) (err error) {
 		defer s.stream.Close()
 		s.position, s.saved, s.savedAt = s.stream.Position(), s.stream.Position(), time.Now()
 		err = s.deliver(ctx)
-	} else if t.Resend && pauseReason(err) != "" { // what is parked needs no position
+	} else if t.Resend && t.Guarding == nil && pauseReason(err) != "" { // what is parked needs no position, unless guards must check it
 		err = cmp.Or(s.resend(ctx, false), err)
 	}
 	reason := pauseReason(err)
@@ -64,13 +66,17 @@ func (s *sender) run(ctx context.Context) (err error) {
 		return s.flush(ctx)
 	}
 	s.logger().Error("a trigger has paused itself", "reason", reason)
-	return s.save(ctx, catalog.Progress{Pause: reason}, s.position)
+	_, braked := errors.AsType[brakeError](err)
+	return s.save(ctx, catalog.Progress{Pause: reason, Guards: catalog.GuardProgress{Braked: braked}}, s.position)
 }
 
 // pauseReason says what to do about an error that no retry mends; it is empty for others.
 func pauseReason(err error) string {
 	var known *diag.Error
+	var brake brakeError
 	switch {
+	case errors.As(err, &brake):
+		return brake.Error()
 	case statusOf(err) == http.StatusGone:
 		return fmt.Sprintf("%v; RESUME TRIGGER tries again", err)
 	case errors.Is(err, catalog.ErrParkedFull):
@@ -83,6 +89,9 @@ func pauseReason(err error) string {
 
 func (s *sender) deliver(ctx context.Context) error {
 	t := s.trigger
+	if t.Guarding != nil {
+		return s.deliverGuarded(ctx)
+	}
 	s.held, s.retryParked = contactsOf(t.Parked), len(t.Parked) > 0
 	if t.Resend {
 		if err := s.resend(ctx, false); err != nil {
@@ -100,10 +109,7 @@ func (s *sender) deliver(ctx context.Context) error {
 			}
 		}
 		s.position = b.after
-		if b.skipped > 0 {
-			s.unsaved.Skipped += uint64(b.skipped)
-			s.logger().Warn("a trigger skips transitions of erased contacts", "transitions", b.skipped)
-		}
+		s.noteSkipped(b.skipped)
 		err := s.saveIfDue(ctx)
 		if err == nil {
 			err = s.probeIfDue(ctx)
@@ -116,6 +122,36 @@ func (s *sender) deliver(ctx context.Context) error {
 		}
 	}
 }
+
+func (s *sender) noteSkipped(transitions int) {
+	if transitions > 0 {
+		s.unsaved.Skipped += uint64(transitions)
+		s.logger().Warn("a trigger skips transitions of erased contacts", "transitions", transitions)
+	}
+}
+
+// wants says whether a transition is of the kind that the trigger sends.
+func (s *sender) wants(tr *Transition) bool {
+	return !tr.Silent && (tr.Entered && s.trigger.Entered || !tr.Entered && s.trigger.Left)
+}
+
+func (s *sender) toBeSent(tr *Transition) catalog.Transition {
+	out := catalog.Transition{Key: keyOf(s.trigger, tr), Contact: tr.Contact, Entered: tr.Entered, Initial: tr.Initial, At: tr.At}
+	if tr.Cause != transition.Unknown { // else the catalog may be at a version without either
+		out.Cause, out.Due = tr.Cause, tr.Due
+	}
+	return out
+}
+
+// fitting returns how many of the first transitions, up to most, make a batch whose ids fit into a command of the catalog.
+func fitting[T any](transitions []T, most int, contact func(*T) string) (n int) {
+	for size := 0; n < min(len(transitions), most) && size < maxBatchIDBytes; n++ {
+		size += len(contact(&transitions[n]))
+	}
+	return n
+}
+
+func contactOf(tr *catalog.Transition) string { return tr.Contact }
 
 // nextBatch may return a batch without transitions, which only moves the position.
 func (s *sender) nextBatch(ctx context.Context) (_ *batch, err error) {
@@ -136,14 +172,14 @@ func (s *sender) nextBatch(ctx context.Context) (_ *batch, err error) {
 	b := &batch{from: s.position.String()}
 	for size := 0; len(s.queue) > 0 && size < maxBatchIDBytes; s.queue = s.queue[1:] {
 		tr := &s.queue[0]
-		wanted, erased := !tr.Silent && (tr.Entered && s.trigger.Entered || !tr.Entered && s.trigger.Left), tr.Contact == ""
+		wanted, erased := s.wants(tr), tr.Contact == ""
 		if wanted && (erased && len(b.transitions) > 0 || !erased && b.skipped > 0) {
 			break
 		}
 		if b.after = tr.After; wanted && erased {
 			b.skipped++
 		} else if wanted {
-			b.transitions = append(b.transitions, catalog.Transition{Key: keyOf(s.trigger, tr), Contact: tr.Contact, Entered: tr.Entered, Initial: tr.Initial, At: tr.At})
+			b.transitions = append(b.transitions, s.toBeSent(tr))
 			size += len(tr.Contact)
 		}
 	}
@@ -179,7 +215,7 @@ func (s *sender) deliverBatch(ctx context.Context, b *batch) error {
 }
 
 func (s *sender) saveIfDue(ctx context.Context) error {
-	if since := time.Since(s.savedAt); since >= saveIdleEvery || since >= saveEvery && s.unsaved.Delivered+s.unsaved.Skipped > 0 {
+	if since := time.Since(s.savedAt); since >= saveIdleEvery || since >= saveEvery && s.unsaved.Delivered+s.unsaved.Skipped+s.unsaved.Guards.Sent > 0 {
 		return s.flush(ctx)
 	}
 	return nil
@@ -187,7 +223,7 @@ func (s *sender) saveIfDue(ctx context.Context) error {
 
 // flush saves if anything has moved.
 func (s *sender) flush(ctx context.Context) error {
-	if s.position == s.saved && s.unsaved.Delivered == 0 {
+	if s.position == s.saved && s.unsaved.Delivered+s.unsaved.Guards.Sent == 0 {
 		return nil
 	}
 	return s.save(ctx, catalog.Progress{}, s.position)
@@ -205,6 +241,7 @@ func (s *sender) save(ctx context.Context, p catalog.Progress, at Position) erro
 	p.Delivered += s.unsaved.Delivered
 	p.Skipped += s.unsaved.Skipped
 	p.OutboxDone = p.OutboxDone || s.unsaved.OutboxDone
+	p.Guards.Sent, p.Guards.Burst = s.unsaved.Guards.Sent, cmp.Or(p.Guards.Burst, s.unsaved.Guards.Burst)
 	err := s.host.Save(ctx, s.trigger.Base, &p)
 	switch {
 	case err == nil:

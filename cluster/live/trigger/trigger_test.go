@@ -204,6 +204,8 @@ func (s *sliceStream) Wait(ctx context.Context) error { return sleep(ctx, 250*ti
 func (s *sliceStream) Position() Position             { return s.at }
 func (*sliceStream) Close()                           {}
 
+func (*fixture) Ledgers(*catalog.Trigger) (Ledgers, error) { return nil, errors.ErrUnsupported }
+
 func (*fixture) Names(*catalog.Trigger) (base, segment string) { return "shop", "s" }
 
 func (*fixture) Fields(_ context.Context, _ *catalog.Trigger, contacts []string) ([]json.RawMessage, error) {

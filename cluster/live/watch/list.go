@@ -99,7 +99,7 @@ func (s *Subscription) givePage(group int, b *transitionBatch) error {
 			if b.full() {
 				return nil
 			}
-			t := Transition{Segment: segment, Entered: true, Initial: true, At: page.Clock, Due: page.Clock, Group: group}
+			t := Transition{Segment: segment, Entered: true, Initial: true, At: page.Clock, Due: page.Clock, Group: group, Row: r.Row}
 			if page.Fields != nil {
 				t.Fields = page.Fields[len(page.Fields)-len(page.Rows)]
 			}

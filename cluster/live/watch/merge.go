@@ -76,7 +76,7 @@ func (s *Subscription) merge(sources []*feedSource, b *transitionBatch) (done bo
 			return true, nil
 		}
 		r := &oldest.record
-		t := Transition{Segment: r.Moves[0].Segment(), Entered: r.Moves[0].Entered(), At: r.Stamp, Group: oldest.index, Number: r.Number}
+		t := Transition{Segment: r.Moves[0].Segment(), Entered: r.Moves[0].Entered(), At: r.Stamp, Group: oldest.index, Number: r.Number, Row: r.Row}
 		t.Due, t.Cause, t.Silent = r.DueOf(0), r.Cause, r.Silent
 		if err := s.readContact(&t, r.ID, b); err != nil {
 			return false, err

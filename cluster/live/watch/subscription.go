@@ -38,6 +38,7 @@ type Transition struct {
 	// Group, counted within the base, and Number identify the transition.
 	Group  int
 	Number uint64
+	Row    uint32 // of the contact in its shard
 	// Fields are the contact's values when the transition was read, not when it happened; null if the contact is gone.
 	// Transitions of one contact may share them.
 	Fields []schema.Value

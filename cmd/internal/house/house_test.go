@@ -41,7 +41,7 @@ var floors = [][]string{
 	{"cluster/webhook"},
 	{"cluster/catalog"},
 	{"cluster/auth", "cluster/catalog/placement"},
-	{"cluster/live/history", "cluster/backup"},
+	{"cluster/live/history", "cluster/live/guard", "cluster/backup"},
 	{"cluster/catalog/tables", "cluster/live/feed"},
 	{"cluster/replica"},
 	{"cluster/transport/peer", "cluster/admission"},

@@ -1,18 +1,76 @@
 package describe
 
-import "github.com/musterdb/muster/query/ast"
+import (
+	"context"
+	"encoding/hex"
+	"fmt"
+	"strings"
 
-func (x *Statement) showHeld(stmt *ast.ShowHeld) error {
-	sch, err := x.Schema()
+	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live/guard"
+	"github.com/musterdb/muster/cluster/live/trigger"
+	"github.com/musterdb/muster/query/ast"
+)
+
+// guardColumns are those of SHOW TRIGGERS that guardValues fills.
+var guardColumns = []column{{"waiting", intColumn}, {"waiting_for", textColumn}, {"held_back", intColumn}, {"held_back_by", textColumn}}
+
+// guardValues are null if a group could not be asked.
+func guardValues(s guard.Summary, known bool) (values []any) {
+	if !known {
+		return make([]any, len(guardColumns))
+	}
+	for _, waits := range []bool{true, false} {
+		var total uint64
+		var parts []string
+		for reason := range guard.Reasons {
+			if n := s.ByReason[reason]; n > 0 && reason.Waits() == waits {
+				total, parts = total+n, append(parts, fmt.Sprintf("%s %d", reason, n))
+			}
+		}
+		values = append(values, int64(total), orNil(strings.Join(parts, ", ")))
+	}
+	return values
+}
+
+func triggerGuards(t *catalog.Trigger) string {
+	if t.Guards == nil {
+		return ""
+	}
+	return ", " + t.Guards.String()
+}
+
+func (x *Statement) showHeld(ctx context.Context, stmt *ast.ShowHeld) error {
+	sch, t, err := x.visibleTrigger(stmt.Trigger)
 	if err != nil {
 		return err
 	}
-	t, err := FindTrigger(x.Node.Catalog(), sch, stmt.Trigger)
-	if err == nil {
-		err = x.Policy(sch).Mask.CheckTrigger(&t.TriggerDefinition)
-	}
+	list, err := x.Node.HeldTransitions(ctx, sch, t)
 	if err != nil {
 		return err
 	}
-	return x.table([]column{{"contact", textColumn}})
+	var rows [][]any
+	for _, h := range list {
+		state := "held back"
+		if h.Reason.Waits() {
+			state = "waiting"
+		}
+		rows = append(rows, []any{
+			h.Contact, trigger.Direction(h.Entered), state, h.Reason.String(), instantOrNil(h.Until), instantOrNil(h.Since),
+			arrow.Timestamp(h.Due), orNil(h.Cause.String()), hex.EncodeToString(h.Key[:]),
+		})
+	}
+	return x.table([]column{
+		{"contact", textColumn}, {"transition", textColumn}, {"state", textColumn}, {"reason", textColumn}, {"until", timeColumn}, {"held_at", timeColumn},
+		{"due", timeColumn}, {"cause", textColumn}, {"key", textColumn},
+	}, rows...)
+}
+
+func instantOrNil(ms int64) any {
+	if ms == 0 {
+		return nil
+	}
+	return arrow.Timestamp(ms)
 }

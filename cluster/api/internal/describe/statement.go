@@ -57,7 +57,7 @@ func (x *Statement) Answer(ctx context.Context, stmt ast.Stmt) error {
 	case *ast.ShowParked:
 		return x.showParked(stmt)
 	case *ast.ShowHeld:
-		return x.showHeld(stmt)
+		return x.showHeld(ctx, stmt)
 	case *ast.Describe:
 		return x.describe(ctx, stmt)
 	case *ast.ShowContact:

@@ -44,6 +44,7 @@ func (x *Statement) showTriggers(ctx context.Context, sch *schema.Schema) error 
 		return err
 	}
 	liveLag, _ := x.Node.LiveLag(ctx, sch) // a group without a leader shows as the triggers' last error
+	guards, unasked := x.Node.GuardSummaries(ctx, sch)
 	var rows [][]any
 	clock := x.Node.Clock(sch)
 	for _, t := range x.Node.Catalog().Triggers(sch.Base) {
@@ -58,16 +59,16 @@ func (x *Statement) showTriggers(ctx context.Context, sch *schema.Schema) error 
 		if st.Error != "" {
 			errorAt = arrow.Timestamp(st.ErrorAt.UnixMilli())
 		}
-		rows = append(rows, []any{
+		rows = append(rows, append([]any{
 			t.Name, t.SegmentName(sch), triggerState(t, st), int64(st.Delivered), int64(len(t.Parked)), float64(lag.Milliseconds()) / 1000,
-			orNil(cmp.Or(t.Reason, st.Error)), errorAt, int64(t.Skipped), triggerSends(t), webhook.Origin(t.URL), triggerOptions(t) + triggerSecrets(t), t.Position,
-		})
+			orNil(cmp.Or(t.Reason, st.Error)), errorAt, int64(t.Skipped + guards[t.ID].Erased), triggerSends(t), webhook.Origin(t.URL), triggerOptions(t) + triggerGuards(t) + triggerSecrets(t), t.Position,
+		}, guardValues(guards[t.ID], unasked == nil)...))
 	}
-	return x.table([]column{
+	return x.table(append([]column{
 		{"trigger", textColumn}, {"segment", textColumn}, {"state", textColumn}, {"delivered", intColumn}, {"parked", intColumn}, {"lag_seconds", floatColumn},
 		{"last_error", textColumn}, {"error_at", timeColumn}, {"skipped", intColumn},
 		{"sends", textColumn}, {"receiver", textColumn}, {"options", textColumn}, {"position", textColumn},
-	}, rows...)
+	}, guardColumns...), rows...)
 }
 
 func triggerState(t *catalog.Trigger, st trigger.Status) string {
@@ -114,15 +115,21 @@ func triggerSecrets(t *catalog.Trigger) (text string) {
 	return text
 }
 
-func (x *Statement) showParked(stmt *ast.ShowParked) error {
+// visibleTrigger returns a trigger that sends nothing which the caller may not see.
+func (x *Statement) visibleTrigger(name ast.Ident) (*schema.Schema, *catalog.Trigger, error) {
 	sch, err := x.Schema()
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
-	t, err := FindTrigger(x.Node.Catalog(), sch, stmt.Trigger)
+	t, err := FindTrigger(x.Node.Catalog(), sch, name)
 	if err == nil {
 		err = x.Policy(sch).Mask.CheckTrigger(&t.TriggerDefinition)
 	}
+	return sch, t, err
+}
+
+func (x *Statement) showParked(stmt *ast.ShowParked) error {
+	_, t, err := x.visibleTrigger(stmt.Trigger)
 	if err != nil {
 		return err
 	}

@@ -37,6 +37,7 @@ const (
 type Store interface {
 	Schema(base string) (*schema.Schema, error)
 	Catalog() *catalog.Catalog
+	CarryMails(ctx context.Context, sch *schema.Schema, source, target string) error
 	Contact(ctx context.Context, sch *schema.Schema, id string, clock int64, limit int) (eval.Contact, bool, error)
 	Write(ctx context.Context, sch *schema.Schema, ch *change.Change, batch node.Batch) (node.Written, error)
 	ChangeMerge(ctx context.Context, base schema.BaseID, op catalog.Op, ch *catalog.MergeChange) (catalog.Merge, error)
@@ -113,6 +114,9 @@ func (m *merger) pass(ctx context.Context) (err error) {
 		if len(m.journal.Rounds) == 0 { // the source stays free to be merged elsewhere
 			_ = m.end(ctx) // else the next call finds the journal
 		}
+		return err
+	}
+	if err := m.store.CarryMails(ctx, m.sch, m.source, m.target); err != nil {
 		return err
 	}
 	if err := m.copyEvents(ctx, source.Events); err != nil {

@@ -93,6 +93,9 @@ func (m *Mask) CheckDefinition(seg *schema.Segment) error {
 // CheckTrigger refuses a trigger that sends what is hidden.
 func (m *Mask) CheckTrigger(t *catalog.TriggerDefinition) error {
 	c := checker{m, m.CheckSegment(t.Segment, diag.Span{})}
+	if zone := t.Rules().Zone; zone != "" { // the time of sending tells it
+		c.note(m.CheckAttribute(zone, diag.Span{}))
+	}
 	for _, name := range t.Fields {
 		c.note(m.CheckAttribute(name, diag.Span{}))
 	}
@@ -162,6 +165,9 @@ func (c *checker) statement(stmt ast.Stmt) {
 		c.attributes(s.Fields...)
 	case *ast.CreateTrigger:
 		c.named(ast.KindSegment, s.Segment)
+		if s.Guards != nil && s.Guards.Zone != nil {
+			c.attributes(*s.Guards.Zone)
+		}
 		c.attributes(s.Fields...)
 	case *ast.ShowHistory:
 		c.named(ast.KindSegment, s.Segment)

@@ -239,6 +239,11 @@ func (m *Moves) Unconfirmed() (segments []schema.SegmentID) {
 	return segments
 }
 
+// Has says whether a transition of a row waits in a segment.
+func (m *Moves) Has(row uint32, id schema.SegmentID) bool {
+	return slices.ContainsFunc(m.lanes[id], func(l lane) bool { return l.rows.Has(row) })
+}
+
 // Count returns how many transitions wait in a segment.
 func (m *Moves) Count(id schema.SegmentID) (n int64) {
 	for _, l := range m.lanes[id] {

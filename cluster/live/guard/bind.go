@@ -1,0 +1,150 @@
+package guard
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/musterdb/muster/engine/incremental/transition"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/names"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Limits and defaults of the options.
+const (
+	maxDuration    = 3650 * calendar.Day
+	maxQuota       = 10_000_000
+	maxCap         = 100 // so many mails of a contact are remembered in one place
+	maxChannelName = 64  // bytes
+	defaultChannel = "default"
+)
+
+// Bind checks the guards of CREATE TRIGGER. It returns nil if they hold nothing back.
+func Bind(stmt *ast.CreateTrigger, sch *schema.Schema) (*Rules, error) {
+	g := stmt.Guards
+	if g == nil {
+		return nil, nil
+	}
+	var b binder
+	r := &Rules{
+		Causes: b.causes(g.Causes), Delayed: g.After != nil, After: b.duration("after", g.After, 0), Expires: b.duration("expires", g.Expires, 1),
+		Once: b.truth(g.Once), Every: b.duration("every", g.Every, 1), Hours: b.hours(g.Hours), Zone: b.zone(g.Zone, sch),
+		Rate: b.quota("rate", g.Rate, maxQuota), Brake: b.quota("brake", g.Brake, maxQuota), Cap: b.quota("cap", g.Cap, maxCap), Channel: b.channel(g),
+	}
+	if err := cmp.Or(b.err, contradiction(stmt, r)); err != nil || r.String() == "" {
+		return nil, err
+	}
+	return r, nil
+}
+
+// contradiction refuses options that do not go together.
+func contradiction(stmt *ast.CreateTrigger, r *Rules) error {
+	switch g := stmt.Guards; {
+	case r.Once && r.Every > 0:
+		return diag.New(diag.Invalid, g.Every.At, "once allows a contact one transition ever, and every allows more").WithHint("leave one out")
+	case r.Zone != "" && !r.Hours.given():
+		return diag.New(diag.Invalid, g.Zone.Span(), "zone says whose clock the sending hours go by, and there are none").WithHint("add hours = '09:00-20:00'")
+	case r.Expires > 0 && r.Expires <= r.ready(&Transition{}):
+		return diag.New(diag.Invalid, g.Expires.At, "every transition would expire while it waits for %s", calendar.FormatDuration(r.ready(&Transition{}))).
+			WithHint("expires counts from the instant at which the transition was due, not from the end of the wait; make it longer")
+	case r.Counts() && stmt.Direction == ast.BothDirections:
+		return diag.New(diag.Invalid, stmt.Segment.At, "once, every, cap and channel count one kind of transition, and the trigger sends both").
+			WithHint("write ENTERED or LEFT behind the segment")
+	}
+	return nil
+}
+
+// binder keeps the first error.
+type binder struct{ err error }
+
+func (b *binder) fail(err error) { b.err = cmp.Or(b.err, err) }
+
+func (b *binder) causes(written []ast.Ident) (causes []string) {
+	known := transition.CauseNames()
+	for _, c := range written {
+		name := strings.ToLower(c.Name)
+		if !slices.Contains(known, name) {
+			b.fail(diag.New(diag.Name, c.At, "there is no cause %s", phrase.Name(c.Name)).WithHint("the causes are %s", strings.Join(known, ", ")))
+		} else if !slices.Contains(causes, name) {
+			causes = append(causes, name)
+		}
+	}
+	return causes
+}
+
+func (b *binder) truth(l *ast.Literal) bool {
+	if l != nil && l.Kind != ast.LitBool {
+		b.fail(diag.New(diag.Type, l.At, "once is TRUE or FALSE").WithHint("write once = TRUE"))
+	}
+	return l != nil && l.Text == "TRUE"
+}
+
+func (b *binder) duration(option string, l *ast.Literal, least int64) int64 {
+	if l == nil {
+		return 0
+	}
+	d, err := calendar.ParseDuration(l.Text)
+	switch {
+	case err == nil && d.Months != 0:
+		b.fail(diag.New(diag.Invalid, l.At, "%s takes a fixed length of time, and months and years have none", option).WithHint("write days, such as 30d or 365d"))
+	case err != nil || d.MS < least || d.MS > maxDuration:
+		b.fail(diag.New(diag.Limit, l.At, "%s takes a duration from %s to %s", option, calendar.FormatDuration(least), calendar.FormatDuration(maxDuration)).
+			WithHint("leave the option out for no limit"))
+	}
+	return d.MS
+}
+
+func (b *binder) quota(option string, q *ast.Quota, most int) Quota {
+	if q == nil {
+		return Quota{}
+	}
+	count, err := strconv.Atoi(q.Count.Text)
+	if err != nil || count < 1 || count > most {
+		b.fail(diag.New(diag.Limit, q.Count.At, "%s takes a number from 1 to %d", option, most).WithHint("leave the option out for no limit; PAUSE TRIGGER stops all sending"))
+	}
+	return Quota{count, b.duration(option, q.Per, 1)}
+}
+
+func (b *binder) hours(l *ast.Literal) Hours {
+	if l == nil {
+		return Hours{}
+	}
+	h, ok := parseHours(l.Text)
+	if !ok {
+		b.fail(diag.New(diag.Invalid, l.At, "the hours are two times of day with a hyphen between them").
+			WithHint("write '09:00-20:00', or '22:00-06:00' for hours over midnight"))
+	} else if !h.given() {
+		b.fail(diag.New(diag.Invalid, l.At, "the hours begin and end at the same time, which may mean never or always").WithHint("leave the option out to send at any time"))
+	}
+	return h
+}
+
+func (b *binder) zone(name *ast.Name, sch *schema.Schema) string {
+	if name == nil {
+		return ""
+	}
+	a, ok := sch.Attr(ast.Dotted(name.Parts))
+	if !ok {
+		b.fail(names.UnknownAttribute(sch, name))
+	} else if a.Type.Kind != schema.KindText || a.ID < schema.FirstAttrID {
+		b.fail(diag.New(diag.Type, name.Span(), "%s cannot hold a zone", phrase.Name(a.Name)).WithHint("name a TEXT attribute with values such as 'Europe/Warsaw' or '-05:00'"))
+	}
+	return ast.Dotted(name.Parts)
+}
+
+func (b *binder) channel(g *ast.Guards) string {
+	switch {
+	case g.Channel == nil && g.Cap == nil:
+		return ""
+	case g.Channel == nil:
+		return defaultChannel
+	case g.Channel.Name == "" || len(g.Channel.Name) > maxChannelName:
+		b.fail(diag.New(diag.Limit, g.Channel.At, "the name of a channel has 1 to %d bytes", maxChannelName).WithHint("write channel = mail"))
+	}
+	return strings.ToLower(g.Channel.Name) // or Mail and mail would have a cap each
+}

@@ -1,0 +1,169 @@
+package guard
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"math"
+
+	"github.com/musterdb/muster/cluster/live/feed"
+	"github.com/musterdb/muster/cluster/replica/command"
+	"github.com/musterdb/muster/engine/incremental/transition"
+	"github.com/musterdb/muster/storage/section"
+)
+
+// The first byte of a command. docs/contributing/format-guards.md has the rest.
+const (
+	kindStep    = 1
+	kindErase   = 2
+	kindDrop    = 3
+	kindRetire  = 4
+	kindInherit = 5
+)
+
+func begin(kind byte) *section.Encoder { return &section.Encoder{B: []byte{kind}} }
+
+// Erase returns the command that removes all that names some deleted contacts.
+func Erase(ids [][]byte) []byte {
+	e := begin(kindErase)
+	encodeList(e, ids, func(id []byte) { e.Fixed64(feed.HashID(id)) })
+	return e.B
+}
+
+// Drop returns the command that forgets triggers.
+func Drop(triggers []uint64) []byte {
+	e := begin(kindDrop)
+	encodeList(e, triggers, e.Fixed64)
+	return e.B
+}
+
+// Retire returns the command for the source of a merge.
+func Retire(id string) []byte {
+	e := begin(kindRetire)
+	e.Bytes([]byte(id))
+	return e.B
+}
+
+// Inherit returns the command for the target of a merge.
+func Inherit(id string, past Past) []byte {
+	e := begin(kindInherit)
+	e.Bytes([]byte(id))
+	encodeList(e, past, func(p PastMails) {
+		e.Uint(p.Trigger)
+		e.Bytes([]byte(p.Channel))
+		e.Int(p.Keep)
+		encodeList(e, p.Mails, e.Fixed64)
+	})
+	return e.B
+}
+
+func decodePast(d *section.Decoder) Past {
+	return decodeList(d, func() PastMails { return PastMails{d.Uint(), decodeText(d), d.Int(), decodeNumbers(d)} })
+}
+
+// Encode returns the step as a command.
+func (s *Step) Encode() []byte {
+	e := begin(kindStep)
+	e.Uint(s.Trigger)
+	e.Fixed64(s.Sender)
+	e.Uint(s.Number)
+	e.Int(s.ChannelKeep)
+	if e.Bool(s.Open != nil); s.Open != nil {
+		encodeJSON(e, s.Open)
+	}
+	encodeKeys(e, s.Settled)
+	e.Byte(byte(s.Outcome))
+	e.Bool(s.SetsParked)
+	encodeKeys(e, s.Parked)
+	encodeList(e, s.Arrivals, func(a Arrival) {
+		encodeTransition(e, &a.Transition)
+		e.Byte(byte(a.Kind))
+	})
+	e.Uint(s.Page)
+	encodeKeys(e, s.Retry)
+	e.Uint(uint64(s.Take))
+	return e.B
+}
+
+func decodeStep(d *section.Decoder) (*Step, error) {
+	s := &Step{Trigger: d.Uint(), Sender: d.Fixed64(), Number: d.Uint(), ChannelKeep: d.Int()}
+	if d.Bool() {
+		if err := decodeJSON(d, &s.Open); err != nil {
+			return nil, err
+		}
+	}
+	s.Settled, s.Outcome = decodeKeys(d), Outcome(d.Byte())
+	s.SetsParked, s.Parked = d.Bool(), decodeKeys(d)
+	s.Arrivals = decodeList(d, func() Arrival { return Arrival{decodeTransition(d), ArrivalKind(d.Byte())} })
+	s.Page, s.Retry, s.Take = d.Uint(), decodeKeys(d), d.Count(math.MaxInt32)
+	return s, d.Err()
+}
+
+func encodeTransition(e *section.Encoder, t *Transition) {
+	e.B = append(e.B, t.Key[:]...)
+	e.Bytes([]byte(t.Contact))
+	e.Uint(uint64(t.Row))
+	e.Uint(t.Number)
+	e.Int(t.At)
+	e.Int(t.At - t.Due)
+	e.Byte(byte(t.Cause))
+	e.Bool(t.Entered)
+	e.Bool(t.Initial)
+}
+
+func decodeTransition(d *section.Decoder) Transition {
+	t := Transition{Key: decodeKey(d), Contact: decodeText(d), Row: d.Uint32(), Number: d.Uint(), At: d.Int()}
+	t.Due, t.Cause, t.Entered, t.Initial = t.At-d.Int(), transition.Cause(d.Byte()), d.Bool(), d.Bool()
+	return t
+}
+
+func encodeList[T any](e *section.Encoder, list []T, one func(T)) {
+	e.Uint(uint64(len(list)))
+	for _, x := range list {
+		one(x)
+	}
+}
+
+// decodeList is for things of a byte or more.
+func decodeList[T any](d *section.Decoder, one func() T) (list []T) {
+	for n := d.Count(d.Left()); n > 0 && d.Err() == nil; n-- {
+		list = append(list, one())
+	}
+	return list
+}
+
+func encodeKeys(e *section.Encoder, keys []Key) {
+	encodeList(e, keys, func(k Key) { e.B = append(e.B, k[:]...) })
+}
+
+func decodeKey(d *section.Decoder) (k Key) {
+	copy(k[:], d.Raw(len(k)))
+	return k
+}
+
+func decodeKeys(d *section.Decoder) []Key {
+	return decodeList(d, func() Key { return decodeKey(d) })
+}
+
+func decodeNumbers(d *section.Decoder) []uint64 { return decodeList(d, d.Fixed64) }
+
+func decodeText(d *section.Decoder) string { return string(d.Bytes(math.MaxInt32)) }
+
+func encodeJSON(e *section.Encoder, v any) {
+	text, _ := json.Marshal(v) // of numbers and texts
+	e.Bytes(text)
+}
+
+// decodeJSON takes a field that it does not know for one of a later version: ignoring a guard would send what it holds back.
+func decodeJSON(d *section.Decoder, v any) error {
+	text := d.Bytes(math.MaxInt32)
+	if d.Err() != nil {
+		return d.Err()
+	}
+	reader := json.NewDecoder(bytes.NewReader(text))
+	reader.DisallowUnknownFields()
+	if err := reader.Decode(v); err != nil {
+		return fmt.Errorf("%w: the guards of a trigger: %w", command.ErrVersion, err)
+	}
+	return nil
+}

@@ -1,0 +1,186 @@
+package guard
+
+import (
+	"container/heap"
+	"maps"
+	"slices"
+
+	"github.com/musterdb/muster/storage/section"
+)
+
+// Image is a ledger at one moment.
+type Image struct {
+	queues   []queueImage // by the trigger's id
+	channels map[string]mails
+	deleted  rowTable
+}
+
+type queueImage struct {
+	trigger uint64
+	state   queue // without its items
+	items   []item
+}
+
+// Image returns the state between two commands, nil if the ledger is empty. It copies what waits, and shares the mails.
+func (l *Ledger) Image() *Image {
+	if l.Empty() {
+		return nil
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	img := &Image{channels: map[string]mails{}, deleted: slices.Clone(l.deleted)}
+	for name, m := range l.channels {
+		img.channels[name] = m.clone()
+	}
+	for _, id := range slices.Sorted(maps.Keys(l.queues)) {
+		q := l.queues[id]
+		state, items := *q, make([]item, 0, len(q.waiting)+len(q.taken))
+		state.waiting, state.taken, state.latest = nil, nil, nil
+		state.mails, state.rate, state.lately = q.mails.clone(), slices.Clone(q.rate), slices.Clone(q.lately)
+		for it := range q.all {
+			items = append(items, *it)
+		}
+		img.queues = append(img.queues, queueImage{id, state, items})
+	}
+	return img
+}
+
+// Encode appends the bytes that Ledger.Read takes. Equal ledgers have equal bytes.
+func (img *Image) Encode(e *section.Encoder) {
+	encodeTable(e, img.deleted)
+	encodeList(e, slices.Sorted(maps.Keys(img.channels)), func(name string) {
+		e.Bytes([]byte(name))
+		encodeMails(e, img.channels[name])
+	})
+	encodeList(e, img.queues, func(q queueImage) {
+		e.Uint(q.trigger)
+		encodeQueue(e, &q.state)
+		items := make([]*item, len(q.items))
+		for i := range items {
+			items[i] = &q.items[i]
+		}
+		slices.SortFunc(items, byArrival)
+		encodeList(e, items, func(it *item) { encodeItem(e, it) })
+	})
+}
+
+// Read fills an empty ledger from an image.
+func (l *Ledger) Read(d *section.Decoder) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.deleted, l.queues = decodeTable(d), map[uint64]*queue{}
+	for n := d.Count(d.Left()); n > 0 && d.Err() == nil; n-- {
+		name := decodeText(d)
+		*l.channel(name) = decodeMails(d)
+	}
+	for n := d.Count(d.Left()); n > 0 && d.Err() == nil; n-- {
+		q := newQueue()
+		l.queues[d.Uint()] = q
+		if err := decodeQueue(d, q); err != nil {
+			return err
+		}
+		for _, it := range decodeList(d, func() *item { return decodeItem(d) }) {
+			if it.taken() {
+				q.taken[it.Key] = it
+			} else {
+				heap.Push(&q.waiting, it)
+			}
+			if !it.overtaken {
+				q.latest[it.Contact] = it
+			}
+		}
+	}
+	return d.Err()
+}
+
+// counters returns the numbers of a queue in the order in which they are stored.
+func (q *queue) counters() []*uint64 {
+	all := []*uint64{&q.sender, &q.step, &q.through, &q.page, &q.arrived, &q.sent, &q.erased}
+	for reason := Cause; reason <= Resumed; reason++ {
+		all = append(all, &q.held[reason])
+	}
+	return all
+}
+
+func encodeQueue(e *section.Encoder, q *queue) {
+	encodeJSON(e, &q.Settings)
+	for _, n := range q.counters() {
+		e.Uint(*n)
+	}
+	encodeMails(e, q.mails)
+	encodeList(e, q.rate, func(b Bucket) {
+		e.Int(b.First)
+		e.Int(b.Last)
+		e.Int(int64(b.Count))
+	})
+	encodeList(e, q.lately, func(h Held) {
+		encodeTransition(e, &h.Transition)
+		e.Byte(byte(h.Reason))
+		e.Int(h.Since)
+		e.Int(h.Until)
+	})
+}
+
+func decodeQueue(d *section.Decoder, q *queue) error {
+	if err := decodeJSON(d, &q.Settings); err != nil {
+		return err
+	}
+	for _, n := range q.counters() {
+		*n = d.Uint()
+	}
+	q.mails = decodeMails(d)
+	q.rate = decodeList(d, func() Bucket { return Bucket{d.Int(), d.Int(), int(d.Int())} })
+	q.lately = decodeList(d, func() Held { return Held{decodeTransition(d), decodeReason(d), d.Int(), d.Int()} })
+	return d.Err()
+}
+
+func decodeReason(d *section.Decoder) Reason { return Reason(d.Count(int(Reasons) - 1)) }
+
+func encodeItem(e *section.Encoder, it *item) {
+	encodeTransition(e, &it.Transition)
+	e.Uint(it.order)
+	e.Int(it.ready - it.At)
+	e.Byte(byte(it.waitsFor))
+	e.Bool(it.overtaken)
+	e.Bool(it.parked)
+	e.Bool(it.taken())
+	if e.Bool(it.attempt != nil); it.attempt != nil {
+		e.Uint(it.attempt.step)
+		e.Bool(it.attempt.uncertain)
+		e.Int(it.attempt.at)
+		e.Bytes([]byte(it.attempt.channel))
+	}
+}
+
+func decodeItem(d *section.Decoder) *item {
+	it := &item{Transition: decodeTransition(d), order: d.Uint(), ready: d.Int(), waitsFor: decodeReason(d), overtaken: d.Bool(), parked: d.Bool()}
+	if it.ready += it.At; d.Bool() {
+		it.place = notWaiting
+	}
+	if d.Bool() {
+		it.attempt = &attempt{d.Uint(), d.Bool(), d.Int(), decodeText(d)}
+	}
+	return it
+}
+
+func encodeMails(e *section.Encoder, m mails) {
+	encodeTable(e, m.byRow)
+	e.Int(m.keep)
+	e.Int(m.newest)
+}
+
+func decodeMails(d *section.Decoder) mails { return mails{decodeTable(d), d.Int(), d.Int()} }
+
+func encodeTable(e *section.Encoder, t rowTable) {
+	encodeList(e, t, func(page []uint64) { encodeList(e, page, e.Fixed64) })
+}
+
+func decodeTable(d *section.Decoder) rowTable {
+	return decodeList(d, func() []uint64 {
+		page := make([]uint64, d.Count(d.Left()/8))
+		for i := range page {
+			page[i] = d.Fixed64()
+		}
+		return page
+	})
+}

@@ -1,0 +1,189 @@
+package guard
+
+import (
+	"cmp"
+	"math"
+	"slices"
+)
+
+// Reason says why a transition waits, or why it was held back for good. The numbers are stored.
+type Reason uint8
+
+// The reasons.
+const (
+	none Reason = iota
+
+	Delay
+	OutsideHours
+	Operation // a load or a merge is changing the contact, or it waits for new boundaries
+	Turn      // only the rate, a pause or the receiver keep it
+
+	Cause
+	Overtaken // the contact has entered or left since
+	Deleted
+	Expired
+	Once
+	Every
+	Cap
+	Resumed // RESUME has set another position
+
+	// Reasons is above all.
+	Reasons
+)
+
+// String returns the word that SHOW has.
+func (r Reason) String() string {
+	return [...]string{"", "after", "hours", "operation", "turn", "causes", "overtaken", "deleted", "expires", "once", "every", "cap", "resumed"}[r]
+}
+
+// Waits says that the transition may yet be sent.
+func (r Reason) Waits() bool { return r <= Turn }
+
+// Held is a transition that waits or was held back.
+type Held struct {
+	Transition
+	Reason Reason
+	Since  int64 // ms: when it was held back; 0 if it waits
+	Until  int64 // ms: when it is looked at again, or from when on the contact can have the next mail; 0 if that is not known
+}
+
+const (
+	// maxLately is how many of the transitions that were held back a queue remembers.
+	maxLately = 1000
+	// maxReady is no less than the largest batch.
+	maxReady = 1000
+)
+
+func (q *queue) note(h Held) {
+	q.held[h.Reason]++
+	if len(q.lately) == 2*maxLately {
+		q.lately = slices.Delete(q.lately, 0, maxLately)
+	}
+	q.lately = append(q.lately, h)
+}
+
+// Report returns the state of a trigger for its sender.
+func (l *Ledger) Report(trigger uint64, now int64) Report {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	r, q := Report{Next: math.MaxInt64}, l.queues[trigger]
+	if q == nil {
+		return r
+	}
+	r.Sender, r.Sent, r.Rate, r.Ready = q.sender, q.sent, slices.Clone(q.rate), q.waiting.countReady(0, now, maxReady)
+	if len(q.waiting) > 0 {
+		r.Next = q.waiting[0].ready
+	}
+	for _, it := range q.taken {
+		if it.parked {
+			r.Parked++
+		} else {
+			r.Taken, r.Next = r.Taken+1, min(r.Next, it.ready)
+		}
+	}
+	r.Waiting = len(q.waiting) + r.Taken
+	for _, it := range q.takenWhere(func(it *item) bool { return it.offered() && it.attempt.step == q.step }) {
+		r.Offered = append(r.Offered, it.Transition)
+	}
+	return r
+}
+
+// Summary counts the transitions of a trigger.
+type Summary struct {
+	ByReason [Reasons]uint64 // those that wait now, and all that were ever held back
+	Erased   uint64          // while they waited
+}
+
+// Add adds the numbers of another shard.
+func (s *Summary) Add(more Summary) {
+	for reason, n := range more.ByReason {
+		s.ByReason[reason] += n
+	}
+	s.Erased += more.Erased
+}
+
+func (it *item) held(now int64) Held {
+	if it.taken() || it.ready <= now {
+		return Held{Transition: it.Transition, Reason: Turn}
+	}
+	return Held{Transition: it.Transition, Reason: it.waitsFor, Until: it.ready}
+}
+
+// Summaries returns one for each trigger, by its id.
+func (l *Ledger) Summaries(now int64) map[uint64]Summary {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	all := map[uint64]Summary{}
+	for id, q := range l.queues {
+		s := Summary{q.held, q.erased}
+		for it := range q.all {
+			if !it.parked {
+				s.ByReason[it.held(now).Reason]++
+			}
+		}
+		all[id] = s
+	}
+	return all
+}
+
+// maxListed bounds each of the two parts of List.
+const maxListed = maxLately
+
+// List returns the transitions of a trigger that are next, and those that were held back last.
+func (l *Ledger) List(trigger uint64, now int64) (list []Held) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	q := l.queues[trigger]
+	if q == nil {
+		return nil
+	}
+	var next []*item
+	var limit *item // no later one is among the next
+	cut := func() {
+		if slices.SortFunc(next, byReadiness); len(next) > maxListed {
+			next, limit = next[:maxListed], next[maxListed]
+		}
+	}
+	for it := range q.all {
+		if !it.parked && (limit == nil || byReadiness(it, limit) < 0) {
+			if next = append(next, it); len(next) == 2*maxListed {
+				cut()
+			}
+		}
+	}
+	cut()
+	for _, it := range next {
+		list = append(list, it.held(now))
+	}
+	return append(list, q.lately[max(len(q.lately)-maxListed, 0):]...)
+}
+
+// Join makes one list of those of all shards: what waits in the order in which it is sent, then what was held back, the latest first.
+func Join(lists [][]Held) []Held {
+	var waiting, held []Held
+	for _, h := range slices.Concat(lists...) {
+		if h.Reason.Waits() {
+			waiting = append(waiting, h)
+		} else {
+			held = append(held, h)
+		}
+	}
+	slices.SortStableFunc(waiting, func(a, b Held) int { return cmp.Or(cmp.Compare(a.Until, b.Until), cmp.Compare(a.At, b.At)) })
+	slices.Reverse(held)
+	slices.SortStableFunc(held, func(a, b Held) int { return cmp.Compare(b.Since, a.Since) })
+	return append(waiting[:min(len(waiting), maxListed)], held[:min(len(held), maxListed)]...)
+}
+
+// VisitIDs passes all ids of contacts that the ledger has.
+func (l *Ledger) VisitIDs(visit func(id []byte)) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, q := range l.queues {
+		for it := range q.all {
+			visit([]byte(it.Contact))
+		}
+		for i := range q.lately {
+			visit([]byte(q.lately[i].Contact))
+		}
+	}
+}

@@ -1,0 +1,113 @@
+package guard
+
+import (
+	"math"
+
+	"github.com/musterdb/muster/engine/incremental/transition"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Key is the idempotency key of a transition.
+type Key [16]byte
+
+// Transition is one contact entering or leaving the segment of a trigger.
+type Transition struct {
+	Key     Key
+	Contact string
+	Row     uint32 // that the contact had then, or AnyRow
+	Number  uint64 // in the feed of the shard; a listed member has none
+	At, Due int64  // ms
+	Cause   transition.Cause
+	Entered bool
+	Initial bool // a member listed by FROM START
+}
+
+const (
+	// AnyRow stands for the contact that has the id when the transition arrives.
+	AnyRow = math.MaxUint32 - 1
+	// noRow is that of a contact who was deleted before the transition arrived.
+	noRow = math.MaxUint32
+)
+
+// Arrival is a transition that a sender has read. A ledger gets all of the segment, since each overtakes the one before it.
+type Arrival struct {
+	Transition
+	Kind ArrivalKind
+}
+
+// ArrivalKind says whether a trigger is to send a transition.
+type ArrivalKind uint8
+
+// The kinds.
+const (
+	Wanted     ArrivalKind = iota
+	Unwanted               // it has the other direction, or is silent
+	OtherCause             // its cause is not among those of the rules
+)
+
+// Outcome is what became of an attempt to post transitions.
+type Outcome uint8
+
+// The outcomes.
+const (
+	Accepted  Outcome = iota
+	Refused           // the receiver has certainly not taken them
+	Uncertain         // there was no answer
+)
+
+// Step is what the sender of a trigger tells a ledger and asks of it. The parts take effect in the order of the fields. A step counts
+// only if it comes from the sender that opened the trigger last, and has a higher Number than the one before it.
+type Step struct {
+	Trigger uint64
+	Sender  uint64 // random
+	Number  uint64 // from 1 on
+	// ChannelKeep is the longest period of any cap on the trigger's channel, ms.
+	ChannelKeep int64
+
+	Open *Opening
+
+	Settled []Key // they were offered
+	Outcome Outcome
+
+	// With SetsParked, Parked is all of this shard that the catalog has parked. Those that were parked before and are missing were given up.
+	SetsParked bool
+	Parked     []Key
+
+	// Arrivals are in the order of the feed, and dropped if their numbers have come before. Those of a listing cannot be told by
+	// their numbers. They have a Page other than 0, and are all dropped if the last such step had the same.
+	Arrivals []Arrival
+	Page     uint64
+
+	// Retry are offered again if the rules still let them go. Take asks for up to so many others.
+	Retry []Key
+	Take  int
+}
+
+// Opening is how a sender takes a trigger over.
+type Opening struct {
+	// Previous is the sender that has the trigger, or 0. So an opening that was held up cannot undo a later one.
+	Previous uint64 `json:"previous,omitempty"`
+	Settings
+}
+
+// Settings are what a ledger knows of a trigger's definition.
+type Settings struct {
+	Rules   Rules            `json:"rules"`
+	Segment schema.SegmentID `json:"segment"`
+	Both    bool             `json:"both,omitempty"` // it sends both directions
+	// Epoch changes when RESUME sets another position. What waits is then given up.
+	Epoch uint64 `json:"epoch,omitempty"`
+}
+
+// Report is what a sender needs to know of a ledger after a step.
+type Report struct {
+	Sender  uint64
+	Offered []Transition // by the last step; they count as mails until they are settled as refused
+	Waiting int          // without those that are parked
+	Parked  int
+	Taken   int   // were offered once, and are neither accepted nor parked. They go before all others
+	Ready   int   // others whose time has come, counted up to maxReady
+	Next    int64 // the first instant at which one is or was ready, math.MaxInt64 if none waits
+	Sent    uint64
+	Rate    Window // of mails, if the rules have a rate
+}

@@ -1,0 +1,81 @@
+package live
+
+import (
+	"github.com/musterdb/muster/cluster/live/guard"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// opGuard is followed by a command of package guard.
+const opGuard = 16
+
+// Guard returns the command that applies one of package guard to a shard's ledger.
+func Guard(cmd []byte) []byte { return append([]byte{opGuard}, cmd...) }
+
+// Guards returns what the guards of triggers keep in the shard.
+func (s *Shard) Guards() *guard.Ledger { return &s.guards }
+
+// applyToData is engine.Shard.Apply, and tells the ledger whom the change has deleted.
+func (s *Shard) applyToData(ch *change.Change, stamp int64) (change.Result, error) {
+	type contact struct {
+		id  string
+		row uint32
+	}
+	var doomed []contact
+	for _, p := range ch.Parts {
+		if p, ok := p.(*change.Delete); ok && !s.guards.Empty() {
+			for i := range p.IDs.Len() {
+				if row, exists := s.data.OwnView().Lookup(p.IDs.At(i)); exists {
+					doomed = append(doomed, contact{string(p.IDs.At(i)), row})
+				}
+			}
+		}
+	}
+	res, err := s.data.Apply(ch, stamp)
+	for _, c := range doomed {
+		if !s.data.OwnView().Alive(c.row) { // a row is used again only after a sweep
+			s.guards.Deleted(c.id, c.row, stamp, guardedShard{s})
+		}
+	}
+	return res, err
+}
+
+// guardedShard is a shard that applies a command, as a guard.Shard.
+type guardedShard struct{ *Shard }
+
+func (s guardedShard) Row(id string) (uint32, bool) { return s.data.OwnView().Lookup([]byte(id)) }
+
+func (s guardedShard) Unsettled(row uint32, segment schema.SegmentID) bool {
+	return s.tracker != nil && s.tracker.Unsettled(row, segment)
+}
+
+func (s guardedShard) NextNumber() uint64 {
+	f := s.Feed()
+	if f == nil {
+		return 0
+	}
+	f.Flush()
+	return f.Next()
+}
+
+func (s guardedShard) Zone(row uint32, attribute string) *calendar.Zone {
+	v := s.data.OwnView()
+	if v.Schema() == nil {
+		return calendar.UTC
+	}
+	if a, ok := v.Schema().Attr(attribute); ok && int64(row) < int64(v.Rows()) {
+		if column := v.Column(a.ID, int(row/schema.ChunkRows)); column != nil {
+			if value := column.Value(int(row % schema.ChunkRows)); value.Kind == schema.KindText {
+				if zone := calendar.Find(value.S); zone != nil {
+					return zone
+				}
+			}
+		}
+	}
+	if zone, err := bind.Zone(v.Schema()); err == nil {
+		return zone
+	}
+	return calendar.UTC
+}

@@ -1,0 +1,198 @@
+package trigger
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live/guard"
+)
+
+// stepGrace is how long a step may go on after its sender was told to end. One that is cut off leaves attempts uncertain.
+const stepGrace = 2 * time.Second
+
+var errOtherSender = errors.New("another sender has taken the trigger over")
+
+// gate stands between the stream and the receiver of a trigger with guards. Transitions go into the ledgers of their shards as soon as
+// they are read, and the ledgers offer those that may be sent. So the position runs ahead of what is delivered.
+type gate struct {
+	*sender
+	rules   guard.Rules
+	ledgers Ledgers
+	id      uint64
+	steps   uint64
+	reports []guard.Report // the last of each shard
+	burst   guard.Burst    // at the sender's position
+
+	offered map[guard.Key]int // with their shards; not yet settled
+	// fresh are the contacts of the last offer, made at freshAt, but for those with a transition since.
+	fresh   map[string]bool
+	freshAt time.Time
+}
+
+// openGate takes the trigger over in all ledgers. It reads who has it, has the catalog confirm that this is still the newest sender,
+// and only then takes it from that one.
+func (s *sender) openGate(ctx context.Context) (_ *gate, err error) {
+	t := s.trigger
+	g := &gate{sender: s, rules: t.Rules(), id: rand.Uint64() | 1, burst: t.Guarding.Burst, offered: map[guard.Key]int{}}
+	if g.ledgers, err = s.host.Ledgers(t); err != nil {
+		return nil, err
+	}
+	g.reports = make([]guard.Report, g.ledgers.Shards())
+	steps := g.parkedSteps(t.Parked, true)
+	err = eachShard(steps, func(shard int, _ *guard.Step) (err error) {
+		g.reports[shard], err = g.ledgers.Report(ctx, shard)
+		return err
+	})
+	if err == nil {
+		err = s.save(ctx, catalog.Progress{}, s.position)
+	}
+	if err == nil && s.current(t) == nil {
+		err = catalog.ErrRevised
+	}
+	if err != nil {
+		return nil, err
+	}
+	for shard, step := range steps {
+		step.Open = &guard.Opening{
+			Previous: g.reports[shard].Sender, Settings: guard.Settings{Rules: g.rules, Segment: t.Segment, Both: t.Entered && t.Left, Epoch: t.Rewound},
+		}
+	}
+	if _, err := g.exchange(ctx, steps); err != nil {
+		return nil, err
+	}
+	if sent := g.sent(); sent > t.Guarding.Sent { // after the last save of the sender before
+		s.unsaved.Guards.Sent = sent
+		s.status.update(func(st *Status) { st.Delivered += sent - t.Guarding.Sent })
+	}
+	return g, nil
+}
+
+// close tells the ledgers that what they have offered was not posted.
+func (g *gate) close(ctx context.Context) {
+	steps := shardSteps{}
+	for key, shard := range g.offered {
+		step := steps.of(shard)
+		step.Settled, step.Outcome = append(step.Settled, key), guard.Refused
+	}
+	_, _ = g.exchange(ctx, steps) // else they count as mails, which errs on the safe side
+}
+
+// shardSteps are steps for some shards.
+type shardSteps map[int]*guard.Step
+
+func (s shardSteps) of(shard int) *guard.Step {
+	if s[shard] == nil {
+		s[shard] = &guard.Step{}
+	}
+	return s[shard]
+}
+
+// eachShard calls do for all steps at once, and returns one of the errors.
+func eachShard(steps shardSteps, do func(shard int, step *guard.Step) error) (failure error) {
+	var all sync.WaitGroup
+	var once sync.Once
+	for shard, step := range steps {
+		all.Go(func() {
+			if err := do(shard, step); err != nil {
+				once.Do(func() { failure = err })
+			}
+		})
+	}
+	all.Wait()
+	return failure
+}
+
+// exchange has the ledgers apply steps, and returns what they offer.
+func (g *gate) exchange(ctx context.Context, steps shardSteps) (offers []guard.Transition, err error) {
+	if len(steps) == 0 {
+		return nil, nil
+	}
+	patient, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(stepGrace, cancel) })()
+	var keep int64
+	if g.steps++; g.rules.Channel != "" {
+		keep = g.catalog.ChannelKeep(g.trigger.Base, g.rules.Channel)
+	}
+	err = eachShard(steps, func(shard int, step *guard.Step) error {
+		step.Trigger, step.Sender, step.Number, step.ChannelKeep = g.trigger.ID, g.id, g.steps, keep
+		report, err := g.ledgers.Step(patient, shard, step)
+		if err == nil && report.Sender != g.id {
+			err = errOtherSender
+		}
+		if err == nil {
+			g.reports[shard] = report
+		}
+		return err
+	})
+	for shard := range g.reports {
+		for _, t := range g.reports[shard].Offered {
+			offers, g.offered[t.Key] = append(offers, t), shard
+		}
+		g.reports[shard].Offered = nil
+	}
+	return offers, err
+}
+
+// sent returns how many transitions the receiver has accepted, by the count of the ledgers.
+func (g *gate) sent() (n uint64) {
+	for i := range g.reports {
+		n += g.reports[i].Sent
+	}
+	return n
+}
+
+// parkedSteps returns the steps that tell the ledgers what is parked: all of them, or those that it concerns.
+func (g *gate) parkedSteps(parked []catalog.Transition, all bool) shardSteps {
+	steps := shardSteps{}
+	for shard := range g.reports {
+		if all || g.reports[shard].Parked > 0 {
+			steps.of(shard).SetsParked = true
+		}
+	}
+	for i := range parked {
+		if tr := &parked[i]; tr.Guarded {
+			step := steps.of(g.ledgers.ShardOf(tr.Contact))
+			step.SetsParked, step.Parked = true, append(step.Parked, ledgerKey(tr))
+		}
+	}
+	return steps
+}
+
+// followParked tells the ledgers what the catalog has parked. They keep it too, to see whether it is overtaken. g may be nil.
+func (g *gate) followParked(ctx context.Context) error {
+	if g == nil {
+		return nil
+	}
+	t := g.current(g.trigger)
+	if t == nil {
+		return catalog.ErrRevised
+	}
+	steps := g.parkedSteps(t.Parked, false)
+	for _, step := range steps {
+		for _, key := range step.Parked {
+			delete(g.offered, key)
+		}
+	}
+	g.fresh = nil
+	_, err := g.exchange(ctx, steps)
+	return err
+}
+
+func ledgerKey(tr *catalog.Transition) (key guard.Key) {
+	raw, _ := hex.DecodeString(tr.Key) // digest wrote it
+	copy(key[:], raw)
+	return key
+}
+
+// fromLedger returns a transition as the catalog and requests have it.
+func fromLedger(t *guard.Transition) catalog.Transition {
+	return catalog.Transition{
+		Key: hex.EncodeToString(t.Key[:]), Contact: t.Contact, Entered: t.Entered, Initial: t.Initial, At: t.At, Due: t.Due, Cause: t.Cause, Guarded: true,
+	}
+}

@@ -1,0 +1,174 @@
+package trigger
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live/guard"
+	"github.com/musterdb/muster/query/calendar"
+)
+
+const (
+	// pageSize is how many transitions are read at once. With the bound of a Poll on their ids they fit into a command.
+	pageSize = 1000
+	// readAhead is how many transitions may wait in the ledgers if they could as well wait in the feeds.
+	readAhead = 100_000
+)
+
+// brakeError ends a sender whose brake has tripped.
+type brakeError struct {
+	brake guard.Quota
+	at    int64
+}
+
+func (e brakeError) Error() string {
+	return fmt.Sprintf("the brake has paused it: more than %d transitions came within %s, up to %s; RESUME TRIGGER sends what waits, and RESUME TRIGGER … FROM NOW gives it up",
+		e.brake.Count, calendar.FormatDuration(e.brake.Per), calendar.FormatTimestamp(e.at))
+}
+
+// tripped says whether a burst has had too many transitions that nobody has approved.
+func (g *gate) tripped(b guard.Burst) bool {
+	return g.rules.Brake.Given() && b.Tripped > g.trigger.Guarding.Approved
+}
+
+// full says that nothing more should be read for now. A trigger that checks must know the last transition of each contact before it
+// sends; it keeps no more than that one.
+func (g *gate) full() bool {
+	waiting := 0
+	for i := range g.reports {
+		waiting += g.reports[i].Waiting
+	}
+	return waiting >= readAhead+g.rules.Brake.Count && (g.trigger.Paused || !g.rules.Checks())
+}
+
+// read puts transitions into the ledgers until it has caught up, or is told to stop.
+func (g *gate) read(ctx context.Context, stop func() bool) error {
+	for caughtUp := false; ; {
+		if g.tripped(g.burst) && !g.trigger.Paused {
+			return brakeError{g.rules.Brake, g.burst.Tripped}
+		}
+		if caughtUp || ctx.Err() != nil || stop() {
+			return ctx.Err()
+		}
+		page, last, err := g.stream.Poll(ctx, pageSize)
+		for len(page) > 0 && err == nil {
+			n := len(page)
+			if g.saved.Listing() {
+				n = fitting(page, n, func(tr *Transition) string { return tr.Contact })
+			}
+			err, page = g.admit(ctx, page[:n]), page[n:]
+		}
+		if err != nil {
+			return err
+		}
+		g.position, caughtUp = g.stream.Position(), last
+		if err := g.saveIfDue(ctx); err != nil {
+			return err
+		}
+	}
+}
+
+// admit puts transitions into the ledgers, and moves the position behind them.
+func (g *gate) admit(ctx context.Context, page []Transition) error {
+	arrivals, skipped := g.arrivals(page)
+	after, burst := page[len(page)-1].After, g.burst
+	var progress catalog.Progress
+	if g.rules.Brake.Given() {
+		burst = burst.With(arrivals, g.rules.Brake, g.trigger.Guarding.Approved)
+		progress.Guards.Burst = &burst
+	}
+	var err error
+	var listed uint64
+	switch {
+	case g.saved.Listing(): // see deliverBatch
+		progress.Outbox, listed = outboxOf(arrivals), g.pageAt(after.String())
+		err = g.save(ctx, progress, after)
+	case g.tripped(burst) && !g.tripped(g.burst): // the next sender must know it before it finds any of them in the ledgers
+		err = g.save(ctx, catalog.Progress{Guards: catalog.GuardProgress{Burst: &guard.Burst{Window: g.burst.Window, Tripped: burst.Tripped}}}, g.position)
+	}
+	if err == nil {
+		err = g.enter(ctx, arrivals, listed)
+	}
+	if err != nil {
+		return err
+	}
+	g.position, g.burst, g.unsaved.Guards.Burst = after, burst, progress.Guards.Burst
+	g.noteSkipped(skipped)
+	return nil
+}
+
+// arrivals leaves out the transitions of erased contacts, and counts those of them that would have been sent.
+func (g *gate) arrivals(page []Transition) (arrivals []guard.Arrival, skipped int) {
+	for i := range page {
+		tr, kind := &page[i], guard.Wanted
+		if !g.wants(tr) {
+			kind = guard.Unwanted
+		} else if !tr.Initial && !g.rules.Chooses(tr.Cause) {
+			kind = guard.OtherCause
+		}
+		if tr.Contact != "" {
+			saved := g.toBeSent(tr)
+			saved.Arrival = catalog.Arrival{Row: tr.Row, Number: tr.Number, Kind: kind}
+			arrivals = append(arrivals, arrivalOf(&saved))
+		} else if kind == guard.Wanted {
+			skipped++
+		}
+	}
+	return arrivals, skipped
+}
+
+func arrivalOf(tr *catalog.Transition) guard.Arrival {
+	return guard.Arrival{Kind: tr.Arrival.Kind, Transition: guard.Transition{
+		Key: ledgerKey(tr), Contact: tr.Contact, Row: tr.Arrival.Row, Number: tr.Arrival.Number,
+		At: tr.At, Due: cmp.Or(tr.Due, tr.At), Cause: tr.Cause, Entered: tr.Entered, Initial: tr.Initial,
+	}}
+}
+
+func outboxOf(arrivals []guard.Arrival) (outbox []catalog.Transition) {
+	for i := range arrivals {
+		a := &arrivals[i]
+		tr := fromLedger(&a.Transition)
+		tr.Arrival = catalog.Arrival{Row: a.Row, Number: a.Number, Kind: a.Kind}
+		outbox = append(outbox, tr)
+	}
+	return outbox
+}
+
+// pageAt names the page of a listing that is saved with a position. It is never 0.
+func (g *gate) pageAt(position string) uint64 {
+	return xxh3.HashStringSeed(position, g.trigger.Rewound) | 1
+}
+
+// admitOutbox puts into the ledgers what the sender before has left in the outbox.
+func (g *gate) admitOutbox(ctx context.Context) error {
+	if len(g.trigger.Outbox) == 0 {
+		return nil
+	}
+	var arrivals []guard.Arrival
+	for _, tr := range g.trigger.Outbox {
+		if !tr.Guarded { // the trigger had no guards then
+			tr.Arrival.Row = guard.AnyRow
+		}
+		arrivals = append(arrivals, arrivalOf(&tr))
+	}
+	return g.enter(ctx, arrivals, g.pageAt(g.trigger.Position))
+}
+
+// enter gives arrivals to their ledgers. If they are the outbox, listed names it.
+func (g *gate) enter(ctx context.Context, arrivals []guard.Arrival, listed uint64) error {
+	steps := shardSteps{}
+	for i := range arrivals {
+		step := steps.of(g.ledgers.ShardOf(arrivals[i].Contact))
+		step.Arrivals, step.Page = append(step.Arrivals, arrivals[i]), listed
+		delete(g.fresh, arrivals[i].Contact)
+	}
+	_, err := g.exchange(ctx, steps)
+	if err == nil && listed != 0 {
+		g.unsaved.OutboxDone = true
+	}
+	return err
+}

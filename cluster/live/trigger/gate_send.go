@@ -1,0 +1,276 @@
+package trigger
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math"
+	"net"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live/guard"
+)
+
+const (
+	// freshFor is how long an offer holds. After that the ledger is asked again before the request.
+	freshFor = time.Second
+	// A sender that finds nothing to send waits for at least shortestWait, since the clocks of the groups may be behind its own.
+	shortestWait = 20 * time.Millisecond
+	longestWait  = 250 * time.Millisecond
+)
+
+// deliverGuarded is deliver for a trigger with a gate. While it is paused it goes on reading, so that SHOW can tell what waits.
+func (s *sender) deliverGuarded(ctx context.Context) error {
+	g, err := s.openGate(ctx)
+	if err != nil {
+		return err
+	}
+	defer g.close(ctx)
+	s.gate, s.held, s.retryParked = g, contactsOf(s.trigger.Parked), len(s.trigger.Parked) > 0
+	if err = g.admitOutbox(ctx); err == nil && s.trigger.Resend {
+		err = s.resend(ctx, false)
+	}
+	for err == nil {
+		err = g.round(ctx)
+	}
+	return err
+}
+
+// round reads what is new, and sends a batch or waits.
+func (g *gate) round(ctx context.Context) error {
+	begin := time.Now()
+	if err := g.read(ctx, g.full); err != nil {
+		return err
+	}
+	now, next := g.ledgers.Clock(), g.next()
+	g.status.update(func(st *Status) {
+		if st.Oldest = 0; next <= now {
+			st.Oldest = next
+		}
+	})
+	offers, err := g.take(ctx, now)
+	moved := len(offers) > 0 || g.next() != next
+	for len(offers) > 0 && err == nil {
+		n := fitting(offers, len(offers), contactOf)
+		err, offers = g.deliverOffers(ctx, offers[:n]), offers[n:]
+	}
+	if err == nil {
+		err = g.saveIfDue(ctx)
+	}
+	if err == nil {
+		err = g.probeIfDue(ctx)
+	}
+	if err != nil || moved {
+		return err
+	}
+	g.timers.retryUntil = time.Time{} // what was being retried may have been held back
+	g.status.update(func(st *Status) { st.caughtUp = begin })
+	return g.wait(ctx)
+}
+
+// next returns the first instant at which a transition is or was ready.
+func (g *gate) next() int64 {
+	next := int64(math.MaxInt64)
+	for i := range g.reports {
+		next = min(next, g.reports[i].Next)
+	}
+	return next
+}
+
+// allowance returns how many transitions the rate lets go now, and when that grows.
+func (g *gate) allowance(now int64) (n int, grows int64) {
+	rate := g.rules.Rate
+	if !rate.Given() {
+		return math.MaxInt, now
+	}
+	n, grows = rate.Count, math.MaxInt64
+	for i := range g.reports {
+		for _, b := range g.reports[i].Rate {
+			if b.Last > now-rate.Per {
+				n, grows = n-b.Count, min(grows, b.Last+rate.Per)
+			}
+		}
+	}
+	return n, grows
+}
+
+// wait returns when there may be something to read or to send.
+func (g *gate) wait(ctx context.Context) error {
+	now, until := g.ledgers.Clock(), g.next()
+	if n, grows := g.allowance(now); n <= 0 {
+		until = max(until, grows)
+	}
+	d := longestWait
+	if !g.trigger.Paused && !time.Now().Before(g.notBefore) && until-now < longestWait.Milliseconds() {
+		d = max(time.Duration(until-now)*time.Millisecond, shortestWait)
+	}
+	if g.full() {
+		return sleep(ctx, d)
+	}
+	limited, cancel := context.WithTimeout(ctx, d)
+	defer cancel()
+	_ = g.stream.Wait(limited) // it fails only with the context
+	return ctx.Err()
+}
+
+// take asks the ledgers for a batch, first those whose transitions have waited longest.
+func (g *gate) take(ctx context.Context, now int64) ([]catalog.Transition, error) {
+	allowed, _ := g.allowance(now)
+	room := min(allowed, g.trigger.Batch)
+	if g.trigger.Paused || room <= 0 || time.Now().Before(g.notBefore) { // an offer counts as a mail while it lies here
+		return nil, nil
+	}
+	again := slices.ContainsFunc(g.reports, func(r guard.Report) bool { return r.Taken > 0 })
+	var shards []int
+	for shard := range g.reports {
+		if r := &g.reports[shard]; r.Taken > 0 || !again && r.Next <= now {
+			shards = append(shards, shard)
+		}
+	}
+	slices.SortStableFunc(shards, func(a, b int) int { return cmp.Compare(g.reports[a].Next, g.reports[b].Next) })
+	steps := shardSteps{}
+	for _, shard := range shards {
+		if n := min(room, cmp.Or(g.reports[shard].Taken, g.reports[shard].Ready, 1)); n > 0 {
+			steps.of(shard).Take, room = n, room-n
+		}
+	}
+	for i := 0; i < room && len(shards) > 0; i++ { // more may have become ready since the reports
+		steps[shards[i%len(shards)]].Take++
+	}
+	return g.ask(ctx, steps)
+}
+
+// ask returns what steps make the ledgers offer.
+func (g *gate) ask(ctx context.Context, steps shardSteps) (offered []catalog.Transition, _ error) {
+	offers, err := g.exchange(ctx, steps)
+	g.fresh, g.freshAt = map[string]bool{}, time.Now()
+	for i := range offers {
+		offered, g.fresh[offers[i].Contact] = append(offered, fromLedger(&offers[i])), true
+	}
+	return offered, err
+}
+
+// deliverOffers returns when each of them is delivered, parked, put off or held back.
+func (g *gate) deliverOffers(ctx context.Context, offers []catalog.Transition) error {
+	b := &batch{}
+	err := g.send(ctx, b, offers)
+	if err == nil && len(b.parked) > 0 {
+		if err = g.save(ctx, catalog.Progress{Park: b.parked}, g.position); err == nil {
+			err = g.followParked(ctx)
+		}
+	}
+	if err == nil && g.retryParked && len(b.delivered) > 0 && !b.gaveUp {
+		return g.resend(ctx, false)
+	}
+	return err
+}
+
+// clear returns what of a request the guards let go now. It comes before every attempt. g may be nil.
+//
+// A ledger knows only the transitions that have arrived, and its step may itself bring the one that time was due to. So a trigger that
+// checks reads to the end of the feeds after the offer, and asks again if that has news of a contact.
+func (g *gate) clear(ctx context.Context, b *batch, part []catalog.Transition) (_ []catalog.Transition, err error) {
+	if g == nil {
+		return part, nil
+	}
+	stale := func(tr catalog.Transition) bool { return tr.Guarded && !g.fresh[tr.Contact] }
+	if b.resent {
+		err = g.awaitAllowance(ctx, len(part))
+	}
+	if time.Since(g.freshAt) > freshFor {
+		g.fresh = nil
+	}
+	for checked := false; err == nil && len(part) > 0; checked = true {
+		if slices.ContainsFunc(part, stale) {
+			part, err = g.askAgain(ctx, b, part)
+		} else if checked {
+			break
+		}
+		if err == nil && g.rules.Checks() {
+			err = g.read(ctx, never)
+		}
+	}
+	if err == nil && g.current(g.trigger) == nil { // PAUSE has answered meanwhile
+		err = catalog.ErrRevised
+	}
+	return part, err
+}
+
+func never() bool { return false }
+
+func (g *gate) awaitAllowance(ctx context.Context, transitions int) error {
+	for {
+		now := g.ledgers.Clock()
+		n, grows := g.allowance(now)
+		if n >= transitions {
+			return nil
+		}
+		if err := sleep(ctx, time.Duration(min(grows-now, time.Minute.Milliseconds()))*time.Millisecond); err != nil {
+			return err
+		}
+	}
+}
+
+// askAgain returns the transitions that the ledgers offer once more. Those that were parked before the trigger had guards pass.
+func (g *gate) askAgain(ctx context.Context, b *batch, part []catalog.Transition) ([]catalog.Transition, error) {
+	if err := g.read(ctx, g.full); err != nil { // also during an outage, the brake and SHOW know what comes
+		return nil, err
+	}
+	steps := shardSteps{}
+	for i := range part {
+		if tr := &part[i]; tr.Guarded {
+			step := steps.of(g.ledgers.ShardOf(tr.Contact))
+			step.Retry = append(step.Retry, ledgerKey(tr))
+			delete(g.offered, ledgerKey(tr))
+		}
+	}
+	if _, err := g.ask(ctx, steps); err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(slices.Clone(part), func(tr catalog.Transition) bool {
+		_, offered := g.offered[ledgerKey(&tr)]
+		if tr.Guarded && !offered {
+			b.withdrawn = append(b.withdrawn, tr.Key)
+		}
+		return tr.Guarded && !offered
+	}), nil
+}
+
+// settle tells the ledgers what became of an attempt. g may be nil.
+func (g *gate) settle(ctx context.Context, part []catalog.Transition, failure error) error {
+	if g == nil {
+		return nil
+	}
+	steps := shardSteps{}
+	for i := range part {
+		if key := ledgerKey(&part[i]); part[i].Guarded {
+			step := steps.of(g.offered[key])
+			step.Settled, step.Outcome = append(step.Settled, key), outcomeOf(failure)
+			delete(g.offered, key)
+		}
+	}
+	g.fresh = nil
+	_, err := g.exchange(ctx, steps)
+	if failure == nil {
+		g.unsaved.Guards.Sent = g.sent()
+	}
+	return err
+}
+
+// outcomeOf takes an attempt for refused only if the receiver has said so, or was not reached. A gateway may fail after it has passed
+// the request on.
+func outcomeOf(failure error) guard.Outcome {
+	var network *net.OpError
+	var name *net.DNSError
+	switch status := statusOf(failure); {
+	case failure == nil:
+		return guard.Accepted
+	case status != 0 && status != http.StatusBadGateway && status != http.StatusGatewayTimeout,
+		errors.As(failure, &network) && network.Op == "dial", errors.As(failure, &name):
+		return guard.Refused
+	}
+	return guard.Uncertain
+}

@@ -1,0 +1,236 @@
+package node
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/live/guard"
+	"github.com/musterdb/muster/cluster/live/trigger"
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
+	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// The guards of triggers keep a ledger in each shard (cluster/live/guard). These calls reach it at its group's leader.
+const (
+	guardStepCall    groupCall[ledgerRequest, guard.Report]             = "guard-step"
+	guardSummaryCall groupCall[schema.BaseID, map[uint64]guard.Summary] = "guard-summary"
+	guardListCall    groupCall[ledgerRequest, []guard.Held]             = "guard-list"
+	guardRetireCall  groupCall[ledgerRequest, guard.Past]               = "guard-retire"
+	guardSweepCall   groupCall[schema.BaseID, none]                     = "guard-sweep"
+)
+
+// ledgerRequest is a command or a question for the ledger of a base.
+type ledgerRequest struct {
+	Base    schema.BaseID
+	Trigger uint64 // 0: the command is about all, and an empty ledger does not need it
+	Command []byte // none only reads
+	Contact string
+}
+
+func (n *Node) serveGuards() {
+	guardStepCall.serve(n, func(ctx context.Context, g *dataGroup, q ledgerRequest) (guard.Report, error) {
+		l, err := changeLedger(ctx, g, q)
+		return l.Report(q.Trigger, n.cfg.Clock()), err
+	})
+	guardSummaryCall.serve(n, func(ctx context.Context, g *dataGroup, base schema.BaseID) (map[uint64]guard.Summary, error) {
+		l, err := changeLedger(ctx, g, ledgerRequest{Base: base})
+		return l.Summaries(n.cfg.Clock()), err
+	})
+	guardListCall.serve(n, func(ctx context.Context, g *dataGroup, q ledgerRequest) ([]guard.Held, error) {
+		l, err := changeLedger(ctx, g, q)
+		return l.List(q.Trigger, n.cfg.Clock()), err
+	})
+	guardRetireCall.serve(n, retireHere)
+	guardSweepCall.serve(n, func(ctx context.Context, g *dataGroup, base schema.BaseID) (none, error) {
+		return none{}, n.sweepLedger(ctx, g, base)
+	})
+}
+
+// ledger returns an empty one if the base has had no live segments.
+func (g *dataGroup) ledger(base schema.BaseID) *guard.Ledger {
+	if s := g.sm.Live(base); s != nil {
+		return s.Guards()
+	}
+	return &guard.Ledger{}
+}
+
+// changeLedger returns the ledger with the request's command, and with all that was committed before.
+func changeLedger(ctx context.Context, g *dataGroup, q ledgerRequest) (_ *guard.Ledger, err error) {
+	if q.Command == nil || q.Trigger == 0 {
+		if err := g.ReadIndex(ctx); err != nil || q.Command == nil || g.ledger(q.Base).Empty() {
+			return g.ledger(q.Base), err
+		}
+	}
+	_, err = settle(g.Propose(ctx, liveProposal(q.Base, live.Guard(q.Command))))
+	return g.ledger(q.Base), err
+}
+
+// triggerLedgers are those of a base as the sender of one trigger uses them.
+type triggerLedgers struct {
+	n       *Node
+	sch     *schema.Schema
+	trigger uint64
+}
+
+// Ledgers returns those of a trigger's base.
+func (h triggerHost) Ledgers(t *catalog.Trigger) (trigger.Ledgers, error) {
+	sch := h.n.cat.BaseByID(t.Base)
+	if sch == nil {
+		return nil, fsm.ErrBaseDropped
+	}
+	return triggerLedgers{h.n, sch, t.ID}, nil
+}
+
+func (l triggerLedgers) Shards() int  { return l.sch.Options.Spread }
+func (l triggerLedgers) Clock() int64 { return l.n.Clock(l.sch) }
+
+func (l triggerLedgers) ShardOf(contact string) int {
+	return change.GroupOf([]byte(contact), l.sch.Options.Spread)
+}
+
+func (l triggerLedgers) Report(ctx context.Context, shard int) (guard.Report, error) {
+	return guardStepCall.ask(ctx, l.n, groupsOfBase(l.sch)[shard], ledgerRequest{Base: l.sch.Base, Trigger: l.trigger})
+}
+
+func (l triggerLedgers) Step(ctx context.Context, shard int, step *guard.Step) (guard.Report, error) {
+	return guardStepCall.ask(ctx, l.n, groupsOfBase(l.sch)[shard], ledgerRequest{Base: l.sch.Base, Trigger: l.trigger, Command: step.Encode()})
+}
+
+func (n *Node) hasGuards(base schema.BaseID) bool {
+	return slices.ContainsFunc(n.cat.Triggers(base), func(t *catalog.Trigger) bool { return t.Guarding != nil })
+}
+
+// mayHaveLedgers also counts what dropped triggers have left: the mails on their channels.
+func (n *Node) mayHaveLedgers(base schema.BaseID) bool {
+	return n.cat.HadTriggers(base) && n.cat.ClusterVersion() >= catalog.VersionOfGuards
+}
+
+// GuardSummaries counts what waits and what was held back, by the ids of a base's triggers.
+func (n *Node) GuardSummaries(ctx context.Context, sch *schema.Schema) (map[uint64]guard.Summary, error) {
+	all := map[uint64]guard.Summary{}
+	if !n.hasGuards(sch.Base) {
+		return all, nil
+	}
+	var mu sync.Mutex
+	return all, forGroups(groupsOfBase(sch), func(_ int, id groupID) error {
+		some, err := guardSummaryCall.ask(ctx, n, id, sch.Base)
+		mu.Lock()
+		defer mu.Unlock()
+		for trigger, s := range some {
+			s.Add(all[trigger])
+			all[trigger] = s
+		}
+		return err
+	})
+}
+
+// HeldTransitions returns what guard.Ledger.List does, of all shards together.
+func (n *Node) HeldTransitions(ctx context.Context, sch *schema.Schema, t *catalog.Trigger) ([]guard.Held, error) {
+	if t.Guarding == nil {
+		return nil, nil
+	}
+	lists := make([][]guard.Held, sch.Options.Spread)
+	err := forGroups(groupsOfBase(sch), func(i int, id groupID) (err error) {
+		lists[i], err = guardListCall.ask(ctx, n, id, ledgerRequest{Base: sch.Base, Trigger: t.ID})
+		return err
+	})
+	if err != nil {
+		return nil, unread(err)
+	}
+	return guard.Join(lists), nil
+}
+
+// CarryMails gives the target of a merge the mails of the source, so that once, every and cap count those of both. It comes when the
+// target exists and before the source is deleted, and may be repeated.
+func (n *Node) CarryMails(ctx context.Context, sch *schema.Schema, source, target string) error {
+	if !slices.ContainsFunc(n.cat.Triggers(sch.Base), func(t *catalog.Trigger) bool { return t.Guards.Counts() }) {
+		return nil
+	}
+	past, err := guardRetireCall.ask(ctx, n, groupOfContact([]byte(source), sch), ledgerRequest{Base: sch.Base, Command: guard.Retire(source), Contact: source})
+	if err == nil && len(past) > 0 {
+		_, err = guardStepCall.ask(ctx, n, groupOfContact([]byte(target), sch), ledgerRequest{Base: sch.Base, Command: guard.Inherit(target, past)})
+	}
+	if err != nil {
+		return refusal(err)
+	}
+	return nil
+}
+
+func retireHere(ctx context.Context, g *dataGroup, q ledgerRequest) (past guard.Past, _ error) {
+	l, err := changeLedger(ctx, g, q)
+	shard := g.sm.Shard(q.Base)
+	if err != nil || shard == nil {
+		return nil, err
+	}
+	var row uint32
+	var exists bool
+	err = shard.Read(func(v *storage.View) error {
+		row, exists = v.Lookup([]byte(q.Contact))
+		return nil
+	})
+	if exists {
+		past = l.PastOf(row)
+	}
+	return past, err
+}
+
+// SweepGuards has the ledgers of a base forget the triggers that were dropped.
+func (n *Node) SweepGuards(ctx context.Context, sch *schema.Schema) error {
+	if !n.mayHaveLedgers(sch.Base) {
+		return nil
+	}
+	return forGroups(groupsOfBase(sch), func(_ int, id groupID) error {
+		_, err := guardSweepCall.ask(ctx, n, id, sch.Base)
+		return err
+	})
+}
+
+// sweepLedger reads the ledger before the catalog, which then has every trigger of it that is not dropped.
+func (n *Node) sweepLedger(ctx context.Context, g *dataGroup, base schema.BaseID) error {
+	l, err := changeLedger(ctx, g, ledgerRequest{Base: base})
+	if err != nil || l.Empty() {
+		return err
+	}
+	dropped := l.Triggers()
+	if err := n.SyncCatalog(ctx); err != nil {
+		return err
+	}
+	for _, t := range n.cat.Triggers(base) {
+		dropped = slices.DeleteFunc(dropped, func(id uint64) bool { return id == t.ID })
+	}
+	if len(dropped) > 0 || l.HasIdleChannel(n.cfg.Clock()) {
+		_, err = changeLedger(ctx, g, ledgerRequest{Base: base, Command: guard.Drop(dropped)})
+	}
+	return err
+}
+
+// sweepAllGuards finishes what DROP TRIGGER has left undone.
+func (n *Node) sweepAllGuards(ctx context.Context) {
+	for _, sch := range n.cat.Bases() {
+		if err := n.SweepGuards(ctx, sch); err != nil && ctx.Err() == nil {
+			n.cfg.Logger.Warn("what dropped triggers have kept in the groups could not be removed yet", "base", sch.Name, "err", err)
+		}
+	}
+}
+
+// eraseFromGuards takes ids out of the ledgers of some groups, whose logs are purged afterwards. The feeds must be rid of them before,
+// and the senders that have read them are ended first.
+func (n *Node) eraseFromGuards(ctx context.Context, sch *schema.Schema, ids [][]byte, groups []groupID) error {
+	if !n.mayHaveLedgers(sch.Base) {
+		return nil
+	}
+	if n.hasGuards(sch.Base) {
+		if err := n.reviseTriggers(ctx, sch, ids); err != nil {
+			return err
+		}
+	}
+	return forGroups(groups, func(_ int, id groupID) error {
+		_, err := guardStepCall.ask(ctx, n, id, ledgerRequest{Base: sch.Base, Command: guard.Erase(ids)})
+		return err
+	})
+}
