@@ -1,9 +1,11 @@
 package api
 
 import (
+	"context"
 	"sync/atomic"
 	"time"
 
+	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/storage/change"
 )
@@ -93,6 +95,9 @@ type BaseTotals struct {
 	Transitions  uint64 // since the base was made
 	FeedBytes    int64  // of the transitions that are kept
 	Lag          time.Duration
+	Stalled      int // live segments
+	// Oldest is the age of the oldest transition that is kept. Complete is how far back all are, or negative if none was dropped.
+	Oldest, Complete time.Duration
 }
 
 // Totals returns what each base holds, at most so many of them, and how many there are.
@@ -102,6 +107,10 @@ func (s *Service) Totals(most int) (out []BaseTotals, all int) {
 		t := s.node.Totals(sch)
 		b := BaseTotals{Base: sch.Name, Contacts: int64(t.Contacts), Events: int64(t.Events), Bytes: t.Bytes, Lag: s.node.LocalLiveLag(sch)}
 		b.Transitions, b.FeedBytes = s.node.Transitions(sch)
+		b.Oldest, b.Complete = s.node.KeptFor(sch)
+		for _, stall := range s.node.Stalls(sch) {
+			b.Stalled, b.Lag = b.Stalled+1, max(b.Lag, stall.Lag(s.node.Clock(sch)))
+		}
 		for i := range sch.Segments {
 			if sch.Segments[i].Live() {
 				b.LiveSegments++
@@ -110,4 +119,40 @@ func (s *Service) Totals(most int) (out []BaseTotals, all int) {
 		out = append(out, b)
 	}
 	return out, len(bases)
+}
+
+// TriggerTotals is how one trigger does.
+type TriggerTotals struct {
+	Base, Trigger string
+	Parked        int
+	// Current says that the catalog's leader has answered, without which the rest is not known.
+	Current bool
+	node.TriggerHealth
+	Failures, Delivered uint64
+}
+
+// triggerTotalsWithin keeps a leader that does not answer from holding up all metrics.
+const triggerTotalsWithin = 2 * time.Second
+
+// TriggerTotals returns those of the triggers of all bases, at most so many.
+func (s *Service) TriggerTotals(most int) (out []TriggerTotals) {
+	cat := s.node.Catalog()
+	if len(cat.AllTriggers()) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), triggerTotalsWithin)
+	defer cancel()
+	status, err := s.node.AllTriggerStatus(ctx)
+	for _, sch := range cat.Bases() {
+		triggers := cat.Triggers(sch.Base)
+		if triggers = triggers[:min(len(triggers), most-len(out))]; len(triggers) == 0 {
+			continue
+		}
+		lag, stalls, now := s.node.LocalLiveLag(sch), s.node.Stalls(sch), s.node.Clock(sch)
+		for _, t := range triggers {
+			st := status[t.ID]
+			out = append(out, TriggerTotals{sch.Name, t.Name, len(t.Parked), err == nil, node.HealthOf(t, st, lag, stalls[t.Segment], now), st.Failures, st.Delivered})
+		}
+	}
+	return out
 }

@@ -33,6 +33,8 @@ type Progress struct {
 	Position node.Position
 	CaughtUp bool
 	Clock    int64 // if CaughtUp: all transitions up to this instant were sent
+	// Stalled are the names of the watched segments that cannot go on. With any, the watch has not caught up.
+	Stalled []string
 }
 
 // EndWatches ends every WATCH, also those to come, and tells it to resume. A server calls it before it waits for its requests.
@@ -144,7 +146,7 @@ func (x *execution) relay(ctx context.Context, watched *bind.Watched, sub *node.
 			return err
 		}
 		if clock, caughtUp := sub.CaughtUp(); caughtUp && !everCaughtUp || time.Since(marked) >= x.cfg.ProgressEvery {
-			if err := to.Progress(Progress{sub.Position(), caughtUp, clock}); err != nil {
+			if err := to.Progress(x.mark(watched, sub, Progress{Position: sub.Position(), CaughtUp: caughtUp, Clock: clock})); err != nil {
 				return err
 			}
 			marked, everCaughtUp = time.Now(), everCaughtUp || caughtUp
@@ -153,6 +155,17 @@ func (x *execution) relay(ctx context.Context, watched *bind.Watched, sub *node.
 			return err
 		}
 	}
+}
+
+// mark takes back what a mark cannot promise while one of the segments is stalled.
+func (x *execution) mark(watched *bind.Watched, sub *node.Subscription, p Progress) Progress {
+	stalls := x.node.Stalls(sub.Schema())
+	for _, seg := range watched.Segments {
+		if _, stalled := stalls[seg.ID]; stalled {
+			p.CaughtUp, p.Clock, p.Stalled = false, 0, append(p.Stalled, seg.Name)
+		}
+	}
+	return p
 }
 
 // sendTransitions asks the policy of now: a field may have become PERSONAL, or a segment been given a condition that uses one.

@@ -77,7 +77,7 @@ const (
 )
 
 var ops = append([]Op{
-	OpSetPlacement, OpAddToBackups, OpChangePrincipal, OpBeginMerge, OpExtendMerge, OpEndMerge, OpRotateSecret,
+	OpSetPlacement, OpAddToBackups, OpChangePrincipal, OpBeginMerge, OpExtendMerge, OpEndMerge, OpRotateSecret, OpSetStalls,
 }, firstOps...)
 
 // commandVersion is the newest version of a Command that this program knows. It rises where the fields stay and their
@@ -101,6 +101,8 @@ type Command struct {
 	Merge  *MergeChange   `json:"merge,omitempty"`
 	// Trigger is about a trigger of the base Name, Base.
 	Trigger *TriggerChange `json:"trigger,omitempty"`
+	// Stalls is for OpSetStalls.
+	Stalls []Stall `json:"stalls,omitempty"`
 	// Principal is for OpChangePrincipal.
 	Principal *auth.Change `json:"principal,omitempty"`
 	// Backups is for OpAddToBackups.
@@ -145,6 +147,8 @@ type state struct {
 	Placement *placement.Table `json:"placement,omitempty"`
 	// Triggers keeps the entry of a base whose triggers were all dropped: see HadTriggers.
 	Triggers map[schema.BaseID][]*Trigger `json:"triggers,omitempty"`
+	// Stalls has the bases with live segments that cannot go on.
+	Stalls map[schema.BaseID][]Stall `json:"stalls,omitempty"`
 	// Principals are the tokens and users.
 	Principals auth.Directory `json:"principals,omitzero"`
 }
@@ -276,6 +280,9 @@ func (c *Catalog) applyLocked(index uint64, in *Command) (Result, error) {
 		return Result{}, c.changeTrigger(index, in)
 	case OpAdvanceTrigger:
 		return Result{}, c.advanceTrigger(in)
+	case OpSetStalls:
+		c.setStalls(in)
+		return Result{}, nil
 	case OpChangePrincipal:
 		return Result{}, c.changePrincipal(index, in)
 	case OpAddToBackups:
@@ -325,6 +332,7 @@ func (c *Catalog) dropBase(in *Command) (Result, error) {
 	delete(c.rows, s.Base)
 	maps.DeleteFunc(c.st.Merges, func(_ string, m Merge) bool { return m.Base == s.Base })
 	delete(c.st.Triggers, s.Base)
+	delete(c.st.Stalls, s.Base)
 	c.signalRevised()
 	for _, l := range c.st.Loads {
 		if l.Base == s.Base {

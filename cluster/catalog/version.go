@@ -45,6 +45,8 @@ func (c *Command) NeedsVersion() uint64 {
 		return VersionOfMonitor
 	case c.Trigger != nil && c.Trigger.hasGuards():
 		return VersionOfGuards
+	case c.Op == OpSetStalls:
+		return VersionOfStalls
 	case slices.Contains(firstOps, c.Op):
 		return 1
 	}

@@ -32,7 +32,8 @@ type WatchLine struct {
 	At         time.Time                  `json:"at"`
 	Fields     map[string]json.RawMessage `json:"fields"`
 	Position   string                     `json:"position"`
-	JSON       []byte                     `json:"-"` // as the server sent it, with its line end
+	Stalled    []string                   `json:"stalled"` // of a mark: the segments that cannot go on, for which it has no At
+	JSON       []byte                     `json:"-"`       // as the server sent it, with its line end
 
 	// Cause is write, time, load, merge, delete, definition or refresh, and Due when the transition came true. A listed member has
 	// neither, nor has what an older server recorded.

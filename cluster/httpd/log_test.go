@@ -73,10 +73,14 @@ func TestMetricsOfBases(t *testing.T) {
 	d.must("shop", "CREATE LIVE SEGMENT unknown AS n IS NULL")
 	d.must("shop", "TRACK seen FOR 'b'")
 	d.must("shop", "COUNT")
+	d.must("shop", "CREATE TRIGGER t ON SEGMENT unknown POST 'https://receiver.invalid/'")
 	r := d.send(http.MethodGet, "/metrics", nil)
 	for _, want := range []string{
 		`muster_base_contacts{base="shop"} 2`, `muster_base_events{base="shop"} 1`, `muster_base_memory_bytes{base="shop"} `, "muster_bases 1",
 		`muster_live_segments{base="shop"} 1`, `muster_live_transitions_total{base="shop"} 1`, `muster_live_lag_seconds{base="shop"} 0`,
+		`muster_live_stalled_segments{base="shop"} 0`, `muster_live_oldest_transition_age_seconds{base="shop"} `, `muster_trigger_parked{base="shop",trigger="t"} 0`,
+		`muster_trigger_state{base="shop",state="active",trigger="t"} 1`, `muster_trigger_state{base="shop",state="paused",trigger="t"} 0`,
+		`muster_trigger_lag_seconds{base="shop",trigger="t"} `, `muster_trigger_failures_total{base="shop",trigger="t"} 0`, `muster_trigger_delivered_total{base="shop",trigger="t"} 0`,
 		`muster_build_info{go="go`, `version="test"} 1`, `muster_statement_duration_seconds_count{kind="count"} 1`,
 		`muster_statement_duration_seconds_bucket{kind="write",le="+Inf"} 2`, "muster_statements_total ",
 	} {

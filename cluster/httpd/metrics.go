@@ -63,7 +63,7 @@ func metricsHandler(svc *api.Service, cfg Config) http.Handler {
 	}))
 	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "muster_build_info", Help: "1, with the version that runs.",
 		ConstLabels: prometheus.Labels{"version": cfg.Version, "go": runtime.Version()}}, func() float64 { return 1 }))
-	reg.MustRegister(latencies{m}, bases{svc}, clusterMetrics{svc})
+	reg.MustRegister(latencies{m}, bases{svc}, triggerMetrics{svc}, clusterMetrics{svc})
 	reg.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return promhttp.HandlerFor(reg, promhttp.HandlerOpts{})
 }
@@ -106,11 +106,14 @@ var (
 	liveTransitions = prometheus.NewDesc("muster_live_transitions_total", "Times that a contact entered or left a live segment.", []string{"base"}, nil)
 	liveFeedBytes   = prometheus.NewDesc("muster_live_feed_bytes", "Size of the transitions that are kept.", []string{"base"}, nil)
 	liveLag         = prometheus.NewDesc("muster_live_lag_seconds", "For how long a transition has been due and is not recorded.", []string{"base"}, nil)
+	liveStalled     = prometheus.NewDesc("muster_live_stalled_segments", "Live segments that cannot go on.", []string{"base"}, nil)
+	liveOldest      = prometheus.NewDesc("muster_live_oldest_transition_age_seconds", "The age of the oldest transition that is kept.", []string{"base"}, nil)
+	liveComplete    = prometheus.NewDesc("muster_live_complete_seconds", "How far back all transitions are kept, once some were dropped.", []string{"base"}, nil)
 )
 
 // Describe names the metrics.
 func (bases) Describe(to chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{baseContacts, baseEvents, baseBytes, baseCount, liveSegments, liveTransitions, liveFeedBytes, liveLag} {
+	for _, d := range []*prometheus.Desc{baseContacts, baseEvents, baseBytes, baseCount, liveSegments, liveTransitions, liveFeedBytes, liveLag, liveStalled, liveOldest, liveComplete} {
 		to <- d
 	}
 }
@@ -130,5 +133,10 @@ func (b bases) Collect(to chan<- prometheus.Metric) {
 		to <- prometheus.MustNewConstMetric(liveTransitions, prometheus.CounterValue, float64(t.Transitions), t.Base)
 		to <- prometheus.MustNewConstMetric(liveFeedBytes, prometheus.GaugeValue, float64(t.FeedBytes), t.Base)
 		to <- prometheus.MustNewConstMetric(liveLag, prometheus.GaugeValue, t.Lag.Seconds(), t.Base)
+		to <- prometheus.MustNewConstMetric(liveStalled, prometheus.GaugeValue, float64(t.Stalled), t.Base)
+		to <- prometheus.MustNewConstMetric(liveOldest, prometheus.GaugeValue, t.Oldest.Seconds(), t.Base)
+		if t.Complete >= 0 {
+			to <- prometheus.MustNewConstMetric(liveComplete, prometheus.GaugeValue, t.Complete.Seconds(), t.Base)
+		}
 	}
 }

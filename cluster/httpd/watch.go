@@ -143,6 +143,9 @@ func (s *watchStream) Progress(p api.Progress) error {
 	if p.CaughtUp {
 		b = appendAt(b, p.Clock)
 	}
+	if len(p.Stalled) > 0 {
+		b = append(append(append(b, `"stalled":`...), mustJSON(p.Stalled)...), ',')
+	}
 	return s.send(s.endLine(s.appendPosition(b), "progress"))
 }
 

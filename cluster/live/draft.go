@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/admission/yield"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/engine/incremental/boundary"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
@@ -39,8 +40,8 @@ type Source struct {
 	// Find returns the boundaries that the relatives of a plan have now.
 	Find func(*plan.Query) ([]byte, error)
 	// Failed is told of a segment that is new or changed and cannot be evaluated. If it returns nil, the segment keeps the boundaries
-	// that it had; where that does not help it has no members.
-	Failed func(error) error
+	// that it had; where that does not help it has no members until Renew succeeds.
+	Failed func(*schema.Segment, error) error
 
 	pacer yield.Pacer // a draft takes milliseconds with a thousand segments
 }
@@ -66,8 +67,13 @@ func (c *Cache) Draft(src *Source, older *Definitions) (*Definitions, error) {
 			continue
 		}
 		if err := all.renew(seg, src); err != nil {
-			if err := src.Failed(failure(seg, err)); err != nil {
+			if err := src.Failed(seg, failure(seg, err)); err != nil {
 				return nil, err
+			}
+			if all[k] == nil && errors.Is(all.check(seg, src.Clock), errNoBoundaries) { // it must be among the Relative ones
+				if all[k], err = decodeItem(boundariesKind, boundary.None()); err != nil {
+					return nil, err
+				}
 			}
 		}
 	}
@@ -194,11 +200,12 @@ func (d *Definitions) Relative() []*schema.Segment { return d.orNone().relative 
 type Renewal struct {
 	segment *schema.Segment
 	needs   items
+	erases  bool // they replace those before even if they do not fit
 }
 
 // Renew finds the boundaries of one of the Relative segments, which may take as long as a statement.
 func (d *Definitions) Renew(seg *schema.Segment, src *Source) (Renewal, error) {
-	r := Renewal{seg, d.items.needs(seg.ID)}
+	r := Renewal{segment: seg, needs: d.items.needs(seg.ID)}
 	if err := r.needs.renew(seg, src); err != nil {
 		return r, failure(seg, err)
 	}
@@ -212,7 +219,7 @@ func (c *Cache) With(d *Definitions, r Renewal, clock int64) (*Definitions, erro
 		return d, nil
 	}
 	all := maps.Clone(d.items)
-	if all[k] = r.needs[k]; all.check(r.segment, clock) != nil { // a type has changed
+	if all[k] = r.needs[k]; !r.erases && all.check(r.segment, clock) != nil { // a type has changed
 		all[k] = d.items[k]
 	}
 	return c.get(all.hash(), d, func() (items, error) { return all, nil })

@@ -181,10 +181,10 @@ func (n *Node) memberReady() error {
 	return n.triggersPaused()
 }
 
-// clusterNotes are the alarms of a node of a cluster.
+// clusterNotes are the alarms of the status. A node that is alone has those of live segments and triggers only.
 func (n *Node) clusterNotes() (notes []string) {
 	if n.membership() == nil {
-		return nil
+		return n.liveAlarms()
 	}
 	return n.Status().Alarms
 }

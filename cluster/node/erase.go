@@ -6,10 +6,12 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -58,9 +60,9 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 		held = groupsOfBase(sch)
 	}
 	purged := held
-	inBoundaries, stale := n.hadBoundaries(ctx, sch) // if they cannot be renewed, the rest is erased all the same
+	inBoundaries, stale := n.hadBoundaries(ctx, sch) // if the groups cannot be told, the rest is erased all the same
 	if inBoundaries {
-		purged, stale = groupsOfBase(sch), n.RefreshLive(ctx, sch)
+		purged, stale = groupsOfBase(sch), n.eraseFromBoundaries(ctx, sch, e.IDs)
 	}
 	if stale != nil && e.replayed { // or the backup could never be started
 		n.cfg.Logger.Warn("the boundaries of live segments could not be renewed, and may still name erased contacts", "base", sch.Name, "err", stale)
@@ -80,6 +82,50 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 		return err
 	})
 	return cmp.Or(n.eraseFromTriggers(ctx, sch, e.IDs), unrecorded, stale, unpurged, n.notErasedFrom(n.nodesAway()))
+}
+
+// eraseFromBoundaries renews all boundaries. Those for which that fails stay as they are, but for what they have of the contacts: the
+// segment is stalled then, which is no failure of the erasure.
+func (n *Node) eraseFromBoundaries(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
+	renewing := ctx
+	if end, limited := ctx.Deadline(); limited { // a refresh may fail by taking too long
+		var cancel context.CancelFunc
+		renewing, cancel = context.WithTimeout(ctx, time.Until(end)/2)
+		defer cancel()
+	}
+	if n.RefreshLive(renewing, sch) == nil {
+		return nil
+	}
+	n.renewing.Lock()
+	defer n.renewing.Unlock()
+	sch = n.newest(sch)
+	d, err := n.definitionsOf(ctx, sch)
+	if err != nil {
+		return err
+	}
+	var contacts []string
+	for _, id := range ids {
+		contacts = append(contacts, string(id))
+	}
+	src := n.liveSource(ctx, sch)
+	src.Find = func(q *plan.Query) ([]byte, error) {
+		found, err := n.findBoundaries(ctx, q, sch)
+		if err == nil || ctx.Err() != nil || refusal(err).Code == diag.Unavailable {
+			return found, err
+		}
+		n.cfg.Logger.Warn("a boundary of a live segment loses the ids of erased contacts, but may keep values of theirs until its next refresh", "base", sch.Name, "err", stallText(err))
+		return nil, nil
+	}
+	for _, seg := range d.Relative() {
+		r, err := d.Without(seg, contacts, src)
+		if err == nil {
+			err = n.syncLive(ctx, sch, &r)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // nodesAway returns the members that do not answer. They may still have the files of replicas that were rebuilt elsewhere.

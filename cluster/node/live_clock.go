@@ -94,10 +94,14 @@ func (u *upkeep) keepLive() {
 	var ticks map[*live.Shard]*replica.Future
 	var renewed map[liveSegment]renewal
 	var idle map[openOperation]time.Duration
+	var failing map[uint64]time.Time
 	u.every(tickEvery, func() { ticks = u.tick(ticks) })
 	u.every(refreshEvery, func() { renewed = u.refresh(renewed) })
 	u.every(refreshEvery, u.followTables)
 	u.every(refreshEvery, func() { idle = u.endIdleOperations(idle) })
+	u.every(tickEvery, func() { u.n.publishStalls(u.ctx) })
+	u.every(refreshEvery, func() { u.n.noteOverdue(u.ctx) })
+	u.every(refreshEvery, func() { failing = u.findTroubles(failing) })
 	u.every(tickEvery, func() { u.n.WarmLive(u.ctx) })
 }
 
@@ -150,12 +154,12 @@ func (n *Node) tendsLive(sch *schema.Schema) bool {
 	return n.meta.Leads() && live.Any(sch) && !slices.ContainsFunc(groupsOfBase(sch), func(id groupID) bool { return n.leaderOf(id) == "" })
 }
 
-// followTables brings rows of look-ups and lists to the groups, and whatever else they have missed. What fails is tried again, and
-// refresh logs it.
+// followTables brings rows of look-ups and lists to the groups, and whatever else they have missed. What fails is a stall, and is
+// tried again.
 func (u *upkeep) followTables() {
 	for _, sch := range u.live.of(u.n.cat) {
 		if u.n.tendsLive(sch) {
-			_ = u.n.syncLive(u.ctx, sch, nil)
+			u.n.checkLive(u.ctx, sch)
 		}
 	}
 }

@@ -47,6 +47,7 @@ func (n *Node) serveLive() {
 	endOperationCall.serve(n, endOperationHere)
 	seedCall.serve(n, seedHere)
 	seedableCall.serve(n, seedableHere)
+	allTriggerStatusCall.serve(n, n.allTriggerStatusHere)
 	liveStateCall.serve(n, liveStateHere)
 	tickCall.serve(n, n.tickHere)
 }
@@ -136,7 +137,7 @@ func (n *Node) liveSource(ctx context.Context, sch *schema.Schema) *live.Source 
 	return &live.Source{
 		Schema: sch, Tables: n.Tables(sch), Clock: n.Clock(sch), Derivation: n.derivation(),
 		Find:   func(q *plan.Query) ([]byte, error) { return n.findBoundaries(ctx, q, sch) },
-		Failed: func(err error) error { return err },
+		Failed: func(_ *schema.Segment, err error) error { return err },
 	}
 }
 
@@ -253,8 +254,8 @@ func liveProposal(base schema.BaseID, cmd []byte) replica.Proposal {
 // draft brings a base's definitions up to date.
 func (n *Node) draft(ctx context.Context, b *liveBase, sch *schema.Schema, renewed *live.Renewal) (err error) {
 	src, d := n.liveSource(ctx, sch), b.definitions
-	src.Failed = func(err error) error { // the catalog has the schema, and writes need it
-		n.cfg.Logger.Error("a live segment is not up to date", "base", sch.Name, "err", err)
+	src.Failed = func(seg *schema.Segment, err error) error { // the catalog has the schema, and writes need it
+		n.noteStep(ctx, sch, catalog.StalledRefresh, seg, err)
 		return nil
 	}
 	known := b.isOf(sch)

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/engine/incremental"
 	"github.com/musterdb/muster/storage/schema"
@@ -36,24 +37,31 @@ func (n *Node) renewBoundaries(ctx context.Context, sch *schema.Schema, due func
 			return err
 		})
 	}
+	note := func(segments []*schema.Segment, err error) error {
+		for _, seg := range segments {
+			n.noteStep(ctx, sch, catalog.StalledRefresh, seg, err)
+		}
+		return err
+	}
 	// The round begins before any boundary is looked for, so that each group knows which of its writes they may lack.
 	round := rand.Uint64() | 1
 	if err := tell(live.BeginRound(round)); err != nil {
-		return err
+		return note(segments, err)
 	}
 	var errs []error
-	var renewed []schema.SegmentID
-	for _, seg := range segments {
+	var renewed []*schema.Segment
+	var ids []schema.SegmentID
+	for i, seg := range segments {
 		r, err := d.Renew(seg, n.liveSource(ctx, sch))
 		if err != nil {
-			errs = append(errs, err)
+			errs = append(errs, note(segments[i:i+1], err))
 		} else if err := n.syncLive(ctx, sch, &r); err != nil {
-			return firstError(append(errs, err))
+			return firstError(append(errs, note(append(renewed, segments[i:]...), err)))
 		} else {
-			renewed = append(renewed, seg.ID)
+			renewed, ids = append(renewed, seg), append(ids, seg.ID)
 		}
 	}
-	return firstError(append(errs, tell(live.EndRound(round, renewed))))
+	return firstError(append(errs, note(renewed, tell(live.EndRound(round, ids)))))
 }
 
 // unconfirmed returns what says whether transitions of a segment wait for new boundaries. The groups are asked at its first call; one
@@ -84,12 +92,8 @@ type renewal struct {
 	rested time.Duration // by Config.Elapsed: from when on they are renewed early for transitions that wait
 }
 
-const (
-	// retryRefresh is after how many ms at most a renewal that failed is tried again.
-	retryRefresh = 60_000
-	// restPerRefresh keeps early renewals to a twentieth of the time.
-	restPerRefresh = 19
-)
+// restPerRefresh keeps early renewals to a twentieth of the time.
+const restPerRefresh = 19
 
 type liveSegment struct {
 	base schema.BaseID
@@ -106,10 +110,12 @@ func (u *upkeep) refresh(before map[liveSegment]renewal) map[liveSegment]renewal
 		}
 		now, began, waiting := u.n.Clock(sch), u.n.cfg.Elapsed(), u.n.unconfirmed(u.ctx, sch)
 		var tried []liveSegment
+		pass := refreshPass{clock: now}
 		err := u.n.renewBoundaries(u.ctx, sch, func(seg *schema.Segment) bool {
+			pass.segments = append(pass.segments, seg)
 			key := liveSegment{sch.Base, seg.ID}
 			last := cmp.Or(before[key], renewal{at: seg.Created})
-			due := now/seg.Refresh != last.at/seg.Refresh || last.failed && now-last.at >= retryRefresh ||
+			due := now/seg.Refresh != last.at/seg.Refresh || u.n.retriesRefresh(sch, seg.ID, now) ||
 				!last.failed && began >= last.rested && waiting(seg.ID)
 			if renewed[key] = last; due {
 				tried = append(tried, key)
@@ -120,9 +126,8 @@ func (u *upkeep) refresh(before map[liveSegment]renewal) map[liveSegment]renewal
 		for _, key := range tried {
 			renewed[key] = renewal{now, err != nil, ended + restPerRefresh*(ended-began)}
 		}
-		if err != nil && u.ctx.Err() == nil {
-			u.n.cfg.Logger.Warn("live segments could not be refreshed; they keep their boundaries until the next time", "base", sch.Name, "err", err)
-		}
+		pass.ended = time.Now()
+		u.n.passes.Store(sch.Base, pass)
 	}
 	return renewed
 }

@@ -109,7 +109,10 @@ type Node struct {
 	pacedLoads   chan struct{} // a place for each entry of a load beside live segments that is under way
 	loadingUntil atomic.Int64  // by Config.Elapsed
 	bulkCores    fsm.BulkCores
-	caughtUpOnce atomic.Bool // the catalog has been up to date since the start
+	stalls       stallBook
+	passes       sync.Map                 // of refreshPass, by schema.BaseID
+	troubles     atomic.Pointer[[]string] // see findTroubles
+	caughtUpOnce atomic.Bool              // the catalog has been up to date since the start
 
 	confirmed confirmations
 	stamps    [schema.Groups]atomic.Int64 // the newest that reads have met, ms

@@ -36,6 +36,7 @@ type report struct {
 	Stopping               bool
 	Unreached              []string // nodes that do not answer it
 	Short                  shortage
+	Troubles               []string // of live segments and triggers, as alarms
 	Replicas               [placement.Groups]replicaReport
 }
 
@@ -126,7 +127,7 @@ func (n *Node) isUp(node string) bool {
 
 func (n *Node) report() *report {
 	r := &report{Node: n.id, Clock: n.machineClock(), Knows: n.newestVersion(), ManualFinalize: n.cfg.ManualFinalize, Stopping: n.stopping.Load()}
-	r.Short, r.Unreached = n.shortage(), n.unreached()
+	r.Short, r.Unreached, r.Troubles = n.shortage(), n.unreached(), n.ownTroubles()
 	if c := n.cfg.Cluster; c != nil {
 		r.Address, r.Release = c.Address, c.Release
 	}

@@ -64,6 +64,7 @@ func (n *Node) Status() Status {
 		st.Groups, st.Settled = append(st.Groups, g), st.Settled && g.Pending == ""
 	}
 	raiseAlarms(&st)
+	st.Alarms = append(st.Alarms, n.liveAlarms()...)
 	return st
 }
 

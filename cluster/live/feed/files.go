@@ -54,6 +54,13 @@ func (f *Feed) writeBlocks() {
 	}
 }
 
+// Failing says whether the last attempt to write or to thin a file has failed.
+func (f *Feed) Failing() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.failing || f.retryAt != 0
+}
+
 // writeBlock opens the file each time, so that thousands of bases need no descriptors.
 func (f *Feed) writeBlock(b *block) error {
 	if err := os.MkdirAll(f.cfg.Dir, 0o700); err != nil {

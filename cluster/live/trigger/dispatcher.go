@@ -120,6 +120,7 @@ func (d *Dispatcher) current(t *catalog.Trigger) *catalog.Trigger {
 type Status struct {
 	Oldest    int64  // ms: the instant of the next transition to be sent, 0 if there is none
 	Delivered uint64 // with those that are not saved yet
+	Failures  uint64 // attempts that failed
 	Failing   bool   // the last attempt failed and will be repeated
 	Error     string // of the last failure
 	ErrorAt   time.Time

@@ -262,6 +262,7 @@ func (s *sender) noteFailure(err error) {
 	first := false
 	s.status.update(func(st *Status) {
 		first = !st.Failing
+		st.Failures++
 		st.Failing, st.Error, st.ErrorAt = true, errorText(err), time.Now()
 	})
 	if first {

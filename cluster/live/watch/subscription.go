@@ -220,6 +220,9 @@ func (s *Subscription) CaughtUp() (clock int64, ok bool) { return s.clock, s.cau
 // it now and then spares the next subscription the reading of those.
 func (s *Subscription) Position() Position { return s.at }
 
+// Schema returns the base's as of the last Poll.
+func (s *Subscription) Schema() *schema.Schema { return s.sch }
+
 // Close ends the subscription.
 func (s *Subscription) Close() { s.detach() }
 

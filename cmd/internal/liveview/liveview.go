@@ -12,6 +12,7 @@ import (
 	"io"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cmd/internal/render"
@@ -45,6 +46,8 @@ type view struct {
 	buffer bytes.Buffer
 	add    func(*client.WatchLine) // to buffer
 	table  *table                  // nil in other formats
+
+	stalled []string // the segments that the last mark named
 }
 
 // Show shows the lines of a watch until it fails or its context is cancelled, which is no error.
@@ -70,11 +73,24 @@ func Show(w *client.Watch, stmt *ast.Watch, cfg Config) error {
 		if err != nil {
 			return v.end(w.Position(), err)
 		}
-		if v.add(line); !w.Ready() || v.buffer.Len() >= flushBytes {
+		if line.Progress && !slices.Equal(line.Stalled, v.stalled) {
+			writeErr = v.noteStalls(line.Stalled)
+		}
+		if v.add(line); writeErr == nil && (!w.Ready() || v.buffer.Len() >= flushBytes) {
 			writeErr = v.flush(true)
 		}
 	}
 	return writeErr
+}
+
+func (v *view) noteStalls(segments []string) error {
+	err := v.flush(false)
+	if v.stalled = segments; len(segments) == 0 {
+		v.note("the segments go on")
+	} else {
+		v.note(fmt.Sprintf("transitions of %s are missing while it is stalled; SHOW SEGMENTS says why", strings.Join(segments, ", ")))
+	}
+	return err
 }
 
 func newView(stmt *ast.Watch, cfg Config) (*view, error) {

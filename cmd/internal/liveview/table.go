@@ -43,7 +43,7 @@ func newTable(v *view) *table {
 }
 
 func (t *table) add(line *client.WatchLine) {
-	if (line.Progress || !t.asOf.IsZero()) && line.At.After(t.asOf) {
+	if (line.Progress || !t.asOf.IsZero() && len(t.view.stalled) == 0) && line.At.After(t.asOf) {
 		t.asOf = line.At
 	}
 	what, colour, count := "- left   ", render.Red, &t.left

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/apache/arrow/go/v17/arrow"
 
@@ -91,7 +92,22 @@ func historyLimit(l *ast.Literal, params map[string]schema.Value) (int64, error)
 type liveState struct {
 	counts map[schema.SegmentID]*node.LiveCounts
 	today  int64
-	lag    int64 // ms
+	now    int64         // ms
+	lag    time.Duration // of all
+	stalls map[schema.SegmentID]node.Stall
+}
+
+func (s liveState) lagOf(seg *schema.Segment) int64 {
+	return max(s.lag, s.stalls[seg.ID].Lag(s.now)).Milliseconds()
+}
+
+// errorOf says why a segment cannot go on. The reason is for those who may see its condition.
+func (s liveState) errorOf(seg *schema.Segment) string {
+	stall, stalled := s.stalls[seg.ID]
+	if stalled && seg.Text == "" {
+		return "it is stalled"
+	}
+	return stall.Error
 }
 
 // liveStateOf returns the state of those of some segments that are live.
@@ -106,20 +122,20 @@ func (x *Statement) liveStateOf(ctx context.Context, sch *schema.Schema, segment
 	if err != nil {
 		return liveState{}, err
 	}
-	s := liveState{today: zone.DayOf(x.Node.Clock(sch))}
-	if len(live) > 0 {
-		lag, err := x.Node.LiveLag(ctx, sch) // before counting, which catches up
-		if err != nil {
+	s := liveState{now: x.Node.Clock(sch), stalls: x.Node.Stalls(sch)}
+	if s.today = zone.DayOf(s.now); len(live) > 0 {
+		if s.lag, err = x.Node.LiveLag(ctx, sch); err != nil { // before counting, which catches up
 			return s, err
 		}
-		s.lag = lag.Milliseconds()
 	}
 	s.counts, err = x.Node.CountLive(ctx, sch, live, s.today)
 	return s, err
 }
 
 // liveColumns end the rows of SHOW SEGMENTS.
-var liveColumns = []column{{"entered_today", intColumn}, {"left_today", intColumn}, {"lag_seconds", floatColumn}, {"refresh", textColumn}, {"undecided", intColumn}}
+var liveColumns = []column{
+	{"entered_today", intColumn}, {"left_today", intColumn}, {"lag_seconds", floatColumn}, {"refresh", textColumn}, {"undecided", intColumn}, {"error", textColumn},
+}
 
 // cells returns the liveColumns of a segment.
 func (s liveState) cells(seg *schema.Segment) []any {
@@ -127,7 +143,7 @@ func (s liveState) cells(seg *schema.Segment) []any {
 		return make([]any, len(liveColumns))
 	}
 	d := s.counts[seg.ID].Days[s.today]
-	return []any{int64(d.Entered), int64(d.Left), float64(s.lag) / 1000, calendar.FormatDuration(seg.Refresh), s.counts[seg.ID].Undecided}
+	return []any{int64(d.Entered), int64(d.Left), float64(s.lagOf(seg)) / 1000, calendar.FormatDuration(seg.Refresh), s.counts[seg.ID].Undecided, orNil(s.errorOf(seg))}
 }
 
 // liveFacts returns what DESCRIBE SEGMENT says only of a live segment.
@@ -144,13 +160,17 @@ func (x *Statement) liveFacts(ctx context.Context, sch *schema.Schema, seg *sche
 		return nil, err
 	}
 	d := s.counts[seg.ID].Days[s.today]
-	return [][]any{
+	facts := [][]any{
 		{"entered today", nil, int64(d.Entered), nil}, {"left today", nil, int64(d.Left), nil},
 		fact("live since", string(calendar.AppendTimestamp(nil, seg.LiveSince))),
 		fact("history since", string(calendar.AppendTimestamp(nil, max(seg.LiveSince, since)))),
-		fact("lag", calendar.FormatDuration(s.lag)), fact("refresh", calendar.FormatDuration(seg.Refresh)),
+		fact("lag", calendar.FormatDuration(s.lagOf(seg))), fact("refresh", calendar.FormatDuration(seg.Refresh)),
 		{"undecided", nil, s.counts[seg.ID].Undecided, nil},
-	}, nil
+	}
+	if why := s.errorOf(seg); why != "" {
+		facts = append(facts, fact("error", why))
+	}
+	return facts, nil
 }
 
 // withTransitions puts a contact's transitions among the rows of its events, the newest first. A transition stands above an event of

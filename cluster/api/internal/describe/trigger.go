@@ -13,6 +13,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/trigger"
+	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
@@ -46,22 +47,20 @@ func (x *Statement) showTriggers(ctx context.Context, sch *schema.Schema) error 
 	liveLag, _ := x.Node.LiveLag(ctx, sch) // a group without a leader shows as the triggers' last error
 	guards, unasked := x.Node.GuardSummaries(ctx, sch)
 	var rows [][]any
-	clock := x.Node.Clock(sch)
+	clock, stalls := x.Node.Clock(sch), x.Node.Stalls(sch)
 	for _, t := range x.Node.Catalog().Triggers(sch.Base) {
 		if x.Policy(sch).Mask.CheckTrigger(&t.TriggerDefinition) != nil {
 			continue
 		}
-		st, lag := status[t.ID], liveLag
-		if st.Oldest != 0 {
-			lag = max(lag, time.Duration(clock-st.Oldest)*time.Millisecond)
-		}
+		st := status[t.ID]
+		h := node.HealthOf(t, st, liveLag, stalls[t.Segment], clock)
 		var errorAt any
-		if st.Error != "" {
-			errorAt = arrow.Timestamp(st.ErrorAt.UnixMilli())
+		if !h.ErrorAt.IsZero() {
+			errorAt = arrow.Timestamp(h.ErrorAt.UnixMilli())
 		}
 		rows = append(rows, append([]any{
-			t.Name, t.SegmentName(sch), triggerState(t, st), int64(st.Delivered), int64(len(t.Parked)), float64(lag.Milliseconds()) / 1000,
-			orNil(cmp.Or(t.Reason, st.Error)), errorAt, int64(t.Skipped + guards[t.ID].Erased), triggerSends(t), webhook.Origin(t.URL), triggerOptions(t) + triggerGuards(t) + triggerSecrets(t), t.Position,
+			t.Name, t.SegmentName(sch), h.State, int64(st.Delivered), int64(len(t.Parked)), float64(h.Lag.Milliseconds()) / 1000,
+			orNil(h.Error), errorAt, int64(t.Skipped + guards[t.ID].Erased), triggerSends(t), webhook.Origin(t.URL), triggerOptions(t) + triggerGuards(t) + triggerSecrets(t), t.Position,
 		}, guardValues(guards[t.ID], unasked == nil)...))
 	}
 	return x.table(append([]column{
@@ -69,16 +68,6 @@ func (x *Statement) showTriggers(ctx context.Context, sch *schema.Schema) error 
 		{"last_error", textColumn}, {"error_at", timeColumn}, {"skipped", intColumn},
 		{"sends", textColumn}, {"receiver", textColumn}, {"options", textColumn}, {"position", textColumn},
 	}, guardColumns...), rows...)
-}
-
-func triggerState(t *catalog.Trigger, st trigger.Status) string {
-	switch {
-	case t.Paused:
-		return "paused"
-	case st.Failing:
-		return "retrying"
-	}
-	return "active"
 }
 
 func triggerSends(t *catalog.Trigger) string {

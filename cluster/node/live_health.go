@@ -1,0 +1,157 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live/trigger"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// TriggerStates are the values of TriggerHealth.State.
+var TriggerStates = []string{"active", "retrying", "stalled", "paused"}
+
+// TriggerHealth is how far a trigger is from having sent all that is true.
+type TriggerHealth struct {
+	State   string
+	Lag     time.Duration
+	Error   string // why it does not go on, or else its last failure
+	ErrorAt time.Time
+}
+
+// HealthOf joins what is known of a trigger at an instant: its delivery, the lag of its base, and the stall of its segment, if any.
+func HealthOf(t *catalog.Trigger, st trigger.Status, liveLag time.Duration, stall Stall, now int64) TriggerHealth {
+	h := TriggerHealth{State: "active", Lag: max(liveLag, stall.Lag(now)), Error: st.Error, ErrorAt: st.ErrorAt}
+	if st.Oldest != 0 {
+		h.Lag = max(h.Lag, time.Duration(now-st.Oldest)*time.Millisecond)
+	}
+	if stall.Error != "" && !st.Failing {
+		h.State, h.Error, h.ErrorAt = "stalled", stall.Error, time.UnixMilli(stall.Since)
+	}
+	if t.Paused {
+		h.State, h.Error = "paused", cmp.Or(t.Reason, h.Error)
+	} else if st.Failing {
+		h.State = "retrying"
+	}
+	return h
+}
+
+const allTriggerStatusCall catalogCall[none, map[uint64]trigger.Status] = "all-trigger-status"
+
+func (n *Node) allTriggerStatusHere(context.Context, none) (map[uint64]trigger.Status, error) {
+	all := map[uint64]trigger.Status{}
+	for _, t := range n.cat.AllTriggers() {
+		all[t.ID] = n.delivery.Status(t)
+	}
+	return all, nil
+}
+
+// AllTriggerStatus is TriggerStatus for all bases. It waits for no election.
+func (n *Node) AllTriggerStatus(ctx context.Context) (map[uint64]trigger.Status, error) {
+	return allTriggerStatusCall.askOnce(ctx, n, none{})
+}
+
+// failingAlarmAfter is for how long a trigger retries before that raises an alarm.
+const failingAlarmAfter = 2 * time.Second
+
+// findTroubles sets the alarms that only this node can know of, for its reports. It is given since when each trigger has failed, and
+// returns the same for now.
+func (u *upkeep) findTroubles(before map[uint64]time.Time) map[uint64]time.Time {
+	n, failing := u.n, map[uint64]time.Time{}
+	var alarms []string
+	for _, sch := range u.live.of(n.cat) {
+		for _, t := range n.cat.Triggers(sch.Base) {
+			st := n.delivery.Status(t)
+			if !st.Failing || t.Paused {
+				continue
+			}
+			if failing[t.ID] = cmp.Or(before[t.ID], time.Now()); time.Since(failing[t.ID]) >= failingAlarmAfter {
+				alarms = append(alarms, fmt.Sprintf("%s cannot deliver: %s", triggerOfBase(t, sch), st.Error))
+			}
+		}
+		if slices.ContainsFunc(n.locals(), func(g *dataGroup) bool { f := g.feed(sch.Base); return f != nil && f.Failing() }) {
+			alarms = append(alarms, fmt.Sprintf("the transitions of the base %s cannot be written to the disk of %s; its log says why", phrase.Name(sch.Name), n.nameOf(n.id)))
+		}
+	}
+	n.troubles.Store(new(someAlarms(alarms)))
+	return failing
+}
+
+func (n *Node) ownTroubles() []string {
+	if alarms := n.troubles.Load(); alarms != nil {
+		return *alarms
+	}
+	return nil
+}
+
+func triggerOfBase(t *catalog.Trigger, sch *schema.Schema) string {
+	return fmt.Sprintf("the trigger %s of the base %s", phrase.Name(t.Name), phrase.Name(sch.Name))
+}
+
+// liveAlarms tells of the live segments and triggers that cannot go on. A trigger that a statement has paused is none of them.
+func (n *Node) liveAlarms() (alarms []string) {
+	if !n.isOpen() {
+		return nil
+	}
+	for _, sch := range n.upkeep.live.of(n.cat) {
+		stalls := n.Stalls(sch)
+		for i := 0; i < len(sch.Segments) && len(stalls) > 0; i++ {
+			if s, stalled := stalls[sch.Segments[i].ID]; stalled {
+				alarms = append(alarms, fmt.Sprintf("the live segment %s of the base %s is stalled since %s: %s",
+					phrase.Name(sch.Segments[i].Name), phrase.Name(sch.Name), calendar.FormatTimestamp(s.Since), s.Error))
+			}
+		}
+		for _, t := range n.cat.Triggers(sch.Base) {
+			if t.Paused && t.Reason != "" {
+				alarms = append(alarms, fmt.Sprintf("%s is paused: %s", triggerOfBase(t, sch), t.Reason))
+			}
+		}
+	}
+	alarms = append(someAlarms(alarms), n.ownTroubles()...)
+	for _, node := range slices.Sorted(maps.Keys(n.members())) {
+		if h := n.reports.get(node); node != n.id && h.up {
+			alarms = append(alarms, h.Troubles...)
+		}
+	}
+	return alarms
+}
+
+const mostLiveAlarms = 20
+
+func someAlarms(all []string) []string {
+	if len(all) <= mostLiveAlarms {
+		return all
+	}
+	return append(all[:mostLiveAlarms], fmt.Sprintf("%d more live segments and triggers cannot go on; SHOW SEGMENTS and SHOW TRIGGERS list them", len(all)-mostLiveAlarms))
+}
+
+// KeptFor returns the age of the oldest transition that this node's replicas keep of a base, and for how long back they have all
+// transitions of the segment that has lost most. That is -1 if none has lost any.
+func (n *Node) KeptFor(sch *schema.Schema) (oldest, complete time.Duration) {
+	var segments []schema.SegmentID
+	for i := range sch.Segments {
+		if sch.Segments[i].Live() {
+			segments = append(segments, sch.Segments[i].ID)
+		}
+	}
+	now, groups := n.Clock(sch), n.ownFragment(sch).groups
+	age := func(stamp int64) time.Duration { return time.Duration(max(0, now-stamp)) * time.Millisecond }
+	for _, g := range groups {
+		if f := g.feed(sch.Base); f != nil {
+			if stamp, kept := f.Oldest(); kept {
+				oldest = max(oldest, age(stamp))
+			}
+		}
+	}
+	if since := completeSince(groups, sch, segments...); since > 0 {
+		return oldest, age(since)
+	}
+	return oldest, -1
+}
