@@ -14,6 +14,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/internal/durable"
+	"github.com/musterdb/muster/cluster/internal/findfiles"
 	"github.com/musterdb/muster/cluster/replica"
 )
 
@@ -166,8 +167,7 @@ const renewMarker = "restore it from a backup of the folder, or start once with 
 
 // holdsGroups says whether a folder has a directory of a group.
 func holdsGroups(dir string) bool {
-	names, _ := filepath.Glob(filepath.Join(dir, "*", "snap")) // only a malformed pattern fails
-	return len(names) > 0
+	return len(findfiles.In(dir, "*/snap")) > 0
 }
 
 // lostAndFound is a folder that every new ext4 file system has, for what a check of the disk finds.

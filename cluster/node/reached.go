@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/musterdb/muster/cluster/internal/findfiles"
 	"github.com/musterdb/muster/cluster/replica"
 )
 
@@ -39,8 +40,7 @@ func reachedKey(group, replicaID string) string {
 // readReached returns how far the groups of a data folder were, by name: the newest that any of the files says.
 func readReached(dir string) map[string]uint64 {
 	all := map[string]uint64{}
-	names, _ := filepath.Glob(filepath.Join(dir, "*", reachedName)) // only a malformed pattern fails
-	for _, name := range names {
+	for _, name := range findfiles.In(dir, "*/"+reachedName) {
 		text, err := os.ReadFile(name)
 		if err != nil {
 			continue // the others say it too
@@ -54,8 +54,7 @@ func readReached(dir string) map[string]uint64 {
 
 // missingGroup finds the directory of a group gone in a folder whose groups do not say yet how far they were.
 func missingGroup(dir string) error {
-	images, _ := filepath.Glob(filepath.Join(dir, "*", "snap", "*", "manifest"))
-	if len(images) == 0 {
+	if len(findfiles.In(dir, "*/snap/*/manifest")) == 0 {
 		return nil // a first start may have been cut off
 	}
 	for _, id := range allGroups {

@@ -17,6 +17,8 @@ import (
 	"github.com/hashicorp/raft-wal/metadb"
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
+
+	"github.com/musterdb/muster/cluster/internal/findfiles"
 )
 
 // rawLog is what raft-wal and raft's in-memory store have in common.
@@ -309,9 +311,8 @@ func listSegments(dir string) []segmentFile {
 	if dir == "" {
 		return nil
 	}
-	names, _ := filepath.Glob(filepath.Join(dir, "*.wal")) // sorted; only a malformed pattern fails
 	var files []segmentFile
-	for _, name := range names {
+	for _, name := range findfiles.In(dir, "*.wal") {
 		var base, id uint64
 		if n, _ := fmt.Sscanf(filepath.Base(name), "%020d-%016x.wal", &base, &id); n == 2 {
 			files = append(files, segmentFile{name, base, id})

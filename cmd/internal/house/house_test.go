@@ -450,6 +450,23 @@ func receiver(fn *ast.FuncDecl) string {
 	return ""
 }
 
+// TestNoPathIsTakenAsAPattern holds that a folder may have any name, such as data[prod].
+func TestNoPathIsTakenAsAPattern(t *testing.T) {
+	for _, f := range sources(t) {
+		if f.test || under(f.dir, "cluster/clustertest") {
+			continue
+		}
+		ast.Inspect(f.syntax, func(n ast.Node) bool {
+			if sel, ok := n.(*ast.SelectorExpr); ok && sel.Sel.Name == "Glob" {
+				if x, ok := sel.X.(*ast.Ident); ok && x.Name == "filepath" {
+					t.Errorf("%s uses filepath.Glob, which takes the folder as a pattern too: use findfiles.In, or fs.Glob on os.DirFS", f.path)
+				}
+			}
+			return true
+		})
+	}
+}
+
 // TestQuestionsAreBoundBySessions holds that nothing between a door and the node binds a question without its caller.
 func TestQuestionsAreBoundBySessions(t *testing.T) {
 	for _, f := range sources(t) {
