@@ -30,6 +30,9 @@ const VersionOfCauses = 3
 // VersionOfMonitor is the first version of the cluster with the role monitor. Older programs would take it for a role on every base.
 const VersionOfMonitor = 3
 
+// VersionOfZones is the first version of the cluster under which the placement has the zones of nodes.
+const VersionOfZones = 3
+
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
 	switch {
@@ -47,6 +50,8 @@ func (c *Command) NeedsVersion() uint64 {
 		return VersionOfGuards
 	case c.Op == OpSetStalls:
 		return VersionOfStalls
+	case c.Placement != nil && c.Placement.HasZones():
+		return VersionOfZones
 	case slices.Contains(firstOps, c.Op):
 		return 1
 	}

@@ -27,7 +27,7 @@ func invalid(format string, args ...any) *diag.Error {
 }
 
 func (t *Table) named(name string) *Node {
-	return find(t.Nodes, func(n Node) bool { return n.Name == name || n.ID == name || n.Address == name })
+	return find(t.Nodes, func(n Node) bool { return name != "" && (n.Name == name || n.ID == name || n.Address == name) })
 }
 
 func (t *Table) addNode(n Node) {
@@ -53,13 +53,34 @@ func (t *Table) Join(n Node) error {
 	for _, taken := range []string{n.Name, n.Address} {
 		if old := t.named(taken); old != nil {
 			return invalid("another node of the cluster is known as %s", taken).
-				WithHint("if this one replaces it, run `muster admin remove %s` first; else choose another --name or --peer", old.Name)
+				WithHint("if this one replaces it, start it with --name %s --replace, or run `muster admin remove %[1]s` first; else choose another --name or --peer", old.Name)
 		}
 	}
 	t.addNode(n)
 	t.Groups[Meta].Replicas = append(t.Groups[Meta].Replicas, Replica{n.ID, n.ID, Learner})
 	t.Balancing = true
 	return nil
+}
+
+// Vacate begins to remove the member that has the name of a new node, and frees its name and address for Join. The caller must
+// know that the member is down.
+func (t *Table) Vacate(successor Node, o *Observation) error {
+	old := t.Predecessor(successor)
+	if old == nil {
+		return nil
+	}
+	if err := t.SetState(old.ID, Removing, o); err != nil {
+		return err
+	}
+	if old.Name = fmt.Sprintf("%s-replaced-%.8s", old.Name, old.ID); old.Address == successor.Address {
+		old.Address = ""
+	}
+	return nil
+}
+
+// Predecessor returns the other member that has a node's name, nil if there is none.
+func (t *Table) Predecessor(n Node) *Node {
+	return find(t.Nodes, func(old Node) bool { return old.Name == n.Name && old.ID != n.ID })
 }
 
 // Find returns the node with a name, id or address.
@@ -127,6 +148,10 @@ func (t *Table) Move(group int, from, to string, o *Observation) error {
 	}
 	if !slices.Contains(t.candidates(&t.Groups[group], o), target.ID) {
 		return invalid("%s cannot take the group %s", target.Name, GroupName(group)).WithHint("choose an active node that is up and does not hold the group")
+	}
+	if t.crowding(&t.Groups[group], source.ID, target.ID) > 0 {
+		return invalid("the group %s would have more of its voters in the zone %s, and the cluster would move one away again", GroupName(group), target.Zone).
+			WithHint("choose a node in the zone of %s, or in one where the group has fewer voters", source.Name)
 	}
 	t.giveVote(group, target.ID)
 	t.takeVote(group, source.ID)

@@ -45,6 +45,7 @@ func (c *Configuration) canSpare(id string) bool {
 func (t *Table) Plan(o *Observation) {
 	for group := range t.Groups {
 		t.placeVoters(group, o)
+		t.spreadVoters(group, o)
 	}
 	allUp := !slices.ContainsFunc(t.Nodes, func(n Node) bool { return n.State == Active && !o.Up[n.ID] && !o.Lost[n.ID] })
 	level := t.Balancing && allUp && t.balanceVoters(o)
@@ -99,9 +100,10 @@ func (t *Table) candidates(g *Group, o *Observation) (nodes []string) {
 }
 
 func (t *Table) addVoter(group int, o *Observation) bool {
-	nodes := t.candidates(&t.Groups[group], o)
+	g := &t.Groups[group]
+	nodes, staying := t.candidates(g, o), t.stayingVoters(g, o)
 	if len(nodes) > 0 {
-		t.giveVote(group, nodes[0])
+		t.giveVote(group, slices.MinFunc(nodes, func(a, b string) int { return t.zoneMates(a, staying) - t.zoneMates(b, staying) }))
 	}
 	return len(nodes) > 0
 }
@@ -126,14 +128,33 @@ func (t *Table) balanceVoters(o *Observation) (level bool) {
 			level = false
 			continue
 		}
-		from := slices.MaxFunc(g.Replicas, func(a, b Replica) int { return t.load(a.Node) - t.load(b.Node) }).Node
-		if to := t.candidates(g, o); g.voters() > 1 && len(to) > 0 && t.load(from) > t.load(to[0])+1 {
-			t.giveVote(group, to[0])
-			t.takeVote(group, from)
+		if t.moveOneVote(group, o, func(from, to string) bool { return t.load(from) > t.load(to)+1 && t.crowding(g, from, to) <= 0 }) {
 			level = false
 		}
 	}
 	return level
+}
+
+// moveOneVote makes the first move that is worth it, trying the fullest voters and the emptiest candidates first. It says whether
+// there was one.
+func (t *Table) moveOneVote(group int, o *Observation, worth func(from, to string) bool) bool {
+	g := &t.Groups[group]
+	voters := g.votingNodes()
+	if len(voters) < 2 {
+		return false
+	}
+	slices.SortStableFunc(voters, func(a, b string) int { return t.load(b) - t.load(a) })
+	candidates := t.candidates(g, o)
+	for _, from := range voters {
+		for _, to := range candidates {
+			if worth(from, to) {
+				t.giveVote(group, to)
+				t.takeVote(group, from)
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // placeLeaders gives each group a voter as its leader. With balance, it also spreads the leaders, who answer the reads.

@@ -44,6 +44,8 @@ type Node struct {
 	Name    string `json:"name"`
 	Address string `json:"address"` // of its peer listener
 	State   State  `json:"state"`
+	// Zone names the nodes that may fail together. A node without one is a zone of its own.
+	Zone string `json:"zone,omitempty"`
 }
 
 // State is what an operator wants of a node.
@@ -129,6 +131,15 @@ func (g *Group) votesOn(node string) bool {
 
 func (g *Group) voters() int {
 	return count(g.Replicas, func(r Replica) bool { return r.Role == Voter })
+}
+
+func (g *Group) votingNodes() (nodes []string) {
+	for _, r := range g.Replicas {
+		if r.Role == Voter {
+			nodes = append(nodes, r.Node)
+		}
+	}
+	return nodes
 }
 
 // load returns in how many data groups a node should vote.
