@@ -88,6 +88,8 @@ func (n *Network) handshake(s *socket) (preface, error) {
 	refusal := n.judge(p)
 	if refusal != nil {
 		n.logRefusal(s.RemoteAddr(), refusal)
+	} else if p.card != "" {
+		s.leadsTo(p.from)
 	}
 	_, err = s.Write(appendFrame(nil, frameVerdict, n.encodeError(refusal)))
 	return p, errors.Join(refusal, err, s.SetDeadline(time.Time{}))
@@ -99,9 +101,14 @@ var errNotServed = errors.New("it does not serve this now")
 func (n *Network) judge(p preface) error {
 	cluster, guest := n.cfg.Cluster(), p.service == guestService
 	joining := guest && (cluster == "" || p.cluster == "")
+	if !guest && p.cluster != "" && p.to != n.cfg.Node && n.cfg.Misdialled != nil {
+		n.cfg.Misdialled(p.cluster, p.card)
+	}
 	switch {
 	case p.version != protocolVersion:
 		return fmt.Errorf("it speaks version %d of the nodes' protocol and the caller version %d; upgrade one release at a time", protocolVersion, p.version)
+	case cluster == "" && p.cluster != "" && !joining:
+		return fmt.Errorf("the node at this address is in no cluster, and the caller belongs to %q; it has an empty or another data folder, or has not joined yet", p.cluster)
 	case p.cluster != cluster && !joining:
 		return fmt.Errorf("it belongs to the cluster %q and the caller to %q; check the address", cluster, p.cluster)
 	case p.to != n.cfg.Node && !guest:
@@ -109,7 +116,10 @@ func (n *Network) judge(p preface) error {
 	case p.service != callService && !guest:
 		return fmt.Errorf("%w: %q", errNotServed, p.service)
 	}
-	return n.cfg.Admit(p.from)
+	if err := n.cfg.Admit(p.from); err != nil || p.card == "" || n.cfg.Vet == nil {
+		return err
+	}
+	return n.cfg.Vet(n.ctx, p.from, p.card)
 }
 
 // logRefusal writes at most a line a second, and none for those who only look whether the port is open.

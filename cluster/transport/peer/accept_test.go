@@ -217,7 +217,7 @@ func TestFault39ConnectionsLeakNothing(t *testing.T) {
 
 // FuzzPreface sends any bytes as a preface and as the frames behind it.
 func FuzzPreface(f *testing.F) {
-	good := (&preface{protocolVersion, "", "a", "b", callService}).encode()
+	good := (&preface{protocolVersion, "", "a", "b", callService, ""}).encode()
 	c := newCodec()
 	c.encode(&envelope[string]{"x"})
 	f.Add(good)

@@ -35,7 +35,17 @@ func Call[Q, A any](ctx context.Context, n *Network, node, name string, q Q) (a 
 
 // CallAddress calls a handler of HandleGuest at whichever node has an address. Either node may be in no cluster yet.
 func CallAddress[Q, A any](ctx context.Context, n *Network, address, name string, q Q) (a A, err error) {
-	l, err := n.dialLink(ctx, address, "", guestService)
+	return callOnce[Q, A](ctx, n, address, n.preface("", guestService), name, q)
+}
+
+// CallAt calls a node at an address that need not be its present one. It shows no card, so a Config.Vet may use it.
+func CallAt[Q, A any](ctx context.Context, n *Network, address, node, name string, q Q) (A, error) {
+	return callOnce[Q, A](ctx, n, address, n.preface(node, callService), name, q)
+}
+
+// callOnce makes a call on a connection of its own.
+func callOnce[Q, A any](ctx context.Context, n *Network, address string, p preface, name string, q Q) (a A, err error) {
+	l, err := n.dialLink(ctx, address, p)
 	if err != nil {
 		return a, err
 	}
@@ -82,7 +92,7 @@ func (n *Network) prepare(ctx context.Context, node, name string) (*Stream, erro
 			return s, nil
 		}
 	}
-	l, err := n.dialLink(ctx, n.cfg.Address(node), node, callService)
+	l, err := n.dialNode(ctx, node)
 	if err != nil {
 		return nil, err
 	}

@@ -16,9 +16,9 @@ const (
 )
 
 // connect returns a connection whose preface was accepted. Every error is an ErrUnreachable.
-func (n *Network) connect(ctx context.Context, address, node, service string) (*socket, error) {
+func (n *Network) connect(ctx context.Context, address string, p preface) (*socket, error) {
 	if address == "" {
-		return nil, unreachable(node, errors.New("its address is not known"))
+		return nil, unreachable(p.to, errors.New("its address is not known"))
 	}
 	bounded, cancel := context.WithTimeout(ctx, silenceLimit)
 	defer cancel()
@@ -28,7 +28,7 @@ func (n *Network) connect(ctx context.Context, address, node, service string) (*
 	}
 	s := n.track(raw)
 	stop := context.AfterFunc(bounded, func() { _ = s.Close() })
-	err = n.introduce(s, preface{protocolVersion, n.cfg.Cluster(), n.cfg.Node, node, service})
+	err = n.introduce(s, p)
 	if !stop() {
 		err = cmp.Or(ctx.Err(), errSilent)
 	}
@@ -69,12 +69,30 @@ func (n *Network) introduce(s *socket, p preface) error {
 	return n.decodeError(verdict)
 }
 
-func (n *Network) dialLink(ctx context.Context, address, node, service string) (*link, error) {
-	s, err := n.connect(ctx, address, node, service)
+func (n *Network) preface(to, service string) preface {
+	return preface{version: protocolVersion, cluster: n.cfg.Cluster(), from: n.cfg.Node, to: to, service: service}
+}
+
+// dialNode returns a link to a node at its present address, which may serve many calls.
+func (n *Network) dialNode(ctx context.Context, node string) (*link, error) {
+	p := n.preface(node, callService)
+	if n.cfg.Card != nil {
+		p.card = n.cfg.Card(node)
+	}
+	l, err := n.dialLink(ctx, n.cfg.Address(node), p)
+	if err == nil {
+		l.reusable = true
+		l.socket.leadsTo(node)
+	}
+	return l, err
+}
+
+func (n *Network) dialLink(ctx context.Context, address string, p preface) (*link, error) {
+	s, err := n.connect(ctx, address, p)
 	if err != nil {
 		return nil, err
 	}
-	l := newLink(s, cmp.Or(node, address), service)
+	l := newLink(s, cmp.Or(p.to, address), p.service)
 	if !n.spawn(l.readFrames) {
 		return nil, unreachable(address, net.ErrClosed)
 	}
@@ -97,7 +115,7 @@ func (n *Network) takeIdle(node string) *link {
 func (n *Network) putIdle(l *link) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if l.guest || len(n.idle[l.node]) >= maxIdleLinks {
+	if !l.reusable || len(n.idle[l.node]) >= maxIdleLinks {
 		return false
 	}
 	n.idle[l.node] = append(n.idle[l.node], l)

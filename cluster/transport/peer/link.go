@@ -32,6 +32,7 @@ type link struct {
 	node     string // the other end
 	incoming bool   // this end runs the handlers
 	guest    bool
+	reusable bool // it waits in the pool between calls
 
 	writing writeLock
 	silence atomic.Int32 // intervals since the last byte

@@ -26,6 +26,13 @@ type Config struct {
 	Address func(node string) string // "" if unknown
 	Admit   func(node string) error  // asked for every incoming connection and call; nil admits all
 
+	// Card returns what this node says of itself when it connects to another, at most 3 KiB. Vet gets the card of a caller that
+	// has one, once for each connection, and may refuse it. Misdialled hears of a member of a cluster that has looked for another
+	// node at this address. Each may be nil.
+	Card       func(to string) string
+	Vet        func(ctx context.Context, from, card string) error
+	Misdialled func(cluster, card string)
+
 	ServerTLS, ClientTLS *tls.Config                                                 // mutual; nil only with a Dial of tests
 	Dial                 func(ctx context.Context, address string) (net.Conn, error) // default TCP
 
@@ -97,6 +104,18 @@ func (n *Network) Close() error {
 	return nil
 }
 
+// Disconnect closes all connections from and to a node. Its next ones are vetted anew, and this node's go to its present address.
+func (n *Network) Disconnect(node string) {
+	n.closeIdle(node)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for s := range n.sockets {
+		if s.node == node {
+			_ = s.raw.Close() // its link notices, and closes the socket
+		}
+	}
+}
+
 // spawn runs f in a goroutine that Close waits for, unless the network is closed.
 func (n *Network) spawn(f func()) bool {
 	n.mu.Lock()
@@ -112,6 +131,7 @@ type socket struct {
 	net.Conn // TLS over raw
 	raw      net.Conn
 	network  *Network
+	node     string // the other end, once the preface is accepted; under Network.mu
 }
 
 // track makes a socket of a connection. After Close the socket is closed already.
@@ -125,6 +145,13 @@ func (n *Network) track(raw net.Conn) *socket {
 		n.sockets[s] = struct{}{}
 	}
 	return s
+}
+
+// leadsTo notes the node at the other end.
+func (s *socket) leadsTo(node string) {
+	s.network.mu.Lock()
+	defer s.network.mu.Unlock()
+	s.node = node
 }
 
 // Close leaves out the closing alert of TLS, which would wait seconds for a peer that does not read.

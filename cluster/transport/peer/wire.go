@@ -23,7 +23,7 @@ type frameKind byte
 const frameHeader = 5
 
 const (
-	framePreface   frameKind = iota + 1 // after the magic: the version and four texts
+	framePreface   frameKind = iota + 1 // after the magic: the version, four texts, and the card if there is one
 	frameVerdict                        // the answer to the preface: an error, or nothing
 	frameOpen                           // starts a call with a new codec: the handler's name
 	frameReopen                         // the same with the codec of the call before
@@ -61,10 +61,11 @@ func readFrame(r io.Reader, limit uint32) (frameKind, []byte, error) {
 	return frameKind(header[0]), payload, nil
 }
 
-// preface is what the dialling side says first. A later version may add fields at its end.
+// preface is what the dialling side says first. A later version may add to the card.
 type preface struct {
 	version                    byte
 	cluster, from, to, service string
+	card                       string // of Config.Card; it takes the rest of the frame, and older programs send none
 }
 
 func (p *preface) texts() []*string { return []*string{&p.cluster, &p.from, &p.to, &p.service} }
@@ -74,7 +75,7 @@ func (p *preface) encode() []byte {
 	for _, text := range p.texts() {
 		payload = append(binary.AppendUvarint(payload, uint64(len(*text))), *text...)
 	}
-	return appendFrame([]byte(magic), framePreface, payload)
+	return appendFrame([]byte(magic), framePreface, append(payload, p.card...))
 }
 
 func readPreface(r io.Reader) (p preface, err error) {
@@ -100,5 +101,6 @@ func readPreface(r io.Reader) (p preface, err error) {
 		}
 		*text, rest = string(rest[width:][:size]), rest[width:][size:]
 	}
+	p.card = string(rest)
 	return p, nil
 }
