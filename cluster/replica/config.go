@@ -72,6 +72,11 @@ type Config struct {
 	NodeID string
 	// Peers connects the replica with the others of its group. Nil means that there are none.
 	Peers *Peers
+	// Abstains, if not nil, says whether the replica may have lost entries that it acknowledged. It then neither votes nor stands,
+	// where the other voters can elect a leader without it.
+	Abstains func() bool
+	// Forgetful, if not nil, is told when this replica leads and another one has fewer entries than it has acknowledged.
+	Forgetful func(replica string, acknowledged, has uint64)
 	// Join has a replica with an empty directory wait for a leader instead of beginning a group.
 	Join bool
 	// Alone makes this replica the only member, whatever the log says, and takes all of the log for committed. The former

@@ -235,6 +235,6 @@ func (g *Group) divergence(own markedHash, majority uint64) error {
 	if own.State {
 		kind = "hash of the state"
 	}
-	return fmt.Errorf("%w: at entry %d of group %s its %s is %016x, the majority's %016x; it has stopped and has to be rebuilt from the others: check this machine's memory",
+	return fmt.Errorf("%w: at entry %d of group %s its %s is %016x, the majority's %016x; it has stopped and has to be rebuilt from the others: another node was started from an older copy of its folder, or this machine's memory has failed",
 		ErrDiverged, own.Index, g.cfg.Name, kind, own.Sum, majority)
 }

@@ -79,6 +79,9 @@ func (t *transport) forRaft(q appendRequest) *raft.AppendEntriesRequest {
 }
 
 func (t *transport) receiveVote(_ context.Context, q voteRequest) (reply, error) {
+	if t.abstains() {
+		return reply{}, nil
+	}
 	from := q.Envelope
 	if q.PreVote {
 		return t.deliver(&raft.RequestPreVoteRequest{RPCHeader: from.header(), Term: from.Term, LastLogIndex: q.Last, LastLogTerm: q.LastTerm})
@@ -90,7 +93,7 @@ func (t *transport) receiveVote(_ context.Context, q voteRequest) (reply, error)
 
 // receiveCampaign begins an election. Raft would do so for a leader of any term, and without a vote of its own.
 func (t *transport) receiveCampaign(_ context.Context, from envelope) (reply, error) {
-	if from.Term != t.g.Term() || !t.g.members().votes(t.g.ID()) {
+	if from.Term != t.g.Term() || !t.g.members().votes(t.g.ID()) || t.abstains() {
 		return reply{}, fmt.Errorf("replica %s is no voter of group %s in term %d", t.g.ID(), t.g.Name(), from.Term)
 	}
 	return t.deliver(&raft.TimeoutNowRequest{RPCHeader: from.header()})

@@ -106,6 +106,9 @@ func (t *transport) AppendEntries(id raft.ServerID, _ raft.ServerAddress, req *r
 			a, err = callReplica(t.ctx, t, callAppend, q)
 		}
 		*resp = raft.AppendEntriesResponse{Term: a.Term, LastLog: a.Last, Success: a.Accepted, NoRetryBackoff: a.Mismatch}
+		if err == nil && !a.Accepted && a.Term <= to.Term {
+			t.noteLoss(to, a.Last)
+		}
 		if err != nil || !a.Accepted {
 			return err
 		}
@@ -117,6 +120,20 @@ func (t *transport) AppendEntries(id raft.ServerID, _ raft.ServerAddress, req *r
 		}
 		q.PrevTerm, rest = rest[sent-1].Term, rest[sent:]
 	}
+}
+
+// noteLoss looks at the end of a follower's log, which never goes back behind what it has acknowledged in the same term.
+func (t *transport) noteLoss(to envelope, last uint64) {
+	var acknowledged uint64
+	t.followers.update(to, func(f *follower) { acknowledged, f.matched = f.matched, min(f.matched, last) })
+	if last < acknowledged && t.g.cfg.Forgetful != nil {
+		t.g.cfg.Forgetful(to.To.ID, acknowledged, last)
+	}
+}
+
+// abstains says whether the replica keeps out of elections. Of two voters each has all that was committed, so there it need not.
+func (t *transport) abstains() bool {
+	return t.g.cfg.Abstains != nil && t.g.cfg.Abstains() && len(t.g.members().voters) != 2
 }
 
 // firstEntries returns what fits into one message. Raft bounds a request by the number of its entries alone.
@@ -183,6 +200,9 @@ func (t *transport) RequestPreVote(id raft.ServerID, _ raft.ServerAddress, req *
 }
 
 func (t *transport) sendVote(q voteRequest) (reply, error) {
+	if t.abstains() {
+		return reply{}, nil
+	}
 	ctx, cancel := context.WithTimeout(t.ctx, t.g.callTimeout())
 	defer cancel()
 	return callReplica(ctx, t, callVote, q)
