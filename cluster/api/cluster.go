@@ -21,7 +21,14 @@ func (s *Session) ClusterStatus(ctx context.Context) (node.Status, error) {
 // Operate begins an operator's change of the cluster: see [node.Node.Operate].
 func (s *Session) Operate(ctx context.Context, op node.Operation) (string, error) {
 	action := strings.Join(strings.Fields(fmt.Sprintf("cluster %.80s %.80s %.80s %.80s", op.Op, op.Group, op.Node, op.To)), " ")
-	return guarded(ctx, s, policy.Server(action).Announce(), "", func(ctx context.Context) (string, error) { return s.node.Operate(ctx, op) })
+	guard := guarded[string]
+	if op.Op == "init" || op.Op == "clear" { // they are the ways out where a node does not serve
+		guard = guardedLocally[string]
+	}
+	if op.Force {
+		action += " by force"
+	}
+	return guard(ctx, s, policy.Server(action).Announce(), "", func(ctx context.Context) (string, error) { return s.node.Operate(ctx, op) })
 }
 
 // ClusterMetrics returns the status that the nodes have last reported.

@@ -85,7 +85,7 @@ func (c *Client) send(ctx context.Context, r *request) (*http.Response, error) {
 		switch _, rewinds := r.body.(*bytes.Reader); {
 		case errors.As(err, new(*ConnectError)):
 			unreachable++
-		case rewinds && (r.repeatable || answered && said.Reason == "RECOVERING"):
+		case rewinds && (r.repeatable || answered && (said.Reason == "RECOVERING" || said.Reason == "NOT_A_MEMBER")):
 			unreachable, unknown, r.resent = 0, err, true
 		default:
 			return nil, fmt.Errorf("%w; the request may have taken effect, and was not sent to another server", err)

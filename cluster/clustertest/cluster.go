@@ -113,9 +113,16 @@ func (c *Cluster) Add() int {
 // Restart starts a node that is stopped.
 func (c *Cluster) Restart(i int) {
 	c.t.Helper()
+	if err := c.TryRestart(i); err != nil {
+		c.t.Fatalf("start %s: %v", Name(i), err)
+	}
+}
+
+// TryRestart is Restart for a start that may be refused.
+func (c *Cluster) TryRestart(i int) error {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
-		c.t.Fatal(err)
+		return err
 	}
 	c.change(i, func(m *member) { m.socket, m.isolated = l.Addr().String(), false })
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
@@ -138,9 +145,10 @@ func (c *Cluster) Restart(i int) {
 	}
 	n, err := node.Open(cfg)
 	if err != nil {
-		c.t.Fatalf("start %s: %v", Name(i), err)
+		return err
 	}
 	c.change(i, func(m *member) { m.node, m.service = n, api.New(n, api.Config{Logger: cfg.Logger}) })
+	return nil
 }
 
 func (c *Cluster) dial(ctx context.Context, from int, address string) (net.Conn, error) {

@@ -20,7 +20,8 @@ func (c *call) login() error {
 	svc := c.server.service.Load()
 	if svc == nil {
 		c.probation().Lift() // nobody can log in yet
-		return diag.New(diag.Unavailable, diag.Span{}, "recovering: the server reads its data folder").WithHint("try again in a moment")
+		return diag.New(diag.Unavailable, diag.Span{}, "recovering: the server reads its data folder, or waits to join a cluster").
+			WithHint("try again in a moment; GET /readyz on its port of HTTP says which")
 	}
 	given, err := credentialsOf(c.header("authorization"))
 	if err == nil {

@@ -13,7 +13,9 @@ import (
 // Gate is the door's handler from before there is a service behind it: while the node recovers it answers
 // every request at once with 503 and why, instead of letting clients wait for they do not know what.
 type Gate struct {
+	cfg      Config
 	begin    time.Time
+	opened   chan struct{}
 	open     atomic.Pointer[http.Handler]
 	shut     http.Handler
 	draining atomic.Bool
@@ -24,17 +26,28 @@ const recovering diag.Reason = "RECOVERING"
 
 // NewGate returns a gate that is shut.
 func NewGate(cfg Config) *Gate {
-	g := &Gate{begin: time.Now()}
+	g := &Gate{cfg: cfg, begin: time.Now(), opened: make(chan struct{})}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", (&server{cfg: cfg}).health)
-	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
-		writeJSON(w, http.StatusServiceUnavailable, health{Status: "not ready", Reason: g.why()})
+	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
+		reason := g.why()
+		if waits := g.whyWaiting(r); waits != nil {
+			reason = waits.Error()
+		}
+		writeJSON(w, http.StatusServiceUnavailable, health{Status: "not ready", Reason: reason})
 	})
-	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
-		fail(w, diag.New(diag.Unavailable, diag.Span{}, "%s", g.why()).WithHint("try again in a moment; GET /readyz says when it serves").Because(recovering))
-	})
+	mux.HandleFunc("POST /v1/cluster", g.initialise)
+	mux.HandleFunc("/", g.refuse)
 	g.shut = negotiated(patient(cfg, guard(cfg, mux)))
 	return g
+}
+
+func (g *Gate) refuse(w http.ResponseWriter, r *http.Request) {
+	if waits := g.whyWaiting(r); waits != nil {
+		fail(w, waits)
+		return
+	}
+	fail(w, diag.New(diag.Unavailable, diag.Span{}, "%s", g.why()).WithHint("try again in a moment; GET /readyz says when it serves").Because(recovering))
 }
 
 // Drain has /readyz fail from now on, so that a load balancer sends requests elsewhere. All others are still served.
@@ -48,7 +61,11 @@ func (g *Gate) why() string {
 }
 
 // Open lets requests through to a handler from now on.
-func (g *Gate) Open(to http.Handler) { g.open.Store(&to) }
+func (g *Gate) Open(to http.Handler) {
+	if g.open.Swap(&to) == nil {
+		close(g.opened)
+	}
+}
 
 // ServeHTTP answers a request.
 func (g *Gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {

@@ -16,6 +16,8 @@ import (
 
 // Config describes the door.
 type Config struct {
+	// Lobby, if not nil, lets a Gate speak for a node that waits for a cluster.
+	Lobby   *Lobby
 	Version string
 	// BulkBytes bounds the bodies of rows that are taken at the same time, as they are sent; default 256 MiB.
 	BulkBytes int64

@@ -47,6 +47,9 @@ type backupPoint []pointFragment
 
 // takeBackupPoint pins all groups. The backup point ends with ctx.
 func (n *Node) takeBackupPoint(ctx context.Context) (_ backupPoint, err error) {
+	if err := n.outsider(); err != nil { // its backup would be taken for the cluster's newest
+		return nil, err
+	}
 	for attempt := range pointAttempts {
 		err = forGroups(allGroups[:metaGroup], func(_ int, id groupID) error { // nobody is held for a backup point that cannot succeed
 			_, err := awaitLeaderCall.ask(ctx, n, id, none{})

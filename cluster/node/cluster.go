@@ -33,11 +33,21 @@ type ClusterConfig struct {
 	Name string
 	// Release is the program's version, for the status.
 	Release string
+	// Zone names the nodes that may fail together with this one. The voters of a group are spread over the zones.
+	Zone string
+	// ClusterID, if not empty, is the only cluster in which the node runs. It then never serves alone.
+	ClusterID string
 	// Join are addresses of members, which a node with an empty folder asks to take it in. With Standby it waits to be invited instead.
-	// Closing GiveUp ends either.
+	// Closing GiveUp ends either. A member looks at these addresses for the others, if they do not answer.
 	Join    []string
 	Standby bool
 	GiveUp  <-chan struct{}
+	// Replace lets a node that joins take the place of the member with its Name, if that is down.
+	Replace bool
+	// Listen is how long a node with an empty folder waits for the call of a cluster before it serves alone or begins one.
+	Listen time.Duration
+	// Lobby, if not nil, says why the node waits and can end the wait.
+	Lobby *Lobby
 	// ReplaceAfter is how long a node may be away before its replicas are made elsewhere; default 30 minutes.
 	ReplaceAfter time.Duration
 	// LeaderWait is how long a request waits for a group to get a leader; default 10 seconds.
@@ -45,7 +55,7 @@ type ClusterConfig struct {
 }
 
 func (c ClusterConfig) withDefaults() *ClusterConfig {
-	c.Address = cmp.Or(c.Address, c.Listener.Addr().String())
+	c.Address, c.Lobby = cmp.Or(c.Address, c.Listener.Addr().String()), cmp.Or(c.Lobby, new(Lobby))
 	c.ReplaceAfter, c.LeaderWait = cmp.Or(c.ReplaceAfter, 30*time.Minute), cmp.Or(c.LeaderWait, 10*time.Second)
 	return &c
 }
@@ -103,16 +113,18 @@ func (n *Node) connect() error {
 	n.cfg.Clock = func() int64 { return n.machineClock() + n.clockOffset.Load() }
 	n.catalog.recent = fsm.NewRecentResults(recentCatalogResults)
 	n.network = peer.New(peer.Config{
-		Node: n.id, Cluster: n.clusterID, Address: n.addressOf, Admit: n.admit,
+		Node: n.id, Address: n.addressOf, Admit: n.admit, Card: n.encodedCard, Vet: n.vetEncoded, Misdialled: n.noteMisdial,
+		Cluster:   func() string { return cmp.Or(n.clusterID(), c.ClusterID) }, // so no other cluster lets a new node in
 		ServerTLS: c.ServerTLS, ClientTLS: c.ClientTLS, DoorTLS: c.DoorTLS, Dial: c.Dial, Errors: travelling, Logger: n.cfg.Logger,
 	})
 	n.peers = replica.NewPeers(n.network)
+	n.meetGuests()
 	go func() {
 		if err := n.network.Serve(c.Listener); err != nil && n.running.Err() == nil {
 			n.cfg.Logger.Error("the peer listener has failed; other nodes cannot reach this one", "err", err)
 		}
 	}()
-	return n.joinIfNew()
+	return n.settleIdentity()
 }
 
 // addressOf prefers what a node has said of itself: it may have moved, and the catalog may have no leader to record that.
@@ -151,9 +163,7 @@ func (n *Node) serveCluster() {
 	stepCall.serve(n, n.stepHere)
 	operateCall.serve(n, n.operateHere)
 	takeInCall.serve(n, n.takeIn)
-	if n.network != nil {
-		peer.HandleGuest(n.network, joinCall, n.answerJoin)
-	}
+	clearCall.serve(n, n.clearHere)
 }
 
 // followCluster starts what a node with peers does beside requests.
@@ -163,6 +173,7 @@ func (n *Node) followCluster() {
 	}
 	var held uint64 // the revision of the placement whose replicas this node has
 	reached := time.Now()
+	n.followIdentity()
 	n.upkeep.every(hurriedProbe, n.probePeers)
 	n.upkeep.every(probeEvery, func() { reached = n.yieldIfUnreached(reached) })
 	n.upkeep.every(hurriedProbe, func() { held = n.followPlacement(n.running, held) })

@@ -39,13 +39,18 @@ type markerContent struct {
 	Node string `json:"node,omitempty"`
 	// Member is nil in the folder of a node that is alone.
 	Member *membership `json:"member,omitempty"`
+	// CalledBy is a cluster that has looked for one of its members at the address of this node, which is in none.
+	CalledBy string `json:"called_by,omitempty"`
+	// Founding is the number of voters of the cluster that this node was told to begin, until it has.
+	Founding int `json:"founding,omitempty"`
 }
 
 // membership is what a node must know of its cluster before it can read the catalog.
 type membership struct {
 	Cluster   string                   `json:"cluster"`
-	Replicas  [placement.Groups]string `json:"replicas"`  // the ids of those in this folder, by group
-	Addresses map[string]string        `json:"addresses"` // by node; replaced, never changed
+	Name      string                   `json:"name,omitempty"` // the node's; the release before did not write it
+	Replicas  [placement.Groups]string `json:"replicas"`       // the ids of those in this folder, by group
+	Addresses map[string]string        `json:"addresses"`      // by node; replaced, never changed
 }
 
 // memberFlag is an empty file in the folder of a member. If the marker is lost, it keeps the node from starting alone beside its cluster.

@@ -81,7 +81,7 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 		_, err := purgeLogCall.ask(ctx, n, id, none{})
 		return err
 	})
-	return cmp.Or(n.eraseFromTriggers(ctx, sch, e.IDs), unrecorded, stale, unpurged, n.notErasedFrom(n.nodesAway()))
+	return cmp.Or(n.eraseFromTriggers(ctx, sch, e.IDs), unrecorded, stale, unpurged, n.notErasedFrom(n.nodesAway()), n.notErasedAside(ctx, purged))
 }
 
 // eraseFromBoundaries renews all boundaries. Those for which that fails stay as they are, but for what they have of the contacts: the

@@ -122,6 +122,9 @@ func (n *Node) SyncCatalogAsAsked(ctx context.Context) error {
 	if n.network == nil {
 		return nil
 	}
+	if err := n.outsider(); err != nil { // every request begins here
+		return err
+	}
 	d := consistency.Of(ctx).Demand()
 	err := n.retry(ctx, metaGroup, func() error { return n.catchUp(ctx, allGroups[metaGroup:], []*replica.Group{n.meta}, nil, &d) })
 	if err != nil {

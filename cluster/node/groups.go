@@ -177,6 +177,7 @@ func (n *Node) groupConfig(id groupID, sm replica.StateMachine) replica.Config {
 		Reached: n.had[reachedKey(id.String(), n.replicaID(id))], Recover: n.cfg.Recover, Lost: n.losses.add,
 		StateMachine: sm, Logger: n.cfg.Logger, Clock: n.cfg.Clock, ClockSetBack: n.clockSetBack,
 		Disk: n.disk, Fatal: n.cfg.Fatal, Loading: n.loading, SnapshotGate: n.imageGate, Limits: n.cfg.Limits, Behaviours: n.cfg.behaviours,
+		Abstains: n.abstaining[id].Load, Forgetful: func(other string, acknowledged, has uint64) { n.noteForgetful(id, other, acknowledged, has) },
 		Lead: func(ctx context.Context) { n.lead(ctx, id) },
 	}
 }

@@ -2,11 +2,13 @@ package node
 
 import (
 	"context"
+	"errors"
 	"os"
 	"slices"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/replica"
 )
 
 // holdRetry is how long a node waits after it could not open or delete a replica.
@@ -57,6 +59,9 @@ func (n *Node) holdReplicas(t *placement.Table) error {
 	// 1. The marker forgets the replicas that go, before a file of theirs is deleted.
 	err := n.marker.update(func(m *markerContent) {
 		m.Format, m.Member.Addresses = max(m.Format, formatOf(n.cat.ClusterVersion())), addressesOf(t)
+		if self := t.Node(n.id); self != nil {
+			m.Member.Name = self.Name
+		}
 		for group, id := range m.Member.Replicas {
 			if id != want[group] {
 				m.Member.Replicas[group] = ""
@@ -85,17 +90,20 @@ func (n *Node) holdReplicas(t *placement.Table) error {
 	})
 }
 
-// deleteUnnamed deletes what the node has of a group of which the marker names no replica.
+// deleteUnnamed deletes what the node has of a group of which the marker names no replica, or keeps it aside.
 func (n *Node) deleteUnnamed(_ int, id groupID) error {
 	if n.replicaID(id) != "" {
 		return nil
 	}
 	n.damaged.Delete(id)
 	if g := n.data[id].Swap(nil); g != nil {
+		if errors.Is(g.Err(), replica.ErrDiverged) {
+			n.noteDiffered(id)
+		}
 		_ = g.Close() // nothing of it is needed any more
 		g.sm.Close()
 	}
-	return os.RemoveAll(n.groupDir(id))
+	return n.discard(id)
 }
 
 // HeldGroups returns the names of the data groups of which this node has a replica open.

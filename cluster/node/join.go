@@ -5,6 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -22,8 +25,9 @@ const (
 const takeInCall catalogCall[joinRequest, welcome] = "take-in"
 
 type joinRequest struct {
-	Node  placement.Node
-	Knows uint64 // the newest version of the cluster
+	Node    placement.Node
+	Knows   uint64 // the newest version of the cluster
+	Replace bool   // the member with the node's name
 }
 
 const (
@@ -34,56 +38,145 @@ const (
 
 var errAlone = diag.New(diag.Unavailable, diag.Span{}, "the node is in no cluster yet").WithHint("run `muster admin init` on the first node")
 
+var errNoCluster = errors.New("that node is in no cluster")
+
 // self returns this node as the placement lists it.
 func (n *Node) self() placement.Node {
-	return placement.Node{ID: n.id, Name: n.cfg.Cluster.Name, Address: n.cfg.Cluster.Address}
+	c := n.cfg.Cluster
+	return placement.Node{ID: n.id, Name: c.Name, Address: c.Address, Zone: c.Zone}
 }
 
-// joinIfNew returns when a node that was told to join a cluster is a member of it.
-func (n *Node) joinIfNew() error {
+// storedZone returns what the placement may have of a zone: nothing while a node of the release before could read it.
+func (n *Node) storedZone(zone string) string {
+	if n.cat.ClusterVersion() < catalog.VersionOfZones {
+		return ""
+	}
+	return zone
+}
+
+// meetGuests serves what is asked by address, before the peer port opens.
+func (n *Node) meetGuests() {
+	if c := n.cfg.Cluster; (len(c.Join) > 0 || c.Standby || c.ClusterID != "") && !n.hasData() {
+		n.stage.Store(int32(waiting))
+	}
+	peer.HandleGuest(n.network, greetCall, n.answerGreeting)
+	peer.HandleGuest(n.network, joinCall, n.answerJoin)
+}
+
+func (n *Node) hasData() bool { return n.cfg.Dir != "" && holdsGroups(n.cfg.Dir) }
+
+// settleIdentity returns when the node knows what it is: a member, the first of a new cluster, or alone.
+func (n *Node) settleIdentity() error {
 	c := n.cfg.Cluster
-	if err := placement.CheckName(c.Name); err != nil || n.membership() != nil || len(c.Join) == 0 && !c.Standby {
+	if err := cmp.Or(placement.CheckName(c.Name), placement.CheckZone(c.Zone)); err != nil {
 		return err
 	}
-	if n.cfg.Dir != "" && holdsGroups(n.cfg.Dir) {
+	began, hasData := time.Now(), n.hasData()
+	switch m := n.marker.read(); {
+	case m.Member != nil:
+		return n.checkMember(m.Member)
+	case m.Founding > 0:
+		return nil
+	case hasData && c.ClusterID != "":
+		return fmt.Errorf("the data folder %s is that of a node that is alone, but --cluster-id is %s; check which volume is mounted, or join with an empty folder", n.cfg.Dir, c.ClusterID)
+	case hasData && (c.Standby || len(c.Join) > 0 && !slices.Contains(c.Join, c.Address)):
 		return fmt.Errorf("the data folder %s has data of its own, so it cannot join a cluster; join with an empty folder, or make this node the first one: start it without --join and run `muster admin init`", n.cfg.Dir)
+	case len(c.Join) > 0 || c.Standby || c.ClusterID != "":
+	case hasData || !n.listenForCluster():
+		return nil
 	}
-	peer.HandleGuest(n.network, inviteCall, func(ctx context.Context, member string) (none, error) { return none{}, n.joinAt(ctx, member) })
-	var logged time.Time
-	for i := 0; n.membership() == nil; i++ {
-		err := errors.New("run `muster admin join " + c.Address + "` on a node of the cluster")
-		if len(c.Join) > 0 {
-			err = n.joinAt(n.running, c.Join[i%len(c.Join)])
-		}
-		if refused := (*diag.Error)(nil); err == nil || errors.As(err, &refused) && refused.Code == diag.Invalid {
-			return err
-		}
+	return n.awaitCluster(began, hasData)
+}
+
+// listenForCluster says whether a cluster calls a new node before it would begin to serve alone.
+func (n *Node) listenForCluster() bool {
+	for began := time.Now(); n.calledBy() == nil && time.Since(began) < n.cfg.Cluster.Listen; {
+		time.Sleep(hurriedProbe)
+	}
+	return n.calledBy() != nil
+}
+
+// awaitCluster returns when the node has joined a cluster, or was told to begin one. With data of its own it only waits for that.
+func (n *Node) awaitCluster(began time.Time, hasData bool) error {
+	c := n.cfg.Cluster
+	defer c.Lobby.wait.Store(nil)
+	if !hasData {
+		n.stage.Store(int32(waiting))
+		peer.HandleGuest(n.network, inviteCall, func(ctx context.Context, member string) (none, error) { return none{}, n.joinAt(ctx, member) })
+	}
+	failures := map[string]string{} // by address
+	logged := began.Add(time.Second - joinLogEvery)
+	for i := 0; n.membership() == nil && n.marker.read().Founding == 0; i++ {
+		why := n.whyWaiting(hasData, failures)
+		c.Lobby.wait.Store(&lobbyWait{n, began, why})
 		if time.Since(logged) > joinLogEvery {
 			logged = time.Now()
-			n.cfg.Logger.Warn("waiting to join a cluster", "reason", err)
+			n.cfg.Logger.Warn("waiting to join a cluster", "reason", why)
+		}
+		if through := n.joinAddresses(); len(through) > 0 && !hasData {
+			address := through[i%len(through)]
+			err := n.joinAt(n.running, address)
+			// A leader of the release before does not know Replace, and refuses until an operator has removed the member.
+			if refused, ok := errors.AsType[*diag.Error](err); err == nil || ok && refused.Code == diag.Invalid && !c.Replace {
+				return err
+			}
+			failures[address] = err.Error()
 		}
 		select {
 		case <-time.After(joinRetry):
 		case <-c.GiveUp:
-			return fmt.Errorf("stopped before the node had joined a cluster: %w", err)
+			return fmt.Errorf("stopped before the node had joined a cluster: %w", n.whyWaiting(hasData, failures))
 		}
 	}
 	return nil
 }
 
+// joinAddresses returns whom the node asks to take it in. One that replaces a member needs no Join: that cluster calls it.
+func (n *Node) joinAddresses() []string {
+	c := n.cfg.Cluster
+	if call := n.calledBy(); len(c.Join) == 0 && c.Replace && call != nil && call.caller.Address != "" {
+		return []string{call.caller.Address}
+	}
+	return slices.DeleteFunc(slices.Clone(c.Join), func(address string) bool { return address == c.Address })
+}
+
+func (n *Node) whyWaiting(hasData bool, failures map[string]string) *diag.Error {
+	c := n.cfg.Cluster
+	wait := func(format string, args ...any) *diag.Error {
+		return diag.New(diag.Unavailable, diag.Span{}, format, args...)
+	}
+	switch call := n.calledBy(); {
+	case call != nil && (hasData || len(n.joinAddresses()) == 0 && !c.Standby):
+		return errCalled(call)
+	case hasData:
+		return wait("the node has data of its own and waits to be initialised").
+			WithHint("run `muster admin init` on it; if the nodes of --join are a cluster already, it can join only with an empty folder")
+	case len(c.Join) == 0 && len(failures) == 0:
+		return wait("the node waits to be taken into a cluster").WithHint("run `muster admin join %s` on a node of the cluster", c.Address)
+	}
+	why := wait("%s", strings.Join(append([]string{"the node waits to join a cluster"}, slices.Sorted(maps.Values(failures))...), "; "))
+	if n.calledBy() != nil || c.ClusterID != "" {
+		return why
+	}
+	return why.WithHint("if there is no cluster yet, run `muster admin init` on one of its nodes")
+}
+
 // joinAt asks the member at an address to take this node in. Asking again is harmless.
 func (n *Node) joinAt(ctx context.Context, address string) error {
-	if n.membership() != nil {
+	if m := n.marker.read(); m.Member != nil || m.Founding > 0 {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
-	joined, err := peer.CallAddress[joinRequest, welcome](ctx, n.network, address, joinCall, joinRequest{n.self(), n.newestVersion()})
+	req := joinRequest{Node: n.self(), Knows: n.newestVersion(), Replace: n.cfg.Cluster.Replace}
+	joined, err := peer.CallAddress[joinRequest, welcome](ctx, n.network, address, joinCall, req)
 	if err != nil {
 		return fmt.Errorf("join through %s: %w", address, err)
 	}
 	return n.marker.update(func(m *markerContent) {
-		m.Member, m.Format = cmp.Or(m.Member, &joined.Member), formatOf(joined.Version)
+		if m.Founding == 0 {
+			m.Member, m.Format, m.CalledBy = cmp.Or(m.Member, &joined.Member), formatOf(joined.Version), ""
+		}
 	})
 }
 
@@ -94,8 +187,11 @@ type welcome struct {
 }
 
 func (n *Node) answerJoin(ctx context.Context, req joinRequest) (welcome, error) {
-	if !n.isOpen() || n.membership() == nil {
-		return welcome{}, errAlone
+	switch {
+	case n.membership() == nil:
+		return welcome{}, errNoCluster
+	case !n.isOpen():
+		return welcome{}, errors.New("that node is starting")
 	}
 	return takeInCall.ask(ctx, n, req)
 }
@@ -107,12 +203,44 @@ func (n *Node) takeIn(ctx context.Context, req joinRequest) (w welcome, err erro
 			return diag.New(diag.Invalid, diag.Span{}, "the cluster is at version %d, and this release knows the versions up to %d", w.Version, req.Knows).
 				WithHint("start the node with the release that the others run")
 		}
+		if req.Replace {
+			if err := n.vacate(t, req.Node); err != nil {
+				return err
+			}
+		}
+		req.Node.Zone = n.storedZone(req.Node.Zone)
 		err := t.Join(req.Node)
-		w.Member = membership{Cluster: t.Cluster, Addresses: addressesOf(t)}
+		w.Member = membership{Cluster: t.Cluster, Name: t.NameOf(req.Node.ID), Addresses: addressesOf(t)}
 		w.Member.Replicas[metaGroup] = req.Node.ID
 		return err
 	})
 	return w, err
+}
+
+// vacate begins to remove the member that a new node replaces. At another address than the new node's, it may just be restarting.
+func (n *Node) vacate(t *placement.Table, successor placement.Node) error {
+	old := t.Predecessor(successor)
+	if old == nil {
+		return nil
+	}
+	h, wait := n.heardOf(old.ID), n.cfg.Cluster.LeaderWait
+	if !h.failed || n.addressOf(old.ID) != successor.Address && time.Since(h.since) < wait {
+		return diag.New(diag.Unavailable, diag.Span{}, "the member %s, at %s, has not been down for %s, so it is not replaced", old.Name, n.addressOf(old.ID), wait).
+			WithHint("stop it, or give this node another --name")
+	}
+	log := n.cfg.Logger.With("node", old.Name, "old_id", old.ID, "new_id", successor.ID)
+	if err := t.Vacate(successor, n.observe(t)); err != nil {
+		return err
+	}
+	log.Warn("a node with an empty folder replaces the member of its name")
+	return nil
+}
+
+func checkVoters(voters int) error {
+	if voters != 3 && voters != 5 {
+		return diag.New(diag.Invalid, diag.Span{}, "a group has 3 or 5 voters, not %d", voters)
+	}
+	return nil
 }
 
 func addressesOf(t *placement.Table) map[string]string {
@@ -125,7 +253,7 @@ func addressesOf(t *placement.Table) map[string]string {
 
 // found makes a node that is alone the first of a cluster. The marker comes first: a catalog with members in a folder without them is
 // taken for a restored backup.
-func (n *Node) found(ctx context.Context, voters int) (string, error) {
+func (n *Node) found(ctx context.Context, voters int, force bool) (string, error) {
 	n.placing.Lock()
 	defer n.placing.Unlock()
 	cmd := &catalogCommand{Op: catalog.OpSetPlacement}
@@ -133,18 +261,17 @@ func (n *Node) found(ctx context.Context, voters int) (string, error) {
 	case n.network == nil:
 		return "", diag.New(diag.Invalid, diag.Span{}, "the node has no address for other nodes").
 			WithHint("start it with --peer HOST:PORT and --certs DIR; `muster admin certs` makes the certificates")
-	case voters != 3 && voters != 5:
-		return "", diag.New(diag.Invalid, diag.Span{}, "a group has 3 or 5 voters, not %d", voters)
 	case t != nil:
 		return "", diag.New(diag.Exists, diag.Span{}, "the node is in the cluster %s already", t.Cluster).WithHint("`muster admin status` shows it")
 	}
-	if err := n.needVersion(cmd.NeedsVersion()); err != nil {
+	if err := cmp.Or(checkVoters(voters), n.mayLeaveCaller(force), n.needVersion(cmd.NeedsVersion())); err != nil {
 		return "", err
 	}
 	t := placement.New(cmp.Or(n.clusterID(), newUUID()), voters, n.self())
-	t.Revision, cmd.Placement = 1, t
+	t.Revision, t.Nodes[0].Zone, cmd.Placement = 1, n.storedZone(t.Nodes[0].Zone), t
 	err := n.marker.update(func(m *markerContent) {
-		m.Member = &membership{Cluster: t.Cluster, Replicas: replicasOn(t, n.id), Addresses: addressesOf(t)}
+		m.Member = &membership{Cluster: t.Cluster, Name: t.Nodes[0].Name, Replicas: replicasOn(t, n.id), Addresses: addressesOf(t)}
+		m.CalledBy = ""
 	})
 	if err == nil {
 		_, err = n.proposeCatalog(ctx, cmd)

@@ -94,6 +94,7 @@ type Node struct {
 	running   context.Context // ends with stop
 	stop      context.CancelFunc
 	clustering
+	identity
 
 	tookCatalog chan error  // the outcome of the first time that this node came to lead the catalog
 	editing     sync.Mutex  // one edit of a schema at a time through this node
@@ -157,6 +158,9 @@ func Open(cfg Config) (*Node, error) {
 	n.upkeep.every(tidyFeedsEvery, n.upkeep.tidyFeeds)
 	n.upkeep.keepLive()
 	n.followCluster()
+	if err := n.finishFounding(); err != nil {
+		return nil, errors.Join(err, n.Close(context.Background()))
+	}
 	if err := n.startDelivery(); err != nil {
 		return nil, errors.Join(err, n.Close(context.Background()))
 	}
@@ -216,6 +220,7 @@ func (n *Node) open() error {
 	if err := n.openFolder(); err != nil {
 		return err
 	}
+	n.openIdentity()
 	if err := n.connect(); err != nil {
 		return err
 	}
@@ -260,6 +265,9 @@ func (n *Node) Dir() string { return n.cfg.Dir }
 
 // Ready says why the node does not serve, or nil.
 func (n *Node) Ready() error {
+	if err := n.outsider(); err != nil {
+		return err
+	}
 	if n.membership() != nil {
 		return n.memberReady()
 	}
@@ -308,6 +316,7 @@ func (n *Node) Close(ctx context.Context) error {
 	if n.upkeep != nil {
 		n.upkeep.stop()
 	}
+	n.saveWitnessed()
 	if n.pool != nil {
 		n.pool.Close()
 	}

@@ -24,6 +24,9 @@ type operateRequest struct {
 
 // Operate begins an operation and says what is happening. Replicas move afterwards, until Status is settled.
 func (n *Node) Operate(ctx context.Context, op Operation) (string, error) {
+	if op.Op == "clear" {
+		return n.clearAlarms(ctx, op)
+	}
 	var message string
 	req := operateRequest{Operation: op}
 	err := n.retry(ctx, metaGroup, func() (err error) {
@@ -42,7 +45,7 @@ func (n *Node) operateHere(ctx context.Context, op operateRequest) (message stri
 	n.probeNow(ctx)
 	switch t := n.cat.Placement(); {
 	case op.Op == "init":
-		return n.found(ctx, cmp.Or(op.Voters, 3))
+		return n.found(ctx, cmp.Or(op.Voters, 3), op.Force)
 	case op.Op == "finalize":
 		return fmt.Sprintf("the cluster is at version %d, with data format %d", n.newestVersion(), formatOf(n.newestVersion())), n.finalize(ctx)
 	case op.Op == "join" && t != nil:
@@ -67,7 +70,7 @@ func (op operateRequest) apply(t *placement.Table, o *placement.Observation) (st
 	case op.Op == "remove":
 		return op.Node + " is leaving the cluster", t.SetState(op.Node, placement.Removing, o)
 	case op.Op != "move" && op.Op != "transfer":
-		return "", diag.New(diag.Invalid, diag.Span{}, "there is no operation %q", op.Op).WithHint("write init, join, drain, remove, move, transfer or finalize")
+		return "", diag.New(diag.Invalid, diag.Span{}, "there is no operation %q", op.Op).WithHint("write init, join, drain, remove, move, transfer, finalize or clear")
 	case noGroup != nil:
 		return "", noGroup
 	case op.Op == "move":

@@ -99,11 +99,11 @@ func (r *reconciler) tooSoon(step placement.Step) bool {
 	return false
 }
 
-// followAddresses records where the nodes say that they are.
+// followAddresses records where the nodes say that they are: their addresses, and their zones.
 func (n *Node) followAddresses(t *placement.Table) error {
 	for i := range t.Nodes {
 		if h := n.heardOf(t.Nodes[i].ID); h.up {
-			t.Nodes[i].Address = h.Address
+			t.Nodes[i].Address, t.Nodes[i].Zone = h.Address, n.storedZone(h.Zone)
 		}
 	}
 	return nil

@@ -38,6 +38,11 @@ type report struct {
 	Short                  shortage
 	Troubles               []string // of live segments and triggers, as alarms
 	Replicas               [placement.Groups]replicaReport
+
+	Card   card
+	Zone   string
+	Alarms []string  // about who it is
+	Aside  []groupID // whose replicas that differed are on its disk
 }
 
 // replicaReport is zero where the node has no replica of the group.
@@ -58,6 +63,10 @@ type heard struct {
 	skew    int64     // its clock minus this machine's, ms
 	asked   time.Time
 	asking  bool
+
+	run     string // that holds the node's id; empty if it runs the release before
+	address string // where that run says that it is
+	err     string // why the last probe failed
 }
 
 type reports struct {
@@ -89,12 +98,10 @@ func (r *reports) update(node string, edit func(*heard)) {
 // hurry has the next probes sent early.
 func (r *reports) hurry() { r.hurried.Store(true) }
 
-func (r *reports) address(node string) string {
-	if h := r.get(node); h.report != nil {
-		return h.Address
-	}
-	return ""
-}
+func (r *reports) address(node string) string { return r.get(node).address }
+
+// take notes a report of the run that holds the node's id.
+func (h *heard) take(r *report) { h.report, h.run, h.address = r, r.Card.Run, r.Address }
 
 // leader returns the node that is up and says that it leads a group, in the highest term.
 func (r *reports) leader(id groupID) (node string, term uint64) {
@@ -129,7 +136,10 @@ func (n *Node) report() *report {
 	r := &report{Node: n.id, Clock: n.machineClock(), Knows: n.newestVersion(), ManualFinalize: n.cfg.ManualFinalize, Stopping: n.stopping.Load()}
 	r.Short, r.Unreached, r.Troubles = n.shortage(), n.unreached(), n.ownTroubles()
 	if c := n.cfg.Cluster; c != nil {
-		r.Address, r.Release = c.Address, c.Release
+		r.Address, r.Release, r.Zone = c.Address, c.Release, c.Zone
+	}
+	if r.Card, r.Alarms = n.cardFor(""), n.ownAlarms(); n.cfg.Dir != "" {
+		r.Aside = n.record.read().Differed
 	}
 	for _, id := range allGroups {
 		if g := n.replicaOf(id); g != nil {
@@ -164,9 +174,12 @@ func needsRebuild(err error) bool {
 	return errors.Is(err, replica.ErrDiverged) || errors.Is(err, replica.ErrDamaged) && !errors.Is(err, command.ErrVersion)
 }
 
-func (n *Node) answerProbe(_ context.Context, from *report) (*report, error) {
+func (n *Node) answerProbe(ctx context.Context, from *report) (*report, error) {
+	if err := n.vet(ctx, from.Node, from.Card); err != nil {
+		return nil, err
+	}
 	n.reports.update(from.Node, func(h *heard) {
-		if h.report = from; !h.up {
+		if h.take(from); !h.up {
 			h.asked, h.failed = time.Time{}, false
 		}
 	})
@@ -212,18 +225,23 @@ func (n *Node) probe(ctx context.Context, node string) {
 	if errors.Is(err, errRemoved) && !n.removed.Swap(true) {
 		n.cfg.Logger.Warn(errRemoved.Msg + "; stop it and delete its data folder")
 	}
+	if n.leaveIfCopy(err); err == nil {
+		n.witnessed.note(node, theirs.Card.Lineage)
+	}
 	changed := false
 	n.reports.update(node, func(h *heard) {
-		h.failed = err != nil
-		if changed, h.up = h.up != (err == nil), err == nil; h.up {
-			h.report = theirs
+		changed = h.up != (err == nil) || err != nil && h.err == "" // also the first failure after a start
+		if h.up, h.failed, h.err = err == nil, err != nil, ""; h.up {
+			h.take(theirs)
+		} else {
+			h.err = err.Error()
 		}
 		if took := time.Since(began); h.up && took < maxSkew/2 {
 			h.skew = theirs.Clock - n.machineClock() + took.Milliseconds()/2
 		}
 	})
 	if changed && err != nil {
-		n.cfg.Logger.Warn("a node does not answer", "node", n.nameOf(node), "err", err)
+		n.cfg.Logger.Warn("a node does not answer", "node", n.nameOf(node), "address", n.addressOf(node), "err", err)
 	} else if changed {
 		n.cfg.Logger.Info("a node answers", "node", n.nameOf(node))
 	}

@@ -47,7 +47,7 @@ func (n *Node) serveCalls() {
 // travelling are the errors that errors.Is still finds when they come from another node.
 var travelling = []error{
 	replica.ErrNotLeader, replica.ErrOutcomeUnknown, replica.ErrClosed, replica.ErrPoisoned, replica.ErrFatal, replica.ErrDiskFull,
-	engine.ErrShardClosed, engine.ErrPoolClosed, errRemoved, errOtherSchema, wire.ErrOtherTable,
+	engine.ErrShardClosed, engine.ErrPoolClosed, errRemoved, errCopy, errOtherSchema, wire.ErrOtherTable,
 	feed.ErrExpired, feed.ErrAhead, feed.ErrClosed, errHoldExpired,
 	catalog.ErrStale, catalog.ErrRevised, catalog.ErrParkedFull,
 }

@@ -47,6 +47,7 @@ func (n *Node) Status() Status {
 		s := NodeStatus{ID: m.ID, Name: m.Name, Address: m.Address, State: string(m.State), Up: o.Up[m.ID], Self: m.ID == n.id}
 		st.Settled = st.Settled && (h.up || h.failed) // else it has not been asked yet
 		s.Release, s.Knows, s.Skew = all[m.ID].Release, all[m.ID].Knows, h.skew-n.clockOffset.Load()
+		s.Address, s.Zone, s.Error = cmp.Or(h.address, all[m.ID].Address, m.Address), h.zone(m), h.err
 		for group := range placement.Meta {
 			if r := t.Groups[group].On(m.ID); r != nil {
 				if s.Replicas++; r.ID == o.Groups[group].Leader {
@@ -65,6 +66,7 @@ func (n *Node) Status() Status {
 	}
 	raiseAlarms(&st)
 	st.Alarms = append(st.Alarms, n.liveAlarms()...)
+	st.Alarms = append(st.Alarms, n.identityAlarms(t)...)
 	return st
 }
 

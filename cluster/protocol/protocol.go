@@ -26,6 +26,9 @@ type NodeStatus struct {
 	Replicas int    `json:"replicas"` // of data groups
 	Leads    int    `json:"leads"`    // data groups
 	Skew     int64  `json:"skew_ms"`  // its machine's clock minus that of the cluster
+
+	Zone  string `json:"zone,omitempty"`
+	Error string `json:"error,omitempty"` // why it does not answer the node that was asked
 }
 
 // GroupStatus describes one group.
@@ -49,9 +52,10 @@ type ReplicaStatus struct {
 
 // Operation is an operator's change of the cluster.
 type Operation struct {
-	Op     string `json:"op"`               // init, join, drain, remove, move, transfer or finalize
+	Op     string `json:"op"`               // init, join, drain, remove, move, transfer, finalize or clear
 	Node   string `json:"node,omitempty"`   // a name, an id or a peer address; of a move, where the replica is
 	To     string `json:"to,omitempty"`     // of a move
 	Group  string `json:"group,omitempty"`  // of a move or a transfer
 	Voters int    `json:"voters,omitempty"` // of init; default 3
+	Force  bool   `json:"force,omitempty"`  // of init and clear: do it although it may lose writes
 }

@@ -28,6 +28,9 @@ func newHTTP(cfg *Config) *httpFrontend {
 		Version: cfg.Version, Stall: cfg.Stall, Logger: cfg.Logger, Slow: cmp.Or(cfg.Slow, -1),
 		Hosts: cfg.Hosts, Remote: cfg.Remote, Origins: cfg.Origins, Proxies: cfg.Proxies,
 	}}
+	if c := cfg.Node.Cluster; c != nil {
+		f.cfg.Lobby = &httpd.Lobby{Lobby: c.Lobby, Login: cfg.Service.RequireLogin, AdminToken: cfg.AdminToken}
+	}
 	scheme, speaks := "http://", "HTTP/1.1 without TLS"
 	if cfg.Certificate != nil {
 		scheme, speaks = "https://", "HTTP over TLS 1.3"

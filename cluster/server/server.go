@@ -35,6 +35,8 @@ type Config struct {
 	NoFlight bool
 	// AnswerEarly has clients told that the server recovers. Without it their connections wait for Open.
 	AnswerEarly bool
+	// AdminToken may initialise a node that waits for a cluster, where a login is required. That needs AnswerEarly.
+	AdminToken string
 	// Certificate, if not nil, makes every port speak TLS.
 	Certificate *certs.Server
 	// MaxConnections bounds the open connections of each port; default listener.DefaultMaxConnections.
@@ -78,6 +80,10 @@ type Server struct {
 // Start recovers the node and makes the service. No client gets through before Open, so the caller can prepare data or logins. A
 // server that has started must be stopped.
 func Start(cfg Config) (_ *Server, err error) {
+	if c := cfg.Node.Cluster; c != nil && c.Lobby == nil {
+		cfg.Node.Cluster = new(*c)
+		cfg.Node.Cluster.Lobby = new(node.Lobby)
+	}
 	s := &Server{http: newHTTP(&cfg)}
 	s.frontends = []frontend{s.http}
 	if cfg.Flight != nil || cfg.sharesPort() {

@@ -10,6 +10,7 @@ type adminCmd struct {
 	Move     adminMoveCmd     `cmd:"" help:"Move one replica to another node."`
 	Transfer adminTransferCmd `cmd:"" help:"Give a group another leader."`
 	Finalize adminFinalizeCmd `cmd:"" help:"Make an upgrade final. The release before cannot be started afterwards."`
+	Clear    adminClearCmd    `cmd:"" help:"End the alarms about a cloned or rolled-back disk, and about replicas that differed."`
 	Backup   adminBackupCmd   `cmd:"" help:"Make, verify and restore backups."`
 	Recover  adminRecoverCmd  `cmd:"" help:"Make a node of what is left of a cluster that has lost its quorum."`
 	Audit    adminAuditCmd    `cmd:"" help:"Check that an audit log was not changed."`

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/alecthomas/kong"
 
@@ -33,12 +34,29 @@ func (f *operationFlags) operate(ctx context.Context, io streams, op node.Operat
 
 type adminInitCmd struct {
 	operationFlags
-	Voters int `help:"Copies of each group: 3 survive the loss of one node, 5 of two." default:"3"`
+	Voters int  `help:"Copies of each group: 3 survive the loss of one node, 5 of two." default:"3"`
+	Force  bool `help:"Do it although a node of --join does not answer, or a cluster has looked for a member here. There may be two clusters afterwards."`
 }
 
-// Run makes the server the first node of a cluster.
+// Run makes the server the first node of a cluster. It gives one that was started just now some time.
 func (c *adminInitCmd) Run(ctx context.Context, io streams) error {
-	return c.operate(ctx, io, node.Operation{Op: "init", Voters: c.Voters})
+	for began := time.Now(); ; time.Sleep(settlePoll) {
+		err := c.operate(ctx, io, node.Operation{Op: "init", Voters: c.Voters, Force: c.Force})
+		if waited := time.Since(began); !isStarting(err, waited) || waited > portWait || ctx.Err() != nil {
+			return err
+		}
+	}
+}
+
+type adminClearCmd struct {
+	operationFlags
+	Node  string `arg:"" optional:"" help:"Name, id or peer address of the node whose alarms are cleared; default all."`
+	Force bool   `help:"Also delete the replicas that are kept aside, and let a node that was rolled back vote before it has caught up."`
+}
+
+// Run clears the alarms that wait for an operator.
+func (c *adminClearCmd) Run(ctx context.Context, io streams) error {
+	return c.operate(ctx, io, node.Operation{Op: "clear", Node: c.Node, Force: c.Force})
 }
 
 // adminNodeCmd is join, drain and remove.

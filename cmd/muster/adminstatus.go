@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -39,13 +40,25 @@ func (c *adminStatusCmd) Run(ctx context.Context, io streams) error {
 		return json.NewEncoder(io.out).Encode(st)
 	}
 	w := tabwriter.NewWriter(io.out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "node\taddress\tstate\tup\treplicas\tleads")
+	zoned := slices.ContainsFunc(st.Nodes, func(n node.NodeStatus) bool { return n.Zone != "" })
+	zone := func(text string) string {
+		if !zoned {
+			return ""
+		}
+		return "\t" + cmp.Or(text, "-")
+	}
+	fmt.Fprintln(w, "node\taddress\tstate\tup\treplicas\tleads"+zone("zone"))
 	for _, n := range st.Nodes {
 		up := "no"
 		if n.Up {
 			up = "yes"
 		}
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%d\t%d\n", n.Name, n.Address, n.State, up, n.Replicas, n.Leads)
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%d\t%d%s\n", n.Name, n.Address, n.State, up, n.Replicas, n.Leads, zone(n.Zone))
+	}
+	for _, n := range st.Nodes {
+		if n.Error != "" {
+			fmt.Fprintf(w, "%s does not answer: %s\n", n.Name, n.Error)
+		}
 	}
 	for _, alarm := range st.Alarms {
 		fmt.Fprintln(w, "alarm:", alarm)

@@ -160,6 +160,11 @@ func (c *serveCmd) configureNode(ctx context.Context, s *serving) error {
 	if err != nil {
 		return err
 	}
+	if s.security.login && c.Cluster.Peer != "" && !c.Security.RecoverAdmin {
+		if s.cfg.AdminToken, err = readSecret("--admin-token-file", c.Security.AdminTokenFile); err != nil {
+			return err
+		}
+	}
 	node.TuneCollector()
 	s.cfg.Node = node.Config{
 		Dir: c.Data, Logger: s.logger, Fatal: fatal(s.logger), Leaves: int64(c.Leaves) << 20, Recover: c.Recover,

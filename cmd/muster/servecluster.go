@@ -17,11 +17,17 @@ type clusterFlags struct {
 	Peer         string        `help:"Address on which the other nodes of a cluster connect. It needs --certs." placeholder:"HOST:PORT" env:"MUSTER_PEER"`
 	Advertise    string        `help:"Address by which they reach it, if that is not --peer." placeholder:"HOST:PORT" env:"MUSTER_ADVERTISE"`
 	Name         string        `help:"Name under which the node joins; default n1, n2 and so on." env:"MUSTER_NAME"`
-	Join         []string      `help:"Peer addresses of a cluster to join. Only a node with an empty data folder uses them." placeholder:"HOST:PORT" env:"MUSTER_JOIN"`
+	Join         []string      `help:"Peer addresses of a cluster to join. They may include the node's own. A member looks there for the others when they have moved." placeholder:"HOST:PORT" env:"MUSTER_JOIN"`
 	Standby      bool          `help:"With an empty data folder, wait for muster admin join." env:"MUSTER_STANDBY"`
+	Replace      bool          `help:"With an empty data folder, take the place of the member that has this --name, if it is down." env:"MUSTER_REPLACE"`
+	ClusterID    string        `help:"Id of the only cluster in which the node may run, as muster admin status --json shows it." placeholder:"ID" env:"MUSTER_CLUSTER_ID"`
+	Zone         string        `help:"Name of the nodes that may fail together with this one. The copies of each group are spread over the zones." placeholder:"NAME" env:"MUSTER_ZONE"`
 	Finalize     string        `help:"When an upgrade becomes final: auto, once all nodes run this release; or manual, by muster admin finalize." enum:"auto,manual" default:"auto" env:"MUSTER_FINALIZE"`
 	ReplaceAfter time.Duration `help:"How long a node may be down before its replicas are rebuilt on others." default:"30m" placeholder:"TIME" env:"MUSTER_REPLACE_AFTER"`
 }
+
+// listenForCluster is longer than the pauses between a member's attempts to reach a node that was away.
+const listenForCluster = 2 * time.Second
 
 // configure opens the peer listener, if there is to be one. The end of ctx ends the wait of a node that is joining.
 func (f *clusterFlags) configure(ctx context.Context, cfg *node.Config, s security) error {
@@ -42,18 +48,21 @@ func (f *clusterFlags) configure(ctx context.Context, cfg *node.Config, s securi
 	cfg.Cluster = &node.ClusterConfig{
 		Listener: l, Address: address, ServerTLS: set.PeerServerConfig(), ClientTLS: set.PeerClientConfig(), DoorTLS: s.clientTLS(),
 		Name: f.Name, Release: version, Join: f.Join, Standby: f.Standby, GiveUp: ctx.Done(), ReplaceAfter: f.ReplaceAfter,
+		Replace: f.Replace, ClusterID: f.ClusterID, Zone: f.Zone, Listen: listenForCluster,
 	}
 	return nil
 }
 
 func (f *clusterFlags) check(set *certs.Set) error {
 	switch {
-	case f.Peer == "" && (len(f.Join) > 0 || f.Standby || f.Advertise != ""):
+	case f.Peer == "" && (len(f.Join) > 0 || f.Standby || f.Advertise != "" || f.Replace || f.ClusterID != ""):
 		return usagef("a node of a cluster needs an address for the other nodes: add --peer HOST:PORT")
 	case f.Peer == "":
 		return nil
 	case set == nil:
 		return usagef("nodes talk to each other over mutual TLS: make a set with `muster admin certs --dir certs`, copy it to every node, and add --certs certs")
+	case f.Replace && f.Name == "":
+		return usagef("--replace needs the --name of the member whose place the node takes")
 	case f.ReplaceAfter < 0:
 		return usagef("--replace-after cannot be negative")
 	}

@@ -1,0 +1,83 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/internal/durable"
+	"github.com/musterdb/muster/cluster/replica"
+)
+
+// A replica that differs from the majority may be the only one that is right: after another node's folder was rolled back, it can
+// hold acknowledged writes that the rest has lost. So it is moved aside when it is rebuilt, and stays until an operator clears the
+// alarm. Only the first of each group is kept, which bounds the room, and that is the one with those writes.
+
+const asideName = "aside"
+
+// asideDir returns where the replica of a group is kept.
+func (n *Node) asideDir(id groupID) string { return filepath.Join(n.cfg.Dir, asideName, id.String()) }
+
+// keptAside returns the groups that have a directory aside.
+func (n *Node) keptAside() []groupID {
+	if n.cfg.Dir == "" {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(allGroups[:]), func(id groupID) bool {
+		_, err := os.Stat(n.asideDir(id))
+		return errors.Is(err, fs.ErrNotExist)
+	})
+}
+
+// noteDifferences raises the alarm for replicas that have stopped because they differ.
+func (n *Node) noteDifferences() {
+	for _, id := range allGroups {
+		if g := n.replicaOf(id); g != nil && errors.Is(g.Err(), replica.ErrDiverged) {
+			n.noteDiffered(id)
+		}
+	}
+}
+
+func (n *Node) noteDiffered(id groupID) {
+	if slices.Contains(n.record.read().Differed, id) {
+		return
+	}
+	n.logUnrecorded(n.record.update(func(r *record) {
+		r.Differed = slices.Compact(slices.Sorted(slices.Values(append(r.Differed, id))))
+	}))
+}
+
+// discard takes away the directory of a replica that is closed.
+func (n *Node) discard(id groupID) error {
+	dir, aside := n.groupDir(id), n.asideDir(id)
+	if _, err := os.Stat(dir); err != nil || !slices.Contains(n.record.read().Differed, id) || slices.Contains(n.keptAside(), id) {
+		return os.RemoveAll(dir)
+	}
+	if err := replica.MakeDir(filepath.Dir(aside)); err != nil {
+		return err
+	}
+	if err := os.Rename(dir, aside); err != nil {
+		return err
+	}
+	n.cfg.Logger.Warn("a replica that differed from the others is kept aside", "group", id.String(), "dir", aside)
+	return errors.Join(durable.Sync(filepath.Dir(aside)), durable.Sync(n.cfg.Dir))
+}
+
+func (n *Node) differedAlarm(groups []groupID) string {
+	alarm := fmt.Sprintf("replicas differed from the majority: %s. Another node was started from an older copy of its folder, which can lose writes, or this machine's memory has failed",
+		someOf(namesOfGroups(groups)))
+	if n.cfg.Dir != "" {
+		alarm += ". Those that are rebuilt are kept in " + filepath.Join(n.cfg.Dir, asideName)
+	}
+	return alarm
+}
+
+func namesOfGroups(ids []groupID) (names []string) {
+	for _, id := range ids {
+		names = append(names, id.String())
+	}
+	return names
+}

@@ -1,0 +1,201 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/transport/peer"
+	"github.com/musterdb/muster/query/diag"
+)
+
+// A node's id is in its folder, so a copy of the folder has it too. Each start therefore makes an id for that run, and shows it on a
+// card whenever it connects. A node that sees a new run asks who answers at the address that it knew. If the old run does, the new
+// one is a second process on a copy, and is refused.
+
+// identity is the part of a Node that knows who it is.
+type identity struct {
+	run        string // a UUID
+	record     recordFile
+	witnessed  witnessed
+	abstaining [placement.Groups]atomic.Bool
+	vetting    sync.Map // by node: a channel with room for the one connection that is being vetted
+
+	isCopy     atomic.Bool // the others have refused this run
+	misdialled atomic.Pointer[misdial]
+	stage      atomic.Int32 // of a node that is in no cluster
+}
+
+// card is what a node says of itself to another.
+type card struct {
+	Run, Name, Address string
+	Lineage            lineage
+	Witnessed          int64 // the newest stamp that it knows of the other
+}
+
+// challengeTimeout is how long the run before gets to show that it is still there. It is well below the time that a caller waits.
+const challengeTimeout = time.Second
+
+var (
+	errCopy = diag.New(diag.Unavailable, diag.Span{}, "another process runs as this node, so this data folder is a copy, as of a cloned disk").
+		WithHint("stop this process, empty its data folder, and join with a --name of its own").Because(NotAMember)
+	errRolledBack = errors.New("the caller's data folder is an older copy, and it does not know that yet")
+)
+
+// openIdentity reads what the folder remembers.
+func (n *Node) openIdentity() {
+	n.run = newUUID()
+	if err := n.record.open(n.cfg.Dir, n.id); err != nil {
+		n.cfg.Logger.Warn("the node's record cannot be read and is begun anew; a rollback of the folder before now is not noticed", "err", err)
+	}
+	r := n.record.read()
+	n.witnessed.of = map[string]int64{}
+	maps.Copy(n.witnessed.of, r.Witnessed)
+	for id := range n.abstaining {
+		n.abstaining[id].Store(r.Behind)
+	}
+	for _, id := range n.keptAside() {
+		n.noteDiffered(id)
+	}
+}
+
+// followIdentity starts the loops of this file's neighbours.
+func (n *Node) followIdentity() {
+	var stampedAt uint64
+	n.upkeep.every(stampEvery, func() { stampedAt = n.keepRecord(stampedAt) })
+	n.upkeep.every(probeEvery, n.rejoinElections)
+	n.upkeep.every(hurriedProbe, n.noteDifferences)
+	n.upkeep.every(seekEvery, n.seekMembers)
+}
+
+// ownName returns what people call this node, also before its catalog has caught up.
+func (n *Node) ownName() string {
+	if m := n.membership(); m != nil && m.Name != "" {
+		return m.Name
+	}
+	if c := n.cfg.Cluster; c != nil && c.Name != "" {
+		return c.Name
+	}
+	return n.nameOf(n.id)
+}
+
+// checkMember refuses to start a member on a folder that is not the one that its options describe, or that is a copy.
+func (n *Node) checkMember(m *membership) error {
+	c := n.cfg.Cluster
+	switch {
+	case c.ClusterID != "" && c.ClusterID != m.Cluster:
+		return fmt.Errorf("the data folder %s belongs to the cluster %s, but --cluster-id is %s; check which volume is mounted", n.cfg.Dir, m.Cluster, c.ClusterID)
+	case c.Name != "" && m.Name != "" && c.Name != m.Name:
+		return fmt.Errorf("the data folder %s is that of the node %s, but --name is %s; if it is a copy, as of a cloned disk, empty it and join; else start with --name %[2]s",
+			n.cfg.Dir, m.Name, c.Name)
+	}
+	for _, address := range slices.Compact([]string{m.Addresses[n.id], c.Address}) {
+		if n.otherRunAt(n.running, address, n.id, n.run) {
+			return fmt.Errorf("the node %s runs already at %s, so the data folder %s is a copy, as of a cloned disk; empty it, and join with a --name of its own",
+				cmp.Or(m.Name, n.id), address, n.cfg.Dir)
+		}
+	}
+	n.logUnrecorded(n.stampFolder())
+	return nil
+}
+
+// cardFor returns this node's card for another node, which may be unknown.
+func (n *Node) cardFor(node string) card {
+	c := card{Run: n.run, Name: n.ownName(), Lineage: n.record.read().Lineage, Witnessed: n.witnessed.get(node)}
+	if n.cfg.Cluster != nil {
+		c.Address = n.cfg.Cluster.Address
+	}
+	return c
+}
+
+func (n *Node) encodedCard(node string) string {
+	text, _ := json.Marshal(n.cardFor(node)) // texts and numbers
+	return string(text)
+}
+
+func (n *Node) vetEncoded(ctx context.Context, node, encoded string) error {
+	var c card
+	if err := json.Unmarshal([]byte(encoded), &c); err != nil {
+		return fmt.Errorf("the caller's card cannot be read: %w", err)
+	}
+	return n.vet(ctx, node, c)
+}
+
+// vet refuses a member that is a second process under one id, or that must learn of its rollback before it takes part. A node of
+// the release before has an empty card.
+func (n *Node) vet(ctx context.Context, node string, c card) error {
+	if c.Run == "" {
+		return nil
+	}
+	if err := n.acceptRun(ctx, node, c); err != nil {
+		return err
+	}
+	n.checkOwnPast(c)
+	if !n.witnessed.note(node, c.Lineage) {
+		return errRolledBack
+	}
+	return nil
+}
+
+// acceptRun makes the run on a card the one that holds a node's id, unless another still does.
+func (n *Node) acceptRun(ctx context.Context, node string, c card) error {
+	if n.reports.get(node).run == c.Run {
+		return nil
+	}
+	stored, _ := n.vetting.LoadOrStore(node, make(chan none, 1))
+	turn := stored.(chan none)
+	select {
+	case turn <- none{}:
+		defer func() { <-turn }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	if n.reports.get(node).run == c.Run {
+		return nil
+	}
+	known := n.addressOf(node)
+	if n.otherRunAt(ctx, known, node, c.Run) {
+		n.noteCopy(node, c, known)
+		return errCopy
+	}
+	if err := ctx.Err(); err != nil { // the question was cut short
+		return err
+	}
+	moved := known != "" && known != c.Address
+	if moved {
+		n.cfg.Logger.Info("a node has a new address", "node", c.Name, "address", c.Address, "before", known)
+		n.network.Disconnect(node) // a run that was only paused must not come back on its old connections
+	}
+	n.reports.update(node, func(h *heard) { h.run, h.address, h.asked = c.Run, c.Address, time.Time{} })
+	return nil
+}
+
+// otherRunAt says whether a node answers at an address, in another run than one. The release before knows no runs and no greeting,
+// but accepts a connection only under its own id.
+func (n *Node) otherRunAt(ctx context.Context, address, node, run string) bool {
+	ctx, cancel := context.WithTimeout(ctx, challengeTimeout)
+	defer cancel()
+	answer, err := peer.CallAt[greeting, greeting](ctx, n.network, address, node, greetCall, greeting{Node: n.id, Card: n.cardFor(""), Challenge: true})
+	return peer.NotServed(err) || err == nil && answer.Card.Run != run
+}
+
+func (n *Node) noteCopy(node string, second card, original string) {
+	n.raiseStanding("copy "+node, fmt.Sprintf("a second process, at %s, was started as %s while that ran at %s, and was refused: its data folder is a copy, as of a cloned disk",
+		second.Address, second.Name, original))
+}
+
+// leaveIfCopy looks at what another node has answered. A copy falls silent for good, or it would take over when the original restarts.
+func (n *Node) leaveIfCopy(answered error) {
+	if errors.Is(answered, errCopy) && !n.isCopy.Swap(true) {
+		n.cfg.Logger.Error(errCopy.Error())
+		_ = n.network.Close() // it never fails
+	}
+}

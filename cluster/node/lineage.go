@@ -1,0 +1,197 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+)
+
+// A member stamps its folder with the time at each start, and once a second while its logs move. It tells the others the stamps that
+// are on its disk, and they write down the newest. If one of them knows a stamp that the folder does not, the folder is an older copy:
+// its replicas may have forgotten entries that they acknowledged. They then keep out of elections until they have caught up with a
+// leader that the others elected, because their votes could elect one that lacks those entries.
+
+const (
+	stampEvery = time.Second
+	keptRuns   = 16
+)
+
+// lineage is the stamps that a folder has had, in ms since 1970. They rise even if the clock does not.
+type lineage struct {
+	Since int64     `json:"since,omitempty"` // nothing is known of stamps up to this one
+	Runs  []stamped `json:"runs,omitempty"`  // the oldest first
+}
+
+// stamped is the first and the last stamp of one run of the node.
+type stamped struct {
+	From int64 `json:"from"`
+	To   int64 `json:"to"`
+}
+
+func (l lineage) newest() int64 {
+	if len(l.Runs) == 0 {
+		return l.Since
+	}
+	return l.Runs[len(l.Runs)-1].To
+}
+
+// has says whether a stamp may be one of the folder's.
+func (l lineage) has(stamp int64) bool {
+	return stamp <= l.Since || slices.ContainsFunc(l.Runs, func(r stamped) bool { return r.From <= stamp && stamp <= r.To })
+}
+
+// mayHave is has for a copy that was sent a moment ago, whose last run has gone on since.
+func (l lineage) mayHave(stamp int64) bool {
+	return l.has(stamp) || len(l.Runs) > 0 && stamp > l.newest()
+}
+
+// with returns the lineage with one more stamp, which begins a run or continues the last.
+func (l lineage) with(now int64, begins bool) lineage {
+	stamp, runs := max(now, l.newest()+1), slices.Clone(l.Runs)
+	if begins || len(runs) == 0 {
+		runs = append(runs, stamped{From: stamp})
+	}
+	runs[len(runs)-1].To = stamp
+	if len(runs) > keptRuns {
+		return lineage{Since: runs[1].From, Runs: runs[1:]}
+	}
+	return lineage{l.Since, runs}
+}
+
+// owning returns the lineage with the gap closed in which a stamp lies, and the last stamp before that gap, 0 if there is none.
+func (l lineage) owning(stamp int64) (_ lineage, before int64) {
+	runs, end := slices.Clone(l.Runs), stamp
+	next := slices.IndexFunc(runs, func(r stamped) bool { return r.From > stamp })
+	if next < 0 {
+		next = len(runs)
+	} else {
+		end = runs[next].From
+	}
+	if next == 0 {
+		return lineage{end, runs}, l.Since
+	}
+	before, runs[next-1].To = runs[next-1].To, end
+	return lineage{l.Since, runs}, before
+}
+
+// witnessed is the newest stamp that each other node has shown, by its id.
+type witnessed struct {
+	mu sync.Mutex
+	of map[string]int64
+}
+
+func (w *witnessed) get(node string) int64 {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.of[node]
+}
+
+func (w *witnessed) all() map[string]int64 {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return maps.Clone(w.of)
+}
+
+// note takes the newest stamp of a node, unless its folder lacks the one that was noted before: that one is the evidence.
+func (w *witnessed) note(node string, l lineage) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !l.mayHave(w.of[node]) {
+		return false
+	}
+	w.of[node] = max(w.of[node], l.newest())
+	return true
+}
+
+// stampFolder writes a new stamp. Only one that is on the disk is ever shown to others.
+func (n *Node) stampFolder() error {
+	return n.record.updateIfDurable(func(r *record) {
+		r.Lineage, r.Witnessed, r.stamped = r.Lineage.with(time.Now().UnixMilli(), !r.stamped), n.witnessed.all(), true
+	})
+}
+
+// keepRecord is called again and again with what it returned last: the sum of the terms and indexes at the newest stamp.
+func (n *Node) keepRecord(stampedAt uint64) uint64 {
+	if n.membership() == nil {
+		return stampedAt
+	}
+	var now uint64
+	for _, g := range n.replicas() {
+		now += g.Term() + g.Applied()
+	}
+	if now != stampedAt && n.stampFolder() == nil {
+		return now
+	}
+	n.saveWitnessed()
+	return stampedAt
+}
+
+func (n *Node) saveWitnessed() {
+	if n.membership() != nil {
+		_ = n.record.update(func(r *record) { r.Witnessed = n.witnessed.all() }) // the next time, if the disk is full
+	}
+}
+
+// checkOwnPast compares the folder with what another node knows of it.
+func (n *Node) checkOwnPast(witness card) {
+	if n.record.read().Lineage.has(witness.Witnessed) {
+		return
+	}
+	var alarm string
+	err := n.record.update(func(r *record) {
+		if r.Lineage.has(witness.Witnessed) {
+			return
+		}
+		for id := range n.abstaining {
+			n.abstaining[id].Store(true)
+		}
+		var before int64
+		r.Lineage, before = r.Lineage.owning(witness.Witnessed)
+		alarm = fmt.Sprintf("the data folder was rolled back to an older copy%s: %s has heard from this node at %s. Writes that it had confirmed may be lost",
+			ofWhen(before), witness.Name, timeOfStamp(witness.Witnessed))
+		r.Behind = true
+		r.raise("rolled back", alarm)
+	})
+	if alarm != "" {
+		n.cfg.Logger.Error(alarm + "; the node does not vote until it has caught up with the others")
+	}
+	n.logUnrecorded(err)
+}
+
+func timeOfStamp(stamp int64) string { return time.UnixMilli(stamp).UTC().Format(time.RFC3339) }
+
+func ofWhen(stamp int64) string {
+	if stamp == 0 {
+		return ""
+	}
+	return ", of " + timeOfStamp(stamp)
+}
+
+// rejoinElections lets each replica that abstains vote again once it has all that its group has committed.
+func (n *Node) rejoinElections() {
+	if !n.record.read().Behind {
+		return
+	}
+	ctx, cancel := context.WithTimeout(n.running, probeTimeout)
+	defer cancel()
+	err := forGroups(allGroups[:], func(_ int, id groupID) error {
+		if g := n.replicaOf(id); g != nil && n.abstaining[id].Load() {
+			if err := g.ReadIndex(ctx); err != nil {
+				return err
+			}
+		}
+		n.abstaining[id].Store(false)
+		return nil
+	})
+	if err == nil {
+		n.cfg.Logger.Info("the node has caught up with the others, and votes again")
+		n.logUnrecorded(n.record.update(func(r *record) { r.Behind = n.abstainsAnywhere() }))
+	}
+}
+
+func (n *Node) abstainsAnywhere() bool {
+	return slices.ContainsFunc(allGroups[:], func(id groupID) bool { return n.abstaining[id].Load() })
+}

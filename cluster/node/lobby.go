@@ -1,0 +1,144 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/musterdb/muster/query/diag"
+)
+
+// Nodes that share one command line all wait to join, until an operator initialises one. That one first says that it is asking, and
+// then asks every address of Join. Of two that do so at once, at least one sees the other, so there are never two clusters.
+
+// stage is how far a node that is in no cluster is.
+type stage int32
+
+const (
+	alone    stage = iota // it serves by itself, or has data and waits to be initialised
+	waiting               // it waits to join, with an empty folder
+	asking                // whether it may found a cluster
+	founding              // it has decided to
+)
+
+// Lobby lets a server speak for a node while Open waits for a cluster. The zero value is ready to be put into a ClusterConfig.
+type Lobby struct {
+	wait atomic.Pointer[lobbyWait]
+}
+
+type lobbyWait struct {
+	node  *Node
+	began time.Time
+	why   *diag.Error
+}
+
+// Why returns why the node waits and what to do, nil if it does not wait. The text may name addresses of other nodes.
+func (l *Lobby) Why() *diag.Error {
+	if w := l.wait.Load(); w != nil {
+		return new(*w.why)
+	}
+	return nil
+}
+
+// Init has the waiting node become the first of a cluster, which it is when Open returns. The caller must have checked who asks.
+func (l *Lobby) Init(ctx context.Context, op Operation) (string, error) {
+	w := l.wait.Load()
+	if w == nil {
+		return "", errEntered
+	}
+	n := w.node
+	if err := n.sleep(ctx, n.cfg.Cluster.Listen-time.Since(w.began)); err != nil {
+		return "", err
+	}
+	if err := n.decideToFound(ctx, cmp.Or(op.Voters, 3), op.Force); err != nil {
+		return "", err
+	}
+	n.cfg.Logger.Info("an operator has initialised the cluster on this node", "forced", op.Force)
+	return cmp.Or(n.cfg.Cluster.Name, "n1") + " is the first node of a cluster; the nodes that wait for it join by themselves", nil
+}
+
+var errEntered = diag.New(diag.Exists, diag.Span{}, "the node has just joined or begun a cluster").WithHint("`muster admin status` shows it")
+
+// decideToFound writes into the marker that this node founds a cluster, if no other can be there.
+func (n *Node) decideToFound(ctx context.Context, voters int, force bool) error {
+	if id := n.cfg.Cluster.ClusterID; id != "" {
+		return diag.New(diag.Invalid, diag.Span{}, "the node expects the cluster %s, so it begins no new one", id).WithHint("start it without --cluster-id")
+	}
+	before := stage(n.stage.Load())
+	if before == asking || !n.stage.CompareAndSwap(int32(before), int32(asking)) {
+		return diag.New(diag.Conflict, diag.Span{}, "the node is being initialised already").WithHint("`muster admin status --wait` shows the outcome")
+	}
+	defer n.stage.Store(int32(before))
+	if err := cmp.Or(checkVoters(voters), n.mayLeaveCaller(force)); err != nil {
+		return err
+	}
+	if err := n.awaitConsent(ctx, force); err != nil {
+		return err
+	}
+	refusal := n.mayLeaveCaller(force)
+	err := n.marker.update(func(m *markerContent) {
+		if m.Member != nil || m.Founding > 0 {
+			refusal = errEntered
+		} else if refusal == nil {
+			m.Founding, m.CalledBy = voters, ""
+		}
+	})
+	return cmp.Or(refusal, err)
+}
+
+// awaitConsent returns nil once no address of Join stands against a new cluster. Nodes that were started just now get some time.
+func (n *Node) awaitConsent(ctx context.Context, force bool) error {
+	for began := time.Now(); ; {
+		var undecided error
+		for _, answer := range n.greetAll(ctx, n.cfg.Cluster.Join) {
+			final, err := n.objection(answer, force)
+			if final {
+				return err
+			}
+			undecided = cmp.Or(undecided, err)
+		}
+		if undecided == nil || time.Since(began) > n.cfg.Cluster.LeaderWait {
+			return cmp.Or(ctx.Err(), undecided)
+		}
+		if err := n.sleep(ctx, joinRetry); err != nil {
+			return err
+		}
+	}
+}
+
+// objection returns why the node at an address stands against a new cluster, and whether waiting cannot change that.
+func (n *Node) objection(other greeted, force bool) (final bool, _ error) {
+	switch {
+	case other.Node == n.id:
+	case other.err != nil && !force:
+		return false, diag.New(diag.Invalid, diag.Span{}, "%s of --join does not say whether it is in a cluster already: %v", other.address, other.err).
+			WithHint("start all nodes first, or add --force if none of them has ever been in a cluster")
+	case other.err != nil:
+	case other.Cluster != "" || other.Stage == founding:
+		return true, diag.New(diag.Exists, diag.Span{}, "the node at %s is in a cluster already", other.address).
+			WithHint("this node joins that one; `muster admin status --wait` shows when it has")
+	case other.Stage == asking: // the lower id goes on
+		return other.Node < n.id, diag.New(diag.Conflict, diag.Span{}, "the node at %s is being initialised at the same time", other.address).
+			WithHint("this node joins that one; `muster admin status --wait` shows when it has")
+	case other.Stage == alone && !force:
+		return true, diag.New(diag.Invalid, diag.Span{}, "the node at %s has a database of its own", other.address).
+			WithHint("run `muster admin init` on that node, or add --force to begin a cluster without its data")
+	}
+	return false, nil
+}
+
+// finishFounding makes the cluster that the marker has decided on. A start that is cut off does it again.
+func (n *Node) finishFounding() error {
+	voters := n.marker.read().Founding
+	if voters == 0 || n.network == nil {
+		return nil
+	}
+	_, err := n.Operate(n.running, Operation{Op: "init", Voters: voters})
+	if said, ok := errors.AsType[*diag.Error](err); err != nil && (!ok || said.Code != diag.Exists || n.membership() == nil) {
+		return fmt.Errorf("begin the cluster: %w", err)
+	}
+	return n.marker.update(func(m *markerContent) { m.Founding = 0 })
+}

@@ -1,0 +1,102 @@
+package node
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/musterdb/muster/query/diag"
+)
+
+// A node that is in no cluster serves alone. If a member of a cluster looks for another node at its address, and has its
+// certificates, then it most likely stands in for that node with an empty or a wrong volume. It stops serving, also after a restart,
+// until it joins or an operator makes it a cluster of its own.
+
+// NotAMember is the reason why a node refuses a request that is meant for a cluster to which it does not belong.
+const NotAMember diag.Reason = "NOT_A_MEMBER"
+
+// calledWithin is for how long after its last call a cluster counts as running. Members call twice a second.
+const calledWithin = 5 * time.Second
+
+// misdial is the call of a member of a cluster that was meant for another node.
+type misdial struct {
+	cluster string
+	caller  card // empty if it runs the release before
+	at      time.Time
+}
+
+// String names the cluster, and the caller if that is known.
+func (m *misdial) String() string {
+	if m.caller.Address == "" {
+		return "the cluster " + m.cluster
+	}
+	return fmt.Sprintf("the cluster %s (%s at %s)", m.cluster, m.caller.Name, m.caller.Address)
+}
+
+// noteMisdial is peer.Config.Misdialled.
+func (n *Node) noteMisdial(cluster, encodedCard string) {
+	call := &misdial{cluster: cluster, at: time.Now()}
+	_ = json.Unmarshal([]byte(encodedCard), &call.caller) // it only adds to the message
+	first := n.misdialled.Swap(call) == nil
+	if m := n.marker.read(); m.Member != nil || m.CalledBy != "" {
+		return
+	}
+	err := n.marker.update(func(m *markerContent) {
+		if m.Member == nil {
+			m.CalledBy, m.Founding = cluster, 0
+		}
+	})
+	if refusal := n.outsider(); first && refusal != nil && n.isOpen() {
+		n.cfg.Logger.Error(refusal.Error())
+	}
+	if first && err != nil {
+		n.cfg.Logger.Warn("it cannot be written down that a cluster has called", "err", err)
+	}
+}
+
+// calledBy returns the last call of a cluster to a node that is in none, nil if there was none.
+func (n *Node) calledBy() *misdial {
+	m, call := n.marker.read(), n.misdialled.Load()
+	switch {
+	case m.Member != nil || n.cfg.Cluster == nil:
+		return nil
+	case call != nil && (m.Founding == 0 || time.Since(call.at) < calledWithin):
+		return call
+	case m.CalledBy != "":
+		return &misdial{cluster: m.CalledBy}
+	}
+	return nil
+}
+
+// outsider returns why this node must not serve at all, or nil.
+func (n *Node) outsider() error {
+	if n.isCopy.Load() {
+		return errCopy
+	}
+	if call := n.calledBy(); call != nil {
+		return errCalled(call)
+	}
+	return nil
+}
+
+func errCalled(call *misdial) *diag.Error {
+	return diag.New(diag.Unavailable, diag.Span{}, "this node is in no cluster, but %s looks for one of its members at this address: the data folder is empty or not that member's, so the node serves nothing", call).
+		WithHint("mount the member's volume and start again; if that is lost, start with an empty folder, the member's --name, --replace and --join %s; if that cluster is gone for good, stop its nodes and run `muster admin init --force`",
+			cmp.Or(call.caller.Address, "HOST:PORT")).Because(NotAMember)
+}
+
+// mayLeaveCaller refuses to begin a second cluster beside one that has called.
+func (n *Node) mayLeaveCaller(force bool) error {
+	switch call := n.calledBy(); {
+	case call == nil:
+		return nil
+	case time.Since(call.at) < calledWithin:
+		return diag.New(diag.Exists, diag.Span{}, "%s is running and looks for one of its members at this address, so there would be two clusters", call).
+			WithHint("join it, with --join and --replace; or stop all its nodes, and add --force")
+	case !force:
+		return diag.New(diag.Exists, diag.Span{}, "%s has looked for one of its members at this address, so there may be two clusters", call).
+			WithHint("join it, with --join and --replace; or add --force if it is gone for good")
+	}
+	return nil
+}

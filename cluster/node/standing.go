@@ -1,0 +1,178 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/cluster/transport/peer"
+	"github.com/musterdb/muster/query/diag"
+)
+
+// Some alarms are about what has happened, not about how things are. They stand, also over restarts, until an operator clears them.
+
+const clearCall nodeCall[clearRequest, none] = "clear"
+
+type clearRequest struct {
+	Force  bool
+	DryRun bool
+}
+
+// raiseStanding logs and remembers an alarm, unless one about the same matter stands.
+func (n *Node) raiseStanding(about, alarm string) {
+	if _, raised := n.record.read().Alarms[about]; raised {
+		return
+	}
+	n.cfg.Logger.Error(alarm)
+	n.logUnrecorded(n.record.update(func(r *record) { r.raise(about, alarm) }))
+}
+
+// noteForgetful is replica.Config.Forgetful.
+func (n *Node) noteForgetful(id groupID, forgetful string, acknowledged, has uint64) {
+	node := replica.NodeOf(forgetful)
+	n.raiseStanding("forgetful "+node, fmt.Sprintf("%s had confirmed the log of %s up to entry %d, and then had only %d: its disk was rolled back, or does not keep what is synced",
+		n.nameOf(node), id, acknowledged, has))
+}
+
+// ownAlarms returns what is wrong with who this node is, and the alarms that stand on it.
+func (n *Node) ownAlarms() (alarms []string) {
+	if err := n.outsider(); err != nil {
+		alarms = append(alarms, err.Error())
+	} else if call := n.misdialled.Load(); call != nil && call.cluster != n.clusterID() && time.Since(call.at) < calledWithin {
+		alarms = append(alarms, fmt.Sprintf("%s looks for one of its members at this address, but this node is in the cluster %s; if both serve the same clients, stop one", call, n.clusterID()))
+	}
+	r := n.record.read()
+	if r.Behind {
+		alarms = append(alarms, "the node does not vote until it has caught up with a leader that the others have elected; start all nodes")
+	}
+	var standing []string
+	for _, about := range slices.Sorted(maps.Keys(r.Alarms)) {
+		standing = append(standing, r.Alarms[about])
+	}
+	if len(r.Differed) > 0 {
+		standing = append(standing, n.differedAlarm(r.Differed))
+	}
+	for _, alarm := range standing {
+		alarms = append(alarms, alarm+"; `muster admin clear` ends this alarm")
+	}
+	return alarms
+}
+
+// clearAlarms clears the standing alarms of one node, or of all. It needs no quorum, and clears none if any node refuses.
+func (n *Node) clearAlarms(ctx context.Context, op Operation) (string, error) {
+	nodes := slices.Sorted(maps.Keys(n.members()))
+	if t := n.cat.Placement(); t != nil && op.Node != "" {
+		m, err := t.Find(op.Node)
+		if err != nil {
+			return "", err
+		}
+		nodes = []string{m.ID}
+	} else if op.Node != "" && op.Node != n.ownName() {
+		return "", diag.New(diag.Name, diag.Span{}, "this node knows no node %q", op.Node).WithHint("ask that node itself, or name none")
+	} else if op.Node != "" || len(nodes) == 0 {
+		nodes = []string{n.id}
+	}
+	for _, dryRun := range []bool{true, false} {
+		for _, node := range nodes {
+			switch _, err := clearCall.ask(ctx, n, node, clearRequest{op.Force, dryRun}); {
+			case peer.NotServed(err): // the release before has no such alarms
+			case misrouted(err):
+				return "", diag.New(diag.Unavailable, diag.Span{}, "%s does not answer, so its alarms cannot be cleared", n.nameOf(node)).
+					WithHint("start it, or name the node whose alarms are to be cleared")
+			case err != nil:
+				return "", err
+			}
+		}
+	}
+	n.probeNow(ctx)
+	return "the alarms that waited for an operator are cleared", nil
+}
+
+func (n *Node) clearHere(_ context.Context, req clearRequest) (none, error) {
+	kept, aside := n.keptAside(), filepath.Join(n.cfg.Dir, asideName)
+	switch {
+	case req.Force:
+	case n.record.read().Behind:
+		return none{}, diag.New(diag.Invalid, diag.Span{}, "%s was rolled back and has not caught up; if it votes now, writes that only another node has are lost", n.ownName()).
+			WithHint("start all nodes and wait; if the others are lost for good or were rolled back too, add --force")
+	case len(kept) > 0:
+		return none{}, diag.New(diag.Invalid, diag.Span{}, "%s keeps replicas in %s, which may have writes that the cluster has lost", n.ownName(), aside).
+			WithHint("copy what you need, then add --force, which deletes them")
+	}
+	if req.DryRun {
+		return none{}, nil
+	}
+	if len(kept) > 0 {
+		if err := os.RemoveAll(aside); err != nil {
+			return none{}, err
+		}
+	}
+	n.cfg.Logger.Info("an operator has cleared the standing alarms", "deleted", namesOfGroups(kept))
+	return none{}, n.record.update(func(r *record) {
+		for id := range n.abstaining {
+			n.abstaining[id].Store(false)
+		}
+		r.Behind, r.Differed = false, nil
+		clear(r.Alarms)
+	})
+}
+
+// notErasedAside names a node that keeps a replica of one of some groups aside, which no erasure reaches.
+func (n *Node) notErasedAside(ctx context.Context, groups []groupID) error {
+	n.probeNow(ctx)
+	for _, node := range append(slices.Sorted(maps.Keys(n.members())), n.id) {
+		if h := n.heardOf(node); h.up && slices.ContainsFunc(h.Aside, func(id groupID) bool { return slices.Contains(groups, id) }) {
+			return diag.New(diag.Unavailable, diag.Span{}, "the contacts are deleted, but not erased from the disk of %s, which keeps a replica that differed aside", n.nameOf(node)).
+				WithHint("`muster admin clear --force` deletes that replica")
+		}
+	}
+	return nil
+}
+
+// identityAlarms returns the alarms that the nodes have reported of themselves, and those about zones.
+func (n *Node) identityAlarms(t *placement.Table) (alarms []string) {
+	var zoneless []string
+	t = t.Clone() // with the zones as they are reported: the catalog has none before an upgrade is final
+	for i, m := range t.Nodes {
+		h := n.heardOf(m.ID)
+		if t.Nodes[i].Zone = h.zone(m); h.up && h.Zone == "" {
+			zoneless = append(zoneless, m.Name)
+		}
+		if h.report != nil {
+			for _, alarm := range h.Alarms {
+				alarms = append(alarms, fmt.Sprintf("on %s: %s", m.Name, alarm))
+			}
+		}
+	}
+	if !t.HasZones() {
+		return alarms
+	}
+	if len(zoneless) > 0 {
+		alarms = append(alarms, "these nodes have no --zone, though others have: "+someOf(zoneless))
+	}
+	critical := map[string][]string{}
+	for group := range t.Groups {
+		if zone := t.CriticalZone(group); zone != "" {
+			critical[zone] = append(critical[zone], placement.GroupName(group))
+		}
+	}
+	for _, zone := range slices.Sorted(maps.Keys(critical)) {
+		alarms = append(alarms, fmt.Sprintf("these groups have most of their voters in the zone %s, and stop if it fails: %s; they spread once enough nodes are up in three zones",
+			zone, someOf(critical[zone])))
+	}
+	return alarms
+}
+
+// zone returns the zone of a member: what it has said last, or else what the placement has.
+func (h heard) zone(m placement.Node) string {
+	if h.report != nil {
+		return h.Zone
+	}
+	return m.Zone
+}
