@@ -126,6 +126,10 @@ bench-voters:     ## 16 groups of three voters beside 16 of one: entries a secon
 chaos-feeds:      ## 5,000 cuts, a restore of a million contacts, and watches, a trigger and schema changes through faults; some minutes
 	MUSTER_CHAOS=1 $(GO) test -count=1 -timeout 30m -p 1 -parallel 1 -run 'TestFault(29|36)|TestTransitionsSurviveFaults|TestSchemaChangesThroughFailures' ./cluster/node ./cluster/clustertest
 
+.PHONY: chaos-disks
+chaos-disks:      ## disks that were rolled back unnoticed: the replicas that are outvoted are kept and can be read
+	MUSTER_CHAOS=1 $(GO) test -count=1 -run 'TestOutvotedReplicaIsKept|TestLeaderNamesAForgetfulFollower' ./cluster/clustertest
+
 bench-watch:      ## from a write to its transition, at the leader and through a node without data
 	$(GO) test ./cluster/clustertest -run xxx -bench WatchHop -benchtime 2000x
 

@@ -30,7 +30,7 @@ func startOnDisk(t *testing.T, edit *func(i int, cfg *node.Config)) *Cluster {
 
 func onlyWithChaos(t *testing.T) {
 	if os.Getenv("MUSTER_CHAOS") == "" {
-		t.Skip("it is one of `make chaos`")
+		t.Skip("`make chaos-disks` runs it")
 	}
 }
 
@@ -97,6 +97,25 @@ func TestEmptyVolume(t *testing.T) {
 	c.Restart(0)
 	c.Await("n1 is replaced", func(st node.Status) bool { return st.Settled && len(st.Nodes) == 3 && st.Nodes[2].Replicas == 16 })
 	c.want(0, "COUNT", "20")
+}
+
+// TestRecoveredNodeIgnoresItsOldCluster: the operator has given that one up, so a node of it that comes back stops nothing.
+func TestRecoveredNodeIgnoresItsOldCluster(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for elections")
+	}
+	c := startShop(t, Options{Nodes: 2, OnDisk: true, Configure: func(i int, cfg *node.Config) {
+		if i == 0 {
+			cfg.Cluster.Join = nil
+		}
+	}})
+	c.Kill(0)
+	if _, err := (node.Recovery{Dir: c.Dir(0), Confirmed: true}).Run(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	c.Restart(0)
+	c.Await("n2 has called", func(node.Status) bool { return hasAlarm("looks for one of its members")(c.Node(0).Status()) })
+	c.want(0, "COUNT", "0")
 }
 
 // TestClonedDisk: a copy of a member's folder does not run beside that member.

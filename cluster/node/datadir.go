@@ -41,6 +41,8 @@ type markerContent struct {
 	Member *membership `json:"member,omitempty"`
 	// CalledBy is a cluster that has looked for one of its members at the address of this node, which is in none.
 	CalledBy string `json:"called_by,omitempty"`
+	// RecoveredFrom is a cluster that an operator has declared lost. The calls of its remaining nodes stop nothing.
+	RecoveredFrom string `json:"recovered_from,omitempty"`
 	// Founding is the number of voters of the cluster that this node was told to begin, until it has.
 	Founding int `json:"founding,omitempty"`
 }

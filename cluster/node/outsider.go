@@ -39,7 +39,7 @@ func (n *Node) noteMisdial(cluster, encodedCard string) {
 	call := &misdial{cluster: cluster, at: time.Now()}
 	_ = json.Unmarshal([]byte(encodedCard), &call.caller) // it only adds to the message
 	first := n.misdialled.Swap(call) == nil
-	if m := n.marker.read(); m.Member != nil || m.CalledBy != "" {
+	if m := n.marker.read(); m.Member != nil || m.CalledBy != "" || m.RecoveredFrom == cluster {
 		return
 	}
 	err := n.marker.update(func(m *markerContent) {
@@ -61,7 +61,7 @@ func (n *Node) calledBy() *misdial {
 	switch {
 	case m.Member != nil || n.cfg.Cluster == nil:
 		return nil
-	case call != nil && (m.Founding == 0 || time.Since(call.at) < calledWithin):
+	case call != nil && call.cluster != m.RecoveredFrom && (m.Founding == 0 || time.Since(call.at) < calledWithin):
 		return call
 	case m.CalledBy != "":
 		return &misdial{cluster: m.CalledBy}

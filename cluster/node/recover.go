@@ -76,7 +76,7 @@ func (r Recovery) gather() (found []string, err error) {
 		return found, err
 	}
 	syscall.Sync() // the copies, before the marker
-	return found, writeMarker(r.Dir, markerContent{Product: "muster", Format: all[0].marker.Format})
+	return found, writeMarker(r.Dir, markerContent{Product: "muster", Format: all[0].marker.Format, RecoveredFrom: all[0].marker.Member.Cluster})
 }
 
 func openSurvivor(dir string) (*survivor, *os.File, error) {

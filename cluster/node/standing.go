@@ -45,7 +45,7 @@ func (n *Node) ownAlarms() (alarms []string) {
 	if err := n.outsider(); err != nil {
 		alarms = append(alarms, err.Error())
 	} else if call := n.misdialled.Load(); call != nil && call.cluster != n.clusterID() && time.Since(call.at) < calledWithin {
-		alarms = append(alarms, fmt.Sprintf("%s looks for one of its members at this address, but this node is in the cluster %s; if both serve the same clients, stop one", call, n.clusterID()))
+		alarms = append(alarms, fmt.Sprintf("%s looks for one of its members at this address, and this node is none of them; if both serve the same clients, stop one", call))
 	}
 	r := n.record.read()
 	if r.Behind {

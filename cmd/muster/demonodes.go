@@ -39,6 +39,7 @@ func (d *demoNodes) start(ctx context.Context, io streams, count int, cfg node.C
 		if err := cmp.Or(err, flags.configure(ctx, &cfg, security{set: set})); err != nil {
 			return err
 		}
+		cfg.Cluster.Listen = 0 // no cluster has these certificates yet
 		if err = d.open(cfg, socket); err == nil && i == 0 {
 			flags.Join = []string{cfg.Cluster.Address}
 			_, err = d.servers[0].Service().Local().Operate(ctx, node.Operation{Op: "init"})
