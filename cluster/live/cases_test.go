@@ -11,7 +11,7 @@ import (
 )
 
 // The oracle leaves these contacts undecided, so the walk cannot tell.
-func TestATermThatOverflowsIsUnknown(t *testing.T) {
+func TestATermThatOverflowsCountsOnlyWhereItMatters(t *testing.T) {
 	for condition, want := range map[string][]string{
 		"n * n * n > 0":                 {"small"},
 		"NOT (n * n * n < 0)":           {"small"},
