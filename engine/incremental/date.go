@@ -28,7 +28,7 @@ func (t *Tracker) dateAll(from int64, passed []passing, swept []schema.SegmentID
 		id := g.move.Segment()
 		place, _ := t.program.rules.place(id)
 		instants = t.program.instantsFor(instants[:0], place, g.row, passed)
-		if !slices.Contains(swept, id) && len(instants) > 0 {
+		if t.clock-from <= lookAhead && !slices.Contains(swept, id) && len(instants) > 0 { // in a longer step a template may have come back
 			g.due = t.dueAmong(g, place, instants[0], instants[1:])
 			continue
 		}
