@@ -43,10 +43,8 @@ func (l lineage) has(stamp int64) bool {
 	return stamp <= l.Since || slices.ContainsFunc(l.Runs, func(r stamped) bool { return r.From <= stamp && stamp <= r.To })
 }
 
-// mayHave is has for a copy that was sent a moment ago, whose last run has gone on since.
-func (l lineage) mayHave(stamp int64) bool {
-	return l.has(stamp) || len(l.Runs) > 0 && stamp > l.newest()
-}
+// mayHave is has for a copy that was sent a moment ago, whose last run may have gone on or begun since.
+func (l lineage) mayHave(stamp int64) bool { return l.has(stamp) || stamp > l.newest() }
 
 // with returns the lineage with one more stamp, which begins a run or continues the last.
 func (l lineage) with(now int64, begins bool) lineage {

@@ -6,7 +6,7 @@ func TestLineageKnowsItsStamps(t *testing.T) {
 	copied := lineage{}.with(100, true).with(200, false)
 	original := copied.with(300, true).with(400, false)
 	w := witnessed{of: map[string]int64{}}
-	if !w.note("n", original) || !w.note("n", copied.with(300, true)) || w.get("n") != 400 {
+	if !w.note("n", original) || !w.note("n", copied.with(300, true)) || !w.note("n", lineage{}) || w.get("n") != 400 {
 		t.Fatalf("a late report of the same run: %v", w.of)
 	}
 	for _, clock := range []int64{500, 50} { // at the start from the copy
