@@ -128,26 +128,26 @@ func (t *Table) balanceVoters(o *Observation) (level bool) {
 			level = false
 			continue
 		}
-		if t.moveOneVote(group, o, func(from, to string) bool { return t.load(from) > t.load(to)+1 && t.crowding(g, from, to) <= 0 }) {
+		if t.moveOneVote(group, o, func(from, to string, gap int) bool { return gap > 1 && t.crowding(g, from, to) <= 0 }) {
 			level = false
 		}
 	}
 	return level
 }
 
-// moveOneVote makes the first move that is worth it, trying the fullest voters and the emptiest candidates first. It says whether
-// there was one.
-func (t *Table) moveOneVote(group int, o *Observation, worth func(from, to string) bool) bool {
+// moveOneVote makes the first move that is worth it, trying the fullest voters and the emptiest candidates first. gap is how many
+// more replicas from has than to. It says whether there was one.
+func (t *Table) moveOneVote(group int, o *Observation, worth func(from, to string, gap int) bool) bool {
 	g := &t.Groups[group]
 	voters := g.votingNodes()
 	if len(voters) < 2 {
 		return false
 	}
-	slices.SortStableFunc(voters, func(a, b string) int { return t.load(b) - t.load(a) })
-	candidates := t.candidates(g, o)
+	loads, candidates := t.loads(), t.candidates(g, o)
+	slices.SortStableFunc(voters, func(a, b string) int { return loads[b] - loads[a] })
 	for _, from := range voters {
 		for _, to := range candidates {
-			if worth(from, to) {
+			if worth(from, to, loads[from]-loads[to]) {
 				t.giveVote(group, to)
 				t.takeVote(group, from)
 				return true

@@ -147,6 +147,19 @@ func (t *Table) load(node string) int {
 	return count(t.Groups[:Meta], func(g Group) bool { return g.votesOn(node) })
 }
 
+// loads is load for all nodes.
+func (t *Table) loads() map[string]int {
+	all := make(map[string]int, len(t.Nodes))
+	for _, g := range t.Groups[:Meta] {
+		for _, r := range g.Replicas {
+			if r.Role == Voter {
+				all[r.Node]++
+			}
+		}
+	}
+	return all
+}
+
 // leads returns how many data groups a node should lead.
 func (t *Table) leads(node string) int {
 	return count(t.Groups[:Meta], func(g Group) bool { return g.Leader == node })

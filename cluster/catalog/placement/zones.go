@@ -40,7 +40,7 @@ func (t *Table) spreadVoters(group int, o *Observation) {
 	if !t.HasZones() || len(t.stayingVoters(g, o)) < g.voters() || slices.ContainsFunc(g.Replicas, func(r Replica) bool { return r.Role == Leaving }) {
 		return
 	}
-	if t.moveOneVote(group, o, func(from, to string) bool { return t.crowding(g, from, to) < 0 }) {
+	if t.moveOneVote(group, o, func(from, to string, _ int) bool { return t.crowding(g, from, to) < 0 }) {
 		t.Balancing = true
 	}
 }
