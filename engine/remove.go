@@ -11,8 +11,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// maxRemoval is how many events MatchEvents hands out at once, about 400 KB.
-const maxRemoval = 8192
+// MaxRemoval is how many events MatchEvents hands out at once, about 400 KB. Only its last change has fewer.
+const MaxRemoval = 8192
 
 // MatchEvents hands the events that satisfy a plan over an event type to emit, as changes that remove them:
 // of at most 8,192 events each, in the order in which they are stored, so that one change touches few blocks.
@@ -55,7 +55,7 @@ func (r *removal) add(m eval.Matches) error {
 		for ; word != 0; word &= word - 1 {
 			e := w<<6 + bits.TrailingZeros64(word)
 			r.one(uint32(m.Chunk)<<16|uint32(rows[e]), m.Block.Time(e), r.hashes[e])
-			if r.part.Rows() == maxRemoval {
+			if r.part.Rows() == MaxRemoval {
 				if err := r.flush(); err != nil {
 					return err
 				}

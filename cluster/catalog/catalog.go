@@ -111,6 +111,8 @@ type Command struct {
 	Placement *placement.Table `json:"placement,omitempty"`
 	// Cluster is for OpRaiseCluster the version of the cluster from now on.
 	Cluster uint64 `json:"cluster,omitempty"`
+	// Operation is that of a change of the schema or of rows in the base Base, which has live segments.
+	Operation *Operation `json:"operation,omitempty"`
 }
 
 // Encode returns the command's bytes.
@@ -141,6 +143,8 @@ type state struct {
 	Bases    map[string]*schema.Schema `json:"bases"`
 	Loads    map[string]*Load          `json:"loads"`
 	Merges   map[string]Merge          `json:"merges,omitempty"` // by source
+	// Operations has the last one of each base, unless that was the zero one.
+	Operations map[schema.BaseID]Operation `json:"operations,omitempty"`
 	// Backups is empty until the first backup to a store.
 	Backups Backups `json:"backups,omitzero"`
 	// Placement is nil on a node that is alone.
@@ -251,7 +255,11 @@ func (c *Catalog) apply(index uint64, in *Command) (Result, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.revision++
-	return c.applyLocked(index, in)
+	res, err := c.applyLocked(index, in)
+	if err == nil {
+		c.noteOperation(in)
+	}
+	return res, err
 }
 
 func (c *Catalog) applyLocked(index uint64, in *Command) (Result, error) {
@@ -333,6 +341,7 @@ func (c *Catalog) dropBase(in *Command) (Result, error) {
 	maps.DeleteFunc(c.st.Merges, func(_ string, m Merge) bool { return m.Base == s.Base })
 	delete(c.st.Triggers, s.Base)
 	delete(c.st.Stalls, s.Base)
+	delete(c.st.Operations, s.Base)
 	c.signalRevised()
 	for _, l := range c.st.Loads {
 		if l.Base == s.Base {

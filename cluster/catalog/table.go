@@ -225,6 +225,7 @@ func (c *Catalog) changeRows(index uint64, in *Command) (Result, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.rows[in.Base] = all
+	c.noteOperation(in)
 	return Result{Rows: done}, nil
 }
 

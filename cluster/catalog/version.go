@@ -40,6 +40,8 @@ func (c *Command) NeedsVersion() uint64 {
 		return VersionOfForms
 	case c.Change != nil && c.Change.Segment != nil && hasNewWords(c.Change.Segment):
 		return VersionOfForms
+	case c.Operation != nil:
+		return VersionOfCauses
 	case c.Load != nil && (len(c.Load.Trace) > 0 || c.Load.Next != 0):
 		return VersionOfTraces
 	case c.Trigger != nil && c.Trigger.hasOptions():

@@ -87,7 +87,7 @@ func (n *Node) ChangeSchema(ctx context.Context, name string, edit func(*schema.
 			if err != nil || next == now {
 				return next, err
 			}
-			if req, err = n.changeTo(now, next); err != nil {
+			if req, err = n.changeTo(ctx, now, next); err != nil {
 				return nil, err
 			}
 		}

@@ -45,6 +45,9 @@ func (n *Node) serveLive() {
 	}))
 	unconfirmedCall.serve(n, unconfirmedHere)
 	endOperationCall.serve(n, endOperationHere)
+	keepOperationCall.serve(n, keepOperationHere)
+	liveRowsCall.serve(n, n.liveRowsHere)
+	playCall.serve(n, n.playHere)
 	seedCall.serve(n, seedHere)
 	seedableCall.serve(n, seedableHere)
 	allTriggerStatusCall.serve(n, n.allTriggerStatusHere)
@@ -201,6 +204,7 @@ func (n *Node) tellLive(ctx context.Context, groups []groupID, sch *schema.Schem
 			st, err = n.liveStateOf(ctx, id, sch.Base, before)
 		}
 		if err == nil && !st.has(sch, b.definitions) {
+			ctx := n.whyTold(ctx, st, sch)
 			turns <- struct{}{}
 			if st.definitions == before {
 				res, err = n.updateLive(ctx, id, sch, req, seeds, usual())

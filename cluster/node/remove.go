@@ -1,8 +1,12 @@
 package node
 
 import (
+	"cmp"
 	"context"
 
+	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -10,31 +14,35 @@ import (
 
 // DeleteEvents removes the events that satisfy a plan over an event type, as each group held them when its
 // turn came, and returns when the removal is durable. After an error what it had removed by then is removed;
-// sending the statement again removes the rest.
+// sending the statement again removes the rest. It is one step for each contact.
 //
 // It runs on the caller's goroutine, one group after the other: it waits for the log, which would keep a
 // worker from other statements.
-func (n *Node) DeleteEvents(ctx context.Context, q *plan.Query, sch *schema.Schema) (Written, error) {
+func (n *Node) DeleteEvents(ctx context.Context, q *plan.Query, sch *schema.Schema) (total Written, err error) {
 	// A write that was begun is waited for, so that what is said to be removed is removed, and nothing else.
 	writing := context.WithoutCancel(ctx)
-	var total Written
 	r, err := n.begin(ctx, newTask(ctx, opRemovals, q, sch))
 	if err != nil {
 		return total, err
 	}
 	defer r.close()
+	step := n.NewStep(live.Operation{Cause: transition.Write})
 	for _, id := range r.asked {
 		err = r.turn(ctx, id, -1, func(p output) error {
 			if err := ctx.Err(); err != nil {
 				return err
 			}
-			w, err := n.writeGroup(writing, id, sch, &change.Change{Parts: []change.Part{p.removal}}, Batch{})
+			if p.removal.Rows() == engine.MaxRemoval { // more events of its contacts may follow
+				step.Hold(sch)
+			}
+			w, err := n.writeGroup(step.Context(writing), id, sch, &change.Change{Parts: []change.Part{p.removal}}, Batch{})
 			total = sum([]Written{total, w})
 			return err
 		})
 		if err != nil {
-			return total, err
+			break
 		}
 	}
-	return total, nil
+	_, unended := step.End(ctx)
+	return total, cmp.Or(err, unended)
 }

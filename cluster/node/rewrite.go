@@ -123,6 +123,10 @@ func (n *Node) rewriteBatch(ctx context.Context, id groupID, sch *schema.Schema,
 // WriteMembers adds contacts to a static segment, whose members have a value in attr, or takes them from it.
 // Ids that no contact has are counted as Missing; one that is given twice counts once.
 func (n *Node) WriteMembers(ctx context.Context, sch *schema.Schema, attr schema.AttrID, ids []string, op change.Op, clock int64) (Written, error) {
+	return writeMembers(ctx, n, sch, attr, ids, op, clock)
+}
+
+func writeMembers(ctx context.Context, to Store, sch *schema.Schema, attr schema.AttrID, ids []string, op change.Op, clock int64) (Written, error) {
 	ids = slices.Compact(slices.Sorted(slices.Values(ids)))
 	var total Written
 	for batch := range slices.Chunk(ids, rewriteRows) {
@@ -130,7 +134,7 @@ func (n *Node) WriteMembers(ctx context.Context, sch *schema.Schema, attr schema
 		for _, id := range batch {
 			part.IDs.AppendString(id)
 		}
-		w, err := n.Write(ctx, sch, &change.Change{Parts: []change.Part{part}}, Batch{})
+		w, err := to.Write(ctx, sch, &change.Change{Parts: []change.Part{part}}, Batch{})
 		total = sum([]Written{total, w})
 		if err != nil {
 			return total, err

@@ -32,11 +32,12 @@ func (n *Node) serveSchemas() {
 
 // schemaChange is an edit on its way to the catalog's leader.
 type schemaChange struct {
-	From     schemaRef
-	Command  replica.Proposal
-	Live     asJSON[*schema.Schema] // the edited schema, if it has live segments
-	Converts bool
-	Again    bool // an earlier attempt may have taken effect
+	From      schemaRef
+	Command   replica.Proposal
+	Live      asJSON[*schema.Schema] // the edited schema, if it has live segments
+	Operation live.Operation         // which Command names
+	Converts  bool
+	Again     bool // an earlier attempt may have taken effect
 }
 
 type schemaChanged struct {
@@ -45,7 +46,7 @@ type schemaChanged struct {
 }
 
 // changeTo returns the change that puts an edited schema in the place of the one that it was made from.
-func (n *Node) changeTo(now, next *schema.Schema) (schemaChange, error) {
+func (n *Node) changeTo(ctx context.Context, now, next *schema.Schema) (schemaChange, error) {
 	next.Version = now.Version + 1
 	req := schemaChange{From: refOf(now), Converts: next.Converting()}
 	if live.Any(next) {
@@ -53,6 +54,7 @@ func (n *Node) changeTo(now, next *schema.Schema) (schemaChange, error) {
 	}
 	cmd, err := schemaCommand(now, next)
 	if err == nil {
+		req.Operation = n.noteOperation(ctx, now, cmd)
 		req.Command, err = n.catalogProposal(cmd)
 	}
 	return req, err
@@ -60,11 +62,12 @@ func (n *Node) changeTo(now, next *schema.Schema) (schemaChange, error) {
 
 // changeBy changes a schema by a command about a segment or a list that is being built.
 func (n *Node) changeBy(ctx context.Context, now *schema.Schema, cmd *catalogCommand) (*schema.Schema, error) {
+	op := n.noteOperation(ctx, now, cmd)
 	p, err := n.catalogProposal(cmd)
 	if err != nil {
 		return nil, err
 	}
-	return n.requestChange(ctx, schemaChange{From: refOf(now), Command: p})
+	return n.requestChange(ctx, schemaChange{From: refOf(now), Command: p, Operation: op})
 }
 
 // requestChange has the catalog's leader carry out a change, exactly once.
@@ -89,6 +92,7 @@ func (n *Node) changeSchemaHere(ctx context.Context, req schemaChange) (a schema
 	if err != nil {
 		return a, err
 	}
+	n.tellEarlier(ctx, now.Base, req.Operation)
 	switch {
 	case now.Version != req.From.Version:
 		a.Schema.value, err = n.finishEarlier(ctx, now, req)
@@ -116,9 +120,9 @@ func (n *Node) finishEarlier(ctx context.Context, now *schema.Schema, req schema
 	return cmp.Or(earlier.Schema, now), committed(err)
 }
 
-// replace is commitChange for an edit that the catalog's leader has made itself.
+// replace is commitChange for an edit that the catalog's leader has made itself, to finish or take back the one before.
 func (n *Node) replace(ctx context.Context, now, next *schema.Schema, producer command.Producer) (*schema.Schema, error) {
-	req, err := n.changeTo(now, next)
+	req, err := n.changeTo(WithOperation(ctx, n.cat.LastOperation(now.Base)), now, next)
 	if err != nil {
 		return nil, err
 	}

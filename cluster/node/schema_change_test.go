@@ -20,7 +20,7 @@ func TestChangeSentAgain(t *testing.T) {
 	now := withEvent(t, n, 1)
 	next := now.Clone()
 	next.Events = nil
-	req, err := n.changeTo(now, next)
+	req, err := n.changeTo(t.Context(), now, next)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -72,13 +72,15 @@ func (n *Node) PublishSegment(ctx context.Context, base schema.BaseID, id schema
 		if _, taken := now.Segment(seg.Name); taken && !replace {
 			return nil, diag.New(diag.Exists, diag.Span{}, "there is a segment %q by now", seg.Name).WithHint("write CREATE OR REPLACE to take its place")
 		}
-		next, err := n.changeBy(ctx, now, &catalogCommand{
-			Op: catalog.OpPublishSegment, Base: base, Name: now.Name, Change: &catalog.SegmentChange{Version: now.Version, ID: id},
-		})
+		next, err := n.changeBy(ctx, now, segmentCommandOf(now, catalog.OpPublishSegment, id))
 		if !errors.Is(err, catalog.ErrStale) {
 			return next, err
 		}
 	}
+}
+
+func segmentCommandOf(now *schema.Schema, op catalog.Op, id schema.SegmentID) *catalogCommand {
+	return &catalogCommand{Op: op, Base: now.Base, Name: now.Name, Change: &catalog.SegmentChange{Version: now.Version, ID: id}}
 }
 
 // building returns a segment that is being built and its base's newest schema.
@@ -108,9 +110,7 @@ func (n *Node) DropBuilding(ctx context.Context, base schema.BaseID, id schema.S
 		if err != nil {
 			return nil // gone, or with its base
 		}
-		_, err = n.changeBy(ctx, now, &catalogCommand{
-			Op: catalog.OpDropSegment, Base: base, Name: now.Name, Change: &catalog.SegmentChange{Version: now.Version, ID: id},
-		})
+		_, err = n.changeBy(ctx, now, segmentCommandOf(now, catalog.OpDropSegment, id))
 		if !errors.Is(err, catalog.ErrStale) {
 			return err
 		}

@@ -6,8 +6,6 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/catalog/tables"
-	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
@@ -58,66 +56,6 @@ func sameTable(a, b *schema.Table) bool {
 // Tables returns the rows of a base's look-ups and lists as they are now.
 func (n *Node) Tables(sch *schema.Schema) catalog.Tables { return n.cat.Tables(sch) }
 
-// ChangeRows stores or removes rows of a look-up or a list, and returns when that is durable and live segments judge every write by
-// it. It changes a few thousand at a time, so that after an error those of before are done, which the result says. Sending them again
-// changes nothing more.
-func (n *Node) ChangeRows(ctx context.Context, base schema.BaseID, id schema.TableID, ch *tables.Change) (tables.Done, error) {
-	var total tables.Done
-	for _, piece := range splitRows(ch) {
-		res, err := n.proposeCatalog(ctx, &catalogCommand{
-			Op: catalog.OpChangeRows, Base: base, Table: &catalog.TableChange{ID: id, Rows: piece.Encode()},
-		})
-		if err != nil {
-			return total, err
-		}
-		total.Created += res.Rows.Created
-		total.Updated += res.Rows.Updated
-		total.Deleted += res.Rows.Deleted
-		total.Missing += res.Rows.Missing
-	}
-	return total, n.tellRows(ctx, base, id)
-}
-
-// tellRows returns when all groups have the rows of a table, if a live segment reads it.
-func (n *Node) tellRows(ctx context.Context, base schema.BaseID, id schema.TableID) error {
-	var err error
-	if !n.leads(n.meta) { // a segment that was made just before the rows were changed may read them
-		err = n.SyncCatalog(ctx)
-	}
-	if sch := n.cat.BaseByID(base); err == nil && sch != nil && live.Reads(sch, id) {
-		_, err = syncLiveCall.ask(ctx, n, refOf(sch))
-	}
-	if err == nil || ctx.Err() != nil {
-		return err
-	}
-	return diag.New(diag.Unavailable, diag.Span{}, "the rows are changed, but not all groups could be told, so live segments may still go by the old ones (%s)", refusal(err).Msg).
-		WithHint("send the change again, which does no harm; the groups also get it by themselves when they are back").Because(diag.OutcomeUnknown)
-}
-
-// What a command changes of rows at most, so that it has room for them, as text, and is short to apply.
-const (
-	maxRowsOfCommand = 4096
-	maxRowBytes      = 512 << 10
-)
-
-// splitRows makes pieces of a change that a command has room for. A row that is longer than a piece is one of its own.
-func splitRows(ch *tables.Change) []*tables.Change {
-	var out []*tables.Change
-	from, size := 0, 0
-	for i := range ch.Rows {
-		s := ch.Rows[i].Size()
-		if i > from && (size+s > maxRowBytes || i-from == maxRowsOfCommand) {
-			out = append(out, &tables.Change{Delete: ch.Delete, Rows: ch.Rows[from:i]})
-			from, size = i, 0
-		}
-		size += s
-	}
-	if from < len(ch.Rows) {
-		out = append(out, &tables.Change{Delete: ch.Delete, Rows: ch.Rows[from:]})
-	}
-	return out
-}
-
 // PublishTable ends the building of a list. Without replace it fails if a list of its name was made meanwhile.
 func (n *Node) PublishTable(ctx context.Context, base schema.BaseID, id schema.TableID, replace bool) (*schema.Schema, error) {
 	n.editing.Lock()
@@ -130,7 +68,7 @@ func (n *Node) PublishTable(ctx context.Context, base schema.BaseID, id schema.T
 		if _, taken := now.Table(t.Name, t.List()); taken && !replace {
 			return nil, diag.New(diag.Exists, diag.Span{}, "there is a list %q by now", t.Name).WithHint("write CREATE OR REPLACE to take its place")
 		}
-		next, err := n.changeTable(ctx, now, catalog.OpPublishTable, id)
+		next, err := n.changeBy(ctx, now, tableCommandOf(now, catalog.OpPublishTable, id))
 		if !errors.Is(err, catalog.ErrStale) {
 			return next, err
 		}
@@ -147,17 +85,15 @@ func (n *Node) DropBuildingTable(ctx context.Context, base schema.BaseID, id sch
 		if err != nil {
 			return nil // gone, or with its base
 		}
-		_, err = n.changeTable(ctx, now, catalog.OpDropTable, id)
+		_, err = n.changeBy(ctx, now, tableCommandOf(now, catalog.OpDropTable, id))
 		if !errors.Is(err, catalog.ErrStale) {
 			return err
 		}
 	}
 }
 
-func (n *Node) changeTable(ctx context.Context, now *schema.Schema, op catalog.Op, id schema.TableID) (*schema.Schema, error) {
-	return n.changeBy(ctx, now, &catalogCommand{
-		Op: op, Base: now.Base, Name: now.Name, Table: &catalog.TableChange{Version: now.Version, ID: id},
-	})
+func tableCommandOf(now *schema.Schema, op catalog.Op, id schema.TableID) *catalogCommand {
+	return &catalogCommand{Op: op, Base: now.Base, Name: now.Name, Table: &catalog.TableChange{Version: now.Version, ID: id}}
 }
 
 // buildingTable returns a list that is being built and its base's newest schema.

@@ -1,0 +1,259 @@
+package node
+
+import (
+	"context"
+	"sync"
+
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
+	"github.com/musterdb/muster/engine/reserve"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Rehearsal is a Store that changes nothing. It applies changes of the catalog to a fork and notes those of the shards, which Moved
+// then plays on copies of them. Its reads are of the shards as they really are. Its methods are safe for concurrent use.
+type Rehearsal struct {
+	n      *Node
+	real   *schema.Schema // from which it began
+	counts bool           // Moved will be asked, so the changes of the shards are kept
+
+	mu      sync.Mutex
+	fork    *catalog.Fork
+	untold  bool // the fork has changed since the last scene
+	scenes  []scene
+	members map[uint64]struct{} // hashes of the ids that a static segment has got
+	bytes   int64               // of scenes, members and rows
+	lease   reserve.Lease
+	release func()
+}
+
+// scene is one thing that happens to the shards: a state of the catalog, a write, or the keeping of instants.
+type scene struct {
+	schema  *schema.Schema
+	tables  catalog.Tables
+	changes [][]byte // encoded, by group of the base; nil for one that gets nothing
+	staying replacement
+}
+
+// Rehearse begins a dry run from the newest schema of a base. Close must end it. Without counts, Moved is not to be asked.
+func (n *Node) Rehearse(base schema.BaseID, counts bool) (*Rehearsal, error) {
+	r := &Rehearsal{n: n, counts: counts, fork: n.cat.Fork(base), members: map[uint64]struct{}{}}
+	switch r.real = r.fork.BaseByID(base); {
+	case r.real == nil:
+		return nil, fsm.ErrBaseDropped
+	case r.real.Converting():
+		return nil, ErrRehearsalOvertaken
+	}
+	r.lease.Account, r.release = n.NewAccount()
+	return r, nil
+}
+
+// ErrRehearsalOvertaken is the error of a dry run whose base is no longer the one that it began from.
+var ErrRehearsalOvertaken = diag.New(diag.Conflict, diag.Span{}, "the schema or the live segments of the base were changed during the dry run").
+	WithHint("run it once more")
+
+// Close gives the memory back.
+func (r *Rehearsal) Close() { r.release() }
+
+// take reserves more memory. The caller holds mu.
+func (r *Rehearsal) take(bytes int) error {
+	r.bytes += int64(bytes)
+	return r.lease.Cover(r.bytes)
+}
+
+// Schema returns the base's schema as it would be by now.
+func (r *Rehearsal) Schema(string) (*schema.Schema, error) { return r.now(), nil }
+
+func (r *Rehearsal) now() *schema.Schema { return r.fork.BaseByID(r.real.Base) }
+
+// Clock is that of the node.
+func (r *Rehearsal) Clock(sch *schema.Schema) int64 { return r.n.Clock(sch) }
+
+// Tables returns the rows of look-ups and lists as they would be by now.
+func (r *Rehearsal) Tables(sch *schema.Schema) catalog.Tables { return r.fork.Tables(sch) }
+
+// do applies a command to the fork. The caller holds mu.
+func (r *Rehearsal) do(cmd *catalogCommand) (catalogResult, error) {
+	if err := r.n.needVersion(cmd.NeedsVersion()); err != nil {
+		return catalogResult{}, err
+	}
+	r.untold = true
+	return r.fork.Do(cmd)
+}
+
+// tell adds the state of the fork as a scene, if it has changed. The caller holds mu.
+func (r *Rehearsal) tell() {
+	if now := r.now(); r.untold {
+		r.scenes, r.untold = append(r.scenes, scene{schema: now, tables: r.fork.Tables(now)}), false
+	}
+}
+
+// ChangeSchema is that of Store. A change of types succeeds whatever the values are.
+func (r *Rehearsal) ChangeSchema(_ context.Context, _ string, edit func(*schema.Schema) (*schema.Schema, error)) (*schema.Schema, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	now := r.now()
+	next, err := edit(now)
+	if err != nil || next == now {
+		return next, err
+	}
+	if now, err = r.replace(now, next); err != nil || !now.Converting() {
+		return now, err
+	}
+	r.tell()
+	next = now.Clone()
+	next.FinishConversions()
+	return r.replace(now, next)
+}
+
+func (r *Rehearsal) replace(now, next *schema.Schema) (*schema.Schema, error) {
+	next.Version = now.Version + 1
+	cmd, err := schemaCommand(now, next)
+	if err != nil {
+		return nil, err
+	}
+	res, err := r.do(cmd)
+	return res.Schema, err
+}
+
+// Write is that of Store. Of what the change would do it tells only the rows of contacts that are Missing.
+func (r *Rehearsal) Write(ctx context.Context, _ *schema.Schema, ch *change.Change, _ Batch) (done Written, _ error) {
+	for _, part := range ch.Parts {
+		if u, ok := part.(*change.Upsert); ok && u.Existing {
+			missing, err := r.findExisting(ctx, u)
+			if err != nil {
+				return done, err
+			}
+			done.Missing += missing
+		}
+	}
+	return done, r.note(ch)
+}
+
+// findExisting counts the rows that name nobody, and notes the others if they join a static segment.
+func (r *Rehearsal) findExisting(ctx context.Context, u *change.Upsert) (missing uint64, _ error) {
+	ids := make([]string, u.IDs.Len())
+	for i := range ids {
+		ids[i] = string(u.IDs.At(i))
+	}
+	known, err := r.n.Known(ctx, r.real, ids)
+	if err != nil {
+		return 0, err
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	joins, before := len(u.Cols) == 1 && r.now().HidesMembers(schema.AttrID(u.Cols[0].ID)), len(r.members)
+	for i, id := range ids {
+		if !known[i] {
+			missing++
+		} else if joins {
+			r.members[xxh3.HashString(id)] = struct{}{}
+		}
+	}
+	const memberBytes = 24 // in a map that has just grown
+	return missing, r.take((len(r.members) - before) * memberBytes)
+}
+
+// note adds a write as a scene.
+func (r *Rehearsal) note(ch *change.Change) error {
+	if !r.counts {
+		return nil
+	}
+	spread := r.real.Options.Spread
+	changes, size := make([][]byte, spread), 0
+	for i, part := range change.Split(ch, spread, func(id []byte) int { return change.GroupOf(id, spread) }) {
+		if part != nil {
+			changes[i] = change.Encode(make([]byte, 0, change.Size(part)), part)
+			size += cap(changes[i])
+		}
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.tell()
+	r.scenes = append(r.scenes, scene{changes: changes})
+	const sceneBytes = 512 // beside its changes
+	return r.take(size + sceneBytes)
+}
+
+// Rewrite is that of Store. The plan must read nothing that the rehearsal has made.
+func (r *Rehearsal) Rewrite(ctx context.Context, q *plan.Query, _ *schema.Schema, part func(arrow.Record) (*change.Upsert, error)) (Written, error) {
+	return r.n.Rewrite(ctx, q, r.real, func(rec arrow.Record) (*change.Upsert, error) {
+		p, err := part(rec)
+		if err == nil && p != nil {
+			_, err = r.Write(ctx, r.real, &change.Change{Parts: []change.Part{p}}, Batch{})
+		}
+		return nil, err
+	})
+}
+
+// ChangeRows is that of Store.
+func (r *Rehearsal) ChangeRows(_ context.Context, base schema.BaseID, id schema.TableID, ch *tables.Change) (tables.Done, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	rows := ch.Encode()
+	if err := r.take(2 * len(rows)); err != nil { // in the table, and in the definitions of live segments
+		return tables.Done{}, err
+	}
+	res, err := r.do(&catalogCommand{Op: catalog.OpChangeRows, Base: base, Table: &catalog.TableChange{ID: id, Rows: rows}})
+	return res.Rows, err
+}
+
+// PublishTable is that of Store.
+func (r *Rehearsal) PublishTable(_ context.Context, _ schema.BaseID, id schema.TableID, _ bool) (*schema.Schema, error) {
+	return r.changeBy(tableCommandOf(r.now(), catalog.OpPublishTable, id))
+}
+
+// DropBuildingTable is that of Store.
+func (r *Rehearsal) DropBuildingTable(_ context.Context, _ schema.BaseID, id schema.TableID) error {
+	_, err := r.changeBy(tableCommandOf(r.now(), catalog.OpDropTable, id))
+	return err
+}
+
+// PublishSegment is that of Store.
+func (r *Rehearsal) PublishSegment(_ context.Context, _ schema.BaseID, id schema.SegmentID, _ bool) (*schema.Schema, error) {
+	return r.changeBy(segmentCommandOf(r.now(), catalog.OpPublishSegment, id))
+}
+
+// DropBuilding is that of Store.
+func (r *Rehearsal) DropBuilding(_ context.Context, _ schema.BaseID, id schema.SegmentID) error {
+	_, err := r.changeBy(segmentCommandOf(r.now(), catalog.OpDropSegment, id))
+	return err
+}
+
+func (r *Rehearsal) changeBy(cmd *catalogCommand) (*schema.Schema, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	res, err := r.do(cmd)
+	return res.Schema, err
+}
+
+// WriteMembers is that of Store.
+func (r *Rehearsal) WriteMembers(ctx context.Context, sch *schema.Schema, attr schema.AttrID, ids []string, op change.Op, clock int64) (Written, error) {
+	return writeMembers(ctx, r, sch, attr, ids, op, clock)
+}
+
+// CountMembers is that of Store, for the one static segment that the rehearsal fills and for those that there really are.
+func (r *Rehearsal) CountMembers(ctx context.Context, attr schema.AttrID, _ *schema.Schema) (uint64, error) {
+	if r.real.HidesMembers(attr) {
+		return r.n.CountMembers(ctx, attr, r.real)
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return uint64(len(r.members)), nil
+}
+
+// KeepInstants is that of Store.
+func (r *Rehearsal) KeepInstants(_ context.Context, _ *schema.Schema, old, built schema.AttrID) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.tell()
+	r.scenes = append(r.scenes, scene{staying: replacement{old, built}})
+	return nil
+}

@@ -1,0 +1,146 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"math/rand/v2"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// KeepOperationEvery is how often an operation that has nothing to write must say that it goes on.
+const KeepOperationEvery = operationIdle / 4
+
+const keepOperationCall groupCall[keptOperation, none] = "keep-operation"
+
+type keptOperation struct {
+	Base      schema.BaseID
+	Operation live.Operation
+}
+
+// Step is an operation of a user that one request carries out. It costs nothing until it turns out to need several commands. It is
+// used by one goroutine at a time.
+type Step struct {
+	n    *Node
+	op   live.Operation // its ID is used from Hold on
+	sch  *schema.Schema // nil unless it holds
+	stop context.CancelFunc
+}
+
+// NewStep returns a step, which End must end. An operation without an ID gets one of its own.
+func (n *Node) NewStep(op live.Operation) *Step { return &Step{n: n, op: op} }
+
+// Hold has the groups of a base hold back the transitions of what is written under Context from now on. s may be nil.
+func (s *Step) Hold(sch *schema.Schema) {
+	if s == nil || s.sch != nil || !s.n.HoldsTransitions(sch) {
+		return
+	}
+	if s.op.ID == 0 {
+		s.op.ID = rand.Uint64() | 1
+	}
+	ctx, stop := context.WithCancel(s.n.running)
+	s.sch, s.stop = sch, stop
+	go func(op live.Operation) {
+		for s.n.sleep(ctx, KeepOperationEvery) == nil {
+			_ = s.n.KeepOperation(ctx, sch, op) // there are three more tries before a group gives it up
+		}
+	}(s.op)
+}
+
+// Context returns the context under which the step's writes and changes of the schema are made. s may be nil.
+func (s *Step) Context(ctx context.Context) context.Context {
+	switch {
+	case s == nil:
+		return ctx
+	case s.sch != nil:
+		return WithOperation(ctx, s.op)
+	case s.op.Silent:
+		return WithOperation(ctx, live.Operation{Cause: s.op.Cause, Silent: true})
+	}
+	return ctx
+}
+
+// End is CloseOperation, if the step holds. s may be nil.
+func (s *Step) End(ctx context.Context) (live.Moved, error) {
+	if s == nil || s.sch == nil {
+		return nil, nil
+	}
+	sch := s.sch
+	s.sch = nil
+	defer s.stop()
+	return s.n.CloseOperation(ctx, sch, s.op.ID)
+}
+
+// CloseOperation ends an operation in all groups, once they have the rows of look-ups and lists that it has changed. It does so
+// also if ctx has ended, because what was written stays.
+func (n *Node) CloseOperation(ctx context.Context, sch *schema.Schema, id uint64) (live.Moved, error) {
+	ctx = context.WithoutCancel(ctx)
+	if !n.HoldsTransitions(n.newest(sch)) {
+		return nil, nil
+	}
+	_, untold := syncLiveCall.ask(ctx, n, refOf(n.newest(sch)))
+	moved, err := n.EndOperation(ctx, sch, id)
+	switch err = cmp.Or(untold, err); {
+	case err == nil:
+		return moved, nil
+	case untold != nil && n.cat.LastOperation(sch.Base).ID == id:
+		return moved, errUntold(untold)
+	}
+	return moved, diag.New(diag.Unavailable, diag.Span{}, "the change is made, but a group could not be told that it is complete (%s)", refusal(err).Msg).
+		WithHint("do not repeat it: the group records its transitions a minute after it is back").Because(diag.OutcomeUnknown)
+}
+
+// KeepOperation tells the groups in which an operation is open that it goes on.
+func (n *Node) KeepOperation(ctx context.Context, sch *schema.Schema, op live.Operation) error {
+	if !n.HoldsTransitions(n.newest(sch)) {
+		return nil
+	}
+	return forGroups(groupsOfBase(sch), func(_ int, id groupID) error {
+		if _, err := keepOperationCall.ask(ctx, n, id, keptOperation{sch.Base, op}); err != nil {
+			return refusal(err)
+		}
+		return nil
+	})
+}
+
+func keepOperationHere(ctx context.Context, g *dataGroup, req keptOperation) (_ none, err error) {
+	if s := g.sm.Live(req.Base); s != nil {
+		if _, open := s.Pending().Operations[req.Operation.ID]; open {
+			_, err = settle(g.Propose(ctx, liveProposal(req.Base, live.Under(req.Operation, live.Tick()))))
+		}
+	}
+	return none{}, err
+}
+
+// CanSilence refuses triggers = false where the groups could not mark the transitions.
+func (n *Node) CanSilence() error { return n.needVersion(catalog.VersionOfCauses) }
+
+// noteOperation puts the operation of a context into a command that changes a base's schema or rows, and returns it.
+func (n *Node) noteOperation(ctx context.Context, sch *schema.Schema, cmd *catalogCommand) live.Operation {
+	op := n.operationOf(ctx, sch)
+	if op.Ends = false; n.HoldsTransitions(sch) {
+		cmd.Operation = catalog.OperationOf(op)
+	}
+	return op
+}
+
+// tellEarlier comes before the catalog takes a change under an operation. It brings the groups what another one has changed, which would
+// else reach them as a part of this one. A group that cannot be told must not hold up the change. The caller holds ddl.
+func (n *Node) tellEarlier(ctx context.Context, base schema.BaseID, next live.Operation) {
+	sch := n.cat.BaseByID(base)
+	if sch != nil && !sch.Converting() && n.cat.LastOperation(base) != next && n.tendsLive(sch) && !n.liveInStep(ctx, sch) {
+		_, _ = n.tellLive(ctx, groupsOfBase(sch), sch, writeRequest{Base: base}, nil)
+	}
+}
+
+// whyTold returns the context under which a group is brought from its state to a schema and its rows: that of the operation which has
+// changed them, whoever does the telling.
+func (n *Node) whyTold(ctx context.Context, st *liveState, sch *schema.Schema) context.Context {
+	if st.Version >= sch.Version && st.definitions.Follows(n.Tables(sch)) {
+		return WithOperation(ctx, live.Operation{})
+	}
+	return WithOperation(ctx, n.cat.LastOperation(sch.Base))
+}

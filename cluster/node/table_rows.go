@@ -1,0 +1,135 @@
+package node
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/cluster/replica/command"
+	"github.com/musterdb/muster/engine/incremental/transition"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// liveRowsCall changes rows that live segments read.
+const liveRowsCall catalogCall[liveRows, asJSON[catalogResult]] = "change-live-rows"
+
+type liveRows struct {
+	Base      schema.BaseID
+	Operation live.Operation
+	Command   replica.Proposal
+}
+
+// ChangeRows stores or removes rows of a look-up or a list, and returns when that is durable and live segments judge every write by
+// it. Within an operation with an ID they do so once CloseOperation returns, because each telling copies the whole table.
+//
+// It changes a few thousand rows at a time, so that after an error those of before are done, which the result says. Sending them again
+// changes nothing more.
+func (n *Node) ChangeRows(ctx context.Context, base schema.BaseID, id schema.TableID, ch *tables.Change) (tables.Done, error) {
+	pieces, sch := splitRows(ch), n.cat.BaseByID(base)
+	if sch == nil || !live.Reads(sch, id) || !n.HoldsTransitions(sch) {
+		return n.changeAndTell(ctx, base, id, pieces, n.proposeCatalog)
+	}
+	switch op := n.operationOf(ctx, sch); {
+	case op.ID != 0:
+		return changeEach(ctx, base, id, pieces, n.proposeLiveRows)
+	case len(pieces) > 1:
+		step := n.NewStep(live.Operation{Cause: cmp.Or(op.Cause, transition.Write), Silent: op.Silent})
+		step.Hold(sch)
+		done, err := changeEach(step.Context(ctx), base, id, pieces, n.proposeLiveRows)
+		_, unended := step.End(ctx)
+		return done, cmp.Or(err, unended)
+	}
+	return n.changeAndTell(ctx, base, id, pieces, n.proposeLiveRows)
+}
+
+type proposeFunc func(context.Context, *catalogCommand) (catalogResult, error)
+
+func changeEach(ctx context.Context, base schema.BaseID, id schema.TableID, pieces []*tables.Change, propose proposeFunc) (total tables.Done, _ error) {
+	for _, piece := range pieces {
+		res, err := propose(ctx, &catalogCommand{Op: catalog.OpChangeRows, Base: base, Table: &catalog.TableChange{ID: id, Rows: piece.Encode()}})
+		if err != nil {
+			return total, err
+		}
+		total.Created += res.Rows.Created
+		total.Updated += res.Rows.Updated
+		total.Deleted += res.Rows.Deleted
+		total.Missing += res.Rows.Missing
+	}
+	return total, nil
+}
+
+// changeAndTell returns when all groups have the changed rows, if a live segment reads them.
+func (n *Node) changeAndTell(ctx context.Context, base schema.BaseID, id schema.TableID, pieces []*tables.Change, propose proposeFunc) (tables.Done, error) {
+	done, err := changeEach(ctx, base, id, pieces, propose)
+	if err != nil {
+		return done, err
+	}
+	if !n.leads(n.meta) { // a segment that was made just before the rows were changed may read them
+		err = n.SyncCatalog(ctx)
+	}
+	if sch := n.cat.BaseByID(base); err == nil && sch != nil && live.Reads(sch, id) {
+		_, err = syncLiveCall.ask(ctx, n, refOf(sch))
+	}
+	if err == nil || ctx.Err() != nil {
+		return done, err
+	}
+	return done, errUntold(err)
+}
+
+func errUntold(cause error) error {
+	return diag.New(diag.Unavailable, diag.Span{}, "the change is made, but not all groups could be told, so their live segments may still go by what was before (%s)", refusal(cause).Msg).
+		WithHint("send the change again, which does no harm; the groups also get it by themselves when they are back").Because(diag.OutcomeUnknown)
+}
+
+// proposeLiveRows is proposeCatalog for rows that live segments read, under the operation of the context.
+func (n *Node) proposeLiveRows(ctx context.Context, cmd *catalogCommand) (_ catalogResult, err error) {
+	req := liveRows{Base: cmd.Base}
+	if sch := n.cat.BaseByID(cmd.Base); sch != nil {
+		req.Operation = n.noteOperation(ctx, sch, cmd)
+	}
+	if req.Command, err = n.catalogProposal(cmd); err != nil {
+		return catalogResult{}, err
+	}
+	var res asJSON[catalogResult]
+	err = n.onceInCatalog(ctx, func(producer command.Producer) (err error) {
+		req.Command.Producer = producer
+		res, err = liveRowsCall.askOnce(ctx, n, req)
+		return err
+	})
+	return res.value, err
+}
+
+func (n *Node) liveRowsHere(ctx context.Context, req liveRows) (asJSON[catalogResult], error) {
+	n.ddl.Lock()
+	defer n.ddl.Unlock()
+	n.tellEarlier(ctx, req.Base, req.Operation)
+	return n.writeCatalogHere(ctx, req.Command)
+}
+
+// What a command changes of rows at most, so that it has room for them, as text, and is short to apply.
+const (
+	maxRowsOfCommand = 4096
+	maxRowBytes      = 512 << 10
+)
+
+// splitRows makes pieces of a change that a command has room for. A row that is longer than a piece is one of its own.
+func splitRows(ch *tables.Change) []*tables.Change {
+	var out []*tables.Change
+	from, size := 0, 0
+	for i := range ch.Rows {
+		s := ch.Rows[i].Size()
+		if i > from && (size+s > maxRowBytes || i-from == maxRowsOfCommand) {
+			out = append(out, &tables.Change{Delete: ch.Delete, Rows: ch.Rows[from:i]})
+			from, size = i, 0
+		}
+		size += s
+	}
+	if from < len(ch.Rows) {
+		out = append(out, &tables.Change{Delete: ch.Delete, Rows: ch.Rows[from:]})
+	}
+	return out
+}
