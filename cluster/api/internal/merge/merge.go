@@ -5,6 +5,8 @@
 //   - Events are copied in rounds. A round is entered in a journal in the catalog before it is written, and is written
 //     as a batch that takes effect once.
 //   - The source stays whole until it is deleted, and is deleted only if it is still as it was read.
+//   - All writes to the target are one operation, so live segments do not see it half merged. One that fails leaves the
+//     operation open for the call that finishes it.
 //
 // It does not know who asks: doors reach it through a session of cluster/api.
 package merge
@@ -20,9 +22,11 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/engine/exec/eval"
+	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -41,6 +45,7 @@ type Store interface {
 	Contact(ctx context.Context, sch *schema.Schema, id string, clock int64, limit int) (eval.Contact, bool, error)
 	Write(ctx context.Context, sch *schema.Schema, ch *change.Change, batch node.Batch) (node.Written, error)
 	ChangeMerge(ctx context.Context, base schema.BaseID, op catalog.Op, ch *catalog.MergeChange) (catalog.Merge, error)
+	EndOperation(ctx context.Context, sch *schema.Schema, id uint64, contacts ...string) (live.Moved, error)
 }
 
 // Result is what one call did. It does not count what an earlier call for the same merge had done.
@@ -112,7 +117,7 @@ func (m *merger) pass(ctx context.Context) (err error) {
 	}
 	if err := m.copyProfile(ctx, &source); err != nil {
 		if len(m.journal.Rounds) == 0 { // the source stays free to be merged elsewhere
-			_ = m.end(ctx) // else the next call finds the journal
+			_ = m.removeJournal(ctx) // else the next call finds the journal
 		}
 		return err
 	}
@@ -163,10 +168,21 @@ func (m *merger) read(ctx context.Context, id string, events int) (eval.Contact,
 }
 
 func (m *merger) deleteSource(ctx context.Context, ifHash uint64) (node.Written, error) {
-	return m.write(ctx, m.batch("delete", 0), &change.Delete{IDs: oneID(m.source), IfHash: ifHash})
+	return m.writeUnder(ctx, 0, m.batch("delete", 0), &change.Delete{IDs: oneID(m.source), IfHash: ifHash})
 }
 
+// write changes the target.
 func (m *merger) write(ctx context.Context, batch node.Batch, parts ...change.Part) (node.Written, error) {
+	return m.writeUnder(ctx, m.operation(), batch, parts...)
+}
+
+// operation returns the id of the operation. It is that of the journal's two contacts, for a merge that fails early gets a new journal.
+func (m *merger) operation() uint64 {
+	return xxh3.HashString("merge/"+m.key(m.source)+"/"+m.journal.Target) | 1
+}
+
+func (m *merger) writeUnder(ctx context.Context, operation uint64, batch node.Batch, parts ...change.Part) (node.Written, error) {
+	ctx = node.WithOperation(ctx, live.Operation{ID: operation, Cause: transition.Merge})
 	done, err := m.store.Write(ctx, m.sch, &change.Change{Parts: parts}, batch)
 	m.result.Events += done.Events
 	m.result.Duplicates += done.Duplicates
@@ -186,8 +202,20 @@ func (m *merger) record(ctx context.Context, op catalog.Op, events []uint64) err
 	return overtaken(err)
 }
 
-// end removes the journal. One that somebody else has changed is theirs to remove.
+// end records the transitions of the journal's target, and then removes the journal, by which a later call knows to do so.
 func (m *merger) end(ctx context.Context) error {
+	var target []string // of an earlier merge only its hash is known, so all groups are asked
+	if m.journal.Target == m.key(m.target) {
+		target = []string{m.target}
+	}
+	if _, err := m.store.EndOperation(ctx, m.sch, m.operation(), target...); err != nil {
+		return err
+	}
+	return m.removeJournal(ctx)
+}
+
+// removeJournal leaves one that somebody else has changed to them.
+func (m *merger) removeJournal(ctx context.Context) error {
 	if err := m.record(ctx, catalog.OpEndMerge, nil); !errors.Is(err, errOvertaken) {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -274,5 +275,39 @@ func TestTooManyObjectsKeepTheSource(t *testing.T) {
 	}
 	if res, err := s.merge(s.node, "anon@", "third"); err != nil || res.Objects != 2 {
 		t.Error(res, err)
+	}
+}
+
+// TestMergeIsOneStep: the target fits halfway while it has the source's attributes and not yet all of its events.
+func TestMergeIsOneStep(t *testing.T) {
+	s := newShop(t, "")
+	s.ask("CREATE ATTRIBUTE source TEXT; CREATE LIVE SEGMENT halfway AS source = 'ad' AND count(visit) < 600; CREATE LIVE SEGMENT whole AS count(visit) >= 600")
+	sch, _ := s.node.Schema("shop")
+	halfway, _ := sch.Segment("halfway")
+	whole, _ := sch.Segment("whole")
+	for point, last := 0, false; !last && !t.Failed(); point++ {
+		s.nextPair()
+		sub, err := s.node.Subscribe(t.Context(), sch, node.SubscribeOptions{Segments: []schema.SegmentID{halfway.ID, whole.ID}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		d := &disturbed{Node: s.node, left: point, do: crash}
+		s.merge(d, "anon@", "known@")
+		last = d.left >= 0
+		s.mustMerge()
+		var got []string
+		for done := false; !done; _, done = sub.CaughtUp() {
+			batch, err := sub.Poll(t.Context(), 100)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, tr := range batch {
+				got = append(got, fmt.Sprint(tr.Contact, " ", tr.Segment == whole.ID, tr.Entered, tr.Cause))
+			}
+		}
+		sub.Close()
+		if slices.Sort(got); strings.Join(got, ", ") != s.fill("anon@ true false merge, known@ true true merge") {
+			t.Errorf("cut off at point %d: %q", point, got)
+		}
 	}
 }
