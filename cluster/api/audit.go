@@ -121,9 +121,13 @@ func rowsWritten(result any) (rows int64) {
 			rows += rowsWritten(block)
 		}
 	case SegmentResult:
-		return int64(r.Members)
+		if !r.DryRun {
+			return int64(r.Members)
+		}
 	case objects.ListResult:
-		return int64(r.Values)
+		if !r.DryRun {
+			return int64(r.Values)
+		}
 	}
 	return rows
 }

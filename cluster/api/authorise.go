@@ -178,11 +178,11 @@ func (s *Session) plan(stmt ast.Stmt, sch *schema.Schema, opt bind.Options) (*pl
 }
 
 // rewriteRows is Node.Rewrite of a plan that the caller may run.
-func (s *Session) rewriteRows(ctx context.Context, q *plan.Query, sch *schema.Schema, part func(arrow.Record) (*change.Upsert, error)) (node.Written, error) {
+func (s *Session) rewriteRows(ctx context.Context, to node.Store, q *plan.Query, sch *schema.Schema, part func(arrow.Record) (*change.Upsert, error)) (node.Written, error) {
 	if err := s.policy(sch).Permit(q); err != nil {
 		return node.Written{}, err
 	}
-	return s.node.Rewrite(ctx, q, sch, part)
+	return to.Rewrite(ctx, q, sch, part)
 }
 
 var exportRule = policy.Base(fmt.Sprintf("an answer of more than %d rows", policy.MaxReadRows), auth.Export)

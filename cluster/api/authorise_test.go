@@ -113,7 +113,7 @@ func TestNothingGoesRoundThePolicy(t *testing.T) {
 	if got := matchesIn(t, "../*d/*.go", `(\.As\(api\.|(?:svc|service)\.Local\(\))`); len(got) > 0 {
 		t.Errorf("a door makes a session without Login: %q", got)
 	}
-	if got := matchesIn(t, "*.go", `(node\.Rewrite)\(`); len(got) != 1 {
+	if got := matchesIn(t, "*.go", `(\.Rewrite)\(`); len(got) != 1 {
 		t.Errorf("%d calls of Node.Rewrite: all but one must go through Session.rewriteRows", len(got))
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/intake"
+	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/write"
@@ -25,15 +26,47 @@ func (s *Session) Ingest(ctx context.Context, req intake.Request) (*intake.Resul
 	if req.Permit = s.permit; req.By != "" {
 		rule = findRule
 	}
-	return guarded(ctx, s, rule, req.Base, func(ctx context.Context) (*intake.Result, error) {
+	return guarded(ctx, s, policy.OfRows(rule, req.Effects), req.Base, func(ctx context.Context) (*intake.Result, error) {
 		if err := s.node.AdmitRows(); err != nil {
 			return nil, err
 		}
 		if !s.anonymous() {
 			req.Body = revocableBody{req.Body, s}
 		}
-		return s.intake.Ingest(ctx, req)
+		return s.ingest(ctx, req)
 	})
+}
+
+func (s *Session) ingest(ctx context.Context, req intake.Request) (*intake.Result, error) {
+	sch, err := s.node.Schema(req.Base)
+	if err != nil {
+		return nil, err
+	}
+	op, err := s.beginOperation(sch, req.OperationID(sch.Base), transition.Write, req.Effects)
+	if err != nil {
+		return nil, err
+	}
+	to := s.intake
+	if req.Step = op.step; req.Effects.DryRun {
+		to, req.BatchKey, req.Bulk = to.Through(op.store), "", false
+	} else if req.Counted {
+		op.counted(ctx)
+	}
+	res, failed := to.Ingest(ctx, req)
+	triggers, err := op.end(ctx, failed)
+	switch {
+	case failed != nil, err != nil && (req.Lookup || req.Effects.DryRun):
+		return nil, err
+	case err != nil: // the rows are in, and an error would have them sent again
+		res.Notes = append(res.Notes, "a group could not be told that the batch is complete, and records its transitions a minute after it is back")
+	case req.Effects.DryRun:
+		res.Created, res.Updated, res.DryRun = 0, 0, true
+		if why := s.whyUncounted(sch); why != "" {
+			res.Notes = append(res.Notes, why)
+		}
+	}
+	res.Triggers = triggers
+	return res, nil
 }
 
 // FindContacts returns whom the rows of a block of a load name: see [intake.Writer.FindContacts].
@@ -94,7 +127,8 @@ func (s *Session) AdvanceLoad(ctx context.Context, base string, to *catalog.Load
 
 // LoadBlocks takes blocks of one load: see [intake.Writer.LoadBlocks].
 func (s *Session) LoadBlocks(ctx context.Context, base string, blocks []intake.Block) ([]*intake.Result, error) {
-	return guarded(ctx, s, ingestRule, base, func(ctx context.Context) ([]*intake.Result, error) {
+	silent := len(blocks) > 0 && blocks[0].Silent
+	return forLoad(ctx, s, base, silent, func(ctx context.Context, _ *schema.Schema) ([]*intake.Result, error) {
 		if err := s.node.AdmitRows(); err != nil {
 			return nil, err
 		}
@@ -104,7 +138,7 @@ func (s *Session) LoadBlocks(ctx context.Context, base string, blocks []intake.B
 
 // LoadRows takes a block of a load of a look-up: see [intake.Writer.LoadRows].
 func (s *Session) LoadRows(ctx context.Context, base, lookup string, b intake.Block) (*intake.Result, error) {
-	return guarded(ctx, s, ingestRule, base, func(ctx context.Context) (*intake.Result, error) {
+	return forLoad(ctx, s, base, b.Silent, func(ctx context.Context, _ *schema.Schema) (*intake.Result, error) {
 		return s.intake.LoadRows(ctx, base, lookup, b)
 	})
 }

@@ -12,9 +12,11 @@ import (
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/intake/valuelist"
+	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -26,6 +28,7 @@ type ListRequest struct {
 	Replace bool
 	// AllowEmpty lets a body without rows replace a list that has values.
 	AllowEmpty bool
+	Effects    write.Effects
 	Body       io.Reader
 	Options    tabular.Options
 	// Interrupt, if there is one, is called when the request has been killed: it ends a wait for Body.
@@ -38,7 +41,7 @@ type ListResult = objects.ListResult
 // FillList makes a list of rows: all of them or, after an error, no list, which a row that cannot be read, or whose value
 // is too long, is too. Rows without a value are counted and left out.
 func (s *Session) FillList(ctx context.Context, req ListRequest) (objects.ListResult, error) {
-	return guarded(ctx, s, policy.Base("CREATE LIST", auth.Define), req.Base, func(ctx context.Context) (objects.ListResult, error) {
+	return guarded(ctx, s, policy.OfDefinition(policy.Base("CREATE LIST", auth.Define), req.Effects), req.Base, func(ctx context.Context) (objects.ListResult, error) {
 		return s.fillList(ctx, req)
 	})
 }
@@ -55,9 +58,39 @@ func (s *Session) fillList(ctx context.Context, req ListRequest) (objects.ListRe
 	}
 	defer done()
 	rows := &listRows{Session: s, req: req, query: q}
-	res, err := s.things.FillList(ctx, objects.Base{Name: req.Base}, stmt, func(put func([]string) error) error { return rows.all(ctx, r, put) })
+	op, err := s.beginFilling(req.Base, req.Effects)
+	if err != nil {
+		return objects.ListResult{}, s.explain(ctx, ask, err)
+	}
+	res, err := op.makeList(ctx, req.List, func(ctx context.Context, k *objects.Keeper) (ListResult, error) {
+		return k.FillList(ctx, objects.Base{Name: req.Base}, stmt, func(put func([]string) error) error { return rows.all(ctx, r, put) })
+	})
 	res.Rejected, res.Header = rows.rejected, rows.header
 	return res, s.explain(ctx, ask, err)
+}
+
+// beginFilling begins the operation of a request that makes a list or a static segment of rows.
+func (s *Session) beginFilling(base string, effects write.Effects) (*operation, error) {
+	sch, err := s.node.Schema(base)
+	if err != nil {
+		return nil, err
+	}
+	return s.beginOperation(sch, 0, transition.Definition, effects)
+}
+
+// makeList has a keeper make a list, and ends the operation.
+func (o *operation) makeList(ctx context.Context, name string, fill func(context.Context, *objects.Keeper) (ListResult, error)) (ListResult, error) {
+	keeper, filling := o.session.things, o.step.Context(ctx)
+	if o.effects.DryRun {
+		keeper = objects.New(o.store)
+	}
+	if _, replaces := o.sch.Table(name, true); replaces {
+		filling = o.counted(ctx)
+	}
+	res, err := fill(filling, keeper)
+	res.DryRun = o.effects.DryRun
+	res.Triggers, err = o.end(ctx, err)
+	return res, err
 }
 
 // listRows turns rows into the values of a list.

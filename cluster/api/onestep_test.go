@@ -2,14 +2,19 @@ package api
 
 import (
 	"fmt"
+	"io"
+	"math"
 	"slices"
 	"strings"
 	"testing"
+	"testing/iotest"
 	"time"
 
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/write"
 )
 
 // recorder follows the transitions of live segments of a recordedShop.
@@ -33,7 +38,8 @@ func (s *recordedShop) record(segments ...string) *recorder {
 	return &recorder{s, sub}
 }
 
-// next returns the transitions since the last call, sorted: +ann for an entry, -ann for an exit.
+// next returns the transitions since the last call, sorted: +ann for an entry, -ann for an exit. A cause other than write and time
+// follows, as in +ann/load, and a ! marks one that is silent.
 func (r *recorder) next() (all []string) {
 	r.t.Helper()
 	sch, _ := r.Schema("shop")
@@ -46,7 +52,11 @@ func (r *recorder) next() (all []string) {
 			r.t.Fatal(err)
 		}
 		for _, tr := range batch {
-			all = append(all, map[bool]string{true: "+", false: "-"}[tr.Entered]+tr.Contact)
+			text := map[bool]string{true: "+", false: "-"}[tr.Entered] + tr.Contact
+			if tr.Cause != transition.Write && tr.Cause != transition.Time {
+				text += "/" + tr.Cause.String()
+			}
+			all = append(all, text+map[bool]string{true: "!"}[tr.Silent])
 		}
 	}
 	slices.Sort(all)
@@ -93,14 +103,21 @@ func TestLaterWritesAreJudgedByAnsweredRows(t *testing.T) {
 func TestRowsThatNoLiveSegmentReadsStayInTheCatalog(t *testing.T) {
 	t.Parallel()
 	s := newRecordedShop(t, node.Config{}, "CREATE LIST unread ('x')", "CREATE SEGMENT plain AS id IN LIST unread", "CREATE LIVE SEGMENT s AS n > 0")
-	before := s.dataEntries()
-	s.run("ALTER LIST unread ADD 'y'", "ALTER LIST unread REMOVE 'x'")
-	if more := s.dataEntries() - before; more != 0 {
-		t.Errorf("the groups got %d entries", more)
+	if n := s.entriesOf(func() { s.run("ALTER LIST unread ADD 'y'", "ALTER LIST unread REMOVE 'y'") }); n != 0 {
+		t.Errorf("the groups got %d entries", n)
 	}
-	if s.run("UPSERT CONTACT 'a' SET n = 1"); s.dataEntries() != before+1 {
-		t.Errorf("a write is %d entries", s.dataEntries()-before)
+}
+
+// entriesOf returns how many entries a change adds to the logs of the data groups: the least of several tries, for housekeeping adds
+// some of its own now and then.
+func (s *recordedShop) entriesOf(change func()) uint64 {
+	least := uint64(math.MaxUint64)
+	for range 5 {
+		before := s.dataEntries()
+		change()
+		least = min(least, s.dataEntries()-before)
 	}
+	return least
 }
 
 // dataEntries returns how many entries the logs of the data groups have.
@@ -138,7 +155,7 @@ func TestReplacedStaticSegmentKeepsInstants(t *testing.T) {
 		s.after(2 * time.Hour)
 		r.has("four hours", "+goes +stays")
 		replace(s)
-		r.has("a replacement by "+how, "-goes")
+		r.has("a replacement by "+how, "-goes/definition")
 		s.after(time.Hour)
 		r.has("one more hour", "+late")
 		s.after(2 * time.Hour)
@@ -154,3 +171,95 @@ func TestInstantsAreKeptBeyondTheFirstChunk(t *testing.T) {
 	s.after(time.Hour, "CREATE OR REPLACE STATIC SEGMENT old AS n >= 49000")
 	s.shows("COUNT IN SEGMENT old FOR 1h", fmt.Sprint(16_000))
 }
+
+// history returns purchases in which ann's first lies in the first batch of an upload, and her last behind some rows of others.
+func history(others int) string {
+	return "contact,time\nann,2025-01-01\nbob,2025-01-01\n" + strings.Repeat("regular,2026-03-30\n", others) + "ann,2026-03-31\n"
+}
+
+const winback = "CREATE LIVE SEGMENT winback AS DID buy BEFORE 90d AGO AND DID NOT buy WITHIN 90d"
+
+func TestAnUploadIsOneStep(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		req  intake.Request
+		rows int
+	}{
+		"several batches":           {intake.Request{}, 9000},
+		"several batches and a key": {intake.Request{BatchKey: "k"}, 9000},
+		"several batches in bulk":   {intake.Request{Bulk: true}, 9000},
+		"one batch":                 {intake.Request{}, 3000},
+		"one batch in bulk":         {intake.Request{Bulk: true}, 3000},
+	} {
+		s := newRecordedShop(t, node.Config{}, "DROP BASE shop", "CREATE BASE shop WITH (spread = 1)", "CREATE EVENT buy ()", winback)
+		r := s.record("winback")
+		c.req.Target, c.req.Event = "buy", true
+		s.upload(c.req, history(c.rows))
+		r.has(name, "+bob")
+	}
+}
+
+func TestAnUploadThatFailsEndsItsStep(t *testing.T) {
+	t.Parallel()
+	s := newRecordedShop(t, node.Config{}, winback)
+	r := s.record("winback")
+	body := io.MultiReader(strings.NewReader(history(100_000)), iotest.ErrReader(io.ErrUnexpectedEOF))
+	if _, err := s.Ingest(t.Context(), intake.Request{Base: "shop", Target: "buy", Event: true, Body: body, Options: csvRows}); err == nil {
+		t.Fatal("a body that is cut off was taken")
+	}
+	r.has("a failure", "+ann +bob")
+}
+
+func TestSmallWritesTakeOneEntry(t *testing.T) {
+	t.Parallel()
+	s := newRecordedShop(t, node.Config{}, winback)
+	for i := range 5 {
+		s.run(fmt.Sprintf("TRACK buy FOR 'a' (amount = %d)", i))
+	}
+	deleted := -1
+	for name, change := range map[string]func(){
+		"TRACK":       func() { s.run("TRACK buy FOR 'a'") },
+		"UPDATE":      func() { s.run("UPDATE contacts SET n = 2 WHERE id = 'a'") },
+		"DELETE FROM": func() { deleted++; s.run(fmt.Sprint("DELETE FROM buy WHERE amount = ", deleted)) },
+		"an upload":   func() { s.upload(intake.Request{Target: "contacts"}, "id,n\na,1\na,2\n") },
+		"one in bulk": func() { s.upload(intake.Request{Target: "contacts", Bulk: true}, "id,n\na,1\n") },
+	} {
+		if n := s.entriesOf(change); n != 1 {
+			t.Errorf("%s took %d entries", name, n)
+		}
+	}
+}
+
+func TestDeletingManyEventsIsOneStep(t *testing.T) {
+	t.Parallel()
+	s := newRecordedShop(t, node.Config{}, "CREATE LIVE SEGMENT few AS DID buy BETWEEN 1 AND 8999 TIMES")
+	s.upload(intake.Request{Target: "buy", Event: true}, history(9000))
+	r := s.record("few")
+	s.run("DELETE FROM buy WHERE TRUE")
+	r.has("DELETE FROM", "-ann -bob")
+}
+
+func TestManyRowsOfATableAreOneStep(t *testing.T) {
+	t.Parallel()
+	s := newRecordedShop(t, node.Config{}, "CREATE LOOKUP product (kind TEXT) KEY sku", "TRACK sale FOR 'a' (sku = 'first')", "TRACK sale FOR 'a' (sku = 'last')",
+		"TRACK sale FOR 'b' (sku = 'first')", "TRACK sale FOR 'c' (sku = 'other')", "CREATE LIVE SEGMENT once AS DID sale[product.kind = 'toy'] ONCE")
+	r := s.record("once")
+	rows := "sku,kind\nfirst,toy\n" + strings.Repeat("filler,of some length so that the reader takes no more\n", 20_000)
+	meanwhile := readerFunc(func([]byte) (int, error) {
+		r.has("the first rows", "")
+		s.run("UPSERT LOOKUP product 'other' (kind = 'toy')")
+		r.has("a change of somebody else", "+c")
+		return 0, io.EOF
+	})
+	req := intake.Request{Base: "shop", Target: "product", Lookup: true, Options: csvRows, Effects: write.Effects{Silent: true}}
+	req.Body = io.MultiReader(strings.NewReader(rows), meanwhile, strings.NewReader("last,toy\n"))
+	if _, err := s.Ingest(t.Context(), req); err != nil {
+		t.Fatal(err)
+	}
+	s.run("TRACK sale FOR 'd' (sku = 'last')")
+	r.has("the upload", "+b! +d")
+}
+
+type readerFunc func([]byte) (int, error)
+
+func (f readerFunc) Read(p []byte) (int, error) { return f(p) }

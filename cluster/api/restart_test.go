@@ -6,6 +6,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
 )
 
@@ -28,7 +29,7 @@ func TestSegmentsSurviveRestart(t *testing.T) {
 	mustDo(t, s, "UPSERT CONTACT 'c2' SET n = 2")
 	mustDo(t, s, "CREATE STATIC SEGMENT list AS n = 2")
 	mustDo(t, s, "CREATE SEGMENT low AS n < 2 AND NOT IN SEGMENT list")
-	left, err := s.beginStatic(ctx, "shop", &ast.CreateSegment{Name: ast.Ident{Name: "left"}, Kind: ast.SegmentStatic, IDs: []ast.Expr{}}, nil)
+	left, err := beginStatic(ctx, s, &ast.CreateSegment{Name: ast.Ident{Name: "left"}, Kind: ast.SegmentStatic, IDs: []ast.Expr{}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,7 +64,7 @@ func TestLeftoverIsDropped(t *testing.T) {
 	t.Parallel()
 	s := openService(t)
 	mustDo(t, s, "UPSERT CONTACT 'c1' SET n = 1")
-	b, err := s.beginStatic(context.Background(), "shop", &ast.CreateSegment{Name: ast.Ident{Name: "list"}, Kind: ast.SegmentStatic, IDs: []ast.Expr{}}, nil)
+	b, err := beginStatic(context.Background(), s, &ast.CreateSegment{Name: ast.Ident{Name: "list"}, Kind: ast.SegmentStatic, IDs: []ast.Expr{}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,4 +74,13 @@ func TestLeftoverIsDropped(t *testing.T) {
 	if sch, _ := s.Schema("shop"); len(sch.Segments) != 1 {
 		t.Errorf("%d segments", len(sch.Segments))
 	}
+}
+
+// beginStatic makes a segment of the base shop that is yet to be filled.
+func beginStatic(ctx context.Context, s *Session, stmt *ast.CreateSegment) (*building, error) {
+	op, err := s.beginFilling("shop", write.Effects{})
+	if err != nil {
+		return nil, err
+	}
+	return op.beginStatic(ctx, stmt, nil)
 }

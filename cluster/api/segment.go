@@ -12,6 +12,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -59,38 +60,34 @@ func (x *execution) createSegment(ctx context.Context, stmt *ast.CreateSegment) 
 	if stmt.Kind == ast.SegmentStatic {
 		return x.createStatic(ctx, stmt)
 	}
-	sch, err := x.schema()
-	if err != nil {
-		return err
-	}
-	replaced := false
-	_, err = x.node.ChangeSchema(ctx, sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
-		_, replaced = now.Segment(stmt.Name.Name)
-		seg, err := write.CreateSegment(stmt, now, x.options(now))
-		if err == nil {
-			err = x.policy(now).Mask.CheckDefinition(seg)
-		}
-		if err != nil {
-			return nil, err
-		}
-		return withSegment(now, seg), nil
-	})
+	what := "segment "
 	if stmt.Kind == ast.SegmentLive {
-		return x.done(err, "live segment %s %s", stmt.Name.Name, createdOr(replaced))
+		what = "live segment "
 	}
-	return x.done(err, "segment %s %s", stmt.Name.Name, createdOr(replaced))
+	how, triggers, err := x.putSegment(ctx, stmt.Name.Name, stmt.Options, func(now *schema.Schema) (*schema.Segment, error) {
+		return write.CreateSegment(stmt, now, x.options(now))
+	})
+	return x.done(err, "%s%s %s%s", what, stmt.Name.Name, how, triggers)
 }
 
 // createWaterfall carries out CREATE WATERFALL.
 func (x *execution) createWaterfall(ctx context.Context, stmt *ast.CreateWaterfall) error {
-	sch, err := x.schema()
+	how, triggers, err := x.putSegment(ctx, stmt.Name.Name, stmt.Options, func(now *schema.Schema) (*schema.Segment, error) {
+		return write.CreateWaterfall(stmt, now, x.options(now))
+	})
+	return x.done(err, "waterfall %s %s with %s%s", stmt.Name.Name, how, phrase.Counted(uint64(len(stmt.Parts)), "part"), triggers)
+}
+
+// putSegment stores the conditions that bound returns. It says in words whether they are new, and what triggers get.
+func (x *execution) putSegment(ctx context.Context, name string, options []ast.Option, bound func(*schema.Schema) (*schema.Segment, error)) (how, triggers string, _ error) {
+	op, err := x.beginDefinition(options)
 	if err != nil {
-		return err
+		return "", "", err
 	}
 	replaced := false
-	_, err = x.node.ChangeSchema(ctx, sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
-		_, replaced = now.Segment(stmt.Name.Name)
-		seg, err := write.CreateWaterfall(stmt, now, x.options(now))
+	_, err = op.store.ChangeSchema(op.replacing(ctx, name), op.sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
+		_, replaced = now.Segment(name)
+		seg, err := bound(now)
 		if err == nil {
 			err = x.policy(now).Mask.CheckDefinition(seg)
 		}
@@ -99,14 +96,16 @@ func (x *execution) createWaterfall(ctx context.Context, stmt *ast.CreateWaterfa
 		}
 		return withSegment(now, seg), nil
 	})
-	return x.done(err, "waterfall %s %s with %s", stmt.Name.Name, createdOr(replaced), phrase.Counted(uint64(len(stmt.Parts)), "part"))
+	got, err := op.end(ctx, err)
+	return protocol.Defined(replaced, op.effects.DryRun), got.Text(op.effects.DryRun), err
 }
 
-func createdOr(replaced bool) string {
-	if replaced {
-		return "replaced"
+// replacing returns the context in which a segment gets its name. A new one moves nobody.
+func (o *operation) replacing(ctx context.Context, name string) context.Context {
+	if _, exists := o.sch.Segment(name); exists {
+		return o.counted(ctx)
 	}
-	return "created"
+	return o.step.Context(ctx)
 }
 
 // withSegment returns the schema with a segment, in place of the one with its id if there is one.
@@ -123,11 +122,11 @@ func withSegment(now *schema.Schema, seg *schema.Segment) *schema.Schema {
 
 // createStatic carries out CREATE STATIC SEGMENT with a condition or with ids.
 func (x *execution) createStatic(ctx context.Context, stmt *ast.CreateSegment) error {
-	sch, err := x.schema()
+	op, err := x.beginDefinition(stmt.Options)
 	if err != nil {
 		return err
 	}
-	b, err := x.beginStatic(ctx, sch.Name, stmt, x.req.Params)
+	b, err := op.beginStatic(ctx, stmt, x.req.Params)
 	if err != nil {
 		return err
 	}
@@ -143,49 +142,61 @@ func (x *execution) createStatic(ctx context.Context, stmt *ast.CreateSegment) e
 // building is a static segment that is being filled.
 type building struct {
 	*Session
-	sch   *schema.Schema // which has it
-	seg   schema.Segment
-	clock int64
-	fill  func() (node.Written, error)
+	op      *operation
+	filling *filling       // the service's, or in a dry run one of its own
+	sch     *schema.Schema // under which the base is read; it has the segment, unless this is a dry run
+	seg     schema.Segment
+	clock   int64
+	fill    func() (node.Written, error)
 }
 
-// beginStatic makes the segment that is to be filled.
-func (s *Session) beginStatic(ctx context.Context, base string, stmt *ast.CreateSegment, params map[string]schema.Value) (*building, error) {
-	if err := s.dropLeftover(ctx, base, stmt.Name); err != nil {
+// beginStatic makes the segment that is to be filled. If it fails, the operation has ended.
+func (o *operation) beginStatic(ctx context.Context, stmt *ast.CreateSegment, params map[string]schema.Value) (*building, error) {
+	b := &building{Session: o.session, op: o, filling: &o.session.filling}
+	if o.effects.DryRun {
+		b.filling = &filling{}
+	}
+	if err := b.begin(ctx, stmt, params); err != nil {
+		_, err = o.end(ctx, err)
 		return nil, err
 	}
-	if sch, ok := s.node.Catalog().Base(base); ok { // the segment's clock is read once
-		if err := s.node.SyncClock(ctx, sch); err != nil {
-			return nil, err
-		}
+	if o.effects.DryRun {
+		b.sch = o.sch
 	}
-	b := &building{Session: s}
+	return b, nil
+}
+
+func (b *building) begin(ctx context.Context, stmt *ast.CreateSegment, params map[string]schema.Value) (err error) {
+	if err := b.dropLeftover(ctx, stmt.Name); err != nil {
+		return err
+	}
+	if err := b.node.SyncClock(ctx, b.op.sch); err != nil { // the segment's clock is read once
+		return err
+	}
 	var key segmentKey
 	// The outcome of what makes and what publishes a segment is waited for: cancelled on its way it could take
 	// effect after all, when nobody cleans up any more.
-	sch, err := s.node.ChangeSchema(context.WithoutCancel(ctx), base, func(now *schema.Schema) (*schema.Schema, error) {
-		b.clock = s.node.Clock(now)
-		seg, err := write.CreateSegment(stmt, now, bind.Options{Clock: b.clock, Params: params, Tables: s.node.Tables(now)})
+	b.sch, err = b.op.store.ChangeSchema(context.WithoutCancel(ctx), b.op.sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
+		b.clock = b.node.Clock(now)
+		seg, err := write.CreateSegment(stmt, now, bind.Options{Clock: b.clock, Params: params, Tables: b.node.Tables(now)})
 		if err != nil {
 			return nil, err
 		}
-		s.filling.set(key, false) // of an attempt under an older schema
+		b.filling.set(key, false) // of an attempt under an older schema
 		b.seg, key = *seg, segmentKey{now.Base, seg.ID}
-		s.filling.set(key, true)
+		b.filling.set(key, true)
 		return withSegment(now, seg), nil
 	})
 	if err != nil {
-		s.filling.set(key, false)
-		return nil, err
+		b.filling.set(key, false)
 	}
-	b.sch = sch
-	return b, nil
+	return err
 }
 
 // dropLeftover drops what an earlier statement left of a segment of that name. One that is being filled by a
 // statement that runs is a conflict.
-func (s *Session) dropLeftover(ctx context.Context, base string, name ast.Ident) error {
-	sch, err := s.node.Schema(base)
+func (b *building) dropLeftover(ctx context.Context, name ast.Ident) error {
+	sch, err := b.op.store.Schema(b.op.sch.Name)
 	if err != nil {
 		return err
 	}
@@ -194,35 +205,42 @@ func (s *Session) dropLeftover(ctx context.Context, base string, name ast.Ident)
 		if !seg.Building || seg.Name != name.Name {
 			continue
 		}
-		if s.filling.has(segmentKey{sch.Base, seg.ID}) {
+		if b.filling.has(segmentKey{sch.Base, seg.ID}) {
 			return diag.New(diag.Conflict, name.At, "the segment %s is being filled by another statement", phrase.Name(name.Name)).
 				WithHint("let it finish, or end it: SHOW QUERIES, KILL")
 		}
-		if err := s.node.DropBuilding(ctx, sch.Base, seg.ID); err != nil {
+		if err := b.op.store.DropBuilding(ctx, sch.Base, seg.ID); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// finish fills the segment and publishes it. If anything fails nothing is left of it.
+// finish fills the segment, publishes it and ends the operation. If it cannot be published nothing is left of it.
 func (b *building) finish(ctx context.Context, replace bool) (SegmentResult, error) {
+	res, err := b.publish(ctx, replace)
+	res.DryRun = b.op.effects.DryRun
+	res.Triggers, err = b.op.end(ctx, err)
+	return res, err
+}
+
+func (b *building) publish(ctx context.Context, replace bool) (SegmentResult, error) {
 	key := segmentKey{b.sch.Base, b.seg.ID}
 	defer b.filling.set(key, false)
 	old, replaced := b.sch.Segment(b.seg.Name)
 	done, err := b.fill()
 	if err == nil && replaced && old.Static() {
-		err = b.node.KeepInstants(ctx, b.sch, old.Attr, b.seg.Attr)
+		err = b.op.store.KeepInstants(ctx, b.sch, old.Attr, b.seg.Attr)
 	}
 	if err == nil {
 		err = ctx.Err()
 	}
 	members := uint64(0)
 	if err == nil { // before it can be seen: what is published may be dropped again at once
-		members, err = b.node.CountMembers(ctx, b.seg.Attr, b.sch)
+		members, err = b.op.store.CountMembers(ctx, b.seg.Attr, b.sch)
 	}
 	if err == nil {
-		_, err = b.node.PublishSegment(context.WithoutCancel(ctx), key.base, key.id, replace)
+		_, err = b.op.store.PublishSegment(b.op.replacing(context.WithoutCancel(ctx), b.seg.Name), key.base, key.id, replace)
 	}
 	if err != nil {
 		return SegmentResult{}, b.abandon(ctx, key, err)
@@ -238,7 +256,7 @@ const cleanUpWithin = 10 * time.Second
 func (b *building) abandon(ctx context.Context, key segmentKey, err error) error {
 	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), cleanUpWithin)
 	defer stop()
-	if left := b.node.DropBuilding(ctx, key.base, key.id); left != nil {
+	if left := b.op.store.DropBuilding(ctx, key.base, key.id); left != nil {
 		b.cfg.Logger.Warn("what is left of a segment that could not be filled is dropped later", "segment", b.seg.Name, "err", left)
 	}
 	return err
@@ -253,12 +271,15 @@ type SegmentResult struct {
 	Rejected int64  `json:"rejected,omitempty"` // rows without an id
 	// FirstUnknown are a few of what named nobody.
 	FirstUnknown []string `json:"first_unknown,omitempty"`
+
+	DryRun   bool               `json:"dry_run,omitempty"` // nothing was changed
+	Triggers *protocol.Triggers `json:"triggers,omitempty"`
 }
 
 // String says it in words.
 func (r SegmentResult) String() string {
-	text := fmt.Sprintf("segment %s %s with %s", r.Segment, createdOr(r.Replaced), phrase.Counted(r.Members, "member"))
-	return text + unknown(r.Unknown)
+	text := fmt.Sprintf("segment %s %s with %s", r.Segment, protocol.Defined(r.Replaced, r.DryRun), phrase.Counted(r.Members, "member"))
+	return text + unknown(r.Unknown) + r.Triggers.Text(r.DryRun)
 }
 
 // unknown says how many ids no contact has.
@@ -279,7 +300,7 @@ func (x *execution) fillByCondition(ctx context.Context, b *building, where ast.
 	if err != nil {
 		return node.Written{}, err
 	}
-	return x.rewriteRows(ctx, q, b.sch, func(rec arrow.Record) (*change.Upsert, error) {
+	return x.rewriteRows(ctx, b.op.store, q, b.sch, func(rec arrow.Record) (*change.Upsert, error) {
 		x.query.done.Add(rec.NumRows())
 		part := &change.Upsert{Existing: true}
 		if err := appendIDs(&part.IDs, rec); err != nil {
@@ -306,7 +327,7 @@ func (x *execution) fillByIDs(ctx context.Context, b *building, xs []ast.Expr) (
 	if err != nil {
 		return node.Written{}, err
 	}
-	return x.node.WriteMembers(ctx, b.sch, b.seg.Attr, ids, change.OpFill, b.clock)
+	return b.op.store.WriteMembers(ctx, b.sch, b.seg.Attr, ids, change.OpFill, b.clock)
 }
 
 // alterSegment carries out ALTER SEGMENT … ADD | REMOVE.

@@ -84,7 +84,7 @@ func (f *byAttribute) fill(ctx context.Context, b *building) (node.Written, erro
 	}
 	q.Items = append(q.Items, plan.Item{Name: f.attr.Name, X: names.Attr(f.attr)})
 	q.Visible = len(q.Items)
-	return b.rewriteRows(ctx, q, b.sch, func(rec arrow.Record) (*change.Upsert, error) { return f.part(b, rec) })
+	return b.rewriteRows(ctx, b.op.store, q, b.sch, func(rec arrow.Record) (*change.Upsert, error) { return f.part(b, rec) })
 }
 
 // part adds those of a batch of contacts that are named.

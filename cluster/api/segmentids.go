@@ -67,7 +67,7 @@ func (m *memberRows) addressesWithCapitals(ctx context.Context) (map[string]stri
 		return found, err
 	}
 	var mu sync.Mutex
-	_, err = m.rewriteRows(ctx, q, m.sch, func(rec arrow.Record) (*change.Upsert, error) {
+	_, err = m.rewriteRows(ctx, m.op.store, q, m.sch, func(rec arrow.Record) (*change.Upsert, error) {
 		var ids change.Strings
 		err := appendIDs(&ids, rec)
 		mu.Lock()
@@ -141,6 +141,6 @@ func (m *memberRows) write(ctx context.Context, ids *change.Strings) (unknown ui
 		return 0, nil
 	}
 	part := &change.Upsert{Existing: true, IDs: *ids, Cols: []change.Column{node.MemberColumn(m.seg.Attr, ids.Len(), change.OpFill, m.clock)}}
-	done, err := m.node.Write(ctx, m.sch, &change.Change{Parts: []change.Part{part}}, node.Batch{})
+	done, err := m.op.store.Write(ctx, m.sch, &change.Change{Parts: []change.Part{part}}, node.Batch{})
 	return done.Missing, err
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/intake/valuelist"
 	"github.com/musterdb/muster/cluster/node"
@@ -15,6 +16,7 @@ import (
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -28,6 +30,7 @@ type SegmentRequest struct {
 	Replace bool
 	// AllowEmpty lets a body without rows replace a segment that has members.
 	AllowEmpty bool
+	Effects    write.Effects
 	Body       io.Reader
 	Options    tabular.Options
 	// Interrupt, if there is one, is called when the request has been killed: it ends a wait for Body.
@@ -39,7 +42,7 @@ type SegmentRequest struct {
 func (s *Session) FillSegment(ctx context.Context, req SegmentRequest) (SegmentResult, error) {
 	stmt := &ast.CreateSegment{Name: ast.Ident{Name: req.Segment}, Replace: req.Replace, Kind: ast.SegmentStatic, IDs: []ast.Expr{}}
 	ask := Request{Base: req.Base, Text: "CREATE STATIC SEGMENT " + req.Segment + " FROM rows"}
-	return guarded(ctx, s, ruleOf(stmt), req.Base, func(ctx context.Context) (SegmentResult, error) {
+	return guarded(ctx, s, policy.OfDefinition(ruleOf(stmt), req.Effects), req.Base, func(ctx context.Context) (SegmentResult, error) {
 		ctx, q := s.running.enter(ctx, s, ask)
 		defer s.running.leave(q)
 		defer interrupted(ctx, req.Interrupt)()
@@ -65,7 +68,11 @@ func (s *Session) fillSegment(ctx context.Context, req SegmentRequest, stmt *ast
 	if err != nil {
 		return SegmentResult{}, err
 	}
-	b, err := s.beginStatic(ctx, req.Base, stmt, nil)
+	op, err := s.beginFilling(req.Base, req.Effects)
+	if err != nil {
+		return SegmentResult{}, err
+	}
+	b, err := op.beginStatic(ctx, stmt, nil)
 	if err != nil {
 		return SegmentResult{}, existsAlready(err, req.Segment)
 	}

@@ -118,6 +118,8 @@ type Request struct {
 	IdempotencyKey string
 	// Resume, if not empty, is a position that takes the place of the FROM of a WATCH.
 	Resume string
+	// Series, if there is one, makes a write one step with those of other requests.
+	Series *Series
 	// Interrupt, if there is one, is called when the statement has been killed or has taken too long, from
 	// another goroutine: it ends what the sink waits for.
 	Interrupt func()
@@ -197,6 +199,7 @@ func (x *execution) carryOut(ctx context.Context, t *parsed) (err error) {
 	if err := x.checkKey(t.stmt); err != nil {
 		return err
 	}
+	ctx = x.inSeries(ctx, t.stmt)
 	for {
 		if err = x.statement(x.checkingClock(ctx, t.stmt), t.stmt); !x.overtaken(ctx, err) {
 			return err

@@ -58,11 +58,14 @@ func statementTable() []tableRow {
 		editHandler(create, write.CreateObject, func(s *ast.CreateObject) string { return "object " + s.Name.Name + " created" }),
 		handler[*ast.AlterAttribute]{ruleBy: policy.OfAlterAttribute, check: binds(write.RetypeAttribute), run: (*execution).alterAttribute},
 		handler[*ast.AlterEvent]{ruleBy: policy.OfAlterEvent, check: binds(alteredEvent), run: (*execution).alterEvent},
-		handler[*ast.CreateSegment]{ruleBy: policy.OfCreateSegment, check: binds(write.CreateSegment), run: (*execution).createSegment},
+		handler[*ast.CreateSegment]{ruleBy: policy.OfCreateSegment, check: checksEffects(func(s *ast.CreateSegment) []ast.Option { return s.Options }, binds(write.CreateSegment)),
+			run: (*execution).createSegment},
 		handler[*ast.AlterSegment]{rule: alter, check: binds(write.AlterSegment), run: (*execution).alterSegment},
-		handler[*ast.CreateWaterfall]{rule: create, check: binds(write.CreateWaterfall), run: (*execution).createWaterfall},
+		handler[*ast.CreateWaterfall]{ruleBy: policy.OfCreateWaterfall, check: checksEffects(func(s *ast.CreateWaterfall) []ast.Option { return s.Options }, binds(write.CreateWaterfall)),
+			run: (*execution).createWaterfall},
 		handler[*ast.CreateLookup]{rule: create, check: binds(write.CreateLookup), run: withBase((*execution).createLookup)},
-		handler[*ast.CreateList]{rule: create, check: binds(write.CreateList), run: withBase((*execution).createList)},
+		handler[*ast.CreateList]{ruleBy: policy.OfCreateList, check: checksEffects(func(s *ast.CreateList) []ast.Option { return s.Options }, binds(write.CreateList)),
+			run: withBase((*execution).createList)},
 		handler[*ast.Drop]{ruleBy: policy.OfDrop, check: checkDrop, run: (*execution).drop},
 		handler[*ast.Rename]{ruleBy: policy.OfRename, check: checkRename, run: (*execution).rename},
 		handler[*ast.CreateTrigger]{rule: policy.Base("CREATE TRIGGER", auth.Define|auth.Export).Announce(), check: checkCreateTrigger, run: (*execution).createTrigger},
@@ -77,7 +80,7 @@ func statementTable() []tableRow {
 		handler[*ast.Kill]{rule: policy.Login("KILL"), run: (*execution).kill},
 
 		// What the client carries out.
-		handler[*ast.CopyFrom]{rule: policy.Base("COPY", auth.Ingest), run: refuseCopyFrom},
+		handler[*ast.CopyFrom]{ruleBy: policy.OfCopyFrom, check: checksEffects(func(s *ast.CopyFrom) []ast.Option { return s.Options }, nil), run: refuseCopyFrom},
 		handler[*ast.CopyTo]{rule: selects, check: checkCopyTo, run: refuseCopyTo},
 		handler[*ast.Use]{rule: policy.Login("USE"), run: refuseUse},
 	}

@@ -94,7 +94,11 @@ func rowsText(done tables.Done) string {
 }
 
 func (x *execution) createList(ctx context.Context, b objects.Base, stmt *ast.CreateList) error {
-	res, err := x.things.CreateList(ctx, b, stmt)
+	op, err := x.beginDefinition(stmt.Options)
+	if err != nil {
+		return err
+	}
+	res, err := op.makeList(ctx, stmt.Name.Name, func(ctx context.Context, k *objects.Keeper) (ListResult, error) { return k.CreateList(ctx, b, stmt) })
 	return x.done(err, "%s", res)
 }
 

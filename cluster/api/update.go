@@ -48,7 +48,7 @@ func (x *execution) rewrite(ctx context.Context, sch *schema.Schema, p *write.Up
 		return err
 	}
 	var misfits misfits
-	done, err := x.rewriteRows(ctx, p.Rows, sch, func(rec arrow.Record) (*change.Upsert, error) {
+	done, err := x.rewriteRows(ctx, x.node, p.Rows, sch, func(rec arrow.Record) (*change.Upsert, error) {
 		x.query.done.Add(rec.NumRows())
 		return updatePart(p, consts, rec, &misfits)
 	})

@@ -19,6 +19,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/query/write/field"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -293,6 +294,7 @@ type Block struct {
 	Number   uint64
 	Schema   uint64 // version under which the change was made
 	Change   []byte
+	Silent   bool // no trigger sends the transitions of its load
 }
 
 // Written is what a block did.
@@ -356,6 +358,9 @@ func (c *Client) SendBlocks(ctx context.Context, base string, blocks []Block) ([
 // sendChange sends what belongs to a load, again while the server is busy.
 func (c *Client) sendChange(ctx context.Context, base string, b Block, which string, body []byte, into any) error {
 	path := fmt.Sprintf("/v1/bases/%s/%s?load=%d&%s&schema=%d", url.PathEscape(base), b.Target, b.Producer, which, b.Schema)
+	if b.Silent {
+		path += "&triggers=false"
+	}
 	return c.decodePatiently(ctx, repeatablePost(path, "application/vnd.muster.change", body), into)
 }
 
@@ -386,6 +391,9 @@ type Segment struct {
 	Unread   int64  `json:"-"`        // rows that the client could not read and was told to leave out
 
 	FirstUnknown []string `json:"first_unknown"` // a few of what named nobody
+
+	DryRun   bool               `json:"dry_run"`  // nothing was changed
+	Triggers *protocol.Triggers `json:"triggers"` // that get transitions by it; nil if none does
 }
 
 // FillSegment makes a static segment of rows in CSV with a column called id, or as the attribute by which the contacts are
@@ -400,6 +408,10 @@ type Filling struct {
 	AllowEmpty bool   // no rows may replace members or values
 	By         string // of a segment: the attribute by which the contacts are found; empty: id
 	ExactIDs   bool   // of a segment: an id names only the contact that has it as it is written
+
+	// A server of an earlier release ignores these two.
+	Silent bool // no trigger sends the transitions that a replacement causes
+	DryRun bool // they are counted, and nothing is changed
 }
 
 func (f Filling) query() string {
@@ -415,6 +427,12 @@ func (f Filling) query() string {
 	}
 	if f.ExactIDs {
 		q.Set("ids", "exact")
+	}
+	if f.Silent {
+		q.Set("triggers", "false")
+	}
+	if f.DryRun {
+		q.Set("dry_run", "true")
 	}
 	return q.Encode()
 }
@@ -432,6 +450,9 @@ type List struct {
 	Values   int64  `json:"values"`
 	Rejected int64  `json:"rejected"` // rows without a value
 	Unread   int64  `json:"-"`        // rows that the client could not read and was told to leave out
+
+	DryRun   bool               `json:"dry_run"`  // nothing was changed
+	Triggers *protocol.Triggers `json:"triggers"` // that get transitions by it; nil if none does
 }
 
 // FillList makes a list of rows in CSV with a column called value. It is made whole or not at all.

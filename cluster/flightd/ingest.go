@@ -88,14 +88,20 @@ func (c *call) target(base, table string) (req intake.Request, exists bool, err 
 // ingest fails for rejected rows unless it is told not to, because few programs look at the count.
 func (c *call) ingest(req intake.Request, options map[string]string, body io.Reader) (*intake.Result, error) {
 	for name := range options {
-		if name != "muster-batch" && name != "muster-on-error" {
-			return nil, invalid("there is no option %.40q of an ingest", name).WithHint("there are muster-batch and muster-on-error")
+		if name != "muster-batch" && name != "muster-on-error" && name != "muster-triggers" {
+			return nil, invalid("there is no option %.40q of an ingest", name).WithHint("there are muster-batch, muster-on-error and muster-triggers")
 		}
 	}
 	option := func(name string) string { return cmp.Or(options[name], c.header(name)) }
 	onError := option("muster-on-error")
 	if onError != "" && onError != "skip" {
 		return nil, invalid("muster-on-error is skip or left out, not %.20q", onError)
+	}
+	switch triggers := option("muster-triggers"); triggers {
+	case "", "true", "false":
+		req.Effects.Silent = triggers == "false"
+	default:
+		return nil, invalid("muster-triggers is true or false, not %.20q", triggers)
 	}
 	if !c.server.uploads.reserve(ingestWeight) {
 		return nil, busy("uploads")

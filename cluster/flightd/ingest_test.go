@@ -51,6 +51,14 @@ func TestIngest(t *testing.T) {
 	d.want("…does not delete… 4", d.ingest("visit", mode, events), d.ask("SELECT count(*) FROM visit"))
 }
 
+func TestIngestWithoutTriggers(t *testing.T) {
+	d := newDoor(t, true, Config{})
+	contacts := d.record("id", textType, `["a"]`)
+	loader := d.token("CREATE TOKEN loader ROLES ingest ON shop")
+	d.want("…triggers = false is not allowed… …true or false… 1", loader.with("muster-triggers", "false").ingest("contacts", appendMode, contacts),
+		loader.with("muster-triggers", "no").ingest("contacts", appendMode, contacts), loader.ingest("contacts", appendMode, contacts))
+}
+
 // generation returns one batch of tabular's with the same 500 contacts again and again.
 func (d *door) generation(value string) arrow.Record {
 	ids, values := array.NewStringBuilder(memory.DefaultAllocator), array.NewFloat64Builder(memory.DefaultAllocator)

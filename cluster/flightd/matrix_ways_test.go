@@ -47,7 +47,7 @@ func isRoute(request string) bool { return strings.Fields(request)[1][0] == '/' 
 
 // routeBodies are by the last part of the path.
 var routeBodies = map[string]string{"contacts": `{"id": "c7"}`, "c1": `{"age": 36}`, "merge": `{"from": "c7"}`, "uploaded": `{"id": "c1"}`,
-	"memberships": `{"ids": ["c1", "c2"]}`, "contacts?by=id": `{"id": "c1"}`}
+	"memberships": `{"ids": ["c1", "c2"]}`, "contacts?by=id": `{"id": "c1"}`, "contacts?triggers=false": `{"id": "c1"}`}
 
 func (m *matrix) overHTTP(request string) (reply, bool) {
 	if !isRoute(request) {

@@ -35,23 +35,24 @@ func readValues(body io.Reader) (string, error) {
 }
 
 // eachParams calls run for each row of an Arrow stream, and once without values if the stream has no columns. names are those of the
-// statement's parameters by position.
-func eachParams(stream io.Reader, names []string, run func(map[string]schema.Value) error) error {
+// statement's parameters by position. It reads one row ahead, to tell run whether more follow.
+func eachParams(stream io.Reader, names []string, run func(params map[string]schema.Value, more bool) error) error {
 	r := &paramReader{frames: guard.NewFrames(stream, maxUploadMessage, false), names: names}
-	for {
-		params, err := r.next()
-		switch {
-		case errors.Is(err, io.EOF) && r.columns == nil:
-			return run(nil)
-		case errors.Is(err, io.EOF):
-			return nil
-		case err != nil:
-			return err
-		}
-		if err := run(params); err != nil {
-			return err
+	params, err := r.next()
+	if errors.Is(err, io.EOF) && r.columns == nil {
+		return run(nil, false)
+	}
+	for err == nil {
+		row := params
+		params, err = r.next()
+		if failed := run(row, err == nil); failed != nil {
+			return failed
 		}
 	}
+	if errors.Is(err, io.EOF) {
+		return nil
+	}
+	return err
 }
 
 type paramReader struct {

@@ -98,7 +98,7 @@ func (c *call) request(h handle) (api.Request, error) {
 	if err != nil {
 		return req, err
 	}
-	err = eachParams(strings.NewReader(h.values), outline.Params, func(params map[string]schema.Value) error {
+	err = eachParams(strings.NewReader(h.values), outline.Params, func(params map[string]schema.Value, _ bool) error {
 		if req.Params != nil {
 			return invalid("a query takes one row of parameters").WithHint("send many values as one list: id IN ?")
 		}
@@ -131,8 +131,12 @@ func (c *call) update(h handle, values io.Reader) (count int64, message string, 
 		return 0, "", invalid("the statement has an answer, which an update would drop").WithHint("run it as a query")
 	}
 	to, done := &textSink{message: "nothing changed"}, 0
-	err = eachParams(values, outline.Params, func(params map[string]schema.Value) error {
-		stats, err := c.query(api.Request{Base: h.base, Text: h.text, Params: params}, to)
+	var series *api.Series // nil as long as there seems to be one row only
+	err = eachParams(values, outline.Params, func(params map[string]schema.Value, more bool) error {
+		if more && series == nil {
+			series = &api.Series{}
+		}
+		stats, err := c.query(api.Request{Base: h.base, Text: h.text, Params: params, Series: series}, to)
 		if err != nil {
 			return err
 		}
@@ -143,6 +147,9 @@ func (c *call) update(h handle, values io.Reader) (count int64, message string, 
 		partly := *known
 		partly.Msg += fmt.Sprintf("; this was row %d of the parameters, and those before it took effect", done+1)
 		err = &partly
+	}
+	if series != nil {
+		err = cmp.Or(err, series.End(c.ctx))
 	}
 	return count, to.message, err
 }

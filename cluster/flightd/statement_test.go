@@ -112,6 +112,9 @@ func TestParameters(t *testing.T) {
 	d.want("3 <nil> 3", n, err, d.ask("COUNT age = 7"))
 	_, err = d.prepared(upsert, "", textType, `["e", null]`).ExecuteUpdate(d.ctx)
 	d.want("…row 2 of the parameters…", err)
+	d.local("CREATE LIVE SEGMENT eight AS age = 8")
+	_, err = d.prepared("UPSERT CONTACT ? SET age = ?", "", textType, `["a", "c", "a"]`, "", intType, "[8, 8, 9]").ExecuteUpdate(d.ctx)
+	d.want("<nil> c", err, d.ask("SELECT id FROM contacts WHERE ENTERED SEGMENT eight WITHIN 1h")) // the rows are one step
 	n, err = d.prepared("TRACK buy FOR 'a'").ExecuteUpdate(d.ctx)
 	d.want("1 <nil>", n, err)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -55,6 +56,9 @@ func (s *server) ingest(w http.ResponseWriter, r *http.Request, req intake.Reque
 	opt, err := bodyOptions(r)
 	if err == nil {
 		err = readWhose(r, &req)
+	}
+	if req.Counted = r.URL.Query().Has(ast.OptionTriggers); err == nil {
+		req.Effects, err = readEffects(r)
 	}
 	if err != nil {
 		s.requestLog.rows(r, nil, err)
@@ -180,12 +184,19 @@ type openLoadRequest struct {
 	// may have given it; their servers know Key alone.
 	File   string   `json:"file,omitempty"`
 	Former []string `json:"former,omitempty"`
+	// Peek records nothing. It looks under Key, and then under Former.
+	Peek bool `json:"peek,omitempty"`
 }
 
 // openLoad begins or goes on with a load of a file.
 func (s *server) openLoad(w http.ResponseWriter, r *http.Request) {
 	var in openLoadRequest
 	if !readJSON(w, r, &in) {
+		return
+	}
+	if in.Peek {
+		load, err := s.session(r).PeekLoad(r.Context(), r.PathValue("base"), in.Key, in.Former)
+		answerJSON(w, load, err)
 		return
 	}
 	if in.File != "" {
@@ -225,6 +236,14 @@ func (s *server) block(w http.ResponseWriter, r *http.Request) {
 		fail(w, diag.New(diag.Invalid, diag.Span{}, "a block names its load, its number and its schema: %v", err))
 		return
 	}
+	effects, err := readEffects(r)
+	if err == nil && effects.DryRun {
+		err = diag.New(diag.Invalid, diag.Span{}, "a block of a load has no dry run").WithHint("write COPY … WITH (dry_run)")
+	}
+	if err != nil {
+		fail(w, err)
+		return
+	}
 	if r.ContentLength > maxBlockBody {
 		fail(w, rowsTooLarge(r, maxBlockBody))
 		return
@@ -234,7 +253,7 @@ func (s *server) block(w http.ResponseWriter, r *http.Request) {
 		fail(w, err)
 		return
 	}
-	block := intake.Block{Producer: producer, Number: number, Schema: version, Change: body}
+	block := intake.Block{Producer: producer, Number: number, Schema: version, Change: body, Silent: effects.Silent}
 	if lookup := r.PathValue("lookup"); lookup != "" {
 		res, err := s.session(r).LoadRows(r.Context(), r.PathValue("base"), lookup, block)
 		answerJSON(w, res, err)

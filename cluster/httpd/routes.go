@@ -113,7 +113,7 @@ func statementAnswer() content {
 func batchRoute(path, name, of string, handle func(*server, http.ResponseWriter, *http.Request)) route {
 	return route{
 		pattern: "POST /v1/bases/{base}/" + path, name: name, summary: "Store a batch of " + of, handle: handle, bulk: true,
-		params: slices.Concat([]string{idempotencyHeader, batchHeader}, whoseParams, tabular.DialectOptions(), []string{"load", "block", "blocks", "schema"}),
+		params: slices.Concat([]string{idempotencyHeader, batchHeader}, whoseParams, effectParams, tabular.DialectOptions(), []string{"load", "block", "blocks", "schema"}),
 		body:   rowsBody, answer: anyOf{intake.Result{}, []intake.Result{}}, others: map[int]any{http.StatusUnprocessableEntity: intake.Result{}},
 	}
 }
@@ -142,9 +142,9 @@ func init() {
 		batchRoute("objects/{type}", "storeObjects", "objects", (*server).objects),
 		batchRoute("lookups/{lookup}", "storeLookupRows", "rows of a look-up", (*server).lookups),
 		route{pattern: "POST /v1/bases/{base}/lists/{list}", name: "fillList", summary: "Create a list", handle: (*server).list, bulk: true,
-			params: append([]string{"replace", "allow_empty"}, tabular.DialectOptions()...), body: rowsBody, answer: api.ListResult{}},
+			params: slices.Concat([]string{"replace", "allow_empty"}, effectParams, tabular.DialectOptions()), body: rowsBody, answer: api.ListResult{}},
 		route{pattern: "POST /v1/bases/{base}/segments/{segment}", name: "fillSegment", summary: "Create a static segment", handle: (*server).segment, bulk: true,
-			params: append([]string{"replace", "allow_empty", "by"}, tabular.DialectOptions()...), body: rowsBody, answer: api.SegmentResult{}},
+			params: slices.Concat([]string{"replace", "allow_empty", "by"}, effectParams, tabular.DialectOptions()), body: rowsBody, answer: api.SegmentResult{}},
 		route{pattern: "GET /v1/bases/{base}/watch", name: "watch", summary: "Stream who enters and leaves live segments", handle: (*server).watch,
 			params: []string{"segment", "field", "from", "format", resumeHeader}, answer: content{"application/x-ndjson": "", eventStream: ""}},
 		route{pattern: "GET /v1/bases/{base}/schema", name: "getSchema", summary: "Return the schema", handle: (*server).schema,

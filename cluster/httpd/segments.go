@@ -6,6 +6,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/write"
 )
 
 // segment makes a static segment of the ids that the body holds.
@@ -13,7 +14,7 @@ func (s *server) segment(w http.ResponseWriter, r *http.Request) {
 	fill(s.requestLog, w, r, func(b filling) (api.SegmentResult, error) {
 		return s.session(r).FillSegment(r.Context(), api.SegmentRequest{
 			Base: r.PathValue("base"), Segment: r.PathValue("segment"), Interrupt: b.interrupt,
-			Replace: b.replace, AllowEmpty: b.allowEmpty, Options: b.options, Body: b.body, By: r.URL.Query().Get("by"),
+			Replace: b.replace, AllowEmpty: b.allowEmpty, Effects: b.effects, Options: b.options, Body: b.body, By: r.URL.Query().Get("by"),
 		})
 	})
 }
@@ -23,7 +24,7 @@ func (s *server) list(w http.ResponseWriter, r *http.Request) {
 	fill(s.requestLog, w, r, func(b filling) (api.ListResult, error) {
 		return s.session(r).FillList(r.Context(), api.ListRequest{
 			Base: r.PathValue("base"), List: r.PathValue("list"), Interrupt: b.interrupt,
-			Replace: b.replace, AllowEmpty: b.allowEmpty, Options: b.options, Body: b.body,
+			Replace: b.replace, AllowEmpty: b.allowEmpty, Effects: b.effects, Options: b.options, Body: b.body,
 		})
 	})
 }
@@ -34,6 +35,7 @@ type filling struct {
 	options    tabular.Options
 	replace    bool
 	allowEmpty bool
+	effects    write.Effects
 	interrupt  func()
 }
 
@@ -43,6 +45,10 @@ func fill[T any](log requestLog, w http.ResponseWriter, r *http.Request, from fu
 	if err == nil {
 		err = noContactOptions(r)
 	}
+	var effects write.Effects
+	if err == nil {
+		effects, err = readEffects(r)
+	}
 	if err != nil {
 		log.rows(r, nil, err)
 		fail(w, err)
@@ -50,7 +56,7 @@ func fill[T any](log requestLog, w http.ResponseWriter, r *http.Request, from fu
 	}
 	opt.MaxBytes = 4 * maxIDsBody
 	p := sending(w, r)
-	b := filling{options: opt, replace: r.URL.Query().Get("replace") == "true", allowEmpty: r.URL.Query().Get("allow_empty") == "true", interrupt: p.lose}
+	b := filling{options: opt, effects: effects, replace: r.URL.Query().Get("replace") == "true", allowEmpty: r.URL.Query().Get("allow_empty") == "true", interrupt: p.lose}
 	var res T
 	err = withRows(w, r, maxIDsBody, func(body io.Reader) (err error) {
 		b.body = body

@@ -10,6 +10,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/listener"
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -62,6 +63,9 @@ func New(svc *api.Service, cfg Config) http.Handler {
 	mux, paths := http.NewServeMux(), map[string]methods{}
 	for _, route := range routes {
 		handle := func(w http.ResponseWriter, r *http.Request) { route.handle(s, w, r) }
+		if !slices.Contains(route.params, ast.OptionTriggers) {
+			handle = withoutEffects(handle)
+		}
 		if route.bulk {
 			handle = bulk.bounded(handle)
 		}

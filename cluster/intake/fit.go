@@ -25,7 +25,7 @@ const fitRounds = 3
 func (w *Writer) Fit(ctx context.Context, base, target string, fields []write.Field) (*schema.Schema, error) {
 	wanted := append([]write.Field(nil), fields...)
 	for round := 1; ; round++ {
-		sch, err := w.node.ChangeSchema(ctx, base, func(now *schema.Schema) (*schema.Schema, error) {
+		sch, err := w.store.ChangeSchema(ctx, base, func(now *schema.Schema) (*schema.Schema, error) {
 			next, err := write.Fit(now, target, wanted)
 			if err != nil {
 				return nil, err

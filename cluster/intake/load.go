@@ -39,18 +39,25 @@ func (w *Writer) FindLoad(ctx context.Context, base, key string, former []string
 	if err != nil {
 		return l, err
 	}
-	for _, key := range former {
+	return w.firstLoad(sch, l, former), nil
+}
+
+// firstLoad returns the first load under some keys of which anything is recorded, else a blank one.
+func (w *Writer) firstLoad(sch *schema.Schema, blank catalog.Load, keys []string) catalog.Load {
+	found := blank
+	for _, key := range keys {
 		if was, ok := w.node.Catalog().Load(loadKey(sch, key)); ok && !was.Blank() {
-			was.Traceable = l.Traceable
-			return was, nil
+			found = was
+			break
 		}
 	}
-	return l, nil
+	found.Traceable = w.node.Catalog().ClusterVersion() >= catalog.VersionOfTraces
+	return found
 }
 
 func loadKey(sch *schema.Schema, key string) string { return fmt.Sprintf("%d/%s", sch.Base, key) }
 
-// AdvanceLoad records which blocks of a load will come next and how many are in.
+// AdvanceLoad records which blocks of a load will come next and how many are in. A load that is done has ended as an operation.
 func (w *Writer) AdvanceLoad(ctx context.Context, base string, to *catalog.LoadChange) (catalog.Load, error) {
 	sch, err := w.node.Schema(base)
 	if err != nil {
@@ -63,6 +70,9 @@ func (w *Writer) AdvanceLoad(ctx context.Context, base string, to *catalog.LoadC
 	if err == nil && (l.Done || l.Producer != to.Producer) {
 		w.finders.End(ctx, to.Producer)
 	}
+	if err == nil && l.Done { // clients of earlier releases do not end it themselves
+		_, err = w.node.CloseOperation(ctx, sch, Running{Key: l.Key}.Operation(sch.Base).ID)
+	}
 	return l, err
 }
 
@@ -72,6 +82,7 @@ type Block struct {
 	Number   uint64
 	Schema   uint64
 	Change   []byte
+	Silent   bool // no trigger sends the transitions of its load
 }
 
 // LoadBlocks takes blocks of one load, in the order of their numbers. Sending them again changes nothing. After an
@@ -80,6 +91,14 @@ func (w *Writer) LoadBlocks(ctx context.Context, base string, blocks []Block) ([
 	sch, err := w.node.Schema(base)
 	if err != nil {
 		return nil, err
+	}
+	for _, b := range blocks {
+		if err := w.checkLoad(sch, b.Producer); err != nil {
+			return nil, err
+		}
+	}
+	if len(blocks) > 0 {
+		ctx = w.withLoad(ctx, sch, blocks[0])
 	}
 	all, errs := make([]node.Block, len(blocks)), make([]error, len(blocks))
 	for i := range all {
@@ -137,9 +156,6 @@ func blockBudget(account reserve.Account) (allow func(bytes int) error) {
 
 // decodeBlock reads a block and makes sure that it may be written.
 func (w *Writer) decodeBlock(sch *schema.Schema, b Block, to *node.Block, allow func(bytes int) error) error {
-	if err := w.checkLoad(sch, b.Producer); err != nil {
-		return err
-	}
 	to.Memory.Reset()
 	ch, parts, err := change.DecodeParts(to.Memory, b.Change, allow)
 	if err != nil && !errors.Is(err, change.ErrBytes) {
@@ -254,6 +270,14 @@ func (w *Writer) LoadRows(ctx context.Context, base, lookup string, b Block) (*R
 	if err := w.checkLoad(sch, b.Producer); err != nil {
 		return nil, err
 	}
+	return w.storeRows(w.withLoad(ctx, sch, b), base, lookup, b)
+}
+
+func (w *Writer) storeRows(ctx context.Context, base, lookup string, b Block) (*Result, error) {
+	sch, err := w.store.Schema(base)
+	if err != nil {
+		return nil, err
+	}
 	t, ok := sch.Table(lookup, false)
 	if !ok {
 		return nil, diag.New(diag.Conflict, diag.Span{}, "the look-up %s that the file is loaded into was dropped while the load ran", phrase.Name(lookup)).
@@ -266,6 +290,6 @@ func (w *Writer) LoadRows(ctx context.Context, base, lookup string, b Block) (*R
 	if err != nil {
 		return nil, diag.New(diag.Invalid, diag.Span{}, "block %d cannot be taken: %v", b.Number, err)
 	}
-	done, err := w.node.ChangeRows(ctx, sch.Base, t.ID, ch)
+	done, err := w.store.ChangeRows(ctx, sch.Base, t.ID, ch)
 	return &Result{Created: done.Created, Updated: done.Updated}, err
 }

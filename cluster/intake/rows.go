@@ -14,11 +14,13 @@ import (
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/intake/finder"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -46,6 +48,10 @@ type Request struct {
 	Permit       finder.Permit // of the plans that find them
 	OnlyEmpty    bool          // a row of contacts sets only the attributes that are null
 	OnlyExisting bool          // a row of contacts creates none
+
+	Effects write.Effects
+	Counted bool       // the answer is to say what triggers get, also of a batch that would be one step anyway
+	Step    *node.Step // is held where the rows take several writes, and ended by the caller; may be nil
 }
 
 // RowError is a row that was rejected.
@@ -74,6 +80,9 @@ type Result struct {
 	Renamed map[string]string `json:"renamed,omitempty"`  // columns that went to a name in other letters: COUNTRY to country
 	LeftOut []string          `json:"left_out,omitempty"` // columns that nothing is stored for
 	Notes   []string          `json:"notes,omitempty"`    // why, and how cells were read that could be read otherwise
+
+	DryRun   bool               `json:"dry_run,omitempty"` // nothing was stored
+	Triggers *protocol.Triggers `json:"triggers,omitempty"`
 }
 
 // Ingest takes a batch. Rows that do not fit are rejected one by one; the others are durable and applied
@@ -88,7 +97,7 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 		return nil, Unreadable(err)
 	}
 	defer done()
-	in := &upload{Writer: w, base: req.Base, stmt: stmt, key: req.BatchKey, ownKey: req.KeyOfBody, reader: r, dialect: req.Options.Dialect, total: &Result{}}
+	in := &upload{Writer: w, base: req.Base, step: req.Step, stmt: stmt, key: req.BatchKey, ownKey: req.KeyOfBody, reader: r, dialect: req.Options.Dialect, total: &Result{}}
 	f := finder.New(w.node)
 	defer f.Close()
 	in.find = req.findWith(f)
@@ -216,6 +225,7 @@ func Unreadable(err error) error {
 type upload struct {
 	*Writer
 	base  string
+	step  *node.Step
 	stmt  *ast.CopyFrom
 	key   string
 	total *Result // of what is written
@@ -251,15 +261,18 @@ func (in *upload) write(ctx context.Context, b *tabular.Batch, res *ingest.Resul
 	in.begun = true
 	switch {
 	case res.Lookup != nil:
-		return in.lookup(ctx, res.Lookup)
+		return in.lookup(in.step.Context(ctx), res.Lookup)
 	case res.Part == nil:
 		return nil
-	case in.key == "" && in.backlog != nil:
-		return in.enqueue(ctx, res.Part)
+	case in.key == "" && in.backlog != nil && (number > 0 || b.Source == tabular.BatchRows): // the only batch is one write, and so one step
+		return in.enqueue(in.step.Context(ctx), res.Part)
 	case in.key == "":
 		return in.part(ctx, res.Part, node.Batch{})
 	}
 	again, err := in.resent(ctx, b, res, number)
+	if len(again) > 1 {
+		in.step.Hold(in.sch)
+	}
 	for _, s := range again {
 		if err == nil {
 			err = in.part(ctx, s.part, s.as)
@@ -270,7 +283,7 @@ func (in *upload) write(ctx context.Context, b *tabular.Batch, res *ingest.Resul
 
 // part stores rows as a batch that takes effect once, unless it is the zero one.
 func (in *upload) part(ctx context.Context, part change.Part, as node.Batch) error {
-	done, err := in.node.Write(ctx, in.sch, &change.Change{Parts: []change.Part{part}}, as)
+	done, err := in.store.Write(in.step.Context(ctx), in.sch, &change.Change{Parts: []change.Part{part}}, as)
 	if err != nil {
 		var known *diag.Error
 		unknown := !errors.As(err, &known) || known.Code == diag.Canceled || known.Reason == diag.OutcomeUnknown // nobody can say
@@ -331,7 +344,7 @@ func (in *upload) lookup(ctx context.Context, rows *ingest.LookupRows) error {
 	if !ok {
 		return wrongDoor(&Request{Base: in.base, Target: in.stmt.Target.Name}, "no look-up")
 	}
-	done, err := in.node.ChangeRows(ctx, in.sch.Base, t.ID, tables.FromFile(rows))
+	done, err := in.store.ChangeRows(ctx, in.sch.Base, t.ID, tables.FromFile(rows))
 	in.total.Created += done.Created
 	in.total.Updated += done.Updated
 	return err

@@ -18,9 +18,12 @@ type Typed struct {
 
 // mapped turns a batch into what is to be written under in.sch. The rows of a request are a stream: they are read once.
 func (in *upload) mapped(ctx context.Context, b *tabular.Batch) (ingest.Result, error) {
-	now, err := in.node.Schema(in.base)
+	now, err := in.store.Schema(in.base)
 	if err != nil {
 		return ingest.Result{}, err
+	}
+	if b.Source == tabular.BatchRows { // more may follow
+		in.step.Hold(now)
 	}
 	if in.rows == nil {
 		in.rows = ingest.NewImport(ingest.Config{

@@ -9,11 +9,12 @@ import (
 // Writer takes rows into the bases of a node. Its methods are safe for concurrent use.
 type Writer struct {
 	node    *node.Node
+	store   node.Store // the node, unless the writer goes Through another
 	wrote   func(done change.Result, rejected int)
 	finders *finder.Loads
 }
 
 // New returns the writer of a node. wrote is told what each write did and how many rows were rejected, for metrics.
 func New(n *node.Node, wrote func(done change.Result, rejected int)) *Writer {
-	return &Writer{node: n, wrote: wrote, finders: finder.NewLoads(n)}
+	return &Writer{node: n, store: n, wrote: wrote, finders: finder.NewLoads(n)}
 }

@@ -1,5 +1,5 @@
 // Package protocol owns the JSON types that a server and its Go client share, so that the client links nothing of the server. It
-// has no behaviour. Nodes also send these types to each other by gob, so the names of their fields must not change.
+// only encodes and words them. Nodes also send these types to each other by gob, so the names of their fields must not change.
 package protocol
 
 // Status is the cluster as one node sees it. It needs no quorum, and may be a second old.

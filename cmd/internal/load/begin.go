@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/print"
+	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -28,11 +29,11 @@ func (l *loader) find(ctx context.Context) error {
 		return err
 	}
 	if l.doubles = doubles(sch, l.Stmt.Target.Name); !l.doubles {
-		l.session, err = l.Client.OpenLoad(ctx, l.Base, l.key(l.Stmt.Star, l.Stmt.Map, l.Stmt.Options), l.Stmt.Again)
+		l.session, err = l.openLoad(ctx, l.key(l.Stmt.Star, l.Stmt.Map, l.Stmt.Options), l.Stmt.Again)
 		return err
 	}
 	l.event = eventID(sch, l.Stmt.Target.Name)
-	l.session, err = l.Client.FindLoad(ctx, l.Base, l.fileKey(), l.formerKeys())
+	l.session, err = l.findLoad(ctx, l.fileKey(), l.formerKeys())
 	return err
 }
 
@@ -60,9 +61,16 @@ func (l *loader) key(star bool, list []ast.Assign, options []ast.Option) string 
 	if err != nil {
 		path = l.Stmt.File.Text
 	}
+	options = slices.DeleteFunc(slices.Clone(options), isOfOneRun)
 	plain := &ast.CopyFrom{Target: l.Stmt.Target, File: &ast.Literal{Kind: ast.LitText, Text: path}, Star: star, Map: list, By: l.Stmt.By, Options: options}
 	h := xxh3.HashString128(print.Stmt(plain)).Bytes()
 	return l.Stmt.Target.Name + "-" + hex.EncodeToString(h[:])
+}
+
+// isOfOneRun says whether an option leaves a load the same one. dry_run = false is a part of the keys of earlier releases.
+func isOfOneRun(o ast.Option) bool {
+	effects, _ := write.EffectsOf([]ast.Option{o})
+	return o.Key.Name == ast.OptionTriggers || effects.DryRun
 }
 
 // fileKey names a load of events, whatever its options and properties. The same rows are other events only if their contact
@@ -130,7 +138,7 @@ func (l *loader) begin(ctx context.Context) error {
 		return nil
 	case err != nil:
 		return l.conflict("what is known of the last load of this file cannot be read: %v", err).WithHint("write AGAIN to load it from its first row")
-	case slices.ContainsFunc(l.session.Hashes[min(l.session.In, uint64(len(l.session.Hashes))):], func(hash uint64) bool { return hash != 0 }):
+	case l.trial == nil && slices.ContainsFunc(l.session.Hashes[min(l.session.In, uint64(len(l.session.Hashes))):], func(hash uint64) bool { return hash != 0 }):
 		return l.finishCutOff(was)
 	}
 	return l.goOn(ctx, was)

@@ -73,6 +73,14 @@ func (f *columnReader) send(ctx context.Context, base, thing string, name ast.Id
 	if err != nil {
 		return err
 	}
+	if f.opt.Effects != (write.Effects{}) {
+		if _, err := askSilence(ctx, f.client, base); err != nil {
+			return err
+		}
+	}
+	if f.opt.DryRun {
+		f.rejects = nil
+	}
 	if f.bad, err = openRejects(f.rejects, f.file, 0); err != nil {
 		return err
 	}
@@ -84,7 +92,7 @@ func (f *columnReader) send(ctx context.Context, base, thing string, name ast.Id
 		defer close(ended)
 		in.CloseWithError(f.all(first))
 	}()
-	err = fill(client.Filling{AllowEmpty: f.opt.allowEmpty, ExactIDs: f.opt.Dialect.ExactIDs}, out)
+	err = fill(client.Filling{AllowEmpty: f.opt.allowEmpty, ExactIDs: f.opt.Dialect.ExactIDs, Silent: f.opt.Silent, DryRun: f.opt.DryRun}, out)
 	_ = out.Close() // the server may have answered before it had all
 	<-ended
 	if f.failed != nil {
@@ -100,9 +108,6 @@ func (f *columnReader) open() (b *tabular.Batch, err error) {
 	}
 	if f.opt.ofContacts != nil {
 		return nil, write.OnlyForContacts(*f.opt.ofContacts, "a segment or a list")
-	}
-	if f.opt.dryRun {
-		return nil, diag.New(diag.Invalid, f.file.At, "dry_run shows what COPY would do")
 	}
 	if f.opt.Only = columnsIn(f.take); len(f.take) == 0 {
 		f.opt.Only, f.opt.OnlyAndFirst = []string{f.column}, true

@@ -62,10 +62,10 @@ func (l *loader) beginUntraced(ctx context.Context) error {
 func (l *loader) beginAnew(ctx context.Context, from trace) (err error) {
 	if !l.doubles || !l.session.Traceable {
 		_, key, _ := strings.Cut(l.session.Key, "/") // the server puts the base's id before it
-		l.session, err = l.Client.OpenLoad(ctx, l.Base, key, true)
+		l.session, err = l.openLoad(ctx, key, true)
 		return err
 	}
-	if l.session, err = l.Client.OpenLoad(ctx, l.Base, l.fileKey(), false); err == nil {
+	if l.session, err = l.openLoad(ctx, l.fileKey(), false); err == nil {
 		l.follow(from)
 	}
 	return err

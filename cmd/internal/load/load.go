@@ -4,6 +4,7 @@
 package load
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,11 +42,16 @@ type Config struct {
 // Copy carries out COPY … FROM. The report says what is in even if an error ended the load.
 func Copy(ctx context.Context, cfg Config) (*Report, error) {
 	defer cfg.Progress.Done()
-	file, report := &input{name: cfg.Stmt.File}, &Report{begin: time.Now(), reasons: map[string]int64{}}
+	file, report, op := &input{name: cfg.Stmt.File}, newReport(), &operation{client: cfg.Client, base: cfg.Base}
 	defer file.close()
+	defer op.close()
 	for second := false; ; second = true {
-		l := &loader{Config: cfg, file: file, report: report, second: second, room: make(chan struct{}, roomMost/roomUnit), moved: make(chan struct{}, 1)}
+		l := newLoader(cfg, file, report, op)
+		l.second = second
 		err := l.load(ctx)
+		if err != nil {
+			op.endAfter(ctx, err, report)
+		}
 		switch {
 		case err != nil && report.empty():
 			return nil, l.placed(err)
@@ -56,6 +62,10 @@ func Copy(ctx context.Context, cfg Config) (*Report, error) {
 	}
 }
 
+func newLoader(cfg Config, file *input, report *Report, op *operation) *loader {
+	return &loader{Config: cfg, file: file, report: report, operation: op, room: make(chan struct{}, roomMost/roomUnit), moved: make(chan struct{}, 1)}
+}
+
 // load is one run. After one that only finishes the blocks of a load that was cut off, a second one sends the rest.
 func (l *loader) load(ctx context.Context) error {
 	defer l.close()
@@ -64,7 +74,10 @@ func (l *loader) load(ctx context.Context) error {
 		return err
 	}
 	if l.dryRun {
-		return l.preview(ctx)
+		if err := l.preview(ctx); err != nil {
+			return err
+		}
+		return l.foresee(ctx)
 	}
 	err := l.run(ctx)
 	l.report.made = append(l.report.made, l.mapping.said()...)
@@ -84,7 +97,12 @@ type loader struct {
 	mapping *mapping
 	rejects *rejectFile
 	report  *Report
-	dryRun  bool
+
+	operation *operation
+	dryRun    bool
+	counts    bool   // the dry run is to count what triggers would get
+	uncounted string // why it does not, if that is to be said
+	trial     *trial // nil unless this is the run that counts
 
 	file         *input
 	second       bool           // the run before has finished the blocks of a load that was cut off
@@ -156,7 +174,10 @@ func (l *loader) open(ctx context.Context) (err error) {
 	if opt.allowEmpty {
 		return diag.New(diag.Invalid, l.Stmt.File.At, "allow_empty is for a segment or a list; COPY removes nothing").WithHint("leave it out")
 	}
-	if l.file.isStream() && !opt.dryRun { // whether it must be read twice is to be known before it is read
+	if err := l.prepareEffects(ctx, opt); err != nil {
+		return err
+	}
+	if l.file.isStream() && !l.dryRun { // whether it must be read twice is to be known before it is read
 		if err = l.find(ctx); err == nil && l.doubles && !l.isBlank() && !l.Stmt.Again {
 			err = l.file.keep()
 		}
@@ -170,12 +191,27 @@ func (l *loader) open(ctx context.Context) (err error) {
 	if l.mapping, err = newMapping(ctx, l.Client, l.Base, l.Stmt, opt, l.file, l.reader); err != nil {
 		return err
 	}
-	l.mapping.settled, l.mapping.find = l.settled, l.findContacts
-	if opt.dryRun {
-		l.dryRun = true
+	l.mapping.settled, l.mapping.find, l.mapping.fit = l.settled, l.findContacts, l.fit
+	if l.dryRun && l.trial == nil {
 		return nil
 	}
 	return l.start(ctx)
+}
+
+// prepareEffects asks the server what triggers = false and dry_run need to know before the file is read.
+func (l *loader) prepareEffects(ctx context.Context, opt options) error {
+	if l.dryRun = opt.DryRun; l.second || l.trial != nil {
+		return nil
+	}
+	if l.operation.running.Silent = opt.Silent; opt.Silent {
+		if err := checkSilence(ctx, l.Client, l.Base); err != nil {
+			return err
+		}
+	}
+	if l.dryRun {
+		return l.askForCounts(ctx)
+	}
+	return nil
 }
 
 // start finds out where the run begins.
@@ -196,6 +232,10 @@ func (l *loader) start(ctx context.Context) (err error) {
 	}
 	l.announced = uint64(len(l.session.Hashes))
 	l.in.blocks, l.in.rows, l.in.rejected = l.session.In, l.session.Rows, l.session.Rejected
+	if l.trial != nil {
+		return nil
+	}
+	l.operation.begin(ctx, l.session.Key)
 	l.rejects, err = openRejects(l.Stmt.RejectsTo, l.Stmt.File, listed)
 	return err
 }
@@ -302,7 +342,9 @@ func (l *loader) run(ctx context.Context) error {
 	}
 	if failed == nil {
 		l.notice()
-		return l.advance(ctx, nil, true)
+		var unended error
+		l.report.triggers, unended = l.operation.end(ctx) // first, for only then are they counted
+		return cmp.Or(l.advance(ctx, nil, true), unended)
 	}
 	if l.announced == 0 {
 		return l.interrupted(failed)
@@ -621,8 +663,10 @@ func (l *loader) take(b block, w *client.Written) error {
 	return nil
 }
 
+// wire returns a block that is about to be sent.
 func (l *loader) wire(b block, change []byte) client.Block {
-	return client.Block{Target: b.target, Producer: l.session.Producer, Number: b.number, Schema: b.schema, Change: change}
+	l.operation.wrote.Store(true)
+	return client.Block{Target: b.target, Producer: l.session.Producer, Number: b.number, Schema: b.schema, Change: change, Silent: l.operation.running.Silent}
 }
 
 // inOrder says whether a block has to be in before the next one is sent: rows of look-ups are all in one place.

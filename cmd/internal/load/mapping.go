@@ -33,6 +33,7 @@ type mapping struct {
 	surveyed bool                        // the file was looked through, if it can be read twice
 	settled  func(context.Context) error // waits until all blocks before are in
 	find     ingest.Find
+	fit      func(context.Context, []write.Field) (*schema.Schema, error)
 }
 
 func newMapping(ctx context.Context, c *client.Client, base string, stmt *ast.CopyFrom, opt options, file *input, r *tabular.Reader) (*mapping, error) {
@@ -48,7 +49,7 @@ func newMapping(ctx context.Context, c *client.Client, base string, stmt *ast.Co
 			if err := m.settled(ctx); err != nil { // earlier blocks hold values of the types that were
 				return nil, err
 			}
-			return c.Fit(ctx, base, stmt.Target.Name, fields)
+			return m.fit(ctx, fields)
 		},
 		Find: func(ctx context.Context, values []string, more bool) ([]ingest.Match, error) {
 			return m.find(ctx, values, more)

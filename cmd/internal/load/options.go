@@ -7,24 +7,25 @@ import (
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/write"
 )
 
 // options are what WITH says of a file and of what is done with it.
 type options struct {
 	tabular.Options
-	dryRun     bool
+	write.Effects
 	allowEmpty bool
 	ofContacts *ast.Option // one of those that only rows of contacts take; nil if there is none
 }
 
 // readOptions reads the options of a statement, whose names the parser has checked.
 func readOptions(list []ast.Option) (o options, err error) {
+	if o.Effects, err = write.EffectsOf(list); err != nil {
+		return o, err
+	}
 	for _, x := range list {
 		switch x.Key.Name {
-		case ast.OptionDryRun:
-			if o.dryRun, err = strconv.ParseBool(x.Value); err != nil {
-				err = fmt.Errorf("dry_run is true or false, not %q", x.Value)
-			}
+		case ast.OptionDryRun, ast.OptionTriggers:
 		case ast.OptionAllowEmpty:
 			if o.allowEmpty, err = strconv.ParseBool(x.Value); err != nil {
 				err = fmt.Errorf("allow_empty is true or false, not %q", x.Value)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/cmd/internal/render"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
@@ -33,7 +34,11 @@ type Report struct {
 	made    []string        // what the base got for it: names and their types
 	notes   []string        // what else must be said
 	took    []time.Duration // from sending a request to its answer, which says that its blocks are durable
+
+	triggers *protocol.Triggers
 }
+
+func newReport() *Report { return &Report{begin: time.Now(), reasons: map[string]int64{}} }
 
 // Acknowledged returns how long it took until half of the requests, and until 99 of 100, were known to be durable.
 func (r *Report) Acknowledged() (half, most time.Duration) {
@@ -107,7 +112,7 @@ func (r *Report) Rows() int64 { return r.good }
 func (r *Report) Elapsed() time.Duration { return time.Since(r.begin) }
 
 // empty says whether there is nothing to report.
-func (r *Report) empty() bool { return r.read == 0 && len(r.notes) == 0 }
+func (r *Report) empty() bool { return r.read == 0 && len(r.notes) == 0 && r.triggers == nil }
 
 // String returns the report as people read it.
 func (r *Report) String() string {
@@ -141,7 +146,7 @@ func (r *Report) String() string {
 	if r.behind {
 		b.WriteString("\n  the file begins with the rows that are in, so only its new and fixed rows were stored")
 	}
-	for _, n := range slices.Concat(r.made, r.notes) {
+	for _, n := range slices.Concat(r.made, r.notes, r.triggers.Lines(false)) {
 		fmt.Fprintf(&b, "\n  %s", n)
 	}
 	return b.String()

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -13,11 +14,13 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cluster/httpd"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/parse"
 )
@@ -29,15 +32,61 @@ type shop struct {
 	dir    string
 	// dies makes the client seem killed at its next block: that arrives, and nothing after it.
 	dies, dead atomic.Bool
+	between    atomic.Pointer[interceptor]
+
+	node     *node.Node
+	receiver string      // the URL that triggers may post to
+	posted   chan string // what they have, as contact/cause
+}
+
+// interceptor stands between the client and the server.
+type interceptor func(w http.ResponseWriter, r *http.Request, door http.Handler)
+
+func (s *shop) intercept(f interceptor) { s.between.Store(&f) }
+
+// ServeHTTP receives what triggers post.
+func (s *shop) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
+	var body struct {
+		Data struct {
+			Transitions []struct{ Contact, Cause string }
+		}
+	}
+	_ = json.NewDecoder(r.Body).Decode(&body)
+	for _, t := range body.Data.Transitions {
+		s.posted <- t.Contact + "/" + t.Cause
+	}
+}
+
+// posts waits for the next transitions that triggers post.
+func (s *shop) posts(want string) {
+	s.t.Helper()
+	for one := range strings.FieldsSeq(want) {
+		select {
+		case got := <-s.posted:
+			if got != one {
+				s.t.Errorf("%s was posted, want %s", got, one)
+			}
+		case <-time.After(time.Minute):
+			s.t.Fatalf("%s was not posted", one)
+		}
+	}
 }
 
 func newShop(t *testing.T, statements ...string) *shop {
 	t.Helper()
-	n, err := node.Open(node.Config{})
+	s := &shop{t: t, dir: t.TempDir(), posted: make(chan string, 100)}
+	receiver := httptest.NewServer(s)
+	t.Cleanup(receiver.Close)
+	guard, err := webhook.NewGuard([]string{receiver.Listener.Addr().String()})
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, door := &shop{t: t, dir: t.TempDir()}, httpd.New(api.New(n, api.Config{}), httpd.Config{})
+	n, err := node.Open(node.Config{TriggerGuard: guard})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.node, s.receiver = n, receiver.URL
+	door := httpd.New(api.New(n, api.Config{}), httpd.Config{})
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if s.dies.Load() && r.URL.Query().Has("load") && !s.dead.Swap(true) {
 			door.ServeHTTP(httptest.NewRecorder(), r)
@@ -45,6 +94,10 @@ func newShop(t *testing.T, statements ...string) *shop {
 		}
 		if s.dead.Load() {
 			http.Error(w, "gone", http.StatusBadGateway)
+			return
+		}
+		if f := s.between.Load(); f != nil {
+			(*f)(w, r, door)
 			return
 		}
 		door.ServeHTTP(w, r)
@@ -114,6 +167,10 @@ func (s *shop) statement(text string) ast.Stmt {
 	return stmt
 }
 
+func (s *shop) copy(ctx context.Context, text string) (*Report, error) {
+	return Copy(ctx, Config{Client: s.client, Base: "shop", Stmt: s.statement(text).(*ast.CopyFrom), Progress: silent{}})
+}
+
 // says carries out a statement that reads a file. What comes of it, with "error:" before an error, must hold some words.
 func (s *shop) says(text string, words ...string) {
 	s.t.Helper()
@@ -122,7 +179,7 @@ func (s *shop) says(text string, words ...string) {
 	var err error
 	switch stmt := s.statement(text).(type) {
 	case *ast.CopyFrom:
-		made, err = Copy(s.t.Context(), Config{Client: s.client, Base: "shop", Stmt: stmt, Progress: silent{}})
+		made, err = s.copy(s.t.Context(), text)
 	case *ast.CreateSegment:
 		made, hint, err = Segment(s.t.Context(), SegmentConfig{s.client, "shop", stmt, silent{}})
 	case *ast.CreateList:

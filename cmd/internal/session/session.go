@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/cmd/internal/load"
 	"github.com/musterdb/muster/cmd/internal/render"
 	"github.com/musterdb/muster/query/ast"
@@ -103,11 +104,7 @@ func (s *Session) fillSegment(ctx context.Context, text string, stmt *ast.Create
 	if len(stmt.Map) > 0 && ast.Dotted(stmt.Map[0].Name.Parts) != what {
 		what, none = "row", "a value"
 	}
-	how := "created"
-	if seg.Replaced {
-		how = "replaced"
-	}
-	fmt.Fprintf(s.Notes, "segment %s %s with %s", seg.Name, how, render.Counted(seg.Members, "member"))
+	fmt.Fprintf(s.Notes, "segment %s %s with %s", seg.Name, protocol.Defined(seg.Replaced, seg.DryRun), render.Counted(seg.Members, "member"))
 	if seg.Unknown > 0 {
 		fmt.Fprintf(s.Notes, "; of %s there is no contact", render.Counted(seg.Unknown, what))
 		s.examples(seg)
@@ -116,6 +113,7 @@ func (s *Session) fillSegment(ctx context.Context, text string, stmt *ast.Create
 		fmt.Fprintf(s.Notes, "; %s without %s", render.Counted(seg.Rejected, "row"), none)
 	}
 	s.unread(seg.Unread)
+	fmt.Fprint(s.Notes, seg.Triggers.Text(seg.DryRun))
 	s.hint(hint)
 	return nil
 }
@@ -137,15 +135,12 @@ func (s *Session) fillList(ctx context.Context, text string, stmt *ast.CreateLis
 	if err != nil {
 		return placed(err, text)
 	}
-	how := "created"
-	if list.Replaced {
-		how = "replaced"
-	}
-	fmt.Fprintf(s.Notes, "list %s %s with %s", list.Name, how, render.Counted(list.Values, "value"))
+	fmt.Fprintf(s.Notes, "list %s %s with %s", list.Name, protocol.Defined(list.Replaced, list.DryRun), render.Counted(list.Values, "value"))
 	if list.Rejected > 0 {
 		fmt.Fprintf(s.Notes, "; %s without a value", render.Counted(list.Rejected, "row"))
 	}
 	s.unread(list.Unread)
+	fmt.Fprint(s.Notes, list.Triggers.Text(list.DryRun))
 	s.hint(hint)
 	return nil
 }

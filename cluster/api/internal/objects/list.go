@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -51,15 +52,14 @@ type ListResult struct {
 	Rejected int64  `json:"rejected,omitempty"` // rows without a value
 	// Header is what of the first line was taken for the name of the column, unless that is value. It is not in the list.
 	Header string `json:"header,omitempty"`
+
+	DryRun   bool               `json:"dry_run,omitempty"` // nothing was changed
+	Triggers *protocol.Triggers `json:"triggers,omitempty"`
 }
 
 // String says it in words.
 func (r ListResult) String() string {
-	how := "created"
-	if r.Replaced {
-		how = "replaced"
-	}
-	return "list " + r.List + " " + how + " with " + counted(r.Values, "value")
+	return "list " + r.List + " " + protocol.Defined(r.Replaced, r.DryRun) + " with " + counted(r.Values, "value") + r.Triggers.Text(r.DryRun)
 }
 
 // CreateList carries out CREATE LIST with values. With a file it is the client's, which sends the rows.

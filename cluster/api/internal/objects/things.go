@@ -18,12 +18,12 @@ import (
 // Keeper carries statements out. Its methods are safe for concurrent use. Errors are *diag.Error without the
 // statement's text.
 type Keeper struct {
-	node    *node.Node
+	node    node.Store
 	filling filling
 }
 
-// New returns a keeper over a node.
-func New(n *node.Node) *Keeper { return &Keeper{node: n} }
+// New returns a keeper over a node, or over a rehearsal.
+func New(n node.Store) *Keeper { return &Keeper{node: n} }
 
 // Base is where a statement is carried out, and what its parameters are.
 type Base struct {

@@ -5,6 +5,7 @@ package policy
 import (
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/write"
 )
 
 // Scope says where the roles of a rule must be held.
@@ -82,7 +83,43 @@ func OfShow(s *ast.Show) Rule {
 
 // OfCreateSegment returns the rule of CREATE SEGMENT.
 func OfCreateSegment(s *ast.CreateSegment) Rule {
-	return Base("CREATE SEGMENT", auth.Define|when(s.Kind == ast.SegmentStatic && s.Where != nil, auth.Read))
+	return OfDefinition(Base("CREATE SEGMENT", auth.Define|when(s.Kind == ast.SegmentStatic && s.Where != nil, auth.Read)), effectsOf(s.Options))
+}
+
+// OfCreateWaterfall returns the rule of CREATE WATERFALL.
+func OfCreateWaterfall(s *ast.CreateWaterfall) Rule {
+	return OfDefinition(Base("CREATE", auth.Define), effectsOf(s.Options))
+}
+
+// OfCreateList returns the rule of CREATE LIST.
+func OfCreateList(s *ast.CreateList) Rule {
+	return OfDefinition(Base("CREATE", auth.Define), effectsOf(s.Options))
+}
+
+// OfCopyFrom returns the rule of COPY … FROM.
+func OfCopyFrom(s *ast.CopyFrom) Rule { return OfRows(Base("COPY", auth.Ingest), effectsOf(s.Options)) }
+
+// OfDefinition returns the rule of a CREATE with effects. Its dry run is there to show triggers, as SHOW TRIGGERS does.
+func OfDefinition(r Rule, e write.Effects) Rule {
+	if e.DryRun {
+		r.Action, r.Roles = r.Action+" with dry_run", r.Roles|auth.Export
+	}
+	return r
+}
+
+// OfRows returns the rule of a write with effects. To keep transitions from triggers takes the role that could do so by replacing
+// their segments.
+func OfRows(r Rule, e write.Effects) Rule {
+	if e.Silent {
+		r.Action, r.Roles = r.Action+" with triggers = false", r.Roles|auth.Define
+	}
+	return r
+}
+
+// effectsOf leaves a wrong value to the statement, which refuses it.
+func effectsOf(options []ast.Option) write.Effects {
+	e, _ := write.EffectsOf(options)
+	return e
 }
 
 // OfAlterAttribute returns the rule of ALTER ATTRIBUTE … TYPE.

@@ -1,0 +1,89 @@
+package api
+
+import (
+	"context"
+
+	"github.com/musterdb/muster/cluster/api/internal/policy"
+	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/intake"
+	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/protocol"
+	"github.com/musterdb/muster/engine/incremental/transition"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// The requests in which the client of a COPY speaks of its load as one operation.
+
+// forLoad carries out such a request.
+func forLoad[T any](ctx context.Context, s *Session, base string, silent bool, do func(context.Context, *schema.Schema) (T, error)) (T, error) {
+	effects := write.Effects{Silent: silent}
+	rule := policy.OfRows(ingestRule, effects)
+	return guarded(ctx, s, rule, base, func(ctx context.Context) (none T, _ error) {
+		sch, err := s.node.Schema(base)
+		if err == nil {
+			err = s.checkEffects(sch, effects)
+		}
+		if err != nil {
+			return none, err
+		}
+		return do(ctx, sch)
+	})
+}
+
+// KeepLoad says that a load goes on, also in the groups that get no rows of it for a while.
+func (s *Session) KeepLoad(ctx context.Context, base string, load intake.Running) error {
+	_, err := forLoad(ctx, s, base, load.Silent, func(ctx context.Context, sch *schema.Schema) (any, error) {
+		return nil, s.node.KeepOperation(ctx, sch, load.Operation(sch.Base))
+	})
+	return err
+}
+
+// EndLoad records the transitions of a load, done or not, and says which triggers get them.
+func (s *Session) EndLoad(ctx context.Context, base string, load intake.Running) (*protocol.Triggers, error) {
+	return forLoad(ctx, s, base, load.Silent, func(ctx context.Context, sch *schema.Schema) (*protocol.Triggers, error) {
+		moved, err := s.node.CloseOperation(ctx, sch, load.Operation(sch.Base).ID)
+		return s.triggered(sch, node.Foreseen{Moved: moved}, transition.Load, load.Silent), err
+	})
+}
+
+// PeekLoad returns how far a load has come, and records nothing: see [intake.Writer.PeekLoad].
+func (s *Session) PeekLoad(ctx context.Context, base, key string, former []string) (catalog.Load, error) {
+	return guarded(ctx, s, ingestRule, base, func(context.Context) (catalog.Load, error) { return s.intake.PeekLoad(base, key, former) })
+}
+
+// Tried is the answer to the dry run of a COPY.
+type Tried struct {
+	Schema *schema.Schema `json:"schema"` // that the base would have
+	// Counts says that the base has triggers which the caller may know of. Else blocks would tell nothing.
+	Counts   bool               `json:"counts"`
+	Note     string             `json:"note,omitempty"` // why transitions are not counted, where there may be some
+	Triggers *protocol.Triggers `json:"triggers,omitempty"`
+}
+
+// TryLoad is the dry run of a COPY: see [intake.Trial].
+func (s *Session) TryLoad(ctx context.Context, trial intake.Trial) (Tried, error) {
+	return forLoad(ctx, s, trial.Base, trial.Silent, func(ctx context.Context, sch *schema.Schema) (Tried, error) {
+		op, err := s.beginOperation(sch, 0, transition.Load, write.Effects{Silent: trial.Silent, DryRun: true})
+		if err != nil {
+			return Tried{}, err
+		}
+		res := Tried{Counts: len(s.knownTriggers(sch)) > 0, Note: s.whyUncounted(sch)}
+		if res.Triggers, err = op.end(ctx, s.intake.Through(op.store).Try(ctx, trial)); err != nil {
+			return Tried{}, err
+		}
+		sch, err = op.store.Schema(trial.Base)
+		res.Schema = s.policy(sch).Schema(sch)
+		return res, err
+	})
+}
+
+// whyUncounted says why a dry run of rows tells the caller nothing of triggers, if it does not. Whether there are any stays open.
+func (s *Session) whyUncounted(sch *schema.Schema) string {
+	if live.Any(sch) && !s.policy(sch).Roles.Has(auth.Export) {
+		return "what triggers would get was not counted, because that needs the role export"
+	}
+	return ""
+}

@@ -1,0 +1,187 @@
+package load
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/protocol"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Where the base has triggers, a dry run goes through the whole file as the load would. It gathers what it would send, and the server
+// counts the transitions on copies of its shards.
+
+// trial is what a dry run would have sent so far.
+type trial struct {
+	client.Trial
+	frames *os.File // has no name
+	fields []byte   // those of the frames that ask for a place in the schema
+}
+
+// askForCounts finds out whether there is anything to count, before the file is read.
+func (l *loader) askForCounts(ctx context.Context) error {
+	tried, err := l.Client.TryLoad(ctx, l.Base, client.Trial{Silent: l.operation.running.Silent}, bytes.NewReader(nil))
+	switch {
+	case isUnknownRoute(err): // or an unknown base, which the next request tells
+		return nil
+	case err != nil:
+		return err
+	}
+	if l.counts, l.uncounted = tried.Counts, tried.Note; l.counts {
+		return l.file.keep()
+	}
+	return nil
+}
+
+// foresee adds to the preview what triggers would get.
+func (l *loader) foresee(ctx context.Context) error {
+	var lines []string
+	if l.uncounted != "" {
+		lines = append(lines, l.uncounted)
+	}
+	if l.counts {
+		through := newLoader(l.Config, l.file, newReport(), l.operation)
+		through.trial = &trial{Trial: client.Trial{Target: l.Stmt.Target.Name, Silent: l.operation.running.Silent}}
+		counted, err := through.try(ctx)
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if lines = counted; err != nil {
+			lines = append(lines, "what triggers would get was not counted: "+messageOf(err))
+		}
+	}
+	l.report.preview = strings.Join(append([]string{l.report.preview}, lines...), "\n")
+	return nil
+}
+
+func messageOf(err error) string {
+	if said, ok := errors.AsType[*client.ServerError](err); ok {
+		return said.Message
+	}
+	if known, ok := errors.AsType[*diag.Error](err); ok {
+		return known.Msg
+	}
+	return err.Error()
+}
+
+// try is the run of a trial. It returns what is to be said.
+func (l *loader) try(ctx context.Context) (lines []string, err error) {
+	defer l.close()
+	if err := l.open(ctx); errors.As(err, new(*diag.Error)) {
+		return []string{"the COPY would be refused: " + messageOf(err)}, nil
+	} else if err != nil {
+		return nil, err
+	}
+	t := l.trial
+	t.Schema = l.mapping.rows.Schema().Version
+	if t.frames, err = os.CreateTemp("", "muster-"); err != nil {
+		return nil, err
+	}
+	defer t.frames.Close()
+	if err := os.Remove(t.frames.Name()); err != nil {
+		return nil, err
+	}
+	if !l.session.Done && len(l.session.Hashes) > 0 {
+		lines = append(lines, "a load of this file was cut off; the rows that are known to be in were not counted")
+	}
+	if err := l.gatherAll(ctx); errors.As(err, new(*diag.Error)) {
+		lines = append(lines, "the COPY would end early, saying: "+messageOf(err))
+	} else if err != nil {
+		return lines, err
+	}
+	size, err := t.frames.Seek(0, io.SeekCurrent)
+	if err != nil {
+		return lines, err
+	}
+	tried, err := l.Client.TryLoad(ctx, l.Base, t.Trial, io.NewSectionReader(t.frames, 0, size))
+	return append(lines, tried.Triggers.Lines(true)...), err
+}
+
+// gatherAll takes the blocks in the place of the senders.
+func (l *loader) gatherAll(ctx context.Context) (err error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	read := make(chan block)
+	go l.readAll(ctx, read)
+	for b := range read {
+		if err == nil {
+			err = l.gather(b)
+		}
+		if err != nil {
+			cancel()
+		}
+	}
+	return err
+}
+
+func (l *loader) gather(b block) (err error) {
+	switch {
+	case b.err != nil:
+		return b.err
+	case b.good == 0:
+	case b.inOrder():
+		err = l.trial.add(protocol.AppendFrame(nil, protocol.FrameRows, b.parts[0]))
+	default:
+		err = l.trial.add(protocol.AppendFrame(nil, protocol.FrameChange, change.Join(b.parts)))
+	}
+	if err != nil {
+		return err
+	}
+	return l.take(b, nil)
+}
+
+func (t *trial) add(frame []byte) error {
+	if _, err := t.frames.Write(frame); err != nil {
+		return fmt.Errorf("its rows need room in the folder that TMPDIR names: %w", err)
+	}
+	return nil
+}
+
+// fit gives the base a place for fields, or in a trial asks what its schema would then be.
+func (l *loader) fit(ctx context.Context, fields []write.Field) (*schema.Schema, error) {
+	t := l.trial
+	if t == nil {
+		return l.Client.Fit(ctx, l.Base, l.Stmt.Target.Name, fields)
+	}
+	text, err := json.Marshal(fields)
+	if err != nil {
+		return nil, err
+	}
+	frame := protocol.AppendFrame(nil, protocol.FrameFields, text)
+	tried, err := l.Client.TryLoad(ctx, l.Base, t.Trial, bytes.NewReader(slices.Concat(t.fields, frame)))
+	if err != nil {
+		return nil, err
+	}
+	t.fields = append(t.fields, frame...)
+	return tried.Schema, t.add(frame)
+}
+
+// openLoad begins a load or returns how far it has come. A trial records nothing.
+func (l *loader) openLoad(ctx context.Context, key string, again bool) (*client.Load, error) {
+	switch {
+	case l.trial == nil:
+		return l.Client.OpenLoad(ctx, l.Base, key, again)
+	case again:
+		return &client.Load{}, nil
+	}
+	return l.Client.PeekLoad(ctx, l.Base, key, nil)
+}
+
+// findLoad is openLoad for a load that may have other keys.
+func (l *loader) findLoad(ctx context.Context, key string, former []string) (*client.Load, error) {
+	if l.trial != nil {
+		return l.Client.PeekLoad(ctx, l.Base, key, former)
+	}
+	return l.Client.FindLoad(ctx, l.Base, key, former)
+}
