@@ -9,7 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/cluster/replica/command"
+	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -127,6 +129,8 @@ func TestOptionsOfTriggersAndNewValuesNeedTheirVersion(t *testing.T) {
 		VersionOfTriggerOptions: {
 			trigger(TriggerDefinition{Select: &SelectList{}}), trigger(TriggerDefinition{Headers: map[string]string{"A": "b"}}),
 			{Op: OpPauseTrigger, Trigger: &TriggerChange{Reason: "why"}}, {Op: OpRotateSecret, Trigger: &TriggerChange{Rotation: &Rotation{}}},
+			trigger(TriggerDefinition{Guards: &guard.Rules{Once: true}}), {Op: OpResumeTrigger, Trigger: &TriggerChange{At: 1}},
+			{Op: OpAdvanceTrigger, Trigger: &TriggerChange{Progress: &Progress{Park: []Transition{{Cause: transition.Write}}}}},
 			segment("values(buy.sku) HAS 'a'"), segment("last(buy).product.kind = 'a'", 1),
 		},
 	} {

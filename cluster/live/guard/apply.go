@@ -2,6 +2,7 @@ package guard
 
 import (
 	"container/heap"
+	"reflect"
 	"slices"
 )
 
@@ -49,16 +50,30 @@ func (c change) open(s *Step) {
 	if s.Open.Epoch != q.Epoch {
 		c.rewind(q)
 	}
-	revised := s.Open.Rules.String() != q.Rules.String()
+	revised := !reflect.DeepEqual(s.Open.Settings, q.Settings)
 	if q.Settings = s.Open.Settings; q.Rules.memory() > 0 { // else the mails so far stay, in case the option comes back
 		q.mails.keep = q.Rules.memory()
 	}
 	if revised {
-		for _, it := range q.waiting {
-			it.ready, it.waitsFor = q.Rules.ready(&it.Transition), Delay
-		}
-		heap.Init(&q.waiting)
+		c.revise(q)
 	}
+}
+
+// revise applies new settings to what waits.
+func (c change) revise(q *queue) {
+	for _, it := range slices.SortedFunc(q.all, byArrival) {
+		switch {
+		case it.parked:
+		case it.Entered && q.OmitsEntered, !it.Entered && q.OmitsLeft:
+			c.giveUp(q, it)
+		case !it.Initial && !q.Rules.Chooses(it.Cause):
+			c.holdBack(q, it, Cause, 0)
+		}
+	}
+	for _, it := range q.waiting {
+		it.ready, it.waitsFor = q.Rules.ready(&it.Transition), Delay
+	}
+	heap.Init(&q.waiting)
 }
 
 // rewind gives up what waits. What is parked stays, but transitions that overtake it may be passed over.

@@ -100,7 +100,7 @@ func (q *queue) remove(it *item) {
 // needsContact says whether an item is held back if its contact is deleted. A receiver of both directions keeps a list of the
 // members, and must hear that the contact has left.
 func (q *queue) needsContact(it *item) bool {
-	return (q.Rules.Checks() || q.Rules.Counts()) && (it.Entered || !q.Both)
+	return (q.Rules.Checks() || q.Rules.Counts()) && (it.Entered || q.OmitsEntered)
 }
 
 // timeline is a heap of items, the one that is ready first on top.

@@ -92,9 +92,10 @@ type Opening struct {
 
 // Settings are what a ledger knows of a trigger's definition.
 type Settings struct {
-	Rules   Rules            `json:"rules"`
-	Segment schema.SegmentID `json:"segment"`
-	Both    bool             `json:"both,omitempty"` // it sends both directions
+	Rules        Rules            `json:"rules"`
+	Segment      schema.SegmentID `json:"segment"`
+	OmitsEntered bool             `json:"omits_entered,omitempty"`
+	OmitsLeft    bool             `json:"omits_left,omitempty"`
 	// Epoch changes when RESUME sets another position. What waits is then given up.
 	Epoch uint64 `json:"epoch,omitempty"`
 }

@@ -59,7 +59,8 @@ func (s *sender) openGate(ctx context.Context) (_ *gate, err error) {
 	}
 	for shard, step := range steps {
 		step.Open = &guard.Opening{
-			Previous: g.reports[shard].Sender, Settings: guard.Settings{Rules: g.rules, Segment: t.Segment, Both: t.Entered && t.Left, Epoch: t.Rewound},
+			Previous: g.reports[shard].Sender,
+			Settings: guard.Settings{Rules: g.rules, Segment: t.Segment, OmitsEntered: !t.Entered, OmitsLeft: !t.Left, Epoch: t.Rewound},
 		}
 	}
 	if _, err := g.exchange(ctx, steps); err != nil {
