@@ -3,6 +3,7 @@ package screens
 import (
 	"bufio"
 	"context"
+	"io"
 	"net/http"
 	"os"
 	"os/exec"
@@ -18,7 +19,7 @@ import (
 
 const cartPage = "how-to/act-on-an-abandoned-cart.md"
 
-var positionTail = regexp.MustCompile(`(FROM '.{4})[^']*'`)
+var transitionKey = regexp.MustCompile(`[0-9a-f]{32}`)
 
 // pageReceiver is the program of the page, running on a free port.
 type pageReceiver struct {
@@ -64,6 +65,18 @@ func (r *pageReceiver) prints(t *testing.T, beginning string) string {
 	return strings.TrimSpace(rest)
 }
 
+// answer asks the shop past the shell, and returns CSV.
+func (s *server) answer(t *testing.T, statement string) string {
+	t.Helper()
+	res, err := http.Post(s.url+"/v1/query?base=shop&format=csv", "text/plain", strings.NewReader(statement))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer res.Body.Close()
+	text, _ := io.ReadAll(res.Body)
+	return string(text)
+}
+
 // TestAbandonedCart follows a cart from the shell to the webhook; the how-to shows these screens.
 func TestAbandonedCart(t *testing.T) {
 	r := startPageReceiver(t)
@@ -75,39 +88,58 @@ func TestAbandonedCart(t *testing.T) {
 		t.Fatal(err)
 	}
 	var passed atomic.Int64
-	w := open(t, serveNode(t, node.Config{TriggerGuard: guard, Clock: func() int64 { return clock.UnixMilli() + passed.Load() }}), 130, 40)
+	s := serveNode(t, node.Config{TriggerGuard: guard, Clock: func() int64 { return clock.UnixMilli() + passed.Load() }})
+	w := open(t, s, 160, 40)
 	w.start()
 	w.clear()
 	shown, asOnPage := map[string]string{}, strings.NewReplacer(":7070", ":8080", r.host, "127.0.0.1:8080")
 	note := func(name string) {
-		shown[name] = positionTail.ReplaceAllString(asOnPage.Replace(w.screen()), "$1…'")
+		shown[name] = transitionKey.ReplaceAllString(asOnPage.Replace(w.screen()), "…"+strings.Repeat(" ", 31))
 		w.clear()
 	}
 	begin := func(line string) {
 		w.enter(line)
-		w.waitFor("the next line", func(s string) bool { return strings.HasSuffix(s, "->\n") })
+		w.waitFor("the next line", func(s string) bool { return strings.HasSuffix(s, "->\n") && strings.Contains(s, line[:20]) })
 	}
-	begin("CREATE LIVE SEGMENT left_cart AS email_opt_in AND")
-	w.ask("DID SEQUENCE (add_to_cart THEN NOT purchase) BETWEEN 1d AND 2h AGO;", "created")
-	begin("CREATE TRIGGER remind ON SEGMENT left_cart POST 'http://" + r.host + "/cart'")
-	w.ask("WITH (fields = (email), secret = '"+r.secret+"');", "trigger remind created")
+	// The trigger works beside the shell, and the clock must not move before it has seen what the page says.
+	awaits := func(reasons string) {
+		for end := time.Now().Add(time.Minute); !strings.Contains(s.answer(t, "SHOW TRIGGERS"), reasons); time.Sleep(10 * time.Millisecond) {
+			if time.Now().After(end) {
+				t.Fatalf("the trigger never comes to %s:\n%s", reasons, s.answer(t, "SHOW TRIGGERS"))
+			}
+		}
+	}
+	w.ask("CREATE ATTRIBUTE tz TEXT;", "created")
+	w.ask("CREATE LIVE SEGMENT left_cart AS email_opt_in AND DID SEQUENCE (add_to_cart THEN NOT purchase) WITHIN 1d;", "left_cart created")
+	begin("CREATE TRIGGER remind ON SEGMENT left_cart ENTERED POST 'http://" + r.host + "/cart'")
+	begin("WITH (after = 1m, every = 7d, hours = '09:00-20:00', zone = tz, expires = 20h, secret = '" + r.secret + "',")
+	w.ask("fields = (email, values(add_to_cart.product WITHIN 1d) AS items, sum(add_to_cart.price WITHIN 1d) AS total));", "trigger remind created")
 	note("define")
 
-	w.ask("UPSERT CONTACT 'anna' SET email = 'anna@example.com', email_opt_in = TRUE;", "created")
-	w.ask("TRACK add_to_cart FOR 'anna' AT now() - 2h + 30s (product = 'Boots', price = 89.90);", "stored")
-	w.enter("WATCH SEGMENT left_cart WITH (fields = (email));")
-	w.wait("Ctrl-C")
-	passed.Store(30_000)
-	r.prints(t, "remind anna@example.com")
-	w.waitFor("Anna's transition", func(s string) bool { return strings.Count(s, "anna@example.com") == 2 })
-	w.keys("C-c")
-	w.prompt()
-	note("cart")
+	for _, c := range [][2]string{{"anna", "Europe/Warsaw"}, {"ben", "Europe/Warsaw"}, {"chie", "Asia/Tokyo"}} {
+		w.ask("UPSERT CONTACT '"+c[0]+"' SET email = '"+c[0]+"@example.com', email_opt_in = TRUE, tz = '"+c[1]+"';", "created")
+		w.ask("TRACK add_to_cart FOR '"+c[0]+"' (product = 'Boots', price = 89.90);", "stored")
+	}
+	note("carts")
 
-	passed.Store(60_000)
-	w.ask("TRACK purchase FOR 'anna' (order_id = 'o1', product = 'Boots', amount = 89.90);", "stored")
-	r.prints(t, "stop reminding anna@example.com")
+	passed.Store(30_000)
+	w.ask("TRACK purchase FOR 'ben' (order_id = 'o1', product = 'Boots', amount = 89.90);", "stored")
+	w.ask("TRACK add_to_cart FOR 'anna' (product = 'Hat', price = 20);", "stored")
 	note("purchase")
+	awaits("overtaken 1")
+	passed.Store(60_000)
+	r.prints(t, "remind anna@example.com")
+	awaits("active,1,")
+	awaits(",1,hours 1,")
+	passed.Store(90_000)
+
+	w.ask("TRACK purchase FOR 'anna' (order_id = 'o2', product = 'Boots', amount = 109.90);", "stored")
+	passed.Store(120_000)
+	w.ask("TRACK add_to_cart FOR 'anna' (product = 'Scarf', price = 35);", "stored")
+	passed.Store(180_000)
+	awaits("every 1")
+	w.ask("SHOW HELD OF TRIGGER remind;", "overtaken")
+	note("held")
 	shown["receiver"] = asOnPage.Replace(r.printed)
 	showsScreens(t, cartPage, shown, len(shown))
 }
