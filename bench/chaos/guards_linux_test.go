@@ -147,6 +147,7 @@ func TestFault41GuardsSurviveKills(t *testing.T) {
 	createGuardedTriggers(c.nodes[0], receiver.URL)
 	cohorts, began := make([]cohort, rounds), time.Now()
 	var writers sync.WaitGroup
+	var restarts time.Duration
 	for round := range cohorts {
 		victims := c.victims(round)
 		box.mu.Lock()
@@ -163,10 +164,12 @@ func TestFault41GuardsSurviveKills(t *testing.T) {
 		case <-time.After(time.Minute + slack(10*time.Second)):
 			t.Fatalf("in round %d the triggers have stopped:\n%s", round, c.nodes[0].ask("SHOW TRIGGERS"))
 		}
+		killed := time.Now()
 		start(victims...)
+		restarts += time.Since(killed)
 	}
 	writers.Wait()
-	t.Logf("a round took %v", time.Since(began)/time.Duration(rounds))
+	t.Logf("%d rounds took %v, and the restarts in them %v", rounds, time.Since(began), restarts)
 	if n := len(box.of("braked")); n > mailBrake {
 		t.Errorf("%d mails have passed the brake", n)
 	}
@@ -186,6 +189,9 @@ func awaitQuiet(c *cluster, rounds int) {
 				HeldBack           int `json:"held_back"`
 			}
 			must(c.t, json.Unmarshal([]byte(line), &row))
+			if row.Trigger == "" { // the last line
+				continue
+			}
 			if row.Trigger == "braked" && row.State == "paused" {
 				c.nodes[0].query(c.t.Context(), "RESUME TRIGGER braked")
 			}

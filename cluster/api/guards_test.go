@@ -2,11 +2,17 @@ package api
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/engine/incremental/transition"
+	"github.com/musterdb/muster/query/diag"
 )
 
 // clocked is triggered under a clock that stands until the test moves it, and with a trigger's beginning for ENTERED.
@@ -153,9 +159,10 @@ func TestBrakeAndCauses(t *testing.T) {
 	f.shows("| 3 | after 3 |")
 	f.do("RESUME TRIGGER t FROM NOW")
 	f.shows("causes 1, resumed 3")
-	f.do("RESUME TRIGGER t FROM START")
 	f.set(20, "d")
 	f.shows("| 1 | after 1 |")
+	f.do("RESUME TRIGGER t FROM START")
+	f.shows("| 1 | after 1 | 5 | causes 1, resumed 4")
 	f.pass(time.Minute)
 	f.gets(4, "d:member")
 }
@@ -193,4 +200,55 @@ func TestGuardsAreChecked(t *testing.T) {
 	const all = "causes = (time), after = 10m, expires = 6h, every = 7d, hours = '22:00-06:00', rate = 5 PER 1s, brake = 9 PER 1m, cap = 3 PER 7d, channel = mail"
 	f.do("CREATE TRIGGER t" + f.entered + " WITH (" + all + ")")
 	f.shows(all)
+}
+
+func TestCheckWaitsForAnOperation(t *testing.T) {
+	f := newClocked(t)
+	f.do("CREATE TRIGGER t" + f.entered + " WITH (after = 10s)")
+	f.set(20, "leaves", "stays")
+	const load = 7
+	ctx := node.WithOperation(t.Context(), live.Operation{ID: load, Cause: transition.Load})
+	for id, age := range map[string]int{"leaves": 1, "stays": 30} {
+		if _, err := f.s.Query(ctx, Request{Base: "shop", Text: fmt.Sprintf("UPSERT CONTACT '%s' SET age = %d", id, age)}, &answers{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	f.pass(10 * time.Second)
+	f.shows("| 2 | operation 2 |")
+	sch, _ := f.s.node.Schema("shop")
+	if _, err := f.s.node.EndOperation(t.Context(), sch, load); err != nil {
+		t.Fatal(err)
+	}
+	f.pass(time.Second)
+	f.gets(1, "stays:entered")
+}
+
+func TestGuardsAreInABackup(t *testing.T) {
+	f := newClocked(t)
+	f.do("CREATE TRIGGER t" + f.entered + " WITH (after = 1m, once = TRUE)")
+	f.set(20, "mailed")
+	f.pass(time.Minute)
+	f.gets(1, "mailed:entered")
+	f.set(20, "waits")
+	f.shows("| 1 | after 1 |")
+	f.cfg.Dir = filepath.Join(t.TempDir(), "copy")
+	if err := f.s.Backup(t.Context(), f.cfg.Dir); err != nil {
+		t.Fatal(err)
+	}
+	f.restart()
+	f.reenter("mailed")
+	f.pass(time.Minute)
+	f.shows("once 1")
+	f.gets(2, "waits:entered")
+}
+
+func TestZoneUnderAMask(t *testing.T) {
+	root := openService(t)
+	const create = "CREATE OR REPLACE TRIGGER t ON SEGMENT big POST 'https://example.test/' WITH (hours = '09:00-20:00', zone = mail)"
+	converse(t, root, watchable+"\nCREATE ATTRIBUTE mail TEXT\n"+create+"\nPAUSE TRIGGER t\nALTER ATTRIBUTE mail PERSONAL")
+	s := withToken(t, root, "w ROLES export, define ON shop")
+	for _, statement := range []string{strings.Replace(create, " t ", " other ", 1), "SHOW HELD OF TRIGGER t"} {
+		_, err := do(s, statement)
+		wantCode(t, err, diag.Forbidden)
+	}
 }

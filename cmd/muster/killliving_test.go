@@ -112,8 +112,9 @@ func startKillRun(t *testing.T, r *rand.Rand) *killRun {
 	for i := range 64 {
 		k.must(fmt.Sprintf("UPSERT CONTACT '%01000d' SET filler = 0", i))
 	}
+	const behindPosition = 4 // columns
 	triggers := strings.Split(strings.TrimSpace(k.must("SHOW TRIGGERS")), ",")
-	k.watcher = startWatcher(t, k.url, triggers[len(triggers)-1])
+	k.watcher = startWatcher(t, k.url, triggers[len(triggers)-1-behindPosition])
 	for range 200 {
 		k.must(randomLiveWrite(r))
 	}
