@@ -97,6 +97,7 @@ var onlyImporters = map[string]struct {
 	"modernc.org/sqlite":                    {[]string{"engine/oracle/twin"}, "the second opinion of the tests is asked in one place"},
 	"github.com/reeflective/readline":       {[]string{"cmd/internal/shell"}, "the editor of lines is behind an interface"},
 	"github.com/minio/minio-go":             {[]string{"cluster/backup"}, "where keys and requests to S3 go is decided in one place"},
+	"filippo.io/age":                        {[]string{"cluster/backup"}, "what a store shows and what it hides is decided in one place"},
 	"github.com/johannesboyne/gofakes3":     {[]string{"cluster/backup", "cmd/muster"}, "it is the bucket of the tests of backups"},
 	"github.com/anishathalye/porcupine":     {[]string{"bench/chaos"}, "histories are checked in one place"},
 	"github.com/rivo/uniseg":                {[]string{"cmd/internal/render"}, "how wide a text is has one answer"},
