@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"math/rand/v2"
+	"net/http"
 	"net/http/httptest"
 	"slices"
 	"strings"
@@ -35,16 +36,25 @@ func refused(t *testing.T, err error, want string) {
 
 // fakeBucket serves the bucket "backups" on loopback.
 func fakeBucket(t *testing.T) string {
+	return bucketBehind(t, func(w http.ResponseWriter, r *http.Request, bucket http.Handler) { bucket.ServeHTTP(w, r) })
+}
+
+func bucketBehind(t *testing.T, front func(w http.ResponseWriter, r *http.Request, bucket http.Handler)) string {
 	backend := s3mem.New()
 	check(t, backend.CreateBucket("backups"))
-	server := httptest.NewServer(gofakes3.New(backend).Server())
+	bucket := gofakes3.New(backend).Server()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { front(w, r, bucket) }))
 	t.Cleanup(server.Close)
-	for name, value := range map[string]string{
-		"AWS_ENDPOINT_URL": server.URL, "AWS_ACCESS_KEY_ID": "key", "AWS_SECRET_ACCESS_KEY": "secret", "AWS_SESSION_TOKEN": "", "AWS_REGION": "",
-	} {
+	setenv(t, map[string]string{
+		"AWS_ENDPOINT_URL": server.URL, "AWS_ACCESS_KEY_ID": "key", "AWS_SECRET_ACCESS_KEY": "secret", "AWS_SESSION_TOKEN": "", "AWS_REGION": "", credentialsVariable: "",
+	})
+	return "s3://backups/muster"
+}
+
+func setenv(t *testing.T, values map[string]string) {
+	for name, value := range values {
 		t.Setenv(name, value)
 	}
-	return "s3://backups/muster"
 }
 
 func inBothStores(t *testing.T, test func(*testing.T, *Store)) {
@@ -79,10 +89,11 @@ func tryBackup(ctx context.Context, s *Store, salt Salt, full bool, content []by
 	}
 	defer w.Close()
 	_ = w.Add(File{Group: "d00"}, writing(content)) // Commit must fail too
-	if _, err := w.Commit(time.Unix(seconds.Add(1), 0), 6, salt, nil); err != nil {
+	done, err := w.Commit(time.Unix(seconds.Add(1), 0), 6, salt, nil)
+	if err != nil {
 		return nil, err
 	}
-	return s.Manifest(ctx, "")
+	return s.Manifest(ctx, done.ID)
 }
 
 func mustBackup(t *testing.T, s *Store, content []byte) *Manifest {
@@ -122,9 +133,9 @@ func TestVerifyFindsDamage(t *testing.T) {
 		manifest, _ := s.read(ctx, manifestPrefix+m.ID)
 		blob := blobName(m.Files[0].Blobs[0])
 		for name, wrong := range map[string][]byte{
-			blob:                                   compressor().EncodeAll(noise(2, 1000), nil),
-			manifestPrefix + m.ID:                  bytes.Replace(manifest, []byte("d00"), []byte("d01"), 1),
-			ledgerPrefix(testSalt) + checksum(nil): make([]byte, len(Erasure{})),
+			blob:                                     compressor().EncodeAll(noise(2, 1000), nil),
+			manifestPrefix + m.ID:                    bytes.Replace(manifest, []byte("d00"), []byte("d01"), 1),
+			s.ledgerPrefix(testSalt) + checksum(nil): make([]byte, len(Erasure{})),
 		} {
 			right, err := s.read(ctx, name)
 			check(t, errors.Join(err, s.put(ctx, name, wrong)))
@@ -221,7 +232,7 @@ func TestWrongLocations(t *testing.T) {
 		refused(t, err, "neither empty nor")
 		_, err = Open(t.Context(), above)
 		refused(t, err, "is no store")
-		check(t, s.put(t.Context(), markerName, []byte(`{"version":2}`)))
+		check(t, s.put(t.Context(), markerName, []byte(`{"version":3}`)))
 		_, err = Create(t.Context(), s.location)
 		refused(t, err, "newer Muster")
 	})

@@ -2,7 +2,7 @@ package backup
 
 import (
 	"context"
-	"io"
+	"encoding/binary"
 	"sync"
 
 	"github.com/klauspost/compress/zstd"
@@ -18,18 +18,25 @@ const (
 	boundaryBits = 19 // a boundary every 512 KiB on average
 )
 
-var gear = func() (table [256]uint64) {
+// gear has what each byte adds to the rolling hash.
+type gear [256]uint64
+
+// gearOf depends on the key of an encrypted store, so that the sizes of blobs are no fingerprint of a content.
+func gearOf(key naming) *gear {
+	table := new(gear)
 	for i := range table {
-		table[i] = xxh3.Hash([]byte{byte(i)})
+		if table[i] = xxh3.Hash([]byte{byte(i)}); key != nil {
+			table[i] = binary.LittleEndian.Uint64(naming(key.mac(nil)).mac([]byte{byte(i)}))
+		}
 	}
 	return table
-}()
+}
 
 // blobLength returns the length of the first blob of some bytes, which are maxBlobBytes or all that is left.
-func blobLength(content []byte) int {
+func (g *gear) blobLength(content []byte) int {
 	var hash uint64
 	for i := minBlobBytes; i < len(content); i++ {
-		if hash = hash<<1 + gear[content[i]]; hash>>(64-boundaryBits) == 0 {
+		if hash = hash<<1 + g[content[i]]; hash>>(64-boundaryBits) == 0 {
 			return i + 1
 		}
 	}
@@ -49,28 +56,19 @@ var decompressor = sync.OnceValue(func() *zstd.Decoder {
 })
 
 // readBlob returns the verified content of a blob.
-func (s *Store) readBlob(ctx context.Context, sum string) ([]byte, error) {
-	stored, err := s.read(ctx, blobName(sum))
+func (s *Store) readBlob(ctx context.Context, key naming, sum string) ([]byte, error) {
+	content, err := s.read(ctx, blobName(sum))
 	if unlessMissing(err) != nil {
 		return nil, err
 	}
-	content, err := decompressor().DecodeAll(stored, nil)
-	if err != nil || checksum(content) != sum {
+	if err == nil && s.encrypted {
+		content, err = s.decrypt(content)
+	}
+	if err == nil {
+		content, err = decompressor().DecodeAll(content, nil)
+	}
+	if err != nil || key.sum(content) != sum {
 		return nil, s.damaged(blobName(sum))
 	}
 	return content, nil
-}
-
-// Copy writes the content of a file of a backup. It writes nothing that it has not verified.
-func (s *Store) Copy(ctx context.Context, w io.Writer, f *StoredFile) error {
-	for _, sum := range f.Blobs {
-		content, err := s.readBlob(ctx, sum)
-		if err == nil {
-			_, err = w.Write(content)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }

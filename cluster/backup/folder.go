@@ -50,11 +50,16 @@ func makeDirs(dir string) error {
 	return durable.Sync(parent)
 }
 
-func (f folder) get(ctx context.Context, name string) (io.ReadCloser, error) {
+func (f folder) read(ctx context.Context, name string) ([]byte, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	return os.Open(f.path(name))
+	file, err := os.Open(f.path(name))
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	return io.ReadAll(io.LimitReader(file, maxObjectBytes))
 }
 
 func (f folder) remove(ctx context.Context, name string) error {

@@ -74,18 +74,23 @@ func (l Ledger) Without(other Ledger) (rest Ledger) {
 	return rest
 }
 
-func ledgerPrefix(salt Salt) string { return "erasures/" + string(salt) + "/" }
+const ledgersPrefix = "erasures/"
+
+func (s *Store) ledgerPrefix(salt Salt) string { return ledgersPrefix + s.databaseOf(salt) + "/" }
 
 // AddErasures adds entries to the ledger of a database.
 func (s *Store) AddErasures(ctx context.Context, salt Salt, entries Ledger) error {
-	return s.put(ctx, ledgerPrefix(salt)+checksum(entries), entries)
+	return s.put(ctx, s.ledgerPrefix(salt)+checksum(entries), entries)
 }
 
 // Ledger returns the ledger of a database that has a backup here. Every backup writes one, if only an empty one, so that its loss is noticed.
 func (s *Store) Ledger(ctx context.Context, salt Salt) (Ledger, error) {
+	if s.encrypted && salt == "" {
+		return nil, s.errLocked()
+	}
 	all, names, err := s.readLedger(ctx, salt)
 	if err == nil && len(names) == 0 {
-		err = s.damaged(ledgerPrefix(salt))
+		err = s.damaged(s.ledgerPrefix(salt))
 	}
 	if errors.Is(err, ErrDamaged) {
 		err = fmt.Errorf("the ledger of erased contacts: %w", err)
@@ -104,7 +109,7 @@ func (s *Store) readLedger(ctx context.Context, salt Salt) (all Ledger, whole []
 }
 
 func (s *Store) readLedgerOnce(ctx context.Context, salt Salt) (all Ledger, whole []string, failure error) {
-	names, failure := s.list(ctx, ledgerPrefix(salt))
+	names, failure := s.list(ctx, s.ledgerPrefix(salt))
 	for _, name := range names {
 		switch entries, err := s.read(ctx, name); {
 		case err != nil:

@@ -2,11 +2,11 @@ package backup
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"regexp"
 	"slices"
@@ -28,6 +28,8 @@ type File struct {
 type StoredFile struct {
 	File
 	Blobs []string `json:"blobs"`
+
+	naming naming
 }
 
 // Summary describes a backup.
@@ -36,15 +38,26 @@ type Summary struct {
 	Time  time.Time `json:"time"`
 	Bytes int64     `json:"bytes"`       // of all its files
 	Added int64     `json:"added_bytes"` // of the blobs that it wrote, compressed
+	// Scheduled is a backup that a schedule made, and may drop.
+	Scheduled bool `json:"scheduled,omitempty"`
+	Encrypted bool `json:"encrypted,omitempty"`
 }
 
 // Manifest lists what a backup consists of. It is stored as its checksum, a line break, and JSON.
 type Manifest struct {
 	Summary
-	Format int          `json:"format"` // of the data folder
-	Salt   Salt         `json:"salt"`
+	Format int          `json:"format"`         // of the data folder
+	Salt   Salt         `json:"salt,omitempty"` // empty in an encrypted store that is not unlocked
 	Files  []StoredFile `json:"files"`
+
+	// In an encrypted store: the database's name there, the public keys, and the encrypted salt.
+	Name       string   `json:"database,omitempty"`
+	Recipients []string `json:"recipients,omitempty"`
+	Seal       []byte   `json:"seal,omitempty"`
 }
+
+// Database returns what tells the databases of a store apart.
+func (m *Manifest) Database() string { return cmp.Or(m.Name, string(m.Salt)) }
 
 // Names from a manifest become parts of paths.
 var (
@@ -66,24 +79,31 @@ func (s *Store) IDs(ctx context.Context) ([]string, error) {
 	return slices.DeleteFunc(ids, func(id string) bool { return !plainName.MatchString(id) }), err
 }
 
-// Manifest returns the manifest of a backup; that of the newest one for an empty id.
-func (s *Store) Manifest(ctx context.Context, id string) (*Manifest, error) {
+// Manifest returns the manifest of a backup. An empty id is the newest one, unless the store has backups of several databases.
+func (s *Store) Manifest(ctx context.Context, id string) (m *Manifest, err error) {
 	if id == "" {
-		ids, err := s.IDs(ctx)
-		if err != nil {
+		if id, err = s.newestID(ctx); err != nil {
 			return nil, err
 		}
-		if len(ids) == 0 {
-			return nil, fmt.Errorf("%s has no finished backup", s.location)
-		}
-		id = ids[len(ids)-1]
 	}
+	if m, err = s.readManifest(ctx, id); err == nil && s.identities != nil {
+		err = s.unseal(m)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return m, nil
+}
+
+var errNoBackup = errors.New("has no backup")
+
+func (s *Store) readManifest(ctx context.Context, id string) (*Manifest, error) {
 	stored, err := []byte(nil), fs.ErrNotExist
 	if plainName.MatchString(id) {
 		stored, err = s.read(ctx, manifestPrefix+id)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s has no backup %q; muster admin backup list shows those there are", s.location, id)
+		return nil, fmt.Errorf("%s %w %q; muster admin backup list shows those there are", s.location, errNoBackup, id)
 	}
 	if err != nil {
 		return nil, err
@@ -91,7 +111,7 @@ func (s *Store) Manifest(ctx context.Context, id string) (*Manifest, error) {
 	m := new(Manifest)
 	sum, text, _ := bytes.Cut(stored, []byte("\n"))
 	if string(sum) != checksum(text) || json.Unmarshal(text, m) != nil || m.ID != id ||
-		!plainName.MatchString(string(m.Salt)) || slices.ContainsFunc(m.Files, StoredFile.malformed) {
+		!plainName.MatchString(m.Database()) || s.encrypted != (m.Seal != nil) || slices.ContainsFunc(m.Files, StoredFile.malformed) {
 		return nil, s.damaged(manifestPrefix + id)
 	}
 	return m, nil
@@ -103,15 +123,4 @@ func (s *Store) putManifest(ctx context.Context, m *Manifest) error {
 		return err
 	}
 	return s.put(ctx, manifestPrefix+m.ID, append([]byte(checksum(text)+"\n"), text...))
-}
-
-// Verify reads all that restoring a backup would read, and compares it with its checksums.
-func (s *Store) Verify(ctx context.Context, m *Manifest) error {
-	for i := range m.Files {
-		if err := s.Copy(ctx, io.Discard, &m.Files[i]); err != nil {
-			return fmt.Errorf("group %s: %w", m.Files[i].Group, err)
-		}
-	}
-	_, err := s.Ledger(ctx, m.Salt)
-	return err
 }

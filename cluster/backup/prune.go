@@ -3,15 +3,28 @@ package backup
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"time"
 )
 
 // Prune drops all backups but the newest keep of each database, and the blobs that no backup needs. It returns the dropped ids.
 func (s *Store) Prune(ctx context.Context, keep int) (dropped []string, err error) {
-	if keep < 1 {
-		return nil, errors.New("at least one backup must be kept")
+	return s.Retain(ctx, Retention{Newest: keep})
+}
+
+// Retain is Prune that keeps what a retention says.
+func (s *Store) Retain(ctx context.Context, keep Retention) (dropped []string, err error) {
+	return s.prune(ctx, keep, func(*Manifest) bool { return true })
+}
+
+// RetainScheduled is Retain among the scheduled backups of one database. All others stay.
+func (s *Store) RetainScheduled(ctx context.Context, salt Salt, keep Retention) (dropped []string, err error) {
+	return s.prune(ctx, keep, func(m *Manifest) bool { return m.Scheduled && m.Database() == s.databaseOf(salt) })
+}
+
+func (s *Store) prune(ctx context.Context, keep Retention, concerns func(*Manifest) bool) (dropped []string, err error) {
+	if err := keep.Check(); err != nil {
+		return nil, err
 	}
 	ctx, unlock, err := s.lock(ctx, lockPrune, lockBackup)
 	if err != nil {
@@ -26,13 +39,16 @@ func (s *Store) Prune(ctx context.Context, keep int) (dropped []string, err erro
 	if err != nil {
 		return nil, err
 	}
-	seen := map[Salt]int{}
+	sieves := map[string]*sieve{}
 	for i := len(ids) - 1; i >= 0; i-- {
-		m, err := s.Manifest(ctx, ids[i])
+		m, err := s.readManifest(ctx, ids[i])
 		if err != nil {
 			return nil, fmt.Errorf("nothing was dropped, because it is not known which blobs a backup needs (delete its manifest to give it up): %w", err)
 		}
-		if seen[m.Salt]++; seen[m.Salt] > keep {
+		if sieves[m.Database()] == nil {
+			sieves[m.Database()] = &sieve{left: keep}
+		}
+		if concerns(m) && !sieves[m.Database()].keeps(m.Time) {
 			dropped = append(dropped, m.ID)
 			continue
 		}

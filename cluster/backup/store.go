@@ -7,7 +7,10 @@
 //	blobs/xx/SHA256        a piece of an image or of a feed's file, compressed; backups share them
 //	backups/ID             the manifest; it is written last, so a backup exists if and only if its manifest does
 //	erasures/SALT/SHA256   entries of the ledger of erased contacts; they belong to no backup and are never dropped
+//	writers/ID             a node or a cluster that writes here
 //	locks/KIND/RANDOM      a backup or a pruning is under way
+//
+// An encrypted store has keyed hashes in the place of SALT and of the SHA256 of blobs (encryption.go).
 package backup
 
 import (
@@ -17,22 +20,24 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"strings"
+
+	"filippo.io/age"
 )
 
 const (
-	markerName   = "muster-backups.json"
-	storeVersion = 1
+	markerName = "muster-backups.json"
+	// A store that is not encrypted keeps version 1, which earlier releases read and write.
+	plainVersion, encryptedVersion = 1, 2
 	// maxObjectBytes bounds what is read into memory. The manifest of a terabyte has 100 MB.
 	maxObjectBytes = 1 << 30
 )
 
-// objects is where a store lies. Names have slashes; get answers fs.ErrNotExist, and remove does not.
+// objects is where a store lies. Names have slashes; read answers fs.ErrNotExist, and remove does not.
 type objects interface {
 	put(ctx context.Context, name string, content []byte) error
-	get(ctx context.Context, name string) (io.ReadCloser, error)
+	read(ctx context.Context, name string) ([]byte, error)
 	remove(ctx context.Context, name string) error
 	// list returns the names below a prefix that ends with a slash, ascending.
 	list(ctx context.Context, prefix string) ([]string, error)
@@ -43,7 +48,9 @@ type objects interface {
 // Store holds backups. Its methods are safe for concurrent use, also by several processes.
 type Store struct {
 	objects
-	location string
+	location   string
+	encrypted  bool
+	identities []age.Identity // see Unlock
 }
 
 type marker struct {
@@ -54,12 +61,38 @@ type marker struct {
 func IsURL(location string) bool { return strings.Contains(location, "://") }
 
 // Open returns the store at a location: a folder, or s3://BUCKET/PREFIX.
-func Open(ctx context.Context, location string) (*Store, error) { return open(ctx, location, false) }
+func Open(ctx context.Context, location string) (*Store, error) { return open(ctx, location, 0) }
 
 // Create is Open that makes the store where there is nothing yet.
-func Create(ctx context.Context, location string) (*Store, error) { return open(ctx, location, true) }
+func Create(ctx context.Context, location string) (*Store, error) {
+	return open(ctx, location, plainVersion)
+}
 
-func open(ctx context.Context, location string, create bool) (_ *Store, err error) {
+// CreateFor is Create for backups that are encrypted to recipients, if there are any. It refuses a store of the other kind.
+func CreateFor(ctx context.Context, location string, to Recipients) (*Store, error) {
+	version := encryptedVersion
+	if to.IsZero() {
+		version = plainVersion
+	}
+	s, err := open(ctx, location, version)
+	if err != nil {
+		return nil, err
+	}
+	return s, s.checkRecipients(to)
+}
+
+func (s *Store) checkRecipients(to Recipients) error {
+	switch {
+	case s.encrypted && to.IsZero():
+		return fmt.Errorf("%s takes only encrypted backups; name a public key with --recipient, or start the server with --backup-recipient", s.location)
+	case !s.encrypted && !to.IsZero():
+		return fmt.Errorf("%s is a store that is not encrypted, and this backup is to be; choose a new place for encrypted backups", s.location)
+	}
+	return nil
+}
+
+// open makes a store of a version where there is none, unless that is 0.
+func open(ctx context.Context, location string, version int) (_ *Store, err error) {
 	s := &Store{objects: folder(location), location: location}
 	if IsURL(location) {
 		if s.objects, err = openBucket(location); err != nil {
@@ -69,42 +102,35 @@ func open(ctx context.Context, location string, create bool) (_ *Store, err erro
 	var m marker
 	text, err := s.read(ctx, markerName)
 	switch {
-	case errors.Is(err, fs.ErrNotExist) && create:
-		return s, s.mark(ctx)
+	case errors.Is(err, fs.ErrNotExist) && version != 0:
+		s.encrypted = version == encryptedVersion
+		return s, s.mark(ctx, version)
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, fmt.Errorf("%s is no store of backups: it has no %s; name the place that muster admin backup wrote to", location, markerName)
 	case err != nil:
 		return nil, fmt.Errorf("%s cannot be read: %w", location, err)
 	case json.Unmarshal(text, &m) != nil:
-		return nil, fmt.Errorf(`%s in %s is damaged; it should hold {"version":%d}`, markerName, location, storeVersion)
-	case m.Version > storeVersion:
-		return nil, fmt.Errorf("the store %s has version %d, and this Muster reads up to version %d; use the newer Muster", location, m.Version, storeVersion)
+		return nil, fmt.Errorf(`%s in %s is damaged; it should hold {"version":%d}, or {"version":%d} if the backups are encrypted`, markerName, location, plainVersion, encryptedVersion)
+	case m.Version > encryptedVersion:
+		return nil, fmt.Errorf("the store %s has version %d, and this Muster reads up to version %d; use the newer Muster", location, m.Version, encryptedVersion)
 	}
+	s.encrypted = m.Version == encryptedVersion
 	return s, nil
 }
 
 // mark takes an empty place only, because Prune deletes what it does not know.
-func (s *Store) mark(ctx context.Context) error {
+func (s *Store) mark(ctx context.Context, version int) error {
 	name, err := s.anyName(ctx)
 	if name != "" {
 		return fmt.Errorf("%s is neither empty nor a store of backups: it has %q; choose a place of its own", s.location, name)
 	}
 	if err == nil {
-		err = s.put(ctx, markerName, fmt.Appendf(nil, "{\"version\":%d}\n", storeVersion))
+		err = s.put(ctx, markerName, fmt.Appendf(nil, "{\"version\":%d}\n", version))
 	}
 	if err != nil {
 		return fmt.Errorf("%s cannot be written: %w", s.location, err)
 	}
 	return nil
-}
-
-func (s *Store) read(ctx context.Context, name string) ([]byte, error) {
-	r, err := s.get(ctx, name)
-	if err != nil {
-		return nil, err
-	}
-	defer r.Close()
-	return io.ReadAll(io.LimitReader(r, maxObjectBytes))
 }
 
 // ErrDamaged is wrapped by the error for an object that is missing or does not match its checksum.

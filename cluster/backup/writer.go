@@ -2,6 +2,7 @@ package backup
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -20,19 +21,43 @@ type Writer struct {
 	unlock   func()
 	stored   map[string]bool // names of blobs
 	manifest Manifest
+	to       Recipients
+	naming   naming
+	gear     *gear
 	pending  []byte // of the last file, in no blob yet
 	slots    chan struct{}
 	running  sync.WaitGroup
 }
 
-// Begin begins a backup. A full one also writes the blobs that the store has, which replaces damaged ones.
-func (s *Store) Begin(ctx context.Context, full bool) (_ *Writer, err error) {
-	w := &Writer{store: s, stored: map[string]bool{}, slots: make(chan struct{}, uploads)}
+// Options say how a backup is written.
+type Options struct {
+	Full      bool // also writes the blobs that the store has, which replaces damaged ones
+	Scheduled bool // see Summary
+	// An encrypted store needs recipients, and the salt that Commit will get.
+	Recipients Recipients
+	Salt       Salt
+}
+
+// Begin begins a backup that is not encrypted. A full one also writes the blobs that the store has, which replaces damaged ones.
+func (s *Store) Begin(ctx context.Context, full bool) (*Writer, error) {
+	return s.BeginWith(ctx, Options{Full: full})
+}
+
+// BeginWith begins a backup.
+func (s *Store) BeginWith(ctx context.Context, opt Options) (_ *Writer, err error) {
+	if err := s.checkRecipients(opt.Recipients); err != nil {
+		return nil, err
+	}
+	w := &Writer{store: s, to: opt.Recipients, stored: map[string]bool{}, slots: make(chan struct{}, uploads)}
+	if s.encrypted {
+		w.naming = namingOf(opt.Salt, w.to.texts)
+	}
+	w.gear, w.manifest.Scheduled, w.manifest.Salt = gearOf(w.naming), opt.Scheduled, opt.Salt
 	if ctx, w.unlock, err = s.lock(ctx, lockBackup, lockPrune); err != nil {
 		return nil, err
 	}
 	w.ctx, w.fail = context.WithCancelCause(ctx)
-	if !full {
+	if !opt.Full {
 		if w.stored, err = s.blobs(ctx); err != nil {
 			w.Close()
 			return nil, err
@@ -78,8 +103,8 @@ func (w blobWriter) Write(p []byte) (done int, _ error) {
 
 // cutBlob takes the first blob from what is pending, and begins to store it if it is new.
 func (w *Writer) cutBlob() {
-	content := w.pending[:blobLength(w.pending)]
-	sum, file := checksum(content), &w.manifest.Files[len(w.manifest.Files)-1]
+	content := w.pending[:w.gear.blobLength(w.pending)]
+	sum, file := w.naming.sum(content), &w.manifest.Files[len(w.manifest.Files)-1]
 	file.Blobs = append(file.Blobs, sum)
 	w.manifest.Bytes += int64(len(content))
 	if name := blobName(sum); !w.stored[name] {
@@ -88,7 +113,7 @@ func (w *Writer) cutBlob() {
 		w.manifest.Added += int64(len(compressed))
 		w.slots <- struct{}{}
 		w.running.Go(func() {
-			if err := w.store.put(w.ctx, name, compressed); err != nil {
+			if err := w.putBlob(name, compressed); err != nil {
 				w.fail(err)
 			}
 			<-w.slots
@@ -97,13 +122,25 @@ func (w *Writer) cutBlob() {
 	w.pending = append(w.pending[:0], w.pending[len(content):]...)
 }
 
+func (w *Writer) putBlob(name string, content []byte) (err error) {
+	if w.store.encrypted {
+		if content, err = w.to.encrypt(content); err != nil {
+			return err
+		}
+	}
+	return w.store.put(w.ctx, name, content)
+}
+
 // Commit stores the database's ledger and then the manifest, for a cut at an instant and data of a format.
 func (w *Writer) Commit(at time.Time, format int, salt Salt, ledger Ledger) (Summary, error) {
 	if w.running.Wait(); w.ctx.Err() != nil {
 		return Summary{}, context.Cause(w.ctx)
 	}
 	m := &w.manifest
-	m.Time, m.Format, m.Salt = at.UTC(), format, salt
+	if w.store.encrypted && (salt == "" || salt != m.Salt) {
+		return Summary{}, errors.New("an encrypted backup must begin and end with the salt of its database")
+	}
+	m.Time, m.Format, m.Salt, m.Encrypted = at.UTC(), format, salt, w.store.encrypted
 	m.ID = m.Time.Format("20060102-150405.000-") + fmt.Sprintf("%04d", rand.N(10_000))
 	stored, err := w.store.blobs(w.ctx) // the lock does not hold against a wrong clock, or a person
 	if err != nil {
@@ -118,6 +155,11 @@ func (w *Writer) Commit(at time.Time, format int, salt Salt, ledger Ledger) (Sum
 	}
 	if err := w.store.compactLedger(w.ctx, salt, ledger); err != nil {
 		return Summary{}, err
+	}
+	if w.store.encrypted {
+		if m, err = w.store.sealed(*m, w.to); err != nil {
+			return Summary{}, err
+		}
 	}
 	return m.Summary, w.store.putManifest(w.ctx, m)
 }
