@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/backup"
+	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -56,7 +57,19 @@ func (s *Session) Backup(ctx context.Context, dir string) error {
 
 // BackupToStore writes a backup into a store: a folder of the server's machine, or s3://BUCKET/PREFIX.
 func (s *Session) BackupToStore(ctx context.Context, location string, full bool) (backup.Summary, error) {
-	return guarded(ctx, s, policy.Server("backup").Announce(), "", func(ctx context.Context) (backup.Summary, error) {
-		return s.node.BackupToStore(ctx, location, full)
-	})
+	return s.BackupWith(ctx, node.StoreBackup{Location: location, Full: full})
 }
+
+// BackupWith is BackupToStore with all options.
+func (s *Session) BackupWith(ctx context.Context, job node.StoreBackup) (backup.Summary, error) {
+	return guarded(ctx, s, policy.Server("backup").Announce(), "", func(ctx context.Context) (backup.Summary, error) { return s.node.BackupWith(ctx, job) })
+}
+
+// ForgetStore ends the alarm about a store of backups that is gone.
+func (s *Session) ForgetStore(ctx context.Context, location string) error {
+	_, err := guarded(ctx, s, policy.Server("forget a store of backups").Announce(), "", func(ctx context.Context) (any, error) { return nil, s.node.ForgetStore(ctx, location) })
+	return err
+}
+
+// BackupStats returns what the node knows of backups.
+func (s *Service) BackupStats() node.BackupStats { return s.node.BackupStats() }

@@ -174,9 +174,18 @@ func (x *execution) deleteContact(ctx context.Context, stmt *ast.DeleteContact) 
 	part.IDs.AppendString(id)
 	var after func() error
 	if stmt.Now {
-		after = func() error { return x.node.EraseNow(ctx, sch, [][]byte{[]byte(id)}) }
+		after = func() error { return x.erase(ctx, sch, id) }
 	}
 	return x.apply(ctx, sch, part, after)
+}
+
+// erase names no store in its warning: who may erase need not be an operator.
+func (x *execution) erase(ctx context.Context, sch *schema.Schema, id string) error {
+	err := x.node.EraseNow(ctx, sch, [][]byte{[]byte(id)})
+	if err == nil && len(x.node.StoresWithoutErasures(ctx)) > 0 {
+		x.warnOf("the erasure has not reached every store of backups, and until it does a restore brings the contact back; muster admin status says why")
+	}
+	return err
 }
 
 // apply writes a part and answers what it did, once after has run too.

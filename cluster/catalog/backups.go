@@ -3,6 +3,8 @@ package catalog
 import (
 	"cmp"
 	"slices"
+
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // OpAddToBackups adds stores and erasures to what is known of backups. The first salt stays.
@@ -22,6 +24,11 @@ type Backups struct {
 type BackupStore struct {
 	Node     string `json:"node"`
 	Location string `json:"location"`
+	StoreState
+}
+
+func (s BackupStore) same(other BackupStore) bool {
+	return s.Node == other.Node && s.Location == other.Location
 }
 
 // Backups returns what is known of backups. Its slices must not be changed.
@@ -33,7 +40,93 @@ func (c *Catalog) Backups() Backups {
 
 func (b *Backups) add(more Backups) {
 	b.Salt, b.Ledger = cmp.Or(b.Salt, more.Salt), append(b.Ledger, more.Ledger...)
-	stores := slices.DeleteFunc(slices.Clone(b.Stores), func(s BackupStore) bool { return slices.Contains(more.Stores, s) })
-	stores = append(stores, more.Stores...)
+	stores := slices.Clone(b.Stores)
+	for _, s := range more.Stores {
+		if i := slices.IndexFunc(stores, s.same); i >= 0 {
+			s = stores[i]
+			stores = slices.Delete(stores, i, i+1)
+		}
+		stores = append(stores, s)
+	}
 	b.Stores = stores[max(0, len(stores)-maxBackupStores):]
+}
+
+// OpChangeStore notes what has become of a store of backups, or forgets it.
+const OpChangeStore Op = "change_store"
+
+// VersionOfStoreStates is the first version of the cluster under which the catalog has a StoreState for each store.
+const VersionOfStoreStates = 3
+
+// StoreState is what is known of the content of a store.
+type StoreState struct {
+	// Has is how many bytes of the ledger the store is known to have, and Needs how many it was last refused, for the reason Problem.
+	Has     int        `json:"has,omitempty"`
+	Needs   int        `json:"needs,omitempty"`
+	Problem string     `json:"problem,omitempty"`
+	Last    BackupMade `json:"last,omitzero"`
+}
+
+// BackupMade describes a backup that succeeded.
+type BackupMade struct {
+	Time   int64 `json:"time"` // ms since 1970
+	Millis int64 `json:"millis"`
+	Bytes  int64 `json:"bytes"`
+	Added  int64 `json:"added"`
+}
+
+// Lacks says whether erasures have failed to reach the store.
+func (s StoreState) Lacks() bool { return s.Has < s.Needs }
+
+// With returns the state after some news. News of the ledger may come in any order.
+func (s StoreState) With(news StoreState) StoreState {
+	if news.Needs >= s.Needs && news.Problem != "" {
+		s.Needs, s.Problem = news.Needs, news.Problem
+	}
+	if s.Has = max(s.Has, news.Has); !s.Lacks() {
+		s.Needs, s.Problem = 0, ""
+	}
+	s.Last = cmp.Or(news.Last, s.Last)
+	return s
+}
+
+// StoreChange has news of a store in its StoreState.
+type StoreChange struct {
+	BackupStore
+	Forget bool `json:"forget,omitempty"`
+}
+
+func (b *Backups) change(ch *StoreChange) {
+	if ch == nil {
+		return
+	}
+	i := slices.IndexFunc(b.Stores, ch.same)
+	if i < 0 {
+		return
+	}
+	if b.Stores = slices.Clone(b.Stores); ch.Forget {
+		b.Stores = slices.Delete(b.Stores, i, i+1)
+	} else {
+		b.Stores[i].StoreState = b.Stores[i].With(ch.StoreState)
+	}
+}
+
+// KeepOnly drops all bases but one, and all that is known of backups: what is left is another database. It is for a catalog that no
+// group applies commands to.
+func (c *Catalog) KeepOnly(name string) (*schema.Schema, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	kept := c.st.Bases[name]
+	if kept == nil {
+		return nil, c.noBase(name)
+	}
+	for other := range c.st.Bases {
+		if other == name {
+			continue
+		}
+		if _, err := c.dropBase(&Command{Name: other}); err != nil {
+			return nil, err
+		}
+	}
+	c.st.Backups = Backups{}
+	return kept, nil
 }

@@ -77,7 +77,7 @@ const (
 )
 
 var ops = append([]Op{
-	OpSetPlacement, OpAddToBackups, OpChangePrincipal, OpBeginMerge, OpExtendMerge, OpEndMerge, OpRotateSecret, OpSetStalls,
+	OpSetPlacement, OpAddToBackups, OpChangePrincipal, OpBeginMerge, OpExtendMerge, OpEndMerge, OpRotateSecret, OpSetStalls, OpChangeStore,
 }, firstOps...)
 
 // commandVersion is the newest version of a Command that this program knows. It rises where the fields stay and their
@@ -107,6 +107,8 @@ type Command struct {
 	Principal *auth.Change `json:"principal,omitempty"`
 	// Backups is for OpAddToBackups.
 	Backups Backups `json:"backups,omitzero"`
+	// Store is for OpChangeStore.
+	Store *StoreChange `json:"store,omitempty"`
 	// Placement is for OpSetPlacement.
 	Placement *placement.Table `json:"placement,omitempty"`
 	// Cluster is for OpRaiseCluster the version of the cluster from now on.
@@ -295,6 +297,9 @@ func (c *Catalog) applyLocked(index uint64, in *Command) (Result, error) {
 		return Result{}, c.changePrincipal(index, in)
 	case OpAddToBackups:
 		c.st.Backups.add(in.Backups)
+		return Result{}, nil
+	case OpChangeStore:
+		c.st.Backups.change(in.Store)
 		return Result{}, nil
 	case OpSetPlacement:
 		return Result{}, c.setPlacement(in.Placement)

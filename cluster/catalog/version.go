@@ -44,6 +44,8 @@ func (c *Command) NeedsVersion() uint64 {
 		return VersionOfCauses
 	case c.Load != nil && (len(c.Load.Trace) > 0 || c.Load.Next != 0):
 		return VersionOfTraces
+	case c.Op == OpChangeStore:
+		return VersionOfStoreStates
 	case c.Trigger != nil && c.Trigger.hasOptions():
 		return VersionOfTriggerOptions
 	case c.Principal != nil && c.Principal.Put != nil && c.Principal.Put.Grants[auth.EveryBase].Has(auth.Monitor):

@@ -3,6 +3,8 @@ package httpd
 import (
 	"net/http"
 	"time"
+
+	"github.com/musterdb/muster/cluster/node"
 )
 
 func init() {
@@ -10,6 +12,10 @@ func init() {
 	register(route{
 		pattern: "POST /v1/backups", name: "backupToStore", summary: "Add a backup to a store", handle: (*server).backupToStore,
 		body: storeBackupRequest{}, answer: storeBackupResult{},
+	})
+	register(route{
+		pattern: "POST /v1/backups/forget", name: "forgetStore", summary: "Forget a store of backups that is gone", handle: (*server).forgetStore,
+		body: forgottenStore{}, answer: forgottenStore{},
 	})
 }
 
@@ -37,15 +43,18 @@ func (s *server) backup(w http.ResponseWriter, r *http.Request) {
 }
 
 type storeBackupRequest struct {
-	To   string `json:"to"`
-	Full bool   `json:"full,omitempty"`
+	To         string   `json:"to"`
+	Full       bool     `json:"full,omitempty"`
+	Shared     bool     `json:"shared,omitempty"`
+	Recipients []string `json:"recipients,omitempty"`
 }
 
 type storeBackupResult struct {
-	ID      string  `json:"id"`
-	Bytes   int64   `json:"bytes"`
-	Added   int64   `json:"added_bytes"`
-	Seconds float64 `json:"seconds"`
+	ID        string  `json:"id"`
+	Bytes     int64   `json:"bytes"`
+	Added     int64   `json:"added_bytes"`
+	Encrypted bool    `json:"encrypted,omitempty"`
+	Seconds   float64 `json:"seconds"`
 }
 
 // backupToStore answers once the store has the backup's manifest.
@@ -55,10 +64,26 @@ func (s *server) backupToStore(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	begin := time.Now()
-	done, err := s.session(r).BackupToStore(r.Context(), in.To, in.Full)
+	done, err := s.session(r).BackupWith(r.Context(), node.StoreBackup{Location: in.To, Full: in.Full, Shared: in.Shared, Recipients: in.Recipients})
 	if err != nil {
 		fail(w, err)
 		return
 	}
-	writeJSON(w, http.StatusOK, storeBackupResult{done.ID, done.Bytes, done.Added, time.Since(begin).Seconds()})
+	writeJSON(w, http.StatusOK, storeBackupResult{done.ID, done.Bytes, done.Added, done.Encrypted, time.Since(begin).Seconds()})
+}
+
+type forgottenStore struct {
+	Store string `json:"store"`
+}
+
+func (s *server) forgetStore(w http.ResponseWriter, r *http.Request) {
+	var in forgottenStore
+	if !readJSON(w, r, &in) {
+		return
+	}
+	if err := s.session(r).ForgetStore(r.Context(), in.Store); err != nil {
+		fail(w, err)
+		return
+	}
+	writeJSON(w, http.StatusOK, in)
 }

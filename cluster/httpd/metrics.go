@@ -63,7 +63,7 @@ func metricsHandler(svc *api.Service, cfg Config) http.Handler {
 	}))
 	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "muster_build_info", Help: "1, with the version that runs.",
 		ConstLabels: prometheus.Labels{"version": cfg.Version, "go": runtime.Version()}}, func() float64 { return 1 }))
-	reg.MustRegister(latencies{m}, bases{svc}, triggerMetrics{svc}, clusterMetrics{svc})
+	reg.MustRegister(latencies{m}, bases{svc}, triggerMetrics{svc}, backupMetrics{svc}, clusterMetrics{svc})
 	reg.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return promhttp.HandlerFor(reg, promhttp.HandlerOpts{})
 }

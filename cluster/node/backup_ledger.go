@@ -2,6 +2,7 @@ package node
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,11 +11,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"sync"
-	"time"
 
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/durable"
 	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"
@@ -26,13 +26,10 @@ import (
 // it is restored, so a contact that was made anew after its erasure stays in the backups that have it.
 
 const (
-	storeLedgerCall nodeCall[none, none] = "store-ledger"
-
-	storeLedgerTimeout = 5 * time.Second // an erasure waits no longer for the stores
-	storeLedgerEvery   = time.Minute
-
 	// ledgerName is the store's ledger in a restored data folder, until the first start has applied it.
 	ledgerName = "erasures"
+	// ledgerSaltName stands beside it if the folder has only a part of the database, and so not its salt.
+	ledgerSaltName = "erasures-salt"
 	// erasuresAtOnce keeps the commands of a replay small, also with the longest ids.
 	erasuresAtOnce = 128
 	// erasuresPerImage is how many hashes fit into one command for a feed, with room to spare.
@@ -62,51 +59,7 @@ func (n *Node) recordErasure(ctx context.Context, e erasure) error {
 	if err := n.addToBackups(ctx, catalog.Backups{Ledger: entries}); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, storeLedgerTimeout)
-	defer cancel()
-	var wg sync.WaitGroup
-	asked, table := map[string]bool{}, n.cat.Placement()
-	for _, s := range n.cat.Backups().Stores {
-		member := s.Node == n.id || table != nil && table.Node(s.Node) != nil
-		if asked[s.Node] || !member { // a restored copy must not write to the stores of its original
-			continue
-		}
-		asked[s.Node] = true
-		wg.Go(func() {
-			if _, err := storeLedgerCall.ask(ctx, n, s.Node, none{}); err != nil {
-				n.cfg.Logger.Warn("an erasure has not reached a store of backups; until it does, a restore from there brings the contact back",
-					"node", n.nameOf(s.Node), "err", err)
-			}
-		})
-	}
-	wg.Wait()
-	return nil
-}
-
-// storeLedger writes what is new in the ledger to the stores that this node has written backups to.
-func (n *Node) storeLedger(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, storeLedgerEvery)
-	defer cancel()
-	known := n.cat.Backups()
-	errs := make([]error, len(known.Stores))
-	var wg sync.WaitGroup
-	for i, s := range known.Stores {
-		stored, _ := n.ledgerStored.LoadOrStore(s.Location, 0)
-		if s.Node != n.id || stored.(int) >= len(known.Ledger) {
-			continue
-		}
-		wg.Go(func() {
-			store, err := backup.Open(ctx, s.Location)
-			if err == nil {
-				err = store.AddErasures(ctx, backup.Salt(known.Salt), known.Ledger[stored.(int):])
-			}
-			if errs[i] = err; err == nil {
-				n.ledgerStored.Store(s.Location, len(known.Ledger))
-			}
-		})
-	}
-	wg.Wait()
-	return errors.Join(errs...)
+	return n.carryErasures(ctx, carryTimeout, func(catalog.BackupStore) bool { return true })
 }
 
 // replayErasures applies the ledger of a restored folder, before the node serves. A start that is cut off does it again.
@@ -123,6 +76,12 @@ func (n *Node) replayErasures(ctx context.Context) error {
 		return err
 	}
 	known := n.cat.Backups()
+	saltPath := filepath.Join(n.cfg.Dir, ledgerSaltName)
+	foreign, err := os.ReadFile(saltPath)
+	if err != nil && (known.Salt == "" || !errors.Is(err, fs.ErrNotExist)) {
+		return fmt.Errorf("the contacts that were erased after the backup cannot be found: %w; restore it again", err)
+	}
+	salt := backup.Salt(cmp.Or(string(foreign), known.Salt))
 	later := backup.Ledger(stored).Without(known.Ledger)
 	hashes, bases := map[backup.ContactHash]bool{}, map[schema.BaseID]bool{}
 	for e := range later.All() {
@@ -132,10 +91,16 @@ func (n *Node) replayErasures(ctx context.Context) error {
 		if !bases[sch.Base] {
 			continue
 		}
-		erased := func(id []byte) bool { return hashes[backup.Salt(known.Salt).Hash(uint32(sch.Base), id)] }
+		erased := func(id []byte) bool { return hashes[salt.Hash(uint32(sch.Base), id)] }
 		if err := n.eraseWhere(ctx, sch, erased); err != nil {
 			return fmt.Errorf("erase the contacts of base %s that were erased after the backup: %w", sch.Name, err)
 		}
+	}
+	if foreign != nil { // the salt goes last: the ledger must never be there without it
+		if err := errors.Join(os.Remove(path), durable.Sync(n.cfg.Dir)); err != nil {
+			return err
+		}
+		return os.Remove(saltPath)
 	}
 	for entries := range slices.Chunk(later, erasuresAtOnce*len(backup.Erasure{})) {
 		if err := n.addToBackups(ctx, catalog.Backups{Ledger: entries}); err != nil {

@@ -3,6 +3,7 @@ package node
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -19,26 +20,53 @@ import (
 // Restore writes a backup into a new or empty folder. A node starts alone on it, and first erases the contacts that were erased
 // after the backup. Other nodes may then join.
 func Restore(ctx context.Context, store *backup.Store, m *backup.Manifest, dir string) error {
-	if newest := formatOf(replica.NewestVersion()); m.Format > newest {
-		return fmt.Errorf("the backup %s has format %d, and this Muster reads up to format %d; use the newer Muster", m.ID, m.Format, newest)
-	}
-	ledger, err := store.Ledger(ctx, m.Salt)
+	ledger, err := ledgerToRestore(ctx, store, m)
 	if err != nil {
 		return err
 	}
+	return restoration{files: m.Files, extra: map[string][]byte{ledgerName: ledger}, format: m.Format}.write(ctx, store, m.ID, dir)
+}
+
+// ledgerToRestore returns the ledger of a backup that this program can restore.
+func ledgerToRestore(ctx context.Context, store *backup.Store, m *backup.Manifest) (backup.Ledger, error) {
+	if newest := formatOf(replica.NewestVersion()); m.Format > newest {
+		return nil, fmt.Errorf("the backup %s has format %d, and this Muster reads up to format %d; use the newer Muster", m.ID, m.Format, newest)
+	}
+	return store.Ledger(ctx, m.Salt)
+}
+
+// restoration is what a restored data folder is made of.
+type restoration struct {
+	files  []backup.StoredFile
+	extra  map[string][]byte // files beside the groups, by name
+	format int
+	image  func(w io.Writer, group string, content io.Reader) error // changes the images; nil copies them
+}
+
+func (r restoration) write(ctx context.Context, store *backup.Store, id, dir string) error {
 	folder, err := newFolderWriter(dir)
 	if err != nil {
 		return err
 	}
-	err = durable.ReplaceFile(filepath.Join(dir, ledgerName), ledger)
-	for i := 0; i < len(m.Files) && err == nil; i++ {
-		err = folder.add(m.Files[i].File, func(w io.Writer) error { return store.Copy(ctx, w, &m.Files[i]) })
+	for name, content := range r.extra {
+		err = errors.Join(err, durable.ReplaceFile(filepath.Join(dir, name), content))
 	}
 	if err == nil {
-		err = folder.finish(m.Format)
+		err = store.Read(ctx, r.files, func(f backup.File, content io.Reader) error {
+			return folder.add(f, func(w io.Writer) error {
+				if f.Feed == "" && r.image != nil {
+					return r.image(w, f.Group, content)
+				}
+				_, err := io.Copy(w, content)
+				return err
+			})
+		})
+	}
+	if err == nil {
+		err = folder.finish(r.format)
 	}
 	if err != nil {
-		return fmt.Errorf("the backup %s was not restored: %w; delete %s before you try again", m.ID, err, dir)
+		return fmt.Errorf("the backup %s was not restored: %w; delete %s before you try again", id, err, dir)
 	}
 	return nil
 }

@@ -192,10 +192,10 @@ func (n *Node) memberReady() error {
 	return n.triggersPaused()
 }
 
-// clusterNotes are the alarms of the status. A node that is alone has those of live segments and triggers only.
+// clusterNotes are the alarms of the status. A node that is alone has those of live segments, triggers and backups only.
 func (n *Node) clusterNotes() (notes []string) {
 	if n.membership() == nil {
-		return n.liveAlarms()
+		return append(n.liveAlarms(), n.backupAlarms()...)
 	}
 	return n.Status().Alarms
 }

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/live/contactsets"
@@ -59,6 +60,10 @@ type Config struct {
 	TriggerGuard webhook.Guard
 	// PauseTriggers pauses all triggers at the start, before this node sends anything. They stay paused until they are resumed.
 	PauseTriggers bool
+	// BackupSchedule makes backups by themselves.
+	BackupSchedule BackupSchedule
+	// BackupRecipients encrypts every backup into a store.
+	BackupRecipients backup.Recipients
 	// Cluster connects the node to others. Without it the node is alone.
 	Cluster *ClusterConfig
 	// ManualFinalize keeps the version of the cluster, and so the data format, until an operator raises it. Until then the
@@ -118,7 +123,7 @@ type Node struct {
 	confirmed confirmations
 	stamps    [schema.Groups]atomic.Int64 // the newest that reads have met, ms
 
-	ledgerStored sync.Map // by the location of a store: how many bytes of the ledger of erasures it is known to have
+	backups backupState
 
 	setBack setBacks
 	keep    *keepClock
@@ -130,6 +135,9 @@ type Node struct {
 // Open recovers the node's groups, all at once. A node that is alone returns when they serve. A member of a cluster does not wait
 // for the others, and a new node waits until it is taken in.
 func Open(cfg Config) (*Node, error) {
+	if err := cfg.BackupSchedule.Check(cfg.Dir); err != nil {
+		return nil, err
+	}
 	n := newNode(withDefaults(cfg))
 	n.guards = newGuards(n.cfg)
 	if err := n.open(); err != nil {
@@ -153,7 +161,7 @@ func Open(cfg Config) (*Node, error) {
 	if err := n.replayErasures(n.running); err != nil {
 		return nil, errors.Join(err, n.Close(context.Background()))
 	}
-	n.upkeep.every(storeLedgerEvery, func() { _ = n.storeLedger(n.upkeep.ctx) }) // the erasure has logged the failure
+	n.startBackups()
 	n.upkeep.every(sweepConditionsEvery, n.conditions.Sweep)
 	n.upkeep.every(tidyFeedsEvery, n.upkeep.tidyFeeds)
 	n.upkeep.keepLive()

@@ -27,7 +27,10 @@ func (n *Node) Operate(ctx context.Context, op Operation) (string, error) {
 	if op.Op == "clear" {
 		return n.clearAlarms(ctx, op)
 	}
-	var message string
+	var message, note string
+	if op.Op == "remove" {
+		note = n.leftBehindBy(ctx, op.Node)
+	}
 	req := operateRequest{Operation: op}
 	err := n.retry(ctx, metaGroup, func() (err error) {
 		message, err = operateCall.askOnce(ctx, n, req)
@@ -38,7 +41,7 @@ func (n *Node) Operate(ctx context.Context, op Operation) (string, error) {
 		return "", refusal(err)
 	}
 	_ = n.SyncCatalog(ctx) // so that Status shows it; the operation stands all the same
-	return message, nil
+	return message + note, nil
 }
 
 func (n *Node) operateHere(ctx context.Context, op operateRequest) (message string, err error) {

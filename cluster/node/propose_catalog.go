@@ -92,7 +92,7 @@ func (n *Node) writeCatalogHere(ctx context.Context, p replica.Proposal) (out as
 // frees says whether a command of the catalog gives room back, so that it passes when the disk is nearly
 // full.
 func (n *Node) frees(cmd *catalogCommand) bool {
-	if cmd.Op == catalog.OpAddToBackups || cmd.Op == catalog.OpSetStalls { // a full disk must stop neither a backup, nor an erasure, nor the news of what it stalls
+	if cmd.Op == catalog.OpAddToBackups || cmd.Op == catalog.OpChangeStore || cmd.Op == catalog.OpSetStalls { // a full disk must stop neither a backup, nor an erasure, nor the news of what it stalls
 		return true
 	}
 	if cmd.Schema != nil && cmd.Op != catalog.OpExtend {

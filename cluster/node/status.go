@@ -67,6 +67,7 @@ func (n *Node) Status() Status {
 	raiseAlarms(&st)
 	st.Alarms = append(st.Alarms, n.liveAlarms()...)
 	st.Alarms = append(st.Alarms, n.identityAlarms(t)...)
+	st.Alarms = append(st.Alarms, n.backupAlarms()...)
 	return st
 }
 

@@ -68,3 +68,14 @@ func Seed(cfg Config, index uint64, paced bool, encode func(io.Writer) error) er
 	}
 	return sink.Close()
 }
+
+// CopyHead copies the group's own part of what Pin.Encode wrote, and leaves r at the state machine's image.
+func CopyHead(w io.Writer, r io.Reader) error {
+	r = io.TeeReader(r, w)
+	head, err := readHead(r)
+	if err != nil {
+		return err
+	}
+	_, err = io.CopyN(io.Discard, r, int64(head.producers)*producerRecord)
+	return err
+}

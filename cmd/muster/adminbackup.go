@@ -1,55 +1,73 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/musterdb/muster/cluster/backup"
+	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cluster/node"
 )
 
-// adminBackupCmd has the commands about a store of backups. Only the first needs a server.
+// adminBackupCmd has the commands about a store of backups. Only create and forget need a server.
 type adminBackupCmd struct {
 	Create  backupCreateCmd  `cmd:"" default:"withargs" help:"Have a server back up the whole cluster while it runs (the default)."`
 	List    backupListCmd    `cmd:"" help:"List the backups of a store."`
 	Verify  backupVerifyCmd  `cmd:"" help:"Read a backup and compare it with its checksums."`
 	Restore backupRestoreCmd `cmd:"" help:"Make a data folder of a backup."`
-	Prune   backupPruneCmd   `cmd:"" help:"Drop all but the newest backups."`
+	Prune   backupPruneCmd   `cmd:"" help:"Drop old backups."`
+	Keygen  backupKeygenCmd  `cmd:"" help:"Make a pair of keys for encrypted backups."`
+	Forget  backupForgetCmd  `cmd:"" help:"Have a server forget a store that is gone."`
 }
 
 // Help is the example that --help shows.
 func (adminBackupCmd) Help() string {
 	return "Example:\n  muster admin backup --to /backups\n  muster admin backup restore --from /backups --data ./data\n\n" +
-		"A bucket needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and AWS_ENDPOINT_URL unless it is Amazon's."
+		"A bucket needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY or MUSTER_S3_CREDENTIALS=chain, and AWS_ENDPOINT_URL unless it is Amazon's.\n" +
+		"muster serve --backup-to makes backups by a schedule."
 }
 
 type backupCreateCmd struct {
-	To   string `help:"Store: a folder on the server's machine, or s3://BUCKET/PREFIX." required:"" placeholder:"STORE"`
-	Full bool   `help:"Also write what the store has already, which repairs it."`
+	To        string   `help:"Store: a folder on the server's machine, or s3://BUCKET/PREFIX." required:"" placeholder:"STORE"`
+	Full      bool     `help:"Also write what the store has already, which repairs it."`
+	Shared    bool     `help:"Accept a store that has backups of another database."`
+	Recipient []string `help:"Public keys of age to encrypt the backup to." placeholder:"KEY"`
 
 	Server serverFlags `embed:""`
 }
 
 // Run asks for the backup and waits for it.
 func (c *backupCreateCmd) Run(ctx context.Context, io streams) error {
+	if _, err := backup.ParseRecipients(c.Recipient); err != nil { // a secret key must not leave this machine
+		return usagef("--recipient: %v", err)
+	}
 	server, err := c.Server.connect(ctx, io)
 	if err != nil {
 		return err
 	}
-	to := c.To
-	if !backup.IsURL(to) {
-		if to, err = filepath.Abs(to); err != nil {
-			return err
-		}
+	to, err := storeLocation(c.To)
+	if err != nil {
+		return err
 	}
-	done, err := server.BackupToStore(ctx, to, c.Full)
+	done, err := server.BackupWith(ctx, client.StoreBackup{To: to, Full: c.Full, Shared: c.Shared, Recipients: c.Recipient})
 	if err != nil {
 		return err
 	}
 	_, err = fmt.Fprintf(io.out, "backup %s is in %s: %s\n", done.ID, c.To, backupSizes(done.Bytes, done.Added))
 	return err
+}
+
+// storeLocation returns a store as a server knows it.
+func storeLocation(given string) (string, error) {
+	if backup.IsURL(given) {
+		return given, nil
+	}
+	return filepath.Abs(given)
 }
 
 func backupSizes(bytes, added int64) string {
@@ -69,11 +87,27 @@ func (c *backupListCmd) Run(ctx context.Context, io streams) error {
 		return err
 	}
 	ids, failed := store.IDs(ctx)
+	var whole []backup.Manifest
+	databases := map[string]int{} // numbered as they appear
 	for _, id := range ids {
 		m, err := store.Manifest(ctx, id)
 		if failed = errors.Join(failed, err); err == nil {
-			fmt.Fprintf(io.out, "%s  %s\n", m.ID, backupSizes(m.Bytes, m.Added))
+			m.Files = nil
+			whole, databases[m.Database()] = append(whole, *m), cmp.Or(databases[m.Database()], len(databases)+1)
 		}
+	}
+	for _, m := range whole {
+		line := m.ID + "  " + backupSizes(m.Bytes, m.Added)
+		if m.Scheduled {
+			line += ", scheduled"
+		}
+		if m.Encrypted {
+			line += ", encrypted"
+		}
+		if len(databases) > 1 {
+			line += fmt.Sprint(", of database ", databases[m.Database()])
+		}
+		fmt.Fprintln(io.out, line)
 	}
 	return failed
 }
@@ -81,13 +115,27 @@ func (c *backupListCmd) Run(ctx context.Context, io streams) error {
 // backupChoice names one backup.
 type backupChoice struct {
 	storeFlag
-	ID string `arg:"" optional:"" help:"Backup; the default is the newest."`
+	ID       string `arg:"" optional:"" help:"Backup; the default is the newest."`
+	Identity string `help:"File with the secret key of an encrypted store." placeholder:"FILE"`
 }
 
 func (c *backupChoice) open(ctx context.Context) (*backup.Store, *backup.Manifest, error) {
 	store, err := backup.Open(ctx, c.From)
 	if err != nil {
 		return nil, nil, err
+	}
+	if strings.HasPrefix(c.Identity, "AGE-SECRET-KEY-") {
+		return nil, nil, usagef("--identity is the name of a file, not the key itself")
+	}
+	if c.Identity != "" {
+		file, err := os.Open(c.Identity)
+		if err != nil {
+			return nil, nil, fmt.Errorf("--identity: %w", err)
+		}
+		defer file.Close()
+		if err := store.Unlock(file); err != nil {
+			return nil, nil, err
+		}
 	}
 	m, err := store.Manifest(ctx, c.ID)
 	return store, m, err
@@ -112,7 +160,8 @@ func (c *backupVerifyCmd) Run(ctx context.Context, io streams) error {
 
 type backupRestoreCmd struct {
 	backupChoice
-	Data string `help:"Data folder to make, new or empty." required:"" placeholder:"DIR"`
+	Data string  `help:"Data folder to make, new or empty." required:"" placeholder:"DIR"`
+	Base *string `help:"Restore only this base." placeholder:"NAME"`
 }
 
 // Run writes the data folder.
@@ -121,30 +170,89 @@ func (c *backupRestoreCmd) Run(ctx context.Context, io streams) error {
 	if err != nil {
 		return err
 	}
-	if err := node.Restore(ctx, store, m, c.Data); err != nil {
+	what := "backup " + m.ID
+	if c.Base == nil {
+		err = node.Restore(ctx, store, m, c.Data)
+	} else {
+		what, err = "the base "+*c.Base+" of "+what, node.RestoreBase(ctx, store, m, *c.Base, c.Data)
+	}
+	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(io.out, "backup %s is restored; start it with: muster serve --data %s\n", m.ID, c.Data)
+	_, err = fmt.Fprintf(io.out, "%s is restored; start it with: muster serve --data %s\n", what, c.Data)
 	return err
 }
 
 type backupPruneCmd struct {
 	storeFlag
-	Keep int `help:"How many of the newest backups stay." required:"" placeholder:"N"`
+	Keep       int `help:"How many of the newest backups stay." placeholder:"N"`
+	KeepDays   int `help:"Of how many days the last backup stays." placeholder:"N"`
+	KeepWeeks  int `help:"Of how many weeks the last backup stays." placeholder:"N"`
+	KeepMonths int `help:"Of how many months the last backup stays." placeholder:"N"`
 }
 
 // Run prints the backups that it dropped.
 func (c *backupPruneCmd) Run(ctx context.Context, io streams) error {
-	if c.Keep < 1 {
-		return usagef("--keep must be at least 1; to drop all backups, delete the store")
+	keep := backup.Retention{Newest: c.Keep, Days: c.KeepDays, Weeks: c.KeepWeeks, Months: c.KeepMonths}
+	if keep.Check() != nil {
+		return usagef("one of --keep, --keep-days, --keep-weeks and --keep-months must be at least 1, and none below 0; to drop all backups, delete the store")
 	}
 	store, err := backup.Open(ctx, c.From)
 	if err != nil {
 		return err
 	}
-	dropped, err := store.Prune(ctx, c.Keep)
+	dropped, err := store.Retain(ctx, keep)
 	for _, id := range dropped {
 		fmt.Fprintf(io.out, "dropped %s\n", id)
 	}
+	return err
+}
+
+type backupKeygenCmd struct {
+	Identity string `help:"File to make for the secret key." required:"" placeholder:"FILE"`
+}
+
+// Run prints the public key alone, for a script to take.
+func (c *backupKeygenCmd) Run(io streams) error {
+	text, recipient, err := backup.NewIdentity()
+	if err != nil {
+		return err
+	}
+	file, err := os.OpenFile(c.Identity, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if errors.Is(err, os.ErrExist) {
+		return fmt.Errorf("%s exists, and backups may need the key in it; choose another name", c.Identity)
+	} else if err != nil {
+		return err
+	}
+	_, err = file.WriteString(text)
+	if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
+		return err
+	}
+	_, err = fmt.Fprintln(io.out, recipient)
+	return err
+}
+
+type backupForgetCmd struct {
+	Store string `help:"Store, as the alarm names it." required:"" placeholder:"STORE"`
+
+	Server serverFlags `embed:""`
+}
+
+// Run fails for a store that is still there.
+func (c *backupForgetCmd) Run(ctx context.Context, io streams) error {
+	server, err := c.Server.connect(ctx, io)
+	if err != nil {
+		return err
+	}
+	store := c.Store
+	if !filepath.IsAbs(store) { // else it stays as the server has it
+		if store, err = storeLocation(store); err != nil {
+			return err
+		}
+	}
+	if err := server.ForgetStore(ctx, store); err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(io.out, "%s is forgotten; if it turns up again, delete it, because it lacks erasures\n", c.Store)
 	return err
 }

@@ -3,7 +3,11 @@ package main
 import (
 	"bytes"
 	"context"
+	"io"
+	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -21,17 +25,19 @@ func TestBackupToBucket(t *testing.T) {
 	s3 := httptest.NewServer(gofakes3.New(bucket).Server())
 	defer s3.Close()
 	for name, value := range map[string]string{
-		"AWS_ENDPOINT_URL": s3.URL, "AWS_ACCESS_KEY_ID": "key", "AWS_SECRET_ACCESS_KEY": "secret", "AWS_SESSION_TOKEN": "", "MUSTER_URL": testServer(t),
+		"AWS_ENDPOINT_URL": s3.URL, "AWS_ACCESS_KEY_ID": "key", "AWS_SECRET_ACCESS_KEY": "secret", "AWS_SESSION_TOKEN": "", "MUSTER_S3_CREDENTIALS": "",
+		"MUSTER_URL": testServer(t),
 	} {
 		t.Setenv(name, value)
 	}
-	command := func(code int, says, line string, more ...string) {
+	command := func(code int, says, line string, more ...string) string {
 		t.Helper()
 		var out bytes.Buffer
 		args := append(strings.Fields(strings.ReplaceAll(line, "STORE", "s3://backups/shop")), more...)
 		if got := run(context.Background(), args, streams{out: &out, err: &out}); got != code || !strings.Contains(out.String(), says) {
 			t.Fatalf("%s ended with %d, want %d and %q:\n%s", line, got, code, says, &out)
 		}
+		return out.String()
 	}
 	dir, broken := t.TempDir(), t.TempDir()
 	command(exitOK, "", "query -c", "CREATE BASE shop; USE shop; UPSERT CONTACT 'ann' SET n = 1; UPSERT CONTACT 'bob' SET n = 2")
@@ -57,4 +63,36 @@ func TestBackupToBucket(t *testing.T) {
 	command(exitUsage, "at least 1", "admin backup prune --from STORE --keep 0")
 	command(exitOK, "dropped 2", "admin backup prune --from STORE --keep 1")
 	command(exitOK, "is intact", "admin backup verify --from STORE")
+
+	key := filepath.Join(t.TempDir(), "key")
+	public := strings.TrimSpace(command(exitOK, "age1", "admin backup keygen --identity", key))
+	command(exitFailed, "exists", "admin backup keygen --identity", key)
+	command(exitFailed, "choose a new place", "admin backup --to STORE --recipient", public)
+	command(exitOK, "", "admin backup --to STORE-sealed --recipient", public)
+	command(exitFailed, "only encrypted", "admin backup --to STORE-sealed")
+	command(exitOK, "", "query --base shop -c", "UPSERT CONTACT 'cy' SET n = 3; DELETE CONTACT 'ann' NOW")
+	command(exitOK, ", encrypted", "admin backup list --from STORE-sealed")
+	command(exitOK, "", "admin backup prune --from STORE-sealed --keep-days 1")
+	dir = t.TempDir()
+	command(exitFailed, "--identity", "admin backup restore --from STORE-sealed --data", dir)
+	command(exitOK, "the base shop of", "admin backup restore --from STORE-sealed --base shop --identity", key, "--data", dir)
+	restored = clustertest.Start(t, clustertest.Options{Nodes: 1, OnDisk: true, Configure: func(_ int, cfg *node.Config) { cfg.Dir = dir }})
+	if got := restored.Ask(0, "shop", "COUNT"); got != "0" {
+		t.Errorf("after the erasure the restored base has %s contacts", got)
+	}
+	command(exitFailed, "can be reached", "admin backup forget --store STORE-sealed")
+	bucket.DeleteObject("backups", "shop-sealed/muster-backups.json")
+	command(exitOK, "has not reached every store", "query --base shop -c", "DELETE CONTACT 'cy' NOW")
+	metrics, err := http.Get(os.Getenv("MUSTER_URL") + "/metrics")
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, _ := io.ReadAll(metrics.Body)
+	metrics.Body.Close()
+	for _, line := range []string{`muster_backups_total{outcome="succeeded"} 3`, `muster_backups_total{outcome="failed"} 2`, `muster_backup_missing_erasures{store="s3://backups/shop-sealed"} 1`} {
+		if !bytes.Contains(text, []byte(line)) {
+			t.Errorf("the metrics lack %s", line)
+		}
+	}
+	command(exitOK, "is forgotten", "admin backup forget --store STORE-sealed")
 }

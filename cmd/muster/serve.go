@@ -42,6 +42,7 @@ type serveCmd struct {
 	Door     httpFlags     `embed:""`
 	Cluster  clusterFlags  `embed:""`
 	Flight   flightFlags   `embed:""`
+	Backups  backupFlags   `embed:""`
 	Triggers triggerFlags  `embed:""`
 
 	PauseTriggers bool `help:"Pause all triggers before anything is sent, until RESUME TRIGGER. For a copy that was restored from a backup." env:"MUSTER_PAUSE_TRIGGERS"`
@@ -170,6 +171,9 @@ func (c *serveCmd) configureNode(ctx context.Context, s *serving) error {
 		Dir: c.Data, Logger: s.logger, Fatal: fatal(s.logger), Leaves: int64(c.Leaves) << 20, Recover: c.Recover,
 		Memory:    cmp.Or(int64(c.Memory)<<20, admission.SystemMemory()),
 		FeedBytes: int64(c.Transitions) << 20 / schema.Groups, TriggerGuard: guard, PauseTriggers: c.PauseTriggers,
+	}
+	if err := c.Backups.configure(&s.cfg.Node); err != nil {
+		return err
 	}
 	return c.Cluster.configure(ctx, &s.cfg.Node, s.security)
 }

@@ -1,0 +1,73 @@
+package node
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/musterdb/muster/cluster/backup"
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/query/diag"
+)
+
+// BackupStats is what a node knows of backups. The counts are of those that it made itself since its start.
+type BackupStats struct {
+	Succeeded, Failed, PrunesFailed, Running int64
+	Stores                                   []StoreStats
+}
+
+// StoreStats describes a store of the database, or the one of this node's schedule.
+type StoreStats struct {
+	Location        string
+	Last            catalog.BackupMade // zero before the first backup
+	Every           time.Duration      // 0 without a schedule
+	MissingErasures int
+}
+
+// BackupStats returns the figures of now.
+func (n *Node) BackupStats() BackupStats {
+	b := &n.backups
+	st := BackupStats{Succeeded: b.succeeded.Load(), Failed: b.failed.Load(), PrunesFailed: b.prunesFailed.Load(), Running: b.running.Load()}
+	if s := n.cfg.BackupSchedule; s.Location != "" {
+		st.Stores = []StoreStats{{Location: s.Location, Every: s.Every, Last: catalog.BackupMade{Time: n.withSchedule(nil).found}}}
+	}
+	for _, s := range n.stores() {
+		i := slices.IndexFunc(st.Stores, func(known StoreStats) bool { return known.Location == s.Location })
+		if i < 0 {
+			i, st.Stores = len(st.Stores), append(st.Stores, StoreStats{Location: s.Location})
+		}
+		if s.Last.Time >= st.Stores[i].Last.Time {
+			st.Stores[i].Last = s.Last
+		}
+		st.Stores[i].MissingErasures = max(st.Stores[i].MissingErasures, (s.Needs-s.Has)/len(backup.Erasure{}))
+	}
+	return st
+}
+
+// beginBackup returns the function that counts and logs the end of a backup.
+func (n *Node) beginBackup(location string, scheduled bool) (end func(backup.Summary, error)) {
+	logger, began := n.cfg.Logger.With("store", location, "scheduled", scheduled), n.cfg.Elapsed()
+	logger.Info("a backup begins")
+	n.backups.running.Add(1)
+	return func(done backup.Summary, err error) {
+		defer n.backups.running.Add(-1)
+		took := (n.cfg.Elapsed() - began).Round(time.Millisecond)
+		if err != nil {
+			n.backups.failed.Add(1)
+			logger.Error("a backup has failed", "took", took, "err", withHint(err))
+			return
+		}
+		if n.backups.succeeded.Add(1); done.ID != "" { // a data folder has none of these
+			logger = logger.With("id", done.ID, "bytes", done.Bytes, "written_bytes", done.Added)
+		}
+		logger.Info("a backup is made", "took", took)
+	}
+}
+
+// withHint returns an error's text with what to do about it.
+func withHint(err error) string {
+	if d := (*diag.Error)(nil); errors.As(err, &d) && d.Hint != "" {
+		return d.Msg + "; " + d.Hint
+	}
+	return err.Error()
+}
