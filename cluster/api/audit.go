@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/query/complete"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/print"
+	"github.com/musterdb/muster/storage/change"
 )
 
 // The audit log outlives every erasure, so it gets no values and no ids of contacts.
@@ -73,12 +74,16 @@ func (x *execution) recordEnd(err error) {
 	if !x.audited() {
 		return
 	}
-	r, e := &x.written, x.event(x.rule, x.req.Base)
-	written := max(x.query.done.Load(), int64(max(r.Created+r.Updated, r.Events+r.Objects)+r.Removed+r.Deleted))
+	e, written := x.event(x.rule, x.req.Base), max(x.query.done.Load(), rowsChanged(&x.written))
 	if err == nil || x.announced || x.query.answered || written > 0 {
 		e.Statement = x.tree.forAudit(x.req.Text)
 	}
 	x.record(e, x.query.rows.Load(), written, err)
+}
+
+// rowsChanged counts what was stored, changed or deleted, without the contacts that come with their events.
+func rowsChanged(r *change.Result) int64 {
+	return int64(max(r.Created+r.Updated, r.Events+r.Objects) + r.Removed + r.Deleted)
 }
 
 // forAudit returns the statement's text without values.

@@ -24,6 +24,19 @@ var errNoCredentials = diag.New(diag.Unauthenticated, diag.Span{}, "the server r
 // Unless Config.RequireLogin is set, a request without credentials may do everything. So may one with any, as long as no token or user
 // was ever created: proxies pass on their own, and some drivers insist on a user.
 func (s *Service) Login(ctx context.Context, c auth.Credentials, client string) (*Session, error) {
+	session, err := s.Identify(ctx, c, client)
+	if err == nil {
+		err = session.CountRequest()
+	}
+	if err != nil {
+		return nil, err
+	}
+	return session, nil
+}
+
+// Identify is Login for a request that may only finish an earlier one, and must then not be refused for the rate. If the request
+// turns out to ask for more, the door calls CountRequest.
+func (s *Service) Identify(ctx context.Context, c auth.Credentials, client string) (*Session, error) {
 	session, none := s.As(Caller{Client: client}), c == auth.Credentials{}
 	if !none { // they may have been made through another node just now; without a quorum an operator must still get in
 		s.node.TrySyncCatalog(ctx)
@@ -35,14 +48,26 @@ func (s *Service) Login(ctx context.Context, c auth.Credentials, client string) 
 	if !none {
 		session.who, err = s.logins.Login(ctx, c, networkOf(client), time.Now())
 	}
-	if err == nil {
-		err = session.who.Admit()
-	}
 	if err != nil {
-		s.record(session.event(policy.Login("login"), ""), 0, 0, err)
-		return nil, err
+		return nil, session.refuseLogin(err)
 	}
 	return session, nil
+}
+
+// CountRequest counts a request against the caller's rate, or refuses it.
+func (s *Session) CountRequest() error {
+	if s.anonymous() {
+		return nil
+	}
+	if err := s.who.Admit(); err != nil {
+		return s.refuseLogin(err)
+	}
+	return nil
+}
+
+func (s *Session) refuseLogin(why error) error {
+	s.record(s.event(policy.Login("login"), ""), 0, 0, why)
+	return why
 }
 
 // networkOf names whose wrong passwords count together. One machine has all addresses of an IPv6 network.

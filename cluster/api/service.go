@@ -168,7 +168,7 @@ func (s *Session) run(ctx context.Context, req Request, p *parsed, to Sink) (Sta
 	if x.tree != nil {
 		stats.Kind = Kind(ast.TraitsOf(x.tree.stmt).Kind)
 	}
-	err = s.explain(ctx, req, err)
+	err = x.afterChanges(s.explain(ctx, req, err))
 	s.metrics.statement(stats, err)
 	x.recordEnd(err)
 	return stats, err

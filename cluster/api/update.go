@@ -114,10 +114,24 @@ func partly(err error, done uint64, what, how string) error {
 		are = "is"
 	}
 	said.Msg += fmt.Sprintf("; %s %s %s", phrase.Counted(done, what), are, how)
-	if said.Hint == "" {
-		said.Hint = "what is done stays; run the statement again for the rest"
+	if said.Hint == "" || said.SaysTryAgain() || said.Reason == diag.OutcomeUnknown {
+		return said.AfterChanges(doneStays)
 	}
 	return &said
+}
+
+const doneStays = "what is done stays; the same statement does the rest, but an assignment such as n = n + 1 would count twice for those that are done"
+
+// afterChanges keeps the error of a statement that has changed something from saying "try again". A merge and a write with a key may
+// say so, because they are finished by being sent again.
+func (x *execution) afterChanges(err error) error {
+	known, ok := errors.AsType[*diag.Error](err)
+	if _, merges := x.admitted.(*ast.MergeContact); !ok || !known.SaysTryAgain() || rowsChanged(&x.written) == 0 || merges || x.req.IdempotencyKey != "" {
+		return err
+	}
+	said := known.AfterChanges("look at what is stored before you send the statement once more")
+	said.Msg += "; the statement has taken effect, or a part of it"
+	return said
 }
 
 // assigned is a constant change of an attribute.

@@ -196,6 +196,7 @@ func (x *execution) apply(ctx context.Context, sch *schema.Schema, part change.P
 	}
 	if after != nil {
 		if err := after(); err != nil {
+			x.add(res, 0)
 			return err
 		}
 	}

@@ -2,6 +2,7 @@ package flightd
 
 import (
 	"context"
+	"errors"
 	"runtime/debug"
 	"strings"
 	"time"
@@ -22,6 +23,7 @@ import (
 type call struct {
 	grpc.ServerStream
 	server  *Server
+	method  string
 	ctx     context.Context
 	session *api.Session
 	conn    *meteredConn
@@ -41,7 +43,7 @@ func callOf(ctx context.Context) *call { return ctx.Value(callKey{}).(*call) }
 // its wait for a client.
 func (s *Server) intercept(impl any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
 	from, _ := peer.FromContext(stream.Context())
-	c := &call{ServerStream: stream, server: s, conn: from.Addr.(meteredAddr).conn, done: make(chan error, 1)}
+	c := &call{ServerStream: stream, server: s, method: info.FullMethod, conn: from.Addr.(meteredAddr).conn, done: make(chan error, 1)}
 	c.ctx = context.WithValue(stream.Context(), callKey{}, c)
 	if info.FullMethod == grpc_health_v1.Health_Check_FullMethodName {
 		c.holdBack()
@@ -50,14 +52,14 @@ func (s *Server) intercept(impl any, stream grpc.ServerStream, info *grpc.Stream
 	select {
 	case s.calls <- struct{}{}:
 	default:
-		return statusOf(stream, busy("calls"))
+		return statusOf(stream, c.refuse(busy("calls")))
 	}
 	go func() {
 		defer func() { <-s.calls }()
 		c.end(c.handle(impl, handler))
 	}()
 	err := <-c.done
-	if c.session == nil { // nothing ends a call before its login has returned
+	if known, _ := errors.AsType[*diag.Error](err); c.session == nil || known != nil && known.Code == diag.RateLimited { // nothing ends a call before its login has returned
 		c.holdBack()
 	}
 	return statusOf(stream, err)
@@ -72,11 +74,11 @@ func (c *call) handle(impl any, handler grpc.StreamHandler) (err error) {
 		}
 	}()
 	if err := c.login(); err != nil {
-		return err
+		return c.refuse(err)
 	}
 	principal := c.session.Principal()
 	if !c.server.callers.enter(principal) {
-		return busy("calls of this login")
+		return c.refuse(busy("calls of this login"))
 	}
 	defer c.server.callers.leave(principal)
 	demand, err := consistency.Parse(c.header(levelHeader), c.header(tokenHeader))

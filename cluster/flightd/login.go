@@ -3,9 +3,11 @@ package flightd
 import (
 	"cmp"
 	"encoding/base64"
+	"errors"
 	"strings"
 
 	"github.com/apache/arrow/go/v17/arrow/flight"
+	"github.com/apache/arrow/go/v17/arrow/flight/flightsql"
 	"google.golang.org/grpc/metadata"
 
 	"github.com/musterdb/muster/cluster/auth"
@@ -25,10 +27,33 @@ func (c *call) login() error {
 	}
 	given, err := credentialsOf(c.header("authorization"))
 	if err == nil {
-		c.session, err = svc.Login(c.ctx, given, c.client())
+		c.session, err = svc.Identify(c.ctx, given, c.client())
+	}
+	if err == nil && c.method != doGet && c.method != doAction {
+		err = c.session.CountRequest()
 	}
 	if err == nil {
 		c.probation().Lift()
+	}
+	return err
+}
+
+// These calls count against the caller's rate once their request is read, unless they only finish a statement. A driver reports
+// their refusal as that of the statement, which may have written already.
+const (
+	doGet    = "/arrow.flight.protocol.FlightService/DoGet"
+	doAction = "/arrow.flight.protocol.FlightService/DoAction"
+)
+
+// finishingActions ask for no new work.
+var finishingActions = []string{
+	flightsql.ClosePreparedStatementActionType, flight.CloseSessionActionType, flight.CancelFlightInfoActionType, flightsql.CancelQueryActionType,
+}
+
+// refuse returns the error of a call whose request was not read. A ticket may be that of a write, which ran when it was given out.
+func (c *call) refuse(err error) error {
+	if known, ok := errors.AsType[*diag.Error](err); ok && known.SaysTryAgain() && c.method == doGet {
+		return new(*known).WithHint("fetch the same ticket in a moment; do not execute a write anew, for it took effect when its ticket was given")
 	}
 	return err
 }

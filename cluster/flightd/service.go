@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -75,6 +76,9 @@ func (s *service) GetSchema(ctx context.Context, desc *flight.FlightDescriptor) 
 func (s *service) DoGet(ticket *flight.Ticket, stream flight.FlightService_DoGetServer) error {
 	c := callOf(stream.Context())
 	cmd, err := c.readCommand(ticket.Ticket)
+	if err != nil || cmd.handle.message == "" {
+		err = cmp.Or(c.session.CountRequest(), err)
+	}
 	if err != nil {
 		return err
 	}
@@ -159,6 +163,11 @@ const maxActionBytes = 256 << 10
 
 // DoAction carries out an action.
 func (s *service) DoAction(action *flight.Action, stream flight.FlightService_DoActionServer) error {
+	if !slices.Contains(finishingActions, action.Type) {
+		if err := callOf(stream.Context()).session.CountRequest(); err != nil {
+			return err
+		}
+	}
 	flat := action.Type == flightsql.CreatePreparedStatementActionType || action.Type == flightsql.ClosePreparedStatementActionType
 	if !flat && len(action.Body) > maxActionBytes {
 		return diag.New(diag.Limit, diag.Span{}, "this action has at most %d KiB", maxActionBytes>>10)

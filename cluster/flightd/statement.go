@@ -144,14 +144,23 @@ func (c *call) update(h handle, values io.Reader) (count int64, message string, 
 		return c.ctx.Err()
 	})
 	if known, ok := errors.AsType[*diag.Error](err); ok && done > 0 {
-		partly := *known
-		partly.Msg += fmt.Sprintf("; this was row %d of the parameters, and those before it took effect", done+1)
-		err = &partly
+		err = afterRows(known, done)
 	}
 	if series != nil {
 		err = cmp.Or(err, series.End(c.ctx))
 	}
 	return count, to.message, err
+}
+
+// afterRows is the error of an update of which some rows of parameters have taken effect.
+func afterRows(cause *diag.Error, done int) error {
+	hint := cause.Hint
+	if cause.SaysTryAgain() {
+		hint = fmt.Sprintf("in a moment, send only the rows behind the first %d", done)
+	}
+	said := cause.AfterChanges(hint)
+	said.Msg += fmt.Sprintf("; this was row %d of the parameters, and those before it took effect", done+1)
+	return said
 }
 
 func (c *call) query(req api.Request, to api.Sink) (api.Stats, error) {

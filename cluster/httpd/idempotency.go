@@ -3,6 +3,7 @@ package httpd
 import (
 	"cmp"
 	"net/http"
+	"regexp"
 )
 
 const (
@@ -22,5 +23,12 @@ func idempotencyKey(r *http.Request) string {
 
 // batchKey returns the key of a batch of rows, under either of its names.
 func batchKey(r *http.Request) string { return cmp.Or(r.Header.Get(batchHeader), idempotencyKey(r)) }
+
+// takesEffectOnce says whether a request has a key or belongs to a load, so that it may be sent again whatever became of it.
+func takesEffectOnce(r *http.Request) bool {
+	return r != nil && (batchKey(r) != "" || r.URL.Query().Has("load") || loadSteps.MatchString(r.URL.EscapedPath()))
+}
+
+var loadSteps = regexp.MustCompile(`^/v1/bases/[^/]+/loads\b`)
 
 func markReplayed(w http.ResponseWriter) { w.Header().Set(replayedHeader, "true") }

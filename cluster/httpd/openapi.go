@@ -76,7 +76,7 @@ func (c components) operation(r *route) object {
 	responses := object{
 		"200": object{"description": "OK", "content": c.content(r.answer)},
 		"default": object{
-			"description": "An error, as RFC 9457 describes it. 429 and 503 have Retry-After.",
+			"description": "An error, as RFC 9457 describes it. 429 and 503 have Retry-After if the request is safe to send again.",
 			"content":     c.content(content{problemMedia: problemDetails{}, jsonMedia: plainError{}}),
 		},
 	}

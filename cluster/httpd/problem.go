@@ -95,6 +95,9 @@ func writeProblem(w http.ResponseWriter, status int, p Problem) {
 		writeErrorEvent(w, p)
 		return
 	}
+	if p.Reason == diag.OutcomeUnknown && !takesEffectOnce(r) {
+		w.Header()["Retry-After"] = nil // libraries take the header as leave to send a POST again
+	}
 	if !asksForProblems(r) {
 		writeJSON(w, status, plainError{p})
 		return
@@ -106,7 +109,7 @@ func writeProblem(w http.ResponseWriter, status int, p Problem) {
 func writeJSON(w http.ResponseWriter, status int, v any) { writeAs(jsonMedia, w, status, v) }
 
 func writeAs(media string, w http.ResponseWriter, status int, v any) {
-	if (status == http.StatusServiceUnavailable || status == http.StatusTooManyRequests) && w.Header().Get("Retry-After") == "" {
+	if _, decided := w.Header()["Retry-After"]; !decided && (status == http.StatusServiceUnavailable || status == http.StatusTooManyRequests) {
 		w.Header().Set("Retry-After", "1")
 	}
 	w.Header().Set("Content-Type", media)

@@ -181,6 +181,9 @@ func (in *upload) partly(err error) error {
 			said.Msg += ", and some of those behind them"
 		}
 	}
+	if in.key == "" && (in.torn || in.total.Rejected < in.total.Rows) {
+		return errors.Join(said.AfterChanges(in.wayOn(known)), err)
+	}
 	said.Hint = in.wayOn(known)
 	return errors.Join(&said, err)
 }
