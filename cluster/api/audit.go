@@ -127,7 +127,7 @@ func rowsWritten(result any) (rows int64) {
 		}
 	case SegmentResult:
 		if !r.DryRun {
-			return int64(r.Members)
+			return int64(r.stored)
 		}
 	case objects.ListResult:
 		if !r.DryRun {

@@ -166,7 +166,7 @@ func (s *Session) bind(stmt ast.Stmt, sch *schema.Schema, opt bind.Options) (q *
 	p := s.policy(sch)
 	masked = p.MaskColumns(q)
 	if err := p.Permit(q); err != nil {
-		return nil, nil, err
+		return nil, nil, s.blameSegment(err, stmt, sch, opt)
 	}
 	return q, masked, nil
 }
@@ -175,6 +175,17 @@ func (s *Session) bind(stmt ast.Stmt, sch *schema.Schema, opt bind.Options) (q *
 func (s *Session) plan(stmt ast.Stmt, sch *schema.Schema, opt bind.Options) (*plan.Query, error) {
 	q, _, err := s.bind(stmt, sch, opt)
 	return q, err
+}
+
+// checkSingling refuses a condition that the caller could not count by, whatever else its roles allow.
+func (s *Session) checkSingling(where ast.Expr, sch *schema.Schema, opt bind.Options) error {
+	count := &ast.Count{Where: where}
+	opt.Params, opt.Types = bind.UsedParameters(count, opt.Params), nil
+	q, err := bind.Query(count, sch, opt)
+	if err != nil {
+		return err
+	}
+	return s.policy(sch).CheckSingling(q)
 }
 
 // rewriteRows is Node.Rewrite of a plan that the caller may run.

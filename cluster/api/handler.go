@@ -134,6 +134,14 @@ func binds[S ast.Stmt, Plan any](binder func(S, *schema.Schema, bind.Options) (P
 	}
 }
 
+// permits is binds for a binder that also asks what the caller may do.
+func permits[S ast.Stmt, Plan any](binder func(*execution, S, *schema.Schema, bind.Options) (Plan, error)) checkFunc[S] {
+	return func(x *execution, stmt S, sch *schema.Schema, opt bind.Options) error {
+		_, err := binder(x, stmt, sch, opt)
+		return err
+	}
+}
+
 // bindsUnder is binds for a binder that needs the schema alone.
 func bindsUnder[S ast.Stmt, Plan any](binder func(S, *schema.Schema) (Plan, error)) checkFunc[S] {
 	return binds(func(stmt S, sch *schema.Schema, _ bind.Options) (Plan, error) { return binder(stmt, sch) })

@@ -65,7 +65,7 @@ func (x *execution) createSegment(ctx context.Context, stmt *ast.CreateSegment) 
 		what = "live segment "
 	}
 	how, triggers, err := x.putSegment(ctx, stmt.Name.Name, stmt.Options, func(now *schema.Schema) (*schema.Segment, error) {
-		return write.CreateSegment(stmt, now, x.options(now))
+		return x.definedSegment(stmt, now, x.options(now))
 	})
 	return x.done(err, "%s%s %s%s", what, stmt.Name.Name, how, triggers)
 }
@@ -73,7 +73,7 @@ func (x *execution) createSegment(ctx context.Context, stmt *ast.CreateSegment) 
 // createWaterfall carries out CREATE WATERFALL.
 func (x *execution) createWaterfall(ctx context.Context, stmt *ast.CreateWaterfall) error {
 	how, triggers, err := x.putSegment(ctx, stmt.Name.Name, stmt.Options, func(now *schema.Schema) (*schema.Segment, error) {
-		return write.CreateWaterfall(stmt, now, x.options(now))
+		return x.definedWaterfall(stmt, now, x.options(now))
 	})
 	return x.done(err, "waterfall %s %s with %s%s", stmt.Name.Name, how, phrase.Counted(uint64(len(stmt.Parts)), "part"), triggers)
 }
@@ -88,9 +88,6 @@ func (x *execution) putSegment(ctx context.Context, name string, options []ast.O
 	_, err = op.store.ChangeSchema(op.replacing(ctx, name), op.sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
 		_, replaced = now.Segment(name)
 		seg, err := bound(now)
-		if err == nil {
-			err = x.policy(now).Mask.CheckDefinition(seg)
-		}
 		if err != nil {
 			return nil, err
 		}
@@ -136,6 +133,7 @@ func (x *execution) createStatic(ctx context.Context, stmt *ast.CreateSegment) e
 		b.fill = func() (node.Written, error) { return x.fillByIDs(ctx, b, stmt.IDs) }
 	}
 	res, err := b.finish(ctx, stmt.Replace)
+	x.query.done.Store(max(x.query.done.Load(), int64(res.stored)))
 	return x.done(err, "%s", res.String())
 }
 
@@ -245,7 +243,11 @@ func (b *building) publish(ctx context.Context, replace bool) (SegmentResult, er
 	if err != nil {
 		return SegmentResult{}, b.abandon(ctx, key, err)
 	}
-	return SegmentResult{Segment: b.seg.Name, Replaced: replaced, Members: members, Unknown: done.Missing}, nil
+	res := SegmentResult{Segment: b.seg.Name, Replaced: replaced, Members: members, Unknown: done.Missing, stored: members}
+	if !b.policy(b.sch).Tells(int64(members)) {
+		res.Members, res.Withheld = 0, true
+	}
+	return res, nil
 }
 
 // cleanUpWithin is how long what is left of a segment that could not be filled may take to drop.
@@ -271,14 +273,21 @@ type SegmentResult struct {
 	Rejected int64  `json:"rejected,omitempty"` // rows without an id
 	// FirstUnknown are a few of what named nobody.
 	FirstUnknown []string `json:"first_unknown,omitempty"`
+	// Withheld says that the caller may not know the number of members, so that Members is 0.
+	Withheld bool `json:"members_withheld,omitempty"`
 
 	DryRun   bool               `json:"dry_run,omitempty"` // nothing was changed
 	Triggers *protocol.Triggers `json:"triggers,omitempty"`
+
+	stored uint64 // Members for the audit log
 }
 
 // String says it in words.
 func (r SegmentResult) String() string {
-	text := fmt.Sprintf("segment %s %s with %s", r.Segment, protocol.Defined(r.Replaced, r.DryRun), phrase.Counted(r.Members, "member"))
+	text := fmt.Sprintf("segment %s %s", r.Segment, protocol.Defined(r.Replaced, r.DryRun))
+	if !r.Withheld {
+		text += " with " + phrase.Counted(r.Members, "member")
+	}
 	return text + unknown(r.Unknown) + r.Triggers.Text(r.DryRun)
 }
 
@@ -350,6 +359,9 @@ func (x *execution) alterSegment(ctx context.Context, stmt *ast.AlterSegment) er
 		return err
 	}
 	members, err := x.node.CountMembers(ctx, p.Segment.Attr, sch)
+	if !x.policy(sch).Tells(int64(members)) {
+		return x.done(err, "segment %s changed%s", p.Segment.Name, unknown(done.Missing))
+	}
 	return x.done(err, "segment %s has %s now%s", p.Segment.Name, phrase.Counted(members, "member"), unknown(done.Missing))
 }
 

@@ -146,10 +146,10 @@ func (m *memberRows) keepMembers(ctx context.Context) error {
 		return err
 	}
 	if m.read == 0 {
-		return noRows("segment", m.seg.Name, phrase.Counted(members, "member"))
+		return noRows("segment", m.seg.Name, m.members(m.sch, members))
 	}
 	return diag.New(diag.Invalid, diag.Span{}, "no contact has one of the %d values of %s; the segment %s keeps its %s",
-		m.read-m.rejected, phrase.Name(m.column), phrase.Name(m.seg.Name), phrase.Counted(members, "member")).
+		m.read-m.rejected, phrase.Name(m.column), phrase.Name(m.seg.Name), m.members(m.sch, members)).
 		WithHint("say by which attribute they are found, FROM 'file' (email = email) or ?by=email in a request; to leave nobody in it, DROP SEGMENT first")
 }
 

@@ -391,6 +391,8 @@ type Segment struct {
 	Unread   int64  `json:"-"`        // rows that the client could not read and was told to leave out
 
 	FirstUnknown []string `json:"first_unknown"` // a few of what named nobody
+	// Withheld says that the caller may not know the number of members, so that Members is 0.
+	Withheld bool `json:"members_withheld"`
 
 	DryRun   bool               `json:"dry_run"`  // nothing was changed
 	Triggers *protocol.Triggers `json:"triggers"` // that get transitions by it; nil if none does

@@ -46,7 +46,7 @@ func Segment(ctx context.Context, cfg SegmentConfig) (seg *client.Segment, hint 
 	}
 	seg.Rejected += ids.skipped
 	seg.Unread = ids.unread
-	if seg.Members == 0 && seg.Unknown > 0 && ids.column == "id" {
+	if seg.Members == 0 && !seg.Withheld && seg.Unknown > 0 && ids.column == "id" {
 		hint = ids.otherAttribute(s)
 	}
 	return seg, ids.withNotes(cmp.Or(hint, ids.headerHint())), nil

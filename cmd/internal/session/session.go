@@ -104,7 +104,10 @@ func (s *Session) fillSegment(ctx context.Context, text string, stmt *ast.Create
 	if len(stmt.Map) > 0 && ast.Dotted(stmt.Map[0].Name.Parts) != what {
 		what, none = "row", "a value"
 	}
-	fmt.Fprintf(s.Notes, "segment %s %s with %s", seg.Name, protocol.Defined(seg.Replaced, seg.DryRun), render.Counted(seg.Members, "member"))
+	fmt.Fprintf(s.Notes, "segment %s %s", seg.Name, protocol.Defined(seg.Replaced, seg.DryRun))
+	if !seg.Withheld {
+		fmt.Fprintf(s.Notes, " with %s", render.Counted(seg.Members, "member"))
+	}
 	if seg.Unknown > 0 {
 		fmt.Fprintf(s.Notes, "; of %s there is no contact", render.Counted(seg.Unknown, what))
 		s.examples(seg)

@@ -107,21 +107,3 @@ type AuditEntry struct {
 	audit.Entry
 	Node string // empty outside of a cluster
 }
-
-// number returns the cell of a count, null if the caller may not know it.
-func (x *Statement) number(sch *schema.Schema, n int64) any {
-	if !x.Policy(sch).Tells(n) {
-		return nil
-	}
-	return n
-}
-
-// withhold puts null in the place of the numbers among cells that the caller may not know.
-func withhold(cells []any, tells func(int64) bool) []any {
-	for i, cell := range cells {
-		if n, ok := cell.(int64); ok && !tells(n) {
-			cells[i] = nil
-		}
-	}
-	return cells
-}

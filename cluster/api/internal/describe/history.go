@@ -49,7 +49,8 @@ func (x *Statement) showHistory(ctx context.Context, stmt *ast.ShowHistory) erro
 		return err
 	}
 	rows := dayRows(counts[seg.ID], first, today)
-	for _, row := range rows {
+	for i, row := range rows {
+		x.withholdTransitions(ctx, sch, seg, first+int64(i), row[2:])
 		withhold(row, x.Policy(sch).Tells)
 	}
 	return x.table(historyColumns, rows...)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -90,7 +91,11 @@ func (x *Statement) showEvents(ctx context.Context, sch *schema.Schema, objects 
 		if e.Object != objects {
 			continue
 		}
-		rows = append(rows, []any{e.Name, nil, nil, x.number(sch, stats.Events[e.ID])})
+		number := x.number(sch, stats.Events[e.ID])
+		if number != nil && !x.enoughMatch(ctx, sch, "count("+lex.Quote(e.Name, '"')+") > 0") {
+			number = nil
+		}
+		rows = append(rows, []any{e.Name, nil, nil, number})
 		for _, p := range e.Props {
 			rows = append(rows, []any{e.Name, p.Name, p.Type.String(), nil})
 		}
@@ -150,7 +155,9 @@ func (x *Statement) showSegments(ctx context.Context, sch *schema.Schema) error 
 		} else if seg.Live() {
 			members = live.counts[seg.ID].Members
 		}
-		row := append([]any{seg.Name, segmentKind(seg), members, orNil(seg.Text), arrow.Timestamp(seg.Created)}, live.cells(seg)...)
+		cells := live.cells(seg)
+		x.withholdTransitions(ctx, sch, seg, live.today, cells)
+		row := append([]any{seg.Name, segmentKind(seg), members, orNil(seg.Text), arrow.Timestamp(seg.Created)}, cells...)
 		rows = append(rows, withhold(row, func(n int64) bool { return p.Tells(n) && !p.Mask.Segment(seg.ID) }))
 	}
 	return x.table(append([]column{

@@ -30,15 +30,40 @@ func (p Policy) Permit(q *plan.Query) error {
 	if err := p.Mask.CheckPlan(q); err != nil || p.Roles.Has(auth.Read) {
 		return err
 	}
-	switch {
-	case !p.Roles.Has(auth.Count), !q.Count && !q.Grouped:
+	if !p.Roles.Has(auth.Count) || !q.Count && !q.Grouped {
 		return needsRead("a SELECT of single rows").WithHint("the role count allows COUNT, OVERLAP, and SELECT with GROUP BY or aggregates")
+	}
+	if err := p.CheckSingling(q); err != nil || p.Minimum == 0 || !q.Grouped {
+		return err
+	}
+	return p.dropSmallGroups(q)
+}
+
+// ErrIDs and ErrPopulation are the refusals of CheckSingling.
+var (
+	ErrIDs        = needsRead("using the ids of contacts").WithHint("the role count allows them in count(DISTINCT contact) only")
+	ErrPopulation = needsRead("under a minimum, POPULATION or OF SAME").WithHint("they may be about one contact, however many match; compare with a fixed value")
+)
+
+// CheckSingling refuses, to a caller without read, a plan that can tell of one contact: by its id, or under a minimum by a value of
+// other contacts, for which the minimum does not hold.
+func (p Policy) CheckSingling(q *plan.Query) error {
+	switch {
+	case p.Roles.Has(auth.Read):
 	case usesIDs(q):
-		return needsRead("using the ids of contacts").WithHint("the role count allows them in count(DISTINCT contact) only")
-	case p.Minimum > 0 && q.Grouped:
-		return p.dropSmallGroups(q)
+		return ErrIDs
+	case p.Minimum > 0 && slices.ContainsFunc(q.Relatives, isOfPopulation):
+		return ErrPopulation
 	}
 	return nil
+}
+
+func isOfPopulation(r plan.Relative) bool {
+	switch r.(type) {
+	case *plan.Overall, *plan.Same:
+		return true
+	}
+	return false
 }
 
 func needsRead(what string) *diag.Error {
@@ -129,18 +154,10 @@ func usesIDs(q *plan.Query) (uses bool) {
 	return uses
 }
 
-// dropSmallGroups adds to HAVING that a group has the minimum of contacts. Other totals, and values of other populations, are
-// refused: they may be those of one contact in a large group.
+// dropSmallGroups adds to HAVING that a group has the minimum of contacts. Other totals are refused: they may be those of one contact
+// in a large group.
 func (p Policy) dropSmallGroups(q *plan.Query) error {
-	others := slices.ContainsFunc(q.Totals, func(t plan.Total) bool { return !onlyCounts(t) })
-	eachNode(&plan.Query{Group: slices.DeleteFunc(slices.Clone(q.Group), isCondition), Items: q.Items}, func(x plan.Expr) {
-		if ref, ok := x.(*plan.RelRef); ok {
-			_, overall := q.Relatives[ref.Index].(*plan.Overall)
-			same, _ := q.Relatives[ref.Index].(*plan.Same)
-			others = others || overall || same != nil && same.Fn == plan.SameCount
-		}
-	})
-	if others {
+	if slices.ContainsFunc(q.Totals, func(t plan.Total) bool { return !onlyCounts(t) }) {
 		return needsRead("under a minimum, any aggregate other than a count of rows or contacts").WithHint("write count(*) or count(DISTINCT contact)")
 	}
 	contacts := plan.Total{Fn: plan.TotalRows, T: plan.Of(schema.KindInt)}
@@ -158,10 +175,4 @@ func (p Policy) dropSmallGroups(q *plan.Query) error {
 	}
 	q.Having = enough
 	return nil
-}
-
-// isCondition says whether a term of GROUP BY tells no more than it would in WHERE.
-func isCondition(x plan.Expr) bool {
-	_, sets := x.(*plan.InSets)
-	return sets || x.Type().Kind == schema.KindBool
 }

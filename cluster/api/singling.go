@@ -1,0 +1,114 @@
+package api
+
+import (
+	"errors"
+
+	"github.com/musterdb/muster/cluster/api/internal/policy"
+	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// A caller without read must not single a contact out, neither by a question nor by a segment whose members SHOW counts.
+
+// definedSegment binds CREATE SEGMENT as far as the caller may define it.
+func (x *execution) definedSegment(stmt *ast.CreateSegment, sch *schema.Schema, opt bind.Options) (*schema.Segment, error) {
+	seg, err := write.CreateSegment(stmt, sch, opt)
+	switch {
+	case err != nil:
+		return nil, err
+	case stmt.Kind != ast.SegmentStatic:
+		return seg, x.checkDefinition(stmt, seg, sch, opt, stmt.Where)
+	case stmt.Where != nil:
+		count := &ast.Count{Where: stmt.Where}
+		_, err = x.plan(count, sch, x.part(sch, count))
+	}
+	return seg, err
+}
+
+// definedWaterfall is definedSegment for CREATE WATERFALL.
+func (x *execution) definedWaterfall(stmt *ast.CreateWaterfall, sch *schema.Schema, opt bind.Options) (*schema.Segment, error) {
+	seg, err := write.CreateWaterfall(stmt, sch, opt)
+	if err != nil {
+		return nil, err
+	}
+	var conditions []ast.Expr
+	for _, part := range stmt.Parts {
+		if part.Where != nil {
+			conditions = append(conditions, part.Where)
+		}
+	}
+	return seg, x.checkDefinition(stmt, seg, sch, opt, conditions...)
+}
+
+func (x *execution) checkDefinition(stmt ast.Stmt, seg *schema.Segment, sch *schema.Schema, opt bind.Options, conditions ...ast.Expr) error {
+	p := x.policy(sch)
+	if err := p.Mask.CheckDefinition(seg); err != nil || p.Roles.Has(auth.Read) {
+		return err
+	}
+	for _, where := range conditions {
+		if err := x.checkSingling(where, sch, opt); err != nil {
+			return x.blameSegment(err, stmt, sch, opt)
+		}
+	}
+	return nil
+}
+
+// blameSegment names the segment that a refusal comes from, whose condition the statement does not show.
+func (s *Session) blameSegment(err error, stmt ast.Stmt, sch *schema.Schema, opt bind.Options) error {
+	refusal, _ := errors.AsType[*diag.Error](err)
+	if refusal != policy.ErrIDs && refusal != policy.ErrPopulation {
+		return err
+	}
+	for _, n := range segmentsNamed(stmt, sch) {
+		if errors.Is(s.checkSingling(&ast.InSegment{Names: []ast.SegmentName{n}}, sch, opt), refusal) {
+			return diag.New(refusal.Code, n.Name.At, "the condition of the segment %s is not allowed: %s", phrase.Name(n.Name.Name), refusal.Msg).
+				WithHint("somebody who has the role can share its members with CREATE STATIC SEGMENT … AS IN SEGMENT …")
+		}
+	}
+	return err
+}
+
+// segmentsNamed returns the segments that a statement asks for, each once. A waterfall is given by its last part, which depends on all.
+func segmentsNamed(stmt ast.Stmt, sch *schema.Schema) (named []ast.SegmentName) {
+	seen := map[string]bool{}
+	add := func(names ...ast.SegmentName) {
+		for _, n := range names {
+			if seg, ok := sch.Segment(n.Name.Name); ok && !seen[seg.Name] {
+				if seg.Waterfall() {
+					n.Part = &ast.Ident{Name: seg.Parts[len(seg.Parts)-1].Name}
+				}
+				seen[seg.Name], named = true, append(named, n)
+			}
+		}
+	}
+	if overlap, ok := stmt.(*ast.Overlap); ok {
+		add(overlap.Names...)
+	}
+	for _, root := range ast.Expressions(stmt) {
+		ast.Walk(root, func(x ast.Expr) bool {
+			switch x := x.(type) {
+			case *ast.InSegment:
+				add(x.Names...)
+			case *ast.GroupSets:
+				if add(x.Segments...); x.Waterfall != nil {
+					add(ast.SegmentName{Name: *x.Waterfall})
+				}
+			}
+			return true
+		})
+	}
+	return named
+}
+
+// members says how many members a segment has, as far as the caller may know.
+func (s *Session) members(sch *schema.Schema, n uint64) string {
+	if !s.policy(sch).Tells(int64(n)) {
+		return "members"
+	}
+	return phrase.Counted(n, "member")
+}
