@@ -198,6 +198,14 @@ func (s *Session) rewriteRows(ctx context.Context, to node.Store, q *plan.Query,
 
 var exportRule = policy.Base(fmt.Sprintf("an answer of more than %d rows", policy.MaxReadRows), auth.Export)
 
+func (x *execution) authoriseExport() error {
+	err := x.authorise(exportRule, x.req.Base)
+	if known, ok := errors.AsType[*diag.Error](err); ok && x.stillValid() == nil && x.under != nil {
+		return new(*known).WithHint("write LIMIT %d, or %s", policy.MaxReadRows, known.Hint)
+	}
+	return err
+}
+
 // release counts rows that are about to leave, unless the caller may not have them. With the rows beyond policy.MaxReadRows an answer
 // becomes an export.
 func (x *execution) release(rows int64) error {
@@ -205,7 +213,7 @@ func (x *execution) release(rows int64) error {
 		return err
 	}
 	if !x.anonymous() && !x.announced && x.rule.Scope == policy.OnBase && x.query.rows.Load()+rows > policy.MaxReadRows {
-		if err := x.authorise(exportRule, x.req.Base); err != nil {
+		if err := x.authoriseExport(); err != nil {
 			return err
 		}
 		if err := x.announce(); err != nil {

@@ -202,9 +202,13 @@ func (x *execution) carryOut(ctx context.Context, t *parsed) (err error) {
 	ctx = x.inSeries(ctx, t.stmt)
 	for {
 		if err = x.statement(x.checkingClock(ctx, t.stmt), t.stmt); !x.overtaken(ctx, err) {
-			return err
+			break
 		}
 	}
+	if to, ok := x.to.Sink.(Ender); ok && err == nil {
+		return to.End(ctx)
+	}
+	return err
 }
 
 // overtaken says whether a statement failed because the schema or the clock moved on since it was bound, and has neither answered nor

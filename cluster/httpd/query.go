@@ -1,6 +1,7 @@
 package httpd
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"mime"
@@ -131,6 +132,7 @@ type answer struct {
 	held   *heldWriter
 	out    tabular.Writer
 	quoted bool // JSON has large integers as texts
+	closed bool // out is
 
 	r            *http.Request
 	stall        time.Duration
@@ -168,6 +170,20 @@ func (a *answer) Encode(dst []byte, rec arrow.Record) ([]byte, error) {
 // Encoded sends a piece.
 func (a *answer) Encoded(piece []byte, _ int64) error {
 	return a.out.(tabular.PieceWriter).WritePiece(piece)
+}
+
+// HoldBack keeps up to holdBytesOfShort from the client.
+func (a *answer) HoldBack() { a.held.most = holdBytesOfShort }
+
+// End writes what a format keeps for its end: of Parquet the last row group, which may be all rows.
+func (a *answer) End(ctx context.Context) error {
+	if a.out == nil || a.format.tabular != tabular.Parquet {
+		return nil
+	}
+	a.held.until = ctx
+	defer func() { a.held.until = nil }()
+	a.closed = true
+	return a.out.Close()
 }
 
 // Message answers a statement that has no rows.
@@ -226,8 +242,10 @@ func (a *answer) finish(stats api.Stats) error {
 		a.sayStats(stats)
 		return a.held.Flush()
 	}
-	if err := a.out.Close(); err != nil {
-		return err
+	if !a.closed {
+		if err := a.out.Close(); err != nil {
+			return err
+		}
 	}
 	a.sayStats(stats) // what Close has sent may have been the beginning
 	if a.format.tabular == tabular.NDJSON {
@@ -256,19 +274,27 @@ func (a *answer) sayStats(stats api.Stats) {
 // holdBytes is how much of an answer is held back. Most statements that fail do so before it is full.
 const holdBytes = 64 << 10
 
+// holdBytesOfShort has room for the most groups that a caller without the role export gets, at 800 bytes each.
+const holdBytesOfShort = 8 << 20
+
 // heldWriter holds the beginning of an answer back until there is more than holdBytes of it.
 type heldWriter struct {
-	w    io.Writer
-	held []byte
-	sent bool
+	w     io.Writer
+	most  int             // in place of holdBytes, if it is more
+	until context.Context // if not nil, nothing is written once it has ended
+	held  []byte
+	sent  bool
 }
 
 // Write holds or sends bytes.
 func (h *heldWriter) Write(p []byte) (int, error) {
+	if h.until != nil && h.until.Err() != nil {
+		return 0, h.until.Err()
+	}
 	if h.sent {
 		return h.w.Write(p)
 	}
-	if h.held = append(h.held, p...); len(h.held) <= holdBytes {
+	if h.held = append(h.held, p...); len(h.held) <= max(h.most, holdBytes) {
 		return len(p), nil
 	}
 	return len(p), h.Flush() // in one write, whose size decides about compression
