@@ -2,17 +2,23 @@ package api
 
 import (
 	"cmp"
+	"context"
 	"errors"
+	"math"
 
 	"github.com/musterdb/muster/cluster/api/audit"
 	"github.com/musterdb/muster/cluster/api/internal/objects"
 	"github.com/musterdb/muster/cluster/api/internal/policy"
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/complete"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // The audit log outlives every erasure, so it gets no values and no ids of contacts.
@@ -24,9 +30,19 @@ func (s *Service) Close() error { return s.audit.Close() }
 func (s *Session) event(rule policy.Rule, base string) audit.Event {
 	e := audit.Event{Who: s.name(), Client: hostOf(s.caller.Client), Action: cmp.Or(rule.Action, "statement")}
 	if sch, ok := s.node.Catalog().Base(base); ok && rule.Scope == policy.OnBase {
-		e.Base = sch.Name
+		if e.Base = sch.Name; rule.Table != "" && hasTable(sch, rule.Table) {
+			e.Statement = "rows of " + phrase.Name(rule.Table)
+		}
 	}
 	return e
+}
+
+func hasTable(sch *schema.Schema, name string) bool {
+	_, event := sch.Event(name)
+	_, lookup := sch.Table(name, false)
+	_, list := sch.Table(name, true)
+	_, segment := sch.Segment(name)
+	return name == bind.ContactsTable || event || lookup || list || segment
 }
 
 func (s *Service) record(e audit.Event, rows, written int64, err error) {
@@ -78,7 +94,24 @@ func (x *execution) recordEnd(err error) {
 	if err == nil || x.announced || x.query.answered || written > 0 {
 		e.Statement = x.tree.forAudit(x.req.Text)
 	}
-	x.record(e, x.query.rows.Load(), written, err)
+	rows := x.query.rows.Load()
+	if err == nil {
+		rows += x.resent
+	}
+	x.record(e, rows, written, err)
+}
+
+// countResent notes how many contacts a statement has a trigger send once more, as far as that is known beforehand.
+func (x *execution) countResent(ctx context.Context, stmt *ast.ControlTrigger, sch *schema.Schema, t *catalog.Trigger) {
+	switch {
+	case !x.audited():
+	case stmt.Action == ast.ResendParked:
+		x.resent = int64(len(t.Parked))
+	case stmt.Start:
+		if counts, err := x.node.CountLive(ctx, sch, []schema.SegmentID{t.Segment}, math.MaxInt32); err == nil { // else RESUME fails too
+			x.resent = counts[t.Segment].Members
+		}
+	}
 }
 
 // rowsChanged counts what was stored, changed or deleted, without the contacts that come with their events.
@@ -125,6 +158,8 @@ func rowsWritten(result any) (rows int64) {
 		for _, block := range r {
 			rows += rowsWritten(block)
 		}
+	case MergeResult:
+		return rowsChanged(mergeChanges(r))
 	case SegmentResult:
 		if !r.DryRun {
 			return int64(r.stored)
@@ -135,4 +170,15 @@ func rowsWritten(result any) (rows int64) {
 		}
 	}
 	return rows
+}
+
+// tableOfBlocks returns what the result of a method says that blocks of a load had rows of, or "".
+func tableOfBlocks(result any) string {
+	if blocks, ok := result.([]*intake.Result); ok && len(blocks) > 0 {
+		result = blocks[0]
+	}
+	if block, ok := result.(*intake.Result); ok && block != nil {
+		return block.Table
+	}
+	return ""
 }

@@ -270,6 +270,7 @@ func guardedLocally[T any](ctx context.Context, s *Session, rule policy.Rule, ba
 			err = s.endedBy(err)
 		}
 	}
+	rule.Table = cmp.Or(rule.Table, tableOfBlocks(result))
 	s.record(s.event(rule, base), 0, rowsWritten(result), err)
 	return result, err
 }

@@ -77,9 +77,7 @@ func (f *frequent) values(ctx context.Context, s *Session, sch *schema.Schema, e
 		column := quotedName(name)
 		text := fmt.Sprintf("SELECT %[1]s, count(*) FROM %[2]s WHERE %[1]s IS NOT NULL GROUP BY 1 ORDER BY 2 DESC LIMIT %[3]d", column, table, frequentValues)
 		var to tops
-		completing := *s
-		completing.caller.Client = "completion"
-		if _, err := completing.Query(ctx, Request{Base: sch.Name, Text: text}, &to); err == nil {
+		if _, err := s.Query(ctx, Request{Base: sch.Name, Text: text}, &to); err == nil {
 			e.found = to.frequent()
 		}
 	})

@@ -26,7 +26,7 @@ func (s *Session) Ingest(ctx context.Context, req intake.Request) (*intake.Resul
 	if req.Permit = s.permit; req.By != "" {
 		rule = findRule
 	}
-	return guarded(ctx, s, policy.OfRows(rule, req.Effects), req.Base, func(ctx context.Context) (*intake.Result, error) {
+	return guarded(ctx, s, policy.OfRows(rule, req.Effects).Into(req.Target), req.Base, func(ctx context.Context) (*intake.Result, error) {
 		if err := s.node.AdmitRows(); err != nil {
 			return nil, err
 		}
@@ -95,7 +95,7 @@ func (r revocableBody) Read(p []byte) (int, error) {
 
 // Fit makes a place in the schema for the fields of rows: see [intake.Writer.Fit].
 func (s *Session) Fit(ctx context.Context, base, target string, fields []write.Field) (*schema.Schema, error) {
-	return guarded(ctx, s, ingestRule, base, func(ctx context.Context) (*schema.Schema, error) {
+	return guarded(ctx, s, ingestRule.Into(target), base, func(ctx context.Context) (*schema.Schema, error) {
 		sch, err := s.intake.Fit(ctx, base, target, fields)
 		if err != nil {
 			return nil, err

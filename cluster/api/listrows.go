@@ -41,7 +41,7 @@ type ListResult = objects.ListResult
 // FillList makes a list of rows: all of them or, after an error, no list, which a row that cannot be read, or whose value
 // is too long, is too. Rows without a value are counted and left out.
 func (s *Session) FillList(ctx context.Context, req ListRequest) (objects.ListResult, error) {
-	return guarded(ctx, s, policy.OfDefinition(policy.Base("CREATE LIST", auth.Define), req.Effects), req.Base, func(ctx context.Context) (objects.ListResult, error) {
+	return guarded(ctx, s, policy.OfDefinition(policy.Base("CREATE LIST", auth.Define), req.Effects).Into(req.List), req.Base, func(ctx context.Context) (objects.ListResult, error) {
 		return s.fillList(ctx, req)
 	})
 }

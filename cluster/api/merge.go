@@ -62,17 +62,24 @@ func (x *execution) mergeContact(ctx context.Context, stmt *ast.MergeContact) er
 		}
 	})()
 	res, err := merge.Contacts(lasting, x.node, sch, from, into)
-	moved := change.Result{Events: res.Events, Duplicates: res.Duplicates, Objects: res.Objects}
-	x.written.Add(&moved)
+	x.written.Add(mergeChanges(res))
 	switch {
 	case err != nil:
 		return err
 	case !res.Merged:
 		return x.to.Message(summary(change.Result{Missing: 1}))
 	}
-	x.written.Add(&change.Result{Updated: 1, Deleted: 1})
 	if res == (merge.Result{Merged: true}) {
 		return x.to.Message("1 contact merged")
 	}
-	return x.to.Message("1 contact merged, " + summary(moved))
+	return x.to.Message("1 contact merged, " + summary(change.Result{Events: res.Events, Duplicates: res.Duplicates, Objects: res.Objects}))
+}
+
+// mergeChanges returns what a merge did, as a write says it.
+func mergeChanges(res merge.Result) *change.Result {
+	did := &change.Result{Events: res.Events, Duplicates: res.Duplicates, Objects: res.Objects}
+	if res.Merged {
+		did.Updated, did.Deleted = 1, 1
+	}
+	return did
 }

@@ -133,7 +133,7 @@ func (x *execution) createStatic(ctx context.Context, stmt *ast.CreateSegment) e
 		b.fill = func() (node.Written, error) { return x.fillByIDs(ctx, b, stmt.IDs) }
 	}
 	res, err := b.finish(ctx, stmt.Replace)
-	x.query.done.Store(max(x.query.done.Load(), int64(res.stored)))
+	x.query.done.Store(max(x.query.done.Load(), rowsWritten(res)))
 	return x.done(err, "%s", res.String())
 }
 

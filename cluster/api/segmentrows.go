@@ -42,7 +42,7 @@ type SegmentRequest struct {
 func (s *Session) FillSegment(ctx context.Context, req SegmentRequest) (SegmentResult, error) {
 	stmt := &ast.CreateSegment{Name: ast.Ident{Name: req.Segment}, Replace: req.Replace, Kind: ast.SegmentStatic, IDs: []ast.Expr{}}
 	ask := Request{Base: req.Base, Text: "CREATE STATIC SEGMENT " + req.Segment + " FROM rows"}
-	return guarded(ctx, s, policy.OfDefinition(ruleOf(stmt), req.Effects), req.Base, func(ctx context.Context) (SegmentResult, error) {
+	return guarded(ctx, s, policy.OfDefinition(ruleOf(stmt), req.Effects).Into(req.Segment), req.Base, func(ctx context.Context) (SegmentResult, error) {
 		ctx, q := s.running.enter(ctx, s, ask)
 		defer s.running.leave(q)
 		defer interrupted(ctx, req.Interrupt)()

@@ -243,7 +243,8 @@ type execution struct {
 
 	admitted  ast.Stmt // whose rule the execution has
 	rule      policy.Rule
-	announced bool // its start is in the audit log
+	announced bool  // its start is in the audit log
+	resent    int64 // contacts that it has a trigger send
 
 	clockCheck node.ClockCheck
 	timeLimit  *time.Timer // ends the statement

@@ -99,11 +99,13 @@ func (x *execution) createList(ctx context.Context, b objects.Base, stmt *ast.Cr
 		return err
 	}
 	res, err := op.makeList(ctx, stmt.Name.Name, func(ctx context.Context, k *objects.Keeper) (ListResult, error) { return k.CreateList(ctx, b, stmt) })
+	x.query.done.Add(rowsWritten(res))
 	return x.done(err, "%s", res)
 }
 
 func (x *execution) alterList(ctx context.Context, b objects.Base, stmt *ast.AlterList) error {
 	done, values, err := x.things.AlterList(ctx, b, stmt)
+	x.query.done.Add(int64(done.Created + done.Deleted))
 	text := ""
 	if n := done.Updated; n > 0 {
 		text = "; " + phrase.Counted(n, "value") + " had been in it"

@@ -120,6 +120,7 @@ func (x *execution) controlTrigger(ctx context.Context, stmt *ast.ControlTrigger
 	if err != nil {
 		return err
 	}
+	x.countResent(ctx, stmt, sch, t)
 	ch := &catalog.TriggerChange{Name: t.Name}
 	change := func(op catalog.Op) error { return x.node.ChangeTrigger(ctx, sch, op, ch) }
 	switch stmt.Action {

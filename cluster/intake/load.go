@@ -119,19 +119,34 @@ func (w *Writer) LoadBlocks(ctx context.Context, base string, blocks []Block) ([
 		}
 	}
 	done, err := w.node.WriteBlocks(ctx, sch, all)
-	if err != nil {
-		return nil, err
-	}
 	out := make([]*Result, len(done))
 	for i, res := range done {
 		w.wrote(res.Result, len(res.Rejected))
 		in := &upload{total: &Result{
 			Created: res.Created, Updated: res.Updated, Events: res.Events, Duplicates: res.Duplicates, Objects: res.Objects, Repeated: res.Repeated, Missing: res.Missing,
+			Table: tableOf(sch, all[i].Change),
 		}}
 		in.refused(res.Rejected)
 		out[i] = in.total
 	}
-	return out, nil
+	return out, err
+}
+
+// tableOf names what a block has rows of.
+func tableOf(sch *schema.Schema, ch *change.Change) string {
+	for _, p := range ch.Parts {
+		var id schema.EventID
+		switch p := p.(type) {
+		case *change.Track:
+			id = p.Event
+		case *change.Objects:
+			id = p.Event
+		}
+		if ev, ok := sch.EventByID(id); ok {
+			return ev.Name
+		}
+	}
+	return "contacts"
 }
 
 // blockMemories is room for blocks while they are written.
@@ -291,5 +306,5 @@ func (w *Writer) storeRows(ctx context.Context, base, lookup string, b Block) (*
 		return nil, diag.New(diag.Invalid, diag.Span{}, "block %d cannot be taken: %v", b.Number, err)
 	}
 	done, err := w.store.ChangeRows(ctx, sch.Base, t.ID, ch)
-	return &Result{Created: done.Created, Updated: done.Updated}, err
+	return &Result{Created: done.Created, Updated: done.Updated, Table: t.Name}, err
 }

@@ -83,10 +83,13 @@ type Result struct {
 
 	DryRun   bool               `json:"dry_run,omitempty"` // nothing was stored
 	Triggers *protocol.Triggers `json:"triggers,omitempty"`
+
+	// Table is what a block of a load has rows of, for the audit log.
+	Table string `json:"-"`
 }
 
 // Ingest takes a batch. Rows that do not fit are rejected one by one; the others are durable and applied
-// when it returns.
+// when it returns. A result beside an error counts what is known to be stored.
 func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 	stmt := req.statement()
 	if err := w.checkTarget(&req); err != nil {
@@ -107,7 +110,7 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 	}
 	err = in.readAll(ctx)
 	if err = cmp.Or(in.settle(), err); err != nil {
-		return nil, in.partly(err)
+		return in.total, in.partly(err)
 	}
 	in.report()
 	return in.total, nil
@@ -291,6 +294,7 @@ func (in *upload) part(ctx context.Context, part change.Part, as node.Batch) err
 		var known *diag.Error
 		unknown := !errors.As(err, &known) || known.Code == diag.Canceled || known.Reason == diag.OutcomeUnknown // nobody can say
 		in.torn = in.torn || unknown || done.Created+done.Updated+done.Events+done.Objects+done.Repeated > 0
+		in.stored(node.Written{Result: change.Result{Created: done.Created, Updated: done.Updated, Events: done.Events, Objects: done.Objects}})
 		return err
 	}
 	in.stored(done)

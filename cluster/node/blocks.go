@@ -27,6 +27,7 @@ type Block struct {
 // WriteBlocks applies blocks of one producer as Write applies one after the other, but a group gets its parts of
 // all of them in as few entries of its log as they fit into. What a group refuses ends the blocks there, so that
 // sending them again completes them. After an error nothing is told of what is in.
+// Beside an error it returns what is known to be done.
 func (n *Node) WriteBlocks(ctx context.Context, sch *schema.Schema, blocks []Block) ([]Written, error) {
 	spread := sch.Options.Spread
 	parts := make([][]*change.Change, len(blocks)) // by block and group
@@ -49,9 +50,6 @@ func (n *Node) WriteBlocks(ctx context.Context, sch *schema.Schema, blocks []Blo
 		})
 	}
 	writing.Wait()
-	if err := firstError(errs); err != nil {
-		return nil, err
-	}
 	out := make([]Written, len(blocks))
 	for b := range out {
 		of := make([]Written, spread)
@@ -60,7 +58,7 @@ func (n *Node) WriteBlocks(ctx context.Context, sch *schema.Schema, blocks []Blo
 		}
 		out[b] = sum(of)
 	}
-	return out, nil
+	return out, firstError(errs)
 }
 
 // blockWriter brings the parts of blocks to one group.

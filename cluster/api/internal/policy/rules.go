@@ -26,6 +26,8 @@ type Rule struct {
 	Roles  auth.Roles
 	// Announced requests open a way to the data. They are in the audit log on disk before they begin.
 	Announced bool
+	// Table is what an upload has rows of: contacts, an event type, a segment and so on, as the request names it.
+	Table string
 }
 
 // Base returns the rule of an action that needs roles on a base.
@@ -45,6 +47,12 @@ func Login(action string) Rule { return Rule{Action: action, Scope: Anywhere} }
 // Announce returns the rule with Announced set.
 func (r Rule) Announce() Rule {
 	r.Announced = true
+	return r
+}
+
+// Into returns the rule with a Table.
+func (r Rule) Into(table string) Rule {
+	r.Table = table
 	return r
 }
 
@@ -150,7 +158,9 @@ func OfDrop(s *ast.Drop) Rule {
 
 // OfControlTrigger returns the rule of a statement about a trigger that exists.
 func OfControlTrigger(s *ast.ControlTrigger) Rule {
-	return Base(s.Action.String()+" TRIGGER", auth.Define|auth.Export)
+	rule := Base(s.Action.String()+" TRIGGER", auth.Define|auth.Export)
+	rule.Announced = s.Action == ast.ResumeTrigger || s.Action == ast.ResendParked
+	return rule
 }
 
 // OfMarkPersonal returns the rule of ALTER ATTRIBUTE … [NOT] PERSONAL.
