@@ -26,6 +26,9 @@ import (
 // Close writes the rest of the audit log. A server calls it after its doors are closed.
 func (s *Service) Close() error { return s.audit.Close() }
 
+// AuditStats returns the size of this node's audit log, and how often it could not be written.
+func (s *Service) AuditStats() (bytes, failures int64) { return s.audit.Bytes(), s.audit.Failures() }
+
 // event describes a request. It has only names that exist: others are whatever a stranger sent.
 func (s *Session) event(rule policy.Rule, base string) audit.Event {
 	e := audit.Event{Who: s.name(), Client: hostOf(s.caller.Client), Action: cmp.Or(rule.Action, "statement")}

@@ -37,6 +37,8 @@ type Config struct {
 	RequireLogin bool
 	// AuditDir is the folder of the audit log; empty keeps its newest entries in memory.
 	AuditDir string
+	// AuditRetention bounds the files in AuditDir; by default all are kept.
+	AuditRetention audit.Retention
 }
 
 // Service is what all callers of a node share: limits, counters, caches and the statements under way. Whatever reads or
@@ -75,7 +77,7 @@ func New(n *node.Node, cfg Config) *Service {
 	s := &Service{
 		node: n, cfg: cfg, metrics: metrics, things: objects.New(n), intake: intake.New(n, metrics.wrote),
 		prepared: newPrepared(), texts: newTexts(), singles: newSingles(), watching: watching, endWatches: endWatches,
-		logins: auth.NewAuthenticator(n.Catalog()), audit: audit.New(cfg.AuditDir, cfg.Logger),
+		logins: auth.NewAuthenticator(n.Catalog()), audit: audit.NewBounded(cfg.AuditDir, cfg.AuditRetention, cfg.Logger),
 	}
 	s.serveOtherNodes()
 	return s

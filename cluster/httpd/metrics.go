@@ -46,6 +46,8 @@ func metricsHandler(svc *api.Service, cfg Config) http.Handler {
 	}
 	gauge("muster_watches", "WATCH statements that run.", func() float64 { return float64(m.Watches.Load()) })
 	gauge("muster_reserved_memory_bytes", "Memory that running statements and uploads have reserved.", func() float64 { return float64(svc.ReservedMemory()) })
+	gauge("muster_audit_bytes", "Size of the files of the audit log.", func() float64 { size, _ := svc.AuditStats(); return float64(size) })
+	counter("muster_audit_failures_total", "Times that the audit log could not be written.", func() float64 { _, n := svc.AuditStats(); return float64(n) })
 	cache := svc.CacheStats
 	for _, prefix := range []string{"muster_cache_", "muster_leaf_"} { // dashboards may still read the second, older name
 		counter(prefix+"hits_total", "Chunks answered from the result cache.", func() float64 { return float64(cache().Kept) })

@@ -2,12 +2,23 @@ package main
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/musterdb/muster/cluster/api/audit"
 )
 
 // auditFolder is the folder of the audit log in a data folder.
 const auditFolder = "audit"
+
+// auditFlags are the options of serve that bound the audit log.
+type auditFlags struct {
+	AuditSize uint32 `help:"MiB that the audit log may take before its oldest files are removed; 0 keeps all." default:"1024" placeholder:"MIB" env:"MUSTER_AUDIT_SIZE"`
+	AuditDays uint16 `help:"Days after which entries of the audit log are removed; 0 sets no limit." placeholder:"DAYS" env:"MUSTER_AUDIT_DAYS"`
+}
+
+func (f auditFlags) retention() audit.Retention {
+	return audit.Retention{Bytes: int64(f.AuditSize) << 20, Age: time.Duration(f.AuditDays) * 24 * time.Hour}
+}
 
 // adminAuditCmd checks the chain of hashes of an audit log.
 type adminAuditCmd struct {

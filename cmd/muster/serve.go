@@ -44,6 +44,7 @@ type serveCmd struct {
 	Flight   flightFlags   `embed:""`
 	Backups  backupFlags   `embed:""`
 	Triggers triggerFlags  `embed:""`
+	Audit    auditFlags    `embed:""`
 
 	PauseTriggers bool `help:"Pause all triggers before anything is sent, until RESUME TRIGGER. For a copy that was restored from a backup." env:"MUSTER_PAUSE_TRIGGERS"`
 }
@@ -139,7 +140,7 @@ func (c *serveCmd) configureServer(_ context.Context, s *serving) error {
 		Proxies: c.Door.Proxies, MaxConnections: int(c.Door.MaxConnections),
 	}
 	if c.Data != "" {
-		s.cfg.Service.AuditDir = filepath.Join(c.Data, auditFolder)
+		s.cfg.Service.AuditDir, s.cfg.Service.AuditRetention = filepath.Join(c.Data, auditFolder), c.Audit.retention()
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -54,17 +55,20 @@ var errClosed = errors.New("the audit log is closed")
 
 // Log is the audit log. Its methods are safe for concurrent use.
 type Log struct {
-	logger *slog.Logger
+	logger   *slog.Logger
+	failures atomic.Int64
 
 	mu      sync.Mutex
 	pending []*Entry
 	open    map[Event]*Entry // those of pending that no write has seen
 	timer   *time.Timer      // runs while something is pending
 
-	writing sync.Mutex // guards what follows
-	store   store
-	last    *Entry // nil before the store was looked at
-	closed  bool
+	writing  sync.Mutex // guards what follows
+	store    store
+	last     *Entry // nil before the store was looked at
+	closed   bool
+	pruning  *time.Timer // nil without a bound of age
+	prunedAt string      // the file that was written when the log was last pruned after a write
 }
 
 // New returns the log in a folder, which is made with the first entry. Without a folder the newest entries are kept in memory.
@@ -140,6 +144,13 @@ func (l *Log) Flush() error {
 	}
 
 	err := l.write(batch)
+	if err != nil {
+		l.failures.Add(1)
+	}
+	if f, ok := l.store.(*folder); ok && (err != nil || f.current != l.prunedAt) {
+		l.prunedAt = f.current
+		l.prune()
+	}
 
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -186,8 +197,13 @@ func hashOf(line []byte) string {
 // Close writes what is pending. Later events are not written.
 func (l *Log) Close() error {
 	err := l.Flush()
+	if err == nil {
+		err = l.Flush() // the entry about files that the first made too many
+	}
 	l.writing.Lock()
 	defer l.writing.Unlock()
-	l.closed = true
+	if l.closed = true; l.pruning != nil {
+		l.pruning.Stop()
+	}
 	return err
 }

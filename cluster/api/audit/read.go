@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 )
 
@@ -54,6 +56,9 @@ func Verify(dir, anchor string) (first, last Entry, err error) {
 	anchored := anchor == ""
 	for _, path := range paths {
 		text, err := wholeLines(path)
+		if errors.Is(err, fs.ErrNotExist) && last.Hash == "" { // the server has just removed its oldest file
+			continue
+		}
 		if err != nil {
 			return first, last, err
 		}
@@ -67,12 +72,15 @@ func Verify(dir, anchor string) (first, last Entry, err error) {
 			case last.Hash == "":
 				first = e
 			}
-			last, anchored = e, anchored || e.Hash == anchor
+			last, anchored = e, anchored || e.Hash == anchor || e.Previous == anchor
 		}
 	}
 	switch {
 	case last.Hash == "":
 		err = fmt.Errorf("%s has no audit log", dir)
+	case !anchored && first.Number > 1:
+		err = fmt.Errorf("none of the entries %d to %d has the hash %s: the log was cut off or written anew, or the hash is of an older entry; "+
+			"in that case check an archive that has the older files too", first.Number, last.Number, anchor)
 	case !anchored:
 		err = fmt.Errorf("none of the entries %d to %d has the hash %s: the log was cut off or written anew", first.Number, last.Number, anchor)
 	}

@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/musterdb/muster/cluster/internal/durable"
 )
@@ -36,8 +37,10 @@ var fileNameForm = regexp.MustCompile(`^\d{16}\.ndjson$`)
 type folder struct {
 	dir       string
 	fileBytes int64
-	current   string // empty: the next append begins a file
-	size      int64  // of the whole lines in it
+	current   string    // empty: the next append begins a file
+	size      int64     // of the whole lines in it
+	begun     time.Time // of its first entry
+	keep      Retention
 }
 
 // files returns the paths of a log's files, the oldest first.
@@ -73,6 +76,8 @@ func (f *folder) resume() (*Entry, error) {
 		}
 		if f.current == "" {
 			f.current, f.size = path, int64(len(text))
+			first, _ := parse(text[:bytes.IndexByte(text, '\n')+1]) // without a time the file counts as old
+			f.begun = first.Time
 		}
 		if lines := slices.Collect(bytes.Lines(text)); len(lines) > 0 {
 			return &Entry{Number: firstOf(path) + uint64(len(lines)) - 1, Hash: hashOf(lines[len(lines)-1])}, nil
@@ -88,7 +93,7 @@ func firstOf(path string) (number uint64) {
 }
 
 func (f *folder) append(first uint64, lines []byte) error {
-	if info, err := os.Stat(f.current); err != nil || info.Size() < f.size || f.size >= f.fileBytes { // also if somebody took it away
+	if info, err := os.Stat(f.current); err != nil || info.Size() < f.size || f.full(time.Now()) { // also if somebody took it away
 		if err := os.MkdirAll(f.dir, 0o700); err != nil {
 			return err
 		}
@@ -113,6 +118,9 @@ func (f *folder) append(first uint64, lines []byte) error {
 		err = errors.Join(durable.Sync(f.dir), durable.Sync(filepath.Dir(f.dir)))
 	}
 	if err == nil {
+		if f.size == 0 {
+			f.begun = time.Now()
+		}
 		f.size += int64(len(lines))
 	}
 	return err
@@ -126,7 +134,8 @@ func (f *folder) newestFirst() iter.Seq2[[]byte, error] {
 			return
 		}
 		for _, path := range slices.Backward(paths) {
-			if !yield(wholeLines(path)) {
+			text, err := wholeLines(path)
+			if errors.Is(err, fs.ErrNotExist) || !yield(text, err) { // it was removed for its age, as all before it
 				return
 			}
 		}
