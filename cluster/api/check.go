@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lint"
 	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
@@ -44,15 +45,40 @@ func (s *Session) Check(ctx context.Context, base, text string) Checked {
 
 // bound says why a statement does not bind.
 func (x *execution) bound(stmt ast.Stmt) error {
-	if _, exists := x.existing(stmt); exists || !ast.TraitsOf(stmt).NeedsBase || len(bind.Parameters(stmt)) > 0 {
+	if _, exists := x.existing(stmt); exists || !ast.TraitsOf(stmt).NeedsBase || x.anonymous() && len(bind.Parameters(stmt)) > 0 {
 		return nil
 	}
 	sch, err := x.schema()
 	if err != nil {
 		return err
 	}
-	if check := handlerOf(stmt).check; check != nil {
+	check := handlerOf(stmt).check
+	if check == nil {
+		return nil
+	}
+	if len(bind.Parameters(stmt)) == 0 {
 		return check(x, stmt, sch, x.options(sch))
+	}
+	return x.refusedAnyway(stmt, sch, check)
+}
+
+// refusedAnyway returns the refusal that a statement gets for its caller's roles, whatever the values of its parameters.
+func (x *execution) refusedAnyway(stmt ast.Stmt, sch *schema.Schema, check checkFunc[ast.Stmt]) error {
+	trial := &execution{Session: x.Session, req: x.req, admitted: x.admitted, rule: x.rule}
+	trial.req.Params = bind.Samples(stmt, x.node.Clock(sch))
+	opt := trial.options(sch)
+	opt.Types = map[ast.Span]plan.Type{}
+	err := check(trial, stmt, sch, opt)
+	if !accessRefused(err) { // a comparison with null leaves nothing of its attribute in the plan
+		for name, t := range bind.ParameterTypes(stmt, sch, opt.Types) {
+			if trial.req.Params[name].Null() {
+				trial.req.Params[name] = schema.Value{Kind: t.Kind, Scale: t.Scale}
+			}
+		}
+		err = check(trial, stmt, sch, trial.options(sch))
+	}
+	if accessRefused(err) { // other errors may come of the samples
+		return err
 	}
 	return nil
 }
@@ -74,13 +100,19 @@ func checkDescribe(x *execution, stmt *ast.Describe, sch *schema.Schema, _ bind.
 }
 
 func checkShowParked(x *execution, stmt *ast.ShowParked, sch *schema.Schema, _ bind.Options) error {
-	_, err := describe.FindTrigger(x.node.Catalog(), sch, stmt.Trigger)
-	return err
+	return x.checkShownTrigger(sch, stmt.Trigger)
 }
 
 func checkShowHeld(x *execution, stmt *ast.ShowHeld, sch *schema.Schema, _ bind.Options) error {
-	_, err := describe.FindTrigger(x.node.Catalog(), sch, stmt.Trigger)
-	return err
+	return x.checkShownTrigger(sch, stmt.Trigger)
+}
+
+func (x *execution) checkShownTrigger(sch *schema.Schema, name ast.Ident) error {
+	t, err := describe.FindTrigger(x.node.Catalog(), sch, name)
+	if err != nil {
+		return err
+	}
+	return x.policy(sch).Mask.CheckTrigger(&t.TriggerDefinition)
 }
 
 func checkMerge(_ *execution, stmt *ast.MergeContact, _ *schema.Schema, opt bind.Options) error {

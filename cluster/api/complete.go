@@ -12,6 +12,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api/internal/describe"
 	"github.com/musterdb/muster/cluster/api/internal/policy"
+	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/query/complete"
 	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/storage/schema"
@@ -28,7 +29,10 @@ func (s *Session) Complete(ctx context.Context, base, text string, cursor int) c
 		names.Bases = append(names.Bases, b.Name)
 	}
 	if sch, err := s.node.Schema(base); err == nil {
-		names.Schema, names.Triggers = s.policy(sch).Schema(sch), describe.TriggerNames(s.node.Catalog(), sch)
+		p := s.policy(sch)
+		if names.Schema = p.Schema(sch); p.Roles.Has(auth.Export) { // as SHOW TRIGGERS
+			names.Triggers = describe.TriggerNames(s.node.Catalog(), sch, p.Mask)
+		}
 		names.Values = func(event, name, _ string) []string { return s.frequent.values(ctx, s, sch, event, name) }
 	}
 	return complete.Complete(text, cursor, names)

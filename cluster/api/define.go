@@ -3,8 +3,11 @@ package api
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
+	"github.com/musterdb/muster/cluster/api/internal/describe"
+	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -27,7 +30,25 @@ func editSchema[S ast.Stmt](ctx context.Context, x *execution, stmt S, edit func
 }
 
 func (x *execution) markPersonal(ctx context.Context, stmt *ast.MarkPersonal) error {
-	return editSchema(ctx, x, stmt, write.MarkPersonal, "attribute "+stmt.Name.Name+" changed")
+	return editSchema(ctx, x, stmt, write.MarkPersonal, "attribute "+stmt.Name.Name+" changed"+x.stillSent(stmt))
+}
+
+// stillSent names the triggers that a new mark hides. They go on sending, and only a caller with the role personal can stop them.
+func (x *execution) stillSent(stmt *ast.MarkPersonal) string {
+	sch, err := x.schema()
+	if err != nil {
+		return ""
+	}
+	marked, err := write.MarkPersonal(stmt, sch)
+	if err != nil || marked == nil {
+		return ""
+	}
+	shown := describe.TriggerNames(x.node.Catalog(), marked, policy.MaskOf(marked))
+	hidden := slices.DeleteFunc(describe.TriggerNames(x.node.Catalog(), sch, policy.MaskOf(sch)), func(name string) bool { return slices.Contains(shown, name) })
+	if len(hidden) == 0 {
+		return ""
+	}
+	return "; triggers that depend on it go on sending until PAUSE or DROP TRIGGER: " + strings.Join(hidden, ", ")
 }
 
 func (x *execution) alterAttribute(ctx context.Context, stmt *ast.AlterAttribute) error {

@@ -110,9 +110,9 @@ func writeHandler[S ast.Stmt, Plan any](rule policy.Rule, binder func(S, *schema
 	return handler[S]{rule: rule, check: binds(binder), run: run, checkAtPrepare: true}
 }
 
-func (h handler[S]) readingFirst() handler[S] {
-	h.readsFirst = true
-	return h
+// conditionalHandler is writeHandler for a statement that first reads which rows it changes.
+func conditionalHandler[S ast.Stmt, Plan any](rule policy.Rule, binder func(*execution, S, *schema.Schema, bind.Options) (Plan, error), run runFunc[S]) handler[S] {
+	return handler[S]{rule: rule, check: permits(binder), run: run, checkAtPrepare: true, readsFirst: true}
 }
 
 // editHandler is the handler of a statement that does nothing but edit the schema. done says what it did.

@@ -11,8 +11,10 @@ import (
 
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -25,10 +27,7 @@ func (x *execution) update(ctx context.Context, stmt *ast.Update) error {
 		if err != nil {
 			return err
 		}
-		p, err := write.Update(stmt, sch, x.options(sch))
-		if err == nil {
-			err = x.policy(sch).Permit(p.Rows) // before attributes are made for it
-		}
+		p, err := x.boundUpdate(stmt, sch, x.options(sch))
 		if err != nil {
 			return err
 		}
@@ -39,6 +38,24 @@ func (x *execution) update(ctx context.Context, stmt *ast.Update) error {
 			return err
 		}
 	}
+}
+
+// boundUpdate binds UPDATE as far as the caller may run it, before attributes are made for it.
+func (x *execution) boundUpdate(stmt *ast.Update, sch *schema.Schema, opt bind.Options) (*write.UpdatePlan, error) {
+	p, err := write.Update(stmt, sch, opt)
+	if err != nil {
+		return nil, err
+	}
+	return p, x.policy(sch).Permit(p.Rows)
+}
+
+// boundDeletion is boundUpdate for DELETE FROM.
+func (x *execution) boundDeletion(stmt *ast.DeleteEvents, sch *schema.Schema, opt bind.Options) (*plan.Query, error) {
+	q, err := write.DeleteEvents(stmt, sch, opt)
+	if err != nil {
+		return nil, err
+	}
+	return q, x.policy(sch).Permit(q)
 }
 
 // rewrite changes the contacts that a plan names, in batches that are durable one by one.
@@ -166,10 +183,7 @@ func (x *execution) deleteEvents(ctx context.Context, stmt *ast.DeleteEvents) er
 		if err != nil {
 			return err
 		}
-		q, err := write.DeleteEvents(stmt, sch, x.options(sch))
-		if err == nil {
-			err = x.policy(sch).Permit(q)
-		}
+		q, err := x.boundDeletion(stmt, sch, x.options(sch))
 		if err != nil {
 			return err
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/trigger"
 	"github.com/musterdb/muster/cluster/node"
@@ -21,10 +22,12 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// TriggerNames returns the names of a base's triggers.
-func TriggerNames(c *catalog.Catalog, sch *schema.Schema) (names []string) {
+// TriggerNames returns the names of a base's triggers that a mask does not hide.
+func TriggerNames(c *catalog.Catalog, sch *schema.Schema, mask *policy.Mask) (names []string) {
 	for _, t := range c.Triggers(sch.Base) {
-		names = append(names, t.Name)
+		if mask.CheckTrigger(&t.TriggerDefinition) == nil {
+			names = append(names, t.Name)
+		}
 	}
 	return names
 }
@@ -34,7 +37,7 @@ func FindTrigger(c *catalog.Catalog, sch *schema.Schema, n ast.Ident) (*catalog.
 	if t := c.Trigger(sch.Base, n.Name); t != nil {
 		return t, nil
 	}
-	err := phrase.Unknown(n.At, "trigger", n.Name, TriggerNames(c, sch))
+	err := phrase.Unknown(n.At, "trigger", n.Name, TriggerNames(c, sch, policy.MaskOf(sch))) // whoever asks
 	err.Hint = cmp.Or(err.Hint, "SHOW TRIGGERS lists those there are")
 	return nil, err
 }
