@@ -9,6 +9,7 @@ import (
 	"unicode"
 
 	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -38,7 +39,7 @@ func (x *execution) createPrincipal(ctx context.Context, stmt *ast.CreatePrincip
 	shown := ""
 	if stmt.Kind == ast.Token {
 		token := auth.NewToken()
-		p.TokenHash, shown = auth.HashToken(token), "; its secret is shown only now: "+token
+		p.TokenHash, shown = auth.HashToken(token), "; its secret"+protocol.SecretFollows+token
 	} else if p.Password, err = x.hashPassword(ctx, stmt, stmt.Password); err != nil {
 		return err
 	}

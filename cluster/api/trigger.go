@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
@@ -71,7 +72,7 @@ func (x *execution) createTrigger(ctx context.Context, stmt *ast.CreateTrigger) 
 		ch.Definition.Secret = old.Secret
 	default:
 		ch.Definition.Secret = webhook.NewSecret()
-		did += "; its secret is shown only now: " + ch.Definition.Secret
+		did += "; its secret" + protocol.SecretFollows + ch.Definition.Secret
 	}
 	if ch.Position, err = x.firstPosition(ctx, sch, ch.Definition.Segment, node.SubscribeOptions{}); err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
@@ -91,7 +92,7 @@ func (x *execution) rotateSecret(ctx context.Context, stmt *ast.ControlTrigger, 
 	}
 	if stmt.Secret == nil {
 		r.Secret = webhook.NewSecret()
-		said += "; the new one is shown only now: " + r.Secret
+		said += "; the new one" + protocol.SecretFollows + r.Secret
 	}
 	err = x.node.ChangeTrigger(ctx, sch, catalog.OpRotateSecret, &catalog.TriggerChange{Name: t.Name, Rotation: r})
 	return x.done(err, "trigger %s has a new secret, and %s", t.Name, said)

@@ -130,7 +130,26 @@ func (c *Client) Ask(ctx context.Context, s Statement, format string) (*Answer, 
 		defer resp.Body.Close()
 		return nil, notMuster(resp)
 	}
+	if strings.HasSuffix(a.Message, protocol.SecretInBody) {
+		if err := a.readMessage(); err != nil {
+			return nil, fmt.Errorf("the statement took effect, but the answer with its secret broke off: %w", err)
+		}
+	}
 	return a, nil
+}
+
+// readMessage takes the message from the Body, which can still be read afterwards.
+func (a *Answer) readMessage() error {
+	defer a.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(a.Body, maxErrorBytes))
+	var whole struct {
+		Message string `json:"message"`
+	}
+	if err == nil {
+		err = json.Unmarshal(body, &whole)
+	}
+	a.Body, a.Message = io.NopCloser(bytes.NewReader(body)), whole.Message
+	return err
 }
 
 // contentTypes are those of answers, by format. What has another one does not come from Muster.

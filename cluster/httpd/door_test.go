@@ -109,8 +109,8 @@ func (d *door) must(base, statement string) string {
 	if r.status != http.StatusOK || r.cut != nil {
 		d.t.Fatalf("%s: %d %s %v", statement, r.status, r.body, r.cut)
 	}
-	if m := r.head.Get("Muster-Message"); m != "" {
-		return m
+	if m := (message{}); r.head.Get("Muster-Message") != "" && json.Unmarshal([]byte(r.body), &m) == nil {
+		return m.Message
 	}
 	_, rows, _ := strings.Cut(strings.ReplaceAll(r.body, "\r\n", "\n"), "\n")
 	return strings.TrimSpace(rows)

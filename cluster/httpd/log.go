@@ -9,6 +9,7 @@ import (
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/query/complete"
+	"github.com/musterdb/muster/query/phrase"
 )
 
 // defaultSlow is from when on a statement is slow.
@@ -34,13 +35,15 @@ func newRequestLog(cfg Config) requestLog {
 
 // from says who sent a request.
 func from(r *http.Request) []any {
-	agent := r.UserAgent()
-	said := []any{"client", r.RemoteAddr, "agent", agent[:min(len(agent), 200)]}
+	said := []any{"client", r.RemoteAddr, "agent", cut(r.UserAgent())}
 	if trace := traceParent.FindStringSubmatch(r.Header.Get("Traceparent")); trace != nil {
 		said = append(said, "trace_id", trace[1])
 	}
 	return said
 }
+
+// cut bounds a text that the client has chosen.
+func cut(text string) string { return text[:min(len(text), 200)] }
 
 // traceParent is the header of W3C Trace Context.
 var traceParent = regexp.MustCompile(`^[0-9a-f]{2}-([0-9a-f]{32})-[0-9a-f]{16}-`)
@@ -50,7 +53,7 @@ func (l requestLog) statement(r *http.Request, in *asked, stats api.Stats, err e
 	if err == nil && !stats.Slow(l.slow) {
 		return
 	}
-	said := append(from(r), "base", in.Base, "kind", stats.Kind.String(), "took", stats.Elapsed)
+	said := append(from(r), "base", phrase.Short(in.Base), "kind", stats.Kind.String(), "took", stats.Elapsed)
 	if err != nil {
 		p := ProblemOf(err)
 		level := slog.LevelInfo
@@ -65,7 +68,7 @@ func (l requestLog) statement(r *http.Request, in *asked, stats api.Stats, err e
 
 // rows notes rows that were rejected, or a body that was refused.
 func (l requestLog) rows(r *http.Request, res *intake.Result, err error) {
-	said := append(from(r), "path", r.URL.Path)
+	said := append(from(r), "path", cut(r.URL.Path))
 	switch {
 	case err != nil:
 		l.log.InfoContext(r.Context(), "rows refused", append(said, "code", ProblemOf(err).Code)...)

@@ -14,6 +14,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/diag"
 )
@@ -188,7 +189,12 @@ func (a *answer) End(ctx context.Context) error {
 
 // Message answers a statement that has no rows.
 func (a *answer) Message(text string) error {
-	a.w.Header().Set("Muster-Message", headerText(text))
+	public, _, secret := strings.Cut(text, protocol.SecretFollows)
+	if secret {
+		public += protocol.SecretInBody
+		a.w.Header().Set("Cache-Control", "no-store")
+	}
+	a.w.Header().Set("Muster-Message", headerText(public))
 	if text == api.ReplayedMessage {
 		markReplayed(a.w)
 	}

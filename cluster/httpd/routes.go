@@ -67,7 +67,7 @@ var parameters = map[string]string{
 var answerHeaders = map[string]string{
 	rowsHeader:       "The number of rows. A long answer has it as a trailer.",
 	elapsedHeader:    "Milliseconds that the server took. A long answer has it as a trailer.",
-	"Muster-Message": "The message of a statement without rows.",
+	"Muster-Message": "The message of a statement without rows. A secret is in the body only.",
 	"Muster-Warning": "What is legal in the statement but rarely meant.",
 	replayedHeader:   "true: a write with this Idempotency-Key had taken effect before, and nothing was stored now.",
 
