@@ -8,9 +8,13 @@ import (
 	"path"
 	"reflect"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
+
+	"github.com/musterdb/muster/cluster/protocol/consistency"
+	"github.com/musterdb/muster/query/ast"
 )
 
 func init() {
@@ -38,6 +42,7 @@ func openAPIDocument(version string) object {
 	for name, text := range answerHeaders {
 		headers[name] = object{"description": text, "schema": object{"type": "string"}}
 	}
+	headers["Retry-After"] = object{"description": "Seconds after which the request is safe to send again.", "schema": object{"type": "integer"}}
 	for i := range routes {
 		method, path := routes[i].split()
 		if paths[path] == nil {
@@ -67,15 +72,20 @@ func (c components) operation(r *route) object {
 		params = append(params, object{"name": name[1], "in": "path", "required": true, "schema": text})
 	}
 	for _, name := range r.params {
-		p := object{"name": name, "in": "query", "description": parameters[name], "schema": text}
+		p := object{"name": name, "in": "query", "description": parameters[name], "schema": parameterSchema(r, name)}
 		if isHeader(name) {
 			p["in"] = "header"
 		}
 		params = append(params, p)
 	}
+	if slices.Contains(r.params, paramPrefix) {
+		i := slices.IndexFunc(params, func(p object) bool { return p["name"] == paramPrefix })
+		params[i]["name"], params[i]["style"], params[i]["explode"] = "parameters", "form", true // only its keys are in the URL
+	}
 	responses := object{
-		"200": object{"description": "OK", "content": c.content(r.answer)},
+		"200": object{"description": "OK", "headers": headerRefs(headersOf(r)...), "content": c.content(r.answer)},
 		"default": object{
+			"headers":     headerRefs("Retry-After"),
 			"description": "An error, as RFC 9457 describes it. 429 and 503 have Retry-After if the request is safe to send again.",
 			"content":     c.content(content{problemMedia: problemDetails{}, jsonMedia: plainError{}}),
 		},
@@ -87,12 +97,69 @@ func (c components) operation(r *route) object {
 	}
 	op := object{"operationId": r.name, "summary": r.summary, "parameters": params, "responses": responses}
 	if r.body != nil {
-		op["requestBody"] = object{"content": c.content(r.body)}
+		op["requestBody"] = object{"required": !r.optionalBody, "content": c.content(r.body)}
 	}
 	if r.public {
 		op["security"] = []object{}
 	}
 	return op
+}
+
+// parameterSchema returns the type of a parameter of a route.
+func parameterSchema(r *route, name string) object {
+	text := object{"type": "string"}
+	switch name {
+	case "now", "replace", "allow_empty", ast.OptionOnlyEmpty, ast.OptionOnlyExisting:
+		return object{"type": "boolean"}
+	case "load", "block", "schema":
+		return object{"type": "integer", "format": "int64", "minimum": 0}
+	case "segment", "field", "null", "json":
+		return object{"type": "array", "items": text}
+	case "int64":
+		text["enum"] = []string{"string", "number"}
+	case "format":
+		text["enum"] = formatNames(r)
+	case paramPrefix:
+		return object{"type": "object", "propertyNames": object{"pattern": "^" + regexp.QuoteMeta(paramPrefix)}, "additionalProperties": text}
+	}
+	return text
+}
+
+// formatNames returns the formats in which a route answers.
+func formatNames(r *route) (names []string) {
+	answers, _ := r.answer.(content)
+	for _, f := range formats {
+		media, _, _ := strings.Cut(f.contentType, ";")
+		if _, ok := answers[media]; ok {
+			names = append(names, f.name)
+		}
+	}
+	return names
+}
+
+// headersOf returns those of answerHeaders that the answer of a route may have.
+func headersOf(r *route) (names []string) {
+	if !r.public {
+		names = append(names, consistency.TokenHeader)
+	}
+	if slices.Contains(r.params, idempotencyHeader) {
+		names = append(names, replayedHeader)
+	}
+	if slices.Contains(r.params, "int64") { // it answers what a statement answers
+		names = append(names, "Muster-Warning")
+	}
+	if slices.Contains(r.params, paramPrefix) {
+		names = append(names, rowsHeader, elapsedHeader, "Muster-Message")
+	}
+	return names
+}
+
+func headerRefs(names ...string) object {
+	refs := object{}
+	for _, name := range names {
+		refs[name] = object{"$ref": "#/components/headers/" + name}
+	}
+	return refs
 }
 
 func (c components) content(body any) object {
@@ -104,7 +171,11 @@ func (c components) content(body any) object {
 	for media, form := range forms {
 		switch form := form.(type) {
 		case nil:
-			out[media] = object{}
+			bytes := object{"type": "string"}
+			if strings.HasPrefix(media, "application/vnd.") {
+				bytes["format"] = "binary"
+			}
+			out[media] = object{"schema": bytes}
 		case anyOf:
 			var each []object
 			for _, v := range form {
@@ -122,7 +193,7 @@ func (c components) content(body any) object {
 func (c components) schema(t reflect.Type) object {
 	switch zero, kind := reflect.Zero(t), t.Kind(); {
 	case kind == reflect.Pointer:
-		return object{"anyOf": []object{c.schema(t.Elem()), {"type": "null"}}}
+		return orNull(c.schema(t.Elem()))
 	case t.Implements(reflect.TypeFor[encoding.TextMarshaler]()), kind == reflect.String, t == reflect.TypeFor[[]byte]():
 		return object{"type": "string"}
 	case t.Implements(reflect.TypeFor[json.Marshaler]()), kind == reflect.Interface:
@@ -134,7 +205,7 @@ func (c components) schema(t reflect.Type) object {
 	case zero.CanFloat():
 		return object{"type": "number"}
 	case kind == reflect.Slice, kind == reflect.Array:
-		return object{"type": []string{"array", "null"}, "items": c.schema(t.Elem())}
+		return object{"type": "array", "items": c.schema(t.Elem())}
 	case kind == reflect.Map:
 		return object{"type": "object", "additionalProperties": c.schema(t.Elem())}
 	case t.Name() == "":
@@ -163,6 +234,14 @@ var releasedNames = map[string]string{
 	"ProtocolOperation":     "NodeOperation",
 }
 
+func orNull(schema object) object { return object{"anyOf": []object{schema, {"type": "null"}}} }
+
+// mayBeNull says whether an empty list in a field that is never left out may be null. The handlers see to it that theirs are not,
+// but gob makes nil of the empty lists that nodes send each other.
+func mayBeNull(owner, field reflect.Type) bool {
+	return field.Kind() == reflect.Slice && path.Base(owner.PkgPath()) == "protocol"
+}
+
 func capital(name string) string { return strings.ToUpper(name[:1]) + name[1:] }
 
 func (c components) fields(t reflect.Type) object {
@@ -177,7 +256,9 @@ func (c components) fields(t reflect.Type) object {
 		}
 		properties[name] = c.schema(f.Type)
 		if !strings.Contains(options, "omit") {
-			required = append(required, name)
+			if required = append(required, name); mayBeNull(t, f.Type) {
+				properties[name] = orNull(c.schema(f.Type))
+			}
 		}
 	}
 	return object{"type": "object", "properties": properties, "required": required}

@@ -153,3 +153,25 @@ func TestRoutesNameTheirParameters(t *testing.T) {
 		}
 	}
 }
+
+func TestOpenAPITypesAreThoseThatProgramsSend(t *testing.T) {
+	t.Parallel()
+	doc := openAPIDocument("test")
+	paths := doc["paths"].(map[string]object)
+	for part, wants := range map[string][]string{
+		string(mustJSON(paths["/v1/query"])): {
+			`"enum":["json","ndjson","csv","arrow","parquet","markdown"]`, `"pattern":"^param\\."`, `"required":true`,
+			`"#/components/headers/Muster-Rows"`, `"text/csv":{"schema":{"type":"string"}}`,
+		},
+		string(mustJSON(paths["/v1/statements/{id}"]["post"].(object)["requestBody"])): {`"required":false`},
+		string(mustJSON(paths["/v1/bases/{base}/contacts/{id}"])):                      {`"name":"now","schema":{"type":"boolean"}`},
+		string(mustJSON(paths["/v1/bases/{base}/watch"])):                              {`"name":"segment","schema":{"items":{"type":"string"},"type":"array"}`},
+		string(mustJSON(doc["components"].(object)["schemas"].(components)["Table"])):  {`"rows":{"items":{"items":{},"type":"array"},"type":"array"}`},
+	} {
+		for _, want := range wants {
+			if !strings.Contains(part, want) {
+				t.Errorf("no %s in %.2000s", want, part)
+			}
+		}
+	}
+}

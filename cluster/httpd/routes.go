@@ -24,6 +24,7 @@ type route struct {
 	body, answer any
 	others       map[int]any // answers with a status other than 200 that are no errors
 	public       bool        // needs no login
+	optionalBody bool        // the request may have none
 	bulk         bool        // its body counts against Config.BulkBytes
 }
 
@@ -42,6 +43,7 @@ var parameters = map[string]string{
 	"base":            "The base that the statement is about.",
 	"format":          "json, ndjson, csv, arrow, parquet or markdown. It takes the place of Accept.",
 	"int64":           "string: JSON has integers that JavaScript would round as texts.",
+	paramPrefix:       "Values of the statement's parameters as texts, each under the key param.NAME.",
 	"replace":         "true: replace the one of this name.",
 	"allow_empty":     "true: a body without rows may replace one that is not empty.",
 	"by":              "The attribute by which the contacts are found, instead of id.",
@@ -75,7 +77,7 @@ var answerHeaders = map[string]string{
 }
 
 var (
-	statementParams = []string{"base", "format", "int64", "consistency", idempotencyHeader, resumeHeader, consistency.LevelHeader, consistency.TokenHeader}
+	statementParams = []string{"base", "format", "int64", paramPrefix, "consistency", idempotencyHeader, resumeHeader, consistency.LevelHeader, consistency.TokenHeader}
 	statementBody   = content{"text/plain": "", jsonMedia: asked{}}
 	rowsBody        = content{
 		jsonMedia: anyOf{[]map[string]any{}, map[string]any{}}, "application/x-ndjson": "", "text/csv": "",
@@ -130,7 +132,7 @@ func init() {
 		route{pattern: "GET /v1/statements", name: "listPrepared", summary: "List the prepared statements", handle: (*server).prepared,
 			answer: map[string][]api.Prepared{}},
 		route{pattern: "POST /v1/statements/{id}", name: "execute", summary: "Run a prepared statement", handle: (*server).execute,
-			params: statementParams, body: asked{}, answer: statementAnswer()},
+			params: statementParams, body: asked{}, optionalBody: true, answer: statementAnswer()},
 		route{pattern: "DELETE /v1/statements/{id}", name: "unprepare", summary: "Remove a prepared statement", handle: (*server).unprepare,
 			answer: message{}},
 		route{pattern: "POST /v1/complete", name: "complete", summary: "List what can stand at the cursor", handle: (*server).complete,
