@@ -5,11 +5,16 @@ import java.sql.DatabaseMetaData;
 import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
+import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.sql.Timestamp;
+import java.time.Instant;
 import java.util.Arrays;
+import java.util.Calendar;
 import java.util.Properties;
 import java.util.StringJoiner;
+import java.util.TimeZone;
 import java.util.concurrent.Callable;
 
 /** The checks of table.py through Arrow's JDBC driver for Flight SQL. */
@@ -20,6 +25,8 @@ public class Jdbc {
     check("list", () -> list(db.getMetaData()));
     check("query", () -> ask(db, "SELECT id, ltv FROM contacts WHERE country = 'PL'"));
     check("parameters", () -> parameters(db));
+    check("timestamps", () -> timestamps(db));
+    check("scale", () -> scale(db));
     check("cancel", () -> cancel(db));
     check("ingest", () -> ingest(db));
     check("wrong password", () -> ask(connect("base=shop&user=ann&password=wrong"), "COUNT"));
@@ -78,6 +85,24 @@ public class Jdbc {
       query.setString(2, "30d");
       query.setLong(3, 1);
       return cells(query.executeQuery());
+    }
+  }
+
+  /** Writes and reads an instant in the ways that the manual recommends. table.py starts Java in a zone other than UTC. */
+  static String timestamps(Connection db) throws SQLException {
+    try (PreparedStatement write = db.prepareStatement("UPSERT CONTACT 'anna' SET seen = ?"); Statement read = db.createStatement()) {
+      write.setTimestamp(1, Timestamp.from(Instant.parse("2026-06-01T12:00:00Z")), Calendar.getInstance(TimeZone.getTimeZone("UTC")));
+      write.executeUpdate();
+      ResultSet rows = read.executeQuery("SELECT seen, seen = '2026-06-01T12:00:00Z' FROM contacts WHERE id = 'anna'");
+      rows.next();
+      return rows.getObject(1, Instant.class) + " " + rows.getBoolean(2);
+    }
+  }
+
+  static String scale(Connection db) throws SQLException {
+    try (Statement statement = db.createStatement()) {
+      ResultSetMetaData columns = statement.executeQuery("SELECT ltv FROM contacts").getMetaData();
+      return columns.getPrecision(1) + " " + columns.getScale(1);
     }
   }
 

@@ -37,9 +37,15 @@ EXPECTED = {
     "expired token": r"UNAUTHENTICATED.*expired|expired.*UNAUTHENTICATED",
 }
 
+# What only one client is asked. A failure is in the notes under the table.
+EXPECTED_OF = {
+    "Flight SQL JDBC": {"timestamps": r"^2026-06-01T12:00:00Z true$", "scale": r"^38 2$"},
+}
+
 SHOP = [
     "CREATE BASE shop WITH (spread = 1)",
     "CREATE ATTRIBUTE ltv DECIMAL(2)",
+    "CREATE ATTRIBUTE seen TIMESTAMP",
     "UPSERT CONTACT 'anna' SET country = 'PL', ltv = 19.99",
     "UPSERT CONTACT 'ben' SET country = 'DE'",
     "UPSERT CONTACT 'cleo' SET country = 'FR'",
@@ -66,7 +72,8 @@ def jdbc_driver() -> Path:
 
 
 def jdbc(settings: Settings) -> str:
-    return run(settings, tool("java"), "--add-opens=java.base/java.nio=ALL-UNNAMED", "-cp", str(jdbc_driver()), "Jdbc.java")
+    options = ["--add-opens=java.base/java.nio=ALL-UNNAMED", "-Duser.timezone=Europe/Warsaw"]
+    return run(settings, tool("java"), *options, "-cp", str(jdbc_driver()), "Jdbc.java")
 
 
 def adbc_go(settings: Settings) -> str:
@@ -130,7 +137,7 @@ def set_up(server: Server) -> Settings:
     }
 
 
-def failures(client: Callable[[Settings], str], origin: str) -> dict[str, str]:
+def failures(client: Callable[[Settings], str], origin: str, expected: dict[str, str]) -> dict[str, str]:
     """Runs a client against a server of its own, and returns what it saw in the checks that failed."""
     with serve("--cors", origin) as server:
         try:
@@ -139,7 +146,7 @@ def failures(client: Callable[[Settings], str], origin: str) -> dict[str, str]:
             seen = {}
         if (stored := server.ask("SELECT count(*), sum(pages) FROM visit").split()[-1]) != "2,7":
             seen["ingest"] = f"{seen.get('ingest')}, and the server has {stored}"
-    return {check: seen.get(check, "nothing") for check, pattern in EXPECTED.items() if not re.search(pattern, seen.get(check, ""))}
+    return {check: seen.get(check, "nothing") for check, pattern in expected.items() if not re.search(pattern, seen.get(check, ""))}
 
 
 def main() -> int:
@@ -163,7 +170,7 @@ def main() -> int:
         if sys.argv[1:] and not any(word in name for word in sys.argv[1:]):
             continue
         try:
-            failed = failures(client, origin)
+            failed = failures(client, origin, EXPECTED | EXPECTED_OF.get(name, {}))
             cells = [("FAILED" if check in failed else "ok").ljust(len(check)) for check in EXPECTED]
             notes += [f"FAILED {name}, {check}: {seen}" for check, seen in failed.items()]
         except Skipped as why:

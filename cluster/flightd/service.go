@@ -192,5 +192,5 @@ func schemaBytes(columns *arrow.Schema) []byte {
 	if columns == nil {
 		return nil
 	}
-	return flight.SerializeSchema(columns, memory.DefaultAllocator)
+	return flight.SerializeSchema(forDrivers(columns), memory.DefaultAllocator)
 }

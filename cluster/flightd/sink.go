@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"slices"
 	"sync"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -46,7 +47,7 @@ func (s *sink) Begin(columns *arrow.Schema) error {
 	default:
 		return invalid("muster-compression is lz4, zstd or none, not %.20q", how)
 	}
-	e := s.newEncoder(ipc.MessageSchema)
+	e := s.newEncoder(ipc.MessageSchema, ipc.WithSchema(forDrivers(columns))) // records must have the schema of their writer
 	if err := e.writer.Close(); err != nil {
 		return err
 	}
@@ -145,9 +146,9 @@ type encoder struct {
 	piece  []byte
 }
 
-func (s *sink) newEncoder(kind ipc.MessageType) *encoder {
+func (s *sink) newEncoder(kind ipc.MessageType, more ...ipc.Option) *encoder {
 	e := &encoder{kind: kind}
-	e.writer = ipc.NewWriterWithPayloadWriter(e, s.options...)
+	e.writer = ipc.NewWriterWithPayloadWriter(e, slices.Concat(s.options, more)...)
 	return e
 }
 

@@ -48,7 +48,7 @@ func (c *call) prepare(h handle) (result flightsql.ActionCreatePreparedStatement
 	}
 	result.Handle, result.ParameterSchema = h.encode(), arrow.NewSchema(params, nil)
 	if outline.Rows || outline.Secret { // JDBC takes a statement without columns for an update
-		result.DatasetSchema = cmp.Or(columnsOf(sig), messageSchema)
+		result.DatasetSchema = cmp.Or(forDrivers(columnsOf(sig)), messageSchema)
 	}
 	return result, nil
 }
