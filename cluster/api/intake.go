@@ -55,6 +55,8 @@ func (s *Session) ingest(ctx context.Context, req intake.Request) (*intake.Resul
 	res, failed := to.Ingest(ctx, req)
 	triggers, err := op.end(ctx, failed)
 	switch {
+	case failed != nil && !req.Effects.DryRun:
+		return res, err // what is stored goes into the audit log
 	case failed != nil, err != nil && (req.Lookup || req.Effects.DryRun):
 		return nil, err
 	case err != nil: // the rows are in, and an error would have them sent again
