@@ -73,7 +73,7 @@ func (n *Network) serveSocket(s *socket, place *list.Element) {
 
 // handshake reads the preface and answers it.
 func (n *Network) handshake(s *socket) (preface, error) {
-	_ = s.SetDeadline(time.Now().Add(handshakeTimeout))
+	_ = s.SetDeadline(time.Now().Add(max(handshakeTimeout, 2*n.cfg.Silence)))
 	if n.cfg.ServerTLS != nil {
 		if err := n.acceptTLS(s); err != nil {
 			n.logRefusal(s.RemoteAddr(), err)

@@ -45,7 +45,7 @@ func CallAt[Q, A any](ctx context.Context, n *Network, address, node, name strin
 
 // callOnce makes a call on a connection of its own.
 func callOnce[Q, A any](ctx context.Context, n *Network, address string, p preface, name string, q Q) (a A, err error) {
-	l, err := n.dialLink(ctx, address, p)
+	l, err := n.dialLink(ctx, address, "", p)
 	if err != nil {
 		return a, err
 	}

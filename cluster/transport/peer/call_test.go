@@ -158,7 +158,7 @@ func TestSilenceBreaksACallAndSlownessDoesNot(t *testing.T) {
 	simulate(t, func(t *testing.T, p *pair) {
 		HandleCall(p.b, "echo", func(ctx context.Context, _ string) (string, error) { <-ctx.Done(); return "", nil })
 		time.AfterFunc(time.Minute, func() { p.cut.Store(true) })
-		ctx, cancel := context.WithTimeout(t.Context(), time.Minute+silenceLimit+heartbeatInterval)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute+DefaultSilence+heartbeatInterval)
 		defer cancel()
 		wantError(t, callEcho(ctx, p.a, ""), ErrBroken)
 		if !p.cut.Load() {

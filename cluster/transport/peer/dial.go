@@ -15,14 +15,20 @@ const (
 	idleTimeout  = time.Minute
 )
 
-// connect returns a connection whose preface was accepted. Every error is an ErrUnreachable.
-func (n *Network) connect(ctx context.Context, address string, p preface) (*socket, error) {
+// connect returns a connection whose preface was accepted, through a relay if one is named. Every error is an ErrUnreachable.
+func (n *Network) connect(ctx context.Context, address, relay string, p preface) (*socket, error) {
 	if address == "" {
 		return nil, unreachable(p.to, errors.New("its address is not known"))
 	}
-	bounded, cancel := context.WithTimeout(ctx, silenceLimit)
+	bounded, cancel := context.WithTimeout(ctx, n.cfg.Silence)
 	defer cancel()
-	raw, err := n.dialRaw(bounded, address)
+	var raw net.Conn
+	var err error
+	if relay == "" {
+		raw, err = n.dialRaw(bounded, address)
+	} else {
+		raw, err = n.dialThrough(bounded, relay, p.to)
+	}
 	if err != nil {
 		return nil, unreachable(address, cmp.Or(ctx.Err(), opaque(err)))
 	}
@@ -30,7 +36,7 @@ func (n *Network) connect(ctx context.Context, address string, p preface) (*sock
 	stop := context.AfterFunc(bounded, func() { _ = s.Close() })
 	err = n.introduce(s, p)
 	if !stop() {
-		err = cmp.Or(ctx.Err(), errSilent)
+		err = cmp.Or(ctx.Err(), n.silenceError())
 	}
 	if err != nil {
 		_ = s.Close()
@@ -79,7 +85,7 @@ func (n *Network) dialNode(ctx context.Context, node string) (*link, error) {
 	if n.cfg.Card != nil {
 		p.card = n.cfg.Card(node)
 	}
-	l, err := n.dialLink(ctx, n.cfg.Address(node), p)
+	l, err := n.dialRouted(ctx, p)
 	if err == nil {
 		l.reusable = true
 		l.socket.leadsTo(node)
@@ -87,12 +93,13 @@ func (n *Network) dialNode(ctx context.Context, node string) (*link, error) {
 	return l, err
 }
 
-func (n *Network) dialLink(ctx context.Context, address string, p preface) (*link, error) {
-	s, err := n.connect(ctx, address, p)
+func (n *Network) dialLink(ctx context.Context, address, relay string, p preface) (*link, error) {
+	s, err := n.connect(ctx, address, relay, p)
 	if err != nil {
 		return nil, err
 	}
 	l := newLink(s, cmp.Or(p.to, address), p.service)
+	l.relay = relay
 	if !n.spawn(l.readFrames) {
 		return nil, unreachable(address, net.ErrClosed)
 	}
@@ -115,7 +122,7 @@ func (n *Network) takeIdle(node string) *link {
 func (n *Network) putIdle(l *link) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if !l.reusable || len(n.idle[l.node]) >= maxIdleLinks {
+	if !l.reusable || l.relay != n.relays[l.node] || len(n.idle[l.node]) >= maxIdleLinks {
 		return false
 	}
 	n.idle[l.node] = append(n.idle[l.node], l)

@@ -14,13 +14,19 @@ import (
 )
 
 const (
+	// heartbeatInterval is the same on all nodes, whatever silence each of them bears.
 	heartbeatInterval = 500 * time.Millisecond
-	// Silence is counted in intervals, not in time, so that a node that was paused does not blame its peers.
-	silentIntervals = 5
-	silenceLimit    = silentIntervals * heartbeatInterval
+	// DefaultSilence is the default of Config.Silence, and MinSilence the least that lets a heartbeat be late.
+	DefaultSilence = 5 * heartbeatInterval
+	MinSilence     = 3 * heartbeatInterval
 )
 
-var errSilent = fmt.Errorf("it was silent for %v", silenceLimit)
+// silentIntervals counts silence in intervals, not in time, so that a node that was paused does not blame its peers.
+func (n *Network) silentIntervals() int32 {
+	return int32((n.cfg.Silence + heartbeatInterval - 1) / heartbeatInterval)
+}
+
+func (n *Network) silenceError() error { return fmt.Errorf("it was silent for %v", n.cfg.Silence) }
 
 // link is a connection that carries one call after another. Both ends always read, which the window of a stream
 // makes safe. So heartbeats and cancellations arrive however slowly messages are taken.
@@ -31,6 +37,7 @@ type link struct {
 	socket   *socket
 	node     string // the other end
 	incoming bool   // this end runs the handlers
+	relay    string // the node through which this end has dialled, if any
 	guest    bool
 	reusable bool // it waits in the pool between calls
 
@@ -65,7 +72,7 @@ func newLink(s *socket, node, service string) *link {
 	return &link{network: s.network, socket: s, node: node, guest: service == guestService, writing: make(writeLock, 1)}
 }
 
-// Read takes every byte as a sign of life, because one message may take longer than silenceLimit.
+// Read takes every byte as a sign of life, because one message may take longer than Config.Silence.
 func (l *link) Read(p []byte) (int, error) {
 	n, err := l.socket.Read(p)
 	l.silence.Store(0)
@@ -154,8 +161,8 @@ func (l *link) tick() {
 	s := l.stream
 	open := s != nil && !l.failed && (l.incoming || s.ended == nil)
 	switch {
-	case open && l.silence.Add(1) >= silentIntervals:
-		l.failLocked(errSilent)
+	case open && l.silence.Add(1) >= l.network.silentIntervals():
+		l.failLocked(l.network.silenceError())
 	case open:
 		l.timer.Reset(heartbeatInterval)
 	case s == nil && !l.incoming && time.Since(l.idleSince) >= idleTimeout:
@@ -205,7 +212,7 @@ func (l *link) failLocked(cause error) {
 		l.network.removeIdle(l)
 		return
 	}
-	if !l.incoming && (s.closed == nil || l.silence.Load() >= silentIntervals) {
+	if !l.incoming && (s.closed == nil || l.silence.Load() >= l.network.silentIntervals()) {
 		l.network.closeIdle(l.node)
 	}
 	s.end(fmt.Errorf("%w: %s: %w", ErrBroken, l.node, opaque(cause)))

@@ -39,6 +39,9 @@ type Config struct {
 	// DoorTLS, if not nil, has the certificate that clients trust. Those who come to this port by mistake read under it where to go.
 	DoorTLS *tls.Config
 
+	// Silence is how long a connection may be silent, or take to open, before the other end counts as gone; default DefaultSilence.
+	Silence time.Duration
+
 	Errors []error // sentinels that keep their identity across a call, matched by text
 	Logger *slog.Logger
 }
@@ -56,6 +59,8 @@ type Network struct {
 	handlers    map[string]handler
 	sockets     map[*socket]struct{}
 	idle        map[string][]*link // by node, the last used at the end
+	relays      map[string]string  // see SetRelays; replaced, never changed
+	dials       map[*dial]struct{} // that are under way
 	handshakes  list.List          // of *socket, the oldest first
 	lastRefusal time.Time          // when a refusal was last logged
 }
@@ -74,6 +79,9 @@ func New(cfg Config) *Network {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
+	if cfg.Silence <= 0 {
+		cfg.Silence = DefaultSilence
+	}
 	// ErrUnreachable is not among them: a handler that could not reach a third node has run all the same.
 	cfg.Errors = append(slices.Clone(cfg.Errors), context.Canceled, context.DeadlineExceeded, ErrBroken, ErrTooLarge)
 	n := &Network{
@@ -81,9 +89,11 @@ func New(cfg Config) *Network {
 		hosts:    hosts{known: map[netip.Prefix]bool{}},
 		handlers: map[string]handler{},
 		sockets:  map[*socket]struct{}{},
+		dials:    map[*dial]struct{}{},
 		idle:     map[string][]*link{},
 	}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
+	n.Handle(relayCall, n.serveRelay)
 	return n
 }
 
