@@ -13,8 +13,10 @@ import (
 
 // The watermarks, in percent of the limit. Writes stop first, which leaves room for reading.
 const (
+	lowWatermark       = 70
 	writeWatermark     = 80
 	statementWatermark = 88
+	lastWatermark      = 95
 )
 
 const (
@@ -60,6 +62,25 @@ func (m *Memory) Full() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.above(writeWatermark)
+}
+
+// Level is how much of its memory a process uses. Each of the marks includes those before it.
+type Level struct {
+	Used, Limit int64 // bytes
+	Low         bool  // it is time to warn
+	Full        bool  // see Memory.Full
+	Exhausted   bool  // nothing at all should be stored
+}
+
+// Level measures. It is zero without a limit.
+func (m *Memory) Level() Level {
+	if m == nil {
+		return Level{}
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	full := m.above(writeWatermark)
+	return Level{Used: m.used, Limit: m.limit, Low: m.used > m.watermark(lowWatermark), Full: full, Exhausted: m.used > m.watermark(lastWatermark)}
 }
 
 // FullError is the refusal of a write because the memory of a server, as people call it, is Full. It is no 429, which

@@ -117,6 +117,17 @@ func (g *DiskGuard) Free() uint64 {
 	return g.free
 }
 
+// Space returns the free bytes of the volume, and how many of them ordinary writes leave. If they cannot be measured, it returns
+// what was measured last.
+func (g *DiskGuard) Space() (free, watermark uint64) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.cfg.Every < 0 || time.Since(g.measured) >= g.cfg.Every/2 {
+		_ = g.measure() // the next write reports it
+	}
+	return g.free, g.cfg.Watermark
+}
+
 // note logs the edges of refusing, not every refusal.
 func (g *DiskGuard) note(refusing bool) {
 	if refusing == g.refusing {

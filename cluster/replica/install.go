@@ -154,6 +154,9 @@ func (g *Group) install(ctx context.Context, offer imageOffer, sink *imageSink) 
 		return reply{}, err
 	}
 	defer t.appending.release()
+	if g.Withdrawn() { // the images of other groups may have taken the room
+		return reply{}, errWithdrawn
+	}
 	// Probe again, now that no append can come between: the log may have caught up while the bytes arrived, and the image would then
 	// drop entries that this replica has acknowledged.
 	if a, err := t.deliver(t.forRaft(offer.probe())); err != nil || offer.settledBy(a) {

@@ -139,7 +139,7 @@ func handleAddressed[Q interface{ recipient() address }](p *Peers, name string, 
 	})
 }
 
-// status is what a replica says about itself. It is zero for one that is missing or has stopped.
+// status is what a replica says about itself. It is zero for one that is missing, has stopped or has withdrawn.
 type status struct {
 	Running   bool
 	Term      uint64
@@ -150,7 +150,7 @@ type status struct {
 
 func (p *Peers) statusOf(to address) status {
 	g, err := p.find(to)
-	if err != nil {
+	if err != nil || g.Withdrawn() {
 		return status{}
 	}
 	return status{Running: true, Term: g.Term(), Applied: g.Applied(), Cut: g.purge.done.Load(), CutFailed: g.purge.failed.Load()}

@@ -117,7 +117,7 @@ func (g *Group) awaitNotice(ctx context.Context, notice commitNotice) error {
 		step, cancel := context.WithTimeout(ctx, g.cfg.Limits.Heartbeat)
 		err := g.fsm.progress.wait(step, notice.Index)
 		cancel()
-		if err != nil && (ctx.Err() != nil || g.Leader() == "") {
+		if err != nil && (ctx.Err() != nil || g.Leader() == "" || g.Withdrawn()) {
 			return g.unconfirmed(ctx)
 		}
 	}

@@ -49,6 +49,9 @@ func (t *transport) post(request any) {
 }
 
 func (t *transport) receiveAppend(ctx context.Context, q appendRequest) (reply, error) {
+	if t.withdrawn.Load() {
+		return reply{}, errWithdrawn
+	}
 	if err := t.appending.acquire(ctx, t.ctx.Done()); err != nil {
 		return reply{}, err
 	}
@@ -93,6 +96,9 @@ func (t *transport) receiveVote(_ context.Context, q voteRequest) (reply, error)
 
 // receiveCampaign begins an election. Raft would do so for a leader of any term, and without a vote of its own.
 func (t *transport) receiveCampaign(_ context.Context, from envelope) (reply, error) {
+	if t.withdrawn.Load() {
+		return reply{}, errWithdrawn
+	}
 	if from.Term != t.g.Term() || !t.g.members().votes(t.g.ID()) || t.abstains() {
 		return reply{}, fmt.Errorf("replica %s is no voter of group %s in term %d", t.g.ID(), t.g.Name(), from.Term)
 	}
@@ -109,7 +115,7 @@ func (p *Peers) receiveHeartbeat(beat heartbeat) bool {
 	}
 	g.transport.post(&raft.AppendEntriesRequest{RPCHeader: from.header(), Term: from.Term})
 	g.transport.learn(commitNotice{Leader: from.From, Term: from.Term, Index: beat.Commit})
-	return true
+	return !g.Withdrawn()
 }
 
 // learn has raft apply what a leader has committed, without waiting for that leader's next entries.

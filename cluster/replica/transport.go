@@ -23,6 +23,7 @@ type transport struct {
 	appending semaphore     // held while a leader's entries or image change the log
 	notice    atomic.Pointer[commitNotice]
 	followers followers
+	withdrawn atomic.Bool // see withdraw.go
 }
 
 const (
@@ -200,7 +201,7 @@ func (t *transport) RequestPreVote(id raft.ServerID, _ raft.ServerAddress, req *
 }
 
 func (t *transport) sendVote(q voteRequest) (reply, error) {
-	if t.abstains() {
+	if t.abstains() || t.withdrawn.Load() {
 		return reply{}, nil
 	}
 	ctx, cancel := context.WithTimeout(t.ctx, t.g.callTimeout())
