@@ -122,13 +122,16 @@ simulate:         ## the faults of a group of three in virtual time, at full siz
 bench-voters:     ## 16 groups of three voters beside 16 of one: entries a second, reads on a follower, idle cost; 30 seconds
 	$(GO) test ./cluster/replica -run xxx -bench ThreeVoters -benchtime 10x
 
-.PHONY: chaos-feeds bench-watch
+.PHONY: chaos-feeds chaos-sick bench-watch
 chaos-feeds:      ## 5,000 cuts, a restore of a million contacts, and watches, a trigger and schema changes through faults; some minutes
 	MUSTER_CHAOS=1 $(GO) test -count=1 -timeout 30m -p 1 -parallel 1 -run 'TestFault(29|36)|TestTransitionsSurviveFaults|TestSchemaChangesThroughFailures' ./cluster/node ./cluster/clustertest
 
 .PHONY: chaos-disks
 chaos-disks:      ## disks that were rolled back unnoticed: the replicas that are outvoted are kept and can be read
 	MUSTER_CHAOS=1 $(GO) test -count=1 -run 'TestOutvotedReplicaIsKept|TestLeaderNamesAForgetfulFollower' ./cluster/clustertest
+
+chaos-sick:       ## writes go on within 10 s beside a cut link, and beside a node without disk or memory
+	MUSTER_CHAOS=1 $(GO) test -count=1 -p 1 -parallel 1 -v -run 'TestCutLink|TestNodeThatCannotDial|TestFullDisk|TestFullNode|TestFault(09|13|14)' ./cluster/clustertest ./bench/chaos
 
 bench-watch:      ## from a write to its transition, at the leader and through a node without data
 	$(GO) test ./cluster/clustertest -run xxx -bench WatchHop -benchtime 2000x

@@ -148,7 +148,7 @@ func (c *cluster) settle() (st node.Status) {
 	eventually(c.t, "the cluster to settle", func() error {
 		st = c.serving()[0].status()
 		pending := slices.DeleteFunc(slices.Clone(st.Groups), func(g node.GroupStatus) bool { return g.Pending == "" })
-		if !st.Settled || slices.ContainsFunc(st.Nodes, func(n node.NodeStatus) bool { return n.Up != c.named(n.Name).alive() }) {
+		if !st.Settled && !st.Placed || slices.ContainsFunc(st.Nodes, func(n node.NodeStatus) bool { return n.Up != c.named(n.Name).alive() }) {
 			return fmt.Errorf("%q %+v", st.Alarms, pending)
 		}
 		return nil

@@ -74,6 +74,12 @@ func TestFault14Bridge(t *testing.T) {
 	bridge := w.others(w.catalogLeader())[0]
 	before := w.settle()
 	w.network.set(faults{holds: func(from, to, _ *process) bool { return from != bridge && to != bridge }})
+	began := time.Now()
+	bridge.ask("CREATE ATTRIBUTE added_in_the_cut INT")
+	for _, p := range w.nodes {
+		w.awaitWrites(p)
+	}
+	within(t, "a link is cut and the schema changed: all nodes wrote", began, 10*time.Second)
 	w.keepWriting(bridge, max(10*time.Second, scaled(time.Minute)), 5*time.Second)
 	if n := mostElections(before, bridge.status()); n > 3 {
 		t.Errorf("a group had %d elections", n)

@@ -1,13 +1,13 @@
 package chaos
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -50,17 +50,13 @@ func TestFault09FullDisk(t *testing.T) {
 			w.demote(small)
 		}
 		leave(100 << 20)
+		began := time.Now()
+		small.awaitAlarm("the disk of " + small.name + " is almost full")
 		for _, p := range w.nodes {
-			eventually(t, "507 for the full disk of a "+role, func() error {
-				if err := w.keyedBatch(wideBatch)(t.Context(), p); !hasStatus(err, http.StatusInsufficientStorage) {
-					time.Sleep(500 * time.Millisecond)
-					return cmp.Or(err, errors.New("the write was taken"))
-				}
-				return nil
-			})
+			w.awaitWrites(p)
 			must(t, w.count(t.Context(), p))
-			p.ask("DELETE CONTACT 'nobody'")
 		}
+		within(t, "the disk of a "+role+" is full: all nodes wrote and read", began, 10*time.Second)
 		empty()
 		w.awaitWrites(small)
 	}
@@ -74,6 +70,16 @@ func TestFault09FullDisk(t *testing.T) {
 	empty()
 	start(small)
 	w.check()
+}
+
+// awaitAlarm waits until the node's status has an alarm.
+func (p *process) awaitAlarm(text string) {
+	eventually(p.t, "the alarm "+text, func() error {
+		if alarms := fmt.Sprint(p.status().Alarms); !strings.Contains(alarms, text) {
+			return errors.New(alarms)
+		}
+		return nil
+	})
 }
 
 // wideContacts returns 10,000 contacts with a text each that does not repeat.
@@ -133,17 +139,14 @@ func TestFault30MemoryLimit(t *testing.T) {
 		w.awaitWrites(door)
 	}
 
-	w.demote(small) // a follower cannot refuse what its leader has taken
-	for part, refusals := 20, 0; refusals < 3; wantWithinLimit() {
-		if err := w.nodes[1].send(t.Context(), "wide/contacts", "", wideContacts(part, 1000)); hasStatus(err, http.StatusInsufficientStorage) {
-			refusals++
-			time.Sleep(time.Second)
-		} else {
-			must(t, err)
-			part, refusals = part+1, 0
+	// The small node withdraws, and the others take more than it has room for.
+	for part, last := 20, 0; last == 0 || part < last; part++ {
+		must(t, w.nodes[1].send(t.Context(), "wide/contacts", "", wideContacts(part, 1000)))
+		if wantWithinLimit(); last == 0 && len(small.status().Nodes[0].Short) > 0 {
+			last = part + 30
 		}
 	}
-	t.Logf("writes are refused at %s contacts; the peak is %d MiB", small.ask("COUNT", "base=wide"), small.mebibytes("VmHWM"))
+	t.Logf("the cluster has %s contacts; the peak is %d MiB", small.ask("COUNT", "base=wide"), small.mebibytes("VmHWM"))
 	small.ask("DROP BASE wide")
 	w.check()
 }

@@ -34,6 +34,9 @@ func (s *Session) Operate(ctx context.Context, op node.Operation) (string, error
 // ClusterMetrics returns the status that the nodes have last reported.
 func (s *Service) ClusterMetrics() node.Status { return s.node.Status() }
 
+// Room returns what the node has left of disk and memory.
+func (s *Service) Room() node.Room { return s.node.Room() }
+
 // syncCatalog makes a statement see the schemas and rights of now. Those that an operator needs when there is no quorum do not wait.
 func (x *execution) syncCatalog(ctx context.Context, stmt ast.Stmt) error {
 	switch stmt := stmt.(type) {

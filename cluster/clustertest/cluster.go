@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -39,6 +40,7 @@ type Cluster struct {
 
 	mu      sync.Mutex
 	members []*member
+	cuts    map[[2]int]*atomic.Bool // by who dials and who is dialled
 }
 
 type member struct {
@@ -167,7 +169,7 @@ func (c *Cluster) dial(ctx context.Context, from int, address string) (net.Conn,
 		return nil, errors.Join(syscall.ENETUNREACH, conn.Close())
 	}
 	a.conns, b.conns = append(a.conns, conn), append(b.conns, conn)
-	return conn, nil
+	return cuttable{conn, c.cutOf(from, to)}, nil
 }
 
 // numberOf returns -1 for what is no Name.
@@ -251,7 +253,7 @@ func (c *Cluster) ready() (n *node.Node) {
 func (c *Cluster) Settle() node.Status {
 	c.t.Helper()
 	return c.Await("the cluster is settled", func(st node.Status) bool {
-		return st.Settled && !slices.ContainsFunc(st.Nodes, func(m node.NodeStatus) bool {
+		return st.Placed && len(st.CutLinks) == 0 && !slices.ContainsFunc(st.Nodes, func(m node.NodeStatus) bool {
 			return m.Up != slices.Contains(c.Running(), numberOf(m.Name))
 		})
 	})

@@ -234,7 +234,7 @@ func TestReplicasAreRebuilt(t *testing.T) {
 	}
 	c.Kill(0)
 	spare := c.Add()
-	c.Await("n1 is replaced", func(st node.Status) bool { return st.Settled && st.Nodes[0].Replicas == 0 })
+	c.Await("n1 is replaced", func(st node.Status) bool { return st.Placed && st.Nodes[0].Replicas == 0 })
 	if _, err := c.Try(1, "shop", "DELETE CONTACT 'other' NOW"); err == nil || !strings.Contains(err.Error(), "disk of n1") {
 		t.Errorf("an erasure while a replaced node is away: %v", err)
 	}

@@ -57,7 +57,7 @@ func metricsHandler(svc *api.Service, cfg Config) http.Handler {
 		gauge(prefix+"bytes", "Memory of the result cache.", func() float64 { return float64(cache().Bytes) })
 		gauge(prefix+"budget_bytes", "Memory that the result cache may take.", func() float64 { return float64(max(0, cache().Budget)) })
 	}
-	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "muster_ready", Help: "1 if every group serves."}, func() float64 {
+	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "muster_ready", Help: "1 if this node can answer, as /readyz says."}, func() float64 {
 		if svc.Ready() != nil {
 			return 0
 		}
@@ -65,7 +65,7 @@ func metricsHandler(svc *api.Service, cfg Config) http.Handler {
 	}))
 	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "muster_build_info", Help: "1, with the version that runs.",
 		ConstLabels: prometheus.Labels{"version": cfg.Version, "go": runtime.Version()}}, func() float64 { return 1 }))
-	reg.MustRegister(latencies{m}, bases{svc}, triggerMetrics{svc}, backupMetrics{svc}, clusterMetrics{svc})
+	reg.MustRegister(latencies{m}, bases{svc}, triggerMetrics{svc}, backupMetrics{svc}, clusterMetrics{svc}, roomMetrics{svc})
 	reg.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return promhttp.HandlerFor(reg, promhttp.HandlerOpts{})
 }

@@ -52,6 +52,7 @@ var parameters = map[string]string{
 	"from":            "start, or the position to go on after.",
 	"now":             "true: answer when nothing of the contact is left on disk.",
 	"refresh":         "How old the boundaries of ranks and populations may be, such as 5m. Without it they are exact.",
+	"node":            "The name, id or peer address of a node; default the one that is asked.",
 	"load":            "For COPY: the load of which the body has blocks.",
 	"block":           "For COPY: the number of the block.",
 	"blocks":          "For COPY: the body has several blocks.",

@@ -52,13 +52,19 @@ type ClusterConfig struct {
 	ReplaceAfter time.Duration
 	// LeaderWait is how long a request waits for a group to get a leader; default 10 seconds.
 	LeaderWait time.Duration
+	// Silence is how long another node may be silent before it counts as down; default peer.DefaultSilence.
+	Silence time.Duration
 }
 
 func (c ClusterConfig) withDefaults() *ClusterConfig {
 	c.Address, c.Lobby = cmp.Or(c.Address, c.Listener.Addr().String()), cmp.Or(c.Lobby, new(Lobby))
 	c.ReplaceAfter, c.LeaderWait = cmp.Or(c.ReplaceAfter, 30*time.Minute), cmp.Or(c.LeaderWait, 10*time.Second)
+	c.Silence = cmp.Or(c.Silence, peer.DefaultSilence)
 	return &c
 }
+
+// electionTimeout is the silence of a leader after which another one is elected.
+func (c *Config) electionTimeout() time.Duration { return cmp.Or(c.Limits.Heartbeat, time.Second) }
 
 // clustering is the part of a Node that deals with other nodes.
 type clustering struct {
@@ -68,6 +74,10 @@ type clustering struct {
 	sessions [placement.Groups]producerSessions
 	damaged  sync.Map   // by groupID: why this node's replica could not be opened
 	placing  sync.Mutex // on the catalog's leader: one edit of the placement at a time
+
+	links  links
+	trials map[string]directTrial // by node; only chooseRelays uses it
+	led    lastLed
 
 	pendingBytes atomic.Int64 // of commands that have no outcome yet
 
@@ -115,7 +125,7 @@ func (n *Node) connect() error {
 	n.network = peer.New(peer.Config{
 		Node: n.id, Address: n.addressOf, Admit: n.admit, Card: n.encodedCard, Vet: n.vetEncoded, Misdialled: n.noteMisdial,
 		Cluster:   func() string { return cmp.Or(n.clusterID(), c.ClusterID) }, // so no other cluster lets a new node in
-		ServerTLS: c.ServerTLS, ClientTLS: c.ClientTLS, DoorTLS: c.DoorTLS, Dial: c.Dial, Errors: travelling, Logger: n.cfg.Logger,
+		ServerTLS: c.ServerTLS, ClientTLS: c.ClientTLS, DoorTLS: c.DoorTLS, Dial: c.Dial, Silence: c.Silence, Errors: travelling, Logger: n.cfg.Logger,
 	})
 	n.peers = replica.NewPeers(n.network)
 	n.meetGuests()
@@ -172,64 +182,21 @@ func (n *Node) followCluster() {
 		return
 	}
 	var held uint64 // the revision of the placement whose replicas this node has
-	reached := time.Now()
 	n.followIdentity()
 	n.upkeep.every(hurriedProbe, n.probePeers)
-	n.upkeep.every(probeEvery, func() { reached = n.yieldIfUnreached(reached) })
+	n.trials = map[string]directTrial{}
+	n.upkeep.every(measureEvery, func() { n.chooseRelays(); n.noteLinks(); n.noteLeaders() })
+	n.upkeep.every(measureEvery, n.yieldIfSick)
+	n.upkeep.every(probeEvery, n.measureReplicas)
 	n.upkeep.every(hurriedProbe, func() { held = n.followPlacement(n.running, held) })
 }
 
-// memberReady says why a node of a cluster does not serve. It needs none of its data replicas for that.
-func (n *Node) memberReady() error {
-	switch {
-	case n.removed.Load():
-		return errRemoved
-	case n.meta.Err() != nil:
-		return n.meta.Err()
-	case n.meta.Leader() == "" || n.cat.Placement() == nil:
-		return errors.New("this node has no contact with a leader of the catalog; `muster admin status` shows the nodes")
-	}
-	return n.triggersPaused()
-}
-
-// clusterNotes are the alarms of the status. A node that is alone has those of live segments, triggers and backups only.
+// clusterNotes are the alarms of the status. A node that is alone has those of its room, live segments, triggers and backups only.
 func (n *Node) clusterNotes() (notes []string) {
 	if n.membership() == nil {
-		return append(n.liveAlarms(), n.backupAlarms()...)
+		st := Status{AlarmKinds: map[string]int{}}
+		n.room.read().describe(&st, &NodeStatus{Name: "the server"})
+		return slices.Concat(st.Alarms, n.liveAlarms(), n.backupAlarms())
 	}
 	return n.Status().Alarms
-}
-
-// handOverTime bounds how long a stopping node tries to pass on what it leads.
-const handOverTime = 5 * time.Second
-
-// handOver passes on the groups that this node leads, so that no request has to wait for an election.
-func (n *Node) handOver(ctx context.Context) {
-	if n.stopping.Swap(true) || n.membership() == nil {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, handOverTime)
-	defer cancel()
-	n.probeNow(ctx) // the reconciler hears that this node stops, and hands nothing back
-	n.transferAll(ctx)
-}
-
-func (n *Node) transferAll(ctx context.Context) {
-	err := forGroups(allGroups[:], func(_ int, id groupID) error {
-		g := n.replicaOf(id)
-		if g == nil || !g.Leads() {
-			return nil
-		}
-		members, _, _ := g.Members()
-		members = slices.DeleteFunc(members, func(m replica.Member) bool {
-			return m.ID == g.ID() || !m.Voter || !m.CaughtUp || !n.isUp(replica.NodeOf(m.ID))
-		})
-		if len(members) == 0 {
-			return nil
-		}
-		return g.Transfer(ctx, members[int(id)/2%len(members)].ID)
-	})
-	if err != nil {
-		n.cfg.Logger.Warn("not all groups were handed over; they elect their leaders", "err", err)
-	}
 }

@@ -50,7 +50,7 @@ func (n *Node) EraseNow(ctx context.Context, sch *schema.Schema, ids [][]byte) e
 
 // eraseHere runs on the catalog's leader, which has the triggers and makes the boundaries.
 func (n *Node) eraseHere(ctx context.Context, e erasure) error {
-	sch, err := n.schemaSince(ctx, e.Schema)
+	sch, err := n.schemaSince(ctx, n.meta, e.Schema)
 	if err != nil {
 		return err
 	}

@@ -111,10 +111,10 @@ func (n *Node) freshReplicas(ctx context.Context, ids []groupID, sch *schema.Sch
 	return groups, n.catchUp(ctx, ids, replicas, sch, d)
 }
 
-// isFilled says whether a replica is well and a voter. A learner may still be empty.
+// isFilled says whether a replica is well, takes entries and is a voter. A learner may still be empty.
 func isFilled(g *replica.Group) bool {
 	members, _, _ := g.Members()
-	return g.Err() == nil && slices.ContainsFunc(members, func(m replica.Member) bool { return m.Voter && m.ID == g.ID() })
+	return g.Err() == nil && !g.Withdrawn() && slices.ContainsFunc(members, func(m replica.Member) bool { return m.Voter && m.ID == g.ID() })
 }
 
 // SyncCatalogAsAsked is SyncCatalog as far as the request's consistency demands it.

@@ -28,7 +28,7 @@ const (
 func (n *Node) serveLive() {
 	withSchema := func(f func(context.Context, *schema.Schema) error) func(context.Context, schemaRef) (none, error) {
 		return func(ctx context.Context, ref schemaRef) (none, error) {
-			sch, err := n.schemaSince(ctx, ref)
+			sch, err := n.schemaSince(ctx, n.meta, ref)
 			if err == nil {
 				err = f(ctx, sch)
 			}

@@ -91,6 +91,9 @@ type Node struct {
 	apart   int // tests ask the groups as if a node had so many of them; 0 is all
 	turns   turns
 	guards  guards
+	room    measuredRoom
+
+	loggedDisk, loggedMemory loggedLevel // only watchRoom uses them
 
 	disk      *replica.DiskGuard // nil if nothing is on disk
 	imageGate chan struct{}
@@ -147,6 +150,8 @@ func Open(cfg Config) (*Node, error) {
 	n.pool = engine.NewTimedPool(n.cfg.Workers, n.cfg.Elapsed)
 	n.keep = newKeepClock(n.cfg.Clock(), n.newestBefore(), n.cfg.Elapsed())
 	n.upkeep = startUpkeep(n)
+	n.watchRoom()
+	n.upkeep.every(measureEvery, n.watchRoom)
 	// Calls of other nodes have arrived since open, and are refused until here: their handlers need the fields above.
 	close(n.opened)
 	if n.membership() == nil {

@@ -60,6 +60,9 @@ func (n *Node) producerSession(id groupID) (s *producerSession, release func()) 
 	}
 }
 
+// sendAgainHint is for a write that may have taken effect.
+const sendAgainHint = "if it had an idempotency key, send it again with that key, and it counts once; without one it may count twice, so look first whether it is there"
+
 // retryWrite is retry for a write. attempt is told whether an earlier one may have taken effect, and so is the user if none succeeds.
 // unknown says that of an attempt before this call.
 func (n *Node) retryWrite(ctx context.Context, id groupID, unknown bool, attempt func(again bool) error) error {
@@ -74,7 +77,7 @@ func (n *Node) retryWrite(ctx context.Context, id groupID, unknown bool, attempt
 	refused := refusal(err)
 	if unknown && refused.Code == diag.Unavailable {
 		return diag.New(diag.Unavailable, diag.Span{}, "it is not known whether the write took effect: %v", err).
-			WithHint("send it again with the same batch key to be sure that it counts once").Because(diag.OutcomeUnknown)
+			WithHint(sendAgainHint).Because(diag.OutcomeUnknown)
 	}
 	return refused
 }

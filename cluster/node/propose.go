@@ -125,7 +125,7 @@ func (n *Node) writeHere(ctx context.Context, g *dataGroup, req writeRequest) (a
 			return a, err
 		}
 	}
-	if err := n.checkCapacity(g.id, req.Commands); err != nil {
+	if err := n.checkCapacity(g.id, g.Group, req.Commands); err != nil {
 		return a, err
 	}
 	leave, err := n.enter(ctx, g, &req)
@@ -154,7 +154,7 @@ func (n *Node) writeHere(ctx context.Context, g *dataGroup, req writeRequest) (a
 			a.Refusal = diag.New(diag.Internal, diag.Span{}, "%v", res.Err)
 		}
 	}
-	switch {
+	switch err = n.asShortage(g.id, g.Group, err); {
 	case err == nil:
 	case !misrouted(err):
 		a.Refusal, err = refusal(err), nil
@@ -248,7 +248,7 @@ func refusal(err error) *diag.Error {
 		return diag.New(diag.Unavailable, diag.Span{}, "%v", err).Because(diag.DiskFull)
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return diag.New(diag.Canceled, diag.Span{}, "the write was cancelled before it was known to be durable: %v", err).
-			WithHint("send it again with the same batch key to be sure that it counts once")
+			WithHint(sendAgainHint)
 	case errors.Is(err, replica.ErrClosed):
 		return diag.New(diag.Unavailable, diag.Span{}, "the server is stopping; nothing was written").WithHint("send it again").Because(diag.Stopping)
 	}

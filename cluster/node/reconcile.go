@@ -83,13 +83,17 @@ func (r *reconciler) round(ctx context.Context) error {
 	})
 }
 
-// tooSoon holds back a transfer that was tried just now, or to a node that cannot dial and so could win no election.
+// tooSoon holds back a transfer that was tried just now, to a node that cannot dial and so could win no election, or from a
+// voter that stays to a node that is sick.
 func (r *reconciler) tooSoon(step placement.Step) bool {
 	last := &r.transfers[step.Group]
 	if step.Action != placement.Transfer {
 		return false
 	}
 	if h := r.n.reports.get(replica.NodeOf(step.Replica)); h.up && slices.Contains(h.Unreached, r.n.id) {
+		return true
+	}
+	if id := groupID(step.Group); r.n.staysVoter(id, r.n.leaderOf(id)) && r.n.handicap(replica.NodeOf(step.Replica)) > 0 {
 		return true
 	}
 	if last.to == step.Replica && time.Since(last.at) < transferPause && last.at.After(r.n.reports.get(replica.NodeOf(last.to)).since) {
@@ -151,6 +155,7 @@ func (n *Node) editPlacement(ctx context.Context, edit func(*placement.Table) er
 func (n *Node) observe(t *placement.Table) *placement.Observation {
 	o := &placement.Observation{Up: map[string]bool{}, Lost: map[string]bool{}}
 	var terms [placement.Groups]uint64
+	var withdrawn [placement.Groups][]string
 	for _, m := range t.Nodes {
 		h := n.heardOf(m.ID)
 		if !h.up {
@@ -166,6 +171,9 @@ func (n *Node) observe(t *placement.Table) *placement.Observation {
 			case r.ID != "" && r.Problem == "":
 				g.Open = append(g.Open, r.ID)
 			}
+			if r.Withdrawn {
+				withdrawn[group] = append(withdrawn[group], r.ID)
+			}
 			if r.Leading.Leader != "" && r.Term > terms[group] {
 				g.Configuration, terms[group] = r.Leading, r.Term
 			}
@@ -175,7 +183,7 @@ func (n *Node) observe(t *placement.Table) *placement.Observation {
 		g := &o.Groups[group]
 		g.Members = slices.Clone(g.Members)
 		for i, m := range g.Members {
-			g.Members[i].CaughtUp = m.CaughtUp && slices.Contains(g.Open, m.ID)
+			g.Members[i].CaughtUp = m.CaughtUp && slices.Contains(g.Open, m.ID) && !slices.Contains(withdrawn[group], m.ID)
 		}
 	}
 	return o
@@ -211,10 +219,7 @@ func (n *Node) stepHere(ctx context.Context, step placement.Step) (none, error) 
 	case placement.Remove: // also of one that is no member: the committed entry proves that its node may delete it
 		return none{}, g.Remove(ctx, step.Replica, step.Index)
 	case placement.Transfer:
-		if g == n.meta {
-			defer n.delivery.pause()()
-		}
-		return none{}, g.Transfer(ctx, step.Replica)
+		return none{}, n.transfer(ctx, g, step.Replica)
 	}
 	return none{}, fmt.Errorf("%w: the step %q", command.ErrVersion, step.Action)
 }

@@ -35,9 +35,14 @@ type report struct {
 	ManualFinalize         bool
 	Stopping               bool
 	Unreached              []string // nodes that do not answer it
-	Short                  shortage
+	Short                  shortage // see shortForOld
 	Troubles               []string // of live segments and triggers, as alarms
 	Replicas               [placement.Groups]replicaReport
+
+	Copes  bool // it relays calls, withdraws when it is short, and says the three below; the release before does not
+	Room   room
+	Relays map[string]string // by the nodes that it calls through another: that other
+	Unled  []groupID         // of which it reaches no leader
 
 	Card   card
 	Zone   string
@@ -52,6 +57,8 @@ type replicaReport struct {
 	Problem                  string // why it has stopped
 	Rebuild                  bool   // a new replica would not have the problem
 	Leading                  placement.Configuration
+	Withdrawn                bool  // it takes no entries
+	Held                     int64 // see measuredRoom.held
 }
 
 // heard is what this node knows of another one.
@@ -134,7 +141,8 @@ func (n *Node) isUp(node string) bool {
 
 func (n *Node) report() *report {
 	r := &report{Node: n.id, Clock: n.machineClock(), Knows: n.newestVersion(), ManualFinalize: n.cfg.ManualFinalize, Stopping: n.stopping.Load()}
-	r.Short, r.Unreached, r.Troubles = n.shortage(), n.unreached(), n.ownTroubles()
+	r.Copes, r.Room, r.Unreached, r.Relays, r.Unled = true, n.room.read(), n.unreached(), n.relays(), n.unled()
+	r.Short, r.Troubles = n.shortForOld(r.Room), n.ownTroubles()
 	if c := n.cfg.Cluster; c != nil {
 		r.Address, r.Release, r.Zone = c.Address, c.Release, c.Zone
 	}
@@ -144,6 +152,7 @@ func (n *Node) report() *report {
 	for _, id := range allGroups {
 		if g := n.replicaOf(id); g != nil {
 			r.Replicas[id] = reportOf(g)
+			r.Replicas[id].Held = n.room.held[id].Load()
 		} else if err, damaged := n.damaged.Load(id); damaged {
 			r.Replicas[id] = replicaReport{ID: n.replicaID(id), Problem: fmt.Sprint(err), Rebuild: true}
 		}
@@ -152,7 +161,7 @@ func (n *Node) report() *report {
 }
 
 func reportOf(g *replica.Group) replicaReport {
-	r := replicaReport{ID: g.ID(), Term: g.Term(), Applied: g.Applied(), Elections: g.Elections()}
+	r := replicaReport{ID: g.ID(), Term: g.Term(), Applied: g.Applied(), Elections: g.Elections(), Withdrawn: g.Withdrawn()}
 	if err := g.Err(); err != nil {
 		r.Problem, r.Rebuild = err.Error(), needsRebuild(err)
 	} else if g.Leads() {
@@ -215,7 +224,7 @@ func (n *Node) probeNow(ctx context.Context) {
 }
 
 func (n *Node) probe(ctx context.Context, node string) {
-	asking, cancel := context.WithTimeout(ctx, probeTimeout)
+	asking, cancel := context.WithTimeout(ctx, max(probeTimeout, n.cfg.Cluster.Silence+probeEvery))
 	defer cancel()
 	began := time.Now()
 	theirs, err := reportCall.ask(asking, n, node, n.report())

@@ -196,6 +196,8 @@ func (n *Node) retry(ctx context.Context, id groupID, attempt func() error) erro
 		switch {
 		case n.removed.Load():
 			return errRemoved
+		case id == metaGroup && n.meta.Withdrawn():
+			return n.exhaustedError()
 		case time.Now().After(deadline):
 			return n.noLeader(id, err)
 		}
@@ -230,8 +232,8 @@ func (n *Node) noLeader(id groupID, last error) error {
 		}
 		holders = append(holders, name)
 	}
-	return diag.New(diag.Unavailable, diag.Span{}, "the group %s has had no leader that this node can reach for %s; its replicas are on %s",
-		id, n.cfg.Cluster.LeaderWait, strings.Join(holders, ", ")).
+	return diag.New(diag.Unavailable, diag.Span{}, "the group %s has had no leader that the node %s can reach for %s; its replicas are on %s",
+		id, n.nameOf(n.id), n.cfg.Cluster.LeaderWait, strings.Join(holders, ", ")).
 		WithHint("a majority of its voters must be up and connected; `muster admin status` shows them").Because(diag.NoLeader)
 }
 
@@ -241,6 +243,28 @@ func (n *Node) SyncCatalog(ctx context.Context) error {
 		return nil
 	}
 	if err := n.retry(ctx, metaGroup, func() error { return n.meta.ReadIndex(ctx) }); err != nil {
+		return unread(err)
+	}
+	return nil
+}
+
+// syncCatalogAsLeader is SyncCatalog for a call that this node answers as the leader of a group. It ends when the node no longer
+// leads: a node that is cut off from the catalog must not keep the caller from the next leader.
+func (n *Node) syncCatalogAsLeader(ctx context.Context, g *replica.Group) error {
+	if n.network == nil {
+		return nil
+	}
+	leads := true
+	err := n.retry(ctx, metaGroup, func() error {
+		if leads = g.Leads(); !leads {
+			return nil
+		}
+		return n.meta.ReadIndex(ctx)
+	})
+	switch {
+	case !leads || err != nil && n.meta.Withdrawn():
+		return replica.ErrNotLeader
+	case err != nil:
 		return unread(err)
 	}
 	return nil

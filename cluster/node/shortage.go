@@ -3,15 +3,11 @@ package node
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/musterdb/muster/cluster/admission"
-	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/protocol/consistency"
-	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/engine/reserve"
-	"github.com/musterdb/muster/query/diag"
 )
 
 // How many requests a node of a cluster takes at once under an overload. A read keeps all nodes busy.
@@ -31,51 +27,6 @@ type guards struct {
 func newGuards(cfg Config) guards {
 	places := readsPerWorker * cfg.Workers
 	return guards{admission.NewMemory(cfg.Memory, cfg.Resident), admission.NewQueue(places), admission.NewQueue(places), new(admission.Backlog)}
-}
-
-// shortage says what a node has too little of to store more.
-type shortage struct{ Disk, Memory bool }
-
-func (n *Node) shortage() shortage {
-	return shortage{Disk: n.disk != nil && errors.Is(n.disk.Admit(0, false), replica.ErrDiskFull), Memory: n.guards.memory.Full()}
-}
-
-func (s shortage) alarms(node string) (all []string) {
-	if s.Disk {
-		all = append(all, "the disk of "+node+" is almost full")
-	}
-	if s.Memory {
-		all = append(all, "the memory of "+node+" is almost full")
-	}
-	return all
-}
-
-// checkCapacity refuses commands for which a replica of a group has no room. The leader asks for all, since a follower
-// must take what is committed. Its own disk is guarded by the log.
-func (n *Node) checkCapacity(id groupID, commands []replica.Proposal) error {
-	if !slices.ContainsFunc(commands, func(p replica.Proposal) bool { return !p.Critical }) {
-		return nil
-	}
-	t := n.cat.Placement()
-	switch full := n.guards.memory.Full(); {
-	case full && t == nil:
-		return admission.FullError("the server")
-	case full:
-		return admission.FullError("the node " + t.NameOf(n.id))
-	case t == nil:
-		return nil
-	}
-	for _, r := range t.Groups[id].Replicas {
-		switch h := n.reports.get(r.Node); {
-		case !h.up || r.Role == placement.Leaving:
-		case h.Short.Memory:
-			return admission.FullError("the node " + t.NameOf(r.Node))
-		case h.Short.Disk:
-			return diag.New(diag.Unavailable, diag.Span{}, "the disk of the node %s is almost full, so writes are refused", t.NameOf(r.Node)).
-				WithHint("reads and deletes still work; free some space there, or stop that node").Because(diag.DiskFull)
-		}
-	}
-	return nil
 }
 
 // admitRead runs the evaluation of a task when its turn has come. A statement that is bound again keeps its place: one that

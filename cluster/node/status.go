@@ -3,10 +3,9 @@ package node
 import (
 	"cmp"
 	"context"
-	"fmt"
+	"maps"
 	"reflect"
 	"slices"
-	"time"
 
 	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/protocol"
@@ -25,7 +24,7 @@ func (n *Node) FreshStatus(ctx context.Context) Status {
 	n.probeNow(ctx)
 	current := n.TrySyncCatalog(ctx)
 	st := n.Status()
-	st.Settled = st.Settled && current
+	st.Settled, st.Placed = st.Settled && current, st.Placed && current
 	return st
 }
 
@@ -38,14 +37,14 @@ func (n *Node) Status() Status {
 	o := n.observe(t)
 	planned := t.Clone()
 	planned.Plan(o)
-	st := Status{Cluster: n.clusterID(), Version: n.cat.ClusterVersion(), Settled: reflect.DeepEqual(planned, t), Alarms: []string{}}
-	st.Removed = n.removed.Load()
+	st := Status{Cluster: n.clusterID(), Version: n.cat.ClusterVersion(), Placed: reflect.DeepEqual(planned, t), Alarms: []string{}}
+	st.Removed, st.AlarmKinds, st.CutLinks = n.removed.Load(), map[string]int{}, n.linkStatus(t)
 	all := map[string]*report{}
 	for _, m := range t.Nodes {
 		h := n.heardOf(m.ID)
 		all[m.ID] = cmp.Or(h.report, &report{})
 		s := NodeStatus{ID: m.ID, Name: m.Name, Address: m.Address, State: string(m.State), Up: o.Up[m.ID], Self: m.ID == n.id}
-		st.Settled = st.Settled && (h.up || h.failed) // else it has not been asked yet
+		st.Placed = st.Placed && (h.up || h.failed) // else it has not been asked yet
 		s.Release, s.Knows, s.Skew = all[m.ID].Release, all[m.ID].Knows, h.skew-n.clockOffset.Load()
 		s.Address, s.Zone, s.Error = cmp.Or(h.address, all[m.ID].Address, m.Address), h.zone(m), h.err
 		for group := range placement.Meta {
@@ -55,21 +54,30 @@ func (n *Node) Status() Status {
 				}
 			}
 		}
-		st.Nodes = append(st.Nodes, s)
-		if h.up {
-			st.Alarms = append(st.Alarms, h.Short.alarms(m.Name)...)
+		if m.State == placement.Draining && s.Replicas == 0 {
+			s.State = stateDrained
 		}
+		n.roomOf(m.ID).describe(&st, &s)
+		st.Nodes = append(st.Nodes, s)
 	}
+	well := *o // nothing waits for a sick node to catch up or to lead
+	well.Up = maps.Clone(o.Up)
+	maps.DeleteFunc(well.Up, func(node string, _ bool) bool { return n.handicap(node) > 0 })
 	for group := range t.Groups {
-		g := groupStatus(t, group, o, all)
-		st.Groups, st.Settled = append(st.Groups, g), st.Settled && g.Pending == ""
+		g := groupStatus(t, group, &well, all)
+		st.Groups, st.Placed = append(st.Groups, g), st.Placed && g.Pending == ""
 	}
+	st.Settled = st.Placed && len(unsettledGroups(st)) == 0
 	raiseAlarms(&st)
-	st.Alarms = append(st.Alarms, n.liveAlarms()...)
-	st.Alarms = append(st.Alarms, n.identityAlarms(t)...)
-	st.Alarms = append(st.Alarms, n.backupAlarms()...)
+	raise(&st, AlarmLive, n.liveAlarms()...)
+	raise(&st, AlarmIdentity, n.identityAlarms(t)...)
+	raise(&st, AlarmBackup, n.backupAlarms()...)
+	countOtherAlarms(&st)
 	return st
 }
+
+// stateDrained is shown for a draining node that has no data left.
+const stateDrained = "drained"
 
 // placementAlone describes a node that is in no cluster.
 func (n *Node) placementAlone() *placement.Table {
@@ -96,6 +104,7 @@ func groupStatus(t *placement.Table, group int, o *placement.Observation, of map
 		s := ReplicaStatus{Node: t.NameOf(r.Node), Voter: r.Role == placement.Voter, Lag: g.Applied - said.Applied, Elections: said.Elections, Problem: said.Problem}
 		if seen.Leader != "" {
 			s.Voter = slices.ContainsFunc(seen.Members, func(m placement.Member) bool { return m.ID == r.ID && m.Voter })
+			s.Behind = r.ID != seen.Leader && !slices.ContainsFunc(seen.Members, func(m placement.Member) bool { return m.ID == r.ID && m.CaughtUp })
 		}
 		if r.ID == seen.Leader {
 			g.Leader = s.Node
@@ -103,41 +112,4 @@ func groupStatus(t *placement.Table, group int, o *placement.Observation, of map
 		g.Replicas = append(g.Replicas, s)
 	}
 	return g
-}
-
-// alarmSkew is how far a clock may be off without an alarm.
-const alarmSkew = time.Second
-
-func raiseAlarms(st *Status) {
-	alarm := func(format string, args ...any) { st.Alarms = append(st.Alarms, fmt.Sprintf(format, args...)) }
-	for _, m := range st.Nodes {
-		if skew := time.Duration(m.Skew) * time.Millisecond; !m.Up {
-			alarm("%s is down", m.Name)
-		} else if skew.Abs() > alarmSkew {
-			alarm("the clock of %s is off by %s", m.Name, skew.Round(100*time.Millisecond))
-		}
-	}
-	var leaderless, fragile []string
-	for _, g := range st.Groups {
-		voters := 0
-		for _, r := range g.Replicas {
-			if r.Voter {
-				voters++
-			}
-			if r.Problem != "" {
-				alarm("on %s: %s", r.Node, r.Problem)
-			}
-		}
-		if g.Leader == "" {
-			leaderless = append(leaderless, g.Name)
-		} else if voters < 3 && st.Cluster != "" {
-			fragile = append(fragile, g.Name)
-		}
-	}
-	if len(leaderless) > 0 {
-		alarm("these groups have no leader: %s", someOf(leaderless))
-	}
-	if len(fragile) > 0 {
-		alarm("these groups have fewer than 3 voters, and stop if one fails: %s", someOf(fragile))
-	}
 }

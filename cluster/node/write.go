@@ -151,12 +151,12 @@ type schemaRef struct {
 
 func refOf(sch *schema.Schema) schemaRef { return schemaRef{sch.Base, sch.Name, sch.Version} }
 
-// schemaSince returns the newest schema of a base that this node has, which is at least the one named.
-func (n *Node) schemaSince(ctx context.Context, ref schemaRef) (*schema.Schema, error) {
+// schemaSince returns the newest schema of a base that this node has, which is at least the one named. It is for the leader of g.
+func (n *Node) schemaSince(ctx context.Context, g *replica.Group, ref schemaRef) (*schema.Schema, error) {
 	if sch, ok := n.cat.Base(ref.Name); ok && sch.Base == ref.Base && sch.Version >= ref.Version {
 		return sch, nil
 	}
-	if err := n.SyncCatalog(ctx); err != nil {
+	if err := n.syncCatalogAsLeader(ctx, g); err != nil {
 		return nil, err
 	}
 	if sch := n.cat.BaseByID(ref.Base); sch != nil {
@@ -173,7 +173,7 @@ const conversionPoll = 5 * time.Millisecond
 func (n *Node) enterRows(ctx context.Context, g *dataGroup, ref schemaRef) (leave func(), err error) {
 	gate := g.gates.of(ref.Base)
 	for pause := time.Duration(0); ; pause = conversionPoll {
-		sch, err := n.schemaSince(ctx, ref)
+		sch, err := n.schemaSince(ctx, g.Group, ref)
 		if err != nil {
 			return nil, err
 		}
@@ -185,7 +185,7 @@ func (n *Node) enterRows(ctx context.Context, g *dataGroup, ref schemaRef) (leav
 		if !n.leads(g.Group) {
 			return nil, replica.ErrNotLeader
 		}
-		if err := errors.Join(g.Err(), n.sleep(ctx, pause), n.SyncCatalog(ctx)); err != nil {
+		if err := errors.Join(g.Err(), n.sleep(ctx, pause), n.syncCatalogAsLeader(ctx, g.Group)); err != nil {
 			return nil, err
 		}
 		if err := n.bringSchema(ctx, g, n.newest(sch)); err != nil {

@@ -6,11 +6,30 @@ package protocol
 type Status struct {
 	Cluster string        `json:"cluster"` // empty for a node that is alone
 	Version uint64        `json:"version"`
-	Settled bool          `json:"settled"` // every group has a leader, and nothing is left to move
+	Settled bool          `json:"settled"` // Placed, and every voter is up, has room and has caught up
 	Removed bool          `json:"removed"` // the node that was asked has left, and the rest is what it knew last
 	Nodes   []NodeStatus  `json:"nodes"`
 	Groups  []GroupStatus `json:"groups"`
 	Alarms  []string      `json:"alarms"`
+
+	Placed     bool           `json:"placed"`                // every group has a leader, and nothing is left to move among the nodes that are well
+	AlarmKinds map[string]int `json:"alarm_kinds,omitempty"` // how many of the alarms are of each kind
+	Warnings   []string       `json:"warnings,omitempty"`    // of what will be an alarm if nobody acts
+	CutLinks   []CutLink      `json:"cut_links,omitempty"`
+}
+
+// CutLink says that one node cannot call another, though both run. It names nodes by their names.
+type CutLink struct {
+	From    string `json:"from"`
+	To      string `json:"to"`
+	Through string `json:"through,omitempty"` // the node that relays the calls, if any does
+}
+
+// StopAnswer says whether all groups would go on if a node stopped now.
+type StopAnswer struct {
+	Node    string `json:"node"` // its name
+	MayStop bool   `json:"may_stop"`
+	Reason  string `json:"reason,omitempty"` // why not
 }
 
 // NodeStatus describes one node.
@@ -26,6 +45,8 @@ type NodeStatus struct {
 	Replicas int    `json:"replicas"` // of data groups
 	Leads    int    `json:"leads"`    // data groups
 	Skew     int64  `json:"skew_ms"`  // its machine's clock minus that of the cluster
+
+	Short []string `json:"short,omitempty"` // what it has too little of to store more: disk, memory
 
 	Zone  string `json:"zone,omitempty"`
 	Error string `json:"error,omitempty"` // why it does not answer the node that was asked
@@ -48,6 +69,7 @@ type ReplicaStatus struct {
 	Lag       uint64 `json:"lag"` // entries behind Applied
 	Elections uint64 `json:"elections"`
 	Problem   string `json:"problem,omitempty"`
+	Behind    bool   `json:"behind,omitempty"` // its leader does not see it keep up
 }
 
 // Operation is an operator's change of the cluster.

@@ -1,0 +1,83 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/musterdb/muster/cluster/catalog/placement"
+)
+
+// unledElections is for how many election timeouts a node may reach no leader of a group and still be ready. Requests wait that out.
+const unledElections = 3
+
+// lastLed remembers when this node last reached a leader of each group.
+type lastLed struct {
+	mu sync.Mutex
+	at [placement.Groups]time.Time
+}
+
+// unled returns the groups of which this node reaches no leader now.
+func (n *Node) unled() (groups []groupID) {
+	for _, id := range allGroups {
+		if leader := n.leaderOf(id); leader != n.id && !n.reports.get(leader).up {
+			groups = append(groups, id)
+		}
+	}
+	return groups
+}
+
+// noteLeaders returns the groups of which this node has reached no leader for longer than an election takes, or since its start.
+func (n *Node) noteLeaders() (lost []groupID) {
+	unled := n.unled()
+	n.led.mu.Lock()
+	defer n.led.mu.Unlock()
+	for _, id := range allGroups {
+		if !slices.Contains(unled, id) {
+			n.led.at[id] = time.Now()
+		} else if time.Since(n.led.at[id]) > unledElections*n.cfg.electionTimeout() {
+			lost = append(lost, id)
+		}
+	}
+	return lost
+}
+
+// unledEverywhere says whether the other nodes reach no leader of a group either. A client gains nothing by asking them then, and
+// would lose the bases that do not need the group if no node were ready.
+func (n *Node) unledEverywhere(id groupID) bool {
+	asked := 0
+	for node := range n.members() {
+		if h := n.reports.get(node); h.up {
+			if asked++; !slices.Contains(h.Unled, id) {
+				return false
+			}
+		}
+	}
+	return asked > 0
+}
+
+// memberReady says why a node of a cluster cannot answer. It needs none of its data replicas for that.
+func (n *Node) memberReady() error {
+	switch {
+	case n.removed.Load():
+		return errRemoved
+	case n.meta.Err() != nil:
+		return n.meta.Err()
+	case n.meta.Withdrawn():
+		return n.exhaustedError()
+	case n.meta.Leader() == "" || n.cat.Placement() == nil:
+		return errors.New("this node has no contact with a leader of the catalog; `muster admin status` shows the nodes")
+	}
+	var lost []string
+	for _, id := range n.noteLeaders() {
+		if id == metaGroup || !n.unledEverywhere(id) {
+			lost = append(lost, id.String())
+		}
+	}
+	if len(lost) > 0 {
+		return fmt.Errorf("this node reaches no leader of these groups: %s; ask another node; `muster admin status` shows the nodes and links", someOf(lost))
+	}
+	return n.triggersPaused()
+}

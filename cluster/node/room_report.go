@@ -1,0 +1,137 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/musterdb/muster/cluster/replica"
+)
+
+// Room is what a node has left of disk and memory, for its metrics.
+type Room struct {
+	Disk, Memory RoomLevel
+	// DiskFree and DiskLimit are bytes, and zero for a node without a folder. MemoryLimit is zero if there is none.
+	DiskFree, DiskLimit, MemoryUsed, MemoryLimit int64
+	// Withdrawn is how many replicas of the node take no entries.
+	Withdrawn int
+	// WritesRefused says that the node is alone and short, or leads a group of which no majority has room.
+	WritesRefused bool
+}
+
+// RoomLevel says how close a node is to a limit.
+type RoomLevel int
+
+// The levels, from good to bad.
+const (
+	RoomEnough RoomLevel = iota
+	RoomLow              // time to act
+	RoomShort            // the node stores no more
+)
+
+func levelOf(low, short bool) RoomLevel {
+	switch {
+	case short:
+		return RoomShort
+	case low:
+		return RoomLow
+	}
+	return RoomEnough
+}
+
+func (r room) disk() RoomLevel   { return levelOf(r.Low.Disk, r.Short.Disk) }
+func (r room) memory() RoomLevel { return levelOf(r.Low.Memory, r.Short.Memory) }
+
+// Room returns the last measurement.
+func (n *Node) Room() Room {
+	r := n.room.read()
+	out := Room{Disk: r.disk(), Memory: r.memory(), DiskFree: r.DiskFree, DiskLimit: r.DiskLimit, MemoryUsed: r.MemoryUsed, MemoryLimit: r.MemoryLimit}
+	out.WritesRefused = n.membership() == nil && r.Short.any()
+	for _, g := range n.locals() {
+		if g.Withdrawn() {
+			out.Withdrawn++
+		}
+		if !out.WritesRefused && g.Leads() {
+			err := n.checkCapacity(g.id, g.Group, make([]replica.Proposal, 1))
+			out.WritesRefused = err != nil && !misrouted(err)
+		}
+	}
+	return out
+}
+
+// shortForOld is what the release before is told. Its leaders refuse writes while any replica is short, so they do not hear of a
+// shortage that has made all replicas withdraw.
+func (n *Node) shortForOld(r room) shortage {
+	for _, g := range n.locals() {
+		if !g.Withdrawn() {
+			return r.Short
+		}
+	}
+	return shortage{}
+}
+
+// describe adds the alarms and warnings about the room of a node to a status.
+func (r room) describe(st *Status, s *NodeStatus) {
+	var disk, memory string
+	if r.DiskLimit > 0 {
+		disk = fmt.Sprintf(": %d MiB are free, and it stores nothing below %d", r.DiskFree>>20, r.DiskLimit>>20)
+	}
+	if r.MemoryLimit > 0 {
+		memory = fmt.Sprintf(": it uses %d of %d MiB, and stores nothing above 80 %%", r.MemoryUsed>>20, r.MemoryLimit>>20)
+	}
+	for _, of := range []struct {
+		kind, figures string
+		level         RoomLevel
+	}{{AlarmDisk, disk, r.disk()}, {AlarmMemory, memory, r.memory()}} {
+		switch of.level {
+		case RoomShort:
+			s.Short = append(s.Short, of.kind)
+			raise(st, of.kind, "the "+of.kind+" of "+s.Name+" is almost full"+of.figures)
+		case RoomLow:
+			st.Warnings = append(st.Warnings, "the "+of.kind+" of "+s.Name+" is filling up"+of.figures)
+		case RoomEnough:
+		}
+	}
+}
+
+// loggedLevel is what the log last said of the disk or the memory.
+type loggedLevel struct {
+	level RoomLevel
+	held  time.Time // when the measurement was last as bad
+}
+
+// quietLog is how long things must be better before the log says so. Memory goes up and down with every collection.
+const quietLog = 10 * time.Second
+
+// changes says whether a level is to be logged.
+func (l *loggedLevel) changes(level RoomLevel, now time.Time) bool {
+	if level < l.level && now.Sub(l.held) < quietLog {
+		return false
+	}
+	changed := level != l.level
+	l.level, l.held = level, now
+	return changed
+}
+
+func (n *Node) logRoom(r room, now time.Time) {
+	if n.loggedDisk.changes(r.disk(), now) {
+		n.logLevel("disk", r.disk(), "dir", n.cfg.Dir, "free", r.DiskFree, "limit", r.DiskLimit)
+	}
+	if n.loggedMemory.changes(r.memory(), now) {
+		n.logLevel("memory", r.memory(), "used", r.MemoryUsed, "limit", r.MemoryLimit)
+	}
+}
+
+func (n *Node) logLevel(what string, level RoomLevel, figures ...any) {
+	severity, text := slog.LevelInfo, " has room again"
+	switch {
+	case level == RoomLow:
+		severity, text = slog.LevelWarn, " is filling up"
+	case level == RoomShort && n.membership() == nil:
+		severity, text = slog.LevelError, " almost full, writes are refused"
+	case level == RoomShort:
+		severity, text = slog.LevelError, " almost full, this node stores no more"
+	}
+	n.cfg.Logger.Log(context.Background(), severity, what+text, figures...)
+}

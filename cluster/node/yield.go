@@ -1,0 +1,116 @@
+package node
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/replica"
+)
+
+// A node that is short of room, or at the end of a cut link, gives the groups that it leads to voters that are better off. It does so
+// by itself, since the catalog's leader may be the one that it cannot reach. The reconciler hands them back once it is well.
+
+// shortHandicap weighs more than any number of cut links: a leader without room takes no writes at all.
+const shortHandicap = 2 * placement.MaxNodes
+
+// handicap says how badly a node would lead. 0 is a healthy node.
+func (n *Node) handicap(node string) (h int) {
+	for _, c := range n.links.cut() {
+		if c.from == node || c.to == node {
+			h++
+		}
+	}
+	if n.roomOf(node).Resting {
+		h += shortHandicap
+	}
+	return h
+}
+
+// yieldIfSick hands over the groups that have a voter with a lower handicap than this node.
+func (n *Node) yieldIfSick() {
+	own := n.handicap(n.id)
+	if own == 0 || own >= shortHandicap && n.room.read().justBegan() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(n.running, handOverTime)
+	defer cancel()
+	if handed, err := n.transferAll(ctx, own); err != nil {
+		n.cfg.Logger.Debug("not all groups were handed over; it is tried again", "err", err)
+		_ = n.sleep(n.running, time.Second) // writes wait during each attempt
+	} else if len(handed) > 0 {
+		n.cfg.Logger.Warn("this node has given up leading, because it is short of room or has a cut link", "groups", someOf(handed))
+	}
+}
+
+// handOverTime bounds how long a node tries to pass on what it leads.
+const handOverTime = 5 * time.Second
+
+// handOver passes on the groups that a stopping node leads, so that no request has to wait for an election.
+func (n *Node) handOver(ctx context.Context) {
+	if n.stopping.Swap(true) || n.membership() == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, handOverTime)
+	defer cancel()
+	n.probeNow(ctx) // the reconciler hears that this node stops, and hands nothing back
+	if _, err := n.transferAll(ctx, 2*shortHandicap); err != nil {
+		n.cfg.Logger.Warn("not all groups were handed over; they elect their leaders", "err", err)
+	}
+}
+
+// transferAll hands each group that this node leads to a voter whose handicap is below a limit, and returns the names of those groups.
+func (n *Node) transferAll(ctx context.Context, limit int) ([]string, error) {
+	handed := make([]string, len(allGroups))
+	err := forGroups(allGroups[:], func(i int, id groupID) error {
+		g := n.replicaOf(id)
+		if g == nil || !g.Leads() {
+			return nil
+		}
+		best := n.successors(id, g, limit)
+		if len(best) == 0 {
+			return nil
+		}
+		handed[i] = id.String()
+		return n.transfer(ctx, g, best[int(id)/2%len(best)])
+	})
+	n.reports.hurry()
+	return slices.DeleteFunc(handed, func(name string) bool { return name == "" }), err
+}
+
+// successors returns the replicas that could take a group over and have the lowest handicap, which must be below a limit.
+func (n *Node) successors(id groupID, g *replica.Group, limit int) (best []string) {
+	members, _, _ := g.Members()
+	lowest := limit - 1
+	for _, m := range members {
+		node := replica.NodeOf(m.ID)
+		if m.ID == g.ID() || !m.Voter || !m.CaughtUp || !n.isUp(node) || !n.stopping.Load() && !n.staysVoter(id, node) {
+			continue
+		}
+		if h := n.handicap(node); h < lowest {
+			best, lowest = []string{m.ID}, h
+		} else if h == lowest {
+			best = append(best, m.ID)
+		}
+	}
+	return best
+}
+
+// staysVoter says whether the placement wants a node to vote in a group. One that leaves would have to hand the group on again.
+func (n *Node) staysVoter(id groupID, node string) bool {
+	t := n.cat.Placement()
+	if t == nil {
+		return false
+	}
+	r := t.Groups[id].On(node)
+	return r != nil && r.Role == placement.Voter
+}
+
+// transfer hands a group to another replica.
+func (n *Node) transfer(ctx context.Context, g *replica.Group, to string) error {
+	if g == n.meta && !n.stopping.Load() { // triggers save their positions while this node still leads
+		defer n.delivery.pause()()
+	}
+	return g.Transfer(ctx, to)
+}
