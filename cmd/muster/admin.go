@@ -4,6 +4,7 @@ package main
 type adminCmd struct {
 	Init     adminInitCmd     `cmd:"" help:"Make a server the first node of a cluster, with all its data."`
 	Status   adminStatusCmd   `cmd:"" help:"Show the nodes, what is moving, and alarms."`
+	MayStop  adminMayStopCmd  `cmd:"" help:"Say whether all groups would go on if a node stopped now."`
 	Join     adminNodeCmd     `cmd:"" help:"Take in a node that was started with --standby, or take back one that was drained."`
 	Drain    adminNodeCmd     `cmd:"" help:"Move all data off a node. It goes on answering."`
 	Remove   adminNodeCmd     `cmd:"" help:"Move all data off a node, running or lost, and take it out of the cluster."`

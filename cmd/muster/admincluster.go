@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -14,10 +13,16 @@ import (
 // operationFlags are those of every command that changes the cluster.
 type operationFlags struct {
 	serverFlags
-	Wait bool `help:"Return when nothing is left to move."`
+	Wait    bool          `help:"Return when nothing is left to move."`
+	Timeout time.Duration `help:"Give up after so long, such as 5m, with an exit code other than 0. The cluster goes on by itself. Default no limit." placeholder:"TIME"`
 }
 
 func (f *operationFlags) operate(ctx context.Context, io streams, op node.Operation) error {
+	ctx, cancel, err := f.limited(ctx)
+	if err != nil {
+		return err
+	}
+	defer cancel()
 	server, err := f.connect(ctx, io)
 	if err != nil {
 		return err
@@ -26,10 +31,29 @@ func (f *operationFlags) operate(ctx context.Context, io streams, op node.Operat
 	if err != nil {
 		return err
 	}
-	if fmt.Fprintln(io.out, message); f.Wait {
-		_, err = awaitSettled(ctx, io, server.ClusterStatus)
+	if fmt.Fprintln(io.out, message); !f.Wait {
+		return nil
 	}
-	return err
+	if _, err := f.awaitStatus(ctx, io, server.ClusterStatus, stillMoving); err != nil {
+		return err
+	}
+	if done := doneMessage(op); done != "" {
+		fmt.Fprintln(io.out, done)
+	}
+	return nil
+}
+
+// doneMessage ends an operation of which the server has said that it is under way.
+func doneMessage(op node.Operation) string {
+	switch op.Op {
+	case "drain":
+		return op.Node + " is drained: it holds no data"
+	case "remove":
+		return op.Node + " has left the cluster; stop it if it runs, and delete its data folder"
+	case "move":
+		return op.Group + " has moved to " + op.To
+	}
+	return ""
 }
 
 type adminInitCmd struct {
@@ -122,7 +146,8 @@ func (c *adminRecoverCmd) Run(ctx context.Context, io streams) error {
 	}
 	fmt.Fprintln(io.out, "writes that only the other nodes had are lost, and writes that were never acknowledged may take effect")
 	if !c.Yes {
-		return errors.New("nothing was changed; if the other nodes will never be started again, add --yes")
+		fmt.Fprintln(io.out, "nothing was changed; if the other nodes will never be started again, add --yes")
+		return nil
 	}
 	fmt.Fprintln(io.out, "recovered: start the node without --join, run `muster admin init`, and join nodes with empty folders")
 	return nil

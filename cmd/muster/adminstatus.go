@@ -4,14 +4,12 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
 
-	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cluster/node"
 )
 
@@ -20,23 +18,79 @@ type adminStatusCmd struct {
 	JSON bool `help:"Print everything, as JSON."`
 }
 
+// Help explains the exit codes.
+func (adminStatusCmd) Help() string {
+	return "The cluster is settled when nothing is left to move and every voter is up and has caught up. --wait waits for that.\n\n" +
+		"The exit code is 0 if it is settled and has no alarm, 4 if it serves but is not settled or has an alarm, 5 if a group has no leader, and 3 if the server does not answer."
+}
+
 // Run prints the nodes, and the groups that are not settled.
 func (c *adminStatusCmd) Run(ctx context.Context, io streams) error {
+	ctx, cancel, err := c.limited(ctx)
+	if err != nil {
+		return err
+	}
+	defer cancel()
 	server, err := c.connect(ctx, io)
 	if err != nil {
 		return err
 	}
-	st, err := server.ClusterStatus(ctx)
-	for began := time.Now(); c.Wait && isStarting(err, time.Since(began)) && ctx.Err() == nil; st, err = server.ClusterStatus(ctx) {
-		time.Sleep(settlePoll)
-	}
-	if err == nil && c.Wait {
-		st, err = awaitSettled(ctx, io, server.ClusterStatus)
-	}
-	switch {
-	case err != nil:
+	return c.show(ctx, io, server.ClusterStatus)
+}
+
+// alarmGrace is how long --wait gives the alarms of a settled cluster to end. Some outlast their cause by a report or two.
+const alarmGrace = 2 * time.Second
+
+func (c *adminStatusCmd) show(ctx context.Context, io streams, status statusSource) error {
+	var settled time.Time
+	st, err := c.awaitStatus(ctx, io, status, func(st node.Status) string {
+		if why := node.Unsettled(st); why != "" && !st.Removed {
+			settled = time.Time{}
+			return why
+		}
+		if settled = cmp.Or(settled, time.Now()); c.exitCode(st) != exitOK && time.Since(settled) < alarmGrace {
+			return "the cluster is settled, but has alarms"
+		}
+		return ""
+	})
+	if len(st.Nodes) == 0 {
 		return err
-	case c.JSON:
+	}
+	if err := c.print(io, st); err != nil {
+		return err
+	}
+	if code := c.exitCode(st); err == nil && code != exitOK {
+		return &exitError{code: code}
+	}
+	return err
+}
+
+// exitCode passes over the alarm about few voters: a settled cluster with so few is as it was asked for, or is still being set up.
+// With --wait it also passes over those of live segments, triggers and backups: a receiver or a store that is away must not hold up an upgrade.
+func (c *adminStatusCmd) exitCode(st node.Status) int {
+	harmless := 0
+	if c.Wait {
+		harmless = st.AlarmKinds[node.AlarmLive] + st.AlarmKinds[node.AlarmBackup]
+	}
+	if slices.ContainsFunc(st.Alarms, func(alarm string) bool { return strings.HasPrefix(alarm, node.FewVotersAlarm) }) {
+		harmless++
+	}
+	if st.Removed || node.Unsettled(st) != "" || len(st.Alarms) > harmless {
+		return unwellCode(st)
+	}
+	return exitOK
+}
+
+// unwellCode returns the exit code for a cluster that is not as it should be.
+func unwellCode(st node.Status) int {
+	if !st.Removed && slices.ContainsFunc(st.Groups, func(g node.GroupStatus) bool { return g.Leader == "" }) {
+		return exitNoLeader
+	}
+	return exitUnwell
+}
+
+func (c *adminStatusCmd) print(io streams, st node.Status) error {
+	if c.JSON {
 		return json.NewEncoder(io.out).Encode(st)
 	}
 	w := tabwriter.NewWriter(io.out, 0, 0, 2, ' ', 0)
@@ -63,55 +117,21 @@ func (c *adminStatusCmd) Run(ctx context.Context, io streams) error {
 	for _, alarm := range st.Alarms {
 		fmt.Fprintln(w, "alarm:", alarm)
 	}
+	for _, warning := range st.Warnings {
+		fmt.Fprintln(w, "warning:", warning)
+	}
 	fmt.Fprintln(w, summaryOf(st))
 	return w.Flush()
 }
 
-// portWait is how long --wait gives a server that was started just now to open its port.
-const portWait = 10 * time.Second
-
-func isStarting(err error, waited time.Duration) bool {
-	if said, ok := errors.AsType[*client.ServerError](err); ok {
-		return said.Reason == "RECOVERING"
-	}
-	return waited < portWait && errors.As(err, new(*client.ConnectError))
-}
-
 func summaryOf(st node.Status) string {
-	pending := slices.DeleteFunc(slices.Clone(st.Groups), func(g node.GroupStatus) bool { return g.Pending == "" })
 	switch {
+	case len(st.Nodes) == 0:
+		return "the server has not answered"
 	case st.Cluster == "":
 		return fmt.Sprintf("the node is alone, at version %d", st.Version)
 	case st.Removed:
 		return "this node was removed from the cluster"
-	case st.Settled:
-		return fmt.Sprintf("the cluster is settled, at version %d", st.Version)
-	case len(pending) == 0:
-		return "the cluster is not settled yet"
 	}
-	return fmt.Sprintf("%d of %d groups are not settled, such as %s: %s", len(pending), len(st.Groups), pending[0].Name, pending[0].Pending)
-}
-
-const (
-	settlePoll     = 200 * time.Millisecond
-	settleProgress = 30 * time.Second
-)
-
-// awaitSettled returns when nothing is left to move, or the node that is asked has left. It says now and then what it waits for.
-func awaitSettled(ctx context.Context, io streams, status func(context.Context) (node.Status, error)) (node.Status, error) {
-	for said := time.Now(); ; {
-		st, err := status(ctx)
-		if err != nil || st.Settled || st.Removed {
-			return st, err
-		}
-		if time.Since(said) > settleProgress {
-			said = time.Now()
-			fmt.Fprintln(io.err, "waiting:", strings.Join(append([]string{summaryOf(st)}, st.Alarms...), "; "))
-		}
-		select {
-		case <-time.After(settlePoll):
-		case <-ctx.Done():
-			return st, fmt.Errorf("stopped waiting; the cluster goes on by itself: %s", summaryOf(st))
-		}
-	}
+	return cmp.Or(node.Unsettled(st), fmt.Sprintf("the cluster is settled, at version %d", st.Version))
 }

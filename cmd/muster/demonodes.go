@@ -7,10 +7,12 @@ import (
 	"net"
 	"os"
 	"slices"
+	"time"
 
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/server"
 	"github.com/musterdb/muster/cluster/transport/certs"
+	"github.com/musterdb/muster/cluster/transport/peer"
 )
 
 const mostDemoNodes = 9
@@ -31,7 +33,7 @@ func (d *demoNodes) start(ctx context.Context, io streams, count int, cfg node.C
 	if err != nil {
 		return err
 	}
-	flags := clusterFlags{Peer: "127.0.0.1:0"}
+	flags := clusterFlags{Peer: "127.0.0.1:0", ElectionTimeout: time.Second, PeerTimeout: peer.DefaultSilence}
 	for i := range count {
 		if i > 0 {
 			socket, err = listen("127.0.0.1:0")
@@ -48,7 +50,7 @@ func (d *demoNodes) start(ctx context.Context, io streams, count int, cfg node.C
 			return err
 		}
 	}
-	_, err = awaitSettled(ctx, io, d.servers[0].Service().Local().ClusterStatus)
+	_, err = (&operationFlags{Wait: true}).awaitStatus(ctx, io, d.servers[0].Service().Local().ClusterStatus, stillMoving)
 	return err
 }
 

@@ -25,6 +25,9 @@ const (
 	exitFailed  = 1 // the statement or the command failed
 	exitUsage   = 2 // the command line is wrong
 	exitConnect = 3 // the server cannot be reached
+
+	exitUnwell   = 4 // the cluster serves, but is not settled or has an alarm; or a node may not stop
+	exitNoLeader = 5 // a group of the cluster has no leader
 )
 
 // cli is the command line.
@@ -93,6 +96,12 @@ func exitCode(err error, io streams) int {
 	if err == nil {
 		return exitOK
 	}
+	if exit, ok := errors.AsType[*exitError](err); ok {
+		if exit.msg != "" {
+			fmt.Fprintf(io.err, "muster: %s\n", render.Style{}.Lines(exit.msg))
+		}
+		return exit.code
+	}
 	var usage *usageError
 	var unreachable *client.ConnectError
 	switch {
@@ -107,6 +116,15 @@ func exitCode(err error, io streams) int {
 	fmt.Fprintln(io.err, render.Style{}.Lines(session.Rendered(err)))
 	return exitFailed
 }
+
+// exitError ends a command with a code of its own. The message is empty if the command has printed all there is to say.
+type exitError struct {
+	code int
+	msg  string
+}
+
+// Error returns the message.
+func (e *exitError) Error() string { return e.msg }
 
 // usageError is a command line that cannot be carried out.
 type usageError struct{ msg string }

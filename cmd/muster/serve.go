@@ -31,6 +31,7 @@ type serveCmd struct {
 	HTTP        string          `help:"Address of the HTTP listener. Beyond loopback it requires TLS and login." default:"127.0.0.1:7070" placeholder:"HOST:PORT" env:"MUSTER_HTTP"`
 	Leaves      int             `name:"cache" aliases:"leaves" help:"MiB for the result cache, which holds who matches frequent conditions; 0 turns it off, ${default} is usual. Also --leaves." default:"${leaves}" placeholder:"MIB" env:"MUSTER_CACHE,MUSTER_LEAVES"`
 	Memory      uint32          `help:"MiB that the process may use; 0 is what the machine or its container has. Writes are refused above 80 % of it. Linux only." placeholder:"MIB" env:"MUSTER_MEMORY"`
+	MinFreeDisk uint32          `help:"MiB of the data folder's volume that writes leave free. A warning begins at four times as much." default:"512" placeholder:"MIB" env:"MUSTER_MIN_FREE_DISK"`
 	Transitions uint32          `help:"MiB of transitions of live segments that a base keeps, for watches to resume from; 0 is 1024, or 128 with --ephemeral." placeholder:"MIB" env:"MUSTER_TRANSITIONS"`
 	Stall       time.Duration   `help:"How long a client may send next to nothing of a body, or read nothing of a WATCH, before the server cancels the request." default:"1m" placeholder:"TIME" env:"MUSTER_STALL"`
 	Recover     bool            `help:"Start with what is there where a part of the data folder is missing or older than the rest; the log says what is gone. For one start after damage."`
@@ -52,6 +53,9 @@ type serveCmd struct {
 // usualLeaves is the memory in MiB that answers which are kept may take unless somebody says otherwise: those of 150
 // conditions about ten million contacts.
 const usualLeaves = 256
+
+// leastFreeDisk is the smallest --min-free-disk, in MiB.
+const leastFreeDisk = 32
 
 // Help is the example that --help shows.
 func (serveCmd) Help() string {
@@ -116,6 +120,9 @@ func (c *serveCmd) checkData(context.Context, *serving) error {
 	if c.Data == "" && !c.Ephemeral {
 		return usagef("say where the data lives: --data DIR, or --ephemeral to keep it in memory only")
 	}
+	if c.MinFreeDisk < leastFreeDisk {
+		return usagef("--min-free-disk is %d; it must be at least %d MiB, so that the logs have room for deletes", c.MinFreeDisk, leastFreeDisk)
+	}
 	if c.Ephemeral {
 		if c.Data != os.Getenv("MUSTER_DATA") {
 			return usagef("--data and --ephemeral can't be used together")
@@ -173,6 +180,7 @@ func (c *serveCmd) configureNode(ctx context.Context, s *serving) error {
 		Memory:    cmp.Or(int64(c.Memory)<<20, admission.SystemMemory()),
 		FeedBytes: int64(c.Transitions) << 20 / schema.Groups, TriggerGuard: guard, PauseTriggers: c.PauseTriggers,
 	}
+	s.cfg.Node.Disk.Watermark = uint64(c.MinFreeDisk) << 20
 	if err := c.Backups.configure(&s.cfg.Node); err != nil {
 		return err
 	}

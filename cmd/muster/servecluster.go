@@ -10,6 +10,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/transport/certs"
+	"github.com/musterdb/muster/cluster/transport/peer"
 )
 
 // clusterFlags connect a server to other nodes.
@@ -24,6 +25,10 @@ type clusterFlags struct {
 	Zone         string        `help:"Name of the nodes that may fail together with this one. The copies of each group are spread over the zones." placeholder:"NAME" env:"MUSTER_ZONE"`
 	Finalize     string        `help:"When an upgrade becomes final: auto, once all nodes run this release; or manual, by muster admin finalize." enum:"auto,manual" default:"auto" env:"MUSTER_FINALIZE"`
 	ReplaceAfter time.Duration `help:"How long a node may be down before its replicas are rebuilt on others." default:"30m" placeholder:"TIME" env:"MUSTER_REPLACE_AFTER"`
+
+	ElectionTimeout time.Duration `help:"How long a leader may be silent before another is elected. Give all nodes the same." default:"1s" placeholder:"TIME" env:"MUSTER_ELECTION_TIMEOUT"`
+	PeerTimeout     time.Duration `help:"How long another node may be silent, or take to accept a connection, before it counts as down." default:"2.5s" placeholder:"TIME" env:"MUSTER_PEER_TIMEOUT"`
+	LeaderWait      time.Duration `help:"How long a request waits for a group to get a leader; default ten times --election-timeout, and at least 10s." placeholder:"TIME" env:"MUSTER_LEADER_WAIT"`
 }
 
 // listenForCluster is longer than the pauses between a member's attempts to reach a node that was away.
@@ -33,7 +38,7 @@ const listenForCluster = 2 * time.Second
 func (f *clusterFlags) configure(ctx context.Context, cfg *node.Config, s security) error {
 	set := s.set
 	cfg.ManualFinalize = f.Finalize == "manual"
-	if err := f.check(set); err != nil || f.Peer == "" {
+	if err := cmp.Or(f.check(set), f.checkTiming()); err != nil || f.Peer == "" {
 		return err
 	}
 	l, err := listenOn("--peer", f.Peer)
@@ -49,6 +54,27 @@ func (f *clusterFlags) configure(ctx context.Context, cfg *node.Config, s securi
 		Listener: l, Address: address, ServerTLS: set.PeerServerConfig(), ClientTLS: set.PeerClientConfig(), DoorTLS: s.clientTLS(),
 		Name: f.Name, Release: version, Join: f.Join, Standby: f.Standby, GiveUp: ctx.Done(), ReplaceAfter: f.ReplaceAfter,
 		Replace: f.Replace, ClusterID: f.ClusterID, Zone: f.Zone, Listen: listenForCluster,
+		Silence: f.PeerTimeout, LeaderWait: cmp.Or(f.LeaderWait, 10*max(f.ElectionTimeout, time.Second)),
+	}
+	cfg.Limits.Heartbeat = f.ElectionTimeout
+	return nil
+}
+
+// The bounds of the timeouts. Below the first, a sync of the log alone would start elections.
+const (
+	minElectionTimeout = 200 * time.Millisecond
+	maxTimeout         = 5 * time.Minute
+)
+
+func (f *clusterFlags) checkTiming() error {
+	switch {
+	case f.Peer == "":
+	case f.ElectionTimeout < minElectionTimeout || f.ElectionTimeout > maxTimeout:
+		return usagef("--election-timeout is %s; it must be between %s and %s", f.ElectionTimeout, minElectionTimeout, maxTimeout)
+	case f.PeerTimeout < peer.MinSilence || f.PeerTimeout > maxTimeout:
+		return usagef("--peer-timeout is %s; it must be between %s and %s", f.PeerTimeout, peer.MinSilence, maxTimeout)
+	case f.LeaderWait != 0 && f.LeaderWait < 2*f.ElectionTimeout:
+		return usagef("--leader-wait is %s, so requests would fail in every election; give it at least twice --election-timeout, which is %s", f.LeaderWait, f.ElectionTimeout)
 	}
 	return nil
 }
