@@ -146,7 +146,9 @@ func TestCapSpansTriggersAndOutlastsThem(t *testing.T) {
 func TestBrakeAndCauses(t *testing.T) {
 	f := newClocked(t)
 	f.do("CREATE TRIGGER t" + f.post + " WITH (brake = 2 PER 1m, causes = (write))")
-	f.do("CREATE OR REPLACE LIVE SEGMENT adult AS age BETWEEN 18 AND 60")
+	if got := f.do("CREATE OR REPLACE LIVE SEGMENT adult AS age BETWEEN 18 AND 60"); strings.Contains(got, "trigger") {
+		t.Errorf("a trigger is said to get what its causes hold back: %s", got)
+	}
 	f.set(20, "a", "b", "c")
 	f.shows("the brake has paused it: more than 2 transitions came within 1m")
 	f.shows("| 3 | after 3 | 1 | causes 1")
