@@ -42,11 +42,6 @@ func (d *TriggerDefinition) Rules() guard.Rules {
 	return *d.Guards
 }
 
-// Sends says whether the trigger is for transitions of a direction and cause. Its other guards may yet hold them back.
-func (d *TriggerDefinition) Sends(entered bool, cause transition.Cause) bool {
-	return (entered && d.Entered || !entered && d.Left) && d.Guards.Chooses(cause)
-}
-
 // hasZone says whether a schema has the attribute that the sending hours need, if they need one.
 func (d *TriggerDefinition) hasZone(s *schema.Schema) bool {
 	if d.Rules().Zone == "" {
