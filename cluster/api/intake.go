@@ -55,10 +55,10 @@ func (s *Session) ingest(ctx context.Context, req intake.Request) (*intake.Resul
 	res, failed := to.Ingest(ctx, req)
 	triggers, err := op.end(ctx, failed)
 	switch {
-	case failed != nil && !req.Effects.DryRun:
-		return res, err // what is stored goes into the audit log
-	case failed != nil, err != nil && (req.Lookup || req.Effects.DryRun):
+	case err != nil && req.Effects.DryRun:
 		return nil, err
+	case failed != nil, err != nil && req.Lookup:
+		return res, err // what is stored goes into the audit log
 	case err != nil: // the rows are in, and an error would have them sent again
 		res.Notes = append(res.Notes, "a group could not be told that the batch is complete, and records its transitions a minute after it is back")
 	case req.Effects.DryRun:

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/musterdb/muster/cluster/auth"
@@ -12,6 +13,7 @@ import (
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -73,6 +75,8 @@ func (o *operation) end(ctx context.Context, failed error) (_ *protocol.Triggers
 	}
 	if o.rehearsal != nil {
 		seen, err = o.rehearsal.Moved(ctx, o.cause)
+	} else if known, ok := errors.AsType[*diag.Error](err); ok && known.SaysTryAgain() {
+		err = known.AfterChanges("the request has taken effect; its transitions are recorded a minute after the group is back")
 	}
 	return o.session.triggered(o.sch, seen, o.cause, o.effects.Silent), err
 }

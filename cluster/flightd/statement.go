@@ -147,7 +147,9 @@ func (c *call) update(h handle, values io.Reader) (count int64, message string, 
 		err = afterRows(known, done)
 	}
 	if series != nil {
-		err = cmp.Or(err, series.End(c.ctx))
+		if failed := series.End(c.ctx); failed != nil && err == nil { // the rows are in, and an error would have them sent again
+			c.server.cfg.Logger.Warn("a group could not be told that an update is complete, and records its transitions a minute after it is back", "err", failed)
+		}
 	}
 	return count, to.message, err
 }
