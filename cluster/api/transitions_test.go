@@ -161,6 +161,11 @@ func TestOperationThatIsGivenUp(t *testing.T) {
 	s.after(time.Hour, "TRACK buy FOR 'a'", "TRACK buy FOR 'c'")
 	s.restart(true)
 	l.hears("c+buyer write")
+	for row := range strings.Lines(s.answer("SHOW SEGMENTS")) {
+		if !strings.HasSuffix(strings.TrimSpace(row), " | 1") {
+			t.Errorf("one transition should be held back in %s", row)
+		}
+	}
 	var got []node.Transition
 	for deadline := time.Now().Add(time.Minute); len(got) == 0 && time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
 		elapsed.Add(int64(5 * time.Second))

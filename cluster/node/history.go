@@ -162,6 +162,7 @@ type LiveCounts struct {
 	Members   int64
 	Days      map[int64]feed.DayCount
 	Undecided int64 // contacts for whom the condition fails or costs too much, and who stay what they were
+	HeldBack  int64 // transitions that wait for an operation or a refresh
 }
 
 // CountLive returns the counts of live segments, with their days from one on. A segment is evaluated only when it is first asked for
@@ -199,7 +200,7 @@ var liveCountInspection = inspection[liveCountQuestion, [][]feed.Totals]{"live c
 				return err
 			}
 			if s := in.groups[i].sm.Live(in.schema.Base); s != nil { // after Totals, which has had the segment evaluated once
-				t.Undecided = s.Undecided(id)
+				t.Undecided, t.HeldBack = s.Undecided(id), s.Waiting(id)
 			}
 			totals[i] = append(totals[i], t)
 		}
@@ -208,7 +209,7 @@ var liveCountInspection = inspection[liveCountQuestion, [][]feed.Totals]{"live c
 }}
 
 func (c *LiveCounts) add(t feed.Totals) {
-	c.Members, c.Undecided = c.Members+t.Members, c.Undecided+t.Undecided
+	c.Members, c.Undecided, c.HeldBack = c.Members+t.Members, c.Undecided+t.Undecided, c.HeldBack+t.HeldBack
 	for _, d := range t.Days {
 		sum := c.Days[d.Day]
 		c.Days[d.Day] = feed.DayCount{Day: d.Day, Entered: sum.Entered + d.Entered, Left: sum.Left + d.Left}

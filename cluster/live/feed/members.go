@@ -10,8 +10,9 @@ type Totals struct {
 	// this only after SetMembers, until it is closed.
 	Members int64
 	Counted bool
-	// Undecided is for how many contacts the segment cannot be evaluated. The feed does not know that: it is for who passes Totals on.
-	Undecided int64
+	// Undecided is for how many contacts the segment cannot be evaluated, and HeldBack how many of its transitions wait to be recorded.
+	// The feed knows neither: they are for who passes Totals on.
+	Undecided, HeldBack int64
 
 	net       int64 // entered − left, from some moment on
 	forgotten int

@@ -136,6 +136,7 @@ func (x *Statement) liveStateOf(ctx context.Context, sch *schema.Schema, segment
 // liveColumns end the rows of SHOW SEGMENTS.
 var liveColumns = []column{
 	{"entered_today", intColumn}, {"left_today", intColumn}, {"lag_seconds", floatColumn}, {"refresh", textColumn}, {"undecided", intColumn}, {"error", textColumn},
+	{"held_back", intColumn},
 }
 
 // cells returns the liveColumns of a segment.
@@ -144,7 +145,7 @@ func (s liveState) cells(seg *schema.Segment) []any {
 		return make([]any, len(liveColumns))
 	}
 	d := s.counts[seg.ID].Days[s.today]
-	return []any{int64(d.Entered), int64(d.Left), float64(s.lagOf(seg)) / 1000, calendar.FormatDuration(seg.Refresh), s.counts[seg.ID].Undecided, orNil(s.errorOf(seg))}
+	return []any{int64(d.Entered), int64(d.Left), float64(s.lagOf(seg)) / 1000, calendar.FormatDuration(seg.Refresh), s.counts[seg.ID].Undecided, orNil(s.errorOf(seg)), s.counts[seg.ID].HeldBack}
 }
 
 // liveFacts returns what DESCRIBE SEGMENT says only of a live segment.
