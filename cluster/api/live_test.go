@@ -143,8 +143,8 @@ func TestEraseNowReachesBoundaries(t *testing.T) {
 	}
 }
 
-// TestLiveSegmentsGiveUpOnTooManyPairs: the list of members and the transitions agree on the contact whose term is unknown.
-func TestLiveSegmentsGiveUpOnTooManyPairs(t *testing.T) {
+// TestLiveSegmentsWithManyPairs: the list of members and the transitions agree with statements on a contact with half a million pairs.
+func TestLiveSegmentsWithManyPairs(t *testing.T) {
 	t.Parallel()
 	s := newRecordedShop(t, node.Config{}, "TRACK buy FOR 'busy' (amount = 1)", "TRACK buy FOR 'calm' (amount = 1)",
 		"CREATE LIVE SEGMENT steps AS DID NOT SEQUENCE (buy AS a THEN buy[amount < a.amount - 5000])",
@@ -159,8 +159,8 @@ func TestLiveSegmentsGiveUpOnTooManyPairs(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, m := range []*mirror{before, newMirror(t, s.Session, "steps", "pairs")} {
-		if m.catchUp(); len(m.members) != 2 {
-			t.Errorf("members %v, want calm in both", m.members)
+		if m.check(); len(m.members) != 4 {
+			t.Errorf("members %v, want both contacts in both", m.members)
 		}
 	}
 }
