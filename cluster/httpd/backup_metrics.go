@@ -16,7 +16,7 @@ var (
 	backupsRunning     = prometheus.NewDesc("muster_backups_running", "Backups that this node is making.", nil, nil)
 	backupPrunesFailed = prometheus.NewDesc("muster_backup_prunes_failed_total", "Times that the schedule could not drop old backups.", nil, nil)
 
-	backupTime     = storeDesc("last_success_timestamp_seconds", "The moment of the last backup in a store; 0 before the first.")
+	backupTime     = storeDesc("last_success_timestamp_seconds", "The moment of the last backup in a store; 0 before the first of a schedule.")
 	backupDuration = storeDesc("last_duration_seconds", "How long the last backup in a store took.")
 	backupBytes    = storeDesc("last_size_bytes", "Data in the last backup in a store.")
 	backupWritten  = storeDesc("last_written_bytes", "What the last backup added to a store, compressed.")
@@ -46,12 +46,15 @@ func (b backupMetrics) Collect(to chan<- prometheus.Metric) {
 		gauge := func(d *prometheus.Desc, value float64) {
 			to <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, strings.ToValidUTF8(s.Location, "?"))
 		}
+		gauge(backupErasures, float64(s.MissingErasures))
+		if s.Every > 0 {
+			gauge(backupInterval, s.Every.Seconds())
+		} else if s.Last.Time == 0 { // as for a store of an earlier release: nothing is known, and nothing is overdue
+			continue
+		}
 		gauge(backupTime, float64(s.Last.Time)/1e3)
 		gauge(backupDuration, float64(s.Last.Millis)/1e3)
 		gauge(backupBytes, float64(s.Last.Bytes))
 		gauge(backupWritten, float64(s.Last.Added))
-		if gauge(backupErasures, float64(s.MissingErasures)); s.Every > 0 {
-			gauge(backupInterval, s.Every.Seconds())
-		}
 	}
 }

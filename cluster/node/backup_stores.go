@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -162,6 +163,7 @@ func (n *Node) carry(ctx context.Context, limit time.Duration, q carryRequest, n
 			answers <- n.askToCarry(ctx, node, q)
 		}()
 	}
+	said := map[string]bool{}
 	for range nodes {
 		select {
 		case err := <-answers:
@@ -170,7 +172,9 @@ func (n *Node) carry(ctx context.Context, limit time.Duration, q carryRequest, n
 				return nil
 			}
 			release()
-			failures = append(failures, err.Error())
+			if cause := cmp.Or(errors.Unwrap(err), err).Error(); !said[cause] { // most nodes fail alike
+				said[cause], failures = true, append(failures, err.Error())
+			}
 		case <-ctx.Done():
 			return errors.New(someFound(append(failures, fmt.Sprintf("the store has not answered within %s", limit))))
 		}
