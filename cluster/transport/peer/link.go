@@ -16,9 +16,10 @@ import (
 const (
 	// heartbeatInterval is the same on all nodes, whatever silence each of them bears.
 	heartbeatInterval = 500 * time.Millisecond
-	// DefaultSilence is the default of Config.Silence, and MinSilence the least that lets a heartbeat be late.
+	// DefaultSilence is the default of Config.Silence.
 	DefaultSilence = 5 * heartbeatInterval
-	MinSilence     = 3 * heartbeatInterval
+	// MinSilence is the least that lets a heartbeat be late.
+	MinSilence = 3 * heartbeatInterval
 )
 
 // silentIntervals counts silence in intervals, not in time, so that a node that was paused does not blame its peers.
