@@ -168,6 +168,7 @@ func Open(cfg Config) (*Node, error) {
 	}
 	n.startBackups()
 	n.upkeep.every(sweepConditionsEvery, n.conditions.Sweep)
+	n.upkeep.loops.Go(n.upkeep.tidyFeeds) // the replay has kept more, for it did not know the triggers
 	n.upkeep.every(tidyFeedsEvery, n.upkeep.tidyFeeds)
 	n.upkeep.keepLive()
 	n.followCluster()

@@ -56,11 +56,11 @@ func (f *Feed) hasBacklog() bool {
 // thinSoon thins what is due: at once where files are small, else beside the writer.
 func (f *Feed) thinSoon() {
 	if f.fileBytes < backgroundBytes {
-		f.Tidy()
+		f.thin()
 	} else if !f.thinningAside.Swap(true) {
 		go func() {
 			defer f.thinningAside.Store(false)
-			f.Tidy()
+			f.thin()
 		}()
 	}
 }
@@ -76,8 +76,15 @@ func (f *Feed) clearBacklog() {
 }
 
 // Tidy returns when the files that are due are thinned, and what was kept only for triggers that have sent it since is dropped. The
-// feed does the first by itself.
+// feed does the first by itself, but after a failure only when it has grown by another file.
 func (f *Feed) Tidy() {
+	f.mu.Lock()
+	f.retryAt = min(f.retryAt, f.tail.address)
+	f.mu.Unlock()
+	f.thin()
+}
+
+func (f *Feed) thin() {
 	f.rewriting.Lock()
 	defer f.rewriting.Unlock()
 	for again := true; again; {
@@ -127,8 +134,12 @@ type draft struct {
 func (f *Feed) beginDraft() *draft {
 	f.mu.Lock()
 	var d *draft
-	if due := f.mustThin(); due || !f.closed && f.retryAt == 0 && f.claimed > f.cfg.Keep/2 {
+	switch {
+	case f.closed || f.tail.address < f.retryAt:
+	case f.mustThin() || f.claimed > f.cfg.Keep/2:
 		d = f.newDraft(f.nextToThin())
+	default:
+		f.retryAt = 0
 	}
 	f.mu.Unlock()
 	if d != nil && f.cfg.Unsent != nil {
@@ -156,12 +167,8 @@ func (f *Feed) thinnedBytes() int64 { return max(f.fileBytes, minThinnedBytes) }
 
 func (d *draft) run() error {
 	err := d.thinDue()
-	for err == nil {
-		file, drop := d.mostToGain()
-		if file < 0 {
-			break
-		}
-		err = d.rewrite(file, file+1, drop)
+	if err == nil {
+		err = d.trim()
 	}
 	for i := 1; i < len(d.files) && err == nil; i++ {
 		if d.files[i-1].blockBytes()+d.files[i].blockBytes() <= d.feed.thinnedBytes() {
@@ -173,6 +180,20 @@ func (d *draft) run() error {
 		return err
 	}
 	return d.save()
+}
+
+// trim rewrites files until they are within their bound, or nothing more can be dropped.
+func (d *draft) trim() error {
+	for {
+		file, drop := d.mostToGain()
+		if file < 0 {
+			return nil
+		}
+		before := d.files[file].blockBytes()
+		if err := d.rewrite(file, file+1, drop); err != nil || len(drop) == 0 && d.files[file].blockBytes() >= before {
+			return err
+		}
+	}
 }
 
 // writerFor returns a writer of the file at some place among the draft's.

@@ -317,6 +317,21 @@ func TestDamagedThinnedFileExpires(t *testing.T) {
 	}
 }
 
+func TestThinningWaitsForTheDisk(t *testing.T) {
+	obstacle := filepath.Join(t.TempDir(), "file")
+	must(0, os.WriteFile(obstacle, nil, fileMode))
+	contacts, f := unevenContacts(random(t), 4000), thinning(Config{Dir: filepath.Join(obstacle, "feed"), Keep: 64 << 10}, nil)
+	if addInSteps(f, contacts[:3000]); f.retryAt == 0 || f.First(busy) != 0 {
+		t.Fatalf("thinning has not failed, or transitions before %d are lost", f.First(busy))
+	}
+	must(0, os.Remove(obstacle))
+	addInSteps(f, contacts[3000:])
+	if f.Tidy(); f.Failing() || len(f.thinned) == 0 {
+		t.Error("it has not gone on")
+	}
+	checkSegments(t, f, contacts)
+}
+
 // TestThinningBesideWriterAndReader has files that are large enough to be thinned by a goroutine.
 func TestThinningBesideWriterAndReader(t *testing.T) {
 	if testing.Short() {
