@@ -153,6 +153,7 @@ func (c *Client) roundTrip(ctx context.Context, server string, r *request) (*htt
 	if c.authorization != "" {
 		req.Header.Set("Authorization", c.authorization)
 	}
+	req.Header.Set("User-Agent", "Muster")
 	c.fresh.demand(req.Header)
 	resp, err := c.http.Do(req)
 	if err == nil {

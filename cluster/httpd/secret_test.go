@@ -29,10 +29,13 @@ func TestSecretsAreInNoHeader(t *testing.T) {
 	for _, c := range [][2]string{
 		{"CREATE TOKEN app", "mst_"}, {"CREATE TRIGGER t ON SEGMENT nobody POST '" + receiver.URL + "'", "whsec_"}, {"ROTATE SECRET OF TRIGGER t", "whsec_"},
 	} {
-		r := d.ask("shop", c[0], "csv")
+		r := d.send("POST", "/v1/query?base=shop&format=csv", strings.NewReader(c[0]), "User-Agent", "curl/8")
 		if header := r.head.Get("Muster-Message"); header == "" || strings.Contains(header, c[1]) || !strings.Contains(r.body, c[1]) || r.head.Get("Cache-Control") != "no-store" {
 			t.Errorf("%s: %v, %s", c[0], r.head, r.body)
 		}
+	}
+	if r := d.ask("shop", "CREATE TOKEN older", "csv"); !strings.Contains(r.head.Get("Muster-Message"), "mst_") {
+		t.Errorf("a client that reads the header alone gets %v", r.head)
 	}
 	c, err := client.New(d.url)
 	if err != nil {
