@@ -81,7 +81,11 @@ func (n *Node) chooseRelays() {
 		if node == n.id || !silent && before[node] == "" || n.answersDirectly(node, before[node] != "") {
 			continue
 		}
-		candidates := append([]string{before[node]}, nodes...) // a relay that works is kept
+		if h.up { // its relay works, even if that has missed a probe; a change would close all connections to it
+			next[node] = before[node]
+			continue
+		}
+		candidates := append([]string{before[node]}, nodes...)
 		if i := slices.IndexFunc(candidates, func(relay string) bool {
 			r := n.reports.get(relay)
 			return relay != node && before[relay] == "" && r.up && r.Copes && r.reaches(node)

@@ -20,7 +20,11 @@ func (n *Network) connect(ctx context.Context, address, relay string, p preface)
 	if address == "" {
 		return nil, unreachable(p.to, errors.New("its address is not known"))
 	}
-	bounded, cancel := context.WithTimeout(ctx, n.cfg.Silence)
+	limit := n.cfg.Silence
+	if relay != "" { // two connections are opened, one after the other
+		limit *= 2
+	}
+	bounded, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	var raw net.Conn
 	var err error
