@@ -35,7 +35,7 @@ func (x *execution) batch(sch *schema.Schema) node.Batch {
 		v := x.req.Params[name]
 		fmt.Fprintf(h, " %+q %d %d %d %x %+q %+q", name, v.Kind, v.Scale, v.I, v.F, v.S, v.Set)
 	}
-	return node.Batch{Producer: command.ProducerID(h.Sum(nil))}
+	return node.Batch{Producer: command.ProducerID(h.Sum(nil)), Purpose: command.ForKey}
 }
 
 // ReplayedMessage is the answer to a write whose idempotency key was used for it before.

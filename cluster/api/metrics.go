@@ -91,6 +91,9 @@ type BaseTotals struct {
 	Contacts, Events int64
 	Bytes            int64 // of memory
 
+	OldestKey time.Duration // see node.KeysOf
+	KeysFill  float64
+
 	LiveSegments int
 	Transitions  uint64 // since the base was made
 	FeedBytes    int64  // of the transitions that are kept
@@ -107,6 +110,7 @@ func (s *Service) Totals(most int) (out []BaseTotals, all int) {
 		t := s.node.Totals(sch)
 		b := BaseTotals{Base: sch.Name, Contacts: int64(t.Contacts), Events: int64(t.Events), Bytes: t.Bytes, Lag: s.node.LocalLiveLag(sch)}
 		b.Transitions, b.FeedBytes = s.node.Transitions(sch)
+		b.OldestKey, b.KeysFill = s.node.KeysOf(sch)
 		b.Oldest, b.Complete = s.node.KeptFor(sch)
 		for _, stall := range s.node.Stalls(sch) {
 			b.Stalled, b.Lag = b.Stalled+1, max(b.Lag, stall.Lag(s.node.Clock(sch)))

@@ -33,6 +33,9 @@ const VersionOfMonitor = 3
 // VersionOfZones is the first version of the cluster under which the placement has the zones of nodes.
 const VersionOfZones = 3
 
+// VersionOfShares is the first version of the cluster under which producers have purposes, and each base has its own.
+const VersionOfShares = 3
+
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
 	switch {

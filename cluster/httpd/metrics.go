@@ -102,6 +102,8 @@ var (
 	baseContacts = prometheus.NewDesc("muster_base_contacts", "Contacts of a base.", []string{"base"}, nil)
 	baseEvents   = prometheus.NewDesc("muster_base_events", "Events and objects of a base.", []string{"base"}, nil)
 	baseBytes    = prometheus.NewDesc("muster_base_memory_bytes", "Memory of a base.", []string{"base"}, nil)
+	baseKeyAge   = prometheus.NewDesc("muster_base_oldest_key_age_seconds", "How far back the idempotency keys of a base are remembered.", []string{"base"}, nil)
+	baseKeysFill = prometheus.NewDesc("muster_base_keys_fill_ratio", "How full the room for the idempotency keys of a base is; at 1 new keys push out old ones.", []string{"base"}, nil)
 	baseCount    = prometheus.NewDesc("muster_bases", "Bases.", nil, nil)
 
 	liveSegments    = prometheus.NewDesc("muster_live_segments", "Live segments of a base.", []string{"base"}, nil)
@@ -115,7 +117,7 @@ var (
 
 // Describe names the metrics.
 func (bases) Describe(to chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{baseContacts, baseEvents, baseBytes, baseCount, liveSegments, liveTransitions, liveFeedBytes, liveLag, liveStalled, liveOldest, liveComplete} {
+	for _, d := range []*prometheus.Desc{baseContacts, baseEvents, baseBytes, baseKeyAge, baseKeysFill, baseCount, liveSegments, liveTransitions, liveFeedBytes, liveLag, liveStalled, liveOldest, liveComplete} {
 		to <- d
 	}
 }
@@ -128,6 +130,10 @@ func (b bases) Collect(to chan<- prometheus.Metric) {
 		to <- prometheus.MustNewConstMetric(baseContacts, prometheus.GaugeValue, float64(t.Contacts), t.Base)
 		to <- prometheus.MustNewConstMetric(baseEvents, prometheus.GaugeValue, float64(t.Events), t.Base)
 		to <- prometheus.MustNewConstMetric(baseBytes, prometheus.GaugeValue, float64(t.Bytes), t.Base)
+		if t.KeysFill > 0 {
+			to <- prometheus.MustNewConstMetric(baseKeyAge, prometheus.GaugeValue, t.OldestKey.Seconds(), t.Base)
+			to <- prometheus.MustNewConstMetric(baseKeysFill, prometheus.GaugeValue, t.KeysFill, t.Base)
+		}
 		if t.LiveSegments == 0 && t.Transitions == 0 {
 			continue
 		}

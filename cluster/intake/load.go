@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
@@ -187,7 +188,7 @@ func (w *Writer) decodeBlock(sch *schema.Schema, b Block, to *node.Block, allow 
 			WithHint("make it again, or leave it out of the mapping, and run the COPY again")
 	}
 	to.Change, to.Parts = ch, parts
-	to.Batch = node.Batch{Producer: producerOf("load", sch.Base, fmt.Sprint(b.Producer)), Seq: b.Number}
+	to.Batch = node.Batch{Producer: producerOf("load", sch.Base, fmt.Sprint(b.Producer)), Seq: b.Number, Purpose: command.ForLoad}
 	return nil
 }
 

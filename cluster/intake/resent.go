@@ -82,7 +82,7 @@ func (in *upload) producer(round int) command.ProducerID {
 // claim makes sure that each round has the rows that it had before, and returns what is to be written.
 func (in *upload) claim(ctx context.Context, s *sending, res *ingest.Result, number uint64) (out []sent, err error) {
 	for i, r := range s.rounds {
-		as := node.Batch{Producer: in.producer(i), Seq: number, Content: r.content}
+		as := node.Batch{Producer: in.producer(i), Seq: number, Content: r.content, Purpose: command.ForKey}
 		if in.ownKey {
 			as.Content = 0
 		} else if as.Content, err = in.node.Claim(ctx, in.sch, as); err != nil {

@@ -47,7 +47,7 @@ func (b Batch) home(groups int) int { return int((uint64(b.Producer[0]) + b.Seq)
 func (b Batch) claim() command.Producer {
 	id := b.Producer
 	binary.LittleEndian.PutUint64(id[:], binary.LittleEndian.Uint64(id[:])+b.Seq+1)
-	return command.Producer{ID: id, Epoch: 1, Seq: b.Content}
+	return command.Producer{ID: id, Epoch: 1, Seq: b.Content, Purpose: b.Purpose}
 }
 
 // A leader holds the claims that may not be in its log yet: at least the newest maxOpenClaims, for at least openClaimsFor.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/admission/yield"
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica"
@@ -27,6 +28,7 @@ type Batch struct {
 	Producer command.ProducerID
 	Seq      uint64
 	Content  uint64 // a hash of its rows that Write has remembered, for Claim; 0: none
+	Purpose  command.Purpose
 }
 
 // Write applies a change to a base and returns when it is durable and applied in all groups that it
@@ -80,6 +82,9 @@ func (n *Node) writeGroup(ctx context.Context, id groupID, sch *schema.Schema, c
 // writeParts brings each group its part, which may be nil, in as many commands as its size needs. Beside an error it returns what
 // is known to be done.
 func (n *Node) writeParts(ctx context.Context, groups []groupID, sch *schema.Schema, parts []*change.Change, batch Batch) (total Written, _ error) {
+	if n.cat.ClusterVersion() < catalog.VersionOfShares {
+		batch.Purpose = command.ForAnything
+	}
 	notBefore, short := int64(0), false
 	if n.network != nil {
 		notBefore = n.Clock(sch)
@@ -139,7 +144,7 @@ func (b Batch) part(i int) command.Producer {
 	if b.Producer == (command.ProducerID{}) {
 		return command.Producer{}
 	}
-	return command.Producer{ID: b.Producer, Epoch: 1, Seq: b.Seq*maxParts + uint64(i) + 1}
+	return command.Producer{ID: b.Producer, Epoch: 1, Seq: b.Seq*maxParts + uint64(i) + 1, Purpose: b.Purpose}
 }
 
 // schemaRef names a version of a base's schema.

@@ -47,6 +47,13 @@ type Together interface {
 	ApplyTogether(index uint64, cmds []command.Command) (results []any)
 }
 
+// Owners is what a StateMachine may be besides: one whose commands belong to tenants. Under Behaviour.Shares the producers of one never
+// push out those of another.
+type Owners interface {
+	// OwnerOf returns whose a command is that has just taken effect, and whether that owner is gone for good.
+	OwnerOf(cmd *command.Command) (owner uint32, gone bool)
+}
+
 // Prefetcher is what a StateMachine may be besides: one that replays the log faster if it knows what comes.
 type Prefetcher interface {
 	// Prefetch is shown the next commands of a replay, marks and those that will not take effect included. It may only fill caches.

@@ -35,6 +35,7 @@ type machine struct {
 	sm         StateMachine
 	mu         sync.Mutex // held while entries are applied: a pin for a backup is taken by another goroutine
 	producers  *producerTable
+	owners     Owners // nil while all producers are in one share
 	behaviours []Behaviour
 	version    atomic.Uint64 // of the cluster, whose behaviour it is
 	applied    uint64
@@ -54,6 +55,7 @@ type machine struct {
 
 	progress  progress // published; any goroutine
 	published atomic.Int64
+	leaps     atomic.Int64          // stamp less steady
 	reached   atomic.Uint64         // index of the newest entry that was more than a mark, or a later one
 	halted    atomic.Pointer[error] // why nothing more is applied
 	purge     purge
@@ -153,7 +155,7 @@ func (m *machine) applyTogether(index uint64, list []command.Command) (results [
 	var values []any
 	err = m.guarded(index, func() { values = sm.ApplyTogether(index, list) })
 	for i, value := range values {
-		m.producers.record(list[i].Producer, m.steady)
+		m.record(&list[i])
 		results = append(results, Result{Index: index, Stamp: m.stamp, Value: value})
 	}
 	return results, err
@@ -214,10 +216,24 @@ func (m *machine) applyCommand(index uint64, cmd *command.Command) (Result, erro
 	}
 	res.Value = value
 	// The producer is recorded last, and only for a command that took effect: one that was refused may be sent again.
-	if !cmd.Producer.IsZero() {
-		m.producers.record(cmd.Producer, m.steady)
-	}
+	m.record(cmd)
 	return res, nil
+}
+
+// record notes the producer of a command that took effect, if it has one.
+func (m *machine) record(cmd *command.Command) {
+	var in shareID
+	if m.owners != nil {
+		owner, gone := m.owners.OwnerOf(cmd)
+		if gone {
+			m.producers.forget(owner)
+		} else if cmd.Producer.Purpose != command.ForAnything {
+			in = shareID{owner, cmd.Producer.Purpose}
+		}
+	}
+	if !cmd.Producer.IsZero() {
+		m.producers.record(cmd.Producer, in, m.steady)
+	}
 }
 
 func (m *machine) applyMark(index uint64, payload []byte) error {
@@ -268,12 +284,13 @@ func (m *machine) quarantine(index uint64, cause any, stack string) error {
 func (m *machine) publish() {
 	// The stamp is published before the index: a reader that is woken by the index must see a clock that covers the write.
 	m.published.Store(m.stamp)
+	m.leaps.Store(m.stamp - m.steady)
 	m.progress.advance(m.applied)
 	m.purge.request(m.cut)
 }
 
 // Snapshot implements raft.FSM. Apart from the state machine's pin it copies
-// the producer table (44 bytes a session).
+// the producer table (up to 49 bytes a session).
 func (m *machine) Snapshot() (raft.FSMSnapshot, error) { return m.capture() }
 
 // capture pins the state for an image of the group's own.
@@ -303,17 +320,19 @@ func (m *machine) pinLocked() (*pinned, error) {
 }
 
 // The group's own part stands before the state machine's bytes in an image.
-// Version 1 of its head has no steady clock, version 2 no version of the cluster, and version 3 no cut mark. A group that
-// never had a cut mark writes version 3, which programs without clusters read.
+// Version 1 of its head has no steady clock, version 2 no version of the cluster, version 3 no cut mark, and version 4 no shares
+// of producers. A group writes the oldest version from 3 on that holds its state, so that older programs read it.
 const (
 	headName    = "MUSTREP"
-	headVersion = 4
+	headVersion = 5
 )
 
 func (m *machine) appendHead(b []byte) []byte {
-	version := byte(headVersion)
-	if m.cut == 0 {
-		version = 3
+	version, shares := byte(3), m.producers.hasShares()
+	if shares {
+		version = headVersion
+	} else if m.cut != 0 {
+		version = 4
 	}
 	b = append(append(b, headName...), '0'+version)
 	b = binary.LittleEndian.AppendUint64(b, m.applied)
@@ -323,7 +342,7 @@ func (m *machine) appendHead(b []byte) []byte {
 	if version >= 4 {
 		b = binary.LittleEndian.AppendUint64(b, m.cut)
 	}
-	return m.producers.appendTo(b)
+	return m.producers.appendTo(b, shares)
 }
 
 // pinned is a raft.FSMSnapshot.
@@ -381,7 +400,7 @@ func (m *machine) restore(r io.Reader) error {
 		return err
 	}
 	producers := newProducerTable(m.producers.max, m.producers.ttl)
-	if err := producers.readFrom(r, head.producers); err != nil {
+	if err := producers.readFrom(r, head.producers, head.shares); err != nil {
 		return fmt.Errorf("producers: %w", err)
 	}
 	// The state machine comes after all else that can be refused: it replaces its state in this call, which cannot be undone.
@@ -391,7 +410,8 @@ func (m *machine) restore(r io.Reader) error {
 	if n, err := io.Copy(io.Discard, r); err != nil || n > 0 {
 		return errors.Join(fmt.Errorf("%w: the state machine left %d bytes", errUnread, n), err)
 	}
-	m.producers, m.applied, m.stamp, m.steady = producers, head.applied, head.stamp, head.steady
+	m.producers.replace(producers)
+	m.applied, m.stamp, m.steady = head.applied, head.stamp, head.steady
 	m.behave(head.version)
 	m.cut = head.cut
 	m.reached.Store(head.applied)
@@ -405,6 +425,7 @@ type imageHead struct {
 	version       uint64 // of the cluster
 	cut           uint64
 	producers     uint32
+	shares        bool // each producer names its share
 }
 
 func readHead(r io.Reader) (h imageHead, err error) {
@@ -416,7 +437,8 @@ func readHead(r io.Reader) (h imageHead, err error) {
 	if err != nil {
 		return h, err
 	}
-	numbers := 1 + int(version) // each version has one more
+	numbers := 1 + min(int(version), 4) // each version up to 4 has one more
+	h.shares = version >= 5
 	b = make([]byte, 8*numbers+4)
 	if _, err := io.ReadFull(r, b); err != nil {
 		return h, err

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+	"sync"
 
 	"github.com/musterdb/muster/cluster/replica/command"
 )
@@ -20,7 +21,33 @@ type producer struct {
 	seen    uint64 // bit i: sequence highest−i took effect
 	stamp   int64  // of the last command that named it
 
-	newer, older *producer // in order of last use
+	share *share
+	links [2]struct{ newer, older *producer } // in order of last use: see inTable
+}
+
+// A producer is in two orders of use. That of the table finds those that are too old, and that of its share those that are too many.
+const (
+	inTable = iota
+	inShare
+)
+
+// useOrder is producers in the order of their last use.
+type useOrder struct {
+	newest, oldest *producer
+	link           int // inTable or inShare
+}
+
+// shareID names producers that may push each other out. The zero value is for all that have no owner or no purpose.
+type shareID struct {
+	owner   uint32
+	purpose command.Purpose
+}
+
+// share is the producers of one shareID. It has at least one.
+type share struct {
+	useOrder
+	id    shareID
+	count int
 }
 
 // verdict says what to do with a command of a producer.
@@ -35,20 +62,37 @@ const (
 // producerTable makes commands of producers take effect once. It changes only
 // through the log, so every replica holds the same one. Sessions go by age
 // (stamps are monotone, so the order of last use is the order of age) and, when
-// there are too many, least recently used first.
+// their share has too many, least recently used first.
 type producerTable struct {
-	byID           map[command.ProducerID]*producer
-	newest, oldest *producer
-	max            int
-	ttl            int64 // ms
+	mu     sync.Mutex // lets others read while an entry is applied, which may take long
+	byID   map[command.ProducerID]*producer
+	all    useOrder
+	shares map[shareID]*share
+	max    int   // of each share
+	ttl    int64 // ms
 }
 
 func newProducerTable(limit int, ttl int64) *producerTable {
-	return &producerTable{byID: make(map[command.ProducerID]*producer), max: limit, ttl: ttl}
+	return &producerTable{byID: map[command.ProducerID]*producer{}, shares: map[shareID]*share{}, max: limit, ttl: ttl}
+}
+
+func (t *producerTable) limit(most int, ttl int64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.max, t.ttl = most, ttl
+}
+
+// replace takes over the producers of another table, which must not be used then.
+func (t *producerTable) replace(by *producerTable) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.byID, t.all, t.shares = by.byID, by.all, by.shares
 }
 
 // judge decides on a command without recording it. now is the group's clock.
 func (t *producerTable) judge(p command.Producer, now int64) verdict {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	t.expire(now)
 	e := t.byID[p.ID]
 	switch {
@@ -80,14 +124,29 @@ func (g *Group) HighestSeq(id command.ProducerID) (seq uint64, ok bool) {
 	return e.highest, true
 }
 
-// record notes that a command judged fresh took effect.
-func (t *producerTable) record(p command.Producer, now int64) {
+// OldestKey returns when the oldest key that this replica remembers of an owner was last used, in ms since 1970, and how full the
+// owner's share is: at 1 each new key pushes out the oldest. Both are 0 without keys.
+func (g *Group) OldestKey(owner uint32) (stamp int64, fill float64) {
+	t := g.fsm.producers
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	s := t.shares[shareID{owner, command.ForKey}]
+	if s == nil {
+		return 0, 0
+	}
+	return s.oldest.stamp + g.fsm.leaps.Load(), float64(s.count) / float64(t.max)
+}
+
+// record notes that a command judged fresh took effect. A producer that is known stays in its share.
+func (t *producerTable) record(p command.Producer, in shareID, now int64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	e := t.byID[p.ID]
 	if e == nil {
 		e = &producer{id: p.ID, epoch: p.Epoch, highest: p.Seq, seen: 1, stamp: now}
-		t.byID[p.ID] = e
-		t.pushNewest(e)
-		t.evict()
+		for t.insert(e, in); e.share.count > t.max; {
+			t.remove(e.share.oldest)
+		}
 		return
 	}
 	t.touch(e, now)
@@ -109,88 +168,123 @@ func (e *producer) note(seq uint64) {
 
 func (t *producerTable) touch(e *producer, now int64) {
 	e.stamp = now
-	if t.newest != e {
-		t.unlink(e)
-		t.pushNewest(e)
-	}
+	t.all.unlink(e)
+	t.all.pushNewest(e)
+	e.share.unlink(e)
+	e.share.pushNewest(e)
 }
 
 func (t *producerTable) expire(now int64) {
-	for t.oldest != nil && now-t.oldest.stamp > t.ttl {
-		t.remove(t.oldest)
+	for t.all.oldest != nil && now-t.all.oldest.stamp > t.ttl {
+		t.remove(t.all.oldest)
 	}
 }
 
-func (t *producerTable) evict() {
-	for len(t.byID) > t.max {
-		t.remove(t.oldest)
+// forget removes the producers of an owner.
+func (t *producerTable) forget(owner uint32) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for purpose := command.ForKey; purpose <= command.ForMerge; purpose++ {
+		for s := t.shares[shareID{owner, purpose}]; s != nil && s.count > 0; {
+			t.remove(s.oldest)
+		}
 	}
+}
+
+func (t *producerTable) insert(e *producer, in shareID) {
+	if e.share = t.shares[in]; e.share == nil {
+		e.share = &share{useOrder: useOrder{link: inShare}, id: in}
+		t.shares[in] = e.share
+	}
+	t.byID[e.id] = e
+	t.all.pushNewest(e)
+	e.share.pushNewest(e)
+	e.share.count++
 }
 
 func (t *producerTable) remove(e *producer) {
-	t.unlink(e)
 	delete(t.byID, e.id)
-}
-
-func (t *producerTable) pushNewest(e *producer) {
-	e.older, e.newer = t.newest, nil
-	if t.newest != nil {
-		t.newest.newer = e
-	} else {
-		t.oldest = e
-	}
-	t.newest = e
-}
-
-func (t *producerTable) unlink(e *producer) {
-	if e.newer != nil {
-		e.newer.older = e.older
-	} else {
-		t.newest = e.older
-	}
-	if e.older != nil {
-		e.older.newer = e.newer
-	} else {
-		t.oldest = e.newer
+	t.all.unlink(e)
+	e.share.unlink(e)
+	if e.share.count--; e.share.count == 0 {
+		delete(t.shares, e.share.id)
 	}
 }
 
-const producerRecord = 16 + 4 + 8 + 8 + 8
+func (o *useOrder) pushNewest(e *producer) {
+	at := &e.links[o.link]
+	at.older, at.newer = o.newest, nil
+	if o.newest != nil {
+		o.newest.links[o.link].newer = e
+	} else {
+		o.oldest = e
+	}
+	o.newest = e
+}
+
+func (o *useOrder) unlink(e *producer) {
+	at := e.links[o.link]
+	if at.newer != nil {
+		at.newer.links[o.link].older = at.older
+	} else {
+		o.newest = at.older
+	}
+	if at.older != nil {
+		at.older.links[o.link].newer = at.newer
+	} else {
+		o.oldest = at.newer
+	}
+}
+
+// The bytes of a producer in an image, and those of its share behind them.
+const (
+	producerRecord = 16 + 4 + 8 + 8 + 8
+	shareRecord    = 4 + 1
+)
+
+// hasShares says whether any producer has an owner.
+func (t *producerTable) hasShares() bool {
+	return len(t.shares) > 1 || len(t.shares) == 1 && t.shares[shareID{}] == nil
+}
 
 // appendTo writes the table, least recently used first, so that reading it
-// back restores the order too.
-func (t *producerTable) appendTo(b []byte) []byte {
+// back restores the orders too.
+func (t *producerTable) appendTo(b []byte, shares bool) []byte {
 	le := binary.LittleEndian
 	b = le.AppendUint32(b, uint32(len(t.byID)))
-	for e := t.oldest; e != nil; e = e.newer {
+	for e := t.all.oldest; e != nil; e = e.links[inTable].newer {
 		b = append(b, e.id[:]...)
 		b = le.AppendUint32(b, e.epoch)
 		b = le.AppendUint64(b, e.highest)
 		b = le.AppendUint64(b, e.seen)
 		b = le.AppendUint64(b, uint64(e.stamp))
+		if shares {
+			b = append(le.AppendUint32(b, e.share.id.owner), byte(e.share.id.purpose))
+		}
 	}
 	return b
 }
 
-// readFrom replaces the table by n records of r.
-func (t *producerTable) readFrom(r io.Reader, n uint32) error {
+// readFrom fills an empty table with n records of r.
+func (t *producerTable) readFrom(r io.Reader, n uint32, shares bool) error {
 	le := binary.LittleEndian
-	fresh := newProducerTable(t.max, t.ttl)
-	var b [producerRecord]byte
+	var b [producerRecord + shareRecord]byte
+	size := producerRecord
+	if shares {
+		size += shareRecord
+	}
 	for range n {
-		if _, err := io.ReadFull(r, b[:]); err != nil {
+		if _, err := io.ReadFull(r, b[:size]); err != nil {
 			return err
 		}
 		e := &producer{
 			id: command.ProducerID(b[:16]), epoch: le.Uint32(b[16:]), highest: le.Uint64(b[20:]),
 			seen: le.Uint64(b[28:]), stamp: int64(le.Uint64(b[36:])),
 		}
-		if fresh.byID[e.id] != nil {
+		if t.byID[e.id] != nil {
 			return fmt.Errorf("producer %x twice", e.id)
 		}
-		fresh.byID[e.id] = e
-		fresh.pushNewest(e)
+		t.insert(e, shareID{le.Uint32(b[44:]), command.Purpose(b[48])})
 	}
-	*t = *fresh
 	return nil
 }

@@ -146,7 +146,7 @@ func TestProducerTableAgainstNaive(t *testing.T) {
 		refused := rnd.IntN(10) == 0
 		got := table.judge(p, now)
 		if got == fresh && !refused {
-			table.record(p, now)
+			table.record(p, shareID{}, now)
 		}
 		if want := naive.step(p, now, refused); got != want {
 			t.Fatalf("step %d, %+v: %d, want %d", i, p, got, want)
@@ -160,12 +160,12 @@ func TestProducerTableAgainstNaive(t *testing.T) {
 // reread writes a table and reads it back.
 func reread(t *testing.T, table *producerTable) *producerTable {
 	t.Helper()
-	b := table.appendTo(nil)
+	b := table.appendTo(nil, false)
 	again := newProducerTable(table.max, table.ttl)
-	if err := again.readFrom(bytes.NewReader(b[4:]), uint32(len(table.byID))); err != nil {
+	if err := again.readFrom(bytes.NewReader(b[4:]), uint32(len(table.byID)), false); err != nil {
 		t.Fatal(err)
 	}
-	if !bytes.Equal(again.appendTo(nil), b) || !reflect.DeepEqual(len(again.byID), len(table.byID)) {
+	if !bytes.Equal(again.appendTo(nil, false), b) || !reflect.DeepEqual(len(again.byID), len(table.byID)) {
 		t.Fatal("a table read back is another one")
 	}
 	return again
@@ -173,12 +173,12 @@ func reread(t *testing.T, table *producerTable) *producerTable {
 
 func TestProducerTableReadIsStrict(t *testing.T) {
 	table := newProducerTable(10, 10)
-	table.record(command.Producer{ID: pid(1), Seq: 1}, 1)
-	b := table.appendTo(nil)[4:]
-	if err := newProducerTable(10, 10).readFrom(bytes.NewReader(b), 2); err == nil {
+	table.record(command.Producer{ID: pid(1), Seq: 1}, shareID{}, 1)
+	b := table.appendTo(nil, false)[4:]
+	if err := newProducerTable(10, 10).readFrom(bytes.NewReader(b), 2, false); err == nil {
 		t.Error("a table cut off was read")
 	}
-	if err := newProducerTable(10, 10).readFrom(bytes.NewReader(append(b, b...)), 2); err == nil {
+	if err := newProducerTable(10, 10).readFrom(bytes.NewReader(append(b, b...)), 2, false); err == nil {
 		t.Error("a producer was read twice")
 	}
 }

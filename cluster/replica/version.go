@@ -14,6 +14,7 @@ import (
 type Behaviour struct {
 	MaxProducers int           // sessions that are remembered; the least recently used in log order go first
 	ProducerTTL  time.Duration // for which a session is remembered, by command stamps
+	Shares       bool          // MaxProducers holds for each owner and purpose, not for the whole group
 }
 
 // behaviours are those of the versions that this program knows, from version 1 on. What was released is never changed: a
@@ -22,7 +23,7 @@ var behaviours = []Behaviour{
 	{MaxProducers: 100_000, ProducerTTL: 30 * 24 * time.Hour},
 	{MaxProducers: 100_000, ProducerTTL: 30 * 24 * time.Hour}, // several nodes, users and tokens
 	// The catalog remembers how columns are written, and what loads brought. A batch with a key takes up to two producers in a group.
-	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour},
+	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true},
 }
 
 // NewestVersion returns the newest version of the cluster that this program knows.
@@ -59,7 +60,11 @@ func (m *machine) knows(version uint64) error {
 func (m *machine) behave(version uint64) {
 	b := m.behaviours[version-1]
 	m.version.Store(version)
-	m.producers.max, m.producers.ttl = b.MaxProducers, b.ProducerTTL.Milliseconds()
+	m.owners = nil
+	if b.Shares {
+		m.owners, _ = m.sm.(Owners)
+	}
+	m.producers.limit(b.MaxProducers, b.ProducerTTL.Milliseconds())
 }
 
 // HeadVersion returns the version of a part of an image by its first bytes, a name and a digit. One above newest is an error

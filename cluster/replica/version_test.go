@@ -81,7 +81,7 @@ func TestOldHeads(t *testing.T) {
 			t.Errorf("version %c: %+v, %v, %d bytes left", version, got, err, r.Len())
 		}
 	}
-	for head, newer := range map[string]bool{"MUSTREP5": true, "MUSTREP0": false, "MUSTERED": false} {
+	for head, newer := range map[string]bool{"MUSTREP6": true, "MUSTREP0": false, "MUSTERED": false} {
 		if _, err := readHead(strings.NewReader(head + strings.Repeat("\x00", 100))); err == nil || errors.Is(err, command.ErrVersion) != newer {
 			t.Errorf("%s: %v", head, err)
 		}

@@ -39,7 +39,9 @@ const (
 	offSchema  = 24
 
 	flagProducer = 1 << 0
-	knownFlags   = flagProducer
+	purposeShift = 1
+	purposeBits  = 3 << purposeShift
+	knownFlags   = flagProducer | purposeBits
 )
 
 // KindMark is the kind of commands a group writes for itself: they carry a
@@ -66,6 +68,17 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // ProducerID names a producer session: a random 128-bit number.
 type ProducerID [16]byte
 
+// Purpose says what a producer is for. A group remembers those of each purpose apart, so that many keys do not end a long load.
+type Purpose uint8
+
+// The purposes. All but the first may be written only from version 3 of the cluster on.
+const (
+	ForAnything Purpose = iota // a session of a node, or a producer of an older version
+	ForKey                     // an idempotency key, or that of a batch
+	ForLoad
+	ForMerge
+)
+
 // Producer identifies one batch of a producer session, so that a batch sent
 // again after an unknown outcome takes effect once. The zero value means that
 // the command has no producer; a real one never has the zero ID.
@@ -73,6 +86,8 @@ type Producer struct {
 	ID    ProducerID
 	Epoch uint32 // raised by a session that takes over; older epochs are fenced
 	Seq   uint64 // number of the batch inside (ID, Epoch)
+
+	Purpose Purpose
 }
 
 // IsZero reports whether p names no producer.
@@ -116,7 +131,7 @@ func (c *Command) Append(dst []byte) ([]byte, error) {
 func (c *Command) appendHeader(dst []byte) []byte {
 	var flags byte
 	if !c.Producer.IsZero() {
-		flags |= flagProducer
+		flags |= flagProducer | byte(c.Producer.Purpose)<<purposeShift&purposeBits
 	}
 	dst = append(dst, Version, c.Kind, flags, 0)
 	dst = binary.LittleEndian.AppendUint32(dst, uint32(len(c.Payload)))
@@ -157,7 +172,7 @@ func (c *Command) decode(b []byte) error {
 	if body[offVersion] != Version {
 		return fmt.Errorf("%w: it has format version %d, this program knows %d", ErrVersion, body[offVersion], Version)
 	}
-	if body[offFlags]&^knownFlags != 0 || body[offZero] != 0 {
+	if flags := body[offFlags]; flags&^knownFlags != 0 || flags != 0 && flags&flagProducer == 0 || body[offZero] != 0 {
 		return fmt.Errorf("%w: unknown flags %02x %02x", ErrMalformed, body[offFlags], body[offZero])
 	}
 	return c.decodeFields(body)
@@ -170,6 +185,7 @@ func (c *Command) decodeFields(body []byte) error {
 	c.SchemaVersion = binary.LittleEndian.Uint64(body[offSchema:])
 	rest := body[headerSize:]
 	if body[offFlags]&flagProducer != 0 {
+		c.Producer.Purpose = Purpose(body[offFlags] & purposeBits >> purposeShift)
 		var err error
 		if rest, err = c.decodeProducer(rest); err != nil {
 			return err

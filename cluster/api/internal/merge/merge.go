@@ -25,6 +25,7 @@ import (
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/protocol/consistency"
+	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/diag"
@@ -230,7 +231,7 @@ func (m *merger) key(id string) string {
 
 func (m *merger) batch(step string, round int) node.Batch {
 	name := fmt.Sprintf("merge/%s/%d/%s", m.key(m.source), m.journal.ID, step)
-	return node.Batch{Producer: xxh3.HashString128(name).Bytes(), Seq: uint64(round)}
+	return node.Batch{Producer: xxh3.HashString128(name).Bytes(), Seq: uint64(round), Purpose: command.ForMerge}
 }
 
 func oneID(id string) (ids change.Strings) {

@@ -122,6 +122,12 @@ func (m *Machine) HasDropped(base schema.BaseID) bool {
 	return m.dropped[base]
 }
 
+// OwnerOf returns the base of a command that was applied, and whether it is dropped. It implements replica.Owners.
+func (m *Machine) OwnerOf(cmd *command.Command) (owner uint32, gone bool) {
+	owner = binary.LittleEndian.Uint32(cmd.Payload)
+	return owner, m.HasDropped(schema.BaseID(owner))
+}
+
 // DroppedBases returns the bases that the group was told to drop, in order of their ids.
 func (m *Machine) DroppedBases() []schema.BaseID {
 	m.mu.RLock()

@@ -1,0 +1,29 @@
+package node
+
+import (
+	"time"
+
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// KeysOf says how this node's replicas remember the idempotency keys of a base. fill is that of the fullest group, from 0 to 1. oldest is
+// the age of the oldest key; once groups are full, it is how far back all of these still have every key.
+func (n *Node) KeysOf(sch *schema.Schema) (oldest time.Duration, fill float64) {
+	var ofAny, ofFull time.Duration
+	now := n.Clock(sch)
+	for _, g := range n.ownFragment(sch).groups {
+		stamp, filled := g.OldestKey(uint32(sch.Base))
+		if filled == 0 {
+			continue
+		}
+		age := time.Duration(max(0, now-stamp)) * time.Millisecond
+		if filled >= 1 && (fill < 1 || age < ofFull) {
+			ofFull = age
+		}
+		ofAny, fill = max(ofAny, age), max(fill, filled)
+	}
+	if fill >= 1 {
+		return ofFull, 1
+	}
+	return ofAny, fill
+}
