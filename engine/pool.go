@@ -9,12 +9,14 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // Pool is a fixed set of workers, one for each core, that all statements share. The tasks of a statement are
-// its shards. Of the statements that wait, the worker serves the one that has had the least of the workers'
-// time since it came, and a task that takes longer than a slice lets others go first (see turn): a light
-// statement is answered among heavy ones, and no heavy one is put off for ever.
+// its shards. A worker serves the tenant that has had the least of the workers' time since it came, and of its
+// statements again the one that has had the least. A task that takes longer than a slice lets others go first (see turn): a light
+// statement is answered among heavy ones, no heavy one is put off for ever, and a tenant gains nothing by asking much at once.
 //
 // Statements that ask the same shards go through them side by side: one that comes begins where the others are
 // and ends where it began, so that a shard is read from memory once for all of them. Eight clients get twice the
@@ -27,8 +29,10 @@ type Pool struct {
 	done    sync.WaitGroup
 	workers int
 	elapsed func() time.Duration
-	clock   time.Duration // what a statement that is served fairly has had: those that come begin with it
-	place   int           // the task that was handed out last
+	clock   time.Duration // what a tenant that is served fairly has had: those that come begin with it
+	tenants map[schema.BaseID]*tenant
+	busy    int // tenants that wait
+	place   int // the task that was handed out last
 }
 
 // slice is how long a task may keep its worker while other statements wait.
@@ -43,13 +47,14 @@ type job struct {
 	after func(task int, err error) (awaited bool)
 
 	// Under the pool's lock.
+	tenant *tenant
 	next   int           // the next task to hand out
 	tasks  int           // those handed in
 	round  int           // the tasks of a call of Each, 0 in a task queue
 	first  int           // the one that it begins with
 	paused []*turn       // tasks that let others go first
 	queued bool          // among those that wait
-	had    time.Duration // of the workers' time, and the pool's clock when it came
+	had    time.Duration // of the workers' time, and its tenant's clock when it came
 	usual  time.Duration // what its last task took: what the next is expected to take
 }
 
@@ -70,7 +75,7 @@ func NewPool(workers int) *Pool {
 
 // NewTimedPool starts a pool of workers. elapsed is a clock that never goes back, wherever it begins.
 func NewTimedPool(workers int, elapsed func() time.Duration) *Pool {
-	p := &Pool{workers: workers, elapsed: elapsed}
+	p := &Pool{workers: workers, elapsed: elapsed, tenants: map[schema.BaseID]*tenant{}}
 	p.wake.L = &p.mu
 	for range workers {
 		p.done.Go(p.work)
@@ -117,6 +122,9 @@ func (p *Pool) add(j *job, n int) error {
 	if p.closed {
 		return ErrPoolClosed
 	}
+	if j.tenant == nil {
+		j.tenant = p.tenantOf(j.ctx)
+	}
 	if j.round > 0 {
 		j.first = p.place % j.round
 	}
@@ -132,11 +140,16 @@ func (p *Pool) add(j *job, n int) error {
 
 // enqueue puts a job among those that wait. What it did not take while it had no tasks is not made up for.
 func (p *Pool) enqueue(j *job) {
-	if !j.queued {
-		j.queued = true
-		j.had = max(j.had, p.clock)
-		p.waiting = append(p.waiting, j)
+	if j.queued {
+		return
 	}
+	t := j.tenant
+	if t.waiting++; t.waiting == 1 {
+		t.had = max(t.had, p.clock)
+		p.busy++
+	}
+	j.queued, j.had = true, max(j.had, t.clock)
+	p.waiting = append(p.waiting, j)
 }
 
 // drop takes back the tasks of a job that were not handed out and returns how many those are.
@@ -153,6 +166,9 @@ func (p *Pool) drop(j *job) int {
 func (p *Pool) settle(j *job) {
 	if j.queued && j.next == j.tasks && len(j.paused) == 0 {
 		j.queued = false
+		if j.tenant.waiting--; j.tenant.waiting == 0 {
+			p.busy--
+		}
 		at := slices.Index(p.waiting, j)
 		p.waiting = slices.Delete(p.waiting, at, at+1)
 	}
@@ -212,11 +228,11 @@ func (p *Pool) take() *turn {
 	}
 	j := p.waiting[0]
 	for _, other := range p.waiting[1:] {
-		if other.had < j.had {
+		if other.before(j) {
 			j = other
 		}
 	}
-	p.clock = max(p.clock, j.had)
+	p.clock, j.tenant.clock = max(p.clock, j.tenant.had), max(j.tenant.clock, j.had)
 	var t *turn
 	if len(j.paused) > 0 {
 		t = j.paused[0]

@@ -31,6 +31,29 @@ func WithLongPieces(ctx context.Context) context.Context {
 	return context.WithValue(ctx, longPiecesKey{}, true)
 }
 
+// SpareMemory lends a stream the memory for pieces that are made ahead.
+type SpareMemory interface {
+	// Spare reserves bytes if nobody is short of them.
+	Spare(bytes int64) bool
+	Release(bytes int64)
+}
+
+type spareMemoryKey struct{}
+
+// WithSpareMemory has a Stream ask for the memory of all pieces under way but the first. It is slower with less, and never fails.
+func WithSpareMemory(ctx context.Context, m SpareMemory) context.Context {
+	return context.WithValue(ctx, spareMemoryKey{}, m)
+}
+
+// WideBytes returns the memory that so many workers take to copy rows of a plan, if that is far more than for stored columns; else 0.
+func WideBytes(q *plan.Query, workers int) int64 {
+	const ordinary = 3 * rows.OrdinaryBytes
+	if each := rows.CopyBytes(q); each > ordinary {
+		return min(each*int64(workers), answer.BudgetOf(q))
+	}
+	return 0
+}
+
 // Stream hands out the rows of an unordered SELECT over contacts or events of many shards: one shard after
 // the other, each in its own order, up to the plan's limit. The pool's workers choose rows, copy them and
 // make pieces of them, at most as many ahead as the stream's bounds say; use gets the pieces in order, on the
@@ -77,10 +100,11 @@ type stream[T any] struct {
 	from    int          // the first of its rows that is in no piece
 	pieces  []*piece[T]  // under way, in order
 	batches chan *gather.Batch
-	left    int64 // rows to go; −1: no limit
-	rows    int   // the most of a piece
-	ahead   int   // the most pieces under way
-	mayGrow bool  // the first full piece is yet to set rows
+	left    int64  // rows to go; −1: no limit
+	rows    int    // the most of a piece
+	ahead   int    // the most pieces under way
+	mayGrow bool   // the first full piece is yet to set rows
+	repay   func() // gives spare memory back; nil if there is none
 }
 
 // openShard is a shard that is pinned. It is let go when nothing of it is under way any more.
@@ -107,6 +131,7 @@ type piece[T any] struct {
 	of       *openShard
 	picked   *rows.Picked
 	from, to int
+	until    int // the rows from here on are left to another piece, so that they are not evaluated in vain
 	next     int // the first row that is left out; to if none is
 	bytes    int // of its batch
 	out      T
@@ -125,7 +150,7 @@ func newStream[T any](ctx context.Context, pool *Pool, shards []*Shard, q *plan.
 ) *stream[T] {
 	s := &stream[T]{
 		taskQueue: pool.taskQueue(ctx), ctx: ctx, q: q, sch: sch, finish: finish, shards: shards, left: q.Limit,
-		ahead: 2*pool.workers + 2, rows: pieceRows,
+		rows: pieceRows,
 	}
 	names := 1
 	for _, it := range q.Items {
@@ -133,7 +158,24 @@ func newStream[T any](ctx context.Context, pool *Pool, shards []*Shard, q *plan.
 	}
 	s.rows = max(fewestRows, min(s.rows, pieceBytes/names))
 	s.batches = make(chan *gather.Batch, pool.workers)
+	s.setAhead()
 	return s
+}
+
+// setAhead lets as many pieces be under way as keep the workers busy, if the statement's budget and the node have room for them.
+func (s *stream[T]) setAhead() {
+	each := rows.CopyBytes(s.q)
+	s.ahead = int(max(1, min(int64(2*s.pool.workers+2), answer.BudgetOf(s.q)/each)))
+	memory, _ := s.ctx.Value(spareMemoryKey{}).(SpareMemory)
+	if few := s.left >= 0 && s.left <= fewestRows; memory == nil || few && WideBytes(s.q, 1) == 0 {
+		return
+	}
+	for ; s.ahead > 1; s.ahead /= 2 {
+		if bytes := int64(s.ahead-1) * each; memory.Spare(bytes) {
+			s.repay = func() { memory.Release(bytes) }
+			return
+		}
+	}
 }
 
 // run makes pieces and has them used until there are no more.
@@ -163,6 +205,9 @@ func (s *stream[T]) close() {
 	s.end()
 	for _, o := range s.opened {
 		o.pin.Release()
+	}
+	if s.repay != nil {
+		s.repay()
 	}
 }
 
@@ -201,7 +246,7 @@ func (s *stream[T]) more() bool {
 
 // choose has rows chosen in the next chunks.
 func (s *stream[T]) choose() error {
-	for len(s.chosen) < 2*s.pool.workers { // so that none of them waits for the caller's goroutine
+	for len(s.chosen) < min(2*s.pool.workers, s.ahead) { // so that none of them waits for the caller's goroutine
 		o, err := s.shard()
 		if err != nil || o == nil {
 			return err
@@ -218,7 +263,7 @@ func (s *stream[T]) choose() error {
 			if c.picked, err = o.prog.Pick(ctx, c.chunk); err != nil || c.picked.Len() == 0 || c.picked.Len() > most {
 				return err
 			}
-			c.whole = &piece[T]{future: future{end: c.end}, of: o, picked: c.picked, to: c.picked.Len()}
+			c.whole = &piece[T]{future: future{end: c.end}, of: o, picked: c.picked, to: c.picked.Len(), until: c.picked.Len()}
 			return s.gather(ctx, c.whole)
 		}, c.done)
 		if err != nil {
@@ -322,14 +367,14 @@ func (s *stream[T]) cutPiece() error {
 
 // begin has a worker make a piece.
 func (s *stream[T]) begin(p *piece[T]) error {
-	p.end = make(chan struct{})
+	p.end, p.until = make(chan struct{}), min(p.to, p.from+s.rows)
 	return s.add(func(ctx context.Context) error { return s.gather(ctx, p) }, p.done)
 }
 
 // gather makes a piece, on a worker.
 func (s *stream[T]) gather(ctx context.Context, p *piece[T]) error {
 	b := s.batch()
-	next, err := p.of.prog.Gather(ctx, p.picked, p.from, p.to, b)
+	next, err := p.of.prog.Gather(ctx, p.picked, p.from, p.until, b)
 	if err != nil {
 		return err
 	}
@@ -363,8 +408,10 @@ func (s *stream[T]) useFirst(use func(T) error) error {
 	if err := s.wait(&p.future); err != nil {
 		return err
 	}
+	if p.next < p.until {
+		s.rows, s.mayGrow = max(min(s.rows, (p.until-p.from)/2, p.next-p.from), fewestRows), false
+	}
 	if p.next < p.to {
-		s.rows, s.mayGrow = max(min(s.rows, (p.to-p.from)/2), fewestRows), false
 		s.pieces[0] = &piece[T]{of: p.of, picked: p.picked, from: p.next, to: p.to}
 		if err := s.begin(s.pieces[0]); err != nil {
 			return err

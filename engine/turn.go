@@ -86,7 +86,7 @@ func (p *Pool) leave(t *turn) bool {
 // statement for the one that has had the least. Under the pool's lock.
 func (t *turn) begin(expected time.Duration) {
 	t.since, t.expected = t.pool.elapsed(), expected
-	t.job.had += expected
+	t.job.bill(expected)
 }
 
 // leastTime is what each task is charged at least: statements take turns where a pool has no clock.
@@ -95,9 +95,10 @@ const leastTime = time.Microsecond
 // charge corrects that by what it took. Under the pool's lock.
 func (t *turn) charge() {
 	took := max(t.pool.elapsed()-t.since, leastTime)
-	t.job.had += took - t.expected
+	t.job.bill(took - t.expected)
 	t.job.usual = min(took, slice)
-	t.pool.clock += took / time.Duration(len(t.pool.waiting)+1)
+	t.job.tenant.clock += took / time.Duration(t.job.tenant.waiting+1)
+	t.pool.clock += took / time.Duration(t.pool.busy+1)
 }
 
 // underLatch returns the context for work under a latch, where a task must not wait for others: a writer who waits for

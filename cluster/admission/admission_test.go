@@ -2,7 +2,6 @@ package admission
 
 import (
 	"context"
-	"errors"
 	"sync/atomic"
 	"testing"
 	"testing/fstest"
@@ -13,11 +12,12 @@ import (
 func TestQueueShedsOnlyThoseWhoWaitLong(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := NewQueue(1)
-		time.AfterFunc(maxWait/2, q.Leave)
-		if err := errors.Join(q.Enter(t.Context()), q.Enter(t.Context())); err != nil {
+		first, _ := q.Enter(t.Context(), greedy)
+		time.AfterFunc(maxWait/2, first.Leave)
+		if _, err := q.Enter(t.Context(), greedy); err != nil {
 			t.Fatal(err)
 		}
-		if err := q.Enter(t.Context()); !IsRefusal(err) {
+		if _, err := q.Enter(t.Context(), greedy); !IsRefusal(err) {
 			t.Errorf("a full queue answered %v", err)
 		}
 	})
@@ -28,7 +28,7 @@ func TestMemoryStopsWritesAndThenStatements(t *testing.T) {
 		var used atomic.Int64
 		m := &Memory{limit: 100, resident: used.Load, collect: func() {}}
 		for _, percent := range []int64{50, 85, 95, 50} {
-			err := m.Run(t.Context(), func(ctx context.Context) error {
+			err := m.Run(t.Context(), greedy, func(ctx context.Context) error {
 				used.Store(percent)
 				time.Sleep(time.Second)
 				return ctx.Err()

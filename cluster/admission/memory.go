@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // The watermarks, in percent of the limit. Writes stop first, which leaves room for reading.
@@ -16,6 +17,7 @@ const (
 	lowWatermark       = 70
 	writeWatermark     = 80
 	statementWatermark = 88
+	everyBaseWatermark = 94 // below it, only the statements of the base that has reserved most are ended
 	lastWatermark      = 95
 )
 
@@ -39,8 +41,15 @@ type Memory struct {
 	sampled, collected time.Time
 	reclaimed          time.Time
 	live               int64     // what was resident after reclaim, less what statements have released since
-	statements         list.List // of context.CancelCauseFunc
+	statements         list.List // of guarded
+	shares             shares
 	watching           bool
+}
+
+// guarded is a statement under Run.
+type guarded struct {
+	base   schema.BaseID
+	cancel context.CancelCauseFunc
 }
 
 // NewMemory returns a guard for a limit in bytes, or nil without a limit. A nil resident asks the system.
@@ -51,7 +60,7 @@ func NewMemory(limit int64, resident func() int64) *Memory {
 	if resident == nil {
 		resident = residentBytes
 	}
-	return &Memory{limit: limit, resident: resident, collect: debug.FreeOSMemory, retrying: make(chan struct{}, 1)}
+	return &Memory{limit: limit, resident: resident, collect: debug.FreeOSMemory, retrying: make(chan struct{}, 1), shares: newShares()}
 }
 
 // Full says whether writes that need memory should be refused.
@@ -111,28 +120,28 @@ func (m *Memory) above(percent int64) bool {
 
 // Run runs a statement that may hold much memory, and ends it if the process comes close to its limit.
 // That is the last resort against memory that no Reservation counts.
-func (m *Memory) Run(ctx context.Context, statement func(context.Context) error) error {
+func (m *Memory) Run(ctx context.Context, base schema.BaseID, statement func(context.Context) error) error {
 	if m == nil {
 		return statement(ctx)
 	}
-	guarded, cancel := context.WithCancelCause(ctx)
+	watched, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	defer m.leave(m.enter(cancel))
-	err := statement(guarded)
-	if err != nil && guarded.Err() != nil && ctx.Err() == nil {
-		return context.Cause(guarded)
+	defer m.leave(m.enter(guarded{base, cancel}))
+	err := statement(watched)
+	if err != nil && watched.Err() != nil && ctx.Err() == nil {
+		return context.Cause(watched)
 	}
 	return err
 }
 
-func (m *Memory) enter(cancel context.CancelCauseFunc) *list.Element {
+func (m *Memory) enter(statement guarded) *list.Element {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if !m.watching {
 		m.watching = true
 		time.AfterFunc(sampleEvery, m.watch)
 	}
-	return m.statements.PushBack(cancel)
+	return m.statements.PushBack(statement)
 }
 
 func (m *Memory) leave(statement *list.Element) {
@@ -141,7 +150,7 @@ func (m *Memory) leave(statement *list.Element) {
 	m.statements.Remove(statement)
 }
 
-// watch samples while statements run. What each holds beside its reservation is not known, so all end at the watermark.
+// watch samples while statements run. What each holds beside its reservation is not known, so in the end all are ended.
 func (m *Memory) watch() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -152,9 +161,11 @@ func (m *Memory) watch() {
 	if !m.above(statementWatermark) {
 		return
 	}
-	for m.statements.Len() > 0 {
-		cancel := m.statements.Remove(m.statements.Front()).(context.CancelCauseFunc)
-		cancel(tryLater("the statement was ended because the server uses %d of its %d MiB of memory", m.used>>20, m.limit>>20).
-			WithHint("try again with fewer statements at once, or sort and group fewer rows"))
+	largest, all := m.shares.largest(), m.used > m.watermark(everyBaseWatermark)
+	for e := m.statements.Front(); e != nil; e = e.Next() {
+		if s := e.Value.(guarded); all || largest > 0 && m.shares.held[s.base] == largest {
+			s.cancel(tryLater("the statement was ended because the server uses %d of its %d MiB of memory", m.used>>20, m.limit>>20).
+				WithHint("try again with fewer statements at once, or sort and group fewer rows"))
+		}
 	}
 }

@@ -3,6 +3,8 @@ package admission
 import (
 	"context"
 	"time"
+
+	"github.com/musterdb/muster/storage/schema"
 )
 
 const (
@@ -10,6 +12,8 @@ const (
 	maxRetryWait = 10 * time.Second
 	// maxDrainWait is how long each attempt waits for running statements. One with a slow client may never end.
 	maxDrainWait = time.Second
+	// claimEvery is the pause between the attempts of a statement that waits for a claim to be met, or for those of others to end.
+	claimEvery = 50 * time.Millisecond
 )
 
 // Reservation is what one statement has of the node's pool of memory. The pool is the room between the resident memory
@@ -17,15 +21,16 @@ const (
 // grows is copied, and so needs its size once more.
 type Reservation struct {
 	memory *Memory
+	base   schema.BaseID
 	bytes  int64 // under memory.mu
 }
 
-// NewReservation returns an empty reservation, or nil of a nil Memory.
-func (m *Memory) NewReservation() *Reservation {
+// NewReservation returns an empty reservation in the share of a base, or nil of a nil Memory.
+func (m *Memory) NewReservation(base schema.BaseID) *Reservation {
 	if m == nil {
 		return nil
 	}
-	return &Reservation{memory: m}
+	return &Reservation{memory: m, base: base}
 }
 
 // Reserved returns the bytes of all reservations.
@@ -45,17 +50,41 @@ func (r *Reservation) Reserve(bytes int64) error {
 	return r.take(bytes)
 }
 
+// Spare takes bytes that a statement can do without: from the first half of the pool, and only what no other base has claimed.
+func (r *Reservation) Spare(bytes int64) bool {
+	m := r.memory
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.reserved.Load()+m.shares.keptFrom(r.base)+bytes > m.pool()/2 {
+		return false
+	}
+	r.add(bytes)
+	return true
+}
+
+// pool returns the size of the pool, with what is reserved. Under mu.
+func (m *Memory) pool() int64 {
+	m.sample()
+	return m.watermark(statementWatermark) - m.used
+}
+
+// add changes the reservation. Under memory.mu.
+func (r *Reservation) add(bytes int64) {
+	r.bytes += bytes
+	r.memory.reserved.Add(bytes)
+	r.memory.shares.add(r.base, bytes)
+}
+
 func (r *Reservation) take(bytes int64) error {
 	m := r.memory
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.sample()
-	pool, needed, ofOthers := m.watermark(statementWatermark)-m.used, r.bytes+bytes, m.reserved.Load()-r.bytes
+	pool, needed, ofOthers := m.pool(), r.bytes+bytes, m.reserved.Load()-r.bytes+m.shares.keptFrom(r.base)
 	if needed+ofOthers <= pool {
-		r.bytes = needed
-		m.reserved.Add(bytes)
+		r.add(bytes)
 		return nil
 	}
+	m.shares.refuse(r.base, bytes, max(pool, m.reserved.Load())) // the pool has shrunk by what has become resident
 	const message = "the statement needs at least %d MiB of memory; the server uses %d of its %d MiB, keeps %d %% free, and has reserved %d MiB for other statements"
 	hint := "try again with fewer large statements at once; SHOW QUERIES lists what runs"
 	if ofOthers == 0 {
@@ -70,8 +99,7 @@ func (r *Reservation) Release(bytes int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	bytes = min(bytes, r.bytes)
-	r.bytes -= bytes
-	m.reserved.Add(-bytes)
+	r.add(-bytes)
 	m.live -= bytes
 }
 
@@ -105,27 +133,49 @@ func (m *Memory) reclaim() {
 // Retry runs a statement again that was refused memory, here or on another node. It must release all it has whenever it fails. Such
 // statements run one at a time, in the order of their refusals: together they would empty the pool again before any
 // is done. A refusal is final after maxRetryWait, or if no other statement has memory of this node.
-func (m *Memory) Retry(ctx context.Context, refusal error, statement func() error) error {
+//
+// A statement whose base has a claim does not wait behind those of other bases.
+func (m *Memory) Retry(ctx context.Context, base schema.BaseID, refusal error, statement func() error) error {
 	if m == nil {
 		return refusal
 	}
 	deadline := time.Now().Add(maxRetryWait)
+	final := func(err error) bool { return !IsRefusal(err) || ctx.Err() != nil || time.Now().After(deadline) }
+	for m.hasClaim(base) {
+		time.Sleep(claimEvery)
+		if refusal = statement(); final(refusal) {
+			return refusal
+		}
+	}
 	select {
 	case m.retrying <- struct{}{}:
 		defer func() { <-m.retrying }()
 	case <-ctx.Done():
 		return ctx.Err()
-	case <-time.After(maxRetryWait):
+	case <-time.After(time.Until(deadline)):
 		return refusal
 	}
 	for {
 		for began := time.Now(); m.Reserved() > 0 && ctx.Err() == nil && time.Since(began) < maxDrainWait; {
 			time.Sleep(sampleEvery)
 		}
-		beganAlone := m.Reserved() == 0
-		err := statement()
-		if alone := beganAlone && m.Reserved() == 0; alone || !IsRefusal(err) || ctx.Err() != nil || time.Now().After(deadline) {
+		beganAlone := m.isAlone(base)
+		if err := statement(); final(err) || beganAlone && m.isAlone(base) {
 			return err
 		}
+		time.Sleep(claimEvery)
 	}
+}
+
+func (m *Memory) hasClaim(base schema.BaseID) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return time.Now().Before(m.shares.claims[base].until)
+}
+
+// isAlone says whether a statement of a base would have the whole pool.
+func (m *Memory) isAlone(base schema.BaseID) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.reserved.Load()+m.shares.keptFrom(base) == 0
 }

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // poolOf returns a guard whose pool has so many bytes once the garbage is collected.
@@ -17,7 +19,7 @@ func poolOf(bytes, garbage int64) *Memory {
 
 func TestStatementsShareOnePool(t *testing.T) {
 	m := poolOf(50, 40)
-	a, b := m.NewReservation(), m.NewReservation()
+	a, b := m.NewReservation(greedy), m.NewReservation(greedy)
 	if err := errors.Join(a.Reserve(30), b.Reserve(20)); err != nil {
 		t.Fatalf("garbage has kept a statement out: %v", err)
 	}
@@ -32,8 +34,8 @@ func TestStatementsShareOnePool(t *testing.T) {
 }
 
 // grow is a statement that reserves a byte every 10 ms.
-func grow(t *testing.T, m *Memory, bytes int) error {
-	r := m.NewReservation()
+func grow(t *testing.T, m *Memory, base schema.BaseID, bytes int) error {
+	r := m.NewReservation(base)
 	attempt := func() (err error) {
 		defer r.ReleaseAll()
 		for i := 0; i < bytes && err == nil; i++ {
@@ -43,36 +45,38 @@ func grow(t *testing.T, m *Memory, bytes int) error {
 		return err
 	}
 	if err := attempt(); err != nil {
-		return m.Retry(t.Context(), err, attempt)
+		return m.Retry(t.Context(), base, err, attempt)
 	}
 	return nil
 }
 
 func TestRefusedStatementsTakeTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := poolOf(50, 0)
-		var all sync.WaitGroup
-		for range 14 {
-			all.Go(func() {
-				if err := grow(t, m, 50); err != nil {
-					t.Error(err)
-				}
-			})
+		for _, bases := range []int{1, 3, 10} {
+			m := poolOf(50, 0)
+			var all sync.WaitGroup
+			for i := range 15 - min(bases, 5) {
+				all.Go(func() {
+					if err := grow(t, m, schema.BaseID(1+i%bases), 50); err != nil {
+						t.Errorf("among %d bases: %v", bases, err)
+					}
+				})
+			}
+			all.Wait()
 		}
-		all.Wait()
 	})
 }
 
 func TestWaitingForMemoryEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, began := poolOf(10, 0), time.Now()
-		if err := grow(t, m, 11); !IsRefusal(err) || time.Since(began) > maxDrainWait {
+		if err := grow(t, m, greedy, 11); !IsRefusal(err) || time.Since(began) > maxDrainWait {
 			t.Errorf("a statement that never fits: %v after %v", err, time.Since(began))
 		}
-		slow := m.NewReservation()
+		slow := m.NewReservation(greedy)
 		slow.Reserve(5)
 		time.AfterFunc(maxRetryWait*3/2, slow.ReleaseAll)
-		if first, second := grow(t, m, 6), grow(t, m, 6); !IsRefusal(first) || second != nil {
+		if first, second := grow(t, m, greedy, 6), grow(t, m, greedy, 6); !IsRefusal(first) || second != nil {
 			t.Errorf("beside a statement that goes on: %v; beside one that ends in time: %v", first, second)
 		}
 	})

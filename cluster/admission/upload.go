@@ -22,7 +22,7 @@ type Upload struct {
 }
 
 // NewUpload returns an empty Upload, which Close must end.
-func (m *Memory) NewUpload() *Upload { return &Upload{reservation: m.NewReservation()} }
+func (m *Memory) NewUpload() *Upload { return &Upload{reservation: m.NewReservation(NoBase)} }
 
 func pooled(bytes int64) int64 { return uploadCopies * max(0, bytes-freeUpload) }
 

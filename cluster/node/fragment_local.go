@@ -37,6 +37,9 @@ func (p *localFragment) confirm(ctx context.Context) (_ progress, err error) {
 			return nil, gone(engine.ErrShardClosed)
 		}
 	}
+	if err = p.reserveWidth(); err != nil {
+		return nil, err
+	}
 	if p.op.inTurn() && !p.relative() && (p.op != opRows || Streams(p.query)) {
 		err = p.takeTurns()
 	}
@@ -120,7 +123,7 @@ func (p *localFragment) turn(ctx context.Context, id groupID, limit int64, use f
 	}
 	q := *p.query
 	q.Limit = limit
-	return p.n.stream(ctx, &q, p.schema, []*engine.Shard{s}, emit)
+	return p.n.stream(p.streaming(ctx), &q, p.schema, []*engine.Shard{s}, emit)
 }
 
 // noteIndexes comes after the shards are read, which may have taken writes since confirm.

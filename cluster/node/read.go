@@ -85,7 +85,7 @@ func (n *Node) Select(ctx context.Context, q *plan.Query, sch *schema.Schema, em
 	}
 	defer r.close()
 	if shards, ok := r.unmoving(); ok {
-		return gone(n.stream(ctx, q, sch, shards, emit))
+		return gone(n.stream(r.streaming(ctx), q, sch, shards, emit))
 	}
 	return r.rows(ctx, emit, func() error { return nil })
 }
@@ -126,7 +126,7 @@ func (n *Node) gather(ctx context.Context, t *task, emit func(arrow.Record) erro
 	}
 	err := attempt()
 	if admitted && admission.IsRefusal(err) { // it waits without memory and without a place in the queue
-		err = n.guards.memory.Retry(ctx, err, attempt)
+		err = n.guards.memory.Retry(ctx, t.schema.Base, err, attempt)
 	}
 	if err == nil && emit != nil {
 		err = j.finish()

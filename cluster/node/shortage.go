@@ -7,6 +7,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/admission"
 	"github.com/musterdb/muster/cluster/protocol/consistency"
+	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/reserve"
 )
 
@@ -41,14 +42,19 @@ func (n *Node) admitRead(ctx context.Context, t *task, evaluate func(context.Con
 	}
 	check, _ := ctx.Value(clockCheckKey{}).(*ClockCheck)
 	arrived := time.Now()
-	if check == nil || !check.place.CompareAndSwap(queue, nil) {
-		if err := queue.Enter(ctx); err != nil {
+	var place *admission.Place
+	if check != nil {
+		place = check.place.Swap(nil)
+	}
+	if !place.In(queue) {
+		place.Leave()
+		if place, err = queue.Enter(ctx, t.schema.Base); err != nil {
 			return err
 		}
 	}
 	defer func() {
-		if check == nil || !errors.Is(err, ErrClockBehind) || !check.place.CompareAndSwap(nil, queue) {
-			queue.Leave()
+		if check == nil || !errors.Is(err, ErrClockBehind) || !check.place.CompareAndSwap(nil, place) {
+			place.Leave()
 		}
 	}()
 	// Fragments begin to evaluate before their stamps are compared. After a wait that work would be in vain, so ask for the stamps alone.
@@ -64,7 +70,7 @@ func (n *Node) admitRead(ctx context.Context, t *task, evaluate func(context.Con
 // do without their boundaries, so these are never refused.
 func (n *Node) openReservation(t *task) {
 	if t.op != opBoundaries {
-		t.memory = n.guards.memory.NewReservation()
+		t.memory = n.guards.memory.NewReservation(t.schema.Base)
 	}
 }
 
@@ -79,10 +85,38 @@ func (t *task) account() reserve.Account {
 // reserving returns the context for a step that may be refused memory. A group's turn is no such step: rows may have been
 // sent or written by then, and a refusal promises that nothing was.
 func (t *task) reserving(ctx context.Context) context.Context {
-	if t.memory == nil {
+	if ctx = engine.WithTenant(ctx, t.schema.Base); t.memory == nil {
 		return ctx
 	}
 	return reserve.With(ctx, t.memory)
+}
+
+// streaming returns the context for a step that hands out rows. It takes only memory that is spare.
+func (t *task) streaming(ctx context.Context) context.Context {
+	if ctx = engine.WithTenant(ctx, t.schema.Base); t.memory == nil {
+		return ctx
+	}
+	return engine.WithSpareMemory(ctx, t.memory)
+}
+
+// reserveWidth takes, before the first row, what it needs to copy the rows of a wide select list. Plans that name their contacts are
+// left out: triggers and watches ask these, and cannot take a refusal.
+func (p *localFragment) reserveWidth() error {
+	if p.memory == nil || p.op != opRows && p.op != opRanked {
+		return nil
+	}
+	workers := 1 // a stream asks for the others
+	if p.op == opRanked {
+		workers = min(p.n.cfg.Workers, len(p.of))
+	}
+	bytes := engine.WideBytes(p.query, workers)
+	if bytes == 0 {
+		return nil
+	}
+	if _, named := p.query.Asks(); named {
+		return nil
+	}
+	return p.memory.Reserve(bytes)
 }
 
 // NewUpload returns the part in the node's pool of memory that the rows of one request have.
@@ -90,7 +124,7 @@ func (n *Node) NewUpload() *admission.Upload { return n.guards.memory.NewUpload(
 
 // NewAccount returns a part in the node's pool of memory for what outlasts a request, and what gives all of it back.
 func (n *Node) NewAccount() (account reserve.Account, release func()) {
-	r := n.guards.memory.NewReservation()
+	r := n.guards.memory.NewReservation(admission.NoBase)
 	if r == nil {
 		return nil, func() {}
 	}
@@ -105,5 +139,5 @@ func (n *Node) guardMemory(ctx context.Context, t *task, evaluate func(context.C
 	if t.op == opBoundaries || t.op.inTurn() || t.op == opCount && !t.relative() {
 		return evaluate(ctx)
 	}
-	return n.guards.memory.Run(ctx, evaluate)
+	return n.guards.memory.Run(ctx, t.schema.Base, evaluate)
 }

@@ -21,15 +21,11 @@ var ErrClockBehind = errors.New("a group has a write that is later than the stat
 type ClockCheck struct {
 	clock    int64
 	compared atomic.Uint32                   // a bit for each group
-	place    atomic.Pointer[admission.Queue] // in which the statement keeps its place between two attempts
+	place    atomic.Pointer[admission.Place] // that the statement keeps between two attempts
 }
 
 // Close must be called at the end of the statement.
-func (c *ClockCheck) Close() {
-	if queue := c.place.Swap(nil); queue != nil {
-		queue.Leave()
-	}
-}
+func (c *ClockCheck) Close() { c.place.Swap(nil).Leave() }
 
 type clockCheckKey struct{}
 

@@ -77,7 +77,7 @@ func (n *Node) Stream(ctx context.Context, q *plan.Query, sch *schema.Schema, be
 		return err
 	}
 	if shards, ok := r.unmoving(); ok {
-		return gone(engine.Stream(ctx, n.pool, shards, q, sch, toBytes, use))
+		return gone(engine.Stream(r.streaming(ctx), n.pool, shards, q, sch, toBytes, use))
 	}
 	return r.encodeRows(ctx, toBytes, use)
 }
@@ -128,7 +128,7 @@ func (r *reading) encodeRows(ctx context.Context, encode func(arrow.Record) (enc
 	defer release()
 	flush := func() error {
 		pieces := make([]encoded, len(waiting))
-		err := r.n.pool.Each(ctx, len(waiting), func(_ context.Context, i int) (err error) {
+		err := r.n.pool.Each(r.streaming(ctx), len(waiting), func(_ context.Context, i int) (err error) {
 			pieces[i], err = encode(waiting[i])
 			return err
 		})

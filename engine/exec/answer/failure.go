@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/musterdb/muster/engine/exec/gather"
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
@@ -19,6 +20,21 @@ func BudgetOf(q *plan.Query) int64 {
 		return min(q.MaxBytes, DefaultBudget)
 	}
 	return DefaultBudget
+}
+
+// RowBudget returns what the texts of one row may take. Several rows are under way at once, and each is copied as it leaves.
+func RowBudget(q *plan.Query) int64 {
+	const least = 4 << 20 // well above the stored texts of a row
+	return max(least, BudgetOf(q)/8)
+}
+
+// CheckStride refuses a stride whose columns have taken more text than rows within their budget can have.
+func CheckStride(q *plan.Query, textBytes int) error {
+	if textBytes <= gather.StrideTexts || int64(textBytes-gather.StrideTexts) <= RowBudget(q) {
+		return nil
+	}
+	return diag.New(diag.Limit, diag.Span{}, "the texts of one row take more than %d MiB, which is too much for the statement's %d MiB of memory", RowBudget(q)>>20, BudgetOf(q)>>20).
+		WithHint("select fewer long texts at once")
 }
 
 // Failure gives every error the one form that the doors render.

@@ -224,12 +224,16 @@ func (f *finisher) ranks(term int) (groupColumn, error) {
 
 // add adds a stride of slots to a batch of some columns, and returns how many it kept.
 func (f *finisher) add(b *gather.Batch, columns []groupColumn, slots []int32) (int, error) {
+	slots, texts := slots[:min(len(slots), b.StrideRows())], 0
 	for k := range columns {
 		taken, err := columns[k].add(b, k, &f.row, slots, &f.words)
 		if err != nil {
 			return 0, err
 		}
-		slots = slots[:taken]
+		slots, texts = slots[:taken], texts+b.Added(k)
+		if err := CheckStride(f.query, texts); err != nil {
+			return 0, err
+		}
 	}
 	return b.End(len(slots)), nil
 }

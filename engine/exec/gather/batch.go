@@ -17,6 +17,7 @@ type Batch struct {
 	maxBytes int
 
 	fixed int // bytes of a row without texts
+	texts int // columns that have some
 
 	ints  []int64 // scratch
 	nulls []uint32
@@ -33,6 +34,9 @@ func New(s *arrow.Schema, maxRows, maxBytes int) *Batch {
 	for i, f := range s.Fields() {
 		b.cols[i].typ = f.Type
 		b.fixed += widthOf(f.Type)
+		if id := f.Type.ID(); id == arrow.STRING || id == arrow.BINARY || id == arrow.LIST {
+			b.texts++
+		}
 	}
 	return b
 }
@@ -67,11 +71,26 @@ func (b *Batch) Bytes() int { return b.bytes(b.rows) }
 // Room returns how many rows may be added.
 func (b *Batch) Room() int { return b.maxRows - b.rows }
 
-// strideBytes is the most text that a column takes in one stride, unless one cell is longer.
-const strideBytes = 2 << 20
+// A stride is bounded however many columns there are: by strideBytes without its texts, and by StrideTexts with them.
+const (
+	strideBytes = 2 << 20
+	// StrideTexts is the most text that all columns take in one stride, but for the last cell of each.
+	StrideTexts = 2 * strideBytes
+)
+
+// StrideRows returns the most rows to be added at once: Stride, or fewer where rows are wide.
+func (b *Batch) StrideRows() int {
+	const unchecked = 20 // bytes of a printed id or a short text, which are added without a look at textLimit
+	return max(1, min(Stride, strideBytes/(1+b.fixed+unchecked*b.texts)))
+}
 
 // textLimit returns the length of a column's texts at which it takes no more rows of a stride.
-func (b *Batch) textLimit(c *cells) int { return min(b.maxBytes, c.textBytes(b.rows)+strideBytes) }
+func (b *Batch) textLimit(c *cells) int {
+	return min(b.maxBytes, c.textBytes(b.rows)+StrideTexts/max(2, b.texts))
+}
+
+// Added returns the bytes of text that column k has taken since the last stride ended.
+func (b *Batch) Added(k int) int { c := &b.cols[k]; return c.textBytes(c.n) - c.textBytes(b.rows) }
 
 // End ends a stride of which every column has taken at least so many rows, and returns how many of them the
 // batch keeps: fewer if it is full, which at least one row never is.

@@ -28,7 +28,7 @@ func (o *Output) sources(records [][]gather.Array) [][]*gather.Array {
 // add copies a stride of rows, and sends off the batch whenever it is full.
 func (o *Output) add(from [][]*gather.Array, places []gather.Place) error {
 	for len(places) > 0 {
-		taken := min(len(places), o.Batch.Room())
+		taken := min(len(places), o.Batch.Room(), o.Batch.StrideRows())
 		for k := range from {
 			taken = o.Batch.Copy(k, from[k], places[:taken])
 		}

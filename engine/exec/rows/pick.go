@@ -150,16 +150,20 @@ func (w *worker) copyRows(s *eval.Source, picked pickedRows, from, to int, b *ga
 			return 0, err
 		}
 	}
-	for c := cursorOf(rows, from); took < to-from && b.Room() > 0; {
-		stride := c.take(p.numbers[:0], min(gather.Stride, to-from-took, b.Room()))
+	for c, most := cursorOf(rows, from), gather.Stride; took < to-from && b.Room() > 0; {
+		stride := c.take(p.numbers[:0], min(most, to-from-took, b.Room()))
 		p.rank = from + took
 		taken, err := p.stride(b, stride)
 		if err != nil {
 			return took, err
 		}
 		kept := b.End(taken)
-		if took += kept; kept < len(stride) {
+		if took += kept; kept < taken {
 			break
+		}
+		// Where one column ends strides early, the columns before it should not copy many rows in vain.
+		if most = min(gather.Stride, 2*taken); taken < len(stride) {
+			c = cursorOf(rows, from+took)
 		}
 	}
 	return took, nil

@@ -1,7 +1,6 @@
 package rows
 
 import (
-	"slices"
 	"sync"
 
 	"github.com/musterdb/muster/engine/exec/answer"
@@ -27,12 +26,8 @@ type item struct {
 // computed says whether the item's cells are evaluated, not copied.
 func (it item) computed() bool { return it.Stored == nil && !it.IsID && !it.IsTime }
 
-const (
-	// maxVectors is the number of items that get vectors. Each holds up to a megabyte while a source is copied.
-	maxVectors = 64
-	// fewContacts is the number of contacts, named by their ids, up to which evaluating each beats evaluating their chunks.
-	fewContacts = 4
-)
+// fewContacts is the number of contacts, named by their ids, up to which evaluating each beats evaluating their chunks.
+const fewContacts = 4
 
 // Compile prepares a bound statement for a shard. Arguments and errors are those of [eval.CompileKeeping].
 func Compile(q *plan.Query, sch *schema.Schema, v *storage.View, known eval.Known, leaves *cache.Set) (*Program, error) {
@@ -40,7 +35,11 @@ func Compile(q *plan.Query, sch *schema.Schema, v *storage.View, known eval.Know
 	if err != nil {
 		return nil, err
 	}
-	p, vectors := &Program{items: make([]item, len(q.Items))}, maxVectors
+	p, vectors := &Program{items: make([]item, len(q.Items))}, vectorsOf(q)
+	ordered := make([]bool, len(q.Items))
+	for _, o := range q.Order {
+		ordered[o.Item] = true
+	}
 	if ids, ok := q.Asks(); ok && len(ids) <= fewContacts {
 		vectors = 0
 	}
@@ -49,8 +48,9 @@ func Compile(q *plan.Query, sch *schema.Schema, v *storage.View, known eval.Know
 		if it.Expr, err = b.Expr(x); err != nil {
 			return nil, answer.Failure(err)
 		}
-		prunes := q.Limit >= 0 && !it.IsID && slices.ContainsFunc(q.Order, func(o plan.Order) bool { return o.Item == i })
-		if vectors > 0 && (it.computed() || prunes) {
+		prunes := q.Limit >= 0 && !it.IsID && ordered[i]
+		tooLarge := it.computed() && it.Type.Kind == schema.KindText && !hasTextVectors(q)
+		if vectors > 0 && (it.computed() || prunes) && !tooLarge {
 			if it.values, err = b.Values(x); err != nil {
 				return nil, answer.Failure(err)
 			}

@@ -86,6 +86,7 @@ func (p *projector) stride(b *gather.Batch, rows []uint32) (taken int, err error
 	if err := p.w.Err(); err != nil {
 		return 0, err
 	}
+	rows, texts := rows[:min(len(rows), b.StrideRows())], 0
 	for k := range p.w.prog.items {
 		switch it := &p.w.prog.items[k]; {
 		case it.IsID:
@@ -102,7 +103,10 @@ func (p *projector) stride(b *gather.Batch, rows []uint32) (taken int, err error
 				return 0, err
 			}
 		}
-		rows = rows[:taken]
+		rows, texts = rows[:taken], texts+b.Added(k)
+		if err := answer.CheckStride(p.w.prog.Query(), texts); err != nil {
+			return 0, err
+		}
 	}
 	return len(rows), nil
 }

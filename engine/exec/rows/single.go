@@ -28,11 +28,13 @@ func SingleOf(q *plan.Query) *Single {
 		return nil
 	}
 	s := &Single{query: q}
+	texts := map[schema.AttrID]bool{}
 	for _, it := range q.Items {
 		a, ok := it.X.(*plan.Attr)
-		if !ok {
+		if !ok || texts[a.ID] { // copies of a long text must be held against the budget
 			return nil
 		}
+		texts[a.ID] = a.T.Kind == schema.KindText || a.T.Kind == schema.KindSet
 		s.attrs = append(s.attrs, a.ID)
 	}
 	s.rows = gather.NewRows(answer.AnswerSchema(q))
