@@ -20,10 +20,11 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Limits of prepared statements. Beyond them the one that was not used for the longest time is forgotten.
+// Limits of prepared statements. Beyond them the holder that has most loses the one that it has not used for the longest time.
 const (
 	maxPrepared      = 10_000
 	maxPreparedBytes = 256 << 20 // as weight counts them
+	maxPreparedTree  = 256 << 10 // of a longer statement only the text is kept, and parsed for each execution
 )
 
 // weight is about the memory of a statement that is kept, at most: its tree takes up to sixty times its text, as
@@ -42,8 +43,9 @@ type Prepared struct {
 	// are no rows.
 	Schema *arrow.Schema `json:"-"`
 
-	tree  *parsed
-	owner string // Session.Principal; for others it does not exist
+	tree   *parsed // nil if the text is too long
+	secret bool    // the text may have a password
+	owner  string  // Session.Principal; for others it does not exist
 }
 
 // prepared keeps the statements.
@@ -71,7 +73,14 @@ func (s *Session) Prepare(base, text string) (Prepared, error) {
 	}
 	owner := s.Principal()
 	sum := xxh3.HashString128(owner + base + "\x00" + text).Bytes()
-	p := s.prepared.put(&Prepared{ID: hex.EncodeToString(sum[:]), Base: base, Text: text, Params: names, tree: &parsed{stmt: stmt}, owner: owner})
+	made := &Prepared{ID: hex.EncodeToString(sum[:]), Base: base, Text: text, Params: names, secret: changesPrincipal(stmt), owner: owner}
+	if len(text) <= maxPreparedTree {
+		made.tree = &parsed{stmt: stmt}
+	}
+	p, err := s.prepared.put(s.holder(base), made)
+	if err != nil {
+		return Prepared{}, err
+	}
 	p.Schema = answers // of the base as it is now, also if the statement was prepared before
 	return p, nil
 }
@@ -131,7 +140,9 @@ func (s *Session) Execute(ctx context.Context, id string, req Request, to Sink) 
 	if err != nil {
 		return Stats{}, err
 	}
-	req.Base, req.Text = p.Base, p.Text
+	if req.Base, req.Text = p.Base, p.Text; p.tree == nil {
+		return s.run(ctx, req, nil, to)
+	}
 	if one := p.tree.single.Load(); one != nil {
 		if id, ok := one.idAmong(req.Params); ok {
 			if stats, done, err := s.single(ctx, &req, one, id, to); done {
@@ -146,7 +157,7 @@ func (s *Session) Execute(ctx context.Context, id string, req Request, to Sink) 
 func (s *Session) PreparedStatements() []Prepared {
 	all := s.prepared.list(s.Principal())
 	for i := range all {
-		if changesPrincipal(all[i].tree.stmt) {
+		if all[i].secret {
 			all[i].Text = complete.WithoutSecrets(all[i].Text)
 		}
 	}
@@ -156,14 +167,22 @@ func (s *Session) PreparedStatements() []Prepared {
 // Unprepare forgets a prepared statement.
 func (s *Session) Unprepare(id string) error { return s.prepared.drop(id, s.Principal()) }
 
-func (p *prepared) put(st *Prepared) Prepared {
+func (p *prepared) put(h holder, st *Prepared) (Prepared, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if old, ok := p.byID.get(preparedKey{st.owner, st.ID}); ok {
-		return *old
+		return *old, nil
 	}
-	p.byID.put(preparedKey{st.owner, st.ID}, st, weight(st.Text))
-	return *st
+	const nameBytes = 32
+	bytes := weight(st.Text)
+	if st.tree == nil {
+		bytes = len(st.Text) + nameBytes*len(st.Params)
+	}
+	if !p.byID.putFor(h, preparedKey{st.owner, st.ID}, st, bytes) {
+		return Prepared{}, diag.New(diag.Unavailable, diag.Span{}, "the server has no room for a prepared statement of %d bytes beside those of other callers", len(st.Text)).
+			WithHint("send it to /v1/query, or pass its values as parameters").Because(diag.Busy)
+	}
+	return *st, nil
 }
 
 func (p *prepared) use(id, owner string) (Prepared, error) {

@@ -2,20 +2,31 @@ package api
 
 import "container/list"
 
-// recent keeps what was used last, up to a number of things and to a number of bytes as weight counts them. What was
-// not used for the longest time is forgotten first. It is not safe for concurrent use.
+// recent keeps what was used last, up to a number of things and to a number of bytes as weight counts them. Beyond them the
+// holder that has most loses what it has not used for the longest time. It is not safe for concurrent use.
 type recent[K comparable, T any] struct {
 	most, mostBytes int
 
 	bytes int
-	byKey map[K]*list.Element
+	byKey map[K]*kept[K, T]
 	used  list.List // of *kept[K, T], the one that was used last in front
+	parts map[holder]*heldPart
+}
+
+// heldPart is what one holder has of a recent.
+type heldPart struct {
+	holder holder
+	bytes  int
+	used   list.List // as recent.used
 }
 
 type kept[K comparable, T any] struct {
 	key    K
 	weight int
 	value  T
+
+	part          *heldPart
+	inAll, inPart *list.Element
 }
 
 // get returns what is kept under a key, which is a use of it.
@@ -24,30 +35,61 @@ func (r *recent[K, T]) get(key K) (value T, ok bool) {
 	if !ok {
 		return value, false
 	}
-	r.used.MoveToFront(e)
-	return e.Value.(*kept[K, T]).value, true
+	r.used.MoveToFront(e.inAll)
+	e.part.used.MoveToFront(e.inPart)
+	return e.value, true
 }
 
-// put keeps a value under a key that is not among those kept.
-func (r *recent[K, T]) put(key K, value T, weight int) {
+// put is putFor of what belongs to nobody.
+func (r *recent[K, T]) put(key K, value T, weight int) { r.putFor(holder{}, key, value, weight) }
+
+// putFor keeps a value under a key that is not among those kept. It says whether there was room: a holder does not push out
+// others that have less than it would have.
+func (r *recent[K, T]) putFor(h holder, key K, value T, weight int) bool {
 	if r.byKey == nil {
-		r.byKey = map[K]*list.Element{}
+		r.byKey, r.parts = map[K]*kept[K, T]{}, map[holder]*heldPart{}
 	}
-	r.byKey[key] = r.used.PushFront(&kept[K, T]{key, weight, value})
+	if r.parts[h] == nil {
+		r.parts[h] = &heldPart{holder: h}
+	}
+	e := &kept[K, T]{key: key, weight: weight, value: value, part: r.parts[h]}
+	e.inAll, e.inPart, r.byKey[key] = r.used.PushFront(e), e.part.used.PushFront(e), e
 	r.bytes += weight
-	for r.used.Len() > r.most || r.bytes > r.mostBytes {
-		r.drop(r.used.Back().Value.(*kept[K, T]).key)
+	e.part.bytes += weight
+	for r.bytes > r.mostBytes {
+		r.shrink(e.part, func(p *heldPart) int { return p.bytes })
 	}
+	for r.used.Len() > r.most {
+		r.shrink(e.part, func(p *heldPart) int { return p.used.Len() })
+	}
+	return r.byKey[key] != nil
+}
+
+// shrink forgets one thing of the part that is largest by some size. Among equals the one that has just grown is spared.
+func (r *recent[K, T]) shrink(grown *heldPart, size func(*heldPart) int) {
+	largest := grown
+	for _, p := range r.parts {
+		if size(p) >= size(largest) && p != grown {
+			largest = p
+		}
+	}
+	r.drop(largest.used.Back().Value.(*kept[K, T]).key)
 }
 
 // drop forgets a key and says whether it was there.
 func (r *recent[K, T]) drop(key K) bool {
 	e, ok := r.byKey[key]
-	if ok {
-		r.bytes -= r.used.Remove(e).(*kept[K, T]).weight
-		delete(r.byKey, key)
+	if !ok {
+		return false
 	}
-	return ok
+	delete(r.byKey, key)
+	r.used.Remove(e.inAll)
+	e.part.used.Remove(e.inPart)
+	r.bytes -= e.weight
+	if e.part.bytes -= e.weight; e.part.used.Len() == 0 {
+		delete(r.parts, e.part.holder)
+	}
+	return true
 }
 
 // all returns what is kept, the one that was used last in front.

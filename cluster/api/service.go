@@ -27,7 +27,7 @@ import (
 type Config struct {
 	// StatementTime is how long a statement other than WATCH may take; default 10 minutes.
 	StatementTime time.Duration
-	// MaxWatches is how many WATCH statements may run at once; default 1,000.
+	// MaxWatches is how many WATCH statements may run at once; default 1,000. As many again are kept for callers who have few.
 	MaxWatches int
 	// ProgressEvery is the time between the progress marks of a WATCH; default 5 seconds.
 	ProgressEvery time.Duration
@@ -48,6 +48,7 @@ type Service struct {
 	cfg      Config
 	metrics  *Metrics
 	running  running
+	watches  watchShares
 	prepared *prepared
 	texts    *texts
 	singles  *singles

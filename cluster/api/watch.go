@@ -45,11 +45,13 @@ var errWatchesEnded = diag.New(diag.Unavailable, diag.Span{}, "the server is sto
 
 // watch carries out WATCH. It ends without an error only when its caller goes away.
 func (x *execution) watch(ctx context.Context, stmt *ast.Watch) error {
-	defer x.metrics.Watches.Add(-1)
-	if x.metrics.Watches.Add(1) > int64(x.cfg.MaxWatches) {
-		return diag.New(diag.Unavailable, diag.Span{}, "the server has %d watches, and takes no more", x.cfg.MaxWatches).
-			WithHint("one WATCH can name many segments; SHOW QUERIES lists those that run").Because(diag.Busy)
+	holder := x.holder(x.req.Base)
+	if err := x.watches.enter(holder, x.cfg.MaxWatches); err != nil {
+		return err
 	}
+	defer x.watches.leave(holder)
+	x.metrics.Watches.Add(1)
+	defer x.metrics.Watches.Add(-1)
 	watched, sub, err := x.subscribe(ctx, stmt)
 	if err != nil {
 		return err
