@@ -66,7 +66,7 @@ func (a *answers) String() string {
 }
 
 // openService returns a service of an ephemeral node with the base shop.
-func openService(t *testing.T) *Session {
+func openService(t testing.TB) *Session {
 	t.Helper()
 	n, err := node.Open(node.Config{})
 	if err != nil {
@@ -78,7 +78,9 @@ func openService(t *testing.T) *Session {
 		}
 	})
 	s := New(n, Config{}).Local()
-	mustDo(t, s, "CREATE BASE shop")
+	if _, err := do(s, "CREATE BASE shop"); err != nil {
+		t.Fatal(err)
+	}
 	return s
 }
 

@@ -76,6 +76,7 @@ type binder struct {
 	windows    int // of IN EACH OF, bound so far
 	repeated   int // nodes that stand in the plan once more, see again
 	listValues int // that list parameters have given so far
+	paramBytes int // of the values of parameters, each as often as it was named
 }
 
 func newBinder(sch *schema.Schema, opt Options, sc names.Scope) (*binder, error) {

@@ -141,6 +141,9 @@ func (b *binder) param(x *ast.Param) (plan.Expr, error) {
 	if !ok {
 		return nil, phrase.NoValue(x.At, x.Name)
 	}
+	if err := b.useValue(v, x.At); err != nil {
+		return nil, err
+	}
 	return &plan.Const{Value: v, T: plan.Type{Type: v.Type()}}, nil
 }
 

@@ -18,19 +18,30 @@ import (
 // means a term of GROUP BY, an aggregate a total over the rows of the group.
 type grouping struct {
 	q        *plan.Query
-	row      scope // of the rows that are grouped
-	terms    []groupTerm
-	totals   map[string]int // by plan text, the index in q.Totals
-	aliases  map[string]int // of the list, the index in q.Items; nil while the list itself is bound
-	sets     *setsTerm      // SEGMENT (…) or WATERFALL; nil: neither
-	compared int            // the work of finding terms: nodes bound and bytes of plans
+	row      scope                // of the rows that are grouped
+	terms    map[string]groupTerm // by plan text
+	shapes   map[shape]bool       // of the terms
+	named    map[string]bool      // the terms that are names
+	bound    map[ast.Expr]bool    // what was bound as a term: a column may be named again and again
+	listed   map[string]int       // the aliases of the list, the index in its items
+	totals   map[string]int       // by plan text, the index in q.Totals
+	aliases  map[string]int       // of the list, the index in q.Items; nil while the list itself is bound
+	sets     *setsTerm            // SEGMENT (…) or WATERFALL; nil: neither
+	compared int                  // the work of finding terms: nodes bound and bytes of plans
 }
 
 // groupTerm is one term of GROUP BY.
 type groupTerm struct {
-	X    ast.Expr // without brackets
-	text string   // of the plan
-	ref  *plan.GroupRef
+	shape shape
+	ref   *plan.GroupRef
+}
+
+// add notes a term that is written x, without brackets, and whose plan has a text.
+func (g *grouping) add(x ast.Expr, text string, ref *plan.GroupRef) {
+	g.terms[text], g.shapes[shapeOf(x)] = groupTerm{shapeOf(x), ref}, true
+	if n, ok := x.(*ast.Name); ok {
+		g.named[ast.Dotted(n.Parts)] = true
+	}
 }
 
 // maxCompared bounds the work of comparing expressions, and what stands in them, with the terms of GROUP BY.
@@ -78,8 +89,14 @@ func (b *binder) hasTotal(x ast.Expr) bool {
 // groups binds GROUP BY, the list, HAVING and ORDER BY of a grouped statement.
 func (b *binder) groups(q *plan.Query, s *ast.Select) error {
 	q.Grouped = true
-	g := &grouping{q: q, row: b.scope, totals: map[string]int{}}
-	for _, x := range s.Group {
+	g := &grouping{
+		q: q, row: b.scope, totals: map[string]int{}, listed: aliases(s.Items),
+		terms: map[string]groupTerm{}, shapes: map[shape]bool{}, named: map[string]bool{}, bound: map[ast.Expr]bool{},
+	}
+	for i, x := range s.Group {
+		if err := tooWide(i+1, "GROUP BY", x.Span()); err != nil {
+			return err
+		}
 		if err := b.addGroupTerm(g, s, x); err != nil {
 			return err
 		}
@@ -95,7 +112,7 @@ func (b *binder) groups(q *plan.Query, s *ast.Select) error {
 			return err
 		}
 		q.Visible = len(q.Items)
-		g.aliases = aliases(s.Items)
+		g.aliases = g.listed
 		return b.havingAndOrder(q, s)
 	})
 }
@@ -138,8 +155,8 @@ func (b *binder) addGroupTerm(g *grouping, s *ast.Select, x ast.Expr) error {
 		}
 		return b.addTerm(g, x, item)
 	}
-	if n, ok := ast.Bare(x).(*ast.Name); ok && len(n.Parts) == 1 && !b.knownName(n) {
-		if i, ok := aliases(s.Items)[n.Parts[0].Name]; ok {
+	if n, ok := ast.Bare(x).(*ast.Name); ok && len(n.Parts) == 1 {
+		if i, ok := g.listed[n.Parts[0].Name]; ok && !b.knownName(n) {
 			return b.addTerm(g, x, s.Items[i].X)
 		}
 	}
@@ -166,6 +183,10 @@ func groupColumn(s *ast.Select, l *ast.Literal) (ast.Expr, error) {
 
 // addTerm adds x, which was written as written, unless it is there already.
 func (b *binder) addTerm(g *grouping, written, x ast.Expr) error {
+	if g.bound[x] {
+		return nil
+	}
+	g.bound[x] = true
 	if b.hasTotal(x) {
 		e := diag.New(diag.Invalid, written.Span(), "%s is an aggregate over the rows of a group, so rows cannot be grouped by it", phrase.Expr(x))
 		return e.WithHint("group by what it is to be counted for, and test the aggregate after HAVING")
@@ -177,15 +198,10 @@ func (b *binder) addTerm(g *grouping, written, x ast.Expr) error {
 	if err := groupable(written, x, e); err != nil {
 		return err
 	}
-	x = ast.Bare(x)
-	text := plan.String(e)
-	for _, t := range g.terms {
-		if t.text == text {
-			return nil
-		}
+	if text := plan.String(e); g.terms[text].ref == nil {
+		g.add(ast.Bare(x), text, &plan.GroupRef{Index: len(g.q.Group), T: e.Type()})
+		g.q.Group = append(g.q.Group, e)
 	}
-	g.terms = append(g.terms, groupTerm{x, text, &plan.GroupRef{Index: len(g.terms), T: e.Type()}})
-	g.q.Group = append(g.q.Group, e)
 	return nil
 }
 
@@ -213,7 +229,7 @@ func groupable(written, x ast.Expr, e plan.Expr) error {
 func (b *binder) groupTerm(x ast.Expr) (plan.Expr, bool, error) {
 	g := b.scope.group
 	x = ast.Bare(x)
-	if !slices.ContainsFunc(g.terms, func(t groupTerm) bool { return alike(t.X, x) }) {
+	if phrase.IsLiteral(x) || !g.shapes[shapeOf(x)] {
 		return nil, false, nil
 	}
 	before := b.steps
@@ -225,28 +241,30 @@ func (b *binder) groupTerm(x ast.Expr) (plan.Expr, bool, error) {
 	if g.compared += b.steps - before + len(text); g.compared > maxCompared {
 		return nil, false, diag.New(diag.Limit, x.Span(), "the statement is too long to be compared with the terms of GROUP BY")
 	}
-	for _, t := range g.terms {
-		if text == t.text && alike(t.X, x) {
-			return t.ref, true, nil
-		}
+	if t, ok := g.terms[text]; ok && t.shape == shapeOf(x) {
+		return t.ref, true, nil
 	}
 	return nil, false, nil
 }
 
-// alike is false for expressions that differ at first sight, and for literals, which need no group.
-func alike(a, c ast.Expr) bool {
-	if phrase.IsLiteral(c) || reflect.TypeOf(a) != reflect.TypeOf(c) {
-		return false
-	}
-	switch a := a.(type) {
+// shape is what an expression is at first sight. Only those of the same shape are compared.
+type shape struct {
+	kind reflect.Type
+	op   ast.Op
+	fn   string
+}
+
+func shapeOf(x ast.Expr) shape {
+	s := shape{kind: reflect.TypeOf(x)}
+	switch x := x.(type) {
 	case *ast.Binary:
-		return a.Op == c.(*ast.Binary).Op
+		s.op = x.Op
 	case *ast.Call:
-		return a.Fn.Name == c.(*ast.Call).Fn.Name
+		s.fn = x.Fn.Name
 	case *ast.Aggregate:
-		return a.Fn.Name == c.(*ast.Aggregate).Fn.Name
+		s.fn = x.Fn.Name
 	}
-	return true
+	return s
 }
 
 // nameInGroup binds a name that is no term of GROUP BY: an alias of the list, or an error.

@@ -175,6 +175,13 @@ func (b *binder) listed(values []ast.Expr, of plan.Type) ([]ast.Expr, error) {
 	if len(b.params) == 0 || of.Kind == schema.KindSet || b.scope.Needs != nil || len(b.refs.path) > 0 {
 		return values, nil
 	}
+	for _, x := range values {
+		if p, ok := ast.Bare(x).(*ast.Param); ok && b.params[p.Name].Kind == schema.KindSet {
+			if err := b.useValue(b.params[p.Name], p.At); err != nil {
+				return nil, err
+			}
+		}
+	}
 	all, err := Listed(values, of, b.params)
 	if b.listValues += len(all) - len(values); b.listValues > maxListedValues {
 		return nil, diag.New(diag.Limit, values[0].Span(), "the lists of a statement have at most %d values together", maxListedValues)

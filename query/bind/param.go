@@ -46,10 +46,12 @@ func CheckParameters(stmt ast.Stmt, values map[string]schema.Value) error {
 		return nil
 	}
 	names := Parameters(stmt)
-	for _, name := range slices.Sorted(maps.Keys(values)) {
-		if !slices.Contains(names, name) {
-			return surplus(name, names, values)
-		}
+	unused := maps.Clone(values)
+	for _, name := range names {
+		delete(unused, name)
+	}
+	if len(unused) > 0 {
+		return surplus(slices.Min(slices.Collect(maps.Keys(unused))), names, values)
 	}
 	return nil
 }

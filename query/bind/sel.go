@@ -2,6 +2,7 @@ package bind
 
 import (
 	"errors"
+	"slices"
 	"strconv"
 
 	"github.com/musterdb/muster/query/ast"
@@ -49,12 +50,47 @@ func (b *binder) rows(q *plan.Query, s *ast.Select) error {
 }
 
 func (b *binder) orders(q *plan.Query, s *ast.Select) error {
-	for _, o := range s.Order {
-		if err := b.order(q, s, o); err != nil {
+	if len(s.Order) == 0 {
+		return nil
+	}
+	columns, ordered := columnsOf(q, s), map[int]bool{}
+	for i, o := range s.Order {
+		if err := tooWide(i+1, "ORDER BY", o.X.Span()); err != nil {
 			return err
+		}
+		n, err := b.orderItem(q, columns, o.X)
+		if err != nil {
+			return err
+		}
+		if t := q.Items[n].X.Type(); t.Kind == schema.KindSet || t.Kind == schema.KindKey {
+			return diag.New(diag.Type, o.X.Span(), "%s has no order", t)
+		}
+		if !ordered[n] { // a second time it decides nothing, and would make each key longer
+			ordered[n], q.Order = true, append(q.Order, plan.Order{Item: n, Desc: o.Desc})
 		}
 	}
 	return nil
+}
+
+// columnIndex finds the items of a select list for ORDER BY.
+type columnIndex struct {
+	byName map[string]int
+	byText map[string]int // of their expressions, also of those that have an alias
+}
+
+func columnsOf(q *plan.Query, s *ast.Select) columnIndex {
+	c := columnIndex{make(map[string]int, q.Visible), map[string]int{}}
+	for i, item := range q.Items[:q.Visible] {
+		c.byName[item.Name] = i
+	}
+	if len(s.Items) == q.Visible {
+		for i, item := range slices.Backward(s.Items) { // of equal ones the first counts
+			if !item.Star {
+				c.byText[print.Expr(item.X)] = i
+			}
+		}
+	}
+	return c
 }
 
 // from finds the table: contacts, or an event type.
@@ -108,31 +144,43 @@ func countOnly(s *ast.Select) bool {
 }
 
 func (b *binder) items(q *plan.Query, items []ast.Item) error {
+	seen := make(map[string]bool, min(len(items), maxColumns))
 	for _, i := range items {
-		if i.Star {
-			if b.scope.group != nil {
-				return starInGroups(i)
-			}
-			b.star(q)
-			continue
-		}
-		e, err := b.expr(i.X)
-		if err != nil {
+		before := len(q.Items)
+		if err := b.item(q, i); err != nil {
 			return err
 		}
-		if plan.Nothing(e) {
-			return diag.New(diag.Type, i.X.Span(), "a column of NULL has no type").WithHint("leave it out")
+		for _, added := range q.Items[before:] {
+			if seen[added.Name] {
+				return diag.New(diag.Invalid, i.At, "two columns are called %s", phrase.Name(added.Name)).
+					WithHint("give one of them another name: … AS other_name")
+			}
+			seen[added.Name] = true
 		}
-		q.Items = append(q.Items, plan.Item{Name: itemName(i), X: b.asDay(i.X, e)})
-	}
-	seen := make(map[string]bool, len(q.Items))
-	for n, i := range q.Items {
-		if seen[i.Name] {
-			return diag.New(diag.Invalid, items[min(n, len(items)-1)].At, "two columns are called %s", phrase.Name(i.Name)).
-				WithHint("give one of them another name: … AS other_name")
+		if err := tooWide(len(q.Items), "the answer", i.At); err != nil {
+			return err
 		}
-		seen[i.Name] = true
 	}
+	return nil
+}
+
+// item adds the columns of one item of the list.
+func (b *binder) item(q *plan.Query, i ast.Item) error {
+	if i.Star {
+		if b.scope.group != nil {
+			return starInGroups(i)
+		}
+		b.star(q)
+		return nil
+	}
+	e, err := b.expr(i.X)
+	if err != nil {
+		return err
+	}
+	if plan.Nothing(e) {
+		return diag.New(diag.Type, i.X.Span(), "a column of NULL has no type").WithHint("leave it out")
+	}
+	q.Items = append(q.Items, plan.Item{Name: itemName(i), X: b.asDay(i.X, e)})
 	return nil
 }
 
@@ -194,37 +242,22 @@ func itemName(i ast.Item) string {
 	return print.Expr(i.X)
 }
 
-// order binds one term of ORDER BY: a column number, an alias, or an expression, which becomes a hidden
+// orderItem binds one term of ORDER BY: a column number, an alias, or an expression, which becomes a hidden
 // item unless it is a column already.
-func (b *binder) order(q *plan.Query, s *ast.Select, o ast.OrderItem) error {
-	n, err := b.orderItem(q, s, o.X)
-	if err != nil {
-		return err
-	}
-	if t := q.Items[n].X.Type(); t.Kind == schema.KindSet || t.Kind == schema.KindKey {
-		return diag.New(diag.Type, o.X.Span(), "%s has no order", t)
-	}
-	q.Order = append(q.Order, plan.Order{Item: n, Desc: o.Desc})
-	return nil
-}
-
-func (b *binder) orderItem(q *plan.Query, s *ast.Select, x ast.Expr) (int, error) {
+func (b *binder) orderItem(q *plan.Query, columns columnIndex, x ast.Expr) (int, error) {
 	if l, ok := x.(*ast.Literal); ok {
 		return position(q, l)
 	}
-	name := print.Expr(x)
+	text := print.Expr(x)
+	name := text
 	if n, ok := x.(*ast.Name); ok {
 		name = ast.Dotted(n.Parts)
 	}
-	for i, item := range q.Items[:q.Visible] {
-		if item.Name == name {
-			return i, nil
-		}
+	if i, ok := columns.byName[name]; ok {
+		return i, nil
 	}
-	for i, item := range s.Items { // an expression that has an alias in the list
-		if !item.Star && len(s.Items) == q.Visible && print.Expr(item.X) == print.Expr(x) {
-			return i, nil
-		}
+	if i, ok := columns.byText[text]; ok {
+		return i, nil
 	}
 	e, err := b.expr(x)
 	if err != nil {

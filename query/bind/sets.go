@@ -31,7 +31,7 @@ func (b *binder) setsTerm(g *grouping, x *ast.GroupSets) error {
 	}
 	ref := &plan.GroupRef{Index: len(g.q.Group), T: sets.Type()}
 	g.q.Group = append(g.q.Group, sets)
-	g.terms = append(g.terms, groupTerm{x, plan.String(sets), ref})
+	g.add(x, plan.String(sets), ref)
 	g.sets = &setsTerm{name: nameOfSet(ref, texts), called: []string{segmentColumn}}
 	if x.Alias != nil {
 		g.sets.called = []string{x.Alias.Name}
@@ -105,14 +105,9 @@ func (b *binder) nameOfSets(x *ast.Name) (e plan.Expr, ok bool, err error) {
 	if !slices.Contains(g.sets.called, name) {
 		return nil, false, nil
 	}
-	if slices.ContainsFunc(g.terms, func(t groupTerm) bool { return sameName(t.X, name) }) {
+	if g.named[name] {
 		return nil, true, diag.New(diag.Invalid, x.Span(), "%s could be the term of GROUP BY or the name of the segment", phrase.Name(name)).
 			WithHint("give the group a name of its own: GROUP BY SEGMENT (a, b) AS audience")
 	}
 	return g.sets.name, true, nil
-}
-
-func sameName(x ast.Expr, name string) bool {
-	n, ok := x.(*ast.Name)
-	return ok && ast.Dotted(n.Parts) == name
 }

@@ -11,7 +11,33 @@ import (
 const (
 	maxNodes   = schema.MaxStatementBytes / 2 // no text without repetition has as many
 	maxWindows = 100_000                      // of all IN EACH OF of a statement
+	// maxColumns bounds the select list, GROUP BY and ORDER BY, each. A base has up to 2,000 attributes.
+	maxColumns = 4096
+	// maxParamBytes bounds what a statement becomes that names a long value again and again: a plan is printed, and sent to
+	// other nodes, with the value in each place.
+	maxParamBytes = 16 * schema.MaxStatementBytes
 )
+
+// tooWide refuses a list of n columns or terms.
+func tooWide(n int, list string, at diag.Span) error {
+	if n <= maxColumns {
+		return nil
+	}
+	return diag.New(diag.Limit, at, "%s has more than %d columns", list, maxColumns).WithHint("ask for them in several statements")
+}
+
+// useValue notes that the value of a parameter stands in the plan once more.
+func (b *binder) useValue(v schema.Value, at diag.Span) error {
+	b.paramBytes += len(v.S) + len(v.Set)
+	for _, s := range v.Set {
+		b.paramBytes += len(s)
+	}
+	if b.paramBytes > maxParamBytes {
+		return diag.New(diag.Limit, at, "the values of the parameters have more than %d MiB: one that is named several times counts as often", maxParamBytes>>20).
+			WithHint("name a long value once, or keep many values in a list and write IN LIST name")
+	}
+	return nil
+}
 
 // tooLarge refuses a plan of so many nodes.
 func tooLarge(nodes int, at diag.Span) error {

@@ -2,6 +2,7 @@ package english
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/query/ast"
@@ -31,7 +32,7 @@ func (w *writer) value(x ast.Expr) string {
 		return w.name(x)
 	case *ast.Binary:
 		if x.Op >= ast.OpAdd {
-			return w.value(x.X) + " " + x.Op.String() + " " + w.value(x.Y)
+			return w.calculation(x)
 		}
 		return "whether " + w.clause(x)
 	case *ast.Aggregate:
@@ -42,6 +43,18 @@ func (w *writer) value(x ast.Expr) string {
 		return w.call(x)
 	}
 	return w.relative(x)
+}
+
+// calculation writes a chain of operators from left to right, so that its beginning is not copied for each of them.
+func (w *writer) calculation(x *ast.Binary) string {
+	var words []string
+	var left ast.Expr = x
+	for b := x; b != nil && b.Op >= ast.OpAdd; b, _ = left.(*ast.Binary) {
+		words, left = append(words, w.value(b.Y), b.Op.String()), b.X
+	}
+	words = append(words, w.value(left))
+	slices.Reverse(words)
+	return strings.Join(words, " ")
 }
 
 func (w *writer) name(x *ast.Name) string {

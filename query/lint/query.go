@@ -2,6 +2,7 @@ package lint
 
 import (
 	"fmt"
+	"strconv"
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/print"
@@ -10,25 +11,25 @@ import (
 
 // query checks a SELECT.
 func (c *checker) query(s *ast.Select) {
-	in := c.scopeOf(s.From.Name)
+	in, list := c.scopeOf(s.From.Name), listOf(s)
 	for _, i := range s.Items {
 		c.value(in, i.X)
 	}
 	c.where(in, s.Where)
 	if s.Having != nil {
-		c.having(s)
+		c.having(s, list)
 	}
-	c.groups(in, s)
+	c.groups(in, s, list)
 	c.order(s)
 	u := &unit{checker: c, scope: in}
 	for _, o := range s.Order {
-		u.order(column(s, o.X))
+		u.order(list.column(o.X))
 	}
 }
 
 // having warns of terms of HAVING that look at no total: WHERE asks them before grouping. HAVING is not read
 // further, since its names stand for groups.
-func (c *checker) having(s *ast.Select) {
+func (c *checker) having(s *ast.Select, list selectList) {
 	terms := []ast.Expr{ast.Bare(s.Having)}
 	if b, ok := terms[0].(*ast.Binary); ok && b.Op == ast.OpAnd {
 		terms = flatten(b)
@@ -38,7 +39,7 @@ func (c *checker) having(s *ast.Select) {
 		groups[key(g)] = true
 	}
 	for _, t := range terms {
-		if b, ok := t.(*ast.Binary); ok && isLiteral(b.Y) && isPlainName(b.X) && groups[key(b.X)] && !aliased(s, key(b.X)) {
+		if b, ok := t.(*ast.Binary); ok && isLiteral(b.Y) && isPlainName(b.X) && groups[key(b.X)] && list.aliases[key(b.X)] == nil {
 			c.warn(t.Span(), "HAVING asks this of each group after all rows were grouped", fmt.Sprintf("write WHERE %s before GROUP BY", short(t)))
 		}
 	}
@@ -49,23 +50,15 @@ func isPlainName(x ast.Expr) bool {
 	return ok
 }
 
-func aliased(s *ast.Select, name string) bool {
-	for _, i := range s.Items {
-		if i.Alias != nil && i.Alias.Name == name {
-			return true
-		}
-	}
-	return false
-}
-
 // groups warns of groups that hold one row each, and of groups cut off in the order of their values.
-func (c *checker) groups(in scope, s *ast.Select) {
-	u := &unit{checker: c, scope: in}
+func (c *checker) groups(in scope, s *ast.Select, list selectList) {
+	u, hadSets := &unit{checker: c, scope: in}, false
 	for _, g := range s.Group {
-		if sets, ok := g.(*ast.GroupSets); ok {
-			c.hiddenGroup(s, sets)
+		if sets, ok := g.(*ast.GroupSets); ok && !hadSets { // a second one is an error
+			c.hiddenGroup(s, list, sets)
+			hadSets = true
 		}
-		x := column(s, g)
+		x := list.column(g)
 		t, ok := u.typeOf(x)
 		switch name := key(x); {
 		case !ok:
@@ -82,12 +75,12 @@ func (c *checker) groups(in scope, s *ast.Select) {
 }
 
 // hiddenGroup warns where another term of GROUP BY takes the only word for the name of the group.
-func (c *checker) hiddenGroup(s *ast.Select, sets *ast.GroupSets) {
+func (c *checker) hiddenGroup(s *ast.Select, list selectList, sets *ast.GroupSets) {
 	if sets.Alias != nil || sets.Waterfall != nil {
 		return
 	}
 	for _, g := range s.Group {
-		if key(column(s, g)) == "segment" {
+		if key(list.column(g)) == "segment" {
 			c.warn(sets.At, "segment is another term of GROUP BY here, so no column says which of these segments a row counts",
 				fmt.Sprintf("write %s AS audience, and SELECT audience", short(sets)))
 			return
@@ -102,21 +95,37 @@ func (c *checker) copied(s *ast.Select) {
 	}
 }
 
-// column returns what a term of GROUP BY or ORDER BY stands for: itself, or the column of that number or name.
-func column(s *ast.Select, x ast.Expr) ast.Expr {
-	if l, ok := ast.Bare(x).(*ast.Literal); ok && l.Kind == ast.LitInt {
-		for i := range s.Items {
-			if fmt.Sprint(i+1) == l.Text && s.Items[i].X != nil {
-				return s.Items[i].X
-			}
-		}
-	}
+// selectList finds the columns of a SELECT.
+type selectList struct {
+	items   []ast.Item
+	aliases map[string]ast.Expr
+}
+
+func listOf(s *ast.Select) selectList {
+	list := selectList{s.Items, map[string]ast.Expr{}}
 	for _, i := range s.Items {
-		if i.Alias != nil && i.X != nil && isName(x, i.Alias.Name) {
-			return i.X
+		if i.Alias != nil && list.aliases[i.Alias.Name] == nil {
+			list.aliases[i.Alias.Name] = i.X
 		}
 	}
-	return x
+	return list
+}
+
+// column returns what a term of GROUP BY or ORDER BY stands for: itself, or the column of that number or name.
+func (list selectList) column(x ast.Expr) ast.Expr {
+	var found ast.Expr
+	switch bare := ast.Bare(x).(type) {
+	case *ast.Literal:
+		if n, _ := strconv.Atoi(bare.Text); bare.Kind == ast.LitInt && n >= 1 && n <= len(list.items) {
+			found = list.items[n-1].X
+		}
+	case *ast.Name:
+		found = list.aliases[ast.Dotted(bare.Parts)]
+	}
+	if found == nil {
+		return x
+	}
+	return found
 }
 
 // order warns of ORDER BY 'x', which is the same for every row.
