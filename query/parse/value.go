@@ -44,7 +44,7 @@ const joins ast.Op = 255
 func joined(x, y ast.Expr, at diag.Span) ast.Expr {
 	c := &ast.Call{Fn: ast.Ident{Name: "concat", At: at}, At: x.Span().To(y.Span())}
 	if before, ok := x.(*ast.Call); ok && before.Fn.Name == c.Fn.Name {
-		c.Args = before.Args[:len(before.Args):len(before.Args)]
+		c.Args = before.Args // which is dropped, so a chain grows in place
 	} else {
 		c.Args = []ast.Expr{x}
 	}
