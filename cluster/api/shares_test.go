@@ -103,15 +103,15 @@ func TestWideRowsStayWithinTheirMemory(t *testing.T) {
 	defer n.Close(context.Background())
 	root := New(n, Config{}).Local()
 	mustDo(t, root, "CREATE BASE shop WITH (spread = 1)")
-	for i := range 300 {
+	for i := range 120 {
 		mustDo(t, root, "UPSERT CONTACT '"+strconv.Itoa(i)+"' SET n = 1, city = 'x'")
 	}
 	mustDo(t, root, "UPSERT CONTACT '0' SET note = '"+strings.Repeat("x", 1<<20)+"'")
 	s := withToken(t, root, "small ROLES read ON shop WITH (memory = 16MB)")
-	for _, list := range []string{numbered(4000, "n + #", ","), numbered(100, "id || '"+strings.Repeat("x", 2000)+"' AS c#", ",")} {
+	for _, list := range []string{numbered(4000, "n + #", ","), numbered(100, "id || '"+strings.Repeat("x", 5000)+"' AS c#", ",")} {
 		to, before := &heapSink{}, liveHeap()
 		_, err := s.Query(t.Context(), Request{Base: "shop", Text: "SELECT " + list + " FROM contacts"}, to)
-		if err != nil || to.count != 300 || to.heap-before > 32<<20 {
+		if err != nil || to.count != 120 || to.heap-before > 32<<20 {
 			t.Errorf("%.20s: %d rows in %d MiB: %.200v", list, to.count, (to.heap-before)>>20, err)
 		}
 	}

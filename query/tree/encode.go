@@ -10,7 +10,7 @@ import (
 	"github.com/musterdb/muster/query/ast"
 )
 
-// Encode returns an expression as JSON, indented by two spaces. Brackets, which other forms need, are left out.
+// Encode returns an expression as JSON, indented by two spaces unless it is both large and deep. Brackets, which other forms need, are left out.
 // An error means that the tree is not one that the parser or Decode makes.
 func Encode(x ast.Expr) ([]byte, error) {
 	return encoded(func(e *encoder) { e.expr(x) })
@@ -21,11 +21,17 @@ func EncodeStmt(s ast.Stmt) ([]byte, error) {
 	return encoded(func(e *encoder) { e.node(reflect.ValueOf(s)) })
 }
 
+// freeLevels is the sum of the depths of all expressions up to which any tree is indented.
+const freeLevels = 1 << 16
+
 func encoded(write func(*encoder)) ([]byte, error) {
 	var e encoder
 	write(&e)
 	if e.err != nil {
 		return nil, e.err
+	}
+	if e.levels > freeLevels+e.Len() { // the blanks would grow as the square of the text
+		return e.Bytes(), nil
 	}
 	var out bytes.Buffer
 	if err := json.Indent(&out, e.Bytes(), "", "  "); err != nil {
@@ -37,8 +43,9 @@ func encoded(write func(*encoder)) ([]byte, error) {
 // encoder writes JSON. The first error stays.
 type encoder struct {
 	bytes.Buffer
-	depth int
-	err   error
+	depth  int
+	levels int // the sum of the depths of all expressions
+	err    error
 }
 
 func (e *encoder) fail(format string, args ...any) {
@@ -95,6 +102,7 @@ func (e *encoder) expr(x ast.Expr) {
 		e.fail("the expression nests deeper than %d levels", maxDepth)
 		return
 	}
+	e.levels += e.depth
 	defer func() { e.depth-- }()
 	switch x := ast.Bare(x).(type) {
 	case *ast.Literal:
