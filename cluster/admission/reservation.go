@@ -62,6 +62,27 @@ func (r *Reservation) Spare(bytes int64) bool {
 	return true
 }
 
+// In percent of the limit: a base with up to smallPart is small, and small bases together may have smallParts beside the pool.
+const (
+	smallPart  = 2
+	smallParts = 4
+)
+
+// fitsBeside says whether a small base may have more bytes although large ones have emptied the pool. Their statements may hold it for
+// minutes, so it draws on the room above the watermark of statements. Under mu.
+func (m *Memory) fitsBeside(base schema.BaseID, bytes int64) bool {
+	small := m.watermark(smallPart)
+	if m.shares.held[base]+bytes > small || m.shares.largest() <= small {
+		return false
+	}
+	for _, held := range m.shares.held {
+		if held <= small {
+			bytes += held
+		}
+	}
+	return bytes <= min(m.watermark(smallParts), m.watermark(statementWatermark+smallParts)-m.used)
+}
+
 // pool returns the size of the pool, with what is reserved. Under mu.
 func (m *Memory) pool() int64 {
 	m.sample()
@@ -80,7 +101,7 @@ func (r *Reservation) take(bytes int64) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	pool, needed, ofOthers := m.pool(), r.bytes+bytes, m.reserved.Load()-r.bytes+m.shares.keptFrom(r.base)
-	if needed+ofOthers <= pool {
+	if needed+ofOthers <= pool || m.fitsBeside(r.base, bytes) {
 		r.add(bytes)
 		return nil
 	}

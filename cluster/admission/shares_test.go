@@ -94,3 +94,12 @@ func TestSpareMemoryLeavesHalfOfThePool(t *testing.T) {
 		t.Errorf("%d bytes were given", r.bytes)
 	}
 }
+
+func TestSmallBasesDoNotWaitForALargeOne(t *testing.T) {
+	m := poolOf(50, 0)
+	m.NewReservation(greedy).Reserve(50)
+	a, b, c := m.NewReservation(quiet), m.NewReservation(greedy+1), m.NewReservation(greedy+2)
+	if a.Reserve(smallPart) != nil || a.Reserve(1) == nil || b.Reserve(smallPart) != nil || c.Reserve(1) == nil {
+		t.Errorf("they have %d, %d and %d bytes", a.bytes, b.bytes, c.bytes)
+	}
+}
