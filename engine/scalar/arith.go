@@ -98,7 +98,7 @@ func (c *compiler) shift(to schema.Kind, minus bool) binary {
 	return func(x, d Value) (Value, error) {
 		at, by := x.I, d.I
 		if to == schema.KindDate {
-			by = floorDiv(by, calendar.Day)
+			by = calendar.FloorDiv(by, calendar.Day)
 		} else {
 			at = c.instant(x)
 		}
@@ -112,14 +112,6 @@ func (c *compiler) shift(to schema.Kind, minus bool) binary {
 		}
 		return whole(to, sum), nil
 	}
-}
-
-func floorDiv(x, y int64) int64 {
-	q := x / y
-	if x%y < 0 {
-		q--
-	}
-	return q
 }
 
 func add64(x, y int64) (int64, bool) {

@@ -429,16 +429,8 @@ func readDay(c *Column, row int, a arrow.Array, i int) string {
 		c.int(row, int64(a.Value(i)))
 		return ""
 	}
-	c.int(row, floorDiv(int64(a.(*array.Date64).Value(i)), calendar.Day))
+	c.int(row, calendar.FloorDiv(int64(a.(*array.Date64).Value(i)), calendar.Day))
 	return ""
-}
-
-func floorDiv(x, y int64) int64 {
-	q := x / y
-	if x%y < 0 {
-		q--
-	}
-	return q
 }
 
 // millis returns a time in a unit as ms; what is less than a millisecond is cut off.
@@ -448,9 +440,9 @@ func millis(v int64, unit arrow.TimeUnit) (int64, bool) {
 		hi, lo := bits.Mul64(uint64(max(v, -v)), 1000)
 		return v * 1000, hi == 0 && lo < 1<<63
 	case arrow.Microsecond:
-		return floorDiv(v, 1000), true
+		return calendar.FloorDiv(v, 1000), true
 	case arrow.Nanosecond:
-		return floorDiv(v, 1_000_000), true
+		return calendar.FloorDiv(v, 1_000_000), true
 	}
 	return v, true
 }

@@ -55,7 +55,7 @@ const julianEpoch = 2_440_588
 // library's own conversion overflows outside 1677 to 2262.
 func addInt96(c *Column, row int, v parquet.Int96) string {
 	ns, day := int64(binary.LittleEndian.Uint64(v[:8])), int64(binary.LittleEndian.Uint32(v[8:]))
-	return addTime(c, row, (day-julianEpoch)*calendar.Day+floorDiv(ns, 1_000_000), arrow.Millisecond)
+	return addTime(c, row, (day-julianEpoch)*calendar.Day+calendar.FloorDiv(ns, 1_000_000), arrow.Millisecond)
 }
 
 func truth(b bool) int64 {

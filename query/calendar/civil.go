@@ -25,7 +25,7 @@ func DayOfDate(year int64, month, day int) int64 {
 	if month <= 2 {
 		year--
 	}
-	era := floorDiv(year, 400)
+	era := FloorDiv(year, 400)
 	yearOfEra := year - era*400
 	dayOfYear := int64((153*((month+9)%12)+2)/5 + day - 1)
 	return era*daysPerEra + yearOfEra*365 + yearOfEra/4 - yearOfEra/100 + dayOfYear - epochOffset
@@ -34,7 +34,7 @@ func DayOfDate(year int64, month, day int) int64 {
 // DateOfDay returns the date of a day.
 func DateOfDay(day int64) (year int64, month, dayOfMonth int) {
 	day += epochOffset
-	era := floorDiv(day, daysPerEra)
+	era := FloorDiv(day, daysPerEra)
 	doe := day - era*daysPerEra
 	yoe := (doe - doe/1460 + doe/36524 - doe/146096) / 365
 	doy := doe - (365*yoe + yoe/4 - yoe/100)
@@ -72,11 +72,12 @@ func Weekday(day int64) int { return int(floorMod(day+3, 7)) + 1 }
 func AddMonthsToDay(day int64, n int) int64 {
 	y, m, d := DateOfDay(day)
 	index := y*12 + int64(m-1) + int64(n)
-	y, m = floorDiv(index, 12), int(floorMod(index, 12))+1
+	y, m = FloorDiv(index, 12), int(floorMod(index, 12))+1
 	return DayOfDate(y, m, min(d, DaysIn(y, m)))
 }
 
-func floorDiv(a, b int64) int64 {
+// FloorDiv returns a / b, rounded down, for b above 0. Instants before 1970 need that.
+func FloorDiv(a, b int64) int64 {
 	q := a / b
 	if a%b < 0 {
 		q--
@@ -84,7 +85,7 @@ func floorDiv(a, b int64) int64 {
 	return q
 }
 
-func floorMod(a, b int64) int64 { return a - floorDiv(a, b)*b }
+func floorMod(a, b int64) int64 { return a - FloorDiv(a, b)*b }
 
 // addSat returns a + b, held at the ends of int64.
 func addSat(a, b int64) int64 {

@@ -44,7 +44,7 @@ func readCount(text, unit string) (w written, err error) {
 	if !ok {
 		return w, fmt.Errorf("so many %s since 1970 are not in the years 1 to 9999; the unit may be a smaller one", unit)
 	}
-	w.day, w.ofDay, w.zoned, w.precision = floorDiv(ms, Day), floorMod(ms, Day), true, ToSecond
+	w.day, w.ofDay, w.zoned, w.precision = FloorDiv(ms, Day), floorMod(ms, Day), true, ToSecond
 	if ms%Second != 0 {
 		w.precision = ToMilli
 	}

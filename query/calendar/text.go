@@ -201,7 +201,7 @@ func AppendDate(dst []byte, day int64) []byte {
 // AppendTimestamp appends an instant in RFC 3339, in UTC, with milliseconds only where they are not
 // zero: 2026-04-01T10:00:00Z.
 func AppendTimestamp(dst []byte, ms int64) []byte {
-	day := floorDiv(ms, Day)
+	day := FloorDiv(ms, Day)
 	of := int(ms - day*Day)
 	dst = append(AppendDate(dst, day), 'T')
 	dst = append2(dst, of/Hour)

@@ -284,7 +284,7 @@ func (z *Zone) Midnight(day int64) int64 {
 }
 
 // DayOf returns the local day of an instant.
-func (z *Zone) DayOf(ms int64) int64 { return floorDiv(z.Local(ms), Day) }
+func (z *Zone) DayOf(ms int64) int64 { return FloorDiv(z.Local(ms), Day) }
 
 // Hour returns the local hour of an instant, 0 to 23.
 func (z *Zone) Hour(ms int64) int { return int(floorMod(z.Local(ms), Day) / Hour) }
@@ -299,7 +299,7 @@ func (z *Zone) AddMonths(ms int64, n int) int64 {
 		return ms
 	}
 	local := z.Local(ms)
-	day := floorDiv(local, Day)
+	day := FloorDiv(local, Day)
 	return z.Instant(addSat(msOfDay(AddMonthsToDay(day, n)), local-day*Day))
 }
 

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
@@ -133,13 +134,13 @@ func EventsWithin(w *Worker, out []uint64, b tile.Block, win plan.Window) {
 	exact := r16 == nil && r32 == nil
 	lo, hi := int64(0), int64(math.MaxUint16)
 	if win.From > start {
-		lo = scan.FloorDiv(win.From-start, unit)
+		lo = calendar.FloorDiv(win.From-start, unit)
 		if exact {
 			lo = scan.CeilDiv(win.From-start, unit)
 		}
 	}
 	if win.To < b.End() {
-		hi = scan.FloorDiv(win.To-start, unit)
+		hi = calendar.FloorDiv(win.To-start, unit)
 	}
 	if lo > math.MaxUint16 || hi < 0 || lo > hi {
 		clear(out)
@@ -326,7 +327,7 @@ func setByLife(w *Worker, l *tile.Life, from int64, alive []uint64, n int, bits 
 func setListedByLife(l *tile.Life, from int64, bits *[kernel.RowWords]uint64) {
 	rows, ms := l.Rows(), l.LastMS()
 	secs := l.LastSeconds()[:len(rows)]
-	edge := scan.FloorDiv(from, 1000)
+	edge := calendar.FloorDiv(from, 1000)
 	for i, r := range rows {
 		before := edge - int64(secs[i])
 		if before == 0 && from-edge*1000 <= msAt(ms, i) {

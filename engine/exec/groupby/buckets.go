@@ -174,13 +174,13 @@ func nextPiece(zone *calendar.Zone, unit calendar.Unit, at int64) (int64, bool) 
 	var border int64
 	switch unit {
 	case calendar.UnitSecond:
-		border = (scan.FloorDiv(local, calendar.Second) + 1) * calendar.Second
+		border = (calendar.FloorDiv(local, calendar.Second) + 1) * calendar.Second
 	case calendar.UnitMinute:
-		border = (scan.FloorDiv(local, calendar.Minute) + 1) * calendar.Minute
+		border = (calendar.FloorDiv(local, calendar.Minute) + 1) * calendar.Minute
 	case calendar.UnitHour:
-		border = (scan.FloorDiv(local, calendar.Hour) + 1) * calendar.Hour
+		border = (calendar.FloorDiv(local, calendar.Hour) + 1) * calendar.Hour
 	default:
-		border = calendar.StepDay(unit, scan.FloorDiv(local, calendar.Day), 1) * calendar.Day
+		border = calendar.StepDay(unit, calendar.FloorDiv(local, calendar.Day), 1) * calendar.Day
 	}
 	return min(border-offset, zone.NextOffset(at)), true
 }

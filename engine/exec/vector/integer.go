@@ -3,8 +3,8 @@ package vector
 import (
 	"math"
 
-	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/scalar/exact"
+	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -140,7 +140,7 @@ func (s *Scratch) floorDiv(x *Vector, by int64) *Vector {
 	if x == nil || !x.within(math.MaxInt64/2) || by > kernel.MaxDividend {
 		return nil
 	}
-	first, last := scan.FloorDiv(x.Lo, by), scan.FloorDiv(x.Hi, by)
+	first, last := calendar.FloorDiv(x.Lo, by), calendar.FloorDiv(x.Hi, by)
 	switch {
 	case first == last:
 		return s.repeated(schema.KindInt, x.n, first)
@@ -151,7 +151,7 @@ func (s *Scratch) floorDiv(x *Vector, by int64) *Vector {
 	}
 	out := Buffer[int64](s, x.n)
 	kernel.Divide(out, s.Ints(x), first*by, by)
-	return s.Plus(s.OfInts(schema.KindInt, out, nil, scan.FloorDiv(x.Lo, by)-first, last-first), first)
+	return s.Plus(s.OfInts(schema.KindInt, out, nil, calendar.FloorDiv(x.Lo, by)-first, last-first), first)
 }
 
 // floorMod returns what floorDiv leaves.

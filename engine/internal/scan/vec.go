@@ -3,6 +3,7 @@ package scan
 import (
 	"math"
 
+	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
 )
@@ -208,10 +209,10 @@ func testStored(out []uint64, c *column.Chunk, lo, hi uint64) Verdict {
 func testSeconds(w *Stack, out []uint64, c *column.Chunk, s Span) Verdict {
 	ms := c.MS()
 	if ms == nil {
-		return testRaw(out, c, Span{CeilDiv(s.Lo, 1000), FloorDiv(s.Hi, 1000)})
+		return testRaw(out, c, Span{CeilDiv(s.Lo, 1000), calendar.FloorDiv(s.Hi, 1000)})
 	}
 	base := c.Base()
-	lo, hi := max(FloorDiv(s.Lo, 1000)-base, 0), min(FloorDiv(s.Hi, 1000)-base, math.MaxUint32)
+	lo, hi := max(calendar.FloorDiv(s.Lo, 1000)-base, 0), min(calendar.FloorDiv(s.Hi, 1000)-base, math.MaxUint32)
 	if lo > hi {
 		return NoRow
 	}
@@ -227,15 +228,6 @@ func testSeconds(w *Stack, out []uint64, c *column.Chunk, s Span) Verdict {
 		}
 	}
 	return AnyRow
-}
-
-// FloorDiv returns a/b, rounded down.
-func FloorDiv(a, b int64) int64 {
-	q := a / b
-	if a%b < 0 {
-		q--
-	}
-	return q
 }
 
 // CeilDiv returns a/b, rounded up.
