@@ -64,7 +64,7 @@ func WriteImage(v *View, out io.Writer) error {
 		return err
 	}
 	if _, err := v.Events.WriteTo(out); err != nil {
-		return fmt.Errorf("write image, events: %w", err)
+		return fmt.Errorf("write a snapshot, events: %w", err)
 	}
 	return w.Section(sectionEnd, nil)
 }

@@ -33,7 +33,7 @@ type Error struct {
 
 // Error names the section and the offset.
 func (e *Error) Error() string {
-	return fmt.Sprintf("image: section of kind %d, byte %d: %v", e.Kind, e.Offset, e.Err)
+	return fmt.Sprintf("snapshot: section of kind %d, byte %d: %v", e.Kind, e.Offset, e.Err)
 }
 
 // Unwrap returns the cause.
@@ -61,7 +61,7 @@ func (w *Writer) Section(kind uint32, body []byte) error {
 	binary.LittleEndian.PutUint32(head[4:], checksum(head[:], body))
 	for _, b := range [][]byte{head[:], body} {
 		if _, err := w.w.Write(b); err != nil {
-			return fmt.Errorf("write image at byte %d: %w", w.off, err)
+			return fmt.Errorf("write a snapshot at byte %d: %w", w.off, err)
 		}
 		w.off += int64(len(b))
 	}

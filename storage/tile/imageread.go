@@ -23,7 +23,7 @@ type CorruptError struct {
 
 // Error says where and why.
 func (e *CorruptError) Error() string {
-	return fmt.Sprintf("event image: section at byte %d: %s", e.Offset, e.Reason)
+	return fmt.Sprintf("snapshot of events: section at byte %d: %s", e.Offset, e.Reason)
 }
 
 // Read returns the store that an image holds. It checks every byte that memory or answers depend on; what
@@ -114,7 +114,7 @@ func (r *imageReader) section() (kind uint8, err error) {
 
 func (r *imageReader) broken(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return &CorruptError{r.from, "the image ends early"}
+		return &CorruptError{r.from, "the snapshot ends early"}
 	}
 	return err
 }
@@ -125,7 +125,7 @@ func (r *imageReader) read() error {
 		return err
 	}
 	if version := r.u32(); kind != secHead || version < 1 || version > imageVersion {
-		return &CorruptError{r.from, fmt.Sprintf("kind %d, version %d: this program reads images up to version %d", kind, version, imageVersion)}
+		return &CorruptError{r.from, fmt.Sprintf("kind %d, version %d: this program reads snapshots up to version %d", kind, version, imageVersion)}
 	}
 	types := int(r.u32())
 	for {
