@@ -3,6 +3,8 @@ package api
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -183,4 +185,33 @@ func (s *recordedShop) runUnder(ctx context.Context, statements ...string) {
 			s.t.Fatal(err)
 		}
 	}
+}
+
+// TestUpgradeWithDroppedHistory has a cluster go over to the second derivation when the feed has lost an entry that a segment asks for.
+func TestUpgradeWithDroppedHistory(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "muster.json"), []byte(`{"product": "muster", "format": 6}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	s := newRecordedShop(t, node.Config{Dir: dir, ManualFinalize: true, FeedBytes: 1024},
+		"UPSERT CONTACT 'a' SET n = 0", "CREATE LIVE SEGMENT trial AS n = 1", "CREATE LIVE SEGMENT noisy AS DID buy WITHIN 1s")
+	s.after(time.Minute, "UPSERT CONTACT 'a' SET n = 1", "CREATE LIVE SEGMENT never AS n = 1 AND NOT ENTERED SEGMENT trial WITHIN 1d")
+	for range 200 {
+		s.after(time.Minute, "TRACK buy FOR 'a'")
+	}
+	s.run("CREATE LIVE SEGMENT settled AS IN SEGMENT trial FOR 1m")
+	l := s.listen("never", "settled")
+	if _, err := s.node.Operate(t.Context(), node.Operation{Op: "finalize"}); err != nil {
+		t.Fatal(err)
+	}
+	l.hears()
+	s.run("UPSERT CONTACT 'a' SET n = 0")
+	l.hears("a-settled write")
+	s.after(25*time.Hour, "UPSERT CONTACT 'b' SET n = 1")
+	s.refresh()
+	l.hears()
+	s.run("CREATE ATTRIBUTE other INT")
+	s.after(25 * time.Hour)
+	l.hears("b+never time 1h0m0s late", "b+settled time 24h59m0s late")
 }

@@ -95,6 +95,7 @@ func (all items) needs(id schema.SegmentID) items {
 	add(key{kind: derivationKind})
 	add(key{segmentKind, uint32(id)})
 	add(key{boundariesKind, uint32(id)})
+	add(key{listedKind, uint32(id)})
 	return out
 }
 
@@ -152,8 +153,8 @@ func (all items) define(seg *schema.Segment) (*incremental.Segment, error) {
 		if err != nil {
 			return nil, err
 		}
-		needed := all.needsBoundaries(q)
-		all.answerHistory(q)
+		needed := all.needsBoundaries(seg.ID, q)
+		all.answerHistory(seg.ID, q)
 		switch {
 		case !needed:
 			return q.Where, nil

@@ -39,6 +39,8 @@ type Source struct {
 	Derivation int
 	// Find returns the boundaries that the relatives of a plan have now.
 	Find func(*plan.Query) ([]byte, error)
+	// Lost says whether some of the history that a question needs may no longer be kept. nil: all is.
+	Lost func(*plan.History) bool
 	// Failed is told of a segment that is new or changed and cannot be evaluated. If it returns nil, the segment keeps the boundaries
 	// that it had; where that does not help it has no members until Renew succeeds.
 	Failed func(*schema.Segment, error) error
@@ -62,6 +64,9 @@ func (c *Cache) Draft(src *Source, older *Definitions) (*Definitions, error) {
 		k := key{boundariesKind, uint32(seg.ID)}
 		if found := older.items[k]; found != nil {
 			all[k] = found
+		}
+		if all.keepsLists(seg, older.items, src) {
+			all[key{listedKind, k.id}] = newItem([]byte{1})
 		}
 		if older.segments[all.meaning(seg)] != nil || all.sameCondition(older.items, seg.ID) && all.check(seg, src.Clock) == nil {
 			continue
@@ -149,7 +154,7 @@ func usedSegments(sch *schema.Schema) (used []*schema.Segment) {
 
 // sameCondition says whether a segment, and all that it refers to, is written as in other items.
 func (all items) sameCondition(other items, id schema.SegmentID) bool {
-	if all.derivation() != other.derivation() {
+	if all.ownsHistory(id) != other.ownsHistory(id) {
 		return false
 	}
 	for k, it := range all.needs(id) {
@@ -175,12 +180,12 @@ func (all items) renew(seg *schema.Segment, src *Source) error {
 	if err != nil {
 		return err
 	}
-	if !all.needsBoundaries(q) {
+	if !all.needsBoundaries(seg.ID, q) {
 		delete(all, k)
 		return all.check(seg, src.Clock)
 	}
 	q.Schema = src.Schema.Version
-	all.spareHistory(q)
+	all.spareHistory(seg.ID, q)
 	encoded, err := src.Find(q)
 	if err != nil {
 		return err

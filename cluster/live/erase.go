@@ -13,7 +13,7 @@ func (d *Definitions) Without(seg *schema.Segment, ids []string, src *Source) (_
 	encoded := boundary.None()
 	if q, unbound := r.needs.binder(seg)(src.Clock); unbound == nil { // else the boundaries serve nobody
 		q.Schema = src.Schema.Version
-		r.needs.spareHistory(q)
+		r.needs.spareHistory(r.segment.ID, q)
 		encoded, err = r.needs[k].boundaries.Without(ids, q, func(x plan.Relative) ([]byte, error) {
 			one := *q
 			one.Where, one.Relatives = nil, []plan.Relative{x}

@@ -30,6 +30,7 @@ const (
 	tableKind                      // a look-up or list: a schema.Table as JSON, a line break, its rows
 	boundariesKind                 // of a live segment with relatives: a boundary.Set
 	derivationKind                 // one byte, the version of the derivation; without this item it is 1
+	listedKind                     // one byte 1, of a live segment that goes on with lists of ids as its history: see keepsLists
 )
 
 func compareKeys(a, b key) int { return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.id, b.id)) }
@@ -64,6 +65,7 @@ func decodeItem(of kind, encoded []byte) (it *item, err error) {
 		}
 	case boundariesKind:
 		it.boundaries, err = boundary.Decode(encoded)
+	case listedKind:
 	case derivationKind:
 		if len(encoded) != 1 || encoded[0] > NewestDerivation {
 			err = fmt.Errorf("the derivation %v", encoded)

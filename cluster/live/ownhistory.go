@@ -5,24 +5,41 @@ import (
 
 	"github.com/musterdb/muster/engine/incremental"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // To a statement ENTERED, LEFT and FOR are relatives, as ranks are, and under the first derivation they were lists of ids among the
 // boundaries. From the second on a shard answers them from its own state.
 
-func (all items) ownsHistory() bool { return all.derivation() >= incremental.DerivationOfCauses }
+func (all items) ownsHistory(id schema.SegmentID) bool {
+	return all.derivation() >= incremental.DerivationOfCauses && all[key{listedKind, uint32(id)}] == nil
+}
+
+// keepsLists says whether a segment from the first derivation has to go on with its lists of ids, because the feeds have dropped
+// history that it asks for. Without that history contacts would enter who never fitted; with its lists it stalls, and says so.
+func (all items) keepsLists(seg *schema.Segment, older items, src *Source) bool {
+	k := key{segmentKind, uint32(seg.ID)}
+	if all.derivation() == 1 || src.Lost == nil || older[key{boundariesKind, k.id}] == nil || older.ownsHistory(seg.ID) || older[k].hash != all[k].hash {
+		return false
+	}
+	q, err := all.needs(seg.ID).binder(seg)(src.Clock)
+	return err == nil && slices.ContainsFunc(q.Relatives, func(r plan.Relative) bool {
+		h, ok := r.(*plan.History)
+		return ok && src.Lost(h)
+	})
+}
 
 // needsBoundaries says whether a condition depends on other shards.
-func (all items) needsBoundaries(q *plan.Query) bool {
+func (all items) needsBoundaries(id schema.SegmentID, q *plan.Query) bool {
 	return slices.ContainsFunc(q.Relatives, func(r plan.Relative) bool {
 		_, history := r.(*plan.History)
-		return !history || !all.ownsHistory()
+		return !history || !all.ownsHistory(id)
 	})
 }
 
 // answerHistory puts terms of the shard in the place of all references to history.
-func (all items) answerHistory(q *plan.Query) {
-	if !all.ownsHistory() || len(q.Relatives) == 0 {
+func (all items) answerHistory(id schema.SegmentID, q *plan.Query) {
+	if !all.ownsHistory(id) || len(q.Relatives) == 0 {
 		return
 	}
 	replace := func(place *plan.Expr) {
@@ -42,7 +59,7 @@ func (all items) answerHistory(q *plan.Query) {
 }
 
 // spareHistory empties the windows of the history that no other relative needs, so that boundaries do not list its contacts.
-func (all items) spareHistory(q *plan.Query) {
+func (all items) spareHistory(id schema.SegmentID, q *plan.Query) {
 	needed := map[int]bool{}
 	for _, r := range q.Relatives {
 		plan.RelativeParts(r, func(part *plan.Expr) {
@@ -54,7 +71,7 @@ func (all items) spareHistory(q *plan.Query) {
 		})
 	}
 	for i, r := range q.Relatives {
-		if h, ok := r.(*plan.History); ok && all.ownsHistory() && !needed[i] {
+		if h, ok := r.(*plan.History); ok && all.ownsHistory(id) && !needed[i] {
 			h.From, h.To = 0, -1
 		}
 	}
