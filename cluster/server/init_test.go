@@ -48,12 +48,15 @@ func startWaiting(t *testing.T, peer net.Listener, join []string, wait time.Dura
 	t.Cleanup(running.Wait)
 	running.Go(func() {
 		defer close(w.cluster)
-		if s, err := Start(cfg); err == nil {
-			s.Open()
-			w.cluster <- s.Node().Status().Cluster
-			<-t.Context().Done()
-			_ = s.Stop(0, 0)
+		s, err := Start(cfg)
+		if err != nil {
+			t.Log("the server has not started:", err)
+			return
 		}
+		s.Open()
+		w.cluster <- s.Node().Status().Cluster
+		<-t.Context().Done()
+		_ = s.Stop(0, 0)
 	})
 	for !strings.Contains(w.ask(t, "GET", "/readyz", "", ""), "waits to join") {
 		time.Sleep(time.Millisecond)
@@ -102,7 +105,8 @@ func TestOneCommandLineMakesOneCluster(t *testing.T) {
 }
 
 func TestInitAsksBeforeItGuesses(t *testing.T) {
-	s := startWaiting(t, loopback(t), []string{"away"}, time.Nanosecond)
+	t.Parallel()
+	s := startWaiting(t, loopback(t), []string{"away"}, 5*time.Second) // the start needs as long for its own groups
 	for _, c := range []struct{ method, path, token, body, want string }{
 		{"GET", "/readyz", "", "", "its log says why"},
 		{"GET", "/readyz", adminToken, "", "muster admin init"},
