@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -167,6 +168,69 @@ func TestBrakeAndCauses(t *testing.T) {
 	f.shows("| 1 | after 1 | 5 | causes 1, resumed 4")
 	f.pass(time.Minute)
 	f.gets(4, "d:member")
+}
+
+func TestReplacementAppliesToWhatWaits(t *testing.T) {
+	f := newClocked(t)
+	f.do("CREATE TRIGGER t" + f.entered + " WITH (brake = 1 PER 1m)")
+	f.set(20, "a", "b")
+	f.shows("more than 1 transition came")
+	f.shows("| 2 | after 2 |")
+	f.do("CREATE OR REPLACE TRIGGER t" + f.entered + " WITH (brake = 1 PER 1m, causes = (time)); RESUME TRIGGER t")
+	if got := f.do("SHOW TRIGGERS"); strings.Contains(got, "has paused") {
+		t.Errorf("after RESUME:\n%s", got)
+	}
+	f.shows("| 2 | causes 2")
+
+	f.do("CREATE OR REPLACE TRIGGER t" + f.entered + " WITH (after = 1m)")
+	f.set(20, "c")
+	f.shows("| 1 | after 1 |")
+	f.do("CREATE OR REPLACE TRIGGER t" + strings.Replace(f.entered, "ENTERED", "LEFT", 1) + " WITH (after = 1m)")
+	f.set(1, "a")
+	f.pass(time.Minute)
+	f.gets(1, "a:left")
+}
+
+func TestDeletedContactHasNoFields(t *testing.T) {
+	for options, entered := range map[string]string{"": "9", ", expires = 1h": "null"} {
+		f := newClocked(t)
+		f.do("CREATE TRIGGER t" + f.post + " WITH (fields = (score)" + options + "); PAUSE TRIGGER t")
+		f.do("UPSERT CONTACT 'a' SET age = 20, score = 5; DELETE CONTACT 'a'; UPSERT CONTACT 'a' SET age = 20, score = 9; RESUME TRIGGER t")
+		f.receives(3, `a:entered{"score":`+entered+`}`, `a:left{"score":null}`, `a:entered{"score":9}`)
+	}
+}
+
+func TestParkedOfADeletedContactHasNoFields(t *testing.T) {
+	f := newClocked(t)
+	down := func(string) bool { return true }
+	f.busy.Store(&down)
+	f.do("CREATE TRIGGER t" + f.entered + " WITH (fields = (score + 1 AS next), expires = 1h, retry = 0s); UPSERT CONTACT 'a' SET age = 20, score = 5")
+	f.shows("| 0 | 1 |")
+	f.do("PAUSE TRIGGER t; DELETE CONTACT 'a'; UPSERT CONTACT 'a' SET score = 9")
+	f.busy.Store(nil)
+	f.do("RESEND PARKED OF TRIGGER t")
+	f.shows("paused | 1 | 0 |")
+	f.do("RESUME TRIGGER t")
+	f.receives(1, `a:entered{"next":null}`)
+}
+
+func TestMergeAwaitsAnOpenAttempt(t *testing.T) {
+	f := newClocked(t)
+	asked := make(chan struct{})
+	signal := sync.OnceFunc(func() { close(asked) })
+	slow := func(contact string) bool {
+		if contact == "visitor" {
+			signal()
+			time.Sleep(300 * time.Millisecond) // a merge that does not wait ends meanwhile
+		}
+		return contact == "visitor"
+	}
+	f.busy.Store(&slow)
+	f.do("CREATE TRIGGER t" + f.entered + " WITH (once = TRUE)")
+	f.set(20, "visitor")
+	<-asked
+	f.do("MERGE CONTACT 'visitor' INTO 'customer'")
+	f.gets(1, "customer:entered")
 }
 
 func TestErasureEmptiesLedgers(t *testing.T) {

@@ -27,6 +27,7 @@ type triggered struct {
 	cfg    node.Config
 	post   string // ON SEGMENT adult POST '…'
 	reject atomic.Bool
+	busy   atomic.Pointer[func(contact string) bool] // asked about the first contact of a request; true answers 503
 
 	mu       sync.Mutex
 	received []string
@@ -75,6 +76,10 @@ func (f *triggered) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if json.NewDecoder(r.Body).Decode(&body) != nil || f.reject.Load() {
 		w.WriteHeader(http.StatusUnprocessableEntity)
+		return
+	}
+	if busy := f.busy.Load(); busy != nil && (*busy)(body.Data.Transitions[0].Contact) {
+		w.WriteHeader(http.StatusServiceUnavailable)
 		return
 	}
 	f.mu.Lock()

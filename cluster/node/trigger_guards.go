@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live"
@@ -20,7 +21,7 @@ const (
 	guardStepCall    groupCall[ledgerRequest, guard.Report]             = "guard-step"
 	guardSummaryCall groupCall[schema.BaseID, map[uint64]guard.Summary] = "guard-summary"
 	guardListCall    groupCall[ledgerRequest, []guard.Held]             = "guard-list"
-	guardRetireCall  groupCall[ledgerRequest, guard.Past]               = "guard-retire"
+	guardRetireCall  groupCall[ledgerRequest, retired]                  = "guard-retire"
 	guardSweepCall   groupCall[schema.BaseID, none]                     = "guard-sweep"
 )
 
@@ -45,7 +46,7 @@ func (n *Node) serveGuards() {
 		l, err := changeLedger(ctx, g, q)
 		return l.List(q.Trigger, n.cfg.Clock()), err
 	})
-	guardRetireCall.serve(n, retireHere)
+	guardRetireCall.serve(n, n.retireHere)
 	guardSweepCall.serve(n, func(ctx context.Context, g *dataGroup, base schema.BaseID) (none, error) {
 		return none{}, n.sweepLedger(ctx, g, base)
 	})
@@ -151,7 +152,7 @@ func (n *Node) CarryMails(ctx context.Context, sch *schema.Schema, source, targe
 	if !slices.ContainsFunc(n.cat.Triggers(sch.Base), func(t *catalog.Trigger) bool { return t.Guards.Counts() }) {
 		return nil
 	}
-	past, err := guardRetireCall.ask(ctx, n, groupOfContact([]byte(source), sch), ledgerRequest{Base: sch.Base, Command: guard.Retire(source), Contact: source})
+	past, err := n.retire(ctx, sch, source)
 	if err == nil && len(past) > 0 {
 		_, err = guardStepCall.ask(ctx, n, groupOfContact([]byte(target), sch), ledgerRequest{Base: sch.Base, Command: guard.Inherit(target, past)})
 	}
@@ -161,11 +162,40 @@ func (n *Node) CarryMails(ctx context.Context, sch *schema.Schema, source, targe
 	return nil
 }
 
-func retireHere(ctx context.Context, g *dataGroup, q ledgerRequest) (past guard.Past, _ error) {
+// A merge waits for the answer to a request about its source. The wait is shorter than a request may take, because the receiver may
+// itself be waiting for the merge.
+const (
+	longestOutcomeWait = 10 * time.Second
+	outcomePoll        = 50 * time.Millisecond
+)
+
+// retired is what a ledger has of the source of a merge.
+type retired struct {
+	Past guard.Past
+	Open bool // the receiver may yet refuse one of the mails
+}
+
+// retire ends the mails to the source of a merge, and returns those that it has had.
+func (n *Node) retire(ctx context.Context, sch *schema.Schema, source string) (guard.Past, error) {
+	q := ledgerRequest{Base: sch.Base, Command: guard.Retire(source), Contact: source}
+	for begin := time.Now(); ; q.Command = nil {
+		r, err := guardRetireCall.ask(ctx, n, groupOfContact([]byte(source), sch), q)
+		if err != nil || !r.Open || time.Since(begin) >= longestOutcomeWait {
+			return r.Past, err
+		}
+		select {
+		case <-time.After(outcomePoll):
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
+
+func (n *Node) retireHere(ctx context.Context, g *dataGroup, q ledgerRequest) (r retired, _ error) {
 	l, err := changeLedger(ctx, g, q)
 	shard := g.sm.Shard(q.Base)
 	if err != nil || shard == nil {
-		return nil, err
+		return r, err
 	}
 	var row uint32
 	var exists bool
@@ -174,9 +204,10 @@ func retireHere(ctx context.Context, g *dataGroup, q ledgerRequest) (past guard.
 		return nil
 	})
 	if exists {
-		past = l.PastOf(row)
+		r.Open = l.AwaitsOutcome(row, n.cfg.Clock()) // first, or a refusal between the two would be missed
+		r.Past = l.PastOf(row)
 	}
-	return past, err
+	return r, err
 }
 
 // SweepGuards has the ledgers of a base forget the triggers that were dropped.

@@ -4,6 +4,8 @@ import (
 	"container/heap"
 	"reflect"
 	"slices"
+
+	"github.com/musterdb/muster/engine/incremental/transition"
 )
 
 // step applies what a sender says.
@@ -63,10 +65,10 @@ func (c change) open(s *Step) {
 func (c change) revise(q *queue) {
 	for _, it := range slices.SortedFunc(q.all, byArrival) {
 		switch {
-		case it.parked:
-		case it.Entered && q.OmitsEntered, !it.Entered && q.OmitsLeft:
+		case it.parked: // until it is tried again
+		case q.omits(it):
 			c.giveUp(q, it)
-		case !it.Initial && !q.Rules.Chooses(it.Cause):
+		case q.omitsCause(it):
 			c.holdBack(q, it, Cause, 0)
 		}
 	}
@@ -124,6 +126,9 @@ func (c change) admitAll(q *queue, s *Step) {
 }
 
 func (c change) admit(q *queue, a *Arrival) {
+	if a.Cause == transition.Delete && !a.Entered && a.Row < AnyRow && !c.gone(&a.Transition) { // the ledger was empty at the deletion
+		c.deleted.set(a.Row, []uint64{a.Number + 1}, 0)
+	}
 	if before := q.latest[a.Contact]; before != nil {
 		delete(q.latest, a.Contact)
 		if before.overtaken = true; q.Rules.Checks() && !before.taken() {

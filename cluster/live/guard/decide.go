@@ -11,6 +11,10 @@ const (
 	maxExamined = 4096
 	// unsettledWait is how soon a contact whom an operation holds is looked at again.
 	unsettledWait = calendar.Second
+	// An item that an open attempt keeps from a cap is looked at again after outcomeWait. An attempt that has been open for
+	// longestOpen is taken for a mail: its sender may never come back.
+	outcomeWait = calendar.Second
+	longestOpen = 5 * calendar.Minute
 )
 
 // offering is a step while it examines items.
@@ -18,6 +22,7 @@ type offering struct {
 	change
 	rows   map[uint32]bool // of the contacts that it has offered
 	putOff []*item         // they return to the waiting ones when it ends
+	open   map[uint32]bool // the rows with an open attempt on the channel; nil until it is needed
 }
 
 // offer does the part of a step that asks for transitions.
@@ -56,10 +61,17 @@ func (o *offering) take(q *queue, n int) {
 
 // examine offers an item, puts it off or holds it back, and says whether it was offered.
 func (o *offering) examine(q *queue, it *item) bool {
-	earlier := o.uncount(q, it) // or its own first attempt would hold it back
+	if q.omits(it) {
+		o.giveUp(q, it)
+		return false
+	}
+	earlier := o.uncount(q, it, true) // or its own first attempt would hold it back
 	reason, until := o.decide(q, it)
-	if o.rows[it.Row] && (reason == Once || reason == Every || reason == Cap) { // the mail in its way may yet be refused
+	switch { // the mail in its way may yet be refused
+	case o.rows[it.Row] && (reason == Once || reason == Every || reason == Cap):
 		reason, until = Turn, it.ready
+	case reason == Cap && o.openOnChannel(q.Rules.Channel)[it.Row]:
+		reason, until = Turn, o.now+outcomeWait
 	}
 	uncertain := earlier != nil && earlier.uncertain
 	if reason == none {
@@ -82,13 +94,39 @@ func (o *offering) examine(q *queue, it *item) bool {
 	return false
 }
 
+// openOnChannel returns the rows that have a mail on a channel which a refusal would take back.
+func (o *offering) openOnChannel(channel string) map[uint32]bool {
+	if o.open != nil {
+		return o.open
+	}
+	o.open = map[uint32]bool{}
+	for _, q := range o.queues {
+		if q.Rules.Channel != channel {
+			continue
+		}
+		for _, it := range q.taken {
+			if it.open(o.now) && !o.gone(&it.Transition) {
+				o.open[it.Row] = true
+			}
+		}
+	}
+	return o.open
+}
+
+// awaitsOutcome says that an item was put off for another's open attempt. A later one of its contact may have passed it meanwhile.
+func (q *queue) awaitsOutcome(it *item) bool {
+	return !it.taken() && it.waitsFor == Turn && it.ready > q.Rules.ready(&it.Transition)
+}
+
 // decide says why an item cannot be sent now, and until when that holds; 0 is for ever.
 func (c change) decide(q *queue, it *item) (why Reason, until int64) {
 	r, gone := &q.Rules, c.gone(&it.Transition)
 	switch {
 	case gone && q.needsContact(it):
 		return Deleted, 0
-	case it.overtaken && r.Checks():
+	case q.omitsCause(it):
+		return Cause, 0
+	case it.overtaken && (r.Checks() || q.awaitsOutcome(it)):
 		return Overtaken, 0
 	case c.now >= r.expiry(&it.Transition):
 		return Expired, 0
@@ -127,12 +165,17 @@ func (c change) decideByMails(q *queue, row uint32) (why Reason, until int64) {
 
 func (it *item) offered() bool { return it.attempt != nil && it.attempt.step != 0 }
 
+// open says that the item counts as a mail, and would no longer if the receiver refused it now.
+func (it *item) open(now int64) bool {
+	return it.offered() && !it.attempt.uncertain && now < it.attempt.at+longestOpen
+}
+
 // settle counts an attempt from the time of its answer, which is not before the receiver got it. One that was refused does not count.
 func (c change) settle(q *queue, it *item, outcome Outcome) {
 	if !it.offered() {
 		return
 	}
-	was := c.uncount(q, it)
+	was := c.uncount(q, it, outcome == Refused)
 	if outcome != Refused || was.uncertain {
 		c.count(q, it, attempt{uncertain: true, at: c.now, channel: was.channel})
 	}
@@ -156,10 +199,11 @@ func (c change) count(q *queue, it *item, a attempt) {
 	}
 }
 
-// uncount undoes count, and returns the attempt or nil.
-func (c change) uncount(q *queue, it *item) *attempt {
+// uncount undoes count, and returns the attempt or nil. The mail of a contact who is gone cannot be counted anew, and a merge may yet
+// read it. So it stays, unless this attempt was in vain and no earlier one may have arrived.
+func (c change) uncount(q *queue, it *item, inVain bool) *attempt {
 	a := it.attempt
-	if it.attempt = nil; a == nil || c.gone(&it.Transition) {
+	if it.attempt = nil; a == nil || c.gone(&it.Transition) && (a.uncertain || !inVain) {
 		return a
 	}
 	q.mails.remove(it.Row, mailOf(a.at, it.Key))

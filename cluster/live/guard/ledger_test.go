@@ -2,12 +2,14 @@ package guard
 
 import (
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/musterdb/muster/cluster/replica/command"
+	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/section"
@@ -186,5 +188,84 @@ func TestHoursFollowTheClockOnTheWall(t *testing.T) {
 		if got := time.UnixMilli(h.next(from.UnixMilli(), calendar.Find(c[1]))).UTC().Format(time.RFC3339); !ok || got != c[3] {
 			t.Errorf("%q: %s", c, got)
 		}
+	}
+}
+
+func TestNewSettingsApplyToWhatIsParked(t *testing.T) {
+	for _, s := range []Settings{{OmitsEntered: true}, {Rules: Rules{Causes: []string{"time"}}}} {
+		f := newFixture(t, Rules{})
+		keys := []Key{f.do(Step{Sender: 1, Arrivals: f.arrival(0, Wanted), Take: 1}).Offered[0].Key}
+		f.do(Step{Sender: 1, SetsParked: true, Parked: keys})
+		if r := f.do(Step{Sender: 2, Open: &Opening{Previous: 1, Settings: s}, Retry: keys}); len(r.Offered)+r.Parked+r.Waiting != 0 {
+			t.Errorf("%+v: %+v", s, r)
+		}
+	}
+}
+
+func TestCapWaitsForAnOpenAttempt(t *testing.T) {
+	rules := Rules{Cap: Quota{1, calendar.Day}, Channel: "mail"}
+	for name, c := range map[string]struct {
+		outcomes []Outcome
+		leaves   bool
+		wait     int64
+		want     Reason // none: it is offered
+	}{
+		"refused": {[]Outcome{Refused}, false, outcomeWait, none}, "accepted": {[]Outcome{Accepted}, false, outcomeWait, Cap},
+		"unanswered": {[]Outcome{Uncertain}, false, outcomeWait, Cap}, "still open": {nil, false, outcomeWait, Turn},
+		"never settled": {nil, false, longestOpen, Cap}, "left meanwhile": {[]Outcome{Refused}, true, outcomeWait, Overtaken},
+	} {
+		f := newFixture(t, rules)
+		other := func(at int64, s Step) Report {
+			f.steps++
+			s.Trigger, s.Sender, s.Number, s.Take = 2, 1, f.steps, 1
+			if err := f.Apply(s.Encode(), at, numbered{}); err != nil {
+				t.Fatal(err)
+			}
+			return f.Report(2, at)
+		}
+		key := f.do(Step{Sender: 1, ChannelKeep: calendar.Day, Arrivals: f.arrival(0, Wanted), Take: 1}).Offered[0].Key
+		if r := other(now, Step{Open: &Opening{Settings: Settings{Rules: rules}}, Arrivals: f.arrival(0, Wanted)}); r.Waiting != 1 || r.Next != now+outcomeWait {
+			t.Fatalf("%s: %+v", name, r)
+		}
+		for _, outcome := range c.outcomes {
+			f.do(Step{Sender: 1, Settled: []Key{key}, Outcome: outcome})
+		}
+		var s Step
+		if c.leaves {
+			s.Arrivals = f.arrival(0, Unwanted)
+		}
+		r, list := other(now+c.wait, s), f.List(2, now+c.wait)
+		if (len(r.Offered) == 1) != (c.want == none) || c.want != none && list[0].Reason != c.want {
+			t.Errorf("%s: %+v, %+v", name, r, list)
+		}
+	}
+}
+
+// advanced is a shard whose feed is past all transitions of a test.
+type advanced struct{ numbered }
+
+func (advanced) NextNumber() uint64 { return 1000 }
+
+func TestPastOfAMergedContactFollowsItsOpenAttempt(t *testing.T) {
+	for outcome, want := range map[Outcome]int{Accepted: 2, Uncertain: 2, Refused: 0} {
+		f := newFixture(t, Rules{Once: true, Channel: "mail"})
+		key := f.do(Step{Sender: 1, ChannelKeep: calendar.Day, Arrivals: f.arrival(0, Wanted), Take: 1}).Offered[0].Key
+		if err := f.Apply(Retire("0"), now, advanced{}); err != nil || !f.AwaitsOutcome(0, now) || f.AwaitsOutcome(1, now) {
+			t.Fatalf("the attempt is not open for its contact alone: %v", err)
+		}
+		f.do(Step{Sender: 1, Settled: []Key{key}, Outcome: outcome})
+		f.do(Step{Sender: 1, Retry: []Key{key}})
+		if past := f.PastOf(0); len(past) != want || f.AwaitsOutcome(0, now) {
+			t.Errorf("outcome %d leaves %+v", outcome, past)
+		}
+	}
+}
+
+func TestDeletionBeforeTheLedgerIsKnownByItsTransition(t *testing.T) {
+	f := newFixture(t, Rules{})
+	all := slices.Concat(f.arrival(0, Wanted), f.arrival(0, Unwanted), f.arrival(0, Wanted))
+	all[1].Entered, all[1].Cause = false, transition.Delete
+	if r := f.do(Step{Sender: 1, Arrivals: all, Take: 2}); len(r.Offered) != 2 || !slices.Equal(r.Gone, []Key{all[0].Key}) {
+		t.Errorf("%+v", r)
 	}
 }

@@ -44,6 +44,23 @@ func (l *Ledger) PastOf(row uint32) (past Past) {
 	return past
 }
 
+// AwaitsOutcome says that the past of the contact in a row has a mail which the receiver may yet refuse.
+func (l *Ledger) AwaitsOutcome(row uint32, now int64) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, q := range l.queues {
+		if !q.Rules.Counts() {
+			continue
+		}
+		for _, it := range q.taken {
+			if it.Row == row && it.open(now) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 func (c change) inherit(id string, past Past) {
 	row, ok := c.shard.Row(id)
 	if !ok {

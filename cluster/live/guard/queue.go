@@ -97,6 +97,13 @@ func (q *queue) remove(it *item) {
 	}
 }
 
+// omits says that the trigger no longer sends the direction of an item.
+func (q *queue) omits(it *item) bool {
+	return it.Entered && q.OmitsEntered || !it.Entered && q.OmitsLeft
+}
+
+func (q *queue) omitsCause(it *item) bool { return !it.Initial && !q.Rules.Chooses(it.Cause) }
+
 // needsContact says whether an item is held back if its contact is deleted. A receiver of both directions keeps a list of the
 // members, and must hear that the contact has left.
 func (q *queue) needsContact(it *item) bool {

@@ -16,7 +16,7 @@ const (
 	Delay
 	OutsideHours
 	Operation // a load or a merge is changing the contact, or it waits for new boundaries
-	Turn      // only the rate, a pause or the receiver keep it
+	Turn      // only the rate, a pause or a receiver keep it
 
 	Cause
 	Overtaken // the contact has entered or left since
@@ -83,7 +83,9 @@ func (l *Ledger) Report(trigger uint64, now int64) Report {
 	}
 	r.Waiting = len(q.waiting) + r.Taken
 	for _, it := range q.takenWhere(func(it *item) bool { return it.offered() && it.attempt.step == q.step }) {
-		r.Offered = append(r.Offered, it.Transition)
+		if r.Offered = append(r.Offered, it.Transition); l.gone(&it.Transition) {
+			r.Gone = append(r.Gone, it.Key)
+		}
 	}
 	return r
 }

@@ -104,6 +104,7 @@ type Settings struct {
 type Report struct {
 	Sender  uint64
 	Offered []Transition // by the last step; they count as mails until they are settled as refused
+	Gone    []Key        // those of Offered whose contacts were deleted
 	Waiting int          // without those that are parked
 	Parked  int
 	Taken   int   // were offered once, and are neither accepted nor parked. They go before all others

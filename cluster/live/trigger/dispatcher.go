@@ -127,6 +127,14 @@ type Status struct {
 
 	revision uint64    // the senders of earlier ones have ended
 	caughtUp time.Time // all that the feeds had by then is delivered or parked
+	braked   bool      // Error says that the brake has paused the trigger
+}
+
+// forgetBrake drops the message of the brake once the pause is over.
+func (st *Status) forgetBrake(t *catalog.Trigger) {
+	if st.braked && !t.Paused {
+		st.braked, st.Failing, st.Error, st.ErrorAt = false, false, "", time.Time{}
+	}
 }
 
 type status struct {
@@ -148,6 +156,7 @@ func (d *Dispatcher) Status(t *catalog.Trigger) (st Status) {
 		w.status.update(func(s *Status) { st = *s })
 	}
 	st.Delivered = max(st.Delivered, t.Delivered)
+	st.forgetBrake(t) // the next sender may not have begun
 	return st
 }
 

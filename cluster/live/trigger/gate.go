@@ -32,13 +32,14 @@ type gate struct {
 	// fresh are the contacts of the last offer, made at freshAt, but for those with a transition since.
 	fresh   map[string]bool
 	freshAt time.Time
+	gone    map[guard.Key]bool // the transitions of the last offer whose contacts were deleted
 }
 
 // openGate takes the trigger over in all ledgers. It reads who has it, has the catalog confirm that this is still the newest sender,
 // and only then takes it from that one.
 func (s *sender) openGate(ctx context.Context) (_ *gate, err error) {
 	t := s.trigger
-	g := &gate{sender: s, rules: t.Rules(), id: rand.Uint64() | 1, burst: t.Guarding.Burst, offered: map[guard.Key]int{}}
+	g := &gate{sender: s, rules: t.Rules(), id: rand.Uint64() | 1, burst: t.Guarding.Burst, offered: map[guard.Key]int{}, gone: map[guard.Key]bool{}}
 	if g.ledgers, err = s.host.Ledgers(t); err != nil {
 		return nil, err
 	}
@@ -135,7 +136,10 @@ func (g *gate) exchange(ctx context.Context, steps shardSteps) (offers []guard.T
 		for _, t := range g.reports[shard].Offered {
 			offers, g.offered[t.Key] = append(offers, t), shard
 		}
-		g.reports[shard].Offered = nil
+		for _, key := range g.reports[shard].Gone {
+			g.gone[key] = true
+		}
+		g.reports[shard].Offered, g.reports[shard].Gone = nil, nil
 	}
 	return offers, err
 }

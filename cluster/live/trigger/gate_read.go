@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/phrase"
 )
 
 const (
@@ -26,8 +27,8 @@ type brakeError struct {
 }
 
 func (e brakeError) Error() string {
-	return fmt.Sprintf("the brake has paused it: more than %d transitions came within %s, up to %s; RESUME TRIGGER sends what waits, and RESUME TRIGGER … FROM NOW gives it up",
-		e.brake.Count, calendar.FormatDuration(e.brake.Per), calendar.FormatTimestamp(e.at))
+	return fmt.Sprintf("the brake has paused it: more than %s came within %s, up to %s; RESUME TRIGGER sends what waits, and RESUME TRIGGER … FROM NOW gives it up",
+		phrase.Counted(uint64(e.brake.Count), "transition"), calendar.FormatDuration(e.brake.Per), calendar.FormatTimestamp(e.at))
 }
 
 // tripped says whether a burst has had too many transitions that nobody has approved.
@@ -74,6 +75,9 @@ func (g *gate) read(ctx context.Context, stop func() bool) error {
 
 // admit puts transitions into the ledgers, and moves the position behind them.
 func (g *gate) admit(ctx context.Context, page []Transition) error {
+	if g.current(g.trigger) == nil { // the page may have come after a replacement, whose direction and causes must judge it
+		return catalog.ErrRevised
+	}
 	arrivals, skipped := g.arrivals(page)
 	after, burst := page[len(page)-1].After, g.burst
 	var progress catalog.Progress

@@ -145,6 +145,7 @@ func (g *gate) take(ctx context.Context, now int64) ([]catalog.Transition, error
 
 // ask returns what steps make the ledgers offer.
 func (g *gate) ask(ctx context.Context, steps shardSteps) (offered []catalog.Transition, _ error) {
+	clear(g.gone)
 	offers, err := g.exchange(ctx, steps)
 	g.fresh, g.freshAt = map[string]bool{}, time.Now()
 	for i := range offers {

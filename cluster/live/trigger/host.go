@@ -30,7 +30,7 @@ type Host interface {
 	// Names returns what a trigger's base and segment are called now.
 	Names(t *catalog.Trigger) (base, segment string)
 	// Fields returns a trigger's attributes of some contacts as JSON objects, nil for each if it sends none. It may answer
-	// ErrTooLarge for several contacts that have more than MaxFieldBytes.
+	// ErrTooLarge for several contacts that have more than MaxFieldBytes. The empty id has null for each.
 	Fields(ctx context.Context, t *catalog.Trigger, contacts []string) ([]json.RawMessage, error)
 }
 

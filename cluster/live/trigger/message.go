@@ -10,6 +10,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/webhook"
+	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/calendar"
 )
 
@@ -56,11 +57,7 @@ func (s *sender) message(ctx context.Context, from string, transitions []catalog
 	b := body{Type: "segment.transitions", Timestamp: calendar.FormatTimestamp(transitions[0].At)}
 	b.Data.Trigger, b.Data.From = s.trigger.Name, from
 	b.Data.Base, b.Data.Segment = s.host.Names(s.trigger)
-	contacts := make([]string, len(transitions))
-	for i, tr := range transitions {
-		contacts[i] = tr.Contact
-	}
-	objects, err := s.host.Fields(ctx, s.trigger, contacts)
+	objects, err := s.host.Fields(ctx, s.trigger, s.owners(transitions))
 	if err != nil {
 		return webhook.Message{}, err
 	}
@@ -81,6 +78,19 @@ func (s *sender) message(ctx context.Context, from string, transitions []catalog
 	text, err := json.Marshal(&b)
 	t := s.trigger
 	return webhook.Message{URL: t.URL, Secret: t.Secret, OldSecrets: t.OverlapEnds(), Headers: t.Headers, ID: "msg_" + digest(keys), Body: text}, err
+}
+
+// owners returns whose fields go with each transition. That is nobody where the contact is known to be deleted, since the id may be
+// another person's by now.
+func (s *sender) owners(transitions []catalog.Transition) []string {
+	contacts := make([]string, len(transitions))
+	for i := range transitions {
+		tr := &transitions[i]
+		if deleted := tr.Cause == transition.Delete && !tr.Entered || s.gate != nil && s.gate.gone[ledgerKey(tr)]; !deleted {
+			contacts[i] = tr.Contact
+		}
+	}
+	return contacts
 }
 
 // keyOf returns a transition's idempotency key. The instant is in it because numbers are given again after a backup was

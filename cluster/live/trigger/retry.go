@@ -164,12 +164,15 @@ func (s *sender) post(ctx context.Context, b *batch, part []catalog.Transition) 
 type request struct {
 	transitions []catalog.Transition
 	message     webhook.Message // without a body until it is made
+	owners      []string        // of the fields in the message
 }
 
-// prepare returns when an attempt may begin. Guards have the last word, and may take transitions out of the request.
+// prepare returns when an attempt may begin. Guards have the last word, and may take transitions out of the request,
+// or find that a contact is deleted.
 func (s *sender) prepare(ctx context.Context, b *batch, r *request) (err error) {
 	for len(r.transitions) > 0 {
 		if r.message.Body == nil {
+			r.owners = s.owners(r.transitions)
 			if r.message, err = s.message(ctx, b.from, r.transitions); err != nil {
 				return err
 			}
@@ -178,7 +181,7 @@ func (s *sender) prepare(ctx context.Context, b *batch, r *request) (err error) 
 			return err
 		}
 		cleared, err := s.gate.clear(ctx, b, r.transitions)
-		if err != nil || len(cleared) == len(r.transitions) {
+		if err != nil || slices.Equal(s.owners(cleared), r.owners) {
 			return err
 		}
 		*r = request{transitions: cleared}

@@ -49,7 +49,10 @@ type sender struct {
 // run returns nil if nothing more is to be done under this revision.
 func (s *sender) run(ctx context.Context) (err error) {
 	t := s.trigger
-	s.status.update(func(st *Status) { st.Delivered, st.Oldest, st.Failing = t.Delivered, 0, false })
+	s.status.update(func(st *Status) {
+		st.Delivered, st.Oldest, st.Failing = t.Delivered, 0, false
+		st.forgetBrake(t)
+	})
 	if s.stream, err = s.host.Open(ctx, t); err == nil {
 		defer s.stream.Close()
 		s.position, s.saved, s.savedAt = s.stream.Position(), s.stream.Position(), time.Now()
@@ -61,12 +64,13 @@ func (s *sender) run(ctx context.Context) (err error) {
 	if reason == "" {
 		return errors.Join(err, s.flush(ctx))
 	}
+	_, braked := errors.AsType[brakeError](err)
 	s.noteFailure(errors.New(reason))
+	s.status.update(func(st *Status) { st.braked = braked })
 	if t.Paused {
 		return s.flush(ctx)
 	}
 	s.logger().Error("a trigger has paused itself", "reason", reason)
-	_, braked := errors.AsType[brakeError](err)
 	return s.save(ctx, catalog.Progress{Pause: reason, Guards: catalog.GuardProgress{Braked: braked}}, s.position)
 }
 
@@ -263,7 +267,7 @@ func (s *sender) noteFailure(err error) {
 	s.status.update(func(st *Status) {
 		first = !st.Failing
 		st.Failures++
-		st.Failing, st.Error, st.ErrorAt = true, errorText(err), time.Now()
+		st.Failing, st.Error, st.ErrorAt, st.braked = true, errorText(err), time.Now(), false
 	})
 	if first {
 		s.logger().Warn("a trigger cannot deliver", "err", errorText(err))
