@@ -75,7 +75,7 @@ func Run(ctx context.Context, w io.Writer, cfg Config) error {
 	}
 	report(w, cfg, &without.figures, &with.figures)
 	fmt.Fprintln(w)
-	with.steadyFigures.report(w, cfg)
+	with.report(w, cfg)
 	return nil
 }
 

@@ -50,7 +50,7 @@ func Steady(ctx context.Context, w io.Writer, cfg Config) (err error) {
 	if err := r.steadyState(ctx, true); err != nil {
 		return err
 	}
-	r.steadyFigures.report(w, cfg)
+	r.report(w, cfg)
 	return nil
 }
 

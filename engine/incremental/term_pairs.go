@@ -57,7 +57,7 @@ func (l *linker) comparisonOfSteps(x plan.Expr) (comparison, bool) {
 		own, other, op = other, own, op.Flipped()
 	}
 	a, b := own.Type(), other.Type()
-	if has[*plan.StepProp](own) || has[*plan.Prop](other) || a.Kind == schema.KindSet || a.Kind != b.Kind && !(a.Numeric() && b.Numeric()) {
+	if has[*plan.StepProp](own) || has[*plan.Prop](other) || a.Kind == schema.KindSet || a.Kind != b.Kind && (!a.Numeric() || !b.Numeric()) {
 		return comparison{}, false
 	}
 	ownValue, err := scalar.Compile(own, l.env)

@@ -65,7 +65,9 @@ func TestRelay(t *testing.T) {
 		}
 		a.SetRelays(map[string]string{"b": "c"})
 		nodes["c"].Close()
-		if cut.Store(false); !errors.Is(call("b"), ErrUnreachable) && !errors.Is(call("b"), ErrUnreachable) || !a.ReachesDirectly(t.Context(), "b") {
+		cut.Store(false)
+		first, second := call("b"), call("b")
+		if !errors.Is(first, ErrUnreachable) && !errors.Is(second, ErrUnreachable) || !a.ReachesDirectly(t.Context(), "b") {
 			t.Fatal("a call without its relay, or none over the mended link")
 		}
 		a.SetRelays(nil)
