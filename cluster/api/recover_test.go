@@ -96,6 +96,9 @@ func forget(t *testing.T, dir string) {
 
 // TestOlderCatalog: a base that the groups hold is not deleted because a catalog does not know it, and comes back.
 func TestOlderCatalog(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it restarts a node many times")
+	}
 	t.Parallel()
 	f := folder{t, t.TempDir()}
 	f.with(false, "", "CREATE BASE old")
@@ -130,6 +133,9 @@ func TestOlderCatalog(t *testing.T) {
 
 // TestOlderSchema: what is new never shows data of what an older catalog has forgotten.
 func TestOlderSchema(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it restarts a node many times")
+	}
 	t.Parallel()
 	f := folder{t, t.TempDir()}
 	f.with(false, "", "CREATE BASE b")
@@ -149,6 +155,9 @@ func TestOlderSchema(t *testing.T) {
 
 // TestOlderDrop: what was dropped stays dropped under a catalog that still has it.
 func TestOlderDrop(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it restarts a node many times")
+	}
 	t.Parallel()
 	f := folder{t, t.TempDir()}
 	f.with(false, "", "CREATE BASE a", "CREATE BASE b")

@@ -229,6 +229,9 @@ func TestErasureSparesOtherDeletedContacts(t *testing.T) {
 }
 
 func TestRecoverDropsTriggersThatLackSomething(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it restarts a node many times")
+	}
 	t.Parallel()
 	for _, drop := range []string{"DROP ATTRIBUTE score", "DROP SEGMENT adult; DROP ATTRIBUTE age"} {
 		f := newTriggered(t)

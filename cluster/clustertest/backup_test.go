@@ -81,6 +81,9 @@ func (c *Cluster) exportHash(through int) (out string) {
 
 // TestFault36RestoreIntoAnotherCluster backs up four nodes with three voters, and restores into one node and into five voters.
 func TestFault36RestoreIntoAnotherCluster(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for elections")
+	}
 	t.Parallel()
 	contacts := 2000
 	if os.Getenv("MUSTER_CHAOS") != "" {

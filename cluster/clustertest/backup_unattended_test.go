@@ -87,6 +87,9 @@ func ledgerOf(t *testing.T, location, id string) (backup.Ledger, error) {
 }
 
 func TestScheduleSurvivesItsNode(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for elections")
+	}
 	t.Parallel()
 	store := filepath.Join(t.TempDir(), "store")
 	// The clock stands still but for the test, so a backup is due when the test says.

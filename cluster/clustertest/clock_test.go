@@ -14,6 +14,9 @@ import (
 // at once in a short window, none expires early, a write that follows a read is not dated before what was read,
 // and there is an alarm.
 func TestFault23WrongClock(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for elections")
+	}
 	const contacts = 12 // some are in groups that the wrong node leads
 	var offset atomic.Int64
 	c := startShop(t, Options{Nodes: 3, Configure: func(i int, cfg *node.Config) {

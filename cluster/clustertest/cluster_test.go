@@ -185,6 +185,9 @@ func (c *Cluster) filesWith(i int, text string) (found []string) {
 
 // TestErasureReachesEveryDisk: DELETE … NOW names a node that is away, which erases the contact when it is back.
 func TestErasureReachesEveryDisk(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for elections")
+	}
 	c := startShop(t, Options{Nodes: 3, OnDisk: true})
 	c.Ask(0, "shop", "CREATE LIVE SEGMENT any_seen AS DID seen")
 	const first, second = "first-to-be-erased", "second-to-be-erased"
@@ -211,6 +214,9 @@ func TestErasureReachesEveryDisk(t *testing.T) {
 // TestReplicasAreRebuilt: a replica whose directory is gone is made anew, and so are those of a node that stays away. Each time
 // another node is lost afterwards, so the new replicas are needed.
 func TestReplicasAreRebuilt(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for elections")
+	}
 	c := startShop(t, Options{Nodes: 3, OnDisk: true, Configure: func(_ int, cfg *node.Config) { cfg.Cluster.ReplaceAfter = time.Second }})
 	c.Ask(0, "shop", "TRACK seen FOR 'other' (n = 0)")
 	c.track(0, 100)
@@ -247,6 +253,9 @@ func TestReplicasAreRebuilt(t *testing.T) {
 
 // TestNineNodes: groups of five voters on nine nodes go on without two of them.
 func TestNineNodes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for elections")
+	}
 	c := startShop(t, Options{Nodes: 9, Voters: 5})
 	for _, n := range c.Settle().Nodes {
 		if n.Replicas < 8 || n.Replicas > 9 || n.Leads < 1 {
@@ -262,6 +271,9 @@ func TestNineNodes(t *testing.T) {
 
 // TestMissingGroupIsNamed: a group without a quorum fails reads and writes by its name. Writes that wait for it are bounded.
 func TestMissingGroupIsNamed(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for elections")
+	}
 	c := startShop(t, Options{Nodes: 2, Configure: func(_ int, cfg *node.Config) { cfg.Cluster.LeaderWait = 3 * time.Second }})
 	c.Ask(0, "", "CREATE BASE small WITH (spread = 1)")
 	c.Ask(0, "small", "UPSERT CONTACT 'c' SET note = 'a'")
@@ -309,6 +321,9 @@ func TestRightsHoldOnEveryNode(t *testing.T) {
 
 // TestRecoveryFromSeveralFolders: of four nodes none has all groups, and any three have every acknowledged write.
 func TestRecoveryFromSeveralFolders(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for elections")
+	}
 	c := startShop(t, Options{Nodes: 4, OnDisk: true})
 	c.Stop(3) // so its replicas are behind
 	c.track(0, 100)

@@ -39,6 +39,9 @@ func (y *tally) fillFeeds(c *Cluster, through, contacts int) {
 
 // TestImagesBringFeeds: a replica that is built from an image has the old transitions, and one that missed an erasure loses the id.
 func TestImagesBringFeeds(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for elections")
+	}
 	t.Parallel()
 	c := Start(t, Options{Nodes: 3, OnDisk: true})
 	c.createLiveShop(1)
@@ -177,6 +180,9 @@ func TestListingWithLargeFields(t *testing.T) {
 // TestWatchWithoutMajority: a leader that is cut off neither claims to have caught up nor judges a position, and the watch ends with
 // the name of a group.
 func TestWatchWithoutMajority(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for elections")
+	}
 	t.Parallel()
 	c := Start(t, Options{Nodes: 3, Configure: func(_ int, cfg *node.Config) { cfg.Cluster.LeaderWait = 3 * time.Second }})
 	c.createLiveShop(1)

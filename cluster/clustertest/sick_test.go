@@ -93,6 +93,9 @@ func TestCutLink(t *testing.T) {
 
 // TestNodeThatCannotDialIsNotReady: the others still bring it their entries and heartbeats, but it reaches no leader.
 func TestNodeThatCannotDialIsNotReady(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for elections")
+	}
 	c := startShop(t, Options{Nodes: 3, Configure: func(_ int, cfg *node.Config) { cfg.Cluster.LeaderWait = patience }})
 	began := time.Now()
 	c.Cut(1, 0)
@@ -129,6 +132,9 @@ func (c *Cluster) awaitRefusal(i int, reason diag.Reason) {
 
 // TestFullDisk: one full disk stops no write, two do, and each node comes back by itself.
 func TestFullDisk(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for elections")
+	}
 	var used [3]atomic.Uint64 // MiB of 4,096
 	c := startShop(t, Options{Nodes: 3, OnDisk: true, Configure: func(i int, cfg *node.Config) {
 		cfg.Disk = replica.DiskConfig{Ballast: -1, Free: func(string) (uint64, error) { return (4096 - used[i].Load()) << 20, nil }}
@@ -169,6 +175,9 @@ func TestFullDisk(t *testing.T) {
 
 // TestFullNodeIsNeededForTheMajority: it comes back when another node dies, so that reads and deletes go on.
 func TestFullNodeIsNeededForTheMajority(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for elections")
+	}
 	var resident [3]atomic.Int64
 	c := startShop(t, Options{Nodes: 3, Configure: func(i int, cfg *node.Config) { cfg.Memory, cfg.Resident = 1000<<20, resident[i].Load }})
 	resident[2].Store(850 << 20)

@@ -70,6 +70,9 @@ func TestKeyWithOtherRowsAtOnce(t *testing.T) {
 
 // TestAnnouncedBodyTooLarge gets its answer without sending a byte of the body.
 func TestAnnouncedBodyTooLarge(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it sends large bodies")
+	}
 	d := openDoor(t)
 	for _, path := range []string{"contacts", "events/e", "objects/o", "lookups/l", "lists/l", "segments/s", "contacts?load=1&block=0&schema=1"} {
 		conn, err := net.Dial("tcp", strings.TrimPrefix(d.url, "http://"))

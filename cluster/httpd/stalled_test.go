@@ -53,6 +53,9 @@ func (d *door) eventually(what string, is func() bool) {
 
 // TestKillOfStalledReader: KILL ends an export whose client does not read, and lets the shards go.
 func TestKillOfStalledReader(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it sends large bodies")
+	}
 	d := seven(t)
 	var rows strings.Builder
 	rows.WriteString("id\n")
@@ -124,6 +127,9 @@ func TestConnectionAfterKill(t *testing.T) {
 // TestStalledUploads: clients that stop in the middle of their rows keep nobody out, and are given up; one that is slow
 // but sends is not.
 func TestStalledUploads(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it sends large bodies")
+	}
 	d, _ := configured(t, "", Config{BulkBytes: 64 << 20, Stall: 2 * time.Second})
 	d.must("", "CREATE BASE shop")
 	const head, size = "POST /v1/bases/shop/contacts", 32 << 20

@@ -105,6 +105,9 @@ func TestOneCommandLineMakesOneCluster(t *testing.T) {
 }
 
 func TestInitAsksBeforeItGuesses(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for a node that does not answer")
+	}
 	t.Parallel()
 	s := startWaiting(t, loopback(t), []string{"away"}, 5*time.Second) // the start needs as long for its own groups
 	for _, c := range []struct{ method, path, token, body, want string }{

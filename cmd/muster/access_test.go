@@ -13,6 +13,9 @@ import (
 
 // TestAccessOutlivesARestart uses the command line with narrow roles, across a crash and a stop.
 func TestAccessOutlivesARestart(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it restarts a server")
+	}
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
 	data, file := t.TempDir(), filepath.Join(t.TempDir(), "contacts.csv")
 	os.WriteFile(file, []byte("id,email,age\nc1,anna@example.com,35\n"), 0o600)

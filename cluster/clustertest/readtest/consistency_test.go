@@ -87,6 +87,9 @@ func impatient(_ int, cfg *node.Config) { cfg.Cluster.LeaderWait = 3 * time.Seco
 
 // TestLevelsOnACutOffNode: each level answers from a stale replica exactly when it may.
 func TestLevelsOnACutOffNode(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for elections")
+	}
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Nodes: 3, Configure: impatient})
 	cut, other, local := c.Service(2), c.Service(0), consistency.Demand{Level: consistency.Local}
@@ -146,6 +149,9 @@ func majorityOfDataGroup(t *testing.T, groups []node.GroupStatus) [2]int {
 
 // TestMissingGroup loses two of five nodes: the catalog has a quorum and some data groups have none.
 func TestMissingGroup(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for elections")
+	}
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Nodes: 5, Configure: impatient})
 	c.Ask(0, "", "CREATE BASE shop")

@@ -17,6 +17,9 @@ import (
 
 // TestFault30StatementsReserveMemory empties the pool of the node that computes a share, then that of the node that merges it.
 func TestFault30StatementsReserveMemory(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for elections")
+	}
 	t.Parallel()
 	const (
 		holder, door, neither = 1, 0, 2 // the first node has no data, and the others are holders

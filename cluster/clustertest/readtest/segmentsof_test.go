@@ -24,6 +24,9 @@ import (
 // TestSegmentsOfContacts holds SHOW SEGMENTS OF to a SELECT of each segment's members, on random bases whose data, schema, tables
 // and clock change between the calls. The first base is in a cluster too. MUSTER_SEED is the first seed, MUSTER_BASES their number.
 func TestSegmentsOfContacts(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for elections")
+	}
 	t.Parallel()
 	seed, bases := testseed.Draw(t), uint64(4)
 	if given, err := strconv.ParseUint(os.Getenv("MUSTER_BASES"), 10, 64); err == nil {
