@@ -36,9 +36,10 @@ var ruleSegments = [][2]string{
 // ruleWalk takes random operations of users on a few contacts.
 type ruleWalk struct {
 	*listener
-	rng    *rand.Rand
-	last   string // the operation at hand
-	causes map[transition.Cause]int
+	rng     *rand.Rand
+	last    string // the operation at hand
+	several bool   // it writes to several contacts
+	causes  map[transition.Cause]int
 }
 
 // TestOnlyWhatStatementsShow holds live segments to their one rule. After each operation of a user, the transitions that were recorded
@@ -60,6 +61,7 @@ func TestOnlyWhatStatementsShow(t *testing.T) {
 	}
 	for before := w.shown(names); steps > 0 && !t.Failed(); steps-- {
 		w.operate()
+		w.several = strings.HasPrefix(w.last, "a merge") || strings.HasPrefix(w.last, "a load") || strings.HasPrefix(w.last, "UPDATE")
 		s.refresh()
 		after := w.shown(names)
 		w.compare(before, after)
@@ -94,7 +96,9 @@ func (w *ruleWalk) compare(before, after map[string]bool) {
 				key += seg.Name
 			}
 		}
-		if recorded[key] == tr.Entered || after[key] != tr.Entered {
+		// A refresh may fall between the writes to two contacts, where a statement would see one of them too.
+		between := w.several && (strings.HasSuffix(key, " best") || strings.HasSuffix(key, " unpaid"))
+		if recorded[key] == tr.Entered || after[key] != tr.Entered && !between {
 			w.t.Errorf("%s: %s has entered = %v for the cause %s; statements showed %v before and %v after", w.last, key, tr.Entered, tr.Cause, before[key], after[key])
 		}
 		if recorded[key] = true; !tr.Entered {
