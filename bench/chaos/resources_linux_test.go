@@ -142,7 +142,7 @@ func TestFault30MemoryLimit(t *testing.T) {
 	// The small node withdraws, and the others take more than it has room for.
 	for part, last := 20, 0; last == 0 || part < last; part++ {
 		must(t, w.nodes[1].send(t.Context(), "wide/contacts", "", wideContacts(part, 1000)))
-		if wantWithinLimit(); last == 0 && len(small.status().Nodes[0].Short) > 0 {
+		if wantWithinLimit(); last == 0 && small.status().Nodes[0].Short != "" {
 			last = part + 30
 		}
 	}

@@ -67,7 +67,7 @@ func TestStallIsShownEverywhere(t *testing.T) {
 	check := func() {
 		t.Helper()
 		s.shows("SHOW SEGMENTS", "| 90 | 1m | ", "SHOW SEGMENTS", "it reads the live segment firms", "SHOW TRIGGERS", "| 90 | the live segment firms could not")
-		if m := s.mark("sound, firms"); m.CaughtUp || fmt.Sprint(m.Stalled) != "[firms]" || !s.mark("sound").CaughtUp {
+		if m := s.mark("sound, firms"); m.CaughtUp || m.Stalled == nil || fmt.Sprint(m.Stalled.Segments) != "[firms]" || !s.mark("sound").CaughtUp {
 			t.Errorf("the mark of a stalled segment is %+v, or a sound one has not caught up", m)
 		}
 		totals, _ := s.Totals(1)

@@ -32,10 +32,12 @@ type WatchSink interface {
 type Progress struct {
 	Position node.Position
 	CaughtUp bool
-	Clock    int64 // if CaughtUp: all transitions up to this instant were sent
-	// Stalled are the names of the watched segments that cannot go on. With any, the watch has not caught up.
-	Stalled []string
+	Clock    int64    // if CaughtUp: all transitions up to this instant were sent
+	Stalled  *Stalled // if not nil, the watch has not caught up
 }
+
+// Stalled names the watched segments that cannot go on.
+type Stalled struct{ Segments []string }
 
 // EndWatches ends every WATCH, also those to come, and tells it to resume. A server calls it before it waits for its requests.
 func (s *Service) EndWatches() { s.endWatches() }
@@ -164,7 +166,10 @@ func (x *execution) mark(watched *bind.Watched, sub *node.Subscription, p Progre
 	stalls := x.node.Stalls(sub.Schema())
 	for _, seg := range watched.Segments {
 		if _, stalled := stalls[seg.ID]; stalled {
-			p.CaughtUp, p.Clock, p.Stalled = false, 0, append(p.Stalled, seg.Name)
+			if p.Stalled == nil {
+				p.CaughtUp, p.Clock, p.Stalled = false, 0, &Stalled{}
+			}
+			p.Stalled.Segments = append(p.Stalled.Segments, seg.Name)
 		}
 	}
 	return p

@@ -76,7 +76,8 @@ func (s *Store) Unlock(identities io.Reader) (err error) {
 	if !s.encrypted { // or who may write to the place could pass off a backup of their own
 		return fmt.Errorf("%s is not encrypted; leave --identity out if that is as it should be", s.location)
 	}
-	if s.identities, err = age.ParseIdentities(identities); err != nil {
+	s.identities = new([]age.Identity)
+	if *s.identities, err = age.ParseIdentities(identities); err != nil {
 		return errors.New("the identity is no file of secret keys of age, which begin with AGE-SECRET-KEY-")
 	}
 	return nil
@@ -87,7 +88,11 @@ func (s *Store) errLocked() error {
 }
 
 func (s *Store) decrypt(stored []byte) ([]byte, error) {
-	r, err := age.Decrypt(bytes.NewReader(stored), s.identities...)
+	var identities []age.Identity
+	if s.identities != nil {
+		identities = *s.identities
+	}
+	r, err := age.Decrypt(bytes.NewReader(stored), identities...)
 	if err != nil {
 		return nil, err
 	}

@@ -50,7 +50,7 @@ type Store struct {
 	objects
 	location   string
 	encrypted  bool
-	identities []age.Identity // see Unlock
+	identities *[]age.Identity // see Unlock; a pointer, because programs may compare stores
 }
 
 type marker struct {

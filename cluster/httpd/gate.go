@@ -13,7 +13,7 @@ import (
 // Gate is the door's handler from before there is a service behind it: while the node recovers it answers
 // every request at once with 503 and why, instead of letting clients wait for they do not know what.
 type Gate struct {
-	cfg      Config
+	cfg      *Config
 	begin    time.Time
 	opened   chan struct{}
 	open     atomic.Pointer[http.Handler]
@@ -26,7 +26,7 @@ const recovering diag.Reason = "RECOVERING"
 
 // NewGate returns a gate that is shut.
 func NewGate(cfg Config) *Gate {
-	g := &Gate{cfg: cfg, begin: time.Now(), opened: make(chan struct{})}
+	g := &Gate{cfg: &cfg, begin: time.Now(), opened: make(chan struct{})}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", (&server{cfg: cfg}).health)
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {

@@ -143,8 +143,8 @@ func (s *watchStream) Progress(p api.Progress) error {
 	if p.CaughtUp {
 		b = appendAt(b, p.Clock)
 	}
-	if len(p.Stalled) > 0 {
-		b = append(append(append(b, `"stalled":`...), mustJSON(p.Stalled)...), ',')
+	if p.Stalled != nil {
+		b = append(append(append(b, `"stalled":`...), mustJSON(p.Stalled.Segments)...), ',')
 	}
 	return s.send(s.endLine(s.appendPosition(b), "progress"))
 }

@@ -30,7 +30,7 @@ func (n *Node) prepareHistory(ctx context.Context, q *plan.Query, sch *schema.Sc
 		if !ok {
 			continue
 		}
-		since, err := n.HistorySince(ctx, sch, x.Segment)
+		since, err := n.SegmentHistorySince(ctx, sch, x.Segment)
 		if err == nil {
 			err = history.Covers(x, segmentAsked(x, sch), since, n.Clock(sch))
 		}
@@ -76,9 +76,13 @@ func isHistory(r plan.Relative) bool {
 	return ok
 }
 
-// HistorySince returns the instant from which on all transitions of some segments of a base are kept, math.MinInt64 if none was ever
-// dropped. Without segments, nothing is kept from before it.
-func (n *Node) HistorySince(ctx context.Context, sch *schema.Schema, segments ...schema.SegmentID) (int64, error) {
+// HistorySince returns the instant from before which no transition of a base is kept, math.MinInt64 if none was ever dropped.
+func (n *Node) HistorySince(ctx context.Context, sch *schema.Schema) (int64, error) {
+	return n.SegmentHistorySince(ctx, sch)
+}
+
+// SegmentHistorySince returns the instant from which on all transitions of some segments are kept, math.MinInt64 if none was ever dropped.
+func (n *Node) SegmentHistorySince(ctx context.Context, sch *schema.Schema, segments ...schema.SegmentID) (int64, error) {
 	var fragments []int64
 	var err error
 	if n.derivation() == 1 { // no feed is thinned, and some nodes may know only this question

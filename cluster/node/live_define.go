@@ -142,7 +142,7 @@ func (n *Node) liveSource(ctx context.Context, sch *schema.Schema) *live.Source 
 		Find:   func(q *plan.Query) ([]byte, error) { return n.findBoundaries(ctx, q, sch) },
 		Failed: func(_ *schema.Segment, err error) error { return err },
 		Lost: func(x *plan.History) bool {
-			since, err := n.HistorySince(ctx, sch, x.Segment)
+			since, err := n.SegmentHistorySince(ctx, sch, x.Segment)
 			return err != nil || max(x.From, segmentAsked(x, sch).LiveSince) < since
 		},
 	}

@@ -88,8 +88,8 @@ func whyUnfit(st Status, g GroupStatus, r ReplicaStatus) string {
 		return r.Node + " is down"
 	case r.Problem != "":
 		return "the replica on " + r.Node + " has stopped"
-	case len(st.Nodes[i].Short) > 0:
-		return r.Node + " is short of " + strings.Join(st.Nodes[i].Short, " and ")
+	case st.Nodes[i].Short != "":
+		return r.Node + " is short of " + st.Nodes[i].Short
 	case r.Behind || g.Pending == "catching up on "+r.Node: // the release before says only the second
 		return r.Node + " has not caught up"
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"strings"
 	"time"
 
 	"github.com/musterdb/muster/cluster/replica"
@@ -86,7 +87,7 @@ func (r room) describe(st *Status, s *NodeStatus) {
 	}{{AlarmDisk, disk, r.disk()}, {AlarmMemory, memory, r.memory()}} {
 		switch of.level {
 		case RoomShort:
-			s.Short = append(s.Short, of.kind)
+			s.Short = strings.TrimPrefix(s.Short+" and "+of.kind, " and ")
 			raise(st, of.kind, "the "+of.kind+" of "+s.Name+" is almost full"+of.figures)
 		case RoomLow:
 			st.Warnings = append(st.Warnings, "the "+of.kind+" of "+s.Name+" is filling up"+of.figures)

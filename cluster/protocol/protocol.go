@@ -46,7 +46,7 @@ type NodeStatus struct {
 	Leads    int    `json:"leads"`    // data groups
 	Skew     int64  `json:"skew_ms"`  // its machine's clock minus that of the cluster
 
-	Short []string `json:"short,omitempty"` // what it has too little of to store more: disk, memory
+	Short string `json:"short,omitempty"` // what it has too little of to store more: "disk", "memory" or "disk and memory"
 
 	Zone  string `json:"zone,omitempty"`
 	Error string `json:"error,omitempty"` // why it does not answer the node that was asked

@@ -157,7 +157,7 @@ func (x *Statement) liveFacts(ctx context.Context, sch *schema.Schema, seg *sche
 	if err != nil {
 		return nil, err
 	}
-	since, err := x.Node.HistorySince(ctx, sch, seg.ID)
+	since, err := x.Node.SegmentHistorySince(ctx, sch, seg.ID)
 	if err != nil {
 		return nil, err
 	}
