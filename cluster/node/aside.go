@@ -19,41 +19,44 @@ import (
 const asideName = "aside"
 
 // asideDir returns where the replica of a group is kept.
-func (n *Node) asideDir(id groupID) string { return filepath.Join(n.cfg.Dir, asideName, id.String()) }
+func (me *identity) asideDir(id groupID) string {
+	return filepath.Join(me.node.cfg.Dir, asideName, id.String())
+}
 
 // keptAside returns the groups that have a directory aside.
-func (n *Node) keptAside() []groupID {
-	if n.cfg.Dir == "" {
+func (me *identity) keptAside() []groupID {
+	if me.node.cfg.Dir == "" {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(allGroups[:]), func(id groupID) bool {
-		_, err := os.Stat(n.asideDir(id))
+		_, err := os.Stat(me.asideDir(id))
 		return errors.Is(err, fs.ErrNotExist)
 	})
 }
 
 // noteDifferences raises the alarm for replicas that have stopped because they differ.
-func (n *Node) noteDifferences() {
+func (me *identity) noteDifferences() {
 	for _, id := range allGroups {
-		if g := n.replicaOf(id); g != nil && errors.Is(g.Err(), replica.ErrDiverged) {
-			n.noteDiffered(id)
+		if g := me.node.replicaOf(id); g != nil && errors.Is(g.Err(), replica.ErrDiverged) {
+			me.noteDiffered(id)
 		}
 	}
 }
 
-func (n *Node) noteDiffered(id groupID) {
-	if slices.Contains(n.record.read().Differed, id) {
+func (me *identity) noteDiffered(id groupID) {
+	if slices.Contains(me.record.read().Differed, id) {
 		return
 	}
-	n.logUnrecorded(n.record.update(func(r *record) {
+	me.node.logUnrecorded(me.record.update(func(r *record) {
 		r.Differed = slices.Compact(slices.Sorted(slices.Values(append(r.Differed, id))))
 	}))
 }
 
 // discard takes away the directory of a replica that is closed.
-func (n *Node) discard(id groupID) error {
-	dir, aside := n.groupDir(id), n.asideDir(id)
-	if _, err := os.Stat(dir); err != nil || !slices.Contains(n.record.read().Differed, id) || slices.Contains(n.keptAside(), id) {
+func (me *identity) discard(id groupID) error {
+	n := me.node
+	dir, aside := n.groupDir(id), me.asideDir(id)
+	if _, err := os.Stat(dir); err != nil || !slices.Contains(me.record.read().Differed, id) || slices.Contains(me.keptAside(), id) {
 		return os.RemoveAll(dir)
 	}
 	if err := replica.MakeDir(filepath.Dir(aside)); err != nil {
@@ -66,11 +69,11 @@ func (n *Node) discard(id groupID) error {
 	return errors.Join(durable.Sync(filepath.Dir(aside)), durable.Sync(n.cfg.Dir))
 }
 
-func (n *Node) differedAlarm(groups []groupID) string {
+func (me *identity) differedAlarm(groups []groupID) string {
 	alarm := fmt.Sprintf("replicas differed from the majority: %s. Another node was started from an older copy of its folder, which can lose writes, or this machine's memory has failed",
 		someOf(namesOfGroups(groups)))
-	if n.cfg.Dir != "" {
-		alarm += ". Those that are rebuilt are kept in " + filepath.Join(n.cfg.Dir, asideName)
+	if me.node.cfg.Dir != "" {
+		alarm += ". Those that are rebuilt are kept in " + filepath.Join(me.node.cfg.Dir, asideName)
 	}
 	return alarm
 }

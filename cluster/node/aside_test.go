@@ -18,29 +18,29 @@ func TestFirstReplicaThatDifferedIsKept(t *testing.T) {
 	}
 	must(n.marker.open(n.cfg.Dir, false))
 	n.id = n.marker.read().Node
-	n.openIdentity()
-	n.noteDiffered(3)
+	n.identity.open()
+	n.identity.noteDiffered(3)
 	for _, replica := range []string{"first", "second"} {
 		for _, id := range []groupID{3, 4} {
 			must(os.MkdirAll(filepath.Join(n.groupDir(id), replica), 0o700))
-			must(n.discard(id))
+			must(n.identity.discard(id))
 		}
 	}
-	if kept, _ := os.ReadDir(n.asideDir(3)); len(kept) != 1 || kept[0].Name() != "first" || len(n.keptAside()) != 1 {
-		t.Fatalf("the groups %v are aside, d03 with %v", n.keptAside(), kept)
+	if kept, _ := os.ReadDir(n.identity.asideDir(3)); len(kept) != 1 || kept[0].Name() != "first" || len(n.identity.keptAside()) != 1 {
+		t.Fatalf("the groups %v are aside, d03 with %v", n.identity.keptAside(), kept)
 	}
 	must(os.WriteFile(filepath.Join(n.cfg.Dir, recordName), []byte("damaged"), 0o600))
-	if n.openIdentity(); !strings.Contains(strings.Join(n.ownAlarms(), ""), "differed from the majority: d03") {
-		t.Errorf("the alarms are %q", n.ownAlarms())
+	if n.identity.open(); !strings.Contains(strings.Join(n.identity.ownAlarms(), ""), "differed from the majority: d03") {
+		t.Errorf("the alarms are %q", n.identity.ownAlarms())
 	}
-	if must(n.notErasedAside(t.Context(), []groupID{4})); n.notErasedAside(t.Context(), []groupID{3}) == nil {
+	if must(n.identity.notErasedAside(t.Context(), []groupID{4})); n.identity.notErasedAside(t.Context(), []groupID{3}) == nil {
 		t.Error("an erasure is said to be complete")
 	}
-	if _, err := n.clearHere(t.Context(), clearRequest{}); err == nil {
+	if _, err := n.identity.clearHere(t.Context(), clearRequest{}); err == nil {
 		t.Error("it was deleted without force")
 	}
-	_, err := n.clearHere(t.Context(), clearRequest{Force: true})
-	if must(err); len(n.keptAside())+len(n.ownAlarms()) > 0 {
-		t.Errorf("%v and %q are left", n.keptAside(), n.ownAlarms())
+	_, err := n.identity.clearHere(t.Context(), clearRequest{Force: true})
+	if must(err); len(n.identity.keptAside())+len(n.identity.ownAlarms()) > 0 {
+		t.Errorf("%v and %q are left", n.identity.keptAside(), n.identity.ownAlarms())
 	}
 }

@@ -15,11 +15,12 @@ import (
 
 // All bytes of a backup pass through the node that is asked, so only that node needs the folder or the keys of the bucket.
 
-func (n *Node) serveBackups() {
-	n.serveStores()
-	backupTurnCall.serve(n, n.answerTurn)
+func (bk *backupKeeper) serve() {
+	n := bk.node
+	bk.serveStores()
+	backupTurnCall.serve(n, bk.answerTurn)
 	if n.network != nil {
-		n.network.Handle(cutStream, n.servePoint)
+		n.network.Handle(cutStream, bk.servePoint)
 	}
 }
 
@@ -30,14 +31,14 @@ func (n *Node) Backup(ctx context.Context, dir string) (err error) {
 	if err := checkBackupFolder(dir, n.cfg.Dir); err != nil {
 		return err
 	}
-	end := n.beginBackup(dir, false)
+	end := n.backups.begin(dir, false)
 	defer func() { end(backup.Summary{}, err) }()
 	folder, err := newFolderWriter(dir)
 	if err != nil {
 		return err
 	}
 	folder.paced, folder.limits = true, n.cfg.Limits
-	_, format, err := n.copyPoint(ctx, folder.add)
+	_, format, err := n.backups.copyPoint(ctx, folder.add)
 	if err == nil {
 		err = folder.finish(format)
 	}
@@ -73,30 +74,30 @@ func (n *Node) BackupWith(ctx context.Context, job StoreBackup) (done backup.Sum
 	if err := checkStore(job.Location, n.cfg.Dir); err != nil {
 		return done, err
 	}
-	began, end := n.cfg.Elapsed(), n.beginBackup(job.Location, job.scheduled)
+	began, end := n.cfg.Elapsed(), n.backups.begin(job.Location, job.scheduled)
 	defer func() { end(done, err) }()
-	store, err := n.openStore(ctx, &job)
+	store, err := n.backups.openStore(ctx, &job)
 	if err != nil {
 		return done, err
 	}
 	// Before the backup point, so that an erasure is either in the backup point or on its way to the store.
 	own := catalog.BackupStore{Node: n.id, Location: job.Location}
-	if err := n.addToBackups(ctx, catalog.Backups{Salt: string(backup.NewSalt()), Stores: []catalog.BackupStore{own}}); err != nil {
+	if err := n.backups.addToBackups(ctx, catalog.Backups{Salt: string(backup.NewSalt()), Stores: []catalog.BackupStore{own}}); err != nil {
 		return done, err
 	}
 	if err := n.SyncCatalog(ctx); err != nil {
 		return done, err
 	}
 	erasures := len(n.cat.Backups().Ledger) // the backup writes at least these
-	if err = n.markStore(ctx, store, job.Location); err == nil {
-		done, err = n.writeToStore(ctx, store, job)
+	if err = n.backups.markStore(ctx, store, job.Location); err == nil {
+		done, err = n.backups.writeToStore(ctx, store, job)
 	}
 	if err != nil {
 		return done, notWritten(job.Location, err).WithHint("see to what is wrong and begin again; earlier backups and the server's own data are as they were")
 	}
 	made := catalog.BackupMade{Time: done.Time.UnixMilli(), Millis: (n.cfg.Elapsed() - began).Milliseconds(), Bytes: done.Bytes, Added: done.Added}
-	unnoted := errors.Join(n.noteStore(ctx, own, catalog.StoreState{Has: erasures, Last: made}),
-		n.carryErasures(ctx, carryTimeout, func(s catalog.BackupStore) bool { return s.Location == job.Location && s.Lacks() }))
+	unnoted := errors.Join(n.backups.noteStore(ctx, own, catalog.StoreState{Has: erasures, Last: made}),
+		n.backups.carryErasures(ctx, carryTimeout, func(s catalog.BackupStore) bool { return s.Location == job.Location && s.Lacks() }))
 	if unnoted != nil {
 		n.cfg.Logger.Warn("the backup is whole, but metrics and alarms do not know of it", "store", job.Location, "err", unnoted)
 	}
@@ -104,7 +105,8 @@ func (n *Node) BackupWith(ctx context.Context, job StoreBackup) (done backup.Sum
 }
 
 // openStore opens or makes the store of a job, and settles its recipients.
-func (n *Node) openStore(ctx context.Context, job *StoreBackup) (store *backup.Store, err error) {
+func (bk *backupKeeper) openStore(ctx context.Context, job *StoreBackup) (store *backup.Store, err error) {
+	n := bk.node
 	if job.to = n.cfg.BackupRecipients; len(job.Recipients) > 0 {
 		if !job.to.IsZero() {
 			return nil, diag.New(diag.Invalid, diag.Span{}, "this server encrypts all backups to the keys of its --backup-recipient").WithHint("name no recipient")
@@ -130,32 +132,33 @@ func (n *Node) openStore(ctx context.Context, job *StoreBackup) (store *backup.S
 	return store, nil
 }
 
-func (n *Node) writeToStore(ctx context.Context, store *backup.Store, job StoreBackup) (done backup.Summary, err error) {
+func (bk *backupKeeper) writeToStore(ctx context.Context, store *backup.Store, job StoreBackup) (done backup.Summary, err error) {
 	for range storeAttempts {
-		if done, err = n.writeOnce(ctx, store, job); !misrouted(err) && !errors.Is(err, feed.ErrClosed) {
+		if done, err = bk.writeOnce(ctx, store, job); !misrouted(err) && !errors.Is(err, feed.ErrClosed) {
 			break
 		}
 	}
 	return done, err
 }
 
-func (n *Node) writeOnce(ctx context.Context, store *backup.Store, job StoreBackup) (backup.Summary, error) {
-	w, err := store.BeginWith(ctx, backup.Options{Full: job.Full, Scheduled: job.scheduled, Recipients: job.to, Salt: backup.Salt(n.cat.Backups().Salt)})
+func (bk *backupKeeper) writeOnce(ctx context.Context, store *backup.Store, job StoreBackup) (backup.Summary, error) {
+	w, err := store.BeginWith(ctx, backup.Options{Full: job.Full, Scheduled: job.scheduled, Recipients: job.to, Salt: backup.Salt(bk.node.cat.Backups().Salt)})
 	if err != nil {
 		return backup.Summary{}, err
 	}
 	defer w.Close()
-	at, format, err := n.copyPoint(ctx, w.Add)
+	at, format, err := bk.copyPoint(ctx, w.Add)
 	if err != nil {
 		return backup.Summary{}, err
 	}
-	known := n.cat.Backups()
+	known := bk.node.cat.Backups()
 	return w.Commit(at, format, backup.Salt(known.Salt), known.Ledger)
 }
 
 // copyPoint takes a backup point and gives its files to a sink. It returns when the backup point was, and the format of the data.
-func (n *Node) copyPoint(ctx context.Context, to fileSink) (at time.Time, format int, err error) {
-	c, err := n.takeBackupPoint(ctx)
+func (bk *backupKeeper) copyPoint(ctx context.Context, to fileSink) (at time.Time, format int, err error) {
+	n := bk.node
+	c, err := bk.takeBackupPoint(ctx)
 	if err != nil {
 		return at, 0, err
 	}

@@ -36,18 +36,18 @@ const (
 	erasuresPerImage = 100_000
 )
 
-func (n *Node) addToBackups(ctx context.Context, more catalog.Backups) error {
-	_, err := n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpAddToBackups, Backups: more})
+func (bk *backupKeeper) addToBackups(ctx context.Context, more catalog.Backups) error {
+	_, err := bk.node.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpAddToBackups, Backups: more})
 	return err
 }
 
 // recordErasure enters contacts into the ledger, once their groups are rid of them, and has it written to the stores. A store that
 // cannot be reached does not fail the erasure.
-func (n *Node) recordErasure(ctx context.Context, e erasure) error {
-	if err := n.SyncCatalog(ctx); err != nil {
+func (bk *backupKeeper) recordErasure(ctx context.Context, e erasure) error {
+	if err := bk.node.SyncCatalog(ctx); err != nil {
 		return err
 	}
-	known := n.cat.Backups()
+	known := bk.node.cat.Backups()
 	if known.Salt == "" || e.replayed {
 		return nil
 	}
@@ -56,14 +56,15 @@ func (n *Node) recordErasure(ctx context.Context, e erasure) error {
 		entry := backup.Salt(known.Salt).NewErasure(uint32(e.Schema.Base), id)
 		entries = append(entries, entry[:]...)
 	}
-	if err := n.addToBackups(ctx, catalog.Backups{Ledger: entries}); err != nil {
+	if err := bk.addToBackups(ctx, catalog.Backups{Ledger: entries}); err != nil {
 		return err
 	}
-	return n.carryErasures(ctx, carryTimeout, func(catalog.BackupStore) bool { return true })
+	return bk.carryErasures(ctx, carryTimeout, func(catalog.BackupStore) bool { return true })
 }
 
 // replayErasures applies the ledger of a restored folder, before the node serves. A start that is cut off does it again.
-func (n *Node) replayErasures(ctx context.Context) error {
+func (bk *backupKeeper) replayErasures(ctx context.Context) error {
+	n := bk.node
 	if n.cfg.Dir == "" || n.membership() != nil {
 		return nil
 	}
@@ -92,7 +93,7 @@ func (n *Node) replayErasures(ctx context.Context) error {
 			continue
 		}
 		erased := func(id []byte) bool { return hashes[salt.Hash(uint32(sch.Base), id)] }
-		if err := n.eraseWhere(ctx, sch, erased); err != nil {
+		if err := bk.eraseWhere(ctx, sch, erased); err != nil {
 			return fmt.Errorf("erase the contacts of base %s that were erased after the backup: %w", sch.Name, err)
 		}
 	}
@@ -103,7 +104,7 @@ func (n *Node) replayErasures(ctx context.Context) error {
 		return os.Remove(saltPath)
 	}
 	for entries := range slices.Chunk(later, erasuresAtOnce*len(backup.Erasure{})) {
-		if err := n.addToBackups(ctx, catalog.Backups{Ledger: entries}); err != nil {
+		if err := bk.addToBackups(ctx, catalog.Backups{Ledger: entries}); err != nil {
 			return err
 		}
 	}
@@ -111,9 +112,10 @@ func (n *Node) replayErasures(ctx context.Context) error {
 }
 
 // eraseWhere erases the contacts of a base whose ids pass a test, on a node that is alone.
-func (n *Node) eraseWhere(ctx context.Context, sch *schema.Schema, erased func(id []byte) bool) error {
+func (bk *backupKeeper) eraseWhere(ctx context.Context, sch *schema.Schema, erased func(id []byte) bool) error {
+	n := bk.node
 	found := map[string][]byte{}
-	err := n.visitIDs(sch, func(id []byte) {
+	err := bk.visitIDs(sch, func(id []byte) {
 		if erased(id) {
 			found[string(id)] = bytes.Clone(id)
 		}
@@ -142,14 +144,14 @@ func (n *Node) eraseWhere(ctx context.Context, sch *schema.Schema, erased func(i
 }
 
 // visitIDs passes the ids in a base's shards, feeds and triggers. The last two also know contacts that are deleted.
-func (n *Node) visitIDs(sch *schema.Schema, visit func(id []byte)) error {
-	for _, t := range n.cat.Triggers(sch.Base) {
+func (bk *backupKeeper) visitIDs(sch *schema.Schema, visit func(id []byte)) error {
+	for _, t := range bk.node.cat.Triggers(sch.Base) {
 		for _, tr := range slices.Concat(t.Parked, t.Outbox) {
 			visit([]byte(tr.Contact))
 		}
 	}
 	for _, group := range groupsOfBase(sch) {
-		g := n.local(group)
+		g := bk.node.local(group)
 		shard := g.sm.Shard(sch.Base)
 		if shard == nil {
 			continue

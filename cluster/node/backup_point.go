@@ -46,8 +46,9 @@ type holdRequest struct {
 type backupPoint []pointFragment
 
 // takeBackupPoint pins all groups. The backup point ends with ctx.
-func (n *Node) takeBackupPoint(ctx context.Context) (_ backupPoint, err error) {
-	if err := n.outsider(); err != nil { // its backup would be taken for the cluster's newest
+func (bk *backupKeeper) takeBackupPoint(ctx context.Context) (_ backupPoint, err error) {
+	n := bk.node
+	if err := n.identity.outsider(); err != nil { // its backup would be taken for the cluster's newest
 		return nil, err
 	}
 	for attempt := range pointAttempts {
@@ -62,7 +63,7 @@ func (n *Node) takeBackupPoint(ctx context.Context) (_ backupPoint, err error) {
 			break
 		}
 		limit := min(firstHold<<attempt, longestHold)
-		c, groups := n.pointFragments()
+		c, groups := bk.pointFragments()
 		if err = c.take(ctx, groups, limit); err == nil {
 			return c, nil
 		}
@@ -83,7 +84,8 @@ func (c backupPoint) take(ctx context.Context, groups [][]groupID, limit time.Du
 }
 
 // pointFragments returns a fragment for each node that leads, and its groups.
-func (n *Node) pointFragments() (c backupPoint, groups [][]groupID) {
+func (bk *backupKeeper) pointFragments() (c backupPoint, groups [][]groupID) {
+	n := bk.node
 	led := map[string][]groupID{}
 	for _, id := range allGroups {
 		leader := n.leaderOf(id)

@@ -94,11 +94,11 @@ func (c *remotePoint) close() {
 	}
 }
 
-func (n *Node) servePoint(ctx context.Context, stream *peer.Stream) error {
-	if !n.isOpen() {
+func (bk *backupKeeper) servePoint(ctx context.Context, stream *peer.Stream) error {
+	if !bk.node.isOpen() {
 		return replica.ErrClosed
 	}
-	c := &localPoint{node: n}
+	c := &localPoint{node: bk.node}
 	defer c.close()
 	var q holdRequest
 	if err := stream.Recv(&q); err != nil {

@@ -50,7 +50,7 @@ const (
 	futureSlack = 5 * time.Minute
 )
 
-// scheduleState is guarded by backupState.mu.
+// scheduleState is guarded by backupKeeper.mu.
 type scheduleState struct {
 	running bool
 	failure error // of the last attempt, while the backup is still due
@@ -65,55 +65,59 @@ type backupTurn struct {
 	Willing bool // it has the same schedule, and has not failed at it
 }
 
-func (n *Node) withSchedule(edit func(*scheduleState)) scheduleState {
-	n.backups.mu.Lock()
-	defer n.backups.mu.Unlock()
+func (bk *backupKeeper) withSchedule(edit func(*scheduleState)) scheduleState {
+	bk.mu.Lock()
+	defer bk.mu.Unlock()
 	if edit != nil {
-		edit(&n.backups.schedule)
+		edit(&bk.schedule)
 	}
-	return n.backups.schedule
+	return bk.schedule
 }
 
-func (n *Node) answerTurn(_ context.Context, other BackupSchedule) (backupTurn, error) {
-	own, state := n.cfg.BackupSchedule, n.withSchedule(nil)
+func (bk *backupKeeper) answerTurn(_ context.Context, other BackupSchedule) (backupTurn, error) {
+	own, state := bk.node.cfg.BackupSchedule, bk.withSchedule(nil)
 	if own.Location != other.Location {
 		return backupTurn{}, nil
 	}
-	return backupTurn{Running: state.running, Willing: own.Every == other.Every && own.Offset == other.Offset && state.failure == nil && n.canBackUp()}, nil
+	return backupTurn{Running: state.running, Willing: own.Every == other.Every && own.Offset == other.Offset && state.failure == nil && bk.canBackUp()}, nil
 }
 
-func (n *Node) canBackUp() bool { return !n.stopping.Load() && !n.removed.Load() && n.Ready() == nil }
+func (bk *backupKeeper) canBackUp() bool {
+	return !bk.node.stopping.Load() && !bk.node.removed.Load() && bk.node.Ready() == nil
+}
 
-// startBackups starts the loops that tend the stores and keep the schedule.
-func (n *Node) startBackups() {
+// start starts the loops that tend the stores and keep the schedule.
+func (bk *backupKeeper) start() {
+	n := bk.node
 	if n.cfg.offline {
 		return
 	}
-	n.upkeep.every(tendEvery, func() { n.tendStores(n.upkeep.ctx) })
+	n.upkeep.every(tendEvery, func() { bk.tendStores(n.upkeep.ctx) })
 	if s := n.cfg.BackupSchedule; s.Location != "" {
 		n.cfg.Logger.Info("backups are scheduled", "store", s.Location, "every", s.Every, "encrypted", !n.cfg.BackupRecipients.IsZero())
-		n.upkeep.every(min(s.Every/10, longestScheduleTick), func() { n.keepSchedule(n.upkeep.ctx) })
+		n.upkeep.every(min(s.Every/10, longestScheduleTick), func() { bk.keepSchedule(n.upkeep.ctx) })
 	}
 }
 
-func (n *Node) backupIsDue() bool {
-	s, now := n.cfg.BackupSchedule, n.Wall()
+func (bk *backupKeeper) backupIsDue() bool {
+	s, now := bk.node.cfg.BackupSchedule, bk.node.Wall()
 	covers := func(at int64) bool { return at >= s.dueSince(now) && at <= now+futureSlack.Milliseconds() }
-	return !covers(n.withSchedule(nil).found) &&
-		!slices.ContainsFunc(n.stores(), func(known catalog.BackupStore) bool { return known.Location == s.Location && covers(known.Last.Time) })
+	return !covers(bk.withSchedule(nil).found) &&
+		!slices.ContainsFunc(bk.stores(), func(known catalog.BackupStore) bool { return known.Location == s.Location && covers(known.Last.Time) })
 }
 
-func (n *Node) keepSchedule(ctx context.Context) {
-	if !n.backupIsDue() {
-		n.withSchedule(func(s *scheduleState) { *s = scheduleState{found: s.found} })
+func (bk *backupKeeper) keepSchedule(ctx context.Context) {
+	n := bk.node
+	if !bk.backupIsDue() {
+		bk.withSchedule(func(s *scheduleState) { *s = scheduleState{found: s.found} })
 		return
 	}
-	if n.cfg.Elapsed() < n.withSchedule(nil).retryAt || !n.canBackUp() || !n.hasTurn(ctx) {
+	if n.cfg.Elapsed() < bk.withSchedule(nil).retryAt || !bk.canBackUp() || !bk.hasTurn(ctx) {
 		return
 	}
-	n.withSchedule(func(s *scheduleState) { s.running = true })
-	err := n.backUpAndPrune(ctx)
-	n.withSchedule(func(s *scheduleState) {
+	bk.withSchedule(func(s *scheduleState) { s.running = true })
+	err := bk.backUpAndPrune(ctx)
+	bk.withSchedule(func(s *scheduleState) {
 		if s.running, s.failure = false, err; err != nil {
 			s.pause = min(max(2*s.pause, firstBackupPause), longestBackupPause, n.cfg.BackupSchedule.Every)
 			s.retryAt = n.cfg.Elapsed() + s.pause
@@ -122,8 +126,9 @@ func (n *Node) keepSchedule(ctx context.Context) {
 }
 
 // hasTurn passes over nodes that do not answer.
-func (n *Node) hasTurn(ctx context.Context) bool {
-	return !slices.ContainsFunc(n.nodesAtHand(), func(node string) bool {
+func (bk *backupKeeper) hasTurn(ctx context.Context) bool {
+	n := bk.node
+	return !slices.ContainsFunc(bk.nodesAtHand(), func(node string) bool {
 		ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 		defer cancel()
 		other, err := backupTurnCall.ask(ctx, n, node, n.cfg.BackupSchedule)
@@ -131,18 +136,19 @@ func (n *Node) hasTurn(ctx context.Context) bool {
 	})
 }
 
-func (n *Node) backUpAndPrune(ctx context.Context) error {
+func (bk *backupKeeper) backUpAndPrune(ctx context.Context) error {
+	n := bk.node
 	s := n.cfg.BackupSchedule
 	job := StoreBackup{Location: s.Location, scheduled: true}
-	store, err := n.openStore(ctx, &job)
+	store, err := bk.openStore(ctx, &job)
 	if err == nil {
-		err = n.findLatest(ctx, store)
+		err = bk.findLatest(ctx, store)
 	}
 	if err != nil {
-		n.beginBackup(s.Location, true)(backup.Summary{}, err)
+		bk.begin(s.Location, true)(backup.Summary{}, err)
 		return err
 	}
-	if !n.backupIsDue() {
+	if !bk.backupIsDue() {
 		return nil
 	}
 	if _, err := n.BackupWith(ctx, job); err != nil {
@@ -153,7 +159,7 @@ func (n *Node) backUpAndPrune(ctx context.Context) error {
 		n.cfg.Logger.Info("old backups were dropped", "store", s.Location, "ids", dropped)
 	}
 	if err != nil && ctx.Err() == nil {
-		n.backups.prunesFailed.Add(1)
+		bk.prunesFailed.Add(1)
 		n.cfg.Logger.Warn("old backups could not be dropped; it is tried again after the next backup", "store", s.Location, "err", err)
 	}
 	return nil
@@ -161,8 +167,8 @@ func (n *Node) backUpAndPrune(ctx context.Context) error {
 
 // findLatest asks the store, which knows of backups that this node has not heard of. It stops the schedule of a restored copy that was
 // started with its original's options, which would put its own backups among the real ones and prune those.
-func (n *Node) findLatest(ctx context.Context, store *backup.Store) error {
-	latest, err := store.Latest(ctx, backup.Salt(n.cat.Backups().Salt))
+func (bk *backupKeeper) findLatest(ctx context.Context, store *backup.Store) error {
+	latest, err := store.Latest(ctx, backup.Salt(bk.node.cat.Backups().Salt))
 	if err != nil || latest.ID == "" {
 		return err
 	}
@@ -170,17 +176,17 @@ func (n *Node) findLatest(ctx context.Context, store *backup.Store) error {
 	if err != nil {
 		return err
 	}
-	location := n.cfg.BackupSchedule.Location
-	if !n.isAmong(writers) && !slices.ContainsFunc(n.stores(), func(s catalog.BackupStore) bool { return s.Location == location && n.isOwnNode(s.Node) }) {
+	location := bk.node.cfg.BackupSchedule.Location
+	if !bk.isAmong(writers) && !slices.ContainsFunc(bk.stores(), func(s catalog.BackupStore) bool { return s.Location == location && bk.isOwnNode(s.Node) }) {
 		return fmt.Errorf("%w; if it has taken the original's place, run: muster admin backup --to %s", errRestoredCopy, location)
 	}
-	n.withSchedule(func(s *scheduleState) { s.found = latest.Time.UnixMilli() })
+	bk.withSchedule(func(s *scheduleState) { s.found = latest.Time.UnixMilli() })
 	return nil
 }
 
-func (n *Node) scheduleAlarms() []string {
-	if failure := n.withSchedule(nil).failure; failure != nil && n.backupIsDue() {
-		return []string{fmt.Sprintf("the scheduled backup to %s has failed, and is tried again: %s", n.cfg.BackupSchedule.Location, withHint(failure))}
+func (bk *backupKeeper) scheduleAlarms() []string {
+	if failure := bk.withSchedule(nil).failure; failure != nil && bk.backupIsDue() {
+		return []string{fmt.Sprintf("the scheduled backup to %s has failed, and is tried again: %s", bk.node.cfg.BackupSchedule.Location, withHint(failure))}
 	}
 	return nil
 }

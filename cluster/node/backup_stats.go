@@ -29,9 +29,9 @@ func (n *Node) BackupStats() BackupStats {
 	b := &n.backups
 	st := BackupStats{Succeeded: b.succeeded.Load(), Failed: b.failed.Load(), PrunesFailed: b.prunesFailed.Load(), Running: b.running.Load()}
 	if s := n.cfg.BackupSchedule; s.Location != "" {
-		st.Stores = []StoreStats{{Location: s.Location, Every: s.Every, Last: catalog.BackupMade{Time: n.withSchedule(nil).found}}}
+		st.Stores = []StoreStats{{Location: s.Location, Every: s.Every, Last: catalog.BackupMade{Time: n.backups.withSchedule(nil).found}}}
 	}
-	for _, s := range n.stores() {
+	for _, s := range n.backups.stores() {
 		i := slices.IndexFunc(st.Stores, func(known StoreStats) bool { return known.Location == s.Location })
 		if i < 0 {
 			i, st.Stores = len(st.Stores), append(st.Stores, StoreStats{Location: s.Location})
@@ -44,20 +44,21 @@ func (n *Node) BackupStats() BackupStats {
 	return st
 }
 
-// beginBackup returns the function that counts and logs the end of a backup.
-func (n *Node) beginBackup(location string, scheduled bool) (end func(backup.Summary, error)) {
+// begin returns the function that counts and logs the end of a backup.
+func (bk *backupKeeper) begin(location string, scheduled bool) (end func(backup.Summary, error)) {
+	n := bk.node
 	logger, began := n.cfg.Logger.With("store", location, "scheduled", scheduled), n.cfg.Elapsed()
 	logger.Info("a backup begins")
-	n.backups.running.Add(1)
+	bk.running.Add(1)
 	return func(done backup.Summary, err error) {
-		defer n.backups.running.Add(-1)
+		defer bk.running.Add(-1)
 		took := (n.cfg.Elapsed() - began).Round(time.Millisecond)
 		if err != nil {
-			n.backups.failed.Add(1)
+			bk.failed.Add(1)
 			logger.Error("a backup has failed", "took", took, "err", withHint(err))
 			return
 		}
-		if n.backups.succeeded.Add(1); done.ID != "" { // a data folder has none of these
+		if bk.succeeded.Add(1); done.ID != "" { // a data folder has none of these
 			logger = logger.With("id", done.ID, "bytes", done.Bytes, "written_bytes", done.Added)
 		}
 		logger.Info("a backup is made", "took", took)

@@ -31,8 +31,10 @@ const (
 	tendEvery    = time.Minute
 )
 
-// backupState is what a node keeps in memory about backups.
-type backupState struct {
+// backupKeeper is the part of a Node that makes backups, keeps their schedule, and carries erasures to their stores.
+type backupKeeper struct {
+	node *Node
+
 	succeeded, failed, prunesFailed, running atomic.Int64
 
 	mu       sync.Mutex
@@ -47,76 +49,80 @@ type carryRequest struct {
 	From, To         int
 }
 
-func (n *Node) serveStores() {
-	carryCall.serve(n, func(ctx context.Context, q carryRequest) (none, error) { return none{}, n.carryHere(ctx, q) })
+func (bk *backupKeeper) serveStores() {
+	n := bk.node
+	carryCall.serve(n, func(ctx context.Context, q carryRequest) (none, error) { return none{}, bk.carryHere(ctx, q) })
 	storeNewsCall.serve(n, func(_ context.Context, news catalog.BackupStore) (none, error) {
-		n.backups.mu.Lock()
-		defer n.backups.mu.Unlock()
-		if n.backups.states == nil {
-			n.backups.states = map[[2]string]catalog.StoreState{}
+		bk.mu.Lock()
+		defer bk.mu.Unlock()
+		if bk.states == nil {
+			bk.states = map[[2]string]catalog.StoreState{}
 		}
 		key := [2]string{news.Node, news.Location}
-		n.backups.states[key] = n.backups.states[key].With(news.StoreState)
+		bk.states[key] = bk.states[key].With(news.StoreState)
 		return none{}, nil
 	})
 	storeLedgerCall.serve(n, func(ctx context.Context, _ none) (_ none, err error) {
 		if err := n.SyncCatalog(ctx); err != nil {
 			return none{}, err
 		}
-		for _, s := range n.stores() {
+		for _, s := range bk.stores() {
 			if size := len(n.cat.Backups().Ledger); s.Node == n.id && s.Has < size {
-				err = errors.Join(err, n.carryHere(ctx, carryRequest{s.Node, s.Location, s.Has, size}))
+				err = errors.Join(err, bk.carryHere(ctx, carryRequest{s.Node, s.Location, s.Has, size}))
 			}
 		}
 		return none{}, err
 	})
 }
 
-func (n *Node) catalogHasStoreStates() bool {
-	return n.cat.ClusterVersion() >= catalog.VersionOfStoreStates
+func (bk *backupKeeper) catalogHasStoreStates() bool {
+	return bk.node.cat.ClusterVersion() >= catalog.VersionOfStoreStates
 }
 
 // stores returns the stores of the database with what is known of them.
-func (n *Node) stores() []catalog.BackupStore {
-	all := slices.Clone(n.cat.Backups().Stores)
-	n.backups.mu.Lock()
-	defer n.backups.mu.Unlock()
+func (bk *backupKeeper) stores() []catalog.BackupStore {
+	all := slices.Clone(bk.node.cat.Backups().Stores)
+	bk.mu.Lock()
+	defer bk.mu.Unlock()
 	for i, s := range all {
-		all[i].StoreState = n.backups.states[[2]string{s.Node, s.Location}].With(s.StoreState)
+		all[i].StoreState = bk.states[[2]string{s.Node, s.Location}].With(s.StoreState)
 	}
 	return all
 }
 
 // noteStore tells all nodes news of a store.
-func (n *Node) noteStore(ctx context.Context, s catalog.BackupStore, news catalog.StoreState) error {
-	if s.StoreState = news; n.catalogHasStoreStates() {
-		_, err := n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpChangeStore, Store: &catalog.StoreChange{BackupStore: s}})
+func (bk *backupKeeper) noteStore(ctx context.Context, s catalog.BackupStore, news catalog.StoreState) error {
+	if s.StoreState = news; bk.catalogHasStoreStates() {
+		_, err := bk.node.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpChangeStore, Store: &catalog.StoreChange{BackupStore: s}})
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	var wg sync.WaitGroup
-	for _, node := range n.nodesAtHand() {
-		wg.Go(func() { _, _ = storeNewsCall.ask(ctx, n, node, s) }) // one that misses it hears the next news
+	for _, node := range bk.nodesAtHand() {
+		wg.Go(func() { _, _ = storeNewsCall.ask(ctx, bk.node, node, s) }) // one that misses it hears the next news
 	}
 	wg.Wait()
 	return nil
 }
 
 // nodesAtHand returns this node and the members that are not known to be down.
-func (n *Node) nodesAtHand() []string {
-	others := slices.DeleteFunc(slices.Sorted(maps.Keys(n.members())), func(node string) bool { return node == n.id || n.reports.get(node).failed })
+func (bk *backupKeeper) nodesAtHand() []string {
+	n := bk.node
+	others := slices.DeleteFunc(slices.Sorted(maps.Keys(n.members())), func(node string) bool { return node == n.id || n.health.reports.get(node).failed })
 	return append(others, n.id)
 }
 
-func (n *Node) isOwnNode(node string) bool {
+func (bk *backupKeeper) isOwnNode(node string) bool {
+	n := bk.node
 	t := n.cat.Placement()
 	return node == n.id || t != nil && n.membership() != nil && t.Node(node) != nil
 }
 
 // carryErasures brings the ledger to those of some stores that may lack a part of it. Only a failure to note the outcome is an error.
-func (n *Node) carryErasures(ctx context.Context, limit time.Duration, chosen func(catalog.BackupStore) bool) error {
-	stores, size := n.stores(), len(n.cat.Backups().Ledger)
+func (bk *backupKeeper) carryErasures(ctx context.Context, limit time.Duration, chosen func(catalog.BackupStore) bool) error {
+	n := bk.node
+	stores, size := bk.stores(), len(n.cat.Backups().Ledger)
 	errs := make([]error, len(stores))
 	var wg sync.WaitGroup
 	for i, s := range stores {
@@ -125,17 +131,17 @@ func (n *Node) carryErasures(ctx context.Context, limit time.Duration, chosen fu
 		}
 		wg.Go(func() {
 			news := catalog.StoreState{Has: size}
-			err := n.carry(ctx, limit, carryRequest{s.Node, s.Location, s.Has, size}, n.nodesAtHand())
+			err := bk.carry(ctx, limit, carryRequest{s.Node, s.Location, s.Has, size}, bk.nodesAtHand())
 			switch {
 			case err == nil && s.Lacks():
 				n.cfg.Logger.Info("the erasures have reached a store of backups", "store", s.Location)
-			case err != nil && s.Needs == size && n.catalogHasStoreStates():
+			case err != nil && s.Needs == size && bk.catalogHasStoreStates():
 				return // it is known
 			case err != nil:
 				n.cfg.Logger.Warn("an erasure has not reached a store of backups; until it does, a restore from there brings the contact back", "store", s.Location, "err", err)
 				news = catalog.StoreState{Needs: size, Problem: err.Error()}
 			}
-			errs[i] = n.noteStore(ctx, s, news)
+			errs[i] = bk.noteStore(ctx, s, news)
 		})
 	}
 	wg.Wait()
@@ -143,7 +149,7 @@ func (n *Node) carryErasures(ctx context.Context, limit time.Duration, chosen fu
 }
 
 // carry returns as soon as one of some nodes has done what is asked. The store's writer begins.
-func (n *Node) carry(ctx context.Context, limit time.Duration, q carryRequest, nodes []string) error {
+func (bk *backupKeeper) carry(ctx context.Context, limit time.Duration, q carryRequest, nodes []string) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	answers, othersTurn := make(chan error, len(nodes)), make(chan struct{})
@@ -153,14 +159,14 @@ func (n *Node) carry(ctx context.Context, limit time.Duration, q carryRequest, n
 	var failures []string
 	if !slices.Contains(nodes, q.Writer) {
 		release()
-		failures = append(failures, n.absenceOf(q.Writer))
+		failures = append(failures, bk.absenceOf(q.Writer))
 	}
 	for _, node := range nodes {
 		go func() { // not waited for: a folder on a network may hang whatever the context says
 			if node != q.Writer {
 				<-othersTurn
 			}
-			answers <- n.askToCarry(ctx, node, q)
+			answers <- bk.askToCarry(ctx, node, q)
 		}()
 	}
 	said := map[string]bool{}
@@ -182,19 +188,20 @@ func (n *Node) carry(ctx context.Context, limit time.Duration, q carryRequest, n
 	return errors.New(someFound(failures))
 }
 
-func (n *Node) absenceOf(writer string) string {
-	if n.isOwnNode(writer) {
-		return n.nameOf(writer) + ", which wrote the backups, is away"
+func (bk *backupKeeper) absenceOf(writer string) string {
+	if bk.isOwnNode(writer) {
+		return bk.node.nameOf(writer) + ", which wrote the backups, is away"
 	}
 	return "the node that wrote the backups is no member"
 }
 
-func (n *Node) askToCarry(ctx context.Context, node string, q carryRequest) error {
+func (bk *backupKeeper) askToCarry(ctx context.Context, node string, q carryRequest) error {
+	n := bk.node
 	err := ctx.Err()
 	if err == nil {
 		_, err = carryCall.ask(ctx, n, node, q)
 	}
-	if err != nil && node == q.Writer && node != n.id && !n.catalogHasStoreStates() {
+	if err != nil && node == q.Writer && node != n.id && !bk.catalogHasStoreStates() {
 		_, err = storeLedgerCall.ask(ctx, n, node, none{})
 	}
 	if err != nil && n.membership() != nil {
@@ -203,7 +210,8 @@ func (n *Node) askToCarry(ctx context.Context, node string, q carryRequest) erro
 	return err
 }
 
-func (n *Node) carryHere(ctx context.Context, q carryRequest) error {
+func (bk *backupKeeper) carryHere(ctx context.Context, q carryRequest) error {
+	n := bk.node
 	if len(n.cat.Backups().Ledger) < q.To {
 		if err := n.SyncCatalog(ctx); err != nil {
 			return err
@@ -218,9 +226,9 @@ func (n *Node) carryHere(ctx context.Context, q carryRequest) error {
 		return err
 	}
 	if q.Writer != n.id {
-		err = n.mayStandIn(ctx, store, q)
-	} else if cluster, _ := n.backups.marked.Load(q.Location); cluster != n.clusterID() {
-		err = n.markStore(ctx, store, q.Location)
+		err = bk.mayStandIn(ctx, store, q)
+	} else if cluster, _ := bk.marked.Load(q.Location); cluster != n.clusterID() {
+		err = bk.markStore(ctx, store, q.Location)
 	}
 	if err != nil || q.From == q.To {
 		return err
@@ -229,11 +237,11 @@ func (n *Node) carryHere(ctx context.Context, q carryRequest) error {
 }
 
 // markStore leaves the ids by which other nodes know a store as this node's and their cluster's.
-func (n *Node) markStore(ctx context.Context, store *backup.Store, location string) error {
-	cluster := n.clusterID()
-	err := store.AddWriters(ctx, n.id, cluster)
+func (bk *backupKeeper) markStore(ctx context.Context, store *backup.Store, location string) error {
+	cluster := bk.node.clusterID()
+	err := store.AddWriters(ctx, bk.node.id, cluster)
 	if err == nil {
-		n.backups.marked.Store(location, cluster)
+		bk.marked.Store(location, cluster)
 	}
 	return err
 }
@@ -241,34 +249,35 @@ func (n *Node) markStore(ctx context.Context, store *backup.Store, location stri
 var errRestoredCopy = errors.New("this server began as a copy of the database, and writes to the original's store only after a backup by hand")
 
 // mayStandIn keeps a restored copy from the store of its original, and a node from taking its own folder for that of the writer.
-func (n *Node) mayStandIn(ctx context.Context, store *backup.Store, q carryRequest) error {
+func (bk *backupKeeper) mayStandIn(ctx context.Context, store *backup.Store, q carryRequest) error {
 	writers, err := store.Writers(ctx)
 	switch {
 	case err != nil:
 		return err
 	case !backup.IsURL(q.Location) && !slices.Contains(writers, q.Writer):
 		return errors.New("nothing shows that the folder of that name is the one with those backups")
-	case !n.isOwnNode(q.Writer) && !n.isAmong(writers):
+	case !bk.isOwnNode(q.Writer) && !bk.isAmong(writers):
 		return errRestoredCopy
 	}
 	return nil
 }
 
-func (n *Node) isAmong(writers []string) bool {
-	return slices.Contains(writers, n.clusterID()) || slices.ContainsFunc(writers, n.isOwnNode)
+func (bk *backupKeeper) isAmong(writers []string) bool {
+	return slices.Contains(writers, bk.node.clusterID()) || slices.ContainsFunc(writers, bk.isOwnNode)
 }
 
 // tendStores marks the stores of this node, and on the catalog's leader repeats what has failed.
-func (n *Node) tendStores(ctx context.Context) {
-	for _, s := range n.stores() {
-		if cluster, _ := n.backups.marked.Load(s.Location); s.Node == n.id && cluster != n.clusterID() {
-			_ = n.carry(ctx, carryTimeout, carryRequest{Writer: n.id, Location: s.Location}, []string{n.id}) // an erasure says what is wrong
+func (bk *backupKeeper) tendStores(ctx context.Context) {
+	n := bk.node
+	for _, s := range bk.stores() {
+		if cluster, _ := bk.marked.Load(s.Location); s.Node == n.id && cluster != n.clusterID() {
+			_ = bk.carry(ctx, carryTimeout, carryRequest{Writer: n.id, Location: s.Location}, []string{n.id}) // an erasure says what is wrong
 		}
 	}
 	if n.leads(n.meta) {
 		// A restored copy has more of the ledger than it knows its original's stores to have. Until it erases, that is no alarm.
-		_ = n.carryErasures(ctx, tendEvery, func(s catalog.BackupStore) bool {
-			return n.isOwnNode(s.Node) || s.Lacks() || !n.catalogHasStoreStates()
+		_ = bk.carryErasures(ctx, tendEvery, func(s catalog.BackupStore) bool {
+			return bk.isOwnNode(s.Node) || s.Lacks() || !bk.catalogHasStoreStates()
 		})
 	}
 }
@@ -276,7 +285,7 @@ func (n *Node) tendStores(ctx context.Context) {
 // StoresWithoutErasures returns the locations of the stores that erasures have failed to reach.
 func (n *Node) StoresWithoutErasures(ctx context.Context) (locations []string) {
 	_ = n.SyncCatalog(ctx) // else it says what it has heard
-	for _, s := range n.stores() {
+	for _, s := range n.backups.stores() {
 		if s.Lacks() && !slices.Contains(locations, s.Location) {
 			locations = append(locations, s.Location)
 		}
@@ -284,32 +293,32 @@ func (n *Node) StoresWithoutErasures(ctx context.Context) (locations []string) {
 	return locations
 }
 
-// backupAlarms are those about stores and about the schedule.
-func (n *Node) backupAlarms() (alarms []string) {
+// alarms are those about stores and about the schedule.
+func (bk *backupKeeper) alarms() (alarms []string) {
 	named := map[string]bool{}
-	for _, s := range n.stores() {
+	for _, s := range bk.stores() {
 		if s.Lacks() && !named[s.Location] {
 			named[s.Location] = true
 			alarms = append(alarms, fmt.Sprintf("erasures have not reached the backups in %s, so a restore from there brings contacts back (%s); "+
 				"make a backup there, or if that store is gone: muster admin backup forget --store %[1]s", s.Location, s.Problem))
 		}
 	}
-	return append(alarms, n.scheduleAlarms()...)
+	return append(alarms, bk.scheduleAlarms()...)
 }
 
 // leftBehindBy says which stores no other node can write to, for an operator who removes a node.
-func (n *Node) leftBehindBy(ctx context.Context, name string) string {
+func (bk *backupKeeper) leftBehindBy(ctx context.Context, name string) string {
 	var left []string
-	for _, s := range n.stores() {
-		if s.Node != name && n.nameOf(s.Node) != name {
+	for _, s := range bk.stores() {
+		if s.Node != name && bk.node.nameOf(s.Node) != name {
 			continue
 		}
-		q, nodes := carryRequest{Writer: s.Node, Location: s.Location}, n.nodesAtHand()
+		q, nodes := carryRequest{Writer: s.Node, Location: s.Location}, bk.nodesAtHand()
 		if i := slices.Index(nodes, s.Node); i >= 0 {
-			_ = n.carry(ctx, writersLead, q, []string{s.Node}) // its last chance to mark the store
+			_ = bk.carry(ctx, writersLead, q, []string{s.Node}) // its last chance to mark the store
 			nodes = slices.Delete(nodes, i, i+1)
 		}
-		if n.carry(ctx, carryTimeout, q, nodes) != nil {
+		if bk.carry(ctx, carryTimeout, q, nodes) != nil {
 			left = append(left, s.Location)
 		}
 	}
@@ -326,11 +335,11 @@ func (n *Node) ForgetStore(ctx context.Context, location string) error {
 	}
 	var known []string
 	forgotten := false
-	for _, s := range n.stores() {
+	for _, s := range n.backups.stores() {
 		if !slices.Contains(known, s.Location) {
 			known = append(known, s.Location)
 		}
-		if s.Location != location || n.carry(ctx, carryTimeout, carryRequest{s.Node, s.Location, s.Has, max(s.Has, s.Needs)}, n.nodesAtHand()) == nil {
+		if s.Location != location || n.backups.carry(ctx, carryTimeout, carryRequest{s.Node, s.Location, s.Has, max(s.Has, s.Needs)}, n.backups.nodesAtHand()) == nil {
 			continue
 		}
 		s.StoreState = catalog.StoreState{}

@@ -89,7 +89,7 @@ func (w *blockWriter) writeAll(ctx context.Context, blocks []Block, part func(bl
 			payloads.Put(mem)
 		}
 	}()
-	op := w.n.operationOf(ctx, w.sch)
+	op := w.n.live.operationOf(ctx, w.sch)
 	op.Ends = false // no group knows which of its blocks is the last
 	for b := range blocks {
 		ch := part(b)

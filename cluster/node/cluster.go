@@ -70,21 +70,14 @@ func (c *Config) electionTimeout() time.Duration { return cmp.Or(c.Limits.Heartb
 type clustering struct {
 	network  *peer.Network // nil without a ClusterConfig
 	peers    *replica.Peers
-	reports  reports
 	sessions [placement.Groups]producerSessions
-	damaged  sync.Map   // by groupID: why this node's replica could not be opened
-	placing  sync.Mutex // on the catalog's leader: one edit of the placement at a time
-
-	links  links
-	trials map[string]directTrial // by node; only chooseRelays uses it
-	led    lastLed
+	damaged  sync.Map // by groupID: why this node's replica could not be opened
 
 	pendingBytes atomic.Int64 // of commands that have no outcome yet
 
 	machineClock func() int64 // Config.Clock as it was given
 	clockOffset  atomic.Int64 // ms that are added to it, where most nodes disagree with it
 
-	unsettled         atomic.Bool // the reconciler has more to do
 	stopping, removed atomic.Bool
 }
 
@@ -123,23 +116,23 @@ func (n *Node) connect() error {
 	n.cfg.Clock = func() int64 { return n.machineClock() + n.clockOffset.Load() }
 	n.catalog.recent = fsm.NewRecentResults(recentCatalogResults)
 	n.network = peer.New(peer.Config{
-		Node: n.id, Address: n.addressOf, Admit: n.admit, Card: n.encodedCard, Vet: n.vetEncoded, Misdialled: n.noteMisdial,
+		Node: n.id, Address: n.addressOf, Admit: n.admit, Card: n.identity.encodedCard, Vet: n.identity.vetEncoded, Misdialled: n.identity.noteMisdial,
 		Cluster:   func() string { return cmp.Or(n.clusterID(), c.ClusterID) }, // so no other cluster lets a new node in
 		ServerTLS: c.ServerTLS, ClientTLS: c.ClientTLS, DoorTLS: c.DoorTLS, Dial: c.Dial, Silence: c.Silence, Errors: travelling, Logger: n.cfg.Logger,
 	})
 	n.peers = replica.NewPeers(n.network)
-	n.meetGuests()
+	n.entrance.meetGuests()
 	go func() {
 		if err := n.network.Serve(c.Listener); err != nil && n.running.Err() == nil {
 			n.cfg.Logger.Error("the peer listener has failed; other nodes cannot reach this one", "err", err)
 		}
 	}()
-	return n.settleIdentity()
+	return n.entrance.settleIdentity()
 }
 
 // addressOf prefers what a node has said of itself: it may have moved, and the catalog may have no leader to record that.
 func (n *Node) addressOf(node string) string {
-	if address := n.reports.address(node); address != "" {
+	if address := n.health.reports.address(node); address != "" {
 		return address
 	}
 	return n.members()[node]
@@ -169,11 +162,11 @@ func (n *Node) admit(node string) error {
 }
 
 func (n *Node) serveCluster() {
-	reportCall.serve(n, n.answerProbe)
-	stepCall.serve(n, n.stepHere)
+	reportCall.serve(n, n.health.answerProbe)
+	stepCall.serve(n, n.placer.stepHere)
 	operateCall.serve(n, n.operateHere)
-	takeInCall.serve(n, n.takeIn)
-	clearCall.serve(n, n.clearHere)
+	takeInCall.serve(n, n.entrance.takeIn)
+	clearCall.serve(n, n.identity.clearHere)
 }
 
 // followCluster starts what a node with peers does beside requests.
@@ -182,12 +175,12 @@ func (n *Node) followCluster() {
 		return
 	}
 	var held uint64 // the revision of the placement whose replicas this node has
-	n.followIdentity()
-	n.upkeep.every(hurriedProbe, n.probePeers)
-	n.trials = map[string]directTrial{}
-	n.upkeep.every(measureEvery, func() { n.chooseRelays(); n.noteLinks(); n.noteLeaders() })
-	n.upkeep.every(measureEvery, n.yieldIfSick)
-	n.upkeep.every(probeEvery, n.measureReplicas)
+	n.identity.follow()
+	n.upkeep.every(hurriedProbe, n.health.probePeers)
+	n.health.trials = map[string]directTrial{}
+	n.upkeep.every(measureEvery, func() { n.health.chooseRelays(); n.health.noteLinks(); n.health.noteLeaders() })
+	n.upkeep.every(measureEvery, n.placer.yieldIfSick)
+	n.upkeep.every(probeEvery, n.room.measureReplicas)
 	n.upkeep.every(hurriedProbe, func() { held = n.followPlacement(n.running, held) })
 }
 
@@ -196,7 +189,7 @@ func (n *Node) clusterNotes() (notes []string) {
 	if n.membership() == nil {
 		st := Status{AlarmKinds: map[string]int{}}
 		n.room.read().describe(&st, &NodeStatus{Name: "the server"})
-		return slices.Concat(st.Alarms, n.liveAlarms(), n.backupAlarms())
+		return slices.Concat(st.Alarms, n.live.alarms(), n.backups.alarms())
 	}
 	return n.Status().Alarms
 }

@@ -28,11 +28,11 @@ type contactSetsQuestion struct {
 func (n *Node) ContactSets(ctx context.Context, sch *schema.Schema, ids []string, clock, refresh int64) ([]contactsets.Contact, error) {
 	groups := groupsOfContacts(ids, sch)
 	if live.Any(sch) {
-		n.tryCatchUpLive(ctx, sch, groups)
+		n.live.tryCatchUpLive(ctx, sch, groups)
 	}
 	fragments, err := contactSetsInspection.ask(ctx, n, groups, sch, contactSetsQuestion{ids, contactsets.Versions(sch, n.Tables(sch)), clock, refresh})
 	if errors.Is(err, errNoInspection) {
-		return n.storedContactSets(ctx, sch, ids, clock)
+		return n.live.storedContactSets(ctx, sch, ids, clock)
 	} else if err != nil {
 		return nil, err
 	}
@@ -49,7 +49,7 @@ func (n *Node) ContactSets(ctx context.Context, sch *schema.Schema, ids []string
 
 // contactSetsInspection answers for all ids. Those of other fragments are not found.
 var contactSetsInspection = inspection[contactSetsQuestion, []contactsets.Contact]{contactSetsCall, func(ctx context.Context, in inspected, q contactSetsQuestion) ([]contactsets.Contact, error) {
-	lookup, err := in.n.conditions.Lookup(ctx, contactsets.Question{
+	lookup, err := in.n.live.conditions.Lookup(ctx, contactsets.Question{
 		Schema: in.schema, Versions: q.Versions, Clock: q.Clock, Refresh: q.Refresh,
 		Find: func(ctx context.Context, q *plan.Query) ([]byte, error) {
 			return in.n.findBoundaries(ctx, q, in.schema)
@@ -78,7 +78,7 @@ func (in inspected) setsOf(ctx context.Context, lookup *contactsets.Lookup, id s
 	if err != nil || !slices.ContainsFunc(c.In, func(m contactsets.Member) bool { return sets[m.Set].Segment.Live() }) {
 		return c, err
 	}
-	err = in.n.eachHistory(ctx, in.groups[i:i+1], in.schema, func(ctx context.Context, _ int, shard history.Shard) error {
+	err = in.n.live.eachHistory(ctx, in.groups[i:i+1], in.schema, func(ctx context.Context, _ int, shard history.Shard) error {
 		recorded, err := shard.Contact(ctx, in.schema, id, 0)
 		noteEntries(c, sets, &recorded)
 		return err
@@ -96,16 +96,16 @@ func noteEntries(c contactsets.Contact, sets []contactsets.Set, recorded *histor
 }
 
 // storedContactSets is ContactSets during an upgrade, with the calls that every release has. All conditions are open.
-func (n *Node) storedContactSets(ctx context.Context, sch *schema.Schema, ids []string, clock int64) ([]contactsets.Contact, error) {
+func (ls *liveSegments) storedContactSets(ctx context.Context, sch *schema.Schema, ids []string, clock int64) ([]contactsets.Contact, error) {
 	all, sets := make([]contactsets.Contact, len(ids)), contactsets.Sets(sch)
 	for i, id := range ids {
-		c, found, err := n.Contact(ctx, sch, id, clock, 0)
+		c, found, err := ls.node.Contact(ctx, sch, id, clock, 0)
 		if err != nil {
 			return nil, err
 		} else if !found {
 			continue
 		}
-		recorded, err := n.ContactHistory(ctx, sch, id, 0)
+		recorded, err := ls.node.ContactHistory(ctx, sch, id, 0)
 		if err != nil {
 			return nil, err
 		}

@@ -58,7 +58,7 @@ func (n *Node) DropBase(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	n.liveBases.Delete(res.Schema.Base)
+	n.live.bases.Delete(res.Schema.Base)
 	// Groups without a shard are told too: a write that is under way must not make one.
 	_, err = n.everyGroup(ctx, groupsOfBase(res.Schema), writeRequest{Base: res.Schema.Base}, &change.DropBase{})
 	return committed(err)
@@ -74,8 +74,8 @@ func (n *Node) DropBase(ctx context.Context, name string) error {
 // ones and writes wait; then the names go over to the new ids. If a value does not fit, and its change is not Lossy, all stays as it
 // was and the error is a *MisfitError.
 func (n *Node) ChangeSchema(ctx context.Context, name string, edit func(*schema.Schema) (*schema.Schema, error)) (*schema.Schema, error) {
-	n.editing.Lock()
-	defer n.editing.Unlock()
+	n.schemas.editing.Lock()
+	defer n.schemas.editing.Unlock()
 	for {
 		now, ok := n.cat.Base(name)
 		if !ok {
@@ -87,11 +87,11 @@ func (n *Node) ChangeSchema(ctx context.Context, name string, edit func(*schema.
 			if err != nil || next == now {
 				return next, err
 			}
-			if req, err = n.changeTo(ctx, now, next); err != nil {
+			if req, err = n.schemas.changeTo(ctx, now, next); err != nil {
 				return nil, err
 			}
 		}
-		if done, err := n.requestChange(ctx, req); !errors.Is(err, catalog.ErrStale) {
+		if done, err := n.schemas.requestChange(ctx, req); !errors.Is(err, catalog.ErrStale) {
 			return done, err
 		}
 	}

@@ -54,7 +54,7 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 	if err != nil {
 		return err
 	}
-	n.drainTriggers(ctx, sch)
+	n.delivery.drainTriggers(ctx, sch)
 	held := groupsOfContacts(e.IDs, sch)
 	if e.replayed {
 		held = groupsOfBase(sch)
@@ -76,12 +76,12 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 		}
 	}
 	// From here on a step that fails does not keep the others from erasing what they can.
-	unrecorded := cmp.Or(n.eraseFromGuards(ctx, sch, e.IDs, held), n.recordErasure(ctx, e))
+	unrecorded := cmp.Or(n.delivery.eraseFromGuards(ctx, sch, e.IDs, held), n.backups.recordErasure(ctx, e))
 	unpurged := forGroups(purged, func(_ int, id groupID) error {
 		_, err := purgeLogCall.ask(ctx, n, id, none{})
 		return err
 	})
-	return cmp.Or(n.eraseFromTriggers(ctx, sch, e.IDs), unrecorded, stale, unpurged, n.notErasedFrom(n.nodesAway()), n.notErasedAside(ctx, purged))
+	return cmp.Or(n.delivery.eraseFromTriggers(ctx, sch, e.IDs), unrecorded, stale, unpurged, n.notErasedFrom(n.nodesAway()), n.identity.notErasedAside(ctx, purged))
 }
 
 // eraseFromBoundaries renews all boundaries. Those for which that fails stay as they are, but for what they have of the contacts: the
@@ -96,10 +96,10 @@ func (n *Node) eraseFromBoundaries(ctx context.Context, sch *schema.Schema, ids 
 	if n.RefreshLive(renewing, sch) == nil {
 		return nil
 	}
-	n.renewing.Lock()
-	defer n.renewing.Unlock()
+	n.live.renewing.Lock()
+	defer n.live.renewing.Unlock()
 	sch = n.newest(sch)
-	d, err := n.definitionsOf(ctx, sch)
+	d, err := n.live.definitionsOf(ctx, sch)
 	if err != nil {
 		return err
 	}
@@ -107,7 +107,7 @@ func (n *Node) eraseFromBoundaries(ctx context.Context, sch *schema.Schema, ids 
 	for _, id := range ids {
 		contacts = append(contacts, string(id))
 	}
-	src := n.liveSource(ctx, sch)
+	src := n.live.liveSource(ctx, sch)
 	src.Find = func(q *plan.Query) ([]byte, error) {
 		found, err := n.findBoundaries(ctx, q, sch)
 		if err == nil || ctx.Err() != nil || refusal(err).Code == diag.Unavailable {
@@ -119,7 +119,7 @@ func (n *Node) eraseFromBoundaries(ctx context.Context, sch *schema.Schema, ids 
 	for _, seg := range d.Relative() {
 		r, err := d.Without(seg, contacts, src)
 		if err == nil {
-			err = n.syncLive(ctx, sch, &r)
+			err = n.live.syncLive(ctx, sch, &r)
 		}
 		if err != nil {
 			return err
@@ -130,19 +130,19 @@ func (n *Node) eraseFromBoundaries(ctx context.Context, sch *schema.Schema, ids 
 
 // nodesAway returns the members that do not answer. They may still have the files of replicas that were rebuilt elsewhere.
 func (n *Node) nodesAway() []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(n.members())), func(node string) bool { return !n.reports.get(node).failed })
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(n.members())), func(node string) bool { return !n.health.reports.get(node).failed })
 }
 
 // hadBoundaries says whether the groups of a base may hold boundaries. It waits for a CREATE that is finding some.
 func (n *Node) hadBoundaries(ctx context.Context, sch *schema.Schema) (bool, error) {
-	n.ddl.Lock()
-	defer n.ddl.Unlock()
-	known, err := n.definitionsOf(ctx, sch)
+	n.schemas.ddl.Lock()
+	defer n.schemas.ddl.Unlock()
+	known, err := n.live.definitionsOf(ctx, sch)
 	if err != nil {
 		return false, err
 	}
 	for _, id := range groupsOfBase(sch) {
-		if st, err := n.liveStateOf(ctx, id, sch.Base, known); err != nil || st.HadBoundaries {
+		if st, err := n.live.liveStateOf(ctx, id, sch.Base, known); err != nil || st.HadBoundaries {
 			return st.HadBoundaries, err
 		}
 	}

@@ -39,7 +39,7 @@ type CutContents struct {
 
 // ReadCut takes a cut in which one node is late. In a vector, each node pins by itself.
 func (n *Node) ReadCut(ctx context.Context, sch *schema.Schema, contacts []string, delay time.Duration, vector bool) (got CutContents, err error) {
-	c, groups := n.pointFragments()
+	c, groups := n.backups.pointFragments()
 	defer c.close()
 	if c[0] = (slowFragment{c[0], delay}); vector {
 		err = c.each(func(i int) error { return c[i:i+1].take(ctx, groups[i:], time.Minute) })
@@ -90,7 +90,7 @@ func (n *Node) PinAfter(ctx context.Context, limit time.Duration, meanwhile func
 
 // CopyCut takes a cut, lets something happen before each image, and returns how many there were.
 func (n *Node) CopyCut(ctx context.Context, before func(group string)) (images int, err error) {
-	c, err := n.takeBackupPoint(ctx)
+	c, err := n.backups.takeBackupPoint(ctx)
 	if err != nil {
 		return 0, err
 	}
@@ -110,5 +110,5 @@ func (n *Node) SaveProgress(ctx context.Context, p *catalog.Progress) error {
 
 // StoredContactSets is ContactSets where a node is of the release before.
 func (n *Node) StoredContactSets(ctx context.Context, sch *schema.Schema, ids []string, clock int64) ([]contactsets.Contact, error) {
-	return n.storedContactSets(ctx, sch, ids, clock)
+	return n.live.storedContactSets(ctx, sch, ids, clock)
 }

@@ -18,8 +18,9 @@ const tidyFeedsEvery = 2 * time.Second
 
 // unsent tells a group's feed of a base what triggers have yet to send. The groups replay beside the catalog, so at first that is not
 // known. Later a catalog that lags has older positions, which only keep more.
-func (n *Node) unsent(id groupID, base schema.BaseID) (_ feed.Unsent, known bool) {
-	if !n.isOpen() || n.membership() != nil && !n.caughtUpOnce.Load() {
+func (ls *liveSegments) unsent(id groupID, base schema.BaseID) (_ feed.Unsent, known bool) {
+	n := ls.node
+	if !n.isOpen() || n.membership() != nil && !ls.caughtUpOnce.Load() {
 		return nil, false
 	}
 	sch := n.cat.BaseByID(base)
@@ -39,8 +40,8 @@ func (n *Node) unsent(id groupID, base schema.BaseID) (_ feed.Unsent, known bool
 }
 
 func (u *upkeep) tidyFeeds() {
-	if !u.n.caughtUpOnce.Load() && u.n.meta.ReadIndex(u.ctx) == nil {
-		u.n.caughtUpOnce.Store(true)
+	if !u.n.live.caughtUpOnce.Load() && u.n.meta.ReadIndex(u.ctx) == nil {
+		u.n.live.caughtUpOnce.Store(true)
 	}
 	for _, g := range u.n.locals() {
 		for _, s := range g.sm.AllLive() {
@@ -56,7 +57,8 @@ const restoredName = "restored"
 
 // branchFeeds tells the feeds of a restored folder that their next numbers may have been given out before, so that they refuse the
 // positions which are newer than the backup. It comes before the first new transition; a start that is cut off does it again.
-func (n *Node) branchFeeds(ctx context.Context) error {
+func (ls *liveSegments) branchFeeds(ctx context.Context) error {
+	n := ls.node
 	path := filepath.Join(n.cfg.Dir, restoredName)
 	if _, err := os.Stat(path); n.cfg.Dir == "" || n.membership() != nil || errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -64,7 +66,7 @@ func (n *Node) branchFeeds(ctx context.Context) error {
 	err := forGroups(allGroups[:metaGroup], func(_ int, id groupID) error {
 		g := n.local(id)
 		for base, s := range g.sm.AllLive() {
-			if s.Feed() == nil || n.derivation() == 1 {
+			if s.Feed() == nil || ls.derivation() == 1 {
 				continue
 			}
 			if _, err := settle(g.Propose(ctx, liveProposal(base, live.Branch()))); err != nil {

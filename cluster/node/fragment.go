@@ -99,7 +99,7 @@ func (n *Node) readerOf(id groupID, level consistency.Level, failures int) strin
 		}
 	}
 	for _, node := range append([]string{n.leaderOf(id)}, n.holdersOf(id)...) {
-		if node != "" && node != n.id && n.isUp(node) && !slices.Contains(nodes, node) {
+		if node != "" && node != n.id && n.health.isUp(node) && !slices.Contains(nodes, node) {
 			nodes = append(nodes, node)
 		}
 	}

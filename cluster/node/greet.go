@@ -26,21 +26,23 @@ type greeting struct {
 	Reaches       []string // the addresses at which members answer it
 }
 
-func (n *Node) greetingFor(node string) greeting {
+func (me *identity) greetingFor(node string) greeting {
+	n := me.node
 	// The stage is read first: a node that founds a cluster leaves its stage after it has written the marker.
-	g := greeting{Node: n.id, Stage: stage(n.stage.Load()), Card: n.cardFor(node)}
+	g := greeting{Node: n.id, Stage: stage(n.entrance.stage.Load()), Card: me.cardFor(node)}
 	if n.marker.read().Founding > 0 {
 		g.Stage = founding
 	}
 	g.Cluster = n.clusterID()
-	g.Reaches, _ = n.addressesByAnswer()
+	g.Reaches, _ = me.addressesByAnswer()
 	return g
 }
 
 // addressesByAnswer returns the addresses of the members that answer, and of those that do not.
-func (n *Node) addressesByAnswer() (up, failed []string) {
+func (me *identity) addressesByAnswer() (up, failed []string) {
+	n := me.node
 	for node := range n.members() {
-		if h := n.reports.get(node); h.up {
+		if h := n.health.reports.get(node); h.up {
 			up = append(up, n.addressOf(node))
 		} else if h.failed {
 			failed = append(failed, n.addressOf(node))
@@ -49,19 +51,20 @@ func (n *Node) addressesByAnswer() (up, failed []string) {
 	return up, failed
 }
 
-func (n *Node) isFellow(g greeting) bool {
-	return g.Cluster != "" && g.Cluster == n.clusterID() && g.Node != n.id
+func (me *identity) isFellow(g greeting) bool {
+	return g.Cluster != "" && g.Cluster == me.node.clusterID() && g.Node != me.node.id
 }
 
-func (n *Node) answerGreeting(ctx context.Context, from greeting) (greeting, error) {
-	if from.Node == n.id && from.Card.Run != n.run && from.Challenge {
-		n.noteCopy(n.id, from.Card, n.cfg.Cluster.Address)
-	} else if n.isFellow(from) && !from.Challenge {
-		if err := n.vet(ctx, from.Node, from.Card); errors.Is(err, errCopy) { // of a rollback it learns by the answer
+func (me *identity) answerGreeting(ctx context.Context, from greeting) (greeting, error) {
+	n := me.node
+	if from.Node == n.id && from.Card.Run != me.run && from.Challenge {
+		me.noteCopy(n.id, from.Card, n.cfg.Cluster.Address)
+	} else if me.isFellow(from) && !from.Challenge {
+		if err := me.vet(ctx, from.Node, from.Card); errors.Is(err, errCopy) { // of a rollback it learns by the answer
 			return greeting{}, err
 		}
 	}
-	return n.greetingFor(from.Node), nil
+	return me.greetingFor(from.Node), nil
 }
 
 // greeted is what came back from an address.
@@ -72,14 +75,14 @@ type greeted struct {
 }
 
 // greetAll greets some addresses at once.
-func (n *Node) greetAll(ctx context.Context, addresses []string) []greeted {
+func (me *identity) greetAll(ctx context.Context, addresses []string) []greeted {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	answers := make([]greeted, len(addresses))
 	var calls sync.WaitGroup
 	for i, address := range addresses {
 		calls.Go(func() {
-			g, err := peer.CallAddress[greeting, greeting](ctx, n.network, address, greetCall, n.greetingFor(""))
+			g, err := peer.CallAddress[greeting, greeting](ctx, me.node.network, address, greetCall, me.greetingFor(""))
 			answers[i] = greeted{g, address, err}
 		})
 	}
@@ -89,9 +92,10 @@ func (n *Node) greetAll(ctx context.Context, addresses []string) []greeted {
 
 // seekMembers looks for members that do not answer: at the addresses of Join, at each other's, and at those that other members
 // reach. So a cluster forms again after all its nodes have moved.
-func (n *Node) seekMembers() {
-	up, failed := n.addressesByAnswer()
-	if len(failed) == 0 || n.isCopy.Load() || n.removed.Load() {
+func (me *identity) seekMembers() {
+	n := me.node
+	up, failed := me.addressesByAnswer()
+	if len(failed) == 0 || me.isCopy.Load() || n.removed.Load() {
 		return
 	}
 	tried := append(slices.Clone(up), n.cfg.Cluster.Address, "")
@@ -109,9 +113,9 @@ func (n *Node) seekMembers() {
 	}
 	for len(next) > 0 {
 		var more []string
-		for _, answer := range n.greetAll(n.running, next) {
-			if n.leaveIfCopy(answer.err); answer.err == nil && n.isFellow(answer.greeting) {
-				_ = n.vet(n.running, answer.Node, answer.Card) // it has noted the address, or raised the alarm
+		for _, answer := range me.greetAll(n.running, next) {
+			if me.leaveIfCopy(answer.err); answer.err == nil && me.isFellow(answer.greeting) {
+				_ = me.vet(n.running, answer.Node, answer.Card) // it has noted the address, or raised the alarm
 				more = append(more, answer.Reaches...)
 			}
 		}

@@ -141,8 +141,8 @@ func (n *Node) openGroups() error {
 func (n *Node) openData(id groupID) error {
 	cfg := fsm.Config{
 		Group: int(id), Alloc: n.alloc, Cache: n.results, BulkCores: n.bulkCores,
-		Live:   live.Config{Cache: &n.liveCache, Alloc: n.alloc, Feed: feed.Config{Dir: n.groupDir(id), Keep: n.cfg.FeedBytes, Logger: n.cfg.Logger}},
-		Unsent: func(base schema.BaseID) (feed.Unsent, bool) { return n.unsent(id, base) },
+		Live:   live.Config{Cache: &n.live.cache, Alloc: n.alloc, Feed: feed.Config{Dir: n.groupDir(id), Keep: n.cfg.FeedBytes, Logger: n.cfg.Logger}},
+		Unsent: func(base schema.BaseID) (feed.Unsent, bool) { return n.live.unsent(id, base) },
 	}
 	if n.network != nil {
 		cfg.Recent = fsm.NewRecentResults(recentDataResults)
@@ -177,7 +177,7 @@ func (n *Node) groupConfig(id groupID, sm replica.StateMachine) replica.Config {
 		Reached: n.had[reachedKey(id.String(), n.replicaID(id))], Recover: n.cfg.Recover, Lost: n.losses.add,
 		StateMachine: sm, Logger: n.cfg.Logger, Clock: n.cfg.Clock, ClockSetBack: n.clockSetBack,
 		Disk: n.disk, Fatal: n.cfg.Fatal, Loading: n.loading, SnapshotGate: n.imageGate, Limits: n.cfg.Limits, Behaviours: n.cfg.behaviours,
-		Abstains: n.abstaining[id].Load, Forgetful: func(other string, acknowledged, has uint64) { n.noteForgetful(id, other, acknowledged, has) },
+		Abstains: n.identity.abstaining[id].Load, Forgetful: func(other string, acknowledged, has uint64) { n.identity.noteForgetful(id, other, acknowledged, has) },
 		Lead: func(ctx context.Context) { n.lead(ctx, id) },
 	}
 }

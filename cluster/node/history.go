@@ -18,7 +18,8 @@ import (
 )
 
 // prepareHistory refuses a statement that the recorded history does not cover, and else waits for the transitions that are due.
-func (n *Node) prepareHistory(ctx context.Context, q *plan.Query, sch *schema.Schema) error {
+func (ls *liveSegments) prepareHistory(ctx context.Context, q *plan.Query, sch *schema.Schema) error {
+	n := ls.node
 	if !slices.ContainsFunc(q.Relatives, isHistory) {
 		return nil
 	}
@@ -34,7 +35,7 @@ func (n *Node) prepareHistory(ctx context.Context, q *plan.Query, sch *schema.Sc
 		if err == nil {
 			err = history.Covers(x, segmentAsked(x, sch), since, n.Clock(sch))
 		}
-		if _, dropped := errors.AsType[history.DroppedError](err); err != nil && (!dropped || !n.keptInShards(ctx, sch, x)) {
+		if _, dropped := errors.AsType[history.DroppedError](err); err != nil && (!dropped || !ls.keptInShards(ctx, sch, x)) {
 			return err
 		}
 	}
@@ -42,11 +43,11 @@ func (n *Node) prepareHistory(ctx context.Context, q *plan.Query, sch *schema.Sc
 }
 
 // keptInShards says whether all shards can answer a question from the history that they keep for live segments.
-func (n *Node) keptInShards(ctx context.Context, sch *schema.Schema, x *plan.History) bool {
-	if n.derivation() == 1 || x.Direct && x.Fn == plan.Stayed && x.From <= segmentAsked(x, sch).LiveSince {
+func (ls *liveSegments) keptInShards(ctx context.Context, sch *schema.Schema, x *plan.History) bool {
+	if ls.derivation() == 1 || x.Direct && x.Fn == plan.Stayed && x.From <= segmentAsked(x, sch).LiveSince {
 		return false
 	}
-	fragments, err := keptInspection.ask(ctx, n, groupsOfBase(sch), sch, *x)
+	fragments, err := keptInspection.ask(ctx, ls.node, groupsOfBase(sch), sch, *x)
 	return err == nil && !slices.Contains(fragments, false)
 }
 
@@ -85,7 +86,7 @@ func (n *Node) HistorySince(ctx context.Context, sch *schema.Schema) (int64, err
 func (n *Node) SegmentHistorySince(ctx context.Context, sch *schema.Schema, segments ...schema.SegmentID) (int64, error) {
 	var fragments []int64
 	var err error
-	if n.derivation() == 1 { // no feed is thinned, and some nodes may know only this question
+	if n.live.derivation() == 1 { // no feed is thinned, and some nodes may know only this question
 		fragments, err = sinceInspection.ask(ctx, n, groupsOfBase(sch), sch, none{})
 	} else {
 		fragments, err = segmentSinceInspection.ask(ctx, n, groupsOfBase(sch), sch, segments)
@@ -119,9 +120,9 @@ func (p *localFragment) historyRows(ctx context.Context, groups []*dataGroup, x 
 	}
 	seg := segmentAsked(x, p.schema)
 	rows := make([][]uint64, len(groups))
-	err := p.n.eachHistory(ctx, groups, p.schema, func(ctx context.Context, i int, shard history.Shard) (err error) {
+	err := p.n.live.eachHistory(ctx, groups, p.schema, func(ctx context.Context, i int, shard history.Shard) (err error) {
 		if slices.Contains(asked, groups[i].id) {
-			rows[i], err = p.n.timelines.Rows(ctx, shard, x, seg.LiveSince)
+			rows[i], err = p.n.live.timelines.Rows(ctx, shard, x, seg.LiveSince)
 		}
 		if errors.Is(err, feed.ErrExpired) {
 			if kept, ok := groups[i].recorded(p.schema, x); ok {
@@ -141,20 +142,20 @@ func (n *Node) ContactHistory(ctx context.Context, sch *schema.Schema, id string
 	if !live.Any(sch) {
 		return history.Contact{}, nil
 	}
-	n.tryCatchUpLive(ctx, sch, groupsOfContacts([]string{id}, sch))
+	n.live.tryCatchUpLive(ctx, sch, groupsOfContacts([]string{id}, sch))
 	return transitionsInspection.askContact(ctx, n, id, sch, contactQuestion{ID: id, Limit: limit})
 }
 
 // tryCatchUpLive is catchUpLive for a linearizable request. Where nothing can be written, as on a full disk, what is recorded is
 // still shown, and LiveLag tells of it.
-func (n *Node) tryCatchUpLive(ctx context.Context, sch *schema.Schema, groups []groupID) {
-	if n.network == nil || consistency.Of(ctx).Demand().Level == consistency.Linearizable {
-		_ = n.catchUpLive(ctx, sch, groups)
+func (ls *liveSegments) tryCatchUpLive(ctx context.Context, sch *schema.Schema, groups []groupID) {
+	if ls.node.network == nil || consistency.Of(ctx).Demand().Level == consistency.Linearizable {
+		_ = ls.catchUpLive(ctx, sch, groups)
 	}
 }
 
 var transitionsInspection = inspection[contactQuestion, history.Contact]{"transitions", func(ctx context.Context, in inspected, q contactQuestion) (c history.Contact, err error) {
-	err = in.n.eachHistory(ctx, in.groups, in.schema, func(ctx context.Context, _ int, shard history.Shard) (err error) {
+	err = in.n.live.eachHistory(ctx, in.groups, in.schema, func(ctx context.Context, _ int, shard history.Shard) (err error) {
 		c, err = shard.Contact(ctx, in.schema, q.ID, q.Limit)
 		return err
 	})
@@ -179,7 +180,7 @@ func (n *Node) CountLive(ctx context.Context, sch *schema.Schema, segments []sch
 	for _, id := range segments {
 		all[id] = &LiveCounts{Days: map[int64]feed.DayCount{}}
 	}
-	n.tryCatchUpLive(ctx, sch, groupsOfBase(sch))
+	n.live.tryCatchUpLive(ctx, sch, groupsOfBase(sch))
 	fragments, err := liveCountInspection.ask(ctx, n, groupsOfBase(sch), sch, liveCountQuestion{segments, from})
 	for _, shard := range slices.Concat(fragments...) {
 		for i, t := range shard {
@@ -197,7 +198,7 @@ type liveCountQuestion struct {
 // liveCountInspection answers by group and segment.
 var liveCountInspection = inspection[liveCountQuestion, [][]feed.Totals]{"live counts", func(ctx context.Context, in inspected, q liveCountQuestion) ([][]feed.Totals, error) {
 	totals := make([][]feed.Totals, len(in.groups))
-	return totals, in.n.eachHistory(ctx, in.groups, in.schema, func(ctx context.Context, i int, shard history.Shard) error {
+	return totals, in.n.live.eachHistory(ctx, in.groups, in.schema, func(ctx context.Context, i int, shard history.Shard) error {
 		for _, id := range q.Segments {
 			t, err := shard.Totals(ctx, id, q.From)
 			if err != nil && !errors.Is(err, live.ErrNoSegments) { // what was dropped just now has no members
@@ -232,10 +233,10 @@ func (n *Node) Transitions(sch *schema.Schema) (count uint64, bytes int64) {
 
 // eachHistory calls ask for those of the groups that have a feed of the base, as many at once as the node has workers. It does not
 // use the workers themselves, because it waits for files and for the groups.
-func (n *Node) eachHistory(ctx context.Context, groups []*dataGroup, sch *schema.Schema, ask func(context.Context, int, history.Shard) error) error {
+func (ls *liveSegments) eachHistory(ctx context.Context, groups []*dataGroup, sch *schema.Schema, ask func(context.Context, int, history.Shard) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	errs, running := make([]error, len(groups)), make(chan struct{}, n.cfg.Workers)
+	errs, running := make([]error, len(groups)), make(chan struct{}, ls.node.cfg.Workers)
 	var wg sync.WaitGroup
 	for i, g := range groups {
 		shard := history.Shard{Feed: g.feed(sch.Base), Snapshot: func() (history.Snapshot, uint64, error) {
@@ -255,7 +256,7 @@ func (n *Node) eachHistory(ctx context.Context, groups []*dataGroup, sch *schema
 	}
 	wg.Wait()
 	err := cause(errs)
-	if errors.Is(err, feed.ErrClosed) || slices.ContainsFunc(groups, func(g *dataGroup) bool { return n.local(g.id) != g }) {
+	if errors.Is(err, feed.ErrClosed) || slices.ContainsFunc(groups, func(g *dataGroup) bool { return ls.node.local(g.id) != g }) {
 		err = engine.ErrShardClosed
 	}
 	return err

@@ -30,7 +30,7 @@ func (n *Node) followPlacement(ctx context.Context, held uint64) uint64 {
 		_ = n.sleep(ctx, holdRetry)
 		return held
 	}
-	n.reports.hurry()
+	n.health.reports.hurry()
 	return t.Revision
 }
 
@@ -98,12 +98,12 @@ func (n *Node) deleteUnnamed(_ int, id groupID) error {
 	n.damaged.Delete(id)
 	if g := n.data[id].Swap(nil); g != nil {
 		if errors.Is(g.Err(), replica.ErrDiverged) {
-			n.noteDiffered(id)
+			n.identity.noteDiffered(id)
 		}
 		_ = g.Close() // nothing of it is needed any more
 		g.sm.Close()
 	}
-	return n.discard(id)
+	return n.identity.discard(id)
 }
 
 // HeldGroups returns the names of the data groups of which this node has a replica open.

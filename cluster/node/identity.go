@@ -23,6 +23,8 @@ import (
 
 // identity is the part of a Node that knows who it is.
 type identity struct {
+	node *Node
+
 	run        string // a UUID
 	record     recordFile
 	witnessed  witnessed
@@ -31,7 +33,6 @@ type identity struct {
 
 	isCopy     atomic.Bool // the others have refused this run
 	misdialled atomic.Pointer[misdial]
-	stage      atomic.Int32 // of a node that is in no cluster
 }
 
 // card is what a node says of itself to another.
@@ -50,34 +51,37 @@ var (
 	errRolledBack = errors.New("the caller's data folder is an older copy, and it does not know that yet")
 )
 
-// openIdentity reads what the folder remembers.
-func (n *Node) openIdentity() {
-	n.run = newUUID()
-	if err := n.record.open(n.cfg.Dir, n.id); err != nil {
+// open reads what the folder remembers.
+func (me *identity) open() {
+	n := me.node
+	me.run = newUUID()
+	if err := me.record.open(n.cfg.Dir, n.id); err != nil {
 		n.cfg.Logger.Warn("the node's record cannot be read and is begun anew; a rollback of the folder before now is not noticed", "err", err)
 	}
-	r := n.record.read()
-	n.witnessed.of = map[string]int64{}
-	maps.Copy(n.witnessed.of, r.Witnessed)
-	for id := range n.abstaining {
-		n.abstaining[id].Store(r.Behind)
+	r := me.record.read()
+	me.witnessed.of = map[string]int64{}
+	maps.Copy(me.witnessed.of, r.Witnessed)
+	for id := range me.abstaining {
+		me.abstaining[id].Store(r.Behind)
 	}
-	for _, id := range n.keptAside() {
-		n.noteDiffered(id)
+	for _, id := range me.keptAside() {
+		me.noteDiffered(id)
 	}
 }
 
-// followIdentity starts the loops of this file's neighbours.
-func (n *Node) followIdentity() {
+// follow starts the loops of this file's neighbours.
+func (me *identity) follow() {
+	n := me.node
 	var stampedAt uint64
-	n.upkeep.every(stampEvery, func() { stampedAt = n.keepRecord(stampedAt) })
-	n.upkeep.every(probeEvery, n.rejoinElections)
-	n.upkeep.every(hurriedProbe, n.noteDifferences)
-	n.upkeep.every(seekEvery, n.seekMembers)
+	n.upkeep.every(stampEvery, func() { stampedAt = me.keepRecord(stampedAt) })
+	n.upkeep.every(probeEvery, me.rejoinElections)
+	n.upkeep.every(hurriedProbe, me.noteDifferences)
+	n.upkeep.every(seekEvery, me.seekMembers)
 }
 
 // ownName returns what people call this node, also before its catalog has caught up.
-func (n *Node) ownName() string {
+func (me *identity) ownName() string {
+	n := me.node
 	if m := n.membership(); m != nil && m.Name != "" {
 		return m.Name
 	}
@@ -88,7 +92,8 @@ func (n *Node) ownName() string {
 }
 
 // checkMember refuses to start a member on a folder that is not the one that its options describe, or that is a copy.
-func (n *Node) checkMember(m *membership) error {
+func (me *identity) checkMember(m *membership) error {
+	n := me.node
 	c := n.cfg.Cluster
 	switch {
 	case c.ClusterID != "" && c.ClusterID != m.Cluster:
@@ -98,59 +103,60 @@ func (n *Node) checkMember(m *membership) error {
 			n.cfg.Dir, m.Name, c.Name)
 	}
 	for _, address := range slices.Compact([]string{m.Addresses[n.id], c.Address}) {
-		if n.otherRunAt(n.running, address, n.id, n.run) {
+		if me.otherRunAt(n.running, address, n.id, me.run) {
 			return fmt.Errorf("the node %s runs already at %s, so the data folder %s is a copy, as of a cloned disk; empty it, and join with a --name of its own",
 				cmp.Or(m.Name, n.id), address, n.cfg.Dir)
 		}
 	}
-	n.logUnrecorded(n.stampFolder())
+	n.logUnrecorded(me.stampFolder())
 	return nil
 }
 
 // cardFor returns this node's card for another node, which may be unknown.
-func (n *Node) cardFor(node string) card {
-	c := card{Run: n.run, Name: n.ownName(), Lineage: n.record.read().Lineage, Witnessed: n.witnessed.get(node)}
-	if n.cfg.Cluster != nil {
-		c.Address = n.cfg.Cluster.Address
+func (me *identity) cardFor(node string) card {
+	c := card{Run: me.run, Name: me.ownName(), Lineage: me.record.read().Lineage, Witnessed: me.witnessed.get(node)}
+	if me.node.cfg.Cluster != nil {
+		c.Address = me.node.cfg.Cluster.Address
 	}
 	return c
 }
 
-func (n *Node) encodedCard(node string) string {
-	text, _ := json.Marshal(n.cardFor(node)) // texts and numbers
+func (me *identity) encodedCard(node string) string {
+	text, _ := json.Marshal(me.cardFor(node)) // texts and numbers
 	return string(text)
 }
 
-func (n *Node) vetEncoded(ctx context.Context, node, encoded string) error {
+func (me *identity) vetEncoded(ctx context.Context, node, encoded string) error {
 	var c card
 	if err := json.Unmarshal([]byte(encoded), &c); err != nil {
 		return fmt.Errorf("the caller's card cannot be read: %w", err)
 	}
-	return n.vet(ctx, node, c)
+	return me.vet(ctx, node, c)
 }
 
 // vet refuses a member that is a second process under one id, or that must learn of its rollback before it takes part. A node of
 // the release before has an empty card.
-func (n *Node) vet(ctx context.Context, node string, c card) error {
+func (me *identity) vet(ctx context.Context, node string, c card) error {
 	if c.Run == "" {
 		return nil
 	}
-	if err := n.acceptRun(ctx, node, c); err != nil {
+	if err := me.acceptRun(ctx, node, c); err != nil {
 		return err
 	}
-	n.checkOwnPast(c)
-	if !n.witnessed.note(node, c.Lineage) {
+	me.checkOwnPast(c)
+	if !me.witnessed.note(node, c.Lineage) {
 		return errRolledBack
 	}
 	return nil
 }
 
 // acceptRun makes the run on a card the one that holds a node's id, unless another still does.
-func (n *Node) acceptRun(ctx context.Context, node string, c card) error {
-	if n.reports.get(node).run == c.Run {
+func (me *identity) acceptRun(ctx context.Context, node string, c card) error {
+	n := me.node
+	if n.health.reports.get(node).run == c.Run {
 		return nil
 	}
-	stored, _ := n.vetting.LoadOrStore(node, make(chan none, 1))
+	stored, _ := me.vetting.LoadOrStore(node, make(chan none, 1))
 	turn := stored.(chan none)
 	select {
 	case turn <- none{}:
@@ -158,12 +164,12 @@ func (n *Node) acceptRun(ctx context.Context, node string, c card) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	if n.reports.get(node).run == c.Run {
+	if n.health.reports.get(node).run == c.Run {
 		return nil
 	}
 	known := n.addressOf(node)
-	if n.otherRunAt(ctx, known, node, c.Run) {
-		n.noteCopy(node, c, known)
+	if me.otherRunAt(ctx, known, node, c.Run) {
+		me.noteCopy(node, c, known)
 		return errCopy
 	}
 	if err := ctx.Err(); err != nil { // the question was cut short
@@ -174,28 +180,28 @@ func (n *Node) acceptRun(ctx context.Context, node string, c card) error {
 		n.cfg.Logger.Info("a node has a new address", "node", c.Name, "address", c.Address, "before", known)
 		n.network.Disconnect(node) // a run that was only paused must not come back on its old connections
 	}
-	n.reports.update(node, func(h *heard) { h.run, h.address, h.asked = c.Run, c.Address, time.Time{} })
+	n.health.reports.update(node, func(h *heard) { h.run, h.address, h.asked = c.Run, c.Address, time.Time{} })
 	return nil
 }
 
 // otherRunAt says whether a node answers at an address, in another run than one. The release before knows no runs and no greeting,
 // but accepts a connection only under its own id.
-func (n *Node) otherRunAt(ctx context.Context, address, node, run string) bool {
+func (me *identity) otherRunAt(ctx context.Context, address, node, run string) bool {
 	ctx, cancel := context.WithTimeout(ctx, challengeTimeout)
 	defer cancel()
-	answer, err := peer.CallAt[greeting, greeting](ctx, n.network, address, node, greetCall, greeting{Node: n.id, Card: n.cardFor(""), Challenge: true})
+	answer, err := peer.CallAt[greeting, greeting](ctx, me.node.network, address, node, greetCall, greeting{Node: me.node.id, Card: me.cardFor(""), Challenge: true})
 	return peer.NotServed(err) || err == nil && answer.Card.Run != run
 }
 
-func (n *Node) noteCopy(node string, second card, original string) {
-	n.raiseStanding("copy "+node, fmt.Sprintf("a second process, at %s, was started as %s while that ran at %s, and was refused: its data folder is a copy, as of a cloned disk",
+func (me *identity) noteCopy(node string, second card, original string) {
+	me.raiseStanding("copy "+node, fmt.Sprintf("a second process, at %s, was started as %s while that ran at %s, and was refused: its data folder is a copy, as of a cloned disk",
 		second.Address, second.Name, original))
 }
 
 // leaveIfCopy looks at what another node has answered. A copy falls silent for good, or it would take over when the original restarts.
-func (n *Node) leaveIfCopy(answered error) {
-	if errors.Is(answered, errCopy) && !n.isCopy.Swap(true) {
-		n.cfg.Logger.Error(errCopy.Error())
-		_ = n.network.Close() // it never fails
+func (me *identity) leaveIfCopy(answered error) {
+	if errors.Is(answered, errCopy) && !me.isCopy.Swap(true) {
+		me.node.cfg.Logger.Error(errCopy.Error())
+		_ = me.node.network.Close() // it never fails
 	}
 }

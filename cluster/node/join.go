@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -23,6 +24,12 @@ const (
 )
 
 const takeInCall catalogCall[joinRequest, welcome] = "take-in"
+
+// entrance is the part of a Node that begins or joins a cluster, and takes other nodes in.
+type entrance struct {
+	node  *Node
+	stage atomic.Int32 // of a node that is in no cluster
+}
 
 type joinRequest struct {
 	Node    placement.Node
@@ -55,26 +62,28 @@ func (n *Node) storedZone(zone string) string {
 }
 
 // meetGuests serves what is asked by address, before the peer port opens.
-func (n *Node) meetGuests() {
-	if c := n.cfg.Cluster; (len(c.Join) > 0 || c.Standby || c.ClusterID != "") && !n.hasData() {
-		n.stage.Store(int32(waiting))
+func (e *entrance) meetGuests() {
+	n := e.node
+	if c := n.cfg.Cluster; (len(c.Join) > 0 || c.Standby || c.ClusterID != "") && !e.hasData() {
+		e.stage.Store(int32(waiting))
 	}
-	peer.HandleGuest(n.network, greetCall, n.answerGreeting)
-	peer.HandleGuest(n.network, joinCall, n.answerJoin)
+	peer.HandleGuest(n.network, greetCall, n.identity.answerGreeting)
+	peer.HandleGuest(n.network, joinCall, e.answerJoin)
 }
 
-func (n *Node) hasData() bool { return n.cfg.Dir != "" && holdsGroups(n.cfg.Dir) }
+func (e *entrance) hasData() bool { return e.node.cfg.Dir != "" && holdsGroups(e.node.cfg.Dir) }
 
 // settleIdentity returns when the node knows what it is: a member, the first of a new cluster, or alone.
-func (n *Node) settleIdentity() error {
+func (e *entrance) settleIdentity() error {
+	n := e.node
 	c := n.cfg.Cluster
 	if err := cmp.Or(placement.CheckName(c.Name), placement.CheckZone(c.Zone)); err != nil {
 		return err
 	}
-	began, hasData := time.Now(), n.hasData()
+	began, hasData := time.Now(), e.hasData()
 	switch m := n.marker.read(); {
 	case m.Member != nil:
-		return n.checkMember(m.Member)
+		return n.identity.checkMember(m.Member)
 	case m.Founding > 0:
 		return nil
 	case hasData && c.ClusterID != "":
@@ -82,40 +91,42 @@ func (n *Node) settleIdentity() error {
 	case hasData && (c.Standby || len(c.Join) > 0 && !slices.Contains(c.Join, c.Address)):
 		return fmt.Errorf("the data folder %s has data of its own, so it cannot join a cluster; join with an empty folder, or make this node the first one: start it without --join and run `muster admin init`", n.cfg.Dir)
 	case len(c.Join) > 0 || c.Standby || c.ClusterID != "":
-	case hasData || !n.listenForCluster():
+	case hasData || !e.listenForCluster():
 		return nil
 	}
-	return n.awaitCluster(began, hasData)
+	return e.awaitCluster(began, hasData)
 }
 
 // listenForCluster says whether a cluster calls a new node before it would begin to serve alone.
-func (n *Node) listenForCluster() bool {
-	for began := time.Now(); n.calledBy() == nil && time.Since(began) < n.cfg.Cluster.Listen; {
+func (e *entrance) listenForCluster() bool {
+	n := e.node
+	for began := time.Now(); n.identity.calledBy() == nil && time.Since(began) < n.cfg.Cluster.Listen; {
 		time.Sleep(hurriedProbe)
 	}
-	return n.calledBy() != nil
+	return n.identity.calledBy() != nil
 }
 
 // awaitCluster returns when the node has joined a cluster, or was told to begin one. With data of its own it only waits for that.
-func (n *Node) awaitCluster(began time.Time, hasData bool) error {
+func (e *entrance) awaitCluster(began time.Time, hasData bool) error {
+	n := e.node
 	c := n.cfg.Cluster
 	defer c.Lobby.wait.Store(nil)
 	if !hasData {
-		n.stage.Store(int32(waiting))
-		peer.HandleGuest(n.network, inviteCall, func(ctx context.Context, member string) (none, error) { return none{}, n.joinAt(ctx, member) })
+		e.stage.Store(int32(waiting))
+		peer.HandleGuest(n.network, inviteCall, func(ctx context.Context, member string) (none, error) { return none{}, e.joinAt(ctx, member) })
 	}
 	failures := map[string]string{} // by address
 	logged := began.Add(time.Second - joinLogEvery)
 	for i := 0; n.membership() == nil && n.marker.read().Founding == 0; i++ {
-		why := n.whyWaiting(hasData, failures)
+		why := e.whyWaiting(hasData, failures)
 		c.Lobby.wait.Store(&lobbyWait{n, began, why})
 		if time.Since(logged) > joinLogEvery {
 			logged = time.Now()
 			n.cfg.Logger.Warn("waiting to join a cluster", "reason", why)
 		}
-		if through := n.joinAddresses(); len(through) > 0 && !hasData {
+		if through := e.joinAddresses(); len(through) > 0 && !hasData {
 			address := through[i%len(through)]
-			err := n.joinAt(n.running, address)
+			err := e.joinAt(n.running, address)
 			// A leader of the release before does not know Replace, and refuses until an operator has removed the member.
 			if refused, ok := errors.AsType[*diag.Error](err); err == nil || ok && refused.Code == diag.Invalid && !c.Replace {
 				return err
@@ -125,28 +136,29 @@ func (n *Node) awaitCluster(began time.Time, hasData bool) error {
 		select {
 		case <-time.After(joinRetry):
 		case <-c.GiveUp:
-			return fmt.Errorf("stopped before the node had joined a cluster: %w", n.whyWaiting(hasData, failures))
+			return fmt.Errorf("stopped before the node had joined a cluster: %w", e.whyWaiting(hasData, failures))
 		}
 	}
 	return nil
 }
 
 // joinAddresses returns whom the node asks to take it in. One that replaces a member needs no Join: that cluster calls it.
-func (n *Node) joinAddresses() []string {
-	c := n.cfg.Cluster
-	if call := n.calledBy(); len(c.Join) == 0 && c.Replace && call != nil && call.caller.Address != "" {
+func (e *entrance) joinAddresses() []string {
+	c := e.node.cfg.Cluster
+	if call := e.node.identity.calledBy(); len(c.Join) == 0 && c.Replace && call != nil && call.caller.Address != "" {
 		return []string{call.caller.Address}
 	}
 	return slices.DeleteFunc(slices.Clone(c.Join), func(address string) bool { return address == c.Address })
 }
 
-func (n *Node) whyWaiting(hasData bool, failures map[string]string) *diag.Error {
+func (e *entrance) whyWaiting(hasData bool, failures map[string]string) *diag.Error {
+	n := e.node
 	c := n.cfg.Cluster
 	wait := func(format string, args ...any) *diag.Error {
 		return diag.New(diag.Unavailable, diag.Span{}, format, args...)
 	}
-	switch call := n.calledBy(); {
-	case call != nil && (hasData || len(n.joinAddresses()) == 0 && !c.Standby):
+	switch call := n.identity.calledBy(); {
+	case call != nil && (hasData || len(e.joinAddresses()) == 0 && !c.Standby):
 		return errCalled(call)
 	case hasData:
 		return wait("the node has data of its own and waits to be initialised").
@@ -155,14 +167,15 @@ func (n *Node) whyWaiting(hasData bool, failures map[string]string) *diag.Error 
 		return wait("the node waits to be taken into a cluster").WithHint("run `muster admin join %s` on a node of the cluster", c.Address)
 	}
 	why := wait("%s", strings.Join(append([]string{"the node waits to join a cluster"}, slices.Sorted(maps.Values(failures))...), "; "))
-	if n.calledBy() != nil || c.ClusterID != "" {
+	if n.identity.calledBy() != nil || c.ClusterID != "" {
 		return why
 	}
 	return why.WithHint("if there is no cluster yet, run `muster admin init` on one of its nodes")
 }
 
 // joinAt asks the member at an address to take this node in. Asking again is harmless.
-func (n *Node) joinAt(ctx context.Context, address string) error {
+func (e *entrance) joinAt(ctx context.Context, address string) error {
+	n := e.node
 	if m := n.marker.read(); m.Member != nil || m.Founding > 0 {
 		return nil
 	}
@@ -186,7 +199,8 @@ type welcome struct {
 	Version uint64 // of the cluster
 }
 
-func (n *Node) answerJoin(ctx context.Context, req joinRequest) (welcome, error) {
+func (e *entrance) answerJoin(ctx context.Context, req joinRequest) (welcome, error) {
+	n := e.node
 	switch {
 	case n.membership() == nil:
 		return welcome{}, errNoCluster
@@ -197,14 +211,15 @@ func (n *Node) answerJoin(ctx context.Context, req joinRequest) (welcome, error)
 }
 
 // takeIn adds a node to the placement.
-func (n *Node) takeIn(ctx context.Context, req joinRequest) (w welcome, err error) {
-	err = n.editPlacement(ctx, func(t *placement.Table) error {
+func (e *entrance) takeIn(ctx context.Context, req joinRequest) (w welcome, err error) {
+	n := e.node
+	err = n.placer.editPlacement(ctx, func(t *placement.Table) error {
 		if w.Version = n.cat.ClusterVersion(); req.Knows < w.Version {
 			return diag.New(diag.Invalid, diag.Span{}, "the cluster is at version %d, and this release knows the versions up to %d", w.Version, req.Knows).
 				WithHint("start the node with the release that the others run")
 		}
 		if req.Replace {
-			if err := n.vacate(t, req.Node); err != nil {
+			if err := e.vacate(t, req.Node); err != nil {
 				return err
 			}
 		}
@@ -218,18 +233,19 @@ func (n *Node) takeIn(ctx context.Context, req joinRequest) (w welcome, err erro
 }
 
 // vacate begins to remove the member that a new node replaces. At another address than the new node's, it may just be restarting.
-func (n *Node) vacate(t *placement.Table, successor placement.Node) error {
+func (e *entrance) vacate(t *placement.Table, successor placement.Node) error {
+	n := e.node
 	old := t.Predecessor(successor)
 	if old == nil {
 		return nil
 	}
-	h, wait := n.heardOf(old.ID), n.cfg.Cluster.LeaderWait
+	h, wait := n.health.heardOf(old.ID), n.cfg.Cluster.LeaderWait
 	if !h.failed || n.addressOf(old.ID) != successor.Address && time.Since(h.since) < wait {
 		return diag.New(diag.Unavailable, diag.Span{}, "the member %s, at %s, has not been down for %s, so it is not replaced", old.Name, n.addressOf(old.ID), wait).
 			WithHint("stop it, or give this node another --name")
 	}
 	log := n.cfg.Logger.With("node", old.Name, "old_id", old.ID, "new_id", successor.ID)
-	if err := t.Vacate(successor, n.observe(t)); err != nil {
+	if err := t.Vacate(successor, n.placer.observe(t)); err != nil {
 		return err
 	}
 	log.Warn("a node with an empty folder replaces the member of its name")
@@ -253,9 +269,10 @@ func addressesOf(t *placement.Table) map[string]string {
 
 // found makes a node that is alone the first of a cluster. The marker comes first: a catalog with members in a folder without them is
 // taken for a restored backup.
-func (n *Node) found(ctx context.Context, voters int, force bool) (string, error) {
-	n.placing.Lock()
-	defer n.placing.Unlock()
+func (e *entrance) found(ctx context.Context, voters int, force bool) (string, error) {
+	n := e.node
+	n.placer.placing.Lock()
+	defer n.placer.placing.Unlock()
 	cmd := &catalogCommand{Op: catalog.OpSetPlacement}
 	switch t := n.cat.Placement(); {
 	case n.network == nil:
@@ -264,7 +281,7 @@ func (n *Node) found(ctx context.Context, voters int, force bool) (string, error
 	case t != nil:
 		return "", diag.New(diag.Exists, diag.Span{}, "the node is in the cluster %s already", t.Cluster).WithHint("`muster admin status` shows it")
 	}
-	if err := cmp.Or(checkVoters(voters), n.mayLeaveCaller(force), n.needVersion(cmd.NeedsVersion())); err != nil {
+	if err := cmp.Or(checkVoters(voters), n.identity.mayLeaveCaller(force), n.needVersion(cmd.NeedsVersion())); err != nil {
 		return "", err
 	}
 	t := placement.New(cmp.Or(n.clusterID(), newUUID()), voters, n.self())

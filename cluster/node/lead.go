@@ -65,10 +65,10 @@ func (n *Node) leadCatalog(ctx context.Context) {
 	defer loops.Wait()
 	loops.Go(func() { n.delivery.lead(ctx) })
 	if n.network != nil {
-		loops.Go(func() { n.reconcile(ctx) })
+		loops.Go(func() { n.placer.reconcile(ctx) })
 	}
 	if n.membership() != nil {
-		n.lagging.Store(true)
+		n.schemas.lagging.Store(true)
 	} else {
 		select {
 		case n.tookCatalog <- n.startAlone(ctx):
@@ -76,13 +76,13 @@ func (n *Node) leadCatalog(ctx context.Context) {
 		}
 	}
 	for last := time.Now(); ctx.Err() == nil; _ = n.sleep(ctx, tidyRetry) {
-		if !n.lagging.Swap(false) && (n.membership() == nil || time.Since(last) < tidyEvery) {
+		if !n.schemas.lagging.Swap(false) && (n.membership() == nil || time.Since(last) < tidyEvery) {
 			continue
 		}
 		last = time.Now()
 		if err := n.tidy(ctx, n.cfg.Clock()-buildingTime.Milliseconds()); err != nil && ctx.Err() == nil {
 			n.cfg.Logger.Warn("not all groups could be brought to the catalog; it is tried again", "err", err)
-			n.lagging.Store(true)
+			n.schemas.lagging.Store(true)
 		}
 	}
 }
@@ -117,7 +117,7 @@ func (n *Node) tidy(ctx context.Context, unbuiltBefore int64) error {
 	if err := n.dropUnbuilt(ctx, unbuiltBefore); err != nil {
 		n.cfg.Logger.Warn("segments or lists whose building was cut off could not be dropped; the next CREATE of their names does", "err", err)
 	}
-	n.sweepAllGuards(ctx)
+	n.delivery.sweepAllGuards(ctx)
 	return errors.Join(forGroups(allGroups[:metaGroup], func(_ int, id groupID) error {
 		if err := n.bringToCatalog(ctx, id); err != nil {
 			return fmt.Errorf("bring group %s to the catalog: %w", id, err)
@@ -150,11 +150,11 @@ func (n *Node) bringToCatalog(ctx context.Context, id groupID) error {
 
 // bringBase takes back a failed change of types in a base, and brings its newest schema to some groups.
 func (n *Node) bringBase(ctx context.Context, groups []groupID, base schema.BaseID) error {
-	n.ddl.Lock()
-	defer n.ddl.Unlock()
-	sch, err := n.settledSchema(ctx, base)
+	n.schemas.ddl.Lock()
+	defer n.schemas.ddl.Unlock()
+	sch, err := n.schemas.settledSchema(ctx, base)
 	if err == nil {
-		_, err = n.tellSchema(ctx, groups, sch, false)
+		_, err = n.schemas.tellSchema(ctx, groups, sch, false)
 	}
 	return err
 }

@@ -105,46 +105,46 @@ func (w *witnessed) note(node string, l lineage) bool {
 }
 
 // stampFolder writes a new stamp. Only one that is on the disk is ever shown to others.
-func (n *Node) stampFolder() error {
-	return n.record.updateIfDurable(func(r *record) {
-		r.Lineage, r.Witnessed, r.stamped = r.Lineage.with(time.Now().UnixMilli(), !r.stamped), n.witnessed.all(), true
+func (me *identity) stampFolder() error {
+	return me.record.updateIfDurable(func(r *record) {
+		r.Lineage, r.Witnessed, r.stamped = r.Lineage.with(time.Now().UnixMilli(), !r.stamped), me.witnessed.all(), true
 	})
 }
 
 // keepRecord is called again and again with what it returned last: the sum of the terms and indexes at the newest stamp.
-func (n *Node) keepRecord(stampedAt uint64) uint64 {
-	if n.membership() == nil {
+func (me *identity) keepRecord(stampedAt uint64) uint64 {
+	if me.node.membership() == nil {
 		return stampedAt
 	}
 	var now uint64
-	for _, g := range n.replicas() {
+	for _, g := range me.node.replicas() {
 		now += g.Term() + g.Applied()
 	}
-	if now != stampedAt && n.stampFolder() == nil {
+	if now != stampedAt && me.stampFolder() == nil {
 		return now
 	}
-	n.saveWitnessed()
+	me.saveWitnessed()
 	return stampedAt
 }
 
-func (n *Node) saveWitnessed() {
-	if n.membership() != nil {
-		_ = n.record.update(func(r *record) { r.Witnessed = n.witnessed.all() }) // the next time, if the disk is full
+func (me *identity) saveWitnessed() {
+	if me.node.membership() != nil {
+		_ = me.record.update(func(r *record) { r.Witnessed = me.witnessed.all() }) // the next time, if the disk is full
 	}
 }
 
 // checkOwnPast compares the folder with what another node knows of it.
-func (n *Node) checkOwnPast(witness card) {
-	if n.record.read().Lineage.has(witness.Witnessed) {
+func (me *identity) checkOwnPast(witness card) {
+	if me.record.read().Lineage.has(witness.Witnessed) {
 		return
 	}
 	var alarm string
-	err := n.record.update(func(r *record) {
+	err := me.record.update(func(r *record) {
 		if r.Lineage.has(witness.Witnessed) {
 			return
 		}
-		for id := range n.abstaining {
-			n.abstaining[id].Store(true)
+		for id := range me.abstaining {
+			me.abstaining[id].Store(true)
 		}
 		var before int64
 		r.Lineage, before = r.Lineage.owning(witness.Witnessed)
@@ -154,9 +154,9 @@ func (n *Node) checkOwnPast(witness card) {
 		r.raise("rolled back", alarm)
 	})
 	if alarm != "" {
-		n.cfg.Logger.Error(alarm + "; the node does not vote until it has caught up with the others")
+		me.node.cfg.Logger.Error(alarm + "; the node does not vote until it has caught up with the others")
 	}
-	n.logUnrecorded(err)
+	me.node.logUnrecorded(err)
 }
 
 func timeOfStamp(stamp int64) string { return time.UnixMilli(stamp).UTC().Format(time.RFC3339) }
@@ -169,27 +169,28 @@ func ofWhen(stamp int64) string {
 }
 
 // rejoinElections lets each replica that abstains vote again once it has all that its group has committed.
-func (n *Node) rejoinElections() {
-	if !n.record.read().Behind {
+func (me *identity) rejoinElections() {
+	n := me.node
+	if !me.record.read().Behind {
 		return
 	}
 	ctx, cancel := context.WithTimeout(n.running, probeTimeout)
 	defer cancel()
 	err := forGroups(allGroups[:], func(_ int, id groupID) error {
-		if g := n.replicaOf(id); g != nil && n.abstaining[id].Load() {
+		if g := n.replicaOf(id); g != nil && me.abstaining[id].Load() {
 			if err := g.ReadIndex(ctx); err != nil {
 				return err
 			}
 		}
-		n.abstaining[id].Store(false)
+		me.abstaining[id].Store(false)
 		return nil
 	})
 	if err == nil {
 		n.cfg.Logger.Info("the node has caught up with the others, and votes again")
-		n.logUnrecorded(n.record.update(func(r *record) { r.Behind = n.abstainsAnywhere() }))
+		n.logUnrecorded(me.record.update(func(r *record) { r.Behind = me.abstainsAnywhere() }))
 	}
 }
 
-func (n *Node) abstainsAnywhere() bool {
-	return slices.ContainsFunc(allGroups[:], func(id groupID) bool { return n.abstaining[id].Load() })
+func (me *identity) abstainsAnywhere() bool {
+	return slices.ContainsFunc(allGroups[:], func(id groupID) bool { return me.abstaining[id].Load() })
 }

@@ -50,17 +50,17 @@ func (l *links) note(seen []link, now time.Time) (lasted, before []link) {
 }
 
 // relays returns through which nodes this one calls others.
-func (n *Node) relays() map[string]string {
-	if n.network == nil {
+func (ph *peerHealth) relays() map[string]string {
+	if ph.node.network == nil {
 		return nil
 	}
-	return n.network.Relays()
+	return ph.node.network.Relays()
 }
 
 // unreached returns the nodes that do not answer this one's probes.
-func (n *Node) unreached() (nodes []string) {
-	for node := range n.members() {
-		if node != n.id && !n.reports.get(node).up {
+func (ph *peerHealth) unreached() (nodes []string) {
+	for node := range ph.node.members() {
+		if node != ph.node.id && !ph.reports.get(node).up {
 			nodes = append(nodes, node)
 		}
 	}
@@ -73,12 +73,13 @@ func (r *report) reaches(node string) bool {
 }
 
 // chooseRelays has a node that does not answer called through one that it does answer.
-func (n *Node) chooseRelays() {
-	nodes, before, next := slices.Sorted(maps.Keys(n.members())), n.relays(), map[string]string{}
+func (ph *peerHealth) chooseRelays() {
+	n := ph.node
+	nodes, before, next := slices.Sorted(maps.Keys(n.members())), ph.relays(), map[string]string{}
 	for _, node := range nodes {
-		h := n.reports.get(node)
+		h := ph.reports.get(node)
 		silent := !h.up && (h.failed || h.err != "")
-		if node == n.id || !silent && before[node] == "" || n.answersDirectly(node, before[node] != "") {
+		if node == n.id || !silent && before[node] == "" || ph.answersDirectly(node, before[node] != "") {
 			continue
 		}
 		if h.up { // its relay works, even if that has missed a probe; a change would close all connections to it
@@ -87,7 +88,7 @@ func (n *Node) chooseRelays() {
 		}
 		candidates := append([]string{before[node]}, nodes...)
 		if i := slices.IndexFunc(candidates, func(relay string) bool {
-			r := n.reports.get(relay)
+			r := ph.reports.get(relay)
 			return relay != node && before[relay] == "" && r.up && r.Copes && r.reaches(node)
 		}); i >= 0 {
 			next[node] = candidates[i]
@@ -95,7 +96,7 @@ func (n *Node) chooseRelays() {
 	}
 	if !maps.Equal(before, next) {
 		n.network.SetRelays(next)
-		n.reports.hurry()
+		ph.reports.hurry()
 	}
 }
 
@@ -106,10 +107,11 @@ type directTrial struct {
 }
 
 // answersDirectly says whether a trial has just succeeded, and keeps trials going while the node has a relay. It does not wait.
-func (n *Node) answersDirectly(node string, relayed bool) bool {
-	trial, running := n.trials[node]
+func (ph *peerHealth) answersDirectly(node string, relayed bool) bool {
+	n := ph.node
+	trial, running := ph.trials[node]
 	if !relayed {
-		delete(n.trials, node)
+		delete(ph.trials, node)
 		return false
 	}
 	if running {
@@ -117,29 +119,30 @@ func (n *Node) answersDirectly(node string, relayed bool) bool {
 			return false
 		}
 		if <-trial.ended {
-			delete(n.trials, node)
+			delete(ph.trials, node)
 			return true
 		}
 	}
 	trial = directTrial{time.Now(), make(chan bool, 1)}
-	n.trials[node] = trial
+	ph.trials[node] = trial
 	n.upkeep.loops.Go(func() { trial.ended <- n.network.ReachesDirectly(n.running, node) })
 	return false
 }
 
 // noteLinks looks for cut links in the reports, and logs those of this node.
-func (n *Node) noteLinks() {
-	said := map[string]*report{n.id: {Unreached: n.unreached(), Relays: n.relays()}}
+func (ph *peerHealth) noteLinks() {
+	n := ph.node
+	said := map[string]*report{n.id: {Unreached: ph.unreached(), Relays: ph.relays()}}
 	nodes := n.members()
 	for node := range nodes {
-		if h := n.reports.get(node); h.up && !h.Stopping {
+		if h := ph.reports.get(node); h.up && !h.Stopping {
 			said[node] = h.report
 		}
 	}
-	lasted, before := n.links.note(cutLinks(slices.Collect(maps.Keys(nodes)), said), time.Now())
+	lasted, before := ph.links.note(cutLinks(slices.Collect(maps.Keys(nodes)), said), time.Now())
 	for _, c := range lasted {
 		if c.from == n.id && !slices.Contains(before, c) {
-			n.cfg.Logger.Warn("the link to a node is cut, though the node runs", "node", n.nameOf(c.to), "through", n.nameOf(n.relays()[c.to]))
+			n.cfg.Logger.Warn("the link to a node is cut, though the node runs", "node", n.nameOf(c.to), "through", n.nameOf(ph.relays()[c.to]))
 		}
 	}
 	for _, c := range before {
@@ -169,10 +172,10 @@ func cutLinks(nodes []string, said map[string]*report) (cut []link) {
 }
 
 // linkStatus describes the cut links.
-func (n *Node) linkStatus(t *placement.Table) (all []protocol.CutLink) {
-	for _, c := range n.links.cut() {
-		relays := n.relays()
-		if h := n.reports.get(c.from); h.report != nil {
+func (ph *peerHealth) linkStatus(t *placement.Table) (all []protocol.CutLink) {
+	for _, c := range ph.links.cut() {
+		relays := ph.relays()
+		if h := ph.reports.get(c.from); h.report != nil {
 			relays = h.Relays
 		}
 		all = append(all, protocol.CutLink{From: t.NameOf(c.from), To: t.NameOf(c.to), Through: t.NameOf(relays[c.to])})

@@ -41,23 +41,23 @@ func (g *dataGroup) liveSnapshot(base schema.BaseID) (*incremental.Snapshot, uin
 }
 
 // needsTick says whether a shard has had something due for some ms, or has a clock that ran ahead.
-func (n *Node) needsTick(g *dataGroup, s *live.Shard, grace int64) bool {
+func (ls *liveSegments) needsTick(g *dataGroup, s *live.Shard, grace int64) bool {
 	clock := s.Clock() // before the wall clock, which a write could pass otherwise
-	now := replica.Now(n.cfg.Clock(), g.LastStamp())
+	now := replica.Now(ls.node.cfg.Clock(), g.LastStamp())
 	return s.Due() <= now-grace || clock > now
 }
 
 // CatchUpLive returns when the feeds of a base have all transitions up to now.
 func (n *Node) CatchUpLive(ctx context.Context, sch *schema.Schema) error {
-	return n.catchUpLive(ctx, sch, groupsOfBase(sch))
+	return n.live.catchUpLive(ctx, sch, groupsOfBase(sch))
 }
 
-func (n *Node) catchUpLive(ctx context.Context, sch *schema.Schema, groups []groupID) error {
-	if _, err := syncLiveCall.ask(ctx, n, refOf(sch)); err != nil {
+func (ls *liveSegments) catchUpLive(ctx context.Context, sch *schema.Schema, groups []groupID) error {
+	if _, err := syncLiveCall.ask(ctx, ls.node, refOf(sch)); err != nil {
 		return err
 	}
 	return forGroups(groups, func(_ int, id groupID) error {
-		if _, err := tickCall.ask(ctx, n, id, sch.Base); err != nil {
+		if _, err := tickCall.ask(ctx, ls.node, id, sch.Base); err != nil {
 			return refusal(err)
 		}
 		return nil
@@ -65,9 +65,9 @@ func (n *Node) catchUpLive(ctx context.Context, sch *schema.Schema, groups []gro
 }
 
 // tickHere moves the clock of a shard that this node leads, if something is due.
-func (n *Node) tickHere(ctx context.Context, g *dataGroup, base schema.BaseID) (none, error) {
+func (ls *liveSegments) tickHere(ctx context.Context, g *dataGroup, base schema.BaseID) (none, error) {
 	err := g.ReadIndex(ctx)
-	if s := g.sm.Live(base); err == nil && s != nil && n.needsTick(g, s, 0) {
+	if s := g.sm.Live(base); err == nil && s != nil && ls.needsTick(g, s, 0) {
 		_, err = settle(g.Propose(ctx, liveProposal(base, live.Tick())))
 	}
 	return none{}, err
@@ -99,8 +99,8 @@ func (u *upkeep) keepLive() {
 	u.every(refreshEvery, func() { renewed = u.refresh(renewed) })
 	u.every(refreshEvery, u.followTables)
 	u.every(refreshEvery, func() { idle = u.endIdleOperations(idle) })
-	u.every(tickEvery, func() { u.n.publishStalls(u.ctx) })
-	u.every(refreshEvery, func() { u.n.noteOverdue(u.ctx) })
+	u.every(tickEvery, func() { u.n.live.publishStalls(u.ctx) })
+	u.every(refreshEvery, func() { u.n.live.noteOverdue(u.ctx) })
 	u.every(refreshEvery, func() { failing = u.findTroubles(failing) })
 	u.every(tickEvery, func() { u.n.WarmLive(u.ctx) })
 }
@@ -113,7 +113,7 @@ func (u *upkeep) tick(before map[*live.Shard]*replica.Future) map[*live.Shard]*r
 			s.Definitions().Prepare(replica.Now(u.n.cfg.Clock(), g.LastStamp()))
 			if f := before[s]; f != nil && !isDone(f) {
 				pending[s] = f
-			} else if g.Leads() && u.n.needsTick(g, s, tickGrace) {
+			} else if g.Leads() && u.n.live.needsTick(g, s, tickGrace) {
 				pending[s], _ = g.ProposeAsync(u.ctx, liveProposal(base, live.Tick()))
 			}
 		}
@@ -130,15 +130,15 @@ func isDone(f *replica.Future) bool {
 	}
 }
 
-// liveBases remembers which bases have live segments, so that the others cost nothing until the catalog changes.
-type liveBases struct {
+// bases remembers which bases have live segments, so that the others cost nothing until the catalog changes.
+type bases struct {
 	mu       sync.Mutex
 	revision uint64
 	bases    []*schema.Schema
 }
 
 // of returns the bases of a catalog that have live segments. The slice is read only.
-func (l *liveBases) of(cat *catalog.Catalog) []*schema.Schema {
+func (l *bases) of(cat *catalog.Catalog) []*schema.Schema {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if revision := cat.Revision(); revision != l.revision { // read before the bases, so that no change is missed
@@ -150,16 +150,16 @@ func (l *liveBases) of(cat *catalog.Catalog) []*schema.Schema {
 
 // tendsLive says whether this node should bring a base's live segments up to date now. To wait for a group without a leader would hold
 // up the changes of all schemas.
-func (n *Node) tendsLive(sch *schema.Schema) bool {
-	return n.meta.Leads() && live.Any(sch) && !slices.ContainsFunc(groupsOfBase(sch), func(id groupID) bool { return n.leaderOf(id) == "" })
+func (ls *liveSegments) tendsLive(sch *schema.Schema) bool {
+	return ls.node.meta.Leads() && live.Any(sch) && !slices.ContainsFunc(groupsOfBase(sch), func(id groupID) bool { return ls.node.leaderOf(id) == "" })
 }
 
 // followTables brings rows of look-ups and lists to the groups, and whatever else they have missed. What fails is a stall, and is
 // tried again.
 func (u *upkeep) followTables() {
 	for _, sch := range u.live.of(u.n.cat) {
-		if u.n.tendsLive(sch) {
-			u.n.checkLive(u.ctx, sch)
+		if u.n.live.tendsLive(sch) {
+			u.n.live.checkLive(u.ctx, sch)
 		}
 	}
 }

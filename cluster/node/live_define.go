@@ -5,10 +5,13 @@ import (
 	"encoding/binary"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/musterdb/muster/cluster/admission/yield"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/live/contactsets"
+	"github.com/musterdb/muster/cluster/live/history"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
@@ -25,7 +28,22 @@ const (
 	tickCall        groupCall[schema.BaseID, none]               = "tick"
 )
 
-func (n *Node) serveLive() {
+// liveSegments is the part of a Node that defines live segments, moves their clock, and notices when one stalls.
+type liveSegments struct {
+	node         *Node
+	cache        live.Cache
+	bases        sync.Map // of *liveBase, by schema.BaseID
+	timelines    history.Cache
+	conditions   contactsets.Cache
+	renewing     sync.Mutex // held while boundaries are renewed: older ones must not overtake those of an erasure
+	stalls       stallBook
+	passes       sync.Map                 // of refreshPass, by schema.BaseID
+	troubles     atomic.Pointer[[]string] // see findTroubles
+	caughtUpOnce atomic.Bool              // the catalog has been up to date since the start
+}
+
+func (ls *liveSegments) serve() {
+	n := ls.node
 	withSchema := func(f func(context.Context, *schema.Schema) error) func(context.Context, schemaRef) (none, error) {
 		return func(ctx context.Context, ref schemaRef) (none, error) {
 			sch, err := n.schemaSince(ctx, n.meta, ref)
@@ -35,24 +53,24 @@ func (n *Node) serveLive() {
 			return none{}, err
 		}
 	}
-	syncLiveCall.serve(n, withSchema(func(ctx context.Context, sch *schema.Schema) error { return n.syncLive(ctx, sch, nil) }))
+	syncLiveCall.serve(n, withSchema(func(ctx context.Context, sch *schema.Schema) error { return ls.syncLive(ctx, sch, nil) }))
 	refreshLiveCall.serve(n, withSchema(func(ctx context.Context, sch *schema.Schema) error {
-		return n.renewBoundaries(ctx, sch, func(*schema.Segment) bool { return true })
+		return ls.renewBoundaries(ctx, sch, func(*schema.Segment) bool { return true })
 	}))
 	confirmLiveCall.serve(n, withSchema(func(ctx context.Context, sch *schema.Schema) error {
-		waiting := n.unconfirmed(ctx, sch)
-		return n.renewBoundaries(ctx, sch, func(seg *schema.Segment) bool { return waiting(seg.ID) })
+		waiting := ls.unconfirmed(ctx, sch)
+		return ls.renewBoundaries(ctx, sch, func(seg *schema.Segment) bool { return waiting(seg.ID) })
 	}))
 	unconfirmedCall.serve(n, unconfirmedHere)
 	endOperationCall.serve(n, endOperationHere)
 	keepOperationCall.serve(n, keepOperationHere)
 	liveRowsCall.serve(n, n.liveRowsHere)
-	playCall.serve(n, n.playHere)
+	playCall.serve(n, ls.playHere)
 	seedCall.serve(n, seedHere)
 	seedableCall.serve(n, seedableHere)
-	allTriggerStatusCall.serve(n, n.allTriggerStatusHere)
+	allTriggerStatusCall.serve(n, ls.allTriggerStatusHere)
 	liveStateCall.serve(n, liveStateHere)
-	tickCall.serve(n, n.tickHere)
+	tickCall.serve(n, ls.tickHere)
 }
 
 // liveBase is what the catalog's leader has made of the live segments of a base.
@@ -94,12 +112,12 @@ func liveStateHere(ctx context.Context, g *dataGroup, req liveStateRequest) (st 
 }
 
 // liveStateOf asks a group what it has. known are definitions that it is likely to have.
-func (n *Node) liveStateOf(ctx context.Context, id groupID, base schema.BaseID, known *live.Definitions) (*liveState, error) {
-	st, err := liveStateCall.ask(ctx, n, id, liveStateRequest{base, known.Hash()})
+func (ls *liveSegments) liveStateOf(ctx context.Context, id groupID, base schema.BaseID, known *live.Definitions) (*liveState, error) {
+	st, err := liveStateCall.ask(ctx, ls.node, id, liveStateRequest{base, known.Hash()})
 	if st.Hash == known.Hash() {
 		st.definitions = known
 	} else if st.Encoded != nil {
-		st.definitions, err = n.liveCache.Decode(st.Encoded)
+		st.definitions, err = ls.cache.Decode(st.Encoded)
 	}
 	st.Encoded = nil
 	return &st, err
@@ -110,12 +128,12 @@ func (st *liveState) has(sch *schema.Schema, d *live.Definitions) bool {
 }
 
 // lockLive returns a base's state, locked. A new leader goes on from what a group has, with its boundaries.
-func (n *Node) lockLive(ctx context.Context, sch *schema.Schema) (*liveBase, error) {
-	entry, _ := n.liveBases.LoadOrStore(sch.Base, &liveBase{})
+func (ls *liveSegments) lockLive(ctx context.Context, sch *schema.Schema) (*liveBase, error) {
+	entry, _ := ls.bases.LoadOrStore(sch.Base, &liveBase{})
 	b := entry.(*liveBase)
 	b.mu.Lock()
-	if term := n.meta.Term(); b.term != term {
-		st, err := n.liveStateOf(ctx, groupsOfBase(sch)[0], sch.Base, b.definitions)
+	if term := ls.node.meta.Term(); b.term != term {
+		st, err := ls.liveStateOf(ctx, groupsOfBase(sch)[0], sch.Base, b.definitions)
 		if err != nil {
 			b.mu.Unlock()
 			return nil, err
@@ -127,8 +145,8 @@ func (n *Node) lockLive(ctx context.Context, sch *schema.Schema) (*liveBase, err
 }
 
 // definitionsOf returns the newest definitions that were made for a base.
-func (n *Node) definitionsOf(ctx context.Context, sch *schema.Schema) (*live.Definitions, error) {
-	b, err := n.lockLive(ctx, sch)
+func (ls *liveSegments) definitionsOf(ctx context.Context, sch *schema.Schema) (*live.Definitions, error) {
+	b, err := ls.lockLive(ctx, sch)
 	if err != nil {
 		return nil, err
 	}
@@ -136,9 +154,10 @@ func (n *Node) definitionsOf(ctx context.Context, sch *schema.Schema) (*live.Def
 	return b.definitions, nil
 }
 
-func (n *Node) liveSource(ctx context.Context, sch *schema.Schema) *live.Source {
+func (ls *liveSegments) liveSource(ctx context.Context, sch *schema.Schema) *live.Source {
+	n := ls.node
 	return &live.Source{
-		Schema: sch, Tables: n.Tables(sch), Clock: n.Clock(sch), Derivation: n.derivation(),
+		Schema: sch, Tables: n.Tables(sch), Clock: n.Clock(sch), Derivation: ls.derivation(),
 		Find:   func(q *plan.Query) ([]byte, error) { return n.findBoundaries(ctx, q, sch) },
 		Failed: func(_ *schema.Segment, err error) error { return err },
 		Lost: func(x *plan.History) bool {
@@ -150,13 +169,13 @@ func (n *Node) liveSource(ctx context.Context, sch *schema.Schema) *live.Source 
 
 // prepareLive refuses an edited schema under which a live segment could not be evaluated. It finds boundaries and compiles before the
 // catalog has the edit, because writers wait for a schema from then on. done is called when the edit has ended, one way or the other.
-func (n *Node) prepareLive(ctx context.Context, next *schema.Schema) (done func(), err error) {
-	before, err := n.definitionsOf(ctx, next)
+func (ls *liveSegments) prepareLive(ctx context.Context, next *schema.Schema) (done func(), err error) {
+	before, err := ls.definitionsOf(ctx, next)
 	if err != nil {
 		return nil, err
 	}
-	src := n.liveSource(ctx, next)
-	prepared, err := n.liveCache.Draft(src, before)
+	src := ls.liveSource(ctx, next)
+	prepared, err := ls.cache.Draft(src, before)
 	if err != nil {
 		return nil, err
 	}
@@ -164,10 +183,10 @@ func (n *Node) prepareLive(ctx context.Context, next *schema.Schema) (done func(
 	pacer.Yield() // compiling takes a millisecond or two with a thousand segments
 	prepared.Prepare(src.Clock)
 	pacer.Yield()
-	if err := n.checkReaches(ctx, next, before, prepared); err != nil {
+	if err := ls.checkReaches(ctx, next, before, prepared); err != nil {
 		return nil, err
 	}
-	b, err := n.lockLive(ctx, next)
+	b, err := ls.lockLive(ctx, next)
 	if err != nil {
 		return nil, err
 	}
@@ -182,9 +201,9 @@ func (n *Node) prepareLive(ctx context.Context, next *schema.Schema) (done func(
 
 // tellLive brings groups to a schema with live segments, to the rows that its tables have now, and to new boundaries if there are any.
 // The caller holds ddl.
-func (n *Node) tellLive(ctx context.Context, groups []groupID, sch *schema.Schema, req writeRequest, renewed *live.Renewal) (change.Result, error) {
+func (ls *liveSegments) tellLive(ctx context.Context, groups []groupID, sch *schema.Schema, req writeRequest, renewed *live.Renewal) (change.Result, error) {
 	ctx = context.WithoutCancel(ctx) // the next update is made from the outcome of this one
-	b, err := n.lockLive(ctx, sch)
+	b, err := ls.lockLive(ctx, sch)
 	if err != nil {
 		return change.Result{}, err
 	}
@@ -193,27 +212,27 @@ func (n *Node) tellLive(ctx context.Context, groups []groupID, sch *schema.Schem
 		sch = b.schema
 	}
 	before := b.definitions
-	if err := n.draft(ctx, b, sch, renewed); err != nil {
+	if err := ls.draft(ctx, b, sch, renewed); err != nil {
 		return change.Result{}, err
 	}
 	usual := sync.OnceValue(func() [][]byte { return live.Update(before, b.definitions, sch) })
 	seeds := seedRequest{Base: sch.Base}
 	if renewed == nil {
-		seeds.Reaches = b.definitions.Reaches(n.Clock(sch))
+		seeds.Reaches = b.definitions.Reaches(ls.node.Clock(sch))
 	}
-	turns := make(chan struct{}, max(1, n.cfg.Workers-1)) // a core is left to writers
+	turns := make(chan struct{}, max(1, ls.node.cfg.Workers-1)) // a core is left to writers
 	tell := func(id groupID) (res change.Result, err error) {
 		st := b.told[id]
 		if b.told[id] = nil; st == nil {
-			st, err = n.liveStateOf(ctx, id, sch.Base, before)
+			st, err = ls.liveStateOf(ctx, id, sch.Base, before)
 		}
 		if err == nil && !st.has(sch, b.definitions) {
-			ctx := n.whyTold(ctx, st, sch)
+			ctx := ls.whyTold(ctx, st, sch)
 			turns <- struct{}{}
 			if st.definitions == before {
-				res, err = n.updateLive(ctx, id, sch, req, seeds, usual())
+				res, err = ls.updateLive(ctx, id, sch, req, seeds, usual())
 			} else {
-				res, err = n.updateLive(ctx, id, sch, req, seeds, live.Update(st.definitions, b.definitions, sch))
+				res, err = ls.updateLive(ctx, id, sch, req, seeds, live.Update(st.definitions, b.definitions, sch))
 			}
 			<-turns
 		}
@@ -235,7 +254,8 @@ func (n *Node) tellLive(ctx context.Context, groups []groupID, sch *schema.Schem
 }
 
 // updateLive proposes the pieces of an update, behind the history that it needs. A node that has lost the catalog's lead stops, for the next leader sends its own.
-func (n *Node) updateLive(ctx context.Context, id groupID, sch *schema.Schema, req writeRequest, seeds seedRequest, pieces [][]byte) (res change.Result, err error) {
+func (ls *liveSegments) updateLive(ctx context.Context, id groupID, sch *schema.Schema, req writeRequest, seeds seedRequest, pieces [][]byte) (res change.Result, err error) {
+	n := ls.node
 	if len(seeds.Reaches) > 0 {
 		if _, err := seedCall.ask(ctx, n, id, seeds); err != nil {
 			return res, err
@@ -243,7 +263,7 @@ func (n *Node) updateLive(ctx context.Context, id groupID, sch *schema.Schema, r
 	}
 	for i, piece := range pieces {
 		if i == len(pieces)-1 {
-			piece = live.Under(n.operationOf(ctx, sch), piece)
+			piece = live.Under(ls.operationOf(ctx, sch), piece)
 		}
 		if !n.leads(n.meta) {
 			return res, replica.ErrOutcomeUnknown
@@ -260,21 +280,21 @@ func liveProposal(base schema.BaseID, cmd []byte) replica.Proposal {
 }
 
 // draft brings a base's definitions up to date.
-func (n *Node) draft(ctx context.Context, b *liveBase, sch *schema.Schema, renewed *live.Renewal) (err error) {
-	src, d := n.liveSource(ctx, sch), b.definitions
+func (ls *liveSegments) draft(ctx context.Context, b *liveBase, sch *schema.Schema, renewed *live.Renewal) (err error) {
+	src, d := ls.liveSource(ctx, sch), b.definitions
 	src.Failed = func(seg *schema.Segment, err error) error { // the catalog has the schema, and writes need it
-		n.noteStep(ctx, sch, catalog.StalledRefresh, seg, err)
+		ls.noteStep(ctx, sch, catalog.StalledRefresh, seg, err)
 		return nil
 	}
 	known := b.isOf(sch)
 	if !known && b.prepared != nil && b.preparedFor == sch.Version {
 		d, known = b.prepared, true
 	}
-	if !known || !n.isCurrent(d, sch) {
-		d, err = n.liveCache.Draft(src, d)
+	if !known || !ls.isCurrent(d, sch) {
+		d, err = ls.cache.Draft(src, d)
 	}
 	if err == nil && renewed != nil {
-		d, err = n.liveCache.With(d, *renewed, src.Clock)
+		d, err = ls.cache.With(d, *renewed, src.Clock)
 	}
 	if err != nil {
 		return err
@@ -285,8 +305,8 @@ func (n *Node) draft(ctx context.Context, b *liveBase, sch *schema.Schema, renew
 }
 
 // isCurrent says whether definitions that were made of a schema have all that can change without it.
-func (n *Node) isCurrent(d *live.Definitions, sch *schema.Schema) bool {
-	return d.Follows(n.Tables(sch)) && d.Derivation() == n.derivation()
+func (ls *liveSegments) isCurrent(d *live.Definitions, sch *schema.Schema) bool {
+	return d.Follows(ls.node.Tables(sch)) && d.Derivation() == ls.derivation()
 }
 
 func (b *liveBase) isOf(sch *schema.Schema) bool {
@@ -294,26 +314,27 @@ func (b *liveBase) isOf(sch *schema.Schema) bool {
 }
 
 // liveInStep says whether all groups of a base have what the catalog has of its live segments.
-func (n *Node) liveInStep(ctx context.Context, sch *schema.Schema) bool {
-	b, err := n.lockLive(ctx, sch)
+func (ls *liveSegments) liveInStep(ctx context.Context, sch *schema.Schema) bool {
+	b, err := ls.lockLive(ctx, sch)
 	if err != nil {
 		return false
 	}
 	defer b.mu.Unlock()
-	return b.isOf(sch) && n.isCurrent(b.definitions, sch) &&
+	return b.isOf(sch) && ls.isCurrent(b.definitions, sch) &&
 		!slices.ContainsFunc(groupsOfBase(sch), func(id groupID) bool { return !b.told[id].has(sch, b.definitions) })
 }
 
 // syncLive is tellLive outside of a change of the schema, which must be the one to bring its own steps to the groups.
-func (n *Node) syncLive(ctx context.Context, sch *schema.Schema, renewed *live.Renewal) error {
-	if sch = n.newest(sch); !live.Any(sch) || renewed == nil && n.liveInStep(ctx, sch) {
+func (ls *liveSegments) syncLive(ctx context.Context, sch *schema.Schema, renewed *live.Renewal) error {
+	n := ls.node
+	if sch = n.newest(sch); !live.Any(sch) || renewed == nil && ls.liveInStep(ctx, sch) {
 		return nil
 	}
-	n.ddl.Lock()
-	defer n.ddl.Unlock()
-	sch, err := n.settledSchema(ctx, sch.Base)
+	n.schemas.ddl.Lock()
+	defer n.schemas.ddl.Unlock()
+	sch, err := n.schemas.settledSchema(ctx, sch.Base)
 	if err == nil && live.Any(sch) {
-		_, err = n.tellLive(ctx, groupsOfBase(sch), sch, writeRequest{Base: sch.Base}, renewed)
+		_, err = ls.tellLive(ctx, groupsOfBase(sch), sch, writeRequest{Base: sch.Base}, renewed)
 	}
 	return err
 }

@@ -45,10 +45,10 @@ func HealthOf(t *catalog.Trigger, st trigger.Status, liveLag time.Duration, stal
 
 const allTriggerStatusCall catalogCall[none, map[uint64]trigger.Status] = "all-trigger-status"
 
-func (n *Node) allTriggerStatusHere(context.Context, none) (map[uint64]trigger.Status, error) {
+func (ls *liveSegments) allTriggerStatusHere(context.Context, none) (map[uint64]trigger.Status, error) {
 	all := map[uint64]trigger.Status{}
-	for _, t := range n.cat.AllTriggers() {
-		all[t.ID] = n.delivery.Status(t)
+	for _, t := range ls.node.cat.AllTriggers() {
+		all[t.ID] = ls.node.delivery.Status(t)
 	}
 	return all, nil
 }
@@ -80,12 +80,12 @@ func (u *upkeep) findTroubles(before map[uint64]time.Time) map[uint64]time.Time 
 			alarms = append(alarms, fmt.Sprintf("the transitions of the base %s cannot be written to the disk of %s; its log says why", phrase.Name(sch.Name), n.nameOf(n.id)))
 		}
 	}
-	n.troubles.Store(new(someAlarms(alarms)))
+	n.live.troubles.Store(new(someAlarms(alarms)))
 	return failing
 }
 
-func (n *Node) ownTroubles() []string {
-	if alarms := n.troubles.Load(); alarms != nil {
+func (ls *liveSegments) ownTroubles() []string {
+	if alarms := ls.troubles.Load(); alarms != nil {
 		return *alarms
 	}
 	return nil
@@ -95,8 +95,9 @@ func triggerOfBase(t *catalog.Trigger, sch *schema.Schema) string {
 	return fmt.Sprintf("the trigger %s of the base %s", phrase.Name(t.Name), phrase.Name(sch.Name))
 }
 
-// liveAlarms tells of the live segments and triggers that cannot go on. A trigger that a statement has paused is none of them.
-func (n *Node) liveAlarms() (alarms []string) {
+// alarms tells of the live segments and triggers that cannot go on. A trigger that a statement has paused is none of them.
+func (ls *liveSegments) alarms() (alarms []string) {
+	n := ls.node
 	if !n.isOpen() {
 		return nil
 	}
@@ -114,9 +115,9 @@ func (n *Node) liveAlarms() (alarms []string) {
 			}
 		}
 	}
-	alarms = append(someAlarms(alarms), n.ownTroubles()...)
+	alarms = append(someAlarms(alarms), ls.ownTroubles()...)
 	for _, node := range slices.Sorted(maps.Keys(n.members())) {
-		if h := n.reports.get(node); node != n.id && h.up {
+		if h := n.health.reports.get(node); node != n.id && h.up {
 			alarms = append(alarms, h.Troubles...)
 		}
 	}

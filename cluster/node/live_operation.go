@@ -34,28 +34,30 @@ func WithOperation(ctx context.Context, op live.Operation) context.Context {
 }
 
 // derivation returns the version of how transitions are derived that all programs of the cluster know.
-func (n *Node) derivation() int {
-	if n.cat.ClusterVersion() < catalog.VersionOfCauses {
+func (ls *liveSegments) derivation() int {
+	if ls.node.cat.ClusterVersion() < catalog.VersionOfCauses {
 		return 1
 	}
 	return live.NewestDerivation
 }
 
 // HoldsTransitions says whether operations mean anything in a base.
-func (n *Node) HoldsTransitions(sch *schema.Schema) bool { return live.Any(sch) && n.derivation() > 1 }
+func (n *Node) HoldsTransitions(sch *schema.Schema) bool {
+	return live.Any(sch) && n.live.derivation() > 1
+}
 
 // operationOf returns the operation of a context, or the zero one if the groups of a base have no use for it.
-func (n *Node) operationOf(ctx context.Context, sch *schema.Schema) live.Operation {
-	if op, ok := ctx.Value(operationKey{}).(live.Operation); ok && n.HoldsTransitions(sch) {
+func (ls *liveSegments) operationOf(ctx context.Context, sch *schema.Schema) live.Operation {
+	if op, ok := ctx.Value(operationKey{}).(live.Operation); ok && ls.node.HoldsTransitions(sch) {
 		return op
 	}
 	return live.Operation{}
 }
 
 // asOneStep makes the commands of one write to a group parts of the context's operation, or of their own if they are several.
-func (n *Node) asOneStep(ctx context.Context, sch *schema.Schema, commands []replica.Proposal, batch Batch) {
-	op := n.operationOf(ctx, sch)
-	if op.ID == 0 && len(commands) > 1 && n.HoldsTransitions(sch) {
+func (ls *liveSegments) asOneStep(ctx context.Context, sch *schema.Schema, commands []replica.Proposal, batch Batch) {
+	op := ls.operationOf(ctx, sch)
+	if op.ID == 0 && len(commands) > 1 && ls.node.HoldsTransitions(sch) {
 		if op.ID, op.Ends = rand.Uint64()|1, true; batch.Producer != (Batch{}).Producer { // sent again, it goes on with the same one
 			op.ID = xxh3.HashSeed(batch.Producer[:], batch.Seq) | 1
 		}

@@ -16,14 +16,14 @@ import (
 
 // renewBoundaries finds the boundaries of the segments for which due is true, and brings them to the groups. A segment for which that
 // fails keeps those that it has. Each goes by itself, because the writes of a group wait while all segments of an update are evaluated.
-func (n *Node) renewBoundaries(ctx context.Context, sch *schema.Schema, due func(*schema.Segment) bool) error {
-	n.renewing.Lock()
-	defer n.renewing.Unlock()
-	if err := n.syncLive(ctx, sch, nil); err != nil {
+func (ls *liveSegments) renewBoundaries(ctx context.Context, sch *schema.Schema, due func(*schema.Segment) bool) error {
+	ls.renewing.Lock()
+	defer ls.renewing.Unlock()
+	if err := ls.syncLive(ctx, sch, nil); err != nil {
 		return err
 	}
-	sch = n.newest(sch)
-	d, err := n.definitionsOf(ctx, sch)
+	sch = ls.node.newest(sch)
+	d, err := ls.definitionsOf(ctx, sch)
 	if err != nil {
 		return err
 	}
@@ -33,13 +33,13 @@ func (n *Node) renewBoundaries(ctx context.Context, sch *schema.Schema, due func
 			return nil
 		}
 		return forGroups(groupsOfBase(sch), func(_ int, id groupID) error {
-			_, err := n.proposeOne(ctx, id, writeRequest{Base: sch.Base}, liveProposal(sch.Base, command))
+			_, err := ls.node.proposeOne(ctx, id, writeRequest{Base: sch.Base}, liveProposal(sch.Base, command))
 			return err
 		})
 	}
 	note := func(segments []*schema.Segment, err error) error {
 		for _, seg := range segments {
-			n.noteStep(ctx, sch, catalog.StalledRefresh, seg, err)
+			ls.noteStep(ctx, sch, catalog.StalledRefresh, seg, err)
 		}
 		return err
 	}
@@ -52,10 +52,10 @@ func (n *Node) renewBoundaries(ctx context.Context, sch *schema.Schema, due func
 	var renewed []*schema.Segment
 	var ids []schema.SegmentID
 	for i, seg := range segments {
-		r, err := d.Renew(seg, n.liveSource(ctx, sch))
+		r, err := d.Renew(seg, ls.liveSource(ctx, sch))
 		if err != nil {
 			errs = append(errs, note(segments[i:i+1], err))
-		} else if err := n.syncLive(ctx, sch, &r); err != nil {
+		} else if err := ls.syncLive(ctx, sch, &r); err != nil {
 			return firstError(append(errs, note(append(renewed, segments[i:]...), err)))
 		} else {
 			renewed, ids = append(renewed, seg), append(ids, seg.ID)
@@ -66,16 +66,16 @@ func (n *Node) renewBoundaries(ctx context.Context, sch *schema.Schema, due func
 
 // unconfirmed returns what says whether transitions of a segment wait for new boundaries. The groups are asked at its first call; one
 // that does not answer could not take the boundaries either.
-func (n *Node) unconfirmed(ctx context.Context, sch *schema.Schema) func(schema.SegmentID) bool {
+func (ls *liveSegments) unconfirmed(ctx context.Context, sch *schema.Schema) func(schema.SegmentID) bool {
 	all := sync.OnceValue(func() []schema.SegmentID {
 		of := make([][]schema.SegmentID, sch.Options.Spread)
 		_ = forGroups(groupsOfBase(sch), func(i int, id groupID) (err error) {
-			of[i], err = unconfirmedCall.askOnce(ctx, n, id, sch.Base)
+			of[i], err = unconfirmedCall.askOnce(ctx, ls.node, id, sch.Base)
 			return err
 		})
 		return slices.Concat(of...)
 	})
-	return func(id schema.SegmentID) bool { return n.HoldsTransitions(sch) && slices.Contains(all(), id) }
+	return func(id schema.SegmentID) bool { return ls.node.HoldsTransitions(sch) && slices.Contains(all(), id) }
 }
 
 func unconfirmedHere(_ context.Context, g *dataGroup, base schema.BaseID) ([]schema.SegmentID, error) {
@@ -105,17 +105,17 @@ type liveSegment struct {
 func (u *upkeep) refresh(before map[liveSegment]renewal) map[liveSegment]renewal {
 	renewed := map[liveSegment]renewal{}
 	for _, sch := range u.live.of(u.n.cat) {
-		if !u.n.tendsLive(sch) {
+		if !u.n.live.tendsLive(sch) {
 			continue
 		}
-		now, began, waiting := u.n.Clock(sch), u.n.cfg.Elapsed(), u.n.unconfirmed(u.ctx, sch)
+		now, began, waiting := u.n.Clock(sch), u.n.cfg.Elapsed(), u.n.live.unconfirmed(u.ctx, sch)
 		var tried []liveSegment
 		pass := refreshPass{clock: now}
-		err := u.n.renewBoundaries(u.ctx, sch, func(seg *schema.Segment) bool {
+		err := u.n.live.renewBoundaries(u.ctx, sch, func(seg *schema.Segment) bool {
 			pass.segments = append(pass.segments, seg)
 			key := liveSegment{sch.Base, seg.ID}
 			last := cmp.Or(before[key], renewal{at: seg.Created})
-			due := now/seg.Refresh != last.at/seg.Refresh || u.n.retriesRefresh(sch, seg.ID, now) ||
+			due := now/seg.Refresh != last.at/seg.Refresh || u.n.live.retriesRefresh(sch, seg.ID, now) ||
 				!last.failed && began >= last.rested && waiting(seg.ID)
 			if renewed[key] = last; due {
 				tried = append(tried, key)
@@ -127,7 +127,7 @@ func (u *upkeep) refresh(before map[liveSegment]renewal) map[liveSegment]renewal
 			renewed[key] = renewal{now, err != nil, ended + restPerRefresh*(ended-began)}
 		}
 		pass.ended = time.Now()
-		u.n.passes.Store(sch.Base, pass)
+		u.n.live.passes.Store(sch.Base, pass)
 	}
 	return renewed
 }

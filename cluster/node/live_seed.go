@@ -48,8 +48,8 @@ func seedHere(ctx context.Context, g *dataGroup, req seedRequest) (none, error) 
 }
 
 // checkReaches refuses definitions that ask for more of a segment's history than those before, if that is no longer kept.
-func (n *Node) checkReaches(ctx context.Context, sch *schema.Schema, before, next *live.Definitions) error {
-	clock := n.Clock(sch)
+func (ls *liveSegments) checkReaches(ctx context.Context, sch *schema.Schema, before, next *live.Definitions) error {
+	clock := ls.node.Clock(sch)
 	had := before.Reaches(clock)
 	req := seedRequest{sch.Base, slices.DeleteFunc(next.Reaches(clock), func(r incremental.Reach) bool {
 		return slices.ContainsFunc(had, func(h incremental.Reach) bool {
@@ -61,7 +61,7 @@ func (n *Node) checkReaches(ctx context.Context, sch *schema.Schema, before, nex
 	}
 	since := make([][]int64, sch.Options.Spread)
 	err := forGroups(groupsOfBase(sch), func(i int, id groupID) (err error) {
-		since[i], err = seedableCall.ask(ctx, n, id, req)
+		since[i], err = seedableCall.ask(ctx, ls.node, id, req)
 		return err
 	})
 	for k := 0; k < len(req.Reaches) && err == nil; k++ {

@@ -53,7 +53,7 @@ func (l *Lobby) Init(ctx context.Context, op Operation) (string, error) {
 	if err := n.sleep(ctx, n.cfg.Cluster.Listen-time.Since(w.began)); err != nil {
 		return "", err
 	}
-	if err := n.decideToFound(ctx, cmp.Or(op.Voters, 3), op.Force); err != nil {
+	if err := n.entrance.decideToFound(ctx, cmp.Or(op.Voters, 3), op.Force); err != nil {
 		return "", err
 	}
 	n.cfg.Logger.Info("an operator has initialised the cluster on this node", "forced", op.Force)
@@ -63,22 +63,23 @@ func (l *Lobby) Init(ctx context.Context, op Operation) (string, error) {
 var errEntered = diag.New(diag.Exists, diag.Span{}, "the node has just joined or begun a cluster").WithHint("`muster admin status` shows it")
 
 // decideToFound writes into the marker that this node founds a cluster, if no other can be there.
-func (n *Node) decideToFound(ctx context.Context, voters int, force bool) error {
+func (e *entrance) decideToFound(ctx context.Context, voters int, force bool) error {
+	n := e.node
 	if id := n.cfg.Cluster.ClusterID; id != "" {
 		return diag.New(diag.Invalid, diag.Span{}, "the node expects the cluster %s, so it begins no new one", id).WithHint("start it without --cluster-id")
 	}
-	before := stage(n.stage.Load())
-	if before == asking || !n.stage.CompareAndSwap(int32(before), int32(asking)) {
+	before := stage(e.stage.Load())
+	if before == asking || !e.stage.CompareAndSwap(int32(before), int32(asking)) {
 		return diag.New(diag.Conflict, diag.Span{}, "the node is being initialised already").WithHint("`muster admin status --wait` shows the outcome")
 	}
-	defer n.stage.Store(int32(before))
-	if err := cmp.Or(checkVoters(voters), n.mayLeaveCaller(force)); err != nil {
+	defer e.stage.Store(int32(before))
+	if err := cmp.Or(checkVoters(voters), n.identity.mayLeaveCaller(force)); err != nil {
 		return err
 	}
-	if err := n.awaitConsent(ctx, force); err != nil {
+	if err := e.awaitConsent(ctx, force); err != nil {
 		return err
 	}
-	refusal := n.mayLeaveCaller(force)
+	refusal := n.identity.mayLeaveCaller(force)
 	err := n.marker.update(func(m *markerContent) {
 		if m.Member != nil || m.Founding > 0 {
 			refusal = errEntered
@@ -90,11 +91,12 @@ func (n *Node) decideToFound(ctx context.Context, voters int, force bool) error 
 }
 
 // awaitConsent returns nil once no address of Join stands against a new cluster. Nodes that were started just now get some time.
-func (n *Node) awaitConsent(ctx context.Context, force bool) error {
+func (e *entrance) awaitConsent(ctx context.Context, force bool) error {
+	n := e.node
 	for began := time.Now(); ; {
 		var undecided error
-		for _, answer := range n.greetAll(ctx, n.cfg.Cluster.Join) {
-			final, err := n.objection(answer, force)
+		for _, answer := range n.identity.greetAll(ctx, n.cfg.Cluster.Join) {
+			final, err := e.objection(answer, force)
 			if final {
 				return err
 			}
@@ -110,9 +112,9 @@ func (n *Node) awaitConsent(ctx context.Context, force bool) error {
 }
 
 // objection returns why the node at an address stands against a new cluster, and whether waiting cannot change that.
-func (n *Node) objection(other greeted, force bool) (final bool, _ error) {
+func (e *entrance) objection(other greeted, force bool) (final bool, _ error) {
 	switch {
-	case other.Node == n.id:
+	case other.Node == e.node.id:
 	case other.err != nil && !force:
 		return false, diag.New(diag.Invalid, diag.Span{}, "%s of --join does not say whether it is in a cluster already: %v", other.address, other.err).
 			WithHint("start all nodes first, or add --force if none of them has ever been in a cluster")
@@ -121,7 +123,7 @@ func (n *Node) objection(other greeted, force bool) (final bool, _ error) {
 		return true, diag.New(diag.Exists, diag.Span{}, "the node at %s is in a cluster already", other.address).
 			WithHint("this node joins that one; `muster admin status --wait` shows when it has")
 	case other.Stage == asking: // the lower id goes on
-		return other.Node < n.id, diag.New(diag.Conflict, diag.Span{}, "the node at %s is being initialised at the same time", other.address).
+		return other.Node < e.node.id, diag.New(diag.Conflict, diag.Span{}, "the node at %s is being initialised at the same time", other.address).
 			WithHint("this node joins that one; `muster admin status --wait` shows when it has")
 	case other.Stage == alone && !force:
 		return true, diag.New(diag.Invalid, diag.Span{}, "the node at %s has a database of its own", other.address).
@@ -131,7 +133,8 @@ func (n *Node) objection(other greeted, force bool) (final bool, _ error) {
 }
 
 // finishFounding makes the cluster that the marker has decided on. A start that is cut off does it again.
-func (n *Node) finishFounding() error {
+func (e *entrance) finishFounding() error {
+	n := e.node
 	voters := n.marker.read().Founding
 	if voters == 0 || n.network == nil {
 		return nil

@@ -13,9 +13,6 @@ import (
 
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/live"
-	"github.com/musterdb/muster/cluster/live/contactsets"
-	"github.com/musterdb/muster/cluster/live/history"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/webhook"
@@ -91,9 +88,6 @@ type Node struct {
 	apart   int // tests ask the groups as if a node had so many of them; 0 is all
 	turns   turns
 	guards  guards
-	room    measuredRoom
-
-	loggedDisk, loggedMemory loggedLevel // only watchRoom uses them
 
 	disk      *replica.DiskGuard // nil if nothing is on disk
 	imageGate chan struct{}
@@ -102,31 +96,26 @@ type Node struct {
 	running   context.Context // ends with stop
 	stop      context.CancelFunc
 	clustering
-	identity
 
-	tookCatalog chan error  // the outcome of the first time that this node came to lead the catalog
-	editing     sync.Mutex  // one edit of a schema at a time through this node
-	ddl         sync.Mutex  // on the catalog's leader: one change of a schema at a time in the cluster
-	lagging     atomic.Bool // a change of a schema has not reached all groups
+	// Each part has one job and owns its state. It reaches the groups, and the other parts, through the node.
+	identity identity
+	entrance entrance
+	health   peerHealth
+	placer   placer
+	room     roomKeeper
+	schemas  schemaChanger
+	live     liveSegments
+	delivery *delivery
+	backups  backupKeeper
 
-	delivery     *delivery
-	liveCache    live.Cache
-	liveBases    sync.Map // of *liveBase, by schema.BaseID
-	timelines    history.Cache
-	conditions   contactsets.Cache
-	renewing     sync.Mutex    // held while boundaries are renewed: older ones must not overtake those of an erasure
+	tookCatalog chan error // the outcome of the first time that this node came to lead the catalog
+
 	pacedLoads   chan struct{} // a place for each entry of a load beside live segments that is under way
 	loadingUntil atomic.Int64  // by Config.Elapsed
 	bulkCores    fsm.BulkCores
-	stalls       stallBook
-	passes       sync.Map                 // of refreshPass, by schema.BaseID
-	troubles     atomic.Pointer[[]string] // see findTroubles
-	caughtUpOnce atomic.Bool              // the catalog has been up to date since the start
 
 	confirmed confirmations
 	stamps    [schema.Groups]atomic.Int64 // the newest that reads have met, ms
-
-	backups backupState
 
 	setBack setBacks
 	keep    *keepClock
@@ -150,8 +139,8 @@ func Open(cfg Config) (*Node, error) {
 	n.pool = engine.NewTimedPool(n.cfg.Workers, n.cfg.Elapsed)
 	n.keep = newKeepClock(n.cfg.Clock(), n.newestBefore(), n.cfg.Elapsed())
 	n.upkeep = startUpkeep(n)
-	n.watchRoom()
-	n.upkeep.every(measureEvery, n.watchRoom)
+	n.room.watchRoom()
+	n.upkeep.every(measureEvery, n.room.watchRoom)
 	// Calls of other nodes have arrived since open, and are refused until here: their handlers need the fields above.
 	close(n.opened)
 	if n.membership() == nil {
@@ -159,23 +148,23 @@ func Open(cfg Config) (*Node, error) {
 			return nil, errors.Join(err, n.Close(context.Background()))
 		}
 	}
-	if err := n.branchFeeds(n.running); err != nil {
+	if err := n.live.branchFeeds(n.running); err != nil {
 		return nil, errors.Join(err, n.Close(context.Background()))
 	}
 	// After a restore, the contacts that were erased since the backup are erased again before a trigger or a client can see them.
-	if err := n.replayErasures(n.running); err != nil {
+	if err := n.backups.replayErasures(n.running); err != nil {
 		return nil, errors.Join(err, n.Close(context.Background()))
 	}
-	n.startBackups()
-	n.upkeep.every(sweepConditionsEvery, n.conditions.Sweep)
+	n.backups.start()
+	n.upkeep.every(sweepConditionsEvery, n.live.conditions.Sweep)
 	n.upkeep.loops.Go(n.upkeep.tidyFeeds) // the replay has kept more, for it did not know the triggers
 	n.upkeep.every(tidyFeedsEvery, n.upkeep.tidyFeeds)
 	n.upkeep.keepLive()
 	n.followCluster()
-	if err := n.finishFounding(); err != nil {
+	if err := n.entrance.finishFounding(); err != nil {
 		return nil, errors.Join(err, n.Close(context.Background()))
 	}
-	if err := n.startDelivery(); err != nil {
+	if err := n.delivery.start(); err != nil {
 		return nil, errors.Join(err, n.Close(context.Background()))
 	}
 	return n, nil
@@ -191,6 +180,8 @@ func newNode(cfg Config) *Node {
 	n.running, n.stop = context.WithCancel(context.Background())
 	n.catalog.Catalog, n.machineClock = n.cat, cfg.Clock
 	n.results = cache.NewStore(n.alloc, cfg.Leaves)
+	n.identity.node, n.entrance.node, n.health.node, n.placer.node = n, n, n, n
+	n.room.node, n.schemas.node, n.live.node, n.backups.node = n, n, n, n
 	n.delivery = newDelivery(n)
 	return n
 }
@@ -234,7 +225,7 @@ func (n *Node) open() error {
 	if err := n.openFolder(); err != nil {
 		return err
 	}
-	n.openIdentity()
+	n.identity.open()
 	if err := n.connect(); err != nil {
 		return err
 	}
@@ -279,11 +270,11 @@ func (n *Node) Dir() string { return n.cfg.Dir }
 
 // Ready says why the node does not serve, or nil.
 func (n *Node) Ready() error {
-	if err := n.outsider(); err != nil {
+	if err := n.identity.outsider(); err != nil {
 		return err
 	}
 	if n.membership() != nil {
-		return n.memberReady()
+		return n.health.memberReady()
 	}
 	var errs []error
 	for _, g := range n.replicas() {
@@ -325,12 +316,12 @@ func (n *Node) Close(ctx context.Context) error {
 	// Triggers stop first: they save their positions in the catalog, which this node may not lead after the handover.
 	n.delivery.stop()
 	// The handover comes before stop, which ends the calls that it needs.
-	n.handOver(ctx)
+	n.placer.handOver(ctx)
 	n.stop()
 	if n.upkeep != nil {
 		n.upkeep.stop()
 	}
-	n.saveWitnessed()
+	n.identity.saveWitnessed()
 	if n.pool != nil {
 		n.pool.Close()
 	}

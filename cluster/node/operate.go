@@ -25,11 +25,11 @@ type operateRequest struct {
 // Operate begins an operation and says what is happening. Replicas move afterwards, until Status is settled.
 func (n *Node) Operate(ctx context.Context, op Operation) (string, error) {
 	if op.Op == "clear" {
-		return n.clearAlarms(ctx, op)
+		return n.identity.clearAlarms(ctx, op)
 	}
 	var message, note string
 	if op.Op == "remove" {
-		note = n.leftBehindBy(ctx, op.Node)
+		note = n.backups.leftBehindBy(ctx, op.Node)
 	}
 	req := operateRequest{Operation: op}
 	err := n.retry(ctx, metaGroup, func() (err error) {
@@ -45,10 +45,10 @@ func (n *Node) Operate(ctx context.Context, op Operation) (string, error) {
 }
 
 func (n *Node) operateHere(ctx context.Context, op operateRequest) (message string, err error) {
-	n.probeNow(ctx)
+	n.health.probeNow(ctx)
 	switch t := n.cat.Placement(); {
 	case op.Op == "init":
-		return n.found(ctx, cmp.Or(op.Voters, 3), op.Force)
+		return n.entrance.found(ctx, cmp.Or(op.Voters, 3), op.Force)
 	case op.Op == "finalize":
 		return fmt.Sprintf("the cluster is at version %d, with data format %d", n.newestVersion(), formatOf(n.newestVersion())), n.finalize(ctx)
 	case op.Op == "join" && t != nil:
@@ -56,8 +56,8 @@ func (n *Node) operateHere(ctx context.Context, op operateRequest) (message stri
 			return "the node at " + op.Node + " has joined", n.invite(ctx, op.Node)
 		}
 	}
-	err = n.editPlacement(ctx, func(t *placement.Table) (err error) {
-		message, err = op.apply(t, n.observe(t))
+	err = n.placer.editPlacement(ctx, func(t *placement.Table) (err error) {
+		message, err = op.apply(t, n.placer.observe(t))
 		return err
 	})
 	return message, err

@@ -35,10 +35,11 @@ func (m *misdial) String() string {
 }
 
 // noteMisdial is peer.Config.Misdialled.
-func (n *Node) noteMisdial(cluster, encodedCard string) {
+func (me *identity) noteMisdial(cluster, encodedCard string) {
+	n := me.node
 	call := &misdial{cluster: cluster, at: time.Now()}
 	_ = json.Unmarshal([]byte(encodedCard), &call.caller) // it only adds to the message
-	first := n.misdialled.Swap(call) == nil
+	first := me.misdialled.Swap(call) == nil
 	if m := n.marker.read(); m.Member != nil || m.CalledBy != "" || m.RecoveredFrom == cluster {
 		return
 	}
@@ -47,7 +48,7 @@ func (n *Node) noteMisdial(cluster, encodedCard string) {
 			m.CalledBy, m.Founding = cluster, 0
 		}
 	})
-	if refusal := n.outsider(); first && refusal != nil && n.isOpen() {
+	if refusal := me.outsider(); first && refusal != nil && n.isOpen() {
 		n.cfg.Logger.Error(refusal.Error())
 	}
 	if first && err != nil {
@@ -56,10 +57,10 @@ func (n *Node) noteMisdial(cluster, encodedCard string) {
 }
 
 // calledBy returns the last call of a cluster to a node that is in none, nil if there was none.
-func (n *Node) calledBy() *misdial {
-	m, call := n.marker.read(), n.misdialled.Load()
+func (me *identity) calledBy() *misdial {
+	m, call := me.node.marker.read(), me.misdialled.Load()
 	switch {
-	case m.Member != nil || n.cfg.Cluster == nil:
+	case m.Member != nil || me.node.cfg.Cluster == nil:
 		return nil
 	case call != nil && call.cluster != m.RecoveredFrom && (m.Founding == 0 || time.Since(call.at) < calledWithin):
 		return call
@@ -70,11 +71,11 @@ func (n *Node) calledBy() *misdial {
 }
 
 // outsider returns why this node must not serve at all, or nil.
-func (n *Node) outsider() error {
-	if n.isCopy.Load() {
+func (me *identity) outsider() error {
+	if me.isCopy.Load() {
 		return errCopy
 	}
-	if call := n.calledBy(); call != nil {
+	if call := me.calledBy(); call != nil {
 		return errCalled(call)
 	}
 	return nil
@@ -87,8 +88,8 @@ func errCalled(call *misdial) *diag.Error {
 }
 
 // mayLeaveCaller refuses to begin a second cluster beside one that has called.
-func (n *Node) mayLeaveCaller(force bool) error {
-	switch call := n.calledBy(); {
+func (me *identity) mayLeaveCaller(force bool) error {
+	switch call := me.calledBy(); {
 	case call == nil:
 		return nil
 	case time.Since(call.at) < calledWithin:

@@ -125,7 +125,7 @@ func (n *Node) writeHere(ctx context.Context, g *dataGroup, req writeRequest) (a
 			return a, err
 		}
 	}
-	if err := n.checkCapacity(g.id, g.Group, req.Commands); err != nil {
+	if err := n.room.checkCapacity(g.id, g.Group, req.Commands); err != nil {
 		return a, err
 	}
 	leave, err := n.enter(ctx, g, &req)
@@ -154,7 +154,7 @@ func (n *Node) writeHere(ctx context.Context, g *dataGroup, req writeRequest) (a
 			a.Refusal = diag.New(diag.Internal, diag.Span{}, "%v", res.Err)
 		}
 	}
-	switch err = n.asShortage(g.id, g.Group, err); {
+	switch err = n.room.asShortage(g.id, g.Group, err); {
 	case err == nil:
 	case !misrouted(err):
 		a.Refusal, err = refusal(err), nil

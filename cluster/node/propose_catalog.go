@@ -76,7 +76,7 @@ func (n *Node) catalogProposal(cmd *catalogCommand) (replica.Proposal, error) {
 // writeCatalogHere proposes a command to the catalog's group, which this node leads.
 func (n *Node) writeCatalogHere(ctx context.Context, p replica.Proposal) (out asJSON[catalogResult], err error) {
 	res, err := n.meta.Propose(ctx, p)
-	if err = cmp.Or(n.asShortage(metaGroup, n.meta, err), res.Err); err != nil {
+	if err = cmp.Or(n.room.asShortage(metaGroup, n.meta, err), res.Err); err != nil {
 		return out, err
 	}
 	if res.Duplicate {

@@ -113,7 +113,7 @@ func (n *Node) read(ctx context.Context, t *task, use func(*reading) error) erro
 		ids = groupsOfBase(t.schema)
 	}
 	if t.op != opBoundaries {
-		if err := n.prepareHistory(ctx, t.query, t.schema); err != nil {
+		if err := n.live.prepareHistory(ctx, t.query, t.schema); err != nil {
 			return err
 		}
 	}

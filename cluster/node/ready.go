@@ -20,9 +20,9 @@ type lastLed struct {
 }
 
 // unled returns the groups of which this node reaches no leader now.
-func (n *Node) unled() (groups []groupID) {
+func (ph *peerHealth) unled() (groups []groupID) {
 	for _, id := range allGroups {
-		if leader := n.leaderOf(id); leader != n.id && !n.reports.get(leader).up {
+		if leader := ph.node.leaderOf(id); leader != ph.node.id && !ph.reports.get(leader).up {
 			groups = append(groups, id)
 		}
 	}
@@ -30,14 +30,14 @@ func (n *Node) unled() (groups []groupID) {
 }
 
 // noteLeaders returns the groups of which this node has reached no leader for longer than an election takes, or since its start.
-func (n *Node) noteLeaders() (lost []groupID) {
-	unled := n.unled()
-	n.led.mu.Lock()
-	defer n.led.mu.Unlock()
+func (ph *peerHealth) noteLeaders() (lost []groupID) {
+	unled := ph.unled()
+	ph.led.mu.Lock()
+	defer ph.led.mu.Unlock()
 	for _, id := range allGroups {
 		if !slices.Contains(unled, id) {
-			n.led.at[id] = time.Now()
-		} else if time.Since(n.led.at[id]) > unledElections*n.cfg.electionTimeout() {
+			ph.led.at[id] = time.Now()
+		} else if time.Since(ph.led.at[id]) > unledElections*ph.node.cfg.electionTimeout() {
 			lost = append(lost, id)
 		}
 	}
@@ -46,10 +46,10 @@ func (n *Node) noteLeaders() (lost []groupID) {
 
 // unledEverywhere says whether the other nodes reach no leader of a group either. A client gains nothing by asking them then, and
 // would lose the bases that do not need the group if no node were ready.
-func (n *Node) unledEverywhere(id groupID) bool {
+func (ph *peerHealth) unledEverywhere(id groupID) bool {
 	asked := 0
-	for node := range n.members() {
-		if h := n.reports.get(node); h.up {
+	for node := range ph.node.members() {
+		if h := ph.reports.get(node); h.up {
 			if asked++; !slices.Contains(h.Unled, id) {
 				return false
 			}
@@ -59,25 +59,26 @@ func (n *Node) unledEverywhere(id groupID) bool {
 }
 
 // memberReady says why a node of a cluster cannot answer. It needs none of its data replicas for that.
-func (n *Node) memberReady() error {
+func (ph *peerHealth) memberReady() error {
+	n := ph.node
 	switch {
 	case n.removed.Load():
 		return errRemoved
 	case n.meta.Err() != nil:
 		return n.meta.Err()
 	case n.meta.Withdrawn():
-		return n.exhaustedError()
+		return n.room.exhaustedError()
 	case n.meta.Leader() == "" || n.cat.Placement() == nil:
 		return errors.New("this node has no contact with a leader of the catalog; `muster admin status` shows the nodes")
 	}
 	var lost []string
-	for _, id := range n.noteLeaders() {
-		if id == metaGroup || !n.unledEverywhere(id) {
+	for _, id := range ph.noteLeaders() {
+		if id == metaGroup || !ph.unledEverywhere(id) {
 			lost = append(lost, id.String())
 		}
 	}
 	if len(lost) > 0 {
 		return fmt.Errorf("this node reaches no leader of these groups: %s; ask another node; `muster admin status` shows the nodes and links", someOf(lost))
 	}
-	return n.triggersPaused()
+	return n.delivery.triggersPaused()
 }

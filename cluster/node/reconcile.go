@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -25,6 +26,13 @@ const (
 	transferPause = 10 * time.Second
 )
 
+// placer is the part of a Node that moves replicas and leaders.
+type placer struct {
+	node      *Node
+	placing   sync.Mutex  // on the catalog's leader: one edit of the placement at a time
+	unsettled atomic.Bool // the reconciler has more to do
+}
+
 // reconciler is the state of one term of leading the catalog.
 type reconciler struct {
 	n         *Node
@@ -36,12 +44,13 @@ type transfer struct {
 	at time.Time
 }
 
-func (n *Node) reconcile(ctx context.Context) {
+func (pl *placer) reconcile(ctx context.Context) {
+	n := pl.node
 	r := reconciler{n: n}
 	var failed string
 	for last := time.Now(); n.sleep(ctx, hurriedProbe) == nil; {
 		t := n.cat.Placement()
-		if t == nil || t.Cluster != n.clusterID() || n.stopping.Load() || time.Since(last) < probeEvery && !n.unsettled.Swap(false) {
+		if t == nil || t.Cluster != n.clusterID() || n.stopping.Load() || time.Since(last) < probeEvery && !pl.unsettled.Swap(false) {
 			continue
 		}
 		last = time.Now()
@@ -54,26 +63,26 @@ func (n *Node) reconcile(ctx context.Context) {
 
 func (r *reconciler) round(ctx context.Context) error {
 	n := r.n
-	if err := n.editPlacement(ctx, n.followAddresses); err != nil {
+	if err := n.placer.editPlacement(ctx, n.placer.followAddresses); err != nil {
 		return err
 	}
 	t := n.cat.Placement()
-	steps := slices.DeleteFunc(t.Steps(n.observe(t)), r.tooSoon)
+	steps := slices.DeleteFunc(t.Steps(n.placer.observe(t)), r.tooSoon)
 	if len(steps) == 0 {
-		return n.finalizeIfDue(ctx, t)
+		return n.placer.finalizeIfDue(ctx, t)
 	}
 	var done sync.WaitGroup
 	errs := make([]error, len(steps))
 	for i, step := range steps {
-		done.Go(func() { errs[i] = n.takeStep(ctx, step) })
+		done.Go(func() { errs[i] = n.placer.takeStep(ctx, step) })
 	}
 	done.Wait()
-	n.probeNow(ctx)
-	n.unsettled.Store(true)
+	n.health.probeNow(ctx)
+	n.placer.unsettled.Store(true)
 	if !n.meta.Leads() {
 		return nil
 	}
-	return n.editPlacement(ctx, func(t *placement.Table) error {
+	return n.placer.editPlacement(ctx, func(t *placement.Table) error {
 		for i, step := range steps {
 			if step.Action == placement.Remove && errs[i] == nil {
 				t.Groups[step.Group].Forget(step.Replica)
@@ -90,13 +99,13 @@ func (r *reconciler) tooSoon(step placement.Step) bool {
 	if step.Action != placement.Transfer {
 		return false
 	}
-	if h := r.n.reports.get(replica.NodeOf(step.Replica)); h.up && slices.Contains(h.Unreached, r.n.id) {
+	if h := r.n.health.reports.get(replica.NodeOf(step.Replica)); h.up && slices.Contains(h.Unreached, r.n.id) {
 		return true
 	}
-	if id := groupID(step.Group); r.n.staysVoter(id, r.n.leaderOf(id)) && r.n.handicap(replica.NodeOf(step.Replica)) > 0 {
+	if id := groupID(step.Group); r.n.placer.staysVoter(id, r.n.leaderOf(id)) && r.n.placer.handicap(replica.NodeOf(step.Replica)) > 0 {
 		return true
 	}
-	if last.to == step.Replica && time.Since(last.at) < transferPause && last.at.After(r.n.reports.get(replica.NodeOf(last.to)).since) {
+	if last.to == step.Replica && time.Since(last.at) < transferPause && last.at.After(r.n.health.reports.get(replica.NodeOf(last.to)).since) {
 		return true
 	}
 	*last = transfer{step.Replica, time.Now()}
@@ -104,22 +113,23 @@ func (r *reconciler) tooSoon(step placement.Step) bool {
 }
 
 // followAddresses records where the nodes say that they are: their addresses, and their zones.
-func (n *Node) followAddresses(t *placement.Table) error {
+func (pl *placer) followAddresses(t *placement.Table) error {
 	for i := range t.Nodes {
-		if h := n.heardOf(t.Nodes[i].ID); h.up {
-			t.Nodes[i].Address, t.Nodes[i].Zone = h.Address, n.storedZone(h.Zone)
+		if h := pl.node.health.heardOf(t.Nodes[i].ID); h.up {
+			t.Nodes[i].Address, t.Nodes[i].Zone = h.Address, pl.node.storedZone(h.Zone)
 		}
 	}
 	return nil
 }
 
 // finalizeIfDue raises the version of the cluster once all nodes know the next one, and none wants to wait for an operator.
-func (n *Node) finalizeIfDue(ctx context.Context, t *placement.Table) error {
+func (pl *placer) finalizeIfDue(ctx context.Context, t *placement.Table) error {
+	n := pl.node
 	if n.cat.ClusterVersion() >= n.newestVersion() {
 		return nil
 	}
 	for _, m := range t.Nodes {
-		if h := n.heardOf(m.ID); !h.up || h.ManualFinalize || h.Knows != n.newestVersion() {
+		if h := n.health.heardOf(m.ID); !h.up || h.ManualFinalize || h.Knows != n.newestVersion() {
 			return nil
 		}
 	}
@@ -127,9 +137,10 @@ func (n *Node) finalizeIfDue(ctx context.Context, t *placement.Table) error {
 }
 
 // editPlacement changes the placement on the catalog's leader, and plans what follows from that.
-func (n *Node) editPlacement(ctx context.Context, edit func(*placement.Table) error) error {
-	n.placing.Lock()
-	defer n.placing.Unlock()
+func (pl *placer) editPlacement(ctx context.Context, edit func(*placement.Table) error) error {
+	n := pl.node
+	pl.placing.Lock()
+	defer pl.placing.Unlock()
 	now := n.cat.Placement()
 	if now == nil {
 		return errAlone
@@ -138,7 +149,7 @@ func (n *Node) editPlacement(ctx context.Context, edit func(*placement.Table) er
 	if err := edit(next); err != nil {
 		return err
 	}
-	if next.Plan(n.observe(next)); reflect.DeepEqual(now, next) {
+	if next.Plan(pl.observe(next)); reflect.DeepEqual(now, next) {
 		return nil
 	}
 	next.Revision++
@@ -146,20 +157,20 @@ func (n *Node) editPlacement(ctx context.Context, edit func(*placement.Table) er
 	if err == nil {
 		_, err = n.writeCatalogHere(ctx, p)
 	}
-	n.unsettled.Store(true)
-	n.reports.hurry()
+	pl.unsettled.Store(true)
+	n.health.reports.hurry()
 	return err
 }
 
 // observe joins the reports of the nodes that are up.
-func (n *Node) observe(t *placement.Table) *placement.Observation {
+func (pl *placer) observe(t *placement.Table) *placement.Observation {
 	o := &placement.Observation{Up: map[string]bool{}, Lost: map[string]bool{}}
 	var terms [placement.Groups]uint64
 	var withdrawn [placement.Groups][]string
 	for _, m := range t.Nodes {
-		h := n.heardOf(m.ID)
+		h := pl.node.health.heardOf(m.ID)
 		if !h.up {
-			o.Lost[m.ID] = !h.since.IsZero() && time.Since(h.since) > n.cfg.Cluster.ReplaceAfter
+			o.Lost[m.ID] = !h.since.IsZero() && time.Since(h.since) > pl.node.cfg.Cluster.ReplaceAfter
 			continue
 		}
 		o.Up[m.ID] = !h.Stopping
@@ -189,7 +200,8 @@ func (n *Node) observe(t *placement.Table) *placement.Observation {
 	return o
 }
 
-func (n *Node) takeStep(ctx context.Context, step placement.Step) error {
+func (pl *placer) takeStep(ctx context.Context, step placement.Step) error {
+	n := pl.node
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	id := groupID(step.Group)
@@ -204,8 +216,8 @@ func (n *Node) takeStep(ctx context.Context, step placement.Step) error {
 }
 
 // stepHere changes the members of a group that this node leads.
-func (n *Node) stepHere(ctx context.Context, step placement.Step) (none, error) {
-	g := n.replicaOf(groupID(step.Group))
+func (pl *placer) stepHere(ctx context.Context, step placement.Step) (none, error) {
+	g := pl.node.replicaOf(groupID(step.Group))
 	if g == nil || !g.Leads() {
 		return none{}, replica.ErrNotLeader
 	}
@@ -219,7 +231,7 @@ func (n *Node) stepHere(ctx context.Context, step placement.Step) (none, error) 
 	case placement.Remove: // also of one that is no member: the committed entry proves that its node may delete it
 		return none{}, g.Remove(ctx, step.Replica, step.Index)
 	case placement.Transfer:
-		return none{}, n.transfer(ctx, g, step.Replica)
+		return none{}, pl.transfer(ctx, g, step.Replica)
 	}
 	return none{}, fmt.Errorf("%w: the step %q", command.ErrVersion, step.Action)
 }

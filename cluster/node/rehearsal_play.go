@@ -99,7 +99,7 @@ type playbook struct {
 
 // follow makes the updates for the definitions that a group has, unless it has done so.
 func (s *playbook) follow(ctx context.Context, id groupID) error {
-	st, err := s.n.liveStateOf(ctx, id, s.real.Base, s.first)
+	st, err := s.n.live.liveStateOf(ctx, id, s.real.Base, s.first)
 	if err != nil || s.drafted && st.definitions == s.first {
 		return err
 	}
@@ -108,9 +108,9 @@ func (s *playbook) follow(ctx context.Context, id groupID) error {
 		if sc.schema == nil || !live.Any(sc.schema) {
 			continue
 		}
-		src := s.n.liveSource(ctx, sc.schema)
+		src := s.n.live.liveSource(ctx, sc.schema)
 		src.Tables = sc.tables
-		next, err := s.n.liveCache.Draft(src, s.last)
+		next, err := s.n.live.cache.Draft(src, s.last)
 		if err != nil {
 			return err
 		}
@@ -182,20 +182,20 @@ func addUsers(sch *schema.Schema, some map[schema.SegmentID]bool) {
 }
 
 // playHere plays a rehearsal on a copy of a shard that this node leads.
-func (n *Node) playHere(ctx context.Context, g *dataGroup, p play) (done played, _ error) {
+func (ls *liveSegments) playHere(ctx context.Context, g *dataGroup, p play) (done played, _ error) {
 	data, err := g.currentShard(ctx, p.From.Base)
 	original := g.sm.Live(p.From.Base)
 	if err != nil || data == nil || original == nil {
 		return played{Overtaken: true}, err
 	}
-	account, release := n.NewAccount()
+	account, release := ls.node.NewAccount()
 	defer release()
 	// Rows take more room in a shard than in a change, and as much again in the cache of events.
 	if need := data.Totals().Bytes + original.Bytes() + 4*p.bytes(); account != nil && account.Reserve(need) != nil {
 		return done, diag.New(diag.Unavailable, diag.Span{}, "a dry run works on a copy of one shard at a time, which needs %d MiB, and the server does not have that free", max(1, need>>20)).
 			WithHint("try it when fewer large statements run, or give the server more memory (serve --memory)").Because(diag.Busy)
 	}
-	st := shardCopy{original: original, op: live.Operation{ID: 1, Cause: p.Cause}, stamp: replica.Now(n.cfg.Clock(), g.LastStamp())}
+	st := shardCopy{original: original, op: live.Operation{ID: 1, Cause: p.Cause}, stamp: replica.Now(ls.node.cfg.Clock(), g.LastStamp())}
 	if st.shard, st.data, err = original.Copy(); err != nil {
 		return done, err
 	}

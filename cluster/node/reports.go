@@ -17,6 +17,15 @@ import (
 // Every node exchanges reports with every other one a few times a second. They tell who is up and who leads, also when the catalog has
 // no leader. They are hints: nothing that is stored or answered depends on their being fresh.
 
+// peerHealth is the part of a Node that knows which other nodes are up, how they are reached, and which groups have no leader.
+type peerHealth struct {
+	node    *Node
+	reports reports
+	links   links
+	trials  map[string]directTrial // by node; only chooseRelays uses it
+	led     lastLed
+}
+
 const reportCall nodeCall[*report, *report] = "report"
 
 const (
@@ -58,7 +67,7 @@ type replicaReport struct {
 	Rebuild                  bool   // a new replica would not have the problem
 	Leading                  placement.Configuration
 	Withdrawn                bool  // it takes no entries
-	Held                     int64 // see measuredRoom.held
+	Held                     int64 // see roomKeeper.held
 }
 
 // heard is what this node knows of another one.
@@ -123,31 +132,32 @@ func (r *reports) leader(id groupID) (node string, term uint64) {
 }
 
 // heardOf returns what is known of a node, which may be this one.
-func (n *Node) heardOf(node string) heard {
-	if node == n.id {
-		return heard{report: n.report(), up: true}
+func (ph *peerHealth) heardOf(node string) heard {
+	if node == ph.node.id {
+		return heard{report: ph.report(), up: true}
 	}
-	return n.reports.get(node)
+	return ph.reports.get(node)
 }
 
 // isUp says whether a node answers and is not stopping.
-func (n *Node) isUp(node string) bool {
-	if node == n.id {
-		return !n.stopping.Load()
+func (ph *peerHealth) isUp(node string) bool {
+	if node == ph.node.id {
+		return !ph.node.stopping.Load()
 	}
-	h := n.reports.get(node)
+	h := ph.reports.get(node)
 	return h.up && !h.Stopping
 }
 
-func (n *Node) report() *report {
+func (ph *peerHealth) report() *report {
+	n := ph.node
 	r := &report{Node: n.id, Clock: n.machineClock(), Knows: n.newestVersion(), ManualFinalize: n.cfg.ManualFinalize, Stopping: n.stopping.Load()}
-	r.Copes, r.Room, r.Unreached, r.Relays, r.Unled = true, n.room.read(), n.unreached(), n.relays(), n.unled()
-	r.Short, r.Troubles = n.shortForOld(r.Room), n.ownTroubles()
+	r.Copes, r.Room, r.Unreached, r.Relays, r.Unled = true, n.room.read(), ph.unreached(), ph.relays(), ph.unled()
+	r.Short, r.Troubles = n.room.shortForOld(r.Room), n.live.ownTroubles()
 	if c := n.cfg.Cluster; c != nil {
 		r.Address, r.Release, r.Zone = c.Address, c.Release, c.Zone
 	}
-	if r.Card, r.Alarms = n.cardFor(""), n.ownAlarms(); n.cfg.Dir != "" {
-		r.Aside = n.record.read().Differed
+	if r.Card, r.Alarms = n.identity.cardFor(""), n.identity.ownAlarms(); n.cfg.Dir != "" {
+		r.Aside = n.identity.record.read().Differed
 	}
 	for _, id := range allGroups {
 		if g := n.replicaOf(id); g != nil {
@@ -183,62 +193,64 @@ func needsRebuild(err error) bool {
 	return errors.Is(err, replica.ErrDiverged) || errors.Is(err, replica.ErrDamaged) && !errors.Is(err, command.ErrVersion)
 }
 
-func (n *Node) answerProbe(ctx context.Context, from *report) (*report, error) {
-	if err := n.vet(ctx, from.Node, from.Card); err != nil {
+func (ph *peerHealth) answerProbe(ctx context.Context, from *report) (*report, error) {
+	if err := ph.node.identity.vet(ctx, from.Node, from.Card); err != nil {
 		return nil, err
 	}
-	n.reports.update(from.Node, func(h *heard) {
+	ph.reports.update(from.Node, func(h *heard) {
 		if h.take(from); !h.up {
 			h.asked, h.failed = time.Time{}, false
 		}
 	})
-	return n.report(), nil
+	return ph.report(), nil
 }
 
 // probePeers starts the probes that are due.
-func (n *Node) probePeers() {
-	hurried := n.reports.hurried.Swap(false)
+func (ph *peerHealth) probePeers() {
+	n := ph.node
+	hurried := ph.reports.hurried.Swap(false)
 	for node := range n.members() {
-		if h := n.reports.get(node); node == n.id || h.asking || !hurried && time.Since(h.asked) < probeEvery {
+		if h := ph.reports.get(node); node == n.id || h.asking || !hurried && time.Since(h.asked) < probeEvery {
 			continue
 		}
-		n.reports.update(node, func(h *heard) { h.asking, h.asked = true, time.Now() })
+		ph.reports.update(node, func(h *heard) { h.asking, h.asked = true, time.Now() })
 		n.upkeep.loops.Go(func() {
-			n.probe(n.running, node)
-			n.reports.update(node, func(h *heard) { h.asking = false })
+			ph.probe(n.running, node)
+			ph.reports.update(node, func(h *heard) { h.asking = false })
 		})
 	}
 }
 
 // probeNow returns when the nodes that are up have reported again, or have not for a moment.
-func (n *Node) probeNow(ctx context.Context) {
+func (ph *peerHealth) probeNow(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, probeEvery)
 	defer cancel()
 	var probes sync.WaitGroup
-	for node := range n.members() {
-		if node != n.id && !n.reports.get(node).failed {
-			probes.Go(func() { n.probe(ctx, node) })
+	for node := range ph.node.members() {
+		if node != ph.node.id && !ph.reports.get(node).failed {
+			probes.Go(func() { ph.probe(ctx, node) })
 		}
 	}
 	probes.Wait()
 }
 
-func (n *Node) probe(ctx context.Context, node string) {
+func (ph *peerHealth) probe(ctx context.Context, node string) {
+	n := ph.node
 	asking, cancel := context.WithTimeout(ctx, max(probeTimeout, n.cfg.Cluster.Silence+probeEvery))
 	defer cancel()
 	began := time.Now()
-	theirs, err := reportCall.ask(asking, n, node, n.report())
+	theirs, err := reportCall.ask(asking, n, node, ph.report())
 	if ctx.Err() != nil {
 		return
 	}
 	if errors.Is(err, errRemoved) && !n.removed.Swap(true) {
 		n.cfg.Logger.Warn(errRemoved.Msg + "; stop it and delete its data folder")
 	}
-	if n.leaveIfCopy(err); err == nil {
-		n.witnessed.note(node, theirs.Card.Lineage)
+	if n.identity.leaveIfCopy(err); err == nil {
+		n.identity.witnessed.note(node, theirs.Card.Lineage)
 	}
 	changed := false
-	n.reports.update(node, func(h *heard) {
+	ph.reports.update(node, func(h *heard) {
 		changed = h.up != (err == nil) || err != nil && h.err == "" // also the first failure after a start
 		if h.up, h.failed, h.err = err == nil, err != nil, ""; h.up {
 			h.take(theirs)
@@ -254,14 +266,15 @@ func (n *Node) probe(ctx context.Context, node string) {
 	} else if changed {
 		n.cfg.Logger.Info("a node answers", "node", n.nameOf(node))
 	}
-	n.correctClock()
+	ph.correctClock()
 }
 
 // correctClock follows the median of the nodes' clocks if this machine's is far from it. Two nodes cannot tell which of them is wrong.
-func (n *Node) correctClock() {
+func (ph *peerHealth) correctClock() {
+	n := ph.node
 	skews := []int64{0}
 	for node := range n.members() {
-		if h := n.reports.get(node); h.up {
+		if h := ph.reports.get(node); h.up {
 			skews = append(skews, h.skew)
 		}
 	}

@@ -55,19 +55,23 @@ type room struct {
 // justBegan says whether the shortage has lasted less than shortFor.
 func (r room) justBegan() bool { return r.lastShort.Sub(r.restingSince) < shortFor }
 
-// measuredRoom holds the last measurement.
-type measuredRoom struct {
+// roomKeeper is the part of a Node that measures its disk and memory, and withdraws replicas when either is short.
+type roomKeeper struct {
+	node *Node
+
+	loggedDisk, loggedMemory loggedLevel // only watchRoom uses them
+
 	last atomic.Pointer[room]
 	held [placement.Groups]atomic.Int64 // bytes of each replica, while some node is short of memory; else 0
 }
 
-func (m *measuredRoom) read() room { return *cmp.Or(m.last.Load(), &room{}) }
+func (rk *roomKeeper) read() room { return *cmp.Or(rk.last.Load(), &room{}) }
 
 // roomOf returns the room of a node, which may be this one. The release before says only what it is short of.
-func (n *Node) roomOf(node string) room {
-	switch h := n.reports.get(node); {
-	case node == n.id:
-		return n.room.read()
+func (rk *roomKeeper) roomOf(node string) room {
+	switch h := rk.node.health.reports.get(node); {
+	case node == rk.node.id:
+		return rk.read()
 	case !h.up:
 		return room{}
 	case !h.Copes:
@@ -77,7 +81,8 @@ func (n *Node) roomOf(node string) room {
 	}
 }
 
-func (n *Node) measureRoom() (r room) {
+func (rk *roomKeeper) measureRoom() (r room) {
+	n := rk.node
 	if n.disk != nil {
 		free, limit := n.disk.Space()
 		r.DiskFree, r.DiskLimit = int64(min(free, 1<<62)), int64(limit)
@@ -90,8 +95,8 @@ func (n *Node) measureRoom() (r room) {
 }
 
 // watchRoom measures, logs what has changed, and has the replicas of a member withdraw or come back.
-func (n *Node) watchRoom() {
-	was, r, now := n.room.read(), n.measureRoom(), time.Now()
+func (rk *roomKeeper) watchRoom() {
+	was, r, now := rk.read(), rk.measureRoom(), time.Now()
 	r.restingSince, r.lastShort = was.restingSince, was.lastShort
 	if r.Short.any() {
 		if r.lastShort = now; !was.Resting {
@@ -99,22 +104,23 @@ func (n *Node) watchRoom() {
 		}
 	}
 	r.Resting = now.Sub(r.lastShort) < calmFor
-	n.room.last.Store(&r)
-	n.logRoom(r, now)
-	if n.membership() != nil && (n.withdrawReplicas(r) || r.Short != was.Short || r.Resting != was.Resting) {
-		n.reports.hurry()
+	rk.last.Store(&r)
+	rk.logRoom(r, now)
+	if rk.node.membership() != nil && (rk.withdrawReplicas(r) || r.Short != was.Short || r.Resting != was.Resting) {
+		rk.node.health.reports.hurry()
 	}
 }
 
 // withdrawReplicas says whether a replica has withdrawn or come back.
-func (n *Node) withdrawReplicas(r room) bool {
+func (rk *roomKeeper) withdrawReplicas(r room) bool {
+	n := rk.node
 	var gone, back []string
 	for _, id := range allGroups {
 		g := n.replicaOf(id)
 		if g == nil || !r.Resting && !g.Withdrawn() {
 			continue
 		}
-		switch away := n.shouldWithdraw(id, g, r); {
+		switch away := rk.shouldWithdraw(id, g, r); {
 		case away == g.Withdrawn():
 		case away:
 			g.Withdraw(true)
@@ -135,11 +141,11 @@ func (n *Node) withdrawReplicas(r room) bool {
 
 // shouldWithdraw decides for one replica. Two nodes may withdraw at once, each counting on the other. Both then see that the group
 // lacks a majority, and come back.
-func (n *Node) shouldWithdraw(id groupID, g *replica.Group, r room) bool {
-	if !r.Resting || id == metaGroup && (!r.Exhausted.any() || r.justBegan()) || n.wouldShrink(id, r) {
+func (rk *roomKeeper) shouldWithdraw(id groupID, g *replica.Group, r room) bool {
+	if !r.Resting || id == metaGroup && (!r.Exhausted.any() || r.justBegan()) || rk.wouldShrink(id, r) {
 		return false
 	}
-	others := n.otherVoters(id, g)
+	others := rk.otherVoters(id, g)
 	switch {
 	case !r.Short.any():
 		return g.Withdrawn() && others.roomy >= others.majority
@@ -151,24 +157,24 @@ func (n *Node) shouldWithdraw(id groupID, g *replica.Group, r room) bool {
 
 // wouldShrink says whether a replica's leader has much less in memory than it has. A replica that has withdrawn learns of no
 // deletes, so a node that is full of data would else never have room again.
-func (n *Node) wouldShrink(id groupID, r room) bool {
-	leader := n.reports.get(n.leaderOf(id))
+func (rk *roomKeeper) wouldShrink(id groupID, r room) bool {
+	leader := rk.node.health.reports.get(rk.node.leaderOf(id))
 	if r.Short.Disk || r.Exhausted.Memory || !leader.up {
 		return false
 	}
-	own, theirs := n.room.held[id].Load(), leader.Replicas[id].Held
+	own, theirs := rk.held[id].Load(), leader.Replicas[id].Held
 	return theirs > 0 && theirs < own-own/8
 }
 
 // measureReplicas notes what wouldShrink compares. It waits for the writes of each shard, so it is done only when it is needed.
-func (n *Node) measureReplicas() {
+func (rk *roomKeeper) measureReplicas() {
 	needed := false
-	for node := range n.members() {
-		needed = needed || n.roomOf(node).Short.Memory
+	for node := range rk.node.members() {
+		needed = needed || rk.roomOf(node).Short.Memory
 	}
 	for id := range metaGroup {
 		var held int64
-		if g := n.local(id); needed && g != nil {
+		if g := rk.node.local(id); needed && g != nil {
 			held = 1 // an empty replica is measured too
 			for _, base := range g.sm.Bases() {
 				if s := g.sm.Shard(base); s != nil {
@@ -176,7 +182,7 @@ func (n *Node) measureReplicas() {
 				}
 			}
 		}
-		n.room.held[id].Store(held)
+		rk.held[id].Store(held)
 	}
 }
 
@@ -190,18 +196,18 @@ type voterCount struct {
 	short     string // the node of one that is short
 }
 
-func (n *Node) otherVoters(id groupID, g *replica.Group) (c voterCount) {
+func (rk *roomKeeper) otherVoters(id groupID, g *replica.Group) (c voterCount) {
 	members, _, _ := g.Members()
 	members = slices.DeleteFunc(members, func(m replica.Member) bool { return !m.Voter })
 	c.majority = len(members)/2 + 1
 	for _, m := range members {
 		node := replica.NodeOf(m.ID)
-		h := n.reports.get(node)
-		c.selfVotes = c.selfVotes || node == n.id
+		h := rk.node.health.reports.get(node)
+		c.selfVotes = c.selfVotes || node == rk.node.id
 		if !h.up || h.Replicas[id].ID != m.ID || h.Replicas[id].Problem != "" {
 			continue
 		}
-		switch away, short := h.Replicas[id].Withdrawn, n.roomOf(node).Short.any(); {
+		switch away, short := h.Replicas[id].Withdrawn, rk.roomOf(node).Short.any(); {
 		case short && away:
 			c.short = node
 		case short:
@@ -219,59 +225,59 @@ func (n *Node) otherVoters(id groupID, g *replica.Group) (c voterCount) {
 var errYielding = fmt.Errorf("%w: it has no room, and hands the group over", replica.ErrNotLeader)
 
 // checkCapacity refuses commands for which no majority of a group that this node leads has room.
-func (n *Node) checkCapacity(id groupID, g *replica.Group, commands []replica.Proposal) error {
+func (rk *roomKeeper) checkCapacity(id groupID, g *replica.Group, commands []replica.Proposal) error {
 	if !slices.ContainsFunc(commands, func(p replica.Proposal) bool { return !p.Critical }) {
 		return nil
 	}
-	own, t := shortage{Memory: n.guards.memory.Full()}, n.cat.Placement()
+	own, t := shortage{Memory: rk.node.guards.memory.Full()}, rk.node.cat.Placement()
 	if t == nil { // the log guards the disk
 		if own.Memory {
 			return admission.FullError("the server")
 		}
 		return nil
 	}
-	own.Disk = n.room.read().Short.Disk
+	own.Disk = rk.read().Short.Disk
 	if own.any() {
-		return n.ownShortage(id, g, own)
+		return rk.ownShortage(id, g, own)
 	}
-	return n.othersShortage(t, id, g)
+	return rk.othersShortage(t, id, g)
 }
 
 // ownShortage is the error of a leader without room.
-func (n *Node) ownShortage(id groupID, g *replica.Group, s shortage) error {
-	if others := n.otherVoters(id, g); others.roomy+others.returning >= others.majority {
+func (rk *roomKeeper) ownShortage(id groupID, g *replica.Group, s shortage) error {
+	if others := rk.otherVoters(id, g); others.roomy+others.returning >= others.majority {
 		return errYielding
 	}
-	return s.refusal(n.nameOf(n.id))
+	return s.refusal(rk.node.nameOf(rk.node.id))
 }
 
 // othersShortage is the error of a leader with room, or nil.
-func (n *Node) othersShortage(t *placement.Table, id groupID, g *replica.Group) error {
+func (rk *roomKeeper) othersShortage(t *placement.Table, id groupID, g *replica.Group) error {
 	someShort := false
 	for _, r := range t.Groups[id].Replicas {
-		s := n.roomOf(r.Node).Short
-		if r.Node == n.id || !s.any() {
+		s := rk.roomOf(r.Node).Short
+		if r.Node == rk.node.id || !s.any() {
 			continue
 		}
-		if someShort = true; !n.reports.get(r.Node).Copes && r.Role != placement.Leaving { // the release before takes whatever is committed
+		if someShort = true; !rk.node.health.reports.get(r.Node).Copes && r.Role != placement.Leaving { // the release before takes whatever is committed
 			return s.refusal(t.NameOf(r.Node))
 		}
 	}
 	if !someShort {
 		return nil
 	}
-	if others := n.otherVoters(id, g); others.short != "" && 1+others.roomy+others.returning < others.majority {
-		return n.roomOf(others.short).Short.refusal(t.NameOf(others.short))
+	if others := rk.otherVoters(id, g); others.short != "" && 1+others.roomy+others.returning < others.majority {
+		return rk.roomOf(others.short).Short.refusal(t.NameOf(others.short))
 	}
 	return nil
 }
 
 // asShortage returns what a leader says if its log has refused a command for want of disk, and else err.
-func (n *Node) asShortage(id groupID, g *replica.Group, err error) error {
-	if !errors.Is(err, replica.ErrDiskFull) || n.membership() == nil {
+func (rk *roomKeeper) asShortage(id groupID, g *replica.Group, err error) error {
+	if !errors.Is(err, replica.ErrDiskFull) || rk.node.membership() == nil {
 		return err
 	}
-	return n.ownShortage(id, g, shortage{Disk: true})
+	return rk.ownShortage(id, g, shortage{Disk: true})
 }
 
 func (s shortage) refusal(node string) error {
@@ -283,11 +289,11 @@ func (s shortage) refusal(node string) error {
 }
 
 // exhaustedError is the answer of a node that does not even follow the catalog.
-func (n *Node) exhaustedError() error {
+func (rk *roomKeeper) exhaustedError() error {
 	what := "disk"
-	if n.room.read().Exhausted.Memory {
+	if rk.read().Exhausted.Memory {
 		what = "memory"
 	}
-	return diag.New(diag.Unavailable, diag.Span{}, "the %s of the node %s is full, so it does not follow the catalog", what, n.nameOf(n.id)).
+	return diag.New(diag.Unavailable, diag.Span{}, "the %s of the node %s is full, so it does not follow the catalog", what, rk.node.nameOf(rk.node.id)).
 		WithHint("ask another node; this one comes back by itself when it has room").Because(diag.NoLeader)
 }

@@ -54,7 +54,7 @@ func (n *Node) Room() Room {
 			out.Withdrawn++
 		}
 		if !out.WritesRefused && g.Leads() {
-			err := n.checkCapacity(g.id, g.Group, make([]replica.Proposal, 1))
+			err := n.room.checkCapacity(g.id, g.Group, make([]replica.Proposal, 1))
 			out.WritesRefused = err != nil && !misrouted(err)
 		}
 	}
@@ -63,8 +63,8 @@ func (n *Node) Room() Room {
 
 // shortForOld is what the release before is told. Its leaders refuse writes while any replica is short, so they do not hear of a
 // shortage that has made all replicas withdraw.
-func (n *Node) shortForOld(r room) shortage {
-	for _, g := range n.locals() {
+func (rk *roomKeeper) shortForOld(r room) shortage {
+	for _, g := range rk.node.locals() {
 		if !g.Withdrawn() {
 			return r.Short
 		}
@@ -115,24 +115,24 @@ func (l *loggedLevel) changes(level RoomLevel, now time.Time) bool {
 	return changed
 }
 
-func (n *Node) logRoom(r room, now time.Time) {
-	if n.loggedDisk.changes(r.disk(), now) {
-		n.logLevel("disk", r.disk(), "dir", n.cfg.Dir, "free", r.DiskFree, "limit", r.DiskLimit)
+func (rk *roomKeeper) logRoom(r room, now time.Time) {
+	if rk.loggedDisk.changes(r.disk(), now) {
+		rk.logLevel("disk", r.disk(), "dir", rk.node.cfg.Dir, "free", r.DiskFree, "limit", r.DiskLimit)
 	}
-	if n.loggedMemory.changes(r.memory(), now) {
-		n.logLevel("memory", r.memory(), "used", r.MemoryUsed, "limit", r.MemoryLimit)
+	if rk.loggedMemory.changes(r.memory(), now) {
+		rk.logLevel("memory", r.memory(), "used", r.MemoryUsed, "limit", r.MemoryLimit)
 	}
 }
 
-func (n *Node) logLevel(what string, level RoomLevel, figures ...any) {
+func (rk *roomKeeper) logLevel(what string, level RoomLevel, figures ...any) {
 	severity, text := slog.LevelInfo, " has room again"
 	switch {
 	case level == RoomLow:
 		severity, text = slog.LevelWarn, " is filling up"
-	case level == RoomShort && n.membership() == nil:
+	case level == RoomShort && rk.node.membership() == nil:
 		severity, text = slog.LevelError, " almost full, writes are refused"
 	case level == RoomShort:
 		severity, text = slog.LevelError, " almost full, this node stores no more"
 	}
-	n.cfg.Logger.Log(context.Background(), severity, what+text, figures...)
+	rk.node.cfg.Logger.Log(context.Background(), severity, what+text, figures...)
 }

@@ -35,12 +35,12 @@ type none = struct{}
 func (n *Node) serveCalls() {
 	n.serveReads()
 	n.serveWrites()
-	n.serveSchemas()
-	n.serveLive()
+	n.schemas.serve()
+	n.live.serve()
 	n.serveErasures()
 	n.serveFeeds()
-	n.serveTriggers()
-	n.serveBackups()
+	n.delivery.serve()
+	n.backups.serve()
 	n.serveCluster()
 }
 
@@ -140,7 +140,7 @@ func (n *Node) leaderOf(id groupID) string {
 	if g != nil && n.leads(g) {
 		return n.id
 	}
-	node, term := n.reports.leader(id)
+	node, term := n.health.reports.leader(id)
 	if g != nil && g.Term() > term {
 		if leader := g.Leader(); leader != "" {
 			return replica.NodeOf(leader)
@@ -197,11 +197,11 @@ func (n *Node) retry(ctx context.Context, id groupID, attempt func() error) erro
 		case n.removed.Load():
 			return errRemoved
 		case id == metaGroup && n.meta.Withdrawn():
-			return n.exhaustedError()
+			return n.room.exhaustedError()
 		case time.Now().After(deadline):
 			return n.noLeader(id, err)
 		}
-		n.reports.hurry()
+		n.health.reports.hurry()
 		if err := n.sleep(ctx, pause); err != nil {
 			return err
 		}
@@ -227,7 +227,7 @@ func (n *Node) noLeader(id groupID, last error) error {
 	var holders []string
 	for _, node := range n.holdersOf(id) {
 		name := n.nameOf(node)
-		if !n.isUp(node) {
+		if !n.health.isUp(node) {
 			name += " (down)"
 		}
 		holders = append(holders, name)

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"sync"
+	"sync/atomic"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live"
@@ -22,8 +24,17 @@ const (
 	shardsCall       groupCall[none, map[schema.BaseID]uint64] = "shards" // the version of each shard's schema
 )
 
-func (n *Node) serveSchemas() {
-	changeSchemaCall.serve(n, n.changeSchemaHere)
+// schemaChanger is the part of a Node that commits changes of schemas and brings them to the groups.
+type schemaChanger struct {
+	node    *Node
+	editing sync.Mutex  // one edit of a schema at a time through this node
+	ddl     sync.Mutex  // on the catalog's leader: one change of a schema at a time in the cluster
+	lagging atomic.Bool // a change of a schema has not reached all groups
+}
+
+func (sc *schemaChanger) serve() {
+	n := sc.node
+	changeSchemaCall.serve(n, sc.changeSchemaHere)
 	shardsCall.serve(n, shardVersions)
 	raiseCall.serve(n, func(ctx context.Context, g *dataGroup, version uint64) (none, error) {
 		return none{}, g.Raise(ctx, version)
@@ -46,7 +57,7 @@ type schemaChanged struct {
 }
 
 // changeTo returns the change that puts an edited schema in the place of the one that it was made from.
-func (n *Node) changeTo(ctx context.Context, now, next *schema.Schema) (schemaChange, error) {
+func (sc *schemaChanger) changeTo(ctx context.Context, now, next *schema.Schema) (schemaChange, error) {
 	next.Version = now.Version + 1
 	req := schemaChange{From: refOf(now), Converts: next.Converting()}
 	if live.Any(next) {
@@ -54,28 +65,28 @@ func (n *Node) changeTo(ctx context.Context, now, next *schema.Schema) (schemaCh
 	}
 	cmd, err := schemaCommand(now, next)
 	if err == nil {
-		req.Operation = n.noteOperation(ctx, now, cmd)
-		req.Command, err = n.catalogProposal(cmd)
+		req.Operation = sc.node.live.noteOperation(ctx, now, cmd)
+		req.Command, err = sc.node.catalogProposal(cmd)
 	}
 	return req, err
 }
 
 // changeBy changes a schema by a command about a segment or a list that is being built.
-func (n *Node) changeBy(ctx context.Context, now *schema.Schema, cmd *catalogCommand) (*schema.Schema, error) {
-	op := n.noteOperation(ctx, now, cmd)
-	p, err := n.catalogProposal(cmd)
+func (sc *schemaChanger) changeBy(ctx context.Context, now *schema.Schema, cmd *catalogCommand) (*schema.Schema, error) {
+	op := sc.node.live.noteOperation(ctx, now, cmd)
+	p, err := sc.node.catalogProposal(cmd)
 	if err != nil {
 		return nil, err
 	}
-	return n.requestChange(ctx, schemaChange{From: refOf(now), Command: p, Operation: op})
+	return sc.requestChange(ctx, schemaChange{From: refOf(now), Command: p, Operation: op})
 }
 
 // requestChange has the catalog's leader carry out a change, exactly once.
-func (n *Node) requestChange(ctx context.Context, req schemaChange) (*schema.Schema, error) {
+func (sc *schemaChanger) requestChange(ctx context.Context, req schemaChange) (*schema.Schema, error) {
 	var a schemaChanged
-	err := n.onceInCatalog(ctx, func(producer command.Producer) (err error) {
+	err := sc.node.onceInCatalog(ctx, func(producer command.Producer) (err error) {
 		req.Command.Producer = producer
-		a, err = changeSchemaCall.askOnce(ctx, n, req)
+		a, err = changeSchemaCall.askOnce(ctx, sc.node, req)
 		req.Again = true
 		return err
 	})
@@ -85,21 +96,21 @@ func (n *Node) requestChange(ctx context.Context, req schemaChange) (*schema.Sch
 	return a.Schema.value, err
 }
 
-func (n *Node) changeSchemaHere(ctx context.Context, req schemaChange) (a schemaChanged, err error) {
-	n.ddl.Lock()
-	defer n.ddl.Unlock()
-	now, err := n.settledSchema(ctx, req.From.Base)
+func (sc *schemaChanger) changeSchemaHere(ctx context.Context, req schemaChange) (a schemaChanged, err error) {
+	sc.ddl.Lock()
+	defer sc.ddl.Unlock()
+	now, err := sc.settledSchema(ctx, req.From.Base)
 	if err != nil {
 		return a, err
 	}
-	n.tellEarlier(ctx, now.Base, req.Operation)
+	sc.node.live.tellEarlier(ctx, now.Base, req.Operation)
 	switch {
 	case now.Version != req.From.Version:
-		a.Schema.value, err = n.finishEarlier(ctx, now, req)
+		a.Schema.value, err = sc.finishEarlier(ctx, now, req)
 	case req.Converts:
-		return n.convert(ctx, now, req)
+		return sc.convert(ctx, now, req)
 	default:
-		a.Schema.value, err = n.commitChange(ctx, now, req)
+		a.Schema.value, err = sc.commitChange(ctx, now, req)
 	}
 	return a, err
 }
@@ -107,34 +118,34 @@ func (n *Node) changeSchemaHere(ctx context.Context, req schemaChange) (a schema
 // finishEarlier answers a change that was not made from the newest schema: ErrStale, unless an earlier leader has committed it.
 // Only the log knows that, for a replica that began from an image has no recent results. It takes the command for a duplicate or
 // refuses it.
-func (n *Node) finishEarlier(ctx context.Context, now *schema.Schema, req schemaChange) (*schema.Schema, error) {
+func (sc *schemaChanger) finishEarlier(ctx context.Context, now *schema.Schema, req schemaChange) (*schema.Schema, error) {
 	if !req.Again || req.Command.Payload == nil || now.Version < req.From.Version {
 		return nil, catalog.ErrStale
 	}
-	res, err := n.meta.Propose(ctx, req.Command)
+	res, err := sc.node.meta.Propose(ctx, req.Command)
 	if err != nil || !res.Duplicate {
 		return nil, cmp.Or[error](err, catalog.ErrStale)
 	}
-	earlier, _ := n.catalog.recent.Find(req.Command.Producer).(catalogResult)
-	_, err = n.tellSchema(ctx, groupsOfBase(now), now, true)
+	earlier, _ := sc.node.catalog.recent.Find(req.Command.Producer).(catalogResult)
+	_, err = sc.tellSchema(ctx, groupsOfBase(now), now, true)
 	return cmp.Or(earlier.Schema, now), committed(err)
 }
 
 // replace is commitChange for an edit that the catalog's leader has made itself, to finish or take back the one before.
-func (n *Node) replace(ctx context.Context, now, next *schema.Schema, producer command.Producer) (*schema.Schema, error) {
-	req, err := n.changeTo(WithOperation(ctx, n.cat.LastOperation(now.Base)), now, next)
+func (sc *schemaChanger) replace(ctx context.Context, now, next *schema.Schema, producer command.Producer) (*schema.Schema, error) {
+	req, err := sc.changeTo(WithOperation(ctx, sc.node.cat.LastOperation(now.Base)), now, next)
 	if err != nil {
 		return nil, err
 	}
 	req.Command.Producer = producer
-	return n.commitChange(ctx, now, req)
+	return sc.commitChange(ctx, now, req)
 }
 
 // commitChange brings a change to the catalog, and to the groups if data has no place any more or segments live. The caller holds ddl.
-func (n *Node) commitChange(ctx context.Context, now *schema.Schema, req schemaChange) (*schema.Schema, error) {
+func (sc *schemaChanger) commitChange(ctx context.Context, now *schema.Schema, req schemaChange) (*schema.Schema, error) {
 	// Live segments are prepared before the commit: if that fails, the catalog is unchanged.
 	if edited := req.Live.value; edited != nil {
-		done, err := n.prepareLive(ctx, edited)
+		done, err := sc.node.live.prepareLive(ctx, edited)
 		if err != nil {
 			return nil, err
 		}
@@ -146,14 +157,14 @@ func (n *Node) commitChange(ctx context.Context, now *schema.Schema, req schemaC
 	ctx = context.WithoutCancel(ctx) // what is begun is ended, whoever still waits for it
 	// The catalog first, the groups second: after a failure in between, the next leader finds groups that are behind the catalog and
 	// tells them.
-	res, err := n.writeCatalogHere(ctx, req.Command)
+	res, err := sc.node.writeCatalogHere(ctx, req.Command)
 	if err != nil {
 		return nil, err
 	}
 	next := res.value.Schema
 	// Who begins a change of types tells the groups itself, and needs their answer.
 	if dropping := drops(now, next); !next.Converting() && (dropping || live.Any(now) || live.Any(next)) {
-		_, err = n.tellSchema(ctx, groupsOfBase(next), next, dropping)
+		_, err = sc.tellSchema(ctx, groupsOfBase(next), next, dropping)
 	}
 	return next, committed(err)
 }
@@ -170,17 +181,18 @@ func committed(err error) error {
 
 // tellSchema brings a schema to those of the groups that have a shard of its base. With live segments or a change of types it goes to
 // all of them. The caller holds ddl.
-func (n *Node) tellSchema(ctx context.Context, groups []groupID, sch *schema.Schema, dropping bool) (res change.Result, err error) {
+func (sc *schemaChanger) tellSchema(ctx context.Context, groups []groupID, sch *schema.Schema, dropping bool) (res change.Result, err error) {
+	n := sc.node
 	req := writeRequest{Base: sch.Base, Converts: sch.Converting(), Drops: dropping}
 	if live.Any(sch) {
-		res, err = n.tellLive(ctx, groups, sch, req, nil)
+		res, err = n.live.tellLive(ctx, groups, sch, req, nil)
 	} else {
-		n.liveBases.Delete(sch.Base)
+		n.live.bases.Delete(sch.Base)
 		req.IfHeld = !req.Converts
 		res, err = n.everyGroup(ctx, groups, req, &change.Schema{To: sch})
 	}
 	if err != nil {
-		n.lagging.Store(true)
+		sc.lagging.Store(true)
 	}
 	return res, err
 }

@@ -20,19 +20,19 @@ func TestChangeSentAgain(t *testing.T) {
 	now := withEvent(t, n, 1)
 	next := now.Clone()
 	next.Events = nil
-	req, err := n.changeTo(t.Context(), now, next)
+	req, err := n.schemas.changeTo(t.Context(), now, next)
 	if err != nil {
 		t.Fatal(err)
 	}
 	session := producerSession{id: command.ProducerID{1}}
 	req.Command.Producer = session.next()
 	for _, req.Again = range []bool{false, true} {
-		if a, err := n.changeSchemaHere(t.Context(), req); err != nil || a.Schema.value.Version != next.Version {
+		if a, err := n.schemas.changeSchemaHere(t.Context(), req); err != nil || a.Schema.value.Version != next.Version {
 			t.Fatalf("again = %v: %+v, %v", req.Again, a.Schema.value, err)
 		}
 	}
 	req.Command.Producer = session.next()
-	if _, err := n.changeSchemaHere(t.Context(), req); !errors.Is(err, catalog.ErrStale) {
+	if _, err := n.schemas.changeSchemaHere(t.Context(), req); !errors.Is(err, catalog.ErrStale) {
 		t.Errorf("another change from the same version: %v", err)
 	}
 }
@@ -58,7 +58,7 @@ func TestLateUpdateOfLiveSegments(t *testing.T) {
 		if err != nil {
 			t.Fatal(name, err)
 		}
-		b, _ := n.lockLive(t.Context(), sch)
+		b, _ := n.live.lockLive(t.Context(), sch)
 		b.told[groupsOfBase(sch)[0]] = &liveState{}
 		b.mu.Unlock()
 	}

@@ -62,8 +62,8 @@ func segmentDiff(now, next *schema.Schema) (changed []*schema.Segment, dropped [
 // PublishSegment ends the building of a static segment. Without replace it fails if a segment of its name was
 // made meanwhile. The members that the segment of its name had are dropped.
 func (n *Node) PublishSegment(ctx context.Context, base schema.BaseID, id schema.SegmentID, replace bool) (*schema.Schema, error) {
-	n.editing.Lock()
-	defer n.editing.Unlock()
+	n.schemas.editing.Lock()
+	defer n.schemas.editing.Unlock()
 	for {
 		now, seg, err := n.building(base, id)
 		if err != nil {
@@ -72,7 +72,7 @@ func (n *Node) PublishSegment(ctx context.Context, base schema.BaseID, id schema
 		if _, taken := now.Segment(seg.Name); taken && !replace {
 			return nil, diag.New(diag.Exists, diag.Span{}, "there is a segment %q by now", seg.Name).WithHint("write CREATE OR REPLACE to take its place")
 		}
-		next, err := n.changeBy(ctx, now, segmentCommandOf(now, catalog.OpPublishSegment, id))
+		next, err := n.schemas.changeBy(ctx, now, segmentCommandOf(now, catalog.OpPublishSegment, id))
 		if !errors.Is(err, catalog.ErrStale) {
 			return next, err
 		}
@@ -103,14 +103,14 @@ func (n *Node) building(base schema.BaseID, id schema.SegmentID) (*schema.Schema
 // DropBuilding gives a segment that is being built up, with the members that it has. That it is gone already
 // is no error.
 func (n *Node) DropBuilding(ctx context.Context, base schema.BaseID, id schema.SegmentID) error {
-	n.editing.Lock()
-	defer n.editing.Unlock()
+	n.schemas.editing.Lock()
+	defer n.schemas.editing.Unlock()
 	for {
 		now, _, err := n.building(base, id)
 		if err != nil {
 			return nil // gone, or with its base
 		}
-		_, err = n.changeBy(ctx, now, segmentCommandOf(now, catalog.OpDropSegment, id))
+		_, err = n.schemas.changeBy(ctx, now, segmentCommandOf(now, catalog.OpDropSegment, id))
 		if !errors.Is(err, catalog.ErrStale) {
 			return err
 		}

@@ -40,16 +40,16 @@ type notedStall struct {
 }
 
 // withStalls calls use with the page of a base, under the book's lock.
-func (n *Node) withStalls(base schema.BaseID, use func(stallPage)) {
-	b := &n.stalls
+func (ls *liveSegments) withStalls(base schema.BaseID, use func(stallPage)) {
+	b := &ls.stalls
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if term := n.meta.Term(); b.of == nil || b.term != term {
+	if term := ls.node.meta.Term(); b.of == nil || b.term != term {
 		b.term, b.of = term, map[schema.BaseID]stallPage{}
 	}
 	if b.of[base] == nil {
 		b.of[base] = stallPage{}
-		for _, s := range n.cat.Stalls(base) {
+		for _, s := range ls.node.cat.Stalls(base) {
 			b.of[base][stallKey{s.Kind, s.Segment}] = notedStall{Stall: s}
 		}
 	}
@@ -57,7 +57,8 @@ func (n *Node) withStalls(base schema.BaseID, use func(stallPage)) {
 }
 
 // noteStep records how a step went for a live segment, or with nil for all of a base. A step that was called off says nothing.
-func (n *Node) noteStep(ctx context.Context, sch *schema.Schema, kind catalog.StallKind, seg *schema.Segment, err error) {
+func (ls *liveSegments) noteStep(ctx context.Context, sch *schema.Schema, kind catalog.StallKind, seg *schema.Segment, err error) {
+	n := ls.node
 	if err != nil && ctx.Err() != nil || !n.meta.Leads() {
 		return
 	}
@@ -68,7 +69,7 @@ func (n *Node) noteStep(ctx context.Context, sch *schema.Schema, kind catalog.St
 	if err != nil {
 		noted.triedAt, noted.Error = n.Clock(sch), stallText(err)
 	}
-	n.withStalls(sch.Base, func(page stallPage) {
+	ls.withStalls(sch.Base, func(page stallPage) {
 		key := stallKey{kind, noted.Segment}
 		before, stalled := page[key]
 		switch {
@@ -112,8 +113,8 @@ func stallText(err error) string {
 const shortestRetry, longestRetry = 1000, 60_000
 
 // retriesRefresh says whether it is time to try a segment's refresh again. A change of the schema may have mended it.
-func (n *Node) retriesRefresh(sch *schema.Schema, id schema.SegmentID, now int64) (due bool) {
-	n.withStalls(sch.Base, func(page stallPage) {
+func (ls *liveSegments) retriesRefresh(sch *schema.Schema, id schema.SegmentID, now int64) (due bool) {
+	ls.withStalls(sch.Base, func(page stallPage) {
 		s, stalled := page[stallKey{catalog.StalledRefresh, id}]
 		pause := min(max(s.triedAt-s.Since, shortestRetry), longestRetry)
 		due = stalled && (s.version != sch.Version || now < s.triedAt || now-s.triedAt >= pause)
@@ -122,16 +123,16 @@ func (n *Node) retriesRefresh(sch *schema.Schema, id schema.SegmentID, now int64
 }
 
 // recordedStalls returns the stalls of the segments that a schema has as they were then, in a fixed order.
-func (n *Node) recordedStalls(sch *schema.Schema) []catalog.Stall {
+func (ls *liveSegments) recordedStalls(sch *schema.Schema) []catalog.Stall {
 	var all []catalog.Stall
-	if n.meta.Leads() { // also where the catalog cannot take them
-		n.withStalls(sch.Base, func(page stallPage) {
+	if ls.node.meta.Leads() { // also where the catalog cannot take them
+		ls.withStalls(sch.Base, func(page stallPage) {
 			for _, s := range page {
 				all = append(all, s.Stall)
 			}
 		})
 	} else {
-		all = slices.Clone(n.cat.Stalls(sch.Base))
+		all = slices.Clone(ls.node.cat.Stalls(sch.Base))
 	}
 	slices.SortFunc(all, func(a, b catalog.Stall) int {
 		return cmp.Or(cmp.Compare(a.Segment, b.Segment), cmp.Compare(a.Kind, b.Kind))
@@ -150,17 +151,18 @@ func concerns(s catalog.Stall, sch *schema.Schema) bool {
 const maxPublishedStalls = 1000
 
 // publishStalls brings the catalog up to the book. What fails is tried again by the next call.
-func (n *Node) publishStalls(ctx context.Context) {
+func (ls *liveSegments) publishStalls(ctx context.Context) {
+	n := ls.node
 	if !n.meta.Leads() {
 		return
 	}
-	for _, base := range n.stalledBases() {
+	for _, base := range ls.stalledBases() {
 		sch := n.cat.BaseByID(base)
-		n.forgetStalls(base, sch)
+		ls.forgetStalls(base, sch)
 		if sch == nil || n.needVersion(catalog.VersionOfStalls) != nil {
 			continue
 		}
-		stalls := n.recordedStalls(sch)
+		stalls := ls.recordedStalls(sch)
 		if stalls = stalls[:min(len(stalls), maxPublishedStalls)]; slices.Equal(stalls, n.cat.Stalls(base)) {
 			continue
 		}
@@ -172,11 +174,11 @@ func (n *Node) publishStalls(ctx context.Context) {
 }
 
 // stalledBases returns those with stalls in the book or in the catalog.
-func (n *Node) stalledBases() []schema.BaseID {
-	bases := n.cat.StalledBases()
-	n.stalls.mu.Lock()
-	defer n.stalls.mu.Unlock()
-	for base, page := range n.stalls.of {
+func (ls *liveSegments) stalledBases() []schema.BaseID {
+	bases := ls.node.cat.StalledBases()
+	ls.stalls.mu.Lock()
+	defer ls.stalls.mu.Unlock()
+	for base, page := range ls.stalls.of {
 		if len(page) > 0 && !slices.Contains(bases, base) {
 			bases = append(bases, base)
 		}
@@ -185,8 +187,8 @@ func (n *Node) stalledBases() []schema.BaseID {
 }
 
 // forgetStalls drops the stalls that are not of a schema, which is nil for a base that was dropped.
-func (n *Node) forgetStalls(base schema.BaseID, sch *schema.Schema) {
-	n.withStalls(base, func(page stallPage) {
+func (ls *liveSegments) forgetStalls(base schema.BaseID, sch *schema.Schema) {
+	ls.withStalls(base, func(page stallPage) {
 		for key, s := range page {
 			if sch == nil || s.version <= sch.Version && !concerns(s.Stall, sch) {
 				delete(page, key)

@@ -28,7 +28,7 @@ func (s Stall) Lag(now int64) time.Duration {
 
 // Stalls returns the live segments of a base that cannot go on, with those that read them. It asks no other node.
 func (n *Node) Stalls(sch *schema.Schema) map[schema.SegmentID]Stall {
-	recorded := n.recordedStalls(sch)
+	recorded := n.live.recordedStalls(sch)
 	if len(recorded) == 0 {
 		return nil
 	}
@@ -86,31 +86,31 @@ func addReaders(stalls map[schema.SegmentID]Stall, sch *schema.Schema) {
 }
 
 // checkLive brings a base's definitions to its groups, and notes what stands in the way of its segments, but for their refreshes.
-func (n *Node) checkLive(ctx context.Context, sch *schema.Schema) {
-	err := n.syncLive(ctx, sch, nil)
+func (ls *liveSegments) checkLive(ctx context.Context, sch *schema.Schema) {
+	err := ls.syncLive(ctx, sch, nil)
 	if err != nil {
 		err = fmt.Errorf("the live segments have not reached all groups as they are now: %s", stallText(err))
 	}
-	if n.noteStep(ctx, sch, catalog.StalledDefinitions, nil, err); err != nil {
+	if ls.noteStep(ctx, sch, catalog.StalledDefinitions, nil, err); err != nil {
 		return
 	}
-	sch = n.newest(sch)
-	d, err := n.definitionsOf(ctx, sch)
+	sch = ls.node.newest(sch)
+	d, err := ls.definitionsOf(ctx, sch)
 	if err != nil {
 		return
 	}
-	now := n.Clock(sch)
+	now := ls.node.Clock(sch)
 	unbound := d.Unbound(now)
 	for seg, err := range unbound {
-		n.noteStep(ctx, sch, catalog.StalledCondition, seg, err)
+		ls.noteStep(ctx, sch, catalog.StalledCondition, seg, err)
 	}
-	for _, s := range n.recordedStalls(sch) {
+	for _, s := range ls.recordedStalls(sch) {
 		switch seg := d.Segment(s.Segment); {
 		case seg == nil || conditionOf(seg) != s.Condition:
 		case s.Kind == catalog.StalledCondition:
-			n.noteStep(ctx, sch, s.Kind, seg, unbound[seg])
+			ls.noteStep(ctx, sch, s.Kind, seg, unbound[seg])
 		case !slices.Contains(d.Relative(), seg): // no refresh will end it
-			n.noteStep(ctx, sch, s.Kind, seg, d.Check(seg, now))
+			ls.noteStep(ctx, sch, s.Kind, seg, d.Check(seg, now))
 		}
 	}
 }
@@ -128,11 +128,12 @@ type refreshPass struct {
 }
 
 // noteOverdue finds the segments whose refreshes neither succeed nor fail.
-func (n *Node) noteOverdue(ctx context.Context) {
-	for base, value := range n.passes.Range {
+func (ls *liveSegments) noteOverdue(ctx context.Context) {
+	n := ls.node
+	for base, value := range ls.passes.Range {
 		pass, sch := value.(refreshPass), n.cat.BaseByID(base.(schema.BaseID))
 		if sch == nil || !n.meta.Leads() {
-			n.passes.Delete(base)
+			ls.passes.Delete(base)
 			continue
 		}
 		if time.Since(pass.ended) < overdueAfter {
@@ -141,7 +142,7 @@ func (n *Node) noteOverdue(ctx context.Context) {
 		now, stalls := n.Clock(sch), n.Stalls(sch)
 		for _, seg := range pass.segments {
 			if now/seg.Refresh != pass.clock/seg.Refresh && stalls[seg.ID].Error == "" && concerns(catalog.Stall{Segment: seg.ID, Condition: conditionOf(seg)}, sch) {
-				n.noteStep(ctx, sch, catalog.StalledRefresh, seg, errOverdue)
+				ls.noteStep(ctx, sch, catalog.StalledRefresh, seg, errOverdue)
 			}
 		}
 	}

@@ -25,29 +25,29 @@ type clearRequest struct {
 }
 
 // raiseStanding logs and remembers an alarm, unless one about the same matter stands.
-func (n *Node) raiseStanding(about, alarm string) {
-	if _, raised := n.record.read().Alarms[about]; raised {
+func (me *identity) raiseStanding(about, alarm string) {
+	if _, raised := me.record.read().Alarms[about]; raised {
 		return
 	}
-	n.cfg.Logger.Error(alarm)
-	n.logUnrecorded(n.record.update(func(r *record) { r.raise(about, alarm) }))
+	me.node.cfg.Logger.Error(alarm)
+	me.node.logUnrecorded(me.record.update(func(r *record) { r.raise(about, alarm) }))
 }
 
 // noteForgetful is replica.Config.Forgetful.
-func (n *Node) noteForgetful(id groupID, forgetful string, acknowledged, has uint64) {
+func (me *identity) noteForgetful(id groupID, forgetful string, acknowledged, has uint64) {
 	node := replica.NodeOf(forgetful)
-	n.raiseStanding("forgetful "+node, fmt.Sprintf("%s had confirmed the log of %s up to entry %d, and then had only %d: its disk was rolled back, or does not keep what is synced",
-		n.nameOf(node), id, acknowledged, has))
+	me.raiseStanding("forgetful "+node, fmt.Sprintf("%s had confirmed the log of %s up to entry %d, and then had only %d: its disk was rolled back, or does not keep what is synced",
+		me.node.nameOf(node), id, acknowledged, has))
 }
 
 // ownAlarms returns what is wrong with who this node is, and the alarms that stand on it.
-func (n *Node) ownAlarms() (alarms []string) {
-	if err := n.outsider(); err != nil {
+func (me *identity) ownAlarms() (alarms []string) {
+	if err := me.outsider(); err != nil {
 		alarms = append(alarms, err.Error())
-	} else if call := n.misdialled.Load(); call != nil && call.cluster != n.clusterID() && time.Since(call.at) < calledWithin {
+	} else if call := me.misdialled.Load(); call != nil && call.cluster != me.node.clusterID() && time.Since(call.at) < calledWithin {
 		alarms = append(alarms, fmt.Sprintf("%s looks for one of its members at this address, and this node is none of them; if both serve the same clients, stop one", call))
 	}
-	r := n.record.read()
+	r := me.record.read()
 	if r.Behind {
 		alarms = append(alarms, "the node does not vote until it has caught up with a leader that the others have elected; start all nodes")
 	}
@@ -56,7 +56,7 @@ func (n *Node) ownAlarms() (alarms []string) {
 		standing = append(standing, r.Alarms[about])
 	}
 	if len(r.Differed) > 0 {
-		standing = append(standing, n.differedAlarm(r.Differed))
+		standing = append(standing, me.differedAlarm(r.Differed))
 	}
 	for _, alarm := range standing {
 		alarms = append(alarms, alarm+"; `muster admin clear` ends this alarm")
@@ -65,7 +65,8 @@ func (n *Node) ownAlarms() (alarms []string) {
 }
 
 // clearAlarms clears the standing alarms of one node, or of all. It needs no quorum, and clears none if any node refuses.
-func (n *Node) clearAlarms(ctx context.Context, op Operation) (string, error) {
+func (me *identity) clearAlarms(ctx context.Context, op Operation) (string, error) {
+	n := me.node
 	nodes := slices.Sorted(maps.Keys(n.members()))
 	if t := n.cat.Placement(); t != nil && op.Node != "" {
 		m, err := t.Find(op.Node)
@@ -73,7 +74,7 @@ func (n *Node) clearAlarms(ctx context.Context, op Operation) (string, error) {
 			return "", err
 		}
 		nodes = []string{m.ID}
-	} else if op.Node != "" && op.Node != n.ownName() {
+	} else if op.Node != "" && op.Node != me.ownName() {
 		return "", diag.New(diag.Name, diag.Span{}, "this node knows no node %q", op.Node).WithHint("ask that node itself, or name none")
 	} else if op.Node != "" || len(nodes) == 0 {
 		nodes = []string{n.id}
@@ -90,19 +91,19 @@ func (n *Node) clearAlarms(ctx context.Context, op Operation) (string, error) {
 			}
 		}
 	}
-	n.probeNow(ctx)
+	n.health.probeNow(ctx)
 	return "the alarms that waited for an operator are cleared", nil
 }
 
-func (n *Node) clearHere(_ context.Context, req clearRequest) (none, error) {
-	kept, aside := n.keptAside(), filepath.Join(n.cfg.Dir, asideName)
+func (me *identity) clearHere(_ context.Context, req clearRequest) (none, error) {
+	kept, aside := me.keptAside(), filepath.Join(me.node.cfg.Dir, asideName)
 	switch {
 	case req.Force:
-	case n.record.read().Behind:
-		return none{}, diag.New(diag.Invalid, diag.Span{}, "%s was rolled back and has not caught up; if it votes now, writes that only another node has are lost", n.ownName()).
+	case me.record.read().Behind:
+		return none{}, diag.New(diag.Invalid, diag.Span{}, "%s was rolled back and has not caught up; if it votes now, writes that only another node has are lost", me.ownName()).
 			WithHint("start all nodes and wait; if the others are lost for good or were rolled back too, add --force")
 	case len(kept) > 0:
-		return none{}, diag.New(diag.Invalid, diag.Span{}, "%s keeps replicas in %s, which may have writes that the cluster has lost", n.ownName(), aside).
+		return none{}, diag.New(diag.Invalid, diag.Span{}, "%s keeps replicas in %s, which may have writes that the cluster has lost", me.ownName(), aside).
 			WithHint("copy what you need, then add --force, which deletes them")
 	}
 	if req.DryRun {
@@ -113,10 +114,10 @@ func (n *Node) clearHere(_ context.Context, req clearRequest) (none, error) {
 			return none{}, err
 		}
 	}
-	n.cfg.Logger.Info("an operator has cleared the standing alarms", "deleted", namesOfGroups(kept))
-	return none{}, n.record.update(func(r *record) {
-		for id := range n.abstaining {
-			n.abstaining[id].Store(false)
+	me.node.cfg.Logger.Info("an operator has cleared the standing alarms", "deleted", namesOfGroups(kept))
+	return none{}, me.record.update(func(r *record) {
+		for id := range me.abstaining {
+			me.abstaining[id].Store(false)
 		}
 		r.Behind, r.Differed = false, nil
 		clear(r.Alarms)
@@ -124,10 +125,11 @@ func (n *Node) clearHere(_ context.Context, req clearRequest) (none, error) {
 }
 
 // notErasedAside names a node that keeps a replica of one of some groups aside, which no erasure reaches.
-func (n *Node) notErasedAside(ctx context.Context, groups []groupID) error {
-	n.probeNow(ctx)
+func (me *identity) notErasedAside(ctx context.Context, groups []groupID) error {
+	n := me.node
+	n.health.probeNow(ctx)
 	for _, node := range append(slices.Sorted(maps.Keys(n.members())), n.id) {
-		if h := n.heardOf(node); h.up && slices.ContainsFunc(h.Aside, func(id groupID) bool { return slices.Contains(groups, id) }) {
+		if h := n.health.heardOf(node); h.up && slices.ContainsFunc(h.Aside, func(id groupID) bool { return slices.Contains(groups, id) }) {
 			return diag.New(diag.Unavailable, diag.Span{}, "the contacts are deleted, but not erased from the disk of %s, which keeps a replica that differed aside", n.nameOf(node)).
 				WithHint("`muster admin clear --force` deletes that replica")
 		}
@@ -135,12 +137,12 @@ func (n *Node) notErasedAside(ctx context.Context, groups []groupID) error {
 	return nil
 }
 
-// identityAlarms returns the alarms that the nodes have reported of themselves, and those about zones.
-func (n *Node) identityAlarms(t *placement.Table) (alarms []string) {
+// alarms returns the alarms that the nodes have reported of themselves, and those about zones.
+func (me *identity) alarms(t *placement.Table) (alarms []string) {
 	var zoneless []string
 	t = t.Clone() // with the zones as they are reported: the catalog has none before an upgrade is final
 	for i, m := range t.Nodes {
-		h := n.heardOf(m.ID)
+		h := me.node.health.heardOf(m.ID)
 		if t.Nodes[i].Zone = h.zone(m); h.up && h.Zone == "" {
 			zoneless = append(zoneless, m.Name)
 		}

@@ -21,7 +21,7 @@ type (
 
 // FreshStatus is Status after the other nodes were asked once more.
 func (n *Node) FreshStatus(ctx context.Context) Status {
-	n.probeNow(ctx)
+	n.health.probeNow(ctx)
 	current := n.TrySyncCatalog(ctx)
 	st := n.Status()
 	st.Settled, st.Placed = st.Settled && current, st.Placed && current
@@ -34,14 +34,14 @@ func (n *Node) Status() Status {
 	if t == nil {
 		t = n.placementAlone()
 	}
-	o := n.observe(t)
+	o := n.placer.observe(t)
 	planned := t.Clone()
 	planned.Plan(o)
 	st := Status{Cluster: n.clusterID(), Version: n.cat.ClusterVersion(), Placed: reflect.DeepEqual(planned, t), Alarms: []string{}}
-	st.Removed, st.AlarmKinds, st.CutLinks = n.removed.Load(), map[string]int{}, n.linkStatus(t)
+	st.Removed, st.AlarmKinds, st.CutLinks = n.removed.Load(), map[string]int{}, n.health.linkStatus(t)
 	all := map[string]*report{}
 	for _, m := range t.Nodes {
-		h := n.heardOf(m.ID)
+		h := n.health.heardOf(m.ID)
 		all[m.ID] = cmp.Or(h.report, &report{})
 		s := NodeStatus{ID: m.ID, Name: m.Name, Address: m.Address, State: string(m.State), Up: o.Up[m.ID], Self: m.ID == n.id}
 		st.Placed = st.Placed && (h.up || h.failed) // else it has not been asked yet
@@ -57,21 +57,21 @@ func (n *Node) Status() Status {
 		if m.State == placement.Draining && s.Replicas == 0 {
 			s.State = stateDrained
 		}
-		n.roomOf(m.ID).describe(&st, &s)
+		n.room.roomOf(m.ID).describe(&st, &s)
 		st.Nodes = append(st.Nodes, s)
 	}
 	well := *o // nothing waits for a sick node to catch up or to lead
 	well.Up = maps.Clone(o.Up)
-	maps.DeleteFunc(well.Up, func(node string, _ bool) bool { return n.handicap(node) > 0 })
+	maps.DeleteFunc(well.Up, func(node string, _ bool) bool { return n.placer.handicap(node) > 0 })
 	for group := range t.Groups {
 		g := groupStatus(t, group, &well, all)
 		st.Groups, st.Placed = append(st.Groups, g), st.Placed && g.Pending == ""
 	}
 	st.Settled = st.Placed && len(unsettledGroups(st)) == 0
 	raiseAlarms(&st)
-	raise(&st, AlarmLive, n.liveAlarms()...)
-	raise(&st, AlarmIdentity, n.identityAlarms(t)...)
-	raise(&st, AlarmBackup, n.backupAlarms()...)
+	raise(&st, AlarmLive, n.live.alarms()...)
+	raise(&st, AlarmIdentity, n.identity.alarms(t)...)
+	raise(&st, AlarmBackup, n.backups.alarms()...)
 	countOtherAlarms(&st)
 	return st
 }

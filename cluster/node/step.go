@@ -119,9 +119,9 @@ func keepOperationHere(ctx context.Context, g *dataGroup, req keptOperation) (_ 
 func (n *Node) CanSilence() error { return n.needVersion(catalog.VersionOfCauses) }
 
 // noteOperation puts the operation of a context into a command that changes a base's schema or rows, and returns it.
-func (n *Node) noteOperation(ctx context.Context, sch *schema.Schema, cmd *catalogCommand) live.Operation {
-	op := n.operationOf(ctx, sch)
-	if op.Ends = false; n.HoldsTransitions(sch) {
+func (ls *liveSegments) noteOperation(ctx context.Context, sch *schema.Schema, cmd *catalogCommand) live.Operation {
+	op := ls.operationOf(ctx, sch)
+	if op.Ends = false; ls.node.HoldsTransitions(sch) {
 		cmd.Operation = catalog.OperationOf(op)
 	}
 	return op
@@ -129,18 +129,18 @@ func (n *Node) noteOperation(ctx context.Context, sch *schema.Schema, cmd *catal
 
 // tellEarlier comes before the catalog takes a change under an operation. It brings the groups what another one has changed, which would
 // else reach them as a part of this one. A group that cannot be told must not hold up the change. The caller holds ddl.
-func (n *Node) tellEarlier(ctx context.Context, base schema.BaseID, next live.Operation) {
-	sch := n.cat.BaseByID(base)
-	if sch != nil && !sch.Converting() && n.cat.LastOperation(base) != next && n.tendsLive(sch) && !n.liveInStep(ctx, sch) {
-		_, _ = n.tellLive(ctx, groupsOfBase(sch), sch, writeRequest{Base: base}, nil)
+func (ls *liveSegments) tellEarlier(ctx context.Context, base schema.BaseID, next live.Operation) {
+	sch := ls.node.cat.BaseByID(base)
+	if sch != nil && !sch.Converting() && ls.node.cat.LastOperation(base) != next && ls.tendsLive(sch) && !ls.liveInStep(ctx, sch) {
+		_, _ = ls.tellLive(ctx, groupsOfBase(sch), sch, writeRequest{Base: base}, nil)
 	}
 }
 
 // whyTold returns the context under which a group is brought from its state to a schema and its rows: that of the operation which has
 // changed them, whoever does the telling.
-func (n *Node) whyTold(ctx context.Context, st *liveState, sch *schema.Schema) context.Context {
-	if st.Version >= sch.Version && st.definitions.Follows(n.Tables(sch)) {
+func (ls *liveSegments) whyTold(ctx context.Context, st *liveState, sch *schema.Schema) context.Context {
+	if st.Version >= sch.Version && st.definitions.Follows(ls.node.Tables(sch)) {
 		return WithOperation(ctx, live.Operation{})
 	}
-	return WithOperation(ctx, n.cat.LastOperation(sch.Base))
+	return WithOperation(ctx, ls.node.cat.LastOperation(sch.Base))
 }

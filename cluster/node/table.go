@@ -58,8 +58,8 @@ func (n *Node) Tables(sch *schema.Schema) catalog.Tables { return n.cat.Tables(s
 
 // PublishTable ends the building of a list. Without replace it fails if a list of its name was made meanwhile.
 func (n *Node) PublishTable(ctx context.Context, base schema.BaseID, id schema.TableID, replace bool) (*schema.Schema, error) {
-	n.editing.Lock()
-	defer n.editing.Unlock()
+	n.schemas.editing.Lock()
+	defer n.schemas.editing.Unlock()
 	for {
 		now, t, err := n.buildingTable(base, id)
 		if err != nil {
@@ -68,7 +68,7 @@ func (n *Node) PublishTable(ctx context.Context, base schema.BaseID, id schema.T
 		if _, taken := now.Table(t.Name, t.List()); taken && !replace {
 			return nil, diag.New(diag.Exists, diag.Span{}, "there is a list %q by now", t.Name).WithHint("write CREATE OR REPLACE to take its place")
 		}
-		next, err := n.changeBy(ctx, now, tableCommandOf(now, catalog.OpPublishTable, id))
+		next, err := n.schemas.changeBy(ctx, now, tableCommandOf(now, catalog.OpPublishTable, id))
 		if !errors.Is(err, catalog.ErrStale) {
 			return next, err
 		}
@@ -78,14 +78,14 @@ func (n *Node) PublishTable(ctx context.Context, base schema.BaseID, id schema.T
 // DropBuildingTable gives a list that is being built up, with the values that it has. That it is gone already is no
 // error.
 func (n *Node) DropBuildingTable(ctx context.Context, base schema.BaseID, id schema.TableID) error {
-	n.editing.Lock()
-	defer n.editing.Unlock()
+	n.schemas.editing.Lock()
+	defer n.schemas.editing.Unlock()
 	for {
 		now, _, err := n.buildingTable(base, id)
 		if err != nil {
 			return nil // gone, or with its base
 		}
-		_, err = n.changeBy(ctx, now, tableCommandOf(now, catalog.OpDropTable, id))
+		_, err = n.schemas.changeBy(ctx, now, tableCommandOf(now, catalog.OpDropTable, id))
 		if !errors.Is(err, catalog.ErrStale) {
 			return err
 		}

@@ -33,7 +33,7 @@ func (n *Node) ChangeRows(ctx context.Context, base schema.BaseID, id schema.Tab
 	if sch == nil || !live.Reads(sch, id) || !n.HoldsTransitions(sch) {
 		return n.changeAndTell(ctx, base, id, pieces, n.proposeCatalog)
 	}
-	switch op := n.operationOf(ctx, sch); {
+	switch op := n.live.operationOf(ctx, sch); {
 	case op.ID != 0:
 		return changeEach(ctx, base, id, pieces, n.proposeLiveRows)
 	case len(pieces) > 1:
@@ -89,7 +89,7 @@ func errUntold(cause error) error {
 func (n *Node) proposeLiveRows(ctx context.Context, cmd *catalogCommand) (_ catalogResult, err error) {
 	req := liveRows{Base: cmd.Base}
 	if sch := n.cat.BaseByID(cmd.Base); sch != nil {
-		req.Operation = n.noteOperation(ctx, sch, cmd)
+		req.Operation = n.live.noteOperation(ctx, sch, cmd)
 	}
 	if req.Command, err = n.catalogProposal(cmd); err != nil {
 		return catalogResult{}, err
@@ -104,9 +104,9 @@ func (n *Node) proposeLiveRows(ctx context.Context, cmd *catalogCommand) (_ cata
 }
 
 func (n *Node) liveRowsHere(ctx context.Context, req liveRows) (asJSON[catalogResult], error) {
-	n.ddl.Lock()
-	defer n.ddl.Unlock()
-	n.tellEarlier(ctx, req.Base, req.Operation)
+	n.schemas.ddl.Lock()
+	defer n.schemas.ddl.Unlock()
+	n.live.tellEarlier(ctx, req.Base, req.Operation)
 	return n.writeCatalogHere(ctx, req.Command)
 }
 

@@ -16,6 +16,7 @@ import (
 // delivery sends the triggers of all bases while this node serves and leads the catalog's group.
 type delivery struct {
 	*trigger.Dispatcher
+	node   *Node
 	client *webhook.Client
 	// serving is closed once all groups have replayed their logs. Before, a saved position may be ahead of the feeds.
 	serving chan struct{}
@@ -28,7 +29,7 @@ type delivery struct {
 }
 
 func newDelivery(n *Node) *delivery {
-	d := &delivery{client: webhook.NewClient(n.cfg.TriggerGuard), serving: make(chan struct{}), pauses: make(chan deliveryPause)}
+	d := &delivery{node: n, client: webhook.NewClient(n.cfg.TriggerGuard), serving: make(chan struct{}), pauses: make(chan deliveryPause)}
 	d.Dispatcher = trigger.New(n.cat, triggerHost{n}, d.client, n.cfg.Logger)
 	d.open, d.close = context.WithCancel(context.Background())
 	return d
@@ -114,13 +115,14 @@ func (n *Node) ChangeTrigger(ctx context.Context, sch *schema.Schema, op catalog
 
 const triggerStatusCall catalogCall[schema.BaseID, map[uint64]trigger.Status] = "trigger-status"
 
-func (n *Node) serveTriggers() {
-	n.serveGuards()
-	fieldsCall.serve(n, n.fieldsHere)
+func (d *delivery) serve() {
+	n := d.node
+	d.serveGuards()
+	fieldsCall.serve(n, d.fieldsHere)
 	triggerStatusCall.serve(n, func(_ context.Context, base schema.BaseID) (map[uint64]trigger.Status, error) {
 		all := map[uint64]trigger.Status{}
 		for _, t := range n.cat.Triggers(base) {
-			all[t.ID] = n.delivery.Status(t)
+			all[t.ID] = d.Status(t)
 		}
 		return all, nil
 	})
@@ -134,30 +136,32 @@ func (n *Node) TriggerStatus(ctx context.Context, sch *schema.Schema) (map[uint6
 // drainTimeout is how long an erasure waits for triggers to send that the contact has left.
 const drainTimeout = 2 * time.Second
 
-func (n *Node) drainTriggers(ctx context.Context, sch *schema.Schema) {
-	if !n.delivery.isServing() {
+func (d *delivery) drainTriggers(ctx context.Context, sch *schema.Schema) {
+	if !d.isServing() {
 		return
 	}
-	n.delivery.draining.Add(1)
-	defer n.delivery.draining.Add(-1)
+	d.draining.Add(1)
+	defer d.draining.Add(-1)
 	ctx, cancel := context.WithTimeout(ctx, drainTimeout)
 	defer cancel()
-	n.delivery.Drain(ctx, sch.Base)
+	d.Drain(ctx, sch.Base)
 }
 
 // eraseFromTriggers takes ids out of the catalog, its log and its images. The feeds must be rid of them before.
-func (n *Node) eraseFromTriggers(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
+func (d *delivery) eraseFromTriggers(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
+	n := d.node
 	if !n.cat.HadTriggers(sch.Base) {
 		return nil
 	}
-	if err := n.reviseTriggers(ctx, sch, ids); err != nil {
+	if err := d.reviseTriggers(ctx, sch, ids); err != nil {
 		return err
 	}
 	return n.purgeLog(ctx, n.meta)
 }
 
 // reviseTriggers takes ids out of the catalog, and ends the senders that may have read them.
-func (n *Node) reviseTriggers(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
+func (d *delivery) reviseTriggers(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
+	n := d.node
 	var contacts []string
 	for _, id := range ids {
 		contacts = append(contacts, string(id))
@@ -173,8 +177,8 @@ func (n *Node) reviseTriggers(ctx context.Context, sch *schema.Schema, ids [][]b
 			return err
 		}
 	}
-	if n.delivery.isServing() {
-		n.delivery.AwaitRevisions(ctx, sch.Base) // a save that the catalog refuses is in its log all the same
+	if d.isServing() {
+		d.AwaitRevisions(ctx, sch.Base) // a save that the catalog refuses is in its log all the same
 	}
 	return nil
 }

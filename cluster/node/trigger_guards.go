@@ -33,7 +33,8 @@ type ledgerRequest struct {
 	Contact string
 }
 
-func (n *Node) serveGuards() {
+func (d *delivery) serveGuards() {
+	n := d.node
 	guardStepCall.serve(n, func(ctx context.Context, g *dataGroup, q ledgerRequest) (guard.Report, error) {
 		l, err := changeLedger(ctx, g, q)
 		return l.Report(q.Trigger, n.cfg.Clock()), err
@@ -46,9 +47,9 @@ func (n *Node) serveGuards() {
 		l, err := changeLedger(ctx, g, q)
 		return l.List(q.Trigger, n.cfg.Clock()), err
 	})
-	guardRetireCall.serve(n, n.retireHere)
+	guardRetireCall.serve(n, d.retireHere)
 	guardSweepCall.serve(n, func(ctx context.Context, g *dataGroup, base schema.BaseID) (none, error) {
-		return none{}, n.sweepLedger(ctx, g, base)
+		return none{}, d.sweepLedger(ctx, g, base)
 	})
 }
 
@@ -102,19 +103,19 @@ func (l triggerLedgers) Step(ctx context.Context, shard int, step *guard.Step) (
 	return guardStepCall.ask(ctx, l.n, groupsOfBase(l.sch)[shard], ledgerRequest{Base: l.sch.Base, Trigger: l.trigger, Command: step.Encode()})
 }
 
-func (n *Node) hasGuards(base schema.BaseID) bool {
-	return slices.ContainsFunc(n.cat.Triggers(base), func(t *catalog.Trigger) bool { return t.Guarding != nil })
+func (d *delivery) hasGuards(base schema.BaseID) bool {
+	return slices.ContainsFunc(d.node.cat.Triggers(base), func(t *catalog.Trigger) bool { return t.Guarding != nil })
 }
 
 // mayHaveLedgers also counts what dropped triggers have left: the mails on their channels.
-func (n *Node) mayHaveLedgers(base schema.BaseID) bool {
-	return n.cat.HadTriggers(base) && n.cat.ClusterVersion() >= catalog.VersionOfGuards
+func (d *delivery) mayHaveLedgers(base schema.BaseID) bool {
+	return d.node.cat.HadTriggers(base) && d.node.cat.ClusterVersion() >= catalog.VersionOfGuards
 }
 
 // GuardSummaries counts what waits and what was held back, by the ids of a base's triggers.
 func (n *Node) GuardSummaries(ctx context.Context, sch *schema.Schema) (map[uint64]guard.Summary, error) {
 	all := map[uint64]guard.Summary{}
-	if !n.hasGuards(sch.Base) {
+	if !n.delivery.hasGuards(sch.Base) {
 		return all, nil
 	}
 	var mu sync.Mutex
@@ -152,7 +153,7 @@ func (n *Node) CarryMails(ctx context.Context, sch *schema.Schema, source, targe
 	if !slices.ContainsFunc(n.cat.Triggers(sch.Base), func(t *catalog.Trigger) bool { return t.Guards.Counts() }) {
 		return nil
 	}
-	past, err := n.retire(ctx, sch, source)
+	past, err := n.delivery.retire(ctx, sch, source)
 	if err == nil && len(past) > 0 {
 		_, err = guardStepCall.ask(ctx, n, groupOfContact([]byte(target), sch), ledgerRequest{Base: sch.Base, Command: guard.Inherit(target, past)})
 	}
@@ -176,10 +177,10 @@ type retired struct {
 }
 
 // retire ends the mails to the source of a merge, and returns those that it has had.
-func (n *Node) retire(ctx context.Context, sch *schema.Schema, source string) (guard.Past, error) {
+func (d *delivery) retire(ctx context.Context, sch *schema.Schema, source string) (guard.Past, error) {
 	q := ledgerRequest{Base: sch.Base, Command: guard.Retire(source), Contact: source}
 	for begin := time.Now(); ; q.Command = nil {
-		r, err := guardRetireCall.ask(ctx, n, groupOfContact([]byte(source), sch), q)
+		r, err := guardRetireCall.ask(ctx, d.node, groupOfContact([]byte(source), sch), q)
 		if err != nil || !r.Open || time.Since(begin) >= longestOutcomeWait {
 			return r.Past, err
 		}
@@ -191,7 +192,7 @@ func (n *Node) retire(ctx context.Context, sch *schema.Schema, source string) (g
 	}
 }
 
-func (n *Node) retireHere(ctx context.Context, g *dataGroup, q ledgerRequest) (r retired, _ error) {
+func (d *delivery) retireHere(ctx context.Context, g *dataGroup, q ledgerRequest) (r retired, _ error) {
 	l, err := changeLedger(ctx, g, q)
 	shard := g.sm.Shard(q.Base)
 	if err != nil || shard == nil {
@@ -204,7 +205,7 @@ func (n *Node) retireHere(ctx context.Context, g *dataGroup, q ledgerRequest) (r
 		return nil
 	})
 	if exists {
-		r.Open = l.AwaitsOutcome(row, n.cfg.Clock()) // first, or a refusal between the two would be missed
+		r.Open = l.AwaitsOutcome(row, d.node.cfg.Clock()) // first, or a refusal between the two would be missed
 		r.Past = l.PastOf(row)
 	}
 	return r, err
@@ -212,7 +213,7 @@ func (n *Node) retireHere(ctx context.Context, g *dataGroup, q ledgerRequest) (r
 
 // SweepGuards has the ledgers of a base forget the triggers that were dropped.
 func (n *Node) SweepGuards(ctx context.Context, sch *schema.Schema) error {
-	if !n.mayHaveLedgers(sch.Base) {
+	if !n.delivery.mayHaveLedgers(sch.Base) {
 		return nil
 	}
 	return forGroups(groupsOfBase(sch), func(_ int, id groupID) error {
@@ -222,7 +223,8 @@ func (n *Node) SweepGuards(ctx context.Context, sch *schema.Schema) error {
 }
 
 // sweepLedger reads the ledger before the catalog, which then has every trigger of it that is not dropped.
-func (n *Node) sweepLedger(ctx context.Context, g *dataGroup, base schema.BaseID) error {
+func (d *delivery) sweepLedger(ctx context.Context, g *dataGroup, base schema.BaseID) error {
+	n := d.node
 	l, err := changeLedger(ctx, g, ledgerRequest{Base: base})
 	if err != nil || l.Empty() {
 		return err
@@ -241,7 +243,8 @@ func (n *Node) sweepLedger(ctx context.Context, g *dataGroup, base schema.BaseID
 }
 
 // sweepAllGuards finishes what DROP TRIGGER has left undone.
-func (n *Node) sweepAllGuards(ctx context.Context) {
+func (d *delivery) sweepAllGuards(ctx context.Context) {
+	n := d.node
 	for _, sch := range n.cat.Bases() {
 		if err := n.SweepGuards(ctx, sch); err != nil && ctx.Err() == nil {
 			n.cfg.Logger.Warn("what dropped triggers have kept in the groups could not be removed yet", "base", sch.Name, "err", err)
@@ -251,17 +254,17 @@ func (n *Node) sweepAllGuards(ctx context.Context) {
 
 // eraseFromGuards takes ids out of the ledgers of some groups, whose logs are purged afterwards. The feeds must be rid of them before,
 // and the senders that have read them are ended first.
-func (n *Node) eraseFromGuards(ctx context.Context, sch *schema.Schema, ids [][]byte, groups []groupID) error {
-	if !n.mayHaveLedgers(sch.Base) {
+func (d *delivery) eraseFromGuards(ctx context.Context, sch *schema.Schema, ids [][]byte, groups []groupID) error {
+	if !d.mayHaveLedgers(sch.Base) {
 		return nil
 	}
-	if n.hasGuards(sch.Base) {
-		if err := n.reviseTriggers(ctx, sch, ids); err != nil {
+	if d.hasGuards(sch.Base) {
+		if err := d.reviseTriggers(ctx, sch, ids); err != nil {
 			return err
 		}
 	}
 	return forGroups(groups, func(_ int, id groupID) error {
-		_, err := guardStepCall.ask(ctx, n, id, ledgerRequest{Base: sch.Base, Command: guard.Erase(ids)})
+		_, err := guardStepCall.ask(ctx, d.node, id, ledgerRequest{Base: sch.Base, Command: guard.Erase(ids)})
 		return err
 	})
 }

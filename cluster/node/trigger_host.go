@@ -127,8 +127,8 @@ type fieldsRequest struct {
 }
 
 // fieldsHere ends with the contact that makes the fields too large for one request.
-func (n *Node) fieldsHere(ctx context.Context, g *dataGroup, q fieldsRequest) (objects []json.RawMessage, _ error) {
-	if n.membership() != nil { // the values must not be older than the transition, which another leader may have given
+func (d *delivery) fieldsHere(ctx context.Context, g *dataGroup, q fieldsRequest) (objects []json.RawMessage, _ error) {
+	if d.node.membership() != nil { // the values must not be older than the transition, which another leader may have given
 		if err := g.ReadIndex(ctx); err != nil {
 			return nil, err
 		}

@@ -17,20 +17,21 @@ const (
 
 var errTriggersNotPaused = errors.New("this node was started with --pause-triggers, and has not yet paused them in the catalog")
 
-// startDelivery lets this node send triggers whenever it leads the catalog. With Config.PauseTriggers that waits until all are paused
+// start lets this node send triggers whenever it leads the catalog. With Config.PauseTriggers that waits until all are paused
 // there, so that a later start without the option and every other leader find them paused too. A member of a cluster does not wait for
 // the others here, and is not ready until it is done.
-func (n *Node) startDelivery() error {
+func (d *delivery) start() error {
+	n := d.node
 	switch {
 	case n.cfg.offline:
 	case !n.cfg.PauseTriggers:
-		close(n.delivery.serving)
+		close(d.serving)
 	case n.membership() == nil:
-		return n.pauseTriggers(n.running)
+		return d.pauseTriggers(n.running)
 	default:
 		ctx := n.upkeep.ctx
 		n.upkeep.loops.Go(func() {
-			for n.pauseTriggers(ctx) != nil { // for want of a leader, which Ready tells
+			for d.pauseTriggers(ctx) != nil { // for want of a leader, which Ready tells
 				select {
 				case <-time.After(pauseAgainAfter):
 				case <-ctx.Done():
@@ -43,7 +44,8 @@ func (n *Node) startDelivery() error {
 }
 
 // pauseTriggers pauses the triggers of all bases, and then lets delivery begin.
-func (n *Node) pauseTriggers(ctx context.Context) error {
+func (d *delivery) pauseTriggers(ctx context.Context) error {
+	n := d.node
 	if err := n.SyncCatalog(ctx); err != nil {
 		return err
 	}
@@ -62,13 +64,13 @@ func (n *Node) pauseTriggers(ctx context.Context) error {
 		}
 	}
 	n.cfg.Logger.Warn("all triggers are paused, as --pause-triggers asks; RESUME TRIGGER lets one go on", "triggers", len(all))
-	close(n.delivery.serving)
+	close(d.serving)
 	return nil
 }
 
 // triggersPaused says why a node that is to start with paused triggers is not ready.
-func (n *Node) triggersPaused() error {
-	if n.cfg.PauseTriggers && !n.delivery.isServing() {
+func (d *delivery) triggersPaused() error {
+	if d.node.cfg.PauseTriggers && !d.isServing() {
 		return errTriggersNotPaused
 	}
 	return nil

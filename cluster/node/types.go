@@ -38,23 +38,23 @@ func (e *MisfitError) Error() string {
 
 // convert carries out the changes of types that an edit begins. Only its last step has the producer: if this leader fails before, the
 // next one takes the change back, and the edit is made again.
-func (n *Node) convert(ctx context.Context, now *schema.Schema, req schemaChange) (a schemaChanged, err error) {
+func (sc *schemaChanger) convert(ctx context.Context, now *schema.Schema, req schemaChange) (a schemaChanged, err error) {
 	producer := req.Command.Producer
 	req.Command.Producer = command.Producer{}
-	begun, err := n.commitChange(ctx, now, req)
+	begun, err := sc.commitChange(ctx, now, req)
 	if err != nil {
 		return a, err
 	}
 	ctx = context.WithoutCancel(ctx)
-	done, err := n.tellSchema(ctx, groupsOfBase(begun), begun, false)
+	done, err := sc.tellSchema(ctx, groupsOfBase(begun), begun, false)
 	if a.Schema.value, a.Misfits = begun, misfits(begun, done.Misfits); err == nil && len(a.Misfits) == 0 {
 		next := begun.Clone()
 		next.FinishConversions()
-		if a.Schema.value, err = n.replace(ctx, begun, next, producer); err == nil {
+		if a.Schema.value, err = sc.replace(ctx, begun, next, producer); err == nil {
 			return a, nil
 		}
 	}
-	_, notUndone := n.settledSchema(ctx, begun.Base)
+	_, notUndone := sc.settledSchema(ctx, begun.Base)
 	return a, cmp.Or(err, notUndone)
 }
 
@@ -67,9 +67,9 @@ func misfits(sch *schema.Schema, all []change.Misfits) []change.Misfits {
 
 // settledSchema returns the newest schema of a base. The caller holds ddl, so a change of types that is under way has failed: it is
 // taken back first, with what the groups made for it.
-func (n *Node) settledSchema(ctx context.Context, base schema.BaseID) (*schema.Schema, error) {
+func (sc *schemaChanger) settledSchema(ctx context.Context, base schema.BaseID) (*schema.Schema, error) {
 	for {
-		now := n.cat.BaseByID(base)
+		now := sc.node.cat.BaseByID(base)
 		switch {
 		case now == nil:
 			return nil, fsm.ErrBaseDropped
@@ -78,8 +78,8 @@ func (n *Node) settledSchema(ctx context.Context, base schema.BaseID) (*schema.S
 		}
 		next := now.Clone()
 		next.UndoConversions()
-		if _, err := n.replace(ctx, now, next, command.Producer{}); err != nil && !errors.Is(err, catalog.ErrStale) {
-			n.lagging.Store(true)
+		if _, err := sc.replace(ctx, now, next, command.Producer{}); err != nil && !errors.Is(err, catalog.ErrStale) {
+			sc.lagging.Store(true)
 			return nil, err
 		}
 	}

@@ -47,11 +47,11 @@ func TestTypeChangeCutOff(t *testing.T) {
 	}
 	next := sch.Clone()
 	next.Convert(schema.Conversion{From: uint32(old), Type: schema.Type{Kind: schema.KindText}})
-	begun, err := n.replace(ctx, sch, next, command.Producer{}) // the half that convert begins with
+	begun, err := n.schemas.replace(ctx, sch, next, command.Producer{}) // the half that convert begins with
 	if err != nil || !begun.Converting() {
 		t.Fatalf("%+v, %v", begun, err)
 	}
-	if _, err := n.tellSchema(ctx, groupsOfBase(begun), begun, false); err != nil {
+	if _, err := n.schemas.tellSchema(ctx, groupsOfBase(begun), begun, false); err != nil {
 		t.Fatal(err)
 	}
 	if err := n.Close(ctx); err != nil {

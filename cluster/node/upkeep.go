@@ -26,7 +26,7 @@ type upkeep struct {
 	imaged bool // images are asked for
 	wake   chan struct{}
 
-	live liveBases
+	live bases
 }
 
 // target is one shard.

@@ -109,7 +109,7 @@ func (n *Node) writeParts(ctx context.Context, groups []groupID, sch *schema.Sch
 			req.Commands[k] = n.proposal(sch, piece, fsm.EncodeData(nil, sch.Base, piece), batch.part(k))
 			req.Commands[k].NotBefore = notBefore
 		}
-		n.asOneStep(ctx, sch, req.Commands, batch)
+		n.live.asOneStep(ctx, sch, req.Commands, batch)
 		if claims {
 			nothing := &change.Change{}
 			pieces = append(pieces, nothing)

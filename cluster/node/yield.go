@@ -16,27 +16,28 @@ import (
 const shortHandicap = 2 * placement.MaxNodes
 
 // handicap says how badly a node would lead. 0 is a healthy node.
-func (n *Node) handicap(node string) (h int) {
-	for _, c := range n.links.cut() {
+func (pl *placer) handicap(node string) (h int) {
+	for _, c := range pl.node.health.links.cut() {
 		if c.from == node || c.to == node {
 			h++
 		}
 	}
-	if n.roomOf(node).Resting {
+	if pl.node.room.roomOf(node).Resting {
 		h += shortHandicap
 	}
 	return h
 }
 
 // yieldIfSick hands over the groups that have a voter with a lower handicap than this node.
-func (n *Node) yieldIfSick() {
-	own := n.handicap(n.id)
+func (pl *placer) yieldIfSick() {
+	n := pl.node
+	own := pl.handicap(n.id)
 	if own == 0 || own >= shortHandicap && n.room.read().justBegan() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(n.running, handOverTime)
 	defer cancel()
-	if handed, err := n.transferAll(ctx, own); err != nil {
+	if handed, err := pl.transferAll(ctx, own); err != nil {
 		n.cfg.Logger.Debug("not all groups were handed over; it is tried again", "err", err)
 		_ = n.sleep(n.running, time.Second) // writes wait during each attempt
 	} else if len(handed) > 0 {
@@ -48,47 +49,48 @@ func (n *Node) yieldIfSick() {
 const handOverTime = 5 * time.Second
 
 // handOver passes on the groups that a stopping node leads, so that no request has to wait for an election.
-func (n *Node) handOver(ctx context.Context) {
+func (pl *placer) handOver(ctx context.Context) {
+	n := pl.node
 	if n.stopping.Swap(true) || n.membership() == nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, handOverTime)
 	defer cancel()
-	n.probeNow(ctx) // the reconciler hears that this node stops, and hands nothing back
-	if _, err := n.transferAll(ctx, 2*shortHandicap); err != nil {
+	n.health.probeNow(ctx) // the reconciler hears that this node stops, and hands nothing back
+	if _, err := pl.transferAll(ctx, 2*shortHandicap); err != nil {
 		n.cfg.Logger.Warn("not all groups were handed over; they elect their leaders", "err", err)
 	}
 }
 
 // transferAll hands each group that this node leads to a voter whose handicap is below a limit, and returns the names of those groups.
-func (n *Node) transferAll(ctx context.Context, limit int) ([]string, error) {
+func (pl *placer) transferAll(ctx context.Context, limit int) ([]string, error) {
 	handed := make([]string, len(allGroups))
 	err := forGroups(allGroups[:], func(i int, id groupID) error {
-		g := n.replicaOf(id)
+		g := pl.node.replicaOf(id)
 		if g == nil || !g.Leads() {
 			return nil
 		}
-		best := n.successors(id, g, limit)
+		best := pl.successors(id, g, limit)
 		if len(best) == 0 {
 			return nil
 		}
 		handed[i] = id.String()
-		return n.transfer(ctx, g, best[int(id)/2%len(best)])
+		return pl.transfer(ctx, g, best[int(id)/2%len(best)])
 	})
-	n.reports.hurry()
+	pl.node.health.reports.hurry()
 	return slices.DeleteFunc(handed, func(name string) bool { return name == "" }), err
 }
 
 // successors returns the replicas that could take a group over and have the lowest handicap, which must be below a limit.
-func (n *Node) successors(id groupID, g *replica.Group, limit int) (best []string) {
+func (pl *placer) successors(id groupID, g *replica.Group, limit int) (best []string) {
 	members, _, _ := g.Members()
 	lowest := limit - 1
 	for _, m := range members {
 		node := replica.NodeOf(m.ID)
-		if m.ID == g.ID() || !m.Voter || !m.CaughtUp || !n.isUp(node) || !n.stopping.Load() && !n.staysVoter(id, node) {
+		if m.ID == g.ID() || !m.Voter || !m.CaughtUp || !pl.node.health.isUp(node) || !pl.node.stopping.Load() && !pl.staysVoter(id, node) {
 			continue
 		}
-		if h := n.handicap(node); h < lowest {
+		if h := pl.handicap(node); h < lowest {
 			best, lowest = []string{m.ID}, h
 		} else if h == lowest {
 			best = append(best, m.ID)
@@ -98,8 +100,8 @@ func (n *Node) successors(id groupID, g *replica.Group, limit int) (best []strin
 }
 
 // staysVoter says whether the placement wants a node to vote in a group. One that leaves would have to hand the group on again.
-func (n *Node) staysVoter(id groupID, node string) bool {
-	t := n.cat.Placement()
+func (pl *placer) staysVoter(id groupID, node string) bool {
+	t := pl.node.cat.Placement()
 	if t == nil {
 		return false
 	}
@@ -108,7 +110,8 @@ func (n *Node) staysVoter(id groupID, node string) bool {
 }
 
 // transfer hands a group to another replica.
-func (n *Node) transfer(ctx context.Context, g *replica.Group, to string) error {
+func (pl *placer) transfer(ctx context.Context, g *replica.Group, to string) error {
+	n := pl.node
 	if g == n.meta && !n.stopping.Load() { // triggers save their positions while this node still leads
 		defer n.delivery.pause()()
 	}
