@@ -66,8 +66,10 @@ func TestEmptyVolume(t *testing.T) {
 	c.track(0, 20)
 	c.Stop(0)
 	c.wipe(0)
-	edit = func(_ int, cfg *node.Config) { cfg.Cluster.Join = nil }
+	// A node that is called while it starts waits, and Restart with it. This one is called only once it serves.
+	edit = func(i int, cfg *node.Config) { cfg.Cluster.Join = nil; c.Isolate(i) }
 	c.Restart(0)
+	c.Heal(0)
 	c.Await("n1 does not serve", func(node.Status) bool { return c.Node(0).Ready() != nil })
 	_, err := c.Try(0, "", "CREATE BASE IF NOT EXISTS shop")
 	c.wantError(err, "--replace")
@@ -75,7 +77,6 @@ func TestEmptyVolume(t *testing.T) {
 	c.wantError(err, "two clusters")
 
 	c.Kill(0)
-	edit = func(i int, cfg *node.Config) { cfg.Cluster.Join = nil; c.Isolate(i) }
 	c.Restart(0)
 	c.wantError(c.Node(0).Ready(), "in no cluster") // though nobody calls now
 
@@ -167,9 +168,10 @@ func TestAllNodesMove(t *testing.T) {
 	for i := range 3 {
 		c.Restart(i)
 	}
-	if st := c.Settle(); st.Nodes[2].Address != "new-n3" || st.Nodes[2].Zone != "b" || !hasAlarm("most of their voters in the zone b")(st) {
-		t.Errorf("%+v", st)
-	}
+	c.Settle()
+	c.Await("the addresses and zones are known", func(st node.Status) bool {
+		return st.Nodes[2].Address == "new-n3" && st.Nodes[2].Zone == "b" && hasAlarm("most of their voters in the zone b")(st)
+	})
 	c.want(2, "COUNT", "20")
 	c.Kill(2)
 	c.Await("the status says why n3 is down", func(st node.Status) bool { return strings.Contains(st.Nodes[2].Error, "new-n3") })
