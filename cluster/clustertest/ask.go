@@ -6,6 +6,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // Try carries out a statement through node i. The answer is its message, or a line for each row with blanks between the values.
@@ -23,6 +24,19 @@ func (c *Cluster) Ask(i int, base, statement string) string {
 		c.t.Fatalf("%s through %s: %v", statement, Name(i), err)
 	}
 	return answer
+}
+
+// Schema returns the schema of a base as node i has it, once that node has caught up with the catalog.
+func (c *Cluster) Schema(i int, base string) *schema.Schema {
+	c.t.Helper()
+	if err := c.Node(i).SyncCatalog(c.t.Context()); err != nil {
+		c.t.Fatalf("the catalog of %s: %v", Name(i), err)
+	}
+	sch, err := c.Node(i).Schema(base)
+	if err != nil {
+		c.t.Fatalf("the schema of %s: %v", Name(i), err)
+	}
+	return sch
 }
 
 // lines is an api.Sink.

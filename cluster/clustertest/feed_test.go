@@ -50,7 +50,7 @@ func TestImagesBringFeeds(t *testing.T) {
 	begin, want := c.subscribe(0, node.SubscribeOptions{}).Position(), newTally(t, "the writer")
 	want.fillFeeds(c, 0, 20)
 	c.Ask(0, "shop", "DELETE CONTACT 'first' NOW") // all replicas have come this far
-	sch, _ := c.Node(0).Schema("shop")
+	sch := c.Schema(0, "shop")
 	group := fmt.Sprintf("d%02d", sch.Options.First)
 	feeds := filepath.Join(c.Dir(2), group, "feed")
 	if c.Stop(2); len(filesHolding(feeds, "to-be-erased")) == 0 {
@@ -93,7 +93,7 @@ func TestImagesBringThinnedFeeds(t *testing.T) {
 	c.Ask(0, "shop", "UPSERT CONTACT 'first' SET m = 0")
 	c.Ask(0, "shop", "CREATE LIVE SEGMENT busy AS m = 1")
 	begin, want := c.subscribe(0, node.SubscribeOptions{}).Position(), newTally(t, "the writer")
-	sch, _ := c.Node(0).Schema("shop")
+	sch := c.Schema(0, "shop")
 	group := fmt.Sprintf("d%02d", sch.Options.First)
 	c.Stop(2)
 	for i := range 60 {
@@ -186,7 +186,7 @@ func TestWatchWithoutMajority(t *testing.T) {
 	t.Parallel()
 	c := Start(t, Options{Nodes: 3, Configure: func(_ int, cfg *node.Config) { cfg.Cluster.LeaderWait = 3 * time.Second }})
 	c.createLiveShop(1)
-	sch, _ := c.Node(0).Schema("shop")
+	sch := c.Schema(0, "shop")
 	group := fmt.Sprintf("d%02d", sch.Options.First)
 	leader := c.Leader(group)
 	sub := c.subscribe(leader, node.SubscribeOptions{})

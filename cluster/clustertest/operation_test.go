@@ -49,7 +49,7 @@ func TestOperationsCrossNodes(t *testing.T) {
 	leader := c.Leader("meta")
 	at := (leader + 1) % 3
 	n := c.Node(at)
-	sch, _ := n.Schema("shop")
+	sch := c.Schema(at, "shop")
 	seg, _ := sch.Segment("s")
 	list, _ := sch.Table("l", true)
 	sub, err := n.Subscribe(t.Context(), sch, node.SubscribeOptions{Segments: []schema.SegmentID{seg.ID}})
@@ -104,7 +104,7 @@ func TestChangedRowsSayIfAGroupWasNotTold(t *testing.T) {
 	}
 	c := startListed(t, 5, func(cfg *node.Config) { cfg.Cluster.LeaderWait = 3 * time.Second })
 	at := c.Leader("meta")
-	sch, _ := c.Node(at).Schema("shop")
+	sch := c.Schema(at, "shop")
 	groups := c.Settle().Groups
 	voters := func(g node.GroupStatus) (all []int) {
 		for _, r := range g.Replicas {

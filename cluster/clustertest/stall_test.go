@@ -31,7 +31,7 @@ func TestStallsShowOnAllNodes(t *testing.T) {
 		}
 	}
 	stallsOf := func(i int) (all []node.Stall) {
-		sch, _ := c.Node(i).Schema("shop")
+		sch := c.Schema(i, "shop")
 		for _, s := range c.Node(i).Stalls(sch) {
 			all = append(all, s)
 		}
