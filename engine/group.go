@@ -13,28 +13,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Groups answers a grouped plan over many shards: the pool's workers group their rows, and emit gets the
-// answer's records on the caller's goroutine, each valid during the call.
+// GroupTable returns the groups of many shards in one table, nil if there are no shards.
 //
 // A worker adds shard after shard to one table, so that a group that is in all shards is made once for each
 // worker and not once for each shard; the tables are joined pairwise by the workers as well.
-func Groups(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema, emit func(arrow.Record) error) error {
-	m := answer.NewGroupMerger(q, 1, emit)
-	defer m.Close()
-	m.Know(Overall(shards))
-	table, err := GroupTable(ctx, pool, shards, q, sch)
-	if err != nil {
-		return err
-	}
-	if table != nil {
-		if err := m.Join(table); err != nil {
-			return err
-		}
-	}
-	return m.Done(0)
-}
-
-// GroupTable is Groups before the answer is made: the groups of many shards in one table, nil if there are no shards.
 func GroupTable(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema) (*aggregate.Table, error) {
 	t := groupTables{query: q}
 	err := pool.Each(ctx, len(shards), func(ctx context.Context, i int) error {

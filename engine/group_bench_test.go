@@ -285,8 +285,25 @@ func processCPU() int64 {
 	return r.Utime.Nano() + r.Stime.Nano()
 }
 
+// answerGroups does for the shards of one process what a node does for a cluster.
+func answerGroups(ctx context.Context, pool *engine.Pool, shards []*engine.Shard, q *plan.Query, sch *schema.Schema, emit func(arrow.Record) error) error {
+	m := answer.NewGroupMerger(q, 1, emit)
+	defer m.Close()
+	m.Know(engine.Overall(shards))
+	table, err := engine.GroupTable(ctx, pool, shards, q, sch)
+	if err != nil {
+		return err
+	}
+	if table != nil {
+		if err := m.Join(table); err != nil {
+			return err
+		}
+	}
+	return m.Done(0)
+}
+
 func askGroups(b *testing.B, pool *engine.Pool, q *plan.Query, sch *schema.Schema, shards []*engine.Shard) (rows int64) {
-	err := engine.Groups(context.Background(), pool, shards, q, sch, func(rec arrow.Record) error {
+	err := answerGroups(context.Background(), pool, shards, q, sch, func(rec arrow.Record) error {
 		rows += rec.NumRows()
 		return nil
 	})

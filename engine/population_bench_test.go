@@ -148,7 +148,7 @@ func BenchmarkSets(b *testing.B) {
 			began := processCPU()
 			defer func() { b.ReportMetric(float64(processCPU()-began)/float64(b.N)/1e6, "cpu-ms/op") }()
 			for b.Loop() {
-				err := engine.Groups(context.Background(), pool, shards, q, sch, func(arrow.Record) error { return nil })
+				err := answerGroups(context.Background(), pool, shards, q, sch, func(arrow.Record) error { return nil })
 				if err != nil {
 					b.Fatal(err)
 				}
