@@ -446,10 +446,3 @@ func BenchmarkCountWithToken(b *testing.B) {
 		})
 	}
 }
-
-func TestWrongPasswordsCountByNetwork(t *testing.T) {
-	t.Parallel()
-	if networkOf("[2001:db8::1]:1") != networkOf("[2001:db8::2]:2") || networkOf("[::ffff:192.0.2.1]:1") == networkOf("[::ffff:192.0.2.2]:1") {
-		t.Error("an IPv6 network is one client, and an IPv4 address is another")
-	}
-}

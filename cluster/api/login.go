@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"net"
-	"net/netip"
 	"slices"
 	"strconv"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"github.com/musterdb/muster/cluster/api/audit"
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/listener"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -46,7 +46,7 @@ func (s *Service) Identify(ctx context.Context, c auth.Credentials, client strin
 	}
 	var err error = errNoCredentials
 	if !none {
-		session.who, err = s.logins.Login(ctx, c, networkOf(client), time.Now())
+		session.who, err = s.logins.Login(ctx, c, listener.ClientOf(hostOf(client)), time.Now())
 	}
 	if err != nil {
 		return nil, session.refuseLogin(err)
@@ -68,15 +68,6 @@ func (s *Session) CountRequest() error {
 func (s *Session) refuseLogin(why error) error {
 	s.record(s.event(policy.Login("login"), ""), 0, 0, why)
 	return why
-}
-
-// networkOf names whose wrong passwords count together. One machine has all addresses of an IPv6 network.
-func networkOf(client string) string {
-	host := hostOf(client)
-	if ip, err := netip.ParseAddr(host); err == nil && ip.Unmap().Is6() {
-		return netip.PrefixFrom(ip, 64).Masked().String()
-	}
-	return host
 }
 
 func hostOf(client string) string {

@@ -35,7 +35,7 @@ var ruleSegments = [][2]string{
 
 // ruleWalk takes random operations of users on a few contacts.
 type ruleWalk struct {
-	*listener
+	*subscriber
 	rng     *rand.Rand
 	last    string // the operation at hand
 	several bool   // it writes to several contacts
@@ -54,7 +54,7 @@ func TestOnlyWhatStatementsShow(t *testing.T) {
 		s.run("CREATE LIVE SEGMENT " + seg[0] + " AS " + seg[1] + " REFRESH EVERY 1d")
 	}
 	s.after(24 * time.Hour)
-	w := &ruleWalk{listener: s.listen(names...), rng: rand.New(rand.NewPCG(testseed.Draw(t), 0)), causes: map[transition.Cause]int{}}
+	w := &ruleWalk{subscriber: s.listen(names...), rng: rand.New(rand.NewPCG(testseed.Draw(t), 0)), causes: map[transition.Cause]int{}}
 	steps := 800
 	if testing.Short() {
 		steps = 120

@@ -16,16 +16,16 @@ import (
 	"github.com/musterdb/muster/engine/incremental/transition"
 )
 
-// listener reads the transitions of some segments from now on.
-type listener struct {
+// subscriber reads the transitions of some segments from now on.
+type subscriber struct {
 	*recordedShop
 	options node.SubscribeOptions
 	from    node.Position
 }
 
-func (s *recordedShop) listen(segments ...string) *listener {
+func (s *recordedShop) listen(segments ...string) *subscriber {
 	s.t.Helper()
-	l := &listener{recordedShop: s}
+	l := &subscriber{recordedShop: s}
 	sch, _ := s.Schema("shop")
 	for _, name := range segments {
 		seg, _ := sch.Segment(name)
@@ -36,7 +36,7 @@ func (s *recordedShop) listen(segments ...string) *listener {
 }
 
 // read returns what was recorded since the last call, once the shards have caught up with the clock.
-func (l *listener) read() (all []node.Transition) {
+func (l *subscriber) read() (all []node.Transition) {
 	l.t.Helper()
 	sch, _ := l.Schema("shop")
 	if err := l.node.CatchUpLive(l.t.Context(), sch); err != nil {
@@ -59,7 +59,7 @@ func (l *listener) read() (all []node.Transition) {
 }
 
 // hears compares what was recorded with lines such as "ann+vip write" and "ann-vip time 2h0m0s late", in the order of the contacts.
-func (l *listener) hears(want ...string) {
+func (l *subscriber) hears(want ...string) {
 	l.t.Helper()
 	sch, _ := l.Schema("shop")
 	all := l.read()

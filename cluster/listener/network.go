@@ -13,6 +13,14 @@ func NetworkOf(addr net.Addr) netip.Prefix {
 	return netip.Prefix{}
 }
 
+// ClientOf names those whose failures count together: the network of an address, with or without a port, or else the text itself.
+func ClientOf(address string) string {
+	if ip := parseHop(address); ip.IsValid() {
+		return network(ip).String()
+	}
+	return address
+}
+
 func network(ip netip.Addr) netip.Prefix {
 	prefix, _ := ip.Prefix(min(ip.BitLen(), 64)) // the length fits the address
 	return prefix
