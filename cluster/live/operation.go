@@ -23,8 +23,8 @@ func (m Moved) Add(other Moved) {
 	}
 }
 
-// An operation is its id (8 bytes), its transition.Origin, and 1 if it ends with the command.
-const operationBytes = 10
+// OperationBytes is the length of an operation: its id (8 bytes), its transition.Origin, and 1 if it ends with the command.
+const OperationBytes = 10
 
 // AppendOperation appends what ReadOperation reads.
 func AppendOperation(dst []byte, op Operation) []byte {
@@ -37,11 +37,11 @@ func AppendOperation(dst []byte, op Operation) []byte {
 
 // ReadOperation returns the operation with which some bytes begin, and the rest.
 func ReadOperation(b []byte) (op Operation, rest []byte, err error) {
-	if len(b) < operationBytes {
+	if len(b) < OperationBytes {
 		return op, nil, errors.New("the command is shorter than its operation")
 	}
 	origin := transition.Origin(b[8])
-	return Operation{ID: binary.LittleEndian.Uint64(b), Cause: origin.Cause(), Silent: origin.Silent(), Ends: b[9] != 0}, b[operationBytes:], nil
+	return Operation{ID: binary.LittleEndian.Uint64(b), Cause: origin.Cause(), Silent: origin.Silent(), Ends: b[9] != 0}, b[OperationBytes:], nil
 }
 
 // Under returns a command as a part of an operation.

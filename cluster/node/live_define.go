@@ -162,7 +162,7 @@ func (ls *liveSegments) liveSource(ctx context.Context, sch *schema.Schema) *liv
 		Failed: func(_ *schema.Segment, err error) error { return err },
 		Lost: func(x *plan.History) bool {
 			since, err := n.SegmentHistorySince(ctx, sch, x.Segment)
-			return err != nil || max(x.From, segmentAsked(x, sch).LiveSince) < since
+			return err != nil || history.Lacks(x, segmentAsked(x, sch), since)
 		},
 	}
 }

@@ -17,6 +17,11 @@ func needs(x *plan.History, liveSince int64) (from int64, needed bool) {
 	return from, from <= x.To
 }
 
+// Lacks says whether a live segment that asks x, whose window moves on with the clock, needs transitions from before keptSince.
+func Lacks(x *plan.History, seg *schema.Segment, keptSince int64) bool {
+	return max(x.From, seg.LiveSince) < keptSince
+}
+
 // Covers returns an error if a statement asks for more of a segment's history than there is. All transitions are kept from
 // completeSince on.
 func Covers(x *plan.History, seg *schema.Segment, completeSince, now int64) error {

@@ -37,8 +37,7 @@ func EncodeData(dst []byte, base schema.BaseID, ch *change.Change) []byte {
 
 // AsPart turns the payload of a data command into that of a part of an operation.
 func AsPart(op live.Operation, data []byte) []byte {
-	const operationBytes = 16 // or fewer
-	part := append(make([]byte, 0, len(data)+operationBytes), data[:4]...)
+	part := append(make([]byte, 0, len(data)+live.OperationBytes), data[:4]...)
 	return append(live.AppendOperation(part, op), data[4:]...)
 }
 
