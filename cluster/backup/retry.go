@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/minio/minio-go/v7"
+
+	"github.com/musterdb/muster/cluster/internal/wait"
 )
 
 // The library repeats a request only until the headers of its answer have come, and sets no limit for a body.
@@ -37,9 +39,7 @@ func (p pace) try(ctx context.Context, what string, request func(ctx context.Con
 		case attempt == attempts:
 			return fmt.Errorf("%s failed %d times: %w", what, attempts, err)
 		}
-		select {
-		case <-time.After(p.pause << (attempt - 1)):
-		case <-ctx.Done():
+		if wait.For(ctx, p.pause<<(attempt-1)) != nil {
 			return err
 		}
 	}

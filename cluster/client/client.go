@@ -19,6 +19,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/query/write/field"
 	"github.com/musterdb/muster/storage/schema"
@@ -391,12 +392,10 @@ func (c *Client) decodePatiently(ctx context.Context, r *request, into any) erro
 		if !errors.As(err, &busy) || busy.RetryAfter == 0 || time.Now().Add(busy.RetryAfter).After(give) {
 			return err
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(busy.RetryAfter):
-			r.resent = true
+		if err := wait.For(ctx, busy.RetryAfter); err != nil {
+			return err
 		}
+		r.resent = true
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/parse"
 )
@@ -179,10 +180,8 @@ func (c *Client) watchHealth(ctx context.Context, server string, giveUp context.
 	ctx, stop = context.WithCancel(ctx)
 	go func() {
 		for {
-			select {
-			case <-ctx.Done():
+			if wait.For(ctx, c.probeEvery) != nil {
 				return
-			case <-time.After(c.probeEvery):
 			}
 			probe, cancel := context.WithTimeout(ctx, c.probeEvery)
 			resp, err := c.roundTrip(probe, server, newRequest(http.MethodGet, "/healthz", "", nil))

@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -143,12 +144,10 @@ func (w *Watch) Next() (*WatchLine, error) {
 		if first && w.Interrupted != nil {
 			w.Interrupted(err)
 		}
-		select {
-		case <-w.ctx.Done():
-			return nil, w.ctx.Err()
-		case <-time.After(w.retry):
-			w.retry = min(2*w.retry, longestRetry)
+		if err := wait.For(w.ctx, w.retry); err != nil {
+			return nil, err
 		}
+		w.retry = min(2*w.retry, longestRetry)
 	}
 }
 

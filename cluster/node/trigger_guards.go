@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/cluster/live/trigger"
@@ -184,10 +185,8 @@ func (d *delivery) retire(ctx context.Context, sch *schema.Schema, source string
 		if err != nil || !r.Open || time.Since(begin) >= longestOutcomeWait {
 			return r.Past, err
 		}
-		select {
-		case <-time.After(outcomePoll):
-		case <-ctx.Done():
-			return nil, ctx.Err()
+		if err := wait.For(ctx, outcomePoll); err != nil {
+			return nil, err
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/wait"
 )
 
 const (
@@ -32,9 +33,7 @@ func (d *delivery) start() error {
 		ctx := n.upkeep.ctx
 		n.upkeep.loops.Go(func() {
 			for d.pauseTriggers(ctx) != nil { // for want of a leader, which Ready tells
-				select {
-				case <-time.After(pauseAgainAfter):
-				case <-ctx.Done():
+				if wait.For(ctx, pauseAgainAfter) != nil {
 					return
 				}
 			}

@@ -3,17 +3,12 @@ package replica
 import (
 	"context"
 	"time"
+
+	"github.com/musterdb/muster/cluster/internal/wait"
 )
 
 // sleep returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return ctx.Err() == nil
-	case <-ctx.Done():
-		return false
-	}
-}
+func sleep(ctx context.Context, d time.Duration) bool { return wait.For(ctx, d) == nil }
 
 // poll says whether a condition came true within limit and before ctx ended. It is for rare waits on what raft does not announce.
 func poll(ctx context.Context, limit time.Duration, condition func() bool) bool {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -103,7 +104,7 @@ func (d *Dispatcher) work(ctx context.Context, t *catalog.Trigger, w *worker) {
 		if s.noteFailure(err); time.Since(begin) > maxBackOff { // outages of groups on different days do not add up
 			failures = 0
 		}
-		_ = sleep(ctx, backOff(failures)) // the loop sees that ctx has ended
+		_ = wait.For(ctx, backOff(failures)) // the loop sees that ctx has ended
 	}
 }
 
@@ -177,17 +178,9 @@ func (d *Dispatcher) AwaitRevisions(ctx context.Context, base schema.BaseID) {
 func (d *Dispatcher) await(ctx context.Context, base schema.BaseID, done func(*catalog.Trigger, Status) bool) {
 	for _, t := range d.catalog.Triggers(base) {
 		for !done(t, d.Status(t)) {
-			if sleep(ctx, 5*time.Millisecond) != nil {
+			if wait.For(ctx, 5*time.Millisecond) != nil {
 				return
 			}
 		}
 	}
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return ctx.Err()
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/cluster/live/guard"
 )
 
@@ -108,7 +109,7 @@ func (g *gate) wait(ctx context.Context) error {
 		d = max(time.Duration(until-now)*time.Millisecond, shortestWait)
 	}
 	if g.full() {
-		return sleep(ctx, d)
+		return wait.For(ctx, d)
 	}
 	limited, cancel := context.WithTimeout(ctx, d)
 	defer cancel()
@@ -209,7 +210,7 @@ func (g *gate) awaitAllowance(ctx context.Context, transitions int) error {
 		if n >= transitions {
 			return nil
 		}
-		if err := sleep(ctx, time.Duration(min(grows-now, time.Minute.Milliseconds()))*time.Millisecond); err != nil {
+		if err := wait.For(ctx, time.Duration(min(grows-now, time.Minute.Milliseconds()))*time.Millisecond); err != nil {
 			return err
 		}
 	}

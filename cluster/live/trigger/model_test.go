@@ -56,7 +56,7 @@ type verdict int
 
 const (
 	send verdict = iota
-	wait
+	hold
 	drop
 	dropForNow // the reason passes with time
 )
@@ -101,12 +101,12 @@ func (m *modelTrigger) judge(moves []move, place int, now int64, local func(*per
 		r.Expires > 0 && now >= mv.Due+r.Expires:
 		return drop
 	case now < mv.Due+r.After, r.Brake.Given() && now < mv.At+2000:
-		return wait
+		return hold
 	}
 	clock := local(mv.who)
 	minute := int64(clock.Hour()*60 + clock.Minute())
 	if h := r.Hours; h.From < h.To && (minute < h.From || minute >= h.To) || h.From > h.To && minute < h.From && minute >= h.To {
-		return wait
+		return hold
 	}
 	onChannel := 0
 	for _, had := range mv.who.mails {
@@ -164,7 +164,7 @@ func (m *modelTrigger) compare(moves []move, now int64, local func(*person) time
 			mv.who.mails = append(mv.who.mails, mail{m.name, m.Guards.Channel, now})
 		case v == send && mv.who.deleted && m.Guards.Hours != (guard.Hours{}): // another zone counts from the next look on
 			still = append(still, p)
-		case v == wait, v != drop && (stuck || m.paused):
+		case v == hold, v != drop && (stuck || m.paused):
 			still = append(still, pending{p.place, p.optional || v == dropForNow})
 		case v == send && !p.optional && !m.replaced(mv, accepted):
 			return fmt.Errorf("%s is missing", name)

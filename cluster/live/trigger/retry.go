@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/cluster/webhook"
 )
 
@@ -195,7 +196,7 @@ func (s *sender) awaitTurn(ctx context.Context) error {
 		if err := s.flush(ctx); err != nil {
 			return err
 		}
-		if err := sleep(ctx, time.Until(s.notBefore)); err != nil {
+		if err := wait.For(ctx, time.Until(s.notBefore)); err != nil {
 			return err
 		}
 	}

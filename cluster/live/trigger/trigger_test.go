@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/query/diag"
@@ -200,7 +201,7 @@ func (s *sliceStream) Poll(_ context.Context, most int) (out []Transition, _ boo
 	return out, len(out) < most, nil
 }
 
-func (s *sliceStream) Wait(ctx context.Context) error { return sleep(ctx, 250*time.Millisecond) }
+func (s *sliceStream) Wait(ctx context.Context) error { return wait.For(ctx, 250*time.Millisecond) }
 func (s *sliceStream) Position() Position             { return s.at }
 func (*sliceStream) Close()                           {}
 

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/cluster/webhook"
@@ -257,7 +258,7 @@ func (s *worldOf) Poll(ctx context.Context, _ int) (out []Transition, caughtUp b
 	return out, len(out) < most, err
 }
 
-func (*worldOf) Wait(ctx context.Context) error { return sleep(ctx, time.Second) }
+func (*worldOf) Wait(ctx context.Context) error { return wait.For(ctx, time.Second) }
 func (s *worldOf) Position() Position           { return s.at }
 func (*worldOf) Close()                         {}
 func (*worldOf) Shards() int                    { return worldShards }
