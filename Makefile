@@ -130,6 +130,10 @@ chaos-feeds:      ## 5,000 cuts, a restore of a million contacts, and watches, a
 soak-tenants:     ## a quiet base beside endless loads and 100 greedy clients, on a server with 1,024 MiB; ten minutes, or FOR=30s
 	MUSTER_SOAK_TENANTS=$(or $(FOR),10m) $(GO) test -count=1 -timeout 0 -v -run 'TestQuietTenantBesideAGreedyOne$$' ./bench/chaos
 
+.PHONY: soak-cluster
+soak-cluster:     ## three nodes do everything at once; their memory, disk, files and goroutines must level off; an hour, or FOR=20m
+	MUSTER_SOAK_CLUSTER=$(or $(FOR),1h) $(GO) test -count=1 -timeout 0 -v -run 'TestSoakLevelsOff$$' ./bench/chaos
+
 .PHONY: chaos-disks
 chaos-disks:      ## disks that were rolled back unnoticed: the replicas that are outvoted are kept and can be read
 	MUSTER_CHAOS=1 $(GO) test -count=1 -run 'TestOutvotedReplicaIsKept|TestLeaderNamesAForgetfulFollower' ./cluster/clustertest
