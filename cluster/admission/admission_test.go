@@ -42,13 +42,15 @@ func TestMemoryStopsWritesAndThenStatements(t *testing.T) {
 }
 
 func TestSystemMemoryIsTheLowestLimit(t *testing.T) {
-	for groups, want := range map[string]int64{"": 8 << 10, "0::/a/b\n": 5000, "5:cpu:/a\n4:memory:/hidden\n0::/\n": 6000} {
+	for groups, want := range map[string]int64{"": 8 << 10, "0::/a/b\n": 5000, "0::/a/c\n": 4000, "0::/a/d\n": 5000, "5:cpu:/a\n4:memory:/hidden\n0::/\n": 6000} {
 		root := fstest.MapFS{
 			"proc/meminfo":                 {Data: []byte("MemTotal:       8 kB\nMemFree: 1 kB\n")},
 			"proc/self/cgroup":             {Data: []byte(groups)},
 			"sys/fs/cgroup/a/b/memory.max": {Data: []byte("max\n")},
 			"sys/fs/cgroup/a/memory.max":   {Data: []byte("5000\n")},
 
+			"sys/fs/cgroup/a/c/memory.high":              {Data: []byte("4000\n")},
+			"sys/fs/cgroup/a/d/memory.high":              {Data: []byte("7000\n")},
 			"sys/fs/cgroup/memory/memory.limit_in_bytes": {Data: []byte("6000\n")},
 		}
 		if got := systemMemory(root); got != want {

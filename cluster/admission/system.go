@@ -18,16 +18,19 @@ func systemMemory(root fs.FS) int64 {
 	for line := range strings.Lines(string(groups)) {
 		_, line, _ = strings.Cut(strings.TrimSpace(line), ":")
 		controllers, group, _ := strings.Cut(line, ":")
-		mount, file := "sys/fs/cgroup", "memory.max"
+		// Above memory.high the kernel throttles the process until it answers nobody, so that is a limit too.
+		mount, files := "sys/fs/cgroup", []string{"memory.max", "memory.high"}
 		if slices.Contains(strings.Split(controllers, ","), "memory") {
-			mount, file = "sys/fs/cgroup/memory", "memory.limit_in_bytes"
+			mount, files = "sys/fs/cgroup/memory", []string{"memory.limit_in_bytes"}
 		} else if controllers != "" {
 			continue
 		}
 		// The limits of parents count too, and a container sees its own group as the root.
 		for dir := path.Join(mount, group); strings.HasPrefix(dir, mount); dir = path.Dir(dir) {
-			if n := readNumber(root, path.Join(dir, file), "%d"); n > 0 {
-				limit = min(limit, n)
+			for _, file := range files {
+				if n := readNumber(root, path.Join(dir, file), "%d"); n > 0 {
+					limit = min(limit, n)
+				}
 			}
 		}
 	}
