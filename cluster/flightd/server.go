@@ -50,8 +50,17 @@ type Config struct {
 	// Exposed says that other machines may reach the door, so that calls without a valid login are paced.
 	Exposed bool
 	// Slow is the time from which a statement is logged; 0 logs none.
-	Slow   time.Duration
-	Logger *slog.Logger
+	Slow time.Duration
+	// CurrentSlow, if not nil, is asked in place of Slow, which can then change while the door serves.
+	CurrentSlow func() time.Duration
+	Logger      *slog.Logger
+}
+
+func (c *Config) slow() time.Duration {
+	if c.CurrentSlow != nil {
+		return c.CurrentSlow()
+	}
+	return c.Slow
 }
 
 // Server is the door. Until Open it answers every call with UNAVAILABLE.

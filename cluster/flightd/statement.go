@@ -167,7 +167,7 @@ func afterRows(cause *diag.Error, done int) error {
 
 func (c *call) query(req api.Request, to api.Sink) (api.Stats, error) {
 	stats, err := c.session.Query(engine.WithLongPieces(c.ctx), req, to) // gRPC for Go clears a MiB for each message above 32 KiB
-	if cfg := &c.server.cfg; stats.Slow(cfg.Slow) {
+	if cfg := &c.server.cfg; stats.Slow(cfg.slow()) {
 		cfg.Logger.Warn("a statement over Flight was slow", "client", c.client(), "base", phrase.Short(req.Base),
 			"kind", stats.Kind.String(), "rows", stats.Rows, "took", stats.Elapsed)
 	}

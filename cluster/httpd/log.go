@@ -1,6 +1,7 @@
 package httpd
 
 import (
+	"cmp"
 	"log/slog"
 	"net/http"
 	"regexp"
@@ -19,16 +20,16 @@ const defaultSlow = time.Second
 // its words, which may be values that somebody forgot to quote.
 type requestLog struct {
 	log  *slog.Logger
-	slow time.Duration
+	slow func() time.Duration
 }
 
 func newRequestLog(cfg Config) requestLog {
-	l := requestLog{cfg.Logger, cfg.Slow}
+	l := requestLog{cfg.Logger, cfg.CurrentSlow}
 	if l.log == nil {
 		l.log = slog.New(slog.DiscardHandler)
 	}
-	if l.slow == 0 {
-		l.slow = defaultSlow
+	if l.slow == nil {
+		l.slow = func() time.Duration { return cmp.Or(cfg.Slow, defaultSlow) }
 	}
 	return l
 }
@@ -50,7 +51,7 @@ var traceParent = regexp.MustCompile(`^[0-9a-f]{2}-([0-9a-f]{32})-[0-9a-f]{16}-`
 
 // statement notes one that failed or took long.
 func (l requestLog) statement(r *http.Request, in *asked, stats api.Stats, err error) {
-	if err == nil && !stats.Slow(l.slow) {
+	if err == nil && !stats.Slow(l.slow()) {
 		return
 	}
 	said := append(from(r), "base", phrase.Short(in.Base), "kind", stats.Kind.String(), "took", stats.Elapsed)

@@ -64,7 +64,7 @@ func metricsHandler(svc *api.Service, cfg Config) http.Handler {
 		return 1
 	}))
 	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "muster_build_info", Help: "1, with the version that runs.",
-		ConstLabels: prometheus.Labels{"version": cfg.Version, "go": runtime.Version()}}, func() float64 { return 1 }))
+		ConstLabels: prometheus.Labels{"version": cfg.Version, "revision": cfg.Revision, "go": runtime.Version()}}, func() float64 { return 1 }))
 	reg.MustRegister(latencies{m}, bases{svc}, triggerMetrics{svc}, backupMetrics{svc}, clusterMetrics{svc}, roomMetrics{svc})
 	reg.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return promhttp.HandlerFor(reg, promhttp.HandlerOpts{})

@@ -20,6 +20,8 @@ type Config struct {
 	// Lobby, if not nil, lets a Gate speak for a node that waits for a cluster.
 	Lobby   *Lobby
 	Version string
+	// Revision is the commit that the program was built from, for the metrics.
+	Revision string
 	// BulkBytes bounds the bodies of rows that are taken at the same time, as they are sent; default 256 MiB.
 	BulkBytes int64
 	// Stall is how long a client may send next to nothing of a body, or read nothing of a WATCH, before it is given up; default a minute.
@@ -28,6 +30,8 @@ type Config struct {
 	// second by default, none are slow if it is negative.
 	Logger *slog.Logger
 	Slow   time.Duration
+	// CurrentSlow, if not nil, is asked in place of Slow, which can then change while the door serves. With 0 none are slow.
+	CurrentSlow func() time.Duration
 
 	// Hosts are the names, beside those of loopback, under which requests without TLS are answered, as those of a proxy.
 	Hosts []string

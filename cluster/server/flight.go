@@ -27,7 +27,7 @@ func (c *Config) FlightScheme() string {
 
 func newFlight(cfg *Config, httpPort *listener.Listener) *flightFrontend {
 	f := &flightFrontend{port: httpPort, ownPort: cfg.Flight != nil, Server: flightd.New(flightd.Config{
-		Version: cfg.Version, Stall: cfg.Stall, Slow: cfg.Slow, Proxies: cfg.Proxies, Logger: cfg.Logger,
+		Version: cfg.Version, Stall: cfg.Stall, Slow: cfg.Slow, CurrentSlow: cfg.CurrentSlow, Proxies: cfg.Proxies, Logger: cfg.Logger,
 		Exposed: cfg.Certificate != nil || cfg.Remote || len(cfg.Proxies) > 0,
 	})}
 	if f.ownPort {

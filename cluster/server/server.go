@@ -46,9 +46,12 @@ type Config struct {
 	Logger *slog.Logger
 	// Slow is the time from which a statement is logged; 0 logs none.
 	Slow time.Duration
+	// CurrentSlow, if not nil, is asked in place of Slow, which can then change while the server runs.
+	CurrentSlow func() time.Duration
 
 	// These are described in httpd.Config.
 	Version        string
+	Revision       string
 	Stall          time.Duration
 	Remote         bool
 	Hosts, Origins []string

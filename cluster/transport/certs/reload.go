@@ -1,6 +1,7 @@
 package certs
 
 import (
+	"errors"
 	"log/slog"
 	"os"
 	"slices"
@@ -41,6 +42,24 @@ func unchanged(a, b os.FileInfo) bool {
 	}
 	return os.SameFile(a, b) && a.ModTime().Equal(b.ModTime()) && a.Size() == b.Size() && a.Mode() == b.Mode()
 }
+
+// reload reads the files even if they look the same, as they do when only their owner has changed.
+func (r *reloading[T]) reload() error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.seen = r.stat()
+	value, err := r.read()
+	if err == nil {
+		r.value = value
+	}
+	return err
+}
+
+// Reload reads the files now. If they cannot be used, the old certificate stays.
+func (s *Server) Reload() error { return s.pair.reload() }
+
+// Reload reads the files now. A certificate whose files cannot be used stays as it is.
+func (s *Set) Reload() error { return errors.Join(s.Server.Reload(), s.peer.reload()) }
 
 // current returns the newest value that could be read.
 func (r *reloading[T]) current() *T {
