@@ -10,7 +10,7 @@ import (
 
 type adminMayStopCmd struct {
 	operationFlags
-	Node string `arg:"" help:"Name, id or peer address of the node."`
+	Node string `arg:"" help:"Name, id or peer address of the node." env:"MUSTER_NAME"`
 	JSON bool   `help:"Print the answer as JSON."`
 }
 

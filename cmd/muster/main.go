@@ -43,6 +43,9 @@ type cli struct {
 	Demo    demoCmd    `cmd:"" help:"Open a shell on a made-up shop in memory."`
 	Bench   benchCmd   `cmd:"" help:"Measure load, memory, restart and queries."`
 	Version versionCmd `cmd:"" help:"Print the version."`
+
+	Completion completionCmd `cmd:"" help:"Print the script with which bash, zsh or fish completes commands."`
+	Candidates candidatesCmd `cmd:"" hidden:"" help:"List what may complete the last word, for those scripts."`
 }
 
 // streams are where a command reads and writes; tests give their own.
@@ -66,9 +69,8 @@ func run(ctx context.Context, args []string, io streams) int {
 	}
 	exited := -1
 	var c cli
-	parser, err := kong.New(&c, kong.Name("muster"), kong.Description(description), kong.Writers(io.out, io.err),
-		kong.Exit(func(code int) { exited = code }), kong.BindTo(ctx, (*context.Context)(nil)), kong.Bind(io),
-		kong.ConfigureHelp(kong.HelpOptions{Compact: true}), kong.UsageOnError(), kong.Configuration(optionsFile), kong.Vars{"leaves": strconv.Itoa(usualLeaves)})
+	parser, err := newParser(&c, kong.Writers(io.out, io.err),
+		kong.Exit(func(code int) { exited = code }), kong.BindTo(ctx, (*context.Context)(nil)), kong.Bind(io))
 	if err != nil {
 		fmt.Fprintln(io.err, err)
 		return exitFailed
@@ -82,6 +84,12 @@ func run(ctx context.Context, args []string, io streams) int {
 		return exitUsage
 	}
 	return exitCode(parsed.Run(), io)
+}
+
+// newParser returns what reads a command line, the environment and the file of options into c.
+func newParser(c *cli, more ...kong.Option) (*kong.Kong, error) {
+	return kong.New(c, append(more, kong.Name("muster"), kong.Description(description), kong.ConfigureHelp(kong.HelpOptions{Compact: true}),
+		kong.UsageOnError(), kong.Configuration(optionsFile), kong.Vars{"leaves": strconv.Itoa(usualLeaves)})...)
 }
 
 const description = `Muster is a segmentation database: it counts and lists the contacts of a segment exactly, most of them in milliseconds.

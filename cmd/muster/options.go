@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/alecthomas/kong"
@@ -13,6 +14,9 @@ import (
 
 // renamedOptions has today's name for each older one that a file of options may use.
 var renamedOptions = map[string]string{"leaves": "cache"}
+
+// notInFile are the flags of serve that only its command line may have.
+var notInFile = []string{"config", "check", "help"}
 
 // optionsFile reads options from lines of name = value; # begins a comment.
 func optionsFile(r io.Reader) (kong.Resolver, error) {
@@ -42,7 +46,7 @@ func (f fileOptions) Validate(app *kong.Application) error {
 	known := map[string]bool{}
 	for _, c := range app.Children {
 		for _, flag := range c.Flags {
-			known[flag.Name] = known[flag.Name] || c.Name == "serve" && flag.Name != "config" && flag.Name != "help"
+			known[flag.Name] = known[flag.Name] || c.Name == "serve" && !slices.Contains(notInFile, flag.Name)
 		}
 	}
 	for name := range f {

@@ -8,8 +8,8 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"os/signal"
 	"path/filepath"
-	"strings"
 	"syscall"
 	"time"
 
@@ -38,6 +38,7 @@ type serveCmd struct {
 	Slow        time.Duration   `help:"Log statements that take as long; 0 logs none." default:"1s" placeholder:"TIME" env:"MUSTER_SLOW"`
 	Log         string          `help:"How much is logged: ${enum}." enum:"debug,info,warn,error" default:"info" env:"MUSTER_LOG"`
 	Config      kong.ConfigFlag `help:"File with options, one a line: http = 127.0.0.1:7070. The command line and the environment count before it." placeholder:"FILE"`
+	Check       bool            `help:"Check the options and the certificates, and start nothing."`
 
 	Security securityFlags `embed:""`
 	Door     httpFlags     `embed:""`
@@ -59,7 +60,8 @@ const leastFreeDisk = 32
 
 // Help is the example that --help shows.
 func (serveCmd) Help() string {
-	return "Example:\n  muster serve --data ./data --http 127.0.0.1:7070\n\nSIGINT and SIGTERM stop it: statements end, snapshots are written, the next start is short."
+	return "Example:\n  muster serve --data ./data --http 127.0.0.1:7070\n\nSIGINT and SIGTERM stop it: statements end, snapshots are written, the next start is short.\n" +
+		"SIGHUP reads the certificates and the file of --config again; log and slow change at once, other options with a restart."
 }
 
 const (
@@ -75,26 +77,55 @@ type serving struct {
 	logger   *slog.Logger
 	security security
 	cfg      server.Config
+
+	lobby      *node.Lobby
+	adjustable adjustable
+	reloader   *reloader
+	supervisor *supervisor
 }
 
 // Run starts the server, waits for the end, and stops it.
-func (c *serveCmd) Run(ctx context.Context, io streams) (err error) {
-	s, begin := &serving{io: io, logger: newLogger(io, c.Log)}, time.Now()
+func (c *serveCmd) Run(ctx context.Context, io streams, line *kong.Context) error {
+	if c.Check {
+		return c.reportCheck(ctx, io)
+	}
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	defer signal.Stop(hangups)
+	s := &serving{io: io, lobby: new(node.Lobby)}
+	s.adjustable.set(c)
+	s.logger = newLogger(io, &s.adjustable.level)
+	s.reloader = newReloader(s, line)
+	s.supervisor = supervise(s, hangups)
+	defer s.supervisor.stop()
+	err := c.serve(ctx, s)
+	if ctx.Err() != nil && onlyGaveUp(err) { // a stop that was asked for is no failure of the unit
+		announce(io, "stopped while it waited for other nodes")
+		return nil
+	}
+	return err
+}
+
+func (c *serveCmd) serve(ctx context.Context, s *serving) (err error) {
+	begin := time.Now()
 	srv, err := c.start(ctx, s)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, srv.Stop(requestGrace, stopWithin)) }()
+	s.supervisor.enter(admitting, srv)
 	if err := c.Security.ensureAdmin(ctx, s, srv.Service()); err != nil {
 		return err
 	}
 	srv.Open()
-	announce(io, "Muster %s serves %s (%s, ready after %s)", version, srv.URL(), where(c.Data), time.Since(begin).Round(time.Millisecond))
+	announce(s.io, "Muster %s serves %s (%s, ready after %s)", version, srv.URL(), where(c.Data), time.Since(begin).Round(time.Millisecond))
+	s.supervisor.enter(answering, srv)
 	select {
 	case err = <-srv.Failed():
 	case <-ctx.Done():
 	}
-	announce(io, "stopping: finishing statements, writing snapshots")
+	s.supervisor.enter(stopping, srv)
+	announce(s.io, "stopping: finishing statements, writing snapshots")
 	srv.Drain()
 	time.Sleep(c.Door.Drain)
 	return err
@@ -112,6 +143,10 @@ func (c *serveCmd) start(ctx context.Context, s *serving) (*server.Server, error
 			return nil, err
 		}
 	}
+	if cluster := s.cfg.Node.Cluster; cluster != nil {
+		cluster.Lobby = s.lobby
+	}
+	s.supervisor.enter(recovering, nil)
 	return server.Start(s.cfg)
 }
 
@@ -142,7 +177,7 @@ func (c *serveCmd) openSecurity(_ context.Context, s *serving) (err error) {
 func (c *serveCmd) configureServer(_ context.Context, s *serving) error {
 	s.cfg = server.Config{
 		Service: api.Config{Logger: s.logger, RequireLogin: s.security.login},
-		Version: version, Logger: s.logger, Stall: c.Stall, Slow: c.Slow, AnswerEarly: true, NoFlight: c.Flight.Flight == "off",
+		Version: version, Revision: revision(), Logger: s.logger, Stall: c.Stall, CurrentSlow: s.adjustable.currentSlow, AnswerEarly: true, NoFlight: c.Flight.Flight == "off",
 		Certificate: s.security.server, Remote: s.security.remote, Hosts: c.Security.Hosts, Origins: c.Security.CORS,
 		Proxies: c.Door.Proxies, MaxConnections: int(c.Door.MaxConnections),
 	}
@@ -194,7 +229,7 @@ func announce(io streams, format string, args ...any) {
 		fmt.Fprintf(io.err, format+"\n", args...)
 		return
 	}
-	newLogger(io, "info").Info(fmt.Sprintf(format, args...))
+	newLogger(io, slog.LevelInfo).Info(fmt.Sprintf(format, args...))
 }
 
 func where(dir string) string {
@@ -229,12 +264,8 @@ func fatal(logger *slog.Logger) func(error) {
 	}
 }
 
-func newLogger(io streams, level string) *slog.Logger {
-	var l slog.Level
-	if err := l.UnmarshalText([]byte(strings.ToUpper(level))); err != nil {
-		l = slog.LevelInfo
-	}
-	opt := &slog.HandlerOptions{Level: l, ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
+func newLogger(io streams, level slog.Leveler) *slog.Logger {
+	opt := &slog.HandlerOptions{Level: level, ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
 		if a.Value.Kind() == slog.KindDuration {
 			a.Value = slog.StringValue(a.Value.Duration().String())
 		}

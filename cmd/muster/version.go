@@ -1,17 +1,25 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"runtime"
 	"runtime/debug"
+	"strings"
 
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// version is the product's version; releases set it at link time.
-var version = "0.1.0-dev"
+// version is the product's version. The Makefile reads it from this line, and docs/CHANGELOG.md has a heading for it.
+var version = "0.1.0"
+
+// commit is set at link time by the Makefile and the Containerfile, which also build where Go notes none.
+var commit string
+
+// modified follows the commit of a tree that had changes.
+const modified = "-modified"
 
 // versionCmd prints the version.
 type versionCmd struct {
@@ -24,7 +32,7 @@ func (versionCmd) Help() string { return "Example:\n  muster version --json" }
 // Run prints the version.
 func (c *versionCmd) Run(io streams) error {
 	if !c.JSON {
-		_, err := fmt.Fprintf(io.out, "muster %s (commit %.12s, %s %s/%s)\n", version, revision(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
+		_, err := fmt.Fprintf(io.out, "muster %s (commit %s, %s %s/%s)\n", version, shortRevision(revision()), runtime.Version(), runtime.GOOS, runtime.GOARCH)
 		return err
 	}
 	enc := json.NewEncoder(io.out)
@@ -37,12 +45,19 @@ func (c *versionCmd) Run(io streams) error {
 
 // revision returns the commit that the program was built from. Go notes it where it builds in a clone.
 func revision() string {
+	noted := map[string]string{}
 	if info, ok := debug.ReadBuildInfo(); ok {
 		for _, s := range info.Settings {
-			if s.Key == "vcs.revision" {
-				return s.Value
-			}
+			noted[s.Key] = s.Value
 		}
 	}
-	return "unknown"
+	if commit == "" && noted["vcs.modified"] == "true" {
+		return noted["vcs.revision"] + modified
+	}
+	return cmp.Or(commit, noted["vcs.revision"], "unknown")
+}
+
+func shortRevision(full string) string {
+	hash := strings.TrimSuffix(full, modified)
+	return fmt.Sprintf("%.12s%s", hash, full[len(hash):])
 }
