@@ -219,7 +219,7 @@ func TestArrowsPointDown(t *testing.T) {
 	}
 }
 
-// TestClientLinksNoServer follows the imports of the Go client: of cluster it may reach the protocol only, and neither engine nor the binder.
+// TestClientLinksNoServer follows the imports of the Go client: of cluster it may reach the protocol and wait only, and neither engine nor the binder.
 func TestClientLinksNoServer(t *testing.T) {
 	all, reached := sources(t), []string{"cluster/client"}
 	for i := 0; i < len(reached); i++ {
@@ -229,7 +229,7 @@ func TestClientLinksNoServer(t *testing.T) {
 			}
 			for _, path := range f.imports() {
 				to, ours := strings.CutPrefix(path, module+"/")
-				if under(to, "engine") || to == "query/bind" || under(to, "cluster") && !under(to, "cluster/protocol") {
+				if under(to, "engine") || to == "query/bind" || under(to, "cluster") && !under(to, "cluster/protocol") && to != "cluster/internal/wait" {
 					t.Errorf("%s imports %s, which every program with the client would link", f.path, to)
 				} else if ours && !slices.Contains(reached, to) {
 					reached = append(reached, to)
