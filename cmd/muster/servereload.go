@@ -23,8 +23,10 @@ type adjustable struct {
 	slow  atomic.Int64 // a time.Duration
 }
 
-// adjustableOptions are their names.
-var adjustableOptions = []string{"log", "slow"}
+// values returns them by their names, written as options are.
+func (a *adjustable) values() map[string]string {
+	return map[string]string{"log": strings.ToLower(a.level.Level().String()), "slow": a.currentSlow().String()}
+}
 
 func (a *adjustable) set(c *serveCmd) {
 	var level slog.Level
@@ -39,11 +41,11 @@ func (a *adjustable) currentSlow() time.Duration { return time.Duration(a.slow.L
 type reloader struct {
 	serving *serving
 	args    []string
-	inForce map[string]string // the value of each option, by its name
+	atStart map[string]string // the value of each option, by its name
 }
 
 func newReloader(s *serving, line *kong.Context) *reloader {
-	return &reloader{serving: s, args: line.Args, inForce: optionValues(line)}
+	return &reloader{serving: s, args: line.Args, atStart: optionValues(line)}
 }
 
 func optionValues(line *kong.Context) map[string]string {
@@ -66,8 +68,8 @@ func (r *reloader) reload() {
 		logger.Error("not reloaded; the server goes on as it was", "err", err)
 		return
 	}
+	changed, pending := r.compare(values)
 	r.serving.adjustable.set(next)
-	changed, pending := r.takeOver(values)
 	said := []any{"changed", cmp.Or(strings.Join(changed, ", "), "no option")}
 	if certificate := r.serving.security.server; certificate != nil {
 		said = append(said, "certificate_expires", certificate.Expires())
@@ -94,15 +96,14 @@ func (r *reloader) read() (*serveCmd, map[string]string, error) {
 	return &c.Serve, values, c.Serve.check(context.Background())
 }
 
-// takeOver notes the new values of adjustable options and describes their changes. It names the others that differ from the start.
-func (r *reloader) takeOver(values map[string]string) (changed, pending []string) {
+// compare describes the changes of adjustable options, and names the other options that differ from the start.
+func (r *reloader) compare(values map[string]string) (changed, pending []string) {
+	inForce := r.serving.adjustable.values()
 	for _, name := range slices.Sorted(maps.Keys(values)) {
-		switch old := r.inForce[name]; {
-		case old == values[name]:
-		case slices.Contains(adjustableOptions, name):
+		switch old, adjustable := inForce[name]; {
+		case adjustable && old != values[name]:
 			changed = append(changed, fmt.Sprintf("%s from %s to %s", name, old, values[name]))
-			r.inForce[name] = values[name]
-		default:
+		case !adjustable && r.atStart[name] != values[name]:
 			pending = append(pending, name)
 		}
 	}
