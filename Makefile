@@ -8,7 +8,15 @@ CONTACTS  ?= 1000000
 BENCH_DIR ?= /tmp/muster-bench
 PYTHON    ?= python3
 LINT_VERSION := v2.15.0
+NFPM_VERSION := v2.48.0
+VULN_VERSION := v1.11.0
 RELEASED := 7aedbc4
+PROGRAM  := muster
+VERSION  := $(shell sed -n 's/^var version = "\(.*\)"$$/\1/p' cmd/muster/version.go)
+COMMIT   ?= $(shell test -e .git && git describe --always --abbrev=40 --exclude='*' --dirty=-modified)
+TARGETS  ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
+DIST     ?= dist
+VULNDB   ?= https://vuln.go.dev
 
 # One set of flags for all builds, so that what one command has compiled serves the next.
 export GOFLAGS := -trimpath $(filter-out -trimpath,$(shell $(GO) env GOFLAGS))
@@ -17,7 +25,19 @@ export GOFLAGS := -trimpath $(filter-out -trimpath,$(shell $(GO) env GOFLAGS))
 
 build:            ## the one binary, ./muster: static and without symbols
 	@test -e muster || echo "compiling Muster; the first time takes some minutes"
-	CGO_ENABLED=0 $(GO) build -ldflags='-s -w' -o muster ./cmd/muster
+	CGO_ENABLED=0 $(GO) build -ldflags='-s -w -X main.commit=$(COMMIT)' -o '$(PROGRAM)' ./cmd/muster
+
+.PHONY: packages test-deb vuln
+packages:         ## archives for TARGETS, a .deb for those of Linux, and SHA256SUMS, in DIST; each target compiles for some minutes
+	VERSION=$(VERSION) NFPM='$(GO) run github.com/goreleaser/nfpm/v2/cmd/nfpm@$(NFPM_VERSION)' cmd/muster/packaging/build.sh '$(DIST)' $(TARGETS)
+
+test-deb:         ## installs, starts, upgrades and removes the .deb in a fresh Debian root; needs root, debootstrap and systemd-container
+	@dir=$$(mktemp -d) && trap 'rm -r "$$dir"' EXIT && for release in 1 2; do \
+		PACKAGE_RELEASE=$$release $(MAKE) --no-print-directory packages DIST="$$dir" TARGETS=linux/$$($(GO) env GOHOSTARCH) || exit; \
+	done && cmd/muster/packaging/debian/try.sh $(or $(OLD),"$$dir"/*-1_*.deb) "$$dir"/*-2_*.deb
+
+vuln:             ## fails if the program calls code with a published vulnerability, or if the database VULNDB cannot be reached
+	@VULNDB='$(VULNDB)' GOVULNCHECK='$(GO) run golang.org/x/vuln/cmd/govulncheck@$(VULN_VERSION)' cmd/muster/packaging/vuln.sh
 
 .PHONY: test-long test-rest apidiff
 test:             ## the short form: fewer random rounds, and no kills, faults of processes, benchmarks, tmux or SQLite
@@ -186,4 +206,4 @@ soak:             ## kill -9 rounds of a load, and random bases against the orac
 	MUSTER_SOAK=1 $(GO) test -tags sqlite -count=1 -timeout 2h ./cmd/muster ./engine/...
 
 clean:
-	rm -f muster
+	rm -rf muster dist
