@@ -161,7 +161,7 @@ func (p *startProgress) ends(serves, waits bool, now time.Time) bool {
 
 // onlyGaveUp says whether the error of a start that was told to stop is no more than the end of its wait for other nodes.
 func onlyGaveUp(err error) bool {
-	if joined, ok := err.(interface{ Unwrap() []error }); ok { //nolint:errorlint // every part must be looked at
+	if joined, ok := err.(interface{ Unwrap() []error }); ok { // errors.Is would be content with one part
 		parts := joined.Unwrap()
 		return len(parts) == 1 && onlyGaveUp(parts[0])
 	}

@@ -3,6 +3,7 @@
 package systemd
 
 import (
+	"errors"
 	"net"
 	"os"
 	"strings"
@@ -37,10 +38,8 @@ func (m Manager) Notify(assignments ...string) error {
 	if err != nil {
 		return err
 	}
-	defer conn.Close() //nolint:errcheck // a datagram is sent whole or not at all
-	if err := conn.SetWriteDeadline(time.Now().Add(sendWithin)); err != nil {
-		return err
+	if err = conn.SetWriteDeadline(time.Now().Add(sendWithin)); err == nil {
+		_, err = conn.Write([]byte(strings.Join(assignments, "\n")))
 	}
-	_, err = conn.Write([]byte(strings.Join(assignments, "\n")))
-	return err
+	return errors.Join(err, conn.Close())
 }
