@@ -99,6 +99,9 @@ func (f *securityFlags) open(logger *slog.Logger, addresses ...string) (s securi
 			return s, err
 		}
 		s.set.LogTo(logger)
+		if keys := certs.AuthorityKeys(f.Certs); s.remote && len(keys) > 0 {
+			logger.Warn("the keys of the authorities lie on this server, which does not need them; keep them on the machine that renews the certificates", "files", keys)
+		}
 	}
 	if f.TLSCert != "" {
 		if s.server, err = certs.OpenServer(f.TLSCert, f.TLSKey); err != nil {

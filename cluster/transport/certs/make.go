@@ -18,6 +18,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -47,9 +48,10 @@ func AuthorityFile(dir string) string { return certFile(dir, clientAuthority) }
 
 // Options describe the certificates that Make signs.
 type Options struct {
-	// Hosts are the names and addresses by which clients reach the servers; those of loopback are added. Without any,
-	// a renewal keeps those of the old certificate.
+	// Hosts are names and addresses by which clients reach the servers. Those of loopback are added, and in a renewal those
+	// of the old certificate, but for Drop.
 	Hosts    []string
+	Drop     []string
 	Validity time.Duration // default a year
 }
 
@@ -66,11 +68,12 @@ func Make(dir string, opt Options) (Result, error) {
 	if opt.Validity == 0 {
 		opt.Validity = defaultValidity
 	}
-	if len(opt.Hosts) == 0 {
-		opt.Hosts = hostsIn(certFile(dir, serverLeaf))
+	kept, err := opt.keptHosts(hostsIn(certFile(dir, serverLeaf)))
+	if err != nil {
+		return Result{}, err
 	}
 	server := template("Muster server", opt.Validity, x509.ExtKeyUsageServerAuth)
-	if err := addHosts(server, slices.Concat(opt.Hosts, []string{"localhost", "127.0.0.1", "::1"})); err != nil {
+	if err := addHosts(server, slices.Concat(kept, opt.Hosts, loopback)); err != nil {
 		return Result{}, err
 	}
 	peer := template("Muster peer", opt.Validity, x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth)
@@ -91,6 +94,29 @@ func Make(dir string, opt Options) (Result, error) {
 	return Result{Hosts: hostsOf(server), Expires: server.NotAfter, Renewed: renewed}, err
 }
 
+var loopback = []string{"localhost", "127.0.0.1", "::1"}
+
+// keptHosts returns the hosts of the old certificate that are not dropped.
+func (opt Options) keptHosts(old []string) ([]string, error) {
+	for _, host := range opt.Drop {
+		switch {
+		case hasHost(loopback, host):
+			return nil, fmt.Errorf("%s cannot be dropped: every certificate has the names of loopback", host)
+		case hasHost(opt.Hosts, host):
+			return nil, fmt.Errorf("%s cannot be both added and dropped", host)
+		case !hasHost(old, host):
+			return nil, fmt.Errorf("%s cannot be dropped: the certificate is for %q", host, old)
+		}
+	}
+	return slices.DeleteFunc(old, func(host string) bool { return hasHost(opt.Drop, host) }), nil
+}
+
+// hasHost compares names whatever their case, and addresses however they are written.
+func hasHost(hosts []string, host string) bool {
+	ip := net.ParseIP(host)
+	return slices.ContainsFunc(hosts, func(h string) bool { return strings.EqualFold(h, host) || ip != nil && ip.Equal(net.ParseIP(h)) })
+}
+
 func exists(path string) bool {
 	_, err := os.Stat(path)
 	return !errors.Is(err, fs.ErrNotExist)
@@ -109,7 +135,7 @@ var hostName = regexp.MustCompile(`^(\*\.)?[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*$`)
 func addHosts(cert *x509.Certificate, hosts []string) error {
 	for _, host := range hosts {
 		switch ip := net.ParseIP(host); {
-		case slices.Contains(hostsOf(cert), host):
+		case hasHost(hostsOf(cert), host):
 		case ip != nil:
 			cert.IPAddresses = append(cert.IPAddresses, ip)
 		case hostName.MatchString(host):
@@ -185,13 +211,18 @@ func issue(dir, part string, cert *x509.Certificate, signer *tls.Certificate) er
 	return writePEM(certFile(dir, part), "CERTIFICATE", certDER, 0o644)
 }
 
-// writePEM replaces a file in one step, so that a running server never reads half of it.
 func writePEM(path, kind string, der []byte, mode fs.FileMode) error {
+	return replaceFile(path, pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}), mode)
+}
+
+// replaceFile writes a file in one step, so that a running server never reads half of it.
+func replaceFile(path string, content []byte, mode fs.FileMode) error {
 	f, err := os.CreateTemp(filepath.Dir(path), ".new-*")
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(pem.Encode(f, &pem.Block{Type: kind, Bytes: der}), f.Chmod(mode), f.Sync(), f.Close()); err != nil {
+	_, err = f.Write(content)
+	if err := errors.Join(err, f.Chmod(mode), f.Sync(), f.Close()); err != nil {
 		return errors.Join(err, os.Remove(f.Name()))
 	}
 	return os.Rename(f.Name(), path)

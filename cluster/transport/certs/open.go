@@ -1,12 +1,14 @@
 package certs
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
 	"log/slog"
 	"os"
+	"slices"
 	"time"
 )
 
@@ -83,14 +85,23 @@ func readPeer(dir string) (*peerIdentity, error) {
 		return nil, err
 	}
 	id := &peerIdentity{pair, roots}
-	if err := id.verify(pair.Leaf, x509.ExtKeyUsageClientAuth); err != nil {
+	chain, err := x509.ParseCertificates(slices.Concat(pair.Certificate...))
+	if err == nil { // a node both dials and listens
+		err = cmp.Or(id.verify(chain, x509.ExtKeyUsageClientAuth), id.verify(chain, x509.ExtKeyUsageServerAuth))
+	}
+	if err != nil {
 		return nil, fmt.Errorf("%s: %w", certFile(dir, peerLeaf), err)
 	}
 	return id, nil
 }
 
-func (id *peerIdentity) verify(leaf *x509.Certificate, use x509.ExtKeyUsage) error {
-	if _, err := leaf.Verify(x509.VerifyOptions{Roots: id.roots, DNSName: peerName, KeyUsages: []x509.ExtKeyUsage{use}}); err != nil {
+// verify checks a certificate, behind which stand those of the authorities between it and a root.
+func (id *peerIdentity) verify(chain []*x509.Certificate, use x509.ExtKeyUsage) error {
+	between := x509.NewCertPool()
+	for _, cert := range chain[1:] {
+		between.AddCert(cert)
+	}
+	if _, err := chain[0].Verify(x509.VerifyOptions{Roots: id.roots, Intermediates: between, DNSName: peerName, KeyUsages: []x509.ExtKeyUsage{use}}); err != nil {
 		return fmt.Errorf("the certificate is not that of a peer of this cluster: %w", err)
 	}
 	return nil
@@ -138,7 +149,7 @@ func (s *Set) verifyPeer(use x509.ExtKeyUsage) func(tls.ConnectionState) error {
 		if len(state.PeerCertificates) == 0 {
 			return errors.New("the peer has no certificate")
 		}
-		return s.peer.current().verify(state.PeerCertificates[0], use)
+		return s.peer.current().verify(state.PeerCertificates, use)
 	}
 }
 

@@ -15,9 +15,10 @@ type reloading[T any] struct {
 	read   func() (*T, error)
 	logger *slog.Logger
 
-	mu    sync.Mutex
-	seen  []os.FileInfo // nil for a file that was missing
-	value *T
+	mu     sync.Mutex
+	seen   []os.FileInfo // nil for a file that was missing
+	value  *T
+	failed bool // the files that were seen could not be read
 }
 
 func newReloading[T any](read func() (*T, error), paths ...string) (*reloading[T], error) {
@@ -49,7 +50,7 @@ func (r *reloading[T]) reload() error {
 	defer r.mu.Unlock()
 	r.seen = r.stat()
 	value, err := r.read()
-	if err == nil {
+	if r.failed = err != nil; err == nil {
 		r.value = value
 	}
 	return err
@@ -61,18 +62,22 @@ func (s *Server) Reload() error { return s.pair.reload() }
 // Reload reads the files now. A certificate whose files cannot be used stays as it is.
 func (s *Set) Reload() error { return errors.Join(s.Server.Reload(), s.peer.reload()) }
 
-// current returns the newest value that could be read.
+// current returns the newest value that could be read. Files that could not be read are tried again though they look the same:
+// they may have been given to the server's user since.
 func (r *reloading[T]) current() *T {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if now := r.stat(); !slices.EqualFunc(now, r.seen, unchanged) {
-		r.seen = now
-		if value, err := r.read(); err != nil {
-			r.logger.Warn("the new certificate cannot be used; the old one stays", "err", err)
-		} else {
-			r.value = value
-			r.logger.Info("certificate renewed", "file", r.paths[0])
-		}
+	now := r.stat()
+	changed := !slices.EqualFunc(now, r.seen, unchanged)
+	if !changed && !r.failed {
+		return r.value
+	}
+	value, err := r.read()
+	if r.seen, r.failed = now, err != nil; err == nil {
+		r.value = value
+		r.logger.Info("certificate renewed", "file", r.paths[0])
+	} else if changed {
+		r.logger.Warn("the new certificate cannot be used; the old one stays", "err", err)
 	}
 	return r.value
 }
