@@ -13,11 +13,11 @@ func (x *Statement) showNodes(ctx context.Context) error {
 		if n.Up {
 			up = "yes"
 		}
-		rows = append(rows, []any{n.Name, orNil(n.Address), n.State, up, int64(n.Replicas), int64(n.Leads), orNil(n.Release), n.ID})
+		rows = append(rows, []any{n.Name, orNil(n.Address), n.State, up, int64(n.Replicas), int64(n.Leads), orNil(n.Release), n.ID, orNil(n.Zone)})
 	}
 	return x.table([]column{
 		{"node", textColumn}, {"address", textColumn}, {"state", textColumn}, {"up", textColumn},
-		{"replicas", intColumn}, {"leads", intColumn}, {"release", textColumn}, {"id", textColumn},
+		{"replicas", intColumn}, {"leads", intColumn}, {"release", textColumn}, {"id", textColumn}, {"zone", textColumn},
 	}, rows...)
 }
 
