@@ -25,3 +25,11 @@ func (c *Catalog) setPlacement(next *placement.Table) error {
 	c.st.Placement = next
 	return nil
 }
+
+// BeginCluster makes the catalog that of another cluster, at a version or a later one. It is for a catalog that no group applies
+// commands to.
+func (c *Catalog) BeginCluster(t *placement.Table, version uint64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.st.Placement, c.st.Cluster = t, max(c.st.Cluster, version)
+}

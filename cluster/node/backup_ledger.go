@@ -4,17 +4,11 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
-	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/internal/durable"
 	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"
@@ -62,68 +56,44 @@ func (bk *backupKeeper) recordErasure(ctx context.Context, e erasure) error {
 	return bk.carryErasures(ctx, carryTimeout, func(catalog.BackupStore) bool { return true })
 }
 
-// replayErasures applies the ledger of a restored folder, before the node serves. A start that is cut off does it again.
-func (bk *backupKeeper) replayErasures(ctx context.Context) error {
-	n := bk.node
-	if n.cfg.Dir == "" || n.membership() != nil {
-		return nil
-	}
-	path := filepath.Join(n.cfg.Dir, ledgerName)
-	stored, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
+// replayErasures repeats the erasures of a store's ledger that the restored catalog does not know. It runs on the catalog's leader,
+// and may be cut off and begun again.
+func (rs *restorer) replayErasures(ctx context.Context, stored storedLedger) error {
+	n := rs.node
 	known := n.cat.Backups()
-	saltPath := filepath.Join(n.cfg.Dir, ledgerSaltName)
-	foreign, err := os.ReadFile(saltPath)
-	if err != nil && (known.Salt == "" || !errors.Is(err, fs.ErrNotExist)) {
-		return fmt.Errorf("the contacts that were erased after the backup cannot be found: %w; restore it again", err)
+	salt, later := backup.Salt(cmp.Or(stored.ForeignSalt, known.Salt)), stored.Entries.Without(known.Ledger)
+	if salt == "" && len(later) > 0 {
+		return fmt.Errorf("the contacts that were erased after the backup cannot be found, because the file %s is gone; restore it again", ledgerSaltName)
 	}
-	salt := backup.Salt(cmp.Or(string(foreign), known.Salt))
-	later := backup.Ledger(stored).Without(known.Ledger)
-	hashes, bases := map[backup.ContactHash]bool{}, map[schema.BaseID]bool{}
+	hashes := map[schema.BaseID][]backup.ContactHash{}
 	for e := range later.All() {
-		hashes[e.Contact()], bases[schema.BaseID(e.Base())] = true, true
+		hashes[schema.BaseID(e.Base())] = append(hashes[schema.BaseID(e.Base())], e.Contact())
 	}
 	for _, sch := range n.cat.Bases() {
-		if !bases[sch.Base] {
+		if len(hashes[sch.Base]) == 0 {
 			continue
 		}
-		erased := func(id []byte) bool { return hashes[salt.Hash(uint32(sch.Base), id)] }
-		if err := bk.eraseWhere(ctx, sch, erased); err != nil {
+		ids, err := rs.findErased(ctx, sch, erasedQuery{sch.Base, salt, hashes[sch.Base]})
+		if err == nil {
+			err = rs.eraseAgain(ctx, sch, ids)
+		}
+		if err != nil {
 			return fmt.Errorf("erase the contacts of base %s that were erased after the backup: %w", sch.Name, err)
 		}
 	}
-	if foreign != nil { // the salt goes last: the ledger must never be there without it
-		if err := errors.Join(os.Remove(path), durable.Sync(n.cfg.Dir)); err != nil {
-			return err
-		}
-		return os.Remove(saltPath)
+	if stored.ForeignSalt != "" { // they are another database's
+		return nil
 	}
 	for entries := range slices.Chunk(later, erasuresAtOnce*len(backup.Erasure{})) {
-		if err := bk.addToBackups(ctx, catalog.Backups{Ledger: entries}); err != nil {
+		if err := n.backups.addToBackups(ctx, catalog.Backups{Ledger: entries}); err != nil {
 			return err
 		}
 	}
-	return os.Remove(path) // should it come back after a crash, it has nothing new
+	return nil
 }
 
-// eraseWhere erases the contacts of a base whose ids pass a test, on a node that is alone.
-func (bk *backupKeeper) eraseWhere(ctx context.Context, sch *schema.Schema, erased func(id []byte) bool) error {
-	n := bk.node
-	found := map[string][]byte{}
-	err := bk.visitIDs(sch, func(id []byte) {
-		if erased(id) {
-			found[string(id)] = bytes.Clone(id)
-		}
-	})
-	if err != nil {
-		return err
-	}
-	ids := slices.Collect(maps.Values(found))
+func (rs *restorer) eraseAgain(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
+	n := rs.node
 	for some := range slices.Chunk(ids, erasuresAtOnce) {
 		part := &change.Delete{}
 		for _, id := range some {
@@ -143,39 +113,81 @@ func (bk *backupKeeper) eraseWhere(ctx context.Context, sch *schema.Schema, eras
 	}
 }
 
-// visitIDs passes the ids in a base's shards, feeds and triggers. The last two also know contacts that are deleted.
-func (bk *backupKeeper) visitIDs(sch *schema.Schema, visit func(id []byte)) error {
-	for _, t := range bk.node.cat.Triggers(sch.Base) {
-		for _, tr := range slices.Concat(t.Parked, t.Outbox) {
-			visit([]byte(tr.Contact))
-		}
+// erasedQuery asks for the ids of a base that have one of some hashes.
+type erasedQuery struct {
+	Base   schema.BaseID
+	Salt   backup.Salt
+	Hashes []backup.ContactHash
+}
+
+// matches returns those of the ids which each passes on that are asked for, each once.
+func (q erasedQuery) matches(each func(visit func(id []byte)) error) (ids [][]byte, _ error) {
+	wanted := make(map[backup.ContactHash]bool, len(q.Hashes))
+	for _, h := range q.Hashes {
+		wanted[h] = true
 	}
-	for _, group := range groupsOfBase(sch) {
-		g := bk.node.local(group)
-		shard := g.sm.Shard(sch.Base)
-		if shard == nil {
-			continue
+	err := each(func(id []byte) {
+		if h := q.Salt.Hash(uint32(q.Base), id); wanted[h] {
+			delete(wanted, h)
+			ids = append(ids, bytes.Clone(id))
 		}
-		err := shard.Read(func(v *storage.View) error {
-			var id []byte
-			for row := range uint32(v.Rows()) {
-				if v.Alive(row) {
-					id = v.AppendID(id[:0], row)
-					visit(id)
-				}
+	})
+	return ids, err
+}
+
+// findErased looks in a base's shards, feeds and triggers. The last two also know contacts that are deleted.
+func (rs *restorer) findErased(ctx context.Context, sch *schema.Schema, q erasedQuery) ([][]byte, error) {
+	n, groups := rs.node, groupsOfBase(sch)
+	found := make([][][]byte, len(groups))
+	err := forGroups(groups, func(i int, id groupID) (err error) {
+		found[i], err = findErasedCall.ask(ctx, n, id, q)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return q.matches(func(visit func(id []byte)) error {
+		for _, id := range slices.Concat(found...) {
+			visit(id)
+		}
+		for _, t := range n.cat.Triggers(sch.Base) {
+			for _, tr := range slices.Concat(t.Parked, t.Outbox) {
+				visit([]byte(tr.Contact))
 			}
-			return nil
-		})
-		g.ledger(sch.Base).VisitIDs(visit)
-		if f := g.feed(sch.Base); f != nil && err == nil {
-			err = f.Visit(func(r *feed.Record) bool {
-				visit(r.ID)
-				return true
-			})
 		}
-		if err != nil {
-			return err
-		}
+		return nil
+	})
+}
+
+func findErasedHere(ctx context.Context, g *dataGroup, q erasedQuery) ([][]byte, error) {
+	if err := g.ReadIndex(ctx); err != nil {
+		return nil, err
 	}
-	return nil
+	return q.matches(func(visit func(id []byte)) error { return g.visitIDs(q.Base, visit) })
+}
+
+// visitIDs passes the ids in the group's shard of a base, in its guards and in its feed.
+func (g *dataGroup) visitIDs(base schema.BaseID, visit func(id []byte)) error {
+	shard := g.sm.Shard(base)
+	if shard == nil {
+		return nil
+	}
+	err := shard.Read(func(v *storage.View) error {
+		var id []byte
+		for row := range uint32(v.Rows()) {
+			if v.Alive(row) {
+				id = v.AppendID(id[:0], row)
+				visit(id)
+			}
+		}
+		return nil
+	})
+	g.ledger(base).VisitIDs(visit)
+	if f := g.feed(base); f != nil && err == nil {
+		err = f.Visit(func(r *feed.Record) bool {
+			visit(r.ID)
+			return true
+		})
+	}
+	return err
 }

@@ -8,8 +8,11 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/musterdb/muster/cluster/backup"
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/internal/durable"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica"
@@ -20,55 +23,109 @@ import (
 // Restore writes a backup into a new or empty folder. A node starts alone on it, and first erases the contacts that were erased
 // after the backup. Other nodes may then join.
 func Restore(ctx context.Context, store *backup.Store, m *backup.Manifest, dir string) error {
-	ledger, err := ledgerToRestore(ctx, store, m)
+	r, err := newRestoration(ctx, store, m)
 	if err != nil {
 		return err
 	}
-	return restoration{files: m.Files, extra: map[string][]byte{ledgerName: ledger}, format: m.Format}.write(ctx, store, m.ID, dir)
-}
-
-// ledgerToRestore returns the ledger of a backup that this program can restore.
-func ledgerToRestore(ctx context.Context, store *backup.Store, m *backup.Manifest) (backup.Ledger, error) {
-	if newest := formatOf(replica.NewestVersion()); m.Format > newest {
-		return nil, fmt.Errorf("the backup %s has format %d, and this Muster reads up to format %d; use the newer Muster", m.ID, m.Format, newest)
-	}
-	return store.Ledger(ctx, m.Salt)
+	return r.write(ctx, dir)
 }
 
 // restoration is what a restored data folder is made of.
 type restoration struct {
+	store  *backup.Store
+	from   *backup.Manifest
 	files  []backup.StoredFile
 	extra  map[string][]byte // files beside the groups, by name
 	format int
-	image  func(w io.Writer, group string, content io.Reader) error // changes the images; nil copies them
+
+	cat  *catalog.Catalog // if not nil, it is written in place of the backup's
+	head []byte           // of the image of cat: the part that is the group's own
+	base *schema.Schema   // if not nil, the only one that is kept
+	seat seat
 }
 
-func (r restoration) write(ctx context.Context, store *backup.Store, id, dir string) error {
+// newRestoration describes the folder of a node that is alone and has the whole backup.
+func newRestoration(ctx context.Context, store *backup.Store, m *backup.Manifest) (*restoration, error) {
+	if newest := formatOf(replica.NewestVersion()); m.Format > newest {
+		return nil, fmt.Errorf("the backup %s has format %d, and this Muster reads up to format %d; use the newer Muster", m.ID, m.Format, newest)
+	}
+	ledger, err := store.Ledger(ctx, m.Salt)
+	if err != nil {
+		return nil, err
+	}
+	return &restoration{store: store, from: m, files: slices.Clone(m.Files), extra: map[string][]byte{ledgerName: ledger}, format: m.Format}, nil
+}
+
+// openCatalog reads the catalog of the backup, so that it can be changed.
+func (r *restoration) openCatalog(ctx context.Context) error {
+	if r.cat != nil {
+		return nil
+	}
+	var head bytes.Buffer
+	cat, err := catalog.New(), fmt.Errorf("it lacks the group %s", metaGroup)
+	if i := slices.IndexFunc(r.files, func(f backup.StoredFile) bool { return f.Group == metaGroup.String() }); i >= 0 {
+		err = r.store.Read(ctx, r.files[i:i+1], func(_ backup.File, content io.Reader) error {
+			if err := replica.CopyHead(&head, content); err != nil {
+				return err
+			}
+			return cat.Restore(content)
+		})
+	}
+	if err != nil {
+		return fmt.Errorf("the backup %s was not restored: %w", r.from.ID, err)
+	}
+	r.cat, r.head = cat, head.Bytes()
+	return nil
+}
+
+func (r *restoration) write(ctx context.Context, dir string) error {
 	folder, err := newFolderWriter(dir)
 	if err != nil {
 		return err
 	}
+	folder.seat = r.seat
 	for name, content := range r.extra {
 		err = errors.Join(err, durable.ReplaceFile(filepath.Join(dir, name), content))
 	}
 	if err == nil {
-		err = store.Read(ctx, r.files, func(f backup.File, content io.Reader) error {
-			return folder.add(f, func(w io.Writer) error {
-				if f.Feed == "" && r.image != nil {
-					return r.image(w, f.Group, content)
-				}
-				_, err := io.Copy(w, content)
-				return err
-			})
+		err = r.store.Read(ctx, r.files, func(f backup.File, content io.Reader) error {
+			return folder.add(f, func(w io.Writer) error { return r.copyFile(w, f, content) })
 		})
 	}
 	if err == nil {
 		err = folder.finish(r.format)
 	}
 	if err != nil {
-		return fmt.Errorf("the backup %s was not restored: %w; delete %s before you try again", id, err, dir)
+		return fmt.Errorf("the backup %s was not restored: %w; delete %s before you try again", r.from.ID, err, dir)
 	}
 	return nil
+}
+
+func (r *restoration) copyFile(w io.Writer, f backup.File, content io.Reader) error {
+	switch {
+	case f.Group == metaGroup.String() && r.cat != nil:
+		return writeCatalog(w, r.head, r.cat)
+	case f.Feed == "" && r.base != nil:
+		if err := replica.CopyHead(w, content); err != nil {
+			return err
+		}
+		return fsm.CopyBase(w, content, r.base.Base)
+	}
+	_, err := io.Copy(w, content)
+	return err
+}
+
+func writeCatalog(w io.Writer, head []byte, cat *catalog.Catalog) error {
+	image, err := cat.Snapshot()
+	if err != nil {
+		return err
+	}
+	defer image.Release()
+	if _, err := w.Write(head); err != nil {
+		return err
+	}
+	_, err = image.WriteTo(w)
+	return err
 }
 
 // folderWriter makes a data folder of the files of a backup.
@@ -76,7 +133,8 @@ type folderWriter struct {
 	dir     string
 	paced   bool // by limits: a server writes beside its logs
 	limits  replica.Limits
-	reached map[string]uint64 // by group
+	seat    seat
+	reached map[string]uint64 // by reachedKey
 }
 
 // newFolderWriter makes the folder, or finds it empty.
@@ -100,8 +158,16 @@ func newFolderWriter(dir string) (*folderWriter, error) {
 func (w *folderWriter) add(f backup.File, write func(io.Writer) error) error {
 	group := filepath.Join(w.dir, f.Group)
 	if f.Feed == "" {
-		w.reached[f.Group] = f.Index
-		return replica.Seed(replica.Config{Dir: group, Name: f.Group, Limits: w.limits}, f.Index, w.paced, write)
+		id, err := placement.FindGroup(f.Group)
+		if err != nil {
+			return err
+		}
+		w.reached[reachedKey(f.Group, w.seat.replicaID(id))] = f.Index
+		cfg := replica.Config{Dir: group, Name: f.Group, Limits: w.limits}
+		if w.seat.table == nil {
+			return replica.Seed(cfg, f.Index, w.paced, write)
+		}
+		return replica.SeedAmong(cfg, w.seat.members(id), f.Index, w.paced, write)
 	}
 	var content bytes.Buffer
 	if err := write(&content); err != nil {
@@ -110,10 +176,13 @@ func (w *folderWriter) add(f backup.File, write func(io.Writer) error) error {
 	return fsm.WriteFeedFile(group, schema.BaseID(f.Base), f.Feed, content.Bytes())
 }
 
-// finish writes the marker, without which no node starts on the folder. It names no node and no cluster.
+// finish writes the marker, without which no node starts on the folder. Without a seat it names no node and no cluster.
 func (w *folderWriter) finish(format int) error {
 	for _, id := range allGroups {
-		if w.reached[id.String()] == 0 {
+		if !w.seat.holds(id.String()) {
+			continue
+		}
+		if w.reached[reachedKey(id.String(), w.seat.replicaID(int(id)))] == 0 {
 			return fmt.Errorf("it lacks the group %s", id)
 		}
 		if err := durable.ReplaceFile(filepath.Join(w.dir, id.String(), reachedName), encodeReached(w.reached)); err != nil {
@@ -123,5 +192,13 @@ func (w *folderWriter) finish(format int) error {
 	if err := durable.ReplaceFile(filepath.Join(w.dir, restoredName), nil); err != nil {
 		return err
 	}
-	return writeMarker(w.dir, markerContent{Product: "muster", Format: format})
+	m := markerContent{Product: "muster", Format: format}
+	if t := w.seat.table; t != nil {
+		m.Node = w.seat.node
+		m.Member = &membership{Cluster: t.Cluster, Name: t.NameOf(m.Node), Replicas: replicasOn(t, m.Node), Addresses: addressesOf(t)}
+		if err := durable.ReplaceFile(memberFlag(w.dir), nil); err != nil {
+			return err
+		}
+	}
+	return writeMarker(w.dir, m)
 }

@@ -1,14 +1,8 @@
 package node
 
 import (
-	"context"
-	"errors"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"time"
 
-	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -50,33 +44,4 @@ func (u *upkeep) tidyFeeds() {
 			}
 		}
 	}
-}
-
-// restoredName is an empty file in a folder that was made of a backup, until its feeds know that.
-const restoredName = "restored"
-
-// branchFeeds tells the feeds of a restored folder that their next numbers may have been given out before, so that they refuse the
-// positions which are newer than the backup. It comes before the first new transition; a start that is cut off does it again.
-func (ls *liveSegments) branchFeeds(ctx context.Context) error {
-	n := ls.node
-	path := filepath.Join(n.cfg.Dir, restoredName)
-	if _, err := os.Stat(path); n.cfg.Dir == "" || n.membership() != nil || errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	err := forGroups(allGroups[:metaGroup], func(_ int, id groupID) error {
-		g := n.local(id)
-		for base, s := range g.sm.AllLive() {
-			if s.Feed() == nil || ls.derivation() == 1 {
-				continue
-			}
-			if _, err := settle(g.Propose(ctx, liveProposal(base, live.Branch()))); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-	return os.Remove(path)
 }

@@ -131,7 +131,7 @@ func (n *Node) SyncCatalogAsAsked(ctx context.Context) error {
 		return unread(err)
 	}
 	noteIndex(ctx, metaGroup, visibleIndex(n.meta))
-	return nil
+	return n.restorer.refusal()
 }
 
 // noteIndex adds to the request's session token how far it has read or written a group.

@@ -218,6 +218,9 @@ func (e *entrance) takeIn(ctx context.Context, req joinRequest) (w welcome, err 
 			return diag.New(diag.Invalid, diag.Span{}, "the cluster is at version %d, and this release knows the versions up to %d", w.Version, req.Knows).
 				WithHint("start the node with the release that the others run")
 		}
+		if err := n.restorer.refusal(); err != nil {
+			return err
+		}
 		if req.Replace {
 			if err := e.vacate(t, req.Node); err != nil {
 				return err

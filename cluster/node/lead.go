@@ -69,6 +69,7 @@ func (n *Node) leadCatalog(ctx context.Context) {
 	}
 	if n.membership() != nil {
 		n.schemas.lagging.Store(true)
+		loops.Go(func() { n.restorer.lead(ctx) })
 	} else {
 		select {
 		case n.tookCatalog <- n.startAlone(ctx):

@@ -107,6 +107,7 @@ type Node struct {
 	live     liveSegments
 	delivery *delivery
 	backups  backupKeeper
+	restorer restorer
 
 	tookCatalog chan error // the outcome of the first time that this node came to lead the catalog
 
@@ -148,18 +149,15 @@ func Open(cfg Config) (*Node, error) {
 			return nil, errors.Join(err, n.Close(context.Background()))
 		}
 	}
-	if err := n.live.branchFeeds(n.running); err != nil {
-		return nil, errors.Join(err, n.Close(context.Background()))
-	}
 	// After a restore, the contacts that were erased since the backup are erased again before a trigger or a client can see them.
-	if err := n.backups.replayErasures(n.running); err != nil {
+	if err := n.restorer.start(); err != nil {
 		return nil, errors.Join(err, n.Close(context.Background()))
 	}
 	n.backups.start()
 	n.upkeep.every(sweepConditionsEvery, n.live.conditions.Sweep)
 	n.upkeep.loops.Go(n.upkeep.tidyFeeds) // the replay has kept more, for it did not know the triggers
 	n.upkeep.every(tidyFeedsEvery, n.upkeep.tidyFeeds)
-	n.upkeep.keepLive()
+	n.restorer.afterwards(n.upkeep.keepLive)
 	n.followCluster()
 	if err := n.entrance.finishFounding(); err != nil {
 		return nil, errors.Join(err, n.Close(context.Background()))
@@ -181,7 +179,7 @@ func newNode(cfg Config) *Node {
 	n.catalog.Catalog, n.machineClock = n.cat, cfg.Clock
 	n.results = cache.NewStore(n.alloc, cfg.Leaves)
 	n.identity.node, n.entrance.node, n.health.node, n.placer.node = n, n, n, n
-	n.room.node, n.schemas.node, n.live.node, n.backups.node = n, n, n, n
+	n.room.node, n.schemas.node, n.live.node, n.backups.node, n.restorer.node = n, n, n, n, n
 	n.delivery = newDelivery(n)
 	return n
 }

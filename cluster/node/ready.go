@@ -68,6 +68,8 @@ func (ph *peerHealth) memberReady() error {
 		return n.meta.Err()
 	case n.meta.Withdrawn():
 		return n.room.exhaustedError()
+	case n.restorer.pending():
+		return n.restorer.refusal()
 	case n.meta.Leader() == "" || n.cat.Placement() == nil:
 		return errors.New("this node has no contact with a leader of the catalog; `muster admin status` shows the nodes")
 	}

@@ -41,6 +41,7 @@ func (n *Node) serveCalls() {
 	n.serveFeeds()
 	n.delivery.serve()
 	n.backups.serve()
+	n.restorer.serve()
 	n.serveCluster()
 }
 

@@ -67,6 +67,10 @@ func (n *Node) Status() Status {
 		g := groupStatus(t, group, &well, all)
 		st.Groups, st.Placed = append(st.Groups, g), st.Placed && g.Pending == ""
 	}
+	if why := n.restorer.refusal(); why != nil {
+		st.Placed = false
+		raise(&st, AlarmBackup, why.Error())
+	}
 	st.Settled = st.Placed && len(unsettledGroups(st)) == 0
 	raiseAlarms(&st)
 	raise(&st, AlarmLive, n.live.alarms()...)

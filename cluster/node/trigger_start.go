@@ -26,13 +26,13 @@ func (d *delivery) start() error {
 	switch {
 	case n.cfg.offline:
 	case !n.cfg.PauseTriggers:
-		close(d.serving)
+		n.restorer.afterwards(func() { close(d.serving) })
 	case n.membership() == nil:
 		return d.pauseTriggers(n.running)
 	default:
 		ctx := n.upkeep.ctx
 		n.upkeep.loops.Go(func() {
-			for d.pauseTriggers(ctx) != nil { // for want of a leader, which Ready tells
+			for n.restorer.pending() || d.pauseTriggers(ctx) != nil { // for want of a leader, which Ready tells
 				if wait.For(ctx, pauseAgainAfter) != nil {
 					return
 				}

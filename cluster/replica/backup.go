@@ -3,9 +3,11 @@ package replica
 import (
 	"errors"
 	"io"
+	"log/slog"
 	"path/filepath"
 
 	"github.com/hashicorp/raft"
+	"github.com/hashicorp/raft-wal/fs"
 )
 
 // Hold keeps proposals out of the group's log until release is called, which must be soon: everybody who writes waits.
@@ -49,6 +51,11 @@ func (p *Pin) Release() { p.state.Release() }
 // Seed makes cfg.Dir the directory of a group that begins with a pinned state, as its only voter. It starts a history of its own:
 // the members and terms of the group that was pinned are left behind. A paced one is written at the rate of images.
 func Seed(cfg Config, index uint64, paced bool, encode func(io.Writer) error) error {
+	return SeedAmong(cfg, []Member{{ID: "local", Voter: true}}, index, paced, encode)
+}
+
+// SeedAmong is Seed for one of several replicas. Each of them must be seeded with the same members, index and state.
+func SeedAmong(cfg Config, members []Member, index uint64, paced bool, encode func(io.Writer) error) error {
 	if err := MakeDir(cfg.Dir); err != nil {
 		return err
 	}
@@ -58,15 +65,35 @@ func Seed(cfg Config, index uint64, paced bool, encode func(io.Writer) error) er
 	}
 	images := newImageStore(cfg.Name, disk, cfg.Limits.withDefaults().SnapshotRate)
 	images.paced.Store(paced)
-	alone := raft.Configuration{Servers: []raft.Server{{Suffrage: raft.Voter, ID: "local", Address: "local"}}}
-	sink, err := images.Create(raft.SnapshotVersionMax, index, firstTerm, alone, index, nil)
+	var first raft.Configuration
+	for _, m := range members {
+		s := raft.Server{Suffrage: raft.Nonvoter, ID: raft.ServerID(m.ID), Address: raft.ServerAddress(m.ID)}
+		if m.Voter {
+			s.Suffrage = raft.Voter
+		}
+		first.Servers = append(first.Servers, s)
+	}
+	sink, err := images.Create(raft.SnapshotVersionMax, index, firstTerm, first, index, nil)
 	if err != nil {
 		return err
 	}
 	if err := encode(sink); err != nil {
 		return errors.Join(err, sink.Cancel())
 	}
-	return sink.Close()
+	if err := sink.Close(); err != nil || len(members) == 1 {
+		return err
+	}
+	return seedLog(cfg)
+}
+
+// seedLog begins an empty log. A replica with peers does not start without one: it might have forgotten a vote.
+func seedLog(cfg Config) error {
+	cfg.Limits, cfg.Logger, cfg.vfs = cfg.Limits.withDefaults(), slog.New(slog.DiscardHandler), logFS{fs.New()}
+	log, err := openLog(cfg, filepath.Join(cfg.Dir, "log"), func(error) {}) // the error is returned too
+	if err != nil {
+		return err
+	}
+	return errors.Join(log.SetUint64(keyCurrentTerm, firstTerm), log.Close())
 }
 
 // CopyHead copies the group's own part of what Pin.Encode wrote, and leaves r at the state machine's image.

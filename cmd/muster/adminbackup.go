@@ -19,6 +19,7 @@ type adminBackupCmd struct {
 	Create  backupCreateCmd  `cmd:"" default:"withargs" help:"Have a server back up the whole cluster while it runs (the default)."`
 	List    backupListCmd    `cmd:"" help:"List the backups of a store."`
 	Verify  backupVerifyCmd  `cmd:"" help:"Read a backup and compare it with its checksums."`
+	Plan    backupPlanCmd    `cmd:"" help:"Plan the restore of a backup into several nodes."`
 	Restore backupRestoreCmd `cmd:"" help:"Make a data folder of a backup."`
 	Prune   backupPruneCmd   `cmd:"" help:"Drop old backups."`
 	Keygen  backupKeygenCmd  `cmd:"" help:"Make a pair of keys for encrypted backups."`
@@ -162,10 +163,15 @@ type backupRestoreCmd struct {
 	backupChoice
 	Data string  `help:"Data folder to make, new or empty." required:"" placeholder:"DIR"`
 	Base *string `help:"Restore only this base." placeholder:"NAME"`
+	Plan *string `help:"File of muster admin backup plan: the folder gets only the groups of one node of a cluster." placeholder:"FILE"`
+	Name string  `help:"That node." placeholder:"NODE"`
 }
 
 // Run writes the data folder.
 func (c *backupRestoreCmd) Run(ctx context.Context, io streams) error {
+	if c.Plan != nil || c.Name != "" {
+		return c.byPlan(ctx, io)
+	}
 	store, m, err := c.open(ctx)
 	if err != nil {
 		return err
@@ -218,18 +224,23 @@ func (c *backupKeygenCmd) Run(io streams) error {
 	if err != nil {
 		return err
 	}
-	file, err := os.OpenFile(c.Identity, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if errors.Is(err, os.ErrExist) {
-		return fmt.Errorf("%s exists, and backups may need the key in it; choose another name", c.Identity)
-	} else if err != nil {
-		return err
-	}
-	_, err = file.WriteString(text)
-	if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
+	if err := writeNewFile(c.Identity, []byte(text), "backups may need the key in it"); err != nil {
 		return err
 	}
 	_, err = fmt.Fprintln(io.out, recipient)
 	return err
+}
+
+// writeNewFile writes a file that only its owner can read. It replaces none, for a reason that the error then gives.
+func writeNewFile(path string, content []byte, reason string) error {
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if errors.Is(err, os.ErrExist) {
+		return fmt.Errorf("%s exists, and %s; choose another name", path, reason)
+	} else if err != nil {
+		return err
+	}
+	_, err = file.Write(content)
+	return errors.Join(err, file.Sync(), file.Close())
 }
 
 type backupForgetCmd struct {

@@ -52,6 +52,21 @@ func TestBackupToBucket(t *testing.T) {
 		t.Errorf("the restored base has %q", got)
 	}
 
+	plan := filepath.Join(t.TempDir(), "plan")
+	const nodes = " --node a=a:1@x,b=b:1@y,c=c:1@z"
+	command(exitFailed, "need as many nodes", "admin backup plan --from STORE --node a=a:1,b=b:1 --plan", plan)
+	command(exitFailed, "of another node", "admin backup plan --from STORE"+nodes+",d=a:1 --plan", plan)
+	command(exitUsage, "NAME=HOST:PORT", "admin backup plan --from STORE"+nodes+",d:1 --plan", plan)
+	command(exitOK, "d gets 8 of 16 groups", "admin backup plan --from STORE"+nodes+",d=d:1@z --plan", plan)
+	command(exitFailed, "exists", "admin backup plan --from STORE"+nodes+" --plan", plan)
+	command(exitUsage, "together", "admin backup restore --from STORE --name d --data", broken)
+	command(exitUsage, "not for monday", "admin backup restore --from STORE monday --name d --data", broken, "--plan", plan)
+	command(exitFailed, "no node", "admin backup restore --from STORE --name e --data", broken, "--plan", plan)
+	command(exitOK, "--peer d:1 --zone z", "admin backup restore --from STORE --name d --data", t.TempDir(), "--plan", plan)
+	planned, _ := os.ReadFile(plan)
+	os.WriteFile(plan, bytes.Replace(planned, []byte(`"d:1"`), []byte(`"e:1"`), 1), 0o600)
+	command(exitFailed, "was changed", "admin backup restore --from STORE --name d --data", broken, "--plan", plan)
+
 	blobs, _ := bucket.ListBucket("backups", &gofakes3.Prefix{HasPrefix: true, Prefix: "shop/blobs/"}, gofakes3.ListBucketPage{})
 	bucket.DeleteObject("backups", blobs.Contents[0].Key)
 	command(exitFailed, "is missing or damaged", "admin backup verify --from STORE")

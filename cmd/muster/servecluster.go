@@ -86,19 +86,26 @@ func (f *clusterFlags) check(set *certs.Set) error {
 	case f.Peer == "":
 		return nil
 	case set == nil:
-		return usagef("nodes talk to each other over mutual TLS: make a set with `muster admin certs --dir certs`, copy it to every node, and add --certs certs")
+		return usagef("nodes talk to each other over mutual TLS: make a set with `muster admin certs --dir authority --for-servers certs`, copy certs to every node, and add --certs certs")
 	case f.Replace && f.Name == "":
 		return usagef("--replace needs the --name of the member whose place the node takes")
 	case f.ReplaceAfter < 0:
 		return usagef("--replace-after cannot be negative")
 	}
 	for _, address := range append([]string{cmp.Or(f.Advertise, f.Peer)}, f.Join...) {
-		switch host, _, err := net.SplitHostPort(address); {
-		case err != nil || strings.Contains(address, "/"):
-			return usagef("%q is not a peer address; write HOST:PORT, such as 10.0.0.1:7072", address)
-		case host == "" || net.ParseIP(host).IsUnspecified():
-			return usagef("other nodes cannot connect to %q; name the host, or say with --advertise HOST:PORT how they reach this node", address)
+		if err := checkPeerAddress(address); err != nil {
+			return err
 		}
+	}
+	return nil
+}
+
+func checkPeerAddress(address string) error {
+	switch host, _, err := net.SplitHostPort(address); {
+	case err != nil || strings.Contains(address, "/"):
+		return usagef("%q is not a peer address; write HOST:PORT, such as 10.0.0.1:7072", address)
+	case host == "" || net.ParseIP(host).IsUnspecified():
+		return usagef("other nodes cannot connect to %q; name the host, or say with --advertise HOST:PORT how they reach this node", address)
 	}
 	return nil
 }

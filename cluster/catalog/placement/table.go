@@ -36,6 +36,8 @@ type Table struct {
 	// Balancing is set from a change of the nodes until their loads are level. At other times an operator's moves stay.
 	Balancing bool   `json:"balancing,omitempty"`
 	Made      uint64 `json:"made,omitempty"` // how many replicas got a number
+	// Restoring is set in a cluster whose nodes were made of a backup, until the erasures since then are repeated. It serves nothing before.
+	Restoring bool `json:"restoring,omitempty"`
 }
 
 // Node is one server of the cluster.
