@@ -26,7 +26,7 @@ func TestDocsRunACluster(t *testing.T) {
 	}
 	needPrograms(t, "sh")
 	ports := ":" + unusedHundred(t)
-	text := strings.NewReplacer(":7070", ports+"01", ":710", ports+"0", ":720", ports+"1").Replace(readPage(t, "../../docs/how-to/run-a-cluster.md"))
+	text := strings.NewReplacer(":7070", ports+"01", ":710", ports+"0", ":720", ports+"1").Replace(readPage(t, "../../docs/tutorial/a-cluster-on-one-machine.md"))
 	blocks := regexp.MustCompile("(?s)```sh run\n(.*?)```\n(?:```text\n(.*?)```)?").FindAllStringSubmatch(text, -1)
 	if len(blocks) != strings.Count(text, "```sh") {
 		t.Fatal("a block of commands is not run")
