@@ -154,6 +154,10 @@ soak-tenants:     ## a quiet base beside endless loads and 100 greedy clients, o
 soak-cluster:     ## three nodes do everything at once; their memory, disk, files and goroutines must level off; an hour, or FOR=20m
 	MUSTER_SOAK_CLUSTER=$(or $(FOR),1h) $(GO) test -count=1 -timeout 0 -v -run 'TestSoakLevelsOff$$' ./bench/chaos
 
+.PHONY: handbook
+handbook:         ## follows the operators' handbook in network namespaces under load, and upgrades the release before by it; as root, on Debian
+	MUSTER_HANDBOOK=1 $(GO) test -count=1 -timeout 30m -v -run 'TestHandbook' ./bench/chaos
+
 .PHONY: chaos-disks
 chaos-disks:      ## disks that were rolled back unnoticed: the replicas that are outvoted are kept and can be read
 	MUSTER_CHAOS=1 $(GO) test -count=1 -run 'TestOutvotedReplicaIsKept|TestLeaderNamesAForgetfulFollower' ./cluster/clustertest

@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,13 +36,17 @@ type process struct {
 	data, log          string
 	flags              []string
 
+	// A node on another machine has these, and no command.
+	remote string // its URL
+	client *http.Client
+
 	cmd     *exec.Cmd
 	exited  chan struct{}
 	pid     atomic.Int64
 	serving atomic.Bool // clients go to it, as behind a load balancer that asks /readyz
 }
 
-func (p *process) url() string { return "http://" + p.host + httpPort }
+func (p *process) url() string { return cmp.Or(p.remote, "http://"+p.host+httpPort) }
 
 func (p *process) command(ctx context.Context, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, p.binary, args...)
@@ -166,7 +171,7 @@ func (p *process) request(ctx context.Context, method, path string, header http.
 		return "", err
 	}
 	req.Header = header
-	resp, err := httpClient.Do(req)
+	resp, err := cmp.Or(p.client, httpClient).Do(req)
 	if err != nil {
 		return "", err
 	}
