@@ -3,11 +3,13 @@ package clustertest
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"net"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -149,13 +151,28 @@ func TestClonedDisk(t *testing.T) {
 	c.Await("n3 is where it was", func(st node.Status) bool { return st.Settled && st.Nodes[2].Address == "n3" })
 }
 
+// logWatch notices a text in the lines of a log.
+type logWatch struct {
+	text string
+	seen atomic.Bool
+}
+
+func (w *logWatch) Write(line []byte) (int, error) {
+	if strings.Contains(string(line), w.text) {
+		w.seen.Store(true)
+	}
+	return len(line), nil
+}
+
 // TestAllNodesMove: with new addresses for all, one address in Join brings the cluster together. The nodes get zones meanwhile.
 func TestAllNodesMove(t *testing.T) {
 	var edit func(int, *node.Config)
 	c := startOnDisk(t, &edit)
 	c.track(0, 20)
 	c.KillAll()
+	missed := &logWatch{text: "address=n2"}
 	edit = func(i int, cfg *node.Config) {
+		cfg.Logger = slog.New(slog.NewTextHandler(missed, &slog.HandlerOptions{Level: slog.LevelWarn}))
 		dial := cfg.Cluster.Dial
 		cfg.Cluster.Address, cfg.Cluster.Join, cfg.Cluster.Zone = "new-"+Name(i), []string{"new-n1"}, []string{"a", "b", "b"}[i]
 		cfg.Cluster.Dial = func(ctx context.Context, address string) (net.Conn, error) {
@@ -165,9 +182,10 @@ func TestAllNodesMove(t *testing.T) {
 			return nil, syscall.EHOSTUNREACH
 		}
 	}
-	for i := range 3 {
-		c.Restart(i)
-	}
+	c.Restart(0)
+	c.Await("the log has the address of a node that has never answered", func(node.Status) bool { return missed.seen.Load() })
+	c.Restart(1)
+	c.Restart(2)
 	c.Settle()
 	c.Await("the addresses and zones are known", func(st node.Status) bool {
 		return st.Nodes[2].Address == "new-n3" && st.Nodes[2].Zone == "b" && hasAlarm("most of their voters in the zone b")(st)

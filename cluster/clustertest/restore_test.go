@@ -1,14 +1,20 @@
 package clustertest
 
 import (
+	"bytes"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/webhook"
 )
 
 // planned is a cluster whose folders are restored by a plan. No node of it runs at first.
@@ -63,12 +69,31 @@ func TestRestoreIntoSeveralNodes(t *testing.T) {
 		t.Skip("it waits for elections")
 	}
 	t.Parallel()
-	c, store := Start(t, Options{Nodes: 1, OnDisk: true}), t.TempDir()
+	var accepting, leaked, delivered atomic.Bool
+	receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		switch {
+		case !accepting.Load():
+			w.WriteHeader(http.StatusServiceUnavailable)
+		case bytes.Contains(body, []byte("secret-")):
+			leaked.Store(true)
+		case bytes.Contains(body, []byte("unsent")):
+			delivered.Store(true)
+		}
+	}))
+	t.Cleanup(receiver.Close)
+	guard, err := webhook.NewGuard([]string{receiver.Listener.Addr().String()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	allow := func(_ int, cfg *node.Config) { cfg.TriggerGuard = guard }
+	c, store := Start(t, Options{Nodes: 1, OnDisk: true, Configure: allow}), t.TempDir()
 	c.createLiveShop(16)
+	c.Ask(0, "shop", "CREATE TRIGGER hook ON SEGMENT big POST '"+receiver.URL+"'")
 	c.Ask(0, "shop", "CREATE EVENT buy (amount INT)")
 	c.loadCustomers(2000)
 	c.Ask(0, "shop", "CREATE STATIC SEGMENT chosen AS tag < 't5'")
-	for _, id := range []string{"secret-early", "secret-late", "secret-deleted"} {
+	for _, id := range []string{"secret-early", "secret-late", "secret-deleted", "unsent"} {
 		c.Ask(0, "shop", "UPSERT CONTACT '"+id+"' SET n = 1")
 	}
 	c.Ask(0, "shop", "DELETE CONTACT 'secret-deleted'")
@@ -77,12 +102,14 @@ func TestRestoreIntoSeveralNodes(t *testing.T) {
 	c.Ask(0, "shop", "DELETE CONTACT 'secret-deleted' NOW")
 
 	r := planCluster(t, store, nil, 4)
+	r.opt.Configure = allow
 	for i := range 3 {
 		r.restore(i, r.Dir(i))
 	}
 	c.Ask(0, "shop", "DELETE CONTACT 'secret-late' NOW") // only the last folder knows of it
 	want := c.exportHash(0)
 	c.KillAll()
+	accepting.Store(true)
 	if len(filesHolding(r.dir, "secret-")) == 0 {
 		t.Fatal("the test cannot see ids in files")
 	}
@@ -97,7 +124,10 @@ func TestRestoreIntoSeveralNodes(t *testing.T) {
 		r.Restart(i)
 	}
 	r.Await("the leader misses the node with the folder of another plan", func(node.Status) bool {
-		return slices.ContainsFunc([]int{0, 1, 2}, func(i int) bool { return alarmWith(r.Node(i).Status(), "n4 does not answer") })
+		return slices.ContainsFunc([]int{0, 1, 2}, func(i int) bool {
+			st := r.Node(i).Status()
+			return alarmWith(st, "n4 does not answer") && strings.Contains(st.Nodes[3].Error, "belongs to the cluster")
+		})
 	})
 	for i := range 3 {
 		if got, err := r.Try(i, "shop", "COUNT"); err == nil || !strings.Contains(err.Error(), "restored from a backup") || r.Node(i).Ready() == nil || r.Node(i).Status().Placed {
@@ -118,12 +148,16 @@ func TestRestoreIntoSeveralNodes(t *testing.T) {
 	if found := filesHolding(r.dir, "secret-"); len(found) > 0 {
 		t.Errorf("erased ids are in %v", found)
 	}
+	r.Await("the trigger sends what waited", func(node.Status) bool { return delivered.Load() || leaked.Load() })
+	if leaked.Load() {
+		t.Error("the trigger has sent an erased contact")
+	}
 	r.Ask(1, "shop", "UPSERT CONTACT 'secret-late' SET n = 1, brand_new = 1")
 	r.Settle()
 	r.Stop(0)
 	r.Restart(0)
-	r.want(0, "SELECT id FROM contacts WHERE IN SEGMENT big", "secret-late")
-	startOn(t, restore(t, store, r.backUp(2, store).ID), 1, 0).want(0, "SELECT id FROM contacts WHERE n = 1", "secret-late")
+	r.want(0, "SELECT id FROM contacts WHERE IN SEGMENT big ORDER BY id", "secret-late\nunsent")
+	startOn(t, restore(t, store, r.backUp(2, store).ID), 1, 0).want(0, "SELECT id FROM contacts WHERE n = 1 ORDER BY id", "secret-late\nunsent")
 }
 
 func TestRestoreOneBaseIntoSeveralNodes(t *testing.T) {
