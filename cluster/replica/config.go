@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft-wal/fs"
 	"github.com/hashicorp/raft-wal/types"
 
+	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/replica/command"
 )
 
@@ -119,7 +120,9 @@ type Config struct {
 	SnapshotGate chan struct{}
 	// Loading says whether a load needs the node's cores and disk. Limits.ReplayBudget is four times as long meanwhile. Nil is never.
 	Loading func() bool
-	Limits  Limits
+	// Syncs counts how long each write to the log takes, and Commits how long each proposal takes until it is applied. Both may be nil.
+	Syncs, Commits *telemetry.Histogram
+	Limits         Limits
 	// Behaviours are those of the cluster's versions, from 1 on; default are all that this program knows.
 	Behaviours []Behaviour
 

@@ -19,6 +19,7 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 
 	"github.com/musterdb/muster/cluster/internal/findfiles"
+	"github.com/musterdb/muster/cluster/internal/telemetry"
 )
 
 // rawLog is what raft-wal and raft's in-memory store have in common.
@@ -37,6 +38,7 @@ type logStore struct {
 	files *segmentFiler
 	fatal func(error)
 	stall time.Duration
+	syncs *telemetry.Histogram
 
 	stored atomic.Int64 // bytes stored since the start
 	failed atomic.Pointer[error]
@@ -46,7 +48,7 @@ type logStore struct {
 // openLog opens or creates the log of a group, after checking and repairing
 // the tail, see repairTail.
 func openLog(cfg Config, dir string, fatal func(error)) (_ *logStore, err error) {
-	l := &logStore{group: cfg.Name, dir: dir, fatal: fatal, stall: cfg.Limits.StallTimeout}
+	l := &logStore{group: cfg.Name, dir: dir, fatal: fatal, stall: cfg.Limits.StallTimeout, syncs: cfg.Syncs}
 	if cfg.Dir == "" {
 		l.raw = raft.NewInmemStore()
 		return l, nil
@@ -144,6 +146,7 @@ func (l *logStore) StoreLogs(logs []*raft.Log) error {
 		return err
 	}
 	sealed, size := sealRecords(logs)
+	defer l.syncs.AddSince(time.Now())
 	if err := l.watched(func() error { return l.raw.StoreLogs(sealed) }); err != nil {
 		return l.fail(fmt.Errorf("%w: storing entry %d in %s: %w", ErrFatal, logs[0].Index, l.dir, err))
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -31,7 +32,8 @@ type Future struct {
 	done    chan struct{}
 	results []Result // of a list one for each command that was not left out, at least one
 	err     error
-	bytes   int64 // taken from the budget with one slot; 0 for an entry that took neither
+	began   time.Time // zero for an entry that is not timed
+	bytes   int64     // taken from the budget with one slot; 0 for an entry that took neither
 }
 
 // Done is closed when the outcome is known.
@@ -122,11 +124,11 @@ func (g *Group) submit(ctx context.Context, list ...Proposal) (*Future, error) {
 	}
 	// The budget is taken before proposeMu: the wait for it can be long, and it guarantees room in the queues, so enqueue never
 	// blocks.
-	bytes := min(int64(size), g.cfg.Limits.OutstandingBytes)
+	bytes, began := min(int64(size), g.cfg.Limits.OutstandingBytes), time.Now()
 	if err := g.budget.acquire(ctx, bytes, g.closing); err != nil {
 		return nil, err
 	}
-	f := &Future{done: make(chan struct{}), bytes: bytes}
+	f := &Future{done: make(chan struct{}), bytes: bytes, began: began}
 	if err := g.enqueue(list, f); err != nil {
 		g.budget.release(bytes)
 		return nil, err
@@ -195,6 +197,9 @@ func (g *Group) complete() {
 		p.ours.err = outcome(err)
 		if errors.Is(err, ErrPoisoned) && g.replicated() { // the others may apply it
 			p.ours.err = fmt.Errorf("%w: %w", ErrOutcomeUnknown, err)
+		}
+		if err == nil && !p.ours.began.IsZero() {
+			g.cfg.Commits.AddSince(p.ours.began)
 		}
 		// The budget is released before the caller is woken, so that its next proposal finds room.
 		if p.ours.bytes > 0 {

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
+	"syscall"
 	"time"
 )
 
@@ -133,7 +135,17 @@ func (n *Network) logRefusal(from net.Addr, err error) {
 		n.lastRefusal = time.Now()
 	}
 	n.mu.Unlock()
-	if due {
-		n.cfg.Logger.Warn("the peer port refused a connection", "from", fmt.Sprint(from), "err", err)
+	if !due {
+		return
 	}
+	msg := "the peer port refused a connection"
+	if unfinished(err) {
+		msg = "a handshake on the peer port did not finish: the caller gave up, or one side is too slow"
+	}
+	n.cfg.Logger.Warn(msg, "from", fmt.Sprint(from), "err", err)
+}
+
+// unfinished says whether a handshake ended before anything of the caller was judged.
+func unfinished(err error) bool {
+	return errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
 }
