@@ -7,23 +7,24 @@ import (
 
 // The kinds of alarms, as Status.AlarmKinds counts them.
 const (
-	AlarmNodeDown  = "node_down"
-	AlarmLink      = "link"
-	AlarmDisk      = "disk"
-	AlarmMemory    = "memory"
-	AlarmClock     = "clock"
-	AlarmReplica   = "replica"
-	AlarmNoLeader  = "no_leader"
-	AlarmFewVoters = "few_voters"
-	AlarmIdentity  = "identity"
-	AlarmLive      = "live" // a live segment or a trigger cannot go on
-	AlarmBackup    = "backup"
-	AlarmOther     = "other"
+	AlarmNodeDown    = "node_down"
+	AlarmLink        = "link"
+	AlarmDisk        = "disk"
+	AlarmMemory      = "memory"
+	AlarmClock       = "clock"
+	AlarmReplica     = "replica"
+	AlarmNoLeader    = "no_leader"
+	AlarmFewVoters   = "few_voters"
+	AlarmIdentity    = "identity"
+	AlarmLive        = "live" // a live segment or a trigger cannot go on
+	AlarmBackup      = "backup"
+	AlarmCertificate = "certificate"
+	AlarmOther       = "other"
 )
 
 // AlarmKinds returns all kinds of alarms.
 func AlarmKinds() []string {
-	return []string{AlarmNodeDown, AlarmLink, AlarmDisk, AlarmMemory, AlarmClock, AlarmReplica, AlarmNoLeader, AlarmFewVoters, AlarmIdentity, AlarmLive, AlarmBackup, AlarmOther}
+	return []string{AlarmNodeDown, AlarmLink, AlarmDisk, AlarmMemory, AlarmClock, AlarmReplica, AlarmNoLeader, AlarmFewVoters, AlarmIdentity, AlarmLive, AlarmBackup, AlarmCertificate, AlarmOther}
 }
 
 // FewVotersAlarm is how the alarm of the kind AlarmFewVoters begins. The release before names no kinds.

@@ -176,6 +176,7 @@ func (n *Node) followCluster() {
 	}
 	var held uint64 // the revision of the placement whose replicas this node has
 	n.identity.follow()
+	n.logMembership()
 	n.upkeep.every(hurriedProbe, n.health.probePeers)
 	n.health.trials = map[string]directTrial{}
 	n.upkeep.every(measureEvery, func() { n.health.chooseRelays(); n.health.noteLinks(); n.health.noteLeaders() })
@@ -184,12 +185,12 @@ func (n *Node) followCluster() {
 	n.upkeep.every(hurriedProbe, func() { held = n.followPlacement(n.running, held) })
 }
 
-// clusterNotes are the alarms of the status. A node that is alone has those of its room, live segments, triggers and backups only.
+// clusterNotes are the alarms of the status. A node that is alone has those of its room, live segments, triggers, backups and certificates only.
 func (n *Node) clusterNotes() (notes []string) {
 	if n.membership() == nil {
 		st := Status{AlarmKinds: map[string]int{}}
 		n.room.read().describe(&st, &NodeStatus{Name: "the server"})
-		return slices.Concat(st.Alarms, n.live.alarms(), n.backups.alarms())
+		return slices.Concat(st.Alarms, n.live.alarms(), n.backups.alarms(), n.certificates.alarms())
 	}
 	return n.Status().Alarms
 }

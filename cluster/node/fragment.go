@@ -57,7 +57,7 @@ func (n *Node) onFragments(ctx context.Context, ids []groupID, level consistency
 		return err
 	})
 	if known, ok := errors.AsType[*diag.Error](err); ok && known.Reason == diag.NoLeader && failed != nil {
-		return n.noLeader(failed.of[0], failed)
+		return n.noLeader(ctx, failed.of[0], failed)
 	}
 	return gone(err)
 }

@@ -178,6 +178,7 @@ func (n *Node) groupConfig(id groupID, sm replica.StateMachine) replica.Config {
 		StateMachine: sm, Logger: n.cfg.Logger, Clock: n.cfg.Clock, ClockSetBack: n.clockSetBack,
 		Disk: n.disk, Fatal: n.cfg.Fatal, Loading: n.loading, SnapshotGate: n.imageGate, Limits: n.cfg.Limits, Behaviours: n.cfg.behaviours,
 		Abstains: n.identity.abstaining[id].Load, Forgetful: func(other string, acknowledged, has uint64) { n.identity.noteForgetful(id, other, acknowledged, has) },
+		Syncs: &n.syncs, Commits: &n.commits,
 		Lead: func(ctx context.Context) { n.lead(ctx, id) },
 	}
 }

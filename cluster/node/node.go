@@ -13,8 +13,10 @@ import (
 
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/cluster/transport/certs"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/exec/cache"
@@ -61,6 +63,8 @@ type Config struct {
 	BackupSchedule BackupSchedule
 	// BackupRecipients encrypts every backup into a store.
 	BackupRecipients backup.Recipients
+	// Certificates, if not nil, says when those end that the server uses. The node raises an alarm a month before.
+	Certificates func() []certs.End
 	// Cluster connects the node to others. Without it the node is alone.
 	Cluster *ClusterConfig
 	// ManualFinalize keeps the version of the cluster, and so the data format, until an operator raises it. Until then the
@@ -118,6 +122,9 @@ type Node struct {
 	confirmed confirmations
 	stamps    [schema.Groups]atomic.Int64 // the newest that reads have met, ms
 
+	certificates   certificateWatch
+	syncs, commits telemetry.Histogram // of all replicas
+
 	setBack setBacks
 	keep    *keepClock
 	reached *reached // nil if nothing is on disk
@@ -154,6 +161,7 @@ func Open(cfg Config) (*Node, error) {
 		return nil, errors.Join(err, n.Close(context.Background()))
 	}
 	n.backups.start()
+	n.watchCertificates()
 	n.upkeep.every(sweepConditionsEvery, n.live.conditions.Sweep)
 	n.upkeep.loops.Go(n.upkeep.tidyFeeds) // the replay has kept more, for it did not know the triggers
 	n.upkeep.every(tidyFeedsEvery, n.upkeep.tidyFeeds)

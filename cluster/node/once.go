@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/replica/command"
@@ -75,6 +76,9 @@ func (n *Node) retryWrite(ctx context.Context, id groupID, unknown bool, attempt
 		return nil
 	}
 	refused := refusal(err)
+	if refused.Code == diag.Unavailable {
+		telemetry.Blame(ctx, id.String())
+	}
 	if unknown && refused.Code == diag.Unavailable {
 		return diag.New(diag.Unavailable, diag.Span{}, "it is not known whether the write took effect: %v", err).
 			WithHint(sendAgainHint).Because(diag.OutcomeUnknown)

@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/admission"
+	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/exec/aggregate"
@@ -192,6 +193,7 @@ func (r *reading) turn(ctx context.Context, id groupID, limit int64, use func(ou
 			return use(p)
 		})
 		if misrouted(err) && r.n.network != nil && (began || r.relative()) {
+			telemetry.Blame(ctx, id.String())
 			return diag.New(diag.Unavailable, diag.Span{}, "the node %s was lost while it answered for the group %s: %v", r.n.nameOf(from.fragments[i].node), id, err).
 				WithHint("the answer is not complete; send the statement again")
 		}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/replica/command"
 )
@@ -57,6 +58,8 @@ type report struct {
 	Zone   string
 	Alarms []string  // about who it is
 	Aside  []groupID // whose replicas that differed are on its disk
+
+	Certificates []string // that end soon, as alarms
 }
 
 // replicaReport is zero where the node has no replica of the group.
@@ -83,6 +86,8 @@ type heard struct {
 	run     string // that holds the node's id; empty if it runs the release before
 	address string // where that run says that it is
 	err     string // why the last probe failed
+
+	roundTrips *telemetry.Histogram // of the probes that it has answered; nil before the first
 }
 
 type reports struct {
@@ -153,6 +158,7 @@ func (ph *peerHealth) report() *report {
 	r := &report{Node: n.id, Clock: n.machineClock(), Knows: n.newestVersion(), ManualFinalize: n.cfg.ManualFinalize, Stopping: n.stopping.Load()}
 	r.Copes, r.Room, r.Unreached, r.Relays, r.Unled = true, n.room.read(), ph.unreached(), ph.relays(), ph.unled()
 	r.Short, r.Troubles = n.room.shortForOld(r.Room), n.live.ownTroubles()
+	r.Certificates = n.certificates.alarms()
 	if c := n.cfg.Cluster; c != nil {
 		r.Address, r.Release, r.Zone = c.Address, c.Release, c.Zone
 	}
@@ -238,8 +244,9 @@ func (ph *peerHealth) probe(ctx context.Context, node string) {
 	n := ph.node
 	asking, cancel := context.WithTimeout(ctx, max(probeTimeout, n.cfg.Cluster.Silence+probeEvery))
 	defer cancel()
-	began := time.Now()
-	theirs, err := reportCall.ask(asking, n, node, ph.report())
+	ours, began := ph.report(), time.Now()
+	theirs, err := reportCall.ask(asking, n, node, ours)
+	roundTrip := time.Since(began)
 	if ctx.Err() != nil {
 		return
 	}
@@ -254,6 +261,10 @@ func (ph *peerHealth) probe(ctx context.Context, node string) {
 		changed = h.up != (err == nil) || err != nil && h.err == "" // also the first failure after a start
 		if h.up, h.failed, h.err = err == nil, err != nil, ""; h.up {
 			h.take(theirs)
+			if h.roundTrips == nil {
+				h.roundTrips = new(telemetry.Histogram)
+			}
+			h.roundTrips.Add(roundTrip)
 		} else {
 			h.err = err.Error()
 		}

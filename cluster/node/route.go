@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/transport/peer"
@@ -164,10 +166,21 @@ func (n *Node) holdersOf(id groupID) (nodes []string) {
 
 // nameOf returns what people call a node.
 func (n *Node) nameOf(node string) string {
-	if t := n.cat.Placement(); t != nil {
+	if t := n.cat.Placement(); t != nil && t.Node(node) != nil {
 		return t.NameOf(node)
 	}
-	return node
+	// The catalog of a node that has just joined or started may be behind.
+	if h := n.health.reports.get(node); h.report != nil && h.Card.Name != "" {
+		return h.Card.Name
+	}
+	switch m := n.membership(); {
+	case m == nil:
+		return node
+	case node == n.id:
+		return cmp.Or(m.Name, node)
+	default:
+		return cmp.Or(m.Addresses[node], node)
+	}
 }
 
 var routingErrors = []error{
@@ -200,7 +213,7 @@ func (n *Node) retry(ctx context.Context, id groupID, attempt func() error) erro
 		case id == metaGroup && n.meta.Withdrawn():
 			return n.room.exhaustedError()
 		case time.Now().After(deadline):
-			return n.noLeader(id, err)
+			return n.noLeader(ctx, id, err)
 		}
 		n.health.reports.hurry()
 		if err := n.sleep(ctx, pause); err != nil {
@@ -223,7 +236,8 @@ func (n *Node) sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-func (n *Node) noLeader(id groupID, last error) error {
+func (n *Node) noLeader(ctx context.Context, id groupID, last error) error {
+	telemetry.Blame(ctx, id.String())
 	n.cfg.Logger.Debug("no leader of a group answers", "group", id.String(), "err", last)
 	var holders []string
 	for _, node := range n.holdersOf(id) {

@@ -58,6 +58,11 @@ func (n *Node) Status() Status {
 			s.State = stateDrained
 		}
 		n.room.roomOf(m.ID).describe(&st, &s)
+		if h.up { // what a node that is down has said may be mended by now
+			for _, alarm := range h.Certificates {
+				raise(&st, AlarmCertificate, "on "+cmp.Or(m.Name, "the server")+": "+alarm)
+			}
+		}
 		st.Nodes = append(st.Nodes, s)
 	}
 	well := *o // nothing waits for a sick node to catch up or to lead
