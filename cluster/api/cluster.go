@@ -28,7 +28,15 @@ func (s *Session) Operate(ctx context.Context, op node.Operation) (string, error
 	if op.Force {
 		action += " by force"
 	}
-	return guard(ctx, s, policy.Server(action).Announce(), "", func(ctx context.Context) (string, error) { return s.node.Operate(ctx, op) })
+	return guard(ctx, s, policy.Server(action).Announce(), "", func(ctx context.Context) (string, error) {
+		said, err := s.node.Operate(ctx, op)
+		if err != nil {
+			s.cfg.Logger.Warn("an operator's change of the cluster has failed", s.logAttrs("operation", action, "err", err)...)
+		} else {
+			s.cfg.Logger.Info("an operator changes the cluster", s.logAttrs("operation", action, "answer", said)...)
+		}
+		return said, err
+	})
 }
 
 // ClusterMetrics returns the status that the nodes have last reported.

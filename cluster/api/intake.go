@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"io"
+	"time"
 
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
@@ -30,6 +31,7 @@ func (s *Session) Ingest(ctx context.Context, req intake.Request) (*intake.Resul
 		if err := s.node.AdmitRows(); err != nil {
 			return nil, err
 		}
+		defer s.metrics.Batches.AddSince(time.Now())
 		if !s.anonymous() {
 			req.Body = revocableBody{req.Body, s}
 		}
@@ -134,6 +136,7 @@ func (s *Session) LoadBlocks(ctx context.Context, base string, blocks []intake.B
 		if err := s.node.AdmitRows(); err != nil {
 			return nil, err
 		}
+		defer s.metrics.Blocks.AddSince(time.Now())
 		return s.intake.LoadBlocks(ctx, base, blocks)
 	})
 }
@@ -141,6 +144,7 @@ func (s *Session) LoadBlocks(ctx context.Context, base string, blocks []intake.B
 // LoadRows takes a block of a load of a look-up: see [intake.Writer.LoadRows].
 func (s *Session) LoadRows(ctx context.Context, base, lookup string, b intake.Block) (*intake.Result, error) {
 	return forLoad(ctx, s, base, b.Silent, func(ctx context.Context, _ *schema.Schema) (*intake.Result, error) {
+		defer s.metrics.Blocks.AddSince(time.Now())
 		return s.intake.LoadRows(ctx, base, lookup, b)
 	})
 }

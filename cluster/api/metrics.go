@@ -5,6 +5,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/musterdb/muster/cluster/internal/telemetry"
+	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/storage/change"
@@ -22,6 +24,8 @@ type Metrics struct {
 	Watches         atomic.Int64 // that run now
 
 	Latencies [KindWatch]Latencies // of statements, by Kind
+	Batches   Latencies            // of rows, from their first byte on
+	Blocks    Latencies            // of the requests of loads
 }
 
 func newMetrics() *Metrics { return &Metrics{} }
@@ -30,7 +34,7 @@ func (m *Metrics) statement(s Stats, err error) {
 	m.Statements.Add(1)
 	if s.Kind != KindWatch {
 		m.StatementMicros.Add(uint64(s.Elapsed.Microseconds()))
-		m.Latencies[s.Kind].add(s.Elapsed)
+		m.Latencies[s.Kind].Add(s.Elapsed)
 	}
 	m.RowsAnswered.Add(uint64(s.Rows))
 	if err != nil {
@@ -64,26 +68,19 @@ func (k Kind) String() string {
 }
 
 // LatencyBounds are the upper ends of a histogram's buckets but the last, which has none.
-var LatencyBounds = [...]time.Duration{
-	100 * time.Microsecond, 250 * time.Microsecond, 500 * time.Microsecond, time.Millisecond, 2500 * time.Microsecond, 5 * time.Millisecond,
-	10 * time.Millisecond, 25 * time.Millisecond, 50 * time.Millisecond, 100 * time.Millisecond, 250 * time.Millisecond, 500 * time.Millisecond,
-	time.Second, 2500 * time.Millisecond, 5 * time.Second, 10 * time.Second, 30 * time.Second, time.Minute,
-}
+var LatencyBounds = telemetry.Bounds
 
 // Latencies is a histogram.
-type Latencies struct {
-	Buckets [len(LatencyBounds) + 1]atomic.Uint64 // how many took so long, not those of shorter buckets too
-	Nanos   atomic.Uint64                         // all together
-}
+type Latencies = telemetry.Histogram
 
-func (l *Latencies) add(took time.Duration) {
-	i := 0
-	for i < len(LatencyBounds) && took > LatencyBounds[i] {
-		i++
-	}
-	l.Buckets[i].Add(1)
-	l.Nanos.Add(uint64(max(0, took)))
-}
+// Traffic returns the counts of requests, to which the doors add.
+func (s *Service) Traffic() *telemetry.Traffic { return &s.traffic }
+
+// Identity returns who the node is.
+func (s *Service) Identity() node.Identity { return s.node.Identity() }
+
+// Vitals returns the node's.
+func (s *Service) Vitals() node.Vitals { return s.node.Vitals() }
 
 // BaseTotals is what one base holds.
 type BaseTotals struct {
@@ -98,7 +95,8 @@ type BaseTotals struct {
 	Transitions  uint64 // since the base was made
 	FeedBytes    int64  // of the transitions that are kept
 	Lag          time.Duration
-	Stalled      int // live segments
+	Stalled      int   // live segments
+	Waiting      int64 // transitions: see node.WaitingTransitions
 	// Oldest is the age of the oldest transition that is kept. Complete is how far back all are, or negative if none was dropped.
 	Oldest, Complete time.Duration
 }
@@ -111,6 +109,7 @@ func (s *Service) Totals(most int) (out []BaseTotals, all int) {
 		b := BaseTotals{Base: sch.Name, Contacts: int64(t.Contacts), Events: int64(t.Events), Bytes: t.Bytes, Lag: s.node.LocalLiveLag(sch)}
 		b.Transitions, b.FeedBytes = s.node.Transitions(sch)
 		b.OldestKey, b.KeysFill = s.node.KeysOf(sch)
+		b.Waiting = s.node.WaitingTransitions(sch)
 		b.Oldest, b.Complete = s.node.KeptFor(sch)
 		for _, stall := range s.node.Stalls(sch) {
 			b.Stalled, b.Lag = b.Stalled+1, max(b.Lag, stall.Lag(s.node.Clock(sch)))
@@ -133,6 +132,9 @@ type TriggerTotals struct {
 	Current bool
 	node.TriggerHealth
 	Failures, Delivered uint64
+	// Guarded says that the trigger has guards and that all groups have answered, without which Held is not known.
+	Guarded bool
+	Held    guard.Summary
 }
 
 // triggerTotalsWithin keeps a leader that does not answer from holding up all metrics.
@@ -153,9 +155,13 @@ func (s *Service) TriggerTotals(most int) (out []TriggerTotals) {
 			continue
 		}
 		lag, stalls, now := s.node.LocalLiveLag(sch), s.node.Stalls(sch), s.node.Clock(sch)
+		held, unanswered := s.node.GuardSummaries(ctx, sch)
 		for _, t := range triggers {
 			st := status[t.ID]
-			out = append(out, TriggerTotals{sch.Name, t.Name, len(t.Parked), err == nil, node.HealthOf(t, st, lag, stalls[t.Segment], now), st.Failures, st.Delivered})
+			out = append(out, TriggerTotals{
+				Base: sch.Name, Trigger: t.Name, Parked: len(t.Parked), Current: err == nil, TriggerHealth: node.HealthOf(t, st, lag, stalls[t.Segment], now),
+				Failures: st.Failures, Delivered: st.Delivered, Guarded: t.Guarding != nil && unanswered == nil, Held: held[t.ID],
+			})
 		}
 	}
 	return out

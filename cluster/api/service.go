@@ -14,6 +14,7 @@ import (
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/intake"
+	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/cache"
 	"github.com/musterdb/muster/query/ast"
@@ -33,6 +34,8 @@ type Config struct {
 	ProgressEvery time.Duration
 	// Logger gets a line for each statement that fails for a reason that is not the user's.
 	Logger *slog.Logger
+	// LogLevel, if not nil, is the level of the process's loggers, which an administrator may change.
+	LogLevel *slog.LevelVar
 	// RequireLogin makes Login refuse a request without credentials.
 	RequireLogin bool
 	// AuditDir is the folder of the audit log; empty keeps its newest entries in memory.
@@ -47,6 +50,7 @@ type Service struct {
 	node     *node.Node
 	cfg      Config
 	metrics  *Metrics
+	traffic  telemetry.Traffic
 	running  running
 	watches  watchShares
 	prepared *prepared
@@ -80,6 +84,7 @@ func New(n *node.Node, cfg Config) *Service {
 		prepared: newPrepared(), texts: newTexts(), singles: newSingles(), watching: watching, endWatches: endWatches,
 		logins: auth.NewAuthenticator(n.Catalog()), audit: audit.NewBounded(cfg.AuditDir, cfg.AuditRetention, cfg.Logger),
 	}
+	s.traffic.ListServerFailures()
 	s.serveOtherNodes()
 	return s
 }

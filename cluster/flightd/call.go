@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/query/diag"
 )
@@ -44,7 +45,7 @@ func callOf(ctx context.Context) *call { return ctx.Value(callKey{}).(*call) }
 func (s *Server) intercept(impl any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
 	from, _ := peer.FromContext(stream.Context())
 	c := &call{ServerStream: stream, server: s, method: info.FullMethod, conn: from.Addr.(meteredAddr).conn, done: make(chan error, 1)}
-	c.ctx = context.WithValue(stream.Context(), callKey{}, c)
+	c.ctx = context.WithValue(telemetry.WithBlame(stream.Context()), callKey{}, c)
 	if info.FullMethod == grpc_health_v1.Health_Check_FullMethodName {
 		c.holdBack()
 		return stream.SendMsg(s.health())
@@ -52,7 +53,7 @@ func (s *Server) intercept(impl any, stream grpc.ServerStream, info *grpc.Stream
 	select {
 	case s.calls <- struct{}{}:
 	default:
-		return statusOf(stream, c.refuse(busy("calls")))
+		return c.finish(c.refuse(busy("calls")))
 	}
 	go func() {
 		defer func() { <-s.calls }()
@@ -62,7 +63,7 @@ func (s *Server) intercept(impl any, stream grpc.ServerStream, info *grpc.Stream
 	if known, _ := errors.AsType[*diag.Error](err); c.session == nil || known != nil && known.Code == diag.RateLimited { // nothing ends a call before its login has returned
 		c.holdBack()
 	}
-	return statusOf(stream, err)
+	return c.finish(err)
 }
 
 func (c *call) handle(impl any, handler grpc.StreamHandler) (err error) {

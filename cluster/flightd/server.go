@@ -23,6 +23,7 @@ import (
 	"google.golang.org/grpc/reflection"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/listener"
 )
 
@@ -71,6 +72,7 @@ type Server struct {
 	draining  atomic.Bool
 	uploads   budget
 	callers   callers
+	failures  *telemetry.FailureLog
 	strangers listener.Strangers
 	calls     chan struct{} // one element for each handler that runs
 }
@@ -79,6 +81,7 @@ type Server struct {
 func New(cfg Config) *Server {
 	cfg.Stall, cfg.Logger = cmp.Or(cfg.Stall, time.Minute), cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	s := &Server{cfg: cfg, uploads: budget{limit: cmp.Or(cfg.UploadBytes, 1<<30)}, calls: make(chan struct{}, maxCalls)}
+	s.failures = telemetry.NewFailureLog(cfg.Logger)
 	s.grpc = grpc.NewServer(
 		grpc.StreamInterceptor(s.intercept), grpc.ForceServerCodecV2(codec{encoding.GetCodecV2("proto")}),
 		grpc.MaxRecvMsgSize(maxUploadMessage), grpc.MaxHeaderListSize(64<<10), grpc.MaxConcurrentStreams(maxConnectionCalls),

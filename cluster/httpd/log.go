@@ -9,6 +9,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/intake"
+	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/query/complete"
 	"github.com/musterdb/muster/query/phrase"
 )
@@ -19,18 +20,20 @@ const defaultSlow = time.Second
 // requestLog tells an operator what goes wrong and who sent it, never what contacts have: of a statement that was refused not even
 // its words, which may be values that somebody forgot to quote.
 type requestLog struct {
-	log  *slog.Logger
-	slow func() time.Duration
+	log      *slog.Logger
+	slow     func() time.Duration
+	failures *telemetry.FailureLog
 }
 
 func newRequestLog(cfg Config) requestLog {
-	l := requestLog{cfg.Logger, cfg.CurrentSlow}
+	l := requestLog{log: cfg.Logger, slow: cfg.CurrentSlow}
 	if l.log == nil {
 		l.log = slog.New(slog.DiscardHandler)
 	}
 	if l.slow == nil {
 		l.slow = func() time.Duration { return cmp.Or(cfg.Slow, defaultSlow) }
 	}
+	l.failures = telemetry.NewFailureLog(l.log)
 	return l
 }
 
@@ -49,6 +52,13 @@ func cut(text string) string { return text[:min(len(text), 200)] }
 // traceParent is the header of W3C Trace Context.
 var traceParent = regexp.MustCompile(`^[0-9a-f]{2}-([0-9a-f]{32})-[0-9a-f]{16}-`)
 
+// noteLogged keeps observed from logging the failure of a request once more.
+func noteLogged(r *http.Request) {
+	if who, ok := r.Context().Value(callerKey{}).(*caller); ok {
+		who.failureLogged = true
+	}
+}
+
 // statement notes one that failed or took long.
 func (l requestLog) statement(r *http.Request, in *asked, stats api.Stats, err error) {
 	if err == nil && !stats.Slow(l.slow()) {
@@ -57,11 +67,8 @@ func (l requestLog) statement(r *http.Request, in *asked, stats api.Stats, err e
 	said := append(from(r), "base", phrase.Short(in.Base), "kind", stats.Kind.String(), "took", stats.Elapsed)
 	if err != nil {
 		p := ProblemOf(err)
-		level := slog.LevelInfo
-		if p.status() >= http.StatusInternalServerError {
-			level = slog.LevelWarn
-		}
-		l.log.Log(r.Context(), level, "statement failed", append(said, "code", p.Code, "line", p.Line, "column", p.Column)...)
+		noteLogged(r)
+		l.failures.Log(r.Context(), "statement failed", p.failure(), append(said, "line", p.Line, "column", p.Column)...)
 		return
 	}
 	l.log.InfoContext(r.Context(), "slow statement", append(said, "rows", stats.Rows, "statement", complete.WithoutValues(in.Statement))...)
@@ -72,8 +79,9 @@ func (l requestLog) rows(r *http.Request, res *intake.Result, err error) {
 	said := append(from(r), "path", cut(r.URL.Path))
 	switch {
 	case err != nil:
-		l.log.InfoContext(r.Context(), "rows refused", append(said, "code", ProblemOf(err).Code)...)
+		noteLogged(r)
+		l.failures.Log(r.Context(), "rows refused", ProblemOf(err).failure(), said...)
 	case res != nil && res.Rejected > 0:
-		l.log.InfoContext(r.Context(), "rows rejected", append(said, "rows", res.Rows, "rejected", res.Rejected)...)
+		l.failures.Log(r.Context(), "rows rejected", telemetry.Failure{}, append(said, "rows", res.Rows, "rejected", res.Rejected)...)
 	}
 }

@@ -12,7 +12,10 @@ import (
 )
 
 // caller is who sends a request. It has a session once it has logged in.
-type caller struct{ session *api.Session }
+type caller struct {
+	session       *api.Session
+	failureLogged bool // by the handler, with more than observed knows
+}
 
 type callerKey struct{}
 

@@ -6,7 +6,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/musterdb/muster/cluster/api"
 )
@@ -19,8 +18,8 @@ func (s *server) metrics(w http.ResponseWriter, r *http.Request) {
 	s.prometheus.ServeHTTP(w, r)
 }
 
-// metricsHandler publishes the service's counters in Prometheus' text format.
-func metricsHandler(svc *api.Service, cfg Config) http.Handler {
+// newRegistry returns all metrics of a service.
+func newRegistry(svc *api.Service, cfg Config) *prometheus.Registry {
 	m := svc.Metrics()
 	reg := prometheus.NewRegistry()
 	counter := func(name, help string, value func() float64) {
@@ -65,9 +64,9 @@ func metricsHandler(svc *api.Service, cfg Config) http.Handler {
 	}))
 	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "muster_build_info", Help: "1, with the version that runs.",
 		ConstLabels: prometheus.Labels{"version": cfg.Version, "revision": cfg.Revision, "go": runtime.Version()}}, func() float64 { return 1 }))
-	reg.MustRegister(latencies{m}, bases{svc}, triggerMetrics{svc}, backupMetrics{svc}, clusterMetrics{svc}, roomMetrics{svc})
+	reg.MustRegister(latencies{m}, bases{svc}, triggerMetrics{svc}, backupMetrics{svc}, clusterMetrics{svc}, roomMetrics{svc}, vitalMetrics{svc})
 	reg.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	return promhttp.HandlerFor(reg, promhttp.HandlerOpts{})
+	return reg
 }
 
 // latencies publishes how long statements take, by what they do.
@@ -81,14 +80,7 @@ func (latencies) Describe(to chan<- *prometheus.Desc) { to <- latencyDesc }
 // Collect reads the histograms.
 func (l latencies) Collect(to chan<- prometheus.Metric) {
 	for k := range l.m.Latencies {
-		h, below, count := &l.m.Latencies[k], make(map[float64]uint64, len(api.LatencyBounds)), uint64(0)
-		for i := range h.Buckets {
-			count += h.Buckets[i].Load()
-			if i < len(api.LatencyBounds) {
-				below[api.LatencyBounds[i].Seconds()] = count
-			}
-		}
-		to <- prometheus.MustNewConstHistogram(latencyDesc, count, float64(h.Nanos.Load())/1e9, below, api.Kind(k).String())
+		to <- histogram(latencyDesc, &l.m.Latencies[k], api.Kind(k).String())
 	}
 }
 
@@ -111,13 +103,14 @@ var (
 	liveFeedBytes   = prometheus.NewDesc("muster_live_feed_bytes", "Size of the transitions that are kept.", []string{"base"}, nil)
 	liveLag         = prometheus.NewDesc("muster_live_lag_seconds", "For how long a transition has been due and is not recorded.", []string{"base"}, nil)
 	liveStalled     = prometheus.NewDesc("muster_live_stalled_segments", "Live segments that cannot go on.", []string{"base"}, nil)
+	liveWaiting     = prometheus.NewDesc("muster_live_waiting_transitions", "Transitions that are not recorded until a load, a merge or a refresh has ended.", []string{"base"}, nil)
 	liveOldest      = prometheus.NewDesc("muster_live_oldest_transition_age_seconds", "The age of the oldest transition that is kept.", []string{"base"}, nil)
 	liveComplete    = prometheus.NewDesc("muster_live_complete_seconds", "How far back all transitions are kept, once some were dropped.", []string{"base"}, nil)
 )
 
 // Describe names the metrics.
 func (bases) Describe(to chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{baseContacts, baseEvents, baseBytes, baseKeyAge, baseKeysFill, baseCount, liveSegments, liveTransitions, liveFeedBytes, liveLag, liveStalled, liveOldest, liveComplete} {
+	for _, d := range []*prometheus.Desc{baseContacts, baseEvents, baseBytes, baseKeyAge, baseKeysFill, baseCount, liveSegments, liveTransitions, liveFeedBytes, liveLag, liveStalled, liveWaiting, liveOldest, liveComplete} {
 		to <- d
 	}
 }
@@ -142,6 +135,7 @@ func (b bases) Collect(to chan<- prometheus.Metric) {
 		to <- prometheus.MustNewConstMetric(liveFeedBytes, prometheus.GaugeValue, float64(t.FeedBytes), t.Base)
 		to <- prometheus.MustNewConstMetric(liveLag, prometheus.GaugeValue, t.Lag.Seconds(), t.Base)
 		to <- prometheus.MustNewConstMetric(liveStalled, prometheus.GaugeValue, float64(t.Stalled), t.Base)
+		to <- prometheus.MustNewConstMetric(liveWaiting, prometheus.GaugeValue, float64(t.Waiting), t.Base)
 		to <- prometheus.MustNewConstMetric(liveOldest, prometheus.GaugeValue, t.Oldest.Seconds(), t.Base)
 		if t.Complete >= 0 {
 			to <- prometheus.MustNewConstMetric(liveComplete, prometheus.GaugeValue, t.Complete.Seconds(), t.Base)

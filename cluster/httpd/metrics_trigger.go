@@ -4,6 +4,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/musterdb/muster/cluster/api"
+	triggerguard "github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/cluster/node"
 )
 
@@ -23,11 +24,13 @@ var (
 	triggerFailures  = triggerDesc("failures_total", "Attempts to deliver that failed under this leader of the catalog.")
 	triggerDelivered = triggerDesc("delivered_total", "Transitions that the receiver has accepted.")
 	triggerParked    = triggerDesc("parked", "Transitions that are parked.")
+	triggerWaiting   = triggerDesc("waiting", "Transitions that the guards let wait.", "reason")
+	triggerHeldBack  = triggerDesc("held_back_total", "Transitions that the guards have held back for good.", "reason")
 )
 
 // Describe names the metrics.
 func (triggerMetrics) Describe(to chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{triggerState, triggerLag, triggerFailures, triggerDelivered, triggerParked} {
+	for _, d := range []*prometheus.Desc{triggerState, triggerLag, triggerFailures, triggerDelivered, triggerParked, triggerWaiting, triggerHeldBack} {
 		to <- d
 	}
 }
@@ -36,6 +39,9 @@ func (triggerMetrics) Describe(to chan<- *prometheus.Desc) {
 func (m triggerMetrics) Collect(to chan<- prometheus.Metric) {
 	for _, t := range m.svc.TriggerTotals(mostTriggers) {
 		to <- prometheus.MustNewConstMetric(triggerParked, prometheus.GaugeValue, float64(t.Parked), t.Base, t.Trigger)
+		if t.Guarded {
+			collectHeld(to, t)
+		}
 		if !t.Current {
 			continue
 		}
@@ -45,5 +51,16 @@ func (m triggerMetrics) Collect(to chan<- prometheus.Metric) {
 		to <- prometheus.MustNewConstMetric(triggerLag, prometheus.GaugeValue, t.Lag.Seconds(), t.Base, t.Trigger)
 		to <- prometheus.MustNewConstMetric(triggerFailures, prometheus.CounterValue, float64(t.Failures), t.Base, t.Trigger)
 		to <- prometheus.MustNewConstMetric(triggerDelivered, prometheus.CounterValue, float64(t.Delivered), t.Base, t.Trigger)
+	}
+}
+
+// collectHeld leaves out the reasons for which nothing was ever held back: a trigger has few of all guards.
+func collectHeld(to chan<- prometheus.Metric, t api.TriggerTotals) {
+	for reason := triggerguard.Delay; reason < triggerguard.Reasons; reason++ {
+		if count := float64(t.Held.ByReason[reason]); reason.Waits() {
+			to <- prometheus.MustNewConstMetric(triggerWaiting, prometheus.GaugeValue, count, t.Base, t.Trigger, reason.String())
+		} else if count > 0 {
+			to <- prometheus.MustNewConstMetric(triggerHeldBack, prometheus.CounterValue, count, t.Base, t.Trigger, reason.String())
+		}
 	}
 }

@@ -55,6 +55,7 @@ type negotiator struct {
 	request *http.Request
 	slots   chan struct{}
 
+	outcome outcome
 	status  int
 	begun   bool
 	coding  string
@@ -88,13 +89,21 @@ func (w *negotiator) FlushError() error {
 	return http.NewResponseController(w.ResponseWriter).Flush()
 }
 
-// requestOf returns the request that an answer belongs to, nil if it did not go through negotiated.
-func requestOf(w http.ResponseWriter) *http.Request {
+// negotiatorOf returns nil for an answer that did not go through negotiated.
+func negotiatorOf(w http.ResponseWriter) *negotiator {
 	switch w := w.(type) {
 	case *negotiator:
-		return w.request
+		return w
 	case interface{ Unwrap() http.ResponseWriter }:
-		return requestOf(w.Unwrap())
+		return negotiatorOf(w.Unwrap())
+	}
+	return nil
+}
+
+// requestOf returns the request that an answer belongs to, nil if it did not go through negotiated.
+func requestOf(w http.ResponseWriter) *http.Request {
+	if n := negotiatorOf(w); n != nil {
+		return n.request
 	}
 	return nil
 }

@@ -87,6 +87,7 @@ type problemDetails struct {
 }
 
 func writeProblem(w http.ResponseWriter, status int, p Problem) {
+	outcomeOf(w).failure = p.failure()
 	if status == http.StatusUnauthorized {
 		w.Header()["Www-Authenticate"] = []string{`Bearer realm="Muster"`, `Basic realm="Muster", charset="UTF-8"`}
 	}

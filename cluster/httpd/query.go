@@ -223,6 +223,9 @@ func (a *answer) end(stats api.Stats, err error) {
 	if err == nil && a.out != nil {
 		err = a.finish(stats)
 	}
+	if err != nil && a.r.Context().Err() == nil { // a client that has left, as each of a WATCH does, is no failure
+		outcomeOf(a.w).failure = ProblemOf(err).failure()
+	}
 	switch {
 	case a.watchStream != nil:
 		a.close(err)

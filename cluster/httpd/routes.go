@@ -53,6 +53,8 @@ var parameters = map[string]string{
 	"now":             "true: answer when nothing of the contact is left on disk.",
 	"refresh":         "How old the boundaries of ranks and populations may be, such as 5m. Without it they are exact.",
 	"node":            "The name, id or peer address of a node; default the one that is asked.",
+	"seconds":         "For how long the CPU is profiled; default 30.",
+	"debug":           "1: the profile as text. 2: the stacks of all goroutines.",
 	"load":            "For COPY: the load of which the body has blocks.",
 	"block":           "For COPY: the number of the block.",
 	"blocks":          "For COPY: the body has several blocks.",

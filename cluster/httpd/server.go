@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/listener"
 	"github.com/musterdb/muster/query/ast"
@@ -62,7 +64,7 @@ func New(svc *api.Service, cfg Config) http.Handler {
 	if cfg.BulkBytes <= 0 {
 		cfg.BulkBytes = defaultBulkBytes
 	}
-	s := &server{svc, cfg, newRequestLog(cfg), metricsHandler(svc, cfg)}
+	s := &server{svc, cfg, newRequestLog(cfg), promhttp.HandlerFor(newRegistry(svc, cfg), promhttp.HandlerOpts{})}
 	bulk := &inFlight{most: cfg.BulkBytes}
 	mux, paths := http.NewServeMux(), map[string]methods{}
 	for _, route := range routes {
@@ -76,7 +78,10 @@ func New(svc *api.Service, cfg Config) http.Handler {
 		if !route.public {
 			handle = s.loggedIn(consistent(handle))
 		}
-		mux.HandleFunc(route.pattern, handle)
+		mux.HandleFunc(route.pattern, func(w http.ResponseWriter, r *http.Request) {
+			outcomeOf(w).route = route.pattern
+			handle(w, r)
+		})
 		method, path := route.split()
 		paths[path] = append(paths[path], method)
 	}
@@ -87,7 +92,7 @@ func New(svc *api.Service, cfg Config) http.Handler {
 	}
 	unrouted.HandleFunc("/", s.nothing)
 	mux.HandleFunc("/", s.loggedIn(unrouted.ServeHTTP))
-	return negotiated(patient(cfg, identified(cfg, guard(cfg, mux))))
+	return negotiated(patient(cfg, identified(cfg, s.observed(guard(cfg, mux)))))
 }
 
 type health struct {

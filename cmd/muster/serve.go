@@ -21,6 +21,7 @@ import (
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/server"
+	"github.com/musterdb/muster/cluster/transport/certs"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -118,7 +119,7 @@ func (c *serveCmd) serve(ctx context.Context, s *serving) (err error) {
 		return err
 	}
 	srv.Open()
-	announce(s.io, "Muster %s serves %s (%s, ready after %s)", version, srv.URL(), where(c.Data), time.Since(begin).Round(time.Millisecond))
+	c.announceStart(s.io, srv, time.Since(begin).Round(time.Millisecond))
 	s.supervisor.enter(answering, srv)
 	select {
 	case err = <-srv.Failed():
@@ -176,7 +177,7 @@ func (c *serveCmd) openSecurity(_ context.Context, s *serving) (err error) {
 // configureServer describes the service and the protocols.
 func (c *serveCmd) configureServer(_ context.Context, s *serving) error {
 	s.cfg = server.Config{
-		Service: api.Config{Logger: s.logger, RequireLogin: s.security.login},
+		Service: api.Config{Logger: s.logger, LogLevel: &s.adjustable.level, RequireLogin: s.security.login},
 		Version: version, Revision: revision(), Logger: s.logger, Stall: c.Stall, CurrentSlow: s.adjustable.currentSlow, AnswerEarly: true, NoFlight: c.Flight.Flight == "off",
 		Certificate: s.security.server, Remote: s.security.remote, Hosts: c.Security.Hosts, Origins: c.Security.CORS,
 		Proxies: c.Door.Proxies, MaxConnections: int(c.Door.MaxConnections),
@@ -215,6 +216,7 @@ func (c *serveCmd) configureNode(ctx context.Context, s *serving) error {
 		Memory:    cmp.Or(int64(c.Memory)<<20, admission.SystemMemory()),
 		FeedBytes: int64(c.Transitions) << 20 / schema.Groups, TriggerGuard: guard, PauseTriggers: c.PauseTriggers,
 	}
+	s.cfg.Node.Certificates = func() []certs.End { return s.security.ends(c.Cluster.Peer != "") }
 	s.cfg.Node.Disk.Watermark = uint64(c.MinFreeDisk) << 20
 	if err := c.Backups.configure(&s.cfg.Node); err != nil {
 		return err
@@ -230,6 +232,17 @@ func announce(io streams, format string, args ...any) {
 		return
 	}
 	newLogger(io, slog.LevelInfo).Info(fmt.Sprintf(format, args...))
+}
+
+// announceStart has the values of its text as fields too, and who the node is.
+func (c *serveCmd) announceStart(io streams, srv *server.Server, took time.Duration) {
+	text := fmt.Sprintf("Muster %s serves %s (%s, ready after %s)", version, srv.URL(), where(c.Data), took)
+	if io.terminal {
+		announce(io, "%s", text)
+		return
+	}
+	fields := []any{"version", version, "revision", revision(), "url", srv.URL(), "data", c.Data, "took", took}
+	newLogger(io, slog.LevelInfo).Info(text, append(fields, srv.Node().Identity().LogAttrs()...)...)
 }
 
 func where(dir string) string {

@@ -128,6 +128,19 @@ func (s security) clientTLS() *tls.Config {
 	return s.server.ServerConfig()
 }
 
+// ends returns those of the certificates that are in use. A set has some that a server may not need.
+func (s security) ends(hasPeers bool) (all []certs.End) {
+	if s.set != nil && s.server == s.set.Server {
+		all = s.set.ServerEnds()
+	} else if s.server != nil {
+		all = s.server.Ends()
+	}
+	if hasPeers {
+		all = append(all, s.set.PeerEnds()...)
+	}
+	return all
+}
+
 // ensureAdmin sees to it that somebody can log in.
 func (f *securityFlags) ensureAdmin(ctx context.Context, s *serving, svc *api.Service) error {
 	if f.RecoverAdmin {
