@@ -158,6 +158,10 @@ soak-cluster:     ## three nodes do everything at once; their memory, disk, file
 handbook:         ## follows the operators' handbook in network namespaces under load, and upgrades the release before by it; as root, on Debian
 	MUSTER_HANDBOOK=1 $(GO) test -count=1 -timeout 30m -v -run 'TestHandbook' ./bench/chaos
 
+.PHONY: alerts
+alerts:           ## promtool checks the rules, the dashboard's queries and the metrics, and each alert fires, most on scrapes of real faults; three minutes
+	MUSTER_ALERTS=1 $(GO) test -count=1 -timeout 30m -v -run 'TestAlertsFire$$' ./bench/chaos
+
 .PHONY: chaos-disks
 chaos-disks:      ## disks that were rolled back unnoticed: the replicas that are outvoted are kept and can be read
 	MUSTER_CHAOS=1 $(GO) test -count=1 -run 'TestOutvotedReplicaIsKept|TestLeaderNamesAForgetfulFollower' ./cluster/clustertest

@@ -21,7 +21,7 @@ var docsThatRun = []string{
 	"docs/reference/live-segments.md", "docs/explanation/data-model.md", "docs/tutorial/for-sql-users.md", "docs/how-to/merge-contacts.md",
 	"docs/explanation/limits.md", "docs/how-to/abandoned-carts.md", "docs/how-to/rfm.md", "docs/how-to/revenue-per-email.md",
 	"docs/how-to/active-and-dormant.md", "docs/how-to/funnels-and-cohorts.md", "docs/how-to/control-group.md", "docs/how-to/orders-and-lines.md",
-	"docs/how-to/back-up-and-restore.md", "docs/how-to/run-as-a-service.md", "docs/reference/semantics.md", "docs/reference/cookbook.md",
+	"docs/how-to/back-up-and-restore.md", "docs/how-to/monitor.md", "docs/reference/semantics.md", "docs/reference/cookbook.md",
 }
 
 // TestDocs runs the pages as a reader would, each against a server of its own in a folder of its own.

@@ -19,7 +19,7 @@ for target in "$@"; do
   stage=$scratch/$name
   mkdir "$stage"
   GOOS=$os GOARCH=$arch make --no-print-directory build PROGRAM="$stage/muster"
-  cp -R LICENSE README.md docs "$here/completion" "$stage"
+  cp -R LICENSE README.md docs "$here/completion" "$here/monitoring" "$stage"
   if [ "$os" = linux ]; then
     cp "$here/muster.conf" "$here/muster.service" "$stage"
     deb=muster_${VERSION}-${PACKAGE_RELEASE:=1}_$arch.deb

@@ -22,6 +22,7 @@ scripts:
 contents:
   - {src: "${STAGE}/muster", dst: /usr/bin/muster, expand: true, file_info: {mode: 0o755}}
   - {src: "${STAGE}/docs", dst: /usr/share/doc/muster/docs, type: tree, expand: true}
+  - {src: cmd/muster/packaging/monitoring, dst: /usr/share/muster/monitoring, type: tree}
   - {src: README.md, dst: /usr/share/doc/muster/README.md}
   - {src: LICENSE, dst: /usr/share/doc/muster/copyright}
   - {src: cmd/muster/packaging/muster.conf, dst: /etc/muster/muster.conf, type: config|noreplace}
