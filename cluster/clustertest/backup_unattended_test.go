@@ -1,6 +1,8 @@
 package clustertest
 
 import (
+	"io"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -189,4 +191,19 @@ func TestOneBaseIsRestored(t *testing.T) {
 	}
 	_, err = store.Manifest(t.Context(), "")
 	wantRefusal(t, err, "backups of 2 databases")
+}
+
+func TestBackupsAreLogged(t *testing.T) {
+	t.Parallel()
+	made, failed := &logWatch{text: `msg="a backup is made"`}, &logWatch{text: `msg="a backup has failed"`}
+	c := Start(t, Options{Nodes: 1, Configure: func(_ int, cfg *node.Config) {
+		cfg.Logger = slog.New(slog.NewTextHandler(io.MultiWriter(made, failed), nil))
+	}})
+	store := t.TempDir()
+	if c.backUp(0, store); !made.seen.Load() || failed.seen.Load() {
+		t.Error("a backup is not logged as made")
+	}
+	if err := c.Node(0).Backup(t.Context(), store); err == nil || !failed.seen.Load() { // the folder is not empty
+		t.Errorf("a backup that ended with %v is not logged as failed", err)
+	}
 }
