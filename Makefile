@@ -151,7 +151,7 @@ soak-tenants:     ## a quiet base beside endless loads and 100 greedy clients, o
 	MUSTER_SOAK_TENANTS=$(or $(FOR),10m) $(GO) test -count=1 -timeout 0 -v -run 'TestQuietTenantBesideAGreedyOne$$' ./bench/chaos
 
 .PHONY: soak-cluster
-soak-cluster:     ## three nodes do everything at once; their memory, disk, files and goroutines must level off; an hour, or FOR=20m
+soak-cluster:     ## three nodes do everything at once; their memory, disk, files and goroutines must level off; an hour, or FOR=4h
 	MUSTER_SOAK_CLUSTER=$(or $(FOR),1h) $(GO) test -count=1 -timeout 0 -v -run 'TestSoakLevelsOff$$' ./bench/chaos
 
 .PHONY: handbook
