@@ -60,6 +60,7 @@ func (n *Node) Count(ctx context.Context, q *plan.Query, sch *schema.Schema) (ui
 
 // Select hands the rows of a plan to emit, from the calling goroutine. A record is valid during the call.
 func (n *Node) Select(ctx context.Context, q *plan.Query, sch *schema.Schema, emit func(arrow.Record) error) (err error) {
+	q, emit = answer.Skipping(q, emit)
 	if rows := groupby.PerContact(q, sch); rows != nil {
 		begun := false
 		_, err = n.gather(ctx, newTask(ctx, opRanked, rows, sch), func(rec arrow.Record) error {

@@ -150,6 +150,7 @@ func (r *reading) matching(sch *schema.Schema, q *plan.Query) ([]string, error) 
 	}
 	ids := *q
 	ids.Grouped, ids.Group, ids.Totals, ids.Having = false, nil, nil, nil
+	ids.Overs, ids.Qualify, ids.Offset = nil, nil, 0
 	ids.Count, ids.Visible, ids.Order, ids.Limit = false, 1, nil, -1
 	ids.Items = []plan.Item{{Name: "id", X: &plan.Attr{ID: schema.AttrIDOf, T: plan.Of(schema.KindText)}}}
 	cells, err := r.rows(sch, &ids)
@@ -175,6 +176,7 @@ func (r *reading) rows(sch *schema.Schema, q *plan.Query) ([][]oracle.Cell, erro
 		out = appendRows(out, rec, q)
 		return nil
 	}
+	q, emit = answer.Skipping(q, emit)
 	if q.Grouped {
 		err := r.groups(sch, q, emit)
 		return out, err

@@ -102,16 +102,16 @@ func sameRows(o *script.Oracle, statement string, clockMS int64, want, got oracl
 	}
 	s, ok := stmt.(*ast.Select)
 	switch {
-	case !ok || len(s.Order) > 0 || len(s.Group) > 0:
+	case !ok || len(s.Order) > 0 || len(s.Group) > 0 || s.Distinct:
 		return sameLines(w, g)
-	case s.Limit == nil:
+	case s.Limit == nil && s.Offset == nil:
 		slices.Sort(w)
 		slices.Sort(g)
 		return sameLines(w, g)
 	case len(w) != len(g):
 		return fmt.Errorf("want %d rows, got %d", len(w), len(g))
 	}
-	s.Limit = nil
+	s.Limit, s.Offset = nil, nil
 	all, err := o.DB.Eval(s, clockMS)
 	if err != nil {
 		return err

@@ -52,7 +52,10 @@ func (c *compiler) cast(x *plan.Cast) (eval, error) {
 		case x.Must:
 			return Value{}, &CastError{To: x.T, Reason: err.Error(), Value: got}
 		}
-		return rounded(got, x.T.Type), nil
+		if out = rounded(got, x.T.Type); out.Null() && x.Strict {
+			return out, &MisfitError{To: x.T}
+		}
+		return out, nil
 	}, nil
 }
 

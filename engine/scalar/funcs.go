@@ -164,6 +164,9 @@ func (c *compiler) function(x *plan.Call) (function, error) {
 	case plan.FnToTimestamp:
 		return toTimestamp(x), nil
 	}
+	if f := FloatFunction(x.Fn); f != nil {
+		return ofFloats(f), nil
+	}
 	if f, ok := mendFunctions[x.Fn]; ok {
 		return f, nil
 	}
@@ -177,6 +180,10 @@ func (c *compiler) function(x *plan.Call) (function, error) {
 var plainFunctions = map[plan.Fn]function{
 	plan.FnAbs:        abs,
 	plan.FnRound:      round,
+	plan.FnFloor:      func(a []Value) (Value, error) { return orNull(exact.Floor(a[0].Num)) },
+	plan.FnCeil:       func(a []Value) (Value, error) { return orNull(exact.Ceil(a[0].Num)) },
+	plan.FnMod:        func(a []Value) (Value, error) { return orNull(exact.Mod(a[0].Num, a[1].Num)) },
+	plan.FnSplitPart:  splitPart,
 	plan.FnLeast:      func(a []Value) (Value, error) { return extreme(a, -1), nil },
 	plan.FnGreatest:   func(a []Value) (Value, error) { return extreme(a, 1), nil },
 	plan.FnLower:      func(a []Value) (Value, error) { return Text(strings.ToLower(a[0].S)), nil },

@@ -47,7 +47,18 @@ const (
 	// FnToTimestamp(seconds [, TRUE]): the TIMESTAMP so long after 1970, rounded to ms half away from zero. One outside the years
 	// 1 to 9999 is null, with a second argument an error of the row.
 	FnToTimestamp
-	FnRowNumber // of a file's row, from 1; only a mapping has it, so no node is ever sent it
+	FnFloor // an INT, or of a FLOAT a FLOAT
+	FnCeil
+	FnMod       // mod(x, y): with the sign of x; null if y is 0
+	FnSplitPart // split_part(x, separator, n): as it stands, and empty if there is none; null if n is 0
+	// The functions up to FnProductRest take their arguments as FLOATs and give a FLOAT, or null where there is no such number.
+	FnSqrt
+	FnLn
+	FnExp
+	FnPower
+	FnPValue      // of z, two-sided, by the normal distribution
+	FnProductRest // what the FLOAT x·y lacks of the exact product
+	FnRowNumber   // of a file's row, from 1; only a mapping has it, so no node is ever sent it
 )
 
 // Argument says what a function takes.
@@ -195,6 +206,31 @@ var Functions = []Function{
 		Types: "FLOAT, of the whole population; over the rows of a statement", Nulls: "null over no rows", Example: "stddev(ltv)", Answer: "0",
 	},
 	{
+		Name: "stddev_samp", Class: OwnBinding, Result: schema.KindFloat,
+		Syntax: "stddev_samp(x)", Help: "standard deviation of a sample",
+		Types: "FLOAT, of a sample; over the rows of a statement", Nulls: "null over fewer than two values", Example: "stddev_samp(ltv)", Answer: "NULL",
+	},
+	{
+		Name: "variance", Class: OwnBinding, Result: schema.KindFloat,
+		Syntax: "variance(x)", Help: "variance of a sample",
+		Types: "FLOAT, of a sample; over the rows of a statement", Nulls: "null over fewer than two values", Example: "variance(ltv)", Answer: "NULL",
+	},
+	{
+		Name: "stderr", Class: OwnBinding, Result: schema.KindFloat,
+		Syntax: "stderr(x)", Help: "standard error of the average",
+		Types: "FLOAT; a condition counts as 0 or 1", Nulls: "null over fewer than two values", Example: "stderr(age > 30)", Answer: "NULL",
+	},
+	{
+		Name: "corr", Class: OwnBinding, Result: schema.KindFloat,
+		Syntax: "corr(x, y)", Help: "correlation over rows, −1 to 1",
+		Types: "FLOAT, Pearson's, over the rows that have both", Nulls: "null if one of them does not vary", Example: "corr(age, ltv)", Answer: "NULL",
+	},
+	{
+		Name: "zscore", Class: OwnBinding, Result: schema.KindFloat,
+		Syntax: "zscore(x, treated, control)", Help: "how many standard errors two averages are apart",
+		Types: "FLOAT, Welch's z between the rows of two conditions", Nulls: "null if one has fewer than two values", Example: "zscore(ltv, age > 30, age <= 30)", Answer: "NULL",
+	},
+	{
 		Name: "largest", Class: EventAggregate,
 		Syntax: "largest(event.property [window], n)", Short: "largest(event.property, n)", Help: "the n-th largest value",
 		Types: "the property's; equal ones counted apart", Nulls: "null if there are fewer", Example: "largest(purchase.amount, 2)", Answer: "50.00",
@@ -305,6 +341,11 @@ var Functions = []Function{
 		Types: "SET of the parts, or the n-th as TEXT; from the end if n < 0", Nulls: "null if there is no n-th", Example: "split(timezone, '/', 2)", Answer: "Warsaw",
 	},
 	{
+		Name: "split_part", Fn: FnSplitPart, Takes: ATextToMend, Min: 3, Max: 3, Result: schema.KindText,
+		Syntax: "split_part(text, ',', n)", Help: "the n-th part, as it stands",
+		Types: "TEXT, empty if there is no n-th; from the end if n < 0", Nulls: anyNull, Example: "split_part(email, '@', 2) = split_part(email, '@', -1)", Answer: "true",
+	},
+	{
 		Name: "regexp_replace", Fn: FnRegexpReplace, Takes: ATextToMend, Min: 3, Max: 3, Result: schema.KindText,
 		Syntax: "regexp_replace(text, 'RE2', 'new')", Usage: "regexp_replace(phone, '[^0-9]', '')", Help: "every match",
 		Types: "TEXT; every match, \\1 is its first group", Nulls: anyNull, Example: "regexp_replace(app, '[.].*', '')", Answer: "2",
@@ -318,6 +359,11 @@ var Functions = []Function{
 		Name: "to_timestamp", Fn: FnToTimestamp, Takes: ANumber, Min: 1, Max: 1, Result: schema.KindTimestamp,
 		Syntax: "to_timestamp(seconds)", Usage: "to_timestamp(seconds), or parse_date(text, 'DD.MM.YYYY HH:mm') for a text", Help: "the instant so long after 1970",
 		Types: "TIMESTAMP, so long after 1970-01-01 00:00 UTC", Nulls: "null outside the years 1 to 9999", Example: "to_timestamp(1767225600) = '2026-01-01 00:00Z'", Answer: "true",
+	},
+	{
+		Name: "epoch", Class: OwnBinding, Result: schema.KindDecimal,
+		Syntax: "epoch(x)", Help: "the seconds since 1970, or of a duration",
+		Types: "an exact quotient", Nulls: anyNull, Example: "epoch(1.5m)", Answer: "90.000000",
 	},
 	{
 		Name: "parse_number", Fn: FnParseNumber, Takes: ATextToMend, Min: 1, Max: 2, Result: schema.KindDecimal,
@@ -338,6 +384,51 @@ var Functions = []Function{
 		Name: "abs", Fn: FnAbs, Takes: ANumber, Min: 1, Max: 1, Result: schema.KindDecimal,
 		Syntax: "abs(x)", Help: "without its sign",
 		Types: "a number", Nulls: anyNull, Example: "abs(-3)", Answer: "3",
+	},
+	{
+		Name: "floor", Fn: FnFloor, Takes: ANumber, Min: 1, Max: 1, Result: schema.KindInt,
+		Syntax: "floor(x)", Help: "rounded down",
+		Types: "INT, or FLOAT of a FLOAT", Nulls: anyNull, Example: "floor(age / 10) * 10", Answer: "30",
+	},
+	{
+		Name: "ceil", Fn: FnCeil, Takes: ANumber, Min: 1, Max: 1, Result: schema.KindInt,
+		Syntax: "ceil(x)", Help: "rounded up",
+		Types: "as floor", Nulls: anyNull, Example: "ceil(ltv)", Answer: "1235",
+	},
+	{
+		Name: "mod", Fn: FnMod, Takes: ANumber, Min: 2, Max: 2, Result: schema.KindDecimal,
+		Syntax: "mod(x, y)", Help: "the remainder, also written x % y",
+		Types: "a number with the sign of x", Nulls: "null if y is 0", Example: "age % 10", Answer: "4",
+	},
+	{
+		Name: "sqrt", Fn: FnSqrt, Takes: ANumber, Min: 1, Max: 1, Result: schema.KindFloat,
+		Syntax: "sqrt(x)", Help: "square root",
+		Types: "FLOAT", Nulls: "null below 0", Example: "sqrt(age + 2)", Answer: "6",
+	},
+	{
+		Name: "power", Fn: FnPower, Takes: ANumber, Min: 2, Max: 2, Result: schema.KindFloat,
+		Syntax: "power(x, y)", Help: "x to the power of y",
+		Types: "FLOAT", Nulls: "null if there is no such number", Example: "power(age, 2)", Answer: "1156",
+	},
+	{
+		Name: "ln", Fn: FnLn, Takes: ANumber, Min: 1, Max: 1, Result: schema.KindFloat,
+		Syntax: "ln(x)", Help: "natural logarithm",
+		Types: "FLOAT", Nulls: "null up to 0", Example: "round(ln(age), 2)", Answer: "3.53",
+	},
+	{
+		Name: "exp", Fn: FnExp, Takes: ANumber, Min: 1, Max: 1, Result: schema.KindFloat,
+		Syntax: "exp(x)", Help: "e to the power of x",
+		Types: "FLOAT", Nulls: anyNull, Example: "exp(0)", Answer: "1",
+	},
+	{
+		Name: "p_value", Fn: FnPValue, Takes: ANumber, Min: 1, Max: 1, Result: schema.KindFloat,
+		Syntax: "p_value(z)", Help: "how often chance gives such a z",
+		Types: "FLOAT, two-sided, by the normal distribution", Nulls: anyNull, Example: "round(p_value(1.96), 3)", Answer: "0.05",
+	},
+	{
+		Name: "nullif", Class: OwnBinding,
+		Syntax: "nullif(a, b)", Help: "a, or null if it equals b",
+		Types: "a's", Nulls: "null if a is, or equals b", Example: "nullif(age, 34)", Answer: "NULL",
 	},
 	{
 		Name: "least", Fn: FnLeast, Takes: AnyValues, Min: 1, Max: ManyArguments,
@@ -391,6 +482,15 @@ var Functions = []Function{
 		Name: "try_cast", Class: OwnSyntax,
 		Syntax: "TRY_CAST(x AS type)", Help: "null where it does not fit",
 	},
+	{
+		Name: "cast", Class: OwnSyntax,
+		Syntax: "CAST(x AS type)", Help: "an error where it does not fit",
+	},
+	{
+		Name: "unnest", Class: OwnSyntax, Result: schema.KindText,
+		Syntax: "unnest(set)", Help: "in GROUP BY: each value of a SET",
+	},
+	{Name: "product_rest", Class: Unlisted, Fn: FnProductRest},
 	{Name: "returns", Class: Unlisted, Fn: FnReturns},
 	{Name: "row_number", Class: Unlisted, Fn: FnRowNumber},
 }

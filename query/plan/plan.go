@@ -107,6 +107,8 @@ type Cast struct {
 	X    Expr
 	T    Type
 	Must bool
+	// Strict is CAST: where TRY_CAST would make null of a value, the statement fails.
+	Strict bool
 }
 
 // And is the three-valued conjunction; it has at least two terms.
@@ -376,11 +378,15 @@ type Query struct {
 	Group   []Expr  // of a row
 	Totals  []Total // each once, however often it is used
 	Having  Expr    // nil: all groups; of a group
+	Overs   []Over  // computed after Having
+	Qualify Expr    // nil: all groups; of a group with its Overs
 	Items   []Item
 	// Visible is how many of Items are answered.
 	Visible int
 	Order   []Order
 	Limit   int64 // −1: none
+	// Offset is how many of the first rows are left out of the answer. Limit counts them too, so shards need not know of it.
+	Offset int64
 	// MaxBytes lowers the bounds of the memory for groups and ordered rows; 0 leaves them.
 	MaxBytes int64
 }

@@ -39,6 +39,7 @@ func (q *Query) String() string {
 		p.WriteString("count\n")
 	}
 	p.groups(q)
+	p.overs(q)
 	for i, item := range q.Items {
 		hidden := ""
 		if i >= q.Visible {
@@ -53,6 +54,9 @@ func (q *Query) String() string {
 	}
 	if q.Limit >= 0 {
 		fmt.Fprintf(&p, "limit %d\n", q.Limit)
+	}
+	if q.Offset > 0 {
+		fmt.Fprintf(&p, "offset %d\n", q.Offset)
 	}
 	return p.String()
 }
@@ -114,7 +118,7 @@ func (p *printer) expr(x Expr) {
 	case *Case:
 		p.caseOf(x)
 	case *Cast:
-		p.call(castText(x), x.X)
+		p.call(map[bool]string{true: "strict-"}[x.Strict]+castText(x), x.X)
 	default:
 		p.condition(x)
 	}
@@ -147,7 +151,9 @@ func (p *printer) condition(x Expr) {
 	case *SetCmp:
 		p.setCmp(x)
 	default:
-		p.behaviour(x)
+		if !p.ofGroups(x) {
+			p.behaviour(x)
+		}
 	}
 }
 

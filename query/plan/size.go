@@ -12,7 +12,10 @@ func (q *Query) Size(most int) int {
 	for _, t := range q.Totals {
 		c.add(t.X)
 	}
-	c.add(q.Having)
+	c.add(q.Having, q.Qualify)
+	for i := range q.Overs {
+		c.add(q.Overs[i].Exprs()...)
+	}
 	for _, i := range q.Items {
 		c.add(i.X)
 	}

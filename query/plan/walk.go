@@ -69,6 +69,8 @@ func (v visitor) operands(x Expr) bool {
 		v.each(&x.X, &x.Y)
 	case *Look:
 		v.each(&x.Key)
+	case *Unnest:
+		v.each(&x.X)
 	case *InSets:
 		v.list(x.Conds)
 	default:

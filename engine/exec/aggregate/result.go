@@ -2,6 +2,7 @@ package aggregate
 
 import (
 	"encoding/binary"
+	"math/big"
 
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/storage/schema"
@@ -9,6 +10,21 @@ import (
 
 // Total returns total i of a slot; exact.ErrOverflow if it does not fit.
 func (t *Table) Total(i int, slot int32) (scalar.Value, error) { return t.tallies[i].value(slot) }
+
+// ExactTotal returns total i of a slot, a count or a sum, before it is rounded; nil if a term was infinite.
+func (t *Table) ExactTotal(i int, slot int32) *big.Rat {
+	switch y := t.tallies[i].(type) {
+	case *count:
+		return new(big.Rat).SetUint64(y.n[slot])
+	case *sum:
+		return y.all(slot).Rat()
+	case *floatSum:
+		if y.sums[slot] != nil {
+			return y.sums[slot].Rat()
+		}
+	}
+	return new(big.Rat)
+}
 
 // Value returns the value of a term of a slot.
 func (t *Table) Value(term int, slot int32) (scalar.Value, error) {

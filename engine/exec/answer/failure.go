@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/musterdb/muster/engine/exec/gather"
+	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
@@ -40,6 +41,7 @@ func CheckStride(q *plan.Query, textBytes int) error {
 // Failure gives every error the one form that the doors render.
 func Failure(err error) error {
 	var d *diag.Error
+	var misfit *scalar.MisfitError
 	switch {
 	case err == nil:
 		return nil
@@ -49,6 +51,9 @@ func Failure(err error) error {
 		return diag.New(diag.Canceled, diag.Span{}, "the statement was canceled")
 	case errors.Is(err, context.DeadlineExceeded):
 		return diag.New(diag.Limit, diag.Span{}, "the statement ran out of time")
+	case errors.As(err, &misfit):
+		return diag.New(diag.Type, diag.Span{}, "%v", misfit).
+			WithHint("TRY_CAST makes null of such a value; x IS NOT NULL AND TRY_CAST(x AS %s) IS NULL finds it", misfit.To)
 	case errors.Is(err, exact.ErrOverflow):
 		return diag.New(diag.Overflow, diag.Span{}, "%v", err)
 	}

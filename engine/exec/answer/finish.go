@@ -24,7 +24,8 @@ import (
 type finisher struct {
 	query  *plan.Query
 	row    groupRow
-	having *scalar.Expr
+	having *scalar.Expr // HAVING, and once the window functions are computed QUALIFY
+	left   []bool       // by slot: what HAVING left for the window functions; nil before
 	items  []groupColumn
 	words  aggregate.Column // scratch
 
@@ -33,7 +34,7 @@ type finisher struct {
 	lease  reserve.Lease
 }
 
-func newFinisher(q *plan.Query, t *aggregate.Table, known []*scalar.Value, budget int64) (*finisher, error) {
+func newFinisher(q *plan.Query, t *aggregate.Table, known []*scalar.Value, budget int64, account reserve.Account) (*finisher, error) {
 	zone, err := calendar.OfBase(q.Zone)
 	if err != nil {
 		return nil, err
@@ -46,9 +47,12 @@ func newFinisher(q *plan.Query, t *aggregate.Table, known []*scalar.Value, budge
 		}
 	}
 	if q.Having != nil {
-		f.having, err = scalar.Compile(q.Having, env)
+		if f.having, err = scalar.Compile(q.Having, env); err != nil {
+			return nil, err
+		}
 	}
-	return f, err
+	f.lease.Account = account
+	return f, f.computeOvers(env)
 }
 
 // hold accounts for what is held, and a sorter's bytes beside it.
@@ -142,15 +146,10 @@ func (f *finisher) offer(ctx context.Context, sorter *order.Sorter, columns []gr
 func (f *finisher) passing(slots []int32) ([]int32, error) {
 	kept := slots[:0]
 	for _, slot := range slots {
-		f.row.slot = slot
-		if f.having != nil {
-			truth, err := f.having.Test(&f.row)
-			if err != nil || f.row.err != nil {
-				return nil, cmp.Or(f.row.err, err)
-			}
-			if truth != scalar.True {
-				continue
-			}
+		if ok, err := f.satisfies(slot); err != nil {
+			return nil, err
+		} else if !ok {
+			continue
 		}
 		for i := range f.items {
 			if it := &f.items[i]; it.mayFail && (f.query.Limit >= 0 || i >= f.query.Visible) {
@@ -162,6 +161,18 @@ func (f *finisher) passing(slots []int32) ([]int32, error) {
 		kept = append(kept, slot)
 	}
 	return kept, nil
+}
+
+// satisfies moves to a group, and says whether it belongs into the answer.
+func (f *finisher) satisfies(slot int32) (bool, error) {
+	if f.row.slot = slot; f.left != nil && !f.left[slot] {
+		return false, nil
+	}
+	if f.having == nil {
+		return true, nil
+	}
+	truth, err := f.having.Test(&f.row)
+	return truth == scalar.True, cmp.Or(f.row.err, err)
 }
 
 // sortColumns returns the columns that groups are sorted with, the first of which is the slot, and the terms of their order.

@@ -2,6 +2,7 @@ package answer
 
 import (
 	"cmp"
+	"math/big"
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/gather"
@@ -14,17 +15,24 @@ import (
 type groupRow struct {
 	NoRow
 	table *aggregate.Table
+	overs [][]scalar.Value // of each window function, by slot
 	slot  int32
 	err   error // the first that one of them gave, which was null then
 }
 
-var _ scalar.GroupRow = (*groupRow)(nil)
+var _ scalar.FinishedRow = (*groupRow)(nil)
 
 // Group returns a value of the group.
 func (r *groupRow) Group(i int) scalar.Value { return r.note(r.table.Value(i, r.slot)) }
 
 // Total returns a total.
 func (r *groupRow) Total(i int) scalar.Value { return r.note(r.table.Total(i, r.slot)) }
+
+// ExactTotal returns a total before it is rounded.
+func (r *groupRow) ExactTotal(i int) *big.Rat { return r.table.ExactTotal(i, r.slot) }
+
+// Over returns the value of a window function.
+func (r *groupRow) Over(i int) scalar.Value { return r.overs[i][r.slot] }
 
 func (r *groupRow) note(v scalar.Value, err error) scalar.Value {
 	if err != nil {

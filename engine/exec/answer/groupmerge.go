@@ -89,11 +89,10 @@ func (m *GroupMerger) Sort() error {
 	if err := m.table.Seed(); err != nil {
 		return Failure(err)
 	}
-	f, err := newFinisher(m.query, m.table, m.known, m.budget)
+	f, err := newFinisher(m.query, m.table, m.known, m.budget, m.account)
 	if err != nil {
 		return Failure(err)
 	}
-	f.lease.Account = m.account
 	m.answer, err = f.answer()
 	m.sorted = err == nil
 	return Failure(err)

@@ -193,6 +193,7 @@ func (b *questioner) expr(x plan.Expr) {
 		b.list(tagCast, x.X)
 		b.typ(x.T)
 		b.flag(x.Must)
+		b.flag(x.Strict)
 	case *plan.Look:
 		b.list(tagLook, x.Key)
 		b.uint(uint64(x.Lookup))

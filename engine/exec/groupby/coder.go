@@ -56,6 +56,9 @@ func (c compiler) termCoders() error {
 	}
 	var columns []column
 	for i, x := range terms {
+		if i == p.unnest {
+			continue
+		}
 		k, err := c.ownCoder(x)
 		if err != nil {
 			return err

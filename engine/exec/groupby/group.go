@@ -54,6 +54,8 @@ type grouper struct {
 
 	held  int64 // bytes beside the table that grow with the statement or the data
 	lease reserve.Lease
+
+	unnested *unnested // nil unless a term is unnest
 }
 
 // scratch is the memory of a grouper that depends on no program. Each array has a place for each row of a source.
@@ -156,10 +158,14 @@ func (g *grouper) addHashed(s *eval.Source, mask []uint64) error {
 	if g.index.Renew() {
 		g.forgetNumbers()
 	}
-	if g.prog.sets == nil {
-		return g.addNumbered(s, mask, 0)
+	add := g.addNumbered
+	if g.unnested != nil {
+		add = g.addUnnested
 	}
-	return g.prog.sets.each(g.w, s, mask, func(set int, mask []uint64) error { return g.addNumbered(s, mask, set) })
+	if g.prog.sets == nil {
+		return add(s, mask, 0)
+	}
+	return g.prog.sets.each(g.w, s, mask, func(set int, mask []uint64) error { return add(s, mask, set) })
 }
 
 // addNumbered adds rows to their groups. set is the one that they are in, if a term is sets.

@@ -19,7 +19,7 @@ const maxPerContact = 10_000
 // only the first rows are ever held.
 func PerContact(q *plan.Query, sch *schema.Schema) *plan.Query {
 	contact := slices.IndexFunc(q.Group, plan.IsContact)
-	if !q.Grouped || q.From == 0 || contact < 0 || len(q.Relatives) > 0 {
+	if !q.Grouped || q.From == 0 || contact < 0 || len(q.Relatives) > 0 || q.NeedsGroups() {
 		return nil
 	}
 	if _, few := q.Asks(); few { // only their shards are asked as it is

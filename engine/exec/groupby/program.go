@@ -18,6 +18,7 @@ type Program struct {
 	totals []rowExpr // of count(*) the zero rowExpr
 	coders []*coder  // of the terms that have one
 	sets   *setCoder // of the term that is sets, if there is one
+	unnest int       // the term that is a plan.Unnest, whose expression is the SET; −1 without
 	rows   int       // about how many the statement reads
 }
 
@@ -41,7 +42,7 @@ func Compile(q *plan.Query, sch *schema.Schema, v *storage.View, known eval.Know
 	if err != nil {
 		return nil, err
 	}
-	p := &Program{terms: make([]rowExpr, len(q.Group)), totals: make([]rowExpr, len(q.Totals)), rows: rowsRead(b.Program)}
+	p := &Program{terms: make([]rowExpr, len(q.Group)), totals: make([]rowExpr, len(q.Totals)), unnest: -1, rows: rowsRead(b.Program)}
 	c := compiler{b, p}
 	if err = c.terms(); err == nil {
 		err = c.totals()
@@ -73,6 +74,9 @@ func (c compiler) terms() (err error) {
 		return err
 	}
 	for i, x := range q.Group {
+		if each, ok := x.(*plan.Unnest); ok {
+			p.unnest, x = i, each.X
+		}
 		if p.sets != nil && p.sets.key == i {
 			p.terms[i].Type = x.Type()
 		} else if p.terms[i].Expr, err = c.Expr(x); err != nil {
@@ -83,7 +87,7 @@ func (c compiler) terms() (err error) {
 		return err
 	}
 	for i, x := range q.Group {
-		if t := &p.terms[i]; t.coder == nil && (!t.IsID || q.From == 0) {
+		if t := &p.terms[i]; t.coder == nil && i != p.unnest && (!t.IsID || q.From == 0) {
 			if t.values, err = c.Values(x); err != nil {
 				return err
 			}

@@ -32,6 +32,9 @@ func (g *grouper) newTerms() {
 	for i := range g.terms {
 		g.terms[i] = term{rowExpr: &g.prog.terms[i], index: i}
 	}
+	if g.prog.unnest >= 0 {
+		g.unnested = &unnested{}
+	}
 	for _, k := range g.prog.coders {
 		b := g.codeBufs()
 		for _, i := range k.terms {
@@ -42,6 +45,9 @@ func (g *grouper) newTerms() {
 
 // forgetNumbers follows Index.Renew.
 func (g *grouper) forgetNumbers() {
+	if g.unnested != nil {
+		clear(g.unnested.known)
+	}
 	for i := range g.terms {
 		clear(g.terms[i].known)
 		clear(g.terms[i].sets)
@@ -77,6 +83,9 @@ func (t *term) ofCode(g *grouper, code int) (n int32, err error) {
 func (t *term) number(g *grouper, s *eval.Source, rows selection, set int, numbers []int32) error {
 	defer g.w.Release(g.w.Mark())
 	switch {
+	case t.index == g.prog.unnest:
+		g.unnested.take(numbers, rows.list)
+		return nil
 	case t.coder != nil && t.coder.sets != nil:
 		n, err := t.ofCode(g, set)
 		fill(numbers, rows.mask, n)

@@ -136,6 +136,7 @@ func (c *compiler) cast(x *plan.Cast) operation {
 var textLoops = map[plan.Fn]func([]byte, *arguments) ([]byte, outcome){
 	plan.FnLower: appendLower, plan.FnUpper: appendUpper, plan.FnDomain: appendDomain, plan.FnTrim: appendTrimmed,
 	plan.FnSubstring: appendSubstring, plan.FnSplit: appendPart, plan.FnReplace: appendReplaced, plan.FnConcat: appendJoined,
+	plan.FnSplitPart: appendRawPart,
 }
 
 func (c *compiler) call(x *plan.Call) operation {
@@ -165,6 +166,9 @@ func (c *compiler) call(x *plan.Call) operation {
 		return c.extreme(plan.Gt, x)
 	case plan.FnDistanceKM:
 		return &distance{args: [4]operation(c.all(x.Args)), horizon: math.MaxFloat32}
+	}
+	if op := c.mathCall(x); op != nil {
+		return op
 	}
 	return c.calendarCall(x)
 }

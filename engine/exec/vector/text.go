@@ -113,6 +113,10 @@ func appendPart(dst []byte, row *arguments) ([]byte, outcome) {
 	return append(dst, part...), madeIf(ok)
 }
 
+func appendRawPart(dst []byte, row *arguments) ([]byte, outcome) {
+	return append(dst, text.RawPart(row.text(0), row.text(1), row.int(2))...), madeIf(row.int(2) != 0)
+}
+
 func appendReplaced(dst []byte, row *arguments) ([]byte, outcome) {
 	dst, ok := text.AppendReplace(dst, row.text(0), row.text(1), row.text(2), schema.MaxTextBytes)
 	if !ok {

@@ -49,12 +49,14 @@ var nodeTypes = byName(
 	&plan.SetCmp{}, &plan.Did{}, &plan.Nth{}, &plan.Agg{}, &plan.IsTrue{}, &plan.Member{}, &plan.GroupRef{}, &plan.TotalRef{},
 	&plan.Sequence{}, &plan.StepProp{}, &plan.LastOf{}, &plan.Look{}, &plan.RelRef{}, &plan.InSets{},
 	&plan.Top{}, &plan.Ntile{}, &plan.Overall{}, &plan.Same{}, &plan.History{},
+	&plan.OverRef{}, &plan.Statistic{}, &plan.Unnest{},
 )
 
 // lastConstants has the last constant of each enumeration. An evaluator might take a later one for its default case.
 var lastConstants = byType(
-	plan.Div, plan.FnToTimestamp, plan.Ge, plan.Contains, plan.SetNone, plan.AggValues, plan.TotalMedian, plan.OverallStddev, plan.SameCount,
+	plan.Div, plan.FnProductRest, plan.Ge, plan.Contains, plan.SetNone, plan.AggValues, plan.TotalMedian, plan.OverallStddev, plan.SameCount,
 	plan.Stayed, schema.KindDuration,
+	plan.OverMax, plan.WelchZ,
 )
 
 func byName(nodes ...any) map[string]reflect.Type {

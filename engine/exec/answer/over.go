@@ -1,0 +1,317 @@
+package answer
+
+import (
+	"cmp"
+	"math/big"
+	"slices"
+	"unsafe"
+
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scalar/exact"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+const valueBytes = int64(unsafe.Sizeof(scalar.Value{}))
+
+// computeOvers finds the groups that satisfy HAVING, and gives them the values of the window functions. From then on QUALIFY is
+// what a group must satisfy.
+func (f *finisher) computeOvers(env scalar.Env) (err error) {
+	if len(f.query.Overs) == 0 && f.query.Qualify == nil {
+		return nil
+	}
+	slots, err := f.slotsByTerms()
+	if err != nil {
+		return err
+	}
+	f.left = make([]bool, f.row.table.Len())
+	for _, slot := range slots {
+		f.left[slot] = true
+	}
+	for i := range f.query.Overs {
+		values, err := f.over(&f.query.Overs[i], slices.Clone(slots), env)
+		if err != nil {
+			return err
+		}
+		f.row.overs = append(f.row.overs, values)
+	}
+	if f.having = nil; f.query.Qualify != nil {
+		f.having, err = scalar.Compile(f.query.Qualify, env)
+	}
+	return err
+}
+
+// slotsByTerms returns the groups that satisfy HAVING in the order of their terms, which does not depend on how they came in.
+func (f *finisher) slotsByTerms() (slots []int32, err error) {
+	for slot := range int32(f.row.table.Len()) {
+		if ok, err := f.satisfies(slot); err != nil {
+			return nil, err
+		} else if ok {
+			slots = append(slots, slot)
+		}
+	}
+	defer func(held int64) { f.held = held + 5*int64(f.row.table.Len()) }(f.held)
+	keys := make([]sortKey, len(f.query.Group))
+	for i, x := range f.query.Group {
+		if keys[i].values, err = f.evaluate(&plan.GroupRef{Index: i, T: x.Type()}, slots, scalar.Env{}); err != nil {
+			return nil, err
+		}
+	}
+	slices.SortFunc(slots, comparer(keys))
+	return slots, nil
+}
+
+// evaluate returns the values of an expression by slot, and counts them as held. Those of no expression are nil.
+func (f *finisher) evaluate(x plan.Expr, slots []int32, env scalar.Env) ([]scalar.Value, error) {
+	if x == nil {
+		return nil, nil
+	}
+	e, err := scalar.Compile(x, env)
+	if err != nil {
+		return nil, err
+	}
+	values, err := f.newValues()
+	for i := 0; i < len(slots) && err == nil; i++ {
+		f.row.slot = slots[i]
+		v, failed := e.Value(&f.row)
+		values[slots[i]], f.held = v, f.held+int64(len(v.S))
+		err = cmp.Or(f.row.err, failed, f.hold(0))
+	}
+	return values, err
+}
+
+func (f *finisher) newValues() ([]scalar.Value, error) {
+	f.held += valueBytes * int64(f.row.table.Len())
+	if err := f.hold(0); err != nil {
+		return nil, err
+	}
+	return make([]scalar.Value, f.row.table.Len()), nil
+}
+
+// sortKey is what groups are sorted by. Nulls come last, up and down.
+type sortKey struct {
+	values []scalar.Value // by slot
+	desc   bool
+}
+
+func comparer(keys []sortKey) func(a, b int32) int {
+	return func(a, b int32) int {
+		for _, k := range keys {
+			x, y := &k.values[a], &k.values[b]
+			if c := CompareCells(*x, *y); c != 0 && k.desc && !x.Null() && !y.Null() {
+				return -c
+			} else if c != 0 {
+				return c
+			}
+		}
+		return 0
+	}
+}
+
+// over returns the values of a window function by slot. It sorts the slots.
+func (f *finisher) over(o *plan.Over, slots []int32, env scalar.Env) (_ []scalar.Value, err error) {
+	p := partition{Over: o}
+	if p.out, err = f.newValues(); err != nil {
+		return nil, err
+	}
+	if p.of, err = f.evaluate(o.X, slots, env); err != nil {
+		return nil, err
+	}
+	if p.otherwise, err = f.evaluate(o.Else, slots, env); err != nil {
+		return nil, err
+	}
+	defer func(held int64) { f.held = held }(f.held) // the answer may share texts with what is held so far
+	var keys []sortKey
+	for _, x := range o.Partition {
+		keys = append(keys, sortKey{})
+		if keys[len(keys)-1].values, err = f.evaluate(x, slots, env); err != nil {
+			return nil, err
+		}
+	}
+	for _, term := range o.Order {
+		keys = append(keys, sortKey{desc: term.Desc})
+		if keys[len(keys)-1].values, err = f.evaluate(term.X, slots, env); err != nil {
+			return nil, err
+		}
+	}
+	p.compare = comparer(keys)
+	slices.SortStableFunc(slots, p.compare)
+	for apart := comparer(keys[:len(o.Partition)]); len(slots) > 0 && err == nil; slots = slots[len(p.slots):] {
+		p.slots = slots[:runOf(slots, apart)]
+		err = p.compute()
+	}
+	return p.out, err
+}
+
+// runOf returns how many slots at the beginning are equal.
+func runOf(slots []int32, compare func(a, b int32) int) int {
+	n := 1
+	for n < len(slots) && compare(slots[0], slots[n]) == 0 {
+		n++
+	}
+	return n
+}
+
+// partition is the groups that a window function sees together, in its order.
+type partition struct {
+	*plan.Over
+	slots              []int32
+	compare            func(a, b int32) int
+	of, otherwise, out []scalar.Value // by slot
+}
+
+func (p *partition) compute() (err error) {
+	n, frame := len(p.slots), frame{partition: p}
+	firstPeer, afterPeers, ranks := 0, 0, 0
+	for i := 0; i < n && err == nil; i++ {
+		if i == afterPeers {
+			firstPeer, afterPeers, ranks = i, i+runOf(p.slots[i:], p.compare), ranks+1
+		}
+		out := &p.out[p.slots[i]]
+		switch p.Fn {
+		case plan.OverRowNumber:
+			*out = wholeNumber(i + 1)
+		case plan.OverRank:
+			*out = wholeNumber(firstPeer + 1)
+		case plan.OverDenseRank:
+			*out = wholeNumber(ranks)
+		case plan.OverNtile:
+			*out = wholeNumber(tileOf(i, n, int(p.N)))
+		case plan.OverShift:
+			*out = p.shifted(i)
+		default:
+			frame.moveTo(p.frameOf(i, afterPeers))
+			*out, err = frame.value()
+		}
+	}
+	return err
+}
+
+func wholeNumber(n int) scalar.Value { return scalar.Number(exact.FromInt(int64(n))) }
+
+// tileOf returns in which of so many parts, from 1, row i of n lies.
+func tileOf(i, n, parts int) int {
+	size, larger := n/parts, n%parts
+	if i < larger*(size+1) {
+		return i/(size+1) + 1
+	}
+	return (i-larger)/size + 1
+}
+
+func (p *partition) shifted(i int) (v scalar.Value) {
+	if at := i + int(p.N); at >= 0 && at < len(p.slots) {
+		v = p.of[p.slots[at]]
+	} else if p.otherwise != nil {
+		v = p.otherwise[p.slots[i]]
+	}
+	if p.T.Kind == schema.KindFloat && !v.Null() {
+		return scalar.Number(exact.FromFloat(v.Num.Float64()))
+	}
+	return v
+}
+
+// frameOf returns the first row of the frame of row i, and the one after its last.
+func (p *partition) frameOf(i, afterPeers int) (from, to int) {
+	if p.Preceding != plan.Unbounded {
+		from = max(0, i-int(p.Preceding))
+	}
+	switch {
+	case p.Peers:
+		return from, afterPeers
+	case p.Following == plan.Unbounded:
+		return from, len(p.slots)
+	}
+	return from, min(len(p.slots), i+1+int(p.Following))
+}
+
+// frame is some rows of a partition. Both its ends only move forward, so each row is added and taken away once.
+type frame struct {
+	*partition
+	from, to int
+	known    int     // how many values are not null
+	infinite int     // of these
+	sum      big.Rat // of the others
+	best     []int   // the rows that no later one beats; the first has the least or greatest value
+}
+
+func (f *frame) at(row int) *scalar.Value { return &f.of[f.slots[row]] }
+
+func (f *frame) moveTo(from, to int) {
+	for ; f.to < to; f.to++ {
+		f.count(f.to, 1)
+		if (f.Fn == plan.OverMin || f.Fn == plan.OverMax) && !f.at(f.to).Null() {
+			f.offer(f.to)
+		}
+	}
+	for ; f.from < from; f.from++ {
+		f.count(f.from, -1)
+		if len(f.best) > 0 && f.best[0] == f.from {
+			f.best = f.best[1:]
+		}
+	}
+}
+
+// count adds a row once, or with −1 takes it away.
+func (f *frame) count(row, times int) {
+	if f.of != nil && f.at(row).Null() {
+		return
+	}
+	if f.known += times; f.Fn != plan.OverSum && f.Fn != plan.OverAvg {
+		return
+	}
+	term := big.NewRat(f.at(row).I, 1) // of a DURATION
+	if f.at(row).IsNumber() {
+		term = f.at(row).Num.Rat()
+	}
+	switch {
+	case term == nil:
+		f.infinite += times
+	case times > 0:
+		f.sum.Add(&f.sum, term)
+	default:
+		f.sum.Sub(&f.sum, term)
+	}
+}
+
+func (f *frame) offer(row int) {
+	for len(f.best) > 0 {
+		c := scalar.Compare(*f.at(row), *f.at(f.best[len(f.best)-1]))
+		if c == 0 || c < 0 == (f.Fn == plan.OverMax) {
+			break
+		}
+		f.best = f.best[:len(f.best)-1]
+	}
+	f.best = append(f.best, row)
+}
+
+func (f *frame) value() (scalar.Value, error) {
+	switch {
+	case f.Fn == plan.OverFirst:
+		return *f.at(f.from), nil
+	case f.Fn == plan.OverCount:
+		return wholeNumber(f.known), nil
+	case f.known == 0:
+		return scalar.Value{}, nil
+	case f.Fn == plan.OverMin || f.Fn == plan.OverMax:
+		return *f.at(f.best[0]), nil
+	case f.infinite > 0:
+		return scalar.Value{}, exact.ErrOverflow
+	}
+	total := &f.sum
+	if f.Fn == plan.OverAvg {
+		total = new(big.Rat).Quo(total, big.NewRat(int64(f.known), 1))
+	}
+	x, err := exact.FromRat(total, f.T.Kind == schema.KindFloat)
+	switch {
+	case err != nil:
+		return scalar.Value{}, err
+	case f.T.Quotient:
+		v := scalar.Number(x.Rescale(f.T.Scale))
+		v.Kind = f.T.Kind
+		return v, nil
+	case f.T.Kind == schema.KindDuration:
+		ms, err := x.Unscaled(0)
+		return scalar.Of(schema.Value{Kind: schema.KindDuration, I: ms}), err
+	}
+	return CellOf(scalar.Number(x), f.T)
+}
