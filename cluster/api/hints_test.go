@@ -38,14 +38,14 @@ func TestHintsMeanWhatWasWritten(t *testing.T) {
 		{"COUNT history IN (9, 30)", "COUNT «TRY_CAST(history AS DECIMAL(2)) IN (9, 30)»", "2"},
 		{"COUNT history > age", "COUNT «TRY_CAST(history AS DECIMAL(2)) > age»", "1"},
 		{"COUNT news = TRUE", "COUNT «TRY_CAST(news AS BOOL) = TRUE»", "2"},
-		{"COUNT age > '9'", "COUNT «age > 9»", "2"},
-		{"COUNT age IN ('9', '30')", "COUNT «age IN (9, 30)»", "2"},
-		{"COUNT age BETWEEN '9' AND '30'", "COUNT «age BETWEEN 9 AND 30»", "2"},
+		{"CREATE SEGMENT s AS age > '9'", "COUNT «age > 9»", "2"},
+		{"CREATE SEGMENT s AS age IN ('9', '30')", "COUNT «age IN (9, 30)»", "2"},
+		{"CREATE SEGMENT s AS age BETWEEN '9' AND '30'", "COUNT «age BETWEEN 9 AND 30»", "2"},
 		{"SELECT max(history + 1) FROM contacts", "SELECT max(«TRY_CAST(history AS DECIMAL(2))» + 1) FROM contacts", "101.5"},
 		{"SELECT sum(history) FROM contacts", "SELECT «sum(TRY_CAST(history AS DECIMAL(2)))» FROM contacts", "139.5"},
 		// truths and sets
-		{"COUNT ok = 'true'", "COUNT «ok»", "2"},
-		{"COUNT ok = 'false'", "COUNT «NOT ok»", "1"},
+		{"CREATE SEGMENT s AS ok = 'true'", "COUNT «ok»", "2"},
+		{"CREATE SEGMENT s AS ok = 'false'", "COUNT «NOT ok»", "1"},
 		{"COUNT ok <> 1", "COUNT «NOT ok»", "1"},
 		{"COUNT tags = 'vip'", "COUNT «tags HAS 'vip'»", "2"},
 		{"COUNT tags <> 'vip'", "COUNT «NOT tags HAS 'vip'»", "1"},
@@ -59,8 +59,6 @@ func TestHintsMeanWhatWasWritten(t *testing.T) {
 		{"COUNT born > 19900101", "COUNT «born > '1990-01-01'»", "2"},
 		{"COUNT seen = 20260330", "COUNT «seen DURING '2026-03-30'»", "1"},
 		{"COUNT born <= 1990", "COUNT «year(born) <= 1990»", "3"},
-		{"COUNT born > date('1990-01-01')", "COUNT born > «'1990-01-01'»", "2"},
-		{"COUNT born BETWEEN DATE '1990-01-01' AND '1999-12-31'", "COUNT born BETWEEN «'1990-01-01'» AND '1999-12-31'", "2"},
 		{"COUNT DID buy DURING '2026'", "COUNT DID buy «DURING '2026-01' TO '2026-12'»", "3"},
 		{"COUNT DID buy DURING 2026", "COUNT DID buy «DURING '2026-01' TO '2026-12'»", "3"},
 		// how often
@@ -79,7 +77,6 @@ func TestHintsMeanWhatWasWritten(t *testing.T) {
 		// the first so many
 		{"COUNT IN TOP 50 PERCENT OF sum(buy.amount)", "COUNT «IN TOP 50 PERCENT BY sum(buy.amount)»", "2"},
 		{"COUNT IN BOTTOM 50 PERCENT age", "COUNT «IN BOTTOM 50 PERCENT BY age»", "2"},
-		{"COUNT IN TOP 50% BY age", "COUNT IN TOP «50 PERCENT» BY age", "2"},
 		{"COUNT age IN TOP 1", "COUNT «IN TOP 1 BY age»", "1"},
 		{"COUNT TOP 50 PERCENT BY age", "COUNT «IN TOP 50 PERCENT BY »age", "2"},
 		// cohorts: the value is kept first, and then asked
@@ -87,6 +84,11 @@ func TestHintsMeanWhatWasWritten(t *testing.T) {
 		{"SELECT first(buy).time, count(*) FROM buy GROUP BY 1", "SELECT count(*) FROM buy WHERE «contact.first_buy» DURING '2026-03'", "6"},
 		// what is rarely meant
 		{"COUNT IN TOP 100 PERCENT BY age AMONG ok", "COUNT «(age IS NOT NULL AND (ok))»", "2"},
+		{"SELECT count(age > 10) FROM contacts", "SELECT «count(*) FILTER (WHERE age > 10)» FROM contacts", "2"},
+		{"SELECT ntile(2, age) FROM contacts WHERE age > 10", "SELECT ntile(2, age «AMONG (age > 10)») FROM contacts WHERE age > 10 ORDER BY id", "1\n2"},
+		{"COUNT age > 10 AND IN BOTTOM 30 PERCENT BY age", "COUNT age > 10 AND IN BOTTOM 30 PERCENT BY age «AMONG (age > 10)»", "1"},
+		{"SELECT count(*) FROM contacts GROUP BY age / 50", "SELECT count(*) FROM contacts GROUP BY «floor(age / 50)»", "2\n1\n1"},
+		{"COUNT share(buy[amount > 2]) > 60%", "COUNT share(buy[amount > 2]) > «60 PERCENT»", "1"},
 		{"COUNT count(buy) < 1", "COUNT «DID NOT buy»", "1"},
 		{"COUNT age BETWEEN 30 AND 9", "COUNT «age BETWEEN 9 AND 30»", "2"},
 		{"COUNT news <> 'true'", "COUNT «news IS DISTINCT FROM 'true'»", "2"},

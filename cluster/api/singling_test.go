@@ -83,3 +83,29 @@ func TestSegmentsDoNotPickAContactWithoutRead(t *testing.T) {
 		}
 	}
 }
+
+func TestFormsOfSQLKeepMasksAndMinimums(t *testing.T) {
+	t.Parallel()
+	root := openService(t)
+	manyContacts(t, root, 10)
+	converse(t, root, `CREATE ATTRIBUTE pay INT PERSONAL
+		CREATE ATTRIBUTE tags SET
+		UPDATE contacts SET pay = n, word = 'secret', tags = set('all', CASE WHEN n < 2 THEN 'few' END) WHERE TRUE`)
+	counter := withToken(t, root, "k ROLES count ON shop WITH (minimum = 3)")
+	converse(t, counter, `SELECT count(*) FILTER (WHERE n = 1) FROM contacts => FORBIDDEN
+		SELECT count(DISTINCT id) FILTER (WHERE n = 1) FROM contacts => FORBIDDEN
+		SELECT stderr(n) FROM contacts => FORBIDDEN
+		SELECT DISTINCT id FROM contacts => FORBIDDEN
+		SELECT DISTINCT floor(n / 8) FROM contacts => 0
+		SELECT unnest(tags), count(*), sum(count(*)) OVER (), lead(count(*)) OVER () FROM contacts GROUP BY 1 => all | 10 | 10 | null`)
+	if _, err := do(counter, "COUNT CAST(word AS INT) = 1"); err == nil || strings.Contains(err.Error(), "secret") {
+		t.Errorf("CAST of a text that is no number: %v", err)
+	}
+	converse(t, withToken(t, root, "r ROLES read ON shop"), `SELECT count(*) FILTER (WHERE pay > 1) FROM contacts => FORBIDDEN
+		SELECT corr(n, pay) FROM contacts => FORBIDDEN
+		SELECT DISTINCT pay FROM contacts => FORBIDDEN
+		SELECT pay AS p FROM contacts WHERE p > 1 => FORBIDDEN
+		SELECT pay FROM contacts ORDER BY 1 NULLS FIRST => FORBIDDEN
+		SELECT t.p + 0 FROM (SELECT pay AS p FROM contacts) t => FORBIDDEN
+		SELECT n FROM contacts GROUP BY n QUALIFY rank() OVER (ORDER BY max(pay)) = 1 => FORBIDDEN`)
+}

@@ -79,10 +79,13 @@ var (
 	pickedColumns = regexp.MustCompile(`\)\.(\pL[\pL\pN_]*|_\w*|"[^"]*")\.`)
 )
 
+// sqlWords finds the functions that came with the forms of SQL, and the two that have no brackets.
+var sqlWords = regexp.MustCompile(`\b(CAST|floor|ceil|mod|nullif|split_part|epoch|sqrt|ln|exp|power|p_value)\(|\b(?i:current_date|current_timestamp)\b`)
+
 // hasNewWords says whether a segment has a condition that the programs of before could not bind.
 func hasNewWords(seg *schema.Segment) bool {
 	has := func(text string) bool {
-		return epochs.MatchString(text) || valueSets.MatchString(text) || len(seg.Tables) > 0 && pickedColumns.MatchString(text)
+		return epochs.MatchString(text) || sqlWords.MatchString(text) || valueSets.MatchString(text) || len(seg.Tables) > 0 && pickedColumns.MatchString(text)
 	}
 	return seg.Attr == 0 && has(seg.Text) || slices.ContainsFunc(seg.Parts, func(p schema.Part) bool { return has(p.Text) })
 }

@@ -132,6 +132,7 @@ func TestOptionsOfTriggersAndNewValuesNeedTheirVersion(t *testing.T) {
 			trigger(TriggerDefinition{Guards: &guard.Rules{Once: true}}), {Op: OpResumeTrigger, Trigger: &TriggerChange{At: 1}},
 			{Op: OpAdvanceTrigger, Trigger: &TriggerChange{Progress: &Progress{Park: []Transition{{Cause: transition.Write}}}}},
 			segment("values(buy.sku) HAS 'a'"), segment("last(buy).product.kind = 'a'", 1),
+			segment("mod(n, 2) = 0"), segment("CAST(s AS INT) > 1"), segment("day < Current_Date"),
 		},
 	} {
 		for _, c := range commands {

@@ -15,20 +15,29 @@ import (
 // tryCast is TRY_CAST: null where the value does not fit. Texts are read as literals of the language are
 // written, spaces round them ignored; numbers are rounded, halves away from zero.
 func (c *compiler) tryCast(e *ast.TryCast, sc scope) (node, error) {
+	if e.Strict {
+		return c.strictCast(e, sc)
+	}
 	x, err := c.expr(e.X, sc)
 	if err != nil {
 		return x, err
 	}
+	t, f, err := c.casting(e, x)
+	return mapped(x, t, func(_ *env, v val) val { return f(v) }), err
+}
+
+// casting returns the type of a cast, and what it makes of a value.
+func (c *compiler) casting(e *ast.TryCast, x node) (typ, func(val) val, error) {
 	st, err := schema.ParseType(e.Type.Name, e.Type.Args)
 	if err != nil {
-		return x, diag.New(diag.Type, e.Type.At, "%v", err)
+		return typ{}, nil, diag.New(diag.Type, e.Type.At, "%v", err)
 	}
 	t := typeOf(st)
 	f := c.caster(x.t, t)
 	if f == nil || x.calendar() {
-		return x, diag.New(diag.Type, e.At, "%s cannot be cast to %s", x.t, t)
+		return t, nil, diag.New(diag.Type, e.At, "%s cannot be cast to %s", x.t, t)
 	}
-	return mapped(x, t, func(_ *env, v val) val { return f(v) }), nil
+	return t, f, nil
 }
 
 func (c *compiler) caster(from, to typ) func(val) val {

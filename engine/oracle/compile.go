@@ -2,6 +2,7 @@ package oracle
 
 import (
 	"math/big"
+	"strconv"
 	"strings"
 
 	"github.com/musterdb/muster/query/ast"
@@ -32,6 +33,7 @@ type env struct {
 	chosen []*event // of a sequence's or WITHOUT's condition: the events chosen for the steps before
 	group  []*env   // of a group: its rows, each a contact or an event
 	keys   []val    // of a group: the values of its terms
+	peers  []*env   // of a group: all that HAVING has left, in the order of their terms
 	err    error
 }
 
@@ -114,7 +116,14 @@ func (c *compiler) dispatch(e ast.Expr, sc scope) (node, error) {
 	case *ast.Param:
 		return node{}, diag.New(diag.Invalid, e.At, "parameter $%s has no value", e.Name)
 	case *ast.Name:
-		return c.name(e, sc)
+		if n, err := c.name(e, sc); err == nil || ast.ClockFunction(e) == "" {
+			return n, err
+		}
+		return c.call(&ast.Call{Fn: ast.Ident{Name: ast.ClockFunction(e)}}, sc)
+	case *ast.Filtered:
+		return c.filtered(e, sc)
+	case *ast.Over:
+		return c.over(e, sc)
 	case *ast.Paren:
 		return c.expr(e.X, sc)
 	case *ast.Unary:
@@ -352,6 +361,12 @@ func (c *compiler) binary(b *ast.Binary, sc scope) (node, error) {
 	y, err := c.expr(b.Y, sc)
 	if err != nil {
 		return y, err
+	}
+	x, y = unquoted(x, y, b.Y), unquoted(y, x, b.X)
+	if days := wholeOf(b.Y); days >= 0 && x.t.kind == kDate && (b.Op == ast.OpAdd || b.Op == ast.OpSub) {
+		if y, err = c.literal(&ast.Literal{Kind: ast.LitDuration, Text: strconv.Itoa(days) + "d"}); err != nil {
+			return y, err
+		}
 	}
 	x, y = c.recencyLength(x, b.Y), c.recencyLength(y, b.X)
 	switch b.Op {

@@ -22,6 +22,14 @@ func (c *compiler) call(e *ast.Call, sc scope) (node, error) {
 	if fn == "anniversary" {
 		return node{}, diag.New(diag.Invalid, e.At, "ANNIVERSARY takes = and windows")
 	}
+	switch {
+	case sampleArity[fn] > 0:
+		return c.ofSample(fn, e, sc)
+	case sqlArity[fn] > 0:
+		return c.sqlFunction(fn, e, sc)
+	case fn == "unnest":
+		return node{}, diag.New(diag.Invalid, e.At, "unnest is a term of GROUP BY")
+	}
 	if ofRows(fn) && len(e.Args) == 1 {
 		return c.total(&ast.Aggregate{Fn: e.Fn, Arg: e.Args[0], At: e.At}, fn, sc)
 	}

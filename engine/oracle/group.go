@@ -12,6 +12,7 @@ type grouping struct {
 	row     scope // of what totals take
 	terms   []term
 	aliases []ast.Item // where an alias has a meaning: HAVING and ORDER BY
+	early   bool       // window functions are not known yet: in HAVING, and in one of them
 }
 
 // term is one term of GROUP BY: an expression of a row.
@@ -48,7 +49,7 @@ func (c *compiler) hasTotal(e ast.Expr, row scope) bool {
 			found = found || total
 			return false
 		case *ast.Call:
-			found = found || ofRows(x.Fn.Name)
+			found = found || ofRows(x.Fn.Name) || sampleArity[x.Fn.Name] > 0
 		case *ast.In:
 			return !row.table || !isContact(x.X) // contact IN (condition): its aggregates are a contact's
 		}
@@ -75,10 +76,16 @@ func (c *compiler) groupedRows(s *ast.Select, src source, clock int64) (Answer, 
 		return Answer{}, err
 	}
 	having := constant(typ{kind: kBool}, boolean(true), diag.Span{})
+	qualify, early := having, later
+	early.g = &grouping{row: g.row, terms: g.terms, aliases: s.Items, early: true}
 	if s.Having != nil {
-		if having, err = c.condition(s.Having, later); err != nil {
-			return Answer{}, err
-		}
+		having, err = c.condition(s.Having, early)
+	}
+	if s.Qualify != nil && err == nil {
+		qualify, err = c.condition(s.Qualify, later)
+	}
+	if err != nil {
+		return Answer{}, err
 	}
 	found, err := c.match(s.Where, src, clock)
 	if err != nil {
@@ -89,6 +96,12 @@ func (c *compiler) groupedRows(s *ast.Select, src source, clock int64) (Answer, 
 		return Answer{}, err
 	}
 	if groups, err = such(groups, having); err != nil {
+		return Answer{}, err
+	}
+	for _, en := range groups {
+		en.peers = groups
+	}
+	if groups, err = such(groups, qualify); err != nil {
 		return Answer{}, err
 	}
 	return sel.answer(answerOf(found), groups)
@@ -125,7 +138,13 @@ func (c *compiler) grouping(s *ast.Select, row scope) (*grouping, error) {
 		if c.hasTotal(x, row) {
 			return nil, diag.New(diag.Invalid, e.Span(), "rows cannot be grouped by a total over them")
 		}
-		n, err := c.expr(x, row)
+		var n node
+		if set := unnested(x); set != nil {
+			n, err = c.wants(set, row, kSet)
+			n.t = typ{kind: kText}
+		} else {
+			n, err = c.expr(x, row)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -186,7 +205,7 @@ func (c *compiler) ofGroup(e ast.Expr, sc scope) (node, bool, error) {
 	}
 	if it, ok := aliased(e, sc.g.aliases); ok {
 		list := sc
-		list.g = &grouping{row: sc.g.row, terms: sc.g.terms}
+		list.g = &grouping{row: sc.g.row, terms: sc.g.terms, early: sc.g.early}
 		n, err := c.expr(it.X, list)
 		return n, true, err
 	}

@@ -110,9 +110,10 @@ type column struct {
 
 // selection is a compiled SELECT whose rows are contacts, events or groups of them.
 type selection struct {
-	cols  []column
-	order []sortKey
-	limit int
+	cols   []column
+	order  []sortKey
+	limit  int
+	offset int // −1: none
 }
 
 func (c *compiler) selectRows(s *ast.Select, clock int64) (Answer, error) {
@@ -123,8 +124,14 @@ func (c *compiler) selectRows(s *ast.Select, clock int64) (Answer, error) {
 	if clock, err = c.asOf(s.AsOf, clock); err != nil {
 		return Answer{}, err
 	}
+	if s, err = c.writtenOut(s, src.scope); err != nil {
+		return Answer{}, err
+	}
 	if c.isGrouped(s, src.scope) {
 		return c.groupedRows(s, src, clock)
+	}
+	if s.Qualify != nil {
+		return Answer{}, diag.New(diag.Invalid, s.Qualify.Span(), "QUALIFY tests groups")
 	}
 	sel, err := c.selection(s, src.scope, src.scope)
 	if err != nil {
@@ -145,7 +152,9 @@ func (c *compiler) selection(s *ast.Select, list, order scope) (sel selection, e
 	if sel.order, err = c.order(s.Order, sel.cols, order); err != nil {
 		return sel, err
 	}
-	sel.limit, err = limitOf(s.Limit)
+	if sel.limit, err = limitOf(s.Limit); err == nil {
+		sel.offset, err = limitOf(s.Offset)
+	}
 	return sel, err
 }
 
@@ -155,7 +164,7 @@ func (sel selection) answer(a Answer, envs []*env) (Answer, error) {
 		a.Columns = append(a.Columns, col.name)
 	}
 	var err error
-	a.Rows, err = rows(envs, sel.cols, sel.order, sel.limit)
+	a.Rows, err = rows(envs, sel.cols, sel.order, max(sel.offset, 0), sel.limit)
 	return a, err
 }
 
@@ -208,6 +217,9 @@ func showsDays(e ast.Expr) bool {
 	for p, ok := e.(*ast.Paren); ok; p, ok = e.(*ast.Paren) {
 		e = p.X
 	}
+	if f, ok := e.(*ast.Filtered); ok {
+		return showsDays(f.X)
+	}
 	if a, ok := e.(*ast.Aggregate); ok && a.Arg != nil && slices.Contains([]string{"min", "max"}, strings.ToLower(a.Fn.Name)) {
 		return showsDays(a.Arg)
 	}
@@ -252,7 +264,7 @@ func (c *compiler) star(sc scope, at diag.Span) ([]column, error) {
 // sortKey is one term of ORDER BY: nulls come last, up and down.
 type sortKey struct {
 	node
-	desc bool
+	desc, nullsFirst bool
 }
 
 func (c *compiler) order(items []ast.OrderItem, cols []column, sc scope) ([]sortKey, error) {
@@ -265,7 +277,7 @@ func (c *compiler) order(items []ast.OrderItem, cols []column, sc scope) ([]sort
 		if n.t.kind == kKey || n.t.kind == kSet {
 			return nil, diag.New(diag.Type, it.X.Span(), "%s has no order", n.t)
 		}
-		out = append(out, sortKey{n, it.Desc})
+		out = append(out, sortKey{n, it.Desc, it.NullsFirst})
 	}
 	return out, nil
 }
@@ -311,7 +323,7 @@ type row struct {
 	keys  []val
 }
 
-func rows(envs []*env, cols []column, order []sortKey, limit int) ([][]Cell, error) {
+func rows(envs []*env, cols []column, order []sortKey, offset, limit int) ([][]Cell, error) {
 	var all []row
 	for _, en := range envs {
 		var r row
@@ -328,7 +340,7 @@ func rows(envs []*env, cols []column, order []sortKey, limit int) ([][]Cell, err
 	}
 	slices.SortStableFunc(all, func(a, b row) int { return compareKeys(order, a.keys, b.keys) })
 	var out [][]Cell
-	for i, r := range all {
+	for i, r := range all[min(offset, len(all)):] {
 		if i == limit {
 			break
 		}
@@ -348,6 +360,8 @@ func compareKeys(order []sortKey, a, b []val) int {
 	for i, k := range order {
 		var cmp int
 		switch {
+		case k.nullsFirst && a[i].ok != b[i].ok:
+			cmp = boolToInt(a[i].ok) - boolToInt(b[i].ok)
 		case !a[i].ok || !b[i].ok:
 			cmp = boolToInt(!a[i].ok) - boolToInt(!b[i].ok)
 		case k.desc:

@@ -32,7 +32,9 @@ func (c *compiler) total(a *ast.Aggregate, fn string, sc scope) (node, error) {
 	if fn == "count" && a.Distinct {
 		fn = "distinct"
 	}
-	switch {
+	switch x = asCounted(fn, x); {
+	case fn == "count" && a.Arg != nil && alwaysKnown(a.Arg):
+		return node{}, diag.New(diag.Invalid, a.At, "this would count every row")
 	case x.t.kind == kNull:
 		return node{}, diag.New(diag.Type, a.At, "NULL has no type, so no total")
 	case fn == "distinct" && x.t.kind == kSet:

@@ -133,6 +133,11 @@ func (g *grouping) spread(en *env) []*env {
 			values := []val{null}
 			if t.sets != nil {
 				values = t.sets.of(row)
+			} else if unnested(t.x) != nil {
+				values = nil
+				for _, s := range t.ev(row).set {
+					values = append(values, text(s))
+				}
 			} else {
 				values[0] = t.ev(row)
 			}

@@ -227,6 +227,9 @@ type TypeName struct {
 
 // TryCast is TRY_CAST(x AS type): null where x does not fit.
 type TryCast struct {
+	// Strict makes it CAST, at which a value that does not fit is an error.
+	Strict bool
+
 	X    Expr
 	Type TypeName
 	At   Span

@@ -21,8 +21,9 @@ type Item struct {
 
 // OrderItem is one term of ORDER BY: an expression, an alias or a 1-based column number.
 type OrderItem struct {
-	X    Expr
-	Desc bool
+	X          Expr
+	Desc       bool
+	NullsFirst bool
 }
 
 // Select is SELECT items FROM source [WHERE] [GROUP BY] [HAVING] [ORDER BY] [LIMIT] [AS OF].
@@ -35,6 +36,11 @@ type Select struct {
 	Order  []OrderItem `ast:"optional"`
 	Limit  *Literal    `ast:"optional"`
 	AsOf   Expr        `ast:"optional"`
+
+	As       *Ident `ast:"optional"` // the name of the row, if it is an event
+	Distinct bool
+	Qualify  Expr     `ast:"optional"` // of the groups that HAVING leaves, with their window functions
+	Offset   *Literal `ast:"optional"`
 }
 
 // Update is UPDATE contacts SET assignments WHERE condition. WHERE must be there, if only as WHERE TRUE,

@@ -32,6 +32,14 @@ func eachPart(x Expr, f func(Expr)) {
 			each(w.Cond, w.Then)
 		}
 		each(x.Else)
+	case *Filtered:
+		each(x.X, x.Where)
+	case *Over:
+		each(x.Args...)
+		each(x.Partition...)
+		for _, o := range x.Order {
+			each(o.X)
+		}
 	case *TryCast:
 		each(x.X)
 	case *InSegment:
@@ -157,11 +165,11 @@ func (e *expressions) query(s *Select) {
 	e.items(s.Items)
 	e.add(s.Where)
 	e.add(s.Group...)
-	e.add(s.Having)
+	e.add(s.Having, s.Qualify)
 	for _, o := range s.Order {
 		e.add(o.X)
 	}
-	e.add(ifParam(s.Limit), s.AsOf)
+	e.add(ifParam(s.Limit), ifParam(s.Offset), s.AsOf)
 }
 
 // Expressions returns the expressions of a statement in the order of the text; absent ones are left out.

@@ -30,6 +30,8 @@ func (b *binder) arith(x *ast.Binary) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
+	b.unquote(&l, &r)
+	b.daysBeside(x.Op, l, &r)
 	b.number(&l)
 	b.number(&r)
 	t, ok := typing.Arith(arithOp(x.Op), l.E, r.E)

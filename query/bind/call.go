@@ -27,6 +27,9 @@ func (b *binder) call(x *ast.Call) (plan.Expr, error) {
 			}
 			return nil, b.noTotalHere(a)
 		}
+		if e, own, err := b.ownCall(x); own {
+			return e, err
+		}
 		return nil, b.noFunction(x)
 	}
 	if n := len(x.Args); n < f.Min || n > f.Max {
@@ -204,12 +207,21 @@ func (b *binder) numbers(x *ast.Call, f typing.Function, args []operand) (plan.T
 		b.number(&args[i])
 		t := args[i].E.Type()
 		if !t.Numeric() && t.Kind != schema.KindNull && (f.Fn != plan.FnAbs || t.Kind != schema.KindDuration) {
-			return t, diag.New(diag.Type, args[i].X.Span(), "%s takes numbers; %s", x.Fn.Name, args[i].Describe())
+			e := diag.New(diag.Type, args[i].X.Span(), "%s takes numbers; %s", x.Fn.Name, args[i].Describe())
+			if t.Kind == schema.KindDuration {
+				return t, e.WithHint("write (%s) / 1d for days", phrase.Expr(ast.Bare(args[i].X)))
+			}
+			return t, e
 		}
 	}
 	switch f.Fn {
-	case plan.FnDistanceKM:
+	case plan.FnDistanceKM, plan.FnSqrt, plan.FnLn, plan.FnExp, plan.FnPower, plan.FnPValue:
 		return plan.Of(schema.KindFloat), nil
+	case plan.FnMod:
+		t, _ := typing.Arith(plan.Sub, args[0].E, args[1].E)
+		return t, nil
+	case plan.FnFloor, plan.FnCeil:
+		return rounded(x, args)
 	case plan.FnRound:
 		return rounded(x, args)
 	}

@@ -62,7 +62,14 @@ func (b *binder) expr(x ast.Expr) (e plan.Expr, err error) {
 	case *ast.Param:
 		return b.param(x)
 	case *ast.Name:
-		return b.name(x)
+		if e, err = b.name(x); err != nil && ast.ClockFunction(x) != "" {
+			return b.clockName(x, err)
+		}
+		return e, err
+	case *ast.Filtered:
+		return b.filtered(x)
+	case *ast.Over:
+		return b.over(x)
 	case *ast.Paren:
 		return b.expr(x.X)
 	case *ast.Unary:
@@ -254,6 +261,9 @@ func (b *binder) tryCast(x *ast.TryCast) (plan.Expr, error) {
 	o, err := b.operand(x.X)
 	if err != nil {
 		return nil, err
+	}
+	if x.Strict {
+		return b.strictCast(x, o)
 	}
 	t, err := typing.TypeOf(x.Type)
 	if err != nil {

@@ -27,6 +27,7 @@ type grouping struct {
 	totals   map[string]int       // by plan text, the index in q.Totals
 	aliases  map[string]int       // of the list, the index in q.Items; nil while the list itself is bound
 	sets     *setsTerm            // SEGMENT (…) or WATERFALL; nil: neither
+	overs    []string             // the plan texts of q.Overs
 	compared int                  // the work of finding terms: nodes bound and bytes of plans
 }
 
@@ -74,9 +75,7 @@ func (b *binder) hasTotal(x ast.Expr) bool {
 			found = found || b.isTotal(x)
 			return false
 		case *ast.Call:
-			if _, ok := rowsTotal(x); ok {
-				found = true
-			}
+			found = found || ast.IsRowsFunction(x.Fn.Name)
 		case *ast.Did, *ast.Nth, *ast.InSegment, *ast.Sequence, *ast.LastOf, *ast.HasObject,
 			*ast.InTop, *ast.Ntile, *ast.Population, *ast.Same:
 			return false
@@ -139,6 +138,9 @@ func (b *binder) havingAndOrder(q *plan.Query, s *ast.Select) (err error) {
 			return err
 		}
 	}
+	if err := b.qualify(q, s); err != nil {
+		return err
+	}
 	return b.orders(q, s)
 }
 
@@ -191,7 +193,7 @@ func (b *binder) addTerm(g *grouping, written, x ast.Expr) error {
 		e := diag.New(diag.Invalid, written.Span(), "%s is an aggregate over the rows of a group, so rows cannot be grouped by it", phrase.Expr(x))
 		return e.WithHint("group by what it is to be counted for, and test the aggregate after HAVING")
 	}
-	e, err := b.expr(x)
+	e, err := b.asTerm(x, b.expr)
 	if err != nil {
 		return err
 	}
@@ -201,6 +203,7 @@ func (b *binder) addTerm(g *grouping, written, x ast.Expr) error {
 	if text := plan.String(e); g.terms[text].ref == nil {
 		g.add(ast.Bare(x), text, &plan.GroupRef{Index: len(g.q.Group), T: e.Type()})
 		g.q.Group = append(g.q.Group, e)
+		return oneUnnest(g.q.Group, written.Span())
 	}
 	return nil
 }
@@ -219,7 +222,7 @@ func groupable(written, x ast.Expr, e plan.Expr) error {
 	}
 	if e.Type().Kind == schema.KindSet {
 		return diag.New(diag.Type, written.Span(), "a SET cannot be grouped by; %s", phrase.Typed(x, e.Type())).
-			WithHint("group by one value of it, as in GROUP BY %s HAS 'a', or by how many it has, as in GROUP BY size(%[1]s)", phrase.Expr(x))
+			WithHint("group by each of its values, as in GROUP BY unnest(%s), or by how many it has, as in GROUP BY size(%[1]s)", phrase.Expr(x))
 	}
 	return nil
 }
@@ -233,7 +236,7 @@ func (b *binder) groupTerm(x ast.Expr) (plan.Expr, bool, error) {
 		return nil, false, nil
 	}
 	before := b.steps
-	e, err := b.inRow(x)
+	e, err := b.asTerm(x, b.inRow)
 	text := ""
 	if err == nil {
 		text = plan.String(e)
@@ -314,11 +317,11 @@ func (b *binder) notGrouped(x ast.Expr, t plan.Type) error {
 	case t.Numeric():
 		total = "avg(" + what + ")"
 	case t.Kind == schema.KindBool:
-		return e.WithHint("add it to GROUP BY, or write sum(CASE WHEN %s THEN 1 ELSE 0 END) for how many there are", what)
+		return e.WithHint("add it to GROUP BY, or write count(*) FILTER (WHERE %s) for how many there are", what)
 	case t.Kind == schema.KindText || t.Kind == schema.KindKey:
 		total = "count(DISTINCT " + what + ")"
 	case t.Kind == schema.KindSet:
-		return e.WithHint("write count(%s), or group by one value of it: GROUP BY %[1]s HAS 'a'", what)
+		return e.WithHint("write count(%s), or group by each of its values: GROUP BY unnest(%[1]s)", what)
 	}
 	if len(b.scope.group.terms) == 0 {
 		return e.WithHint("write GROUP BY %s, or %s", what, total)

@@ -30,7 +30,7 @@ func (b *binder) textsToMend(x *ast.Call, f typing.Function, args []operand) (pl
 		return plan.Of(schema.KindSet), b.setValues(args)
 	}
 	for i := range args {
-		number := i > 0 && f.Fn == plan.FnSubstring || i == 2 && f.Fn == plan.FnSplit
+		number := i > 0 && f.Fn == plan.FnSubstring || i == 2 && (f.Fn == plan.FnSplit || f.Fn == plan.FnSplitPart)
 		if err := b.mendArgument(x, &args[i], number); err != nil {
 			return text, err
 		}

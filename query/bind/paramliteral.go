@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -45,11 +46,11 @@ func queryDurations(stmt ast.Stmt, params map[string]schema.Value) (ast.Stmt, er
 	if len(params) == 0 || !hasLiteralParams(ast.Expressions(stmt)...) {
 		return stmt, nil
 	}
-	var limit *ast.Literal
+	var limits []*ast.Literal
 	if s, ok := stmt.(*ast.Select); ok {
-		limit = s.Limit
+		limits = append(limits, s.Limit, s.Offset)
 	}
-	return withDurations(stmt, limit, params)
+	return withDurations(stmt, limits, params)
 }
 
 func hasLiteralParams(xs ...ast.Expr) (found bool) {
@@ -63,14 +64,14 @@ func hasLiteralParams(xs ...ast.Expr) (found bool) {
 	return found
 }
 
-// withDurations takes every LitParam but limit for a duration.
-func withDurations[T any](tree T, limit *ast.Literal, params map[string]schema.Value) (_ T, err error) {
+// withDurations takes every LitParam but the limits for a duration.
+func withDurations[T any](tree T, limits []*ast.Literal, params map[string]schema.Value) (_ T, err error) {
 	tree = ast.Rewrite(tree, func(x ast.Expr) ast.Expr {
 		l, ok := x.(*ast.Literal)
 		if !ok {
 			return nil
 		}
-		if l.Kind == ast.LitParam && l != limit && err == nil {
+		if l.Kind == ast.LitParam && !slices.Contains(limits, l) && err == nil {
 			l, err = durationOf(l, params)
 		}
 		return l

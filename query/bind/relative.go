@@ -243,7 +243,7 @@ func (b *binder) relativeInGroup(x ast.Expr) error {
 	}
 	if e.Type().Kind == schema.KindBool {
 		return diag.New(diag.Invalid, x.Span(), "%s is asked of each contact, but the statement answers groups", what).
-			WithHint("write sum(CASE WHEN %s THEN 1 ELSE 0 END) for how many contacts there are, or add (%[1]s) to GROUP BY", what)
+			WithHint("write count(*) FILTER (WHERE %s) for how many contacts there are, or add (%[1]s) to GROUP BY", what)
 	}
 	return diag.New(diag.Invalid, x.Span(), "%s is one value of each contact; in a grouped statement it needs an aggregate around it", what).
 		WithHint("write avg(%s), or add it to GROUP BY", what)
@@ -257,7 +257,7 @@ var overallFns = map[string]plan.OverallFn{
 
 // foreignOverall are other names for them.
 var foreignOverall = map[string]string{
-	"mean": "avg", "average": "avg", "std": "stddev", "stdev": "stddev", "stddev_pop": "stddev", "stddev_samp": "stddev", "total": "sum", "quantile": "p75", "percentile": "p75", "p50th": "median",
+	"mean": "avg", "average": "avg", "std": "stddev", "stdev": "stddev", "stddev_pop": "stddev", "total": "sum", "quantile": "p75", "percentile": "p75", "p50th": "median",
 }
 
 // population binds POPULATION(fn, x AMONG …).

@@ -15,6 +15,7 @@ type scope struct {
 	names.Scope
 	group *grouping      // what is asked is a group of rows; nil: one row
 	total *ast.Aggregate // the total in whose brackets the row is asked
+	only  plan.Expr      // the FILTER of the total that is being bound
 }
 
 // contact is the scope of one contact, whatever stands round it.

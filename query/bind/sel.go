@@ -2,6 +2,7 @@ package bind
 
 import (
 	"errors"
+	"math"
 	"slices"
 	"strconv"
 
@@ -22,10 +23,13 @@ func (b *binder) selectQuery(q *plan.Query, s *ast.Select) error {
 	if err := b.from(q, s.From); err != nil {
 		return err
 	}
+	s, err := b.spelledOut(s)
+	if err != nil {
+		return err
+	}
 	if err := b.head(q, s.Where, s.AsOf); err != nil {
 		return err
 	}
-	var err error
 	switch {
 	case countOnly(s):
 		q.Count = true
@@ -37,13 +41,24 @@ func (b *binder) selectQuery(q *plan.Query, s *ast.Select) error {
 	if err != nil {
 		return err
 	}
-	return b.limit(q, s.Limit)
+	if err := b.limit(&q.Limit, s.Limit); err != nil {
+		return err
+	}
+	err = b.limit(&q.Offset, s.Offset)
+	if q.Limit > 0 {
+		q.Limit += min(q.Offset, math.MaxInt64-q.Limit)
+	}
+	return err
 }
 
 // rows binds the list and ORDER BY of a statement that answers rows.
 func (b *binder) rows(q *plan.Query, s *ast.Select) error {
+	b.selecting = s
 	if err := b.items(q, s.Items); err != nil {
 		return err
+	}
+	if s.Qualify != nil {
+		return b.noQualify(s.Qualify)
 	}
 	q.Visible = len(q.Items)
 	return b.orders(q, s)
@@ -64,6 +79,10 @@ func (b *binder) orders(q *plan.Query, s *ast.Select) error {
 		}
 		if t := q.Items[n].X.Type(); t.Kind == schema.KindSet || t.Kind == schema.KindKey {
 			return diag.New(diag.Type, o.X.Span(), "%s has no order", t)
+		}
+		if o.NullsFirst && !ordered[n] {
+			q.Order = append(q.Order, plan.Order{Item: len(q.Items), Desc: true})
+			q.Items = append(q.Items, plan.Item{Name: q.Items[n].Name + " IS NULL", X: &plan.IsNull{X: q.Items[n].X}})
 		}
 		if !ordered[n] { // a second time it decides nothing, and would make each key longer
 			ordered[n], q.Order = true, append(q.Order, plan.Order{Item: n, Desc: o.Desc})
@@ -136,7 +155,7 @@ func (b *binder) noTable(n ast.Ident) error {
 // countOnly says whether a statement is SELECT count(*) FROM contacts [WHERE …] and nothing else, which
 // needs no groups.
 func countOnly(s *ast.Select) bool {
-	if s.From.Name != ContactsTable || len(s.Items) != 1 || len(s.Group) > 0 || s.Having != nil || len(s.Order) > 0 || s.Limit != nil {
+	if s.From.Name != ContactsTable || len(s.Items) != 1 || len(s.Group) > 0 || s.Having != nil || len(s.Order) > 0 || s.Limit != nil || s.Offset != nil || s.Qualify != nil {
 		return false
 	}
 	a, ok := ast.Bare(s.Items[0].X).(*ast.Aggregate)
@@ -177,7 +196,9 @@ func (b *binder) item(q *plan.Query, i ast.Item) error {
 	if err != nil {
 		return err
 	}
-	if plan.Nothing(e) {
+	if _, written := ast.Bare(i.X).(*ast.Literal); written && plan.Nothing(e) {
+		e = &plan.Const{T: plan.Of(schema.KindText)}
+	} else if plan.Nothing(e) {
 		return diag.New(diag.Type, i.X.Span(), "a column of NULL has no type").WithHint("leave it out")
 	}
 	q.Items = append(q.Items, plan.Item{Name: itemName(i), X: b.asDay(i.X, e)})
@@ -205,6 +226,8 @@ func cutToDays(x ast.Expr) bool {
 	switch x := ast.Bare(x).(type) {
 	case *ast.Aggregate:
 		return x.Arg != nil && (x.Fn.Name == "min" || x.Fn.Name == "max") && cutToDays(x.Arg)
+	case *ast.Filtered:
+		return cutToDays(x.X)
 	case *ast.Call:
 		if x.Fn.Name != "date_trunc" || len(x.Args) == 0 {
 			return false
@@ -299,7 +322,7 @@ func columnNumber(l *ast.Literal, n int, to string) (int, error) {
 	return i - 1, nil
 }
 
-func (b *binder) limit(q *plan.Query, l *ast.Literal) error {
+func (b *binder) limit(rows *int64, l *ast.Literal) error {
 	l, err := Limit(l, b.params)
 	if l == nil {
 		return err
@@ -308,6 +331,6 @@ func (b *binder) limit(q *plan.Query, l *ast.Literal) error {
 	if l.Kind != ast.LitInt || err != nil || n < 0 {
 		return diag.New(diag.Invalid, l.At, "LIMIT takes a whole number").WithHint("write LIMIT 100")
 	}
-	q.Limit = n
+	*rows = n
 	return nil
 }

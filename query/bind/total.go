@@ -19,7 +19,7 @@ var totalFns = map[string]plan.TotalFn{
 }
 
 // totalNames is the totals as messages list them.
-const totalNames = "count, count(DISTINCT …), sum, avg, median, p1 to p99, stddev, min and max"
+const totalNames = "count, count(DISTINCT …), sum, avg, median, p1 to p99, min, max, stddev, stddev_samp, variance, stderr, corr and zscore"
 
 // isTotal says whether an aggregate is over rows, contacts or the events of a table, and not over one
 // contact's events: count(*), a total of an expression, or of a name of the row.
@@ -75,7 +75,10 @@ func (b *binder) total(x *ast.Aggregate) (plan.Expr, error) {
 	if err := totalShape(x); err != nil {
 		return nil, err
 	}
-	if x.Star {
+	only := b.scope.only
+	if x.Star && only != nil {
+		return b.addTotal(plan.Total{Fn: plan.TotalCount, X: where(only, plan.IntConst(schema.KindInt, 1)), T: plan.Of(schema.KindInt)}), nil
+	} else if x.Star {
 		return b.addTotal(plan.Total{Fn: plan.TotalRows, T: plan.Of(schema.KindInt)}), nil
 	}
 	sc := b.scope.group.row
@@ -95,10 +98,17 @@ func (b *binder) total(x *ast.Aggregate) (plan.Expr, error) {
 	if x.Distinct {
 		t.Fn = plan.TotalDistinct
 	}
+	if err := countsAll(x, t); err != nil {
+		return nil, err
+	}
+	t.X = countable(t.Fn, t.X)
 	if t.T, err = typing.Total(x, arg, t); err != nil {
 		return nil, err
 	}
-	t.X = typing.Totalled(t)
+	if only != nil && t.Fn == plan.TotalCount {
+		t.X = counted(t.X)
+	}
+	t.X = where(only, typing.Totalled(t))
 	return b.addTotal(t), nil
 }
 
@@ -178,7 +188,7 @@ func (b *binder) behaviourInGroup(x ast.Expr) (plan.Expr, error) {
 			WithHint("write %s, or add it to GROUP BY", nested(a, e.Type()))
 	}
 	return nil, diag.New(diag.Invalid, x.Span(), "%s is asked of each contact, but the statement answers groups", what).
-		WithHint("write sum(CASE WHEN %s THEN 1 ELSE 0 END) for how many contacts there are, or add (%[1]s) to GROUP BY", what)
+		WithHint("write count(*) FILTER (WHERE %s) for how many contacts there are, or add (%[1]s) to GROUP BY", what)
 }
 
 // nested is an event aggregate with the total round it that is most often meant.

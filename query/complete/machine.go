@@ -108,13 +108,19 @@ func (m *machine) run() {
 	m.begin()
 	for m.shape != nil && m.pos < len(m.words) {
 		w := m.words[m.pos]
-		if m.clauseWord(w) || m.newClause(w) || m.endOfCopied(w) {
+		if m.skipDistinct(w) || m.clauseWord(w) || m.newClause(w) || m.endOfCopied(w) {
 			m.pos++
 			continue
 		}
 		m.step(w)
 		m.pos++
 	}
+}
+
+// skipDistinct says whether a word is the DISTINCT of SELECT DISTINCT, which changes nothing of what may follow.
+func (m *machine) skipDistinct(w word) bool {
+	next := m.pos + 1
+	return m.pos > 0 && m.upper(w) == "DISTINCT" && m.upper(m.words[m.pos-1]) == "SELECT" && (next == len(m.words) || !m.isPunct(m.words[next], "("))
 }
 
 // begin reads EXPLAIN and the words by which statements are told apart.

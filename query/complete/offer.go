@@ -121,9 +121,10 @@ func (o *offers) clauses() {
 func (o *offers) condition(f *frame) bool {
 	switch f.phase {
 	case pOperand:
-		if o.operands(f); f.role == roleMap && o.shape[0].words == "COPY" {
+		if f.role == roleMap && o.shape[0].words == "COPY" {
 			o.add(KindSnippet, "row_number()", "the number of the file's row, from 1")
 		}
+		o.operands(f)
 	case pAgg:
 		o.aggregateArgument(f)
 	case pAfter:

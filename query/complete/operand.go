@@ -218,8 +218,8 @@ func (o *offers) functions(aggregate bool) {
 		if f.name == "now" || f.name == "today" {
 			text = f.name + "()"
 		}
-		if f.name == "try_cast" {
-			text = "TRY_CAST("
+		if f.name == "try_cast" || f.name == "cast" {
+			text = strings.ToUpper(text)
 		}
 		o.add(KindFunction, text, f.signature+": "+f.help)
 	}

@@ -140,11 +140,11 @@ func operator(text string, w *word) {
 	w.Kind = lex.Punct
 	pair := text[w.Start:min(w.Start+2, len(text))]
 	switch {
-	case pair == "<=" || pair == "<>" || pair == ">=" || pair == "!=" || pair == "||":
+	case pair == "<=" || pair == "<>" || pair == ">=" || pair == "!=" || pair == "||" || pair == "::":
 		w.End = w.Start + 2
 	case pair == "==" || pair == "&&":
 		w.End, w.bad = w.Start+2, true
-	case strings.IndexByte("=<>+-*/()[],.;:", text[w.Start]) < 0:
+	case strings.IndexByte("=<>+-*/%()[],.;:", text[w.Start]) < 0:
 		stray(text, w)
 	}
 }

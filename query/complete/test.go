@@ -50,7 +50,7 @@ func (m *machine) afterPunct(w word) {
 	switch m.text[w.Start] {
 	case '.':
 		f.phase = pDot
-	case '+', '-', '*', '/':
+	case '+', '-', '*', '/', '%':
 		f.phase, f.path = pOperand, nil
 	case '=', '<', '>', '!':
 		m.compare(pOperand)

@@ -78,5 +78,5 @@ var help = map[string]string{
 	"LAST": "the last such event was …", "WITHIN": "up to now, such as 30d", "DURING": "a calendar period", "SINCE": "from an instant on", "BEFORE": "before an instant, or 10m AGO", "BETWEEN": "both ends included",
 	"AT LEAST": "… n TIMES", "AT MOST": "… n TIMES", "EXACTLY": "… n TIMES", "MORE THAN": "… n TIMES", "FEWER THAN": "… n TIMES", "ON AT LEAST": "… n DAYS",
 	"IS DISTINCT FROM": "like <>, but null is a value", "LIKE": "% any text, _ one character", "ILIKE": "LIKE in any case", "MATCHES": "a regular expression (RE2)", "HAS": "a set holds a value",
-	"AS OF": "under an earlier clock", "GROUP BY": "one row for each group", "HAVING": "a condition on groups", "ORDER BY": "sort", "LIMIT": "at most so many rows",
+	"AS OF": "under an earlier clock", "GROUP BY": "one row for each group", "HAVING": "a condition on groups", "QUALIFY": "a condition on window functions", "OFFSET": "without the first rows", "ORDER BY": "sort", "LIMIT": "at most so many rows",
 }

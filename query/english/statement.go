@@ -83,7 +83,16 @@ func selection(s *ast.Select) string {
 	if s.Having != nil {
 		b.WriteString(", of groups for which " + clause(s.Having))
 	}
+	if s.Qualify != nil {
+		b.WriteString(", keeping those for which " + clause(s.Qualify))
+	}
+	if s.Distinct {
+		b.WriteString(", each different row once")
+	}
 	b.WriteString(order(s.Order))
+	if s.Offset != nil {
+		fmt.Fprintf(&b, ", without the first %s rows", s.Offset.Text)
+	}
 	if s.Limit != nil {
 		fmt.Fprintf(&b, ", at most %s rows", s.Limit.Text)
 	}
@@ -109,6 +118,9 @@ func order(terms []ast.OrderItem) string {
 		out[i] = value(t.X) + ", lowest first"
 		if t.Desc {
 			out[i] = value(t.X) + ", highest first"
+		}
+		if t.NullsFirst {
+			out[i] += " behind those that have none"
 		}
 		if n, ok := t.X.(*ast.Literal); ok && n.Kind == ast.LitInt {
 			out[i] = "column " + out[i]

@@ -37,6 +37,10 @@ func (w *writer) value(x ast.Expr) string {
 		return "whether " + w.clause(x)
 	case *ast.Aggregate:
 		return w.aggregate(x)
+	case *ast.Filtered:
+		return "(" + w.value(x.X) + " for which " + w.inner(x.Where) + ")"
+	case *ast.Over:
+		return w.over(x)
 	case *ast.Case:
 		return w.caseOf(x)
 	case *ast.Call:

@@ -301,12 +301,12 @@ func (s *Scanner) param() (Token, error) {
 func (s *Scanner) punct(c byte) (Token, error) {
 	start := s.pos
 	switch d := s.at(1); {
-	case c == '<' && (d == '=' || d == '>'), c == '>' && d == '=', c == '!' && d == '=', c == '|' && d == '|':
+	case c == '<' && (d == '=' || d == '>'), c == '>' && d == '=', c == '!' && d == '=', c == '|' && d == '|', c == ':' && d == ':':
 		s.pos += 2
 	case c == '=' && d == '=', c == '&' && d == '&':
 		return Token{}, s.fail(diag.Syntax, start, start+2, "%q is not an operator here", s.text[start:start+2]).
 			WithHint("write %s", replacement[s.text[start:start+2]])
-	case strings.IndexByte("=<>+-*/()[],.;:", c) >= 0:
+	case strings.IndexByte("=<>+-*/%()[],.;:", c) >= 0:
 		s.pos++
 	default:
 		return Token{}, s.stray(c)
@@ -319,9 +319,6 @@ var replacement = map[string]string{"==": "=", "&&": "AND"}
 // stray reports a character that begins no token.
 func (s *Scanner) stray(c byte) error {
 	r, n := utf8.DecodeRuneInString(s.text[s.pos:])
-	if number := lastNumber(s.text[:s.pos]); r == '%' && number != "" {
-		return s.fail(diag.Syntax, s.pos, s.pos+n, "the character %q has no meaning here", r).WithHint("write %s PERCENT", number)
-	}
 	if hint := strayHint(r); hint != "" {
 		return s.fail(diag.Syntax, s.pos, s.pos+n, "the character %q has no meaning here", r).WithHint("%s", hint)
 	}
@@ -329,19 +326,6 @@ func (s *Scanner) stray(c byte) error {
 		return s.foreignWord(s.pos)
 	}
 	return s.fail(diag.Syntax, s.pos, s.pos+n, "the character %q has no meaning here", r)
-}
-
-// lastNumber returns the digits that end a text, with their point.
-func lastNumber(text string) string {
-	const longest = 20
-	i := len(text)
-	for i > 0 && len(text)-i < longest && (text[i-1] == '.' || text[i-1] >= '0' && text[i-1] <= '9') {
-		i--
-	}
-	if i > 0 && (text[i-1] == '_' || text[i-1] >= 'A') {
-		return "" // a name such as q1
-	}
-	return text[i:]
 }
 
 func strayHint(r rune) string {
@@ -356,8 +340,12 @@ func strayHint(r rune) string {
 		return "write <=, >= or <>"
 	case '!':
 		return "write NOT, or <> for “is not equal”"
-	case '%':
-		return "a hundredth is written PERCENT, as in 40 PERCENT; % has a meaning only inside the text after LIKE"
+	case '^':
+		return "write power(x, 2)"
+	case '~':
+		return "write MATCHES"
+	case '@':
+		return "a set is asked by HAS, as in tags HAS 'vip' or tags HAS ALL ('a', 'b')"
 	case '&':
 		return "write AND"
 	case '|':

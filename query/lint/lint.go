@@ -67,6 +67,7 @@ func (c *checker) stmt(s ast.Stmt) {
 		c.own = clockOf(s.AsOf)
 		c.where(ofContacts, s.Where)
 		c.clock(s.Where, s.AsOf)
+		c.ranksAll(s.Where)
 	case *ast.Select:
 		c.own = clockOf(s.AsOf)
 		c.query(s)
@@ -95,6 +96,7 @@ func (c *checker) stmt(s ast.Stmt) {
 		c.key(s.Name, s.Type, "")
 	case *ast.CreateSegment:
 		c.where(ofContacts, s.Where)
+		c.ranksAll(s.Where)
 	case *ast.CreateWaterfall:
 		for _, p := range s.Parts {
 			c.where(ofContacts, p.Where)

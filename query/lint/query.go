@@ -2,6 +2,7 @@ package lint
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/musterdb/muster/query/ast"
@@ -21,6 +22,15 @@ func (c *checker) query(s *ast.Select) {
 	}
 	c.groups(in, s, list)
 	c.order(s)
+	c.countsCondition(s)
+	c.distinctInBrackets(s)
+	if !in.behaviour {
+		columns := slices.Clone(s.Group)
+		for _, i := range s.Items {
+			columns = append(columns, i.X)
+		}
+		c.ranksAll(s.Where, columns...)
+	}
 	u := &unit{checker: c, scope: in}
 	for _, o := range s.Order {
 		u.order(list.column(o.X))
@@ -59,6 +69,7 @@ func (c *checker) groups(in scope, s *ast.Select, list selectList) {
 			hadSets = true
 		}
 		x := list.column(g)
+		u.dividesWhole(x)
 		t, ok := u.typeOf(x)
 		switch name := key(x); {
 		case !ok:
@@ -90,7 +101,7 @@ func (c *checker) hiddenGroup(s *ast.Select, list selectList, sets *ast.GroupSet
 
 // copied warns of a file that holds any rows.
 func (c *checker) copied(s *ast.Select) {
-	if s.Limit != nil && len(s.Order) == 0 && len(s.Group) == 0 {
+	if s.Limit != nil && len(s.Order) == 0 && len(s.Group) == 0 && !s.Distinct {
 		c.warn(s.Limit.At, "without ORDER BY any of the rows may be the ones in the file", "write ORDER BY before LIMIT; ORDER BY bucket('name') takes a sample that is the same every time")
 	}
 }

@@ -66,11 +66,14 @@ func bounded(s ast.Stmt) error {
 	return nil
 }
 
+const noLists = "a contact's values are a SET, as in SELECT id, values(purchase.category) FROM contacts; those of a group are its rows under one more term of GROUP BY"
+
 // strangeFunctions are the functions of other databases whose brackets hold no list of values; the binder
 // knows the others.
 var strangeFunctions = map[string]string{
-	"cast": "write TRY_CAST(x AS type)", "extract": "write year(x), month(x), day(x), hour(x) or weekday(x)", "exists": "a condition on events is DID purchase …",
-	"if": "write CASE WHEN condition THEN a ELSE b END", "iif": "write CASE WHEN condition THEN a ELSE b END",
+	"exists":     "what a contact did is asked by DID purchase[amount > 50], and what not by DID NOT purchase",
+	"string_agg": noLists, "array_agg": noLists, "listagg": noLists, "group_concat": noLists,
+	"position": "write x CONTAINS 'part'; split_part(x, '@', 1) is what stands before a part",
 }
 
 // strangeFunction reports a function that is written differently here.

@@ -76,7 +76,11 @@ func (p *parser) relation() (ast.Op, bool) {
 // compare reads the comparison after its left side.
 func (p *parser) compare(x ast.Expr) (ast.Expr, error) {
 	if op, ok := p.relation(); ok {
-		return p.binary(x, op, false, spanOf(p.advance()))
+		at := spanOf(p.advance())
+		if (p.word == lex.Any || p.word == lex.All_) && isPunct(p.ahead(1), "(") {
+			return p.quantified(x, op)
+		}
+		return p.binary(x, op, false, at)
 	}
 	switch p.word {
 	case lex.Not:
@@ -203,7 +207,7 @@ func (p *parser) in(x ast.Expr, not bool) (ast.Expr, error) {
 	case !p.punct("("):
 		return nil, p.noList(x, not)
 	}
-	values, err := p.valuesOr((*parser).condition)
+	values, err := p.valuesOr((*parser).condition, (*parser).sum)
 	if err != nil {
 		return nil, err
 	}
@@ -252,10 +256,10 @@ func (p *parser) topMeant(x ast.Expr) string {
 }
 
 // values reads ( sum { , sum } ).
-func (p *parser) values() ([]ast.Expr, error) { return p.valuesOr((*parser).sum) }
+func (p *parser) values() ([]ast.Expr, error) { return p.valuesOr((*parser).sum, (*parser).sum) }
 
-// valuesOr reads the first value its own way.
-func (p *parser) valuesOr(next func(*parser) (ast.Expr, error)) ([]ast.Expr, error) {
+// valuesOr reads the first value one way, and the others another.
+func (p *parser) valuesOr(next, others func(*parser) (ast.Expr, error)) ([]ast.Expr, error) {
 	open := spanOf(p.advance())
 	var out []ast.Expr
 	for {
@@ -263,7 +267,7 @@ func (p *parser) valuesOr(next func(*parser) (ast.Expr, error)) ([]ast.Expr, err
 		if err != nil {
 			return nil, err
 		}
-		next = (*parser).sum
+		next = others
 		if out = append(out, x); len(out) > schema.MaxListValues {
 			return nil, tooManyValues(x.Span())
 		}
@@ -281,7 +285,7 @@ func tooManyValues(at diag.Span) error {
 		WithHint("put them into a file, CREATE LIST name FROM 'file.csv', and write IN LIST name").failure()
 }
 
-// isTest reads IS [ NOT ] ( NULL | DISTINCT FROM sum ).
+// isTest reads IS [ NOT ] ( NULL | TRUE | FALSE | DISTINCT FROM sum ).
 func (p *parser) isTest(x ast.Expr) (ast.Expr, error) {
 	p.advance()
 	not := p.take(lex.Not)
@@ -289,6 +293,9 @@ func (p *parser) isTest(x ast.Expr) (ast.Expr, error) {
 	case lex.Null:
 		p.advance()
 		return &ast.IsNull{X: x, Not: not, At: p.spanFrom(x)}, nil
+	case lex.True, lex.False:
+		y := p.constant(ast.LitBool)
+		return &ast.IsDistinct{X: x, Y: y, Not: !not, At: p.spanFrom(x)}, nil
 	case lex.Distinct:
 		p.advance()
 		if err := p.need(lex.From, " after DISTINCT"); err != nil {

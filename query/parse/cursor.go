@@ -25,10 +25,11 @@ type parser struct {
 	tok  *lexer.Token // the next token
 	word lex.Word     // the keyword it is, if it is a word without quotes
 
-	depth  int  // of nesting
-	links  int  // operators on the longest path since it was last set to 0; see maxChain
-	joins  bool // || was read
-	inItem bool // in a select list, where a value with a window may stand for itself
+	depth    int  // of nesting
+	links    int  // operators on the longest path since it was last set to 0; see maxChain
+	repeated int  // nodes that stand in the tree once more; see maxRepeated
+	joins    bool // || was read
+	inItem   bool // in a select list, where a value with a window may stand for itself
 
 	trailing *ast.Aggregate // the last aggregate that has its window after the brackets
 	json     *ast.Paren     // the last JSON tree

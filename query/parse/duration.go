@@ -47,6 +47,13 @@ func (p *parser) duration(what string) (*ast.Literal, error) {
 		p.advance()
 		return &ast.Literal{Kind: ast.LitDuration, Text: text, At: spanOf(t)}, nil
 	}
+	if at := p.at; p.intervalAhead() {
+		x, err := p.interval()
+		if l := literalOf(x, ast.LitDuration); l != nil || err != nil {
+			return l, err
+		}
+		p.back(at)
+	}
 	number := p.tok.Type == tokInt || p.tok.Type == tokDecimal
 	if next := p.ahead(1); number && next.Type == tokIdent && unitNamed(next.Value) != "" {
 		at := spanOf(p.tok).To(spanOf(next))

@@ -140,7 +140,7 @@ func (p *parser) argument(a *ast.Aggregate) error {
 		a.Distinct = true
 	}
 	if !p.selectorAhead() {
-		x, err := p.sum()
+		x, err := p.argumentValue()
 		a.Arg = x
 		return err
 	}

@@ -104,7 +104,7 @@ func (f *form) unexpected(p *parser, offset int) error {
 	if hint := f.misplaced(p, at); hint != "" {
 		_ = err.hint("%s", hint)
 	}
-	return err.or(f.aliasHint(p, at)).or("the form is " + f.shape)
+	return err.or("the form is " + f.shape)
 }
 
 // place is where in a form an error is.
@@ -211,8 +211,8 @@ func afterValue(p *parser, want []string, mayEnd bool) *failure {
 		return e.hint("a window is written WITHIN %s", p.tok.Value)
 	}
 	e = e.suggestClause(words)
-	if next := p.ahead(1); slices.Contains(want, "AS") && p.tok.Type == tokIdent && (isPunct(next, ",") || isWord(next, "FROM")) {
-		return e.or("put a comma between columns; a column is named by AS: AS " + shorten(p.tok.Value, maxShown))
+	if slices.Contains(want, "FROM") && slices.Contains(want, "AS") && p.end() {
+		return e.or("every SELECT has a table; for a constant add FROM contacts LIMIT 1")
 	}
 	return e
 }

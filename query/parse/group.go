@@ -1,9 +1,10 @@
 package parse
 
 import (
+	"strings"
+
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/lex"
-	"github.com/musterdb/muster/query/print"
 )
 
 // groupTerm reads an expression, an alias or the number of a column.
@@ -21,6 +22,9 @@ func (p *parser) groupTerm() (ast.Expr, error) {
 	case p.is("WATERFALL") && isPunct(next, "("):
 		p.advance()
 		return nil, p.expected("the name of a waterfall").hint("write GROUP BY WATERFALL rfm; several segments are GROUP BY SEGMENT (a, b)")
+	case (p.is("ROLLUP") || p.is("CUBE")) && isPunct(next, "("), p.is("GROUPING") && isWord(next, "SETS"):
+		return nil, syntax(spanOf(p.tok), "there is no %s", strings.ToUpper(p.tok.Value)).
+			hint("group by the columns themselves; sum(count(*)) OVER () has the whole, and sum(count(*)) OVER (PARTITION BY country) a subtotal")
 	case p.punct("*"):
 		return nil, p.expected("a column after GROUP BY").hint("write the columns one by one, or their numbers: GROUP BY 1, 2")
 	}
@@ -76,27 +80,29 @@ func (p *parser) distinctAhead() bool {
 	next := p.ahead(1)
 	if isPunct(next, "*") {
 		next = p.ahead(2)
-		return p.word == lex.Distinct && (next.EOF() || wordOf(next) == lex.From)
+		return p.word == lex.Distinct && (next.EOF() || wordOf(next) == lex.From || isPunct(next, ","))
 	}
 	return p.word == lex.Distinct && startsOperand(next) && next.Type != tokPunct
 }
 
-// selectDistinct reports SELECT DISTINCT a, b and shows the grouped form.
-func (p *parser) selectDistinct() error {
-	f := syntax(spanOf(p.tok), "there is no SELECT DISTINCT")
-	p.advance()
-	columns := ""
-	for {
-		x, err := p.sum()
-		if err != nil {
-			return f.hint("write GROUP BY with the columns; count(DISTINCT x) counts the different values of x")
-		}
-		columns += print.Expr(x)
-		if !p.takePunct(",") {
-			break
-		}
-		columns += ", "
+// takeDistinct passes over the DISTINCT of SELECT DISTINCT. Before a bracket it is DISTINCTROW, since distinct(x) counts.
+func (p *parser) takeDistinct() bool {
+	next := p.ahead(1)
+	taken := p.distinctAhead() && (wordOf(next) != lex.On || !isPunct(p.ahead(2), "(")) || p.is("DISTINCTROW") && isPunct(next, "(")
+	if at := p.at; p.word == lex.Distinct && isPunct(next, "(") && p.depth == 0 { // not in subselects, each of which would double the work
+		_, err := p.item()
+		taken = err != nil && p.columnBehind(at)
+		p.back(at)
 	}
-	columns = shorten(columns, 300)
-	return f.hint("write GROUP BY %s: SELECT %[1]s FROM … GROUP BY %[1]s", columns)
+	if taken {
+		p.advance()
+	}
+	return taken
+}
+
+// columnBehind tells whether DISTINCT, which stands at a token and has not been read as a function, has a column behind it.
+func (p *parser) columnBehind(at int) bool {
+	p.back(at + 1)
+	_, err := p.item()
+	return err == nil
 }

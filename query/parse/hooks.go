@@ -206,14 +206,23 @@ func (p *parser) typeName() (ast.TypeName, error) {
 		return ast.TypeName{}, f.suggest(typeNames...)
 	}
 	t := ast.TypeName{Name: upper, At: spanOf(p.advance())}
+	err := p.typeArguments(&t)
+	if t.Name == "DECIMAL" && len(t.Args) == 2 && t.Args[1] <= t.Args[0] && t.Args[0] < schema.MaxScale {
+		t.Args = t.Args[1:] // a DECIMAL holds 18 digits, and so also fewer
+	}
+	return t, err
+}
+
+// typeArguments reads [ "(" int { "," int } ")" ].
+func (p *parser) typeArguments(t *ast.TypeName) error {
 	if !p.punct("(") {
-		return t, nil
+		return nil
 	}
 	open := spanOf(p.advance())
 	for {
 		n, err := p.count("a number of digits")
 		if err != nil {
-			return t, err
+			return err
 		}
 		t.Args = append(t.Args, int(min(n, schema.MaxTextBytes))) // far over any scale; the binder refuses it
 		if !p.takePunct(",") {
@@ -222,7 +231,7 @@ func (p *parser) typeName() (ast.TypeName, error) {
 	}
 	err := p.close(")", open)
 	t.At = p.spanSince(t.At)
-	return t, err
+	return err
 }
 
 func contains(words []string, w string) bool {
@@ -341,7 +350,7 @@ func (p *parser) field() (f ast.Field, err error) {
 	return f, err
 }
 
-// order reads sum [ ASC | DESC ].
+// order reads sum [ ASC | DESC ] [ NULLS ( FIRST | LAST ) ].
 func (p *parser) order() (o ast.OrderItem, err error) {
 	p.inItem = true
 	if o.X, err = p.condition(); err != nil {
@@ -350,12 +359,18 @@ func (p *parser) order() (o ast.OrderItem, err error) {
 	if o.Desc = p.is("DESC"); o.Desc || p.is("ASC") {
 		p.advance()
 	}
+	if !p.takeWords("NULLS", "LAST") {
+		o.NullsFirst = p.takeWords("NULLS", "FIRST")
+	}
 	return o, nil
 }
 
 // item reads one column of a select list.
 func (p *parser) item() (i ast.Item, err error) {
 	start := spanOf(p.tok)
+	if p.nameHere() && isPunct(p.ahead(1), ".") && isPunct(p.ahead(2), "*") { // there is one table
+		p.back(p.at + 2)
+	}
 	if p.punct("*") {
 		p.advance()
 		return ast.Item{Star: true, At: start}, nil
@@ -363,8 +378,9 @@ func (p *parser) item() (i ast.Item, err error) {
 	if p.word == lex.Did || p.word == lex.Never {
 		return i, syntax(start, "in a select list a DID clause stands in brackets").hint("write (%s …)", p.word)
 	}
-	if p.distinctAhead() {
-		return i, p.selectDistinct()
+	if p.word == lex.Distinct && p.wordAhead(1) == lex.On {
+		return i, syntax(start, "there is no DISTINCT ON").
+			hint("each contact's latest event is in SELECT id, last(purchase).amount FROM contacts WHERE DID purchase; the first of each group is left by QUALIFY row_number() OVER (…) = 1")
 	}
 	if err := p.selectTop(); err != nil {
 		return i, err
@@ -373,7 +389,11 @@ func (p *parser) item() (i ast.Item, err error) {
 	if i.X, err = p.condition(); err != nil {
 		return i, err
 	}
-	if p.take(lex.As) {
+	bare := p.nameHere() && !p.word.Reserved() && (isPunct(p.ahead(1), ",") || p.wordAhead(1) == lex.From)
+	if sum, ok := i.X.(*ast.Binary); bare && (!ok || sum.Op < ast.OpAdd) {
+		i.X = bracketed(i.X) // else AS behind DID would name the event
+	}
+	if bare || p.take(lex.As) {
 		alias, err := p.ident("a name after AS")
 		if err != nil {
 			return i, err

@@ -30,7 +30,8 @@ func Shapes() []Shape {
 // unlisted matches what the productions have beside the language as it is taught.
 var unlisted = regexp.MustCompile(strings.Join([]string{
 	` \| \w+Mistake`, ` restHook`, // hooks that only serve messages
-	`\(\?= (?:[^()]|\([^()]*\))*\) `,              // look-aheads
+	`\(\?= (?:[^()]|\([^()]*\))*\) `, // look-aheads
+	` fetchHook\?`,
 	` \("AS" "OF" earlyHook\)\?`, ` \| "ANALYSE"`, // second ways to write the same
 }, "|"))
 

@@ -214,7 +214,7 @@ func TestBuffersAreClean(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, refused := Statement("SELECT a FROM contacts b")
+	_, refused := Statement("SELECT a FROM contacts b c")
 	said := render(refused)
 	for range 10 {
 		for _, text := range []string{"COUNT NOT NOT NOT NOT a", "COUNT 1 + 2 > 3", "COUNT NOT NOT a", "COUNT (a)"} {

@@ -1,6 +1,13 @@
 package parse
 
-import "github.com/musterdb/muster/query/ast"
+import (
+	"cmp"
+
+	"github.com/alecthomas/participle/v2/lexer"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/lex"
+)
 
 // The statements that ask: COUNT, SELECT, and COPY of a SELECT.
 
@@ -14,15 +21,67 @@ func (s *countStmt) node() (ast.Stmt, error) {
 }
 
 type selectStmt struct {
-	Items  itemsHook `parser:"'SELECT' @@"`
-	From   tableName `parser:"'FROM' @@"`
-	Where  needHook  `parser:"( 'WHERE' @@ )?"`
-	Early  earlyHook `parser:"( 'AS' 'OF' @@ )?"`
-	Group  groupHook `parser:"( 'GROUP' 'BY' @@ )?"`
-	Having needHook  `parser:"( 'HAVING' @@ )?"`
-	Order  orderHook `parser:"( 'ORDER' 'BY' @@ )?"`
-	Limit  limitHook `parser:"( 'LIMIT' @@ )?"`
-	AsOf   sumHook   `parser:"( 'AS' 'OF' @@ )?"`
+	Distinct distinctHook `parser:"'SELECT' @@"`
+	Items    itemsHook    `parser:"@@"`
+	From     fromHook     `parser:"'FROM' @@"`
+	Where    needHook     `parser:"( 'WHERE' @@ )?"`
+	Early    earlyHook    `parser:"( 'AS' 'OF' @@ )?"`
+	Group    groupHook    `parser:"( 'GROUP' 'BY' @@ )?"`
+	Having   needHook     `parser:"( 'HAVING' @@ )?"`
+	Qualify  needHook     `parser:"( 'QUALIFY' @@ )?"`
+	Order    orderHook    `parser:"( 'ORDER' 'BY' @@ )?"`
+	Limit    limitHook    `parser:"( 'LIMIT' @@ )?"`
+	Offset   offsetHook   `parser:"( 'OFFSET' @@ )?"`
+	Fetch    fetchHook    `parser:"@@?"`
+	AsOf     sumHook      `parser:"( 'AS' 'OF' @@ )?"`
+}
+
+// distinctHook is the DISTINCT of SELECT DISTINCT, if it is there.
+type distinctHook struct{ written bool }
+
+func (h *distinctHook) Parse(toks *lexer.PeekingLexer) error {
+	return read(toks, &h.written, func(p *parser) (bool, error) { return p.takeDistinct(), nil })
+}
+
+// offsetHook is the number after OFFSET, with the word ROWS or without.
+type offsetHook struct{ X *ast.Literal }
+
+func (h *offsetHook) Parse(toks *lexer.PeekingLexer) error {
+	return read(toks, &h.X, func(p *parser) (*ast.Literal, error) { return p.numberOfRows("a whole number after OFFSET") })
+}
+
+func (p *parser) numberOfRows(what string) (l *ast.Literal, err error) {
+	if p.tok.Type == tokParam {
+		l = p.paramLiteral()
+	} else if l, err = p.whole(what); err != nil {
+		return nil, err
+	}
+	if p.is("ROWS") || p.is("ROW") {
+		p.advance()
+	}
+	return l, nil
+}
+
+// fetchHook is a limit behind the offset: LIMIT n, or FETCH ( FIRST | NEXT ) n ROWS ONLY.
+type fetchHook struct{ X *ast.Literal }
+
+func (h *fetchHook) Parse(toks *lexer.PeekingLexer) error {
+	ahead := func(p *parser) bool {
+		return p.is("FETCH") || p.word == lex.Limit && isWord(p.passed(2), "OFFSET")
+	}
+	return readIf(toks, ahead, &h.X, func(p *parser) (*ast.Literal, error) {
+		if p.take(lex.Limit) {
+			return p.limit()
+		}
+		if !p.takeWords("FETCH", "FIRST") && !p.takeWords("FETCH", "NEXT") {
+			return nil, p.expected("FETCH FIRST").hint("write LIMIT 10")
+		}
+		l, err := p.numberOfRows("a number of rows")
+		if err == nil && !p.takeWords("ONLY") {
+			err = p.expected("ONLY").hint("groups that tie are kept by QUALIFY rank() OVER (ORDER BY …) <= 10")
+		}
+		return l, err
+	})
 }
 
 // earlyHook is the instant of an AS OF that stands before GROUP BY, and not at the end.
@@ -31,16 +90,16 @@ type earlyHook struct{ sumHook }
 func (s *selectStmt) node() (ast.Stmt, error) { return s.query() }
 
 func (s *selectStmt) query() (*ast.Select, error) {
-	n := &ast.Select{Items: s.Items.L, From: s.From.Ident, Where: s.Where.X, Group: s.Group.L, Having: s.Having.X,
-		Order: s.Order.L, Limit: s.Limit.X, AsOf: s.AsOf.X}
-	if s.Early.X == nil {
-		return n, nil
+	switch {
+	case s.Early.X != nil && s.AsOf.X != nil:
+		return nil, syntax(s.AsOf.X.Span(), "the statement has two AS OF").hint("write one of them")
+	case s.Limit.X != nil && s.Fetch.X != nil:
+		return nil, syntax(s.Fetch.X.At, "the statement has two limits").hint("write one of them")
 	}
-	if n.AsOf != nil {
-		return nil, syntax(n.AsOf.Span(), "the statement has two AS OF").hint("write one of them")
-	}
-	n.AsOf = s.Early.X
-	return n, nil
+	return s.From.into(&ast.Select{
+		Distinct: s.Distinct.written, Items: s.Items.L, Where: s.Where.X, Group: s.Group.L, Having: s.Having.X, Qualify: s.Qualify.X,
+		Order: s.Order.L, Limit: cmp.Or(s.Limit.X, s.Fetch.X), Offset: s.Offset.X, AsOf: cmp.Or(s.AsOf.X, s.Early.X),
+	}, &parser{})
 }
 
 type copyToStmt struct {

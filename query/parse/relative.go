@@ -56,7 +56,7 @@ func (p *parser) topNumber(x *ast.InTop) error {
 	}
 	p.advance()
 	x.N = &ast.Literal{Kind: numberKinds[t.Type], Text: t.Value, At: spanOf(t)}
-	x.Percent = p.take(lex.Percent)
+	x.Percent = p.take(lex.Percent) || p.takePunct("%")
 	return nil
 }
 
@@ -126,7 +126,7 @@ func (p *parser) ntile(fn ast.Ident) (ast.Expr, error) {
 		return nil, err
 	}
 	x.At = p.spanSince(fn.At)
-	return x, p.notOver()
+	return x, nil
 }
 
 // tiles reads int "," of ntile.
@@ -151,14 +151,6 @@ func (p *parser) among() (ast.Expr, error) {
 		return nil, p.expected("AMONG or )").hint("the contacts that are compared are named by AMONG and a condition")
 	}
 	return nil, nil
-}
-
-// notOver reports ntile(4) OVER (…).
-func (p *parser) notOver() error {
-	if p.is("OVER") && isPunct(p.ahead(1), "(") {
-		return p.expected("an operator").hint("there is no OVER: ntile(4, ltv DESC AMONG country = 'PL')")
-	}
-	return nil
 }
 
 // population reads "(" fn "," sum [ AMONG condition ] ")" after POPULATION.

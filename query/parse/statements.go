@@ -6,10 +6,10 @@ import "slices"
 var forms = map[string]*form{
 	"COUNT": {"COUNT condition [AS OF instant]",
 		[]clause{{words: "COUNT", joins: "AND OR"}, {words: "AS OF"}}, production[countStmt](), countHints},
-	"SELECT": {"SELECT columns FROM contacts [WHERE condition] [GROUP BY columns] [HAVING condition] [ORDER BY columns] [LIMIT n] [AS OF instant]",
+	"SELECT": {"SELECT [DISTINCT] columns FROM contacts [WHERE condition] [GROUP BY columns] [HAVING condition] [QUALIFY condition] [ORDER BY columns] [LIMIT n] [OFFSET n] [AS OF instant]",
 		[]clause{{words: "SELECT", joins: ", AS"}, {words: "FROM", need: true}, {words: "WHERE", joins: "AND OR"},
-			{words: "GROUP BY", joins: ","}, {words: "HAVING", joins: "AND OR"},
-			{words: "ORDER BY", joins: ", DESC ASC"}, {words: "LIMIT"}, {words: "AS OF"}}, production[selectStmt](), nil},
+			{words: "GROUP BY", joins: ","}, {words: "HAVING", joins: "AND OR"}, {words: "QUALIFY", joins: "AND OR", silent: true},
+			{words: "ORDER BY", joins: ", DESC ASC"}, {words: "LIMIT"}, {words: "OFFSET", silent: true}, {words: "AS OF"}}, production[selectStmt](), nil},
 	"UPDATE": {"UPDATE contacts SET attribute = value, … WHERE condition",
 		[]clause{{words: "UPDATE"}, {words: "SET", need: true, joins: ","}, {words: "WHERE", joins: "AND OR"}}, production[updateStmt](), updateHints},
 	"DELETE FROM": {"DELETE FROM event WHERE condition",

@@ -11,22 +11,22 @@ import (
 
 // What people write who know another SQL, and what to write here instead.
 
-const noJoins = "there are no joins: ask DID purchase …, or write sum(purchase.amount) as a column"
+const noJoins = "there are no joins: contacts have DID purchase and sum(purchase.amount), an event has contact.country, and a table such as products is made by CREATE LOOKUP"
 
 // strangers are words after a complete value or clause.
 var strangers = map[string]string{
 	"JOIN": noJoins, "INNER": noJoins, "OUTER": noJoins, "CROSS": noJoins, "NATURAL": noJoins,
-	"UNION":     "there is no UNION: join the two conditions with OR",
-	"INTERSECT": "there is no INTERSECT: join the two conditions with AND",
-	"EXCEPT":    "there is no EXCEPT: write AND NOT (condition)",
-	"OFFSET":    "there is no OFFSET: go on from the last value, as in WHERE id > '…' ORDER BY id LIMIT 100",
-	"FETCH":     "write LIMIT 10",
-	"OVER":      "there are no window functions: GROUP BY makes aggregates, first(…) and last(…) pick events, IN TOP 10 BY x and ntile(10, x) rank contacts",
-	"PARTITION": "contacts are ranked among those of one condition at a time: IN TOP 10 PERCENT BY ltv AMONG country = 'PL'",
-	"PER":       "write SELECT and GROUP BY for aggregates; contacts are ranked among those of one condition at a time: … AMONG country = 'PL'",
-	"FILTER":    "put the condition into the brackets: count(purchase[amount > 50])",
-	"NULLS":     "the place of nulls is fixed; leave them out with WHERE x IS NOT NULL",
-	"RLIKE":     "write MATCHES", "REGEXP": "write MATCHES", "SIMILAR": "write MATCHES",
+	"UNION":       "there is no UNION: join two conditions with OR, or show two counts side by side with count(*) FILTER (WHERE …)",
+	"INTERSECT":   "there is no INTERSECT: join the two conditions with AND",
+	"EXCEPT":      "there is no EXCEPT: write AND NOT (condition)",
+	"OVER":        "OVER and its brackets stand behind a function of groups: sum(count(*)) OVER (ORDER BY country)",
+	"WINDOW":      "a window has no name: write it out behind each OVER",
+	"TABLESAMPLE": "write WHERE bucket('sample') < 1000 for a tenth of the contacts",
+	"PARTITION":   "contacts are ranked among those of one condition at a time: IN TOP 10 PERCENT BY ltv AMONG country = 'PL'",
+	"PER":         "write SELECT and GROUP BY for aggregates; contacts are ranked among those of one condition at a time: … AMONG country = 'PL'",
+	"FILTER":      "FILTER stands behind an aggregate over rows: count(*) FILTER (WHERE amount > 50)",
+	"AT":          "times are in the zone of the base; a window takes another, as in DURING TODAY IN TIME ZONE 'Europe/Paris'",
+	"RLIKE":       "write MATCHES", "REGEXP": "write MATCHES", "SIMILAR": "write MATCHES",
 	"COLLATE": "texts compare by their bytes; write lower(x) to ignore the case",
 	"THEN":    "events that follow one another are written DID SEQUENCE (a THEN b)",
 	"NEXT":    "what is to come is asked by WITHIN NEXT 7d",
@@ -40,7 +40,7 @@ var strangeStatements = map[string]string{
 	"NEVER":  "a condition is counted by COUNT: COUNT NEVER DID purchase",
 	"WHERE":  "a condition is counted by COUNT: COUNT DID purchase WITHIN 30d",
 	"IN":     "a condition is counted by COUNT: COUNT IN SEGMENT vip",
-	"WITH":   "there is no WITH: keep a condition as a segment, CREATE SEGMENT name AS …, and ask IN SEGMENT name",
+	"WITH":   "there is no WITH; a condition is kept by CREATE SEGMENT name AS …, and " + noSubselect,
 	"FROM":   "the columns come first: SELECT id FROM contacts",
 	"DESC":   "write DESCRIBE", "ANALYZE": "write EXPLAIN ANALYZE and the statement", "LIST": "write SHOW",
 	"BEGIN": "there are no transactions: each statement takes effect by itself, whole or not at all", "COMMIT": "there are no transactions",
@@ -53,7 +53,7 @@ var strangeSeconds = map[string]string{
 	"SHOW TABLES": "write SHOW EVENTS, and DESCRIBE contacts for the attributes", "SHOW CONTACTS": "write SELECT * FROM contacts LIMIT 10",
 	"SHOW COLUMNS": "write SHOW ATTRIBUTES, or DESCRIBE and the name of an event", "SHOW DATABASES": "write SHOW BASES",
 	"SHOW PROCESSLIST": "write SHOW QUERIES", "SHOW SEGMENT": "write DESCRIBE SEGMENT name, or SHOW SEGMENTS",
-	"CREATE TABLE": "contacts are the one table; write CREATE EVENT name (property type, …) or CREATE ATTRIBUTE name type",
+	"CREATE TABLE": "write CREATE EVENT name (property type, …) for what contacts do, CREATE LOOKUP name (column type, …) KEY sku for products and the like, or CREATE ATTRIBUTE name type",
 	"CREATE VIEW":  "write CREATE SEGMENT name AS condition", "CREATE DATABASE": "write CREATE BASE name",
 	"CREATE INDEX": "there are no indexes to create: every attribute can be asked", "CREATE UNIQUE": "there are no indexes to create: every attribute can be asked",
 	"CREATE COLUMN": "write CREATE ATTRIBUTE name type", "ALTER TABLE": "write CREATE ATTRIBUTE name type, DROP ATTRIBUTE name or ALTER EVENT name …",
@@ -141,17 +141,6 @@ func (f *form) misplaced(p *parser, at place) string {
 	return fmt.Sprintf("%s stands before %s", f.clauses[before].words, now)
 }
 
-// aliasHint returns what to say of a second name after FROM, or nothing.
-func (f *form) aliasHint(p *parser, at place) string {
-	if f.clauses[at.clause].words != "FROM" || at.depth > 0 || at.into != 2 || p.tok.Type != tokIdent {
-		return ""
-	}
-	if next := p.ahead(1); isWord(next, "JOIN") || isWord(next, "LEFT") || isWord(next, "INNER") {
-		return noJoins
-	}
-	return "a table has no second name: write country, not c.country"
-}
-
 // strangerHint returns what to write instead of the next token, which follows a complete value.
 func strangerHint(p *parser) string {
 	if hint := strangers[strings.ToUpper(p.tok.Value)]; hint != "" && p.tok.Type == tokIdent {
@@ -163,7 +152,7 @@ func strangerHint(p *parser) string {
 	}
 	switch {
 	case isPunct(p.tok, ":"):
-		return "write TRY_CAST(x AS type)"
+		return "write x::type, or CAST(x AS type)"
 	case p.word == lex.Left && isWord(p.ahead(1), "JOIN"), p.is("RIGHT"), p.is("FULL"):
 		return noJoins
 	case p.tok.Type == tokText && prev != nil && isTypeWord(prev.Value):

@@ -31,6 +31,8 @@ func (p *parser) operator() (ast.Op, int) {
 		return ast.OpMul, powerTerm
 	case "/":
 		return ast.OpDiv, powerTerm
+	case "%":
+		return remainder, powerTerm
 	case "||":
 		return joins, powerSum
 	}
@@ -39,6 +41,9 @@ func (p *parser) operator() (ast.Op, int) {
 
 // joins is || here; in the tree it is a call of concat, so that it is printed and means the same.
 const joins ast.Op = 255
+
+// remainder is % here; in the tree it is a call of mod.
+const remainder ast.Op = 254
 
 // joined returns x || y, and x || y || z as one call.
 func joined(x, y ast.Expr, at diag.Span) ast.Expr {
@@ -63,7 +68,7 @@ func (p *parser) sum() (ast.Expr, error) {
 
 // infix is the Pratt loop: it reads operators that bind at least as tightly as min.
 func (p *parser) infix(min int) (ast.Expr, error) {
-	left, err := p.factor()
+	left, err := p.operand()
 	if err != nil {
 		return nil, err
 	}
@@ -71,6 +76,10 @@ func (p *parser) infix(min int) (ast.Expr, error) {
 		op, power := p.operator()
 		if power == 0 || power < min {
 			return left, nil
+		}
+		if op == remainder && (!startsOperand(p.ahead(1)) || isWord(p.ahead(1), "BY")) {
+			return nil, syntax(spanOf(p.tok), "%% is the remainder of a division, and stands between two numbers").
+				hint("write %s PERCENT", shorten(p.prev().Value, maxShown))
 		}
 		before := p.links
 		p.links = 0
@@ -87,7 +96,11 @@ func (p *parser) infix(min int) (ast.Expr, error) {
 			left = joined(left, right, at)
 			continue
 		}
-		left = &ast.Binary{Op: op, X: left, Y: right, OpAt: at}
+		if op == remainder {
+			left = &ast.Call{Fn: ast.Ident{Name: "mod", At: at}, Args: []ast.Expr{left, right}, At: p.spanFrom(left)}
+			continue
+		}
+		left = withSign(&ast.Binary{Op: op, X: left, Y: right, OpAt: at})
 	}
 }
 
@@ -152,7 +165,8 @@ func (p *parser) noOperand() error {
 	f := p.expected(p.operandAfter())
 	switch {
 	case p.word == lex.Select:
-		return f.hint("there are no subselects: a condition on events is DID purchase …, a stored one IN SEGMENT name, an aggregate over all contacts POPULATION(avg, ltv)")
+		f.err.Msg = "there are no subselects in conditions and values"
+		return f.hint("%s", p.subselectHint())
 	case p.word == lex.Not, p.word == lex.Did, p.word == lex.Never:
 		return f.hint("put the condition into brackets: (%s …)", p.word)
 	case p.punct("*"):
@@ -218,6 +232,9 @@ func (p *parser) wordFactor() (ast.Expr, error) {
 	if p.word.Reserved() && !p.softName() {
 		return nil, p.noOperand()
 	}
+	if x, err := p.typedText(); x != nil || err != nil {
+		return x, err
+	}
 	switch next := p.ahead(1); {
 	case isPunct(next, "(") && !p.word.Reserved():
 		return p.function()
@@ -267,28 +284,49 @@ func (p *parser) function() (ast.Expr, error) {
 		return nil, err
 	}
 	defer p.leave()
-	if p.word == lex.TryCast {
-		return p.tryCast()
+	if p.word == lex.TryCast || p.is("CAST") {
+		return p.cast()
 	}
 	fn := identOf(p.tok)
 	fn.Name = strings.ToLower(fn.Name)
 	if err := p.strangeFunction(fn); err != nil {
 		return nil, err
 	}
+	if other := otherNames[fn.Name]; other != "" {
+		fn.Name = other
+	}
 	p.advance()
+	x, err := p.arguments(fn)
+	if err != nil {
+		return nil, err
+	}
+	return p.behindFunction(x)
+}
+
+// arguments reads the brackets behind the name of a function.
+func (p *parser) arguments(fn ast.Ident) (ast.Expr, error) {
 	switch {
+	case fn.Name == "extract":
+		return p.extract(fn)
 	case aggregates[fn.Name]:
 		return p.aggregate(fn)
-	case fn.Name == "ntile":
+	case fn.Name == "ntile" && !isWord(p.ahead(3), "OVER"):
 		return p.ntile(fn)
 	case fn.Name == "population":
 		return p.population(fn)
 	}
-	return p.call(fn)
+	c, err := p.call(fn)
+	switch {
+	case err != nil:
+		return nil, err
+	case p.word == lex.Within && p.wordAhead(1) == lex.Group:
+		return p.percentile(c)
+	}
+	return p.synonym(c)
 }
 
-// call reads ( [ sum { , sum } ] ).
-func (p *parser) call(fn ast.Ident) (ast.Expr, error) {
+// call reads ( [ value { , value } ] ).
+func (p *parser) call(fn ast.Ident) (*ast.Call, error) {
 	out := &ast.Call{Fn: fn}
 	if isPunct(p.ahead(1), ")") {
 		p.advance()
@@ -296,7 +334,7 @@ func (p *parser) call(fn ast.Ident) (ast.Expr, error) {
 		out.At = p.spanSince(fn.At)
 		return out, nil
 	}
-	args, err := p.values()
+	args, err := p.valuesOr((*parser).argumentValue, (*parser).argumentValue)
 	if err != nil {
 		return nil, err
 	}
@@ -304,39 +342,28 @@ func (p *parser) call(fn ast.Ident) (ast.Expr, error) {
 	return out, nil
 }
 
-// tryCast reads TRY_CAST ( sum AS type ).
-func (p *parser) tryCast() (ast.Expr, error) {
-	start := spanOf(p.advance())
-	open := spanOf(p.advance())
-	x, err := p.sum()
-	if err != nil {
-		return nil, err
-	}
-	if err := p.need(lex.As, " and a type"); err != nil {
-		return nil, err
-	}
-	t, err := p.typeName()
-	if err != nil {
-		return nil, err
-	}
-	if err := p.close(")", open); err != nil {
-		return nil, err
-	}
-	return &ast.TryCast{X: x, Type: t, At: p.spanSince(start)}, nil
-}
-
-// caseOf reads CASE { WHEN condition THEN sum } [ ELSE sum ] END.
+// caseOf reads CASE [ sum ] { WHEN condition THEN sum } [ ELSE sum ] END.
 func (p *parser) caseOf() (ast.Expr, error) {
 	if err := p.enter(); err != nil {
 		return nil, err
 	}
 	defer p.leave()
 	out := &ast.Case{At: spanOf(p.advance())}
+	var subject ast.Expr
+	if p.word != lex.When && startsOperand(p.tok) {
+		var err error
+		if subject, err = p.sum(); err != nil {
+			return nil, err
+		}
+	}
 	if p.word != lex.When {
 		return nil, p.expected("WHEN after CASE").hint("write CASE WHEN x = 1 THEN … END")
 	}
 	for p.take(lex.When) {
 		w, err := p.when()
+		if subject != nil && err == nil {
+			w.Cond, err = &ast.Binary{Op: ast.OpEq, X: subject, Y: bracketed(w.Cond), OpAt: w.Cond.Span()}, p.repeat(subject)
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -85,8 +85,13 @@ func (p *printer) expr(x ast.Expr, min level) {
 		p.aggregate(x)
 	case *ast.Case:
 		p.caseOf(x)
+	case *ast.Filtered:
+		p.filtered(x)
+	case *ast.Over:
+		p.over(x)
 	case *ast.TryCast:
-		p.WriteString("TRY_CAST(")
+		p.flag(!x.Strict, "TRY_")
+		p.WriteString("CAST(")
 		p.expr(x.X, levelSum)
 		p.WriteString(" AS ")
 		p.typeName(x.Type)

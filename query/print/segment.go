@@ -139,7 +139,7 @@ func (p *printer) order(s *ast.Select) {
 			last = nil
 		}
 		p.beforeAsOf(before, o.X, last)
-		p.flag(o.Desc, " DESC")
+		p.direction(o)
 	}
 }
 

@@ -26,6 +26,7 @@ var exprs = []kind{
 	of[ast.Sequence]("sequence"), of[ast.LastOf]("last_of"), of[ast.InTop]("in_top"), of[ast.Ntile]("ntile"),
 	of[ast.Population]("population"), of[ast.Same]("same"), of[ast.HasObject]("has_object"),
 	of[ast.Transition]("transition"), of[ast.GroupSets]("group_sets"),
+	of[ast.Filtered]("filtered"), of[ast.Over]("over"),
 }
 
 // stmts are the statements, under the names that the table of ast gives them.

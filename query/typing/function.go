@@ -3,6 +3,7 @@ package typing
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
@@ -63,18 +64,64 @@ func FunctionNames() []string {
 var ReadsDates = map[string]bool{"date": true, "to_date": true, "timestamp": true, "datetime": true,
 	"str_to_date": true, "parse_timestamp": true, "parse_datetime": true}
 
-// Foreign are what other databases call the functions.
-var Foreign = map[string]string{
-	"average": "avg(purchase.amount), or POPULATION(avg, ltv) for all contacts", "mean": "avg(purchase.amount), or POPULATION(avg, ltv) for all contacts", "percentile": "p90(amount) over the rows of a statement, or POPULATION(p90, ltv) in a condition", "quantile": "p90(amount) over the rows of a statement, or POPULATION(p90, ltv) in a condition", "stdev": "stddev(amount)", "stddev_pop": "stddev(amount)", "std": "stddev(amount)",
-	"dense_rank": "IN TOP 10 BY ltv, or ntile(10, ltv)", "percent_rank": "IN TOP 10 PERCENT BY ltv, or ntile(100, ltv)", "cume_dist": "IN TOP 10 PERCENT BY ltv, or ntile(100, ltv)",
-	"age": "years_since(birthday)", "lag": "a sequence, DID SEQUENCE (a THEN NEXT b)", "lead": "a sequence, DID SEQUENCE (a THEN NEXT b)",
-	"percentile_cont": "p90(amount) over the rows of a statement, or POPULATION(p90, ltv) in a condition", "percentile_disc": "p90(amount) over the rows of a statement, or POPULATION(p90, ltv) in a condition",
-	"to_date": "parse_date(x, 'DD.MM.YYYY'), or TRY_CAST(x AS DATE) for 2026-04-01", "date": "TRY_CAST(x AS DATE)", "timestamp": "TRY_CAST(x AS TIMESTAMP)", "from_unixtime": "to_timestamp(seconds)", "timestamp_seconds": "to_timestamp(seconds)", "timestamp_millis": "to_timestamp(ms / 1000)", "epoch_ms": "to_timestamp(ms / 1000)", "nth_value": "largest(purchase.amount, 3)",
-	"ifnull": "coalesce(a, b)", "nvl": "coalesce(a, b)", "len": "length(x)", "char_length": "length(x)", "current_date": "today()",
-	"getdate": "now()", "current_timestamp": "now()", "datediff": "a - b", "date_diff": "a - b", "days_between": "a - b, which is compared with 30d", "timestampdiff": "a - b", "dateadd": "x + 30d", "dayofweek": "weekday(x)", "ceil": "round(x), which rounds to the nearest: 2.3 to 2",
-	"floor": "round(x), which rounds to the nearest: 2.7 to 3", "cast": "TRY_CAST(x AS type)", "concat_ws": "concat(a, ' ', b)", "substr": "substring(x, 1, 2)", "left": "substring(x, 1, 2)", "right": "substring(x, -2)", "mid": "substring(x, 2, 3)",
-	"split_part": "split(x, ',', 1)", "string_split": "split(x, ',')", "string_to_array": "split(x, ',')", "regexp_substr": "regexp_replace(x, '.*(pattern).*', '\\1')", "ltrim": "trim(x)", "rtrim": "trim(x)", "btrim": "trim(x)",
-	"to_number": "parse_number(x, ',')", "strptime": "parse_date(x, 'DD.MM.YYYY')", "translate": "replace(x, 'a', 'b') for each character", "to_char": "date_trunc('month', x) or year(x)", "strftime": "date_trunc('month', x) or year(x)", "date_format": "date_trunc('month', x) or year(x)", "extract": "year(x), month(x), day(x), weekday(x) or hour(x)", "date_part": "year(x), month(x), day(x), weekday(x) or hour(x)", "array_length": "size(x)", "cardinality": "size(x)",
+// Foreign is what to write for the functions of other databases that have no exact equal here. The parser knows those that have.
+var Foreign = func() map[string]string {
+	byName := map[string]string{}
+	for names, instead := range foreign {
+		for _, name := range strings.Fields(names) {
+			byName[name] = instead
+		}
+	}
+	return byName
+}()
+
+var foreign = map[string]string{
+	"average mean": "avg(purchase.amount), or POPULATION(avg, ltv) for all contacts",
+	"percentile quantile percentile_cont percentile_disc quantile_cont quantile_disc approx_quantile approx_percentile": "p90(amount) over the rows of a statement, or POPULATION(p90, ltv) in a condition",
+	"stdev std":                       "stddev_samp(amount) for a sample, or stddev(amount) for a whole population",
+	"var var_pop":                     "variance(amount) for a sample, or power(stddev(amount), 2) for a whole population",
+	"covar_samp covar_pop":            "corr(x, y) * stddev_samp(x) * stddev_samp(y)",
+	"approx_count_distinct uniq":      "count(DISTINCT x)",
+	"arg_max argmax max_by":           "last(purchase).category for a contact's latest event; the best of some groups is left by QUALIFY rank() OVER (ORDER BY count(*) DESC) = 1",
+	"arg_min argmin min_by":           "first(purchase).category for a contact's earliest event; the least of some groups is left by QUALIFY rank() OVER (ORDER BY count(*)) = 1",
+	"any_value":                       "min(x)",
+	"random rand":                     "bucket('sample'), which is a contact's fixed number from 0 to 9999",
+	"rank dense_rank":                 "rank() OVER (ORDER BY count(*) DESC) over groups, or IN TOP 10 BY ltv for contacts",
+	"percent_rank cume_dist":          "IN TOP 10 PERCENT BY ltv, or ntile(100, ltv)",
+	"lag lead":                        "lag(count(*)) OVER (ORDER BY country) over groups, or DID SEQUENCE (a THEN NEXT b) for events",
+	"nth_value":                       "largest(purchase.amount, 3)",
+	"age":                             "years_since(birthday)",
+	"timestamp":                       "CAST(x AS TIMESTAMP)",
+	"date to_date":                    "CAST(x AS DATE), or parse_date(x, 'DD.MM.YYYY')",
+	"from_unixtime timestamp_seconds": "to_timestamp(seconds)",
+	"timestamp_millis epoch_ms":       "to_timestamp(ms / 1000)",
+	"datediff date_diff days_between timestampdiff": "(a - b) / 1d for days, or (a - b) / 1h for hours",
+	"dateadd date_add adddate add_months":           "x + 30d, or x + 3mo",
+	"date_sub subdate":                              "x - 30d, or x - 3mo",
+	"dayofweek dayname":                             "weekday(x), which is 1 on Monday",
+	"to_char strftime date_format monthname":        "date_trunc('month', x), month(x) or weekday(x)",
+	"date_part":                                     "extract(month FROM x)",
+	"week weekofyear":                               "extract(week FROM x), or date_trunc('week', x)",
+	"strptime":                                      "parse_date(x, 'DD.MM.YYYY')",
+	"to_number":                                     "parse_number(x, ',')",
+	"log log10 log2":                                "ln(x) / ln(10), or ln(x) for the natural logarithm",
+	"trunc truncate":                                "floor(x) or ceil(x)",
+	"sign":                                          "CASE WHEN x > 0 THEN 1 WHEN x < 0 THEN -1 WHEN x = 0 THEN 0 END",
+	"width_bucket":                                  "floor(x / 100) for bands of 100",
+	"safe_divide div0":                              "a / b, which is null where b is 0",
+	"isnull":                                        "coalesce(a, b), or x IS NULL",
+	"concat_ws":                                     "concat(a, ' ', b)",
+	"left mid":                                      "substring(x, 1, 2)",
+	"right":                                         "substring(x, -2)",
+	"ltrim rtrim":                                   "trim(x)",
+	"strpos instr contains":                         "x CONTAINS 'part'",
+	"starts_with":                                   "x STARTS WITH 'part'",
+	"regexp_matches regexp_like":                    "x MATCHES 'pattern'",
+	"regexp_substr regexp_extract":                  "regexp_replace(x, '.*(pattern).*', '\\1')",
+	"translate":                                     "replace(x, 'a', 'b') for each character",
+	"string_split string_to_array":                  "split(x, ',')",
+	"array_length array_size":                       "size(x)",
+	"array_contains list_contains":                  "tags HAS 'vip'",
 }
 
 // Arity says how many arguments there are: "one argument".

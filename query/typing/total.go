@@ -75,7 +75,7 @@ func noTotal(x *ast.Aggregate, arg ast.Expr, of plan.Type) error {
 	e := diag.New(diag.Type, x.At, "there is no %s of %s, which is %s", name, what, phrase.Type(of))
 	switch of.Kind {
 	case schema.KindBool:
-		return e.WithHint("to count the rows for which it is true write sum(CASE WHEN %s THEN 1 ELSE 0 END), or count(*) with WHERE %[1]s", what)
+		return e.WithHint("write %s(CAST(%s AS INT)) to take it as 0 or 1", x.Fn.Name, what)
 	case schema.KindText:
 		if !x.Distinct {
 			return e.WithHint("if it holds numbers, write %s(TRY_CAST(%s AS DECIMAL(2))); how many different ones there are is count(DISTINCT %[2]s)", x.Fn.Name, what)

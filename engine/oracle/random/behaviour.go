@@ -158,6 +158,9 @@ func (run *Run) number(pl place, depth int) string {
 		return pick(run, []string{"0", "1", "2.5", "1e-1", "40 PERCENT", "100"})
 	}
 	sub := func() string { return run.number(pl, depth-1) }
+	if run.chance(0.15) {
+		return run.sqlNumber(pl, sub)
+	}
 	switch run.r.IntN(9) {
 	case 0, 1:
 		return "(" + sub() + pick(run, []string{" + ", " - ", " * ", " / "}) + sub() + ")"

@@ -59,6 +59,9 @@ func (run *Run) grouped(pl place, from string) string {
 			terms = append(terms, t)
 		}
 	}
+	if t := run.unnested(pl); t != "" && run.chance(0.15) {
+		terms = append(terms, t)
+	}
 	for _, t := range terms {
 		if run.chance(0.2) {
 			q.group = append(q.group, t) // a group that is not shown
@@ -70,6 +73,9 @@ func (run *Run) grouped(pl place, from string) string {
 	for range 1 + run.r.IntN(3) {
 		q.add(run, run.overTotals(pl, terms))
 	}
+	if len(terms) > 0 && run.chance(0.3) {
+		q.add(run, run.over(pl, terms))
+	}
 	run.r.Shuffle(len(q.group), func(i, j int) { q.group[i], q.group[j] = q.group[j], q.group[i] })
 	s := "SELECT " + strings.Join(q.items, ", ") + " FROM " + from + run.where(pl)
 	if len(q.group) > 0 {
@@ -77,6 +83,9 @@ func (run *Run) grouped(pl place, from string) string {
 	}
 	if run.chance(0.35) {
 		s += " HAVING " + run.having(pl, terms, 2)
+	}
+	if len(terms) > 0 && run.chance(0.1) {
+		s += " QUALIFY " + pick(run, []string{"rank() OVER (ORDER BY count(*) DESC) <= 2", run.over(pl, terms) + " IS NOT NULL"})
 	}
 	q.orders = append(q.orders, run.total(pl), run.total(pl))
 	return s + run.ordered(q) + run.limited() + run.asOf()
@@ -94,7 +103,7 @@ func (run *Run) ordered(q query) string {
 		return ""
 	}
 	for range 1 + run.r.IntN(2) {
-		q.order = append(q.order, pick(run, q.orders)+pick(run, []string{"", " DESC", " ASC"}))
+		q.order = append(q.order, pick(run, q.orders)+pick(run, []string{"", " DESC", " ASC", " DESC NULLS FIRST"}))
 	}
 	return " ORDER BY " + strings.Join(q.order, ", ")
 }
@@ -103,7 +112,7 @@ func (run *Run) limited() string {
 	if !run.chance(0.25) {
 		return ""
 	}
-	return " LIMIT " + strconv.Itoa(run.r.IntN(8))
+	return " LIMIT " + strconv.Itoa(run.r.IntN(8)) + pick(run, []string{"", "", " OFFSET 2"})
 }
 
 // term is what rows are grouped by: something of few values mostly, which can be ordered.
@@ -146,6 +155,9 @@ func (run *Run) timeOf(pl place) string {
 
 // total is an aggregate over the rows of a group.
 func (run *Run) total(pl place) string {
+	if run.chance(0.2) {
+		return run.sqlTotal(pl)
+	}
 	x := run.number(pl, 2)
 	if f, ok := run.field(pl, schema.KindInt, schema.KindDecimal, schema.KindFloat); ok && run.chance(0.5) {
 		x = f.text

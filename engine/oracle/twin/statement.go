@@ -152,6 +152,10 @@ func (b *Base) total(pl place) Pair {
 		}
 	case 5:
 		c := b.cond(pl, 2)
+		if fn := b.pick("", "count(*)", "sum((%s) * 1)"); fn != "" {
+			of := func(x, cond string) string { return strings.Replace(fn, "%s", x, 1) + " FILTER (WHERE " + cond + ")" }
+			return Pair{of(x.Muster, c.Muster), of(x.SQL, c.SQL)}
+		}
 		return Pair{"count(CASE WHEN " + c.Muster + " THEN 1 END)", "count(CASE WHEN " + c.SQL + " THEN 1 END)"}
 	case 6:
 		if pl.event {
@@ -176,6 +180,21 @@ func (b *Base) having(pl place) Pair {
 	return Pair{" HAVING (" + t.Muster + ")" + test, " HAVING (" + t.SQL + ")" + test}
 }
 
+// over is a window function over groups. SQL leaves the order of ties open, so where it counts they are broken by the terms.
+func (b *Base) over(by list) Pair {
+	fn, frame, ties := b.pick("rank()", "dense_rank()", "sum(count(*))", "count(*)"), "", ""
+	if b.r.IntN(2) == 0 {
+		fn = b.pick("row_number()", "ntile(3)", "lag(count(*))", "lead(count(*), 2, 0)", "first_value(count(*))", "sum(count(*))", "min(count(*))", "max(count(*))")
+		frame = b.pick(" ROWS 2 PRECEDING", " ROWS BETWEEN 1 PRECEDING AND 1 FOLLOWING", " ROWS BETWEEN CURRENT ROW AND UNBOUNDED FOLLOWING")
+		ties = ", " + strings.Join(by.sql, " NULLS LAST, ") + " NULLS LAST"
+	}
+	order := " ORDER BY count(*)" + b.pick("", " DESC")
+	if b.r.IntN(2) == 0 {
+		return Pair{fn + " OVER (PARTITION BY " + by.muster[0] + order + frame + ")", fn + " OVER (PARTITION BY " + by.sql[0] + order + ties + frame + ")"}
+	}
+	return Pair{fn + " OVER (" + order + frame + ")", fn + " OVER (" + order + ties + frame + ")"}
+}
+
 // grouped are groups with their totals, and what HAVING leaves of them.
 func (b *Base) grouped(pl place) Pair {
 	var l list
@@ -190,6 +209,9 @@ func (b *Base) grouped(pl place) Pair {
 	for range 1 + b.r.IntN(3) {
 		l.add(b.total(pl))
 	}
+	if len(by.sql) > 0 && b.r.IntN(3) == 0 {
+		l.add(b.over(by))
+	}
 	having := Pair{}
 	if b.r.IntN(3) == 0 {
 		having = b.having(pl)
@@ -202,6 +224,6 @@ func (b *Base) grouped(pl place) Pair {
 		m, q = m+" GROUP BY "+strings.Join(by.muster, ", "), q+" GROUP BY "+strings.Join(by.sql, ", ")
 		ties = ", " + strings.Join(by.sql, " NULLS LAST, ") + " NULLS LAST"
 	}
-	limit := " LIMIT " + strconv.Itoa(b.r.IntN(12))
+	limit := " LIMIT " + strconv.Itoa(b.r.IntN(12)) + b.pick("", "", " OFFSET 1")
 	return Pair{m + having.Muster + " ORDER BY " + key + desc + limit, q + having.SQL + " ORDER BY " + key + desc + " NULLS LAST" + ties + limit}
 }

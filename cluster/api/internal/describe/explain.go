@@ -178,6 +178,12 @@ func (e *explainer) asked() uint64 {
 }
 
 func (e *explainer) groups(b *branch) *branch {
+	if e.q.Qualify != nil {
+		b = b.add("qualify " + e.written(e.q.Qualify))
+	}
+	if n := len(e.q.Overs); n > 0 {
+		b = b.add(plural(uint64(n), "window function") + " over the groups")
+	}
 	if e.q.Having != nil {
 		b = b.add("having " + e.written(e.q.Having))
 	}

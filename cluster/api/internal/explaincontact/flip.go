@@ -171,6 +171,7 @@ func (t *times) expr(x ast.Expr, sch *schema.Schema) {
 			name = ast.Dotted(x.Parts[1:])
 		}
 		t.attr(name, sch)
+		t.days = t.days || ast.ClockFunction(x) == "today"
 	case *ast.Call:
 		t.call(x)
 	case *ast.InWindow:

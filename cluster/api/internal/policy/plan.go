@@ -111,6 +111,12 @@ func eachNode(q *plan.Query, visit func(plan.Expr)) {
 	}
 	walk(&q.Where)
 	walk(&q.Having)
+	walk(&q.Qualify)
+	for i := range q.Overs {
+		for _, x := range q.Overs[i].Exprs() {
+			walk(&x)
+		}
+	}
 	for _, r := range q.Relatives {
 		if same, ok := r.(*plan.Same); ok {
 			visit(same.Attr)

@@ -1,0 +1,111 @@
+package api
+
+import (
+	"errors"
+	"math"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/query/print"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// TestAnalyst runs testdata/analyst.txt, each statement as it is written, as it is printed, and under EXPLAIN.
+func TestAnalyst(t *testing.T) {
+	t.Parallel()
+	raw, err := os.ReadFile("testdata/analyst.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := openService(t)
+	blocks := strings.Split(strings.TrimSpace(string(raw)), "\n\n")
+	for text := range strings.Lines(blocks[1]) {
+		mustDo(t, s, text)
+	}
+	for _, block := range blocks[2:] {
+		lines := strings.Split(block, "\n")
+		text, want := lines[len(lines)-2], strings.TrimPrefix(lines[len(lines)-1], "-> ")
+		if refused, ok := strings.CutPrefix(lines[0], "! "); ok {
+			text = followHint(t, s, refused, text)
+		}
+		text += " AS OF '2026-04-01 12:00'"
+		stmt, err := parse.Statement(text)
+		if err != nil {
+			t.Errorf("%s: %v", text, err)
+			continue
+		}
+		for _, text := range []string{text, print.Stmt(stmt)} {
+			if got, err := asCSV(s, text); err != nil || !sameCells(got, want) {
+				t.Errorf("%s\n   is %q, %v\n want %s", text, got, err, want)
+			}
+		}
+		for _, mode := range []string{"ANALYZE", "ENGLISH", "FORMAT JSON"} {
+			if _, err := do(s, "EXPLAIN "+mode+" "+text); err != nil {
+				t.Errorf("EXPLAIN %s %s: %v", mode, text, err)
+			}
+		}
+	}
+}
+
+// followHint checks that a statement is refused with a hint that has what «» hold in another, and returns that other.
+func followHint(t *testing.T, s *Session, refused, followed string) string {
+	t.Helper()
+	before, rest, _ := strings.Cut(followed, "«")
+	piece, after, _ := strings.Cut(rest, "»")
+	_, err := do(s, refused)
+	if d, ok := errors.AsType[*diag.Error](err); !ok || !strings.Contains(d.Hint, piece) {
+		t.Errorf("%s\n  gives %v, %s\n  and no hint with %s", refused, err, hintOf(s, refused), piece)
+	}
+	return before + piece + after
+}
+
+// sameCells compares CSV with rows that have bars between them. Numbers are equal to six decimals, as quotients are shown.
+func sameCells(csv, want string) bool {
+	csv = strings.NewReplacer("\r", "", "\n", ",|,").Replace(csv)
+	return slices.EqualFunc(strings.Split(csv, ","), strings.Split(strings.ReplaceAll(want, " | ", ",|,"), ","), func(a, b string) bool {
+		x, err := strconv.ParseFloat(a, 64)
+		y, err2 := strconv.ParseFloat(b, 64)
+		return a == b || err == nil && err2 == nil && math.Abs(x-y) <= 1e-6+1e-9*math.Abs(y)
+	})
+}
+
+// TestOffsetOnEveryWay leaves rows out of streams, of the question for one contact, and by a parameter.
+func TestOffsetOnEveryWay(t *testing.T) {
+	t.Parallel()
+	s := openService(t)
+	manyContacts(t, s, 100)
+	all := strings.Split(mustDo(t, s, "SELECT id FROM contacts"), "\n")
+	for text, want := range map[string][]string{
+		"SELECT id FROM contacts OFFSET 93": all[93:], "SELECT id FROM contacts LIMIT 30 OFFSET 7": all[7:37], "SELECT id FROM contacts LIMIT 0 OFFSET 7": nil,
+		"SELECT id FROM contacts WHERE id = 'c1' OFFSET 1": nil, "SELECT count(*) FROM contacts OFFSET 1": nil,
+		"SELECT id FROM contacts ORDER BY n LIMIT 9223372036854775807 OFFSET 99": {"c99"},
+	} {
+		for range 3 { // the later ones find the text kept
+			if got := mustDo(t, s, text); got != strings.Join(want, "\n") {
+				t.Errorf("%s is %q, want %q", text, got, want)
+			}
+		}
+	}
+	to, params := &answers{}, map[string]schema.Value{"1": {Kind: schema.KindInt, I: 2}, "2": {Kind: schema.KindInt, I: 5}}
+	_, err := s.Query(t.Context(), Request{Base: "shop", Text: "SELECT n FROM contacts ORDER BY n LIMIT $1 OFFSET $2", Params: params}, to)
+	if err != nil || to.String() != "5\n6" {
+		t.Errorf("with parameters: %q, %v", to, err)
+	}
+}
+
+// TestFormsOfSQLInLiveSegments follows a contact through a live segment whose condition has the functions of SQL.
+func TestFormsOfSQLInLiveSegments(t *testing.T) {
+	t.Parallel()
+	converse(t, openService(t), `UPSERT CONTACT 'a' SET n = 4, s = '7'
+		CREATE LIVE SEGMENT odd AS n % 2 = 1 AND floor(sqrt(n)) < s::int AND created_at > current_date - INTERVAL '2 days'
+		COUNT IN SEGMENT odd => 0
+		UPSERT CONTACT 'a' SET n = 5
+		COUNT ENTERED SEGMENT odd WITHIN 1h => 1
+		UPSERT CONTACT 'a' SET n = 49
+		COUNT LEFT SEGMENT odd WITHIN 1h => 1`)
+}

@@ -1,0 +1,139 @@
+package ast
+
+import "strings"
+
+// Filtered is total FILTER (WHERE condition): the total over those rows of a group that satisfy the condition.
+type Filtered struct {
+	X     Expr // an Aggregate or a Call
+	Where Expr
+	At    Span
+}
+
+// Over is a window function: fn(args) OVER ([PARTITION BY …] [ORDER BY …] [ROWS …]). Its rows are the finished groups of
+// a statement. count(*) has no arguments.
+type Over struct {
+	Fn        Ident       // lower case
+	Args      []Expr      `ast:"optional"`
+	Partition []Expr      `ast:"optional"`
+	Order     []OrderItem `ast:"optional"`
+	Rows      *Frame      `ast:"optional"`
+	At        Span
+}
+
+// Frame is ROWS BETWEEN n PRECEDING AND m FOLLOWING. CURRENT ROW is 0, and UNBOUNDED is nil.
+type Frame struct {
+	Preceding *Literal `ast:"optional"`
+	Following *Literal `ast:"optional"`
+}
+
+func (*Filtered) expr() {}
+func (*Over) expr()     {}
+
+// Span returns where the node stands.
+func (x *Filtered) Span() Span { return x.At }
+
+// Span returns where the node stands.
+func (x *Over) Span() Span { return x.At }
+
+// Argument returns what an aggregate is of, if it is an expression or a name without […] and without a window; else nil.
+func (x *Aggregate) Argument() Expr {
+	if x.Sel == nil {
+		return x.Arg
+	}
+	if x.Sel.Any || len(x.Sel.Events) != 1 || x.Sel.Filter != nil || x.Window != nil {
+		return nil
+	}
+	return &Name{Parts: append([]Ident{x.Sel.Events[0]}, x.Prop...)}
+}
+
+// WithArgument returns a copy of an aggregate that is of something else, in the form that the parser would give it.
+func (x *Aggregate) WithArgument(arg Expr) *Aggregate {
+	out := *x
+	out.Star, out.Sel, out.Prop, out.Arg = false, nil, nil, arg
+	if n, ok := arg.(*Name); ok {
+		out.Sel, out.Arg = &Selector{Events: n.Parts[:1:1], At: n.Parts[0].At}, nil
+		out.Prop = append(out.Prop, n.Parts[1:]...)
+	}
+	return &out
+}
+
+// Size returns how many expressions stand in x, itself included, and stops at most. One that stands in several places counts
+// as often.
+func Size(x Expr, most int) (n int) {
+	Walk(x, func(Expr) bool {
+		n++
+		return n < most
+	})
+	return min(n, most)
+}
+
+// ReplaceColumns returns a copy of a tree in which replace has been asked for each name that may be a column of the statement's
+// rows; nil leaves the name. What asks for a contact's events is left as it is. With inAggregate the name is all that an
+// aggregate is of, and may be an event as well.
+func ReplaceColumns[T any](tree T, replace func(n *Name, inAggregate bool) Expr) T {
+	return Rewrite(tree, func(x Expr) Expr {
+		switch x := x.(type) {
+		case *Name:
+			return replace(x, false)
+		case *Aggregate:
+			if n, ok := x.Argument().(*Name); ok && x.Sel != nil && len(x.Pick) == 0 {
+				if other := replace(n, true); other != nil {
+					return x.WithArgument(other)
+				}
+			}
+			if x.Sel != nil || x.Window != nil {
+				return x
+			}
+		case *In:
+			if n, ok := x.X.(*Name); ok && n.Parts[len(n.Parts)-1].Name == "contact" && len(x.Values) == 1 { // may be a condition over contacts
+				out := *x
+				out.X = ReplaceColumns(x.X, replace)
+				return &out
+			}
+		case *Did, *Nth, *Sequence, *LastOf, *HasObject:
+			return x
+		}
+		return nil
+	})
+}
+
+// IsRowsFunction says whether a function that is written as a Call is an aggregate over the rows of a group.
+func IsRowsFunction(name string) bool {
+	switch name {
+	case "stddev", "stddev_samp", "variance", "stderr", "corr", "zscore":
+		return true
+	}
+	digits, ok := strings.CutPrefix(name, "p")
+	return ok && (len(digits) == 1 || len(digits) == 2) && digits[0] != '0' && strings.Trim(digits, "0123456789") == ""
+}
+
+// ClockFunction returns "today" of current_date and "now" of current_timestamp, which they mean unless a column is so called.
+func ClockFunction(n *Name) string {
+	switch first := n.Parts[0]; {
+	case len(n.Parts) > 1 || first.Quoted:
+	case strings.EqualFold(first.Name, "current_date"):
+		return "today"
+	case strings.EqualFold(first.Name, "current_timestamp"):
+		return "now"
+	}
+	return ""
+}
+
+// MixesEvents tells whether an aggregate names both the row and other events, where only the name of the row tells them apart.
+func (q *Select) MixesEvents(alias string) (mixes bool) {
+	other := func(x Expr) bool {
+		n, ok := x.(*Name)
+		mixes = mixes || ok && len(n.Parts) > 1 && n.Parts[0].Name != alias && n.Parts[0].Name != "contact"
+		return !mixes
+	}
+	for _, x := range Expressions(q) {
+		Walk(x, func(x Expr) bool {
+			a, ok := x.(*Aggregate)
+			if ok {
+				Walk(a.Arg, other)
+			}
+			return !ok
+		})
+	}
+	return mixes
+}

@@ -1,0 +1,247 @@
+package bind
+
+import (
+	"math"
+	"slices"
+	"strconv"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/typing"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// maxOvers bounds the window functions of a statement, each of which sorts all groups.
+const maxOvers = 64
+
+// overForm is how a window function is written.
+type overForm struct {
+	fn       plan.OverFn
+	min, max int // arguments
+	usage    string
+}
+
+var overForms = map[string]overForm{
+	"row_number": {plan.OverRowNumber, 0, 0, "row_number()"}, "rank": {plan.OverRank, 0, 0, "rank()"}, "dense_rank": {plan.OverDenseRank, 0, 0, "dense_rank()"},
+	"ntile": {plan.OverNtile, 1, 1, "ntile(4)"}, "lag": {plan.OverShift, 1, 3, "lag(count(*))"}, "lead": {plan.OverShift, 1, 3, "lead(count(*))"},
+	"first_value": {plan.OverFirst, 1, 1, "first_value(count(*))"}, "count": {plan.OverCount, 0, 1, "count(*)"},
+	"sum": {plan.OverSum, 1, 1, "sum(count(*))"}, "avg": {plan.OverAvg, 1, 1, "avg(count(*))"},
+	"min": {plan.OverMin, 1, 1, "min(count(*))"}, "max": {plan.OverMax, 1, 1, "max(count(*))"},
+}
+
+func hasOver(x ast.Expr) (found bool) {
+	ast.Walk(x, func(x ast.Expr) bool {
+		_, over := x.(*ast.Over)
+		found = found || over
+		return !found
+	})
+	return found
+}
+
+// usesOver says whether a plan has the value of a window function, as it may through an alias.
+func usesOver(e plan.Expr) (found bool) {
+	plan.Walk(e, func(e plan.Expr) {
+		_, over := e.(*plan.OverRef)
+		found = found || over
+	})
+	return found
+}
+
+// over binds a window function.
+func (b *binder) over(x *ast.Over) (plan.Expr, error) {
+	form, ok := overForms[x.Fn.Name]
+	switch {
+	case b.scope.group == nil:
+		return nil, b.overRows(x)
+	case !ok:
+		return nil, diag.New(diag.Name, x.Fn.At, "%s is no window function", phrase.Name(x.Fn.Name)).
+			WithHint("they are row_number, rank, dense_rank, ntile, lag, lead, first_value, count, sum, avg, min and max")
+	case len(x.Args) < form.min || len(x.Args) > form.max:
+		return nil, diag.New(diag.Invalid, x.At, "these are not the arguments of %s", x.Fn.Name).WithHint("write %s OVER (…)", form.usage)
+	}
+	o := &plan.Over{Fn: form.fn, T: plan.Of(schema.KindInt)}
+	for _, part := range []func(*ast.Over, *plan.Over) error{b.overArguments, b.overOrder, overFrame} {
+		if err := part(x, o); err != nil {
+			return nil, err
+		}
+	}
+	if slices.ContainsFunc(o.Exprs(), usesOver) {
+		return nil, diag.New(diag.Invalid, x.At, "a window function cannot stand in another").WithHint("show both as columns")
+	}
+	g, text := b.scope.group, o.String()
+	i := slices.Index(g.overs, text)
+	if i < 0 {
+		if i = len(g.overs); i == maxOvers {
+			return nil, diag.New(diag.Limit, x.At, "a statement has at most %d window functions", i).WithHint("ask in several statements")
+		}
+		g.overs, g.q.Overs = append(g.overs, text), append(g.q.Overs, *o)
+	}
+	return &plan.OverRef{Index: i, T: o.T}, nil
+}
+
+func (b *binder) overArguments(x *ast.Over, o *plan.Over) error {
+	args, err := b.operands(x.Args)
+	switch {
+	case err != nil || len(args) == 0:
+		return err
+	case o.Fn == plan.OverNtile:
+		o.N, err = rowsOf(args[0], 1)
+		return err
+	case plan.Nothing(args[0].E):
+		return diag.New(diag.Type, args[0].X.Span(), "NULL has no type, so there is no %s of it", x.Fn.Name).WithHint("leave it out")
+	case o.Fn == plan.OverShift:
+		return b.shift(x, o, args)
+	case o.Fn == plan.OverFirst:
+		o.X, o.T = args[0].E, args[0].E.Type()
+		return nil
+	}
+	t := plan.Total{Fn: totalFns[x.Fn.Name]}
+	t.X = countable(t.Fn, args[0].E)
+	if o.T, err = typing.Total(&ast.Aggregate{Fn: x.Fn, At: x.At}, args[0].X, t); err == nil {
+		o.X = typing.Totalled(t)
+	}
+	return err
+}
+
+// shift binds the arguments of lag(x [, rows [, otherwise]]) and lead.
+func (b *binder) shift(x *ast.Over, o *plan.Over, args []operand) (err error) {
+	if o.N = 1; len(args) > 1 {
+		if o.N, err = rowsOf(args[1], 0); err != nil {
+			return err
+		}
+		args = slices.Delete(args, 1, 2)
+	}
+	if x.Fn.Name == "lag" {
+		o.N = -o.N
+	}
+	o.T, err = b.unify(args, "the value and the default of "+x.Fn.Name)
+	if o.X = args[0].E; len(args) > 1 {
+		o.Else = args[1].E
+	}
+	return err
+}
+
+// rowsOf reads a number of rows or parts. No table has more groups than 31 bits count.
+func rowsOf(o operand, least int64) (int64, error) {
+	c, ok := plan.AsConst(o.E)
+	if !ok || c.Value.Kind != schema.KindInt || c.Value.I < least {
+		return 0, diag.New(diag.Invalid, o.X.Span(), "a fixed whole number from %d on stands here", least).WithHint("write a number such as 4")
+	}
+	return min(c.Value.I, math.MaxInt32), nil
+}
+
+func (b *binder) overOrder(x *ast.Over, o *plan.Over) error {
+	if err := tooWide(len(x.Partition)+len(x.Order), "OVER (…)", x.At); err != nil {
+		return err
+	}
+	for _, term := range x.Partition {
+		e, err := b.expr(term)
+		if err != nil {
+			return err
+		}
+		if e.Type().Kind == schema.KindSet {
+			return diag.New(diag.Type, term.Span(), "a SET cannot be partitioned by").WithHint("write size(%s)", phrase.Expr(term))
+		}
+		o.Partition = append(o.Partition, e)
+	}
+	for _, term := range x.Order {
+		if l, ok := term.X.(*ast.Literal); ok && l.Kind == ast.LitInt {
+			return diag.New(diag.Invalid, l.At, "inside OVER (…) a number is no column").WithHint("write the expression of column %s, or its alias", phrase.Short(l.Text))
+		}
+		e, err := b.expr(term.X)
+		if err != nil {
+			return err
+		}
+		if !typing.Ordered(e.Type().Kind) {
+			return diag.New(diag.Type, term.X.Span(), "%s has no order", e.Type())
+		}
+		if term.NullsFirst {
+			o.Order = append(o.Order, plan.OverOrder{X: &plan.IsNull{X: e}, Desc: true})
+		}
+		o.Order = append(o.Order, plan.OverOrder{X: e, Desc: term.Desc})
+	}
+	return nil
+}
+
+func overFrame(x *ast.Over, o *plan.Over) error {
+	o.Preceding, o.Following, o.Peers = plan.Unbounded, plan.Unbounded, x.Rows == nil
+	if x.Rows == nil {
+		return nil
+	}
+	for to, l := range map[*int64]*ast.Literal{&o.Preceding: x.Rows.Preceding, &o.Following: x.Rows.Following} {
+		if l == nil {
+			continue
+		}
+		n, err := strconv.ParseUint(l.Text, 10, 64)
+		if l.Kind != ast.LitInt || err != nil {
+			return diag.New(diag.Invalid, x.At, "a frame has a whole number of rows").WithHint("write ROWS BETWEEN 6 PRECEDING AND CURRENT ROW")
+		}
+		*to = int64(min(n, math.MaxInt32))
+	}
+	return nil
+}
+
+// overRows is the error of a window function where one row is asked.
+func (b *binder) overRows(x *ast.Over) error {
+	e := diag.New(diag.Invalid, x.At, "a window function is over the groups of a statement, and stands in its select list, after QUALIFY or in ORDER BY")
+	if b.selecting == nil {
+		return e.WithHint("a condition on groups stands after QUALIFY; contacts are ranked by IN TOP 10 BY x and ntile(10, x), and compared with POPULATION(avg, x)")
+	}
+	e.Msg = "a window function is over the groups of a statement, and this one has no GROUP BY"
+	among := ""
+	if b.selecting.Where != nil {
+		among = " AMONG " + phrase.Expr(b.selecting.Where)
+	}
+	_, overall := overallFns[x.Fn.Name]
+	switch {
+	case b.scope.Table:
+		return e.WithHint("for the first or last event of each contact write SELECT id, last(%[1]s).time FROM contacts WHERE DID %[1]s; for the time between events gap(%[1]s); "+
+			"else group the events, as in SELECT date_trunc('day', time) AS d, sum(count(*)) OVER (ORDER BY d) FROM %[1]s GROUP BY 1", phrase.Name(b.scope.Events[0].Name))
+	case len(x.Partition) == 0 && x.Fn.Name == "ntile" && len(x.Args) == 1 && len(x.Order) == 1:
+		by := phrase.Expr(x.Order[0].X)
+		if x.Order[0].Desc {
+			by += " DESC"
+		}
+		return e.WithHint("write ntile(%s, %s%s)", phrase.Expr(x.Args[0]), by, among)
+	case len(x.Partition)+len(x.Order) == 0 && x.Rows == nil && overall && len(x.Args) == 1:
+		return e.WithHint("write POPULATION(%s, %s%s)", x.Fn.Name, phrase.Expr(x.Args[0]), among)
+	}
+	return e.WithHint("make each contact a group with GROUP BY %s", phrase.List(rowNames(b.selecting)))
+}
+
+// rowNames returns id and the other names that the columns and the order of a statement over contacts use.
+func rowNames(s *ast.Select) []string {
+	out, listed := []string{"id"}, aliases(s.Items)
+	rest := *s
+	rest.Where, rest.AsOf = nil, nil
+	ast.ReplaceColumns(ast.Expressions(&rest), func(n *ast.Name, inAggregate bool) ast.Expr {
+		name := ast.Dotted(n.Parts)
+		if _, alias := listed[name]; !alias && !inAggregate && len(out) < maxOvers && !slices.Contains(out, name) {
+			out = append(out, name)
+		}
+		return nil
+	})
+	return out
+}
+
+// qualify binds QUALIFY.
+func (b *binder) qualify(q *plan.Query, s *ast.Select) (err error) {
+	if q.Having != nil && usesOver(q.Having) {
+		return diag.New(diag.Invalid, s.Having.Span(), "HAVING chooses the groups that window functions see, so it cannot ask one").
+			WithHint("write QUALIFY %s", phrase.Expr(s.Having))
+	}
+	if s.Qualify != nil {
+		q.Qualify, err = b.condition(s.Qualify)
+	}
+	return err
+}
+
+// noQualify is the error of QUALIFY in a statement that answers rows.
+func (b *binder) noQualify(x ast.Expr) error {
+	if _, err := b.expr(x); err != nil {
+		return err
+	}
+	return diag.New(diag.Invalid, x.Span(), "QUALIFY tests the window functions of groups, and there are none").WithHint("write WHERE %s", phrase.Expr(x))
+}

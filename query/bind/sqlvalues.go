@@ -1,0 +1,193 @@
+package bind
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/names"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/typing"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// The values of SQL that have no function of plans: nullif, epoch, unnest, CAST, and constants that take the type of their place.
+
+// ownCall binds a function that is not in typing.Functions; ok is false if there is none of that name.
+func (b *binder) ownCall(x *ast.Call) (e plan.Expr, ok bool, err error) {
+	if form, ok := statisticForms[x.Fn.Name]; ok {
+		e, err = b.statistic(x, form)
+		return e, true, err
+	}
+	usage, ok := map[string]string{"nullif": "nullif(a, b)", "epoch": "epoch(time)", "unnest": "unnest(tags)"}[x.Fn.Name]
+	if !ok {
+		return nil, false, nil
+	}
+	if len(x.Args) != strings.Count(usage, ",")+1 {
+		return nil, true, diag.New(diag.Invalid, x.At, "these are not the arguments of %s", x.Fn.Name).WithHint("write %s", usage)
+	}
+	if x.Fn.Name == "unnest" {
+		e, err = b.unnest(x)
+		return e, true, err
+	}
+	args, err := b.operands(x.Args)
+	switch {
+	case err != nil:
+	case x.Fn.Name == "nullif":
+		e, err = b.nullIf(x, args)
+	default:
+		e, err = epoch(args[0])
+	}
+	return e, true, err
+}
+
+func (b *binder) nullIf(x *ast.Call, args []operand) (plan.Expr, error) {
+	equal, err := b.compareOperands(ast.OpEq, args[0], args[1])
+	if err != nil {
+		return nil, err
+	}
+	out := &plan.Case{Whens: []plan.When{{Cond: equal, Then: &plan.Const{}}}, Else: args[0].E, T: args[0].E.Type()}
+	return out, b.again(x.At, 1, args[0].E)
+}
+
+// epoch binds the seconds of a duration, or those from 1970 to a time.
+func epoch(o operand) (plan.Expr, error) {
+	length := o.E
+	if typing.IsTime(o.E) {
+		length = &plan.Arith{Op: plan.Sub, X: o.E, Y: plan.IntConst(schema.KindTimestamp, 0), T: plan.Of(schema.KindDuration)}
+	} else if o.E.Type().Kind != schema.KindDuration {
+		return nil, diag.New(diag.Type, o.X.Span(), "epoch takes a DATE, a TIMESTAMP or a DURATION; %s", o.Describe())
+	}
+	return &plan.Arith{Op: plan.Div, X: length, Y: plan.IntConst(schema.KindDuration, calendar.Second), T: typing.Quotient(typing.QuotientDecimals)}, nil
+}
+
+// unnest binds unnest(set), which is a term of GROUP BY and nothing else.
+func (b *binder) unnest(x *ast.Call) (plan.Expr, error) {
+	if b.unnesting != x {
+		set := phrase.Expr(x.Args[0])
+		return nil, diag.New(diag.Invalid, x.At, "unnest makes a group of each value of a SET, and stands by itself after GROUP BY").
+			WithHint("write GROUP BY unnest(%s), beside the other columns; one value is asked by %[1]s HAS 'a', and how many there are by size(%[1]s)", set)
+	}
+	set, err := b.set(x.Args[0])
+	return &plan.Unnest{X: set}, err
+}
+
+// asTerm binds an expression of a row that may be a term of GROUP BY.
+func (b *binder) asTerm(x ast.Expr, bind func(ast.Expr) (plan.Expr, error)) (plan.Expr, error) {
+	b.unnesting, _ = ast.Bare(x).(*ast.Call)
+	defer func() { b.unnesting = nil }()
+	return bind(x)
+}
+
+// oneUnnest refuses a second unnest among the terms.
+func oneUnnest(terms []plan.Expr, at diag.Span) error {
+	is := func(e plan.Expr) bool { _, ok := e.(*plan.Unnest); return ok }
+	if last := len(terms) - 1; is(terms[last]) && slices.ContainsFunc(terms[:last], is) {
+		return diag.New(diag.Invalid, at, "GROUP BY takes unnest once").WithHint("ask for one value of the other SET at a time, as in GROUP BY unnest(a), b HAS 'x'")
+	}
+	return nil
+}
+
+// strictCast binds CAST.
+func (b *binder) strictCast(x *ast.TryCast, o operand) (plan.Expr, error) {
+	from, written := o.E.Type(), x.Type
+	if written.Name == "DECIMAL" && len(written.Args) == 0 { // as many decimals as there are
+		if c, ok := plan.AsConst(o.E); ok && from.Kind == schema.KindText {
+			return constantAs(o, c.Value.S, typing.AnyNumber)
+		} else if from.Numeric() {
+			return o.E, nil
+		} else if from.Kind == schema.KindBool {
+			written.Name = "INT"
+		}
+	}
+	t, err := typing.TypeOf(written)
+	if err != nil {
+		return nil, err
+	}
+	to := plan.Type{Type: t}
+	c, constant := plan.AsConst(o.E)
+	switch {
+	case from == to && !isFileText(b, o.E):
+		return o.E, nil
+	case !typing.Castable(from.Kind, t.Kind) && (from.Kind != schema.KindBool || !to.Numeric()):
+		return nil, noCast(x, o, to)
+	case constant && from.Kind == schema.KindText && typing.Rank(t.Kind) > 0:
+		return b.constantTime(o, c.Value.S, t.Kind)
+	case constant && !c.Value.Null() && from.Kind == schema.KindTimestamp && t.Kind == schema.KindDate:
+		return plan.IntConst(schema.KindDate, b.zone.DayOf(c.Value.I)), nil
+	case from.Kind == schema.KindDate && t.Kind == schema.KindTimestamp:
+		err = b.adapt(&o, to)
+		return o.E, err
+	case b.scope.Kind == names.OfFile && from.Kind == schema.KindText:
+		return &plan.Cast{X: o.E, T: to, Must: true}, nil
+	}
+	mayFail := from.Kind == schema.KindText || from.Numeric() && to.Numeric() && t.Kind != schema.KindFloat
+	return &plan.Cast{X: o.E, T: to, Strict: mayFail}, nil
+}
+
+// constantTime reads a text as a day or an instant. Of an instant a day is the one that it lies in.
+func (b *binder) constantTime(o operand, text string, kind schema.Kind) (plan.Expr, error) {
+	err := b.adaptText(&o, text, kind)
+	if day := len("2026-04-01"); err != nil && kind == schema.KindDate && b.adaptText(&o, text, schema.KindTimestamp) == nil && len(text) > day {
+		err = b.adaptText(&o, text[:day], kind)
+	}
+	return o.E, err
+}
+
+func noCast(x *ast.TryCast, o operand, to plan.Type) error {
+	e := diag.New(diag.Type, x.At, "CAST cannot make %s of %s", to, phrase.Type(o.E.Type()))
+	switch what, from := phrase.Expr(ast.Bare(o.X)), o.E.Type(); {
+	case from.Kind == schema.KindDuration && to.Numeric():
+		return e.WithHint("write floor((%s) / 1d) for whole days", what)
+	case typing.IsTime(o.E) && to.Numeric():
+		return e.WithHint("write epoch(%s) for the seconds since 1970", what)
+	case from.Numeric() && to.Kind == schema.KindBool:
+		return e.WithHint("write %s <> 0", what)
+	case from.Numeric() && to.Kind == schema.KindTimestamp:
+		return e.WithHint("write to_timestamp(%s)", what)
+	}
+	return e
+}
+
+// constantAs returns the number or the truth that a text spells.
+func constantAs(o operand, text string, t plan.Type) (plan.Expr, error) {
+	if truth := slices.Index([]string{"false", "true", "f", "t"}, strings.ToLower(text)); t.Kind == schema.KindBool && truth >= 0 {
+		return plan.IntConst(schema.KindBool, int64(truth%2)), nil
+	}
+	if !t.Numeric() || !typing.IsNumber(text) {
+		return nil, diag.New(diag.Type, o.X.Span(), "%s is no %s", phrase.Text(text), t.Kind)
+	}
+	digits, minus := strings.CutPrefix(text, "-")
+	return typing.Literal(&ast.Literal{Kind: numberKind(digits), Text: digits, At: o.X.Span()}, map[bool]string{true: "-"}[minus])
+}
+
+// loosely says whether a constant may take the type of its place. A stored condition has its constants as they are meant, because
+// nothing in its text would show the nodes of an older release that they cannot read it.
+func (b *binder) loosely() bool {
+	return b.scope.Needs == nil && len(b.refs.path) == 0 && b.scope.Kind != names.OfFile
+}
+
+// unquote makes a number or a truth of a quoted constant that stands opposite to one.
+func (b *binder) unquote(x, y *operand) {
+	for _, o := range [...][2]*operand{{x, y}, {y, x}} {
+		if t := o[1].E.Type(); typing.IsText(o[0].E) && (t.Numeric() || t.Kind == schema.KindBool) && b.loosely() {
+			if _, constant := plan.AsConst(o[1].E); !constant {
+				if e, err := constantAs(*o[0], o[0].E.(*plan.Const).Value.S, t); err == nil {
+					o[0].E = e
+				}
+			}
+		}
+	}
+}
+
+// daysBeside makes days of a whole number that is added to a DATE or taken from it.
+func (b *binder) daysBeside(op ast.Op, date operand, n *operand) {
+	const most = 10_000 * 366
+	c, ok := plan.AsConst(n.E)
+	if ok && op <= ast.OpSub && date.E.Type().Kind == schema.KindDate && c.Value.Kind == schema.KindInt && -most < c.Value.I && c.Value.I < most && b.loosely() {
+		n.E = plan.IntConst(schema.KindDuration, c.Value.I*calendar.Day)
+	}
+}

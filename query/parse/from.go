@@ -1,0 +1,355 @@
+package parse
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/alecthomas/participle/v2/lexer"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/query/print"
+)
+
+// fromHook is what follows FROM. The tree has only a table: schemas, aliases and a subselect are taken into the rest of the statement.
+type fromHook struct{ source }
+
+type source struct {
+	table    ast.Ident
+	alias    *ast.Ident  // of events, by which conditions over other events name the row
+	prefixes [][]string  // what may stand before the name of a column, the longest first
+	inner    *ast.Select // the subselect, or the members of a segment; nil without
+}
+
+func (h *fromHook) Parse(toks *lexer.PeekingLexer) error {
+	return read(toks, &h.source, (*parser).from)
+}
+
+// from reads ( table | "(" subselect ")" ) [ [ AS ] name ].
+func (p *parser) from() (s source, err error) {
+	if p.punct("(") && p.wordAhead(1) == lex.Select {
+		if s.inner, err = p.subselect(); err == nil {
+			s.table, s.alias = s.inner.From, s.inner.As
+		}
+	} else {
+		s, err = p.table()
+	}
+	if err != nil {
+		return s, err
+	}
+	if p.tableAliasAhead() {
+		p.take(lex.As)
+		alias := identOf(p.advance())
+		if s.prefixes = [][]string{{alias.Name}}; s.inner == nil && s.table.Name != contactsTable {
+			s.alias = &alias
+		}
+	}
+	return s, p.noJoin(s.table)
+}
+
+const contactsTable = "contacts"
+
+// table reads name, public.name or segments.name.
+func (p *parser) table() (s source, err error) {
+	if s.table, err = p.ident("contacts or the name of an event"); err != nil || !p.takePunct(".") {
+		return s, err
+	}
+	schema := s.table
+	if s.table, err = p.ident("a name after the point"); err != nil {
+		return s, err
+	}
+	s.prefixes = [][]string{{schema.Name, s.table.Name}, {s.table.Name}}
+	switch schema.Name {
+	case "public":
+	case "segments":
+		members := &ast.InSegment{Names: []ast.SegmentName{{Name: s.table}}, At: s.table.At}
+		s.table.Name, s.table.Quoted = contactsTable, false
+		s.inner = &ast.Select{Items: []ast.Item{{Star: true, At: members.At}}, From: s.table, Where: members}
+	default:
+		return s, syntax(schema.At, "there is no schema %s", print.Name(schema)).
+			hint("write FROM %s; USE chooses the base, and SHOW EVENTS and DESCRIBE contacts say what it has", print.Name(s.table))
+	}
+	return s, nil
+}
+
+// clauseWords may follow a table, beside the reserved ones.
+var clauseWords = []string{"QUALIFY", "OFFSET", "FETCH", "UNION", "INTERSECT", "EXCEPT", "WINDOW", "TABLESAMPLE", "USING"}
+
+var joinWords = []string{"JOIN", "INNER", "LEFT", "RIGHT", "FULL", "OUTER", "CROSS", "NATURAL"}
+
+// endsTable tells whether a token may follow a table and is no name of it.
+func endsTable(t *lexer.Token) bool {
+	word := strings.ToUpper(t.Value)
+	return t.EOF() || isPunct(t, ")") || isPunct(t, ",") || wordOf(t).Soft() || wordOf(t) == lex.As ||
+		t.Type == tokIdent && (contains(clauseWords, word) || contains(joinWords, word))
+}
+
+// tableAliasAhead takes a word without AS for a name only if a clause follows, so that a mistyped WHERE is still told as one.
+func (p *parser) tableAliasAhead() bool {
+	if next := p.ahead(1); p.word == lex.As {
+		return next.Type == tokQuoted || next.Type == tokIdent && wordOf(next) != lex.Of
+	}
+	return p.nameHere() && !p.word.Reserved() && !endsTable(p.tok) && endsTable(p.ahead(1))
+}
+
+// noJoin refuses a second table, and says how the two are asked together.
+func (p *parser) noJoin(left ast.Ident) error {
+	n := 0
+	for contains(joinWords, strings.ToUpper(p.ahead(n).Value)) || n == 0 && p.punct(",") {
+		n++
+	}
+	if n == 0 {
+		return nil
+	}
+	f := syntax(spanOf(p.tok), "there are no joins")
+	if isPunct(p.ahead(n+1), ".") {
+		n += 2
+	}
+	first, second := print.Name(left), print.Name(identOf(p.ahead(n)))
+	if second == contactsTable {
+		first, second = second, first
+	}
+	switch right := p.ahead(n); {
+	case isWord(right, "UNNEST"), isWord(right, "LATERAL"):
+		return f.hint("each value of a SET is a group in SELECT unnest(tags), count(*) FROM %s GROUP BY 1", first)
+	case right.Type != tokIdent && right.Type != tokQuoted:
+		return f.hint("%s", noJoins)
+	case second == contactsTable:
+		return f.hint("contacts that share a value are counted by GROUP BY, and compared by COUNT OF SAME email (TRUE) > 1")
+	case first == contactsTable:
+		return f.hint("FROM %s has the attributes of each event's contact, as in contact.id; FROM contacts has DID %[1]s, DID NOT %[1]s, count(%[1]s) and sum(%[1]s.…)", second)
+	}
+	return f.hint("other events of the row's contact are asked by DID %s[…] or count(%[1]s[…]), as in FROM %[2]s AS e WHERE DID %[1]s WITHIN 7d AFTER e.time; "+
+		"a table such as products is made by CREATE LOOKUP, and its columns are then %[1]s.column", second, first)
+}
+
+const noSubselect = "aggregates nest instead: SELECT avg(sum(purchase.amount)) FROM contacts, or SELECT count(purchase), count(*) FROM contacts GROUP BY 1; " +
+	"groups are tested by HAVING, and window functions by QUALIFY"
+
+// subselect reads "(" SELECT items FROM source [ WHERE condition ] ")".
+func (p *parser) subselect() (*ast.Select, error) {
+	open := spanOf(p.advance())
+	s, err := p.plainSelect()
+	if err != nil {
+		return nil, err
+	}
+	if s.Distinct || !p.punct(")") && endsTable(p.tok) && !p.end() || slices.ContainsFunc(s.Items, changesRows) {
+		return nil, syntax(p.spanSince(open), "a subselect may only choose columns and rows; this one has groups, aggregates, an order or a limit").hint("%s", noSubselect)
+	}
+	return s, p.close(")", open)
+}
+
+// plainSelect reads a SELECT as far as its WHERE.
+func (p *parser) plainSelect() (_ *ast.Select, err error) {
+	if err := p.enter(); err != nil {
+		return nil, err
+	}
+	defer p.leave()
+	p.advance()
+	s := &ast.Select{Distinct: p.takeDistinct()}
+	if s.Items, err = listOf((*parser).item)(p); err != nil {
+		return nil, err
+	}
+	if err := p.need(lex.From, " after the columns"); err != nil {
+		return nil, err
+	}
+	from, err := p.from()
+	if err == nil && p.take(lex.Where) {
+		s.Where, err = p.condition()
+	}
+	if err != nil {
+		return nil, err
+	}
+	return from.into(s, p)
+}
+
+// changesRows tells whether a column may make other rows than those of the table. Without a schema sum(a.b) may.
+func changesRows(i ast.Item) (may bool) {
+	ast.Walk(i.X, func(x ast.Expr) bool {
+		switch x := x.(type) {
+		case *ast.Aggregate:
+			may = may || x.Star || x.Argument() != nil && len(x.Pick) == 0
+		case *ast.Call:
+			may = may || ast.IsRowsFunction(x.Fn.Name) || x.Fn.Name == "unnest"
+		case *ast.Over, *ast.Filtered:
+			may = true
+		}
+		return !may
+	})
+	return may
+}
+
+// into returns a statement with the source as its table. p counts what is repeated.
+func (s source) into(q *ast.Select, p *parser) (*ast.Select, error) {
+	q.From, q.As = s.table, s.alias
+	if len(s.prefixes) == 0 && s.inner == nil || s.alias != nil && s.inner == nil && q.MixesEvents(s.alias.Name) {
+		return q, nil
+	}
+	c := columns{source: s, parser: p, answered: map[string]int{}}
+	for n, i := range q.Items {
+		if i.Alias != nil {
+			c.answered[i.Alias.Name] = n
+		}
+	}
+	if s.inner != nil {
+		c.selected = map[string]ast.Expr{}
+		for _, i := range s.inner.Items {
+			if c.open = c.open || i.Star; !i.Star {
+				c.selected[columnName(i)] = i.X
+			}
+		}
+	}
+	c.statement(q)
+	return q, c.err
+}
+
+func columnName(i ast.Item) string {
+	if i.Alias != nil {
+		return i.Alias.Name
+	}
+	if n, ok := ast.Bare(i.X).(*ast.Name); ok {
+		return ast.Dotted(n.Parts)
+	}
+	return ""
+}
+
+// columns puts what a table has in the place of the names by which a statement asks its source.
+type columns struct {
+	source
+	*parser
+	answered map[string]int      // the aliases of the statement's own list, the index in it
+	selected map[string]ast.Expr // the columns of the subselect
+	open     bool                // which has * too
+	err      error
+}
+
+func (c *columns) statement(q *ast.Select) {
+	q.Where, q.Having, q.Qualify = c.in(q.Where), c.in(q.Having), c.in(q.Qualify)
+	for n, x := range q.Group {
+		if at, ok := c.aliased(x); ok && c.inner != nil && !c.open && c.selected[q.Items[at].Alias.Name] == nil {
+			x = q.Items[at].X
+		}
+		if q.Group[n] = c.in(x); literalOf(ast.Bare(q.Group[n]), ast.LitInt) != nil && literalOf(ast.Bare(x), ast.LitInt) == nil {
+			c.err = syntax(x.Span(), "this is the same in every row").hint("leave it out of GROUP BY")
+		}
+	}
+	for n, o := range q.Order {
+		if _, ok := c.aliased(o.X); ok {
+			continue
+		}
+		x := c.in(o.X)
+		if _, ok := c.aliased(x); ok || literalOf(x, ast.LitInt) != nil && literalOf(o.X, ast.LitInt) == nil {
+			x = &ast.Paren{X: x, At: o.X.Span()} // which names no column of the answer
+		}
+		q.Order[n].X = x
+	}
+	q.Items = c.items(q.Items)
+	if c.inner != nil && c.inner.Where != nil {
+		if q.Where == nil {
+			q.Where = c.inner.Where
+		} else {
+			q.Where = &ast.Binary{Op: ast.OpAnd, X: bracketed(c.inner.Where), Y: bracketed(q.Where), OpAt: q.Where.Span()}
+		}
+	}
+}
+
+// aliased returns the column of the answer whose alias an expression is.
+func (c *columns) aliased(x ast.Expr) (int, bool) {
+	n, ok := x.(*ast.Name)
+	if !ok || len(n.Parts) > 1 {
+		return 0, false
+	}
+	at, ok := c.answered[n.Parts[0].Name]
+	return at, ok
+}
+
+func (c *columns) items(items []ast.Item) (out []ast.Item) {
+	for _, i := range items {
+		if i.Star && c.inner != nil {
+			if out = append(out, c.inner.Items...); len(items) > 1 {
+				for _, again := range c.inner.Items {
+					c.note(c.repeat(&ast.Paren{X: again.X, At: again.At}))
+				}
+			}
+			if c.err != nil {
+				return nil
+			}
+			continue
+		}
+		n, isName := i.X.(*ast.Name)
+		if i.X = c.in(i.X); isName && i.Alias == nil {
+			if parts := c.unqualified(n).Parts; ast.Dotted(parts) != columnName(i) {
+				i.Alias = &parts[len(parts)-1]
+			}
+		}
+		out = append(out, i)
+	}
+	return out
+}
+
+func (c *columns) note(err error) {
+	if c.err == nil {
+		c.err = err
+	}
+}
+
+func (c *columns) unqualified(n *ast.Name) *ast.Name {
+	for _, prefix := range c.prefixes {
+		if len(n.Parts) > len(prefix) && slices.EqualFunc(prefix, n.Parts[:len(prefix)], func(s string, part ast.Ident) bool { return s == part.Name }) {
+			return &ast.Name{Parts: n.Parts[len(prefix):]}
+		}
+	}
+	return n
+}
+
+func (c *columns) in(x ast.Expr) ast.Expr {
+	return ast.ReplaceColumns(x, func(written *ast.Name, inAggregate bool) ast.Expr {
+		n := c.unqualified(written)
+		name := ast.Dotted(n.Parts)
+		if column := c.selected[name]; column != nil {
+			if _, plain := column.(*ast.Name); !plain && c.err == nil {
+				c.err = c.repeat(column)
+			}
+			return bracketed(column)
+		}
+		if _, alias := c.answered[name]; c.inner != nil && !c.open && !(n == written && (alias || ast.ClockFunction(n) != "")) {
+			c.note(fail(diag.Name, written.Span(), "the subselect has no column %s", print.Expr(n)).WithHint("add it to the columns of the subselect").failure())
+		}
+		if n == written && inAggregate {
+			return nil
+		}
+		return n
+	})
+}
+
+// subselectHint says what to write for the subselect in a condition or a value that comes next.
+func (p *parser) subselectHint() string {
+	const general = "a condition on events is DID purchase[amount > 50], a stored one IN SEGMENT name, an aggregate over all contacts POPULATION(avg, ltv), " +
+		"and one over all groups sum(count(*)) OVER ()"
+	before, not := p.passed(2), wordOf(p.passed(3)) == lex.Not
+	s, err := p.plainSelect()
+	if err != nil || len(s.Items) != 1 || !p.punct(")") {
+		return general
+	}
+	where, column := "", columnName(ast.Item{X: s.Items[0].X})
+	if s.Where != nil {
+		where = shorten(print.Expr(s.Where), maxHint)
+	}
+	total, _ := s.Items[0].X.(*ast.Aggregate)
+	switch ofContacts := s.From.Name == contactsTable; {
+	case ofContacts && total != nil && total.Argument() != nil && !total.Distinct:
+		if where != "" {
+			where = " AMONG " + where
+		}
+		return "write POPULATION(" + total.Fn.Name + ", " + shorten(print.Expr(total.Argument()), maxHint) + where + ")"
+	case ofContacts && wordOf(before) == lex.In && column == "id" && where != "":
+		return "write contact " + map[bool]string{true: "NOT "}[not] + "IN (" + where + ")"
+	case !ofContacts && wordOf(before) == lex.In && column == "contact":
+		if where != "" {
+			where = "[" + where + "]"
+		}
+		return "write DID " + map[bool]string{true: "NOT "}[not] + print.Name(s.From) + where
+	}
+	return general
+}

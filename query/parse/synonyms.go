@@ -1,0 +1,251 @@
+package parse
+
+import (
+	"reflect"
+	"strconv"
+	"strings"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/query/print"
+)
+
+// Functions of other databases that mean exactly what Muster can say. The tree has Muster's words for them, so that nothing behind the
+// parser needs to know of them. In the texts here $1 is the first argument.
+
+// otherNames are functions that differ in nothing but their names.
+var otherNames = map[string]string{
+	"ifnull": "coalesce", "nvl": "coalesce", "len": "length", "char_length": "length", "character_length": "length", "substr": "substring",
+	"ceiling": "ceil", "pow": "power", "btrim": "trim", "cardinality": "size", "getdate": "now", "curdate": "today", "lcase": "lower", "ucase": "upper",
+	"stddev_pop": "stddev", "var_samp": "variance", "isodow": "weekday", "dayofmonth": "day",
+}
+
+// synonyms are by the name of a function and its number of arguments.
+var synonyms = map[string]string{
+	"if/3": "CASE WHEN $1 THEN $2 ELSE $3 END", "iif/3": "CASE WHEN $1 THEN $2 ELSE $3 END", "iff/3": "CASE WHEN $1 THEN $2 ELSE $3 END",
+	"count_if/1": "count(*) FILTER (WHERE $1)", "countif/1": "count(*) FILTER (WHERE $1)",
+	"bool_or/1": "max($1 = TRUE)", "bool_and/1": "min($1 = TRUE)", "date/1": "CAST($1 AS DATE)", "to_date/1": "CAST($1 AS DATE)",
+	"to_date/2": "CAST(parse_date($1, $2) AS DATE)", "current_date/0": "today()", "current_timestamp/0": "now()",
+	"quarter/1": timeParts["quarter"], "minute/1": timeParts["minute"],
+}
+
+// timeParts are the fields of extract and date_part.
+var timeParts = map[string]string{
+	"year": "year($1)", "quarter": "ceil(month($1) / 3)", "month": "month($1)", "day": "day($1)", "hour": "hour($1)",
+	"isodow": "weekday($1)", "dow": "mod(weekday($1), 7)", "epoch": "epoch($1)",
+	"minute": "floor(($1 - date_trunc('hour', $1)) / 1m)", "second": "($1 - date_trunc('minute', $1)) / 1s",
+	"doy": "floor((CAST($1 AS DATE) - date_trunc('year', CAST($1 AS DATE))) / 1d) + 1",
+	// The Thursday of a week decides its year.
+	"week": "floor((date_trunc('week', CAST($1 AS DATE)) + 3d - date_trunc('year', date_trunc('week', CAST($1 AS DATE)) + 3d)) / 7d) + 1",
+}
+
+// boundaries are the units of datediff, which counts how often one begins between $1 and $2.
+var boundaries = map[string]string{
+	"day": "floor((CAST($2 AS DATE) - CAST($1 AS DATE)) / 1d)", "month": "(year($2) - year($1)) * 12 + month($2) - month($1)", "year": "year($2) - year($1)",
+}
+
+// datePatterns are those of to_char and strftime that are the beginning of a DATE's text, with its length.
+var datePatterns = map[string]int{"YYYY": 4, "YYYY-MM": 7, "YYYY-MM-DD": 10, "%Y": 4, "%Y-%m": 7, "%Y-%m-%d": 10}
+
+// synonym returns a call in Muster's words, or as it is.
+func (p *parser) synonym(c *ast.Call) (ast.Expr, error) {
+	name, args := c.Fn.Name, c.Args
+	if text := synonyms[name+"/"+strconv.Itoa(len(args))]; text != "" {
+		return p.written(text, c.At, args...)
+	}
+	if len(args) < 2 {
+		return c, nil
+	}
+	first, last := literalOf(args[0], ast.LitText), args[len(args)-1]
+	switch n := literalOf(last, ast.LitInt); {
+	case name == "date_trunc" && first != nil:
+		first.Text = strings.ToLower(first.Text)
+	case name == "date_part" && len(args) == 2 && first != nil:
+		return p.timePart(first.Text, first.At, c.At, last)
+	case (name == "datediff" || name == "date_diff") && len(args) == 3 && boundaries[unitOf(args[0])] != "":
+		return p.written(boundaries[unitOf(args[0])], c.At, args[1:]...)
+	case name == "datediff" && len(args) == 2:
+		return p.written(boundaries["day"], c.At, args[1], args[0])
+	case name == "left" && len(args) == 2 && n != nil:
+		return p.written("substring($1, 1, $2)", c.At, args...)
+	case name == "right" && len(args) == 2 && n != nil && strings.Trim(n.Text, "0") != "":
+		return p.written("substring($1, -least($2, length($1)))", c.At, args...)
+	case name == "array_length" && len(args) == 2 && n != nil && n.Text == "1":
+		return p.written("nullif(size($1), 0)", c.At, args[0])
+	case (name == "to_char" || name == "strftime" || name == "date_format") && len(args) == 2:
+		return p.dateText(c)
+	}
+	return c, nil
+}
+
+func literalOf(x ast.Expr, kind ast.LitKind) *ast.Literal {
+	if l, ok := x.(*ast.Literal); ok && l.Kind == kind {
+		return l
+	}
+	return nil
+}
+
+// unitOf returns the unit that a text or a bare word names, in lower case and singular.
+func unitOf(x ast.Expr) string {
+	name := ""
+	if l := literalOf(x, ast.LitText); l != nil {
+		name = l.Text
+	} else if n, ok := x.(*ast.Name); ok && len(n.Parts) == 1 && !n.Parts[0].Quoted {
+		name = n.Parts[0].Name
+	}
+	return strings.TrimSuffix(strings.ToLower(name), "s")
+}
+
+// dateText reads to_char(x, 'YYYY-MM'). Databases differ in which argument is the pattern.
+func (p *parser) dateText(c *ast.Call) (ast.Expr, error) {
+	for i, arg := range c.Args {
+		if l := literalOf(arg, ast.LitText); l != nil && datePatterns[l.Text] > 0 {
+			return p.written("substring(CAST(CAST($1 AS DATE) AS TEXT), 1, "+strconv.Itoa(datePatterns[l.Text])+")", c.At, c.Args[1-i])
+		}
+	}
+	return c, nil
+}
+
+// extract reads "(" field FROM sum ")".
+func (p *parser) extract(fn ast.Ident) (ast.Expr, error) {
+	open := spanOf(p.advance())
+	if p.tok.Type != tokIdent && p.tok.Type != tokText || p.wordAhead(1) != lex.From {
+		return nil, p.expected("a part of a time and FROM").hint("write extract(month FROM created_at)")
+	}
+	field := p.advance()
+	p.advance()
+	x, err := p.sum()
+	if err == nil {
+		err = p.close(")", open)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return p.timePart(strings.Trim(field.Value, "'"), spanOf(field), p.spanSince(fn.At), x)
+}
+
+func (p *parser) timePart(field string, fieldAt, at diag.Span, x ast.Expr) (ast.Expr, error) {
+	name := strings.TrimSuffix(strings.ToLower(field), "s")
+	if timeParts[name] == "" {
+		return nil, syntax(fieldAt, "a time has no part %s", shorten(field, maxShown)).
+			hint("the parts are year, quarter, month, week, day, doy, dow, isodow, hour, minute, second and epoch")
+	}
+	if between, ok := ast.Bare(x).(*ast.Binary); ok && name == "day" && between.Op == ast.OpSub && !isDuration(between.Y) {
+		return p.written("floor(($1 - mod($1 / 1ms, 86400000) * 1ms) / 1d)", at, x) // the whole days between two times, towards zero
+	}
+	return p.written(timeParts[name], at, x)
+}
+
+func isDuration(x ast.Expr) (found bool) {
+	ast.Walk(x, func(x ast.Expr) bool {
+		found = found || literalOf(x, ast.LitDuration) != nil
+		return !found
+	})
+	return found
+}
+
+// percentile reads what follows percentile_disc(0.9): WITHIN GROUP (ORDER BY x). It is p90(x).
+func (p *parser) percentile(c *ast.Call) (ast.Expr, error) {
+	p.advance()
+	p.advance()
+	open := spanOf(p.tok)
+	if err := p.needPunct("(", " after WITHIN GROUP"); err != nil {
+		return nil, err
+	}
+	by, err := p.orderBy()
+	if err == nil {
+		err = p.close(")", open)
+	}
+	if err != nil {
+		return nil, err
+	}
+	at, percent := p.spanSince(c.At), ""
+	if len(c.Args) == 1 && len(by) == 1 && !by[0].Desc {
+		percent = percentOf(c.Args[0])
+	}
+	switch {
+	case percent == "" || !strings.HasPrefix(c.Fn.Name, "percentile_"):
+		return nil, syntax(at, "there is no such aggregate WITHIN GROUP").
+			hint("the percentiles are p1 to p99, as in p90(amount); for the most frequent value write GROUP BY it, ORDER BY count(*) DESC LIMIT 1")
+	case c.Fn.Name != "percentile_disc":
+		return nil, syntax(at, "a percentile is one of the values here; none is made up between two of them").
+			hint("write p%s(%s)", percent, shorten(print.Expr(by[0].X), maxHint))
+	}
+	return p.written("p"+percent+"($1)", at, by[0].X)
+}
+
+// percentOf returns 90 of 0.9, and nothing unless a number is a whole percentage from 1 to 99.
+func percentOf(x ast.Expr) string {
+	l := literalOf(x, ast.LitDecimal)
+	if l == nil {
+		return ""
+	}
+	digits, ok := strings.CutPrefix(strings.TrimRight(l.Text, "0"), "0.")
+	if !ok || digits == "" || len(digits) > 2 {
+		return ""
+	}
+	return strings.TrimPrefix((digits + "0")[:2], "0")
+}
+
+// written returns the tree of one of this file's texts with the arguments in their places. All else in it stands at one span.
+func (p *parser) written(text string, at diag.Span, args ...ast.Expr) (ast.Expr, error) {
+	x, err := Condition(text)
+	if err != nil {
+		return nil, err
+	}
+	setSpans(reflect.ValueOf(x), at)
+	used := make([]bool, len(args))
+	x = ast.Rewrite(x, func(x ast.Expr) ast.Expr {
+		param, ok := x.(*ast.Param)
+		if !ok {
+			return nil
+		}
+		i := param.Name[0] - '1'
+		if used[i] && err == nil {
+			err = p.repeat(args[i])
+		}
+		used[i] = true
+		return bracketed(args[i])
+	})
+	return bracketed(x), err
+}
+
+// bracketed puts brackets round what has an operator, so that it may stand anywhere.
+func bracketed(x ast.Expr) ast.Expr {
+	switch x.(type) {
+	case *ast.Name, *ast.Literal, *ast.Param, *ast.Paren, *ast.Call, *ast.Aggregate, *ast.Case, *ast.TryCast, *ast.Filtered, *ast.Over:
+		return x
+	}
+	return &ast.Paren{X: x, At: x.Span()}
+}
+
+// setSpans sets every span of a tree.
+func setSpans(v reflect.Value, at diag.Span) {
+	switch {
+	case v.Type() == reflect.TypeOf(at):
+		v.Set(reflect.ValueOf(at))
+	case v.Kind() == reflect.Struct:
+		for i := range v.NumField() {
+			setSpans(v.Field(i), at)
+		}
+	case v.Kind() == reflect.Slice:
+		for i := range v.Len() {
+			setSpans(v.Index(i), at)
+		}
+	case (v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface) && !v.IsNil():
+		setSpans(v.Elem(), at)
+	}
+}
+
+// maxRepeated bounds the nodes that stand in a clause once more than they were written. Without it a tree could double with each level.
+const maxRepeated = 20_000
+
+// repeat notes that an expression stands in the tree once more.
+func (p *parser) repeat(x ast.Expr) error {
+	if p.repeated += ast.Size(x, maxRepeated); p.repeated >= maxRepeated {
+		return fail(diag.Limit, x.Span(), "this is asked so often that the statement is too large").
+			WithHint("store the value with UPDATE, or ask for less at once").failure()
+	}
+	return nil
+}

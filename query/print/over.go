@@ -1,0 +1,62 @@
+package print
+
+import (
+	"strings"
+
+	"github.com/musterdb/muster/query/ast"
+)
+
+func (p *printer) filtered(x *ast.Filtered) {
+	p.expr(x.X, levelFactor)
+	p.optional(" FILTER (WHERE ", x.Where, levelOr)
+	p.WriteByte(')')
+}
+
+func (p *printer) over(x *ast.Over) {
+	p.words(x.Fn.Name, "(")
+	p.flag(x.Fn.Name == "count" && len(x.Args) == 0, "*")
+	p.sums(x.Args)
+	p.WriteString(") OVER (")
+	blank := ""
+	if len(x.Partition) > 0 {
+		p.WriteString("PARTITION BY ")
+		p.sums(x.Partition)
+		blank = " "
+	}
+	if len(x.Order) > 0 {
+		p.words(blank, "ORDER BY ")
+		list(p, x.Order, func(o ast.OrderItem) {
+			p.expr(o.X, levelOr)
+			p.direction(o)
+		})
+		blank = " "
+	}
+	if x.Rows != nil {
+		p.words(blank, "ROWS BETWEEN ", frameEnd(x.Rows.Preceding, " PRECEDING"), " AND ", frameEnd(x.Rows.Following, " FOLLOWING"))
+	}
+	p.WriteByte(')')
+}
+
+func frameEnd(rows *ast.Literal, word string) string {
+	switch {
+	case rows == nil:
+		return "UNBOUNDED" + word
+	case rows.Text == "0":
+		return "CURRENT ROW"
+	}
+	return rows.Text + word
+}
+
+func (p *printer) direction(o ast.OrderItem) {
+	p.flag(o.Desc, " DESC")
+	p.flag(o.NullsFirst, " NULLS FIRST")
+}
+
+// distinct writes the word before some columns. Before a bracket DISTINCT would be the function of that name.
+func (p *printer) distinct(items []ast.Item) {
+	if strings.HasPrefix(Items(items[:min(len(items), 1)]), "(") {
+		p.WriteString("DISTINCTROW ")
+	} else {
+		p.WriteString("DISTINCT ")
+	}
+}
