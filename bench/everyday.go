@@ -97,6 +97,13 @@ func ofGroups() []Question {
 			"FROM contacts GROUP BY band, gender"),
 		ordered(everyday("top spenders", "SELECT contact, count(*), sum(amount) AS spent FROM purchase WHERE time WITHIN 30d GROUP BY contact ORDER BY spent DESC, contact LIMIT 100")),
 		everyday("weekly revenue", "SELECT date_trunc('week', time) AS week, category, sum(amount), count(DISTINCT contact) FROM purchase GROUP BY week, category"),
+		everyday("filtered totals", "SELECT country, count(*) FILTER (WHERE email_opt_in), sum(ltv) FILTER (WHERE age < 35) FROM contacts GROUP BY 1"),
+		everyday("histogram", "SELECT floor(ltv / 50) * 50, count(*) FROM contacts GROUP BY 1"),
+		everyday("distinct rows", "SELECT DISTINCT country, age % 10 FROM contacts"),
+		everyday("by tag", "SELECT unnest(tags), count(*) FROM contacts GROUP BY 1"),
+		everyday("best of each", "SELECT country, plan, count(*), sum(count(*)) OVER (PARTITION BY country) FROM contacts GROUP BY 1, 2 "+
+			"QUALIFY rank() OVER (PARTITION BY country ORDER BY count(*) DESC) <= 2"),
+		everyday("experiment", "SELECT plan, round(stderr(ltv), 4), round(corr(age, ltv), 4) FROM contacts GROUP BY 1"),
 		everyday("send time", "SELECT weekday(time) AS d, hour(time) AS h, count(*) FROM open WHERE time WITHIN 90d GROUP BY d, h"),
 	}
 }

@@ -109,6 +109,13 @@ JOIN department AS d ON d.category = p.category GROUP BY name`),
 		sqlOf("top spenders", "SELECT contact, count(*), sum(amount) AS spent FROM purchase WHERE {30d} GROUP BY contact ORDER BY spent DESC, contact LIMIT 100"),
 		sqlOf("weekly revenue", `SELECT {week ~ toDateTime64(week, 3, 'UTC')}, category, spent, buyers FROM
 (SELECT {date_trunc('week', time) ~ toMonday(time)} AS week, category, sum(amount) AS spent, count(DISTINCT contact) AS buyers FROM purchase GROUP BY week, category)`),
+		sqlOf("filtered totals", "SELECT country, count(*) FILTER (WHERE email_opt_in), {sum ~ sumOrNull}(ltv) FILTER (WHERE age < 35) FROM contacts GROUP BY 1"),
+		sqlOf("histogram", "SELECT floor(ltv / 50) * 50 AS band, count(*) FROM contacts GROUP BY band"),
+		sqlOf("distinct rows", "SELECT DISTINCT country, age % 10 FROM contacts"),
+		sqlOf("by tag", "SELECT tag, count(*) FROM {tags ~ contacts ARRAY JOIN tags AS tag} GROUP BY tag"),
+		sqlOf("best of each", `SELECT country, plan, n, everybody FROM (SELECT country, plan, count(*) AS n, sum(count(*)) OVER (PARTITION BY country) AS everybody,
+rank() OVER (PARTITION BY country ORDER BY count(*) DESC) AS place FROM contacts GROUP BY country, plan) WHERE place <= 2`),
+		sqlOf("experiment", "SELECT plan, round(stddev_samp({ltv ~ toFloat64(ltv)}) / sqrt(count(ltv)), 4), round(corr(age, {ltv ~ toFloat64(ltv)}), 4) FROM contacts GROUP BY plan"),
 		sqlOf("send time", "SELECT {isodow ~ toDayOfWeek}(time) AS d, {hour ~ toHour}(time) AS h, count(*) FROM open WHERE {90d} GROUP BY d, h"),
 		sqlOf("top 100", `SELECT id, email, spent FROM contacts JOIN (SELECT contact, sum(amount) AS spent FROM purchase WHERE {60d} GROUP BY contact ORDER BY spent DESC, contact LIMIT 100) AS best
 ON contact = id ORDER BY spent DESC, id`),
