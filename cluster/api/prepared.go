@@ -128,6 +128,12 @@ func answerOf(stmt ast.Stmt, q *plan.Query, params []string) *arrow.Schema {
 	if q.Count {
 		return countAnswers.Schema()
 	}
+	if q.Affinity != nil {
+		return answer.AnswerSchema(q)
+	}
+	if funnel, ok := stmt.(*ast.Funnel); ok {
+		stmt = &ast.Select{Group: funnel.Group}
+	}
 	if sel, ok := stmt.(*ast.Select); len(params) > 0 && (!ok || len(bind.Parameters(&ast.Select{Items: sel.Items, From: sel.From, Group: sel.Group})) > 0) {
 		return nil
 	}

@@ -31,6 +31,10 @@ func (x *execution) read(ctx context.Context, stmt ast.Stmt) error {
 	switch {
 	case len(masked) > 0:
 		x.warnOf("PERSONAL columns are null without the role personal: " + phrase.List(masked))
+	case p.Minimum > 0 && q.Stacked > 0:
+		x.warnOf(fmt.Sprintf("the times are null, and so are the numbers of a step that fewer than %d contacts came to", p.Minimum))
+	case p.Minimum > 0 && q.Affinity != nil:
+		x.warnOf(fmt.Sprintf("pairs that fewer than %d contacts have are left out", p.Minimum))
 	case p.Minimum > 0 && q.Grouped:
 		x.warnOf(fmt.Sprintf("groups of fewer than %d contacts are left out", p.Minimum))
 	case !q.Count:

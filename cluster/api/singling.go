@@ -94,6 +94,10 @@ func segmentsNamed(stmt ast.Stmt, sch *schema.Schema) (named []ast.SegmentName) 
 			switch x := x.(type) {
 			case *ast.InSegment:
 				add(x.Names...)
+			case *ast.Call:
+				if w, ok := x.Waterfall(); ok {
+					add(ast.SegmentName{Name: w})
+				}
 			case *ast.GroupSets:
 				if add(x.Segments...); x.Waterfall != nil {
 					add(ast.SegmentName{Name: *x.Waterfall})

@@ -22,6 +22,8 @@ func statementTable() []tableRow {
 		// Queries.
 		queryHandler[*ast.Count](policy.Base("COUNT", auth.Count)),
 		queryHandler[*ast.Overlap](policy.Base("OVERLAP", auth.Count)),
+		queryHandler[*ast.Funnel](policy.Base("FUNNEL", auth.Count)),
+		queryHandler[*ast.Affinity](policy.Base("AFFINITY", auth.Count)),
 		queryHandler[*ast.Select](selects),
 		handler[*ast.Watch]{rule: policy.Base("WATCH", auth.Export).Announce(), check: checkWatch, run: (*execution).watch, checkAtPrepare: true},
 
@@ -63,7 +65,7 @@ func statementTable() []tableRow {
 		handler[*ast.AlterSegment]{rule: alter, check: binds(write.AlterSegment), run: (*execution).alterSegment},
 		handler[*ast.CreateWaterfall]{ruleBy: policy.OfCreateWaterfall, check: checksEffects(func(s *ast.CreateWaterfall) []ast.Option { return s.Options }, permits((*execution).definedWaterfall)),
 			run: (*execution).createWaterfall},
-		handler[*ast.CreateLookup]{rule: create, check: binds(write.CreateLookup), run: withBase((*execution).createLookup)},
+		handler[*ast.CreateLookup]{rule: create, check: checkCreateLookup, run: withBase((*execution).createLookup)},
 		handler[*ast.CreateList]{ruleBy: policy.OfCreateList, check: checksEffects(func(s *ast.CreateList) []ast.Option { return s.Options }, binds(write.CreateList)),
 			run: withBase((*execution).createList)},
 		handler[*ast.Drop]{ruleBy: policy.OfDrop, check: checkDrop, run: (*execution).drop},

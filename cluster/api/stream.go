@@ -45,10 +45,10 @@ func (x *execution) refuseExport(ctx context.Context, q *plan.Query, sch *schema
 	if x.policy(sch).Roles.Has(auth.Export) || q.Limit >= 0 && q.Limit <= policy.MaxReadRows {
 		return nil
 	}
-	if to, ok := x.to.Sink.(Holder); ok && q.Grouped {
-		to.HoldBack()
-	}
-	if q.Grouped {
+	if q.Grouped || q.Affinity != nil {
+		if to, ok := x.to.Sink.(Holder); ok {
+			to.HoldBack()
+		}
 		return nil
 	}
 	count := *q

@@ -24,6 +24,9 @@ func withBase[S ast.Stmt](run func(*execution, context.Context, objects.Base, S)
 }
 
 func (x *execution) createLookup(ctx context.Context, b objects.Base, stmt *ast.CreateLookup) error {
+	if stmt.Affinity != nil {
+		return x.createAffinityLookup(ctx, b, stmt)
+	}
 	return x.done(x.things.CreateLookup(ctx, b, stmt), "look-up %s created", stmt.Name.Name)
 }
 

@@ -82,10 +82,14 @@ var (
 // sqlWords finds the functions that came with the forms of SQL, and the two that have no brackets.
 var sqlWords = regexp.MustCompile(`\b(CAST|floor|ceil|mod|nullif|split_part|epoch|sqrt|ln|exp|power|p_value)\(|\b(?i:current_date|current_timestamp)\b`)
 
+// waterfalls finds a waterfall as a value, which a stored condition never has by its name alone.
+var waterfalls = regexp.MustCompile(`\bwaterfall\(`)
+
 // hasNewWords says whether a segment has a condition that the programs of before could not bind.
 func hasNewWords(seg *schema.Segment) bool {
 	has := func(text string) bool {
-		return epochs.MatchString(text) || sqlWords.MatchString(text) || valueSets.MatchString(text) || len(seg.Tables) > 0 && pickedColumns.MatchString(text)
+		return epochs.MatchString(text) || sqlWords.MatchString(text) || waterfalls.MatchString(text) ||
+			valueSets.MatchString(text) || len(seg.Tables) > 0 && pickedColumns.MatchString(text)
 	}
 	return seg.Attr == 0 && has(seg.Text) || slices.ContainsFunc(seg.Parts, func(p schema.Part) bool { return has(p.Text) })
 }

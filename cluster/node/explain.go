@@ -34,6 +34,12 @@ func (n *Node) Explain(ctx context.Context, q *plan.Query, sch *schema.Schema, a
 	if err != nil {
 		return nil, err
 	}
+	if analyze && q.Affinity != nil { // so far only its condition was run
+		total.rows = 0
+		if err := n.Select(ctx, q, sch, emit); err != nil {
+			return nil, err
+		}
+	}
 	if out.Rows += total.rows; !q.Count && q.Limit >= 0 {
 		out.Rows = min(out.Rows, uint64(q.Limit))
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/engine/exec/affinity"
 	"github.com/musterdb/muster/engine/exec/population"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/change"
@@ -26,6 +27,7 @@ type localFragment struct {
 	snapshot   *engine.Snapshot             // of a relative task
 	inTurn     bool                         // the shards are those of takeTurns
 	boundaries []byte
+	affinity   *affinity.Result
 }
 
 func (p *localFragment) confirm(ctx context.Context) (_ progress, err error) {
@@ -71,6 +73,9 @@ func (p *localFragment) resolve(ctx context.Context, exchange population.Exchang
 			p.shards[groups[i].id] = s
 		}
 	}
+	if err == nil && p.op == opAffinity {
+		p.affinity, err = p.snapshot.Affinity(p.reserving(ctx), p.n.pool, p.query, p.schema, exchange, p.first)
+	}
 	p.noteIndexes(ctx)
 	return cmp.Or(unrecorded, err)
 }
@@ -91,6 +96,8 @@ func (p *localFragment) evaluate(ctx context.Context, add func(groupID, arrow.Re
 		err = engine.Ranked(ctx, p.n.pool, shards, p.query, p.schema, func(i int, rec arrow.Record) error { return add(groups[i].id, rec) })
 	case opExplain, opAnalyze:
 		out.explanation, out.rows, err = p.explain(ctx, add)
+	case opAffinity:
+		err = p.affinity.Send(func(rec arrow.Record) error { return add(0, rec) })
 	case opBoundaries:
 		out.boundaries = p.boundaries
 	}

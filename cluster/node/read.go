@@ -73,6 +73,9 @@ func (n *Node) Select(ctx context.Context, q *plan.Query, sch *schema.Schema, em
 		}
 	}
 	switch {
+	case q.Affinity != nil:
+		_, err = n.gather(ctx, newTask(ctx, opAffinity, q, sch), emit)
+		return err
 	case q.Grouped:
 		_, err = n.gather(ctx, newTask(ctx, opGroups, q, sch), emit)
 		return err
@@ -105,7 +108,7 @@ func (n *Node) Groups(ctx context.Context, q *plan.Query, sch *schema.Schema, us
 func (n *Node) gather(ctx context.Context, t *task, emit func(arrow.Record) error) (partial, error) {
 	n.openReservation(t)
 	defer t.memory.ReleaseAll()
-	j := &joiner{query: t.query, account: t.account(), emit: emit}
+	j := &joiner{op: t.op, query: t.query, account: t.account(), emit: emit}
 	defer j.reset()
 	admitted := false
 	attempt := func() error {
@@ -156,6 +159,7 @@ func (n *Node) evaluateFragments(ctx context.Context, t *task, j *joiner) error 
 
 // joiner makes one answer of those of the fragments.
 type joiner struct {
+	op      readOp
 	query   *plan.Query
 	account reserve.Account
 	emit    func(arrow.Record) error
@@ -164,6 +168,7 @@ type joiner struct {
 	mu     sync.Mutex // of add
 	groups *answer.GroupMerger
 	ranked *answer.Merger // with a part for each data group
+	whole  wholeAnswer    // of opAffinity
 }
 
 // reset forgets what was added.
@@ -171,6 +176,7 @@ func (j *joiner) reset() {
 	if j.ranked != nil {
 		j.ranked.Close()
 	}
+	j.whole.release()
 	j.total, j.groups, j.ranked = partial{}, nil, nil
 }
 
@@ -185,6 +191,9 @@ func (j *joiner) groupMerger() *answer.GroupMerger {
 func (j *joiner) add(id groupID, rec arrow.Record) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	if j.op == opAffinity {
+		return j.keepWhole(rec)
+	}
 	if j.query.Grouped {
 		return j.groupMerger().Add(0, rec)
 	}
@@ -225,6 +234,9 @@ func (j *joiner) sortGroups() error {
 
 // finish hands the answer's rows to emit.
 func (j *joiner) finish() (err error) {
+	if j.op == opAffinity {
+		return j.whole.send(j.emit)
+	}
 	if j.query.Grouped {
 		return j.groups.Done(0)
 	}

@@ -38,6 +38,7 @@ const (
 	opRows              // each group's rows as they are stored
 	opRewrite           // the same for a statement that changes them
 	opRemovals          // changes that remove each group's matching events
+	opAffinity          // all groups count together, and the first fragment answers
 	opEnd
 )
 
@@ -67,7 +68,9 @@ func newTask(ctx context.Context, op readOp, q *plan.Query, sch *schema.Schema) 
 }
 
 // relative says whether all groups of the base must work together before any can answer.
-func (t *task) relative() bool { return len(t.query.Relatives) > 0 || t.op == opBoundaries }
+func (t *task) relative() bool {
+	return len(t.query.Relatives) > 0 || t.op == opBoundaries || t.op == opAffinity
+}
 
 // openFragment is a fragment that is open. Its methods are called in the order in which they stand; of evaluate and turn the task's readOp
 // selects one.

@@ -29,7 +29,7 @@ func (n *Node) stream(ctx context.Context, q *plan.Query, sch *schema.Schema, sh
 // Streams says whether the rows of a plan may leave through Stream: those of a ranking or of groups are there
 // only when all of them are, and a single contact is not worth it.
 func Streams(q *plan.Query) bool {
-	return !q.Count && !q.Grouped && len(q.Order) == 0 && q.Offset == 0 && !engine.AsksForOne(q)
+	return !q.Count && !q.Grouped && q.Affinity == nil && len(q.Order) == 0 && q.Offset == 0 && !engine.AsksForOne(q)
 }
 
 // encoded is a piece of an answer.

@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/engine/exec/affinity"
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/exec/eval"
@@ -45,23 +46,27 @@ func (b *Base) Eval(statement string, clockMS int64) (oracle.Answer, error) {
 
 // reading is what a plan is asked of: the shards, and what its relatives came to for all contacts.
 type reading struct {
-	readers []reader
-	shards  []*engine.Shard // the same, counted together; nil of pins
-	pool    *engine.Pool
-	overall []*scalar.Value
-	end     func()
+	readers  []reader
+	shards   []*engine.Shard // the same, counted together; nil of pins
+	pool     *engine.Pool
+	overall  []*scalar.Value
+	affinity func(*plan.Query) (*affinity.Result, error)
+	end      func()
 }
 
 // reading holds the shards still if the plan has to know of all contacts.
 func (b *Base) reading(q *plan.Query) (*reading, error) {
-	if len(q.Relatives) == 0 {
+	if len(q.Relatives) == 0 && q.Affinity == nil {
 		return &reading{readers: readersOf(b.shards), shards: b.shards, pool: b.pool, end: func() {}}, nil
 	}
 	snapshot, err := engine.NewSnapshot(context.Background(), b.pool, b.shards, q, b.schema, nil, nil)
 	if err != nil {
 		return nil, err
 	}
-	return &reading{readersOf(snapshot.Shards()), snapshot.Shards(), b.pool, engine.Overall(snapshot.Shards()), snapshot.Release}, nil
+	find := func(q *plan.Query) (*affinity.Result, error) {
+		return snapshot.Affinity(context.Background(), b.pool, q, b.schema, nil, true)
+	}
+	return &reading{readersOf(snapshot.Shards()), snapshot.Shards(), b.pool, engine.Overall(snapshot.Shards()), find, snapshot.Release}, nil
 }
 
 func readersOf(shards []*engine.Shard) []reader {
@@ -127,6 +132,7 @@ func (r *reading) count(sch *schema.Schema, q *plan.Query) (int, error) {
 	only := *q
 	only.Count, only.Items, only.Visible, only.Order, only.Limit = true, nil, 0, nil, -1
 	only.Grouped, only.Group, only.Totals, only.Having = false, nil, nil, nil
+	only.Affinity, only.Stacked = nil, 0
 	if r.shards != nil {
 		n, err := engine.Count(context.Background(), r.pool, r.shards, &only, sch)
 		return int(n), err
@@ -151,6 +157,7 @@ func (r *reading) matching(sch *schema.Schema, q *plan.Query) ([]string, error) 
 	ids := *q
 	ids.Grouped, ids.Group, ids.Totals, ids.Having = false, nil, nil, nil
 	ids.Overs, ids.Qualify, ids.Offset = nil, nil, 0
+	ids.Affinity, ids.Stacked = nil, 0
 	ids.Count, ids.Visible, ids.Order, ids.Limit = false, 1, nil, -1
 	ids.Items = []plan.Item{{Name: "id", X: &plan.Attr{ID: schema.AttrIDOf, T: plan.Of(schema.KindText)}}}
 	cells, err := r.rows(sch, &ids)
@@ -177,6 +184,13 @@ func (r *reading) rows(sch *schema.Schema, q *plan.Query) ([][]oracle.Cell, erro
 		return nil
 	}
 	q, emit = answer.Skipping(q, emit)
+	if q.Affinity != nil {
+		found, err := r.affinity(q)
+		if err == nil {
+			err = found.Send(emit)
+		}
+		return out, err
+	}
 	if q.Grouped {
 		err := r.groups(sch, q, emit)
 		return out, err
@@ -283,7 +297,9 @@ func (s *Snapshot) reading(q *plan.Query) (*reading, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &reading{end: func() {}}
+	r := &reading{end: func() {}, affinity: func(q *plan.Query) (*affinity.Result, error) {
+		return affinity.Find(context.Background(), affinity.Share{Base: s.base(), Known: known, First: true}, q)
+	}}
 	for i, p := range s.pins {
 		r.readers = append(r.readers, pinned{p, known[i]})
 	}

@@ -238,6 +238,7 @@ func (c *compiler) isTotal(a *ast.Aggregate, sc scope) (bool, error) {
 	name, full := s.Events[0].Name, joinNames(append(slices.Clone(s.Events), a.Prop...))
 	_, isAttr := c.s().Attr(full)
 	et, isEvent := c.s().Event(name)
+	isAttr = isAttr || !isEvent && c.meansWaterfall(full, sc)
 	if isEvent && len(a.Prop) > 0 {
 		_, isEvent = propOf(et, joinNames(a.Prop))
 	}

@@ -145,6 +145,9 @@ func (c *compiler) dispatch(e ast.Expr, sc scope) (node, error) {
 	case *ast.InWindow:
 		return c.inWindow(e, sc)
 	case *ast.Call:
+		if w, ok := e.Waterfall(); ok {
+			return c.waterfallValue(w.Name, e.At, sc)
+		}
 		return c.call(e, sc)
 	case *ast.Aggregate:
 		return c.aggregate(e, sc)
@@ -234,6 +237,8 @@ func (c *compiler) name(n *ast.Name, sc scope) (node, error) {
 func (c *compiler) attribute(name string, at diag.Span, sc scope) (node, error) {
 	a, ok := c.s().Attr(name)
 	switch {
+	case !ok && c.isWaterfall(name):
+		return c.waterfallValue(name, at, sc)
 	case !ok:
 		return node{}, diag.New(diag.Name, at, "there is no attribute %q", name)
 	case sc.noData:

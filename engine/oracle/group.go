@@ -170,7 +170,7 @@ func (c *compiler) listed(e ast.Expr, items []ast.Item, row scope) (ast.Expr, er
 		return items[n.Int64()-1].X, nil
 	}
 	it, ok := aliased(e, items)
-	if _, err := c.expr(e, row); ok && err != nil {
+	if _, err := c.expr(e, row); ok && (err != nil || c.meansWaterfall(it.Alias.Name, row)) {
 		return it.X, nil
 	}
 	return e, nil

@@ -22,7 +22,7 @@ type Answer struct {
 	Rows    [][]Cell
 }
 
-// Eval answers COUNT, SELECT and OVERLAP under a clock in ms, which is at least the newest write's stamp. An error
+// Eval answers a query under a clock in ms, which is at least the newest write's stamp. An error
 // is a *diag.Error whose Code is meant and whose text is not. Nothing is skipped: a statement fails with
 // OVERFLOW wherever a value of it overflows, except in arms of CASE and COALESCE that are not reached.
 func (db *DB) Eval(stmt ast.Stmt, clockMS int64) (Answer, error) {
@@ -35,8 +35,12 @@ func (db *DB) Eval(stmt ast.Stmt, clockMS int64) (Answer, error) {
 		return c.selectRows(s, clock)
 	case *ast.Overlap:
 		return c.overlap(s, clock)
+	case *ast.Funnel:
+		return c.funnel(s, clock)
+	case *ast.Affinity:
+		return c.affinity(s, clock)
 	}
-	return Answer{}, refuse(diag.Invalid, "the oracle answers COUNT, SELECT and OVERLAP")
+	return Answer{}, refuse(diag.Invalid, "the oracle answers queries only")
 }
 
 // asOf moves the clock.

@@ -45,6 +45,29 @@ func (c *compiler) parts(parts []schema.Part, at func(int64) int64) ([]func(*env
 	return out, nil
 }
 
+func (c *compiler) isWaterfall(name string) bool {
+	seg, ok := c.s().Segment(name)
+	return ok && seg.Waterfall()
+}
+
+// meansWaterfall says whether a name alone stands for a waterfall.
+func (c *compiler) meansWaterfall(name string, sc scope) bool {
+	_, isAttr := c.s().Attr(name)
+	return !sc.event && !isAttr && c.isWaterfall(name)
+}
+
+// waterfallValue is the name of the first part that a contact is in, or null.
+func (c *compiler) waterfallValue(name string, at diag.Span, sc scope) (node, error) {
+	sc.event = false // it is asked of the event's contact
+	set, err := c.sets(&ast.GroupSets{Waterfall: &ast.Ident{Name: name}, At: at}, sc)
+	return node{t: typ{kind: kText}, at: at, ev: func(en *env) val {
+		if in := set.of(en); len(in) > 0 {
+			return text(set.names[in[0].r.Num().Int64()-1])
+		}
+		return null
+	}}, err
+}
+
 // sets is a compiled term GROUP BY SEGMENT or WATERFALL: what each is called, and which hold a row.
 type sets struct {
 	names []string

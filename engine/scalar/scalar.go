@@ -39,6 +39,12 @@ type HistoryRow interface {
 	LastOf(l *plan.LastOf) (bool, error)
 }
 
+// FunnelRow is a Row that knows how far its contact came in a funnel.
+type FunnelRow interface {
+	Row
+	FunnelStep(s *plan.FunnelStep) (Value, error)
+}
+
 // StepRow is the Row of an event that is held against events chosen before it.
 type StepRow interface {
 	Row
@@ -212,6 +218,15 @@ func (c *compiler) condition(x plan.Expr) (test, error) {
 
 var errNoHistory = errors.New("sequences and FOR … OF LAST are asked of contacts only")
 
+func funnelStep(x *plan.FunnelStep) eval {
+	return func(r Row) (Value, error) {
+		if f, ok := r.(FunnelRow); ok {
+			return f.FunnelStep(x)
+		}
+		return Value{}, errNoHistory
+	}
+}
+
 // history asks for the order of events, which no row but a contact's has.
 func history(ask func(HistoryRow) (bool, error)) test {
 	return func(r Row) (Tri, error) {
@@ -257,6 +272,8 @@ func (c *compiler) expression(x plan.Expr) (eval, error) {
 		return func(r Row) (Value, error) { return Of(r.Prop(x)), nil }, nil
 	case *plan.Agg:
 		return func(r Row) (Value, error) { return r.Agg(x) }, nil
+	case *plan.FunnelStep:
+		return funnelStep(x), nil
 	case *plan.StepProp:
 		return ofStep(x), nil
 	case *plan.Look:

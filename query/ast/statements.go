@@ -91,7 +91,7 @@ func statementTable() []row {
 		of("copy_to", exports, func(s *CopyTo, e *expressions) { e.query(s.Query) }),
 		of[*Show]("show", shows, nil),
 		of[*CreateObject]("create_object", defines, nil),
-		of[*CreateLookup]("create_lookup", defines, nil),
+		of("create_lookup", defines, func(s *CreateLookup, e *expressions) { e.affinity(s.Affinity) }),
 		of("create_list", defines, func(s *CreateList, e *expressions) { e.add(s.Values...); e.assigns(s.Map) }),
 		of("alter_list", defines, func(s *AlterList, e *expressions) { e.add(s.Values...) }),
 		of("upsert_object", writesOnce, func(s *UpsertObject, e *expressions) { e.add(s.ID, s.Contact); e.assigns(s.Set) }),
@@ -113,6 +113,8 @@ func statementTable() []row {
 		of[*MarkPersonal]("mark_personal", defines, nil),
 		of[*AlterBase]("alter_base", defines, nil),
 		of("merge_contact", merges, func(s *MergeContact, e *expressions) { e.add(s.From, s.Into) }),
+		of("funnel", selects, func(s *Funnel, e *expressions) { e.funnel(s) }),
+		of("affinity", selects, func(s *Affinity, e *expressions) { e.affinity(s) }),
 	}
 }
 

@@ -9,13 +9,16 @@ type CreateObject struct {
 }
 
 // CreateLookup is CREATE LOOKUP name (field type, …) KEY key: rows that an event's property of the name Key
-// points to.
+// points to. CREATE [OR REPLACE] LOOKUP name KEY key AS AFFINITY … has no Fields, and is filled with the partners of each value.
 type CreateLookup struct {
 	Name   Ident
 	Fields []Field `ast:"optional"`
 	Key    Ident
 
 	IfNotExists bool
+
+	Replace  bool
+	Affinity *Affinity `ast:"optional"`
 }
 
 // CreateList is CREATE [OR REPLACE] LIST name (value, …) | FROM 'file'.
@@ -85,6 +88,19 @@ type CreateWaterfall struct {
 	Options []Option `ast:"optional"` // DefinitionOptions, in lower case
 
 	IfNotExists bool
+}
+
+// WaterfallFn is the function whose one argument is the name of a waterfall, and whose value is the contact's part.
+const WaterfallFn = "waterfall"
+
+// Waterfall returns w of waterfall(w).
+func (x *Call) Waterfall() (Ident, bool) {
+	if x.Fn.Name == WaterfallFn && len(x.Args) == 1 {
+		if n, ok := x.Args[0].(*Name); ok && len(n.Parts) == 1 {
+			return n.Parts[0], true
+		}
+	}
+	return Ident{}, false
 }
 
 // Overlap is OVERLAP a, b, … [AS OF x]: how many contacts are in exactly which of up to 16 segments.

@@ -29,6 +29,8 @@ type Options struct {
 	Tables Tables // nil: there are none, whatever the schema says
 	// PastRetention lets a window reach back further than events are kept. Time brings a live segment with a fixed window there.
 	PastRetention bool
+
+	waterfalls map[*ast.Name]bool // if it is not nil, it gets the names that mean a waterfall
 }
 
 // Tables finds the rows of the look-ups and lists of a base, as they are at the moment of the statement. It returns
@@ -62,10 +64,11 @@ type binder struct {
 	params map[string]schema.Value
 	scope  scope
 
-	sources map[plan.Expr]ast.Expr // see Options
-	types   map[ast.Span]plan.Type
-	depth   int
-	steps   int // expressions bound so far, each as often as it was
+	sources    map[plan.Expr]ast.Expr // see Options
+	types      map[ast.Span]plan.Type
+	waterfalls map[*ast.Name]bool
+	depth      int
+	steps      int // expressions bound so far, each as often as it was
 
 	selecting *ast.Select // whose columns are being bound as those of rows, for hints
 	unnesting *ast.Call   // that may be unnest(…), since it is a whole term of GROUP BY
@@ -89,7 +92,7 @@ func newBinder(sch *schema.Schema, opt Options, sc names.Scope) (*binder, error)
 	}
 	sc.Schema = sch
 	return &binder{sch: sch, zone: zone, now: opt.Clock, asked: opt.Clock, clock: opt.Clock, params: opt.Params, scope: scope{Scope: sc},
-		sources: opt.Sources, types: opt.Types, tables: opt.Tables, pastRetention: opt.PastRetention}, nil
+		sources: opt.Sources, types: opt.Types, waterfalls: opt.waterfalls, tables: opt.Tables, pastRetention: opt.PastRetention}, nil
 }
 
 // within binds under another scope.
@@ -100,7 +103,7 @@ func (b *binder) within(sc scope, f func() error) error {
 	return f()
 }
 
-// Query binds a *ast.Count, *ast.Select or *ast.Overlap. Errors are *diag.Error without the statement's text.
+// Query binds a statement whose traits say Query. Errors are *diag.Error without the statement's text.
 func Query(stmt ast.Stmt, sch *schema.Schema, opt Options) (*plan.Query, error) {
 	if err := CheckParameters(stmt, opt.Params); err != nil {
 		return nil, err
@@ -126,6 +129,10 @@ func bindQuery(stmt ast.Stmt, sch *schema.Schema, opt Options) (*plan.Query, err
 		err = b.selectQuery(q, s)
 	case *ast.Overlap:
 		err = b.overlap(q, s)
+	case *ast.Funnel:
+		err = b.funnel(q, s)
+	case *ast.Affinity:
+		err = b.affinity(q, s)
 	default:
 		err = diag.New(diag.Invalid, diag.Span{}, "this statement is not a query")
 	}
@@ -170,7 +177,7 @@ func (b *binder) condition(x ast.Expr) (plan.Expr, error) {
 		return typing.Unknown(), nil
 	}
 	if e.Type().Kind != schema.KindBool {
-		return nil, typing.NoCondition(x, e.Type())
+		return nil, b.noCondition(x, e)
 	}
 	return e, nil
 }

@@ -77,6 +77,9 @@ func (b *binder) expr(x ast.Expr) (e plan.Expr, err error) {
 	case *ast.Binary:
 		return b.binary(x)
 	case *ast.Call:
+		if x.Fn.Name == ast.WaterfallFn {
+			return b.waterfallCall(x)
+		}
 		return b.call(x)
 	case *ast.Case:
 		return b.caseOf(x)

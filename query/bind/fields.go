@@ -90,7 +90,11 @@ func StoredFields(items []ast.Item, sch *schema.Schema, opt Options) (string, *n
 		if err != nil {
 			return "", nil, err
 		}
+		written := items[i]
 		items[i].X = inlined.(*ast.IsNull).X
+		if _, isName := ast.Bare(written.X).(*ast.Name); isName && itemName(items[i]) != itemName(written) { // of a waterfall
+			items[i].Alias = &ast.Ident{Name: itemName(written)}
+		}
 	}
 	text := print.Items(items)
 	if len(text) > schema.MaxSegmentText {

@@ -31,6 +31,13 @@ type grouping struct {
 	compared int                  // the work of finding terms: nodes bound and bytes of plans
 }
 
+func newGrouping(q *plan.Query, row scope, items []ast.Item) *grouping {
+	return &grouping{
+		q: q, row: row, totals: map[string]int{}, listed: aliases(items),
+		terms: map[string]groupTerm{}, shapes: map[shape]bool{}, named: map[string]bool{}, bound: map[ast.Expr]bool{},
+	}
+}
+
 // groupTerm is one term of GROUP BY.
 type groupTerm struct {
 	shape shape
@@ -88,10 +95,7 @@ func (b *binder) hasTotal(x ast.Expr) bool {
 // groups binds GROUP BY, the list, HAVING and ORDER BY of a grouped statement.
 func (b *binder) groups(q *plan.Query, s *ast.Select) error {
 	q.Grouped = true
-	g := &grouping{
-		q: q, row: b.scope, totals: map[string]int{}, listed: aliases(s.Items),
-		terms: map[string]groupTerm{}, shapes: map[shape]bool{}, named: map[string]bool{}, bound: map[ast.Expr]bool{},
-	}
+	g := newGrouping(q, b.scope, s.Items)
 	for i, x := range s.Group {
 		if err := tooWide(i+1, "GROUP BY", x.Span()); err != nil {
 			return err
@@ -165,9 +169,9 @@ func (b *binder) addGroupTerm(g *grouping, s *ast.Select, x ast.Expr) error {
 	return b.addTerm(g, x, x)
 }
 
-// knownName says whether a name means something of a row.
+// knownName says whether a name is an attribute or a property of a row. An alias comes before a waterfall.
 func (b *binder) knownName(n *ast.Name) bool {
-	_, err := b.name(n)
+	_, err := b.scope.Name(n)
 	return err == nil
 }
 

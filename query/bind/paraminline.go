@@ -12,10 +12,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Inline returns a condition with literals in the place of its parameters, so that its text can be stored.
+// Inline returns a condition with literals in the place of its parameters, and with waterfalls told from attributes, so that its text can be stored.
 func Inline(cond ast.Expr, sch *schema.Schema, opt Options) (ast.Expr, error) {
 	if len(Parameters(&ast.Count{Where: cond})) == 0 {
-		return cond, nil
+		return explicitWaterfalls(cond, sch, opt), nil
 	}
 	cond, err := Durations(cond, opt.Params)
 	if err != nil {
@@ -26,8 +26,10 @@ func Inline(cond ast.Expr, sch *schema.Schema, opt Options) (ast.Expr, error) {
 		return nil, err
 	}
 	in := &inliner{params: opt.Params, types: opt.Types}
-	cond = ast.Rewrite(cond, in.replace)
-	return cond, in.err
+	if cond = ast.Rewrite(cond, in.replace); in.err != nil {
+		return cond, in.err
+	}
+	return explicitWaterfalls(cond, sch, opt), nil
 }
 
 type inliner struct {

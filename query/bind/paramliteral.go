@@ -47,8 +47,11 @@ func queryDurations(stmt ast.Stmt, params map[string]schema.Value) (ast.Stmt, er
 		return stmt, nil
 	}
 	var limits []*ast.Literal
-	if s, ok := stmt.(*ast.Select); ok {
+	switch s := stmt.(type) {
+	case *ast.Select:
 		limits = append(limits, s.Limit, s.Offset)
+	case *ast.Affinity:
+		limits = append(limits, s.Limit)
 	}
 	return withDurations(stmt, limits, params)
 }

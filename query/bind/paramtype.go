@@ -57,6 +57,14 @@ func limitAndClock(stmt ast.Stmt) (*ast.Literal, ast.Expr) {
 		return limitAndClock(s.Stmt)
 	case *ast.Select:
 		return s.Limit, s.AsOf
+	case *ast.Affinity:
+		return s.Limit, s.AsOf
+	case *ast.CreateLookup:
+		if s.Affinity != nil {
+			return limitAndClock(s.Affinity)
+		}
+	case *ast.Funnel:
+		return nil, s.AsOf
 	case *ast.Count:
 		return nil, s.AsOf
 	case *ast.Track:

@@ -33,5 +33,5 @@ func (b *binder) name(x *ast.Name) (plan.Expr, error) {
 	if b.scope.group != nil {
 		return b.nameInGroup(x)
 	}
-	return b.scope.Name(x)
+	return b.nameOrWaterfall(x)
 }

@@ -87,6 +87,9 @@ const (
 	pEach     // OF LAST n, after IN EACH
 	pEachUnit // PERIODS OF d or CALENDAR unit
 	pPart     // the name of a part of a waterfall, or a colon
+
+	pBasketName // a property, after the point or the PER of AFFINITY
+	pBasketEnd  // PER or a window
 )
 
 // role is what stands in a bracket.
@@ -135,6 +138,7 @@ type frame struct {
 	want    slot // of pThing and pSegName: what is named
 	ranked  bool // a value after BY: AMONG
 	steps   bool // a sequence: SPANNING
+	per     bool // the PER of AFFINITY was read
 	between bool // the AND of a BETWEEN is still to come
 	start   bool // nothing has been read since the bracket, the comma or the clause
 }
@@ -142,7 +146,7 @@ type frame struct {
 // wantsOperand tells whether something must come before a clause can end.
 func (f *frame) wantsOperand() bool {
 	switch f.phase {
-	case pDone, pAfter, pSel, pSegDone, pWindowEnd, pSorted, pAggSel, pPeriod, pTypeDone, pFieldsOpen, pOptionsOpen, pClause, pPart:
+	case pDone, pAfter, pSel, pSegDone, pWindowEnd, pSorted, pAggSel, pPeriod, pTypeDone, pFieldsOpen, pOptionsOpen, pClause, pPart, pBasketEnd:
 		return false
 	}
 	return f.phase != pAlias
@@ -167,6 +171,10 @@ func (m *machine) baseFrame(s slot) frame {
 		f.phase = pName
 	case slotSegments:
 		f.role, f.phase = roleSegments, pAnyName
+	case slotSteps:
+		f.role, f.phase = roleNone, pSteps
+	case slotBasket:
+		f.role, f.phase = roleNone, pNthEvent
 	case slotParts:
 		f.phase = pPart
 	case slotNew, slotType, slotFields:

@@ -60,7 +60,7 @@ func (o *offers) collect() {
 		}
 	}
 	f := o.top()
-	if !o.condition(f) && !o.behaving(f) && !o.related(f) && !o.windows(f) {
+	if !o.basket(f) && !o.condition(f) && !o.behaving(f) && !o.related(f) && !o.windows(f) {
 		o.names(f)
 	}
 }

@@ -129,7 +129,9 @@ func (o *offers) operands(f *frame) {
 		o.add(KindSnippet, "count(*)", "how many rows")
 		o.keywords("*")
 	}
-	o.scopeNames(f)
+	if o.scopeNames(f); f.events == nil && f.cmp == nil && (f.slot == slotItems || f.slot == slotGroup || f.slot == slotOrder) {
+		o.things(slotWaterfall)
+	}
 	starts := f.cmp == nil && !f.ranked && (f.role == roleCondition || f.role == roleFilter) && f.slot != slotHaving
 	if starts {
 		o.conditionStarts(f)

@@ -51,6 +51,8 @@ const (
 	slotTrigger
 	slotTriggerOptions
 	slotWatchOptions
+	slotSteps
+	slotBasket
 )
 
 // clause is a part of a statement: its words and what follows them.
@@ -113,8 +115,9 @@ var hookSlots = map[string]slot{
 	"anyName": slotNew, "propertyName": slotNew, "principalName": slotNew, "scopeHook": slotNew, "describedHook": slotDescribe,
 	"keyHook": slotID, "urlHook": slotID, "secretHook": slotID, "passwordHook": slotID, "positionHook": slotID, "idsHook": slotIDs, "listValuesHook": slotIDs,
 	"fileHook": slotFile, "fieldsHook": slotFields, "assignsHook": slotAssign, "durationHook": slotDuration,
-	"segmentsHook": slotSegments, "watchedHook": slotSegments, "partsHook": slotParts,
-	"optionsHook": slotOptions, "fileOptionsHook": slotFileOptions, "sourceOptionsHook": slotFileOptions,
+	"segmentsHook": slotSegments, "watchedHook": slotSegments, "partsHook": slotParts, "stepsHook": slotSteps, "basketHook": slotBasket,
+	"AffinityStmt": slotBasket,
+	"optionsHook":  slotOptions, "fileOptionsHook": slotFileOptions, "sourceOptionsHook": slotFileOptions,
 	"triggerOptionsHook": slotTriggerOptions, "watchOptionsHook": slotWatchOptions, "definitionOptionsHook": slotDefinitionOptions,
 }
 
@@ -136,7 +139,9 @@ var narrowed = map[string][]clause{
 	"CREATE LIVE SEGMENT": {{"AS", slotCondition, true}, {"REFRESH EVERY", slotDuration, false}, {"WITH", slotDefinitionOptions, false}},
 	"CREATE STATIC SEGMENT": {{"AS", slotCondition, false}, {"FROM", slotFile, false}, {"WITH", slotFileOptions, false},
 		{"ON ERROR SKIP", noSlot, false}, {"REJECTS TO", slotFile, false}},
-	"CREATE LIST":     {{"FROM", slotFile, false}, {"WITH", slotFileOptions, false}, {"ON ERROR SKIP", noSlot, false}, {"REJECTS TO", slotFile, false}},
+	"CREATE LIST": {{"FROM", slotFile, false}, {"WITH", slotFileOptions, false}, {"ON ERROR SKIP", noSlot, false}, {"REJECTS TO", slotFile, false}},
+	"CREATE LOOKUP": {{"KEY", slotNew, true}, {"AS AFFINITY", slotBasket, true}, {"AMONG", slotCondition, false}, {"LIMIT", slotNumber, false},
+		{"AS OF", slotInstant, false}},
 	"SHOW SEGMENTS":   {{"OF CONTACT", slotID, true}, {"REFRESH EVERY", slotDuration, false}},
 	"ALTER ATTRIBUTE": {{"TYPE", slotCast, true}, {"ON ERROR NULL", noSlot, false}},
 	"EXPLAIN CONTACT": {{"IN SEGMENT", slotSegment, false}, {"WHERE", slotCondition, false}, {"AS OF", slotInstant, false}},
@@ -170,7 +175,7 @@ var copyShape = []clause{{"COPY", noSlot, false}, {"TO", slotFile, true}, {"WITH
 
 // starts are offered where a statement begins.
 var starts = strings.Split("COUNT,SELECT,DESCRIBE,SHOW,EXPLAIN,EXPLAIN ANALYZE,EXPLAIN ENGLISH,EXPLAIN CONTACT,CREATE SEGMENT,CREATE STATIC SEGMENT,CREATE WATERFALL,CREATE OBJECT,CREATE LOOKUP,CREATE LIST,CREATE ATTRIBUTE,CREATE EVENT,CREATE BASE,UPSERT CONTACT,UPDATE contacts,"+
-	"TRACK,DELETE CONTACT,DELETE FROM,MERGE CONTACT,COPY,OVERLAP,WATCH SEGMENT,UPSERT OBJECT,UPSERT LOOKUP,DELETE OBJECT,ALTER,DROP,RENAME,USE,KILL,CREATE TRIGGER,PAUSE TRIGGER,RESUME TRIGGER,RESEND PARKED OF TRIGGER,ROTATE SECRET OF TRIGGER", ",")
+	"TRACK,DELETE CONTACT,DELETE FROM,MERGE CONTACT,COPY,OVERLAP,FUNNEL (,AFFINITY,WATCH SEGMENT,UPSERT OBJECT,UPSERT LOOKUP,DELETE OBJECT,ALTER,DROP,RENAME,USE,KILL,CREATE TRIGGER,PAUSE TRIGGER,RESUME TRIGGER,RESEND PARKED OF TRIGGER,ROTATE SECRET OF TRIGGER", ",")
 
 // shapeOf returns the shape that words in capitals begin, and how many words of them are its first clause's.
 func shapeOf(words []string) (shape []clause, n int) {

@@ -12,7 +12,7 @@ import (
 // clauseWords are the keywords of statements; those of conditions are the lexer's.
 var clauseWords = func() map[string]bool {
 	m := map[string]bool{}
-	for _, w := range strings.Fields(`ENGLISH EVERY FORMAT JSON LISTS LOOKUP LOOKUPS OBJECT OBJECTS OVERLAP POPULATION REFRESH START WATCH WATERFALL WATERFALLS
+	for _, w := range strings.Fields(`AFFINITY ENGLISH EVERY FORMAT FUNNEL JSON LISTS LOOKUP LOOKUPS OBJECT OBJECTS OVERLAP POPULATION REFRESH START WATCH WATERFALL WATERFALLS
 		ADD AGAIN ALTER ANALYZE ASC ATTRIBUTE ATTRIBUTES BASE BASES BY CALENDAR CONTACT COPY COUNT CREATE DELETE
 		DESC DESCRIBE DROP ERROR EVENTS EXISTS EXPLAIN HISTORY IF KEEP KEY KILL INTO LIVE MERGE NOW OF PERIODS PERSONAL QUERIES REJECTS REMOVE RENAME REPLACE SEGMENTS
 		SET SHOW SKIP STATIC STORAGE THAN TIME TO TRACK UPDATE UPSERT USE ZONE
@@ -69,6 +69,7 @@ var help = map[string]string{
 	"WATCH SEGMENT": "who enters and who leaves, as it happens", "COPY": "load a file, or write one", "KILL": "end a statement that runs",
 	"CREATE WATERFALL": "segments of which a contact is in the first that fits", "CREATE OBJECT": "a type of things that contacts have", "CREATE LOOKUP": "rows that a property of events points to",
 	"CREATE LIST": "values for IN LIST", "OVERLAP": "how many contacts are in which segments at once", "EXPLAIN ENGLISH": "a statement as a sentence", "EXPLAIN CONTACT": "why a contact is in a segment or not",
+	"FUNNEL (": "how many contacts come to each step: a THEN b", "AFFINITY": "which values of a property go together",
 	"UPSERT OBJECT": "set properties of one object", "UPSERT LOOKUP": "set columns of one row", "DELETE OBJECT": "of one contact",
 	"CREATE TRIGGER": "post who enters or leaves a live segment to a URL", "ROTATE SECRET OF TRIGGER": "sign with a new secret", "PAUSE TRIGGER": "stop sending", "RESUME TRIGGER": "go on sending", "RESEND PARKED OF TRIGGER": "send again what kept failing",
 	"DID SEQUENCE (": "events that follow one another", "SEQUENCE (": "events that follow one another: a THEN b", "WITHOUT": "… that no such event belongs to", "FOR": "… ANY OF LAST n events ON a property",

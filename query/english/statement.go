@@ -32,6 +32,14 @@ func Stmt(s ast.Stmt) string {
 		return waterfall(s)
 	case *ast.Watch:
 		return watch(s)
+	case *ast.Funnel:
+		return funnel(s)
+	case *ast.Affinity:
+		return affinity(s)
+	case *ast.CreateLookup:
+		if s.Affinity != nil {
+			return lookupOfAffinity(s)
+		}
 	case *ast.Overlap:
 		return sentence(fmt.Sprintf("Counts%s the contacts in each combination of the segments %s", asOf(s.AsOf), list(segmentNames(s.Names), "and")))
 	}

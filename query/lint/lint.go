@@ -71,6 +71,14 @@ func (c *checker) stmt(s ast.Stmt) {
 	case *ast.Select:
 		c.own = clockOf(s.AsOf)
 		c.query(s)
+	case *ast.Funnel:
+		c.own = clockOf(s.AsOf)
+		c.where(ofContacts, s.Sequence)
+		c.where(ofContacts, s.Among)
+	case *ast.Affinity:
+		c.own = clockOf(s.AsOf)
+		c.where(ofContacts, &ast.Did{Sel: s.Sel, Window: s.Window, At: s.Sel.At})
+		c.where(ofContacts, s.Among)
 	case *ast.CopyTo:
 		c.own = clockOf(s.Query.AsOf)
 		c.copied(s.Query)
@@ -86,7 +94,9 @@ func (c *checker) stmt(s ast.Stmt) {
 	case *ast.CreateObject:
 		c.keys(s.Fields, nil)
 	case *ast.CreateLookup:
-		c.keys(s.Fields, nil)
+		if c.keys(s.Fields, nil); s.Affinity != nil {
+			c.stmt(s.Affinity)
+		}
 	case *ast.AlterEvent:
 		c.keys(s.Add, nil)
 		if s.Retype != nil {

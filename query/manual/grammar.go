@@ -27,6 +27,7 @@ var narrowed = map[string]string{
 	"trackStatement":          `"TRACK" name "FOR" value ("AT" (value | "now" "(" ")" (("+" | "-") duration)?))? ("ID" value)? ("(" assigns? ")")?`,
 	"alterPrincipalStatement": `"ALTER" (("TOKEN" | "USER") name "WITH" "(" principalOptions ")" | "USER" name "PASSWORD" value ("WITH" "(" principalOptions ")")?)`,
 	"copyFromStatement":       `"COPY" (name "FROM" text ("(" mapping ")")? | "contacts" "FROM" text "(" contactsMapping ")") ("WITH" "(" fileOptions ")")? ("ON" "ERROR" "SKIP" ("REJECTS" "TO" text)?)? "AGAIN"?`,
+	"createLookupStatement":   `"CREATE" ("LOOKUP" ifNotExists name "(" fields ")" "KEY" name | ("OR" "REPLACE" "LOOKUP" | "LOOKUP" ifNotExists) name "KEY" name "AS" affinityStatement)`,
 	"updateStatement":         `"UPDATE" "contacts" "SET" assigns "WHERE" condition`,
 	"deleteEventsStatement":   `"DELETE" "FROM" name "WHERE" condition`,
 }

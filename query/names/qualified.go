@@ -180,6 +180,9 @@ func (s Scope) unknownProperty(x *ast.Name) error {
 	if _, ok := s.Schema.Attr(name); ok {
 		return e.WithHint("%s is an attribute; %swrite contact.%[1]s", phrase.Name(name), s.inside(""))
 	}
+	if seg, ok := s.Schema.Segment(name); ok && seg.Waterfall() {
+		return e.WithHint("%s is a waterfall; write contact.%[1]s", phrase.Name(name))
+	}
 	if x.Parts[0].Quoted {
 		return e.WithHint("did you mean the text %s? Text stands in single quotes", phrase.Text(name))
 	}

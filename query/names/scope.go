@@ -148,7 +148,7 @@ func setHint(sch *schema.Schema, x *ast.Name) string {
 	s, ok := sch.Segment(x.Parts[0].Name)
 	switch {
 	case ok && s.Waterfall() && len(x.Parts) == 1:
-		return fmt.Sprintf("%s is a waterfall; write IN SEGMENT %[1]s.%s for one of its parts, or SELECT segment, count(*) FROM contacts GROUP BY WATERFALL %[1]s for all", name, phrase.Name(s.Parts[0].Name))
+		return fmt.Sprintf("%s is a waterfall; write waterfall(%[1]s) for the name of the part, or IN SEGMENT %[1]s.%s", name, phrase.Name(s.Parts[0].Name))
 	case ok && s.Waterfall() && len(x.Parts) == 2:
 		return fmt.Sprintf("%s is a waterfall, of which each part is a segment; write IN SEGMENT %[1]s.%s", name, phrase.Name(x.Parts[1].Name))
 	case ok && len(x.Parts) == 1:

@@ -139,6 +139,8 @@ type grammar struct {
 	AlterSegment    *alterSegmentStmt    `parser:"| @@"`
 	CreateWaterfall *createWaterfallStmt `parser:"| @@"`
 	Overlap         *overlapStmt         `parser:"| @@"`
+	Funnel          *funnelStmt          `parser:"| @@"`
+	Affinity        *affinityStmt        `parser:"| @@"`
 	Watch           *watchStmt           `parser:"| @@"`
 	CreateObject    *createObjectStmt    `parser:"| @@"`
 	CreateLookup    *createLookupStmt    `parser:"| @@"`

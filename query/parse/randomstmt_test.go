@@ -113,6 +113,9 @@ func (g *generator) segments() ast.Stmt {
 		return s
 	}
 	if g.one(2) {
+		return g.funnelOrAffinity()
+	}
+	if g.one(2) {
 		return &ast.Overlap{Names: several(g, 1, 4, g.segmentName), AsOf: g.maybe()}
 	}
 	w := &ast.Watch{Segment: g.segmentName(), Start: g.one(3)}
@@ -303,6 +306,21 @@ func (g *generator) trigger() ast.Stmt {
 		channel, quota := g.ident(), &ast.Quota{Count: &ast.Literal{Kind: ast.LitInt, Text: "3"}, Per: g.duration()}
 		s.Guards = choose(g, &ast.Guards{After: g.duration(), Expires: g.duration(), Hours: g.text(), Zone: g.name(), Rate: quota, Brake: quota},
 			&ast.Guards{Causes: several(g, 1, 3, g.ident), Once: &ast.Literal{Kind: ast.LitBool, Text: "TRUE"}, Every: g.duration(), Cap: quota, Channel: &channel})
+	}
+	return s
+}
+
+func (g *generator) funnelOrAffinity() ast.Stmt {
+	if g.one(2) {
+		steps := &ast.Sequence{Steps: []ast.Step{{Sel: g.selector(2)}, {Sel: g.selector(2), Next: g.one(2)}}}
+		return &ast.Funnel{Sequence: steps, Among: g.maybe(), Group: several(g, 0, 2, g.groupTerm), AsOf: g.maybe()}
+	}
+	s := &ast.Affinity{Sel: g.selector(2), Item: *g.name(), Among: g.maybe(), AsOf: g.maybe()}
+	if g.one(2) {
+		s.Per, s.Limit = g.name(), &ast.Literal{Kind: ast.LitInt, Text: "5"}
+	}
+	if g.one(2) {
+		return &ast.CreateLookup{Name: g.ident(), Key: g.ident(), Replace: g.one(2), Affinity: s}
 	}
 	return s
 }

@@ -15,25 +15,28 @@ const sequenceForm = "DID SEQUENCE (view THEN cart_add THEN NOT purchase WITHIN 
 func (p *parser) sequence(d *ast.Did) (ast.Expr, error) {
 	s := &ast.Sequence{Not: d.Not, Never: d.Never, At: d.At}
 	p.advance()
+	return s, p.bracketedSteps(s)
+}
+
+// bracketedSteps reads a sequence from its opening bracket on.
+func (p *parser) bracketedSteps(s *ast.Sequence) (err error) {
 	open := spanOf(p.advance())
 	if err := p.steps(s); err != nil {
-		return nil, err
+		return err
 	}
 	if err := p.closeSteps(open); err != nil {
-		return nil, err
+		return err
 	}
 	if err := p.spanning(s); err != nil {
-		return nil, err
+		return err
 	}
 	if p.windowAhead() {
-		w, err := p.window()
-		if err != nil {
-			return nil, err
+		if s.Window, err = p.window(); err != nil {
+			return err
 		}
-		s.Window = w
 	}
 	s.At = p.spanSince(s.At)
-	return s, p.afterSequence(s)
+	return p.afterSequence(s)
 }
 
 // sequenceMeant reports SEQUENCE without its bracket. An event of that name may stand alone.

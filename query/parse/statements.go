@@ -23,14 +23,16 @@ var forms = map[string]*form{
 		production[createWaterfallStmt](), segmentHints},
 	"CREATE OR WATERFALL": {waterfallShape, []clause{{words: "CREATE OR REPLACE WATERFALL"}, {words: "AS", need: true, joins: "AND OR ,"}, definitionOptions},
 		production[createWaterfallStmt](), segmentHints},
-	"OVERLAP": {"OVERLAP a, b, … [AS OF instant]", []clause{{words: "OVERLAP", joins: ","}, {words: "AS OF"}}, production[overlapStmt](), overlapHints},
+	"OVERLAP":  {"OVERLAP a, b, … [AS OF instant]", []clause{{words: "OVERLAP", joins: ","}, {words: "AS OF"}}, production[overlapStmt](), overlapHints},
+	"FUNNEL":   {funnelShape, funnelClauses, production[funnelStmt](), funnelHints},
+	"AFFINITY": {affinityShape, affinityClauses, production[affinityStmt](), affinityHints},
 	"WATCH SEGMENT": {watchShape, []clause{{words: "WATCH SEGMENT", joins: ","}, {words: "FROM"}, {words: "WITH ("}},
 		production[watchStmt](), watchHints},
-	"CREATE OBJECT": {"CREATE OBJECT name (property type, …)", []clause{{words: "CREATE OBJECT"}, {words: "("}}, production[createObjectStmt](), objectHints},
-	"CREATE LOOKUP": {"CREATE LOOKUP name (column type, …) KEY property",
-		[]clause{{words: "CREATE LOOKUP"}, {words: "("}, {words: "KEY", need: true}}, production[createLookupStmt](), nil},
-	"CREATE LIST":    {listShape, []clause{{words: "CREATE LIST"}, {words: "("}, definitionOptions}, production[createListStmt](), nil},
-	"CREATE OR LIST": {listShape, []clause{{words: "CREATE OR REPLACE LIST"}, {words: "("}, definitionOptions}, production[createListStmt](), nil},
+	"CREATE OBJECT":    {"CREATE OBJECT name (property type, …)", []clause{{words: "CREATE OBJECT"}, {words: "("}}, production[createObjectStmt](), objectHints},
+	"CREATE LOOKUP":    lookupForm("CREATE LOOKUP"),
+	"CREATE OR LOOKUP": lookupForm("CREATE OR REPLACE LOOKUP"),
+	"CREATE LIST":      {listShape, []clause{{words: "CREATE LIST"}, {words: "("}, definitionOptions}, production[createListStmt](), nil},
+	"CREATE OR LIST":   {listShape, []clause{{words: "CREATE OR REPLACE LIST"}, {words: "("}, definitionOptions}, production[createListStmt](), nil},
 	"ALTER LIST": {"ALTER LIST name ADD value, …, or ALTER LIST name REMOVE value, …",
 		[]clause{{words: "ALTER LIST", joins: "REMOVE"}, {words: "ADD", need: true, joins: ","}, {words: "REMOVE", silent: true, joins: ","}},
 		production[alterListStmt](), nil},
@@ -120,7 +122,7 @@ var forms = map[string]*form{
 var insideCopy = &form{shape: forms["COPY ("].shape, clauses: forms["SELECT"].clauses}
 
 // firstWords are the words that begin a statement, for messages.
-var firstWords = []string{"COUNT", "SELECT", "CREATE", "USE", "ALTER", "DROP", "RENAME", "UPSERT", "UPDATE", "TRACK", "DELETE", "MERGE", "COPY", "OVERLAP",
+var firstWords = []string{"COUNT", "SELECT", "CREATE", "USE", "ALTER", "DROP", "RENAME", "UPSERT", "UPDATE", "TRACK", "DELETE", "MERGE", "COPY", "OVERLAP", "FUNNEL", "AFFINITY",
 	"WATCH", "PAUSE", "RESUME", "RESEND", "ROTATE", "SHOW", "DESCRIBE", "EXPLAIN", "KILL", "GRANT", "REVOKE"}
 
 // namedKinds are the kinds of things that have names.

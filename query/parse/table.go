@@ -39,14 +39,27 @@ func (s *createObjectStmt) node() (ast.Stmt, error) {
 }
 
 type createLookupStmt struct {
-	If     ifNotExistsHook `parser:"'CREATE' 'LOOKUP' @@"`
-	Name   lookupName      `parser:"@@"`
-	Fields *fieldsHook     `parser:"( '(' ( ')' | @@ ')' ) )?"`
-	Key    propertyName    `parser:"'KEY' @@"`
+	Replace  bool            `parser:"'CREATE' @( 'OR' 'REPLACE' )?"`
+	If       ifNotExistsHook `parser:"'LOOKUP' @@"`
+	Name     lookupName      `parser:"@@"`
+	Fields   *fieldsHook     `parser:"( '(' ( ')' | @@ ')' ) )?"`
+	Key      propertyName    `parser:"'KEY' @@"`
+	Affinity *affinityStmt   `parser:"( 'AS' @@ )?"`
 }
 
 func (s *createLookupStmt) node() (ast.Stmt, error) {
-	return &ast.CreateLookup{Name: s.Name.Ident, IfNotExists: s.If.written(), Fields: s.Fields.list(), Key: s.Key.Ident}, nil
+	if s.Replace && s.Affinity == nil {
+		return nil, syntax(s.Name.At, "OR REPLACE is for a look-up that is made AS AFFINITY").
+			hint("what the look-up holds would be lost: DROP it and CREATE it anew")
+	}
+	return &ast.CreateLookup{Name: s.Name.Ident, IfNotExists: s.If.written(), Fields: s.Fields.list(), Key: s.Key.Ident,
+		Replace: s.Replace, Affinity: s.Affinity.affinity()}, s.If.conflict(s.Replace)
+}
+
+func lookupForm(words string) *form {
+	return &form{"CREATE LOOKUP name (column type, …) KEY property, or CREATE [OR REPLACE] LOOKUP name KEY property AS AFFINITY …",
+		append([]clause{{words: words}, {words: "("}, {words: "KEY", need: true}, {words: "AS AFFINITY"}}, affinityClauses[1:]...),
+		production[createLookupStmt](), nil}
 }
 
 type upsertObjectStmt struct {

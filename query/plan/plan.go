@@ -370,6 +370,10 @@ type Query struct {
 	// Relatives are evaluated in order over all contacts, on the state on which the rest is evaluated.
 	Relatives []Relative
 	Count     bool // answer with the number of rows; Items is empty
+	// Affinity, if it is not nil, makes the answer of the contacts that satisfy Where. Items only name and type its columns.
+	Affinity *Affinity
+	// Stacked, if it is not 0, is the number of rows that each group is answered as. Items has Visible columns for each of them.
+	Stacked int
 	// Grouped makes one row for each combination of values of Group among the rows that satisfy Where (null is
 	// a value of its own; values group as = compares), or exactly one row, even over nothing, if Group is empty.
 	// Items, Having and Order are then of groups. Groups come in the order of Group's values, nulls last, unless

@@ -40,9 +40,10 @@ func (q *Query) String() string {
 	}
 	p.groups(q)
 	p.overs(q)
+	p.reshaped(q)
 	for i, item := range q.Items {
 		hidden := ""
-		if i >= q.Visible {
+		if i >= q.Visible && q.Stacked == 0 {
 			hidden = "hidden "
 		}
 		fmt.Fprintf(&p, "%sitem %s: %s = ", hidden, item.Name, item.X.Type())

@@ -25,6 +25,8 @@ func (p *printer) relation(x Expr) {
 	switch x := x.(type) {
 	case *Sequence:
 		p.sequence(x)
+	case *FunnelStep:
+		p.funnelStep(x)
 	case *LastOf:
 		p.lastOf(x)
 	case *StepProp:

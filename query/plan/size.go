@@ -5,6 +5,7 @@ package plan
 func (q *Query) Size(most int) int {
 	c := counter{most: most}
 	c.add(q.Where)
+	c.add(q.Affinity.Reads()...)
 	for _, r := range q.Relatives {
 		RelativeParts(r, func(part *Expr) { c.add(*part) })
 	}

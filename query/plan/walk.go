@@ -111,6 +111,8 @@ func Selections(x Expr, f func(*Selector, *Window)) {
 		for _, s := range x.Steps {
 			f(s.Sel, &x.Window)
 		}
+	case *FunnelStep:
+		Selections(x.Of, f)
 	case *LastOf:
 		f(x.Sel, &x.Window)
 		f(x.Of, &x.Window)

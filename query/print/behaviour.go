@@ -46,7 +46,13 @@ func (p *printer) windowAfter(w *ast.Window) {
 
 func (p *printer) sequence(x *ast.Sequence) {
 	p.didHead(x.Not, x.Never)
-	p.WriteString("SEQUENCE (")
+	p.WriteString("SEQUENCE ")
+	p.steps(x)
+}
+
+// steps writes a sequence from its opening bracket on.
+func (p *printer) steps(x *ast.Sequence) {
+	p.WriteByte('(')
 	for i, s := range x.Steps {
 		p.flag(i > 0, " THEN ")
 		p.flag(s.Not, "NOT ")

@@ -11,6 +11,10 @@ func (p *printer) stmt(s ast.Stmt) {
 		p.count(s)
 	case *ast.Select:
 		p.sel(s)
+	case *ast.Funnel:
+		p.funnel(s)
+	case *ast.Affinity:
+		p.affinity(s)
 	case *ast.CreateBase:
 		p.createBase(s)
 	case *ast.AlterBase:

@@ -10,9 +10,7 @@ func (p *printer) table(s ast.Stmt) bool {
 		p.created("CREATE OBJECT ", s.IfNotExists, s.Name)
 		p.optionalFields(s.Fields)
 	case *ast.CreateLookup:
-		p.created("CREATE LOOKUP ", s.IfNotExists, s.Name)
-		p.optionalFields(s.Fields)
-		p.named(" KEY ", s.Key)
+		p.createLookup(s)
 	case *ast.CreateList:
 		p.createList(s)
 	case *ast.AlterList:

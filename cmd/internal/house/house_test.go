@@ -55,6 +55,7 @@ var floors = [][]string{
 	{"engine/tabular"},
 	{"engine/tabular/guard", "engine/tabular/workbook"},
 	{"engine/incremental/boundary"},
+	{"engine/exec/affinity"},
 	{"engine/exec/population", "engine/exec/rows", "engine/exec/groupby"},
 	{"engine/exec/eval", "engine/oracle"},
 	{"engine/exec/vector"},

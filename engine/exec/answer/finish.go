@@ -73,6 +73,9 @@ func (f *finisher) answer() (records []arrow.Record, err error) {
 	if err != nil {
 		return nil, err
 	}
+	if f.query.Stacked > 0 {
+		return f.stacked(slots)
+	}
 	b := gather.New(AnswerSchema(f.query), MaxBatchRows, MaxBatchBytes)
 	for len(slots) > 0 {
 		stride := slots[:min(len(slots), gather.Stride, b.Room())]

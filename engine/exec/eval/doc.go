@@ -50,8 +50,9 @@
 //
 //	compile, program*  from the plan to the tree; which blocks of events are read; plans of an older schema
 //	node_*             the kinds of nodes, each with the part of the compiler that makes it
-//	joint*             conditions that need several events of a contact together: sequences, WITHOUT, the last n
+//	joint*             conditions that need several events of a contact together: sequences, funnels, WITHOUT, the last n
 //	scalar_*           the path row by row
 //	values, input*     expressions on vectors, and what they read
+//	selection          the events of a selector, for a statement that reads them itself
 //	explain*           nodes that note their work
 package eval

@@ -43,6 +43,9 @@ func (c *compiler) input(x plan.Expr, in scope) (input, error) {
 		return c.contactInput(a, in), nil
 	case *plan.Call:
 		return c.callInput(x, in), nil
+	case *plan.FunnelStep:
+		f, err := c.funnelOf(x.Of)
+		return &funnelInput{f, x.Step}, err
 	case *plan.RelRef:
 		if x.Index < len(c.known) && c.known[x.Index].Codes != nil {
 			return c.contactInput(&codesInput{c.known[x.Index].Codes}, in), nil

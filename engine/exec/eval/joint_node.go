@@ -22,6 +22,12 @@ func (c *compiler) joint(x plan.Expr) (*joint, error) {
 	switch x := x.(type) {
 	case *plan.Sequence:
 		return c.sequence(x)
+	case *plan.FunnelStep:
+		f, err := c.funnelOf(x.Of)
+		if err != nil {
+			return nil, err
+		}
+		return f.joint, nil
 	case *plan.LastOf:
 		return c.lastOf(x)
 	case *plan.Did:

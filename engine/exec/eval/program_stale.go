@@ -20,6 +20,9 @@ func CheckSchema(q *plan.Query, now *schema.Schema) error {
 	for _, it := range q.Items {
 		c.walk(it.X)
 	}
+	for _, x := range q.Affinity.Reads() {
+		c.walk(x)
+	}
 	for _, x := range q.Group {
 		c.walk(x)
 	}
@@ -108,6 +111,8 @@ func (c *staleness) behaviour(x plan.Expr) {
 			c.selector(s.Sel)
 		}
 		c.window(x.Window)
+	case *plan.FunnelStep:
+		c.behaviour(x.Of)
 	case *plan.LastOf:
 		c.selector(x.Sel)
 		c.selector(x.Of)

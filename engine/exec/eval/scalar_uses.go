@@ -38,7 +38,7 @@ func (u *uses) walk(x plan.Expr) {
 		u.prop = true
 	case *plan.RelRef:
 		u.relatives = append(u.relatives, x.Index)
-	case *plan.Agg, *plan.Did, *plan.Nth, *plan.Sequence, *plan.LastOf:
+	case *plan.Agg, *plan.Did, *plan.Nth, *plan.Sequence, *plan.LastOf, *plan.FunnelStep:
 		u.contact = true
 		u.events = append(u.events, x)
 	case *plan.Call:

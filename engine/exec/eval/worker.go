@@ -53,6 +53,8 @@ type scratch struct {
 
 	sums []*keptSums // by slot
 
+	funnel *funnelRun // nil until a funnel is asked
+
 	postings []posting // of the values that a setLeaf asks for
 
 	lasts   [fewRows + 64]int64 // of existsFew
@@ -113,6 +115,7 @@ func (w *Worker) Close() {
 	w.lease.Release()
 	w.prog.leaves.Count(w.found)
 	s.Reset()
+	s.funnel.forget()
 	s.deep, s.srcAt, s.jointAt, s.fewAt, s.askerAt = 0, 0, 0, 0, 0
 	s.over, s.root, s.gathered.chunk = SourceCursor{}, Source{}, column.Chunk{}
 	clear(s.postings)
@@ -194,6 +197,7 @@ func (w *Worker) Begin(ctx context.Context) error {
 	w.Release(0)
 	w.ctx, w.deep, w.srcAt, w.jointAt, w.fewAt, w.askerAt, w.used = ctx, 0, 0, 0, 0, 0, 0
 	w.props.id = 0
+	w.funnel.forget()
 	for i := range w.memo {
 		w.memo[i].chunk = -1
 	}

@@ -21,7 +21,7 @@ type Single struct {
 
 // SingleOf returns what a plan is as a Single; nil if it asks for more.
 func SingleOf(q *plan.Query) *Single {
-	if q.Count || q.Grouped || q.From != 0 || q.Limit == 0 || q.Offset > 0 || len(q.Order)+len(q.Relatives) > 0 {
+	if q.Count || q.Grouped || q.Affinity != nil || q.From != 0 || q.Limit == 0 || q.Offset > 0 || len(q.Order)+len(q.Relatives) > 0 {
 		return nil
 	}
 	if _, ok := plan.IDEquals(q.Where); !ok {

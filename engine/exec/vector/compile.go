@@ -19,7 +19,7 @@ const maxNodes = 2048
 func IsInput(x plan.Expr) bool {
 	switch x := x.(type) {
 	case *plan.Attr, *plan.Prop, *plan.StepProp, *plan.RelRef, *plan.Agg, *plan.GroupRef, *plan.TotalRef, *plan.InSets,
-		*plan.Did, *plan.Nth, *plan.Sequence, *plan.LastOf, *plan.IsTrue, *plan.Member:
+		*plan.Did, *plan.Nth, *plan.Sequence, *plan.LastOf, *plan.FunnelStep, *plan.IsTrue, *plan.Member:
 		return true
 	case *plan.SetHas:
 		return isStoredSet(x.X)

@@ -49,7 +49,7 @@ var nodeTypes = byName(
 	&plan.SetCmp{}, &plan.Did{}, &plan.Nth{}, &plan.Agg{}, &plan.IsTrue{}, &plan.Member{}, &plan.GroupRef{}, &plan.TotalRef{},
 	&plan.Sequence{}, &plan.StepProp{}, &plan.LastOf{}, &plan.Look{}, &plan.RelRef{}, &plan.InSets{},
 	&plan.Top{}, &plan.Ntile{}, &plan.Overall{}, &plan.Same{}, &plan.History{},
-	&plan.OverRef{}, &plan.Statistic{}, &plan.Unnest{},
+	&plan.OverRef{}, &plan.Statistic{}, &plan.Unnest{}, &plan.FunnelStep{},
 )
 
 // lastConstants has the last constant of each enumeration. An evaluator might take a later one for its default case.

@@ -33,6 +33,8 @@ func (run *Run) Statement() string {
 	switch p := run.r.Float64(); {
 	case run.whole && p < 0.02:
 		return run.overlap()
+	case run.whole && p > 0.94:
+		return pick(run, []func() string{run.Funnel, run.Affinity, run.WaterfallValue})()
 	case p < 0.05:
 		return "COUNT " + run.illTyped()
 	case p < 0.55:

@@ -151,7 +151,7 @@ func (r *runner) eval(rest string) error {
 	case len(want) == 0:
 		return errors.New("the expectation is empty")
 	case want[0] == "rows":
-		return sameRows(table, got.Rows, strings.Contains(rest[:i], " ORDER BY ") || strings.Contains(rest[:i], " GROUP BY ") || strings.HasPrefix(rest, "OVERLAP "))
+		return sameRows(table, got.Rows, strings.Contains(rest[:i], " ORDER BY ") || strings.Contains(rest[:i], " GROUP BY ") || !strings.HasPrefix(rest, "SELECT "))
 	case want[0] == "none":
 		return sameIDs(nil, got.IDs)
 	case want[0] == "ids":

@@ -136,8 +136,14 @@ func (e *explainer) answer(b *branch) *branch {
 	if len(q.Order) > 0 {
 		b = b.add(join(e.order(), e.ordered()))
 	}
+	if q.Stacked > 0 {
+		b = b.add(fmt.Sprintf("funnel of %s, each the earliest event that fits", plural(uint64(q.Stacked), "step")))
+	}
 	if q.Grouped {
 		b = e.groups(b)
+	}
+	if q.Affinity != nil {
+		b = b.add(join("the best "+plural(uint64(q.Affinity.Partners), "partner")+" of each value", "one pass for the values, then as many for the pairs as memory demands"))
 	}
 	return b
 }
@@ -184,7 +190,7 @@ func (e *explainer) groups(b *branch) *branch {
 	if n := len(e.q.Overs); n > 0 {
 		b = b.add(plural(uint64(n), "window function") + " over the groups")
 	}
-	if e.q.Having != nil {
+	if e.q.Having != nil && e.q.Stacked == 0 {
 		b = b.add("having " + e.written(e.q.Having))
 	}
 	if len(e.q.Group) == 0 {

@@ -80,7 +80,9 @@ func (k *Keeper) CreateList(ctx context.Context, b Base, stmt *ast.CreateList) (
 // FillList makes a list: fill hands over its values with put, in as many calls as it likes. All of them are in it or,
 // after an error, there is no list.
 func (k *Keeper) FillList(ctx context.Context, b Base, stmt *ast.CreateList, fill func(put func([]string) error) error) (ListResult, error) {
-	key, replaced, err := k.beginList(ctx, b, stmt)
+	key, replaced, err := k.beginTable(ctx, b, stmt.Name, func(now *schema.Schema, opt bind.Options) (*schema.Table, error) {
+		return write.CreateList(stmt, now, opt)
+	})
 	if err != nil {
 		return ListResult{}, err
 	}
@@ -91,17 +93,25 @@ func (k *Keeper) FillList(ctx context.Context, b Base, stmt *ast.CreateList, fil
 		res.Values += done.Created
 		return err
 	})
+	if err := k.endTable(ctx, key, stmt.Replace, err); err != nil {
+		return ListResult{}, err
+	}
+	return res, nil
+}
+
+// endTable publishes a table that was filled, or drops it if filling it failed.
+func (k *Keeper) endTable(ctx context.Context, key tableKey, replace bool, err error) error {
 	if err == nil {
 		err = ctx.Err()
 	}
 	if err == nil {
 		// The outcome is waited for: cancelled on its way it could take effect when nobody cleans up any more.
-		_, err = k.node.PublishTable(context.WithoutCancel(ctx), key.base, key.id, stmt.Replace)
+		_, err = k.node.PublishTable(context.WithoutCancel(ctx), key.base, key.id, replace)
 	}
 	if err != nil {
-		return ListResult{}, k.abandon(ctx, key, err)
+		return k.abandon(ctx, key, err)
 	}
-	return res, nil
+	return nil
 }
 
 func rowsOf(values []string, remove bool) *tables.Change {
@@ -112,17 +122,17 @@ func rowsOf(values []string, remove bool) *tables.Change {
 	return ch
 }
 
-// beginList makes the list that is to be filled.
-func (k *Keeper) beginList(ctx context.Context, b Base, stmt *ast.CreateList) (key tableKey, replaced bool, err error) {
-	if err := k.dropLeftover(ctx, b, stmt.Name); err != nil {
+// beginTable makes the list or look-up that is to be filled.
+func (k *Keeper) beginTable(ctx context.Context, b Base, name ast.Ident, table func(*schema.Schema, bind.Options) (*schema.Table, error)) (key tableKey, replaced bool, err error) {
+	if err := k.dropLeftover(ctx, b, name); err != nil {
 		return key, false, err
 	}
 	_, err = k.change(context.WithoutCancel(ctx), b, func(now *schema.Schema, opt bind.Options) (*schema.Schema, error) {
-		t, err := write.CreateList(stmt, now, opt)
+		t, err := table(now, opt)
 		if err != nil {
 			return nil, err
 		}
-		_, replaced = now.Table(stmt.Name.Name, true)
+		_, replaced = now.Table(name.Name, t.List())
 		k.filling.set(key, false) // of an attempt under an older schema
 		key = tableKey{now.Base, t.ID}
 		k.filling.set(key, true)
@@ -147,7 +157,7 @@ func (k *Keeper) dropLeftover(ctx context.Context, b Base, name ast.Ident) error
 			continue
 		}
 		if k.filling.has(tableKey{sch.Base, t.ID}) {
-			return diag.New(diag.Conflict, name.At, "the list %s is being filled by another statement", phrase.Name(name.Name)).
+			return diag.New(diag.Conflict, name.At, "the %s %s is being filled by another statement", map[bool]string{true: "list", false: "look-up"}[t.List()], phrase.Name(name.Name)).
 				WithHint("let it finish, or end it: SHOW QUERIES, KILL")
 		}
 		if err := k.node.DropBuildingTable(ctx, sch.Base, t.ID); err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -23,6 +24,21 @@ func (k *Keeper) CreateLookup(ctx context.Context, b Base, stmt *ast.CreateLooku
 		return withTable(now, t), nil
 	})
 	return err
+}
+
+// FillLookup makes the look-up of CREATE LOOKUP … AS AFFINITY. It has all the rows or, after an error, the old look-up stays.
+func (k *Keeper) FillLookup(ctx context.Context, b Base, stmt *ast.CreateLookup, a *plan.Affinity, rows []tables.Row) (replaced bool, err error) {
+	key, replaced, err := k.beginTable(ctx, b, stmt.Name, func(now *schema.Schema, opt bind.Options) (*schema.Table, error) {
+		return write.AffinityLookup(stmt, a, now, opt)
+	})
+	if err != nil {
+		return false, err
+	}
+	defer k.filling.set(key, false)
+	if len(rows) > 0 {
+		_, err = k.node.ChangeRows(ctx, key.base, key.id, &tables.Change{Rows: rows})
+	}
+	return replaced, k.endTable(ctx, key, stmt.Replace, err)
 }
 
 // withTable returns the schema with a table, in place of the one with its id if there is one.

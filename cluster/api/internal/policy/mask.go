@@ -220,6 +220,10 @@ func (c *checker) expression(x ast.Expr) bool {
 		c.references(x.Names...)
 	case *ast.Transition:
 		c.references(x.Segment)
+	case *ast.Call:
+		if w, ok := x.Waterfall(); ok {
+			c.named(ast.KindWaterfall, w)
+		}
 	case *ast.GroupSets:
 		if c.references(x.Segments...); x.Waterfall != nil {
 			c.named(ast.KindWaterfall, *x.Waterfall)

@@ -30,13 +30,21 @@ func (p Policy) Permit(q *plan.Query) error {
 	if err := p.Mask.CheckPlan(q); err != nil || p.Roles.Has(auth.Read) {
 		return err
 	}
-	if !p.Roles.Has(auth.Count) || !q.Count && !q.Grouped {
-		return needsRead("a SELECT of single rows").WithHint("the role count allows COUNT, OVERLAP, and SELECT with GROUP BY or aggregates")
+	if !p.Roles.Has(auth.Count) || !q.Count && !q.Grouped && q.Affinity == nil {
+		return needsRead("a SELECT of single rows").WithHint("the role count allows COUNT, OVERLAP, FUNNEL, AFFINITY, and SELECT with GROUP BY or aggregates")
 	}
-	if err := p.CheckSingling(q); err != nil || p.Minimum == 0 || !q.Grouped {
+	if err := p.CheckSingling(q); err != nil || p.Minimum == 0 {
 		return err
 	}
-	return p.dropSmallGroups(q)
+	switch {
+	case q.Affinity != nil:
+		return p.dropRarePairs(q.Affinity)
+	case q.Stacked > 0:
+		p.hideSmallSteps(q)
+	case q.Grouped:
+		return p.dropSmallGroups(q)
+	}
+	return nil
 }
 
 // ErrIDs and ErrPopulation are the refusals of CheckSingling.
@@ -111,6 +119,9 @@ func eachNode(q *plan.Query, visit func(plan.Expr)) {
 	}
 	walk(&q.Where)
 	walk(&q.Having)
+	for _, x := range q.Affinity.Reads() {
+		walk(&x)
+	}
 	walk(&q.Qualify)
 	for i := range q.Overs {
 		for _, x := range q.Overs[i].Exprs() {

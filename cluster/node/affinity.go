@@ -1,0 +1,46 @@
+package node
+
+import (
+	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/reserve"
+	"github.com/musterdb/muster/query/diag"
+)
+
+// The fragments of an AFFINITY count together, as they find relatives. The first of them then has the whole answer.
+
+// wholeAnswer holds the records of an answer that needs no joining, until all fragments have ended.
+type wholeAnswer struct {
+	records []arrow.Record
+	bytes   int64
+	lease   reserve.Lease
+}
+
+func (j *joiner) keepWhole(rec arrow.Record) error {
+	w := &j.whole
+	for _, column := range rec.Columns() {
+		w.bytes += int64(column.Data().SizeInBytes())
+	}
+	if budget := answer.BudgetOf(j.query); w.bytes > budget {
+		return diag.New(diag.Limit, diag.Span{}, "the answer needs more than the statement's %d MiB of memory", budget>>20).WithHint("lower LIMIT")
+	}
+	rec.Retain()
+	w.records, w.lease.Account = append(w.records, rec), j.account
+	return w.lease.Cover(w.bytes)
+}
+
+// release drops the records. Their memory goes back with that of the task.
+func (w *wholeAnswer) release() {
+	for _, rec := range w.records {
+		rec.Release()
+	}
+	*w = wholeAnswer{}
+}
+
+func (w *wholeAnswer) send(emit func(arrow.Record) error) (err error) {
+	for i := 0; i < len(w.records) && err == nil; i++ {
+		err = emit(w.records[i])
+	}
+	return err
+}

@@ -1,0 +1,115 @@
+package bind
+
+import (
+	"slices"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/typing"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// funnelColumns follow the terms of GROUP BY in the answer to FUNNEL.
+var funnelColumns = []string{"step", "contacts", "median_time", "share_of_first", "share_of_previous"}
+
+// funnel binds FUNNEL as groups of contacts, each of which is answered as one row for each positive step.
+func (b *binder) funnel(q *plan.Query, s *ast.Funnel) error {
+	if err := checkFunnel(s.Sequence); err != nil {
+		return err
+	}
+	if err := b.head(q, s.Among, s.AsOf); err != nil {
+		return err
+	}
+	bound, err := b.expr(s.Sequence)
+	if err != nil {
+		return err
+	}
+	terms, err := b.funnelTerms(q, s.Group)
+	if err != nil {
+		return err
+	}
+	q.Grouped, q.Visible = true, len(terms)+len(funnelColumns)
+	sequence := bound.(*plan.Sequence)
+	var counts []plan.Expr
+	for i, step := range sequence.Steps {
+		if step.Not {
+			continue
+		}
+		took := &plan.FunnelStep{Of: sequence, Step: i}
+		counts = append(counts, addTotal(q, plan.Total{Fn: plan.TotalCount, X: took, T: plan.Of(schema.KindInt)}))
+		q.Items = append(append(q.Items, terms...), funnelRow(q, took, counts)...)
+	}
+	if q.Stacked = len(counts); len(terms) > 0 {
+		q.Having = &plan.Cmp{Op: plan.Gt, X: counts[0], Y: plan.IntConst(schema.KindInt, 0)}
+	}
+	return nil
+}
+
+func checkFunnel(x *ast.Sequence) error {
+	switch {
+	case x == nil || len(x.Steps) == 0 || x.Not || x.Never:
+		return diag.New(diag.Invalid, diag.Span{}, "FUNNEL takes steps that happened").WithHint("write FUNNEL (view THEN purchase)")
+	case x.Steps[len(x.Steps)-1].Not:
+		return diag.New(diag.Invalid, x.Steps[len(x.Steps)-1].At, "a funnel ends with an event that happened").
+			WithHint("leave NOT out: those who stopped are the difference between two rows; or write COUNT DID SEQUENCE (…)")
+	case x.Window != nil && x.Window.Kind == ast.WinEachOf:
+		return noEachOf(x.Window, "a funnel has one window").WithHint("write one FUNNEL for each window")
+	}
+	return nil
+}
+
+func addTotal(q *plan.Query, t plan.Total) plan.Expr {
+	q.Totals = append(q.Totals, t)
+	return &plan.TotalRef{Index: len(q.Totals) - 1, T: t.T}
+}
+
+// funnelRow returns the funnelColumns of a step. counts are the contacts of the steps so far, its own last.
+func funnelRow(q *plan.Query, took *plan.FunnelStep, counts []plan.Expr) []plan.Item {
+	n, share := len(counts), typing.Quotient(typing.QuotientDecimals)
+	shareOf := func(all plan.Expr) plan.Expr { return &plan.Arith{Op: plan.Div, X: counts[n-1], Y: all, T: share} }
+	var median, ofPrevious plan.Expr = &plan.Const{T: took.Type()}, &plan.Const{T: share}
+	if n > 1 {
+		median = addTotal(q, plan.Total{Fn: plan.TotalMedian, X: took, T: took.Type(), Percent: 50})
+		ofPrevious = shareOf(counts[n-2])
+	}
+	row := make([]plan.Item, len(funnelColumns))
+	for i, x := range []plan.Expr{plan.IntConst(schema.KindInt, int64(n)), counts[n-1], median, shareOf(counts[0]), ofPrevious} {
+		row[i] = plan.Item{Name: funnelColumns[i], X: x}
+	}
+	return row
+}
+
+// funnelTerms binds GROUP BY, and returns a column for each term.
+func (b *binder) funnelTerms(q *plan.Query, group []ast.Expr) (columns []plan.Item, err error) {
+	g := newGrouping(q, b.scope, nil)
+	for i, x := range group {
+		if err := tooWide(i+1, "GROUP BY", x.Span()); err != nil {
+			return nil, err
+		}
+		if l, ok := ast.Bare(x).(*ast.Literal); ok && l.Kind == ast.LitInt {
+			return nil, diag.New(diag.Invalid, l.At, "FUNNEL has no list of columns whose numbers GROUP BY could take").WithHint("name an attribute: GROUP BY country")
+		}
+		if err := b.addGroupTerm(g, &ast.Select{}, x); err != nil {
+			return nil, err
+		}
+		if len(q.Group) == len(columns) { // it was named before
+			continue
+		}
+		column := b.funnelTerm(g, x)
+		if slices.Contains(funnelColumns, column.Name) || slices.ContainsFunc(columns, func(c plan.Item) bool { return c.Name == column.Name }) {
+			column.Name = "group_" + column.Name
+		}
+		columns = append(columns, column)
+	}
+	return columns, nil
+}
+
+// funnelTerm returns the column of the term that was added last.
+func (b *binder) funnelTerm(g *grouping, x ast.Expr) plan.Item {
+	if _, ok := x.(*ast.GroupSets); ok {
+		return plan.Item{Name: g.sets.called[len(g.sets.called)-1], X: g.sets.name}
+	}
+	last := len(g.q.Group) - 1
+	return plan.Item{Name: itemName(ast.Item{X: x}), X: b.asDay(x, &plan.GroupRef{Index: last, T: g.q.Group[last].Type()})}
+}
