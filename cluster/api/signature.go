@@ -176,7 +176,7 @@ func questionIn(stmt ast.Stmt) ast.Stmt {
 
 // selectedColumns returns the columns that a select list has if its parameters have the advised types, or nil.
 func (x *execution) selectedColumns(sel *ast.Select, types map[string]schema.Type) *arrow.Schema {
-	bare := &ast.Select{Items: sel.Items, From: sel.From, Group: sel.Group}
+	bare := &ast.Select{Items: sel.Items, From: sel.From, As: sel.As, Distinct: sel.Distinct, Group: sel.Group}
 	x.req.Params = bind.UsedParameters(bare, x.req.Params)
 	for name, sample := range x.req.Params {
 		if t := types[name]; sample.Null() {

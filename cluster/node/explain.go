@@ -43,6 +43,7 @@ func (n *Node) Explain(ctx context.Context, q *plan.Query, sch *schema.Schema, a
 	if out.Rows += total.rows; !q.Count && q.Limit >= 0 {
 		out.Rows = min(out.Rows, uint64(q.Limit))
 	}
+	out.Rows -= min(out.Rows, uint64(q.Offset))
 	out.Explanation, out.Wall = *total.explanation, time.Since(began)
 	return out, nil
 }

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
@@ -208,22 +209,28 @@ func (b *binder) overRows(x *ast.Over) error {
 	case len(x.Partition)+len(x.Order) == 0 && x.Rows == nil && overall && len(x.Args) == 1:
 		return e.WithHint("write POPULATION(%s, %s%s)", x.Fn.Name, phrase.Expr(x.Args[0]), among)
 	}
-	return e.WithHint("make each contact a group with GROUP BY %s", phrase.List(rowNames(b.selecting)))
+	return e.WithHint("make each contact a group with GROUP BY %s", rowValues(b.selecting))
 }
 
-// rowNames returns id and the other names that the columns and the order of a statement over contacts use.
-func rowNames(s *ast.Select) []string {
+// rowValues returns id and the other values of a contact that the columns and the order of a statement use.
+func rowValues(s *ast.Select) string {
 	out, listed := []string{"id"}, aliases(s.Items)
 	rest := *s
 	rest.Where, rest.AsOf = nil, nil
-	ast.ReplaceColumns(ast.Expressions(&rest), func(n *ast.Name, inAggregate bool) ast.Expr {
-		name := ast.Dotted(n.Parts)
-		if _, alias := listed[name]; !alias && !inAggregate && len(out) < maxOvers && !slices.Contains(out, name) {
-			out = append(out, name)
-		}
-		return nil
-	})
-	return out
+	for _, x := range ast.Expressions(&rest) {
+		ast.Walk(x, func(x ast.Expr) bool {
+			switch x.(type) {
+			case *ast.Name, *ast.Aggregate, *ast.Did, *ast.InSegment:
+				text := phrase.Expr(x)
+				if _, alias := listed[text]; !alias && len(out) < maxOvers && !slices.Contains(out, text) {
+					out = append(out, text)
+				}
+				return false
+			}
+			return true
+		})
+	}
+	return strings.Join(out, ", ")
 }
 
 // qualify binds QUALIFY.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
 )
@@ -16,7 +17,7 @@ import (
 // the place of DISTINCT and ALL. s is not changed.
 func (b *binder) spelledOut(s *ast.Select) (*ast.Select, error) {
 	if b.abbreviates(s) {
-		w := speller{binder: b, from: s, aliases: map[string]ast.Expr{}, keepsTable: s.As != nil || b.scope.Table && s.MixesEvents(s.From.Name)}
+		w := speller{binder: b, from: s, aliases: map[string]ast.Expr{}, known: map[string]bool{}, keepsTable: b.keepsTable(s)}
 		if s = w.statement(); w.err != nil {
 			return nil, w.err
 		}
@@ -50,12 +51,19 @@ func (b *binder) abbreviates(s *ast.Select) (found bool) {
 	return found
 }
 
+// keepsTable says whether the table's name before a point may say more than that a column is of the row.
+func (b *binder) keepsTable(s *ast.Select) bool {
+	_, lookup := b.sch.Table(s.From.Name, false)
+	return s.As != nil || lookup || s.From.Name == names.Contact || b.scope.Table && s.MixesEvents(s.From.Name)
+}
+
 // speller writes out the names of one statement.
 type speller struct {
 	*binder
 	from       *ast.Select
 	aliases    map[string]ast.Expr // of the columns so far
-	keepsTable bool                // the table's name before a column says more than that it is of the row
+	known      map[string]bool     // whether a name is of the row; finding that it is not takes long
+	keepsTable bool
 	err        error
 }
 
@@ -104,7 +112,7 @@ func (w *speller) in(x ast.Expr, withAliases bool) ast.Expr {
 		name := n.Parts[0].Name
 		_, event := w.sch.Event(name)
 		meant := w.aliases[name]
-		if !withAliases || meant == nil || len(n.Parts) > 1 || inAggregate && event || w.knownName(n) || namesSets(w.from, name) || w.err != nil {
+		if !withAliases || meant == nil || len(n.Parts) > 1 || inAggregate && event || w.ofRow(n) || namesSets(w.from, name) || w.err != nil {
 			return nil
 		}
 		w.repeated += ast.Size(meant, maxNodes)
@@ -113,12 +121,22 @@ func (w *speller) in(x ast.Expr, withAliases bool) ast.Expr {
 	})
 }
 
+func (w *speller) ofRow(n *ast.Name) bool {
+	name := ast.Dotted(n.Parts)
+	known, asked := w.known[name]
+	if !asked {
+		known = w.knownName(n)
+		w.known[name] = known
+	}
+	return known
+}
+
 // unqualified returns x of table.x, or nil.
 func (w *speller) unqualified(n *ast.Name) *ast.Name {
 	if len(n.Parts) < 2 || n.Parts[0].Name != w.from.From.Name || w.keepsTable || w.isColumn(ast.Dotted(n.Parts)) {
 		return nil
 	}
-	if column := (&ast.Name{Parts: n.Parts[1:]}); w.knownName(column) {
+	if column := (&ast.Name{Parts: n.Parts[1:]}); w.ofRow(column) {
 		return column
 	}
 	return nil

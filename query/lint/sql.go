@@ -108,7 +108,7 @@ func ranksIn(xs ...ast.Expr) (out []rank) {
 			case *ast.Population:
 				by = x.X
 			}
-			if by != nil && conditionOverOthers(x) == nil {
+			if by != nil && conditionOverOthers(x) == nil && len(out) < maxWarnings {
 				out = append(out, rank{x.Span(), by})
 			}
 			return true

@@ -159,7 +159,7 @@ func (p *parser) quantified(x ast.Expr, op ast.Op) (ast.Expr, error) {
 	at := p.spanFrom(x)
 	switch among := ast.Bare(among).(type) {
 	case *ast.Param:
-		return &ast.In{X: x, Values: []ast.Expr{among}, Not: not, At: at}, nil
+		return &ast.In{X: x, Values: []ast.Expr{among}, Not: not, At: at.To(among.At)}, nil // as IN $1 ends, by which it is known for a list
 	case *ast.Call:
 		if among.Fn.Name == "set" && len(among.Args) > 0 {
 			return &ast.In{X: x, Values: among.Args, Not: not, At: at}, nil

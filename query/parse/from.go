@@ -125,7 +125,7 @@ func (p *parser) noJoin(left ast.Ident) error {
 }
 
 const noSubselect = "aggregates nest instead: SELECT avg(sum(purchase.amount)) FROM contacts, or SELECT count(purchase), count(*) FROM contacts GROUP BY 1; " +
-	"groups are tested by HAVING, and window functions by QUALIFY"
+	"first(purchase) and last(purchase) pick an event of each contact; groups are tested by HAVING, and window functions by QUALIFY"
 
 // subselect reads "(" SELECT items FROM source [ WHERE condition ] ")".
 func (p *parser) subselect() (*ast.Select, error) {
@@ -338,11 +338,17 @@ func (p *parser) subselectHint() string {
 	}
 	total, _ := s.Items[0].X.(*ast.Aggregate)
 	switch ofContacts := s.From.Name == contactsTable; {
-	case ofContacts && total != nil && total.Argument() != nil && !total.Distinct:
+	case ofContacts && total != nil && (total.Star || total.Argument() != nil) && !total.Distinct:
+		if column = "id"; !total.Star {
+			column = shorten(print.Expr(total.Argument()), maxHint)
+		}
 		if where != "" {
 			where = " AMONG " + where
 		}
-		return "write POPULATION(" + total.Fn.Name + ", " + shorten(print.Expr(total.Argument()), maxHint) + where + ")"
+		return "write POPULATION(" + total.Fn.Name + ", " + column + where + "), and beside aggregates max(…) round it"
+	case total != nil:
+		return "over one contact's events write count(" + print.Name(s.From) + ") and the like, and over all groups sum(count(*)) OVER (); " +
+			"else this takes two statements: ask the subselect first, and put in its answer"
 	case ofContacts && wordOf(before) == lex.In && column == "id" && where != "":
 		return "write contact " + map[bool]string{true: "NOT "}[not] + "IN (" + where + ")"
 	case !ofContacts && wordOf(before) == lex.In && column == "contact":

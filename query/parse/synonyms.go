@@ -27,6 +27,7 @@ var synonyms = map[string]string{
 	"count_if/1": "count(*) FILTER (WHERE $1)", "countif/1": "count(*) FILTER (WHERE $1)",
 	"bool_or/1": "max($1 = TRUE)", "bool_and/1": "min($1 = TRUE)", "date/1": "CAST($1 AS DATE)", "to_date/1": "CAST($1 AS DATE)",
 	"to_date/2": "CAST(parse_date($1, $2) AS DATE)", "current_date/0": "today()", "current_timestamp/0": "now()",
+	"date_add/2": "$1 + $2", "date_sub/2": "$1 - $2",
 	"quarter/1": timeParts["quarter"], "minute/1": timeParts["minute"],
 }
 
@@ -208,6 +209,9 @@ func (p *parser) written(text string, at diag.Span, args ...ast.Expr) (ast.Expr,
 		used[i] = true
 		return bracketed(args[i])
 	})
+	if sum, ok := x.(*ast.Binary); ok {
+		withSign(sum)
+	}
 	return bracketed(x), err
 }
 

@@ -10,7 +10,7 @@ import (
 
 // sqlNumber is a function of a number that no product of it can make too large.
 func (run *Run) sqlNumber(pl place, sub func() string) string {
-	switch run.r.IntN(6) {
+	switch run.r.IntN(7) {
 	case 0:
 		return "(" + sub() + " % " + pick(run, []string{"3", "-2", "0.7", "0", sub()}) + ")"
 	case 1:
@@ -19,6 +19,8 @@ func (run *Run) sqlNumber(pl place, sub func() string) string {
 		return pick(run, []string{"sqrt(", "ln(", "p_value("}) + sub() + ")"
 	case 3:
 		return "extract(" + pick(run, []string{"quarter", "dow", "week", "doy", "minute"}) + " FROM " + run.timeOf(pl) + ")"
+	case 4:
+		return "CAST(least(greatest(" + sub() + ", -1000000), 1000000) AS " + pick(run, []string{"INT", "NUMERIC(12, 1)", "FLOAT"}) + ")"
 	}
 	return pick(run, []string{"floor(", "ceil("}) + sub() + ")"
 }

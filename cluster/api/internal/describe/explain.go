@@ -132,6 +132,9 @@ func (e *explainer) answer(b *branch) *branch {
 	if q.Limit >= 0 && len(q.Order) == 0 {
 		text += fmt.Sprintf(", the first %s", rows(uint64(q.Limit)))
 	}
+	if q.Offset > 0 {
+		text += fmt.Sprintf(", less the first %s", rows(uint64(q.Offset)))
+	}
 	b = b.add(join(text, e.ifRun(rows(e.facts.Rows))))
 	if len(q.Order) > 0 {
 		b = b.add(join(e.order(), e.ordered()))
