@@ -9,7 +9,7 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// over is a window function. It looks at all groups anew for each of them.
+// over is a window function. It looks at the whole frame anew for each group.
 func (c *compiler) over(e *ast.Over, sc scope) (node, error) {
 	if sc.g == nil || sc.g.early {
 		return node{}, diag.New(diag.Invalid, e.At, "a window function stands in the list, QUALIFY or ORDER BY of groups")
@@ -32,8 +32,28 @@ func (c *compiler) over(e *ast.Over, sc scope) (node, error) {
 		}
 		keys = append(keys, sortKey{node: n, desc: term.Desc, nullsFirst: term.NullsFirst})
 	}
+	for i := range args {
+		args[i].ev = remembered(args[i].ev)
+	}
 	t, value, err := c.overFunction(e, args)
-	return node{t: t, ev: func(en *env) val { return value(en, placeOf(en, keys, len(e.Partition))) }}, err
+	var places map[*env]place
+	return node{t: t, ev: func(en *env) val {
+		if places == nil {
+			places = placesOf(en.peers, keys, len(e.Partition))
+		}
+		return value(en, places[en])
+	}}, err
+}
+
+// remembered computes a value once for each group.
+func remembered(ev func(*env) val) func(*env) val {
+	known := map[*env]val{}
+	return func(en *env) val {
+		if _, ok := known[en]; !ok {
+			known[en] = ev(en)
+		}
+		return known[en]
+	}
 }
 
 // place is where a group stands among those of its partition.
@@ -44,27 +64,34 @@ type place struct {
 	ranksAhead int
 }
 
-func placeOf(en *env, keys []sortKey, partition int) (p place) {
-	of := map[*env][]val{}
-	for _, g := range en.peers {
+func placesOf(groups []*env, keys []sortKey, partition int) map[*env]place {
+	of, places := map[*env][]val{}, map[*env]place{}
+	for _, g := range groups {
 		for _, k := range keys {
 			of[g] = append(of[g], k.ev(g))
 		}
 	}
-	for _, g := range en.peers {
-		if compareKeys(keys[:partition], of[g], of[en]) == 0 {
-			p.rows = append(p.rows, g)
+	sorted := slices.Clone(groups)
+	slices.SortStableFunc(sorted, func(a, b *env) int { return compareKeys(keys, of[a], of[b]) })
+	runs := func(rows []*env, by []sortKey) (out [][]*env) {
+		for i, g := range rows {
+			if i == 0 || compareKeys(by, of[rows[i-1]], of[g]) != 0 {
+				out = append(out, nil)
+			}
+			out[len(out)-1] = append(out[len(out)-1], g)
+		}
+		return out
+	}
+	for _, rows := range runs(sorted, keys[:partition]) {
+		first := 0
+		for ahead, peers := range runs(rows, keys) {
+			for i, g := range peers {
+				places[g] = place{rows, first + i, [2]int{first, first + len(peers)}, ahead}
+			}
+			first += len(peers)
 		}
 	}
-	slices.SortStableFunc(p.rows, func(a, b *env) int { return compareKeys(keys, of[a], of[b]) })
-	p.at = slices.Index(p.rows, en)
-	for i, g := range p.rows {
-		way := compareKeys(keys, of[g], of[en])
-		p.peers[0] += boolToInt(way < 0)
-		p.peers[1] += boolToInt(way <= 0)
-		p.ranksAhead += boolToInt(way < 0 && (i == 0 || compareKeys(keys, of[p.rows[i-1]], of[g]) != 0))
-	}
-	return p
+	return places
 }
 
 func (p place) frame(f *ast.Frame) []*env {
