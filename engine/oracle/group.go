@@ -71,7 +71,13 @@ func (c *compiler) groupedRows(s *ast.Select, src source, clock int64) (Answer, 
 	list, later := src.scope, src.scope
 	list.g = g
 	later.g = &grouping{row: g.row, terms: g.terms, aliases: s.Items}
-	sel, err := c.selection(s, list, later)
+	ordered := *s
+	for _, o := range s.QualifiedOrder() {
+		if n, err := c.expr(o.X, later); err == nil && n.t.kind != kKey {
+			ordered.Order = append(ordered.Order, o)
+		}
+	}
+	sel, err := c.selection(&ordered, list, later)
 	if err != nil {
 		return Answer{}, err
 	}

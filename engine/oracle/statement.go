@@ -221,6 +221,9 @@ func showsDays(e ast.Expr) bool {
 	for p, ok := e.(*ast.Paren); ok; p, ok = e.(*ast.Paren) {
 		e = p.X
 	}
+	if o, ok := e.(*ast.Over); ok {
+		return o.Picks() && showsDays(o.Args[0])
+	}
 	if f, ok := e.(*ast.Filtered); ok {
 		return showsDays(f.X)
 	}

@@ -137,3 +137,51 @@ func (q *Select) MixesEvents(alias string) (mixes bool) {
 	}
 	return mixes
 }
+
+// QualifiedOrder returns the order that a statement with QUALIFY has without ORDER BY: by the partitions and the order of the first window
+// function that QUALIFY asks, itself or by an alias. It is nil for any other statement.
+func (q *Select) QualifiedOrder() (order []OrderItem) {
+	if q.Qualify == nil || len(q.Order) > 0 {
+		return nil
+	}
+	var first *Over
+	find := func(x Expr) bool {
+		if over, ok := x.(*Over); ok && first == nil {
+			first = over
+		}
+		return first == nil
+	}
+	unseen := map[string]Expr{}
+	for _, i := range q.Items {
+		if i.Alias != nil {
+			unseen[i.Alias.Name] = i.X
+		}
+	}
+	Walk(q.Qualify, func(x Expr) bool {
+		if n, ok := x.(*Name); ok {
+			Walk(unseen[Dotted(n.Parts)], find)
+			delete(unseen, Dotted(n.Parts))
+		}
+		return find(x)
+	})
+	if first == nil {
+		return nil
+	}
+	for _, x := range first.Partition {
+		order = append(order, OrderItem{X: x})
+	}
+	order = append(order, first.Order...)
+	for i, o := range order {
+		order[i].X = &Paren{X: o.X, At: o.X.Span()} // which is no name or number of a column
+	}
+	return order
+}
+
+// Picks says whether the value of a window function is always one that its first argument has.
+func (x *Over) Picks() bool {
+	switch x.Fn.Name {
+	case "lag", "lead", "first_value", "min", "max":
+		return len(x.Args) == 1 || len(x.Args) == 2
+	}
+	return false
+}

@@ -145,7 +145,7 @@ func (b *binder) havingAndOrder(q *plan.Query, s *ast.Select) (err error) {
 	if err := b.qualify(q, s); err != nil {
 		return err
 	}
-	return b.orders(q, s)
+	return b.orders(q, b.withQualifiedOrder(s))
 }
 
 // addGroupTerm binds one term of GROUP BY: a column's number, an expression over rows, or an alias that is

@@ -245,6 +245,20 @@ func (b *binder) qualify(q *plan.Query, s *ast.Select) (err error) {
 	return err
 }
 
+// withQualifiedOrder returns a statement with the order that QUALIFY gives it, as far as the terms have one.
+func (b *binder) withQualifiedOrder(s *ast.Select) *ast.Select {
+	order := s.QualifiedOrder()
+	if order == nil {
+		return s
+	}
+	out := *s
+	out.Order = slices.DeleteFunc(order, func(o ast.OrderItem) bool {
+		e, err := b.expr(o.X)
+		return err != nil || !typing.Ordered(e.Type().Kind)
+	})
+	return &out
+}
+
 // noQualify is the error of QUALIFY in a statement that answers rows.
 func (b *binder) noQualify(x ast.Expr) error {
 	if _, err := b.expr(x); err != nil {

@@ -226,6 +226,8 @@ func cutToDays(x ast.Expr) bool {
 	switch x := ast.Bare(x).(type) {
 	case *ast.Aggregate:
 		return x.Arg != nil && (x.Fn.Name == "min" || x.Fn.Name == "max") && cutToDays(x.Arg)
+	case *ast.Over:
+		return x.Picks() && cutToDays(x.Args[0])
 	case *ast.Filtered:
 		return cutToDays(x.X)
 	case *ast.Call:

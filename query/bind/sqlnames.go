@@ -22,6 +22,9 @@ func (b *binder) spelledOut(s *ast.Select) (*ast.Select, error) {
 			return nil, w.err
 		}
 	}
+	if other := b.distinctInBrackets(s); other != nil {
+		s = other
+	}
 	if len(s.Group) == 1 && b.meansAll(s.Group[0], s) {
 		return b.groupedByColumns(s, false)
 	}
@@ -157,6 +160,22 @@ func namesSets(s *ast.Select, name string) bool {
 		sets, ok := x.(*ast.GroupSets)
 		return ok && (name == segmentColumn || sets.Alias != nil && sets.Alias.Name == name || sets.Waterfall != nil && sets.Waterfall.Name == name)
 	})
+}
+
+// distinctInBrackets returns SELECT DISTINCT a, b for SELECT DISTINCT(a), b, which as a total beside a value of rows would mean nothing.
+func (b *binder) distinctInBrackets(s *ast.Select) *ast.Select {
+	if len(s.Items) < 2 || len(s.Group) > 0 {
+		return nil
+	}
+	a, ok := s.Items[0].X.(*ast.Aggregate)
+	second, isName := s.Items[1].X.(*ast.Name)
+	if !ok || !isName || a.Fn.Name != "distinct" || a.Argument() == nil || len(a.Options)+len(a.Pick) > 0 || !b.isTotal(a) || !b.knownName(second) {
+		return nil
+	}
+	out := *s
+	out.Distinct, out.Items = true, slices.Clone(s.Items)
+	out.Items[0].X = a.Argument()
+	return &out
 }
 
 // meansAll says whether a term of GROUP BY is the word ALL.

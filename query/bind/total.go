@@ -145,6 +145,9 @@ func totalShape(x *ast.Aggregate) error {
 	switch {
 	case x.Star && name != "count":
 		return diag.New(diag.Invalid, x.At, "%s(*) is nothing; only rows can be counted", name).WithHint("write count(*)")
+	case !ok && name == "mode" && x.Argument() != nil:
+		return diag.New(diag.Invalid, x.At, "mode(…) takes a property of one contact's events").
+			WithHint("the most frequent value of rows is the answer of GROUP BY %s ORDER BY count(*) DESC LIMIT 1", phrase.Expr(x.Argument()))
 	case !ok && (name == "mode" || name == "largest" || name == "smallest" || name == "values"):
 		return diag.New(diag.Invalid, x.At, "%s(…) takes a property of one contact's events", name).
 			WithHint("the aggregates over rows are %s", totalNames)
@@ -153,6 +156,11 @@ func totalShape(x *ast.Aggregate) error {
 	case x.Distinct && name != "count" && name != "distinct":
 		return diag.New(diag.Invalid, x.At, "DISTINCT counts different values; there is no %s(DISTINCT …)", name).
 			WithHint("write count(DISTINCT %s)", phrase.Expr(totalArgument(x)))
+	case len(x.Options) == 1 && x.Distinct:
+		return diag.New(diag.Invalid, x.Options[0].Span(), "count(DISTINCT …) takes one argument").
+			WithHint("write count(DISTINCT concat(%s, '|', %s)) for the different pairs", phrase.Expr(totalArgument(x)), phrase.Expr(x.Options[0]))
+	case len(x.Options) > 0 && x.Distinct:
+		return diag.New(diag.Invalid, x.Options[0].Span(), "count(DISTINCT …) takes one argument").WithHint("join them into one: count(DISTINCT concat(a, '|', b, '|', c))")
 	case len(x.Options) > 0:
 		return diag.New(diag.Invalid, x.Options[0].Span(), "%s takes one argument", name).WithHint("write %s(%s)", name, phrase.Expr(totalArgument(x)))
 	case len(x.Pick) > 0:

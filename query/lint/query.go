@@ -62,7 +62,7 @@ func isPlainName(x ast.Expr) bool {
 
 // groups warns of groups that hold one row each, and of groups cut off in the order of their values.
 func (c *checker) groups(in scope, s *ast.Select, list selectList) {
-	u, hadSets := &unit{checker: c, scope: in}, false
+	u, hadSets, windows := &unit{checker: c, scope: in}, false, hasOver(s)
 	for _, g := range s.Group {
 		if sets, ok := g.(*ast.GroupSets); ok && !hadSets { // a second one is an error
 			c.hiddenGroup(s, list, sets)
@@ -73,14 +73,14 @@ func (c *checker) groups(in scope, s *ast.Select, list selectList) {
 		t, ok := u.typeOf(x)
 		switch name := key(x); {
 		case !ok:
-		case !in.behaviour && name == "id":
+		case !in.behaviour && name == "id" && !windows:
 			c.warn(g.Span(), "every contact is a group of its own", "leave GROUP BY out: SELECT answers one row for each contact")
 		case t.Kind == schema.KindTimestamp:
 			c.warn(g.Span(), fmt.Sprintf("%s is an instant, and nearly every one makes a group of its own", name),
 				fmt.Sprintf("write GROUP BY date_trunc('day', %s)", name))
 		}
 	}
-	if len(s.Group) > 0 && s.Limit != nil && len(s.Order) == 0 {
+	if len(s.Group) > 0 && s.Limit != nil && len(s.Order) == 0 && !windows {
 		c.warn(s.Limit.At, "without ORDER BY the groups come in the order of their values, and LIMIT leaves the first of them", "write ORDER BY 2 DESC before LIMIT, for example")
 	}
 }

@@ -38,6 +38,17 @@ func (c *checker) distinctInBrackets(s *ast.Select) {
 	c.warn(a.At, "distinct(…) is the number of different values", fmt.Sprintf("write count(DISTINCT %s) for that, or SELECT DISTINCT %[1]s without brackets for the values", short(a.Argument())))
 }
 
+func hasOver(s *ast.Select) (found bool) {
+	for _, x := range ast.Expressions(s) {
+		ast.Walk(x, func(x ast.Expr) bool {
+			_, over := x.(*ast.Over)
+			found = found || over
+			return !found
+		})
+	}
+	return found
+}
+
 func isCondition(x ast.Expr) bool {
 	switch x := ast.Bare(x).(type) {
 	case *ast.Between, *ast.In, *ast.Has, *ast.SubsetOf, *ast.InWindow, *ast.LastOf:

@@ -70,6 +70,10 @@ func (p *parser) castTo(x *ast.TryCast) (_ ast.Expr, err error) {
 		p.advance()
 		return intervalOf(l.Text, p.spanSince(l.At))
 	}
+	if p.is("TIME") || p.is("INTERVAL") {
+		return nil, syntax(spanOf(p.tok), "there is no cast to %s", strings.ToUpper(p.tok.Value)).
+			hint("the time of day is hour(x), or x - date_trunc('day', x); so many days are n * 1d")
+	}
 	first := strings.ToUpper(p.tok.Value)
 	name := sqlTypes[first+" "+strings.ToUpper(p.ahead(1).Value)]
 	x.Type.At = spanOf(p.tok)
@@ -192,6 +196,7 @@ func intervalOf(text string, at diag.Span) (ast.Expr, error) {
 	const mostParts = 7
 	rest, negative := strings.CutPrefix(strings.TrimSpace(strings.ToLower(text)), "-")
 	var sum ast.Expr
+	months := false
 	for n := 0; rest != "" || n == 0; n++ {
 		value, letters := splitMeasure(rest)
 		word, after, _ := strings.Cut(strings.TrimSpace(letters), " ")
@@ -203,6 +208,9 @@ func intervalOf(text string, at diag.Span) (ast.Expr, error) {
 		canonical, err := canonicalDuration(value, unit, text, at)
 		if err != nil {
 			return nil, err
+		}
+		if months = months || millis[unit] == 0; months && n > 0 {
+			return nil, syntax(at, "months have no fixed length, so an interval has them alone").hint("add the parts one after the other, as in x + 1mo + 2d")
 		}
 		var part ast.Expr = &ast.Literal{Kind: ast.LitDuration, Text: canonical, At: at}
 		if sum != nil {

@@ -117,6 +117,8 @@ func (p *parser) noJoin(left ast.Ident) error {
 		return f.hint("%s", noJoins)
 	case second == contactsTable:
 		return f.hint("contacts that share a value are counted by GROUP BY, and compared by COUNT OF SAME email (TRUE) > 1")
+	case first == second:
+		return f.hint("other events of the row's contact are asked by FROM %s AS e WHERE DID %[1]s WITHIN 7d AFTER e.time; what goes together by AFFINITY %[1]s.sku", first)
 	case first == contactsTable:
 		return f.hint("FROM %s has the attributes of each event's contact, as in contact.id; FROM contacts has DID %[1]s, DID NOT %[1]s, count(%[1]s) and sum(%[1]s.…)", second)
 	}

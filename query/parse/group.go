@@ -24,7 +24,7 @@ func (p *parser) groupTerm() (ast.Expr, error) {
 		return nil, p.expected("the name of a waterfall").hint("write GROUP BY WATERFALL rfm; several segments are GROUP BY SEGMENT (a, b)")
 	case (p.is("ROLLUP") || p.is("CUBE")) && isPunct(next, "("), p.is("GROUPING") && isWord(next, "SETS"):
 		return nil, syntax(spanOf(p.tok), "there is no %s", strings.ToUpper(p.tok.Value)).
-			hint("group by the columns themselves; sum(count(*)) OVER () has the whole, and sum(count(*)) OVER (PARTITION BY country) a subtotal")
+			hint("%s", noRollup)
 	case p.punct("*"):
 		return nil, p.expected("a column after GROUP BY").hint("write the columns one by one, or their numbers: GROUP BY 1, 2")
 	}

@@ -319,7 +319,7 @@ func (p *parser) assigned() (ast.Expr, error) {
 		x.Y, err = p.setOf()
 		return x, err
 	}
-	return p.sum()
+	return p.argumentValue()
 }
 
 // listAhead tells whether a bracket with several values or none stands n tokens ahead.

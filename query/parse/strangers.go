@@ -13,6 +13,8 @@ import (
 
 const noJoins = "there are no joins: contacts have DID purchase and sum(purchase.amount), an event has contact.country, and a table such as products is made by CREATE LOOKUP"
 
+const noRollup = "group by the columns alone; sum(count(*)) OVER () has the whole, and sum(count(*)) OVER (PARTITION BY country) a subtotal"
+
 // strangers are words after a complete value or clause.
 var strangers = map[string]string{
 	"JOIN": noJoins, "INNER": noJoins, "OUTER": noJoins, "CROSS": noJoins, "NATURAL": noJoins,
@@ -151,6 +153,8 @@ func strangerHint(p *parser) string {
 		return hint
 	}
 	switch {
+	case p.word == lex.With && isWord(p.ahead(1), "ROLLUP"):
+		return noRollup
 	case isPunct(p.tok, ":"):
 		return "write x::type, or CAST(x AS type)"
 	case p.word == lex.Left && isWord(p.ahead(1), "JOIN"), p.is("RIGHT"), p.is("FULL"):

@@ -173,6 +173,10 @@ func (p *parser) noOperand() error {
 		return f.hint("* stands in count(*) and alone in a select list")
 	case p.punct(")") && isPunct(p.prev(), "(") && isWord(p.passed(2), "COUNT"):
 		return f.hint("write count(*) for the rows, or count(x) for what is counted")
+	case p.punct(")") && isWord(p.passed(2), "MODE"):
+		return f.hint("a contact's is mode(purchase.category); that of rows is the answer of GROUP BY x ORDER BY count(*) DESC LIMIT 1")
+	case p.punct(".") && p.ahead(1).Type == tokInt:
+		return f.hint("write 0.%s", shorten(p.ahead(1).Value, maxShown))
 	case p.word == lex.In && isWord(p.ahead(1), "WATERFALL"):
 		return f.hint("each part of a waterfall is a segment: IN SEGMENT rfm.champion")
 	case p.punct(")"):
@@ -370,7 +374,7 @@ func (p *parser) caseOf() (ast.Expr, error) {
 		out.Whens = append(out.Whens, w)
 	}
 	if p.take(lex.Else) {
-		x, err := p.sum()
+		x, err := p.argumentValue()
 		if err != nil {
 			return nil, err
 		}
@@ -390,6 +394,6 @@ func (p *parser) when() (w ast.When, err error) {
 	if err = p.need(lex.Then, " after the condition of WHEN"); err != nil {
 		return w, err
 	}
-	w.Then, err = p.sum()
+	w.Then, err = p.argumentValue()
 	return w, err
 }

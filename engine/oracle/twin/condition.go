@@ -104,7 +104,8 @@ func (b *Base) number(pl place) Pair {
 	of := func(x, y string) string { return fmt.Sprintf(form+"%.0[2]s", x, y) } // a form may leave the second out
 	switch b.r.IntN(6) {
 	case 5:
-		return Pair{"year(to_timestamp(" + x.Muster + " * 40000000 + 15000000))", "CAST(strftime('%Y', " + x.SQL + " * 40000000 + 15000000, 'unixepoch') AS INTEGER)"}
+		return Pair{"year(to_timestamp(" + x.Muster + " * 40000000 + 15000000))", b.either("CAST(strftime('%Y', "+x.SQL+" * 40000000 + 15000000, 'unixepoch') AS INTEGER)",
+			"year(epoch_ms(("+x.SQL+"::BIGINT * 40000000 + 15000000) * 1000))")}
 	case 0:
 		return same(b.pick("1", "2", "0", "-1"))
 	case 1:
