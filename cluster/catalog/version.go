@@ -89,7 +89,7 @@ var waterfalls = regexp.MustCompile(`\bwaterfall\(`)
 func hasNewWords(seg *schema.Segment) bool {
 	has := func(text string) bool {
 		return epochs.MatchString(text) || sqlWords.MatchString(text) || waterfalls.MatchString(text) ||
-			valueSets.MatchString(text) || len(seg.Tables) > 0 && pickedColumns.MatchString(text)
+			valueSets.MatchString(text) || len(seg.Tables) > 0 && pickedColumns.MatchString(text) || calculatesWithEvents(text, len(seg.Tables) > 0)
 	}
 	return seg.Attr == 0 && has(seg.Text) || slices.ContainsFunc(seg.Parts, func(p schema.Part) bool { return has(p.Text) })
 }

@@ -16,11 +16,11 @@ import (
 func mayFail(cond plan.Expr) (may bool) {
 	plan.Walk(cond, func(x plan.Expr) {
 		switch x := x.(type) {
-		case *plan.Arith, *plan.Neg, *plan.Call, *plan.Cast, *plan.AddCalendar:
+		case *plan.Arith, *plan.Neg, *plan.Call, *plan.Cast, *plan.AddCalendar, *plan.Leads:
 			may = true
 		case *plan.Agg:
 			totals := x.Fn == plan.AggSum || x.Fn == plan.AggAvg
-			may = may || totals && x.Prop.T.Kind != schema.KindInt && x.Prop.T.Kind != schema.KindDecimal
+			may = may || x.Arg != nil || x.Rank != nil || totals && x.Prop.T.Kind != schema.KindInt && x.Prop.T.Kind != schema.KindDecimal
 		default:
 			may = may || x == unbindable || triesPairs(x)
 		}

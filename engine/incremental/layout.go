@@ -61,6 +61,8 @@ func propsOf(x plan.Expr) []*plan.Prop {
 		return []*plan.Prop{x}
 	case *plan.StepProp:
 		return []*plan.Prop{x.Prop}
+	case *plan.Leads:
+		return []*plan.Prop{x.Key}
 	case *plan.LastOf:
 		return []*plan.Prop{x.SelOn, x.OfOn}
 	case *plan.Agg:

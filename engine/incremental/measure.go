@@ -42,6 +42,9 @@ const (
 
 // measure returns the shared form of an aggregate, nil if it is no measure.
 func (l *linker) measure(x *plan.Agg) *measure {
+	if x.Arg != nil {
+		return nil
+	}
 	m := &measure{fn: x.Fn}
 	switch x.Fn {
 	case plan.AggCount, plan.AggDays, plan.AggRecency:

@@ -55,6 +55,9 @@ func (l *linker) aggregate(x *plan.Agg) aggregate {
 			return scalar.Share(uint64(len(matching)), uint64(len(all)))
 		}
 	}
+	if x.Arg != nil || x.Rank != nil {
+		return l.computed(x, sel, &win)
+	}
 	var prop property
 	if x.Prop != nil {
 		prop = l.property(x.Prop)

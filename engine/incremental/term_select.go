@@ -16,6 +16,7 @@ type selector struct {
 	filter test  // nil takes all
 	whole  int   // the slot of its one type if it takes all events of that, else lacking
 	delay  int64 // ms: its terms look at no event that is younger
+	per    *per  // nil without PER. With it, the other fields are of the events before they are made one
 }
 
 // selectedType is one type of a selector's events.
@@ -40,10 +41,18 @@ func (l *linker) selector(x *plan.Selector, filter plan.Expr) *selector {
 }
 
 func (l *linker) delayedSelector(x *plan.Selector, filter plan.Expr, delay int64) *selector {
+	leads, isPer := filter.(*plan.Leads)
+	if isPer { // a new event changes the totals of an old one
+		delay = 0
+	}
 	key := fmt.Sprint(delay, " ", plan.String(&plan.Did{Sel: &plan.Selector{Events: x.Events, Filter: filter, Keep: x.Keep}}))
 	s := l.selectorByKey[key]
 	if s == nil {
-		s = l.newSelector(x, filter)
+		if isPer {
+			s = l.perSelector(leads)
+		} else {
+			s = l.newSelector(x, filter)
+		}
 		s.delay, l.selectorByKey[key] = delay, s
 	}
 	l.termsBySelector[s.number] = appendNew(l.termsBySelector[s.number], l.term)
@@ -85,9 +94,17 @@ func (c *contact) selected(s *selector) []eventcache.Event {
 
 func (c *contact) filtered(s *selector) []eventcache.Event {
 	list := &c.lists[s.number]
-	if list.visit == c.visit {
+	switch {
+	case list.visit == c.visit:
 		return list.events
+	case s.per != nil:
+		return c.leading(s, list)
 	}
+	return c.taken(s, list)
+}
+
+// taken returns the events of a selector's types that pass its filter. It notes them in the list unless they are all.
+func (c *contact) taken(s *selector, list *selected) []eventcache.Event {
 	taken := list.events[:0]
 	for i := range s.types {
 		t := &s.types[i]

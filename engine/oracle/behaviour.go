@@ -16,14 +16,13 @@ type selector struct {
 	filter node
 	now    int64 // the statement's own clock, by which KEEP is measured
 	object bool  // the types are of objects
+	per    *bundling
 }
 
 func (c *compiler) selector(s *ast.Selector, sc scope) (selector, error) {
 	out := selector{now: c.now}
 	switch {
-	case sc.table:
-		return out, diag.New(diag.Invalid, s.At, "a statement over an event looks at one event; write contact IN (DID ...)")
-	case sc.event:
+	case sc.event && !sc.table:
 		return out, diag.New(diag.Invalid, s.At, "within [...] one event is looked at")
 	case sc.noData:
 		return out, diag.New(diag.Invalid, s.At, "AS OF takes one instant, not events")
@@ -48,12 +47,13 @@ func (c *compiler) selector(s *ast.Selector, sc scope) (selector, error) {
 		out.types, out.object = append(out.types, et), et.Object
 	}
 	out.filter = constant(typ{kind: kBool}, boolean(true), s.At)
-	if s.Filter == nil {
-		return out, nil
+	if s.Filter != nil {
+		var err error
+		if out.filter, err = c.condition(s.Filter, scope{event: true, types: out.types, row: sc.row}); err != nil {
+			return out, err
+		}
 	}
-	var err error
-	out.filter, err = c.condition(s.Filter, scope{event: true, types: out.types})
-	return out, err
+	return c.withPer(out, s.Per)
 }
 
 // events returns the contact's events that the selector names, no later than the clock, in total order.
@@ -73,6 +73,9 @@ func (s selector) events(en *env) []*event {
 			out = append(out, e)
 		}
 		en.err = inner.err
+	}
+	if s.per != nil {
+		return s.per.leading(en, out)
 	}
 	return out
 }
@@ -226,18 +229,21 @@ func (c *compiler) aggregate(a *ast.Aggregate, sc scope) (node, error) {
 }
 
 // isTotal says whether the aggregate is over the statement's rows: count(*), an expression or an attribute;
-// in a statement over an event every aggregate is. count(name) is of an event, if there is one.
+// in a statement over an event a column. count(name) is of an event, if there is one.
 func (c *compiler) isTotal(a *ast.Aggregate, sc scope) (bool, error) {
-	if a.Sel == nil || sc.table {
-		return true, nil
+	if a.Sel == nil || sc.bundled {
+		return sc.bundled || len(c.mentions(a.Arg, sc)) == 0, nil
 	}
 	s := a.Sel
-	if s.Any || len(s.Events) != 1 || s.Filter != nil {
+	if s.Any || len(s.Events) != 1 || s.Filter != nil || s.Per != nil {
 		return false, nil
 	}
 	name, full := s.Events[0].Name, joinNames(append(slices.Clone(s.Events), a.Prop...))
 	_, isAttr := c.s().Attr(full)
 	et, isEvent := c.s().Event(name)
+	if sc.table {
+		return a.Window == nil && len(a.Pick) == 0 && (!isEvent || hasProperty(sc.types, full) || name == sc.row.name && len(a.Prop) > 0), nil
+	}
 	isAttr = isAttr || !isEvent && c.meansWaterfall(full, sc)
 	if isEvent && len(a.Prop) > 0 {
 		_, isEvent = propOf(et, joinNames(a.Prop))
@@ -254,7 +260,11 @@ func (c *compiler) isTotal(a *ast.Aggregate, sc scope) (bool, error) {
 }
 
 func (c *compiler) eventAggregate(a *ast.Aggregate, fn string, sc scope) (node, error) {
-	sel, err := c.selector(a.Sel, sc)
+	written, err := c.selectorOf(a, sc)
+	if err != nil {
+		return node{}, err
+	}
+	sel, err := c.selector(written, sc)
 	if err != nil {
 		return node{}, err
 	}
@@ -262,7 +272,7 @@ func (c *compiler) eventAggregate(a *ast.Aggregate, fn string, sc scope) (node, 
 	if err != nil {
 		return node{}, err
 	}
-	prop, err := c.aggregated(a, fn, sel)
+	prop, err := c.aggregated(a, fn, sel, sc)
 	if err != nil {
 		return node{}, err
 	}
@@ -271,12 +281,15 @@ func (c *compiler) eventAggregate(a *ast.Aggregate, fn string, sc scope) (node, 
 		return node{}, err
 	}
 	if fn == "share" {
-		if a.Sel.Filter == nil {
+		if s := a.Sel; s.Per == nil && s.Filter == nil || s.Per != nil && s.Per.Filter == nil {
 			return node{}, diag.New(diag.Invalid, a.At, "the share of all is 1")
 		}
 		return share(sel, win), nil
 	}
 	t, f, err := days.fold(fn, prop, a)
+	if err == nil && fn == "mode" && hasNumber(a) {
+		f, err = c.nthMode(a, prop, sel)
+	}
 	return node{t: t, ev: func(en *env) val {
 		r := win(en)
 		if r.none {
@@ -288,9 +301,12 @@ func (c *compiler) eventAggregate(a *ast.Aggregate, fn string, sc scope) (node, 
 
 // aggregated compiles the property that an aggregate reads: before the bracket, or for first and last
 // after it. The functions of whole events have none.
-func (c *compiler) aggregated(a *ast.Aggregate, fn string, sel selector) (node, error) {
+func (c *compiler) aggregated(a *ast.Aggregate, fn string, sel selector, sc scope) (node, error) {
+	if a.Arg != nil {
+		return c.calculated(a, fn, sel, sc)
+	}
 	if fn == "count" && a.Distinct && len(a.Prop) > 0 {
-		return c.property(sel.types, joinNames(a.Prop), a.At)
+		return c.propertyOrColumn(sel, a.Prop, a.At)
 	}
 	switch fn {
 	case "count", "days", "recency", "first", "last", "gap", "share":
@@ -305,16 +321,21 @@ func (c *compiler) aggregated(a *ast.Aggregate, fn string, sel selector) (node, 
 	if len(a.Prop) == 0 {
 		return node{}, diag.New(diag.Invalid, a.At, "%s takes a property of the event", fn)
 	}
-	if fn == "values" {
-		return c.propertyOrColumn(sel, a.Prop, a.At)
-	}
-	return c.property(sel.types, joinNames(a.Prop), a.At)
+	return c.propertyOrColumn(sel, a.Prop, a.At)
 }
 
 // propertyOrColumn compiles a property of the events or, if they have none of that name, a column of a look-up.
 func (c *compiler) propertyOrColumn(sel selector, parts []ast.Ident, at diag.Span) (node, error) {
 	has := func(et *schema.EventType) bool { _, ok := propOf(et, joinNames(parts)); return ok }
-	if t, ok := c.s().Table(parts[0].Name, false); ok && len(parts) > 1 && !slices.ContainsFunc(sel.types, has) {
+	name := joinNames(parts)
+	t, looksUp := c.s().Table(parts[0].Name, false)
+	if looksUp = looksUp && len(parts) > 1 && !slices.ContainsFunc(sel.types, has); looksUp {
+		name = t.Key
+	}
+	if sel.per != nil && name != sel.per.name && name != "time" && name != "contact" {
+		return node{}, diag.New(diag.Invalid, at, "the events that count as one have no single %q", name)
+	}
+	if looksUp {
 		return c.lookedUp(t, joinNames(parts[1:]), at, scope{types: sel.types})
 	}
 	return c.property(sel.types, joinNames(parts), at)
@@ -327,11 +348,7 @@ func (c *compiler) fold(fn string, prop node, a *ast.Aggregate) (typ, folder, er
 	if fn == "count" && prop.ev != nil {
 		fn = "distinct"
 	}
-	read := func(en *env, e *event) val {
-		inner := *en
-		inner.e = e
-		return prop.ev(&inner)
-	}
+	read := func(en *env, e *event) val { return en.readOf(prop, e) }
 	switch fn {
 	case "count":
 		return typ{kind: kInt}, func(_ *env, es []*event) val { return integer(int64(len(es))) }, nil

@@ -56,7 +56,7 @@ func (c *compiler) update(s *ast.Update) (int, error) {
 }
 
 func (c *compiler) deleteEvents(s *ast.DeleteEvents) (int, error) {
-	src, err := c.source(s.From)
+	src, err := c.source(s.From, nil)
 	if err == nil && !src.scope.table {
 		err = diag.New(diag.Invalid, s.From.At, "contacts are deleted one by one: DELETE CONTACT 'c1'")
 	}

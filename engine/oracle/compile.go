@@ -30,6 +30,7 @@ type env struct {
 	clock  int64
 	c      *contact
 	e      *event
+	row    *event   // of a statement over an event, also where e is another
 	chosen []*event // of a sequence's or WITHOUT's condition: the events chosen for the steps before
 	group  []*env   // of a group: its rows, each a contact or an event
 	keys   []val    // of a group: the values of its terms
@@ -68,6 +69,10 @@ type scope struct {
 	table  bool                // of a statement over an event
 	noData bool                // AS OF: only constants
 	g      *grouping           // outside the totals of a grouped statement
+
+	row     *alias    // the row of a statement over an event
+	arg     *argument // in the calculation of an aggregate of events
+	bundled bool      // behind PER, or behind the BY of a mode
 }
 
 // compiler checks a statement and makes closures of it.
@@ -124,6 +129,8 @@ func (c *compiler) dispatch(e ast.Expr, sc scope) (node, error) {
 		return c.filtered(e, sc)
 	case *ast.Over:
 		return c.over(e, sc)
+	case *ast.EventProp:
+		return c.eventProp(e, sc)
 	case *ast.Paren:
 		return c.expr(e.X, sc)
 	case *ast.Unary:
@@ -222,6 +229,14 @@ func joinNames(parts []ast.Ident) string {
 
 // name is a property inside […], elsewhere an attribute; contact.x inside […] is an attribute.
 func (c *compiler) name(n *ast.Name, sc scope) (node, error) {
+	switch {
+	case sc.arg != nil:
+		return c.nameInArgument(n, sc)
+	case sc.bundled && len(n.Parts) > 1 && len(sc.types) == 1 && n.Parts[0].Name == sc.types[0].Name:
+		return c.name(&ast.Name{Parts: n.Parts[1:]}, sc)
+	case sc.bundled && sc.g != nil:
+		return c.ofBundle(n, sc)
+	}
 	if sc.event && len(n.Parts) > 1 {
 		return c.dotted(n, sc)
 	}

@@ -13,6 +13,9 @@ type grouping struct {
 	terms   []term
 	aliases []ast.Item // where an alias has a meaning: HAVING and ORDER BY
 	early   bool       // window functions are not known yet: in HAVING, and in one of them
+
+	bundle *bundling // nil: the groups are those of the statement
+	per    bool      // the bundle is that of a PER
 }
 
 // term is one term of GROUP BY: an expression of a row.

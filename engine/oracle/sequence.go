@@ -118,6 +118,9 @@ func eventsAt(events []*event, chosen []int) []*event {
 
 // fits asks an event the selector's condition, which may look at the events chosen before.
 func (s selector) fits(en *env, e *event, chosen []*event) bool {
+	if s.per != nil {
+		return slices.Contains(s.events(en), e)
+	}
 	inner := *en
 	inner.e, inner.chosen = e, chosen
 	is := s.filter.ev(&inner).isTrue()
@@ -169,12 +172,15 @@ func (c *compiler) step(i int, s ast.Step, sc scope, seen []alias) (step, error)
 // selectorSeeing compiles a selector whose filter sees events under other names.
 func (c *compiler) selectorSeeing(s *ast.Selector, sc scope, seen []alias) (selector, error) {
 	bare := *s
+	if s.Per != nil {
+		return c.selector(s, sc)
+	}
 	bare.Filter = nil
 	out, err := c.selector(&bare, sc)
 	if err != nil || s.Filter == nil {
 		return out, err
 	}
-	out.filter, err = c.condition(s.Filter, scope{event: true, types: out.types, seen: seen})
+	out.filter, err = c.condition(s.Filter, scope{event: true, types: out.types, seen: seen, row: sc.row})
 	return out, err
 }
 
@@ -268,5 +274,7 @@ func enough(l *ast.LastOf, matched, all uint64) bool {
 func (en *env) readOf(x node, e *event) val {
 	inner := *en
 	inner.e = e
-	return x.ev(&inner)
+	v := x.ev(&inner)
+	en.err = inner.err
+	return v
 }

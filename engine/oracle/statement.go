@@ -121,7 +121,7 @@ type selection struct {
 }
 
 func (c *compiler) selectRows(s *ast.Select, clock int64) (Answer, error) {
-	src, err := c.source(s.From)
+	src, err := c.source(s.From, s.As)
 	if err != nil {
 		return Answer{}, err
 	}

@@ -33,7 +33,9 @@ func (c *compiler) aggregateWindow(a *ast.Aggregate, fn string, sc scope, sel se
 func checkOptions(a *ast.Aggregate, fn string) error {
 	wrong := diag.New(diag.Invalid, a.At, "these are not the options of %s", fn)
 	switch {
-	case fn == "largest" || fn == "smallest":
+	case a.By != nil && (fn != "mode" || !hasNumber(a)):
+		return wrong
+	case fn == "largest" || fn == "smallest" || fn == "mode" && hasNumber(a):
 		if len(a.Options) != 1 {
 			return wrong
 		}
@@ -52,7 +54,16 @@ func checkOptions(a *ast.Aggregate, fn string) error {
 	return nil
 }
 
-// optionOf is the whole number of largest and smallest.
+// hasNumber says whether the option of an aggregate is a number.
+func hasNumber(a *ast.Aggregate) bool {
+	if len(a.Options) == 0 {
+		return false
+	}
+	_, ok := a.Options[0].(*ast.Literal)
+	return ok
+}
+
+// optionOf is the whole number of largest, smallest and mode.
 func optionOf(a *ast.Aggregate) *big.Int {
 	n, _ := new(big.Int).SetString(a.Options[0].(*ast.Literal).Text, 10)
 	return n
@@ -61,7 +72,11 @@ func optionOf(a *ast.Aggregate) *big.Int {
 // share is the matching events ÷ all of the types, both in the window; null with none of the latter.
 func share(sel selector, win func(*env) reach) node {
 	all := sel
-	all.filter = constant(typ{kind: kBool}, boolean(true), diag.Span{})
+	if always := constant(typ{kind: kBool}, boolean(true), diag.Span{}); sel.per != nil {
+		all.per = &bundling{key: sel.per.key, value: always}
+	} else {
+		all.filter = always
+	}
 	return node{t: typ{kind: kDecimal, scale: 6, exact: true}, ev: func(en *env) val {
 		r := win(en)
 		if r.none {

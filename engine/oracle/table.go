@@ -14,7 +14,7 @@ type source struct {
 	rows  func(clock int64) []*env // in the order in which equal rows come
 }
 
-func (c *compiler) source(from ast.Ident) (source, error) {
+func (c *compiler) source(from ast.Ident, as *ast.Ident) (source, error) {
 	if from.Name == "contacts" {
 		return c.contacts(), nil
 	}
@@ -24,6 +24,9 @@ func (c *compiler) source(from ast.Ident) (source, error) {
 	}
 	sc := scope{event: true, table: true}
 	sc.types = append(sc.types, et)
+	if sc.row = (&alias{name: et.Name, types: sc.types}); as != nil {
+		sc.row.name = as.Name
+	}
 	return source{sc, func(clock int64) []*env {
 		return c.events(selector{types: sc.types, now: c.now, object: et.Object}, clock)
 	}}, nil
@@ -51,7 +54,7 @@ func (c *compiler) events(sel selector, clock int64) []*env {
 		}
 		for _, e := range all {
 			if (sel.object || e.ms <= clock) && sel.holds(e) {
-				out = append(out, &env{db: c.db, clock: clock, c: ct.c, e: e})
+				out = append(out, &env{db: c.db, clock: clock, c: ct.c, e: e, row: e})
 			}
 		}
 	}

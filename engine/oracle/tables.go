@@ -25,6 +25,11 @@ func (c *compiler) dotted(n *ast.Name, sc scope) (node, error) {
 	if t, ok := c.s().Table(first, false); ok {
 		found = append(found, func() (node, error) { return c.lookedUp(t, rest, n.Span(), sc) })
 	}
+	if len(found) == 0 && !hasProperty(sc.types, joinNames(n.Parts)) {
+		if x, ok, err := c.ofRow(n, sc); ok {
+			return x, err
+		}
+	}
 	if full := joinNames(n.Parts); len(found) == 0 || hasProperty(sc.types, full) {
 		found = append(found, func() (node, error) { return c.property(sc.types, full, n.Span()) })
 	}

@@ -29,6 +29,9 @@ func (c *compiler) total(a *ast.Aggregate, fn string, sc scope) (node, error) {
 	if err != nil {
 		return node{}, err
 	}
+	if sc.bundled {
+		x = asHeld(x)
+	}
 	if fn == "count" && a.Distinct {
 		fn = "distinct"
 	}

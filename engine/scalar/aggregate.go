@@ -34,7 +34,10 @@ func Share(matching, all uint64) (Value, error) {
 
 // Aggregator computes the aggregates over one contact's events that need the values of a property and not their order. It holds
 // scratch, and is of one goroutine.
-type Aggregator struct{ sorted []Value }
+type Aggregator struct {
+	sorted []Value
+	values []schema.Value // that are computed
+}
 
 // Of returns sum, avg, min, max, distinct, median, mode, largest, smallest or the set of the values of n events.
 func (g *Aggregator) Of(a *plan.Agg, n int, value func(i int) schema.Value) (Value, error) {
@@ -171,7 +174,7 @@ func total(a *plan.Agg, events int, value func(int) schema.Value) (Value, error)
 		return Value{}, nil
 	case float:
 		return floatTotal(&floats, n, a.Fn == plan.AggAvg)
-	case a.Fn == plan.AggSum && a.Prop.T.Kind == schema.KindDuration:
+	case a.Fn == plan.AggSum && a.T.Kind == schema.KindDuration:
 		v, ok := whole.Int64()
 		if !ok {
 			return Value{}, exact.ErrOverflow
@@ -181,6 +184,9 @@ func total(a *plan.Agg, events int, value func(int) schema.Value) (Value, error)
 		return Number(exact.Decimal(whole, scale)), nil
 	}
 	x, err := exact.Ratio(whole, exact.Uint(n), scale)
+	if err == nil && a.T.Kind == schema.KindDuration {
+		return Milliseconds(x)
+	}
 	return Number(x), err
 }
 

@@ -197,6 +197,8 @@ func (c *compiler) condition(x plan.Expr) (test, error) {
 		return c.setHas(x)
 	case *plan.SetCmp:
 		return c.setCmp(x)
+	case *plan.SetHolds:
+		return c.setHolds(x)
 	case *plan.Did:
 		return func(r Row) (Tri, error) { return known(r.Did(x)) }, nil
 	case *plan.Nth:
@@ -274,6 +276,8 @@ func (c *compiler) expression(x plan.Expr) (eval, error) {
 		return func(r Row) (Value, error) { return r.Agg(x) }, nil
 	case *plan.FunnelStep:
 		return funnelStep(x), nil
+	case *plan.Related:
+		return related(x), nil
 	case *plan.StepProp:
 		return ofStep(x), nil
 	case *plan.Look:

@@ -201,8 +201,9 @@ type Aggregate struct {
 	Distinct bool      // count(DISTINCT x)
 	Sel      *Selector `ast:"optional"`
 	Prop     []Ident   `ast:"optional"` // before the closing bracket
-	Arg      Expr      `ast:"optional"` // an argument that is no selector: sum(ltv * 2), sum(sum(…))
+	Arg      Expr      `ast:"optional"` // an argument that is no selector: sum(ltv * 2), sum(sum(…)), mode(hour(open.time))
 	Options  []Expr    `ast:"optional"` // after a comma: largest(x.p, 3); a bare STRICT is a Name
+	By       Expr      `ast:"optional"` // behind the options: mode(x.p, 2 BY sum(amount))
 	Pick     []Ident   `ast:"optional"` // after the closing bracket: first(x).time
 	Window   *Window   `ast:"optional"` // inside or after the brackets; the printer writes it inside
 	At       Span
@@ -240,6 +241,7 @@ type Selector struct {
 	Events []Ident `ast:"optional"` // empty for ANY EVENT
 	Any    bool
 	Filter Expr `ast:"optional"` // nil without brackets
+	Per    *Per `ast:"optional"`
 	At     Span
 }
 

@@ -40,7 +40,7 @@ func (x *Aggregate) Argument() Expr {
 	if x.Sel == nil {
 		return x.Arg
 	}
-	if x.Sel.Any || len(x.Sel.Events) != 1 || x.Sel.Filter != nil || x.Window != nil {
+	if x.Sel.Any || len(x.Sel.Events) != 1 || x.Sel.Filter != nil || x.Sel.Per != nil || x.Window != nil {
 		return nil
 	}
 	return &Name{Parts: append([]Ident{x.Sel.Events[0]}, x.Prop...)}
@@ -90,7 +90,7 @@ func ReplaceColumns[T any](tree T, replace func(n *Name, inAggregate bool) Expr)
 				out.X = ReplaceColumns(x.X, replace)
 				return &out
 			}
-		case *Did, *Nth, *Sequence, *LastOf, *HasObject:
+		case *Did, *Nth, *Sequence, *LastOf, *HasObject, *EventProp:
 			return x
 		}
 		return nil
@@ -123,7 +123,8 @@ func ClockFunction(n *Name) string {
 func (q *Select) MixesEvents(alias string) (mixes bool) {
 	other := func(x Expr) bool {
 		n, ok := x.(*Name)
-		mixes = mixes || ok && len(n.Parts) > 1 && n.Parts[0].Name != alias && n.Parts[0].Name != "contact"
+		_, selected := x.(*EventProp)
+		mixes = mixes || selected || ok && len(n.Parts) > 1 && n.Parts[0].Name != alias && n.Parts[0].Name != "contact"
 		return !mixes
 	}
 	for _, x := range Expressions(q) {

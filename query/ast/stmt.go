@@ -30,6 +30,7 @@ type OrderItem struct {
 type Select struct {
 	Items  []Item
 	From   Ident       // contacts, or an event type
+	As     *Ident      `ast:"optional"` // of events: what the row is called, so that From means those of its contact
 	Where  Expr        `ast:"optional"`
 	Group  []Expr      `ast:"optional"` // each an expression, an alias of the list or a 1-based column number
 	Having Expr        `ast:"optional"`
@@ -37,7 +38,6 @@ type Select struct {
 	Limit  *Literal    `ast:"optional"`
 	AsOf   Expr        `ast:"optional"`
 
-	As       *Ident `ast:"optional"` // the name of the row, if it is an event
 	Distinct bool
 	Qualify  Expr     `ast:"optional"` // of the groups that HAVING leaves, with their window functions
 	Offset   *Literal `ast:"optional"`

@@ -79,20 +79,23 @@ func partsOfBehaviour(x Expr, each func(...Expr)) {
 	switch x := x.(type) {
 	case *Aggregate:
 		if x.Sel != nil {
-			each(x.Sel.Filter)
+			each(x.Sel.Conditions()...)
 		}
 		each(x.Arg)
 		partsOfWindow(x.Window, each)
 		each(x.Options...)
+		each(x.By)
+	case *EventProp:
+		each(x.Sel.Conditions()...)
 	case *Did:
-		each(x.Sel.Filter)
+		each(x.Sel.Conditions()...)
 		partsOfWindow(x.Window, each)
 		if x.Without != nil {
-			each(x.Without.Sel.Filter)
+			each(x.Without.Sel.Conditions()...)
 			partsOfWindow(x.Without.Window, each)
 		}
 	case *Nth:
-		each(x.Sel.Filter)
+		each(x.Sel.Conditions()...)
 		partsOfWindow(x.Window, each)
 	default:
 		partsOfRelation(x, each)
@@ -103,13 +106,14 @@ func partsOfRelation(x Expr, each func(...Expr)) {
 	switch x := x.(type) {
 	case *Sequence:
 		for _, s := range x.Steps {
-			each(s.Sel.Filter)
+			each(s.Sel.Conditions()...)
 			partsOfWindow(s.Window, each)
 		}
 		each(ifParam(x.Spanning))
 		partsOfWindow(x.Window, each)
 	case *LastOf:
-		each(x.Sel.Filter, x.Of.Filter)
+		each(x.Sel.Conditions()...)
+		each(x.Of.Conditions()...)
 	case *InTop:
 		each(x.By, x.Among)
 	case *Ntile:
@@ -119,7 +123,7 @@ func partsOfRelation(x Expr, each func(...Expr)) {
 	case *Same:
 		each(x.Cond)
 	case *HasObject:
-		each(x.Sel.Filter)
+		each(x.Sel.Conditions()...)
 	case *Transition:
 		partsOfWindow(x.Window, each)
 	}

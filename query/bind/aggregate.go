@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/query/ast"
@@ -37,6 +38,9 @@ func (b *binder) aggregate(x *ast.Aggregate) (plan.Expr, error) {
 	case !ok:
 		return nil, diag.New(diag.Internal, x.Fn.At, "the binder does not know %s(…)", x.Fn.Name)
 	case x.Star, x.Sel == nil:
+		if mentions := b.mentions(x.Arg); len(mentions) > 0 {
+			return b.computedAggregate(x, fn, mentions)
+		}
 		return nil, b.noTotalHere(x)
 	}
 	if x.Distinct {
@@ -48,7 +52,7 @@ func (b *binder) aggregate(x *ast.Aggregate) (plan.Expr, error) {
 	if err := b.aggregateShape(x, fn); err != nil {
 		return nil, err
 	}
-	return b.aggregateOf(x, fn)
+	return b.aggregateOf(x, fn, x.Sel)
 }
 
 // aggregateShape checks what stands in the brackets and after them.
@@ -82,7 +86,7 @@ func (b *binder) aggregateShape(x *ast.Aggregate, fn plan.AggFn) error {
 	case fn == plan.AggShare && len(x.Prop) > 0:
 		return diag.New(diag.Invalid, x.At, "share(…) takes events and the condition that a part of them fits").
 			WithHint("write share(%s[%s = …])", phrase.Short(sel), ast.Dotted(x.Prop))
-	case fn == plan.AggShare && x.Sel.Filter == nil:
+	case fn == plan.AggShare && x.Sel.Filter == nil && x.Sel.Per == nil, fn == plan.AggShare && x.Sel.Per != nil && x.Sel.Per.Filter == nil:
 		return diag.New(diag.Invalid, x.At, "the share of all events is 1").WithHint("write which part is meant: share(%s[…])", phrase.Short(sel))
 	case fn == plan.AggCount && len(x.Prop) > 0:
 		return diag.New(diag.Invalid, x.At, "count(…) counts events, not values").
@@ -95,7 +99,7 @@ func (b *binder) aggregateShape(x *ast.Aggregate, fn plan.AggFn) error {
 
 // attributeName returns the attribute's name that an aggregate's argument could be.
 func attributeName(x *ast.Aggregate) (string, bool) {
-	if x.Sel.Any || len(x.Sel.Events) != 1 || x.Sel.Filter != nil || x.Window != nil {
+	if x.Sel.Any || len(x.Sel.Events) != 1 || x.Sel.Filter != nil || x.Sel.Per != nil || x.Window != nil {
 		return "", false
 	}
 	return ast.Dotted(append([]ast.Ident{x.Sel.Events[0]}, x.Prop...)), true
@@ -189,8 +193,8 @@ func suggests(fn string, t schema.Type) bool {
 	return t.Numeric() || fn == "distinct" || fn == "mode"
 }
 
-func (b *binder) aggregateOf(x *ast.Aggregate, fn plan.AggFn) (plan.Expr, error) {
-	types, err := b.scope.Things(x.Sel)
+func (b *binder) aggregateOf(x *ast.Aggregate, fn plan.AggFn, sel *ast.Selector) (plan.Expr, error) {
+	types, err := b.scope.Things(sel)
 	if err != nil {
 		return nil, err
 	}
@@ -198,35 +202,55 @@ func (b *binder) aggregateOf(x *ast.Aggregate, fn plan.AggFn) (plan.Expr, error)
 	if err := b.options(x, out); err != nil {
 		return nil, err
 	}
-	if out.Sel, err = b.selected(x.Sel, types, nil); err != nil {
+	if out.Sel, err = b.selected(sel, types, nil); err != nil {
 		return nil, err
 	}
-	if out.Window, err = b.aggregateWindow(x, out, types); err != nil {
+	if out.Window, err = b.aggregateWindow(x, sel, out, types); err != nil {
 		return nil, err
 	}
-	parts := append(append([]ast.Ident(nil), x.Prop...), x.Pick...)
-	if len(parts) > 0 {
-		at := parts[0].At.To(parts[len(parts)-1].At)
-		if out.Prop, err = b.scope.Property(types, ast.Dotted(parts), at); err != nil {
-			return nil, err
-		}
-		if out.Prop == nil {
-			return b.lookedUp(x, out, types, &ast.Name{Parts: parts})
-		}
+	if err := b.aggregated(x, sel, types, out); err != nil {
+		return nil, err
 	}
-	if out.T, err = aggType(x, out); err == nil && fn == plan.AggRecency {
+	if look, ok := out.Arg.(*plan.Look); ok && x.Arg == nil && passesKeys(fn, look) {
+		return lookedUp(x, out, look)
+	}
+	if out.T, err = aggType(x, out); err != nil {
+		return nil, err
+	}
+	switch {
+	case fn == plan.AggRecency:
 		return b.recencyThen(out), nil
+	case fn == plan.AggMode:
+		return out, b.rank(x, sel, types, out)
+	case fn == plan.AggShare && sel.Per != nil:
+		return shareOfPer(out), b.again(x.At, 1, out)
 	}
-	return out, err
+	return out, nil
+}
+
+// aggregated binds what an aggregate takes of each event, if it takes something.
+func (b *binder) aggregated(x *ast.Aggregate, sel *ast.Selector, types []*schema.EventType, out *plan.Agg) error {
+	if x.Arg != nil {
+		return b.eventValue(x, sel, types, out)
+	}
+	parts := slices.Concat(x.Prop, x.Pick)
+	if len(parts) == 0 {
+		return nil
+	}
+	value, err := b.valueOfEvents(sel, types, &ast.Name{Parts: parts})
+	if out.Prop, _ = value.(*plan.Prop); out.Prop == nil {
+		out.Arg = value
+	}
+	return err
 }
 
 // aggregateWindow binds an aggregate's window, and the zone in which it counts days. Objects have none.
-func (b *binder) aggregateWindow(x *ast.Aggregate, out *plan.Agg, types []*schema.EventType) (w plan.Window, err error) {
+func (b *binder) aggregateWindow(x *ast.Aggregate, sel *ast.Selector, out *plan.Agg, types []*schema.EventType) (w plan.Window, err error) {
 	switch {
 	case names.OfObjects(types) && needsTime(out.Fn):
 		return w, timeless(x)
 	case names.OfObjects(types) && x.Window != nil:
-		return w, windowOfObjects(x, types[0])
+		return w, windowOfObjects(x, sel, types[0])
 	case names.OfObjects(types):
 		return b.wholeOf(), nil
 	case x.Window != nil && x.Window.Kind == ast.WinEachOf:
@@ -239,14 +263,14 @@ func (b *binder) aggregateWindow(x *ast.Aggregate, out *plan.Agg, types []*schem
 	return b.eventWindow(x.Window, types)
 }
 
-func windowOfObjects(x *ast.Aggregate, ev *schema.EventType) error {
+func windowOfObjects(x *ast.Aggregate, of *ast.Selector, ev *schema.EventType) error {
 	e := diag.New(diag.Invalid, x.Window.At, "%s are objects, which have no time and lie in no window", phrase.Name(ev.Name))
 	value := *x
 	value.Window = nil
 	if p, ok := ev.Prop(ast.Dotted(x.Prop)); ok && (p.Type.Kind == schema.KindDate || p.Type.Kind == schema.KindTimestamp) {
 		return e.WithHint("to test the value write %s", phrase.Expr(&ast.InWindow{X: &ast.Paren{X: &value}, Window: x.Window}))
 	}
-	if p, ok := dateOf(ev); ok && x.Sel.Filter == nil {
+	if p, ok := dateOf(ev); ok && of == x.Sel && of.Filter == nil {
 		date := &ast.Name{Parts: []ast.Ident{{Name: p}}}
 		sel := *x.Sel
 		sel.Filter = &ast.InWindow{X: date, Window: x.Window}
@@ -286,10 +310,13 @@ func eachOfAggregate(x *ast.Aggregate, fn plan.AggFn) error {
 	return noEachOf(x.Window, why).WithHint("join one comparison for each window with AND")
 }
 
-// options binds what follows a comma: the number of largest and smallest, STRICT of mode.
+// options binds what follows a comma: the number of largest, smallest and mode, STRICT of mode.
 func (b *binder) options(x *ast.Aggregate, out *plan.Agg) error {
 	name := x.Fn.Name
-	usage := name + "(" + phrase.Short(strings.TrimSuffix(print.Selector(x.Sel)+"."+ast.Dotted(x.Prop), ".")) + ", "
+	if x.By != nil && (out.Fn != plan.AggMode || len(x.Options) == 0) { // a tree in JSON may have it
+		return diag.New(diag.Invalid, x.By.Span(), "BY orders the values of mode(…), behind the number of the one that is wanted")
+	}
+	usage := name + "(" + phrase.Short(argumentText(x)) + ", "
 	switch out.Fn {
 	case plan.AggLargest, plan.AggSmallest:
 		if len(x.Options) != 1 {
@@ -300,9 +327,13 @@ func (b *binder) options(x *ast.Aggregate, out *plan.Agg) error {
 		if len(x.Options) == 0 {
 			return nil
 		}
-		if n, ok := x.Options[0].(*ast.Name); len(x.Options) > 1 || !ok || len(n.Parts) > 1 || !strings.EqualFold(n.Parts[0].Name, "STRICT") {
-			return diag.New(diag.Invalid, x.Options[0].Span(), "after the property mode takes STRICT only").
-				WithHint("write %sSTRICT) for null where several values are the most frequent", usage)
+		n, named := x.Options[0].(*ast.Name)
+		if !named && len(x.Options) == 1 {
+			return b.whichValue(x, out, usage)
+		}
+		if len(x.Options) > 1 || x.By != nil || !strings.EqualFold(ast.Dotted(n.Parts), "STRICT") {
+			return diag.New(diag.Invalid, x.Options[0].Span(), "after the property mode takes a number or STRICT").
+				WithHint("write %s2) for the second most frequent value, or %[1]sSTRICT) for null where several are the most frequent", usage)
 		}
 		out.Strict = true
 		return nil
@@ -315,6 +346,14 @@ func (b *binder) options(x *ast.Aggregate, out *plan.Agg) error {
 		return e.WithHint("STRICT belongs to mode(…)")
 	}
 	return e.WithHint("several events stand in brackets: %s((open, click))", name)
+}
+
+// argumentText is what an aggregate is of, without its window.
+func argumentText(x *ast.Aggregate) string {
+	if x.Sel == nil {
+		return print.Expr(x.Arg)
+	}
+	return strings.TrimSuffix(print.Selector(x.Sel)+"."+ast.Dotted(slices.Concat(x.Prop, x.Pick)), ".")
 }
 
 func (b *binder) whichValue(x *ast.Aggregate, out *plan.Agg, usage string) error {
@@ -343,17 +382,17 @@ func aggType(x *ast.Aggregate, a *plan.Agg) (plan.Type, error) {
 	case plan.AggGap:
 		return plan.Type{Type: schema.Type{Kind: schema.KindDuration}, Quotient: true}, nil
 	}
-	t := a.Prop.T
+	t := a.Value().Type()
 	ok := true
 	switch a.Fn {
 	case plan.AggSum, plan.AggAvg:
-		ok = t.Numeric()
+		ok = t.Numeric() || t.Kind == schema.KindDuration
 	case plan.AggMin, plan.AggMax, plan.AggMedian, plan.AggLargest, plan.AggSmallest:
 		ok = typing.Ordered(t.Kind)
 	case plan.AggMode:
 		ok = t.Kind != schema.KindSet
 	case plan.AggValues:
-		return setOf(x, a.Prop.Name, t)
+		return setOf(x, t)
 	case plan.AggDistinct:
 		if t.Kind != schema.KindSet {
 			return plan.Of(schema.KindInt), nil
@@ -363,14 +402,18 @@ func aggType(x *ast.Aggregate, a *plan.Agg) (plan.Type, error) {
 	if !ok {
 		return t, noAggregate(x, a)
 	}
-	if a.Fn == plan.AggAvg && t.Kind != schema.KindFloat {
+	if t.Quotient = a.Fn == plan.AggAvg && t.Kind != schema.KindFloat; t.Quotient && t.Numeric() {
 		return typing.Quotient(int(t.Scale) + typing.QuotientDecimals), nil
 	}
 	return t, nil
 }
 
 func noAggregate(x *ast.Aggregate, a *plan.Agg) error {
-	t := a.Prop.T
+	t := a.Value().Type()
+	if a.Prop == nil || x.Sel == nil {
+		return diag.New(diag.Type, x.At, "there is no %s of %s, which is %s", x.Fn.Name, phrase.Short(argumentText(x)), t).
+			WithHint("sum and avg take numbers and durations; events that fit a condition are counted by count(x[…]) and share(x[…])")
+	}
 	sel, prop := phrase.Selector(x.Sel), phrase.Name(a.Prop.Name)
 	e := diag.New(diag.Type, x.At, "there is no %s of %s, which is %s", x.Fn.Name, prop, t)
 	if t.Kind == schema.KindText || t.Kind == schema.KindKey {

@@ -424,6 +424,7 @@ func (b *binder) has(x *ast.Has) (plan.Expr, error) {
 	}
 	out := &plan.SetHas{X: l, Mode: mode}
 	hasNull := false
+	var computed []plan.Expr
 	for _, v := range values {
 		c, ok := plan.AsConst(v.E)
 		switch {
@@ -431,13 +432,14 @@ func (b *binder) has(x *ast.Has) (plan.Expr, error) {
 			hasNull = true
 			continue
 		case !ok && v.E.Type().Kind == schema.KindText:
-			return nil, phrase.NotYet(v.X.Span(), "HAS with a value that is not a fixed text")
+			computed = append(computed, v.E)
+			continue
 		case !ok || c.Value.Kind != schema.KindText:
 			return nil, diag.New(diag.Type, v.X.Span(), "a set holds texts; %s", v.Describe()).WithHint("%s", phrase.AsText(v.X))
 		}
 		out.Values = append(out.Values, c.Value.S)
 	}
-	return withNull(out, hasNull), nil
+	return b.holding(x, out, hasNull, computed)
 }
 
 // noHas is the error of HAS behind what is no set; for a text it says how to compare it with the values that stand there.

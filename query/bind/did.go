@@ -20,13 +20,21 @@ func (b *binder) behaviour(x ast.Expr) (plan.Expr, error) {
 	switch b.scope.Kind {
 	case names.OfEvent:
 		if b.scope.Table {
-			return nil, b.behaviourInTable(x)
+			return b.behaviourInTable(x)
+		}
+		if b.scope.argument != nil {
+			return nil, b.behaviourInArgument(x)
 		}
 		return nil, diag.New(diag.Invalid, x.Span(), "inside […] a condition is about one event").
 			WithHint("put what the contact did outside the brackets and join it with AND")
 	case names.OfFile, names.OfConstant:
 		return nil, diag.New(diag.Invalid, x.Span(), "a contact's events cannot be asked for here")
 	}
+	return b.ofContactEvents(x)
+}
+
+// ofContactEvents binds what asks for events where that may be done.
+func (b *binder) ofContactEvents(x ast.Expr) (plan.Expr, error) {
 	switch x := x.(type) {
 	case *ast.Did:
 		return b.did(x)
@@ -70,16 +78,18 @@ func (b *binder) selected(s *ast.Selector, events []*schema.EventType, steps []n
 			out.Keep[ev.ID] = from
 		}
 	}
-	if s.Filter == nil {
-		return out, nil
-	}
-	sc := b.ofEvents(events, false)
+	sc := b.ofOthers(events)
 	sc.Steps = steps
 	err := b.within(sc, func() (err error) {
-		out.Filter, err = b.condition(s.Filter)
+		if s.Filter != nil {
+			out.Filter, err = b.condition(s.Filter)
+		}
 		return err
 	})
-	return out, err
+	if err != nil || s.Per == nil {
+		return out, err
+	}
+	return b.per(s.Per, out, events)
 }
 
 func (b *binder) did(x *ast.Did) (plan.Expr, error) {

@@ -70,6 +70,8 @@ func (b *binder) expr(x ast.Expr) (e plan.Expr, err error) {
 		return b.filtered(x)
 	case *ast.Over:
 		return b.over(x)
+	case *ast.EventProp:
+		return b.eventProp(x)
 	case *ast.Paren:
 		return b.expr(x.X)
 	case *ast.Unary:

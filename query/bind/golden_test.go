@@ -104,7 +104,7 @@ func baseOf(file string) *schema.Schema {
 	switch filepath.Base(file) {
 	case "segments.txt":
 		addSegments(sch)
-	case "sequences.txt", "windows.txt", "aggregates.txt", "objects.txt", "mistakes.txt":
+	case "sequences.txt", "windows.txt", "aggregates.txt", "objects.txt", "mistakes.txt", "related.txt":
 		addBehaviour(sch)
 	}
 	return sch

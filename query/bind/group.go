@@ -28,6 +28,7 @@ type grouping struct {
 	aliases  map[string]int       // of the list, the index in q.Items; nil while the list itself is bound
 	sets     *setsTerm            // SEGMENT (…) or WATERFALL; nil: neither
 	overs    []string             // the plan texts of q.Overs
+	bundle   *bundle              // nil: the groups are those of the statement
 	compared int                  // the work of finding terms: nodes bound and bytes of plans
 }
 
@@ -276,6 +277,9 @@ func shapeOf(x ast.Expr) shape {
 
 // nameInGroup binds a name that is no term of GROUP BY: an alias of the list, or an error.
 func (b *binder) nameInGroup(x *ast.Name) (plan.Expr, error) {
+	if b.scope.group.bundle != nil {
+		return b.nameInBundle(x)
+	}
 	if e, ok, err := b.nameOfSets(x); ok {
 		return e, err
 	}

@@ -1,42 +1,41 @@
 package bind
 
 import (
+	"slices"
+
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// lookedUp binds an aggregate of what is no property of its events, and may be a column of a look-up: last(buy).product.name. It is
-// the aggregate of the look-up's key, which is looked up afterwards, so only aggregates that pass keys on unchanged can have one.
-func (b *binder) lookedUp(x *ast.Aggregate, keys *plan.Agg, types []*schema.EventType, column *ast.Name) (plan.Expr, error) {
-	look, err := b.ofEvents(types, false).Column(column)
-	switch {
-	case err != nil:
-		return nil, err
-	case look == nil:
-		return nil, names.NoProperty(column.Span(), types, ast.Dotted(column.Parts))
-	case keys.Fn != plan.AggFirst && keys.Fn != plan.AggLast && keys.Fn != plan.AggValues:
-		return nil, diag.New(diag.Invalid, column.Span(), "%s(…) takes a property, and %s is a column of a look-up", x.Fn.Name, phrase.Expr(column)).
-			WithHint("first, last and values take such a column: last(%s).%s", phrase.Selector(x.Sel), phrase.Expr(column))
-	}
-	keys.Prop = look.Key.(*plan.Prop)
+// passesKeys says whether an aggregate of a column of a look-up can be that of the keys, which are looked up afterwards.
+func passesKeys(fn plan.AggFn, look *plan.Look) bool {
+	return fn == plan.AggFirst || fn == plan.AggLast || fn == plan.AggValues && look.Key.Type().Kind != schema.KindKey
+}
+
+// lookedUp binds such an aggregate: last(buy).product.name.
+func lookedUp(x *ast.Aggregate, keys *plan.Agg, look *plan.Look) (_ plan.Expr, err error) {
+	keys.Prop, keys.Arg = look.Key.(*plan.Prop), nil
 	if keys.T, err = aggType(x, keys); err != nil {
 		return nil, err
 	}
 	if look.Key = keys; keys.Fn == plan.AggValues {
-		look.T, err = setOf(x, ast.Dotted(column.Parts), look.T)
+		look.T, err = setOf(x, look.T)
 	}
 	return look, err
 }
 
 // setOf returns the type of values(…) of something of a type.
-func setOf(x *ast.Aggregate, name string, t plan.Type) (plan.Type, error) {
-	if t.Kind != schema.KindText && t.Kind != schema.KindInt {
-		return t, diag.New(diag.Type, x.At, "values(…) makes a SET of texts or whole numbers; %s is %s", phrase.Name(name), t).
-			WithHint("first(…) and last(…) give one value of any type")
+func setOf(x *ast.Aggregate, t plan.Type) (plan.Type, error) {
+	if t.Kind == schema.KindText || t.Kind == schema.KindInt {
+		return plan.Of(schema.KindSet), nil
 	}
-	return plan.Of(schema.KindSet), nil
+	name := phrase.Name(ast.Dotted(slices.Concat(x.Prop, x.Pick)))
+	if x.Arg != nil {
+		name = phrase.Expr(x.Arg)
+	}
+	return t, diag.New(diag.Type, x.At, "values(…) makes a SET of texts or whole numbers; %s is %s", name, t).
+		WithHint("first(…) and last(…) give one value of any type")
 }

@@ -23,6 +23,9 @@ func (b *binder) selectQuery(q *plan.Query, s *ast.Select) error {
 	if err := b.from(q, s.From); err != nil {
 		return err
 	}
+	if err := b.nameRow(s.As); err != nil {
+		return err
+	}
 	s, err := b.spelledOut(s)
 	if err != nil {
 		return err
@@ -120,6 +123,7 @@ func (b *binder) from(q *plan.Query, n ast.Ident) error {
 	if ev, ok := b.sch.Event(n.Name); ok {
 		q.From, q.KeepFrom = ev.ID, b.keptFrom(ev)
 		b.scope = b.ofEvents([]*schema.EventType{ev}, true)
+		b.scope.Row = &names.Row{Name: ev.Name, Event: ev}
 		return nil
 	}
 	return b.noTable(n)

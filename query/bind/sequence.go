@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/musterdb/muster/query/ast"
@@ -72,7 +73,7 @@ func (b *binder) stepNames(x *ast.Sequence) (steps []names.Step, all []*schema.E
 
 // stepOf is a step as the conditions of later ones see it: under the name after AS, or as the one event that it is over.
 func stepOf(i int, sel *ast.Selector, as *ast.Ident, events []*schema.EventType) names.Step {
-	out := names.Step{Index: i, Events: events}
+	out := names.Step{Index: i, Events: events, Per: sel.Per}
 	switch {
 	case as != nil:
 		out.Name, out.As = as.Name, true
@@ -90,6 +91,8 @@ func checkStep(s *ast.Step, i int, earlier []names.Step) error {
 	case i == 0 && s.Window != nil:
 		return diag.New(diag.Invalid, s.Window.At, "the window of a step counts from the step before it, and this is the first").
 			WithHint("write the window of the whole sequence after its brackets")
+	case s.Next && (s.Sel.Per != nil || slices.ContainsFunc(earlier, func(st names.Step) bool { return st.Per != nil })):
+		return diag.New(diag.Invalid, s.At, "NEXT goes by single events, and PER has made one of several").WithHint("leave NEXT out")
 	case s.Not && s.As != nil:
 		return diag.New(diag.Invalid, s.As.At, "a step with NOT has no event to name").WithHint("leave AS %s out", phrase.Name(s.As.Name))
 	case s.Window != nil && (s.Window.Kind != ast.WinWithin || s.Window.Zone != nil):
@@ -153,6 +156,9 @@ func (b *binder) lastOf(x *ast.LastOf) (plan.Expr, error) {
 		return nil, err
 	}
 	if out.OfOn, err = b.propertyOn(x.On, of); err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(names.PerHas(x.Sel.Per, out.SelOn, x.On.At), names.PerHas(x.Of.Per, out.OfOn, x.On.At)); err != nil {
 		return nil, err
 	}
 	if a, c := out.SelOn.T, out.OfOn.T; a != c {

@@ -69,35 +69,10 @@ func propExpr(ev *schema.EventType, p schema.Property) *plan.Prop {
 	return &plan.Prop{Name: p.Name, ByEvent: map[schema.EventID]schema.PropID{ev.ID: p.ID}, T: plan.Type{Type: p.Type}}
 }
 
-// behaviourInTable is the error of asking for a contact's events where the rows are events.
-func (b *binder) behaviourInTable(x ast.Expr) error {
-	ev := phrase.Name(b.scope.Events[0].Name)
-	a, ok := x.(*ast.Aggregate)
-	if ok && (a.Star || a.Sel == nil || b.isTotal(a)) {
-		return b.noTotalHere(a)
-	}
-	if ok && a.Sel.Filter == nil && len(a.Prop) > 0 && len(a.Sel.Events) == 1 && a.Sel.Events[0].Name == b.scope.Events[0].Name && totalFns[a.Fn.Name] != 0 {
-		return diag.New(diag.Invalid, x.Span(), "the rows are events of %s, whose properties have no name before them", ev).
-			WithHint("write %s(%s)", a.Fn.Name, phrase.Name(ast.Dotted(a.Prop)))
-	}
-	what := phrase.Expr(x)
-	if ok && len(a.Pick) > 0 && len(a.Sel.Events) == 1 {
-		name := phrase.Name(a.Fn.Name + "_" + a.Sel.Events[0].Name)
-		return diag.New(diag.Invalid, x.Span(), "the rows are events of %s; %s is one value of each contact", ev, what).
-			WithHint("keep it with the contacts, UPDATE contacts SET %s = %s WHERE TRUE, and write contact.%[1]s", name, what)
-	}
-	if ok {
-		what += " > …"
-	}
-	return diag.New(diag.Invalid, x.Span(), "the rows are events of %s; what else a contact did is asked by a condition over contacts", ev).
-		WithHint("write contact IN (%s)", what)
-}
-
 // contactIn binds contact IN (condition) of a statement over an event. ok is false where the brackets hold
 // values: what stands first in them decides by its type.
 func (b *binder) contactIn(x *ast.In) (e plan.Expr, ok bool, err error) {
-	n, isName := ast.Bare(x.X).(*ast.Name)
-	if !isName || len(n.Parts) != 1 || n.Parts[0].Name != names.Contact || b.scope.Kind != names.OfEvent || len(x.Values) == 0 {
+	if !isContact(x.X) || b.scope.Kind != names.OfEvent || len(x.Values) == 0 {
 		return nil, false, nil
 	}
 	first := ast.Bare(x.Values[0])

@@ -25,7 +25,7 @@ const totalNames = "count, count(DISTINCT …), sum, avg, median, p1 to p99, min
 // contact's events: count(*), a total of an expression, or of a name of the row.
 func (b *binder) isTotal(x *ast.Aggregate) bool {
 	if x.Star || x.Sel == nil {
-		return true
+		return len(b.mentions(x.Arg)) == 0
 	}
 	fn, ok := aggFns[x.Fn.Name]
 	if x.Distinct {
@@ -57,17 +57,18 @@ func (b *binder) mistyped(name string) bool {
 }
 
 // totalInTable says whether sum(a), sum(a.b) in a statement over an event is of a column; what is none is
-// sooner a mistyped column than another event, which cannot be asked there.
+// sooner a mistyped column than another event.
 func (b *binder) totalInTable(x *ast.Aggregate) bool {
 	name, _ := attributeName(x)
-	if _, lookup := b.sch.Table(x.Sel.Events[0].Name, false); lookup && len(x.Prop) > 0 {
+	if _, lookup := b.sch.Table(x.Sel.Events[0].Name, false); (lookup || x.Sel.Events[0].Name == b.scope.Row.Name) && len(x.Prop) > 0 {
 		return true
 	}
 	if _, ok := names.FindProp(b.scope.Events[0], name); ok || len(x.Prop) == 0 || x.Sel.Events[0].Name == names.Contact {
 		_, isEvent := b.sch.Event(x.Sel.Events[0].Name)
 		return ok || !isEvent
 	}
-	return false
+	_, isEvent := b.sch.Event(x.Sel.Events[0].Name)
+	return !isEvent
 }
 
 // total binds an aggregate over the rows of a group.
@@ -102,6 +103,9 @@ func (b *binder) total(x *ast.Aggregate) (plan.Expr, error) {
 		return nil, err
 	}
 	t.X = countable(t.Fn, t.X)
+	if b.scope.group.bundle != nil {
+		t.X = asHeld(t.X)
+	}
 	if t.T, err = typing.Total(x, arg, t); err != nil {
 		return nil, err
 	}
@@ -109,6 +113,9 @@ func (b *binder) total(x *ast.Aggregate) (plan.Expr, error) {
 		t.X = counted(t.X)
 	}
 	t.X = where(only, typing.Totalled(t))
+	if b.scope.group.bundle != nil {
+		t = bundleTotal(t)
+	}
 	return b.addTotal(t), nil
 }
 
@@ -182,6 +189,9 @@ func totalArgument(x *ast.Aggregate) ast.Expr {
 
 // behaviourInGroup binds what asks for events where a group is asked: a total, or an error.
 func (b *binder) behaviourInGroup(x ast.Expr) (plan.Expr, error) {
+	if b.scope.group.bundle != nil {
+		return b.totalInBundle(x)
+	}
 	a, isAggregate := x.(*ast.Aggregate)
 	if isAggregate && b.isTotal(a) {
 		return b.total(a)
@@ -189,6 +199,9 @@ func (b *binder) behaviourInGroup(x ast.Expr) (plan.Expr, error) {
 	e, err := b.inRow(x)
 	if err != nil {
 		return nil, err
+	}
+	if b.scope.Table {
+		return nil, b.notGrouped(x, e.Type())
 	}
 	what := phrase.Expr(x)
 	if isAggregate {

@@ -86,6 +86,7 @@ const (
 	pThing    // a name of the kind that the frame wants
 	pEach     // OF LAST n, after IN EACH
 	pEachUnit // PERIODS OF d or CALENDAR unit
+	pPer      // the property after PER
 	pPart     // the name of a part of a waterfall, or a colon
 
 	pBasketName // a property, after the point or the PER of AFFINITY
@@ -139,6 +140,7 @@ type frame struct {
 	ranked  bool // a value after BY: AMONG
 	steps   bool // a sequence: SPANNING
 	per     bool // the PER of AFFINITY was read
+	totals  bool // behind PER and the BY of a mode: totals of events that have one value
 	between bool // the AND of a BETWEEN is still to come
 	start   bool // nothing has been read since the bracket, the comma or the clause
 }

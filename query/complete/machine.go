@@ -16,15 +16,16 @@ type machine struct {
 	names Names
 	sch   *schema.Schema
 
-	heads  []string // the first words, while they make no statement yet
-	shape  []clause
-	clause int
-	inside int  // words of the clause's own that are still to come
-	copied bool // a SELECT in the brackets of COPY
-	table  *schema.EventType
-	frames []frame
-	items  []item // of the select list
-	pos    int    // the word being read
+	heads   []string // the first words, while they make no statement yet
+	shape   []clause
+	clause  int
+	inside  int  // words of the clause's own that are still to come
+	copied  bool // a SELECT in the brackets of COPY
+	table   *schema.EventType
+	rowName string // the alias of the table
+	frames  []frame
+	items   []item // of the select list
+	pos     int    // the word being read
 
 	unfinished string // what is missing of IF NOT EXISTS
 }
@@ -66,6 +67,7 @@ func (m *machine) findTable(words []word) *schema.EventType {
 		case m.isPunct(w, ";"):
 			return nil
 		case up == "FROM" && before != "DISTINCT" && before != "SEGMENT" && i+1 < len(words):
+			m.rowName = m.aliasIn(words[i+2:])
 			return m.event(m.name(words[i+1]))
 		}
 		before = up
@@ -257,7 +259,7 @@ func (m *machine) top() *frame { return &m.frames[len(m.frames)-1] }
 // expectsName tells whether every word is a name here, whatever it is called.
 func (m *machine) expectsName() bool {
 	switch m.top().phase {
-	case pDid, pNthEvent, pSegName, pTable, pName, pNew, pDot, pTarget, pAnyName, pStep, pWithout, pLastOf, pOnName, pObject, pSameName, pThing, pBasketName:
+	case pDid, pNthEvent, pSegName, pTable, pName, pNew, pDot, pTarget, pAnyName, pStep, pWithout, pLastOf, pOnName, pObject, pSameName, pThing, pBasketName, pPer:
 		return true
 	}
 	return false

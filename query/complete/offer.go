@@ -130,7 +130,9 @@ func (o *offers) condition(f *frame) bool {
 	case pAfter:
 		o.afterValue(f)
 	case pAggSel:
-		o.keywords("WITHIN,DURING,SINCE,BEFORE")
+		if o.keywords("WITHIN,DURING,SINCE,BEFORE"); len(f.path) == 1 && f.sel != nil {
+			o.keywords("PER")
+		}
 	case pDot:
 		o.afterPoint(f)
 	case pIs:

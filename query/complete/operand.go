@@ -121,7 +121,7 @@ func (o *offers) operands(f *frame) {
 		o.keywords("avg,sum,median,p75,stddev,count,min,max")
 		return
 	}
-	total := f.slot == slotHaving && f.role == roleCondition
+	total := f.slot == slotHaving && f.role == roleCondition || f.totals
 	if total {
 		o.functions(true)
 	}
@@ -163,7 +163,7 @@ func (o *offers) scopeNames(f *frame) {
 		o.contactNames()
 		return
 	}
-	if f.role == roleAggregate {
+	if o.inAggregate() {
 		o.eventNames()
 	}
 	attrs := o.sch.Attrs
@@ -194,6 +194,9 @@ func (o *offers) conditionStarts(f *frame) {
 		o.keywords("NOT")
 		if f.role == roleCondition && len(o.frames) == 1 {
 			o.keywords("contact IN (")
+		}
+		if f.role == roleCondition && o.table != nil {
+			o.keywords("DID,DID NOT")
 		}
 		return
 	}
@@ -270,6 +273,10 @@ func (o *offers) values(f *frame) {
 
 // aggregateArgument offers what stands in the brackets of count, sum and the like.
 func (o *offers) aggregateArgument(f *frame) {
+	if o.frames[len(o.frames)-2].totals {
+		o.properties(f.events, true)
+		return
+	}
 	switch f.fn {
 	case "count":
 		o.eventNames()
@@ -321,6 +328,7 @@ func (o *offers) afterPoint(f *frame) {
 		return
 	}
 	prefix := strings.Join(f.path, ".") + "."
+	o.properties(o.rowEvents(f.path[0]), false)
 	if ev := o.event(f.path[0]); ev != nil {
 		o.properties([]*schema.EventType{ev}, false)
 	}

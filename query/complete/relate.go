@@ -26,6 +26,8 @@ func (m *machine) relate(w word) bool {
 		}
 		m.selector(w, up)
 		f.whole()
+	case pPer:
+		f.phase, f.totals = f.ret, m.pos+1 < len(m.words) && m.isPunct(m.words[m.pos+1], "[")
 	case pTop:
 		f.phase = pTopBy
 	case pTopBy:
@@ -193,7 +195,7 @@ func (o *offers) relatedLast(f *frame) bool {
 		o.counts(&frame{phase: pCount})
 	case pOnWord:
 		o.keywords("ON")
-	case pOnName:
+	case pOnName, pPer:
 		o.declared(f.sel, false)
 	case pSame:
 		o.keywords("OF SAME,SAME")
@@ -215,7 +217,7 @@ func (o *offers) afterEvent(f *frame) {
 	}
 	o.keywords("WITHIN,AT LEAST,DURING,SINCE,BEFORE,AT MOST,EXACTLY,MORE THAN,FEWER THAN,ONCE,TWICE,ON AT LEAST,BETWEEN")
 	o.connectives(f)
-	o.keywords("WITHOUT,FOR ANY OF LAST,IN EACH OF LAST")
+	o.keywords("WITHOUT,FOR ANY OF LAST,IN EACH OF LAST,PER")
 }
 
 // ranking offers what follows a value in the brackets of ntile and POPULATION.

@@ -38,7 +38,7 @@ func (m *machine) read(w word) bool {
 	case pDid, pNever, pNthEvent, pAnyEvent, pAt, pThan, pOn, pCount, pTimes, pBetweenA, pBetweenAnd, pBetweenB:
 		return m.behaviour(w)
 	case pSteps, pStep, pClause, pSpanning, pWithout, pForMode, pOfLast, pLastOf, pOnWord, pOnName, pObject, pTop, pTopBy, pSame, pSameName, pSameOpen,
-		pThing, pEach, pEachUnit, pPart:
+		pThing, pEach, pEachUnit, pPart, pPer:
 		return m.relate(w)
 	case pWithin, pWithinUnit, pWindowEnd, pDuring, pLast, pUnit, pPeriod, pBefore, pAgo, pDuration, pTimeZone:
 		return m.window(w)
@@ -92,7 +92,7 @@ func (m *machine) push(w word) {
 	in := frame{role: f.role, slot: f.slot, events: f.events, phase: pOperand, start: true}
 	switch {
 	case m.text[w.Start] == '[':
-		in.role, in.events = roleFilter, f.sel
+		in.role, in.events, in.totals = roleFilter, f.sel, f.totals
 		if in.events == nil {
 			in.events = []*schema.EventType{}
 		}
@@ -193,6 +193,7 @@ func (m *machine) pop() {
 	f := m.top()
 	switch in.role {
 	case roleFilter: // the phase is what it was after the selector
+		f.totals = f.totals && f.role == roleFilter
 	case roleEvents:
 		m.popEvents(f, &in)
 	case roleSteps:
@@ -320,7 +321,7 @@ func (m *machine) operandWord(up string) (phase, bool) {
 	case "KNOWN":
 		return pKnown, m.nextIs("FOR")
 	case "HAS":
-		return pObject, f.cmp == nil && f.events == nil
+		return pObject, f.cmp == nil && (f.events == nil || m.table != nil && f.role != roleFilter)
 	case "NONE", "ALL", "COUNT":
 		return pSame, m.follows("OF")
 	case "ENTERED", "LEFT":
@@ -399,6 +400,9 @@ func (m *machine) resolve(f *frame, path []string) ref {
 	events := f.events
 	if events != nil && path[0] == "contact" && len(path) > 1 {
 		name, events = strings.Join(path[1:], "."), nil
+	}
+	if row := m.rowEvents(path[0]); row != nil && len(path) > 1 {
+		return property(row, strings.Join(path[1:], "."))
 	}
 	if events != nil {
 		return property(events, name)

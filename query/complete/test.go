@@ -12,7 +12,7 @@ func (m *machine) after(w word) bool {
 		m.afterPunct(w)
 		return true
 	}
-	if f.phase == pSel && (m.joined(m.upper(w)) || m.frequency(m.upper(w))) {
+	if m.summary(m.upper(w)) || f.phase == pSel && (m.joined(m.upper(w)) || m.frequency(m.upper(w))) {
 		return true
 	}
 	switch up := m.upper(w); up {

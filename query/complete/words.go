@@ -14,7 +14,7 @@ var clauseWords = func() map[string]bool {
 	m := map[string]bool{}
 	for _, w := range strings.Fields(`AFFINITY ENGLISH EVERY FORMAT FUNNEL JSON LISTS LOOKUP LOOKUPS OBJECT OBJECTS OVERLAP POPULATION REFRESH START WATCH WATERFALL WATERFALLS
 		ADD AGAIN ALTER ANALYZE ASC ATTRIBUTE ATTRIBUTES BASE BASES BY CALENDAR CONTACT COPY COUNT CREATE DELETE
-		DESC DESCRIBE DROP ERROR EVENTS EXISTS EXPLAIN HISTORY IF KEEP KEY KILL INTO LIVE MERGE NOW OF PERIODS PERSONAL QUERIES REJECTS REMOVE RENAME REPLACE SEGMENTS
+		DESC DESCRIBE DROP ERROR EVENTS EXISTS EXPLAIN HISTORY IF KEEP KEY KILL INTO LIVE MERGE NOW OF PER PERIODS PERSONAL QUERIES REJECTS REMOVE RENAME REPLACE SEGMENTS
 		SET SHOW SKIP STATIC STORAGE THAN TIME TO TRACK UPDATE UPSERT USE ZONE
 		HELD PARKED PAUSE POST RESEND RESUME ROTATE SECRET TRIGGER TRIGGERS
 		AUDIT GRANT GRANTS GROUPS NODES PASSWORD REVOKE ROLES TOKEN TOKENS USER USERS
@@ -79,5 +79,6 @@ var help = map[string]string{
 	"LAST": "the last such event was …", "WITHIN": "up to now, such as 30d", "DURING": "a calendar period", "SINCE": "from an instant on", "BEFORE": "before an instant, or 10m AGO", "BETWEEN": "both ends included",
 	"AT LEAST": "… n TIMES", "AT MOST": "… n TIMES", "EXACTLY": "… n TIMES", "MORE THAN": "… n TIMES", "FEWER THAN": "… n TIMES", "ON AT LEAST": "… n DAYS",
 	"IS DISTINCT FROM": "like <>, but null is a value", "LIKE": "% any text, _ one character", "ILIKE": "LIKE in any case", "MATCHES": "a regular expression (RE2)", "HAS": "a set holds a value",
+	"PER":   "… property: the events with one value count as one",
 	"AS OF": "under an earlier clock", "GROUP BY": "one row for each group", "HAVING": "a condition on groups", "QUALIFY": "a condition on window functions", "OFFSET": "without the first rows", "ORDER BY": "sort", "LIMIT": "at most so many rows",
 }

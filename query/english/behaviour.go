@@ -78,6 +78,13 @@ func (w *writer) selector(s *ast.Selector) string {
 	if s.Filter != nil {
 		what += " (where " + w.clause(s.Filter) + ")"
 	}
+	if s.Per != nil {
+		what += ", counted once for each " + s.Per.Key.Name
+		if s.Per.Filter != nil {
+			what += " (where " + w.clause(s.Per.Filter) + ")"
+		}
+		what = "(" + what + ")"
+	}
 	return what
 }
 

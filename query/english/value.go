@@ -41,6 +41,8 @@ func (w *writer) value(x ast.Expr) string {
 		return "(" + w.value(x.X) + " for which " + w.inner(x.Where) + ")"
 	case *ast.Over:
 		return w.over(x)
+	case *ast.EventProp:
+		return ast.Dotted(x.Prop) + " of " + w.selector(x.Sel)
 	case *ast.Case:
 		return w.caseOf(x)
 	case *ast.Call:
@@ -122,6 +124,8 @@ func (w *writer) aggregate(x *ast.Aggregate) string {
 		if len(x.Options) > 0 {
 			form = fmt.Sprintf("number %s of the %s %%s", w.value(x.Options[0]), x.Fn.Name)
 		}
+	case x.Fn.Name == "mode" && x.By != nil:
+		form = "the %s"
 	case len(x.Pick) > 0:
 		form = ast.Dotted(x.Pick) + " of their " + x.Fn.Name + " %s"
 	case !ok:
@@ -132,9 +136,20 @@ func (w *writer) aggregate(x *ast.Aggregate) string {
 		out += " " + w.window(x.Window)
 	}
 	if x.Fn.Name == "mode" && len(x.Options) > 0 {
-		out += " (none if several are as frequent)"
+		return w.ranked(x, out)
 	}
 	return out
+}
+
+// ranked adds what stands behind the comma of a mode.
+func (w *writer) ranked(x *ast.Aggregate, mode string) string {
+	switch _, strict := x.Options[0].(*ast.Name); {
+	case strict:
+		return mode + " (none if several are as frequent)"
+	case x.By != nil:
+		return fmt.Sprintf("%s that is number %s by %s", mode, w.value(x.Options[0]), w.value(x.By))
+	}
+	return fmt.Sprintf("number %s of %s", w.value(x.Options[0]), mode)
 }
 
 func (w *writer) argument(x *ast.Aggregate) string {

@@ -180,10 +180,16 @@ func (c *checker) units(in scope, x ast.Expr) []*unit {
 		out = append(out, &unit{checker: c, root: root, scope: sc, inner: inner})
 	}
 	ast.Walk(x, func(x ast.Expr) bool {
-		for _, s := range selectors(x) {
-			if s != nil && s.Filter != nil {
+		for _, s := range ast.Selectors(x) {
+			if s.Filter != nil {
 				add(c.filterScope(s), s.Filter)
 			}
+			if s.Per != nil && s.Per.Filter != nil {
+				add(scope{behaviour: true}, s.Per.Filter)
+			}
+		}
+		if a, ok := x.(*ast.Aggregate); ok && a.By != nil {
+			add(scope{behaviour: true}, a.By)
 		}
 		if y := conditionOverOthers(x); y != nil {
 			add(ofContacts, y)

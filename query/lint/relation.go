@@ -7,32 +7,6 @@ import (
 	"github.com/musterdb/muster/query/print"
 )
 
-// selectors returns the selectors that stand directly in an expression.
-func selectors(x ast.Expr) []*ast.Selector {
-	switch x := x.(type) {
-	case *ast.Did:
-		if x.Without != nil {
-			return []*ast.Selector{x.Sel, x.Without.Sel}
-		}
-		return []*ast.Selector{x.Sel}
-	case *ast.Nth:
-		return []*ast.Selector{x.Sel}
-	case *ast.Aggregate:
-		return []*ast.Selector{x.Sel}
-	case *ast.LastOf:
-		return []*ast.Selector{x.Sel, x.Of}
-	case *ast.HasObject:
-		return []*ast.Selector{x.Sel}
-	case *ast.Sequence:
-		out := make([]*ast.Selector, len(x.Steps))
-		for i, s := range x.Steps {
-			out[i] = s.Sel
-		}
-		return out
-	}
-	return nil
-}
-
 // conditionOverOthers returns the condition of AMONG or OF SAME, if there is one.
 func conditionOverOthers(x ast.Expr) ast.Expr {
 	switch x := x.(type) {

@@ -30,6 +30,7 @@ type Step struct {
 	Name   string // after AS, else the event's own; empty where several events have no AS
 	As     bool   // Name is one after AS
 	Events []*schema.EventType
+	Per    *ast.Per // of its selector
 }
 
 // Lookups finds the rows of look-ups; nil for what it does not hold.
@@ -71,6 +72,9 @@ func (s Scope) inEvent(x *ast.Name) (plan.Expr, error) {
 	}
 	switch len(found) {
 	case 0:
+		if row, err := s.ofRow(x); row.e != nil || err != nil {
+			return row.e, err
+		}
 		return nil, s.unknownQualified(x)
 	case 1:
 		return found[0].e, nil
@@ -121,7 +125,7 @@ func (s Scope) ofStep(x *ast.Name) (meaning, error) {
 		what:   "the property " + phrase.Name(rest) + " of the step " + phrase.Name(name),
 		rename: "give the step another name with AS",
 		e:      &plan.StepProp{Step: step.Index, Prop: prop},
-	}, nil
+	}, PerHas(step.Per, prop, x.Span())
 }
 
 // Column binds a column of the look-up's row that the event points to; nil if the name is none.
@@ -212,6 +216,13 @@ func (s Scope) unknownQualified(x *ast.Name) error {
 	}
 	if t, ok := s.Schema.Table(first, false); ok {
 		return s.noLook(x, t)
+	}
+	if err := s.aliased(x); err != nil {
+		return err
+	}
+	if _, ok := s.Schema.Event(first); ok && s.Table {
+		return diag.New(diag.Name, x.Span(), "%s is no property of the row; %s are other events of its contact", phrase.Expr(x), phrase.Name(first)).
+			WithHint("write last(%s BEFORE time).%s, or max(%s) and the like", phrase.Name(first), phrase.Expr(&ast.Name{Parts: x.Parts[1:]}), phrase.Expr(x))
 	}
 	e := noProperty(x.Span(), s.Events, ast.Dotted(x.Parts))
 	near, mistyped := s.nearly(first, rest)

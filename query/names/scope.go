@@ -32,6 +32,7 @@ type Scope struct {
 	Columns []Column            // OfFile
 	Table   bool                // OfEvent: the statement's rows are events; else names stand inside […]
 	Steps   []Step              // OfEvent: the steps of the sequence round the […], in order
+	Row     *Row                // OfEvent: the row of the statement, if that is over an event type
 	Lookups Lookups             // the rows of look-ups; nil: plans have none and cannot be evaluated
 	Needs   *Needs              // notes what is named; nil: nobody asks
 }

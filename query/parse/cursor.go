@@ -31,6 +31,8 @@ type parser struct {
 	joins    bool // || was read
 	inItem   bool // in a select list, where a value with a window may stand for itself
 
+	inArgument int // aggregates round the next token: in them a selector may stand before a property
+
 	trailing *ast.Aggregate // the last aggregate that has its window after the brackets
 	json     *ast.Paren     // the last JSON tree
 }

@@ -16,25 +16,35 @@ var aggregates = map[string]bool{
 	"smallest": true, "gap": true, "values": true,
 }
 
-// selector reads ( name | ( names ) | ANY EVENT ) [ "[" condition "]" ].
+// selector reads ( name | ( names ) | ANY EVENT ) [ "[" condition "]" ] [ PER name [ "[" condition "]" ] ].
 func (p *parser) selector() (*ast.Selector, error) {
 	s := &ast.Selector{At: spanOf(p.tok)}
 	if err := p.events(s); err != nil {
 		return nil, err
 	}
-	if p.punct("[") {
-		open := spanOf(p.advance())
-		x, err := p.condition()
-		if err != nil {
-			return nil, err
-		}
-		if err := p.close("]", open); err != nil {
-			return nil, err
-		}
-		s.Filter = x
+	var err error
+	if s.Filter, err = p.bracketed(); err == nil && p.perAhead(0) {
+		s.Per, err = p.per()
+	}
+	if err != nil {
+		return nil, err
 	}
 	s.At = p.spanSince(s.At)
 	return s, nil
+}
+
+// bracketed reads [ "[" condition "]" ].
+func (p *parser) bracketed() (ast.Expr, error) {
+	if !p.punct("[") {
+		return nil, nil
+	}
+	open, outer := spanOf(p.advance()), p.inArgument
+	p.inArgument = 0
+	x, err := p.condition()
+	if p.inArgument = outer; err != nil {
+		return nil, err
+	}
+	return x, p.close("]", open)
 }
 
 // events reads the names of a selector.
@@ -99,7 +109,7 @@ func (p *parser) options(a *ast.Aggregate) error {
 			return tooManyValues(x.Span())
 		}
 	}
-	return nil
+	return p.modeBy(a)
 }
 
 // strict is the option of mode by which a tie is null.
@@ -117,7 +127,7 @@ func (p *parser) windowAfter(a *ast.Aggregate) error {
 		return err
 	case a.Window != nil:
 		return syntax(at, "this aggregate has a window inside its brackets already").hint("write one window only")
-	case a.Sel == nil:
+	case a.Sel == nil && !namesEvents(a.Arg):
 		f := syntax(w.At, "a window belongs to an aggregate over events, not to a calculation")
 		if y, ok := pushWindow(a.Arg, w); ok && a.Arg != nil {
 			f = f.hint("write %s(%s)", a.Fn.Name, shorten(print.Expr(y), maxHint))
@@ -139,20 +149,30 @@ func (p *parser) argument(a *ast.Aggregate) error {
 		p.advance()
 		a.Distinct = true
 	}
+	p.inArgument++
+	err := p.aggregated(a)
+	if p.inArgument--; err == nil && p.windowAhead() && (a.Sel != nil || namesEvents(a.Arg)) {
+		a.Window, err = p.window()
+	}
+	return err
+}
+
+// aggregated reads selector { . name } or a calculation, which may begin with these.
+func (p *parser) aggregated(a *ast.Aggregate) (err error) {
 	if !p.selectorAhead() {
-		x, err := p.argumentValue()
-		a.Arg = x
+		a.Arg, err = p.argumentValue()
 		return err
 	}
-	var err error
 	if a.Sel, err = p.selector(); err != nil {
 		return err
 	}
 	if a.Prop, err = p.suffixes(); err != nil {
 		return err
 	}
-	if p.windowAhead() {
-		a.Window, err = p.window()
+	if _, power := p.operator(); power > 0 && len(a.Prop) > 0 {
+		first := &ast.EventProp{Sel: a.Sel, Prop: a.Prop, At: p.spanSince(a.Sel.At)}
+		a.Sel, a.Prop = nil, nil
+		a.Arg, err = p.infixAfter(first, powerSum)
 	}
 	return err
 }
@@ -186,7 +206,7 @@ func (p *parser) nameHere() bool { return p.tok.Type == tokIdent || p.tok.Type =
 
 // selectorEnd tells whether the next token can follow the names of a selector.
 func (p *parser) selectorEnd() bool {
-	return p.punct(")") || p.punct("[") || p.punct(",") || p.punct(".") || p.end() || p.windowAhead()
+	return p.punct(")") || p.punct("[") || p.punct(",") || p.punct(".") || p.end() || p.windowAhead() || p.perAhead(0)
 }
 
 // nthAhead tells whether FIRST x, LAST x or 2ND x comes next, and not an attribute named first.
@@ -209,7 +229,7 @@ func (p *parser) bracketsThenFilter() bool {
 	at := p.at
 	defer p.back(at)
 	p.advance()
-	return p.skipNames() && p.punct("[")
+	return p.skipNames() && (p.punct("[") || p.perAhead(0))
 }
 
 // skipNames passes over ( name { , name } ) if it comes next.
@@ -241,7 +261,7 @@ func (p *parser) nthSelector() bool {
 	p.advance()
 	p.advance()
 	after := p.ahead(1)
-	return p.punct("[") || p.windowAhead() && !after.EOF() && !isPunct(after, ")") && (!wordOf(after).Reserved() || p.word == lex.In)
+	return p.punct("[") || p.perAhead(0) || p.windowAhead() && !after.EOF() && !isPunct(after, ")") && (!wordOf(after).Reserved() || p.word == lex.In)
 }
 
 // nth reads ( FIRST | LAST | ordinal ) selector window.
@@ -280,7 +300,7 @@ func (p *parser) firstBrackets(x ast.Expr) ast.Expr {
 	}
 	for _, o := range a.Options {
 		n, ok := o.(*ast.Name)
-		if !ok || len(n.Parts) > 1 || a.Sel.Filter != nil || a.Sel.Any {
+		if !ok || len(n.Parts) > 1 || a.Sel.Filter != nil || a.Sel.Per != nil || a.Sel.Any {
 			return nil
 		}
 		a.Sel.Events = append(a.Sel.Events, n.Parts[0])

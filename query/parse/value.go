@@ -72,6 +72,11 @@ func (p *parser) infix(min int) (ast.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
+	return p.infixAfter(left, min)
+}
+
+// infixAfter is infix behind its first operand.
+func (p *parser) infixAfter(left ast.Expr, min int) (ast.Expr, error) {
 	for {
 		op, power := p.operator()
 		if power == 0 || power < min {
@@ -106,6 +111,9 @@ func (p *parser) infix(min int) (ast.Expr, error) {
 
 // factor reads one operand.
 func (p *parser) factor() (ast.Expr, error) {
+	if p.inArgument > 0 && p.eventPropAhead() {
+		return p.eventProp()
+	}
 	switch p.tok.Type {
 	case tokInt, tokDecimal, tokFloat:
 		return p.number()

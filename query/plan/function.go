@@ -177,7 +177,7 @@ var Functions = []Function{
 	},
 	{
 		Name: "mode", Class: EventAggregate,
-		Syntax: "mode(event.property [window] [, STRICT])", Short: "mode(event.property [, STRICT])", Help: "the most frequent value",
+		Syntax: "mode(event.property [window] [, STRICT | , n [BY total]])", Short: "mode(event.property [, n [BY total]])", Help: "the most frequent value, or the n-th",
 		Types: "the property's; of those that tie the lowest, STRICT null", Nulls: overNone, Example: "mode(purchase.category)", Answer: "hats",
 	},
 	{

@@ -275,9 +275,13 @@ const (
 // Agg is one value of one contact: over no events count, distinct and days are 0, the rest is null.
 // sum, avg, min, max and distinct leave null properties out; first and last do not.
 type Agg struct {
-	Fn     AggFn
-	Sel    *Selector
-	Prop   *Prop // nil for count, days, recency, share and gap
+	Fn   AggFn
+	Sel  *Selector
+	Prop *Prop // nil for count, days, recency, share and gap, and where there is an Arg
+	// Arg is an expression of the event that stands for a property, but not in first and last. It is no quotient, and a
+	// number that a property of its type could not hold is an overflow.
+	Arg    Expr
+	Rank   *Rank // of AggMode; nil: the most frequent value
 	Window Window
 	N      uint64 // of AggLargest and AggSmallest, from 1 on
 	Strict bool   // of AggMode

@@ -151,6 +151,8 @@ func (p *printer) condition(x Expr) {
 		p.call("has-"+modeText[x.Mode], x.X, &Const{Value: schema.Value{Kind: schema.KindSet, Set: x.Values}})
 	case *SetCmp:
 		p.setCmp(x)
+	case *SetHolds:
+		p.call("holds", x.Set, x.Value)
 	default:
 		if !p.ofGroups(x) {
 			p.behaviour(x)
@@ -195,9 +197,13 @@ func (p *printer) behaviour(x Expr) {
 func (p *printer) agg(x *Agg) {
 	p.WriteString("(agg-" + aggText[x.Fn] + " ")
 	p.selector(x.Sel, x.Window)
-	if x.Prop != nil {
+	if v := x.Value(); v != nil {
 		p.WriteByte(' ')
-		p.prop(x.Prop)
+		p.expr(v)
+	}
+	if x.Rank != nil {
+		fmt.Fprintf(p, " %d by", x.Rank.N)
+		p.summary(x.Rank.By)
 	}
 	if x.Fn == AggLargest || x.Fn == AggSmallest {
 		fmt.Fprintf(p, " %d", x.N)

@@ -29,6 +29,10 @@ func (p *printer) relation(x Expr) {
 		p.funnelStep(x)
 	case *LastOf:
 		p.lastOf(x)
+	case *Related:
+		p.call("related", x.X)
+	case *Leads:
+		p.leads(x)
 	case *StepProp:
 		fmt.Fprintf(p, "step%d:", x.Step)
 		p.prop(x.Prop)

@@ -5,6 +5,7 @@ package plan
 func Parts(x Expr, f func(*Expr)) {
 	if v := visitor(f); !v.operands(x) {
 		v.behaviour(x)
+		v.ofEvents(x)
 	}
 }
 
@@ -67,6 +68,8 @@ func (v visitor) operands(x Expr) bool {
 		v.each(&x.X)
 	case *SetCmp:
 		v.each(&x.X, &x.Y)
+	case *SetHolds:
+		v.each(&x.Set, &x.Value)
 	case *Look:
 		v.each(&x.Key)
 	case *Unnest:
@@ -116,6 +119,8 @@ func Selections(x Expr, f func(*Selector, *Window)) {
 	case *LastOf:
 		f(x.Sel, &x.Window)
 		f(x.Of, &x.Window)
+	case *Leads:
+		f(x.Sel, &x.Window)
 	}
 }
 

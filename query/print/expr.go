@@ -83,6 +83,9 @@ func (p *printer) expr(x ast.Expr, min level) {
 		p.WriteByte(')')
 	case *ast.Aggregate:
 		p.aggregate(x)
+	case *ast.EventProp:
+		p.selector(x.Sel)
+		p.suffix(x.Prop)
 	case *ast.Case:
 		p.caseOf(x)
 	case *ast.Filtered:
@@ -308,6 +311,8 @@ func (p *printer) aggregate(x *ast.Aggregate) {
 	case x.Sel != nil:
 		p.selector(x.Sel)
 		p.suffix(x.Prop)
+	case x.Window != nil && beforeWindow(x.Arg) == levelBrackets:
+		p.expr(x.Arg, levelBrackets)
 	case x.Distinct:
 		p.guarded(x.Arg, operators...)
 	default:
@@ -320,6 +325,10 @@ func (p *printer) aggregate(x *ast.Aggregate) {
 	for _, o := range x.Options {
 		p.WriteString(", ")
 		p.expr(o, levelSum)
+	}
+	if x.By != nil {
+		p.WriteString(" BY ")
+		p.expr(x.By, levelSum)
 	}
 	p.WriteByte(')')
 	p.suffix(x.Pick)

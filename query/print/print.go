@@ -130,9 +130,19 @@ func (p *printer) selector(s *ast.Selector) {
 		list(p, s.Events, p.name)
 		p.WriteByte(')')
 	}
-	if s.Filter != nil {
+	if p.bracketed(s.Filter); s.Per != nil {
+		p.WriteString(" PER ")
+		p.leading(s.Per.Key)
+		p.flag(s.Per.Filter != nil, " ")
+		p.bracketed(s.Per.Filter)
+	}
+}
+
+// bracketed writes a condition, if there is one, in square brackets.
+func (p *printer) bracketed(x ast.Expr) {
+	if x != nil {
 		p.WriteByte('[')
-		p.expr(s.Filter, levelOr)
+		p.expr(x, levelOr)
 		p.WriteByte(']')
 	}
 }

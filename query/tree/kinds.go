@@ -27,6 +27,7 @@ var exprs = []kind{
 	of[ast.Population]("population"), of[ast.Same]("same"), of[ast.HasObject]("has_object"),
 	of[ast.Transition]("transition"), of[ast.GroupSets]("group_sets"),
 	of[ast.Filtered]("filtered"), of[ast.Over]("over"),
+	of[ast.EventProp]("event_prop"),
 }
 
 // stmts are the statements, under the names that the table of ast gives them.

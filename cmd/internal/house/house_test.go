@@ -58,6 +58,7 @@ var floors = [][]string{
 	{"engine/exec/affinity"},
 	{"engine/exec/population", "engine/exec/rows", "engine/exec/groupby"},
 	{"engine/exec/eval", "engine/oracle"},
+	{"engine/exec/eventindex"},
 	{"engine/exec/vector"},
 	{"engine/exec/answer"},
 	{"engine/exec/aggregate", "engine/exec/order", "engine/exec/cache", "engine/internal/scan"},

@@ -83,6 +83,10 @@ const (
 	tagIsTrue
 	tagMember
 	tagLook
+	tagLeads
+	tagKey
+	tagTotal
+	tagSetHolds
 	tagStands // of an instant
 	tagMoves
 )
@@ -268,16 +272,43 @@ func (b *questioner) behaviour(x plan.Expr) {
 		b.tag(tagAgg)
 		b.tag(byte(x.Fn))
 		b.selector(x.Sel, x.Window)
-		b.flag(x.Prop != nil)
-		if x.Prop != nil {
-			b.prop(x.Prop)
+		if b.flag(x.Value() != nil); x.Value() != nil {
+			b.expr(x.Value())
+		}
+		if b.flag(x.Rank != nil); x.Rank != nil {
+			b.uint(x.Rank.N)
+			b.summary(x.Rank.By)
 		}
 		b.uint(x.N)
 		b.flag(x.Strict)
 		b.text(x.Zone)
 		b.typ(x.T)
+	case *plan.Leads:
+		b.list(tagLeads, x.Key)
+		b.selector(x.Sel, x.Window)
+		b.summary(x.Having)
+	case *plan.GroupRef:
+		b.tag(tagKey)
+	case *plan.TotalRef:
+		b.tag(tagTotal)
+		b.uint(uint64(x.Index))
+	case *plan.SetHolds:
+		b.list(tagSetHolds, x.Set, x.Value)
 	default:
 		b.no = true
+	}
+}
+
+func (b *questioner) summary(s plan.Summary) {
+	b.uint(uint64(len(s.Totals)))
+	for _, t := range s.Totals {
+		b.tag(byte(t.Fn))
+		if b.flag(t.X != nil); t.X != nil {
+			b.expr(t.X)
+		}
+	}
+	if b.flag(s.X != nil); s.X != nil {
+		b.expr(s.X)
 	}
 }
 

@@ -44,7 +44,7 @@ func NewBuilder(q *plan.Query, sch *schema.Schema, v *storage.View, known Known,
 
 // Finish returns the program. The builder must not be used then.
 func (b *Builder) Finish() *Program {
-	b.memos, b.slow, b.own = b.c.memos, b.c.slow, b.c.own
+	b.memos, b.slow, b.own, b.relations = b.c.memos, b.c.slow, b.c.own, b.c.relations
 	return b.Program
 }
 

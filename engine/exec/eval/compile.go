@@ -31,6 +31,10 @@ type compiler struct {
 	filters    map[plan.Expr]node // of selectors, which the vector path and the path row by row share
 	windows    map[endsKey]node
 	funnel     *funnel // a statement has one at most
+
+	relations       map[*plan.Related]*related
+	relationsByText map[string]*related
+	leading         map[string]node // by the text of a plan.Leads
 }
 
 // scope says of what a condition is asked.
@@ -220,6 +224,12 @@ func (c *compiler) leaf(x plan.Expr, in scope, neg bool) (node, error) {
 		return c.isDistinct(x, neg)
 	case *plan.SetHas:
 		return c.setHas(x, neg), nil
+	case *plan.SetHolds:
+		return c.setHolds(x, in, neg)
+	case *plan.Related:
+		return c.relatedNode(x, neg)
+	case *plan.Leads:
+		return c.leads(x, neg)
 	case *plan.Did:
 		if in == ofContact {
 			return c.did(x, neg)

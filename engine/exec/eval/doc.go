@@ -51,6 +51,7 @@
 //	compile, program*  from the plan to the tree; which blocks of events are read; plans of an older schema
 //	node_*             the kinds of nodes, each with the part of the compiler that makes it
 //	joint*             conditions that need several events of a contact together: sequences, funnels, WITHOUT, the last n
+//	index*             what needs the events of a contact by key and time: a row related to them, PER, the n-th value
 //	scalar_*           the path row by row
 //	values, input*     expressions on vectors, and what they read
 //	selection          the events of a selector, for a statement that reads them itself

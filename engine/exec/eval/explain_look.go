@@ -30,8 +30,10 @@ func describe(s *Step, n node) {
 		s.Path, s.Sums = PathEvents, true
 	case *scalarNode:
 		s.Path = PathRows
-	case *jointNode:
+	case *jointNode, *relatedNode, *leadsNode:
 		s.Path = PathOrder
+	case *holdsNode:
+		s.Path = PathVectors
 	case *memberLeaf, *codesLeaf:
 		s.Path = PathKnown
 	case *vectorNode:
@@ -76,7 +78,7 @@ func (t *traced) look(w *Worker, s *Source) error {
 	case *eventIDLeaf:
 		t.step.Scanned++
 		t.step.Bytes += uint64(8 * len(s.block.IDs()))
-	case *scalarNode, *idTextLeaf, *jointNode, *memberLeaf, *codesLeaf, *vectorNode:
+	case *scalarNode, *idTextLeaf, *jointNode, *memberLeaf, *codesLeaf, *vectorNode, *relatedNode, *leadsNode, *holdsNode:
 		t.step.Scanned++
 	}
 	return nil

@@ -35,7 +35,14 @@ func (c *compiler) input(x plan.Expr, in scope) (input, error) {
 			return c.contactInput(&columnInput{col}, in), nil
 		}
 		return c.contactInput(idInput{}, in), nil
+	case *plan.Related:
+		if isAggregate(x) {
+			return c.related(x)
+		}
 	case *plan.Agg:
+		if x.Rank != nil {
+			return c.ranked(x, in)
+		}
 		a, err := c.aggregate(x)
 		if a == nil || err != nil {
 			return nil, err

@@ -58,7 +58,7 @@ func (c *compiler) aggregate(x *plan.Agg) (*aggregate, error) {
 // argument compiles what an aggregate takes of each event.
 func (c *compiler) argument(a *aggregate) (err error) {
 	x, env := a.written, c.env
-	var arg plan.Expr = x.Prop
+	arg := x.Value()
 	switch {
 	case x.Fn == plan.AggDays:
 		if x.Zone != "" {

@@ -54,6 +54,8 @@ func (c *compiler) neverUnknown(x plan.Expr) bool {
 	switch x := x.(type) {
 	case *plan.IsTrue, *plan.Member, *plan.Did, *plan.Nth, *plan.Sequence, *plan.LastOf, *plan.IsNull, *plan.IsDistinct:
 		return true
+	case *plan.Related:
+		return c.neverUnknown(x.X)
 	case *plan.Not:
 		return c.neverUnknown(x.X)
 	case *plan.RelRef:

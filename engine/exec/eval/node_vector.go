@@ -16,7 +16,7 @@ type vectorNode struct {
 // general compiles a condition for which there is no node of its own.
 func (c *compiler) general(x plan.Expr, in scope, neg bool) (node, error) {
 	var values *Values
-	if _, isAggregate := x.(*plan.Agg); isAggregate || !vector.IsInput(x) { // other inputs are read through a node
+	if isAggregate(x) || !vector.IsInput(x) { // other inputs are read through a node
 		var err error
 		if values, err = c.values(x, in, c.env); err != nil {
 			return nil, err
@@ -31,6 +31,15 @@ func (c *compiler) general(x plan.Expr, in scope, neg bool) (node, error) {
 		return exact, err
 	}
 	return &vectorNode{values: values, want: !neg, exact: exact}, nil
+}
+
+// isAggregate says whether an expression is an aggregate of a contact's events, which may name the row.
+func isAggregate(x plan.Expr) bool {
+	if r, ok := x.(*plan.Related); ok {
+		x = r.X
+	}
+	_, ok := x.(*plan.Agg)
+	return ok
 }
 
 func (n *vectorNode) cost() int {

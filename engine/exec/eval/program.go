@@ -30,6 +30,8 @@ type Program struct {
 	budget int64
 	slow   bool // evaluation may take long
 	own    bool // it is of no use to other shards
+
+	relations map[*plan.Related]*related
 }
 
 // Compile prepares a bound statement's condition for a shard. Errors are *diag.Error: a plan that this version cannot
@@ -174,15 +176,15 @@ func (w *Worker) Bits(ctx context.Context, chunk int, out []uint64) error {
 
 // Reserve counts bytes against the budget, and reserves them from the statement's account.
 func (w *Worker) Reserve(bytes int64) error {
-	if w.used += bytes; w.used > w.prog.budget {
+	if w.used += bytes; w.used+w.held > w.prog.budget {
 		return diag.New(diag.Limit, diag.Span{}, "the statement needs more than its %d MiB of memory", w.prog.budget>>20).
 			WithHint("narrow the condition, or shorten the windows")
 	}
-	if w.lease.Covers(w.used) {
+	if w.lease.Covers(w.used + w.held) {
 		return nil
 	}
 	w.lease.Account = reserve.From(w.ctx)
-	return w.lease.Cover(w.used)
+	return w.lease.Cover(w.used + w.held)
 }
 
 // Unreserve takes back what Reserve counted.

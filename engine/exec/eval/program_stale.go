@@ -96,6 +96,18 @@ func (c *staleness) behaviour(x plan.Expr) {
 		if x.Prop != nil {
 			c.prop(x.Prop)
 		}
+		if x.Arg != nil {
+			c.walk(x.Arg)
+		}
+		if x.Rank != nil {
+			c.summary(x.Rank.By)
+		}
+	case *plan.Related:
+		c.walk(x.X)
+	case *plan.Leads:
+		c.selector(x.Sel)
+		c.prop(x.Key)
+		c.summary(x.Having)
 	case *plan.Did:
 		c.selector(x.Sel)
 		c.window(x.Window)
@@ -119,6 +131,13 @@ func (c *staleness) behaviour(x plan.Expr) {
 		c.prop(x.SelOn)
 		c.prop(x.OfOn)
 	}
+}
+
+func (c *staleness) summary(s plan.Summary) {
+	for _, t := range s.Totals {
+		c.walk(t.X)
+	}
+	c.walk(s.X)
 }
 
 func (c *staleness) window(w plan.Window) {

@@ -204,6 +204,9 @@ func (r *Row) Agg(a *plan.Agg) (scalar.Value, error) {
 	if len(events) == 0 && a.Fn != plan.AggDistinct {
 		return scalar.Value{}, nil
 	}
+	if l.value != nil {
+		return l.value.Of(&r.aggregator, &gatheredEvents{Row{w: r.w, chunk: r.chunk, row: r.row, isEvent: true}, l, events})
+	}
 	switch a.Fn {
 	case plan.AggRecency:
 		return recency(r.w.prog.env.Clock, events), nil
@@ -215,6 +218,23 @@ func (r *Row) Agg(a *plan.Agg) (scalar.Value, error) {
 		return scalar.Gap(extremeMoment(events, -1).time, extremeMoment(events, 1).time, len(events))
 	}
 	return r.aggregator.Of(a, len(events), func(i int) schema.Value { return r.value(l, a, events[i]) })
+}
+
+// gatheredEvents are the scalar.Events of a contact's part of a timeline.
+type gatheredEvents struct {
+	at      Row
+	line    *timeline
+	moments []moment
+}
+
+// Len returns the number of events.
+func (e *gatheredEvents) Len() int { return len(e.moments) }
+
+// Row moves to an event.
+func (e *gatheredEvents) Row(i int) scalar.Row {
+	b := &e.line.blocks[e.moments[i].block]
+	e.at.event, e.at.block, e.at.i = b.event, b.block, int(e.moments[i].i)
+	return &e.at
 }
 
 // value returns the aggregate's property of one event.

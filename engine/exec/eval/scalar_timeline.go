@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
@@ -18,9 +19,10 @@ type timeline struct {
 	of     plan.Expr
 	sel    *selector
 	win    plan.Window
-	own    *ends          // of the contacts' own, nil if there are none
-	zone   *calendar.Zone // in which days are counted
-	joint  *jointRows     // events of several selectors, instead of what follows
+	own    *ends            // of the contacts' own, nil if there are none
+	zone   *calendar.Zone   // in which days are counted
+	value  *scalar.Computed // of an aggregate that takes more than a property
+	joint  *jointRows       // events of several selectors, instead of what follows
 	blocks []eventBlock
 	start  []uint32 // of each row's moments; one more than rows
 	at     []moment
@@ -78,6 +80,7 @@ type eventsOf struct {
 	win   plan.Window
 	own   *ends
 	zone  *calendar.Zone
+	value *scalar.Computed
 	joint *joint // if it is not nil, sel, win and own are not used
 }
 
@@ -86,6 +89,13 @@ type eventsOf struct {
 func (c *compiler) eventsOf(xs []plan.Expr) ([]eventsOf, error) {
 	out := make([]eventsOf, 0, len(xs))
 	for _, x := range xs {
+		if r, ok := x.(*plan.Related); ok {
+			more, err := c.eventsOfRelated(r)
+			if out = append(out, more...); err != nil {
+				return nil, err
+			}
+			continue
+		}
 		e, needs, err := c.eventsOfOne(x)
 		if err != nil {
 			return nil, err
@@ -103,6 +113,19 @@ func (c *compiler) eventsOf(xs []plan.Expr) ([]eventsOf, error) {
 	return out, nil
 }
 
+// eventsOfRelated compiles a question that has an index in the place of a timeline. Only the ends of its window may need some.
+func (c *compiler) eventsOfRelated(x *plan.Related) ([]eventsOf, error) {
+	n, err := c.related(x)
+	if err != nil {
+		return nil, err
+	}
+	var out []eventsOf
+	for _, b := range n.bounds {
+		out = append(out, b.at.events...)
+	}
+	return out, nil
+}
+
 func (c *compiler) eventsOfOne(x plan.Expr) (e eventsOf, needs []plan.Expr, err error) {
 	e = eventsOf{of: x, zone: c.env.Zone}
 	if j, err := c.jointOf(x); j != nil || err != nil {
@@ -114,6 +137,9 @@ func (c *compiler) eventsOfOne(x plan.Expr) (e eventsOf, needs []plan.Expr, err 
 	switch x := x.(type) {
 	case *plan.Agg:
 		sel, e.win, zone = x.Sel, x.Window, x.Zone
+		if e.value, err = scalar.CompileComputed(x, c.env); err != nil {
+			return e, nil, err
+		}
 	case *plan.Did:
 		sel, e.win, zone = x.Sel, x.Window, x.Zone
 	case *plan.Nth:
@@ -138,7 +164,7 @@ func (w *Worker) gather(e *eventsOf, chunk int, alive []uint64) (*timeline, erro
 		return &timeline{of: e.of, zone: e.zone, joint: rows}, err
 	}
 	l := &timeline{
-		of: e.of, sel: e.sel, win: e.win, own: e.own, zone: e.zone, start: make([]uint32, w.view.ChunkLen(chunk)+1),
+		of: e.of, sel: e.sel, win: e.win, own: e.own, zone: e.zone, value: e.value, start: make([]uint32, w.view.ChunkLen(chunk)+1),
 	}
 	mask := new([kernel.RowWords]uint64)
 	copy(mask[:], alive)

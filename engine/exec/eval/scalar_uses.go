@@ -9,6 +9,8 @@ import (
 // uses is what an expression looks at.
 type uses struct {
 	prop    bool        // properties of the event at hand
+	bundle  bool        // the key or the totals of a plan.Summary
+	others  bool        // other events of the contact, for the event at hand
 	contact bool        // the contact: its attributes, id or events
 	events  []plan.Expr // the aggregates and the conditions over events in it
 	// relatives are the indexes of the *plan.RelRef in it, and row says whether it looks at anything else of a row:
@@ -36,6 +38,12 @@ func (u *uses) walk(x plan.Expr) {
 		u.contact = true
 	case *plan.Prop, *plan.StepProp:
 		u.prop = true
+	case *plan.GroupRef, *plan.TotalRef:
+		u.bundle = true
+	case *plan.Leads:
+		u.prop, u.others = true, true
+	case *plan.Related:
+		u.prop, u.events = true, append(u.events, x)
 	case *plan.RelRef:
 		u.relatives = append(u.relatives, x.Index)
 	case *plan.Agg, *plan.Did, *plan.Nth, *plan.Sequence, *plan.LastOf, *plan.FunnelStep:
@@ -60,7 +68,7 @@ func propIn(p *plan.Prop, event schema.EventID) schema.PropID { return p.ByEvent
 // OnlyColumn returns the attribute or property that an expression is a function of, if it is of one.
 func OnlyColumn(x plan.Expr) (plan.Expr, bool) {
 	u := usesOf(x)
-	if len(u.events)+len(u.relatives) > 0 {
+	if u.others || len(u.events)+len(u.relatives) > 0 {
 		return nil, false
 	}
 	var found plan.Expr

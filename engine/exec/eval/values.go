@@ -28,7 +28,7 @@ func (c *compiler) values(x plan.Expr, in scope, env scalar.Env) (*Values, error
 	}
 	v, aggregates, byRows := &Values{expr: e}, 0, c.byRows
 	for _, x := range e.Inputs {
-		if _, ok := x.(*plan.Agg); ok {
+		if isAggregate(x) {
 			aggregates++
 		}
 		read, err := c.input(x, in)

@@ -24,7 +24,10 @@ type Worker struct {
 	memo  []memo
 	steps uint
 	used  int64         // bytes that timelines and the like hold now
+	held  int64         // bytes of indexes, which outlast the terms that have made them
 	lease reserve.Lease // for the most that they have held
+
+	indexes map[*indexed]*chunkIndex
 
 	found [4]int64 // chunks by cache.Source
 }
@@ -112,6 +115,9 @@ func (w *Worker) Close() {
 		return
 	}
 	w.scratch = nil
+	for _, x := range w.indexes {
+		x.drop(w)
+	}
 	w.lease.Release()
 	w.prog.leaves.Count(w.found)
 	s.Reset()
@@ -206,6 +212,9 @@ func (w *Worker) Begin(ctx context.Context) error {
 	}
 	for _, k := range w.sums {
 		k.chunk = -1
+	}
+	for _, x := range w.indexes {
+		x.chunk = -1
 	}
 	if err := ctx.Err(); err != nil {
 		return answer.Failure(err)

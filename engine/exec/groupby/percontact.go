@@ -105,6 +105,8 @@ func looksAt(x plan.Expr) (event, others bool) {
 	switch x.(type) {
 	case *plan.Prop:
 		return true, false
+	case *plan.Related:
+		return true, true
 	case *plan.Agg, *plan.Did, *plan.Nth, *plan.Sequence, *plan.LastOf:
 		return false, true
 	}

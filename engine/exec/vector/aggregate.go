@@ -45,7 +45,7 @@ func (s *Scratch) Aggregate(a *plan.Agg, events *Events) (*Vector, error) {
 	if a.Fn == plan.AggCount {
 		return s.count(events)
 	}
-	f := &fold{Scratch: s, Events: events, typ: a.Prop.T.Type, lo: math.MaxInt64, hi: math.MinInt64}
+	f := &fold{Scratch: s, Events: events, typ: a.Value().Type().Type, lo: math.MaxInt64, hi: math.MinInt64}
 	f.leaveOutUnwanted(3) // looking a contact up costs a third of what most aggregates do with an event
 	summed, extreme := a.Fn == plan.AggSum || a.Fn == plan.AggAvg, a.Fn == plan.AggMin || a.Fn == plan.AggMax
 	switch {
@@ -248,7 +248,9 @@ func (f *fold) sum(mean bool) (*Vector, error) {
 	out := f.values(sums[:], have)
 	if out.Kind != schema.KindNull {
 		out.Den = OfCounts(f.Scratch, counts[:n], f.Most)
-		out.Kind, out.Den.Lo = schema.KindDecimal, 1
+		if out.Den.Lo = 1; out.Kind == schema.KindInt {
+			out.Kind = schema.KindDecimal
+		}
 	}
 	return out, nil
 }

@@ -19,8 +19,11 @@ const maxNodes = 2048
 func IsInput(x plan.Expr) bool {
 	switch x := x.(type) {
 	case *plan.Attr, *plan.Prop, *plan.StepProp, *plan.RelRef, *plan.Agg, *plan.GroupRef, *plan.TotalRef, *plan.InSets,
-		*plan.Did, *plan.Nth, *plan.Sequence, *plan.LastOf, *plan.FunnelStep, *plan.IsTrue, *plan.Member:
+		*plan.Did, *plan.Nth, *plan.Sequence, *plan.LastOf, *plan.FunnelStep, *plan.IsTrue, *plan.Member, *plan.Related, *plan.Leads:
 		return true
+	case *plan.SetHolds:
+		_, ofEvents := x.Set.(*plan.Agg)
+		return ofEvents || isStoredSet(x.Set)
 	case *plan.SetHas:
 		return isStoredSet(x.X)
 	case *plan.IsNull:

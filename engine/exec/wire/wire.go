@@ -48,6 +48,7 @@ var nodeTypes = byName(
 	&plan.And{}, &plan.Or{}, &plan.Not{}, &plan.Cmp{}, &plan.In{}, &plan.IsNull{}, &plan.IsDistinct{}, &plan.Match{}, &plan.SetHas{},
 	&plan.SetCmp{}, &plan.Did{}, &plan.Nth{}, &plan.Agg{}, &plan.IsTrue{}, &plan.Member{}, &plan.GroupRef{}, &plan.TotalRef{},
 	&plan.Sequence{}, &plan.StepProp{}, &plan.LastOf{}, &plan.Look{}, &plan.RelRef{}, &plan.InSets{},
+	&plan.Related{}, &plan.Leads{}, &plan.SetHolds{},
 	&plan.Top{}, &plan.Ntile{}, &plan.Overall{}, &plan.Same{}, &plan.History{},
 	&plan.OverRef{}, &plan.Statistic{}, &plan.Unnest{}, &plan.FunnelStep{},
 )

@@ -10,6 +10,9 @@ import (
 
 // behaviour is a condition over a contact's events.
 func (run *Run) behaviour(depth int) string {
+	if run.whole && run.chance(0.2) {
+		return run.calculation(depth)
+	}
 	if run.whole && run.chance(0.6) {
 		return run.relation(depth)
 	}

@@ -17,6 +17,8 @@ func (run *Run) Select() string {
 		return run.illGrouped()
 	case run.whole && p < 0.10:
 		return run.setGroups()
+	case run.whole && run.chance(0.3):
+		return run.related()
 	case p < 0.45:
 		return run.grouped(place{}, "contacts")
 	case p < 0.65:
@@ -299,7 +301,7 @@ func (run *Run) illGrouped() string {
 		"SELECT created_at, count(" + et + ") FROM contacts GROUP BY created_at", "SELECT count(*) FROM contacts GROUP BY 2", "SELECT sum(sum(created_at)) FROM contacts",
 		"SELECT time, count(*) FROM " + et, "SELECT nosuch FROM " + et, "SELECT count(nosuch) FROM " + et + " GROUP BY contact", "SELECT * FROM contacts GROUP BY id",
 		"SELECT id FROM contacts HAVING count(*) > 1", "SELECT count(*) FROM contacts HAVING id = 'a'", "SELECT count(*) FROM contacts HAVING count(*)",
-		"SELECT sum(id) FROM contacts", "SELECT avg(time) FROM " + et, "SELECT contact FROM " + et + " WHERE DID " + et, "SELECT contact FROM " + et + " ORDER BY count(*)",
+		"SELECT sum(id) FROM contacts", "SELECT avg(time) FROM " + et, "SELECT contact FROM " + et + " WHERE DID nosuch", "SELECT contact FROM " + et + " ORDER BY count(*)",
 		"SELECT (DID " + et + ") FROM contacts GROUP BY id", "SELECT count(*) FROM " + et + " WHERE count(*) > 1", "SELECT contact FROM nosuch",
 	})
 }

@@ -82,6 +82,9 @@ func (run *Run) projection(depth int) string {
 
 // shown is a value that can be shown: any type.
 func (run *Run) shown(pl place, depth int) string {
+	if run.whole && len(pl.events) == 0 && run.chance(0.3) {
+		return run.calculatedColumn()
+	}
 	switch run.r.IntN(5) {
 	case 0:
 		return run.anyText(pl, depth)

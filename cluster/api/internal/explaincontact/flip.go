@@ -172,6 +172,9 @@ func (t *times) expr(x ast.Expr, sch *schema.Schema) {
 		}
 		t.attr(name, sch)
 		t.days = t.days || ast.ClockFunction(x) == "today"
+		if _, ok := sch.Event(x.Parts[0].Name); ok && len(x.Parts) > 1 { // in a calculation inside an aggregate
+			t.events[x.Parts[0].Name] = true
+		}
 	case *ast.Call:
 		t.call(x)
 	case *ast.InWindow:
@@ -207,6 +210,8 @@ func (t *times) behaviour(x ast.Expr) {
 	case *ast.Aggregate:
 		t.selector(x.Sel)
 		t.window(x.Window)
+	case *ast.EventProp:
+		t.selector(x.Sel)
 	case *ast.LastOf:
 		t.selector(x.Sel)
 		t.selector(x.Of)

@@ -110,6 +110,8 @@ func eachNode(q *plan.Query, visit func(plan.Expr)) {
 			}
 		case *plan.StepProp:
 			visit(x.Prop)
+		case *plan.Leads:
+			visit(x.Key)
 		case *plan.LastOf:
 			visit(x.SelOn)
 			visit(x.OfOn)

@@ -1,0 +1,341 @@
+package eval
+
+import (
+	"sort"
+
+	"github.com/musterdb/muster/engine/exec/eventindex"
+	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/tile"
+)
+
+// eventWords is an expression of an event that is read as the words of an eventindex.Coder.
+type eventWords struct {
+	typ    schema.Type
+	values *Values // nil if it has no vector
+	scalar *scalar.EventValue
+	events []eventsOf
+}
+
+func (c *compiler) eventWords(x plan.Expr, env scalar.Env) (out *eventWords, err error) {
+	out = &eventWords{typ: x.Type().Type}
+	if out.values, err = c.values(x, ofEvent, env); err != nil {
+		return nil, err
+	}
+	if out.scalar, err = scalar.CompileEventValue(x, env); err != nil {
+		return nil, err
+	}
+	out.events, err = c.eventsOf(usesOf(x).events)
+	return out, err
+}
+
+// words are those of the events of a block, and which of them are not null. They lie on the worker's stack.
+type words struct {
+	of    []int64
+	valid []uint64
+}
+
+func (x *words) known(i int) bool { return x.valid[i>>6]>>(i&63)&1 != 0 }
+
+// read returns the words of some events of a block. The others are null.
+func (x *eventWords) read(w *Worker, s *Source, rows []uint64, coder *eventindex.Coder) (words, error) {
+	var v *vector.Vector
+	var err error
+	if x.values != nil {
+		if v, err = x.values.Read(w, s, rows); err != nil {
+			return words{}, err
+		}
+	}
+	if v == nil {
+		return x.rowByRow(w, s, rows, coder)
+	}
+	out := words{valid: w.Both(s.n, rows, v.Valid)}
+	if v.Kind == schema.KindNull {
+		out.of = vector.Buffer[int64](&w.Scratch, s.n)
+		return out, nil
+	}
+	var ok bool
+	if out.of, ok = coder.Words(&w.Scratch, v, out.valid); !ok {
+		return x.rowByRow(w, s, rows, coder)
+	}
+	return out, nil
+}
+
+func (x *eventWords) rowByRow(w *Worker, s *Source, rows []uint64, coder *eventindex.Coder) (words, error) {
+	lines, err := w.gatherAll(x.events, s, rows)
+	if err != nil {
+		return words{}, err
+	}
+	defer w.Free(lines)
+	r, out := w.Row(lines), words{vector.Buffer[int64](&w.Scratch, s.n), w.Words(s.n)}
+	clear(out.valid)
+	for i := range scan.RowsOf(rows) {
+		r.MoveTo(s, i)
+		word, known, err := x.at(&r, coder)
+		if err == nil {
+			err = w.Check()
+		}
+		if err != nil {
+			return out, err
+		}
+		out.of[i], out.valid[i>>6] = word, out.valid[i>>6]|kernel.Bit(known)<<(i&63)
+	}
+	return out, nil
+}
+
+// at returns the word of one event; false if it is null.
+func (x *eventWords) at(r scalar.Row, coder *eventindex.Coder) (int64, bool, error) {
+	v, err := x.scalar.Of(r)
+	if err != nil || v.Null() {
+		return 0, false, err
+	}
+	return coder.Word(v), true, nil
+}
+
+// indexed says which events go into an index, and what of them. Those with a key that is null stay out.
+type indexed struct {
+	sel     *selector
+	win     plan.Window
+	keys    []*eventWords
+	columns []*eventWords
+}
+
+// chunkIndex is what a worker holds of an indexed for the chunk at hand.
+type chunkIndex struct {
+	*eventindex.Index
+	of    *indexed
+	chunk int   // −1: nothing
+	held  int64 // bytes that count against the budget
+
+	blocks  []numberedBlock
+	numbers map[tile.Block]uint32 // the first of each block
+	taken   []uint64              // by the number of an event
+	counts  []uint32              // of the events that are taken, by contact
+	entries int64                 // bytes
+
+	keys, columns []*eventindex.Coder
+	pairs         map[[2]int64]int64 // the one word of a key and the next
+	read          []words            // scratch
+	some          []int64
+	ranges        []eventindex.Range
+}
+
+// numberedBlock is a block whose events have the numbers from first on, a multiple of 64.
+type numberedBlock struct {
+	eventBlock
+	first uint32
+}
+
+// indexOf returns what the worker has of an indexed.
+func (w *Worker) indexOf(of *indexed) *chunkIndex {
+	x := w.indexes[of]
+	if x == nil {
+		if w.indexes == nil {
+			w.indexes = map[*indexed]*chunkIndex{}
+		}
+		x = &chunkIndex{of: of, chunk: -1, numbers: map[tile.Block]uint32{}, pairs: map[[2]int64]int64{}}
+		w.indexes[of] = x
+	}
+	return x
+}
+
+// account brings the budget up to date with what the index has taken.
+func (x *chunkIndex) account(w *Worker) error {
+	const pairBytes = 48
+	bytes := x.entries + int64(8*len(x.taken)+4*len(x.counts)+pairBytes*len(x.pairs))
+	for _, c := range x.keys {
+		bytes += c.Bytes()
+	}
+	for _, c := range x.columns {
+		bytes += c.Bytes()
+	}
+	for i := 0; x.Index != nil && i < len(x.Columns); i++ {
+		bytes += x.Columns[i].LongBytes()
+	}
+	w.held, x.held = w.held+bytes-x.held, bytes
+	return w.Reserve(0)
+}
+
+// drop gives the entries back, and keeps the numbers of the events.
+func (x *chunkIndex) drop(w *Worker) {
+	if x.Index != nil {
+		x.Close()
+	}
+	kept := int64(8*len(x.taken) + 4*len(x.counts))
+	x.Index, x.keys, x.columns, x.entries = nil, nil, nil, 0
+	w.held, x.held = w.held+kept-x.held, kept
+}
+
+// choose finds and numbers the events of some contacts of a chunk.
+func (x *chunkIndex) choose(w *Worker, chunk int, contacts []uint64) error {
+	defer w.Release(w.Mark())
+	mask := w.RowBits()
+	copy(mask[:], contacts)
+	x.drop(w)
+	x.chunk, x.blocks, x.taken, x.keys, x.columns = -1, x.blocks[:0], x.taken[:0], codersOf(x.of.keys), codersOf(x.of.columns)
+	counts := (*[kernel.Rows]uint32)(scan.Sized(&x.counts, kernel.Rows))
+	x.counts = counts[:w.view.ChunkLen(chunk)]
+	clear(x.counts)
+	clear(x.numbers)
+	clear(x.pairs)
+	c := w.cursor(x.of.sel, x.of.win, chunk)
+	for mark := w.Mark(); c.advance(); w.Release(mark) {
+		taken, err := takenOf(&c, mask)
+		if err == nil {
+			err = w.Err()
+		}
+		if err != nil {
+			return err
+		}
+		if kernel.Any(taken) {
+			first := uint32(64 * len(x.taken))
+			x.blocks, x.taken = append(x.blocks, numberedBlock{eventBlock{c.event, c.block}, first}), append(x.taken, taken...)
+			x.numbers[c.block] = first
+			kernel.Count32Sel(counts, c.block.Rows(), taken)
+		}
+	}
+	return nil
+}
+
+func codersOf(xs []*eventWords) []*eventindex.Coder {
+	coders := make([]*eventindex.Coder, len(xs))
+	for i, x := range xs {
+		coders[i] = eventindex.NewCoder(x.typ)
+	}
+	return coders
+}
+
+// fill makes the index that of the chosen events of the contacts from one row up to another. The first of them is its contact 0.
+func (x *chunkIndex) fill(w *Worker, chunk, from, to int) error {
+	events := 0
+	for _, n := range x.counts[from:to] {
+		events += int(n)
+	}
+	x.entries = eventindex.Bytes(events, len(x.columns), to-from)
+	if err := x.account(w); err != nil {
+		return err
+	}
+	if x.Index == nil {
+		x.Index = eventindex.New()
+	}
+	x.Reset(x.counts[from:to], x.columns)
+	s := w.source()
+	defer w.endSource()
+	for _, b := range x.blocks {
+		*s = Source{n: b.block.Len(), chunk: chunk, isBlock: true, event: b.event, block: b.block}
+		if err := x.add(w, s, b.first, from, to); err != nil {
+			return err
+		}
+	}
+	x.Sort()
+	return nil
+}
+
+// add adds the events of a block.
+func (x *chunkIndex) add(w *Worker, s *Source, first uint32, from, to int) error {
+	defer w.Release(w.Mark())
+	rows, contacts := x.taken[first>>6:][:kernel.Words(s.n)], s.block.Rows()
+	if to-from < len(x.counts) {
+		some := w.Words(s.n)
+		kernel.Range16(some, contacts, uint16(from), uint16(to-1))
+		rows = w.Both(s.n, rows, some)
+	}
+	keys, err := x.readKeys(w, s, rows, x.of.keys)
+	if err != nil {
+		return err
+	}
+	places, times := vector.Buffer[uint32](&w.Scratch, s.n), w.Ints(w.OfTimes(s.block))
+	for i := range scan.RowsOf(keys.valid) {
+		places[i] = x.Add(int(contacts[i])-from, keys.of[i], times[i], first+uint32(i))
+	}
+	for k, value := range x.of.columns {
+		read, err := value.read(w, s, keys.valid, x.columns[k])
+		if err != nil {
+			return err
+		}
+		for i := range scan.RowsOf(keys.valid) {
+			x.Columns[k].Set(places[i], read.of[i], !read.known(i))
+		}
+	}
+	if err := w.Err(); err != nil {
+		return err
+	}
+	return x.account(w)
+}
+
+// readKeys returns one word for all keys of some events. It is null where one of them is, and 0 if there are none.
+func (x *chunkIndex) readKeys(w *Worker, s *Source, rows []uint64, keys []*eventWords) (all words, err error) {
+	if len(keys) == 0 {
+		all = words{vector.Buffer[int64](&w.Scratch, s.n), rows}
+		clear(all.of)
+		return all, nil
+	}
+	all, err = keys[0].read(w, s, rows, x.keys[0])
+	for k := 1; k < len(keys) && err == nil; k++ {
+		before := all.of
+		if all, err = keys[k].read(w, s, all.valid, x.keys[k]); err == nil {
+			all.of = append(vector.Buffer[int64](&w.Scratch, s.n)[:0], all.of...)
+			for i := range scan.RowsOf(all.valid) {
+				all.of[i] = x.pair(before[i], all.of[i])
+			}
+		}
+	}
+	return all, err
+}
+
+// keyAt is readKeys of one event.
+func (x *chunkIndex) keyAt(r *Row, keys []*eventWords) (all int64, known bool, err error) {
+	for k, key := range keys {
+		word, known, err := key.at(r, x.keys[k])
+		if !known {
+			return 0, false, err
+		}
+		if k > 0 {
+			word = x.pair(all, word)
+		}
+		all = word
+	}
+	return all, true, nil
+}
+
+func (x *chunkIndex) pair(a, b int64) int64 {
+	word, ok := x.pairs[[2]int64{a, b}]
+	if !ok {
+		word = int64(len(x.pairs))
+		x.pairs[[2]int64{a, b}] = word
+	}
+	return word
+}
+
+// moveTo moves a row of the same contact to the event with a number.
+func (x *chunkIndex) moveTo(r *Row, number uint32) {
+	b := &x.blocks[sort.Search(len(x.blocks), func(i int) bool { return x.blocks[i].first > number })-1]
+	r.isEvent, r.event, r.block, r.i = true, b.event, b.block, int(number-b.first)
+}
+
+// indexPiece is the number of events that are indexed at once where each contact is done with in one go. Tests change it.
+var indexPiece = 1 << 21
+
+// eachPiece calls fill, and then f, for as many contacts at a time as have indexPiece events.
+func (x *chunkIndex) eachPiece(w *Worker, chunk int, f func(from, to int) error) error {
+	for from := 0; from < len(x.counts); {
+		to, events := from+1, int(x.counts[from])
+		for ; to < len(x.counts) && events+int(x.counts[to]) <= indexPiece; to++ {
+			events += int(x.counts[to])
+		}
+		if events > 0 {
+			if err := x.fill(w, chunk, from, to); err != nil {
+				return err
+			}
+			if err := f(from, to); err != nil {
+				return err
+			}
+		}
+		from = to
+	}
+	return nil
+}

@@ -1,0 +1,486 @@
+package eval
+
+import (
+	"math"
+
+	"github.com/musterdb/muster/engine/exec/eventindex"
+	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// related is a plan.Related. The events that it asks for are indexed once a chunk. The equalities with the row and the bounds of
+// their time then choose a range of them for each row, and only what is left of the filter is tried pair by pair.
+type related struct {
+	indexed
+	did     *plan.Did // nil of an aggregate
+	fold    plan.Agg  // what is computed of the range; a DID counts
+	rowKeys []*eventWords
+	bounds  []timeBound
+
+	rest    *scalar.Expr // of the filter; nil if nothing is left
+	pairArg *eventWords  // the aggregate's value, if it names the row. Else it is the one column, or there is none
+}
+
+// timeBound is an instant of the row from which on, or up to which, events count.
+type timeBound struct {
+	at       *eventWords
+	last     bool
+	open     bool // an event at that very instant does not count
+	ofWindow bool // where it is null the answer is not known. Else there are no events
+}
+
+// related compiles a node once, though it is asked for on vectors and row by row, for the true rows and for the false ones.
+func (c *compiler) related(x *plan.Related) (*related, error) {
+	if n := c.relations[x]; n != nil {
+		return n, nil
+	}
+	key := plan.String(x)
+	if c.relations == nil {
+		c.relations, c.relationsByText = map[*plan.Related]*related{}, map[string]*related{}
+	}
+	n := c.relationsByText[key]
+	if n == nil {
+		n, c.slow = &related{}, true
+		if err := c.relate(n, x.X); err != nil {
+			return nil, err
+		}
+	}
+	c.relations[x], c.relationsByText[key] = n, n
+	return n, nil
+}
+
+func (c *compiler) relate(n *related, x plan.Expr) (err error) {
+	if n.did, _ = x.(*plan.Did); n.did == nil {
+		n.fold = *x.(*plan.Agg)
+	} else if n.fold = (plan.Agg{Sel: n.did.Sel, Window: n.did.Window, Zone: n.did.Zone}); n.did.Days {
+		n.fold.Fn = plan.AggDays
+	}
+	sel, own := *n.fold.Sel, n.fold.Window.Own
+	n.win = plan.Window{From: n.fold.Window.From, To: n.fold.Window.To}
+	if sel.Filter, err = c.splitFilter(n, sel.Filter); err != nil {
+		return err
+	}
+	if own != nil && own.From != nil {
+		err = c.addBound(n, own.From, timeBound{ofWindow: true})
+	}
+	if own != nil && own.To != nil && err == nil {
+		err = c.addBound(n, own.To, timeBound{last: true, ofWindow: true})
+	}
+	if err == nil {
+		n.sel, err = c.selector(&sel)
+	}
+	if err != nil {
+		return err
+	}
+	return c.relatedValue(n)
+}
+
+func (c *compiler) relatedValue(n *related) (err error) {
+	value, env := n.fold.Value(), c.env
+	if n.fold.Fn == plan.AggDays {
+		if n.fold.Zone != "" {
+			if env.Zone, err = calendar.Load(n.fold.Zone); err != nil {
+				return err
+			}
+		}
+		n.fold.Fn, value = plan.AggDistinct, &plan.Cast{X: n.fold.LastTime().Prop, T: plan.Of(schema.KindDate)}
+	}
+	if value == nil {
+		return nil
+	}
+	if plan.NamesRow(value) {
+		if n.pairArg, err = c.eventWords(value, env); err != nil {
+			return err
+		}
+		value = &plan.Const{T: value.Type()} // the column gives its coder only
+	}
+	column, err := c.eventWords(value, env)
+	n.columns = []*eventWords{column}
+	return err
+}
+
+// splitFilter gives n the terms of a filter that name the row, and returns the others; nil for none.
+func (c *compiler) splitFilter(n *related, filter plan.Expr) (_ plan.Expr, err error) {
+	var alone, rest []plan.Expr
+	for terms := plan.Terms(filter); len(terms) > 0 && err == nil; terms = terms[1:] {
+		used := false
+		switch x := terms[0]; {
+		case len(plan.Terms(x)) > 1:
+			terms = append(terms[:len(terms):len(terms)], plan.Terms(x)...)
+		case !plan.NamesRow(x):
+			alone = append(alone, x)
+		default:
+			if used, err = c.narrowBy(n, x); !used {
+				rest = append(rest, x)
+			}
+		}
+	}
+	if len(rest) > 0 && err == nil {
+		n.rest, err = scalar.Compile(allOf(rest), c.env)
+	}
+	if len(alone) == 0 {
+		return nil, err
+	}
+	return allOf(alone), err
+}
+
+// narrowBy makes a key or a bound of a comparison of a value of the event with one of the row; false if a term is none.
+func (c *compiler) narrowBy(n *related, term plan.Expr) (bool, error) {
+	cmp, ok := term.(*plan.Cmp)
+	if !ok || cmp.Version || cmp.Op == plan.Ne {
+		return false, nil
+	}
+	own, other, op := cmp.X, cmp.Y, cmp.Op
+	if plan.NamesRow(own) {
+		own, other, op = other, own, op.Flipped()
+	}
+	row, ok := ofRowAlone(other)
+	switch {
+	case !ok || plan.NamesRow(own):
+		return false, nil
+	case op == plan.Eq:
+		return c.addKey(n, own, row)
+	case !plan.IsPseudo(own, schema.PropTime) || row.Type().Kind != schema.KindTimestamp:
+		return false, nil
+	}
+	return true, c.addBound(n, row, timeBound{last: op == plan.Lt || op == plan.Le, open: op == plan.Lt || op == plan.Gt})
+}
+
+// ofRowAlone returns a part of a filter as an expression of the row; false if it looks at the other event too.
+func ofRowAlone(x plan.Expr) (_ plan.Expr, ok bool) {
+	ok = true
+	return plan.Replace(x, func(x plan.Expr) plan.Expr {
+		switch x := x.(type) {
+		case *plan.Prop:
+			ok = false
+		case *plan.StepProp:
+			return x.Prop
+		}
+		return nil
+	}), ok
+}
+
+// addKey returns false if the two sides of an equality cannot have words.
+func (c *compiler) addKey(n *related, own, row plan.Expr) (bool, error) {
+	if _, stored := row.(*plan.Prop); stored {
+		own = scaled(own, row.Type())
+	}
+	if _, stored := own.(*plan.Prop); stored {
+		row = scaled(row, own.Type())
+	}
+	if t := own.Type(); t != row.Type() || t.Quotient || t.Kind == schema.KindSet || t.Scale > schema.MaxScale {
+		return false, nil
+	}
+	key, err := c.eventWords(own, c.env)
+	if err != nil {
+		return false, err
+	}
+	rowKey, err := c.eventWords(row, c.env)
+	n.keys, n.rowKeys = append(n.keys, key), append(n.rowKeys, rowKey)
+	return true, err
+}
+
+// scaled gives an exact number the decimals of a property that it is compared with. It is null where that could not hold it,
+// and is then equal to none of its values.
+func scaled(x plan.Expr, with plan.Type) plan.Expr {
+	t := x.Type()
+	if t.Kind == schema.KindFloat || !t.Numeric() || t.Quotient || with.Kind != schema.KindDecimal || with.Quotient || with.Scale < t.Scale || t == with {
+		return x
+	}
+	return &plan.Cast{X: x, T: with}
+}
+
+func (c *compiler) addBound(n *related, at plan.Expr, b timeBound) (err error) {
+	b.at, err = c.eventWords(at, c.env)
+	n.bounds = append(n.bounds, b)
+	return err
+}
+
+var instants = eventindex.NewCoder(schema.Type{Kind: schema.KindTimestamp})
+
+// probe is what one row asks of the index.
+type probe struct {
+	key, from, to int64
+	none, unknown bool // no event fits; the window is not known
+}
+
+func newProbe(key int64, known bool) probe {
+	return probe{key: key, from: math.MinInt64, to: math.MaxInt64 - 1, none: !known}
+}
+
+func (p *probe) narrow(b *timeBound, at int64, known bool) {
+	switch {
+	case !known:
+		p.none, p.unknown = true, p.unknown || b.ofWindow
+	case b.last:
+		p.to = min(p.to, max(at, math.MinInt64+1)-int64(kernel.Bit(b.open)))
+	default:
+		p.from = max(p.from, min(at, math.MaxInt64-1)+int64(kernel.Bit(b.open)))
+	}
+}
+
+// index returns the index of a chunk.
+func (n *related) index(w *Worker, chunk int) (*chunkIndex, error) {
+	x := w.indexOf(&n.indexed)
+	if x.chunk == chunk {
+		return x, nil
+	}
+	err := x.choose(w, chunk, w.alive(chunk))
+	if err == nil {
+		err = x.fill(w, chunk, 0, len(x.counts))
+	}
+	if err != nil {
+		x.drop(w)
+		return nil, err
+	}
+	x.chunk = chunk
+	return x, nil
+}
+
+// each calls f with the result of some events of a block.
+func (n *related) each(w *Worker, s *Source, rows []uint64, x *chunkIndex, f func(i int, r eventindex.Result)) error {
+	defer w.Release(w.Mark())
+	keys, err := x.readKeys(w, s, rows, n.rowKeys)
+	x.read = x.read[:0]
+	for k := 0; k < len(n.bounds) && err == nil; k++ {
+		var read words
+		read, err = n.bounds[k].at.read(w, s, rows, instants)
+		x.read = append(x.read, read)
+	}
+	if err != nil {
+		return err
+	}
+	r, contacts := &pairRow{Row: w.Row(nil)}, s.block.Rows()
+	r.of = w.Row(nil)
+	for i := range scan.RowsOf(rows) {
+		p := newProbe(keys.of[i], keys.known(i))
+		for k := range x.read {
+			p.narrow(&n.bounds[k], x.read[k].of[i], x.read[k].known(i))
+		}
+		if p.unknown {
+			continue
+		}
+		run, found := x.find(int(contacts[i]), &p)
+		if n.rest != nil || n.pairArg != nil {
+			r.of.MoveTo(s, i)
+		}
+		result, err := n.result(x, r, run, found)
+		if err != nil {
+			return err
+		}
+		f(i, result)
+	}
+	if err := w.Err(); err != nil {
+		return err
+	}
+	return x.account(w)
+}
+
+func (x *chunkIndex) find(contact int, p *probe) (run, found eventindex.Range) {
+	if run = x.Run(contact); p.none || p.from > p.to {
+		return run, found
+	}
+	return run, x.Find(run, p.key, p.from, p.to)
+}
+
+// result returns the aggregate of a range, for the row that r is held against.
+func (n *related) result(x *chunkIndex, r *pairRow, run, found eventindex.Range) (eventindex.Result, error) {
+	switch {
+	case n.rest != nil || n.pairArg != nil:
+		return n.pairByPair(x, r, found)
+	case len(n.columns) == 0:
+		return eventindex.Count(found.Len()), nil
+	case found.Len() > eventindex.LongRange && n.fold.Fn == plan.AggMode:
+		if err := r.w.Err(); err != nil {
+			return eventindex.Result{}, err
+		}
+	}
+	return x.Columns[0].Within(&n.fold, run, found)
+}
+
+// pairRow is the scalar.StepRow of an event that is held against the row.
+type pairRow struct {
+	Row
+	of Row
+}
+
+// Step returns a property of the row.
+func (r *pairRow) Step(p *plan.StepProp) schema.Value { return r.of.Prop(p.Prop) }
+
+func (n *related) pairByPair(x *chunkIndex, r *pairRow, found eventindex.Range) (eventindex.Result, error) {
+	fitting, err := n.fitting(x, r, found)
+	switch {
+	case err != nil || len(n.columns) == 0:
+		return eventindex.Count(fitting), err
+	case n.fold.Fn != plan.AggFirst && n.fold.Fn != plan.AggLast:
+		return x.columns[0].OfWords(&n.fold, x.some)
+	case len(x.some) == 0:
+		return eventindex.Result{}, nil
+	}
+	return eventindex.Result{Known: true, Word: x.some[0]}, nil
+}
+
+// fitting returns how many events of a range fit the row, and sets x.some to their values that are not null. It stops when the answer
+// is known.
+func (n *related) fitting(x *chunkIndex, r *pairRow, found eventindex.Range) (count int, err error) {
+	r.chunk, r.row, x.some = r.of.chunk, r.of.row, x.some[:0]
+	for k, enough := uint32(0), n.enough(); k < uint32(found.Len()) && uint64(count) < enough; k++ {
+		place, fits := found.Lo+k, scalar.True
+		if n.fold.Fn == plan.AggLast {
+			place = found.Hi - 1 - k
+		}
+		if x.moveTo(&r.Row, x.Entries[place].Ref); n.rest != nil {
+			fits, err = n.rest.Test(r)
+		}
+		if fits == scalar.True && err == nil {
+			count, err = count+1, n.addValue(x, r, place)
+		}
+		if err == nil {
+			err = r.w.Check()
+		}
+		if err != nil {
+			return 0, err
+		}
+	}
+	return count, nil
+}
+
+// enough returns the number of events after which more do not change the answer.
+func (n *related) enough() uint64 {
+	switch {
+	case n.fold.Fn == plan.AggFirst || n.fold.Fn == plan.AggLast:
+		return 1
+	case n.did == nil || n.did.Days:
+		return math.MaxUint64
+	case n.did.Max == math.MaxUint64:
+		return n.did.Min
+	}
+	return n.did.Max + 1
+}
+
+func (n *related) addValue(x *chunkIndex, r *pairRow, place uint32) error {
+	if n.pairArg != nil {
+		word, known, err := n.pairArg.at(r, x.columns[0])
+		if known {
+			x.some = append(x.some, word)
+		}
+		return err
+	}
+	if len(n.columns) > 0 {
+		if word, null := x.Columns[0].At(place); !null {
+			x.some = append(x.some, word)
+		}
+	}
+	return nil
+}
+
+func (n *related) cost() int { return 3000 + n.sel.cost() + 20_000*int(kernel.Bit(n.rest != nil)) }
+
+func (x *chunkIndex) valueCoder() *eventindex.Coder {
+	if len(x.columns) == 0 {
+		return nil
+	}
+	return x.columns[0]
+}
+
+// read makes an aggregate an input.
+func (n *related) read(w *Worker, s *Source, rows []uint64) (*vector.Vector, error) {
+	x, err := n.index(w, s.chunk)
+	if err != nil {
+		return nil, err
+	}
+	out := eventindex.NewResults(&w.Scratch, &n.fold, s.n)
+	if err := n.each(w, s, rows, x, out.Set); err != nil {
+		return nil, err
+	}
+	return out.Vector(&w.Scratch, x.valueCoder()), nil
+}
+
+// holds says whether a DID is true of a count.
+func (n *related) holds(count eventindex.Result) bool {
+	if !count.Known {
+		return n.did.Max == 0
+	}
+	return n.did.Min <= uint64(count.Word) && uint64(count.Word) <= n.did.Max
+}
+
+// relatedNode is a DID that names the row.
+type relatedNode struct {
+	*related
+	neg bool
+}
+
+func (c *compiler) relatedNode(x *plan.Related, neg bool) (node, error) {
+	if _, ok := x.X.(*plan.Did); !ok {
+		return nil, nil
+	}
+	n, err := c.related(x)
+	return &relatedNode{n, neg}, err
+}
+
+func (n *relatedNode) eval(w *Worker, s *Source, alive, out []uint64) error {
+	if clear(out); !kernel.Any(alive) {
+		return nil
+	}
+	x, err := n.index(w, s.chunk)
+	if err != nil {
+		return err
+	}
+	usual := n.holds(eventindex.Result{}) // of the rows whose window is not known
+	if usual != n.neg {
+		copy(out, alive)
+	}
+	return n.each(w, s, alive, x, func(i int, r eventindex.Result) { out[i>>6] ^= kernel.Bit(n.holds(r) != usual) << (i & 63) })
+}
+
+// Related answers for one event.
+func (r *Row) Related(of *plan.Related) (scalar.Value, error) {
+	n := r.w.prog.relations[of]
+	x, err := n.index(r.w, r.chunk)
+	if err != nil {
+		return scalar.Value{}, err
+	}
+	p, err := n.probeOf(x, r)
+	if err != nil {
+		return scalar.Value{}, err
+	}
+	var result eventindex.Result
+	if pair := (&pairRow{Row: r.w.Row(nil), of: *r}); !p.unknown {
+		run, found := x.find(r.row, &p)
+		if n.fold.Fn == plan.AggValues {
+			return n.values(x, pair, found)
+		}
+		result, err = n.result(x, pair, run, found)
+	}
+	if err == nil {
+		err = x.account(r.w)
+	}
+	if err != nil || n.did != nil {
+		return scalar.Bool(scalar.Truth(n.did != nil && n.holds(result))), err
+	}
+	return result.Value(&n.fold, x.valueCoder())
+}
+
+func (n *related) probeOf(x *chunkIndex, r *Row) (probe, error) {
+	key, known, err := x.keyAt(r, n.rowKeys)
+	p := newProbe(key, known)
+	for k := 0; k < len(n.bounds) && err == nil; k++ {
+		var at int64
+		at, known, err = n.bounds[k].at.at(r, instants)
+		p.narrow(&n.bounds[k], at, known)
+	}
+	return p, err
+}
+
+// values returns the SET of a range.
+func (n *related) values(x *chunkIndex, r *pairRow, found eventindex.Range) (scalar.Value, error) {
+	if _, err := n.fitting(x, r, found); err != nil {
+		return scalar.Value{}, err
+	}
+	return r.aggregator.Of(&n.fold, len(x.some), func(i int) schema.Value { return x.columns[0].Value(x.some[i]) })
+}

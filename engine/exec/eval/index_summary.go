@@ -1,0 +1,372 @@
+package eval
+
+import (
+	"slices"
+
+	"github.com/musterdb/muster/engine/exec/eventindex"
+	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// summary is a plan.Summary. The events of a contact that have one key are a bundle, which is a range of the index.
+type summary struct {
+	indexed
+	totals []bundleTotal
+	scalar *scalar.Expr // nil if the summary has no expression
+	expr   *vector.Expr // nil if it has no vector
+	inputs []input      // of the contact, for each of expr.Inputs; nil for the key and for totals
+}
+
+type bundleTotal struct {
+	*plan.Agg
+	column int // −1 for count(*)
+}
+
+func (c *compiler) summary(sel *plan.Selector, win plan.Window, key plan.Expr, x plan.Summary) (m *summary, err error) {
+	m, c.slow = &summary{indexed: indexed{win: win, keys: make([]*eventWords, 1)}}, true
+	if m.sel, err = c.selectorWithin(sel, win); err != nil {
+		return nil, err
+	}
+	if m.keys[0], err = c.eventWords(key, c.env); err != nil || x.X == nil {
+		return m, err
+	}
+	if err := c.bundleTotals(m, x.Totals); err != nil {
+		return nil, err
+	}
+	if m.scalar, err = scalar.Compile(x.X, c.env); err != nil {
+		return nil, err
+	}
+	return m, c.summaryInputs(m, vector.Compile(x.X, c.env))
+}
+
+// bundleTotals gives totals of the same value one column.
+func (c *compiler) bundleTotals(m *summary, totals []plan.Total) error {
+	var texts []string
+	for _, t := range totals {
+		column := -1
+		if t.X != nil {
+			text := plan.String(t.X)
+			if column = slices.Index(texts, text); column < 0 {
+				value, err := c.eventWords(t.X, c.env)
+				if err != nil {
+					return err
+				}
+				column, texts, m.columns = len(texts), append(texts, text), append(m.columns, value)
+			}
+		}
+		m.totals = append(m.totals, bundleTotal{t.AsAgg(), column})
+	}
+	return nil
+}
+
+func (c *compiler) summaryInputs(m *summary, e *vector.Expr) (err error) {
+	if e == nil {
+		return nil
+	}
+	m.inputs = make([]input, len(e.Inputs))
+	for i, x := range e.Inputs {
+		switch x.(type) {
+		case *plan.GroupRef, *plan.TotalRef:
+			continue
+		}
+		if usesOf(x).bundle {
+			return nil
+		}
+		if m.inputs[i], err = c.input(x, ofContact); m.inputs[i] == nil || err != nil {
+			return err
+		}
+	}
+	m.expr = e
+	return nil
+}
+
+// bundles are those of some contacts, which follow each other.
+type bundles struct {
+	*chunkIndex
+	chunk    int
+	contacts []uint16 // of each of ranges
+}
+
+// bundleBatch is the number of bundles from which on no further contact is added to those that are evaluated together.
+const bundleBatch = 4096
+
+// each calls f with the bundles of some contacts of a chunk, a batch at a time. What f takes of the worker's stack is released.
+func (m *summary) each(w *Worker, x *chunkIndex, chunk int, contacts []uint64, f func(*bundles) error) error {
+	if err := x.choose(w, chunk, contacts); err != nil {
+		return err
+	}
+	b := &bundles{chunkIndex: x, chunk: chunk}
+	return x.eachPiece(w, chunk, func(from, to int) (err error) {
+		for row, mark := from, w.Mark(); row < to && err == nil; w.Release(mark) {
+			x.ranges, b.contacts = x.ranges[:0], b.contacts[:0]
+			for ; row < to && len(x.ranges) < bundleBatch; row++ {
+				for x.ranges = x.AppendBundles(x.ranges, x.Run(row-from)); len(b.contacts) < len(x.ranges); {
+					b.contacts = append(b.contacts, uint16(row))
+				}
+			}
+			if err = w.Err(); err == nil && len(x.ranges) > 0 {
+				err = f(b)
+			}
+		}
+		return err
+	})
+}
+
+func (b *bundles) key(i int) int64 { return b.Entries[b.ranges[i].Lo].Key }
+
+func (b *bundles) total(t bundleTotal, i int) (eventindex.Result, error) {
+	if t.column < 0 {
+		return eventindex.Count(b.ranges[i].Len()), nil
+	}
+	return b.Columns[t.column].Of(t.Agg, b.ranges[i])
+}
+
+func (b *bundles) coderOf(t bundleTotal) *eventindex.Coder {
+	if t.column < 0 {
+		return nil
+	}
+	return b.columns[t.column]
+}
+
+// values returns the expression's value for each bundle; nil if they must be evaluated one by one.
+func (m *summary) values(w *Worker, b *bundles) *vector.Vector {
+	if m.expr == nil {
+		return nil
+	}
+	all := w.Words(len(b.ranges))
+	kernel.Fill(all, len(b.ranges))
+	inputs := make([]*vector.Vector, len(m.inputs))
+	for k := range inputs {
+		if inputs[k] = m.input(w, b, k, all); inputs[k] == nil {
+			return nil
+		}
+	}
+	return m.expr.Eval(w.ctx, &w.Scratch, inputs, len(b.ranges), all)
+}
+
+func (m *summary) input(w *Worker, b *bundles, k int, all []uint64) *vector.Vector {
+	switch x := m.expr.Inputs[k].(type) {
+	case *plan.GroupRef:
+		keys := vector.Buffer[int64](&w.Scratch, len(b.ranges))
+		for i := range keys {
+			keys[i] = b.key(i)
+		}
+		return b.keys[0].Vector(&w.Scratch, keys, all)
+	case *plan.TotalRef:
+		t := m.totals[x.Index]
+		out := eventindex.NewResults(&w.Scratch, t.Agg, len(b.ranges))
+		for i := range b.ranges {
+			r, err := b.total(t, i)
+			if err != nil {
+				return nil
+			}
+			out.Set(i, r)
+		}
+		return out.Vector(&w.Scratch, b.coderOf(t))
+	}
+	v, err := w.keptVector(m.inputs[k], b.chunk)
+	if v == nil || err != nil {
+		return nil
+	}
+	return vector.Take(&w.Scratch, v, b.contacts)
+}
+
+// holding returns the bundles of which the expression is true, or all if there is none.
+func (m *summary) holding(w *Worker, b *bundles) ([]uint64, error) {
+	out := w.Words(len(b.ranges))
+	if kernel.Fill(out, len(b.ranges)); m.scalar == nil {
+		return out, nil
+	}
+	v := m.values(w, b)
+	switch {
+	case v == nil:
+		return out, m.holdingOneByOne(w, b, out)
+	case v.Kind == schema.KindNull:
+		return v.Valid, nil
+	}
+	return w.Both(len(b.ranges), w.Both(len(b.ranges), out, v.Bits()), v.Valid), nil
+}
+
+func (m *summary) holdingOneByOne(w *Worker, b *bundles, out []uint64) error {
+	contact := &Row{w: w, chunk: b.chunk}
+	row := &scalar.SummaryRow{Row: contact, Totals: make([]scalar.Value, len(m.totals))}
+	for i := range b.ranges {
+		contact.row, row.Key = int(b.contacts[i]), scalar.Of(b.keys[0].Value(b.key(i)))
+		for k, t := range m.totals {
+			r, err := b.total(t, i)
+			if err == nil {
+				row.Totals[k], err = r.Value(t.Agg, b.coderOf(t))
+			}
+			if err != nil {
+				return err
+			}
+		}
+		truth, err := m.scalar.Test(row)
+		if err == nil {
+			err = w.Check()
+		}
+		if err != nil {
+			return err
+		}
+		out[i>>6] &^= kernel.Bit(truth != scalar.True) << (i & 63)
+	}
+	return nil
+}
+
+// leadsNode is a plan.Leads. It finds the events that it is true of once a chunk.
+type leadsNode struct{ *summary }
+
+func (c *compiler) leads(x *plan.Leads, neg bool) (node, error) {
+	key := plan.String(x)
+	if c.leading[key] == nil {
+		m, err := c.summary(x.Sel, x.Window, x.Key, x.Having)
+		if err != nil {
+			return nil, err
+		}
+		if c.leading == nil {
+			c.leading = map[string]node{}
+		}
+		c.leading[key] = &leadsNode{m}
+	}
+	if neg {
+		return &complementNode{c.leading[key]}, nil
+	}
+	return c.leading[key], nil
+}
+
+func (n *leadsNode) cost() int { return 3000 + n.sel.cost() }
+
+func (n *leadsNode) eval(w *Worker, s *Source, alive, out []uint64) error {
+	x := w.indexOf(&n.indexed)
+	if x.chunk != s.chunk {
+		if err := n.find(w, x, s.chunk); err != nil {
+			return err
+		}
+	}
+	clear(out)
+	if first, ok := x.numbers[s.block]; ok {
+		copy(out, x.taken[first>>6:])
+		kernel.And(out, alive)
+	}
+	return nil
+}
+
+// find leaves of the events that are taken those that lead.
+func (n *leadsNode) find(w *Worker, x *chunkIndex, chunk int) error {
+	defer x.drop(w)
+	var leading []uint64
+	err := n.each(w, x, chunk, w.alive(chunk), func(b *bundles) error {
+		if leading == nil {
+			leading = make([]uint64, len(x.taken))
+		}
+		holding, err := n.holding(w, b)
+		for i := range scan.RowsOf(holding) {
+			number := b.Entries[b.ranges[i].Lo].Ref
+			leading[number>>6] |= 1 << (number & 63)
+		}
+		return err
+	})
+	if err == nil {
+		clear(x.taken)
+		copy(x.taken, leading)
+		x.chunk = chunk
+	}
+	return err
+}
+
+// rankedInput is a plan.Agg with a Rank.
+type rankedInput struct {
+	*summary
+	n  uint64
+	by schema.Type
+}
+
+func (c *compiler) ranked(x *plan.Agg, in scope) (input, error) {
+	m, err := c.summary(x.Sel, x.Window, x.Value(), x.Rank.By)
+	if err != nil || m.expr == nil {
+		return nil, err
+	}
+	return c.contactInput(&rankedInput{m, x.Rank.N, x.Rank.By.X.Type().Type}, in), nil
+}
+
+func (in *rankedInput) cost() int { return 3000 + in.sel.cost() }
+
+func (in *rankedInput) read(w *Worker, s *Source, rows []uint64) (*vector.Vector, error) {
+	x, mode := w.indexOf(&in.indexed), plan.Agg{Fn: plan.AggMode}
+	defer x.drop(w)
+	out, rank := eventindex.NewResults(&w.Scratch, &mode, s.n), ranking{}
+	err := in.each(w, x, s.chunk, rows, func(b *bundles) error {
+		if !rank.of(w, b, in.values(w, b), in.by) {
+			return vector.ErrGaveUp
+		}
+		for lo, hi := 0, 0; lo < len(b.contacts); lo = hi {
+			for hi < len(b.contacts) && b.contacts[hi] == b.contacts[lo] {
+				hi++
+			}
+			if in.n <= uint64(hi-lo) {
+				out.Set(int(b.contacts[lo]), eventindex.Result{Known: true, Word: b.key(rank.nth(lo, hi, int(in.n)))})
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return out.Vector(&w.Scratch, x.keys[0]), nil
+}
+
+// ranking orders bundles as plan.Rank says.
+type ranking struct {
+	*bundles
+	by    words
+	coder *eventindex.Coder // of by
+	order []int
+}
+
+// of takes the values by which bundles are ordered; false if they have no words.
+func (r *ranking) of(w *Worker, b *bundles, v *vector.Vector, t schema.Type) (ok bool) {
+	if v == nil {
+		return false
+	}
+	all := w.Words(v.Len())
+	kernel.Fill(all, v.Len())
+	r.bundles, r.coder, r.by = b, eventindex.NewCoder(t), words{valid: w.Both(v.Len(), all, v.Valid)}
+	r.by.of, ok = r.coder.Words(&w.Scratch, v, r.by.valid)
+	return ok || v.Kind == schema.KindNull
+}
+
+func (r *ranking) compare(i, k int) int {
+	x, y := r.by.known(i), r.by.known(k)
+	switch {
+	case x != y:
+		return int(kernel.Bit(y)) - int(kernel.Bit(x))
+	case x && r.by.of[i] != r.by.of[k]:
+		return r.coder.Compare(r.by.of[k], r.by.of[i])
+	}
+	return r.keys[0].Compare(r.key(i), r.key(k))
+}
+
+// fewRanks are found by keeping the best so far, without sorting all.
+const fewRanks = 8
+
+// nth returns the n-th, from 1 on, of the bundles from lo up to hi.
+func (r *ranking) nth(lo, hi, n int) int {
+	r.order = r.order[:0]
+	for i := lo; i < hi; i++ {
+		if r.order = append(r.order, i); n > fewRanks {
+			continue
+		}
+		for k := len(r.order) - 1; k > 0 && r.compare(i, r.order[k-1]) < 0; k-- {
+			r.order[k], r.order[k-1] = r.order[k-1], i
+		}
+		r.order = r.order[:min(n, len(r.order))]
+	}
+	if n > fewRanks {
+		slices.SortFunc(r.order, r.compare)
+	}
+	return r.order[n-1]
+}

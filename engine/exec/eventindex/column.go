@@ -1,0 +1,283 @@
+package eventindex
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scalar/exact"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Column is a value of each entry of an index.
+type Column struct {
+	*Coder
+	words []int64
+	nulls []bool
+
+	some      []int64             // scratch
+	long      map[uint32]*longRun // by the beginning of the run
+	longBytes int64
+}
+
+// Set gives the event that was added at a place its value.
+func (c *Column) Set(place uint32, word int64, null bool) {
+	c.words[place], c.nulls[place] = word, null
+}
+
+// At returns the value of an entry.
+func (c *Column) At(place uint32) (word int64, null bool) { return c.words[place], c.nulls[place] }
+
+// Result is an aggregate of some events.
+type Result struct {
+	Known bool
+	Word  int64        // a value of the column, or a count. Of the exact average, the number of values
+	sum   exact.Int128 // of an exact sum or average
+}
+
+// Count returns the result that is a number of events or values.
+func Count(n int) Result { return Result{Known: true, Word: int64(n)} }
+
+// Of returns an aggregate of a range, by looking at each of its entries. It takes count, of the values that are not null, sum, avg,
+// min, max, first, last, distinct, median, mode, largest and smallest. Its error is exact.ErrOverflow.
+func (c *Column) Of(a *plan.Agg, r Range) (Result, error) {
+	if a.Fn == plan.AggFirst || a.Fn == plan.AggLast {
+		return c.atEnd(a.Fn == plan.AggLast, r), nil
+	}
+	return c.OfWords(a, c.Known(r))
+}
+
+func (c *Column) atEnd(last bool, r Range) Result {
+	switch {
+	case r.Len() == 0:
+		return Result{}
+	case last:
+		r.Lo = r.Hi - 1
+	}
+	return Result{Known: !c.nulls[r.Lo], Word: c.words[r.Lo]}
+}
+
+// Known returns the words of a range that are not null. They may be changed, and last until the next call.
+func (c *Column) Known(r Range) []int64 {
+	c.some = sized(c.some, r.Len())
+	n, nulls := uint64(0), c.nulls[r.Lo:r.Hi]
+	for i, word := range c.words[r.Lo:r.Hi] {
+		c.some[n] = word
+		n += kernel.Bit(!nulls[i])
+	}
+	return c.some[:n]
+}
+
+// OfWords is Column.Of, but for first and last, of values that are not null. It may reorder them.
+func (c *Coder) OfWords(a *plan.Agg, words []int64) (Result, error) {
+	n := len(words)
+	switch {
+	case a.Fn == plan.AggCount, a.Fn == plan.AggDistinct && n < 2:
+		return Count(n), nil
+	case n == 0 || a.N > uint64(n):
+		return Result{}, nil
+	}
+	switch a.Fn {
+	case plan.AggSum, plan.AggAvg:
+		return c.total(a, words)
+	case plan.AggMin, plan.AggMax:
+		return Result{Known: true, Word: c.extreme(a.Fn == plan.AggMax, words)}, nil
+	case plan.AggDistinct:
+		slices.Sort(words)
+		return Count(len(slices.Compact(words))), nil
+	case plan.AggMode:
+		return c.mode(words, a.Strict), nil
+	}
+	c.sort(words)
+	return Result{Known: true, Word: words[placeOf(a, n)]}, nil
+}
+
+// placeOf returns which of n values, in their order, an aggregate is.
+func placeOf(a *plan.Agg, n int) int {
+	switch a.Fn {
+	case plan.AggMedian:
+		return (n - 1) / 2
+	case plan.AggMax, plan.AggLargest:
+		return n - max(int(a.N), 1)
+	}
+	return max(int(a.N), 1) - 1
+}
+
+func (c *Coder) sort(words []int64) {
+	if c.typ.Kind == schema.KindText {
+		slices.SortFunc(words, c.Compare)
+	} else {
+		slices.Sort(words)
+	}
+}
+
+func (c *Coder) extreme(greatest bool, words []int64) int64 {
+	switch isText := c.typ.Kind == schema.KindText; {
+	case isText && greatest:
+		return slices.MaxFunc(words, c.Compare)
+	case isText:
+		return slices.MinFunc(words, c.Compare)
+	case greatest:
+		return slices.Max(words)
+	}
+	return slices.Min(words)
+}
+
+func (c *Coder) mode(words []int64, strict bool) Result {
+	slices.Sort(words)
+	best, most, tied := int64(0), 0, false
+	for len(words) > 0 {
+		n := 1
+		for n < len(words) && words[n] == words[0] {
+			n++
+		}
+		if n >= most {
+			if tied = n == most; !tied || c.Compare(words[0], best) < 0 {
+				best, most = words[0], n
+			}
+		}
+		words = words[n:]
+	}
+	return Result{Known: !strict || !tied, Word: best}
+}
+
+func (c *Coder) total(a *plan.Agg, words []int64) (Result, error) {
+	if c.typ.Kind != schema.KindFloat {
+		r := Count(len(words))
+		for _, word := range words {
+			r.sum.AddInt64(word) // 2^32 words fit
+		}
+		return r, nil
+	}
+	if len(words) == 1 {
+		return Result{Known: true, Word: words[0]}, nil
+	}
+	var sum exact.FloatSum
+	addFloats(&sum, words)
+	return floatTotal(a, &sum, len(words))
+}
+
+func addFloats(sum *exact.FloatSum, words []int64) {
+	for _, word := range words {
+		sum.Add(exact.FloatOfRank(word))
+	}
+}
+
+func floatTotal(a *plan.Agg, sum *exact.FloatSum, n int) (Result, error) {
+	var f float64
+	var err error
+	if a.Fn == plan.AggAvg {
+		f, err = sum.Mean(uint64(n))
+	} else {
+		f, err = sum.Float64()
+	}
+	if errors.Is(err, exact.ErrNaN) {
+		return Result{}, nil
+	}
+	return Result{Known: true, Word: exact.RankFloat(f)}, err
+}
+
+// form is how the results of an aggregate are held.
+type form uint8
+
+const (
+	asWord form = iota
+	asCount
+	asSum
+	asMean
+)
+
+func formOf(a *plan.Agg) form {
+	switch {
+	case a.Fn == plan.AggCount || a.Fn == plan.AggDistinct:
+		return asCount
+	case a.Fn == plan.AggSum && a.T.Kind != schema.KindFloat:
+		return asSum
+	case a.Fn == plan.AggAvg && a.T.Kind != schema.KindFloat:
+		return asMean
+	}
+	return asWord
+}
+
+// Value returns a result as engine/scalar has it. c is the coder of the aggregate's values; a count needs none.
+func (r Result) Value(a *plan.Agg, c *Coder) (scalar.Value, error) {
+	switch f := formOf(a); {
+	case !r.Known:
+		return scalar.Value{}, nil
+	case f == asWord:
+		return scalar.Of(c.Value(r.Word)), nil
+	case f == asCount:
+		return scalar.Number(exact.FromInt(r.Word)), nil
+	case f == asSum && a.T.Kind != schema.KindDuration:
+		return scalar.Number(exact.Decimal(r.sum, c.typ.Scale)), nil
+	case f == asSum:
+		ms, fits := r.sum.Int64()
+		if !fits {
+			return scalar.Value{}, exact.ErrOverflow
+		}
+		return scalar.Of(c.Value(ms)), nil
+	}
+	mean, err := exact.Ratio(r.sum, exact.Int(r.Word), c.typ.Scale)
+	if err == nil && a.T.Kind == schema.KindDuration {
+		return scalar.Milliseconds(mean)
+	}
+	return scalar.Number(mean), err
+}
+
+// Results makes a vector of the results of an aggregate.
+type Results struct {
+	form          form
+	words, counts []int64
+	valid         []uint64
+	tooLarge      bool
+}
+
+// NewResults returns n results that are null, in scratch.
+func NewResults(s *vector.Scratch, a *plan.Agg, n int) Results {
+	out := Results{form: formOf(a), words: vector.Buffer[int64](s, n), valid: vector.Buffer[uint64](s, kernel.Words(n))}
+	if out.form == asMean {
+		out.counts = vector.Buffer[int64](s, n)
+	}
+	clear(out.words)
+	clear(out.counts)
+	clear(out.valid)
+	return out
+}
+
+// Set sets a result that is null so far.
+func (out *Results) Set(i int, r Result) {
+	if !r.Known {
+		return
+	}
+	out.valid[i>>6] |= 1 << (i & 63)
+	if out.words[i] = r.Word; out.form < asSum {
+		return
+	}
+	if out.form == asMean {
+		out.counts[i] = r.Word
+	}
+	sum, fits := r.sum.Int64()
+	out.words[i], out.tooLarge = sum, out.tooLarge || !fits
+}
+
+var integers = NewCoder(schema.Type{Kind: schema.KindInt})
+
+// Vector returns the results; nil if a sum does not fit 64 bits. c is as for Result.Value.
+func (out *Results) Vector(s *vector.Scratch, c *Coder) *vector.Vector {
+	switch {
+	case out.tooLarge:
+		return nil
+	case out.form == asCount:
+		c = integers
+	}
+	v := c.Vector(s, out.words, out.valid)
+	if out.form == asMean && v.Kind != schema.KindNull {
+		if v.Den = s.OfInts(schema.KindInt, out.counts, nil, 1, slices.Max(out.counts)); v.Kind == schema.KindInt {
+			v.Kind = schema.KindDecimal
+		}
+	}
+	return v
+}

@@ -1,0 +1,210 @@
+package bind
+
+import (
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/names"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/print"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// argument is the calculation inside an aggregate of a contact's events, while it is bound: sum(line.quantity * line.price).
+type argument struct {
+	of    *ast.Aggregate
+	sel   *ast.Selector
+	outer scope // in which the aggregate stands
+}
+
+// mentions returns the properties of events that a calculation names outside of other aggregates.
+func (b *binder) mentions(x ast.Expr) (found []*ast.EventProp) {
+	ast.Walk(x, func(x ast.Expr) bool {
+		switch x := x.(type) {
+		case *ast.EventProp:
+			found = append(found, x)
+		case *ast.Name:
+			if p := b.asEventProp(x, b.scope); p != nil {
+				found = append(found, p)
+			}
+		case *ast.In:
+			return len(x.Values) != 1 || !isContact(x.X)
+		case *ast.Aggregate, *ast.Did, *ast.Nth, *ast.Sequence, *ast.LastOf, *ast.HasObject, *ast.InTop, *ast.Ntile, *ast.Population, *ast.Same:
+		default:
+			return true
+		}
+		return false
+	})
+	return found
+}
+
+func isContact(x ast.Expr) bool {
+	n, ok := ast.Bare(x).(*ast.Name)
+	return ok && ast.Dotted(n.Parts) == names.Contact
+}
+
+// asEventProp returns event.property for a name that begins with an event and means nothing else in a scope; else nil.
+func (b *binder) asEventProp(x *ast.Name, sc scope) *ast.EventProp {
+	first := x.Parts[0]
+	if _, ok := b.sch.Event(first.Name); !ok || len(x.Parts) == 1 || sc.Row != nil && sc.Table && sc.Row.Name == first.Name {
+		return nil
+	}
+	sc.Needs = nil
+	if _, err := sc.Name(x); err == nil {
+		return nil
+	}
+	return &ast.EventProp{Sel: &ast.Selector{Events: x.Parts[:1], At: first.At}, Prop: x.Parts[1:], At: x.Span()}
+}
+
+// selectorOf returns the events that the mentions of a calculation are of. One of them may choose among these events for all.
+func selectorOf(x *ast.Aggregate, mentions []*ast.EventProp) (*ast.Selector, error) {
+	bare := func(s *ast.Selector) string { return print.Selector(&ast.Selector{Events: s.Events, Any: s.Any}) }
+	sel := mentions[0].Sel
+	for _, m := range mentions[1:] {
+		switch chooses := m.Sel.Filter != nil || m.Sel.Per != nil; {
+		case bare(m.Sel) != bare(sel):
+			return nil, diag.New(diag.Invalid, m.At, "%s(…) calculates with one event at a time, and names both %s and %s", x.Fn.Name, phrase.Short(bare(sel)), phrase.Short(bare(m.Sel))).
+				WithHint("write an aggregate for each, and calculate with these")
+		case !chooses:
+		case sel.Filter == nil && sel.Per == nil:
+			sel = m.Sel
+		case print.Selector(m.Sel) != print.Selector(sel):
+			return nil, diag.New(diag.Invalid, m.Sel.At, "%s(…) takes one choice of events, and has both %s and %s", x.Fn.Name, phrase.Selector(sel), phrase.Selector(m.Sel)).
+				WithHint("write the condition once; it holds for the whole calculation")
+		}
+	}
+	return sel, nil
+}
+
+// computedAggregate binds an aggregate of a calculation with the properties of one event.
+func (b *binder) computedAggregate(x *ast.Aggregate, fn plan.AggFn, mentions []*ast.EventProp) (plan.Expr, error) {
+	sel, err := selectorOf(x, mentions)
+	if err != nil {
+		return nil, err
+	}
+	switch name, events := x.Fn.Name, phrase.Selector(sel); {
+	case x.Distinct && fn != plan.AggCount:
+		return nil, diag.New(diag.Invalid, x.At, "DISTINCT counts different values; there is no %s(DISTINCT …)", name).WithHint("write distinct(%s)", phrase.Expr(x.Arg))
+	case x.Distinct:
+		fn = plan.AggDistinct
+	case fn == plan.AggFirst || fn == plan.AggLast:
+		return nil, diag.New(diag.Invalid, x.At, "%s(…) takes events, and their property stands after the brackets", name).
+			WithHint("calculate with %s(%s).%s", name, events, ast.Dotted(mentions[0].Prop))
+	case !ofProperty(fn):
+		return nil, diag.New(diag.Invalid, x.At, "%s(…) takes events, not a calculation", name).
+			WithHint("write %s(%s), or distinct(%s) for how many different values there are", name, events, phrase.Expr(x.Arg))
+	}
+	if len(x.Pick) > 0 {
+		return nil, diag.New(diag.Invalid, x.At, "%s(…) is a value and has no properties", x.Fn.Name)
+	}
+	return b.aggregateOf(x, fn, sel)
+}
+
+// eventValue binds the calculation of an aggregate.
+func (b *binder) eventValue(x *ast.Aggregate, sel *ast.Selector, types []*schema.EventType, out *plan.Agg) error {
+	sc := b.ofOthers(types)
+	sc.argument = &argument{of: x, sel: sel, outer: b.scope}
+	return b.within(sc, func() error {
+		e, err := b.expr(x.Arg)
+		if err != nil {
+			return err
+		}
+		if e.Type().Kind == schema.KindNull {
+			return diag.New(diag.Type, x.Arg.Span(), "NULL has no type, so there is no %s of it", x.Fn.Name).WithHint("leave it out")
+		}
+		if out.Prop, _ = e.(*plan.Prop); out.Prop == nil {
+			out.Arg = asHeld(e)
+		}
+		return nil
+	})
+}
+
+// asHeld returns a value of an event as a property would hold it: a quotient is rounded to the decimals that it is shown with.
+func asHeld(x plan.Expr) plan.Expr {
+	t := x.Type()
+	if !t.Quotient && t.Scale <= schema.MaxScale {
+		return x
+	}
+	t.Quotient, t.Scale = false, min(t.Scale, schema.MaxScale)
+	return &plan.Call{Fn: plan.FnRound, Args: []plan.Expr{x, plan.IntConst(schema.KindInt, int64(t.Scale))}, T: t}
+}
+
+// nameInArgument binds a name in such a calculation: a property behind its event, or what the name means round the aggregate.
+func (b *binder) nameInArgument(x *ast.Name) (plan.Expr, error) {
+	arg := b.scope.argument
+	if p := b.asEventProp(x, arg.outer); p != nil {
+		return b.eventProp(p)
+	}
+	name := ast.Dotted(x.Parts)
+	e, err := b.scope.Name(x)
+	_, ofEvent := e.(*plan.Prop)
+	if look, ok := e.(*plan.Look); ok {
+		_, ofEvent = look.Key.(*plan.Prop)
+	}
+	_, isAttr := b.sch.Attr(name)
+	switch {
+	case !arg.outer.Table && (isAttr || err != nil):
+		err = b.within(arg.outer, func() (err error) {
+			e, err = b.name(x)
+			return err
+		})
+	case ofEvent:
+		d := diag.New(diag.Invalid, x.Span(), "inside %s(…) a property stands behind its event", arg.of.Fn.Name)
+		own := phrase.Selector(&ast.Selector{Events: arg.sel.Events, Any: arg.sel.Any}) + "." + phrase.Expr(x)
+		if arg.outer.Table {
+			return nil, d.WithHint("write %s, or %s.%s for the row's", own, phrase.Name(arg.outer.Row.Name), phrase.Expr(x))
+		}
+		return nil, d.WithHint("write %s", own)
+	}
+	return e, err
+}
+
+// eventProp binds a property, or a column of a look-up, behind the events of a calculation.
+func (b *binder) eventProp(x *ast.EventProp) (plan.Expr, error) {
+	arg := b.scope.argument
+	if arg == nil {
+		return nil, diag.New(diag.Invalid, x.At, "%s has a value for each event of the contact", phrase.Expr(x)).
+			WithHint("write last(%s).%s, or max(%s) and the like", phrase.Selector(x.Sel), ast.Dotted(x.Prop), phrase.Expr(x))
+	}
+	return b.valueOfEvents(arg.sel, b.scope.Events, &ast.Name{Parts: x.Prop})
+}
+
+// valueOfEvents binds a property of the events of a selector, or else a column of a look-up that they point to.
+func (b *binder) valueOfEvents(sel *ast.Selector, types []*schema.EventType, x *ast.Name) (plan.Expr, error) {
+	prop, err := b.scope.Property(types, ast.Dotted(x.Parts), x.Span())
+	switch {
+	case err != nil:
+		return nil, err
+	case prop != nil:
+		return prop, names.PerHas(sel.Per, prop, x.Span())
+	}
+	look, err := b.ofEvents(types, false).Column(x)
+	switch {
+	case err != nil:
+		return nil, err
+	case look == nil:
+		return nil, names.NoProperty(x.Span(), types, ast.Dotted(x.Parts))
+	}
+	return look, names.PerHas(sel.Per, look.Key.(*plan.Prop), x.Span())
+}
+
+// behaviourInArgument is the error of asking for events inside such a calculation.
+func (b *binder) behaviourInArgument(x ast.Expr) error {
+	return diag.New(diag.Invalid, x.Span(), "inside %s(…) a calculation is about one event, and %s is about all of them", b.scope.argument.of.Fn.Name, phrase.Expr(x)).
+		WithHint("calculate with it outside of the brackets")
+}
+
+// holding joins the tests of HAS for fixed texts and for those that differ from row to row.
+func (b *binder) holding(x *ast.Has, fixed *plan.SetHas, hasNull bool, texts []plan.Expr) (plan.Expr, error) {
+	var terms []plan.Expr
+	if len(fixed.Values) > 0 || hasNull || len(texts) == 0 {
+		terms = append(terms, withNull(fixed, hasNull))
+	}
+	for _, text := range texts {
+		terms = append(terms, negated(fixed.Mode == plan.SetNone, &plan.SetHolds{Set: fixed.X, Value: text}))
+	}
+	if err := b.again(x.At, len(terms)-1, fixed.X); err != nil || fixed.Mode != plan.SetAny || len(terms) == 1 {
+		return all(terms), err
+	}
+	return &plan.Or{Terms: terms}, nil
+}

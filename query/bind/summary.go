@@ -1,0 +1,171 @@
+package bind
+
+import (
+	"slices"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/names"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/typing"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// bundle is what is known behind PER and behind the BY of a mode, where those events of a contact that have one value are asked
+// together. Their totals are bound as those of a group are.
+type bundle struct {
+	key  plan.Expr
+	word string // PER or BY
+}
+
+// summary binds an expression over the totals of a bundle.
+func (b *binder) summary(x ast.Expr, of bundle, types []*schema.EventType, bind func(ast.Expr) (plan.Expr, error)) (out plan.Summary, err error) {
+	row := b.ofOthers(types)
+	if len(types) == 1 { // sum(line.amount) is sum(amount)
+		row.bundled = types[0].Name
+	}
+	sc, q := row, &plan.Query{}
+	sc.group = newGrouping(q, row, nil)
+	sc.group.bundle = &of
+	err = b.within(sc, func() (err error) {
+		out.X, err = bind(x)
+		return err
+	})
+	out.Totals = q.Totals
+	if err == nil && (overGroups(x) || slices.ContainsFunc(out.Totals, func(t plan.Total) bool { return t.AsAgg() == nil })) {
+		err = diag.New(diag.Invalid, x.Span(), "behind %s the totals are count, count(DISTINCT …), sum, avg, median, min and max", of.word)
+	}
+	return out, err
+}
+
+// overGroups says whether an expression has a window function or a statistic, which only the groups of a statement have.
+func overGroups(x ast.Expr) (found bool) {
+	ast.Walk(x, func(x ast.Expr) bool {
+		call, ok := x.(*ast.Call)
+		found = found || ok && ast.IsRowsFunction(call.Fn.Name)
+		return !found
+	})
+	return found || hasOver(x)
+}
+
+// totalInBundle binds what asks for events where a bundle is asked, which can only be one of its totals.
+func (b *binder) totalInBundle(x ast.Expr) (plan.Expr, error) {
+	a, ok := x.(*ast.Aggregate)
+	if ok && a.Sel != nil && a.Sel.Filter == nil && a.Sel.Per == nil && len(a.Sel.Events) == 1 && len(a.Pick) == 0 {
+		if name := a.Sel.Events[0].Name; name == b.scope.bundled && len(a.Prop) == 0 && a.Fn.Name == "count" && !a.Distinct && a.Window == nil {
+			if _, isProp := b.scope.Events[0].Prop(name); !isProp {
+				return b.total(&ast.Aggregate{Fn: a.Fn, Star: true, At: a.At})
+			}
+		}
+		return b.total(a)
+	}
+	if ok && a.Sel == nil {
+		return b.total(a)
+	}
+	return nil, diag.New(diag.Invalid, x.Span(), "behind %s stand totals of the events that have one value, and %s asks for others", b.scope.group.bundle.word, phrase.Expr(x)).
+		WithHint("write count(*), sum(amount), min(time) and the like; some of them are counted by count(*) FILTER (WHERE …)")
+}
+
+// bundleTotal makes a total one that is computed as an aggregate of a contact is.
+func bundleTotal(t plan.Total) plan.Total {
+	t.T.Quotient = t.T.Quotient || t.Fn == plan.TotalAvg && t.T.Kind == schema.KindDuration
+	return t
+}
+
+// nameInBundle binds a name outside of totals: the key, a column of its look-up, the time, or an attribute of the contact.
+func (b *binder) nameInBundle(x *ast.Name) (plan.Expr, error) {
+	of := b.scope.group.bundle
+	e, err := b.inRow(x)
+	if err != nil {
+		return nil, err
+	}
+	e = plan.Replace(e, func(x plan.Expr) plan.Expr {
+		switch {
+		case plan.SameColumn(x, of.key):
+			return &plan.GroupRef{T: x.Type()}
+		case plan.IsPseudo(x, schema.PropTime) && of.word == "PER":
+			return b.addTotal(plan.Total{Fn: plan.TotalMin, X: x, T: x.Type()})
+		}
+		return nil
+	})
+	if !looksAtRow(e) {
+		return e, nil
+	}
+	what, total := phrase.Expr(x), "max"
+	if e.Type().Numeric() {
+		total = "sum"
+	}
+	d := diag.New(diag.Invalid, x.Span(), "behind %s several events are asked together, and each has its own %s", of.word, what)
+	if of.word == "PER" {
+		return nil, d.WithHint("write %s(%s); a condition on each event stands in brackets before PER", total, what)
+	}
+	return nil, d.WithHint("write %s(%s)", total, what)
+}
+
+// per returns the selector that takes the first event of each value of PER, of those that another takes.
+func (b *binder) per(x *ast.Per, sel *plan.Selector, types []*schema.EventType) (*plan.Selector, error) {
+	key, err := b.propertyOn(x.Key, types)
+	if err != nil {
+		return nil, err
+	}
+	if key.T.Kind == schema.KindSet {
+		return nil, diag.New(diag.Type, x.Key.At, "PER takes a property with one value; %s is a SET", phrase.Name(x.Key.Name))
+	}
+	leads := &plan.Leads{Sel: sel, Key: key, Window: plan.Window{From: plan.MinTime, To: b.clock}}
+	if names.OfObjects(types) {
+		leads.Window = b.wholeOf()
+	}
+	if x.Filter != nil {
+		if leads.Having, err = b.summary(x.Filter, bundle{key, "PER"}, types, b.condition); err != nil {
+			return nil, err
+		}
+	}
+	if namesOthers(leads) {
+		return nil, diag.New(diag.Invalid, x.At, "PER makes its events once for each contact, so its conditions cannot name the row or another step").
+			WithHint("relate them by a window, or count values: distinct(x[…].%s)", phrase.Name(x.Key.Name))
+	}
+	return &plan.Selector{Events: sel.Events, Filter: leads}, nil
+}
+
+func namesOthers(x plan.Expr) (found bool) {
+	plan.Walk(x, func(x plan.Expr) {
+		_, is := x.(*plan.StepProp)
+		found = found || is
+	})
+	return found
+}
+
+// shareOfPer binds share(x[…] PER p […]): the part of the events of PER that the last brackets take.
+func shareOfPer(x *plan.Agg) plan.Expr {
+	all := *x.Sel.Filter.(*plan.Leads)
+	all.Having = plan.Summary{}
+	return shareOf(x, &plan.Selector{Events: x.Sel.Events, Filter: &all}, func(count *plan.Agg) plan.Expr { return count })
+}
+
+// rank binds n [BY total] of a mode, whose number is in out.N.
+func (b *binder) rank(x *ast.Aggregate, sel *ast.Selector, types []*schema.EventType, out *plan.Agg) (err error) {
+	n, whole := out.N, plan.Of(schema.KindInt)
+	if out.N = 0; x.By == nil && n <= 1 {
+		return nil
+	}
+	out.Rank = &plan.Rank{N: n, By: plan.Summary{Totals: []plan.Total{{Fn: plan.TotalRows, T: whole}}, X: &plan.TotalRef{T: whole}}}
+	if x.By == nil {
+		return nil
+	}
+	if sel.Per != nil {
+		return diag.New(diag.Invalid, x.By.Span(), "BY takes totals of single events, and PER has made one of several").WithHint("leave PER out; count(DISTINCT %s) counts them", phrase.Name(sel.Per.Key.Name))
+	}
+	if out.Rank.By, err = b.summary(x.By, bundle{out.Value(), "BY"}, types, b.expr); err != nil {
+		return err
+	}
+	by := out.Rank.By
+	switch t := by.X.Type(); {
+	case len(by.Totals) == 0 || !typing.Ordered(t.Kind):
+		return diag.New(diag.Invalid, x.By.Span(), "BY takes a total of the events that have a value, by which the values can be ordered").
+			WithHint("write BY count(*), BY sum(amount) or BY max(time)")
+	case plan.NamesRow(by.X) || slices.ContainsFunc(by.Totals, func(t plan.Total) bool { return plan.NamesRow(t.X) }):
+		return diag.New(diag.Invalid, x.By.Span(), "mode(…, n) orders the values of a contact once, and cannot name the row")
+	}
+	return nil
+}
