@@ -84,6 +84,11 @@ func ofEvents() []Question {
 			"AND ntile(5, sum(purchase.amount) AMONG DID purchase) = 5"),
 		everyday("funnel", "COUNT DID SEQUENCE (visit THEN add_to_cart WITHIN 1d THEN purchase WITHIN 2d) WITHIN 90d"),
 		everyday("cart not bought", "COUNT DID add_to_cart WITHIN 21d WITHOUT purchase[category = add_to_cart.category]"),
+		everyday("best hour", "COUNT mode(hour(open.time) WITHIN 90d) = 9"),
+		everyday("second favourite", "COUNT mode(purchase.category, 2 BY sum(amount)) = 'cat_02'"),
+		everyday("spend per category", "COUNT DID purchase PER category [sum(amount) > 200]"),
+		everyday("carts bought", "SELECT category, count(*) FROM add_to_cart AS c WHERE DID purchase[category = c.category] WITHIN 7d AFTER c.time GROUP BY 1"),
+		everyday("last touch", "SELECT last(visit WITHIN 3d BEFORE purchase.time).category, sum(amount) FROM purchase GROUP BY 1"),
 	}
 }
 

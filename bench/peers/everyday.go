@@ -72,6 +72,15 @@ WHERE {c.90d} AND {p.90d} AND p.time BETWEEN c.time AND c.time + INTERVAL 48 HOU
 WHERE {v.90d} AND v.time BETWEEN carted - INTERVAL 24 HOUR AND carted`),
 		perContact("cart not bought", "SELECT count(DISTINCT contact) FROM add_to_cart AS c {ANTI JOIN purchase USING (contact, category) WHERE ~ "+
 			"WHERE (contact, category) NOT IN (SELECT contact, category FROM purchase WHERE contact IN (SELECT contact FROM add_to_cart WHERE time > '2026-11-01 00:00:00')) AND} {c.21d}"),
+		perContact("best hour", having("(SELECT contact, {hour ~ toHour}(time) AS h, count(*) AS opens FROM open WHERE {90d} GROUP BY contact, h)",
+			"{arg_max ~ argMax}(h, 32 * opens - h) = 9")),
+		perContact("second favourite", `SELECT count(*) FROM (SELECT category, row_number() OVER (PARTITION BY contact ORDER BY sum(amount) DESC, category) AS place
+FROM purchase GROUP BY contact, category) WHERE place = 2 AND category = 'cat_02'`),
+		perContact("spend per category", "SELECT count(DISTINCT contact) FROM (SELECT contact FROM purchase GROUP BY contact, category HAVING sum(amount) > 200)"),
+		perContact("carts bought", `SELECT c.category, count(*) FROM add_to_cart AS c ASOF JOIN purchase AS p ON p.contact = c.contact AND p.category = c.category AND p.time > c.time
+WHERE p.time <= c.time + INTERVAL 168 HOUR GROUP BY c.category`),
+		perContact("last touch", `SELECT CASE WHEN v.time >= p.time - INTERVAL 72 HOUR THEN v.category END AS touched, sum(p.amount) FROM purchase AS p
+ASOF LEFT JOIN visit AS v ON v.contact = p.contact AND v.time < p.time GROUP BY touched`),
 	}
 }
 

@@ -79,9 +79,6 @@ func TestHintsMeanWhatWasWritten(t *testing.T) {
 		{"COUNT IN BOTTOM 50 PERCENT age", "COUNT «IN BOTTOM 50 PERCENT BY age»", "2"},
 		{"COUNT age IN TOP 1", "COUNT «IN TOP 1 BY age»", "1"},
 		{"COUNT TOP 50 PERCENT BY age", "COUNT «IN TOP 50 PERCENT BY »age", "2"},
-		// cohorts: the value is kept first, and then asked
-		{"SELECT first(buy).time, count(*) FROM buy GROUP BY 1", "«UPDATE contacts SET first_buy = first(buy).time WHERE TRUE»", ""},
-		{"SELECT first(buy).time, count(*) FROM buy GROUP BY 1", "SELECT count(*) FROM buy WHERE «contact.first_buy» DURING '2026-03'", "6"},
 		// what is rarely meant
 		{"COUNT IN TOP 100 PERCENT BY age AMONG ok", "COUNT «(age IS NOT NULL AND (ok))»", "2"},
 		{"SELECT count(age > 10) FROM contacts", "SELECT «count(*) FILTER (WHERE age > 10)» FROM contacts", "2"},

@@ -131,6 +131,7 @@ func TestOptionsOfTriggersAndNewValuesNeedTheirVersion(t *testing.T) {
 			{Op: OpPauseTrigger, Trigger: &TriggerChange{Reason: "why"}}, {Op: OpRotateSecret, Trigger: &TriggerChange{Rotation: &Rotation{}}},
 			trigger(TriggerDefinition{Guards: &guard.Rules{Once: true}}), {Op: OpResumeTrigger, Trigger: &TriggerChange{At: 1}},
 			{Op: OpAdvanceTrigger, Trigger: &TriggerChange{Progress: &Progress{Park: []Transition{{Cause: transition.Write}}}}},
+			segment("DID buy PER sku"), segment("sum(buy.n * 2) > 1"), segment("mode(buy.n, 2) = 1"), segment("tags HAS word"),
 			segment("values(buy.sku) HAS 'a'"), segment("last(buy).product.kind = 'a'", 1),
 			segment("mod(n, 2) = 0"), segment("CAST(s AS INT) > 1"), segment("day < Current_Date"),
 		},

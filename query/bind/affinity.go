@@ -23,6 +23,9 @@ func (b *binder) affinity(q *plan.Query, s *ast.Affinity) (err error) {
 	if s.Window != nil && s.Window.Kind == ast.WinEachOf {
 		return noEachOf(s.Window, "AFFINITY has one window").WithHint("write one AFFINITY for each window")
 	}
+	if s.Sel != nil && s.Sel.Per != nil {
+		return diag.New(diag.Invalid, s.Sel.Per.At, "the PER of AFFINITY stands behind the property").WithHint("write AFFINITY line.sku PER invoice")
+	}
 	if err := b.head(q, s.Among, s.AsOf); err != nil {
 		return err
 	}

@@ -115,8 +115,28 @@ func (b *Base) number(pl place) Pair {
 		if !pl.event {
 			return b.eventNumber()
 		}
+		if b.dialect != DuckDB { // which does not group by a sub-select
+			return b.ofOtherEvents()
+		}
 	}
 	return Pair{of(x.Muster, y.Muster), of(x.SQL, y.SQL)}
+}
+
+// ofOtherEvents is a number of those events of the row's contact that are related to the row.
+func (b *Base) ofOtherEvents() Pair {
+	filter := []Pair{{"k = r.k", "x.k = e.k"}, {"v > r.v", "x.v > e.v"}, {"v = r.v AND time < r.time", "x.v = e.v AND x.t < e.t"}, {"v > 0", "x.v > 0"}}[b.r.IntN(4)]
+	window := []Pair{
+		{}, {" WITHIN 2h AFTER r.time", " AND x.t > e.t AND x.t <= e.t + 7200000"}, {" WITHIN 3h BEFORE r.time", " AND x.t < e.t AND x.t >= e.t - 10800000"},
+	}[b.r.IntN(3)]
+	events, from := "e["+filter.Muster+"]", fmt.Sprintf(" FROM e AS x WHERE x.contact = e.contact AND x.t <= %d AND %s%s", Now, filter.SQL, window.SQL)
+	fn := b.pick("count", "last", "sum", "max")
+	switch fn {
+	case "count":
+		return Pair{"count(" + events + window.Muster + ")", "(SELECT count(*)" + from + ")"}
+	case "last":
+		return Pair{"last(" + events + window.Muster + ").v", "(SELECT x.v" + from + " ORDER BY x.t DESC, x.n DESC LIMIT 1)"}
+	}
+	return Pair{fn + "(" + events + ".v" + window.Muster + ")", "(SELECT " + fn + "(x.v)" + from + ")"}
 }
 
 // eventNumber is a number of one contact's events, which in SQL is a column of a sub-select.
@@ -128,7 +148,17 @@ func (b *Base) eventNumber() Pair {
 	} else {
 		filter, win = "", w.Muster
 	}
-	switch fn := b.pick("count", "sum", "min", "max", "distinct", "last", "first"); fn {
+	switch fn := b.pick("count", "sum", "min", "max", "distinct", "last", "first", "calculation", "mode", "per"); fn {
+	case "calculation":
+		return Pair{"sum(e" + filter + ".v * e.v + 1" + win + ")", b.sub("sum(x.v * x.v + 1)", w.SQL)}
+	case "mode":
+		by, n := b.pick("count(*)", "max(time)"), b.r.IntN(2)
+		order := fmt.Sprintf(" AND x.v IS NOT NULL GROUP BY x.v ORDER BY %s DESC, x.v LIMIT 1 OFFSET %d", strings.Replace(by, "time", "x.t", 1), n)
+		return Pair{fmt.Sprintf("mode(e%s.v%s, %d BY %s)", filter, win, n+1, by), b.sub("x.v", w.SQL+order)}
+	case "per":
+		past := fmt.Sprintf(" AND x.t <= %d", Now)
+		total := "(SELECT sum(z.v) FROM e AS z WHERE z.contact = x.contact AND z.k = x.k" + strings.ReplaceAll(past, "x.", "z.") + ")"
+		return Pair{"count(e PER k [sum(v) > 1])", b.sub("count(DISTINCT x.k)", past+" AND "+total+" > 1")}
 	case "count":
 		return Pair{"count(e" + w.Muster + ")", b.sub("count(*)", w.SQL)}
 	case "distinct":

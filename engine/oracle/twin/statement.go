@@ -33,7 +33,7 @@ func (b *Base) from(pl place, cond Pair) Pair {
 	if !pl.event {
 		return Pair{" FROM contacts WHERE " + cond.Muster, " FROM " + b.contacts() + " WHERE " + cond.SQL}
 	}
-	return Pair{" FROM e WHERE " + cond.Muster, fmt.Sprintf(" FROM e JOIN c ON c.id = e.contact WHERE e.t <= %d AND (%s)", Now, cond.SQL)}
+	return Pair{" FROM e AS r WHERE " + cond.Muster, fmt.Sprintf(" FROM e JOIN c ON c.id = e.contact WHERE e.t <= %d AND (%s)", Now, cond.SQL)}
 }
 
 // rows are contacts or events themselves.
