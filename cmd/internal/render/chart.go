@@ -13,7 +13,7 @@ import (
 )
 
 // ErrNoChart says that an answer has no shape that can be drawn.
-var ErrNoChart = errors.New("a chart needs one column of names or times and one or more of numbers: " +
+var ErrNoChart = errors.New("a chart needs one or two columns of names or times, and numbers: " +
 	"SELECT country, count(*) FROM contacts GROUP BY country")
 
 // Limits of charts.
@@ -41,29 +41,55 @@ type chart struct {
 }
 
 // Chart draws the rows that are kept as bars, one for each row and column of numbers, or, if they are a
-// long time series, as a curve. Of many names the first are drawn. It fails with ErrNoChart if the answer has no such shape.
+// long time series, as a curve. Two grouping columns and one number are a shaded grid, and the answer to FUNNEL is a funnel.
+// Of many names the first are drawn. It fails with ErrNoChart if the answer has no such shape.
 func (t *Table) Chart(w io.Writer, o Options) error {
-	c, err := newChart(t, o)
+	if o.Width <= 0 {
+		o.Width = chartWidth
+	}
+	out := bufio.NewWriter(w)
+	drawn, err := t.drawChart(out, o)
 	if err != nil {
 		return err
 	}
-	out := bufio.NewWriter(w)
-	if c.times && len(c.labels) > maxBars {
-		c.curves(out)
-	} else {
-		c.bars(out)
-		if left := t.rows - int64(len(c.labels)); left > 0 {
-			out.WriteString(o.Style.Paint(Dim, o.Style.glyphs().more+" "+Counted(left, "more row")) + "\n")
-		}
+	if left := t.rows - drawn; left > 0 {
+		out.WriteString(o.Style.Paint(Dim, o.Style.glyphs().more+" "+Counted(left, "more row")) + "\n")
 	}
 	return out.Flush()
 }
 
+// drawChart draws the chart that fits the answer, and returns how many rows that shows.
+func (t *Table) drawChart(out *bufio.Writer, o Options) (int64, error) {
+	if isFunnel(t) {
+		rows := min(t.head.rows, int64(mostLines(o)))
+		t.funnel(out, o, rows)
+		return rows, nil
+	}
+	if g := newGrid(t, o); g != nil {
+		return t.head.rows - int64(g.draw(out, mostLines(o))), nil
+	}
+	c, err := newChart(t, o)
+	switch {
+	case err != nil:
+		return 0, err
+	case c.times && len(c.labels) > maxBars:
+		c.curves(out)
+		return t.rows, nil
+	}
+	c.bars(out)
+	return int64(len(c.labels)), nil
+}
+
+// mostLines returns how many bars, or rows of a grid, are drawn at most.
+func mostLines(o Options) int {
+	if o.Rows > 0 {
+		return min(o.Rows, maxBars)
+	}
+	return maxBars
+}
+
 // newChart chooses what is drawn: the one column that holds no numbers, or else the first, names the rows.
 func newChart(t *Table, o Options) (*chart, error) {
-	if o.Width <= 0 {
-		o.Width = chartWidth
-	}
 	label, numbers := -1, []int(nil)
 	for c, f := range t.schema.Fields() {
 		switch {
@@ -82,12 +108,9 @@ func newChart(t *Table, o Options) (*chart, error) {
 		return nil, ErrNoChart
 	}
 	c := &chart{o: o, times: isTime(t.schema.Field(label).Type) && inOrder(t, label)}
-	rows, most := t.head.rows, maxBars
-	if o.Rows > 0 {
-		most = min(o.Rows, maxBars)
-	}
+	rows := t.head.rows
 	if !c.times {
-		rows = min(rows, int64(most))
+		rows = min(rows, int64(mostLines(o)))
 	}
 	c.read(t, rows, label, numbers[:min(len(numbers), maxSeries)])
 	return c, nil

@@ -84,6 +84,14 @@ func days(name string) column {
 	return column{name, arrow.FixedWidthTypes.Date32, func(row int) any { return time.Date(2026, 1, 1+row, 0, 0, 0, 0, time.UTC) }}
 }
 
+func months(name string, after ...int) column {
+	return column{name, arrow.FixedWidthTypes.Date32, func(row int) any { return time.Date(2025, time.Month(11+after[row]), 1, 0, 0, 0, 0, time.UTC) }}
+}
+
+func shares(name string, values ...any) column {
+	return column{name, arrow.PrimitiveTypes.Float64, func(row int) any { return values[row] }}
+}
+
 func squares(row int) any { return row * row }
 
 // drawings are the tables of the golden file.
@@ -106,6 +114,12 @@ func drawings() map[string]*Table {
 		"days":              build(90, days("day"), ints("count(*)", func(row int) any { return 100 + row%7*row }), ints("paid", func(row int) any { return 50 - row/2 })),
 		"few days":          build(5, days("day"), ints("count(*)", squares)),
 		"no chart":          build(2, texts("a", "x"), texts("b", "y"), ints("n", squares)),
+		"grid": build(7*24-1, ints("weekday", func(row int) any { return 1 + row/24 }), ints("hour", func(row int) any { return row % 24 }),
+			ints("n", func(row int) any { return row % 24 * (24 - row%24) * (1 + row/24%4) })),
+		"small grid": build(5, texts("country", "PL", "DE", nil), texts("device", "phone", "desktop"), ints("n", func(row int) any { return []any{9, 1200, nil, -40, 600}[row] })),
+		"cohorts":    build(6, months("cohort", 0, 0, 0, 1, 1, 3), months("month", 0, 1, 3, 1, 2, 3), ints("n", func(row int) any { return []int{200, 80, 30, 1500, 300, 7}[row] })),
+		"funnel": build(3, texts("country", "DE"), ints("step", func(row int) any { return 1 + row }), ints("contacts", func(row int) any { return 4000 >> (2 * row) }),
+			texts("median_time", nil, "1d 2h 3m", "5m"), shares("share_of_first", 1.0, 0.25, 0.0625), shares("share_of_previous", nil, 0.25, 0.25)),
 	}
 }
 

@@ -39,7 +39,7 @@ func init() {
 		}},
 		{"Show answers", []command{
 			{[]string{"x", "expanded"}, "[on|off|_]", "values below each other; _: the last answer only", (*Shell).expand, 1},
-			{[]string{"chart"}, "[on|off]", "the last answer as bars or a curve; on: every one", (*Shell).chart, 1},
+			{[]string{"chart"}, "[on|off]", "the last answer as bars, curve or grid; on: all", (*Shell).chart, 1},
 			{[]string{"format"}, "[name [_]]", strings.Join(formatNames, ", "), (*Shell).format, 2},
 			{[]string{"rows"}, "[n|all|auto]", "how many rows of a table are drawn; auto: what fits", (*Shell).rowLimit, 1},
 			{[]string{"timing"}, "[on|off]", "tell how long answers took", (*Shell).timing, 1},
