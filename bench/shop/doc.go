@@ -1,5 +1,5 @@
 // Package shop owns the demo's base: a made-up online shop in twelve countries whose contacts sign up, get
-// campaigns, visit, fill carts, buy and drift away, with weekends, summers and a Black Friday. It is made to
+// campaigns, click, visit, fill carts, buy, subscribe and drift away, with weekends, summers and a Black Friday. It is made to
 // be looked at, not to be measured (bench/gen is): names fit countries, carts follow visits, and what a
 // contact has spent is what the purchases say. It does not load what it makes.
 //
@@ -33,13 +33,14 @@ func (c Config) chunkLen(chunk int) int { return min(ChunkContacts, c.Contacts-c
 const (
 	streamContacts = iota
 	streamHistory
+	streamMarketing
 )
 
 func (c Config) rng(chunk int, stream uint64) *rand.Rand {
 	return rand.New(rand.NewPCG(c.Seed, uint64(chunk)<<8|stream))
 }
 
-// Declarations are the statements that declare the shop's attributes and events.
+// Declarations are the statements that declare the shop's attributes, events and objects.
 var Declarations = []string{
 	"CREATE ATTRIBUTE email TEXT PERSONAL",
 	"CREATE ATTRIBUTE first_name TEXT PERSONAL",
@@ -62,6 +63,12 @@ var Declarations = []string{
 	"CREATE EVENT visit (category TEXT, device TEXT, source TEXT)",
 	"CREATE EVENT add_to_cart (product TEXT, category TEXT, price DECIMAL(2))",
 	"CREATE EVENT purchase (order_id KEY, product TEXT, category TEXT, amount DECIMAL(2), items INT, coupon BOOL) ID order_id",
+	"CREATE EVENT click (campaign TEXT)",
+	"CREATE EVENT unsubscribe (campaign TEXT)",
+	"CREATE EVENT held_out (campaign TEXT)",
+	"CREATE EVENT sms (campaign TEXT)",
+	"CREATE EVENT order_line (order_id KEY, product TEXT, category TEXT, quantity INT, amount DECIMAL(2))",
+	"CREATE OBJECT subscription (plan TEXT, monthly DECIMAL(2), started DATE, ended DATE)",
 }
 
 // Segments are the statements that make the shop's ready segments.

@@ -22,28 +22,37 @@ var (
 	typeTexts = arrow.ListOf(arrow.BinaryTypes.String)
 )
 
-// Table is rows of contacts (Event false) or of one event type, by name.
+// Table is rows of contacts, or of one type of events or objects, by name.
 type Table struct {
 	Name  string
 	Event bool
 	Rows  arrow.Record
 }
 
-// Chunk makes a chunk: the contacts, then the five event types, each in the order of time. The receiver
+// Objects says whether the rows are objects.
+func (t Table) Objects() bool { return !t.Event && t.Name != "contacts" }
+
+// Chunk makes a chunk: the contacts, then the event types, each in the order of time, then the subscriptions. The receiver
 // releases the records.
 func (c Config) Chunk(chunk int) []Table {
 	who, did := c.rng(chunk, streamContacts), c.rng(chunk, streamHistory)
 	first, n := chunk*ChunkContacts, c.chunkLen(chunk)
-	h := newHistory(c.Clock)
+	h, m, follows := newHistory(c.Clock), &marketing{}, c.rng(chunk, streamMarketing)
 	people := make([]*contact, n)
 	for k := range people {
 		people[k] = c.contact(who, first+k)
+		before := *h
 		h.live(did, people[k], int32(k))
+		m.follow(follows, h, people[k], int32(k), new(h.since(&before)))
 	}
+	series := "o" + strconv.Itoa(chunk)
 	return []Table{
 		{"contacts", false, contactRecord(people)},
 		mailings("sent", people, h.sent, h.mails), mailings("open", people, h.opened, h.mails), visits(people, h.visits),
-		carts(people, h.carts), purchases(people, h.purchases, "o"+strconv.Itoa(chunk)),
+		carts(people, h.carts), purchases(people, h.purchases, series),
+		mailings("click", people, m.clicks, h.mails), mailings("unsubscribe", people, m.unsubscribes, h.mails),
+		mailings("held_out", people, m.heldOut, h.mails), mailings("sms", people, m.texts, h.mails),
+		orderLines(people, m.lines, series), subscriptions(people, m.subscriptions),
 	}
 }
 
@@ -79,6 +88,11 @@ var (
 	cartSchema     = eventSchema(field("product", typeText), field("category", typeText), field("price", typeMoney))
 	purchaseSchema = eventSchema(field("order_id", typeText), field("product", typeText), field("category", typeText), field("amount", typeMoney),
 		field("items", typeInt), field("coupon", typeBool))
+	lineSchema = eventSchema(field("order_id", typeText), field("product", typeText), field("category", typeText), field("quantity", typeInt),
+		field("amount", typeMoney))
+	subscriptionSchema = arrow.NewSchema([]arrow.Field{
+		field("contact", typeText), field("id", typeText), field("plan", typeText), field("monthly", typeMoney), field("started", typeDate), field("ended", typeDate),
+	}, nil)
 )
 
 // order returns the numbers of events by time; those of one second stay as they were drawn. A chunk has fewer
@@ -137,6 +151,25 @@ func purchases(people []*contact, events []purchase, series string) Table {
 			text(shelves[e.shelf].name).money(e.cents).int(e.items).bool(e.coupon).end()
 	}
 	return Table{"purchase", true, b.record()}
+}
+
+// orderLines names the orders as purchases does.
+func orderLines(people []*contact, events []line, series string) Table {
+	b := newRows(lineSchema, len(events))
+	for _, i := range order(events, func(e *line) int64 { return e.at }) {
+		e := &events[i]
+		b.text(people[e.who].id).second(e.at).text(series + "-" + strconv.Itoa(int(e.order))).text(productOf(e).name).
+			text(shelves[e.shelf].name).int(e.quantity).money(e.cents).end()
+	}
+	return Table{"order_line", true, b.record()}
+}
+
+func subscriptions(people []*contact, all []subscription) Table {
+	b := newRows(subscriptionSchema, len(all))
+	for _, s := range all {
+		b.text(people[s.who].id).text("s1").text(plans[s.plan].Value).money(planCents[s.plan]).date(s.started).date(s.ended).end()
+	}
+	return Table{"subscription", false, b.record()}
 }
 
 // rows builds a record cell by cell, in the order of its columns.

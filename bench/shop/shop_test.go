@@ -97,3 +97,37 @@ func TestNowIsNow(t *testing.T) {
 		t.Errorf("%d events in 50 turns of 5 contacts", seen)
 	}
 }
+
+// TestCampaignsHaveAnEffect holds what the marketing of the shop is for: those who got a mail buy more often than its control group, and
+// the lines of orders add up to the purchases.
+func TestCampaignsHaveAnEffect(t *testing.T) {
+	c := Config{Seed: 1, Contacts: 30_000, Clock: clock}
+	r, follows, h, m := c.rng(0, streamContacts), c.rng(0, streamMarketing), newHistory(clock), &marketing{}
+	var mailedBuyers, heldBuyers, cents int64
+	for k := range c.Contacts {
+		x, before, held := c.contact(r, k), *h, len(m.heldOut)
+		h.live(r, x, int32(k))
+		p := h.since(&before)
+		m.follow(follows, h, x, int32(k), &p)
+		for count, mailings := range map[*int64][]mailing{&mailedBuyers: p.sent, &heldBuyers: m.heldOut[held:]} {
+			for _, e := range mailings {
+				if p.buysAfter(e.at) {
+					*count++
+				}
+			}
+		}
+	}
+	if mailed, held := float64(mailedBuyers)/float64(len(h.sent)), float64(heldBuyers)/float64(len(m.heldOut)); mailed < 1.3*held || held == 0 {
+		t.Errorf("%.4f of those with a mail buy, and %.4f of the control groups", mailed, held)
+	}
+	for _, p := range h.purchases {
+		cents += p.cents
+	}
+	for _, l := range m.lines {
+		cents -= l.cents
+	}
+	if cents != 0 || len(m.lines) < len(h.purchases)*5/4 || min(len(m.clicks), len(m.unsubscribes), len(m.texts), len(m.subscriptions)) == 0 {
+		t.Errorf("%d lines of %d purchases differ by %d cents; %d clicks, %d unsubscribes, %d texts, %d subscriptions",
+			len(m.lines), len(h.purchases), cents, len(m.clicks), len(m.unsubscribes), len(m.texts), len(m.subscriptions))
+	}
+}

@@ -20,7 +20,7 @@ import (
 
 // demoCmd opens a shell on a made-up shop in memory.
 type demoCmd struct {
-	Contacts int    `help:"Contacts of the shop, up to 10,000,000; events come to about five times as many." default:"200000"`
+	Contacts int    `help:"Contacts of the shop, up to 10,000,000; events come to about six times as many." default:"200000"`
 	Seed     uint64 `help:"The same seed gives the same contacts." default:"1"`
 	HTTP     string `help:"Address of the HTTP listener, loopback only; without it 127.0.0.1:7070, or another port if that is taken." placeholder:"HOST:PORT"`
 	Command  string `short:"c" help:"Run these statements and exit." placeholder:"STMT" xor:"what"`

@@ -9,6 +9,7 @@ import (
 
 	"github.com/musterdb/muster/bench/shop"
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/intake"
 )
 
 // LoadShop makes a base and brings a shop with its ready segments into it. Chunks are made ahead of those
@@ -64,9 +65,9 @@ func loadTables(ctx context.Context, svc *api.Service, base string, tables []sho
 		rows += t.Rows.NumRows()
 		load := func() {
 			defer t.Rows.Release()
-			errs[i] = ingest(ctx, svc, base, t.Name, t.Event, t.Rows)
+			errs[i] = ingest(ctx, svc, intake.Request{Base: base, Target: t.Name, Event: t.Event, Object: t.Objects()}, t.Rows)
 		}
-		if t.Event {
+		if t.Event || t.Objects() {
 			wg.Go(load)
 		} else {
 			load()

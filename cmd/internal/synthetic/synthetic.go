@@ -51,7 +51,7 @@ func LoadBench(ctx context.Context, svc *api.Service, base string, cfg gen.Confi
 			if i > 0 {
 				target = gen.EventTypes[i-1].Name
 			}
-			if err := ingest(ctx, svc, base, target, i > 0, rec); err != nil {
+			if err := ingest(ctx, svc, intake.Request{Base: base, Target: target, Event: i > 0}, rec); err != nil {
 				return err
 			}
 			rows += rec.NumRows()
@@ -63,7 +63,7 @@ func LoadBench(ctx context.Context, svc *api.Service, base string, cfg gen.Confi
 }
 
 // ingest brings a record in through the door for bulk rows. A row that does not fit is an error.
-func ingest(ctx context.Context, svc *api.Service, base, target string, event bool, rec arrow.Record) error {
+func ingest(ctx context.Context, svc *api.Service, to intake.Request, rec arrow.Record) error {
 	var b bytes.Buffer
 	w := ipc.NewWriter(&b, ipc.WithSchema(rec.Schema()))
 	if err := w.Write(rec); err != nil {
@@ -72,11 +72,10 @@ func ingest(ctx context.Context, svc *api.Service, base, target string, event bo
 	if err := w.Close(); err != nil {
 		return err
 	}
-	res, err := svc.Local().Ingest(ctx, intake.Request{
-		Base: base, Target: target, Event: event, Body: &b, Options: tabular.Options{Format: tabular.Arrow},
-	})
+	to.Body, to.Options = &b, tabular.Options{Format: tabular.Arrow}
+	res, err := svc.Local().Ingest(ctx, to)
 	if err == nil && res.Rejected > 0 {
-		err = fmt.Errorf("%d made-up rows of %s were rejected: %s", res.Rejected, target, res.Errors[0].Reason)
+		err = fmt.Errorf("%d made-up rows of %s were rejected: %s", res.Rejected, to.Target, res.Errors[0].Reason)
 	}
 	return err
 }

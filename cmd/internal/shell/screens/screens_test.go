@@ -12,7 +12,7 @@ import (
 // TestFirstMinute is what an analyst sees first; the tutorial shows these screens.
 func TestFirstMinute(t *testing.T) {
 	s := serve(t)
-	w := open(t, s, 80, 48)
+	w := open(t, s, 80, 80)
 	w.start()
 	shown := map[string]string{"start": w.note("start")}
 	step := func(name, line, text string) {
@@ -26,12 +26,15 @@ func TestFirstMinute(t *testing.T) {
 	step("chart", `\chart`, "█")
 	step("months", "SELECT date_trunc('month', time) AS month, count(*), sum(amount) FROM purchase WHERE time >= '2025-10-01' GROUP BY 1 ORDER BY 1;", "rows in")
 	step("again", `\chart`, "█")
+	w.clear()
+	w.ask("SELECT weekday(time) AS day, hour(time) AS hour, count(*) FROM visit GROUP BY 1, 2;", "shown) in")
+	step("grid", `\chart`, "up to")
 	step("mistake", "COUNT contry = 'DE' AND DID purchase WITHIN 90d;", "hint:")
 	step("mixed", "COUNT country = 'DE' AND orders > 3 OR email_opt_in;", "hint:")
 	step("describe", "DESCRIBE country;", "rows in")
 	step("overview", `\d`, "shows the values of one")
 	golden(t, "first-minute.txt", w.log.String())
-	showsScreens(t, "tutorial/the-shell.md", shown, 5)
+	showsScreens(t, "tutorial/the-shell.md", shown, 6)
 }
 
 // TestEditing drives the editor: several lines, an empty line that ends a statement, Ctrl-C, completion of
