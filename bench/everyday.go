@@ -26,7 +26,8 @@ func EverydaySchema() (create, drop []string) {
 	for _, s := range StaticSegments {
 		create, drop = append(create, "CREATE OR REPLACE STATIC SEGMENT "+s[0]+" AS "+s[1]), append(drop, "DROP SEGMENT "+s[0])
 	}
-	return create, drop
+	return append(create, "CREATE OR REPLACE WATERFALL stage AS active: DID purchase WITHIN 30d, cooling: DID purchase WITHIN 90d, dormant"),
+		append(drop, "DROP WATERFALL stage")
 }
 
 // ListedIDs returns the ids of 100,000 contacts that are spread over the base, or of a third of a small one, in no order.
@@ -83,6 +84,8 @@ func ofEvents() []Question {
 		everyday("rfm", "COUNT ntile(5, recency(purchase) DESC AMONG DID purchase) >= 4 AND ntile(5, count(purchase) AMONG DID purchase) >= 4 "+
 			"AND ntile(5, sum(purchase.amount) AMONG DID purchase) = 5"),
 		everyday("funnel", "COUNT DID SEQUENCE (visit THEN add_to_cart WITHIN 1d THEN purchase WITHIN 2d) WITHIN 90d"),
+		everyday("funnel with times", "FUNNEL (visit THEN add_to_cart THEN purchase) WITHIN 90d"),
+		everyday("affinity", "AFFINITY visit.category WITHIN 90d"),
 		everyday("cart not bought", "COUNT DID add_to_cart WITHIN 21d WITHOUT purchase[category = add_to_cart.category]"),
 		everyday("best hour", "COUNT mode(hour(open.time) WITHIN 90d) = 9"),
 		everyday("second favourite", "COUNT mode(purchase.category, 2 BY sum(amount)) = 'cat_02'"),
@@ -96,6 +99,7 @@ func ofEvents() []Question {
 func ofGroups() []Question {
 	return []Question{
 		everyday("by department", "SELECT department.name, count(*), sum(amount) FROM purchase GROUP BY department.name"),
+		everyday("waterfall column", "SELECT stage, plan, count(*) FROM contacts GROUP BY 1, 2"),
 		everyday("percentiles", "SELECT plan, median(ltv), p90(ltv) FROM contacts GROUP BY plan"),
 		everyday("country and plan", "SELECT country, plan, count(*), avg(ltv) FROM contacts GROUP BY country, plan"),
 		everyday("age bands", "SELECT CASE WHEN age < 35 THEN 'young' WHEN age < 55 THEN 'middle' ELSE 'other' END AS band, gender, count(*), sum(ltv) "+

@@ -166,7 +166,7 @@ func questions(base gen.Config, only string) ([]question, error) {
 		return nil, err
 	}
 	var out []question
-	all := slices.Concat(inSQL(), eventsInSQL(), contactsInSQL(bench.ListedIDs(base)), rowsInSQL())
+	all := slices.Concat(inSQL(), eventsInSQL(), contactsInSQL(bench.ListedIDs(base)), rowsInSQL(), statementsInSQL())
 	for _, q := range chosen {
 		if i := slices.IndexFunc(all, func(s question) bool { return s.Name == q.Name }); i >= 0 {
 			all[i].Question = q

@@ -33,6 +33,7 @@ var everydayBounds = map[string]float64{
 	"top spenders": 40, "weekly revenue": 180, "send time": 380, "top 100": 70, "sorted export": 240, "export of totals": 130, "describe": 80,
 	"best hour": 600, "second favourite": 400, "spend per category": 300, "carts bought": 400, "last touch": 600,
 	"update": 230, "filtered totals": 100, "histogram": 100, "distinct rows": 100, "by tag": 400, "best of each": 60, "experiment": 400,
+	"funnel with times": 280, "affinity": 550, "waterfall column": 140,
 }
 
 // quietly takes the progress of a load and says nothing.
