@@ -66,7 +66,7 @@ func (n *Node) PublishTable(ctx context.Context, base schema.BaseID, id schema.T
 			return nil, err
 		}
 		if _, taken := now.Table(t.Name, t.List()); taken && !replace {
-			return nil, diag.New(diag.Exists, diag.Span{}, "there is a list %q by now", t.Name).WithHint("write CREATE OR REPLACE to take its place")
+			return nil, diag.New(diag.Exists, diag.Span{}, "there is a list or look-up %q by now", t.Name).WithHint("write CREATE OR REPLACE to take its place")
 		}
 		next, err := n.schemas.changeBy(ctx, now, tableCommandOf(now, catalog.OpPublishTable, id))
 		if !errors.Is(err, catalog.ErrStale) {
