@@ -10,9 +10,9 @@ import (
 func TestRetailLines(t *testing.T) {
 	path, url := retailFile(t), testServer(t)
 	muster(t, exitOK, "query", "--url", url, "-c", fmt.Sprintf(`CREATE BASE lines; USE lines;
-CREATE EVENT line (invoice TEXT, sku TEXT, quantity INT, price DECIMAL(3), amount DECIMAL(3));
+CREATE EVENT line (invoice TEXT, sku TEXT, quantity INT, price DECIMAL(3), amount DECIMAL(3), country TEXT);
 COPY line FROM '%s' (contact = TRY_CAST(CustomerID AS INT), time = InvoiceDate, invoice = InvoiceNo, sku = StockCode,
-  quantity = Quantity, price = UnitPrice, amount = Quantity * UnitPrice) ON ERROR SKIP`, path))
+  quantity = Quantity, price = UnitPrice, amount = Quantity * UnitPrice, country = Country) ON ERROR SKIP`, path))
 	for _, q := range [][2]string{
 		{"SELECT sku, count(DISTINCT invoice) FROM line AS l WHERE quantity > 0 AND sku <> '22423' AND DID line[sku = '22423' AND quantity > 0 AND invoice = l.invoice] " +
 			"GROUP BY 1 ORDER BY 2 DESC LIMIT 3", "22699,420 22697,374 22698,309"},
@@ -25,6 +25,10 @@ COPY line FROM '%s' (contact = TRY_CAST(CustomerID AS INT), time = InvoiceDate, 
 		{"COUNT DID line[quantity > 0] PER invoice [sum(amount) > 1000]", "490"},
 		{"COUNT DID line[quantity > 0] PER invoice AT LEAST 3 TIMES", "2010"},
 		{"COUNT DID line[quantity > 0] PER sku [count(DISTINCT invoice) >= 3 AND now() - max(time) > (max(time) - min(time)) / (count(DISTINCT invoice) - 1)]", "1009"},
+		{"SELECT country, round(sum(amount) / sum(sum(amount)) OVER (), 4) FROM line GROUP BY 1 ORDER BY 2 DESC LIMIT 3", "United Kingdom,0.8154 Netherlands,0.0343 EIRE,0.0302"},
+		{"SELECT date_trunc('month', time) AS m, sum(amount) - lag(sum(amount)) OVER (ORDER BY m) FROM line GROUP BY 1 LIMIT 3", "2010-12-01, 2011-01-01,-79529.640 2011-02-01,-38528.230"},
+		{"SELECT country, sku, sum(amount) FROM line WHERE country IN ('France', 'Germany') GROUP BY 1, 2 QUALIFY rank() OVER (PARTITION BY country ORDER BY sum(amount) DESC) <= 2",
+			"France,POST,15065.000 France,23084,7232.160 Germany,POST,20821.000 Germany,22423,8257.350"},
 	} {
 		out := muster(t, exitOK, "query", "--url", url, "--base", "lines", "--format", "csv", "-c", q[0]+" AS OF '2011-12-10'")
 		out, _, _ = strings.Cut(out, "note: ")

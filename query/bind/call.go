@@ -348,7 +348,8 @@ func (b *binder) match(x *ast.Binary) (plan.Expr, error) {
 	c, ok := plan.AsConst(r.E)
 	switch {
 	case !ok:
-		return nil, phrase.NotYet(x.Y.Span(), "%s with a pattern that is not a fixed text", x.Op)
+		return nil, phrase.NotYet(x.Y.Span(), "%s with a pattern that is not a fixed text", x.Op).
+			WithHint("two values are compared by =; y stands in x where replace(x, y, '') <> x")
 	case c.Value.Null():
 		return typing.Unknown(), nil
 	case c.Value.Kind != schema.KindText:

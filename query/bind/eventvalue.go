@@ -92,7 +92,7 @@ func (b *binder) computedAggregate(x *ast.Aggregate, fn plan.AggFn, mentions []*
 			WithHint("calculate with %s(%s).%s", name, events, ast.Dotted(mentions[0].Prop))
 	case !ofProperty(fn):
 		return nil, diag.New(diag.Invalid, x.At, "%s(…) takes events, not a calculation", name).
-			WithHint("write %s(%s), or distinct(%s) for how many different values there are", name, events, phrase.Expr(x.Arg))
+			WithHint("a condition on the events stands in square brackets, %s(%s[…]); how many different values there are is distinct(%s)", name, events, phrase.Expr(x.Arg))
 	}
 	if len(x.Pick) > 0 {
 		return nil, diag.New(diag.Invalid, x.At, "%s(…) is a value and has no properties", x.Fn.Name)

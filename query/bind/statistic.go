@@ -59,8 +59,10 @@ func (b *binder) noFilter(x *ast.Filtered, a *ast.Aggregate) error {
 		return err
 	}
 	e := diag.New(diag.Invalid, x.At, "FILTER chooses the rows of an aggregate over rows, and %s is a value of one row", phrase.Expr(x.X))
-	if a == nil || a.Sel == nil || a.Sel.Filter != nil {
+	if a == nil {
 		return e.WithHint("write CASE WHEN %s THEN %s END", phrase.Expr(x.Where), phrase.Expr(x.X))
+	} else if a.Sel == nil || a.Sel.Filter != nil {
+		return e.WithHint("a contact's events are chosen in square brackets, as in sum(purchase[amount > 50].amount)")
 	}
 	sel, chosen := *a.Sel, *a
 	sel.Filter, chosen.Sel = x.Where, &sel

@@ -381,7 +381,7 @@ func TestComplete(t *testing.T) {
 		{"SELECT lower(city), count(*) FROM contacts GROUP BY |", "1 · country"},
 		{"SELECT country, sum(age) AS total, count(*) FROM contacts GROUP BY 1 ORDER BY |", "country · total · 3"},
 		{"SELECT country FROM contacts ORDER BY country |", "DESC · ASC · LIMIT !WHERE !AS"},
-		{"SELECT country FROM contacts ORDER BY country DESC |", "= LIMIT · AS OF"},
+		{"SELECT country FROM contacts ORDER BY country DESC |", "= LIMIT · OFFSET · AS OF"},
 		{"SELECT country, count(*) FROM contacts GROUP BY country HAVING |", "count( · sum( · country"},
 		{"SELECT country, count(*) FROM contacts GROUP BY country HAVING count(|", "* · DISTINCT"},
 		{"SELECT country, count(*) FROM contacts GROUP BY country |", "HAVING · ORDER BY !WHERE"},
@@ -390,7 +390,7 @@ func TestComplete(t *testing.T) {
 		{"SELECT contact FROM purchase WHERE category = |", "'shoes'"},
 		{"SELECT avg(| FROM contacts", "purchase.amount · age"},
 		{"SELECT id FROM contacts LIMIT |", "="},
-		{"SELECT id FROM contacts LIMIT 10 |", "= AS OF"},
+		{"SELECT id FROM contacts LIMIT 10 |", "= OFFSET · AS OF"},
 		{"COUNT age > 3 AS |", "OF"},
 		{"COUNT age > 3 AS OF |", "now()"},
 

@@ -202,8 +202,27 @@ func (s source) into(q *ast.Select, p *parser) (*ast.Select, error) {
 			}
 		}
 	}
-	c.statement(q)
+	if c.statement(q); c.err == nil && len(s.prefixes) == 1 && (s.alias == nil || s.inner != nil) {
+		c.err = leftOver(q, s.prefixes[0][0])
+	}
 	return q, c.err
+}
+
+// leftOver refuses the alias of contacts or of a subselect where other events are asked, which know the row by other words.
+func leftOver(q *ast.Select, alias string) (err error) {
+	if alias == "contact" || alias == q.From.Name || q.As != nil && alias == q.As.Name {
+		return nil
+	}
+	for _, x := range ast.Expressions(q) {
+		ast.Walk(x, func(x ast.Expr) bool {
+			if n, ok := x.(*ast.Name); ok && len(n.Parts) > 1 && n.Parts[0].Name == alias && err == nil {
+				err = syntax(n.Span(), "the name %s does not reach into a question about a contact's events", print.Name(n.Parts[0])).
+					hint("an attribute is contact.%s inside square brackets, and %[1]s in a window", print.Expr(&ast.Name{Parts: n.Parts[1:]}))
+			}
+			return err == nil
+		})
+	}
+	return err
 }
 
 func columnName(i ast.Item) string {
