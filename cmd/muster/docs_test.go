@@ -22,6 +22,7 @@ var docsThatRun = []string{
 	"docs/explanation/limits.md", "docs/how-to/abandoned-carts.md", "docs/how-to/rfm.md", "docs/how-to/revenue-per-email.md",
 	"docs/how-to/active-and-dormant.md", "docs/how-to/funnels-and-cohorts.md", "docs/how-to/control-group.md", "docs/how-to/orders-and-lines.md",
 	"docs/how-to/back-up-and-restore.md", "docs/how-to/monitor.md", "docs/reference/semantics.md", "docs/reference/cookbook.md",
+	"docs/how-to/best-hour.md", "docs/how-to/recommend-and-restock.md", "docs/how-to/content-variant.md", "docs/how-to/run-an-experiment.md",
 }
 
 // TestDocs runs the pages as a reader would, each against a server of its own in a folder of its own.
