@@ -84,6 +84,8 @@ func (b *binder) hasTotal(x ast.Expr) bool {
 			return false
 		case *ast.Call:
 			found = found || ast.IsRowsFunction(x.Fn.Name)
+		case *ast.In: // the aggregates of contact IN (condition) are a contact's
+			return !found && (!b.scope.Table || len(x.Values) != 1 || !isContact(x.X))
 		case *ast.Did, *ast.Nth, *ast.InSegment, *ast.Sequence, *ast.LastOf, *ast.HasObject,
 			*ast.InTop, *ast.Ntile, *ast.Population, *ast.Same:
 			return false
