@@ -109,3 +109,22 @@ func TestFormsOfSQLInLiveSegments(t *testing.T) {
 		UPSERT CONTACT 'a' SET n = 49
 		COUNT LEFT SEGMENT odd WITHIN 1h => 1`)
 }
+
+// TestUnnestCountsAsHasDoes holds the groups of a stored SET, which are found value by value, to conditions on each value.
+func TestUnnestCountsAsHasDoes(t *testing.T) {
+	t.Parallel()
+	s := openService(t)
+	manyContacts(t, s, 6000)
+	converse(t, s, `CREATE ATTRIBUTE tags SET
+		UPDATE contacts SET tags = set(CASE WHEN n % 2 = 0 THEN 'even' END, CASE WHEN n % 500 = 0 THEN 'rare' END) WHERE n > 9
+		DELETE CONTACT 'c1000'`)
+	for _, totals := range []string{"count(*)", "count(*), sum(n)"} {
+		var want []string
+		for _, tag := range []string{"even", "rare"} {
+			want = append(want, mustDo(t, s, "SELECT '"+tag+"', "+totals+" FROM contacts WHERE n % 3 > 0 AND tags HAS '"+tag+"'"))
+		}
+		if got := mustDo(t, s, "SELECT unnest(tags), "+totals+" FROM contacts WHERE n % 3 > 0 GROUP BY 1"); got != strings.Join(want, "\n") {
+			t.Errorf("%s: %q, want %q", totals, got, want)
+		}
+	}
+}

@@ -1,11 +1,14 @@
 package groupby
 
 import (
+	"cmp"
+	"math/bits"
 	"slices"
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/column"
 )
 
@@ -13,6 +16,7 @@ import (
 type unnested struct {
 	numbers  []int32 // of row after row
 	next, to []int32 // by row: its numbers that are not yet used
+	ofAll    int32   // one more than the number that all rows at hand have; 0: each has its own
 
 	known []int32 // of a stored SET: one more than the number of each code, 0 until it is needed
 	dict  *column.Dict
@@ -24,6 +28,9 @@ func (g *grouper) addUnnested(s *eval.Source, mask []uint64, set int) error {
 	left := g.w.Words(s.Len())
 	copy(left, rowsOr(g.w, s, mask))
 	u := g.unnested
+	if c, codes := g.postedSet(s); c != nil {
+		return g.addByValue(s, left, set, c, codes)
+	}
 	if err := u.read(g, s, left); err != nil {
 		return err
 	}
@@ -48,9 +55,80 @@ func (g *grouper) addUnnested(s *eval.Source, mask []uint64, set int) error {
 	}
 }
 
+// maxPosted is the most values of a chunk for which a pass for each is faster than reading each row's.
+const maxPosted = 512
+
+// postedSet returns the chunk of a stored SET of contacts that knows the rows of each of its values, and their codes; else nil.
+func (g *grouper) postedSet(s *eval.Source) (*column.Chunk, []uint32) {
+	stored := g.terms[g.prog.unnest].Stored
+	if stored == nil || s.IsBlock() {
+		return nil, nil
+	}
+	c := g.prog.View().Column(stored.Attr, s.Chunk())
+	if c == nil || !c.Indexed() {
+		return nil, nil
+	}
+	if codes := c.SetValues(); len(codes) > 0 && len(codes) <= maxPosted {
+		return c, codes
+	}
+	return nil, nil
+}
+
+// addByValue adds the rows of one value after the other. Where rows are only counted, none is looked at.
+func (g *grouper) addByValue(s *eval.Source, mask []uint64, set int, c *column.Chunk, codes []uint32) (err error) {
+	u, rows := g.unnested, g.w.Words(s.Len())
+	defer func() { u.ofAll = 0 }()
+	counts := len(g.terms) == 1 && !slices.ContainsFunc(g.feeds, func(f feed) bool { return f.fn != plan.TotalRows })
+	for _, code := range codes {
+		n := holders(rows, mask, c, code)
+		if n == 0 {
+			continue
+		}
+		if text := c.Dict().Text(code); counts {
+			err = g.countInto(text, n)
+		} else if u.ofAll, err = g.terms[g.prog.unnest].ofText(g, text); err == nil {
+			u.ofAll++
+			err = g.addNumbered(s, rows, set)
+		}
+		if err = cmp.Or(err, g.w.Check()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// holders sets out to the rows of a mask whose set holds a code, and counts them.
+func holders(out, mask []uint64, c *column.Chunk, code uint32) (n int) {
+	words, list := c.SetRows(code)
+	clear(out[copy(out, words):])
+	for _, row := range list {
+		if int(row>>6) < len(out) {
+			out[row>>6] |= 1 << (row & 63)
+		}
+	}
+	for i := range out {
+		out[i] &= mask[i]
+		n += bits.OnesCount64(out[i])
+	}
+	return n
+}
+
+// countInto adds rows to the counts of the group of a text.
+func (g *grouper) countInto(text string, rows int) error {
+	slot, err := g.table.Slot(aggregate.AppendText(g.key[:0], []byte(text)))
+	for i := 0; i < len(g.feeds) && err == nil; i++ {
+		g.table.Rows(i, slot, uint64(rows))
+	}
+	return err
+}
+
 // take sets numbers[row] to that of the row's next value.
 func (u *unnested) take(numbers []int32, rows []uint32) {
 	for _, row := range rows {
+		if u.ofAll > 0 {
+			numbers[row] = u.ofAll - 1
+			continue
+		}
 		numbers[row] = u.numbers[u.next[row]]
 		u.next[row]++
 	}
