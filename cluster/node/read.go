@@ -120,7 +120,7 @@ func (n *Node) gather(ctx context.Context, t *task, emit func(arrow.Record) erro
 			if t.inspect != nil {
 				return j.groupMerger().Inspect(t.inspect)
 			}
-			return j.sortGroups()
+			return j.sortGroups(ctx)
 		})
 		if err != nil {
 			j.reset()
@@ -224,12 +224,12 @@ func (j *joiner) join(p partial) error {
 }
 
 // sortGroups is the last step that may be refused memory.
-func (j *joiner) sortGroups() error {
+func (j *joiner) sortGroups(ctx context.Context) error {
 	if !j.query.Grouped || j.emit == nil {
 		return nil
 	}
 	j.groupMerger().Know(j.total.overall)
-	return j.groups.Sort()
+	return j.groups.Sort(ctx)
 }
 
 // finish hands the answer's rows to emit.

@@ -22,6 +22,7 @@ import (
 // finisher makes the answer of a complete table of groups, in two steps. First it sorts the slots that satisfy HAVING, by ORDER BY
 // and then by the values of their terms. Then it makes the select list of the first ones.
 type finisher struct {
+	ctx    context.Context // a long select list over many groups takes time, so it is asked for each group
 	query  *plan.Query
 	row    groupRow
 	having *scalar.Expr // HAVING, and once the window functions are computed QUALIFY
@@ -34,13 +35,13 @@ type finisher struct {
 	lease  reserve.Lease
 }
 
-func newFinisher(q *plan.Query, t *aggregate.Table, known []*scalar.Value, budget int64, account reserve.Account) (*finisher, error) {
+func newFinisher(ctx context.Context, q *plan.Query, t *aggregate.Table, known []*scalar.Value, budget int64, account reserve.Account) (*finisher, error) {
 	zone, err := calendar.OfBase(q.Zone)
 	if err != nil {
 		return nil, err
 	}
 	env := scalar.Env{Clock: q.Clock, Zone: zone, Overall: known}
-	f := &finisher{query: q, budget: budget, row: groupRow{table: t}, items: make([]groupColumn, len(q.Items))}
+	f := &finisher{ctx: ctx, query: q, budget: budget, row: groupRow{table: t}, items: make([]groupColumn, len(q.Items))}
 	for i, it := range q.Items {
 		if f.items[i], err = newGroupColumn(it.X, env); err != nil {
 			return nil, err
@@ -107,19 +108,18 @@ func (f *finisher) sortedSlots() (sorted []int32, err error) {
 	for k, c := range columns {
 		fields[k] = arrow.Field{Type: ArrowType(c.typ), Nullable: true}
 	}
-	ctx := context.Background() // the budget bounds the work
 	sorter := order.NewSorter(arrow.NewSchema(fields, nil), terms, f.query.Limit, nil)
 	defer sorter.Close()
 	stride := make([]int32, 0, min(f.row.table.Len(), gather.Stride))
 	for slot := range int32(f.row.table.Len()) {
 		if stride = append(stride, slot); len(stride) == cap(stride) || int(slot) == f.row.table.Len()-1 {
-			if err := f.offer(ctx, sorter, columns, stride); err != nil {
+			if err := f.offer(sorter, columns, stride); err != nil {
 				return nil, err
 			}
 			stride = stride[:0]
 		}
 	}
-	err = sorter.Send(ctx, OutputOf(arrow.NewSchema(fields[:1], nil), func(rec arrow.Record) error {
+	err = sorter.Send(f.ctx, OutputOf(arrow.NewSchema(fields[:1], nil), func(rec arrow.Record) error {
 		for _, slot := range gather.Arrays(rec)[0].Words {
 			sorted = append(sorted, int32(slot))
 		}
@@ -129,7 +129,7 @@ func (f *finisher) sortedSlots() (sorted []int32, err error) {
 }
 
 // offer adds the slots that satisfy HAVING to a sorter.
-func (f *finisher) offer(ctx context.Context, sorter *order.Sorter, columns []groupColumn, slots []int32) error {
+func (f *finisher) offer(sorter *order.Sorter, columns []groupColumn, slots []int32) error {
 	slots, err := f.passing(slots)
 	for len(slots) > 0 && err == nil {
 		var kept int
@@ -137,7 +137,7 @@ func (f *finisher) offer(ctx context.Context, sorter *order.Sorter, columns []gr
 			return err
 		}
 		slots = slots[kept:]
-		if err = sorter.Trim(ctx); err == nil {
+		if err = sorter.Trim(f.ctx); err == nil {
 			err = f.hold(sorter.Bytes())
 		}
 	}
@@ -172,10 +172,10 @@ func (f *finisher) satisfies(slot int32) (bool, error) {
 		return false, nil
 	}
 	if f.having == nil {
-		return true, nil
+		return true, f.ctx.Err()
 	}
 	truth, err := f.having.Test(&f.row)
-	return truth == scalar.True, cmp.Or(f.row.err, err)
+	return truth == scalar.True, cmp.Or(f.row.err, err, f.ctx.Err())
 }
 
 // sortColumns returns the columns that groups are sorted with, the first of which is the slot, and the terms of their order.
@@ -245,7 +245,7 @@ func (f *finisher) add(b *gather.Batch, columns []groupColumn, slots []int32) (i
 			return 0, err
 		}
 		slots, texts = slots[:taken], texts+b.Added(k)
-		if err := CheckStride(f.query, texts); err != nil {
+		if err := cmp.Or(CheckStride(f.query, texts), f.ctx.Err()); err != nil {
 			return 0, err
 		}
 	}

@@ -1,6 +1,7 @@
 package answer
 
 import (
+	"context"
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
@@ -64,7 +65,7 @@ func (m *GroupMerger) Done(int) error {
 	if m.left--; m.left > 0 {
 		return nil
 	}
-	if err := m.Sort(); err != nil {
+	if err := m.Sort(context.Background()); err != nil {
 		return err
 	}
 	return Failure(m.send())
@@ -81,15 +82,15 @@ func (m *GroupMerger) Inspect(use func(*aggregate.Table) error) error {
 	return Failure(use(m.table))
 }
 
-// Sort does all that takes memory ahead of the last Done, which then only sends. Nothing may be added afterwards.
-func (m *GroupMerger) Sort() error {
+// Sort does all that takes memory or time ahead of the last Done, which then only sends. Nothing may be added afterwards.
+func (m *GroupMerger) Sort(ctx context.Context) error {
 	if m.sorted {
 		return nil
 	}
 	if err := m.table.Seed(); err != nil {
 		return Failure(err)
 	}
-	f, err := newFinisher(m.query, m.table, m.known, m.budget, m.account)
+	f, err := newFinisher(ctx, m.query, m.table, m.known, m.budget, m.account)
 	if err != nil {
 		return Failure(err)
 	}

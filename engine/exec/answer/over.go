@@ -75,7 +75,7 @@ func (f *finisher) evaluate(x plan.Expr, slots []int32, env scalar.Env) ([]scala
 		f.row.slot = slots[i]
 		v, failed := e.Value(&f.row)
 		values[slots[i]], f.held = v, f.held+int64(len(v.S))
-		err = cmp.Or(f.row.err, failed, f.hold(0))
+		err = cmp.Or(f.row.err, failed, f.hold(0), f.ctx.Err())
 	}
 	return values, err
 }

@@ -468,6 +468,14 @@ func TestGroupLimits(t *testing.T) {
 		t.Fatal(err)
 	}
 	evaltest.WantCode(t, p.Groups(context.Background(), func(rec arrow.Record) error { return m.Add(0, rec) }), diag.Limit)
+
+	m = answer.NewGroupMerger(byID, 1, func(arrow.Record) error { return nil })
+	if err := p.Groups(context.Background(), func(rec arrow.Record) error { return m.Add(0, rec) }); err != nil {
+		t.Fatal(err)
+	}
+	ended, cancel := context.WithCancel(context.Background())
+	cancel()
+	evaltest.WantCode(t, m.Sort(ended), diag.Canceled) // finishing the groups is a part of the statement's time
 }
 
 // TestGroupOverflow: a sum is exact in more than its type has, and OVERFLOW only if the total does not fit.
