@@ -30,6 +30,9 @@ func (p Policy) Permit(q *plan.Query) error {
 	if err := p.Mask.CheckPlan(q); err != nil || p.Roles.Has(auth.Read) {
 		return err
 	}
+	if !p.Roles.Has(auth.Count) && q.Affinity != nil {
+		return diag.New(diag.Forbidden, diag.Span{}, "AFFINITY needs the role count or read")
+	}
 	if !p.Roles.Has(auth.Count) || !q.Count && !q.Grouped && q.Affinity == nil {
 		return needsRead("a SELECT of single rows").WithHint("the role count allows COUNT, OVERLAP, FUNNEL, AFFINITY, and SELECT with GROUP BY or aggregates")
 	}
