@@ -110,6 +110,21 @@ func TestFormsOfSQLInLiveSegments(t *testing.T) {
 		COUNT LEFT SEGMENT odd WITHIN 1h => 1`)
 }
 
+// TestNamesOfSQLKeepTheirMeaning: a name never turns into another thing than it stood for where it was written.
+func TestNamesOfSQLKeepTheirMeaning(t *testing.T) {
+	t.Parallel()
+	converse(t, openService(t), `CREATE EVENT buy (amount INT)
+		UPSERT CONTACT 'a' SET n = 4, s = 'x'
+		TRACK buy FOR 'a' AT '2020-06-01' (amount = 5)
+		CREATE LIVE SEGMENT before AS last(buy).time < current_date AND DID buy[time < current_timestamp]
+		UPSERT CONTACT 'b' SET current_date = '2020-01-01', n = 4, s = 'x'
+		COUNT IN SEGMENT before => 1
+		SELECT DISTINCT (s), n > 3 FROM contacts => x true
+		SELECT count(*) FROM (SELECT amount FROM buy AS b) b WHERE DID buy[amount = b.amount] => 1
+		SELECT count(*) FROM (SELECT amount + 1 AS amount FROM buy) buy WHERE DID buy[amount = buy.amount] => SYNTAX
+		SELECT count(buy[amount = b.amount]) FROM (SELECT amount + 1 AS amount FROM buy AS b) b => SYNTAX`)
+}
+
 // TestUnnestCountsAsHasDoes holds the groups of a stored SET, which are found value by value, to conditions on each value.
 func TestUnnestCountsAsHasDoes(t *testing.T) {
 	t.Parallel()

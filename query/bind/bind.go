@@ -30,7 +30,7 @@ type Options struct {
 	// PastRetention lets a window reach back further than events are kept. Time brings a live segment with a fixed window there.
 	PastRetention bool
 
-	waterfalls map[*ast.Name]bool // if it is not nil, it gets the names that mean a waterfall
+	calls map[*ast.Name]*ast.Call // if it is not nil, it gets the names that stand for a call
 }
 
 // Tables finds the rows of the look-ups and lists of a base, as they are at the moment of the statement. It returns
@@ -64,11 +64,11 @@ type binder struct {
 	params map[string]schema.Value
 	scope  scope
 
-	sources    map[plan.Expr]ast.Expr // see Options
-	types      map[ast.Span]plan.Type
-	waterfalls map[*ast.Name]bool
-	depth      int
-	steps      int // expressions bound so far, each as often as it was
+	sources map[plan.Expr]ast.Expr // see Options
+	types   map[ast.Span]plan.Type
+	calls   map[*ast.Name]*ast.Call
+	depth   int
+	steps   int // expressions bound so far, each as often as it was
 
 	selecting *ast.Select // whose columns are being bound as those of rows, for hints
 	unnesting *ast.Call   // that may be unnest(…), since it is a whole term of GROUP BY
@@ -92,7 +92,7 @@ func newBinder(sch *schema.Schema, opt Options, sc names.Scope) (*binder, error)
 	}
 	sc.Schema = sch
 	return &binder{sch: sch, zone: zone, now: opt.Clock, asked: opt.Clock, clock: opt.Clock, params: opt.Params, scope: scope{Scope: sc},
-		sources: opt.Sources, types: opt.Types, waterfalls: opt.waterfalls, tables: opt.Tables, pastRetention: opt.PastRetention}, nil
+		sources: opt.Sources, types: opt.Types, calls: opt.calls, tables: opt.Tables, pastRetention: opt.PastRetention}, nil
 }
 
 // within binds under another scope.

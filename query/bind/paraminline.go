@@ -2,6 +2,7 @@ package bind
 
 import (
 	"math/big"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -12,10 +13,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Inline returns a condition with literals in the place of its parameters, and with waterfalls told from attributes, so that its text can be stored.
+// Inline returns a condition with literals in the place of its parameters, and with no name that an attribute could take over, so that its text can be stored.
 func Inline(cond ast.Expr, sch *schema.Schema, opt Options) (ast.Expr, error) {
 	if len(Parameters(&ast.Count{Where: cond})) == 0 {
-		return explicitWaterfalls(cond, sch, opt), nil
+		return explicitCalls(cond, sch, opt), nil
 	}
 	cond, err := Durations(cond, opt.Params)
 	if err != nil {
@@ -29,7 +30,38 @@ func Inline(cond ast.Expr, sch *schema.Schema, opt Options) (ast.Expr, error) {
 	if cond = ast.Rewrite(cond, in.replace); in.err != nil {
 		return cond, in.err
 	}
-	return explicitWaterfalls(cond, sch, opt), nil
+	return explicitCalls(cond, sch, opt), nil
+}
+
+// explicitCalls returns a condition without parameters, with waterfall(w) and today() in the place of the names w and current_date,
+// which mean those only while no column is so called.
+func explicitCalls(cond ast.Expr, sch *schema.Schema, opt Options) ast.Expr {
+	possible := slices.ContainsFunc(sch.Segments, func(s schema.Segment) bool { return s.Waterfall() })
+	ast.Walk(cond, func(x ast.Expr) bool {
+		n, ok := x.(*ast.Name)
+		possible = possible || ok && ast.ClockFunction(n) != ""
+		return !possible
+	})
+	if !possible {
+		return cond
+	}
+	opt.Params, opt.Types, opt.Sources, opt.calls = nil, nil, nil, map[*ast.Name]*ast.Call{}
+	if _, err := bindQuery(&ast.Count{Where: cond}, sch, opt); err != nil || len(opt.calls) == 0 {
+		return cond // the error is told when the condition is bound for storing
+	}
+	return ast.Rewrite(cond, func(x ast.Expr) ast.Expr {
+		if n, ok := x.(*ast.Name); ok && opt.calls[n] != nil {
+			return opt.calls[n]
+		}
+		return nil
+	})
+}
+
+// meansCall notes what a name stands for, if explicitCalls asks.
+func (b *binder) meansCall(n *ast.Name, call *ast.Call) {
+	if b.calls != nil {
+		b.calls[n] = call
+	}
 }
 
 type inliner struct {

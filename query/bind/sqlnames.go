@@ -168,14 +168,22 @@ func (b *binder) distinctInBrackets(s *ast.Select) *ast.Select {
 		return nil
 	}
 	a, ok := s.Items[0].X.(*ast.Aggregate)
-	second, isName := s.Items[1].X.(*ast.Name)
-	if !ok || !isName || a.Fn.Name != "distinct" || a.Argument() == nil || len(a.Options)+len(a.Pick) > 0 || !b.isTotal(a) || !b.knownName(second) {
+	if !ok || a.Fn.Name != "distinct" || a.Argument() == nil || len(a.Options)+len(a.Pick) > 0 || !b.isTotal(a) || !b.isValueOfRow(s.Items[1].X) {
 		return nil
 	}
 	out := *s
 	out.Distinct, out.Items = true, slices.Clone(s.Items)
 	out.Items[0].X = a.Argument()
 	return &out
+}
+
+// isValueOfRow says whether an expression reads a column, and has no total.
+func (b *binder) isValueOfRow(x ast.Expr) (reads bool) {
+	ast.ReplaceColumns(x, func(n *ast.Name, inAggregate bool) ast.Expr {
+		reads = reads || !inAggregate && b.knownName(n)
+		return nil
+	})
+	return reads && !b.hasTotal(x)
 }
 
 // meansAll says whether a term of GROUP BY is the word ALL.
@@ -217,5 +225,7 @@ func (b *binder) clockName(x *ast.Name, asColumn error) (plan.Expr, error) {
 	if b.isColumn(x.Parts[0].Name) {
 		return nil, asColumn
 	}
-	return b.call(&ast.Call{Fn: ast.Ident{Name: ast.ClockFunction(x), At: x.Span()}, At: x.Span()})
+	call := &ast.Call{Fn: ast.Ident{Name: ast.ClockFunction(x), At: x.Span()}, At: x.Span()}
+	b.meansCall(x, call)
+	return b.call(call)
 }

@@ -28,9 +28,7 @@ func (b *binder) nameOrWaterfall(x *ast.Name) (plan.Expr, error) {
 	if !ofContact && !ofEvent || !b.isWaterfall(n.Name) {
 		return nil, err
 	}
-	if b.waterfalls != nil {
-		b.waterfalls[x] = true
-	}
+	b.meansCall(x, &ast.Call{Fn: ast.Ident{Name: ast.WaterfallFn}, Args: []ast.Expr{&ast.Name{Parts: []ast.Ident{n}}}, At: x.Span()})
 	return b.waterfallValue(n)
 }
 
@@ -93,23 +91,4 @@ func (b *binder) waterfallValue(n ast.Ident) (plan.Expr, error) {
 		out.Whens = append(out.Whens, plan.When{Cond: cond, Then: plan.TextConst(seg.Parts[i].Name)})
 	}
 	return out, nil
-}
-
-// explicitWaterfalls returns a condition that is to be stored, with waterfall(w) in the place of each name that means a waterfall. An
-// attribute that is created later then cannot take the name over. The condition has no parameters.
-func explicitWaterfalls(cond ast.Expr, sch *schema.Schema, opt Options) ast.Expr {
-	if !slices.ContainsFunc(sch.Segments, func(s schema.Segment) bool { return s.Waterfall() }) {
-		return cond
-	}
-	opt.Params, opt.Types, opt.Sources, opt.waterfalls = nil, nil, nil, map[*ast.Name]bool{}
-	if _, err := bindQuery(&ast.Count{Where: cond}, sch, opt); err != nil || len(opt.waterfalls) == 0 {
-		return cond // the error is told when the condition is bound for storing
-	}
-	return ast.Rewrite(cond, func(x ast.Expr) ast.Expr {
-		n, ok := x.(*ast.Name)
-		if !ok || !opt.waterfalls[n] {
-			return nil
-		}
-		return &ast.Call{Fn: ast.Ident{Name: ast.WaterfallFn}, Args: []ast.Expr{&ast.Name{Parts: n.Parts[len(n.Parts)-1:]}}, At: n.Span()}
-	})
 }

@@ -202,10 +202,35 @@ func (s source) into(q *ast.Select, p *parser) (*ast.Select, error) {
 			}
 		}
 	}
+	if err := c.outOfReach(q); err != nil {
+		return q, err
+	}
 	if c.statement(q); c.err == nil && len(s.prefixes) == 1 && (s.alias == nil || s.inner != nil) {
 		c.err = leftOver(q, s.prefixes[0][0])
 	}
 	return q, c.err
+}
+
+// outOfReach refuses a calculated or renamed column of a subselect where other events are asked. There the name would be taken for
+// a property of the row.
+func (c *columns) outOfReach(q *ast.Select) (err error) {
+	if len(c.selected) == 0 {
+		return nil
+	}
+	for _, x := range ast.Expressions(q) {
+		unreplaced := ast.ReplaceColumns(x, func(*ast.Name, bool) ast.Expr { return &ast.Name{Parts: make([]ast.Ident, 1)} })
+		ast.Walk(unreplaced, func(x ast.Expr) bool {
+			if n, ok := x.(*ast.Name); ok && err == nil && c.unqualified(n) != n {
+				name := ast.Dotted(c.unqualified(n).Parts)
+				if column := c.selected[name]; column != nil && columnName(ast.Item{X: column}) != name {
+					err = syntax(n.Span(), "the column %s of the subselect does not reach into a question about a contact's events", print.Expr(n)).
+						hint("ask the events without a subselect, and write out what the column stands for")
+				}
+			}
+			return err == nil
+		})
+	}
+	return err
 }
 
 // leftOver refuses the alias of contacts or of a subselect where other events are asked, which know the row by other words.
