@@ -78,6 +78,10 @@ var strangeFunctions = map[string]string{
 
 // strangeFunction reports a function that is written differently here.
 func (p *parser) strangeFunction(fn ast.Ident) error {
+	if fn.Name == "exists" && p.wordAhead(2) == lex.Select {
+		p.back(p.at + 2)
+		return syntax(fn.At, noInnerSelect).hint("%s", p.subselectHint())
+	}
 	hint := strangeFunctions[fn.Name]
 	if hint == "" {
 		return nil

@@ -126,8 +126,9 @@ func (p *parser) noJoin(left ast.Ident) error {
 		"a table such as products is made by CREATE LOOKUP, and its columns are then %[1]s.column", second, first)
 }
 
-const noSubselect = "aggregates nest instead: SELECT avg(sum(purchase.amount)) FROM contacts, or SELECT count(purchase), count(*) FROM contacts GROUP BY 1; " +
-	"first(purchase) and last(purchase) pick an event of each contact; groups are tested by HAVING, and window functions by QUALIFY"
+const noSubselect = "a window function stands in the grouped statement itself: SELECT avg(sum(amount)) OVER () FROM purchase GROUP BY invoice LIMIT 1 for the average of the groups, " +
+	"avg(sum(amount)) OVER (ORDER BY day ROWS 6 PRECEDING) for a moving one; for each contact aggregates nest, as in SELECT avg(sum(purchase.amount)) FROM contacts " +
+	"or SELECT count(purchase), count(*) FROM contacts GROUP BY 1, and first(purchase) and last(purchase) pick an event; groups are tested by HAVING, and window functions by QUALIFY"
 
 // subselect reads "(" SELECT items FROM source [ WHERE condition ] ")".
 func (p *parser) subselect() (*ast.Select, error) {
@@ -135,6 +136,9 @@ func (p *parser) subselect() (*ast.Select, error) {
 	s, err := p.plainSelect()
 	if err != nil {
 		return nil, err
+	}
+	if isSetOperator(p.tok) {
+		return nil, p.expected(")").hint("%s", p.setOperatorHint())
 	}
 	if s.Distinct || !p.punct(")") && endsTable(p.tok) && !p.end() || slices.ContainsFunc(s.Items, changesRows) {
 		return nil, syntax(p.spanSince(open), "a subselect may only choose columns and rows; this one has groups, aggregates, an order or a limit").hint("%s", noSubselect)
@@ -369,12 +373,21 @@ func (c *columns) in(x ast.Expr) ast.Expr {
 	})
 }
 
+const noInnerSelect = "there are no subselects in conditions and values"
+
 // subselectHint says what to write for the subselect in a condition or a value that comes next.
 func (p *parser) subselectHint() string {
 	const general = "a condition on events is DID purchase[amount > 50], a stored one IN SEGMENT name, an aggregate over all contacts POPULATION(avg, ltv), " +
 		"and one over all groups sum(count(*)) OVER ()"
 	before, not := p.passed(2), wordOf(p.passed(3)) == lex.Not
 	s, err := p.plainSelect()
+	if err == nil && isSetOperator(p.tok) {
+		return p.setOperatorHint()
+	}
+	if err == nil && isWord(before, "EXISTS") && s.From.Name != contactsTable {
+		did := "DID " + map[bool]string{true: "NOT "}[not] + print.Name(s.From)
+		return "write " + did + ", which is about the events of the same contact; further conditions stand in square brackets: " + did + "[…]"
+	}
 	if err != nil || len(s.Items) != 1 || !p.punct(")") {
 		return general
 	}

@@ -380,7 +380,8 @@ func (p *parser) item() (i ast.Item, err error) {
 	}
 	if p.word == lex.Distinct && p.wordAhead(1) == lex.On {
 		return i, syntax(start, "there is no DISTINCT ON").
-			hint("each contact's latest event is in SELECT id, last(purchase).amount FROM contacts WHERE DID purchase; the first of each group is left by QUALIFY row_number() OVER (…) = 1")
+			hint("each contact's latest event is in SELECT id, last(purchase).amount FROM contacts WHERE DID purchase, and the earliest is first(purchase); " +
+				"for another key make the rows groups: SELECT country, id FROM contacts GROUP BY country, id, ltv QUALIFY row_number() OVER (PARTITION BY country ORDER BY ltv DESC) = 1")
 	}
 	if err := p.selectTop(); err != nil {
 		return i, err

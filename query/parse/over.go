@@ -1,6 +1,8 @@
 package parse
 
 import (
+	"strings"
+
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
@@ -101,7 +103,7 @@ func (p *parser) frame() (f *ast.Frame, err error) {
 	case p.takeWords("RANGE", "UNBOUNDED", "PRECEDING"), p.takeWords("RANGE", "BETWEEN", "UNBOUNDED", "PRECEDING", "AND", "CURRENT", "ROW"):
 		return nil, nil
 	case !p.takeWords("ROWS"):
-		return nil, noFrame(at)
+		return nil, syntax(at, "a frame is counted in ROWS, not by %s", strings.ToUpper(p.tok.Value)).hint(rowsAreNoDays)
 	}
 	f, both := &ast.Frame{Following: &ast.Literal{Kind: ast.LitInt, Text: "0", At: at}}, p.take(lex.Between)
 	if f.Preceding, err = p.frameEnd("PRECEDING"); err != nil || !both {
@@ -121,6 +123,8 @@ func (p *parser) frameEnd(word string) (*ast.Literal, error) {
 		return &ast.Literal{Kind: ast.LitInt, Text: "0", At: at}, nil
 	case p.takeWords("UNBOUNDED", word):
 		return nil, nil
+	case p.is("INTERVAL"), p.tok.Type == tokMeasure:
+		return nil, syntax(at, "a frame is a number of rows, not a duration").hint(rowsAreNoDays)
 	case p.tok.Type != tokInt || !isWord(p.ahead(1), word):
 		return nil, noFrame(at)
 	}
@@ -128,6 +132,8 @@ func (p *parser) frameEnd(word string) (*ast.Literal, error) {
 	p.advance()
 	return n, err
 }
+
+const rowsAreNoDays = "ROWS BETWEEN 6 PRECEDING AND CURRENT ROW takes seven groups, which are seven days only if each day has one group: where days are missing it reaches further back"
 
 func noFrame(at diag.Span) error {
 	return syntax(at, "a frame is a number of rows that has the current one in it").hint("write ROWS BETWEEN 6 PRECEDING AND CURRENT ROW")

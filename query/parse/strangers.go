@@ -18,9 +18,6 @@ const noRollup = "group by the columns alone; sum(count(*)) OVER () has the whol
 // strangers are words after a complete value or clause.
 var strangers = map[string]string{
 	"JOIN": noJoins, "INNER": noJoins, "OUTER": noJoins, "CROSS": noJoins, "NATURAL": noJoins,
-	"UNION":       "there is no UNION: join two conditions with OR, or show two counts side by side with count(*) FILTER (WHERE …)",
-	"INTERSECT":   "there is no INTERSECT: join the two conditions with AND",
-	"EXCEPT":      "there is no EXCEPT: write AND NOT (condition)",
 	"OVER":        "OVER and its brackets stand behind a function of groups: sum(count(*)) OVER (ORDER BY country)",
 	"WINDOW":      "a window has no name: write it out behind each OVER",
 	"TABLESAMPLE": "write WHERE bucket('sample') < 1000 for a tenth of the contacts",
@@ -147,6 +144,9 @@ func (f *form) misplaced(p *parser, at place) string {
 func strangerHint(p *parser) string {
 	if hint := strangers[strings.ToUpper(p.tok.Value)]; hint != "" && p.tok.Type == tokIdent {
 		return hint
+	}
+	if isSetOperator(p.tok) {
+		return p.setOperatorHint()
 	}
 	prev := p.prev()
 	if hint := p.hintBehind(prev); hint != "" {

@@ -173,7 +173,7 @@ func (p *parser) noOperand() error {
 	f := p.expected(p.operandAfter())
 	switch {
 	case p.word == lex.Select:
-		f.err.Msg = "there are no subselects in conditions and values"
+		f.err.Msg = noInnerSelect
 		return f.hint("%s", p.subselectHint())
 	case p.word == lex.Not, p.word == lex.Did, p.word == lex.Never:
 		return f.hint("put the condition into brackets: (%s …)", p.word)
