@@ -119,6 +119,9 @@ func (u *unit) part(x ast.Expr, f *facts) {
 		u.between(x)
 	case *ast.In:
 		u.nullInList(x)
+		u.unknownParts(x.X, x.Values...)
+	case *ast.IsDistinct:
+		u.unknownParts(x.X, x.Y)
 	case *ast.Did:
 		u.newcomers(x, f)
 		u.frequency(x)
@@ -146,6 +149,10 @@ func (u *unit) comparison(x *ast.Binary) {
 		u.counted(x)
 		u.withItself(x)
 		u.quotedName(x)
+		if x.Op == ast.OpEq || x.Op == ast.OpNe {
+			u.unknownParts(x.X, x.Y)
+			u.unknownParts(x.Y, x.X)
+		}
 	}
 }
 

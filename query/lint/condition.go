@@ -146,6 +146,10 @@ func settlesNull(x ast.Expr, op ast.Op) string {
 		if op == ast.OpAnd && !x.Not {
 			return key(x.X)
 		}
+	case *ast.Has:
+		if op == ast.OpAnd && x.Mode != ast.HasNone {
+			return key(x.X)
+		}
 	case *ast.InWindow:
 		if op == ast.OpAnd {
 			return key(x.X)
@@ -209,6 +213,10 @@ func (u *unit) negation(n *ast.Unary, f *facts) {
 		if !x.Not {
 			u.nullsLeftOut(n, x.X, f, notIn(x))
 		}
+	case *ast.Has:
+		if x.Mode != ast.HasNone {
+			u.nullSetsLeftOut(n, x.X, f)
+		}
 	case *ast.Name:
 		if t, ok := u.typeOf(x); ok && t.Kind == schema.KindBool {
 			u.nullsLeftOut(n, x, f, fmt.Sprintf("%s IS DISTINCT FROM TRUE", short(x)))
@@ -216,7 +224,7 @@ func (u *unit) negation(n *ast.Unary, f *facts) {
 	}
 }
 
-// unequal warns of <>, NOT IN and NOT LIKE, which leave nulls out.
+// unequal warns of <>, NOT IN, NOT LIKE and HAS NONE, which leave nulls out.
 func (u *unit) unequal(x ast.Expr, f *facts) {
 	switch x := x.(type) {
 	case *ast.Binary:
@@ -229,6 +237,10 @@ func (u *unit) unequal(x ast.Expr, f *facts) {
 	case *ast.In:
 		if x.Not {
 			u.nullsLeftOut(x, x.X, f, notIn(x))
+		}
+	case *ast.Has:
+		if x.Mode == ast.HasNone {
+			u.nullSetsLeftOut(x, x.X, f)
 		}
 	}
 }
@@ -245,12 +257,20 @@ func notIn(x *ast.In) string {
 // nullsLeftOut warns that contacts without a value do not match. Numbers are left alone: orders <> 0 means
 // what it says, and events too, of which one that does not say is rarely asked for.
 func (u *unit) nullsLeftOut(at, x ast.Expr, f *facts, instead string) {
-	t, ok := u.typeOf(x)
-	k := key(x)
-	if !ok || u.scope.behaviour || k == "id" || k == "" || f.nullSettled(k) {
-		return
+	if t, _ := u.typeOf(x); t.Kind == schema.KindText || t.Kind == schema.KindBool {
+		u.warnOfNulls(at, x, f, instead)
 	}
-	if t.Kind == schema.KindText || t.Kind == schema.KindBool {
+}
+
+// nullSetsLeftOut warns that a set which is null is not one that lacks a value.
+func (u *unit) nullSetsLeftOut(at, set ast.Expr, f *facts) {
+	if t, _ := u.typeOf(set); t.Kind == schema.KindSet {
+		u.warnOfNulls(at, set, f, fmt.Sprintf("%s IS NULL OR %s", short(set), short(at)))
+	}
+}
+
+func (u *unit) warnOfNulls(at, x ast.Expr, f *facts, instead string) {
+	if k := key(x); !u.scope.behaviour && k != "id" && k != "" && !f.nullSettled(k) {
 		u.warn(at.Span(), fmt.Sprintf("contacts whose %s is not known do not match", k), "if they should, write "+instead)
 	}
 }

@@ -35,6 +35,8 @@ func shop() *schema.Schema {
 		{Name: "known", Text: "ltv > 5 AND KNOWN FOR 3d", Attrs: []schema.AttrID{schema.FirstAttrID + 7}},
 		{Name: "dated", Text: "birthday = '2000-01-01'", Attrs: []schema.AttrID{schema.FirstAttrID + 4}},
 		{Name: "round", Text: "IN SEGMENT round", Uses: []schema.SegmentID{7}},
+		{Name: "stage", Parts: []schema.Part{{Name: "young"}, {Name: "old"}}},
+		{Name: "city", Parts: []schema.Part{{Name: "big"}}},
 	} {
 		x.ID = schema.SegmentID(i + 1)
 		s.Segments = append(s.Segments, x)
@@ -92,6 +94,23 @@ func TestCheck(t *testing.T) {
 		{"COUNT count(pet) = 0", "counts all | write HAS NO pet"},
 		{"CREATE WATERFALL w AS a: country <> 'PL', rest", "whose country is not known"},
 		{"EXPLAIN CONTACT 'c1' WHERE country <> 'PL'", "whose country is not known"},
+
+		// parts of a waterfall
+		{"COUNT stage = 'olld'", "stage has no part 'olld' | did you mean 'old'?"},
+		{"COUNT 'Old' <> waterfall(stage)", "no part 'Old' | did you mean 'old'?"},
+		{"SELECT count(*) FROM open WHERE contact.stage IN ('old', 'gone')", "no part 'gone' | DESCRIBE WATERFALL stage"},
+		{"COUNT stage = 'old' AND city = 'bigg' AND DID open[stage = 'olld']", ""},
+
+		// sets that are null
+		{"COUNT NOT tags HAS 'vip'", "whose tags is not known | tags IS NULL OR NOT tags HAS 'vip'"},
+		{"COUNT tags HAS NONE ('a', 'b')", "whose tags is not known | tags IS NULL OR tags HAS NONE ('a', 'b')"},
+		{"COUNT tags IS NULL OR NOT tags HAS 'vip'", ""},
+		{"COUNT tags HAS 'new' AND NOT tags HAS 'vip'", ""},
+		{"COUNT NOT values(open.campaign) HAS 'a'", ""},
+
+		// deviations
+		{"SELECT round(stddev(age), 1) FROM contacts", "of a sample in PostgreSQL | stddev_samp(age) for a sample, or stddev_pop(age)"},
+		{"SELECT stddev_pop(age), stddev_samp(age) FROM contacts", ""},
 
 		// the name of a group
 		{"SELECT segment, count(*) FROM contacts GROUP BY segment, SEGMENT (vip)", "no column says which | SEGMENT (vip) AS audience"},

@@ -2,9 +2,12 @@ package lint
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -48,4 +51,43 @@ func (u *unit) birthday(x *ast.InWindow) {
 	}
 	u.warn(x.X.Span(), fmt.Sprintf("%s is the day of birth, which does not come again", key(x.X)),
 		fmt.Sprintf("its return every year is ANNIVERSARY(%s) WITHIN NEXT %s", key(x.X), x.Window.D.Text))
+}
+
+// unknownParts warns of texts that a waterfall is compared with, and that name none of its parts.
+func (u *unit) unknownParts(x ast.Expr, values ...ast.Expr) {
+	name := u.waterfallName(x)
+	seg, ok := u.sch.Segment(name)
+	if !ok || !seg.Waterfall() || len(values) > maxEqual {
+		return
+	}
+	parts := make([]string, len(seg.Parts))
+	for i, p := range seg.Parts {
+		parts[i] = p.Name
+	}
+	for _, v := range values {
+		l, ok := literal(v)
+		if !ok || l.Kind != ast.LitText || slices.Contains(parts, l.Text) {
+			continue
+		}
+		hint := fmt.Sprintf("DESCRIBE WATERFALL %s lists its parts", phrase.Name(name))
+		if near, ok := diag.Suggest(l.Text, parts); ok {
+			hint = fmt.Sprintf("did you mean %s?", phrase.Text(near))
+		}
+		u.warn(v.Span(), fmt.Sprintf("the waterfall %s has no part %s", phrase.Name(name), phrase.Text(l.Text)), hint)
+	}
+}
+
+// waterfallName returns the w of waterfall(w), and of w or contact.w where that is no attribute; else nothing.
+func (u *unit) waterfallName(x ast.Expr) string {
+	switch x := ast.Bare(x).(type) {
+	case *ast.Call:
+		w, _ := x.Waterfall()
+		return w.Name
+	case *ast.Name:
+		name, ofContact := strings.CutPrefix(ast.Dotted(x.Parts), "contact.")
+		if _, attribute := u.sch.Attr(name); !attribute && ofContact == u.scope.behaviour {
+			return name
+		}
+	}
+	return ""
 }

@@ -23,6 +23,7 @@ func (c *checker) query(s *ast.Select) {
 	c.groups(in, s, list)
 	c.order(s)
 	c.countsCondition(s)
+	c.deviations(s)
 	c.distinctInBrackets(s)
 	if !in.behaviour {
 		columns := slices.Clone(s.Group)

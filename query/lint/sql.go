@@ -21,6 +21,23 @@ func (c *checker) countsCondition(s *ast.Select) {
 	}
 }
 
+// deviations warns of stddev(x), which other databases take for that of a sample. The tree has that name for stddev_pop too, so the length
+// of what was written tells them apart.
+func (c *checker) deviations(s *ast.Select) {
+	const name = "stddev"
+	found := false
+	for _, x := range ast.Expressions(s) {
+		ast.Walk(x, func(x ast.Expr) bool {
+			if f, ok := x.(*ast.Call); ok && !found && f.Fn.Name == name && f.Fn.At.End-f.Fn.At.Start == len(name) && len(f.Args) == 1 {
+				found = true
+				c.warn(f.At, "stddev is that of a whole population here, and of a sample in PostgreSQL",
+					fmt.Sprintf("write stddev_samp(%s) for a sample, or stddev_pop(%[1]s) for this", short(f.Args[0])))
+			}
+			return !found
+		})
+	}
+}
+
 // distinctInBrackets warns of SELECT DISTINCT(x), which other databases read as SELECT DISTINCT x.
 func (c *checker) distinctInBrackets(s *ast.Select) {
 	if len(s.Items) != 1 || len(s.Group) > 0 {
