@@ -163,3 +163,13 @@ func TestLiveSegmentOfValuesAndColumns(t *testing.T) {
 	f.do("UPSERT LOOKUP product 'x' (name = 'Cap')")
 	f.receives(2, "a:left")
 }
+
+func TestLiveSegmentOfValuesOfNoEvents(t *testing.T) {
+	t.Parallel()
+	f := newTriggered(t)
+	f.do(carts + "; CREATE OR REPLACE LIVE SEGMENT adult AS score = 77 AND NOT values(cart.sku WITHIN 1d) HAS 'z'; CREATE TRIGGER t" + f.post)
+	f.do("UPSERT CONTACT 'new' SET score = 77")
+	f.receives(1, "new:entered")
+	f.do("TRACK cart FOR 'new' (sku = 'z')")
+	f.receives(2, "new:left")
+}

@@ -60,6 +60,9 @@ func (c *compiler) units(s *ast.Affinity) (func(*env) []map[string]val, typ, err
 	if err == nil && s.Per != nil {
 		per, err = c.ofEachEvent(s.Per, sel, func(k schema.Kind) bool { return k != schema.KindFloat && k != kSet })
 	}
+	if err == nil && s.Per != nil && c.decides(ast.Dotted(s.Per.Parts), &s.Item) {
+		err = diag.New(diag.Invalid, s.Per.Span(), "each unit has one value")
+	}
 	return func(en *env) []map[string]val {
 		units, r := map[string]map[string]val{}, win(en)
 		for _, e := range sel.events(en) {
@@ -75,6 +78,12 @@ func (c *compiler) units(s *ast.Affinity) (func(*env) []map[string]val, typ, err
 		}
 		return slices.Collect(maps.Values(units))
 	}, item.t, err
+}
+
+// decides says whether an item is a property, or a column of a look-up with that key.
+func (c *compiler) decides(property string, item *ast.Name) bool {
+	t, ok := c.s().Table(item.Parts[0].Name, false)
+	return property == ast.Dotted(item.Parts) || ok && len(item.Parts) > 1 && t.Key == property
 }
 
 // ofEachEvent compiles a property, or a column of a look-up, of a kind that is allowed.

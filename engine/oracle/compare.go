@@ -273,18 +273,26 @@ func (c *compiler) has(e *ast.Has, sc scope) (node, error) {
 		}
 	}
 	return node{t: typ{kind: kBool}, ev: func(en *env) val {
-		set, items, ok := x.ev(en), []val(nil), true
+		set, items, ok := tested(e.X, x.ev(en)), []val(nil), true
 		for _, n := range ns {
 			items = append(items, n.ev(en))
 		}
 		if whole {
-			items, ok = members(items[0])
+			items, ok = members(tested(e.Values[0], items[0]))
 		}
 		if !set.ok || !ok {
 			return null
 		}
 		return hasItems(e.Mode, set.set, items)
 	}}, nil
+}
+
+// tested returns the value of a set for HAS and SUBSET OF, to which values(…) is empty where it is null.
+func tested(e ast.Expr, set val) val {
+	if a, ok := ast.Bare(e).(*ast.Aggregate); ok && a.Fn.Name == "values" {
+		set.ok = true
+	}
+	return set
 }
 
 func members(set val) ([]val, bool) {
@@ -320,7 +328,7 @@ func (c *compiler) subset(e *ast.SubsetOf, sc scope) (node, error) {
 	}
 	y, err := c.wants(e.Y, sc, kSet)
 	return node{t: typ{kind: kBool}, ev: func(en *env) val {
-		a, b := x.ev(en), y.ev(en)
+		a, b := tested(e.X, x.ev(en)), tested(e.Y, y.ev(en))
 		items, _ := members(a)
 		if !a.ok || !b.ok {
 			return null

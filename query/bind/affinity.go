@@ -46,6 +46,10 @@ func (b *binder) affinity(q *plan.Query, s *ast.Affinity) (err error) {
 	if a.Partners, err = b.partners(s.Limit); err != nil {
 		return err
 	}
+	if a.Per != nil && decides(a.Per, a.Item) {
+		return diag.New(diag.Invalid, s.Per.Span(), "events with the same %s have the same %s, so there are no pairs", phrase.Expr(s.Per), phrase.Expr(&s.Item)).
+			WithHint("name what different values have in common, such as the number of an order, or leave PER out: a unit is a contact then")
+	}
 	item, whole, share := a.Item.Type(), plan.Of(schema.KindInt), typing.Quotient(typing.QuotientDecimals)
 	column := func(name string, t plan.Type) plan.Item { return plan.Item{Name: name, X: &plan.Const{T: t}} }
 	q.Items = []plan.Item{
@@ -54,6 +58,12 @@ func (b *binder) affinity(q *plan.Query, s *ast.Affinity) (err error) {
 	}
 	q.Affinity, q.Visible = a, len(q.Items)
 	return nil
+}
+
+// decides says whether an item is the property of the unit, or is looked up by it.
+func decides(unit, item plan.Expr) bool {
+	look, ok := item.(*plan.Look)
+	return plan.String(unit) == plan.String(item) || ok && decides(unit, look.Key)
 }
 
 // ofEachEvent binds a property or a column of a look-up. What is the same in all events of a contact is refused with a hint.

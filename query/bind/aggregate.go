@@ -149,7 +149,7 @@ func (b *binder) noTotalHere(x *ast.Aggregate) error {
 	}
 	if b.scope.total != nil {
 		return diag.New(diag.Invalid, x.At, "%s is an aggregate over rows, and such aggregates cannot be nested", what).
-			WithHint("inside %s(…) write an expression over one row, such as sum(purchase.amount)", b.scope.total.Fn.Name)
+			WithHint("%s", b.insteadOfNested(what))
 	}
 	e := diag.New(diag.Invalid, x.At, "%s is an aggregate over rows; it stands in a select list, after HAVING or in ORDER BY", what)
 	if x.Star {

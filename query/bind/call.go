@@ -401,7 +401,7 @@ func (b *binder) has(x *ast.Has) (plan.Expr, error) {
 	if of.E.Type().Kind != schema.KindSet {
 		return nil, noHas(of, x)
 	}
-	l := of.E
+	l := orEmpty(of.E)
 	list := x.Values
 	if x.Bracketed {
 		if list, err = b.listed(list, plan.Of(schema.KindText)); err != nil {
@@ -421,7 +421,7 @@ func (b *binder) has(x *ast.Has) (plan.Expr, error) {
 		if c, ok := plan.AsConst(values[0].E); ok {
 			return &plan.SetHas{X: l, Mode: mode, Values: c.Value.Set}, nil
 		}
-		return &plan.SetCmp{Mode: mode, X: l, Y: values[0].E}, nil
+		return &plan.SetCmp{Mode: mode, X: l, Y: orEmpty(values[0].E)}, nil
 	}
 	out := &plan.SetHas{X: l, Mode: mode}
 	hasNull := false
@@ -497,5 +497,5 @@ func (b *binder) subsetOf(x *ast.SubsetOf) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &plan.SetCmp{Subset: true, X: l, Y: r}, nil
+	return &plan.SetCmp{Subset: true, X: orEmpty(l), Y: orEmpty(r)}, nil
 }

@@ -39,3 +39,24 @@ func setOf(x *ast.Aggregate, t plan.Type) (plan.Type, error) {
 	return t, diag.New(diag.Type, x.At, "values(…) makes a SET of texts or whole numbers; %s is %s", name, t).
 		WithHint("first(…) and last(…) give one value of any type")
 }
+
+// orEmpty returns a set as HAS and SUBSET OF see it. What a contact did is known, so values(…) of no events is empty to them.
+func orEmpty(set plan.Expr) plan.Expr {
+	if !isValues(set) {
+		return set
+	}
+	empty := &plan.Const{Value: schema.Value{Kind: schema.KindSet}, T: set.Type()}
+	return &plan.Call{Fn: plan.FnCoalesce, Args: []plan.Expr{set, empty}, T: set.Type()}
+}
+
+func isValues(e plan.Expr) bool {
+	switch e := e.(type) {
+	case *plan.Related:
+		return isValues(e.X)
+	case *plan.Look:
+		return isValues(e.Key)
+	case *plan.Agg:
+		return e.Fn == plan.AggValues
+	}
+	return false
+}

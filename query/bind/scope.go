@@ -13,9 +13,10 @@ type Column = names.Column
 // scope says what stands where the binder is: names, and in a grouped statement totals.
 type scope struct {
 	names.Scope
-	group *grouping      // what is asked is a group of rows; nil: one row
-	total *ast.Aggregate // the total in whose brackets the row is asked
-	only  plan.Expr      // the FILTER of the total that is being bound
+	group   *grouping      // what is asked is a group of rows; nil: one row
+	total   *ast.Aggregate // the total in whose brackets the row is asked
+	totalOf *grouping      // whose total that is
+	only    plan.Expr      // the FILTER of the total that is being bound
 
 	argument *argument // the calculation of an aggregate of events, in which one of them is asked
 	bundled  string    // the event whose name may stand before a property in the totals of a bundle

@@ -2,6 +2,7 @@ package bind
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/musterdb/muster/query/ast"
@@ -9,6 +10,7 @@ import (
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/print"
 )
 
 // What SQL lets a SELECT abbreviate is written out before it is bound. A name that means something of the row keeps that meaning.
@@ -202,7 +204,7 @@ func (b *binder) groupedByColumns(s *ast.Select, distinct bool) (*ast.Select, er
 		if len(s.Group) == 0 {
 			return s, nil // one row
 		}
-		return nil, diag.New(diag.Invalid, s.Items[0].At, "SELECT DISTINCT makes groups, and so does GROUP BY").WithHint("leave DISTINCT out")
+		return nil, diag.New(diag.Invalid, s.Items[0].At, "SELECT DISTINCT makes groups, and so does GROUP BY").WithHint("%s", insteadOfDistinct(s))
 	}
 	out := *s
 	out.Group = nil
@@ -218,6 +220,38 @@ func (b *binder) groupedByColumns(s *ast.Select, distinct bool) (*ast.Select, er
 		return nil, diag.New(diag.Invalid, s.Items[0].At, "SELECT DISTINCT takes values of rows").WithHint("write GROUP BY with the columns whose values are to differ")
 	}
 	return &out, nil
+}
+
+// insteadOfDistinct says how a statement with GROUP BY answers different rows.
+func insteadOfDistinct(s *ast.Select) string {
+	var plain []string
+	shown, windows := map[string]bool{}, false
+	for n, i := range s.Items {
+		if i.Star {
+			continue
+		}
+		shown[print.Expr(i.X)], shown[strconv.Itoa(n+1)] = true, true
+		if i.Alias != nil {
+			shown[print.Name(*i.Alias)] = true
+		}
+		if hasOver(i.X) {
+			windows = true
+		} else if !phrase.IsLiteral(ast.Bare(i.X)) {
+			plain = append(plain, phrase.Expr(i.X))
+		}
+	}
+	if !slices.ContainsFunc(s.Group, func(x ast.Expr) bool { return !shown[print.Expr(x)] }) {
+		return "leave DISTINCT out"
+	}
+	alike := ""
+	if len(plain) > 0 {
+		alike = "PARTITION BY " + phrase.Short(strings.Join(plain, ", "))
+	}
+	hint := "in the place of DISTINCT, QUALIFY row_number() OVER (" + alike + ") = 1 keeps one of the groups that are alike"
+	if windows {
+		hint += "; add to PARTITION BY whatever else makes the window functions differ"
+	}
+	return hint
 }
 
 // clockName binds current_date and current_timestamp, unless a column is so called. Then it returns what was wrong with that.

@@ -141,7 +141,7 @@ func (b *binder) statistic(x *ast.Call, form statisticForm) (plan.Expr, error) {
 // sampled binds the arguments of a statistic, which are of a row: numbers, and the two conditions of zscore.
 func (b *binder) sampled(x *ast.Call, form statisticForm) (args []plan.Expr, err error) {
 	sc := b.scope.group.row
-	sc.total = &ast.Aggregate{Fn: x.Fn, At: x.At}
+	sc.total, sc.totalOf = &ast.Aggregate{Fn: x.Fn, At: x.At}, b.scope.group
 	err = b.within(sc, func() error {
 		for i, arg := range x.Args {
 			bind := b.sampledNumber

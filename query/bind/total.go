@@ -83,7 +83,7 @@ func (b *binder) total(x *ast.Aggregate) (plan.Expr, error) {
 		return b.addTotal(plan.Total{Fn: plan.TotalRows, T: plan.Of(schema.KindInt)}), nil
 	}
 	sc := b.scope.group.row
-	sc.total = x
+	sc.total, sc.totalOf = x, b.scope.group
 	arg := totalArgument(x)
 	t := plan.Total{Fn: totalFns[x.Fn.Name]}
 	if percent, ok := typing.Percentile(x.Fn.Name); ok {
@@ -200,6 +200,11 @@ func (b *binder) behaviourInGroup(x ast.Expr) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
+	if isAggregate && b.scope.Table && b.missesAlias(a) {
+		ofRow := a.WithArgument(&ast.Name{Parts: append([]ast.Ident{{Name: b.scope.Row.Name}}, a.Prop...)})
+		return nil, diag.New(diag.Invalid, x.Span(), "%s is over all events of the row's contact, since the row itself is called %s", phrase.Expr(x), phrase.Name(b.scope.Row.Name)).
+			WithHint("write %s for the rows of the group", phrase.Expr(ofRow))
+	}
 	if b.scope.Table {
 		return nil, b.notGrouped(x, e.Type())
 	}
@@ -224,4 +229,27 @@ func nested(x *ast.Aggregate, t plan.Type) string {
 		return "count(DISTINCT " + inner + ")"
 	}
 	return "sum(" + inner + ")"
+}
+
+// missesAlias says whether an aggregate would be a total of the table's rows, had the table no alias.
+func (b *binder) missesAlias(x *ast.Aggregate) bool {
+	_, total := totalFns[x.Fn.Name]
+	table := b.scope.Events[0].Name
+	return total && x.Sel != nil && x.Argument() != nil && len(x.Prop) > 0 && x.Sel.Events[0].Name == table && b.scope.Row.Name != table
+}
+
+// insteadOfNested says what to write for a total inside another.
+func (b *binder) insteadOfNested(inner string) string {
+	outer, g := b.scope.total, b.scope.totalOf
+	if g.bundle != nil || !b.scope.Table && len(g.q.Group) == 0 {
+		return fmt.Sprintf("inside %s(…) write an expression over one row, such as sum(purchase.amount)", outer.Fn.Name)
+	}
+	if _, ok := overForms[outer.Fn.Name]; !ok || outer.Distinct {
+		return fmt.Sprintf("the aggregates over the groups of GROUP BY are count, sum, avg, min and max, as in avg(%s) OVER ()", inner)
+	}
+	hint := fmt.Sprintf("%s(%s) OVER () is that of all groups, and LIMIT 1 shows it once", outer.Fn.Name, inner)
+	if len(g.q.Group) == 0 {
+		return fmt.Sprintf("add GROUP BY and what %s is to be taken for; then %s", inner, hint)
+	}
+	return hint
 }

@@ -10,7 +10,7 @@ import (
 
 // setHolds compiles HAS with a computed text; nil if it has no node.
 func (c *compiler) setHolds(x *plan.SetHolds, in scope, neg bool) (node, error) {
-	if a, ok := x.Set.(*plan.Agg); ok && a.Value().Type().Kind == schema.KindText && !usesOf(x.Value).prop {
+	if a := valuesOrEmpty(x.Set); a != nil && a.Value().Type().Kind == schema.KindText && !usesOf(x.Value).prop {
 		return c.condition(holdsAsDid(a, x.Value, neg), in, false)
 	}
 	set, ok := c.column(x.Set)
@@ -26,14 +26,27 @@ func (c *compiler) setHolds(x *plan.SetHolds, in scope, neg bool) (node, error) 
 	return &holdsNode{set, value, neg, exact}, err
 }
 
+// valuesOrEmpty returns the aggregate of coalesce(values(…), set()), which is what HAS asks of values(…); nil for another set.
+func valuesOrEmpty(set plan.Expr) *plan.Agg {
+	call, ok := set.(*plan.Call)
+	if !ok || call.Fn != plan.FnCoalesce || len(call.Args) != 2 {
+		return nil
+	}
+	values, ok := call.Args[0].(*plan.Agg)
+	other, fixed := plan.AsConst(call.Args[1])
+	if !ok || !fixed || values.Fn != plan.AggValues || other.Value.Kind != schema.KindSet || len(other.Value.Set) > 0 {
+		return nil
+	}
+	return values
+}
+
 // holdsAsDid is true where values(…) has a text of the contact, or if neg where it is known not to. It makes no SET.
 func holdsAsDid(values *plan.Agg, text plan.Expr, neg bool) plan.Expr {
-	some := func(x plan.Expr) plan.Expr { return exists(narrowed(values.Sel, x), values.Window) }
-	holds := some(&plan.Cmp{Op: plan.Eq, X: values.Value(), Y: text})
+	holds := exists(narrowed(values.Sel, &plan.Cmp{Op: plan.Eq, X: values.Value(), Y: text}), values.Window)
 	if !neg {
 		return holds
 	}
-	return allOf([]plan.Expr{not(&plan.IsNull{X: text}), some(not(&plan.IsNull{X: values.Value()})), not(holds)})
+	return both(not(&plan.IsNull{X: text}), not(holds))
 }
 
 // holdsNode tests a stored SET for a text that differs from row to row.
