@@ -48,9 +48,10 @@ func TestLogExplainsALostQuorum(t *testing.T) {
 	t.Parallel()
 	var log sharedLog
 	c := Start(t, Options{Nodes: 3, Configure: func(i int, cfg *node.Config) {
-		if i == 2 {
+		switch i {
+		case 2:
 			cfg.Logger, cfg.Cluster.LeaderWait = slog.New(slog.NewTextHandler(&log, nil)), 3*time.Second
-		} else if i == 1 {
+		case 1:
 			cfg.Certificates = func() []certs.End { return []certs.End{{Name: "peer", At: time.Now()}} }
 		}
 	}})

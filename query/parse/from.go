@@ -363,7 +363,8 @@ func (c *columns) in(x ast.Expr) ast.Expr {
 			}
 			return bracketed(column)
 		}
-		if _, alias := c.answered[name]; c.inner != nil && !c.open && !(n == written && (alias || ast.ClockFunction(n) != "")) {
+		_, alias := c.answered[name]
+		if noColumn := n == written && (alias || ast.ClockFunction(n) != ""); c.inner != nil && !c.open && !noColumn {
 			c.note(fail(diag.Name, written.Span(), "the subselect has no column %s", print.Expr(n)).WithHint("add it to the columns of the subselect").failure())
 		}
 		if n == written && inAggregate {

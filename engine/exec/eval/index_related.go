@@ -108,13 +108,13 @@ func (c *compiler) relatedValue(n *related) (err error) {
 func (c *compiler) splitFilter(n *related, filter plan.Expr) (_ plan.Expr, err error) {
 	var alone, rest []plan.Expr
 	for terms := plan.Terms(filter); len(terms) > 0 && err == nil; terms = terms[1:] {
-		used := false
 		switch x := terms[0]; {
 		case len(plan.Terms(x)) > 1:
 			terms = append(terms[:len(terms):len(terms)], plan.Terms(x)...)
 		case !plan.NamesRow(x):
 			alone = append(alone, x)
 		default:
+			var used bool
 			if used, err = c.narrowBy(n, x); !used {
 				rest = append(rest, x)
 			}
