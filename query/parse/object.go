@@ -1,6 +1,8 @@
 package parse
 
 import (
+	"strings"
+
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/query/print"
@@ -33,13 +35,18 @@ func (p *parser) noAhead() bool {
 	return next.Type == tokIdent || next.Type == tokQuoted || isPunct(next, "(")
 }
 
+// orderAhead tells ORDER BY HAS a DESC, of an object called a, from HAS a pet.
+func (p *parser) orderAhead() bool {
+	return contains([]string{"ASC", "DESC", "NULLS"}, strings.ToUpper(p.ahead(1).Value)) || endsTable(p.ahead(1))
+}
+
 // beforeObject reports what people write where the name of an object should stand.
 func (p *parser) beforeObject() error {
 	const what = "the name of an object after HAS"
 	switch {
 	case p.tok.Type == tokText, p.punct("(") && p.ahead(1).Type == tokText:
 		return p.expected(what).hint("a set stands before HAS: tags HAS 'vip', tags HAS ANY ('a', 'b')")
-	case (p.is("A") || p.is("AN")) && p.ahead(1).Type == tokIdent && wordOf(p.ahead(1)) == lex.None:
+	case (p.is("A") || p.is("AN")) && p.ahead(1).Type == tokIdent && wordOf(p.ahead(1)) == lex.None && !p.orderAhead():
 		return p.expected(what).hint("write HAS %s", shorten(p.ahead(1).Value, maxShown))
 	case p.word == lex.Not:
 		return p.expected(what).hint("write HAS NO pet")
