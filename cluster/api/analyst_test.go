@@ -119,7 +119,7 @@ func TestNamesOfSQLKeepTheirMeaning(t *testing.T) {
 		CREATE LIVE SEGMENT before AS last(buy).time < current_date AND DID buy[time < current_timestamp]
 		UPSERT CONTACT 'b' SET current_date = '2020-01-01', n = 4, s = 'x'
 		COUNT IN SEGMENT before => 1
-		SELECT DISTINCT (s), n > 3 FROM contacts => x true
+		SELECT DISTINCT (s), n > 3 FROM contacts => x | true
 		SELECT count(*) FROM (SELECT amount FROM buy AS b) b WHERE DID buy[amount = b.amount] => 1
 		SELECT count(*) FROM (SELECT amount + 1 AS amount FROM buy) buy WHERE DID buy[amount = buy.amount] => SYNTAX
 		SELECT count(buy[amount = b.amount]) FROM (SELECT amount + 1 AS amount FROM buy AS b) b => SYNTAX`)

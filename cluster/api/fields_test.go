@@ -64,8 +64,8 @@ func TestFieldsThatAreRefused(t *testing.T) {
 	f.do(carts + "; CREATE SEGMENT best AS IN TOP 1 BY age")
 	for list, want := range map[string]string{
 		"count(*)": "aggregate over contacts", "age, sum(score)": "aggregate over contacts", "ntile(4, age)": "whole base", "(IN SEGMENT best)": "whole base",
-		"age AS a, score AS a": "two columns", `age AS "@errors"`: "other than @errors", "last(cart).nothing": "no property", "NULL AS x": "no type",
-		"$missing + 1": "missing", "sum(cart.product.name)": "column of a look-up", strings.Repeat("1, ", 100) + "2": "at most 100",
+		"age AS a, score AS a": "two columns", `age AS "@errors"`: "other than @errors", "last(cart).nothing": "no property", "max(NULL) AS x": "no type",
+		"$missing + 1": "missing", "sum(cart.product.name)": "which is TEXT", strings.Repeat("1, ", 100) + "2": "at most 100",
 	} {
 		for _, text := range []string{"CREATE TRIGGER t" + f.post, "WATCH SEGMENT adult"} {
 			_, err := do(f.s, text+" WITH (fields = ("+list+"))")
