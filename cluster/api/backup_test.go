@@ -77,6 +77,9 @@ func TestBackupWhileWriting(t *testing.T) {
 
 // TestCopyWhileWriting copies the folder of a node that is written to, as an operator should not. The copy is refused, or whole.
 func TestCopyWhileWriting(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	live := t.TempDir()
 	n, s := reopen(t, nil, damageConfig(live))
 	mustAsk(t, s, "", "CREATE BASE shop")

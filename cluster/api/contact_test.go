@@ -75,6 +75,9 @@ func TestSegmentsOfContactInManySegments(t *testing.T) {
 // TestSegmentsOfContactWithLongConditions: conditions that are too long for one statement together are asked one by
 // one, and the deepest segment that can be made can be asked.
 func TestSegmentsOfContactWithLongConditions(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	t.Parallel()
 	s := openService(t)
 	mustDo(t, s, "UPSERT CONTACT 'c1' SET a = 'x'")

@@ -36,6 +36,9 @@ func found(t *testing.T, dir string, what []byte) (files []string) {
 // TestEraseNow deletes a contact with NOW that shares its chunk with others and has many events: none of its
 // texts is left in any file, and everything else is as it was, now and after a restart.
 func TestEraseNow(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	t.Parallel()
 	dir := t.TempDir()
 	n, err := node.Open(node.Config{Dir: dir})

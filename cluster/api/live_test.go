@@ -18,6 +18,9 @@ import (
 
 // TestLiveSegmentsFollowTheCatalog changes all that a condition takes from the catalog. Each statement moves somebody.
 func TestLiveSegmentsFollowTheCatalog(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	t.Parallel()
 	long := make([]string, 3000) // more than one command holds
 	for i := range long {

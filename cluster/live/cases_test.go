@@ -107,6 +107,9 @@ func TestWindowsChangeWhileContactsAreDue(t *testing.T) {
 
 // These walks found faults that the short one does not meet.
 func TestWalksThatFailed(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	corpus := readCorpus(t)
 	for name, seed := range map[string]uint64{
 		"recency under a clock ahead, in steps": 1798160856239938,

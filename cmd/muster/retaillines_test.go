@@ -8,6 +8,9 @@ import (
 
 // TestRetailLines relates the real order lines to each other. The answers are DuckDB's.
 func TestRetailLines(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	path, url := retailFile(t), testServer(t)
 	muster(t, exitOK, "query", "--url", url, "-c", fmt.Sprintf(`CREATE BASE lines; USE lines;
 CREATE EVENT line (invoice TEXT, sku TEXT, quantity INT, price DECIMAL(3), amount DECIMAL(3), country TEXT);

@@ -88,6 +88,9 @@ func both(a, b string) string {
 
 // TestScriptsAskedAgain runs the scripts, which have all of the language, in that way.
 func TestScriptsAskedAgain(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	files, err := filepath.Glob("../testdata/*.seg")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no scripts (%v)", err)

@@ -17,6 +17,9 @@ import (
 // TestLeavesHold asks the same statements again and again while a base's history is written and the clock moves: with
 // what is kept of earlier askings, and afresh.
 func TestLeavesHold(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	overHistories(t, 60, storm, func(sum cache.Stats) bool {
 		return sum.Kept > 300 && sum.Updated > 50 && sum.Made > 50 && sum.Evicted > 0
 	})
@@ -103,6 +106,9 @@ func (p *player) again(r *rand.Rand, text string, clock int64) error {
 // TestFewAsWhole asks many conditions, each of whole chunks first and then, after a few writes, of the few contacts that
 // these touched: whatever a condition is made of, both ways have to say the same.
 func TestFewAsWhole(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	overHistories(t, 250, fewAsWhole, func(sum cache.Stats) bool { return sum.Updated > 1000 })
 }
 

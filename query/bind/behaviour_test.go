@@ -20,6 +20,9 @@ const depth = 25
 
 // TestShortTextsOfLargePlans nests what asks for a value more than once: the plan would be of 2^25 nodes and more.
 func TestShortTextsOfLargePlans(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	for _, form := range []string{
 		"CASE WHEN (%s) BETWEEN 1 AND 2 THEN 1 ELSE 2 END",
 		"CASE WHEN version(CASE WHEN (%s) > 1 THEN app END) BETWEEN '1' AND '2' THEN 1 ELSE 2 END",

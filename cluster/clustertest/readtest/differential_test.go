@@ -25,6 +25,9 @@ import (
 // is retried. MUSTER_CLUSTER_TIME, such as 5m, adds all other scripts and says how long random bases go on; MUSTER_SEED is the
 // first seed.
 func TestDifferential(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	t.Parallel()
 	scripts, seed := "corpus", uint64(1)
 	long, _ := time.ParseDuration(os.Getenv("MUSTER_CLUSTER_TIME"))

@@ -123,6 +123,9 @@ func (r idAndValue) ID() []byte { return []byte(r.Value.S) }
 
 // TestTextConditions holds conditions over plain texts, dictionaries and ids against package scalar, asked of each text.
 func TestTextConditions(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	rng := evaltest.Rand(t)
 	for _, id := range []func(int) string{strconv.Itoa, func(i int) string { return "Kim" + strconv.Itoa(i) + "@mail.org" }} {
 		s := addressShard(t, rng, id)

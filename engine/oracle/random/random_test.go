@@ -44,6 +44,9 @@ func TestStatementsAreNotTrivial(t *testing.T) {
 
 // TestSelectsAreNotTrivial measures SELECTs: a telling one has several rows, or one of several that match.
 func TestSelectsAreNotTrivial(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	m := measure(t, ofSmall, (*random.Run).Select, func(a oracle.Answer, _ int) bool { return len(a.Rows) > 1 || len(a.Rows) == 1 && a.Count > 1 })
 	if m.telling*100 < m.total*55 || m.refused*100 > m.total*15 || m.overflow*100 > m.total*15 {
 		t.Error("too few statements are telling")

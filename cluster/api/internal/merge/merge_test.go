@@ -190,6 +190,9 @@ func TestMerge(t *testing.T) {
 
 // TestDisturbedAtEveryPoint holds that nothing is lost or doubled, whatever happens between two steps.
 func TestDisturbedAtEveryPoint(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	for name, tc := range map[string]struct {
 		do   func(*shop) error
 		late int
