@@ -84,6 +84,7 @@ func TestKill(t *testing.T) {
 		if got < acked || got > acked+4 {
 			t.Fatalf("round %d: %d entries, %d were acknowledged", round, got, acked)
 		}
+		acked = got // what was in flight and has come back must stay, and the next round writes behind it
 	}
 	t.Logf("%d acknowledged in %d rounds", acked, rounds)
 }
