@@ -41,6 +41,7 @@ func main() {
 		log.Fatal("no long test was found")
 	}
 	slices.Sort(tests)
+	slices.Reverse(dirs) // cmd/muster takes longest, and should not begin when the others are done
 	fmt.Printf("-run ^(%s)$ %s\n", strings.Join(slices.Compact(tests), "|"), strings.Join(dirs, " "))
 }
 

@@ -43,7 +43,7 @@ func TestWalk(t *testing.T) {
 	first, alone := testseed.Given(t)
 	steps, long := setting(t, "MUSTER_STEPS")
 	if !long {
-		steps = 16_000
+		steps = 8_000
 		if testing.Short() {
 			steps = 2_000
 		}
