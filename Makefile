@@ -12,7 +12,7 @@ NFPM_VERSION := v2.48.0
 VULN_VERSION := v1.11.0
 RELEASED := 7aedbc4
 PROGRAM  := muster
-VERSION  := $(shell sed -n 's/^var version = "\(.*\)"$$/\1/p' cmd/muster/version.go)
+VERSION  := $(shell sed -n 's/^const release = "\(.*\)"$$/\1/p' cmd/muster/version.go)
 COMMIT   ?= $(shell test -e .git && git describe --always --abbrev=40 --exclude='*' --dirty=-modified)
 TARGETS  ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 DIST     ?= dist
@@ -25,7 +25,7 @@ export GOFLAGS := -trimpath $(filter-out -trimpath,$(shell $(GO) env GOFLAGS))
 
 build:            ## the one binary, ./muster: static and without symbols
 	@test -e muster || echo "compiling Muster; the first time takes some minutes"
-	CGO_ENABLED=0 $(GO) build -ldflags='-s -w -X main.commit=$(COMMIT)' -o '$(PROGRAM)' ./cmd/muster
+	CGO_ENABLED=0 $(GO) build -ldflags='-s -w -X main.commit=$(COMMIT)$(if $(AS_VERSION), -X main.version=$(AS_VERSION))' -o '$(PROGRAM)' ./cmd/muster
 
 .PHONY: packages test-deb vuln
 packages:         ## archives for TARGETS, a .deb for those of Linux, and SHA256SUMS, in DIST; each target compiles for some minutes

@@ -11,14 +11,14 @@ import (
 
 func TestPackagingNamesTheVersion(t *testing.T) {
 	t.Parallel()
-	named := regexp.MustCompile(`(?:muster[:_]|The version is )(\d+\.\d+\.\d+)`)
+	named := regexp.MustCompile(`(?:muster[:_]|main.version=|The version is )(\d+\.\d+\.\d+)`)
 	for _, name := range []string{"packaging/Containerfile", "packaging/compose.yaml", "packaging/kubernetes.yaml", "../../docs/how-to/install.md", "../../README.md"} {
 		found := named.FindAllStringSubmatch(readPage(t, name), -1)
-		if len(found) == 0 || slices.ContainsFunc(found, func(m []string) bool { return m[1] != version }) {
-			t.Errorf("%s has %q, and the version is %s", name, found, version)
+		if len(found) == 0 || slices.ContainsFunc(found, func(m []string) bool { return m[1] != release }) {
+			t.Errorf("%s has %q, and the version is %s", name, found, release)
 		}
 	}
-	mustSay(t, readPage(t, "../../docs/CHANGELOG.md"), "\n## "+version+"\n")
+	mustSay(t, readPage(t, "../../docs/CHANGELOG.md"), "\n## "+release+"\n")
 	if got := shortRevision(strings.Repeat("a", 40) + modified); got != "aaaaaaaaaaaa-modified" {
 		t.Errorf("a tree with changes is shown as %s", got)
 	}

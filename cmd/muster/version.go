@@ -12,8 +12,11 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// version is the product's version. The Makefile reads it from this line, and docs/CHANGELOG.md has a heading for it.
-var version = "0.1.0"
+// release is the version of the packages. The Makefile reads it from this line, and docs/CHANGELOG.md has a heading for it.
+const release = "0.1.0"
+
+// version is what the program calls itself. `make packages` and the Containerfile set it to release at link time.
+var version = release + "-dev"
 
 // commit is set at link time by the Makefile and the Containerfile, which also build where Go notes none.
 var commit string

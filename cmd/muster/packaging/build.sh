@@ -18,7 +18,7 @@ for target in "$@"; do
   name=muster_${VERSION}_${os}_${arch}
   stage=$scratch/$name
   mkdir "$stage"
-  GOOS=$os GOARCH=$arch make --no-print-directory build PROGRAM="$stage/muster"
+  GOOS=$os GOARCH=$arch make --no-print-directory build AS_VERSION="$VERSION" PROGRAM="$stage/muster"
   cp -R LICENSE README.md docs "$here/completion" "$here/monitoring" "$stage"
   if [ "$os" = linux ]; then
     cp "$here/muster.conf" "$here/muster.service" "$stage"
