@@ -36,6 +36,9 @@ const VersionOfZones = 3
 // VersionOfShares is the first version of the cluster under which producers have purposes, and each base has its own.
 const VersionOfShares = 3
 
+// VersionOfSources is the first version of the cluster with sources, and with triggers that produce to Kafka.
+const VersionOfSources = 4
+
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
 	switch {
