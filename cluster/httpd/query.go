@@ -16,6 +16,7 @@ import (
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/engine/tabular/rowtext"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -120,6 +121,10 @@ func (s *server) answer(w http.ResponseWriter, r *http.Request, run func(*asked,
 		fail(w, err)
 		return
 	}
+	if a.sheet, err = s.sheetOf(r, f, in.Base); err != nil {
+		fail(w, err)
+		return
+	}
 	stats, err := run(in, a)
 	s.requestLog.statement(r, in, stats, err)
 	a.end(stats, err)
@@ -132,8 +137,9 @@ type answer struct {
 	format format
 	held   *heldWriter
 	out    tabular.Writer
-	quoted bool // JSON has large integers as texts
-	closed bool // out is
+	sheet  *rowtext.Sheet // CSV is written for spreadsheets
+	quoted bool           // JSON has large integers as texts
+	closed bool           // out is
 
 	r            *http.Request
 	stall        time.Duration
@@ -147,11 +153,14 @@ func (a *answer) Begin(sch *arrow.Schema) (err error) {
 	if a.quoted && strings.HasSuffix(a.format.name, "json") {
 		to = &integerQuoter{to: to}
 	}
-	if a.format.tabular == tabular.Auto {
+	switch {
+	case a.sheet != nil:
+		a.out, err = tabular.NewSheetWriter(to, a.sheet, sch)
+	case a.format.tabular == tabular.Auto:
 		a.out, err = tabular.NewDocument(to, sch)
-		return err
+	default:
+		a.out, err = tabular.NewWriter(to, a.format.tabular, sch)
 	}
-	a.out, err = tabular.NewWriter(to, a.format.tabular, sch)
 	return err
 }
 
@@ -160,7 +169,7 @@ func (a *answer) Record(r arrow.Record) error { return a.out.Write(r) }
 
 // Streams says whether the form can be made in pieces. It is asked before there is a writer.
 func (a *answer) Streams() bool {
-	return a.format.tabular == tabular.Auto || tabular.InPieces(a.format.tabular)
+	return a.format.tabular == tabular.Auto || a.sheet == nil && tabular.InPieces(a.format.tabular)
 }
 
 // Encode makes a piece of rows.

@@ -42,6 +42,7 @@ func register(more ...route) { routes = append(routes, more...) }
 var parameters = map[string]string{
 	"base":            "The base that the statement is about.",
 	"format":          "json, ndjson, csv, arrow, parquet or markdown. It takes the place of Accept.",
+	"excel":           "true: CSV is written for spreadsheets, as COPY … TO writes it with this option.",
 	"int64":           "string: JSON has integers that JavaScript would round as texts.",
 	paramPrefix:       "Values of the statement's parameters as texts, each under the key param.NAME.",
 	"replace":         "true: replace the one of this name.",
@@ -80,7 +81,7 @@ var answerHeaders = map[string]string{
 }
 
 var (
-	statementParams = []string{"base", "format", "int64", paramPrefix, "consistency", idempotencyHeader, resumeHeader, consistency.LevelHeader, consistency.TokenHeader}
+	statementParams = []string{"base", "format", "int64", "excel", "decimal", paramPrefix, "consistency", idempotencyHeader, resumeHeader, consistency.LevelHeader, consistency.TokenHeader}
 	statementBody   = content{"text/plain": "", jsonMedia: asked{}}
 	rowsBody        = content{
 		jsonMedia: anyOf{[]map[string]any{}, map[string]any{}}, "application/x-ndjson": "", "text/csv": "",
