@@ -29,6 +29,7 @@ var floors = [][]string{
 	{"cluster/clustertest"},
 	{"cluster/server"},
 	{"cluster/httpd", "cluster/flightd"},
+	{"cluster/console"},
 	{"cluster/api", "cluster/client"},
 	{"cluster/api/internal/describe", "cluster/intake"},
 	{"cluster/api/internal/explaincontact"},
@@ -144,7 +145,7 @@ func sources(t *testing.T) []file {
 			return err
 		}
 		name := d.Name()
-		if d.IsDir() && path != root && (strings.HasPrefix(name, ".") || name == "testdata" || isModule(path)) {
+		if d.IsDir() && path != root && (strings.HasPrefix(name, ".") || name == "testdata" || name == "node_modules" || isModule(path)) {
 			return filepath.SkipDir
 		}
 		if d.IsDir() || !strings.HasSuffix(name, ".go") {

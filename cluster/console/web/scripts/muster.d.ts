@@ -1,0 +1,6 @@
+export interface Running {
+  url: string;
+  stop: () => Promise<void>;
+}
+
+export function startMuster(args: string[]): Promise<Running>;

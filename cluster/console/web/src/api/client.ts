@@ -1,0 +1,105 @@
+import { parseAnswer, type Answer } from './answer';
+import { errorOf, unreachable } from './error';
+import { parseExact, stringifyExact, type Exact } from './exact';
+import type { Checked, Completions, Schema } from './types';
+
+/** Sends a request to a server and adds the login. The path begins with /v1/. */
+export type Send = (path: string, init: RequestInit) => Promise<Response>;
+
+export type Param = string | number | boolean | null | Exact | Param[];
+export type Params = Record<string, Param>;
+
+export interface QueryOptions {
+  params?: Params;
+  signal?: AbortSignal;
+}
+
+/** The server's public routes, for one base. All methods throw a RequestError, or the reason of their signal. */
+export class Client {
+  constructor(
+    readonly send: Send,
+    readonly base: string,
+  ) {}
+
+  /** Returns an answer with a status of 2xx, whose body is not read yet. */
+  async request(path: string, init: RequestInit = {}): Promise<Response> {
+    const response = await overNetwork(this.send(path, init), init.signal);
+    if (!response.ok) throw await errorOf(response);
+    return response;
+  }
+
+  async get<T>(path: string, signal?: AbortSignal): Promise<T> {
+    return JSON.parse(await this.text(path, { signal })) as T;
+  }
+
+  /** Posts JSON. Numbers of the answer that a double would change are Exact. */
+  async post<T>(path: string, body: unknown, signal?: AbortSignal): Promise<T> {
+    return parseExact(await this.text(path, posting(body, signal))) as T;
+  }
+
+  /** Returns the path of a route of this base, such as basePath('contacts', id). */
+  basePath(...parts: string[]): string {
+    return `/v1/bases/${[this.base, ...parts].map(encodeURIComponent).join('/')}`;
+  }
+
+  async query(statement: string, { params, signal }: QueryOptions = {}): Promise<Answer> {
+    return parseAnswer(statement, await this.text(this.inBase('/v1/query'), posting({ statement, params }, signal)));
+  }
+
+  /** Runs a statement and returns its answer unread, in a format such as csv, or ndjson for a WATCH. */
+  stream(statement: string, format: string, { params, signal }: QueryOptions = {}): Promise<Response> {
+    return this.request(this.inBase('/v1/query', { format }), posting({ statement, params }, signal));
+  }
+
+  /** Returns the whole answer as a file's content. An answer that breaks off is an error. */
+  async export(statement: string, format: string, options: QueryOptions = {}): Promise<Blob> {
+    return overNetwork((await this.stream(statement, format, options)).blob(), options.signal);
+  }
+
+  check(statement: string, signal?: AbortSignal): Promise<Checked> {
+    return this.post(this.inBase('/v1/check'), { statement }, signal);
+  }
+
+  /** The cursor, and the ranges of the answer, count bytes of UTF-8. */
+  complete(text: string, cursor: number, signal?: AbortSignal): Promise<Completions> {
+    return this.post(this.inBase('/v1/complete'), { text, cursor }, signal);
+  }
+
+  schema(signal?: AbortSignal): Promise<Schema> {
+    return this.get(this.basePath('schema'), signal);
+  }
+
+  private inBase(path: string, more: Record<string, string> = {}): string {
+    return `${path}?${new URLSearchParams(this.base ? { base: this.base, ...more } : more).toString()}`;
+  }
+
+  private async text(path: string, init: RequestInit): Promise<string> {
+    return overNetwork((await this.request(path, init)).text(), init.signal);
+  }
+}
+
+function posting(body: unknown, signal?: AbortSignal): RequestInit {
+  return { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: stringifyExact(body), signal };
+}
+
+async function overNetwork<T>(transfer: Promise<T>, signal?: AbortSignal | null): Promise<T> {
+  try {
+    return await transfer;
+  } catch {
+    signal?.throwIfAborted();
+    throw unreachable();
+  }
+}
+
+/** Yields the lines of a body as they arrive. */
+export async function* linesOf(response: Response, signal?: AbortSignal): AsyncGenerator<string> {
+  const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
+  let rest = '';
+  while (reader) {
+    const { done, value } = await overNetwork(reader.read(), signal);
+    if (done) return;
+    const lines = (rest + value).split('\n');
+    rest = lines.pop() ?? '';
+    yield* lines.filter((line) => line !== '');
+  }
+}

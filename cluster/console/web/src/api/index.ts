@@ -1,0 +1,8 @@
+export * from './access';
+export * from './answer';
+export * from './client';
+export * from './error';
+export * from './exact';
+export * from './hooks';
+export * from './quote';
+export type * from './types';

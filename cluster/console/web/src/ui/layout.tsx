@@ -1,0 +1,97 @@
+import { useEffect, useId, useState, type ReactNode } from 'react';
+import { Button, CopyButton } from './Button';
+import { visible, visibleLines } from './format';
+import type { Tone } from './states';
+
+interface PageProps {
+  title: string;
+  /** The page above this one. */
+  parent?: { label: string; href: string };
+  actions?: ReactNode;
+  children: ReactNode;
+}
+
+export function Page({ title, parent, actions, children }: PageProps) {
+  useEffect(() => {
+    document.title = `${visible(title)} · Muster`;
+  }, [title]);
+  return (
+    <div className="page stack">
+      <header className="page-head">
+        {parent && (
+          <span className="parent">
+            <a href={parent.href}>{parent.label}</a> /
+          </span>
+        )}
+        <h1>{visible(title)}</h1>
+        <div className="row">{actions}</div>
+      </header>
+      {children}
+    </div>
+  );
+}
+
+interface CardProps {
+  title?: string;
+  /** A remark or controls at the right of the title. */
+  aside?: ReactNode;
+  /** The statement behind the card, which the user can show and copy. */
+  statement?: string | null;
+  className?: string;
+  children: ReactNode;
+}
+
+/** A panel. With a title it is a region of that name. */
+export function Card({ title, aside, statement, className = '', children }: CardProps) {
+  const id = useId();
+  const [shown, setShown] = useState(false);
+  return (
+    <section className={`card ${className}`} aria-labelledby={title ? id : undefined}>
+      {(title || aside || statement) && (
+        <header className="card-head">
+          {title && <h2 id={id}>{visible(title)}</h2>}
+          <div className="row">
+            {aside}
+            {statement && (
+              <Button variant="quiet" aria-expanded={shown} onPress={() => setShown(!shown)}>
+                Statement
+              </Button>
+            )}
+          </div>
+        </header>
+      )}
+      {shown && statement && <Statement text={statement} />}
+      {children}
+    </section>
+  );
+}
+
+/** A statement, a command or a secret, with a button that copies it. */
+export function Statement({ text }: { text: string }) {
+  return (
+    <div className="statement">
+      <pre>{visibleLines(text)}</pre>
+      <CopyButton text={text} />
+    </div>
+  );
+}
+
+/** Users' text inside a sentence: its control characters can be seen, and its direction does not spread. */
+export function Plain({ children }: { children: string }) {
+  return <bdi>{visible(children)}</bdi>;
+}
+
+export function Badge({ tone = 'neutral', children }: { tone?: Tone; children: ReactNode }) {
+  return <span className={`badge ${tone}`}>{children}</span>;
+}
+
+/** Draws a share of 1, and another to compare it with. The number must stand beside it. */
+export function Bar({ share, mark }: { share: number; mark?: number }) {
+  const percent = (part: number) => `${Math.min(1, Math.max(0, part || 0)) * 100}%`;
+  return (
+    <span className="bar" aria-hidden>
+      {share > 0 && <span className="fill" style={{ width: percent(share) }} />}
+      {mark !== undefined && <span className="mark" style={{ left: percent(mark) }} />}
+    </span>
+  );
+}

@@ -1,0 +1,59 @@
+import type { ReactNode } from 'react';
+import type { Remote, RequestError } from '../api';
+import { Button } from './Button';
+import { sentence } from './format';
+
+export type Tone = 'neutral' | 'good' | 'warning' | 'bad';
+
+export function Notice({ tone = 'neutral', children }: { tone?: Tone; children: ReactNode }) {
+  return (
+    <div className={`notice ${tone}`} role={tone === 'bad' ? 'alert' : 'status'}>
+      {children}
+    </div>
+  );
+}
+
+/** Says why a request failed and what to do. A missing role is no fault, and looks calmer. */
+export function ErrorNote({ error, onRetry }: { error: RequestError; onRetry?: () => void }) {
+  const refused = error.code === 'FORBIDDEN';
+  const mayPass = ['UNREACHABLE', 'UNAVAILABLE', 'RATE_LIMITED', 'CANCELED'].includes(error.code);
+  return (
+    <Notice tone={refused ? 'neutral' : 'bad'}>
+      <div>
+        {refused && <strong>Your roles do not allow this. </strong>}
+        {sentence(error.message)}
+        {error.problem.hint && <div className="hint">{sentence(error.problem.hint)}</div>}
+      </div>
+      {mayPass && onRetry && <Button onPress={onRetry}>Try again</Button>}
+    </Notice>
+  );
+}
+
+export function Loading() {
+  return (
+    <div className="loading" role="status" aria-busy>
+      Loading…
+    </div>
+  );
+}
+
+/** Stands where there is nothing yet. Its children say how to get something. */
+export function Empty({ title, children }: { title: string; children?: ReactNode }) {
+  return (
+    <div className="empty">
+      <strong>{title}</strong>
+      {children}
+    </div>
+  );
+}
+
+/** Shows what was asked for, or that it loads, or why it failed. An answer that is being renewed is dimmed. */
+export function Loaded<T>({ remote, children }: { remote: Remote<T>; children: (data: T) => ReactNode }) {
+  if (remote.error) return <ErrorNote error={remote.error} onRetry={remote.reload} />;
+  if (remote.data === undefined) return remote.pending ? <Loading /> : null;
+  return (
+    <div className="loaded stack" aria-busy={remote.pending}>
+      {children(remote.data)}
+    </div>
+  );
+}
