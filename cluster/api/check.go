@@ -22,6 +22,7 @@ type Checked struct {
 	Canonical string         // its canonical text; empty if it does not parse
 	Err       error          // a *diag.Error with its place in the text, or nil
 	Warnings  []diag.Warning // of what is legal but rarely meant
+	Stmt      ast.Stmt       // nil if it does not parse
 }
 
 // Check parses and binds a statement and runs nothing. What depends on data, such as whether a contact or a
@@ -32,11 +33,26 @@ func (s *Session) Check(ctx context.Context, base, text string) Checked {
 	if err != nil {
 		return Checked{Err: s.explain(ctx, req, err)}
 	}
+	return s.check(ctx, req, stmt, print.Stmt(stmt))
+}
+
+// CheckCondition is Check for a condition alone. Stmt is its COUNT; the canonical text and all places are those of the condition.
+func (s *Session) CheckCondition(ctx context.Context, base, text string) Checked {
+	req := Request{Base: base, Text: text}
+	where, err := parse.Condition(text)
+	if err != nil {
+		return Checked{Err: s.explain(ctx, req, err)}
+	}
+	return s.check(ctx, req, &ast.Count{Where: where}, print.Expr(where))
+}
+
+func (s *Session) check(ctx context.Context, req Request, stmt ast.Stmt, canonical string) Checked {
 	x := &execution{Session: s, req: req}
-	if err = x.admit(stmt); err == nil {
+	err := x.admit(stmt)
+	if err == nil {
 		err = x.bound(stmt)
 	}
-	c := Checked{Canonical: print.Stmt(stmt), Err: s.explain(ctx, req, err)}
+	c := Checked{Canonical: canonical, Err: s.explain(ctx, req, err), Stmt: stmt}
 	if c.Err == nil {
 		c.Warnings = x.lint(&parsed{stmt: stmt}).Warnings
 	}

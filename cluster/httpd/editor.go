@@ -2,9 +2,14 @@ package httpd
 
 import (
 	"encoding/json"
+	"errors"
 	"net/http"
 
+	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/english"
+	"github.com/musterdb/muster/query/tree"
 )
 
 type completeRequest struct {
@@ -62,25 +67,65 @@ func warn(to http.ResponseWriter, found []diag.Warning) {
 	}
 }
 
-type checked struct {
-	Canonical string    `json:"canonical"`
-	Error     *Problem  `json:"error"`
-	OK        bool      `json:"ok"`
-	Warnings  []Warning `json:"warnings"`
+// checkRequest has a statement or a condition.
+type checkRequest struct {
+	asked
+	Condition *string `json:"condition,omitempty"`
 }
 
-// check answers what is wrong with the statement in the body, which is not carried out.
+// checked has the forms of a text that parses, also if it has another error.
+type checked struct {
+	Canonical string          `json:"canonical"`
+	English   string          `json:"english,omitempty"`
+	Error     *Problem        `json:"error"`
+	OK        bool            `json:"ok"`
+	ReadOnly  bool            `json:"read_only"` // it changes nothing, and ends by itself
+	Tree      json.RawMessage `json:"tree,omitempty"`
+	Warnings  []Warning       `json:"warnings"`
+}
+
+// check answers what is wrong with the statement or condition in the body, which is not carried out.
 func (s *server) check(w http.ResponseWriter, r *http.Request) {
-	in, err := readAsked(w, r)
-	if err != nil {
+	var in checkRequest
+	err := in.read(w, r, &in)
+	if err == nil && in.Condition != nil && in.Statement != "" {
+		err = diag.New(diag.Invalid, diag.Span{}, "a request checks a statement or a condition, not both").WithHint("send one of them")
+	}
+	switch {
+	case err != nil:
 		fail(w, err)
-		return
+	case in.Condition != nil:
+		writeJSON(w, http.StatusOK, checkedCondition(s.session(r).CheckCondition(r.Context(), in.Base, *in.Condition)))
+	default:
+		writeJSON(w, http.StatusOK, checkedStatement(s.session(r).Check(r.Context(), in.Base, in.Statement)))
 	}
-	c := s.session(r).Check(r.Context(), in.Base, in.Statement)
-	var problem *Problem
+}
+
+func checkedStatement(c api.Checked) checked {
+	out := verdict(c)
+	if c.Stmt != nil {
+		out.English = english.Stmt(c.Stmt)
+		out.Tree, _ = tree.EncodeStmt(c.Stmt) // what the parser makes has a tree
+	}
+	return out
+}
+
+func checkedCondition(c api.Checked) checked {
+	out := verdict(c)
+	if count, ok := c.Stmt.(*ast.Count); ok {
+		out.English = english.Condition(count.Where)
+		out.Tree, _ = tree.Encode(count.Where) // what the parser makes has a tree
+	}
+	return out
+}
+
+func verdict(c api.Checked) checked {
+	out := checked{OK: c.Err == nil, Canonical: c.Canonical, Warnings: warningsOf(c.Warnings), ReadOnly: c.Stmt != nil && ast.TraitsOf(c.Stmt).ReadOnly}
 	if c.Err != nil {
-		p := ProblemOf(c.Err)
-		problem = &p
+		out.Error = new(ProblemOf(c.Err))
 	}
-	writeJSON(w, http.StatusOK, checked{OK: c.Err == nil, Canonical: c.Canonical, Error: problem, Warnings: warningsOf(c.Warnings)})
+	if known, ok := errors.AsType[*diag.Error](c.Err); ok && known.Text != "" {
+		out.Error.Start, out.Error.End = &known.Span.Start, &known.Span.End
+	}
+	return out
 }

@@ -139,3 +139,18 @@ func TestWarnings(t *testing.T) {
 		t.Errorf("a statement without rows: %d %v", r.status, r.head)
 	}
 }
+
+func TestCheckGivesEveryForm(t *testing.T) {
+	t.Parallel()
+	d, _ := desk(t)
+	check := func(body string) reply {
+		return d.send("POST", "/v1/check?base=shop", strings.NewReader(body), "Content-Type", jsonMedia)
+	}
+	check(`{"statement": "count age>1.50"}`).holds(t, `"canonical":"COUNT age > 1.50"`, `"tree":{"type":"count"`, "1.50", `"read_only":true`, `"english":"`)
+	check(`{"statement": "DROP EVENT purchase"}`).holds(t, `"read_only":false`, `"ok":true`)
+	check(`{"condition": "country<>'PL'"}`).holds(t, `"canonical":"country <> 'PL'"`, `"tree":{"type":"compare"`, `"start":0,"end":13`)
+	check(`{"condition": "country = 'ü' AND aeg > 1"}`).holds(t, `"tree":{"type":"and"`, `"column":19,"start":19,"end":22`, `"ok":false`)
+	check(`{"condition": "age > 1 GROUP BY country"}`).holds(t, "SYNTAX", `"start":8,"end":13`, `"read_only":false`)
+	check(`{"condition": "age > 1", "statement": "COUNT"}`).wants(t, 400, "INVALID", "not both")
+	d.send("POST", "/v1/query?base=shop", strings.NewReader(`{"condition": "TRUE"}`), "Content-Type", jsonMedia).wants(t, 400, "INVALID", "unknown field")
+}

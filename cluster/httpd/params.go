@@ -29,15 +29,20 @@ type asked struct {
 
 // readAsked reads the body and the parameters of a request, those of the URL included.
 func readAsked(w http.ResponseWriter, r *http.Request) (*asked, error) {
+	in := new(asked)
+	return in, in.read(w, r, in)
+}
+
+// read is readAsked for a route whose JSON is decoded into doc: in itself, or a struct that embeds it.
+func (in *asked) read(w http.ResponseWriter, r *http.Request, doc any) error {
 	body, err := readBody(w, r, maxStatementBody)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	in := &asked{Statement: string(body)}
-	if isJSON(r) {
-		if err := in.document(body); err != nil {
-			return nil, err
-		}
+	if !isJSON(r) {
+		in.Statement = string(body)
+	} else if err := in.document(body, doc); err != nil {
+		return err
 	}
 	q := r.URL.Query()
 	if base := q.Get("base"); base != "" {
@@ -46,12 +51,11 @@ func readAsked(w http.ResponseWriter, r *http.Request) (*asked, error) {
 	if in.values == nil {
 		in.values = map[string]schema.Value{}
 	}
-	return in, urlParams(q, in.values)
+	return urlParams(q, in.values)
 }
 
 // document reads {"statement": …, "params": …}.
-func (in *asked) document(body []byte) (err error) {
-	*in = asked{}
+func (in *asked) document(body []byte, doc any) (err error) {
 	body = bytes.TrimPrefix(body, []byte("\ufeff")) // as some editors begin a file
 	if len(bytes.TrimSpace(body)) == 0 {
 		return nil // what is carried out needs neither
@@ -61,7 +65,7 @@ func (in *asked) document(body []byte) (err error) {
 	}
 	dec := json.NewDecoder(bytes.NewReader(body))
 	dec.DisallowUnknownFields()
-	err = dec.Decode(in)
+	err = dec.Decode(doc)
 	if err == nil {
 		if _, more := dec.Token(); !errors.Is(more, io.EOF) {
 			err = errors.New("there is text after its end")

@@ -18,8 +18,10 @@ type Problem struct {
 	Reason   diag.Reason `json:"reason,omitempty"` // more exactly than the code, where that matters to a program
 	Message  string      `json:"message"`
 	Hint     string      `json:"hint,omitempty"`
-	Line     int         `json:"line,omitempty"`     // 1-based, in the statement
-	Column   int         `json:"column,omitempty"`   // 1-based, in characters
+	Line     int         `json:"line,omitempty"`   // 1-based, in the statement
+	Column   int         `json:"column,omitempty"` // 1-based, in characters
+	Start    *int        `json:"start,omitempty"`  // with End the range in bytes; only /v1/check tells it
+	End      *int        `json:"end,omitempty"`
 	Rendered string      `json:"rendered,omitempty"` // message, the line with a caret, hint
 }
 

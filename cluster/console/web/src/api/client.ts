@@ -60,6 +60,11 @@ export class Client {
     return this.post(this.inBase('/v1/check'), { statement }, signal);
   }
 
+  /** Checks a condition alone. The forms and the ranges of the answer are those of the condition. */
+  checkCondition(condition: string, signal?: AbortSignal): Promise<Checked> {
+    return this.post(this.inBase('/v1/check'), { condition }, signal);
+  }
+
   /** The cursor, and the ranges of the answer, count bytes of UTF-8. */
   complete(text: string, cursor: number, signal?: AbortSignal): Promise<Completions> {
     return this.post(this.inBase('/v1/complete'), { text, cursor }, signal);
