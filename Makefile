@@ -1,4 +1,5 @@
 # Muster. `make demo` opens a shell on a made-up shop, `make test` passes the tests; both need Go, git and make alone.
+# Where Node 20 or newer is, the program also gets its web console.
 GO       ?= go
 PKGS     ?= ./...
 FUZZTIME ?= 60s
@@ -16,6 +17,8 @@ VERSION  := $(shell sed -n 's/^const release = "\(.*\)"$$/\1/p' cmd/muster/versi
 COMMIT   ?= $(shell test -e .git && git describe --always --abbrev=40 --exclude='*' --dirty=-modified)
 TARGETS  ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 DIST     ?= dist
+WEB      := cluster/console/web
+SITE     := cluster/console/built/site
 VULNDB   ?= https://vuln.go.dev
 
 # One set of flags for all builds, so that what one command has compiled serves the next.
@@ -23,12 +26,27 @@ export GOFLAGS := -trimpath $(filter-out -trimpath,$(shell $(GO) env GOFLAGS))
 
 .PHONY: differential-cluster build test race invariants lint fmt tidy vet cross zones fuzz bench bench-by-hand bench-living bench-export bench-peers ratios generate fresh damage walk-living kill-living chaos bench-cluster demo soak clean
 
-build:            ## the one binary, ./muster: static and without symbols
+build:            ## the one binary, ./muster: static and without symbols; with the console if that can be built
+	@$(MAKE) -s console 2>/dev/null || echo "The web console is left out: it needs Node 20 or newer and npm's registry; make console says what is missing."
 	@test -e muster || echo "compiling Muster; the first time takes some minutes"
 	CGO_ENABLED=0 $(GO) build -ldflags='-s -w -X main.commit=$(COMMIT)$(if $(AS_VERSION), -X main.version=$(AS_VERSION))' -o '$(PROGRAM)' ./cmd/muster
 
+.PHONY: console
+console: $(SITE)/index.html ## the web console, for the next build of the program to embed
+
+# Folders are among the sources, so that a file that was removed counts. A build that fails leaves no older console behind.
+$(SITE)/index.html: $(shell find $(WEB)/src -path '*/generated' -prune -o -print) $(wildcard $(WEB)/*.html $(WEB)/*.json $(WEB)/vite*.ts)
+	@rm -rf $(SITE)
+	@node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' || { echo "the console needs Node 20 or newer" >&2; exit 1; }
+	@echo "building the web console"
+	@$(MAKE) -s $(WEB)/node_modules/.package-lock.json
+	@cd $(WEB) && npm run --silent build >/dev/null || { rm -rf $(CURDIR)/$(SITE); exit 1; }
+
+$(WEB)/node_modules/.package-lock.json: $(WEB)/package-lock.json
+	cd $(WEB) && npm ci --include=dev --ignore-scripts --loglevel=error >/dev/null
+
 .PHONY: packages test-deb vuln
-packages:         ## archives for TARGETS, a .deb for those of Linux, and SHA256SUMS, in DIST; each target compiles for some minutes
+packages: console ## archives for TARGETS, a .deb for those of Linux, and SHA256SUMS, in DIST; each target compiles for some minutes
 	VERSION=$(VERSION) NFPM='$(GO) run github.com/goreleaser/nfpm/v2/cmd/nfpm@$(NFPM_VERSION)' cmd/muster/packaging/build.sh '$(DIST)' $(TARGETS)
 
 test-deb:         ## installs, starts, upgrades and removes the .deb in a fresh Debian root; needs root, debootstrap and systemd-container
@@ -214,4 +232,4 @@ soak:             ## kill -9 rounds of a load, and random bases against the orac
 	MUSTER_SOAK=1 $(GO) test -tags sqlite -count=1 -timeout 2h ./cmd/muster ./engine/...
 
 clean:
-	rm -rf muster dist
+	rm -rf muster dist $(SITE)

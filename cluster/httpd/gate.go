@@ -38,7 +38,7 @@ func NewGate(cfg Config) *Gate {
 	})
 	mux.HandleFunc("POST /v1/cluster", g.initialise)
 	mux.HandleFunc("/", g.refuse)
-	g.shut = negotiated(patient(cfg, guard(cfg, mux)))
+	g.shut = negotiated(patient(cfg, guard(cfg, withConsole(mux))))
 	return g
 }
 

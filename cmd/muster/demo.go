@@ -150,7 +150,8 @@ func (c *demoCmd) banner(url string) string {
 	if c.Rate > 0 {
 		moving = fmt.Sprintf("About %d visits a second keep arriving.\nSee who enters and leaves a live segment:\n  WATCH SEGMENT cart_waiting, came_back WITH (fields = (first_name));", c.Rate)
 	}
-	return fmt.Sprintf("The shop is served at %s until you leave. %s\nFrom another window:\n  curl '%s/v1/query?base=%s' --data \"COUNT DID visit WITHIN 1m\"", url, moving, url, demoBase)
+	return fmt.Sprintf("The shop is served at %s until you leave. %s\nFrom another window:\n  curl '%s/v1/query?base=%s' --data \"COUNT DID visit WITHIN 1m\"\n%s",
+		url, moving, url, demoBase, consoleLine(url))
 }
 
 // questions asks the five that one begins with.

@@ -18,6 +18,7 @@ import (
 	"github.com/musterdb/muster/cluster/admission"
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/listener"
+	"github.com/musterdb/muster/cluster/console"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/server"
@@ -238,10 +239,13 @@ func announce(io streams, format string, args ...any) {
 func (c *serveCmd) announceStart(io streams, srv *server.Server, took time.Duration) {
 	text := fmt.Sprintf("Muster %s serves %s (%s, ready after %s)", version, srv.URL(), where(c.Data), took)
 	if io.terminal {
-		announce(io, "%s", text)
+		announce(io, "%s\n%s", text, consoleLine(srv.URL()))
 		return
 	}
 	fields := []any{"version", version, "revision", revision(), "url", srv.URL(), "data", c.Data, "took", took}
+	if console.Embedded().Built() {
+		fields = append(fields, "console", srv.URL()+"/")
+	}
 	newLogger(io, slog.LevelInfo).Info(text, append(fields, srv.Node().Identity().LogAttrs()...)...)
 }
 

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/musterdb/muster/cluster/console"
 	"github.com/musterdb/muster/cluster/httpd"
 )
 
@@ -25,4 +26,12 @@ func listen(addr string) (net.Listener, error) {
 		return nil, usagef("%s can be reached from other machines, and only muster serve has TLS and login; listen on 127.0.0.1", addr)
 	}
 	return listenOn("--http", addr)
+}
+
+// consoleLine says where the web console of a server is.
+func consoleLine(url string) string {
+	if !console.Embedded().Built() {
+		return "The web console is left out of this build; make build adds it where Node 20 or newer is installed."
+	}
+	return "Open the console in a browser: " + url + "/"
 }
