@@ -1,0 +1,48 @@
+import type { ReactNode } from 'react';
+import { Button } from '../Button';
+import { Bar, Plain } from '../layout';
+
+export interface BarEntry {
+  label: string;
+  /** The bar's length; null has none. */
+  value: number | null;
+  /** The value as people read it. */
+  text: ReactNode;
+  /** A value to compare with, in the unit of `value`. */
+  mark?: number;
+  /** Tells screen readers what the mark shows. */
+  markText?: string;
+  /** Makes the label a button. */
+  onPress?: () => void;
+}
+
+/** A table of bars that begin at 0. The longest is full, unless `max` is given. */
+export function Bars({ label, bars, max }: { label: string; bars: BarEntry[]; max?: number }) {
+  const full = max ?? Math.max(...bars.flatMap(({ value, mark }) => [value ?? 0, mark ?? 0]));
+  return (
+    <table className="bars" aria-label={label}>
+      <tbody>
+        {bars.map((bar, i) => (
+          <tr key={i}>
+            <th scope="row">
+              {bar.onPress ? (
+                <Button variant="quiet" onPress={bar.onPress}>
+                  <Plain>{bar.label}</Plain>
+                </Button>
+              ) : (
+                <Plain>{bar.label}</Plain>
+              )}
+            </th>
+            <td className="length" aria-hidden>
+              <Bar share={(bar.value ?? 0) / full} mark={bar.mark === undefined ? undefined : bar.mark / full} />
+            </td>
+            <td className="number">
+              {bar.text}
+              {bar.markText && <span className="unseen">, {bar.markText}</span>}
+            </td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  );
+}
