@@ -12,19 +12,21 @@ export interface Answer {
   message?: string;
   warnings: Warning[];
   elapsedMs: number;
+  /** The now() of a query, in milliseconds since 1970. */
+  clock: number;
 }
 
 interface Document {
   columns?: Column[];
   rows?: Cell[][];
   message?: string;
-  stats?: { elapsed_ms: string; warnings?: Warning[] };
+  stats?: { elapsed_ms: string; clock: string; warnings?: Warning[] };
 }
 
 export function parseAnswer(statement: string, json: string): Answer {
   const { columns = [], rows = [], message, stats } = parseNumbersAsTexts(json) as Document;
   const warnings = (stats?.warnings ?? []).map((warning) => ({ ...warning, start: Number(warning.start), end: Number(warning.end) }));
-  return { statement, columns, rows, message, warnings, elapsedMs: Number(stats?.elapsed_ms ?? 0) };
+  return { statement, columns, rows, message, warnings, elapsedMs: Number(stats?.elapsed_ms ?? 0), clock: Number(stats?.clock ?? 0) };
 }
 
 /** A row by the names of its columns. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { formatCell, formatNumber, formatShare, visible } from './format';
+import { formatCell, formatDuration, formatNumber, formatShare, visible } from './format';
 
 test('numbers keep all digits', () => {
   expect(['-9007199254740993', '1234.56780', '999'].map(formatNumber)).toEqual(['-9,007,199,254,740,993', '1,234.56780', '999']);
@@ -16,4 +16,9 @@ test("times are shown in the base's zone", () => {
 
 test('control characters can be seen', () => {
   expect(visible('a\u001b[0m\u202e\n')).toBe('a␛[0m\\u202e␊');
+});
+
+test('a duration has its two largest units', () => {
+  const durations = ['0ms', '0.25s', '522s', '10m', '86459s', '90061000ms', '3mo'];
+  expect(durations.map(formatDuration)).toEqual(['0 ms', '250 ms', '8 min 42 s', '10 min', '1 d', '1 d 1 h', '3mo']);
 });

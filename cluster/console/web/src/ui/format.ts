@@ -24,6 +24,25 @@ export function formatBytes(bytes: number): string {
   return `${Number((bytes / 1000 ** step).toFixed(1))} ${units[step]}`;
 }
 
+const msOfUnits = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000, ms: 1 };
+
+/** Writes a duration of the language, such as 522s, in its two largest units: 8 min 42 s. */
+export function formatDuration(duration: string): string {
+  const [, count, unit] = /^([\d.e-]+)(d|h|m|s|ms)$/.exec(duration) ?? [];
+  if (!unit) return duration;
+  const ms = Math.round(Number(count) * msOfUnits[unit as keyof typeof msOfUnits]);
+  if (ms < 1000) return `${ms} ms`;
+  const whole = (size: number) => Math.floor(ms / size);
+  const parts = [
+    `${whole(msOfUnits.d)} d`,
+    `${whole(msOfUnits.h) % 24} h`,
+    `${whole(msOfUnits.m) % 60} min`,
+    `${whole(msOfUnits.s) % 60} s`,
+  ];
+  const isSome = (part: string) => !part.startsWith('0');
+  return parts.slice(parts.findIndex(isSome)).slice(0, 2).filter(isSome).join(' ');
+}
+
 const clocks = new Map<string, Intl.DateTimeFormat>();
 
 /** Writes an instant as 2026-01-10 09:30:00 in a time zone. What the browser cannot convert stays as it is, with its offset. */

@@ -85,6 +85,21 @@ export function Badge({ tone = 'neutral', children }: { tone?: Tone; children: R
   return <span className={`badge ${tone}`}>{children}</span>;
 }
 
+/** A few numbers side by side, each under its name. */
+export function Figures({ figures }: { figures: { label: string; value: string; remark?: string }[] }) {
+  return (
+    <dl className="figures">
+      {figures.map(({ label, value, remark }) => (
+        <div key={label}>
+          <dt className="label">{label}</dt>
+          <dd>{value}</dd>
+          {remark && <dd className="muted small">{visible(remark)}</dd>}
+        </div>
+      ))}
+    </dl>
+  );
+}
+
 /** Draws a share of 1, and another to compare it with. The number must stand beside it. */
 export function Bar({ share, mark }: { share: number; mark?: number }) {
   const percent = (part: number) => `${Math.min(1, Math.max(0, part || 0)) * 100}%`;

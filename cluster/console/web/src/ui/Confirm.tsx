@@ -1,0 +1,33 @@
+import type { ReactNode } from 'react';
+import { useAction, useClient, useRefresh } from '../api';
+import { FormDialog } from './Dialog';
+import { Statement } from './layout';
+
+interface ConfirmProps {
+  title: ReactNode;
+  statement: string;
+  submitLabel: string;
+  danger?: boolean;
+  onClose: () => void;
+  /** Gets the server's message before the dialog closes. */
+  onDone: (message: string) => void;
+  /** What will happen. */
+  children: ReactNode;
+}
+
+/** Asks before it runs a statement that changes something, and then renews the page. */
+export function Confirm({ statement, onDone, children, ...dialog }: ConfirmProps) {
+  const client = useClient();
+  const refresh = useRefresh();
+  const action = useAction(async () => {
+    onDone((await client.query(statement)).message ?? '');
+    dialog.onClose();
+    refresh();
+  });
+  return (
+    <FormDialog {...dialog} action={action}>
+      {children}
+      <Statement text={statement} />
+    </FormDialog>
+  );
+}
