@@ -1,6 +1,7 @@
 import type { ReactNode } from 'react';
 import { Button } from '../Button';
 import { Bar, Plain } from '../layout';
+import './charts.css';
 
 export interface BarEntry {
   label: string;

@@ -1,6 +1,7 @@
 import { formatNumber, formatShare } from '../format';
 import { Bar, Plain } from '../layout';
 import { Table, type TableColumn } from '../Table';
+import './charts.css';
 
 /** One step. What the server leaves out is null. */
 export interface FunnelStep {

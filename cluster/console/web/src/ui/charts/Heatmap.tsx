@@ -1,5 +1,6 @@
 import type { ReactNode } from 'react';
 import { Plain } from '../layout';
+import './charts.css';
 
 export interface HeatCell {
   /** Decides the shade; null has none. */

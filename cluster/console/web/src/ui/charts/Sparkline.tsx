@@ -1,4 +1,5 @@
 import { formatNumber } from '../format';
+import './charts.css';
 
 /** The shape of a series, as small as a word. It spans the least to the greatest value; null is left out. */
 export function Sparkline({ label, values }: { label: string; values: (number | null)[] }) {

@@ -1,6 +1,7 @@
 import { Suspense, lazy, useState } from 'react';
 import { formatNumber, visible } from '../format';
 import type { Series } from './series';
+import './charts.css';
 
 const Lines = lazy(() => import('./Lines'));
 

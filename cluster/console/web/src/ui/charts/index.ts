@@ -1,6 +1,4 @@
 // Pictures of numbers. They draw from doubles, and show the texts that they are given, so exact values stay exact.
-import './charts.css';
-
 export * from './Bars';
 export * from './Funnel';
 export * from './Heatmap';

@@ -8,11 +8,11 @@ test('a byte is found in a text with characters of every length', () => {
   expect([-1, 0, 1, 3, 6, 8, 10, 11, 1e12].map((byte) => indexOfByte(text, byte))).toEqual([0, 0, 1, 2, 3, 3, 5, 6, 6]);
 });
 
-test("an error stands under the word that the server means, without the condition's COUNT", () => {
+test('an error stands under the word that the server means', () => {
   const text = "city = 'Łódź 😀'\nAND contry";
-  const start = byteLength(`COUNT ${text}`) - 'contry'.length;
+  const start = byteLength(text) - 'contry'.length;
   const error = { code: 'UNKNOWN_NAME', message: 'there is no attribute contry', hint: 'did you mean country?', start, end: start + 6 };
-  const [found] = diagnosticsOf(text, 'condition', { error, warnings: [] });
+  const [found] = diagnosticsOf(text, { error, warnings: [] });
   expect(text.slice(found?.from, found?.to)).toBe('contry');
   expect(found?.message).toBe('There is no attribute contry. Did you mean country?');
 });
