@@ -14,6 +14,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/query/ast"
@@ -90,7 +91,7 @@ func (s *Session) administers() bool { return s.rolesOn(auth.EveryBase).Has(auth
 func (s *Session) basesWith(roles auth.Roles) []*schema.Schema {
 	return slices.DeleteFunc(s.node.Catalog().Bases(), func(sch *schema.Schema) bool {
 		has := s.rolesOn(sch.Base)
-		return has == 0 || !has.Has(roles)
+		return has == 0 || !has.Has(roles) || catalog.IsAnnex(sch.Name)
 	})
 }
 

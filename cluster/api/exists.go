@@ -82,6 +82,8 @@ func (x *execution) existing(stmt ast.Stmt) (what string, exists bool) {
 		return "list " + s.Name.Name, s.IfNotExists && ok
 	case *ast.CreateTrigger:
 		return "trigger " + s.Name.Name, s.IfNotExists && x.node.Catalog().Trigger(sch.Base, s.Name.Name) != nil
+	case *ast.CreateSource:
+		return "source " + s.Name.Name, s.IfNotExists && x.node.Catalog().Source(sch.Base, s.Name.Name) != nil
 	}
 	return "", false
 }

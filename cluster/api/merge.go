@@ -39,7 +39,7 @@ func (s *Session) Merge(ctx context.Context, base, source, target string) (merge
 		if err := cmp.Or(err, CheckContactID(source), CheckContactID(target)); err != nil {
 			return merge.Result{}, err
 		}
-		res, err := merge.Contacts(ctx, s.node, sch, source, target)
+		res, err := s.mergeContacts(ctx, sch, source, target)
 		return res, s.explain(ctx, Request{}, err)
 	})
 }
@@ -61,7 +61,7 @@ func (x *execution) mergeContact(ctx context.Context, stmt *ast.MergeContact) er
 			cancel()
 		}
 	})()
-	res, err := merge.Contacts(lasting, x.node, sch, from, into)
+	res, err := x.mergeContacts(lasting, sch, from, into)
 	x.written.Add(mergeChanges(res))
 	switch {
 	case err != nil:

@@ -2,14 +2,17 @@ package api
 
 import (
 	"context"
+	"slices"
 	"sync/atomic"
 	"time"
 
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // Metrics are the service's counters since its start. Doors publish them.
@@ -103,7 +106,7 @@ type BaseTotals struct {
 
 // Totals returns what each base holds, at most so many of them, and how many there are.
 func (s *Service) Totals(most int) (out []BaseTotals, all int) {
-	bases := s.node.Catalog().Bases()
+	bases := slices.DeleteFunc(s.node.Catalog().Bases(), func(sch *schema.Schema) bool { return catalog.IsAnnex(sch.Name) })
 	for _, sch := range bases[:min(most, len(bases))] {
 		t := s.node.Totals(sch)
 		b := BaseTotals{Base: sch.Name, Contacts: int64(t.Contacts), Events: int64(t.Events), Bytes: t.Bytes, Lag: s.node.LocalLiveLag(sch)}

@@ -99,6 +99,7 @@ func (x *execution) describe(ctx context.Context, stmt ast.Stmt) error {
 		Node: x.node, Base: x.req.Base, To: x.to, Clock: x.clock,
 		Schema: x.schema, Options: x.options, Bind: x.plan, Running: x.others,
 		Who: x.who.Principal, Policy: x.policy, Bases: x.basesWith, Audit: x.readAudit,
+		Sources: x.sources, Missing: x.warnIfMissing,
 	}
 	err := d.Answer(ctx, stmt)
 	x.clock = d.Clock

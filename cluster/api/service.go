@@ -16,6 +16,7 @@ import (
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/source"
 	"github.com/musterdb/muster/engine/exec/cache"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
@@ -60,6 +61,7 @@ type Service struct {
 	frequent frequent
 	things   *objects.Keeper
 	intake   *intake.Writer
+	sources  *source.Writer
 	logins   *auth.Authenticator
 	masks    masks
 	audit    *audit.Log
@@ -84,6 +86,7 @@ func New(n *node.Node, cfg Config) *Service {
 		prepared: newPrepared(), texts: newTexts(), singles: newSingles(), watching: watching, endWatches: endWatches,
 		logins: auth.NewAuthenticator(n.Catalog()), audit: audit.NewBounded(cfg.AuditDir, cfg.AuditRetention, cfg.Logger),
 	}
+	s.sources = s.newSources()
 	s.traffic.ListServerFailures()
 	s.serveOtherNodes()
 	return s
@@ -204,7 +207,7 @@ func (x *execution) carryOut(ctx context.Context, t *parsed) (err error) {
 		defer x.whileValid(x.query.cancel, x.statementTime())()
 	}
 	x.warn(ctx, t)
-	if err := x.checkKey(t.stmt); err != nil {
+	if err := cmp.Or(unbuilt(t.stmt), x.checkKey(t.stmt)); err != nil {
 		return err
 	}
 	ctx = x.inSeries(ctx, t.stmt)

@@ -47,6 +47,10 @@ func answersSecret(stmt ast.Stmt) bool {
 	switch s := stmt.(type) {
 	case *ast.CreatePrincipal:
 		return s.Kind == ast.Token
+	case *ast.CreateSource:
+		return s.Kind != ast.SourceKafka
+	case *ast.ControlSource:
+		return s.Action == ast.RotateKey
 	case *ast.ControlTrigger:
 		return s.Action == ast.RotateSecret && s.Secret == nil
 	}

@@ -1,6 +1,8 @@
 package api
 
 import (
+	"context"
+
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/query/ast"
@@ -37,6 +39,7 @@ func statementTable() []tableRow {
 		handler[*ast.ShowHistory]{rule: policy.Base("SHOW HISTORY", auth.Count), check: bindsUnder(bind.ShowHistory), run: describes[*ast.ShowHistory]},
 		handler[*ast.ShowParked]{rule: policy.Base("SHOW PARKED", auth.Export), check: checkShowParked, run: describes[*ast.ShowParked]},
 		handler[*ast.ShowHeld]{rule: policy.Base("SHOW HELD", auth.Export), check: checkShowHeld, run: describes[*ast.ShowHeld]},
+		handler[*ast.ShowSourceParked]{rule: policy.Base("SHOW PARKED", auth.Read|auth.Personal), check: checkShowSourceParked, run: describes[*ast.ShowSourceParked]},
 		handler[*ast.ShowAudit]{rule: policy.Server("SHOW AUDIT"), run: describes[*ast.ShowAudit]},
 
 		// Writes. One with a condition needs read, as its answer says exactly how many rows matched.
@@ -50,6 +53,7 @@ func statementTable() []tableRow {
 		conditionalHandler(policy.Base("DELETE FROM", auth.Erase|auth.Read), (*execution).boundDeletion, (*execution).deleteEvents),
 		writeHandler(alter, write.AlterList, withBase((*execution).alterList)),
 		handler[*ast.DeleteContact]{rule: policy.Base("DELETE CONTACT", auth.Erase), run: (*execution).deleteContact},
+		handler[*ast.DeleteContacts]{rule: policy.Base("DELETE FROM", auth.Erase|auth.Read), run: func(_ *execution, _ context.Context, s *ast.DeleteContacts) error { return unbuilt(s) }},
 		handler[*ast.MergeContact]{rule: policy.Base("MERGE CONTACT", auth.Ingest|auth.Erase), check: checkMerge, run: (*execution).mergeContact},
 
 		// Bases and what their schemas name.
@@ -72,6 +76,8 @@ func statementTable() []tableRow {
 		handler[*ast.Rename]{ruleBy: policy.OfRename, check: checkRename, run: (*execution).rename},
 		handler[*ast.CreateTrigger]{rule: policy.Base("CREATE TRIGGER", auth.Define|auth.Export).Announce(), check: checkCreateTrigger, run: (*execution).createTrigger},
 		handler[*ast.ControlTrigger]{ruleBy: policy.OfControlTrigger, check: checkControlTrigger, run: (*execution).controlTrigger},
+		handler[*ast.CreateSource]{ruleBy: policy.OfCreateSource, check: checkCreateSource, run: (*execution).createSource},
+		handler[*ast.ControlSource]{ruleBy: policy.OfControlSource, check: permits((*execution).boundSourceControl), run: (*execution).controlSource},
 
 		// Access and operations.
 		handler[*ast.MarkPersonal]{ruleBy: policy.OfMarkPersonal, check: bindsUnder(write.MarkPersonal), run: (*execution).markPersonal},

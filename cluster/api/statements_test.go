@@ -33,7 +33,7 @@ func TestRolesAreAskedOnTheBaseThatIsNeeded(t *testing.T) {
 	for _, stmt := range ast.Statements() {
 		all = append(all, stmt)
 	}
-	for kind := range ast.ShowGroups + 1 {
+	for kind := range ast.ShowSources + 1 {
 		all = append(all, &ast.Show{Kind: kind})
 	}
 	for kind := range ast.KindWaterfall + 1 {

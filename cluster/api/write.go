@@ -170,18 +170,28 @@ func (x *execution) deleteContact(ctx context.Context, stmt *ast.DeleteContact) 
 	if err != nil {
 		return err
 	}
+	forgotten, err := x.sources.Forget(ctx, sch, []string{id})
+	if err != nil {
+		return err
+	}
 	part := &change.Delete{}
 	part.IDs.AppendString(id)
 	var after func() error
 	if stmt.Now {
-		after = func() error { return x.erase(ctx, sch, id) }
+		after = func() error {
+			return cmp.Or(x.erase(ctx, sch, append(forgotten.Visitors, id)), x.sources.EraseNow(ctx, forgotten))
+		}
 	}
 	return x.apply(ctx, sch, part, after)
 }
 
 // erase names no store in its warning: who may erase need not be an operator.
-func (x *execution) erase(ctx context.Context, sch *schema.Schema, id string) error {
-	err := x.node.EraseNow(ctx, sch, [][]byte{[]byte(id)})
+func (x *execution) erase(ctx context.Context, sch *schema.Schema, contacts []string) error {
+	ids := make([][]byte, len(contacts))
+	for i, id := range contacts {
+		ids[i] = []byte(id)
+	}
+	err := x.node.EraseNow(ctx, sch, ids)
 	if err == nil && len(x.node.StoresWithoutErasures(ctx)) > 0 {
 		x.warnOf("the erasure has not reached every store of backups, and until it does a restore brings the contact back; muster admin status says why")
 	}

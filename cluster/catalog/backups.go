@@ -120,7 +120,7 @@ func (c *Catalog) KeepOnly(name string) (*schema.Schema, error) {
 		return nil, c.noBase(name)
 	}
 	for other := range c.st.Bases {
-		if other == name {
+		if other == name || IsAnnex(other) { // an annex goes with its base
 			continue
 		}
 		if _, err := c.dropBase(&Command{Name: other}); err != nil {

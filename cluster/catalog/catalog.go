@@ -1,5 +1,5 @@
 // Package catalog owns the state of the meta group: which bases there are, each base's schema and segments, the rows
-// of its look-ups and lists, its triggers, and how far every load of a file has come. It is a pure state machine: Apply is a function of (state, index,
+// of its look-ups and lists, its triggers and sources, and how far every load of a file has come. It is a pure state machine: Apply is a function of (state, index,
 // command). It does not hold contacts or events, does not check statements (query/bind makes the new
 // schema) and does not talk to other groups (cluster/node brings schemas to the shards).
 //
@@ -76,9 +76,9 @@ const (
 	OpRaiseCluster Op = "raise_cluster"
 )
 
-var ops = append([]Op{
+var ops = slices.Concat([]Op{
 	OpSetPlacement, OpAddToBackups, OpChangePrincipal, OpBeginMerge, OpExtendMerge, OpEndMerge, OpRotateSecret, OpSetStalls, OpChangeStore,
-}, firstOps...)
+}, firstOps, sourceOps)
 
 // commandVersion is the newest version of a Command that this program knows. It rises where the fields stay and their
 // meaning does not: a field or an operation that an older program does not know stops it by itself.
@@ -101,6 +101,8 @@ type Command struct {
 	Merge  *MergeChange   `json:"merge,omitempty"`
 	// Trigger is about a trigger of the base Name, Base.
 	Trigger *TriggerChange `json:"trigger,omitempty"`
+	// Source is about a source of the base Base.
+	Source *SourceChange `json:"source,omitempty"`
 	// Stalls is for OpSetStalls.
 	Stalls []Stall `json:"stalls,omitempty"`
 	// Principal is for OpChangePrincipal.
@@ -153,6 +155,8 @@ type state struct {
 	Placement *placement.Table `json:"placement,omitempty"`
 	// Triggers keeps the entry of a base whose triggers were all dropped: see HadTriggers.
 	Triggers map[schema.BaseID][]*Trigger `json:"triggers,omitempty"`
+	// Sources are those of each base, the oldest first.
+	Sources map[schema.BaseID][]*Source `json:"sources,omitempty"`
 	// Stalls has the bases with live segments that cannot go on.
 	Stalls map[schema.BaseID][]Stall `json:"stalls,omitempty"`
 	// Principals are the tokens and users.
@@ -168,6 +172,8 @@ type Catalog struct {
 	traceBytes int              // of these
 	// rows are those of the tables of each base. The inner maps are never changed, only replaced.
 	rows map[schema.BaseID]map[schema.TableID]*tables.Table
+	// baseOfKey has the hashes of the keys of all sources.
+	baseOfKey map[string]schema.BaseID
 	// newest is the newest version of the cluster that this program knows.
 	newest  uint64
 	revised chan struct{} // see TriggersRevised
@@ -196,7 +202,7 @@ func (c *Catalog) Base(name string) (*schema.Schema, bool) {
 	return s, ok
 }
 
-// Bases returns the schemas of all bases, by name.
+// Bases returns the schemas of all bases, by name. Annexes are among them (IsAnnex).
 func (c *Catalog) Bases() []*schema.Schema {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
@@ -290,6 +296,8 @@ func (c *Catalog) applyLocked(index uint64, in *Command) (Result, error) {
 		return Result{}, c.changeTrigger(index, in)
 	case OpAdvanceTrigger:
 		return Result{}, c.advanceTrigger(in)
+	case OpPutSource, OpDropSource, OpPauseSource, OpResumeSource, OpRotateKey, OpClaimNames, OpAdvanceSource:
+		return Result{}, c.changeSource(index, in)
 	case OpSetStalls:
 		c.setStalls(in)
 		return Result{}, nil
@@ -338,13 +346,16 @@ func (c *Catalog) createBase(in *Command) (Result, error) {
 
 func (c *Catalog) dropBase(in *Command) (Result, error) {
 	s := c.st.Bases[in.Name]
-	if s == nil {
+	if s == nil || IsAnnex(in.Name) {
 		return Result{}, c.noBase(in.Name)
 	}
 	delete(c.st.Bases, in.Name)
 	delete(c.rows, s.Base)
 	maps.DeleteFunc(c.st.Merges, func(_ string, m Merge) bool { return m.Base == s.Base })
 	delete(c.st.Triggers, s.Base)
+	delete(c.st.Sources, s.Base)
+	delete(c.st.Bases, annexName(s.Base))
+	c.indexKeys()
 	delete(c.st.Stalls, s.Base)
 	delete(c.st.Operations, s.Base)
 	c.signalRevised()
@@ -358,7 +369,7 @@ func (c *Catalog) dropBase(in *Command) (Result, error) {
 
 func (c *Catalog) renameBase(in *Command) (Result, error) {
 	s := c.st.Bases[in.Name]
-	if s == nil {
+	if s == nil || IsAnnex(in.Name) {
 		return Result{}, c.noBase(in.Name)
 	}
 	if c.st.Bases[in.NewName] != nil {
@@ -390,6 +401,9 @@ func (c *Catalog) setSchema(in *Command) (Result, error) {
 	if err := c.keepTriggers(now, in.Schema); err != nil {
 		return Result{}, err
 	}
+	if err := c.keepSources(now, in.Schema); err != nil {
+		return Result{}, err
+	}
 	c.st.Bases[in.Schema.Name] = in.Schema
 	return Result{Schema: in.Schema}, nil
 }
@@ -409,6 +423,7 @@ func exists(name string) error {
 
 // NoBase is the error of a base that does not exist.
 func NoBase(name string, have []string) *diag.Error {
+	have = slices.DeleteFunc(slices.Clone(have), IsAnnex)
 	err := diag.New(diag.Name, diag.Span{}, "there is no base %q", name)
 	if near, ok := diag.Suggest(name, have); ok {
 		return err.WithHint("did you mean %q?", near)

@@ -112,6 +112,7 @@ func (c *Catalog) Restore(r io.Reader) error {
 	defer c.mu.Unlock()
 	fresh.st.Principals.Succeed(&c.st.Principals)
 	c.st, c.byProducer, c.traceBytes, c.rows = fresh.st, fresh.byProducer, fresh.traceBytes, fresh.rows
+	c.indexKeys()
 	c.revision++
 	return nil
 }

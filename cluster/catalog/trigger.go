@@ -3,6 +3,7 @@ package catalog
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/engine/incremental/transition"
@@ -30,7 +31,14 @@ type TriggerDefinition struct {
 
 	Headers map[string]string `json:"headers,omitempty"` // their values are secrets
 	Select  *SelectList       `json:"select,omitempty"`  // instead of Fields
+
+	// Options and Secrets say how the brokers of a kafka:// URL are reached. The values of Secrets are never shown.
+	Options map[string]string `json:"options,omitempty"`
+	Secrets map[string]string `json:"secrets,omitempty"`
 }
+
+// Produces says whether the trigger writes to a topic of Kafka, and does not post.
+func (d *TriggerDefinition) Produces() bool { return strings.HasPrefix(d.URL, "kafka://") }
 
 // Trigger is a trigger with how far it has delivered. It is no part of a schema, which clients and shards get: it has a secret,
 // and changes every second. One that was handed out is never changed, only replaced.

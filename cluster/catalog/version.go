@@ -42,6 +42,8 @@ const VersionOfSources = 4
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
 	switch {
+	case c.Source != nil, c.Trigger != nil && c.Trigger.Definition != nil && c.Trigger.Definition.Produces():
+		return VersionOfSources
 	case c.Schema != nil && c.Schema.HasForms(), c.Options != nil && c.Options.KeepKinds:
 		return VersionOfForms
 	case c.Change != nil && c.Change.Segment != nil && hasNewWords(c.Change.Segment):

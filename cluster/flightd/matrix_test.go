@@ -49,6 +49,7 @@ CREATE LIVE SEGMENT rich AS salary >= 918273645546
 CREATE SEGMENT risen AS ENTERED SEGMENT rich WITHIN 1d
 CREATE WATERFALL pay AS high: salary >= 918273645546, rest
 UPSERT CONTACT 'c3' SET salary = 918273645546
+CREATE SOURCE site TRACKING
 CREATE TRIGGER welcome ON SEGMENT idle POST 'https://example.com/hook'
 CREATE TRIGGER mailing ON SEGMENT idle POST 'https://example.com/hook' WITH (fields = (email))`
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/backup"
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -29,7 +30,9 @@ func (r *restoration) keepOnly(ctx context.Context, base string) (err error) {
 	}
 	var names []string
 	for _, s := range r.cat.Bases() {
-		names = append(names, s.Name)
+		if !catalog.IsAnnex(s.Name) {
+			names = append(names, s.Name)
+		}
 	}
 	if !slices.Contains(names, base) {
 		return fmt.Errorf("the backup %s has no base %q, but %q; a base that was dropped is in the backups from before, which muster admin backup list shows", r.from.ID, base, names[:min(len(names), 50)])

@@ -109,6 +109,9 @@ func (r *restoration) copyFile(w io.Writer, f backup.File, content io.Reader) er
 		if err := replica.CopyHead(w, content); err != nil {
 			return err
 		}
+		if annex := r.cat.Annex(r.base.Base); annex != nil {
+			return fsm.CopyBase(w, content, r.base.Base, annex.Base)
+		}
 		return fsm.CopyBase(w, content, r.base.Base)
 	}
 	_, err := io.Copy(w, content)

@@ -54,14 +54,25 @@ func (n *Node) RenameBase(ctx context.Context, name, to string) error {
 
 // DropBase removes a base and all it holds.
 func (n *Node) DropBase(ctx context.Context, name string) error {
+	var annex *schema.Schema // the shards of one that is made meanwhile go as those of a drop that was cut off
+	if sch, ok := n.cat.Base(name); ok {
+		annex = n.cat.Annex(sch.Base)
+	}
 	res, err := n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpDropBase, Name: name})
 	if err != nil {
 		return err
 	}
 	n.live.bases.Delete(res.Schema.Base)
-	// Groups without a shard are told too: a write that is under way must not make one.
-	_, err = n.everyGroup(ctx, groupsOfBase(res.Schema), writeRequest{Base: res.Schema.Base}, &change.DropBase{})
+	if err = n.dropShards(ctx, res.Schema); err == nil && annex != nil && catalog.AnnexOf(annex.Name) == res.Schema.Base {
+		err = n.dropShards(ctx, annex)
+	}
 	return committed(err)
+}
+
+// dropShards tells groups without a shard too: a write that is under way must not make one.
+func (n *Node) dropShards(ctx context.Context, sch *schema.Schema) error {
+	_, err := n.everyGroup(ctx, groupsOfBase(sch), writeRequest{Base: sch.Base}, &change.DropBase{})
+	return err
 }
 
 // ChangeSchema edits the schema of a base: edit gets the newest version, which it must not change, and
@@ -78,7 +89,7 @@ func (n *Node) ChangeSchema(ctx context.Context, name string, edit func(*schema.
 	defer n.schemas.editing.Unlock()
 	for {
 		now, ok := n.cat.Base(name)
-		if !ok {
+		if !ok || catalog.IsAnnex(name) {
 			return nil, n.noBase(name)
 		}
 		req := schemaChange{From: refOf(now)}
@@ -137,9 +148,9 @@ func (n *Node) noBase(name string) error {
 	return catalog.NoBase(name, have)
 }
 
-// Schema returns the newest schema of a base.
+// Schema returns the newest schema of a base. It knows no annex, since names come from users.
 func (n *Node) Schema(name string) (*schema.Schema, error) {
-	if s, ok := n.cat.Base(name); ok {
+	if s, ok := n.cat.Base(name); ok && !catalog.IsAnnex(name) {
 		return s, nil
 	}
 	return nil, n.noBase(name)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/query/diag"
@@ -56,7 +57,7 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 	}
 	n.delivery.drainTriggers(ctx, sch)
 	held := groupsOfContacts(e.IDs, sch)
-	if e.replayed {
+	if e.replayed || catalog.IsAnnex(sch.Name) { // the id of a contact is a value of its aliases, also of former ones
 		held = groupsOfBase(sch)
 	}
 	purged := held

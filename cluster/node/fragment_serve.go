@@ -22,6 +22,7 @@ func (n *Node) serveReads() {
 	fewInspection.serve(n)
 	textsInspection.serve(n)
 	knownInspection.serve(n)
+	profilesInspection.serve(n)
 	stayingInspection.serve(n)
 	statsInspection.serve(n)
 	sinceInspection.serve(n)

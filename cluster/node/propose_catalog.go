@@ -108,6 +108,9 @@ func (n *Node) frees(cmd *catalogCommand) bool {
 		p := cmd.Trigger.Progress
 		return cmd.Op != catalog.OpPutTrigger && (p == nil || len(p.Outbox) == 0)
 	}
+	if cmd.Source != nil { // a source can be stopped, and a leaked key replaced, while the disk is full
+		return cmd.Op == catalog.OpPauseSource || cmd.Op == catalog.OpDropSource || cmd.Op == catalog.OpRotateKey
+	}
 	if cmd.Op == catalog.OpSetPlacement || cmd.Op == catalog.OpRaiseCluster { // a full node must be able to give its groups away
 		return true
 	}

@@ -72,12 +72,13 @@ type frontend interface {
 
 // Server is a node with its service and its protocols.
 type Server struct {
-	node      *node.Node
-	service   *api.Service
-	http      *httpFrontend
-	frontends []frontend
-	serving   sync.Once
-	failed    chan error
+	node       *node.Node
+	service    *api.Service
+	http       *httpFrontend
+	frontends  []frontend
+	serving    sync.Once
+	failed     chan error
+	stopUpkeep func() // of sources; it returns when that has ended
 }
 
 // Start recovers the node and makes the service. No client gets through before Open, so the caller can prepare data or logins. A
@@ -100,7 +101,18 @@ func Start(cfg Config) (_ *Server, err error) {
 		return nil, errors.Join(err, s.stopFrontends(0))
 	}
 	s.service = api.New(s.node, cfg.Service)
+	s.startUpkeep()
 	return s, nil
+}
+
+func (s *Server) startUpkeep() {
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() { s.service.Sources().Upkeep(ctx) })
+	s.stopUpkeep = func() {
+		cancel()
+		running.Wait()
+	}
 }
 
 func (s *Server) serve() {
@@ -151,6 +163,7 @@ func (s *Server) Stop(grace, nodeTime time.Duration) error {
 	// Watches end first: they never finish by themselves, and would use up the grace.
 	s.service.EndWatches()
 	err := s.stopFrontends(grace)
+	s.stopUpkeep()
 	// The audit log and the node close after the requests that use them.
 	err = errors.Join(err, s.service.Close())
 	ctx, cancel := context.WithTimeout(context.Background(), nodeTime)

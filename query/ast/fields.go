@@ -32,4 +32,5 @@ func (e *expressions) trigger(s *CreateTrigger) {
 	for _, h := range s.Headers {
 		e.add(h.Value)
 	}
+	e.settings(s.Settings)
 }

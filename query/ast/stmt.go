@@ -226,7 +226,7 @@ type AlterAttribute struct {
 	ToNull bool // values that do not fit are lost
 }
 
-// AlterEvent is ALTER EVENT name ADD (fields) | DROP property | property TYPE type [ON ERROR NULL].
+// AlterEvent is ALTER EVENT name ADD (fields) | DROP property | property TYPE type [ON ERROR NULL] | ID property.
 type AlterEvent struct {
 	Object bool // ALTER OBJECT
 	Name   Ident
@@ -234,6 +234,7 @@ type AlterEvent struct {
 	Drop   *Ident  `ast:"optional"`
 	Retype *Field  `ast:"optional"`
 	ToNull bool    // values that do not fit are lost
+	ID     *Ident  `ast:"optional"`
 }
 
 // ObjectKind is what DROP and RENAME name.
@@ -295,6 +296,12 @@ type DeleteContact struct {
 	Now bool
 }
 
+// DeleteContacts is DELETE FROM contacts WHERE condition.
+type DeleteContacts struct {
+	Where Expr
+	At    Span // of the word contacts
+}
+
 // MergeContact is MERGE CONTACT 'id' INTO 'id'; each is a text literal or a parameter.
 type MergeContact struct{ From, Into Expr }
 
@@ -354,10 +361,11 @@ const (
 	ShowGrants
 	ShowNodes
 	ShowGroups
+	ShowSources
 )
 
 var showText = [...]string{"BASES", "ATTRIBUTES", "EVENTS", "STORAGE", "SEGMENTS", "QUERIES", "LISTS", "OBJECTS", "LOOKUPS", "WATERFALLS", "TRIGGERS",
-	"TOKENS", "USERS", "GRANTS", "NODES", "GROUPS"}
+	"TOKENS", "USERS", "GRANTS", "NODES", "GROUPS", "SOURCES"}
 
 // String returns the kind as it is written.
 func (k ShowKind) String() string { return showText[k] }
@@ -385,6 +393,7 @@ func (*CopyTo) stmt()          {}
 func (*Show) stmt()            {}
 func (*Update) stmt()          {}
 func (*DeleteEvents) stmt()    {}
+func (*DeleteContacts) stmt()  {}
 func (*CreateSegment) stmt()   {}
 func (*AlterSegment) stmt()    {}
 func (*Explain) stmt()         {}

@@ -17,9 +17,10 @@ func (d Direction) String() string { return [...]string{"", "ENTERED", "LEFT"}[d
 var TriggerOptions = []string{
 	"fields", "batch", "retry", "secret", "headers",
 	"causes", "after", "expires", "once", "every", "hours", "zone", "rate", "brake", "cap", "channel",
+	"tls", "ca", "sasl", "user", "password",
 }
 
-// CreateTrigger is CREATE [OR REPLACE] TRIGGER name ON SEGMENT name [ENTERED | LEFT] POST 'url' [WITH (options)].
+// CreateTrigger is CREATE [OR REPLACE] TRIGGER name ON SEGMENT name [ENTERED | LEFT] POST | PRODUCE 'url' [WITH (options)].
 type CreateTrigger struct {
 	Name      Ident
 	Replace   bool
@@ -38,6 +39,9 @@ type CreateTrigger struct {
 	Items   []Item   `ast:"optional"` // the fields instead of Fields, if one of them is more than a name
 	Headers []Header `ast:"optional"`
 	Guards  *Guards  `ast:"optional"`
+
+	Produce  bool      // to a topic of Kafka
+	Settings []Setting `ast:"optional"` // BrokerOptions
 }
 
 // TriggerAction is what a statement does to a trigger that exists.

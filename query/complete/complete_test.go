@@ -104,7 +104,7 @@ func TestComplete(t *testing.T) {
 		{"SELECT id, rf| FROM contacts", "[rf] rfm"},
 		{"OVERLAP vip, |", `vip · "my list"`},
 		{"CREATE TRIGGER t ON SEGMENT |", "vip"},
-		{"CREATE TRIGGER t ON SEGMENT vip ENTERED |", "= POST"},
+		{"CREATE TRIGGER t ON SEGMENT vip ENTERED |", "PRODUCE"},
 		{"CREATE TRIGGER t ON SEGMENT vip POST 'u' WITH (fields = (age, |", "country"},
 		{"PAUSE TRIGGER |", "= remind"},
 		{"WATCH |", "= SEGMENT"},

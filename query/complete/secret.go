@@ -8,14 +8,14 @@ import (
 	"github.com/musterdb/muster/query/lex"
 )
 
-// prefixedSecret matches a trigger's secret, a token or a ticket wherever it stands: in a comment, or behind a quote that is not closed.
-var prefixedSecret = regexp.MustCompile(`(whsec_)[A-Za-z0-9+/=]+|(mst_)[A-Za-z0-9]{16,}|(mstk_)[\w-]{16,}`)
+// prefixedSecret matches a trigger's secret, a token, a source's key or a ticket wherever it stands: in a comment, or behind a quote that is not closed.
+var prefixedSecret = regexp.MustCompile(`(whsec_)[A-Za-z0-9+/=]+|(ms[tk]_)[A-Za-z0-9]{16,}|(mstk_)[\w-]{16,}`)
 
 // wellFormedHeaders matches what follows the name of a trigger's option headers.
 var wellFormedHeaders = regexp.MustCompile(`^\s*=\s*\((?:\s*'[^']*'\s*=\s*(?:'(?:[^']|'')*'|\$\w+)\s*,?)+\)\s*[,)]`)
 
 // WithoutSecrets returns statements as they may be shown to others or written to a file. The texts of CREATE TRIGGER, which are
-// its URL, its secret and its headers, become '…', also in the wrong quotes or place, and so do passwords. The statements may be cut off or have mistakes.
+// its URL, its secret and its headers, become '…', also in the wrong quotes or place, and so do those of CREATE SOURCE and passwords. The statements may be cut off or have mistakes.
 func WithoutSecrets(text string) string {
 	text = withoutPasswords(text)
 	var b strings.Builder
@@ -31,11 +31,11 @@ func WithoutSecrets(text string) string {
 			trigger, creates, hide = false, false, false
 		case word == "SECRET" && previous == "ROTATE":
 			trigger, hide = true, true
-		case word == "TRIGGER" && (previous == "CREATE" || previous == "REPLACE"), word == "SEGMENT" && previous == "ON":
+		case (word == "TRIGGER" || word == "SOURCE") && (previous == "CREATE" || previous == "REPLACE"), word == "SEGMENT" && previous == "ON":
 			trigger, creates = true, true
 		case word == "TRIGGER":
 			trigger = true
-		case trigger && (word == "POST" || word == "SECRET"):
+		case trigger && (word == "POST" || word == "PRODUCE" || word == "SECRET"):
 			hide = true
 		case !creates && !hide:
 		case (word == "HEADERS" || word == "HEADER") && !wellFormedHeaders.MatchString(text[w.End:]):

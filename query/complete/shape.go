@@ -113,7 +113,7 @@ var hookSlots = map[string]slot{
 	"itemsHook": slotItems, "groupHook": slotGroup, "orderHook": slotOrder, "limitHook": slotNumber, "numberHook": slotNumber,
 	"tableName": slotTable, "fromHook": slotTable, "offsetHook": slotNumber, "updateTable": slotContacts, "eventName": slotEvent, "baseName": slotBase, "segmentName": slotSegment,
 	"anyName": slotNew, "propertyName": slotNew, "principalName": slotNew, "scopeHook": slotNew, "describedHook": slotDescribe,
-	"keyHook": slotID, "urlHook": slotID, "secretHook": slotID, "passwordHook": slotID, "positionHook": slotID, "idsHook": slotIDs, "listValuesHook": slotIDs,
+	"keyHook": slotID, "urlHook": slotID, "topicHook": slotID, "sourceName": slotNew, "settingsHook": slotNew, "secretHook": slotID, "passwordHook": slotID, "positionHook": slotID, "idsHook": slotIDs, "listValuesHook": slotIDs,
 	"fileHook": slotFile, "fieldsHook": slotFields, "assignsHook": slotAssign, "durationHook": slotDuration,
 	"segmentsHook": slotSegments, "watchedHook": slotSegments, "partsHook": slotParts, "stepsHook": slotSteps, "basketHook": slotBasket,
 	"AffinityStmt": slotBasket,
@@ -145,6 +145,7 @@ var narrowed = map[string][]clause{
 	"SHOW SEGMENTS":   {{"OF CONTACT", slotID, true}, {"REFRESH EVERY", slotDuration, false}},
 	"ALTER ATTRIBUTE": {{"TYPE", slotCast, true}, {"ON ERROR NULL", noSlot, false}},
 	"EXPLAIN CONTACT": {{"IN SEGMENT", slotSegment, false}, {"WHERE", slotCondition, false}, {"AS OF", slotInstant, false}},
+	"CREATE SOURCE":   {{"TRACKING", noSlot, false}, {"WEBHOOK", noSlot, false}, {"FROM", slotID, false}, {"INTO", slotTable, false}},
 	"GRANT":           {{"ON", slotBase, true}, {"TO", slotNew, true}},
 	"REVOKE":          {{"ON", slotBase, true}, {"FROM", slotNew, true}},
 }
@@ -175,7 +176,8 @@ var copyShape = []clause{{"COPY", noSlot, false}, {"TO", slotFile, true}, {"WITH
 
 // starts are offered where a statement begins.
 var starts = strings.Split("COUNT,SELECT,DESCRIBE,SHOW,EXPLAIN,EXPLAIN ANALYZE,EXPLAIN ENGLISH,EXPLAIN CONTACT,CREATE SEGMENT,CREATE STATIC SEGMENT,CREATE WATERFALL,CREATE OBJECT,CREATE LOOKUP,CREATE LIST,CREATE ATTRIBUTE,CREATE EVENT,CREATE BASE,UPSERT CONTACT,UPDATE contacts,"+
-	"TRACK,DELETE CONTACT,DELETE FROM,MERGE CONTACT,COPY,OVERLAP,FUNNEL (,AFFINITY,WATCH SEGMENT,UPSERT OBJECT,UPSERT LOOKUP,DELETE OBJECT,ALTER,DROP,RENAME,USE,KILL,CREATE TRIGGER,PAUSE TRIGGER,RESUME TRIGGER,RESEND PARKED OF TRIGGER,ROTATE SECRET OF TRIGGER", ",")
+	"TRACK,DELETE CONTACT,DELETE FROM,MERGE CONTACT,COPY,OVERLAP,FUNNEL (,AFFINITY,WATCH SEGMENT,UPSERT OBJECT,UPSERT LOOKUP,DELETE OBJECT,ALTER,DROP,RENAME,USE,KILL,CREATE TRIGGER,PAUSE TRIGGER,RESUME TRIGGER,RESEND PARKED OF TRIGGER,ROTATE SECRET OF TRIGGER,"+
+	"CREATE SOURCE,PAUSE SOURCE,RESUME SOURCE,ROTATE KEY OF SOURCE", ",")
 
 // shapeOf returns the shape that words in capitals begin, and how many words of them are its first clause's.
 func shapeOf(words []string) (shape []clause, n int) {

@@ -22,6 +22,10 @@ func Stmt(s ast.Stmt) string {
 		return sentence(fmt.Sprintf("Sets %s of %s", assigned(s.Set), contacts(s.Where)))
 	case *ast.DeleteEvents:
 		return sentence("Deletes the events " + s.From.Name + where(s.Where))
+	case *ast.DeleteContacts:
+		return sentence("Deletes " + contacts(s.Where))
+	case *ast.CreateSource:
+		return source(s)
 	case *ast.MergeContact:
 		return sentence(fmt.Sprintf("Moves all that the contact %s has to the contact %s, and deletes %[1]s", value(s.From), value(s.Into)))
 	case *ast.CreateSegment:

@@ -15,7 +15,7 @@ var conditions string
 var hookNames = map[string]string{
 	"cond": "condition", "need": "condition", "key": "value", "file": "text", "number": "int", "type": "typeName", "order": "orders",
 	"fields": "fields", "ids": "values", "contacts": "values", "listValues": "values", "group": "groups", "url": "value", "replay": "value",
-	"password": "value", "secret": "value", "stored": "condition", "position": "text",
+	"topic": "value", "password": "value", "secret": "value", "stored": "condition", "position": "text",
 }
 
 // narrowed are the statements of which the parser's production takes more than the statement may say, so that the
@@ -28,8 +28,10 @@ var narrowed = map[string]string{
 	"alterPrincipalStatement": `"ALTER" (("TOKEN" | "USER") name "WITH" "(" principalOptions ")" | "USER" name "PASSWORD" value ("WITH" "(" principalOptions ")")?)`,
 	"copyFromStatement":       `"COPY" (name "FROM" text ("(" mapping ")")? | "contacts" "FROM" text "(" contactsMapping ")") ("WITH" "(" fileOptions ")")? ("ON" "ERROR" "SKIP" ("REJECTS" "TO" text)?)? "AGAIN"?`,
 	"createLookupStatement":   `"CREATE" ("LOOKUP" ifNotExists name "(" fields ")" "KEY" name | ("OR" "REPLACE" "LOOKUP" | "LOOKUP" ifNotExists) name "KEY" name "AS" affinityStatement)`,
-	"updateStatement":         `"UPDATE" "contacts" "SET" assigns "WHERE" condition`,
-	"deleteEventsStatement":   `"DELETE" "FROM" name "WHERE" condition`,
+	"createSourceStatement": `"CREATE" ("OR" "REPLACE" "SOURCE" | "SOURCE" ifNotExists) name` +
+		` ("TRACKING" | ("WEBHOOK" | "FROM" value) "INTO" name ("(" ("*" ("," assigns)? | assigns) ")")?) ("WITH" "(" settings ")")?`,
+	"updateStatement":       `"UPDATE" "contacts" "SET" assigns "WHERE" condition`,
+	"deleteEventsStatement": `"DELETE" "FROM" name "WHERE" condition`,
 }
 
 var (
@@ -37,7 +39,7 @@ var (
 	clause     = regexp.MustCompile(`\b([A-Z][A-Za-z]*?)Clause\b`)
 	hook       = regexp.MustCompile(`\b([a-zA-Z]+?)Hook\b`)
 	replacing  = regexp.MustCompile(`\("OR" "REPLACE"\)\? ("[A-Z]+") ifNotExists`) // the two exclude each other
-	nameOf     = regexp.MustCompile(`\b(?:any|base|attribute|event|property|segment|waterfall|object|lookup|list|table|trigger|principal)Name\b`)
+	nameOf     = regexp.MustCompile(`\b(?:any|base|attribute|event|property|segment|waterfall|object|lookup|list|table|trigger|source|principal)Name\b`)
 )
 
 // Grammar returns the language's grammar as EBNF: X? may be left out, X* repeats. The statements are the parser's own

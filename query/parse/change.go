@@ -37,7 +37,7 @@ type deleteEventsStmt struct {
 
 func (s *deleteEventsStmt) node() (ast.Stmt, error) {
 	if s.From.Name == "contacts" {
-		return nil, syntax(s.From.At, "DELETE FROM deletes events; contacts are deleted by their ids").hint("write DELETE CONTACT 'id'")
+		return &ast.DeleteContacts{Where: s.Where.value(), At: s.From.At}, nil
 	}
 	return &ast.DeleteEvents{From: s.From.Ident, Where: s.Where.value()}, nil
 }
@@ -56,6 +56,10 @@ func bounded(s ast.Stmt) error {
 	case *ast.Update:
 		if s.Where == nil {
 			return syntax(s.Table.At, "UPDATE without WHERE would change every contact").hint("add WHERE and a condition; WHERE TRUE if all are meant")
+		}
+	case *ast.DeleteContacts:
+		if s.Where == nil {
+			return syntax(s.At, "DELETE FROM contacts without WHERE would delete every contact").hint("add WHERE and a condition; WHERE TRUE if all are meant")
 		}
 	case *ast.DeleteEvents:
 		if s.Where == nil {

@@ -42,6 +42,8 @@ func dispatch(p *parser) (*form, error) {
 	switch {
 	case pair == "CREATE OR":
 		return orReplace(p)
+	case isWord(p.ahead(3), "SOURCE") && forms[pair+" OF SOURCE"] != nil:
+		return forms[pair+" OF SOURCE"], nil
 	case forms[pair] != nil:
 		return forms[pair], nil
 	}

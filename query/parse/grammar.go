@@ -45,6 +45,7 @@ type alterEventStmt struct {
 	Name eventName     `parser:"@@"`
 	Add  *fieldsHook   `parser:"( 'ADD' '(' @@ ')'"`
 	Drop *propertyName `parser:"| 'DROP' @@"`
+	ID   eventIDHook   `parser:"| @@"`
 	Type *retypeStmt   `parser:"| @@ )"`
 }
 
@@ -163,6 +164,11 @@ type grammar struct {
 	Revoke          *revokeStmt          `parser:"| @@"`
 	ShowAudit       *showAuditStmt       `parser:"| @@"`
 	ExplainContact  *explainContactStmt  `parser:"| @@"`
+	CreateSource    *createSourceStmt    `parser:"| @@"`
+	StopSource      *stopSourceStmt      `parser:"| @@"`
+	ResumeSource    *resumeSourceStmt    `parser:"| @@"`
+	RotateKey       *rotateKeyStmt       `parser:"| @@"`
+	SourceParked    *sourceParkedStmt    `parser:"| @@"`
 }
 
 var statements = participle.MustBuild[grammar](

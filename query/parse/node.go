@@ -3,6 +3,8 @@ package parse
 import (
 	"strings"
 
+	"github.com/alecthomas/participle/v2/lexer"
+
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/print"
 )
@@ -52,8 +54,22 @@ func (h *fieldsHook) list() []ast.Field {
 	return h.L
 }
 
+// eventIDHook reads ID property. In ID TYPE TEXT, id is the name of a property.
+type eventIDHook struct{ X *ast.Ident }
+
+func (h *eventIDHook) Parse(toks *lexer.PeekingLexer) error {
+	ahead := func(p *parser) bool {
+		return p.is("ID") && (!isWord(p.ahead(1), "TYPE") || p.ahead(2).Type != tokIdent)
+	}
+	return readIf(toks, ahead, &h.X, func(p *parser) (*ast.Ident, error) {
+		p.advance()
+		name, err := p.ident("the name of a property, or event_id")
+		return &name, err
+	})
+}
+
 func (s *alterEventStmt) node() (ast.Stmt, error) {
-	n := &ast.AlterEvent{Object: strings.EqualFold(s.Kind, "OBJECT"), Name: s.Name.Ident, Add: s.Add.list()}
+	n := &ast.AlterEvent{Object: strings.EqualFold(s.Kind, "OBJECT"), Name: s.Name.Ident, Add: s.Add.list(), ID: s.ID.X}
 	if s.Drop != nil {
 		n.Drop = &s.Drop.Ident
 	}

@@ -4,7 +4,7 @@ import "github.com/musterdb/muster/query/ast"
 
 // stmt makes a random statement.
 func (g *generator) stmt() ast.Stmt {
-	s := choose(g, g.question, g.question, g.question, g.segments, g.definition, g.change, g.table, g.explored, g.trigger)()
+	s := choose(g, g.question, g.question, g.question, g.segments, g.definition, g.change, g.table, g.explored, g.trigger, g.source)()
 	g.note(s)
 	return s
 }
@@ -295,6 +295,9 @@ func (g *generator) trigger() ast.Stmt {
 		return &ast.ControlTrigger{Action: ast.ResumeTrigger, Name: g.ident(), From: g.key()}
 	}
 	s := &ast.CreateTrigger{Name: g.ident(), Replace: g.one(2), Segment: g.ident(), Direction: ast.Direction(g.IntN(3)), URL: g.key()}
+	if s.Produce = g.one(2); s.Produce {
+		s.Settings = []ast.Setting{{Name: ast.Ident{Name: "password"}, Values: []ast.Expr{g.key()}}}
+	}
 	if g.one(2) {
 		s.Fields, s.Retry = several(g, 1, 3, func() ast.Name { return *g.name() }), g.duration()
 	}
@@ -306,6 +309,27 @@ func (g *generator) trigger() ast.Stmt {
 		channel, quota := g.ident(), &ast.Quota{Count: &ast.Literal{Kind: ast.LitInt, Text: "3"}, Per: g.duration()}
 		s.Guards = choose(g, &ast.Guards{After: g.duration(), Expires: g.duration(), Hours: g.text(), Zone: g.name(), Rate: quota, Brake: quota},
 			&ast.Guards{Causes: several(g, 1, 3, g.ident), Once: &ast.Literal{Kind: ast.LitBool, Text: "TRUE"}, Every: g.duration(), Cap: quota, Channel: &channel})
+	}
+	return s
+}
+
+func (g *generator) source() ast.Stmt {
+	if g.one(2) {
+		return choose[ast.Stmt](g, &ast.ShowSourceParked{Source: g.ident()}, &ast.ControlSource{Action: ast.SourceAction(g.IntN(5)), Name: g.ident()},
+			&ast.ControlSource{Action: ast.ResumeSource, Name: g.ident(), Start: true}, &ast.ControlSource{Action: ast.RotateKey, Name: g.ident(), Overlap: g.duration()},
+			&ast.DeleteContacts{Where: g.cond()}, &ast.AlterEvent{Name: g.ident(), ID: g.identPtr()})
+	}
+	s := &ast.CreateSource{Name: g.ident(), Replace: g.one(2), Kind: ast.SourceKind(g.IntN(3))}
+	if s.Kind != ast.SourceTracking {
+		s.Into, s.Star = g.identPtr(), g.one(2)
+	}
+	if s.Kind == ast.SourceKafka {
+		s.URL = g.key()
+	}
+	if g.one(2) {
+		s.Settings = []ast.Setting{
+			{Name: ast.Ident{Name: "origins"}, Values: several(g, 1, 3, g.key), List: true}, {Name: ast.Ident{Name: "anonymous"}, Values: []ast.Expr{g.duration()}},
+		}
 	}
 	return s
 }

@@ -295,15 +295,15 @@ func orReplace(p *parser) (*form, error) {
 			return forms["CREATE LIVE"], nil
 		}
 		return segment, nil
-	case "WATERFALL", "LIST", "LOOKUP", "TRIGGER":
+	case "WATERFALL", "LIST", "LOOKUP", "TRIGGER", "SOURCE":
 		return forms["CREATE OR "+kind], nil
 	case "BASE", "ATTRIBUTE", "EVENT", "OBJECT":
-		return nil, syntax(spanOf(p.ahead(1)).To(spanOf(p.ahead(2))), "OR REPLACE is for segments, waterfalls, lists, look-ups of AFFINITY and triggers only").
+		return nil, syntax(spanOf(p.ahead(1)).To(spanOf(p.ahead(2))), "OR REPLACE is for segments, waterfalls, lists, look-ups of AFFINITY, triggers and sources only").
 			hint("what the %s holds would be lost: DROP it and CREATE it anew", strings.ToLower(kind))
 	}
 	p.advance()
 	p.advance()
 	p.advance()
-	return nil, p.expected("SEGMENT, STATIC SEGMENT, LIVE SEGMENT, WATERFALL, LIST, LOOKUP or TRIGGER after CREATE OR REPLACE").
-		suggest("SEGMENT", "STATIC", "LIVE", "WATERFALL", "LIST", "LOOKUP", "TRIGGER")
+	return nil, p.expected("SEGMENT, STATIC SEGMENT, LIVE SEGMENT, WATERFALL, LIST, LOOKUP, TRIGGER or SOURCE after CREATE OR REPLACE").
+		suggest("SEGMENT", "STATIC", "LIVE", "WATERFALL", "LIST", "LOOKUP", "TRIGGER", "SOURCE")
 }

@@ -12,7 +12,7 @@ var forms = map[string]*form{
 			{words: "ORDER BY", joins: ", DESC ASC"}, {words: "LIMIT"}, {words: "OFFSET", silent: true}, {words: "AS OF"}}, production[selectStmt](), nil},
 	"UPDATE": {"UPDATE contacts SET attribute = value, … WHERE condition",
 		[]clause{{words: "UPDATE"}, {words: "SET", need: true, joins: ","}, {words: "WHERE", joins: "AND OR"}}, production[updateStmt](), updateHints},
-	"DELETE FROM": {"DELETE FROM event WHERE condition",
+	"DELETE FROM": {"DELETE FROM contacts | event WHERE condition",
 		[]clause{{words: "DELETE FROM"}, {words: "WHERE", joins: "AND OR"}}, production[deleteEventsStmt](), nil},
 	"CREATE SEGMENT": {segmentShape, segmentClauses("CREATE SEGMENT"), production[createSegmentStmt](), segmentHints},
 	"CREATE STATIC":  {segmentShape, segmentClauses("CREATE STATIC SEGMENT"), production[createSegmentStmt](), segmentHints},
@@ -71,7 +71,7 @@ var forms = map[string]*form{
 		[]clause{{words: "ALTER ATTRIBUTE", joins: "PERSONAL"}, {words: "TYPE", need: true}, {words: "ON ERROR NULL"}}, production[alterAttributeStmt](), nil},
 	"CREATE EVENT": {"CREATE EVENT name (property type, …) [ID property] [KEEP 400d]",
 		[]clause{{words: "CREATE EVENT"}, {words: "("}, {words: "ID"}, {words: "KEEP"}}, production[createEventStmt](), nil},
-	"ALTER EVENT": {"ALTER EVENT name ADD (property type, …), ALTER EVENT name DROP property, or ALTER EVENT name property TYPE type [ON ERROR NULL]",
+	"ALTER EVENT": {"ALTER EVENT name ADD (property type, …), ALTER EVENT name DROP property, ALTER EVENT name ID property, or ALTER EVENT name property TYPE type [ON ERROR NULL]",
 		[]clause{{words: "ALTER EVENT", joins: "DROP TYPE"}, {words: "ADD (", need: true}, {words: "DROP", silent: true}, {words: "TYPE", silent: true}, {words: "ON ERROR NULL"}},
 		production[alterEventStmt](), nil},
 	"DROP": {"DROP BASE | ATTRIBUTE | EVENT | SEGMENT | OBJECT | LOOKUP | LIST | WATERFALL name", []clause{{words: "DROP"}}, production[dropStmt](), nil},
@@ -91,7 +91,7 @@ var forms = map[string]*form{
 		production[copyFromStmt](), map[string]string{"TO": "a file is written by COPY (SELECT …) TO 'file.csv'"}},
 	"COPY (": {"COPY (SELECT …) TO 'file' [WITH (option = value, …)]",
 		[]clause{{words: "COPY"}, {words: "(", need: true}, {words: "TO", need: true}, {words: "WITH ("}}, production[copyToStmt](), nil},
-	"SHOW": {"SHOW BASES | ATTRIBUTES | EVENTS | SEGMENTS | WATERFALLS | OBJECTS | LOOKUPS | LISTS | TRIGGERS | STORAGE | QUERIES | TOKENS | USERS | GRANTS | NODES | GROUPS | CONTACT 'id'", []clause{{words: "SHOW"}}, production[showStmt](), nil},
+	"SHOW": {"SHOW BASES | ATTRIBUTES | EVENTS | SEGMENTS | WATERFALLS | OBJECTS | LOOKUPS | LISTS | TRIGGERS | SOURCES | STORAGE | QUERIES | TOKENS | USERS | GRANTS | NODES | GROUPS | CONTACT 'id'", []clause{{words: "SHOW"}}, production[showStmt](), nil},
 
 	"CREATE TRIGGER":    createTriggerForm("CREATE TRIGGER"),
 	"CREATE OR TRIGGER": createTriggerForm("CREATE OR REPLACE TRIGGER"),
@@ -103,6 +103,15 @@ var forms = map[string]*form{
 		production[rotateSecretStmt](), nil},
 	"SHOW PARKED": parkedForm("SHOW"), "RESEND PARKED": parkedForm("RESEND"), "DROP PARKED": parkedForm("DROP"),
 	"SHOW HELD": {"SHOW HELD OF TRIGGER name", []clause{{words: "SHOW HELD OF TRIGGER"}}, production[showHeldStmt](), nil},
+
+	"CREATE SOURCE":    createSourceForm("CREATE SOURCE"),
+	"CREATE OR SOURCE": createSourceForm("CREATE OR REPLACE SOURCE"),
+	"PAUSE SOURCE":     {"PAUSE SOURCE name", []clause{{words: "PAUSE SOURCE"}}, production[stopSourceStmt](), nil},
+	"DROP SOURCE":      {"DROP SOURCE name", []clause{{words: "DROP SOURCE"}}, production[stopSourceStmt](), nil},
+	"RESUME SOURCE": {"RESUME SOURCE name [FROM START | FROM NOW]", []clause{{words: "RESUME SOURCE"}, {words: "FROM START"}, {words: "FROM NOW"}},
+		production[resumeSourceStmt](), nil},
+	"ROTATE KEY":            {"ROTATE KEY OF SOURCE name [OVERLAP 24h]", []clause{{words: "ROTATE KEY OF SOURCE"}, {words: "OVERLAP"}}, production[rotateKeyStmt](), nil},
+	"SHOW PARKED OF SOURCE": sourceParkedForm("SHOW"), "DROP PARKED OF SOURCE": sourceParkedForm("DROP"),
 
 	"CREATE TOKEN": {"CREATE TOKEN name [ROLES role, … ON base, … | *] [" + principalOptionsShape + "]",
 		[]clause{{words: "CREATE TOKEN"}, {words: "ROLES", joins: ","}, {words: "WITH ("}}, production[createPrincipalStmt](), nil},
@@ -130,10 +139,10 @@ var namedKinds = []string{"BASE", "ATTRIBUTE", "EVENT", "SEGMENT", "WATERFALL", 
 
 // secondWords are the words that follow a first word that needs one.
 var secondWords = map[string][]string{
-	"CREATE": append(slices.Clone(namedKinds), "TRIGGER", "TOKEN", "USER"), "DROP": append(slices.Clone(namedKinds), "TRIGGER", "PARKED", "TOKEN", "USER"),
-	"PAUSE": {"TRIGGER"}, "RESUME": {"TRIGGER"}, "RESEND": {"PARKED"}, "ROTATE": {"SECRET"},
+	"CREATE": append(slices.Clone(namedKinds), "TRIGGER", "SOURCE", "TOKEN", "USER"), "DROP": append(slices.Clone(namedKinds), "TRIGGER", "SOURCE", "PARKED", "TOKEN", "USER"),
+	"PAUSE": {"TRIGGER", "SOURCE"}, "RESUME": {"TRIGGER", "SOURCE"}, "RESEND": {"PARKED"}, "ROTATE": {"SECRET", "KEY"},
 	"RENAME": namedKinds, "ALTER": {"BASE", "ATTRIBUTE", "EVENT", "OBJECT", "SEGMENT", "LIST", "TOKEN", "USER"},
 	"UPSERT": {"CONTACT", "OBJECT", "LOOKUP"}, "DELETE": {"CONTACT", "OBJECT", "LOOKUP", "FROM"}, "WATCH": {"SEGMENT"}, "MERGE": {"CONTACT"},
-	"SHOW": {"BASES", "ATTRIBUTES", "EVENTS", "SEGMENTS", "WATERFALLS", "OBJECTS", "LOOKUPS", "LISTS", "TRIGGERS", "PARKED", "HELD", "STORAGE", "QUERIES", "CONTACT", "HISTORY",
+	"SHOW": {"BASES", "ATTRIBUTES", "EVENTS", "SEGMENTS", "WATERFALLS", "OBJECTS", "LOOKUPS", "LISTS", "TRIGGERS", "SOURCES", "PARKED", "HELD", "STORAGE", "QUERIES", "CONTACT", "HISTORY",
 		"TOKENS", "USERS", "GRANTS", "AUDIT", "NODES", "GROUPS"},
 }

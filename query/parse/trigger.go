@@ -23,7 +23,8 @@ type createTriggerStmt struct {
 	Name    triggerName        `parser:"@@"`
 	Segment segmentName        `parser:"'ON' 'SEGMENT' @@"`
 	Only    string             `parser:"@( 'ENTERED' | 'LEFT' )?"`
-	URL     urlHook            `parser:"'POST' @@"`
+	URL     urlHook            `parser:"( 'POST' @@"`
+	Topic   topicHook          `parser:"| 'PRODUCE' @@ )"`
 	Options triggerOptionsHook `parser:"( 'WITH' '(' @@ ')' )?"`
 }
 
@@ -33,6 +34,9 @@ func (s *createTriggerStmt) node() (ast.Stmt, error) {
 	n := s.Options.n
 	n.Name, n.Replace, n.Segment, n.URL = s.Name.Ident, s.Replace, s.Segment.Ident, s.URL.X
 	n.Direction, n.IfNotExists = directions[strings.ToUpper(s.Only)], s.If.written()
+	if s.Topic.X != nil {
+		n.URL, n.Produce = s.Topic.X, true
+	}
 	return &n, s.If.conflict(s.Replace)
 }
 
@@ -40,8 +44,9 @@ func (s *createTriggerStmt) node() (ast.Stmt, error) {
 func createTriggerForm(words string) *form {
 	const both = "without ENTERED and LEFT a trigger sends both"
 	return &form{
-		"CREATE [OR REPLACE] TRIGGER name ON SEGMENT name [ENTERED | LEFT] POST 'url' [WITH (fields = (attribute, …), batch = 100, retry = 1h, secret = 'whsec_…')]",
-		[]clause{{words: words}, {words: "ON SEGMENT", need: true, joins: "ENTERED"}, {words: "LEFT"}, {words: "ENTERED", silent: true}, {words: "POST", need: true}, {words: "WITH ("}},
+		"CREATE [OR REPLACE] TRIGGER name ON SEGMENT name [ENTERED | LEFT] POST 'url' | PRODUCE 'kafka://broker/topic' [WITH (fields = (attribute, …), batch = 100, retry = 1h, secret = 'whsec_…')]",
+		[]clause{{words: words}, {words: "ON SEGMENT", need: true, joins: "ENTERED"}, {words: "LEFT"}, {words: "ENTERED", silent: true},
+			{words: "POST", need: true}, {words: "PRODUCE", silent: true}, {words: "WITH ("}},
 		production[createTriggerStmt](), map[string]string{"OR": both, "AND": both},
 	}
 }
@@ -133,7 +138,7 @@ func (p *parser) triggerOptions() (n ast.CreateTrigger, err error) {
 			return n, syntax(spanOf(p.tok), "the option %s is given twice", option).hint("leave one out")
 		}
 		seen[option] = true
-		p.advance()
+		name := ast.Ident{Name: option, At: spanOf(p.advance())}
 		if err = p.needPunct("=", " after the option's name"); err != nil {
 			return n, err
 		}
@@ -150,6 +155,10 @@ func (p *parser) triggerOptions() (n ast.CreateTrigger, err error) {
 			n.Retry, err = p.duration("a duration such as 1h")
 		case "secret":
 			n.Secret, err = p.textOrParameter("the secret in single quotes", "write secret = 'whsec_…'")
+		case "tls", "ca", "sasl", "user", "password":
+			var s ast.Setting
+			s, err = p.setting(name)
+			n.Settings = append(n.Settings, s)
 		default:
 			n.Guards = cmp.Or(n.Guards, &ast.Guards{})
 			err = p.guard(option, n.Guards)

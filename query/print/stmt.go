@@ -80,6 +80,8 @@ func (p *printer) change(s ast.Stmt) {
 		p.WriteString(" SET ")
 		list(p, s.Set, p.assign)
 		p.optional(" WHERE ", s.Where, levelOr)
+	case *ast.DeleteContacts:
+		p.optional("DELETE FROM contacts WHERE ", s.Where, levelOr)
 	case *ast.DeleteEvents:
 		p.named("DELETE FROM ", s.From)
 		p.optional(" WHERE ", s.Where, levelOr)
@@ -275,6 +277,9 @@ func (p *printer) alterEvent(s *ast.AlterEvent) {
 		p.named("ALTER EVENT ", s.Name)
 	}
 	switch {
+	case s.ID != nil:
+		p.named(" ID ", *s.ID)
+		return
 	case s.Drop != nil:
 		p.named(" DROP ", *s.Drop)
 		return

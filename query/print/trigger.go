@@ -11,7 +11,9 @@ func (p *printer) trigger(s ast.Stmt) bool {
 		p.created("TRIGGER ", s.IfNotExists, s.Name)
 		p.named(" ON SEGMENT ", s.Segment)
 		p.flag(s.Direction != ast.BothDirections, " "+s.Direction.String())
-		p.optional(" POST ", s.URL, levelSum)
+		p.flag(s.Produce, " PRODUCE")
+		p.flag(!s.Produce, " POST")
+		p.optional(" ", s.URL, levelSum)
 		p.triggerOptions(s)
 	case *ast.ControlTrigger:
 		p.named(s.Action.String()+" TRIGGER ", s.Name)
@@ -68,6 +70,10 @@ func (p *printer) triggerOptions(s *ast.CreateTrigger) {
 	}
 	if s.Guards != nil {
 		p.guards(s.Guards, option)
+	}
+	for _, set := range s.Settings {
+		option(set.Name.Name)
+		p.settingValues(set)
 	}
 	p.WriteString(end)
 }

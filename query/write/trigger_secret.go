@@ -20,13 +20,21 @@ func HeaderValue(s *ast.CreateTrigger, h ast.Header, opt bind.Options) (string, 
 
 // Rotation binds ROTATE SECRET: the new secret, empty if none is given, and the overlap in ms.
 func Rotation(s *ast.ControlTrigger, opt bind.Options) (secret string, overlap int64, err error) {
-	if secret, err = textOf(s, s.Secret, "the secret", opt); err != nil || s.Overlap == nil {
-		return secret, defaultOverlap, err
+	if secret, err = textOf(s, s.Secret, "the secret", opt); err == nil {
+		overlap, err = overlapOf(s.Overlap, "secret signs", "signs")
 	}
-	d, err := calendar.ParseDuration(s.Overlap.Text)
+	return secret, overlap, err
+}
+
+// overlapOf returns the ms behind OVERLAP, which may be left out. The words say what the old secret does meanwhile.
+func overlapOf(l *ast.Literal, itDoes, does string) (int64, error) {
+	if l == nil {
+		return defaultOverlap, nil
+	}
+	d, err := calendar.ParseDuration(l.Text)
 	if err != nil || d.Months != 0 || d.MS > maxOverlap {
-		return "", 0, diag.New(diag.Limit, s.Overlap.At, "the old secret signs for at most %s", calendar.FormatDuration(maxOverlap)).
-			WithHint("without OVERLAP it signs for %s, and with OVERLAP 0s no more", calendar.FormatDuration(defaultOverlap))
+		return 0, diag.New(diag.Limit, l.At, "the old %s for at most %s", itDoes, calendar.FormatDuration(maxOverlap)).
+			WithHint("without OVERLAP it %s for %s, and with OVERLAP 0s no more", does, calendar.FormatDuration(defaultOverlap))
 	}
-	return secret, d.MS, nil
+	return d.MS, nil
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/api/internal/policy"
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/storage/schema"
@@ -48,6 +49,8 @@ func (x *Statement) show(ctx context.Context, stmt *ast.Show) error {
 		return x.showLookups(sch)
 	case ast.ShowTriggers:
 		return x.showTriggers(ctx, sch)
+	case ast.ShowSources:
+		return x.showSources(ctx, sch)
 	case ast.ShowLists:
 		return x.showLists(sch)
 	case ast.ShowObjects:
@@ -111,7 +114,8 @@ func (x *Statement) showEvents(ctx context.Context, sch *schema.Schema, objects 
 func (x *Statement) showStorage(ctx context.Context) error {
 	var rows [][]any
 	for _, s := range x.Node.Catalog().Bases() {
-		if x.Base != "" && x.Base != s.Name {
+		name := x.Node.Catalog().ShownName(s)
+		if x.Base != "" && x.Base != s.Name && (!catalog.IsAnnex(s.Name) || name != x.Base+catalog.AnnexSuffix) {
 			continue
 		}
 		stats, err := x.Node.Stats(ctx, s)
@@ -119,7 +123,7 @@ func (x *Statement) showStorage(ctx context.Context) error {
 			return err
 		}
 		for _, u := range stats.Usage {
-			rows = append(rows, []any{s.Name, u.Part, u.Name, u.Bytes})
+			rows = append(rows, []any{name, u.Part, u.Name, u.Bytes})
 		}
 	}
 	for _, u := range x.Node.ProcessUsage() {

@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/source"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/plan"
@@ -39,6 +40,9 @@ type Statement struct {
 	Bases  func(auth.Roles) []*schema.Schema // on which the caller has some roles
 	Audit  func(context.Context, audit.Filter) ([]AuditEntry, error)
 
+	Sources *source.Writer
+	Missing func(node, what string, err error) // warns that a node has not answered
+
 	// Clock is the statement's clock in ms. Answer sets it if the statement has one.
 	Clock int64
 }
@@ -56,6 +60,8 @@ func (x *Statement) Answer(ctx context.Context, stmt ast.Stmt) error {
 		return x.showAudit(ctx, stmt)
 	case *ast.ShowParked:
 		return x.showParked(stmt)
+	case *ast.ShowSourceParked:
+		return x.showSourceParked(ctx, stmt)
 	case *ast.ShowHeld:
 		return x.showHeld(ctx, stmt)
 	case *ast.Describe:

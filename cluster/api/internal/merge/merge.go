@@ -100,6 +100,11 @@ func Contacts(ctx context.Context, store Store, sch *schema.Schema, source, targ
 		WithHint("send the merge again").Because(diag.Busy)
 }
 
+// Unfinished says whether a contact has the journal of a merge.
+func Unfinished(c *catalog.Catalog, sch *schema.Schema, source string) bool {
+	return c.Merging((&merger{sch: sch}).key(source))
+}
+
 // pass goes on from where the journal stands. The source is read after the journal, so it has all events of the journal.
 func (m *merger) pass(ctx context.Context) (err error) {
 	begin := &catalog.MergeChange{Source: m.key(m.source), Target: m.key(m.target), ID: rand.Uint64()}

@@ -81,6 +81,8 @@ func OfShow(s *ast.Show) Rule {
 		return Base(action, AnyRole)
 	case ast.ShowTriggers:
 		return Base(action, auth.Export)
+	case ast.ShowSources:
+		return Base(action, auth.Read)
 	case ast.ShowNodes, ast.ShowGroups:
 		return Monitor(action)
 	case ast.ShowStorage, ast.ShowTokens, ast.ShowUsers:
@@ -154,6 +156,18 @@ func OfDrop(s *ast.Drop) Rule {
 		return Server("DROP BASE")
 	}
 	return Base("DROP "+s.Kind.String(), auth.Define|when(s.Kind == ast.KindAttribute || s.Kind == ast.KindEvent || s.Kind == ast.KindObject, auth.Erase))
+}
+
+// OfCreateSource returns the rule of CREATE SOURCE. What the source writes, its maker must be allowed to.
+func OfCreateSource(*ast.CreateSource) Rule {
+	return Base("CREATE SOURCE", auth.Define|auth.Ingest).Announce()
+}
+
+// OfControlSource returns the rule of a statement about a source that exists.
+func OfControlSource(s *ast.ControlSource) Rule {
+	rule := Base(s.Action.String()+" SOURCE", auth.Define|auth.Ingest)
+	rule.Announced = s.Action == ast.ResumeSource || s.Action == ast.RotateKey
+	return rule
 }
 
 // OfControlTrigger returns the rule of a statement about a trigger that exists.

@@ -1,16 +1,18 @@
 package fsm
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"io"
+	"slices"
 
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// CopyBase copies the image of a group without all bases but one. It decodes no shard, so it needs no memory for them.
-func CopyBase(w io.Writer, r io.Reader, keep schema.BaseID) error {
+// CopyBase copies the image of a group without all bases but some. It decodes no shard, so it needs no memory for the others.
+func CopyBase(w io.Writer, r io.Reader, keep ...schema.BaseID) error {
 	whole := io.TeeReader(r, w)
 	head := make([]byte, len(imageName)+1)
 	if _, err := io.ReadFull(whole, head); err != nil {
@@ -29,26 +31,33 @@ func CopyBase(w io.Writer, r io.Reader, keep schema.BaseID) error {
 	return err
 }
 
-// copySection copies the entry of one base from a list of bases with their pieces.
-func copySection(w io.Writer, r io.Reader, keep schema.BaseID, what string) error {
-	count := func(n uint32) error {
-		_, err := w.Write(binary.LittleEndian.AppendUint32(nil, n))
+// copySection copies the entries of some bases from a list of bases with their pieces. The number of entries stands before them,
+// so each but the last that is kept waits in memory.
+func copySection(w io.Writer, r io.Reader, keep []schema.BaseID, what string) error {
+	var waiting bytes.Buffer
+	found := 0
+	flush := func() error {
+		if _, err := w.Write(binary.LittleEndian.AppendUint32(nil, uint32(found))); err != nil {
+			return err
+		}
+		_, err := waiting.WriteTo(w)
 		return err
 	}
-	found := false
 	err := readBases(r, what, func(base schema.BaseID) error {
 		copyTo := func(w io.Writer) error {
 			_, err := io.Copy(w, &pieceReader{r: r})
 			return err
 		}
-		if base != keep {
+		if !slices.Contains(keep, base) {
 			return copyTo(io.Discard)
 		}
-		found = true
-		return errors.Join(count(1), writeShard(w, base, copyTo))
+		if found++; found < len(keep) {
+			return writeShard(&waiting, base, copyTo)
+		}
+		return errors.Join(flush(), writeShard(w, base, copyTo))
 	})
-	if err != nil || found {
+	if err != nil || found >= len(keep) {
 		return err
 	}
-	return count(0)
+	return flush()
 }

@@ -1,0 +1,79 @@
+package describe
+
+import (
+	"cmp"
+	"context"
+	"math"
+
+	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/source"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// FindSource returns the source that a statement names.
+func FindSource(c *catalog.Catalog, sch *schema.Schema, n ast.Ident) (*catalog.Source, error) {
+	var names []string
+	for _, src := range c.Sources(sch.Base) {
+		if src.Name == n.Name {
+			return src, nil
+		}
+		names = append(names, src.Name)
+	}
+	err := phrase.Unknown(n.At, "source", n.Name, names)
+	err.Hint = cmp.Or(err.Hint, "SHOW SOURCES lists those there are")
+	return nil, err
+}
+
+var sourceColumns = []column{
+	{"name", textColumn}, {"kind", textColumn}, {"into", textColumn}, {"state", textColumn}, {"per_second", floatColumn},
+	{"received", intColumn}, {"stored", intColumn}, {"duplicates", intColumn}, {"parked", intColumn}, {"refused", intColumn},
+	{"lag", intColumn}, {"lag_seconds", floatColumn}, {"last_at", timeColumn}, {"error", textColumn}, {"error_at", timeColumn},
+	{"options", textColumn}, {"topic", textColumn}, {"mapping", textColumn},
+}
+
+func (x *Statement) showSources(ctx context.Context, sch *schema.Schema) error {
+	counts := x.Sources.Counts(ctx, sch.Base, func(node string, err error) { x.Missing(node, "figures", err) })
+	parked, uncounted := x.Sources.CountParked(ctx, sch.Base) // a group without a leader must not hide the errors
+	var rows [][]any
+	for _, src := range x.Node.Catalog().Sources(sch.Base) {
+		c := counts[src.ID]
+		var waiting, lag any
+		if uncounted == nil {
+			waiting = parked[src.ID]
+		}
+		if src.Kind == catalog.Kafka {
+			lag = c.Lag
+		}
+		rows = append(rows, []any{
+			src.Name, string(src.Kind), orNil(src.Target), source.StateOf(src, c, x.Node.Wall()), math.Round(c.PerSecond*100) / 100,
+			int64(c.Received), int64(c.Stored), int64(c.Duplicates), waiting, int64(c.Refused),
+			lag, float64(c.Behind.Milliseconds()) / 1000, instantOrNil(c.LastAt), orNil(cmp.Or(src.Reason, c.Error)), instantOrNil(c.ErrorAt),
+			orNil(source.ShownOptions(src)), orNil(src.URL), orNil(src.Mapping),
+		})
+	}
+	return x.table(sourceColumns, rows...)
+}
+
+func (x *Statement) showSourceParked(ctx context.Context, stmt *ast.ShowSourceParked) error {
+	sch, err := x.Schema()
+	if err != nil {
+		return err
+	}
+	src, err := FindSource(x.Node.Catalog(), sch, stmt.Source)
+	if err != nil {
+		return err
+	}
+	parked, err := x.Sources.ShowParked(ctx, src)
+	if err != nil {
+		return err
+	}
+	var rows [][]any
+	for _, p := range parked {
+		rows = append(rows, []any{arrow.Timestamp(p.At), orNil(p.Contact), p.Reason, orNil(p.Message)})
+	}
+	return x.table([]column{{"at", timeColumn}, {"contact", textColumn}, {"reason", textColumn}, {"message", textColumn}}, rows...)
+}

@@ -1,0 +1,183 @@
+package api
+
+import (
+	"context"
+
+	"github.com/musterdb/muster/cluster/api/internal/describe"
+	"github.com/musterdb/muster/cluster/api/internal/merge"
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/protocol"
+	"github.com/musterdb/muster/cluster/source"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Sources returns the writer of the node's sources. It asks for no login: a source is opened by its key, or is run by the server.
+func (s *Service) Sources() *source.Writer { return s.sources }
+
+func (s *Service) newSources() *source.Writer {
+	return source.New(s.node, source.Config{
+		Intake: s.intake, Bind: s.Local().plan, Wrote: s.metrics.wrote, Logger: s.cfg.Logger,
+		Merging: func(sch *schema.Schema, from string) bool { return merge.Unfinished(s.node.Catalog(), sch, from) },
+		Merge: func(ctx context.Context, sch *schema.Schema, from, into string) error {
+			_, err := merge.Contacts(ctx, s.node, sch, from, into)
+			return err
+		},
+	})
+}
+
+// boundSource checks CREATE SOURCE. It returns the change, and the source that it replaces or nil.
+func (x *execution) boundSource(stmt *ast.CreateSource, sch *schema.Schema, opt bind.Options) (*catalog.SourceChange, *catalog.Source, error) {
+	d, err := source.Define(stmt, sch, opt)
+	if err != nil {
+		return nil, nil, err
+	}
+	ch, old := &catalog.SourceChange{Name: stmt.Name.Name, Replace: stmt.Replace, Definition: d}, x.node.Catalog().Source(sch.Base, stmt.Name.Name)
+	if old != nil {
+		ch.ID, err = old.ID, old.Replaceable(ch)
+	}
+	return ch, old, err
+}
+
+func checkCreateSource(x *execution, stmt *ast.CreateSource, sch *schema.Schema, opt bind.Options) error {
+	_, old, err := x.boundSource(stmt, sch, opt)
+	if old != nil && stmt.IfNotExists {
+		return nil
+	}
+	return err
+}
+
+func (x *execution) createSource(ctx context.Context, stmt *ast.CreateSource) error {
+	sch, err := x.schema()
+	if err != nil {
+		return err
+	}
+	ch, old, err := x.boundSource(stmt, sch, x.options(sch))
+	if err != nil {
+		return err
+	}
+	if err := x.node.NeedVersion(catalog.VersionOfSources); err != nil { // before the target is made
+		return err
+	}
+	warning, err := x.sources.Prepare(ctx, stmt, sch)
+	if err != nil {
+		return err
+	}
+	if warning != "" {
+		x.warnOf(warning)
+	}
+	did := "replaced"
+	if old == nil {
+		// If another statement makes the source meanwhile, this one fails: it would show a key that opens nothing.
+		if did, ch.Replace = "created", false; stmt.Kind != ast.SourceKafka {
+			var key string
+			key, ch.Key = source.NewKey()
+			did += "; its key" + protocol.SecretFollows + key
+		}
+	}
+	return x.done(x.node.ChangeSource(ctx, sch, catalog.OpPutSource, ch), "source %s %s", ch.Name, did)
+}
+
+// boundSourceControl returns the source that a statement is about.
+func (x *execution) boundSourceControl(stmt *ast.ControlSource, sch *schema.Schema, _ bind.Options) (*catalog.Source, error) {
+	src, err := describe.FindSource(x.node.Catalog(), sch, stmt.Name)
+	switch {
+	case err != nil:
+		return nil, err
+	case src.Kind != catalog.Kafka && (stmt.Start || stmt.Now):
+		return nil, diag.New(diag.Invalid, stmt.Name.At, "the source %q is posted to, so it has no position", src.Name).WithHint("leave FROM out")
+	case src.Kind == catalog.Kafka && stmt.Action == ast.RotateKey:
+		return nil, diag.New(diag.Invalid, stmt.Name.At, "the source %q reads a topic, so it has no key", src.Name).
+			WithHint("CREATE OR REPLACE SOURCE gives it another password")
+	}
+	_, err = write.KeyOverlap(stmt)
+	return src, err
+}
+
+func (x *execution) controlSource(ctx context.Context, stmt *ast.ControlSource) error {
+	sch, err := x.schema()
+	if err != nil {
+		return err
+	}
+	src, err := x.boundSourceControl(stmt, sch, bind.Options{})
+	if err != nil {
+		return err
+	}
+	ch := &catalog.SourceChange{Name: src.Name, ID: src.ID}
+	change := func(op catalog.Op) error { return x.node.ChangeSource(ctx, sch, op, ch) }
+	switch stmt.Action {
+	case ast.PauseSource:
+		return x.done(change(catalog.OpPauseSource), "source %s paused", src.Name)
+	case ast.DropSource:
+		if err = change(catalog.OpDropSource); err == nil {
+			_, _ = x.sources.DropParked(ctx, src) // else they expire
+		}
+		return x.done(err, "source %s dropped", src.Name)
+	case ast.DropSourceParked:
+		dropped, err := x.sources.DropParked(ctx, src)
+		return x.done(err, "source %s dropped %d parked", src.Name, dropped)
+	case ast.RotateKey:
+		return x.rotateKey(ctx, stmt, sch, ch)
+	}
+	if stmt.Start {
+		ch.From = catalog.FromStart
+	} else if stmt.Now {
+		ch.From = catalog.FromNow
+	}
+	return x.done(change(catalog.OpResumeSource), "source %s resumed", src.Name)
+}
+
+func (x *execution) rotateKey(ctx context.Context, stmt *ast.ControlSource, sch *schema.Schema, ch *catalog.SourceChange) error {
+	overlap, err := write.KeyOverlap(stmt)
+	if err != nil {
+		return err
+	}
+	key, hash := source.NewKey()
+	ch.Key, ch.At = hash, x.node.Wall()
+	old := "no longer works"
+	if ch.Until = ch.At + overlap; overlap > 0 {
+		old = "works until " + calendar.FormatTimestamp(ch.Until)
+	}
+	return x.done(x.node.ChangeSource(ctx, sch, catalog.OpRotateKey, ch), "the old key of source %s %s; its new key%s%s", ch.Name, old, protocol.SecretFollows, key)
+}
+
+func checkShowSourceParked(x *execution, stmt *ast.ShowSourceParked, sch *schema.Schema, _ bind.Options) error {
+	_, err := describe.FindSource(x.node.Catalog(), sch, stmt.Source)
+	return err
+}
+
+// mergeContacts is merge.Contacts for a caller. Aliases follow even if the first contact is gone, so that a repeated merge moves them.
+func (s *Service) mergeContacts(ctx context.Context, sch *schema.Schema, from, into string) (merge.Result, error) {
+	res, err := merge.Contacts(ctx, s.node, sch, from, into)
+	if err == nil {
+		err = s.sources.Merged(ctx, sch, from, into)
+	}
+	return res, err
+}
+
+// SourceTotals is what one source has done on this node.
+type SourceTotals struct {
+	Base, Source string
+	Kind         catalog.SourceKind
+	State        string // one of source.States
+	source.Counts
+}
+
+// SourceTotals returns those of the sources of all bases, at most so many.
+func (s *Service) SourceTotals(most int) (out []SourceTotals) {
+	cat := s.node.Catalog()
+	for _, sch := range cat.Bases() {
+		for _, src := range cat.Sources(sch.Base) {
+			if len(out) == most {
+				return out
+			}
+			counts := s.sources.Meter(src).Counts()
+			out = append(out, SourceTotals{sch.Name, src.Name, src.Kind, source.StateOf(src, counts, s.node.Wall()), counts})
+		}
+	}
+	return out
+}

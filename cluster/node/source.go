@@ -1,0 +1,20 @@
+package node
+
+import (
+	"context"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// ChangeSource carries out one of the catalog's operations on sources, and returns when this node's catalog has the change.
+func (n *Node) ChangeSource(ctx context.Context, sch *schema.Schema, op catalog.Op, ch *catalog.SourceChange) error {
+	_, err := n.proposeCatalog(ctx, &catalogCommand{Op: op, Name: sch.Name, Base: sch.Base, Source: ch})
+	return err
+}
+
+// LeadsCatalog says whether this node leads the catalog. It may be out of date at once, so what it decides must be safe on two nodes.
+func (n *Node) LeadsCatalog() bool { return n.leads(n.meta) }
+
+// NeedVersion refuses what needs a version of the cluster that it does not have yet.
+func (n *Node) NeedVersion(version uint64) error { return n.needVersion(version) }

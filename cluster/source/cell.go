@@ -1,0 +1,184 @@
+package source
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// CellKind is the kind of a value in JSON.
+type CellKind uint8
+
+// The kinds of cells.
+const (
+	CellNull CellKind = iota
+	CellBool
+	CellNumber
+	CellText
+	CellSet
+)
+
+// Cell is a value under the name of its attribute or property.
+type Cell struct {
+	Name string
+	Kind CellKind
+	Text string   // UTF-8: a text, true or false, or a number as JSON has it
+	Set  []string // UTF-8
+
+	field *field
+}
+
+// scales are the decimals that a source gives a DECIMAL. There are few, since a base remembers every change of a type.
+var scales = [...]uint8{2, 6, 9}
+
+// exactDigits is how many digits survive a trip through a float of 64 bits.
+const exactDigits = 15
+
+// widens returns the type that a new name gets for earlier values of a type, and this one. The first value decides the family.
+func (c *Cell) widens(seen schema.Type) schema.Type {
+	switch {
+	case c.Kind == CellNumber && (seen.Kind == schema.KindNull || seen.Numeric()):
+		return schema.Widen(seen, numberType(c.Text))
+	case c.Kind == CellText && (seen.Kind == schema.KindNull || seen.Kind == schema.KindDate) && c.Text != "":
+		if t := textOrTime(c.Text); seen.Kind == schema.KindNull || t.Kind == schema.KindTimestamp {
+			return t
+		}
+	case seen.Kind != schema.KindNull:
+	case c.Kind == CellBool:
+		return schema.Type{Kind: schema.KindBool}
+	case c.Kind == CellSet && len(c.Set) > 0:
+		return schema.Type{Kind: schema.KindSet}
+	}
+	return seen
+}
+
+// widened returns the type that a stored name gets for values of a type. It stays exact, and stays a number or a time.
+func widened(have, seen schema.Type) schema.Type {
+	exact := func(t schema.Type) bool { return t.Kind == schema.KindInt || t.Kind == schema.KindDecimal }
+	if exact(have) && exact(seen) || have.Kind == schema.KindDate && seen.Kind == schema.KindTimestamp {
+		return schema.Widen(have, seen)
+	}
+	return have
+}
+
+// meant returns a number of JSON without an exponent, and without the noise of a float: 59.97 for 59.970000000000006.
+func meant(number string) string {
+	if !strings.ContainsAny(number, "eE") && (len(number) <= exactDigits+1 || !strings.Contains(number, ".")) {
+		return number
+	}
+	f, err := strconv.ParseFloat(number, 64)
+	if err != nil || f > 1e15 || f < -1e15 {
+		return number
+	}
+	f, _ = strconv.ParseFloat(strconv.FormatFloat(f, 'e', exactDigits-1, 64), 64)
+	return strconv.FormatFloat(f, 'f', -1, 64)
+}
+
+func numberType(number string) schema.Type {
+	number = meant(number)
+	whole, decimals, _ := strings.Cut(strings.TrimPrefix(number, "-"), ".")
+	if decimals = strings.TrimRight(decimals, "0"); strings.ContainsAny(number, "eE") {
+		return schema.Type{Kind: schema.KindFloat}
+	}
+	if decimals == "" && len(whole) <= schema.MaxScale {
+		return intType
+	}
+	if _, err := strconv.ParseInt(number, 10, 64); err == nil {
+		return intType
+	}
+	for _, scale := range scales {
+		if len(decimals) <= int(scale) && len(whole)+int(scale) <= schema.MaxScale {
+			return schema.Type{Kind: schema.KindDecimal, Scale: scale}
+		}
+	}
+	return schema.Type{Kind: schema.KindFloat}
+}
+
+// isISO says whether a text begins as a day of ISO 8601 does. Other ways to write one could be read in two ways.
+func isISO(text string) bool {
+	return len(text) >= len("2006-01-02") && text[4] == '-' && text[7] == '-' && strings.Trim(text[:4], "0123456789") == ""
+}
+
+func textOrTime(text string) schema.Type {
+	if !isISO(text) {
+		return textType
+	}
+	if _, err := scalar.ParseInstant(text, calendar.UTC); err != nil {
+		return textType
+	}
+	if len(text) == len("2006-01-02") {
+		return schema.Type{Kind: schema.KindDate}
+	}
+	return instantType
+}
+
+// as returns the cell as a value of a type, and whether it is one. The empty text is null in every type but TEXT.
+func (c *Cell) as(t schema.Type, zone *calendar.Zone) (v schema.Value, fits bool) {
+	switch {
+	case c.Kind == CellNull, c.Kind == CellText && c.Text == "" && t.Kind != schema.KindText:
+		return schema.Value{}, true
+	case t.Kind == schema.KindSet && c.Kind == CellSet:
+		return setOf(c.Set)
+	case t.Kind == schema.KindSet:
+		return setOf([]string{c.Text})
+	case c.Kind == CellSet:
+		return schema.Value{}, len(c.Set) == 0
+	}
+	var err error
+	switch v.Kind, v.Scale = t.Kind, t.Scale; t.Kind {
+	case schema.KindText:
+		v.S = c.Text
+	case schema.KindKey:
+		v.I = int64(scalar.HashKey(c.Text))
+	case schema.KindInt, schema.KindDecimal:
+		text := c.Text
+		if c.Kind == CellNumber {
+			text = meant(text)
+		}
+		v.I, err = scalar.ParseFixed(text, t.Scale)
+	case schema.KindFloat:
+		v.F, err = scalar.ParseFloat(c.Text)
+	case schema.KindBool:
+		var is bool
+		if is, err = scalar.ParseBool(c.Text); is {
+			v.I = 1
+		}
+	default:
+		return c.asTime(t, zone)
+	}
+	return v, err == nil && v.F-v.F == 0 // neither NaN nor infinite
+}
+
+func (c *Cell) asTime(t schema.Type, zone *calendar.Zone) (v schema.Value, fits bool) {
+	read := scalar.ParseInstant
+	if v.Kind = t.Kind; t.Kind == schema.KindDate {
+		read = scalar.ParseDay
+	}
+	if !isISO(c.Text) {
+		return v, false
+	}
+	var err error
+	v.I, err = read(c.Text, zone)
+	return v, err == nil
+}
+
+func setOf(values []string) (schema.Value, bool) {
+	set := slices.Compact(slices.Sorted(slices.Values(values)))
+	tooLong := slices.ContainsFunc(set, func(s string) bool { return len(s) > schema.MaxSetValueBytes })
+	return schema.Value{Kind: schema.KindSet, Set: set}, !tooLong && len(set) <= schema.MaxSetValues
+}
+
+// idOf returns the hash of the event id that a value of an ID property stands for.
+func idOf(v schema.Value) uint64 {
+	switch v.Kind {
+	case schema.KindKey:
+		return uint64(v.I)
+	case schema.KindInt:
+		return scalar.HashKey(strconv.FormatInt(v.I, 10))
+	}
+	return scalar.HashKey(v.S)
+}

@@ -1,0 +1,105 @@
+package source
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// A source with a target stands for a COPY without a file.
+
+func copyOf(src *catalog.Source) (*ast.CopyFrom, error) {
+	stmt, err := parse.Statement("COPY " + lex.Quote(src.Target, '"') + " FROM 'records' " + src.Mapping)
+	if err != nil {
+		return nil, fmt.Errorf("the mapping of the source %q: %s", src.Name, err.Error()) // no fault of a record
+	}
+	c := stmt.(*ast.CopyFrom)
+	c.File = nil
+	return c, nil
+}
+
+// keysOf returns the keys of records that a mapping names. One that a record lacks is null.
+func keysOf(stmt *ast.CopyFrom) (keys []string) {
+	for _, a := range stmt.Map {
+		ast.Walk(a.X, func(x ast.Expr) bool {
+			if n, ok := x.(*ast.Name); ok && !slices.Contains(keys, ast.Dotted(n.Parts)) {
+				keys = append(keys, ast.Dotted(n.Parts))
+			}
+			return true
+		})
+	}
+	return keys
+}
+
+// takesAll says whether keys that the mapping does not name go to their own names.
+func takesAll(stmt *ast.CopyFrom) bool { return stmt.Star || len(stmt.Map) == 0 }
+
+// givesIDs says whether the events of a mapping may have ids.
+func givesIDs(stmt *ast.CopyFrom) bool { return takesAll(stmt) || namesID(stmt) }
+
+func namesID(stmt *ast.CopyFrom) bool {
+	return slices.ContainsFunc(stmt.Map, func(a ast.Assign) bool { return ast.Dotted(a.Name.Parts) == "event_id" })
+}
+
+// onlyContact returns the COPY that takes of each row only whose it is.
+func onlyContact(stmt *ast.CopyFrom) *ast.CopyFrom {
+	name := func(n string) ast.Name { return ast.Name{Parts: []ast.Ident{{Name: n}}} }
+	who := ast.Assign{Name: name("id"), X: new(name(stmt.ContactField()))}
+	if i := stmt.ContactAt(); i >= 0 {
+		who.X = stmt.Map[i].X
+	}
+	return &ast.CopyFrom{Target: ast.Ident{Name: bind.ContactsTable}, Map: []ast.Assign{who}}
+}
+
+// checkMapping refuses a mapping that no record could pass. One that takes all keys is checked for its own list.
+func checkMapping(stmt *ast.CopyFrom, sch *schema.Schema, opt bind.Options) error {
+	keys := keysOf(stmt)
+	if takesAll(stmt) {
+		wanted := []string{stmt.ContactField()}
+		if ev, ok := sch.Event(stmt.Target.Name); ok && ev.Object {
+			wanted = append(wanted, schema.ObjectID)
+		} else if stmt.Target.Name != bind.ContactsTable {
+			wanted = append(wanted, "time")
+		}
+		for _, key := range wanted {
+			assigned := slices.ContainsFunc(stmt.Map, func(a ast.Assign) bool { return ast.Dotted(a.Name.Parts) == key })
+			if !assigned && !slices.Contains(keys, key) {
+				keys = append(keys, key)
+			}
+		}
+	}
+	columns := make([]bind.Column, len(keys))
+	for i, key := range keys {
+		columns[i] = bind.Column{Name: key, Text: true, Keyed: true}
+	}
+	opt.Params = nil
+	_, err := write.Outline(stmt, columns, sch, opt)
+	return err
+}
+
+// Prepare makes the event type that a new source writes into, unless it is there. It returns a warning, or an empty text.
+func (w *Writer) Prepare(ctx context.Context, stmt *ast.CreateSource, sch *schema.Schema) (warning string, err error) {
+	if stmt.Into == nil || stmt.Into.Name == bind.ContactsTable {
+		return "", nil
+	}
+	if sch, err = w.fit(ctx, sch, stmt.Into.Name, nil, givesIDs(stmt.Copy())); err != nil {
+		return "", err
+	}
+	if ev, ok := sch.Event(stmt.Into.Name); !ok || ev.Object || stmt.Kind != ast.SourceWebhook {
+		return "", nil
+	} else if !givesIDs(stmt.Copy()) && ev.IDProp == 0 {
+		return "the list has no event_id, so an event that its sender repeats is stored twice", nil
+	} else if !ev.HasID {
+		return fmt.Sprintf("an event that its sender repeats is stored twice, until ALTER EVENT %s ID event_id", phrase.Name(ev.Name)), nil
+	}
+	return "", nil
+}

@@ -1,0 +1,91 @@
+package source
+
+import (
+	"context"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// soughtAtOnce is how many contacts one scan of an annex looks for.
+const soughtAtOnce = 10_000
+
+// Forgotten is what Forget has deleted.
+type Forgotten struct {
+	annex *schema.Schema
+	// Visitors were the contacts' own. They are deleted from the base too, in case that their merges were not finished.
+	Visitors []string
+	inAnnex  []string
+}
+
+// Forget removes what sources keep of contacts: their aliases and their parked messages. It comes before the contacts are deleted,
+// since after that an unfinished merge would bring them back.
+func (w *Writer) Forget(ctx context.Context, sch *schema.Schema, ids []string) (f Forgotten, err error) {
+	if f.annex = w.node.Catalog().Annex(sch.Base); f.annex == nil {
+		return f, nil
+	}
+	for some := range slices.Chunk(ids, soughtAtOnce) {
+		list, values := listOf(some)
+		rows, err := w.ask(ctx, f.annex, "SELECT id FROM contacts WHERE owner IN "+list+" OR heir IN "+list, values...)
+		if err != nil {
+			return f, err
+		}
+		var visitors []string
+		gone := slices.Clone(some)
+		for _, r := range rows {
+			if gone = append(gone, r[0].S); IsVisitor(r[0].S) {
+				visitors = append(visitors, r[0].S)
+			}
+		}
+		// The aliases go last: a call that is repeated finds the visitors by them.
+		if len(visitors) > 0 {
+			if _, err := w.apply(ctx, sch, deletion(visitors...)); err != nil {
+				return f, err
+			}
+		}
+		if _, err := w.apply(ctx, f.annex, deletion(gone...)); err != nil {
+			return f, err
+		}
+		f.Visitors, f.inAnnex = append(f.Visitors, visitors...), append(f.inAnnex, gone...)
+	}
+	return f, nil
+}
+
+// EraseNow makes what was forgotten of the annex vanish from all disks, and from backups when they are restored.
+func (w *Writer) EraseNow(ctx context.Context, f Forgotten) error {
+	if f.annex == nil {
+		return nil
+	}
+	ids := make([][]byte, len(f.inAnnex))
+	for i, id := range f.inAnnex {
+		ids[i] = []byte(id)
+	}
+	return w.node.EraseNow(ctx, f.annex, ids)
+}
+
+// Merged gives the aliases and the parked messages of a contact to the one that it is merged into.
+func (w *Writer) Merged(ctx context.Context, sch *schema.Schema, from, into string) error {
+	annex := w.node.Catalog().Annex(sch.Base)
+	if annex == nil {
+		return nil
+	}
+	rows, err := w.ask(ctx, annex, "SELECT id, owner, heir FROM contacts WHERE id = $1 OR owner = $1 OR heir = $1", textValue(from))
+	if err != nil {
+		return err
+	}
+	var u upserts
+	for _, r := range rows {
+		u.begin(r[0].S)
+		for i, attr := range []schema.AttrID{catalog.AnnexOwner, catalog.AnnexHeir} {
+			switch {
+			case r[0].S == into && r[1+i].S == from: // a contact is no alias of itself
+				u.rows.Put(uint32(attr), textType, change.OpNull, schema.Value{})
+			case r[0].S == from || r[1+i].S == from:
+				u.set(attr, textValue(into))
+			}
+		}
+	}
+	return w.write(ctx, annex, &u, true)
+}

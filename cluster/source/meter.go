@@ -1,0 +1,193 @@
+package source
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/rate"
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Counts is what a source has done since the start of one node, or of each.
+type Counts struct {
+	Received   uint64 // messages or records that were taken
+	Stored     uint64 // events, objects and changes of contacts that they became
+	Duplicates uint64 // events that their contact had
+	Parked     uint64 // messages that were parked, whole or for one of their values
+	Refused    uint64 // requests that their senders will not repeat
+	Failures   uint64 // requests that were put off, and attempts that failed
+
+	PerSecond float64 // of Received, in the last minute
+	LastAt    int64   // when the last was received, ms
+	Error     string  // the last refusal or failure
+	ErrorAt   int64
+
+	// Lag is how many records are yet to be read. Behind is how old the newest that was stored was then.
+	Lag    int64
+	Behind time.Duration
+}
+
+func (c *Counts) add(o Counts) {
+	c.Received, c.Stored, c.Duplicates = c.Received+o.Received, c.Stored+o.Stored, c.Duplicates+o.Duplicates
+	c.Parked, c.Refused, c.Failures = c.Parked+o.Parked, c.Refused+o.Refused, c.Failures+o.Failures
+	c.PerSecond, c.Lag = c.PerSecond+o.PerSecond, c.Lag+o.Lag
+	c.LastAt, c.Behind = max(c.LastAt, o.LastAt), max(c.Behind, o.Behind)
+	if o.ErrorAt > c.ErrorAt {
+		c.Error, c.ErrorAt = o.Error, o.ErrorAt
+	}
+}
+
+// rateSeconds is the time over which PerSecond is taken.
+const rateSeconds = 60
+
+// Meter counts what one source does on one node.
+type Meter struct {
+	base schema.BaseID
+	now  func() int64
+	rate rate.Bucket
+
+	mu      sync.Mutex
+	counts  Counts
+	seconds [rateSeconds]struct{ at, received int64 }
+	denied  map[widening]int64 // when the base last refused it, ms
+}
+
+// Meter returns the meter of a source.
+func (w *Writer) Meter(src *catalog.Source) *Meter {
+	m, ok := w.meters.Load(src.ID)
+	if !ok {
+		m, _ = w.meters.LoadOrStore(src.ID, &Meter{base: src.Base, now: w.Now})
+	}
+	return m.(*Meter)
+}
+
+// Receive counts messages or records that are stored or parked.
+func (m *Meter) Receive(n int) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.counts.Received, m.counts.LastAt = m.counts.Received+uint64(n), m.now()
+	at := m.counts.LastAt / 1000
+	s := &m.seconds[at%rateSeconds]
+	if s.at != at {
+		s.at, s.received = at, 0
+	}
+	s.received += int64(n)
+}
+
+// Fail counts something that will be tried again.
+func (m *Meter) Fail(err error) { m.note(err, &m.counts.Failures) }
+
+// Refuse counts a request that its sender will not repeat.
+func (m *Meter) Refuse(err error) { m.note(err, &m.counts.Refused) }
+
+func (m *Meter) note(err error, count *uint64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	*count++
+	m.counts.Error, m.counts.ErrorAt = err.Error(), m.now()
+	if known, ok := errors.AsType[*diag.Error](err); ok {
+		m.counts.Error = known.Msg
+	}
+}
+
+// SetLag says how far the source is behind. A node that no longer reads a topic sets zeros.
+func (m *Meter) SetLag(records int64, behind time.Duration) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.counts.Lag, m.counts.Behind = records, behind
+}
+
+// wrote counts a write. Its result does not tell the contacts that rows of attributes made from those that events did.
+func (m *Meter) wrote(parts []change.Part, done node.Written, whole bool) {
+	stored := done.Events + done.Objects
+	for _, p := range parts {
+		if u, ok := p.(*change.Upsert); ok && whole && done.Repeated == 0 {
+			stored += uint64(u.IDs.Len())
+		}
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.counts.Stored, m.counts.Duplicates = m.counts.Stored+stored, m.counts.Duplicates+done.Duplicates
+}
+
+func (m *Meter) parked(n uint64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.counts.Parked += n
+}
+
+// Counts returns the figures of this node.
+func (m *Meter) Counts() Counts {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	c, now := m.counts, m.now()/1000
+	var received int64
+	for _, s := range m.seconds {
+		if now-s.at < rateSeconds {
+			received += s.received
+		}
+	}
+	c.PerSecond = float64(received) / rateSeconds
+	return c
+}
+
+const countsBroadcast node.Broadcast[schema.BaseID, map[uint64]Counts] = "source counts"
+
+func (w *Writer) ownCounts(base schema.BaseID) map[uint64]Counts {
+	all := map[uint64]Counts{}
+	for _, src := range w.node.Catalog().Sources(base) {
+		all[src.ID] = w.Meter(src).Counts()
+	}
+	return all
+}
+
+// Counts returns the figures of a base's sources by their ids, of all nodes together. missing is told of each node that does not answer.
+func (w *Writer) Counts(ctx context.Context, base schema.BaseID, missing func(node string, err error)) map[uint64]Counts {
+	all := w.ownCounts(base)
+	if len(all) == 0 {
+		return all
+	}
+	for _, r := range countsBroadcast.AskOthers(ctx, w.node, base) {
+		if r.Err != nil {
+			missing(r.Node, r.Err)
+		}
+		for id, more := range r.Answer {
+			sum := all[id]
+			sum.add(more)
+			all[id] = sum
+		}
+	}
+	return all
+}
+
+// forgetMeters removes those of sources that were dropped.
+func (w *Writer) forgetMeters() {
+	w.meters.Range(func(id, m any) bool {
+		if w.node.Catalog().SourceByID(m.(*Meter).base, id.(uint64)) == nil {
+			w.meters.Delete(id)
+		}
+		return true
+	})
+}
+
+// States are those that a source can be in. A source is stopped if the server has paused it.
+var States = []string{"running", "failing", "paused", "stopped"}
+
+// StateOf returns the state of a source at an instant in ms. It is failing if the last thing that it did, within a minute, was to fail.
+func StateOf(src *catalog.Source, c Counts, now int64) string {
+	switch {
+	case src.Paused && src.Reason != "":
+		return "stopped"
+	case src.Paused:
+		return "paused"
+	case c.ErrorAt > c.LastAt && now-c.ErrorAt < time.Minute.Milliseconds():
+		return "failing"
+	}
+	return "running"
+}

@@ -1,0 +1,105 @@
+package source
+
+import (
+	"context"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// keepingKinds returns a schema as sources see it: no value makes a TEXT of a number or a time, for one "n/a" would end every sum.
+func keepingKinds(sch *schema.Schema) *schema.Schema {
+	kept := *sch
+	kept.Options.KeepKinds = true
+	return &kept
+}
+
+// editor is the node as a source changes schemas through it.
+type editor struct {
+	*node.Node
+	withIDs bool // the event types that it makes drop repeated ids
+}
+
+// ChangeSchema shows an edit the schema by keepingKinds.
+func (e editor) ChangeSchema(ctx context.Context, name string, edit func(*schema.Schema) (*schema.Schema, error)) (*schema.Schema, error) {
+	return e.Node.ChangeSchema(ctx, name, func(now *schema.Schema) (*schema.Schema, error) {
+		shown := keepingKinds(now)
+		next, err := edit(shown)
+		if err != nil || next == shown {
+			return now, err
+		}
+		next.Options = now.Options
+		for i := len(now.Events); i < len(next.Events); i++ {
+			next.Events[i].HasID = e.withIDs
+		}
+		return next, nil
+	})
+}
+
+// fit makes a place for fields whose names are there or were claimed.
+func (w *Writer) fit(ctx context.Context, sch *schema.Schema, target string, fields []write.Field, withIDs bool) (*schema.Schema, error) {
+	next, err := w.cfg.Intake.Through(editor{w.node, withIDs}).Fit(ctx, sch.Name, target, fields)
+	if now := w.node.Catalog().BaseByID(sch.Base); now == nil || now.Name != sch.Name {
+		return nil, diag.New(diag.Conflict, diag.Span{}, "the base was dropped or renamed meanwhile")
+	}
+	return next, err
+}
+
+// nameIn returns the name of a field of a target, or with no field that of the event type.
+func nameIn(target, field string) catalog.SchemaName {
+	if target == bind.ContactsTable {
+		target = ""
+	}
+	return catalog.SchemaName{Event: target, Field: field}
+}
+
+// claim takes names from the budget of a source, as far as it has room, and returns all that the source has claimed. A budget
+// that is used up costs no entry of the catalog's log.
+func (w *Writer) claim(ctx context.Context, src *catalog.Source, sch *schema.Schema, wanted []catalog.SchemaName) ([]catalog.SchemaName, error) {
+	cat, budget := w.node.Catalog(), budgetOf(src)
+	if src = cat.SourceByID(src.Base, src.ID); src != nil {
+		if granted := budget.Grant(src.Claimed, wanted); len(granted) > 0 {
+			err := w.node.ChangeSource(ctx, sch, catalog.OpClaimNames, &catalog.SourceChange{Name: src.Name, ID: src.ID, Names: granted, Budget: &budget})
+			if src = cat.SourceByID(src.Base, src.ID); err != nil && src != nil {
+				return nil, err
+			}
+		}
+	}
+	if src == nil {
+		return nil, diag.New(diag.Unavailable, diag.Span{}, "the source was dropped")
+	}
+	return src.Claimed, nil
+}
+
+// claimAll is claim for the new names among fields, of which one that is refused is an error.
+func (w *Writer) claimAll(ctx context.Context, src *catalog.Source, sch *schema.Schema, target string, fields []write.Field) error {
+	var wanted []catalog.SchemaName
+	for _, f := range fields {
+		if n := nameIn(target, f.Name); f.Type.Storable() && !n.In(sch) {
+			wanted = append(wanted, n)
+		}
+	}
+	claimed, err := w.claim(ctx, src, sch, wanted)
+	if i := slices.IndexFunc(wanted, func(n catalog.SchemaName) bool { return !slices.Contains(claimed, n) }); err == nil && i >= 0 {
+		return overBudget(wanted[i])
+	}
+	return err
+}
+
+func overBudget(n catalog.SchemaName) error {
+	what, name, option := "property", n.Field, optionProperties
+	switch {
+	case n.Event == "":
+		what, option = "attribute", optionAttributes
+	case n.Field == "":
+		what, name, option = "event type", n.Event, optionEvents
+	}
+	return diag.New(diag.Limit, diag.Span{}, "there is no %s %s, and the source has made as many as it may", what, phrase.Name(name)).
+		WithHint("create it, drop some that the source has made, or raise its option %s", option)
+}

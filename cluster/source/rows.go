@@ -1,0 +1,340 @@
+package source
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Row is an event, or attributes of a contact, from a source that has no mapping. Unlike a record it loses only the values that do not fit.
+type Row struct {
+	Contact string
+	Target  string // the event type, or bind.ContactsTable
+	Time    int64  // of an event, ms; from 1970 to schema.MaxAheadOfClock after now
+	ID      uint64 // the hash of an event's id
+	Cells   []Cell // each name once
+	Message int    // the index of its message
+}
+
+// WriteRows stores rows, and parks the messages that have a Reason or get one. They are durable when it returns. After an error
+// some may be, and the same call may be made again.
+func (w *Writer) WriteRows(ctx context.Context, src *catalog.Source, rows []Row, messages []Parked) error {
+	sch, _, err := w.bases(src)
+	if err != nil {
+		return err
+	}
+	p := &placing{Writer: w, src: src, sch: sch, tables: tablesOf(rows), refused: map[catalog.SchemaName]string{}}
+	for _, t := range p.tables {
+		if err := p.makeRoom(ctx, t); err != nil {
+			return err
+		}
+	}
+	d := delivery{under: p.sch}
+	if p.zone, err = calendar.OfBase(p.sch.ZoneName()); err != nil {
+		return err
+	}
+	p.messages = slices.Clone(messages)
+	for _, t := range p.tables {
+		if part := p.part(t); part != nil {
+			d.parts = append(d.parts, part)
+		}
+	}
+	d.parked = slices.DeleteFunc(p.messages, func(m Parked) bool { return m.Reason == "" })
+	return w.deliver(ctx, src, d)
+}
+
+// table is the rows of one target.
+type table struct {
+	target string
+	rows   []*Row
+	names  []string // of their cells, by first use
+	fields map[string]*field
+}
+
+// field is an attribute or a property that cells name.
+type field struct {
+	seen schema.Type // that a new name would get
+	id   uint32      // 0 if the schema lacks it
+	typ  schema.Type
+}
+
+// tablesOf puts attributes first, so that a created_at among them is that of a contact which an event of the same batch would make.
+func tablesOf(rows []Row) []*table {
+	all := []*table{{target: bind.ContactsTable, fields: map[string]*field{}}}
+	byTarget := map[string]*table{bind.ContactsTable: all[0]}
+	for i := range rows {
+		t := byTarget[rows[i].Target]
+		if t == nil {
+			t = &table{target: rows[i].Target, fields: map[string]*field{}}
+			all, byTarget[t.target] = append(all, t), t
+		}
+		t.rows = append(t.rows, &rows[i])
+		for k := range rows[i].Cells {
+			c := &rows[i].Cells[k]
+			f := t.fields[c.Name]
+			if f == nil {
+				f = &field{}
+				t.fields[c.Name], t.names = f, append(t.names, c.Name)
+			}
+			f.seen = c.widens(f.seen)
+			c.field = f
+		}
+	}
+	return all
+}
+
+// placing finds the rows of one call their places in the schema.
+type placing struct {
+	*Writer
+	src      *catalog.Source
+	sch      *schema.Schema
+	zone     *calendar.Zone
+	tables   []*table
+	refused  map[catalog.SchemaName]string // why the schema lacks a name
+	messages []Parked
+}
+
+// makeRoom gives the schema the names and the wider types that a table asks for, as far as the source may.
+func (p *placing) makeRoom(ctx context.Context, t *table) error {
+	own := nameIn(t.target, "")
+	var lacking []catalog.SchemaName
+	if own.Event != "" {
+		if ev, ok := p.sch.Event(t.target); !ok {
+			lacking = append(lacking, own)
+		} else if ev.Object {
+			p.refused[own] = phrase.Name(t.target) + " is a type of objects, not of events"
+			return nil
+		}
+	}
+	var wider []write.Field
+	for _, name := range t.names {
+		seen := t.fields[name].seen
+		if _, have, inferred := lookUp(p.sch, t.target, name); have.Kind == schema.KindNull && seen.Storable() {
+			lacking = append(lacking, nameIn(t.target, name))
+		} else if next := widened(have, seen); inferred && next != have {
+			wider = append(wider, write.Field{Name: name, Type: next})
+		}
+	}
+	if err := p.add(ctx, t, lacking); err != nil {
+		return err
+	}
+	return p.widen(ctx, t.target, wider)
+}
+
+// add makes the names that the base allows and the budget has room for.
+func (p *placing) add(ctx context.Context, t *table, lacking []catalog.SchemaName) error {
+	if len(lacking) == 0 {
+		return nil
+	}
+	for _, n := range lacking {
+		p.refused[n] = "" // over the budget, unless it is refused for another reason or made
+	}
+	lacking = p.allowed(t, lacking)
+	claimed, err := p.claim(ctx, p.src, p.sch, lacking)
+	if err != nil {
+		return err
+	}
+	lacking = slices.DeleteFunc(lacking, func(n catalog.SchemaName) bool { return !slices.Contains(claimed, n) })
+	if own := nameIn(t.target, ""); len(lacking) == 0 || own.Event != "" && !own.In(p.sch) && lacking[0] != own {
+		return nil
+	}
+	sch, err := p.fit(ctx, p.sch, t.target, t.fieldsOf(lacking...), true)
+	if reason := misfit(err); reason != "" {
+		for _, n := range lacking {
+			p.refused[n] = reason
+		}
+		return nil
+	}
+	if err == nil {
+		p.sch = sch
+	}
+	return err
+}
+
+// allowed returns the names that the base would make. It tries no more of them than the budget has room for, since each try copies
+// the schema.
+func (p *placing) allowed(t *table, lacking []catalog.SchemaName) []catalog.SchemaName {
+	var claimed []catalog.SchemaName
+	if now := p.node.Catalog().SourceByID(p.src.Base, p.src.ID); now != nil {
+		claimed = now.Claimed
+	}
+	within := make(map[catalog.SchemaName]bool, len(claimed))
+	for _, n := range slices.Concat(claimed, budgetOf(p.src).Grant(claimed, lacking)) {
+		within[n] = true
+	}
+	return slices.DeleteFunc(lacking, func(n catalog.SchemaName) bool {
+		if !within[n] && p.sch.Options.Mode == schema.Open {
+			return true
+		}
+		_, err := write.Fit(p.sch, t.target, t.fieldsOf(n))
+		if _, isLookup := p.sch.Table(t.target, false); isLookup && n.Event != "" {
+			p.refused[n] = phrase.Name(t.target) + " is a look-up, not an event type"
+		} else if err != nil {
+			p.refused[n] = cmp.Or(misfit(err), err.Error())
+		}
+		return p.refused[n] != ""
+	})
+}
+
+func (t *table) fieldsOf(names ...catalog.SchemaName) (fields []write.Field) {
+	for _, n := range names {
+		if n.Field != "" {
+			fields = append(fields, write.Field{Name: n.Field, Type: t.fields[n.Field].seen})
+		}
+	}
+	return fields
+}
+
+// widening is a type that a name was asked to get.
+type widening struct {
+	name catalog.SchemaName
+	to   schema.Type
+}
+
+// deniedFor is how long a source does not ask again for a type that it did not get. Each try reads all values of the name.
+const deniedFor = time.Minute
+
+func (p *placing) widen(ctx context.Context, target string, fields []write.Field) error {
+	meter := p.Meter(p.src)
+	fields = slices.DeleteFunc(fields, func(f write.Field) bool { return meter.wasDenied(widening{nameIn(target, f.Name), f.Type}) })
+	if len(fields) == 0 {
+		return nil
+	}
+	if sch, err := p.fit(ctx, p.sch, target, fields, true); err == nil {
+		p.sch = sch
+	} else if misfit(err) == "" {
+		return err
+	}
+	for _, f := range fields {
+		if _, have, _ := lookUp(p.sch, target, f.Name); have != f.Type {
+			meter.deny(widening{nameIn(target, f.Name), f.Type})
+		}
+	}
+	return nil
+}
+
+func (m *Meter) wasDenied(w widening) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	at, denied := m.denied[w]
+	return denied && m.now()-at < deniedFor.Milliseconds()
+}
+
+func (m *Meter) deny(w widening) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.denied == nil {
+		m.denied = map[widening]int64{}
+	}
+	m.denied[w] = m.now()
+}
+
+// lookUp returns an attribute or a property of a target, or zeros.
+func lookUp(sch *schema.Schema, target, name string) (id uint32, t schema.Type, inferred bool) {
+	if target == bind.ContactsTable {
+		a, _ := sch.Attr(name)
+		return uint32(a.ID), a.Type, a.Inferred
+	}
+	if ev, ok := sch.Event(target); ok {
+		p, _ := ev.Prop(name)
+		return uint32(p.ID), p.Type, p.Inferred
+	}
+	return 0, schema.Type{}, false
+}
+
+// part returns what is stored of a table, or nil.
+func (p *placing) part(t *table) change.Part {
+	if len(t.rows) == 0 {
+		return nil
+	}
+	ev, isEvent := p.sch.Event(t.target)
+	if t.target != bind.ContactsTable && (!isEvent || ev.Object) {
+		reason := p.whyLacking(nameIn(t.target, ""))
+		for _, r := range t.rows {
+			p.note(r, func() string { return "an event is left out: " + reason })
+		}
+		return nil
+	}
+	for name, f := range t.fields {
+		f.id, f.typ, _ = lookUp(p.sch, t.target, name)
+	}
+	var ids change.Strings
+	var values change.Rows
+	for _, r := range t.rows {
+		ids.AppendString(r.Contact)
+		values.Begin()
+		p.put(&values, r)
+	}
+	if !isEvent {
+		return &change.Upsert{IDs: ids, Cols: values.Columns()}
+	}
+	part := &change.Track{Event: ev.ID, IDs: ids, Props: values.Columns(), Times: make([]int64, len(t.rows)), EventIDs: make([]uint64, len(t.rows))}
+	for i, r := range t.rows {
+		part.Times[i], part.EventIDs[i] = r.Time, r.ID
+	}
+	if ev.IDProp != 0 {
+		keyedByProperty(part, ev)
+	}
+	return part
+}
+
+// keyedByProperty gives the events that have the property of their type's ID the id that every other write would give them.
+func keyedByProperty(part *change.Track, ev *schema.EventType) {
+	for k := range part.Props {
+		if c := &part.Props[k]; c.ID == uint32(ev.IDProp) {
+			for i := range part.EventIDs {
+				if v := c.Stored(i); !v.Null() {
+					part.EventIDs[i] = idOf(v)
+				}
+			}
+		}
+	}
+}
+
+// put adds the values of a row that fit.
+func (p *placing) put(values *change.Rows, r *Row) {
+	for k := range r.Cells {
+		c := &r.Cells[k]
+		f := c.field
+		if f.id == 0 {
+			if f.seen.Storable() && c.Kind != CellNull {
+				p.note(r, func() string { return "a value is left out: " + p.whyLacking(nameIn(r.Target, c.Name)) })
+			}
+			continue
+		}
+		v, fits := c.as(f.typ, p.zone)
+		switch {
+		case !fits:
+			p.note(r, func() string {
+				return fmt.Sprintf("the value of %s is left out, because it is no %s; %s gives it another type",
+					phrase.Name(c.Name), f.typ, write.Retype(p.sch, r.Target, c.Name, schema.Widen(f.typ, c.widens(schema.Type{}))))
+			})
+		case !v.Null() || r.Target == bind.ContactsTable && f.id != uint32(schema.AttrCreatedAt):
+			values.Put(f.id, f.typ, change.OpSet, v)
+		}
+	}
+}
+
+func (p *placing) whyLacking(n catalog.SchemaName) string {
+	if p.refused[n] == "" {
+		return misfit(overBudget(n))
+	}
+	return p.refused[n]
+}
+
+// note parks the message of a row. The first reason stands.
+func (p *placing) note(r *Row, reason func() string) {
+	if m := &p.messages[r.Message]; m.Reason == "" {
+		m.Contact, m.Reason = r.Contact, reason()
+	}
+}
