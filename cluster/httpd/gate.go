@@ -43,6 +43,9 @@ func NewGate(cfg Config) *Gate {
 }
 
 func (g *Gate) refuse(w http.ResponseWriter, r *http.Request) {
+	if isOfSource(r.URL.Path) {
+		w.Header().Set("Retry-After", sourceRetryAfter)
+	}
 	if waits := g.whyWaiting(r); waits != nil {
 		fail(w, waits)
 		return

@@ -39,7 +39,7 @@ func guard(cfg Config, next http.Handler) http.Handler {
 		case strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc"):
 			refuseGRPC(w)
 			return
-		case origin == "", cfg.ownOrigin(origin, r):
+		case origin == "", cfg.ownOrigin(origin, r), isOfTracking(r.URL.Path): // sources have origins of their own
 		case !cfg.allowsOrigin(origin):
 			refuse(w, http.StatusForbidden, fmt.Sprintf("pages of %s may not use this server", origin),
 				"send the request without a browser, or name the origin in serve --cors")

@@ -14,6 +14,7 @@ import (
 // caller is who sends a request. It has a session once it has logged in.
 type caller struct {
 	session       *api.Session
+	keyed         bool // it has the key of a source, and so no session
 	failureLogged bool // by the handler, with more than observed knows
 }
 
@@ -35,7 +36,7 @@ func identified(cfg Config, next http.Handler) http.Handler {
 		if refused {
 			body.unreserve(body.buffered) // not only after the wait
 		}
-		if who.session != nil && !refused || r.TLS == nil && !cfg.Remote && len(cfg.Proxies) == 0 {
+		if (who.session != nil || who.keyed) && !refused || r.TLS == nil && !cfg.Remote && len(cfg.Proxies) == 0 {
 			return
 		}
 		listener.ProbationIn(r.Context()).CountRequest()

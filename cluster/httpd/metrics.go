@@ -64,7 +64,7 @@ func newRegistry(svc *api.Service, cfg Config) *prometheus.Registry {
 	}))
 	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "muster_build_info", Help: "1, with the version that runs.",
 		ConstLabels: prometheus.Labels{"version": cfg.Version, "revision": cfg.Revision, "go": runtime.Version()}}, func() float64 { return 1 }))
-	reg.MustRegister(latencies{m}, bases{svc}, triggerMetrics{svc}, backupMetrics{svc}, clusterMetrics{svc}, roomMetrics{svc}, vitalMetrics{svc})
+	reg.MustRegister(latencies{m}, bases{svc}, triggerMetrics{svc}, sourceMetrics{svc}, backupMetrics{svc}, clusterMetrics{svc}, roomMetrics{svc}, vitalMetrics{svc})
 	reg.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return reg
 }

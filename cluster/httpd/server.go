@@ -92,7 +92,7 @@ func New(svc *api.Service, cfg Config) http.Handler {
 	}
 	unrouted.HandleFunc("/", s.nothing)
 	mux.HandleFunc("/", s.loggedIn(unrouted.ServeHTTP))
-	return negotiated(patient(cfg, identified(cfg, s.observed(guard(cfg, withConsole(mux))))))
+	return negotiated(patient(cfg, identified(cfg, s.observed(guard(cfg, s.sharedWithPages(withConsole(mux)))))))
 }
 
 type health struct {

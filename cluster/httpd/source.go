@@ -1,0 +1,132 @@
+package httpd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/listener"
+	"github.com/musterdb/muster/cluster/source"
+	"github.com/musterdb/muster/cluster/source/webhook"
+	"github.com/musterdb/muster/query/diag"
+)
+
+// The routes of sources take a key and no login. Their senders drop a request that is answered with 4xx, and some give up within
+// seconds if Retry-After is short.
+
+// sourceRetryAfter is the Retry-After of every 503 of a source, in seconds.
+const sourceRetryAfter = "30"
+
+const webhookPath = "/v1/sources/"
+
+// taken is the answer of a source.
+type taken struct {
+	Success bool `json:"success"`
+}
+
+func init() {
+	register(route{
+		pattern: "POST " + webhookPath + "{source}", name: "postWebhook", summary: "Store what a provider posts; the password is the source's key",
+		handle: (*server).webhook, public: true, body: anyOf{[]map[string]any{}, map[string]any{}}, answer: taken{},
+	})
+}
+
+// keyOf returns the key in Authorization: the password, else the user, or the token of a Bearer.
+func keyOf(r *http.Request) string {
+	c := credentialsOf(r)
+	return cmp.Or(c.Password, c.User, c.Token)
+}
+
+// sourceContext bounds the wait for the server. It outlasts a sender that leaves, so that a merge which was begun ends.
+func sourceContext(r *http.Request) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(context.WithoutCancel(r.Context()), source.Patience)
+}
+
+// openSource returns the source of a key. If there is none, it has answered.
+func (s *server) openSource(w http.ResponseWriter, r *http.Request, key string, kind catalog.SourceKind) *catalog.Source {
+	ctx, cancel := sourceContext(r)
+	defer cancel()
+	src, err := s.svc.Sources().Open(ctx, key, kind, r.PathValue("source"))
+	switch {
+	case errors.Is(err, source.ErrUnknownKey):
+		w.Header().Set("Www-Authenticate", `Basic realm="Muster"`) // SNS sends its credentials only after this
+		p := ProblemOf(diag.New(diag.Unauthenticated, diag.Span{}, "%v", err).WithHint("send the key that CREATE SOURCE has shown as the user or the password of Basic"))
+		outcomeOf(w).failure = p.failure()
+		writeJSON(w, http.StatusUnauthorized, plainError{p})
+	case err != nil:
+		putOff(w, err)
+	default:
+		callerOf(r).keyed = true
+		listener.ProbationIn(r.Context()).Lift()
+	}
+	return src
+}
+
+// putOff answers a failure of the server. Its words may name bases and nodes, and whoever has a key is a stranger.
+func putOff(w http.ResponseWriter, err error) {
+	w.Header().Set("Retry-After", sourceRetryAfter)
+	outcomeOf(w).failure = ProblemOf(err).failure()
+	p := ProblemOf(diag.New(diag.Unavailable, diag.Span{}, "the source takes nothing now").WithHint("send the request again later; SHOW SOURCES says why"))
+	writeJSON(w, http.StatusServiceUnavailable, plainError{p})
+}
+
+// refuseBody answers a body that could not be read. The source is nil if it is not known yet.
+func (s *server) refuseBody(w http.ResponseWriter, src *catalog.Source, err error) {
+	p := ProblemOf(err)
+	passes := p.status() >= http.StatusInternalServerError || p.status() == http.StatusTooManyRequests
+	switch {
+	case passes && src != nil:
+		s.answerSource(w, src, err)
+	case passes:
+		putOff(w, err)
+	default:
+		if src != nil {
+			s.svc.Sources().Meter(src).Refuse(err)
+		}
+		if p.Code == diag.Limit {
+			writeProblem(w, http.StatusRequestEntityTooLarge, p)
+		} else {
+			fail(w, err)
+		}
+	}
+}
+
+// answerSource answers a request that was read.
+func (s *server) answerSource(w http.ResponseWriter, src *catalog.Source, err error) {
+	if err != nil {
+		s.svc.Sources().Meter(src).Fail(err)
+		putOff(w, err)
+		return
+	}
+	writeJSON(w, http.StatusOK, taken{true})
+}
+
+func (s *server) webhook(w http.ResponseWriter, r *http.Request) {
+	src := s.openSource(w, r, keyOf(r), catalog.Webhook)
+	if src == nil {
+		return
+	}
+	var block source.Block
+	body, err := readBody(w, r, webhook.MaxBodyBytes)
+	if err == nil {
+		block, err = webhook.Read(body, src.Options[source.OptionEnvelope])
+	}
+	if err != nil {
+		s.refuseBody(w, src, err)
+		return
+	}
+	sources := s.svc.Sources()
+	ctx, cancel := sourceContext(r)
+	defer cancel()
+	block.Clock = sources.Now()
+	if err = sources.Admit(src, len(block.Records)+len(block.Parked)); err == nil {
+		err = source.Patiently(ctx, func() error { return sources.WriteRecords(ctx, src, block) })
+	}
+	s.answerSource(w, src, err)
+}
+
+// isOfSource says whether a path is that of a route of sources.
+func isOfSource(path string) bool { return isOfTracking(path) || strings.HasPrefix(path, webhookPath) }

@@ -1,0 +1,139 @@
+package httpd
+
+import (
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/source"
+	"github.com/musterdb/muster/cluster/source/tracking"
+	"github.com/musterdb/muster/query/diag"
+)
+
+// trackingTypes has the type of the message that each path takes; a batch has none. Browsers use the short paths.
+var trackingTypes = map[string]string{
+	"/v1/batch": "", "/v1/import": "", "/v1/b": "",
+	"/v1/identify": "identify", "/v1/track": "track", "/v1/page": "page", "/v1/screen": "screen", "/v1/group": "group", "/v1/alias": "alias",
+	"/v1/i": "identify", "/v1/t": "track", "/v1/p": "page", "/v1/s": "screen", "/v1/g": "group", "/v1/a": "alias",
+}
+
+const projectsPath = "/v1/projects/"
+
+func isOfTracking(path string) bool {
+	_, ok := trackingTypes[path]
+	return ok || strings.HasPrefix(path, projectsPath)
+}
+
+func init() {
+	for _, path := range slices.Sorted(maps.Keys(trackingTypes)) {
+		what := "a batch of messages"
+		if typ := trackingTypes[path]; typ != "" {
+			what = "one message of the type " + typ
+		}
+		register(route{
+			pattern: "POST " + path, name: "tracking" + capital(strings.TrimPrefix(path, "/v1/")), summary: "For tracking SDKs: store " + what,
+			handle: (*server).track, public: true, body: map[string]any{}, answer: taken{},
+		})
+	}
+	register(route{
+		pattern: "GET " + projectsPath + "{key}/settings", name: "trackingSettings", summary: "For tracking SDKs: tell a browser where to send",
+		handle: (*server).trackingSettings, public: true, answer: map[string]any{},
+	})
+}
+
+func allowsPage(src *catalog.Source, origin string) bool {
+	return src.Kind == catalog.Tracking && (&Config{Origins: src.Lists[source.OptionOrigins]}).allowsOrigin(origin)
+}
+
+// sharedWithPages does for the routes of tracking what guard does for the others, by the origins of sources. A preflight has no key, so
+// it passes if any source has the origin. The request itself is refused unless its own source has.
+func (s *server) sharedWithPages(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !isOfTracking(r.URL.Path) {
+			next.ServeHTTP(w, r)
+			return
+		}
+		h, origin := w.Header(), r.Header.Get("Origin")
+		h.Add("Vary", "Origin")
+		preflight := origin != "" && r.Method == http.MethodOptions
+		if origin != "" && s.svc.Sources().Any(r.Context(), func(src *catalog.Source) bool { return allowsPage(src, origin) }) {
+			h.Set("Access-Control-Allow-Origin", origin)
+			h.Set("Access-Control-Expose-Headers", "Retry-After")
+		} else if preflight {
+			fail(w, errOrigin(origin))
+			return
+		}
+		if !preflight {
+			next.ServeHTTP(w, r)
+			return
+		}
+		h.Set("Access-Control-Allow-Methods", "GET, POST")
+		h.Set("Access-Control-Allow-Headers", "Authorization, Content-Type, Content-Encoding, X-Retry-Count, *")
+		h.Set("Access-Control-Max-Age", "7200") // Chromium takes no more
+		w.WriteHeader(http.StatusNoContent)
+	})
+}
+
+func errOrigin(origin string) error {
+	return diag.New(diag.Forbidden, diag.Span{}, "pages of %q may not use this source", cut(origin)).WithHint("name the origin in the source's option origins")
+}
+
+// openTracking is openSource that also refuses the pages of other origins.
+func (s *server) openTracking(w http.ResponseWriter, r *http.Request, key string) *catalog.Source {
+	src := s.openSource(w, r, key, catalog.Tracking)
+	if origin := r.Header.Get("Origin"); src != nil && origin != "" && !allowsPage(src, origin) {
+		w.Header().Del("Access-Control-Allow-Origin")
+		s.svc.Sources().Meter(src).Refuse(errOrigin(origin))
+		fail(w, errOrigin(origin))
+		return nil
+	}
+	return src
+}
+
+// track reads nothing of a body whose key in the header is wrong. Without one there, the key is in the body.
+func (s *server) track(w http.ResponseWriter, r *http.Request) {
+	sources := s.svc.Sources()
+	arrival := sources.Now()
+	var src *catalog.Source
+	if key := keyOf(r); key != "" {
+		if src = s.openTracking(w, r, key); src == nil {
+			return
+		}
+	}
+	var req *tracking.Request
+	body, err := readBody(w, r, tracking.MaxBodyBytes)
+	if err == nil {
+		req, err = tracking.Read(string(body), trackingTypes[r.URL.Path])
+	}
+	if err != nil {
+		s.refuseBody(w, src, err)
+		return
+	}
+	if src == nil {
+		if src = s.openTracking(w, r, req.Key); src == nil {
+			return
+		}
+	}
+	ctx, cancel := sourceContext(r)
+	defer cancel()
+	if err = sources.Admit(src, req.Len()); err == nil {
+		err = tracking.Store(ctx, sources, src, req, arrival)
+	}
+	s.answerSource(w, src, err)
+}
+
+// trackingSettings answers what Segment's SDK for browsers asks before it sends anything.
+func (s *server) trackingSettings(w http.ResponseWriter, r *http.Request) {
+	if s.openTracking(w, r, r.PathValue("key")) == nil {
+		return
+	}
+	protocol := "http"
+	if r.TLS != nil || s.cfg.hasHost(hostName(r.Host)) {
+		protocol = "https"
+	}
+	writeJSON(w, http.StatusOK, object{"integrations": object{
+		"Segment.io": object{"apiKey": r.PathValue("key"), "apiHost": r.Host + "/v1", "protocol": protocol},
+	}})
+}

@@ -1,0 +1,327 @@
+package tracking
+
+import (
+	"cmp"
+	"crypto/rand"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/musterdb/muster/cluster/source"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// batch is what some messages have become. Its three lists by message have the same length.
+type batch struct {
+	messages []source.Parked // those without a Reason are not parked
+	senders  []source.Sender
+	previous []string     // of an alias: the id that it gives up, if that may be a user's
+	rows     []source.Row // without their contacts
+	cells    []source.Cell
+}
+
+// mapper turns the messages of one request into rows.
+type mapper struct {
+	request *Request
+	arrival int64
+	paths   [][]string // of the context, whose values events get
+	shared  tree       // the context of the batch
+	names   names
+	batch
+
+	// Of the message at hand.
+	tree     tree
+	id       string
+	elements []elements
+}
+
+// elements is an array of objects among the properties of an event.
+type elements struct {
+	name string
+	at   int
+}
+
+// usualPaths are what events get of the context without an option. The IP address is not among them: a property cannot be PERSONAL.
+var usualPaths = [][]string{{"campaign"}, {"locale"}, {"page", "path"}, {"device", "type"}}
+
+func newMapper(r *Request, context []string, arrival int64) *mapper {
+	m := &mapper{request: r, arrival: arrival, paths: usualPaths[:len(usualPaths):len(usualPaths)], names: names{}}
+	for _, path := range context {
+		m.paths = append(m.paths, strings.Split(path, "."))
+	}
+	if r.context != "" && (len(r.context) > maxMessageBytes || m.shared.parse(r.context) != nil) {
+		m.shared = nil
+	}
+	return m
+}
+
+// park gives the message at hand a reason to be parked. The first stands.
+func (m *mapper) park(format string, args ...any) {
+	if p := &m.messages[len(m.messages)-1]; p.Reason == "" {
+		p.Reason = fmt.Sprintf(format, args...)
+	}
+}
+
+func (m *mapper) top(key string) int { return m.tree.member(0, key) }
+
+// add maps one message.
+func (m *mapper) add(raw string) {
+	err := m.tree.parse(raw)
+	if err == nil && len(raw) > maxMessageBytes {
+		err = errTooLong
+	}
+	m.id = idOf(m.tree.textAt(m.top("messageId")))
+	sender := source.Sender{User: idOf(m.tree.textAt(m.top("userId"))), Visitor: visitor(m.tree.textAt(m.top("anonymousId")))}
+	m.messages = append(m.messages, source.Parked{Contact: cmp.Or(sender.User, sender.Visitor), Message: raw, Key: m.id})
+	m.senders, m.previous = append(m.senders, source.Sender{}), append(m.previous, "")
+	switch {
+	case err != nil:
+		m.park("the message cannot be read: %v", err)
+	case sender == source.Sender{}:
+		m.park("the message has neither a userId nor an anonymousId")
+	case source.IsVisitor(sender.User):
+		m.park("the userId begins with %s, as only the ids of visitors do", source.VisitorPrefix)
+	case max(len(sender.User), len(sender.Visitor)) > schema.MaxIDBytes:
+		m.park("an id has more than %d bytes", schema.MaxIDBytes)
+	default:
+		m.store(sender)
+	}
+}
+
+func visitor(anonymousID string) string {
+	if idOf(anonymousID) == "" {
+		return ""
+	}
+	return source.VisitorPrefix + anonymousID
+}
+
+// store makes the rows of a message that has a sender.
+func (m *mapper) store(sender source.Sender) {
+	var timely bool
+	sender.Time, timely = m.time()
+	switch typ := cmp.Or(m.tree.textAt(m.top("type")), m.request.typ); strings.ToLower(typ) {
+	case "track":
+		m.event(m.names.of("", m.tree.textAt(m.top("event"))), sender.Time, timely)
+	case "page", "screen":
+		m.event(strings.ToLower(typ), sender.Time, timely, "category", "name")
+	case "identify":
+		m.identify()
+	case "group":
+		m.group()
+	case "alias":
+		sender = m.alias(sender)
+	default:
+		m.park("the type of the message is none of identify, track, page, screen, group and alias")
+	}
+	m.senders[len(m.senders)-1] = sender
+}
+
+// clockSlack is how far a device's clock may seem to be off before its times are corrected. Some SDKs keep the first sentAt through
+// minutes of retries, which would move their events.
+const clockSlack = 5 * time.Minute
+
+// time returns when the message happened. If it has a time that cannot be, that is its arrival, and not timely.
+func (m *mapper) time() (ms int64, timely bool) {
+	stamp, original := m.tree.textAt(m.top("timestamp")), m.tree.textAt(m.top("originalTimestamp"))
+	if stamp == "" && original == "" {
+		return m.arrival, true
+	}
+	ms, ok := instant(cmp.Or(stamp, original))
+	if stamp == "" || original == "" { // a timestamp beside the original one is the caller's own, or corrected already
+		if sent, known := instant(cmp.Or(m.tree.textAt(m.top("sentAt")), m.request.sentAt)); known && max(m.arrival-sent, sent-m.arrival) > clockSlack.Milliseconds() {
+			ms += m.arrival - sent
+		}
+	}
+	if !ok || ms < 0 || ms > m.arrival+schema.MaxAheadOfClock.Milliseconds() {
+		return m.arrival, false
+	}
+	return ms, true
+}
+
+// instant reads ISO 8601. Without an offset it is UTC, as the API has it.
+func instant(text string) (int64, bool) {
+	if len(text) < len("2006-01-02") || text[4] != '-' {
+		return 0, false
+	}
+	if t, err := time.Parse(time.RFC3339Nano, text); err == nil {
+		return t.UnixMilli(), true
+	}
+	ms, err := scalar.ParseInstant(text, calendar.UTC)
+	return ms, err == nil
+}
+
+// row ends a row, whose cells are those from an index on.
+func (m *mapper) row(r source.Row, from int) {
+	r.Cells, r.Message = m.cells[from:len(m.cells):len(m.cells)], len(m.messages)-1
+	for i := range r.Cells {
+		switch name := &r.Cells[i].Name; {
+		case r.Target == bind.ContactsTable && *name == "id",
+			r.Target != bind.ContactsTable && (*name == "time" || *name == "contact" || *name == "event_id"):
+			*name = "own_" + *name
+		}
+	}
+	m.rows = append(m.rows, r)
+}
+
+// event makes an event of the message's properties, its context and some of its own members. Of two cells with one name the later counts.
+func (m *mapper) event(name string, at int64, timely bool, members ...string) {
+	if name == "" || name == bind.ContactsTable {
+		m.park("the event has no name of 1 to %d letters and digits, or is called %s", maxNameBytes, bind.ContactsTable)
+		return
+	}
+	if !timely {
+		m.park("the event has the time of its arrival, because its own is no instant of ISO 8601 between 1970 and tomorrow")
+	}
+	if m.id == "" { // the server's own repetitions need one
+		m.id = rand.Text()
+	}
+	from := len(m.cells)
+	m.context()
+	m.elements = m.elements[:0]
+	m.members(m.tree, m.top("properties"), "", true)
+	for _, key := range members {
+		if i := m.top(key); m.tree.textAt(i) != "" {
+			m.cell(m.tree, i, key, false)
+		}
+	}
+	m.row(source.Row{Target: name, Time: at, ID: scalar.HashKey(m.id)}, from)
+	m.elementEvents(m.rows[len(m.rows)-1])
+}
+
+// context adds the cells of the chosen paths. The message's own context comes before that of its batch.
+func (m *mapper) context() {
+	own := m.top("context")
+	if own == absent && m.shared == nil {
+		return
+	}
+	for _, path := range m.paths {
+		t, at := m.tree, m.tree.follow(own, path)
+		if at == absent && m.shared != nil {
+			t, at = m.shared, m.shared.follow(0, path)
+		}
+		if at == absent {
+			continue
+		}
+		name := ""
+		for _, key := range path {
+			name = m.names.of(name, key)
+		}
+		m.cell(t, at, name, false)
+	}
+}
+
+func (t tree) follow(from int, path []string) int {
+	for _, key := range path {
+		from = t.member(from, key)
+	}
+	return from
+}
+
+// elementEvents makes an event of each element of the arrays of objects that an event had. They get its order_id, and not its total.
+func (m *mapper) elementEvents(parent source.Row) {
+	var order []source.Cell
+	for i := range parent.Cells {
+		if parent.Cells[i].Name == "order_id" {
+			order = parent.Cells[i : i+1]
+		}
+	}
+	made := 0
+	for _, list := range m.elements {
+		name := m.names.of(parent.Target, list.name)
+		for i, index := list.at+1, 0; i < int(m.tree[list.at].end); i, index = int(m.tree[i].end), index+1 {
+			if made++; name == "" || m.tree[i].kind != object || made > maxElements {
+				m.park("elements of %s are left out: they are no objects, more than %d, or the name of their events is too long", list.name, maxElements)
+				continue
+			}
+			from := len(m.cells)
+			m.cells = append(m.cells, order...)
+			m.members(m.tree, i, "", false)
+			m.row(source.Row{Target: name, Time: parent.Time, ID: scalar.HashKey(m.id + "/" + strconv.Itoa(index))}, from)
+		}
+	}
+}
+
+func (m *mapper) identify() {
+	from, traits := len(m.cells), m.top("traits")
+	if traits == absent || int(m.tree[traits].end) == traits+1 && (m.tree[traits].kind == object || m.tree[traits].kind == null) {
+		traits = m.tree.member(m.top("context"), "traits")
+	}
+	m.members(m.tree, traits, "", false)
+	m.row(source.Row{Target: bind.ContactsTable}, from)
+}
+
+func (m *mapper) group() {
+	id := idOf(m.tree.textAt(m.top("groupId")))
+	if id == "" {
+		m.park("the message has no groupId")
+		return
+	}
+	from := len(m.cells)
+	m.members(m.tree, m.top("traits"), "group", false)
+	m.cells = append(m.cells, source.Cell{Name: "group_id", Kind: source.CellText, Text: id})
+	m.row(source.Row{Target: bind.ContactsTable}, from)
+}
+
+// alias returns the link that the message asks for, or no sender.
+func (m *mapper) alias(sender source.Sender) source.Sender {
+	previous := idOf(m.tree.textAt(m.top("previousId")))
+	switch was := cmp.Or(visitor(previous), sender.Visitor); {
+	case sender.User == "" || was == "" || len(was) > schema.MaxIDBytes:
+		m.park("an alias needs a userId and a previousId of at most %d bytes", schema.MaxIDBytes-len(source.VisitorPrefix))
+		return source.Sender{}
+	case was == sender.Visitor, previous == sender.User:
+	default:
+		sender.Visitor, m.previous[len(m.previous)-1] = was, previous
+	}
+	return sender
+}
+
+// members adds the cells of the object at an index, which may be absent or null.
+func (m *mapper) members(t tree, of int, within string, ofEvent bool) {
+	if of == absent || t[of].kind == null || t[of].kind == array && int(t[of].end) == of+1 { // PHP writes [] for {}
+		return
+	}
+	if t[of].kind != object {
+		m.park("the properties or traits are left out, because they are no object")
+		return
+	}
+	for i := of + 1; i < int(t[of].end); i = int(t[i].end) {
+		m.cell(t, i, m.names.of(within, t[i].key), ofEvent)
+	}
+}
+
+var cellKinds = [...]source.CellKind{null: source.CellNull, boolean: source.CellBool, number: source.CellNumber, text: source.CellText}
+
+// cell adds what the value at an index becomes. Arrays of objects have a place only among the properties of an event.
+func (m *mapper) cell(t tree, at int, name string, ofEvent bool) {
+	switch v := &t[at]; {
+	case name == "":
+		m.park("a value is left out, because its key makes no name of 1 to %d letters and digits", maxNameBytes)
+	case v.kind == object:
+		m.members(t, at, name, ofEvent)
+	case v.kind != array:
+		m.cells = append(m.cells, source.Cell{Name: name, Kind: cellKinds[v.kind], Text: v.text})
+	case ofEvent && int(v.end) > at+1 && t[at+1].kind == object:
+		m.elements = append(m.elements, elements{name, at})
+	default:
+		m.set(t, at, name)
+	}
+}
+
+func (m *mapper) set(t tree, at int, name string) {
+	c := source.Cell{Name: name, Kind: source.CellSet}
+	for _, v := range t[at+1 : t[at].end] {
+		if v.kind == object || v.kind == array {
+			m.park("the value of %s is left out, because it is an array that holds objects or arrays", name)
+			return
+		}
+		if v.kind != null {
+			c.Set = append(c.Set, v.text)
+		}
+	}
+	m.cells = append(m.cells, c)
+}

@@ -1,0 +1,110 @@
+// Package webhook owns the bodies that providers post to a source of the kind WEBHOOK: which records they hold, and the envelope of
+// Amazon SNS. It knows nothing of HTTP, and cluster/source does the writing.
+package webhook
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/source"
+	"github.com/musterdb/muster/query/diag"
+)
+
+// Limits of a request. Beyond them it is refused.
+const (
+	MaxBodyBytes = 8 << 20 // unpacked
+	MaxRecords   = 50_000
+)
+
+var errTooMany = diag.New(diag.Limit, diag.Span{}, "a request has at most %d records", MaxRecords).WithHint("send fewer at once")
+
+// Read returns the records of a body: an object, an array of them, or several of these one behind the other. envelope is the source's
+// option of that name.
+func Read(body []byte, envelope string) (source.Block, error) {
+	records, err := recordsOf(bytes.TrimPrefix(body, []byte("\uFEFF")))
+	if err != nil && !errors.Is(err, errTooMany) {
+		err = diag.New(diag.Invalid, diag.Span{}, "the body is no JSON: %s", fault(err)).WithHint("send an object, or an array of objects")
+	}
+	if err != nil || envelope == "" {
+		return source.Block{Records: records}, err
+	}
+	var b source.Block
+	for _, notification := range records {
+		if record, reason := openSNS(notification); reason != "" {
+			b.Parked = append(b.Parked, source.Parked{Reason: reason, Message: string(notification)})
+		} else {
+			b.Records = append(b.Records, record)
+		}
+	}
+	return b, nil
+}
+
+// fault says what is wrong without a byte of the body, since SHOW SOURCES shows it.
+func fault(err error) string {
+	if _, ok := errors.AsType[*json.SyntaxError](err); ok {
+		return "it has a character that cannot stand there, or is nested too deeply"
+	}
+	return "it ends too early"
+}
+
+func recordsOf(body []byte) (records [][]byte, err error) {
+	dec := json.NewDecoder(bytes.NewReader(body))
+	one := func() error {
+		if len(records) == MaxRecords {
+			return errTooMany
+		}
+		var record json.RawMessage
+		err := dec.Decode(&record)
+		records = append(records, record)
+		return err
+	}
+	for rest := bytes.TrimSpace(body); err == nil; rest = bytes.TrimSpace(body[dec.InputOffset():]) {
+		switch {
+		case len(rest) == 0 && dec.InputOffset() > 0:
+			return records, nil
+		case len(rest) == 0:
+			return nil, io.ErrUnexpectedEOF
+		case rest[0] != '[':
+			err = one()
+			continue
+		}
+		for _, err = dec.Token(); err == nil && dec.More(); {
+			err = one()
+		}
+		if err == nil {
+			_, err = dec.Token()
+		}
+	}
+	return nil, err
+}
+
+// openSNS returns the message of a notification with the notification's MessageId, Timestamp and TopicArn among its keys, or why
+// there is none. No URL of a message is ever fetched.
+func openSNS(notification []byte) (record []byte, reason string) {
+	var n struct {
+		Type, Message, Timestamp, TopicArn string
+		MessageID                          string `json:"MessageId"`
+	}
+	if json.Unmarshal(notification, &n) != nil {
+		n.Type = ""
+	}
+	message := bytes.TrimSpace([]byte(n.Message))
+	switch {
+	case n.Type == "SubscriptionConfirmation":
+		return nil, "SNS asks to confirm a subscription; if the TopicArn is yours, open the SubscribeURL"
+	case n.Type == "UnsubscribeConfirmation":
+		return nil, "SNS says that the subscription has ended"
+	case n.Type != "Notification":
+		return nil, "the record is no notification of SNS; switch raw message delivery off"
+	case len(message) == 0 || message[0] != '{' || !json.Valid(message):
+		return nil, "the Message of the notification is no JSON object"
+	}
+	own, _ := json.Marshal(map[string]string{"MessageId": n.MessageID, "Timestamp": n.Timestamp, "TopicArn": n.TopicArn}) // texts cannot fail
+	if members := bytes.TrimSpace(message[1:]); members[0] != '}' {
+		return slices.Concat(own[:len(own)-1], []byte(","), members), ""
+	}
+	return own, ""
+}
