@@ -279,6 +279,7 @@ func (p *Prepared) setSchema(c *change.Schema) error {
 			return err
 		}
 	}
+	p.identify(was)
 	p.steps = append(p.steps, schemaStep{c.To, p.types})
 	return nil
 }
@@ -342,6 +343,9 @@ func (p *Prepared) track(part int, list []*change.Track) error {
 		batches[i] = &tile.Batch{Event: event, Rows: spread(t.rows, c.Codes), Times: c.Times, IDs: c.EventIDs, NearIDs: c.NearIDs}
 		if !dropped {
 			batches[i].Props = p.keptProps(ev, c.Props)
+			if batches[i].IDs, err = eventIDs(ev, c); err != nil {
+				return err
+			}
 		}
 		steps[i] = &trackStep{targets: t, event: event, stamp: c.Stamp, events: len(batches[i].Rows), rejected: late.reasons()}
 		p.steps = append(p.steps, steps[i])

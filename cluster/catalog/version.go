@@ -44,6 +44,8 @@ func (c *Command) NeedsVersion() uint64 {
 	switch {
 	case c.Source != nil, c.Trigger != nil && c.Trigger.Definition != nil && c.Trigger.Definition.Produces():
 		return VersionOfSources
+	case c.Schema != nil && slices.ContainsFunc(c.Schema.Events, hasNewID):
+		return VersionOfSources
 	case c.Schema != nil && c.Schema.HasForms(), c.Options != nil && c.Options.KeepKinds:
 		return VersionOfForms
 	case c.Change != nil && c.Change.Segment != nil && hasNewWords(c.Change.Segment):
@@ -69,6 +71,9 @@ func (c *Command) NeedsVersion() uint64 {
 	}
 	return 2
 }
+
+// hasNewID says whether the ID of an event type was added later, or is event_id.
+func hasNewID(ev schema.EventType) bool { return ev.IDAdded || ev.HasID && ev.IDProp == 0 }
 
 // hasOptions says whether a change needs VersionOfTriggerOptions.
 func (ch *TriggerChange) hasOptions() bool {

@@ -108,8 +108,8 @@ func (n *Node) ChangeSchema(ctx context.Context, name string, edit func(*schema.
 	}
 }
 
-// drops says whether data of the old schema has no place in the new one, or must be kept for a shorter
-// time.
+// drops says whether data of the old schema has no place in the new one, must be kept for a shorter
+// time, or gets other ids.
 func drops(old, next *schema.Schema) bool {
 	if old.Converting() && !next.Converting() {
 		return true
@@ -128,7 +128,7 @@ func drops(old, next *schema.Schema) bool {
 	}
 	for _, e := range old.Events {
 		kept, ok := next.EventByID(e.ID)
-		if !ok || kept.Keep != e.Keep {
+		if !ok || kept.Keep != e.Keep || kept.IDAdded != e.IDAdded {
 			return true
 		}
 		for _, p := range e.Props {

@@ -424,5 +424,8 @@ func checkProps(e *schema.EventType, next schema.PropID) error {
 	if e.IDProp != 0 && !props[e.IDProp] {
 		return fmt.Errorf("the id's property %d is none of its own", e.IDProp)
 	}
+	if p, _ := e.PropByID(e.IDProp); e.IDAdded && (!e.HasID || !p.Type.Identifies()) {
+		return fmt.Errorf("the id's property %d is of type %v", e.IDProp, p.Type)
+	}
 	return nil
 }

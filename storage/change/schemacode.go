@@ -160,11 +160,18 @@ func (d *decoder) conversions(s *schema.Schema) {
 	}
 }
 
+// idAdded stands in the place of the flag HasID, since format 8.
+const idAdded = 2
+
 func (e *encoder) event(v *schema.EventType) {
 	e.uint(uint64(v.ID))
 	e.string(v.Name)
 	e.uint(uint64(v.IDProp))
-	e.bool(v.HasID)
+	if v.IDAdded {
+		e.byte(idAdded)
+	} else {
+		e.bool(v.HasID)
+	}
 	e.int(int64(v.Keep))
 	e.uint(uint64(len(v.Props)))
 	for _, p := range v.Props {
@@ -196,7 +203,8 @@ func (d *decoder) schema() *schema.Schema {
 func (d *decoder) event() schema.EventType {
 	v := schema.EventType{ID: schema.EventID(d.uint32()), Name: d.string(schema.MaxNameBytes)}
 	v.IDProp = schema.PropID(d.uint32())
-	v.HasID = d.bool()
+	id := d.byteBelow(idAdded+1, "flag")
+	v.HasID, v.IDAdded = id != 0, id == idAdded
 	v.Keep = time.Duration(d.int())
 	for n := d.count(schema.MaxProps, "properties"); n > 0 && d.err == nil; n-- {
 		v.Props = append(v.Props, schema.Property{ID: schema.PropID(d.uint32()), Name: d.string(schema.MaxNameBytes), Type: d.typ()})

@@ -64,6 +64,9 @@ func (t Type) Storable() bool {
 	return t.Kind > KindNull && t.Kind < KindDuration && (t.Scale == 0 || t.Kind == KindDecimal && t.Scale <= MaxScale)
 }
 
+// Identifies says whether a property of the type can be the ID of events.
+func (t Type) Identifies() bool { return t.Kind == KindText || t.Kind == KindKey || t.Kind == KindInt }
+
 // Numeric says whether the type takes part in arithmetic with numbers.
 func (t Type) Numeric() bool {
 	return t.Kind == KindInt || t.Kind == KindFloat || t.Kind == KindDecimal
@@ -146,7 +149,7 @@ type EventType struct {
 	ID     EventID
 	Name   string
 	Props  []Property    // in creation order
-	IDProp PropID        // the property named by ID, 0 if the type has no ID
+	IDProp PropID        // the property named by ID; 0 if the type has no ID, or that is event_id
 	HasID  bool          // the type drops an event whose id its contact already holds (ID clause)
 	Keep   time.Duration // retention (KEEP); 0 keeps for ever
 	// Object makes it a type of objects, things that contacts have: an object is an event at time 0 whose first
@@ -154,6 +157,9 @@ type EventType struct {
 	// and a contact has at most MaxObjects of them.
 	Object   bool `json:",omitempty"`
 	TimeForm Form `json:",omitzero"` // of the events' time
+	// IDAdded says that IDProp became the ID when the type existed already. Shards then take each id from the property
+	// themselves, because events that are stored or on their way were made without one.
+	IDAdded bool `json:",omitempty"`
 }
 
 // ObjectID is the name of the first property of a type of objects, a TEXT.
