@@ -31,7 +31,7 @@ type Client struct{ http http.Client }
 func NewClient(g Guard) *Client {
 	return &Client{http.Client{
 		Transport: &http.Transport{
-			DialContext: g.dial, DisableCompression: true, MaxResponseHeaderBytes: maxAnswerBytes,
+			DialContext: g.Dial, DisableCompression: true, MaxResponseHeaderBytes: maxAnswerBytes,
 			TLSHandshakeTimeout: requestTimeout, IdleConnTimeout: time.Minute, MaxIdleConnsPerHost: 16,
 		},
 		CheckRedirect: checkRedirect, Timeout: requestTimeout,

@@ -88,12 +88,17 @@ func (g Guard) CheckURL(text string) error {
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || !validHost(u) {
 		return errors.New("this is not a URL such as https://example.com/hook")
 	}
-	host := canonicalHost(u.Hostname())
+	return g.CheckHost(u.Hostname(), portOf(u))
+}
+
+// CheckHost refuses a host whose text alone shows that it is blocked.
+func (g Guard) CheckHost(host, port string) error {
+	host = canonicalHost(host)
 	if addr, err := netip.ParseAddr(host); err == nil {
-		return g.check(host, portOf(u), addr)
+		return g.check(host, port, addr)
 	}
 	if strings.HasSuffix("."+host, ".localhost") {
-		return g.check(host, portOf(u), netip.IPv6Loopback())
+		return g.check(host, port, netip.IPv6Loopback())
 	}
 	return nil
 }
@@ -112,8 +117,8 @@ func (g Guard) check(host, port string, addrs ...netip.Addr) error {
 	return nil
 }
 
-// dial resolves the host once and connects to the very addresses that it checked, so that a name cannot change in between.
-func (g Guard) dial(ctx context.Context, network, address string) (conn net.Conn, err error) {
+// Dial resolves the host once and connects to the very addresses that it checked, so that a name cannot change in between.
+func (g Guard) Dial(ctx context.Context, network, address string) (conn net.Conn, err error) {
 	if g.resolve == nil {
 		g.resolve = net.DefaultResolver.LookupNetIP
 	}
