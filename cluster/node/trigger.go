@@ -104,6 +104,13 @@ func (d *delivery) stop() {
 // CheckTriggerURL refuses a URL to which this node would not post, as far as its text tells.
 func (n *Node) CheckTriggerURL(url string) error { return n.cfg.TriggerGuard.CheckURL(url) }
 
+// AddressGuard returns what every connection to a receiver or a broker must pass.
+func (n *Node) AddressGuard() webhook.Guard { return n.cfg.TriggerGuard }
+
+// ReadsSources says whether this node is the one to read topics: it leads the catalog, and has done what a start or a restore
+// must do first. It may be out of date at once.
+func (n *Node) ReadsSources() bool { return n.leads(n.meta) && n.delivery.isServing() }
+
 // ChangeTrigger carries out one of the catalog's operations on triggers.
 func (n *Node) ChangeTrigger(ctx context.Context, sch *schema.Schema, op catalog.Op, ch *catalog.TriggerChange) error {
 	if t := n.cat.Trigger(sch.Base, ch.Name); op == catalog.OpResumeTrigger && t != nil && t.Rules().Brake.Given() {

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/broker"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/fields"
 	"github.com/musterdb/muster/cluster/live/trigger"
@@ -41,6 +42,15 @@ func (h triggerHost) Open(ctx context.Context, t *catalog.Trigger) (trigger.Stre
 		return nil, err
 	}
 	return triggerStream{sub, h.n.delivery}, nil
+}
+
+// Producer returns one whose connections pass the guard of addresses.
+func (h triggerHost) Producer(t *catalog.Trigger) (trigger.Producer, error) {
+	topic, err := broker.NewTopic(t.URL, t.Options, t.Secrets)
+	if err != nil {
+		return nil, err
+	}
+	return topic.NewProducer(h.n.AddressGuard()), nil
 }
 
 // triggerStream is a subscription as a trigger.Stream.

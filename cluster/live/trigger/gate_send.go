@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/musterdb/muster/cluster/broker"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/cluster/live/guard"
@@ -267,9 +268,14 @@ func (g *gate) settle(ctx context.Context, part []catalog.Transition, failure er
 func outcomeOf(failure error) guard.Outcome {
 	var network *net.OpError
 	var name *net.DNSError
+	var produced *broker.ProduceError
 	switch status := statusOf(failure); {
 	case failure == nil:
 		return guard.Accepted
+	case errors.As(failure, &produced): // whatever its cause is, other brokers may have taken their records
+		if produced.Unsent {
+			return guard.Refused
+		}
 	case status != 0 && status != http.StatusBadGateway && status != http.StatusGatewayTimeout,
 		errors.As(failure, &network) && network.Op == "dial", errors.As(failure, &name):
 		return guard.Refused

@@ -1,6 +1,6 @@
 // Package trigger owns the delivery of triggers: it reads transitions, posts them in batches, retries, parks what keeps failing,
 // and saves how far it has come. It does not derive transitions, keep state (cluster/catalog) or open connections
-// (cluster/webhook).
+// (cluster/webhook, cluster/broker). To produce a batch to a topic is a request like any other.
 //
 // A trigger with guards has a gate between its stream and its requests (gate*.go), which asks cluster/live/guard what may be sent.
 //
@@ -12,6 +12,7 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/musterdb/muster/cluster/broker"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/cluster/webhook"
@@ -32,6 +33,8 @@ type Host interface {
 	// Fields returns a trigger's attributes of some contacts as JSON objects, nil for each if it sends none. It may answer
 	// ErrTooLarge for several contacts that have more than MaxFieldBytes. The empty id has null for each.
 	Fields(ctx context.Context, t *catalog.Trigger, contacts []string) ([]json.RawMessage, error)
+	// Producer returns one for the topic of a trigger that produces.
+	Producer(t *catalog.Trigger) (Producer, error)
 }
 
 // Ledgers are what the shards of a base keep for the guards of one trigger. The methods are safe for concurrent use.
@@ -49,6 +52,12 @@ type Ledgers interface {
 // Poster makes one attempt to deliver a message.
 type Poster interface {
 	Post(ctx context.Context, m webhook.Message) error
+}
+
+// Producer makes one attempt at a time to append records to a topic. Its errors are those of broker.Producer.
+type Producer interface {
+	Produce(ctx context.Context, records []broker.Record) error
+	Close()
 }
 
 // Stream gives the transitions of one segment to one goroutine.

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/musterdb/muster/cluster/broker"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/engine/incremental/transition"
@@ -52,32 +53,76 @@ func Direction(entered bool) string {
 	return "left"
 }
 
-// message returns the request for some transitions. Its id depends on their keys alone.
-func (s *sender) message(ctx context.Context, from string, transitions []catalog.Transition) (webhook.Message, error) {
+// message is what one request sends: to a URL, or as records to a topic.
+type message struct {
+	post    webhook.Message
+	records []broker.Record
+}
+
+// record is the value of a record as docs/reference/triggers.md describes it.
+type record struct {
+	Base    string `json:"base"`
+	Trigger string `json:"trigger"`
+	Segment string `json:"segment"`
+	bodyTransition
+}
+
+// message returns the request for some transitions.
+func (s *sender) message(ctx context.Context, from string, transitions []catalog.Transition) (*message, error) {
 	b := body{Type: "segment.transitions", Timestamp: calendar.FormatTimestamp(transitions[0].At)}
 	b.Data.Trigger, b.Data.From = s.trigger.Name, from
 	b.Data.Base, b.Data.Segment = s.host.Names(s.trigger)
 	objects, err := s.host.Fields(ctx, s.trigger, s.owners(transitions))
 	if err != nil {
-		return webhook.Message{}, err
+		return nil, err
 	}
-	var keys []byte
 	size := 0
 	for i, tr := range transitions {
 		fields := objects[i]
 		if size += len(fields); size > MaxFieldBytes && len(transitions) > 1 {
-			return webhook.Message{}, ErrTooLarge
+			return nil, ErrTooLarge
 		}
-		keys = append(keys, tr.Key...)
 		out := bodyTransition{Key: tr.Key, Contact: tr.Contact, Transition: Direction(tr.Entered), Initial: tr.Initial, At: calendar.FormatTimestamp(tr.At), Fields: fields}
 		if out.Cause = tr.Cause.String(); out.Cause != "" {
 			out.Due = calendar.FormatTimestamp(tr.Due)
 		}
 		b.Data.Transitions = append(b.Data.Transitions, out)
 	}
-	text, err := json.Marshal(&b)
-	t := s.trigger
-	return webhook.Message{URL: t.URL, Secret: t.Secret, OldSecrets: t.OverlapEnds(), Headers: t.Headers, ID: "msg_" + digest(keys), Body: text}, err
+	if s.trigger.Produces() {
+		return b.asRecords()
+	}
+	return b.asPost(s.trigger)
+}
+
+// asPost returns a message whose id depends on the keys of the transitions alone.
+func (b *body) asPost(t *catalog.Trigger) (*message, error) {
+	var keys []byte
+	for _, tr := range b.Data.Transitions {
+		keys = append(keys, tr.Key...)
+	}
+	text, err := json.Marshal(b)
+	return &message{post: webhook.Message{URL: t.URL, Secret: t.Secret, OldSecrets: t.OverlapEnds(), Headers: t.Headers, ID: "msg_" + digest(keys), Body: text}}, err
+}
+
+// asRecords keys each record by its contact, whose transitions so stay in one partition and in order.
+func (b *body) asRecords() (*message, error) {
+	m := &message{}
+	for _, tr := range b.Data.Transitions {
+		value, err := json.Marshal(record{b.Data.Base, b.Data.Trigger, b.Data.Segment, tr})
+		if err != nil {
+			return nil, err
+		}
+		m.records = append(m.records, broker.Record{Key: []byte(tr.Contact), Value: value})
+	}
+	return m, nil
+}
+
+// attempt sends a message once.
+func (s *sender) attempt(ctx context.Context, m *message) error {
+	if s.producer != nil {
+		return s.producer.Produce(ctx, m.records)
+	}
+	return s.poster.Post(ctx, m.post)
 }
 
 // owners returns whose fields go with each transition. That is nobody where the contact is known to be deleted, since the id may be

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/musterdb/muster/cluster/broker"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/cluster/webhook"
@@ -74,7 +75,8 @@ func (b *batch) rejected(failure error) bool {
 	case http.StatusInternalServerError:
 		return b.resent && !b.probe
 	}
-	return errors.Is(failure, ErrTooLarge)
+	produced, ok := errors.AsType[*broker.ProduceError](failure)
+	return ok && produced.Rejected || errors.Is(failure, ErrTooLarge)
 }
 
 // send delivers or parks a part of a batch. It halves what is rejected, so that only the transitions at fault are parked.
@@ -142,7 +144,7 @@ func (s *sender) post(ctx context.Context, b *batch, part []catalog.Transition) 
 		if err != nil || len(part) == 0 {
 			return nil, nil, err
 		}
-		failure = s.poster.Post(ctx, r.message)
+		failure = s.attempt(ctx, r.message)
 		if err := s.gate.settle(ctx, part, failure); err != nil || failure == nil {
 			return part, nil, err
 		}
@@ -164,15 +166,15 @@ func (s *sender) post(ctx context.Context, b *batch, part []catalog.Transition) 
 // request is transitions with their message, whose fields stay the same from one attempt to the next.
 type request struct {
 	transitions []catalog.Transition
-	message     webhook.Message // without a body until it is made
-	owners      []string        // of the fields in the message
+	message     *message // nil until it is made
+	owners      []string // of the fields in the message
 }
 
 // prepare returns when an attempt may begin. Guards have the last word, and may take transitions out of the request,
 // or find that a contact is deleted.
 func (s *sender) prepare(ctx context.Context, b *batch, r *request) (err error) {
 	for len(r.transitions) > 0 {
-		if r.message.Body == nil {
+		if r.message == nil {
 			r.owners = s.owners(r.transitions)
 			if r.message, err = s.message(ctx, b.from, r.transitions); err != nil {
 				return err

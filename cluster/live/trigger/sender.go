@@ -28,12 +28,13 @@ const (
 // sender delivers one revision of a trigger, from the position that the catalog has.
 type sender struct {
 	*Dispatcher
-	trigger *catalog.Trigger // as it was when the sender began
-	status  *status
-	timers  *timers
-	stream  Stream
-	gate    *gate        // nil for a trigger that never had guards
-	queue   []Transition // read and not yet in a batch
+	trigger  *catalog.Trigger // as it was when the sender began
+	status   *status
+	timers   *timers
+	stream   Stream
+	producer Producer     // nil for a trigger that posts
+	gate     *gate        // nil for a trigger that never had guards
+	queue    []Transition // read and not yet in a batch
 
 	position Position         // all before it is delivered, parked or in the outbox
 	unsaved  catalog.Progress // only what counts under a later revision too
@@ -53,6 +54,12 @@ func (s *sender) run(ctx context.Context) (err error) {
 		st.Delivered, st.Oldest, st.Failing = t.Delivered, 0, false
 		st.forgetBrake(t)
 	})
+	if t.Produces() {
+		if s.producer, err = s.host.Producer(t); err != nil {
+			return err
+		}
+		defer s.producer.Close()
+	}
 	if s.stream, err = s.host.Open(ctx, t); err == nil {
 		defer s.stream.Close()
 		s.position, s.saved, s.savedAt = s.stream.Position(), s.stream.Position(), time.Now()

@@ -160,6 +160,8 @@ func (f *fixture) Post(_ context.Context, m webhook.Message) error {
 	return err
 }
 
+func (*fixture) Producer(*catalog.Trigger) (Producer, error) { return nil, errors.ErrUnsupported }
+
 func (f *fixture) Save(_ context.Context, _ schema.BaseID, p *catalog.Progress) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()

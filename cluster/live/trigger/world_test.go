@@ -203,6 +203,8 @@ func (w *world) Post(ctx context.Context, m webhook.Message) error {
 	})
 }
 
+func (*world) Producer(*catalog.Trigger) (Producer, error) { return nil, errors.ErrUnsupported }
+
 func (w *world) Save(ctx context.Context, _ schema.BaseID, p *catalog.Progress) error {
 	w.mu.Lock()
 	turn := w.turn // a sender saves when it is ended, also out of turn
