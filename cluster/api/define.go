@@ -59,6 +59,9 @@ func (x *execution) alterEvent(ctx context.Context, stmt *ast.AlterEvent) error 
 	if stmt.Retype != nil {
 		return retype(ctx, x, stmt, stmt.Retype.Name, write.RetypeProperty)
 	}
+	if stmt.ID != nil {
+		return editSchema(ctx, x, stmt, write.AlterEvent, "event "+stmt.Name.Name+" drops repeated ids from now on; repeats that are stored stay")
+	}
 	what := "event "
 	if stmt.Object {
 		what = "object "

@@ -148,7 +148,6 @@ func TestDeleteEvents(t *testing.T) {
 		"SELECT count(*), min(amount) FROM buy", "40 | 10",
 		"DELETE FROM buy WHERE contact = 'c1' AND amount = 11", "1 event deleted",
 		"DELETE FROM buy WHERE contact = 'c1' AND amount = 11", "0 events deleted",
-		"DELETE FROM contacts WHERE id = 'c1'", "SYNTAX: DELETE FROM deletes events; contacts are deleted by their ids",
 		"DELETE FROM buy WHERE TRUE", "39 events deleted",
 		"SELECT count(*) FROM buy", "0",
 	)

@@ -207,7 +207,7 @@ func (x *execution) carryOut(ctx context.Context, t *parsed) (err error) {
 		defer x.whileValid(x.query.cancel, x.statementTime())()
 	}
 	x.warn(ctx, t)
-	if err := cmp.Or(unbuilt(t.stmt), x.checkKey(t.stmt)); err != nil {
+	if err := x.checkKey(t.stmt); err != nil {
 		return err
 	}
 	ctx = x.inSeries(ctx, t.stmt)

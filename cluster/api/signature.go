@@ -172,6 +172,8 @@ func questionIn(stmt ast.Stmt) ast.Stmt {
 		return &ast.Count{Where: s.Where}
 	case *ast.Update:
 		return &ast.Count{Where: s.Where}
+	case *ast.DeleteContacts:
+		return &ast.Count{Where: s.Where}
 	case *ast.DeleteEvents:
 		return &ast.Select{Items: []ast.Item{{Star: true}}, From: s.From, Where: s.Where}
 	}

@@ -33,6 +33,9 @@ func (s *Service) newSources() *source.Writer {
 // boundSource checks CREATE SOURCE. It returns the change, and the source that it replaces or nil.
 func (x *execution) boundSource(stmt *ast.CreateSource, sch *schema.Schema, opt bind.Options) (*catalog.SourceChange, *catalog.Source, error) {
 	d, err := source.Define(stmt, sch, opt)
+	if err == nil && d.Kind == catalog.Kafka {
+		err = x.checkTopic(d.URL, d.Options, d.Secrets, stmt.URL, stmt.Settings)
+	}
 	if err != nil {
 		return nil, nil, err
 	}

@@ -1,8 +1,6 @@
 package api
 
 import (
-	"context"
-
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/query/ast"
@@ -53,7 +51,7 @@ func statementTable() []tableRow {
 		conditionalHandler(policy.Base("DELETE FROM", auth.Erase|auth.Read), (*execution).boundDeletion, (*execution).deleteEvents),
 		writeHandler(alter, write.AlterList, withBase((*execution).alterList)),
 		handler[*ast.DeleteContact]{rule: policy.Base("DELETE CONTACT", auth.Erase), run: (*execution).deleteContact},
-		handler[*ast.DeleteContacts]{rule: policy.Base("DELETE FROM", auth.Erase|auth.Read), run: func(_ *execution, _ context.Context, s *ast.DeleteContacts) error { return unbuilt(s) }},
+		conditionalHandler(policy.Base("DELETE FROM", auth.Erase|auth.Read), (*execution).boundContactDeletion, (*execution).deleteContacts),
 		handler[*ast.MergeContact]{rule: policy.Base("MERGE CONTACT", auth.Ingest|auth.Erase), check: checkMerge, run: (*execution).mergeContact},
 
 		// Bases and what their schemas name.

@@ -25,21 +25,21 @@ func (x *execution) boundTrigger(stmt *ast.CreateTrigger, sch *schema.Schema) (*
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := x.node.CheckTriggerURL(t.URL); err != nil {
-		return nil, nil, diag.New(diag.Invalid, stmt.URL.Span(), "%v", err)
+	ch := &catalog.TriggerChange{Name: stmt.Name.Name, Replace: stmt.Replace, Definition: &catalog.TriggerDefinition{
+		Segment: t.Segment, Entered: stmt.Direction != ast.OnlyLeft, Left: stmt.Direction != ast.OnlyEntered,
+		URL: t.URL, Secret: t.Secret, Fields: t.Fields, Batch: t.Batch, Retry: t.Retry,
+	}}
+	if stmt.Produce {
+		err = x.bindTopic(stmt, ch.Definition, x.options(sch))
+	} else {
+		err = x.bindReceiver(stmt, ch.Definition, sch)
 	}
-	headers, err := x.boundHeaders(stmt, sch, t.URL)
-	if err = cmp.Or(checkSecret(t.Secret, stmt.Secret), err); err != nil {
-		return nil, nil, err
-	}
-	guards, err := guard.Bind(stmt, sch)
 	if err != nil {
 		return nil, nil, err
 	}
-	ch := &catalog.TriggerChange{Name: stmt.Name.Name, Replace: stmt.Replace, Definition: &catalog.TriggerDefinition{
-		Segment: t.Segment, Entered: stmt.Direction != ast.OnlyLeft, Left: stmt.Direction != ast.OnlyEntered,
-		URL: t.URL, Secret: t.Secret, Fields: t.Fields, Batch: t.Batch, Retry: t.Retry, Headers: headers, Guards: guards,
-	}}
+	if ch.Definition.Guards, err = guard.Bind(stmt, sch); err != nil {
+		return nil, nil, err
+	}
 	if t.Select != "" {
 		ch.Definition.Select = catalog.NewSelectList(t.Select, t.Needs, sch)
 	}
@@ -51,6 +51,20 @@ func (x *execution) boundTrigger(stmt *ast.CreateTrigger, sch *schema.Schema) (*
 		err = cmp.Or(x.policy(sch).Mask.CheckTrigger(&old.TriggerDefinition), old.Replaceable(ch))
 	}
 	return ch, old, err
+}
+
+// bindReceiver checks where a trigger posts to, and puts the headers into its definition.
+func (x *execution) bindReceiver(stmt *ast.CreateTrigger, d *catalog.TriggerDefinition, sch *schema.Schema) (err error) {
+	if len(stmt.Settings) > 0 {
+		option := stmt.Settings[0].Name
+		return diag.New(diag.Invalid, option.At, "the option %s is for a trigger that produces to Kafka", option.Name).
+			WithHint("a receiver's login goes into the URL or into headers")
+	}
+	if err := x.node.CheckTriggerURL(d.URL); err != nil {
+		return diag.New(diag.Invalid, stmt.URL.Span(), "%v", err)
+	}
+	d.Headers, err = x.boundHeaders(stmt, sch, d.URL)
+	return cmp.Or(checkSecret(d.Secret, stmt.Secret), err)
 }
 
 func (x *execution) createTrigger(ctx context.Context, stmt *ast.CreateTrigger) error {
@@ -67,8 +81,8 @@ func (x *execution) createTrigger(ctx context.Context, stmt *ast.CreateTrigger) 
 		did = "replaced" + headersLost(old, ch.Definition)
 	}
 	switch {
-	case stmt.Secret != nil:
-	case old != nil:
+	case stmt.Secret != nil, stmt.Produce:
+	case old != nil && !old.Produces():
 		ch.Definition.Secret = old.Secret
 	default:
 		ch.Definition.Secret = webhook.NewSecret()
@@ -99,6 +113,10 @@ func (x *execution) boundControl(stmt *ast.ControlTrigger, sch *schema.Schema) (
 	}
 	if err != nil {
 		return nil, nil, err
+	}
+	if stmt.Action == ast.RotateSecret && t.Produces() {
+		return nil, nil, diag.New(diag.Invalid, stmt.Name.At, "the trigger %s produces to a topic, so it has no secret", phrase.Name(t.Name)).
+			WithHint("CREATE OR REPLACE TRIGGER gives it another password")
 	}
 	text, err := write.ResumePosition(stmt, x.options(sch))
 	if err != nil || stmt.From == nil {

@@ -74,7 +74,7 @@ var (
 		"WATCH SEGMENT rich", "WATCH SEGMENT direct", "WATCH SEGMENT adults FROM START WITH (fields = (email))",
 		"CREATE TRIGGER a ON SEGMENT idle POST 'https://example.com/hook' WITH (fields = (email))", "CREATE TRIGGER b ON SEGMENT rich LEFT POST 'https://example.com/hook'",
 		"SHOW PARKED OF TRIGGER mailing", "SHOW HELD OF TRIGGER mailing", "PAUSE TRIGGER mailing", "CREATE OR REPLACE TRIGGER mailing ON SEGMENT idle POST 'https://example.com/hook'",
-		"UPDATE contacts SET country = email WHERE age < 0", "DELETE FROM visit WHERE contact.email = 'x'",
+		"UPDATE contacts SET country = email WHERE age < 0", "DELETE FROM visit WHERE contact.email = 'x'", "DELETE FROM contacts WHERE email = 'x'",
 		"UPSERT CONTACT 'c1' SET salary = salary + 9223372036854775807", "UPDATE contacts SET salary = salary + 9223372036854775807 WHERE TRUE",
 		"ALTER ATTRIBUTE ailments TYPE INT", "RENAME ATTRIBUTE moved TO open", "CREATE OR REPLACE SEGMENT direct AS TRUE",
 	}

@@ -26,6 +26,24 @@ const (
 // meanwhile, each group is read through a pin. A row that the shard rejects stays as it is and is counted. It is
 // not atomic: after an error, or if ctx ends, what Written says is changed, exactly.
 func (n *Node) Rewrite(ctx context.Context, q *plan.Query, sch *schema.Schema, part func(arrow.Record) (*change.Upsert, error)) (Written, error) {
+	return n.rewrite(ctx, q, sch, func(rec arrow.Record) (change.Part, error) {
+		p, err := part(rec)
+		if p == nil {
+			return nil, err
+		}
+		return p, err
+	})
+}
+
+// DeleteContacts is Rewrite for changes that delete the contacts. One that is gone by then is counted as Missing.
+func (n *Node) DeleteContacts(ctx context.Context, q *plan.Query, sch *schema.Schema, part func(arrow.Record) (*change.Delete, error)) (Written, error) {
+	return n.rewrite(ctx, q, sch, func(rec arrow.Record) (change.Part, error) { return part(rec) })
+}
+
+// partMaker makes the change of a batch of a plan's rows; nil changes nothing.
+type partMaker func(arrow.Record) (change.Part, error)
+
+func (n *Node) rewrite(ctx context.Context, q *plan.Query, sch *schema.Schema, part partMaker) (Written, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	r, err := n.begin(ctx, newTask(ctx, opRewrite, q, sch))
@@ -87,7 +105,7 @@ func isCanceled(err error) bool {
 
 // rewriteGroup changes the contacts of one group. It runs on its own goroutine, not on a worker of the pool,
 // because it waits for the log.
-func (n *Node) rewriteGroup(ctx context.Context, r *reading, id groupID, part func(arrow.Record) (*change.Upsert, error)) (total Written, err error) {
+func (n *Node) rewriteGroup(ctx context.Context, r *reading, id groupID, part partMaker) (total Written, err error) {
 	// A write that was begun is waited for, so that what is said to be changed is changed, and nothing else.
 	writing := context.WithoutCancel(ctx)
 	err = r.turn(ctx, id, -1, func(p output) error {
@@ -107,7 +125,7 @@ func (n *Node) rewriteGroup(ctx context.Context, r *reading, id groupID, part fu
 	return total, err
 }
 
-func (n *Node) rewriteBatch(ctx context.Context, id groupID, sch *schema.Schema, rec arrow.Record, part func(arrow.Record) (*change.Upsert, error)) (Written, error) {
+func (n *Node) rewriteBatch(ctx context.Context, id groupID, sch *schema.Schema, rec arrow.Record, part partMaker) (Written, error) {
 	defer rec.Release()
 	p, err := part(rec)
 	if err != nil || p == nil {

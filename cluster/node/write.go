@@ -29,6 +29,9 @@ type Batch struct {
 	Seq      uint64
 	Content  uint64 // a hash of its rows that Write has remembered, for Claim; 0: none
 	Purpose  command.Purpose
+	// Whole makes one command of a group's part if that fits, though it takes longer to commit. The group then has all of the part or
+	// nothing, so the batch can be sent again under a schema that lets other rows in.
+	Whole bool
 }
 
 // Write applies a change to a base and returns when it is durable and applied in all groups that it
@@ -99,7 +102,7 @@ func (n *Node) writeParts(ctx context.Context, groups []groupID, sch *schema.Sch
 		var pieces []*change.Change
 		if part != nil {
 			var err error
-			if pieces, err = cut(part); err != nil {
+			if pieces, err = batch.cut(part); err != nil {
 				return total, err
 			}
 			short = short || change.RowCount(part) < fsm.BulkRows
@@ -137,6 +140,13 @@ func (w *Written) count(o *outcome, rows int) {
 	if w.Add(&o.Result); o.Repeated {
 		w.Repeated += uint64(rows)
 	}
+}
+
+func (b Batch) cut(part *change.Change) ([]*change.Change, error) {
+	if whole := []*change.Change{part}; b.Whole && !tooLong(whole) {
+		return whole, nil
+	}
+	return cut(part)
 }
 
 // part returns the producer of piece i of a batch.

@@ -19,6 +19,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/source/kafka"
 	"github.com/musterdb/muster/cluster/transport/certs"
 )
 
@@ -109,6 +110,7 @@ func (s *Server) startUpkeep() {
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { s.service.Sources().Upkeep(ctx) })
+	running.Go(func() { kafka.Run(ctx, s.node, s.service.Sources()) })
 	s.stopUpkeep = func() {
 		cancel()
 		running.Wait()

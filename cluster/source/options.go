@@ -24,6 +24,7 @@ const (
 	OptionOrigins  = "origins"
 	OptionContext  = "context"
 	OptionEnvelope = "envelope"
+	OptionBegin    = "begin"
 )
 
 const (
@@ -51,7 +52,7 @@ var kinds = [...]catalog.SourceKind{ast.SourceTracking: catalog.Tracking, ast.So
 var optionsOf = map[catalog.SourceKind][]string{
 	catalog.Tracking: {OptionOrigins, optionAnonymous, OptionContext, optionRate, optionAttributes, optionEvents, optionProperties},
 	catalog.Webhook:  {OptionEnvelope, optionRate, optionAttributes, optionProperties},
-	catalog.Kafka:    append([]string{OptionEnvelope, optionAttributes, optionProperties}, ast.BrokerOptions...),
+	catalog.Kafka:    append([]string{OptionEnvelope, OptionBegin, optionAttributes, optionProperties}, ast.BrokerOptions...),
 }
 
 var listOptions = []string{OptionOrigins, OptionContext}
@@ -111,6 +112,8 @@ func checkSetting(kind catalog.SourceKind, s write.Setting) (takes string) {
 		return unless(!slices.ContainsFunc(s.Values, func(path string) bool { return slices.Contains(strings.Split(path, "."), "") }), "paths like 'page.referrer'")
 	case OptionEnvelope:
 		return unless(s.Values[0] == envelopeOf[kind], envelopeOf[kind])
+	case OptionBegin:
+		return unless(s.Values[0] == catalog.FromStart || s.Values[0] == catalog.FromNow, "start or now")
 	case optionAnonymous:
 		d, err := calendar.ParseDuration(s.Values[0])
 		return unless(s.Values[0] == none || err == nil && d.Months == 0 && d.MS >= 1000, "how long a silent visitor is kept, like 30d, or none to store no visitors")

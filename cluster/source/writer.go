@@ -49,6 +49,9 @@ func New(n *node.Node, cfg Config) *Writer {
 	return w
 }
 
+// Logger returns where sources log.
+func (w *Writer) Logger() *slog.Logger { return w.cfg.Logger }
+
 // Now returns the time of the node in ms.
 func (w *Writer) Now() int64 { return w.node.Wall() }
 

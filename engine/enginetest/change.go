@@ -25,6 +25,8 @@ func (b *Base) Change(stmt ast.Stmt, nowMS int64) (int, error) {
 		return b.update(s)
 	case *ast.DeleteEvents:
 		return b.deleteEvents(s)
+	case *ast.DeleteContacts:
+		return b.deleteContacts(s)
 	}
 	return 0, refuse(diag.Invalid, "UPDATE or DELETE FROM is expected")
 }
@@ -63,6 +65,28 @@ func (b *Base) update(s *ast.Update) (int, error) {
 	part.Cols = rows.Columns()
 	res, err := b.apply(&change.Change{Parts: []change.Part{part}}, b.newest)
 	return int(res.Updated), err
+}
+
+func (b *Base) deleteContacts(s *ast.DeleteContacts) (int, error) {
+	q, err := write.DeleteContacts(s, b.schema, bind.Options{Clock: b.newest, Tables: b.tables})
+	if err != nil {
+		return 0, err
+	}
+	r, err := b.reading(q)
+	if err != nil {
+		return 0, err
+	}
+	defer r.end()
+	ids, err := r.matching(b.schema, q)
+	if err != nil {
+		return 0, err
+	}
+	part := &change.Delete{}
+	for _, id := range ids {
+		part.IDs.AppendString(id)
+	}
+	res, err := b.apply(&change.Change{Parts: []change.Part{part}}, b.newest)
+	return int(res.Deleted), err
 }
 
 // deleteEvents applies each part while the shard that it came from is still being read through its pin.

@@ -30,6 +30,8 @@ func (db *DB) Change(stmt ast.Stmt, nowMS int64) (int, error) {
 		return c.update(s)
 	case *ast.DeleteEvents:
 		return c.deleteEvents(s)
+	case *ast.DeleteContacts:
+		return c.deleteContacts(s)
 	}
 	return 0, refuse(diag.Invalid, "UPDATE or DELETE FROM is expected")
 }
@@ -55,10 +57,22 @@ func (c *compiler) update(s *ast.Update) (int, error) {
 	return changed, nil
 }
 
+func (c *compiler) deleteContacts(s *ast.DeleteContacts) (int, error) {
+	found, err := c.match(s.Where, c.contacts(), c.clock)
+	if err != nil {
+		return 0, err
+	}
+	for _, en := range found {
+		delete(c.db.contacts, en.c.id)
+	}
+	c.db.newest = c.clock
+	return len(found), nil
+}
+
 func (c *compiler) deleteEvents(s *ast.DeleteEvents) (int, error) {
 	src, err := c.source(s.From, nil)
 	if err == nil && !src.scope.table {
-		err = diag.New(diag.Invalid, s.From.At, "contacts are deleted one by one: DELETE CONTACT 'c1'")
+		err = diag.New(diag.Invalid, s.From.At, "contacts are no events")
 	}
 	if err != nil {
 		return 0, err

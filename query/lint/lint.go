@@ -85,6 +85,8 @@ func (c *checker) stmt(s ast.Stmt) {
 		c.query(s.Query)
 	case *ast.Update:
 		c.where(ofContacts, s.Where)
+	case *ast.DeleteContacts:
+		c.where(ofContacts, s.Where)
 	case *ast.DeleteEvents:
 		c.where(c.scopeOf(s.From.Name), s.Where)
 	case *ast.CreateAttribute:

@@ -1,6 +1,7 @@
 package write
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -310,6 +311,10 @@ func idProperty(ev *schema.EventType, n *ast.Ident) error {
 	if n == nil {
 		return nil
 	}
+	if n.Name == "event_id" { // which every event has, as a hash
+		ev.HasID = true
+		return nil
+	}
 	p, ok := ev.Prop(n.Name)
 	if !ok {
 		var names []string
@@ -322,7 +327,7 @@ func idProperty(ev *schema.EventType, n *ast.Ident) error {
 		}
 		return e
 	}
-	if k := p.Type.Kind; k != schema.KindText && k != schema.KindKey && k != schema.KindInt {
+	if !p.Type.Identifies() {
 		return diag.New(diag.Type, n.At, "an ID is TEXT, KEY or INT; %s is %s", phrase.Name(p.Name), p.Type)
 	}
 	ev.HasID, ev.IDProp = true, p.ID
@@ -337,7 +342,7 @@ func eventWord(ev *schema.EventType) string {
 	return "event"
 }
 
-// AlterEvent returns the schema with the properties of an event or an object added, or the one dropped.
+// AlterEvent returns the schema with the properties of an event or an object added, the one dropped, or an ID.
 func AlterEvent(s *ast.AlterEvent, sch *schema.Schema) (*schema.Schema, error) {
 	out := edit(sch)
 	ev, ok := out.Event(s.Name.Name)
@@ -347,10 +352,41 @@ func AlterEvent(s *ast.AlterEvent, sch *schema.Schema) (*schema.Schema, error) {
 	if err := kindOf(s.Name, ev, s.Object, "ALTER"); err != nil {
 		return nil, err
 	}
+	if s.ID != nil {
+		return edited(out, addID(ev, s.ID, sch))
+	}
 	if s.Drop == nil {
 		return edited(out, addFields(out, ev, s.Add))
 	}
 	return dropProperty(s, out, ev, sch)
+}
+
+// addID gives an ID to a type that has none, or has that one.
+func addID(ev *schema.EventType, n *ast.Ident, sch *schema.Schema) error {
+	was := *ev
+	if ev.Object {
+		return diag.New(diag.Invalid, n.At, "every object has an id of its own, so its type takes no ID")
+	}
+	ev.IDProp = 0
+	if _, ok := ev.Prop(n.Name); !ok && n.Name != "event_id" {
+		return noField(n.At, ev, n.Name)
+	}
+	if err := idProperty(ev, n); err != nil {
+		return err
+	}
+	if was.HasID && was.IDProp != ev.IDProp {
+		old, _ := was.PropByID(was.IDProp)
+		return diag.New(diag.Invalid, n.At, "%s has the ID %s already", phrase.Name(ev.Name), phrase.Name(cmp.Or(old.Name, "event_id"))).
+			WithHint("create another event with the new ID and load the data into it")
+	}
+	if was.HasID || ev.IDProp == 0 {
+		return nil
+	}
+	ev.IDAdded = true
+	asksForIDs := func(text string) bool { return strings.Contains(text, "event_id") }
+	return unused(ast.Ident{Name: ev.Name, At: n.At}, "event_id of", "changed", users(sch, func(g *schema.Segment) bool {
+		return slices.Contains(g.Events, ev.ID) && (asksForIDs(g.Text) || slices.ContainsFunc(g.Parts, func(p schema.Part) bool { return asksForIDs(p.Text) }))
+	}))
 }
 
 func dropProperty(s *ast.AlterEvent, out *schema.Schema, ev *schema.EventType, sch *schema.Schema) (*schema.Schema, error) {

@@ -312,6 +312,7 @@ func (m *mapper) settleEventID() {
 	switch {
 	case i >= 0 && byName:
 		m.leaveOut("event_id", fmt.Sprintf("for the ID of %s is %s; %s", phrase.Name(ev.Name), phrase.Name(m.out.Props[i].Prop.Name), keep))
+	case byName && ev.HasID && ev.IDProp == 0: // it is the ID
 	case byName && ev.HasID:
 		m.note("event_id stands in for the ID of %s, and only its hash is kept; %s", phrase.Name(ev.Name), keep)
 	case byName:

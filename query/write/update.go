@@ -194,9 +194,8 @@ func inferRow(x plan.Expr) (schema.Type, bool) {
 // are contact and time.
 func DeleteEvents(s *ast.DeleteEvents, sch *schema.Schema, opt bind.Options) (*plan.Query, error) {
 	n := s.From
-	if n.Name == bind.ContactsTable {
-		return nil, diag.New(diag.Invalid, n.At, "DELETE FROM removes events; contacts are deleted one by one").
-			WithHint("write DELETE CONTACT 'id'")
+	if n.Name == bind.ContactsTable { // only in a tree that no text was parsed for
+		return nil, diag.New(diag.Invalid, n.At, "contacts are no events").WithHint("the statement for them is delete_contacts")
 	}
 	ev, ok := sch.Event(n.Name)
 	if !ok {
@@ -214,4 +213,16 @@ func DeleteEvents(s *ast.DeleteEvents, sch *schema.Schema, opt bind.Options) (*p
 		return nil, err
 	}
 	return bind.Rows(n.Name, s.Where, sch, opt)
+}
+
+// DeleteContacts binds DELETE FROM contacts WHERE condition: a query for the ids of the contacts.
+func DeleteContacts(s *ast.DeleteContacts, sch *schema.Schema, opt bind.Options) (*plan.Query, error) {
+	if s.Where == nil {
+		return nil, diag.New(diag.Invalid, s.At, "DELETE FROM contacts without WHERE would delete every contact").
+			WithHint("add WHERE and a condition; WHERE TRUE if all are meant")
+	}
+	if err := bind.CheckParameters(s, opt.Params); err != nil {
+		return nil, err
+	}
+	return bind.Rows(bind.ContactsTable, s.Where, sch, opt)
 }

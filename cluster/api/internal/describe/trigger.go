@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/trigger"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/source"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
@@ -63,7 +64,7 @@ func (x *Statement) showTriggers(ctx context.Context, sch *schema.Schema) error 
 		}
 		rows = append(rows, append([]any{
 			t.Name, t.SegmentName(sch), h.State, int64(st.Delivered), int64(len(t.Parked)), float64(h.Lag.Milliseconds()) / 1000,
-			orNil(h.Error), errorAt, int64(t.Skipped + guards[t.ID].Erased), triggerSends(t), webhook.Origin(t.URL), triggerOptions(t) + triggerGuards(t) + triggerSecrets(t), t.Position,
+			orNil(h.Error), errorAt, int64(t.Skipped + guards[t.ID].Erased), triggerSends(t), triggerReceiver(t), triggerOptions(t) + triggerGuards(t) + triggerSecrets(t), t.Position,
 		}, guardValues(guards[t.ID], unasked == nil)...))
 	}
 	return x.table(append([]column{
@@ -78,6 +79,14 @@ func triggerSends(t *catalog.Trigger) string {
 		return "both"
 	}
 	return trigger.Direction(t.Entered)
+}
+
+// triggerReceiver shows a topic whole, since its URL has no secret.
+func triggerReceiver(t *catalog.Trigger) string {
+	if t.Produces() {
+		return t.URL
+	}
+	return webhook.Origin(t.URL)
 }
 
 // triggerOptions leaves out the secret.
@@ -96,8 +105,11 @@ func triggerOptions(t *catalog.Trigger) string {
 	return "fields = (" + strings.Join(fields, ", ") + "), " + text
 }
 
-// triggerSecrets names the headers without their values, and the end of a rotation.
+// triggerSecrets names the headers and a broker's password without their values, and the end of a rotation.
 func triggerSecrets(t *catalog.Trigger) (text string) {
+	if len(t.Options) > 0 {
+		return ", " + source.ShownOptions(&catalog.Source{SourceDefinition: catalog.SourceDefinition{Options: t.Options, Secrets: t.Secrets}})
+	}
 	if names := slices.Sorted(maps.Keys(t.Headers)); len(names) > 0 {
 		text = ", headers = ('" + strings.Join(names, "' = '…', '") + "' = '…')"
 	}

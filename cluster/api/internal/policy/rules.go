@@ -3,6 +3,8 @@
 package policy
 
 import (
+	"slices"
+
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/write"
@@ -159,8 +161,10 @@ func OfDrop(s *ast.Drop) Rule {
 }
 
 // OfCreateSource returns the rule of CREATE SOURCE. What the source writes, its maker must be allowed to.
-func OfCreateSource(*ast.CreateSource) Rule {
-	return Base("CREATE SOURCE", auth.Define|auth.Ingest).Announce()
+func OfCreateSource(s *ast.CreateSource) Rule {
+	changes := s.Kind == ast.SourceKafka && slices.ContainsFunc(s.Settings, func(o ast.Setting) bool { return o.Name.Name == "envelope" })
+	deletes := changes && s.Into != nil && s.Into.Name == "contacts"
+	return Base("CREATE SOURCE", auth.Define|auth.Ingest|when(deletes, auth.Erase)).Announce()
 }
 
 // OfControlSource returns the rule of a statement about a source that exists.

@@ -1,0 +1,45 @@
+package source
+
+import (
+	"context"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/storage/change"
+)
+
+// DeleteRecords deletes the contacts that the mapping of a source finds in some records, as DELETE CONTACT does. It parks the
+// records in which it finds none.
+func (w *Writer) DeleteRecords(ctx context.Context, src *catalog.Source, b Block) error {
+	stmt, err := copyOf(src)
+	if err != nil {
+		return err
+	}
+	sch, _, err := w.bases(src)
+	if err != nil {
+		return err
+	}
+	records := make([]int, len(b.Records))
+	for i := range records {
+		records[i] = i
+	}
+	m := &mapping{Writer: w, src: src, stmt: stmt, block: &b, sch: sch}
+	d := delivery{under: sch, as: b.As}
+	var ids []string
+	for i, id := range m.contactsOf(ctx, records) {
+		if id != "" {
+			ids = append(ids, id)
+		} else {
+			d.parked = append(d.parked, Parked{Reason: "a row was deleted, and the mapping finds no contact in its key", Message: string(b.Records[i])})
+		}
+	}
+	if len(ids) > 0 {
+		d.parts = []change.Part{deletion(ids...)}
+		if _, err := w.Forget(ctx, sch, ids); err != nil {
+			return err
+		}
+	}
+	if err = w.deliver(ctx, src, d); err == nil {
+		w.Meter(src).Receive(len(b.Records))
+	}
+	return err
+}

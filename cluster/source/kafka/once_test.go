@@ -1,0 +1,128 @@
+package kafka
+
+import (
+	"encoding/json"
+	"fmt"
+	"testing"
+
+	"github.com/musterdb/muster/cluster/backup"
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/clustertest"
+	"github.com/musterdb/muster/cluster/node"
+)
+
+var alone = clustertest.Options{Nodes: 1}
+
+// TestEachRecordOnceThroughDeaths dies just before a write, between the groups of a block, and just after the write. The topic grows
+// after each death, so that a block which is cut anew would be another.
+func TestEachRecordOnceThroughDeaths(t *testing.T) {
+	f := start(t, alone)
+	f.ask("CREATE SOURCE s FROM URL INTO visit")
+	for groups := range spread + 1 {
+		f.produceVisits(200)
+		f.die(0, groups)
+		f.produceVisits(100)
+		stop := f.read(0, nil, nil)
+		f.await("SELECT count(DISTINCT n) FROM visit", fmt.Sprint(f.visits))
+		stop()
+	}
+	f.read(0, nil, nil)
+	f.brokers.ShufflePartitionLeaders()
+	f.produceVisits(100)
+	f.wantVisitsOnce()
+}
+
+func TestSeveralBlocksOfOneRead(t *testing.T) {
+	f := start(t, alone)
+	f.produceVisits(blockRecords + 100)
+	f.ask("CREATE SOURCE s FROM URL INTO visit")
+	f.die(0, 2)
+	f.read(0, nil, nil)
+	f.wantVisitsOnce()
+}
+
+func TestAReplacedLeaderOnlyRepeats(t *testing.T) {
+	f := start(t, alone)
+	f.ask("CREATE SOURCE s FROM URL INTO visit")
+	f.read(0, nil, nil)
+	f.read(0, nil, func() bool { return true })
+	for range 5 {
+		f.produceVisits(100)
+		f.await("SELECT count(DISTINCT n) FROM visit", fmt.Sprint(f.visits))
+	}
+	f.wantVisitsOnce()
+}
+
+func TestTheNextLeaderFinishesTheBlock(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for elections")
+	}
+	f := start(t, clustertest.Options{Nodes: 3})
+	f.ask("CREATE SOURCE s FROM URL INTO visit")
+	f.produceVisits(200)
+	leader := f.Leader("meta")
+	f.die(leader, 2)
+	f.produceVisits(100)
+	f.Kill(leader)
+	for _, i := range f.Running() {
+		f.read(i, nil, nil)
+	}
+	f.await("SELECT count(DISTINCT n) FROM visit", "300")
+	f.wantVisitsOnce()
+}
+
+func TestARestoreGoesOnFromItsBackup(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it writes a backup")
+	}
+	f, location, dir := start(t, clustertest.Options{Nodes: 1, OnDisk: true}), t.TempDir(), t.TempDir()
+	f.ask("CREATE SOURCE s FROM URL INTO visit")
+	f.produceVisits(200)
+	f.die(0, 2)
+	done, err := f.Node(0).BackupToStore(t.Context(), location, false)
+	f.must(err)
+	f.produceVisits(100)
+	stop := f.read(0, nil, nil)
+	f.wantVisitsOnce()
+	stop()
+
+	store, err := backup.Open(t.Context(), location)
+	f.must(err)
+	manifest, err := store.Manifest(t.Context(), done.ID)
+	f.must(err)
+	f.must(node.Restore(t.Context(), store, manifest, dir))
+	f.Cluster = clustertest.Start(t, clustertest.Options{Nodes: 1, Configure: func(_ int, cfg *node.Config) { cfg.Dir, cfg.TriggerGuard = dir, f.guard }})
+	f.read(0, nil, nil)
+	f.wantVisitsOnce()
+}
+
+func TestABlockThatCannotBeRepeatedIsAskedAbout(t *testing.T) {
+	for reason, spoil := range map[string]func(*fixture){
+		"maps them otherwise": func(f *fixture) { f.ask("CREATE OR REPLACE SOURCE s FROM URL INTO visit (*, one = 1)") },
+		"the same records":    func(f *fixture) { f.editOpen(func(a *announcement) { a.Ends[0], a.Ends[1], a.Ends[2] = 1, 1, 1 }) },
+		"too long ago":        func(f *fixture) { f.editOpen(func(a *announcement) { a.Clock -= rememberedFor.Milliseconds() }) },
+	} {
+		t.Run(reason, func(t *testing.T) {
+			f := start(t, alone)
+			f.ask("CREATE SOURCE s FROM URL INTO visit")
+			f.produceVisits(30)
+			f.die(0, 0)
+			spoil(f)
+			f.read(0, nil, nil)
+			f.awaitPause(reason)
+			f.await("SELECT count(*) FROM visit", "0")
+			f.ask("RESUME SOURCE s")
+			f.wantVisitsOnce()
+		})
+	}
+}
+
+func (f *fixture) editOpen(edit func(*announcement)) {
+	src := f.source()
+	p, err := positionOf(src)
+	f.must(err)
+	edit(p.Open)
+	text, err := json.Marshal(p)
+	f.must(err)
+	f.must(f.Node(0).ChangeSource(f.Context(), f.Schema(0, "shop"), catalog.OpAdvanceSource, &catalog.SourceChange{Name: "s", Block: src.Block, Position: text}))
+}

@@ -1,0 +1,161 @@
+package kafka
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/musterdb/muster/cluster/broker"
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/source"
+)
+
+// rememberedFor is for how long the groups surely know which parts of a block they have. They forget a producer after 30 days.
+const rememberedFor = 29 * 24 * time.Hour
+
+// bounds are offsets by partition: see broker.Reader.Bounds.
+type bounds struct{ first, committed, end []int64 }
+
+// findPlace returns when the position has no open block and lies within the topic as that is now.
+func (c *consumer) findPlace(ctx context.Context) (err error) {
+	var b bounds
+	if c.layout, err = c.reader.Locate(ctx); err != nil {
+		return err
+	}
+	if b.first, b.committed, b.end, err = c.reader.Bounds(ctx); err != nil {
+		return err
+	}
+	if err := c.begin(ctx, b); err != nil {
+		return err
+	}
+	c.meter.SetLag(lagOf(c.position.Stored, b.committed), 0)
+	if c.position.Open != nil {
+		if err := c.finishOpen(ctx); err != nil {
+			return err
+		}
+	}
+	if err := c.keepWithin(ctx, b); err != nil {
+		return err
+	}
+	c.meter.SetLag(lagOf(c.position.Stored, b.committed), 0)
+	return nil
+}
+
+// begin gives a new position to a source that is new, was told to begin anew, or finds another topic than it has read.
+func (c *consumer) begin(ctx context.Context, b bounds) error {
+	p, from, id := c.position, c.source.From, c.layout.ID[:]
+	switch {
+	case from != "":
+	case p.Topic != c.reader.Topic():
+		from = c.source.Options[source.OptionBegin]
+	case len(p.Stored) > len(b.first) || !sameID(p.TopicID, id):
+		if err := p.meet(fmt.Sprintf("topic %x", id), "the topic %s is another one than the one that was read: it was made anew, or the brokers are others; "+
+			"RESUME SOURCE reads it from its start, and RESUME SOURCE … FROM NOW from its end", p.Topic); err != nil {
+			return err
+		}
+	default:
+		return nil
+	}
+	fresh := position{Topic: c.reader.Topic(), TopicID: id, Stored: b.first, Seq: p.Seq}
+	if from == catalog.FromNow {
+		fresh.Stored = b.committed
+	}
+	return c.save(ctx, fresh)
+}
+
+// sameID takes the missing id of an old broker for any.
+func sameID(a, b []byte) bool {
+	none := make([]byte, len(a))
+	return bytes.Equal(a, b) || bytes.Equal(a, none) || bytes.Equal(b, none)
+}
+
+// keepWithin adds the partitions that are new, and meets offsets that are gone.
+func (c *consumer) keepWithin(ctx context.Context, b bounds) error {
+	p := c.position
+	p.Stored = slices.Concat(p.Stored, b.first[len(p.Stored):])
+	warned := false
+	for i, at := range p.Stored {
+		var err error
+		switch id := fmt.Sprintf("offset %d %d", i, at); {
+		case at >= b.first[i] && at <= b.end[i]:
+			continue
+		case warned:
+		case at < b.first[i]:
+			err = p.meet(id, "partition %d begins at offset %d, so the records from %d on were removed before they were read; "+
+				"RESUME SOURCE goes on with the oldest records that the partitions have", i, b.first[i], at)
+		default:
+			err = p.meet(id, "partition %d ends at offset %d, though it was read up to %d, so the brokers have lost records; "+
+				"RESUME SOURCE goes on from its end", i, b.end[i], at)
+		}
+		if err != nil {
+			return err
+		}
+		warned, p.Stored[i] = true, min(max(at, b.first[i]), b.end[i])
+	}
+	if slices.Equal(p.Stored, c.position.Stored) {
+		return nil
+	}
+	return c.save(ctx, p)
+}
+
+// finishOpen writes the announced block again. If that cannot be done exactly, the block is given up and its records are read as
+// new ones. Only events without an ID can count twice then, so only for them it is an obstacle.
+func (c *consumer) finishOpen(ctx context.Context) error {
+	sch := c.node.Catalog().BaseByID(c.source.Base)
+	if sch == nil {
+		return errRevised
+	}
+	p := c.position
+	why := "it was begun too long ago to tell which"
+	if c.node.Clock(sch)-p.Open.Clock < rememberedFor.Milliseconds() {
+		b, err := c.readAgain(ctx)
+		if err == nil && c.digestOf(b) == p.Open.Digest {
+			if err := c.write(ctx, b); err != nil {
+				return err
+			}
+			return c.settle(ctx)
+		}
+		if err != nil && !errors.Is(err, broker.ErrOffsetGone) {
+			return err
+		}
+		why = "the topic no longer has the same records there, or the source maps them otherwise"
+	}
+	if ev, ok := sch.Event(c.source.Target); ok && !ev.HasID && !ev.Object {
+		if err := p.meet(fmt.Sprint("block ", p.Seq), "some of the last %d offsets that were read may be stored, and %s; "+
+			"RESUME SOURCE reads them again, so their events may count twice", lagOf(p.Stored, p.Open.Ends), why); err != nil {
+			return err
+		}
+	}
+	p.Open = nil
+	return c.save(ctx, p)
+}
+
+// readAgain returns the records of the open block, partition by partition as they were the first time.
+func (c *consumer) readAgain(ctx context.Context) (*block, error) {
+	ends := c.position.Open.Ends
+	b := &block{ends: ends}
+	for partition, from := range c.position.Stored {
+		asked := slices.Repeat([]int64{-1}, len(ends))
+		for asked[partition] = from; asked[partition] < ends[partition]; {
+			found, err := c.reader.Read(ctx, asked, idleWait)
+			if err != nil {
+				return nil, err
+			}
+			if len(found) == 0 || found[0].Next <= asked[partition] {
+				return nil, fmt.Errorf("partition %d gives nothing at offset %d, which it had before", partition, asked[partition])
+			}
+			for _, r := range found[0].Records {
+				if r.Offset < ends[partition] {
+					b.add(partition, r, c.decoder.decode(r))
+				}
+			}
+			if asked[partition] = found[0].Next; b.records > blockRecords { // they are other records
+				return b, nil
+			}
+		}
+	}
+	return b, nil
+}
