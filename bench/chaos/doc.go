@@ -13,6 +13,8 @@
 //	MUSTER_SOAK_CLUSTER=1h   everything at once for so long, in search of leaks
 //	MUSTER_HANDBOOK=1        the operators' handbook and an upgrade by it, in network namespaces; as root
 //	MUSTER_ALERTS=1          the rules for Prometheus, on the metrics of real faults
+//	MUSTER_KAFKA=1000000     so many events from a real Kafka through MUSTER_KAFKA_KILLS kills, their rate, and a real Debezium
+//	MUSTER_KAFKA_JARS=DIR    the jars of testdata/kafka/pom.xml, in place of asking Maven
 //	MUSTER_SEED=7            the random choices of an earlier run
 //	MUSTER_BINARY=FILE       this binary in place of one built from the tree; also MUSTER_BINARY_NEXT, _PREVIOUS, _BEFORE_ZONES and _SINGLE
 //	MUSTER_BENCH_CLUSTER=N   the measurements, with N contacts
