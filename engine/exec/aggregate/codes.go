@@ -18,8 +18,14 @@ type (
 
 // CountCodes counts the rows of each code.
 func CountCodes[C Code](n []uint64, codes []C, mask []uint64) {
+	if small, ok := inLanes(codes, mask); ok {
+		countInLanes(n, small, mask)
+		return
+	}
 	if mask == nil {
-		countAll(n, codes)
+		for _, c := range codes {
+			n[c]++
+		}
 		return
 	}
 	for w, word := range mask {
@@ -39,42 +45,19 @@ func CountCodes[C Code](n []uint64, codes []C, mask []uint64) {
 	}
 }
 
-// countAll keeps four counters of each code, so that runs of one code do not wait for each other.
-func countAll[C Code](n []uint64, codes []C) {
-	small, ok := any(codes).([]uint8)
-	if !ok || len(codes) < 1024 {
-		for _, c := range codes {
-			n[c]++
-		}
-		return
-	}
-	var four [4][256]uint32
-	i := 0
-	for ; i+4 <= len(small); i += 4 {
-		x := small[i : i+4 : i+4]
-		four[0][x[0]]++
-		four[1][x[1]]++
-		four[2][x[2]]++
-		four[3][x[3]]++
-	}
-	for ; i < len(small); i++ {
-		four[0][small[i]]++
-	}
-	for c := range min(256, len(n)) { // codes are below len(n)
-		n[c] += uint64(four[0][c]) + uint64(four[1][c]) + uint64(four[2][c]) + uint64(four[3][c])
-	}
-}
-
 // Summed is the number of some values and their sum, side by side so that adding one touches one line of the cache.
 type Summed struct {
 	N   uint64
 	Sum int64
 }
 
-// SumCodes counts the rows of each code and adds up base + their values. The caller knows that no sum passes
-// 64 bits.
-func SumCodes[C Code, V Word](sums []Summed, codes []C, values []V, base int64, mask []uint64) {
+// SumCodes counts the rows of each code and adds up base + their values, none of which then has a greater magnitude than most.
+// The caller knows that no sum passes 64 bits.
+func SumCodes[C Code, V Word](sums []Summed, codes []C, values []V, base int64, mask []uint64, most uint64) {
 	values = values[:len(codes)]
+	if small, ok := inLanes(codes, mask); ok && sumInLanes(sums, small, values, base, mask, most) {
+		return
+	}
 	if mask == nil {
 		for i, c := range codes {
 			s := &sums[c]

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"testing"
 
@@ -221,17 +222,39 @@ func TestCodes(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 3))
 	for _, n := range []int{0, 1, 63, 64, 65, 1023, 1024, 1025, 65535, 65536, 65537} {
 		small, large, values := make([]uint8, n), make([]uint16, n), make([]uint16, n)
-		mask := make([]uint64, (n+63)/64)
+		mask, most := make([]uint64, (n+63)/64), make([]uint64, (n+63)/64)
 		for i := range n {
+			if rng.IntN(10) > 0 {
+				most[i>>6] |= 1 << (i & 63)
+			}
 			large[i] = uint16(rng.IntN(200))
 			small[i], values[i] = uint8(large[i]), uint16(rng.Uint32())
 			if rng.IntN(3) > 0 || i < 128 {
 				mask[i>>6] |= 1 << (i & 63)
 			}
 		}
-		for _, mask := range [][]uint64{nil, mask} {
+		for _, mask := range [][]uint64{nil, mask, most} {
 			checkCodes(t, small, values, mask)
 			checkCodes(t, large, values, mask)
+		}
+	}
+}
+
+// TestSumCodesAtTheirBound adds values that all have the greatest magnitude to one code, so that the sums of the lanes reach up to their counts.
+func TestSumCodesAtTheirBound(t *testing.T) {
+	const n = 1 << 16
+	codes, mask := make([]uint8, n), slices.Repeat([]uint64{^uint64(1)}, n/64)
+	for size := range 47 {
+		for _, value := range []int64{1<<size - 1, 1 - 1<<size} {
+			values := slices.Repeat([]int64{value}, n)
+			for i := 0; i < n; i += 64 { // rows that do not count may hold anything
+				codes[i], values[i] = 200, math.MaxInt64
+			}
+			var sums [1]Summed
+			SumCodes(sums[:], codes, values, 0, mask, 1<<size-1)
+			if want := (Summed{n - n/64, (n - n/64) * value}); sums[0] != want {
+				t.Errorf("of %d: %v, want %v", value, sums[0], want)
+			}
 		}
 	}
 }
@@ -257,7 +280,7 @@ func checkCodes[C Code](t *testing.T, codes []C, values []uint16, mask []uint64)
 	}
 	CountCodes(count[:], codes, mask)
 	var sums [256]Summed
-	SumCodes(sums[:], codes, values, base, mask)
+	SumCodes(sums[:], codes, values, base, mask, 1<<16)
 	for c, s := range sums {
 		counted[c], sum[c] = s.N, s.Sum
 	}

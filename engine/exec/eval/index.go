@@ -108,8 +108,10 @@ type indexed struct {
 type chunkIndex struct {
 	*eventindex.Index
 	of    *indexed
-	chunk int   // −1: nothing
-	held  int64 // bytes that count against the budget
+	chunk int // −1: nothing
+	// askedBy is the event type whose rows may ask, since only the contacts that have such events are indexed. 0: any row may.
+	askedBy schema.EventID
+	held    int64 // bytes that count against the budget
 
 	blocks  []numberedBlock
 	numbers map[tile.Block]uint32 // the first of each block
@@ -121,7 +123,6 @@ type chunkIndex struct {
 	pairs         map[[2]int64]int64 // the one word of a key and the next
 	read          []words            // scratch
 	some          []int64
-	ranges        []eventindex.Range
 }
 
 // numberedBlock is a block whose events have the numbers from first on, a multiple of 64.
@@ -320,8 +321,8 @@ func (x *chunkIndex) moveTo(r *Row, number uint32) {
 // indexPiece is the number of events that are indexed at once where each contact is done with in one go. Tests change it.
 var indexPiece = 1 << 21
 
-// eachPiece calls fill, and then f, for as many contacts at a time as have indexPiece events.
-func (x *chunkIndex) eachPiece(w *Worker, chunk int, f func(from, to int) error) error {
+// eachPiece calls fill, and then f, for as many contacts at a time as have indexPiece events. f is told the first of them.
+func (x *chunkIndex) eachPiece(w *Worker, chunk int, f func(from int) error) error {
 	for from := 0; from < len(x.counts); {
 		to, events := from+1, int(x.counts[from])
 		for ; to < len(x.counts) && events+int(x.counts[to]) <= indexPiece; to++ {
@@ -331,7 +332,7 @@ func (x *chunkIndex) eachPiece(w *Worker, chunk int, f func(from, to int) error)
 			if err := x.fill(w, chunk, from, to); err != nil {
 				return err
 			}
-			if err := f(from, to); err != nil {
+			if err := f(from); err != nil {
 				return err
 			}
 		}

@@ -224,13 +224,18 @@ func (p *probe) narrow(b *timeBound, at int64, known bool) {
 	}
 }
 
-// index returns the index of a chunk.
-func (n *related) index(w *Worker, chunk int) (*chunkIndex, error) {
+// index returns the index of a chunk for the rows of an event type, or with 0 for any rows.
+func (n *related) index(w *Worker, chunk int, askedBy schema.EventID) (*chunkIndex, error) {
 	x := w.indexOf(&n.indexed)
 	if x.chunk == chunk {
-		return x, nil
+		if x.askedBy == 0 || x.askedBy == askedBy {
+			return x, nil
+		}
+		askedBy = 0 // so that rows of two types do not take turns
 	}
-	err := x.choose(w, chunk, w.alive(chunk))
+	defer w.Release(w.Mark())
+	x.askedBy = askedBy
+	err := x.choose(w, chunk, w.mayHave(askedBy, chunk))
 	if err == nil {
 		err = x.fill(w, chunk, 0, len(x.counts))
 	}
@@ -240,6 +245,22 @@ func (n *related) index(w *Worker, chunk int) (*chunkIndex, error) {
 	}
 	x.chunk = chunk
 	return x, nil
+}
+
+// mayHave returns contacts of a chunk among which are all that have an event of a type; all contacts if the type is 0.
+func (w *Worker) mayHave(event schema.EventID, chunk int) []uint64 {
+	alive := w.alive(chunk)
+	if event == 0 {
+		return alive
+	}
+	t := w.view.Tile(event, chunk)
+	if t == nil || t.Life() == nil {
+		return alive
+	}
+	some := w.RowBits()
+	setByLife(w, t.Life(), 0, alive, w.view.ChunkLen(chunk), some)
+	kernel.And(some[:len(alive)], alive)
+	return some[:len(alive)]
 }
 
 // each calls f with the result of some events of a block.
@@ -390,7 +411,7 @@ func (x *chunkIndex) valueCoder() *eventindex.Coder {
 
 // read makes an aggregate an input.
 func (n *related) read(w *Worker, s *Source, rows []uint64) (*vector.Vector, error) {
-	x, err := n.index(w, s.chunk)
+	x, err := n.index(w, s.chunk, s.event)
 	if err != nil {
 		return nil, err
 	}
@@ -427,7 +448,7 @@ func (n *relatedNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	if clear(out); !kernel.Any(alive) {
 		return nil
 	}
-	x, err := n.index(w, s.chunk)
+	x, err := n.index(w, s.chunk, s.event)
 	if err != nil {
 		return err
 	}
@@ -441,7 +462,7 @@ func (n *relatedNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 // Related answers for one event.
 func (r *Row) Related(of *plan.Related) (scalar.Value, error) {
 	n := r.w.prog.relations[of]
-	x, err := n.index(r.w, r.chunk)
+	x, err := n.index(r.w, r.chunk, 0)
 	if err != nil {
 		return scalar.Value{}, err
 	}

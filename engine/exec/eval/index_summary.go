@@ -88,10 +88,11 @@ func (c *compiler) summaryInputs(m *summary, e *vector.Expr) (err error) {
 type bundles struct {
 	*chunkIndex
 	chunk    int
-	contacts []uint16 // of each of ranges
+	bounds   []uint32 // bundle i is the entries from bounds[i] up to bounds[i+1]
+	contacts []uint16 // of each bundle
 }
 
-// bundleBatch is the number of bundles from which on no further contact is added to those that are evaluated together.
+// bundleBatch is the number of events from which on no further contact is added to those that are evaluated together.
 const bundleBatch = 4096
 
 // each calls f with the bundles of some contacts of a chunk, a batch at a time. What f takes of the worker's stack is released.
@@ -100,15 +101,14 @@ func (m *summary) each(w *Worker, x *chunkIndex, chunk int, contacts []uint64, f
 		return err
 	}
 	b := &bundles{chunkIndex: x, chunk: chunk}
-	return x.eachPiece(w, chunk, func(from, to int) (err error) {
-		for row, mark := from, w.Mark(); row < to && err == nil; w.Release(mark) {
-			x.ranges, b.contacts = x.ranges[:0], b.contacts[:0]
-			for ; row < to && len(x.ranges) < bundleBatch; row++ {
-				for x.ranges = x.AppendBundles(x.ranges, x.Run(row-from)); len(b.contacts) < len(x.ranges); {
-					b.contacts = append(b.contacts, uint16(row))
-				}
+	return x.eachPiece(w, chunk, func(from int) (err error) {
+		for next, mark := uint32(0), w.Mark(); int(next) < len(x.Entries) && err == nil; w.Release(mark) {
+			b.bounds = x.Bundles(b.bounds, next, bundleBatch)
+			b.contacts = b.contacts[:0]
+			for _, first := range b.bounds[:len(b.bounds)-1] {
+				b.contacts = append(b.contacts, uint16(from)+x.Contacts[first])
 			}
-			if err = w.Err(); err == nil && len(x.ranges) > 0 {
+			if next, err = b.bounds[b.len()], w.Err(); err == nil {
 				err = f(b)
 			}
 		}
@@ -116,13 +116,23 @@ func (m *summary) each(w *Worker, x *chunkIndex, chunk int, contacts []uint64, f
 	})
 }
 
-func (b *bundles) key(i int) int64 { return b.Entries[b.ranges[i].Lo].Key }
+func (b *bundles) len() int { return len(b.contacts) }
+
+func (b *bundles) key(i int) int64 { return b.Entries[b.bounds[i]].Key }
 
 func (b *bundles) total(t bundleTotal, i int) (eventindex.Result, error) {
+	r := eventindex.Range{Lo: b.bounds[i], Hi: b.bounds[i+1]}
 	if t.column < 0 {
-		return eventindex.Count(b.ranges[i].Len()), nil
+		return eventindex.Count(r.Len()), nil
 	}
-	return b.Columns[t.column].Of(t.Agg, b.ranges[i])
+	return b.columnOf(t).Of(t.Agg, r)
+}
+
+func (b *bundles) columnOf(t bundleTotal) *eventindex.Column {
+	if t.column < 0 {
+		return nil
+	}
+	return &b.Columns[t.column]
 }
 
 func (b *bundles) coderOf(t bundleTotal) *eventindex.Coder {
@@ -137,34 +147,30 @@ func (m *summary) values(w *Worker, b *bundles) *vector.Vector {
 	if m.expr == nil {
 		return nil
 	}
-	all := w.Words(len(b.ranges))
-	kernel.Fill(all, len(b.ranges))
+	all := w.Words(b.len())
+	kernel.Fill(all, b.len())
 	inputs := make([]*vector.Vector, len(m.inputs))
 	for k := range inputs {
 		if inputs[k] = m.input(w, b, k, all); inputs[k] == nil {
 			return nil
 		}
 	}
-	return m.expr.Eval(w.ctx, &w.Scratch, inputs, len(b.ranges), all)
+	return m.expr.Eval(w.ctx, &w.Scratch, inputs, b.len(), all)
 }
 
 func (m *summary) input(w *Worker, b *bundles, k int, all []uint64) *vector.Vector {
 	switch x := m.expr.Inputs[k].(type) {
 	case *plan.GroupRef:
-		keys := vector.Buffer[int64](&w.Scratch, len(b.ranges))
+		keys := vector.Buffer[int64](&w.Scratch, b.len())
 		for i := range keys {
 			keys[i] = b.key(i)
 		}
 		return b.keys[0].Vector(&w.Scratch, keys, all)
 	case *plan.TotalRef:
 		t := m.totals[x.Index]
-		out := eventindex.NewResults(&w.Scratch, t.Agg, len(b.ranges))
-		for i := range b.ranges {
-			r, err := b.total(t, i)
-			if err != nil {
-				return nil
-			}
-			out.Set(i, r)
+		out := eventindex.NewResults(&w.Scratch, t.Agg, b.len())
+		if out.SetAll(&w.Scratch, b.columnOf(t), t.Agg, b.bounds) != nil {
+			return nil
 		}
 		return out.Vector(&w.Scratch, b.coderOf(t))
 	}
@@ -177,8 +183,8 @@ func (m *summary) input(w *Worker, b *bundles, k int, all []uint64) *vector.Vect
 
 // holding returns the bundles of which the expression is true, or all if there is none.
 func (m *summary) holding(w *Worker, b *bundles) ([]uint64, error) {
-	out := w.Words(len(b.ranges))
-	if kernel.Fill(out, len(b.ranges)); m.scalar == nil {
+	out := w.Words(b.len())
+	if kernel.Fill(out, b.len()); m.scalar == nil {
 		return out, nil
 	}
 	v := m.values(w, b)
@@ -188,13 +194,13 @@ func (m *summary) holding(w *Worker, b *bundles) ([]uint64, error) {
 	case v.Kind == schema.KindNull:
 		return v.Valid, nil
 	}
-	return w.Both(len(b.ranges), w.Both(len(b.ranges), out, v.Bits()), v.Valid), nil
+	return w.Both(b.len(), w.Both(b.len(), out, v.Bits()), v.Valid), nil
 }
 
 func (m *summary) holdingOneByOne(w *Worker, b *bundles, out []uint64) error {
 	contact := &Row{w: w, chunk: b.chunk}
 	row := &scalar.SummaryRow{Row: contact, Totals: make([]scalar.Value, len(m.totals))}
-	for i := range b.ranges {
+	for i := range b.len() {
 		contact.row, row.Key = int(b.contacts[i]), scalar.Of(b.keys[0].Value(b.key(i)))
 		for k, t := range m.totals {
 			r, err := b.total(t, i)
@@ -265,7 +271,7 @@ func (n *leadsNode) find(w *Worker, x *chunkIndex, chunk int) error {
 		}
 		holding, err := n.holding(w, b)
 		for i := range scan.RowsOf(holding) {
-			number := b.Entries[b.ranges[i].Lo].Ref
+			number := b.Entries[b.bounds[i]].Ref
 			leading[number>>6] |= 1 << (number & 63)
 		}
 		return err

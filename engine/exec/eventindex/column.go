@@ -2,6 +2,7 @@ package eventindex
 
 import (
 	"errors"
+	"math"
 	"slices"
 
 	"github.com/musterdb/muster/engine/exec/vector"
@@ -261,6 +262,59 @@ func (out *Results) Set(i int, r Result) {
 	}
 	sum, fits := r.sum.Int64()
 	out.words[i], out.tooLarge = sum, out.tooLarge || !fits
+}
+
+// SetAll sets all results to the aggregates of ranges that follow each other, as Index.Bundles gives them. Without a column it
+// counts the entries.
+func (out *Results) SetAll(s *vector.Scratch, c *Column, a *plan.Agg, bounds []uint32) error {
+	if c == nil {
+		for i := range out.words {
+			out.words[i] = int64(bounds[i+1] - bounds[i])
+		}
+		kernel.Fill(out.valid, len(out.words))
+		return nil
+	}
+	if out.form >= asSum && out.setSums(s, c, bounds) {
+		return nil
+	}
+	for i := range out.words {
+		r, err := c.Of(a, Range{bounds[i], bounds[i+1]})
+		if err != nil {
+			return err
+		}
+		out.Set(i, r)
+	}
+	return nil
+}
+
+// setSums finds sums as differences of running sums, which takes no branch for each range. It returns false if 64 bits may not suffice.
+func (out *Results) setSums(s *vector.Scratch, c *Column, bounds []uint32) bool {
+	defer s.Release(s.Mark())
+	from, to := bounds[0], bounds[len(bounds)-1]
+	if to-from > kernel.Rows { // the scratch is for no more
+		return false
+	}
+	words, nulls := c.words[from:to], c.nulls[from:to]
+	sums, counts := vector.Buffer[int64](s, len(words)+1), vector.Buffer[uint32](s, len(words)+1)
+	sum, count, magnitudes := int64(0), uint32(0), int64(0)
+	for i, word := range words {
+		known := int64(kernel.Bit(!nulls[i]))
+		sums[i], counts[i], word = sum, count, word&-known
+		sum, count, magnitudes = sum+word, count+uint32(known), magnitudes|(word^word>>63)
+	}
+	if sums[len(words)], counts[len(words)] = sum, count; magnitudes >= math.MaxInt64/kernel.Rows {
+		return false
+	}
+	for i := range out.words {
+		lo, hi := bounds[i]-from, bounds[i+1]-from
+		n := counts[hi] - counts[lo]
+		out.words[i] = sums[hi] - sums[lo]
+		out.valid[i>>6] |= kernel.Bit(n > 0) << (i & 63)
+		if out.form == asMean {
+			out.counts[i] = int64(n)
+		}
+	}
+	return true
 }
 
 var integers = NewCoder(schema.Type{Kind: schema.KindInt})

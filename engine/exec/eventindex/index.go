@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"unsafe"
+
+	"github.com/musterdb/muster/storage/kernel"
 )
 
 // Entry is one event.
@@ -28,9 +30,12 @@ func (r Range) Len() int { return int(r.Hi - r.Lo) }
 type Index struct {
 	Entries []Entry
 	Columns []Column
-	runs    []Range // by contact. There may be unused entries between them
-	words   []int64 // scratch of Sort
-	nulls   []bool
+	// Contacts has the contact of each entry. The loops that run along it have no branch for each contact, which could not be predicted.
+	Contacts []uint16
+	runs     []Range // by contact. Until Sort there may be unused entries between them
+	added    int
+	words    []int64 // scratch of Sort
+	nulls    []bool
 }
 
 var indexes = sync.Pool{New: func() any { return new(Index) }}
@@ -53,7 +58,7 @@ func (x *Index) Close() {
 
 // Bytes returns the memory of an index of so many events, columns and contacts.
 func Bytes(events, columns, contacts int) int64 {
-	return int64(events)*(int64(unsafe.Sizeof(Entry{}))+9*int64(columns)) + 8*int64(contacts)
+	return int64(events)*(int64(unsafe.Sizeof(Entry{}))+2+9*int64(columns)) + 8*int64(contacts)
 }
 
 // Reset empties the index, and makes room for at most counts[i] events of contact i. It has a column for each coder.
@@ -65,6 +70,7 @@ func (x *Index) Reset(counts []uint32, coders []*Coder) {
 		total += n
 	}
 	x.Entries, x.Columns = sized(x.Entries, int(total)), sized(x.Columns, len(coders))
+	x.Contacts, x.added = sized(x.Contacts, int(total)), 0
 	for i := range x.Columns {
 		c := &x.Columns[i]
 		*c = Column{Coder: coders[i], words: sized(c.words, int(total)), nulls: sized(c.nulls, int(total))}
@@ -82,7 +88,8 @@ func sized[T any](x []T, n int) []T {
 func (x *Index) Add(contact int, key, time int64, ref uint32) uint32 {
 	place := x.runs[contact].Hi
 	x.runs[contact].Hi++
-	x.Entries[place] = Entry{key, time, ref, place}
+	x.Entries[place], x.Contacts[place] = Entry{key, time, ref, place}, uint16(contact)
+	x.added++
 	return place
 }
 
@@ -91,27 +98,52 @@ const fewEntries = 32
 
 // Sort puts the events of each contact in order.
 func (x *Index) Sort() {
-	for _, run := range x.runs {
-		if run.Len() > 1 && sortEntries(x.Entries[run.Lo:run.Hi]) {
+	if x.added < len(x.Entries) {
+		x.closeGaps()
+	}
+	entries, contacts := x.Entries, x.Contacts[:len(x.Entries)]
+	for i := 1; i < len(entries); i++ {
+		e, last := &entries[i], &entries[i-1]
+		early := kernel.Bit(e.Key < last.Key) | kernel.Bit(e.Key == last.Key)&kernel.Bit(e.Time < last.Time)
+		if early&kernel.Bit(contacts[i] == contacts[i-1]) != 0 {
+			run := x.runs[contacts[i]]
+			sortEntries(entries[run.Lo:run.Hi])
 			x.follow(run)
+			i = int(run.Hi)
 		}
 	}
 }
 
-// sortEntries returns false if none has moved. They were added in the order of Ref.
-func sortEntries(entries []Entry) (moved bool) {
+// closeGaps moves the runs together.
+func (x *Index) closeGaps() {
+	to := uint32(0)
+	for contact, run := range x.runs {
+		x.runs[contact] = Range{to, to + uint32(run.Len())}
+		for from := run.Lo; from < run.Hi; from, to = from+1, to+1 {
+			x.Entries[to], x.Contacts[to] = x.Entries[from], uint16(contact)
+			x.Entries[to].from = to
+			for i := range x.Columns {
+				word, null := x.Columns[i].At(from)
+				x.Columns[i].Set(to, word, null)
+			}
+		}
+	}
+	x.Entries, x.Contacts = x.Entries[:to], x.Contacts[:to]
+}
+
+// sortEntries sorts entries that were added in the order of Ref.
+func sortEntries(entries []Entry) {
 	if len(entries) > fewEntries {
 		slices.SortFunc(entries, compareEntries)
-		return true
+		return
 	}
 	for i := 1; i < len(entries); i++ {
 		e, k := entries[i], i
 		for ; k > 0 && e.before(entries[k-1].Key, entries[k-1].Time); k-- {
 			entries[k] = entries[k-1]
 		}
-		entries[k], moved = e, moved || k < i
+		entries[k] = e
 	}
-	return moved
 }
 
 func compareEntries(a, b Entry) int {
@@ -131,7 +163,10 @@ func (x *Index) follow(run Range) {
 	for i := range x.Columns {
 		c := &x.Columns[i]
 		words, nulls := c.words[run.Lo:run.Hi], c.nulls[run.Lo:run.Hi]
-		x.words, x.nulls = append(x.words[:0], words...), append(x.nulls[:0], nulls...)
+		x.words, x.nulls = sized(x.words, len(words)), sized(x.nulls, len(words))
+		for k := range words { // most runs are too short for copy to pay
+			x.words[k], x.nulls[k] = words[k], nulls[k]
+		}
 		for k, e := range x.Entries[run.Lo:run.Hi] {
 			words[k], nulls[k] = x.words[e.from-run.Lo], x.nulls[e.from-run.Lo]
 		}
@@ -162,14 +197,17 @@ func (x *Index) first(r Range, key, time int64) uint32 {
 	return r.Lo
 }
 
-// AppendBundles appends the ranges of a run in which the key is the same.
-func (x *Index) AppendBundles(dst []Range, run Range) []Range {
-	for lo := run.Lo; lo < run.Hi; {
-		hi := lo + 1
-		for hi < run.Hi && x.Entries[hi].Key == x.Entries[lo].Key {
-			hi++
-		}
-		dst, lo = append(dst, Range{lo, hi}), hi
+// Bundles divides entries from the first of a contact on into the ranges of one contact and one key. It takes about so many
+// entries, and whole contacts. Range i of the result is from element i up to element i+1.
+func (x *Index) Bundles(dst []uint32, from uint32, about int) []uint32 {
+	to := x.runs[x.Contacts[min(int(from)+about, len(x.Entries))-1]].Hi
+	entries, contacts := x.Entries[from:to], x.Contacts[from:to]
+	dst = sized(dst, len(entries)+1)
+	n := uint64(1)
+	for i := 1; i < len(entries); i++ {
+		dst[n] = from + uint32(i)
+		n += kernel.Bit(contacts[i] != contacts[i-1]) | kernel.Bit(entries[i].Key != entries[i-1].Key)
 	}
-	return dst
+	dst[0], dst[n] = from, to
+	return dst[:n+1]
 }

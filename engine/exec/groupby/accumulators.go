@@ -177,13 +177,13 @@ func (l *sumAccumulator) add(s *eval.Source, st *strip, n int) error {
 	mask := l.known(s, st)
 	switch v := l.v; v.Width() {
 	case 1:
-		sumStrip(l.sums, st, v.U8(), v.Base(), mask)
+		sumStrip(l, st, v.U8(), v.Base(), mask)
 	case 2:
-		sumStrip(l.sums, st, v.U16(), v.Base(), mask)
+		sumStrip(l, st, v.U16(), v.Base(), mask)
 	case 4:
-		sumStrip(l.sums, st, v.U32(), v.Base(), mask)
+		sumStrip(l, st, v.U32(), v.Base(), mask)
 	default:
-		sumStrip(l.sums, st, l.words, 0, mask)
+		sumStrip(l, st, l.words, 0, mask)
 	}
 	if l.d.counter == l && l.v.Valid != nil {
 		null := *st
@@ -217,12 +217,13 @@ func (l *sumAccumulator) admit(n int) error {
 	return nil
 }
 
-func sumStrip[V aggregate.Word](sums []aggregate.Summed, st *strip, values []V, base int64, mask []uint64) {
+func sumStrip[V aggregate.Word](l *sumAccumulator, st *strip, values []V, base int64, mask []uint64) {
+	sums := l.sums
 	switch {
 	case st.u8 != nil:
-		aggregate.SumCodes(sums[st.off:], st.u8, values, base, mask)
+		aggregate.SumCodes(sums[st.off:], st.u8, values, base, mask, l.most)
 	case st.u16 != nil:
-		aggregate.SumCodes(sums[st.off:], st.u16, values, base, mask)
+		aggregate.SumCodes(sums[st.off:], st.u16, values, base, mask, l.most)
 	default:
 		n, sum := aggregate.Sum(values, base, mask)
 		sums[st.off].N += n

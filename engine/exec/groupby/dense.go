@@ -24,8 +24,8 @@ type dense struct {
 
 	missing []int // scratch: codes whose slots are to be found
 	one     [1]strip
-	slotted *strip // the strip whose rows are in selection, and their slots in the grouper's
-	listed  selection
+	slotted *strip // the strip whose rows are listed, with their slots in the grouper's
+	listed  []uint32
 }
 
 // axis is a coder's part in the combined code.
@@ -147,24 +147,35 @@ func (d *dense) add(s *eval.Source, rows []uint64) error {
 			countRegions(&w.Stack, d.rows, masks, rows, s.Len())
 		})
 	}
+	if d.g.prog.sets != nil {
+		return d.addSets(s, rows)
+	}
+	strips, err := d.stripsOf(s, rows)
+	if err != nil {
+		return err
+	}
+	d.begin(s, strips)
+	for _, l := range d.accumulators { // one after the other, so that the values of each are still in the processor's cache
+		mark := w.Mark()
+		if err = l.begin(s, rows); err == nil {
+			err = d.addStrips(l, s, strips)
+		}
+		l.end()
+		if w.Release(mark); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// addSets groups the rows of a source by the sets that they are in. The values of the totals are read once for all sets.
+func (d *dense) addSets(s *eval.Source, rows []uint64) (err error) {
 	for _, l := range d.accumulators {
 		defer l.end()
 		if err := l.begin(s, rows); err != nil {
 			return err
 		}
 	}
-	if d.g.prog.sets != nil {
-		return d.addSets(s, rows)
-	}
-	strips, err := d.stripsOf(s, rows)
-	for i := 0; i < len(strips) && err == nil; i++ {
-		err = d.addStrip(s, &strips[i])
-	}
-	return err
-}
-
-// addSets groups the rows of a source by the sets that they are in.
-func (d *dense) addSets(s *eval.Source, rows []uint64) (err error) {
 	var others []uint16
 	if len(d.axes) > 1 {
 		if others, err = d.combine(s, rows); err != nil {
@@ -172,9 +183,13 @@ func (d *dense) addSets(s *eval.Source, rows []uint64) (err error) {
 		}
 	}
 	stride := d.axes[slices.IndexFunc(d.axes, func(a axis) bool { return a.sets != nil })].stride
-	return d.g.prog.sets.each(d.g.w, s, rows, func(set int, rows []uint64) error {
+	return d.g.prog.sets.each(d.g.w, s, rows, func(set int, rows []uint64) (err error) {
 		d.one[0] = strip{mask: rows, u16: others, off: set * stride}
-		return d.addStrip(s, &d.one[0])
+		d.begin(s, d.one[:])
+		for i := 0; i < len(d.accumulators) && err == nil; i++ {
+			err = d.addStrips(d.accumulators[i], s, d.one[:])
+		}
+		return err
 	})
 }
 
@@ -191,21 +206,24 @@ func (d *dense) onlyRegions() bool {
 	return true
 }
 
-func (d *dense) addStrip(s *eval.Source, st *strip) error {
-	n := rowsIn(s, st)
-	if n == 0 {
-		return nil
-	}
-	defer d.g.w.Release(d.g.w.Mark())
-	if d.slotted = nil; d.counter == nil {
-		countStrip(d.rows, st, n)
-	}
-	for _, l := range d.accumulators {
-		if err := l.add(s, st, n); err != nil {
-			return err
+// begin takes up new strips, and counts their rows unless an accumulator does.
+func (d *dense) begin(s *eval.Source, strips []strip) {
+	d.slotted = nil
+	for i := 0; i < len(strips) && d.counter == nil; i++ {
+		if n := rowsIn(s, &strips[i]); n > 0 {
+			countStrip(d.rows, &strips[i], n)
 		}
 	}
-	return nil
+}
+
+func (d *dense) addStrips(l accumulator, s *eval.Source, strips []strip) (err error) {
+	defer d.g.w.Release(d.g.w.Mark())
+	for i := 0; i < len(strips) && err == nil; i++ {
+		if n := rowsIn(s, &strips[i]); n > 0 {
+			err = l.add(s, &strips[i], n)
+		}
+	}
+	return err
 }
 
 // stripsOf returns the combined codes of the rows of a source.
@@ -331,22 +349,23 @@ func (d *dense) slotsOf(s *eval.Source, st *strip) (_ selection, slots []int32, 
 	g := d.g
 	slots = scan.Sized(&g.slots, s.Len())
 	if d.slotted == st {
-		return d.listed, slots, nil
+		return selection{rowsOr(g.w, s, st.mask), d.listed}, slots, nil
 	}
-	d.slotted, d.listed = st, g.selected(s, st.mask, &g.list)
+	rows := g.selected(s, st.mask, &g.list)
+	d.slotted, d.listed = st, rows.list
 	switch {
 	case st.u8 != nil:
-		err = gatherSlots(d, slots, st.u8, st.off, d.listed.list)
+		err = gatherSlots(d, slots, st.u8, st.off, rows.list)
 	case st.u16 != nil:
-		err = gatherSlots(d, slots, st.u16, st.off, d.listed.list)
+		err = gatherSlots(d, slots, st.u16, st.off, rows.list)
 	default:
 		var slot int32
 		slot, err = d.slot(st.off)
-		for _, row := range d.listed.list {
+		for _, row := range rows.list {
 			slots[row] = slot
 		}
 	}
-	return d.listed, slots, err
+	return rows, slots, err
 }
 
 // gatherSlots sets the slots of rows by their codes. Those that are not known yet are found together, and the rows are then gone over again.

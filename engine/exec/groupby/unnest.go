@@ -2,7 +2,6 @@ package groupby
 
 import (
 	"cmp"
-	"math/bits"
 	"slices"
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
@@ -10,6 +9,7 @@ import (
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/storage/kernel"
 )
 
 // unnested is the values that the SET of a plan.Unnest has in the rows of one source, as the numbers of the table's index.
@@ -74,19 +74,18 @@ func (g *grouper) postedSet(s *eval.Source) (*column.Chunk, []uint32) {
 	return nil, nil
 }
 
-// addByValue adds the rows of one value after the other. Where rows are only counted, none is looked at.
+// addByValue adds the rows of one value after the other.
 func (g *grouper) addByValue(s *eval.Source, mask []uint64, set int, c *column.Chunk, codes []uint32) (err error) {
+	if len(g.terms) == 1 && !slices.ContainsFunc(g.feeds, func(f feed) bool { return f.fn != plan.TotalRows }) {
+		return g.countByValue(s, mask, c, codes)
+	}
 	u, rows := g.unnested, g.w.Words(s.Len())
 	defer func() { u.ofAll = 0 }()
-	counts := len(g.terms) == 1 && !slices.ContainsFunc(g.feeds, func(f feed) bool { return f.fn != plan.TotalRows })
 	for _, code := range codes {
-		n := holders(rows, mask, c, code)
-		if n == 0 {
+		if holders(rows, mask, c, code); !kernel.Any(rows) {
 			continue
 		}
-		if text := c.Dict().Text(code); counts {
-			err = g.countInto(text, n)
-		} else if u.ofAll, err = g.terms[g.prog.unnest].ofText(g, text); err == nil {
+		if u.ofAll, err = g.terms[g.prog.unnest].ofText(g, c.Dict().Text(code)); err == nil {
 			u.ofAll++
 			err = g.addNumbered(s, rows, set)
 		}
@@ -97,8 +96,27 @@ func (g *grouper) addByValue(s *eval.Source, mask []uint64, set int, c *column.C
 	return nil
 }
 
-// holders sets out to the rows of a mask whose set holds a code, and counts them.
-func holders(out, mask []uint64, c *column.Chunk, code uint32) (n int) {
+// countByValue counts the rows of each value. Where all rows are wanted, the chunk knows the numbers.
+func (g *grouper) countByValue(s *eval.Source, mask []uint64, c *column.Chunk, codes []uint32) error {
+	all, rows := c.Len() == s.Len() && kernel.Count(mask) == s.Len(), g.w.Words(s.Len())
+	for _, code := range codes {
+		n := c.SetCount(code)
+		if !all {
+			holders(rows, mask, c, code)
+			n = kernel.Count(rows)
+		}
+		if n == 0 {
+			continue
+		}
+		if err := g.countInto(c.Dict().Text(code), n); err != nil {
+			return err
+		}
+	}
+	return g.w.Check()
+}
+
+// holders sets out to the rows of a mask whose set holds a code.
+func holders(out, mask []uint64, c *column.Chunk, code uint32) {
 	words, list := c.SetRows(code)
 	clear(out[copy(out, words):])
 	for _, row := range list {
@@ -106,11 +124,7 @@ func holders(out, mask []uint64, c *column.Chunk, code uint32) (n int) {
 			out[row>>6] |= 1 << (row & 63)
 		}
 	}
-	for i := range out {
-		out[i] &= mask[i]
-		n += bits.OnesCount64(out[i])
-	}
-	return n
+	kernel.And(out, mask)
 }
 
 // countInto adds rows to the counts of the group of a text.

@@ -44,6 +44,39 @@ func (c *choice) eval(b *batch) *Vector {
 	return m.result()
 }
 
+// restricted is a choice of one arm, as FILTER and the statistics are written. It copies no value, and only makes rows null.
+type restricted struct {
+	arm
+	typ plan.Type
+}
+
+func (r *restricted) eval(b *batch) *Vector {
+	truth := r.when.eval(b)
+	if truth == nil {
+		return nil
+	}
+	return r.valuesOf(b, b.rowsWhere(truth, true))
+}
+
+func (r *restricted) valuesOf(b *batch, rows []uint64) *Vector {
+	if !kernel.Any(rows) {
+		return b.Nulls(b.n)
+	}
+	if v := b.conform(b.only(rows, r.then), r.typ); v != nil {
+		return b.Restrict(v, rows)
+	}
+	return nil
+}
+
+// computesNoValue says whether only the condition needs to be evaluated batch by batch.
+func (r *restricted) computesNoValue() bool {
+	switch r.then.(type) {
+	case input, *constant:
+		return true
+	}
+	return false
+}
+
 // extreme returns y where y op x, and x elsewhere: least with Lt, greatest with Gt.
 func (b *batch) extreme(op plan.CmpOp, t plan.Type, x, y *Vector) *Vector {
 	beyond := b.compare(op, y, x)

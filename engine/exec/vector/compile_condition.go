@@ -154,6 +154,9 @@ func (c *compiler) inIntegers(values []schema.Value, t plan.Type) func(*batch, *
 }
 
 func (c *compiler) cases(x *plan.Case) operation {
+	if k, ok := x.Else.(*plan.Const); len(x.Whens) == 1 && (x.Else == nil || ok && k.Value.Null()) {
+		return &restricted{arm{c.compile(x.Whens[0].Cond), c.compile(x.Whens[0].Then)}, x.T}
+	}
 	out := &choice{typ: x.T}
 	for _, w := range x.Whens {
 		out.arms = append(out.arms, arm{c.compile(w.Cond), c.compile(w.Then)})

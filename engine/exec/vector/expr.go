@@ -89,6 +89,15 @@ func (e *Expr) Eval(ctx context.Context, s *Scratch, inputs []*Vector, n int, ro
 	if in, ok := e.root.(input); ok {
 		return s.conform(inputs[in], e.typ)
 	}
+	if r, ok := e.root.(*restricted); ok && r.computesNoValue() {
+		taken := Buffer[uint64](s, kernel.Words(n))
+		if !(&Expr{root: r.when}).Test(ctx, s, inputs, n, rows, true, taken) {
+			return nil
+		}
+		whole := s.begin(ctx, inputs, taken)
+		whole.n = n
+		return r.valuesOf(whole, taken)
+	}
 	return s.evalAll(ctx, e.root, e.typ, inputs, n, rows)
 }
 
