@@ -147,6 +147,9 @@ func (w *world) retype() {
 
 // TestConversions changes types between random changes; a map says what must be there.
 func TestConversions(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	for _, ids := range []int{1, 20, 1200, 6000} {
 		t.Run(fmt.Sprint(ids), func(t *testing.T) {
 			w := newWorld(t, testseed.Draw(t), ids)

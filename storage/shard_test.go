@@ -43,6 +43,9 @@ func intColumn(values ...int64) change.Column {
 
 // TestSizes fills shards to lengths around a chunk, with numeric and other ids, and looks everything up.
 func TestSizes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	for _, n := range []int{65_535, 65_536, 65_537} {
 		for _, format := range []string{"%d", "user-%d"} {
 			s := New(slab.New(), testSchema())

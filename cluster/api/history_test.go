@@ -238,6 +238,9 @@ func idsWhere(contacts []hourly, holds func(hourly) bool) string {
 // TestHistoryAgainstModel notes each hour, by a plain query, who is in a segment. All answers about its history must follow from these
 // notes. Writes come at odd hours and windows end at even ones, so nobody moves twice in an hour.
 func TestHistoryAgainstModel(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	t.Parallel()
 	const condition, seed = "n = 1 OR DID buy WITHIN 7h", 1
 	writes := []string{"TRACK buy FOR '%d'", "UPSERT CONTACT '%d' SET n = 0", "UPSERT CONTACT '%d' SET n = 1", "DELETE CONTACT '%d' NOW"}

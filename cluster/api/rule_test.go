@@ -45,6 +45,9 @@ type ruleWalk struct {
 // TestOnlyWhatStatementsShow holds live segments to their one rule. After each operation of a user, the transitions that were recorded
 // are exactly the differences between what statements answered before it and after it, each once.
 func TestOnlyWhatStatementsShow(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	t.Parallel()
 	s := newRecordedShop(t, node.Config{Dir: t.TempDir()}, "CREATE ATTRIBUTE email TEXT", "CREATE ATTRIBUTE account TEXT", "ALTER EVENT buy ADD (product TEXT)",
 		"CREATE LOOKUP product (kind TEXT) KEY product", "CREATE LIST blocked ('nobody')", "CREATE STATIC SEGMENT course ('nobody')")
@@ -56,9 +59,6 @@ func TestOnlyWhatStatementsShow(t *testing.T) {
 	s.after(24 * time.Hour)
 	w := &ruleWalk{subscriber: s.listen(names...), rng: rand.New(rand.NewPCG(testseed.Draw(t), 0)), causes: map[transition.Cause]int{}}
 	steps := 800
-	if testing.Short() {
-		steps = 120
-	}
 	for before := w.shown(names); steps > 0 && !t.Failed(); steps-- {
 		w.operate()
 		w.several = strings.HasPrefix(w.last, "a merge") || strings.HasPrefix(w.last, "a load") || strings.HasPrefix(w.last, "UPDATE")
@@ -67,7 +67,7 @@ func TestOnlyWhatStatementsShow(t *testing.T) {
 		w.compare(before, after)
 		before = after
 	}
-	if len(w.causes) < len(transition.CauseNames()) && !testing.Short() {
+	if len(w.causes) < len(transition.CauseNames()) {
 		t.Errorf("not all causes have come up: %v", w.causes)
 	}
 }

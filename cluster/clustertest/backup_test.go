@@ -130,6 +130,9 @@ func TestFault36RestoreIntoAnotherCluster(t *testing.T) {
 
 // TestErasedContactsStayErased restores backups from before and between erasures.
 func TestErasedContactsStayErased(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	t.Parallel()
 	c, store := Start(t, Options{Nodes: 2, OnDisk: true}), filepath.Join(t.TempDir(), "store")
 	c.createLiveShop(4)

@@ -15,6 +15,9 @@ import (
 
 // TestTriggerAfterAPausedStart: one node's option pauses the triggers of the cluster, and fields come from the nodes that have the contacts.
 func TestTriggerAfterAPausedStart(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	t.Parallel()
 	bodies := make(chan string, 100)
 	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

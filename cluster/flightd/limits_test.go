@@ -47,6 +47,9 @@ func waitsForReader() bool {
 }
 
 func TestLongAnswers(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	d := newDoor(t, false, Config{})
 	rows := d.longContacts()
 	d.want("400", d.ingest("contacts", appendMode, rows))

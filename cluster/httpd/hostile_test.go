@@ -64,6 +64,9 @@ func bomb(member []byte, times int) []byte {
 }
 
 func TestBombs(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	d := openDoor(t)
 	mib := 1 << 20
 	zeros := bomb(bytes.Repeat([]byte(" "), mib), 160) // 10 MB that are 10 GB

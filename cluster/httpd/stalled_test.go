@@ -86,6 +86,9 @@ func TestKillOfStalledReader(t *testing.T) {
 // TestKillOfStalledSender: KILL ends a segment whose client sends no more ids, whether he has begun or not, and
 // tells him.
 func TestKillOfStalledSender(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	d := seven(t)
 	for _, sent := range []string{"", "id\n", "id\nc1\nc2\n", "id\n" + strings.Repeat("c1\n", 100_000)} {
 		c := d.connect("POST /v1/bases/shop/segments/list", "Content-Type: text/csv\r\nContent-Length: 10000000\r\n\r\n"+sent)

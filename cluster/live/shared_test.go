@@ -15,6 +15,9 @@ import (
 // TestManySegmentsOverFewAttributes has what a walk seldom has: dozens of segments that share attributes, texts and measures, and
 // writes of more contacts than a batch takes.
 func TestManySegmentsOverFewAttributes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	for name, c := range map[string]struct{ contacts, rows, writes int }{"single rows": {4, 1, 300}, "batches": {90, 130, 24}} {
 		t.Run(name, func(t *testing.T) {
 			seed := testseed.Draw(t)

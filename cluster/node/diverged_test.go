@@ -12,6 +12,9 @@ import (
 // TestFault34DivergedReplicaIsRebuilt: one node's replica differs in its shard, another's in its feed. Each is replaced, and the new
 // ones, made from an image, have the hashes of the replica that applied the whole log.
 func TestFault34DivergedReplicaIsRebuilt(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	c := clustertest.Start(t, clustertest.Options{Nodes: 3, Configure: func(_ int, cfg *node.Config) { cfg.Limits.HashInterval = time.Second }})
 	for i, tamper := range []func(*node.Node, string) error{(*node.Node).TamperWithShard, (*node.Node).TamperWithFeed} {
 		base := fmt.Sprint("shop", i)

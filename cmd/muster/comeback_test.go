@@ -92,6 +92,9 @@ func (b *backBase) post(route, contentType string, body []byte) {
 // TestWhatIsWrittenComesBack writes random contacts and events of every type in every format and loads the files into
 // bases of their own, by COPY and over HTTP: each is as the first.
 func TestWhatIsWrittenComesBack(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	t.Parallel()
 	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))

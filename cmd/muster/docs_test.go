@@ -40,6 +40,9 @@ var docsThatRun = []string{
 // A page shows its files and what it sets up, in a <details> where they are in the way, so that it can be followed as it
 // is rendered: blocks run there as anywhere. The name of a file is not rendered, so the text before it says it.
 func TestDocs(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	path, err := binary()
 	if err != nil {
 		t.Fatal(err)

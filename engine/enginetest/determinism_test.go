@@ -73,6 +73,9 @@ func (sc *scenario) stateOf(t *testing.T, b *enginetest.Base) state {
 // TestDeterminism applies one log again and again: on 1 and 8 processors, with and without a restart from
 // an image at a random entry, over 1, 4 and 16 shards.
 func TestDeterminism(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	seed, given := firstSeed(t)
 	t.Logf("seed %d", seed)
 	end := time.Now().Add(500 * time.Millisecond)

@@ -66,6 +66,9 @@ func TestSelects(t *testing.T) {
 
 // TestWhole does so with the whole language: sequences, populations, objects, look-ups, lists, segments, zones.
 func TestWhole(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	differential(t, newQuota(4*time.Second), newWhole)
 }
 

@@ -152,6 +152,9 @@ func TestNestedArrow(t *testing.T) {
 
 // TestBitFlips reads damaged files: any answer is right but a panic or a big allocation.
 func TestBitFlips(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	seed := int64(testseed.Draw(t))
 	r := rand.New(rand.NewSource(seed))
 	rec := randomRecord(r, 20)

@@ -19,6 +19,9 @@ import (
 // TestParquetEncodings reads the same rows from files that differ in how their pages are laid out: cells and hashes are
 // those of the first file, whose texts the library reads, and what a column says of equal texts is true.
 func TestParquetEncodings(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	seed := int64(testseed.Draw(t))
 	r := rand.New(rand.NewSource(seed))
 	rec := randomRecord(r, 9_000)

@@ -95,6 +95,9 @@ func statements(t testing.TB) (out []string) {
 
 // TestEverywhere completes at every byte of the parser's statements.
 func TestEverywhere(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	for _, s := range statements(t) {
 		for at := range len(s) + 1 {
 			check(t, s, at)

@@ -82,6 +82,9 @@ func TestHighlight(t *testing.T) {
 
 // TestLarge completes and highlights in long texts, in time that grows with them and not faster.
 func TestLarge(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	for name, text := range map[string]string{
 		"brackets":   "COUNT " + strings.Repeat("(", 1<<20),
 		"names":      "COUNT " + strings.Repeat("a.", 1<<19),

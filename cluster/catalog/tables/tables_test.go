@@ -209,6 +209,9 @@ func TestRefused(t *testing.T) {
 
 // TestTooMany fills a list to its limit.
 func TestTooMany(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	tab := New(nil, 1)
 	for from := 0; from < schema.MaxTableRows; from += 50_000 {
 		c := &Change{}

@@ -67,6 +67,9 @@ func (p *pair) fillShop(t *testing.T, contacts int) {
 
 // TestReads has what the differential test does not ask. Its parts share a cluster.
 func TestReads(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	t.Parallel()
 	p := startPair(t)
 	p.fillShop(t, 6000)

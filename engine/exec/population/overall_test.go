@@ -74,6 +74,9 @@ func wantOverall(x *plan.Overall, sorted []member) scalar.Value {
 }
 
 func TestOverall(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	worlds(t, func(t *testing.T, rng *rand.Rand, w *world, l limits) {
 		for name, by := range bys() {
 			for fn := plan.OverallCount; fn <= plan.OverallStddev; fn++ {

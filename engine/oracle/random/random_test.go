@@ -36,6 +36,9 @@ const measuredSeed = 1
 // TestStatementsAreNotTrivial measures what the generator is worth: few errors, answers that are neither
 // nothing nor everything.
 func TestStatementsAreNotTrivial(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	m := measure(t, ofSmall, (*random.Run).Statement, func(a oracle.Answer, contacts int) bool { return a.Count > 0 && a.Count != contacts })
 	if m.telling*100 < m.total*35 || m.refused*100 > m.total*15 || m.overflow*100 > m.total*12 {
 		t.Error("too few statements are telling")
@@ -55,6 +58,9 @@ func TestSelectsAreNotTrivial(t *testing.T) {
 
 // TestWholeIsNotTrivial measures the statements of the whole language.
 func TestWholeIsNotTrivial(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
 	whole := func(seed uint64) *random.Run { return random.Whole(seed, 20) }
 	m := measure(t, whole, (*random.Run).Statement, func(a oracle.Answer, contacts int) bool {
 		return a.Count > 0 && a.Count != contacts || len(a.Rows) > 1
