@@ -11,8 +11,8 @@ export type TextKind = 'statement' | 'condition';
 const prefixes: Record<TextKind, string> = { statement: '', condition: 'COUNT ' };
 
 /** `skipped` is the number of bytes that the server got before the text. */
-function rangeIn(text: string, { start = 0, end = 0 }: { start?: number; end?: number }, skipped = 0) {
-  return { from: indexOfByte(text, start - skipped), to: indexOfByte(text, end - skipped) };
+function rangeIn(text: string, { start, end }: Pick<Problem, 'start' | 'end'>, skipped = 0) {
+  return { from: indexOfByte(text, (start ?? 0) - skipped), to: indexOfByte(text, (end ?? 0) - skipped) };
 }
 
 /** The error and the warnings of a check, at their places in the text. */
@@ -48,5 +48,6 @@ export async function complete(client: Client, context: CompletionContext, kind:
     detail: visible(candidate.detail ?? candidate.kind),
   }));
   const isWritten = options.length === 1 && options[0]?.label === text.slice(range.from, range.to);
-  return isWritten ? null : { ...range, options, filter: false };
+  const isBehindWord = range.from === range.to && !context.matchBefore(/[.[]/);
+  return isWritten || (isBehindWord && !context.explicit) ? null : { ...range, options, filter: false };
 }
