@@ -14,8 +14,15 @@ export function clientOf(base: string, url = process.env.CONSOLE_URL ?? ''): Cli
 }
 
 /** Makes a base on the shared server and runs statements in it. */
-export async function createBase(name: string, ...statements: string[]): Promise<Client> {
-  await clientOf('').query(`CREATE BASE ${quoteName(name)}`);
+export function createBase(name: string, ...statements: string[]): Promise<Client> {
+  return createBaseInZone('UTC', name, ...statements);
+}
+
+/** It replaces a base of that name, because a file's beforeAll runs again after each test that fails. */
+export async function createBaseInZone(zone: string, name: string, ...statements: string[]): Promise<Client> {
+  const server = clientOf('');
+  if ((await server.query('SHOW BASES')).rows.some(([base]) => base === name)) await server.query(`DROP BASE ${quoteName(name)}`);
+  await server.query(`CREATE BASE ${quoteName(name)} WITH (timezone = '${zone}')`);
   const client = clientOf(name);
   for (const statement of statements) await client.query(statement);
   return client;
