@@ -1,0 +1,84 @@
+import { useState } from 'react';
+import { useAction, useClient } from '../../api';
+import {
+  AnswerTable,
+  Card,
+  ErrorNote,
+  Loading,
+  MenuButton,
+  Notice,
+  Tabs,
+  download,
+  formatCount,
+  formatNumber,
+  visibleLines,
+} from '../../ui';
+import { Warnings } from '../../ui/Warnings';
+import { Chart } from './Chart';
+import { maxWatched, type Shown } from './read';
+import type { Run } from './run';
+
+const files = [
+  { label: 'CSV for spreadsheets', description: 'No text is run as a formula', format: 'csv', excel: true },
+  { label: 'CSV', description: 'Every value as it is', format: 'csv', excel: false },
+  { label: 'JSON', format: 'json', excel: false },
+  { label: 'Parquet', format: 'parquet', excel: false },
+];
+
+const views = [
+  { id: 'table', label: 'Table' },
+  { id: 'chart', label: 'Chart' },
+] as const;
+
+function Rows({ answer }: { answer: Shown }) {
+  const client = useClient();
+  const [view, setView] = useState<'table' | 'chart'>('table');
+  const save = useAction(async ({ format, excel }: (typeof files)[number]) => {
+    download(await client.export(answer.statement, format, { excel }), `answer.${format}`);
+  });
+  const rows = formatCount(answer.rows.length, 'row');
+  const aside = (
+    <>
+      {answer.isCut ? `the first ${rows}` : `${rows} in ${formatNumber(Math.ceil(answer.elapsedMs))} ms`}
+      <MenuButton
+        label={save.pending ? 'Downloading…' : 'Download'}
+        variant="quiet"
+        isDisabled={save.pending}
+        items={files.map((file) => ({ ...file, onAction: () => save.run(file) }))}
+      />
+    </>
+  );
+  return (
+    <Card title="Answer" aside={aside} statement={answer.statement}>
+      {save.error && <ErrorNote error={save.error} />}
+      <Warnings warnings={answer.warnings} />
+      {answer.isCut && <Notice>The answer is longer than a page can show. A download has all of it.</Notice>}
+      <Tabs label="Form of the answer" tabs={views} value={view} onChange={setView}>
+        {view === 'table' ? <AnswerTable label="Answer" answer={answer} /> : <Chart answer={answer} />}
+      </Tabs>
+    </Card>
+  );
+}
+
+export function Result({ run: { state, answer, error } }: { run: Run }) {
+  if (state === 'done' && answer?.message !== undefined) {
+    return (
+      <Notice tone="good">
+        <pre className="message">{visibleLines(answer.message)}</pre>
+      </Notice>
+    );
+  }
+  if (state === 'done' && answer) return <Rows answer={answer} />;
+  return (
+    <>
+      {error && <ErrorNote error={error} />}
+      {state === 'canceled' && <Notice>Canceled.{!answer && ' If the statement had changed something by then, that stays.'}</Notice>}
+      {state === 'running' && !answer && <Loading />}
+      {answer && (
+        <Card title="Who enters and leaves" aside={`the newest ${formatNumber(maxWatched)}`} statement={answer.statement}>
+          <AnswerTable label="Transitions" answer={answer} />
+        </Card>
+      )}
+    </>
+  );
+}

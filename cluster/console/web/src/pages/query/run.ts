@@ -1,0 +1,37 @@
+import { useEffect, useRef, useState } from 'react';
+import { asRequestError, useClient, useRefresh, type RequestError } from '../../api';
+import { readAnswer, type Shown } from './read';
+
+export interface Run {
+  state: 'running' | 'done' | 'canceled' | 'failed';
+  /** Of a WATCH also before it is done. */
+  answer?: Shown;
+  error?: RequestError;
+}
+
+/** Runs one statement at a time, and only when told to. The server ends a statement whose request is canceled. */
+export function useRun() {
+  const client = useClient();
+  const refresh = useRefresh();
+  const [run, setRun] = useState<Run>();
+  const running = useRef<AbortController>(null);
+  useEffect(() => () => running.current?.abort(), []);
+
+  const start = async (statement: string) => {
+    if (running.current) return;
+    const { signal } = (running.current = new AbortController());
+    setRun({ state: 'running' });
+    try {
+      const response = await client.stream(statement, 'json', { signal });
+      const answer = await readAnswer(statement, response, (soFar) => setRun({ state: 'running', answer: soFar }));
+      setRun({ state: 'done', answer });
+      if (answer.message !== undefined) refresh();
+    } catch (thrown) {
+      const end: Run = signal.aborted ? { state: 'canceled' } : { state: 'failed', error: asRequestError(thrown) };
+      setRun((before) => ({ ...end, answer: before?.answer }));
+    } finally {
+      running.current = null;
+    }
+  };
+  return { run, start, cancel: () => running.current?.abort() };
+}
