@@ -1,0 +1,76 @@
+import { useState } from 'react';
+import { quoteName, records, textOf, useQuery, useZone, type Row } from '../../api';
+import { Badge, Button, Card, Empty, Loaded, Plain, Table, Value, visibleLines, type TableColumn } from '../../ui';
+import { Warnings } from '../../ui/Warnings';
+
+const firstEntries = 100;
+const maxEntries = 10_000;
+
+export function Audit() {
+  const zone = useZone();
+  const [who, setWho] = useState<string>();
+  const [limit, setLimit] = useState(firstEntries);
+  const statement = `SHOW AUDIT${who === undefined ? '' : ` OF ${quoteName(who)}`} LIMIT ${limit}`;
+  const entries = useQuery(statement);
+
+  const caller = (row: Row) => (
+    <>
+      {row.who ? (
+        <Button variant="link" className="flush" onPress={() => setWho(textOf(row.who))}>
+          <Plain>{textOf(row.who)}</Plain>
+        </Button>
+      ) : (
+        'no login'
+      )}
+      <div className="muted small">
+        <Plain>{textOf(row.client)}</Plain>
+      </div>
+    </>
+  );
+  const columns: TableColumn<Row>[] = [
+    { title: `Time (${zone})`, cell: (row) => <Value cell={row.time} type="TIMESTAMP" /> },
+    { title: 'Who', cell: caller },
+    { title: 'Base', cell: (row) => <Value cell={row.base || null} type="TEXT" /> },
+    { title: 'What', cell: (row) => <code className="wrap">{visibleLines(textOf(row.statement) || textOf(row.action))}</code> },
+    {
+      title: 'Outcome',
+      cell: ({ outcome }) => <Badge tone={outcome === 'ok' || outcome === 'started' ? 'neutral' : 'bad'}>{textOf(outcome)}</Badge>,
+    },
+    { title: 'Requests', numeric: true, cell: (row) => <Value cell={row.requests} type="INT" /> },
+    { title: 'Rows', numeric: true, cell: (row) => <Value cell={row.rows} type="INT" /> },
+    { title: 'Written', numeric: true, cell: (row) => <Value cell={row.written} type="INT" /> },
+  ];
+  const aside = (
+    <>
+      {who !== undefined && (
+        <Button variant="link" onPress={() => setWho(undefined)}>
+          Show everybody
+        </Button>
+      )}
+      <Button variant="quiet" onPress={entries.reload}>
+        Refresh
+      </Button>
+    </>
+  );
+  return (
+    <Card title={who === undefined ? 'Audit log' : `Audit log of ${who}`} aside={aside} statement={statement}>
+      <Loaded remote={entries}>
+        {(answer) => (
+          <>
+            <Warnings warnings={answer.warnings} />
+            {answer.rows.length === 0 ? (
+              <Empty title="Nothing is recorded yet">The log has the requests of tokens and users, and failed logins.</Empty>
+            ) : (
+              <Table label="Audit log" columns={columns} rows={records(answer)} />
+            )}
+            {answer.rows.length === limit && limit < maxEntries && (
+              <div className="row">
+                <Button onPress={() => setLimit(limit * 10)}>Load older entries</Button>
+              </div>
+            )}
+          </>
+        )}
+      </Loaded>
+    </Card>
+  );
+}
