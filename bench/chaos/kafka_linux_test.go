@@ -14,13 +14,13 @@ import (
 )
 
 const (
-	visitors    = 5000
+	browsing    = 5000 // contacts
 	transaction = 2500 // events
 	httpBatch   = 8192
 )
 
 func visit(n int, committed bool) string {
-	return fmt.Sprintf(`{"contact":"c%d","time":"2026-01-%02dT10:00:00Z","n":%d,"page":"/p/%d","committed":%t}`, n%visitors, 1+n%28, n, n%100, committed)
+	return fmt.Sprintf(`{"contact":"c%d","time":"2026-01-%02dT10:00:00Z","n":%d,"page":"/p/%d","committed":%t}`, n%browsing, 1+n%28, n, n%100, committed)
 }
 
 // produceVisits produces the events from one number to before another in transactions, and before every fourth one that is aborted.
@@ -28,7 +28,7 @@ func produceVisits(t *testing.T, c *kgo.Client, topic string, from, to int) {
 	send := func(from int, commit bool) {
 		var records []*kgo.Record
 		for n := from; n < min(from+transaction, to); n++ {
-			records = append(records, &kgo.Record{Topic: topic, Key: fmt.Append(nil, n%visitors), Value: []byte(visit(n, commit))})
+			records = append(records, &kgo.Record{Topic: topic, Key: fmt.Append(nil, n%browsing), Value: []byte(visit(n, commit))})
 		}
 		must(t, c.BeginTransaction())
 		must(t, c.ProduceSync(t.Context(), records...).FirstErr())
@@ -106,7 +106,7 @@ func killWhileReading(c *cluster, k *realKafka, events int) {
 		c.settle()
 	}
 	checkVisits(c.nodes[0], events)
-	checkVisitors(k, min(events, visitors))
+	checkVisitors(k, min(events, browsing))
 	c.nodes[0].ask("DROP SOURCE visits")
 }
 

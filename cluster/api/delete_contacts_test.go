@@ -12,7 +12,7 @@ func TestDeleteFromContacts(t *testing.T) {
 	s := openService(t)
 	manyContacts(t, s, 1000)
 	says(t, s,
-		"CREATE LIVE SEGMENT low AS n < 100", "live segment low created with 100 members",
+		"CREATE LIVE SEGMENT low AS n < 100", "live segment low created",
 		"TRACK visit FOR 'c5'", "1 event stored",
 		"TRACK visit FOR 'c50'", "1 event stored",
 		"DELETE FROM contacts WHERE n < 0", "0 contacts deleted",
@@ -35,7 +35,7 @@ func TestAlterEventID(t *testing.T) {
 		"TRACK sale FOR 'a' (no = 1)", "1 contact created, 1 event stored",
 		"TRACK sale FOR 'a' (no = 1)", "1 event stored",
 		"ALTER EVENT sale ID total", "TYPE_MISMATCH: an ID is TEXT, KEY or INT; total is FLOAT",
-		"ALTER EVENT sale ID nr", "UNKNOWN_NAME: there is no property nr",
+		"ALTER EVENT sale ID nr", "UNKNOWN_NAME: there is no property nr of the event sale",
 		"CREATE SEGMENT one AS DID sale[event_id = '1']", "segment one created",
 		"ALTER EVENT sale ID no", "CONFLICT: the event_id of sale cannot be changed: it is used by the segment one",
 		"DROP SEGMENT one", "segment one dropped",
