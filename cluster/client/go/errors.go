@@ -1,0 +1,68 @@
+package muster
+
+import (
+	"fmt"
+	"time"
+)
+
+// The codes and the reason that the client gives by itself.
+const (
+	codeUnavailable = "UNAVAILABLE"
+	codeIncomplete  = "INCOMPLETE"
+	codeBadAnswer   = "BAD_ANSWER"
+	codeRejected    = "REJECTED"
+	outcomeUnknown  = "OUTCOME_UNKNOWN"
+)
+
+// Error is an error of the server, or of the way to it. Programs decide by Code and Reason, which never change.
+type Error struct {
+	Code, Reason  string
+	Message, Hint string
+	Line, Column  int // in the statement, from 1; 0 if the error has no position
+	Status        int // of HTTP; 0 without an answer
+}
+
+// Error says what is wrong, where, and what to do.
+func (e *Error) Error() string {
+	text := e.Code
+	if e.Line > 0 {
+		text += fmt.Sprintf(" at line %d, column %d", e.Line, e.Column)
+	}
+	if text += ": " + e.Message; e.Hint != "" {
+		text += "; " + e.Hint
+	}
+	return text
+}
+
+// Rejection is a row that the server refused.
+type Rejection struct {
+	Row            string // its JSON as it was sent; empty if the server does not say which row it was
+	Column, Reason string
+}
+
+// WriteError says that a writer's rows were rejected, or that a batch failed.
+type WriteError struct {
+	Err         error       // an *Error, or that of the context of Close
+	Rejected    []Rejection // since the last error
+	Unconfirmed []string    // the JSON of the rows that the writer still holds; its first batch may be stored
+}
+
+// Error is that of Err, with the number of unconfirmed rows.
+func (e *WriteError) Error() string {
+	if len(e.Unconfirmed) == 0 {
+		return e.Err.Error()
+	}
+	return fmt.Sprintf("%v (unconfirmed rows: %d)", e.Err, len(e.Unconfirmed))
+}
+
+// Unwrap returns Err.
+func (e *WriteError) Unwrap() error { return e.Err }
+
+// temporaryError is an attempt that has failed in a way that may pass. Callers see only its cause.
+type temporaryError struct {
+	cause      *Error
+	harmless   bool // the attempt is known to have changed nothing
+	retryAfter time.Duration
+}
+
+func (e *temporaryError) Error() string { return e.cause.Error() }

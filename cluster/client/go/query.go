@@ -1,0 +1,143 @@
+package muster
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Any other statement is sent again only if it is known to have changed nothing.
+var (
+	reads    = regexp.MustCompile(`(?i)^\s*(COUNT|SELECT|OVERLAP|FUNNEL|AFFINITY|SHOW|DESCRIBE|EXPLAIN)\b`)
+	takesKey = regexp.MustCompile(`(?i)^\s*(TRACK|(UPSERT|DELETE|MERGE)\s+(CONTACT|OBJECT))\b`)
+)
+
+// maxExactDigits are those of an INT or DECIMAL. The server reads a number with an exponent as a FLOAT.
+const maxExactDigits = 18
+
+// Decimal is a number that keeps its digits, such as Decimal("19.99").
+type Decimal = json.Number
+
+// Named has the values for $name. It is then the only parameter of a query.
+type Named map[string]any
+
+// Column is a column of a result.
+type Column struct {
+	Name string
+	Type string // such as DECIMAL(2)
+}
+
+// Result is a whole answer. A statement without rows has only a Message.
+type Result struct {
+	Columns []Column
+	// Rows have nil, bool, int64, float64, Decimal, string, []string for a SET, and time.Time for a TIMESTAMP.
+	// A DATE is a string, such as 2026-04-01.
+	Rows     []map[string]any
+	Message  string
+	Warnings []string
+}
+
+// Query runs one statement, with values for $1, $2 or one [Named]. What the server refuses or does not answer whole is an *[Error].
+func (c *Client) Query(ctx context.Context, statement string, params ...any) (*Result, error) {
+	body, err := json.Marshal(map[string]any{"statement": statement, "params": encodeParams(params)})
+	if err != nil {
+		return nil, fmt.Errorf("a parameter cannot be sent: %w", err)
+	}
+	r := &request{
+		method: http.MethodPost, path: "/v1/query?" + url.Values{"base": {c.options.Base}, "format": {"json"}}.Encode(),
+		body: body, contentType: "application/json", silence: c.options.Timeout, writes: !reads.MatchString(statement),
+	}
+	if takesKey.MatchString(statement) {
+		r.key = rand.Text()
+	}
+	r.repeatable = !r.writes || r.key != ""
+	whole, err := c.call(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	return resultOf(whole)
+}
+
+func encodeParams(params []any) map[string]any {
+	byName := map[string]any{}
+	for i, value := range params {
+		named, ok := value.(Named)
+		if !ok {
+			named = Named{strconv.Itoa(i + 1): value}
+		}
+		for name, value := range named {
+			byName[name] = encodeParam(value)
+		}
+	}
+	return byName
+}
+
+func encodeParam(value any) any {
+	if f, ok := value.(float64); ok && len(strings.NewReplacer("-", "", ".", "").Replace(strconv.FormatFloat(f, 'f', -1, 64))) > maxExactDigits {
+		return Decimal(strconv.FormatFloat(f, 'e', -1, 64))
+	}
+	return value
+}
+
+func resultOf(whole *answer) (*Result, error) {
+	if whole.Message != nil {
+		return &Result{Message: *whole.Message}, nil
+	}
+	var rows [][]any
+	if err := decodeExactly(whole.Rows, &rows); err != nil || whole.Stats == nil {
+		return nil, &Error{Code: codeBadAnswer, Message: "the answer is not that of a statement", Status: http.StatusOK}
+	}
+	result := &Result{Columns: whole.Columns, Rows: make([]map[string]any, len(rows))}
+	for i, cells := range rows {
+		result.Rows[i] = make(map[string]any, len(cells))
+		for j, column := range whole.Columns[:min(len(cells), len(whole.Columns))] {
+			result.Rows[i][column.Name] = decodeCell(cells[j], column.Type)
+		}
+	}
+	for _, warning := range whole.Stats.Warnings {
+		result.Warnings = append(result.Warnings, warning.Message)
+	}
+	return result, nil
+}
+
+func decodeExactly(text []byte, into any) error {
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	return decoder.Decode(into)
+}
+
+// decodeCell gives a cell the type of its column. Without one, as in the fields of a watch, a number that is no integer stays a Decimal.
+func decodeCell(cell any, columnType string) any {
+	switch cell := cell.(type) {
+	case json.Number:
+		if columnType == "FLOAT" {
+			f, _ := cell.Float64() // it was one on the server
+			return f
+		}
+		if i, err := cell.Int64(); err == nil && !strings.HasPrefix(columnType, "DECIMAL") {
+			return i
+		}
+	case string:
+		if columnType != "TIMESTAMP" {
+			break
+		}
+		if t, err := time.Parse(time.RFC3339, cell); err == nil { // a year beyond 9999 stays a text
+			return t
+		}
+	case []any:
+		set := make([]string, len(cell))
+		for i, member := range cell {
+			set[i] = fmt.Sprint(member)
+		}
+		return set
+	}
+	return cell
+}

@@ -1,0 +1,105 @@
+"""The client and its three calls."""
+
+import re
+from collections.abc import Callable, Generator, Mapping, Sequence
+from urllib.parse import quote, urlencode
+
+from ._errors import MusterError, Rejection
+from ._query import Params, Result, result_of, statement_request
+from ._servers import Server, authorization
+from ._transport import Transport
+from ._watch import WatchLine, follow
+from ._writer import Writer
+
+TABLE = re.compile(r"contacts|(events|objects|lookups)/(.+)")
+
+
+class Client:
+    """Talks to a server or to the nodes of a cluster. It connects with its first request; threads may share it.
+
+    urls: one address, or several.
+    token, or user and password: the login. It goes to another machine only over TLS, unless insecure is set.
+    ca: the text of ca.crt, which is trusted in place of the system's authorities.
+    consistency: how fresh reads must be, such as "session".
+    timeout: the seconds that a statement may be silent. silence: the same for a watch or a batch.
+    retry_for: the seconds after which a request is not sent again. on_retry: is told of each failure that is tried again.
+    """
+
+    def __init__(
+        self,
+        urls: str | Sequence[str],
+        *,
+        base: str = "",
+        token: str = "",
+        user: str = "",
+        password: str = "",
+        ca: str = "",
+        insecure: bool = False,
+        consistency: str = "",
+        timeout: float = 300,
+        silence: float = 30,
+        retry_for: float = 60,
+        on_retry: Callable[[MusterError], None] | None = None,
+    ) -> None:
+        servers = [Server(url, ca) for url in listed(urls)]
+        if not servers:
+            raise ValueError("there is no address; give one like http://127.0.0.1:7070")
+        login = authorization(token, user, password)
+        for server in servers:
+            if login and server.exposed and not insecure:
+                raise ValueError(f"the login would go to {server.url} without TLS; write https://, or set insecure")
+        self._transport = Transport(servers, {"Authorization": login, "Muster-Consistency": consistency}, retry_for, on_retry)
+        self._base, self._timeout, self._silence = base, timeout, silence
+
+    def query(self, statement: str, params: Params | None = None) -> Result:
+        """Runs one statement, with a list of values for $1, $2 or a dict for $name. Returns its whole answer, or raises a MusterError."""
+        return result_of(self._transport.call(statement_request(self._base, statement, params, self._timeout)))
+
+    def writer(
+        self,
+        table: str,
+        *,
+        batch_rows: int = 1000,
+        linger: float = 1,
+        on_rejected: Callable[[Rejection], None] | None = None,
+        params: Mapping[str, str] | None = None,
+    ) -> Writer:
+        """Returns a writer for "contacts", "events/TYPE", "objects/TYPE" or "lookups/NAME", which must be closed.
+
+        linger: the seconds that a row waits for its batch to fill.
+        on_rejected: takes each rejected row in place of a WriteError. It runs on the writer's thread, and must not call the writer.
+        params: those of the batch's URL, such as {"by": "email"}.
+        """
+        if not (parts := TABLE.fullmatch(table)):
+            raise ValueError(f"{table!r} is no table; write contacts, events/TYPE, objects/TYPE or lookups/NAME")
+        path = f"{parts[1]}/{quote(parts[2], safe='')}" if parts[1] else table
+        return Writer(self._transport, f"{self._base_path()}/{path}?{urlencode(params or {})}", self._silence, batch_rows, linger, on_rejected)
+
+    def watch(self, segments: str | Sequence[str], position: str | None = None, *, fields: Sequence[str] = ()) -> Generator[WatchLine, None, None]:
+        """Yields who enters and leaves live segments, and progress marks. It connects when the first line is asked for.
+
+        position: that of the last line that was handled, "start" for the members first, or None for what happens from then on.
+        After its first line it resumes for as long as it takes. It raises what does not pass, such as POSITION_EXPIRED.
+        """
+        query = urlencode({"segment": listed(segments), "field": listed(fields)}, doseq=True)
+        return follow(self._transport, f"{self._base_path()}/watch?{query}", position, self._silence)
+
+    def close(self) -> None:
+        """Closes idle connections. It closes no writer and no watch."""
+        for server in self._transport.servers:
+            server.close()
+
+    def __enter__(self) -> "Client":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def _base_path(self) -> str:
+        if not self._base:
+            raise ValueError("the client has no base; name one when you make it")
+        return "/v1/bases/" + quote(self._base, safe="")
+
+
+def listed(texts: str | Sequence[str]) -> list[str]:
+    return [texts] if isinstance(texts, str) else list(texts)

@@ -1,0 +1,48 @@
+"""The errors that callers see."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any
+
+
+class MusterError(Exception):
+    """An error of the server, or of the way to it. Programs decide by code and reason, which never change."""
+
+    def __init__(self, code: str, message: str = "", hint: str = "", status: int = 0) -> None:
+        super().__init__(code, message)
+        self.code = code
+        self.reason = ""
+        self.message = message
+        self.hint = hint
+        self.status = status  # of HTTP; 0 without an answer
+        self.line = 0  # in the statement, from 1; 0 if the error has no position
+        self.column = 0
+
+    def __str__(self) -> str:
+        position = f" at line {self.line}, column {self.column}" if self.line else ""
+        hint = f"; {self.hint}" if self.hint else ""
+        return f"{self.code}{position}: {self.message}{hint}"
+
+
+def server_error(problem: Mapping[str, Any], status: int) -> MusterError:
+    error = MusterError(problem["code"], problem.get("message", ""), problem.get("hint", ""), status)
+    error.reason, error.line, error.column = problem.get("reason", ""), problem.get("line", 0), problem.get("column", 0)
+    return error
+
+
+@dataclass(frozen=True)
+class Rejection:
+    """A row that the server refused."""
+
+    row: str  # its JSON as it was sent; empty if the server does not say which row it was
+    column: str
+    reason: str
+
+
+class WriteError(MusterError):
+    """A writer's rows were rejected, or a batch failed."""
+
+    def __init__(self, code: str, message: str = "", hint: str = "", status: int = 0) -> None:
+        super().__init__(code, message, hint, status)
+        self.rejected: list[Rejection] = []  # since the last error
+        self.unconfirmed: list[str] = []  # the JSON of the rows that the writer still holds; its first batch may be stored

@@ -1,0 +1,179 @@
+"""The writer: rows into batches, and one batch at a time to the server."""
+
+import logging
+import secrets
+import threading
+import time
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+from typing import Any
+
+from ._errors import MusterError, Rejection, WriteError
+from ._transport import NDJSON, Request, Transport
+from ._values import encode
+
+BATCH_BYTES = 4 << 20
+MAX_ROW_BYTES = 16 << 20  # the server's limit
+MAX_HELD_REJECTIONS = 10_000
+STATUSES_OF_BAD_ROWS = (400, 413, 422)
+
+log = logging.getLogger("muster")
+
+
+@dataclass
+class Batch:
+    key: str = field(default_factory=lambda: secrets.token_hex(16))
+    rows: list[str] = field(default_factory=list)
+    size: int = 0  # bytes
+    due: float = 0  # when it leaves even if it is not full, on the monotonic clock
+
+
+class Writer:
+    """Stores rows in their order, each once. Client.writer makes one; threads may share it.
+
+    It holds two batches: one that fills, and one under way, which keeps its rows and its key until the server has answered it.
+    If that one fails, sending stops, and the next call raises a WriteError. The call after that sends the batch again.
+    """
+
+    def __init__(
+        self, transport: Transport, path: str, silence: float, batch_rows: int, linger: float, on_rejected: Callable[[Rejection], None] | None
+    ) -> None:
+        if batch_rows < 1:
+            raise ValueError(f"batch_rows is {batch_rows}; it must be at least 1")
+        self._transport, self._path, self._silence = transport, path, silence
+        self._batch_rows, self._linger, self._on_rejected = batch_rows, linger, on_rejected
+        self._changed = threading.Condition()  # guards all below
+        self._filling = Batch()
+        self._under_way: Batch | None = None
+        self._added = self._answered = 0  # rows
+        self._sending = self._closed = False
+        self._failure: Exception | None = None  # that no call has raised yet
+        self._rejected: list[Rejection] = []  # likewise
+
+    def add(self, row: Mapping[str, object]) -> None:
+        """Takes a row, and blocks while both batches are full. If it raises, it has not taken the row."""
+        if not isinstance(row, Mapping):
+            raise TypeError(f"a row is a dict of columns, not a {type(row).__name__}")
+        line = encode(row)
+        if len(line) >= MAX_ROW_BYTES:
+            raise ValueError(f"the row has {len(line)} bytes, and the server takes 16 MiB")
+        with self._changed:
+            while True:
+                if self._closed:
+                    raise ValueError("the writer is closed")
+                if self._failure or len(self._rejected) >= MAX_HELD_REJECTIONS:
+                    raise self._take_error()
+                if not self._is_full():
+                    break
+                self._start_sending()
+                self._changed.wait()
+            if not self._filling.rows:
+                self._filling.due = time.monotonic() + self._linger
+            self._filling.rows.append(line)
+            self._filling.size += len(line) + 1
+            self._added += 1
+            self._start_sending()
+            if self._is_full():
+                self._changed.notify_all()
+
+    def flush(self) -> None:
+        """Returns when all rows that were added are durable. Raises a WriteError if some were rejected or are unconfirmed."""
+        with self._changed:
+            goal, self._filling.due = self._added, 0
+            self._changed.notify_all()
+            while self._answered < goal and not self._failure:
+                self._start_sending()
+                self._changed.wait()
+            if self._failure or self._rejected:
+                raise self._take_error()
+
+    def close(self) -> None:
+        """Takes no more rows, and flushes. If it raises, it may be called again."""
+        with self._changed:
+            self._closed, self._failure = True, None  # a failure from before gets another try
+            self.flush()
+
+    def __enter__(self) -> "Writer":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def _is_full(self) -> bool:
+        return len(self._filling.rows) >= self._batch_rows or self._filling.size >= BATCH_BYTES
+
+    def _take_error(self) -> WriteError:
+        failure, rejected = self._failure, self._rejected
+        self._failure, self._rejected = None, []
+        if failure is None:
+            error = WriteError("REJECTED", f"rejected rows: {len(rejected)}; the first because {rejected[0].reason}", "the error lists them")
+        elif isinstance(failure, MusterError):
+            error = WriteError(failure.code, failure.message, failure.hint, failure.status)
+            error.reason = failure.reason
+        else:
+            error = WriteError("INTERNAL", repr(failure))
+            error.__cause__ = failure
+        error.rejected = rejected
+        error.unconfirmed = (self._under_way.rows if self._under_way else []) + self._filling.rows
+        return error
+
+    def _start_sending(self) -> None:
+        if not self._sending:
+            threading.Thread(target=self._send_all, name="muster-writer", daemon=False).start()  # a program ends only after its rows have left
+            self._sending = True
+
+    def _send_all(self) -> None:
+        while batch := self._next_batch():
+            try:
+                unreported = self._report(self._send(batch))
+            except Exception as failure:  # whatever it is, those who wait must hear of it
+                log.warning("a batch of %d rows is not confirmed: %s", len(batch.rows), failure)
+                with self._changed:
+                    self._failure, self._sending = failure, False
+                    self._changed.notify_all()
+                return
+            with self._changed:
+                self._under_way = None
+                self._answered += len(batch.rows)
+                self._rejected += unreported
+                self._changed.notify_all()
+
+    def _next_batch(self) -> Batch | None:
+        with self._changed:
+            if not self._under_way and self._filling.rows:
+                while not self._is_full() and (left := self._filling.due - time.monotonic()) > 0:
+                    self._changed.wait(min(left, threading.TIMEOUT_MAX))
+                self._under_way, self._filling = self._filling, Batch()
+                self._changed.notify_all()
+            self._sending = self._under_way is not None
+            return self._under_way
+
+    def _send(self, batch: Batch) -> list[Rejection]:
+        body = ("\n".join(batch.rows) + "\n").encode()
+        try:
+            return rejections_of(self._transport.call(Request(self._path, self._silence, body, NDJSON, writes=True, key=batch.key)), batch.rows)
+        except MusterError as error:
+            if error.status not in STATUSES_OF_BAD_ROWS or error.code in ("BAD_ANSWER", "INCOMPLETE"):
+                raise
+            return [Rejection(row, "", error.message) for row in batch.rows]  # sent again, they would hold up all others for ever
+
+    def _report(self, rejected: list[Rejection]) -> list[Rejection]:
+        """Returns the rejections that on_rejected has not taken."""
+        if not self._on_rejected:
+            return rejected
+        for taken, rejection in enumerate(rejected):
+            try:
+                self._on_rejected(rejection)
+            except Exception:
+                log.exception("on_rejected failed")
+                return rejected[taken:]
+        return []
+
+
+def rejections_of(answer: Mapping[str, Any], rows: list[str]) -> list[Rejection]:
+    if "rejected" not in answer:
+        raise MusterError("BAD_ANSWER", "the answer is not that of a batch", status=200)
+    by_line = dict(enumerate(rows, 1)) if answer["rejected"] else {}
+    named = [Rejection(by_line.get(error.get("line"), ""), error.get("column", ""), error["reason"]) for error in answer.get("errors", [])]
+    unnamed: int = answer["rejected"] - len(named)
+    return named + [Rejection("", "", "the server names only the first 1,000 rejected rows of a batch")] * unnamed

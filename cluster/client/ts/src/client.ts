@@ -1,0 +1,83 @@
+import type { MusterError } from "./errors.js";
+import { resultOf, statementRequest, type Params, type Result } from "./query.js";
+import { authorization, isExposed, parseAddress, sendTrusting, sendWithFetch } from "./servers.js";
+import { Transport } from "./transport.js";
+import type { Value } from "./values.js";
+import { follow, type WatchLine, type WatchOptions } from "./watch.js";
+import { Writer, type WriterOptions } from "./writer.js";
+
+export interface ClientOptions {
+  base?: string;
+  /** The login is a token, or a user with a password. It goes to another machine only over TLS, unless insecure is set. */
+  token?: string;
+  user?: string;
+  password?: string;
+  insecure?: boolean;
+  /** The text of ca.crt, which is trusted in place of the system's authorities. Only in Node. */
+  ca?: string;
+  /** How fresh reads must be, such as "session". */
+  consistency?: string;
+  /** How long a statement may be silent: 300,000. */
+  timeoutMs?: number;
+  /** How long a watch or a batch may be silent: 30,000. */
+  silenceMs?: number;
+  /** After how long a request is not sent again: 60,000. */
+  retryForMs?: number;
+  /** Is told of each failure that is tried again. */
+  onRetry?: (error: MusterError) => void;
+}
+
+/** Talks to a server or to the nodes of a cluster. It connects with its first request. */
+export class Client {
+  readonly #transport: Transport;
+  readonly #base: string;
+  readonly #timeoutMs: number;
+  readonly #silenceMs: number;
+
+  constructor(urls: string | readonly string[], options: ClientOptions = {}) {
+    const addresses = [urls].flat().map(parseAddress);
+    if (addresses.length === 0) throw new TypeError("there is no address; give one like http://127.0.0.1:7070");
+    const login = authorization(options.token, options.user, options.password);
+    const exposed = addresses.find(isExposed);
+    if (login && exposed && !options.insecure) throw new TypeError(`the login would go to ${exposed.origin} without TLS; write https://, or set insecure`);
+    const servers = addresses.map((url) => url.href.replace(/\/$/, ""));
+    const headers = { Authorization: login, "Muster-Consistency": options.consistency ?? "" };
+    const send = options.ca ? sendTrusting(options.ca) : sendWithFetch;
+    this.#transport = new Transport(servers, headers, send, options.retryForMs ?? 60_000, options.onRetry);
+    this.#base = options.base ?? "";
+    this.#timeoutMs = options.timeoutMs ?? 300_000;
+    this.#silenceMs = options.silenceMs ?? 30_000;
+  }
+
+  /** Runs one statement. Returns its whole answer, or throws a MusterError. Row is the caller's word, and is not checked. */
+  async query<Row = Record<string, Value>>(statement: string, params?: Params, options: { signal?: AbortSignal } = {}): Promise<Result<Row>> {
+    const request = statementRequest(this.#base, statement, params, this.#timeoutMs);
+    return resultOf(await this.#transport.call({ ...request, signal: options.signal })) as Result<Row>;
+  }
+
+  /** Returns a writer for "contacts", "events/TYPE", "objects/TYPE" or "lookups/NAME", which must be closed. */
+  writer(table: string, options: WriterOptions = {}): Writer {
+    const [known, kind, name = ""] = /^(?:contacts|(events|objects|lookups)\/(.+))$/.exec(table) ?? [];
+    if (!known) throw new TypeError(`${JSON.stringify(table)} is no table; write contacts, events/TYPE, objects/TYPE or lookups/NAME`);
+    const path = kind ? `${kind}/${encodeURIComponent(name)}` : table;
+    return new Writer(this.#transport, `${this.#basePath()}/${path}?${new URLSearchParams(options.params).toString()}`, this.#silenceMs, options);
+  }
+
+  /**
+   * Yields who enters and leaves live segments, and progress marks. It connects when the first line is asked for.
+   * After that line it resumes for as long as it takes. It throws what does not pass, such as POSITION_EXPIRED.
+   *
+   * @param position that of the last line that was handled, "start" for the members first, or none for what happens from then on
+   */
+  watch(segments: string | readonly string[], position?: string | null, options: WatchOptions = {}): AsyncGenerator<WatchLine, void> {
+    const query = new URLSearchParams();
+    for (const segment of [segments].flat()) query.append("segment", segment);
+    for (const field of options.fields ?? []) query.append("field", field);
+    return follow(this.#transport, `${this.#basePath()}/watch?${query.toString()}`, position ?? "", this.#silenceMs, options.signal);
+  }
+
+  #basePath(): string {
+    if (!this.#base) throw new TypeError("the client has no base; name one when you make it");
+    return `/v1/bases/${encodeURIComponent(this.#base)}`;
+  }
+}

@@ -1,0 +1,8 @@
+// A small client of Muster for Node and browsers: queries, a writer that batches and retries safely, and a watch that resumes.
+
+export { Client, type ClientOptions } from "./client.js";
+export { MusterError, WriteError, type Rejection } from "./errors.js";
+export type { Column, Params, Result } from "./query.js";
+export { Decimal, type Input, type Value } from "./values.js";
+export type { Progress, Transition, WatchLine, WatchOptions } from "./watch.js";
+export type { Writer, WriterOptions } from "./writer.js";

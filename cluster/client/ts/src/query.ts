@@ -1,0 +1,49 @@
+// A statement as a request, and its answer as a result.
+
+import { newKey, type Request } from "./transport.js";
+import { decodeCell, encode, type Cell, type Input, type Value } from "./values.js";
+
+// Any other statement is sent again only if it is known to have changed nothing.
+const reads = /^\s*(COUNT|SELECT|OVERLAP|FUNNEL|AFFINITY|SHOW|DESCRIBE|EXPLAIN)\b/i;
+const takesKey = /^\s*(TRACK|(UPSERT|DELETE|MERGE)\s+(CONTACT|OBJECT))\b/i;
+
+/** An array of values for $1, $2, or an object for $name. */
+export type Params = readonly Input[] | Readonly<Record<string, Input>>;
+
+export interface Column {
+  name: string;
+  /** Such as DECIMAL(2). */
+  type: string;
+}
+
+/** A whole answer. A statement without rows has only a message. */
+export interface Result<Row = Record<string, Value>> {
+  columns: Column[];
+  rows: Row[];
+  message: string;
+  warnings: string[];
+}
+
+interface Answer {
+  columns?: Column[];
+  rows?: Cell[][];
+  message?: string;
+  stats?: { warnings?: { message: string }[] };
+}
+
+export function statementRequest(base: string, statement: string, params: Params | undefined, timeoutMs: number): Request {
+  const writes = !reads.test(statement);
+  const key = takesKey.test(statement) ? newKey() : "";
+  const path = `/v1/query?${new URLSearchParams({ base, format: "json" }).toString()}`;
+  const body = encode({ statement, params });
+  return { path, silenceMs: timeoutMs, body, contentType: "application/json", writes, repeatable: !writes || key !== "", key };
+}
+
+export function resultOf({ columns = [], rows = [], message = "", stats }: Answer): Result {
+  return {
+    columns,
+    rows: rows.map((row) => Object.fromEntries(columns.map(({ name, type }, i) => [name, decodeCell(row[i] ?? null, type)]))),
+    message,
+    warnings: stats?.warnings?.map((warning) => warning.message) ?? [],
+  };
+}

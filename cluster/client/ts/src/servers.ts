@@ -1,0 +1,74 @@
+// Addresses, credentials, and TLS with an own authority.
+
+export function parseAddress(address: string): URL {
+  if (address.includes("@")) throw new TypeError("an address has a user in it; give user and password beside it"); // messages show the URL
+  if (!/^https?:\/\/[^/?#][^?#]*$/.test(address)) {
+    throw new TypeError(`${JSON.stringify(address)} is not the address of a server; write it like http://127.0.0.1:7070`);
+  }
+  return new URL(address);
+}
+
+/** Says whether others on the way can read what is sent to an address. */
+export function isExposed(url: URL): boolean {
+  return url.protocol === "http:" && !/^(localhost|127(\.\d+){3}|\[::1\])$/.test(url.hostname);
+}
+
+export function authorization(token = "", user = "", password = ""): string {
+  if (token && user) throw new TypeError("there is both a token and a user; give one of them");
+  if (/[^!-~]/.test(token)) throw new TypeError("the token has a blank or another character that no token has; trim the line break, or copy it again");
+  if (user) return "Basic " + btoa(String.fromCharCode(...new TextEncoder().encode(`${user}:${password}`)));
+  return token && `Bearer ${token}`;
+}
+
+export interface Outgoing {
+  method: string;
+  headers: Record<string, string>;
+  body: string | undefined;
+  signal: AbortSignal;
+}
+
+export type Send = (url: string, request: Outgoing) => Promise<Response>;
+
+/** No redirect is followed, so credentials reach only the given addresses. */
+export const sendWithFetch: Send = (url, request) => fetch(url, { ...request, redirect: "manual", credentials: "omit" });
+
+// What is used of Node, so that the package compiles without Node's types and bundles without its modules.
+interface NodeResponse {
+  statusCode: number;
+  headers: Record<string, string>;
+}
+interface NodeRequest {
+  on(event: "error", listener: (error: Error) => void): NodeRequest;
+  end(body?: string): void;
+}
+interface NodeProcess {
+  getBuiltinModule?: {
+    (name: "node:https"): { request(url: string, options: object, answered: (response: NodeResponse) => void): NodeRequest };
+    (name: "node:stream"): { Readable: { toWeb(response: NodeResponse): ReadableStream<Uint8Array> } };
+  };
+}
+
+/** Node's fetch takes no authority, so these requests go through its module https. */
+export function sendTrusting(ca: string): Send {
+  if (!ca.includes("-----BEGIN CERTIFICATE-----")) throw new TypeError("ca has no certificate; give the text of ca.crt, not its path");
+  const node = (globalThis as { process?: NodeProcess }).process;
+  if (!node?.getBuiltinModule) throw new TypeError("ca needs Node 20.16 or later; a browser trusts the authorities in its own settings");
+  const https = node.getBuiltinModule("node:https");
+  const { Readable } = node.getBuiltinModule("node:stream");
+  return async (url, request) => {
+    if (url.startsWith("http:")) return sendWithFetch(url, request);
+    const { body, ...options } = request;
+    const response = await new Promise<NodeResponse>((resolve, reject) => {
+      https.request(url, { ...options, ca }, resolve).on("error", reject).end(body);
+    });
+    return new Response(Readable.toWeb(response), { status: response.statusCode, headers: response.headers });
+  };
+}
+
+/** Returns what to check if Node says that a request never left, and otherwise undefined. A browser never says. */
+export function connectHint(cause: unknown): string | undefined {
+  const { code = "", syscall = "" } = cause as { code?: string; syscall?: string };
+  if (/CERT|UNABLE_TO_VERIFY/.test(code)) return "give the text of the server's ca.crt as ca";
+  const unconnected = ["connect", "getaddrinfo"].includes(syscall) || ["ECONNREFUSED", "UND_ERR_CONNECT_TIMEOUT"].includes(code);
+  return unconnected ? "is the server running there?" : undefined;
+}
