@@ -190,6 +190,10 @@ chaos-sick:       ## writes go on within 10 s beside a cut link, and beside a no
 bench-watch:      ## from a write to its transition, at the leader and through a node without data
 	$(GO) test ./cluster/clustertest -run xxx -bench WatchHop -benchtime 2000x
 
+.PHONY: test-clients
+test-clients:     ## the clients for Python, TypeScript and Go: linters, cases against a server, and their page; needs Python and Node; PARTS=lint
+	.ci/small-clients $(PARTS)
+
 .PHONY: clients bench-doors
 clients: build    ## installs real drivers, runs them against a server with TLS and login, and follows the page for developers; needs Python 3.11
 	python3 -B bench/clients/table.py

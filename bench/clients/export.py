@@ -56,7 +56,7 @@ def measure(server: Server) -> None:
     }
     for how, read in readings.items():
         turns = [timed(over_flight, read) + timed(over_http, read) for _ in range(TURNS)]
-        a, a_ms, b, b_ms = map(median, zip(*turns))
+        a, a_ms, b, b_ms = map(median, zip(*turns, strict=True))
         ratio = median(turn[0] / turn[2] for turn in turns)  # within each turn, since the speed of a shared machine drifts
         print(
             f"export with TLS to pyarrow, {how}, rows/s, medians of {TURNS} turns: Flight {a:.0f}, Arrow over HTTP {b:.0f}, "

@@ -1,0 +1,409 @@
+"""What each small client must do. .ci/small-clients builds the drivers, and runs: cases.py python|node|browser|go [TEST…]."""
+
+import base64
+import json
+import queue
+import socket
+import sys
+import threading
+import unittest
+from typing import Any
+
+from harness import Driver, Server, drive, serve
+from proxy import Proxy, after_lines, cut, drop, held, refuse, relay, stall, truncate
+
+LANGUAGE = sys.argv[1]
+BUSY = '{"error": {"code": "UNAVAILABLE", "reason": "BUSY", "message": "busy"}}'
+UNKNOWN = '{"error": {"code": "UNAVAILABLE", "reason": "OUTCOME_UNKNOWN", "message": "the leader has changed"}}'
+NEVER = 3600  # seconds, of linger
+ADD_ONE = "UPDATE contacts SET n = n + 1 WHERE id = 'a'"
+VALUES = {
+    "n": "int:9007199254740993",
+    "price": "decimal:123456789012.123450",
+    "ratio": "float:0.00012345678901234567",
+    "seen": "time:1767323045123",
+    "born": "1990-02-03",
+    "tags": ["x", "y"],
+    "vip": True,
+    "note": 'é😀 "1.50" \\ 12345678901234567890\n',
+}
+not_in_a_browser = unittest.skipIf(LANGUAGE == "browser", "a browser chooses its authorities, and hides or repeats what fails on a connection")
+
+
+def events(count: int) -> list[dict[str, object]]:
+    return [{"contact": "a", "time": f"time:{1767323045000 + i}", "n": f"int:{i}"} for i in range(count)]
+
+
+def session_token(*varints: bytes) -> str:
+    return base64.urlsafe_b64encode(b"\x01" + b"".join(varints)).decode().rstrip("=")
+
+
+class Case(unittest.TestCase):
+    """Each test has a base, a proxy, and a client that goes through it."""
+
+    server: Server
+    driver: Driver
+
+    def setUp(self) -> None:
+        self.base = self._testMethodName[:60]
+        self.server.ask("", f"CREATE BASE {self.base}")
+        self.ask("CREATE ATTRIBUTE n INT", "CREATE EVENT tick (n INT)")
+        self.proxy = self.new_proxy()
+        self.connect()
+
+    def new_proxy(self) -> Proxy:
+        proxy = Proxy(self.server.connect)
+        self.addCleanup(proxy.stop)
+        return proxy
+
+    def refusing_address(self) -> str:
+        unused = socket.socket()
+        self.addCleanup(unused.close)
+        unused.bind(("127.0.0.1", 0))
+        return f"http://127.0.0.1:{unused.getsockname()[1]}"
+
+    def ask(self, *statements: str) -> Any:
+        return [self.server.ask(self.base, statement) for statement in statements][-1]
+
+    def do(self, command: str, **given: object) -> dict[str, Any]:
+        self.driver.send(command, **given)
+        reply = self.driver.reply()
+        self.assertNotIn("error", reply)
+        return reply
+
+    def fails(self, code: str, command: str, **given: object) -> dict[str, Any]:
+        self.driver.send(command, **given)
+        reply = self.driver.reply()
+        self.assertEqual(reply.get("error", {}).get("code"), code, reply)
+        return dict(reply["error"])
+
+    def connect(self, **options: object) -> None:
+        self.do("client", **{"urls": [self.proxy.url], "base": self.base, "token": self.server.token, **options})
+
+    def query(self, statement: str, params: object = None) -> dict[str, Any]:
+        return self.do("query", statement=statement, params=params)
+
+    def query_fails(self, code: str, statement: str = "SHOW BASES", params: object = None) -> dict[str, Any]:
+        return self.fails(code, "query", statement=statement, params=params)
+
+    def assert_ticks(self, count: int) -> None:
+        self.assertEqual(self.ask("SELECT n FROM tick ORDER BY n"), [[i] for i in range(count)])
+
+
+class Query(Case):
+    def test_values_keep_their_digits(self) -> None:
+        for attribute in ("price DECIMAL(6)", "ratio FLOAT", "seen TIMESTAMP", "born DATE", "tags SET", "vip BOOL", "note TEXT"):
+            self.ask(f"CREATE ATTRIBUTE {attribute}")
+        upsert = self.query("UPSERT CONTACT 'a' SET " + ", ".join(f"{name} = ${name}" for name in VALUES), VALUES)
+        self.assertEqual(upsert["message"], "1 contact created")
+        self.do("writer", table="contacts", linger=NEVER)
+        self.do("add", rows=[{"id": "b", **VALUES}, {"id": "c", "n": "int:-7"}])
+        self.do("close")
+        self.assertEqual(self.ask("COUNT n = 9007199254740993 AND price = 123456789012.12345"), [[2]])
+        result = self.query(f"SELECT {', '.join(VALUES)} FROM contacts WHERE id IN $1 ORDER BY id", [["a", "b", "c"]])
+        self.assertEqual(result["rows"], [VALUES, VALUES, dict.fromkeys(VALUES) | {"n": "int:-7"}])
+        self.assertEqual(result["columns"][1], {"name": "price", "type": "DECIMAL(6)"})
+
+    def test_nan_is_not_sent_as_null(self) -> None:
+        self.query_fails("USAGE", "UPSERT CONTACT 'a' SET n = $1", ["float:NaN"])
+        self.assertEqual(self.proxy.seen, [])
+
+    def test_errors_have_code_position_and_hint(self) -> None:
+        error = self.query_fails("UNKNOWN_NAME", "SELECT id,\n  nope FROM contacts")
+        self.assertEqual((error["line"], error["column"], error["status"]), (2, 3, 404))
+        self.assertIn("nope", error["message"])
+        self.assertIn("the attributes are", error["hint"])
+
+    def test_warnings_are_passed_on(self) -> None:
+        self.assertEqual(self.query("COUNT n = NULL")["warnings"], ["a comparison with NULL is never true"])
+
+    def test_answer_without_its_end_is_an_error(self) -> None:
+        for fault in (cut, truncate):
+            self.proxy.faults = [fault]
+            self.query_fails("INCOMPLETE")
+
+    def test_watch_is_no_query(self) -> None:
+        self.ask("CREATE LIVE SEGMENT s AS n > 0")
+        self.query_fails("INVALID", "WATCH SEGMENT s")
+
+    def test_session_is_carried_along(self) -> None:
+        self.connect(consistency="session")
+        self.do("writer", table="events/tick", linger=NEVER)
+        self.do("add", rows=events(1))
+        self.do("close")
+        self.assertEqual(self.query("COUNT DID tick")["rows"], [{"count": "int:1"}])
+        self.assertTrue(self.proxy.header("Muster-Session")[1])
+        self.assertEqual(self.proxy.header("Muster-Consistency")[1], "session")
+
+    def test_older_session_token_loses_nothing(self) -> None:
+        tokens = session_token(b"\x80\x02", b"\x05", b"\x80\x01"), session_token(b"\xff\x01", b"\x07", b"\x7f")
+        self.proxy.faults = [refuse(200, '{"message": ""}', {"Muster-Session": token}) for token in (*tokens, "")]
+        for _ in range(3):
+            self.query("SHOW BASES")
+        self.assertEqual(self.proxy.header("Muster-Session")[2], session_token(b"\x80\x02", b"\x07", b"\x80\x01"))
+
+    def test_read_is_sent_again(self) -> None:
+        self.proxy.faults = [drop, refuse(502, "<html>"), refuse(503, BUSY)]
+        self.assertEqual(self.query("select count(*) AS c FROM contacts")["rows"], [{"c": "int:0"}])
+
+    def test_track_counts_once(self) -> None:
+        self.proxy.faults = [drop, cut]
+        self.query("TRACK tick FOR 'a' (n = 0)")
+        self.assert_ticks(1)
+
+    def test_update_is_sent_again_only_if_it_changed_nothing(self) -> None:
+        self.ask("UPSERT CONTACT 'a' SET n = 0")
+        for fault in (refuse(503, UNKNOWN), refuse(504, "<html>", {"Retry-After": "0"})):
+            self.proxy.faults = [fault]
+            self.assertEqual(self.query_fails("UNAVAILABLE", ADD_ONE)["reason"], "OUTCOME_UNKNOWN")
+        self.proxy.faults = [refuse(503, BUSY, {"Retry-After": "0"})]
+        self.query(ADD_ONE)
+        self.assertEqual(self.ask("SELECT n FROM contacts"), [[1]])
+
+    @not_in_a_browser
+    def test_update_whose_answer_is_lost_is_not_repeated(self) -> None:
+        self.ask("UPSERT CONTACT 'a' SET n = 0")
+        self.connect(urls=[self.refusing_address(), self.proxy.url])
+        self.proxy.faults = [drop]
+        self.assertEqual(self.query_fails("UNAVAILABLE", ADD_ONE)["reason"], "OUTCOME_UNKNOWN")
+        self.assertEqual(self.ask("SELECT n FROM contacts"), [[1]])
+
+
+class Connection(Case):
+    def test_next_address_is_tried_and_kept(self) -> None:
+        second = self.new_proxy()
+        self.proxy.otherwise = refuse(503, BUSY)
+        self.connect(urls=[self.refusing_address(), self.proxy.url, second.url])
+        self.query("SHOW BASES")
+        self.query("SHOW BASES")
+        self.assertEqual((len(self.proxy.seen), len(second.seen)), (1, 2))
+
+    @not_in_a_browser
+    def test_wrong_address_fails_at_once(self) -> None:
+        self.connect(urls=[self.refusing_address()], retry_for=NEVER)
+        self.assertIn("cannot connect", self.query_fails("UNAVAILABLE")["message"])
+
+    @not_in_a_browser
+    def test_tls_needs_the_authority(self) -> None:
+        self.connect(urls=[self.server.url])
+        self.assertIn("ca.crt", self.query_fails("UNAVAILABLE")["hint"])
+        self.connect(urls=[self.server.url], ca=self.server.ca)
+        self.query("CREATE LIVE SEGMENT s AS DID tick")
+        self.do("writer", table="events/tick", linger=NEVER, batch_rows=2)
+        self.do("add", rows=events(5))
+        self.do("close")
+        self.assert_ticks(5)
+        self.do("watch", segments=["s"], position="start", fields=[])
+        self.assertEqual([self.do("next")["transition"] for _ in range(2)], ["progress", "entered"])
+
+    def test_user_logs_in(self) -> None:
+        self.ask(f"CREATE USER maria PASSWORD 'zażółć: gęślą jaźń' ROLES read ON {self.base}")
+        self.connect(token="", user="maria", password="zażółć: gęślą jaźń")
+        self.query("COUNT n = 1")
+        self.connect(token="")
+        self.query_fails("UNAUTHENTICATED")
+
+    def test_redirect_is_not_followed(self) -> None:
+        elsewhere = self.new_proxy()
+        self.proxy.faults = [refuse(status, "", {"Location": elsewhere.url + "/v1/query"}) for status in (302, 307)]
+        for _ in range(2):
+            self.assertIn("redirect", self.query_fails("BAD_ANSWER")["hint"])
+        self.assertEqual(elsewhere.seen, [])
+
+    def test_mistakes_are_refused_before_any_request(self) -> None:
+        self.assertIn("without TLS", self.fails("USAGE", "client", urls=["http://db.invalid"], token="t")["message"])
+        self.assertNotIn("secret", self.fails("USAGE", "client", urls=["http://u:secret@127.0.0.1"])["message"])
+        self.assertNotIn("secret", self.fails("USAGE", "client", urls=[self.proxy.url], token="secret\n")["message"])
+        self.fails("USAGE", "client", urls=["127.0.0.1:7070"])
+        self.fails("USAGE", "client", urls=[])
+        self.fails("USAGE", "client", urls=[self.server.url], ca="certs/ca.crt")
+        self.connect()
+        self.fails("USAGE", "writer", table="tick", linger=NEVER)
+
+
+class Writer(Case):
+    def writer(self, **options: object) -> None:
+        self.do("writer", **{"table": "events/tick", "linger": NEVER, **options})
+
+    def test_each_row_is_stored_once_through_faults(self) -> None:
+        self.proxy.faults = [drop, cut, relay, refuse(503, UNKNOWN), drop, relay, refuse(502, "<html>"), refuse(408, BUSY)]
+        self.writer(batch_rows=4)
+        self.do("add", rows=events(10))
+        self.do("close")
+        self.assert_ticks(10)
+        self.assertEqual(len(set(self.proxy.header("Idempotency-Key"))), 3)
+        self.fails("USAGE", "add", rows=events(1))
+
+    def test_batch_leaves_a_silent_server(self) -> None:
+        self.proxy.otherwise = stall
+        self.connect(urls=[self.proxy.url, self.new_proxy().url], silence=0.5)
+        self.writer()
+        self.do("add", rows=events(2))
+        self.do("close")
+        self.assert_ticks(2)
+
+    def test_retry_after_is_obeyed(self) -> None:
+        self.proxy.faults = [refuse(429, BUSY, {"Retry-After": "1"})]
+        self.writer()
+        self.do("add", rows=events(1))
+        self.do("close")
+        self.assertGreater(self.proxy.seen[1].at - self.proxy.seen[0].at, 0.95)
+
+    def test_full_writer_blocks_behind_one_batch(self) -> None:
+        release = threading.Event()
+        self.proxy.faults = [held(release)]
+        self.writer(batch_rows=2)
+        self.do("add", rows=events(4))
+        self.proxy.wait_for(1)
+        self.driver.send("add", rows=events(5)[4:])
+        with self.assertRaises(queue.Empty):
+            self.driver.replies.get(timeout=0.2)
+        under_way = len(self.proxy.seen)
+        release.set()
+        self.assertEqual((self.driver.reply(), under_way), ({}, 1))
+        self.do("close")
+        self.assert_ticks(5)
+
+    def test_rows_leave_without_a_flush(self) -> None:
+        self.writer(linger=0.05)
+        self.do("add", rows=events(1))
+        self.proxy.wait_for(1)
+        self.do("close")
+
+    def test_large_rows_make_small_batches(self) -> None:
+        self.proxy.otherwise = refuse(200, '{"rejected": 0}')
+        self.writer()
+        self.do("add", rows=[{"text": "x" * (2 << 20)}] * 3)
+        self.do("close")
+        self.assertEqual([request.body.count(b"\n") for request in self.proxy.seen], [2, 1])
+
+    def test_rejected_rows_are_raised(self) -> None:
+        self.proxy.faults = [drop]
+        self.writer(table="contacts", batch_rows=2)
+        self.do("add", rows=[{"id": "a", "n": 1}, {"id": "b", "n": "x"}, {"id": "c", "n": "y"}])
+        error = self.fails("REJECTED", "flush")
+        self.assertEqual([(json.loads(r["row"])["id"], r["column"]) for r in error["rejected"]], [("b", "n"), ("c", "n")])
+        self.assertEqual(error["unconfirmed"], [])
+        self.do("add", rows=[{"id": "d", "n": "z"}, {"id": "e"}])
+        self.assertEqual(len(self.fails("REJECTED", "close")["rejected"]), 1)
+        self.assertEqual(self.ask("SELECT id FROM contacts ORDER BY id"), [["a"], ["e"]])
+
+    def test_every_rejected_row_reaches_the_callback(self) -> None:
+        self.writer(table="contacts", batch_rows=2000, callback=True)
+        self.do("add", rows=[{"id": f"c{i}", "n": "x"} for i in range(1002)])
+        self.assertEqual([bool(rejection["row"]) for rejection in self.do("close")["reported"]], [True] * 1000 + [False] * 2)
+
+    def test_unreadable_batch_holds_up_no_other(self) -> None:
+        self.writer(batch_rows=1)
+        self.do("add", rows=[{"contact": "a"}, *events(1)])
+        self.assertIn("time", self.fails("REJECTED", "close")["rejected"][0]["reason"])
+        self.assert_ticks(1)
+
+    def test_close_hands_back_what_is_unconfirmed(self) -> None:
+        self.connect(retry_for=0.1)
+        self.proxy.faults, self.proxy.otherwise = [drop], refuse(503, BUSY)
+        self.writer()
+        self.do("add", rows=events(3))
+        error = self.fails("UNAVAILABLE", "close")
+        self.assertEqual(([json.loads(row)["n"] for row in error["unconfirmed"]], error["reason"]), ([0, 1, 2], "OUTCOME_UNKNOWN"))
+        self.proxy.otherwise = relay
+        self.do("close")
+        self.assert_ticks(3)
+
+    def test_failure_wakes_a_blocked_add_and_sending_goes_on(self) -> None:
+        release = threading.Event()
+        forbid = refuse(403, '{"error": {"code": "FORBIDDEN", "message": "no"}}')
+        self.proxy.faults = [lambda exchange: forbid(exchange) if release.wait() else None]
+        self.writer(batch_rows=1)
+        self.do("add", rows=events(2))
+        release.set()
+        self.assertEqual(len(self.fails("FORBIDDEN", "add", rows=events(3)[2:])["unconfirmed"]), 2)
+        self.do("add", rows=events(3)[2:])
+        self.do("close")
+        self.assert_ticks(3)
+
+    @unittest.skipUnless(LANGUAGE == "go", "only there Close takes a context")
+    def test_close_whose_context_ends_hands_back_its_rows(self) -> None:
+        self.proxy.faults = [stall]
+        self.writer(batch_rows=2)
+        self.do("add", rows=events(3))
+        self.proxy.wait_for(1)
+        self.assertEqual(len(self.fails("USAGE", "close in a hurry")["unconfirmed"]), 3)
+        self.do("close")
+        self.assert_ticks(3)
+
+    def test_names_and_parameters_reach_the_server(self) -> None:
+        self.ask('CREATE EVENT "a/b ?" (n INT)', "UPSERT CONTACT 'a' SET email = 'a@example.com'")
+        self.writer(table="events/a/b ?", params={"by": "email"})
+        self.do("add", rows=[events(1)[0] | {"contact": "a@example.com"}])
+        self.do("close")
+        self.assertEqual(self.ask('SELECT id FROM contacts WHERE DID "a/b ?"'), [["a"]])
+
+
+class Watch(Case):
+    def setUp(self) -> None:
+        super().setUp()
+        self.ask("CREATE LIVE SEGMENT s AS n > 0")
+
+    def watch(self, position: str | None, *fields: str) -> None:
+        self.do("watch", segments=["s"], position=position, fields=fields)
+
+    def transition(self) -> dict[str, Any]:
+        while (line := self.do("next"))["transition"] == "progress":
+            pass
+        return line
+
+    def test_members_marks_and_transitions(self) -> None:
+        self.ask("CREATE ATTRIBUTE price DECIMAL(2)", "UPSERT CONTACT 'é' SET n = 9007199254740993, price = 1.50")
+        self.watch("start", "n", "price")
+        first, member, caught_up = (self.do("next") for _ in range(3))
+        self.assertEqual((first["transition"], first["at"], caught_up["transition"]), ("progress", None, "progress"))
+        self.assertEqual((member["segment"], member["contact"], member["transition"], member["initial"]), ("s", "é", "entered", True))
+        self.assertEqual(member["fields"], {"n": "int:9007199254740993", "price": "decimal:1.50"})
+        self.assertRegex(member["at"], r"^time:\d{13}$")
+        self.ask("UPSERT CONTACT 'é' SET n = 0")
+        self.watch(caught_up["position"])
+        left = self.transition()
+        self.assertEqual((left["transition"], left["cause"], left["initial"]), ("left", "write", False))
+
+    def test_no_line_is_lost_or_repeated_through_faults(self) -> None:
+        self.ask(*(f"UPSERT CONTACT 'c{i}' SET n = 1" for i in range(8)))
+        stopping = b'{"@error": {"code": "UNAVAILABLE", "message": "the server stops"}}\n'
+        self.proxy.faults = [after_lines(3), refuse(503, BUSY), refuse(502, "<html>"), after_lines(2, stopping), after_lines(2)]
+        self.watch("start")
+        self.assertEqual(sorted(self.transition()["contact"] for _ in range(8)), [f"c{i}" for i in range(8)])
+        self.ask("UPSERT CONTACT 'last' SET n = 1")
+        self.assertEqual(self.transition()["contact"], "last")
+
+    def test_silent_watch_resumes_from_its_mark_elsewhere(self) -> None:
+        self.proxy.faults = [after_lines(1, b" ", then=stall)]
+        self.connect(urls=[self.proxy.url, self.new_proxy().url], silence=0.5)
+        self.watch(None)
+        self.assertEqual(self.do("next")["transition"], "progress")
+        self.ask("UPSERT CONTACT 'meanwhile' SET n = 1")
+        self.assertEqual(self.transition()["contact"], "meanwhile")
+
+    def test_watch_that_has_begun_never_gives_up(self) -> None:
+        self.connect(retry_for=0.001)
+        self.proxy.faults = [after_lines(1, b" "), refuse(503, BUSY)]
+        self.ask("UPSERT CONTACT 'a' SET n = 1")
+        self.watch("start")
+        self.assertEqual(self.transition()["contact"], "a")
+
+    def test_expired_position_is_raised(self) -> None:
+        self.watch(None)
+        position = self.do("next")["position"]
+        self.ask(f"DROP BASE {self.base}", f"CREATE BASE {self.base}", "CREATE ATTRIBUTE n INT", "CREATE LIVE SEGMENT s AS n > 0")
+        self.watch(position)
+        self.fails("POSITION_EXPIRED", "next")
+
+    def test_expiry_under_way_is_raised(self) -> None:
+        self.proxy.faults = [after_lines(1, b'{"@error": {"code": "POSITION_EXPIRED", "message": "too slow"}}\n', then=stall)]
+        self.watch(None)
+        self.do("next")
+        self.fails("POSITION_EXPIRED", "next")
+
+
+if __name__ == "__main__":
+    with drive(LANGUAGE) as Case.driver, serve("--cors", Case.driver.url) as Case.server:
+        unittest.main(argv=sys.argv[1:])

@@ -1,0 +1,87 @@
+"""Carries out the commands of the tests with the Python client. See harness.py."""
+
+import json
+import sys
+from collections.abc import Iterator
+from dataclasses import asdict
+from datetime import date, datetime, timezone
+from decimal import Decimal
+from http.client import HTTPConnection
+from typing import Any
+
+import muster
+
+
+def native(value: Any) -> Any:
+    if isinstance(value, list):
+        return [native(member) for member in value]
+    if isinstance(value, dict):
+        return {name: native(member) for name, member in value.items()}
+    match str(value).split(":"):
+        case ["int", digits]:
+            return int(digits)
+        case ["decimal", digits]:
+            return Decimal(digits)
+        case ["float", digits]:
+            return float(digits)
+        case ["time", ms]:
+            return datetime.fromtimestamp(int(ms) / 1000, timezone.utc)
+    return value
+
+
+def tagged(value: object) -> object:
+    if isinstance(value, datetime):
+        return f"time:{round(value.timestamp() * 1000)}"
+    if type(value) in (int, float, Decimal):
+        return f"{type(value).__name__.lower()}:{value}"
+    return value.isoformat() if isinstance(value, date) else value
+
+
+class Driver:
+    client: muster.Client
+    writer: muster.Writer
+    lines: Iterator[muster.WatchLine]
+    reported: list[muster.Rejection]
+
+    def run(self, do: str, **given: Any) -> dict[str, Any]:
+        match do:
+            case "client":
+                self.client = muster.Client(**given)
+            case "query":
+                result = self.client.query(given["statement"], native(given["params"]))
+                return asdict(result) | {"rows": [{name: tagged(cell) for name, cell in row.items()} for row in result.rows]}
+            case "writer":
+                self.reported = []
+                on_rejected = self.reported.append if given.pop("callback", False) else None
+                self.writer = self.client.writer(on_rejected=on_rejected, **given)
+            case "add":
+                for row in given["rows"]:
+                    self.writer.add(native(row))
+            case "flush":
+                self.writer.flush()
+            case "close":
+                self.writer.close()
+                return {"reported": [asdict(rejection) for rejection in self.reported]}
+            case "watch":
+                self.lines = self.client.watch(**given)
+            case "next":
+                line = next(self.lines)
+                return {name: tagged(value) for name, value in vars(line).items()} | {"fields": {name: tagged(v) for name, v in line.fields.items()}}
+        return {}
+
+
+def main() -> None:
+    tests, driver = HTTPConnection(sys.argv[1].removeprefix("http://")), Driver()
+    reply: dict[str, Any] = {}
+    while True:
+        tests.request("POST", "/", json.dumps(reply, default=asdict))
+        try:
+            reply = driver.run(**json.load(tests.getresponse()))
+        except muster.MusterError as error:
+            reply = {"error": vars(error)}
+        except (ValueError, TypeError) as error:
+            reply = {"error": {"code": "USAGE", "message": str(error)}}
+
+
+if __name__ == "__main__":
+    main()

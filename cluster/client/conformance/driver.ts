@@ -1,0 +1,85 @@
+// Carries out the commands of the tests with the TypeScript client, in Node or in a browser. See harness.py.
+
+import { Client, Decimal, MusterError, type ClientOptions, type Params, type Rejection, type WatchLine, type Writer } from "../ts/src/index.js";
+
+type Command =
+  | ({ do: "client"; urls: string[]; silence?: number; retry_for?: number } & ClientOptions)
+  | { do: "query"; statement: string; params: unknown }
+  | { do: "writer"; table: string; batch_rows?: number; linger: number; callback?: boolean; params?: Record<string, string> }
+  | { do: "add"; rows: object[] }
+  | { do: "watch"; segments: string[]; position: string | null; fields: string[] }
+  | { do: "flush" | "close" | "next" };
+
+function mapValues(record: object, convert: (value: unknown) => unknown): object {
+  return Object.fromEntries(Object.entries(record).map(([name, value]) => [name, convert(value)]));
+}
+
+function native(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(native);
+  if (typeof value === "object" && value !== null) return mapValues(value, native);
+  const [tag, digits = ""] = String(value).split(":");
+  if (tag === "int") return BigInt(digits);
+  if (tag === "decimal") return new Decimal(digits);
+  if (tag === "float") return Number(digits);
+  return tag === "time" ? new Date(Number(digits)) : value;
+}
+
+function tagged(value: unknown): unknown {
+  if (value instanceof Date) return `time:${String(value.getTime())}`;
+  if (value instanceof Decimal) return `decimal:${value.text}`;
+  if (typeof value === "bigint" || Number.isSafeInteger(value)) return `int:${String(value)}`;
+  return typeof value === "number" ? `float:${String(value)}` : value;
+}
+
+let client: Client;
+let writer: Writer;
+let lines: AsyncGenerator<WatchLine, void> | undefined;
+const reported: Rejection[] = [];
+
+async function run(command: Command): Promise<object | undefined> {
+  switch (command.do) {
+    case "client": {
+      await lines?.return();
+      const { urls, silence, retry_for } = command;
+      client = new Client(urls, { ...command, silenceMs: silence && 1000 * silence, retryForMs: retry_for && 1000 * retry_for });
+      return;
+    }
+    case "query": {
+      const result = await client.query(command.statement, native(command.params) as Params);
+      return { ...result, rows: result.rows.map((row) => mapValues(row, tagged)) };
+    }
+    case "writer": {
+      const onRejected = command.callback ? (rejection: Rejection) => reported.push(rejection) : undefined;
+      writer = client.writer(command.table, { batchRows: command.batch_rows, lingerMs: 1000 * command.linger, params: command.params, onRejected });
+      return;
+    }
+    case "add":
+      for (const row of command.rows) await writer.add(native(row) as object);
+      return;
+    case "flush":
+      await writer.flush();
+      return;
+    case "close":
+      await writer.close();
+      return { reported: reported.splice(0) };
+    case "watch":
+      await lines?.return();
+      lines = client.watch(command.segments, command.position, { fields: command.fields });
+      return;
+    case "next": {
+      const line = (await lines?.next())?.value;
+      return line ? { ...mapValues(line, tagged), fields: mapValues(line.transition === "progress" ? {} : line.fields, tagged) } : undefined;
+    }
+  }
+}
+
+function describe(error: unknown): object {
+  return { error: error instanceof MusterError ? Object.assign({ message: error.message }, error) : { code: "USAGE", message: String(error) } };
+}
+
+export async function serve(tests: string): Promise<never> {
+  for (let reply = {}; ; ) {
+    const response = await fetch(tests, { method: "POST", body: JSON.stringify(reply) });
+    reply = (await run((await response.json()) as Command).catch(describe)) ?? {};
+  }
+}
