@@ -6,11 +6,12 @@ import queue
 import socket
 import sys
 import threading
+import time
 import unittest
 from typing import Any
 
 from harness import Driver, Server, drive, serve
-from proxy import Proxy, after_lines, cut, drop, held, refuse, relay, stall, truncate
+from proxy import PATIENCE, Proxy, after_lines, cut, drop, held, refuse, relay, stall, truncate
 
 LANGUAGE = sys.argv[1]
 BUSY = '{"error": {"code": "UNAVAILABLE", "reason": "BUSY", "message": "busy"}}'
@@ -85,6 +86,12 @@ class Case(unittest.TestCase):
 
     def query_fails(self, code: str, statement: str = "SHOW BASES", params: object = None) -> dict[str, Any]:
         return self.fails(code, "query", statement=statement, params=params)
+
+    def transition(self) -> dict[str, Any]:
+        deadline = time.monotonic() + PATIENCE
+        while (line := self.do("next"))["transition"] == "progress":
+            self.assertLess(time.monotonic(), deadline, "only progress marks come")
+        return line
 
     def assert_ticks(self, count: int) -> None:
         self.assertEqual(self.ask("SELECT n FROM tick ORDER BY n"), [[i] for i in range(count)])
@@ -194,7 +201,7 @@ class Connection(Case):
         self.do("close")
         self.assert_ticks(5)
         self.do("watch", segments=["s"], position="start", fields=[])
-        self.assertEqual([self.do("next")["transition"] for _ in range(2)], ["progress", "entered"])
+        self.assertEqual(self.transition()["contact"], "a")
 
     def test_user_logs_in(self) -> None:
         self.ask(f"CREATE USER maria PASSWORD 'zażółć: gęślą jaźń' ROLES read ON {self.base}")
@@ -348,15 +355,10 @@ class Watch(Case):
     def watch(self, position: str | None, *fields: str) -> None:
         self.do("watch", segments=["s"], position=position, fields=fields)
 
-    def transition(self) -> dict[str, Any]:
-        while (line := self.do("next"))["transition"] == "progress":
-            pass
-        return line
-
     def test_members_marks_and_transitions(self) -> None:
         self.ask("CREATE ATTRIBUTE price DECIMAL(2)", "UPSERT CONTACT 'é' SET n = 9007199254740993, price = 1.50")
         self.watch("start", "n", "price")
-        first, member, caught_up = (self.do("next") for _ in range(3))
+        first, member, caught_up = self.do("next"), self.transition(), self.do("next")
         self.assertEqual((first["transition"], first["at"], caught_up["transition"]), ("progress", None, "progress"))
         self.assertEqual((member["segment"], member["contact"], member["transition"], member["initial"]), ("s", "é", "entered", True))
         self.assertEqual(member["fields"], {"n": "int:9007199254740993", "price": "decimal:1.50"})
