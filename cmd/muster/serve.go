@@ -17,8 +17,8 @@ import (
 
 	"github.com/musterdb/muster/cluster/admission"
 	"github.com/musterdb/muster/cluster/api"
-	"github.com/musterdb/muster/cluster/listener"
 	"github.com/musterdb/muster/cluster/console"
+	"github.com/musterdb/muster/cluster/listener"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/server"

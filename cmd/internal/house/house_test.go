@@ -29,7 +29,7 @@ var floors = [][]string{
 	{"cluster/clustertest"},
 	{"cluster/server"},
 	{"cluster/httpd", "cluster/flightd"},
-	{"cluster/console"},
+	{"cluster/console", "cluster/load"},
 	{"cluster/api", "cluster/client"},
 	{"cluster/api/internal/describe"},
 	{"cluster/source"},

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/load"
 	"github.com/musterdb/muster/cluster/protocol"
-	"github.com/musterdb/muster/cmd/internal/load"
 	"github.com/musterdb/muster/cmd/internal/render"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
@@ -230,7 +230,7 @@ func (s *Session) keepZone(sch *schema.Schema) *calendar.Zone {
 
 func (s *Session) copyFrom(ctx context.Context, text string, stmt *ast.CopyFrom) error {
 	report, err := load.Copy(ctx, load.Config{
-		Client: s.Client, Base: s.Base, Text: text, Stmt: stmt, Progress: render.NewProgress(s.Notes, s.Terminal),
+		Client: s.Client, Base: s.Base, Text: text, Stmt: stmt, Progress: render.NewProgress(s.Notes, s.Terminal), Draw: render.Texts,
 	})
 	if report != nil {
 		fmt.Fprintln(s.Notes, report)

@@ -6,11 +6,6 @@ import (
 	"io"
 	"strings"
 
-	"github.com/apache/arrow/go/v17/arrow"
-	"github.com/apache/arrow/go/v17/arrow/array"
-	"github.com/apache/arrow/go/v17/arrow/memory"
-
-	"github.com/musterdb/muster/cmd/internal/render"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/ast"
@@ -57,7 +52,7 @@ func (l *loader) preview(ctx context.Context) error {
 	for i, c := range columns {
 		about[i] = []string{c.name, c.typ, c.from, c.note}
 	}
-	err = drawn(&out, []string{l.Stmt.Target.Name, "type", "from", ""}, about)
+	err = l.draw(&out, []string{l.Stmt.Target.Name, "type", "from", ""}, about)
 	if rows > 0 {
 		out.WriteString("The first rows:\n")
 		names, cells := make([]string, len(columns)), make([][]string, min(rows, previewRows))
@@ -67,7 +62,7 @@ func (l *loader) preview(ctx context.Context) error {
 				cells[row] = append(cells[row], c.value(row))
 			}
 		}
-		err = errors.Join(err, drawn(&out, names, cells))
+		err = errors.Join(err, l.draw(&out, names, cells))
 	}
 	for i, bad := range res.Rejected {
 		if i == previewRows {
@@ -85,25 +80,11 @@ func (l *loader) preview(ctx context.Context) error {
 	return err
 }
 
-// drawn writes texts as a table.
-func drawn(w io.Writer, names []string, cells [][]string) error {
-	fields := make([]arrow.Field, len(names))
-	for i, name := range names {
-		fields[i] = arrow.Field{Name: name, Type: arrow.BinaryTypes.String, Nullable: true}
+func (l *loader) draw(w io.Writer, names []string, cells [][]string) error {
+	if l.Draw == nil {
+		return nil
 	}
-	b := array.NewRecordBuilder(memory.DefaultAllocator, arrow.NewSchema(fields, nil))
-	defer b.Release()
-	for _, row := range cells {
-		for i, cell := range row {
-			b.Field(i).(*array.StringBuilder).Append(cell)
-		}
-	}
-	rec := b.NewRecord()
-	defer rec.Release()
-	t := render.NewTable(rec.Schema(), nil)
-	defer t.Release()
-	t.Add(rec)
-	return t.Box(w, render.Options{})
+	return l.Draw(w, names, cells)
 }
 
 // shown returns the columns of what a batch became, and how many rows there are.

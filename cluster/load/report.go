@@ -14,7 +14,6 @@ import (
 
 	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cluster/protocol"
-	"github.com/musterdb/muster/cmd/internal/render"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
@@ -121,26 +120,26 @@ func (r *Report) String() string {
 	}
 	var b strings.Builder
 	took := r.Elapsed()
-	fmt.Fprintf(&b, "%s in", render.Counted(r.good, "row"))
+	fmt.Fprintf(&b, "%s in", counted(r.good, "row"))
 	rejected := r.read - r.good
 	if rejected > 0 {
-		fmt.Fprintf(&b, ", %s rejected", render.Thousands(rejected))
+		fmt.Fprintf(&b, ", %s rejected", thousands(rejected))
 	}
 	if r.before > 0 {
-		fmt.Fprintf(&b, ", after %s rows of the file that were read before", render.Thousands(r.before))
+		fmt.Fprintf(&b, ", after %s rows of the file that were read before", thousands(r.before))
 	}
 	if n := r.written.Repeated; n > 0 {
-		fmt.Fprintf(&b, ", %s of them had arrived before the cut", render.Thousands(int64(n)))
+		fmt.Fprintf(&b, ", %s of them had arrived before the cut", thousands(int64(n)))
 	}
-	fmt.Fprintf(&b, " (%s, %s rows/s)", took.Round(10*time.Millisecond), render.Thousands(int64(float64(r.read)/took.Seconds())))
+	fmt.Fprintf(&b, " (%s, %s rows/s)", took.Round(10*time.Millisecond), thousands(int64(float64(r.read)/took.Seconds())))
 	if w := r.written; w.Created > 0 {
-		fmt.Fprintf(&b, "; %s created", render.Counted(int64(w.Created), r.created))
+		fmt.Fprintf(&b, "; %s created", counted(int64(w.Created), r.created))
 	}
 	if n := r.written.Missing; n > 0 {
-		fmt.Fprintf(&b, "; %s named no contact and changed nothing", render.Counted(int64(n), "row"))
+		fmt.Fprintf(&b, "; %s named no contact and changed nothing", counted(int64(n), "row"))
 	}
 	if r.written.Duplicates > 0 {
-		fmt.Fprintf(&b, "; %s events were in already by their id", render.Thousands(int64(r.written.Duplicates)))
+		fmt.Fprintf(&b, "; %s events were in already by their id", thousands(int64(r.written.Duplicates)))
 	}
 	r.writeReasons(&b)
 	if r.behind {
@@ -150,6 +149,21 @@ func (r *Report) String() string {
 		fmt.Fprintf(&b, "\n  %s", n)
 	}
 	return b.String()
+}
+
+// thousands writes a count with a comma between groups of three digits.
+func thousands(n int64) string {
+	if n < 1000 {
+		return strconv.FormatInt(n, 10)
+	}
+	return fmt.Sprintf("%s,%03d", thousands(n/1000), n%1000)
+}
+
+func counted(n int64, what string) string {
+	if n != 1 {
+		what += "s"
+	}
+	return thousands(n) + " " + what
 }
 
 // writeReasons lists the most frequent reasons.
@@ -166,7 +180,7 @@ func (r *Report) writeReasons(b *strings.Builder) {
 			fmt.Fprintf(b, "\n  and %d other reasons", len(reasons)-most)
 			return
 		}
-		fmt.Fprintf(b, "\n  %s: %s", text, render.Counted(r.reasons[text], "row"))
+		fmt.Fprintf(b, "\n  %s: %s", text, counted(r.reasons[text], "row"))
 	}
 }
 

@@ -16,14 +16,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/client"
-	"github.com/musterdb/muster/cluster/httpd"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/parse"
 )
+
+// NewHandler returns the HTTP routes of a node.
+var NewHandler func(*node.Node) http.Handler
 
 // shop is a server in this process with a base of that name, and a folder of files.
 type shop struct {
@@ -86,7 +87,7 @@ func newShop(t *testing.T, statements ...string) *shop {
 		t.Fatal(err)
 	}
 	s.node, s.receiver = n, receiver.URL
-	door := httpd.New(api.New(n, api.Config{}), httpd.Config{})
+	door := NewHandler(n)
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if s.dies.Load() && r.URL.Query().Has("load") && !s.dead.Swap(true) {
 			door.ServeHTTP(httptest.NewRecorder(), r)

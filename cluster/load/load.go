@@ -37,6 +37,8 @@ type Config struct {
 	Text     string // the statement, for places in errors
 	Stmt     *ast.CopyFrom
 	Progress Progress
+	// Draw, if not nil, writes the tables in the report of a dry run.
+	Draw func(w io.Writer, names []string, cells [][]string) error
 }
 
 // Copy carries out COPY … FROM. The report says what is in even if an error ended the load.
