@@ -22,6 +22,8 @@ type Config struct {
 	Token, User, Password string
 	// Insecure lets credentials go to another machine without TLS.
 	Insecure bool
+	// Transport, if not nil, carries the requests in place of connections of the client's own.
+	Transport http.RoundTripper
 }
 
 // New returns a client without credentials.
@@ -66,6 +68,9 @@ func Open(cfg Config) (*Client, error) {
 		IdleConnTimeout:     50 * time.Second, // less than the server's
 		DisableCompression:  !remote,
 	}}
+	if cfg.Transport != nil {
+		c.http.Transport = cfg.Transport
+	}
 	return c, nil
 }
 

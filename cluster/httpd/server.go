@@ -54,6 +54,10 @@ type server struct {
 	cfg        Config
 	requestLog requestLog
 	prometheus http.Handler
+	handler    http.Handler // all routes, for selfClient
+
+	copyFiles inFlight      // the uploaded files on disk
+	copies    chan struct{} // has a place for each COPY that runs
 }
 
 // New returns the door's handler.
@@ -64,7 +68,10 @@ func New(svc *api.Service, cfg Config) http.Handler {
 	if cfg.BulkBytes <= 0 {
 		cfg.BulkBytes = defaultBulkBytes
 	}
-	s := &server{svc, cfg, newRequestLog(cfg), promhttp.HandlerFor(newRegistry(svc, cfg), promhttp.HandlerOpts{})}
+	s := &server{
+		svc: svc, cfg: cfg, requestLog: newRequestLog(cfg), prometheus: promhttp.HandlerFor(newRegistry(svc, cfg), promhttp.HandlerOpts{}),
+		copyFiles: inFlight{most: maxCopyFiles}, copies: make(chan struct{}, maxCopies),
+	}
 	bulk := &inFlight{most: cfg.BulkBytes}
 	mux, paths := http.NewServeMux(), map[string]methods{}
 	for _, route := range routes {
@@ -92,7 +99,8 @@ func New(svc *api.Service, cfg Config) http.Handler {
 	}
 	unrouted.HandleFunc("/", s.nothing)
 	mux.HandleFunc("/", s.loggedIn(unrouted.ServeHTTP))
-	return negotiated(patient(cfg, identified(cfg, s.observed(guard(cfg, s.sharedWithPages(withConsole(mux)))))))
+	s.handler = negotiated(patient(cfg, identified(cfg, s.observed(guard(cfg, s.sharedWithPages(withConsole(mux)))))))
+	return s.handler
 }
 
 type health struct {

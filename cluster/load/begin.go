@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/hex"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -57,12 +56,8 @@ func eventID(sch *schema.Schema, name string) schema.EventID {
 // key names a load by the file's place and what its rows become. Whether bad rows are skipped and where
 // their list goes may differ from run to run.
 func (l *loader) key(star bool, list []ast.Assign, options []ast.Option) string {
-	path, err := filepath.Abs(l.Stmt.File.Text)
-	if err != nil {
-		path = l.Stmt.File.Text
-	}
 	options = slices.DeleteFunc(slices.Clone(options), isOfOneRun)
-	plain := &ast.CopyFrom{Target: l.Stmt.Target, File: &ast.Literal{Kind: ast.LitText, Text: path}, Star: star, Map: list, By: l.Stmt.By, Options: options}
+	plain := &ast.CopyFrom{Target: l.Stmt.Target, File: &ast.Literal{Kind: ast.LitText, Text: l.file.place()}, Star: star, Map: list, By: l.Stmt.By, Options: options}
 	h := xxh3.HashString128(print.Stmt(plain)).Bytes()
 	return l.Stmt.Target.Name + "-" + hex.EncodeToString(h[:])
 }

@@ -5,6 +5,7 @@ import (
 	"io"
 	"math"
 	"os"
+	"path/filepath"
 
 	"github.com/musterdb/muster/cluster/intake/valuelist"
 	"github.com/musterdb/muster/engine/tabular"
@@ -17,12 +18,18 @@ type input struct {
 	name *ast.Literal
 	copy *os.File // has no name, so nothing is left of it however the program ends
 	size int64    // of copy
+
+	uploaded bool            // copy came from a client, and name is no path on this machine
+	limits   tabular.Options // of reading copy
 }
 
 // isStream says whether the input can be read only once.
 func (in *input) isStream() bool {
+	if in.copy != nil {
+		return false
+	}
 	st, err := os.Stat(in.name.Text)
-	return in.copy == nil && err == nil && !st.Mode().IsRegular() && !st.IsDir()
+	return err == nil && !st.Mode().IsRegular() && !st.IsDir()
 }
 
 // keep reads a stream to its end, so that it can be opened any number of times.
@@ -35,17 +42,37 @@ func (in *input) keep() error {
 		return unreadable(in.name, err)
 	}
 	defer from.Close()
-	if in.copy, err = os.CreateTemp("", "muster-"); err == nil {
-		err = os.Remove(in.copy.Name())
-	}
-	if err == nil {
-		in.size, err = io.Copy(in.copy, from)
-	}
-	if err != nil {
+	if in.copy, in.size, err = spool(from); err != nil {
 		return diag.New(diag.Invalid, in.name.At, "%s must be read twice, and no copy of it can be kept: %v", in.name.Text, err).
 			WithHint("name a folder that has room for it in TMPDIR, or write the rows to a file first")
 	}
 	return nil
+}
+
+// spool copies a stream into a temporary file that has no name.
+func spool(from io.Reader) (f *os.File, size int64, err error) {
+	if f, err = os.CreateTemp("", "muster-"); err != nil {
+		return nil, 0, err
+	}
+	if err = os.Remove(f.Name()); err == nil {
+		size, err = io.Copy(f, from)
+	}
+	if err != nil {
+		_ = f.Close()
+		return nil, 0, err
+	}
+	return f, size, nil
+}
+
+// place returns what tells the input from others in the key of a load.
+func (in *input) place() string {
+	if in.uploaded {
+		return "upload:" + in.name.Text
+	}
+	if path, err := filepath.Abs(in.name.Text); err == nil {
+		return path
+	}
+	return in.name.Text
 }
 
 // open returns a reader of the rows from the first on.
@@ -54,13 +81,8 @@ func (in *input) open(opt tabular.Options) (*tabular.Reader, error) {
 		return openFile(in.name, opt)
 	}
 	opt.Size = in.size
-	if opt.Format == tabular.Auto {
-		opt.Format, _ = tabular.FormatOf(in.name.Text)
-	}
-	if opt.Dialect.Delimiter == 0 && tabular.Tabbed(in.name.Text) {
-		opt.Dialect.Delimiter = '\t'
-	}
-	r, err := tabular.NewReader(io.NewSectionReader(in.copy, 0, in.size), opt)
+	opt.MaxBytes, opt.MaxRatio, opt.MaxMemory, opt.Account = in.limits.MaxBytes, in.limits.MaxRatio, in.limits.MaxMemory, in.limits.Account
+	r, err := tabular.NewReader(io.NewSectionReader(in.copy, 0, in.size), opt.Named(in.name.Text))
 	if err != nil {
 		return nil, unreadable(in.name, err)
 	}

@@ -1,6 +1,6 @@
 // Package load owns COPY on the client's side: it reads a file, maps its rows and sends them block by
-// block as a session that can be cut off and gone on with. The server never reads a file. It draws no
-// progress itself and knows no command line.
+// block as a session that can be cut off and gone on with. A server runs it only for a file that
+// was uploaded. It draws no progress itself and knows no command line.
 package load
 
 import (
@@ -43,9 +43,18 @@ type Config struct {
 
 // Copy carries out COPY … FROM. The report says what is in even if an error ended the load.
 func Copy(ctx context.Context, cfg Config) (*Report, error) {
-	defer cfg.Progress.Done()
-	file, report, op := &input{name: cfg.Stmt.File}, newReport(), &operation{client: cfg.Client, base: cfg.Base}
+	file, report := &input{name: cfg.Stmt.File}, newReport()
 	defer file.close()
+	err := copyInput(ctx, cfg, file, report)
+	if err != nil && report.empty() {
+		return nil, err
+	}
+	return report, err
+}
+
+func copyInput(ctx context.Context, cfg Config, file *input, report *Report) error {
+	defer cfg.Progress.Done()
+	op := &operation{client: cfg.Client, base: cfg.Base}
 	defer op.close()
 	for second := false; ; second = true {
 		l := newLoader(cfg, file, report, op)
@@ -54,11 +63,8 @@ func Copy(ctx context.Context, cfg Config) (*Report, error) {
 		if err != nil {
 			op.endAfter(ctx, err, report)
 		}
-		switch {
-		case err != nil && report.empty():
-			return nil, l.placed(err)
-		case err != nil || l.tracer == nil || !l.tracer.finishes:
-			return report, l.placed(err)
+		if err != nil || l.tracer == nil || !l.tracer.finishes {
+			return l.placed(err)
 		}
 		report.forgetRejected() // the second run tries them again
 	}
@@ -501,6 +507,11 @@ func (l *loader) advance(ctx context.Context, hashes []uint64, done bool) (err e
 // readAll hands out the blocks that are not in yet.
 func (l *loader) readAll(ctx context.Context, out chan<- block) {
 	defer close(out)
+	defer func() { // in a server, no upload may end the program
+		if cause := recover(); cause != nil {
+			send(ctx, out, block{err: diag.New(diag.Internal, diag.Span{}, "reading the file ended in a bug of Muster: %v", cause)})
+		}
+	}()
 	var pacer yield.Pacer
 	for number := uint64(0); ; number++ {
 		l.mapped = number
@@ -524,6 +535,7 @@ func (l *loader) readAll(ctx context.Context, out chan<- block) {
 		}
 		pacer.Yield() // reading runs seconds ahead, and the answers of the senders must not wait for it
 		l.content.add(b.Hash)
+		l.report.see(b)
 		next, skip := l.prepare(ctx, number, b)
 		if skip {
 			continue

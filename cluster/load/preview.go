@@ -6,6 +6,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/ast"
@@ -21,8 +22,10 @@ const previewRows = 5
 
 // shown is one column of a preview: what it is called, where it comes from, and its values.
 type shown struct {
-	name, typ, from, note string
-	value                 func(row int) string
+	name, typ, from string
+	isNew           bool
+	note            string
+	value           func(row int) string
 }
 
 // preview says what the file would become, and writes nothing: neither rows nor names.
@@ -33,11 +36,13 @@ func (l *loader) preview(ctx context.Context) error {
 		if l.reader.OnlyHeader() {
 			l.report.preview = "nothing would be written: " + onlyTop
 		}
+		l.report.note(l.report.preview)
 		return nil
 	}
 	if err != nil {
 		return unreadable(l.Stmt.File, err)
 	}
+	l.report.see(b)
 	if err := l.mapping.survey(ctx, b); err != nil {
 		return l.mapping.orRow(err)
 	}
@@ -45,14 +50,38 @@ func (l *loader) preview(ctx context.Context) error {
 	if err != nil {
 		return l.mapping.orRow(err)
 	}
-	columns, rows := l.mapping.shown(&res)
+	if l.file.uploaded {
+		l.report.columns = sampled(l.mapping.shown(&res))
+		return l.draftRest(ctx, b, res)
+	}
+	return l.drawPreview(&res)
+}
+
+// sampled returns columns with their first values.
+func sampled(columns []shown, rows int) (out []protocol.CopiedColumn) {
+	for _, c := range columns {
+		values := make([]string, min(rows, previewRows))
+		for row := range values {
+			values[row] = c.value(row)
+		}
+		out = append(out, protocol.CopiedColumn{Name: c.name, Type: c.typ, From: c.from, New: c.isNew, Note: c.note, Values: values})
+	}
+	return out
+}
+
+// drawPreview writes the report of a dry run as a text.
+func (l *loader) drawPreview(res *ingest.Result) error {
+	columns, rows := l.mapping.shown(res)
 	var out strings.Builder
 	out.WriteString("Nothing was written. The file would become:\n")
 	about := make([][]string, len(columns))
 	for i, c := range columns {
+		if c.isNew {
+			c.note = strings.TrimSuffix("new, "+c.note, ", ")
+		}
 		about[i] = []string{c.name, c.typ, c.from, c.note}
 	}
-	err = l.draw(&out, []string{l.Stmt.Target.Name, "type", "from", ""}, about)
+	err := l.draw(&out, []string{l.Stmt.Target.Name, "type", "from", ""}, about)
 	if rows > 0 {
 		out.WriteString("The first rows:\n")
 		names, cells := make([]string, len(columns)), make([][]string, min(rows, previewRows))
@@ -94,14 +123,11 @@ func (m *mapping) shown(res *ingest.Result) (out []shown, rows int) {
 		return nil, 0
 	}
 	key := func(name string, x plan.Expr, of func(int) []byte) {
-		out = append(out, shown{name, text.String(), m.from(name, x), "", func(i int) string { return string(of(i)) }})
+		out = append(out, shown{name, text.String(), m.from(name, x), false, "", func(i int) string { return string(of(i)) }})
 	}
 	cell := func(name string, t schema.Type, x plan.Expr, c *change.Column) {
 		isNew, note := m.rows.Describe(name)
-		if isNew {
-			note = strings.TrimSuffix("new, "+note, ", ")
-		}
-		out = append(out, shown{phrase.Name(name), t.String(), m.from(name, x), note, func(i int) string { return cellText(c, i) }})
+		out = append(out, shown{phrase.Name(name), t.String(), m.from(name, x), isNew, note, func(i int) string { return cellText(c, i) }})
 	}
 	columns := map[uint32]*change.Column{}
 	by := func(cols []change.Column) {
@@ -115,7 +141,7 @@ func (m *mapping) shown(res *ingest.Result) (out []shown, rows int) {
 		by(part.Cols)
 	case *change.Track:
 		key("contact", p.Contact, codedAt(&part.IDs, part.Codes))
-		out = append(out, shown{"time", "TIMESTAMP", m.from("time", p.Time), "", func(i int) string { return calendar.FormatTimestamp(part.Times[i]) }})
+		out = append(out, shown{"time", "TIMESTAMP", m.from("time", p.Time), false, "", func(i int) string { return calendar.FormatTimestamp(part.Times[i]) }})
 		by(part.Props)
 	case *change.Objects:
 		key("contact", p.Contact, codedAt(&part.IDs, part.Codes))

@@ -35,6 +35,12 @@ type Report struct {
 	took    []time.Duration // from sending a request to its answer, which says that its blocks are durable
 
 	triggers *protocol.Triggers
+
+	// These are for the answer to an upload.
+	fileColumns []string
+	columns     []protocol.CopiedColumn
+	rejections  []tabular.RowError // the first ones
+	foreseen    []string           // what a dry run says of triggers
 }
 
 func newReport() *Report { return &Report{begin: time.Now(), reasons: map[string]int64{}} }
@@ -68,6 +74,7 @@ func (r *Report) add(w *client.Written) {
 func (r *Report) count(b block) {
 	r.read += b.tried
 	r.good += b.good
+	r.rejections = append(r.rejections, b.rejected[:min(len(b.rejected), listedRejections-len(r.rejections))]...)
 	for _, bad := range b.rejected {
 		text := kind(bad)
 		if _, ok := r.reasons[text]; !ok && len(r.reasons) >= maxReasons {
@@ -81,6 +88,14 @@ func (r *Report) count(b block) {
 func (r *Report) forgetRejected() {
 	r.read = r.good
 	clear(r.reasons)
+	r.rejections = nil
+}
+
+// see notes the columns of a batch that the ones before did not have.
+func (r *Report) see(b *tabular.Batch) {
+	for i := len(r.fileColumns); i < len(b.Columns); i++ {
+		r.fileColumns = append(r.fileColumns, b.Columns[i].Name)
+	}
 }
 
 func (r *Report) note(text string) { r.notes = append(r.notes, text) }
@@ -135,20 +150,33 @@ func (r *Report) String() string {
 	if w := r.written; w.Created > 0 {
 		fmt.Fprintf(&b, "; %s created", counted(int64(w.Created), r.created))
 	}
-	if n := r.written.Missing; n > 0 {
-		fmt.Fprintf(&b, "; %s named no contact and changed nothing", counted(int64(n), "row"))
-	}
-	if r.written.Duplicates > 0 {
-		fmt.Fprintf(&b, "; %s events were in already by their id", thousands(int64(r.written.Duplicates)))
+	for _, text := range r.unchanged() {
+		b.WriteString("; " + text)
 	}
 	r.writeReasons(&b)
-	if r.behind {
-		b.WriteString("\n  the file begins with the rows that are in, so only its new and fixed rows were stored")
-	}
-	for _, n := range slices.Concat(r.made, r.notes, r.triggers.Lines(false)) {
+	for _, n := range r.lines() {
 		fmt.Fprintf(&b, "\n  %s", n)
 	}
 	return b.String()
+}
+
+// unchanged says which rows fitted and yet changed nothing.
+func (r *Report) unchanged() (said []string) {
+	if n := r.written.Missing; n > 0 {
+		said = append(said, counted(int64(n), "row")+" named no contact and changed nothing")
+	}
+	if n := r.written.Duplicates; n > 0 {
+		said = append(said, thousands(int64(n))+" events were in already by their id")
+	}
+	return said
+}
+
+// lines returns what the report says beside its numbers.
+func (r *Report) lines() (said []string) {
+	if r.behind {
+		said = append(said, "the file begins with the rows that are in, so only its new and fixed rows were stored")
+	}
+	return slices.Concat(said, r.made, r.notes, r.triggers.Lines(false))
 }
 
 // thousands writes a count with a comma between groups of three digits.

@@ -61,6 +61,7 @@ func (l *loader) foresee(ctx context.Context) error {
 			lines = append(lines, "what triggers would get was not counted: "+messageOf(err))
 		}
 	}
+	l.report.foreseen = lines
 	l.report.preview = strings.Join(append([]string{l.report.preview}, lines...), "\n")
 	return nil
 }

@@ -123,18 +123,23 @@ type source interface {
 // progressor is a source that knows its progress better than the bytes read do.
 type progressor interface{ done() (rows, total int64) }
 
+// Named returns the options with what a file's name says of its format.
+func (opt Options) Named(name string) Options {
+	if opt.Format == Auto {
+		opt.Format, _ = FormatOf(name)
+	}
+	if Tabbed(name) {
+		opt.named = '\t'
+	}
+	return opt
+}
+
 // Open opens a file by its name. The format and compression are those of the extension, or what the first
 // bytes say.
 func Open(path string, opt Options) (*Reader, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
-	}
-	if opt.Format == Auto {
-		opt.Format, _ = FormatOf(path)
-	}
-	if Tabbed(path) {
-		opt.named = '\t'
 	}
 	if st, err := f.Stat(); err == nil {
 		if st.IsDir() {
@@ -143,7 +148,7 @@ func Open(path string, opt Options) (*Reader, error) {
 		}
 		opt.Size = st.Size()
 	}
-	r, err := NewReader(f, opt)
+	r, err := NewReader(f, opt.Named(path))
 	if err != nil {
 		_ = f.Close()
 		return nil, fmt.Errorf("%s: %w", path, err)

@@ -1,0 +1,117 @@
+package httpd
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/load"
+	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/parse"
+)
+
+func (d *door) upload(statement, file string, headers ...string) reply {
+	return d.send("POST", "/v1/bases/shop/copy?statement="+url.QueryEscape(statement), strings.NewReader(file), headers...)
+}
+
+func (r reply) lastLine(t *testing.T) (last copyLine) {
+	t.Helper()
+	lines := strings.Split(strings.TrimSpace(r.body), "\n")
+	if err := json.Unmarshal([]byte(lines[len(lines)-1]), &last); err != nil || last.Result == nil {
+		t.Fatalf("%d %.500s", r.status, r.body)
+	}
+	return last
+}
+
+type noProgress struct{}
+
+func (noProgress) Update(_, _, _ int64) {}
+func (noProgress) Done()                {}
+
+// Only the last row shows that the day comes first and that zip is a text; the row before it does not fit.
+func TestUploadEqualsCopy(t *testing.T) {
+	t.Parallel()
+	var file strings.Builder
+	file.WriteString("id;joined;zip;age\n")
+	for i := range tabular.BatchRows + 10 {
+		fmt.Fprintf(&file, "c%d;01/02/2026;10115;%d\n", i, i%90)
+	}
+	file.WriteString("bad;01/02/2026;1;many\nlast;19/07/2026;01234;7\n")
+	const statement, all = "COPY contacts FROM '%s' %s ON ERROR SKIP", "SELECT id, joined, zip, age FROM contacts ORDER BY id"
+
+	uploaded, copied := openDoor(t), openDoor(t)
+	uploaded.must("shop", "CREATE ATTRIBUTE age INT")
+	copied.must("shop", "CREATE ATTRIBUTE age INT")
+	dry := uploaded.upload(fmt.Sprintf(statement, "a.csv", "WITH (dry_run)"), file.String()).lastLine(t).Result
+	if got := fmt.Sprint(dry.Stored, dry.Rejections, dry.FileColumns); got != `8203 [{8204 age "many" is not a number}] [id joined zip age]` {
+		t.Error(got)
+	}
+	if got := fmt.Sprint(dry.Columns); !strings.Contains(got, "{zip TEXT zip true leading zeros [10115") {
+		t.Error(got)
+	}
+	uploaded.is("COUNT", "0")
+	if last := uploaded.upload(fmt.Sprintf(statement, "a.csv", ""), file.String()).lastLine(t); last.Error != nil || last.Result.Created != 8203 || last.Result.Rejected != 1 {
+		t.Errorf("%+v %+v", last.Error, last.Result)
+	}
+
+	path := filepath.Join(t.TempDir(), "a.csv")
+	stmt, _ := parse.Statement(fmt.Sprintf(statement, path, ""))
+	c, _ := client.New(copied.url)
+	if err := os.WriteFile(path, []byte(file.String()), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := load.Copy(t.Context(), load.Config{Client: c, Base: "shop", Stmt: stmt.(*ast.CopyFrom), Progress: noProgress{}}); err != nil {
+		t.Fatal(err)
+	}
+	if got := uploaded.ask("shop", all, "csv").csv(); got != copied.ask("shop", all, "csv").csv() || !strings.HasSuffix(got, "last,2026-07-19,01234,7") {
+		t.Errorf("the upload gives %.200s", got)
+	}
+}
+
+func TestUploadAsksAndCountsOnce(t *testing.T) {
+	t.Parallel()
+	d := openDoor(t)
+	const file, statement = "who,time\nc1,01/02/2026\n", "COPY opened FROM 'a.csv' (*, contact = who)"
+	if last := d.upload(statement, file).lastLine(t); last.Error == nil || !strings.Contains(last.Error.Hint, "dates = 'DD/MM/YYYY'") || len(last.Result.FileColumns) != 2 {
+		t.Errorf("%+v %+v", last.Error, last.Result)
+	}
+	d.upload(statement+" WITH (dates = 'DD/MM/YYYY')", file).holds(t, `"stored":1`)
+	d.upload(statement+" WITH (dates = 'DD/MM/YYYY')", file).holds(t, "CONFLICT", "loaded before")
+	d.is("SELECT count(*) FROM opened", "1")
+}
+
+func TestUploadTouchesNoFileOfTheServer(t *testing.T) {
+	t.Parallel()
+	d, path := openDoor(t), filepath.Join(t.TempDir(), "a.csv")
+	if err := os.WriteFile(path, []byte("id\nof_the_server\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	d.upload("COPY contacts FROM '"+path+"'", "").holds(t, "the file is empty")
+	d.upload("COPY contacts FROM 'b.csv' ON ERROR SKIP REJECTS TO '"+path+"'", "id\nc1\n").wants(t, http.StatusBadRequest, "INVALID", "REJECTS TO")
+	d.upload("COPY (SELECT id FROM contacts) TO '"+path+"'", "").wants(t, http.StatusBadRequest, "INVALID", "COPY … FROM")
+	d.is("COUNT", "0")
+}
+
+func TestUploadHasTheRolesOfItsSender(t *testing.T) {
+	t.Parallel()
+	d, admin := lockedDoor(t, Config{})
+	for _, statement := range []string{
+		"CREATE BASE shop", "CREATE ATTRIBUTE email TEXT",
+		"CREATE USER reader PASSWORD 'password' ROLES read ON shop", "CREATE USER writer PASSWORD 'password' ROLES ingest ON shop",
+	} {
+		d.send("POST", "/v1/query?base=shop", strings.NewReader(statement), "Authorization", admin).holds(t, "message")
+	}
+	const file = "id,email\nc1,a@b.example\n"
+	d.upload("COPY contacts FROM 'a.csv'", file, "Authorization", basic("reader:password")).wants(t, http.StatusForbidden, "FORBIDDEN", "lacks ingest")
+	d.upload("COPY contacts FROM 'a.csv'", file, "Authorization", basic("writer:password")).holds(t, `"stored":1`)
+	if r := d.upload("COPY contacts FROM 'a.csv' (contact BY email = email)", file, "Authorization", basic("writer:password")); !strings.Contains(r.body, "lacks read") {
+		t.Errorf("BY without read: %s", r.body)
+	}
+}
