@@ -1,6 +1,154 @@
-import { expect, test } from './harness';
+import { gzipSync } from 'node:zlib';
+import type { Page } from '@playwright/test';
+import { clientOf, createBase, expect, expectAccessible, logInWithNewToken, screenshots, settled, test } from './harness';
+import { startServer } from './server';
 
-test('the console opens in a base', async ({ page }) => {
+const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true });
+const menu = (page: Page) => page.getByRole('navigation', { name: 'Pages' }).getByRole('link');
+
+test('the first screen needs at most 300 KB gzipped, all from its own origin', async ({ page, baseURL = '' }) => {
+  const bodies: Promise<Buffer>[] = [];
+  const origins = new Set<string>();
+  page.on('request', (request) => origins.add(new URL(request.url()).origin));
+  page.on('response', (response) => response.url().includes('/v1/') || bodies.push(response.body()));
   await page.goto('/');
-  await expect(page.getByRole('button', { name: 'demo Base' })).toBeVisible();
+  await settled(page);
+  await page.waitForLoadState('networkidle');
+  const bytes = (await Promise.all(bodies)).reduce((sum, body) => sum + gzipSync(body).length, 0);
+  console.log(`the first screen has ${bytes} bytes gzipped`);
+  expect(bytes).toBeGreaterThan(50_000);
+  expect(bytes).toBeLessThanOrEqual(300_000);
+  expect([...origins]).toEqual([baseURL]);
+});
+
+test('a user logs in, keeps no password, and logs in again where the work was', async ({ page }) => {
+  const server = await startServer(['serve', '--ephemeral', '--login']);
+  try {
+    const token = await server.adminToken();
+    const run = async (statement: string) => {
+      const response = await fetch(`${server.url}/v1/query`, {
+        method: 'POST',
+        body: statement,
+        headers: { Authorization: `Bearer ${token}` },
+      });
+      expect(response.status).toBe(200);
+    };
+    const logIn = async (password: string) => {
+      await page.getByRole('textbox', { name: 'User' }).fill('maría');
+      await page.getByLabel('Password').fill(password);
+      await page.keyboard.press('Enter');
+    };
+    await run('CREATE BASE shop');
+    await run('CREATE BASE hidden');
+    await run(`CREATE USER "maría" PASSWORD 'pässword one' ROLES read ON shop`);
+
+    await page.goto(`${server.url}/#/data/events`);
+    await logIn('not the password');
+    await expect(page.getByRole('alert')).toContainText('are wrong');
+    await expectAccessible(page);
+    await screenshots(page, 'login');
+    await logIn('pässword one');
+    await expect(page.getByText('This base has no events yet')).toBeVisible();
+    expect(await page.evaluate(() => [sessionStorage, localStorage].flatMap(Object.values) as string[])).toEqual([
+      expect.stringMatching(/^mstk_/),
+      'shop',
+    ]);
+
+    await run(`ALTER USER "maría" PASSWORD 'pässword two'`);
+    await page.getByRole('button', { name: 'shop Base' }).click();
+    await expect(page.getByRole('option')).toHaveText(['shop']);
+    await page.keyboard.press('Escape');
+    await page.evaluate(() => (location.hash = '#/data/events?base=hidden'));
+    await expect(page.getByRole('dialog', { name: 'Log in again' })).toBeVisible();
+    await logIn('pässword two');
+    await expect(page.getByRole('dialog')).toHaveCount(0);
+    await expect(page.getByText('There is no base hidden, or you have no role on it.')).toBeVisible();
+
+    await button(page, 'Log out').click();
+    await button(page, 'Use a token').click();
+    await page.getByLabel('Token').fill(token);
+    await button(page, 'Log in').click();
+    await expect(button(page, 'New base')).toBeVisible();
+  } finally {
+    await server.stop();
+  }
+});
+
+test('a count token gets the pages and the numbers that it may have', async ({ page }) => {
+  await logInWithNewToken(page, 'frame_counter', 'count ON demo WITH (minimum = 10)');
+  await page.goto('/#/data/attributes/country');
+  const [[german] = []] = (await clientOf('demo').query("COUNT country = 'DE'")).rows;
+  await expect(page.getByRole('row', { name: /^DE / })).toContainText(String(german));
+  await expect(menu(page)).toHaveText(['Segments', 'Insights', 'Query', 'Data']);
+  await expect(page.getByRole('tab')).toHaveText(['Attributes', 'Events']);
+  await page.getByRole('link', { name: 'birthday' }).click();
+  await expect(page.getByRole('table', { name: 'Values of birthday' })).toBeVisible();
+  await button(page, 'frame_counter').click();
+  await expect(page.getByRole('dialog')).toContainText('fewer than 10 contacts');
+  await expect(page.getByRole('row', { name: 'See single contacts' })).toContainText('no');
+  await screenshots(page, 'roles');
+  await button(page, 'Close').click();
+  await page.goto('/#/contacts?base=demo');
+  await expect(page.getByText('It needs the role read.')).toBeVisible();
+});
+
+test('a user without personal sees no personal value', async ({ page }) => {
+  await createBase(
+    'frame_masked',
+    'CREATE ATTRIBUTE email TEXT PERSONAL',
+    "UPSERT CONTACT 'c1' SET email = 'secret@example.com', city = 'Oslo'",
+  );
+  await clientOf('').query("CREATE USER frame_reader PASSWORD 'a password' ROLES read ON frame_masked");
+  await page.goto('/#/data/attributes/email?base=frame_masked');
+  await expect(page.getByText('secret@example.com')).toBeVisible();
+  await button(page, 'Log in').click();
+  await page.getByRole('textbox', { name: 'User' }).fill('frame_reader');
+  await page.getByLabel('Password').fill('a password');
+  await page.keyboard.press('Enter');
+  await expect(page.getByText('To see these values you need the role personal.')).toBeVisible();
+  await settled(page);
+  await expect(page.locator('body')).not.toContainText('secret@');
+  await page.getByRole('link', { name: 'city' }).click();
+  await expect(page.getByRole('row', { name: 'Oslo' })).toBeVisible();
+});
+
+test('a server that cannot be reached is said to be so, and the console goes on when it is back', async ({ page }) => {
+  const cutOff = () => page.route('**/v1/**', (route) => route.abort('connectionrefused'));
+  await cutOff();
+  await page.goto('/#/data/attributes/country?base=demo');
+  await expect(page.getByRole('alert')).toContainText('The server cannot be reached.');
+  await screenshots(page, 'unreachable');
+  await page.unrouteAll();
+  await expect(page.getByRole('table', { name: 'Values of country' })).toBeVisible();
+
+  await cutOff();
+  await page.getByRole('link', { name: 'city' }).click();
+  await expect(page.getByRole('region', { name: 'Values of city' })).toContainText('The server cannot be reached.');
+  await page.unrouteAll();
+  await page.getByRole('region', { name: 'Values of city' }).getByRole('button', { name: 'Try again' }).click();
+  await expect(page.getByRole('row', { name: 'Berlin' })).toBeVisible();
+});
+
+test('an empty server leads from no base to a first segment', async ({ page }) => {
+  const server = await startServer(['serve', '--ephemeral']);
+  try {
+    await page.goto(server.url);
+    await expectAccessible(page);
+    await screenshots(page, 'welcome');
+    await button(page, 'Create a base').click();
+    await page.getByRole('textbox', { name: 'Name' }).fill('shop');
+    await page.keyboard.press('Enter');
+    await expect(button(page, 'Choose a file')).toBeVisible();
+    await screenshots(page, 'drop');
+    const buffer = Buffer.from('id,country\nc1,PL\nc2,DE\nc3,PL\n');
+    await page.locator('input[type=file]').setInputFiles({ name: 'people.csv', mimeType: 'text/csv', buffer });
+    await button(page, 'Load 3 rows').click();
+    await expect(page.locator('[aria-current=step]')).toContainText('Build a segment');
+    await screenshots(page, 'loaded');
+    await page.getByRole('link', { name: 'Build a segment' }).click();
+    await expect(page).toHaveURL(/#\/segments\/new\?base=shop/);
+    await expect(page.locator('.big-number')).toHaveText('3');
+  } finally {
+    await server.stop();
+  }
 });

@@ -14,5 +14,5 @@ export async function startServer(args: string[]): Promise<Running> {
     await front.close();
     await muster.stop();
   };
-  return { url: `http://127.0.0.1:${(front.httpServer.address() as AddressInfo).port}`, stop };
+  return { ...muster, url: `http://127.0.0.1:${(front.httpServer.address() as AddressInfo).port}`, stop };
 }

@@ -1,4 +1,5 @@
 import { createContext, useContext } from 'react';
+import type { Whoami } from './types';
 
 export type Role = 'count' | 'read' | 'export' | 'ingest' | 'define' | 'erase' | 'personal' | 'admin' | 'monitor';
 
@@ -10,6 +11,15 @@ export interface Access {
   can: (...roles: Role[]) => boolean;
   /** Says whether the caller has a role ON *. */
   canEverywhere: (role: Role) => boolean;
+}
+
+export function accessOf(who: Whoami, base: string): Access {
+  const held = who.bases.find(({ name }) => name === base)?.roles ?? who.roles;
+  return {
+    name: who.name,
+    can: (...roles) => roles.every((role) => held.includes(role)),
+    canEverywhere: (role) => who.roles.includes(role),
+  };
 }
 
 export const AccessContext = createContext<Access>({ name: '', can: () => true, canEverywhere: () => true });

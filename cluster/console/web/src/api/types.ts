@@ -8,5 +8,6 @@ export type Column = Schemas['NamedType'];
 export type Warning = Schemas['Warning'];
 export type Problem = Schemas['Problem'];
 export type Checked = Schemas['Checked'];
+export type Whoami = Schemas['ApiWhoami'];
 export type Completions = Schemas['CompleteResult'];
 export type * as Tree from './generated/tree';

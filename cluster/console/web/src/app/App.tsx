@@ -1,58 +1,74 @@
-import { Suspense, useEffect, useMemo } from 'react';
-import { Client, ClientProvider, records, textOf, useQuery } from '../api';
-import { Empty, Loaded, Loading, Select, href, navigate, useRoute } from '../ui';
-import { pages } from './pages';
-import { send } from './session';
+import { useEffect, useMemo, useState, type ReactNode } from 'react';
+import { Client, ClientProvider, useRefresh, useRemote, type Whoami } from '../api';
+import { Dialog, ErrorNote, Loading, Notice, sentence, useRoute } from '../ui';
+import { Frame } from './Frame';
+import { LoginForm } from './Login';
+import { onLoginRefused, send, whoamiPath } from './session';
+
+const retryMs = 3000;
 
 export function App() {
-  const route = useRoute();
-  const base = route.params.get('base') ?? '';
+  const base = useRoute().params.get('base') ?? '';
   const client = useMemo(() => new Client(send, base), [base]);
+  // Another base begins with a new provider, so that no answer of the last one shows. The caller stays the same.
+  const [who, setWho] = useState<Whoami>();
   return (
     <ClientProvider key={base} client={client}>
-      <Frame base={base} />
+      <Session base={base} last={who} onKnown={setWho} />
     </ClientProvider>
   );
 }
 
-function Frame({ base }: { base: string }) {
-  const route = useRoute();
-  const bases = useQuery('SHOW BASES');
-  const names = bases.data ? records(bases.data).map((row) => textOf(row.base)) : [];
-  const page = route.page ? pages.find(({ id }) => id === route.page) : pages[0];
-  const first = names[0];
+/** Finds out who the caller is. Once that is known the pages stay, with their unsaved work, also while the login or the server is gone. */
+function Session({ base, last, onKnown }: { base: string; last?: Whoami; onKnown: (who: Whoami) => void }) {
+  const refresh = useRefresh();
+  const { data, error, pending, reload } = useRemote(whoamiPath, (client, signal) => client.get<Whoami>(whoamiPath, signal));
+  const [refusal, setRefusal] = useState(error);
+  if (!pending && refusal !== error) setRefusal(error); // it stands while the next try is under way
+  const needsLogin = refusal?.code === 'UNAUTHENTICATED';
+  const who = data ?? last;
+
+  useEffect(() => data && onKnown(data), [data, onKnown]);
+  useEffect(() => onLoginRefused(reload), [reload]);
   useEffect(() => {
-    if (!base && first)
-      navigate(href([route.page, ...route.path], { ...Object.fromEntries(route.params), base: first }), { replace: true });
-  }, [base, first, route]);
+    if (!error || error.code === 'UNAUTHENTICATED') return;
+    const timer = setTimeout(refresh, retryMs);
+    return () => clearTimeout(timer);
+  }, [error, refresh]);
+
+  if (who) {
+    return (
+      <>
+        <Frame key={who.name} who={who} base={base} renewing={pending} />
+        {needsLogin && (
+          <Dialog title="Log in again" onClose={() => undefined}>
+            <Notice tone="warning">{sentence(refusal.message)}</Notice>
+            <LoginForm />
+          </Dialog>
+        )}
+      </>
+    );
+  }
+  if (!refusal) return <Loading />;
+  return needsLogin ? (
+    <Entrance title="Log in">
+      <LoginForm />
+    </Entrance>
+  ) : (
+    <Entrance title="Waiting for the server">
+      <ErrorNote error={refusal} onRetry={refresh} />
+    </Entrance>
+  );
+}
+
+function Entrance({ title, children }: { title: string; children: ReactNode }) {
   return (
-    <div className="frame">
-      <aside className="sidebar">
-        <div className="brand">Muster</div>
-        <Select
-          label="Base"
-          hideLabel
-          options={names.map((id) => ({ id, label: id }))}
-          value={base}
-          onChange={(to) => navigate(href([route.page], { base: to }))}
-        />
-        <nav aria-label="Pages">
-          {pages.map(({ id, title }) => (
-            <a key={id} href={href([id])} aria-current={id === page?.id ? 'page' : undefined}>
-              {title}
-            </a>
-          ))}
-        </nav>
-      </aside>
-      <main>
-        <Suspense fallback={<Loading />}>
-          {page && (base || !page.needsBase) ? (
-            <page.Component />
-          ) : (
-            <Loaded remote={bases}>{() => <Empty title="There is nothing here" />}</Loaded>
-          )}
-        </Suspense>
-      </main>
-    </div>
+    <main className="entrance stack">
+      <div className="brand">Muster</div>
+      <div className="card">
+        <h1>{title}</h1>
+        {children}
+      </div>
+    </main>
   );
 }

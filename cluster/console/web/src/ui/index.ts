@@ -2,6 +2,7 @@ export * from './Button';
 export * from './Dialog';
 export * from './download';
 export * from './fields';
+export * from './FirstSteps';
 export * from './format';
 export * from './layout';
 export * from './route';

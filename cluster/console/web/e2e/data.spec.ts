@@ -1,0 +1,143 @@
+import { execFile } from 'node:child_process';
+import { writeFile } from 'node:fs/promises';
+import { promisify } from 'node:util';
+import type { Page } from '@playwright/test';
+import { program } from '../scripts/muster.js';
+import { quoteName, quoteText, records, textOf } from '../src/api';
+import { formatNumber, visible } from '../src/ui/format';
+import { clientOf, createBase, expect, expectAccessible, hostile, screenshots, test } from './harness';
+
+const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true });
+
+async function choose(page: Page, field: string, option: string): Promise<void> {
+  await page.getByRole('button', { name: field }).click();
+  await page.getByRole('option', { name: option, exact: true }).click();
+}
+
+async function pickFile(page: Page, name: string, text: string): Promise<void> {
+  await page.locator('input[type=file]').setInputFiles({ name, mimeType: 'text/csv', buffer: Buffer.from(text) });
+}
+
+test('attributes and events have the distributions of the server', async ({ page }) => {
+  const count = async (statement: string) => formatNumber(textOf((await clientOf('demo').query(statement)).rows[0]?.[0]));
+  const shown = (label: string) =>
+    page
+      .getByRole('row')
+      .filter({ has: page.getByRole('rowheader', { name: label, exact: true }) })
+      .getByRole('cell');
+  await page.goto('/#/data?base=demo');
+  await expect(shown('DE')).toContainText(await count("COUNT country = 'DE'"));
+  await expectAccessible(page);
+  await screenshots(page, 'attributes');
+  await page.getByRole('link', { name: 'tags' }).click();
+  await expect(shown('likes_coats')).toContainText(await count("COUNT tags CONTAINS 'likes_coats'"));
+  await page.getByRole('link', { name: 'birthday' }).click();
+  await expect(shown('1980s')).toContainText(await count('COUNT year(birthday) BETWEEN 1980 AND 1989'));
+  await page.getByRole('tab', { name: 'Events' }).click();
+  await choose(page, 'Type of event', 'purchase');
+  await page.getByRole('link', { name: 'items' }).click();
+  await expect(shown('2')).toContainText(await count('SELECT count(*) FROM purchase WHERE items = 2'));
+  await screenshots(page, 'events');
+});
+
+test('a file is asked about, shown and loaded, and the result equals that of COPY', async ({ page, baseURL = '' }, info) => {
+  // Only the last row shows that zip is a text and that spent has a decimal comma. No row shows whether the day comes first.
+  const rows = Array.from({ length: 9000 }, (_, i) => `c${i};01/02/2026;10115;1.${100 + (i % 900)};${i % 90}`);
+  const text = ['Customer No;joined;zip;spent;age', ...rows, 'bad;;;;many', 'last;03/04/2026;01234;7,25;7', ''].join('\n');
+  const [loaded, copied] = [
+    await createBase('data_loaded', 'CREATE ATTRIBUTE age INT'),
+    await createBase('data_copied', 'CREATE ATTRIBUTE age INT'),
+  ];
+  await page.goto('/#/data/load?base=data_loaded');
+  await pickFile(page, 'people.csv', text);
+  await expect(page.getByText('Which column names the contact?')).toBeVisible();
+  await choose(page, 'Column that names the contact', 'Customer No');
+  await expect(page.getByRole('region', { name: 'How is this meant?' })).toContainText('may have its day or its month first');
+  await screenshots(page, 'question');
+  await button(page, 'Month first: MM/DD/YYYY').click();
+  await expect(page.getByRole('row', { name: 'zip' })).toContainText(/TEXT.*leading zeros/);
+  await expect(page.getByRole('table', { name: 'Rows that do not fit' }).getByRole('cell')).toHaveText([
+    '9,002',
+    'age',
+    '"many" is not a number',
+  ]);
+  await expectAccessible(page);
+  await screenshots(page, 'preview');
+  expect([(await loaded.query('COUNT')).rows, (await loaded.schema()).attributes.length]).toEqual([[['0']], 1]);
+  await button(page, 'Load 9,001 rows, leave out 1').click();
+  await expect(page.getByText('9,001 rows loaded')).toBeVisible();
+
+  const path = info.outputPath('people.csv');
+  await writeFile(path, text);
+  const copy = `COPY contacts FROM ${quoteText(path)} (*, id = "Customer No") WITH (dates = 'MM/DD/YYYY') ON ERROR SKIP`;
+  await promisify(execFile)(program, ['query', '--url', baseURL, '--base', 'data_copied', '-c', copy]);
+  const all = 'SELECT id, joined, zip, spent, age FROM contacts ORDER BY id';
+  const [got, want] = [await loaded.query(all), await copied.query(all)];
+  expect(got.rows.at(-1)).toEqual(['last', '2026-03-04', '01234', '7.25', '7']);
+  expect(JSON.stringify([got.columns, got.rows])).toBe(JSON.stringify([want.columns, want.rows]));
+});
+
+test('a load of events is cancelled and goes on, and a second one is refused', async ({ page }) => {
+  const base = await createBase('data_events');
+  const text = 'contact,when\nc1,2026-01-10T09:30:00Z\nc2,2026-01-11T09:30:00Z\n';
+  const prepare = async () => {
+    await pickFile(page, 'opens.csv', text);
+    await choose(page, 'Each row is', 'an event of a new type…');
+    await page.getByRole('textbox', { name: 'Name' }).fill('opened');
+    await page.keyboard.press('Enter');
+    await choose(page, 'Column with the time', 'when');
+    await expect(button(page, 'Load 2 rows')).toBeVisible();
+  };
+  await page.goto('/#/data/load?base=data_events');
+  await prepare();
+  await page.route('**/copy?*', () => undefined, { times: 1 }); // it never arrives
+  await button(page, 'Load 2 rows').click();
+  await expect(page.getByRole('progressbar', { name: 'Loading' })).toBeVisible();
+  await button(page, 'Cancel').click();
+  await page.unrouteAll();
+  await button(page, 'Go on loading').click();
+  await expect(page.getByText('2 rows loaded')).toBeVisible();
+
+  await button(page, 'Load another file').click();
+  await prepare();
+  await button(page, 'Load 2 rows').click();
+  await expect(page.getByRole('alert')).toContainText('was loaded before');
+  expect((await base.query('SELECT count(*) FROM opened')).rows).toEqual([['2']]);
+});
+
+test('markup and control characters stay text', async ({ page }) => {
+  const name = `<b>"x"</b> 'y'`;
+  await createBase(
+    'data_hostile',
+    `CREATE ATTRIBUTE ${quoteName(name)} TEXT`,
+    'CREATE ATTRIBUTE n INT',
+    `UPSERT CONTACT 'c1' SET ${quoteName(name)} = ${quoteText(hostile)}`,
+  );
+  await page.goto('/#/data?base=data_hostile');
+  await expect(page.getByRole('table', { name: `Values of ${name}` }).getByRole('rowheader')).toHaveText(visible(hostile));
+  await page.getByRole('tab', { name: 'Load a file' }).click();
+  const field = (text: string) => `"${text.replaceAll('"', '""')}"`;
+  await pickFile(page, `${hostile}.csv`, `id,${field(name)},n\nc2,${field(hostile)},1\nc3,x,<img src=x>\n`);
+  await expect(page.getByRole('heading', { name: visible(`${hostile}.csv`) })).toBeVisible();
+  await expect(page.getByRole('table', { name: 'Columns' })).toContainText(visible(hostile));
+  await expect(page.getByRole('table', { name: 'Rows that do not fit' })).toContainText('<img src=x>');
+  await expect(page.locator('main img, main b')).toHaveCount(0);
+});
+
+test('a source is listed with what it has stored and parked, and can be paused', async ({ page, baseURL = '' }) => {
+  const base = await createBase('data_sources', 'CREATE ATTRIBUTE age INT');
+  const key = /\bms[a-z]+_[\w-]+/.exec((await base.query('CREATE SOURCE site TRACKING')).message ?? '')?.[0];
+  const batch = [31, hostile].map((age, i) => ({ type: 'identify', userId: `c${i}`, traits: { age } }));
+  const headers = { Authorization: `Basic ${btoa(`${key}:`)}`, 'Content-Type': 'application/json' };
+  expect((await fetch(`${baseURL}/v1/batch`, { method: 'POST', headers, body: JSON.stringify({ batch }) })).status).toBe(200);
+  await page.goto('/#/data/sources?base=data_sources');
+  const [source] = records(await base.query('SHOW SOURCES'));
+  await expect(page.getByRole('row', { name: 'site' }).getByRole('cell').nth(3)).toHaveText(textOf(source?.received));
+  await page.getByRole('link', { name: '1 parked message of site' }).click();
+  await expect(page.getByRole('table', { name: 'Parked messages' })).toContainText('src=x');
+  await expectAccessible(page);
+  await screenshots(page, 'sources');
+  await button(page, 'Pause').click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Pause' }).click();
+  await expect(page.getByRole('row', { name: 'site' })).toContainText('paused');
+});

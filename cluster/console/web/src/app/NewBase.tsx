@@ -1,0 +1,48 @@
+import { useState } from 'react';
+import { quoteName, quoteText, useAction, useClient, useRefresh } from '../api';
+import { Button, Card, FirstSteps, FormDialog, Page, TextField, href, navigate } from '../ui';
+
+/** The first screen of a server without a base. */
+export function Welcome() {
+  const [creating, setCreating] = useState(false);
+  return (
+    <Page title="Welcome to Muster">
+      <FirstSteps current={0} />
+      <Card>
+        <div className="empty">
+          <strong>This server has no data yet</strong>
+          <p>A base holds the contacts of one shop or brand, what they did, and your segments.</p>
+          <Button variant="primary" onPress={() => setCreating(true)}>
+            Create a base
+          </Button>
+        </div>
+      </Card>
+      {creating && <NewBaseDialog onClose={() => setCreating(false)} />}
+    </Page>
+  );
+}
+
+export function NewBaseDialog({ onClose }: { onClose: () => void }) {
+  const client = useClient();
+  const refresh = useRefresh();
+  const [name, setName] = useState('');
+  const [zone, setZone] = useState(() => Intl.DateTimeFormat().resolvedOptions().timeZone);
+  const create = useAction(async () => {
+    await client.query(`CREATE BASE ${quoteName(name.trim())} WITH (timezone = ${quoteText(zone.trim())})`);
+    onClose();
+    navigate(href(['data'], { base: name.trim() }));
+    refresh(); // the link may have named this base already
+  });
+  return (
+    <FormDialog title="New base" submitLabel="Create" action={create} onClose={onClose}>
+      <TextField label="Name" placeholder="shop" autoFocus isRequired value={name} onChange={setName} />
+      <TextField
+        label="Time zone"
+        description="Days begin and end in it. For example Europe/Warsaw or UTC."
+        isRequired
+        value={zone}
+        onChange={setZone}
+      />
+    </FormDialog>
+  );
+}

@@ -1,0 +1,144 @@
+import type { ReactNode } from 'react';
+import type { RequestError } from '../../api';
+import { Badge, Button, Card, ErrorNote, Notice, Plain, Table, formatCount, formatNumber, sentence } from '../../ui';
+import { optionText, proposedOptions, type Copied, type Manner, type Option, type Outcome } from './copy';
+
+interface PreviewProps {
+  outcome: Outcome;
+  statement: string | null;
+  onAnswer: (option: Option) => void;
+  onLoad: (manner: Manner) => void;
+  /** Further buttons. */
+  children: ReactNode;
+}
+
+/** What a dry run has found: a question, an error, or the columns and the rows that do not fit. */
+export function Preview({ outcome: { result, error }, statement, onAnswer, onLoad, children }: PreviewProps) {
+  if (error) {
+    return (
+      <>
+        <Obstacle error={error} onAnswer={onAnswer} />
+        <div className="row">{children}</div>
+      </>
+    );
+  }
+  const { stored, rejected, columns = [], rejections = [], notes = [] } = result;
+  // Rows in doubt are rejected one by one where their attribute exists already. Each question is asked once.
+  const doubts = new Map(rejections.map(({ reason }) => [proposedOptions([reason]).map(optionText).join(), reason]));
+  doubts.delete('');
+  return (
+    <>
+      {[...doubts.values()].slice(0, 3).map((reason) => (
+        <Question key={reason} text={reason.replace(/; say .*/s, '')} options={proposedOptions([reason])} onAnswer={onAnswer} />
+      ))}
+      <Card title="What the file becomes" aside="nothing is written yet" statement={statement}>
+        <Table
+          label="Columns"
+          rows={columns}
+          columns={[
+            { title: 'In the file', cell: ({ from }) => <Plain>{from}</Plain> },
+            {
+              title: 'In Muster',
+              cell: (column) => (
+                <span className="row">
+                  <Plain>{column.name}</Plain>
+                  {column.new && <Badge tone="good">new</Badge>}
+                </span>
+              ),
+            },
+            { title: 'Type', cell: ({ type }) => <span className="muted small">{type}</span> },
+            {
+              title: 'First values',
+              cell: ({ values }) => (
+                <span className="data-values">
+                  <Plain>{(values ?? []).join(' · ')}</Plain>
+                </span>
+              ),
+            },
+            {
+              title: 'Remark',
+              cell: ({ note = '' }) => (
+                <span className="muted">
+                  <Plain>{note}</Plain>
+                </span>
+              ),
+            },
+          ]}
+        />
+        <Notes notes={notes} />
+        <div className="row">
+          <Button variant="primary" isDisabled={stored === 0} onPress={() => onLoad({ skip: rejected > 0 })}>
+            Load {formatCount(stored, 'row')}
+            {rejected > 0 && `, leave out ${formatNumber(rejected)}`}
+          </Button>
+          {children}
+        </div>
+      </Card>
+      <Rejections result={result} />
+    </>
+  );
+}
+
+const missingColumns: Record<string, string> = {
+  id: 'Which column names the contact? Choose it above: a customer number, or else the email address.',
+  contact: 'Which column names the contact? Choose it above.',
+  time: 'Which column says when it happened? Choose it above.',
+};
+
+function Obstacle({ error, onAnswer }: { error: RequestError; onAnswer: (option: Option) => void }) {
+  const missing = missingColumns[/^nothing is mapped to (id|contact|time)\b/.exec(error.message)?.[1] ?? ''];
+  if (missing) return <Notice tone="warning">{missing}</Notice>;
+  const options = proposedOptions([error.message, error.problem.hint ?? '']);
+  return options.length > 0 ? <Question text={error.message} options={options} onAnswer={onAnswer} /> : <ErrorNote error={error} />;
+}
+
+const answers: Record<string, (value: string) => string> = {
+  dates: (value) => `${/^D/.test(value) ? 'Day first' : /^M/.test(value) ? 'Month first' : 'Dates'}: ${value}`,
+  decimal: (value) => (value === ',' ? 'Decimal comma: 1.234,50' : 'Decimal point: 1,234.50'),
+  null: (value) => `“${value}” means no value`,
+  sets: (value) => (value === 'whole' ? 'Each cell is one value' : `“${value}” separates values`),
+};
+
+function Question({ text, options, onAnswer }: { text: string; options: Option[]; onAnswer: (option: Option) => void }) {
+  return (
+    <Card title="How is this meant?" className="data-question">
+      <p className="wrap">{sentence(text)}</p>
+      <div className="row">
+        {options.map((option) => (
+          <Button key={optionText(option)} onPress={() => onAnswer(option)}>
+            <Plain>{answers[option.name]?.(option.value) ?? optionText(option)}</Plain>
+          </Button>
+        ))}
+      </div>
+    </Card>
+  );
+}
+
+export function Notes({ notes }: { notes: string[] }) {
+  return notes.map((note, i) => (
+    <p key={i} className="muted wrap">
+      {sentence(note)}
+    </p>
+  ));
+}
+
+export function Rejections({ result: { rejected, rejections = [] } }: { result: Copied }) {
+  if (rejections.length === 0) return null;
+  const aside =
+    rejections.length < rejected
+      ? `${formatNumber(rejections.length)} of ${formatNumber(rejected)} are listed`
+      : formatCount(rejected, 'row');
+  return (
+    <Card title="Rows that do not fit" aside={aside}>
+      <Table
+        label="Rows that do not fit"
+        rows={rejections}
+        columns={[
+          { title: 'Line', cell: ({ line }) => formatNumber(line) },
+          { title: 'Column', cell: ({ column = '' }) => <Plain>{column}</Plain> },
+          { title: 'Why', cell: ({ reason }) => <Plain>{reason}</Plain> },
+        ]}
+      />
+    </Card>
+  );
+}
