@@ -45,6 +45,28 @@ $(SITE)/index.html: $(shell find $(WEB)/src -path '*/generated' -prune -o -print
 $(WEB)/node_modules/.package-lock.json: $(WEB)/package-lock.json
 	cd $(WEB) && npm ci --include=dev --ignore-scripts --loglevel=error >/dev/null
 
+.PHONY: console-check console-program console-generate console-lint console-types console-unit console-browser
+console-check: console-browser console-lint console-types console-unit ## all four; they may run side by side, with -j2
+
+console-lint: console-generate ## ESLint and Prettier
+	cd $(WEB) && npm run --silent lint
+
+console-types: console-generate ## the type check, against the API and the tree as they are now
+	cd $(WEB) && npm run --silent types
+
+console-unit: $(WEB)/node_modules/.package-lock.json | console ## the tests of its logic
+	cd $(WEB) && npm run --silent test
+
+console-browser: console-program ## the tests in the chromium on PATH, against real servers; ARGS="e2e/data.spec.ts -g cancel" runs some
+	cd $(WEB) && MUSTER_BIN=$(CURDIR)/bin/muster npm run --silent e2e -- $(or $(ARGS),--grep-invert @slow)
+
+console-generate: console-program $(WEB)/node_modules/.package-lock.json
+	cd $(WEB) && MUSTER_BIN=$(CURDIR)/bin/muster npm run --silent generate
+
+# Compiled as the Go tests are, unlike ./muster, so that it shares their cache.
+console-program: console
+	$(GO) build -ldflags='-s -w' -o bin/muster ./cmd/muster
+
 .PHONY: packages test-deb vuln
 packages: console ## archives for TARGETS, a .deb for those of Linux, and SHA256SUMS, in DIST; each target compiles for some minutes
 	VERSION=$(VERSION) NFPM='$(GO) run github.com/goreleaser/nfpm/v2/cmd/nfpm@$(NFPM_VERSION)' cmd/muster/packaging/build.sh '$(DIST)' $(TARGETS)
