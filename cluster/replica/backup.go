@@ -103,6 +103,6 @@ func CopyHead(w io.Writer, r io.Reader) error {
 	if err != nil {
 		return err
 	}
-	_, err = io.CopyN(io.Discard, r, int64(head.producers)*producerRecord)
+	_, err = io.CopyN(io.Discard, r, int64(head.producers)*int64(recordSize(head.shares)))
 	return err
 }

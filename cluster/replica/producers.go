@@ -242,6 +242,14 @@ const (
 	shareRecord    = 4 + 1
 )
 
+// recordSize returns the bytes of one producer in an image.
+func recordSize(shares bool) int {
+	if shares {
+		return producerRecord + shareRecord
+	}
+	return producerRecord
+}
+
 // hasShares says whether any producer has an owner.
 func (t *producerTable) hasShares() bool {
 	return len(t.shares) > 1 || len(t.shares) == 1 && t.shares[shareID{}] == nil
@@ -269,10 +277,7 @@ func (t *producerTable) appendTo(b []byte, shares bool) []byte {
 func (t *producerTable) readFrom(r io.Reader, n uint32, shares bool) error {
 	le := binary.LittleEndian
 	var b [producerRecord + shareRecord]byte
-	size := producerRecord
-	if shares {
-		size += shareRecord
-	}
+	size := recordSize(shares)
 	for range n {
 		if _, err := io.ReadFull(r, b[:size]); err != nil {
 			return err
