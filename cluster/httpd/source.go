@@ -36,8 +36,10 @@ func init() {
 
 // keyOf returns the key in Authorization: the password, else the user, or the token of a Bearer.
 func keyOf(r *http.Request) string {
-	c := credentialsOf(r)
-	return cmp.Or(c.Password, c.User, c.Token)
+	if user, password, ok := r.BasicAuth(); ok {
+		return cmp.Or(password, user)
+	}
+	return credentialsOf(r).Token
 }
 
 // sourceContext bounds the wait for the server. It outlasts a sender that leaves, so that a merge which was begun ends.
@@ -52,10 +54,7 @@ func (s *server) openSource(w http.ResponseWriter, r *http.Request, key string, 
 	src, err := s.svc.Sources().Open(ctx, key, kind, r.PathValue("source"))
 	switch {
 	case errors.Is(err, source.ErrUnknownKey):
-		w.Header().Set("Www-Authenticate", `Basic realm="Muster"`) // SNS sends its credentials only after this
-		p := ProblemOf(diag.New(diag.Unauthenticated, diag.Span{}, "%v", err).WithHint("send the key that CREATE SOURCE has shown as the user or the password of Basic"))
-		outcomeOf(w).failure = p.failure()
-		writeJSON(w, http.StatusUnauthorized, plainError{p})
+		challenge(w, err)
 	case err != nil:
 		putOff(w, err)
 	default:
@@ -73,25 +72,32 @@ func putOff(w http.ResponseWriter, err error) {
 	writeJSON(w, http.StatusServiceUnavailable, plainError{p})
 }
 
-// refuseBody answers a body that could not be read. The source is nil if it is not known yet.
+// refuseBody answers a body that could not be read. The source is nil if the header had no key.
 func (s *server) refuseBody(w http.ResponseWriter, src *catalog.Source, err error) {
 	p := ProblemOf(err)
 	passes := p.status() >= http.StatusInternalServerError || p.status() == http.StatusTooManyRequests
 	switch {
-	case passes && src != nil:
-		s.answerSource(w, src, err)
-	case passes:
+	case passes && src == nil:
 		putOff(w, err)
+	case passes:
+		s.answerSource(w, src, err)
+	case src == nil:
+		challenge(w, errors.New("the request has no key, and "+p.Message))
+	case p.Code == diag.Limit:
+		s.svc.Sources().Meter(src).Refuse(err)
+		writeProblem(w, http.StatusRequestEntityTooLarge, p)
 	default:
-		if src != nil {
-			s.svc.Sources().Meter(src).Refuse(err)
-		}
-		if p.Code == diag.Limit {
-			writeProblem(w, http.StatusRequestEntityTooLarge, p)
-		} else {
-			fail(w, err)
-		}
+		s.svc.Sources().Meter(src).Refuse(err)
+		fail(w, err)
 	}
+}
+
+// challenge answers a request without a key that opens its source. SNS sends its credentials only after it, and so Basic comes first.
+func challenge(w http.ResponseWriter, why error) {
+	w.Header()["Www-Authenticate"] = []string{`Basic realm="Muster"`, `Bearer realm="Muster"`}
+	p := ProblemOf(diag.New(diag.Unauthenticated, diag.Span{}, "%v", why).WithHint("send the key that CREATE SOURCE has shown as the user or the password of Basic"))
+	outcomeOf(w).failure = p.failure()
+	writeJSON(w, http.StatusUnauthorized, plainError{p})
 }
 
 // answerSource answers a request that was read.

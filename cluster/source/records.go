@@ -165,7 +165,7 @@ func (m *mapping) read(stmt *ast.CopyFrom, records []int) (_ *tabular.Batch, don
 	for _, i := range records {
 		lines = append(appendLine(lines, m.block.Records[i]), '\n')
 	}
-	opt := tabular.Options{Format: tabular.NDJSON, Keys: keysOf(stmt), Unhashed: true}
+	opt := tabular.Options{Format: tabular.NDJSON, Keys: keysOf(stmt), KeysMayLack: true, Unhashed: true}
 	if !takesAll(stmt) {
 		opt.Only = opt.Keys
 	}

@@ -45,9 +45,7 @@ func (w *Writer) WriteRows(ctx context.Context, src *catalog.Source, rows []Row,
 	}
 	p.messages = slices.Clone(messages)
 	for _, t := range p.tables {
-		if part := p.part(t); part != nil {
-			d.parts = append(d.parts, part)
-		}
+		d.parts = append(d.parts, p.parts(t)...)
 	}
 	d.parked = slices.DeleteFunc(p.messages, func(m Parked) bool { return m.Reason == "" })
 	return w.deliver(ctx, src, d)
@@ -66,6 +64,7 @@ type field struct {
 	seen schema.Type // that a new name would get
 	id   uint32      // 0 if the schema lacks it
 	typ  schema.Type
+	last *Row // the first row of the last part that has it
 }
 
 // tablesOf puts attributes first, so that a created_at among them is that of a contact which an event of the same batch would make.
@@ -252,11 +251,8 @@ func lookUp(sch *schema.Schema, target, name string) (id uint32, t schema.Type, 
 	return 0, schema.Type{}, false
 }
 
-// part returns what is stored of a table, or nil.
-func (p *placing) part(t *table) change.Part {
-	if len(t.rows) == 0 {
-		return nil
-	}
+// parts returns what is stored of a table.
+func (p *placing) parts(t *table) (parts []change.Part) {
 	ev, isEvent := p.sch.Event(t.target)
 	if t.target != bind.ContactsTable && (!isEvent || ev.Object) {
 		reason := p.whyLacking(nameIn(t.target, ""))
@@ -268,18 +264,50 @@ func (p *placing) part(t *table) change.Part {
 	for name, f := range t.fields {
 		f.id, f.typ, _ = lookUp(p.sch, t.target, name)
 	}
+	for rest := t.rows; len(rest) > 0; {
+		n := dense(rest)
+		parts, rest = append(parts, p.part(ev, rest[:n])), rest[n:]
+	}
+	return parts
+}
+
+// A part has a cell for each row in each column. These bound the cells that hold nothing, or a small body could take much memory.
+const (
+	freeCells     = 1 << 14
+	cellsPerValue = 8
+)
+
+// dense returns how many of the first rows make one part.
+func dense(rows []*Row) int {
+	columns, values := 0, 0
+	for i, r := range rows {
+		for k := range r.Cells {
+			if f := r.Cells[k].field; f.id != 0 && f.last != rows[0] {
+				f.last = rows[0]
+				columns++
+			}
+		}
+		if values += len(r.Cells); (i+1)*columns > freeCells+cellsPerValue*values {
+			return i
+		}
+	}
+	return len(rows)
+}
+
+// part returns events of a type, or attributes if that is nil.
+func (p *placing) part(ev *schema.EventType, rows []*Row) change.Part {
 	var ids change.Strings
 	var values change.Rows
-	for _, r := range t.rows {
+	for _, r := range rows {
 		ids.AppendString(r.Contact)
 		values.Begin()
 		p.put(&values, r)
 	}
-	if !isEvent {
+	if ev == nil {
 		return &change.Upsert{IDs: ids, Cols: values.Columns()}
 	}
-	part := &change.Track{Event: ev.ID, IDs: ids, Props: values.Columns(), Times: make([]int64, len(t.rows)), EventIDs: make([]uint64, len(t.rows))}
-	for i, r := range t.rows {
+	part := &change.Track{Event: ev.ID, IDs: ids, Props: values.Columns(), Times: make([]int64, len(rows)), EventIDs: make([]uint64, len(rows))}
+	for i, r := range rows {
 		part.Times[i], part.EventIDs[i] = r.Time, r.ID
 	}
 	if ev.IDProp != 0 {

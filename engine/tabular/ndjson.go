@@ -28,8 +28,9 @@ type jsonReader struct {
 	row   jsonParser
 	rows  int64 // values that were read, of those that are not lines
 
-	listed string   // the column of values that stand in the array by themselves, if they may
-	keys   []string // Options.Keys, until the first batch has its columns
+	listed  string   // the column of values that stand in the array by themselves, if they may
+	keys    []string // Options.Keys, until the first batch has its columns
+	lacking bool     // Options.KeysMayLack
 
 	left   []span // elements of the last value that are still to become rows (Dialect.Each)
 	at     int64  // the line of that value
@@ -65,7 +66,7 @@ func newJSON(r *bufio.Reader, opt Options) (*jsonReader, error) {
 		}
 		in = transform.NewReader(r, unicode.UTF16(order, unicode.IgnoreBOM).NewDecoder())
 	}
-	j := &jsonReader{lines: lineBuffer{r: in, line: 1}, row: newJSONParser(opt), keys: opt.Keys}
+	j := &jsonReader{lines: lineBuffer{r: in, line: 1}, row: newJSONParser(opt), keys: opt.Keys, lacking: opt.KeysMayLack}
 	if j.row.each = opt.Dialect.Each; opt.OnlyAndFirst && len(opt.Only) > 0 {
 		j.listed = opt.Only[0]
 	}
@@ -106,16 +107,24 @@ func (r *jsonReader) fill(b *Batch) error {
 			read = r.line
 		}
 		if err := read(b); err != nil {
+			if r.lacking && errors.Is(err, io.EOF) {
+				r.addKeys(b)
+			}
 			return err
 		}
 	}
-	for _, name := range r.keys { // rows may follow that have them
+	r.addKeys(b) // rows may follow that have them
+	return nil
+}
+
+// addKeys gives the first batch a column for each key that a statement names.
+func (r *jsonReader) addKeys(b *Batch) {
+	for _, name := range r.keys {
 		if _, ok := b.names[name]; !ok {
 			b.addColumn(r.row.columnOf(name))
 		}
 	}
 	r.keys = nil
-	return nil
 }
 
 // recognise tells lines from other JSON: an array, an object that goes on behind its first line, and objects one behind the

@@ -77,6 +77,9 @@ type Options struct {
 	// Account is asked for the memory that the reader holds. Its owner releases that. nil grants everything.
 	Account reserve.Account
 
+	// KeysMayLack makes null of one of Keys that no row of JSON has. Otherwise there is no such column, since it is likely a mistake.
+	KeysMayLack bool
+
 	// IDs are the columns that say whom a row is about; nil: id and contact. A line that has one is a row, whatever else it has.
 	IDs []string
 	// Only names the columns that are read; nil: all are. In the others a cell that is no text or does not fit is null, and no
