@@ -128,6 +128,20 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The trigger {{ $labels.trigger }} of the base {{ $labels.base }} is late or has parked transitions"
+      - alert: MusterSourceFails
+        expr: max by (job, base, source) (muster_source_state{state=~"failing|stopped"}) > 0 or max by (job, base, source) (muster_source_lag_seconds) > 600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The source {{ $labels.source }} of the base {{ $labels.base }} fails or is late"
+      - alert: MusterSourceLosesData
+        expr: >-
+          sum by (job, base, source) (increase(muster_source_parked_total[10m]) + increase(muster_source_refused_total[10m])) > 0
+          or sum by (job) (increase(muster_source_unknown_keys_total[10m])) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Sources park messages, or refuse requests that their senders drop"
   - name: muster-safety
     rules:
       - alert: MusterBackupIsLate

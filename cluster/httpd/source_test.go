@@ -1,0 +1,434 @@
+package httpd
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/backup"
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/source"
+	"github.com/musterdb/muster/cluster/source/tracking/stories"
+)
+
+// sourceDoor serves a node whose clock can be put forward, and whose sources are tended only when a test asks.
+type sourceDoor struct {
+	*door
+	node  *node.Node
+	svc   *api.Service
+	ahead atomic.Int64 // ms
+	stop  func()
+}
+
+func serveSources(t *testing.T, dir string) *sourceDoor {
+	d := &sourceDoor{}
+	var err error
+	if d.node, err = node.Open(node.Config{Dir: dir, Clock: func() int64 { return time.Now().UnixMilli() + d.ahead.Load() }}); err != nil {
+		t.Fatal(err)
+	}
+	d.svc = api.New(d.node, api.Config{})
+	srv := httptest.NewServer(New(d.svc, Config{}))
+	d.door, d.stop = &door{t, srv.URL}, sync.OnceFunc(func() {
+		srv.Close()
+		if err := d.node.Close(context.Background()); err != nil {
+			t.Error(err)
+		}
+	})
+	t.Cleanup(d.stop)
+	return d
+}
+
+// openSources returns a door with the base shop, and the key of its source web.
+func openSources(t *testing.T, dir, definition string) (*sourceDoor, string) {
+	t.Parallel()
+	d := serveSources(t, dir)
+	d.must("", "CREATE BASE shop WITH (spread = 4)")
+	return d, d.key("CREATE SOURCE web " + definition)
+}
+
+var sourceKey = regexp.MustCompile(`msk_\w+`)
+
+func (d *sourceDoor) key(statement string) string {
+	d.t.Helper()
+	return sourceKey.FindString(d.must("shop", statement))
+}
+
+func (d *sourceDoor) answers(status int, path, key, body string, headers ...string) reply {
+	d.t.Helper()
+	r := d.send("POST", path, strings.NewReader(body), append(headers, "Authorization", basic(key+":"))...)
+	if r.status != status {
+		d.t.Errorf("%s %.100s: %d %s, want %d", path, body, r.status, r.body, status)
+	}
+	return r
+}
+
+func (d *sourceDoor) track(key string, messages ...string) {
+	d.t.Helper()
+	d.answers(http.StatusOK, "/v1/batch", key, `{"batch":[`+strings.Join(messages, ",")+`]}`)
+}
+
+// has asks a question whose answer must have some texts.
+func (d *sourceDoor) has(question string, texts ...string) {
+	d.t.Helper()
+	got := d.must("shop", question)
+	for _, want := range texts {
+		if !strings.Contains(got, want) {
+			d.t.Errorf("%s lacks %s:\n%s", question, want, got)
+		}
+	}
+}
+
+func (d *sourceDoor) tend(after time.Duration) {
+	d.t.Helper()
+	d.ahead.Add(after.Milliseconds())
+	if err := d.svc.Sources().Tend(d.t.Context()); err != nil {
+		d.t.Fatal(err)
+	}
+}
+
+func event(who, id, properties string) string {
+	return fmt.Sprintf(`{"type":"track","event":"Viewed",%s,"messageId":%q,"properties":{%s}}`, who, id, properties)
+}
+
+const (
+	ann         = `"userId":"ann"`
+	device      = `"anonymousId":"device"`
+	annLogsIn   = `{"type":"identify",` + ann + `,` + device + `}`
+	allContacts = "SELECT id, count(viewed) FROM contacts ORDER BY id"
+)
+
+func TestStoriesOfIdentity(t *testing.T) {
+	d, key := openSources(t, "", "TRACKING")
+	people := stories.People(6, time.Now().Add(-time.Hour))
+	var wg sync.WaitGroup
+	var sent atomic.Int64
+	for _, p := range people {
+		wg.Go(func() {
+			p.Tell(func(body string) {
+				if d.answers(http.StatusOK, "/v1/batch", key, body); sent.Add(1)%5 == 0 {
+					d.answers(http.StatusOK, "/v1/batch", key, body)
+				}
+			})
+		})
+	}
+	wg.Wait()
+	d.tend(0) // a slow machine may have left a merge to the server
+	d.is(stories.Question, stories.Outcome(people))
+}
+
+// TestVisitorWhoWritesDuringTheLogin takes the steps of two requests in the order in which the login finds nothing to merge.
+func TestVisitorWhoWritesDuringTheLogin(t *testing.T) {
+	for name, senderStays := range map[string]bool{"the sender merges": true, "the sender gives up": false} {
+		t.Run(name, func(t *testing.T) {
+			d, key := openSources(t, "", "TRACKING")
+			w, src := d.svc.Sources(), d.node.Catalog().AllSources()[0]
+			who, err := w.Identify(t.Context(), src, []source.Sender{{Visitor: "anon:device"}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			d.track(key, annLogsIn)
+			d.tend(0) // it finds nothing, and must look again
+			d.must("shop", "TRACK viewed FOR 'anon:device'")
+			if !senderStays {
+				d.tend(time.Hour)
+			} else if err := w.Settle(t.Context(), src, who); err != nil {
+				t.Fatal(err)
+			}
+			d.is(allContacts, "ann,1")
+		})
+	}
+}
+
+func TestAliasJoinsNoTwoUsers(t *testing.T) {
+	d, key := openSources(t, "", "TRACKING")
+	d.track(key, event(`"userId":"bob"`, "1", ""), event(device, "2", ""))
+	d.track(key, `{"type":"alias",`+ann+`,"previousId":"bob"}`, `{"type":"alias",`+ann+`,"previousId":"device"}`)
+	d.is(allContacts, "ann,1\nbob,1")
+	d.has("SHOW PARKED OF SOURCE web", "ann,\"the previousId is that of a known contact")
+
+	d.must("shop", "MERGE CONTACT 'ann' INTO 'bob'")
+	d.track(key, event(device, "3", ""))
+	d.is(allContacts, "bob,3")
+}
+
+func TestValuesThatDoNotFitAreParked(t *testing.T) {
+	d, key := openSources(t, "", "TRACKING")
+	d.track(key, event(ann, "1", `"total":3,"at":"2026-01-02","ok":true`))
+	bad := event(ann, "3", `"total":"n/a","note":"kept"`)
+	d.track(key, event(ann, "2", `"total":59.970000000000006,"at":"2026-01-02T03:04:05Z"`), bad, `{"type":"track"}`, `{"a":tru}`)
+	d.track(key, bad, `{"type":"identify",`+ann+`,"traits":{"createdAt":"2020-01-02T00:00:00Z","tags":["a"]}}`)
+	d.is("SELECT count(*), sum(total), count(note) FROM viewed", "3,62.97,1")
+	d.is("SELECT year(created_at), tags HAS 'a' FROM contacts", "2020,true")
+	d.has("SHOW EVENTS", "viewed,total,DECIMAL(2)", "viewed,at,TIMESTAMP", "viewed,ok,BOOL")
+	d.has("SHOW PARKED OF SOURCE web", ",ann,\"the value of total is left out, because it is no DECIMAL(2); ALTER EVENT viewed total TYPE TEXT", "n/a", ",,the message has neither")
+	d.has("SHOW SOURCES", "web,tracking,,running,", ",7,4,1,3,0,")
+	if r := d.send("GET", "/metrics", nil); !strings.Contains(r.body, `muster_source_parked_total{base="shop",source="web"} 3`) || !strings.Contains(r.body, "muster_bases 1") {
+		t.Errorf("the metrics lack the source:\n%s", r.body)
+	}
+	d.is("DROP PARKED OF SOURCE web", "source web dropped 3 parked")
+	d.track(key, bad)
+	d.tend(catalog.KeepParked + time.Hour)
+	d.is("SHOW PARKED OF SOURCE web", "")
+}
+
+// TestNoValueFailsABatch sends awkward values to names of every type, and to new ones. The rows have few names in common.
+func TestNoValueFailsABatch(t *testing.T) {
+	d, key := openSources(t, "", "TRACKING")
+	names, declared := []string{"created_at"}, []string{}
+	for _, typ := range []string{"BOOL", "INT", "FLOAT", "DECIMAL(18)", "TEXT", "DATE", "TIMESTAMP", "SET", "KEY"} {
+		names = append(names, fmt.Sprint("old", len(names)))
+		declared = append(declared, names[len(names)-1]+" "+typ)
+		d.must("shop", "CREATE ATTRIBUTE "+declared[len(declared)-1])
+	}
+	d.must("shop", "CREATE EVENT viewed ("+strings.Join(declared, ", ")+")")
+	var messages []string
+	for i, value := range []string{
+		`9223372036854775807`, `-9223372036854775808`, `1e999`, `1e-999`, `-0.0`, `1e308`, `123456789012345678901234567890`, `0.1234567890123456789`, `"NaN"`, `"Inf"`,
+		`"0000-01-01"`, `"0001-01-01T00:00:00+14:00"`, `"9999-12-31T23:59:59.999-12:00"`, `"2026-02-30"`, `"\u0000\ud800"`, "\"\xff\"", `""`, `[""]`, `[]`, `{}`, `null`, `true`,
+		`["` + strings.Repeat("x", 5000) + `"]`,
+	} {
+		for k, name := range append(names, fmt.Sprint("new", i)) {
+			who := fmt.Sprintf(`"userId":"%d/%d"`, i, k)
+			messages = append(messages, fmt.Sprintf(`{"type":"identify",%s,"traits":{%q:%s}}`, who, name, value), event(who, "", fmt.Sprintf("%q:%s", name, value)))
+		}
+	}
+	for i := range 300 {
+		messages = append(messages, event(ann, fmt.Sprint(i), fmt.Sprintf(`"sparse%d":%d`, i%150, i)))
+	}
+	d.track(key, messages...)
+	d.is("SELECT count(*), sum(sparse0), sum(sparse149) FROM viewed", "553,150,448")
+	if got := d.must("shop", "SELECT * FROM contacts"); strings.Count(got, "/") != 253 {
+		t.Errorf("the contacts are\n%s", got)
+	}
+}
+
+func TestBudgetOfNames(t *testing.T) {
+	d, key := openSources(t, "", "TRACKING WITH (new_attributes = 2, new_events = 1, new_properties = 1)")
+	var wg sync.WaitGroup
+	for i := range 6 {
+		wg.Go(func() {
+			d.track(key, fmt.Sprintf(`{"type":"identify",%s,"traits":{"a%d":1}}`, ann, i), fmt.Sprintf(`{"type":"track",%s,"event":"e%d"}`, ann, i))
+		})
+	}
+	wg.Wait()
+	sch, _ := d.node.Schema("shop")
+	if len(sch.Attrs) != 2 || len(sch.Events) != 1 {
+		t.Fatalf("the source has made %d attributes and %d event types", len(sch.Attrs), len(sch.Events))
+	}
+	d.has("SHOW PARKED OF SOURCE web", "raise its option new_attributes", "raise its option new_events")
+	d.must("shop", "DROP EVENT "+sch.Events[0].Name)
+	d.track(key, event(ann, "1", `"a":1,"b":2`))
+	d.is("SELECT a FROM viewed", "1")
+	d.has("SHOW PARKED OF SOURCE web", "there is no property b")
+
+	d.must("", "CREATE BASE strict WITH (schema = strict, spread = 1)")
+	d.track(sourceKey.FindString(d.must("strict", "CREATE SOURCE s TRACKING")), event(ann, "1", ""), `{"type":"identify",`+ann+`,"traits":{"a":1}}`)
+	if got := d.must("strict", "SHOW PARKED OF SOURCE s"); strings.Count(got, "the base is strict") != 2 || d.must("strict", "COUNT") != "1" {
+		t.Errorf("a strict base has parked:\n%s", got)
+	}
+}
+
+func TestAnswersOfSources(t *testing.T) {
+	d, key := openSources(t, "", "TRACKING WITH (rate = 1)")
+	hook, one := d.key("CREATE SOURCE hook WEBHOOK INTO contacts"), `{"batch":[`+event(ann, "1", "")+`]}`
+	for path, wrong := range map[string]string{"/v1/batch": hook, "/v1/sources/hook": key, "/v1/sources/web": hook, "/v1/b": ""} {
+		if r := d.answers(http.StatusUnauthorized, path, wrong, one); !strings.Contains(fmt.Sprint(r.head["Www-Authenticate"]), "Basic") {
+			t.Errorf("%s has no challenge", path)
+		}
+	}
+	d.answers(http.StatusBadRequest, "/v1/batch", key, "a=1")
+	packed := func(body string) string {
+		var b bytes.Buffer
+		z := gzip.NewWriter(&b)
+		z.Write([]byte(body))
+		z.Close()
+		return b.String()
+	}
+	d.answers(http.StatusRequestEntityTooLarge, "/v1/batch", key, packed(one+strings.Repeat(" ", 8<<20)), "Content-Encoding", "gzip")
+	d.answers(http.StatusOK, "/v1/batch", key, packed(one), "Content-Encoding", "gzip", "Content-Type", "application/x-www-form-urlencoded")
+	d.answers(http.StatusOK, "/v1/t", "", `{"writeKey":"`+key+`",`+ann+`,"event":"Viewed"}`)
+	d.is(allContacts, "ann,2")
+
+	putOff := func(path, key string) {
+		t.Helper()
+		if r := d.answers(http.StatusServiceUnavailable, path, key, one); r.head.Get("Retry-After") != "30" {
+			t.Errorf("Retry-After is %q", r.head.Get("Retry-After"))
+		}
+	}
+	d.answers(http.StatusOK, "/v1/batch", key, `{"batch":[`+strings.Repeat("1,", 3000)+`1]}`)
+	putOff("/v1/batch", key)
+	d.has("SHOW SOURCES", "used up its rate")
+	d.must("shop", "PAUSE SOURCE hook")
+	putOff("/v1/sources/hook", hook)
+	d.must("shop", "RESUME SOURCE hook")
+
+	second := d.key("ROTATE KEY OF SOURCE hook OVERLAP 1h")
+	d.answers(http.StatusOK, "/v1/sources/hook", hook, `{"id":"bob"}`)
+	d.tend(2 * time.Hour)
+	d.answers(http.StatusUnauthorized, "/v1/sources/hook", hook, `{"id":"bob"}`)
+	d.must("shop", "CREATE OR REPLACE SOURCE hook WEBHOOK INTO contacts (id = who)")
+	d.answers(http.StatusOK, "/v1/sources/hook", second, `{"who":"cy"}`)
+	d.is("COUNT", "3")
+	d.must("shop", "DROP SOURCE hook")
+	d.answers(http.StatusUnauthorized, "/v1/sources/hook", second, `{"who":"cy"}`)
+}
+
+func TestOriginsOfSources(t *testing.T) {
+	const shop, blog, other = "https://shop.example", "https://blog.example", "https://other.example"
+	d, key := openSources(t, "", "TRACKING WITH (origins = ('"+shop+"'))")
+	d.key("CREATE SOURCE blog TRACKING WITH (origins = '" + blog + "')")
+	shared := func(r reply, status int, origin string) {
+		t.Helper()
+		if got := r.head.Get("Access-Control-Allow-Origin"); r.status != status || got != origin {
+			t.Errorf("%d %s is shared with %q, want %d and %q", r.status, r.body, got, status, origin)
+		}
+	}
+	preflight := func(origin string) reply {
+		return d.send("OPTIONS", "/v1/t", nil, "Origin", origin, "Access-Control-Request-Method", "POST")
+	}
+	shared(preflight(shop), http.StatusNoContent, shop)
+	shared(preflight(other), http.StatusForbidden, "")
+	message := event(ann, "1", "")
+	shared(d.answers(http.StatusForbidden, "/v1/t", key, message, "Origin", blog), http.StatusForbidden, "")
+	d.is("COUNT", "0")
+	shared(d.answers(http.StatusOK, "/v1/t", key, message, "Origin", shop), http.StatusOK, shop)
+	shared(d.answers(http.StatusBadRequest, "/v1/t", key, "x", "Origin", shop), http.StatusBadRequest, shop)
+	shared(d.send("GET", "/v1/projects/"+key+"/settings", nil, "Origin", shop), http.StatusOK, shop)
+	shared(d.send("POST", "/v1/query?base=shop", strings.NewReader("COUNT"), "Origin", shop), http.StatusForbidden, "")
+}
+
+func TestVisitorsExpire(t *testing.T) {
+	d, key := openSources(t, "", "TRACKING WITH (anonymous = 30d)")
+	const day = 24 * time.Hour
+	d.track(key, event(`"anonymousId":"gone"`, "1", ""), event(`"anonymousId":"back"`, "2", ""), event(device, "3", ""), annLogsIn)
+	d.tend(29 * day)
+	d.track(key, event(`"anonymousId":"back"`, "4", ""))
+	d.is(allContacts, "ann,1\nanon:back,2\nanon:gone,1")
+	d.tend(2 * day)
+	d.is(allContacts, "ann,1\nanon:back,2")
+
+	d.must("shop", "CREATE OR REPLACE SOURCE web TRACKING WITH (anonymous = none)")
+	d.track(key, event(`"anonymousId":"new"`, "5", `"a":[[]]`), event(device, "6", ""))
+	d.is(allContacts, "ann,2\nanon:back,2")
+	d.is("SHOW PARKED OF SOURCE web", "")
+}
+
+func TestSourcesInErasureAndBackups(t *testing.T) {
+	dir := t.TempDir()
+	d, key := openSources(t, dir, "TRACKING")
+	const erased, secret = "erased-user-4711", "secret-value-4712"
+	hook := d.key("CREATE SOURCE hook WEBHOOK INTO contacts (id = who, age = age)")
+	d.must("shop", "CREATE ATTRIBUTE age INT")
+	d.track(key, event(`"anonymousId":"phone"`, "1", `"a":[["`+secret+`"]]`), event(device, "2", `"a":[[]]`))
+	d.track(key, `{"type":"identify","userId":"`+erased+`","anonymousId":"phone"}`, annLogsIn)
+	d.answers(http.StatusOK, "/v1/sources/hook", hook, `[{"age":1},{"who":"`+erased+`","age":"`+secret+`"}]`)
+	d.has("SHOW PARKED OF SOURCE hook", ","+erased+",")
+	store := filepath.Join(t.TempDir(), "store")
+	if _, err := d.node.BackupToStore(t.Context(), store, false); err != nil {
+		t.Fatal(err)
+	}
+	d.must("shop", "DELETE CONTACT '"+erased+"' NOW")
+	d.stop()
+	filepath.WalkDir(dir, func(path string, _ fs.DirEntry, _ error) error {
+		if content, _ := os.ReadFile(path); bytes.Contains(content, []byte(erased)) || bytes.Contains(content, []byte(secret)) || bytes.Contains(content, []byte(key)) {
+			t.Errorf("%s has the erased contact or the key", path)
+		}
+		return nil
+	})
+
+	for _, d := range []*sourceDoor{serveSources(t, dir), serveSources(t, restoredBase(t, store))} {
+		d.track(key, event(`"anonymousId":"phone"`, "3", ""), event(device, "4", ""))
+		d.is(allContacts, "ann,2\nanon:phone,1")
+		if got := d.must("shop", "SHOW PARKED OF SOURCE web") + d.must("shop", "SHOW PARKED OF SOURCE hook"); strings.Contains(got, secret) || !strings.Contains(got, "anon:device") {
+			t.Errorf("parked are:\n%s", got)
+		}
+	}
+}
+
+func restoredBase(t *testing.T, location string) string {
+	dir := filepath.Join(t.TempDir(), "restored")
+	store, err := backup.Open(t.Context(), location)
+	if err != nil {
+		t.Fatal(err)
+	}
+	m, err := store.Manifest(t.Context(), "")
+	if err == nil {
+		err = node.RestoreBase(t.Context(), store, m, "shop", dir)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+func TestAnnexFollowsItsBase(t *testing.T) {
+	d, key := openSources(t, "", "TRACKING")
+	d.track(key, annLogsIn)
+	annex := d.node.Catalog().Annex(d.node.Catalog().AllSources()[0].Base)
+	if r := d.ask(annex.Name, "COUNT", "csv"); r.status == http.StatusOK || strings.Contains(d.must("", "SHOW BASES"), "annex") {
+		t.Errorf("the annex can be seen: %s", r.body)
+	}
+	d.must("", "RENAME BASE shop TO store")
+	d.track(key, event(device, "1", ""))
+	if got := d.must("store", allContacts); got != "ann,1" {
+		t.Errorf("after RENAME the base has %s", got)
+	}
+	d.must("", "DROP BASE store")
+	d.answers(http.StatusUnauthorized, "/v1/batch", key, `{"batch":[]}`)
+	if left := d.node.Catalog().Bases(); len(left) > 0 {
+		t.Errorf("%q is left", left[0].Name)
+	}
+}
+
+func TestWebhookParksRecordsOneByOne(t *testing.T) {
+	d, key := openSources(t, "", "WEBHOOK INTO mail (*, contact = who, time = coalesce(sent, opened), event_id = id) WITH (new_properties = 1)")
+	records := `[{"who":"ann","id":"1","sent":"2026-01-02T03:04:05Z","n":1},
+		{"who":"bob","id":"2",
+		 "opened":"2026-01-03T03:04:05Z"}]`
+	d.answers(http.StatusOK, "/v1/sources/web", key, records)
+	d.answers(http.StatusOK, "/v1/sources/web", key, records)
+	const at = `"sent":"2026-01-04T00:00:00Z"`
+	d.answers(http.StatusOK, "/v1/sources/web", key,
+		`[{"who":"ann","id":"3",`+at+`,"n":"n/a"}, 7, {"id":"4",`+at+`}, {"who":"cy","id":"5",`+at+`,"other":1}, {"who":"ann","id":"6",`+at+`,"n":2.5}]`)
+	d.is("SELECT contact, day(time), n FROM mail ORDER BY time", "ann,2,1.000000\nbob,3,\nann,4,2.500000")
+	d.has("SHOW PARKED OF SOURCE web", ",ann,", "n/a", ",,the record is no JSON object,7", `""id"":""4""`, ",cy,\"there is no property other")
+	if r := d.ask("shop", "DROP EVENT mail", "csv"); !strings.Contains(r.body, `the source \"web\" writes into mail`) {
+		t.Errorf("DROP EVENT: %s", r.body)
+	}
+}
+
+// recipe finds in the how-to a statement, the body that a provider posts, and a question with its answer.
+var recipe = regexp.MustCompile("(?s)```sql[^\n]*\n(CREATE SOURCE (\\w+) .*?);\n```.*?```json[^\n]*\n(.*?)```.*?```text[^\n]*\nshop> (.*?);\n[^\n]*\n(.*?)\n```")
+
+func TestRecipesForMailProviders(t *testing.T) {
+	d, _ := openSources(t, "", "TRACKING")
+	page, err := os.ReadFile("../../docs/how-to/receive-mail-events.md")
+	recipes := recipe.FindAllStringSubmatch(string(page), -1)
+	if err != nil || len(recipes) != 4 {
+		t.Fatalf("%d recipes: %v", len(recipes), err)
+	}
+	for _, r := range recipes {
+		key := d.key(r[1])
+		for range 2 {
+			if got := d.send("POST", "/v1/sources/"+r[2], strings.NewReader(r[3]), "Authorization", basic("muster:"+key)); got.status != http.StatusOK {
+				t.Errorf("%s: %d %s", r[2], got.status, got.body)
+			}
+		}
+		d.is("SHOW PARKED OF SOURCE "+r[2], "")
+		d.is(r[4], r[5])
+	}
+}
