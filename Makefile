@@ -220,6 +220,7 @@ test-clients:     ## the clients for Python, TypeScript and Go: linters, cases a
 clients: build    ## installs real drivers, runs them against a server with TLS and login, and follows the page for developers; needs Python 3.11
 	python3 -B bench/clients/table.py
 	python3 -B bench/clients/page.py
+	python3 -B bench/clients/tracking.py
 
 bench-doors: build ## TLS and Flight SQL beside plain HTTP and COPY, and latency beside stalled clients; two minutes, less with ARGS="-rounds 1"
 	$(GO) run ./bench/doors $(ARGS)
@@ -244,6 +245,10 @@ kafka:            ## a million EVENTS from a real Kafka through kills of three n
 .PHONY: kill-guards model-guards
 kill-guards:      ## 100 rounds, or KILLS, of kill -9 on three nodes; triggers with guards send no mail too many and miss none
 	MUSTER_KILL_GUARDS=$(or $(KILLS),100) $(GO) test -count=1 -timeout 1h -v -run 'TestFault41GuardsSurviveKills$$' ./bench/chaos
+
+.PHONY: kill-identity
+kill-identity:    ## 20 rounds, or KILLS, of kill -9 on three nodes while visitors log in; each event ends with the right contact, once
+	MUSTER_KILL_IDENTITY=$(or $(KILLS),20) $(GO) test -count=1 -timeout 1h -v -run 'TestFault42IdentitySurvivesKills$$' ./bench/chaos
 
 model-guards:     ## the guards of triggers against their model, on ROUNDS random histories in virtual time
 	MUSTER_GUARD_HISTORIES=$(ROUNDS) $(GO) test -count=1 -timeout 1h -v -run 'TestGuardsAgainstModel$$' ./cluster/live/trigger

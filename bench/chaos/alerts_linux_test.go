@@ -72,6 +72,7 @@ func faultsOfOneServer(t *testing.T, rules *alertRules) scrape {
 	parked := scrapeWhen(`^muster_trigger_parked`, p)
 	rules.expect("a row that does not fit", healthy, parked, "MusterRejectsRows")
 	rules.expect("a receiver that answers 500", healthy, parked, "MusterTriggerIsBehind")
+	faultsOfASource(t, rules, p)
 	metrics, err := p.get("/metrics")
 	must(t, err)
 	rules.promtool("the metrics", metrics, "check", "metrics")
@@ -80,6 +81,14 @@ func faultsOfOneServer(t *testing.T, rules *alertRules) scrape {
 	p.query(t.Context(), "DELETE CONTACT 'c1' NOW")
 	rules.expect("an erasure while the store is gone", healthy, scrapeWhen(`^muster_backup_missing_erasures`, p), "MusterStoreLacksErasures")
 	return healthy
+}
+
+func faultsOfASource(t *testing.T, rules *alertRules, p *process) {
+	answer, err := p.request(t.Context(), http.MethodPost, "/v1/query?base="+base, nil, "CREATE SOURCE web TRACKING")
+	must(t, err)
+	before := scrapeOf(p)
+	p.request(t.Context(), http.MethodPost, "/v1/batch", http.Header{"Authorization": {"Bearer " + sourceKey.FindString(answer)}}, "no JSON")
+	rules.expect("a sender that posts no JSON", before, scrapeOf(p), "MusterSourceFails", "MusterSourceLosesData")
 }
 
 func faultsAtTheStart(t *testing.T, rules *alertRules, healthy scrape) {

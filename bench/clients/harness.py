@@ -39,12 +39,12 @@ def install(*command: str, cwd: Path = CACHE) -> None:
         raise Skipped(f"{' '.join(command)} failed: {(done.stderr or done.stdout)[-300:]}")
 
 
-def python() -> str:
-    """Returns an interpreter that has requirements.txt."""
+def python(requirements: str = "requirements.txt") -> str:
+    """Returns an interpreter that has the packages of a file."""
     interpreter = CACHE / "python" / "bin" / "python"
     if not interpreter.exists():
         install(sys.executable, "-m", "venv", "python")
-    install(str(interpreter), "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "-r", str(HERE / "requirements.txt"))
+    install(str(interpreter), "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "-r", str(HERE / requirements))
     return str(interpreter)
 
 
