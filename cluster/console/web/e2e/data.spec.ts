@@ -30,7 +30,7 @@ test('attributes and events have the distributions of the server', async ({ page
   await expectAccessible(page);
   await screenshots(page, 'attributes');
   await page.getByRole('link', { name: 'tags' }).click();
-  await expect(shown('likes_coats')).toContainText(await count("COUNT tags CONTAINS 'likes_coats'"));
+  await expect(shown('likes_coats')).toContainText(await count("COUNT tags HAS 'likes_coats'"));
   await page.getByRole('link', { name: 'birthday' }).click();
   await expect(shown('1980s')).toContainText(await count('COUNT year(birthday) BETWEEN 1980 AND 1989'));
   await page.getByRole('tab', { name: 'Events' }).click();
@@ -40,7 +40,7 @@ test('attributes and events have the distributions of the server', async ({ page
   await screenshots(page, 'events');
 });
 
-test('a file is asked about, shown and loaded, and the result equals that of COPY', async ({ page, baseURL = '' }, info) => {
+test('a file is asked about, shown and loaded, and the result equals that of COPY', async ({ page, baseURL }, info) => {
   // Only the last row shows that zip is a text and that spent has a decimal comma. No row shows whether the day comes first.
   const rows = Array.from({ length: 9000 }, (_, i) => `c${i};01/02/2026;10115;1.${100 + (i % 900)};${i % 90}`);
   const text = ['Customer No;joined;zip;spent;age', ...rows, 'bad;;;;many', 'last;03/04/2026;01234;7,25;7', ''].join('\n');
@@ -70,7 +70,7 @@ test('a file is asked about, shown and loaded, and the result equals that of COP
   const path = info.outputPath('people.csv');
   await writeFile(path, text);
   const copy = `COPY contacts FROM ${quoteText(path)} (*, id = "Customer No") WITH (dates = 'MM/DD/YYYY') ON ERROR SKIP`;
-  await promisify(execFile)(program, ['query', '--url', baseURL, '--base', 'data_copied', '-c', copy]);
+  await promisify(execFile)(program, ['query', '--url', `${baseURL}`, '--base', 'data_copied', '-c', copy]);
   const all = 'SELECT id, joined, zip, spent, age FROM contacts ORDER BY id';
   const [got, want] = [await loaded.query(all), await copied.query(all)];
   expect(got.rows.at(-1)).toEqual(['last', '2026-03-04', '01234', '7.25', '7']);
@@ -124,7 +124,7 @@ test('markup and control characters stay text', async ({ page }) => {
   await expect(page.locator('main img, main b')).toHaveCount(0);
 });
 
-test('a source is listed with what it has stored and parked, and can be paused', async ({ page, baseURL = '' }) => {
+test('a source is listed with what it has stored and parked, and can be paused', async ({ page, baseURL }) => {
   const base = await createBase('data_sources', 'CREATE ATTRIBUTE age INT');
   const key = /\bms[a-z]+_[\w-]+/.exec((await base.query('CREATE SOURCE site TRACKING')).message ?? '')?.[0];
   const batch = [31, hostile].map((age, i) => ({ type: 'identify', userId: `c${i}`, traits: { age } }));

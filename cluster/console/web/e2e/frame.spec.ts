@@ -6,7 +6,7 @@ import { startServer } from './server';
 const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true });
 const menu = (page: Page) => page.getByRole('navigation', { name: 'Pages' }).getByRole('link');
 
-test('the first screen needs at most 300 KB gzipped, all from its own origin', async ({ page, baseURL = '' }) => {
+test('the first screen needs at most 300 KB gzipped, all from its own origin', async ({ page, baseURL }) => {
   const bodies: Promise<Buffer>[] = [];
   const origins = new Set<string>();
   page.on('request', (request) => origins.add(new URL(request.url()).origin));
@@ -26,7 +26,7 @@ test('a user logs in, keeps no password, and logs in again where the work was', 
   try {
     const token = await server.adminToken();
     const run = async (statement: string) => {
-      const response = await fetch(`${server.url}/v1/query`, {
+      const response = await fetch(`${server.url}/v1/query?base=shop`, {
         method: 'POST',
         body: statement,
         headers: { Authorization: `Bearer ${token}` },
@@ -40,6 +40,7 @@ test('a user logs in, keeps no password, and logs in again where the work was', 
     };
     await run('CREATE BASE shop');
     await run('CREATE BASE hidden');
+    await run("UPSERT CONTACT 'c1' SET city = 'Oslo'");
     await run(`CREATE USER "maría" PASSWORD 'pässword one' ROLES read ON shop`);
 
     await page.goto(`${server.url}/#/data/events`);
@@ -58,10 +59,12 @@ test('a user logs in, keeps no password, and logs in again where the work was', 
     await page.getByRole('button', { name: 'shop Base' }).click();
     await expect(page.getByRole('option')).toHaveText(['shop']);
     await page.keyboard.press('Escape');
-    await page.evaluate(() => (location.hash = '#/data/events?base=hidden'));
+    await page.getByRole('tab', { name: 'Attributes' }).click();
     await expect(page.getByRole('dialog', { name: 'Log in again' })).toBeVisible();
     await logIn('pässword two');
     await expect(page.getByRole('dialog')).toHaveCount(0);
+    await expect(page.getByRole('row', { name: 'Oslo' })).toBeVisible();
+    await page.goto(`${server.url}/#/data?base=hidden`);
     await expect(page.getByText('There is no base hidden, or you have no role on it.')).toBeVisible();
 
     await button(page, 'Log out').click();
