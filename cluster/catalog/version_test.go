@@ -126,6 +126,11 @@ func TestOptionsOfTriggersAndNewValuesNeedTheirVersion(t *testing.T) {
 	}
 	for want, commands := range map[uint64][]*Command{
 		1: {trigger(TriggerDefinition{Fields: []string{"a"}}), {Op: OpPauseTrigger, Trigger: &TriggerChange{}}, segment("last(buy).a.b = 1"), segment("last(buy).a IN LIST l", 1)},
+		VersionOfSources: {
+			trigger(TriggerDefinition{URL: "kafka://b:1/t"}),
+			{Op: OpExtend, Schema: &schema.Schema{Events: []schema.EventType{{HasID: true, IDProp: schema.FirstPropID, IDAdded: true}}}},
+			{Op: OpExtend, Schema: &schema.Schema{Events: []schema.EventType{{HasID: true}}}},
+		},
 		VersionOfTriggerOptions: {
 			trigger(TriggerDefinition{Select: &SelectList{}}), trigger(TriggerDefinition{Headers: map[string]string{"A": "b"}}),
 			{Op: OpPauseTrigger, Trigger: &TriggerChange{Reason: "why"}}, {Op: OpRotateSecret, Trigger: &TriggerChange{Rotation: &Rotation{}}},

@@ -2,6 +2,7 @@ package source
 
 import (
 	"context"
+	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/storage/change"
@@ -32,7 +33,7 @@ func (w *Writer) DeleteRecords(ctx context.Context, src *catalog.Source, b Block
 			d.parked = append(d.parked, Parked{Reason: "a row was deleted, and the mapping finds no contact in its key", Message: string(b.Records[i])})
 		}
 	}
-	if len(ids) > 0 {
+	if ids = slices.Compact(slices.Sorted(slices.Values(ids))); len(ids) > 0 {
 		d.parts = []change.Part{deletion(ids...)}
 		if _, err := w.Forget(ctx, sch, ids); err != nil {
 			return err

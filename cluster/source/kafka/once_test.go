@@ -32,6 +32,23 @@ func TestEachRecordOnceThroughDeaths(t *testing.T) {
 	f.wantVisitsOnce()
 }
 
+// TestABlockIsRepeatedUnderAWiderType lets rows in at the second attempt that were parked at the first. If a group's part were several
+// commands, they would be cut elsewhere then.
+func TestABlockIsRepeatedUnderAWiderType(t *testing.T) {
+	f := start(t, alone)
+	f.ask("CREATE SOURCE s FROM URL INTO visit")
+	var values []string
+	for n := range 700 { // of one contact; the first 600 would be one command, and all would be two
+		values = append(values, fmt.Sprintf(`{"contact":"c","time":"2026-01-01T00:00:00Z","n":%v}`, float64(n)+float64(max(0, 100-n))/1000))
+	}
+	f.produce(values...)
+	f.die(0, spread)
+	f.ask("ALTER EVENT visit n TYPE FLOAT")
+	f.read(0, nil, nil)
+	f.awaitEnd()
+	f.await("SELECT count(*), count(DISTINCT n) FROM visit", "600 600")
+}
+
 func TestSeveralBlocksOfOneRead(t *testing.T) {
 	f := start(t, alone)
 	f.produceVisits(blockRecords + 100)

@@ -51,6 +51,8 @@ func (c *consumer) begin(ctx context.Context, b bounds) error {
 	case from != "":
 	case p.Topic != c.reader.Topic():
 		from = c.source.Options[source.OptionBegin]
+	case len(p.Stored) > len(b.first) && bytes.Equal(p.TopicID, id) && c.layout.ID != [16]byte{}:
+		return fmt.Errorf("a broker knows only %d of the %d partitions", len(b.first), len(p.Stored)) // it is behind the others
 	case len(p.Stored) > len(b.first) || !sameID(p.TopicID, id):
 		if err := p.meet(fmt.Sprintf("topic %x", id), "the topic %s is another one than the one that was read: it was made anew, or the brokers are others; "+
 			"RESUME SOURCE reads it from its start, and RESUME SOURCE … FROM NOW from its end", p.Topic); err != nil {
@@ -149,6 +151,7 @@ func (c *consumer) readAgain(ctx context.Context) (*block, error) {
 			}
 			for _, r := range found[0].Records {
 				if r.Offset < ends[partition] {
+					r.Key, r.Value = bytes.Clone(r.Key), bytes.Clone(r.Value) // or the block would hold on to all that each read has unpacked
 					b.add(partition, r, c.decoder.decode(r))
 				}
 			}

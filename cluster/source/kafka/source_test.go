@@ -99,7 +99,9 @@ func changeOf(op string, id int, columns string) *kgo.Record {
 func TestDebeziumKeepsContactsLikeTheirTable(t *testing.T) {
 	f := start(t, alone)
 	f.ask("CREATE ATTRIBUTE ltv DECIMAL(2)")
-	f.ask("CREATE SOURCE s FROM URL INTO contacts (*, id = no) WITH (envelope = debezium)")
+	f.ask("CREATE SOURCE s FROM URL INTO contacts (id = no, notes = notes, ltv = ltv) WITH (envelope = debezium)")
+	f.ask("CREATE OBJECT account (notes TEXT, ltv DECIMAL(2))")
+	f.ask("CREATE SOURCE o FROM URL INTO account (*, contact = 'owner', id = no) WITH (envelope = debezium)")
 	f.ask("CREATE SOURCE e FROM URL INTO visit (contact = concat('e', no), time = now(), n = no) WITH (envelope = debezium)")
 	f.read(0, nil, nil)
 	f.transact(true, changeOf("r", 1, `,"notes":"long","ltv":"AQ=="`), changeOf("r", 2, `,"notes":"two"`), changeOf("r", 3, `,"notes":"old","ltv":"AQ=="`))
@@ -112,6 +114,7 @@ func TestDebeziumKeepsContactsLikeTheirTable(t *testing.T) {
 	f.awaitPause("schemas.enable=true")
 	f.await("SELECT id, notes, coalesce(ltv, 0) = 1234.50, ltv IS NULL FROM contacts WHERE notes IS NOT NULL ORDER BY id", "1 long true false\n3 new false true")
 	f.await("SELECT n FROM visit ORDER BY n", "1\n2\n3\n3")
+	f.await("SELECT id, notes FROM account ORDER BY id", "1 long\n2 going\n3 new")
 	f.wantAll(f.ask("SHOW PARKED OF SOURCE e"), "the row was updated", "the row was deleted")
 }
 
