@@ -1,10 +1,12 @@
 package kafka
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -128,13 +130,15 @@ func TestATriggerProduces(t *testing.T) {
 	f.until(func() (string, bool) {
 		return "nothing parked", strings.Contains(f.ask("SHOW PARKED OF TRIGGER out"), "the brokers have no topic t")
 	})
-	f.must(f.brokers.CreateTopic("t", partitions, nil))
 	f.ask("UPSERT CONTACT 'c1' SET plan = 'free'")
+	f.must(f.brokers.CreateTopic("t", partitions, nil))
 	f.ask("RESEND PARKED OF TRIGGER out")
 	var got []string
 	seen, consumer := map[string]bool{}, f.client(kgo.ConsumeTopics("t"))
-	for len(got) < 2 {
-		consumer.PollFetches(t.Context()).EachRecord(func(r *kgo.Record) {
+	ctx, cancel := context.WithTimeout(t.Context(), 90*time.Second)
+	defer cancel()
+	for len(got) < 2 && ctx.Err() == nil {
+		consumer.PollFetches(ctx).EachRecord(func(r *kgo.Record) {
 			var v struct {
 				Key, Base, Trigger, Segment, Contact, Transition string
 				Fields                                           struct{ Plan string }
