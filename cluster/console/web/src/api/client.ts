@@ -14,6 +14,8 @@ export interface QueryOptions {
   signal?: AbortSignal;
   /** Asks for the CSV in which a spreadsheet runs no text as a formula. */
   excel?: boolean;
+  /** With `excel`: numbers have a decimal comma, and semicolons separate the fields. */
+  decimalComma?: boolean;
 }
 
 /** The server's public routes, for one base. All methods throw a RequestError, or the reason of their signal. */
@@ -49,8 +51,9 @@ export class Client {
   }
 
   /** Runs a statement and returns its answer unread, in a format such as csv, or ndjson for a WATCH. */
-  stream(statement: string, format: string, { params, signal, excel }: QueryOptions = {}): Promise<Response> {
-    return this.request(this.inBase('/v1/query', excel ? { format, excel: 'true' } : { format }), posting({ statement, params }, signal));
+  stream(statement: string, format: string, { params, signal, excel, decimalComma }: QueryOptions = {}): Promise<Response> {
+    const sheet = excel && { excel: 'true', decimal: decimalComma ? ',' : '.' };
+    return this.request(this.inBase('/v1/query', { format, ...sheet }), posting({ statement, params }, signal));
   }
 
   /** Returns the whole answer as a file's content. An answer that breaks off is an error. */

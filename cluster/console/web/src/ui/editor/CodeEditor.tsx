@@ -18,6 +18,8 @@ export interface EditorProps {
   onRun?: () => void;
   onBlur?: () => void;
   placeholder?: string;
+  /** Takes the focus when it appears. */
+  autoFocus?: boolean;
   /** The least height; 3 unless given. */
   lines?: number;
   /** Errors and warnings are only underlined, because the page shows their messages itself. */
@@ -82,6 +84,7 @@ export default function CodeEditor(props: EditorProps) {
     ];
     const editor = new EditorView({ parent: parent.current, doc: newest.current.value, extensions });
     view.current = editor;
+    if (newest.current.autoFocus) editor.focus();
     return () => editor.destroy();
   }, [client, kind, label, hint, lines]);
 

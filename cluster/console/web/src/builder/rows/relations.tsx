@@ -1,0 +1,107 @@
+// The rows about what contacts have, what they belong to, and how they stand among the others.
+
+import { records, textOf, useQuery } from '../../api';
+import * as blank from '../model/blank';
+import type * as draft from '../model/draft';
+import { isAmount, isPercentage } from '../model/write';
+import { Add, Choice, DurationInput, Input, type Choices } from './chips';
+import { member, useForm, type Editing } from './context';
+import { EventsPicker, Filter } from './Events';
+import { NestedGroup } from './Group';
+import { Operand } from './Operand';
+import { NamePicker } from './Picker';
+import { Timeframe } from './Timeframe';
+
+/** A choice between the words for false and those for true. */
+function Either({ label, no, yes, value, onChange }: Editing<boolean> & { label: string; no: string; yes: string }) {
+  return (
+    <Choice
+      label={label}
+      choices={[
+        ['no', no],
+        ['yes', yes],
+      ]}
+      value={value ? 'yes' : 'no'}
+      onChange={(id) => onChange(id === 'yes')}
+    />
+  );
+}
+
+export function Possession(editing: Editing<draft.Possession>) {
+  return (
+    <>
+      <Either label="Has or has not" no="has a" yes="has no" {...member(editing, 'no')} />
+      <EventsPicker label="Object" among="objects" opens {...member(editing, 'objects')} />
+      <Filter {...member(editing, 'objects')} />
+    </>
+  );
+}
+
+const relations: Choices<draft.Membership['relation']> = [
+  ['in', 'is in'],
+  ['not in', 'is not in'],
+  ['for', 'has been in'],
+  ['was', 'was in'],
+  ['entered', 'entered'],
+  ['left', 'left'],
+];
+
+export function Membership(editing: Editing<draft.Membership>) {
+  const { schema } = useForm();
+  const waterfalls = useQuery('SHOW WATERFALLS');
+  const { relation } = editing.value;
+  const moved = relation === 'entered' || relation === 'left';
+  const parts = (waterfalls.data ? records(waterfalls.data) : []).map((row) => [textOf(row.waterfall), textOf(row.part)]);
+  const segments = (schema.segment_conditions ?? []).filter(
+    ({ name, live }) => (live || !moved) && !parts.some(([whole]) => whole === name),
+  );
+  const paths = [
+    ...segments.map((s) => ({ path: [s.name], note: s.live ? 'live' : s.static ? 'static' : undefined })),
+    ...(moved ? [] : parts).map((path) => ({ path, note: 'part of a waterfall' })),
+  ];
+  return (
+    <>
+      <Choice label="Relation" choices={relations} {...member(editing, 'relation')} />
+      <NamePicker label="Segment" placeholder="choose a segment" tone="segment" opens paths={paths} {...member(editing, 'path')} />
+      {relation === 'for' && 'for at least'}
+      {(relation === 'for' || relation === 'was') && <DurationInput label="Length" {...member(editing, 'length')} />}
+      {relation === 'was' && 'ago'}
+      {moved && <Timeframe without={['ever', 'each_of', 'within_after', 'within_before']} {...member(editing, 'timeframe')} />}
+    </>
+  );
+}
+
+export function Rank(editing: Editing<draft.Rank>) {
+  const [by, among] = [member(editing, 'by'), member(editing, 'among')];
+  return (
+    <>
+      is in the <Either label="Top or bottom" no="top" yes="bottom" {...member(editing, 'bottom')} />
+      <Input label="Size" valid={isAmount} {...member(editing, 'n')} />
+      <Either label="Percent or contacts" no="contacts" yes="%" {...member(editing, 'percent')} />
+      <Either
+        label="Ranked by"
+        no="by the attribute"
+        yes="by the aggregate"
+        value={by.value.kind !== 'field'}
+        onChange={(aggregate) => by.onChange(aggregate ? blank.aggregate() : blank.field())}
+      />
+      <Operand scope={{}} {...by} />
+      {among.value.rows.length > 0 ? (
+        <NestedGroup label="Among" lead="among" scope={{}} {...among} />
+      ) : (
+        <Add onPress={() => among.onChange(blank.group('and', [blank.behaviour()]))}>among</Add>
+      )}
+    </>
+  );
+}
+
+export function Split(editing: Editing<draft.Split>) {
+  return (
+    <>
+      <Either label="In or outside" no="is in" yes="is not in" {...member(editing, 'outside')} /> a random
+      <Input label="Percent" valid={isPercentage} {...member(editing, 'percent')} /> % called{' '}
+      <Input label="Name" {...member(editing, 'name')} />
+      <span className="muted small">The same name always draws the same contacts.</span>
+    </>
+  );
+}
