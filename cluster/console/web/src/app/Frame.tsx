@@ -91,13 +91,13 @@ export function Frame({ who, base, renewing }: FrameProps) {
   );
 }
 
-/** Goes to the first page, or with an empty base to the one that fills it. */
+/** Goes to the builder, or else to the first page that the roles allow, or with an empty base to the one that fills it. */
 function Start({ offered }: { offered: PageEntry[] }) {
   const { data: schema, pending } = useSchema();
   const isEmpty = schema?.attributes.length === 0 && schema.event_types.length === 0;
   const first = isEmpty ? 'data' : offered[0]?.id;
   useEffect(() => {
-    if (!pending && first) navigate(href([first]), { replace: true });
+    if (!pending && first) navigate(href(first === 'segments' ? [first, 'new'] : [first]), { replace: true });
   }, [pending, first]);
   return <Loading />;
 }

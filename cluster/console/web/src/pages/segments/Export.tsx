@@ -1,0 +1,97 @@
+import { useEffect, useRef, useState } from 'react';
+import { quoteName, useAccess, useAction, useClient, useRemote, useSchema } from '../../api';
+import { countOf } from '../../builder/counting';
+import { useReadableAttributes } from '../../builder/panels/Members';
+import { Button, Checkbox, FormDialog, Loaded, Notice, Plain, Select, Statement, download, formatCount, formatNumber } from '../../ui';
+
+/** The most rows of an answer without the role export. */
+const rowsWithoutExport = 10_000;
+
+const formats = {
+  sheet: { label: 'CSV for spreadsheets', ending: 'csv', options: { excel: true } },
+  comma: { label: 'CSV for spreadsheets, with a decimal comma', ending: 'csv', options: { excel: true, decimalComma: true } },
+  csv: { label: 'CSV for programs', ending: 'csv', options: {} },
+  parquet: { label: 'Parquet', ending: 'parquet', options: {} },
+};
+
+type Format = keyof typeof formats;
+
+export function Export({ name, where, onClose }: { name: string; where: string; onClose: () => void }) {
+  const client = useClient();
+  const mayExport = useAccess().can('export');
+  const attributes = useReadableAttributes();
+  const masked = (useSchema().data?.attributes ?? [])
+    .map((attribute) => attribute.name)
+    .filter((attribute) => !attributes.includes(attribute));
+  const [omitted, setOmitted] = useState<string[]>([]);
+  const [format, setFormat] = useState<Format>('sheet');
+  const count = useRemote(where, (client, signal) => countOf(client, where, signal));
+
+  // Without a cut the statement has no LIMIT: if the segment has outgrown the role meanwhile, the server refuses it.
+  const cut = !mayExport && (count.data ?? 0) > rowsWithoutExport;
+  const columns = ['id', ...attributes.filter((attribute) => !omitted.includes(attribute))].map(quoteName).join(', ');
+  const statement = `SELECT ${columns} FROM contacts WHERE ${where}${cut ? ` ORDER BY id LIMIT ${rowsWithoutExport}` : ''}`;
+
+  const running = useRef<AbortController>(undefined);
+  useEffect(() => () => running.current?.abort(), []);
+  const action = useAction(async () => {
+    const { ending, options } = formats[format];
+    running.current = new AbortController();
+    const file = await client.export(statement, ending, { ...options, signal: running.current.signal });
+    download(file, `${name}${cut ? `-first-${rowsWithoutExport}` : ''}.${ending}`);
+    onClose();
+  });
+  const submitLabel = cut ? `Download the first ${formatNumber(rowsWithoutExport)}` : 'Download';
+  return (
+    <FormDialog
+      title="Export the members"
+      submitLabel={submitLabel}
+      isDisabled={count.pending || !!count.error}
+      action={action}
+      onClose={onClose}
+    >
+      <Loaded remote={count}>
+        {(members) =>
+          cut ? (
+            <Notice tone="warning">
+              The file will have only {formatNumber(rowsWithoutExport)} of the {formatCount(members ?? 0, 'member')}. For all of them you
+              need the role export.
+            </Notice>
+          ) : (
+            <p>The file will have all members: {formatCount(members ?? 0, 'contact')}.</p>
+          )
+        }
+      </Loaded>
+      <Select
+        label="Format"
+        description={format === 'csv' && 'Exact, but a spreadsheet may run a value that begins with = as a formula.'}
+        options={Object.entries(formats).map(([id, { label }]) => ({ id: id as Format, label }))}
+        value={format}
+        onChange={setFormat}
+      />
+      <div className="row">
+        <span className="label">Columns beside the id</span>
+        <Button variant="link" onPress={() => setOmitted(omitted.length > 0 ? [] : attributes)}>
+          {omitted.length > 0 ? 'Choose all' : 'Choose none'}
+        </Button>
+      </div>
+      <div className="many-choices" role="group" aria-label="Columns">
+        {attributes.map((attribute) => (
+          <Checkbox
+            key={attribute}
+            isSelected={!omitted.includes(attribute)}
+            onChange={(on) => setOmitted(on ? omitted.filter((other) => other !== attribute) : [...omitted, attribute])}
+          >
+            <Plain>{attribute}</Plain>
+          </Checkbox>
+        ))}
+      </div>
+      {masked.length > 0 && (
+        <p className="muted small">
+          Left out, because they need the role personal: <Plain>{masked.join(', ')}</Plain>.
+        </p>
+      )}
+      <Statement text={statement} />
+    </FormDialog>
+  );
+}

@@ -1,0 +1,48 @@
+import { useEffect, useState } from 'react';
+import { useQuery } from '../../api';
+import { Empty, Loaded, Page, href, useRoute } from '../../ui';
+import { List } from './List';
+import { Segment } from './Segment';
+import { savedSegments } from './saved';
+import '../../builder/builder.css';
+import './segments.css';
+
+/** #/segments is the list and #/segments/NAME a segment. #/segments/new begins a new one. */
+export default function Segments() {
+  const { path, params } = useRoute();
+  const visit = useVisit();
+  const [name] = path;
+  const unsaved = params.get('condition') ?? undefined;
+  if (name === 'new' && !params.has('saved')) return <Segment key={visit} unsaved={unsaved} />;
+  return name ? <Opened key={`${visit} ${name}`} name={name} unsaved={unsaved} /> : <List />;
+}
+
+/** Counts the links that were followed. The builder's own changes of the address are none. */
+function useVisit(): number {
+  const [visit, setVisit] = useState(0);
+  useEffect(() => {
+    const next = () => setVisit((n) => n + 1);
+    window.addEventListener('hashchange', next);
+    return () => window.removeEventListener('hashchange', next);
+  }, []);
+  return visit;
+}
+
+function Opened({ name, unsaved }: { name: string; unsaved: string | undefined }) {
+  const listed = useQuery('SHOW SEGMENTS');
+  const saved = listed.data && savedSegments(listed.data).find((segment) => segment.name === name);
+  if (saved && (saved.kind === 'static' || saved.condition !== null)) return <Segment saved={saved} unsaved={unsaved} />;
+  return (
+    <Page title={name} parent={{ label: 'Segments', href: href(['segments']) }}>
+      <Loaded remote={listed}>
+        {() =>
+          saved ? (
+            <Empty title="Your roles do not show this segment">Its condition uses personal attributes.</Empty>
+          ) : (
+            <Empty title="There is no segment of this name">It may have been renamed or deleted.</Empty>
+          )
+        }
+      </Loaded>
+    </Page>
+  );
+}
