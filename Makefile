@@ -35,7 +35,7 @@ build:            ## the one binary, ./muster: static and without symbols; with 
 console: $(SITE)/index.html ## the web console, for the next build of the program to embed
 
 # Folders are among the sources, so that a file that was removed counts. A build that fails leaves no older console behind.
-$(SITE)/index.html: $(shell find $(WEB)/src -path '*/generated' -prune -o -print) $(wildcard $(WEB)/*.html $(WEB)/*.json $(WEB)/vite*.ts)
+$(SITE)/index.html: $(shell find $(WEB)/src -path '*/generated' -prune -o -print) $(wildcard $(WEB)/*.html $(WEB)/public/* $(WEB)/*.json $(WEB)/vite*.ts)
 	@rm -rf $(SITE)
 	@node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' || { echo "the console needs Node 20 or newer" >&2; exit 1; }
 	@echo "building the web console"
@@ -59,6 +59,18 @@ console-unit: $(WEB)/node_modules/.package-lock.json | console ## the tests of i
 
 console-browser: console-program ## the tests in the chromium on PATH, against real servers; ARGS="e2e/data.spec.ts -g cancel" runs some
 	cd $(WEB) && MUSTER_BIN=$(CURDIR)/bin/muster npm run --silent e2e -- $(or $(ARGS),--grep-invert @slow)
+
+.PHONY: console-slow bench-console screenshot
+console-slow:     ## the tests in Chromium that the gate leaves out: 30 segments built by clicks, and each recipe of the cookbook saved
+	$(MAKE) console-browser ARGS='--grep @slow'
+
+console_tool = cd $(WEB) && MUSTER_BIN=$(CURDIR)/bin/muster npm run --silent e2e -- --config playwright.tools.config.ts
+
+bench-console: console-program ## from an edit in the builder to the new count on the screen; on the demo, SERVER=http://127.0.0.1:PORT or DATA=FOLDER; BASE, CONDITION
+	$(if $(DATA),export DATA='$(abspath $(DATA))' &&) $(console_tool) edit-to-count
+
+screenshot: console-program ## docs/how-to/console.png, the builder on the demo
+	$(console_tool) screenshot
 
 console-generate: console-program $(WEB)/node_modules/.package-lock.json
 	cd $(WEB) && MUSTER_BIN=$(CURDIR)/bin/muster npm run --silent generate

@@ -1,0 +1,20 @@
+// Takes the picture of the builder that the README shows: make screenshot.
+import { builderLink, editor } from '../clicks';
+import { expect, settled, test } from '../harness';
+import { startServer } from '../server';
+
+const condition =
+  "country IN ('DE', 'FR', 'PL')\nAND DID open AT LEAST 2 TIMES WITHIN 90d\nAND DID NOT purchase WITHIN 60d\nAND email_opt_in";
+
+test('the builder on the demo', async ({ page }) => {
+  const server = await startServer(['demo', '--serve', '--rate', '0']);
+  try {
+    await page.setViewportSize({ width: 1360, height: 880 });
+    await page.goto(server.url + builderLink('demo', 'new', condition));
+    await expect(editor(page)).toBeVisible();
+    await settled(page);
+    await page.screenshot({ path: '../../../docs/how-to/console.png', animations: 'disabled' });
+  } finally {
+    await server.stop();
+  }
+});
