@@ -1,6 +1,7 @@
 package api
 
 import (
+	"fmt"
 	"errors"
 	"math"
 	"os"
@@ -141,5 +142,33 @@ func TestUnnestCountsAsHasDoes(t *testing.T) {
 		if got := mustDo(t, s, "SELECT unnest(tags), "+totals+" FROM contacts WHERE n % 3 > 0 GROUP BY 1"); got != strings.Join(want, "\n") {
 			t.Errorf("%s: %q, want %q", totals, got, want)
 		}
+	}
+}
+
+// TestSubselectsThatWouldMislead are refused: taken into one statement, they would answer something else than SQL does.
+func TestSubselectsThatWouldMislead(t *testing.T) {
+	t.Parallel()
+	converse(t, openService(t), `CREATE EVENT buy (amount INT, id TEXT)
+		CREATE EVENT refund ()
+		UPSERT CONTACT 'a' SET n = 4, s = 'x'
+		SELECT count(*) FROM buy WHERE id IN (SELECT contact FROM refund) => SYNTAX
+		SELECT count(*) FROM buy WHERE contact IN (SELECT contact FROM buy b WHERE b.amount > buy.amount) => SYNTAX
+		SELECT count(*) FROM contacts WHERE EXISTS (SELECT 1 FROM buy WHERE amount > 5) => SYNTAX
+		SELECT count(*) FROM contacts WHERE EXISTS (SELECT 1 FROM buy WHERE contact = id) => SYNTAX
+		SELECT count(*) FROM contacts c WHERE EXISTS (SELECT count(*) FROM buy WHERE contact = c.id) => SYNTAX
+		SELECT count(*) FROM contacts WHERE id IN (SELECT contact FROM buy ORDER BY amount LIMIT 3) => SYNTAX
+		SELECT count(*) FROM contacts c WHERE n > (SELECT avg(n) FROM contacts WHERE s = c.s) => SYNTAX
+		SELECT 1 FROM (SELECT count(*) FROM buy) t => SYNTAX
+		SELECT count(*) FROM (SELECT id FROM contacts LIMIT 3) t => SYNTAX
+		SELECT s FROM (SELECT s, n FROM contacts GROUP BY ALL) t => SYNTAX
+		SELECT count(*) FROM (SELECT contact, amount FROM buy GROUP BY 1, 2) t => SYNTAX
+		WITH c AS (SELECT n * 2 AS n FROM contacts) SELECT n FROM c WHERE n > (SELECT avg(n) FROM contacts) => SYNTAX`)
+	doubling := "WITH t0 AS (SELECT id FROM contacts WHERE n > 1)"
+	for i := range 60 {
+		doubling += fmt.Sprintf(", t%d AS (SELECT id FROM contacts WHERE id IN (SELECT id FROM t%d) OR id IN (SELECT id FROM t%[2]d))", i+1, i)
+	}
+	_, err := parse.Statement(doubling + " SELECT * FROM t60")
+	if d, ok := errors.AsType[*diag.Error](err); !ok || d.Code != diag.Limit {
+		t.Errorf("a statement that doubles with each name: %v", err)
 	}
 }

@@ -299,7 +299,7 @@ func (b *binder) orderItem(q *plan.Query, columns columnIndex, x ast.Expr) (int,
 // orderHint adds the columns' names to the error of an unknown name.
 func (b *binder) orderHint(q *plan.Query, x ast.Expr, err error) error {
 	d, ok := errors.AsType[*diag.Error](err)
-	if !ok || d.Code != diag.Name {
+	if _, call := ast.Bare(x).(*ast.Call); !ok || d.Code != diag.Name || call && d.Hint != "" {
 		return err
 	}
 	var columns []string

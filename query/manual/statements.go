@@ -4,6 +4,7 @@ package manual
 var Examples = map[string][]string{
 	"COUNT":                 {"COUNT country = 'PL' AND DID purchase WITHIN 90d AS OF '2026-04-01'"},
 	"SELECT":                {"SELECT country, count(*), sum(ltv) FROM contacts WHERE age > 18 GROUP BY country ORDER BY 2 DESC LIMIT 10", "SELECT segment, count(*) FROM contacts GROUP BY WATERFALL ages", "SELECT contact, time, amount FROM purchase WHERE amount > 10"},
+	"WITH":                  {"WITH spend AS (SELECT contact, sum(amount) AS total FROM purchase GROUP BY contact) SELECT avg(total) FROM spend"},
 	"UPDATE":                {"UPDATE contacts SET tags = tags + 'winback' WHERE DID NOT visit WITHIN 90d"},
 	"DELETE FROM":           {"DELETE FROM purchase WHERE amount < 0"},
 	"CREATE SEGMENT":        {"CREATE SEGMENT poles AS country = 'PL'", "CREATE STATIC SEGMENT december AS IN SEGMENT poles", "CREATE STATIC SEGMENT friends ('anna', 'ben')", "CREATE OR REPLACE SEGMENT poles AS country = 'PL' AND vip"},

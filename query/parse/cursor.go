@@ -31,6 +31,9 @@ type parser struct {
 	joins    bool // || was read
 	inItem   bool // in a select list, where a value with a window may stand for itself
 
+	rows  *outerRows             // of the WHERE that is being read; nil elsewhere
+	named map[string]*ast.Select // the subselects of WITH
+
 	inArgument int // aggregates round the next token: in them a selector may stand before a property
 
 	trailing *ast.Aggregate // the last aggregate that has its window after the brackets
@@ -179,7 +182,7 @@ func (p *parser) expectedName(what string) error {
 	switch p.tok.Type {
 	case tokPunct:
 		if p.punct("(") && isWord(p.ahead(1), "SELECT") {
-			return f.hint("there are no subselects: put the conditions into one WHERE; a stored condition is a segment, IN SEGMENT name")
+			return f.hint("a subselect cannot stand here: put the conditions into one WHERE; a stored condition is a segment, IN SEGMENT name")
 		}
 	case tokText:
 		return f.hint(`names stand in double quotes or none: %s`, lex.Quote(lex.Unquote(p.tok.Value), '"'))

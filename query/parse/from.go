@@ -20,6 +20,7 @@ type source struct {
 	alias    *ast.Ident  // of events, by which conditions over other events name the row
 	prefixes [][]string  // what may stand before the name of a column, the longest first
 	inner    *ast.Select // the subselect, or the members of a segment; nil without
+	at       ast.Span
 }
 
 func (h *fromHook) Parse(toks *lexer.PeekingLexer) error {
@@ -28,6 +29,7 @@ func (h *fromHook) Parse(toks *lexer.PeekingLexer) error {
 
 // from reads ( table | "(" subselect ")" ) [ [ AS ] name ].
 func (p *parser) from() (s source, err error) {
+	start := spanOf(p.tok)
 	if p.punct("(") && p.wordAhead(1) == lex.Select {
 		if s.inner, err = p.subselect(); err == nil {
 			s.table, s.alias = s.inner.From, s.inner.As
@@ -38,7 +40,7 @@ func (p *parser) from() (s source, err error) {
 	if err != nil {
 		return s, err
 	}
-	if p.tableAliasAhead() {
+	if s.at = p.spanSince(start); p.tableAliasAhead() {
 		p.take(lex.As)
 		alias := identOf(p.advance())
 		if s.prefixes = [][]string{{alias.Name}}; s.inner == nil && s.table.Name != contactsTable {
@@ -48,7 +50,12 @@ func (p *parser) from() (s source, err error) {
 	return s, p.noJoin(s.table)
 }
 
-const contactsTable = "contacts"
+// The table of contacts, its column of ids, and the column of an event that has the id.
+const (
+	contactsTable = "contacts"
+	idColumn      = "id"
+	contactColumn = "contact"
+)
 
 // table reads name, public.name or segments.name.
 func (p *parser) table() (s source, err error) {
@@ -126,68 +133,24 @@ func (p *parser) noJoin(left ast.Ident) error {
 		"a table such as products is made by CREATE LOOKUP, and its columns are then %[1]s.column", second, first)
 }
 
-const noSubselect = "a window function stands in the grouped statement itself: SELECT avg(sum(amount)) OVER () FROM purchase GROUP BY invoice LIMIT 1 for the average of the groups, " +
-	"avg(sum(amount)) OVER (ORDER BY day ROWS 6 PRECEDING) for a moving one; for each contact aggregates nest, as in SELECT avg(sum(purchase.amount)) FROM contacts " +
-	"or SELECT count(purchase), count(*) FROM contacts GROUP BY 1, and first(purchase) and last(purchase) pick an event; groups are tested by HAVING, and window functions by QUALIFY"
-
-// subselect reads "(" SELECT items FROM source [ WHERE condition ] ")".
-func (p *parser) subselect() (*ast.Select, error) {
-	open := spanOf(p.advance())
-	s, err := p.plainSelect()
-	if err != nil {
-		return nil, err
-	}
-	if isSetOperator(p.tok) {
-		return nil, p.expected(")").hint("%s", p.setOperatorHint())
-	}
-	if s.Distinct || !p.punct(")") && endsTable(p.tok) && !p.end() || slices.ContainsFunc(s.Items, changesRows) {
-		return nil, syntax(p.spanSince(open), "a subselect may only choose columns and rows; this one has groups, aggregates, an order or a limit").hint("%s", noSubselect)
-	}
-	return s, p.close(")", open)
-}
-
-// plainSelect reads a SELECT as far as its WHERE.
-func (p *parser) plainSelect() (_ *ast.Select, err error) {
-	if err := p.enter(); err != nil {
-		return nil, err
-	}
-	defer p.leave()
-	p.advance()
-	s := &ast.Select{Distinct: p.takeDistinct()}
-	if s.Items, err = listOf((*parser).item)(p); err != nil {
-		return nil, err
-	}
-	if err := p.need(lex.From, " after the columns"); err != nil {
-		return nil, err
-	}
-	from, err := p.from()
-	if err == nil && p.take(lex.Where) {
-		s.Where, err = p.condition()
-	}
-	if err != nil {
-		return nil, err
-	}
-	return from.into(s, p)
-}
-
-// changesRows tells whether a column may make other rows than those of the table. Without a schema sum(a.b) may.
-func changesRows(i ast.Item) (may bool) {
-	ast.Walk(i.X, func(x ast.Expr) bool {
-		switch x := x.(type) {
-		case *ast.Aggregate:
-			may = may || x.Star || x.Argument() != nil && len(x.Pick) == 0
-		case *ast.Call:
-			may = may || ast.IsRowsFunction(x.Fn.Name) || x.Fn.Name == "unnest"
-		case *ast.Over, *ast.Filtered:
-			may = true
+// into returns a statement with the source as its table. p counts what is repeated, and has the names of WITH.
+func (s source) into(q *ast.Select, p *parser) (_ *ast.Select, err error) {
+	if named := p.named[s.table.Name]; named != nil && s.inner == nil && len(s.prefixes) < 2 {
+		if s.inner = named; len(s.prefixes) == 0 {
+			s.prefixes = [][]string{{s.table.Name}}
 		}
-		return !may
-	})
-	return may
-}
-
-// into returns a statement with the source as its table. p counts what is repeated.
-func (s source) into(q *ast.Select, p *parser) (*ast.Select, error) {
+		for _, x := range ast.Expressions(named) { // a name may be used several times
+			if err := p.repeat(x); err != nil {
+				return nil, err
+			}
+		}
+	}
+	if s.inner != nil {
+		if s.inner, err = p.fitted(s.inner, q, s.at); err != nil {
+			return nil, err
+		}
+		s.table, s.alias = s.inner.From, s.inner.As
+	}
 	q.From, q.As = s.table, s.alias
 	if len(s.prefixes) == 0 && s.inner == nil || s.alias != nil && s.inner == nil && q.MixesEvents(s.alias.Name) {
 		return q, nil
@@ -295,12 +258,8 @@ func (c *columns) statement(q *ast.Select) {
 		q.Order[n].X = x
 	}
 	q.Items = c.items(q.Items)
-	if c.inner != nil && c.inner.Where != nil {
-		if q.Where == nil {
-			q.Where = c.inner.Where
-		} else {
-			q.Where = &ast.Binary{Op: ast.OpAnd, X: bracketed(c.inner.Where), Y: bracketed(q.Where), OpAt: q.Where.Span()}
-		}
+	if c.inner != nil {
+		takeClauses(q, c.inner)
 	}
 }
 
@@ -372,50 +331,4 @@ func (c *columns) in(x ast.Expr) ast.Expr {
 		}
 		return n
 	})
-}
-
-const noInnerSelect = "there are no subselects in conditions and values"
-
-// subselectHint says what to write for the subselect in a condition or a value that comes next.
-func (p *parser) subselectHint() string {
-	const general = "a condition on events is DID purchase[amount > 50], a stored one IN SEGMENT name, an aggregate over all contacts POPULATION(avg, ltv), " +
-		"and one over all groups sum(count(*)) OVER ()"
-	before, not := p.passed(2), wordOf(p.passed(3)) == lex.Not
-	s, err := p.plainSelect()
-	if err == nil && isSetOperator(p.tok) {
-		return p.setOperatorHint()
-	}
-	if err == nil && isWord(before, "EXISTS") && s.From.Name != contactsTable {
-		did := "DID " + map[bool]string{true: "NOT "}[not] + print.Name(s.From)
-		return "write " + did + ", which is about the events of the same contact; further conditions stand in square brackets: " + did + "[…]"
-	}
-	if err != nil || len(s.Items) != 1 || !p.punct(")") {
-		return general
-	}
-	where, column := "", columnName(ast.Item{X: s.Items[0].X})
-	if s.Where != nil {
-		where = shorten(print.Expr(s.Where), maxHint)
-	}
-	total, _ := s.Items[0].X.(*ast.Aggregate)
-	switch ofContacts := s.From.Name == contactsTable; {
-	case ofContacts && total != nil && (total.Star || total.Argument() != nil) && !total.Distinct:
-		if column = "id"; !total.Star {
-			column = shorten(print.Expr(total.Argument()), maxHint)
-		}
-		if where != "" {
-			where = " AMONG " + where
-		}
-		return "write POPULATION(" + total.Fn.Name + ", " + column + where + "), and beside aggregates max(…) round it"
-	case total != nil:
-		return "over one contact's events write count(" + print.Name(s.From) + ") and the like, and over all groups sum(count(*)) OVER (); " +
-			"else this takes two statements: ask the subselect first, and put in its answer"
-	case ofContacts && wordOf(before) == lex.In && column == "id" && where != "":
-		return "write contact " + map[bool]string{true: "NOT "}[not] + "IN (" + where + ")"
-	case !ofContacts && wordOf(before) == lex.In && column == "contact":
-		if where != "" {
-			where = "[" + where + "]"
-		}
-		return "write DID " + map[bool]string{true: "NOT "}[not] + print.Name(s.From) + where
-	}
-	return general
 }

@@ -182,17 +182,29 @@ type noder[P any] interface {
 
 // production returns the parser of one statement.
 func production[P any, N noder[P]]() func(*parser) (ast.Stmt, error) {
-	built, err := participle.ParserForProduction[P](statements)
-	if err != nil {
-		panic(err) // a production that grammar does not have
-	}
+	read := reader[P]()
 	return func(p *parser) (ast.Stmt, error) {
-		toks := *p.source // a copy: whoever made the parser moves the original
-		v, err := built.ParseFromLexer(&toks, participle.AllowTrailing(true))
-		p.back(int(toks.RawCursor()))
+		v, err := read(p)
 		if err != nil {
 			return nil, err
 		}
 		return N(v).node()
+	}
+}
+
+// reader returns what runs a production from where a parser stands.
+func reader[P any]() func(*parser) (*P, error) {
+	built, err := participle.ParserForProduction[P](statements)
+	if err != nil {
+		panic(err) // a production that grammar does not have
+	}
+	return func(p *parser) (*P, error) {
+		toks := *p.source // a copy: whoever made the parser moves the original
+		for int(toks.RawCursor()) < p.at {
+			toks.Next()
+		}
+		v, err := built.ParseFromLexer(&toks, participle.AllowTrailing(true))
+		p.back(int(toks.RawCursor()))
+		return v, err
 	}
 }

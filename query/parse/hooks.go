@@ -70,7 +70,10 @@ func (p *parser) conditionAhead() bool {
 type needHook struct{ X ast.Expr }
 
 func (h *needHook) Parse(toks *lexer.PeekingLexer) error {
-	return read(toks, &h.X, (*parser).condition)
+	return read(toks, &h.X, func(p *parser) (ast.Expr, error) {
+		p.rows = p.rowsBeforeWhere()
+		return p.condition()
+	})
 }
 
 // sumHook is a value.

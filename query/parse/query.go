@@ -87,9 +87,9 @@ func (h *fetchHook) Parse(toks *lexer.PeekingLexer) error {
 // earlyHook is the instant of an AS OF that stands before GROUP BY, and not at the end.
 type earlyHook struct{ sumHook }
 
-func (s *selectStmt) node() (ast.Stmt, error) { return s.query() }
+func (s *selectStmt) node() (ast.Stmt, error) { return s.query(&parser{}) }
 
-func (s *selectStmt) query() (*ast.Select, error) {
+func (s *selectStmt) query(p *parser) (*ast.Select, error) {
 	switch {
 	case s.Early.X != nil && s.AsOf.X != nil:
 		return nil, syntax(s.AsOf.X.Span(), "the statement has two AS OF").hint("write one of them")
@@ -99,7 +99,7 @@ func (s *selectStmt) query() (*ast.Select, error) {
 	return s.From.into(&ast.Select{
 		Distinct: s.Distinct.written, Items: s.Items.L, Where: s.Where.X, Group: s.Group.L, Having: s.Having.X, Qualify: s.Qualify.X,
 		Order: s.Order.L, Limit: cmp.Or(s.Limit.X, s.Fetch.X), Offset: s.Offset.X, AsOf: cmp.Or(s.AsOf.X, s.Early.X),
-	}, &parser{})
+	}, p)
 }
 
 type copyToStmt struct {
@@ -109,6 +109,6 @@ type copyToStmt struct {
 }
 
 func (s *copyToStmt) node() (ast.Stmt, error) {
-	query, err := s.Query.query()
+	query, err := s.Query.query(&parser{})
 	return &ast.CopyTo{Query: query, File: s.File.X, Options: s.Options.L}, err
 }

@@ -60,8 +60,8 @@ func (p *parser) listedContacts(not bool) string {
 	if p.word != lex.Select {
 		return ""
 	}
-	s, err := p.plainSelect()
-	if err != nil || len(s.Items) != 1 {
+	s, err := p.innerSelect()
+	if err != nil || len(s.Items) != 1 || len(s.Group) > 0 || s.Limit != nil {
 		return ""
 	}
 	switch column := columnName(ast.Item{X: s.Items[0].X}); {

@@ -7,9 +7,8 @@ var forms = map[string]*form{
 	"COUNT": {"COUNT condition [AS OF instant]",
 		[]clause{{words: "COUNT", joins: "AND OR"}, {words: "AS OF"}}, production[countStmt](), countHints},
 	"SELECT": {"SELECT [DISTINCT] columns FROM contacts [WHERE condition] [GROUP BY columns] [HAVING condition] [QUALIFY condition] [ORDER BY columns] [LIMIT n] [OFFSET n] [AS OF instant]",
-		[]clause{{words: "SELECT", joins: ", AS"}, {words: "FROM", need: true}, {words: "WHERE", joins: "AND OR"},
-			{words: "GROUP BY", joins: ","}, {words: "HAVING", joins: "AND OR"}, {words: "QUALIFY", joins: "AND OR", silent: true},
-			{words: "ORDER BY", joins: ", DESC ASC"}, {words: "LIMIT"}, {words: "OFFSET", silent: true}, {words: "AS OF"}}, production[selectStmt](), nil},
+		selectClauses, production[selectStmt](), nil},
+	"WITH": {"WITH name AS (SELECT …), … SELECT … FROM name", selectClauses, withStatement(reader[selectStmt]()), nil},
 	"UPDATE": {"UPDATE contacts SET attribute = value, … WHERE condition",
 		[]clause{{words: "UPDATE"}, {words: "SET", need: true, joins: ","}, {words: "WHERE", joins: "AND OR"}}, production[updateStmt](), updateHints},
 	"DELETE FROM": {"DELETE FROM contacts | event WHERE condition",
@@ -127,8 +126,12 @@ var forms = map[string]*form{
 	"SHOW AUDIT": {"SHOW AUDIT [OF name] [LIMIT n]", []clause{{words: "SHOW AUDIT"}, {words: "OF"}, {words: "LIMIT"}}, production[showAuditStmt](), nil},
 }
 
+var selectClauses = []clause{{words: "SELECT", joins: ", AS"}, {words: "FROM", need: true}, {words: "WHERE", joins: "AND OR"},
+	{words: "GROUP BY", joins: ","}, {words: "HAVING", joins: "AND OR"}, {words: "QUALIFY", joins: "AND OR", silent: true},
+	{words: "ORDER BY", joins: ", DESC ASC"}, {words: "LIMIT"}, {words: "OFFSET", silent: true}, {words: "AS OF"}}
+
 // insideCopy is the SELECT in the brackets of COPY (SELECT …) TO, which a bracket ends.
-var insideCopy = &form{shape: forms["COPY ("].shape, clauses: forms["SELECT"].clauses}
+var insideCopy = &form{shape: forms["COPY ("].shape, clauses: selectClauses}
 
 // firstWords are the words that begin a statement, for messages.
 var firstWords = []string{"COUNT", "SELECT", "CREATE", "USE", "ALTER", "DROP", "RENAME", "UPSERT", "UPDATE", "TRACK", "DELETE", "MERGE", "COPY", "OVERLAP", "FUNNEL", "AFFINITY",

@@ -39,7 +39,6 @@ var strangeStatements = map[string]string{
 	"NEVER":  "a condition is counted by COUNT: COUNT NEVER DID purchase",
 	"WHERE":  "a condition is counted by COUNT: COUNT DID purchase WITHIN 30d",
 	"IN":     "a condition is counted by COUNT: COUNT IN SEGMENT vip",
-	"WITH":   "there is no WITH; a condition is kept by CREATE SEGMENT name AS …, and " + noSubselect,
 	"FROM":   "the columns come first: SELECT id FROM contacts",
 	"DESC":   "write DESCRIBE", "ANALYZE": "write EXPLAIN ANALYZE and the statement", "LIST": "write SHOW",
 	"BEGIN": "there are no transactions: each statement takes effect by itself, whole or not at all", "COMMIT": "there are no transactions",

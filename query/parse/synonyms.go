@@ -169,6 +169,8 @@ func (p *parser) percentile(c *ast.Call) (ast.Expr, error) {
 	case percent == "" || !strings.HasPrefix(c.Fn.Name, "percentile_"):
 		return nil, syntax(at, "there is no such aggregate WITHIN GROUP").
 			hint("the percentiles are p1 to p99, as in p90(amount); for the most frequent value write GROUP BY it, ORDER BY count(*) DESC LIMIT 1")
+	case c.Fn.Name == "percentile_cont" && percent == "50": // the mean of the two in the middle, which are one if the number is odd
+		return p.written("(p50($1) - p50(0 - $1)) / 2", at, by[0].X)
 	case c.Fn.Name != "percentile_disc":
 		return nil, syntax(at, "a percentile is one of the values here; none is made up between two of them").
 			hint("write p%s(%s)", percent, shorten(print.Expr(by[0].X), maxHint))

@@ -142,6 +142,9 @@ func (p *parser) punctFactor() (ast.Expr, error) {
 	case "-":
 		return p.negative(open)
 	case "(":
+		if p.innerAhead(0) {
+			return p.valueOfContacts()
+		}
 		p.advance()
 		x, err := p.condition()
 		if err != nil {
@@ -240,6 +243,9 @@ func (p *parser) wordFactor() (ast.Expr, error) {
 		return p.constant(ast.LitBool), nil
 	case lex.Case:
 		return p.caseOf()
+	}
+	if p.is("EXISTS") && p.innerAhead(1) {
+		return p.exists()
 	}
 	if p.word.Reserved() && !p.softName() {
 		return nil, p.noOperand()

@@ -1,0 +1,137 @@
+package parse
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/musterdb/muster/query/ast"
+)
+
+// overContacts writes a SELECT of events with GROUP BY contact as one of contacts, which is plain: each total becomes an aggregate of
+// the contact's events. It returns nil if there are no such words for it. The SELECT has no aliases in its clauses.
+func (p *parser) overContacts(s *ast.Select) *ast.Select {
+	if s.From.Name == contactsTable || len(s.Group) != 1 || s.Qualify != nil || s.Limit != nil || slices.ContainsFunc(s.Items, isStar) {
+		return nil
+	}
+	t := byContact{parser: p, table: s.From, filter: withoutTable(s.Where, s.From)}
+	if !t.isContact(s.Group[0]) || asksEvents(s.Where) {
+		return nil
+	}
+	out := &ast.Select{From: ast.Ident{Name: contactsTable, At: s.From.At}}
+	out.Where = both(&ast.Did{Sel: t.selector(nil), At: s.From.At}, t.value(s.Having))
+	t.among = out.Where
+	for _, i := range s.Items {
+		if name := columnName(i); i.Alias == nil && name != "" {
+			i.Alias = &ast.Ident{Name: name, At: i.At}
+		}
+		i.X = t.value(i.X)
+		out.Items = append(out.Items, i)
+	}
+	if t.failed {
+		return nil
+	}
+	return out
+}
+
+// byContact writes values of the groups of one contact each as values of contacts.
+type byContact struct {
+	*parser
+	table  ast.Ident
+	filter ast.Expr // of the events
+	among  ast.Expr // the contacts that have a group
+	failed bool
+}
+
+func (t *byContact) isContact(x ast.Expr) bool {
+	return columnName(ast.Item{X: withoutTable(x, t.table)}) == contactColumn
+}
+
+func (t *byContact) selector(also ast.Expr) *ast.Selector {
+	filter := both(t.filter, also)
+	t.failed = t.failed || filter != nil && t.repeat(filter) != nil
+	return &ast.Selector{Events: []ast.Ident{t.table}, Filter: filter, At: t.table.At}
+}
+
+func (t *byContact) value(x ast.Expr) ast.Expr {
+	return ast.Rewrite(x, func(x ast.Expr) ast.Expr {
+		switch x := x.(type) {
+		case *ast.Name:
+			t.failed = t.failed || !t.isContact(x) && ast.ClockFunction(x) == ""
+			if t.isContact(x) {
+				return &ast.Name{Parts: []ast.Ident{{Name: idColumn, At: x.Span()}}}
+			}
+		case *ast.Aggregate:
+			return t.aggregate(x, nil)
+		case *ast.Filtered:
+			if a, ok := x.X.(*ast.Aggregate); ok && !asksEvents(x.Where) {
+				return t.aggregate(a, withoutTable(x.Where, t.table))
+			}
+		case *ast.Over:
+			return t.ntile(x)
+		}
+		t.failed = t.failed || isTotal(x) || len(ast.Selectors(x)) > 0
+		return nil
+	})
+}
+
+func (t *byContact) aggregate(x *ast.Aggregate, only ast.Expr) ast.Expr {
+	arg, out := withoutTable(x.Argument(), t.table), &ast.Aggregate{Fn: x.Fn, At: x.At}
+	switch fn := x.Fn.Name; {
+	case !isTotal(x) || len(x.Options) > 0 || asksEvents(arg) || x.Distinct && fn != "count" || !slices.Contains([]string{"count", "sum", "avg", "min", "max"}, fn):
+		t.failed = true
+	case x.Star:
+		out.Sel = t.selector(only)
+	case fn == "count" && !x.Distinct:
+		out.Sel = t.selector(both(only, &ast.IsNull{X: bracketed(arg), Not: true, At: arg.Span()}))
+	default:
+		if x.Distinct {
+			out.Fn.Name = "distinct"
+		}
+		t.ofEvents(out, arg, only)
+	}
+	return out
+}
+
+// ofEvents makes an aggregate one of a calculation with the columns of the table.
+func (t *byContact) ofEvents(out *ast.Aggregate, arg, only ast.Expr) {
+	if n, ok := ast.Bare(arg).(*ast.Name); ok {
+		out.Sel, out.Prop = t.selector(only), n.Parts
+		return
+	}
+	mentions := false
+	out.Arg = ast.Rewrite(arg, func(x ast.Expr) ast.Expr {
+		n, ok := x.(*ast.Name)
+		if !ok || ast.ClockFunction(n) != "" {
+			return nil
+		}
+		first := !mentions
+		if mentions = true; first && (t.filter != nil || only != nil) { // one mention chooses the events for all
+			return &ast.EventProp{Sel: t.selector(only), Prop: n.Parts, At: n.Span()}
+		}
+		return &ast.Name{Parts: append([]ast.Ident{t.table}, n.Parts...)}
+	})
+	t.failed = t.failed || !mentions
+}
+
+// ntile writes ntile(n) OVER (ORDER BY x), the one window function that contacts have.
+func (t *byContact) ntile(x *ast.Over) ast.Expr {
+	if x.Fn.Name == "ntile" && len(x.Args) == 1 && len(x.Partition) == 0 && len(x.Order) == 1 && t.among != nil && t.repeat(t.among) == nil {
+		if l := literalOf(x.Args[0], ast.LitInt); l != nil {
+			n, err := strconv.ParseUint(l.Text, 10, 32)
+			t.failed = t.failed || err != nil || n < 2
+			return &ast.Ntile{N: n, X: t.value(x.Order[0].X), Desc: x.Order[0].Desc, Among: bracketed(t.among), At: x.At}
+		}
+	}
+	t.failed = true
+	return x
+}
+
+// withoutTable takes the name of a table from before its columns.
+func withoutTable(x ast.Expr, table ast.Ident) ast.Expr {
+	return ast.ReplaceColumns(x, func(n *ast.Name, _ bool) ast.Expr {
+		if len(n.Parts) > 1 && n.Parts[0].Name == table.Name {
+			return &ast.Name{Parts: n.Parts[1:]}
+		}
+		return nil
+	})
+}
