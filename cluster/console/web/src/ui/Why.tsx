@@ -50,16 +50,19 @@ export function Why(props: WhyProps) {
   const statement = statementOf(props);
   const answer = useQuery(statement);
   const zone = useZone();
+  const rows = answer.data ? records(answer.data) : [];
+  // A group repeats the reason of the part that decides it.
+  const isOwnReason = ({ why }: Row, i: number) => why && rows.findLastIndex((other) => other.why === why) === i;
   const columns: TableColumn<Row>[] = [
     { title: 'Condition', cell: (row) => <Part row={row} /> },
     { title: 'Met', cell: (row) => <Truth row={row} /> },
     { title: "The contact's value", cell: (row) => <Plain>{inZone(textOf(row.value), zone)}</Plain> },
     {
       title: `Until (${zone})`,
-      cell: (row) => (
+      cell: (row, i) => (
         <>
           {row.until && <div className="nowrap">{formatTime(textOf(row.until), zone)}</div>}
-          {row.why && <div className="muted small">{sentence(inZone(textOf(row.why), zone))}</div>}
+          {isOwnReason(row, i) && <div className="muted small">{sentence(inZone(textOf(row.why), zone))}</div>}
         </>
       ),
     },
@@ -67,15 +70,12 @@ export function Why(props: WhyProps) {
   return (
     <Card title="Reasons" statement={statement}>
       <Loaded remote={answer}>
-        {(data) => {
-          const rows = records(data);
-          return (
-            <>
-              {rows[0] && <p>{verdict(rows[0], zone)}</p>}
-              <Table label="Reasons" columns={columns} rows={rows} />
-            </>
-          );
-        }}
+        {() => (
+          <>
+            {rows[0] && <p>{verdict(rows[0], zone)}</p>}
+            <Table label="Reasons" columns={columns} rows={rows} />
+          </>
+        )}
       </Loaded>
     </Card>
   );

@@ -6,7 +6,7 @@ export function useSegmentOptions(): Remote<Option[]> {
   return useRemote('segment options', async (client, signal) => {
     const [schema, waterfalls] = await Promise.all([client.schema(signal), client.query('SHOW WATERFALLS', { signal })]);
     const parts = records(waterfalls).map((row) => [textOf(row.waterfall), textOf(row.part)]);
-    const segments = (schema.segment_conditions ?? []).flatMap(({ name }) => {
+    const segments = schema.segment_conditions.flatMap(({ name }) => {
       const own = parts.filter(([waterfall]) => waterfall === name);
       return own.length > 0 ? own : [[name]];
     });

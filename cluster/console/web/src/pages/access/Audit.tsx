@@ -23,14 +23,13 @@ export function Audit() {
         'no login'
       )}
       <div className="muted small">
-        <Plain>{textOf(row.client)}</Plain>
+        <Plain>{[row.client, row.base].filter(Boolean).map(textOf).join(' · ')}</Plain>
       </div>
     </>
   );
   const columns: TableColumn<Row>[] = [
     { title: `Time (${zone})`, cell: (row) => <Value cell={row.time} type="TIMESTAMP" /> },
-    { title: 'Who', cell: caller },
-    { title: 'Base', cell: (row) => <Value cell={row.base || null} type="TEXT" /> },
+    { title: 'Who and where', cell: caller },
     { title: 'What', cell: (row) => <code className="wrap">{visibleLines(textOf(row.statement) || textOf(row.action))}</code> },
     {
       title: 'Outcome',

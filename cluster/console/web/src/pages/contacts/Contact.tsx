@@ -16,8 +16,8 @@ function Facts({ rows }: { rows: Row[] }) {
         const declared = row.what === 'attribute' ? attributes.find((attribute) => attribute.name === name)?.type : undefined;
         const type = declared ?? (name === 'created_at' ? 'TIMESTAMP' : 'TEXT');
         return (
-          <div key={i}>
-            <dt>
+          <div key={i} className={textOf(row.value).length > 22 ? 'long' : undefined}>
+            <dt className="label">
               <Plain>{name}</Plain>
             </dt>
             <dd>
@@ -70,31 +70,27 @@ function Timeline({ rows }: { rows: Row[] }) {
 
 function Profile({ id, rows, statement, onMore }: { id: string; rows: Row[]; statement: string; onMore?: () => void }) {
   const access = useAccess();
-  const hidesSome = useSchema().data?.attributes?.some(({ personal }) => personal) && !access.can('personal');
+  const hidesSome = useSchema().data?.attributes.some(({ personal }) => personal) && !access.can('personal');
   const those = (...kinds: string[]) => rows.filter(({ what }) => kinds.includes(textOf(what)));
   return (
-    <div className="with-side">
-      <div className="stack">
-        <Segments contact={id} rows={those('segment')} statement={statement} />
-        <Card title="Timeline" statement={statement}>
-          <Timeline rows={those('event', 'entered', 'left')} />
-          {those('more').length > 0 && (
-            <div className="row">{onMore ? <Button onPress={onMore}>Show more</Button> : 'Older entries are not shown.'}</div>
-          )}
+    <>
+      <Card title="Attributes" statement={statement}>
+        <Facts rows={those('attribute')} />
+        {hidesSome && <p className="muted small">Personal attributes are hidden from your roles.</p>}
+      </Card>
+      <Segments contact={id} rows={those('segment')} statement={statement} />
+      {those('object').length > 0 && (
+        <Card title="Objects" statement={statement}>
+          <Facts rows={those('object')} />
         </Card>
-      </div>
-      <div className="stack">
-        <Card title="Attributes" statement={statement}>
-          <Facts rows={those('attribute')} />
-          {hidesSome && <p className="muted small">Personal attributes are hidden from your roles.</p>}
-        </Card>
-        {those('object').length > 0 && (
-          <Card title="Objects" statement={statement}>
-            <Facts rows={those('object')} />
-          </Card>
+      )}
+      <Card title="Timeline" statement={statement}>
+        <Timeline rows={those('event', 'entered', 'left')} />
+        {those('more').length > 0 && (
+          <div className="row">{onMore ? <Button onPress={onMore}>Show more</Button> : 'Older entries are not shown.'}</div>
         )}
-      </div>
-    </div>
+      </Card>
+    </>
   );
 }
 

@@ -39,7 +39,7 @@ function Found({ answer }: { answer: Answer }) {
 function SearchIn({ schema }: { schema: Schema }) {
   const { params } = useRoute();
   const mayUsePersonal = useAccess().can('personal');
-  const attributes = (schema.attributes ?? []).filter(({ personal }) => mayUsePersonal || !personal);
+  const attributes = schema.attributes.filter(({ personal }) => mayUsePersonal || !personal);
   const usual = ['id', ...identifying(attributes)];
   const texts = attributes.filter(({ type }) => type === 'TEXT').map(({ name }) => ({ id: quoteName(name), label: name }));
   const chosen = texts.find(({ id }) => id === params.get('in'));

@@ -1,15 +1,16 @@
 import { quoteName, quoteText, type Schema } from '../../api';
 
-type Attribute = NonNullable<Schema['attributes']>[number];
+type Attribute = Schema['attributes'][number];
 
 export const maxFound = 50;
-const maxShown = 5;
+const maxSearched = 5;
+const maxShown = 4;
 const maxWords = 8;
 
 /** The attributes by which people know a contact. */
 export function identifying(attributes: Attribute[]): string[] {
   const known = attributes.filter(({ name, type, personal }) => type === 'TEXT' && (personal || /mail|name|phone|mobile/i.test(name)));
-  return known.slice(0, maxShown).map(({ name }) => name);
+  return known.slice(0, maxSearched).map(({ name }) => name);
 }
 
 /**

@@ -49,10 +49,10 @@ function Outcome({ answer, pair, isRate }: { answer: Answer; pair: [Group, Group
   const columns: TableColumn<Arm>[] = [
     { title: 'Group', cell: ({ name }) => <Plain>{name}</Plain> },
     { title: 'Picture', hideTitle: true, cell: ({ mean }) => <Bar share={(mean ?? 0) / full} /> },
-    { title: isRate ? 'Rate' : 'For each contact', numeric: true, cell: ({ mean }) => <strong>{rounded(mean)}</strong> },
+    { title: isRate ? 'Rate' : 'Average', numeric: true, cell: ({ mean }) => <strong>{rounded(mean)}</strong> },
     { title: 'Give or take', numeric: true, cell: ({ margin }) => rounded(margin) },
     { title: 'Contacts', numeric: true, cell: ({ contacts }) => formatNumber(contacts) },
-    { title: 'Reached the goal', numeric: true, cell: ({ converted }) => formatNumber(converted) },
+    { title: 'Reached it', numeric: true, cell: ({ converted }) => formatNumber(converted) },
   ];
   return (
     <div className="stack funnel">

@@ -33,7 +33,7 @@ export function OverTime({ events, attributes, segments }: InsightProps) {
   const [measure, measureField] = useChoice('measure', 'Show', measures(numbers));
   const [{ days }, periodField] = usePeriod();
   const [{ id: grain }, grainField] = useChoice('grain', 'By', grains, days === null ? 'month' : days <= 30 ? 'day' : 'week');
-  const [split, splitField] = useChoice('split', 'A line for each', [
+  const [split, splitField] = useChoice('split', 'Split by', [
     nothing,
     ...splitting(event.properties).map(({ name }) => ({ id: quoteName(name), label: name })),
     ...splitting(attributes).map(({ name }) => ({ id: `contact.${quoteName(name)}`, label: `${name} of the contact` })),

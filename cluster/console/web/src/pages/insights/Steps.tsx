@@ -44,7 +44,7 @@ function useSteps(events: Some<EventType>) {
           Add a step
         </Button>
         <Button variant="link" isDisabled={steps.length === 2} onPress={() => change(steps.slice(0, -1))}>
-          Remove the last
+          Remove last
         </Button>
       </div>
     </div>
@@ -98,7 +98,7 @@ export function Steps({ events, attributes, segments }: InsightProps) {
   const [steps, stepsField] = useSteps(events);
   const [gap, gapField] = useChoice('gap', 'Each step within', gaps, '7d');
   const [{ window }, periodField] = usePeriod();
-  const [split, splitField] = useChoice('split', 'A funnel for each', [
+  const [split, splitField] = useChoice('split', 'Split by', [
     nothing,
     ...splitting(attributes).map(({ name }) => ({ id: quoteName(name), label: name })),
   ]);

@@ -21,11 +21,10 @@ const maxItems = 200;
 const itemNames = [/product|sku|article|item/i, /categor|page/i];
 const basketNames = [/order|invoice|receipt|basket|cart|session/i];
 
-const itemsOf = ({ properties }: EventType) => (properties ?? []).filter(({ type }) => type === 'TEXT' || type === 'INT');
+const itemsOf = ({ properties }: EventType) => properties.filter(({ type }) => type === 'TEXT' || type === 'INT');
 
 /** The properties that several events of a contact can share. An event's id is none of them. */
-const basketsOf = ({ properties, id }: EventType) =>
-  (properties ?? []).filter(({ name, type }) => name !== id && /^(TEXT|INT|KEY)$/.test(type));
+const basketsOf = ({ properties, id }: EventType) => properties.filter(({ name, type }) => name !== id && /^(TEXT|INT|KEY)$/.test(type));
 
 function Pairs({ answer, unit }: { answer: Answer; unit: string }) {
   const [chosen, setChosen] = useState('*');
@@ -35,8 +34,8 @@ function Pairs({ answer, unit }: { answer: Answer; unit: string }) {
   const options = items.map((item) => ({ id: `=${item}`, label: item }));
   const item = options.find(({ id }) => id === chosen);
   const columns: TableColumn<Row>[] = [
-    { title: 'With', cell: (pair) => <Plain>{textOf(pair.item)}</Plain> },
-    { title: 'Goes', cell: (pair) => <Plain>{textOf(pair.partner)}</Plain> },
+    { title: 'Whoever has', cell: (pair) => <Plain>{textOf(pair.item)}</Plain> },
+    { title: 'Also has', cell: (pair) => <Plain>{textOf(pair.partner)}</Plain> },
     { title: 'Picture', hideTitle: true, cell: (pair) => <Bar share={numberOf(pair.confidence) ?? 0} /> },
     { title: 'How often', numeric: true, cell: (pair) => formatShare(numberOf(pair.confidence) ?? NaN) },
     { title: `${unit} with both`, numeric: true, cell: (pair) => formatNumber(textOf(pair.together)) },

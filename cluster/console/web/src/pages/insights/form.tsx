@@ -4,8 +4,8 @@ import { quoteName, useRemote, type Answer, type Schema } from '../../api';
 import { Card, Empty, Loaded, Select, href, navigate, useRoute, type Option } from '../../ui';
 import { Warnings } from '../../ui/Warnings';
 
-export type EventType = NonNullable<Schema['event_types']>[number];
-export type Attribute = NonNullable<Schema['attributes']>[number];
+export type EventType = Schema['event_types'][number];
+export type Attribute = Schema['attributes'][number];
 export type Some<T> = readonly [T, ...T[]];
 
 export interface InsightProps {
@@ -40,7 +40,7 @@ function mapSome<T, U>([first, ...rest]: Some<T>, convert: (item: T) => U): Some
 }
 
 export const eventOptions = (events: Some<EventType>) =>
-  mapSome(events, ({ name, properties }) => ({ id: name, label: name, quoted: quoteName(name), properties: properties ?? [] }));
+  mapSome(events, ({ name, properties }) => ({ id: name, label: name, quoted: quoteName(name), properties }));
 
 /** The first of some things whose name fits the first pattern that any name fits. */
 export function named<T extends { name: string }>(things: readonly T[], ...patterns: RegExp[]): T | undefined {

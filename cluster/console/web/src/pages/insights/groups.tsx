@@ -26,7 +26,7 @@ function ways({ events, attributes, segments }: InsightProps, window: string): [
     values: { column: quoteName(name), table: 'contacts', condition: (comparison: string) => comparison },
   }));
   const ofProperties = events.flatMap((event) =>
-    splitting(event.properties ?? []).map(({ name }) => {
+    splitting(event.properties).map(({ name }) => {
       const [table, column] = [quoteName(event.name), quoteName(name)];
       const condition = (comparison: string) => `DID ${table}[${comparison}]${window}`;
       return { id: `${table}.${column}`, label: `${name} of ${event.name}`, values: { column, table, condition } };

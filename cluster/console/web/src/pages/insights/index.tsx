@@ -30,8 +30,8 @@ export default function InsightsPage() {
       <Tabs label="Insights" tabs={insights} value={id} onChange={(to) => navigate(href(['insights', to], kept))}>
         <Loaded remote={schema}>
           {({ event_types, attributes }) => {
-            const [first, ...others] = event_types ?? [];
-            const usable = (attributes ?? []).filter(({ personal }) => mayUsePersonal || !personal);
+            const [first, ...others] = event_types;
+            const usable = attributes.filter(({ personal }) => mayUsePersonal || !personal);
             if (!first) return <NothingToAsk />;
             return <Loaded remote={segments}>{(all) => <Insight events={[first, ...others]} attributes={usable} segments={all} />}</Loaded>;
           }}

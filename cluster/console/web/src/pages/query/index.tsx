@@ -9,8 +9,8 @@ import './query.css';
 
 function examples(schema: Schema | undefined): string[] {
   if (!schema) return ['SHOW BASES'];
-  const attribute = schema.attributes?.find(({ type, personal }) => type === 'TEXT' && !personal)?.name;
-  const event = schema.event_types?.[0]?.name;
+  const attribute = schema.attributes.find(({ type, personal }) => type === 'TEXT' && !personal)?.name;
+  const event = schema.event_types[0]?.name;
   return [
     event && `COUNT DID ${quoteName(event)} WITHIN 30d`,
     attribute && `SELECT ${quoteName(attribute)}, count(*) AS contacts FROM contacts GROUP BY 1 ORDER BY 2 DESC LIMIT 20`,

@@ -102,10 +102,11 @@ function State({ row }: { row: Row }) {
   return (
     <>
       <p className="wrap">
-        Tells <Plain>{textOf(row.receiver)}</Plain> who has <Plain>{textOf(row.sends)}</Plain>{' '}
+        Tells <Plain>{textOf(row.receiver)}</Plain> who has {row.sends === 'both' ? 'entered or left' : textOf(row.sends)}{' '}
         <a href={href(['segments', textOf(row.segment)])}>
           <Plain>{textOf(row.segment)}</Plain>
-        </a>{' '}
+        </a>
+        .{' '}
         <code className="muted">
           <Plain>{textOf(row.options)}</Plain>
         </code>

@@ -26,8 +26,8 @@ const columns: TableColumn<FunnelStep>[] = [
   },
   { title: 'Picture', hideTitle: true, cell: (step) => <Bar share={step.shareOfFirst ?? 0} /> },
   { title: 'Contacts', numeric: true, cell: ({ contacts }) => <strong>{contacts === null ? '–' : formatNumber(contacts)}</strong> },
-  { title: 'Of the first', numeric: true, cell: (step) => share(step.shareOfFirst) },
-  { title: 'Of the previous', numeric: true, cell: (step) => share(step.shareOfPrevious) },
+  { title: 'Of first', numeric: true, cell: (step) => share(step.shareOfFirst) },
+  { title: 'Of previous', numeric: true, cell: (step) => share(step.shareOfPrevious) },
   { title: 'Median time', numeric: true, cell: (step) => step.medianTime ?? '–' },
 ];
 

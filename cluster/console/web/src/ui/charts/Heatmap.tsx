@@ -22,7 +22,7 @@ interface HeatmapProps {
 }
 
 // The share of the chart's colour in the deepest shade. Text on it still has a contrast of 4.5 to 1, light and dark.
-const deepestPercent = 55;
+const deepestPercent = 48;
 
 /** A table whose cells are shaded by their values. */
 export function Heatmap({ label, corner, columns, rows, max }: HeatmapProps) {
@@ -34,7 +34,7 @@ export function Heatmap({ label, corner, columns, rows, max }: HeatmapProps) {
         <thead>
           <tr>
             {[corner, ...columns].map((title, i) => (
-              <th key={i} scope="col">
+              <th key={i} scope="col" style={i > 0 ? { width: `${100 / columns.length}%` } : undefined}>
                 <Plain>{title}</Plain>
               </th>
             ))}

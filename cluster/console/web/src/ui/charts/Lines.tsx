@@ -37,7 +37,8 @@ function axes(host: HTMLElement, { x, bare }: Picture): uPlot.Axis[] {
     {
       ...common,
       ticks,
-      size: 28,
+      size: 32,
+      gap: 10,
       grid: { show: false },
       splits: (plot) => x.flatMap((_, i) => (i % Math.ceil((x.length * labelWidth) / Math.max(plot.width - 100, 1)) === 0 ? [i] : [])),
       values: (_, splits) => splits.map((i) => visible(x[i] ?? '')),
@@ -56,7 +57,7 @@ function draw(host: HTMLElement, picture: Picture, onPoint: LinesProps['onPoint'
   const { x, lines, height, bare } = picture;
   const series = lines.map((_, i): uPlot.Series => {
     const stroke = resolved(host, `var(--series-${i})`);
-    const fill = lines.length === 1 ? resolved(host, 'var(--accent-soft)') : undefined;
+    const fill = lines.length === 1 ? resolved(host, 'color-mix(in srgb, var(--series-0) 12%, transparent)') : undefined;
     return { stroke, fill, width: 2, points: { show: x.length === 1 || (!bare && x.length <= 40), size: 5, fill: stroke } };
   });
   const options: uPlot.Options = {
