@@ -55,6 +55,26 @@ test('a segment is built, compared and saved by clicks, with the numbers of the 
   await demo().query('DROP SEGMENT "Just looking"');
 });
 
+test('a condition is built by keyboard alone', async ({ page }) => {
+  await page.goto(builderLink('demo'));
+  const choose = async (typed: string, option: string) => {
+    await expect(page.getByRole('dialog').getByRole('combobox')).toBeFocused();
+    await expect(page.getByRole('option', { name: option, exact: true })).toBeVisible();
+    await page.keyboard.type(typed);
+    await expect(page.getByRole('option', { name: option, exact: true })).toHaveAttribute('data-focused');
+    await page.keyboard.press('Enter');
+  };
+  await button(page, '+ attribute').press('Enter');
+  await choose('city', 'city');
+  await expect(button(page, 'Attribute: city')).toBeFocused();
+  for (const key of ['Tab', 'Tab', 'Enter']) await page.keyboard.press(key);
+  await choose('berl', 'Berlin');
+  await expectAccessible(page);
+  await page.keyboard.press('Escape');
+  await expect(button(page, 'Values: Berlin')).toBeFocused();
+  await expect(shownCount(page)).toHaveText(await serverCount(demo(), "city = 'Berlin'"));
+});
+
 test('text and rows follow each other, and what is unfinished or wrong is not saved', async ({ page }) => {
   await page.goto(builderLink('demo'));
   await button(page, 'Or type a condition').click();

@@ -7,6 +7,8 @@ export interface Offer {
   label: string;
   /** Stands at the right: a type, or how often a value occurs. */
   note?: string;
+  /** It is only what stands in the field of the search. */
+  typed?: boolean;
 }
 
 interface PickerProps {
@@ -66,6 +68,8 @@ const listedAtMost = 200;
 /** A list with a search. The arrow keys and Enter work in the field of the search. */
 export function Offers({ offers, selected, onPick, onDone, search, onSearch, searchLabel = 'Search', remark }: OffersProps) {
   const found = offers.filter((offer) => offer.label.toLowerCase().includes(search.toLowerCase()));
+  const isExact = ({ label, typed }: Offer) => Number(!typed && label.toLowerCase() === search.toLowerCase());
+  if (search) found.sort((a, b) => isExact(b) - isExact(a)); // Enter takes the first
   // The library makes ids of elements from keys, and users' texts are not fit for that.
   const items = found
     .slice(0, listedAtMost)
@@ -79,7 +83,7 @@ export function Offers({ offers, selected, onPick, onDone, search, onSearch, sea
   return (
     <Aria.Autocomplete inputValue={search} onInputChange={onSearch}>
       <Aria.TextField aria-label={searchLabel} autoFocus>
-        <Aria.Input className="input" placeholder={searchLabel} />
+        <Aria.Input className="input" role="combobox" aria-expanded placeholder={searchLabel} />
       </Aria.TextField>
       <Aria.ListBox
         className="options"

@@ -114,12 +114,16 @@ export function Sequence(editing: Editing<draft.Sequence>) {
           const own: Editing<draft.Step> = { value: step, onChange: (changed) => steps.onChange(steps.value.with(i, changed)) };
           const earlier = steps.value.slice(0, i).filter(({ relation }, j) => j === 0 || relation !== 'not');
           return (
-            <div key={step.id} className="sentence" role="group" aria-label={`Step ${i + 1}`}>
-              {i === 0 ? 'first' : <Choice label="Order" choices={relations} {...member(own, 'relation')} />}
-              <EventsPicker opens={i === 0} {...member(own, 'events')} />
-              {i > 0 && <Limit words="within" {...member(own, 'within')} />}
-              {steps.value.length > 2 && <Remove label="Remove the step" onPress={() => steps.onChange(steps.value.toSpliced(i, 1))} />}
-              <Filter earlier={earlier.map(({ events }) => events)} {...member(own, 'events')} />
+            <div key={step.id} className="condition" role="group" aria-label={`Step ${i + 1}`}>
+              <div className="sentence">
+                {i === 0 ? 'first' : <Choice label="Order" choices={relations} {...member(own, 'relation')} />}
+                <EventsPicker opens={i === 0} {...member(own, 'events')} />
+                {i > 0 && <Limit words="within" {...member(own, 'within')} />}
+                <Filter earlier={earlier.map(({ events }) => events)} {...member(own, 'events')} />
+              </div>
+              <span className="row-actions">
+                {steps.value.length > 2 && <Remove label="Remove the step" onPress={() => steps.onChange(steps.value.toSpliced(i, 1))} />}
+              </span>
             </div>
           );
         })}
