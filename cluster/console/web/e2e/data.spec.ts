@@ -95,6 +95,10 @@ test('a load of events is cancelled and goes on, and a second one is refused', a
   await expect(page.getByRole('progressbar', { name: 'Loading' })).toBeVisible();
   await button(page, 'Cancel').click();
   await page.unrouteAll();
+  await page.route('**/v1/**', (route) => route.abort('connectionreset'));
+  await button(page, 'Go on loading').click();
+  await expect(page.getByRole('alert')).toContainText('cannot be reached');
+  await page.unrouteAll();
   await button(page, 'Go on loading').click();
   await expect(page.getByText('2 rows loaded')).toBeVisible();
 

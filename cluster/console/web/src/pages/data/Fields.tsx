@@ -70,7 +70,7 @@ function Fields({ table, title, noun, columns, chosen, place }: FieldsProps) {
     {
       title: 'Name',
       cell: ({ name, personal }) => (
-        <span className="row">
+        <span className="data-named">
           <a className="data-name" href={href(['data', ...place, name])} aria-current={name === current?.name || undefined}>
             <Plain>{name}</Plain>
           </a>
@@ -82,7 +82,7 @@ function Fields({ table, title, noun, columns, chosen, place }: FieldsProps) {
   ];
   const figures: TableColumn<Column>[] = [
     { title: 'Filled', cell: ({ name }) => <Filled facts={facts.get(name)} /> },
-    { title: 'Different values', numeric: true, cell: ({ name }) => <Value cell={facts.get(name)?.distinct} type="INT" /> },
+    { title: 'Values', numeric: true, cell: ({ name }) => <Value cell={facts.get(name)?.distinct} type="INT" /> },
   ];
   return (
     <div className="data-split">

@@ -36,12 +36,12 @@ export function Preview({ outcome: { result, error }, statement, onAnswer, onLoa
           label="Columns"
           rows={columns}
           columns={[
-            { title: 'In the file', cell: ({ from }) => <Plain>{from}</Plain> },
+            { title: 'In the file', cell: ({ from }) => <Plain>{unquoted(from)}</Plain> },
             {
               title: 'In Muster',
               cell: (column) => (
-                <span className="row">
-                  <Plain>{column.name}</Plain>
+                <span className="data-named">
+                  <Plain>{unquoted(column.name)}</Plain>
                   {column.new && <Badge tone="good">new</Badge>}
                 </span>
               ),
@@ -77,6 +77,11 @@ export function Preview({ outcome: { result, error }, statement, onAnswer, onLoa
       <Rejections result={result} />
     </>
   );
+}
+
+/** The server writes names as a statement has them. */
+function unquoted(name: string): string {
+  return /^"((?:[^"]|"")*)"$/.exec(name)?.[1]?.replaceAll('""', '"') ?? name;
 }
 
 const missingColumns: Record<string, string> = {

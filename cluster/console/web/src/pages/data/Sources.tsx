@@ -28,7 +28,7 @@ export function Sources({ chosen }: { chosen?: string }) {
   const columns: TableColumn<Row>[] = [
     { title: 'Source', cell: (row) => <SourceName source={row} /> },
     { title: 'State', cell: ({ state }) => <Badge tone={tones[textOf(state)]}>{textOf(state)}</Badge> },
-    figure('A second', 'per_second'),
+    figure('Per second', 'per_second'),
     figure('Received', 'received'),
     figure('Stored', 'stored'),
     figure('Refused', 'refused'),

@@ -7,8 +7,11 @@ import { LoadFile } from './LoadFile';
 import { Sources } from './Sources';
 
 export default function DataPage() {
-  const schema = useSchema();
-  return <Page title="Data">{schema.data ? <Sections schema={schema.data} /> : <Loaded remote={schema}>{() => null}</Loaded>}</Page>;
+  const remote = useSchema();
+  // The last schema stands while the server is gone, so that a load that broke off can go on from this page.
+  const [schema, setSchema] = useState(remote.data);
+  if (remote.data && remote.data !== schema) setSchema(remote.data);
+  return <Page title="Data">{schema ? <Sections schema={schema} /> : <Loaded remote={remote}>{() => null}</Loaded>}</Page>;
 }
 
 function Sections({ schema }: { schema: Schema }) {
