@@ -101,7 +101,7 @@ function ChosenFile({ file, schema, onLeave }: { file: File; schema: Schema; onL
       </Card>
     );
   }
-  if (load) return <Ended name={file.name} load={load} onStart={start} onBack={forget} onLeave={onLeave} />;
+  if (load) return <Ended ofEvents={plan.event !== null} name={file.name} load={load} onStart={start} onBack={forget} onLeave={onLeave} />;
   return (
     <>
       <Card title={file.name} aside={formatBytes(file.size)}>
@@ -143,13 +143,14 @@ function Working({ label, progress }: { label: string; progress?: Progress }) {
 
 interface EndedProps {
   name: string;
+  ofEvents: boolean;
   load: Load;
   onStart: (manner: Manner) => void;
   onBack: () => void;
   onLeave: () => void;
 }
 
-function Ended({ name, load, onStart, onBack, onLeave }: EndedProps) {
+function Ended({ name, ofEvents, load, onStart, onBack, onLeave }: EndedProps) {
   const access = useAccess();
   const { result, error } = load.outcome ?? {};
   const succeeded = result && !error;
@@ -180,7 +181,9 @@ function Ended({ name, load, onStart, onBack, onLeave }: EndedProps) {
             </Button>
           )}
           {offersAgain && (
-            <Button onPress={() => onStart({ ...load.manner, again: true })}>Load all rows again; events then count twice</Button>
+            <Button onPress={() => onStart({ ...load.manner, again: true })}>
+              {ofEvents ? 'Load all rows again, and count those that are in twice' : 'Load all rows again'}
+            </Button>
           )}
           {!succeeded && <Button onPress={onBack}>Back to the preview</Button>}
           <Button onPress={onLeave}>Load another file</Button>
