@@ -1,8 +1,8 @@
 import { lazy, type ComponentType } from 'react';
-import type { Access } from '../api';
+import type { Access, Role } from '../api';
 
 export interface PageEntry {
-  /** The first part of its routes, and its folder in src/pages. */
+  /** The first part of its routes. */
   id: string;
   title: string;
   /** It is about one base, and not about the server. */
@@ -13,21 +13,27 @@ export interface PageEntry {
   Component: ComponentType;
 }
 
-const entries: Omit<PageEntry, 'Component'>[] = [
-  { id: 'segments', title: 'Segments', needsBase: true, allowed: (a) => a.can('count') || a.can('define'), needs: 'count or define' },
-  { id: 'contacts', title: 'Contacts', needsBase: true, allowed: (a) => a.can('read'), needs: 'read' },
-  { id: 'insights', title: 'Insights', needsBase: true, allowed: (a) => a.can('count'), needs: 'count' },
-  { id: 'query', title: 'Query', needsBase: false, allowed: () => true, needs: '' },
-  { id: 'data', title: 'Data', needsBase: true, allowed: () => true, needs: '' },
-  { id: 'triggers', title: 'Triggers', needsBase: true, allowed: (a) => a.can('export'), needs: 'export' },
-  { id: 'cluster', title: 'Cluster', needsBase: false, allowed: (a) => a.canEverywhere('monitor'), needs: 'monitor on all bases' },
-  { id: 'access', title: 'Access', needsBase: false, allowed: (a) => a.canEverywhere('admin'), needs: 'admin on all bases' },
-];
+/** The page needs one of some roles on the base; without any, a role of whatever kind. */
+function onBase(...roles: Role[]) {
+  return {
+    needsBase: true,
+    needs: roles.join(' or '),
+    allowed: (access: Access) => roles.length === 0 || roles.some((role) => access.can(role)),
+  };
+}
 
-const modules = import.meta.glob<{ default: ComponentType }>('../pages/*/index.tsx');
+function onServer(role?: Role) {
+  return { needsBase: false, needs: `${role} on all bases`, allowed: (access: Access) => !role || access.canEverywhere(role) };
+}
 
 /** The pages in the order of the menu. Each is loaded when it is first opened. */
-export const pages: PageEntry[] = entries.flatMap((entry) => {
-  const load = modules[`../pages/${entry.id}/index.tsx`];
-  return load ? [{ ...entry, Component: lazy(load) }] : [];
-});
+export const pages: PageEntry[] = [
+  { id: 'segments', title: 'Segments', ...onBase('count', 'define'), Component: lazy(() => import('../pages/segments')) },
+  { id: 'contacts', title: 'Contacts', ...onBase('read'), Component: lazy(() => import('../pages/contacts')) },
+  { id: 'insights', title: 'Insights', ...onBase('count'), Component: lazy(() => import('../pages/insights')) },
+  { id: 'query', title: 'Query', ...onServer(), Component: lazy(() => import('../pages/query')) },
+  { id: 'data', title: 'Data', ...onBase(), Component: lazy(() => import('../pages/data')) },
+  { id: 'triggers', title: 'Triggers', ...onBase('export'), Component: lazy(() => import('../pages/triggers')) },
+  { id: 'cluster', title: 'Cluster', ...onServer('monitor'), Component: lazy(() => import('../pages/cluster')) },
+  { id: 'access', title: 'Access', ...onServer('admin'), Component: lazy(() => import('../pages/access')) },
+];
