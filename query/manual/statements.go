@@ -41,7 +41,7 @@ var Examples = map[string][]string{
 	"UPSERT CONTACT":        {"UPSERT CONTACT 'anna' SET age = age + 1, tags = tags - 'sale'"},
 	"TRACK":                 {"TRACK purchase FOR 'anna' AT '2026-03-31 10:00' (amount = 12.50, category = 'books')"},
 	"DELETE CONTACT":        {"DELETE CONTACT 'cleo'"},
-	"CREATE SOURCE":         {"CREATE SOURCE web TRACKING WITH (origins = ('https://shop.example'))", "CREATE SOURCE mails WEBHOOK INTO mail (contact = contact_id, event_id = sg_event_id, kind = event)"},
+	"CREATE SOURCE":         {"CREATE SOURCE web TRACKING WITH (origins = ('https://shop.example'))", "CREATE SOURCE mails WEBHOOK INTO mail (contact = contact_id, time = to_timestamp(timestamp), event_id = sg_event_id)"},
 	"PAUSE SOURCE":          {"PAUSE SOURCE web"},
 	"RESUME SOURCE":         {"RESUME SOURCE web"},
 	"ROTATE KEY":            {"ROTATE KEY OF SOURCE web OVERLAP 7d"},
