@@ -40,7 +40,7 @@ def free_port() -> int:
 
 def visit(server: Server, key: str, contact: str, command: list[str]) -> str:
     """Returns what is wrong after a visit, or nothing."""
-    trust = {name: server.ca for name in ("NODE_EXTRA_CA_CERTS", "REQUESTS_CA_BUNDLE", "SSL_CERT_FILE")}
+    trust = dict.fromkeys(("NODE_EXTRA_CA_CERTS", "REQUESTS_CA_BUNDLE", "SSL_CERT_FILE"), server.ca)
     direct = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
     done = subprocess.run([*command, server.url, key], env=direct | trust, cwd=CACHE / "sdks", capture_output=True, text=True, timeout=600)
     if done.returncode != 0:
