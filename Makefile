@@ -69,9 +69,8 @@ console_tool = cd $(WEB) && MUSTER_BIN=$(CURDIR)/bin/muster npm run --silent e2e
 bench-console: console-program ## from an edit in the builder to the new count on the screen; on the demo, SERVER=http://127.0.0.1:PORT or DATA=FOLDER; BASE, CONDITION
 	$(if $(DATA),export DATA='$(abspath $(DATA))' &&) $(console_tool) edit-to-count
 
-screenshot: console-program ## docs/how-to/console.png, the builder on the demo; ImageMagick makes it small
+screenshot: console-program ## docs/how-to/console.png, the builder on the demo
 	$(console_tool) screenshot
-	convert docs/how-to/console.png +dither -colors 255 -strip PNG8:docs/how-to/console.png
 
 console-generate: console-program $(WEB)/node_modules/.package-lock.json
 	cd $(WEB) && MUSTER_BIN=$(CURDIR)/bin/muster npm run --silent generate

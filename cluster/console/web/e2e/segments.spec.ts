@@ -101,7 +101,8 @@ test('text and rows follow each other, and what is unfinished or wrong is not sa
 });
 
 test('an edit cancels the count before it, and nothing else is asked until the count has come', async ({ page }) => {
-  await page.goto(builderLink('demo', 'new', 'orders >= 1'));
+  await page.goto(builderLink('demo', 'new', 'orders >= 1 AND email_opt_in'));
+  await expect(page.getByRole('region', { name: 'Count' })).toContainText('exact');
   await settled(page);
   // This page cannot cancel, as if each answer had been under way already.
   await page.evaluate(() => {
@@ -122,19 +123,19 @@ test('an edit cancels the count before it, and nothing else is asked until the c
   const value = page.getByRole('textbox', { name: 'Value' });
   await value.fill('2');
   const late = await held;
-  await expectCondition(page, demo(), 'orders >= 2');
+  await expectCondition(page, demo(), 'orders >= 2 AND email_opt_in');
   await expect(page.getByRole('region', { name: 'Count' }).locator('[aria-busy="true"]')).toBeVisible();
   expect(asked).toHaveLength(1);
 
   await value.fill('3');
-  const newest = await serverCount(demo(), 'orders >= 3');
+  const newest = await serverCount(demo(), 'orders >= 3 AND email_opt_in');
   await expect(shownCount(page)).toHaveText(newest);
   await expect(page.locator('body')).toHaveAttribute('data-cancelled');
   await late.continue();
   await (await late.request().response())?.finished();
   await settled(page);
   expect(await shownCount(page).innerText()).toBe(newest);
-  expect(await serverCount(demo(), 'orders >= 2')).not.toBe(newest);
+  expect(await serverCount(demo(), 'orders >= 2 AND email_opt_in')).not.toBe(newest);
 });
 
 test('a contact is followed into a live segment, whose change says first what its trigger gets', async ({ page }) => {
