@@ -93,6 +93,7 @@ func (b *Base) apply(ch *change.Change, stamp int64) (change.Result, error) {
 		sum.Events += res.Events
 		sum.Duplicates += res.Duplicates
 		sum.Updated += res.Updated
+		sum.Deleted += res.Deleted
 		sum.Rejected = append(sum.Rejected, res.Rejected...)
 	}
 	return sum, nil
