@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"math"
 	"net/http/httptest"
 	"strings"
 	"testing"
@@ -191,6 +192,7 @@ func FuzzBatches(f *testing.F) {
 	for _, codec := range append(codecs, kgo.NoCompression()) {
 		f.Add(batchOf(0, 1, []byte(`{"contact":"c1"}`), codec), true)
 	}
+	f.Add(batchOf(math.MaxInt64, 1, nil, kgo.NoCompression()), true)
 	f.Fuzz(func(t *testing.T, batch []byte, seal bool) {
 		if seal && len(batch) >= headerBytes {
 			batch = sealed(bytes.Clone(batch))

@@ -30,6 +30,9 @@ const (
 	headerBytes = 61
 )
 
+// maxOffset keeps the offsets within a batch from overflowing.
+const maxOffset = 1 << 62
+
 // errEnough ends the decoding of a Read. The next one fetches the rest again.
 var errEnough = errors.New("enough is unpacked")
 
@@ -93,8 +96,8 @@ func (u *unpacker) admit(batches []byte) ([]byte, error) {
 			return batches[:at], fmt.Errorf("%w: it has a format from before Kafka 0.11", ErrUnreadableBatch)
 		}
 		size := lengthFrom + int(binary.BigEndian.Uint32(rest[lengthAt:]))
-		if size < headerBytes {
-			return batches[:at], fmt.Errorf("a batch claims to have %d bytes", size)
+		if size < headerBytes || binary.BigEndian.Uint64(rest) > maxOffset {
+			return batches[:at], errors.New("the header of a batch is damaged")
 		}
 		if size > len(rest) { // the broker has cut it off
 			break
