@@ -36,14 +36,14 @@ console: $(SITE)/index.html ## the web console, for the next build of the progra
 
 # Folders are among the sources, so that a file that was removed counts. A build that fails leaves no older console behind.
 $(SITE)/index.html: $(shell find $(WEB)/src -path '*/generated' -prune -o -print) $(wildcard $(WEB)/*.html $(WEB)/public/* $(WEB)/*.json $(WEB)/vite*.ts)
-	@rm -rf $(SITE)
+	@rm -rf $(SITE) && mkdir -p $(WEB)/src/api/generated # made later, it would count as a change
 	@node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' || { echo "the console needs Node 20 or newer" >&2; exit 1; }
 	@echo "building the web console"
 	@$(MAKE) -s $(WEB)/node_modules/.package-lock.json
 	@cd $(WEB) && npm run --silent build >/dev/null || { rm -rf $(CURDIR)/$(SITE); exit 1; }
 
 $(WEB)/node_modules/.package-lock.json: $(WEB)/package-lock.json
-	cd $(WEB) && npm ci --include=dev --ignore-scripts --loglevel=error >/dev/null
+	cd $(WEB) && npm ci --include=dev --ignore-scripts --fetch-retries=1 --loglevel=error >/dev/null
 
 .PHONY: console-check console-program console-generate console-lint console-types console-unit console-browser
 console-check: console-browser console-lint console-types console-unit ## all four; they may run side by side, with -j2

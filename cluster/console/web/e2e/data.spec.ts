@@ -90,11 +90,11 @@ test('a load of events is cancelled and goes on, and a second one is refused', a
   };
   await page.goto('/#/data/load?base=data_events');
   await prepare();
-  await page.route('**/copy?*', () => undefined, { times: 1 }); // it never arrives
+  await page.route('**/copy?*', () => undefined); // it never arrives
   await button(page, 'Load 2 rows').click();
   await expect(page.getByRole('progressbar', { name: 'Loading' })).toBeVisible();
   await button(page, 'Cancel').click();
-  await page.unrouteAll();
+  await expect(page.getByText('The load was cancelled.')).toBeVisible();
   await page.route('**/v1/**', (route) => route.abort('connectionreset'));
   await button(page, 'Go on loading').click();
   await expect(page.getByRole('alert')).toContainText('cannot be reached');

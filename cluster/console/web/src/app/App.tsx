@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useState, type ReactNode } from 'react';
-import { Client, ClientProvider, useRefresh, useRemote, type Whoami } from '../api';
+import { Client, ClientProvider, useRefresh, useRemote, useSchema, type Whoami } from '../api';
 import { Dialog, ErrorNote, Loading, Notice, sentence, useRoute } from '../ui';
 import { Frame } from './Frame';
 import { LoginForm } from './Login';
@@ -27,14 +27,16 @@ function Session({ base, last, onKnown }: { base: string; last?: Whoami; onKnown
   if (!pending && refusal !== error) setRefusal(error); // it stands while the next try is under way
   const needsLogin = refusal?.code === 'UNAUTHENTICATED';
   const who = data ?? last;
+  const schemaError = useSchema().error;
+  const passing = [error, schemaError].find((failed) => failed?.code === 'UNREACHABLE' || failed?.code === 'UNAVAILABLE');
 
   useEffect(() => data && onKnown(data), [data, onKnown]);
   useEffect(() => onLoginRefused(reload), [reload]);
   useEffect(() => {
-    if (!error || error.code === 'UNAUTHENTICATED') return;
+    if (!passing) return;
     const timer = setTimeout(refresh, retryMs);
     return () => clearTimeout(timer);
-  }, [error, refresh]);
+  }, [passing, refresh]);
 
   if (who) {
     return (

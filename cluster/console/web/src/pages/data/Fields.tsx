@@ -2,6 +2,7 @@ import { numberOf, quoteName, records, useAccess, useQuery, useRemote, type Colu
 import { Badge, Bar, Card, Empty, ErrorNote, LinkButton, Loaded, Notice, Plain, Select, Table, Value } from '../../ui';
 import { formatCount, formatNumber, formatShare, href, navigate, type TableColumn } from '../../ui';
 import { Bars } from '../../ui/charts';
+import { Warnings } from '../../ui/Warnings';
 import { distributionOf } from './distribution';
 
 export function Attributes({ schema, chosen }: { schema: Schema; chosen?: string }) {
@@ -120,7 +121,7 @@ function DistributionCard({ table, noun, column }: { table: string; noun: string
     <Card title={title} statement={remote.data?.statement} className="data-sticky">
       {lacking && <Notice>To see these values you need the role {lacking}.</Notice>}
       <Loaded remote={remote}>
-        {({ parts, total, cut }) => {
+        {({ parts, total, cut, warnings }) => {
           const bars = parts.map(({ label, count }) => {
             const share = total ? <span className="data-share muted">{formatShare(count / total)}</span> : null;
             return {
@@ -136,6 +137,7 @@ function DistributionCard({ table, noun, column }: { table: string; noun: string
           return (
             <>
               {bars.length > 0 ? <Bars label={title} bars={bars} /> : <Empty title="There are no values to show" />}
+              <Warnings warnings={warnings} />
               <p className="muted small">
                 {total !== null && `Of ${formatCount(total, noun)}.`} {cut && 'There are more values than these.'}
               </p>

@@ -1,4 +1,4 @@
-import { isNumeric, numberOf, quoteName, textOf, type Answer, type Client, type Column } from '../../api';
+import { isNumeric, numberOf, quoteName, textOf, type Answer, type Client, type Column, type Warning } from '../../api';
 import { formatCell, formatNumber } from '../../ui/format';
 
 /** How many rows have which values of a column. */
@@ -9,6 +9,7 @@ export interface Distribution {
   parts: { label: string; count: number }[];
   /** There are more values than parts. */
   cut: boolean;
+  warnings: Warning[];
 }
 
 const mostParts = 16;
@@ -56,7 +57,7 @@ async function groupingOf(ask: (statement: string) => Promise<Answer>, table: st
   };
   const isTime = column.type === 'DATE' || column.type === 'TIMESTAMP';
   if (!isTime && !isNumeric(column.type)) return byValue;
-  // A caller with a minimum gets no min and max. Times then go by their decade or year, and numbers by their most frequent values.
+  // A caller with a minimum gets no min and max. Times then go by their year, and numbers by their most frequent values.
   const [min, max] = (await ask(`SELECT min(${name}), max(${name}) FROM ${table}`).catch(() => undefined))?.rows[0] ?? [];
   if (isTime) return timeGrouping(name, min && max ? (Date.parse(textOf(max)) - Date.parse(textOf(min))) / 86_400_000 : 3650);
   return numberGrouping(name, column.type, Number(min ?? NaN), Number(max ?? NaN)) ?? byValue;
@@ -70,10 +71,10 @@ export async function distributionOf(client: Client, from: string, column: Colum
   const order = grouping.ordered ? '1' : `2 DESC${column.type === 'KEY' ? '' : ', 1'}`;
   const limit = grouping.ordered ? 100 : mostParts;
   const statement = `SELECT ${grouping.term}, count(*) FROM ${table} GROUP BY 1 ORDER BY ${order} LIMIT ${limit + 1}`;
-  const { rows } = await ask(statement);
+  const { rows, warnings } = await ask(statement);
   const parts = rows.slice(0, limit).map(([key, count]) => ({
     label: key === null ? '(no value)' : grouping.label(textOf(key)),
     count: numberOf(count) ?? 0,
   }));
-  return { statement, total: numberOf(all.rows[0]?.[0]), parts, cut: rows.length > limit };
+  return { statement, total: numberOf(all.rows[0]?.[0]), parts, cut: rows.length > limit, warnings };
 }
