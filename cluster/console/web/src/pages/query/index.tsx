@@ -70,11 +70,11 @@ function Workbench({ user }: { user: string }) {
   const isRunning = run?.state === 'running';
   const isEmpty = text.trim() === '';
 
-  const runText = () => {
-    if (isEmpty || isRunning) return;
-    history.add(text);
+  const runText = (statement: string) => {
+    if (statement.trim() === '' || isRunning) return;
+    history.add(statement);
     if (linked !== null) navigate(href(['query']), { replace: true });
-    void start(text);
+    void start(statement);
   };
   const link = new URL(href(['query'], { q: text }), location.href).href;
 
@@ -93,7 +93,7 @@ function Workbench({ user }: { user: string }) {
           />
           {linkWaits && <Notice tone="warning">This statement came with a link and has not run. It may change data: read it first.</Notice>}
           <div className="row">
-            <Button variant="primary" onPress={runText} isPending={isRunning} isDisabled={isEmpty}>
+            <Button variant="primary" onPress={() => runText(text)} isPending={isRunning} isDisabled={isEmpty}>
               Run
             </Button>
             {isRunning ? <Button onPress={cancel}>Cancel</Button> : <span className="muted small">Ctrl+Enter</span>}

@@ -14,8 +14,8 @@ export interface EditorProps {
   value: string;
   /** Called for the user's edits only, not when `value` changes. */
   onChange: (text: string) => void;
-  /** Called for Ctrl-Enter or Cmd-Enter. */
-  onRun?: () => void;
+  /** Called for Ctrl-Enter or Cmd-Enter, with the text, which `value` may not have reached yet. */
+  onRun?: (text: string) => void;
   onBlur?: () => void;
   placeholder?: string;
   /** Takes the focus when it appears. */
@@ -29,7 +29,22 @@ export interface EditorProps {
 const checkAfterMs = 350;
 const fromProps = Annotation.define<true>();
 
+// Where Chromium itself types over a selection, it keeps the old colour in a style attribute, which the Content-Security-Policy refuses.
+const typeOverSelection = EditorView.domEventHandlers({
+  beforeinput({ inputType, data }, editor) {
+    // The editor's own selection may not have followed the browser's yet. Only in Chromium does a shadow root have getSelection.
+    const selected = (editor.root as Partial<Document>).getSelection?.();
+    const range = selected?.rangeCount === 1 ? selected.getRangeAt(0) : undefined;
+    if (inputType !== 'insertText' || data === null || editor.composing || !range || range.collapsed) return false;
+    const [from, to] = [editor.posAtDOM(range.startContainer, range.startOffset), editor.posAtDOM(range.endContainer, range.endOffset)];
+    const selection = { anchor: from + data.length };
+    editor.dispatch({ changes: { from, to, insert: data }, selection, userEvent: 'input.type', scrollIntoView: true });
+    return true;
+  },
+});
+
 const plainEditing: Extension = [
+  typeOverSelection,
   history(),
   keymap.of([{ key: 'Tab', run: acceptCompletion }, ...defaultKeymap, ...historyKeymap]),
   EditorView.lineWrapping,
@@ -60,7 +75,7 @@ export default function CodeEditor(props: EditorProps) {
     if (!parent.current) return;
     const run = (editor: EditorView) => {
       closeCompletion(editor);
-      newest.current.onRun?.();
+      newest.current.onRun?.(editor.state.doc.toString());
       return newest.current.onRun !== undefined;
     };
     const check = async (editor: EditorView) => {
