@@ -3,7 +3,6 @@ package flightd
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"io"
 
 	"github.com/apache/arrow/go/v17/arrow/flight/flightsql"
@@ -12,7 +11,6 @@ import (
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/engine/tabular"
-	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 )
@@ -71,18 +69,12 @@ func (c *call) target(base, table string) (req intake.Request, exists bool, err 
 	if base == "" {
 		return req, false, api.ErrNoBase
 	}
-	req = intake.Request{Base: base, Target: table, Bulk: true}
 	sch, err := c.session.Schema(base)
-	if err != nil || table == bind.ContactsTable {
-		return req, true, err
+	if err != nil {
+		return req, false, err
 	}
-	if ev, ok := sch.Event(table); ok {
-		req.Event, req.Object = !ev.Object, ev.Object
-		return req, true, nil
-	}
-	_, req.Lookup = sch.Table(table, false)
-	req.Event = !req.Lookup
-	return req, req.Lookup, nil
+	req, exists = intake.IntoTable(sch, table)
+	return req, exists, nil
 }
 
 // ingest fails for rejected rows unless it is told not to, because few programs look at the count.
@@ -112,12 +104,5 @@ func (c *call) ingest(req intake.Request, options map[string]string, body io.Rea
 	if err != nil || result.Rejected == 0 || onError == "skip" {
 		return result, err
 	}
-	refusal := invalid("%d of %d rows were rejected, and the others are in", result.Rejected, result.Rows)
-	for _, row := range result.Errors[:min(3, len(result.Errors))] {
-		if refusal.Msg += "; "; row.Row > 0 {
-			refusal.Msg += fmt.Sprintf("row %d: ", row.Row)
-		}
-		refusal.Msg += row.Reason
-	}
-	return nil, refusal.WithHint("send the fixed rows alone; with the header muster-on-error: skip, rejected rows are no error")
+	return nil, result.Rejection().WithHint("send the fixed rows alone; with the header muster-on-error: skip, rejected rows are no error")
 }

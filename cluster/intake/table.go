@@ -1,0 +1,36 @@
+package intake
+
+import (
+	"fmt"
+
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// IntoTable returns the request for a stream of rows from a protocol that knows only tables. An unknown name is a new event type.
+func IntoTable(sch *schema.Schema, table string) (req Request, exists bool) {
+	req = Request{Base: sch.Name, Target: table, Bulk: true}
+	if table == bind.ContactsTable {
+		return req, true
+	}
+	if ev, ok := sch.Event(table); ok {
+		req.Event, req.Object = !ev.Object, ev.Object
+		return req, true
+	}
+	_, req.Lookup = sch.Table(table, false)
+	req.Event = !req.Lookup
+	return req, req.Lookup
+}
+
+// Rejection returns the rejected rows as an error, for a protocol whose clients seldom look at a count.
+func (r *Result) Rejection() *diag.Error {
+	refusal := diag.New(diag.Invalid, diag.Span{}, "%d of %d rows were rejected, and the others are in", r.Rejected, r.Rows)
+	for _, row := range r.Errors[:min(3, len(r.Errors))] {
+		if refusal.Msg += "; "; row.Row > 0 {
+			refusal.Msg += fmt.Sprintf("row %d: ", row.Row)
+		}
+		refusal.Msg += row.Reason
+	}
+	return refusal
+}
