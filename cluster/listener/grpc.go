@@ -12,7 +12,7 @@ import (
 // GRPC returns the connections of gRPC clients, if Config.GRPC is set. Closing it leaves the socket open.
 func (l *Listener) GRPC() net.Listener { return l.grpc }
 
-// RefuseOthers answers all connections but those of gRPC with Config.Speaks, until the listener is closed.
+// RefuseOthers answers the connections that go to no branch with Config.Speaks, until the listener is closed.
 func (l *Listener) RefuseOthers() {
 	for {
 		c, err := l.Accept()
@@ -37,18 +37,25 @@ type branch struct {
 	close  context.CancelFunc
 }
 
+func (l *Listener) newBranch() *branch {
+	b := &branch{addr: l.Addr(), ready: make(chan net.Conn)}
+	b.closed, b.close = context.WithCancel(l.closed)
+	return b
+}
+
 // branchGRPC makes the branch. gRPC clients offer h2 without HTTP/1.1 in their TLS hello, while browsers, curl and libraries of HTTP
 // offer HTTP/1.1 too, or nothing.
 func (l *Listener) branchGRPC() {
-	l.grpc = &branch{addr: l.Addr(), ready: make(chan net.Conn)}
-	l.grpc.closed, l.grpc.close = context.WithCancel(l.closed)
+	l.grpc = l.newBranch()
 	if l.cfg.TLS == nil {
 		return
 	}
 	choose := l.cfg.TLS.GetConfigForClient
 	l.cfg.TLS = l.cfg.TLS.Clone()
 	l.cfg.TLS.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-		hello.Conn.(*conn).grpc = slices.Contains(hello.SupportedProtos, "h2") && !slices.Contains(hello.SupportedProtos, "http/1.1")
+		if slices.Contains(hello.SupportedProtos, "h2") && !slices.Contains(hello.SupportedProtos, "http/1.1") {
+			hello.Conn.(*conn).to = l.grpc
+		}
 		if choose == nil {
 			return nil, nil
 		}

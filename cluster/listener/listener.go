@@ -27,6 +27,8 @@ type Config struct {
 	Plain Protocol
 	// GRPC hands the connections of gRPC clients to Listener.GRPC instead of Accept.
 	GRPC bool
+	// Postgres hands the connections of PostgreSQL's clients to Listener.Postgres instead of Accept.
+	Postgres bool
 	// Speaks is the sentence that a client of another protocol gets: what the port speaks, and what to do.
 	Speaks string
 	// Handshake is the time that a connection has for its first bytes and for TLS; default 5 seconds.
@@ -44,7 +46,9 @@ type Listener struct {
 	ready  chan net.Conn
 	closed context.Context
 	close  context.CancelFunc
-	grpc   *branch
+
+	grpc, postgres *branch
+	postgresTLS    *tls.Config // nil without TLS
 
 	turningAway chan struct{} // has an element for each connection that turnAway listens to
 }
@@ -55,6 +59,9 @@ func Guard(inner net.Listener, cfg Config) *Listener {
 	l := &Listener{Listener: inner, cfg: cfg, table: newTable(cmp.Or(cfg.MaxConnections, DefaultMaxConnections)), ready: make(chan net.Conn)}
 	l.turningAway = make(chan struct{}, maxTurningAway)
 	l.closed, l.close = context.WithCancel(context.Background())
+	if cfg.Postgres { // first, as it copies the configuration of TLS before branchGRPC hooks into it
+		l.branchPostgres()
+	}
 	if cfg.GRPC {
 		l.branchGRPC()
 	}
@@ -149,8 +156,8 @@ func (l *Listener) greet(c *conn) {
 	if stop() && ready != nil && c.SetDeadline(time.Time{}) == nil {
 		l.table.established(c)
 		to, closed := l.ready, l.closed
-		if c.grpc {
-			to, closed = l.grpc.ready, l.grpc.closed
+		if c.to != nil {
+			to, closed = c.to.ready, c.to.closed
 		}
 		select {
 		case to <- ready:
@@ -174,12 +181,22 @@ func (l *Listener) handshake(c *conn) net.Conn {
 	if l.cfg.TLS != nil {
 		want = TLS
 	}
-	c.grpc = l.cfg.GRPC && l.cfg.TLS == nil && got == HTTP2
-	if c.grpc || want == Unknown || got == want && want != TLS {
+	postgres := l.cfg.Postgres && got == Postgres
+	switch {
+	case want == TLS:
+	case postgres:
+		return l.negotiatePostgres(c)
+	case l.cfg.GRPC && got == HTTP2:
+		c.to = l.grpc
+		return c
+	case want == Unknown, got == want:
 		return c
 	}
 	if !l.table.pace(c, l.cfg.Handshake) || c.SetDeadline(time.Now().Add(l.cfg.Handshake)) != nil {
 		return nil
+	}
+	if postgres {
+		return l.negotiatePostgres(c)
 	}
 	if got != want {
 		c.Explain(got, l.cfg.Speaks)
@@ -189,10 +206,14 @@ func (l *Listener) handshake(c *conn) net.Conn {
 	if secure.Handshake() != nil {
 		return nil
 	}
-	http2 := secure.ConnectionState().NegotiatedProtocol == "h2"
+	negotiated := secure.ConnectionState().NegotiatedProtocol
+	if negotiated == PostgresALPN {
+		c.to = l.postgres
+	}
+	http2 := negotiated == "h2"
 	c.probation = newProbation(c, http2)
 	switch {
-	case c.grpc:
+	case c.to != nil:
 		return coalescingConn{secure, c}
 	case !http2:
 		return &http1Conn{Conn: secure, speaks: l.cfg.Speaks}

@@ -16,7 +16,7 @@ const (
 	HTTP1
 	HTTP2 // without TLS, as gRPC speaks it
 	TLS
-	postgres
+	Postgres
 )
 
 // detectBytes is how many bytes detect needs.
@@ -33,7 +33,7 @@ func detect(first []byte) Protocol {
 	case "\x16\x03":
 		return TLS
 	case "\x00\x00": // the length of a startup message
-		return postgres
+		return Postgres
 	}
 	return Unknown
 }
@@ -44,7 +44,7 @@ func (c *Peeked) Explain(to Protocol, sentence string) {
 	case HTTP2:
 		_ = c.SetReadDeadline(time.Now().Add(time.Second))
 		refuseCalls(c, sentence)
-	case postgres:
+	case Postgres:
 		declineEncryption(c)
 		fields := "SFATAL\x00C08P01\x00M" + sentence + "\x00\x00"
 		_, _ = c.Write(append(binary.BigEndian.AppendUint32([]byte{'E'}, uint32(4+len(fields))), fields...))

@@ -51,7 +51,7 @@ type conn struct {
 	client    *client
 	probation *Probation
 	gone      chan struct{} // closed when it is no longer counted
-	grpc      bool          // goes to Listener.GRPC
+	to        *branch       // nil if it goes to Listener.Accept
 
 	inTable, inClient *list.Element // while it is pending; guarded by table.mu
 	paced, loggedIn   bool          // guarded by table.mu
