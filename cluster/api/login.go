@@ -105,6 +105,9 @@ func (s *Session) name() string {
 // anonymous says that the caller did not have to log in, and may do everything.
 func (s *Session) anonymous() bool { return s.who.Principal == nil }
 
+// StillValid is for a protocol that holds rows back until its client asks for them. It refuses as the statement would by now.
+func (s *Session) StillValid() error { return s.stillValid() }
+
 // stillValid refuses a session whose principal was dropped, restricted or has expired since the login.
 func (s *Session) stillValid() error {
 	switch {

@@ -134,6 +134,8 @@ type Request struct {
 	// Interrupt, if there is one, is called when the statement has been killed or has taken too long, from
 	// another goroutine: it ends what the sink waits for.
 	Interrupt func()
+	// WarnOfDivision asks for a warning where an INT is divided by an INT, for a caller who may expect a whole number.
+	WarnOfDivision bool
 }
 
 // Stats are what is said about a statement beside its answer.
@@ -207,6 +209,7 @@ func (x *execution) carryOut(ctx context.Context, t *parsed) (err error) {
 		defer x.whileValid(x.query.cancel, x.statementTime())()
 	}
 	x.warn(ctx, t)
+	x.warnOfDivision(t.stmt)
 	if err := x.checkKey(t.stmt); err != nil {
 		return err
 	}

@@ -63,6 +63,8 @@ type Signature struct {
 	Watched *bind.Watched // of a WATCH, whose columns the door chooses
 	// ParamTypes has the parameters whose places show a type. It is advice: a value of any type that binds is taken.
 	ParamTypes map[string]schema.Type
+	// ElementTypes has, for each parameter that is a list behind IN, the type of what is looked for in it.
+	ElementTypes map[string]schema.Type
 }
 
 // Signature binds a request with its values, and runs nothing.
@@ -133,6 +135,7 @@ func (s *Session) SignatureUnbound(ctx context.Context, base, text string) (Sign
 		return sig, s.explain(ctx, x.req, err)
 	}
 	sig.ParamTypes = x.paramTypes(t.stmt, types)
+	sig.ElementTypes = elementTypes(t.stmt, types)
 	if _, ok := t.stmt.(*ast.Count); ok {
 		sig.Columns = countAnswers.Schema()
 	}
@@ -157,6 +160,21 @@ func (x *execution) paramTypes(stmt ast.Stmt, types map[ast.Span]plan.Type) map[
 		if !sample.Null() {
 			out[name] = sample.Type()
 		}
+	}
+	return out
+}
+
+func elementTypes(stmt ast.Stmt, types map[ast.Span]plan.Type) map[string]schema.Type {
+	out := map[string]schema.Type{}
+	for _, x := range ast.Expressions(stmt) {
+		ast.Walk(x, func(x ast.Expr) bool {
+			if in, ok := x.(*ast.In); ok && len(in.Values) == 1 {
+				if name, ok := ast.ParamName(in.Values[0]); ok {
+					out[name] = types[in.X.Span()].Type
+				}
+			}
+			return true
+		})
 	}
 	return out
 }
