@@ -138,12 +138,13 @@ func holders() []holder {
 	return all
 }
 
-// matrix is a server with both doors.
+// matrix is a server with all protocols.
 type matrix struct {
 	*door
-	web     *httptest.Server
-	token   string
-	checked int
+	web      *httptest.Server
+	postgres string // its address
+	token    string
+	checked  int
 }
 
 func TestMatrix(t *testing.T) {
@@ -160,6 +161,7 @@ func TestMatrix(t *testing.T) {
 	svc := api.New(n, api.Config{RequireLogin: true, Logger: logger, AuditDir: dir})
 	m := &matrix{door: doorTo(t, svc, Config{Logger: logger}), web: httptest.NewServer(httpd.New(svc, httpd.Config{Logger: logger, Slow: time.Nanosecond}))}
 	defer m.web.Close()
+	defer m.servePostgres(logger).Stop(0)
 	m.local("CREATE BASE elsewhere")
 	m.local("CREATE BASE " + foreignBase)
 
@@ -167,7 +169,7 @@ func TestMatrix(t *testing.T) {
 	for i, h := range holders() {
 		for k, way := range m.ways() {
 			// Without make matrix the ways take turns, so that each combination and each way is still there.
-			if os.Getenv("MUSTER_MATRIX") != "" || (i+i/4)%len(m.ways()) == k {
+			if os.Getenv("MUSTER_MATRIX") != "" || (i+i/len(m.ways()))%len(m.ways()) == k {
 				m.check(h, way, rights)
 			}
 		}

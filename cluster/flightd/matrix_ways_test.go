@@ -40,6 +40,7 @@ func (m *matrix) ways() []way {
 	return []way{
 		{"HTTP", m.overHTTP}, {"HTTP, checked and prepared", statements(m.preparedOverHTTP)},
 		{"Flight", m.overFlight}, {"Flight, prepared", statements(m.preparedOverFlight)},
+		{"PostgreSQL", m.overPostgres(simpleQuery)}, {"PostgreSQL, prepared", m.overPostgres(preparedQuery)},
 	}
 }
 

@@ -1,0 +1,267 @@
+package pgd
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"io"
+	"net"
+	"sync"
+
+	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/internal/telemetry"
+	"github.com/musterdb/muster/cluster/pgd/internal/pglex"
+	"github.com/musterdb/muster/cluster/protocol/consistency"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/lex"
+)
+
+// maxMessage has room for the longest statement, or for as many bytes of parameters. The rows of a COPY are not bound by it.
+const maxMessage = 8 << 20
+
+// conn is a client's connection. All of it belongs to its goroutine, but for what mu guards.
+type conn struct {
+	*socket
+	server *Server
+	id     uint32
+	secret [4]byte // that a request to cancel must show
+	client string
+
+	// These are settled by the startup.
+	service     *api.Service
+	credentials auth.Credentials
+	principal   string
+	user, base  string
+	zone        *calendar.Zone
+
+	session *api.Session    // of the last statement
+	ctx     context.Context // of the message in hand
+	text    string          // that errors have their places in
+	textAt  int             // where the statement in hand begins in it
+	skips   bool            // an error has ended the messages up to the next Sync
+	held    int64           // bytes; see hold
+	seen    consistency.Token
+	tx      transaction
+	initial settings // what RESET goes back to
+	layers
+	reported map[string]string
+
+	statements map[string]*statement
+	portals    map[string]*portal
+
+	mu     sync.Mutex
+	idle   bool                    // it waits for a message, and no answer is under way
+	cancel context.CancelCauseFunc // of the statement that runs, or nil
+}
+
+func newConn(s *Server, socket net.Conn, id uint32) *conn {
+	c := &conn{
+		socket: newSocket(socket, s.cfg.Stall), server: s, id: id, client: socket.RemoteAddr().String(), ctx: s.working, zone: calendar.UTC,
+		reported: map[string]string{}, statements: map[string]*statement{}, portals: map[string]*portal{},
+	}
+	_, _ = rand.Read(c.secret[:]) // never fails
+	return c
+}
+
+func (c *conn) serve() {
+	defer c.close()
+	if err := c.converse(); !errors.Is(err, io.EOF) && !errors.Is(err, errLeft) {
+		c.sendError("FATAL", err)
+	}
+	c.closePortals()
+	c.release(c.held)
+}
+
+// converse returns why the connection ends: io.EOF if the client has nothing more to say.
+func (c *conn) converse() (err error) {
+	defer c.server.survive(&err)
+	for err = c.startUp(); err == nil; {
+		var kind byte
+		if kind, err = c.nextMessage(); err == nil {
+			err = c.handle(kind)
+		}
+	}
+	return err
+}
+
+func (c *conn) nextMessage() (kind byte, _ error) {
+	c.text, c.textAt = "", 0
+	if err := c.skipBody(); err != nil {
+		return 0, err
+	}
+	if c.in.Buffered() == 0 {
+		if err := c.flush(); err != nil {
+			return 0, err
+		}
+		idle := !c.hasSuspended()
+		if c.setIdle(idle); idle && c.server.stopping.Err() != nil {
+			return 0, errStopping
+		}
+		err := c.await()
+		if c.setIdle(false); idle && c.server.stopping.Err() != nil {
+			return 0, errStopping
+		} else if err != nil {
+			return 0, err
+		}
+	}
+	return c.header()
+}
+
+func (c *conn) setIdle(idle bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.idle = idle
+}
+
+// wakeIfIdle has an idle connection look whether the server stops.
+func (c *conn) wakeIfIdle() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.idle {
+		_ = c.conn.SetReadDeadline(longAgo)
+	}
+}
+
+// handle returns an error only if the connection must end.
+func (c *conn) handle(kind byte) error {
+	c.ctx = telemetry.WithBlame(c.server.working)
+	switch kind {
+	case 'X':
+		return io.EOF
+	case 'S':
+		c.skips = false
+		return c.ready()
+	case 'H':
+		return c.flush()
+	case 'd', 'c', 'f': // the rest of a COPY that has failed
+		return nil
+	case 'Q':
+		return c.thenReady(receive(c, "Query", c.simpleQuery))
+	case 'F':
+		return c.thenReady(receive(c, "FunctionCall", func(*pgproto3.FunctionCall) error { return unsupported("Muster has no functions to call by number") }))
+	case 'P':
+		return receive(c, "Parse", c.parse)
+	case 'B':
+		return receive(c, "Bind", c.bind)
+	case 'D':
+		return receive(c, "Describe", c.describe)
+	case 'E':
+		return receive(c, "Execute", c.executePortal)
+	case 'C':
+		return receive(c, "Close", c.closeNamed)
+	}
+	return violation("there is no message of the type %q", kind)
+}
+
+// receive reads a message, has it carried out, and tells the client if that fails. It returns an error only if the connection must end.
+func receive[M any, P interface {
+	*M
+	pgproto3.FrontendMessage
+}](c *conn, name string, carryOut func(P) error) error {
+	size := int64(c.unread)
+	if size > maxMessage {
+		return diag.New(diag.Limit, diag.Span{}, "a message has at most %d MiB", maxMessage>>20).WithHint("send many rows with COPY, and keep many values in a list")
+	}
+	if c.skips {
+		return nil
+	}
+	err := c.hold(size)
+	if err == nil {
+		defer c.release(size)
+		message := P(new(M))
+		if err := c.decode(name, message); err != nil {
+			return err
+		}
+		err = carryOut(message)
+	}
+	if err != nil || name == "Query" || name == "Execute" {
+		c.observe(c.ctx, name, err)
+	}
+	if err == nil || c.broken != nil {
+		return c.broken
+	}
+	return c.fail(err, name != "Query" && name != "FunctionCall")
+}
+
+func (c *conn) decode(name string, message pgproto3.FrontendMessage) error {
+	body, err := c.body()
+	if err == nil && message.Decode(body) != nil {
+		return violation("the message %s cannot be read", name)
+	}
+	return err
+}
+
+// fail tells the client of an error, or returns it if the login has ended.
+func (c *conn) fail(err error, untilSync bool) error {
+	if hasCode(err, diag.Unauthenticated) || c.server.working.Err() != nil {
+		return err
+	}
+	if hasCode(err, diag.RateLimited) {
+		c.holdBack()
+	}
+	c.sendError("ERROR", err)
+	c.skips, c.tx.failed = untilSync, c.tx.open
+	return c.flush()
+}
+
+func (c *conn) thenReady(err error) error {
+	if err != nil || c.skips {
+		return err
+	}
+	return c.ready()
+}
+
+// ready ends what belongs to one exchange, unless a transaction is open.
+func (c *conn) ready() error {
+	if !c.tx.open {
+		c.endTransaction()
+	}
+	c.reportSettings()
+	c.send(&pgproto3.ReadyForQuery{TxStatus: c.tx.status()})
+	return c.flush()
+}
+
+// simpleQuery carries out the statements of a text, up to the first that fails. None runs if one cannot be parsed.
+func (c *conn) simpleQuery(m *pgproto3.Query) error {
+	c.text = pglex.PlainStrings(m.String)
+	c.closePortal("")
+	count := 0
+	_ = c.eachStatement(func(string) error { count++; return nil })
+	if count == 0 {
+		c.send(&pgproto3.EmptyQueryResponse{})
+	} else if count > 1 {
+		if err := c.eachStatement(func(text string) error { _, err := c.read(text, true); return err }); err != nil {
+			return err
+		}
+	}
+	return c.eachStatement(func(text string) error {
+		st, err := c.read(text, false)
+		if err != nil {
+			return err
+		}
+		p := &portal{statement: st, describes: true}
+		if p.session, err = c.admit(st); err != nil {
+			return err
+		}
+		return c.execute(p, 0)
+	})
+}
+
+// eachStatement visits the statements of c.text that are not empty.
+func (c *conn) eachStatement(visit func(text string) error) error {
+	for from := 0; from < len(c.text); {
+		var span diag.Span
+		if span, from, _ = lex.Split(c.text, from); span.Start == span.End {
+			continue
+		}
+		c.textAt = span.Start
+		if err := visit(c.text[span.Start:span.End]); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,193 @@
+package pgd
+
+import (
+	"strings"
+
+	"github.com/musterdb/muster/cluster/pgd/internal/pglex"
+	"github.com/musterdb/muster/cluster/pgd/internal/pgvalue"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// copyStatement is a COPY FROM STDIN or TO STDOUT.
+type copyStatement struct {
+	in    bool
+	query string // of COPY TO
+
+	table   string
+	columns []string // nil if it names none
+
+	format                   string // text, csv or binary
+	header                   bool
+	delimiter, quote, escape byte
+	null                     string
+}
+
+// The binary form begins with a signature, flags and the length of an extension, and ends with a row of −1 columns.
+const (
+	binarySignature = "PGCOPY\n\xff\r\n\x00"
+	binaryHeader    = binarySignature + "\x00\x00\x00\x00\x00\x00\x00\x00"
+	binaryTrailer   = "\xff\xff"
+)
+
+// maxCopyColumns has room for all attributes of a base.
+const maxCopyColumns = 2 * schema.MaxAttributes
+
+func (st *copyStatement) formatCode() byte {
+	if st.format == "binary" {
+		return 1
+	}
+	return 0
+}
+
+// readCopy returns nil for a COPY that names a file, which is a statement of Muster.
+func readCopy(text string) (*copyStatement, error) {
+	s := pglex.New(text)
+	s.Next()
+	st, namespace := &copyStatement{}, "public"
+	if s.Token.Is("(") {
+		st.query = readBracketed(&s, text)
+	} else if namespace, st.table = readTable(&s); s.Take("(") {
+		for more := true; more && s.Token.IsName() && len(st.columns) < maxCopyColumns; more = s.Take(",") {
+			st.columns = append(st.columns, readName(&s))
+		}
+		if !s.Take(")") {
+			return nil, nil
+		}
+	}
+	switch st.in = st.table != "" && s.Take("from", "stdin"); {
+	case st.in && namespace != "public":
+		return nil, invalid("COPY FROM writes to a table of the schema public, not of %.64s", namespace)
+	case !st.in && !s.Take("to", "stdout"):
+		return nil, nil
+	case !st.in && st.table != "":
+		st.query = selectFrom(namespace, st.table, st.columns)
+	}
+	options, err := readCopyOptions(&s)
+	if err != nil {
+		return nil, err
+	}
+	return st, st.setOptions(options)
+}
+
+// readBracketed returns the text between a bracket and the one that closes it.
+func readBracketed(s *pglex.Scanner, text string) string {
+	begin := s.Next().At.End
+	for depth := 1; s.Token.Kind != pglex.End; {
+		if t := s.Next(); t.Is("(") {
+			depth++
+		} else if t.Is(")") {
+			if depth--; depth == 0 {
+				return text[begin:t.At.Start]
+			}
+		}
+	}
+	return ""
+}
+
+// readName keeps capitals, as Muster does.
+func readName(s *pglex.Scanner) string {
+	switch s.Token.Kind {
+	case pglex.Word:
+		return s.Written(s.Next())
+	case pglex.Quoted:
+		return s.Next().Text
+	}
+	return ""
+}
+
+func readTable(s *pglex.Scanner) (namespace, name string) {
+	if name = readName(s); s.Take(".") {
+		return name, readName(s)
+	}
+	return "public", name
+}
+
+func selectFrom(namespace, table string, columns []string) string {
+	list := make([]string, len(columns))
+	for i, name := range columns {
+		list[i] = lex.Quote(name, '"')
+	}
+	if len(list) == 0 {
+		list = []string{"*"}
+	}
+	return "SELECT " + strings.Join(list, ", ") + " FROM " + lex.Quote(namespace, '"') + "." + lex.Quote(table, '"')
+}
+
+// readCopyOptions reads them in brackets, or as they were written before PostgreSQL 9.
+func readCopyOptions(s *pglex.Scanner) (map[string]string, error) {
+	options := map[string]string{}
+	s.Take("with")
+	bracketed := s.Take("(")
+	for s.Token.Kind == pglex.Word {
+		option := s.Token
+		name, value := s.Next().Text, "true"
+		switch s.Take("as"); name {
+		case "csv", "binary":
+			name, value = "format", name
+		case "header":
+			if bracketed && !s.Token.Is(",") && !s.Token.Is(")") {
+				value = s.Next().Text
+			}
+		case "format", "delimiter", "null", "quote", "escape", "encoding":
+			value = s.Next().Text
+		default:
+			return nil, diag.New(diag.NotYet, option.At, "COPY has no option %.40s here", strings.ToUpper(name)).
+				WithHint("there are FORMAT, HEADER, DELIMITER, NULL, QUOTE, ESCAPE and ENCODING")
+		}
+		if options[name] = value; bracketed && !s.Take(",") {
+			break
+		}
+	}
+	if bracketed && !s.Take(")") || s.Token.Kind != pglex.End {
+		return nil, s.Unexpected("an option of COPY")
+	}
+	return options, nil
+}
+
+func (st *copyStatement) setOptions(options map[string]string) (err error) {
+	option := func(name, otherwise string) string {
+		if value, given := options[name]; given {
+			return value
+		}
+		return otherwise
+	}
+	character := func(name, otherwise string) byte {
+		value := option(name, otherwise)
+		if len(value) != 1 || value == "\n" || value == "\r" {
+			err = invalid("the %s of COPY is one character of ASCII that is no line break", strings.ToUpper(name))
+			return 0
+		}
+		return value[0]
+	}
+	var known bool
+	if st.header, known = pgvalue.ParseBool(option("header", "false")); !known {
+		return invalid("the HEADER of COPY is true or false")
+	}
+	switch st.format = strings.ToLower(option("format", "text")); st.format {
+	case "text":
+		st.delimiter, st.null = character("delimiter", "\t"), option("null", `\N`)
+		if options["quote"]+options["escape"] != "" || strings.IndexByte(`\.abcdefghijklmnopqrstuvwxyz0123456789N`, st.delimiter) >= 0 {
+			return invalid("the format text has no QUOTE or ESCAPE, and its DELIMITER is no letter, digit, point or backslash")
+		}
+	case "csv":
+		st.delimiter, st.null, st.quote = character("delimiter", ","), option("null", ""), character("quote", `"`)
+		if st.escape = character("escape", string(st.quote)); err == nil && st.delimiter == st.quote {
+			return invalid("the DELIMITER and the QUOTE of COPY must differ")
+		}
+	case "binary":
+		if st.header || options["delimiter"]+options["null"]+options["quote"]+options["escape"] != "" {
+			return invalid("the format binary has no other options")
+		}
+	default:
+		return invalid("the FORMAT of COPY is text, csv or binary, not %.40s", st.format)
+	}
+	if len(st.null) > maxSettingBytes || strings.ContainsAny(st.null, "\r\n"+string(st.delimiter)) {
+		return invalid("the NULL of COPY is a short text without a line break or the DELIMITER")
+	}
+	if err == nil {
+		_, err = acceptEncoding(nil, option("encoding", "UTF8"))
+	}
+	return err
+}

@@ -1,0 +1,218 @@
+package pgd
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"strconv"
+
+	"github.com/apache/arrow/go/v17/arrow/array"
+	"github.com/apache/arrow/go/v17/arrow/memory"
+	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/musterdb/muster/cluster/intake"
+	"github.com/musterdb/muster/cluster/pgd/internal/pgvalue"
+	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/engine/tabular/rowtext"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// maxBatchMemory bounds the rows that the service decodes at once.
+const maxBatchMemory = 256 << 20
+
+// copyIn loads the rows of a COPY FROM STDIN. They reach the service as CSV in Muster's own spelling, so its reader guesses nothing about
+// quotes, nulls and delimiters, and its rules for types, new columns and rejected rows hold as on every protocol.
+func (c *conn) copyIn(ctx context.Context, p *portal) (tag string, _ error) {
+	sch, err := p.session.Schema(c.base)
+	if err != nil {
+		return "", err
+	}
+	req, exists := intake.IntoTable(sch, p.copy.table)
+	if !exists {
+		return "", diag.New(diag.Name, diag.Span{}, "there is no table %s", phrase.Name(p.copy.table)).WithHint("CREATE EVENT makes one for events")
+	}
+	stream := &copyStream{c: c, ctx: ctx}
+	rows, err := newCopyReader(stream, p.copy, tableColumns(sch, p.copy.table), c.zone)
+	if err != nil {
+		return "", err
+	}
+	if err := c.hold(copyInSize); err != nil {
+		return "", err
+	}
+	defer c.release(copyInSize)
+	stream.request, req.Body = rows.request(), &csvBody{rows: rows}
+	exact := tabular.Dialect{Delimiter: ',', Decimal: '.', Empty: tabular.EmptyText, ExactIDs: true}
+	req.Options = tabular.Options{Format: tabular.CSV, MaxMemory: maxBatchMemory, Dialect: exact}
+	result, err := p.session.Ingest(ctx, req)
+	if result != nil && (result.Rows > result.Rejected || outcomeUnknown(err)) {
+		c.wrote()
+	}
+	if err != nil {
+		return "", err
+	}
+	c.noteLoad(result)
+	if result.Rejected > 0 {
+		return "", stateError{result.Rejection().WithHint("send the fixed rows alone"), stateBadCopy}
+	}
+	return "COPY " + strconv.FormatInt(result.Rows, 10), nil
+}
+
+// tableColumns returns those of SELECT *, or of a look-up its key and its columns.
+func tableColumns(sch *schema.Schema, table string) (columns []pgvalue.Column) {
+	for _, item := range bind.AllColumns(table, sch) {
+		columns = append(columns, pgvalue.ColumnOf(item.Name, item.X.Type().Type))
+	}
+	if lookup, ok := sch.Table(table, false); ok && columns == nil {
+		columns = append(columns, pgvalue.ColumnOf(lookup.Key, schema.Type{Kind: schema.KindText}))
+		for _, column := range lookup.Columns {
+			columns = append(columns, pgvalue.ColumnOf(column.Name, column.Type))
+		}
+	}
+	return columns
+}
+
+// noteLoad tells the client what a load did that PostgreSQL never does.
+func (c *conn) noteLoad(result *intake.Result) {
+	for _, column := range result.New {
+		c.notice("new column " + phrase.Name(column.Name) + " " + column.Type)
+	}
+	for _, column := range result.Widened {
+		c.notice("the column " + phrase.Name(column.Name) + " is now " + column.Type)
+	}
+	for _, note := range result.Notes {
+		c.notice(note)
+	}
+	if result.Duplicates > 0 {
+		c.notice(phrase.Counted(result.Duplicates, "event") + " had an id that was stored already")
+	}
+}
+
+// copyStream reads the bytes of CopyData messages. The client is asked for them at the first read, when its roles have been checked.
+type copyStream struct {
+	c       *conn
+	ctx     context.Context
+	request *pgproto3.CopyInResponse // nil once it is sent
+	err     error                    // io.EOF behind CopyDone
+}
+
+// Read repeats an error, for bufio forgets one that a Peek has met.
+func (s *copyStream) Read(p []byte) (n int, _ error) {
+	if s.err == nil {
+		n, s.err = s.read(p)
+	}
+	return n, s.err
+}
+
+func (s *copyStream) read(p []byte) (int, error) {
+	c := s.c
+	if s.request != nil {
+		c.send(s.request)
+		s.request, c.patience = nil, c.stall
+		_ = c.flush() // the next read returns its error
+	}
+	for c.unread == 0 {
+		if err := s.nextMessage(); err != nil {
+			return 0, err
+		}
+	}
+	n, err := c.in.Read(p[:min(len(p), c.unread)])
+	c.unread -= n
+	if err := c.lose(err); err != nil {
+		return 0, err
+	}
+	return n, context.Cause(s.ctx)
+}
+
+func (s *copyStream) nextMessage() error {
+	kind, err := s.c.header()
+	switch {
+	case err != nil:
+		return err
+	case kind == 'd':
+		return nil
+	case kind == 'f':
+		return diag.New(diag.Canceled, diag.Span{}, "the client has given up its COPY")
+	case kind == 'c':
+		return io.EOF
+	case kind == 'H', kind == 'S': // a driver may send them before it knows that the statement is a COPY
+		return s.c.skipBody()
+	}
+	s.c.broken = violation("a message of the type %q came during a COPY", kind)
+	return s.c.broken
+}
+
+// csvBody writes the rows of a COPY as CSV. Only whole rows leave it, so a stream that breaks off stores no part of one.
+type csvBody struct {
+	rows    *copyReader
+	encoder *rowtext.Encoder
+	builder *array.RecordBuilder
+	text    bytes.Buffer
+	err     error // comes when text is empty
+}
+
+func (b *csvBody) Read(p []byte) (int, error) {
+	for b.text.Len() == 0 {
+		if b.err != nil {
+			return 0, b.err
+		}
+		if b.encoder == nil {
+			b.err = b.begin()
+		} else {
+			b.err = b.fill()
+		}
+	}
+	return b.text.Read(p)
+}
+
+func (b *csvBody) begin() (err error) {
+	if err := b.rows.readHeader(); err != nil {
+		return err
+	}
+	b.builder = array.NewRecordBuilder(memory.DefaultAllocator, textSchema(b.rows.names))
+	if b.encoder, err = rowtext.New(rowtext.CSV, b.builder.Schema()); err == nil {
+		b.text.Write(b.encoder.Head())
+	}
+	return err
+}
+
+func (b *csvBody) fill() (err error) {
+	const batchBytes = 64 << 10
+	for size := 0; size < batchBytes; size += len(b.rows.data) + len(b.rows.names) {
+		if err = b.rows.next(); err != nil {
+			break
+		}
+		for i, to := range b.builder.Fields() {
+			if text, null := b.rows.cell(i); null {
+				to.AppendNull()
+			} else {
+				to.(*array.StringBuilder).BinaryBuilder.Append(text)
+			}
+		}
+	}
+	rec := b.builder.NewRecord()
+	defer rec.Release()
+	text, failed := b.encoder.Append(b.text.AvailableBuffer(), rec)
+	if b.text.Write(text); failed != nil && (err == nil || errors.Is(err, io.EOF)) {
+		return failed
+	}
+	return err
+}
+
+// typesOf returns the types of some columns of a table.
+func typesOf(names []string, table []pgvalue.Column) ([]pgvalue.OID, error) {
+	types := make([]pgvalue.OID, len(names))
+	for i, name := range names {
+		k := slices.IndexFunc(table, func(c pgvalue.Column) bool { return c.Name == name })
+		if k < 0 {
+			return nil, diag.New(diag.Name, diag.Span{}, "the table has no column %s, whose type a binary COPY must know", phrase.Name(name)).
+				WithHint("create it first, or use FORMAT csv")
+		}
+		types[i] = table[k].Type
+	}
+	return types, nil
+}

@@ -1,0 +1,75 @@
+package pgd
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/jackc/pgx/v5/pgproto3"
+)
+
+func TestCopyOut(t *testing.T) {
+	const rows = "COPY (SELECT id, note, tags FROM contacts ORDER BY id) TO STDOUT "
+	newServer(t, Config{}).connect().script(
+		rows, `CopyOutResponse "a\ttab\\there\t{x,\"y z\"}\n" "b\t\\N\t\\N\n" CopyDone COPY 2 Z:I`,
+		rows+"CSV HEADER", `CopyOutResponse "id,note,tags\n" "a,tab\there,\"{x,\"\"y z\"\"}\"\n" "b,,\n" CopyDone COPY 2 Z:I`,
+		rows+"(FORMAT csv, NULL 'b', DELIMITER ';')", `… "\"b\";b;b\n" …`,
+		"COPY segments.old (id) TO STDOUT (FORMAT binary)", `… "PGCOPY\n\xff\r\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x01b" "\xff\xff" CopyDone COPY 1 Z:I`,
+		rows+"(FORCE_QUOTE *)", "ERROR:0A000… Z:I",
+		"COPY (UPSERT CONTACT 'c') TO STDOUT", "ERROR:22023… Z:I",
+		"COPY contacts FROM 'a.csv'", "ERROR:22023@1(the server reads no files|) Z:I",
+	)
+}
+
+// copyIn sends rows one byte to a message.
+func (c *client) copyIn(statement, rows, want string) {
+	c.Helper()
+	c.script(statement, "CopyInResponse")
+	for i := range len(rows) {
+		c.Send(&pgproto3.CopyData{Data: []byte(rows[i : i+1])})
+	}
+	c.expect(want, &pgproto3.CopyDone{})
+}
+
+func TestCopyComesBackEqual(t *testing.T) {
+	s := newServer(t, Config{})
+	s.local("CREATE EVENT visit (page TEXT, n INT, price DECIMAL(2), ratio FLOAT, ok BOOL, day DATE, tags SET)")
+	for i, page := range []string{"", `\.`, `\N`, "NULL", "Total", "''7", `="x"`, "a\\\"b\r\n\t,;", " page ", "żółć"} {
+		s.local("TRACK visit FOR '007' AT '2026-01-02T03:04:05.25Z' (page = '" + page + "', n = " + string(rune('0'+i)) + ")")
+	}
+	s.local(`TRACK visit FOR 'a' AT '2026-07-02' (n = -11, price = -0.05, ratio = 1e-7, ok = TRUE, day = '1999-12-31', tags = ('a,b', 'null', '"', '{x}'))`)
+	c := s.connect()
+	const all = "SELECT *, page IS NULL FROM visit ORDER BY n"
+	want := c.hear(query(all))
+	for _, options := range []string{"", "CSV HEADER", `(FORMAT csv, DELIMITER '|', QUOTE '''', ESCAPE '\', NULL 'nil')`, "BINARY"} {
+		var rows strings.Builder
+		c.Send(query("COPY visit TO STDOUT " + options))
+		c.Flush()
+		for m, err := c.Receive(); err == nil && !strings.HasPrefix(shown(m), "Z:"); m, err = c.Receive() {
+			if data, ok := m.(*pgproto3.CopyData); ok {
+				rows.Write(data.Data)
+			}
+		}
+		s.local("DELETE FROM visit WHERE TRUE")
+		c.copyIn("COPY visit FROM STDIN "+options, rows.String(), "COPY 11 Z:I")
+		c.script(all, want)
+	}
+}
+
+func TestCopyIn(t *testing.T) {
+	s := newServer(t, Config{})
+	c := s.connect()
+	c.copyIn("COPY contacts FROM STDIN CSV HEADER", "visits,id\r\n7,c\r\n\\.\r\n", "NOTICE(new column visits INT) COPY 1 Z:I")
+	c.copyIn("COPY contacts (id, age) FROM STDIN CSV HEADER", "x,y\nd,1\ne,old\n", "ERROR:22P04@0(1 of 2 rows were rejected, and the others are in; row 2… Z:I")
+	c.copyIn("COPY contacts (id, age) FROM STDIN", "f\n", "ERROR:22023@0(row 1 of the COPY has 1 values for 2 columns… Z:I")
+	c.copyIn("COPY contacts (id) FROM STDIN CSV", "\"f", "ERROR:22023@0(row 1 of the COPY has a quote that is not closed… Z:I")
+	c.copyIn("COPY contacts (id) FROM STDIN", "\\xff\n", "ERROR:22023@0(row 1 of the COPY is not UTF-8… Z:I")
+	c.copyIn("COPY contacts (id) FROM STDIN BINARY", binaryHeader+"\x00\x01\x7f\x00\x00\x00", "ERROR:54000… Z:I")
+	c.copyIn("COPY contacts (id) FROM STDIN", "", "COPY 0 Z:I")
+	c.script("COPY contatcs FROM STDIN", "ERROR:42704… Z:I")
+
+	c.script("COPY contacts (id) FROM STDIN", "CopyInResponse")
+	c.expect("ERROR:57014… Z:I", &pgproto3.CopyData{Data: []byte("half a ro")}, &pgproto3.CopyFail{})
+	c.expect("CopyInResponse", &pgproto3.Parse{Query: "COPY contacts (id) FROM STDIN"}, &pgproto3.Bind{}, &pgproto3.Execute{}, flushAll)
+	c.expect("COPY 1 Z:I", &pgproto3.CopyData{Data: []byte("g")}, &pgproto3.CopyDone{}, flushAll)
+	c.script("SELECT id FROM contacts ORDER BY id", `<id:25> ["a"] ["b"] ["c"] ["d"] ["g"] SELECT 5 Z:I`)
+}

@@ -1,0 +1,250 @@
+package pgcatalog
+
+import (
+	"math/big"
+	"regexp"
+	"regexp/syntax"
+	"slices"
+	"strings"
+
+	"github.com/musterdb/muster/query/diag"
+)
+
+// comparisons have the outcome for less, equal and greater.
+var comparisons = map[string][3]bool{
+	"=": {false, true, false}, "<>": {true, false, true}, "!=": {true, false, true},
+	"<": {true, false, false}, "<=": {true, true, false}, ">": {false, false, true}, ">=": {false, true, true},
+}
+
+// operator compiles the calls whose types follow from those of their operands, or that do not evaluate all of them.
+func (e *evaluation) operator(n *node, args []expr) (_ expr, known bool) {
+	switch name, count := n.name, len(args); {
+	case name == "array":
+		return e.array(args), true
+	case name == "coalesce":
+		return e.coalesce(args), true
+	case name == "case" && count%2 == 1:
+		return e.choice(args), true
+	case name == "not" && count == 1:
+		return strict(boolean, []expr{e.as(args[0], boolean)}, func(v []any) any { return v[0] == false }), true
+	case name == "unnest" && count == 1: // a select list or a FROM spreads the array over rows
+		return e.asArray(args[0]), true
+	case strings.Trim(name, "!~*") == "" && strings.Contains(name, "~") && count >= 2:
+		return e.match(n, args), true
+	case count == 2:
+		return e.binary(n, args)
+	}
+	return expr{}, false
+}
+
+func (e *evaluation) binary(n *node, args []expr) (_ expr, known bool) {
+	if outcomes, ok := comparisons[n.name]; ok {
+		e.unify(args)
+		return strict(boolean, args, func(v []any) any { return outcomes[1+e.compare(v[0], v[1])] }), true
+	}
+	switch n.name {
+	case "and", "or":
+		return connective(e.as(args[0], boolean), e.as(args[1], boolean), n.name == "or"), true
+	case "is":
+		e.unify(args)
+		return expr{typ: boolean, eval: func() any { return e.compare(args[0].eval(), args[1].eval()) == 0 }}, true
+	case "nullif":
+		return expr{typ: e.unify(args), eval: func() any {
+			if v := args[0].eval(); e.compare(v, args[1].eval()) != 0 {
+				return v
+			}
+			return nil
+		}}, true
+	case "subscript":
+		array := e.asArray(args[0])
+		return strict(elementOf(array.typ), []expr{array, e.as(args[1], bigint)}, func(v []any) any { return elementAt(v[0].([]any), v[1].(int64)) }), true
+	case "||":
+		return e.concatenation(args), true
+	case "+", "-", "*", "/", "%", "&", "|", "<<", ">>":
+		return e.arithmetic(n, args), true
+	}
+	return expr{}, false
+}
+
+func elementAt(array []any, position int64) any {
+	if position < 1 || position > int64(len(array)) {
+		return nil
+	}
+	return array[position-1]
+}
+
+func (e *evaluation) asArray(x expr) expr {
+	if elementOf(x.typ) == 0 {
+		return e.as(x, texts)
+	}
+	return x
+}
+
+func (e *evaluation) array(elements []expr) expr {
+	for i, x := range elements {
+		if elementOf(x.typ) != 0 {
+			elements[i] = e.asElement(x)
+		}
+	}
+	return expr{typ: arrayOf(e.unify(elements)), eval: func() any { return e.evalAll(elements) }}
+}
+
+func (e *evaluation) coalesce(args []expr) expr {
+	return expr{typ: e.unify(args), eval: func() any {
+		for _, arg := range args {
+			if v := arg.eval(); v != nil {
+				return v
+			}
+		}
+		return nil
+	}}
+}
+
+// choice compiles CASE.
+func (e *evaluation) choice(args []expr) expr {
+	var conditions, results []expr
+	for ; len(args) > 1; args = args[2:] {
+		conditions, results = append(conditions, e.as(args[0], boolean)), append(results, args[1])
+	}
+	conditions, results = append(conditions, constant(boolean, true)), append(results, args[0])
+	return expr{typ: e.unify(results), eval: func() any { return results[slices.IndexFunc(conditions, expr.holds)].eval() }}
+}
+
+// connective compiles OR, which true decides, and AND, which false does.
+func connective(x, y expr, decisive bool) expr {
+	return expr{typ: boolean, eval: func() any {
+		a := x.eval()
+		if a == decisive {
+			return a
+		}
+		if b := y.eval(); b == decisive || a != nil {
+			return b
+		}
+		return nil
+	}}
+}
+
+func (e *evaluation) concatenation(args []expr) expr {
+	if elementOf(args[0].typ) == 0 && elementOf(args[1].typ) == 0 {
+		return strict(text, []expr{e.as(args[0], text), e.as(args[1], text)}, func(v []any) any { return e.join(v, "") })
+	}
+	for i, x := range args {
+		if x.typ.Type().Array != 0 {
+			args[i] = e.array([]expr{x})
+		}
+	}
+	return expr{typ: e.unify(args), eval: func() any {
+		a, _ := args[0].eval().([]any)
+		b, _ := args[1].eval().([]any)
+		return append(append(e.newValues(len(a) + len(b))[:0], a...), b...)
+	}}
+}
+
+// join leaves out nulls.
+func (e *evaluation) join(values []any, separator string) string {
+	var parts []string
+	for _, v := range values {
+		if s, ok := v.(string); ok {
+			e.allocate(len(s) + len(separator) + 16)
+			parts = append(parts, s)
+		}
+	}
+	return strings.Join(parts, separator)
+}
+
+var wholeOperations = map[string]func(z, x, y *big.Int) *big.Int{
+	"+": (*big.Int).Add, "-": (*big.Int).Sub, "*": (*big.Int).Mul, "/": (*big.Int).Quo, "%": (*big.Int).Rem, "&": (*big.Int).And, "|": (*big.Int).Or,
+	"<<": func(z, x, y *big.Int) *big.Int { return z.Lsh(x, uint(y.Int64()&63)) },
+	">>": func(z, x, y *big.Int) *big.Int { return z.Rsh(x, uint(y.Int64()&63)) },
+}
+
+var floatOperations = map[string]func(x, y float64) float64{
+	"+": func(x, y float64) float64 { return x + y }, "-": func(x, y float64) float64 { return x - y },
+	"*": func(x, y float64) float64 { return x * y }, "/": func(x, y float64) float64 { return x / y },
+}
+
+func (e *evaluation) arithmetic(n *node, args []expr) expr {
+	t, whole, fractional := e.unify(args), wholeOperations[n.name], floatOperations[n.name]
+	if t != 0 && !isWhole(t) && (t != float || fractional == nil) {
+		return e.lack(n, "operator", n.name+" for this type")
+	}
+	return strict(t, args, func(v []any) any {
+		if (n.name == "/" || n.name == "%") && (v[1] == int64(0) || v[1] == 0.0) {
+			fail(diag.New(diag.Invalid, n.at, "division by zero"))
+		}
+		if t == float {
+			return fractional(v[0].(float64), v[1].(float64))
+		}
+		e.spend(4)
+		result := whole(new(big.Int), big.NewInt(v[0].(int64)), big.NewInt(v[1].(int64)))
+		if !result.IsInt64() {
+			fail(diag.New(diag.Overflow, n.at, "the result does not fit into 64 bits"))
+		}
+		return result.Int64()
+	})
+}
+
+// match compiles ~, which takes a regular expression, and ~~, which is LIKE. A ! before either negates it, and a * ignores case.
+func (e *evaluation) match(n *node, args []expr) expr {
+	if len(args) == 2 {
+		args = append(args, constant(text, `\`))
+	}
+	for i, x := range args {
+		args[i] = e.as(x, text)
+	}
+	var compiledFrom [2]any
+	var compiled *regexp.Regexp
+	var size int
+	return strict(boolean, args, func(v []any) any {
+		if from := [2]any{v[1], v[2]}; from != compiledFrom {
+			compiledFrom = from
+			compiled, size = e.pattern(n, v[1].(string), v[2].(string))
+		}
+		e.spend(size * len(v[0].(string)) / 8)
+		return compiled.MatchString(v[0].(string)) != strings.HasPrefix(n.name, "!")
+	})
+}
+
+// pattern also returns the number of instructions, which bounds the work for each byte of a text.
+func (e *evaluation) pattern(n *node, written, escape string) (*regexp.Regexp, int) {
+	const longest, instructionBytes = 1024, 256
+	if len(written) > longest {
+		fail(diag.New(diag.Limit, n.at, "a pattern has at most %d bytes", longest))
+	}
+	if strings.Contains(n.name, "~~") {
+		written = likeExpression(written, escape)
+	}
+	if strings.HasSuffix(n.name, "*") {
+		written = "(?i)" + written
+	}
+	tree, err := syntax.Parse(written, syntax.Perl)
+	if err != nil {
+		fail(diag.New(diag.Invalid, n.at, "the pattern cannot be read: %v", err))
+	}
+	program, err := syntax.Compile(tree.Simplify())
+	must(err)
+	e.allocate(instructionBytes * len(program.Inst))
+	compiled, err := regexp.Compile("(?s)" + written)
+	must(err)
+	return compiled, len(program.Inst)
+}
+
+func likeExpression(pattern, escape string) string {
+	var out strings.Builder
+	escaped := false
+	for _, r := range pattern {
+		switch c := string(r); {
+		case !escaped && c == escape:
+			escaped = true
+			continue
+		case !escaped && c == "%":
+			out.WriteString(".*")
+		case !escaped && c == "_":
+			out.WriteString(".")
+		default:
+			out.WriteString(regexp.QuoteMeta(c))
+		}
+		escaped = false
+	}
+	return "^" + out.String() + "$"
+}

@@ -1,0 +1,152 @@
+package pgcatalog
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"strings"
+	"testing"
+
+	"github.com/musterdb/muster/cluster/pgd/internal/pgvalue"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// shop returns the session of a base with some attributes and segments beside those that the tests name.
+func shop(attributes, segments int) Session {
+	sch := schema.New(1, "shop", schema.BaseOptions{})
+	sch.Attrs = append(sch.Attrs, schema.Attribute{ID: 100, Name: "ltv", Type: schema.Type{Kind: schema.KindDecimal, Scale: 2}})
+	sch.Events = []schema.EventType{{ID: 1, Name: "Visit"}}
+	sch.Segments = []schema.Segment{{ID: 1, Name: "vip"}, {ID: 2, Name: "unfinished", Building: true}}
+	for i := range attributes {
+		sch.Attrs = append(sch.Attrs, schema.Attribute{ID: schema.AttrID(101 + i), Name: fmt.Sprint("a", i), Type: schema.Type{Kind: schema.KindInt}})
+	}
+	for i := range segments {
+		sch.Segments = append(sch.Segments, schema.Segment{ID: schema.SegmentID(3 + i), Name: fmt.Sprint("s", i)})
+	}
+	return Session{
+		Base: "shop", User: "ann", Zone: calendar.UTC, Logger: slog.New(slog.DiscardHandler),
+		Schema:   func(context.Context) (*schema.Schema, error) { return sch, nil },
+		Bases:    func(context.Context) ([]string, error) { return []string{"shop"}, nil },
+		Settings: func() map[string]string { return map[string]string{"timezone": "UTC"} },
+		Set:      func(string, string, bool) error { return nil },
+		Reserve:  func(int64) error { return nil },
+	}
+}
+
+// ask returns the rows as "a,1 b,2", or the error. The answer must have the columns that Describe gives.
+func ask(t *testing.T, s Session, text string) string {
+	q, err := Parse(text)
+	if err != nil {
+		return err.Error()
+	}
+	types := make([]pgvalue.OID, q.Params)
+	described, err := q.Describe(t.Context(), s, types)
+	if err != nil {
+		return err.Error()
+	}
+	rec, err := q.Run(t.Context(), s, types, make([]pgvalue.Value, q.Params))
+	if err != nil {
+		return err.Error()
+	}
+	if q.Params == 0 && !rec.Schema().Equal(described) {
+		t.Errorf("%s is described as %v and answered as %v", text, described, rec.Schema())
+	}
+	var rows []string
+	for row := range int(rec.NumRows()) {
+		var cells []string
+		for _, column := range rec.Columns() {
+			if cells = append(cells, "null"); !column.IsNull(row) {
+				cells[len(cells)-1] = string(pgvalue.Format{Zone: s.Zone}.Encoder(column)(nil, row))
+			}
+		}
+		rows = append(rows, strings.Join(cells, ","))
+	}
+	return strings.Join(rows, " ")
+}
+
+var answers = [][2]string{
+	{"SELECT 7 / 2, -1 + 2 * 3, 1.5 * 2, 'a' || 1, NULL IS NULL, 2 NOT BETWEEN 1 AND 3, NULL OR TRUE, NULL AND TRUE, 1 IN (2, NULL)", "3,5,3,a1,t,f,t,null,null"},
+	{`SELECT 'a_b' LIKE 'a\_%', 'axb' LIKE 'a!_b' ESCAPE '!', 'Ab' ILIKE 'a%', 'ab' OPERATOR(pg_catalog.~) '^(ab)$' COLLATE pg_catalog.default, 'a' !~ ALL (ARRAY['b'])`, "t,f,t,t,t"},
+	{"SELECT CASE 2 WHEN 1 THEN 'a' WHEN 2 THEN 'b' END, ('{1,2}'::int[])[2], substring('żółw' FROM 2 FOR 2), trim(BOTH 'x' FROM 'xax'), format('%I.%s', 'A', 1)", `b,2,ół,a,"A".1`},
+	{"SELECT n.nspname, c.relname, relkind FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace ORDER BY 1 DESC, relname", "segments,vip,v public,Visit,r public,contacts,r"},
+	{"SELECT nspname, count(c.oid) FROM pg_namespace n LEFT JOIN pg_class c ON relnamespace = n.oid AND relkind = 'r' WHERE nspname > 'pg_z' GROUP BY 1 ORDER BY 1", "public,2 segments,0"},
+	{"SELECT nspname FROM pg_namespace n LEFT JOIN pg_class c ON relnamespace = n.oid WHERE c.oid IS NULL ORDER BY 1", "information_schema pg_catalog"},
+	{"SELECT attname, format_type(atttypid, atttypmod) FROM pg_attribute WHERE attrelid = 'segments.vip'::regclass AND attnum > 2", "ltv,numeric(38,2)"},
+	{"SELECT oid::regclass, (SELECT max(attnum) FROM pg_attribute a WHERE a.attrelid = c.oid) FROM pg_class c WHERE pg_table_is_visible(oid)", `contacts,3 "Visit",2`},
+	{"SELECT array_agg(column_name ORDER BY ordinal_position DESC) FILTER (WHERE data_type <> 'text') FROM information_schema.columns WHERE table_name = 'vip'", "{ltv,created_at}"},
+	{"SELECT typreceive, proname FROM pg_type JOIN pg_proc p ON p.oid = typreceive WHERE typname = '_text' AND typinput = 'pg_catalog.array_in'::regproc", "array_recv,array_recv"},
+	{"WITH v(x) AS (VALUES (3), (1), (3)) SELECT x, row_number() OVER (PARTITION BY x) FROM v UNION SELECT 1, 1 ORDER BY 1 DESC, 2 LIMIT 3 OFFSET 1", "3,2 1,1"},
+	{"SELECT r, (current_schemas(true))[r], unnest(ARRAY['x']) FROM generate_series(1, 2) s(r) WHERE EXISTS (SELECT 1 WHERE r > 1)", "2,public,x"},
+	{"SELECT c.relname, i.indisprimary, c.nosuch, nosuch(1) FROM pg_class c LEFT JOIN pg_index i ON i.indrelid = c.oid WHERE relkind = 'v'", "vip,null,null,null"},
+	{"WITH RECURSIVE t(n, depth) AS (SELECT 1016, 0 UNION ALL SELECT typelem, depth + 1 FROM pg_type, t WHERE oid = n) SELECT n::regtype FROM t", "bigint[] bigint -"},
+	{"WITH RECURSIVE a AS (SELECT 1 UNION ALL SELECT 2), b(n) AS (SELECT 0 UNION SELECT (n + 1) % 3 FROM b) SELECT count(*) FROM a, b", "6"},
+	{"SELECT nspname, n.nosuch[1] & 1 FROM pg_namespace n JOIN (SELECT 'public' AS nspname) p USING (nspname)", "public,null"},
+	{"SELECT word FROM pg_get_keywords() WHERE word = 'did'", "did"},
+	{"SELECT count(*) FROM pg_constraint", "0"},
+	{"SELECT age", "1:8: there is no column age"},
+	{"SELECT pg_advisory_lock(1)", "1:8: there is no function pg_advisory_lock"},
+	{"SELECT * FROM pg_class, contacts", "1:25: a query cannot read both"},
+	{"SELECT 1 / 0", "1:8: division by zero"},
+	{"SELECT (SELECT oid FROM pg_class)", "1:8: the subselect has more than one row"},
+}
+
+func TestAnswers(t *testing.T) {
+	for _, c := range answers {
+		if got := ask(t, shop(0, 0), c[0]); got != c[1] && (!strings.HasPrefix(c[1], "1:") || !strings.HasPrefix(got, c[1])) {
+			t.Errorf("%s\n got %s\nwant %s", c[0], got, c[1])
+		}
+	}
+}
+
+func TestClaims(t *testing.T) {
+	for text, want := range map[string]bool{
+		"SELECT 1": true, "SELECT * FROM (SELECT version()) v": true, "SELECT * FROM ((pg_class c JOIN x": true, "WITH a AS (SELECT 1) SELECT * FROM a": true,
+		"SELECT substring('ab' FROM x), a IS DISTINCT FROM b": true, "SELECT * FROM unnest(ARRAY[1])": true, `SELECT * FROM "information_schema".tables`: true,
+		"SELECT 'FROM pg_class' FROM contacts": false, "SELECT * FROM public.pg_x": false, "SELECT extract(hour FROM pg_time) FROM (SELECT * FROM visit) v": false,
+	} {
+		if Claims(text) != want {
+			t.Errorf("%s: want %v", text, want)
+		}
+	}
+}
+
+// The largest base has 20 million columns in its views, which no query may read to find those of one.
+func TestOneViewOfTheLargestBase(t *testing.T) {
+	s := shop(schema.MaxAttributes, schema.MaxSegments)
+	for _, text := range []string{
+		"SELECT count(*) FROM pg_namespace n, pg_class c, pg_attribute a WHERE c.relnamespace = n.oid AND a.attrelid = c.oid AND relname LIKE 'vip'",
+		"SELECT count(*) FROM information_schema.columns WHERE table_schema = 'segments' AND table_name = 'vip'",
+	} {
+		if got := ask(t, s, text); got != "2003" {
+			t.Errorf("%s: %s", text, got)
+		}
+	}
+}
+
+func TestLimits(t *testing.T) {
+	for text, want := range map[string]string{
+		"SELECT 1" + strings.Repeat(" ", maxText):                                              "at most 64 KiB",
+		"SELECT " + strings.Repeat("(", maxDepth):                                              "nested deeper",
+		"SELECT " + strings.Repeat("- ", maxDepth):                                             "nested deeper",
+		"SELECT * FROM " + strings.Repeat("(", maxDepth):                                       "nested deeper",
+		"SELECT generate_series(1, 9223372036854775807)":                                       "too much memory",
+		"SELECT 1" + strings.Repeat(", 1", maxColumns):                                         "at most 1664 columns",
+		"SELECT '" + strings.Repeat("a", 60_000) + "' ~ '" + strings.Repeat("a{999}", 9) + "'": "too much work",
+	} {
+		if got := ask(t, shop(0, 0), text); !strings.Contains(got, want) {
+			t.Errorf("%.60s: %.100s", text, got)
+		}
+	}
+}
+
+func FuzzQuery(f *testing.F) {
+	for _, c := range answers {
+		f.Add(c[0])
+	}
+	s := shop(1, 1)
+	f.Fuzz(func(t *testing.T, text string) {
+		Claims(text)
+		ask(t, s, text)
+	})
+}

@@ -1,0 +1,190 @@
+package pgcatalog
+
+import (
+	"cmp"
+	"slices"
+	"sort"
+
+	"github.com/musterdb/muster/cluster/pgd/internal/pglex"
+	"github.com/musterdb/muster/cluster/pgd/internal/pgvalue"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// The schemas.
+const (
+	systemSchema      = "pg_catalog"
+	informationSchema = "information_schema"
+	publicSchema      = "public"
+	segmentSchema     = "segments"
+)
+
+var namespaces = []string{systemSchema, publicSchema, informationSchema, segmentSchema}
+
+// The numbers of objects. Those of tables and views follow from their ids, so they are the same on all nodes.
+var namespaceOIDs = map[string]int64{systemSchema: 11, publicSchema: 2200, informationSchema: 13_000, segmentSchema: 16_384}
+
+const (
+	ownerOID     int64 = 10
+	heapOID      int64 = 2
+	contactsOID  int64 = 20_000
+	firstEvent   int64 = 1_000_000
+	firstSegment int64 = 1_000_000_000
+	firstRoutine int64 = 3_000
+	firstBase    int64 = 17_000
+)
+
+// relation is a table, or a segment as a view of contacts.
+type relation struct {
+	oid             int64
+	namespace, name string
+	table           string // whose columns it has
+}
+
+func (r *relation) isView() bool { return r.namespace == segmentSchema }
+
+// definition returns the text of a view, else null. The relation may be nil.
+func (r *relation) definition() any {
+	if r == nil || !r.isView() {
+		return nil
+	}
+	return "SELECT * FROM contacts WHERE IN SEGMENT " + lex.Quote(r.name, '"')
+}
+
+// catalog is what an evaluation has read so far. It reads each part once, so a query sees one version of the schema.
+type catalog struct {
+	tables map[string]*plan
+
+	schema    *schema.Schema
+	relations []*relation // by their numbers
+	columns   map[string][]pgvalue.Column
+	starts    []int // for each relation, and behind the last: how many columns those before it have
+}
+
+func (e *evaluation) allRelations() []*relation {
+	if e.relations != nil {
+		return e.relations
+	}
+	var err error
+	e.schema, err = e.Schema(e.ctx)
+	must(err)
+	if e.relations = []*relation{}; e.schema == nil {
+		return e.relations
+	}
+	e.relations = append(e.relations, &relation{contactsOID, publicSchema, bind.ContactsTable, bind.ContactsTable})
+	for _, event := range e.schema.Events {
+		e.relations = append(e.relations, &relation{firstEvent + int64(event.ID), publicSchema, event.Name, event.Name})
+	}
+	for _, s := range e.schema.Segments {
+		if !s.Building && !s.Waterfall() {
+			e.relations = append(e.relations, &relation{firstSegment + int64(s.ID), segmentSchema, s.Name, bind.ContactsTable})
+		}
+	}
+	slices.SortFunc(e.relations, func(a, b *relation) int { return cmp.Compare(a.oid, b.oid) })
+	return e.relations
+}
+
+func (e *evaluation) relationWith(number int64) *relation {
+	if i, ok := slices.BinarySearchFunc(e.allRelations(), number, func(r *relation, n int64) int { return cmp.Compare(r.oid, n) }); ok {
+		return e.relations[i]
+	}
+	return nil
+}
+
+func (e *evaluation) columnsOf(r *relation) []pgvalue.Column {
+	if e.columns == nil {
+		e.columns = map[string][]pgvalue.Column{}
+	}
+	if e.columns[r.table] == nil {
+		items := bind.AllColumns(r.table, e.schema)
+		e.allocate(64 * len(items))
+		for _, item := range items {
+			e.columns[r.table] = append(e.columns[r.table], pgvalue.ColumnOf(item.Name, item.X.Type().Type))
+		}
+	}
+	return e.columns[r.table]
+}
+
+// attribute is a column of a relation.
+type attribute struct {
+	*relation
+	pgvalue.Column
+	number int64 // from 1
+	end    int   // the row behind the last column of the relation
+}
+
+// countAttributes must come before attributeAt.
+func (e *evaluation) countAttributes() int {
+	if e.starts == nil {
+		e.starts = []int{0}
+		for i, r := range e.allRelations() {
+			e.starts = append(e.starts, e.starts[i]+len(e.columnsOf(r)))
+		}
+	}
+	return e.starts[len(e.starts)-1]
+}
+
+func (e *evaluation) attributeAt(row int) attribute {
+	i := sort.SearchInts(e.starts, row+1) - 1
+	return attribute{e.relations[i], e.columnsOf(e.relations[i])[row-e.starts[i]], int64(row - e.starts[i] + 1), e.starts[i+1]}
+}
+
+// routines are the functions that read and write the types, each name once. pg_proc has nothing else.
+var routines = func() (names []string) {
+	for _, t := range pgvalue.Types {
+		names = append(names, t.Routines+"in", t.Routines+"out", t.Routines+"recv", t.Routines+"send")
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}()
+
+func routineNamed(name string) any {
+	if i, ok := slices.BinarySearch(routines, name); ok {
+		return firstRoutine + int64(i)
+	}
+	return nil
+}
+
+// objectNamed returns the number of a relation, type or function, or null.
+func (e *evaluation) objectNamed(written string, kind pgvalue.OID) any {
+	e.spend(10 + len(written))
+	if number, err := (pgvalue.Format{Type: oid}).Decode([]byte(written)); err == nil {
+		return number.I
+	}
+	namespace, name := lastName(written)
+	switch kind {
+	case pgvalue.Regproc:
+		return routineNamed(name)
+	case pgvalue.Regtype:
+		if t, _ := TypeName(new(pglex.New(written))); t != 0 {
+			return int64(t)
+		}
+	case pgvalue.Regclass:
+		if namespace = cmp.Or(namespace, publicSchema); isSystem(namespace) {
+			return nil
+		}
+		e.spend(len(e.allRelations()) / 4)
+		if i := slices.IndexFunc(e.relations, func(r *relation) bool { return r.name == name && r.namespace == namespace }); i >= 0 {
+			return e.relations[i].oid
+		}
+	}
+	return nil
+}
+
+// nameOfObject returns how a number of the type regclass, regtype or regproc is written, or "".
+func (e *evaluation) nameOfObject(number int64, kind pgvalue.OID) string {
+	switch {
+	case kind == pgvalue.Regtype:
+		return formatType(number, -1)
+	case kind == pgvalue.Regproc && number >= firstRoutine && number < firstRoutine+int64(len(routines)):
+		return routines[number-firstRoutine]
+	case kind != pgvalue.Regclass || e.relationWith(number) == nil:
+		return ""
+	}
+	r := e.relationWith(number)
+	if r.isView() {
+		return segmentSchema + "." + quoteName(r.name)
+	}
+	return quoteName(r.name)
+}

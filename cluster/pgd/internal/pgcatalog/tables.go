@@ -1,0 +1,264 @@
+package pgcatalog
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/musterdb/muster/cluster/pgd/internal/pgvalue"
+)
+
+// field is columns of a system table that have the same values. The table's rows are things of the type T.
+type field[T any] struct {
+	names string // with blanks between them
+	typ   pgvalue.OID
+	get   func(T) any
+}
+
+// same has columns whose value is the same in all rows, by their names.
+type same map[string]any
+
+// define returns the plan of a system table. Nothing is read before its size is asked.
+func define[T any](size func() int, at func(row int) T, fields []field[T], constants same) *plan {
+	for _, names := range slices.Sorted(maps.Keys(constants)) {
+		f := field[T]{names, text, func(T) any { return constants[names] }}
+		switch constants[names].(type) {
+		case bool:
+			f.typ = boolean
+		case int64:
+			f.typ = integer
+		}
+		fields = append(fields, f)
+	}
+	p, getters := &plan{}, []func(T) any{}
+	for _, f := range fields {
+		for name := range strings.FieldsSeq(f.names) {
+			p.names, p.types, getters = append(p.names, name), append(p.types, f.typ), append(getters, f.get)
+		}
+	}
+	t := &table{size: size, cell: func(row, column int) any { return getters[column](at(row)) }}
+	p.table = func() *table { return t }
+	return p
+}
+
+// listed is define for things that are all at hand once one is needed.
+func listed[T any](load func() []T, fields []field[T], constants same) *plan {
+	all := sync.OnceValue(load)
+	return define(func() int { return len(all()) }, func(row int) T { return all()[row] }, fields, constants)
+}
+
+func these[T any](all ...T) func() []T { return func() []T { return all } }
+
+func itself(name string) any { return name }
+
+func choose(first bool, a, b any) any {
+	if first {
+		return a
+	}
+	return b
+}
+
+const zero, minusOne = int64(0), int64(-1)
+
+var systemTables = map[string]func(*evaluation) *plan{
+	"pg_namespace": (*evaluation).pgNamespace, "pg_class": (*evaluation).pgClass, "pg_attribute": (*evaluation).pgAttribute,
+	"pg_type": (*evaluation).pgType, "pg_proc": (*evaluation).pgProc, "pg_database": (*evaluation).pgDatabase, "pg_settings": (*evaluation).pgSettings,
+	"pg_roles": (*evaluation).pgRoles, "pg_user": (*evaluation).pgUser, "pg_am": (*evaluation).pgAm, "pg_tables": (*evaluation).pgTables,
+	"pg_views": (*evaluation).pgViews, "information_schema.schemata": (*evaluation).standardSchemata,
+	"information_schema.tables": (*evaluation).standardTables, "information_schema.views": (*evaluation).standardViews,
+	"information_schema.columns": (*evaluation).standardColumns,
+}
+
+func (e *evaluation) systemTable(f *from, name string) *plan {
+	if systemTables[name] == nil {
+		e.lack(&node{at: f.at}, "table", name)
+		empty := tableOf(nil)
+		return &plan{table: func() *table { return empty }}
+	}
+	if e.tables == nil {
+		e.tables = map[string]*plan{}
+	}
+	if e.tables[name] == nil {
+		e.tables[name] = systemTables[name](e)
+	}
+	return e.tables[name]
+}
+
+func (e *evaluation) pgNamespace() *plan {
+	return listed(these(namespaces...), []field[string]{
+		{"oid", oid, func(name string) any { return namespaceOIDs[name] }},
+		{"nspname", text, itself},
+	}, same{"nspowner": ownerOID})
+}
+
+func nameOf(r *relation) any      { return r.name }
+func namespaceOf(r *relation) any { return r.namespace }
+
+// pgClass says that no table has an index, so the hardest parts of tools' queries are never sent. It has no pages, or DuckDB would scan by them.
+func (e *evaluation) pgClass() *plan {
+	return listed(e.allRelations, []field[*relation]{
+		{"oid", oid, func(r *relation) any { return r.oid }},
+		{"relname", text, nameOf},
+		{"relnamespace", oid, func(r *relation) any { return namespaceOIDs[r.namespace] }},
+		{"relkind", text, func(r *relation) any { return choose(r.isView(), "v", "r") }},
+		{"relam", oid, func(r *relation) any { return choose(r.isView(), zero, heapOID) }},
+		{"relnatts", integer, func(r *relation) any { return int64(len(e.columnsOf(r))) }},
+	}, same{
+		"relowner": ownerOID, "relpersistence": "p", "relreplident": "d", "reltuples": minusOne, "relispopulated": true,
+		"relchecks reloftype relpages reltablespace reltoastrelid reltype":                                                    zero,
+		"relforcerowsecurity relhasindex relhasrules relhassubclass relhastriggers relispartition relisshared relrowsecurity": false,
+	})
+}
+
+// ofAttributes defines a table with a row for each column. Its first columns are those of the relation, by which it is looked up.
+func (e *evaluation) ofAttributes(ofRelation int, fields []field[attribute], constants same) *plan {
+	p := define(e.countAttributes, e.attributeAt, fields, constants)
+	p.table().runColumns, p.table().runEnd = ofRelation, func(row int) int { return e.attributeAt(row).end }
+	return p
+}
+
+func (e *evaluation) pgAttribute() *plan {
+	return e.ofAttributes(1, []field[attribute]{
+		{"attrelid", oid, func(a attribute) any { return a.oid }},
+		{"attname", text, func(a attribute) any { return a.Name }},
+		{"atttypid", oid, func(a attribute) any { return int64(a.Type) }},
+		{"attlen", integer, func(a attribute) any { return int64(a.Type.Type().Size) }},
+		{"attnum", integer, func(a attribute) any { return a.number }},
+		{"atttypmod", integer, func(a attribute) any { return int64(a.Modifier) }},
+		{"attndims", integer, func(a attribute) any { return choose(a.Type == texts, int64(1), zero) }},
+	}, same{
+		"attcollation attinhcount": zero, "attstattarget": minusOne, "atthasdef attisdropped attnotnull": false, "attislocal": true,
+		"attcompression attgenerated attidentity": "", "attstorage": "p",
+	})
+}
+
+func (e *evaluation) pgType() *plan {
+	routine := func(suffix string) func(pgvalue.Type) any {
+		return func(t pgvalue.Type) any { return routineNamed(t.Routines + suffix) }
+	}
+	return listed(these(pgvalue.Types...), []field[pgvalue.Type]{
+		{"oid", oid, func(t pgvalue.Type) any { return int64(t.OID) }},
+		{"typname", text, func(t pgvalue.Type) any { return t.Name }},
+		{"typlen", integer, func(t pgvalue.Type) any { return int64(t.Size) }},
+		{"typcategory", text, func(t pgvalue.Type) any { return string(t.Category) }},
+		{"typelem", oid, func(t pgvalue.Type) any { return int64(t.Element) }},
+		{"typarray", oid, func(t pgvalue.Type) any { return int64(t.Array) }},
+		{"typinput", pgvalue.Regproc, routine("in")}, {"typoutput", pgvalue.Regproc, routine("out")},
+		{"typreceive", pgvalue.Regproc, routine("recv")}, {"typsend", pgvalue.Regproc, routine("send")},
+	}, same{
+		"typnamespace": namespaceOIDs[systemSchema], "typowner": ownerOID, "typtype": "b", "typdelim": ",", "typtypmod": minusOne,
+		"typbasetype typcollation typndims typrelid": zero, "typnotnull": false, "typisdefined": true,
+	})
+}
+
+func (e *evaluation) pgProc() *plan {
+	return listed(these(routines...), []field[string]{{"oid", oid, routineNamed}, {"proname", text, itself}},
+		same{"pronamespace": namespaceOIDs[systemSchema], "proowner": ownerOID, "prokind": "f"})
+}
+
+func (e *evaluation) pgDatabase() *plan {
+	var bases []string
+	load := func() []string {
+		var err error
+		bases, err = e.Bases(e.ctx)
+		must(err)
+		slices.Sort(bases)
+		return bases
+	}
+	return listed(load, []field[string]{
+		{"oid", oid, func(name string) any {
+			i, _ := slices.BinarySearch(bases, name)
+			return firstBase + int64(i)
+		}},
+		{"datname", text, itself},
+	}, same{
+		"datdba": ownerOID, "encoding": int64(6), "datcollate datctype": "C", "datlocprovider": "c", "datallowconn": true, "datistemplate": false,
+		"datconnlimit": minusOne, "dattablespace": zero,
+	})
+}
+
+func (e *evaluation) pgSettings() *plan {
+	settings := sync.OnceValue(e.Settings)
+	return listed(func() []string { return slices.Sorted(maps.Keys(settings())) }, []field[string]{
+		{"name", text, itself},
+		{"setting", text, func(name string) any { return settings()[name] }},
+	}, nil)
+}
+
+// pgRoles has the caller alone, who is shown as the owner of everything.
+func (e *evaluation) pgRoles() *plan {
+	return listed(these(e.User), []field[string]{{"rolname", text, itself}}, same{
+		"oid": ownerOID, "rolcanlogin rolinherit": true, "rolbypassrls rolcreatedb rolcreaterole rolreplication rolsuper": false, "rolconnlimit": minusOne,
+	})
+}
+
+func (e *evaluation) pgUser() *plan {
+	return listed(these(e.User), []field[string]{{"usename", text, itself}}, same{"usesysid": ownerOID, "usebypassrls usecreatedb userepl usesuper": false})
+}
+
+func (e *evaluation) pgAm() *plan {
+	return listed(these("heap"), []field[string]{{"amname", text, itself}}, same{"oid": heapOID, "amtype": "t"})
+}
+
+func (e *evaluation) relationsIn(namespace string) func() []*relation {
+	return func() []*relation {
+		return slices.DeleteFunc(slices.Clone(e.allRelations()), func(r *relation) bool { return r.namespace != namespace })
+	}
+}
+
+func (e *evaluation) pgTables() *plan {
+	return listed(e.relationsIn(publicSchema), []field[*relation]{{"schemaname", text, namespaceOf}, {"tablename", text, nameOf}},
+		same{"tableowner": e.User, "hasindexes hasrules hastriggers rowsecurity": false})
+}
+
+func (e *evaluation) pgViews() *plan {
+	return listed(e.relationsIn(segmentSchema), []field[*relation]{
+		{"schemaname", text, namespaceOf}, {"viewname", text, nameOf}, {"definition", text, (*relation).definition},
+	}, same{"viewowner": e.User})
+}
+
+func (e *evaluation) standardSchemata() *plan {
+	return listed(these(namespaces...), []field[string]{{"schema_name", text, itself}}, same{"catalog_name": e.Base, "schema_owner": e.User})
+}
+
+func (e *evaluation) standardTables() *plan {
+	return listed(e.allRelations, []field[*relation]{
+		{"table_catalog", text, func(*relation) any { return e.Base }},
+		{"table_schema", text, namespaceOf},
+		{"table_name", text, nameOf},
+		{"table_type", text, func(r *relation) any { return choose(r.isView(), "VIEW", "BASE TABLE") }},
+	}, same{"is_insertable_into is_typed": "NO"})
+}
+
+func (e *evaluation) standardViews() *plan {
+	return listed(e.relationsIn(segmentSchema), []field[*relation]{
+		{"table_schema", text, namespaceOf}, {"table_name", text, nameOf}, {"view_definition", text, (*relation).definition},
+	}, same{"table_catalog": e.Base, "is_insertable_into is_updatable": "NO"})
+}
+
+func (e *evaluation) standardColumns() *plan {
+	digits := func(a attribute) (precision, radix, scale any) {
+		switch p, s := pgvalue.Digits(a.Modifier); a.Type {
+		case pgvalue.Numeric:
+			return int64(p), int64(10), int64(s)
+		case bigint:
+			return int64(64), int64(2), zero
+		case float:
+			return int64(53), int64(2), nil
+		}
+		return nil, nil, nil
+	}
+	return e.ofAttributes(3, []field[attribute]{
+		{"table_catalog", text, func(attribute) any { return e.Base }},
+		{"table_schema", text, func(a attribute) any { return a.namespace }},
+		{"table_name", text, func(a attribute) any { return a.name }},
+		{"column_name", text, func(a attribute) any { return a.Name }},
+		{"ordinal_position", integer, func(a attribute) any { return a.number }},
+		{"data_type", text, func(a attribute) any { return choose(a.Type == texts, "ARRAY", a.Type.Type().SQLName) }},
+		{"udt_name", text, func(a attribute) any { return a.Type.Type().Name }},
+		{"numeric_precision", integer, func(a attribute) any { precision, _, _ := digits(a); return precision }},
+		{"numeric_precision_radix", integer, func(a attribute) any { _, radix, _ := digits(a); return radix }},
+		{"numeric_scale", integer, func(a attribute) any { _, _, scale := digits(a); return scale }},
+	}, same{"is_nullable": "YES", "is_identity is_updatable": "NO", "is_generated": "NEVER", "udt_catalog": e.Base, "udt_schema": systemSchema})
+}

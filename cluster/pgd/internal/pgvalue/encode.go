@@ -1,0 +1,181 @@
+package pgvalue
+
+import (
+	"bytes"
+	"encoding/binary"
+	"math"
+	"strconv"
+
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
+
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/calendar"
+)
+
+var be = binary.BigEndian
+
+// Format is how the values of a column or a parameter travel.
+type Format struct {
+	Type   OID
+	Binary bool
+	Zone   *calendar.Zone // in which instants are written, and read if they have none
+}
+
+// Encoder appends the value of a row, which is not null.
+type Encoder func(dst []byte, row int) []byte
+
+// Fits says whether values of an answer can be sent as a type, which the client may have been told before the parameters were known.
+func Fits(values arrow.DataType, as OID) bool {
+	has := ofArrow(values)
+	return has == as || as == Text || values.ID() == arrow.NULL || has == Int8 && as == Numeric || (has == Int8 || has == Numeric) && as == Float8
+}
+
+// Encoder returns the encoder of an array whose type Fits.
+func (f Format) Encoder(values arrow.Array) Encoder {
+	text := textEncoder(values, f.Zone)
+	if !f.Binary || f.Type == Text {
+		return text
+	}
+	switch a := values.(type) {
+	case *array.Boolean:
+		return func(dst []byte, i int) []byte { return append(dst, pick[byte](a.Value(i), 1, 0)) }
+	case *array.Int32:
+		return func(dst []byte, i int) []byte { return be.AppendUint32(dst, uint32(a.Value(i))) }
+	case *array.Uint32:
+		return func(dst []byte, i int) []byte { return be.AppendUint32(dst, a.Value(i)) }
+	case *array.Int64:
+		if f.Type == Int8 {
+			return func(dst []byte, i int) []byte { return be.AppendUint64(dst, uint64(a.Value(i))) }
+		}
+	case *array.Float64:
+		return func(dst []byte, i int) []byte { return be.AppendUint64(dst, math.Float64bits(a.Value(i))) }
+	case *array.Date32:
+		return func(dst []byte, i int) []byte { return be.AppendUint32(dst, uint32(a.Value(i)-epochDay)) }
+	case *array.Timestamp:
+		return func(dst []byte, i int) []byte { return be.AppendUint64(dst, uint64((int64(a.Value(i))-epochMS)*1000)) }
+	case *array.Duration:
+		return func(dst []byte, i int) []byte { return appendBinaryInterval(dst, int64(a.Value(i))) }
+	case *array.List:
+		return f.binaryArray(a)
+	}
+	return f.binaryOfDigits(text)
+}
+
+func pick[T any](first bool, a, b T) T {
+	if first {
+		return a
+	}
+	return b
+}
+
+// binaryOfDigits sends numbers as numeric or as float8, by way of their text.
+func (f Format) binaryOfDigits(text Encoder) Encoder {
+	var digits []byte
+	return func(dst []byte, i int) []byte {
+		if digits = text(digits[:0], i); f.Type == Numeric {
+			return appendBinaryNumeric(dst, digits)
+		}
+		value, _ := strconv.ParseFloat(string(digits), 64) // they are a number of at most 38 digits
+		return be.AppendUint64(dst, math.Float64bits(value))
+	}
+}
+
+func textEncoder(values arrow.Array, zone *calendar.Zone) Encoder {
+	switch a := values.(type) {
+	case *array.String:
+		return func(dst []byte, i int) []byte { return append(dst, a.Value(i)...) }
+	case *array.Boolean:
+		return func(dst []byte, i int) []byte { return append(dst, pick[byte](a.Value(i), 't', 'f')) }
+	case *array.Int64:
+		return func(dst []byte, i int) []byte { return strconv.AppendInt(dst, a.Value(i), 10) }
+	case *array.Uint64: // a KEY
+		return func(dst []byte, i int) []byte { return scalar.AppendKey(dst, a.Value(i)) }
+	case *array.Float64:
+		return func(dst []byte, i int) []byte { return AppendFloat(dst, a.Value(i)) }
+	case *array.Decimal128:
+		scale := int(a.DataType().(*arrow.Decimal128Type).Scale)
+		return func(dst []byte, i int) []byte { return appendDecimal(dst, a.Value(i), scale) }
+	case *array.Date32:
+		return func(dst []byte, i int) []byte { return calendar.AppendDate(dst, int64(a.Value(i))) }
+	case *array.Timestamp:
+		return func(dst []byte, i int) []byte { return AppendInstant(dst, int64(a.Value(i)), zone) }
+	case *array.Duration:
+		return func(dst []byte, i int) []byte { return appendInterval(dst, int64(a.Value(i))) }
+	case *array.List:
+		return textArray(a, textEncoder(a.ListValues(), zone))
+	}
+	return func(dst []byte, i int) []byte { return append(dst, values.ValueStr(i)...) }
+}
+
+// IsNull is Array.IsNull, which says no for an array of nothing but nulls.
+func IsNull(values arrow.Array) func(row int) bool {
+	if values.DataType().ID() == arrow.NULL {
+		return func(int) bool { return true }
+	}
+	return values.IsNull
+}
+
+// AppendFramed appends a value behind its length, as rows and arrays have it. The length of null is −1.
+func AppendFramed(dst []byte, null bool, encode Encoder, row int) []byte {
+	if null {
+		return be.AppendUint32(dst, math.MaxUint32)
+	}
+	begin := len(dst) + 4
+	dst = encode(append(dst, 0, 0, 0, 0), row)
+	be.PutUint32(dst[begin-4:], uint32(len(dst)-begin))
+	return dst
+}
+
+func (f Format) binaryArray(lists *array.List) Encoder {
+	f.Type = f.Type.Type().Element
+	values := lists.ListValues()
+	element := f.Encoder(values)
+	return func(dst []byte, i int) []byte {
+		from, to := lists.ValueOffsets(i)
+		dst = be.AppendUint32(dst, pick[uint32](to > from, 1, 0)) // dimensions
+		dst = be.AppendUint32(dst, pick[uint32](values.NullN() > 0, 1, 0))
+		if dst = be.AppendUint32(dst, uint32(f.Type)); to > from {
+			dst = be.AppendUint32(be.AppendUint32(dst, uint32(to-from)), 1) // the length and the first index
+		}
+		for k := int(from); k < int(to); k++ {
+			dst = AppendFramed(dst, values.IsNull(k), element, k)
+		}
+		return dst
+	}
+}
+
+func textArray(lists *array.List, element Encoder) Encoder {
+	var text []byte
+	return func(dst []byte, i int) []byte {
+		from, to := lists.ValueOffsets(i)
+		dst = append(dst, '{')
+		for k := int(from); k < int(to); k++ {
+			if k > int(from) {
+				dst = append(dst, ',')
+			}
+			if lists.ListValues().IsNull(k) {
+				dst = append(dst, "NULL"...)
+				continue
+			}
+			text = element(text[:0], k)
+			dst = AppendElement(dst, text)
+		}
+		return append(dst, '}')
+	}
+}
+
+// AppendElement appends a text as it stands in the text of an array.
+func AppendElement(dst, text []byte) []byte {
+	if len(text) > 0 && !bytes.ContainsAny(text, "{},\"\\ \t\n\r\v\f") && !bytes.EqualFold(text, []byte("null")) {
+		return append(dst, text...)
+	}
+	dst = append(dst, '"')
+	for _, c := range text {
+		if c == '"' || c == '\\' {
+			dst = append(dst, '\\')
+		}
+		dst = append(dst, c)
+	}
+	return append(dst, '"')
+}

@@ -1,0 +1,190 @@
+package pgd
+
+import (
+	"cmp"
+	"errors"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/pgd/internal/pgcatalog"
+	"github.com/musterdb/muster/cluster/pgd/internal/pglex"
+	"github.com/musterdb/muster/cluster/pgd/internal/pgvalue"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// maxParams is what the protocol can count.
+const maxParams = math.MaxUint16
+
+// typeParams gives each parameter a type: the one that the client declares, that of a cast behind it, that of its place, or text.
+func (c *conn) typeParams(st *statement, declared []uint32) (err error) {
+	if st.paramNames, err = byPosition(st.outline.Params); err != nil {
+		return err
+	}
+	count := max(len(st.paramNames), len(declared))
+	if st.catalog != nil {
+		count = max(count, st.catalog.Params)
+	}
+	st.paramTypes = make([]pgvalue.OID, count)
+	for i, t := range declared {
+		if pgvalue.OID(t) != pgvalue.Unknown {
+			st.paramTypes[i] = pgvalue.OID(t)
+		}
+	}
+	if slices.Contains(st.paramTypes, 0) && st.ofService() {
+		typesOfCasts(st.text, st.paramTypes)
+	}
+	if slices.Contains(st.paramTypes, 0) {
+		err = c.typesOfPlaces(st)
+	}
+	for i, t := range st.paramTypes {
+		st.paramTypes[i] = cmp.Or(t, pgvalue.Text)
+	}
+	return err
+}
+
+// byPosition returns the name of the parameter at each position, "" where a number is not used. Named ones follow the highest number.
+func byPosition(names []string) (positions []string, _ error) {
+	for _, name := range names {
+		position := len(positions) + 1
+		if name[0] <= '9' {
+			position, _ = strconv.Atoi(name) // too long a number gives the largest
+		}
+		if position <= len(positions) || position > maxParams {
+			return nil, diag.New(diag.Limit, diag.Span{}, "parameters are numbered from $1 to $%d", maxParams).WithHint("send many values as one array: id = ANY($1)")
+		}
+		positions = append(append(positions, make([]string, position-1-len(positions))...), name)
+	}
+	return positions, nil
+}
+
+// typesOfCasts reads $1::t and CAST($1 AS t).
+func typesOfCasts(text string, types []pgvalue.OID) {
+	for s := pglex.New(text); s.Token.Kind != pglex.End; {
+		inCast := s.Take("cast", "(")
+		t := s.Next()
+		if t.Kind != pglex.Param || !s.Take("::") && (!inCast || !s.Take("as")) {
+			continue
+		}
+		if n, _ := strconv.Atoi(t.Text); n >= 1 && n <= len(types) && types[n-1] == 0 {
+			types[n-1], _ = pgcatalog.TypeName(&s)
+		}
+	}
+}
+
+func (c *conn) typesOfPlaces(st *statement) error {
+	if st.catalog == nil && !st.ofService() {
+		return nil
+	}
+	session, err := c.identify(false)
+	if err != nil {
+		return err
+	}
+	if st.catalog != nil {
+		_, err := c.describeCatalog(session, st)
+		return err
+	}
+	sig, err := session.SignatureUnbound(c.reading(c.ctx), c.base, st.text)
+	for i, name := range st.paramNames {
+		advised := pgvalue.Of(sig.ParamTypes[name])
+		if advised == pgvalue.TextArray {
+			advised = cmp.Or(pgvalue.Of(sig.ElementTypes[name]).Type().Array, advised)
+		}
+		st.paramTypes[i] = cmp.Or(st.paramTypes[i], advised)
+	}
+	return err
+}
+
+// decodedSize bounds the memory that parameters take once they are decoded.
+func decodedSize(types []pgvalue.OID, params [][]byte) (size int64) {
+	const valueBytes = 128
+	for i, data := range params {
+		if size += int64(len(data)) + valueBytes; i < len(types) && types[i].Type().Element != 0 {
+			size += valueBytes * int64(min(len(data)/2, schema.MaxListValues))
+		}
+	}
+	return size
+}
+
+func (c *conn) decodeParams(types []pgvalue.OID, m *pgproto3.Bind) ([]pgvalue.Value, error) {
+	formats := formatCodes(m.ParameterFormatCodes)
+	if len(m.Parameters) != len(types) || !formats.fit(len(types)) {
+		return nil, violation("the statement has %d parameters, and got %d values in %d formats", len(types), len(m.Parameters), len(formats))
+	}
+	values := make([]pgvalue.Value, len(types))
+	for i, data := range m.Parameters {
+		if data == nil {
+			continue
+		}
+		var err error
+		if values[i], err = (pgvalue.Format{Type: types[i], Binary: formats.binary(i), Zone: c.zone}).Decode(data); err != nil {
+			return nil, badParam(i, err)
+		}
+	}
+	return values, nil
+}
+
+func badParam(i int, why error) error {
+	return stateError{diag.New(diag.Type, diag.Span{}, "the parameter $%d %v", i+1, why), stateBadValue}
+}
+
+// request returns a statement with its values as the service takes them.
+func (c *conn) request(st *statement, values []pgvalue.Value) (req api.Request, err error) {
+	req = api.Request{Base: c.base, Text: st.text, WarnOfDivision: true}
+	for i, name := range st.paramNames {
+		if req.Params == nil {
+			req.Params = make(map[string]schema.Value, len(values))
+		}
+		if name == "" {
+			continue
+		}
+		if req.Params[name], err = paramOf(values[i]); err != nil {
+			return req, badParam(i, err)
+		}
+	}
+	return req, nil
+}
+
+var errElement = errors.New("has an element that is null, or longer than a value of a SET may be")
+
+// paramOf makes a SET of an array. Where the binder looks a number or a date up in one, it reads the texts as such.
+func paramOf(v pgvalue.Value) (schema.Value, error) {
+	if v.Elements == nil {
+		return asWritten(v.Value), nil
+	}
+	texts := make([]string, len(v.Elements))
+	for i, element := range v.Elements {
+		if element.Null() || len(element.S) > schema.MaxSetValueBytes {
+			return schema.Value{}, errElement
+		}
+		texts[i] = bind.ValueText(asWritten(element))
+	}
+	slices.Sort(texts)
+	return schema.Value{Kind: schema.KindSet, Set: slices.Compact(texts)}, nil
+}
+
+func asWritten(v schema.Value) schema.Value {
+	if v.Kind == schema.KindFloat {
+		v, _ = api.FloatParam(v.F) // Decode has refused what is infinite
+	}
+	return v
+}
+
+// sampleOf returns some value of a type, with which a statement may bind.
+func sampleOf(t pgvalue.OID) pgvalue.Value {
+	if t.Type().Element != 0 {
+		return pgvalue.Value{Elements: []schema.Value{}}
+	}
+	for _, kind := range []schema.Kind{schema.KindBool, schema.KindInt, schema.KindFloat, schema.KindDecimal, schema.KindDate, schema.KindTimestamp, schema.KindDuration} {
+		if pgvalue.Of(schema.Type{Kind: kind}) == t || kind == schema.KindInt && strings.HasPrefix(t.Type().Name, "int") && t != pgvalue.Interval {
+			return pgvalue.Value{Value: schema.Value{Kind: kind, I: 1, F: 1}}
+		}
+	}
+	return pgvalue.Value{Value: schema.Value{Kind: schema.KindText}}
+}

@@ -1,0 +1,257 @@
+package pgd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/pgd/internal/pgvalue"
+	"github.com/musterdb/muster/cluster/protocol/consistency"
+	"github.com/musterdb/muster/query/diag"
+)
+
+// portal is a statement with its values, and how far its answer has come.
+type portal struct {
+	*statement
+	session *api.Session
+	values  []pgvalue.Value
+	formats formatCodes
+	size    int64
+
+	columns     []pgvalue.Column // that the client reads the rows by; nil if it does not know them
+	isDescribed bool             // they are those of the portal, not of its statement
+	describes   bool             // the client waits for them, so the answer begins with them
+
+	begun      bool
+	feed       *feed  // while it is suspended
+	sent       int64  // rows, by this Execute
+	copyHeader []byte // that must go out with the first row of a binary COPY
+}
+
+// execute carries out a portal, up to a number of rows; 0 is all.
+func (c *conn) execute(p *portal, limit int64) error {
+	switch {
+	case p.text == "":
+		c.send(&pgproto3.EmptyQueryResponse{})
+		return nil
+	case c.tx.failed && (p.command == nil || !p.command.endsFailure):
+		return errFailedTransaction
+	case p.begun && p.feed == nil && !p.hasRows():
+		return invalid("the portal has been executed already")
+	case p.changes() && c.settings.readOnly():
+		return errReadOnly
+	}
+	again := p.begun
+	p.begun, p.sent = true, 0
+	switch {
+	case p.command != nil:
+		return c.complete(p.command.run(c))
+	case again && p.feed == nil:
+		return c.completeAnswer(p, api.Stats{})
+	case again:
+		return c.fetch(p, limit)
+	}
+	ctx, cancel := context.WithCancelCause(c.reading(c.ctx))
+	if limit > 0 && p.hasRows() && !p.changes() {
+		p.feed = c.newFeed(ctx, cancel, p)
+		return c.fetch(p, limit)
+	}
+	defer cancel(nil)
+	defer func() { c.seen.Join(consistency.Of(ctx).Token()) }()
+	defer c.running(p, cancel)()
+	if p.copiesIn() {
+		return c.complete(c.copyIn(ctx, p))
+	}
+	stats, err := c.answer(ctx, p, c.sinkOf(p, func(e event) error { return c.deliver(p, e) }), c.hurry)
+	if p.changes() && (err == nil || stats.ChangedRows() > 0 || outcomeUnknown(err)) {
+		c.wrote()
+	}
+	if err != nil {
+		return err
+	}
+	return c.completeAnswer(p, stats)
+}
+
+func outcomeUnknown(err error) bool {
+	known, ok := errors.AsType[*diag.Error](err)
+	return ok && (known.Reason == diag.OutcomeUnknown || known.Code == diag.Canceled)
+}
+
+// running lets a request to cancel, statement_timeout, and for a query the client's leaving end a statement, until stop is called.
+func (c *conn) running(p *portal, cancel context.CancelCauseFunc) (stop func()) {
+	c.setCancel(cancel)
+	var timer *time.Timer
+	if timeout := c.settings.timeout; timeout > 0 {
+		timer = time.AfterFunc(timeout, func() {
+			cancel(diag.New(diag.Canceled, diag.Span{}, "the statement took longer than its statement_timeout of %s", timeout))
+		})
+	}
+	unwatch := func() {}
+	if !p.changes() {
+		unwatch = c.watch(cancel)
+	}
+	return func() {
+		if unwatch(); timer != nil {
+			timer.Stop()
+		}
+		c.setCancel(nil)
+	}
+}
+
+func (c *conn) sinkOf(p *portal, emit func(event) error) *sink {
+	s := &sink{emit: emit, described: p.columns, codes: p.formats, secret: p.outline.Secret, zone: c.zone}
+	if p.copy != nil {
+		s.copy, s.described, s.codes = p.copy, nil, formatCodes{int16(p.copy.formatCode())}
+	}
+	return s
+}
+
+// deliver sends a part of an answer.
+func (c *conn) deliver(p *portal, e event) error {
+	for _, w := range e.warnings {
+		c.warn(p.text, w)
+	}
+	switch {
+	case e.message != "":
+		c.notice(e.message)
+	case e.columns != nil && p.copy != nil:
+		c.beginCopyOut(p, e.columns)
+	case e.columns != nil && p.describes:
+		if err := c.keepDescription(p.statement, e.columns); err != nil {
+			return err
+		}
+		p.columns = e.columns
+		c.sendDescription(p.statement, e.columns, p.formats)
+	case e.columns != nil:
+		p.columns = e.columns
+	case e.piece.rows > 0:
+		p.sent += e.piece.rows
+		return c.sendEncoded(c.withCopyHeader(p, e.piece).messages)
+	}
+	return c.broken
+}
+
+func (c *conn) completeAnswer(p *portal, stats api.Stats) error {
+	switch {
+	case p.copy != nil:
+		c.endCopyOut(p)
+		return c.complete("COPY "+strconv.FormatInt(p.sent, 10), nil)
+	case p.hasRows():
+		return c.complete("SELECT "+strconv.FormatInt(p.sent, 10), nil)
+	}
+	return c.complete(p.tag(stats.ChangedRows()), nil)
+}
+
+func (c *conn) complete(tag string, err error) error {
+	if err == nil {
+		c.send(&pgproto3.CommandComplete{CommandTag: []byte(tag)})
+	}
+	return err
+}
+
+// feed is a query whose client takes some rows at a time. The query runs in a goroutine of its own, at most one piece ahead, so its
+// memory is bounded. While it waits it is listed, timed and killed as any other, and it ends if no rows are taken for the stall time.
+type feed struct {
+	ctx    context.Context
+	cancel context.CancelCauseFunc
+	run    func()     // nil once the first fetch has started it
+	events chan event // closed when the query has ended
+	err    error      // is set by then
+
+	pending piece // has left the query, and was not asked for yet
+	counted bool  // as suspendedSize
+}
+
+var errPortalClosed = diag.New(diag.Canceled, diag.Span{}, "the portal was closed before its last row")
+
+func (c *conn) newFeed(ctx context.Context, cancel context.CancelCauseFunc, p *portal) *feed {
+	f := &feed{ctx: ctx, cancel: cancel, events: make(chan event)}
+	interrupted, stall := make(chan struct{}), c.stall
+	to := c.sinkOf(p, func(e event) error {
+		e.piece.messages = slices.Clone(e.piece.messages)
+		select {
+		case f.events <- e:
+			return nil
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-interrupted: // the service knows why
+			return context.Canceled
+		case <-time.After(stall):
+			return diag.New(diag.Canceled, diag.Span{}, "no rows were taken from the portal for %s", stall).
+				WithHint("fetch sooner, or start the server with a longer --stall")
+		}
+	})
+	f.run = func() {
+		defer close(f.events)
+		_, f.err = c.answer(ctx, p, to, func() { close(interrupted) })
+	}
+	return f
+}
+
+// fetch sends the next rows of a feed. It looks ahead, so that a portal whose rows have all been sent ends at once.
+func (c *conn) fetch(p *portal, limit int64) error {
+	f := p.feed
+	defer c.running(p, f.cancel)()
+	defer func() { c.seen.Join(consistency.Of(f.ctx).Token()) }()
+	if f.run != nil { // only now, for a query of the catalog may change the settings that running reads
+		go f.run()
+		f.run = nil
+	} else if p.session != nil { // the caller's access may have ended since the rows left the query
+		if err := p.session.StillValid(); err != nil {
+			return err
+		}
+	}
+	for limit = cmp.Or(max(limit, 0), math.MaxInt64); ; {
+		var e event
+		if f.pending.rows == 0 {
+			var more bool
+			if e, more = <-f.events; !more {
+				if c.endFeed(p); f.err != nil {
+					return f.err
+				}
+				return c.completeAnswer(p, api.Stats{})
+			}
+			f.pending = e.piece
+		}
+		if f.pending.rows > 0 && p.sent == limit {
+			return c.suspend(p)
+		}
+		e.piece, f.pending = f.pending.cut(limit - p.sent)
+		if err := c.deliver(p, e); err != nil {
+			return err
+		}
+	}
+}
+
+func (c *conn) suspend(p *portal) error {
+	if !p.feed.counted {
+		if err := c.hold(suspendedSize); err != nil {
+			return err
+		}
+		p.feed.counted, p.size = true, p.size+suspendedSize
+	}
+	c.send(&pgproto3.PortalSuspended{})
+	return nil
+}
+
+// endFeed cancels the query of a portal, if it has one, and waits for its end.
+func (c *conn) endFeed(p *portal) {
+	f := p.feed
+	if f == nil {
+		return
+	}
+	f.cancel(errPortalClosed)
+	for range f.events {
+	}
+	if p.feed = nil; f.counted {
+		c.release(suspendedSize)
+		p.size -= suspendedSize
+	}
+}

@@ -1,0 +1,135 @@
+package pgd
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/pgd/internal/pgcatalog"
+	"github.com/musterdb/muster/cluster/pgd/internal/pglex"
+	"github.com/musterdb/muster/cluster/pgd/internal/pgvalue"
+	"github.com/musterdb/muster/query/lex"
+)
+
+// statement is a text of which it is known who carries it out: the connection, the evaluator of the catalog, or else the service.
+type statement struct {
+	text string // of a COPY TO, that of its query
+	verb string // its first word, in lower case
+
+	command *command
+	show    string // the name of a setting, or all
+	catalog *pgcatalog.Query
+	copy    *copyStatement
+	outline api.Outline
+
+	// These belong to a statement that Parse has prepared.
+	whole      string // as the client sent it
+	paramNames []string
+	paramTypes []pgvalue.OID
+	described  []pgvalue.Column // what the client was last told of its answer
+	counted    bool             // its next execution was counted against the caller's rate when it was parsed
+	size       int64
+}
+
+// refused are PostgreSQL's statements that Muster's parser would misread, and those of Muster that do not fit the protocol.
+var refused = map[string]string{
+	"watch":   "watch over HTTP or Flight SQL, or create a trigger",
+	"listen":  "WATCH SEGMENT over HTTP or Flight SQL tells who enters and leaves a segment",
+	"use":     "connect with the base as the database; in psql, \\connect does",
+	"declare": "answers are streamed without a named cursor: set the driver's fetch size, or use COPY (…) TO STDOUT",
+	"prepare": "let the driver prepare the statement, with $1 for a parameter",
+}
+
+// read finds out what a statement is. Unless thorough is set, a query is left for the service to parse, which may know it by its text.
+func (c *conn) read(text string, thorough bool) (_ *statement, err error) {
+	s := pglex.New(text)
+	st := &statement{text: text, verb: s.Token.Text}
+	if s.Token.Kind != pglex.Word {
+		st.verb = ""
+	}
+	switch parse := commands[st.verb]; {
+	case refused[st.verb] != "":
+		return nil, unsupported("%s is not supported over PostgreSQL's protocol", strings.ToUpper(st.verb)).WithHint("%s", refused[st.verb])
+	case parse != nil:
+		st.command, err = readCommand(s, parse)
+		return st, err
+	case st.verb == "show":
+		if st.show = c.settingShown(s); st.show != "" {
+			return st, nil
+		}
+	case st.verb == "copy":
+		if st.copy, err = readCopy(text); err != nil {
+			return nil, err
+		} else if st.copy != nil {
+			return c.readCopied(st, thorough)
+		}
+	case (st.verb == "select" || st.verb == "with" || st.verb == "values" || s.Token.Is("(")) && len(text) <= lex.MaxStatement && pgcatalog.Claims(text):
+		st.catalog, err = pgcatalog.Parse(text)
+		return st, err
+	}
+	if st.outline.Rows = true; thorough || st.verb != "select" && st.verb != "count" {
+		st.outline, err = c.service.Outline(text)
+	}
+	return st, err
+}
+
+// readCopied gives a COPY TO what its query needs to run.
+func (c *conn) readCopied(st *statement, thorough bool) (*statement, error) {
+	if st.copy.in {
+		return st, nil
+	}
+	errNoRows := invalid("COPY takes a statement that answers rows")
+	if pglex.New(st.copy.query).Token.Is("copy") {
+		return nil, errNoRows
+	}
+	query, err := c.read(st.copy.query, thorough)
+	if err != nil {
+		return nil, err
+	}
+	if !query.hasRows() || query.changes() {
+		return nil, errNoRows
+	}
+	query.copy = st.copy
+	return query, nil
+}
+
+// ofService says whether the service carries out the statement.
+func (st *statement) ofService() bool {
+	return st.isRequest() && st.catalog == nil && !st.copiesIn()
+}
+
+// isRequest says whether the statement needs the caller's session, and counts against its rate.
+func (st *statement) isRequest() bool { return st.text != "" && st.command == nil && st.show == "" }
+
+func (st *statement) copiesIn() bool { return st.copy != nil && st.copy.in }
+
+func (st *statement) changes() bool { return st.copiesIn() || st.ofService() && !st.outline.Rows }
+
+// hasRows says whether the client gets rows. A new secret is one, as a notice is easily lost.
+func (st *statement) hasRows() bool {
+	return st.copy == nil && (st.show != "" || st.catalog != nil || st.outline.Rows || st.outline.Secret)
+}
+
+// admit returns the session in which a statement is to run, and counts it against the caller's rate. It is nil for one that is no request.
+func (c *conn) admit(st *statement) (*api.Session, error) {
+	if !st.isRequest() {
+		return nil, nil
+	}
+	counted := st.counted
+	st.counted = false
+	return c.identify(!counted)
+}
+
+// tag returns what CommandComplete says of a statement that answers no rows. Drivers find a count only behind PostgreSQL's own verbs.
+func (st *statement) tag(changed int64) string {
+	count := strconv.FormatInt(changed, 10)
+	switch st.verb {
+	case "track":
+		return "INSERT 0 " + count
+	case "update", "upsert", "merge":
+		return "UPDATE " + count
+	case "delete":
+		return "DELETE " + count
+	}
+	return strings.ToUpper(st.verb)
+}

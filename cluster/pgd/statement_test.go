@@ -1,0 +1,173 @@
+package pgd
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/musterdb/muster/cluster/internal/telemetry"
+)
+
+func TestSimpleQueries(t *testing.T) {
+	s := newServer(t, Config{})
+	s.connect().script(
+		"-- ping", "EmptyQueryResponse Z:I",
+		"SELECT age, ltv, born, tags, NULL FROM contacts WHERE id = 'a';", `<age:20,ltv:1700,born:1082,tags:1009,NULL:25> ["31" "19.99" "1990-05-01" "{x,\"y z\"}" ""] SELECT 1 Z:I`,
+		`COUNT note = E'tab\there'; SELECT id FROM segments.old`, `<count:20> ["1"] SELECT 1 <id:25> ["b"] SELECT 1 Z:I`,
+		"SELECT 'ż'; COUNT agee > 1", "… ERROR:42704@19… Z:I",
+		"UPSERT CONTACT 'c'; COUNT (", "ERROR:42601… Z:I", "COUNT", `… ["2"] …`,
+		"UPSERT CONTACT 'c'; COUNT agee > 1", "NOTICE(1 contact created) UPDATE 1 ERROR:42704…1 write before this took effect.) Z:I",
+		"SELECT age / 10 FROM contacts WHERE id = 'a'", `WARNING(an INT divided by an INT keeps its decimals…["3.100000"] …`,
+		"SELECT floor(age / 10), ltv / 10 FROM contacts WHERE id = 'a'", "<…",
+		"CREATE TOKEN app", `<message:25> ["…mst_…"] SELECT 1 Z:I`,
+		"WATCH SEGMENT old", "ERROR:0A000… Z:I",
+		"SHOW BASES", `… ["shop" …`,
+	)
+	for request, count := range s.svc.Traffic().Requests.All() {
+		if request == (telemetry.Request{Protocol: "postgres", Route: "Query", Status: "42704"}) && count == 2 {
+			return
+		}
+	}
+	t.Error("the failed queries are not counted")
+}
+
+func TestTransactions(t *testing.T) {
+	newServer(t, Config{}).connect().script(
+		"BEGIN; COUNT; ROLLBACK", "… ROLLBACK Z:I",
+		"BEGIN; UPSERT CONTACT 'c'", "BEGIN … WARNING(Muster has no transactions… UPDATE 1 Z:T",
+		"SAVEPOINT s; ROLLBACK TO s; RELEASE s", "SAVEPOINT ROLLBACK RELEASE Z:T",
+		"ROLLBACK", "ERROR:0A000@0(nothing was rolled back… Z:I",
+		"BEGIN; SAVEPOINT s; UPSERT CONTACT 'c'; ROLLBACK TO SAVEPOINT s", "… ERROR:0A000… Z:E",
+		"UPSERT CONTACT 'd'", "ERROR:25P02… Z:E",
+		"COMMIT", "ERROR:0A000… Z:I",
+		"BEGIN ISOLATION LEVEL SERIALIZABLE, READ ONLY; UPSERT CONTACT 'd'", "WARNING(the isolation level stays…) BEGIN ERROR:25006… Z:E",
+		"COMMIT; SET SESSION CHARACTERISTICS AS TRANSACTION READ ONLY", "ROLLBACK SET default_transaction_read_only=on Z:I",
+		"COPY contacts FROM STDIN", "ERROR:25006… Z:I",
+		"RESET ALL; COUNT", `… ["3"] … default_transaction_read_only=off Z:I`,
+		"COMMIT AND CHAIN", "ERROR:42601@8… Z:I",
+	)
+}
+
+func TestSettings(t *testing.T) {
+	s := newServer(t, Config{})
+	s.connect().script(
+		"SET application_name = 'a'", "SET application_name=a Z:I",
+		"BEGIN; SET application_name TO b; ROLLBACK; SHOW application_name", `… ["a"] SELECT 1 Z:I`,
+		"BEGIN; SET LOCAL application_name = b; SHOW application_name; COMMIT; SHOW application_name", `… ["b"] … ["a"] SELECT 1 Z:I`,
+		"SELECT set_config('application_name', 'c', false)", "… application_name=c Z:I",
+		"SET TIME ZONE 'Europe/Warsaw'", "SET Z:I", "SET TIME ZONE 'UTC'", "ERROR:0A000…", "SELECT set_config('TimeZone', 'UTC', true)", "ERROR:0A000…",
+		"SET ROLE admin", "ERROR:0A000…", "SET SESSION AUTHORIZATION bob", "ERROR:0A000…", "SET app.tenant = 7", "ERROR:42704…",
+		"SET standard_conforming_strings = off", "ERROR:0A000…", "SET DateStyle = German", "ERROR:0A000…",
+		"SET search_path = segments, public", "WARNING(…) SET Z:I",
+		"SET client_min_messages = warning; UPSERT CONTACT 'c'", "SET UPDATE 1 Z:I",
+		"SET muster.consistency = 'soon'", "ERROR:22023…", "SET muster.consistency = 'bounded 5s'; COUNT", `… ["3"] …`,
+		"SELECT current_setting('muster.session') <> ''", `… ["t"] …`,
+		"SELECT pg_advisory_unlock_all(); CLOSE ALL; UNLISTEN *; RESET ALL", "… CLOSE CURSOR ALL UNLISTEN RESET application_name= Z:I",
+		"SET statement_timeout = 1; "+endless, "SET ERROR:57014@0(the statement took longer than its statement_timeout… Z:I",
+	)
+}
+
+// endless takes as many steps as the catalog allows, which is seconds.
+const endless = "SELECT count(*) FROM generate_series(1, 10000) a, generate_series(1, 10000) b WHERE a + b < 0"
+
+func TestExtendedQueries(t *testing.T) {
+	s := newServer(t, Config{})
+	c := s.connect()
+	execute := func(want string, formats []int16, values ...string) {
+		t.Helper()
+		bind := &pgproto3.Bind{PreparedStatement: "s", ResultFormatCodes: formats}
+		for _, v := range values {
+			bind.Parameters = append(bind.Parameters, []byte(v))
+		}
+		c.expect(want, bind, &pgproto3.Execute{}, flushAll)
+	}
+	prepare := func(want, text string, types ...uint32) {
+		t.Helper()
+		c.expect(want, &pgproto3.Close{ObjectType: 'S', Name: "s"}, &pgproto3.Parse{Name: "s", Query: text, ParameterOIDs: types}, &pgproto3.Describe{ObjectType: 'S', Name: "s"}, flushAll)
+	}
+	prepare("$[1016 25 1082 23] <id:25> Z:I", "SELECT id FROM contacts WHERE age = ANY($1) AND born < $3 AND age > $4::int")
+	execute(`["a"] SELECT 1 Z:I`, nil, "{31,7}", "", "2020-01-01 +00", "1")
+	execute("ERROR:22P02@0(the parameter $1 has an element that is not a whole number… Z:I", nil, "{x}", "", "2020-01-01", "1")
+	execute("ERROR:08P01… Z:I", nil, "{31}")
+	c.expect("ERROR:42P05… Z:I", &pgproto3.Parse{Name: "s"}, &pgproto3.Parse{Name: "skipped"}, flushAll)
+	c.expect("ERROR:26000… Z:I", &pgproto3.Bind{PreparedStatement: "skipped"}, flushAll)
+	prepare("ERROR:42601@8… Z:I", "COUNT; COUNT")
+
+	prepare("$[25 20] NoData Z:I", "UPSERT CONTACT $1 SET age = $2")
+	execute("NOTICE(1 contact created) UPDATE 1 Z:I", nil, "c", "50")
+	c.expect("… UPDATE 1 ERROR:22023… Z:I", &pgproto3.Bind{PreparedStatement: "s", Parameters: [][]byte{[]byte("c"), nil}}, &pgproto3.Execute{}, &pgproto3.Execute{}, flushAll)
+
+	// The client reads the rows by the types that it was told, whatever the values of the parameters make of them.
+	prepare("$[1700] <x:1700> Z:I", "SELECT ltv * 0 + $1 AS x FROM contacts WHERE id = 'a'")
+	execute(`["\x00\x01\x00\x00\x00\x00\x00\x02\x00\a"] SELECT 1 Z:I`, []int16{1}, "7")
+	prepare("… Z:I", "SELECT * FROM contacts LIMIT 0")
+	s.local("CREATE ATTRIBUTE zip TEXT")
+	execute("ERROR:0A000@0(cached plan must not change result type|) Z:I", nil)
+	for _, between := range []pgproto3.FrontendMessage{&pgproto3.Flush{}, &pgproto3.Execute{}} {
+		c.expect("<…zip:25> SELECT 0 …Z:I", &pgproto3.Bind{PreparedStatement: "s"}, &pgproto3.Describe{ObjectType: 'P'}, between, &pgproto3.Execute{}, flushAll)
+	}
+}
+
+// loadMany adds contacts until an answer has several pieces.
+func loadMany(c *client) {
+	var rows strings.Builder
+	for i := range 30_000 {
+		fmt.Fprintln(&rows, i)
+	}
+	c.script("COPY contacts (id) FROM STDIN", "CopyInResponse")
+	c.expect("COPY 30000 Z:I", &pgproto3.CopyData{Data: []byte(rows.String())}, &pgproto3.CopyDone{})
+}
+
+func TestPortals(t *testing.T) {
+	s := newServer(t, Config{})
+	c := s.connect()
+	loadMany(c)
+	open := func(name string) {
+		t.Helper()
+		c.expect(`["a"] ["b"] PortalSuspended Z:T`, &pgproto3.Parse{Query: "SELECT id FROM contacts"}, &pgproto3.Bind{DestinationPortal: name}, &pgproto3.Execute{Portal: name, MaxRows: 2}, flushAll)
+	}
+	c.expect(`["30002"] SELECT 1 Z:I`, &pgproto3.Parse{Query: "COUNT"}, &pgproto3.Bind{}, &pgproto3.Execute{MaxRows: 1}, flushAll)
+
+	c.script("BEGIN", "BEGIN Z:T")
+	open("p")
+	s.awaitQueries(1) // it has not run to its end, so its rows are not in memory
+	c.script("COUNT age = 31", `… ["1"] SELECT 1 Z:T`)
+	c.expect(`["0"] … ["19999"] PortalSuspended Z:T`, &pgproto3.Execute{Portal: "p", MaxRows: 20_000}, flushAll)
+	c.expect(`["20000"] … ["29999"] SELECT 10000 SELECT 0 Z:T`, &pgproto3.Execute{Portal: "p"}, &pgproto3.Execute{Portal: "p"}, flushAll)
+
+	open("killed")
+	s.local("KILL " + s.awaitQueries(1)[0])
+	s.awaitQueries(0)
+	c.expect("… ERROR:57014@0(killed by KILL… Z:E", &pgproto3.Execute{Portal: "killed"}, flushAll)
+
+	c.script("ROLLBACK; BEGIN", "ROLLBACK BEGIN Z:T")
+	open("p")
+	c.script("COMMIT", "COMMIT Z:I")
+	s.awaitQueries(0)
+	c.expect("ERROR:34000… Z:I", &pgproto3.Execute{Portal: "p"}, flushAll)
+
+	c.script("BEGIN", "BEGIN Z:T")
+	open("left")
+	c.conn.Close()
+	s.awaitQueries(0)
+}
+
+func TestCancel(t *testing.T) {
+	s := newServer(t, Config{})
+	c := s.connect()
+	cancel := func(secret []byte) {
+		s.dial().expect("closed", &pgproto3.CancelRequest{ProcessID: c.key.ProcessID, SecretKey: secret})
+	}
+	row := []pgproto3.FrontendMessage{&pgproto3.CopyData{Data: []byte("c\n")}, &pgproto3.CopyDone{}}
+	c.script("COPY contacts (id) FROM STDIN", "CopyInResponse")
+	cancel([]byte{^c.key.SecretKey[0], 0, 0, 0})
+	c.expect("COPY 1 Z:I", row...)
+
+	cancel(c.key.SecretKey) // nothing runs
+	c.script("COPY contacts (id) FROM STDIN", "CopyInResponse")
+	cancel(c.key.SecretKey)
+	c.expect("ERROR:57014… Z:I", row...)
+	c.script("COUNT", `… ["3"] …`)
+}

@@ -1,0 +1,128 @@
+package pgd
+
+import (
+	"slices"
+
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+)
+
+// transaction is what a client takes for one: the statements from BEGIN on, or else those up to a Sync. Each statement takes effect at once.
+// What can be kept of PostgreSQL's behaviour is: an error stops all that follows, and settings go back. A write cannot, and to ask for
+// that is an error.
+type transaction struct {
+	open, failed bool
+	writes       int
+	savepoints   []savepoint // the first is BEGIN
+}
+
+type savepoint struct {
+	name   string
+	writes int
+	layers
+}
+
+const maxSavepoints = 100
+
+var (
+	errFailedTransaction = stateError{invalid("a statement of the transaction has failed, so no more are run").WithHint("send ROLLBACK"), stateFailedTransaction}
+	errReadOnly          = stateError{invalid("the statement changes something, and the transaction is read-only"), stateReadOnly}
+	errNoTransaction     = stateError{invalid("a savepoint needs a transaction").WithHint("send BEGIN first"), stateNoTransaction}
+)
+
+func (t *transaction) status() byte {
+	switch {
+	case t.failed:
+		return 'E'
+	case t.open:
+		return 'T'
+	}
+	return 'I'
+}
+
+// wrote notes a statement that has changed something, or may have.
+func (c *conn) wrote() {
+	if c.tx.writes++; c.tx.open && c.tx.writes == 1 {
+		c.warn("", diag.Warning{Msg: "Muster has no transactions: each write takes effect at once, and stays without COMMIT"})
+	}
+}
+
+func (c *conn) begin() {
+	if c.tx.open {
+		c.warn("", diag.Warning{Msg: "a transaction has begun already"})
+		return
+	}
+	c.tx.open, c.tx.savepoints = true, []savepoint{{layers: c.layers}}
+}
+
+func (c *conn) commit() (tag string, _ error) {
+	if c.tx.failed {
+		return c.rollBack()
+	}
+	c.endTransaction()
+	return "COMMIT", nil
+}
+
+func (c *conn) rollBack() (tag string, _ error) {
+	if c.tx.open {
+		c.layers = c.tx.savepoints[0].layers
+	}
+	writes := c.tx.writes
+	c.endTransaction()
+	return "ROLLBACK", cannotUndo(writes)
+}
+
+func cannotUndo(writes int) error {
+	if writes == 0 {
+		return nil
+	}
+	return unsupported("nothing was rolled back: Muster has no transactions, and %s took effect", phrase.Counted(uint64(writes), "write")).
+		WithHint("undo it with statements of your own; turn on the driver's autocommit")
+}
+
+func (c *conn) endTransaction() {
+	c.closePortals()
+	c.tx, c.settings = transaction{}, c.lasting
+}
+
+func (c *conn) setSavepoint(name string) error {
+	if !c.tx.open {
+		return errNoTransaction
+	}
+	if len(c.tx.savepoints) > maxSavepoints || len(name) > maxSettingBytes {
+		return diag.New(diag.Limit, diag.Span{}, "a transaction has at most %d savepoints, with names of at most %d bytes", maxSavepoints, maxSettingBytes)
+	}
+	c.tx.savepoints = append(c.tx.savepoints, savepoint{name, c.tx.writes, c.layers})
+	return nil
+}
+
+// cutSavepoints forgets the savepoints behind the newest of a name, which is then the last.
+func (c *conn) cutSavepoints(name string) error {
+	if !c.tx.open {
+		return errNoTransaction
+	}
+	for i, point := range slices.Backward(c.tx.savepoints) {
+		if point.name == name && i > 0 {
+			c.tx.savepoints = c.tx.savepoints[:i+1]
+			return nil
+		}
+	}
+	return stateError{invalid("there is no savepoint %s", phrase.Short(name)), stateNoSavepoint}
+}
+
+func (c *conn) releaseSavepoint(name string) error {
+	err := c.cutSavepoints(name)
+	if err == nil {
+		c.tx.savepoints = c.tx.savepoints[:len(c.tx.savepoints)-1]
+	}
+	return err
+}
+
+func (c *conn) rollBackTo(name string) error {
+	if err := c.cutSavepoints(name); err != nil {
+		return err
+	}
+	point := c.tx.savepoints[len(c.tx.savepoints)-1]
+	c.layers, c.tx.failed = point.layers, false
+	return cannotUndo(c.tx.writes - point.writes)
+}
