@@ -28,7 +28,7 @@ func (c *Config) FlightScheme() string {
 func newFlight(cfg *Config, httpPort *listener.Listener) *flightFrontend {
 	f := &flightFrontend{port: httpPort, ownPort: cfg.Flight != nil, Server: flightd.New(flightd.Config{
 		Version: cfg.Version, Stall: cfg.Stall, Slow: cfg.Slow, CurrentSlow: cfg.CurrentSlow, Proxies: cfg.Proxies, Logger: cfg.Logger,
-		Exposed: cfg.Certificate != nil || cfg.Remote || len(cfg.Proxies) > 0,
+		Exposed: cfg.exposed(),
 	})}
 	if f.ownPort {
 		speaks := "This port of Muster speaks Arrow Flight SQL. Use an ADBC or JDBC driver with " + cfg.FlightScheme() + ", or the port of --http for HTTP"

@@ -42,6 +42,7 @@ func newHTTP(cfg *Config) *httpFrontend {
 	}
 	f.port = listener.Guard(cfg.HTTP, listener.Config{
 		TLS: cfg.tlsFor("h2", "http/1.1"), Plain: listener.HTTP1, MaxConnections: cfg.MaxConnections, Speaks: speaks, GRPC: cfg.sharesPort(),
+		Postgres: cfg.postgresSharesPort(),
 	})
 	f.cfg.Connections = f.port.Stats
 	f.url, f.gate = scheme+cfg.HTTP.Addr().String(), httpd.NewGate(f.cfg)

@@ -34,6 +34,10 @@ type Config struct {
 	Flight net.Listener
 	// NoFlight keeps Flight SQL off the socket of HTTP.
 	NoFlight bool
+	// Postgres is a socket for PostgreSQL's protocol alone. Without one that shares the socket of HTTP too.
+	Postgres net.Listener
+	// NoPostgres keeps PostgreSQL's protocol off the socket of HTTP.
+	NoPostgres bool
 	// AnswerEarly has clients told that the server recovers. Without it their connections wait for Open.
 	AnswerEarly bool
 	// AdminToken may initialise a node that waits for a cluster, where a login is required. That needs AnswerEarly.
@@ -93,6 +97,9 @@ func Start(cfg Config) (_ *Server, err error) {
 	s.frontends = []frontend{s.http}
 	if cfg.Flight != nil || cfg.sharesPort() {
 		s.frontends = append(s.frontends, newFlight(&cfg, s.http.port))
+	}
+	if cfg.Postgres != nil || cfg.postgresSharesPort() {
+		s.frontends = append(s.frontends, newPostgres(&cfg, s.http.port))
 	}
 	s.failed = make(chan error, len(s.frontends))
 	if cfg.AnswerEarly { // before the node, whose recovery may take minutes
@@ -179,6 +186,9 @@ func (s *Server) stopFrontends(grace time.Duration) (err error) {
 	}
 	return err
 }
+
+// exposed says whether other machines may reach the ports.
+func (c *Config) exposed() bool { return c.Certificate != nil || c.Remote || len(c.Proxies) > 0 }
 
 // tlsFor returns the configuration of a port that speaks these protocols, by their ALPN names; nil without TLS.
 func (c *Config) tlsFor(protocols ...string) *tls.Config {

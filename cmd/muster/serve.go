@@ -46,6 +46,7 @@ type serveCmd struct {
 	Door     httpFlags     `embed:""`
 	Cluster  clusterFlags  `embed:""`
 	Flight   flightFlags   `embed:""`
+	Postgres postgresFlags `embed:""`
 	Backups  backupFlags   `embed:""`
 	Triggers triggerFlags  `embed:""`
 	Audit    auditFlags    `embed:""`
@@ -137,7 +138,7 @@ func (c *serveCmd) serve(ctx context.Context, s *serving) (err error) {
 func (c *serveCmd) start(ctx context.Context, s *serving) (*server.Server, error) {
 	for _, step := range []func(context.Context, *serving) error{c.checkData, c.openSecurity, c.configureServer, c.openSockets, c.configureNode} {
 		if err := step(ctx, s); err != nil {
-			for _, socket := range []net.Listener{s.cfg.HTTP, s.cfg.Flight} {
+			for _, socket := range []net.Listener{s.cfg.HTTP, s.cfg.Flight, s.cfg.Postgres} {
 				if socket != nil {
 					socket.Close()
 				}
@@ -171,7 +172,7 @@ func (c *serveCmd) checkData(context.Context, *serving) error {
 
 // openSecurity decides about TLS and login before any socket is open. It must get the address of every door for clients.
 func (c *serveCmd) openSecurity(_ context.Context, s *serving) (err error) {
-	s.security, err = c.Security.open(s.logger, c.HTTP, c.Flight.address())
+	s.security, err = c.Security.open(s.logger, c.HTTP, c.Flight.address(), c.Postgres.address())
 	return err
 }
 
@@ -181,7 +182,7 @@ func (c *serveCmd) configureServer(_ context.Context, s *serving) error {
 		Service: api.Config{Logger: s.logger, LogLevel: &s.adjustable.level, RequireLogin: s.security.login},
 		Version: version, Revision: revision(), Logger: s.logger, Stall: c.Stall, CurrentSlow: s.adjustable.currentSlow, AnswerEarly: true, NoFlight: c.Flight.Flight == "off",
 		Certificate: s.security.server, Remote: s.security.remote, Hosts: c.Security.Hosts, Origins: c.Security.CORS,
-		Proxies: c.Door.Proxies, MaxConnections: int(c.Door.MaxConnections),
+		Proxies: c.Door.Proxies, MaxConnections: int(c.Door.MaxConnections), NoPostgres: c.Postgres.Postgres == "off",
 	}
 	if c.Data != "" {
 		s.cfg.Service.AuditDir, s.cfg.Service.AuditRetention = filepath.Join(c.Data, auditFolder), c.Audit.retention()
@@ -191,13 +192,22 @@ func (c *serveCmd) configureServer(_ context.Context, s *serving) error {
 
 // openSockets opens the ports for clients.
 func (c *serveCmd) openSockets(_ context.Context, s *serving) (err error) {
-	if s.cfg.HTTP, err = listenOn("--http", c.HTTP); err != nil || c.Flight.address() == "" {
+	if s.cfg.HTTP, err = listenOn("--http", c.HTTP); err != nil {
 		return err
 	}
-	if s.cfg.Flight, err = listenOn("--flight", c.Flight.address()); err == nil {
+	if address := c.Flight.address(); address != "" {
+		if s.cfg.Flight, err = listenOn("--flight", address); err != nil {
+			return err
+		}
 		announce(s.io, "Flight SQL is at %s%s", s.cfg.FlightScheme(), s.cfg.Flight.Addr())
 	}
-	return err
+	if address := c.Postgres.address(); address != "" {
+		if s.cfg.Postgres, err = listenOn("--postgres", address); err != nil {
+			return err
+		}
+		announce(s.io, "PostgreSQL's protocol is at postgresql://%s", s.cfg.Postgres.Addr())
+	}
+	return nil
 }
 
 // configureNode describes the node, and opens its port for peers.
