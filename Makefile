@@ -154,7 +154,7 @@ fuzz:             ## every fuzz target for FUZZTIME, then random bases against t
 	@bash .ci/fuzz "$(FUZZTIME)"
 
 .PHONY: matrix
-matrix:           ## every combination of roles × every request of docs/reference/access.md × HTTP and Flight SQL
+matrix:           ## every combination of roles × every request of docs/reference/access.md × each protocol
 	MUSTER_MATRIX=all $(GO) test -count=1 -v -run 'TestMatrix$$' ./cluster/flightd
 
 .PHONY: fuzz-doors bench-flood
@@ -232,9 +232,10 @@ test-clients:     ## the clients for Python, TypeScript and Go: linters, cases a
 clients: build    ## installs real drivers, runs them against a server with TLS and login, and follows the page for developers; needs Python 3.11
 	python3 -B bench/clients/table.py
 	python3 -B bench/clients/page.py
+	python3 -B bench/clients/postgres.py
 	python3 -B bench/clients/tracking.py
 
-bench-doors: build ## TLS and Flight SQL beside plain HTTP and COPY, and latency beside stalled clients; two minutes, less with ARGS="-rounds 1"
+bench-doors: build ## TLS, Flight SQL and PostgreSQL's protocol beside plain HTTP and COPY, and latency beside stalled clients; two minutes, less with ARGS="-rounds 1"
 	$(GO) run ./bench/doors $(ARGS)
 	python3 -B bench/clients/export.py
 

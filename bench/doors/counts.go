@@ -60,18 +60,21 @@ func (r *run) inShortTurns() *run {
 	return &short
 }
 
-func (r *run) counts() error {
-	rate := func(connect dialer) func() (float64, error) {
-		return func() (float64, error) {
-			all, err := open(8, connect)
-			if err != nil {
-				return 0, err
-			}
-			defer all.close()
-			rate, _, err := all.count(r.turn)
-			return rate, err
+// countsOf8 returns a measure of the counts a second of 8 clients.
+func (r *run) countsOf8(connect dialer) func() (float64, error) {
+	return func() (float64, error) {
+		all, err := open(8, connect)
+		if err != nil {
+			return 0, err
 		}
+		defer all.close()
+		rate, _, err := all.count(r.turn)
+		return rate, err
 	}
+}
+
+func (r *run) counts() error {
+	rate := r.countsOf8
 	return r.compare("counts/s of 8 clients", side{"plain HTTP", rate(r.plain.overHTTP)},
 		side{"HTTP with TLS and token", rate(r.secure.overHTTP)}, side{"Flight with TLS and token", rate(r.secure.overFlight)})
 }

@@ -28,7 +28,7 @@ func main() {
 	flag.IntVar(&r.events, "events", 3_000_000, "events to load; there is a contact for every five")
 	flag.IntVar(&r.rounds, "rounds", 5, "turns of each side; counts and exports take seven times as many, of a third of the length")
 	flag.DurationVar(&r.turn, "turn", 600*time.Millisecond, "length of a turn")
-	only := flag.String("only", "counts,export,connections,stalls,tracking", "what to measure after the ingest")
+	only := flag.String("only", "counts,export,postgres,connections,stalls,tracking", "what to measure after the ingest")
 	flag.Parse()
 	if err := r.all(*only); err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -49,7 +49,7 @@ func (r *run) all(only string) (err error) {
 	for _, part := range []struct {
 		name    string
 		measure func() error
-	}{{"", r.ingest}, {"counts", r.inShortTurns().counts}, {"export", r.inShortTurns().export}, {"stalls", r.stalls}, {"connections", r.connections},
+	}{{"", r.ingest}, {"counts", r.inShortTurns().counts}, {"export", r.inShortTurns().export}, {"postgres", r.postgres}, {"stalls", r.stalls}, {"connections", r.connections},
 		{"tracking", r.tracking}} {
 		if !strings.Contains(only, part.name) {
 			continue

@@ -1,0 +1,244 @@
+"""Runs PostgreSQL's real clients against Muster, with TLS and login, and against a real PostgreSQL with the same data.
+
+A client is a program that finds its server in libpq's variables, and prints one line "check: what it saw" for each check. The lines
+must be equal on both servers, but for the checks of ONLY_MUSTER. Arguments choose clients by a word of their names.
+"""
+
+import csv
+import io
+import os
+import re
+import secrets
+import shutil
+import socket
+import subprocess
+import sys
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from functools import cache, partial
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from harness import CACHE, HERE, Skipped, install, serve, tool
+
+CLIENTS = HERE / "pg"
+OLDEST_JDBC, NEWEST_JDBC = "42.2.29", "42.7.15"
+NODE_POSTGRES = "pg@8.23.1"
+TIMEOUT = 900  # seconds for one client; Superset takes minutes to set itself up
+CONTACTS = 500
+Settings = dict[str, str]
+
+# What PostgreSQL does otherwise, or cannot be asked.
+ONLY_MUSTER = {
+    "own language": r"^250$",
+    "rollback": r"nothing was rolled back",
+    "division": r"keeps its decimals",
+    "other zone": r"time zone Europe/Warsaw",
+    "wrong password": r"are wrong",
+    "without tls": r"requires TLS",
+}
+
+MUSTER_SCHEMA = [
+    "CREATE BASE shop WITH (timezone = 'Europe/Warsaw')",
+    *(f"CREATE ATTRIBUTE {column}" for column in ["country TEXT", "age INT", "ltv DECIMAL(2)", "score FLOAT", "vip BOOL", "born DATE", "tags SET"]),
+    "CREATE ATTRIBUTE note TEXT",
+    "CREATE EVENT purchase (amount DECIMAL(2), category TEXT)",
+    "CREATE EVENT visit (pages INT, page TEXT)",
+    "CREATE SEGMENT big AS ltv > 500",
+]
+POSTGRES_SCHEMA = """
+    CREATE TABLE contacts (
+        id text, created_at timestamptz, country text, age int8, ltv numeric(38, 2), score float8, vip bool, born date, tags text[], note text);
+    CREATE TABLE purchase (contact text, time timestamptz, amount numeric(38, 2), category text);
+    CREATE TABLE visit (contact text, time timestamptz, pages int8, page text);
+    CREATE SCHEMA segments;
+    CREATE VIEW segments.big AS SELECT * FROM contacts WHERE ltv > 500;
+    ALTER DATABASE shop SET timezone = 'Europe/Warsaw';"""
+
+
+def tables() -> dict[str, str]:
+    """Returns the rows of each table as CSV."""
+    notes = ['say "hi", Zoë', "back\\slash\ttab", "two\nlines", "Total", "'7", None]
+    contacts: list[list[object]] = [["id", "created_at", "country", "age", "ltv", "score", "vip", "born", "tags", "note"]]
+    purchases: list[list[object]] = [["contact", "time", "amount", "category"]]
+    for i in range(CONTACTS):
+        contacts.append([
+            f"c{i:03}", f"2025-{i % 12 + 1:02}-02 03:04:05.25+00", ["PL", "DE", "FR"][i % 3], 18 + i % 60, f"{i * 7 % 1000 - 3}.{i % 100:02}",
+            [0.1, -2.5e-7, 1e20][i % 3], i % 2 == 0, f"19{50 + i % 50}-05-01", ['{a,"b c"}', "{x}"][i % 2], notes[i % 6],
+        ])
+        if i % 2 == 0:
+            purchases.append([f"c{i:03}", f"2025-06-{i % 28 + 1:02} 23:30:00+00", f"{i}.50", ["hats", "shoes"][i // 2 % 2]])
+    texts = {}
+    for name, rows in ("contacts", contacts), ("purchase", purchases):
+        csv.writer(text := io.StringIO(), lineterminator="\n").writerows(rows)
+        texts[name] = text.getvalue()
+    return texts
+
+
+def environment(settings: Settings) -> Settings:
+    return {name: value for name, value in os.environ.items() if not name.startswith("PG")} | settings
+
+
+def run(settings: Settings, *command: str) -> str:
+    done = subprocess.run(command, env=environment(settings), cwd=CLIENTS, capture_output=True, text=True, timeout=TIMEOUT)
+    if done.returncode != 0:
+        print(done.stderr[-3000:], file=sys.stderr)
+    return done.stdout
+
+
+def psql(settings: Settings, *commands: str, rows: str = "", check: bool = False) -> str:
+    line = [tool("psql"), "-XAtq", *(word for command in commands for word in ("-c", command))]
+    done = subprocess.run(line, env=environment(settings), input=rows, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    if check and done.returncode != 0:
+        raise RuntimeError(done.stdout)
+    return done.stdout.strip().replace("\n", "¶")
+
+
+def load(settings: Settings) -> None:
+    for name, rows in tables().items():
+        psql(settings, f"\\copy {name} FROM pstdin CSV HEADER", rows=rows, check=True)
+
+
+@contextmanager
+def muster() -> Iterator[Settings]:
+    with serve() as server:
+        password = secrets.token_hex(12)
+        for statement in [*MUSTER_SCHEMA, f"CREATE USER ann PASSWORD '{password}' ROLES export, ingest, erase ON shop"]:
+            server.ask(statement)
+        settings = {
+            "PGHOST": "127.0.0.1", "PGPORT": server.url.rpartition(":")[2], "PGDATABASE": "shop", "PGUSER": "ann", "PGPASSWORD": password,
+            "PGSSLMODE": "verify-full", "PGSSLROOTCERT": server.ca, "IS_MUSTER": "1",
+        }
+        load(settings)
+        yield settings
+
+
+@contextmanager
+def postgresql() -> Iterator[Settings]:
+    programs = Path(subprocess.run([tool("pg_config"), "--bindir"], capture_output=True, text=True, check=True).stdout.strip())
+    if not (programs / "initdb").exists():
+        raise Skipped(f"{programs} has no server of PostgreSQL")
+    user = "nobody" if os.geteuid() == 0 else None  # it refuses to run as root
+    with TemporaryDirectory(prefix="muster-postgresql-") as folder, socket.create_server(("127.0.0.1", 0)) as free:
+        settings = {
+            "PGHOST": "127.0.0.1", "PGPORT": str(free.getsockname()[1]), "PGDATABASE": "shop", "PGUSER": "ann", "PGPASSWORD": secrets.token_hex(12),
+            "PGSSLMODE": "disable",
+        }
+        free.close()
+        Path(folder, "password").write_text(settings["PGPASSWORD"])
+        if user:
+            shutil.chown(folder, user)
+        initdb = [str(programs / "initdb"), "-D", "data", "-U", "ann", "--pwfile", "password", "-A", "scram-sha-256", "-E", "UTF8", "--no-locale", "--no-sync"]
+        subprocess.run(initdb, cwd=folder, user=user, check=True, stdout=subprocess.DEVNULL)
+        command = [str(programs / "postgres"), "-D", "data", "-h", "127.0.0.1", "-p", settings["PGPORT"], "-k", folder, "-F"]
+        with subprocess.Popen(command, cwd=folder, user=user, stderr=subprocess.DEVNULL) as process:
+            try:
+                while psql(settings | {"PGDATABASE": "postgres"}, "CREATE DATABASE shop") and process.poll() is None:
+                    time.sleep(0.2)
+                psql(settings, POSTGRES_SCHEMA, check=True)
+                load(settings)
+                yield settings
+            finally:
+                process.terminate()
+
+
+def check_psql(settings: Settings) -> str:
+    every_type = "SELECT * FROM contacts ORDER BY id LIMIT 6"
+    checks = {
+        "rows": psql(settings, every_type),
+        "tables": psql(settings, r"\d", r"\dt", r"\dv segments.*"),
+        "schemas": re.sub(r"\|\w+", "", psql(settings, r"\dn")),
+        "columns": psql(settings, r"\d contacts", r"\d segments.big"),
+        "nothing": psql(settings, r"\di", r"\df", r"\ds"),
+        "databases": psql(settings, r"\l shop").split("|")[0],
+        "copy out": psql(settings, f"COPY ({every_type}) TO STDOUT", f"\\copy ({every_type}) TO STDOUT CSV HEADER"),
+        "segment": psql(settings, "SELECT country, count(*), sum(ltv) FROM segments.big GROUP BY 1 ORDER BY 1"),
+        "caret": psql(settings, "SELECT 'ż'; SELECT nothing FROM contacts").partition("LINE")[2].partition("^")[0],
+    }
+    if "IS_MUSTER" in settings:
+        checks |= {
+            "own language": psql(settings, "COUNT DID purchase SINCE '2025-01-01'::date"),
+            "division": psql(settings, "SELECT age / 10 FROM contacts LIMIT 1"),
+            "other zone": psql(settings, "SET TIME ZONE 'UTC'"),
+            "wrong password": psql(settings | {"PGPASSWORD": "not the one"}, "COUNT"),
+            "without tls": psql(settings | {"PGSSLMODE": "disable"}, "COUNT"),
+        }
+    return "".join(f"{name}: {seen}\n" for name, seen in checks.items())
+
+
+@cache
+def python(name: str) -> str:
+    """Returns an interpreter that has pg/NAME.txt."""
+    interpreter = CACHE / name / "bin" / "python"
+    if not interpreter.exists():
+        install(sys.executable, "-m", "venv", name)
+    install(str(interpreter), "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "-r", str(CLIENTS / f"{name}.txt"))
+    return str(interpreter)
+
+
+def check_jdbc(version: str, settings: Settings) -> str:
+    jar = CACHE / "jars" / f"postgresql-{version}.jar"
+    if not jar.exists():
+        install(tool("mvn"), "-q", "dependency:copy", f"-Dartifact=org.postgresql:postgresql:{version}", "-DoutputDirectory=jars")
+    return run(settings, tool("java"), "-XX:TieredStopAtLevel=1", "-Duser.timezone=America/New_York", "-Dfile.encoding=UTF-8", "-cp", str(jar), "Jdbc.java")
+
+
+def check_node(settings: Settings) -> str:
+    install(tool("npm"), "install", "--no-audit", "--no-fund", "--prefer-offline", "--prefix", "node-postgres", NODE_POSTGRES)
+    modules = {"NODE_PATH": str(CACHE / "node-postgres" / "node_modules"), "NODE_EXTRA_CA_CERTS": settings.get("PGSSLROOTCERT", "")}
+    return run(settings | modules, tool("node"), "node.cjs")
+
+
+def check_pgx(settings: Settings) -> str:
+    install(tool("go"), "mod", "download", cwd=CLIENTS / "pgxgo")
+    subprocess.run(["go", "build", "-o", CACHE / "pgxgo", "."], cwd=CLIENTS / "pgxgo", check=True)
+    return run(settings, str(CACHE / "pgxgo"))
+
+
+def check_python(driver: str, settings: Settings) -> str:
+    return run(settings, python("python-postgres"), "python_drivers.py", driver)
+
+
+def differences(client: Callable[[Settings], str], ours: Settings, theirs: Settings) -> tuple[int, list[str]]:
+    """Returns how many checks a client has, and what it saw in those that failed."""
+    seen, expected = (dict(re.findall(r"(?m)^([a-z ]+): (.*)$", client(settings))) for settings in (ours, theirs))
+    failed = [] if expected else ["it printed nothing"]
+    for check in seen | expected:
+        got, wanted = seen.get(check, "nothing"), ONLY_MUSTER.get(check) or expected.get(check, "nothing")
+        if got.startswith("FAILED") or not (re.search(wanted, got) if check in ONLY_MUSTER else got == wanted):
+            failed.append(f"{check}\n  saw:      {got[:1500]}\n  expected: {wanted[:1500]}")
+    return len(seen | expected), failed
+
+
+def main() -> int:
+    CACHE.mkdir(parents=True, exist_ok=True)
+    clients: dict[str, Callable[[Settings], str]] = {
+        "psql": check_psql,
+        **{driver: partial(check_python, driver) for driver in ["psycopg", "psycopg2", "SQLAlchemy", "asyncpg", "ADBC"]},
+        "node-postgres": check_node,
+        "pgx": check_pgx,
+        **{f"pgJDBC {version}": partial(check_jdbc, version) for version in (OLDEST_JDBC, NEWEST_JDBC)},
+        "Superset": lambda settings: run(settings, python("superset"), "charts.py"),
+    }
+    notes = []
+    with postgresql() as theirs, muster() as ours:
+        print(f"| {'client':14} | checks | as expected |\n|---|---|---|")
+        for name, client in clients.items():
+            if sys.argv[1:] and not any(word in name for word in sys.argv[1:]):
+                continue
+            try:
+                checks, failed = differences(client, ours, theirs)
+                print(f"| {name:14} | {checks:6} | {checks - len(failed):11} |", flush=True)
+                notes += [f"FAILED {name}, {what}" for what in failed]
+            except Skipped as why:
+                notes.append(f"SKIPPED {name}: {why}")
+    print("", *notes, sep="\n")
+    return int(any(note.startswith("FAILED") for note in notes))
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(main())
+    except Skipped as missing:
+        print(f"SKIPPED all clients of PostgreSQL: {missing}")
