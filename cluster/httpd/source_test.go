@@ -403,9 +403,9 @@ func TestWebhookParksRecordsOneByOne(t *testing.T) {
 	d.answers(http.StatusOK, "/v1/sources/web", key, records)
 	const at = `"sent":"2026-01-04T00:00:00Z"`
 	d.answers(http.StatusOK, "/v1/sources/web", key,
-		`[{"who":"ann","id":"3",`+at+`,"n":"n/a"}, 7, {"id":"4",`+at+`}, {"who":"cy","id":"5",`+at+`,"other":1}, {"who":"ann","id":"6",`+at+`,"n":2.5}]`)
+		`[{"who":"ann","id":"3",`+at+`,"n":"many"}, 7, {"id":"4",`+at+`}, {"who":"cy","id":"5",`+at+`,"other":1}, {"who":"ann","id":"6",`+at+`,"n":2.5}]`)
 	d.is("SELECT contact, day(time), n FROM mail ORDER BY time", "ann,2,1.000000\nbob,3,\nann,4,2.500000")
-	d.has("SHOW PARKED OF SOURCE web", ",ann,", "n/a", ",,the record is no JSON object,7", `""id"":""4""`, ",cy,\"there is no property other")
+	d.has("SHOW PARKED OF SOURCE web", ",ann,", "many", ",,the record is no JSON object,7", `""id"":""4""`, ",cy,\"there is no property other")
 	if r := d.ask("shop", "DROP EVENT mail", "csv"); !strings.Contains(r.body, `the source \"web\" writes into mail`) {
 		t.Errorf("DROP EVENT: %s", r.body)
 	}
