@@ -228,6 +228,8 @@ test('the custom element asks through its function, and emits text and tree', as
 
   await page.locator('muster-builder').evaluate((element) => Object.assign(element, { tree: { name: 'email_opt_in' } }));
   await expect(editor(page)).toHaveText('email_opt_in');
+  await page.locator('muster-builder').evaluate((element) => element.setAttribute('value', 'not  sms_opt_in'));
+  await expect.poll(emitted).toMatchObject({ text: 'NOT sms_opt_in' });
   await page.locator('muster-builder').evaluate((element) => Object.assign(element, { request: () => Promise.reject(new Error('away')) }));
   await expect(page.getByRole('alert').first()).toContainText('cannot be reached');
 });
