@@ -6,9 +6,12 @@ export type Variant = 'plain' | 'primary' | 'danger' | 'quiet' | 'link';
 export function Button({
   variant = 'plain',
   className = '',
+  isPending,
   ...props
 }: Omit<ButtonProps, 'className'> & { variant?: Variant; className?: string }) {
-  return <AriaButton {...props} className={`button ${variant} ${className}`} />;
+  // The library's own pending state leaves a nameless announcement in the page if the button goes away, as that of a dialog does.
+  const waiting = isPending && ({ 'aria-disabled': true, type: 'button', onPress: undefined } as const);
+  return <AriaButton {...props} {...waiting} className={`button ${variant} ${className}`} />;
 }
 
 /** A link that looks like a button. */
