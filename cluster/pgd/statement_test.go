@@ -21,6 +21,7 @@ func TestSimpleQueries(t *testing.T) {
 		"UPSERT CONTACT 'c'; COUNT agee > 1", "NOTICE(1 contact created) UPDATE 1 ERROR:42704…1 write before this took effect.) Z:I",
 		"SELECT age / 10 FROM contacts WHERE id = 'a'", `WARNING(an INT divided by an INT keeps its decimals…["3.100000"] …`,
 		"SELECT floor(age / 10), ltv / 10 FROM contacts WHERE id = 'a'", "<…",
+		"SELECT TO_TIMESTAMP('2025-06-05 01:02:03.250000', 'YYYY-MM-DD HH24:MI:SS.US') FROM contacts LIMIT 1", `… ["2025-06-05 01:02:03.25+02"] …`,
 		"CREATE TOKEN app", `<message:25> ["…mst_…"] SELECT 1 Z:I`,
 		"WATCH SEGMENT old", "ERROR:0A000… Z:I",
 		"SHOW BASES", `… ["shop" …`,

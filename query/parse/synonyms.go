@@ -74,10 +74,18 @@ func (p *parser) synonym(c *ast.Call) (ast.Expr, error) {
 		return p.written("substring($1, -least($2, length($1)))", c.At, args...)
 	case name == "array_length" && len(args) == 2 && n != nil && n.Text == "1":
 		return p.written("nullif(size($1), 0)", c.At, args[0])
+	case name == "to_timestamp" && len(args) == 2 && first != nil && isInstantPattern(last):
+		return p.written("CAST($1 AS TIMESTAMP)", c.At, first)
 	case (name == "to_char" || name == "strftime" || name == "date_format") && len(args) == 2:
 		return p.dateText(c)
 	}
 	return c, nil
+}
+
+// isInstantPattern says whether a pattern of PostgreSQL is the form in which Muster reads instants anyway. Superset writes its time ranges so.
+func isInstantPattern(x ast.Expr) bool {
+	l := literalOf(x, ast.LitText)
+	return l != nil && (l.Text == "YYYY-MM-DD HH24:MI:SS" || l.Text == "YYYY-MM-DD HH24:MI:SS.MS" || l.Text == "YYYY-MM-DD HH24:MI:SS.US")
 }
 
 func literalOf(x ast.Expr, kind ast.LitKind) *ast.Literal {

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/musterdb/muster/cluster/pgd/internal/pgvalue"
 	"github.com/musterdb/muster/query/calendar"
@@ -35,17 +36,17 @@ func shop(attributes, segments int) Session {
 }
 
 // ask returns the rows as "a,1 b,2", or the error. The answer must have the columns that Describe gives.
-func ask(t *testing.T, s Session, text string) string {
+func ask(ctx context.Context, t *testing.T, s Session, text string) string {
 	q, err := Parse(text)
 	if err != nil {
 		return err.Error()
 	}
 	types := make([]pgvalue.OID, q.Params)
-	described, err := q.Describe(t.Context(), s, types)
+	described, err := q.Describe(ctx, s, types)
 	if err != nil {
 		return err.Error()
 	}
-	rec, err := q.Run(t.Context(), s, types, make([]pgvalue.Value, q.Params))
+	rec, err := q.Run(ctx, s, types, make([]pgvalue.Value, q.Params))
 	if err != nil {
 		return err.Error()
 	}
@@ -93,7 +94,7 @@ var answers = [][2]string{
 
 func TestAnswers(t *testing.T) {
 	for _, c := range answers {
-		if got := ask(t, shop(0, 0), c[0]); got != c[1] && (!strings.HasPrefix(c[1], "1:") || !strings.HasPrefix(got, c[1])) {
+		if got := ask(t.Context(), t, shop(0, 0), c[0]); got != c[1] && (!strings.HasPrefix(c[1], "1:") || !strings.HasPrefix(got, c[1])) {
 			t.Errorf("%s\n got %s\nwant %s", c[0], got, c[1])
 		}
 	}
@@ -118,7 +119,7 @@ func TestOneViewOfTheLargestBase(t *testing.T) {
 		"SELECT count(*) FROM pg_namespace n, pg_class c, pg_attribute a WHERE c.relnamespace = n.oid AND a.attrelid = c.oid AND relname LIKE 'vip'",
 		"SELECT count(*) FROM information_schema.columns WHERE table_schema = 'segments' AND table_name = 'vip'",
 	} {
-		if got := ask(t, s, text); got != "2003" {
+		if got := ask(t.Context(), t, s, text); got != "2003" {
 			t.Errorf("%s: %s", text, got)
 		}
 	}
@@ -134,7 +135,7 @@ func TestLimits(t *testing.T) {
 		"SELECT 1" + strings.Repeat(", 1", maxColumns):                                         "at most 1664 columns",
 		"SELECT '" + strings.Repeat("a", 60_000) + "' ~ '" + strings.Repeat("a{999}", 9) + "'": "too much work",
 	} {
-		if got := ask(t, shop(0, 0), text); !strings.Contains(got, want) {
+		if got := ask(t.Context(), t, shop(0, 0), text); !strings.Contains(got, want) {
 			t.Errorf("%.60s: %.100s", text, got)
 		}
 	}
@@ -147,6 +148,8 @@ func FuzzQuery(f *testing.F) {
 	s := shop(1, 1)
 	f.Fuzz(func(t *testing.T, text string) {
 		Claims(text)
-		ask(t, s, text)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second) // a query that runs up to its limit would count as one that hangs
+		defer cancel()
+		ask(ctx, t, s, text)
 	})
 }
