@@ -46,6 +46,7 @@ test('a segment is built, compared and saved by clicks, with the numbers of the 
   await screenshots(page, 'save');
   await inDialog(page, 'Save').click();
   await expect(page.getByRole('heading', { name: 'Just looking' })).toBeVisible();
+  await expect(page.getByText('saved · plain')).toBeVisible();
   expect(await stored(demo(), 'Just looking')).toMatchObject({ kind: 'condition', condition: whole });
 
   await page.getByRole('main').getByRole('link', { name: 'Segments' }).click();
@@ -53,6 +54,22 @@ test('a segment is built, compared and saved by clicks, with the numbers of the 
   await expectAccessible(page);
   await screenshots(page, 'segments');
   await demo().query('DROP SEGMENT "Just looking"');
+});
+
+test('the list of values says what it does not find, and stays in its place while values are ticked', async ({ page }) => {
+  await page.goto(builderLink('demo', 'new', "country = 'DE'"));
+  await button(page, 'Values: DE').click();
+  const search = page.getByRole('dialog').getByRole('combobox');
+  await search.fill('Germany');
+  await expect(page.getByRole('option', { name: 'Germany' })).toContainText('not found');
+  await search.clear();
+  const france = page.getByRole('option', { name: 'FR', exact: true });
+  await france.hover();
+  const before = await france.boundingBox();
+  await france.click();
+  await expect(page.locator('output.big-number')).toHaveText(await serverCount(demo(), "country IN ('DE', 'FR')"));
+  await france.hover();
+  expect(await france.boundingBox()).toEqual(before);
 });
 
 test('a condition is built by keyboard alone', async ({ page }) => {

@@ -31,6 +31,7 @@ export function Picker({ label, placeholder, tone, chosen, opens, children }: Pi
   const [isOpen, setOpen] = useState(false);
   const [opensAtOnce] = useState(opens && chosen.length === 0);
   const trigger = useRef<HTMLButtonElement>(null);
+  const placeOfChip = useFirstPlace(isOpen);
   useEffect(() => {
     if (!opensAtOnce) return;
     trigger.current?.focus(); // the list gives the focus back to where it was
@@ -44,11 +45,27 @@ export function Picker({ label, placeholder, tone, chosen, opens, children }: Pi
       <Aria.Button ref={trigger} className={`chip ${words ? `of-${tone}` : 'hole'}`} aria-label={`${label}: ${words || placeholder}`}>
         <bdi>{words || placeholder}</bdi>
       </Aria.Button>
-      <Aria.Popover className="popover picker" placement="bottom start">
+      <Aria.Popover className="popover picker" placement="bottom start" getTargetRect={placeOfChip}>
         <Aria.Dialog aria-label={label}>{children(() => setOpen(false))}</Aria.Dialog>
       </Aria.Popover>
     </Aria.DialogTrigger>
   );
+}
+
+/**
+ * Measures a chip once for as long as its list is open and the window keeps its size. A choice can move the chip, as when
+ * "is" becomes "is any of", and a list that followed it would slip away under the pointer.
+ */
+function useFirstPlace(isOpen: boolean): (chip: Element) => DOMRect {
+  const first = useRef<{ place: DOMRect; size: string }>(undefined);
+  useEffect(() => {
+    if (!isOpen) first.current = undefined;
+  }, [isOpen]);
+  return (chip) => {
+    const size = `${innerWidth} ${innerHeight}`;
+    if (first.current?.size !== size) first.current = { place: chip.getBoundingClientRect(), size };
+    return first.current.place;
+  };
 }
 
 interface OffersProps {

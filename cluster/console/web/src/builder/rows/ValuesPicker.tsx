@@ -38,10 +38,9 @@ function Values({ value, onChange, source, part, onDone }: Props & { onDone: () 
 
   const found: Offer[] = (answer ? frequentValues(answer) : []).map((v) => ({ id: v.value, label: v.value, note: formatNumber(v.count) }));
   const others = [...new Set([...selected, ...(search ? [search] : [])])].filter((id) => !found.some((offer) => offer.id === id));
-  const offers = [
-    ...found,
-    ...others.map((id) => ({ id, label: id, ...(!selected.includes(id) && { note: 'use as typed', typed: true }) })),
-  ];
+  const lookedEverywhere = frequent.data && !partial;
+  const note = lookedEverywhere ? 'not found, use as typed' : 'use as typed';
+  const offers = [...found, ...others.map((id) => ({ id, label: id, ...(!selected.includes(id) && { note, typed: true }) }))];
 
   const toggle = (id: string) => {
     const literal = source?.kind === 'number' || value[0]?.kind === 'number' ? blank.number(id) : blank.text(id);

@@ -47,7 +47,11 @@ export function Segment({ saved, unsaved }: { saved?: Saved; unsaved: string | u
   ];
   const actions = (
     <>
-      {saved && <Badge tone={changed ? 'warning' : saved.kind === 'live' ? 'good' : 'neutral'}>{changed ? 'not saved' : saved.kind}</Badge>}
+      {saved && (
+        <Badge tone={changed ? 'warning' : saved.kind === 'live' ? 'good' : 'neutral'}>
+          {changed ? 'not saved' : `saved · ${saved.kind}`}
+        </Badge>
+      )}
       <Button isDisabled={whole === undefined} onPress={open('compare')}>
         Compare
       </Button>
@@ -59,7 +63,11 @@ export function Segment({ saved, unsaved }: { saved?: Saved; unsaved: string | u
       {saved?.kind === 'live' && mayTrigger && <Button onPress={open('trigger')}>Add a trigger</Button>}
       {saved && access.can('define') && <MenuButton label="More" items={more} />}
       {access.can('define') && (
-        <Button variant="primary" isDisabled={!whole} onPress={open(replaceable ? 'save changes' : 'save new')}>
+        <Button
+          variant={saved && !changed ? 'plain' : 'primary'}
+          isDisabled={!whole}
+          onPress={open(replaceable ? 'save changes' : 'save new')}
+        >
           {saved?.kind === 'static' ? 'Save as new' : 'Save'}
         </Button>
       )}
