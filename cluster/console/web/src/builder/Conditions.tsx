@@ -63,7 +63,10 @@ export function Conditions({ condition, counted }: Props) {
               <div className="root-group">
                 <div className="sentence heading">
                   {group.rows.length === 0 ? (
-                    'Everybody is in this segment. Narrow it down by who they are (attribute), what they did or did not do (behaviour), or how much (aggregate).'
+                    <>
+                      Everybody is in this segment. Narrow it down by who they are (attribute), what they did or did not do (behaviour), or
+                      how much (aggregate).
+                    </>
                   ) : (
                     <>
                       Contacts who match <Match value={group} onChange={edit} /> of these
