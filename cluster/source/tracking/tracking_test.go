@@ -79,7 +79,7 @@ func TestMessagesBecomeRows(t *testing.T) {
 		track + `"properties":{"a":[` + strings.Repeat("1,", maxValues) + `1]}}`:            "parked: the message cannot be read: it has more than 10000 values",
 		track + `"properties":{"a":"` + strings.Repeat("x", maxMessageBytes) + `"}}`:        "parked: the message cannot be read: it has more than 262144 bytes",
 	} {
-		if got := shown(t, message); got != want && !(strings.Contains(want, "parked") && strings.HasPrefix(got, want)) {
+		if got := shown(t, message); got != want && (!strings.Contains(want, "parked") || !strings.HasPrefix(got, want)) {
 			t.Errorf("%.200s\n got %.200s\nwant %s", message, got, want)
 		}
 	}
