@@ -170,7 +170,7 @@ func TestMutualSegments(t *testing.T) {
 func TestTreesWithoutWhere(t *testing.T) {
 	contacts, purchase := ast.Ident{Name: "contacts"}, ast.Ident{Name: "purchase"}
 	for _, s := range []ast.Stmt{&ast.Update{Table: contacts}, &ast.DeleteEvents{From: purchase}, &ast.DeleteEvents{From: contacts}} {
-		if _, err := bindAny(s, shop("UTC"), csv); err == nil || !strings.Contains(err.Error(), "without WHERE") && !strings.Contains(err.Error(), "one by one") {
+		if _, err := bindAny(s, shop("UTC"), csv); err == nil || !strings.Contains(err.Error(), "without WHERE") && !strings.Contains(err.Error(), "are no events") {
 			t.Errorf("%T: %v", s, err)
 		}
 	}
