@@ -1,6 +1,7 @@
 package complete
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/query/lex"
@@ -92,6 +93,8 @@ func classOfIdent(text string, words []word, i int) Class {
 	if i > 0 {
 		switch before := strings.ToUpper(text[words[i-1].Start:words[i-1].End]); {
 		case before == "DID" && w != "SEQUENCE" && w != "ANY", before == "FROM" && w != "START":
+			return Name
+		case w == "SOURCE" && !slices.Contains([]string{"CREATE", "REPLACE", "PAUSE", "RESUME", "DROP", "OF"}, before): // many bases have an attribute of that name
 			return Name
 		}
 	}
