@@ -4,8 +4,9 @@ import { Bar, Button, Card, Loaded, Loading, Notice, formatNumber, sentence } fr
 import { Editor } from '../ui/editor';
 import { countEach, countEachStatement, useLater, type Count, type Counted } from './counting';
 import type * as draft from './model/draft';
+import type { Scope } from './model/vocabulary';
 import { write } from './model/write';
-import { FormContext } from './rows/context';
+import { FormContext, UnfinishedContext } from './rows/context';
 import { Match, Rows } from './rows/Group';
 import type { Condition } from './useCondition';
 
@@ -13,6 +14,8 @@ interface Props {
   condition: Condition;
   counted: Counted;
 }
+
+const ofContacts: Scope = {};
 
 /** The rows that count, each with the condition up to it. */
 function prefixes(group: draft.Group): { row: draft.Row; where: string }[] {
@@ -26,6 +29,7 @@ function prefixes(group: draft.Group): { row: draft.Row; where: string }[] {
 export function Conditions({ condition, counted }: Props) {
   const schema = useSchema();
   const { draft: group, edit, unfinished, undo } = condition;
+  const form = useMemo(() => (schema.data ? { schema: schema.data } : null), [schema.data]);
   const steps = useMemo(() => prefixes(group), [group]);
   const beforeLast = steps.slice(0, -1).map(({ where }) => where);
   const counts = useLater(counted, beforeLast, (client, _, signal) => countEach(client, beforeLast, signal), {
@@ -57,9 +61,9 @@ export function Conditions({ condition, counted }: Props) {
         <Notice tone="warning">These rows are not the text below, which cannot be read. Editing them replaces it.</Notice>
       )}
       <Loaded remote={{ ...schema, pending: schema.pending && !schema.data }}>
-        {(known) =>
+        {() =>
           condition.opened && (
-            <FormContext value={{ schema: known, unfinished }}>
+            <FormContext value={form}>
               <div className="root-group">
                 <div className="sentence heading">
                   {group.rows.length === 0 ? (
@@ -74,7 +78,9 @@ export function Conditions({ condition, counted }: Props) {
                   )}
                   <span className="remark">{remark}</span>
                 </div>
-                <Rows scope={{}} value={group} onChange={edit} aside={aside} />
+                <UnfinishedContext value={unfinished}>
+                  <Rows scope={ofContacts} value={group} onChange={edit} aside={aside} />
+                </UnfinishedContext>
               </div>
             </FormContext>
           )

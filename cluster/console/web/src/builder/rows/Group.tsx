@@ -1,11 +1,11 @@
-import { useRef, type ReactNode } from 'react';
+import { memo, useCallback, useContext, useLayoutEffect, useRef, type ReactNode } from 'react';
 import type { Schema } from '../../api';
 import { MenuButton, type MenuEntry } from '../../ui';
 import * as blank from '../model/blank';
 import type * as draft from '../model/draft';
 import type { Scope } from '../model/vocabulary';
 import { Add, Choice, Remove, type Choices } from './chips';
-import { useForm, type Editing } from './context';
+import { UnfinishedContext, useForm, type Editing } from './context';
 import { Row } from './Row';
 import { testForms } from './Test';
 
@@ -48,7 +48,8 @@ interface RowsProps extends Props {
 
 /** The rows of a group, and the links that add one. */
 export function Rows({ scope, value: group, onChange, lead, aside }: RowsProps) {
-  const { schema, unfinished } = useForm();
+  const { schema } = useForm();
+  const unfinished = useContext(UnfinishedContext);
   const adders = useRef<HTMLDivElement>(null);
   const setRows = (rows: draft.Row[]) => onChange({ ...group, rows });
   const remove = (i: number) => {
@@ -71,7 +72,7 @@ export function Rows({ scope, value: group, onChange, lead, aside }: RowsProps) 
           <div key={row.id} className="condition" role="group" aria-label={`Condition ${i + 1}`}>
             <span className="joint">{i === 0 ? lead : group.not && group.join === 'or' ? 'nor' : group.join}</span>
             <div className="sentence">
-              <Row {...editing} />
+              <SteadyRow {...editing} />
             </div>
             {unfinished.has(row.id) ? <span className="badge warning">unfinished</span> : aside?.(row)}
             <span className="row-actions">
@@ -97,6 +98,18 @@ export function Rows({ scope, value: group, onChange, lead, aside }: RowsProps) 
       </div>
     </>
   );
+}
+
+const RememberedRow = memo(Row);
+
+/** A row that is drawn anew only when it has changed. Drawing the controls of all rows would delay the count after each edit. */
+function SteadyRow({ scope, value, onChange }: Editing<draft.Row> & { scope: Scope }) {
+  const newest = useRef(onChange);
+  useLayoutEffect(() => {
+    newest.current = onChange;
+  });
+  const change = useCallback((row: draft.Row) => newest.current(row), []);
+  return <RememberedRow scope={scope} value={value} onChange={change} />;
 }
 
 type Kind = [label: string, make: () => draft.Row, description?: string];

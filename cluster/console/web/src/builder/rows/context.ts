@@ -3,11 +3,12 @@ import type { Schema } from '../../api';
 
 interface Form {
   schema: Schema;
-  /** The ids of the rows that have a hole. */
-  unfinished: ReadonlySet<number>;
 }
 
 export const FormContext = createContext<Form | null>(null);
+
+/** The ids of the rows that have a hole. They are apart from the form, because each edit changes them, and all controls read the form. */
+export const UnfinishedContext = createContext<ReadonlySet<number>>(new Set());
 
 export function useForm(): Form {
   const form = useContext(FormContext);
