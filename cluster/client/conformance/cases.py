@@ -11,7 +11,7 @@ import unittest
 from typing import Any
 
 from harness import Driver, Server, drive, serve
-from proxy import PATIENCE, Proxy, after_lines, cut, drop, held, refuse, relay, stall, truncate
+from proxy import PATIENCE, Proxy, after_lines, cut, drop, hang_up, held, refuse, relay, stall, truncate
 
 LANGUAGE = sys.argv[1]
 BUSY = '{"error": {"code": "UNAVAILABLE", "reason": "BUSY", "message": "busy"}}'
@@ -387,9 +387,12 @@ class Watch(Case):
 
     def test_watch_that_has_begun_never_gives_up(self) -> None:
         self.connect(retry_for=0.001)
-        self.proxy.faults = [after_lines(1, b" "), refuse(503, BUSY)]
+        begun = threading.Event()
+        self.proxy.faults = [after_lines(1, b" ", then=held(begun, hang_up)), refuse(503, BUSY)]
         self.ask("UPSERT CONTACT 'a' SET n = 1")
         self.watch("start")
+        self.do("next")
+        begun.set()  # not before: a browser discards what it has received but not handed out when the connection breaks
         self.assertEqual(self.transition()["contact"], "a")
 
     def test_expired_position_is_raised(self) -> None:

@@ -128,10 +128,14 @@ def relay(exchange: Exchange) -> None:
             exchange.wfile.write(b"0\r\n\r\n")
 
 
+def hang_up(exchange: Exchange) -> None:
+    exchange.close_connection = True
+
+
 def drop(exchange: Exchange) -> None:
     """The server carries the request out, and the client hears nothing."""
     exchange.forward()[0].read()
-    exchange.close_connection = True
+    hang_up(exchange)
 
 
 def cut(exchange: Exchange) -> None:
@@ -150,7 +154,7 @@ def truncate(exchange: Exchange) -> None:
 def stall(exchange: Exchange) -> None:
     """Nothing more is sent until the client hangs up."""
     exchange.connection.recv(1, socket.MSG_PEEK)
-    exchange.close_connection = True
+    hang_up(exchange)
 
 
 def refuse(status: int, body: str, headers: dict[str, str] | None = None) -> Fault:
@@ -158,10 +162,10 @@ def refuse(status: int, body: str, headers: dict[str, str] | None = None) -> Fau
     return lambda exchange: exchange.answer(status, shared | (headers or {}), body.encode())
 
 
-def held(until: threading.Event) -> Fault:
+def held(until: threading.Event, then: Fault = relay) -> Fault:
     def fault(exchange: Exchange) -> None:
         until.wait(PATIENCE)
-        relay(exchange)
+        then(exchange)
 
     return fault
 
