@@ -19,13 +19,16 @@ const noFormat = -1
 
 // plainFormats changes the formats of the styles, before a cell is read.
 func (r *Rows) plainFormats() error {
+	styles := r.file.Styles
+	if styles == nil || styles.CellXfs == nil { // styles are optional, but NewStyle panics without them
+		return nil
+	}
 	code := instant
 	id, err := r.file.NewStyle(&excelize.Style{CustomNumFmt: &code})
 	if err != nil {
 		return fmt.Errorf("the workbook's styles are damaged: %w", err)
 	}
-	styles := r.file.Styles
-	if styles == nil || styles.CellXfs == nil || id >= len(styles.CellXfs.Xf) {
+	if id >= len(styles.CellXfs.Xf) {
 		return nil
 	}
 	own := map[int]string{}

@@ -253,6 +253,29 @@ func TestNoWorkbook(t *testing.T) {
 	}
 }
 
+// TestMissingParts leaves out each part of a workbook in turn. Programs that export tables often write no styles.
+func TestMissingParts(t *testing.T) {
+	whole := sheets(t, map[string][][]any{"Data": {{"id", "n"}, {"c1", formatted{5, "0.00"}}}}, "Data")
+	want, err := read(whole)
+	must(t, err)
+	in, err := zip.NewReader(bytes.NewReader(whole), int64(len(whole)))
+	must(t, err)
+	for _, missing := range in.File {
+		var out bytes.Buffer
+		z := zip.NewWriter(&out)
+		for _, f := range in.File {
+			if f != missing {
+				must(t, z.Copy(f))
+			}
+		}
+		must(t, z.Close())
+		got, err := read(out.Bytes())
+		if err != nil && strings.Contains(err.Error(), "runtime error") || missing.Name == "xl/styles.xml" && got != want {
+			t.Errorf("without %s: %q, %v", missing.Name, got, err)
+		}
+	}
+}
+
 // TestDamagedParts changes bytes of the parts of a workbook, which are then packed rightly again: whatever comes of it is an
 // error or rows, never a panic.
 func TestDamagedParts(t *testing.T) {
