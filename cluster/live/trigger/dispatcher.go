@@ -101,10 +101,10 @@ func (d *Dispatcher) work(ctx context.Context, t *catalog.Trigger, w *worker) {
 		if err == nil || ctx.Err() != nil || d.current(t) == nil {
 			return
 		}
-		if s.noteFailure(err); time.Since(begin) > maxBackOff { // outages of groups on different days do not add up
+		if s.noteFailure(err); time.Since(begin) > backOff.Longest { // outages of groups on different days do not add up
 			failures = 0
 		}
-		_ = wait.For(ctx, backOff(failures)) // the loop sees that ctx has ended
+		_ = wait.For(ctx, backOff.After(failures)) // the loop sees that ctx has ended
 	}
 }
 

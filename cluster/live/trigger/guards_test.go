@@ -142,7 +142,7 @@ func (h *history) turns() {
 	for _, m := range h.triggers {
 		d := 600 * time.Millisecond
 		if t := h.catalog.Trigger(1, m.name); h.outage == 0 && (len(t.Parked) > 0 || h.Status(t).Failing) {
-			d += maxBackOff
+			d += backOff.Longest
 		}
 		h.locked(func() {
 			// An attempt that a crash cuts off counts as a mail. The model knows that only if it is repeated at once.

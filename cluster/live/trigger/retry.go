@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"math/rand/v2"
 	"net/http"
 	"slices"
 	"time"
@@ -16,9 +15,9 @@ import (
 	"github.com/musterdb/muster/cluster/webhook"
 )
 
+var backOff = wait.BackOff{First: 250 * time.Millisecond, Longest: time.Minute}
+
 const (
-	firstBackOff = 250 * time.Millisecond
-	maxBackOff   = time.Minute
 	// rejectedAttempts is how often a single transition is sent whose content the receiver rejects.
 	rejectedAttempts = 3
 
@@ -49,12 +48,6 @@ type batch struct {
 	withdrawn []string // keys of those that guards have put off or held back
 	parked    []catalog.Transition
 	gaveUp    bool // for a failure that is not the content's
-}
-
-// backOff returns the wait after so many earlier failures. It is a bit random, so that triggers do not retry in step.
-func backOff(failures int) time.Duration {
-	d := min(firstBackOff<<min(failures, 16), maxBackOff)
-	return d - rand.N(d/4)
 }
 
 // statusOf returns the HTTP status of a failure, 0 if there was no answer.
@@ -159,7 +152,7 @@ func (s *sender) post(ctx context.Context, b *batch, part []catalog.Transition) 
 		if b.resent || time.Until(deadline) <= 0 || b.rejected(failure) && (len(part) > 1 || attempt >= rejectedAttempts) {
 			return part, failure, nil
 		}
-		s.notBefore = time.Now().Add(max(time.Until(s.notBefore), min(backOff(attempt-1), time.Until(deadline))))
+		s.notBefore = time.Now().Add(max(time.Until(s.notBefore), min(backOff.After(attempt-1), time.Until(deadline))))
 	}
 }
 

@@ -13,11 +13,9 @@ import (
 	"github.com/musterdb/muster/cluster/source"
 )
 
-const (
-	followEvery  = 100 * time.Millisecond
-	firstBackOff = 250 * time.Millisecond
-	maxBackOff   = 30 * time.Second
-)
+const followEvery = 100 * time.Millisecond
+
+var backOff = wait.BackOff{First: 250 * time.Millisecond, Longest: 30 * time.Second}
 
 // Writer stores blocks. It is a *source.Writer, where its methods are described.
 type Writer interface {
@@ -115,8 +113,6 @@ func (d *dispatcher) work(ctx context.Context, src *catalog.Source) {
 		default:
 			c.meter.Fail(err)
 		}
-		_ = wait.For(ctx, backOff(failures)) // the loop sees that ctx has ended
+		_ = wait.For(ctx, backOff.After(failures)) // the loop sees that ctx has ended
 	}
 }
-
-func backOff(failures int) time.Duration { return min(firstBackOff<<min(failures, 16), maxBackOff) }

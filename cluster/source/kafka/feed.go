@@ -56,7 +56,7 @@ func (f *feed) run(ctx context.Context) error {
 			if failures++; failures > 1 { // one failure is how a new leader of a partition shows
 				f.meter.Fail(failed)
 			}
-			pause = backOff(min(failures-1, 2)) // short, for the other partitions may be well
+			pause = backOff.After(min(failures-1, 2)) // short, for the other partitions may be well
 		case lagOf(f.at, f.ends) > 0 && patience == 0:
 			failures, pause = 0, 0
 		default:
