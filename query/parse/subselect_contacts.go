@@ -43,7 +43,7 @@ type byContact struct {
 }
 
 func (t *byContact) isContact(x ast.Expr) bool {
-	return columnName(ast.Item{X: withoutTable(x, t.table)}) == contactColumn
+	return columnOf(x, t.table) == contactColumn
 }
 
 func (t *byContact) selector(also ast.Expr) *ast.Selector {
@@ -134,4 +134,9 @@ func withoutTable(x ast.Expr, table ast.Ident) ast.Expr {
 		}
 		return nil
 	})
+}
+
+// columnOf returns the column of a table that a value is, whether it names the table or not.
+func columnOf(x ast.Expr, table ast.Ident) string {
+	return columnName(ast.Item{X: withoutTable(x, table)})
 }

@@ -3,6 +3,8 @@ package parse
 import (
 	"slices"
 
+	"github.com/alecthomas/participle/v2/lexer"
+
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/query/print"
@@ -16,8 +18,12 @@ type outerRows struct {
 	contacts bool
 }
 
-// rowsBeforeWhere returns the table between FROM and the WHERE that was just read; nil if there is no plain one.
+// rowsBeforeWhere returns the table between FROM and the WHERE that was just read; nil if there is no plain one,
+// or no subselect follows that could ask for it.
 func (p *parser) rowsBeforeWhere() *outerRows {
+	if !slices.ContainsFunc(p.toks[p.at:], func(t lexer.Token) bool { return wordOf(&t) == lex.Select }) {
+		return nil
+	}
 	const longest = 5 // schema . table AS alias
 	for n := 3; n <= longest+2 && n <= p.at && wordOf(p.prev()) == lex.Where && !isPunct(p.passed(n-1), ")"); n++ {
 		if wordOf(p.passed(n)) != lex.From {
@@ -106,9 +112,9 @@ func (p *parser) inSubselect(x ast.Expr, not bool) (ast.Expr, error) {
 		if err != nil || !p.rows.isContact(x, false) || len(s.Items) != 1 || s.Items[0].Star || s.Limit != nil || hasWindows(s) {
 			return nil, err
 		}
-		column := func(x ast.Expr) string { return columnName(ast.Item{X: withoutTable(x, s.From)}) }
+		column := columnOf(s.Items[0].X, s.From)
 		switch ofEvents := s.From.Name != contactsTable; {
-		case ofEvents && (column(s.Items[0].X) != contactColumn || asksEvents(s.Where)), !ofEvents && (column(s.Items[0].X) != idColumn || s.Having != nil):
+		case ofEvents && (column != contactColumn || asksEvents(s.Where)), !ofEvents && (column != idColumn || s.Having != nil):
 			return nil, nil
 		case s.As != nil && s.From.Name == p.rows.name && p.rows.isNamedBy(s.Where): // the name of the table would mean the inner rows
 			return nil, nil
@@ -137,7 +143,7 @@ func (p *parser) exists() (ast.Expr, error) {
 			return nil, nil
 		}
 		terms := termsOf(s.Where, nil)
-		own := func(x ast.Expr) bool { return columnName(ast.Item{X: withoutTable(x, s.From)}) == contactColumn }
+		own := func(x ast.Expr) bool { return columnOf(x, s.From) == contactColumn }
 		link := slices.IndexFunc(terms, func(x ast.Expr) bool {
 			eq, ok := x.(*ast.Binary)
 			return ok && eq.Op == ast.OpEq && (own(eq.X) && p.rows.isContact(eq.Y, true) || own(eq.Y) && p.rows.isContact(eq.X, true))

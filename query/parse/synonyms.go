@@ -180,7 +180,7 @@ func (p *parser) percentile(c *ast.Call) (ast.Expr, error) {
 	case c.Fn.Name == "percentile_cont" && percent == "50": // the mean of the two in the middle, which are one if the number is odd
 		return p.written("(p50($1) - p50(0 - $1)) / 2", at, by[0].X)
 	case c.Fn.Name != "percentile_disc":
-		return nil, syntax(at, "a percentile is one of the values here; none is made up between two of them").
+		return nil, syntax(at, "a percentile is one of the values here; only percentile_cont(0.5) may lie between two of them").
 			hint("write p%s(%s)", percent, shorten(print.Expr(by[0].X), maxHint))
 	}
 	return p.written("p"+percent+"($1)", at, by[0].X)
