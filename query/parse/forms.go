@@ -87,11 +87,10 @@ func (f *form) unexpected(p *parser, offset int) error {
 	at := f.find(p, offset)
 	if at.depth > 0 && f == forms["COPY ("] {
 		p.back(at.open)
-		if next := p.ahead(1); !isWord(next, "SELECT") {
-			p.advance()
-			return p.expected("SELECT after COPY (").suggest("SELECT")
+		if p.advance(); !p.is("SELECT") && !p.is("WITH") {
+			return p.expected("SELECT after COPY (").suggest("SELECT").
+				or(`the answer of another statement is saved by muster query --format csv -c "…" > file.csv`)
 		}
-		p.advance()
 		return insideCopy.unexpected(p, offset)
 	}
 	want, mayEnd := f.wanted(at)

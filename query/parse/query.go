@@ -103,12 +103,31 @@ func (s *selectStmt) query(p *parser) (*ast.Select, error) {
 }
 
 type copyToStmt struct {
-	Query   selectStmt        `parser:"'COPY' '(' @@ ')'"`
+	With    withHook          `parser:"'COPY' '(' ( @@"`
+	Query   selectStmt        `parser:"| @@ ) ')'"`
 	File    fileHook          `parser:"'TO' @@"`
 	Options exportOptionsHook `parser:"( 'WITH' @@ )?"`
 }
 
-func (s *copyToStmt) node() (ast.Stmt, error) {
-	query, err := s.Query.query(&parser{})
+func (s *copyToStmt) node() (_ ast.Stmt, err error) {
+	query, withNames := s.With.S.(*ast.Select)
+	if !withNames {
+		query, err = s.Query.query(&parser{})
+	}
 	return &ast.CopyTo{Query: query, File: s.File.X, Options: s.Options.L}, err
+}
+
+// withHook is a SELECT that begins with WITH. Its mistakes are told by its own form.
+type withHook struct{ S ast.Stmt }
+
+func (h *withHook) Parse(toks *lexer.PeekingLexer) error {
+	return readIf(toks, func(p *parser) bool { return p.is("WITH") }, &h.S, func(p *parser) (ast.Stmt, error) {
+		start, form := p.at, forms["WITH"]
+		s, err := form.parse(p)
+		if err != nil {
+			p.back(start)
+			return nil, form.explain(err, p)
+		}
+		return s, nil
+	})
 }
