@@ -23,12 +23,14 @@ const (
 	AnnexPending = schema.FirstAttrID + 3 // TIMESTAMP: since when the merge into the heir may be unfinished
 	AnnexSeen    = schema.FirstAttrID + 4 // TIMESTAMP: about when a visitor without an owner last sent something
 	AnnexSource  = schema.FirstAttrID + 5 // INT: the id of the source to which it sent that
+	AnnexFormer  = schema.FirstAttrID + 6 // TEXT: the owner before, who gets what it sent before AnnexLinked
 
 	AnnexParked schema.EventID = 1
 
 	ParkedSource  = schema.FirstPropID     // INT: its id
 	ParkedReason  = schema.FirstPropID + 1 // TEXT
 	ParkedMessage = schema.FirstPropID + 2 // TEXT
+	ParkedBytes   = schema.FirstPropID + 3 // INT: about how much memory it takes
 )
 
 // KeepParked is how long a parked message is kept.
@@ -79,11 +81,13 @@ func (c *Catalog) addAnnex(of *schema.Schema) {
 		{ID: AnnexOwner, Name: "owner", Type: text}, {ID: AnnexHeir, Name: "heir", Type: text},
 		{ID: AnnexLinked, Name: "linked", Type: instant}, {ID: AnnexPending, Name: "pending", Type: instant},
 		{ID: AnnexSeen, Name: "seen", Type: instant}, {ID: AnnexSource, Name: "source", Type: integer},
+		{ID: AnnexFormer, Name: "former", Type: text},
 	}
 	annex.Events = []schema.EventType{{ID: AnnexParked, Name: "parked", HasID: true, Keep: KeepParked, Props: []schema.Property{
 		{ID: ParkedSource, Name: "source", Type: integer}, {ID: ParkedReason, Name: "reason", Type: text}, {ID: ParkedMessage, Name: "message", Type: text},
+		{ID: ParkedBytes, Name: "bytes", Type: integer},
 	}}}
-	annex.NextAttr, annex.NextEvent, annex.NextProp = AnnexSource+1, AnnexParked+1, ParkedMessage+1
+	annex.NextAttr, annex.NextEvent, annex.NextProp = AnnexFormer+1, AnnexParked+1, ParkedBytes+1
 	c.st.NextBase++
 	c.st.Bases[name] = annex
 }

@@ -1,11 +1,22 @@
 package catalog
 
-import "github.com/musterdb/muster/storage/schema"
+import (
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/storage/schema"
+)
 
 // SchemaName names an attribute, an event type, or with both fields a property.
 type SchemaName struct {
 	Event string `json:"event,omitempty"`
 	Field string `json:"field,omitempty"`
+}
+
+// NameIn returns the name of a field of the contacts or of an event type, or with no field that of the event type.
+func NameIn(target, field string) SchemaName {
+	if target == bind.ContactsTable {
+		target = ""
+	}
+	return SchemaName{Event: target, Field: field}
 }
 
 // In says whether a schema has the name.

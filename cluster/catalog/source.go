@@ -50,6 +50,7 @@ type SourceDefinition struct {
 	URL     string     `json:"url,omitempty"`     // of a topic
 	Target  string     `json:"target,omitempty"`  // behind INTO
 	Mapping string     `json:"mapping,omitempty"` // the canonical list of COPY, with its brackets
+	Mapped  []string   `json:"mapped,omitempty"`  // the attributes or properties that it gives values
 	// Options and Lists are the options that were given, by their names. Secrets are those whose values are never shown.
 	Options map[string]string   `json:"options,omitempty"`
 	Lists   map[string][]string `json:"lists,omitempty"`
@@ -255,7 +256,7 @@ func (s *Source) rotateKey(ch *SourceChange) error {
 	return nil
 }
 
-// keepSources refuses a schema that lacks the target of a source, and gives sources back the names that it has lost.
+// keepSources refuses a schema that lacks what a source is defined to write, and gives sources back the names that it has lost.
 func (c *Catalog) keepSources(now, next *schema.Schema) error {
 	all := c.st.Sources[now.Base]
 	lost := func(n SchemaName) bool { return n.In(now) && !n.In(next) }
@@ -263,6 +264,12 @@ func (c *Catalog) keepSources(now, next *schema.Schema) error {
 		if s.Target != "" && lost(SchemaName{Event: s.Target}) {
 			return diag.New(diag.Conflict, diag.Span{}, "the source %q writes into %s", s.Name, s.Target).
 				WithHint("give it another target with CREATE OR REPLACE SOURCE, or drop the source first")
+		}
+		for _, field := range s.Mapped { // the next record would make the name again, with another type and not PERSONAL
+			if lost(NameIn(s.Target, field)) {
+				return diag.New(diag.Conflict, diag.Span{}, "the source %q writes %s", s.Name, field).
+					WithHint("pause the source, and change its list with CREATE OR REPLACE SOURCE first")
+			}
 		}
 	}
 	for i, s := range all {

@@ -23,6 +23,7 @@ var (
 	sourceStored     = sourceDesc("stored_total", "Events, objects and changes of contacts that they became.")
 	sourceDuplicates = sourceDesc("duplicates_total", "Events that their contact had already.")
 	sourceParked     = sourceDesc("parked_total", "Messages and records that were parked, whole or for one of their values.")
+	sourceLost       = sourceDesc("lost_total", "Messages and records that were not parked, because too many are.")
 	sourceRefused    = sourceDesc("refused_total", "Requests that were answered with 4xx, which their senders drop.")
 	sourceFailures   = sourceDesc("failures_total", "Requests that were answered with 503, and attempts that failed.")
 	sourceLag        = sourceDesc("lag_records", "Records of a topic that are yet to be read.")
@@ -33,7 +34,8 @@ var (
 // Describe names the metrics.
 func (sourceMetrics) Describe(to chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
-		sourceState, sourceReceived, sourceStored, sourceDuplicates, sourceParked, sourceRefused, sourceFailures, sourceLag, sourceBehind, sourceUnknown,
+		sourceState, sourceReceived, sourceStored, sourceDuplicates, sourceParked, sourceLost, sourceRefused, sourceFailures,
+		sourceLag, sourceBehind, sourceUnknown,
 	} {
 		to <- d
 	}
@@ -47,7 +49,8 @@ func (m sourceMetrics) Collect(to chan<- prometheus.Metric) {
 			to <- prometheus.MustNewConstMetric(sourceState, prometheus.GaugeValue, oneIf(s.State == state), s.Base, s.Source, state)
 		}
 		for d, count := range map[*prometheus.Desc]uint64{
-			sourceReceived: s.Received, sourceStored: s.Stored, sourceDuplicates: s.Duplicates, sourceParked: s.Parked, sourceRefused: s.Refused, sourceFailures: s.Failures,
+			sourceReceived: s.Received, sourceStored: s.Stored, sourceDuplicates: s.Duplicates, sourceParked: s.Parked,
+			sourceLost: s.Lost, sourceRefused: s.Refused, sourceFailures: s.Failures,
 		} {
 			to <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(count), s.Base, s.Source)
 		}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"context"
+	"encoding/csv"
 	"fmt"
 	"io/fs"
 	"net/http"
@@ -11,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -31,13 +33,18 @@ type sourceDoor struct {
 	node  *node.Node
 	svc   *api.Service
 	ahead atomic.Int64 // ms
+	used  atomic.Int64 // GiB of 100
 	stop  func()
 }
 
 func serveSources(t *testing.T, dir string) *sourceDoor {
 	d := &sourceDoor{}
 	var err error
-	if d.node, err = node.Open(node.Config{Dir: dir, Clock: func() int64 { return time.Now().UnixMilli() + d.ahead.Load() }}); err != nil {
+	d.node, err = node.Open(node.Config{
+		Dir: dir, Clock: func() int64 { return time.Now().UnixMilli() + d.ahead.Load() },
+		Memory: 100 << 30, Resident: func() int64 { return d.used.Load() << 30 },
+	})
+	if err != nil {
 		t.Fatal(err)
 	}
 	d.svc = api.New(d.node, api.Config{})
@@ -145,7 +152,7 @@ func TestVisitorWhoWritesDuringTheLogin(t *testing.T) {
 			d.must("shop", "TRACK viewed FOR 'anon:device'")
 			if !senderStays {
 				d.tend(time.Hour)
-			} else if err := w.Settle(t.Context(), src, who); err != nil {
+			} else if err := w.Settle(t.Context(), src, who.Unsure); err != nil {
 				t.Fatal(err)
 			}
 			d.is(allContacts, "ann,1")
@@ -163,6 +170,21 @@ func TestAliasJoinsNoTwoUsers(t *testing.T) {
 	d.must("shop", "MERGE CONTACT 'ann' INTO 'bob'")
 	d.track(key, event(device, "3", ""))
 	d.is(allContacts, "bob,3")
+}
+
+func TestLateEventDoesNotBringAFormerOwnerBack(t *testing.T) {
+	d, key := openSources(t, "", "TRACKING")
+	late := func(id string) string { return event(device+`,"timestamp":"2026-01-01T00:00:00Z"`, id, "") }
+	for _, user := range []string{"ann", "bob", "cy"} {
+		d.track(key, `{"type":"identify","userId":"`+user+`",`+device+`}`)
+		d.ahead.Add(time.Minute.Milliseconds())
+	}
+	d.must("shop", "MERGE CONTACT 'bob' INTO 'dan'")
+	d.track(key, late("1"))
+	d.is(allContacts, "ann,0\ncy,0\ndan,1")
+	d.must("shop", "DELETE FROM contacts WHERE DID viewed")
+	d.track(key, late("2"))
+	d.is(allContacts, "ann,0\nanon:device,1\ncy,0")
 }
 
 func TestValuesThatDoNotFitAreParked(t *testing.T) {
@@ -210,6 +232,10 @@ func TestNoValueFailsABatch(t *testing.T) {
 		messages = append(messages, event(ann, fmt.Sprint(i), fmt.Sprintf(`"sparse%d":%d`, i%150, i)))
 	}
 	d.track(key, messages...)
+	r := d.ask("shop", "CREATE SOURCE app TRACKING", "json")
+	if !strings.Contains(r.body+fmt.Sprint(r.head), "stored twice in viewed; ALTER EVENT viewed ID event_id") {
+		t.Errorf("there is no warning: %s", r.body)
+	}
 	d.is("SELECT count(*), sum(sparse0), sum(sparse149) FROM viewed", "553,150,448")
 	if got := d.must("shop", "SELECT * FROM contacts"); strings.Count(got, "/") != 253 {
 		t.Errorf("the contacts are\n%s", got)
@@ -249,6 +275,9 @@ func TestAnswersOfSources(t *testing.T) {
 		if r := d.answers(http.StatusUnauthorized, path, wrong, one); !strings.Contains(fmt.Sprint(r.head["Www-Authenticate"]), "Basic") {
 			t.Errorf("%s has no challenge", path)
 		}
+	}
+	if d.answers(http.StatusUnauthorized, "/v1/sources/hook", "", one); d.svc.Sources().UnknownKeys() != 4 { // as SNS begins each request
+		t.Errorf("%d unknown keys are counted", d.svc.Sources().UnknownKeys())
 	}
 	d.answers(http.StatusBadRequest, "/v1/batch", key, "a=1")
 	packed := func(body string) string {
@@ -311,6 +340,110 @@ func TestOriginsOfSources(t *testing.T) {
 	shared(d.send("POST", "/v1/query?base=shop", strings.NewReader("COUNT"), "Origin", shop), http.StatusForbidden, "")
 }
 
+// parked returns the parked messages of a source.
+func (d *sourceDoor) parked(name string) (messages []string) {
+	d.t.Helper()
+	rows, err := csv.NewReader(strings.NewReader(d.must("shop", "SHOW PARKED OF SOURCE "+name))).ReadAll()
+	if err != nil {
+		d.t.Fatal(err)
+	}
+	for _, r := range rows {
+		messages = append(messages, r[3])
+	}
+	return messages
+}
+
+// TestParkedMessagesArePostedAgain goes the way that the manual tells, two days later.
+func TestParkedMessagesArePostedAgain(t *testing.T) {
+	d, key := openSources(t, "", "TRACKING WITH (new_events = 1)")
+	now := time.Now().UTC()
+	at := func(ago time.Duration) string { return now.Add(-ago).Format(time.RFC3339) }
+	d.track(key, event(ann, "1", `"total":1`), event(ann, "2", `"total":"n/a"`))
+	d.answers(http.StatusOK, "/v1/t", key, `{`+ann+`,"event":"Paid","timestamp":"`+at(time.Minute)+`","sentAt":"`+at(0)+`"}`)
+	d.answers(http.StatusOK, "/v1/b", key, `{"sentAt":"`+at(3*time.Hour)+`","context":{"locale":"nb"},"batch":[`+
+		`{"type":"track",`+ann+`,"event":"Paid","timestamp":"`+at(3*time.Hour+time.Minute)+`"}, {"type":"track",`+ann+`,"event":"Paid"}]}`)
+	ses := d.key(`CREATE SOURCE ses WEBHOOK INTO mail (contact = user_id, time = now(), event_id = "MessageId") WITH (envelope = sns)`)
+	d.answers(http.StatusOK, "/v1/sources/ses", ses, `{"Type":"Notification","MessageId":"m","Message":"{\"who\":\"ann\"}"}`)
+
+	d.tend(48 * time.Hour)
+	d.must("shop", "CREATE OR REPLACE SOURCE web TRACKING")
+	d.must("shop", "ALTER EVENT viewed total TYPE TEXT")
+	d.must("shop", "DELETE FROM viewed WHERE contact = 'ann' AND total IS NULL")
+	d.must("shop", `CREATE OR REPLACE SOURCE ses WEBHOOK INTO mail (contact = who, time = now(), event_id = "MessageId") WITH (envelope = sns)`)
+	messages, notifications := d.parked("web"), d.parked("ses")
+	d.must("shop", "DROP PARKED OF SOURCE web")
+	d.track(key, messages...)
+	d.track(key, messages...)
+	d.answers(http.StatusOK, "/v1/sources/ses", ses, strings.Join(notifications, ""))
+	d.is(fmt.Sprintf("SELECT count(*), count(locale) FROM paid WHERE time BETWEEN '%s' AND '%s'", at(time.Hour), at(-time.Hour)), "3,2")
+	d.is("SELECT count(viewed[total = 'n/a']), count(paid), count(mail) FROM contacts", "1,3,1")
+	d.is("SHOW PARKED OF SOURCE web", "")
+}
+
+func TestParkedMessagesAreBounded(t *testing.T) {
+	d, key := openSources(t, "", "TRACKING WITH (parked_mib = 1)")
+	bad := func(from, to int) (messages []string) {
+		for i := from; i < to; i++ {
+			messages = append(messages, fmt.Sprintf(`{"n":%d,"text":"%s"}`, i, strings.Repeat("x", 800)))
+		}
+		return messages
+	}
+	d.track(key, bad(0, 1100)...)
+	for _, id := range []string{"by its own count", "by asking"} {
+		d.track(key, append(bad(1100, 1105), event(ann, id, ""))...)
+		d.ahead.Add(time.Minute.Milliseconds())
+	}
+	d.is(allContacts, "ann,2")
+	d.has("SHOW SOURCES", ",1100,0,10,", "the 1 MiB of the option parked_mib")
+	if listed := len(d.parked("web")); listed != 1100 {
+		t.Errorf("%d parked messages are listed", listed)
+	}
+	d.must("shop", "DROP PARKED OF SOURCE web")
+	d.track(key, bad(0, 1)...)
+	d.has("SHOW SOURCES", ",1,0,10,")
+}
+
+// TestDroppedMessagesLeaveBackups: their texts would else stay in a dictionary, and so in every image, for ever.
+func TestDroppedMessagesLeaveBackups(t *testing.T) {
+	d, key := openSources(t, t.TempDir(), "TRACKING")
+	const dropped, kept = "dropped-value-4711", "kept-value-4712"
+	d.track(key, `"`+dropped+`"`)
+	d.must("shop", "DROP PARKED OF SOURCE web")
+	d.track(key, `"`+kept+`"`)
+	d.tend(time.Hour)
+	store := filepath.Join(t.TempDir(), "store")
+	if _, err := d.node.BackupToStore(t.Context(), store, false); err != nil {
+		t.Fatal(err)
+	}
+	if dir := restoredBase(t, store); filesWith(dir, dropped) != nil || filesWith(dir, kept) == nil {
+		t.Errorf("the dropped message is in %v, the other in %v", filesWith(dir, dropped), filesWith(dir, kept))
+	}
+}
+
+// filesWith returns the files below a folder that have one of some texts.
+func filesWith(dir string, texts ...string) (paths []string) {
+	filepath.WalkDir(dir, func(path string, _ fs.DirEntry, _ error) error {
+		content, _ := os.ReadFile(path)
+		if slices.ContainsFunc(texts, func(text string) bool { return bytes.Contains(content, []byte(text)) }) {
+			paths = append(paths, path)
+		}
+		return nil
+	})
+	return paths
+}
+
+func TestPublishedKeyLeavesTheLastMemory(t *testing.T) {
+	d, published := openSources(t, "", "TRACKING WITH (origins = '*')")
+	secret := d.key("CREATE SOURCE backend TRACKING")
+	d.used.Store(75)
+	for !d.node.MemoryIsLow() { // until the next sample
+		time.Sleep(time.Millisecond)
+	}
+	d.answers(http.StatusServiceUnavailable, "/v1/t", published, event(ann, "1", ""))
+	d.track(secret, event(ann, "2", ""))
+	d.is(allContacts, "ann,1")
+}
+
 func TestVisitorsExpire(t *testing.T) {
 	d, key := openSources(t, "", "TRACKING WITH (anonymous = 30d)")
 	const day = 24 * time.Hour
@@ -343,12 +476,9 @@ func TestSourcesInErasureAndBackups(t *testing.T) {
 	}
 	d.must("shop", "DELETE CONTACT '"+erased+"' NOW")
 	d.stop()
-	filepath.WalkDir(dir, func(path string, _ fs.DirEntry, _ error) error {
-		if content, _ := os.ReadFile(path); bytes.Contains(content, []byte(erased)) || bytes.Contains(content, []byte(secret)) || bytes.Contains(content, []byte(key)) {
-			t.Errorf("%s has the erased contact or the key", path)
-		}
-		return nil
-	})
+	if paths := filesWith(dir, erased, secret, key); paths != nil {
+		t.Errorf("%v have the erased contact or the key", paths)
+	}
 
 	for _, d := range []*sourceDoor{serveSources(t, dir), serveSources(t, restoredBase(t, store))} {
 		d.track(key, event(`"anonymousId":"phone"`, "3", ""), event(device, "4", ""))
@@ -408,6 +538,11 @@ func TestWebhookParksRecordsOneByOne(t *testing.T) {
 	d.has("SHOW PARKED OF SOURCE web", ",ann,", "many", ",,the record is no JSON object,7", `""id"":""4""`, ",cy,\"there is no property other")
 	if r := d.ask("shop", "DROP EVENT mail", "csv"); !strings.Contains(r.body, `the source \"web\" writes into mail`) {
 		t.Errorf("DROP EVENT: %s", r.body)
+	}
+	d.must("shop", "CREATE ATTRIBUTE phone TEXT PERSONAL")
+	d.key("CREATE SOURCE crm WEBHOOK INTO contacts (id = who, phone = number)")
+	if r := d.ask("shop", "RENAME ATTRIBUTE phone TO mobile", "csv"); !strings.Contains(r.body, `the source \"crm\" writes phone`) {
+		t.Errorf("RENAME ATTRIBUTE: %s", r.body)
 	}
 }
 

@@ -13,7 +13,13 @@ const knownCall = "known contacts"
 
 // knownInspection answers for all ids. Those of other fragments are not known.
 var knownInspection = inspection[[]string, []bool]{knownCall, func(_ context.Context, in inspected, ids []string) ([]bool, error) {
-	known, byGroup := make([]bool, len(ids)), map[groupID][]int{}
+	known := make([]bool, len(ids))
+	return known, in.eachContact(ids, func(i int, _ *storage.View, _ uint32) { known[i] = true })
+}}
+
+// eachContact calls f for the index of each id that a contact of the fragment has, under the read latch of its shard.
+func (in inspected) eachContact(ids []string, f func(i int, view *storage.View, row uint32)) error {
+	var byGroup [schema.Groups][]int
 	for i, id := range ids {
 		home := groupOfContact([]byte(id), in.schema)
 		byGroup[home] = append(byGroup[home], i)
@@ -25,16 +31,18 @@ var knownInspection = inspection[[]string, []bool]{knownCall, func(_ context.Con
 		}
 		err := shard.Read(func(view *storage.View) error {
 			for _, i := range byGroup[g.id] {
-				_, known[i] = view.Lookup([]byte(ids[i]))
+				if row, ok := view.Lookup([]byte(ids[i])); ok {
+					f(i, view, row)
+				}
 			}
 			return nil
 		})
 		if err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return known, nil
-}}
+	return nil
+}
 
 // Known says of each id whether a contact has it. It reads nothing but the indexes of ids.
 func (n *Node) Known(ctx context.Context, sch *schema.Schema, ids []string) ([]bool, error) {

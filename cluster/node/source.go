@@ -16,5 +16,27 @@ func (n *Node) ChangeSource(ctx context.Context, sch *schema.Schema, op catalog.
 // LeadsCatalog says whether this node leads the catalog. It may be out of date at once, so what it decides must be safe on two nodes.
 func (n *Node) LeadsCatalog() bool { return n.leads(n.meta) }
 
+// MemoryIsLow says whether the memory of at least half of the nodes is above the watermark that warns.
+func (n *Node) MemoryIsLow() bool {
+	if n.network == nil {
+		return n.guards.memory.Level().Low
+	}
+	members, low := n.members(), 0
+	for node := range members {
+		if n.room.roomOf(node).Low.Memory {
+			low++
+		}
+	}
+	return low > 0 && 2*low >= len(members)
+}
+
+// ForgetTexts rids the dictionaries of a base of the texts that nothing has any more. They are in no later image.
+func (n *Node) ForgetTexts(ctx context.Context, sch *schema.Schema) error {
+	return forGroups(groupsOfBase(sch), func(_ int, id groupID) error {
+		_, err := eraseShardCall.ask(ctx, n, id, erasure{Schema: refOf(sch)})
+		return err
+	})
+}
+
 // NeedVersion refuses what needs a version of the cluster that it does not have yet.
 func (n *Node) NeedVersion(version uint64) error { return n.needVersion(version) }

@@ -1,12 +1,14 @@
 package source
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
 	"sync"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -14,9 +16,10 @@ import (
 // A visitor becomes a known contact by an alias in the annex. These rules keep each of its events exactly once:
 //
 //  1. A link writes the alias and then merges the visitor into its heir. The heir is set once, so all merges of a visitor have one target,
-//     and events that were merged never move again. The owner follows the newest link.
-//  2. A message of a visitor reads the alias, and goes to the owner if there is one. Otherwise it is written to the visitor, and the alias is
-//     read again: if there is one now, the writer merges. Reads are linearizable, so one of the two sees the other.
+//     and events that were merged never move again. The owner follows the newest link, and the one before stays known as the former.
+//  2. A message of a visitor reads the alias, and goes to the owner if there is one; to the former if it is older than the link, since
+//     that is who has it if it is a repetition. Without an owner it is written to the visitor, and the alias is read again: if there is one
+//     now, the writer merges. Reads are linearizable, so one of the two sees the other.
 //  3. The alias stays pending for longer than a request takes, and the catalog's leader merges the visitors of pending aliases (Upkeep).
 //     That finishes the work of a request that ended between two of its steps.
 
@@ -29,29 +32,11 @@ type Sender struct {
 
 // alias is what the annex has of a visitor.
 type alias struct {
-	owner, heir  string
-	linked, seen int64
+	owner, former string
+	linked, seen  int64
 }
 
-func (w *Writer) aliases(ctx context.Context, annex *schema.Schema, visitors []string) ([]alias, error) {
-	profiles, err := w.node.Profiles(ctx, annex, visitors)
-	all := make([]alias, len(visitors))
-	for i := range profiles {
-		for _, a := range profiles[i].Attrs {
-			switch a.ID {
-			case catalog.AnnexOwner:
-				all[i].owner = a.Value.S
-			case catalog.AnnexHeir:
-				all[i].heir = a.Value.S
-			case catalog.AnnexLinked:
-				all[i].linked = a.Value.I
-			case catalog.AnnexSeen:
-				all[i].seen = a.Value.I
-			}
-		}
-	}
-	return all, err
-}
+var aliasAttrs = []schema.AttrID{catalog.AnnexOwner, catalog.AnnexFormer, catalog.AnnexLinked, catalog.AnnexSeen}
 
 // Known says of each id whether the base of a source has such a contact.
 func (w *Writer) Known(ctx context.Context, src *catalog.Source, ids []string) ([]bool, error) {
@@ -66,7 +51,8 @@ func (w *Writer) Known(ctx context.Context, src *catalog.Source, ids []string) (
 type Identified struct {
 	// Contacts has the contact of each message. It is empty for one without an id, and for a visitor's if the source stores none.
 	Contacts []string
-	unsure   []string // visitors that may have to be merged once the messages are written
+	// Unsure are the visitors that may have to be merged once the messages are written.
+	Unsure []string
 }
 
 // visit is what one batch has of a visitor.
@@ -78,31 +64,33 @@ type visit struct {
 }
 
 // Identify finds the contacts of messages, and writes the aliases that they bring. Settle must follow once the messages are written.
-func (w *Writer) Identify(ctx context.Context, src *catalog.Source, senders []Sender) (*Identified, error) {
+func (w *Writer) Identify(ctx context.Context, src *catalog.Source, senders []Sender) (Identified, error) {
 	_, annex, err := w.bases(src)
 	if err != nil {
-		return nil, err
+		return Identified{}, err
 	}
-	visitors, visits := visitsOf(senders)
-	known, err := w.aliases(ctx, annex, visitors)
+	visitors, visits, visitOf := visitsOf(senders)
+	err = w.node.Scalars(ctx, annex, visitors, aliasAttrs, func(i int, v []node.Scalar) {
+		visits[i].alias = alias{owner: v[0].S, former: v[1].S, linked: v[2].I, seen: v[3].I}
+	})
 	if err != nil {
-		return nil, err
+		return Identified{}, err
 	}
-	for i, id := range visitors {
-		visits[id].alias = known[i]
-	}
-	who, now, stored := &Identified{Contacts: make([]string, len(senders))}, w.Now(), src.Options[optionAnonymous] != none
+	who, now, stored := Identified{Contacts: make([]string, len(senders))}, w.Now(), src.Options[optionAnonymous] != none
 	for i, s := range senders {
-		who.Contacts[i] = visits[s.Visitor].contactOf(s, now, stored)
+		if who.Contacts[i] = s.User; s.Visitor != "" {
+			who.Contacts[i] = visits[visitOf[i]].contactOf(s, now, stored)
+		}
 	}
 	var u upserts
-	for _, id := range visitors {
-		switch v := visits[id]; {
+	renewal := seenEvery(src)
+	for i, id := range visitors {
+		switch v := &visits[i]; {
 		case v.relinked:
 			u.link(id, v, now)
-			who.unsure = append(who.unsure, id)
+			who.Unsure = append(who.Unsure, id)
 		case v.owner == "" && v.anonymous && stored:
-			if who.unsure = append(who.unsure, id); now-v.seen >= seenEvery(src) {
+			if who.Unsure = append(who.Unsure, id); now-v.seen >= renewal {
 				u.begin(id)
 				u.set(catalog.AnnexSeen, instantValue(now))
 				u.set(catalog.AnnexSource, intValue(src.ID))
@@ -112,36 +100,41 @@ func (w *Writer) Identify(ctx context.Context, src *catalog.Source, senders []Se
 	return who, w.write(ctx, annex, &u, false)
 }
 
-// visitsOf returns the visitors among senders, each once.
-func visitsOf(senders []Sender) (visitors []string, visits map[string]*visit) {
-	visits = map[string]*visit{}
-	for _, s := range senders {
+// visitsOf returns the visitors among senders, each once and with its visit. visitOf has their index for each sender that has one.
+func visitsOf(senders []Sender) (visitors []string, visits []visit, visitOf []int) {
+	first := slices.IndexFunc(senders, func(s Sender) bool { return s.Visitor != "" })
+	if first < 0 {
+		return nil, nil, nil
+	}
+	most := len(senders) - first
+	indexes := make(map[string]int, most)
+	visitors, visits, visitOf = make([]string, 0, most), make([]visit, 0, most), make([]int, len(senders))
+	for i, s := range senders {
 		if s.Visitor == "" {
 			continue
 		}
-		v := visits[s.Visitor]
-		if v == nil {
-			v = &visit{}
-			visitors, visits[s.Visitor] = append(visitors, s.Visitor), v
+		k, ok := indexes[s.Visitor]
+		if !ok {
+			k, indexes[s.Visitor] = len(visits), len(visits)
+			visitors, visits = append(visitors, s.Visitor), append(visits, visit{})
 		}
-		if v.anonymous = v.anonymous || s.User == ""; v.first == "" {
-			v.first = s.User
-		}
+		visitOf[i] = k
+		visits[k].anonymous, visits[k].first = visits[k].anonymous || s.User == "", cmp.Or(visits[k].first, s.User)
 	}
-	return visitors, visits
+	return visitors, visits, visitOf
 }
 
-// contactOf follows the links of a batch in their order. The visit is nil for a sender without a visitor.
+// contactOf follows the links of a batch in their order.
 func (v *visit) contactOf(s Sender, now int64, stored bool) string {
 	switch {
-	case v == nil:
-		return s.User
 	case s.User != "":
 		// A link that is repeated after a later one does not take the visitor back.
 		if at := min(s.Time, now); s.User != v.owner && (v.owner == "" || at >= v.linked) {
-			v.owner, v.linked, v.relinked = s.User, at, true
+			v.former, v.owner, v.linked, v.relinked = v.owner, s.User, at, true
 		}
 		return s.User
+	case v.former != "" && s.Time < v.linked:
+		return v.former
 	case v.owner != "":
 		return v.owner
 	case v.first != "": // who would get it by a merge
@@ -155,21 +148,24 @@ func (v *visit) contactOf(s Sender, now int64, stored bool) string {
 func (u *upserts) link(id string, v *visit, now int64) {
 	u.begin(id)
 	u.set(catalog.AnnexOwner, textValue(v.owner))
+	if v.former != "" {
+		u.set(catalog.AnnexFormer, textValue(v.former))
+	}
 	u.rows.Put(uint32(catalog.AnnexHeir), textType, change.OpFill, textValue(v.first))
 	u.set(catalog.AnnexLinked, instantValue(v.linked))
 	u.set(catalog.AnnexPending, instantValue(now))
 }
 
-// Settle merges the visitors of a batch that have an owner by now. The batch is durable whatever it answers: Upkeep does what it could not.
-func (w *Writer) Settle(ctx context.Context, src *catalog.Source, who *Identified) error {
-	if len(who.unsure) == 0 {
+// Settle merges those of some visitors that have an owner by now. Their messages are durable whatever it answers: Upkeep does what it could not.
+func (w *Writer) Settle(ctx context.Context, src *catalog.Source, unsure []string) error {
+	if len(unsure) == 0 {
 		return nil
 	}
 	base, annex, err := w.bases(src)
 	if err != nil {
 		return err
 	}
-	failed, err := w.mergeLinked(ctx, base, annex, who.unsure)
+	failed, err := w.mergeLinked(ctx, base, annex, unsure)
 	return errors.Join(append(failed, err)...)
 }
 
@@ -178,8 +174,9 @@ const mergesAtOnce = 16
 
 // mergeLinked merges those of some visitors that have an heir and still exist. failed has the error of each merge, by the same index.
 func (w *Writer) mergeLinked(ctx context.Context, base, annex *schema.Schema, visitors []string) (failed []error, err error) {
-	known, err := w.aliases(ctx, annex, visitors)
-	if err != nil || !slices.ContainsFunc(known, func(a alias) bool { return a.heir != "" }) {
+	heirs := make([]string, len(visitors))
+	err = w.node.Scalars(ctx, annex, visitors, []schema.AttrID{catalog.AnnexHeir}, func(i int, v []node.Scalar) { heirs[i] = v[0].S })
+	if err != nil || cmp.Or(heirs...) == "" {
 		return nil, err
 	}
 	exist, err := w.node.Known(ctx, base, visitors)
@@ -190,13 +187,13 @@ func (w *Writer) mergeLinked(ctx context.Context, base, annex *schema.Schema, vi
 	var wg sync.WaitGroup
 	turns := make(chan struct{}, mergesAtOnce)
 	for i, id := range visitors {
-		if known[i].heir == "" || !exist[i] && !w.cfg.Merging(base, id) {
+		if heirs[i] == "" || !exist[i] && !w.cfg.Merging(base, id) {
 			continue
 		}
 		turns <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-turns }()
-			failed[i] = w.cfg.Merge(ctx, base, id, known[i].heir)
+			failed[i] = w.cfg.Merge(ctx, base, id, heirs[i])
 		})
 	}
 	wg.Wait()

@@ -88,7 +88,10 @@ func checkMapping(stmt *ast.CopyFrom, sch *schema.Schema, opt bind.Options) erro
 
 // Prepare makes the event type that a new source writes into, unless it is there. It returns a warning, or an empty text.
 func (w *Writer) Prepare(ctx context.Context, stmt *ast.CreateSource, sch *schema.Schema) (warning string, err error) {
-	if stmt.Into == nil || stmt.Into.Name == bind.ContactsTable {
+	if stmt.Into == nil {
+		return withoutIDs(sch), nil
+	}
+	if stmt.Into.Name == bind.ContactsTable {
 		return "", nil
 	}
 	if sch, err = w.fit(ctx, sch, stmt.Into.Name, nil, givesIDs(stmt.Copy())); err != nil {
@@ -102,4 +105,18 @@ func (w *Writer) Prepare(ctx context.Context, stmt *ast.CreateSource, sch *schem
 		return fmt.Sprintf("an event that its sender repeats is stored twice, until ALTER EVENT %s ID event_id", phrase.Name(ev.Name)), nil
 	}
 	return "", nil
+}
+
+// withoutIDs warns of the event types that would store a message of an SDK twice.
+func withoutIDs(sch *schema.Schema) string {
+	var names []string
+	for i := range sch.Events {
+		if ev := &sch.Events[i]; !ev.HasID && !ev.Object {
+			names = append(names, ev.Name)
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("an event that an SDK repeats is stored twice in %s; ALTER EVENT %s ID event_id ends that", phrase.List(names), phrase.Name(names[0]))
 }

@@ -28,7 +28,7 @@ func (w *Writer) Forget(ctx context.Context, sch *schema.Schema, ids []string) (
 	}
 	for some := range slices.Chunk(ids, soughtAtOnce) {
 		list, values := listOf(some)
-		rows, err := w.ask(ctx, f.annex, "SELECT id FROM contacts WHERE owner IN "+list+" OR heir IN "+list, values...)
+		rows, err := w.ask(ctx, f.annex, "SELECT id FROM contacts WHERE owner IN "+list+" OR heir IN "+list+" OR former IN "+list, values...)
 		if err != nil {
 			return f, err
 		}
@@ -71,18 +71,18 @@ func (w *Writer) Merged(ctx context.Context, sch *schema.Schema, from, into stri
 	if annex == nil {
 		return nil
 	}
-	rows, err := w.ask(ctx, annex, "SELECT id, owner, heir FROM contacts WHERE id = $1 OR owner = $1 OR heir = $1", textValue(from))
+	rows, err := w.ask(ctx, annex, "SELECT id, owner, heir, former FROM contacts WHERE id = $1 OR owner = $1 OR heir = $1 OR former = $1", textValue(from))
 	if err != nil {
 		return err
 	}
 	var u upserts
 	for _, r := range rows {
 		u.begin(r[0].S)
-		for i, attr := range []schema.AttrID{catalog.AnnexOwner, catalog.AnnexHeir} {
+		for i, attr := range []schema.AttrID{catalog.AnnexOwner, catalog.AnnexHeir, catalog.AnnexFormer} {
 			switch {
 			case r[0].S == into && r[1+i].S == from: // a contact is no alias of itself
 				u.rows.Put(uint32(attr), textType, change.OpNull, schema.Value{})
-			case r[0].S == from || r[1+i].S == from:
+			case r[0].S == from && attr != catalog.AnnexFormer, r[1+i].S == from:
 				u.set(attr, textValue(into))
 			}
 		}

@@ -36,7 +36,9 @@ func (w *Writer) Open(ctx context.Context, key string, kind catalog.SourceKind, 
 	}
 	src := w.node.Catalog().SourceWithKey(hashOf(key), w.Now())
 	if src == nil || src.Kind != kind || name != "" && src.Name != name {
-		w.unknownKeys.Add(1)
+		if key != "" || kind != catalog.Webhook { // SNS sends each request without its key first
+			w.unknownKeys.Add(1)
+		}
 		return nil, ErrUnknownKey
 	}
 	return src, nil
@@ -61,6 +63,9 @@ func (w *Writer) Admit(src *catalog.Source, messages int) error {
 	}
 	if err := w.node.AdmitRows(); err != nil {
 		return err
+	}
+	if len(src.Lists[OptionOrigins]) > 0 && w.node.MemoryIsLow() { // anybody has its key
+		return diag.New(diag.Unavailable, diag.Span{}, "memory is filling up, and what is left of it is not for a source whose key pages publish")
 	}
 	perSecond := int64(number(src, optionRate, 0))
 	if perSecond == 0 {

@@ -20,6 +20,7 @@ type Counts struct {
 	Stored     uint64 // events, objects and changes of contacts that they became
 	Duplicates uint64 // events that their contact had
 	Parked     uint64 // messages that were parked, whole or for one of their values
+	Lost       uint64 // messages that would have been parked, had there been room
 	Refused    uint64 // requests that their senders will not repeat
 	Failures   uint64 // requests that were put off, and attempts that failed
 
@@ -35,7 +36,7 @@ type Counts struct {
 
 func (c *Counts) add(o Counts) {
 	c.Received, c.Stored, c.Duplicates = c.Received+o.Received, c.Stored+o.Stored, c.Duplicates+o.Duplicates
-	c.Parked, c.Refused, c.Failures = c.Parked+o.Parked, c.Refused+o.Refused, c.Failures+o.Failures
+	c.Parked, c.Lost, c.Refused, c.Failures = c.Parked+o.Parked, c.Lost+o.Lost, c.Refused+o.Refused, c.Failures+o.Failures
 	c.PerSecond, c.Lag = c.PerSecond+o.PerSecond, c.Lag+o.Lag
 	c.LastAt, c.Behind = max(c.LastAt, o.LastAt), max(c.Behind, o.Behind)
 	if o.ErrorAt > c.ErrorAt {
@@ -56,6 +57,8 @@ type Meter struct {
 	counts  Counts
 	seconds [rateSeconds]struct{ at, received int64 }
 	denied  map[widening]int64 // when the base last refused it, ms
+	// parkedBytes is what the source's parked messages took at parkedAt, in ms, and what this node has parked since.
+	parkedBytes, parkedAt int64
 }
 
 // Meter returns the meter of a source.
@@ -81,15 +84,15 @@ func (m *Meter) Receive(n int) {
 }
 
 // Fail counts something that will be tried again.
-func (m *Meter) Fail(err error) { m.note(err, &m.counts.Failures) }
+func (m *Meter) Fail(err error) { m.note(err, &m.counts.Failures, 1) }
 
 // Refuse counts a request that its sender will not repeat.
-func (m *Meter) Refuse(err error) { m.note(err, &m.counts.Refused) }
+func (m *Meter) Refuse(err error) { m.note(err, &m.counts.Refused, 1) }
 
-func (m *Meter) note(err error, count *uint64) {
+func (m *Meter) note(err error, count *uint64, n int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	*count++
+	*count += uint64(n)
 	m.counts.Error, m.counts.ErrorAt = err.Error(), m.now()
 	if known, ok := errors.AsType[*diag.Error](err); ok {
 		m.counts.Error = known.Msg
@@ -116,10 +119,10 @@ func (m *Meter) wrote(parts []change.Part, done node.Written, whole bool) {
 	m.counts.Stored, m.counts.Duplicates = m.counts.Stored+stored, m.counts.Duplicates+done.Duplicates
 }
 
-func (m *Meter) parked(n uint64) {
+func (m *Meter) parked(n uint64, bytes int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.counts.Parked += n
+	m.counts.Parked, m.parkedBytes = m.counts.Parked+n, m.parkedBytes+bytes
 }
 
 // Counts returns the figures of this node.

@@ -6,7 +6,6 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/write"
@@ -51,14 +50,6 @@ func (w *Writer) fit(ctx context.Context, sch *schema.Schema, target string, fie
 	return next, err
 }
 
-// nameIn returns the name of a field of a target, or with no field that of the event type.
-func nameIn(target, field string) catalog.SchemaName {
-	if target == bind.ContactsTable {
-		target = ""
-	}
-	return catalog.SchemaName{Event: target, Field: field}
-}
-
 // claim takes names from the budget of a source, as far as it has room, and returns all that the source has claimed. A budget
 // that is used up costs no entry of the catalog's log.
 func (w *Writer) claim(ctx context.Context, src *catalog.Source, sch *schema.Schema, wanted []catalog.SchemaName) ([]catalog.SchemaName, error) {
@@ -81,7 +72,7 @@ func (w *Writer) claim(ctx context.Context, src *catalog.Source, sch *schema.Sch
 func (w *Writer) claimAll(ctx context.Context, src *catalog.Source, sch *schema.Schema, target string, fields []write.Field) error {
 	var wanted []catalog.SchemaName
 	for _, f := range fields {
-		if n := nameIn(target, f.Name); f.Type.Storable() && !n.In(sch) {
+		if n := catalog.NameIn(target, f.Name); f.Type.Storable() && !n.In(sch) {
 			wanted = append(wanted, n)
 		}
 	}

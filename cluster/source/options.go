@@ -33,6 +33,7 @@ const (
 	optionAttributes = "new_attributes"
 	optionEvents     = "new_events"
 	optionProperties = "new_properties"
+	optionParked     = "parked_mib"
 	optionPassword   = "password"
 
 	none = "none"
@@ -43,6 +44,7 @@ const (
 	maxListed      = 100 // values of one option
 	maxOptionBytes = 64 << 10
 	maxRate        = 10_000_000
+	maxParkedMiB   = 128 // SHOW PARKED sorts them within the memory of a statement
 )
 
 // kinds has the kinds of the catalog by those of the language.
@@ -50,9 +52,9 @@ var kinds = [...]catalog.SourceKind{ast.SourceTracking: catalog.Tracking, ast.So
 
 // optionsOf has the names of the options of each kind.
 var optionsOf = map[catalog.SourceKind][]string{
-	catalog.Tracking: {OptionOrigins, optionAnonymous, OptionContext, optionRate, optionAttributes, optionEvents, optionProperties},
-	catalog.Webhook:  {OptionEnvelope, optionRate, optionAttributes, optionProperties},
-	catalog.Kafka:    append([]string{OptionEnvelope, OptionBegin, optionAttributes, optionProperties}, ast.BrokerOptions...),
+	catalog.Tracking: {OptionOrigins, optionAnonymous, OptionContext, optionRate, optionAttributes, optionEvents, optionProperties, optionParked},
+	catalog.Webhook:  {OptionEnvelope, optionRate, optionAttributes, optionProperties, optionParked},
+	catalog.Kafka:    append([]string{OptionEnvelope, OptionBegin, optionAttributes, optionProperties, optionParked}, ast.BrokerOptions...),
 }
 
 var listOptions = []string{OptionOrigins, OptionContext}
@@ -69,6 +71,9 @@ func Define(stmt *ast.CreateSource, sch *schema.Schema, opt bind.Options) (*cata
 	}
 	if stmt.Into != nil {
 		d.Target, d.Mapping = stmt.Into.Name, print.Mapping(stmt.Copy())
+		for _, a := range stmt.Map {
+			d.Mapped = append(d.Mapped, ast.Dotted(a.Name.Parts))
+		}
 		if err := checkMapping(stmt.Copy(), sch, opt); err != nil {
 			return nil, err
 		}
@@ -119,6 +124,8 @@ func checkSetting(kind catalog.SourceKind, s write.Setting) (takes string) {
 		return unless(s.Values[0] == none || err == nil && d.Months == 0 && d.MS >= 1000, "how long a silent visitor is kept, like 30d, or none to store no visitors")
 	case optionRate:
 		return upTo(1, maxRate)
+	case optionParked:
+		return upTo(1, maxParkedMiB)
 	case optionAttributes:
 		return upTo(0, schema.MaxAttributes)
 	case optionEvents, optionProperties:

@@ -3,13 +3,14 @@ package source
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
@@ -30,8 +31,12 @@ type Parked struct {
 const (
 	maxParkedBytes = 32 << 10
 	maxReasonBytes = 1 << 10
-	// MaxShownParked is how many parked messages of a source are listed.
-	MaxShownParked = 1000
+	// parkedOverhead is about what a parked message takes beside its texts.
+	parkedOverhead = 128
+	// defaultParkedMiB is how much those of one source may take. The write that goes beyond it is parked whole.
+	defaultParkedMiB = 64
+	// measureParkedEvery is how long a node counts by itself, before it asks what other nodes have parked and what has gone.
+	measureParkedEvery = time.Second
 )
 
 // nobody is the contact of an annex that has the parked messages without one. A contact of that id would only share its fate.
@@ -45,6 +50,17 @@ func (w *Writer) park(ctx context.Context, src *catalog.Source, parked []Parked)
 	if err != nil {
 		return err
 	}
+	meter, most := w.Meter(src), number(src, optionParked, defaultParkedMiB)
+	if w.parkedBytes(ctx, src, annex) >= int64(most)<<20 {
+		full := diag.New(diag.Unavailable, diag.Span{},
+			"the parked messages take the %d MiB of the option %s, and no more are parked until DROP PARKED", most, optionParked)
+		if src.Kind == catalog.Kafka { // a topic can wait; the other messages of a request cannot
+			return full
+		}
+		meter.note(full, &meter.counts.Lost, len(parked))
+		return nil
+	}
+	var total int64
 	part, now := &change.Track{Event: catalog.AnnexParked}, w.node.Clock(annex)
 	var rows change.Rows
 	for _, p := range parked {
@@ -54,15 +70,52 @@ func (w *Writer) park(ctx context.Context, src *catalog.Source, parked []Parked)
 		part.IDs.AppendString(p.Contact)
 		part.Times = append(part.Times, now)
 		part.EventIDs = append(part.EventIDs, scalar.HashKey(strconv.FormatUint(src.ID, 10)+"/"+cmp.Or(p.Key, p.Message, p.Reason)))
+		reason, message := cut(p.Reason, maxReasonBytes), cut(p.Message, maxParkedBytes)
+		size := parkedOverhead + len(p.Contact) + len(reason) + len(message)
+		total += int64(size)
 		rows.Begin()
 		rows.Put(uint32(catalog.ParkedSource), intType, change.OpSet, intValue(src.ID))
-		rows.Put(uint32(catalog.ParkedReason), textType, change.OpSet, textValue(cut(p.Reason, maxReasonBytes)))
-		rows.Put(uint32(catalog.ParkedMessage), textType, change.OpSet, textValue(cut(p.Message, maxParkedBytes)))
+		rows.Put(uint32(catalog.ParkedReason), textType, change.OpSet, textValue(reason))
+		rows.Put(uint32(catalog.ParkedMessage), textType, change.OpSet, textValue(message))
+		rows.Put(uint32(catalog.ParkedBytes), intType, change.OpSet, intValue(uint64(size)))
 	}
 	part.Props = rows.Columns()
 	done, err := w.apply(ctx, annex, part)
-	w.Meter(src).parked(done.Events)
+	meter.parked(done.Events, total)
 	return err
+}
+
+// parkedBytes returns about how much the parked messages of a source take. If a group cannot be asked, it is what this node knows.
+func (w *Writer) parkedBytes(ctx context.Context, src *catalog.Source, annex *schema.Schema) int64 {
+	m := w.Meter(src)
+	known, due := m.knownParkedBytes()
+	if !due {
+		return known
+	}
+	ctx, cancel := context.WithTimeout(ctx, Patience/2)
+	defer cancel()
+	rows, err := w.ask(ctx, annex, "SELECT sum(bytes) FROM parked WHERE source = $1", intValue(src.ID))
+	if err != nil {
+		return known
+	}
+	m.parked(0, rows[0][0].I-known)
+	return rows[0][0].I
+}
+
+// knownParkedBytes tells one caller in each measureParkedEvery that it is due to ask the annex.
+func (m *Meter) knownParkedBytes() (bytes int64, due bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if now := m.now(); max(now-m.parkedAt, m.parkedAt-now) >= measureParkedEvery.Milliseconds() {
+		m.parkedAt, due = now, true
+	}
+	return m.parkedBytes, due
+}
+
+func (m *Meter) outdateParkedBytes() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.parkedAt = 0
 }
 
 // cut returns a text as UTF-8 of about so many bytes.
@@ -73,14 +126,13 @@ func cut(text string, most int) string {
 	return strings.ToValidUTF8(text, "\uFFFD")
 }
 
-// ShowParked returns the newest parked messages of a source, the newest first.
+// ShowParked returns the parked messages of a source, the newest first.
 func (w *Writer) ShowParked(ctx context.Context, src *catalog.Source) (all []Parked, err error) {
 	_, annex, err := w.bases(src)
 	if err != nil {
 		return nil, err
 	}
-	text := fmt.Sprintf("SELECT time, contact, reason, message FROM parked WHERE source = $1 ORDER BY time DESC LIMIT %d", MaxShownParked)
-	rows, err := w.ask(ctx, annex, text, intValue(src.ID))
+	rows, err := w.ask(ctx, annex, "SELECT time, contact, reason, message FROM parked WHERE source = $1 ORDER BY time DESC", intValue(src.ID))
 	for _, r := range rows {
 		all = append(all, Parked{At: r[0].I, Contact: strings.TrimPrefix(r[1].S, nobody), Reason: r[2].S, Message: r[3].S})
 	}
@@ -115,5 +167,6 @@ func (w *Writer) DropParked(ctx context.Context, src *catalog.Source) (uint64, e
 		return 0, err
 	}
 	done, err := w.node.DeleteEvents(ctx, q, annex)
+	w.Meter(src).outdateParkedBytes()
 	return done.Removed, err
 }

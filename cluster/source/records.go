@@ -23,6 +23,7 @@ import (
 // Block is records of a source with a target, which are written together.
 type Block struct {
 	Records [][]byte // a JSON object each; a key that one lacks leaves an attribute as it is
+	Sent    [][]byte // unless nil, what is parked for each record: the envelope that it came in
 	Parked  []Parked // what its reader could make no record of
 	// As, unless it is zero, lets the block take effect once. A repetition must bring the same records in the same order and under the
 	// same Clock. A group's part above 1 MiB is several commands, which are cut alike only if no type was changed in between.
@@ -235,6 +236,9 @@ func (m *mapping) parkAll(ctx context.Context, rejected []rejection) {
 	}
 	for i, contact := range m.contactsOf(ctx, records) {
 		p := Parked{Contact: contact, Reason: rejected[i].reason, Message: string(m.block.Records[records[i]])}
+		if m.block.Sent != nil {
+			p.Message = string(m.block.Sent[records[i]])
+		}
 		if m.block.As != (node.Batch{}) { // equal records of a topic are several
 			p.Key = fmt.Sprintf("%x/%d/%d", m.block.As.Producer, m.block.As.Seq, records[i])
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -26,14 +27,22 @@ type Row struct {
 	Message int    // the index of its message
 }
 
-// WriteRows stores rows, and parks the messages that have a Reason or get one. They are durable when it returns. After an error
+// Messages is what a source without a mapping has made of some messages, which are known by their indexes.
+type Messages struct {
+	Rows    []Row
+	Reasons map[int]string // why some are parked, whether or not their rows fit
+	// Parked returns a message as it is parked, but for the reason. It is asked only for those that are.
+	Parked func(message int) Parked
+}
+
+// WriteRows stores rows, and parks the messages that have a reason or get one. They are durable when it returns. After an error
 // some may be, and the same call may be made again.
-func (w *Writer) WriteRows(ctx context.Context, src *catalog.Source, rows []Row, messages []Parked) error {
+func (w *Writer) WriteRows(ctx context.Context, src *catalog.Source, m Messages) error {
 	sch, _, err := w.bases(src)
 	if err != nil {
 		return err
 	}
-	p := &placing{Writer: w, src: src, sch: sch, tables: tablesOf(rows), refused: map[catalog.SchemaName]string{}}
+	p := &placing{Writer: w, src: src, sch: sch, tables: tablesOf(m.Rows), refused: map[catalog.SchemaName]string{}, reasons: map[int]string{}}
 	for _, t := range p.tables {
 		if err := p.makeRoom(ctx, t); err != nil {
 			return err
@@ -43,11 +52,15 @@ func (w *Writer) WriteRows(ctx context.Context, src *catalog.Source, rows []Row,
 	if p.zone, err = calendar.OfBase(p.sch.ZoneName()); err != nil {
 		return err
 	}
-	p.messages = slices.Clone(messages)
+	maps.Copy(p.reasons, m.Reasons)
 	for _, t := range p.tables {
 		d.parts = append(d.parts, p.parts(t)...)
 	}
-	d.parked = slices.DeleteFunc(p.messages, func(m Parked) bool { return m.Reason == "" })
+	for _, i := range slices.Sorted(maps.Keys(p.reasons)) {
+		parked := m.Parked(i)
+		parked.Reason = p.reasons[i]
+		d.parked = append(d.parked, parked)
+	}
 	return w.deliver(ctx, src, d)
 }
 
@@ -95,17 +108,17 @@ func tablesOf(rows []Row) []*table {
 // placing finds the rows of one call their places in the schema.
 type placing struct {
 	*Writer
-	src      *catalog.Source
-	sch      *schema.Schema
-	zone     *calendar.Zone
-	tables   []*table
-	refused  map[catalog.SchemaName]string // why the schema lacks a name
-	messages []Parked
+	src     *catalog.Source
+	sch     *schema.Schema
+	zone    *calendar.Zone
+	tables  []*table
+	refused map[catalog.SchemaName]string // why the schema lacks a name
+	reasons map[int]string                // why a message is parked
 }
 
 // makeRoom gives the schema the names and the wider types that a table asks for, as far as the source may.
 func (p *placing) makeRoom(ctx context.Context, t *table) error {
-	own := nameIn(t.target, "")
+	own := catalog.NameIn(t.target, "")
 	var lacking []catalog.SchemaName
 	if own.Event != "" {
 		if ev, ok := p.sch.Event(t.target); !ok {
@@ -119,7 +132,7 @@ func (p *placing) makeRoom(ctx context.Context, t *table) error {
 	for _, name := range t.names {
 		seen := t.fields[name].seen
 		if _, have, inferred := lookUp(p.sch, t.target, name); have.Kind == schema.KindNull && seen.Storable() {
-			lacking = append(lacking, nameIn(t.target, name))
+			lacking = append(lacking, catalog.NameIn(t.target, name))
 		} else if next := widened(have, seen); inferred && next != have {
 			wider = append(wider, write.Field{Name: name, Type: next})
 		}
@@ -144,7 +157,7 @@ func (p *placing) add(ctx context.Context, t *table, lacking []catalog.SchemaNam
 		return err
 	}
 	lacking = slices.DeleteFunc(lacking, func(n catalog.SchemaName) bool { return !slices.Contains(claimed, n) })
-	if own := nameIn(t.target, ""); len(lacking) == 0 || own.Event != "" && !own.In(p.sch) && lacking[0] != own {
+	if own := catalog.NameIn(t.target, ""); len(lacking) == 0 || own.Event != "" && !own.In(p.sch) && lacking[0] != own {
 		return nil
 	}
 	sch, err := p.fit(ctx, p.sch, t.target, t.fieldsOf(lacking...), true)
@@ -205,7 +218,7 @@ const deniedFor = time.Minute
 
 func (p *placing) widen(ctx context.Context, target string, fields []write.Field) error {
 	meter := p.Meter(p.src)
-	fields = slices.DeleteFunc(fields, func(f write.Field) bool { return meter.wasDenied(widening{nameIn(target, f.Name), f.Type}) })
+	fields = slices.DeleteFunc(fields, func(f write.Field) bool { return meter.wasDenied(widening{catalog.NameIn(target, f.Name), f.Type}) })
 	if len(fields) == 0 {
 		return nil
 	}
@@ -216,7 +229,7 @@ func (p *placing) widen(ctx context.Context, target string, fields []write.Field
 	}
 	for _, f := range fields {
 		if _, have, _ := lookUp(p.sch, target, f.Name); have != f.Type {
-			meter.deny(widening{nameIn(target, f.Name), f.Type})
+			meter.deny(widening{catalog.NameIn(target, f.Name), f.Type})
 		}
 	}
 	return nil
@@ -255,7 +268,7 @@ func lookUp(sch *schema.Schema, target, name string) (id uint32, t schema.Type, 
 func (p *placing) parts(t *table) (parts []change.Part) {
 	ev, isEvent := p.sch.Event(t.target)
 	if t.target != bind.ContactsTable && (!isEvent || ev.Object) {
-		reason := p.whyLacking(nameIn(t.target, ""))
+		reason := p.whyLacking(catalog.NameIn(t.target, ""))
 		for _, r := range t.rows {
 			p.note(r, func() string { return "an event is left out: " + reason })
 		}
@@ -336,12 +349,14 @@ func (p *placing) put(values *change.Rows, r *Row) {
 		f := c.field
 		if f.id == 0 {
 			if f.seen.Storable() && c.Kind != CellNull {
-				p.note(r, func() string { return "a value is left out: " + p.whyLacking(nameIn(r.Target, c.Name)) })
+				p.note(r, func() string { return "a value is left out: " + p.whyLacking(catalog.NameIn(r.Target, c.Name)) })
 			}
 			continue
 		}
 		v, fits := c.as(f.typ, p.zone)
 		switch {
+		case !fits && r.Target == bind.ContactsTable && f.id == uint32(schema.AttrCreatedAt):
+			p.note(r, func() string { return "the value of created_at is left out, because it is no instant of ISO 8601" })
 		case !fits:
 			p.note(r, func() string {
 				return fmt.Sprintf("the value of %s is left out, because it is no %s; %s gives it another type",
@@ -362,7 +377,7 @@ func (p *placing) whyLacking(n catalog.SchemaName) string {
 
 // note parks the message of a row. The first reason stands.
 func (p *placing) note(r *Row, reason func() string) {
-	if m := &p.messages[r.Message]; m.Reason == "" {
-		m.Contact, m.Reason = r.Contact, reason()
+	if p.reasons[r.Message] == "" {
+		p.reasons[r.Message] = reason()
 	}
 }

@@ -19,6 +19,8 @@ const (
 	upkeepWithin = 30 * time.Second
 	// pendingFor is how long an alias stays pending. A request that has not seen it has ended long before, and so have its writes.
 	pendingFor = time.Minute
+	// forgetEvery is how often the texts of deleted aliases and of expired parked messages are taken out of the dictionaries.
+	forgetEvery = time.Hour
 	// tendedAtOnce is how many contacts of an annex one step looks at.
 	tendedAtOnce = 1000
 )
@@ -42,14 +44,19 @@ func (w *Writer) Upkeep(ctx context.Context) {
 
 // Tend finishes the merges of pending aliases, and removes the visitors that their sources no longer keep. It is safe on several nodes at once.
 func (w *Writer) Tend(ctx context.Context) (err error) {
-	cat := w.node.Catalog()
+	cat, period := w.node.Catalog(), w.Now()/forgetEvery.Milliseconds()
+	forgets := w.tendedIn.Swap(period) != period
 	for _, annex := range cat.Bases() {
 		if !catalog.IsAnnex(annex.Name) {
 			continue
 		}
 		if base := cat.BaseByID(catalog.AnnexOf(annex.Name)); base != nil {
 			ctx, cancel := context.WithTimeout(ctx, upkeepWithin)
-			if failed := errors.Join(w.finishMerges(ctx, base, annex), w.expire(ctx, base, annex)); failed != nil {
+			failed := errors.Join(w.finishMerges(ctx, base, annex), w.expire(ctx, base, annex))
+			if forgets {
+				failed = errors.Join(failed, w.node.ForgetTexts(ctx, annex))
+			}
+			if failed != nil {
 				err = errors.Join(err, fmt.Errorf("base %s: %w", base.Name, failed))
 			}
 			cancel()
@@ -105,35 +112,37 @@ func (w *Writer) expire(ctx context.Context, base, annex *schema.Schema) error {
 	for _, src := range w.node.Catalog().Sources(base.Base) {
 		if kept := visitorsKeptFor(src); kept > 0 && !src.Paused { // nobody can be seen by a source that is paused
 			silentSince := instantValue(w.Now() - kept - seenEvery(src))
-			if err := w.remove(ctx, base, annex, "owner IS NULL AND source = $1 AND seen < $2", intValue(src.ID), silentSince); err != nil {
+			if err := w.remove(ctx, []*schema.Schema{base, annex}, "owner IS NULL AND source = $1 AND seen < $2", intValue(src.ID), silentSince); err != nil {
 				return err
 			}
 		}
 	}
-	return w.remove(ctx, nil, annex, "owner IS NULL AND seen IS NULL AND DID NOT parked")
+	return w.remove(ctx, []*schema.Schema{annex}, "owner IS NULL AND seen IS NULL AND DID NOT parked")
 }
 
-// remove deletes the contacts of an annex that fit a condition, and before them those of the same ids in a base, unless that is nil.
+// remove deletes from some bases, in their order, the ids that fit a condition in the last of them, which is the annex.
 //
-// A visitor may come back at any moment, and writes to the annex before it writes to the base. So both contacts are read, then the
+// A visitor may come back at any moment, and writes to the annex before it writes to the base. So all its contacts are read, then the
 // condition is asked again, and each is deleted only if it is still as it was read.
-func (w *Writer) remove(ctx context.Context, base, annex *schema.Schema, where string, values ...schema.Value) error {
-	text := fmt.Sprintf("SELECT id FROM contacts WHERE %s ORDER BY id LIMIT %d", where, tendedAtOnce)
+func (w *Writer) remove(ctx context.Context, bases []*schema.Schema, where string, values ...schema.Value) error {
+	annex, text := bases[len(bases)-1], fmt.Sprintf("SELECT id FROM contacts WHERE %s ORDER BY id LIMIT %d", where, tendedAtOnce)
 	for {
 		rows, err := w.ask(ctx, annex, text, values...)
 		if err != nil || len(rows) == 0 {
 			return err
 		}
-		hashes, err := w.hashesOf(ctx, firstTexts(rows), base, annex)
-		if err != nil {
-			return err
+		hashes := make([]map[string]uint64, len(bases))
+		for i, sch := range bases {
+			if hashes[i], err = w.node.Hashes(ctx, sch, firstTexts(rows)); err != nil {
+				return err
+			}
 		}
 		still, err := w.ask(ctx, annex, text, values...)
 		if err != nil {
 			return err
 		}
-		for i, sch := range []*schema.Schema{base, annex} {
-			if err := w.deleteUnchanged(ctx, sch, firstTexts(still), hashes, i); err != nil {
+		for i, sch := range bases {
+			if err := w.deleteUnchanged(ctx, sch, firstTexts(still), hashes[i]); err != nil {
 				if known, ok := errors.AsType[*diag.Error](err); ok && known.Code == diag.Conflict {
 					return nil // somebody came back; the others of the group are left to the next round
 				}
@@ -146,31 +155,11 @@ func (w *Writer) remove(ctx context.Context, base, annex *schema.Schema, where s
 	}
 }
 
-// hashesOf returns for each id the hashes of its contacts in two bases; 0 where it has none, or the base is nil.
-func (w *Writer) hashesOf(ctx context.Context, ids []string, bases ...*schema.Schema) (map[string][2]uint64, error) {
-	all := make(map[string][2]uint64, len(ids))
-	for k, sch := range bases {
-		if sch == nil {
-			continue
-		}
-		contacts, err := w.node.Profiles(ctx, sch, ids)
-		if err != nil {
-			return nil, err
-		}
-		for i, id := range ids {
-			hashes := all[id]
-			hashes[k] = contacts[i].Hash
-			all[id] = hashes
-		}
-	}
-	return all, nil
-}
-
-func (w *Writer) deleteUnchanged(ctx context.Context, sch *schema.Schema, ids []string, hashes map[string][2]uint64, which int) error {
+func (w *Writer) deleteUnchanged(ctx context.Context, sch *schema.Schema, ids []string, hashes map[string]uint64) error {
 	var parts []change.Part
 	for _, id := range ids {
-		if part := deletion(id); hashes[id][which] != 0 {
-			part.IfHash = hashes[id][which]
+		if part := deletion(id); hashes[id] != 0 {
+			part.IfHash = hashes[id]
 			parts = append(parts, part)
 		}
 	}

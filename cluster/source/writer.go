@@ -40,11 +40,13 @@ type Writer struct {
 	cfg         Config
 	meters      sync.Map // of *Meter, by the id of the source
 	unknownKeys atomic.Uint64
+	tendedIn    atomic.Int64 // the period of forgetEvery in which Tend last ran
 }
 
 // New returns the writer of a node. Somebody must run its Upkeep.
 func New(n *node.Node, cfg Config) *Writer {
 	w := &Writer{node: n, cfg: cfg}
+	w.tendedIn.Store(w.Now() / forgetEvery.Milliseconds())
 	countsBroadcast.Serve(n, func(_ context.Context, base schema.BaseID) (map[uint64]Counts, error) { return w.ownCounts(base), nil })
 	return w
 }
@@ -95,19 +97,17 @@ func (w *Writer) deliver(ctx context.Context, src *catalog.Source, d delivery) e
 	return w.park(ctx, src, refused)
 }
 
-// How long a request to a source waits for the server, and the first and the longest pause between its attempts.
-const (
-	Patience     = 8 * time.Second
-	firstPause   = 5 * time.Millisecond
-	longestPause = 500 * time.Millisecond
-)
+// Patience is how long a request to a source waits for the server.
+const Patience = 8 * time.Second
+
+var backOff = wait.BackOff{First: 5 * time.Millisecond, Longest: 500 * time.Millisecond}
 
 // Patiently repeats an attempt while it fails for a reason that passes soon, such as an election or a change of the schema, until ctx ends.
 func Patiently(ctx context.Context, attempt func() error) error {
-	for pause := firstPause; ; pause = min(2*pause, longestPause) {
+	for failures := 0; ; failures++ {
 		err := attempt()
 		known, _ := errors.AsType[*diag.Error](err)
-		if known == nil || known.Code != diag.Conflict && known.Code != diag.Unavailable || wait.For(ctx, pause) != nil {
+		if known == nil || known.Code != diag.Conflict && known.Code != diag.Unavailable || wait.For(ctx, backOff.After(failures)) != nil {
 			return err
 		}
 	}

@@ -86,19 +86,28 @@ func (s *scanner) key() (string, error) {
 	return key, err
 }
 
+// special has the bytes that end a text, or keep it from being plain.
+var special = func() (is [256]bool) {
+	for c := range is {
+		is[c] = c == '"' || c == '\\' || c >= utf8.RuneSelf
+	}
+	return is
+}()
+
 // quoted passes a text, at whose first quote the scanner stands, and returns it with its quotes. plain says that it is ASCII without escapes.
 func (s *scanner) quoted() (raw string, plain bool, err error) {
-	plain = true
-	for i := s.at + 1; i < len(s.src); i++ {
-		switch c := s.src[i]; {
-		case c == '"':
-			raw, s.at = s.src[s.at:i+1], i+1
+	src, plain := s.src, true
+	for i := s.at + 1; i < len(src); i++ {
+		c := src[i]
+		if !special[c] {
+			continue
+		}
+		if c == '"' {
+			raw, s.at = src[s.at:i+1], i+1
 			return raw, plain, nil
-		case c == '\\':
-			plain = false
+		}
+		if plain = false; c == '\\' {
 			i++
-		case c >= utf8.RuneSelf:
-			plain = false
 		}
 	}
 	s.at = len(s.src)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/rand"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -15,28 +16,44 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// batch is what some messages have become. Its three lists by message have the same length.
+// batch is what some messages have become.
 type batch struct {
-	messages []source.Parked // those without a Reason are not parked
-	senders  []source.Sender
-	previous []string     // of an alias: the id that it gives up, if that may be a user's
-	rows     []source.Row // without their contacts
+	messages []message
+	senders  []source.Sender // of each message; none for one that makes neither rows nor a link
+	reasons  map[int]string  // why a message is parked
+	previous map[int]string  // of an alias: the id that it gives up, if that may be a user's
+	rows     []source.Row    // without their contacts
 	cells    []source.Cell
+}
+
+// message is what is needed to park one.
+type message struct {
+	raw     string
+	id      string // its own, or the one that its events were given
+	contact string // that it names
 }
 
 // mapper turns the messages of one request into rows.
 type mapper struct {
 	request *Request
 	arrival int64
-	paths   [][]string // of the context, whose values events get
-	shared  tree       // the context of the batch
-	names   names
+	paths   []path
+	shared  tree // the context of the batch
+	// sharedFault says why the batch has a context that is not used.
+	sharedFault error
+	names       names
 	batch
 
 	// Of the message at hand.
 	tree     tree
-	id       string
+	head     head
 	elements []elements
+}
+
+// path is a place in the context whose value events get.
+type path struct {
+	keys []string
+	name string
 }
 
 // elements is an array of objects among the properties of an event.
@@ -46,27 +63,86 @@ type elements struct {
 }
 
 // usualPaths are what events get of the context without an option. The IP address is not among them: a property cannot be PERSONAL.
-var usualPaths = [][]string{{"campaign"}, {"locale"}, {"page", "path"}, {"device", "type"}}
+var usualPaths = []string{"campaign", "locale", "page.path", "device.type"}
 
 func newMapper(r *Request, context []string, arrival int64) *mapper {
-	m := &mapper{request: r, arrival: arrival, paths: usualPaths[:len(usualPaths):len(usualPaths)], names: names{}}
-	for _, path := range context {
-		m.paths = append(m.paths, strings.Split(path, "."))
+	m := &mapper{request: r, arrival: arrival, names: names{}, batch: newBatch(min(len(r.messages), rowsAtOnce))}
+	for _, dotted := range slices.Concat(usualPaths, context) {
+		p := path{keys: strings.Split(dotted, ".")}
+		for _, key := range p.keys {
+			p.name = m.names.of(p.name, key)
+		}
+		m.paths = append(m.paths, p)
 	}
-	if r.context != "" && (len(r.context) > maxMessageBytes || m.shared.parse(r.context) != nil) {
-		m.shared = nil
+	if r.context != "" {
+		m.sharedFault = m.share(r.context)
 	}
 	return m
 }
 
+// share takes the context of the batch, unless it has nothing for events.
+func (m *mapper) share(context string) error {
+	var t tree
+	if err := t.parse(context); err != nil {
+		return err
+	}
+	size := 0
+	for _, p := range m.paths {
+		if at := t.follow(0, p.keys); at != absent {
+			for _, v := range t[at:t[at].end] {
+				size += len(v.key) + len(v.text) + len(`"":,`)
+			}
+		}
+	}
+	if size > maxSharedBytes {
+		return fmt.Errorf("it has more than %d bytes for each event", maxSharedBytes)
+	}
+	if size > 0 {
+		m.shared = t
+	}
+	return nil
+}
+
 // park gives the message at hand a reason to be parked. The first stands.
 func (m *mapper) park(format string, args ...any) {
-	if p := &m.messages[len(m.messages)-1]; p.Reason == "" {
-		p.Reason = fmt.Sprintf(format, args...)
+	if i := len(m.messages) - 1; m.reasons[i] == "" {
+		m.reasons[i] = fmt.Sprintf(format, args...)
 	}
 }
 
 func (m *mapper) top(key string) int { return m.tree.member(0, key) }
+
+// head is the members that are asked of nearly every message. Each is empty unless it is a text or a number.
+type head struct {
+	typ, event, messageID, userID, anonymousID       string
+	timestamp, originalTimestamp, sentAt, receivedAt string
+}
+
+func headOf(t tree) (h head) {
+	for i := 1; i < len(t); i = int(t[i].end) {
+		switch text := t.textAt(i); t[i].key {
+		case "type":
+			h.typ = text
+		case "event":
+			h.event = text
+		case "messageId":
+			h.messageID = idOf(text)
+		case "userId":
+			h.userID = idOf(text)
+		case "anonymousId":
+			h.anonymousID = text
+		case "timestamp":
+			h.timestamp = text
+		case "originalTimestamp":
+			h.originalTimestamp = text
+		case "sentAt":
+			h.sentAt = text
+		case "receivedAt":
+			h.receivedAt = text
+		}
+	}
+	return h
+}
 
 // add maps one message.
 func (m *mapper) add(raw string) {
@@ -74,10 +150,10 @@ func (m *mapper) add(raw string) {
 	if err == nil && len(raw) > maxMessageBytes {
 		err = errTooLong
 	}
-	m.id = idOf(m.tree.textAt(m.top("messageId")))
-	sender := source.Sender{User: idOf(m.tree.textAt(m.top("userId"))), Visitor: visitor(m.tree.textAt(m.top("anonymousId")))}
-	m.messages = append(m.messages, source.Parked{Contact: cmp.Or(sender.User, sender.Visitor), Message: raw, Key: m.id})
-	m.senders, m.previous = append(m.senders, source.Sender{}), append(m.previous, "")
+	m.head = headOf(m.tree)
+	sender := source.Sender{User: m.head.userID, Visitor: visitor(m.head.anonymousID)}
+	m.messages = append(m.messages, message{raw, m.head.messageID, cmp.Or(sender.User, sender.Visitor)})
+	m.senders = append(m.senders, source.Sender{})
 	switch {
 	case err != nil:
 		m.park("the message cannot be read: %v", err)
@@ -103,9 +179,9 @@ func visitor(anonymousID string) string {
 func (m *mapper) store(sender source.Sender) {
 	var timely bool
 	sender.Time, timely = m.time()
-	switch typ := cmp.Or(m.tree.textAt(m.top("type")), m.request.typ); strings.ToLower(typ) {
+	switch typ := cmp.Or(m.head.typ, m.request.typ); strings.ToLower(typ) {
 	case "track":
-		m.event(m.names.of("", m.tree.textAt(m.top("event"))), sender.Time, timely)
+		m.event(m.names.of("", m.head.event), sender.Time, timely)
 	case "page", "screen":
 		m.event(strings.ToLower(typ), sender.Time, timely, "category", "name")
 	case "identify":
@@ -126,18 +202,22 @@ const clockSlack = 5 * time.Minute
 
 // time returns when the message happened. If it has a time that cannot be, that is its arrival, and not timely.
 func (m *mapper) time() (ms int64, timely bool) {
-	stamp, original := m.tree.textAt(m.top("timestamp")), m.tree.textAt(m.top("originalTimestamp"))
+	arrival := m.arrival
+	if first, ok := instant(m.head.receivedAt); ok && first >= 0 { // it was parked, or is passed on
+		arrival = min(arrival, first)
+	}
+	stamp, original := m.head.timestamp, m.head.originalTimestamp
 	if stamp == "" && original == "" {
-		return m.arrival, true
+		return arrival, true
 	}
 	ms, ok := instant(cmp.Or(stamp, original))
 	if stamp == "" || original == "" { // a timestamp beside the original one is the caller's own, or corrected already
-		if sent, known := instant(cmp.Or(m.tree.textAt(m.top("sentAt")), m.request.sentAt)); known && max(m.arrival-sent, sent-m.arrival) > clockSlack.Milliseconds() {
-			ms += m.arrival - sent
+		if sent, known := instant(cmp.Or(m.head.sentAt, m.request.sentAt)); known && max(arrival-sent, sent-arrival) > clockSlack.Milliseconds() {
+			ms += arrival - sent
 		}
 	}
-	if !ok || ms < 0 || ms > m.arrival+schema.MaxAheadOfClock.Milliseconds() {
-		return m.arrival, false
+	if !ok || ms < 0 || ms > arrival+schema.MaxAheadOfClock.Milliseconds() {
+		return arrival, false
 	}
 	return ms, true
 }
@@ -176,8 +256,9 @@ func (m *mapper) event(name string, at int64, timely bool, members ...string) {
 	if !timely {
 		m.park("the event has the time of its arrival, because its own is no instant of ISO 8601 between 1970 and tomorrow")
 	}
-	if m.id == "" { // the server's own repetitions need one
-		m.id = rand.Text()
+	msg := &m.messages[len(m.messages)-1]
+	if msg.id == "" { // the server's own repetitions need one
+		msg.id = rand.Text()
 	}
 	from := len(m.cells)
 	m.context()
@@ -188,29 +269,24 @@ func (m *mapper) event(name string, at int64, timely bool, members ...string) {
 			m.cell(m.tree, i, key, false)
 		}
 	}
-	m.row(source.Row{Target: name, Time: at, ID: scalar.HashKey(m.id)}, from)
-	m.elementEvents(m.rows[len(m.rows)-1])
+	m.row(source.Row{Target: name, Time: at, ID: scalar.HashKey(msg.id)}, from)
+	m.elementEvents(m.rows[len(m.rows)-1], msg.id)
 }
 
 // context adds the cells of the chosen paths. The message's own context comes before that of its batch.
 func (m *mapper) context() {
-	own := m.top("context")
-	if own == absent && m.shared == nil {
-		return
+	if m.sharedFault != nil {
+		m.park("the context of the batch is left out: %v", m.sharedFault)
 	}
-	for _, path := range m.paths {
-		t, at := m.tree, m.tree.follow(own, path)
+	own := m.top("context")
+	for _, p := range m.paths {
+		t, at := m.tree, m.tree.follow(own, p.keys)
 		if at == absent && m.shared != nil {
-			t, at = m.shared, m.shared.follow(0, path)
+			t, at = m.shared, m.shared.follow(0, p.keys)
 		}
-		if at == absent {
-			continue
+		if at != absent {
+			m.cell(t, at, p.name, false)
 		}
-		name := ""
-		for _, key := range path {
-			name = m.names.of(name, key)
-		}
-		m.cell(t, at, name, false)
 	}
 }
 
@@ -222,12 +298,19 @@ func (t tree) follow(from int, path []string) int {
 }
 
 // elementEvents makes an event of each element of the arrays of objects that an event had. They get its order_id, and not its total.
-func (m *mapper) elementEvents(parent source.Row) {
+func (m *mapper) elementEvents(parent source.Row, id string) {
+	if len(m.elements) == 0 {
+		return
+	}
 	var order []source.Cell
 	for i := range parent.Cells {
 		if parent.Cells[i].Name == "order_id" {
 			order = parent.Cells[i : i+1]
 		}
+	}
+	if len(order) > 0 && (order[0].Kind == source.CellSet || len(order[0].Text) > maxOrderIDBytes) {
+		m.park("the events of elements lack the order_id, because it is an array or has more than %d bytes", maxOrderIDBytes)
+		order = nil
 	}
 	made := 0
 	for _, list := range m.elements {
@@ -240,7 +323,7 @@ func (m *mapper) elementEvents(parent source.Row) {
 			from := len(m.cells)
 			m.cells = append(m.cells, order...)
 			m.members(m.tree, i, "", false)
-			m.row(source.Row{Target: name, Time: parent.Time, ID: scalar.HashKey(m.id + "/" + strconv.Itoa(index))}, from)
+			m.row(source.Row{Target: name, Time: parent.Time, ID: scalar.HashKey(id + "/" + strconv.Itoa(index))}, from)
 		}
 	}
 }
@@ -275,7 +358,7 @@ func (m *mapper) alias(sender source.Sender) source.Sender {
 		return source.Sender{}
 	case was == sender.Visitor, previous == sender.User:
 	default:
-		sender.Visitor, m.previous[len(m.previous)-1] = was, previous
+		sender.Visitor, m.previous[len(m.messages)-1] = was, previous
 	}
 	return sender
 }

@@ -72,14 +72,15 @@ func (n names) of(within, key string) string {
 }
 
 // noIDs are what programs make of an id that they do not have. Taken for ids, they would make one contact of many people.
-var noIDs = map[string]bool{
-	"null": true, "nil": true, "<nil>": true, "none": true, "undefined": true, "nan": true, "anonymous": true, "[object object]": true,
-}
+var noIDs = []string{"", "null", "nil", "<nil>", "none", "undefined", "nan", "anonymous", "[object object]"}
 
 // idOf returns an id as it is, or nothing for a text that is none.
 func idOf(id string) string {
-	if bare := strings.TrimSpace(id); bare == "" || len(bare) <= len("[object object]") && noIDs[strings.ToLower(bare)] {
-		return ""
+	bare := strings.TrimSpace(id)
+	for _, no := range noIDs {
+		if len(bare) == len(no) && strings.EqualFold(bare, no) {
+			return ""
+		}
 	}
 	return id
 }

@@ -25,6 +25,13 @@ const (
 	maxNameBytes    = 100
 )
 
+// Limits of what is sent once and stored with many events. Without them a small body could take much memory.
+const (
+	maxSharedBytes  = 1024 // of the context of a batch
+	maxOrderIDBytes = 256
+	maxInstantBytes = 64
+)
+
 // Request is a body that is cut into its messages.
 type Request struct {
 	// Key is the write key if the body has one.
@@ -89,6 +96,7 @@ func (r *Request) member(key string, s *scanner) (err error) {
 		r.Key, err = s.text()
 	case key == "sentAt" && c == '"':
 		r.sentAt, err = s.text()
+		r.sentAt = r.sentAt[:min(len(r.sentAt), maxInstantBytes)]
 	case key == "context" && c == '{':
 		r.context, err = s.skip()
 	default:

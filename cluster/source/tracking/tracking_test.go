@@ -43,7 +43,7 @@ func shown(t *testing.T, message string) string {
 		}
 		lines = append(lines, line)
 	}
-	if reason := m.messages[0].Reason; reason != "" {
+	if reason := m.reasons[0]; reason != "" {
 		lines = append(lines, "parked: "+reason)
 	}
 	return strings.Join(lines, "; ")
@@ -85,6 +85,27 @@ func TestMessagesBecomeRows(t *testing.T) {
 	}
 }
 
+// TestSmallBodiesStaySmall: what is sent once is not copied to each event if it is long.
+func TestSmallBodiesStaySmall(t *testing.T) {
+	long, many := strings.Repeat("x", 100_000), func(s string) string { return strings.Repeat(s+",", 99) + s }
+	for body, want := range map[string]string{
+		`{"context":{"locale":"` + long + `"},"batch":[` + many(`{"type":"page","userId":"u"}`) + `]}`:                   "the context of the batch is left out",
+		`{"batch":[{"type":"page","userId":"u","properties":{"order_id":"` + long + `","items":[` + many(`{}`) + `]}}]}`: "lack the order_id",
+	} {
+		m, err := mapped(body)
+		if err != nil {
+			t.Fatal(err)
+		}
+		size := 0
+		for _, c := range m.cells {
+			size += len(c.Text)
+		}
+		if len(m.rows) < 100 || size > len(body) || !strings.Contains(m.reasons[0], want) {
+			t.Errorf("%.30s: %d rows with %d bytes, parked as %q", body, len(m.rows), size, m.reasons[0])
+		}
+	}
+}
+
 func TestBodiesThatAreRefused(t *testing.T) {
 	for body, want := range map[string]string{
 		``: "no JSON", `[]`: "no JSON", `{"batch":[{}`: "no JSON", `{"batch":[]} x`: "no JSON", `{"batch":[{},]}`: "no JSON", `{"batch":7}`: "no array batch",
@@ -107,6 +128,11 @@ func FuzzBatch(f *testing.F) {
 				t.Fatal(err)
 			}
 			return
+		}
+		for i, msg := range m.messages {
+			if p := m.parked(i, ""); json.Valid([]byte(msg.raw)) && !json.Valid([]byte(p.Message)) {
+				t.Fatalf("%s is parked as %s", msg.raw, p.Message)
+			}
 		}
 		for _, r := range m.rows {
 			s := m.senders[r.Message]

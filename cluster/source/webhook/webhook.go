@@ -36,7 +36,7 @@ func Read(body []byte, envelope string) (source.Block, error) {
 		if record, reason := openSNS(notification); reason != "" {
 			b.Parked = append(b.Parked, source.Parked{Reason: reason, Message: string(notification)})
 		} else {
-			b.Records = append(b.Records, record)
+			b.Records, b.Sent = append(b.Records, record), append(b.Sent, notification)
 		}
 	}
 	return b, nil

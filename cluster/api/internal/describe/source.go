@@ -30,7 +30,7 @@ func FindSource(c *catalog.Catalog, sch *schema.Schema, n ast.Ident) (*catalog.S
 
 var sourceColumns = []column{
 	{"name", textColumn}, {"kind", textColumn}, {"into", textColumn}, {"state", textColumn}, {"per_second", floatColumn},
-	{"received", intColumn}, {"stored", intColumn}, {"duplicates", intColumn}, {"parked", intColumn}, {"refused", intColumn},
+	{"received", intColumn}, {"stored", intColumn}, {"duplicates", intColumn}, {"parked", intColumn}, {"refused", intColumn}, {"lost", intColumn},
 	{"lag", intColumn}, {"lag_seconds", floatColumn}, {"last_at", timeColumn}, {"error", textColumn}, {"error_at", timeColumn},
 	{"options", textColumn}, {"topic", textColumn}, {"mapping", textColumn},
 }
@@ -50,7 +50,7 @@ func (x *Statement) showSources(ctx context.Context, sch *schema.Schema) error {
 		}
 		rows = append(rows, []any{
 			src.Name, string(src.Kind), orNil(src.Target), source.StateOf(src, c, x.Node.Wall()), math.Round(c.PerSecond*100) / 100,
-			int64(c.Received), int64(c.Stored), int64(c.Duplicates), waiting, int64(c.Refused),
+			int64(c.Received), int64(c.Stored), int64(c.Duplicates), waiting, int64(c.Refused), int64(c.Lost),
 			lag, float64(c.Behind.Milliseconds()) / 1000, instantOrNil(c.LastAt), orNil(cmp.Or(src.Reason, c.Error)), instantOrNil(c.ErrorAt),
 			orNil(source.ShownOptions(src)), orNil(src.URL), orNil(src.Mapping),
 		})

@@ -50,9 +50,10 @@ func person(story int, name string, begin time.Time) Person {
 		again := view()
 		return Person{inTurn(again, login(user), again), map[string]int{user: 1}}
 	}
-	// A second person uses the device without a new id. What they do before their login goes to the first, whose login comes once more.
+	// A second person uses the device without a new id. What they do before their login goes to the first, whose login and first
+	// event come once more.
 	first, firstLogin := view(), login(user)
-	return Person{inTurn(first, firstLogin, view(), login(second), firstLogin, view()), map[string]int{user: 2, second: 1}}
+	return Person{inTurn(first, firstLogin, view(), login(second), firstLogin, first, view()), map[string]int{user: 2, second: 1}}
 }
 
 // Tell sends the requests of a person. send returns when its body was taken.

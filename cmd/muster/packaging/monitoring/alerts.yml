@@ -136,7 +136,8 @@ groups:
           summary: "The source {{ $labels.source }} of the base {{ $labels.base }} fails or is late"
       - alert: MusterSourceLosesData
         expr: >-
-          sum by (job, base, source) (increase(muster_source_parked_total[10m]) + increase(muster_source_refused_total[10m])) > 0
+          sum by (job, base, source) (increase(muster_source_parked_total[10m]) + increase(muster_source_lost_total[10m])
+          + increase(muster_source_refused_total[10m])) > 0
           or sum by (job) (increase(muster_source_unknown_keys_total[10m])) > 0
         for: 5m
         labels: {severity: warning}
