@@ -152,6 +152,10 @@ const maxSettings = 64
 
 // setting reads what stands behind name =.
 func (p *parser) setting(name ast.Ident) (s ast.Setting, err error) {
+	if name.Name == "user" || name.Name == "password" { // a word would lose its capitals, and the audit log would keep it
+		x, err := p.textOrParameter("the "+name.Name+" in single quotes", "write "+name.Name+" = '…', or a parameter")
+		return ast.Setting{Name: name, Values: []ast.Expr{x}}, err
+	}
 	open := spanOf(p.tok)
 	if s.Name, s.List = name, p.takePunct("("); !s.List {
 		x, err := p.settingValue()
