@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 )
@@ -78,7 +79,8 @@ func TestRealDebezium(t *testing.T) {
 	start(p)
 	p.ask("CREATE BASE " + base)
 	p.ask("CREATE SOURCE customers FROM '" + k.url("shop.public.customers") + "' INTO contacts (*, id = customer_id) WITH (envelope = debezium)")
-	p.ask("CREATE SOURCE orders FROM '" + k.url("shop.public.orders") + "' INTO purchase (*, contact = customer_id, time = placed) WITH (envelope = debezium)")
+	p.ask("CREATE SOURCE orders FROM '" + k.url("shop.public.orders") + "' INTO purchase (*, contact = customer_id, time = placed, event_id = order_id) " +
+		"WITH (envelope = debezium)")
 	await := func(statement, want string) {
 		t.Helper()
 		eventually(t, statement, func() error {
@@ -94,6 +96,16 @@ func TestRealDebezium(t *testing.T) {
 	await("SELECT id FROM contacts WHERE ltv = -0.05", "2")
 	sql(`UPDATE customers SET plan = NULL, ltv = 1300 WHERE customer_id = 1;
 		DELETE FROM customers WHERE customer_id = 2;
-		INSERT INTO customers (customer_id, notes) VALUES (3, 'new')`)
+		INSERT INTO customers (customer_id, notes) VALUES (3, 'new');
+		INSERT INTO customers (customer_id, born) VALUES (4, 'infinity');
+		DELETE FROM orders;
+		INSERT INTO orders VALUES (7, 1, '2026-01-03 10:00Z', 19.99), (8, 1, '2026-01-04 10:00Z', 5)`)
 	await("SELECT id, plan, length(notes), ltv = 1300 FROM contacts ORDER BY id", "1,,10000,true\n3,free,3,")
+	await("SELECT count(*), sum(total) = 24.99 FROM purchase", "2,true")
+	eventually(t, "the infinite date to be parked", func() error {
+		if parked := p.ask("SHOW PARKED OF SOURCE customers"); !strings.Contains(parked, "infinity") {
+			return fmt.Errorf("parked are %q", parked)
+		}
+		return nil
+	})
 }

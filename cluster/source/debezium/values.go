@@ -2,10 +2,12 @@ package debezium
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"math/big"
 	"strconv"
 	"strings"
@@ -194,24 +196,30 @@ func (f *field) appendArray(dst []byte, value json.RawMessage) (_ []byte, err er
 // MaxRowBytes bounds a row with arrays, whose values may be much longer as texts than they are in the envelope.
 const MaxRowBytes = 1 << 20
 
+// The numbers that stand for PostgreSQL's infinite dates and timestamps.
+var (
+	infiniteDates      = map[int64]string{2146033979: "infinity", -2147472691: "-infinity"}
+	infiniteTimestamps = map[int64]string{
+		math.MaxInt64: "infinity", 9223372036825200000: "infinity", math.MinInt64: "-infinity", -9223372036832400000: "-infinity",
+	}
+)
+
+// append gives a value that no DATE or TIMESTAMP can have as a text all the same. The mapping may not need it, or may mend it.
 func (c counted) append(dst []byte, value json.RawMessage) ([]byte, error) {
 	n, err := strconv.ParseInt(string(value), 10, 64)
-	if err != nil {
-		return nil, errMistyped
-	}
-	var t time.Time
-	if perSecond := int64(time.Second / c.unit); perSecond > 0 {
-		t = time.Unix(n/perSecond, n%perSecond*int64(c.unit)).UTC()
-	} else {
-		t = time.Unix(max(min(n, 1<<32), -1<<32)*int64(day/time.Second), 0).UTC()
-	}
+	var text string
 	switch {
-	case c.layout == timeLayout && (n < 0 || t.Unix() >= int64(day/time.Second)):
-		return nil, errors.New("the time is not within a day")
-	case t.Year() < 1 || t.Year() > 9999:
-		return nil, errors.New("the value is infinite, or not between the years 1 and 9999")
+	case err != nil, c.layout == timeLayout && (n < 0 || n > int64(day/c.unit)), c.unit == day && n != int64(int32(n)):
+		return nil, errMistyped
+	case c.unit == day:
+		text = cmp.Or(infiniteDates[n], time.Unix(n*int64(day/time.Second), 0).UTC().Format(c.layout))
+	case c.layout == timeLayout && n == int64(day/c.unit):
+		text = "24:00:00"
+	default:
+		perSecond := int64(time.Second / c.unit)
+		text = cmp.Or(infiniteTimestamps[n], time.Unix(n/perSecond, n%perSecond*int64(c.unit)).UTC().Format(c.layout))
 	}
-	return append(t.AppendFormat(append(dst, '"'), c.layout), '"'), nil
+	return append(append(append(dst, '"'), text...), '"'), nil
 }
 
 // appendDecimal reads the digits as a number in two's complement and base64. With decimal.format=NUMERIC they are a number already.
