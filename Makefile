@@ -251,9 +251,11 @@ differential-cluster: ## all scripts and FOR (default 5m) of random bases throug
 kill-living:      ## ROUNDS rounds of kill -9 of server, watchers and webhook receiver; what they hold must equal the members
 	MUSTER_KILL_LIVING=$(ROUNDS) $(GO) test -count=1 -timeout 1h -v -run 'TestKillLiving$$' ./cmd/muster
 
-.PHONY: kafka
+.PHONY: kafka kafka-rate
 kafka:            ## a million EVENTS from a real Kafka through kills of three nodes, their rate beside HTTP, and Debezium; needs Java, Maven, PostgreSQL
-	MUSTER_KAFKA=$(or $(EVENTS),1000000) $(GO) test -count=1 -timeout 1h -v -run 'TestReal(Kafka|Debezium)$$' ./bench/chaos
+	MUSTER_KAFKA=$(or $(EVENTS),1000000) $(GO) test -count=1 -timeout 1h -v -run 'TestReal(Kafka|Debezium)' ./bench/chaos
+kafka-rate:       ## only the rate of a million EVENTS from a real Kafka, beside HTTP
+	MUSTER_KAFKA=$(or $(EVENTS),1000000) $(GO) test -count=1 -timeout 1h -v -run 'TestRealKafkaRate$$' ./bench/chaos
 
 .PHONY: kill-guards model-guards
 kill-guards:      ## 100 rounds, or KILLS, of kill -9 on three nodes; triggers with guards send no mail too many and miss none

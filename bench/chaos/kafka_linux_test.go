@@ -57,24 +57,24 @@ func awaitEvents(p *process, event string, least int) (n int) {
 	return n
 }
 
-func TestRealKafka(t *testing.T) {
+// startBesideKafka returns a broker and three nodes whose base has some types of visits.
+func startBesideKafka(t *testing.T, types ...string) (_ *cluster, _ *realKafka, events int) {
 	k := startKafka(t)
-	events := int(setting("MUSTER_KAFKA", 0, 0))
 	c := newCluster(t, "--trigger-hosts", k.address())
 	c.direct = true
 	start(c.add())
 	c.form(3)
 	c.nodes[0].ask("CREATE BASE " + base + " WITH (spread = 16)")
-	for _, name := range []string{"visit", "by_kafka", "by_1", "by_4"} {
+	for _, name := range types {
 		c.nodes[0].ask("CREATE EVENT " + name + " (n INT, page TEXT, committed BOOL)")
 	}
-	killWhileReading(c, k, events)
-	compareRates(c, k, events)
+	return c, k, int(setting("MUSTER_KAFKA", 0, 0))
 }
 
-// killWhileReading lets a share of the events wait in the topic, and kills as soon as the first of them are stored.
-func killWhileReading(c *cluster, k *realKafka, events int) {
-	t, kills := c.t, int(setting("MUSTER_KAFKA_KILLS", 12, 12))
+// TestRealKafkaThroughKills lets a share of the events wait in the topic, and kills as soon as the first of them are stored.
+func TestRealKafkaThroughKills(t *testing.T) {
+	c, k, events := startBesideKafka(t, "visit")
+	kills := int(setting("MUSTER_KAFKA_KILLS", 12, 12))
 	k.createTopic("visits")
 	k.createTopic("visitors")
 	c.nodes[0].ask("CREATE LIVE SEGMENT visitor AS DID visit")
@@ -107,7 +107,6 @@ func killWhileReading(c *cluster, k *realKafka, events int) {
 	}
 	checkVisits(c.nodes[0], events)
 	checkVisitors(k, min(events, browsing))
-	c.nodes[0].ask("DROP SOURCE visits")
 }
 
 func checkVisits(p *process, events int) {
@@ -138,10 +137,11 @@ func checkVisitors(k *realKafka, want int) {
 	}
 }
 
-// compareRates stores the same events from a topic that has them all, and as batches of NDJSON from one sender and from four.
-func compareRates(c *cluster, k *realKafka, events int) {
+// TestRealKafkaRate stores the same events from a topic that has them all, and as batches of NDJSON from one sender and from four.
+func TestRealKafkaRate(t *testing.T) {
+	c, k, events := startBesideKafka(t, "by_kafka", "by_1", "by_4")
 	k.createTopic("rates")
-	produceVisits(c.t, k.client(kgo.TransactionalID("rates")), "rates", 0, events)
+	produceVisits(t, k.client(kgo.TransactionalID("rates")), "rates", 0, events)
 	p := c.catalogLeader()
 	rate := func(store func()) float64 {
 		began := time.Now()
@@ -163,9 +163,9 @@ func compareRates(c *cluster, k *realKafka, events int) {
 	})
 	four := rate(func() { postBatches(p, batches, 4) })
 	share := kafka / max(one, four)
-	c.t.Logf("events a second: Kafka %.0f, NDJSON from one sender %.0f, from four %.0f; Kafka has %.0f %% of the better", kafka, one, four, 100*share)
+	t.Logf("events a second: Kafka %.0f, NDJSON from one sender %.0f, from four %.0f; Kafka has %.0f %% of the better", kafka, one, four, 100*share)
 	if share < 0.5 && events >= 500_000 { // fewer measure how long a source takes to begin
-		c.t.Error("that is less than half")
+		t.Error("that is less than half")
 	}
 }
 
