@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -51,11 +52,22 @@ func layoutOf(ctx context.Context, c *kgo.Client, topic string) (*Layout, error)
 
 // unanswered says in the words of the options what the library says in those of its own.
 func unanswered(err error) error {
-	if _, closed := errors.AsType[*kgo.ErrFirstReadEOF](err); closed {
+	_, closed := errors.AsType[*kgo.ErrFirstReadEOF](err)
+	switch {
+	case closed:
 		return errors.New("the broker closed the connection without an answer; it may ask for other options tls or sasl")
-	}
-	if errors.Is(err, context.DeadlineExceeded) {
+	case errors.Is(err, context.DeadlineExceeded):
 		return errors.New("the brokers did not answer in time")
+	case errors.Is(err, kerr.IllegalSaslState):
+		return errors.New("the broker takes no login at this port; leave out sasl, user and password, or name its port for SASL")
+	case errors.Is(err, kerr.UnsupportedSaslMechanism):
+		return errors.New("the broker asks for another mechanism than that of the option sasl")
+	case errors.Is(err, kerr.SaslAuthenticationFailed):
+		return errors.New("the broker has refused the user or the password")
+	case strings.Contains(err.Error(), "tls alert"): // the library has no types for these two
+		return errors.New("the broker asks for TLS; add tls = true")
+	case strings.Contains(err.Error(), "invalid large response size"):
+		return fmt.Errorf("an answer has more than %d MiB, or is not that of a broker of Kafka", maxAnswerBytes>>20)
 	}
 	return err
 }

@@ -1,12 +1,16 @@
 package broker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"sync"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/musterdb/muster/cluster/webhook"
 )
@@ -69,7 +73,7 @@ func (p *Producer) Produce(ctx context.Context, records []Record) error {
 	return &ProduceError{Err: unanswered(err), Rejected: rejected}
 }
 
-// connect asks for the topic first. Records would wait for a broker or a topic until their time is up, and not tell why.
+// connect asks for the topic and for its leaders first. Records would wait for them until their time is up, and not tell why.
 func (p *Producer) connect(ctx context.Context) (err error) {
 	if p.client != nil {
 		return nil
@@ -78,8 +82,32 @@ func (p *Producer) connect(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if _, err = layoutOf(ctx, p.client, p.topic.Name); err != nil {
+	l, err := layoutOf(ctx, p.client, p.topic.Name)
+	if err == nil {
+		err = p.reach(ctx, l.leaders)
+	}
+	if err != nil {
 		p.Close()
 	}
 	return err
+}
+
+// reach returns nil if the leaders of all partitions answer.
+func (p *Producer) reach(ctx context.Context, leaders []int32) error {
+	if i := slices.IndexFunc(leaders, func(id int32) bool { return id < 0 }); i >= 0 {
+		return fmt.Errorf("partition %d has no leader", i)
+	}
+	distinct := slices.Compact(slices.Sorted(slices.Values(leaders)))
+	for some := range slices.Chunk(distinct, brokersAtOnce) {
+		errs := make([]error, len(some))
+		var asking sync.WaitGroup
+		for i, id := range some {
+			asking.Go(func() { _, errs[i] = kmsg.NewPtrApiVersionsRequest().RequestWith(ctx, p.client.Broker(int(id))) })
+		}
+		asking.Wait()
+		if err := cmp.Or(errs...); err != nil {
+			return unanswered(err)
+		}
+	}
+	return nil
 }
