@@ -117,6 +117,14 @@ func TestBrokersThatOthersNamePassTheGuard(t *testing.T) {
 	must(r.Locate(t.Context()))
 	_, err := r.Read(t.Context(), []int64{0}, 0)
 	wantError(t, err, "--trigger-hosts "+addrs[1])
+
+	p := topic.NewProducer(must(webhook.NewGuard(addrs[:1])))
+	defer p.Close()
+	err = p.Produce(t.Context(), []Record{{Value: []byte("v")}})
+	wantError(t, err, "--trigger-hosts "+addrs[1])
+	if failed, ok := errors.AsType[*ProduceError](err); !ok || !failed.Unsent {
+		t.Errorf("%+v", failed)
+	}
 }
 
 func TestProducerSaysWhatBecameOfTheRecords(t *testing.T) {
@@ -175,7 +183,8 @@ func TestLimitsOfBatches(t *testing.T) {
 		if got, err := unpack(0, good, batch); err != nil || got.Next != 1 {
 			t.Errorf("%d: the batch before it gives %d, %v", i, got.Next, err)
 		}
-		if _, err := unpack(1, batch); !errors.Is(err, ErrUnreadableBatch) {
+		_, err := unpack(1, batch)
+		if got, ok := errors.AsType[*UnreadableBatch](err); !ok || got.From != 1 || got.Next != 2 {
 			t.Errorf("%d: %v", i, err)
 		}
 	}

@@ -18,14 +18,33 @@ const (
 	MaxBatchRecords = 1 << 17
 )
 
-// ErrUnreadableBatch says that a batch is beyond the limits or of an old format, which no later attempt changes.
-var ErrUnreadableBatch = errors.New("a batch cannot be read")
+// UnreadableBatch is the error of a batch that is beyond the limits or of an old format, which no later attempt changes.
+type UnreadableBatch struct {
+	Partition  int
+	From, Next int64 // the offset that was asked for, and the one behind the batch
+	why        string
+}
+
+// Error says which records the batch has, and what is wrong with it.
+func (e *UnreadableBatch) Error() string {
+	return fmt.Sprintf("the batch with the offsets %d to %d of partition %d cannot be read: %s", e.From, e.Next-1, e.Partition, e.why)
+}
+
+// unreadable returns the error of the first of some batches.
+func unreadable(batches []byte, format string, args ...any) *UnreadableBatch {
+	last := int64(binary.BigEndian.Uint64(batches)) // the old formats begin with it
+	if batches[magicAt] == 2 {
+		last += int64(binary.BigEndian.Uint32(batches[lastDeltaAt:]))
+	}
+	return &UnreadableBatch{Next: last + 1, why: fmt.Sprintf(format, args...)}
+}
 
 // Places in the header of a batch of records, in bytes.
 const (
 	lengthAt    = 8
 	lengthFrom  = 12 // the length counts what follows this
 	magicAt     = 16
+	lastDeltaAt = 23 // of the last offset to the first
 	countAt     = 57
 	headerBytes = 61
 )
@@ -78,11 +97,14 @@ func (u *unpacker) records(answer *kmsg.FetchResponseTopicPartition, from int64)
 	case next > from, errors.Is(p.Err, errEnough): // what is wrong behind them comes first in the next Read
 		return got, nil
 	case errors.Is(p.Err, kgo.ErrMaxDecompress):
-		return got, fmt.Errorf("%w: it unpacks to more than %d MiB", ErrUnreadableBatch, MaxBatchBytes>>20)
+		beyond = unreadable(answer.RecordBatches, "it unpacks to more than %d MiB", MaxBatchBytes>>20)
 	case p.Err != nil:
 		return got, p.Err
 	case len(answer.RecordBatches) > 0:
 		return got, errors.New("the records of a batch are damaged")
+	}
+	if batch, ok := errors.AsType[*UnreadableBatch](beyond); ok {
+		batch.Partition, batch.From, batch.Next = got.Partition, from, max(batch.Next, from+1)
 	}
 	return got, beyond
 }
@@ -92,19 +114,19 @@ func (u *unpacker) records(answer *kmsg.FetchResponseTopicPartition, from int64)
 func (u *unpacker) admit(batches []byte) ([]byte, error) {
 	at := 0
 	for rest := batches; len(rest) > magicAt && u.recordsLeft > 0; rest = batches[at:] {
-		if rest[magicAt] != 2 {
-			return batches[:at], fmt.Errorf("%w: it has a format from before Kafka 0.11", ErrUnreadableBatch)
-		}
-		size := lengthFrom + int(binary.BigEndian.Uint32(rest[lengthAt:]))
-		if size < headerBytes || binary.BigEndian.Uint64(rest) > maxOffset {
+		size, old := lengthFrom+int(binary.BigEndian.Uint32(rest[lengthAt:])), rest[magicAt] != 2
+		if size < headerBytes && !old || binary.BigEndian.Uint64(rest) > maxOffset {
 			return batches[:at], errors.New("the header of a batch is damaged")
+		}
+		if old {
+			return batches[:at], unreadable(rest, "it has a format from before Kafka 0.11")
 		}
 		if size > len(rest) { // the broker has cut it off
 			break
 		}
 		count := binary.BigEndian.Uint32(rest[countAt:])
 		if count > MaxBatchRecords {
-			return batches[:at], fmt.Errorf("%w: it has more than %d records", ErrUnreadableBatch, MaxBatchRecords)
+			return batches[:at], unreadable(rest, "it has more than %d records", MaxBatchRecords)
 		}
 		at, u.recordsLeft = at+size, u.recordsLeft-int(count)
 	}

@@ -175,8 +175,9 @@ type Catalog struct {
 	// baseOfKey has the hashes of the keys of all sources.
 	baseOfKey map[string]schema.BaseID
 	// newest is the newest version of the cluster that this program knows.
-	newest  uint64
-	revised chan struct{} // see TriggersRevised
+	newest         uint64
+	revised        chan struct{} // see TriggersRevised
+	sourcesRevised chan struct{} // see SourcesRevised
 }
 
 // New returns an empty catalog.
@@ -186,7 +187,7 @@ func New() *Catalog { return NewKnowing(replica.NewestVersion()) }
 func NewKnowing(newest uint64) *Catalog {
 	return &Catalog{
 		st: newState(), byProducer: map[uint64]*Load{}, rows: map[schema.BaseID]map[schema.TableID]*tables.Table{}, newest: newest,
-		revised: make(chan struct{}, 1),
+		revised: make(chan struct{}, 1), sourcesRevised: make(chan struct{}),
 	}
 }
 
@@ -359,6 +360,7 @@ func (c *Catalog) dropBase(in *Command) (Result, error) {
 	delete(c.st.Stalls, s.Base)
 	delete(c.st.Operations, s.Base)
 	c.signalRevised()
+	c.signalSourcesRevised()
 	for _, l := range c.st.Loads {
 		if l.Base == s.Base {
 			c.forget(l)

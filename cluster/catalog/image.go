@@ -113,6 +113,7 @@ func (c *Catalog) Restore(r io.Reader) error {
 	fresh.st.Principals.Succeed(&c.st.Principals)
 	c.st, c.byProducer, c.traceBytes, c.rows = fresh.st, fresh.byProducer, fresh.traceBytes, fresh.rows
 	c.indexKeys()
+	c.signalSourcesRevised()
 	c.revision++
 	return nil
 }

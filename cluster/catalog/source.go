@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"cmp"
+	"encoding/json"
 	"maps"
 	"slices"
 
@@ -73,10 +74,10 @@ type Source struct {
 	// Claimed are the names that the source was allowed to add to the base's schema, and that were not dropped since.
 	Claimed []SchemaName `json:"claimed,omitempty"`
 
-	// Block counts the changes of Position and From, which say how far a topic is read. Only its reader knows the bytes of Position.
-	Block    uint64 `json:"block,omitempty"`
-	Position []byte `json:"position,omitempty"`
-	From     string `json:"from,omitempty"` // FromStart or FromNow, until the reader has turned that into a Position
+	// Moves counts the changes of Position and From, which say how far a topic is read. Only its reader knows the members of Position.
+	Moves    uint64          `json:"moves,omitempty"`
+	Position json.RawMessage `json:"position,omitempty"`
+	From     string          `json:"from,omitempty"` // FromStart or FromNow, until the reader has turned that into a Position
 }
 
 // SourceChange is one change of a source of the command's base.
@@ -88,12 +89,12 @@ type SourceChange struct {
 	Key        string            `json:"key,omitempty"`        // OpPutSource of a new source, OpRotateKey
 	At         int64             `json:"at,omitempty"`         // OpRotateKey: now, ms
 	Until      int64             `json:"until,omitempty"`      // OpRotateKey: when the earlier keys end at the latest
-	Reason     string            `json:"reason,omitempty"`     // OpPauseSource
+	Reason     string            `json:"reason,omitempty"`     // OpPauseSource; OpAdvanceSource pauses too if it has one
 	From       string            `json:"from,omitempty"`       // OpResumeSource
 	Names      []SchemaName      `json:"names,omitempty"`      // OpClaimNames: those that Budget has room for are granted, in this order
 	Budget     *Budget           `json:"budget,omitempty"`     // OpClaimNames
-	Block      uint64            `json:"block,omitempty"`      // OpAdvanceSource: the one that the source must have; it then has the next
-	Position   []byte            `json:"position,omitempty"`   // OpAdvanceSource
+	Moves      uint64            `json:"moves,omitempty"`      // OpAdvanceSource: those that the source must have; it then has one more
+	Position   json.RawMessage   `json:"position,omitempty"`   // OpAdvanceSource
 }
 
 // Sources returns the sources of a base, the oldest first.
@@ -111,6 +112,18 @@ func (c *Catalog) AllSources() (all []*Source) {
 		all = append(all, of...)
 	}
 	return all
+}
+
+// SourcesRevised returns a channel that is closed when a source is next created, dropped or gets a new Revision.
+func (c *Catalog) SourcesRevised() <-chan struct{} {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	return c.sourcesRevised
+}
+
+func (c *Catalog) signalSourcesRevised() {
+	close(c.sourcesRevised)
+	c.sourcesRevised = make(chan struct{})
 }
 
 // Source returns the source of that name, or nil.
@@ -178,11 +191,15 @@ func (c *Catalog) changeSource(index uint64, in *Command) error {
 		return diag.New(diag.Name, diag.Span{}, "there is no source %q", ch.Name).WithHint("SHOW SOURCES lists those there are")
 	case in.Op == OpDropSource:
 		c.st.Sources[sch.Base] = slices.Delete(all, i, i+1)
+		c.signalSourcesRevised()
 		return nil
 	}
 	next := *all[i]
 	if err := next.revise(in.Op, ch); err != nil {
 		return err
+	}
+	if next.Revision != all[i].Revision {
+		c.signalSourcesRevised()
 	}
 	all[i] = &next
 	return nil
@@ -198,6 +215,7 @@ func (c *Catalog) addSource(index uint64, sch *schema.Schema, ch *SourceChange) 
 	c.addAnnex(sch)
 	s := &Source{ID: index, Base: sch.Base, Name: ch.Name, SourceDefinition: *ch.Definition, Key: ch.Key}
 	c.st.Sources[sch.Base] = append(c.st.Sources[sch.Base], s)
+	c.signalSourcesRevised()
 	return nil
 }
 
@@ -215,17 +233,19 @@ func (s *Source) revise(op Op, ch *SourceChange) error {
 		s.Paused, s.Reason = true, cmp.Or(ch.Reason, s.Reason)
 	case OpResumeSource:
 		if s.Paused, s.Reason = false, ""; ch.From != "" {
-			s.Block, s.From = s.Block+1, ch.From
+			s.Moves, s.From = s.Moves+1, ch.From
 		}
 	case OpRotateKey:
 		return s.rotateKey(ch)
 	case OpClaimNames:
 		s.Claimed = slices.Concat(s.Claimed, ch.Budget.Grant(s.Claimed, ch.Names))
 	case OpAdvanceSource:
-		if s.Block != ch.Block {
+		if s.Moves != ch.Moves {
 			return ErrStale
 		}
-		s.Block, s.Position, s.From = s.Block+1, ch.Position, ""
+		if s.Moves, s.Position, s.From = s.Moves+1, ch.Position, ""; ch.Reason != "" {
+			s.Paused, s.Reason, s.Revision = true, ch.Reason, s.Revision+1
+		}
 	}
 	return nil
 }

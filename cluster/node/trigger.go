@@ -24,12 +24,14 @@ type delivery struct {
 	close   context.CancelFunc
 	running sync.Mutex
 	pauses  chan deliveryPause
+	terms   chan context.Context // gives the term of leading to all who ask, for as long as it lasts
 	// draining counts the erasures that wait for triggers.
 	draining atomic.Int32
 }
 
 func newDelivery(n *Node) *delivery {
 	d := &delivery{node: n, client: webhook.NewClient(n.cfg.TriggerGuard), serving: make(chan struct{}), pauses: make(chan deliveryPause)}
+	d.terms = make(chan context.Context)
 	d.Dispatcher = trigger.New(n.cat, triggerHost{n}, d.client, n.cfg.Logger)
 	d.open, d.close = context.WithCancel(context.Background())
 	return d
@@ -46,8 +48,35 @@ func (d *delivery) lead(term context.Context) {
 	case <-d.serving:
 	case <-ctx.Done():
 	}
+	go d.offer(ctx)
 	for ctx.Err() == nil {
 		d.runUntilPaused(ctx)
+	}
+}
+
+func (d *delivery) offer(term context.Context) {
+	for term.Err() == nil {
+		select {
+		case d.terms <- term:
+		case <-term.Done():
+		}
+	}
+}
+
+// WhileLeadingCatalog calls run for each term in which this node leads the catalog, once it has done what a start or a restore must
+// do first. run must return when its context has ended, and not before. For a moment two nodes may both run theirs. It returns
+// when ctx has ended.
+func (n *Node) WhileLeadingCatalog(ctx context.Context, run func(context.Context)) {
+	for ctx.Err() == nil {
+		select {
+		case <-ctx.Done():
+		case term := <-n.delivery.terms:
+			leading, cancel := context.WithCancel(ctx)
+			stop := context.AfterFunc(term, cancel)
+			run(leading)
+			stop()
+			cancel()
+		}
 	}
 }
 
@@ -106,10 +135,6 @@ func (n *Node) CheckTriggerURL(url string) error { return n.cfg.TriggerGuard.Che
 
 // AddressGuard returns what every connection to a receiver or a broker must pass.
 func (n *Node) AddressGuard() webhook.Guard { return n.cfg.TriggerGuard }
-
-// ReadsSources says whether this node is the one to read topics: it leads the catalog, and has done what a start or a restore
-// must do first. It may be out of date at once.
-func (n *Node) ReadsSources() bool { return n.leads(n.meta) && n.delivery.isServing() }
 
 // ChangeTrigger carries out one of the catalog's operations on triggers.
 func (n *Node) ChangeTrigger(ctx context.Context, sch *schema.Schema, op catalog.Op, ch *catalog.TriggerChange) error {

@@ -41,9 +41,41 @@ func (n *Node) Write(ctx context.Context, sch *schema.Schema, ch *change.Change,
 	if n.network != nil {
 		defer n.guards.writes.Add(change.RowCount(ch))()
 	}
+	return n.writeParts(ctx, groupsOfBase(sch), sch, splitByGroup(sch, ch), batch)
+}
+
+func splitByGroup(sch *schema.Schema, ch *change.Change) []*change.Change {
 	spread := sch.Options.Spread
-	parts := change.Split(ch, spread, func(id []byte) int { return change.GroupOf(id, spread) })
-	return n.writeParts(ctx, groupsOfBase(sch), sch, parts, batch)
+	return change.Split(ch, spread, func(id []byte) int { return change.GroupOf(id, spread) })
+}
+
+// Cuts says how Write cuts a change for a Batch that is Whole: for each group whose part is several commands, how many rows of
+// each of the change's parts these have. The batch takes effect once only if each repetition has the same cuts, and the same rows in
+// them. It is nil if each group gets one command at most.
+func Cuts(sch *schema.Schema, ch *change.Change) (cuts map[int][][]int, _ error) {
+	if !tooLong([]*change.Change{ch}) {
+		return nil, nil
+	}
+	for group, part := range splitByGroup(sch, ch) {
+		if part == nil || !tooLong([]*change.Change{part}) {
+			continue
+		}
+		pieces, err := cut(part)
+		if err != nil {
+			return nil, err
+		}
+		if cuts == nil {
+			cuts = map[int][][]int{}
+		}
+		for _, piece := range pieces {
+			rows := make([]int, len(piece.Parts))
+			for i := range rows {
+				rows[i] = change.RowCount(&change.Change{Parts: piece.Parts[i : i+1]})
+			}
+			cuts[group] = append(cuts[group], rows)
+		}
+	}
+	return cuts, nil
 }
 
 // Written is what a write did.

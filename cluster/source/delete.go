@@ -19,14 +19,14 @@ func (w *Writer) DeleteRecords(ctx context.Context, src *catalog.Source, b Block
 	if err != nil {
 		return err
 	}
-	records := make([]int, len(b.Records))
-	for i := range records {
-		records[i] = i
-	}
 	m := &mapping{Writer: w, src: src, stmt: stmt, block: &b, sch: sch}
+	contacts, err := m.contactsIn(ctx, b.Records)
+	if err != nil {
+		return err
+	}
 	d := delivery{under: sch, as: b.As}
 	var ids []string
-	for i, id := range m.contactsOf(ctx, records) {
+	for i, id := range contacts {
 		if id != "" {
 			ids = append(ids, id)
 		} else {

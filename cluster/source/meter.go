@@ -29,7 +29,7 @@ type Counts struct {
 	Error     string  // the last refusal or failure
 	ErrorAt   int64
 
-	// Lag is how many records are yet to be read. Behind is how old the newest that was stored was then.
+	// Lag is how many records are yet to be read. Behind is for how long the oldest that is known of them has waited.
 	Lag    int64
 	Behind time.Duration
 }
@@ -55,6 +55,7 @@ type Meter struct {
 
 	mu      sync.Mutex
 	counts  Counts
+	oldest  int64 // the time of the record that Behind is about, ms; 0 if there is none
 	seconds [rateSeconds]struct{ at, received int64 }
 	denied  map[widening]int64 // when the base last refused it, ms
 	// parkedBytes is what the source's parked messages took at parkedAt, in ms, and what this node has parked since.
@@ -72,6 +73,9 @@ func (w *Writer) Meter(src *catalog.Source) *Meter {
 
 // Receive counts messages or records that are stored or parked.
 func (m *Meter) Receive(n int) {
+	if n == 0 {
+		return
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.counts.Received, m.counts.LastAt = m.counts.Received+uint64(n), m.now()
@@ -99,11 +103,11 @@ func (m *Meter) note(err error, count *uint64, n int) {
 	}
 }
 
-// SetLag says how far the source is behind. A node that no longer reads a topic sets zeros.
-func (m *Meter) SetLag(records int64, behind time.Duration) {
+// SetLag says how many records wait, and the time of the oldest in ms, or 0. A node that no longer reads a topic sets zeros.
+func (m *Meter) SetLag(records, oldest int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.counts.Lag, m.counts.Behind = records, behind
+	m.counts.Lag, m.oldest = records, oldest
 }
 
 // wrote counts a write. Its result does not tell the contacts that rows of attributes made from those that events did.
@@ -137,6 +141,9 @@ func (m *Meter) Counts() Counts {
 		}
 	}
 	c.PerSecond = float64(received) / rateSeconds
+	if m.oldest > 0 {
+		c.Behind = time.Duration(max(0, m.now()-m.oldest)) * time.Millisecond
+	}
 	return c
 }
 

@@ -2,10 +2,13 @@ package source
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+
+	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/intake"
@@ -26,9 +29,12 @@ type Block struct {
 	Sent    [][]byte // unless nil, what is parked for each record: the envelope that it came in
 	Parked  []Parked // what its reader could make no record of
 	// As, unless it is zero, lets the block take effect once. A repetition must bring the same records in the same order and under the
-	// same Clock. A group's part above 1 MiB is several commands, which are cut alike only if no type was changed in between.
+	// same Clock. It must also have the same cuts.
 	As    node.Batch
 	Clock int64 // the time of events that have none, and what now() is in the mapping, ms
+	// Ready, unless nil, is called when the records are mapped and nothing is written yet. Its error ends the write. cuts is 0 if
+	// each group takes its rows in one command, and else a digest of which records are in which command.
+	Ready func(cuts uint64) error
 }
 
 // WriteRecords takes records through the mapping of a source, as COPY would. Those that do not fit are parked, and the others are
@@ -45,7 +51,7 @@ func (w *Writer) WriteRecords(ctx context.Context, src *catalog.Source, b Block)
 		}
 		m := &mapping{Writer: w, src: src, stmt: stmt, block: &b, sch: sch, parked: slices.Clone(b.Parked)}
 		if err = m.all(ctx); err == nil && !m.stale {
-			err = w.deliver(ctx, src, delivery{m.sch, m.parts, m.parked, b.As})
+			err = m.write(ctx)
 		}
 		if m.release(); err != nil {
 			return err
@@ -84,7 +90,36 @@ func (m *mapping) release() {
 	}
 }
 
+func (m *mapping) write(ctx context.Context) error {
+	if m.block.Ready != nil {
+		cuts, err := m.cuts()
+		if err == nil {
+			err = m.block.Ready(cuts)
+		}
+		if err != nil || len(m.parts)+len(m.parked) == 0 {
+			return err
+		}
+	}
+	return m.deliver(ctx, m.src, delivery{m.sch, m.parts, m.parked, m.block.As})
+}
+
+func (m *mapping) cuts() (uint64, error) {
+	cuts, err := node.Cuts(m.sch, &change.Change{Parts: m.parts})
+	if cuts == nil {
+		return 0, err
+	}
+	leftOut := make([]int, len(m.rejected))
+	for i, r := range m.rejected {
+		leftOut[i] = r.record
+	}
+	slices.Sort(leftOut)
+	return xxh3.HashString(fmt.Sprint(cuts, leftOut)) | 1, nil
+}
+
 func (m *mapping) all(ctx context.Context) error {
+	if err := m.findOwners(ctx, m.parked); err != nil {
+		return err
+	}
 	objects := make([]int, 0, len(m.block.Records))
 	for i, record := range m.block.Records {
 		if record = bytes.TrimSpace(record); len(record) < 2 || record[0] != '{' || record[len(record)-1] != '}' {
@@ -97,7 +132,9 @@ func (m *mapping) all(ctx context.Context) error {
 		return err
 	}
 	for some := range slices.Chunk(m.rejected, tabular.BatchRows) {
-		m.parkAll(ctx, some)
+		if err := m.parkAll(ctx, some); err != nil {
+			return err
+		}
 	}
 	return nil
 }
@@ -229,12 +266,13 @@ func (m *mapping) fitFields(ctx context.Context, fields []write.Field) (*schema.
 }
 
 // parkAll parks each record with its contact, if the mapping finds one in it, so that an erasure reaches it.
-func (m *mapping) parkAll(ctx context.Context, rejected []rejection) {
+func (m *mapping) parkAll(ctx context.Context, rejected []rejection) error {
 	records := make([]int, len(rejected))
 	for i, r := range rejected {
 		records[i] = r.record
 	}
-	for i, contact := range m.contactsOf(ctx, records) {
+	contacts, err := m.contactsOf(ctx, records)
+	for i, contact := range contacts {
 		p := Parked{Contact: contact, Reason: rejected[i].reason, Message: string(m.block.Records[records[i]])}
 		if m.block.Sent != nil {
 			p.Message = string(m.block.Sent[records[i]])
@@ -244,10 +282,41 @@ func (m *mapping) parkAll(ctx context.Context, rejected []rejection) {
 		}
 		m.parked = append(m.parked, p)
 	}
+	return err
 }
 
-// contactsOf returns the contact of each record, or an empty text.
-func (m *mapping) contactsOf(ctx context.Context, records []int) []string {
+// findOwners gives what a reader has parked its contact, where the message is a record in which the mapping finds one.
+func (m *mapping) findOwners(ctx context.Context, parked []Parked) error {
+	messages := make([][]byte, len(parked))
+	for i := range parked {
+		messages[i] = []byte(parked[i].Message)
+	}
+	contacts, err := m.contactsIn(ctx, messages)
+	for i, contact := range contacts {
+		parked[i].Contact = cmp.Or(parked[i].Contact, contact)
+	}
+	return err
+}
+
+// contactsIn is contactsOf for all of some other records than those of the block.
+func (m *mapping) contactsIn(ctx context.Context, records [][]byte) (contacts []string, _ error) {
+	other := &mapping{Writer: m.Writer, src: m.src, stmt: m.stmt, block: &Block{Records: records, Clock: m.block.Clock}, sch: m.sch}
+	all := make([]int, len(records))
+	for i := range all {
+		all[i] = i
+	}
+	for some := range slices.Chunk(all, tabular.BatchRows) {
+		found, err := other.contactsOf(ctx, some)
+		if err != nil {
+			return nil, err
+		}
+		contacts = append(contacts, found...)
+	}
+	return contacts, nil
+}
+
+// contactsOf returns the contact of each record, or an empty text. An error is the server's.
+func (m *mapping) contactsOf(ctx context.Context, records []int) ([]string, error) {
 	contacts, stmt := make([]string, len(records)), onlyContact(m.stmt)
 	var res ingest.Result
 	batch, done, err := m.read(stmt, records)
@@ -255,11 +324,16 @@ func (m *mapping) contactsOf(ctx context.Context, records []int) []string {
 		defer done()
 		res, err = m.importOf(stmt).Draft(ctx, batch)
 	}
+	if err != nil && misfit(err) == "" {
+		return nil, err
+	}
 	if half := len(records) / 2; err != nil && half > 0 {
-		return append(m.contactsOf(ctx, records[:half]), m.contactsOf(ctx, records[half:])...)
+		first, failed := m.contactsOf(ctx, records[:half])
+		second, err := m.contactsOf(ctx, records[half:])
+		return append(first, second...), cmp.Or(failed, err)
 	}
 	if err != nil || res.Part == nil {
-		return contacts
+		return contacts, nil
 	}
 	ids, next := change.ContactIDs(res.Part), 0
 	for i := range contacts {
@@ -269,5 +343,5 @@ func (m *mapping) contactsOf(ctx context.Context, records []int) []string {
 			contacts[i], next = string(ids.At(next)), next+1
 		}
 	}
-	return contacts
+	return contacts, nil
 }

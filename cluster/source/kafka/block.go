@@ -2,7 +2,6 @@ package kafka
 
 import (
 	"fmt"
-	"time"
 
 	"github.com/zeebo/xxh3"
 
@@ -36,23 +35,13 @@ type row struct {
 	deletes     bool
 }
 
-func (b *block) full() bool { return b.records >= blockRecords || b.bytes >= blockBytes }
-
-// age is for how long its oldest record has waited.
-func (b *block) age() time.Duration {
-	if b.oldest == 0 {
-		return 0
-	}
-	return max(0, time.Since(time.UnixMilli(b.oldest)))
-}
+func (b *block) full(records int) bool { return b.records >= records || b.bytes >= blockBytes }
 
 func (b *block) add(partition int, r broker.Record, d decoded) {
 	b.records++
 	b.bytes += len(d.object)
 	b.digest = xxh3.HashSeed(r.Value, b.digest+uint64(r.Offset)*broker.MaxPartitions+uint64(partition))
-	if r.Time > 0 && (b.oldest == 0 || r.Time < b.oldest) {
-		b.oldest = r.Time
-	}
+	b.oldest = earlier(b.oldest, r.Time)
 	switch {
 	case d.problem != "":
 		b.parked = append(b.parked, source.Parked{Reason: whereAndWhy(partition, r, d), Message: string(d.object), Key: fmt.Sprint(partition, r.Offset, r.Time)})

@@ -34,14 +34,15 @@ var (
 // consumer reads one revision of a source, from the position that the catalog has.
 type consumer struct {
 	*dispatcher
-	source   *catalog.Source
-	meter    *source.Meter
-	reader   *broker.Reader
-	layout   *broker.Layout
-	decoder  *decoder
-	position position
-	saves    uint64 // the catalog's count of positions, which save compares
-	wrote    bool   // it has stored a block
+	source    *catalog.Source
+	meter     *source.Meter
+	reader    *broker.Reader
+	layout    *broker.Layout
+	decoder   *decoder
+	position  position
+	moves     uint64 // the catalog's count of positions, which save compares
+	wrote     bool   // it has stored a block
+	firstSize int    // the most records of its first block; it leaves that for the next consumer
 }
 
 // run always returns an error. It is errRevised if nothing more is to be done under this revision.
@@ -50,11 +51,17 @@ func (c *consumer) run(ctx context.Context) error {
 		return err
 	}
 	defer c.reader.Close()
+	if c.source.Paused {
+		return c.watchLag(ctx)
+	}
 	lasting, cancel := withGrace(ctx)
 	defer cancel()
-	err := c.findPlace(ctx)
+	err := c.findPlace(ctx, lasting)
 	if err == nil {
 		err = c.consume(ctx, lasting)
+	}
+	if batch, ok := errors.AsType[*broker.UnreadableBatch](err); ok {
+		err = cmp.Or(c.passOver(ctx, batch), errRelocated)
 	}
 	if o, ok := errors.AsType[*obstacle](err); ok && c.current() != nil {
 		return cmp.Or(c.pauseAt(lasting, o), errRevised)
@@ -84,7 +91,7 @@ func (c *consumer) open(ctx context.Context) error {
 	if c.position, err = positionOf(src); err != nil {
 		return err
 	}
-	c.source, c.saves, c.decoder = src, src.Block, newDecoder(src, sch)
+	c.source, c.moves, c.decoder = src, src.Moves, newDecoder(src, sch)
 	c.reader, err = topic.NewReader(c.node.AddressGuard())
 	return err
 }
@@ -105,7 +112,10 @@ func (c *consumer) consume(ctx, lasting context.Context) error {
 	defer reading.Wait()
 	defer cancel()
 	blocks := make(chan *block)
-	f := &feed{reader: c.reader, layout: c.layout, decoder: c.decoder, meter: c.meter, start: c.position, blocks: blocks}
+	f := &feed{
+		reader: c.reader, layout: c.layout, decoder: c.decoder, meter: c.meter, locateEvery: c.locateEvery,
+		start: c.position, size: c.firstSize, blocks: blocks,
+	}
 	var ended error
 	reading.Go(func() {
 		defer close(blocks)
@@ -144,15 +154,20 @@ func (c *consumer) store(ctx context.Context, b *block) error {
 	if sch == nil {
 		return errRevised
 	}
-	c.meter.SetLag(b.behind+int64(b.records), b.age())
-	if err := c.save(ctx, c.position.announcing(b.ends, c.node.Clock(sch), c.digestOf(b))); err != nil {
-		return err
+	next, mapped := c.position.announcing(b.ends, c.node.Clock(sch), c.digestOf(b)), false
+	c.meter.SetLag(lagOf(next.Stored, b.ends)+b.behind, b.oldest)
+	err := c.write(ctx, b, next, func(cuts uint64) error {
+		next.Open.Cuts, mapped = cuts, true
+		return c.save(ctx, next)
+	})
+	if c.firstSize = blockRecords; !mapped { // its rows may be more than the node ever has memory for, or than a group takes at once
+		c.firstSize = max(1, b.records/2)
 	}
-	if err := c.write(ctx, b); err != nil {
+	if err != nil {
 		return err
 	}
 	if b.behind > 0 {
-		c.meter.SetLag(b.behind, b.age())
+		c.meter.SetLag(b.behind, b.oldest)
 	} else {
 		c.meter.SetLag(0, 0)
 	}
@@ -163,36 +178,27 @@ func (c *consumer) digestOf(b *block) uint64 {
 	return xxh3.HashStringSeed(fmt.Sprintf("%q %q %q", c.source.Target, c.source.Mapping, c.source.Options[source.OptionEnvelope]), b.digest)
 }
 
-// write stores the open block. Deletions come first: the block has only those rows of a deleted contact that came later.
-func (c *consumer) write(ctx context.Context, b *block) error {
-	clock := c.position.Open.Clock
+// write stores the block that a position announces. Nothing is written before ready has agreed to how the rows are cut.
+// Deletions come first: the block has only those rows of a deleted contact that came later.
+func (c *consumer) write(ctx context.Context, b *block, p position, ready func(cuts uint64) error) error {
 	rows, deleted := b.changes()
-	if len(deleted) > 0 {
-		if err := c.writer.DeleteRecords(ctx, c.source, source.Block{Records: deleted, As: c.batch("deletions"), Clock: clock}); err != nil {
-			return err
-		}
-	}
-	if len(rows)+len(b.parked) > 0 {
-		if err := c.writer.WriteRecords(ctx, c.source, source.Block{Records: rows, Parked: b.parked, As: c.batch("rows"), Clock: clock}); err != nil {
-			return err
-		}
-	}
-	c.wrote = true
-	return nil
+	err := c.writer.WriteRecords(ctx, c.source, source.Block{
+		Records: rows, Parked: b.parked, As: c.batch("rows", p.Seq), Clock: p.Open.Clock,
+		Ready: func(cuts uint64) error {
+			if err := ready(cuts); err != nil || len(deleted) == 0 {
+				return err
+			}
+			return c.writer.DeleteRecords(ctx, c.source, source.Block{Records: deleted, As: c.batch("deletions", p.Seq), Clock: p.Open.Clock})
+		},
+	})
+	c.wrote = c.wrote || err == nil
+	return err
 }
 
-// batch returns what makes one of the writes of the open block take effect once.
-func (c *consumer) batch(write string) node.Batch {
+// batch returns what makes one of the writes of a block take effect once.
+func (c *consumer) batch(write string, seq uint64) node.Batch {
 	id := sha256.Sum256(fmt.Appendf(nil, "kafka %d %d %s", c.source.Base, c.source.ID, write))
-	return node.Batch{Producer: command.ProducerID(id[:]), Seq: c.position.Seq, Purpose: command.ForLoad, Whole: true}
-}
-
-// lagOf returns how many offsets lie between a place and the ends of the partitions.
-func lagOf(at, ends []int64) (lag int64) {
-	for p := range min(len(at), len(ends)) {
-		lag += max(0, ends[p]-at[p])
-	}
-	return lag
+	return node.Batch{Producer: command.ProducerID(id[:]), Seq: seq, Purpose: command.ForLoad, Whole: true}
 }
 
 func (c *consumer) logger() *slog.Logger {

@@ -13,22 +13,23 @@ import (
 )
 
 const (
-	idleWait    = 200 * time.Millisecond // for which brokers hold a request that finds no records
-	gatherFor   = 50 * time.Millisecond  // between two reads that find few, since each block costs an entry of the catalog
-	locateEvery = 30 * time.Second       // for new partitions
+	idleWait  = 200 * time.Millisecond // for which brokers hold a request that finds no records
+	gatherFor = 50 * time.Millisecond  // between two reads that find few, since each block costs an entry of the catalog
 )
 
 // feed reads a topic from a position on, and cuts its records into blocks.
 type feed struct {
-	reader  *broker.Reader
-	layout  *broker.Layout
-	decoder *decoder
-	meter   *source.Meter
-	start   position
-	blocks  chan<- *block
+	reader      *broker.Reader
+	layout      *broker.Layout
+	decoder     *decoder
+	meter       *source.Meter
+	start       position
+	blocks      chan<- *block
+	locateEvery time.Duration
 
 	at, ends []int64 // by partition: behind what is in blocks, and behind what the partition has
 	next     *block
+	size     int // the most records of the next block. It grows to blockRecords
 }
 
 // run returns why it cannot go on, once all records before that are handed over.
@@ -50,8 +51,8 @@ func (f *feed) run(ctx context.Context) error {
 			return ctx.Err()
 		case errors.Is(failed, broker.ErrOffsetGone):
 			return errRelocated
-		case errors.Is(failed, broker.ErrUnreadableBatch):
-			return &obstacle{"batch", fmt.Sprintf("%v; RESUME SOURCE … FROM NOW passes over all that the topic has", failed)}
+		case isUnreadable(failed):
+			return failed
 		case failed != nil:
 			if failures++; failures > 1 { // one failure is how a new leader of a partition shows
 				f.meter.Fail(failed)
@@ -65,7 +66,7 @@ func (f *feed) run(ctx context.Context) error {
 		if err := wait.For(ctx, pause); err != nil {
 			return err
 		}
-		if failed != nil || time.Since(located) > locateEvery {
+		if failed != nil || time.Since(located) > f.locateEvery {
 			if err := f.locate(ctx); err != nil {
 				return err
 			}
@@ -95,7 +96,7 @@ func (f *feed) cut(ctx context.Context, found []broker.Fetched) error {
 				return errors.Join(f.handOver(ctx), err)
 			}
 			f.next.add(got.Partition, r, d)
-			if f.at[got.Partition], moved = r.Offset+1, true; f.next.full() {
+			if f.at[got.Partition], moved = r.Offset+1, true; f.next.full(f.size) {
 				if err := f.handOver(ctx); err != nil {
 					return err
 				}
@@ -123,6 +124,7 @@ func (f *feed) check(partition int, r broker.Record, d decoded) error {
 func (f *feed) handOver(ctx context.Context) error {
 	b := f.next
 	b.ends, b.behind, f.next = slices.Clone(f.at), lagOf(f.at, f.ends), &block{}
+	f.size = min(f.size+f.size/8+1, blockRecords)
 	select {
 	case f.blocks <- b:
 		return nil

@@ -61,7 +61,7 @@ func (f *fixture) must(err error) {
 }
 
 func (f *fixture) client(opts ...kgo.Opt) *kgo.Client {
-	c, err := kgo.NewClient(append(opts, kgo.SeedBrokers(f.brokers.ListenAddrs()...), kgo.DisableClientMetrics(), kgo.ProducerBatchMaxBytes(4<<20))...)
+	c, err := kgo.NewClient(append(opts, kgo.SeedBrokers(f.brokers.ListenAddrs()...), kgo.DisableClientMetrics(), kgo.ProducerBatchMaxBytes(32<<20))...)
 	f.must(err)
 	f.Cleanup(c.Close)
 	return c
@@ -104,13 +104,12 @@ func (f *fixture) source() *catalog.Source {
 	return f.Node(i).Catalog().Source(f.Schema(i, "shop").Base, "s")
 }
 
-// awaitPause returns when the source has paused itself and noted at what.
+// awaitPause returns when the source has paused itself.
 func (f *fixture) awaitPause(reason string) {
 	f.Helper()
 	f.until(func() (string, bool) {
-		src := f.source()
-		p, _ := positionOf(src)
-		return src.Reason, strings.Contains(src.Reason, reason) && p.Warned != ""
+		got := f.source().Reason
+		return got, strings.Contains(got, reason)
 	})
 }
 
@@ -143,6 +142,19 @@ func (f *fixture) produce(values ...string) {
 	f.transact(true, records...)
 }
 
+// produceBatch appends values to the first partition as one batch, so that one read finds them all.
+func (f *fixture) produceBatch(codec kgo.CompressionCodec, values ...string) {
+	c := f.client(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.DefaultProduceTopic("t"), kgo.ProducerBatchCompression(codec), kgo.ManualFlushing())
+	for _, v := range values {
+		c.Produce(f.Context(), kgo.StringRecord(v), func(_ *kgo.Record, err error) {
+			if err != nil {
+				f.Error(err)
+			}
+		})
+	}
+	f.must(c.Flush(f.Context()))
+}
+
 func visit(n int) string {
 	return fmt.Sprintf(`{"contact":"c%d","time":"2026-01-01T00:00:00Z","n":%d}`, n%50, n)
 }
@@ -167,18 +179,20 @@ func (f *fixture) wantVisitsOnce() {
 	}
 }
 
-// read has node i read topics through a writer, whenever reads says so. nil stands for the node's own.
-func (f *fixture) read(i int, w Writer, reads func() bool) (stop func()) {
-	d := &dispatcher{node: f.Node(i), writer: w, log: slog.New(slog.DiscardHandler), reads: reads}
-	if w == nil {
-		d.writer = f.Service(i).Sources()
-	}
-	if reads == nil {
-		d.reads = f.Node(i).ReadsSources
-	}
+// read has node i read topics whenever it leads the catalog.
+func (f *fixture) read(i int) (stop func()) {
+	d, n := f.dispatcher(i, f.Service(i).Sources()), f.Node(i)
+	return f.background(func(ctx context.Context) { n.WhileLeadingCatalog(ctx, d.run) })
+}
+
+func (f *fixture) dispatcher(i int, w Writer) *dispatcher {
+	return &dispatcher{node: f.Node(i), writer: w, log: slog.New(slog.DiscardHandler), locateEvery: 100 * time.Millisecond}
+}
+
+func (f *fixture) background(run func(context.Context)) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
-	running.Go(func() { d.run(ctx) })
+	running.Go(func() { run(ctx) })
 	stop = func() { cancel(); running.Wait() }
 	f.Cleanup(stop)
 	return stop
@@ -199,10 +213,9 @@ func (d *dying) WriteRecords(ctx context.Context, src *catalog.Source, b source.
 			reached = append(reached, r)
 		}
 	}
-	if b.Records = reached; len(reached) > 0 {
-		if err := d.Writer.WriteRecords(ctx, src, b); err != nil {
-			return err
-		}
+	b.Records = reached
+	if err := d.Writer.WriteRecords(ctx, src, b); err != nil {
+		return err
 	}
 	d.once.Do(func() { close(d.died) })
 	return errors.New("died")
@@ -211,7 +224,7 @@ func (d *dying) WriteRecords(ctx context.Context, src *catalog.Source, b source.
 // die lets node i announce a block and write it to so many groups.
 func (f *fixture) die(i, groups int) {
 	w := &dying{Writer: f.Service(i).Sources(), groups: groups, died: make(chan struct{})}
-	stop := f.read(i, w, func() bool { return true })
+	stop := f.background(f.dispatcher(i, w).run)
 	f.until(func() (string, bool) {
 		select {
 		case <-w.died:

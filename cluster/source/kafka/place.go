@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,21 +20,25 @@ const rememberedFor = 29 * 24 * time.Hour
 // bounds are offsets by partition: see broker.Reader.Bounds.
 type bounds struct{ first, committed, end []int64 }
 
-// findPlace returns when the position has no open block and lies within the topic as that is now.
-func (c *consumer) findPlace(ctx context.Context) (err error) {
-	var b bounds
-	if c.layout, err = c.reader.Locate(ctx); err != nil {
-		return err
+// survey asks the brokers for the layout and the bounds of the topic.
+func (c *consumer) survey(ctx context.Context) (b bounds, err error) {
+	if c.layout, err = c.reader.Locate(ctx); err == nil {
+		b.first, b.committed, b.end, err = c.reader.Bounds(ctx)
 	}
-	if b.first, b.committed, b.end, err = c.reader.Bounds(ctx); err != nil {
+	return b, err
+}
+
+// findPlace returns when the position has no open block and lies within the topic as that is now. It writes under lasting.
+func (c *consumer) findPlace(ctx, lasting context.Context) error {
+	b, err := c.survey(ctx)
+	if err != nil {
 		return err
 	}
 	if err := c.begin(ctx, b); err != nil {
 		return err
 	}
-	c.meter.SetLag(lagOf(c.position.Stored, b.committed), 0)
 	if c.position.Open != nil {
-		if err := c.finishOpen(ctx); err != nil {
+		if err := c.finishOpen(lasting, b); err != nil {
 			return err
 		}
 	}
@@ -44,13 +49,19 @@ func (c *consumer) findPlace(ctx context.Context) (err error) {
 	return nil
 }
 
-// begin gives a new position to a source that is new, was told to begin anew, or finds another topic than it has read.
+// beginsAnew says where a source begins that is new, has got another topic or was told to. It is empty for one that goes on.
+func (c *consumer) beginsAnew() string {
+	if c.source.From != "" || c.position.Topic == c.reader.Topic() {
+		return c.source.From
+	}
+	return cmp.Or(c.source.Options[source.OptionBegin], catalog.FromStart)
+}
+
+// begin gives a new position to a source that begins anew, or finds another topic than it has read.
 func (c *consumer) begin(ctx context.Context, b bounds) error {
-	p, from, id := c.position, c.source.From, c.layout.ID[:]
+	p, from, id := c.position, c.beginsAnew(), c.layout.ID[:]
 	switch {
 	case from != "":
-	case p.Topic != c.reader.Topic():
-		from = c.source.Options[source.OptionBegin]
 	case len(p.Stored) > len(b.first) && bytes.Equal(p.TopicID, id) && c.layout.ID != [16]byte{}:
 		return fmt.Errorf("a broker knows only %d of the %d partitions", len(b.first), len(p.Stored)) // it is behind the others
 	case len(p.Stored) > len(b.first) || !sameID(p.TopicID, id):
@@ -77,7 +88,7 @@ func sameID(a, b []byte) bool {
 // keepWithin adds the partitions that are new, and meets offsets that are gone.
 func (c *consumer) keepWithin(ctx context.Context, b bounds) error {
 	p := c.position
-	p.Stored = slices.Concat(p.Stored, b.first[len(p.Stored):])
+	p.Stored = slices.Concat(p.Stored, make([]int64, len(b.first)-len(p.Stored)))
 	warned := false
 	for i, at := range p.Stored {
 		var err error
@@ -100,39 +111,89 @@ func (c *consumer) keepWithin(ctx context.Context, b bounds) error {
 	if slices.Equal(p.Stored, c.position.Stored) {
 		return nil
 	}
+	p.Warned = ""
 	return c.save(ctx, p)
 }
 
+func isUnreadable(err error) bool {
+	_, ok := errors.AsType[*broker.UnreadableBatch](err)
+	return ok
+}
+
+// passOver moves the position behind a batch before which all is stored, once the source was resumed at it.
+func (c *consumer) passOver(ctx context.Context, batch *broker.UnreadableBatch) error {
+	p := c.position
+	if err := p.meet(fmt.Sprintf("batch %d %d", batch.Partition, batch.From), "%v; RESUME SOURCE passes over these records", batch); err != nil {
+		return err
+	}
+	p.Stored = slices.Clone(p.Stored)
+	p.Stored[batch.Partition] = batch.Next
+	return c.save(ctx, p)
+}
+
+// unrepeatable is why a block cannot be written as it was before.
+type unrepeatable string
+
+func (u unrepeatable) Error() string { return string(u) }
+
+const (
+	tooOld       unrepeatable = "it was begun too long ago to tell which"
+	otherRecords unrepeatable = "the topic no longer has the same records there, or the source maps them otherwise"
+	otherCuts    unrepeatable = "the schema has changed so that they cannot be written in the same pieces again"
+)
+
 // finishOpen writes the announced block again. If that cannot be done exactly, the block is given up and its records are read as
-// new ones. Only events without an ID can count twice then, so only for them it is an obstacle.
-func (c *consumer) finishOpen(ctx context.Context) error {
+// new ones. Only events can count twice then, so only for them it is an obstacle; also for a type with an ID, which not each event has.
+func (c *consumer) finishOpen(ctx context.Context, within bounds) error {
 	sch := c.node.Catalog().BaseByID(c.source.Base)
 	if sch == nil {
 		return errRevised
 	}
 	p := c.position
-	why := "it was begun too long ago to tell which"
+	err := error(tooOld)
 	if c.node.Clock(sch)-p.Open.Clock < rememberedFor.Milliseconds() {
-		b, err := c.readAgain(ctx)
-		if err == nil && c.digestOf(b) == p.Open.Digest {
-			if err := c.write(ctx, b); err != nil {
-				return err
-			}
-			return c.settle(ctx)
-		}
-		if err != nil && !errors.Is(err, broker.ErrOffsetGone) {
-			return err
-		}
-		why = "the topic no longer has the same records there, or the source maps them otherwise"
+		err = c.repeat(ctx, within)
 	}
-	if ev, ok := sch.Event(c.source.Target); ok && !ev.HasID && !ev.Object {
+	why, ok := errors.AsType[unrepeatable](err)
+	if !ok {
+		return err
+	}
+	if ev, ok := sch.Event(c.source.Target); ok && !ev.Object {
 		if err := p.meet(fmt.Sprint("block ", p.Seq), "some of the last %d offsets that were read may be stored, and %s; "+
-			"RESUME SOURCE reads them again, so their events may count twice", lagOf(p.Stored, p.Open.Ends), why); err != nil {
+			"RESUME SOURCE reads them again, so events without an id may count twice", lagOf(p.Stored, p.Open.Ends), why); err != nil {
 			return err
 		}
 	}
 	p.Open = nil
 	return c.save(ctx, p)
+}
+
+// repeat stores the open block, or says why it is unrepeatable.
+func (c *consumer) repeat(ctx context.Context, within bounds) error {
+	p := c.position
+	for i, end := range p.Open.Ends {
+		if end > p.Stored[i] && end > within.end[i] {
+			return otherRecords
+		}
+	}
+	b, err := c.readAgain(ctx)
+	switch {
+	case errors.Is(err, broker.ErrOffsetGone), isUnreadable(err), err == nil && c.digestOf(b) != p.Open.Digest:
+		return otherRecords
+	case err != nil:
+		return err
+	}
+	c.meter.SetLag(lagOf(p.Stored, within.committed), b.oldest)
+	err = c.write(ctx, b, p, func(cuts uint64) error {
+		if cuts != p.Open.Cuts {
+			return otherCuts
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return c.settle(ctx)
 }
 
 // readAgain returns the records of the open block, partition by partition as they were the first time.

@@ -24,8 +24,9 @@ type position struct {
 // announcement is what it takes to write a block again.
 type announcement struct {
 	Ends   []int64 `json:"ends"`
-	Clock  int64   `json:"clock"`  // ms
-	Digest uint64  `json:"digest"` // of the records and of how they are mapped
+	Clock  int64   `json:"clock"`          // ms
+	Digest uint64  `json:"digest"`         // of the records and of how they are mapped
+	Cuts   uint64  `json:"cuts,omitempty"` // see source.Block.Ready
 }
 
 func positionOf(src *catalog.Source) (p position, err error) {
@@ -61,25 +62,24 @@ func (p position) settled() position {
 }
 
 // save puts a position into the catalog, unless somebody else has changed the one there.
-func (c *consumer) save(ctx context.Context, p position) error {
-	text, err := json.Marshal(p)
-	if err != nil {
-		return err
-	}
-	if err := c.change(ctx, catalog.OpAdvanceSource, &catalog.SourceChange{Block: c.saves, Position: text}); err != nil {
-		return err
-	}
-	c.position, c.saves = p, c.saves+1
-	return nil
-}
+func (c *consumer) save(ctx context.Context, p position) error { return c.saveAndPause(ctx, p, "") }
 
-func (c *consumer) change(ctx context.Context, op catalog.Op, ch *catalog.SourceChange) error {
+// saveAndPause is save that also pauses the source if there is a reason.
+func (c *consumer) saveAndPause(ctx context.Context, p position, reason string) error {
 	sch := c.node.Catalog().BaseByID(c.source.Base)
 	if sch == nil {
 		return errRevised
 	}
-	ch.Name, ch.ID = c.source.Name, c.source.ID
-	return c.node.ChangeSource(ctx, sch, op, ch)
+	text, err := json.Marshal(p)
+	if err != nil {
+		return err
+	}
+	ch := &catalog.SourceChange{Name: c.source.Name, ID: c.source.ID, Moves: c.moves, Position: text, Reason: reason}
+	if err := c.node.ChangeSource(ctx, sch, catalog.OpAdvanceSource, ch); err != nil {
+		return err
+	}
+	c.position, c.moves = p, c.moves+1
+	return nil
 }
 
 // obstacle is what a source cannot get past without losing or repeating records.
@@ -90,15 +90,14 @@ type obstacle struct {
 
 func (o *obstacle) Error() string { return o.reason }
 
-// pauseAt pauses first and notes the obstacle second. After a crash in between the source pauses once more, and passes nothing unasked.
 func (c *consumer) pauseAt(ctx context.Context, o *obstacle) error {
-	if err := c.change(ctx, catalog.OpPauseSource, &catalog.SourceChange{Reason: o.reason}); err != nil {
-		return err
-	}
-	c.logger().Error("a source has paused itself", "reason", o.reason)
 	warned := c.position
 	warned.Warned = o.id
-	return c.save(ctx, warned)
+	err := c.saveAndPause(ctx, warned, o.reason)
+	if err == nil {
+		c.logger().Error("a source has paused itself", "reason", o.reason)
+	}
+	return err
 }
 
 // meet returns an obstacle, unless the source was resumed at it.

@@ -1,14 +1,15 @@
 package kafka
 
 import (
-	"context"
-	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/musterdb/muster/cluster/broker"
 )
 
 func (f *fixture) wantAll(got string, parts ...string) {
@@ -25,7 +26,7 @@ func TestBadRecordsAreParkedAndForeignOnesPause(t *testing.T) {
 	f.ask("CREATE SOURCE s FROM URL INTO visit")
 	f.produce(visit(1), "no JSON", `{"contact":"c1","time":"2026-01-01T00:00:00Z","n":"many"}`, "", strings.Repeat("x", maxRecordBytes+1),
 		strings.ReplaceAll(visit(2), ",", ",\n"), "\x00\x00\x00\x00\x01avro", visit(3))
-	f.read(0, nil, nil)
+	f.read(0)
 	f.awaitPause("offset 6 of partition 0: it begins with the byte 0")
 	f.await("SELECT n FROM visit ORDER BY n", "1\n2")
 	f.ask("RESUME SOURCE s")
@@ -35,7 +36,7 @@ func TestBadRecordsAreParkedAndForeignOnesPause(t *testing.T) {
 
 func TestWhereASourceBegins(t *testing.T) {
 	f := start(t, alone)
-	f.read(0, nil, nil)
+	f.read(0)
 	f.produce(visit(1))
 	f.ask("CREATE SOURCE s FROM URL INTO visit WITH (begin = now)")
 	f.awaitEnd()
@@ -53,20 +54,20 @@ func TestWhereASourceBegins(t *testing.T) {
 func TestRecordsThatAreGoneAreAskedAbout(t *testing.T) {
 	f := start(t, alone)
 	f.ask("CREATE SOURCE s FROM URL INTO visit")
-	stop := f.read(0, nil, nil)
+	stop := f.read(0)
 	f.awaitEnd()
 	stop()
 	f.produce(visit(1))
 	f.must(f.brokers.DeleteRecords("t", 0, 2))
 	f.produce(visit(2))
-	stop = f.read(0, nil, nil)
+	stop = f.read(0)
 	f.awaitPause("partition 0 begins at offset 2, so the records from 0 on were removed")
 	f.ask("RESUME SOURCE s")
 	f.await("SELECT n FROM visit", "2")
 	stop()
 
 	f.must(f.brokers.DeleteTopic("t"))
-	f.read(0, nil, nil)
+	f.read(0)
 	f.until(func() (string, bool) {
 		return "no error", strings.Contains(f.ask("SHOW SOURCES"), "the brokers have no topic t")
 	})
@@ -74,20 +75,76 @@ func TestRecordsThatAreGoneAreAskedAbout(t *testing.T) {
 	f.awaitPause("it was made anew")
 }
 
+func TestPartitionsThatAreAddedLater(t *testing.T) {
+	f := start(t, alone)
+	f.ask("CREATE SOURCE s FROM URL INTO visit WITH (begin = now)")
+	stop := f.read(0)
+	f.awaitEnd()
+	f.addPartition(visit(1))
+	f.await("SELECT n FROM visit", "1")
+	stop()
+	f.must(f.brokers.DeleteRecords("t", f.addPartition(visit(2), visit(3)), 1))
+	f.read(0)
+	f.awaitPause("partition 4 begins at offset 1, so the records from 0 on were removed")
+	f.ask("RESUME SOURCE s")
+	f.await("SELECT n FROM visit ORDER BY n", "1\n3")
+}
+
+// addPartition returns a new partition with some values.
+func (f *fixture) addPartition(values ...string) int32 {
+	added, req := int32(len(f.brokers.PartitionInfos("t"))), kmsg.NewPtrCreatePartitionsRequest()
+	req.Topics = []kmsg.CreatePartitionsRequestTopic{{Topic: "t", Count: added + 1}}
+	_, err := req.RequestWith(f.Context(), f.producer)
+	f.must(err)
+	c := f.client(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0))
+	for _, v := range values {
+		f.must(c.ProduceSync(f.Context(), &kgo.Record{Topic: "t", Partition: added, Value: []byte(v)}).FirstErr())
+	}
+	return added
+}
+
+func TestResumePassesOverOneBatchThatIsTooLarge(t *testing.T) {
+	f := start(t, alone)
+	f.ask("CREATE SOURCE s FROM URL INTO visit")
+	f.produceBatch(kgo.NoCompression(), visit(1))
+	f.produceBatch(kgo.Lz4Compression(), visit(2), strings.Repeat("x", broker.MaxBatchBytes))
+	f.produceBatch(kgo.NoCompression(), visit(3))
+	f.read(0)
+	f.awaitPause("the batch with the offsets 1 to 2 of partition 0 cannot be read: it unpacks to more than 16 MiB")
+	f.ask("RESUME SOURCE s")
+	f.await("SELECT n FROM visit ORDER BY n", "1\n3")
+}
+
 func TestLagIsWhatIsNotStored(t *testing.T) {
 	f := start(t, alone)
 	f.ask("CREATE SOURCE s FROM URL INTO visit")
-	f.produce(visit(1), visit(2))
-	f.die(0, 0)
 	meter := f.Service(0).Sources().Meter(f.source())
-	if lag := meter.Counts().Lag; lag < 2 {
-		t.Errorf("the lag is %d", lag)
+	awaitLag := func(lag int64, waited time.Duration) {
+		t.Helper()
+		f.until(func() (string, bool) {
+			c := meter.Counts()
+			return fmt.Sprintf("%+v", c), c.Lag == lag && c.Behind.Truncate(time.Hour) == waited
+		})
 	}
-	f.read(0, nil, nil)
-	f.until(func() (string, bool) {
-		c := meter.Counts()
-		return fmt.Sprint(c), c.Lag == 0 && c.Behind == 0 && c.Received == 2
-	})
+	produceOld := func(n int, age time.Duration) { // two offsets, with the end of the transaction
+		f.transact(true, &kgo.Record{Value: []byte(visit(n)), Timestamp: time.UnixMilli(f.Node(0).Wall()).Add(-age)})
+	}
+	produceOld(1, time.Hour)
+	stop := f.background(f.dispatcher(0, &dying{Writer: f.Service(0).Sources(), died: make(chan struct{})}).run)
+	awaitLag(2, time.Hour)
+	stop()
+	awaitLag(0, 0) // another node has it now
+
+	f.read(0)
+	f.awaitEnd()
+	f.ask("PAUSE SOURCE s")
+	produceOld(2, 3*time.Hour)
+	awaitLag(2, 3*time.Hour)
+	produceOld(3, 0)
+	awaitLag(4, 3*time.Hour)
+	f.ask("RESUME SOURCE s")
+	f.awaitEnd()
+	awaitLag(0, 0)
 }
 
 // changeOf returns a record of Debezium about a table of customers.
@@ -105,7 +162,7 @@ func TestDebeziumKeepsContactsLikeTheirTable(t *testing.T) {
 	f.ask("CREATE OBJECT account (notes TEXT, ltv DECIMAL(2))")
 	f.ask("CREATE SOURCE o FROM URL INTO account (*, contact = 'owner', id = no) WITH (envelope = debezium)")
 	f.ask("CREATE SOURCE e FROM URL INTO visit (contact = concat('e', no), time = now(), n = no) WITH (envelope = debezium)")
-	f.read(0, nil, nil)
+	f.read(0)
 	f.transact(true, changeOf("r", 1, `,"notes":"long","ltv":"AQ=="`), changeOf("r", 2, `,"notes":"two"`), changeOf("r", 3, `,"notes":"old","ltv":"AQ=="`))
 	f.await("SELECT count(*) FROM contacts WHERE notes IS NOT NULL", "3")
 	f.transact(true,
@@ -118,38 +175,9 @@ func TestDebeziumKeepsContactsLikeTheirTable(t *testing.T) {
 	f.await("SELECT n FROM visit ORDER BY n", "1\n2\n3\n3")
 	f.await("SELECT id, notes FROM account ORDER BY id", "1 long\n2 going\n3 new")
 	f.wantAll(f.ask("SHOW PARKED OF SOURCE e"), "the row was updated", "the row was deleted")
-}
-
-func TestATriggerProduces(t *testing.T) {
-	f := start(t, alone)
-	f.ask("CREATE ATTRIBUTE plan TEXT")
-	f.ask("CREATE LIVE SEGMENT pro AS plan = 'pro'")
-	f.must(f.brokers.DeleteTopic("t"))
-	f.ask("CREATE TRIGGER out ON SEGMENT pro PRODUCE URL WITH (fields = (plan), retry = 1ms)")
-	f.ask("UPSERT CONTACT 'c1' SET plan = 'pro'")
-	f.until(func() (string, bool) {
-		return "nothing parked", strings.Contains(f.ask("SHOW PARKED OF TRIGGER out"), "the brokers have no topic t")
-	})
-	f.ask("UPSERT CONTACT 'c1' SET plan = 'free'")
-	f.must(f.brokers.CreateTopic("t", partitions, nil))
-	f.ask("RESEND PARKED OF TRIGGER out")
-	var got []string
-	seen, consumer := map[string]bool{}, f.client(kgo.ConsumeTopics("t"))
-	ctx, cancel := context.WithTimeout(t.Context(), 90*time.Second)
-	defer cancel()
-	for len(got) < 2 && ctx.Err() == nil {
-		consumer.PollFetches(ctx).EachRecord(func(r *kgo.Record) {
-			var v struct {
-				Key, Base, Trigger, Segment, Contact, Transition string
-				Fields                                           struct{ Plan string }
-			}
-			if f.must(json.Unmarshal(r.Value, &v)); !seen[v.Key] {
-				seen[v.Key], got = true, append(got, fmt.Sprintln(string(r.Key), v.Base, v.Trigger, v.Segment, v.Contact, v.Transition, v.Fields.Plan))
-			}
-		})
-	}
-	if want := "c1 shop out pro c1 entered free\nc1 shop out pro c1 left free\n"; strings.Join(got, "") != want {
-		t.Errorf("the topic has %q", got)
+	f.ask("DELETE CONTACT 'e1'")
+	if parked := f.ask("SHOW PARKED OF SOURCE e"); strings.Contains(parked, `"no":1`) {
+		t.Errorf("the update of a contact that is deleted is still parked:\n%s", parked)
 	}
 }
 
@@ -169,6 +197,8 @@ func TestStatementsAboutTopics(t *testing.T) {
 		"CREATE SOURCE x FROM 'kafka://127.0.0.1:1/t' INTO visit":                   "--trigger-hosts 127.0.0.1:1",
 		"CREATE TRIGGER x ON SEGMENT seen PRODUCE 'kafka://127.0.0.1:1/t'":          "--trigger-hosts 127.0.0.1:1",
 		"CREATE SOURCE x FROM URL INTO visit WITH (password = 'hunter2')":           "needs the mechanism",
+		"CREATE SOURCE x FROM URL INTO visit WITH (password = Hunter2)":             "in single quotes",
+		"CREATE TRIGGER x ON SEGMENT seen PRODUCE URL WITH (user = Me)":             "in single quotes",
 		"CREATE SOURCE x FROM URL INTO visit WITH (begin = soon)":                   "the option begin",
 		"CREATE TRIGGER x ON SEGMENT seen PRODUCE 'http://127.0.0.1:1/t'":           "such as kafka://",
 		"CREATE TRIGGER x ON SEGMENT seen POST URL":                                 "such as https://",

@@ -1,0 +1,70 @@
+package kafka
+
+import (
+	"context"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/wait"
+)
+
+// lagOf returns how many offsets lie between a place and the ends of the partitions.
+func lagOf(at, ends []int64) (lag int64) {
+	for p := range min(len(at), len(ends)) {
+		lag += max(0, ends[p]-at[p])
+	}
+	return lag
+}
+
+// earlier returns the earlier of the times of two records. Those that are not positive stand for none.
+func earlier(a, b int64) int64 {
+	if a <= 0 || b > 0 && b < a {
+		return max(b, 0)
+	}
+	return a
+}
+
+// watchLag is all that the consumer of a paused source does.
+func (c *consumer) watchLag(ctx context.Context) error {
+	var oldest int64 // the time of the record that has waited longest, once there is one
+	for {
+		b, err := c.survey(ctx)
+		if err != nil {
+			return err
+		}
+		at := c.wouldBegin(b)
+		lag := lagOf(at, b.committed)
+		if oldest == 0 && lag > 0 {
+			oldest = c.oldestFrom(ctx, at)
+		}
+		c.meter.SetLag(lag, oldest)
+		if err := wait.For(ctx, c.locateEvery); err != nil {
+			return err
+		}
+	}
+}
+
+// wouldBegin returns the offsets at which the source would go on if it were resumed.
+func (c *consumer) wouldBegin(b bounds) []int64 {
+	p, at := c.position, slices.Clone(b.first)
+	switch from := c.beginsAnew(); {
+	case from == catalog.FromNow:
+		return b.committed
+	case from == "" && sameID(p.TopicID, c.layout.ID[:]):
+		for i := range min(len(at), len(p.Stored)) {
+			at[i] = max(at[i], p.Stored[i])
+		}
+	}
+	return at
+}
+
+// oldestFrom returns the earliest time of the records that one read finds, or 0.
+func (c *consumer) oldestFrom(ctx context.Context, at []int64) (oldest int64) {
+	found, _ := c.reader.Read(ctx, at, 0) // what is wrong with a partition shows when the source runs
+	for _, got := range found {
+		for _, r := range got.Records {
+			oldest = earlier(oldest, r.Time)
+		}
+	}
+	return oldest
+}
