@@ -41,6 +41,7 @@ func TestUnknownValues(t *testing.T) {
 		{"COUNT country = 'de' OR country = 'DE'", ""}, // it found somebody
 		{"COUNT country = 'DE' AND n = 1", ""},
 		{"COUNT country LIKE 'd%'", ""},
+		{"COUNT country LIKE $c", ""}, // a parameter is likely to be a pattern
 		{"COUNT country > 'de'", ""},
 		{"COUNT id = 'nobody'", ""},
 

@@ -86,7 +86,7 @@ func (u *unit) equalTexts(x *ast.Binary) {
 			return
 		}
 	case ast.OpLike:
-		if strings.ContainsAny(pattern, "%_") {
+		if _, isParam := ast.Bare(x.Y).(*ast.Param); isParam || strings.ContainsAny(pattern, "%_") {
 			return
 		}
 	case ast.OpLt, ast.OpLe, ast.OpGt, ast.OpGe:
