@@ -54,6 +54,7 @@ type Service struct {
 	traffic  telemetry.Traffic
 	running  running
 	watches  watchShares
+	kept     keptBytes
 	prepared *prepared
 	texts    *texts
 	singles  *singles
@@ -134,8 +135,9 @@ type Request struct {
 	// Interrupt, if there is one, is called when the statement has been killed or has taken too long, from
 	// another goroutine: it ends what the sink waits for.
 	Interrupt func()
-	// WarnOfDivision asks for a warning where an INT is divided by an INT, for a caller who may expect a whole number.
-	WarnOfDivision bool
+	// WarnOfDifferences is for a caller who may expect what PostgreSQL computes. It asks for a warning where an INT is divided by an INT,
+	// and where a FLOAT is compared with decimals that no FLOAT has.
+	WarnOfDifferences bool
 }
 
 // Stats are what is said about a statement beside its answer.
@@ -209,7 +211,7 @@ func (x *execution) carryOut(ctx context.Context, t *parsed) (err error) {
 		defer x.whileValid(x.query.cancel, x.statementTime())()
 	}
 	x.warn(ctx, t)
-	x.warnOfDivision(t.stmt)
+	x.warnOfDifferences(t.stmt)
 	if err := x.checkKey(t.stmt); err != nil {
 		return err
 	}

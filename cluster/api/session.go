@@ -40,13 +40,7 @@ func (s *Session) statementTime() time.Duration {
 
 // Schema returns the newest schema of a base as the caller may see it: conditions of segments may be left out.
 func (s *Session) Schema(base string) (*schema.Schema, error) {
-	return guarded(context.Background(), s, policy.Base("schema", policy.AnyRole), base, func(context.Context) (*schema.Schema, error) {
-		sch, err := s.node.Schema(base)
-		if err != nil {
-			return nil, err
-		}
-		return s.policy(sch).Schema(sch), nil
-	})
+	return s.SchemaAsAsked(context.Background(), base)
 }
 
 // Backup writes a data folder with all that there is at one moment into a new or empty folder of the server's machine.

@@ -9,6 +9,7 @@ import (
 	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/reserve"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // How many requests a node of a cluster takes at once under an overload. A read keeps all nodes busy.
@@ -124,12 +125,20 @@ func (n *Node) NewUpload() *admission.Upload { return n.guards.memory.NewUpload(
 
 // NewAccount returns a part in the node's pool of memory for what outlasts a request, and what gives all of it back.
 func (n *Node) NewAccount() (account reserve.Account, release func()) {
-	r := n.guards.memory.NewReservation(admission.NoBase)
+	return n.NewAccountOf(admission.NoBase)
+}
+
+// NewAccountOf is NewAccount in the share of a base.
+func (n *Node) NewAccountOf(base schema.BaseID) (account reserve.Account, release func()) {
+	r := n.guards.memory.NewReservation(base)
 	if r == nil {
 		return nil, func() {}
 	}
 	return r, r.ReleaseAll
 }
+
+// MemoryLimit returns the bytes that the process may use, 0 if there is no limit.
+func (n *Node) MemoryLimit() int64 { return n.cfg.Memory }
 
 // ReservedMemory returns the bytes that statements and uploads have reserved on this node.
 func (n *Node) ReservedMemory() int64 { return n.guards.memory.Reserved() }

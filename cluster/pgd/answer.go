@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/cluster/pgd/internal/pgcatalog"
 	"github.com/musterdb/muster/cluster/pgd/internal/pgvalue"
 	"github.com/musterdb/muster/cluster/protocol/consistency"
+	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -62,13 +63,14 @@ func (c *conn) showSetting(name string) (columns []string, rows [][]string) {
 }
 
 func (c *conn) answerFromCatalog(ctx context.Context, p *portal, to *sink) error {
-	asker, release := c.catalogSession(p.session)
-	defer release()
-	rec, err := p.catalog.Run(ctx, asker, p.paramTypes, p.values)
+	asker := c.catalogSession(p.session)
+	defer asker.Memory.Release()
+	rec, warnings, err := p.catalog.Run(ctx, asker, p.paramTypes, p.values)
 	if err != nil {
 		return err
 	}
 	defer rec.Release()
+	to.Warn(warnings)
 	err = to.Begin(rec.Schema())
 	const pieceRows = 1024
 	for from := int64(0); from < rec.NumRows() && err == nil; from += pieceRows {
@@ -79,30 +81,23 @@ func (c *conn) answerFromCatalog(ctx context.Context, p *portal, to *sink) error
 	return err
 }
 
-// catalogSession returns the caller as the catalog knows it, and a function that gives back the memory of its query.
-func (c *conn) catalogSession(session *api.Session) (_ pgcatalog.Session, release func()) {
-	var reserved int64
+// catalogSession returns the caller as the catalog knows it. Its memory must be released.
+func (c *conn) catalogSession(session *api.Session) pgcatalog.Session {
 	return pgcatalog.Session{
 		Base: cmp.Or(c.base, noDatabase), User: c.user, ProcessID: c.id, Zone: c.zone, Logger: c.server.cfg.Logger, Settings: c.allSettings, Set: c.set,
-		Schema: func(context.Context) (*schema.Schema, error) {
+		Schema: func(ctx context.Context) (*schema.Schema, error) {
 			if c.base == "" {
 				return nil, nil
 			}
-			return session.Schema(c.base)
+			return session.SchemaAsAsked(ctx, c.base)
 		},
 		Bases: func(ctx context.Context) ([]string, error) {
 			var names firstColumn
 			_, err := session.Query(ctx, api.Request{Text: "SHOW BASES"}, &names)
 			return names, err
 		},
-		Reserve: func(bytes int64) error {
-			err := c.server.memory.take(c.principal, bytes)
-			if err == nil {
-				reserved += bytes
-			}
-			return err
-		},
-	}, func() { _ = c.server.memory.take(c.principal, -reserved) }
+		Memory: &reserve.Lease{Account: c.account},
+	}
 }
 
 // firstColumn is a sink that keeps the first column of an answer.
@@ -118,24 +113,24 @@ func (f *firstColumn) Record(rec arrow.Record) error {
 	return nil
 }
 
-func (c *conn) describeCatalog(session *api.Session, st *statement) (*arrow.Schema, error) {
-	asker, release := c.catalogSession(session)
-	defer release()
-	return st.catalog.Describe(c.ctx, asker, st.paramTypes)
+func (c *conn) describeCatalog(ctx context.Context, session *api.Session, st *statement) (*arrow.Schema, error) {
+	asker := c.catalogSession(session)
+	defer asker.Memory.Release()
+	return st.catalog.Describe(ctx, asker, st.paramTypes)
 }
 
 // columnsUnbound returns the columns of a statement before its parameters are known. It refuses a caller who could not run it.
-func (c *conn) columnsUnbound(session *api.Session, st *statement) ([]pgvalue.Column, error) {
+func (c *conn) columnsUnbound(ctx context.Context, session *api.Session, st *statement) ([]pgvalue.Column, error) {
 	switch {
 	case st.show != "":
 		names, _ := c.showSetting(st.show)
 		return pgvalue.Columns(textSchema(names)), nil
 	case st.catalog != nil:
-		return columnsOf(c.describeCatalog(session, st))
+		return columnsOf(c.describeCatalog(ctx, session, st))
 	case !st.ofService():
 		return nil, nil
 	}
-	sig, err := session.SignatureUnbound(c.reading(c.ctx), c.base, st.text)
+	sig, err := session.SignatureUnbound(ctx, c.base, st.text)
 	switch {
 	case err != nil || !st.hasRows():
 		return nil, err
@@ -148,25 +143,25 @@ func (c *conn) columnsUnbound(session *api.Session, st *statement) ([]pgvalue.Co
 	for i, t := range st.paramTypes {
 		samples[i] = sampleOf(t)
 	}
-	return columnsOf(c.signature(session, st, samples))
+	return columnsOf(c.signature(ctx, session, st, samples))
 }
 
 // columnsBound returns the columns of a portal that has rows.
-func (c *conn) columnsBound(p *portal) ([]pgvalue.Column, error) {
+func (c *conn) columnsBound(ctx context.Context, p *portal) ([]pgvalue.Column, error) {
 	if p.ofService() {
-		if columns, err := c.signature(p.session, p.statement, p.values); err != nil || columns != nil {
+		if columns, err := c.signature(ctx, p.session, p.statement, p.values); err != nil || columns != nil {
 			return columnsOf(columns, err)
 		}
 	}
-	return c.columnsUnbound(p.session, p.statement)
+	return c.columnsUnbound(ctx, p.session, p.statement)
 }
 
-func (c *conn) signature(session *api.Session, st *statement, values []pgvalue.Value) (*arrow.Schema, error) {
+func (c *conn) signature(ctx context.Context, session *api.Session, st *statement, values []pgvalue.Value) (*arrow.Schema, error) {
 	req, err := c.request(st, values)
 	if err != nil {
 		return nil, err
 	}
-	sig, err := session.Signature(c.reading(c.ctx), req)
+	sig, err := session.Signature(ctx, req)
 	return sig.Columns, err
 }
 

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"sync"
+	"time"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/pgd/internal/pglex"
 	"github.com/musterdb/muster/cluster/protocol/consistency"
+	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
@@ -34,9 +36,10 @@ type conn struct {
 	// These are settled by the startup.
 	service     *api.Service
 	credentials auth.Credentials
-	principal   string
+	account     reserve.Account
 	user, base  string
 	zone        *calendar.Zone
+	zoneName    string // as the schema has it
 
 	session *api.Session    // of the last statement
 	ctx     context.Context // of the message in hand
@@ -47,6 +50,7 @@ type conn struct {
 	seen    consistency.Token
 	tx      transaction
 	initial settings // what RESET goes back to
+	before  settings // what ROLLBACK goes back to
 	layers
 	reported map[string]string
 
@@ -54,8 +58,14 @@ type conn struct {
 	portals    map[string]*portal
 
 	mu     sync.Mutex
-	idle   bool                    // it waits for a message, and no answer is under way
+	idle   *idleState              // while it waits for a message
 	cancel context.CancelCauseFunc // of the statement that runs, or nil
+}
+
+// idleState is what other goroutines may know of a connection that waits for a message.
+type idleState struct {
+	session   *api.Session
+	suspended bool // an answer is under way
 }
 
 func newConn(s *Server, socket net.Conn, id uint32) *conn {
@@ -93,35 +103,56 @@ func (c *conn) nextMessage() (kind byte, _ error) {
 	if err := c.skipBody(); err != nil {
 		return 0, err
 	}
-	if c.in.Buffered() == 0 {
+	for c.in.Buffered() == 0 {
 		if err := c.flush(); err != nil {
 			return 0, err
 		}
-		idle := !c.hasSuspended()
-		if c.setIdle(idle); idle && c.server.stopping.Err() != nil {
-			return 0, errStopping
-		}
-		err := c.await()
-		if c.setIdle(false); idle && c.server.stopping.Err() != nil {
-			return 0, errStopping
-		} else if err != nil {
+		if err := c.awaitMessage(); err != nil {
 			return 0, err
 		}
 	}
 	return c.header()
 }
 
-func (c *conn) setIdle(idle bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.idle = idle
+// awaitMessage returns when a message has begun or the connection was woken. It returns an error if the connection must end.
+func (c *conn) awaitMessage() error {
+	idle := &idleState{c.session, c.hasSuspended()}
+	if c.setIdle(idle); c.mustStop(idle) {
+		return errStopping
+	}
+	woken, err := c.await()
+	switch c.setIdle(nil); {
+	case c.mustStop(idle):
+		return errStopping
+	case !woken:
+		return err
+	}
+	if err = c.session.LoginHolds(c.server.working); err == nil { // it has only lost a role
+		_, err = c.identify(false)
+	}
+	if endsConnection(err) {
+		return err
+	}
+	return nil
 }
 
-// wakeIfIdle has an idle connection look whether the server stops.
-func (c *conn) wakeIfIdle() {
+func (c *conn) mustStop(idle *idleState) bool {
+	return !idle.suspended && c.server.stopping.Err() != nil
+}
+
+func (c *conn) setIdle(idle *idleState) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.idle {
+	if c.idle = idle; idle == nil {
+		_ = c.conn.SetReadDeadline(time.Time{}) // it may have been woken just as a message came
+	}
+}
+
+// wakeIfDue has an idle connection look whether it must end.
+func (c *conn) wakeIfDue() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.idle != nil && (c.mustStop(c.idle) || c.idle.session.StillValid() != nil) {
 		_ = c.conn.SetReadDeadline(longAgo)
 	}
 }
@@ -195,16 +226,21 @@ func (c *conn) decode(name string, message pgproto3.FrontendMessage) error {
 	return err
 }
 
-// fail tells the client of an error, or returns it if the login has ended.
+func endsConnection(err error) bool {
+	return hasCode(err, diag.Unauthenticated) || errors.Is(err, errOtherZone)
+}
+
+// fail tells the client of an error, or returns it if the connection must end.
 func (c *conn) fail(err error, untilSync bool) error {
-	if hasCode(err, diag.Unauthenticated) || c.server.working.Err() != nil {
+	if endsConnection(err) || c.server.working.Err() != nil {
 		return err
 	}
 	if hasCode(err, diag.RateLimited) {
 		c.holdBack()
 	}
 	c.sendError("ERROR", err)
-	c.skips, c.tx.failed = untilSync, c.tx.open
+	c.skips = untilSync
+	c.failTransaction()
 	return c.flush()
 }
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/pgd/internal/pglex"
-	"github.com/musterdb/muster/cluster/pgd/internal/pgvalue"
+	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/storage/schema"
@@ -161,8 +161,7 @@ func (st *copyStatement) setOptions(options map[string]string) (err error) {
 		}
 		return value[0]
 	}
-	var known bool
-	if st.header, known = pgvalue.ParseBool(option("header", "false")); !known {
+	if st.header, err = scalar.ParseBool(option("header", "false")); err != nil {
 		return invalid("the HEADER of COPY is true or false")
 	}
 	switch st.format = strings.ToLower(option("format", "text")); st.format {

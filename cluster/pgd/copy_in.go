@@ -14,6 +14,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/pgd/internal/pgvalue"
+	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/engine/tabular/rowtext"
 	"github.com/musterdb/muster/query/bind"
@@ -28,7 +29,8 @@ const maxBatchMemory = 256 << 20
 // copyIn loads the rows of a COPY FROM STDIN. They reach the service as CSV in Muster's own spelling, so its reader guesses nothing about
 // quotes, nulls and delimiters, and its rules for types, new columns and rejected rows hold as on every protocol.
 func (c *conn) copyIn(ctx context.Context, p *portal) (tag string, _ error) {
-	sch, err := p.session.Schema(c.base)
+	consistency.Of(ctx).Raise() // as for every write
+	sch, err := p.session.SchemaAsAsked(ctx, c.base)
 	if err != nil {
 		return "", err
 	}
@@ -49,15 +51,18 @@ func (c *conn) copyIn(ctx context.Context, p *portal) (tag string, _ error) {
 	exact := tabular.Dialect{Delimiter: ',', Decimal: '.', Empty: tabular.EmptyText, ExactIDs: true}
 	req.Options = tabular.Options{Format: tabular.CSV, MaxMemory: maxBatchMemory, Dialect: exact}
 	result, err := p.session.Ingest(ctx, req)
-	if result != nil && (result.Rows > result.Rejected || outcomeUnknown(err)) {
-		c.wrote()
-	}
+	stored := result != nil && result.Rows > result.Rejected
 	if err != nil {
+		c.tx.brokenOff = stored || result != nil && outcomeUnknown(err)
 		return "", err
 	}
 	c.noteLoad(result)
 	if result.Rejected > 0 {
+		c.tx.brokenOff = stored
 		return "", stateError{result.Rejection().WithHint("send the fixed rows alone"), stateBadCopy}
+	}
+	if stored {
+		c.wrote()
 	}
 	return "COPY " + strconv.FormatInt(result.Rows, 10), nil
 }

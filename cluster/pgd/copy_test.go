@@ -59,7 +59,7 @@ func TestCopyIn(t *testing.T) {
 	s := newServer(t, Config{})
 	c := s.connect()
 	c.copyIn("COPY contacts FROM STDIN CSV HEADER", "visits,id\r\n7,c\r\n\\.\r\n", "NOTICE(new column visits INT) COPY 1 Z:I")
-	c.copyIn("COPY contacts (id, age) FROM STDIN CSV HEADER", "x,y\nd,1\ne,old\n", "ERROR:22P04@0(1 of 2 rows were rejected, and the others are in; row 2… Z:I")
+	c.copyIn("COPY contacts (id, age) FROM STDIN CSV HEADER", "x,y\nd,1\ne,old\n", "ERROR:22P04@0(1 of 2 rows were rejected, and the others are in; row 2…undone: this statement may have taken effect, whole or in part.) Z:I")
 	c.copyIn("COPY contacts (id, age) FROM STDIN", "f\n", "ERROR:22023@0(row 1 of the COPY has 1 values for 2 columns… Z:I")
 	c.copyIn("COPY contacts (id) FROM STDIN CSV", "\"f", "ERROR:22023@0(row 1 of the COPY has a quote that is not closed… Z:I")
 	c.copyIn("COPY contacts (id) FROM STDIN", "\\xff\n", "ERROR:22023@0(row 1 of the COPY is not UTF-8… Z:I")

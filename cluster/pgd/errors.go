@@ -3,7 +3,6 @@ package pgd
 import (
 	"context"
 	"errors"
-	"fmt"
 	"runtime/debug"
 	"strings"
 	"unicode/utf8"
@@ -13,7 +12,6 @@ import (
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/query/phrase"
 )
 
 // The SQLSTATEs that only this protocol has. diag.StatusOf has all others.
@@ -106,9 +104,7 @@ func (c *conn) sendError(severity string, err error) {
 	if known == errOtherColumns {
 		m.Routine = "RevalidateCachedQuery"
 	}
-	if c.tx.writes > 0 {
-		m.Detail = fmt.Sprintf("Muster has no transactions, so nothing is undone: %s before this took effect.", phrase.Counted(uint64(c.tx.writes), "write"))
-	}
+	m.Detail = c.tx.whatStays()
 	c.send(m)
 }
 

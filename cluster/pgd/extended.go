@@ -2,6 +2,7 @@ package pgd
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"strings"
 
@@ -38,9 +39,7 @@ func (c *conn) parse(m *pgproto3.Parse) error {
 	if err := c.typeParams(st, m.ParameterOIDs); err != nil {
 		return err
 	}
-	if st.size = int64(entryBytes + len(m.Name) + len(m.Query) + columnBytes*len(st.paramTypes)); st.catalog != nil {
-		st.size += 128 * int64(len(m.Query)) // its tree
-	}
+	st.size = int64(entryBytes + len(m.Name) + len(m.Query) + columnBytes*len(st.paramTypes))
 	if err := c.hold(st.size); err != nil {
 		return err
 	}
@@ -152,7 +151,11 @@ func (c *conn) describeStatement(name string) error {
 		return err
 	}
 	first := st.described == nil
-	columns, err := c.columnsUnbound(session, st)
+	var columns []pgvalue.Column
+	err = c.describing(func(ctx context.Context) (err error) {
+		columns, err = c.columnsUnbound(ctx, session, st)
+		return err
+	})
 	if err == nil {
 		err = c.keepDescription(st, columns)
 	}
@@ -179,7 +182,11 @@ func (c *conn) describePortal(name string) error {
 			p.describes, p.columns = true, nil
 			return nil
 		}
-		if p.columns, err = c.columnsBound(p); err == nil {
+		err = c.describing(func(ctx context.Context) (err error) {
+			p.columns, err = c.columnsBound(ctx, p)
+			return err
+		})
+		if err == nil {
 			err = c.keepDescription(p.statement, p.columns)
 		}
 		if err != nil {

@@ -42,8 +42,8 @@ func fuzzServer(f *testing.F) (serve func(*testing.T, []byte), login []byte) {
 	return func(t *testing.T, sent []byte) {
 		log.Reset()
 		newConn(s.Server, replay{sent: bytes.NewReader(sent)}, 1).serve()
-		if strings.Contains(log.String(), "panicked") || s.memory.used != 0 {
-			t.Fatalf("%d bytes are held: %s", s.memory.used, &log)
+		if strings.Contains(log.String(), "panicked") || s.svc.ReservedMemory() != 0 {
+			t.Fatalf("%d bytes are held: %s", s.svc.ReservedMemory(), &log)
 		}
 	}, encoded(startup(), &pgproto3.PasswordMessage{Password: s.token("app ROLES read ON shop")})
 }

@@ -2,6 +2,7 @@ package pgd
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"math"
 	"slices"
@@ -31,7 +32,7 @@ func (c *conn) typeParams(st *statement, declared []uint32) (err error) {
 	if st.catalog != nil {
 		count = max(count, st.catalog.Params)
 	}
-	st.paramTypes = make([]pgvalue.OID, count)
+	st.paramTypes, st.atFloat = make([]pgvalue.OID, count), make([]bool, count)
 	for i, t := range declared {
 		if pgvalue.OID(t) != pgvalue.Unknown {
 			st.paramTypes[i] = pgvalue.OID(t)
@@ -40,13 +41,19 @@ func (c *conn) typeParams(st *statement, declared []uint32) (err error) {
 	if slices.Contains(st.paramTypes, 0) && st.ofService() {
 		typesOfCasts(st.text, st.paramTypes)
 	}
-	if slices.Contains(st.paramTypes, 0) {
-		err = c.typesOfPlaces(st)
+	if st.catalog != nil && slices.Contains(st.paramTypes, 0) || st.ofService() && slices.ContainsFunc(st.paramTypes, needsPlace) {
+		err = c.describing(func(ctx context.Context) error { return c.typesOfPlaces(ctx, st) })
 	}
 	for i, t := range st.paramTypes {
 		st.paramTypes[i] = cmp.Or(t, pgvalue.Text)
 	}
 	return err
+}
+
+// needsPlace says whether a parameter has no type yet, or one with decimals, which are exact unless they meet a FLOAT.
+func needsPlace(t pgvalue.OID) bool {
+	t = cmp.Or(t.Type().Element, t)
+	return t == 0 || t == pgvalue.Float4 || t == pgvalue.Float8 || t == pgvalue.Numeric
 }
 
 // byPosition returns the name of the parameter at each position, "" where a number is not used. Named ones follow the highest number.
@@ -73,30 +80,27 @@ func typesOfCasts(text string, types []pgvalue.OID) {
 			continue
 		}
 		if n, _ := strconv.Atoi(t.Text); n >= 1 && n <= len(types) && types[n-1] == 0 {
-			types[n-1], _ = pgcatalog.TypeName(&s)
+			types[n-1] = pgcatalog.ReadType(&s).OID
 		}
 	}
 }
 
-func (c *conn) typesOfPlaces(st *statement) error {
-	if st.catalog == nil && !st.ofService() {
-		return nil
-	}
+func (c *conn) typesOfPlaces(ctx context.Context, st *statement) error {
 	session, err := c.identify(false)
 	if err != nil {
 		return err
 	}
 	if st.catalog != nil {
-		_, err := c.describeCatalog(session, st)
+		_, err := c.describeCatalog(ctx, session, st)
 		return err
 	}
-	sig, err := session.SignatureUnbound(c.reading(c.ctx), c.base, st.text)
+	sig, err := session.SignatureUnbound(ctx, c.base, st.text)
 	for i, name := range st.paramNames {
 		advised := pgvalue.Of(sig.ParamTypes[name])
 		if advised == pgvalue.TextArray {
 			advised = cmp.Or(pgvalue.Of(sig.ElementTypes[name]).Type().Array, advised)
 		}
-		st.paramTypes[i] = cmp.Or(st.paramTypes[i], advised)
+		st.paramTypes[i], st.atFloat[i] = cmp.Or(st.paramTypes[i], advised), cmp.Or(advised.Type().Element, advised) == pgvalue.Float8
 	}
 	return err
 }
@@ -136,7 +140,7 @@ func badParam(i int, why error) error {
 
 // request returns a statement with its values as the service takes them.
 func (c *conn) request(st *statement, values []pgvalue.Value) (req api.Request, err error) {
-	req = api.Request{Base: c.base, Text: st.text, WarnOfDivision: true}
+	req = api.Request{Base: c.base, Text: st.text, WarnOfDifferences: true}
 	for i, name := range st.paramNames {
 		if req.Params == nil {
 			req.Params = make(map[string]schema.Value, len(values))
@@ -144,7 +148,7 @@ func (c *conn) request(st *statement, values []pgvalue.Value) (req api.Request, 
 		if name == "" {
 			continue
 		}
-		if req.Params[name], err = paramOf(values[i]); err != nil {
+		if req.Params[name], err = paramOf(values[i], st.atFloat[i]); err != nil {
 			return req, badParam(i, err)
 		}
 	}
@@ -154,24 +158,30 @@ func (c *conn) request(st *statement, values []pgvalue.Value) (req api.Request, 
 var errElement = errors.New("has an element that is null, or longer than a value of a SET may be")
 
 // paramOf makes a SET of an array. Where the binder looks a number or a date up in one, it reads the texts as such.
-func paramOf(v pgvalue.Value) (schema.Value, error) {
+func paramOf(v pgvalue.Value, atFloat bool) (schema.Value, error) {
 	if v.Elements == nil {
-		return asWritten(v.Value), nil
+		return forPlace(v.Value, atFloat), nil
 	}
 	texts := make([]string, len(v.Elements))
 	for i, element := range v.Elements {
 		if element.Null() || len(element.S) > schema.MaxSetValueBytes {
 			return schema.Value{}, errElement
 		}
-		texts[i] = bind.ValueText(asWritten(element))
+		texts[i] = bind.ValueText(forPlace(element, atFloat))
 	}
 	slices.Sort(texts)
 	return schema.Value{Kind: schema.KindSet, Set: slices.Compact(texts)}, nil
 }
 
-func asWritten(v schema.Value) schema.Value {
-	if v.Kind == schema.KindFloat {
+// forPlace makes a number with decimals a FLOAT beside a FLOAT, and exact elsewhere. Muster compares the two without rounding, so
+// otherwise 0.1 would not find the value that prints as 0.1.
+func forPlace(v schema.Value, atFloat bool) schema.Value {
+	switch {
+	case v.Kind == schema.KindFloat && !atFloat:
 		v, _ = api.FloatParam(v.F) // Decode has refused what is infinite
+	case v.Kind == schema.KindDecimal && atFloat:
+		nearest, _ := strconv.ParseFloat(bind.ValueText(v), 64) // they are digits
+		v = schema.Value{Kind: schema.KindFloat, F: nearest}
 	}
 	return v
 }

@@ -65,16 +65,17 @@ func (c *conn) execute(p *portal, limit int64) error {
 	}
 	defer cancel(nil)
 	defer func() { c.seen.Join(consistency.Of(ctx).Token()) }()
-	defer c.running(p, cancel)()
+	defer c.running(cancel, !p.changes())()
 	if p.copiesIn() {
 		return c.complete(c.copyIn(ctx, p))
 	}
 	stats, err := c.answer(ctx, p, c.sinkOf(p, func(e event) error { return c.deliver(p, e) }), c.hurry)
-	if p.changes() && (err == nil || stats.ChangedRows() > 0 || outcomeUnknown(err)) {
-		c.wrote()
-	}
 	if err != nil {
+		c.tx.brokenOff = p.changes() && (stats.ChangedRows() > 0 || outcomeUnknown(err))
 		return err
+	}
+	if p.changes() {
+		c.wrote()
 	}
 	return c.completeAnswer(p, stats)
 }
@@ -84,8 +85,8 @@ func outcomeUnknown(err error) bool {
 	return ok && (known.Reason == diag.OutcomeUnknown || known.Code == diag.Canceled)
 }
 
-// running lets a request to cancel, statement_timeout, and for a query the client's leaving end a statement, until stop is called.
-func (c *conn) running(p *portal, cancel context.CancelCauseFunc) (stop func()) {
+// running lets a request to cancel and statement_timeout end a statement, until stop is called. A query also ends if its client leaves.
+func (c *conn) running(cancel context.CancelCauseFunc, isQuery bool) (stop func()) {
 	c.setCancel(cancel)
 	var timer *time.Timer
 	if timeout := c.settings.timeout; timeout > 0 {
@@ -94,7 +95,7 @@ func (c *conn) running(p *portal, cancel context.CancelCauseFunc) (stop func()) 
 		})
 	}
 	unwatch := func() {}
-	if !p.changes() {
+	if isQuery {
 		unwatch = c.watch(cancel)
 	}
 	return func() {
@@ -103,6 +104,15 @@ func (c *conn) running(p *portal, cancel context.CancelCauseFunc) (stop func()) 
 		}
 		c.setCancel(nil)
 	}
+}
+
+// describing runs what learns the types of a statement, which may wait for a leader as the statement would.
+func (c *conn) describing(describe func(context.Context) error) error {
+	ctx, cancel := context.WithCancelCause(c.reading(c.ctx))
+	defer cancel(nil)
+	defer c.running(cancel, false)()
+	err := describe(ctx)
+	return cmp.Or(context.Cause(ctx), err)
 }
 
 func (c *conn) sinkOf(p *portal, emit func(event) error) *sink {
@@ -166,7 +176,8 @@ type feed struct {
 	err    error      // is set by then
 
 	pending piece // has left the query, and was not asked for yet
-	counted bool  // as suspendedSize
+	largest int64 // bytes of a piece so far
+	held    int64 // bytes that are counted for its pieces
 }
 
 var errPortalClosed = diag.New(diag.Canceled, diag.Span{}, "the portal was closed before its last row")
@@ -198,7 +209,7 @@ func (c *conn) newFeed(ctx context.Context, cancel context.CancelCauseFunc, p *p
 // fetch sends the next rows of a feed. It looks ahead, so that a portal whose rows have all been sent ends at once.
 func (c *conn) fetch(p *portal, limit int64) error {
 	f := p.feed
-	defer c.running(p, f.cancel)()
+	defer c.running(f.cancel, true)()
 	defer func() { c.seen.Join(consistency.Of(f.ctx).Token()) }()
 	if f.run != nil { // only now, for a query of the catalog may change the settings that running reads
 		go f.run()
@@ -218,10 +229,10 @@ func (c *conn) fetch(p *portal, limit int64) error {
 				}
 				return c.completeAnswer(p, api.Stats{})
 			}
-			f.pending = e.piece
+			f.pending, f.largest = e.piece, max(f.largest, int64(len(e.piece.messages)))
 		}
 		if f.pending.rows > 0 && p.sent == limit {
-			return c.suspend(p)
+			return c.suspend(f)
 		}
 		e.piece, f.pending = f.pending.cut(limit - p.sent)
 		if err := c.deliver(p, e); err != nil {
@@ -230,13 +241,12 @@ func (c *conn) fetch(p *portal, limit int64) error {
 	}
 }
 
-func (c *conn) suspend(p *portal) error {
-	if !p.feed.counted {
-		if err := c.hold(suspendedSize); err != nil {
-			return err
-		}
-		p.feed.counted, p.size = true, p.size+suspendedSize
+// suspend counts the piece that is pending, and the next one, with which the query waits.
+func (c *conn) suspend(f *feed) error {
+	if err := c.hold(2*f.largest - f.held); err != nil {
+		return err
 	}
+	f.held = 2 * f.largest
 	c.send(&pgproto3.PortalSuspended{})
 	return nil
 }
@@ -250,8 +260,6 @@ func (c *conn) endFeed(p *portal) {
 	f.cancel(errPortalClosed)
 	for range f.events {
 	}
-	if p.feed = nil; f.counted {
-		c.release(suspendedSize)
-		p.size -= suspendedSize
-	}
+	p.feed = nil
+	c.release(f.held)
 }

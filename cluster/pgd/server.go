@@ -31,8 +31,6 @@ type Config struct {
 	Exposed bool
 	// Stall is how long a client may send next to nothing of a message, or take nothing of an answer; default 1 minute.
 	Stall time.Duration
-	// Memory bounds the bytes of long messages, prepared statements, portals and catalog queries of all clients; default 1 GiB.
-	Memory int64
 	// Slow is the time from which a statement is logged; 0 logs none.
 	Slow time.Duration
 	// CurrentSlow, if not nil, is asked in place of Slow, which can then change while the server runs.
@@ -51,7 +49,6 @@ func (c *Config) slow() time.Duration {
 type Server struct {
 	cfg       Config
 	service   atomic.Pointer[api.Service]
-	memory    quota
 	failures  *telemetry.FailureLog
 	strangers listener.Strangers
 
@@ -69,7 +66,7 @@ type Server struct {
 // New returns a server that does not listen yet.
 func New(cfg Config) *Server {
 	cfg.Stall, cfg.Logger = cmp.Or(cfg.Stall, time.Minute), cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
-	s := &Server{cfg: cfg, memory: quota{limit: cmp.Or(cfg.Memory, 1<<30)}, failures: telemetry.NewFailureLog(cfg.Logger), conns: map[uint32]*conn{}}
+	s := &Server{cfg: cfg, failures: telemetry.NewFailureLog(cfg.Logger), conns: map[uint32]*conn{}}
 	s.stopping, s.stop = context.WithCancel(context.Background())
 	s.working, s.abort = context.WithCancelCause(context.Background())
 	return s
@@ -81,12 +78,26 @@ func (s *Server) Open(svc *api.Service) { s.service.Store(svc) }
 // Serve takes connections, whose encryption is settled as by listener.Listener.Postgres, until Stop.
 func (s *Server) Serve(l net.Listener) error {
 	defer context.AfterFunc(s.stopping, func() { l.Close() })()
+	go s.checkLogins()
 	for {
 		socket, err := l.Accept()
 		if err != nil {
 			return err
 		}
 		s.start(socket)
+	}
+}
+
+// checkLogins ends the idle connections whose logins have ended, until Stop. They would keep their places and their memory.
+func (s *Server) checkLogins() {
+	const every = 10 * time.Second
+	for {
+		select {
+		case <-time.After(every):
+			s.eachConn((*conn).wakeIfDue)
+		case <-s.stopping.Done():
+			return
+		}
 	}
 }
 
@@ -114,7 +125,7 @@ func (s *Server) start(socket net.Conn) {
 // Stop takes no more connections and ends those that are idle. It gives statements that run some time, cancels the rest, and waits for them.
 func (s *Server) Stop(grace time.Duration) {
 	s.stop()
-	s.eachConn((*conn).wakeIfIdle)
+	s.eachConn((*conn).wakeIfDue)
 	defer time.AfterFunc(grace, func() {
 		s.abort(errStopping)
 		time.Sleep(lastWords) // so that clients who read are told why

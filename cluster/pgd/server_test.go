@@ -22,27 +22,39 @@ type testServer struct {
 	addr string
 }
 
+// testMemory is the limit of a node, of which none is resident. The connections of one login may have 32 MiB of it.
+const testMemory = 256 << 20
+
 func newServer(t testing.TB, cfg Config) *testServer {
-	n, err := node.Open(node.Config{})
+	return newServerWith(t, cfg, func() int64 { return 0 })
+}
+
+func newServerWith(t testing.TB, cfg Config, resident func() int64) *testServer {
+	n, err := node.Open(node.Config{Memory: testMemory, Resident: resident})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { n.Close(context.Background()) })
-	socket, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := &testServer{t, New(cfg), api.New(n, api.Config{RequireLogin: cfg.Login}), socket.Addr().String()}
+	s := serve(t, cfg, api.New(n, api.Config{RequireLogin: cfg.Login}))
 	s.local("CREATE BASE shop WITH (spread = 1, timezone = 'Europe/Warsaw')")
 	s.local("CREATE ATTRIBUTE ltv DECIMAL(2)")
 	s.local("UPSERT CONTACT 'a' SET age = 31, ltv = 19.99, born = '1990-05-01', tags = ('x', 'y z'), note = 'tab\there'")
 	s.local("UPSERT CONTACT 'b' SET age = 40")
 	s.local("CREATE SEGMENT old AS age > 35")
-	s.Open(s.svc)
+	return s
+}
+
+func serve(t testing.TB, cfg Config, svc *api.Service) *testServer {
+	socket, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &testServer{t, New(cfg), svc, socket.Addr().String()}
+	s.Open(svc)
 	go s.Serve(socket)
 	t.Cleanup(func() {
-		if s.Stop(0); s.memory.used != 0 {
-			t.Errorf("%d bytes of the quota were not given back", s.memory.used)
+		if s.Stop(0); svc.ReservedMemory() != 0 {
+			t.Errorf("%d bytes were not given back to the pool", svc.ReservedMemory())
 		}
 	})
 	return s
@@ -244,6 +256,84 @@ func TestLogin(t *testing.T) {
 	c.script("COUNT", "FATAL:28P01… closed")
 }
 
+// wakeUntil has the connections check their logins until something holds for each that is left.
+func (s *testServer) wakeUntil(holds func(*conn) bool) {
+	for waits := true; waits; time.Sleep(time.Millisecond) {
+		waits = false
+		s.eachConn(func(c *conn) {
+			c.wakeIfDue()
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			waits = waits || !holds(c)
+		})
+	}
+}
+
+func noneIsLeft(*conn) bool { return false }
+
+func TestIdleConnectionEndsWithItsLogin(t *testing.T) {
+	s := newServer(t, Config{Login: true})
+	c := s.connect(s.token("app ROLES count, read ON shop"))
+	var first *api.Session
+	s.wakeUntil(func(c *conn) bool {
+		if c.idle != nil {
+			first = c.idle.session
+		}
+		return first != nil
+	})
+	s.local("REVOKE read ON shop FROM app")
+	s.wakeUntil(func(c *conn) bool { return c.idle != nil && c.idle.session != first })
+	c.script("COUNT", `… ["2"] SELECT 1 Z:I`)
+	s.local("DROP TOKEN app")
+	s.wakeUntil(noneIsLeft)
+	c.expect("FATAL:28P01… closed")
+}
+
+func TestOldPasswordOfAPoolIsNoGuess(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it hashes four passwords")
+	}
+	s := newServer(t, Config{Login: true})
+	s.local("CREATE USER ann PASSWORD 'correct horse' ROLES count ON shop")
+	for range 30 {
+		s.connect("correct horse")
+	}
+	s.local("ALTER USER ann PASSWORD 'battery staple'")
+	s.wakeUntil(noneIsLeft)
+	s.connect("battery staple")
+}
+
+func TestBaseIsReplaced(t *testing.T) {
+	s := newServer(t, Config{})
+	c := s.connect()
+	s.local("DROP BASE shop")
+	s.local("CREATE BASE shop WITH (spread = 1, timezone = 'Europe/Warsaw')")
+	c.script("COUNT", `… ["0"] SELECT 1 Z:I`)
+	s.local("DROP BASE shop")
+	s.local("CREATE BASE shop WITH (spread = 1)")
+	c.script("COUNT", "FATAL:…another time zone… closed")
+}
+
+func TestMemoryComesFromThePool(t *testing.T) {
+	long := "COUNT" + strings.Repeat(" ", 1<<20)
+	s := newServer(t, Config{Login: true})
+	token := s.token("app ROLES count, ingest ON shop")
+	c := s.connect(token)
+	c.expect("Z:I", &pgproto3.Parse{Name: "s", Query: long}, flushAll)
+	if reserved := s.svc.ReservedMemory(); reserved < 1<<20-freeBytes {
+		t.Errorf("a statement of 1 MiB has reserved %d bytes", reserved)
+	}
+	const copyIn = "COPY contacts (id) FROM STDIN"
+	s.connect(token).script(copyIn, "CopyInResponse")
+	c.script(copyIn, "ERROR:53000@0(the connections of one token or user to a base may take 32 MiB… Z:I")
+	s.connect(s.token("other ROLES ingest ON shop")).script(copyIn, "CopyInResponse")
+	c.script("DEALLOCATE s", "DEALLOCATE Z:I", copyIn, "CopyInResponse")
+
+	const noRoom = "ERROR:…the statement needs at least… Z:I"
+	c = newServerWith(t, Config{}, func() int64 { return testMemory * 79 / 100 }).connect() // which leaves a pool of 23 MiB
+	c.script("SELECT count(*) FROM generate_series(1, 1000000)", noRoom, "COUNT", "… SELECT 1 Z:I")
+}
+
 func TestRateIsCounted(t *testing.T) {
 	s := newServer(t, Config{Login: true})
 	for name, messages := range map[string][]pgproto3.FrontendMessage{
@@ -280,7 +370,7 @@ func TestStop(t *testing.T) {
 }
 
 func TestLimitsRefuseAtOnce(t *testing.T) {
-	s := newServer(t, Config{Memory: 2 << 20})
+	s := newServer(t, Config{})
 	raw := func(c *client, bytes, want string) {
 		t.Helper()
 		c.conn.Write([]byte(bytes))
@@ -295,13 +385,7 @@ func TestLimitsRefuseAtOnce(t *testing.T) {
 	raw(s.connect(), "?\x00\x00\x00\x04", "FATAL:08P01… closed")
 
 	c := s.connect()
-	c.script("COUNT"+strings.Repeat(" ", 2<<20), "ERROR:53000… Z:I", "COUNT", "… SELECT 1 Z:I")
 	c.expect("ERROR:54000… Z:I", &pgproto3.Parse{Query: "COUNT age = $65536"}, flushAll)
-	for i := range 4 {
-		c.Send(&pgproto3.Parse{Name: fmt.Sprint(i), Query: "COUNT" + strings.Repeat(" ", 300<<10)})
-	}
-	c.expect("ERROR:53000… Z:I", flushAll)
-	c.script("DEALLOCATE ALL", "DEALLOCATE ALL Z:I")
 	c.Send(&pgproto3.Parse{Query: "COUNT"})
 	for i := range maxPortals + 1 {
 		c.Send(&pgproto3.Bind{DestinationPortal: fmt.Sprint(i)})

@@ -11,8 +11,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
-	"github.com/musterdb/muster/cluster/pgd/internal/pgvalue"
 	"github.com/musterdb/muster/cluster/protocol/consistency"
+	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
@@ -131,7 +131,7 @@ func (c *conn) firstSettings(parameters map[string]string) error {
 			return err
 		}
 	}
-	c.initial = c.settings
+	c.initial, c.before = c.settings, c.lasting
 	return nil
 }
 
@@ -293,8 +293,8 @@ func acceptSearchPath(c *conn, value string) (string, error) {
 }
 
 func acceptSwitch(_ *conn, value string) (string, error) {
-	on, ok := pgvalue.ParseBool(value)
-	if !ok {
+	on, err := scalar.ParseBool(value)
+	if err != nil {
 		return "", invalid("the setting is on or off, not %.64q", value)
 	}
 	return map[bool]string{true: "on", false: "off"}[on], nil

@@ -87,12 +87,15 @@ func (s *socket) stalled() error {
 		WithHint("read an answer before working on it, or start the server with a longer --stall")
 }
 
-// await waits until a message begins.
-func (s *socket) await() error {
+// await waits until a message begins, or another goroutine sets a deadline that has passed.
+func (s *socket) await() (woken bool, _ error) {
 	s.patient = true
 	_, err := s.in.Peek(1)
 	s.patient, s.patience, s.arrived = false, s.stall, 0
-	return s.lose(err)
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		return true, nil
+	}
+	return false, s.lose(err)
 }
 
 // skipBody passes over what was not read of the last message.

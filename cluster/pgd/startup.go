@@ -16,6 +16,7 @@ import (
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/listener"
+	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 )
@@ -37,6 +38,7 @@ var (
 	errRecovering = diag.New(diag.Unavailable, diag.Span{}, "recovering: the server reads its data folder, or waits to join a cluster").
 			WithHint("try again in a moment; GET /readyz on its port of HTTP says which")
 	errCancelled = diag.New(diag.Canceled, diag.Span{}, "the statement was cancelled by its client")
+	errOtherZone = diag.New(diag.Unavailable, diag.Span{}, "the base was replaced by one in another time zone").WithHint("connect again")
 )
 
 // startUp logs the client in, or carries out its request to cancel and returns io.EOF.
@@ -129,20 +131,26 @@ func (c *conn) logIn(parameters map[string]string) error {
 		return err
 	}
 	listener.ProbationOf(c.conn).Lift()
-	c.session, c.principal = session, session.Principal()
+	c.session = session
 	c.send(&pgproto3.AuthenticationOk{})
 	if err := c.chooseBase(session, cmp.Or(parameters["database"], c.user)); err != nil {
 		return err
 	}
+	c.account = session.ConnectionAccount(c.base)
 	return c.firstSettings(parameters)
 }
 
+// chooseBase needs no quorum for a base that the node knows, as the client may ask for reads that need none.
 func (c *conn) chooseBase(session *api.Session, database string) error {
-	sch, err := session.Schema(database)
+	local, _ := consistency.With(c.ctx, consistency.Demand{Level: consistency.Local})
+	sch, err := session.SchemaAsAsked(local, database)
+	if err != nil && database != noDatabase {
+		sch, err = session.SchemaAsAsked(c.ctx, database)
+	}
 	switch known, _ := errors.AsType[*diag.Error](err); {
 	case err == nil:
-		c.base = database
-		c.zone, err = calendar.OfBase(sch.ZoneName())
+		c.base, c.zoneName = database, sch.ZoneName()
+		c.zone, err = calendar.OfBase(c.zoneName)
 	case database == noDatabase: // also without a quorum, for SHOW NODES
 		return nil
 	case known != nil && known.Code == diag.Name:
@@ -156,6 +164,9 @@ func (c *conn) identify(counts bool) (*api.Session, error) {
 	session, err := c.service.Identify(c.ctx, c.credentials, c.client)
 	if err != nil {
 		return nil, err
+	}
+	if zone, exists := c.service.ZoneOf(c.base); exists && zone != c.zoneName {
+		return nil, errOtherZone
 	}
 	if c.session = session; counts {
 		err = session.CountRequest()

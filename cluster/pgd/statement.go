@@ -26,6 +26,7 @@ type statement struct {
 	whole      string // as the client sent it
 	paramNames []string
 	paramTypes []pgvalue.OID
+	atFloat    []bool           // for each parameter: its place is that of a FLOAT
 	described  []pgvalue.Column // what the client was last told of its answer
 	counted    bool             // its next execution was counted against the caller's rate when it was parsed
 	size       int64

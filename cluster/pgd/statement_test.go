@@ -23,6 +23,9 @@ func TestSimpleQueries(t *testing.T) {
 		"SELECT floor(age / 10), ltv / 10 FROM contacts WHERE id = 'a'", "<…",
 		"SELECT TO_TIMESTAMP('2025-06-05 01:02:03.250000', 'YYYY-MM-DD HH24:MI:SS.US') FROM contacts LIMIT 1", `… ["2025-06-05 01:02:03.25+02"] …`,
 		"CREATE TOKEN app", `<message:25> ["…mst_…"] SELECT 1 Z:I`,
+		"SELECT count(*) FROM pg_class WHERE starts_with(relname, 'con')", `WARNING(a catalog query has no function starts_with…["0"] …`,
+		"SELECT pg_get_partkeydef(oid), relacl, (SELECT reverse('a') FROM pg_index) FROM pg_class", "<…",
+		"SELECT count(*) FROM pg_stat_activity", "WARNING(pg_stat_activity is always empty here) …",
 		"WATCH SEGMENT old", "ERROR:0A000… Z:I",
 		"SHOW BASES", `… ["shop" …`,
 	)
@@ -32,6 +35,28 @@ func TestSimpleQueries(t *testing.T) {
 		}
 	}
 	t.Error("the failed queries are not counted")
+}
+
+// A FLOAT and a DECIMAL compare without rounding, where PostgreSQL rounds the DECIMAL.
+func TestDecimalsBesideFloats(t *testing.T) {
+	s := newServer(t, Config{})
+	s.local("UPSERT CONTACT 'a' SET score = 1e-1")
+	c := s.connect()
+	const float8, numeric, float8Array = 701, 1700, 1022
+	for _, q := range []struct {
+		condition, value string
+		declared         uint32
+	}{
+		{"score = $1", "0.1", 0}, {"score = $1", "0.1", float8}, {"score <= $1", "0.10", numeric}, {"score = ANY($1)", "{0.1,7}", float8Array},
+		{"ltv = $1", "19.99", float8}, {"ltv = ANY($1)", "{19.99}", float8Array},
+	} {
+		parse := &pgproto3.Parse{Query: "COUNT " + q.condition, ParameterOIDs: []uint32{q.declared}}
+		c.expect(`["1"] SELECT 1 Z:I`, parse, &pgproto3.Bind{Parameters: [][]byte{[]byte(q.value)}}, &pgproto3.Execute{}, flushAll)
+	}
+	for _, condition := range []string{"score = 0.1", "0.1 < score", "score IN (0.5, -0.1)", "score BETWEEN 0 AND 0.1", "score >= 0.3"} {
+		c.script("COUNT "+condition, "WARNING(…is exact here…")
+	}
+	c.script("COUNT score = 0.5 OR score >= 0.1 OR score > 0.3 OR score = 0.1e0 OR ltv = 0.1", "<count:20> …")
 }
 
 func TestTransactions(t *testing.T) {
@@ -57,6 +82,7 @@ func TestSettings(t *testing.T) {
 		"SET application_name = 'a'", "SET application_name=a Z:I",
 		"BEGIN; SET application_name TO b; ROLLBACK; SHOW application_name", `… ["a"] SELECT 1 Z:I`,
 		"BEGIN; SET LOCAL application_name = b; SHOW application_name; COMMIT; SHOW application_name", `… ["b"] … ["a"] SELECT 1 Z:I`,
+		"SET application_name = b; COUNT agee > 1", "SET ERROR:42704…) Z:I", "SHOW application_name", `… ["a"] SELECT 1 Z:I`,
 		"SELECT set_config('application_name', 'c', false)", "… application_name=c Z:I",
 		"SET TIME ZONE 'Europe/Warsaw'", "SET Z:I", "SET TIME ZONE 'UTC'", "ERROR:0A000…", "SELECT set_config('TimeZone', 'UTC', true)", "ERROR:0A000…",
 		"SET ROLE admin", "ERROR:0A000…", "SET SESSION AUTHORIZATION bob", "ERROR:0A000…", "SET app.tenant = 7", "ERROR:42704…",
@@ -99,6 +125,10 @@ func TestExtendedQueries(t *testing.T) {
 	prepare("$[25 20] NoData Z:I", "UPSERT CONTACT $1 SET age = $2")
 	execute("NOTICE(1 contact created) UPDATE 1 Z:I", nil, "c", "50")
 	c.expect("… UPDATE 1 ERROR:22023… Z:I", &pgproto3.Bind{PreparedStatement: "s", Parameters: [][]byte{[]byte("c"), nil}}, &pgproto3.Execute{}, &pgproto3.Execute{}, flushAll)
+
+	prepare("$[1700] <?column?:701> Z:I", "SELECT $1", 1700)
+	execute(`["19.99"] SELECT 1 Z:I`, nil, "19.99")
+	execute("ERROR:0A000… Z:I", nil, "123456789012345.678")
 
 	// The client reads the rows by the types that it was told, whatever the values of the parameters make of them.
 	prepare("$[1700] <x:1700> Z:I", "SELECT ltv * 0 + $1 AS x FROM contacts WHERE id = 'a'")

@@ -2,6 +2,7 @@ package pgd
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
@@ -13,7 +14,8 @@ import (
 type transaction struct {
 	open, failed bool
 	writes       int
-	savepoints   []savepoint // the first is BEGIN
+	brokenOff    bool // the write that is failing may have changed something
+	savepoints   []savepoint
 }
 
 type savepoint struct {
@@ -40,11 +42,36 @@ func (t *transaction) status() byte {
 	return 'I'
 }
 
-// wrote notes a statement that has changed something, or may have.
+// wrote notes a statement that has changed something.
 func (c *conn) wrote() {
 	if c.tx.writes++; c.tx.open && c.tx.writes == 1 {
 		c.warn("", diag.Warning{Msg: "Muster has no transactions: each write takes effect at once, and stays without COMMIT"})
 	}
+}
+
+// failTransaction follows the report of an error. Without BEGIN, the error is the transaction's end.
+func (c *conn) failTransaction() {
+	if c.tx.brokenOff {
+		c.tx.writes, c.tx.brokenOff = c.tx.writes+1, false
+	}
+	if c.tx.failed = c.tx.open; !c.tx.open {
+		c.lasting = c.before
+	}
+}
+
+// whatStays is the detail of an error, or empty if nothing was written.
+func (t *transaction) whatStays() string {
+	var stays []string
+	if t.writes > 0 {
+		stays = append(stays, phrase.Counted(uint64(t.writes), "write")+" before this took effect")
+	}
+	if t.brokenOff {
+		stays = append(stays, "this statement may have taken effect, whole or in part")
+	}
+	if stays == nil {
+		return ""
+	}
+	return "Muster has no transactions, so nothing is undone: " + strings.Join(stays, ", and ") + "."
 }
 
 func (c *conn) begin() {
@@ -52,7 +79,7 @@ func (c *conn) begin() {
 		c.warn("", diag.Warning{Msg: "a transaction has begun already"})
 		return
 	}
-	c.tx.open, c.tx.savepoints = true, []savepoint{{layers: c.layers}}
+	c.tx.open = true
 }
 
 func (c *conn) commit() (tag string, _ error) {
@@ -64,9 +91,7 @@ func (c *conn) commit() (tag string, _ error) {
 }
 
 func (c *conn) rollBack() (tag string, _ error) {
-	if c.tx.open {
-		c.layers = c.tx.savepoints[0].layers
-	}
+	c.lasting = c.before
 	writes := c.tx.writes
 	c.endTransaction()
 	return "ROLLBACK", cannotUndo(writes)
@@ -76,20 +101,20 @@ func cannotUndo(writes int) error {
 	if writes == 0 {
 		return nil
 	}
-	return unsupported("nothing was rolled back: Muster has no transactions, and %s took effect", phrase.Counted(uint64(writes), "write")).
+	return unsupported("nothing was rolled back: Muster has no transactions, and what %s changed stays", phrase.Counted(uint64(writes), "write")).
 		WithHint("undo it with statements of your own; turn on the driver's autocommit")
 }
 
 func (c *conn) endTransaction() {
 	c.closePortals()
-	c.tx, c.settings = transaction{}, c.lasting
+	c.tx, c.settings, c.before = transaction{}, c.lasting, c.lasting
 }
 
 func (c *conn) setSavepoint(name string) error {
 	if !c.tx.open {
 		return errNoTransaction
 	}
-	if len(c.tx.savepoints) > maxSavepoints || len(name) > maxSettingBytes {
+	if len(c.tx.savepoints) >= maxSavepoints || len(name) > maxSettingBytes {
 		return diag.New(diag.Limit, diag.Span{}, "a transaction has at most %d savepoints, with names of at most %d bytes", maxSavepoints, maxSettingBytes)
 	}
 	c.tx.savepoints = append(c.tx.savepoints, savepoint{name, c.tx.writes, c.layers})
@@ -102,7 +127,7 @@ func (c *conn) cutSavepoints(name string) error {
 		return errNoTransaction
 	}
 	for i, point := range slices.Backward(c.tx.savepoints) {
-		if point.name == name && i > 0 {
+		if point.name == name {
 			c.tx.savepoints = c.tx.savepoints[:i+1]
 			return nil
 		}

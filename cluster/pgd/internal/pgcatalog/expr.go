@@ -135,7 +135,7 @@ func (e *evaluation) unify(all []expr) (t pgvalue.OID) {
 }
 
 func (e *evaluation) cast(n *node, x expr) expr {
-	if n.typ == 0 && !e.tolerant || n.typ == pgvalue.Interval {
+	if (n.typ == 0 || n.typ == pgvalue.Numeric) && !e.tolerant || n.typ == pgvalue.Interval {
 		unsupported(n.at, "the type "+n.name)
 	}
 	if n.typ == 0 { // such as the domains of information_schema

@@ -158,25 +158,18 @@ var wholeOperations = map[string]func(z, x, y *big.Int) *big.Int{
 	">>": func(z, x, y *big.Int) *big.Int { return z.Rsh(x, uint(y.Int64()&63)) },
 }
 
-var floatOperations = map[string]func(x, y float64) float64{
-	"+": func(x, y float64) float64 { return x + y }, "-": func(x, y float64) float64 { return x - y },
-	"*": func(x, y float64) float64 { return x * y }, "/": func(x, y float64) float64 { return x / y },
-}
-
+// arithmetic takes whole numbers only. PostgreSQL computes exactly with decimals, which are floats here.
 func (e *evaluation) arithmetic(n *node, args []expr) expr {
-	t, whole, fractional := e.unify(args), wholeOperations[n.name], floatOperations[n.name]
-	if t != 0 && !isWhole(t) && (t != float || fractional == nil) {
-		return e.lack(n, "operator", n.name+" for this type")
+	t, operate := e.unify(args), wholeOperations[n.name]
+	if t != 0 && !isWhole(t) {
+		return e.lack(n, "operator", n.name+" for other values than whole numbers")
 	}
 	return strict(t, args, func(v []any) any {
-		if (n.name == "/" || n.name == "%") && (v[1] == int64(0) || v[1] == 0.0) {
+		if (n.name == "/" || n.name == "%") && v[1] == int64(0) {
 			fail(diag.New(diag.Invalid, n.at, "division by zero"))
 		}
-		if t == float {
-			return fractional(v[0].(float64), v[1].(float64))
-		}
 		e.spend(4)
-		result := whole(new(big.Int), big.NewInt(v[0].(int64)), big.NewInt(v[1].(int64)))
+		result := operate(new(big.Int), big.NewInt(v[0].(int64)), big.NewInt(v[1].(int64)))
 		if !result.IsInt64() {
 			fail(diag.New(diag.Overflow, n.at, "the result does not fit into 64 bits"))
 		}

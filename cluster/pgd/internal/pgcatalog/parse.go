@@ -2,20 +2,20 @@ package pgcatalog
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/cluster/pgd/internal/pglex"
 	"github.com/musterdb/muster/query/diag"
 )
 
-// query is one of a SELECT, VALUES, a set operation and a query in brackets, with what stands round it.
+// query is one of a SELECT, VALUES, a union and a query in brackets, with what stands round it.
 type query struct {
 	with []*from // each with an alias and a query
 
 	selection   *selection
 	values      [][]*node
 	left, right *query // right is nil for brackets
-	operation   string // union, intersect or except
-	all         bool
+	all         bool   // the union keeps equal rows
 
 	order         []sortKey
 	limit, offset *node
@@ -136,7 +136,7 @@ func (p *parser) query() *query {
 		recursive := p.Take("recursive")
 		with = commaList(p, func() *from { return p.namedQuery(recursive) })
 	}
-	q := p.operands(func() *query { return p.operands(p.operand, "intersect") }, "union", "except")
+	q := p.unions()
 	if q.with = with; p.Take("order", "by") {
 		q.order = commaList(p, p.sortKey)
 	}
@@ -163,14 +163,14 @@ func (p *parser) namedQuery(recursive bool) *from {
 	return f
 }
 
-func (p *parser) operands(operand func() *query, operations ...string) *query {
-	q := operand()
-	for p.at(operations...) {
-		q = &query{left: q, operation: p.Next().Text}
-		if q.all = p.Take("all"); q.all && q.operation != "union" {
-			unsupported(p.Token.At, "ALL behind INTERSECT or EXCEPT")
-		}
-		q.right = operand()
+func (p *parser) unions() *query {
+	q := p.operand()
+	for p.Take("union") {
+		q = &query{left: q, all: p.Take("all")}
+		q.right = p.operand()
+	}
+	if p.at("intersect", "except") {
+		unsupported(p.Token.At, strings.ToUpper(p.Token.Text))
 	}
 	return q
 }
@@ -216,8 +216,8 @@ func (p *parser) joined() *from {
 	defer p.descend()()
 	f := p.table()
 	for p.at("join", "inner", "cross", "left", "right", "full", "natural") {
-		if p.at("full", "natural") {
-			unsupported(p.Token.At, "a FULL or NATURAL join")
+		if p.at("right", "full", "natural") {
+			unsupported(p.Token.At, "a RIGHT, FULL or NATURAL join")
 		}
 		kind := p.Token.Text
 		if kind != "join" {
@@ -225,9 +225,7 @@ func (p *parser) joined() *from {
 			p.Take("outer")
 		}
 		p.expect("join")
-		if f = (&from{left: f, right: p.table(), outer: kind == "left" || kind == "right"}); kind == "right" {
-			f.left, f.right = f.right, f.left
-		}
+		f = &from{left: f, right: p.table(), outer: kind == "left"}
 		if p.Take("using") {
 			f.using = inBrackets(p, p.names)
 		} else if kind != "cross" {

@@ -183,32 +183,46 @@ func (p *parser) signed() *node {
 }
 
 func (p *parser) castOf(x *node) *node {
-	typ, name := TypeName(&p.Scanner)
-	if name == "" {
+	t := ReadType(&p.Scanner)
+	if t.name == "" {
 		p.expected("a type")
 	}
-	return &node{kind: castNode, at: x.at, name: name, typ: typ, args: []*node{x}}
+	x = &node{kind: castNode, at: x.at, name: t.name, typ: t.OID, args: []*node{x}}
+	if t.length > 0 && t.OID.Type().Category == 'S' {
+		x.args[0] = call("substr", x.args[0], whole(1), whole(t.length))
+	}
+	return x
 }
 
-// TypeName reads the name of a type, with its modifiers. The type is 0 if it is not known, and the name is empty if there is none.
-func TypeName(s *pglex.Scanner) (_ pgvalue.OID, name string) {
+func whole(n int64) *node { return &node{typ: pgvalue.Int4, value: n} }
+
+// WrittenType is a type as a cast names it.
+type WrittenType struct {
+	OID    pgvalue.OID // 0 if it is not known
+	name   string      // empty if no type is there
+	length int64       // its first modifier, or 0
+}
+
+// ReadType reads the name of a type, with its modifiers.
+func ReadType(s *pglex.Scanner) (t WrittenType) {
 	for more := true; more && s.Token.IsName(); more = s.Take(".") {
-		name = s.Next().Text
+		t.name = s.Next().Text
 	}
 	if s.Take("precision"); s.Take("varying") {
-		name = "varchar"
+		t.name = "varchar"
 	}
 	if s.Take("(") {
+		t.length, _ = strconv.ParseInt(s.Token.Text, 10, 32)
 		for s.Token.Kind != pglex.End && !s.Next().Is(")") {
 		}
 	}
 	if s.Take("without", "time", "zone"); s.Take("with", "time", "zone") {
-		name += "tz"
+		t.name += "tz"
 	}
-	if s.Take("[", "]") {
-		return pgvalue.Named(name).Type().Array, name
+	if t.OID = pgvalue.Named(t.name); s.Take("[", "]") {
+		t.OID = t.OID.Type().Array
 	}
-	return pgvalue.Named(name), name
+	return t
 }
 
 func (p *parser) primary() *node {
@@ -254,10 +268,8 @@ func (p *parser) number() *node {
 		if x.value = n; n <= math.MaxInt32 {
 			x.typ = pgvalue.Int4
 		}
-	} else if f, err := strconv.ParseFloat(p.Token.Text, 64); err == nil {
-		x.typ, x.value = pgvalue.Float8, f
 	} else {
-		p.expected("a number")
+		x.typ, x.value = pgvalue.Float8, floatOf(p.Token.Text, x.at)
 	}
 	p.Next()
 	return x
@@ -374,7 +386,10 @@ func (p *parser) arguments(x *node) {
 		}
 		return
 	}
-	for x.args = p.exprs(); p.Take("from") || p.Take("for"); {
+	if x.args = p.exprs(); p.at("for") {
+		x.args = append(x.args, whole(1))
+	}
+	for p.Take("from") || p.Take("for") {
 		x.args = append(x.args, p.expr())
 	}
 	if p.Take("order", "by") {

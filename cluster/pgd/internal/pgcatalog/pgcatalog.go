@@ -15,6 +15,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/pgd/internal/pglex"
 	"github.com/musterdb/muster/cluster/pgd/internal/pgvalue"
+	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
@@ -40,13 +41,12 @@ type Session struct {
 	Bases    func(context.Context) ([]string, error)
 	Settings func() map[string]string // by their names in lower case
 	Set      func(name, value string, local bool) error
-	Reserve  func(bytes int64) error // memory; the caller gives it back when it has sent the answer
+	Memory   *reserve.Lease // the caller releases it when it has sent the answer
 }
 
-// Query is a parsed query. It never changes.
+// Query is a text that can be parsed. It does not keep its tree, which is a hundred times as large, for a client may keep the query.
 type Query struct {
 	text string
-	tree *query
 	// Params is the highest number of a parameter.
 	Params int
 }
@@ -90,30 +90,36 @@ func Parse(text string) (_ *Query, err error) {
 		return nil, diag.New(diag.Limit, diag.Span{}, "a catalog query, or a SELECT without a table, has at most %d KiB", maxText>>10)
 	}
 	defer catch(&err, text)
+	_, params := parse(text)
+	return &Query{text: text, Params: params}, nil
+}
+
+func parse(text string) (_ *query, params int) {
 	p := &parser{Scanner: pglex.New(text)}
 	tree := p.query()
 	if p.Token.Kind != pglex.End {
 		p.expected("the end of the statement")
 	}
-	return &Query{text: text, tree: tree, Params: p.params}, nil
+	return tree, p.params
 }
 
 // Describe returns the columns of the answer, and reads no table. It fills in the types of parameters that are 0, as far as their
 // places show them.
 func (q *Query) Describe(ctx context.Context, s Session, types []pgvalue.OID) (_ *arrow.Schema, err error) {
 	defer catch(&err, q.text)
-	e := q.evaluation(ctx, s, types, nil)
-	return answerSchema(e.query(q.tree, nil)), nil
+	e := &evaluation{Session: s, ctx: ctx, paramTypes: types}
+	return answerSchema(e.compile(q)), nil
 }
 
 // Run returns the answer.
-func (q *Query) Run(ctx context.Context, s Session, types []pgvalue.OID, values []pgvalue.Value) (_ arrow.Record, err error) {
+func (q *Query) Run(ctx context.Context, s Session, types []pgvalue.OID, values []pgvalue.Value) (_ arrow.Record, _ []diag.Warning, err error) {
 	if len(values) < q.Params {
-		return nil, diag.New(diag.Name, diag.Span{}, "there is no value for the parameter $%d", q.Params).WithHint("send it with the statement")
+		return nil, nil, diag.New(diag.Name, diag.Span{}, "there is no value for the parameter $%d", q.Params).WithHint("send it with the statement")
 	}
 	defer catch(&err, q.text)
-	e := q.evaluation(ctx, s, slices.Clone(types), values)
-	return e.record(e.query(q.tree, nil)), nil
+	e := &evaluation{Session: s, ctx: ctx, paramTypes: slices.Clone(types), params: values}
+	rec := e.record(e.compile(q))
+	return rec, e.warnings, nil
 }
 
 // evaluation is one run of a query. The tree is first compiled into closures, with the type of each, and these are then called.
@@ -125,13 +131,15 @@ type evaluation struct {
 	tolerant   bool // a system table is read, so what is not known is null
 
 	steps, nextCheck int
-	memory, reserved int64
+	memory           int64
+	warnings         []diag.Warning
 
 	catalog
 }
 
-func (q *Query) evaluation(ctx context.Context, s Session, types []pgvalue.OID, values []pgvalue.Value) *evaluation {
-	return &evaluation{Session: s, ctx: ctx, paramTypes: types, params: values}
+func (e *evaluation) compile(q *Query) *plan {
+	tree, _ := parse(q.text)
+	return e.query(tree, nil)
 }
 
 // failure carries an error up through the recursion of the parser and through the closures, to catch.
@@ -158,8 +166,10 @@ func catch(err *error, text string) {
 	}
 }
 
+const hintOfTable = "a SELECT with FROM and a table of the base has Muster's own types and functions; for a constant, add FROM contacts LIMIT 1"
+
 func unsupported(at diag.Span, what string) {
-	fail(diag.New(diag.NotYet, at, "%s is not supported in a catalog query or in a SELECT without a table", what))
+	fail(diag.New(diag.NotYet, at, "%s is not supported in a catalog query or in a SELECT without a table", what).WithHint(hintOfTable))
 }
 
 func tooMuch(what string) {
@@ -179,23 +189,31 @@ func (e *evaluation) spend(steps int) {
 
 // allocate counts bytes before they are allocated.
 func (e *evaluation) allocate(bytes int) {
-	const free = 1 << 20
 	if e.memory += int64(bytes); e.memory > maxMemory {
 		tooMuch("memory")
 	}
-	if e.memory > e.reserved+free {
-		must(e.Reserve(e.memory - e.reserved))
-		e.reserved = e.memory
-	}
+	must(e.Memory.Cover(e.memory))
 	e.spend(1 + bytes/64)
 }
 
 // lack notes a name that the catalog does not have. Outside the catalog that is a mistake, such as a forgotten FROM.
 func (e *evaluation) lack(n *node, what, name string) expr {
 	if !e.tolerant {
-		fail(diag.New(diag.Name, n.at, "there is no %s %.64s in a SELECT without a table", what, name).
-			WithHint("add FROM and a table; Muster's own functions need one, such as FROM contacts LIMIT 1"))
+		fail(diag.New(diag.Name, n.at, "there is no %s %.64s in a SELECT without a table", what, name).WithHint(hintOfTable))
 	}
 	e.Logger.Debug("a catalog query names what the catalog lacks", "what", what, "name", name[:min(len(name), 64)])
-	return constant(0, nil)
+	if what == "column" || what == "table" || isSystem(strings.TrimPrefix(name, "_")) || strings.HasPrefix(name, ".") {
+		return constant(0, nil) // these tell of what Muster does not have
+	}
+	return expr{eval: func() any { // PostgreSQL would have computed something
+		e.warn(diag.Warning{Span: n.at, Msg: "a catalog query has no " + what + " " + name[:min(len(name), 64)] + ", so it is null"})
+		return nil
+	}}
+}
+
+// warn keeps the first warning of a query.
+func (e *evaluation) warn(w diag.Warning) {
+	if e.warnings == nil {
+		e.warnings = []diag.Warning{w}
+	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/pgd/internal/pgvalue"
+	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -31,7 +32,7 @@ func shop(attributes, segments int) Session {
 		Bases:    func(context.Context) ([]string, error) { return []string{"shop"}, nil },
 		Settings: func() map[string]string { return map[string]string{"timezone": "UTC"} },
 		Set:      func(string, string, bool) error { return nil },
-		Reserve:  func(int64) error { return nil },
+		Memory:   &reserve.Lease{},
 	}
 }
 
@@ -46,7 +47,7 @@ func ask(ctx context.Context, t *testing.T, s Session, text string) string {
 	if err != nil {
 		return err.Error()
 	}
-	rec, err := q.Run(ctx, s, types, make([]pgvalue.Value, q.Params))
+	rec, _, err := q.Run(ctx, s, types, make([]pgvalue.Value, q.Params))
 	if err != nil {
 		return err.Error()
 	}
@@ -67,7 +68,7 @@ func ask(ctx context.Context, t *testing.T, s Session, text string) string {
 }
 
 var answers = [][2]string{
-	{"SELECT 7 / 2, -1 + 2 * 3, 1.5 * 2, 'a' || 1, NULL IS NULL, 2 NOT BETWEEN 1 AND 3, NULL OR TRUE, NULL AND TRUE, 1 IN (2, NULL)", "3,5,3,a1,t,f,t,null,null"},
+	{"SELECT 7 / 2, -1 + 2 * 3, 1.50, 'a' || 1, NULL IS NULL, 2 NOT BETWEEN 1 AND 3, NULL OR TRUE, NULL AND TRUE, 1 IN (2, NULL)", "3,5,1.5,a1,t,f,t,null,null"},
 	{`SELECT 'a_b' LIKE 'a\_%', 'axb' LIKE 'a!_b' ESCAPE '!', 'Ab' ILIKE 'a%', 'ab' OPERATOR(pg_catalog.~) '^(ab)$' COLLATE pg_catalog.default, 'a' !~ ALL (ARRAY['b'])`, "t,f,t,t,t"},
 	{"SELECT CASE 2 WHEN 1 THEN 'a' WHEN 2 THEN 'b' END, ('{1,2}'::int[])[2], substring('żółw' FROM 2 FOR 2), trim(BOTH 'x' FROM 'xax'), format('%I.%s', 'A', 1)", `b,2,ół,a,"A".1`},
 	{"SELECT n.nspname, c.relname, relkind FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace ORDER BY 1 DESC, relname", "segments,vip,v public,Visit,r public,contacts,r"},
@@ -85,6 +86,10 @@ var answers = [][2]string{
 	{"SELECT nspname, n.nosuch[1] & 1 FROM pg_namespace n JOIN (SELECT 'public' AS nspname) p USING (nspname)", "public,null"},
 	{"SELECT word FROM pg_get_keywords() WHERE word = 'did'", "did"},
 	{"SELECT count(*) FROM pg_constraint", "0"},
+	{"SELECT 'abc'::varchar(2), substring('abc' FOR 2), spcname FROM pg_database JOIN pg_tablespace t ON t.oid = dattablespace", "ab,ab,pg_default"},
+	{"SELECT 0.1 + 0.2", "1:8: there is no operator + for other values than whole numbers"},
+	{"SELECT 12345678901234567890", "1:8: 12345678901234567890, which is no float8, is not supported"},
+	{"SELECT 19.99::numeric(10, 1)", "1:8: the type numeric is not supported"},
 	{"SELECT age", "1:8: there is no column age"},
 	{"SELECT pg_advisory_lock(1)", "1:8: there is no function pg_advisory_lock"},
 	{"SELECT * FROM pg_class, contacts", "1:25: a query cannot read both"},

@@ -21,7 +21,7 @@ type body struct {
 func (e *evaluation) query(q *query, outer *scope) *plan {
 	sc := &scope{outer: outer, named: map[string]*plan{}}
 	for _, f := range q.with {
-		if f.recursive && f.query.operation == "union" {
+		if f.recursive && f.query.right != nil {
 			sc.named[f.alias] = e.recursion(f, sc)
 		} else {
 			sc.named[f.alias] = e.query(f.query, sc).renamed(f.columns)
@@ -119,7 +119,7 @@ func (e *evaluation) body(q *query, sc *scope) body {
 	case q.values != nil:
 		b = e.values(q.values, sc)
 	case q.right != nil:
-		b = e.setOperation(q, e.query(q.left, sc), e.query(q.right, sc))
+		b = e.union(q.all, e.query(q.left, sc), e.query(q.right, sc))
 	default:
 		p := e.query(q.left, sc)
 		b = body{names: p.names, types: p.types, rows: e.rowsAs(p, p.types)}
@@ -146,7 +146,7 @@ func outputColumn(n *node, names []string) int {
 	return -1
 }
 
-var errWidths = diag.New(diag.Syntax, diag.Span{}, "the rows of VALUES, and the sides of UNION, INTERSECT and EXCEPT, must have as many columns each")
+var errWidths = diag.New(diag.Syntax, diag.Span{}, "the rows of VALUES, and the sides of UNION, must have as many columns each")
 
 func (e *evaluation) values(written [][]*node, sc *scope) body {
 	var b body
@@ -187,7 +187,7 @@ func (e *evaluation) rowsAs(p *plan, types []pgvalue.OID) func() [][]any {
 	}
 }
 
-func (e *evaluation) setOperation(q *query, left, right *plan) body {
+func (e *evaluation) union(all bool, left, right *plan) body {
 	if len(left.types) != len(right.types) {
 		fail(errWidths)
 	}
@@ -198,17 +198,8 @@ func (e *evaluation) setOperation(q *query, left, right *plan) body {
 	}
 	first, second := e.rowsAs(left, b.types), e.rowsAs(right, b.types)
 	b.rows = func() [][]any {
-		rows := first()
-		if q.operation == "union" {
-			rows = append(rows, second()...)
-		} else {
-			inSecond := map[string]bool{}
-			for _, row := range second() {
-				inSecond[e.keyOf(row)] = true
-			}
-			rows = slices.DeleteFunc(rows, func(row []any) bool { return inSecond[e.keyOf(row)] == (q.operation == "except") })
-		}
-		if q.all {
+		rows := append(first(), second()...)
+		if all {
 			return rows
 		}
 		return e.distinct(rows, len(b.types))

@@ -26,13 +26,14 @@ var namespaces = []string{systemSchema, publicSchema, informationSchema, segment
 var namespaceOIDs = map[string]int64{systemSchema: 11, publicSchema: 2200, informationSchema: 13_000, segmentSchema: 16_384}
 
 const (
-	ownerOID     int64 = 10
-	heapOID      int64 = 2
-	contactsOID  int64 = 20_000
-	firstEvent   int64 = 1_000_000
-	firstSegment int64 = 1_000_000_000
-	firstRoutine int64 = 3_000
-	firstBase    int64 = 17_000
+	ownerOID      int64 = 10
+	heapOID       int64 = 2
+	tablespaceOID int64 = 1663
+	contactsOID   int64 = 20_000
+	firstEvent    int64 = 1_000_000
+	firstSegment  int64 = 1_000_000_000
+	firstRoutine  int64 = 3_000
+	firstBase     int64 = 17_000
 )
 
 // relation is a table, or a segment as a view of contacts.
@@ -157,7 +158,7 @@ func (e *evaluation) objectNamed(written string, kind pgvalue.OID) any {
 	case pgvalue.Regproc:
 		return routineNamed(name)
 	case pgvalue.Regtype:
-		if t, _ := TypeName(new(pglex.New(written))); t != 0 {
+		if t := ReadType(new(pglex.New(written))).OID; t != 0 {
 			return int64(t)
 		}
 	case pgvalue.Regclass:

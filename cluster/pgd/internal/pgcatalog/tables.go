@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/musterdb/muster/cluster/pgd/internal/pgvalue"
+	"github.com/musterdb/muster/query/diag"
 )
 
 // field is columns of a system table that have the same values. The table's rows are things of the type T.
@@ -65,12 +66,15 @@ var systemTables = map[string]func(*evaluation) *plan{
 	"pg_namespace": (*evaluation).pgNamespace, "pg_class": (*evaluation).pgClass, "pg_attribute": (*evaluation).pgAttribute,
 	"pg_type": (*evaluation).pgType, "pg_proc": (*evaluation).pgProc, "pg_database": (*evaluation).pgDatabase, "pg_settings": (*evaluation).pgSettings,
 	"pg_roles": (*evaluation).pgRoles, "pg_user": (*evaluation).pgUser, "pg_am": (*evaluation).pgAm, "pg_tables": (*evaluation).pgTables,
-	"pg_views": (*evaluation).pgViews, "information_schema.schemata": (*evaluation).standardSchemata,
+	"pg_views": (*evaluation).pgViews, "pg_tablespace": (*evaluation).pgTablespace, "information_schema.schemata": (*evaluation).standardSchemata,
 	"information_schema.tables": (*evaluation).standardTables, "information_schema.views": (*evaluation).standardViews,
 	"information_schema.columns": (*evaluation).standardColumns,
 }
 
 func (e *evaluation) systemTable(f *from, name string) *plan {
+	if name == "pg_stat_activity" {
+		e.warn(diag.Warning{Span: f.at, Msg: "pg_stat_activity is always empty here", Hint: "SHOW QUERIES lists the statements that run, and KILL ends one"})
+	}
 	if systemTables[name] == nil {
 		e.lack(&node{at: f.at}, "table", name)
 		empty := tableOf(nil)
@@ -174,7 +178,7 @@ func (e *evaluation) pgDatabase() *plan {
 		{"datname", text, itself},
 	}, same{
 		"datdba": ownerOID, "encoding": int64(6), "datcollate datctype": "C", "datlocprovider": "c", "datallowconn": true, "datistemplate": false,
-		"datconnlimit": minusOne, "dattablespace": zero,
+		"datconnlimit": minusOne, "dattablespace": tablespaceOID,
 	})
 }
 
@@ -199,6 +203,10 @@ func (e *evaluation) pgUser() *plan {
 
 func (e *evaluation) pgAm() *plan {
 	return listed(these("heap"), []field[string]{{"amname", text, itself}}, same{"oid": heapOID, "amtype": "t"})
+}
+
+func (e *evaluation) pgTablespace() *plan {
+	return listed(these("pg_default"), []field[string]{{"spcname", text, itself}}, same{"oid": tablespaceOID, "spcowner": ownerOID})
 }
 
 func (e *evaluation) relationsIn(namespace string) func() []*relation {

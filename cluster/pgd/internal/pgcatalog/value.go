@@ -10,6 +10,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/pgd/internal/pglex"
 	"github.com/musterdb/muster/cluster/pgd/internal/pgvalue"
+	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
@@ -159,13 +160,26 @@ func (e *evaluation) fromClient(v pgvalue.Value, t pgvalue.OID) any {
 	case t == boolean:
 		return v.I != 0
 	case t == float:
-		return v.F + float64(v.I)/math.Pow10(int(v.Scale))
+		return floatOf(bind.ValueText(v.Value), diag.Span{})
 	case v.Kind == schema.KindDuration:
 		return calendar.FormatDuration(v.I)
 	case t == text: // an element of another type than its array was said to have
 		fail(diag.New(diag.Type, diag.Span{}, "an array of texts has an element that is no text"))
 	}
 	return v.I
+}
+
+// floatOf refuses a number that would print with other digits than it was written with.
+func floatOf(written string, at diag.Span) float64 {
+	digits := func(number string) string {
+		mantissa, _, _ := strings.Cut(strings.ToLower(number), "e")
+		return strings.Trim(strings.ReplaceAll(mantissa, ".", ""), "-0")
+	}
+	f, err := strconv.ParseFloat(written, 64)
+	if err != nil || digits(written) != digits(strconv.FormatFloat(f, 'e', -1, 64)) {
+		unsupported(at, fmt.Sprintf("%.40s, which is no float8,", written))
+	}
+	return f
 }
 
 func (e *evaluation) textOf(v any, t pgvalue.OID) string {

@@ -4,11 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
 
+	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -62,13 +62,6 @@ func boolOf(b bool) (schema.Value, error) {
 	return schema.Value{Kind: schema.KindBool, I: pick[int64](b, 1, 0)}, nil
 }
 
-// ParseBool reads the words that PostgreSQL has for true and false.
-func ParseBool(text string) (value, ok bool) {
-	text = strings.ToLower(text)
-	value = slices.Contains([]string{"t", "true", "y", "yes", "on", "1"}, text)
-	return value, value || slices.Contains([]string{"f", "false", "n", "no", "off", "0"}, text)
-}
-
 // floatOf takes NaN, the null of pandas, for null.
 func floatOf(f float64) (schema.Value, error) {
 	switch {
@@ -93,7 +86,7 @@ func (f Format) text(data []byte) (schema.Value, error) {
 	text := strings.TrimSpace(string(data))
 	switch f.Type {
 	case Bool:
-		if b, ok := ParseBool(text); ok {
+		if b, err := scalar.ParseBool(text); err == nil {
 			return boolOf(b)
 		}
 		return schema.Value{}, errors.New("is neither true nor false")

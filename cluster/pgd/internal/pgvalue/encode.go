@@ -94,7 +94,7 @@ func textEncoder(values arrow.Array, zone *calendar.Zone) Encoder {
 	case *array.Float64:
 		return func(dst []byte, i int) []byte { return AppendFloat(dst, a.Value(i)) }
 	case *array.Decimal128:
-		scale := int(a.DataType().(*arrow.Decimal128Type).Scale)
+		scale := a.DataType().(*arrow.Decimal128Type).Scale
 		return func(dst []byte, i int) []byte { return appendDecimal(dst, a.Value(i), scale) }
 	case *array.Date32:
 		return func(dst []byte, i int) []byte { return calendar.AppendDate(dst, int64(a.Value(i))) }

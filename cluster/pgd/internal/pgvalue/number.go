@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
 
+	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -23,23 +23,11 @@ func AppendFloat(dst []byte, f float64) []byte {
 	return strconv.AppendFloat(dst, f, pick[byte](size != 0 && size < 1e-4 || size >= 1e15, 'e', 'f'), -1, 64)
 }
 
-func appendDecimal(dst []byte, n decimal128.Num, scale int) []byte {
-	if n.Sign() < 0 {
-		dst, n = append(dst, '-'), n.Negate()
+func appendDecimal(dst []byte, n decimal128.Num, scale int32) []byte {
+	if low := int64(n.LowBits()); low>>63 == n.HighBits() && scale <= schema.MaxScale {
+		return exact.AppendDecimal(dst, low, uint8(scale))
 	}
-	begin := len(dst)
-	if n.HighBits() == 0 {
-		dst = strconv.AppendUint(dst, n.LowBits(), 10)
-	} else {
-		dst = n.BigInt().Append(dst, 10)
-	}
-	if scale == 0 {
-		return dst
-	}
-	for len(dst)-begin <= scale {
-		dst = slices.Insert(dst, begin, '0')
-	}
-	return slices.Insert(dst, len(dst)-scale, '.')
+	return exact.Decimal(exact.Int128{Hi: n.HighBits(), Lo: n.LowBits()}, uint8(scale)).Append(dst)
 }
 
 // A binary numeric is its count of groups, the power of 10,000 of the first, its sign, its scale, and the groups of four digits.
@@ -119,6 +107,8 @@ func textNumeric(text string) (schema.Value, error) {
 	switch digits := whole + decimals; {
 	case mantissa == "nan":
 		return schema.Value{}, nil
+	case strings.HasPrefix(strings.TrimLeft(mantissa, "+-"), "inf"):
+		return schema.Value{}, errInfinite
 	case scientific && err != nil, strings.Trim(digits, "+-") == "", strings.Trim(decimals, "0123456789") != "":
 		return schema.Value{}, errNumber
 	default:

@@ -1,0 +1,123 @@
+package api
+
+import (
+	"math/big"
+	"slices"
+	"strings"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// difference is a place where PostgreSQL would compute something else, if the operands there have one kind.
+type difference struct {
+	operands []ast.Expr
+	kind     schema.Kind
+	warning  diag.Warning
+}
+
+// warnOfDifferences warns of the first difference of each kind, if the request asks for that. A statement that may have one is bound
+// once more, and errors are left to the statement itself.
+func (x *execution) warnOfDifferences(stmt ast.Stmt) {
+	if !x.req.WarnOfDifferences || !strings.ContainsAny(x.req.Text, "/.") {
+		return
+	}
+	if !ast.TraitsOf(stmt).Query {
+		if stmt = questionIn(stmt); stmt == nil {
+			return
+		}
+	}
+	possible := possibleDifferences(stmt)
+	sch, err := x.node.Schema(x.req.Base)
+	if len(possible) == 0 || err != nil {
+		return
+	}
+	opt := bind.Options{Clock: x.node.Clock(sch), Tables: x.node.Tables(sch), Params: bind.UsedParameters(stmt, x.req.Params), Types: map[ast.Span]plan.Type{}}
+	if _, err := x.plan(stmt, sch, opt); err != nil {
+		return
+	}
+	seen := map[schema.Kind]bool{}
+	for _, d := range possible {
+		if seen[d.kind] || slices.ContainsFunc(d.operands, func(operand ast.Expr) bool { return opt.Types[operand.Span()].Kind != d.kind }) {
+			continue
+		}
+		if seen[d.kind] = true; !slices.ContainsFunc(x.warnings, func(w diag.Warning) bool { return w.Span == d.warning.Span }) {
+			x.warnings = append(slices.Clip(x.warnings), d.warning)
+			x.tell([]diag.Warning{d.warning})
+		}
+	}
+}
+
+// possibleDifferences passes over a quotient that is rounded at once, as its hint advises.
+func possibleDifferences(stmt ast.Stmt) (all []difference) {
+	compared := func(x ast.Expr, op ast.Op, values ...ast.Expr) {
+		for _, value := range values {
+			if digits, differs := floatDiffers(op, value); differs {
+				all = append(all, difference{[]ast.Expr{x}, schema.KindFloat, diag.Warning{
+					Span: value.Span(), Msg: digits + " is exact here, so the FLOAT that prints as " + digits + " does not equal it", Hint: "write " + digits + "e0 for that FLOAT",
+				}})
+				return
+			}
+		}
+	}
+	var floored ast.Expr
+	visit := func(x ast.Expr) bool {
+		switch x := x.(type) {
+		case *ast.Call:
+			if strings.EqualFold(x.Fn.Name, "floor") && len(x.Args) == 1 {
+				floored = ast.Bare(x.Args[0])
+			}
+		case *ast.In:
+			compared(x.X, ast.OpEq, x.Values...)
+		case *ast.Between:
+			compared(x.X, ast.OpGe, x.Lo)
+			compared(x.X, ast.OpLe, x.Hi)
+		case *ast.Binary:
+			if swapped, compares := swappedOps[x.Op]; compares {
+				compared(x.X, x.Op, x.Y)
+				compared(x.Y, swapped, x.X)
+			} else if x.Op == ast.OpDiv && x != floored {
+				all = append(all, difference{[]ast.Expr{x.X, x.Y}, schema.KindInt, diag.Warning{
+					Span: x.Span(), Msg: "an INT divided by an INT keeps its decimals: 31 / 10 is 3.1", Hint: "write floor(a / b) for a whole number",
+				}})
+			}
+		}
+		return true
+	}
+	for _, x := range ast.Expressions(stmt) {
+		ast.Walk(x, visit)
+	}
+	return all
+}
+
+// swappedOps has for each comparison the one that holds with its sides swapped.
+var swappedOps = map[ast.Op]ast.Op{ast.OpEq: ast.OpEq, ast.OpNe: ast.OpNe, ast.OpLt: ast.OpGt, ast.OpGt: ast.OpLt, ast.OpLe: ast.OpGe, ast.OpGe: ast.OpLe}
+
+// floatDiffers says whether a value is written with decimals, and the FLOAT nearest to it compares otherwise with it than with itself.
+func floatDiffers(op ast.Op, value ast.Expr) (digits string, differs bool) {
+	const longest = 40 // a longer number does not bind
+	if minus, ok := ast.Bare(value).(*ast.Unary); ok && minus.Op == ast.OpNeg {
+		digits, value = "-", minus.X
+	}
+	l, ok := ast.Bare(value).(*ast.Literal)
+	if !ok || l.Kind != ast.LitDecimal || len(l.Text) > longest {
+		return "", false
+	}
+	digits += l.Text
+	written, ok := new(big.Rat).SetString(digits)
+	if !ok {
+		return "", false
+	}
+	nearest, _ := written.Float64()
+	switch order := new(big.Rat).SetFloat64(nearest).Cmp(written); op {
+	case ast.OpGt, ast.OpLe:
+		return digits, order > 0
+	case ast.OpLt, ast.OpGe:
+		return digits, order < 0
+	default:
+		return digits, order != 0
+	}
+}
