@@ -233,6 +233,7 @@ clients: build    ## installs real drivers, runs them against a server with TLS 
 	python3 -B bench/clients/table.py
 	python3 -B bench/clients/page.py
 	python3 -B bench/clients/postgres.py
+	python3 -B bench/clients/failover.py
 	python3 -B bench/clients/tracking.py
 
 bench-doors: build ## TLS, Flight SQL and PostgreSQL's protocol beside plain HTTP and COPY, and latency beside stalled clients; two minutes, less with ARGS="-rounds 1"

@@ -24,7 +24,7 @@ from harness import CACHE, HERE, Skipped, install, serve, tool
 
 CLIENTS = HERE / "pg"
 OLDEST_JDBC, NEWEST_JDBC = "42.2.29", "42.7.15"
-NODE_POSTGRES = "pg@8.23.1"
+NODE_PACKAGES = ["pg@8.23.1", "playwright-core@1.64.1"]
 TIMEOUT = 900  # seconds for one client; Superset takes minutes to set itself up
 CONTACTS = 500
 Settings = dict[str, str]
@@ -151,7 +151,7 @@ def check_psql(settings: Settings) -> str:
         "schemas": re.sub(r"\|\w+", "", psql(settings, r"\dn")),
         "columns": psql(settings, r"\d contacts", r"\d segments.big"),
         "nothing": psql(settings, r"\di", r"\df", r"\ds"),
-        "databases": psql(settings, r"\l shop").split("|")[0],
+        "databases": psql(settings, r"\l+ shop").split("|")[0],
         "copy out": psql(settings, f"COPY ({every_type}) TO STDOUT", f"\\copy ({every_type}) TO STDOUT CSV HEADER"),
         "segment": psql(settings, "SELECT country, count(*), sum(ltv) FROM segments.big GROUP BY 1 ORDER BY 1"),
         "caret": psql(settings, "SELECT 'ż'; SELECT nothing FROM contacts").partition("LINE")[2].partition("^")[0],
@@ -184,10 +184,20 @@ def check_jdbc(version: str, settings: Settings) -> str:
     return run(settings, tool("java"), "-XX:TieredStopAtLevel=1", "-Duser.timezone=America/New_York", "-Dfile.encoding=UTF-8", "-cp", str(jar), "Jdbc.java")
 
 
+@cache
+def node_packages() -> Settings:
+    """Returns the variable by which Node finds them."""
+    install(tool("npm"), "install", "--no-audit", "--no-fund", "--prefer-offline", "--prefix", "node-postgres", *NODE_PACKAGES)
+    return {"NODE_PATH": str(CACHE / "node-postgres" / "node_modules")}
+
+
 def check_node(settings: Settings) -> str:
-    install(tool("npm"), "install", "--no-audit", "--no-fund", "--prefer-offline", "--prefix", "node-postgres", NODE_POSTGRES)
-    modules = {"NODE_PATH": str(CACHE / "node-postgres" / "node_modules"), "NODE_EXTRA_CA_CERTS": settings.get("PGSSLROOTCERT", "")}
-    return run(settings | modules, tool("node"), "node.cjs")
+    return run(settings | node_packages() | {"NODE_EXTRA_CA_CERTS": settings.get("PGSSLROOTCERT", "")}, tool("node"), "node.cjs")
+
+
+def check_superset(settings: Settings) -> str:
+    browser = [tool("node"), "pie.mjs", tool("chromium", "chromium-browser")]
+    return run(settings | node_packages(), python("superset"), "charts.py", *browser)
 
 
 def check_pgx(settings: Settings) -> str:
@@ -202,7 +212,7 @@ def check_python(driver: str, settings: Settings) -> str:
 
 def differences(client: Callable[[Settings], str], ours: Settings, theirs: Settings) -> tuple[int, list[str]]:
     """Returns how many checks a client has, and what it saw in those that failed."""
-    seen, expected = (dict(re.findall(r"(?m)^([a-z ]+): (.*)$", client(settings))) for settings in (ours, theirs))
+    expected, seen = (dict(re.findall(r"(?m)^([a-z ]+): (.*)$", client(settings))) for settings in (theirs, ours))
     failed = [] if expected else ["it printed nothing"]
     for check in seen | expected:
         got, wanted = seen.get(check, "nothing"), ONLY_MUSTER.get(check) or expected.get(check, "nothing")
@@ -219,7 +229,7 @@ def main() -> int:
         "node-postgres": check_node,
         "pgx": check_pgx,
         **{f"pgJDBC {version}": partial(check_jdbc, version) for version in (OLDEST_JDBC, NEWEST_JDBC)},
-        "Superset": lambda settings: run(settings, python("superset"), "charts.py"),
+        "Superset": check_superset,
     }
     notes = []
     with postgresql() as theirs, muster() as ours:

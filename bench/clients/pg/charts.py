@@ -1,10 +1,16 @@
-"""The checks of postgres.py through Superset's REST API. Superset runs in this process, with a home folder that is thrown away."""
+"""The checks of postgres.py through Superset's REST API, and of a chart in Chromium. The arguments are the command of pie.mjs up to its URL.
 
+Superset runs in this process, with a home folder that is thrown away.
+"""
+
+import json
 import logging
 import os
 import secrets
 import shutil
+import subprocess
 import sys
+import threading
 from collections.abc import Callable
 from importlib.metadata import version
 from pathlib import Path
@@ -12,10 +18,11 @@ from tempfile import TemporaryDirectory
 from typing import Any
 
 Call = Callable[..., Any]
+Draw = Callable[[int, list[float]], None]
 
 
-def start(home: str) -> Call:
-    """Sets Superset up, and returns a function that calls its API as an administrator."""
+def start(home: str) -> tuple[Call, Draw]:
+    """Sets Superset up. Returns functions of an administrator: one calls the API, and one fails unless a pie is drawn with some shares."""
     config = Path(home, "superset_config.py")
     config.write_text(f"SECRET_KEY = {secrets.token_hex(32)!r}\nWTF_CSRF_ENABLED = TALISMAN_ENABLED = RATELIMIT_ENABLED = False\n")
     os.environ.update(SUPERSET_HOME=home, SUPERSET_CONFIG_PATH=str(config), SCARF_ANALYTICS="false")
@@ -23,6 +30,7 @@ def start(home: str) -> Call:
     from flask_migrate import upgrade
     from superset import appbuilder, security_manager
     from superset.app import create_app
+    from werkzeug.serving import make_server
 
     state, prepared = Path(home, "superset.db"), Path(sys.prefix, f"superset-{version('apache-superset')}.db")  # which takes a minute to make
     if prepared.exists():
@@ -44,7 +52,14 @@ def start(home: str) -> Call:
             raise RuntimeError(f"{answer.status_code} {answer.text[:400]}")
         return answer.json
 
-    return call
+    def draw(chart: int, shares: list[float]) -> None:
+        site = make_server("127.0.0.1", 0, app, threaded=True)
+        threading.Thread(target=site.serve_forever, daemon=True).start()
+        url = f"http://127.0.0.1:{site.server_port}/explore/?slice_id={chart}"
+        if subprocess.run([*sys.argv[1:], url, client.get_cookie("session").value, json.dumps(shares)]).returncode != 0:
+            raise RuntimeError(f"no pie with the shares {shares} was drawn")
+
+    return call, draw
 
 
 def check(name: str, ask: Callable[[], object]) -> None:
@@ -59,7 +74,7 @@ def ordered(rows: list[dict[str, object]]) -> list[str]:
     return sorted(str({name: round(value, 4) if isinstance(value, float) else value for name, value in row.items()}) for row in rows)
 
 
-def checks(call: Call) -> None:
+def checks(call: Call, draw: Draw) -> None:
     uri = "postgresql://{PGUSER}:{PGPASSWORD}@{PGHOST}:{PGPORT}/{PGDATABASE}".format_map(os.environ)
     database = call("database/", database_name="shop", sqlalchemy_uri=uri, expose_in_sqllab=True)["id"]
     datasets: dict[str, int] = {}
@@ -75,6 +90,18 @@ def checks(call: Call) -> None:
     def total(column: str) -> dict[str, object]:
         return {"expressionType": "SIMPLE", "aggregate": "SUM", "column": {"column_name": column}, "label": "total"}
 
+    def pie() -> str:
+        """Has Chromium open a saved chart, whose slices must be as large as SQL Lab says."""
+        sums = sorted(float(row["total"]) for row in lab("SELECT country, sum(ltv) AS total FROM segments.big WHERE age > 70 GROUP BY country"))
+        old = {"expressionType": "SIMPLE", "clause": "WHERE", "subject": "age", "operator": ">", "comparator": 70}
+        form = {"viz_type": "pie", "groupby": ["country"], "metric": total("ltv"), "adhoc_filters": [old]}
+        saved = call("chart/", slice_name="Value by country", viz_type="pie", datasource_type="table", datasource_id=datasets["big"], params=json.dumps(form))
+        draw(saved["id"], [part / sum(sums) for part in sums])
+        return f"slices of {sums}"
+
+    def lab(sql: str) -> Any:
+        return call("sqllab/execute/", database_id=database, schema="public", sql=sql, runAsync=False, queryLimit=100)["data"]
+
     days = {"columnType": "BASE_AXIS", "expressionType": "SQL", "label": "day", "sqlExpression": "time", "timeGrain": "P1D"}
     june = {"col": "time", "op": "TEMPORAL_RANGE", "val": "2025-06-05 : 2025-06-20"}
     check("schemas", lambda: sorted(call(f"database/{database}/schemas/")["result"]))
@@ -85,9 +112,9 @@ def checks(call: Call) -> None:
     check("dataset of events", lambda: dataset("public", "purchase"))
     # A day is a DATE in Muster and an instant in PostgreSQL, so only the sums are compared, in the order of their days.
     check("chart by day", lambda: [row.partition("total")[2] for row in chart("purchase", columns=[days], metrics=[total("amount")], filters=[june])])
-    lab = "SELECT country, count(*) AS n FROM segments.big GROUP BY country"
-    check("sql lab", lambda: ordered(call("sqllab/execute/", database_id=database, schema="public", sql=lab, runAsync=False, queryLimit=100)["data"]))
+    check("sql lab", lambda: ordered(lab("SELECT country, count(*) AS n FROM segments.big GROUP BY country")))
+    check("chart in chromium", pie)
 
 
 with TemporaryDirectory(prefix="muster-superset-") as folder:
-    checks(start(folder))
+    checks(*start(folder))

@@ -64,6 +64,7 @@ def with_psycopg() -> None:
     for name, mark in ("parameters", "%s"), ("text parameters", "%t"), ("binary parameters", "%b"):
         check(name, partial(filtered, mark))
     check("interval", lambda: db.execute("SELECT count(*) FROM contacts WHERE created_at > now() - %s", [timedelta(days=36500, hours=1)]).fetchone())
+    check("floats", lambda: db.execute("SELECT count(*) FROM contacts WHERE score = %s OR ltv = %s", [0.1, 4.01]).fetchone())
     check("stream", lambda: len(list(db.cursor().stream("SELECT id FROM contacts"))))
     check("copy", lambda: copied(""))
     check("binary copy", lambda: copied("(FORMAT binary)"))
@@ -102,8 +103,20 @@ def with_sqlalchemy() -> None:
         check(f"{word} table", lambda: shown(pandas.read_sql_table("purchase", engine)))
         check(f"{word} segment", lambda: shown(pandas.read_sql_table("big", engine, schema="segments")))
 
+    def copy(table: Any, connection: Any, columns: list[str], rows: Any) -> None:
+        with connection.connection.cursor().copy(f"COPY {table.name} ({', '.join(columns)}) FROM STDIN") as sent:
+            for row in rows:
+                sent.write_row(row)
+
+    def appended() -> object:
+        engine = sqlalchemy.create_engine("postgresql+psycopg://", isolation_level="AUTOCOMMIT")
+        pandas.DataFrame(NEW_VISITS, columns=["contact", "time", "pages", "page"]).to_sql("visit", engine, if_exists="append", index=False, method=copy)
+        with engine.connect() as db:
+            return db.exec_driver_sql(VISITS).all(), db.exec_driver_sql("DELETE FROM visit WHERE pages > 0").rowcount
+
     through("psycopg", "new")
     through("psycopg2", "old")
+    check("to sql", appended)
 
 
 def with_asyncpg() -> None:
