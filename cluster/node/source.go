@@ -13,9 +13,6 @@ func (n *Node) ChangeSource(ctx context.Context, sch *schema.Schema, op catalog.
 	return err
 }
 
-// LeadsCatalog says whether this node leads the catalog. It may be out of date at once, so what it decides must be safe on two nodes.
-func (n *Node) LeadsCatalog() bool { return n.leads(n.meta) }
-
 // MemoryIsLow says whether the memory of at least half of the nodes is above the watermark that warns.
 func (n *Node) MemoryIsLow() bool {
 	if n.network == nil {

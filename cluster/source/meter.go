@@ -66,6 +66,7 @@ type Meter struct {
 func (w *Writer) Meter(src *catalog.Source) *Meter {
 	m, ok := w.meters.Load(src.ID)
 	if !ok {
+		w.forgetMeters()
 		m, _ = w.meters.LoadOrStore(src.ID, &Meter{base: src.Base, now: w.Now})
 	}
 	return m.(*Meter)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -25,19 +26,32 @@ const (
 	tendedAtOnce = 1000
 )
 
-// Upkeep runs Tend for as long as this node leads the catalog, until ctx ends.
+// Upkeep runs Tend whenever this node leads the catalog and a base has an annex, until ctx ends.
 func (w *Writer) Upkeep(ctx context.Context) {
-	var last string
-	for wait.For(ctx, upkeepEvery) == nil {
-		if w.forgetMeters(); !w.node.LeadsCatalog() {
-			continue
+	w.node.WhileLeadingCatalog(ctx, func(ctx context.Context) {
+		var last string
+		for w.awaitAnnex(ctx); wait.For(ctx, upkeepEvery) == nil; w.awaitAnnex(ctx) {
+			err := w.Tend(ctx)
+			if err != nil && ctx.Err() == nil && err.Error() != last {
+				w.cfg.Logger.Warn("visitors could not be merged or removed, and are tried again", "err", err)
+			}
+			if last = ""; err != nil {
+				last = err.Error()
+			}
 		}
-		err := w.Tend(ctx)
-		if err != nil && ctx.Err() == nil && err.Error() != last {
-			w.cfg.Logger.Warn("visitors could not be merged or removed, and are tried again", "err", err)
+	})
+}
+
+// awaitAnnex returns when some base has an annex, or ctx has ended. One whose sources were dropped may still have merges to finish.
+func (w *Writer) awaitAnnex(ctx context.Context) {
+	for cat := w.node.Catalog(); ctx.Err() == nil; {
+		revised := cat.SourcesRevised() // before the look, so that no change falls between the two
+		if slices.ContainsFunc(cat.Bases(), func(sch *schema.Schema) bool { return catalog.IsAnnex(sch.Name) }) {
+			return
 		}
-		if last = ""; err != nil {
-			last = err.Error()
+		select {
+		case <-revised:
+		case <-ctx.Done():
 		}
 	}
 }
