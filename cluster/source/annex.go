@@ -46,15 +46,24 @@ func listOf(texts []string) (list string, values []schema.Value) {
 
 // ask returns the rows of a SELECT about an annex. Their values have only S or I, and a null is the zero value.
 func (w *Writer) ask(ctx context.Context, annex *schema.Schema, text string, values ...schema.Value) (rows [][]schema.Value, err error) {
+	err = w.eachRow(ctx, annex, text, values, func(row []schema.Value) error {
+		rows = append(rows, row)
+		return nil
+	})
+	return rows, err
+}
+
+// eachRow is ask for an answer that may be long.
+func (w *Writer) eachRow(ctx context.Context, annex *schema.Schema, text string, values []schema.Value, each func([]schema.Value) error) error {
 	stmt, err := parse.Statement(text)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	q, err := w.cfg.Bind(stmt, annex, w.options(annex, values...))
 	if err != nil {
-		return nil, err
+		return err
 	}
-	err = w.node.Select(ctx, q, annex, func(rec arrow.Record) error {
+	return w.node.Select(ctx, q, annex, func(rec arrow.Record) error {
 		for i := range int(rec.NumRows()) {
 			row := make([]schema.Value, rec.NumCols())
 			for k, column := range rec.Columns() {
@@ -62,11 +71,12 @@ func (w *Writer) ask(ctx context.Context, annex *schema.Schema, text string, val
 					return err
 				}
 			}
-			rows = append(rows, row)
+			if err := each(row); err != nil {
+				return err
+			}
 		}
 		return nil
 	})
-	return rows, err
 }
 
 func valueAt(column arrow.Array, i int) (schema.Value, error) {

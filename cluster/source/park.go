@@ -126,17 +126,16 @@ func cut(text string, most int) string {
 	return strings.ToValidUTF8(text, "\uFFFD")
 }
 
-// ShowParked returns the parked messages of a source, the newest first.
-func (w *Writer) ShowParked(ctx context.Context, src *catalog.Source) (all []Parked, err error) {
+// ShowParked calls each with the parked messages of a source, the newest first.
+func (w *Writer) ShowParked(ctx context.Context, src *catalog.Source, each func(Parked) error) error {
 	_, annex, err := w.bases(src)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	rows, err := w.ask(ctx, annex, "SELECT time, contact, reason, message FROM parked WHERE source = $1 ORDER BY time DESC", intValue(src.ID))
-	for _, r := range rows {
-		all = append(all, Parked{At: r[0].I, Contact: strings.TrimPrefix(r[1].S, nobody), Reason: r[2].S, Message: r[3].S})
-	}
-	return all, err
+	const text = "SELECT time, contact, reason, message FROM parked WHERE source = $1 ORDER BY time DESC"
+	return w.eachRow(ctx, annex, text, []schema.Value{intValue(src.ID)}, func(r []schema.Value) error {
+		return each(Parked{At: r[0].I, Contact: strings.TrimPrefix(r[1].S, nobody), Reason: r[2].S, Message: r[3].S})
+	})
 }
 
 // CountParked returns how many parked messages the sources of a base have, by their ids.

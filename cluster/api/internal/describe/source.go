@@ -58,6 +58,9 @@ func (x *Statement) showSources(ctx context.Context, sch *schema.Schema) error {
 	return x.table(sourceColumns, rows...)
 }
 
+// parkedAtOnce is how many parked messages one record has: 8 MiB at most.
+const parkedAtOnce = 256
+
 func (x *Statement) showSourceParked(ctx context.Context, stmt *ast.ShowSourceParked) error {
 	sch, err := x.Schema()
 	if err != nil {
@@ -67,13 +70,19 @@ func (x *Statement) showSourceParked(ctx context.Context, stmt *ast.ShowSourcePa
 	if err != nil {
 		return err
 	}
-	parked, err := x.Sources.ShowParked(ctx, src)
-	if err != nil {
+	columns := schemaOf([]column{{"at", timeColumn}, {"contact", textColumn}, {"reason", textColumn}, {"message", textColumn}})
+	if err := x.To.Begin(columns); err != nil {
 		return err
 	}
 	var rows [][]any
-	for _, p := range parked {
-		rows = append(rows, []any{arrow.Timestamp(p.At), orNil(p.Contact), p.Reason, orNil(p.Message)})
+	err = x.Sources.ShowParked(ctx, src, func(p source.Parked) (err error) {
+		if rows = append(rows, []any{arrow.Timestamp(p.At), orNil(p.Contact), p.Reason, orNil(p.Message)}); len(rows) == parkedAtOnce {
+			rows, err = nil, x.record(columns, rows)
+		}
+		return err
+	})
+	if err != nil {
+		return err
 	}
-	return x.table([]column{{"at", timeColumn}, {"contact", textColumn}, {"reason", textColumn}, {"message", textColumn}}, rows...)
+	return x.record(columns, rows)
 }
