@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -32,6 +33,21 @@ func TestBadRecordsAreParkedAndForeignOnesPause(t *testing.T) {
 	f.ask("RESUME SOURCE s")
 	f.await("SELECT n FROM visit ORDER BY n", "1\n2\n3")
 	f.wantAll(f.ask("SHOW PARKED OF SOURCE s"), "no JSON object", `"many"`, "the most is 1048576", "avro")
+}
+
+func TestTopicWaitsForRoomToPark(t *testing.T) {
+	f := start(t, alone)
+	f.ask("CREATE SOURCE s FROM URL INTO visit WITH (parked_mib = 1)")
+	f.read(0)
+	f.produce(slices.Repeat([]string{strings.Repeat("x", 30_000)}, 35)...) // the last goes beyond 1 MiB
+	f.awaitEnd()
+	f.produce("one too many", visit(1))
+	f.until(func() (string, bool) {
+		return "no error", strings.Contains(f.ask("SHOW SOURCES"), "until DROP PARKED")
+	})
+	f.ask("DROP PARKED OF SOURCE s")
+	f.await("SELECT n FROM visit", "1")
+	f.wantAll(f.ask("SHOW PARKED OF SOURCE s"), "one too many")
 }
 
 func TestWhereASourceBegins(t *testing.T) {
