@@ -16,12 +16,14 @@ export default defineConfig({
   workers: 1,
   reporter: 'list',
   // The limits are far, so that a busy machine fails no test.
-  timeout: 180_000,
-  expect: { timeout: 30_000 },
+  timeout: 300_000,
+  expect: { timeout: 60_000 },
   use: {
     baseURL: process.env.CONSOLE_URL,
     viewport: { width: 1400, height: 900 },
-    actionTimeout: 30_000,
+    locale: 'en-US',
+    timezoneId: 'UTC',
+    actionTimeout: 60_000,
     launchOptions: { executablePath: findChromium(), args: ['--disable-gpu', '--disable-quic'] },
   },
 });

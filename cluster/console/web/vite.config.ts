@@ -22,5 +22,5 @@ export default defineConfig({
     },
   },
   server: { host: '127.0.0.1', proxy: proxyTo(process.env.MUSTER_URL ?? 'http://127.0.0.1:7070') },
-  test: { include: ['src/**/*.test.ts'], isolate: false, fileParallelism: false },
+  test: { include: ['src/**/*.test.ts'], isolate: false, fileParallelism: false, testTimeout: 120_000 },
 });

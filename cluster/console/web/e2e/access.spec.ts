@@ -1,5 +1,6 @@
 import { Client } from '../src/api/client';
-import { clientOf, expect, expectAccessible, logInWithNewToken, screenshots, test } from './harness';
+import { quoteName } from '../src/api/quote';
+import { clientOf, dropIfThere, expect, expectAccessible, logInWithNewToken, screenshots, test } from './harness';
 import { choose } from './reading';
 
 // The server refuses control characters in it.
@@ -9,6 +10,7 @@ const clientAs = (Authorization: string) =>
   new Client((path, init) => fetch(`${process.env.CONSOLE_URL}${path}`, { ...init, headers: { ...init.headers, Authorization } }), 'demo');
 
 test("a token's secret is shown once, has the chosen roles, is audited, and ends when the token is deleted", async ({ page }) => {
+  await dropIfThere(`TOKEN ${quoteName(name)}`);
   await page.goto('/#/access?base=demo');
   await page.getByRole('button', { name: 'New token' }).click();
   await page.getByRole('textbox', { name: 'Name' }).fill(name);
@@ -43,6 +45,7 @@ test("a token's secret is shown once, has the chosen roles, is audited, and ends
 
 test("a user is made with a password that is in no statement's text", { tag: '@slow' }, async ({ page }) => {
   const password = "it's a long phrase";
+  await dropIfThere('USER made_by_clicks');
   await page.goto('/#/access/users?base=demo');
   await page.getByRole('button', { name: 'New user' }).click();
   await page.getByRole('textbox', { name: 'Name' }).fill('made_by_clicks');

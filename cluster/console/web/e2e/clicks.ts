@@ -1,6 +1,7 @@
 // Works the builder as a user does: by the names of its controls.
 import type { Locator, Page } from '@playwright/test';
 import { numberOf, type Client } from '../src/api';
+import { checkText } from '../src/builder/check';
 import { formatNumber } from '../src/ui/format';
 import { expect } from './harness';
 
@@ -77,6 +78,7 @@ export class Part {
   private async tick(names: string[]): Promise<void> {
     for (const name of names) await this.list.getByRole('option', { name, exact: true }).click();
     await this.list.getByRole('button', { name: 'Done' }).click();
+    await expect(this.list).toHaveCount(0);
   }
 
   /** Fills the controls of these names in their order: a list with its words, a field with its text. */
@@ -108,7 +110,7 @@ export async function serverCount(client: Client, condition: string): Promise<st
 
 /** Waits until the text beside the builder is the same condition as `expected`. */
 export async function expectCondition(page: Page, client: Client, expected: string): Promise<void> {
-  const { tree, error } = await client.checkCondition(expected);
-  expect(error).toBeFalsy();
-  await expect.poll(async () => (await client.checkCondition(await editor(page).innerText())).tree, { intervals: [50] }).toEqual(tree);
+  const { tree, error } = await checkText(client, expected);
+  expect(error).toBeUndefined();
+  await expect.poll(async () => (await checkText(client, await editor(page).innerText())).tree, { intervals: [50] }).toEqual(tree);
 }

@@ -1,6 +1,6 @@
 import type { Client } from '../src/api/client';
 import { quoteName, quoteText } from '../src/api/quote';
-import { clientOf, createBaseInZone, expect, expectAccessible, hostile, screenshots, test } from './harness';
+import { clientOf, createBaseInZone, dropIfThere, expect, expectAccessible, hostile, screenshots, test } from './harness';
 import { cellsOf, choose, hostileName, hostileNameShown, hostileShown } from './reading';
 
 const id = `a/b?c#%41 ${hostileName}`;
@@ -26,7 +26,7 @@ test.beforeAll(async () => {
 test('a contact is found, and shows attributes, events, segments and reasons', async ({ page }) => {
   await page.goto('/#/contacts?base=people');
   await page.getByRole('searchbox', { name: 'Find a contact' }).fill('lee ANN');
-  await page.keyboard.press('Enter');
+  await page.getByRole('searchbox', { name: 'Find a contact' }).press('Enter');
   await expect.poll(async () => (await cellsOf(page, 'Contacts')).map(([first]) => first)).toEqual([idShown]);
   await expectAccessible(page);
   await page.getByRole('link', { name: idShown }).click();
@@ -43,7 +43,7 @@ test('a contact is found, and shows attributes, events, segments and reasons', a
   await page.getByRole('button', { name: `Why? ${hostileNameShown}` }).click();
   await expect(dialog).toContainText('This contact is in, and leaves at 2120-01-10 09:30:00 (Asia/Tokyo) if nothing new happens.');
   expect(await cellsOf(dialog, 'Reasons')).toContainEqual(['big > 0', 'yes', '9007199254740993', '']);
-  await page.keyboard.press('Escape');
+  await dialog.getByRole('button', { name: 'Close' }).click();
 
   await choose(page, 'Another segment', 'sizes.rest');
   await expect(dialog).toContainText('This contact is not in.');
@@ -65,13 +65,14 @@ test('erasing asks first', async ({ page }) => {
 });
 
 test('a user without personal finds contacts, sees no address and cannot erase', async ({ page }) => {
+  await dropIfThere('USER people_reader');
   await client.query("CREATE USER people_reader PASSWORD 'a long phrase' ROLES read ON people");
   await page.goto('/#/contacts?base=people&q=bob');
   await expect(page.getByText('bob.lee@example.com')).toBeVisible();
   await page.getByRole('button', { name: 'Log in' }).click();
   await page.getByRole('textbox', { name: 'User' }).fill('people_reader');
   await page.getByLabel('Password').fill('a long phrase');
-  await page.keyboard.press('Enter');
+  await page.getByLabel('Password').press('Enter');
   await expect(page.getByRole('button', { name: 'id Look in' })).toBeVisible();
   await page.getByRole('link', { name: 'bob' }).click();
   await expect(page.getByText('Personal attributes are hidden from your roles.')).toBeVisible();

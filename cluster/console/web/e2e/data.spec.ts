@@ -5,14 +5,10 @@ import type { Page } from '@playwright/test';
 import { program } from '../scripts/muster.js';
 import { quoteName, quoteText, records, textOf } from '../src/api';
 import { formatNumber, visible } from '../src/ui/format';
-import { clientOf, createBase, expect, expectAccessible, hostile, screenshots, test } from './harness';
+import { clientOf, connectionOf, createBase, expect, expectAccessible, hostile, screenshots, test } from './harness';
+import { choose } from './reading';
 
 const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true });
-
-async function choose(page: Page, field: string, option: string): Promise<void> {
-  await page.getByRole('button', { name: field }).click();
-  await page.getByRole('option', { name: option, exact: true }).click();
-}
 
 async function pickFile(page: Page, name: string, text: string): Promise<void> {
   await page.locator('input[type=file]').setInputFiles({ name, mimeType: 'text/csv', buffer: Buffer.from(text) });
@@ -84,21 +80,22 @@ test('a load of events is cancelled and goes on, and a second one is refused', a
     await pickFile(page, 'opens.csv', text);
     await choose(page, 'Each row is', 'an event of a new type…');
     await page.getByRole('textbox', { name: 'Name' }).fill('opened');
-    await page.keyboard.press('Enter');
+    await button(page, 'Use this name').click();
     await choose(page, 'Column with the time', 'when');
     await expect(button(page, 'Load 2 rows')).toBeVisible();
   };
+  const connection = await connectionOf(page);
   await page.goto('/#/data/load?base=data_events');
   await prepare();
-  await page.route('**/copy?*', () => undefined); // it never arrives
-  await button(page, 'Load 2 rows').click();
+  connection.state = 'silent';
+  await Promise.all([page.waitForRequest('**/copy?*'), button(page, 'Load 2 rows').click()]);
   await expect(page.getByRole('progressbar', { name: 'Loading' })).toBeVisible();
   await button(page, 'Cancel').click();
   await expect(page.getByText('The load was cancelled.')).toBeVisible();
-  await page.route('**/v1/**', (route) => route.abort('connectionreset'));
+  connection.state = 'refused';
   await button(page, 'Go on loading').click();
   await expect(page.getByRole('alert')).toContainText('cannot be reached');
-  await page.unrouteAll();
+  connection.state = 'open';
   await button(page, 'Go on loading').click();
   await expect(page.getByText('2 rows loaded')).toBeVisible();
 

@@ -1,6 +1,18 @@
 import { gzipSync } from 'node:zlib';
 import type { Page } from '@playwright/test';
-import { clientOf, createBase, expect, expectAccessible, logInWithNewToken, screenshots, settled, test } from './harness';
+import { formatNumber } from '../src/ui/format';
+import {
+  clientOf,
+  connectionOf,
+  createBase,
+  dropIfThere,
+  expect,
+  expectAccessible,
+  logInWithNewToken,
+  screenshots,
+  settled,
+  test,
+} from './harness';
 import { startServer } from './server';
 
 const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true });
@@ -11,9 +23,9 @@ test('the first screen needs at most 300 KB gzipped, all from its own origin', a
   const origins = new Set<string>();
   page.on('request', (request) => origins.add(new URL(request.url()).origin));
   page.on('response', (response) => response.url().includes('/v1/') || bodies.push(response.body()));
-  await page.goto('/');
+  await page.goto('/#/?base=demo');
+  await expect(page.getByRole('figure', { name: 'Members over time' })).toBeVisible();
   await settled(page);
-  await page.waitForLoadState('networkidle');
   const bytes = (await Promise.all(bodies)).reduce((sum, body) => sum + gzipSync(body).length, 0);
   console.log(`the first screen has ${bytes} bytes gzipped`);
   expect(bytes).toBeGreaterThan(50_000);
@@ -36,7 +48,7 @@ test('a user logs in, keeps no password, and logs in again where the work was', 
     const logIn = async (password: string) => {
       await page.getByRole('textbox', { name: 'User' }).fill('maría');
       await page.getByLabel('Password').fill(password);
-      await page.keyboard.press('Enter');
+      await page.getByLabel('Password').press('Enter');
     };
     await run('CREATE BASE shop');
     await run('CREATE BASE hidden');
@@ -58,7 +70,7 @@ test('a user logs in, keeps no password, and logs in again where the work was', 
     await run(`ALTER USER "maría" PASSWORD 'pässword two'`);
     await page.getByRole('button', { name: 'shop Base' }).click();
     await expect(page.getByRole('option')).toHaveText(['shop']);
-    await page.keyboard.press('Escape');
+    await page.getByRole('listbox').press('Escape');
     await page.getByRole('tab', { name: 'Attributes' }).click();
     await expect(page.getByRole('dialog', { name: 'Log in again' })).toBeVisible();
     await logIn('pässword two');
@@ -81,7 +93,7 @@ test('a count token gets the pages and the numbers that it may have', async ({ p
   await logInWithNewToken(page, 'frame_counter', 'count ON demo WITH (minimum = 10)');
   await page.goto('/#/data/attributes/country');
   const [[german] = []] = (await clientOf('demo').query("COUNT country = 'DE'")).rows;
-  await expect(page.getByRole('row', { name: /^DE / })).toContainText(String(german));
+  await expect(page.getByRole('row', { name: /^DE / })).toContainText(formatNumber(String(german)));
   await expect(menu(page)).toHaveText(['Segments', 'Insights', 'Query', 'Data']);
   await expect(page.getByRole('tab')).toHaveText(['Attributes', 'Events']);
   await page.getByRole('link', { name: 'birthday' }).click();
@@ -101,13 +113,14 @@ test('a user without personal sees no personal value', async ({ page }) => {
     'CREATE ATTRIBUTE email TEXT PERSONAL',
     "UPSERT CONTACT 'c1' SET email = 'secret@example.com', city = 'Oslo'",
   );
+  await dropIfThere('USER frame_reader');
   await clientOf('').query("CREATE USER frame_reader PASSWORD 'a password' ROLES read ON frame_masked");
   await page.goto('/#/data/attributes/email?base=frame_masked');
   await expect(page.getByText('secret@example.com')).toBeVisible();
   await button(page, 'Log in').click();
   await page.getByRole('textbox', { name: 'User' }).fill('frame_reader');
   await page.getByLabel('Password').fill('a password');
-  await page.keyboard.press('Enter');
+  await page.getByLabel('Password').press('Enter');
   await expect(page.getByText('To see these values you need the role personal.')).toBeVisible();
   await settled(page);
   await expect(page.locator('body')).not.toContainText('secret@');
@@ -116,18 +129,18 @@ test('a user without personal sees no personal value', async ({ page }) => {
 });
 
 test('a server that cannot be reached is said to be so, and the console goes on when it is back', async ({ page }) => {
-  const cutOff = () => page.route('**/v1/**', (route) => route.abort('connectionrefused'));
-  await cutOff();
+  const connection = await connectionOf(page);
+  connection.state = 'refused';
   await page.goto('/#/data/attributes/country?base=demo');
   await expect(page.getByRole('alert')).toContainText('The server cannot be reached.');
   await screenshots(page, 'unreachable');
-  await page.unrouteAll();
+  connection.state = 'open';
   await expect(page.getByRole('table', { name: 'Values of country' })).toBeVisible();
 
-  await cutOff();
+  connection.state = 'refused';
   await page.getByRole('link', { name: 'city' }).click();
   await expect(page.getByRole('region', { name: 'Values of city' })).toContainText('The server cannot be reached.');
-  await page.unrouteAll();
+  connection.state = 'open';
   await page.getByRole('region', { name: 'Values of city' }).getByRole('button', { name: 'Try again' }).click();
   await expect(page.getByRole('row', { name: 'Berlin' })).toBeVisible();
 });
@@ -140,7 +153,7 @@ test('an empty server leads from no base to a first segment', async ({ page }) =
     await screenshots(page, 'welcome');
     await button(page, 'Create a base').click();
     await page.getByRole('textbox', { name: 'Name' }).fill('shop');
-    await page.keyboard.press('Enter');
+    await button(page, 'Create').click();
     await expect(button(page, 'Choose a file')).toBeVisible();
     await screenshots(page, 'drop');
     const buffer = Buffer.from('id,country\nc1,PL\nc2,DE\nc3,PL\n');

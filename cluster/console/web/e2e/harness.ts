@@ -1,6 +1,7 @@
 import { AxeBuilder } from '@axe-core/playwright';
 import { test as plainTest, expect, type Page } from '@playwright/test';
 import { Client } from '../src/api/client';
+import { RequestError } from '../src/api/error';
 import { quoteName } from '../src/api/quote';
 
 export { expect };
@@ -13,6 +14,15 @@ export function clientOf(base: string, url = process.env.CONSOLE_URL ?? ''): Cli
   return new Client((path, init) => fetch(url + path, init), base);
 }
 
+/** Drops what an earlier run of a test has left on the shared server, such as USER ann. So --repeat-each and --retries work. */
+export async function dropIfThere(what: string, base = ''): Promise<void> {
+  try {
+    await clientOf(base).query(`DROP ${what}`);
+  } catch (error) {
+    if (!(error instanceof RequestError && error.code === 'UNKNOWN_NAME')) throw error;
+  }
+}
+
 /** Makes a base on the shared server and runs statements in it. */
 export function createBase(name: string, ...statements: string[]): Promise<Client> {
   return createBaseInZone('UTC', name, ...statements);
@@ -20,16 +30,16 @@ export function createBase(name: string, ...statements: string[]): Promise<Clien
 
 /** It replaces a base of that name, because a file's beforeAll runs again after each test that fails. */
 export async function createBaseInZone(zone: string, name: string, ...statements: string[]): Promise<Client> {
-  const server = clientOf('');
-  if ((await server.query('SHOW BASES')).rows.some(([base]) => base === name)) await server.query(`DROP BASE ${quoteName(name)}`);
-  await server.query(`CREATE BASE ${quoteName(name)} WITH (timezone = '${zone}')`);
+  await dropIfThere(`BASE ${quoteName(name)}`);
+  await clientOf('').query(`CREATE BASE ${quoteName(name)} WITH (timezone = '${zone}')`);
   const client = clientOf(name);
   for (const statement of statements) await client.query(statement);
   return client;
 }
 
-/** Makes a token, such as createToken('counter', 'count ON demo'), with which the page is logged in from its next load on. */
+/** Makes a token with roles such as count ON demo, with which the page is logged in from its next load on. */
 export async function logInWithNewToken(page: Page, name: string, roles: string): Promise<void> {
+  await dropIfThere(`TOKEN ${quoteName(name)}`);
   const { message = '' } = await clientOf('').query(`CREATE TOKEN ${quoteName(name)} ROLES ${roles}`);
   await page.addInitScript((token) => sessionStorage.setItem('muster.bearer', token), /mst_[\w-]+/.exec(message)?.[0] ?? '');
 }
@@ -40,15 +50,33 @@ export async function settled(page: Page): Promise<void> {
   await expect(page.locator('[aria-busy="true"]')).toHaveCount(0);
 }
 
-/** Fails if axe finds a serious fault. */
-export async function expectAccessible(page: Page): Promise<void> {
+async function seriousFaults(page: Page): Promise<string[]> {
   await settled(page);
   const { violations } = await new AxeBuilder({ page })
     .setLegacyMode()
     .options({ resultTypes: ['violations'] })
     .analyze();
   const serious = violations.filter(({ impact }) => impact === 'serious' || impact === 'critical');
-  expect(serious.flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html}: ${node.failureSummary}`))).toEqual([]);
+  return serious.flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html}: ${node.failureSummary}`));
+}
+
+/** Fails if axe finds a serious fault that stays. A panel that begins to renew itself while axe looks is dimmed for a moment. */
+export async function expectAccessible(page: Page): Promise<void> {
+  await expect.poll(() => seriousFaults(page)).toEqual([]);
+}
+
+interface Connection {
+  state: 'open' | 'refused' | 'silent';
+}
+
+/** Returns a switch that cuts the page off from the API. Routes stay in place, because removing one races with the requests under way. */
+export async function connectionOf(page: Page): Promise<Connection> {
+  const connection: Connection = { state: 'open' };
+  await page.route('**/v1/**', async (route) => {
+    if (connection.state === 'open') await route.continue();
+    else if (connection.state === 'refused') await route.abort('connectionrefused');
+  });
+  return connection;
 }
 
 /** Saves the page light at 1,400 px and dark at 1,024 px, if CONSOLE_SHOTS names a folder. */

@@ -19,7 +19,8 @@ test.beforeAll(async () => {
   await client.query('CREATE EVENT visit');
   await client.query('CREATE EVENT purchase (order_no TEXT, product TEXT, amount DECIMAL(2), points INT)');
   const people = Array.from({ length: 600 }, (_, n) => n);
-  const ago = (days: number, minutes = 0) => new Date(Date.now() - ((days + 0.5) * 1440 - minutes) * 60_000).toISOString();
+  const now = Date.now();
+  const ago = (days: number, minutes = 0) => new Date(now - ((days + 0.5) * 1440 - minutes) * 60_000).toISOString();
   const products = ['tea', 'honey', hostile, 'mug'];
   const buyers = people.filter((n) => n % 7 < (n % 2 ? 5 : 2));
   const line = (n: number, days: number, product: number) => ({

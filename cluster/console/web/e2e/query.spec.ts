@@ -3,7 +3,7 @@ import type { Page } from '@playwright/test';
 import type { Client } from '../src/api/client';
 import { quoteName, quoteText } from '../src/api/quote';
 import { clientOf, createBase, expect, expectAccessible, hostile, logInWithNewToken, screenshots, test } from './harness';
-import { cellsOf, hostileName, hostileNameShown, hostileShown } from './reading';
+import { cellsOf, hostileName, hostileNameShown, hostileShown, retype } from './reading';
 
 let client: Client;
 
@@ -23,19 +23,21 @@ const editor = (page: Page) => page.getByRole('textbox', { name: 'Statement' });
 const linkTo = (base: string, q: string) => `/#/query?${new URLSearchParams({ base, q }).toString()}`;
 
 async function run(page: Page, statement: string): Promise<void> {
-  await editor(page).fill(statement);
+  await retype(editor(page), statement);
   await editor(page).press('Control+Enter');
 }
 
 test('the editor completes, and marks the very word of an error behind wide characters', async ({ page }) => {
   await page.goto('/#/query?base=demo');
-  await editor(page).fill("COUNT city <> 'Łódź 😀' AND loya");
+  await retype(editor(page), "COUNT city <> 'Łódź 😀' AND loya");
   await editor(page).press('Control+Space');
-  await page.getByRole('option', { name: /^loyalty/ }).click();
+  // The list that typing has opened stays in sight, and takes no click, until the new one has come.
+  const list = page.locator('.cm-tooltip-autocomplete:not(.cm-tooltip-autocomplete-disabled)');
+  await list.getByRole('option', { name: /^loyalty/ }).click();
   await expect(editor(page)).toHaveText("COUNT city <> 'Łódź 😀' AND loyalty");
 
-  await editor(page).fill("COUNT city <> 'Łódź 😀' AND contry = 'PL'");
-  await expect(page.getByText('Did you mean country?')).toBeVisible();
+  await retype(editor(page), "COUNT city <> 'Łódź 😀' AND contry = 'PL'");
+  await expect(page.getByRole('status', { name: 'Errors and warnings' })).toContainText('Did you mean country?');
   await expect(page.locator('.cm-lintRange-error')).toHaveText('contry');
   await screenshots(page, 'query-error');
 
@@ -104,7 +106,7 @@ test('Cancel ends the statement on the server', async ({ page }) => {
   await expect(page.getByRole('row', { name: 'poles pole entered' })).toBeVisible();
   expect(await watches()).toBe(1);
   await page.getByRole('button', { name: 'Cancel' }).click();
-  await expect(page.getByText('Canceled.')).toBeVisible();
+  await expect(page.getByText('Cancelled.')).toBeVisible();
   await expect.poll(watches).toBe(0);
 });
 

@@ -3,7 +3,19 @@ import type { Page, Route } from '@playwright/test';
 import { quoteName, quoteText, records, type Client } from '../src/api';
 import { visible } from '../src/ui/format';
 import { builderLink, conditions, editor, expectCondition, serverCount, shownCount } from './clicks';
-import { clientOf, createBase, expect, expectAccessible, hostile, logInWithNewToken, screenshots, settled, test } from './harness';
+import {
+  clientOf,
+  createBase,
+  dropIfThere,
+  expect,
+  expectAccessible,
+  hostile,
+  logInWithNewToken,
+  screenshots,
+  settled,
+  test,
+} from './harness';
+import { retype } from './reading';
 
 const demo = () => clientOf('demo');
 const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true });
@@ -18,6 +30,7 @@ async function downloaded(page: Page, submit: string): Promise<{ name: string; t
 test('a segment is built, compared and saved by clicks, with the numbers of the server', async ({ page }) => {
   const steps = ["country IN ('DE', 'FR')", 'DID visit AT LEAST 2 TIMES WITHIN 9y', 'DID NOT purchase'];
   const whole = steps.join(' AND ');
+  await dropIfThere('SEGMENT "Just looking"', 'demo');
   await page.goto('/#/?base=demo');
   await expect(shownCount(page)).toHaveText(await serverCount(demo(), 'TRUE'));
   const root = conditions(page);
@@ -75,10 +88,11 @@ test('the list of values says what it does not find, and stays in its place whil
 test('a condition is built by keyboard alone', async ({ page }) => {
   await page.goto(builderLink('demo'));
   const choose = async (typed: string, option: string) => {
-    await expect(page.getByRole('dialog').getByRole('combobox')).toBeFocused();
-    await expect(page.getByRole('option', { name: option, exact: true })).toBeVisible();
+    const [search, offer] = [page.getByRole('dialog').getByRole('combobox'), page.getByRole('option', { name: option, exact: true })];
+    await expect(search).toBeFocused();
+    await expect(offer).toBeVisible();
     await page.keyboard.type(typed);
-    await expect(page.getByRole('option', { name: option, exact: true })).toHaveAttribute('data-focused');
+    await expect(search).toHaveAttribute('aria-activedescendant', String(await offer.getAttribute('id')));
     await page.keyboard.press('Enter');
   };
   await button(page, '+ attribute').press('Enter');
@@ -96,7 +110,7 @@ test('text and rows follow each other, and what is unfinished or wrong is not sa
   await page.goto(builderLink('demo'));
   await button(page, 'Or type a condition').click();
   await expect(editor(page)).toBeFocused();
-  await editor(page).fill('ltv >= 100.50 AND abs(orders) > 1');
+  await retype(editor(page), 'ltv >= 100.50 AND abs(orders) > 1');
   const root = conditions(page);
   const value = page.getByRole('textbox', { name: 'Value' });
   await expect(value).toHaveValue('100.50');
@@ -111,7 +125,7 @@ test('text and rows follow each other, and what is unfinished or wrong is not sa
 
   await value.fill('9007199254740993');
   await expectCondition(page, demo(), 'ltv >= 9007199254740993 AND abs(orders) > 1');
-  await editor(page).fill('ltv >= ');
+  await retype(editor(page), 'ltv >= ');
   await expect(page.getByRole('region', { name: 'Count' }).getByRole('alert')).toBeVisible();
   await expect(shownCount(page)).toHaveText('–');
   await expect(button(page, 'Save')).toBeDisabled();

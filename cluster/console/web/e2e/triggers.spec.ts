@@ -43,7 +43,7 @@ test('a trigger shows what is parked and why, and is paused, resent and resumed'
     accepts = true;
     await card.getByRole('button', { name: 'Resend parked' }).click();
     await expect(figure('Parked')).toHaveText('0');
-    expect(accepted.join()).toContain('ann');
+    await expect.poll(() => accepted.join()).toContain('ann');
 
     await client.query("UPSERT CONTACT 'bob' SET vip = TRUE");
     await card.getByRole('button', { name: 'Resume…' }).click();

@@ -24,7 +24,12 @@ export function PlanForm({ plan, onChange, columns, schema }: PlanFormProps) {
   const contact = plan.contact ?? usual(plan.event === null ? 'id' : 'contact');
   const time = plan.time ?? usual('time');
   const findable = schema.attributes.filter(({ type, personal }) => /^(TEXT|INT)$/.test(type) && (!personal || access.can('personal')));
-  const columnField = { className: 'data-narrow', options: columns.map((name) => choice(name)), placeholder: 'Choose a column' };
+  const columnField = {
+    className: 'data-narrow',
+    options: columns.map((name) => choice(name)),
+    placeholder: 'Choose a column',
+    isDisabled: columns.length === 0,
+  };
   return (
     <>
       <div className="row fields">

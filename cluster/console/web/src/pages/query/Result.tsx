@@ -72,7 +72,7 @@ export function Result({ run: { state, answer, error } }: { run: Run }) {
   return (
     <>
       {error && <ErrorNote error={error} />}
-      {state === 'canceled' && <Notice>Canceled.{!answer && ' If the statement had changed something by then, that stays.'}</Notice>}
+      {state === 'canceled' && <Notice>Cancelled.{!answer && ' If the statement had changed something by then, that stays.'}</Notice>}
       {state === 'running' && !answer && <Loading />}
       {answer && (
         <Card title="Who enters and leaves" aside={`the newest ${formatNumber(maxWatched)}`} statement={answer.statement}>
