@@ -41,6 +41,9 @@ func (w *writer) clause(x ast.Expr) string {
 	case *ast.Binary:
 		return w.binary(x)
 	case *ast.Unary:
+		if flag, ok := ast.Bare(x.X).(*ast.Name); ok && x.Op == ast.OpNot {
+			return w.value(flag) + " is false"
+		}
 		if x.Op == ast.OpNot {
 			return "it is not true that " + w.inner(x.X)
 		}
@@ -64,6 +67,12 @@ var compared = map[ast.Op]string{
 	ast.OpStartsWith: "starts with", ast.OpEndsWith: "ends with", ast.OpContains: "contains",
 }
 
+// negated has the operators that take a NOT.
+var negated = map[ast.Op]string{
+	ast.OpLike: "is not like", ast.OpILike: "is not like (in either case)", ast.OpMatches: "does not match",
+	ast.OpStartsWith: "does not start with", ast.OpEndsWith: "does not end with", ast.OpContains: "does not contain",
+}
+
 func (w *writer) binary(x *ast.Binary) string {
 	switch {
 	case x.Op == ast.OpAnd || x.Op == ast.OpOr:
@@ -73,7 +82,7 @@ func (w *writer) binary(x *ast.Binary) string {
 	}
 	verb := compared[x.Op]
 	if x.Not {
-		verb = "does not satisfy: " + verb
+		verb = negated[x.Op]
 	}
 	return w.value(x.X) + " " + verb + " " + w.value(x.Y)
 }
