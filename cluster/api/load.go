@@ -54,6 +54,11 @@ func (s *Session) PeekLoad(ctx context.Context, base, key string, former []strin
 	return guarded(ctx, s, ingestRule, base, func(context.Context) (catalog.Load, error) { return s.intake.PeekLoad(base, key, former) })
 }
 
+// LoadTraces returns what is remembered of the files that were loaded last: see [intake.Writer.LoadTraces].
+func (s *Session) LoadTraces(ctx context.Context, base, prefix string) ([][]byte, error) {
+	return guarded(ctx, s, ingestRule, base, func(context.Context) ([][]byte, error) { return s.intake.LoadTraces(base, prefix) })
+}
+
 // Tried is the answer to the dry run of a COPY.
 type Tried struct {
 	Schema *schema.Schema `json:"schema"` // that the base would have

@@ -1,6 +1,8 @@
 package catalog
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/query/diag"
@@ -65,6 +67,19 @@ func (c *Catalog) Load(key string) (Load, bool) {
 		return Load{}, false
 	}
 	return *l, true
+}
+
+// TracedLoads returns the loads that have a trace and whose keys have a prefix, the newest first.
+func (c *Catalog) TracedLoads(prefix string) (loads []Load) {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	for key, l := range c.st.Loads {
+		if len(l.Trace) > 0 && strings.HasPrefix(key, prefix) {
+			loads = append(loads, *l)
+		}
+	}
+	slices.SortFunc(loads, func(a, b Load) int { return cmp.Compare(b.Producer, a.Producer) })
+	return loads
 }
 
 // LoadOf returns the load that a producer's blocks belong to, unless it was forgotten, begun again or went

@@ -35,6 +35,22 @@ type noProgress struct{}
 func (noProgress) Update(_, _, _ int64) {}
 func (noProgress) Done()                {}
 
+// copyFromPath writes the file that a statement names, and loads it as the shell does.
+func (d *door) copyFromPath(t *testing.T, statement, file string) error {
+	t.Helper()
+	parsed, err := parse.Statement(statement)
+	if err != nil {
+		t.Fatal(err)
+	}
+	stmt := parsed.(*ast.CopyFrom)
+	if err := os.WriteFile(stmt.File.Text, []byte(file), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c, _ := client.New(d.url)
+	_, err = load.Copy(t.Context(), load.Config{Client: c, Base: "shop", Stmt: stmt, Progress: noProgress{}})
+	return err
+}
+
 // Only the last row shows that the day comes first and that zip is a text; the row before it does not fit.
 func TestUploadEqualsCopy(t *testing.T) {
 	t.Parallel()
@@ -61,13 +77,7 @@ func TestUploadEqualsCopy(t *testing.T) {
 		t.Errorf("%+v %+v", last.Error, last.Result)
 	}
 
-	path := filepath.Join(t.TempDir(), "a.csv")
-	stmt, _ := parse.Statement(fmt.Sprintf(statement, path, ""))
-	c, _ := client.New(copied.url)
-	if err := os.WriteFile(path, []byte(file.String()), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := load.Copy(t.Context(), load.Config{Client: c, Base: "shop", Stmt: stmt.(*ast.CopyFrom), Progress: noProgress{}}); err != nil {
+	if err := copied.copyFromPath(t, fmt.Sprintf(statement, filepath.Join(t.TempDir(), "a.csv"), ""), file.String()); err != nil {
 		t.Fatal(err)
 	}
 	if got := uploaded.ask("shop", all, "csv").csv(); got != copied.ask("shop", all, "csv").csv() || !strings.HasSuffix(got, "last,2026-07-19,01234,7") {
@@ -85,6 +95,40 @@ func TestUploadAsksAndCountsOnce(t *testing.T) {
 	d.upload(statement+" WITH (dates = 'DD/MM/YYYY')", file).holds(t, `"stored":1`)
 	d.upload(statement+" WITH (dates = 'DD/MM/YYYY')", file).holds(t, "CONFLICT", "loaded before")
 	d.is("SELECT count(*) FROM opened", "1")
+}
+
+func TestUploadAndShellKnowEachOthersEvents(t *testing.T) {
+	t.Parallel()
+	d, path := openDoor(t), filepath.Join(t.TempDir(), "opens.csv")
+	day := func(n int) string {
+		return fmt.Sprintf("contact,time,seen\nc1,2026-01-0%dT09:30:00Z,2026-02-01T00:00:00Z\n", n)
+	}
+	inShell := func(file, ending string) string {
+		return fmt.Sprint(d.copyFromPath(t, "COPY opened FROM '"+path+"' "+ending, file))
+	}
+	uploaded := func(file, rest string) string {
+		if refusal := d.upload("COPY opened FROM "+rest, file).lastLine(t).Error; refusal != nil {
+			return refusal.Message
+		}
+		return "<nil>"
+	}
+	for i, step := range []struct{ got, want string }{
+		{inShell(day(1), ""), "<nil>"},
+		{uploaded(day(1), "'opens (1).csv'"), "shares events with one that was loaded under another name or from the shell"},
+		{uploaded(day(2), "'opens.csv'"), "<nil>"},
+		{inShell(day(2), ""), "shares events with one of its name that was uploaded"},
+		{uploaded(day(2), "'opens (2).csv'"), "shares events"},
+		{uploaded(day(2), "'opens.csv' (contact = contact, time = seen)"), "<nil>"}, // other events of the same rows
+		{inShell(day(2), "AGAIN"), "<nil>"},
+	} {
+		if !strings.Contains(step.got, step.want) {
+			t.Errorf("step %d: %s, want %s", i, step.got, step.want)
+		}
+	}
+	d.is("SELECT count(*) FROM opened", "4")
+	d.must("shop", "DROP EVENT opened")
+	d.must("shop", "CREATE EVENT opened")
+	d.upload("COPY opened FROM 'anew.csv'", day(2)).holds(t, `"stored":1`)
 }
 
 func TestUploadTouchesNoFileOfTheServer(t *testing.T) {

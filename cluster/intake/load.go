@@ -56,6 +56,22 @@ func (w *Writer) firstLoad(sch *schema.Schema, blank catalog.Load, keys []string
 	return found
 }
 
+// maxTracesListed bounds the memory of whoever compares a file with the answer of LoadTraces.
+const maxTracesListed = 256
+
+// LoadTraces returns the traces of the newest loads whose keys have a prefix. They must not be changed.
+func (w *Writer) LoadTraces(base, prefix string) (traces [][]byte, err error) {
+	sch, err := w.node.Schema(base)
+	if err != nil {
+		return nil, err
+	}
+	loads := w.node.Catalog().TracedLoads(loadKey(sch, prefix))
+	for _, l := range loads[:min(len(loads), maxTracesListed)] {
+		traces = append(traces, l.Trace)
+	}
+	return traces, nil
+}
+
 func loadKey(sch *schema.Schema, key string) string { return fmt.Sprintf("%d/%s", sch.Base, key) }
 
 // AdvanceLoad records which blocks of a load will come next and how many are in. A load that is done has ended as an operation.

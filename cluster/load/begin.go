@@ -59,8 +59,11 @@ func (l *loader) key(star bool, list []ast.Assign, options []ast.Option) string 
 	options = slices.DeleteFunc(slices.Clone(options), isOfOneRun)
 	plain := &ast.CopyFrom{Target: l.Stmt.Target, File: &ast.Literal{Kind: ast.LitText, Text: l.file.place()}, Star: star, Map: list, By: l.Stmt.By, Options: options}
 	h := xxh3.HashString128(print.Stmt(plain)).Bytes()
-	return l.Stmt.Target.Name + "-" + hex.EncodeToString(h[:])
+	return l.keyPrefix() + hex.EncodeToString(h[:])
 }
+
+// keyPrefix begins the keys of all loads into the target.
+func (l *loader) keyPrefix() string { return l.Stmt.Target.Name + "-" }
 
 // isOfOneRun says whether an option leaves a load the same one. dry_run = false is a part of the keys of earlier releases.
 func isOfOneRun(o ast.Option) bool {

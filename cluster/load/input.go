@@ -21,6 +21,7 @@ type input struct {
 
 	uploaded bool            // copy came from a client, and name is no path on this machine
 	limits   tabular.Options // of reading copy
+	traces   Traces          // of the server that copy came to
 }
 
 // isStream says whether the input can be read only once.

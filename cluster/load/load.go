@@ -232,6 +232,9 @@ func (l *loader) start(ctx context.Context) (err error) {
 	if err = l.begin(ctx); err != nil {
 		return err
 	}
+	if err = l.checkOtherLoads(ctx); err != nil {
+		return err
+	}
 	listed := l.session.Rejected
 	if l.tracer != nil {
 		listed = l.startTraced()

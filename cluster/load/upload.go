@@ -23,6 +23,9 @@ type Upload struct {
 	size int64
 }
 
+// Traces returns the traces of the last loads of the base whose keys have a prefix.
+type Traces func(ctx context.Context, prefix string) ([][]byte, error)
+
 // CheckUpload refuses a COPY that a server must not run, because it would write a file there.
 func CheckUpload(stmt *ast.CopyFrom, text string) error {
 	if stmt.RejectsTo == nil {
@@ -43,12 +46,12 @@ func (u *Upload) Close() { _ = u.file.Close() }
 
 // Copy is COPY with the upload as its file, of which the statement gives only the name. The file is read within the limits, which
 // are MaxBytes, MaxRatio, MaxMemory and Account. A dry run goes through all rows.
-func (u *Upload) Copy(ctx context.Context, cfg Config, limits tabular.Options) (protocol.Copied, error) {
+func (u *Upload) Copy(ctx context.Context, cfg Config, limits tabular.Options, traces Traces) (protocol.Copied, error) {
 	if err := CheckUpload(cfg.Stmt, cfg.Text); err != nil {
 		return protocol.Copied{}, err
 	}
 	r := newReport()
-	err := copyInput(ctx, cfg, &input{name: cfg.Stmt.File, copy: u.file, size: u.size, uploaded: true, limits: limits}, r)
+	err := copyInput(ctx, cfg, &input{name: cfg.Stmt.File, copy: u.file, size: u.size, uploaded: true, limits: limits, traces: traces}, r)
 	if r.before > 0 {
 		r.note(counted(r.before, "row") + " of the file had been read by an earlier load")
 	}
