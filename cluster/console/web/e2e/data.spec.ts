@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import type { Page } from '@playwright/test';
 import { program } from '../scripts/muster.js';
-import { quoteName, quoteText, records, textOf } from '../src/api';
+import { quoteName, quoteText, textOf } from '../src/api';
 import { formatNumber, visible } from '../src/ui/format';
 import { clientOf, connectionOf, createBase, expect, expectAccessible, hostile, screenshots, test } from './harness';
 import { choose } from './reading';
@@ -125,20 +125,40 @@ test('markup and control characters stay text', async ({ page }) => {
   await expect(page.locator('main img, main b')).toHaveCount(0);
 });
 
-test('a source is listed with what it has stored and parked, and can be paused', async ({ page, baseURL }) => {
+test('sources show what they have stored, refused and parked, and can be paused', async ({ page, baseURL }) => {
   const base = await createBase('data_sources', 'CREATE ATTRIBUTE age INT');
-  const key = /\bms[a-z]+_[\w-]+/.exec((await base.query('CREATE SOURCE site TRACKING')).message ?? '')?.[0];
+  const create = async (definition: string) => /\bmsk_[\w-]+/.exec((await base.query(`CREATE SOURCE ${definition}`)).message ?? '')?.[0];
+  const post = async (path: string, login: string, body: string) => {
+    const headers = { Authorization: `Basic ${btoa(login)}`, 'Content-Type': 'application/json' };
+    return (await fetch(`${baseURL}${path}`, { method: 'POST', headers, body })).status;
+  };
+  const [ofSite, ofMails] = [
+    await create('site TRACKING'),
+    await create('mails WEBHOOK INTO mail (contact = who, time = sent, event_id = n)'),
+  ];
   const batch = [31, hostile].map((age, i) => ({ type: 'identify', userId: `c${i}`, traits: { age } }));
-  const headers = { Authorization: `Basic ${btoa(`${key}:`)}`, 'Content-Type': 'application/json' };
-  expect((await fetch(`${baseURL}/v1/batch`, { method: 'POST', headers, body: JSON.stringify({ batch }) })).status).toBe(200);
+  const mails = ['1', '2', '2'].map((n) => ({ who: 'c0', sent: '2026-01-10T09:30:00Z', n }));
+  expect(await post('/v1/batch', `${ofSite}:`, JSON.stringify({ batch }))).toBe(200);
+  expect(await post('/v1/sources/mails', `:${ofMails}`, JSON.stringify(mails))).toBe(200);
+  expect(await post('/v1/sources/mails', `:${ofMails}`, 'no JSON')).toBe(400);
+
   await page.goto('/#/data/sources?base=data_sources');
-  const [source] = records(await base.query('SHOW SOURCES'));
-  await expect(page.getByRole('row', { name: 'site' }).getByRole('cell').nth(3)).toHaveText(textOf(source?.received));
-  await page.getByRole('link', { name: '1 parked message of site' }).click();
-  await expect(page.getByRole('table', { name: 'Parked messages' })).toContainText('src=x');
+  const card = (name: string) => page.getByRole('region', { name, exact: true });
+  const figures = (name: string) => card(name).locator('dt + dd');
+  await expect(figures('mails')).toHaveText(['3', '2', '0', '1', 'none']);
+  await expect(card('mails')).toContainText(/1 came twice.*Last error.*no JSON/);
+  await expect(figures('site')).toHaveText(['2', '2', '1', '0', 'none']);
   await expectAccessible(page);
   await screenshots(page, 'sources');
+
+  await button(page, 'Show parked').click();
+  await expect(page.getByRole('table', { name: 'Parked messages' })).toContainText('src=x');
+  await screenshots(page, 'parked');
+  await button(page, 'Close').click();
+  await button(page, 'Give up parked…').click();
+  await button(page, 'Give up').click();
+  await expect(figures('site').nth(2)).toHaveText('0');
+  await card('site').getByRole('button', { name: 'Pause…' }).click();
   await button(page, 'Pause').click();
-  await page.getByRole('dialog').getByRole('button', { name: 'Pause' }).click();
-  await expect(page.getByRole('row', { name: 'site' })).toContainText('paused');
+  await expect(card('site')).toContainText('paused');
 });

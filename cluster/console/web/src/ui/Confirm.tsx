@@ -10,7 +10,7 @@ interface ConfirmProps {
   danger?: boolean;
   onClose: () => void;
   /** Gets the server's message before the dialog closes. */
-  onDone: (message: string) => void;
+  onDone?: (message: string) => void;
   /** What will happen. */
   children: ReactNode;
 }
@@ -20,7 +20,8 @@ export function Confirm({ statement, onDone, children, ...dialog }: ConfirmProps
   const client = useClient();
   const refresh = useRefresh();
   const action = useAction(async () => {
-    onDone((await client.query(statement)).message ?? '');
+    const { message = '' } = await client.query(statement);
+    onDone?.(message);
     dialog.onClose();
     refresh();
   });

@@ -1,144 +1,159 @@
 import { useState } from 'react';
-import { numberOf, quoteName, records, textOf, useAccess, useQuery, useZone, type Row } from '../../api';
-import { AnswerTable, Badge, Button, Card, Empty, Loaded, Notice, Plain, Statement, Table, Value } from '../../ui';
-import { formatCount, formatDuration, formatTime, href, sentence, type TableColumn, type Tone } from '../../ui';
+import { numberOf, quoteName, records, textOf, useAccess, useQuery, useRemote, useZone, type Row } from '../../api';
+import { Badge, Button, Card, Dialog, Empty, Figures, Loaded, Notice, Plain, Statement, Table, Value } from '../../ui';
+import { formatCell, formatCount, formatDuration, formatTime, sentence, visibleLines, type TableColumn, type Tone } from '../../ui';
 import { Confirm } from '../../ui/Confirm';
 import { Warnings } from '../../ui/Warnings';
+import { readAnswer } from '../query/read';
 
 const showSources = 'SHOW SOURCES';
 const tones: Record<string, Tone> = { running: 'good', failing: 'bad', stopped: 'bad' };
 
-const isHalted = (source: Row) => source.state === 'paused' || source.state === 'stopped';
-
-function figure(title: string, column: string): TableColumn<Row> {
-  return { title, numeric: true, cell: (row) => <Value cell={row[column]} type="INT" /> };
-}
-
-/** The sources of the base, renewed every few seconds, and the parked messages of one of them. */
-export function Sources({ chosen }: { chosen?: string }) {
-  const canControl = useAccess().can('define', 'ingest');
-  const zone = useZone();
-  const sources = useQuery(showSources, { everyMs: 3000 });
-  const [switching, setSwitching] = useState<Row>();
-  const control = (row: Row) => (
-    <Button variant="link" onPress={() => setSwitching(row)}>
-      {isHalted(row) ? 'Resume' : 'Pause'}
-    </Button>
-  );
-  const columns: TableColumn<Row>[] = [
-    { title: 'Source', cell: (row) => <SourceName source={row} /> },
-    { title: 'State', cell: ({ state }) => <Badge tone={tones[textOf(state)]}>{textOf(state)}</Badge> },
-    figure('Per second', 'per_second'),
-    figure('Received', 'received'),
-    figure('Stored', 'stored'),
-    figure('Refused', 'refused'),
-    { title: 'Parked', numeric: true, cell: (row) => <ParkedCount source={row} /> },
-    { title: 'Lag', numeric: true, cell: lagOf },
-    {
-      title: `Last message (${zone})`,
-      cell: (row) => (
-        <span className="small">
-          <Value cell={row.last_at} type="TIMESTAMP" />
-        </span>
-      ),
-    },
-    ...(canControl ? [{ title: 'Action', hideTitle: true, cell: control }] : []),
-  ];
+/** The sources of the base, renewed every few seconds. */
+export function Sources() {
   return (
-    <>
-      <Card title="Sources" statement={showSources}>
-        <Loaded remote={sources}>
-          {(answer) => {
-            const rows = records(answer);
-            if (rows.length === 0) return <NoSources />;
-            return (
-              <>
-                <Table label="Sources" rows={rows} rowKey={({ name }) => textOf(name)} columns={columns} />
-                {rows
-                  .filter(({ error }) => error)
-                  .map(({ name, error, error_at }) => (
-                    <Notice key={textOf(name)} tone="warning">
-                      <span>
-                        Last error of <Plain>{textOf(name)}</Plain>
-                        {error_at && ` at ${formatTime(textOf(error_at), zone)}`}: {sentence(textOf(error))}
-                      </span>
-                    </Notice>
-                  ))}
-                <Warnings warnings={answer.warnings} />
-              </>
-            );
-          }}
-        </Loaded>
-      </Card>
-      {chosen && <Parked key={chosen} source={chosen} />}
-      {switching && <PauseOrResume source={switching} onClose={() => setSwitching(undefined)} />}
-    </>
-  );
-}
-
-function lagOf({ lag, lag_seconds }: Row): string {
-  const parts = [lag && formatCount(textOf(lag), 'message'), lag_seconds && formatDuration(`${textOf(lag_seconds)}s`)];
-  return parts.filter(Boolean).join(', ') || '–';
-}
-
-function SourceName({ source: { name, kind, into } }: { source: Row }) {
-  return (
-    <>
-      <strong>
-        <Plain>{textOf(name)}</Plain>
-      </strong>
-      <div className="muted small">
-        <Plain>{textOf(kind).toLowerCase() + (into ? ` into ${textOf(into)}` : '')}</Plain>
-      </div>
-    </>
-  );
-}
-
-function ParkedCount({ source: { name, parked } }: { source: Row }) {
-  const count = <Value cell={parked} type="INT" />;
-  if (!numberOf(parked)) return count;
-  return (
-    <a href={href(['data', 'sources', textOf(name)])} aria-label={`${formatCount(textOf(parked), 'parked message')} of ${textOf(name)}`}>
-      {count}
-    </a>
+    <Loaded remote={useQuery(showSources, { everyMs: 3000 })}>
+      {(answer) => (
+        <>
+          <Warnings warnings={answer.warnings} />
+          {records(answer).map((row) => (
+            <Source key={textOf(row.name)} row={row} />
+          ))}
+          {answer.rows.length === 0 ? <NoSources /> : <p className="muted small">The counts begin anew when the server starts.</p>}
+        </>
+      )}
+    </Loaded>
   );
 }
 
 function NoSources() {
   return (
-    <Empty title="This base has no source yet">
-      <p>A source takes data as it arrives, such as the events of your site. This statement makes one on the page Query:</p>
-      <Statement text="CREATE SOURCE site TRACKING" />
-    </Empty>
-  );
-}
-
-function Parked({ source }: { source: string }) {
-  const statement = `SHOW PARKED OF SOURCE ${quoteName(source)}`;
-  const parked = useQuery(statement);
-  return (
-    <Card title={`Parked messages of ${source}`} aside="they arrived, but did not fit" statement={statement}>
-      <Loaded remote={parked}>
-        {(answer) =>
-          answer.rows.length > 0 ? <AnswerTable label="Parked messages" answer={answer} /> : <Empty title="Nothing is parked" />
-        }
-      </Loaded>
+    <Card statement={showSources}>
+      <Empty title="This base has no source yet">
+        <p>A source takes data as it arrives, such as the events of your site. This statement makes one on the page Query:</p>
+        <Statement text="CREATE SOURCE site TRACKING" />
+      </Empty>
     </Card>
   );
 }
 
-function PauseOrResume({ source, onClose }: { source: Row; onClose: () => void }) {
-  const [verb, name] = [isHalted(source) ? 'Resume' : 'Pause', textOf(source.name)];
-  const statement = `${verb.toUpperCase()} SOURCE ${quoteName(name)}`;
+/** One row of SHOW SOURCES, and what can be done about it. */
+function Source({ row }: { row: Row }) {
+  const mayChange = useAccess().can('define', 'ingest');
+  const [open, setOpen] = useState<keyof typeof dialogs>();
+  const name = textOf(row.name);
+  const isHalted = row.state === 'paused' || row.state === 'stopped';
+  const hasParked = Number(row.parked) > 0;
+  const Opened = open && dialogs[open];
   return (
-    <Confirm
-      title={<Plain>{`${verb} ${name}?`}</Plain>}
-      statement={statement}
-      submitLabel={verb}
-      onClose={onClose}
-      onDone={() => undefined}
-    >
-      <p>{isHalted(source) ? 'It takes data again.' : 'It takes no data until it is resumed.'}</p>
+    <Card title={name} aside={<Badge tone={tones[textOf(row.state)]}>{textOf(row.state)}</Badge>} statement={showSources}>
+      <State row={row} />
+      {(mayChange || hasParked) && (
+        <div className="row">
+          {mayChange && <Button onPress={() => setOpen(isHalted ? 'Resume' : 'Pause')}>{isHalted ? 'Resume…' : 'Pause…'}</Button>}
+          {hasParked && <Button onPress={() => setOpen('Parked')}>Show parked</Button>}
+          {hasParked && mayChange && <Button onPress={() => setOpen('GiveUp')}>Give up parked…</Button>}
+        </div>
+      )}
+      {Opened && <Opened name={name} onClose={() => setOpen(undefined)} />}
+    </Card>
+  );
+}
+
+function purposeOf({ kind, topic, into }: Row): string {
+  const origins: Record<string, string> = { tracking: 'Takes what tracking SDKs send', webhook: 'Takes what a provider posts' };
+  return `${origins[textOf(kind)] ?? `Reads the topic ${textOf(topic)}`}${into ? ` into ${textOf(into)}` : ''}.`;
+}
+
+function lagOf({ lag, lag_seconds }: Row): { value: string; remark?: string } {
+  if (lag_seconds === null) return { value: '–' };
+  const value = Number(lag_seconds) === 0 && !numberOf(lag) ? 'none' : formatDuration(`${textOf(lag_seconds)}s`);
+  return { value, remark: numberOf(lag) ? formatCount(textOf(lag), 'message') : undefined };
+}
+
+function State({ row }: { row: Row }) {
+  const zone = useZone();
+  const count = (column: string) => formatCell(row[column], 'INT', zone);
+  const at = (column: string) => `${formatTime(textOf(row[column]), zone)} (${zone})`;
+  const figures = [
+    { label: 'Received', value: count('received'), remark: `${count('per_second')} a second` },
+    { label: 'Stored', value: count('stored'), remark: numberOf(row.duplicates) ? `${count('duplicates')} came twice` : undefined },
+    { label: 'Parked', value: count('parked'), remark: numberOf(row.lost) ? `${count('lost')} more were lost` : undefined },
+    { label: 'Refused requests', value: count('refused') },
+    { label: 'Lag', ...lagOf(row) },
+  ];
+  return (
+    <>
+      <p className="wrap">
+        <Plain>{purposeOf(row)}</Plain> {row.last_at && <span className="muted">The last message came at {at('last_at')}.</span>}
+      </p>
+      <Figures figures={figures} />
+      {row.error && (
+        <Notice tone={row.state === 'running' ? 'neutral' : 'warning'}>
+          Last error{row.error_at && ` at ${at('error_at')}`}: {sentence(textOf(row.error))}
+        </Notice>
+      )}
+    </>
+  );
+}
+
+interface DialogProps {
+  name: string;
+  onClose: () => void;
+}
+
+function Parked({ name, onClose }: DialogProps) {
+  const zone = useZone();
+  const statement = `SHOW PARKED OF SOURCE ${quoteName(name)}`;
+  const parked = useRemote(statement, async (client, signal) =>
+    readAnswer(statement, await client.stream(statement, 'json', { signal }), () => undefined),
+  );
+  const why = ({ reason, message }: Row) => (
+    <>
+      <div className="wrap">{sentence(textOf(reason))}</div>
+      <code className="wrap muted">{visibleLines(textOf(message))}</code>
+    </>
+  );
+  const columns: TableColumn<Row>[] = [
+    { title: `Time (${zone})`, cell: ({ at }) => <Value cell={at} type="TIMESTAMP" /> },
+    { title: 'Contact', cell: ({ contact }) => <Value cell={contact} type="TEXT" /> },
+    { title: 'Why, and the message', cell: why },
+  ];
+  return (
+    <Dialog wide title={<Plain>{name}</Plain>} onClose={onClose}>
+      <Card title="Parked messages" aside="they arrived, but did not fit" statement={statement}>
+        <Loaded remote={parked}>
+          {(answer) =>
+            answer.rows.length > 0 ? (
+              <Table label="Parked messages" columns={columns} rows={records(answer)} />
+            ) : (
+              <Empty title="Nothing is parked" />
+            )
+          }
+        </Loaded>
+        {parked.data?.isCut && <Notice>More are parked than a page can show. The page Query downloads all with this statement.</Notice>}
+      </Card>
+      <div className="row end">
+        <Button onPress={onClose}>Close</Button>
+      </div>
+    </Dialog>
+  );
+}
+
+function Change({ name, onClose, verb, words, effect }: DialogProps & { verb: string; words: string; effect: string }) {
+  const statement = `${verb} SOURCE ${quoteName(name)}`;
+  return (
+    <Confirm title={<Plain>{name}</Plain>} statement={statement} submitLabel={words} danger={verb.startsWith('DROP')} onClose={onClose}>
+      <p>{effect}</p>
     </Confirm>
   );
 }
+
+const dialogs = {
+  Parked,
+  Pause: (props: DialogProps) => <Change {...props} verb="PAUSE" words="Pause" effect="It takes no data until it is resumed." />,
+  Resume: (props: DialogProps) => <Change {...props} verb="RESUME" words="Resume" effect="It takes data again." />,
+  GiveUp: (props: DialogProps) => (
+    <Change {...props} verb="DROP PARKED OF" words="Give up" effect="Its parked messages are deleted for good." />
+  ),
+};

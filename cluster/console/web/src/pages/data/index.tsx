@@ -23,7 +23,7 @@ function Sections({ schema }: { schema: Schema }) {
     { id: 'attributes', label: 'Attributes', content: <Attributes schema={schema} chosen={path[0]} /> },
     { id: 'events', label: 'Events', content: <Events schema={schema} chosen={path[0]} property={path[1]} /> },
     ...(access.can('ingest') ? [{ id: 'load', label: 'Load a file', content: <LoadFile schema={schema} isFirst={beganEmpty} /> }] : []),
-    ...(access.can('read') ? [{ id: 'sources', label: 'Sources', content: <Sources chosen={path[0]} /> }] : []),
+    ...(access.can('read') ? [{ id: 'sources', label: 'Sources', content: <Sources /> }] : []),
   ];
   const tab = tabs.find(({ id }) => id === (section ?? (beganEmpty ? 'load' : ''))) ?? tabs[0];
   return (
