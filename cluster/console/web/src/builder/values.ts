@@ -15,16 +15,19 @@ interface Narrowing {
   where?: string;
   /** Only values that have this text in them, in either case. */
   search?: string;
+  /** Values in lower case that the search finds too. */
+  also?: string[];
 }
 
 export const valuesAtMost = 100;
 
 /** Lists the most frequent values. */
-export function valuesStatement(field: KnownField, { part, where, search }: Narrowing = {}): string {
+export function valuesStatement(field: KnownField, { part, where, search, also = [] }: Narrowing = {}): string {
   const own = field.path.length > 1 && field.path[0] === field.table ? field.path.slice(1) : field.path; // without the name of an earlier step
   const name = own.map(quoteName).join('.');
   const value = field.kind === 'set' ? `unnest(${name})` : part ? `${part}(${name})` : name;
-  const found = search ? `lower(${value}) CONTAINS ${quoteText(search.toLowerCase())}` : undefined;
+  const listed = also.length > 0 ? ` OR lower(${value}) IN (${also.map(quoteText).join(', ')})` : '';
+  const found = search ? `lower(${value}) CONTAINS ${quoteText(search.toLowerCase())}${listed}` : undefined;
   const [before, after] = field.kind === 'set' ? [where, found] : [where ?? found, undefined];
   const clauses = `${before ? ` WHERE ${before}` : ''} GROUP BY 1${after ? ` HAVING ${after}` : ''}`;
   return `SELECT ${value}, count(*) FROM ${quoteName(field.table)}${clauses} ORDER BY 2 DESC, 1 LIMIT ${valuesAtMost}`;

@@ -5,6 +5,8 @@ import { Button, visible } from '../../ui';
 export interface Offer {
   id: string;
   label: string;
+  /** What the label stands for, if it is a code. The first name is shown, and a search finds each. */
+  names?: string[];
   /** Stands at the right: a type, or how often a value occurs. */
   note?: string;
   /** It is only what stands in the field of the search. */
@@ -84,8 +86,9 @@ const listedAtMost = 200;
 
 /** A list with a search. The arrow keys and Enter work in the field of the search. */
 export function Offers({ offers, selected, onPick, onDone, search, onSearch, searchLabel = 'Search', remark }: OffersProps) {
-  const found = offers.filter((offer) => offer.label.toLowerCase().includes(search.toLowerCase()));
-  const isExact = ({ label, typed }: Offer) => Number(!typed && label.toLowerCase() === search.toLowerCase());
+  const wordsOf = ({ label, names = [] }: Offer) => [label, ...names].map((word) => word.toLowerCase());
+  const found = offers.filter((offer) => wordsOf(offer).some((word) => word.includes(search.toLowerCase())));
+  const isExact = (offer: Offer) => Number(!offer.typed && wordsOf(offer).includes(search.toLowerCase()));
   if (search) found.sort((a, b) => isExact(b) - isExact(a)); // Enter takes the first
   // The library makes ids of elements from keys, and users' texts are not fit for that.
   const items = found
@@ -110,7 +113,7 @@ export function Offers({ offers, selected, onPick, onDone, search, onSearch, sea
         selectedKeys={selectedKeys}
         onSelectionChange={pick}
       >
-        {items.map(({ key, label, note }) => (
+        {items.map(({ key, label, names, note }) => (
           <Aria.ListBoxItem
             key={key}
             id={key}
@@ -119,6 +122,7 @@ export function Offers({ offers, selected, onPick, onDone, search, onSearch, sea
             aria-label={visible(label) || '(empty)'}
           >
             <Aria.Text slot="label">{visible(label) || '(empty)'}</Aria.Text>
+            {names?.[0] && <span className="muted">{names[0]}</span>}
             {note && (
               <Aria.Text slot="description" elementType="small">
                 {note}

@@ -1,6 +1,7 @@
-import { useState } from 'react';
+import { useMemo, useState } from 'react';
 import { useQuery } from '../../api';
 import { formatNumber, sentence } from '../../ui';
+import { codesNamed, namerOf } from '../codes';
 import * as blank from '../model/blank';
 import type * as draft from '../model/draft';
 import type { KnownField } from '../model/vocabulary';
@@ -30,13 +31,27 @@ function Values({ value, onChange, source, part, onDone }: Props & { onDone: () 
   const readable = source?.kind === 'key' ? undefined : source; // of a KEY only the hash is stored
   const frequent = useQuery(readable ? valuesStatement(readable, { part }) : null);
   const partial = frequent.data?.rows.length === valuesAtMost;
-  const searched = useQuery(
-    readable && partial && search && source?.kind !== 'number' ? valuesStatement(readable, { part, search }) : null,
+  const field = source?.path.at(-1) ?? '';
+  const namer = useMemo(
+    () =>
+      frequent.data &&
+      namerOf(
+        field,
+        frequentValues(frequent.data).map((v) => v.value),
+      ),
+    [field, frequent.data],
   );
+  const searches = readable && partial && search && source?.kind !== 'number';
+  const searched = useQuery(searches ? valuesStatement(readable, { part, search, also: namer && codesNamed(namer, search) }) : null);
   const answer = searched.data ?? frequent.data;
   const selected = value.map(labelOf);
 
-  const found: Offer[] = (answer ? frequentValues(answer) : []).map((v) => ({ id: v.value, label: v.value, note: formatNumber(v.count) }));
+  const found: Offer[] = (answer ? frequentValues(answer) : []).map((v) => ({
+    id: v.value,
+    label: v.value,
+    names: namer?.(v.value),
+    note: formatNumber(v.count),
+  }));
   const others = [...new Set([...selected, ...(search ? [search] : [])])].filter((id) => !found.some((offer) => offer.id === id));
   const lookedEverywhere = frequent.data && !partial;
   const note = lookedEverywhere ? 'not found, use as typed' : 'use as typed';
