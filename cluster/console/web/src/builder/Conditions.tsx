@@ -17,6 +17,9 @@ interface Props {
 
 const ofContacts: Scope = {};
 
+/** So long the browser may need to draw the count. A server on the same machine would take its processors meanwhile. */
+const drawingMs = 40;
+
 /** The rows that count, each with the condition up to it. */
 function prefixes(group: draft.Group): { row: draft.Row; where: string }[] {
   return group.rows.flatMap((row, i) => {
@@ -33,7 +36,7 @@ export function Conditions({ condition, counted }: Props) {
   const steps = useMemo(() => prefixes(group), [group]);
   const beforeLast = steps.slice(0, -1).map(({ where }) => where);
   const counts = useLater(counted, beforeLast, (client, _, signal) => countEach(client, beforeLast, signal), {
-    afterMs: 0,
+    afterMs: drawingMs,
     everyMs: counted.everyMs,
   });
 

@@ -7,12 +7,12 @@ import type { Condition } from '../useCondition';
 /** The count, and all that makes it less than the count of what is on the screen. */
 export function Count({ condition, counted, children }: { condition: Condition; counted: Counted; children?: ReactNode }) {
   const refresh = useRefresh();
-  const { count, total, current, blocked, where } = counted;
+  const { count, total, current, blocked } = counted;
   const error = condition.behind ? condition.error : (count.error ?? condition.error);
   const missing = condition.unfinished.size;
   const shown = blocked ? undefined : count.data;
   return (
-    <Card title="Count" statement={where && `COUNT ${where}`}>
+    <Card title="Count" statement={`COUNT ${condition.text}`.trim()}>
       <div className="loaded" aria-busy={!current && !blocked}>
         <output className={missing > 0 ? 'big-number muted' : 'big-number'} aria-label="Contacts in this segment">
           {shown === undefined ? '–' : shown === null ? 'Few' : formatNumber(shown)}

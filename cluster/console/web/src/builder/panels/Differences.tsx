@@ -1,4 +1,4 @@
-import { useRef, useState } from 'react';
+import { memo, useRef, useState } from 'react';
 import { useAccess, useSchema, type Schema } from '../../api';
 import { Button, Card, Plain, formatShare } from '../../ui';
 import { Bars } from '../../ui/charts';
@@ -7,6 +7,7 @@ import { baselines, differences, type Baseline, type Difference } from '../diffe
 import { narrowed, testOfValue } from '../model/operators';
 import { attributesOf, pathText } from '../model/vocabulary';
 import type { Condition } from '../useCondition';
+import { useSteady } from '../useSteady';
 import { LoadedLater } from './Later';
 
 const shownAtFirst = 3;
@@ -28,8 +29,9 @@ export function Differences({ condition, counted }: { condition: Condition; coun
     const tested = ({ field }: Difference) => tree.includes(JSON.stringify({ name: pathText(field.path) }));
     return [...list.filter((d) => !tested(d)), ...list.filter(tested)];
   });
-  const add = ({ field }: Difference, value: string) =>
-    condition.edit(narrowed(condition.draft, testOfValue(pathText(field.path), field.kind, value)));
+  const add = useSteady(({ field }: Difference, value: string) =>
+    condition.edit(narrowed(condition.draft, testOfValue(pathText(field.path), field.kind, value))),
+  );
   const shown = found.data?.slice(0, all ? undefined : shownAtFirst) ?? [];
   return (
     <Card title="How they differ" className="differences" statement={shown.map(({ statement }) => statement).join(';\n')}>
@@ -37,22 +39,7 @@ export function Differences({ condition, counted }: { condition: Condition; coun
         {(list) => (
           <>
             {shown.map((difference) => (
-              <div key={pathText(difference.field.path)}>
-                <h3 className="small">
-                  <Plain>{pathText(difference.field.path)}</Plain>
-                </h3>
-                <Bars
-                  label={pathText(difference.field.path)}
-                  bars={difference.shares.map(({ value, ofMembers, ofAll }) => ({
-                    label: value || '(empty)',
-                    value: ofMembers,
-                    text: formatShare(ofMembers),
-                    mark: ofAll,
-                    markText: `${formatShare(ofAll)} of everybody`,
-                    onPress: () => add(difference, value),
-                  }))}
-                />
-              </div>
+              <Shares key={pathText(difference.field.path)} difference={difference} onPick={add} />
             ))}
             <p className="muted small">
               {list.length === 0
@@ -70,3 +57,23 @@ export function Differences({ condition, counted }: { condition: Condition; coun
     </Card>
   );
 }
+
+const Shares = memo(function Shares({ difference, onPick }: { difference: Difference; onPick: (of: Difference, value: string) => void }) {
+  const name = pathText(difference.field.path);
+  const bars = difference.shares.map(({ value, ofMembers, ofAll }) => ({
+    label: value || '(empty)',
+    value: ofMembers,
+    text: formatShare(ofMembers),
+    mark: ofAll,
+    markText: `${formatShare(ofAll)} of everybody`,
+    onPress: () => onPick(difference, value),
+  }));
+  return (
+    <div>
+      <h3 className="small">
+        <Plain>{name}</Plain>
+      </h3>
+      <Bars label={name} bars={bars} />
+    </div>
+  );
+});

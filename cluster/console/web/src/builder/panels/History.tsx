@@ -1,7 +1,8 @@
+import { memo } from 'react';
 import { Card } from '../../ui';
 import { Trend } from '../../ui/charts';
 import { useLater, type Counted } from '../counting';
-import { clockOf, historyStatement, recordedSizes, sizesAsOf, weeksOfTrend } from '../history';
+import { clockOf, historyStatement, recordedSizes, sizesAsOf, weeksOfTrend, type Sizes } from '../history';
 import { LoadedLater } from './Later';
 
 /** The trend. `live` names the live segment whose condition is on the screen, and whose true history is then shown. */
@@ -15,14 +16,16 @@ export function History({ counted, live }: { counted: Counted; live?: string }) 
   });
   return (
     <Card title="Trend" statement={sizes.data?.statement}>
-      <LoadedLater remote={sizes}>
-        {({ when, members, remark }) => (
-          <div>
-            <Trend label="Members over time" bare height={72} x={when} series={[{ name: 'members', values: members }]} />
-            <p className="muted small">{remark}</p>
-          </div>
-        )}
-      </LoadedLater>
+      <LoadedLater remote={sizes}>{(data) => <Course {...data} />}</LoadedLater>
     </Card>
   );
 }
+
+const Course = memo(function Course({ when, members, remark }: Sizes & { remark: string }) {
+  return (
+    <div>
+      <Trend label="Members over time" bare height={72} x={when} series={[{ name: 'members', values: members }]} />
+      <p className="muted small">{remark}</p>
+    </div>
+  );
+});

@@ -1,9 +1,10 @@
-import { memo, useCallback, useContext, useLayoutEffect, useRef, type ReactNode } from 'react';
+import { memo, useContext, useRef, type ReactNode } from 'react';
 import type { Schema } from '../../api';
 import { MenuButton, type MenuEntry } from '../../ui';
 import * as blank from '../model/blank';
 import type * as draft from '../model/draft';
 import type { Scope } from '../model/vocabulary';
+import { useSteady } from '../useSteady';
 import { Add, Choice, Remove, type Choices } from './chips';
 import { UnfinishedContext, useForm, type Editing } from './context';
 import { Row } from './Row';
@@ -46,76 +47,96 @@ interface RowsProps extends Props {
   aside?: (row: draft.Row) => ReactNode;
 }
 
-/** The rows of a group, and the links that add one. */
+/** Changes the rows of a group. */
+type ChangeRows = (change: (rows: draft.Row[]) => draft.Row[]) => void;
+
+/** The rows of a group, and the links that add one. Only the row that was edited is drawn anew. */
 export function Rows({ scope, value: group, onChange, lead, aside }: RowsProps) {
-  const { schema } = useForm();
   const unfinished = useContext(UnfinishedContext);
   const adders = useRef<HTMLDivElement>(null);
-  const setRows = (rows: draft.Row[]) => onChange({ ...group, rows });
-  const remove = (i: number) => {
+  const changeRows: ChangeRows = useSteady((change) => onChange({ ...group, rows: change(group.rows) }));
+  const remove = useSteady((index: number) => {
     adders.current?.querySelector('button')?.focus(); // the focus would else fall back to the top of the page
-    setRows(group.rows.toSpliced(i, 1));
-  };
-  const { common, rare } = kindsOfRows(schema, scope, group);
-  const add = (make: () => draft.Row) => () => setRows([...group.rows, make()]);
+    changeRows((rows) => rows.toSpliced(index, 1));
+  });
   return (
     <>
-      {group.rows.map((row, i) => {
-        const editing = { scope, value: row, onChange: (changed: draft.Row) => setRows(group.rows.with(i, changed)) };
-        const move = (to: number) => setRows(group.rows.toSpliced(i, 1).toSpliced(to, 0, row));
-        const menu: MenuEntry[] = [
-          ...formsOf(schema, editing),
-          { label: 'Move up', isDisabled: i === 0, onAction: () => move(i - 1) },
-          { label: 'Move down', isDisabled: i === group.rows.length - 1, onAction: () => move(i + 1) },
-        ];
-        return (
-          <div key={row.id} className="condition" role="group" aria-label={`Condition ${i + 1}`}>
-            <span className="joint">{i === 0 ? lead : group.not && group.join === 'or' ? 'nor' : group.join}</span>
-            <div className="sentence">
-              <SteadyRow {...editing} />
-            </div>
-            {unfinished.has(row.id) ? <span className="badge warning">unfinished</span> : aside?.(row)}
-            <span className="row-actions">
-              <MenuButton variant="quiet" label={<span className="unseen">More for this condition</span>} items={menu} />
-              <Remove label="Remove this condition" onPress={() => remove(i)} />
-            </span>
-          </div>
-        );
-      })}
+      {group.rows.map((row, index) => (
+        <div key={row.id} className="condition" role="group" aria-label={`Condition ${index + 1}`}>
+          <span className="joint">{index === 0 ? lead : group.not && group.join === 'or' ? 'nor' : group.join}</span>
+          <Sentence {...{ scope, row, index, changeRows }} />
+          {unfinished.has(row.id) ? <span className="badge warning">unfinished</span> : aside?.(row)}
+          <Actions {...{ scope, row, index, changeRows, remove }} isLast={index === group.rows.length - 1} />
+        </div>
+      ))}
       <div className="adders" ref={adders}>
-        {common.map(([label, make]) => (
-          <Add key={label} onPress={add(make)}>
-            {label}
-          </Add>
-        ))}
-        {rare.length > 0 && (
-          <MenuButton
-            variant="link"
-            label="more"
-            items={rare.map(([label, make, description]) => ({ label, description, onAction: add(make) }))}
-          />
-        )}
+        <Adders scope={scope} join={group.join} changeRows={changeRows} />
       </div>
     </>
   );
 }
 
-const RememberedRow = memo(Row);
-
-/** A row that is drawn anew only when it has changed. Drawing the controls of all rows would delay the count after each edit. */
-function SteadyRow({ scope, value, onChange }: Editing<draft.Row> & { scope: Scope }) {
-  const newest = useRef(onChange);
-  useLayoutEffect(() => {
-    newest.current = onChange;
-  });
-  const change = useCallback((row: draft.Row) => newest.current(row), []);
-  return <RememberedRow scope={scope} value={value} onChange={change} />;
+interface PlacedRow {
+  scope: Scope;
+  row: draft.Row;
+  index: number;
+  changeRows: ChangeRows;
 }
+
+function editingOf({ scope, row, index, changeRows }: PlacedRow): Editing<draft.Row> & { scope: Scope } {
+  return { scope, value: row, onChange: (changed) => changeRows((rows) => rows.with(index, changed)) };
+}
+
+const Sentence = memo(function Sentence(placed: PlacedRow) {
+  return (
+    <div className="sentence">
+      <Row {...editingOf(placed)} />
+    </div>
+  );
+});
+
+const Actions = memo(function Actions({ isLast, remove, ...placed }: PlacedRow & { isLast: boolean; remove: (index: number) => void }) {
+  const { schema } = useForm();
+  const { row, index, changeRows } = placed;
+  const move = (to: number) => changeRows((rows) => rows.toSpliced(index, 1).toSpliced(to, 0, row));
+  const menu: MenuEntry[] = [
+    ...formsOf(schema, editingOf(placed)),
+    { label: 'Move up', isDisabled: index === 0, onAction: () => move(index - 1) },
+    { label: 'Move down', isDisabled: isLast, onAction: () => move(index + 1) },
+  ];
+  return (
+    <span className="row-actions">
+      <MenuButton variant="quiet" label={<span className="unseen">More for this condition</span>} items={menu} />
+      <Remove label="Remove this condition" onPress={() => remove(index)} />
+    </span>
+  );
+});
+
+const Adders = memo(function Adders({ scope, join, changeRows }: { scope: Scope; join: draft.Group['join']; changeRows: ChangeRows }) {
+  const { common, rare } = kindsOfRows(useForm().schema, scope, join);
+  const add = (make: () => draft.Row) => () => changeRows((rows) => [...rows, make()]);
+  return (
+    <>
+      {common.map(([label, make]) => (
+        <Add key={label} onPress={add(make)}>
+          {label}
+        </Add>
+      ))}
+      {rare.length > 0 && (
+        <MenuButton
+          variant="link"
+          label="more"
+          items={rare.map(([label, make, description]) => ({ label, description, onAction: add(make) }))}
+        />
+      )}
+    </>
+  );
+});
 
 type Kind = [label: string, make: () => draft.Row, description?: string];
 
-function kindsOfRows(schema: Schema, scope: Scope, group: draft.Group): { common: Kind[]; rare: Kind[] } {
-  const nested: Kind = ['group', () => blank.group(group.join === 'and' ? 'or' : 'and')];
+function kindsOfRows(schema: Schema, scope: Scope, join: draft.Group['join']): { common: Kind[]; rare: Kind[] } {
+  const nested: Kind = ['group', () => blank.group(join === 'and' ? 'or' : 'and')];
   if (scope.events) return { common: [['property', blank.test], nested], rare: [] };
   const common: Kind[] = [
     ['attribute', blank.test],
