@@ -1,10 +1,24 @@
 import { useState } from 'react';
 import { quoteName, records, textOf, useQuery, useZone, type Row } from '../../api';
-import { Badge, Button, Card, Empty, Loaded, Plain, Table, Value, visibleLines, type TableColumn } from '../../ui';
+import { Badge, Button, Card, Empty, Loaded, Plain, Table, Value, formatCount, visibleLines, type TableColumn } from '../../ui';
 import { Warnings } from '../../ui/Warnings';
 
 const firstEntries = 100;
 const maxEntries = 10_000;
+
+function What({ row }: { row: Row }) {
+  const amounts = [
+    Number(row.requests) > 1 && formatCount(textOf(row.requests), 'request'),
+    Number(row.rows) > 0 && `${formatCount(textOf(row.rows), 'row')} read`,
+    Number(row.written) > 0 && `${formatCount(textOf(row.written), 'row')} written`,
+  ];
+  return (
+    <>
+      <code className="wrap">{visibleLines(textOf(row.statement) || textOf(row.action))}</code>
+      <div className="muted small">{amounts.filter(Boolean).join(' · ')}</div>
+    </>
+  );
+}
 
 export function Audit() {
   const zone = useZone();
@@ -30,14 +44,11 @@ export function Audit() {
   const columns: TableColumn<Row>[] = [
     { title: `Time (${zone})`, cell: (row) => <Value cell={row.time} type="TIMESTAMP" /> },
     { title: 'Who and where', cell: caller },
-    { title: 'What', cell: (row) => <code className="wrap">{visibleLines(textOf(row.statement) || textOf(row.action))}</code> },
+    { title: 'What', cell: (row) => <What row={row} /> },
     {
       title: 'Outcome',
       cell: ({ outcome }) => <Badge tone={outcome === 'ok' || outcome === 'started' ? 'neutral' : 'bad'}>{textOf(outcome)}</Badge>,
     },
-    { title: 'Requests', numeric: true, cell: (row) => <Value cell={row.requests} type="INT" /> },
-    { title: 'Rows', numeric: true, cell: (row) => <Value cell={row.rows} type="INT" /> },
-    { title: 'Written', numeric: true, cell: (row) => <Value cell={row.written} type="INT" /> },
   ];
   const aside = (
     <>

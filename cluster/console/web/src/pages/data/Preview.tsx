@@ -122,7 +122,7 @@ function Question({ text, options, onAnswer }: { text: string; options: Option[]
 export function Notes({ notes }: { notes: string[] }) {
   return notes.map((note, i) => (
     <p key={i} className="muted wrap">
-      {sentence(note)}
+      {sentence(note.replace(/^new: /, 'New: '))}
     </p>
   ));
 }

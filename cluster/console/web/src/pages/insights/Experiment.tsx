@@ -87,7 +87,7 @@ export function Experiment(props: InsightProps) {
       label: `Sum of ${name}`,
       value: `coalesce(sum(${goal.quoted}.${quoteName(name)}${window}), 0)`,
     }));
-  const [measure, measureField] = useChoice('measure', 'Compare', [{ id: 'rate', label: 'Who reached it', value: reached }, ...sums]);
+  const [measure, measureField] = useChoice('measure', 'Compare', [{ id: 'rate', label: 'Rate', value: reached }, ...sums]);
   const [segment, segmentField] = useAmong(props.segments);
   const noPair = <Empty title="There are no two groups to compare">Choose something else in which the groups differ.</Empty>;
   return (
