@@ -101,7 +101,7 @@ export const shownCount = (page: Page): Locator => page.getByRole('status', { na
 export const editor = (page: Page): Locator => page.getByRole('textbox', { name: 'Condition as text' });
 
 export function builderLink(base: string, path = 'new', condition?: string): string {
-  return `/#/segments/${encodeURIComponent(path)}?${new URLSearchParams(condition ? { base, condition } : { base }).toString()}`;
+  return `/#/segments/${path}?${new URLSearchParams(condition ? { base, condition } : { base }).toString()}`;
 }
 
 export async function serverCount(client: Client, condition: string): Promise<string> {

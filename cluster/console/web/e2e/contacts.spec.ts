@@ -18,7 +18,7 @@ test.beforeAll(async () => {
     `TRACK visit FOR ${quoteText(id)} AT '2020-01-10 09:30' (page = ${quoteText(hostileName)})`,
     `CREATE SEGMENT ${quoteName(hostileName)} AS DID visit WITHIN 100y AND big > 0`,
     'CREATE SEGMENT cheap AS price < 5',
-    "CREATE SEGMENT reachable AS email CONTAINS '@'",
+    "CREATE SEGMENT new AS email CONTAINS '@'",
     'CREATE WATERFALL sizes AS large: big > 0, rest',
   );
 });
@@ -31,22 +31,27 @@ test('a contact is found, and shows attributes, events, segments and reasons', a
   await expectAccessible(page);
   await page.getByRole('link', { name: idShown }).click();
 
+  await expect(page.getByRole('heading', { level: 1 })).toHaveText('Ann.Lee@example.com');
   const values = page.getByRole('region', { name: 'Attributes' }).getByRole('definition');
   for (const value of ['Ann.Lee@example.com', '9,007,199,254,740,993', '10.50', hostileShown]) {
     await expect(values.getByText(value, { exact: true })).toBeVisible();
   }
   expect(await cellsOf(page, 'Timeline')).toEqual([['2020-01-10 09:30:00', 'visit', expect.stringContaining('<img src=x')]]);
-  expect((await cellsOf(page, 'Segments')).map(([name]) => name)).toEqual([hostileNameShown, 'reachable', 'sizes.large']);
+  expect((await cellsOf(page, 'Segments')).map(([name]) => name)).toEqual([hostileNameShown, 'new', 'sizes.large']);
   await expectAccessible(page);
 
   const dialog = page.getByRole('dialog');
   await page.getByRole('button', { name: `Why? ${hostileNameShown}` }).click();
   await expect(dialog).toContainText('This contact is in, and leaves at 2120-01-10 09:30:00 (Asia/Tokyo) if nothing new happens.');
-  expect(await cellsOf(dialog, 'Reasons')).toContainEqual(['big > 0', 'yes', '9007199254740993', '']);
+  expect(await cellsOf(dialog, 'Reasons')).toContainEqual(['big is more than 0', 'yes', '9007199254740993', '']);
   await dialog.getByRole('button', { name: 'Close' }).click();
 
   await choose(page, 'Another segment', 'sizes.rest');
   await expect(dialog).toContainText('This contact is not in.');
+  await dialog.getByRole('button', { name: 'Close' }).click();
+
+  await page.getByRole('link', { name: 'new', exact: true }).click();
+  await expect(page.getByText('saved · plain')).toBeVisible();
 });
 
 test('erasing asks first', async ({ page }) => {
@@ -76,6 +81,7 @@ test('a user without personal finds contacts, sees no address and cannot erase',
   await expect(page.getByRole('button', { name: 'id Look in' })).toBeVisible();
   await page.getByRole('link', { name: 'bob' }).click();
   await expect(page.getByText('Personal attributes are hidden from your roles.')).toBeVisible();
+  await expect(page.getByRole('heading', { level: 1 })).toHaveText('bob');
   await expect(page.getByRole('main')).not.toContainText('example.com');
   expect((await cellsOf(page, 'Segments')).map(([name]) => name)).toEqual(['sizes.rest']);
   await expect(page.getByRole('button', { name: 'Erase…' })).toHaveCount(0);

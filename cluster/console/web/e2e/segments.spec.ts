@@ -43,8 +43,10 @@ test('a segment is built, compared and saved by clicks, with the numbers of the 
   await expectAccessible(page);
   await screenshots(page, 'builder');
 
+  await expect(page.getByRole('table', { name: 'Members', exact: true }).getByRole('link').first()).toHaveText(/^\S+ \S/); // a name, not an id
   await button(page, 'why?').first().click();
   await expect(page.getByRole('dialog')).toContainText('This contact is in');
+  await expect(page.getByRole('dialog')).toContainText('They did visit at least 2 times in the last 9 years');
   await inDialog(page, 'Close').click();
 
   await button(page, 'Compare').click();
@@ -69,12 +71,16 @@ test('a segment is built, compared and saved by clicks, with the numbers of the 
   await demo().query('DROP SEGMENT "Just looking"');
 });
 
-test('the list of values says what it does not find, and stays in its place while values are ticked', async ({ page }) => {
+test('the list of values finds a country by its name, says what it does not find, and stays in its place while values are ticked', async ({
+  page,
+}) => {
   await page.goto(builderLink('demo', 'new', "country = 'DE'"));
   await button(page, 'Values: DE').click();
   const search = page.getByRole('dialog').getByRole('combobox');
-  await search.fill('Germany');
-  await expect(page.getByRole('option', { name: 'Germany' })).toContainText('not found');
+  await search.fill('Atlantis');
+  await expect(page.getByRole('dialog').getByRole('option')).toHaveText([/^Atlantisnot found/]);
+  await search.fill('poland');
+  await expect(page.getByRole('dialog').getByRole('option')).toHaveText([/^PLPoland/, /^poland/]);
   await search.clear();
   const france = page.getByRole('option', { name: 'FR', exact: true });
   await france.hover();
@@ -177,7 +183,7 @@ test('a contact is followed into a live segment, whose change says first what it
     "UPSERT CONTACT 'nobody'",
   );
   await client.query('CREATE LIVE SEGMENT vip AS ltv > 500');
-  await page.goto(builderLink(client.base, 'vip'));
+  await page.goto(builderLink(client.base, 'saved/vip'));
   const feed = page.getByRole('region', { name: 'As it happens' });
   await expect(feed).toContainText('watching');
   await client.query("UPSERT CONTACT 'anna' SET ltv = 900");

@@ -1,4 +1,5 @@
 export * from './Button';
+export * from './contacts';
 export * from './Dialog';
 export * from './download';
 export * from './fields';

@@ -1,6 +1,6 @@
 import { useMemo, useSyncExternalStore } from 'react';
 
-/** A place in the console: #/segments/vip?base=shop. It is in the URL's fragment, which never reaches a server or its logs. */
+/** A place in the console: #/contacts/c1?base=shop. It is in the URL's fragment, which never reaches a server or its logs. */
 export interface Route {
   page: string;
   /** The parts of the path behind the page. */
@@ -37,6 +37,11 @@ export function href(path: string[], params: Record<string, string> = {}): strin
   const base = parseRoute(location.hash).params.get('base');
   const search = new URLSearchParams(base ? { base, ...params } : params).toString();
   return `#/${path.map(encodeURIComponent).join('/')}${search && '?'}${search}`;
+}
+
+/** Returns the link to a saved segment. Its name has a part of the path to itself, so it may be any, also "new". */
+export function segmentLink(name: string): string {
+  return href(['segments', 'saved', name]);
 }
 
 /** Goes to a link. With replace, the browser's Back skips the current place. */

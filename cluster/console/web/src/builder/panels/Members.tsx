@@ -1,6 +1,6 @@
-import { useState } from 'react';
-import { isNumeric, quoteName, textOf, useAccess, useSchema, useZone, type Cell, type Client } from '../../api';
-import { Button, Card, Dialog, Empty, Plain, Table, Value, href, type TableColumn } from '../../ui';
+import { memo, useState } from 'react';
+import { isNumeric, quoteName, records, textOf, useAccess, useSchema, useZone, type Answer, type Client, type Row } from '../../api';
+import { Button, Card, Dialog, Empty, Plain, Table, Value, contactName, href, namesContacts, type TableColumn } from '../../ui';
 import { Why } from '../../ui/Why';
 import { useLater, type Counted } from '../counting';
 import { attributesOf, pathText } from '../model/vocabulary';
@@ -8,7 +8,7 @@ import { FixedOffers, Picker } from '../rows/Picker';
 import { LoadedLater } from './Later';
 
 const sampleSize = 6;
-const columnsAtFirst = 4;
+const columnsAtFirst = 3;
 
 /** The attributes that the caller may read. */
 export function useReadableAttributes(): string[] {
@@ -17,18 +17,30 @@ export function useReadableAttributes(): string[] {
   return (schema ? attributesOf(schema) : []).filter(({ personal }) => !personal || mayReadPersonal).map(({ path }) => pathText(path));
 }
 
+interface Sampled extends Answer {
+  where: string;
+  /** The attributes that have a column. The answer also has those that name a contact. */
+  shown: string[];
+}
+
+interface Explained {
+  contact: string;
+  called: string;
+  condition: string;
+}
+
 /** Some of the members, each with the reasons why it is one. */
 export function Members({ counted }: { counted: Counted }) {
   const attributes = useReadableAttributes();
-  const zone = useZone();
   const [chosen, setChosen] = useState<string[]>();
-  const [explained, setExplained] = useState<{ contact: string; condition: string }>();
-  const names = chosen ?? attributes.slice(0, columnsAtFirst);
+  const [explained, setExplained] = useState<Explained>();
+  const names = chosen ?? attributes.filter((name) => !namesContacts(name)).slice(0, columnsAtFirst);
+  const asked = [...new Set(['id', ...names, ...attributes.filter(namesContacts)])];
   const ask = async (client: Client, where: string, signal: AbortSignal) => {
-    const statement = `SELECT ${['id', ...names].map(quoteName).join(', ')} FROM contacts WHERE ${where} LIMIT ${sampleSize}`;
-    return { where, ...(await client.query(statement, { signal })) };
+    const statement = `SELECT ${asked.map(quoteName).join(', ')} FROM contacts WHERE ${where} LIMIT ${sampleSize}`;
+    return { where, shown: names, ...(await client.query(statement, { signal })) };
   };
-  const sample = useLater(counted, names, ask, { everyMs: explained ? undefined : counted.everyMs });
+  const sample = useLater(counted, [names, asked], ask, { everyMs: explained ? undefined : counted.everyMs });
   const toggle = (name: string) => setChosen(names.includes(name) ? names.filter((other) => other !== name) : [...names, name]);
   const chooser = (
     <Picker label="Columns" placeholder="choose columns" tone="value" chosen={[]}>
@@ -37,39 +49,18 @@ export function Members({ counted }: { counted: Counted }) {
   );
   return (
     <Card title="Some members" className="members" aside={chooser} statement={sample.data?.statement}>
-      <LoadedLater remote={sample}>
-        {({ columns, rows, where }) => {
-          if (rows.length === 0)
-            return <Empty title="Nobody matches">The counts beside the conditions show where the last ones drop out.</Empty>;
-          const values = columns.slice(1).map(({ name, type }, i) => ({
-            title: type === 'TIMESTAMP' ? `${name} (${zone})` : name,
-            numeric: isNumeric(type),
-            cell: (row: Cell[]) => <Value cell={row[i + 1]} type={type} />,
-          }));
-          const why = ([id]: Cell[]) => (
-            <Button variant="link" onPress={() => setExplained({ contact: textOf(id), condition: where })}>
-              why?
-            </Button>
-          );
-          const all: TableColumn<Cell[]>[] = [
-            { title: 'contact', cell: ([id]) => <ContactLink id={textOf(id)} /> },
-            { title: 'Reasons', hideTitle: true, cell: why },
-            ...values,
-          ];
-          return <Table label="Members" columns={all} rows={rows} />;
-        }}
-      </LoadedLater>
+      <LoadedLater remote={sample}>{(answer) => <Sample answer={answer} onExplain={setExplained} />}</LoadedLater>
       {explained && (
         <Dialog
           wide
           title={
             <>
-              Why <Plain>{explained.contact}</Plain> is in this segment
+              Why <Plain>{explained.called}</Plain> is in this segment
             </>
           }
           onClose={() => setExplained(undefined)}
         >
-          <Why {...explained} />
+          <Why contact={explained.contact} condition={explained.condition} />
           <div className="row end">
             <Button onPress={() => setExplained(undefined)}>Close</Button>
           </div>
@@ -79,10 +70,33 @@ export function Members({ counted }: { counted: Counted }) {
   );
 }
 
-export function ContactLink({ id }: { id: string }) {
+const Sample = memo(function Sample({ answer, onExplain }: { answer: Sampled; onExplain: (member: Explained) => void }) {
+  const zone = useZone();
+  if (answer.rows.length === 0)
+    return <Empty title="Nobody matches">The counts beside the conditions show where the last ones drop out.</Empty>;
+  const calledOf = (row: Row) => contactName(textOf(row.id), row);
+  const explain = (row: Row) => onExplain({ contact: textOf(row.id), called: calledOf(row), condition: answer.where });
+  const why = (row: Row) => (
+    <Button variant="link" onPress={() => explain(row)}>
+      why?
+    </Button>
+  );
+  const columns: TableColumn<Row>[] = [
+    { title: 'contact', cell: (row) => <ContactLink id={textOf(row.id)} called={calledOf(row)} /> },
+    { title: 'Reasons', hideTitle: true, cell: why },
+    ...answer.columns.slice(1, 1 + answer.shown.length).map(({ name, type }) => ({
+      title: type === 'TIMESTAMP' ? `${name} (${zone})` : name,
+      numeric: isNumeric(type),
+      cell: (row: Row) => <Value cell={row[name]} type={type} />,
+    })),
+  ];
+  return <Table label="Members" columns={columns} rows={records(answer)} />;
+});
+
+export function ContactLink({ id, called = id }: { id: string; called?: string }) {
   return (
     <a href={href(['contacts', id])}>
-      <Plain>{id}</Plain>
+      <Plain>{called}</Plain>
     </a>
   );
 }

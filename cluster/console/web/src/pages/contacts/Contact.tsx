@@ -1,7 +1,8 @@
 import { useState } from 'react';
 import { quoteText, records, textOf, useAccess, useQuery, useSchema, useZone, type Cell, type Row } from '../../api';
-import { Badge, Button, Card, Empty, Loaded, Page, Plain, Table, Value, href, type TableColumn } from '../../ui';
+import { Badge, Button, Card, Empty, Loaded, Page, Plain, Table, Value, contactName, href, type TableColumn } from '../../ui';
 import { Confirm } from '../../ui/Confirm';
+import { propertiesOf } from './properties';
 import { Segments } from './Segments';
 
 const firstEvents = 50;
@@ -50,25 +51,43 @@ function What({ row }: { row: Row }) {
   );
 }
 
+function Details({ row }: { row: Row }) {
+  const text = textOf(row.value);
+  const properties = row.what === 'event' ? propertiesOf(text) : text ? [{ name: 'cause', value: text }] : [];
+  if (!properties) return <Plain>{text}</Plain>;
+  return (
+    <div className="properties">
+      {properties.map(({ name, value }) => (
+        <span key={name}>
+          <span className="muted">
+            <Plain>{name}</Plain>
+          </span>{' '}
+          <Plain>{value}</Plain>
+        </span>
+      ))}
+    </div>
+  );
+}
+
 function Timeline({ rows }: { rows: Row[] }) {
   const zone = useZone();
-  const details = (row: Row) => (row.what !== 'event' && row.value ? `cause: ${textOf(row.value)}` : textOf(row.value));
   const columns: TableColumn<Row>[] = [
     { title: `Time (${zone})`, cell: (row) => <Value cell={row.time} type="TIMESTAMP" /> },
     { title: 'What', cell: (row) => <What row={row} /> },
-    {
-      title: 'Details',
-      cell: (row) => (
-        <span className="muted">
-          <Plain>{details(row)}</Plain>
-        </span>
-      ),
-    },
+    { title: 'Details', cell: (row) => <Details row={row} /> },
   ];
   return rows.length === 0 ? <Empty title="This contact has no events" /> : <Table label="Timeline" columns={columns} rows={rows} />;
 }
 
-function Profile({ id, rows, statement, onMore }: { id: string; rows: Row[]; statement: string; onMore?: () => void }) {
+interface ProfileProps {
+  id: string;
+  called: string;
+  rows: Row[];
+  statement: string;
+  onMore?: () => void;
+}
+
+function Profile({ id, called, rows, statement, onMore }: ProfileProps) {
   const access = useAccess();
   const hidesSome = useSchema().data?.attributes.some(({ personal }) => personal) && !access.can('personal');
   const those = (...kinds: string[]) => rows.filter(({ what }) => kinds.includes(textOf(what)));
@@ -78,7 +97,7 @@ function Profile({ id, rows, statement, onMore }: { id: string; rows: Row[]; sta
         <Facts rows={those('attribute')} />
         {hidesSome && <p className="muted small">Personal attributes are hidden from your roles.</p>}
       </Card>
-      <Segments contact={id} rows={those('segment')} statement={statement} />
+      <Segments contact={id} called={called} rows={those('segment')} statement={statement} />
       {those('object').length > 0 && (
         <Card title="Objects" statement={statement}>
           <Facts rows={those('object')} />
@@ -98,6 +117,9 @@ export function Contact({ id, onErased }: { id: string; onErased: (message: stri
   const [limit, setLimit] = useState(firstEvents);
   const [erasing, setErasing] = useState(false);
   const contact = useQuery(`SHOW CONTACT ${quoteText(id)} LIMIT ${limit}`);
+  const rows = contact.data ? records(contact.data) : [];
+  const attributes = rows.filter(({ what }) => what === 'attribute').map(({ name, value }) => [textOf(name), value] as const);
+  const called = contactName(id, Object.fromEntries(attributes));
   const mayErase = useAccess().can('erase');
   const onMore = limit < maxEvents ? () => setLimit(Math.min(maxEvents, limit * 4)) : undefined;
   const actions = contact.data && (
@@ -107,9 +129,9 @@ export function Contact({ id, onErased }: { id: string; onErased: (message: stri
     </>
   );
   return (
-    <Page title={id} parent={{ label: 'Contacts', href: href(['contacts']) }} actions={actions}>
+    <Page title={called} parent={{ label: 'Contacts', href: href(['contacts']) }} actions={actions}>
       <Loaded remote={contact}>
-        {(answer) => <Profile id={id} rows={records(answer)} statement={answer.statement} onMore={onMore} />}
+        {(answer) => <Profile id={id} called={called} rows={rows} statement={answer.statement} onMore={onMore} />}
       </Loaded>
       {erasing && (
         <Confirm
@@ -121,8 +143,8 @@ export function Contact({ id, onErased }: { id: string; onErased: (message: stri
           onClose={() => setErasing(false)}
         >
           <p>
-            All attributes, events and objects of <Plain>{id}</Plain> are deleted, also from the server's logs and snapshots. The contact
-            leaves all segments. This cannot be undone.
+            All attributes, events and objects of <Plain>{called}</Plain> are deleted, also from the server's logs and snapshots. The
+            contact leaves all segments. This cannot be undone.
           </p>
         </Confirm>
       )}

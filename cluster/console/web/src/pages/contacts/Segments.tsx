@@ -1,11 +1,11 @@
 import { useState } from 'react';
 import { textOf, useZone, type Row } from '../../api';
-import { Badge, Button, Card, Dialog, Plain, Select, Table, Value, href, visible, type Option, type TableColumn } from '../../ui';
+import { Badge, Button, Card, Dialog, Plain, Select, Table, Value, segmentLink, visible, type Option, type TableColumn } from '../../ui';
 import { useSegmentOptions } from '../../ui/segments';
 import { Why } from '../../ui/Why';
 
 /** The segments that a contact is in, from the rows of SHOW CONTACT, with the reasons for these and for all others. */
-export function Segments({ contact, rows, statement }: { contact: string; rows: Row[]; statement: string }) {
+export function Segments({ contact, called, rows, statement }: { contact: string; called: string; rows: Row[]; statement: string }) {
   const zone = useZone();
   const all = useSegmentOptions().data ?? [];
   const [asked, setAsked] = useState<Option>();
@@ -13,7 +13,7 @@ export function Segments({ contact, rows, statement }: { contact: string; rows: 
 
   const name = (row: Row) => {
     const text = <Plain>{textOf(row.name)}</Plain>;
-    return row.value === 'waterfall' ? text : <a href={href(['segments', textOf(row.name)])}>{text}</a>;
+    return row.value === 'waterfall' ? text : <a href={segmentLink(textOf(row.name))}>{text}</a>;
   };
   const why = (row: Row) => {
     const segment = all.find(({ label }) => label === row.name);
@@ -44,7 +44,7 @@ export function Segments({ contact, rows, statement }: { contact: string; rows: 
         <Table label="Segments" columns={columns} rows={rows} />
       )}
       {asked && (
-        <Dialog wide title={<Plain>{`${contact} and ${asked.label}`}</Plain>} onClose={() => setAsked(undefined)}>
+        <Dialog wide title={<Plain>{`${called} and the segment ${asked.label}`}</Plain>} onClose={() => setAsked(undefined)}>
           <Why contact={contact} condition={`IN SEGMENT ${asked.id}`} />
           <div className="row end">
             <Button onPress={() => setAsked(undefined)}>Close</Button>

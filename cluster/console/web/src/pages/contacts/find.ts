@@ -19,8 +19,8 @@ export function identifying(attributes: Attribute[]): string[] {
  */
 export function findStatement(search: string, searched: string[], attributes: Attribute[]): string {
   const others = attributes.map(({ name }) => name);
-  const shown = [...new Set(['id', ...searched, ...identifying(attributes), ...others])].slice(0, 1 + maxShown);
-  const select = `SELECT ${[...shown, 'created_at'].map(quoteName).join(', ')}\nFROM contacts`;
+  const shown = [...new Set(['id', ...searched, ...identifying(attributes), 'created_at', ...others])].slice(0, 1 + maxShown);
+  const select = `SELECT ${shown.map(quoteName).join(', ')}\nFROM contacts`;
   const words = search.toLowerCase().match(/\S+/g)?.slice(0, maxWords);
   if (!words) return `${select} ORDER BY created_at DESC, id LIMIT ${maxFound}`;
   const has = (word: string) => `(${searched.map((name) => `lower(${quoteName(name)}) CONTAINS ${quoteText(word)}`).join(' OR ')})`;

@@ -14,11 +14,12 @@ import {
   TextField,
   formatNumber,
   href,
+  segmentLink,
   sentence,
   type TableColumn,
 } from '../../ui';
 import { Sparkline } from '../../ui/charts';
-import { inSegment, savedSegments, segmentLink, type Saved } from './saved';
+import { inSegment, savedSegments, type Saved } from './saved';
 
 const statement = 'SHOW SEGMENTS';
 

@@ -1,8 +1,8 @@
 import { useState } from 'react';
 import { useAccess, useAction, useClient, useRefresh, useRemote } from '../../api';
 import { countEach, type Count } from '../../builder/counting';
-import { Checkbox, FormDialog, Loaded, Notice, Plain, Statement, TextField, formatNumber, navigate, sentence } from '../../ui';
-import { createStatement, inSegment, segmentLink, type Kind, type Saved } from './saved';
+import { Checkbox, FormDialog, Loaded, Notice, Plain, Statement, TextField, formatNumber, navigate, segmentLink, sentence } from '../../ui';
+import { createStatement, inSegment, type Kind, type Saved } from './saved';
 
 interface Props {
   /** The canonical text of the condition. */

@@ -7,14 +7,14 @@ import { savedSegments } from './saved';
 import '../../builder/builder.css';
 import './segments.css';
 
-/** #/segments is the list and #/segments/NAME a segment. #/segments/new begins a new one. */
+/** #/segments is the list and #/segments/saved/NAME a segment. #/segments/new begins a new one. */
 export default function Segments() {
   const { path, params } = useRoute();
   const visit = useVisit();
-  const [name] = path;
+  const [part, name] = path;
   const unsaved = params.get('condition') ?? undefined;
-  if (name === 'new' && !params.has('saved')) return <Segment key={visit} unsaved={unsaved} />;
-  return name ? <Opened key={`${visit} ${name}`} name={name} unsaved={unsaved} /> : <List />;
+  if (part === 'new') return <Segment key={visit} unsaved={unsaved} />;
+  return part === 'saved' && name ? <Opened key={`${visit} ${name}`} name={name} unsaved={unsaved} /> : <List />;
 }
 
 /** Counts the links that were followed. The builder's own changes of the address are none. */

@@ -1,5 +1,4 @@
 import { numberOf, quoteName, records, textOf, type Answer } from '../../api';
-import { href } from '../../ui';
 
 export type Kind = 'plain' | 'live' | 'static';
 
@@ -37,8 +36,6 @@ export function savedSegments(answer: Answer): Saved[] {
 }
 
 export const inSegment = (name: string): string => `IN SEGMENT ${quoteName(name)}`;
-
-export const segmentLink = (name: string): string => href(['segments', name], name === 'new' ? { saved: '' } : {});
 
 const defaultRefresh = '1m';
 

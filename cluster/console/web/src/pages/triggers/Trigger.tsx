@@ -1,7 +1,7 @@
 import { useState } from 'react';
 import { quoteName, textOf, useAccess, useAction, useClient, useQuery, useRefresh, useZone, type Row } from '../../api';
 import { AnswerTable, Badge, Button, Card, Dialog, Empty, ErrorNote, Loaded, MenuButton, Notice, Plain, Select } from '../../ui';
-import { Figures, formatCell, formatDuration, formatTime, href, sentence, type Tone } from '../../ui';
+import { Figures, formatCell, formatDuration, formatTime, segmentLink, sentence, type Tone } from '../../ui';
 import { Confirm } from '../../ui/Confirm';
 
 const tones: Record<string, Tone> = { active: 'good', retrying: 'warning', stalled: 'bad' };
@@ -103,7 +103,7 @@ function State({ row }: { row: Row }) {
     <>
       <p className="wrap">
         Tells <Plain>{textOf(row.receiver)}</Plain> who has {row.sends === 'both' ? 'entered or left' : textOf(row.sends)}{' '}
-        <a href={href(['segments', textOf(row.segment)])}>
+        <a href={segmentLink(textOf(row.segment))}>
           <Plain>{textOf(row.segment)}</Plain>
         </a>
         .{' '}
