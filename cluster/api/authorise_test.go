@@ -18,7 +18,7 @@ import (
 // needNoRole are the methods of Session that a login alone allows, with the reason.
 var needNoRole = map[string]string{
 	"Principal": "about the caller", "Ticket": "about the caller", "CountRequest": "about the caller", "Whoami": "about the caller",
-	"StillValid":         "about the caller",
+	"StillValid": "about the caller", "LoginHolds": "about the caller", "ConnectionAccount": "the caller's own memory",
 	"PreparedStatements": "the caller's own", "Unprepare": "the caller's own", "Execute": "the caller's own, and then as Query",
 	"Complete": "offers only keywords without a role; TestMatrix searches its answers",
 }
