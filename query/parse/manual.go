@@ -32,12 +32,12 @@ var unlisted = regexp.MustCompile(strings.Join([]string{
 	` \| \w+Mistake`, ` restHook`, // hooks that only serve messages
 	`\(\?= (?:[^()]|\([^()]*\))*\) `, // look-aheads
 	` fetchHook\?`,
-	` \("AS" "OF" earlyHook\)\?`, ` \| "ANALYSE"`, // second ways to write the same
+	` \("AS" "OF" earlyHook\)\?`, ` \| "ANALYSE"`, `withHook \| `, // second ways to write the same
 }, "|"))
 
 // loneWord and doubled match the brackets that have no use once unlisted is gone.
 var (
-	loneWord = regexp.MustCompile(`\(("[A-Z]+")\)`)
+	loneWord = regexp.MustCompile(`\(("[A-Z]+"|\w+Stmt)\)`)
 	doubled  = regexp.MustCompile(`\((\([^()]*\))\)`)
 )
 
