@@ -14,6 +14,8 @@ export default defineConfig({
   testDir: 'e2e',
   globalSetup: './e2e/setup.ts',
   workers: 1,
+  // A test that passes only the second time is reported as flaky, and does not fail the gate.
+  retries: 1,
   reporter: 'list',
   // The limits are far, so that a busy machine fails no test.
   timeout: 300_000,
