@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -127,7 +128,16 @@ func faultsOfACluster(t *testing.T, rules *alertRules) {
 	n1, n2, n3 := c.nodes[0], c.nodes[1], c.nodes[2]
 	n1.ask("CREATE BASE " + base)
 	c.settle()
-	healthy := scrapeOf(c.nodes...)
+	var healthy scrape
+	eventually(t, "each node to know all leaders", func() error { // settle asks only one
+		healthy = scrapeOf(c.nodes...)
+		for series, value := range healthy {
+			if strings.HasPrefix(series, "muster_group_has_leader") && value == 0 {
+				return fmt.Errorf("%s is 0", series)
+			}
+		}
+		return nil
+	})
 	rules.expect("a healthy cluster", healthy, healthy)
 
 	stray := startAlone(t)
