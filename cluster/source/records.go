@@ -328,9 +328,12 @@ func (m *mapping) contactsOf(ctx context.Context, records []int) ([]string, erro
 		return nil, err
 	}
 	if half := len(records) / 2; err != nil && half > 0 {
-		first, failed := m.contactsOf(ctx, records[:half])
+		first, err := m.contactsOf(ctx, records[:half])
+		if err != nil {
+			return nil, err
+		}
 		second, err := m.contactsOf(ctx, records[half:])
-		return append(first, second...), cmp.Or(failed, err)
+		return append(first, second...), err
 	}
 	if err != nil || res.Part == nil {
 		return contacts, nil

@@ -145,9 +145,9 @@ func (w *Writer) remove(ctx context.Context, bases []*schema.Schema, where strin
 		if err != nil || len(rows) == 0 {
 			return err
 		}
-		hashes := make([]map[string]uint64, len(bases))
+		ids, hashes := firstTexts(rows), make([]map[string]uint64, len(bases))
 		for i, sch := range bases {
-			if hashes[i], err = w.node.Hashes(ctx, sch, firstTexts(rows)); err != nil {
+			if hashes[i], err = w.node.Hashes(ctx, sch, ids); err != nil {
 				return err
 			}
 		}
@@ -155,8 +155,9 @@ func (w *Writer) remove(ctx context.Context, bases []*schema.Schema, where strin
 		if err != nil {
 			return err
 		}
+		ids = firstTexts(still)
 		for i, sch := range bases {
-			if err := w.deleteUnchanged(ctx, sch, firstTexts(still), hashes[i]); err != nil {
+			if err := w.deleteUnchanged(ctx, sch, ids, hashes[i]); err != nil {
 				if known, ok := errors.AsType[*diag.Error](err); ok && known.Code == diag.Conflict {
 					return nil // somebody came back; the others of the group are left to the next round
 				}
