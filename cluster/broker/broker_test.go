@@ -7,11 +7,14 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"io"
 	"math"
+	"net"
 	"net/http/httptest"
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -67,12 +70,17 @@ func TestWhatATopicMustLookLike(t *testing.T) {
 	}
 }
 
-func TestTLSAndSASL(t *testing.T) {
-	web := httptest.NewTLSServer(nil) // for its certificate
+// withTLS returns the option that gives fake brokers a certificate, and the authority of that.
+func withTLS() (_ kfake.Opt, ca string) {
+	web := httptest.NewTLSServer(nil)
 	web.Close()
-	ca := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: web.Certificate().Raw}))
+	return kfake.TLS(web.TLS), string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: web.Certificate().Raw}))
+}
+
+func TestTLSAndSASL(t *testing.T) {
+	secured, ca := withTLS()
 	mechanisms := []string{"plain", "scram-sha-256", "scram-sha-512"}
-	opts := []kfake.Opt{kfake.TLS(web.TLS), kfake.EnableSASL()}
+	opts := []kfake.Opt{secured, kfake.EnableSASL()}
 	for _, m := range mechanisms {
 		opts = append(opts, kfake.Superuser(strings.ToUpper(m), "me", "hunter2"))
 	}
@@ -92,15 +100,78 @@ func TestTLSAndSASL(t *testing.T) {
 			t.Errorf("%s: %v", m, err)
 		}
 	}
-	wantError(t, produce(topic("", "plain", "hunter2")), "certificate")
-	if err := produce(topic(ca, "plain", "hunter3")); err == nil || strings.Contains(err.Error(), "hunter") {
-		t.Errorf("a wrong password: %v", err)
-	}
 	r := must(topic(ca, "scram-sha-512", "hunter2").NewReader(guard))
 	defer r.Close()
 	must(r.Locate(t.Context()))
 	if found := must(r.Read(t.Context(), []int64{0}, 0)); len(found[0].Records) != len(mechanisms) {
 		t.Errorf("the topic has %+v", found)
+	}
+}
+
+// refusing has brokers answer the requests of a kind with an error, as Kafka's do. The fake ones only close the connection.
+func refusing(c *kfake.Cluster, key kmsg.Key, why *kerr.Error) *kfake.Cluster {
+	c.ControlKey(int16(key), func(req kmsg.Request) (kmsg.Response, error, bool) {
+		c.KeepControl()
+		res := req.ResponseKind()
+		switch res := res.(type) {
+		case *kmsg.SASLHandshakeResponse:
+			res.ErrorCode = why.Code
+		case *kmsg.SASLAuthenticateResponse:
+			res.ErrorCode, res.ErrorMessage = why.Code, new("Authentication failed")
+		}
+		return res, nil, true
+	})
+	return c
+}
+
+// alerting returns the address of a port that answers everything with an alert of TLS, as Kafka's does. Go's only close the connection.
+func alerting(t *testing.T) []string {
+	l := must(net.Listen("tcp", "127.0.0.1:0"))
+	t.Cleanup(func() { l.Close() })
+	go func() {
+		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+			conn.Write([]byte{21, 3, 3, 0, 2, 2, 80})
+			io.Copy(io.Discard, conn)
+			conn.Close()
+		}
+	}()
+	return []string{l.Addr().String()}
+}
+
+func TestFailedLoginsNameTheOption(t *testing.T) {
+	secured, ca := withTLS()
+	guarded := func() *kfake.Cluster {
+		return fakeBrokers(t, kfake.EnableSASL(), kfake.Superuser("PLAIN", "me", "hunter2"))
+	}
+	login := map[string]string{"sasl": "plain", "user": "me", "password": "hunter3"}
+	for name, c := range map[string]struct {
+		addrs   []string
+		options map[string]string
+		want    string
+	}{
+		"an unknown authority": {fakeBrokers(t, secured).ListenAddrs(), map[string]string{"tls": "true"}, "give its authority as the option ca"},
+		"TLS at a plain port":  {alerting(t), map[string]string{"tls": "true", "ca": ca}, "leave out the option tls"},
+		"no TLS":               {alerting(t), nil, "add tls = true"},
+		"no TLS, and no alert": {fakeBrokers(t, secured).ListenAddrs(), nil, "tls or sasl"},
+		"no login":             {guarded().ListenAddrs(), nil, "tls or sasl"},
+		"a silent refusal":     {guarded().ListenAddrs(), login, "refuse the user or the password"},
+		"a wrong password":     {refusing(guarded(), kmsg.SASLAuthenticate, kerr.SaslAuthenticationFailed).ListenAddrs(), login, "refused the user or the password"},
+		"another mechanism":    {refusing(guarded(), kmsg.SASLHandshake, kerr.UnsupportedSaslMechanism).ListenAddrs(), login, "another mechanism"},
+		"a needless login":     {refusing(guarded(), kmsg.SASLHandshake, kerr.IllegalSaslState).ListenAddrs(), login, "takes no login"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			topic, guard := must(NewTopic(Scheme+c.addrs[0]+"/t", c.options, c.options)), must(webhook.NewGuard(c.addrs))
+			r, p := must(topic.NewReader(guard)), topic.NewProducer(guard)
+			defer r.Close()
+			defer p.Close()
+			_, unread := r.Locate(t.Context())
+			for _, err := range []error{unread, p.Produce(t.Context(), []Record{{}})} {
+				if wantError(t, err, c.want); strings.Contains(fmt.Sprint(err), "hunter") {
+					t.Errorf("%v repeats a secret", err)
+				}
+			}
+		})
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -56,6 +57,8 @@ func unanswered(err error) error {
 	switch {
 	case closed:
 		return errors.New("the broker closed the connection without an answer; it may ask for other options tls or sasl")
+	case errors.Is(err, io.EOF):
+		return errors.New("the broker closed the connection; if it always does, it may refuse the user or the password")
 	case errors.Is(err, context.DeadlineExceeded):
 		return errors.New("the brokers did not answer in time")
 	case errors.Is(err, kerr.IllegalSaslState):

@@ -164,7 +164,17 @@ func (t *Topic) dial(ctx context.Context, g webhook.Guard, network, address stri
 	secured := tls.Client(conn, cfg)
 	if err := secured.HandshakeContext(ctx); err != nil {
 		_ = conn.Close()
-		return nil, fmt.Errorf("TLS with %s failed: %w", address, err)
+		return nil, fmt.Errorf("TLS with %s failed: %s; %s", address, err.Error(), adviceOnTLS(err))
 	}
 	return secured, nil
+}
+
+func adviceOnTLS(err error) string {
+	switch {
+	case errors.As(err, new(x509.UnknownAuthorityError)):
+		return "give its authority as the option ca"
+	case errors.As(err, new(*tls.CertificateVerificationError)):
+		return "the broker needs a valid certificate for the name that it advertises"
+	}
+	return "if that port has no TLS, leave out the option tls"
 }
