@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -207,6 +208,88 @@ func TestValuesThatDoNotFitAreParked(t *testing.T) {
 	d.is("SHOW PARKED OF SOURCE web", "")
 }
 
+func TestAValueThatDoesNotFitKeepsNoOtherOut(t *testing.T) {
+	d, key := openSources(t, "", "TRACKING")
+	d.track(key, event(ann, "1", `"a":1,"b":1,"at":"2026-01-02"`))
+	d.track(key, event(ann, "2", `"a":"n/a","b":0.3333333333333333,"at":"never"`), event(ann, "3", `"a":2.5,"b":2.5,"at":"2026-01-02T03:04:05Z"`))
+	d.is("SELECT sum(a), sum(b), count(at) FROM viewed", "3.50,3.50,2")
+}
+
+func TestTextsAreNumbersOnlyIfNothingIsLost(t *testing.T) {
+	d, key := openSources(t, "", "TRACKING")
+	d.must("shop", "CREATE EVENT viewed (month INT) ID event_id")
+	d.track(key, event(ann, "1", `"zip":12345,"price":10`))
+	d.track(key, event(ann, "2", `"zip":"01234","price":"12.50","month":"09"`), event(ann, "3", `"zip":"+47"`), event(ann, "4", `"zip":"20000","price":"0.5"`))
+	d.is("SELECT sum(zip), sum(price), sum(month) FROM viewed", "32345,23.00,9")
+	d.has("SHOW PARKED OF SOURCE web", "ALTER EVENT viewed zip TYPE TEXT", "01234", "+47")
+}
+
+// TestEventTakesNoNameOfAnAttribute: count(email) would count the events from then on.
+func TestEventTakesNoNameOfAnAttribute(t *testing.T) {
+	d, key := openSources(t, "", "TRACKING")
+	d.must("shop", "CREATE ATTRIBUTE email TEXT")
+	d.track(key, event(ann, "1", ""), `{"type":"track",`+ann+`,"event":"Email","properties":{"a":1}}`, `{"type":"track",`+ann+`,"event":"id"}`)
+	d.is("SELECT count(*), count(id), count(email) FROM contacts", "1,1,0")
+	d.has("SHOW PARKED OF SOURCE web", "CREATE EVENT email ID event_id")
+	d.must("shop", "CREATE EVENT email ID event_id")
+	d.track(key, d.parked("web")...)
+	d.is("SELECT a FROM email", "1")
+}
+
+// TestRepeatedMessageTakesNoMoreMemory: a shard keeps the texts of the events that it drops, and no option would bound those.
+func TestRepeatedMessageTakesNoMoreMemory(t *testing.T) {
+	d, key := openSources(t, "", "TRACKING")
+	const repetitions, size = 40, 30_000
+	for round := range repetitions {
+		var messages []string
+		for i := range repetitions / (round + 1) {
+			messages = append(messages, fmt.Sprintf(`{"messageId":"same",%s,"try":"%d/%d%s"}`, ann, round, i, strings.Repeat("x", size)))
+		}
+		d.track(key, messages...)
+	}
+	d.track(key, `{"messageId":"same","userId":"bob"}`)
+	_, total, _ := strings.Cut(d.must("", "SHOW STORAGE"), "shop (sources),total,")
+	taken, err := strconv.Atoi(regexp.MustCompile(`\d+`).FindString(total))
+	if parked := len(d.parked("web")); err != nil || parked != 2 || taken > repetitions*size/2 {
+		t.Errorf("%d parked messages take %d bytes: %v", parked, taken, err)
+	}
+}
+
+func TestSendersWaitForAMappingThatIsBroken(t *testing.T) {
+	d, _ := openSources(t, "", "TRACKING")
+	d.must("shop", "CREATE LIST nordic ('NO')")
+	key := d.key("CREATE SOURCE crm WEBHOOK INTO contacts (id = who, near = country IN LIST nordic)")
+	const record = `{"who":"ann","country":"NO"}`
+	d.must("shop", "DROP LIST nordic")
+	d.answers(http.StatusServiceUnavailable, "/v1/sources/crm", key, record)
+	d.has("SHOW SOURCES", "failing", "there is no list nordic")
+	d.must("shop", "CREATE LIST nordic ('NO')")
+	d.answers(http.StatusOK, "/v1/sources/crm", key, record)
+	d.is("SELECT id, near FROM contacts", "ann,true")
+	d.is("SHOW PARKED OF SOURCE crm", "")
+}
+
+func TestUnreadableMessageIsParkedWithItsContact(t *testing.T) {
+	d, key := openSources(t, "", "TRACKING WITH (anonymous = none)")
+	deep := `{"properties":` + strings.Repeat(`{"a":`, 20) + "1" + strings.Repeat("}", 20)
+	d.track(key, annLogsIn, deep+","+ann+"}", deep+","+device+"}", `{"context":{"a":undefined},"userId":7}`, deep+`,"anonymousId":"stranger"}`)
+	if parked := d.parked("web"); len(parked) != 3 {
+		t.Errorf("parked are %q", parked)
+	}
+	d.must("shop", "DELETE CONTACT 'ann'")
+	d.must("shop", "DELETE CONTACT '7'")
+	d.is("SHOW PARKED OF SOURCE web", "")
+}
+
+// TestParkedMessagesHaveNoKeys: who may read them need not be allowed to write.
+func TestParkedMessagesHaveNoKeys(t *testing.T) {
+	d, key := openSources(t, "", "TRACKING")
+	d.answers(http.StatusOK, "/v1/t", "", `{"writeKey":"`+key+`",`+ann+`}`)
+	if parked := d.parked("web"); len(parked) != 1 || strings.Contains(parked[0], key) {
+		t.Errorf("parked are %q", parked)
+	}
+}
+
 // TestNoValueFailsABatch sends awkward values to names of every type, and to new ones. The rows have few names in common.
 func TestNoValueFailsABatch(t *testing.T) {
 	d, key := openSources(t, "", "TRACKING")
@@ -266,6 +349,14 @@ func TestBudgetOfNames(t *testing.T) {
 	if got := d.must("strict", "SHOW PARKED OF SOURCE s"); strings.Count(got, "the base is strict") != 2 || d.must("strict", "COUNT") != "1" {
 		t.Errorf("a strict base has parked:\n%s", got)
 	}
+}
+
+// TestParkedRecordTakesNothingOfTheBudget: a name that was never made cannot be dropped to get it back.
+func TestParkedRecordTakesNothingOfTheBudget(t *testing.T) {
+	d, key := openSources(t, "", "WEBHOOK INTO contacts WITH (new_attributes = 2)")
+	d.answers(http.StatusOK, "/v1/sources/web", key, `{"id":"ann","a":1,"b":1,"c":1}`)
+	d.answers(http.StatusOK, "/v1/sources/web", key, `{"id":"cy","e":1,"f":2}`)
+	d.is("SELECT id, e, f FROM contacts", "cy,1,2")
 }
 
 func TestAnswersOfSources(t *testing.T) {

@@ -35,13 +35,13 @@ func (w *Writer) options(annex *schema.Schema, values ...schema.Value) bind.Opti
 	return opt
 }
 
-// listOf returns texts as parameters, and the list ($1, $2, …) that names them.
-func listOf(texts []string) (list string, values []schema.Value) {
-	names := make([]string, len(texts))
-	for i, text := range texts {
-		names[i], values = "$"+strconv.Itoa(i+1), append(values, textValue(text))
+// listOf returns the list ($1, $2, …) that names so many parameters, behind some others.
+func listOf(behind, count int) string {
+	names := make([]string, count)
+	for i := range names {
+		names[i] = "$" + strconv.Itoa(behind+i+1)
 	}
-	return "(" + strings.Join(names, ", ") + ")", values
+	return "(" + strings.Join(names, ", ") + ")"
 }
 
 // ask returns the rows of a SELECT about an annex. Their values have only S or I, and a null is the zero value.
@@ -88,6 +88,8 @@ func valueAt(column arrow.Array, i int) (schema.Value, error) {
 		return schema.Value{S: strings.Clone(c.Value(i))}, nil
 	case *array.Int64:
 		return schema.Value{I: c.Value(i)}, nil
+	case *array.Uint64:
+		return schema.Value{I: int64(c.Value(i))}, nil
 	case *array.Timestamp:
 		return schema.Value{I: int64(c.Value(i))}, nil
 	}

@@ -1,6 +1,7 @@
 package source
 
 import (
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -43,6 +44,8 @@ func (c *Cell) widens(seen schema.Type) schema.Type {
 	switch {
 	case c.Kind == CellNumber && (seen.Kind == schema.KindNull || seen.Numeric()):
 		return schema.Widen(seen, numberType(c.Text))
+	case c.Kind == CellText && seen.Numeric() && !c.moreThanNumber():
+		return widened(seen, numberType(c.Text))
 	case c.Kind == CellText && (seen.Kind == schema.KindNull || seen.Kind == schema.KindDate) && c.Text != "":
 		if t := textOrTime(c.Text); seen.Kind == schema.KindNull || t.Kind == schema.KindTimestamp {
 			return t
@@ -55,6 +58,11 @@ func (c *Cell) widens(seen schema.Type) schema.Type {
 	}
 	return seen
 }
+
+var plainNumber = regexp.MustCompile(`^(-?(0|[1-9][0-9]*)(\.[0-9]+)?)?$`)
+
+// moreThanNumber says whether the cell is a text that no number stands for, such as a postcode "01234" or a telephone's "+47".
+func (c *Cell) moreThanNumber() bool { return c.Kind == CellText && !plainNumber.MatchString(c.Text) }
 
 // widened returns the type that a stored name gets for values of a type. It stays exact, and stays a number or a time.
 func widened(have, seen schema.Type) schema.Type {

@@ -9,7 +9,7 @@ import (
 )
 
 // DeleteRecords deletes the contacts that the mapping of a source finds in some records, as DELETE CONTACT does. It parks the
-// records in which it finds none.
+// records in which it finds none, and those that lack a key of which it makes the id: of the others it might make somebody else's.
 func (w *Writer) DeleteRecords(ctx context.Context, src *catalog.Source, b Block) error {
 	stmt, err := copyOf(src)
 	if err != nil {
@@ -19,8 +19,11 @@ func (w *Writer) DeleteRecords(ctx context.Context, src *catalog.Source, b Block
 	if err != nil {
 		return err
 	}
-	m := &mapping{Writer: w, src: src, stmt: stmt, block: &b, sch: sch}
+	m := &mapping{Writer: w, src: src, stmt: stmt, block: &b, needsKeys: true, sch: sch}
 	contacts, err := m.contactsIn(ctx, b.Records)
+	if err == nil && slices.Contains(contacts, "") {
+		err = m.check()
+	}
 	if err != nil {
 		return err
 	}

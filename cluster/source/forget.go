@@ -27,7 +27,10 @@ func (w *Writer) Forget(ctx context.Context, sch *schema.Schema, ids []string) (
 		return f, nil
 	}
 	for some := range slices.Chunk(ids, soughtAtOnce) {
-		list, values := listOf(some)
+		list, values := listOf(0, len(some)), make([]schema.Value, len(some))
+		for i, id := range some {
+			values[i] = textValue(id)
+		}
 		rows, err := w.ask(ctx, f.annex, "SELECT id FROM contacts WHERE owner IN "+list+" OR heir IN "+list+" OR former IN "+list, values...)
 		if err != nil {
 			return f, err

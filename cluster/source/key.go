@@ -5,7 +5,9 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"errors"
+	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/musterdb/muster/cluster/auth"
@@ -21,6 +23,16 @@ const keyPrefix = "msk_"
 func NewKey() (key, hash string) {
 	key = keyPrefix + rand.Text()
 	return key, hashOf(key)
+}
+
+var anyKey = regexp.MustCompile(keyPrefix + `[A-Z2-7]{26,}`)
+
+// withoutKeys hides the keys in a text. A message may bring the one that it is sent with.
+func withoutKeys(text string) string {
+	if !strings.Contains(text, keyPrefix) { // without a copy
+		return text
+	}
+	return anyKey.ReplaceAllLiteralString(text, keyPrefix+"…")
 }
 
 func hashOf(key string) string { return hex.EncodeToString(auth.HashToken(key)) }

@@ -68,13 +68,31 @@ func (w *Writer) claim(ctx context.Context, src *catalog.Source, sch *schema.Sch
 	return src.Claimed, nil
 }
 
-// claimAll is claim for the new names among fields, of which one that is refused is an error.
+// withinBudget returns the names that a source would have claimed after it has asked for some.
+func (w *Writer) withinBudget(src *catalog.Source, wanted []catalog.SchemaName) map[catalog.SchemaName]bool {
+	var claimed []catalog.SchemaName
+	if now := w.node.Catalog().SourceByID(src.Base, src.ID); now != nil {
+		claimed = now.Claimed
+	}
+	within := make(map[catalog.SchemaName]bool, len(claimed))
+	for _, n := range slices.Concat(claimed, budgetOf(src).Grant(claimed, wanted)) {
+		within[n] = true
+	}
+	return within
+}
+
+// claimAll is claim for the new names among fields, of which one that is refused is an error. It then claims none: only a name that
+// was made can be dropped, and so given back.
 func (w *Writer) claimAll(ctx context.Context, src *catalog.Source, sch *schema.Schema, target string, fields []write.Field) error {
 	var wanted []catalog.SchemaName
 	for _, f := range fields {
 		if n := catalog.NameIn(target, f.Name); f.Type.Storable() && !n.In(sch) {
 			wanted = append(wanted, n)
 		}
+	}
+	within := w.withinBudget(src, wanted)
+	if i := slices.IndexFunc(wanted, func(n catalog.SchemaName) bool { return !within[n] }); i >= 0 {
+		return overBudget(wanted[i])
 	}
 	claimed, err := w.claim(ctx, src, sch, wanted)
 	if i := slices.IndexFunc(wanted, func(n catalog.SchemaName) bool { return !slices.Contains(claimed, n) }); err == nil && i >= 0 {

@@ -3,6 +3,7 @@ package source
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -50,6 +51,10 @@ func (w *Writer) park(ctx context.Context, src *catalog.Source, parked []Parked)
 	if err != nil {
 		return err
 	}
+	fresh, err := w.notYetParked(ctx, src, annex, parked)
+	if err != nil || len(fresh) == 0 {
+		return err
+	}
 	meter, most := w.Meter(src), number(src, optionParked, defaultParkedMiB)
 	if w.parkedBytes(ctx, src, annex) >= int64(most)<<20 {
 		full := diag.New(diag.Unavailable, diag.Span{},
@@ -57,21 +62,18 @@ func (w *Writer) park(ctx context.Context, src *catalog.Source, parked []Parked)
 		if src.Kind == catalog.Kafka { // a topic can wait; the other messages of a request cannot
 			return full
 		}
-		meter.note(full, &meter.counts.Lost, len(parked))
+		meter.note(full, &meter.counts.Lost, len(fresh))
 		return nil
 	}
 	var total int64
 	part, now := &change.Track{Event: catalog.AnnexParked}, w.node.Clock(annex)
 	var rows change.Rows
-	for _, p := range parked {
-		if !ValidID(p.Contact) {
-			p.Contact = nobody
-		}
-		part.IDs.AppendString(p.Contact)
-		part.Times = append(part.Times, now)
-		part.EventIDs = append(part.EventIDs, scalar.HashKey(strconv.FormatUint(src.ID, 10)+"/"+cmp.Or(p.Key, p.Message, p.Reason)))
-		reason, message := cut(p.Reason, maxReasonBytes), cut(p.Message, maxParkedBytes)
-		size := parkedOverhead + len(p.Contact) + len(reason) + len(message)
+	for _, p := range fresh {
+		place := p.place(src)
+		part.IDs.AppendString(place.contact)
+		part.Times, part.EventIDs = append(part.Times, now), append(part.EventIDs, place.id)
+		reason, message := cut(p.Reason, maxReasonBytes), cut(withoutKeys(p.Message), maxParkedBytes)
+		size := parkedOverhead + len(place.contact) + len(reason) + len(message)
 		total += int64(size)
 		rows.Begin()
 		rows.Put(uint32(catalog.ParkedSource), intType, change.OpSet, intValue(src.ID))
@@ -83,6 +85,46 @@ func (w *Writer) park(ctx context.Context, src *catalog.Source, parked []Parked)
 	done, err := w.apply(ctx, annex, part)
 	meter.parked(done.Events, total)
 	return err
+}
+
+// parkedPlace is the contact and the event id that a parked message has in an annex.
+type parkedPlace struct {
+	contact string
+	id      uint64
+}
+
+func (p *Parked) place(src *catalog.Source) parkedPlace {
+	place := parkedPlace{p.Contact, scalar.HashKey(strconv.FormatUint(src.ID, 10) + "/" + cmp.Or(p.Key, p.Message, p.Reason))}
+	if !ValidID(place.contact) {
+		place.contact = nobody
+	}
+	return place
+}
+
+// notYetParked leaves out the repetitions. A shard would drop them too, but keep their texts, which differ and count for no limit.
+func (w *Writer) notYetParked(ctx context.Context, src *catalog.Source, annex *schema.Schema, parked []Parked) (fresh []Parked, _ error) {
+	taken := map[parkedPlace]bool{}
+	for some := range slices.Chunk(parked, soughtAtOnce) {
+		places, values := make([]parkedPlace, len(some)), make([]schema.Value, 2*len(some))
+		for i := range some {
+			places[i] = some[i].place(src)
+			values[i], values[len(some)+i] = textValue(places[i].contact), schema.Value{Kind: schema.KindKey, I: int64(places[i].id)}
+		}
+		text := "SELECT contact, event_id FROM parked WHERE contact IN " + listOf(0, len(some)) + " AND event_id IN " + listOf(len(some), len(some))
+		rows, err := w.ask(ctx, annex, text, values...)
+		if err != nil {
+			return nil, err
+		}
+		for _, r := range rows {
+			taken[parkedPlace{r[0].S, uint64(r[1].I)}] = true
+		}
+		for i, place := range places {
+			if !taken[place] {
+				fresh, taken[place] = append(fresh, some[i]), true
+			}
+		}
+	}
+	return fresh, nil
 }
 
 // parkedBytes returns about how much the parked messages of a source take. If a group cannot be asked, it is what this node knows.

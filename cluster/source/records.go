@@ -69,9 +69,12 @@ type mapping struct {
 	src   *catalog.Source
 	stmt  *ast.CopyFrom
 	block *Block
+	// needsKeys makes a key that the records lack a fault of theirs, and not null.
+	needsKeys bool
 
 	sch      *schema.Schema
 	parts    []change.Part
+	checked  bool // the mapping is known to fit the schema
 	stale    bool // the schema has changed under some of the parts
 	rejected []rejection
 	parked   []Parked
@@ -151,6 +154,9 @@ func (m *mapping) some(ctx context.Context, records []int, only bool) error {
 		if reason == "" {
 			return err
 		}
+		if err := m.check(); err != nil {
+			return err
+		}
 		if len(records) == 1 {
 			m.rejected = append(m.rejected, rejection{records[0], reason})
 			return nil
@@ -160,6 +166,18 @@ func (m *mapping) some(ctx context.Context, records []int, only bool) error {
 		return err
 	}
 	return m.some(ctx, records[len(records)/2:], false)
+}
+
+// check keeps a fault of the mapping, such as a list that was dropped, from being taken for one of each record.
+func (m *mapping) check() error {
+	if m.checked {
+		return nil
+	}
+	m.checked = true
+	if reason := misfit(checkMapping(m.stmt, m.sch, m.bindOptions(m.sch))); reason != "" {
+		return lastingError{diag.New(diag.Unavailable, diag.Span{}, "the list of the source no longer fits the base: %s", reason)}
+	}
+	return nil
 }
 
 // together maps records as one batch. only says that no other part will be made.
@@ -203,7 +221,7 @@ func (m *mapping) read(stmt *ast.CopyFrom, records []int) (_ *tabular.Batch, don
 	for _, i := range records {
 		lines = append(appendLine(lines, m.block.Records[i]), '\n')
 	}
-	opt := tabular.Options{Format: tabular.NDJSON, Keys: keysOf(stmt), KeysMayLack: true, Unhashed: true}
+	opt := tabular.Options{Format: tabular.NDJSON, Keys: keysOf(stmt), KeysMayLack: !m.needsKeys, Unhashed: true}
 	if !takesAll(stmt) {
 		opt.Only = opt.Keys
 	}
@@ -244,12 +262,11 @@ func appendLine(dst, record []byte) []byte {
 }
 
 func (m *mapping) importOf(stmt *ast.CopyFrom) *ingest.Import {
-	return ingest.NewImport(ingest.Config{
-		Stmt: stmt, Skips: true, Fit: m.fitFields,
-		Options: func(sch *schema.Schema) bind.Options {
-			return bind.Options{Clock: m.block.Clock, Tables: m.node.Tables(sch)}
-		},
-	}, keepingKinds(m.sch))
+	return ingest.NewImport(ingest.Config{Stmt: stmt, Skips: true, Fit: m.fitFields, Options: m.bindOptions}, keepingKinds(m.sch))
+}
+
+func (m *mapping) bindOptions(sch *schema.Schema) bind.Options {
+	return bind.Options{Clock: m.block.Clock, Tables: m.node.Tables(sch)}
 }
 
 func (m *mapping) fitFields(ctx context.Context, fields []write.Field) (*schema.Schema, error) {
@@ -300,7 +317,7 @@ func (m *mapping) findOwners(ctx context.Context, parked []Parked) error {
 
 // contactsIn is contactsOf for all of some other records than those of the block.
 func (m *mapping) contactsIn(ctx context.Context, records [][]byte) (contacts []string, _ error) {
-	other := &mapping{Writer: m.Writer, src: m.src, stmt: m.stmt, block: &Block{Records: records, Clock: m.block.Clock}, sch: m.sch}
+	other := &mapping{Writer: m.Writer, src: m.src, stmt: m.stmt, block: &Block{Records: records, Clock: m.block.Clock}, needsKeys: m.needsKeys, sch: m.sch}
 	all := make([]int, len(records))
 	for i := range all {
 		all[i] = i

@@ -42,7 +42,7 @@ func (w *Writer) WriteRows(ctx context.Context, src *catalog.Source, m Messages)
 	if err != nil {
 		return err
 	}
-	p := &placing{Writer: w, src: src, sch: sch, tables: tablesOf(m.Rows), refused: map[catalog.SchemaName]string{}, reasons: map[int]string{}}
+	p := &placing{Writer: w, src: src, sch: sch, tables: tablesOf(sch, m.Rows), refused: map[catalog.SchemaName]string{}, reasons: map[int]string{}}
 	for _, t := range p.tables {
 		if err := p.makeRoom(ctx, t); err != nil {
 			return err
@@ -74,14 +74,16 @@ type table struct {
 
 // field is an attribute or a property that cells name.
 type field struct {
-	seen schema.Type // that a new name would get
-	id   uint32      // 0 if the schema lacks it
-	typ  schema.Type
-	last *Row // the first row of the last part that has it
+	seen     schema.Type // that its values ask for
+	old      bool        // the schema had it before these rows
+	id       uint32      // 0 if the schema lacks it
+	typ      schema.Type
+	inferred bool
+	last     *Row // the first row of the last part that has it
 }
 
 // tablesOf puts attributes first, so that a created_at among them is that of a contact which an event of the same batch would make.
-func tablesOf(rows []Row) []*table {
+func tablesOf(sch *schema.Schema, rows []Row) []*table {
 	all := []*table{{target: bind.ContactsTable, fields: map[string]*field{}}}
 	byTarget := map[string]*table{bind.ContactsTable: all[0]}
 	for i := range rows {
@@ -95,11 +97,15 @@ func tablesOf(rows []Row) []*table {
 			c := &rows[i].Cells[k]
 			f := t.fields[c.Name]
 			if f == nil {
-				f = &field{}
+				id, have, _ := lookUp(sch, t.target, c.Name)
+				f = &field{seen: have, old: id != 0}
 				t.fields[c.Name], t.names = f, append(t.names, c.Name)
 			}
-			f.seen = c.widens(f.seen)
-			c.field = f
+			next := c.widens(f.seen)
+			if f.old { // value by value, so that one which no wider type holds keeps no other out
+				next = widened(f.seen, next)
+			}
+			f.seen, c.field = next, f
 		}
 	}
 	return all
@@ -121,11 +127,18 @@ func (p *placing) makeRoom(ctx context.Context, t *table) error {
 	own := catalog.NameIn(t.target, "")
 	var lacking []catalog.SchemaName
 	if own.Event != "" {
-		if ev, ok := p.sch.Event(t.target); !ok {
-			lacking = append(lacking, own)
-		} else if ev.Object {
+		ev, isEvent := p.sch.Event(t.target)
+		_, isAttribute := p.sch.Attr(t.target)
+		switch {
+		case isEvent && ev.Object:
 			p.refused[own] = phrase.Name(t.target) + " is a type of objects, not of events"
 			return nil
+		case !isEvent && isAttribute:
+			p.refused[own] = fmt.Sprintf("%[1]s is an attribute, and an event type of that name would change what count(%[1]s) means; "+
+				"CREATE EVENT %[1]s ID event_id makes it all the same", phrase.Name(t.target))
+			return nil
+		case !isEvent:
+			lacking = append(lacking, own)
 		}
 	}
 	var wider []write.Field
@@ -176,14 +189,7 @@ func (p *placing) add(ctx context.Context, t *table, lacking []catalog.SchemaNam
 // allowed returns the names that the base would make. It tries no more of them than the budget has room for, since each try copies
 // the schema.
 func (p *placing) allowed(t *table, lacking []catalog.SchemaName) []catalog.SchemaName {
-	var claimed []catalog.SchemaName
-	if now := p.node.Catalog().SourceByID(p.src.Base, p.src.ID); now != nil {
-		claimed = now.Claimed
-	}
-	within := make(map[catalog.SchemaName]bool, len(claimed))
-	for _, n := range slices.Concat(claimed, budgetOf(p.src).Grant(claimed, lacking)) {
-		within[n] = true
-	}
+	within := p.withinBudget(p.src, lacking)
 	return slices.DeleteFunc(lacking, func(n catalog.SchemaName) bool {
 		if !within[n] && p.sch.Options.Mode == schema.Open {
 			return true
@@ -275,7 +281,7 @@ func (p *placing) parts(t *table) (parts []change.Part) {
 		return nil
 	}
 	for name, f := range t.fields {
-		f.id, f.typ, _ = lookUp(p.sch, t.target, name)
+		f.id, f.typ, f.inferred = lookUp(p.sch, t.target, name)
 	}
 	for rest := t.rows; len(rest) > 0; {
 		n := dense(rest)
@@ -354,6 +360,7 @@ func (p *placing) put(values *change.Rows, r *Row) {
 			continue
 		}
 		v, fits := c.as(f.typ, p.zone)
+		fits = fits && (!f.inferred || !f.typ.Numeric() || !c.moreThanNumber()) // nobody has said that it is a number
 		switch {
 		case !fits && r.Target == bind.ContactsTable && f.id == uint32(schema.AttrCreatedAt):
 			p.note(r, func() string { return "the value of created_at is left out, because it is no instant of ISO 8601" })

@@ -102,12 +102,19 @@ const Patience = 8 * time.Second
 
 var backOff = wait.BackOff{First: 5 * time.Millisecond, Longest: 500 * time.Millisecond}
 
+// lastingError is a failure that only a person ends.
+type lastingError struct{ error }
+
+// Unwrap returns the failure.
+func (e lastingError) Unwrap() error { return e.error }
+
 // Patiently repeats an attempt while it fails for a reason that passes soon, such as an election or a change of the schema, until ctx ends.
 func Patiently(ctx context.Context, attempt func() error) error {
 	for failures := 0; ; failures++ {
 		err := attempt()
 		known, _ := errors.AsType[*diag.Error](err)
-		if known == nil || known.Code != diag.Conflict && known.Code != diag.Unavailable || wait.For(ctx, backOff.After(failures)) != nil {
+		passes := known != nil && (known.Code == diag.Conflict || known.Code == diag.Unavailable) && !errors.As(err, new(lastingError))
+		if !passes || wait.For(ctx, backOff.After(failures)) != nil {
 			return err
 		}
 	}

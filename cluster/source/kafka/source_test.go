@@ -197,6 +197,20 @@ func TestDebeziumKeepsContactsLikeTheirTable(t *testing.T) {
 	}
 }
 
+// TestADeletionNeedsAllColumnsOfTheID: concat makes an id of the others too, and that is somebody else's.
+func TestADeletionNeedsAllColumnsOfTheID(t *testing.T) {
+	f := start(t, alone)
+	f.ask("CREATE SOURCE s FROM URL INTO contacts (id = concat(notes, no)) WITH (envelope = debezium)")
+	f.ask("UPSERT CONTACT '1' SET created_at = now()")
+	f.read(0)
+	f.transact(true, changeOf("c", 1, `,"notes":"a"`))
+	f.awaitEnd()
+	f.transact(true, changeOf("d", 1, ""))
+	f.awaitEnd()
+	f.await("SELECT id FROM contacts ORDER BY id", "1\na1")
+	f.wantAll(f.ask("SHOW PARKED OF SOURCE s"), "finds no contact in its key")
+}
+
 func TestStatementsAboutTopics(t *testing.T) {
 	f := start(t, alone)
 	f.ask("CREATE LIVE SEGMENT seen AS DID visit")

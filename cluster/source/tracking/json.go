@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 )
@@ -198,6 +199,25 @@ func (t *tree) parse(src string) error {
 		err = s.fault("the end")
 	}
 	return err
+}
+
+// pick is parse for some members only. It finds them also behind what parse cannot read.
+func (t *tree) pick(src string, keys ...string) {
+	*t = append((*t)[:0], value{kind: object})
+	if s := (scanner{src: src}); s.take('{') {
+		_ = s.each('}', func() error { // what came before a fault counts
+			key, err := s.key()
+			switch {
+			case err != nil:
+			case slices.Contains(keys, key):
+				err = t.add(&s, key, 1)
+			default:
+				_, err = s.skip()
+			}
+			return err
+		})
+	}
+	(*t)[0].end = int32(len(*t))
 }
 
 func (t *tree) members(s *scanner, depth int) error {

@@ -19,7 +19,7 @@ import (
 // batch is what some messages have become.
 type batch struct {
 	messages []message
-	senders  []source.Sender // of each message; none for one that makes neither rows nor a link
+	senders  []source.Sender // of each message; none for one of a user that makes neither rows nor a link
 	reasons  map[int]string  // why a message is parked
 	previous map[int]string  // of an alias: the id that it gives up, if that may be a user's
 	rows     []source.Row    // without their contacts
@@ -147,7 +147,9 @@ func headOf(t tree) (h head) {
 // add maps one message.
 func (m *mapper) add(raw string) {
 	err := m.tree.parse(raw)
-	if err == nil && len(raw) > maxMessageBytes {
+	if err != nil { // an erasure finds the parked message only by these
+		m.tree.pick(raw, "userId", "anonymousId")
+	} else if len(raw) > maxMessageBytes {
 		err = errTooLong
 	}
 	m.head = headOf(m.tree)
@@ -165,6 +167,9 @@ func (m *mapper) add(raw string) {
 		m.park("an id has more than %d bytes", schema.MaxIDBytes)
 	default:
 		m.store(sender)
+	}
+	if at := &m.senders[len(m.senders)-1]; *at == (source.Sender{}) && sender.User == "" && source.ValidID(sender.Visitor) {
+		*at = source.Sender{Visitor: sender.Visitor, Time: m.arrival} // it is parked where the device's other messages go
 	}
 }
 

@@ -72,7 +72,9 @@ func (n names) of(within, key string) string {
 }
 
 // noIDs are what programs make of an id that they do not have. Taken for ids, they would make one contact of many people.
-var noIDs = []string{"", "null", "nil", "<nil>", "none", "undefined", "nan", "anonymous", "[object object]"}
+var noIDs = []string{
+	"", "null", "(null)", "nil", "<nil>", "none", "undefined", "nan", "anonymous", "[object object]", "00000000-0000-0000-0000-000000000000",
+}
 
 // idOf returns an id as it is, or nothing for a text that is none.
 func idOf(id string) string {
