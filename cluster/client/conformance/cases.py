@@ -150,8 +150,9 @@ class Query(Case):
         self.assertEqual(self.proxy.header("Muster-Session")[2], session_token(b"\x80\x02", b"\x07", b"\x80\x01"))
 
     def test_read_is_sent_again(self) -> None:
-        self.proxy.faults = [drop, refuse(502, "<html>"), refuse(503, BUSY)]
-        self.assertEqual(self.query("select count(*) AS c FROM contacts")["rows"], [{"c": "int:0"}])
+        for read in ("select count(*) AS c FROM contacts", "WITH counted AS (SELECT n FROM contacts) SELECT count(*) AS c FROM counted"):
+            self.proxy.faults = [drop, refuse(502, "<html>"), refuse(503, BUSY)]
+            self.assertEqual(self.query(read)["rows"], [{"c": "int:0"}])
 
     def test_track_counts_once(self) -> None:
         self.proxy.faults = [drop, cut]

@@ -16,7 +16,7 @@ import (
 
 // Any other statement is sent again only if it is known to have changed nothing.
 var (
-	reads    = regexp.MustCompile(`(?i)^\s*(COUNT|SELECT|OVERLAP|FUNNEL|AFFINITY|SHOW|DESCRIBE|EXPLAIN)\b`)
+	reads    = regexp.MustCompile(`(?i)^\s*(COUNT|SELECT|WITH|OVERLAP|FUNNEL|AFFINITY|SHOW|DESCRIBE|EXPLAIN)\b`)
 	takesKey = regexp.MustCompile(`(?i)^\s*(TRACK|(UPSERT|DELETE|MERGE)\s+(CONTACT|OBJECT))\b`)
 )
 

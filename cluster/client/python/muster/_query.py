@@ -11,7 +11,7 @@ from ._transport import Request
 from ._values import decode_cell, encode
 
 # Any other statement is sent again only if it is known to have changed nothing.
-READS = re.compile(r"\s*(COUNT|SELECT|OVERLAP|FUNNEL|AFFINITY|SHOW|DESCRIBE|EXPLAIN)\b", re.IGNORECASE)
+READS = re.compile(r"\s*(COUNT|SELECT|WITH|OVERLAP|FUNNEL|AFFINITY|SHOW|DESCRIBE|EXPLAIN)\b", re.IGNORECASE)
 TAKES_KEY = re.compile(r"\s*(TRACK|(UPSERT|DELETE|MERGE)\s+(CONTACT|OBJECT))\b", re.IGNORECASE)
 
 Params = Mapping[str, object] | Sequence[object]

@@ -4,7 +4,7 @@ import { newKey, type Request } from "./transport.js";
 import { decodeCell, encode, type Cell, type Input, type Value } from "./values.js";
 
 // Any other statement is sent again only if it is known to have changed nothing.
-const reads = /^\s*(COUNT|SELECT|OVERLAP|FUNNEL|AFFINITY|SHOW|DESCRIBE|EXPLAIN)\b/i;
+const reads = /^\s*(COUNT|SELECT|WITH|OVERLAP|FUNNEL|AFFINITY|SHOW|DESCRIBE|EXPLAIN)\b/i;
 const takesKey = /^\s*(TRACK|(UPSERT|DELETE|MERGE)\s+(CONTACT|OBJECT))\b/i;
 
 /** An array of values for $1, $2, or an object for $name. */
