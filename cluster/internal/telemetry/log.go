@@ -5,22 +5,20 @@ import (
 	"log/slog"
 	"sync"
 	"time"
+
+	"github.com/musterdb/muster/cluster/internal/rate"
 )
 
-// Lines of one kind are all written up to a burst, and then one in each pause.
-const (
-	burst = 10
-	pause = 5 * time.Second
-)
+// linesOfAKind are all written up to a burst, and then one in each interval.
+var linesOfAKind = rate.Limit{Interval: 5 * time.Second, Burst: 10}
 
 // FailureLog logs failed requests, and thins those that repeat: in an outage each client fails many times a second. The next line of
 // a kind says how many were left out. At the level debug none is.
 type FailureLog struct {
 	logger *slog.Logger
-	now    func() time.Time
 
 	mu    sync.Mutex
-	kinds map[lineKind]allowance
+	kinds map[lineKind]*allowance
 }
 
 type lineKind struct {
@@ -29,13 +27,13 @@ type lineKind struct {
 }
 
 type allowance struct {
-	full    time.Time // from when on a whole burst may be written again
+	bucket  rate.Bucket
 	omitted int
 }
 
 // NewFailureLog returns one that writes to a logger.
 func NewFailureLog(logger *slog.Logger) *FailureLog {
-	return &FailureLog{logger: logger, now: time.Now, kinds: map[lineKind]allowance{}}
+	return &FailureLog{logger: logger, kinds: map[lineKind]*allowance{}}
 }
 
 // Log writes a line with the code, the reason and the group of a failure, as far as it has them. msg must be a constant.
@@ -70,18 +68,15 @@ func (l *FailureLog) Log(ctx context.Context, msg string, f Failure, attrs ...an
 func (l *FailureLog) admit(kind lineKind, always bool) (omitted int, due bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	a, now := l.kinds[kind], l.now()
-	if a.full.Before(now) {
-		a.full = now
+	a := l.kinds[kind]
+	if a == nil {
+		a = new(allowance)
+		l.kinds[kind] = a
 	}
-	switch {
-	case always:
-	case a.full.Sub(now) > (burst-1)*pause:
-		l.kinds[kind] = allowance{a.full, a.omitted + 1}
+	if !always && !linesOfAKind.Take(&a.bucket) {
+		a.omitted++
 		return 0, false
-	default:
-		a.full = a.full.Add(pause)
 	}
-	l.kinds[kind] = allowance{full: a.full}
-	return a.omitted, true
+	omitted, a.omitted = a.omitted, 0
+	return omitted, true
 }

@@ -4,16 +4,19 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/musterdb/muster/query/diag"
 )
 
-func TestRepeatedFailuresAreThinned(t *testing.T) {
+func TestRepeatedFailuresAreThinned(t *testing.T) { synctest.Test(t, thinRepeatedFailures) }
+
+func thinRepeatedFailures(t *testing.T) {
+	const burst, pause = 10, 5 * time.Second
 	var out strings.Builder
 	var level slog.LevelVar
-	l, now := NewFailureLog(slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: &level}))), time.Now()
-	l.now = func() time.Time { return now }
+	l := NewFailureLog(slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: &level})))
 	ctx := WithBlame(t.Context())
 	Blame(ctx, "d07")
 	expect := func(f Failure, times, lines int, ending string) {
@@ -30,11 +33,11 @@ func TestRepeatedFailuresAreThinned(t *testing.T) {
 	expect(noLeader, 1000, burst, "level=WARN msg=failed code=UNAVAILABLE reason=NO_LEADER group=d07")
 	expect(Failure{diag.Unavailable, diag.DiskFull}, 1, 1, "reason=DISK_FULL group=d07")
 	expect(Failure{Code: diag.Syntax}, 1, 1, "level=INFO msg=failed code=SYNTAX")
-	now = now.Add(pause)
+	time.Sleep(pause)
 	expect(noLeader, 5, 1, "omitted=990")
 	level.Set(slog.LevelDebug)
 	expect(noLeader, 100, 100, "omitted=4")
 	level.Set(slog.LevelInfo)
-	now = now.Add(time.Hour)
+	time.Sleep(time.Hour)
 	expect(noLeader, 1000, burst, "group=d07")
 }
