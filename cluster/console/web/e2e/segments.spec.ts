@@ -178,7 +178,7 @@ test('an edit cancels the count before it, and nothing else is asked until the c
 test('a contact is followed into a live segment, whose change says first what its trigger gets', async ({ page }) => {
   const client = await createBase(
     'following',
-    "UPSERT CONTACT 'anna' SET ltv = 100",
+    "UPSERT CONTACT 'anna' SET ltv = 100, name = 'Anna Nowak'",
     "UPSERT CONTACT 'ben' SET ltv = 400",
     "UPSERT CONTACT 'nobody'",
   );
@@ -187,7 +187,7 @@ test('a contact is followed into a live segment, whose change says first what it
   const feed = page.getByRole('region', { name: 'As it happens' });
   await expect(feed).toContainText('watching');
   await client.query("UPSERT CONTACT 'anna' SET ltv = 900");
-  await expect(feed.getByRole('row', { name: 'anna' })).toContainText('entered');
+  await expect(feed.getByRole('row', { name: 'Anna Nowak' })).toContainText('entered');
   await expect(shownCount(page)).toHaveText('1');
   await screenshots(page, 'live');
 

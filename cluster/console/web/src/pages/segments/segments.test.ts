@@ -15,8 +15,11 @@ test('a watch goes on after its last whole line, and stops at an error that does
     return Promise.resolve(new Response(answers.shift()));
   }, 'shop');
   let seen = nothingWatched;
-  await watch(client, 'vip', (newest) => (seen = newest), new AbortController().signal, 0);
-  expect(asked).toEqual([{ statement: 'WATCH SEGMENT vip' }, { statement: "WATCH SEGMENT vip FROM 'p1'" }]);
+  await watch(client, { segment: 'vip', fields: ['e-mail'] }, (newest) => (seen = newest), new AbortController().signal, 0);
+  expect(asked).toEqual([
+    { statement: 'WATCH SEGMENT vip WITH (fields = ("e-mail"))' },
+    { statement: `WATCH SEGMENT vip FROM 'p1' WITH (fields = ("e-mail"))` },
+  ]);
   expect(seen).toMatchObject({ state: 'ended', entered: 2, latest: [{ contact: 'ben' }, { contact: 'anna' }] });
 });
 

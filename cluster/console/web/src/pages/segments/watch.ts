@@ -1,4 +1,4 @@
-import { RequestError, asRequestError, linesOf, quoteName, quoteText, unreachable, type Client, type Problem } from '../../api';
+import { RequestError, asRequestError, linesOf, quoteName, quoteText, unreachable, type Client, type Problem, type Row } from '../../api';
 
 export interface Transition {
   /** Null if the contact was erased. */
@@ -6,6 +6,7 @@ export interface Transition {
   transition: 'entered' | 'left';
   at: string;
   cause?: string;
+  fields?: Row | null;
   position: string;
 }
 
@@ -22,7 +23,18 @@ export interface Watched {
 type Line = Transition | { '@progress': { position: string } } | { '@error': Problem };
 
 export const nothingWatched: Watched = { latest: [], entered: 0, left: 0, state: 'connecting' };
-export const watchStatement = (segment: string): string => `WATCH SEGMENT ${quoteName(segment)}`;
+
+/** A live segment, and the attributes that each of its transitions shall have. */
+export interface Subject {
+  segment: string;
+  fields: string[];
+}
+
+export function watchStatement({ segment, fields }: Subject, position?: string): string {
+  const from = position === undefined ? '' : ` FROM ${quoteText(position)}`;
+  const options = fields.length === 0 ? '' : ` WITH (fields = (${fields.map(quoteName).join(', ')}))`;
+  return `WATCH SEGMENT ${quoteName(segment)}${from}${options}`;
+}
 
 const transitionsKept = 8;
 const passing = ['UNREACHABLE', 'UNAVAILABLE', 'RATE_LIMITED'];
@@ -30,19 +42,19 @@ const passing = ['UNREACHABLE', 'UNAVAILABLE', 'RATE_LIMITED'];
 /** Reports each line of a WATCH until the signal ends it. After a break it goes on from its position, without a gap or a repetition. */
 export async function watch(
   client: Client,
-  segment: string,
+  subject: Subject,
   report: (seen: Watched) => void,
   signal: AbortSignal,
   retryMs = 2000,
 ): Promise<void> {
   let seen = nothingWatched;
-  let from = '';
+  let position: string | undefined;
   while (!signal.aborted) {
     try {
-      for await (const text of linesOf(await client.stream(watchStatement(segment) + from, 'ndjson', { signal }), signal)) {
+      for await (const text of linesOf(await client.stream(watchStatement(subject, position), 'ndjson', { signal }), signal)) {
         const line = JSON.parse(text) as Line;
         if ('@error' in line) throw new RequestError(line['@error']);
-        from = ` FROM ${quoteText('@progress' in line ? line['@progress'].position : line.position)}`;
+        position = '@progress' in line ? line['@progress'].position : line.position;
         seen = { ...seen, state: 'watching', error: undefined };
         if ('transition' in line)
           seen = { ...seen, latest: [line, ...seen.latest].slice(0, transitionsKept), [line.transition]: seen[line.transition] + 1 };
