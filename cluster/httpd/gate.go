@@ -21,9 +21,6 @@ type Gate struct {
 	draining atomic.Bool
 }
 
-// recovering tells a client that nothing of its request was carried out.
-const recovering diag.Reason = "RECOVERING"
-
 // NewGate returns a gate that is shut.
 func NewGate(cfg Config) *Gate {
 	g := &Gate{cfg: &cfg, begin: time.Now(), opened: make(chan struct{})}
@@ -50,7 +47,7 @@ func (g *Gate) refuse(w http.ResponseWriter, r *http.Request) {
 		fail(w, waits)
 		return
 	}
-	fail(w, diag.New(diag.Unavailable, diag.Span{}, "%s", g.why()).WithHint("try again in a moment; GET /readyz says when it serves").Because(recovering))
+	fail(w, diag.New(diag.Unavailable, diag.Span{}, "%s", g.why()).WithHint("try again in a moment; GET /readyz says when it serves").Because(diag.Recovering))
 }
 
 // Drain has /readyz fail from now on, so that a load balancer sends requests elsewhere. All others are still served.

@@ -32,7 +32,7 @@ func (g *Gate) whyWaiting(r *http.Request) *diag.Error {
 	if why == nil {
 		return nil
 	}
-	reason := cmp.Or(why.Reason, recovering)
+	reason := cmp.Or(why.Reason, diag.Recovering)
 	if !g.cfg.Lobby.trusts(r) {
 		why = diag.New(diag.Unavailable, diag.Span{}, "the node waits to join a cluster").WithHint("its log says why, and what to do")
 	}

@@ -30,9 +30,6 @@ const (
 // restoredName is an empty file in a folder that was made of a backup, until the restore is complete.
 const restoredName = "restored"
 
-// recovering is the reason of a refusal after which a client may ask another node, or this one later.
-const recovering diag.Reason = "RECOVERING"
-
 // restorer is the part of a Node that completes a restore.
 type restorer struct {
 	node     *Node
@@ -128,7 +125,7 @@ func (rs *restorer) refusal() error {
 		why += ": " + *problem
 	}
 	return diag.New(diag.Unavailable, diag.Span{}, "%s", why).
-		WithHint("start every node on the folder that the same plan has restored for it; if one is lost, make a new plan").Because(recovering)
+		WithHint("start every node on the folder that the same plan has restored for it; if one is lost, make a new plan").Because(diag.Recovering)
 }
 
 // lead completes the restore of a cluster, for as long as this node leads the catalog.

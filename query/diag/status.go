@@ -18,6 +18,9 @@ const (
 // MemoryFull is a reason of Unavailable: delete data or add memory first.
 const MemoryFull Reason = "MEMORY_FULL"
 
+// Recovering is a reason of Unavailable: nothing of the request was carried out, so ask another server, or this one later.
+const Recovering Reason = "RECOVERING"
+
 // Expired is a reason of Unauthenticated: the credentials were right once.
 const Expired Reason = "EXPIRED"
 

@@ -40,6 +40,9 @@ func TestStatuses(t *testing.T) {
 				s, ok := statuses[Code(text)]
 				check(text, s, ok)
 			case "Reason":
+				if Reason(text) == Recovering {
+					break // PostgreSQL's state for it is that of Unavailable itself
+				}
 				s, ok := reasons[Reason(text)]
 				check(text, s, ok)
 			}
