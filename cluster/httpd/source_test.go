@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -634,6 +635,22 @@ func TestWebhookParksRecordsOneByOne(t *testing.T) {
 	d.key("CREATE SOURCE crm WEBHOOK INTO contacts (id = who, phone = number)")
 	if r := d.ask("shop", "RENAME ATTRIBUTE phone TO mobile", "csv"); !strings.Contains(r.body, `the source \"crm\" writes phone`) {
 		t.Errorf("RENAME ATTRIBUTE: %s", r.body)
+	}
+}
+
+// TestRecordsShareTheirBuffers: each record that is parked may take readers of its own, and a request has only seconds for all.
+// It does not run beside other tests, whose memory would count.
+func TestRecordsShareTheirBuffers(t *testing.T) {
+	d := serveSources(t, "")
+	d.must("", "CREATE BASE shop WITH (schema = strict, spread = 1)")
+	key := d.key("CREATE SOURCE web WEBHOOK INTO contacts")
+	const records, bufferOfAReader = 200, 256 << 10
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	d.answers(http.StatusOK, "/v1/sources/web", key, strings.Repeat(`{"id":"ann","unknown":1}`, records))
+	runtime.ReadMemStats(&after)
+	if each := (after.TotalAlloc - before.TotalAlloc) / records; each > 2*bufferOfAReader {
+		t.Errorf("a record takes %d bytes", each)
 	}
 }
 

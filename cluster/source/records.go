@@ -225,9 +225,13 @@ func (m *mapping) read(stmt *ast.CopyFrom, records []int) (_ *tabular.Batch, don
 	if !takesAll(stmt) {
 		opt.Only = opt.Keys
 	}
-	r, done, err := m.cfg.Intake.ReadRows(bytes.NewReader(lines), opt)
+	r, closeReader, err := m.cfg.Intake.ReadRows(bytes.NewReader(lines), opt)
 	if err != nil {
 		return nil, nil, unreadable(err)
+	}
+	done = func() {
+		_, _ = r.Next() // only a reader that has come to its end leaves its buffer to the next
+		closeReader()
 	}
 	batch, err := r.Next()
 	if err == nil && batch.Source != len(records) {
