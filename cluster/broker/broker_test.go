@@ -155,7 +155,7 @@ func TestFailedLoginsNameTheOption(t *testing.T) {
 		"no TLS, and no alert": {fakeBrokers(t, secured).ListenAddrs(), nil, "tls or sasl"},
 		"no login":             {guarded().ListenAddrs(), nil, "tls or sasl"},
 		"a silent refusal":     {guarded().ListenAddrs(), login, "refuse the user or the password"},
-		"a wrong password":     {refusing(guarded(), kmsg.SASLAuthenticate, kerr.SaslAuthenticationFailed).ListenAddrs(), login, "refused the user or the password"},
+		"a wrong password":     {refusing(guarded(), kmsg.SASLAuthenticate, kerr.SaslAuthenticationFailed).ListenAddrs(), login, "has refused the user"},
 		"another mechanism":    {refusing(guarded(), kmsg.SASLHandshake, kerr.UnsupportedSaslMechanism).ListenAddrs(), login, "another mechanism"},
 		"a needless login":     {refusing(guarded(), kmsg.SASLHandshake, kerr.IllegalSaslState).ListenAddrs(), login, "takes no login"},
 	} {

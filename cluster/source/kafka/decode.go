@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 
@@ -41,6 +42,7 @@ type decoded struct {
 }
 
 func (d *decoder) decode(r broker.Record) decoded {
+	r.Value = bytes.TrimPrefix(r.Value, []byte("\uFEFF"))
 	shown := r.Value[:min(len(r.Value), shownBytes)]
 	switch {
 	case len(r.Value) == 0: // a tombstone, which lets compaction remove its key

@@ -163,6 +163,16 @@ func TestLagIsWhatIsNotStored(t *testing.T) {
 	awaitLag(0, 0)
 }
 
+// TestAByteOrderMarkIsPassedOver: producers in .NET write one before each value.
+func TestAByteOrderMarkIsPassedOver(t *testing.T) {
+	f := start(t, alone)
+	f.ask("CREATE SOURCE s FROM URL INTO visit")
+	f.produce("\uFEFF" + visit(0))
+	f.visits++
+	f.read(0)
+	f.wantVisitsOnce()
+}
+
 // changeOf returns a record of Debezium about a table of customers.
 func changeOf(op string, id int, columns string) *kgo.Record {
 	const row = `{"type":"struct","field":"after","fields":[{"type":"int32","field":"no"},{"type":"string","field":"notes"},` +
