@@ -1,6 +1,7 @@
 package pgd
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"net"
@@ -391,6 +392,24 @@ func TestLimitsRefuseAtOnce(t *testing.T) {
 		c.Send(&pgproto3.Bind{DestinationPortal: fmt.Sprint(i)})
 	}
 	c.expect("ERROR:54000… Z:I", flushAll)
+}
+
+// halfClosing notes that its sending side was closed, as that of TLS is with an alert.
+type halfClosing struct {
+	replay
+	closed bool
+}
+
+func (h *halfClosing) CloseWrite() error {
+	h.closed = true
+	return nil
+}
+
+func TestTLSEndsInOrder(t *testing.T) {
+	socket := &halfClosing{replay: replay{sent: bytes.NewReader(encoded(&pgproto3.CancelRequest{ProcessID: 7, SecretKey: []byte("abcd")}))}}
+	if newConn(New(Config{}), socket, 1).serve(); !socket.closed {
+		t.Error("libpq takes this request to cancel for one that has failed")
+	}
 }
 
 func TestStalledClientsAreCutOff(t *testing.T) {

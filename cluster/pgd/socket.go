@@ -220,5 +220,9 @@ func (s *socket) close() {
 		_ = s.conn.SetReadDeadline(time.Now().Add(lastWords))
 		_, _ = io.CopyN(io.Discard, s.conn, int64(s.unread-s.in.Buffered()))
 	}
+	// Without the closing alert of TLS, libpq reports that its request to cancel has failed.
+	if secure, ok := s.conn.(interface{ CloseWrite() error }); ok && !s.writeLost {
+		_ = secure.CloseWrite()
+	}
 	_ = s.conn.Close()
 }
