@@ -143,19 +143,22 @@ func readSet(s *pglex.Scanner) *command {
 		return tagged("SET", readModes(s, "transaction_", true))
 	}
 	name := readSettingName(s)
-	if _ = s.Take("to") || s.Take("="); name == "" || s.Token.Kind == pglex.End {
+	if _ = s.Take("to") || s.Take("="); name == "" {
 		return nil
 	}
 	if s.Take("default") || name == "timezone" && s.Take("local") || name == "role" && s.Take("none") {
 		return tagged("SET", func(c *conn) error { return c.reset(name, local) })
 	}
 	var parts []string
-	for more := true; more && s.Token.Kind != pglex.End && len(parts) <= maxSettingBytes; more = s.Take(",") {
-		part := s.Next().Text
-		if part == "-" {
-			part += s.Next().Text
+	for more := true; more && len(parts) <= maxSettingBytes; more = s.Take(",") {
+		sign := ""
+		if s.Take("-") {
+			sign = "-"
 		}
-		parts = append(parts, part)
+		if !s.Token.IsValue() {
+			return nil
+		}
+		parts = append(parts, sign+s.Next().Text)
 	}
 	return tagged("SET", func(c *conn) error { return c.set(name, strings.Join(parts, ", "), local) })
 }

@@ -127,10 +127,13 @@ func readCopyOptions(s *pglex.Scanner) (map[string]string, error) {
 		case "csv", "binary":
 			name, value = "format", name
 		case "header":
-			if bracketed && !s.Token.Is(",") && !s.Token.Is(")") {
+			if bracketed && s.Token.IsValue() {
 				value = s.Next().Text
 			}
 		case "format", "delimiter", "null", "quote", "escape", "encoding":
+			if !s.Token.IsValue() {
+				return nil, s.Unexpected("the value of " + strings.ToUpper(name))
+			}
 			value = s.Next().Text
 		default:
 			return nil, diag.New(diag.NotYet, option.At, "COPY has no option %.40s here", strings.ToUpper(name)).

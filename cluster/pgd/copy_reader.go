@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
 )
 
 const (
@@ -67,6 +68,10 @@ func (r *copyReader) malformed(format string, args ...any) error {
 	return diag.New(diag.Invalid, diag.Span{}, "%s of the COPY %s", where, fmt.Sprintf(format, args...))
 }
 
+func (r *copyReader) otherWidth(values int) error {
+	return r.malformed("has %s for %s", phrase.Counted(uint64(values), "value"), phrase.Counted(uint64(len(r.names)), "column"))
+}
+
 // readHeader takes the names of the columns from the header, unless the statement has them.
 func (r *copyReader) readHeader() error {
 	if r.format == "binary" {
@@ -101,7 +106,7 @@ func (r *copyReader) next() (err error) {
 		err = r.readLine()
 	}
 	if err == nil && len(r.cells) != len(r.names) {
-		return r.malformed("has %d values for %d columns", len(r.cells), len(r.names))
+		return r.otherWidth(len(r.cells))
 	}
 	return err
 }
@@ -188,7 +193,9 @@ func (r *copyReader) readCell() (quoted bool, last byte, _ error) {
 			quoted, inQuotes = true, true
 			continue
 		case c == '\r':
-			r.skip('\n', '\n')
+			if _, ends := r.skip('\n', '\n'); !ends {
+				return false, 0, r.malformed(`has a carriage return without a line feed; write it as \r, or in CSV within quotes`)
+			}
 			return quoted, c, nil
 		case c == r.delimiter, c == '\n':
 			return quoted, c, nil
@@ -243,7 +250,7 @@ func (r *copyReader) readBinary() error {
 		return r.end()
 	}
 	if count := int(be.Uint16(r.data)); count != len(r.types) {
-		return r.malformed("has %d values for %d columns", count, len(r.types))
+		return r.otherWidth(count)
 	}
 	r.data = r.data[:0]
 	for i := range r.types {

@@ -59,15 +59,22 @@ func Claims(text string) bool {
 		inFunction  []bool // for each open bracket: FROM is a part of a function's syntax there
 		ofBase      bool
 		firstIsWith = s.Token.Is("with")
-		named       []string // by WITH
+		named       []string    // by WITH
+		withColumns pglex.Token // before the last outermost bracket, as in WITH name(a, b) AS
 	)
 	for ; s.Token.Kind != pglex.End && len(inFunction) <= schema.MaxNesting; before = s.Next() {
 		switch t, ahead := s.Token, s; {
 		case t.Is("("):
+			if len(inFunction) == 0 {
+				withColumns = before
+			}
 			inFunction = append(inFunction, slices.ContainsFunc([]string{"extract", "substring", "trim", "overlay"}, before.Is))
 		case t.Is(")") && len(inFunction) > 0:
 			inFunction = inFunction[:len(inFunction)-1]
 		case firstIsWith && len(named) < maxDepth && ahead.Take("as", "("):
+			if before.Is(")") {
+				before = withColumns
+			}
 			named = append(named, before.Text)
 		case t.Is("join"), t.Is("from") && !before.Is("distinct") && (len(inFunction) == 0 || !inFunction[len(inFunction)-1]):
 			for ahead.Next(); ahead.Take("("); {

@@ -109,6 +109,7 @@ func TestClaims(t *testing.T) {
 	for text, want := range map[string]bool{
 		"SELECT 1": true, "SELECT * FROM (SELECT version()) v": true, "SELECT * FROM ((pg_class c JOIN x": true, "WITH a AS (SELECT 1) SELECT * FROM a": true,
 		"SELECT substring('ab' FROM x), a IS DISTINCT FROM b": true, "SELECT * FROM unnest(ARRAY[1])": true, `SELECT * FROM "information_schema".tables`: true,
+		"WITH a(x, y) AS (VALUES (1, 2)), b(z) AS (SELECT 3) SELECT * FROM a JOIN b ON TRUE": true, "WITH a(contacts) AS (SELECT 1) SELECT * FROM contacts": false,
 		"SELECT 'FROM pg_class' FROM contacts": false, "SELECT * FROM public.pg_x": false, "SELECT extract(hour FROM pg_time) FROM (SELECT * FROM visit) v": false,
 	} {
 		if Claims(text) != want {

@@ -39,6 +39,9 @@ func (t Token) Is(text string) bool { return t.Text == text && (t.Kind == Word |
 // IsName says whether the token can name something.
 func (t Token) IsName() bool { return t.Kind == Word || t.Kind == Quoted }
 
+// IsValue says whether the token can be the value of a setting or an option. A parameter cannot.
+func (t Token) IsValue() bool { return t.IsName() || t.Kind == String || t.Kind == Number }
+
 // Scanner reads the tokens of a text, one ahead. A copy of it is a position to come back to.
 type Scanner struct {
 	text  string
