@@ -19,28 +19,56 @@ type difference struct {
 	warning  diag.Warning
 }
 
-// warnOfDifferences warns of the first difference of each kind, if the request asks for that. A statement that may have one is bound
-// once more, and errors are left to the statement itself.
-func (x *execution) warnOfDifferences(stmt ast.Stmt) {
-	if !x.req.WarnOfDifferences || !strings.ContainsAny(x.req.Text, "/.") {
-		return
-	}
-	if !ast.TraitsOf(stmt).Query {
-		if stmt = questionIn(stmt); stmt == nil {
-			return
+// suspect is a query, or one made of a part of a statement, with the differences that it may have.
+type suspect struct {
+	query    ast.Stmt
+	possible []difference
+}
+
+// suspectsIn finds none in most statements. It depends on the tree alone.
+func suspectsIn(stmt ast.Stmt) (all []suspect) {
+	add := func(query ast.Stmt) {
+		if possible := possibleDifferences(query); len(possible) > 0 {
+			all = append(all, suspect{query, possible})
 		}
 	}
-	possible := possibleDifferences(stmt)
+	if ast.TraitsOf(stmt).Query {
+		add(stmt)
+	} else if inner := questionIn(stmt); inner != nil {
+		add(inner)
+	}
+	if update, ok := stmt.(*ast.Update); ok {
+		for _, a := range update.Set { // each by itself, as tags + 'a' binds only where it is assigned
+			add(&ast.Select{Items: []ast.Item{{X: a.X}}, From: ast.Ident{Name: bind.ContactsTable}})
+		}
+	}
+	return all
+}
+
+// warnOfDifferences warns of them, if the request asks for that.
+func (x *execution) warnOfDifferences(t *parsed) {
+	if !x.req.WarnOfDifferences {
+		return
+	}
+	t.examined.Do(func() { t.suspects = suspectsIn(t.stmt) })
+	for _, s := range t.suspects {
+		x.warnOfSuspect(s)
+	}
+}
+
+// warnOfSuspect binds it once more, and warns of the first difference of each kind. Errors are left to the statement itself.
+func (x *execution) warnOfSuspect(s suspect) {
 	sch, err := x.node.Schema(x.req.Base)
-	if len(possible) == 0 || err != nil {
+	if err != nil {
 		return
 	}
-	opt := bind.Options{Clock: x.node.Clock(sch), Tables: x.node.Tables(sch), Params: bind.UsedParameters(stmt, x.req.Params), Types: map[ast.Span]plan.Type{}}
-	if _, err := x.plan(stmt, sch, opt); err != nil {
+	opt := bind.Options{Clock: x.node.Clock(sch), Tables: x.node.Tables(sch), Params: bind.UsedParameters(s.query, x.req.Params), Types: map[ast.Span]plan.Type{}}
+	if _, err := x.plan(s.query, sch, opt); err != nil {
 		return
 	}
+	typeQualified(s.query, opt.Types)
 	seen := map[schema.Kind]bool{}
-	for _, d := range possible {
+	for _, d := range s.possible {
 		if seen[d.kind] || slices.ContainsFunc(d.operands, func(operand ast.Expr) bool { return opt.Types[operand.Span()].Kind != d.kind }) {
 			continue
 		}
@@ -72,6 +100,8 @@ func possibleDifferences(stmt ast.Stmt) (all []difference) {
 			}
 		case *ast.In:
 			compared(x.X, ast.OpEq, x.Values...)
+		case *ast.IsDistinct:
+			compared(x.X, ast.OpEq, x.Y)
 		case *ast.Between:
 			compared(x.X, ast.OpGe, x.Lo)
 			compared(x.X, ast.OpLe, x.Hi)

@@ -211,7 +211,7 @@ func (x *execution) carryOut(ctx context.Context, t *parsed) (err error) {
 		defer x.whileValid(x.query.cancel, x.statementTime())()
 	}
 	x.warn(ctx, t)
-	x.warnOfDifferences(t.stmt)
+	x.warnOfDifferences(t)
 	if err := x.checkKey(t.stmt); err != nil {
 		return err
 	}

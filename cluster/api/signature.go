@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"context"
+	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -65,6 +66,10 @@ type Signature struct {
 	ParamTypes map[string]schema.Type
 	// ElementTypes has, for each parameter that is a list behind IN, the type of what is looked for in it.
 	ElementTypes map[string]schema.Type
+	// Durations are the parameters that stand for one, as in WITHIN $1. ParamTypes has them as texts, which can also say months.
+	Durations []string
+	// Partial says that the statement did not bind with the values that were assumed, so the types of some places may be missing.
+	Partial bool
 }
 
 // Signature binds a request with its values, and runs nothing.
@@ -121,11 +126,24 @@ func (x *execution) signature(stmt ast.Stmt, types map[ast.Span]plan.Type) (sig 
 // SignatureUnbound is Signature before the values of the parameters are known. Errors that may come of the missing values are left
 // to the execution. It runs a SHOW or DESCRIBE whose columns cannot be learnt otherwise.
 func (s *Session) SignatureUnbound(ctx context.Context, base, text string) (Signature, error) {
-	t, err := s.texts.parse(text)
+	return s.SignatureAssuming(ctx, Request{Base: base, Text: text}, nil)
+}
+
+// SignatureAssuming is SignatureUnbound where more is known of some parameters: their values, or examples of their types. An example
+// stands in only where the place itself suggests no value.
+func (s *Session) SignatureAssuming(ctx context.Context, req Request, examples map[string]schema.Value) (Signature, error) {
+	t, err := s.texts.parse(req.Text)
 	if err != nil {
 		return Signature{}, err
 	}
-	x := &execution{Session: s, req: Request{Base: base, Text: text, Params: bind.Samples(t.stmt, time.Now().UnixMilli())}}
+	samples := bind.Samples(t.stmt, time.Now().UnixMilli())
+	x := &execution{Session: s, req: Request{Base: req.Base, Text: req.Text, Params: maps.Clone(samples)}}
+	for name, sample := range samples {
+		if sample.Null() {
+			x.req.Params[name] = examples[name]
+		}
+	}
+	maps.Copy(x.req.Params, req.Params)
 	types := map[ast.Span]plan.Type{}
 	sig, err := x.admittedSignature(ctx, t.stmt, types)
 	if err == nil && sig.Columns == nil && ast.TraitsOf(t.stmt).Kind == ast.StmtShow {
@@ -134,8 +152,17 @@ func (s *Session) SignatureUnbound(ctx context.Context, base, text string) (Sign
 	if len(x.req.Params) == 0 || hasCode(err, diag.Name) || hasCode(err, diag.Unavailable) || accessRefused(err) {
 		return sig, s.explain(ctx, x.req, err)
 	}
-	sig.ParamTypes = x.paramTypes(t.stmt, types)
-	sig.ElementTypes = elementTypes(t.stmt, types)
+	sig.Partial = err != nil
+	sig.ParamTypes, sig.ElementTypes = x.places(t.stmt, types)
+	asks := ast.TraitsOf(t.stmt).Query || questionIn(t.stmt) != nil
+	for name, sample := range samples {
+		if !sample.Null() {
+			sig.ParamTypes[name] = sample.Type()
+		}
+		if asks && sample.Kind == schema.KindText {
+			sig.Durations = append(sig.Durations, name)
+		}
+	}
 	if _, ok := t.stmt.(*ast.Count); ok {
 		sig.Columns = countAnswers.Schema()
 	}
@@ -145,23 +172,33 @@ func (s *Session) SignatureUnbound(ctx context.Context, base, text string) (Sign
 	return sig, nil
 }
 
-func (x *execution) paramTypes(stmt ast.Stmt, types map[ast.Span]plan.Type) map[string]schema.Type {
+// places is given the types that binding the statement has noted.
+func (x *execution) places(stmt ast.Stmt, types map[ast.Span]plan.Type) (params, elements map[string]schema.Type) {
 	sch, err := x.schema()
 	if err != nil {
-		return nil
+		return map[string]schema.Type{}, nil
 	}
 	if inner := questionIn(stmt); inner != nil {
 		opt := x.part(sch, inner)
 		opt.Types = types
 		_, _ = x.plan(inner, sch, opt) // the plan is not used, and the types before an error are
 	}
-	out := bind.ParameterTypes(stmt, sch, types)
-	for name, sample := range x.req.Params {
-		if !sample.Null() {
-			out[name] = sample.Type()
-		}
+	typeQualified(stmt, types)
+	return bind.ParameterTypes(stmt, sch, types), elementTypes(stmt, types)
+}
+
+// typeQualified gives contacts.age the type of age, at whose place alone the binder has noted it.
+func typeQualified(stmt ast.Stmt, types map[ast.Span]plan.Type) {
+	for _, x := range ast.Expressions(stmt) {
+		ast.Walk(x, func(x ast.Expr) bool {
+			if n, ok := x.(*ast.Name); ok && len(n.Parts) > 1 {
+				if t, bound := types[n.Parts[1].At.To(n.Span())]; bound {
+					types[n.Span()] = t
+				}
+			}
+			return true
+		})
 	}
-	return out
 }
 
 func elementTypes(stmt ast.Stmt, types map[ast.Span]plan.Type) map[string]schema.Type {

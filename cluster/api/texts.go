@@ -19,6 +19,9 @@ type parsed struct {
 	linted atomic.Pointer[linted]
 	single atomic.Pointer[single] // of a statement that is one, whose id is its parameter
 	bare   atomic.Pointer[string] // see forAudit
+
+	examined sync.Once
+	suspects []suspect // see warnOfDifferences
 }
 
 // linted is what was found in a statement under one schema, which never changes.

@@ -3,6 +3,7 @@ package pgd
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"github.com/musterdb/muster/cluster/pgd/internal/pgvalue"
 	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/engine/reserve"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -38,7 +40,7 @@ func (c *conn) answer(ctx context.Context, p *portal, to *sink, interrupt func()
 	case p.catalog != nil:
 		return stats, c.answerFromCatalog(ctx, p, to)
 	}
-	req, err := c.request(p.statement, p.values)
+	req, err := c.request(ctx, p.session, p.statement, p.values)
 	if err != nil {
 		return stats, err
 	}
@@ -130,7 +132,7 @@ func (c *conn) columnsUnbound(ctx context.Context, session *api.Session, st *sta
 	case !st.ofService():
 		return nil, nil
 	}
-	sig, err := session.SignatureUnbound(ctx, c.base, st.text)
+	sig, err := c.signatureUnbound(ctx, session, st)
 	switch {
 	case err != nil || !st.hasRows():
 		return nil, err
@@ -143,7 +145,11 @@ func (c *conn) columnsUnbound(ctx context.Context, session *api.Session, st *sta
 	for i, t := range st.paramTypes {
 		samples[i] = sampleOf(t)
 	}
-	return columnsOf(c.signature(ctx, session, st, samples))
+	columns, err := c.signature(ctx, session, st, samples)
+	if known, ok := errors.AsType[*diag.Error](err); ok && known.Code == diag.Invalid && strings.HasPrefix(st.text[min(known.Span.Start, len(st.text)):], "$") {
+		return columnsOf(nil, nil) // it is about a sample, which the client has not sent
+	}
+	return columnsOf(columns, err)
 }
 
 // columnsBound returns the columns of a portal that has rows.
@@ -157,7 +163,7 @@ func (c *conn) columnsBound(ctx context.Context, p *portal) ([]pgvalue.Column, e
 }
 
 func (c *conn) signature(ctx context.Context, session *api.Session, st *statement, values []pgvalue.Value) (*arrow.Schema, error) {
-	req, err := c.request(st, values)
+	req, err := c.request(ctx, session, st, values)
 	if err != nil {
 		return nil, err
 	}

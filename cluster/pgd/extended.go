@@ -27,7 +27,8 @@ func (c *conn) parse(m *pgproto3.Parse) error {
 		return stateError{invalid("the prepared statement %s exists already", phrase.Short(m.Name)), stateStatementExists}
 	}
 	c.closeStatement(m.Name)
-	st, err := c.readOne(m.Query)
+	text, casts := readCasts(pglex.PlainStrings(m.Query))
+	st, err := c.readOne(text)
 	if err != nil {
 		return err
 	}
@@ -36,7 +37,7 @@ func (c *conn) parse(m *pgproto3.Parse) error {
 			return err
 		}
 	}
-	if err := c.typeParams(st, m.ParameterOIDs); err != nil {
+	if err := c.typeParams(st, m.ParameterOIDs, casts); err != nil {
 		return err
 	}
 	st.size = int64(entryBytes + len(m.Name) + len(m.Query) + columnBytes*len(st.paramTypes))
@@ -50,7 +51,7 @@ func (c *conn) parse(m *pgproto3.Parse) error {
 
 func (c *conn) readOne(whole string) (*statement, error) {
 	st := &statement{}
-	c.text = pglex.PlainStrings(whole)
+	c.text = whole
 	err := c.eachStatement(func(text string) (err error) {
 		if st.text != "" {
 			return diag.New(diag.Syntax, diag.Span{End: 1}, "a prepared statement is one statement").WithHint("send each by itself").In(text)

@@ -62,6 +62,7 @@ func FuzzMessages(f *testing.F) {
 		&pgproto3.Bind{PreparedStatement: "s", ParameterFormatCodes: []int16{1, 0}, Parameters: [][]byte{{0, 7}, []byte("{a,b}")}, ResultFormatCodes: []int16{1}},
 		&pgproto3.Describe{ObjectType: 'P'}, &pgproto3.Execute{MaxRows: 1}, &pgproto3.Close{ObjectType: 'P'}, flushAll,
 	))
+	f.Add(encoded(&pgproto3.Parse{Query: "SELECT now() - CAST($1 AS interval), $2::float8 FROM contacts LIMIT $3::int"}, &pgproto3.Describe{ObjectType: 'S'}, flushAll))
 	f.Add(encoded(query("BEGIN"), &pgproto3.Parse{Query: "SELECT relname, $1 FROM pg_class"}, &pgproto3.Bind{Parameters: [][]byte{nil}}, &pgproto3.Execute{MaxRows: 1}, query("CLOSE ALL")))
 	f.Fuzz(func(t *testing.T, sent []byte) { serve(t, append(bytes.Clone(login), sent...)) })
 }

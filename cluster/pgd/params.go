@@ -24,7 +24,7 @@ import (
 const maxParams = math.MaxUint16
 
 // typeParams gives each parameter a type: the one that the client declares, that of a cast behind it, that of its place, or text.
-func (c *conn) typeParams(st *statement, declared []uint32) (err error) {
+func (c *conn) typeParams(st *statement, declared []uint32, casts map[int]pgvalue.OID) (err error) {
 	if st.paramNames, err = byPosition(st.outline.Params); err != nil {
 		return err
 	}
@@ -32,28 +32,20 @@ func (c *conn) typeParams(st *statement, declared []uint32) (err error) {
 	if st.catalog != nil {
 		count = max(count, st.catalog.Params)
 	}
-	st.paramTypes, st.atFloat = make([]pgvalue.OID, count), make([]bool, count)
-	for i, t := range declared {
-		if pgvalue.OID(t) != pgvalue.Unknown {
-			st.paramTypes[i] = pgvalue.OID(t)
+	st.paramTypes = make([]pgvalue.OID, count)
+	for i := range st.paramTypes {
+		if i < len(declared) && pgvalue.OID(declared[i]) != pgvalue.Unknown {
+			st.paramTypes[i] = pgvalue.OID(declared[i])
 		}
+		st.paramTypes[i] = cmp.Or(st.paramTypes[i], casts[i+1])
 	}
-	if slices.Contains(st.paramTypes, 0) && st.ofService() {
-		typesOfCasts(st.text, st.paramTypes)
-	}
-	if st.catalog != nil && slices.Contains(st.paramTypes, 0) || st.ofService() && slices.ContainsFunc(st.paramTypes, needsPlace) {
+	if slices.Contains(st.paramTypes, 0) && (st.catalog != nil || st.ofService()) {
 		err = c.describing(func(ctx context.Context) error { return c.typesOfPlaces(ctx, st) })
 	}
 	for i, t := range st.paramTypes {
 		st.paramTypes[i] = cmp.Or(t, pgvalue.Text)
 	}
 	return err
-}
-
-// needsPlace says whether a parameter has no type yet, or one with decimals, which are exact unless they meet a FLOAT.
-func needsPlace(t pgvalue.OID) bool {
-	t = cmp.Or(t.Type().Element, t)
-	return t == 0 || t == pgvalue.Float4 || t == pgvalue.Float8 || t == pgvalue.Numeric
 }
 
 // byPosition returns the name of the parameter at each position, "" where a number is not used. Named ones follow the highest number.
@@ -71,19 +63,38 @@ func byPosition(names []string) (positions []string, _ error) {
 	return positions, nil
 }
 
-// typesOfCasts reads $1::t and CAST($1 AS t).
-func typesOfCasts(text string, types []pgvalue.OID) {
+// readCasts returns the types that $1::t and CAST($1 AS t) declare, by the numbers of the parameters. Muster has no cast to an interval, and
+// none behind LIMIT and OFFSET. These have then done their work, and blanks take their place in the text.
+func readCasts(text string) (_ string, types map[int]pgvalue.OID) {
+	if !strings.Contains(text, "$") || ofCatalog(text) {
+		return text, nil
+	}
+	out, types := []byte(text), map[int]pgvalue.OID{}
 	for s := pglex.New(text); s.Token.Kind != pglex.End; {
+		counts := s.Take("limit") || s.Take("offset")
+		begin := s.Token.At.Start
 		inCast := s.Take("cast", "(")
-		t := s.Next()
-		if t.Kind != pglex.Param || !s.Take("::") && (!inCast || !s.Take("as")) {
+		param := s.Next()
+		number, _ := strconv.Atoi(param.Text)
+		if param.Kind != pglex.Param || number < 1 || number > maxParams {
 			continue
 		}
-		if n, _ := strconv.Atoi(t.Text); n >= 1 && n <= len(types) && types[n-1] == 0 {
-			types[n-1] = pgcatalog.ReadType(&s).OID
+		if inCast = inCast && s.Take("as"); !inCast {
+			if begin = param.At.Start; !s.Take("::") {
+				continue
+			}
+		}
+		t := pgcatalog.ReadType(&s).OID
+		types[number] = cmp.Or(types[number], t)
+		if (t == pgvalue.Interval || counts && isWhole(t)) && (!inCast || s.Take(")")) {
+			copy(out[begin:], strings.Repeat(" ", s.Token.At.Start-begin))
+			copy(out[param.At.Start:], s.Written(param))
 		}
 	}
+	return string(out), types
 }
+
+func isWhole(t pgvalue.OID) bool { return t == pgvalue.Int2 || t == pgvalue.Int4 || t == pgvalue.Int8 }
 
 func (c *conn) typesOfPlaces(ctx context.Context, st *statement) error {
 	session, err := c.identify(false)
@@ -94,15 +105,35 @@ func (c *conn) typesOfPlaces(ctx context.Context, st *statement) error {
 		_, err := c.describeCatalog(ctx, session, st)
 		return err
 	}
-	sig, err := session.SignatureUnbound(ctx, c.base, st.text)
+	sig, err := c.signatureUnbound(ctx, session, st)
 	for i, name := range st.paramNames {
-		advised := pgvalue.Of(sig.ParamTypes[name])
-		if advised == pgvalue.TextArray {
-			advised = cmp.Or(pgvalue.Of(sig.ElementTypes[name]).Type().Array, advised)
-		}
-		st.paramTypes[i], st.atFloat[i] = cmp.Or(st.paramTypes[i], advised), cmp.Or(advised.Type().Element, advised) == pgvalue.Float8
+		st.paramTypes[i] = cmp.Or(st.paramTypes[i], placeOf(sig, name))
 	}
+	st.noteFloats(sig)
 	return err
+}
+
+// signatureUnbound assumes the types that are known: now() - $1 binds only with an interval. A text may stand for a value of any type.
+func (c *conn) signatureUnbound(ctx context.Context, session *api.Session, st *statement) (api.Signature, error) {
+	examples := map[string]schema.Value{}
+	for i, name := range st.paramNames {
+		if sample := sampleOf(st.paramTypes[i]); sample.Kind != schema.KindText {
+			examples[name] = sample.Value
+		}
+	}
+	return session.SignatureAssuming(ctx, api.Request{Base: c.base, Text: st.text}, examples)
+}
+
+// placeOf returns the type that the place of a parameter asks for, or text.
+func placeOf(sig api.Signature, name string) pgvalue.OID {
+	if slices.Contains(sig.Durations, name) {
+		return pgvalue.Interval
+	}
+	t := pgvalue.Of(sig.ParamTypes[name])
+	if t == pgvalue.TextArray {
+		return pgvalue.Of(sig.ElementTypes[name]).Type().Array
+	}
+	return t
 }
 
 // decodedSize bounds the memory that parameters take once they are decoded.
@@ -138,21 +169,51 @@ func badParam(i int, why error) error {
 	return stateError{diag.New(diag.Type, diag.Span{}, "the parameter $%d %v", i+1, why), stateBadValue}
 }
 
-// request returns a statement with its values as the service takes them.
-func (c *conn) request(st *statement, values []pgvalue.Value) (req api.Request, err error) {
+// request returns a statement with its values as the service takes them. Numbers with decimals need to know their places.
+func (c *conn) request(ctx context.Context, session *api.Session, st *statement, values []pgvalue.Value) (req api.Request, err error) {
 	req = api.Request{Base: c.base, Text: st.text, WarnOfDifferences: true}
+	if req.Params, err = st.params(values); err != nil || st.atFloat != nil || !slices.ContainsFunc(st.paramTypes, hasDecimals) {
+		return req, err
+	}
+	sig, err := session.SignatureAssuming(ctx, req, nil)
+	if err != nil {
+		return req, err
+	}
+	st.noteFloats(sig)
+	req.Params, err = st.params(values)
+	return req, err
+}
+
+// noteFloats waits for values with which the whole statement binds: date_trunc($1, time) hides the places behind it until then.
+func (st *statement) noteFloats(sig api.Signature) {
+	if sig.Partial {
+		return
+	}
+	st.atFloat = make([]bool, len(st.paramNames))
 	for i, name := range st.paramNames {
-		if req.Params == nil {
-			req.Params = make(map[string]schema.Value, len(values))
+		t := placeOf(sig, name)
+		st.atFloat[i] = cmp.Or(t.Type().Element, t) == pgvalue.Float8
+	}
+}
+
+func hasDecimals(t pgvalue.OID) bool {
+	t = cmp.Or(t.Type().Element, t)
+	return t == pgvalue.Float4 || t == pgvalue.Float8 || t == pgvalue.Numeric
+}
+
+func (st *statement) params(values []pgvalue.Value) (params map[string]schema.Value, err error) {
+	for i, name := range st.paramNames {
+		if params == nil {
+			params = make(map[string]schema.Value, len(values))
 		}
 		if name == "" {
 			continue
 		}
-		if req.Params[name], err = paramOf(values[i], st.atFloat[i]); err != nil {
-			return req, badParam(i, err)
+		if params[name], err = paramOf(values[i], st.atFloat != nil && st.atFloat[i]); err != nil {
+			return nil, badParam(i, err)
 		}
 	}
-	return req, nil
+	return params, nil
 }
 
 var errElement = errors.New("has an element that is null, or longer than a value of a SET may be")
@@ -192,7 +253,7 @@ func sampleOf(t pgvalue.OID) pgvalue.Value {
 		return pgvalue.Value{Elements: []schema.Value{}}
 	}
 	for _, kind := range []schema.Kind{schema.KindBool, schema.KindInt, schema.KindFloat, schema.KindDecimal, schema.KindDate, schema.KindTimestamp, schema.KindDuration} {
-		if pgvalue.Of(schema.Type{Kind: kind}) == t || kind == schema.KindInt && strings.HasPrefix(t.Type().Name, "int") && t != pgvalue.Interval {
+		if pgvalue.Of(schema.Type{Kind: kind}) == t || kind == schema.KindInt && isWhole(t) {
 			return pgvalue.Value{Value: schema.Value{Kind: kind, I: 1, F: 1}}
 		}
 	}

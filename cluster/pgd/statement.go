@@ -1,6 +1,7 @@
 package pgd
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -26,7 +27,7 @@ type statement struct {
 	whole      string // as the client sent it
 	paramNames []string
 	paramTypes []pgvalue.OID
-	atFloat    []bool           // for each parameter: its place is that of a FLOAT
+	atFloat    []bool           // for each parameter: its place is that of a FLOAT; nil until that is known
 	described  []pgvalue.Column // what the client was last told of its answer
 	counted    bool             // its next execution was counted against the caller's rate when it was parsed
 	size       int64
@@ -64,7 +65,7 @@ func (c *conn) read(text string, thorough bool) (_ *statement, err error) {
 		} else if st.copy != nil {
 			return c.readCopied(st, thorough)
 		}
-	case (st.verb == "select" || st.verb == "with" || st.verb == "values" || s.Token.Is("(")) && len(text) <= lex.MaxStatement && pgcatalog.Claims(text):
+	case ofCatalog(text):
 		st.catalog, err = pgcatalog.Parse(text)
 		return st, err
 	}
@@ -72,6 +73,10 @@ func (c *conn) read(text string, thorough bool) (_ *statement, err error) {
 		st.outline, err = c.service.Outline(text)
 	}
 	return st, err
+}
+
+func ofCatalog(text string) bool {
+	return slices.ContainsFunc([]string{"select", "with", "values", "("}, pglex.New(text).Token.Is) && len(text) <= lex.MaxStatement && pgcatalog.Claims(text)
 }
 
 // readCopied gives a COPY TO what its query needs to run.

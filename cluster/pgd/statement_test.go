@@ -20,6 +20,8 @@ func TestSimpleQueries(t *testing.T) {
 		"UPSERT CONTACT 'c'; COUNT (", "ERROR:42601… Z:I", "COUNT", `… ["2"] …`,
 		"UPSERT CONTACT 'c'; COUNT agee > 1", "NOTICE(1 contact created) UPDATE 1 ERROR:42704…1 write before this took effect.) Z:I",
 		"SELECT age / 10 FROM contacts WHERE id = 'a'", `WARNING(an INT divided by an INT keeps its decimals…["3.100000"] …`,
+		"SELECT contacts.age / 10 FROM contacts WHERE id = 'a'", "WARNING(an INT divided by an INT…",
+		"UPDATE contacts SET tags = tags + 'q', band = age / 10 WHERE id = 'c'", "WARNING(an INT divided by an INT… UPDATE 1 Z:I",
 		"SELECT floor(age / 10), ltv / 10 FROM contacts WHERE id = 'a'", "<…",
 		"SELECT TO_TIMESTAMP('2025-06-05 01:02:03.250000', 'YYYY-MM-DD HH24:MI:SS.US') FROM contacts LIMIT 1", `… ["2025-06-05 01:02:03.25+02"] …`,
 		"CREATE TOKEN app", `<message:25> ["…mst_…"] SELECT 1 Z:I`,
@@ -49,12 +51,19 @@ func TestDecimalsBesideFloats(t *testing.T) {
 	}{
 		{"score = $1", "0.1", 0}, {"score = $1", "0.1", float8}, {"score <= $1", "0.10", numeric}, {"score = ANY($1)", "{0.1,7}", float8Array},
 		{"ltv = $1", "19.99", float8}, {"ltv = ANY($1)", "{19.99}", float8Array},
+		{"contacts.score = $1", "0.1", float8}, {"contacts.score = ANY($1)", "{0.1}", float8Array},
 	} {
-		parse := &pgproto3.Parse{Query: "COUNT " + q.condition, ParameterOIDs: []uint32{q.declared}}
+		parse := &pgproto3.Parse{Query: "SELECT count(*) FROM contacts WHERE " + q.condition, ParameterOIDs: []uint32{q.declared}}
 		c.expect(`["1"] SELECT 1 Z:I`, parse, &pgproto3.Bind{Parameters: [][]byte{[]byte(q.value)}}, &pgproto3.Execute{}, flushAll)
 	}
-	for _, condition := range []string{"score = 0.1", "0.1 < score", "score IN (0.5, -0.1)", "score BETWEEN 0 AND 0.1", "score >= 0.3"} {
-		c.script("COUNT "+condition, "WARNING(…is exact here…")
+	c.expect("Z:I", &pgproto3.Parse{Query: "COUNT date_trunc($1, created_at) IS NOT NULL AND score = $2", ParameterOIDs: []uint32{0, float8}}, flushAll)
+	for _, run := range [][2]string{{"no unit", "ERROR:22023… Z:I"}, {"day", `["1"] SELECT 1 Z:I`}} { // only a real unit lets it bind as far as the FLOAT
+		c.expect(run[1], &pgproto3.Bind{Parameters: [][]byte{[]byte(run[0]), []byte("0.1")}}, &pgproto3.Execute{}, flushAll)
+	}
+	for _, condition := range []string{
+		"score = 0.1", "0.1 < score", "score IN (0.5, -0.1)", "score BETWEEN 0 AND 0.1", "score >= 0.3", "contacts.score = 0.1", "score IS DISTINCT FROM 0.1",
+	} {
+		c.script("SELECT count(*) FROM contacts WHERE "+condition, "WARNING(…is exact here…")
 	}
 	c.script("COUNT score = 0.5 OR score >= 0.1 OR score > 0.3 OR score = 0.1e0 OR ltv = 0.1", "<count:20> …")
 }
@@ -122,6 +131,19 @@ func TestExtendedQueries(t *testing.T) {
 	c.expect("ERROR:26000… Z:I", &pgproto3.Bind{PreparedStatement: "skipped"}, flushAll)
 	prepare("ERROR:42601@8… Z:I", "COUNT; COUNT")
 
+	// So SQLAlchemy writes its statements, and so most programs ask for the last days.
+	prepare("$[20 1016 23 20] <id:25> Z:I", "SELECT id FROM contacts WHERE contacts.age > $1 AND contacts.age = ANY($2) ORDER BY id LIMIT $3::INTEGER OFFSET CAST($4 AS bigint)")
+	execute(`["b"] SELECT 1 Z:I`, nil, "1", "{31,40}", "5", "1")
+	s.local("TRACK visit FOR 'a' AT now() - 2d")
+	prepare("$[1186 1186 1186] <count:20> Z:I", "COUNT created_at > now() - $1::interval AND DID visit WITHIN $2 AND DID NOT visit WITHIN CAST($3 AS interval)")
+	execute(`["1"] SELECT 1 Z:I`, nil, "30 days", "1 mon", "1d")
+	prepare("$[1186 20] <count:20> Z:I", "COUNT created_at > now() - $1::interval AND age > $2")
+	prepare("ERROR:42704@45… Z:I", "COUNT created_at > now() - $1::interval AND agee > 1")
+	prepare("ERROR:0A000…the type interval… Z:I", "SELECT $1::interval")
+	prepare("ERROR:0A000@0(the columns of the statement are not known before it runs… Z:I", "SELECT date_trunc($1, created_at) FROM contacts")
+	prepare("ERROR:42601@25… Z:I", "SET statement_timeout = $1")
+	prepare("ERROR:42601… Z:I", "COPY contacts TO STDOUT (FORMAT csv, DELIMITER $1)")
+
 	prepare("$[25 20] NoData Z:I", "UPSERT CONTACT $1 SET age = $2")
 	execute("NOTICE(1 contact created) UPDATE 1 Z:I", nil, "c", "50")
 	c.expect("… UPDATE 1 ERROR:22023… Z:I", &pgproto3.Bind{PreparedStatement: "s", Parameters: [][]byte{[]byte("c"), nil}}, &pgproto3.Execute{}, &pgproto3.Execute{}, flushAll)
@@ -131,6 +153,8 @@ func TestExtendedQueries(t *testing.T) {
 	execute("ERROR:0A000… Z:I", nil, "123456789012345.678")
 
 	// The client reads the rows by the types that it was told, whatever the values of the parameters make of them.
+	prepare("$[1700] <x:1700> Z:I", "SELECT age + $1 AS x FROM contacts WHERE id = 'a'", 1700)
+	execute(`["31.5"] SELECT 1 Z:I`, nil, "0.5")
 	prepare("$[1700] <x:1700> Z:I", "SELECT ltv * 0 + $1 AS x FROM contacts WHERE id = 'a'")
 	execute(`["\x00\x01\x00\x00\x00\x00\x00\x02\x00\a"] SELECT 1 Z:I`, []int16{1}, "7")
 	prepare("… Z:I", "SELECT * FROM contacts LIMIT 0")
