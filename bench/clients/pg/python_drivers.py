@@ -66,6 +66,7 @@ def with_psycopg() -> None:
     check("interval", lambda: db.execute("SELECT count(*) FROM contacts WHERE created_at > now() - %s", [timedelta(days=36500, hours=1)]).fetchone())
     check("floats", lambda: db.execute("SELECT count(*) FROM contacts WHERE score = %s OR ltv = %s", [0.1, 4.01]).fetchone())
     check("stream", lambda: len(list(db.cursor().stream("SELECT id FROM contacts"))))
+    check("cancel", db.cancel_safe)
     check("copy", lambda: copied(""))
     check("binary copy", lambda: copied("(FORMAT binary)"))
     if IS_MUSTER:
@@ -98,6 +99,10 @@ def with_sqlalchemy() -> None:
         catalog = sqlalchemy.inspect(engine)
         check(f"{word} frame", lambda: shown(pandas.read_sql(ROWS, engine)))
         check(f"{word} parameters", lambda: shown(pandas.read_sql(sqlalchemy.text("SELECT id FROM contacts WHERE age > :age"), engine, params={"age": 70})))
+        contacts = sqlalchemy.Table("contacts", sqlalchemy.MetaData(), autoload_with=engine)
+        score = 0.1 if driver == "psycopg" else 1e20  # psycopg2 writes it into the text, where 0.1 is exact
+        page = sqlalchemy.select(contacts.c.id).where(contacts.c.score == score).order_by(contacts.c.id).limit(3).offset(2)
+        check(f"{word} select", lambda: shown(pandas.read_sql(page, engine)))
         check(f"{word} tables", lambda: (catalog.get_schema_names(), sorted(catalog.get_table_names()), catalog.get_view_names("segments")))
         check(f"{word} columns", lambda: [(c["name"], repr(c["type"]), c["nullable"]) for c in catalog.get_columns("contacts")])
         check(f"{word} table", lambda: shown(pandas.read_sql_table("purchase", engine)))
@@ -145,6 +150,7 @@ def with_asyncpg() -> None:
         "rows": lambda db: db.fetch(ROWS),
         "parameters": lambda db: db.fetchval(FILTERED.format(*[f"${i + 1}" for i in range(len(VALUES))]), *VALUES),
         "cast": lambda db: db.fetchval("SELECT count(*) FROM contacts WHERE age + $1::int > 70", 5),
+        "interval": lambda db: db.fetchval("SELECT count(*) FROM contacts c WHERE created_at > now() - $1::interval AND age > $2", timedelta(days=36500), 70),
         "pool": pooled, "cursor": cursor, "copy": copied,
     }
     for name, ask in checks.items():
