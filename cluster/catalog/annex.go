@@ -33,6 +33,12 @@ const (
 	ParkedBytes   = schema.FirstPropID + 3 // INT: about how much memory it takes
 )
 
+// VisitorPrefix begins the id of a contact that is known only by the id of a device.
+const VisitorPrefix = "anon:"
+
+// IsVisitor says whether an id is that of a visitor.
+func IsVisitor(id string) bool { return strings.HasPrefix(id, VisitorPrefix) }
+
 // KeepParked is how long a parked message is kept.
 const KeepParked = 7 * 24 * time.Hour
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/source"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/bind"
@@ -161,8 +162,8 @@ func (m *mapper) add(raw string) {
 		m.park("the message cannot be read: %v", err)
 	case sender == source.Sender{}:
 		m.park("the message has neither a userId nor an anonymousId")
-	case source.IsVisitor(sender.User):
-		m.park("the userId begins with %s, as only the ids of visitors do", source.VisitorPrefix)
+	case catalog.IsVisitor(sender.User):
+		m.park("the userId begins with %s, as only the ids of visitors do", catalog.VisitorPrefix)
 	case max(len(sender.User), len(sender.Visitor)) > schema.MaxIDBytes:
 		m.park("an id has more than %d bytes", schema.MaxIDBytes)
 	default:
@@ -177,7 +178,7 @@ func visitor(anonymousID string) string {
 	if idOf(anonymousID) == "" {
 		return ""
 	}
-	return source.VisitorPrefix + anonymousID
+	return catalog.VisitorPrefix + anonymousID
 }
 
 // store makes the rows of a message that has a sender.
@@ -359,7 +360,7 @@ func (m *mapper) alias(sender source.Sender) source.Sender {
 	previous := idOf(m.tree.textAt(m.top("previousId")))
 	switch was := cmp.Or(visitor(previous), sender.Visitor); {
 	case sender.User == "" || was == "" || len(was) > schema.MaxIDBytes:
-		m.park("an alias needs a userId and a previousId of at most %d bytes", schema.MaxIDBytes-len(source.VisitorPrefix))
+		m.park("an alias needs a userId and a previousId of at most %d bytes", schema.MaxIDBytes-len(catalog.VisitorPrefix))
 		return source.Sender{}
 	case was == sender.Visitor, previous == sender.User:
 	default:
