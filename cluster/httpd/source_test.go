@@ -581,6 +581,48 @@ func TestSourcesInErasureAndBackups(t *testing.T) {
 	}
 }
 
+// TestRestoreErasesAliasesThatWereGone: an erasure finds no alias that has ceased to name its contact, but an older backup has it.
+func TestRestoreErasesAliasesThatWereGone(t *testing.T) {
+	const erased = "erased-user-4711"
+	logIn := func(user string) string { return `{"type":"identify","userId":"` + user + `","anonymousId":"phone"}` }
+	for name, c := range map[string]struct {
+		before, after []string // who logs in, by the backup
+		deleted       bool
+	}{
+		"deleted first":      {before: []string{erased}, deleted: true},
+		"owner":              {before: []string{"ben", erased}, after: []string{"cy", "di"}},
+		"owner before":       {before: []string{"ben", erased, "cy"}, after: []string{"di"}},
+		"first of all three": {before: []string{erased, "ben", "cy"}, deleted: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d, key := openSources(t, t.TempDir(), "TRACKING")
+			d.track(key, annLogsIn)
+			for _, user := range c.before {
+				d.track(key, logIn(user))
+			}
+			store := filepath.Join(t.TempDir(), "store")
+			if _, err := d.node.BackupToStore(t.Context(), store, false); err != nil {
+				t.Fatal(err)
+			}
+			for _, user := range c.after {
+				d.track(key, logIn(user))
+			}
+			if c.deleted {
+				d.must("shop", "DELETE FROM contacts WHERE id = '"+erased+"'")
+			}
+			d.must("shop", "DELETE CONTACT '"+erased+"' NOW")
+
+			dir := restoredBase(t, store)
+			d = serveSources(t, dir)
+			d.track(key, event(`"anonymousId":"phone"`, "1", ""), event(device, "2", ""))
+			d.is("SELECT id FROM contacts WHERE DID ANY EVENT ORDER BY id", "ann\nanon:phone")
+			if d.stop(); filesWith(dir, erased) != nil {
+				t.Errorf("%v have the erased contact", filesWith(dir, erased))
+			}
+		})
+	}
+}
+
 func restoredBase(t *testing.T, location string) string {
 	dir := filepath.Join(t.TempDir(), "restored")
 	store, err := backup.Open(t.Context(), location)

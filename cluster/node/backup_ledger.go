@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -73,12 +74,8 @@ func (rs *restorer) replayErasures(ctx context.Context, stored storedLedger) err
 		if len(hashes[sch.Base]) == 0 {
 			continue
 		}
-		ids, err := rs.findErased(ctx, sch, erasedQuery{sch.Base, salt, hashes[sch.Base]})
-		if err == nil {
-			err = rs.eraseAgain(ctx, sch, ids)
-		}
-		if err != nil {
-			return fmt.Errorf("erase the contacts of base %s that were erased after the backup: %w", sch.Name, err)
+		if err := rs.replayIn(ctx, sch, erasedQuery{sch.Base, salt, hashes[sch.Base]}); err != nil {
+			return fmt.Errorf("erase the contacts of base %s that were erased after the backup: %w", n.cat.ShownName(sch), err)
 		}
 	}
 	if stored.ForeignSalt != "" { // they are another database's
@@ -92,6 +89,32 @@ func (rs *restorer) replayErasures(ctx context.Context, stored storedLedger) err
 	return nil
 }
 
+// replayIn repeats the erasures of one base. In an annex it also takes the aliases that name an erased contact: the ledger lacks
+// those that had ceased to by the time of the erasure.
+func (rs *restorer) replayIn(ctx context.Context, sch *schema.Schema, q erasedQuery) error {
+	ids, err := rs.findErased(ctx, sch, q)
+	if err != nil {
+		return err
+	}
+	if of := rs.node.cat.BaseByID(catalog.AnnexOf(sch.Name)); of != nil {
+		aliases, err := rs.askGroups(ctx, sch, findAliasesCall, q)
+		if err != nil {
+			return err
+		}
+		// Visitors whose merges were not finished go first, because a replay that is begun again finds them by their aliases.
+		visitors := slices.DeleteFunc(slices.Clone(aliases), func(id []byte) bool { return !catalog.IsVisitor(string(id)) })
+		if len(visitors) > 0 {
+			if err := rs.eraseAgain(ctx, of, visitors); err != nil {
+				return err
+			}
+		}
+		ids = append(ids, aliases...)
+		slices.SortFunc(ids, bytes.Compare)
+		ids = slices.CompactFunc(ids, bytes.Equal)
+	}
+	return rs.eraseAgain(ctx, sch, ids)
+}
+
 func (rs *restorer) eraseAgain(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
 	n := rs.node
 	for some := range slices.Chunk(ids, erasuresAtOnce) {
@@ -103,7 +126,7 @@ func (rs *restorer) eraseAgain(ctx context.Context, sch *schema.Schema, ids [][]
 			return err
 		}
 	}
-	n.cfg.Logger.Info("contacts that were erased after the backup are erased again", "base", sch.Name, "contacts", len(ids))
+	n.cfg.Logger.Info("contacts that were erased after the backup are erased again", "base", n.cat.ShownName(sch), "contacts", len(ids))
 	for {
 		some := ids[:min(len(ids), erasuresPerImage)]
 		if err := n.eraseHere(ctx, erasure{Schema: refOf(sch), IDs: some, replayed: true}); err != nil || len(some) == len(ids) {
@@ -120,12 +143,17 @@ type erasedQuery struct {
 	Hashes []backup.ContactHash
 }
 
-// matches returns those of the ids which each passes on that are asked for, each once.
-func (q erasedQuery) matches(each func(visit func(id []byte)) error) (ids [][]byte, _ error) {
+func (q erasedQuery) wanted() map[backup.ContactHash]bool {
 	wanted := make(map[backup.ContactHash]bool, len(q.Hashes))
 	for _, h := range q.Hashes {
 		wanted[h] = true
 	}
+	return wanted
+}
+
+// matches returns those of the ids which each passes on that are asked for, each once.
+func (q erasedQuery) matches(each func(visit func(id []byte)) error) (ids [][]byte, _ error) {
+	wanted := q.wanted()
 	err := each(func(id []byte) {
 		if h := q.Salt.Hash(uint32(q.Base), id); wanted[h] {
 			delete(wanted, h)
@@ -135,22 +163,28 @@ func (q erasedQuery) matches(each func(visit func(id []byte)) error) (ids [][]by
 	return ids, err
 }
 
-// findErased looks in a base's shards, feeds and triggers. The last two also know contacts that are deleted.
-func (rs *restorer) findErased(ctx context.Context, sch *schema.Schema, q erasedQuery) ([][]byte, error) {
-	n, groups := rs.node, groupsOfBase(sch)
+// askGroups returns the ids that the groups of a base answer.
+func (rs *restorer) askGroups(ctx context.Context, sch *schema.Schema, call groupCall[erasedQuery, [][]byte], q erasedQuery) ([][]byte, error) {
+	groups := groupsOfBase(sch)
 	found := make([][][]byte, len(groups))
 	err := forGroups(groups, func(i int, id groupID) (err error) {
-		found[i], err = findErasedCall.ask(ctx, n, id, q)
+		found[i], err = call.ask(ctx, rs.node, id, q)
 		return err
 	})
+	return slices.Concat(found...), err
+}
+
+// findErased looks in a base's shards, feeds and triggers. The last two also know contacts that are deleted.
+func (rs *restorer) findErased(ctx context.Context, sch *schema.Schema, q erasedQuery) ([][]byte, error) {
+	found, err := rs.askGroups(ctx, sch, findErasedCall, q)
 	if err != nil {
 		return nil, err
 	}
 	return q.matches(func(visit func(id []byte)) error {
-		for _, id := range slices.Concat(found...) {
+		for _, id := range found {
 			visit(id)
 		}
-		for _, t := range n.cat.Triggers(sch.Base) {
+		for _, t := range rs.node.cat.Triggers(sch.Base) {
 			for _, tr := range slices.Concat(t.Parked, t.Outbox) {
 				visit([]byte(tr.Contact))
 			}
@@ -164,6 +198,31 @@ func findErasedHere(ctx context.Context, g *dataGroup, q erasedQuery) ([][]byte,
 		return nil, err
 	}
 	return q.matches(func(visit func(id []byte)) error { return g.visitIDs(q.Base, visit) })
+}
+
+// findAliasesHere returns the aliases in the group's shard of an annex that name a contact which is asked for.
+func findAliasesHere(ctx context.Context, g *dataGroup, q erasedQuery) (aliases [][]byte, _ error) {
+	if err := g.ReadIndex(ctx); err != nil {
+		return nil, err
+	}
+	shard, wanted := g.sm.Shard(q.Base), q.wanted()
+	if shard == nil {
+		return nil, nil
+	}
+	err := shard.Read(func(v *storage.View) error {
+		var buf column.TextBuffer
+		for row := range uint32(v.Rows()) {
+			namesErased := func(attr schema.AttrID) bool {
+				col, i := v.Column(attr, int(row/schema.ChunkRows)), int(row%schema.ChunkRows)
+				return col != nil && i < col.Len() && !col.Null(i) && wanted[q.Salt.Hash(uint32(q.Base), col.TextIn(&buf, i))]
+			}
+			if v.Alive(row) && (namesErased(catalog.AnnexOwner) || namesErased(catalog.AnnexHeir) || namesErased(catalog.AnnexFormer)) {
+				aliases = append(aliases, v.ID(row))
+			}
+		}
+		return nil
+	})
+	return aliases, err
 }
 
 // visitIDs passes the ids in the group's shard of a base, in its guards and in its feed.

@@ -25,6 +25,7 @@ const (
 	storedLedgerCall nodeCall[none, storedLedger]     = "stored-ledger"
 	branchCall       groupCall[none, none]            = "branch-feeds"
 	findErasedCall   groupCall[erasedQuery, [][]byte] = "find-erased"
+	findAliasesCall  groupCall[erasedQuery, [][]byte] = "find-aliases"
 )
 
 // restoredName is an empty file in a folder that was made of a backup, until the restore is complete.
@@ -41,6 +42,7 @@ func (rs *restorer) serve() {
 	storedLedgerCall.serve(rs.node, func(context.Context, none) (storedLedger, error) { return rs.readLedger() })
 	branchCall.serve(rs.node, rs.branchHere)
 	findErasedCall.serve(rs.node, findErasedHere)
+	findAliasesCall.serve(rs.node, findAliasesHere)
 }
 
 func (rs *restorer) path(name string) string { return filepath.Join(rs.node.cfg.Dir, name) }
