@@ -18,7 +18,11 @@ func TestWatchRepeatsWhatOnlyReads(t *testing.T) {
 		"TRACK a FOR 'c'": false, "MERGE CONTACT 'a' INTO 'b'": false, "WATCH SEGMENT a": false,
 	} {
 		ctx, interrupt := context.WithCancel(t.Context())
-		srv := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { interrupt() }))
+		srv := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			interrupt()
+			_, _ = io.Copy(io.Discard, r.Body)
+			<-r.Context().Done() // an answer might arrive before the client has noticed
+		}))
 		c, err := client.New(srv.URL)
 		if err != nil {
 			t.Fatal(err)
