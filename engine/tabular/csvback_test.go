@@ -5,7 +5,9 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"io"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"unicode/utf16"
@@ -98,6 +100,21 @@ func awkwardRecord(r *rand.Rand) arrow.Record {
 	return b.NewRecord()
 }
 
+func areNull(cols []arrow.Array, row int) bool {
+	return !slices.ContainsFunc(cols, func(col arrow.Array) bool { return col.IsValid(row) })
+}
+
+// mayBeNotes says whether the rows from first on have the bytes of notes below a spreadsheet's table: they follow a row of nulls, and
+// have a value in the first column alone. The reader may leave them out if it says so. A table with ids has no row of nulls.
+func mayBeNotes(rec arrow.Record, first int) bool {
+	for row := first; row < int(rec.NumRows()); row++ {
+		if !areNull(rec.Columns()[1:], row) {
+			return false
+		}
+	}
+	return first > 0 && rec.NumCols() > 1 && areNull(rec.Columns(), first-1)
+}
+
 func sameTexts(t *testing.T, round int, format Format, file string, rec arrow.Record) {
 	t.Helper()
 	in, err := NewReader(strings.NewReader(file), Options{Format: format})
@@ -110,14 +127,13 @@ func sameTexts(t *testing.T, round int, format Format, file string, rec arrow.Re
 	}
 	at := 0
 	for row := range int(rec.NumRows()) {
-		void := format == CSV && rec.NumCols() > 1 // a row of nulls alone is passed over where there are several columns
-		for i := range int(rec.NumCols()) {
-			void = void && rec.Column(i).IsNull(row)
-		}
-		if void {
+		if format == CSV && rec.NumCols() > 1 && areNull(rec.Columns(), row) { // passed over where there are several columns
 			continue
 		}
 		if at >= back.Rows {
+			if _, err := in.Next(); errors.Is(err, io.EOF) && mayBeNotes(rec, row) && strings.Contains(strings.Join(in.Notes(), "\n"), "notes below the table") {
+				return
+			}
 			t.Fatalf("round %d: row %d is missing\n%q", round, row, file)
 		}
 		if len(back.Columns) != int(rec.NumCols()) {

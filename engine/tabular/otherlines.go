@@ -77,8 +77,11 @@ func leadOf(fields []field) int {
 }
 
 // blank says whether the row holds no value at all.
-func (c *csvReader) blank() bool {
-	return leadOf(c.fields) < 0 && !(slices.ContainsFunc(c.fields, func(f field) bool { return f.quoted }) && c.names != nil && c.emptyIsText())
+func (c *csvReader) blank() bool { return c.areNull(c.fields) }
+
+// areNull says whether no field holds a value, not even the empty text.
+func (c *csvReader) areNull(fields []field) bool {
+	return leadOf(fields) < 0 && !(slices.ContainsFunc(fields, func(f field) bool { return f.quoted }) && c.names != nil && c.emptyIsText())
 }
 
 // comment says whether the row is a line of blanks or one such as "# end of the export" in a file of several columns, or the end of a block
@@ -194,7 +197,7 @@ func (c *csvReader) isHeader(row *csvRow) bool {
 
 // isAlone says whether only the first field of a row holds something, in a table of several columns.
 func (c *csvReader) isAlone() bool {
-	return (len(c.header) > 1 || c.needless) && leadOf(c.fields) == 0 && leadOf(c.fields[1:]) < 0
+	return (len(c.header) > 1 || c.needless) && leadOf(c.fields) == 0 && c.areNull(c.fields[1:])
 }
 
 // mostFooter is the most lines of notes below a table.
@@ -214,7 +217,7 @@ func (c *csvReader) passFooter(row csvRow) error {
 			blanks := strings.Count(text, " ")
 			prose = prose || blanks >= 2 || blanks == 1 && len(c.fields) < min(len(c.header), 2) || strings.Contains(text, ": ")
 			value = value || valueKind(text) == '@'
-		case row.bad != "" || leadOf(c.fields) >= 0:
+		case row.bad != "" || !c.blank():
 			if ended = row.bad == "" && c.isHeader(&row); ended {
 				continue
 			}

@@ -64,6 +64,7 @@ func TestLinesThatAreNoRows(t *testing.T) {
 		{"id|n\na|5\n" + footer, "a 5", "5 lines of notes"},
 		{top + footer + top + footer, rows + " | " + rows, "10 lines of notes below the table (the first in line 5)"},
 		{top + ",,\nAll contacts,,\nMade by: Ann,,\n", rows, "2 lines of notes"},
+		{top + ",,\nAnn van Dijk,\"\",\n", rows + " | Ann van Dijk  ~", "read as the empty text"},
 		{top + "\nb,,\nAnn Lee,,\n", rows + " | b ~ ~ | Ann Lee ~ ~", ""},
 		{top + "\nb\n", rows + " | 2/4! the row has 1 field, the header has 3", ""},
 		{top + "\nsome words\nb,Rome,7\n", rows + " | b Rome 7 | 2/4! the row has 1 field, the header has 3", ""},
