@@ -40,16 +40,21 @@ func (p *parser) statement() (ast.Stmt, error) {
 	if err != nil {
 		return nil, err
 	}
+	return form.read(p, (*parser).end)
+}
+
+// read reads a statement of this form, up to a place where it may end, and tells its mistakes in the form's words.
+func (f *form) read(p *parser, mayEnd func(*parser) bool) (ast.Stmt, error) {
 	start := p.at
-	s, err := form.parse(p)
-	if err == nil && p.end() {
+	s, err := f.parse(p)
+	if err == nil && mayEnd(p) {
 		return s, bounded(s)
 	}
 	if err == nil {
 		err = p.unexpected()
 	}
 	p.back(start)
-	return nil, form.explain(err, p)
+	return nil, f.explain(err, p)
 }
 
 // unexpected is the error of a token that cannot stand here; the statement's form says what could.

@@ -122,12 +122,6 @@ type withHook struct{ S ast.Stmt }
 
 func (h *withHook) Parse(toks *lexer.PeekingLexer) error {
 	return readIf(toks, func(p *parser) bool { return p.is("WITH") }, &h.S, func(p *parser) (ast.Stmt, error) {
-		start, form := p.at, forms["WITH"]
-		s, err := form.parse(p)
-		if err != nil {
-			p.back(start)
-			return nil, form.explain(err, p)
-		}
-		return s, nil
+		return forms["WITH"].read(p, func(*parser) bool { return true }) // COPY asks for its bracket
 	})
 }
