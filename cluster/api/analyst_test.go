@@ -162,7 +162,16 @@ func TestSubselectsThatWouldMislead(t *testing.T) {
 		SELECT count(*) FROM (SELECT id FROM contacts LIMIT 3) t => SYNTAX
 		SELECT s FROM (SELECT s, n FROM contacts GROUP BY ALL) t => SYNTAX
 		SELECT count(*) FROM (SELECT contact, amount FROM buy GROUP BY 1, 2) t => SYNTAX
-		WITH c AS (SELECT n * 2 AS n FROM contacts) SELECT n FROM c WHERE n > (SELECT avg(n) FROM contacts) => SYNTAX`)
+		SELECT id, (SELECT count(*) FROM buy WHERE contact = contact.id) FROM contacts => SYNTAX
+		SELECT id, (SELECT count(*) FROM buy b WHERE b.amount = c.n) FROM contacts c => SYNTAX
+		SELECT id, sum(amount) / (SELECT sum(amount) FROM buy) FROM buy WHERE amount > 5 GROUP BY 1 => SYNTAX
+		SELECT id, sum(amount) / (SELECT sum(amount) FROM buy) FROM buy GROUP BY 1 HAVING count(*) > 1 => SYNTAX
+		SELECT count(*), (SELECT count(*) FROM buy) => SYNTAX
+		SELECT contact FROM buy UNION ALL SELECT contact FROM refund => SYNTAX
+		SELECT contact FROM buy UNION SELECT contact FROM refund INTERSECT SELECT id FROM contacts => SYNTAX
+		SELECT tile, count(*) FROM (SELECT ntile(2) OVER (ORDER BY n) AS tile FROM contacts WHERE s = 'x') t GROUP BY 1 => SYNTAX
+		SELECT count(*) FROM (SELECT row_number() OVER (PARTITION BY contact ORDER BY time) AS r FROM buy) t WHERE r = 2 => SYNTAX
+		SELECT DISTINCT ON (contact) contact, amount FROM buy ORDER BY contact, amount => SYNTAX`)
 	doubling := "WITH t0 AS (SELECT id FROM contacts WHERE n > 1)"
 	for i := range 60 {
 		doubling += fmt.Sprintf(", t%d AS (SELECT id FROM contacts WHERE id IN (SELECT id FROM t%d) OR id IN (SELECT id FROM t%[2]d))", i+1, i)
@@ -170,5 +179,9 @@ func TestSubselectsThatWouldMislead(t *testing.T) {
 	_, err := parse.Statement(doubling + " SELECT * FROM t60")
 	if d, ok := errors.AsType[*diag.Error](err); !ok || d.Code != diag.Limit {
 		t.Errorf("a statement that doubles with each name: %v", err)
+	}
+	_, err = parse.Statement("SELECT s" + strings.Repeat(", (SELECT count(*) FROM contacts)", 257) + " FROM contacts GROUP BY 1")
+	if d, ok := errors.AsType[*diag.Error](err); !ok || d.Code != diag.Limit {
+		t.Errorf("a statement with very many subselects: %v", err)
 	}
 }

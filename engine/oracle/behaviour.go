@@ -414,7 +414,7 @@ func (c *compiler) summary(fn string, t typ, at diag.Span) (typ, func(*env, []va
 	case kFloat:
 		avg = t
 	case kDuration:
-		avg = typ{kind: kDuration, exact: true}
+		avg = typ{kind: kDuration, exact: true, days: t.days}
 	}
 	return avg, func(en *env, vs []val) val {
 		if len(vs) == 0 {

@@ -128,6 +128,9 @@ func (c *compiler) unify(ns []node) ([]node, typ, error) {
 
 // comparison is x op y; unknown if either is null.
 func (c *compiler) comparison(op ast.Op, x, y node) (node, error) {
+	if x.t.numeric() || y.t.numeric() {
+		x, y = inDays(x), inDays(y)
+	}
 	ns, t, err := c.common([]node{x, y})
 	if err != nil {
 		return node{}, err

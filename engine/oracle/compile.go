@@ -482,7 +482,7 @@ func (c *compiler) datesOfDifference(op ast.Op, x, y node) (node, node) {
 func durationResult(op ast.Op, x, y node) (typ, bool) {
 	dx, dy := x.t.kind == kDuration, y.t.kind == kDuration
 	nx, ny := x.t.numeric() || x.t.kind == kNull, y.t.numeric() || y.t.kind == kNull
-	length := typ{kind: kDuration, exact: true}
+	length := typ{kind: kDuration, exact: true, days: op == ast.OpDiv && x.t.days}
 	switch {
 	case (op == ast.OpAdd || op == ast.OpSub) && (dx || x.t.kind == kNull) && (dy || y.t.kind == kNull):
 		return length, true
@@ -567,7 +567,7 @@ func (c *compiler) toInstant(t typ, v val) int64 {
 // difference is instant − instant; between two DATEs it is whole days of 24 h.
 func (c *compiler) difference(x, y node) node {
 	days := x.t.kind == kDate && y.t.kind == kDate
-	return node{t: typ{kind: kDuration}, ev: func(en *env) val {
+	return node{t: typ{kind: kDuration, days: days}, ev: func(en *env) val {
 		a, b := x.ev(en), y.ev(en)
 		switch {
 		case !a.ok || !b.ok:

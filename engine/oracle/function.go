@@ -170,6 +170,9 @@ func (c *compiler) numberFunction(fn string, e *ast.Call, sc scope) (node, error
 	if err != nil {
 		return x, err
 	}
+	if fn == "round" {
+		x = inDays(x)
+	}
 	if !x.t.numeric() && x.t.kind != kNull {
 		return x, diag.New(diag.Type, x.at, "%s takes a number, not %s", fn, x.t)
 	}

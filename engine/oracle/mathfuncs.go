@@ -34,6 +34,9 @@ func (c *compiler) sqlFunction(fn string, e *ast.Call, sc scope) (node, error) {
 		return c.epoch(x)
 	case "split_part":
 		return splitPart(args)
+	case "floor", "ceil":
+		x = inDays(x)
+		args[0] = x
 	}
 	for _, arg := range args {
 		if !arg.t.numeric() && arg.t.kind != kNull {
@@ -154,10 +157,13 @@ func splitPart(args []node) (node, error) {
 // strictCast is CAST: it fails where TRY_CAST makes null of a value, and takes a condition for 0 or 1.
 func (c *compiler) strictCast(e *ast.TryCast, sc scope) (node, error) {
 	x, err := c.expr(e.X, sc)
-	if err != nil || x.t.numeric() && e.Type.Name == "DECIMAL" && len(e.Type.Args) == 0 {
+	if err != nil {
 		return x, err
 	}
 	if e.Type.Name == "INT" || e.Type.Name == "FLOAT" || e.Type.Name == "DECIMAL" {
+		if x = inDays(x); x.t.numeric() && e.Type.Name == "DECIMAL" && len(e.Type.Args) == 0 {
+			return x, nil
+		}
 		x = asCounted("sum", x)
 	}
 	t, f, err := c.casting(e, x)
@@ -196,4 +202,14 @@ func unquoted(x node, opposite node, written ast.Expr) node {
 		r.Neg(r)
 	}
 	return constant(t, number(r), x.at)
+}
+
+// inDays is the number of days of a duration between two DATEs. It leaves everything else.
+func inDays(x node) node {
+	if !x.t.days {
+		return x
+	}
+	return mapped(x, typ{kind: kDecimal, scale: 6, exact: true}, func(_ *env, v val) val {
+		return number(new(big.Rat).Quo(v.r, integer(dayMS).r))
+	})
 }

@@ -134,6 +134,11 @@ func (c *compiler) selectRows(s *ast.Select, clock int64) (Answer, error) {
 	if c.isGrouped(s, src.scope) {
 		return c.groupedRows(s, src, clock)
 	}
+	if !src.scope.table && s.RanksContacts() {
+		each := *s
+		each.Group = s.ContactTerms()
+		return c.groupedRows(&each, src, clock)
+	}
 	if s.Qualify != nil {
 		return Answer{}, diag.New(diag.Invalid, s.Qualify.Span(), "QUALIFY tests groups")
 	}

@@ -19,6 +19,7 @@ type typ struct {
 	kind  schema.Kind
 	scale int
 	exact bool // a quotient: compares exactly, prints with scale decimals
+	days  bool // a DURATION between two DATEs, which is a number where it has to be one
 }
 
 func (t typ) numeric() bool {

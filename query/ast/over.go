@@ -1,6 +1,9 @@
 package ast
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Filtered is total FILTER (WHERE condition): the total over those rows of a group that satisfy the condition.
 type Filtered struct {
@@ -185,4 +188,44 @@ func (x *Over) Picks() bool {
 		return len(x.Args) == 1 || len(x.Args) == 2
 	}
 	return false
+}
+
+// RanksContacts says whether a statement of contacts, if it has no groups, is to make one of each: it names its columns, and has a window function.
+func (q *Select) RanksContacts() (found bool) {
+	for _, x := range Expressions(&Select{Items: q.Items, Qualify: q.Qualify, Order: q.Order}) {
+		Walk(x, func(x Expr) bool {
+			_, over := x.(*Over)
+			found = found || over
+			return !found
+		})
+	}
+	return found && !slices.ContainsFunc(q.Items, func(i Item) bool { return i.Star })
+}
+
+// ContactTerms returns the terms of GROUP BY that make a group of each contact, so that window functions see contacts: id, and the other
+// values of a contact that the columns, QUALIFY and the order use.
+func (q *Select) ContactTerms() []Expr {
+	terms, seen := []Expr{&Name{Parts: []Ident{{Name: "id", At: q.From.At}}}}, map[string]bool{"id": true}
+	visit := func(x Expr) bool {
+		switch x := x.(type) {
+		case *Name:
+			if name := Dotted(x.Parts); !seen[name] && ClockFunction(x) == "" {
+				seen[name], terms = true, append(terms, x)
+			}
+			return false
+		case *Aggregate, *Did, *Nth, *Sequence, *LastOf, *HasObject, *InSegment, *InTop, *Ntile, *Population, *Same:
+			terms = append(terms, x)
+			return false
+		}
+		return true
+	}
+	for _, i := range q.Items {
+		if Walk(i.X, visit); i.Alias != nil {
+			seen[i.Alias.Name] = true
+		}
+	}
+	for _, x := range Expressions(&Select{Qualify: q.Qualify, Order: q.Order}) {
+		Walk(x, visit)
+	}
+	return terms
 }

@@ -70,8 +70,8 @@ type binder struct {
 	depth   int
 	steps   int // expressions bound so far, each as often as it was
 
-	selecting *ast.Select // whose columns are being bound as those of rows, for hints
-	unnesting *ast.Call   // that may be unnest(…), since it is a whole term of GROUP BY
+	selecting bool      // the columns are being bound as those of rows, for hints
+	unnesting *ast.Call // that may be unnest(…), since it is a whole term of GROUP BY
 
 	tables        Tables
 	pastRetention bool

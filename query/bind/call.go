@@ -104,6 +104,9 @@ func (b *binder) noFunction(x *ast.Call) error {
 		return noReturn(x, x.At)
 	}
 	e := diag.New(diag.Name, x.Fn.At, "there is no function %s", phrase.Name(x.Fn.Name))
+	if x.Fn.Name == "to_char" || x.Fn.Name == "trunc" { // the parser knows them with other arguments
+		e.Msg = "these are not the arguments of " + x.Fn.Name
+	}
 	if l, ok := firstText(x); ok && typing.ReadsDates[x.Fn.Name] {
 		return e.WithHint("dates are plain texts: write %s", phrase.Expr(l))
 	}
@@ -116,7 +119,7 @@ func (b *binder) noFunction(x *ast.Call) error {
 	if _, ok := b.sch.Event(x.Fn.Name); ok {
 		return e.WithHint("%s is an event; conditions on it stand in square brackets: DID %[1]s[…]", phrase.Name(x.Fn.Name))
 	}
-	return e
+	return e.WithHint("the reference of the language lists all functions")
 }
 
 func firstText(x *ast.Call) (*ast.Literal, bool) {
@@ -204,7 +207,9 @@ func (b *binder) wrongArgument(x *ast.Call, f typing.Function, o operand, want s
 
 func (b *binder) numbers(x *ast.Call, f typing.Function, args []operand) (plan.Type, error) {
 	for i := range args {
-		b.number(&args[i])
+		if b.number(&args[i]); f.Fn == plan.FnRound || f.Fn == plan.FnFloor || f.Fn == plan.FnCeil {
+			b.inDays(&args[i])
+		}
 		t := args[i].E.Type()
 		if !t.Numeric() && t.Kind != schema.KindNull && (f.Fn != plan.FnAbs || t.Kind != schema.KindDuration) {
 			e := diag.New(diag.Type, args[i].X.Span(), "%s takes numbers; %s", x.Fn.Name, args[i].Describe())

@@ -82,6 +82,11 @@ func (b *binder) unify(os []operand, in string) (plan.Type, error) {
 // unifyFor brings the two sides of a comparison to one type.
 func (b *binder) unifyFor(os []operand, op ast.Op) (plan.Type, error) {
 	b.unquote(&os[0], &os[1])
+	for i := range 2 {
+		if os[1-i].E.Type().Numeric() {
+			b.inDays(&os[i])
+		}
+	}
 	t := b.common(os)
 	for i := range os {
 		if err := b.adapt(&os[i], t); err != nil {

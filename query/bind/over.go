@@ -4,7 +4,6 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
@@ -187,50 +186,15 @@ func overFrame(x *ast.Over, o *plan.Over) error {
 // overRows is the error of a window function where one row is asked.
 func (b *binder) overRows(x *ast.Over) error {
 	e := diag.New(diag.Invalid, x.At, "a window function is over the groups of a statement, and stands in its select list, after QUALIFY or in ORDER BY")
-	if b.selecting == nil {
+	if !b.selecting {
 		return e.WithHint("a condition on groups stands after QUALIFY; contacts are ranked by IN TOP 10 BY x and ntile(10, x), and compared with POPULATION(avg, x)")
 	}
 	e.Msg = "a window function is over the groups of a statement, and this one has no GROUP BY"
-	among := ""
-	if b.selecting.Where != nil {
-		among = " AMONG " + phrase.Expr(b.selecting.Where)
+	if !b.scope.Table {
+		return e.WithHint("name the columns in place of *, and each contact is a group")
 	}
-	_, overall := overallFns[x.Fn.Name]
-	switch {
-	case b.scope.Table:
-		return e.WithHint("for the first or last event of each contact write SELECT id, last(%[1]s).time FROM contacts WHERE DID %[1]s; for the time between events gap(%[1]s); "+
-			"else group the events, as in SELECT date_trunc('day', time) AS d, sum(count(*)) OVER (ORDER BY d) FROM %[1]s GROUP BY 1", phrase.Name(b.scope.Events[0].Name))
-	case len(x.Partition) == 0 && x.Fn.Name == "ntile" && len(x.Args) == 1 && len(x.Order) == 1:
-		by := phrase.Expr(x.Order[0].X)
-		if x.Order[0].Desc {
-			by += " DESC"
-		}
-		return e.WithHint("write ntile(%s, %s%s)", phrase.Expr(x.Args[0]), by, among)
-	case len(x.Partition)+len(x.Order) == 0 && x.Rows == nil && overall && len(x.Args) == 1:
-		return e.WithHint("write POPULATION(%s, %s%s)", x.Fn.Name, phrase.Expr(x.Args[0]), among)
-	}
-	return e.WithHint("make each contact a group with GROUP BY %s", rowValues(b.selecting))
-}
-
-// rowValues returns id and the other values of a contact that the columns and the order of a statement use.
-func rowValues(s *ast.Select) string {
-	out, listed := []string{"id"}, aliases(s.Items)
-	rest := *s
-	rest.Where, rest.AsOf = nil, nil
-	for _, x := range ast.Expressions(&rest) {
-		ast.Walk(x, func(x ast.Expr) bool {
-			switch x.(type) {
-			case *ast.Name, *ast.Aggregate, *ast.Did, *ast.InSegment:
-				text := phrase.Expr(x)
-				if _, alias := listed[text]; !alias && len(out) < maxOvers && !slices.Contains(out, text) {
-					out = append(out, text)
-				}
-				return false
-			}
-			return true
-		})
-	}
-	return strings.Join(out, ", ")
+	return e.WithHint("with FROM %[1]s AS e, the contact's event before the row is last(%[1]s BEFORE e.time).time, their number count(%[1]s BEFORE e.time), and the first first(%[1]s).time; "+
+		"else group the events, as in SELECT date_trunc('day', time) AS d, sum(count(*)) OVER (ORDER BY d) FROM %[1]s GROUP BY 1", phrase.Name(b.scope.Events[0].Name))
 }
 
 // qualify binds QUALIFY.

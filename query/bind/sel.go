@@ -38,6 +38,10 @@ func (b *binder) selectQuery(q *plan.Query, s *ast.Select) error {
 		q.Count = true
 	case b.grouped(s):
 		err = b.groups(q, s)
+	case !b.scope.Table && s.RanksContacts():
+		each := *s
+		each.Group = s.ContactTerms()
+		err = b.groups(q, &each)
 	default:
 		err = b.rows(q, s)
 	}
@@ -56,7 +60,7 @@ func (b *binder) selectQuery(q *plan.Query, s *ast.Select) error {
 
 // rows binds the list and ORDER BY of a statement that answers rows.
 func (b *binder) rows(q *plan.Query, s *ast.Select) error {
-	b.selecting = s
+	b.selecting = true
 	if err := b.items(q, s.Items); err != nil {
 		return err
 	}

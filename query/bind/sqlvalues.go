@@ -93,6 +93,9 @@ func oneUnnest(terms []plan.Expr, at diag.Span) error {
 
 // strictCast binds CAST.
 func (b *binder) strictCast(x *ast.TryCast, o operand) (plan.Expr, error) {
+	if name := x.Type.Name; name == "INT" || name == "DECIMAL" || name == "FLOAT" {
+		b.inDays(&o)
+	}
 	from, written := o.E.Type(), x.Type
 	if written.Name == "DECIMAL" && len(written.Args) == 0 { // as many decimals as there are
 		if c, ok := plan.AsConst(o.E); ok && from.Kind == schema.KindText {
@@ -190,4 +193,25 @@ func (b *binder) daysBeside(op ast.Op, date operand, n *operand) {
 	if ok && op <= ast.OpSub && date.E.Type().Kind == schema.KindDate && c.Value.Kind == schema.KindInt && -most < c.Value.I && c.Value.I < most && b.loosely() {
 		n.E = plan.IntConst(schema.KindDuration, c.Value.I*calendar.Day)
 	}
+}
+
+// inDays makes a number of the time between two DATEs, where a DURATION could not stand.
+func (b *binder) inDays(o *operand) {
+	if o.E.Type().Kind == schema.KindDuration && b.loosely() && b.isDays(o.E) {
+		o.E = &plan.Arith{Op: plan.Div, X: o.E, Y: plan.IntConst(schema.KindDuration, calendar.Day), T: typing.Quotient(typing.QuotientDecimals)}
+	}
+}
+
+// isDays says whether a duration is one DATE minus another, a part of that, or its avg, min or max over rows.
+func (b *binder) isDays(e plan.Expr) bool {
+	switch e := e.(type) {
+	case *plan.Arith:
+		return e.Op == plan.Sub && e.X.Type().Kind == schema.KindDate && e.Y.Type().Kind == schema.KindDate || e.Op == plan.Div && b.isDays(e.X)
+	case *plan.GroupRef:
+		return b.isDays(b.scope.group.q.Group[e.Index])
+	case *plan.TotalRef:
+		t := b.scope.group.q.Totals[e.Index]
+		return (t.Fn == plan.TotalAvg || t.Fn == plan.TotalMin || t.Fn == plan.TotalMax) && b.isDays(t.X)
+	}
+	return false
 }

@@ -161,8 +161,11 @@ func totalShape(x *ast.Aggregate) error {
 	case !ok:
 		return diag.New(diag.Invalid, x.At, "%s(…) takes events of one contact", name).WithHint("the aggregates over rows are %s", totalNames)
 	case x.Distinct && name != "count" && name != "distinct":
-		return diag.New(diag.Invalid, x.At, "DISTINCT counts different values; there is no %s(DISTINCT …)", name).
-			WithHint("write count(DISTINCT %s)", phrase.Expr(totalArgument(x)))
+		e := diag.New(diag.Invalid, x.At, "DISTINCT counts different values; there is no %s(DISTINCT …)", name)
+		if _, over := overForms[name]; over {
+			return e.WithHint("each value is a group in SELECT %s(%s) OVER () … GROUP BY %[2]s LIMIT 1", name, phrase.Expr(totalArgument(x)))
+		}
+		return e.WithHint("write count(DISTINCT %s)", phrase.Expr(totalArgument(x)))
 	case len(x.Options) == 1 && x.Distinct:
 		return diag.New(diag.Invalid, x.Options[0].Span(), "count(DISTINCT …) takes one argument").
 			WithHint("write count(DISTINCT concat(%s, '|', %s)) for the different pairs", phrase.Expr(totalArgument(x)), phrase.Expr(x.Options[0]))

@@ -142,6 +142,10 @@ func operator(text string, w *word) {
 	switch {
 	case pair == "<=" || pair == "<>" || pair == ">=" || pair == "!=" || pair == "||" || pair == "::":
 		w.End = w.Start + 2
+	case pair[0] == '~' || pair == "!~":
+		if w.End = w.Start + 1 + strings.IndexByte(pair, '~'); strings.HasPrefix(text[w.End:], "*") {
+			w.End++
+		}
 	case pair == "==" || pair == "&&":
 		w.End, w.bad = w.Start+2, true
 	case strings.IndexByte("=<>+-*/%()[],.;:", text[w.Start]) < 0:

@@ -303,6 +303,10 @@ func (s *Scanner) punct(c byte) (Token, error) {
 	switch d := s.at(1); {
 	case c == '<' && (d == '=' || d == '>'), c == '>' && d == '=', c == '!' && d == '=', c == '|' && d == '|', c == ':' && d == ':':
 		s.pos += 2
+	case c == '~', c == '!' && d == '~':
+		if s.pos += 1 + strings.IndexByte("~!", c); s.at(0) == '*' {
+			s.pos++
+		}
 	case c == '=' && d == '=', c == '&' && d == '&':
 		return Token{}, s.fail(diag.Syntax, start, start+2, "%q is not an operator here", s.text[start:start+2]).
 			WithHint("write %s", replacement[s.text[start:start+2]])
@@ -314,7 +318,7 @@ func (s *Scanner) punct(c byte) (Token, error) {
 	return Token{Punct, start, s.pos}, nil
 }
 
-var replacement = map[string]string{"==": "=", "&&": "AND"}
+var replacement = map[string]string{"==": "=", "&&": "AND between conditions, and HAS ANY between sets"}
 
 // stray reports a character that begins no token.
 func (s *Scanner) stray(c byte) error {
@@ -342,8 +346,6 @@ func strayHint(r rune) string {
 		return "write NOT, or <> for “is not equal”"
 	case '^':
 		return "write power(x, 2)"
-	case '~':
-		return "write MATCHES"
 	case '@':
 		return "a set is asked by HAS, as in tags HAS 'vip' or tags HAS ALL ('a', 'b')"
 	case '&':

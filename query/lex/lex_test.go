@@ -16,7 +16,7 @@ var slowToken = regexp.MustCompile(`^(?:` + strings.Join([]string{
 	`(?P<text>'(?:[^']|'')*')`,
 	`(?P<quoted>"(?:[^"]|"")+")`,
 	`(?P<param>\$(?:[A-Za-z_][A-Za-z0-9_]*|[0-9]+))`,
-	`(?P<punct><=|<>|>=|!=|\|\||::|[=<>+\-*/%()\[\],.;:])`,
+	`(?P<punct><=|<>|>=|!=|!?~\*?|\|\||::|[=<>+\-*/%()\[\],.;:])`,
 }, "|") + `)`)
 
 var slowKinds = map[string]Kind{

@@ -110,6 +110,8 @@ func TestCheck(t *testing.T) {
 
 		// deviations
 		{"SELECT round(stddev(age), 1) FROM contacts", "of a sample in PostgreSQL | stddev_samp(age) for a sample, or stddev_pop(age)"},
+		{"SELECT country, median(age) FROM contacts GROUP BY 1", "the lower of two | percentile_cont(0.5) WITHIN GROUP (ORDER BY age) for the mean, or p50(age)"},
+		{"SELECT p50(age), max(median(purchase.amount)) FROM contacts", ""},
 		{"SELECT stddev_pop(age), stddev_samp(age) FROM contacts", ""},
 
 		// the name of a group

@@ -24,6 +24,7 @@ func (c *checker) query(s *ast.Select) {
 	c.order(s)
 	c.countsCondition(s)
 	c.deviations(s)
+	c.medians(s)
 	c.distinctInBrackets(s)
 	if !in.behaviour {
 		columns := slices.Clone(s.Group)

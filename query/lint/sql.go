@@ -38,6 +38,25 @@ func (c *checker) deviations(s *ast.Select) {
 	}
 }
 
+// medians warns of median(x) over rows, which other databases take for the mean of the two in the middle.
+func (c *checker) medians(s *ast.Select) {
+	found := false
+	for _, x := range ast.Expressions(s) {
+		ast.Walk(x, func(x ast.Expr) bool {
+			a, ok := x.(*ast.Aggregate)
+			if !ok || found || a.Fn.Name != "median" || a.Argument() == nil {
+				return !found
+			}
+			if n, isName := a.Argument().(*ast.Name); isName && len(n.Parts) == 1 {
+				found = true
+				c.warn(a.At, "median is the lower of two values in the middle here, and their mean in other databases",
+					fmt.Sprintf("write percentile_cont(0.5) WITHIN GROUP (ORDER BY %s) for the mean, or p50(%[1]s) for this", short(n)))
+			}
+			return !found
+		})
+	}
+}
+
 // distinctInBrackets warns of SELECT DISTINCT(x), which other databases read as SELECT DISTINCT x.
 func (c *checker) distinctInBrackets(s *ast.Select) {
 	if len(s.Items) != 1 || len(s.Group) > 0 {

@@ -58,6 +58,8 @@ func Grammar() string {
 		}
 		return s
 	})
+	text = strings.Replace(text, " | selectStatement", " | selectStatement | withStatement", 1) // which is read by hand
+	text = strings.Replace(text, `"(" selectStatement ")"`, `"(" (selectStatement | withStatement) ")"`, 1)
 	text = nameOf.ReplaceAllString(text, "name")
 	text = strings.ReplaceAll(text, "updateTable", `"contacts"`)
 	text = replacing.ReplaceAllString(text, `("OR" "REPLACE" $1 | $1 ifNotExists)`)

@@ -43,6 +43,10 @@ func (p *parser) operand() (ast.Expr, error) {
 	if err == nil && p.is("COLLATE") {
 		p.bytewise()
 	}
+	if err == nil && p.is("AT") && isWord(p.ahead(1), "TIME") && isWord(p.ahead(2), "ZONE") {
+		return nil, syntax(spanOf(p.tok).To(spanOf(p.ahead(2))), "there is no AT TIME ZONE: hours, days and months are those of the base's zone").
+			hint("leave it out if SHOW BASES has this zone; another can be had only for a window, as in DURING TODAY IN TIME ZONE 'Europe/Paris'")
+	}
 	return x, err
 }
 

@@ -77,14 +77,12 @@ const noLists = "a contact's values are a SET, as in SELECT id, values(purchase.
 var strangeFunctions = map[string]string{
 	"exists":     "what a contact did is asked by DID purchase[amount > 50], and what not by DID NOT purchase",
 	"string_agg": noLists, "array_agg": noLists, "listagg": noLists, "group_concat": noLists,
-	"position": "write x CONTAINS 'part'; split_part(x, '@', 1) is what stands before a part",
 }
 
 // strangeFunction reports a function that is written differently here.
 func (p *parser) strangeFunction(fn ast.Ident) error {
 	if fn.Name == "exists" && p.wordAhead(2) == lex.Select {
-		p.back(p.at + 2)
-		return syntax(fn.At, noInnerSelect).hint("%s", p.subselectHint())
+		return p.noSubselectHere()
 	}
 	hint := strangeFunctions[fn.Name]
 	if hint == "" {

@@ -1,6 +1,8 @@
 package parse
 
 import (
+	"strings"
+
 	"github.com/alecthomas/participle/v2/lexer"
 
 	"github.com/musterdb/muster/query/ast"
@@ -48,7 +50,28 @@ func (p *parser) comparisonAhead() bool {
 		return true
 	}
 	_, ok := p.relation()
-	return ok
+	return ok || p.tildeAhead()
+}
+
+func (p *parser) tildeAhead() bool {
+	return p.tok.Type == tokPunct && strings.Contains(p.tok.Value, "~")
+}
+
+// tilde reads ~ and !~ as MATCHES and NOT MATCHES. With a * behind them the case does not count.
+func (p *parser) tilde(x ast.Expr) (ast.Expr, error) {
+	op := p.advance()
+	y, err := p.sum()
+	if err != nil {
+		return nil, err
+	}
+	if strings.HasSuffix(op.Value, "*") {
+		l := literalOf(y, ast.LitText)
+		if l == nil {
+			return nil, syntax(y.Span(), "%s takes a pattern in quotes", op.Value).hint("write MATCHES, and begin the pattern with (?i)")
+		}
+		l.Text = "(?i)" + l.Text
+	}
+	return &ast.Binary{Op: ast.OpMatches, Not: op.Value[0] == '!', X: x, Y: y, OpAt: spanOf(op)}, nil
 }
 
 // relation returns the operator = <> < <= > >= that the next token is.
@@ -81,6 +104,9 @@ func (p *parser) compare(x ast.Expr) (ast.Expr, error) {
 			return p.quantified(x, op)
 		}
 		return p.binary(x, op, false, at)
+	}
+	if p.tildeAhead() {
+		return p.tilde(x)
 	}
 	switch p.word {
 	case lex.Not:

@@ -31,8 +31,9 @@ type parser struct {
 	joins    bool // || was read
 	inItem   bool // in a select list, where a value with a window may stand for itself
 
-	rows  *outerRows             // of the WHERE that is being read; nil elsewhere
-	named map[string]*ast.Select // the subselects of WITH
+	rows    *outerRows             // of the statement that is being read; nil where no subselect may stand
+	named   map[string]*ast.Select // the subselects of WITH
+	waiting []*ast.Select          // the subselects that do not name the row; see wait
 
 	inArgument int // aggregates round the next token: in them a selector may stand before a property
 

@@ -20,6 +20,8 @@ type source struct {
 	alias    *ast.Ident  // of events, by which conditions over other events name the row
 	prefixes [][]string  // what may stand before the name of a column, the longest first
 	inner    *ast.Select // the subselect, or the members of a segment; nil without
+	own      bool        // the table is no name of WITH, whatever it is called
+	none     bool        // there is no FROM, and the table is that of contacts
 	at       ast.Span
 }
 
@@ -135,7 +137,7 @@ func (p *parser) noJoin(left ast.Ident) error {
 
 // into returns a statement with the source as its table. p counts what is repeated, and has the names of WITH.
 func (s source) into(q *ast.Select, p *parser) (_ *ast.Select, err error) {
-	if named := p.named[s.table.Name]; named != nil && s.inner == nil && len(s.prefixes) < 2 {
+	if named := p.named[s.table.Name]; named != nil && !s.own && s.inner == nil && len(s.prefixes) < 2 {
 		if s.inner = named; len(s.prefixes) == 0 {
 			s.prefixes = [][]string{{s.table.Name}}
 		}
@@ -146,7 +148,7 @@ func (s source) into(q *ast.Select, p *parser) (_ *ast.Select, err error) {
 		}
 	}
 	if s.inner != nil {
-		if s.inner, err = p.fitted(s.inner, q, s.at); err != nil {
+		if s.inner, err = p.fitted(s, q); err != nil {
 			return nil, err
 		}
 		s.table, s.alias = s.inner.From, s.inner.As
@@ -162,12 +164,7 @@ func (s source) into(q *ast.Select, p *parser) (_ *ast.Select, err error) {
 		}
 	}
 	if s.inner != nil {
-		c.selected = map[string]ast.Expr{}
-		for _, i := range s.inner.Items {
-			if c.open = c.open || i.Star; !i.Star {
-				c.selected[columnName(i)] = i.X
-			}
-		}
+		c.choose()
 	}
 	if err := c.outOfReach(q); err != nil {
 		return q, err
@@ -235,6 +232,16 @@ type columns struct {
 	selected map[string]ast.Expr // the columns of the subselect
 	open     bool                // which has * too
 	err      error
+}
+
+// choose notes the columns of the subselect.
+func (c *columns) choose() {
+	c.selected = map[string]ast.Expr{}
+	for _, i := range c.inner.Items {
+		if c.open = c.open || i.Star; !i.Star {
+			c.selected[columnName(i)] = i.X
+		}
+	}
 }
 
 func (c *columns) statement(q *ast.Select) {

@@ -72,7 +72,15 @@ type needHook struct{ X ast.Expr }
 func (h *needHook) Parse(toks *lexer.PeekingLexer) error {
 	return read(toks, &h.X, func(p *parser) (ast.Expr, error) {
 		p.rows = p.rowsBeforeWhere()
-		return p.condition()
+		cond, err := p.condition()
+		if err != nil || p.rows == nil {
+			return cond, err
+		}
+		s, err := p.withAnswers(&ast.Select{From: p.rows.table, Where: cond})
+		if err != nil {
+			return nil, err
+		}
+		return s.Where, nil
 	})
 }
 
@@ -381,11 +389,6 @@ func (p *parser) item() (i ast.Item, err error) {
 	if p.word == lex.Did || p.word == lex.Never {
 		return i, syntax(start, "in a select list a DID clause stands in brackets").hint("write (%s …)", p.word)
 	}
-	if p.word == lex.Distinct && p.wordAhead(1) == lex.On {
-		return i, syntax(start, "there is no DISTINCT ON").
-			hint("each contact's latest event is in SELECT id, last(purchase).amount FROM contacts WHERE DID purchase, and the earliest is first(purchase); " +
-				"for another key make the rows groups: SELECT country, id FROM contacts GROUP BY country, id, ltv QUALIFY row_number() OVER (PARTITION BY country ORDER BY ltv DESC) = 1")
-	}
 	if err := p.selectTop(); err != nil {
 		return i, err
 	}
@@ -397,7 +400,8 @@ func (p *parser) item() (i ast.Item, err error) {
 	if sum, ok := i.X.(*ast.Binary); bare && (!ok || sum.Op < ast.OpAdd) {
 		i.X = bracketed(i.X) // else AS behind DID would name the event
 	}
-	if bare || p.take(lex.As) {
+	clock := p.wordAhead(1) == lex.Of && p.wordAhead(2) != lex.From && startsOperand(p.ahead(2)) // AS OF behind a SELECT without a table
+	if bare || !clock && p.take(lex.As) {
 		alias, err := p.ident("a name after AS")
 		if err != nil {
 			return i, err

@@ -34,7 +34,27 @@ func (p *parser) behindFunction(x ast.Expr) (_ ast.Expr, err error) {
 		return nil, syntax(x.Span(), "%s is no window function", shorten(print.Expr(x), maxHint)).
 			hint("put it into one, as in sum(count(DISTINCT x)) OVER () or sum(count(*) FILTER (WHERE …)) OVER ()")
 	}
-	return out, p.over(out)
+	if err := p.over(out); err != nil {
+		return nil, err
+	}
+	return p.relativeRank(out)
+}
+
+// relativeRank writes percent_rank and cume_dist with rank and count, and leaves any other window function.
+func (p *parser) relativeRank(x *ast.Over) (ast.Expr, error) {
+	over := func(fn string, order []ast.OrderItem) ast.Expr {
+		return &ast.Over{Fn: ast.Ident{Name: fn, At: x.Fn.At}, Partition: x.Partition, Order: order, At: x.At}
+	}
+	if len(x.Args) > 0 || x.Fn.Name != "percent_rank" && x.Fn.Name != "cume_dist" {
+		return x, nil
+	}
+	if err := p.repeat(x); err != nil {
+		return nil, err
+	}
+	if x.Fn.Name == "cume_dist" {
+		return p.written("$1 / $2", x.At, over("count", x.Order), over("count", nil))
+	}
+	return p.written("($1 - 1) / greatest($2 - 1, 1)", x.At, over("rank", x.Order), over("count", nil))
 }
 
 func (p *parser) filtered(x ast.Expr) (_ ast.Expr, err error) {

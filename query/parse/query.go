@@ -2,6 +2,7 @@ package parse
 
 import (
 	"cmp"
+	"strings"
 
 	"github.com/alecthomas/participle/v2/lexer"
 
@@ -37,18 +38,39 @@ type selectStmt struct {
 }
 
 // distinctHook is the DISTINCT of SELECT DISTINCT, if it is there.
-type distinctHook struct{ written bool }
+type distinctHook struct {
+	written bool
+	on      ast.Expr // of DISTINCT ON (…)
+}
 
 func (h *distinctHook) Parse(toks *lexer.PeekingLexer) error {
-	return read(toks, &h.written, func(p *parser) (bool, error) { return p.takeDistinct(), nil })
+	return read(toks, h, (*parser).distinct)
+}
+
+func (p *parser) distinct() (h distinctHook, err error) {
+	if p.word != lex.Distinct || p.wordAhead(1) != lex.On || !isPunct(p.ahead(2), "(") {
+		return distinctHook{written: p.takeDistinct()}, nil
+	}
+	start := spanOf(p.advance())
+	p.advance()
+	keys, err := p.values()
+	if err != nil {
+		return h, err
+	}
+	if len(keys) > 1 {
+		return h, noDistinctOn(p.spanSince(start))
+	}
+	return distinctHook{on: keys[0]}, nil
 }
 
 // offsetHook is the number after OFFSET, with the word ROWS or without.
 type offsetHook struct{ X *ast.Literal }
 
 func (h *offsetHook) Parse(toks *lexer.PeekingLexer) error {
-	return read(toks, &h.X, func(p *parser) (*ast.Literal, error) { return p.numberOfRows("a whole number after OFFSET") })
+	return read(toks, &h.X, (*parser).offset)
 }
+
+func (p *parser) offset() (*ast.Literal, error) { return p.numberOfRows("a whole number after OFFSET") }
 
 func (p *parser) numberOfRows(what string) (l *ast.Literal, err error) {
 	if p.tok.Type == tokParam {
@@ -66,22 +88,25 @@ func (p *parser) numberOfRows(what string) (l *ast.Literal, err error) {
 type fetchHook struct{ X *ast.Literal }
 
 func (h *fetchHook) Parse(toks *lexer.PeekingLexer) error {
-	ahead := func(p *parser) bool {
-		return p.is("FETCH") || p.word == lex.Limit && isWord(p.passed(2), "OFFSET")
+	return readIf(toks, (*parser).fetchAhead, &h.X, (*parser).fetch)
+}
+
+func (p *parser) fetchAhead() bool {
+	return p.is("FETCH") || p.word == lex.Limit && isWord(p.passed(2), "OFFSET")
+}
+
+func (p *parser) fetch() (*ast.Literal, error) {
+	if p.take(lex.Limit) {
+		return p.limit()
 	}
-	return readIf(toks, ahead, &h.X, func(p *parser) (*ast.Literal, error) {
-		if p.take(lex.Limit) {
-			return p.limit()
-		}
-		if !p.takeWords("FETCH", "FIRST") && !p.takeWords("FETCH", "NEXT") {
-			return nil, p.expected("FETCH FIRST").hint("write LIMIT 10")
-		}
-		l, err := p.numberOfRows("a number of rows")
-		if err == nil && !p.takeWords("ONLY") {
-			err = p.expected("ONLY").hint("groups that tie are kept by QUALIFY rank() OVER (ORDER BY …) <= 10")
-		}
-		return l, err
-	})
+	if !p.takeWords("FETCH", "FIRST") && !p.takeWords("FETCH", "NEXT") {
+		return nil, p.expected("FETCH FIRST").hint("write LIMIT 10")
+	}
+	l, err := p.numberOfRows("a number of rows")
+	if err == nil && !p.takeWords("ONLY") {
+		err = p.expected("ONLY").hint("groups that tie are kept by QUALIFY rank() OVER (ORDER BY …) <= 10")
+	}
+	return l, err
 }
 
 // earlyHook is the instant of an AS OF that stands before GROUP BY, and not at the end.
@@ -96,10 +121,20 @@ func (s *selectStmt) query(p *parser) (*ast.Select, error) {
 	case s.Limit.X != nil && s.Fetch.X != nil:
 		return nil, syntax(s.Fetch.X.At, "the statement has two limits").hint("write one of them")
 	}
-	return s.From.into(&ast.Select{
+	q, err := s.From.into(&ast.Select{
 		Distinct: s.Distinct.written, Items: s.Items.L, Where: s.Where.X, Group: s.Group.L, Having: s.Having.X, Qualify: s.Qualify.X,
 		Order: s.Order.L, Limit: cmp.Or(s.Limit.X, s.Fetch.X), Offset: s.Offset.X, AsOf: cmp.Or(s.AsOf.X, s.Early.X),
 	}, p)
+	if err == nil && s.Distinct.on != nil {
+		q, err = p.distinctOn(q, s.Distinct.on)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if s.From.none {
+		return p.sideBySide(q)
+	}
+	return p.withAnswers(q)
 }
 
 type copyToStmt struct {
@@ -117,11 +152,12 @@ func (s *copyToStmt) node() (_ ast.Stmt, err error) {
 	return &ast.CopyTo{Query: query, File: s.File.X, Options: s.Options.L}, err
 }
 
-// withHook is a SELECT that begins with WITH. Its mistakes are told by its own form.
+// withHook is a SELECT that has other ones in it, or WITH before it. Its mistakes are told by its own form.
 type withHook struct{ S ast.Stmt }
 
 func (h *withHook) Parse(toks *lexer.PeekingLexer) error {
-	return readIf(toks, func(p *parser) bool { return p.is("WITH") }, &h.S, func(p *parser) (ast.Stmt, error) {
-		return forms["WITH"].read(p, func(*parser) bool { return true }) // COPY asks for its bracket
+	ahead := func(p *parser) bool { return p.is("WITH") || p.word == lex.Select && p.selectFollows() }
+	return readIf(toks, ahead, &h.S, func(p *parser) (ast.Stmt, error) {
+		return forms[strings.ToUpper(p.tok.Value)].read(p, func(*parser) bool { return true }) // COPY asks for its bracket
 	})
 }

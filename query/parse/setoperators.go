@@ -1,26 +1,27 @@
 package parse
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/alecthomas/participle/v2/lexer"
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/lex"
-	"github.com/musterdb/muster/query/print"
 )
 
-// What to write for UNION, INTERSECT and EXCEPT. Their two sides may be true of different rows, so the conditions of the rows cannot
-// simply be joined: those of the contacts can.
+// UNION, INTERSECT and EXCEPT of lists of contacts are one condition on contacts. Other rows cannot be put together.
 
-// setOperators have the word that joins two conditions on contacts, and the hint where the two sides are no plain lists of contacts.
-var setOperators = map[string]struct{ joins, general string }{
-	"UNION": {" OR ", "the contacts of either are DID a[…] OR DID b[…], and two counts stand side by side with count(*) FILTER (WHERE …)"},
-	"INTERSECT": {" AND ", "the contacts of both are DID a[…] AND DID b[…]; " +
-		"other values are found by GROUP BY x HAVING count(*) FILTER (WHERE …) > 0 AND count(*) FILTER (WHERE …) > 0"},
-	"EXCEPT": {" AND ", "the contacts of the first alone are DID a[…] AND DID NOT b[…]; " +
-		"other values are found by GROUP BY x HAVING count(*) FILTER (WHERE …) > 0 AND count(*) FILTER (WHERE …) = 0"},
+// setOperators have what joins the two conditions, and the hint where the two sides are no lists of contacts.
+var setOperators = map[string]struct {
+	joins ast.Op
+	hint  string
+}{
+	"UNION": {ast.OpOr, "the rows of two SELECTs take two statements; single values stand side by side, as in SELECT (SELECT count(*) FROM sent), (SELECT count(*) FROM open); " +
+		"the contacts of either are DID a[…] OR DID b[…]"},
+	"INTERSECT": {ast.OpAnd, "the contacts of both are DID a[…] AND DID b[…]; " +
+		"other values of one table are found by GROUP BY x HAVING count(*) FILTER (WHERE …) > 0 AND count(*) FILTER (WHERE …) > 0"},
+	"EXCEPT": {ast.OpAnd, "the contacts of the first alone are DID a[…] AND DID NOT b[…]; " +
+		"other values of one table are found by GROUP BY x HAVING count(*) FILTER (WHERE …) > 0 AND count(*) FILTER (WHERE …) = 0"},
 }
 
 func isSetOperator(t *lexer.Token) bool {
@@ -28,62 +29,45 @@ func isSetOperator(t *lexer.Token) bool {
 	return ok && t.Type == tokIdent
 }
 
-// setOperatorHint says what to write for the set operator that comes next.
-func (p *parser) setOperatorHint() string {
-	word := strings.ToUpper(p.tok.Value)
-	op, hint := setOperators[word], "there is no "+word+": "
-	before, behind := p.toks[:p.at], p.toks[p.at+1:len(p.toks)-1]
-	another := func(t lexer.Token) bool { return isSetOperator(&t) }
-	if slices.ContainsFunc(before, another) || slices.ContainsFunc(behind, another) { // reading a side would then come here again
-		return hint + op.general
+// combined reads a set operator and the SELECT behind it, and returns the SELECT of both. first is the first operator of the chain.
+func (p *parser) combined(left *selectStmt, first *lexer.Token, outermost bool) (*selectStmt, error) {
+	word, at := strings.ToUpper(p.tok.Value), spanOf(p.advance())
+	op := setOperators[word]
+	refused := syntax(at, "%s takes only SELECTs of contacts' ids, without ALL", word).hint("%s", op.hint)
+	if !strings.EqualFold(word, first.Value) {
+		return nil, syntax(at, "%s and %s are mixed", strings.ToUpper(first.Value), word).hint("give one of them a name with WITH")
 	}
-	start := len(before) - 1
-	for start > 0 && wordOf(&before[start]) != lex.Select {
-		start--
+	if p.take(lex.Distinct); p.word != lex.Select || left.Offset.X != nil || left.Fetch.X != nil || left.AsOf.X != nil || left.Early.X != nil {
+		return nil, refused
 	}
-	first, second := p.parserOf(before[max(start, 0):]), p.parserOf(behind)
-	left, right := first.listedContacts(false), second.listedContacts(word == "EXCEPT")
-	whole := first.end() && (second.end() || second.punct(")") || second.word == lex.Order)
-	if !whole || left == "" || right == "" || len(left)+len(right) > maxHint {
-		return hint + op.general
+	if err := p.enter(); err != nil { // each operator puts brackets round what is before it
+		return nil, err
 	}
-	return hint + "write SELECT id FROM contacts WHERE " + left + op.joins + right
-}
-
-// parserOf returns a parser of some of the tokens.
-func (p *parser) parserOf(toks []lexer.Token) *parser {
-	return newParser(append(slices.Clone(toks), p.toks[len(p.toks)-1]))
-}
-
-// listedContacts reads a SELECT of ids, and returns the condition of those contacts, or if not is set of all others. It is empty for another SELECT.
-func (p *parser) listedContacts(not bool) string {
-	if p.word != lex.Select {
-		return ""
+	right, err := p.clauses(outermost)
+	if err != nil {
+		return nil, err
 	}
-	s, err := p.innerSelect()
-	if err != nil || len(s.Items) != 1 || len(s.Group) > 0 || s.Limit != nil {
-		return ""
+	// What stands behind the last SELECT belongs to all.
+	out := &selectStmt{Order: right.Order, Limit: right.Limit, Offset: right.Offset, Fetch: right.Fetch, AsOf: right.AsOf, Early: right.Early}
+	right.Order.L, right.Limit.X, right.Offset.X, right.Fetch.X = nil, nil, nil, nil
+	name := left.Items.L[0].Alias
+	if n, ok := left.Items.L[0].X.(*ast.Name); ok && name == nil && n.Parts[len(n.Parts)-1].Name != idColumn {
+		name = &n.Parts[len(n.Parts)-1]
 	}
-	switch column := columnName(ast.Item{X: s.Items[0].X}); {
-	case s.From.Name != contactsTable && column == "contact" && !asksEvents(s.Where):
-		return print.Expr(&ast.Did{Not: not, Sel: &ast.Selector{Events: []ast.Ident{s.From}, Filter: s.Where}})
-	case s.From.Name != contactsTable || column != "id":
-		return ""
-	case s.Where == nil && not:
-		return "FALSE"
-	case s.Where == nil:
-		return "TRUE"
-	case not: // NOT would lose those for whom it is unknown
-		return "(" + print.Expr(ast.Bare(s.Where)) + ") IS DISTINCT FROM TRUE"
+	var sides [2]ast.Expr
+	for i, side := range []*selectStmt{left, right} {
+		s, err := side.query(p)
+		if err == nil {
+			sides[i], err = p.isListed(&outerRows{contacts: true}, s, i == 1 && word == "EXCEPT", at)
+		}
+		if err != nil {
+			return nil, err
+		} else if sides[i] == nil {
+			return nil, refused
+		}
 	}
-	return "(" + print.Expr(ast.Bare(s.Where)) + ")"
-}
-
-// asksEvents tells whether a condition is about other events than the row, which square brackets cannot hold.
-func asksEvents(cond ast.Expr) (asks bool) {
-	ast.Walk(cond, func(x ast.Expr) bool {
-		asks = asks || len(ast.Selectors(x)) > 0
-		return !asks
-	})
-	return asks
+	out.Items.L = []ast.Item{{X: &ast.Name{Parts: []ast.Ident{{Name: idColumn, At: at}}}, Alias: name, At: at}}
+	out.From.table, out.From.own = ast.Ident{Name: contactsTable, At: at}, true
+	out.Where.X = &ast.Binary{Op: op.joins, X: sides[0], Y: sides[1], OpAt: at}
+	return out, nil
 }

@@ -18,13 +18,12 @@ const noRollup = "group by the columns alone; sum(count(*)) OVER () has the whol
 // strangers are words after a complete value or clause.
 var strangers = map[string]string{
 	"JOIN": noJoins, "INNER": noJoins, "OUTER": noJoins, "CROSS": noJoins, "NATURAL": noJoins,
-	"OVER":        "OVER and its brackets stand behind a function of groups: sum(count(*)) OVER (ORDER BY country)",
+	"OVER":        "OVER and its brackets stand behind a function of groups, and a window has no name: sum(count(*)) OVER (ORDER BY country)",
 	"WINDOW":      "a window has no name: write it out behind each OVER",
 	"TABLESAMPLE": "write WHERE bucket('sample') < 1000 for a tenth of the contacts",
 	"PARTITION":   "contacts are ranked among those of one condition at a time: IN TOP 10 PERCENT BY ltv AMONG country = 'PL'",
 	"PER":         "write SELECT and GROUP BY for aggregates; contacts are ranked among those of one condition at a time: … AMONG country = 'PL'",
 	"FILTER":      "FILTER stands behind an aggregate over rows: count(*) FILTER (WHERE amount > 50)",
-	"AT":          "times are in the zone of the base; a window takes another, as in DURING TODAY IN TIME ZONE 'Europe/Paris'",
 	"RLIKE":       "write MATCHES", "REGEXP": "write MATCHES", "SIMILAR": "write MATCHES",
 	"COLLATE": "texts compare by their bytes; write lower(x) to ignore the case",
 	"THEN":    "events that follow one another are written DID SEQUENCE (a THEN b)",
@@ -145,7 +144,7 @@ func strangerHint(p *parser) string {
 		return hint
 	}
 	if isSetOperator(p.tok) {
-		return p.setOperatorHint()
+		return setOperators[strings.ToUpper(p.tok.Value)].hint
 	}
 	prev := p.prev()
 	if hint := p.hintBehind(prev); hint != "" {

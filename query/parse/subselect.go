@@ -8,95 +8,188 @@ import (
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/query/print"
 )
 
 // A subselect in FROM, or one that WITH names, is taken into the statement round it, so the tree has one SELECT over one table.
 // That is done only where the one statement has the same answer as the two.
 
+// selectStatement reads a SELECT by its production, or by hand if another stands in it: hooks know nothing of each other, and a
+// subselect has to know the table and the names of WITH.
+func selectStatement(alone func(*parser) (ast.Stmt, error)) func(*parser) (ast.Stmt, error) {
+	return func(p *parser) (ast.Stmt, error) {
+		if p.selectFollows() {
+			return p.selects(true)
+		}
+		return alone(p)
+	}
+}
+
+// selectFollows tells whether another SELECT begins anywhere behind the next token.
+func (p *parser) selectFollows() bool {
+	for n := 1; p.at+n < len(p.toks); n++ {
+		if p.selectAhead(n) {
+			return true
+		}
+	}
+	return false
+}
+
+// selectAhead tells whether a SELECT begins after so many tokens. Without a column behind it the word is a name.
+func (p *parser) selectAhead(n int) bool {
+	if p.wordAhead(n) != lex.Select {
+		return false
+	}
+	next := p.ahead(n + 1)
+	if isPunct(next, "*") {
+		return p.wordAhead(n+2) == lex.From || isPunct(p.ahead(n+2), ",")
+	}
+	return startsOperand(next) && !isPunct(next, "-") && !followsValue(next)
+}
+
 // subselect reads "(" SELECT … ")".
 func (p *parser) subselect() (*ast.Select, error) {
 	open := spanOf(p.advance())
-	s, err := p.innerSelect()
+	s, err := p.selects(false)
 	if err != nil {
 		return nil, err
-	}
-	if isSetOperator(p.tok) {
-		return nil, p.expected(")").hint("%s", p.setOperatorHint())
 	}
 	return s, p.close(")", open)
 }
 
-// innerSelect reads a SELECT that stands in another statement. It has no OFFSET and no AS OF.
-func (p *parser) innerSelect() (_ *ast.Select, err error) {
-	if err := p.enter(); err != nil {
-		return nil, err
+// selects reads a SELECT, or several with set operators between them. Only the outermost has OFFSET and AS OF.
+func (p *parser) selects(outermost bool) (*ast.Select, error) {
+	defer func(rows *outerRows, inItem bool, depth, inArgument int) {
+		p.rows, p.inItem, p.depth, p.inArgument = rows, inItem, depth, inArgument
+	}(p.rows, p.inItem, p.depth, p.inArgument)
+	if p.inArgument = 0; !outermost {
+		if err := p.enter(); err != nil {
+			return nil, err
+		}
 	}
-	defer p.leave()
-	defer func(outer *outerRows, inItem bool) { p.rows, p.inItem = outer, inItem }(p.rows, p.inItem)
-	p.rows = nil
-	p.advance()
-	s := &ast.Select{Distinct: p.takeDistinct()}
-	if s.Items, err = listOf((*parser).item)(p); err != nil {
-		return nil, err
-	}
-	if err := p.need(lex.From, " after the columns"); err != nil {
-		return nil, err
-	}
-	from, err := p.from()
-	if err == nil && p.take(lex.Where) {
-		p.rows, p.inItem = p.rowsBeforeWhere(), false
-		s.Where, err = p.condition()
-		p.rows = nil
-	}
-	if err == nil {
-		err = p.laterClauses(s)
+	s, err := p.clauses(outermost)
+	for first := p.tok; err == nil && isSetOperator(p.tok); {
+		s, err = p.combined(s, first, outermost)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return from.into(s, p)
+	return s.query(p)
 }
 
-func (p *parser) laterClauses(s *ast.Select) (err error) {
-	if p.takeWords("GROUP", "BY") {
-		s.Group, err = listOf((*parser).groupTerm)(p)
+// clauses reads one SELECT as its production does. If the columns have subselects, which may name the table, that is read first.
+func (p *parser) clauses(outermost bool) (s *selectStmt, err error) {
+	start, end := p.at, 0
+	s, p.rows = &selectStmt{}, nil
+	if p.skipToFrom() {
+		if s.From.source, err = p.from(); err != nil {
+			return nil, err
+		}
+		end = p.at
 	}
-	if err == nil && p.takeWords("HAVING") {
-		s.Having, err = p.condition()
+	p.back(start + 1)
+	p.rows = p.rowsOf(s.From.source)
+	waiting := len(p.waiting)
+	if s.Distinct, err = p.distinct(); err == nil {
+		s.Items.L, err = listOf((*parser).item)(p)
+	}
+	switch columns := (&ast.Select{Items: s.Items.L}); {
+	case err != nil:
+		return nil, err
+	case end > 0 && p.word == lex.From:
+		p.back(end)
+	case p.take(lex.From):
+		if s.From.source, err = p.from(); err != nil {
+			return nil, err
+		}
+		p.rows = p.rowsOf(s.From.source)
+	case end == 0 && len(p.waiting) > waiting && onlyTotals(columns) && !finds(columns, isTotal):
+		s.From.table = ast.Ident{Name: contactsTable, At: spanOf(p.tok)}
+		return s, p.endWithoutTable(s, outermost)
+	case outermost:
+		return nil, p.unexpected()
+	default:
+		return nil, p.expected("FROM after the columns").suggest("FROM")
+	}
+	if err = p.laterClauses(s, outermost); err == nil && outermost {
+		err = p.lastClauses(s)
+	}
+	return s, err
+}
+
+// endWithoutTable ends a SELECT of nothing but the values of subselects.
+func (p *parser) endWithoutTable(s *selectStmt, outermost bool) error {
+	s.From.none, s.From.own = true, true
+	if outermost {
+		return p.lastClauses(s)
+	}
+	return nil
+}
+
+// skipToFrom passes over the columns of a SELECT and over its FROM, and tells whether there is one, with a subselect before it.
+func (p *parser) skipToFrom() (nests bool) {
+	p.advance()
+	for depth := 0; !p.end() && depth >= 0 && (depth > 0 || !p.selectAhead(0)); p.advance() {
+		if nests = nests || p.selectAhead(0); p.tok.Type == tokPunct {
+			depth += bracketDepth(p.tok.Value)
+		}
+		if before := p.prev(); depth == 0 && p.word == lex.From && wordOf(before) != lex.Distinct && wordOf(before) != lex.As && !isPunct(before, ".") {
+			p.advance()
+			return nests
+		}
+	}
+	return false
+}
+
+func (p *parser) laterClauses(s *selectStmt, outermost bool) (err error) {
+	if p.inItem = false; p.take(lex.Where) {
+		s.Where.X, err = p.condition()
+	}
+	if err == nil && outermost && p.takeWords("AS", "OF") {
+		s.Early.X, err = p.sum()
+	}
+	if err == nil && p.takeWords("GROUP", "BY") {
+		s.Group.L, err = listOf((*parser).groupTerm)(p)
+	}
+	if p.inItem = false; err == nil && p.takeWords("HAVING") {
+		s.Having.X, err = p.condition()
 	}
 	if err == nil && p.takeWords("QUALIFY") {
-		s.Qualify, err = p.condition()
+		s.Qualify.X, err = p.condition()
 	}
 	if err == nil && p.word == lex.Order {
-		s.Order, err = p.orderBy()
+		s.Order.L, err = p.orderBy()
 	}
 	if err == nil && p.take(lex.Limit) {
-		s.Limit, err = p.limit()
+		s.Limit.X, err = p.limit()
+	}
+	return err
+}
+
+func (p *parser) lastClauses(s *selectStmt) (err error) {
+	if p.takeWords("OFFSET") {
+		s.Offset.X, err = p.offset()
+	}
+	if err == nil && p.fetchAhead() {
+		s.Fetch.X, err = p.fetch()
+	}
+	if p.inItem = false; err == nil && p.takeWords("AS", "OF") {
+		s.AsOf.X, err = p.sum()
 	}
 	return err
 }
 
 // withStatement reads WITH name AS "(" SELECT … ")" { "," … } and the SELECT behind it.
-func withStatement(readSelect func(*parser) (*selectStmt, error)) func(*parser) (ast.Stmt, error) {
-	return func(p *parser) (ast.Stmt, error) {
-		p.advance()
-		p.named = map[string]*ast.Select{}
-		if _, err := listOf((*parser).namedSelect)(p); err != nil {
-			return nil, err
-		}
-		if p.word != lex.Select {
-			return nil, p.expected("SELECT after the subselects of WITH")
-		}
-		start := p.at
-		s, err := readSelect(p)
-		if err == nil {
-			err = p.noFurtherSelect(start)
-		}
-		if err != nil {
-			return nil, err
-		}
-		return s.query(p)
+func (p *parser) withStatement() (ast.Stmt, error) {
+	p.advance()
+	p.named = map[string]*ast.Select{}
+	if _, err := listOf((*parser).namedSelect)(p); err != nil {
+		return nil, err
 	}
+	if p.word != lex.Select {
+		return nil, p.expected("SELECT after the subselects of WITH")
+	}
+	return p.selects(true)
 }
 
 func (p *parser) namedSelect() (name ast.Ident, err error) {
@@ -114,16 +207,6 @@ func (p *parser) namedSelect() (name ast.Ident, err error) {
 	}
 	p.named[name.Name], err = p.subselect()
 	return name, err
-}
-
-// noFurtherSelect refuses a subselect in the statement behind WITH, which begins at start: its hooks did not know the names.
-func (p *parser) noFurtherSelect(start int) error {
-	for i := start + 1; i < p.at; i++ {
-		if wordOf(&p.toks[i]) == lex.Select {
-			return syntax(spanOf(&p.toks[i]), "the statement behind WITH cannot have a subselect of its own").hint("move it into a further part of WITH")
-		}
-	}
-	return nil
 }
 
 // isPlain tells whether a subselect only chooses columns and rows.
@@ -168,13 +251,19 @@ func finds(s *ast.Select, test func(ast.Expr) bool) (found bool) {
 }
 
 // fitted returns a subselect in the form in which a statement takes it in. It is plain, or the statement only chooses among its rows.
-func (p *parser) fitted(inner, outer *ast.Select, at ast.Span) (*ast.Select, error) {
+func (p *parser) fitted(from source, outer *ast.Select) (*ast.Select, error) {
+	inner, at := from.inner, from.at
 	if isPlain(inner) && len(inner.Order) == 0 {
 		return inner, nil
 	}
 	inner, err := p.withoutAliases(inner)
 	if err != nil {
 		return nil, err
+	}
+	if len(inner.Group) == 0 && inner.Limit == nil && !inner.Distinct && hasWindows(inner) {
+		if inner = p.ranked(inner, outer); inner == nil {
+			return nil, noRanks(at)
+		}
 	}
 	refuse := func(why, hint string) (*ast.Select, error) { return nil, syntax(at, "%s", why).hint("%s", hint) }
 	switch groups := len(inner.Group) > 0; {
@@ -185,24 +274,82 @@ func (p *parser) fitted(inner, outer *ast.Select, at ast.Span) (*ast.Select, err
 	case slices.ContainsFunc(inner.Group, namesColumns):
 		return refuse("a subselect cannot group by ALL, by a constant or by a column that it lacks", "name the columns behind GROUP BY")
 	case !groups && (makesGroups(inner) || hasWindows(inner)):
-		return refuse("a subselect with aggregates or window functions needs GROUP BY", ungroupedHint)
+		return refuse("a subselect with aggregates needs GROUP BY", ungroupedHint)
 	case !groups:
 		return inner, nil
-	case !makesGroups(outer) && (!hasWindows(outer) || !hasWindows(inner)):
+	}
+	chooses := !makesGroups(outer) && (!hasWindows(outer) || !hasWindows(inner))
+	if chooses && (len(inner.Order) > 0 || !p.waitsIn(outer)) { // contacts can be asked more than groups can
 		return inner, nil
 	}
 	if contacts := p.overContacts(inner); contacts != nil {
 		return contacts, nil
+	} else if chooses {
+		return inner, nil
 	}
-	return refuse("the groups of a subselect can be aggregated again only if it is GROUP BY contact, with count, sum, avg, min, max and ntile", regroupedHint)
+	return refuse("the groups of a subselect can be aggregated again only if it is GROUP BY contact, with count, sum, avg, min, max and ntile", p.regroupedHint(source{inner: inner, prefixes: from.prefixes}, outer))
 }
 
-const (
-	ungroupedHint = "a contact's aggregates nest, as in SELECT avg(sum(purchase.amount)) FROM contacts; first(purchase) and last(purchase) pick one of its events; " +
-		"contacts are ranked by ntile(10, x) and IN TOP 10 BY x"
-	regroupedHint = "an aggregate over all groups is a window function: SELECT avg(sum(amount)) OVER () FROM purchase GROUP BY order_id LIMIT 1; " +
-		"other groups of groups cannot be asked"
-)
+const ungroupedHint = "a contact's aggregates nest, as in SELECT avg(sum(purchase.amount)) FROM contacts; " +
+	"single values stand side by side, as in SELECT (SELECT count(*) FROM open) / (SELECT count(*) FROM sent)"
+
+// regroupedHint says how the aggregates of a statement over the groups of a subselect are asked. That is not run in its place,
+// since it answers no row where SQL answers one with a count of 0.
+func (p *parser) regroupedHint(from source, outer *ast.Select) string {
+	inner := from.inner
+	const general = "an aggregate over all groups is a window function: SELECT avg(sum(amount)) OVER () FROM purchase GROUP BY order_id LIMIT 1; " +
+		"contacts that have such a group are counted by COUNT DID purchase PER category [count(*) > 1]; other groups of groups cannot be asked"
+	if hasWindows(inner) || hasWindows(outer) || outer.Having != nil || len(outer.Group) > 0 || !onlyTotals(outer) {
+		return general
+	}
+	fits := true
+	q := &ast.Select{Where: outer.Where, Limit: &ast.Literal{Kind: ast.LitInt, Text: "1"}}
+	q.Items = ast.Rewrite(outer.Items, func(x ast.Expr) ast.Expr {
+		if !isTotal(x) {
+			return nil
+		}
+		over := overAll(x)
+		fits = fits && over != nil
+		return cmp.Or(over, x)
+	})
+	c := columns{source: from, parser: p}
+	if c.choose(); fits {
+		c.statement(q)
+	}
+	q.From, q.As = inner.From, inner.As
+	if text := print.Stmt(q); fits && c.err == nil && len(text) <= 2*maxHint {
+		return "write " + text + ", which has no row if there are no groups"
+	}
+	return general
+}
+
+// overAll returns a total as the window function of that name over all groups; nil if there is none.
+func overAll(x ast.Expr) ast.Expr {
+	a, ok := x.(*ast.Aggregate)
+	if !ok || a.Distinct || len(a.Options) > 0 || !slices.Contains(simpleTotals, a.Fn.Name) {
+		return nil
+	}
+	if a.Star {
+		return &ast.Over{Fn: a.Fn, At: a.At}
+	}
+	return &ast.Over{Fn: a.Fn, Args: []ast.Expr{a.Argument()}, At: a.At}
+}
+
+// simpleTotals are those that a contact's events, all contacts and all groups have alike.
+var simpleTotals = []string{"count", "sum", "avg", "min", "max"}
+
+// onlyTotals tells whether the columns of a statement name nothing outside of aggregates.
+func onlyTotals(s *ast.Select) bool {
+	only := !slices.ContainsFunc(s.Items, isStar)
+	for _, i := range s.Items {
+		ast.Walk(i.X, func(x ast.Expr) bool {
+			n, isName := x.(*ast.Name)
+			only = only && (isTotal(x) || (!isName || ast.ClockFunction(n) != "") && len(ast.Selectors(x)) == 0)
+			return only && !isTotal(x)
+		})
+	}
+	return only
+}
 
 // withoutAliases returns a subselect whose clauses do not refer to its columns, since the statement round it has other ones.
 func (p *parser) withoutAliases(s *ast.Select) (_ *ast.Select, err error) {

@@ -77,7 +77,7 @@ func (t *byContact) value(x ast.Expr) ast.Expr {
 func (t *byContact) aggregate(x *ast.Aggregate, only ast.Expr) ast.Expr {
 	arg, out := withoutTable(x.Argument(), t.table), &ast.Aggregate{Fn: x.Fn, At: x.At}
 	switch fn := x.Fn.Name; {
-	case !isTotal(x) || len(x.Options) > 0 || asksEvents(arg) || x.Distinct && fn != "count" || !slices.Contains([]string{"count", "sum", "avg", "min", "max"}, fn):
+	case !isTotal(x) || len(x.Options) > 0 || asksEvents(arg) || x.Distinct && fn != "count" || !slices.Contains(simpleTotals, fn):
 		t.failed = true
 	case x.Star:
 		out.Sel = t.selector(only)
@@ -115,15 +115,26 @@ func (t *byContact) ofEvents(out *ast.Aggregate, arg, only ast.Expr) {
 
 // ntile writes ntile(n) OVER (ORDER BY x), the one window function that contacts have.
 func (t *byContact) ntile(x *ast.Over) ast.Expr {
-	if x.Fn.Name == "ntile" && len(x.Args) == 1 && len(x.Partition) == 0 && len(x.Order) == 1 && t.among != nil && t.repeat(t.among) == nil {
-		if l := literalOf(x.Args[0], ast.LitInt); l != nil {
-			n, err := strconv.ParseUint(l.Text, 10, 32)
-			t.failed = t.failed || err != nil || n < 2
-			return &ast.Ntile{N: n, X: t.value(x.Order[0].X), Desc: x.Order[0].Desc, Among: bracketed(t.among), At: x.At}
+	tiles := t.asNtile(x, t.among)
+	if tiles == nil {
+		t.failed = true
+		return x
+	}
+	tiles.X = t.value(tiles.X)
+	return tiles
+}
+
+// asNtile returns ntile(n) OVER (ORDER BY x) as the ntile of the contacts of a condition; nil for any other window function.
+func (p *parser) asNtile(x *ast.Over, among ast.Expr) *ast.Ntile {
+	if x.Fn.Name != "ntile" || len(x.Args) != 1 || len(x.Partition) > 0 || len(x.Order) != 1 || among == nil || p.repeat(among) != nil {
+		return nil
+	}
+	if l := literalOf(x.Args[0], ast.LitInt); l != nil {
+		if n, err := strconv.ParseUint(l.Text, 10, 32); err == nil && n >= 2 {
+			return &ast.Ntile{N: n, X: x.Order[0].X, Desc: x.Order[0].Desc, Among: bracketed(among), At: x.At}
 		}
 	}
-	t.failed = true
-	return x
+	return nil
 }
 
 // withoutTable takes the name of a table from before its columns.
@@ -139,4 +150,13 @@ func withoutTable(x ast.Expr, table ast.Ident) ast.Expr {
 // columnOf returns the column of a table that a value is, whether it names the table or not.
 func columnOf(x ast.Expr, table ast.Ident) string {
 	return columnName(ast.Item{X: withoutTable(x, table)})
+}
+
+// asksEvents tells whether a condition is about other events than the row, which square brackets cannot hold.
+func asksEvents(cond ast.Expr) (asks bool) {
+	ast.Walk(cond, func(x ast.Expr) bool {
+		asks = asks || len(ast.Selectors(x)) > 0
+		return !asks
+	})
+	return asks
 }

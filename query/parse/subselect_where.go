@@ -1,45 +1,38 @@
 package parse
 
 import (
-	"slices"
-
-	"github.com/alecthomas/participle/v2/lexer"
+	"cmp"
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/lex"
-	"github.com/musterdb/muster/query/print"
 )
 
-// In the WHERE behind a table, the subselects that ask about the row's contact are written as the conditions that they are.
+// The subselects that ask about the row's contact are written as the conditions and the aggregates that they are.
 
-// outerRows is the table whose WHERE is being read.
+// outerRows is the table of the statement that is being read.
 type outerRows struct {
-	name     string // by which a subselect refers to the row
+	table    ast.Ident
+	name     string // by which a subselect refers to the row; empty if the rows are those of a subselect
 	contacts bool
 }
 
-// rowsBeforeWhere returns the table between FROM and the WHERE that was just read; nil if there is no plain one,
-// or no subselect follows that could ask for it.
+func (p *parser) rowsOf(s source) *outerRows {
+	if s.inner != nil || p.named[s.table.Name] != nil {
+		return &outerRows{}
+	}
+	rows := &outerRows{table: s.table, name: s.table.Name, contacts: s.table.Name == contactsTable}
+	if len(s.prefixes) > 0 {
+		rows.name = s.prefixes[len(s.prefixes)-1][0]
+	}
+	return rows
+}
+
+// rowsBeforeWhere returns the table of DELETE FROM name WHERE, which was just read; nil behind anything else.
 func (p *parser) rowsBeforeWhere() *outerRows {
-	if !slices.ContainsFunc(p.toks[p.at:], func(t lexer.Token) bool { return wordOf(&t) == lex.Select }) {
+	if wordOf(p.passed(1)) != lex.Where || wordOf(p.passed(3)) != lex.From || !p.selectFollows() {
 		return nil
 	}
-	const longest = 5 // schema . table AS alias
-	for n := 3; n <= longest+2 && n <= p.at && wordOf(p.prev()) == lex.Where && !isPunct(p.passed(n-1), ")"); n++ {
-		if wordOf(p.passed(n)) != lex.From {
-			continue
-		}
-		s, err := p.parserOf(p.toks[p.at-n+1 : p.at-1]).from()
-		if err != nil || p.named[s.table.Name] != nil {
-			return nil
-		}
-		rows := &outerRows{name: s.table.Name, contacts: s.table.Name == contactsTable}
-		if len(s.prefixes) > 0 {
-			rows.name = s.prefixes[len(s.prefixes)-1][0]
-		}
-		return rows
-	}
-	return nil
+	return p.rowsOf(source{table: identOf(p.passed(2))})
 }
 
 // isContact tells whether a value is the id of the row's contact. Inside a subselect that needs the name of the row.
@@ -63,17 +56,22 @@ func (r *outerRows) isNamedBy(x ast.Expr) (named bool) {
 
 // did returns the condition that the row's contact has an event of a table that fits a filter, which may name the row.
 func (r *outerRows) did(table ast.Ident, filter ast.Expr, not bool, at ast.Span) ast.Expr {
-	filter = ast.ReplaceColumns(withoutTable(filter, table), func(n *ast.Name, _ bool) ast.Expr {
-		if !r.contacts || len(n.Parts) < 2 || n.Parts[0].Name != r.name {
-			return nil
-		}
-		return &ast.Name{Parts: append([]ast.Ident{{Name: contactColumn, At: n.Parts[0].At}}, n.Parts[1:]...)}
-	})
+	filter = r.inBrackets(filter, table)
 	did := &ast.Did{Not: not, Sel: &ast.Selector{Events: []ast.Ident{table}, Filter: filter, At: table.At}, At: at}
 	if r.contacts || r.isNamedBy(filter) {
 		return bracketed(did)
 	}
 	return r.ofContact(did, at)
+}
+
+// inBrackets returns a condition on the events of a table in the words of square brackets.
+func (r *outerRows) inBrackets(filter ast.Expr, table ast.Ident) ast.Expr {
+	return ast.ReplaceColumns(withoutTable(filter, table), func(n *ast.Name, _ bool) ast.Expr {
+		if !r.contacts || len(n.Parts) < 2 || n.Parts[0].Name != r.name {
+			return nil
+		}
+		return &ast.Name{Parts: append([]ast.Ident{{Name: contactColumn, At: n.Parts[0].At}}, n.Parts[1:]...)}
+	})
 }
 
 // ofContact returns a condition on contacts as one on the rows.
@@ -86,12 +84,12 @@ func (r *outerRows) ofContact(cond ast.Expr, at ast.Span) ast.Expr {
 
 // innerAhead tells whether "(" SELECT comes after so many tokens, at a place where it may mean something.
 func (p *parser) innerAhead(n int) bool {
-	return p.rows != nil && isPunct(p.ahead(n), "(") && p.wordAhead(n+1) == lex.Select
+	return p.rows != nil && isPunct(p.ahead(n), "(") && p.selectAhead(n+1)
 }
 
 // asCondition reads the subselect that comes next and has it written out. If that gives nil, the error says what to write.
 func (p *parser) asCondition(write func(*ast.Select) (ast.Expr, error)) (x ast.Expr, err error) {
-	start := p.at
+	start := spanOf(p.tok)
 	s, err := p.subselect()
 	if err == nil {
 		x, err = write(s)
@@ -99,63 +97,110 @@ func (p *parser) asCondition(write func(*ast.Select) (ast.Expr, error)) (x ast.E
 	if x != nil || err != nil {
 		return x, err
 	}
-	p.back(start + 1)
-	return nil, p.noOperand()
+	return nil, noSubselect(p.spanSince(start))
+}
+
+func noSubselect(at ast.Span) *failure {
+	return syntax(at, "this subselect cannot be taken into the statement").
+		hint("a subselect may list contacts, or ask for the events of the row's contact by the row's alias, " +
+			"as in FROM sent s WHERE EXISTS (SELECT 1 FROM open o WHERE o.contact = s.contact AND o.campaign = s.campaign); " +
+			"the best contacts are IN TOP 10 BY x; all else takes two statements")
 }
 
 // inSubselect reads the subselect of id IN (SELECT contact FROM …).
 func (p *parser) inSubselect(x ast.Expr, not bool) (ast.Expr, error) {
 	return p.asCondition(func(s *ast.Select) (ast.Expr, error) {
 		at := p.spanFrom(x)
-		s.Distinct = false // which IN does not notice
-		s, err := p.withoutAliases(s)
-		if err != nil || !p.rows.isContact(x, false) || len(s.Items) != 1 || s.Items[0].Star || s.Limit != nil || hasWindows(s) {
-			return nil, err
+		if p.rows.name == "" { // what x stands for is not known yet
+			return &ast.In{X: x, Values: []ast.Expr{p.wait(s, listMark, at)}, Not: not, At: at}, nil
 		}
-		column := columnOf(s.Items[0].X, s.From)
-		switch ofEvents := s.From.Name != contactsTable; {
-		case ofEvents && (column != contactColumn || asksEvents(s.Where)), !ofEvents && (column != idColumn || s.Having != nil):
-			return nil, nil
-		case s.As != nil && s.From.Name == p.rows.name && p.rows.isNamedBy(s.Where): // the name of the table would mean the inner rows
-			return nil, nil
-		case ofEvents && s.Having == nil: // every group of an event has its contact
-			return p.rows.did(s.From, s.Where, not, at), nil
-		case ofEvents:
-			s = p.overContacts(s)
-		}
-		if s == nil || s.Where == nil || p.rows.isNamedBy(s.Where) {
+		if !p.rows.isContact(x, false) {
 			return nil, nil
 		}
-		// IN is never unknown here, while the condition may be.
-		cond, err := p.written(map[bool]string{false: "$1 IS NOT DISTINCT FROM TRUE", true: "$1 IS DISTINCT FROM TRUE"}[not], at, withoutTable(s.Where, s.From))
-		if err != nil {
-			return nil, err
-		}
-		return p.rows.ofContact(cond, at), nil
+		return p.isListed(p.rows, s, not, at)
 	})
 }
 
-// exists reads EXISTS (SELECT … FROM events WHERE contact = the row's AND …).
+// isListed returns the condition that a SELECT of ids lists the contact of a row. It is never unknown, and nil for another SELECT.
+func (p *parser) isListed(rows *outerRows, s *ast.Select, not bool, at ast.Span) (ast.Expr, error) {
+	all := *s
+	all.Distinct = false // which makes no difference here
+	s, err := p.withoutAliases(&all)
+	if err != nil || len(s.Items) != 1 || s.Items[0].Star || s.Limit != nil || hasWindows(s) {
+		return nil, err
+	}
+	column := columnOf(s.Items[0].X, s.From)
+	switch ofEvents := s.From.Name != contactsTable; {
+	case ofEvents && (column != contactColumn || asksEvents(s.Where)), !ofEvents && (column != idColumn || s.Having != nil):
+		return nil, nil
+	case s.As != nil && s.From.Name == rows.name && rows.isNamedBy(s.Where): // the name of the table would mean the inner rows
+		return nil, nil
+	case ofEvents && s.Having == nil: // every group of an event has its contact
+		return rows.did(s.From, s.Where, not, at), nil
+	case ofEvents:
+		s = p.overContacts(s)
+	}
+	if s == nil {
+		return nil, nil
+	}
+	return p.holdsOfContact(rows, withoutTable(s.Where, s.From), rows.isNamedBy(s.Where), not, at)
+}
+
+// holdsOfContact returns whether a condition, which may be missing, is true of the contact of a row; nil if it names the row.
+func (p *parser) holdsOfContact(rows *outerRows, cond ast.Expr, namesRow, not bool, at ast.Span) (ast.Expr, error) {
+	switch {
+	case namesRow:
+		return nil, nil
+	case cond == nil:
+		return p.written(map[bool]string{false: "TRUE", true: "FALSE"}[not], at)
+	}
+	cond, err := p.written(map[bool]string{false: "$1 IS NOT DISTINCT FROM TRUE", true: "$1 IS DISTINCT FROM TRUE"}[not], at, cond)
+	if err != nil {
+		return nil, err
+	}
+	return rows.ofContact(cond, at), nil
+}
+
+// linked tells whether the WHERE of a subselect says that its contact is the row's, and returns what else it says.
+func (r *outerRows) linked(s *ast.Select) (filter ast.Expr, ok bool) {
+	if s.From.Name == r.name || r.name == "" {
+		return nil, false
+	}
+	key := contactColumn
+	if s.From.Name == contactsTable {
+		key = idColumn
+	}
+	own := func(x ast.Expr) bool { return columnOf(x, s.From) == key }
+	return without(s.Where, func(eq *ast.Binary) bool {
+		return own(eq.X) && r.isContact(eq.Y, true) || own(eq.Y) && r.isContact(eq.X, true)
+	})
+}
+
+// without takes the first equation that passes a test out of what AND joins in a condition.
+func without(cond ast.Expr, test func(*ast.Binary) bool) (rest ast.Expr, found bool) {
+	for _, term := range termsOf(cond, nil) {
+		if eq, ok := term.(*ast.Binary); ok && eq.Op == ast.OpEq && !found && test(eq) {
+			found = true
+		} else {
+			rest = both(rest, term)
+		}
+	}
+	return rest, found
+}
+
+// exists reads EXISTS (SELECT … FROM table WHERE contact = the row's AND …).
 func (p *parser) exists() (ast.Expr, error) {
 	start := spanOf(p.advance())
 	return p.asCondition(func(s *ast.Select) (ast.Expr, error) {
-		if !isPlain(s) || s.From.Name == contactsTable || s.From.Name == p.rows.name || asksEvents(s.Where) {
-			return nil, nil
+		filter, ok := p.rows.linked(s)
+		switch {
+		case !ok || !isPlain(s):
+		case s.From.Name == contactsTable:
+			return p.holdsOfContact(p.rows, withoutTable(filter, s.From), p.rows.isNamedBy(filter), false, p.spanSince(start))
+		case !asksEvents(filter):
+			return p.rows.did(s.From, filter, false, p.spanSince(start)), nil
 		}
-		terms := termsOf(s.Where, nil)
-		own := func(x ast.Expr) bool { return columnOf(x, s.From) == contactColumn }
-		link := slices.IndexFunc(terms, func(x ast.Expr) bool {
-			eq, ok := x.(*ast.Binary)
-			return ok && eq.Op == ast.OpEq && (own(eq.X) && p.rows.isContact(eq.Y, true) || own(eq.Y) && p.rows.isContact(eq.X, true))
-		})
-		if link < 0 {
-			return nil, nil
-		}
-		var filter ast.Expr
-		for _, term := range slices.Delete(terms, link, link+1) {
-			filter = both(filter, term)
-		}
-		return p.rows.did(s.From, filter, false, p.spanSince(start)), nil
+		return nil, nil
 	})
 }
 
@@ -167,68 +212,63 @@ func termsOf(x ast.Expr, terms []ast.Expr) []ast.Expr {
 	return append(terms, ast.Bare(x))
 }
 
-// valueOfContacts reads (SELECT avg(x) FROM contacts WHERE …), which is POPULATION.
-func (p *parser) valueOfContacts() (ast.Expr, error) {
+// valueOfSubselect reads a subselect that stands for one value.
+func (p *parser) valueOfSubselect() (ast.Expr, error) {
 	start := spanOf(p.tok)
 	return p.asCondition(func(s *ast.Select) (ast.Expr, error) {
-		total, ok := s.Items[0].X.(*ast.Aggregate)
-		if !ok || len(s.Items) > 1 || s.From.Name != contactsTable || len(s.Group) > 0 || s.Having != nil || s.Limit != nil || total.Distinct ||
-			total.Argument() == nil || !slices.Contains([]string{"avg", "sum", "min", "max"}, total.Fn.Name) {
+		if len(s.Items) != 1 || s.Items[0].Star || len(s.Group) > 0 || s.Having != nil || hasWindows(s) {
 			return nil, nil
 		}
-		out := &ast.Population{Fn: total.Fn, X: total.Argument(), At: p.spanSince(start)}
-		if s.Where != nil {
-			out.Among = bracketed(s.Where)
+		if filter, ok := p.rows.linked(s); ok {
+			return p.valueOfContact(s, filter), nil
 		}
-		if p.rows.isNamedBy(out) {
+		// In contact = id the row may be meant, though it is not named.
+		_, meansRow := without(s.Where, func(eq *ast.Binary) bool {
+			x, y := columnOf(eq.X, s.From), columnOf(eq.Y, s.From)
+			return x == contactColumn && y != "" || y == contactColumn && x != ""
+		})
+		if meansRow || !isOneRow(s) || p.rows.isNamedBy(s.Where) || p.rows.isNamedBy(s.Items[0].X) {
 			return nil, nil
 		}
-		return out, nil
+		return p.wait(s, valueMark, p.spanSince(start)), nil
 	})
 }
 
-const noInnerSelect = "this subselect cannot stand in a condition or a value"
+// valueOfContact returns what a subselect asks of the row's contact: an attribute, aggregates of its events, or a value of the first
+// or the last of them. It is nil for anything else.
+func (p *parser) valueOfContact(s *ast.Select, filter ast.Expr) ast.Expr {
+	x := withoutTable(s.Items[0].X, s.From)
+	if p.rows.isNamedBy(x) || asksEvents(filter) {
+		return nil
+	}
+	if s.From.Name == contactsTable {
+		n, ok := x.(*ast.Name)
+		if !ok || filter != nil || p.rows.contacts || s.Limit != nil {
+			return nil
+		}
+		return &ast.Name{Parts: append([]ast.Ident{{Name: contactColumn, At: n.Span()}}, n.Parts...)}
+	}
+	// Without brackets count(visit) would pass for an aggregate over the rows of the statement.
+	always := &ast.Literal{Kind: ast.LitBool, Text: "TRUE", At: s.From.At}
+	t := byContact{parser: p, table: s.From, filter: cmp.Or[ast.Expr](p.rows.inBrackets(filter, s.From), always)}
+	_, isName := x.(*ast.Name)
+	switch end := t.endOf(s.Order); {
+	case isOneRow(s):
+		x = t.value(x)
+	case end != "" && isName && s.Limit != nil && s.Limit.Text == "1" && !t.isContact(x) && columnName(s.Items[0]) == columnName(ast.Item{X: s.Items[0].X}):
+		x = t.ofOneEvent(x, end)
+	default:
+		return nil
+	}
+	if t.failed {
+		return nil
+	}
+	return bracketed(x)
+}
 
-// subselectHint says what to write for the subselect in a condition or a value that comes next.
-func (p *parser) subselectHint() string {
-	const general = "a condition on events is DID purchase[amount > 50], a stored one IN SEGMENT name, an aggregate over all contacts POPULATION(avg, ltv), " +
-		"and one over all groups sum(count(*)) OVER ()"
-	before, not := p.passed(2), wordOf(p.passed(3)) == lex.Not
-	s, err := p.innerSelect()
-	if err == nil && isSetOperator(p.tok) {
-		return p.setOperatorHint()
-	}
-	if err == nil && isWord(before, "EXISTS") && s.From.Name != contactsTable {
-		did := "DID " + map[bool]string{true: "NOT "}[not] + print.Name(s.From)
-		return "write " + did + ", which is about the events of the same contact; further conditions stand in square brackets: " + did + "[…]"
-	}
-	if err != nil || len(s.Items) != 1 || !p.punct(")") || len(s.Group) > 0 || s.Limit != nil {
-		return general
-	}
-	where, column := "", columnName(ast.Item{X: s.Items[0].X})
-	if s.Where != nil {
-		where = shorten(print.Expr(s.Where), maxHint)
-	}
-	total, _ := s.Items[0].X.(*ast.Aggregate)
-	switch ofContacts := s.From.Name == contactsTable; {
-	case ofContacts && total != nil && (total.Star || total.Argument() != nil) && !total.Distinct:
-		if column = "id"; !total.Star {
-			column = shorten(print.Expr(total.Argument()), maxHint)
-		}
-		if where != "" {
-			where = " AMONG " + where
-		}
-		return "write POPULATION(" + total.Fn.Name + ", " + column + where + "), and beside aggregates max(…) round it"
-	case total != nil:
-		return "over one contact's events write count(" + print.Name(s.From) + ") and the like, and over all groups sum(count(*)) OVER (); " +
-			"else this takes two statements: ask the subselect first, and put in its answer"
-	case ofContacts && wordOf(before) == lex.In && column == "id" && where != "":
-		return "write contact " + map[bool]string{true: "NOT "}[not] + "IN (" + where + ")"
-	case !ofContacts && wordOf(before) == lex.In && column == "contact":
-		if where != "" {
-			where = "[" + where + "]"
-		}
-		return "write DID " + map[bool]string{true: "NOT "}[not] + print.Name(s.From) + where
-	}
-	return general
+// noSubselectHere is the error of a subselect outside of SELECT and DELETE FROM.
+func (p *parser) noSubselectHere() error {
+	return syntax(spanOf(p.tok), "a subselect cannot stand here").
+		hint("a condition on events is DID purchase[amount > 50] or DID NOT purchase, their number count(purchase), " +
+			"a stored condition IN SEGMENT name, and an aggregate over all contacts POPULATION(avg, ltv)")
 }

@@ -143,12 +143,16 @@ func (p *parser) punctFactor() (ast.Expr, error) {
 		return p.negative(open)
 	case "(":
 		if p.innerAhead(0) {
-			return p.valueOfContacts()
+			return p.valueOfSubselect()
 		}
 		p.advance()
 		x, err := p.condition()
 		if err != nil {
 			return nil, err
+		}
+		if p.punct(",") {
+			return nil, syntax(p.spanSince(open).To(spanOf(p.tok)), "several values in brackets are no value").
+				hint("compare them one by one, as in (a = 1 AND b = 2) OR (a = 3 AND b = 4); with other events by EXISTS; different pairs are count(DISTINCT concat(a, '|', b))")
 		}
 		if err := p.close(")", open); err != nil {
 			return nil, err
@@ -176,8 +180,7 @@ func (p *parser) noOperand() error {
 	f := p.expected(p.operandAfter())
 	switch {
 	case p.word == lex.Select:
-		f.err.Msg = noInnerSelect
-		return f.hint("%s", p.subselectHint())
+		return p.noSubselectHere()
 	case p.word == lex.Not, p.word == lex.Did, p.word == lex.Never:
 		return f.hint("put the condition into brackets: (%s …)", p.word)
 	case p.punct("*"):
@@ -185,7 +188,9 @@ func (p *parser) noOperand() error {
 	case p.punct(")") && isPunct(p.prev(), "(") && isWord(p.passed(2), "COUNT"):
 		return f.hint("write count(*) for the rows, or count(x) for what is counted")
 	case p.punct(")") && isWord(p.passed(2), "MODE"):
-		return f.hint("a contact's is mode(purchase.category); that of rows is the answer of GROUP BY x ORDER BY count(*) DESC LIMIT 1")
+		f.err.Msg = "there is no mode of rows"
+		return f.hint("that of a contact's events is mode(purchase.category); the most frequent x of all rows is the answer of GROUP BY x ORDER BY count(*) DESC LIMIT 1, " +
+			"and of each g that of GROUP BY g, x QUALIFY row_number() OVER (PARTITION BY g ORDER BY count(*) DESC) = 1")
 	case p.punct(".") && p.ahead(1).Type == tokInt:
 		return f.hint("write 0.%s", shorten(p.ahead(1).Value, maxShown))
 	case p.word == lex.In && isWord(p.ahead(1), "WATERFALL"):
@@ -333,7 +338,7 @@ func (p *parser) arguments(fn ast.Ident) (ast.Expr, error) {
 	case fn.Name == "population":
 		return p.population(fn)
 	}
-	c, err := p.call(fn)
+	c, err := p.wordedCall(fn)
 	switch {
 	case err != nil:
 		return nil, err
