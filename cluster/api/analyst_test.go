@@ -185,3 +185,55 @@ func TestSubselectsThatWouldMislead(t *testing.T) {
 		t.Errorf("a statement with very many subselects: %v", err)
 	}
 }
+
+// TestNamesInSubselects: a name is never taken for that of another table or column than SQL takes it for.
+func TestNamesInSubselects(t *testing.T) {
+	t.Parallel()
+	const firsts = "WITH r AS (SELECT *, row_number() OVER (PARTITION BY contact ORDER BY time) AS rn FROM buy) "
+	s := openService(t)
+	converse(t, s, `CREATE EVENT buy (amount INT, s TEXT)
+		UPSERT CONTACT 'a' SET n = 4, m = 2, s = 'x'
+		UPSERT CONTACT 'b' SET n = 6, m = 1, s = 'x'
+		TRACK buy FOR 'a' AT '2020-06-01' (amount = 5, s = 'y')`)
+	for _, line := range []string{
+		// a row round the subselect
+		"SELECT id FROM contacts WHERE id IN (SELECT id FROM contacts c WHERE n > (SELECT avg(n) FROM contacts d WHERE d.m = contacts.m)) => SYNTAX",
+		"WITH q AS (SELECT * FROM buy) SELECT count(*) FROM buy WHERE contact IN (SELECT contact FROM q WHERE q.amount > buy.amount) => SYNTAX",
+		"SELECT count(*) FROM buy WHERE contact IN (SELECT contact FROM buy b WHERE b.amount > buy.amount UNION SELECT contact FROM buy) => SYNTAX",
+		"WITH contacts AS (SELECT * FROM contacts WHERE m > 0) SELECT (SELECT count(*) FROM contacts c WHERE c.n > contacts.n) FROM contacts => SYNTAX",
+		"SELECT (SELECT count(*) FROM buy WHERE amount > contact.n) FROM (SELECT * FROM contacts) contact => SYNTAX",
+		"SELECT count(*) FROM buy WHERE contact IN (SELECT buy.contact FROM buy WHERE buy.amount > 1) => 1",
+		"SELECT (SELECT contact.s FROM buy WHERE contact = c.id ORDER BY time LIMIT 1) FROM contacts c => SYNTAX",
+		"SELECT id FROM contacts AS OF (SELECT max(time) FROM buy) => SYNTAX",
+		// an alias that may be a column
+		"SELECT DISTINCT ON (contact) amount AS s, s AS t FROM buy ORDER BY contact, time => SYNTAX",
+		"SELECT * FROM (SELECT m AS n, rank() OVER (ORDER BY n) AS r FROM contacts) t => SYNTAX",
+		"SELECT * FROM (SELECT m AS n FROM contacts QUALIFY rank() OVER (ORDER BY n) = 1) t => SYNTAX",
+		"SELECT * FROM (SELECT m AS n, n AS k FROM contacts GROUP BY 1, 2) t => SYNTAX",
+		"SELECT * FROM (SELECT m AS n, count(*) AS k FROM contacts GROUP BY m, n) t => SYNTAX",
+		"SELECT * FROM (SELECT m + 1 AS k, rank() OVER (ORDER BY k) AS r FROM contacts GROUP BY k) t WHERE r = 1 => 2 | 1",
+		"SELECT * FROM (SELECT m AS n, rank() OVER (ORDER BY id) AS r FROM contacts QUALIFY r = 1 ORDER BY n) t => 2 | 1",
+		"SELECT id, m AS n FROM contacts QUALIFY rank() OVER (ORDER BY n) = 1 => a | 2",
+		"SELECT m AS n, rank() OVER (ORDER BY n) FROM contacts ORDER BY n LIMIT 1 => 1 | 2",
+		firsts + "SELECT max(s) AS s, sum(amount) AS amount FROM r WHERE rn = 1 => y | 5",
+		firsts + "SELECT amount AS s FROM r WHERE rn = 1 AND s = 'y' => 5",
+		firsts + "SELECT amount AS k, count(*) AS s FROM r WHERE rn = 1 GROUP BY k HAVING min(s) = 'y' ORDER BY k => 5 | 1",
+		// the clauses of a subselect
+		"SELECT DISTINCT ON (contact) contact FROM (SELECT * FROM buy ORDER BY contact, time LIMIT 9) t => SYNTAX",
+		"SELECT DISTINCT ON (contact) c FROM (SELECT s AS contact, contact AS c, time FROM buy) t ORDER BY c, time => SYNTAX",
+		"SELECT t FROM (SELECT ntile(2) OVER (ORDER BY sum(amount)) AS t FROM buy GROUP BY contact) x WHERE t <= (SELECT max(n) FROM contacts) => SYNTAX",
+		"SELECT count(*), (SELECT max(n) FROM contacts) FROM contacts WHERE n > 9 GROUP BY ALL => SYNTAX",
+		"SELECT n > (SELECT avg(n) FROM contacts) AS rich, min(id) FROM contacts GROUP BY rich ORDER BY 1 LIMIT 1 => false | a",
+		"SELECT n > (SELECT avg(n) FROM contacts), min(id) FROM contacts GROUP BY 1 ORDER BY 2 DESC LIMIT 1 => true | b",
+	} {
+		t.Run("", func(t *testing.T) { converse(t, s, line) })
+	}
+	// Whoever reads a column by its name must not get the number of another.
+	stmt, err := parse.Statement("SELECT count(*), (SELECT count(*) FROM contacts) FROM buy")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := print.Stmt(stmt); !strings.HasSuffix(got, `AS "count(*)", count(*) AS "(SELECT count(*) FROM contacts)" FROM contacts`) {
+		t.Errorf("the columns of %s are not called as they were written", got)
+	}
+}

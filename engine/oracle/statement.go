@@ -136,7 +136,10 @@ func (c *compiler) selectRows(s *ast.Select, clock int64) (Answer, error) {
 	}
 	if !src.scope.table && s.RanksContacts() {
 		each := *s
-		each.Group = s.ContactTerms()
+		each.Group = s.ContactTerms(func(n *ast.Name) bool {
+			_, err := c.expr(n, src.scope)
+			return err == nil
+		})
 		return c.groupedRows(&each, src, clock)
 	}
 	if s.Qualify != nil {

@@ -203,14 +203,17 @@ func (q *Select) RanksContacts() (found bool) {
 }
 
 // ContactTerms returns the terms of GROUP BY that make a group of each contact, so that window functions see contacts: id, and the other
-// values of a contact that the columns, QUALIFY and the order use.
-func (q *Select) ContactTerms() []Expr {
+// values of a contact that the columns, QUALIFY and the order use. A name that is an alias too is one of them if the contacts have it.
+func (q *Select) ContactTerms(ofContacts func(*Name) bool) []Expr {
 	terms, seen := []Expr{&Name{Parts: []Ident{{Name: "id", At: q.From.At}}}}, map[string]bool{"id": true}
+	aliases := map[string]bool{}
 	visit := func(x Expr) bool {
 		switch x := x.(type) {
 		case *Name:
 			if name := Dotted(x.Parts); !seen[name] && ClockFunction(x) == "" {
-				seen[name], terms = true, append(terms, x)
+				if seen[name] = true; !aliases[name] || ofContacts(x) {
+					terms = append(terms, x)
+				}
 			}
 			return false
 		case *Aggregate, *Did, *Nth, *Sequence, *LastOf, *HasObject, *InSegment, *InTop, *Ntile, *Population, *Same:
@@ -221,7 +224,7 @@ func (q *Select) ContactTerms() []Expr {
 	}
 	for _, i := range q.Items {
 		if Walk(i.X, visit); i.Alias != nil {
-			seen[i.Alias.Name] = true
+			aliases[i.Alias.Name] = true
 		}
 	}
 	for _, x := range Expressions(&Select{Qualify: q.Qualify, Order: q.Order}) {

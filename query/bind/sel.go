@@ -40,7 +40,7 @@ func (b *binder) selectQuery(q *plan.Query, s *ast.Select) error {
 		err = b.groups(q, s)
 	case !b.scope.Table && s.RanksContacts():
 		each := *s
-		each.Group = s.ContactTerms()
+		each.Group = s.ContactTerms(b.knownName)
 		err = b.groups(q, &each)
 	default:
 		err = b.rows(q, s)

@@ -32,6 +32,7 @@ type parser struct {
 	inItem   bool // in a select list, where a value with a window may stand for itself
 
 	rows    *outerRows             // of the statement that is being read; nil where no subselect may stand
+	around  []*outerRows           // of the statements in whose conditions and values that one stands, the nearest last
 	named   map[string]*ast.Select // the subselects of WITH
 	waiting []*ast.Select          // the subselects that do not name the row; see wait
 

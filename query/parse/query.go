@@ -121,12 +121,23 @@ func (s *selectStmt) query(p *parser) (*ast.Select, error) {
 	case s.Limit.X != nil && s.Fetch.X != nil:
 		return nil, syntax(s.Fetch.X.At, "the statement has two limits").hint("write one of them")
 	}
-	q, err := s.From.into(&ast.Select{
+	q := &ast.Select{
 		Distinct: s.Distinct.written, Items: s.Items.L, Where: s.Where.X, Group: s.Group.L, Having: s.Having.X, Qualify: s.Qualify.X,
 		Order: s.Order.L, Limit: cmp.Or(s.Limit.X, s.Fetch.X), Offset: s.Offset.X, AsOf: cmp.Or(s.AsOf.X, s.Early.X),
-	}, p)
+	}
+	if key := s.Distinct.on; key != nil { // as a term of the order, its names are replaced like all others
+		q.Order = append([]ast.OrderItem{{X: key}}, q.Order...)
+	}
+	var written []ast.Expr
+	if len(p.around) > 0 {
+		written = ast.Expressions(q)
+	}
+	q, err := s.From.into(q, p)
+	if err == nil && written != nil {
+		err = p.unreachedRow(written, s.From.source, q.From)
+	}
 	if err == nil && s.Distinct.on != nil {
-		q, err = p.distinctOn(q, s.Distinct.on)
+		q, err = p.distinctOn(q, s.Distinct.on.Span())
 	}
 	if err != nil {
 		return nil, err

@@ -2,6 +2,7 @@ package parse
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -146,7 +147,7 @@ func (p *parser) laterClauses(s *selectStmt, outermost bool) (err error) {
 		s.Where.X, err = p.condition()
 	}
 	if err == nil && outermost && p.takeWords("AS", "OF") {
-		s.Early.X, err = p.sum()
+		s.Early.X, err = p.clock()
 	}
 	if err == nil && p.takeWords("GROUP", "BY") {
 		s.Group.L, err = listOf((*parser).groupTerm)(p)
@@ -174,9 +175,16 @@ func (p *parser) lastClauses(s *selectStmt) (err error) {
 		s.Fetch.X, err = p.fetch()
 	}
 	if p.inItem = false; err == nil && p.takeWords("AS", "OF") {
-		s.AsOf.X, err = p.sum()
+		s.AsOf.X, err = p.clock()
 	}
 	return err
+}
+
+// clock reads the instant of AS OF, where no subselect may stand.
+func (p *parser) clock() (ast.Expr, error) {
+	defer func(rows *outerRows) { p.rows = rows }(p.rows)
+	p.rows = nil
+	return p.sum()
 }
 
 // withStatement reads WITH name AS "(" SELECT … ")" { "," … } and the SELECT behind it.
@@ -279,7 +287,7 @@ func (p *parser) fitted(from source, outer *ast.Select) (*ast.Select, error) {
 		return inner, nil
 	}
 	chooses := !makesGroups(outer) && (!hasWindows(outer) || !hasWindows(inner))
-	if chooses && (len(inner.Order) > 0 || !p.waitsIn(outer)) { // contacts can be asked more than groups can
+	if chooses && (len(inner.Order) > 0 || hasWindows(inner) || !p.waitsIn(outer)) { // contacts can be asked more than groups can
 		return inner, nil
 	}
 	if contacts := p.overContacts(inner); contacts != nil {
@@ -353,22 +361,21 @@ func onlyTotals(s *ast.Select) bool {
 
 // withoutAliases returns a subselect whose clauses do not refer to its columns, since the statement round it has other ones.
 func (p *parser) withoutAliases(s *ast.Select) (_ *ast.Select, err error) {
-	out, aliases := *s, map[string]ast.Expr{}
+	out, aliases, places, unsure := *s, map[string]ast.Expr{}, placesOf(s.Items), mayBeColumns(s)
 	resolved := func(x ast.Expr) ast.Expr {
 		return outsideTotals(x, func(n *ast.Name) ast.Expr {
-			column := aliases[ast.Dotted(n.Parts)]
-			if column == nil || err != nil {
+			name := ast.Dotted(n.Parts)
+			switch {
+			case aliases[name] == nil || err != nil:
 				return nil
+			case unsure[name]:
+				err = syntax(n.Span(), "%s may be a column of the table, or the one that is called so before it", print.Expr(n)).
+					hint("write out what the name stands for, or give the column before it another name")
+			default:
+				err = p.repeat(aliases[name])
 			}
-			err = p.repeat(column)
-			return bracketed(column)
+			return bracketed(aliases[name])
 		})
-	}
-	term := func(x ast.Expr) ast.Expr {
-		if place, ok := placeOf(x, s.Items); ok {
-			return out.Items[place].X
-		}
-		return resolved(x)
 	}
 	out.Items, out.Group, out.Order = slices.Clone(s.Items), slices.Clone(s.Group), slices.Clone(s.Order)
 	for n, i := range s.Items {
@@ -379,17 +386,67 @@ func (p *parser) withoutAliases(s *ast.Select) (_ *ast.Select, err error) {
 			aliases[i.Alias.Name] = out.Items[n].X
 		}
 	}
-	for n, x := range s.Group {
-		out.Group[n] = term(x)
-	}
-	for n, o := range s.Order { // here an alias goes before a column of the same name
-		at := slices.IndexFunc(s.Items, func(i ast.Item) bool { return i.Alias != nil && i.Alias.Name == columnName(ast.Item{X: o.X}) })
-		if out.Order[n].X = term(o.X); at >= 0 {
-			out.Order[n].X = out.Items[at].X
+	for _, i := range s.Items { // from here on, the name of a window function means that
+		if i.Alias != nil && hasWindows(&ast.Select{Items: []ast.Item{i}}) {
+			delete(unsure, i.Alias.Name)
 		}
+	}
+	term := func(x ast.Expr, aliasFirst bool) ast.Expr {
+		if at, ok := places[termKey(x)]; ok && (aliasFirst || literalOf(x, ast.LitInt) != nil) {
+			err = cmp.Or(err, p.repeat(out.Items[at].X))
+			return out.Items[at].X
+		}
+		return resolved(x)
+	}
+	for n, x := range s.Group {
+		out.Group[n] = term(x, false)
+	}
+	for n, o := range s.Order {
+		out.Order[n].X = term(o.X, true)
 	}
 	out.Having, out.Qualify = resolved(s.Having), resolved(s.Qualify)
 	return groupedForDistinct(&out), err
+}
+
+// mayBeColumns returns the aliases that may also be columns of the table, which SQL would take. Only the schema could tell.
+// Of groups, a column would have to be among the terms.
+func mayBeColumns(s *ast.Select) map[string]bool {
+	places, unsure, grouped := placesOf(s.Items), map[string]bool{}, map[string]bool{}
+	note := func(x ast.Expr, in map[string]bool) {
+		outsideTotals(x, func(n *ast.Name) ast.Expr {
+			in[ast.Dotted(n.Parts)] = true
+			return nil
+		})
+	}
+	for _, i := range s.Items {
+		if i.Alias != nil && len(s.Group) == 0 {
+			unsure[i.Alias.Name] = true
+		}
+	}
+	byNumber, byAlias := map[int]bool{}, map[int]bool{}
+	for _, x := range s.Group {
+		switch at, ok := places[termKey(x)]; {
+		case !ok:
+			note(x, grouped)
+		case literalOf(x, ast.LitInt) != nil:
+			byNumber[at] = true
+		default:
+			byAlias[at] = true
+		}
+	}
+	for at := range byNumber {
+		note(s.Items[at].X, grouped)
+	}
+	maps.Copy(unsure, grouped)
+	for at := range byAlias { // the term may be a column if the other terms have all that the alias stands for
+		needs := map[string]bool{}
+		note(s.Items[at].X, needs)
+		maps.Copy(unsure, needs)
+		if maps.DeleteFunc(needs, func(name string, _ bool) bool { return grouped[name] }); len(needs) == 0 {
+			unsure[s.Items[at].Alias.Name] = true
+		}
+	}
+	return unsure
 }
 
 // groupedForDistinct writes the DISTINCT of a statement without other groups as GROUP BY.
@@ -411,14 +468,29 @@ func namesColumns(term ast.Expr) bool {
 
 func isStar(i ast.Item) bool { return i.Star }
 
-// placeOf returns the column whose number a term of GROUP BY or ORDER BY is.
-func placeOf(x ast.Expr, items []ast.Item) (int, bool) {
-	l := literalOf(x, ast.LitInt)
-	if l == nil || slices.ContainsFunc(items, isStar) {
-		return 0, false
+// placesOf returns the columns by the termKey of their numbers and of their aliases.
+func placesOf(items []ast.Item) map[string]int {
+	places, numbered := map[string]int{}, !slices.ContainsFunc(items, isStar)
+	for n, i := range slices.Backward(items) {
+		if numbered {
+			places[strconv.Itoa(n+1)] = n
+		}
+		if i.Alias != nil {
+			places["."+i.Alias.Name] = n
+		}
 	}
-	n, err := strconv.Atoi(l.Text)
-	return n - 1, err == nil && n >= 1 && n <= len(items)
+	return places
+}
+
+// termKey tells apart the terms of GROUP BY and ORDER BY that are a number or a name. It is empty for all others.
+func termKey(x ast.Expr) string {
+	if n, ok := x.(*ast.Name); ok {
+		return "." + ast.Dotted(n.Parts)
+	}
+	if l := literalOf(x, ast.LitInt); l != nil {
+		return l.Text
+	}
+	return ""
 }
 
 // outsideTotals replaces the names that stand outside of aggregates and of questions about events.

@@ -20,7 +20,7 @@ func (p *parser) ranked(inner, outer *ast.Select) *ast.Select {
 		return p.tiled(inner)
 	}
 	out := *inner
-	out.Group = inner.ContactTerms()
+	out.Group = inner.ContactTerms(func(*ast.Name) bool { return true }) // it refers to no alias
 	return &out
 }
 
@@ -96,36 +96,54 @@ func (p *parser) numberedOne(inner, outer *ast.Select) *ast.Select {
 
 // columnsAskedBy returns the columns that a statement may take from the * of its subselect.
 func columnsAskedBy(q *ast.Select) (items []ast.Item) {
-	seen := map[string]bool{}
+	seen, aliases := map[string]bool{}, map[string]ast.Expr{}
 	for _, i := range q.Items {
 		if i.Alias != nil {
-			seen[i.Alias.Name] = !namesOutsideTotals(i.X, i.Alias.Name)
+			aliases[i.Alias.Name] = i.X
 		}
 	}
-	ast.ReplaceColumns(q, func(n *ast.Name, _ bool) ast.Expr {
+	ask := func(n *ast.Name, _ bool) ast.Expr {
 		if last := n.Parts[len(n.Parts)-1:]; !seen[last[0].Name] && ast.ClockFunction(n) == "" {
 			seen[last[0].Name], items = true, append(items, ast.Item{X: &ast.Name{Parts: last}, At: n.Span()})
 		}
 		return nil
-	})
+	}
+	// An alias is meant only by a whole term, and by a test of groups outside of its aggregates. A column that is missed here would
+	// be taken for the attribute of its name.
+	ast.ReplaceColumns(&ast.Select{Items: q.Items, Where: q.Where}, ask)
+	for _, term := range ast.Expressions(&ast.Select{Group: q.Group, Order: q.Order}) {
+		if n, ok := term.(*ast.Name); !ok || aliases[ast.Dotted(n.Parts)] == nil {
+			ast.ReplaceColumns(term, ask)
+		}
+	}
+	ofGroups := map[string]bool{}
+	for name, x := range aliases {
+		column := &ast.Select{Items: []ast.Item{{X: x}}}
+		ofGroups[name] = finds(column, isTotal) || hasWindows(column)
+	}
+	ast.ReplaceColumns(outsideTotals(both(q.Having, q.Qualify), func(n *ast.Name) ast.Expr {
+		if ofGroups[ast.Dotted(n.Parts)] {
+			return &ast.Literal{}
+		}
+		return nil
+	}), ask)
 	return items
 }
 
-// distinctOn writes SELECT DISTINCT ON (contact) … ORDER BY contact, time as a statement over contacts.
-func (p *parser) distinctOn(q *ast.Select, key ast.Expr) (*ast.Select, error) {
+// distinctOn writes SELECT DISTINCT ON (contact) … ORDER BY contact, time as a statement over contacts. The key stands before its order.
+func (p *parser) distinctOn(q *ast.Select, at ast.Span) (*ast.Select, error) {
 	s, err := p.withoutAliases(q)
 	if err != nil {
 		return nil, err
 	}
 	t := byContact{parser: p, table: s.From, filter: withoutTable(s.Where, s.From)}
-	n, ok := key.(*ast.Name)
-	if !ok || n.Parts[len(n.Parts)-1].Name != contactColumn || s.From.Name == contactsTable || len(s.Order) == 0 || !t.isContact(s.Order[0].X) {
-		return nil, noDistinctOn(key.Span())
+	if s.From.Name == contactsTable || len(s.Order) < 2 || !t.isContact(s.Order[0].X) || !t.isContact(s.Order[1].X) {
+		return nil, noDistinctOn(at)
 	}
-	end := t.endOf(s.Order[1:])
-	s.Order = s.Order[:1]
+	end := t.endOf(s.Order[2:])
+	s.Order = s.Order[1:2]
 	if s = t.oneEventEach(s, end); s == nil {
-		return nil, noDistinctOn(key.Span())
+		return nil, noDistinctOn(at)
 	}
 	return s, nil
 }

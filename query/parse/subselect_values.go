@@ -3,10 +3,12 @@ package parse
 import (
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/print"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // A subselect that does not name the row has one answer for the whole statement. How that is asked depends on the table and the groups
@@ -71,8 +73,16 @@ func (p *parser) withAnswers(q *ast.Select) (*ast.Select, error) {
 	if a.q = &out; a.err == nil && isOneRow(q) && a.besideTotals() {
 		return p.sideBySide(&out)
 	}
+	out.Items = slices.Clone(q.Items)
+	places := placesOf(q.Items)
+	for _, term := range q.Group { // a column that rows are grouped by is asked of each of them
+		if at, ok := places[termKey(term)]; ok {
+			out.Items[at] = answered(&a, out.Items[at], a.ofAllContacts)
+			delete(places, termKey(term))
+		}
+	}
 	out.Having = answered(&a, q.Having, a.besideGroup)
-	out.Items, out.Qualify, out.Order = answered(&a, q.Items, a.besideGroups), answered(&a, q.Qualify, a.besideGroups), answered(&a, q.Order, a.besideGroups)
+	out.Items, out.Qualify, out.Order = answered(&a, out.Items, a.besideGroups), answered(&a, q.Qualify, a.besideGroups), answered(&a, q.Order, a.besideGroups)
 	return &out, a.err
 }
 
@@ -169,6 +179,9 @@ func (a *answers) besideGroup(s *ast.Select) ast.Expr {
 	if x == nil || len(a.q.Group) == 0 {
 		return x
 	}
+	if strings.EqualFold(termKey(a.q.Group[0]), ".all") && onlyTotals(a.q) { // the one group may have no row
+		return nil
+	}
 	return &ast.Aggregate{Fn: ast.Ident{Name: "max", At: x.Span()}, Arg: x, At: x.Span()}
 }
 
@@ -208,11 +221,29 @@ func (p *parser) sideBySide(q *ast.Select) (*ast.Select, error) {
 		return &ast.Filtered{X: total, Where: among, At: total.At}
 	}
 	for _, i := range q.Items {
+		if i.Alias == nil {
+			i.Alias = p.nameAsWritten(i)
+		}
 		i.X = a.checked(p.totalsOfContacts(q, i.X, filtered), i.X, noValue(i.At))
 		i.X = answered(&a, i.X, func(s *ast.Select) ast.Expr { return p.totalsOfContacts(s, s.Items[0].X, filtered) })
 		a.q.Items = append(a.q.Items, i)
 	}
 	return a.q, a.err
+}
+
+// nameAsWritten returns the text of a column as its alias, since what takes its place may read like another column: count(*) is then
+// that of contacts. It is nil for a calculation with a subselect, and for a text that is too long.
+func (p *parser) nameAsWritten(i ast.Item) *ast.Ident {
+	name := ""
+	if s := p.waitingAt(i.X, valueMark); s != nil {
+		name = "(" + print.Stmt(s) + ")"
+	} else if !p.waitsIn(&ast.Select{Items: []ast.Item{i}}) {
+		name = print.Expr(i.X)
+	}
+	if name == "" || len(name) > schema.MaxNameBytes {
+		return nil
+	}
+	return &ast.Ident{Name: name, Quoted: true, At: i.At}
 }
 
 // totalsOfContacts writes the aggregates over the rows of a statement, in a value, as such over contacts; nil if one has no such form.

@@ -12,19 +12,41 @@ import (
 // outerRows is the table of the statement that is being read.
 type outerRows struct {
 	table    ast.Ident
-	name     string // by which a subselect refers to the row; empty if the rows are those of a subselect
+	name     string // by which a subselect refers to the row
 	contacts bool
+	selected bool // the rows are those of a subselect, so what their columns stand for is not known yet
 }
 
 func (p *parser) rowsOf(s source) *outerRows {
-	if s.inner != nil || p.named[s.table.Name] != nil {
-		return &outerRows{}
-	}
-	rows := &outerRows{table: s.table, name: s.table.Name, contacts: s.table.Name == contactsTable}
+	rows := &outerRows{table: s.table, selected: s.inner != nil || p.named[s.table.Name] != nil}
+	rows.contacts = !rows.selected && s.table.Name == contactsTable
 	if len(s.prefixes) > 0 {
 		rows.name = s.prefixes[len(s.prefixes)-1][0]
+	} else if s.inner == nil {
+		rows.name = s.table.Name
 	}
 	return rows
+}
+
+// unreachedRow refuses a name of a row round a subselect, if the one statement would take it for something else. Only the nearest
+// row can be named, if it is one of a table, and not by the name of the table that the subselect reads in the end.
+func (p *parser) unreachedRow(written []ast.Expr, from source, table ast.Ident) (err error) {
+	reached := map[string]bool{}
+	for i, r := range p.around { // a nearer row hides one of its name
+		reached[r.name] = i == len(p.around)-1 && !r.selected && r.name != table.Name
+	}
+	reached[p.rowsOf(from).name] = true
+	for _, x := range written {
+		ast.Walk(x, func(x ast.Expr) bool {
+			if n, ok := x.(*ast.Name); ok && len(n.Parts) > 1 && err == nil {
+				if fits, ofRow := reached[n.Parts[0].Name]; ofRow && !fits {
+					err = noSubselect(n.Span())
+				}
+			}
+			return err == nil
+		})
+	}
+	return err
 }
 
 // rowsBeforeWhere returns the table of DELETE FROM name WHERE, which was just read; nil behind anything else.
@@ -48,7 +70,7 @@ func (r *outerRows) isContact(x ast.Expr, inSubselect bool) bool {
 func (r *outerRows) isNamedBy(x ast.Expr) (named bool) {
 	ast.Walk(x, func(x ast.Expr) bool {
 		n, ok := x.(*ast.Name)
-		named = named || ok && len(n.Parts) > 1 && n.Parts[0].Name == r.name
+		named = named || ok && !r.selected && len(n.Parts) > 1 && n.Parts[0].Name == r.name
 		return !named
 	})
 	return named
@@ -90,8 +112,9 @@ func (p *parser) innerAhead(n int) bool {
 // asCondition reads the subselect that comes next and has it written out. If that gives nil, the error says what to write.
 func (p *parser) asCondition(write func(*ast.Select) (ast.Expr, error)) (x ast.Expr, err error) {
 	start := spanOf(p.tok)
+	p.around = append(p.around, p.rows)
 	s, err := p.subselect()
-	if err == nil {
+	if p.around = p.around[:len(p.around)-1]; err == nil {
 		x, err = write(s)
 	}
 	if x != nil || err != nil {
@@ -111,7 +134,7 @@ func noSubselect(at ast.Span) *failure {
 func (p *parser) inSubselect(x ast.Expr, not bool) (ast.Expr, error) {
 	return p.asCondition(func(s *ast.Select) (ast.Expr, error) {
 		at := p.spanFrom(x)
-		if p.rows.name == "" { // what x stands for is not known yet
+		if p.rows.selected {
 			return &ast.In{X: x, Values: []ast.Expr{p.wait(s, listMark, at)}, Not: not, At: at}, nil
 		}
 		if !p.rows.isContact(x, false) {
@@ -132,8 +155,6 @@ func (p *parser) isListed(rows *outerRows, s *ast.Select, not bool, at ast.Span)
 	column := columnOf(s.Items[0].X, s.From)
 	switch ofEvents := s.From.Name != contactsTable; {
 	case ofEvents && (column != contactColumn || asksEvents(s.Where)), !ofEvents && (column != idColumn || s.Having != nil):
-		return nil, nil
-	case s.As != nil && s.From.Name == rows.name && rows.isNamedBy(s.Where): // the name of the table would mean the inner rows
 		return nil, nil
 	case ofEvents && s.Having == nil: // every group of an event has its contact
 		return rows.did(s.From, s.Where, not, at), nil
@@ -163,7 +184,7 @@ func (p *parser) holdsOfContact(rows *outerRows, cond ast.Expr, namesRow, not bo
 
 // linked tells whether the WHERE of a subselect says that its contact is the row's, and returns what else it says.
 func (r *outerRows) linked(s *ast.Select) (filter ast.Expr, ok bool) {
-	if s.From.Name == r.name || r.name == "" {
+	if s.From.Name == r.name || r.selected {
 		return nil, false
 	}
 	key := contactColumn
@@ -251,11 +272,12 @@ func (p *parser) valueOfContact(s *ast.Select, filter ast.Expr) ast.Expr {
 	// Without brackets count(visit) would pass for an aggregate over the rows of the statement.
 	always := &ast.Literal{Kind: ast.LitBool, Text: "TRUE", At: s.From.At}
 	t := byContact{parser: p, table: s.From, filter: cmp.Or[ast.Expr](p.rows.inBrackets(filter, s.From), always)}
-	_, isName := x.(*ast.Name)
+	n, isName := x.(*ast.Name)
+	ofEvent := isName && n.Parts[0].Name != contactColumn && ast.ClockFunction(n) == "" // all else would have a value without an event too
 	switch end := t.endOf(s.Order); {
 	case isOneRow(s):
 		x = t.value(x)
-	case end != "" && isName && s.Limit != nil && s.Limit.Text == "1" && !t.isContact(x) && columnName(s.Items[0]) == columnName(ast.Item{X: s.Items[0].X}):
+	case end != "" && ofEvent && s.Limit != nil && s.Limit.Text == "1" && columnName(s.Items[0]) == columnName(ast.Item{X: s.Items[0].X}):
 		x = t.ofOneEvent(x, end)
 	default:
 		return nil

@@ -34,7 +34,7 @@ var synonyms = map[string]string{
 	"quarter/1": timeParts["quarter"], "minute/1": timeParts["minute"], "week/1": timeParts["week"], "weekofyear/1": timeParts["week"], "dayofyear/1": timeParts["doy"],
 	"dayname/1": dayName, "monthname/1": monthName,
 	"starts_with/2": "$1 STARTS WITH $2", "ends_with/2": "$1 ENDS WITH $2", "regexp_matches/2": "$1 MATCHES $2", "list_contains/2": "$1 HAS $2",
-	"instr/2": "CASE WHEN $2 = '' AND $1 IS NOT NULL THEN 1 WHEN $1 CONTAINS $2 THEN length(split_part($1, $2, 1)) + 1 WHEN $1 IS NOT NULL THEN 0 END",
+	"instr/2": "CASE WHEN $2 = '' AND $1 IS NOT NULL THEN 1 WHEN $1 CONTAINS $2 THEN length(split_part($1, $2, 1)) + 1 WHEN NOT $1 CONTAINS $2 THEN 0 END",
 	"trunc/1": "CASE WHEN $1 < 0 THEN ceil($1) ELSE floor($1) END", "sign/1": "CASE WHEN $1 > 0 THEN 1 WHEN $1 < 0 THEN -1 WHEN $1 = 0 THEN 0 END",
 	"width_bucket/4":          "CASE WHEN $2 <> $3 THEN greatest(0, least($4 + 1, floor(($1 - $2) * $4 / ($3 - $2)) + 1)) END",
 	"approx_count_distinct/1": "count(DISTINCT $1)",
@@ -253,7 +253,8 @@ func (p *parser) timePart(field string, fieldAt, at diag.Span, x ast.Expr) (ast.
 			hint("the parts are year, quarter, month, week, day, doy, dow, isodow, hour, minute, second and epoch")
 	}
 	if age, ok := ast.Bare(x).(*ast.Call); ok && name == "year" && age.Fn.Name == "age" && (len(age.Args) == 1 || len(age.Args) == 2 && isClock(age.Args[0])) {
-		return p.written("years_since($1)", at, age.Args[len(age.Args)-1])
+		const towardsZero = "CASE WHEN years_since($1) < 0 THEN years_since($1 + 1d) + 1 ELSE years_since($1) END"
+		return p.written(towardsZero, at, age.Args[len(age.Args)-1])
 	}
 	if between, ok := ast.Bare(x).(*ast.Binary); ok && name == "day" && between.Op == ast.OpSub && !isDuration(between.Y) {
 		return p.written("floor(($1 - mod($1 / 1ms, 86400000) * 1ms) / 1d)", at, x) // the whole days between two times, towards zero
