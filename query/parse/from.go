@@ -49,7 +49,7 @@ func (p *parser) from() (s source, err error) {
 			s.alias = &alias
 		}
 	}
-	return s, p.noJoin(s.table)
+	return s, p.noJoin(s)
 }
 
 // The table of contacts, its column of ids, and the column of an event that has the id.
@@ -85,8 +85,6 @@ func (p *parser) table() (s source, err error) {
 // clauseWords may follow a table, beside the reserved ones.
 var clauseWords = []string{"QUALIFY", "OFFSET", "FETCH", "UNION", "INTERSECT", "EXCEPT", "WINDOW", "TABLESAMPLE", "USING"}
 
-var joinWords = []string{"JOIN", "INNER", "LEFT", "RIGHT", "FULL", "OUTER", "CROSS", "NATURAL"}
-
 // endsTable tells whether a token may follow a table and is no name of it.
 func endsTable(t *lexer.Token) bool {
 	word := strings.ToUpper(t.Value)
@@ -100,39 +98,6 @@ func (p *parser) tableAliasAhead() bool {
 		return next.Type == tokQuoted || next.Type == tokIdent && wordOf(next) != lex.Of
 	}
 	return p.nameHere() && !p.word.Reserved() && !endsTable(p.tok) && endsTable(p.ahead(1))
-}
-
-// noJoin refuses a second table, and says how the two are asked together.
-func (p *parser) noJoin(left ast.Ident) error {
-	n := 0
-	for contains(joinWords, strings.ToUpper(p.ahead(n).Value)) || n == 0 && p.punct(",") {
-		n++
-	}
-	if n == 0 {
-		return nil
-	}
-	f := syntax(spanOf(p.tok), "there are no joins")
-	if isPunct(p.ahead(n+1), ".") {
-		n += 2
-	}
-	first, second := print.Name(left), print.Name(identOf(p.ahead(n)))
-	if second == contactsTable {
-		first, second = second, first
-	}
-	switch right := p.ahead(n); {
-	case isWord(right, "UNNEST"), isWord(right, "LATERAL"):
-		return f.hint("each value of a SET is a group in SELECT unnest(tags), count(*) FROM %s GROUP BY 1", first)
-	case right.Type != tokIdent && right.Type != tokQuoted:
-		return f.hint("%s", noJoins)
-	case second == contactsTable:
-		return f.hint("contacts that share a value are counted by GROUP BY, and compared by COUNT OF SAME email (TRUE) > 1")
-	case first == second:
-		return f.hint("other events of the row's contact are asked by FROM %s AS e WHERE DID %[1]s WITHIN 7d AFTER e.time; what goes together by AFFINITY %[1]s.sku", first)
-	case first == contactsTable:
-		return f.hint("FROM %s has the attributes of each event's contact, as in contact.id; FROM contacts has DID %[1]s, DID NOT %[1]s, count(%[1]s) and sum(%[1]s.…)", second)
-	}
-	return f.hint("other events of the row's contact are asked by DID %s[…] or count(%[1]s[…]), as in FROM %[2]s AS e WHERE DID %[1]s WITHIN 7d AFTER e.time; "+
-		"a table such as products is made by CREATE LOOKUP, and its columns are then %[1]s.column", second, first)
 }
 
 // into returns a statement with the source as its table. p counts what is repeated, and has the names of WITH.

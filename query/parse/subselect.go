@@ -222,10 +222,12 @@ func isPlain(s *ast.Select) bool { return !makesGroups(s) && !hasWindows(s) && s
 
 // makesGroups tells whether a statement may answer other rows than those that it reads. Without a schema sum(a.b) may.
 func makesGroups(s *ast.Select) bool {
-	return s.Distinct || len(s.Group) > 0 || s.Having != nil || finds(s, func(x ast.Expr) bool {
-		c, isCall := x.(*ast.Call)
-		return isTotal(x) || isCall && c.Fn.Name == "unnest"
-	})
+	return s.Distinct || len(s.Group) > 0 || s.Having != nil || finds(s, isTotal) || finds(s, isUnnest)
+}
+
+func isUnnest(x ast.Expr) bool {
+	c, isCall := x.(*ast.Call)
+	return isCall && c.Fn.Name == "unnest"
 }
 
 func isTotal(x ast.Expr) bool {
@@ -269,8 +271,9 @@ func (p *parser) fitted(from source, outer *ast.Select) (*ast.Select, error) {
 		return nil, err
 	}
 	if len(inner.Group) == 0 && inner.Limit == nil && !inner.Distinct && hasWindows(inner) {
-		if inner = p.ranked(inner, outer); inner == nil {
-			return nil, noRanks(at)
+		written := inner
+		if inner = p.ranked(written, outer); inner == nil {
+			return nil, p.noRanks(written, at)
 		}
 	}
 	refuse := func(why, hint string) (*ast.Select, error) { return nil, syntax(at, "%s", why).hint("%s", hint) }
@@ -281,6 +284,8 @@ func (p *parser) fitted(from source, outer *ast.Select) (*ast.Select, error) {
 		return refuse("a subselect cannot have DISTINCT beside * or aggregates", "write GROUP BY with the columns whose values are to differ")
 	case slices.ContainsFunc(inner.Group, namesColumns):
 		return refuse("a subselect cannot group by ALL, by a constant or by a column that it lacks", "name the columns behind GROUP BY")
+	case !groups && finds(inner, isUnnest):
+		return refuse("a subselect with unnest needs GROUP BY", unnestHint(print.Name(inner.From))+", without a subselect")
 	case !groups && (makesGroups(inner) || hasWindows(inner)):
 		return refuse("a subselect with aggregates needs GROUP BY", ungroupedHint)
 	case !groups:

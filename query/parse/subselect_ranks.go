@@ -1,6 +1,7 @@
 package parse
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/musterdb/muster/query/ast"
@@ -24,11 +25,25 @@ func (p *parser) ranked(inner, outer *ast.Select) *ast.Select {
 	return &out
 }
 
-func noRanks(at ast.Span) error {
-	return syntax(at, "the window functions of this subselect cannot be asked: they are over groups").
-		hint("of a contact's events, row_number() OVER (PARTITION BY contact ORDER BY time) = 1 can be chosen, " +
-			"and with FROM purchase AS p the one before the row is last(purchase BEFORE p.time).time; " +
-			"contacts are cut into parts by ntile(10, x AMONG condition), which is null where x is")
+// noRanks says what stands for the window functions of a subselect. An ntile is written out, so that its order and its WHERE are kept.
+func (p *parser) noRanks(s *ast.Select, at ast.Span) error {
+	f := syntax(at, "the window functions of this subselect cannot be asked, since its rows are no groups")
+	if s.From.Name != contactsTable {
+		return f.hint("of a contact's events, row_number() OVER (PARTITION BY contact ORDER BY time) = 1 can be chosen, " +
+			"and with FROM purchase AS p the one before the row is last(purchase BEFORE p.time).time")
+	}
+	var tiles *ast.Ntile
+	finds(s, func(x ast.Expr) bool {
+		if over, ok := x.(*ast.Over); ok {
+			tiles = p.asNtile(over, cmp.Or[ast.Expr](s.Where, &ast.Literal{Kind: ast.LitBool, Text: "TRUE"}))
+		}
+		return tiles != nil
+	})
+	if tiles == nil || isKnownWhere(tiles.X, s.Where) {
+		return f.hint("name the columns, and only choose among the rows; the best contacts are IN TOP 10 BY x, and ntile(10, x DESC AMONG condition) cuts them into parts")
+	}
+	return f.hint("write %s, or add %s IS NOT NULL to the subselect's WHERE; either leaves out those without a value",
+		shorten(print.Expr(tiles), 2*maxHint), shorten(print.Expr(bracketed(tiles.X)), maxHint))
 }
 
 // tiled writes the ntile of a subselect of contacts. Those without a value would be in no tile, so the WHERE has to leave them out.
