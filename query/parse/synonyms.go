@@ -203,10 +203,9 @@ func (p *parser) wordedCall(fn ast.Ident) (*ast.Call, error) {
 		if err != nil {
 			return nil, err
 		}
-		switch args = append(args, x); {
-		case fn.Name == "position":
+		if args = append(args, x); fn.Name == "position" {
 			more = len(args) == 1 && p.take(lex.In)
-		default:
+		} else {
 			more = p.takePunct(",") || len(args) == 1 && p.take(lex.From) || len(args) == 2 && p.take(lex.For)
 		}
 	}
