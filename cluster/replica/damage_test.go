@@ -93,6 +93,35 @@ func filled(t testing.TB, n int, limits Limits) string {
 	return dir
 }
 
+// TestCrashWhileSegmentIsMade: a file that has not got its size yet must not pass for one that was cut short, at any later start.
+func TestCrashWhileSegmentIsMade(t *testing.T) {
+	t.Parallel()
+	for _, size := range []int64{0, 4096} {
+		dir := t.TempDir()
+		g, _ := start(t, Config{Dir: dir})
+		addN(t, g, 0, 2)
+		g.log.rotateNext()
+		addN(t, g, 2, 1)
+		closeGroup(t, g)
+		if _, err := recoverDir(t, dir); err != nil { // which makes the next file, if the group was closed before it did
+			t.Fatal(err)
+		}
+		path, data := lastSegment(t, dir)
+		if !allZero(data) {
+			t.Fatalf("%s has entries", path)
+		}
+		if err := os.Truncate(path, size); err != nil {
+			t.Fatal(err)
+		}
+		for n := 3; n < 5; n++ {
+			g, j := start(t, Config{Dir: dir})
+			wantN(t, j, n)
+			addN(t, g, n, 1)
+			closeGroup(t, g)
+		}
+	}
+}
+
 func TestTornTail(t *testing.T) {
 	t.Parallel()
 	const n = 12

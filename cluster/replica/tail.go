@@ -63,7 +63,12 @@ func repairTail(cfg Config, dir string, meta types.MetaStore) error {
 	if err != nil {
 		return err
 	}
-	if size := int64(last.SizeLimit); len(data) > 0 && int64(len(data)) < size && cfg.Reached == 0 {
+	switch size := int64(last.SizeLimit); {
+	case int64(len(data)) >= size:
+	case allZero(data):
+		// A crash came before the file had its size. raft-wal would write into it as it is, and the next start would find it cut short.
+		return os.Remove(path)
+	case cfg.Reached == 0:
 		return &DamageError{Group: cfg.Name, File: path, Offset: int64(len(data)),
 			What: fmt.Sprintf("the file was cut short: it has %d bytes and was made with at least %d", len(data), size), Remedy: remedyRestore}
 	}
