@@ -68,6 +68,14 @@ func (p *parser) ahead(n int) *lexer.Token { return &p.toks[min(p.at+n, len(p.to
 
 func (p *parser) wordAhead(n int) lex.Word { return wordOf(p.ahead(n)) }
 
+// depthAhead returns 1 if the token after so many opens a bracket, -1 if it closes one, and else 0.
+func (p *parser) depthAhead(n int) int {
+	if t := p.ahead(n); t.Type == tokPunct {
+		return bracketDepth(t.Value)
+	}
+	return 0
+}
+
 // prev returns the token before the next one, or nil at the start.
 func (p *parser) prev() *lexer.Token {
 	if p.at == 0 {

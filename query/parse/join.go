@@ -86,13 +86,6 @@ func (p *parser) joinedTable(n int) int {
 	return n
 }
 
-func (p *parser) depthAhead(n int) int {
-	if t := p.ahead(n); t.Type == tokPunct {
-		return bracketDepth(t.Value)
-	}
-	return 0
-}
-
 // joinKeys returns the columns beside the contact that are the same on both sides, by USING or by a.x = b.x, of the table after n tokens.
 func (p *parser) joinKeys(n int) (keys []string) {
 	name := func(n int) string { return print.Name(identOf(p.ahead(n))) }

@@ -131,9 +131,8 @@ func (p *parser) endWithoutTable(s *selectStmt, outermost bool) error {
 func (p *parser) skipToFrom() (nests bool) {
 	p.advance()
 	for depth := 0; !p.end() && depth >= 0 && (depth > 0 || !p.selectAhead(0)); p.advance() {
-		if nests = nests || p.selectAhead(0); p.tok.Type == tokPunct {
-			depth += bracketDepth(p.tok.Value)
-		}
+		nests = nests || p.selectAhead(0)
+		depth += p.depthAhead(0)
 		if before := p.prev(); depth == 0 && p.word == lex.From && wordOf(before) != lex.Distinct && wordOf(before) != lex.As && !isPunct(before, ".") {
 			p.advance()
 			return nests
@@ -366,7 +365,8 @@ func onlyTotals(s *ast.Select) bool {
 
 // withoutAliases returns a subselect whose clauses do not refer to its columns, since the statement round it has other ones.
 func (p *parser) withoutAliases(s *ast.Select) (_ *ast.Select, err error) {
-	out, aliases, places, unsure := *s, map[string]ast.Expr{}, placesOf(s.Items), mayBeColumns(s)
+	out, aliases, places := *s, map[string]ast.Expr{}, placesOf(s.Items)
+	unsure := mayBeColumns(s, places)
 	resolved := func(x ast.Expr) ast.Expr {
 		return outsideTotals(x, func(n *ast.Name) ast.Expr {
 			name := ast.Dotted(n.Parts)
@@ -415,8 +415,8 @@ func (p *parser) withoutAliases(s *ast.Select) (_ *ast.Select, err error) {
 
 // mayBeColumns returns the aliases that may also be columns of the table, which SQL would take. Only the schema could tell.
 // Of groups, a column would have to be among the terms.
-func mayBeColumns(s *ast.Select) map[string]bool {
-	places, unsure, grouped := placesOf(s.Items), map[string]bool{}, map[string]bool{}
+func mayBeColumns(s *ast.Select, places map[string]int) map[string]bool {
+	unsure, grouped := map[string]bool{}, map[string]bool{}
 	note := func(x ast.Expr, in map[string]bool) {
 		outsideTotals(x, func(n *ast.Name) ast.Expr {
 			in[ast.Dotted(n.Parts)] = true

@@ -202,9 +202,8 @@ func (a *answers) besideGroups(s *ast.Select) ast.Expr {
 func (a *answers) splits(s *ast.Select) bool {
 	q := a.q
 	several := func(x ast.Expr) bool {
-		c, isCall := ast.Bare(x).(*ast.Call)
 		_, sets := x.(*ast.GroupSets)
-		return sets || isCall && c.Fn.Name == "unnest"
+		return sets || isUnnest(ast.Bare(x))
 	}
 	same := s.Where == nil && q.Where == nil || s.Where != nil && q.Where != nil && print.Expr(ast.Bare(s.Where)) == print.Expr(ast.Bare(q.Where))
 	return same && s.From.Name == q.From.Name && !asksEvents(s.Where) && q.Having == nil && len(q.Group) > 0 &&
