@@ -2,7 +2,6 @@ package vector
 
 import (
 	"github.com/musterdb/muster/engine/internal/scan"
-	"github.com/musterdb/muster/engine/scalar/text"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/column"
 )
@@ -24,8 +23,8 @@ type storedTexts column.Dict
 
 func (d *storedTexts) Len() int      { return (*column.Dict)(d).Len() }
 func (d *storedTexts) Lasting() bool { return true }
-func (d *storedTexts) Text(code int, _ *column.TextBuffer) []byte {
-	return text.Bytes((*column.Dict)(d).Text(uint32(code)))
+func (d *storedTexts) Text(code int, buf *column.TextBuffer) []byte {
+	return (*column.Dict)(d).TextIn(buf, uint32(code))
 }
 
 // forgot says that looking a text up may miss the code that rows of a snapshot have for it.
