@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"sort"
 
-	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
@@ -192,7 +191,7 @@ func valueOf(x plan.Expr, env scalar.Env) (scalar.Value, bool) {
 	if err != nil {
 		return scalar.Value{}, false
 	}
-	v, err := e.Value(answer.NoRow{})
+	v, err := e.Value(scalar.NoRow{})
 	return v, err == nil
 }
 

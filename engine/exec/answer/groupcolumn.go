@@ -13,7 +13,7 @@ import (
 
 // groupRow is a group as expressions see it. Values and totals are made when they are asked for.
 type groupRow struct {
-	NoRow
+	scalar.NoRow
 	table *aggregate.Table
 	overs [][]scalar.Value // of each window function, by slot
 	slot  int32

@@ -295,7 +295,7 @@ func (c *compiler) constant(x plan.Expr) (scalar.Value, bool) {
 	if err != nil {
 		return scalar.Value{}, false
 	}
-	v, err := e.Value(answer.NoRow{})
+	v, err := e.Value(scalar.NoRow{})
 	return v, err == nil
 }
 

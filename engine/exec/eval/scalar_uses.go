@@ -1,7 +1,7 @@
 package eval
 
 import (
-	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -100,7 +100,7 @@ func eachColumn(x plan.Expr, f func(plan.Expr)) {
 
 // OneValue is a row all of whose columns have one value.
 type OneValue struct {
-	answer.NoRow
+	scalar.NoRow
 	Value schema.Value
 }
 

@@ -24,7 +24,7 @@ import (
 
 // modelGroup is one group of the model: every value of every row.
 type modelGroup struct {
-	answer.NoRow
+	scalar.NoRow
 	values []scalar.Value
 	of     [][]scalar.Value // by total: the values of its rows, nulls left out
 	totals []scalar.Value

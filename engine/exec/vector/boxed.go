@@ -3,7 +3,6 @@ package vector
 import (
 	"math"
 
-	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/text"
@@ -21,7 +20,7 @@ type boxed struct {
 
 // operandRow is the scalar.OperandRow of one row of some vectors.
 type operandRow struct {
-	answer.NoRow
+	scalar.NoRow
 	operands []*Vector
 	i        int
 }

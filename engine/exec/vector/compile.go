@@ -4,7 +4,6 @@ import (
 	"math"
 	"slices"
 
-	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/text"
 	"github.com/musterdb/muster/query/plan"
@@ -163,7 +162,7 @@ func (c *compiler) value(x plan.Expr) scalar.Value {
 		c.failed = true
 		return scalar.Value{}
 	}
-	v, err := e.Value(answer.NoRow{})
+	v, err := e.Value(scalar.NoRow{})
 	c.failed = c.failed || err != nil
 	return v
 }

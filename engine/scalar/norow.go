@@ -1,7 +1,6 @@
-package answer
+package scalar
 
 import (
-	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -19,7 +18,7 @@ func (NoRow) Prop(*plan.Prop) schema.Value { return schema.Value{} }
 func (NoRow) ID() []byte { return nil }
 
 // Agg is null.
-func (NoRow) Agg(*plan.Agg) (scalar.Value, error) { return scalar.Value{}, nil }
+func (NoRow) Agg(*plan.Agg) (Value, error) { return Value{}, nil }
 
 // Did is false.
 func (NoRow) Did(*plan.Did) (bool, error) { return false, nil }
