@@ -78,5 +78,12 @@ func FileColumn(c *tabular.Column) bind.Column {
 	if c.Unsupported != "" {
 		return bind.Column{Name: c.Name, Unreadable: c.Unsupported}
 	}
-	return bind.Column{Name: c.Name, Type: c.Type, Text: c.Untyped, Empty: c.Untyped && !c.Filled, Keyed: c.Kinds != nil}
+	return bind.Column{
+		Name:        c.Name,
+		Type:        c.Type,
+		Text:        c.Untyped,
+		Empty:       c.Untyped && !c.Filled && !c.HasObjects,
+		OnlyObjects: c.HasObjects && !c.Filled,
+		Keyed:       c.Kinds != nil,
+	}
 }

@@ -44,6 +44,7 @@ type Column struct {
 	Valid       []uint64 // bit i: row i is not null; nil: no row is null
 	Absent      []uint64 // of an NDJSON column, bit i: row i has no such key, so it says nothing and is null here
 	Filled      bool     // an untyped column has had a value that a type can be made for, in this batch or before
+	HasObjects  bool     // it has had an array of objects, in this batch or before; that alone leaves Filled false
 	Ints        []int64
 	Floats      []float64
 	Texts       change.Strings
@@ -113,11 +114,14 @@ func (b *Batch) Column(name string) (*Column, bool) {
 }
 
 // Shape grows whenever a mapping of the columns has to be bound anew: with a column that was not there before, and with
-// one that has its first value.
+// one that has its first value or its first array of objects.
 func (b *Batch) Shape() int {
 	n := len(b.Columns)
 	for i := range b.Columns {
 		if b.Columns[i].Filled {
+			n++
+		}
+		if b.Columns[i].HasObjects {
 			n++
 		}
 	}

@@ -112,7 +112,9 @@ func (o *cellObjects) add(b *Batch, row int) {
 			to := &b.Columns[at]
 			to.copyCell(b.Rows, from, row)
 			if from.Kinds != nil && !from.Null(row) {
-				to.Kinds, to.Filled = append(to.Kinds, from.Kinds[row]), to.Filled || from.Filled
+				to.Kinds = append(to.Kinds, from.Kinds[row])
+				to.Filled = to.Filled || from.Filled
+				to.HasObjects = to.HasObjects || from.HasObjects
 			}
 		}
 	}

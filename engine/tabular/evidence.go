@@ -28,8 +28,9 @@ type Evidence struct {
 	passed bool   // over a value in a row that is rejected
 	quoted bool   // JSON has a cell as a string, which makes no type but a date
 
-	nulls  []string // words for no value that occur, sorted
-	arrays bool     // JSON has an array with values
+	nulls   []string // words for no value that occur, sorted
+	arrays  bool     // JSON has an array with values
+	objects bool     // JSON has an array of objects
 
 	numbers numberEvidence
 	days    dayEvidence
@@ -115,6 +116,7 @@ func (e *Evidence) add(c *Column, rows int, lines []int64, rejected []bool) {
 		if rejected != nil && rejected[i] {
 			continue
 		}
+		e.objects = e.objects || kind == CellObjects
 		if kind == CellSet && string(c.Texts.At(i)) == emptyArray {
 			e.noteNull(emptyArray)
 		} else if kind == CellSet {

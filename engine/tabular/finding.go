@@ -240,6 +240,8 @@ func (f *Finding) infer() (t schema.Type, reason string) {
 		return t, ""
 	case e.seen == 0 && !slices.ContainsFunc(e.nulls, mayBeValue):
 		return t, "only " + strings.Join(e.nulls, ", ")
+	case e.objects:
+		return textType, fmt.Sprintf("arrays of objects, kept as JSON; each = '%s' makes a row of each object", e.name)
 	case e.seen == 0 || e.quoted:
 		return textType, ""
 	case e.all&asDate != 0 && !e.days.counted:

@@ -374,6 +374,7 @@ func (c *Column) addCell(row int, v cell) {
 		return
 	}
 	c.Filled = c.Filled || v.kind != CellObjects
+	c.HasObjects = c.HasObjects || v.kind == CellObjects
 	c.text(row, v.text)
 	c.Kinds = append(c.Kinds, v.kind)
 }

@@ -401,7 +401,7 @@ func (r *Reader) Unnamed() int {
 // Unfilled returns those of some columns of a file without types that no row so far had a value for.
 func (r *Reader) Unfilled(names []string) (out []string) {
 	for _, name := range names {
-		if c, ok := r.batch.Column(name); ok && c.Untyped && !c.Filled && !slices.Contains(out, name) {
+		if c, ok := r.batch.Column(name); ok && c.Untyped && !c.Filled && !c.HasObjects && !slices.Contains(out, name) {
 			out = append(out, name)
 		}
 	}

@@ -24,6 +24,8 @@ type Column struct {
 	Empty      bool
 	Keyed      bool
 	Refused    string
+
+	OnlyObjects bool // every value so far is an array of JSON objects
 }
 
 // column binds a name of a file's header. The plan's property id is the column's index.

@@ -39,6 +39,8 @@ func (m *mapper) others() []ast.Assign {
 			out = append(out, ast.Assign{Name: m.quoted(name), X: &column})
 		case slices.Contains(m.fields(), c.Name):
 			out = append(out, ast.Assign{Name: column, X: &column})
+		case c.OnlyObjects && m.out.Whole:
+			// Nobody has chosen between a row for each object and their JSON, so the rows that have some are rejected.
 		case c.Empty:
 			out = append(out, m.cleared(column)...)
 		case refusal(c) != "":
