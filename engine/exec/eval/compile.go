@@ -349,7 +349,7 @@ func (c *compiler) compareColumn(op plan.CmpOp, x plan.Expr, v scalar.Value, neg
 	case k == schema.KindFloat:
 		return &floatLeaf{r, scan.FloatBounds(op, v.Num), turned}, nil
 	case k == schema.KindText:
-		return &textLeaf{Column: r, test: text.Chain{}.Compared(op, v.S), neg: turned}, nil
+		return c.textLeaf(r, text.Chain{}.Compared(op, v.S), turned), nil
 	case scan.Integral(k):
 		return &spanLeaf{r, scan.IntSpan(op, number(v), r.Type.Scale), turned}, nil
 	}

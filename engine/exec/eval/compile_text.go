@@ -115,5 +115,5 @@ func (c *compiler) textNode(of textOperand, t *text.Test, neg bool) node {
 		return c.gather(&idTextLeaf{test: t, neg: neg})
 	}
 	col, _ := c.column(of.source)
-	return &textLeaf{Column: col, test: t, neg: neg}
+	return c.textLeaf(col, t, neg)
 }

@@ -28,7 +28,7 @@ type Path uint8
 // The paths.
 const (
 	PathColumn   Path = iota // a column of numbers or instants, its bounds first
-	PathCodes                // a dictionary's codes: Passed of Values texts pass
+	PathCodes                // a dictionary's codes: Passed of the Values texts that were tested pass
 	PathTexts                // texts that are not in a dictionary, one by one
 	PathPresence             // the bits of who has a value
 	PathPostings             // the rows kept for each value of a set

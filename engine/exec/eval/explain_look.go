@@ -170,14 +170,21 @@ func (t *traced) lookAtTexts(w *Worker, s *Source, l *textLeaf) error {
 		t.settle(c, scan.AnyRow)
 		return nil
 	}
-	codes, err := l.codeSet(w, c.Dict())
+	filter, err := l.filter(w, c)
+	if err == nil && t.idle { // the statement does not run, so no row has had its text tested
+		_, err = filter.Complete(w.ctx, &w.Stack)
+	}
 	if err != nil {
 		return err
 	}
-	if n := uint64(c.Dict().Len()); n >= t.step.Values {
-		t.step.Values, t.step.Passed = n, uint64(codes.Passed)
+	if tested, passed := filter.Counts(); tested >= t.step.Values {
+		t.step.Values, t.step.Passed = tested, passed
 	}
-	t.settle(c, scan.ZoneOfCodes(c, codes))
+	verdict := scan.AnyRow
+	if set := filter.Set(); set != nil {
+		verdict = scan.ZoneOfCodes(c, set)
+	}
+	t.settle(c, verdict)
 	return nil
 }
 

@@ -183,9 +183,9 @@ func (x *chunkIndex) choose(w *Worker, chunk int, contacts []uint64) error {
 	clear(x.counts)
 	clear(x.numbers)
 	clear(x.pairs)
-	c := w.cursor(x.of.sel, x.of.win, chunk)
+	c := w.cursorFor(x.of.sel, x.of.win, chunk, mask)
 	for mark := w.Mark(); c.advance(); w.Release(mark) {
-		taken, err := takenOf(&c, mask)
+		taken, err := c.eventsOf(mask)
 		if err == nil {
 			err = w.Err()
 		}

@@ -103,11 +103,11 @@ func (a *aggregate) compute(w *Worker, s *Source, rows []uint64) (*vector.Vector
 	if a.lastByLife(w, s) {
 		return a.lastTimes(w, s), nil
 	}
-	reserved := int64(0)
+	reserved, wanted := int64(0), w.wantedOf(a.sel, rows)
 	defer func() { w.Unreserve(reserved) }()
 	v, err := w.Aggregate(&a.fold, &vector.Events{
 		Contacts: s.n, Most: mostEvents(w, a.sel, a.written.Window, s.chunk), OneType: len(a.sel.events) == 1, Wanted: rows,
-		Each: func(f func(*vector.Block) error) error { return a.eachBlock(w, s.chunk, f) },
+		Each: func(f func(*vector.Block) error) error { return a.eachBlock(w, s.chunk, wanted, f) },
 		Reserve: func(bytes int64) error {
 			reserved += bytes
 			return w.Reserve(bytes)
@@ -127,10 +127,10 @@ func (a *aggregate) compute(w *Worker, s *Source, rows []uint64) (*vector.Vector
 }
 
 // eachBlock implements vector.Events.Each. What f takes of the worker's stack is released after each block.
-func (a *aggregate) eachBlock(w *Worker, chunk int, f func(*vector.Block) error) error {
+func (a *aggregate) eachBlock(w *Worker, chunk int, wanted *[kernel.RowWords]uint64, f func(*vector.Block) error) error {
 	s, block := w.source(), new(vector.Block)
 	defer w.endSource()
-	c := w.cursor(a.sel, a.written.Window, chunk)
+	c := w.cursorFor(a.sel, a.written.Window, chunk, wanted)
 	c.reads = a.reads
 	for mark := w.Mark(); c.advance(); w.Release(mark) {
 		*s = Source{n: c.block.Len(), chunk: chunk, isBlock: true, event: c.event, block: c.block}

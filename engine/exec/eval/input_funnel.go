@@ -183,7 +183,7 @@ func (f *funnel) byContacts(w *Worker, s *Source, run *funnelRun) error {
 	j := w.joint()
 	defer w.endJoint()
 	mask, walk := w.RowBits(), new(funnelWalk)
-	pieces := 1 + f.joint.size(w, s.chunk)/jointPiece
+	pieces := 1 + f.joint.size(w.view, s.chunk)/jointPiece
 	for piece := range pieces {
 		clear(mask[copy(mask[:], some):])
 		keepRows(mask[:], s.n*piece/pieces, s.n*(piece+1)/pieces)

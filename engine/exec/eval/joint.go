@@ -7,6 +7,7 @@ import (
 
 	"github.com/musterdb/muster/engine/internal/sequence"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/tile"
@@ -23,9 +24,10 @@ type joint struct {
 	extra []plan.Expr // whose events the ends of windows and the filters look at
 	need  []need      // asked first
 	quick shortcut    // asked then; may be nil
-	keys  keyTables
-	// inline says that every event is gathered with its key.
-	inline bool
+
+	inline         bool // every event is gathered with its key (joint_keys.go)
+	keysMayCollide bool // two texts may have one key
+	classesDiffer  bool // different texts have different classes (joint_classes.go)
 }
 
 // shortcut answers for most rows of a chunk without gathering their events.
@@ -55,6 +57,7 @@ type jointType struct {
 	keep  int64         // the earliest event of the type that counts
 	key   schema.PropID // whose key is gathered; 0: none
 	keyed bool          // key is settled
+	texts textKeys      // if the key is a TEXT
 }
 
 // asker answers from the events of one row.
@@ -110,9 +113,9 @@ func (j *joint) index(events []schema.EventID, clock int64) {
 }
 
 // size returns about how many events of a chunk lie in the windows.
-func (j *joint) size(w *Worker, chunk int) (n int) {
+func (j *joint) size(view *storage.View, chunk int) (n int) {
 	for _, t := range j.types {
-		if tl := w.view.Tile(t.event, chunk); tl != nil {
+		if tl := view.Tile(t.event, chunk); tl != nil {
 			n += tl.About(t.win.From, t.win.To)
 		}
 	}
@@ -214,7 +217,7 @@ func (l *jointRows) block(w *Worker, t *jointType, b tile.Block, chunk int, firs
 	var of [sequence.MaxSteps][]uint64
 	for k, p := range t.parts {
 		part := &l.of.parts[p]
-		c := cursor{w: w, sel: part.sel, win: part.win, chunk: chunk, event: t.event, block: b}
+		c := cursor{w: w, sel: part.sel, win: part.win, chunk: chunk, event: t.event, block: b, wanted: mask}
 		if c.win.From = part.sel.from(t.event, part.win); c.win.From > b.MaxTime() || c.win.To < b.MinTime() {
 			continue
 		}
@@ -226,7 +229,11 @@ func (l *jointRows) block(w *Worker, t *jointType, b tile.Block, chunk int, firs
 	}
 	kernel.GatherBits(wanted, mask, b.Rows())
 	kernel.And(taken, wanted)
+	from := len(l.raw)
 	l.take(t, b, first, taken, &of)
+	if t.key != 0 {
+		t.setKeys(w, b, first, l.raw[from:])
+	}
 	return nil
 }
 
@@ -234,7 +241,6 @@ func (l *jointRows) block(w *Worker, t *jointType, b tile.Block, chunk int, firs
 func (l *jointRows) take(t *jointType, b tile.Block, first uint32, taken []uint64, words *[sequence.MaxSteps][]uint64) {
 	rows, at, start, unit := b.Rows(), b.T(), b.Start(), b.Unit()
 	r16, r32 := b.Res()
-	from := len(l.raw)
 	for k, word := range taken {
 		for ; word != 0; word &= word - 1 {
 			i := k<<6 | bits.TrailingZeros64(word)
@@ -254,9 +260,6 @@ func (l *jointRows) take(t *jointType, b tile.Block, first uint32, taken []uint6
 			l.rows = append(l.rows, rows[i])
 			l.raw = append(l.raw, e)
 		}
-	}
-	if t.key != 0 {
-		l.of.keys.add(b, t.key, first, l.raw[from:])
 	}
 }
 

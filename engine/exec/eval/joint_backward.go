@@ -85,7 +85,7 @@ func mayBeChosen(x *plan.Sequence, sel *plan.Selector) bool {
 // answer takes the rows in so many pieces that the events of one fit the lists.
 func (b *backward) answer(w *Worker, s *Source, some, out []uint64, neg bool) error {
 	defer w.Release(w.Mark())
-	piece, pieces := w.Words(s.n), 1+b.joint.size(w, s.chunk)/jointPiece
+	piece, pieces := w.Words(s.n), 1+b.joint.size(w.view, s.chunk)/jointPiece
 	for i := range pieces {
 		copy(piece, some)
 		keepRows(piece, s.n*i/pieces, s.n*(i+1)/pieces)

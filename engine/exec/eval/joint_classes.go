@@ -8,9 +8,10 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// Where a joint's key is a TEXT of few values, the values of a row's events are one word, with a bit for each class of keyTables.
+// Where a joint's key is a TEXT of few values, the values of a row's events are one word, with a bit for each class: the key
+// modulo maxClasses. With more values, those of different classes still differ.
 
-// noteClasses sets, for all rows, a bit for the class of each value that an event of part 1 has; false if a block's are in no dictionary.
+// noteClasses sets, for all rows, a bit for the class of each value that an event of part 1 has; false if texts have no classes.
 func (j *joint) noteClasses(w *Worker, s *Source, values *[kernel.Rows]uint64) (bool, error) {
 	clear(values[:s.n])
 	p := &j.parts[1]
@@ -35,8 +36,8 @@ func (j *joint) noteClasses(w *Worker, s *Source, values *[kernel.Rows]uint64) (
 	return true, nil
 }
 
-// classesIn returns the classes of the values of a block and its events that are taken, nil for all; false if the values
-// are in no dictionary.
+// classesIn returns the classes of the values of a block and its events that are taken, nil for all; false if texts have
+// no classes.
 func (j *joint) classesIn(w *Worker, c *cursor) (l classLane, taken []uint64, ok bool, err error) {
 	if !c.whole() {
 		if taken, err = c.events(); err != nil {
@@ -63,25 +64,22 @@ func eventsOfBlock(taken []uint64, n int) iter.Seq[int] {
 
 // classLane is the classes of the values of a block.
 type classLane struct {
-	classes []uint8
+	classes []uint8 // by code; nil: the code is the key
 	u8      []uint8 // codes, where there are no nulls
 	values  *column.Chunk
 }
 
-// lane returns the classes of a block's values; false if they are in no dictionary.
+// lane returns the classes of a block's values; false if each text would have to be hashed for them.
 func (j *joint) lane(w *Worker, c *cursor) (classLane, bool) {
-	if !c.block.PropInto(j.typeOf(c.event).key, &w.term) || w.term.Enc() == column.AllNull {
+	t := j.typeOf(c.event)
+	if !c.block.PropInto(t.key, &w.term) || w.term.Enc() == column.AllNull {
 		return classLane{}, true
 	}
-	l := classLane{values: &w.term}
-	if l.values.Enc() == column.Plain || l.values.Dict() == nil {
-		return l, false
-	}
-	l.classes = j.keys.classesOf(l.values.Dict())
-	if l.values.Enc() == column.Codes && l.values.Width() == 1 && l.values.Base() == 0 && l.values.Valid() == nil {
+	l := classLane{values: &w.term, classes: t.texts.classes}
+	if l.classes != nil && l.values.Width() == 1 && l.values.Valid() == nil {
 		l.u8 = l.values.U8()
 	}
-	return l, l.classes != nil
+	return l, l.classes != nil || !t.texts.hashed
 }
 
 // bit returns the bit of the value of event i, 0 for null.
@@ -95,6 +93,9 @@ func (l *classLane) bit(i int) uint64 {
 func (l *classLane) slowBit(i int) uint64 {
 	if l.values == nil || i >= l.values.Len() || l.values.Null(i) {
 		return 0
+	}
+	if l.classes == nil {
+		return 1 << (l.values.Code(i) % maxClasses)
 	}
 	return 1 << l.classes[l.values.Code(i)]
 }

@@ -1,19 +1,29 @@
 package eval
 
 import (
-	"sync"
-	"sync/atomic"
-
+	"github.com/musterdb/muster/engine/exec/eventindex"
 	"github.com/musterdb/muster/engine/internal/sequence"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scalar/text"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/tile"
 )
 
+// Where filters compare one property of each event type, events are gathered with a key: an integer that is equal where the
+// values are. The key of a number is the number. For texts it is chosen when the joint is compiled for a shard, so that workers
+// only read:
+//
+//   - Properties that share one dictionary have their codes as keys. No text is read.
+//   - Dictionaries that are small beside the events in question get a table from their codes to common numbers.
+//   - Otherwise the key is the hash of the text, computed for the events that are looked at. Texts are compared where hashes meet.
+//
+// A text that is compared with a KEY always has its hash as its key, since that is what the KEY holds.
+
 // keyBy has the events of a joint gathered with their keys, where filters compare one property of each type.
-func (j *joint) keyBy(links []link) {
+func (j *joint) keyBy(view *storage.View, links []link) {
 	inline := false
 	add := func(part int, p *plan.Prop) bool {
 		for _, e := range j.parts[part].sel.events {
@@ -38,7 +48,9 @@ func (j *joint) keyBy(links []link) {
 		for i := range j.types {
 			j.types[i].key = 0
 		}
+		return
 	}
+	j.chooseTextKeys(view, links)
 }
 
 func (j *joint) typeOf(e schema.EventID) *jointType {
@@ -51,131 +63,129 @@ func (j *joint) typeOf(e schema.EventID) *jointType {
 }
 
 // trusts says whether events with one key have one value.
-func (j *joint) trusts() bool { return j.inline && !j.keys.doubt.Load() }
+func (j *joint) trusts() bool { return j.inline && !j.keysMayCollide }
 
-// tableTexts is the size of the largest dictionary whose hashes are kept and known to differ.
-const tableTexts = 1 << 16
-
-// keyTables are the keys of the texts of dictionaries, for all workers of a program.
-type keyTables struct {
-	list  atomic.Pointer[[]*keyTable]
-	doubt atomic.Bool // two texts may have one key
-	mu    sync.Mutex
-	texts map[uint64]string
-	// classes are small numbers for the keys: different ones as long as there are maxClasses at most.
-	classes map[uint64]uint8
-	crowded atomic.Bool
+// textKeys says how the codes of one event type's dictionary become keys.
+type textKeys struct {
+	hashed  bool     // the key is the hash of the text. Else it is the code, or what table has for it
+	table   []uint64 // by code; may be nil
+	classes []uint8  // by code: the key modulo maxClasses. It is there where table is
 }
 
-const maxClasses = 64
+const (
+	// maxClasses is the number of values that the bits of a word tell apart.
+	maxClasses = 64
+	// smallDict is the size of a dictionary whose codes have one byte. It always gets a table.
+	smallDict = 256
+)
 
-// exact says whether keys of one class are one value.
-func (k *keyTables) exact() bool { return !k.crowded.Load() && !k.doubt.Load() }
+// maxKeyTable is the size of the largest dictionary that gets a table. Tests change it.
+var maxKeyTable = 1 << 16
 
-// classesOf returns the classes of the texts of a dictionary, nil if it is too large.
-func (k *keyTables) classesOf(d *column.Dict) []uint8 {
-	n := d.Len()
-	if k.of(d) == nil {
-		return nil
+// chooseTextKeys decides what the keys of texts are.
+func (j *joint) chooseTextKeys(view *storage.View, links []link) {
+	var textWithText, textWithKey bool
+	for _, l := range links {
+		if l.Same == nil {
+			continue
+		}
+		own, other := l.Same.Prop.T.Kind, l.Same.Other.T.Kind
+		textWithText = textWithText || own == schema.KindText && other == schema.KindText
+		textWithKey = textWithKey || own != other
 	}
-	return k.find(d, n).classes
-}
 
-// class returns the class of a key.
-func (k *keyTables) class(key uint64) uint8 {
-	if c, ok := k.classes[key]; ok {
-		return c
+	dicts := j.keyDicts(view)
+	texts, largest := 0, 0
+	for d := range dicts {
+		texts += d.Len()
+		largest = max(largest, d.Len())
 	}
-	if k.classes == nil {
-		k.classes = map[uint64]uint8{}
-	}
-	n := len(k.classes)
-	if n >= maxClasses {
-		k.crowded.Store(true)
-		return uint8(key % maxClasses)
-	}
-	k.classes[key] = uint8(n)
-	return uint8(n)
-}
+	areCodes := len(dicts) <= 1 && !textWithKey
+	// An entry of a table costs about as much as hashing two events.
+	tabulate := largest <= maxKeyTable && (largest <= smallDict || !areCodes && 2*texts <= j.sizeIn(view))
+	hashed := textWithKey || !areCodes && !tabulate
 
-// keyTable is the keys of one dictionary.
-type keyTable struct {
-	dict    *column.Dict
-	keys    []uint64
-	classes []uint8
-}
-
-// of returns the keys of a dictionary, nil if it is too large.
-func (k *keyTables) of(d *column.Dict) []uint64 {
-	n := d.Len()
-	if t := k.find(d, n); t != nil {
-		return t.keys
-	}
-	if n > tableTexts {
-		k.doubt.Store(true)
-		return nil
-	}
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if t := k.find(d, n); t != nil {
-		return t.keys
-	}
-	t := &keyTable{dict: d, keys: make([]uint64, n), classes: make([]uint8, n)}
-	for code := range t.keys {
-		t.keys[code] = k.key(d.Text(uint32(code)))
-		t.classes[code] = k.class(t.keys[code])
-	}
-	var list []*keyTable
-	if old := k.list.Load(); old != nil {
-		for _, o := range *old {
-			if o.dict != d {
-				list = append(list, o)
-			}
+	numbers := keyNumbers{coder: eventindex.NewCoder(schema.Type{Kind: schema.KindText})}
+	for d, types := range dicts {
+		keys := textKeys{hashed: hashed}
+		if tabulate {
+			keys.fill(d, &numbers)
+		}
+		for _, t := range types {
+			t.texts = keys
 		}
 	}
-	list = append(list, t)
-	k.list.Store(&list)
-	return t.keys
+	j.keysMayCollide = hashed && textWithText
+	j.classesDiffer = tabulate && !hashed && numbers.count <= maxClasses
 }
 
-func (k *keyTables) find(d *column.Dict, n int) *keyTable {
-	if list := k.list.Load(); list != nil {
-		for _, t := range *list {
-			if t.dict == d && len(t.keys) >= n {
-				return t
-			}
+// keyDicts returns the dictionaries of the keys that are texts, each with the types that use it.
+func (j *joint) keyDicts(view *storage.View) map[*column.Dict][]*jointType {
+	dicts := map[*column.Dict][]*jointType{}
+	for i := range j.types {
+		t := &j.types[i]
+		if d := view.Events.Texts(t.event, t.key); d != nil {
+			dicts[d] = append(dicts[d], t)
 		}
 	}
-	return nil
+	return dicts
 }
 
-// key returns the hash of a text, and sees whether another has the same.
-func (k *keyTables) key(text string) uint64 {
-	hash := scalar.HashKey(text)
-	if k.texts == nil {
-		k.texts = map[uint64]string{}
+// sizeIn returns about how many events of a shard lie in the windows.
+func (j *joint) sizeIn(view *storage.View) (n int) {
+	for chunk := range view.Chunks() {
+		n += j.size(view, chunk)
 	}
-	if was, ok := k.texts[hash]; ok && was != text {
-		k.doubt.Store(true)
-	}
-	k.texts[hash] = text
-	return hash
+	return n
 }
 
-// add sets the keys of events of a block, which are named from first on.
-func (k *keyTables) add(b tile.Block, prop schema.PropID, first uint32, events []sequence.Event) {
+// keyNumbers numbers different texts from 0 on.
+type keyNumbers struct {
+	coder *eventindex.Coder
+	count uint64
+}
+
+func (n *keyNumbers) of(s []byte) uint64 {
+	number := uint64(n.coder.Word(schema.Value{Kind: schema.KindText, S: text.String(s)}))
+	n.count = max(n.count, number+1)
+	return number
+}
+
+// fill makes the tables of a dictionary.
+func (k *textKeys) fill(d *column.Dict, numbers *keyNumbers) {
+	k.table = make([]uint64, d.Len())
+	k.classes = make([]uint8, len(k.table))
+	var reader column.TextReader
+	for code := range k.table {
+		s := reader.Text(d, uint32(code))
+		if k.hashed {
+			k.table[code] = scalar.HashKey(s)
+		} else {
+			k.table[code] = numbers.of(s)
+		}
+		k.classes[code] = uint8(k.table[code] % maxClasses)
+	}
+}
+
+// of returns the key of a code.
+func (k *textKeys) of(w *Worker, d *column.Dict, code uint32) uint64 {
+	switch {
+	case k.table != nil:
+		return k.table[code]
+	case k.hashed:
+		return scalar.HashKey(w.texts.Text(d, code))
+	}
+	return uint64(code)
+}
+
+// setKeys sets the keys of events of a block, which are named from first on.
+func (t *jointType) setKeys(w *Worker, b tile.Block, first uint32, events []sequence.Event) {
 	var c column.Chunk
-	if len(events) == 0 || !b.PropInto(prop, &c) || c.Enc() == column.AllNull {
+	if len(events) == 0 || !b.PropInto(t.key, &c) || c.Enc() == column.AllNull {
 		return
 	}
 	valid := c.Valid()
-	var table []uint64
-	text := c.Type().Kind == schema.KindText
-	if text && c.Dict() != nil && c.Enc() != column.Plain {
-		table = k.of(c.Dict())
-	} else if text {
-		k.doubt.Store(true)
-	}
+	isText := c.Type().Kind == schema.KindText
 	for n := range events {
 		e := &events[n]
 		i := int(e.Ref - first)
@@ -183,12 +193,9 @@ func (k *keyTables) add(b tile.Block, prop schema.PropID, first uint32, events [
 			continue
 		}
 		e.Fits |= sequence.HasKey
-		switch {
-		case table != nil:
-			e.Key = table[c.Code(i)]
-		case text:
-			e.Key = scalar.HashKey(c.Text(i))
-		default:
+		if isText {
+			e.Key = t.texts.of(w, c.Dict(), c.Code(i))
+		} else {
 			e.Key = uint64(c.Int(i))
 		}
 	}

@@ -106,7 +106,7 @@ func (q *lastQuick) count(w *Worker, s *Source, k *quickRows) (bool, error) {
 		if !ok || err != nil {
 			return false, err
 		}
-		b := quickBlock{quickRows: k, block: c.block, rows: c.block.Rows(), taken: taken, classes: &l, most: uint8(q.a.x.N), sure: q.j.keys.exact()}
+		b := quickBlock{quickRows: k, block: c.block, rows: c.block.Rows(), taken: taken, classes: &l, most: uint8(q.a.x.N), sure: q.j.classesDiffer}
 		b.count()
 		w.Release(mark)
 	}

@@ -14,7 +14,7 @@ import (
 // jointOf compiles a condition or aggregate that is asked of the events of several selectors; nil if x is none.
 func (c *compiler) jointOf(x plan.Expr) (*joint, error) {
 	j, err := c.joint(x)
-	c.own = c.own || j != nil // it keeps the keys of the shard's texts
+	c.own = c.own || j != nil // the keys of its texts are those of this shard
 	return j, err
 }
 
@@ -86,7 +86,7 @@ func (n *jointNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 		return err
 	}
 	defer w.Free(lines)
-	size := 1 + n.size(w, s.chunk)/jointPiece
+	size := 1 + n.size(w.view, s.chunk)/jointPiece
 	for piece := range size {
 		if err := n.piece(w, s, some, out, lines, s.n*piece/size, s.n*(piece+1)/size); err != nil {
 			return err

@@ -46,7 +46,7 @@ func (c *compiler) without(x *plan.Did) (*joint, error) {
 		return nil, err
 	}
 	j.index(nil, 0)
-	j.keyBy([]link{{}, l})
+	j.keyBy(c.view, []link{{}, l})
 	if j.quick = newUnmet(j, x, &l); j.quick != nil {
 		return j, nil
 	}
@@ -200,7 +200,7 @@ func (c *compiler) lastOf(x *plan.LastOf) (*joint, error) {
 	j.index(nil, 0)
 	none := !x.All && x.Min == 0 // of those that exist has a match
 	j.need = []need{{j.parts[0].exists(), constNode(false)}, {j.parts[1].exists(), constNode(none != x.Not)}}
-	j.keyBy([]link{{}, l})
+	j.keyBy(c.view, []link{{}, l})
 	j.quick = a.quick(j)
 	return j, nil
 }

@@ -129,7 +129,7 @@ func (p *passes) each(how pass, f func(rows []uint16, events []sequence.Event)) 
 			continue
 		}
 		if first := p.read(c); key != 0 {
-			p.joint.keys.add(c.block, key, first, p.events)
+			p.joint.typeOf(c.event).setKeys(p.w, c.block, first, p.events)
 		}
 		l := how.fills
 		if l != nil {
@@ -163,7 +163,7 @@ func (p *passes) dropLaterThan(time int64, l *eventList, place int) int {
 func (p *passes) blocksOf(how pass) []cursor {
 	of := &p.joint.parts[how.part]
 	p.blocks = p.blocks[:0]
-	for c := p.w.cursor(of.sel, of.win, p.chunk); c.advance(); {
+	for c := p.w.cursorFor(of.sel, of.win, p.chunk, (*[kernel.RowWords]uint64)(&p.asked)); c.advance(); {
 		p.blocks = append(p.blocks, c)
 	}
 	switch {
@@ -190,14 +190,9 @@ func (p *passes) askedIn(b tile.Block, how pass) *rowBits {
 func (p *passes) pick(c *cursor, asked *rowBits) error {
 	w := p.w
 	defer w.Release(w.Mark())
-	wanted := w.Words(c.block.Len())
-	kernel.GatherBits(wanted, (*[kernel.RowWords]uint64)(asked), c.block.Rows())
-	if !c.whole() && kernel.Any(wanted) {
-		taken, err := c.events()
-		if err != nil {
-			return err
-		}
-		kernel.And(wanted, taken)
+	wanted, err := c.eventsOf((*[kernel.RowWords]uint64)(asked))
+	if err != nil {
+		return err
 	}
 	p.places = kernel.AppendRowsFrom(p.places[:0], wanted, 0)
 	return scan.Ended(w.ctx)

@@ -113,7 +113,7 @@ func TestPasses(t *testing.T) {
 			got, open := passedBits(t, s, where, func(*joint) {})
 			asked, left = asked+s.ChunkLen(0), left+open
 			longestWalk, jointPiece = oneOf(rng, 1, 2, 256), oneOf(rng, contacts, 3*contacts, 1<<20, 1<<20)
-			cut, _ := passedBits(t, s, where, func(j *joint) { j.keys.doubt.Store(rng.IntN(2) == 0) })
+			cut, _ := passedBits(t, s, where, func(j *joint) { j.keysMayCollide = j.keysMayCollide || rng.IntN(2) == 0 })
 			if !slices.Equal(got, want) || !slices.Equal(cut, want) {
 				t.Fatalf("%d rows by passes, %d by short ones, %d in order: %s", kernel.Count(got), kernel.Count(cut), kernel.Count(want), evaltest.Show(where))
 			}

@@ -50,7 +50,7 @@ func (c *compiler) sequence(x *plan.Sequence) (*joint, error) {
 		}
 	}
 	slices.SortStableFunc(j.need, func(a, b need) int { return a.did.cost() - b.did.cost() })
-	j.keyBy(a.links)
+	j.keyBy(c.view, a.links)
 	j.quick = newBackward(j, x, chain, c.zone())
 	return j, nil
 }

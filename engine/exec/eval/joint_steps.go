@@ -37,7 +37,7 @@ func (w *Worker) keyAt(p *plan.Prop, b *eventBlock, chunk, i int) (uint64, bool)
 		return 0, false
 	}
 	if c.Type().Kind == schema.KindText {
-		return scalar.HashKey(c.Text(i)), true
+		return scalar.HashKey(w.texts.Text(c.Dict(), c.Code(i))), true
 	}
 	return uint64(c.Int(i)), true
 }

@@ -49,7 +49,7 @@ func (u *unmet) answer(w *Worker, s *Source, some, out []uint64, neg bool) error
 // too many for that.
 func (u *unmet) countByClasses(p *passes, s *Source, counts []uint32) (done bool, err error) {
 	w, j := p.w, u.joint
-	if !u.classes || !j.keys.exact() {
+	if !u.classes || !j.classesDiffer {
 		return false, nil
 	}
 	values := &w.joint().quickRows().values
@@ -76,7 +76,7 @@ func (u *unmet) countByClasses(p *passes, s *Source, counts []uint32) (done bool
 		}
 		w.Release(mark)
 	}
-	return j.keys.exact(), nil
+	return true, nil
 }
 
 // countByList counts the unmet events of the rows of some, up to a count that decides.

@@ -36,6 +36,9 @@ func (s *selector) cost() int {
 	return s.filter.cost()
 }
 
+// costly says whether the filter costs more for an event than finding out whether the event's contact is wanted.
+func (s *selector) costly() bool { return s.cost() >= 100 }
+
 // cursor walks the blocks of one chunk that may hold events of a selector in a window: type after type,
 // and in time order within a type.
 type cursor struct {
@@ -49,12 +52,33 @@ type cursor struct {
 	event schema.EventID
 	block tile.Block
 	reads *Column // a property that is read of each block, or nil
+
+	// wanted is the contacts whose events matter, or nil for all. The events of others may be taken or not.
+	wanted *[kernel.RowWords]uint64
 }
 
+// cursor returns a cursor over the events of all contacts.
 func (w *Worker) cursor(sel *selector, win plan.Window, chunk int) cursor {
-	c := cursor{w: w, sel: sel, asked: win, win: win, chunk: chunk}
+	return w.cursorFor(sel, win, chunk, nil)
+}
+
+// cursorFor returns a cursor for a caller that needs the events of some contacts only, or with nil of all. The caller may
+// clear contacts while it walks.
+func (w *Worker) cursorFor(sel *selector, win plan.Window, chunk int, wanted *[kernel.RowWords]uint64) cursor {
+	c := cursor{w: w, sel: sel, asked: win, win: win, chunk: chunk, wanted: wanted}
 	c.nextType()
 	return c
+}
+
+// wantedOf returns some contacts of a chunk in the form that cursorFor takes, on the stack. It returns nil if a selector has
+// no use for them.
+func (w *Worker) wantedOf(sel *selector, contacts []uint64) *[kernel.RowWords]uint64 {
+	if !sel.costly() {
+		return nil
+	}
+	wanted := w.RowBits()
+	copy(wanted[:], contacts)
+	return wanted
 }
 
 // nextType goes to the blocks of the next type, or returns false if there is none.
@@ -103,22 +127,48 @@ func (c *cursor) fetchNext() {
 }
 
 // whole says whether all events of the block are taken.
-func (c *cursor) whole() bool {
-	return c.sel.all() && c.win.From <= c.block.MinTime() && c.block.MaxTime() <= c.win.To
+func (c *cursor) whole() bool { return c.sel.all() && c.withinWindow() }
+
+// withinWindow says whether all events of the block lie in the window.
+func (c *cursor) withinWindow() bool {
+	return c.win.From <= c.block.MinTime() && c.block.MaxTime() <= c.win.To
 }
 
 // events returns a bit for each event of the block that is taken. It is scratch of the worker.
 func (c *cursor) events() ([]uint64, error) {
-	w, n := c.w, c.block.Len()
-	alive := w.Words(n)
-	if c.win.From <= c.block.MinTime() && c.block.MaxTime() <= c.win.To {
-		kernel.Fill(alive, n)
-	} else {
-		EventsWithin(w, alive, c.block, c.win)
+	if c.wanted != nil && c.sel.costly() {
+		return c.eventsOf(c.wanted)
 	}
+	alive := c.w.Words(c.block.Len())
+	if c.withinWindow() {
+		kernel.Fill(alive, c.block.Len())
+	} else {
+		EventsWithin(c.w, alive, c.block, c.win)
+	}
+	return c.filter(alive)
+}
+
+// eventsOf is events, of exactly some contacts. The filter is not asked of the events of others.
+func (c *cursor) eventsOf(contacts *[kernel.RowWords]uint64) ([]uint64, error) {
+	alive := c.w.Words(c.block.Len())
+	kernel.GatherBits(alive, contacts, c.block.Rows())
+	if c.whole() || !kernel.Any(alive) {
+		return alive, nil
+	}
+	if !c.withinWindow() {
+		within := c.w.Words(c.block.Len())
+		EventsWithin(c.w, within, c.block, c.win)
+		kernel.And(alive, within)
+	}
+	return c.filter(alive)
+}
+
+// filter returns those of some events of the block that pass the selector's filter.
+func (c *cursor) filter(alive []uint64) ([]uint64, error) {
 	if c.sel.filter == nil {
 		return alive, nil
 	}
+	w, n := c.w, c.block.Len()
 	s := w.source()
 	defer w.endSource()
 	*s = Source{n: n, chunk: c.chunk, isBlock: true, event: c.event, block: c.block}
@@ -198,7 +248,7 @@ func (d *didNode) raw(w *Worker, s *Source, alive, out []uint64) error {
 		err = d.exists(w, s, alive, out)
 		neg = !neg
 	default:
-		err = d.counts(w, s, out)
+		err = d.counts(w, s, alive, out)
 	}
 	if neg {
 		kernel.NotOf(out, out, s.n)
@@ -218,7 +268,7 @@ func (d *didNode) exists(w *Worker, s *Source, alive, out []uint64) error {
 		if d.byLife(w, s, sel.events[0], alive, bits) {
 			continue
 		}
-		if err := d.byBlocks(w, s, sel, bits); err != nil {
+		if err := d.byBlocks(w, s, sel, alive, bits); err != nil {
 			return err
 		}
 	}
@@ -227,8 +277,16 @@ func (d *didNode) exists(w *Worker, s *Source, alive, out []uint64) error {
 	return nil
 }
 
-func (d *didNode) byBlocks(w *Worker, s *Source, sel *selector, bits *[kernel.RowWords]uint64) error {
-	for c := w.cursor(sel, d.win, s.chunk); c.advance(); {
+func (d *didNode) byBlocks(w *Worker, s *Source, sel *selector, alive []uint64, bits *[kernel.RowWords]uint64) error {
+	defer w.Release(w.Mark())
+	pending := w.wantedOf(sel, alive)
+	for c := w.cursorFor(sel, d.win, s.chunk, pending); c.advance(); {
+		if pending != nil { // one event is enough for a contact
+			kernel.AndNot(pending[:len(alive)], bits[:])
+			if !kernel.Any(pending[:len(alive)]) {
+				break
+			}
+		}
 		if c.whole() {
 			kernel.SetRows(bits, c.block.Rows())
 			continue
@@ -374,7 +432,7 @@ func inBlocks(t *tile.Tile, win plan.Window) (n int) {
 
 // counts finds the rows whose number of events lies in [min, max]. The counters are as wide as the
 // greatest possible count demands, so they never wrap.
-func (d *didNode) counts(w *Worker, s *Source, out []uint64) error {
+func (d *didNode) counts(w *Worker, s *Source, alive, out []uint64) error {
 	most := mostEvents(w, d.sel, d.win, s.chunk)
 	if most < d.min {
 		clear(out)
@@ -382,28 +440,30 @@ func (d *didNode) counts(w *Worker, s *Source, out []uint64) error {
 	}
 	acc := w.acc()
 	defer w.endAcc()
+	defer w.Release(w.Mark())
+	c := w.cursorFor(d.sel, d.win, s.chunk, w.wantedOf(d.sel, alive))
 	switch hi := min(d.max, most); {
 	case most <= math.MaxUint8:
-		return countInto(w, d, s, &acc.u8, kernel.Count8, kernel.Count8Sel, func(x []uint8) {
+		return countInto(&c, s, &acc.u8, kernel.Count8, kernel.Count8Sel, func(x []uint8) {
 			kernel.Range8(out, x, uint8(d.min), uint8(hi))
 		})
 	case most <= math.MaxUint16:
-		return countInto(w, d, s, &acc.u16, kernel.Count16, kernel.Count16Sel, func(x []uint16) {
+		return countInto(&c, s, &acc.u16, kernel.Count16, kernel.Count16Sel, func(x []uint16) {
 			kernel.Range16(out, x, uint16(d.min), uint16(hi))
 		})
 	default:
-		return countInto(w, d, s, &acc.u32, kernel.Count32, kernel.Count32Sel, func(x []uint32) {
+		return countInto(&c, s, &acc.u32, kernel.Count32, kernel.Count32Sel, func(x []uint32) {
 			kernel.Range32(out, x, uint32(d.min), uint32(min(hi, math.MaxUint32)))
 		})
 	}
 }
 
-func countInto[T uint8 | uint16 | uint32](w *Worker, d *didNode, s *Source, acc **[kernel.Rows]T,
+func countInto[T uint8 | uint16 | uint32](c *cursor, s *Source, acc **[kernel.Rows]T,
 	all func(*[kernel.Rows]T, []uint16), some func(*[kernel.Rows]T, []uint16, []uint64), test func([]T)) error {
 	if *acc == nil {
 		*acc = new([kernel.Rows]T)
 	}
-	x, c := *acc, w.cursor(d.sel, d.win, s.chunk)
+	x, w := *acc, c.w
 	clear(x[:s.n]) // while the first block comes from memory
 	for c.advance() {
 		if c.whole() {

@@ -258,7 +258,8 @@ func (d *didNode) positive() bool { return !d.neg && d.min > 0 && d.min <= d.max
 func (d *didNode) listed() bool { return d.min <= 1 && d.max == math.MaxUint64 }
 
 func (d *didNode) list(w *Worker, s *Source, alive []uint64, buf []uint16) ([]uint16, error) {
-	for c := w.cursor(d.sel, d.win, s.chunk); c.advance(); {
+	defer w.Release(w.Mark())
+	for c := w.cursorFor(d.sel, d.win, s.chunk, w.wantedOf(d.sel, alive)); c.advance(); {
 		mark := w.Mark()
 		taken, err := c.events()
 		if err != nil {

@@ -37,9 +37,9 @@ func (d *sumNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 		acc = &kept.acc
 	}
 	if b.narrow {
-		err = sumInto(w, d, s, out, &acc.u32, kept, func(sums []uint32) { testNarrow(out, sums, d.span) })
+		err = sumInto(w, d, s, alive, out, &acc.u32, kept, func(sums []uint32) { testNarrow(out, sums, d.span) })
 	} else {
-		err = sumInto(w, d, s, out, &acc.i64, kept, func(sums []int64) { kernel.RangeI64(out, sums, d.span.Lo, d.span.Hi) })
+		err = sumInto(w, d, s, alive, out, &acc.i64, kept, func(sums []int64) { kernel.RangeI64(out, sums, d.span.Lo, d.span.Hi) })
 	}
 	w.endAcc()
 	if err != nil {
@@ -102,7 +102,7 @@ func testNarrow(out []uint64, sums []uint32, s scan.Span) {
 
 // sumInto adds up, unless kept has the chunk's sums, and has test compare. Rows without a value have a sum of null; they
 // need a bit of their own only where a sum of 0 would pass.
-func sumInto[T kernel.Total](w *Worker, d *sumNode, s *Source, out []uint64, acc **[kernel.Rows]T, kept *keptSums, test func([]T)) error {
+func sumInto[T kernel.Total](w *Worker, d *sumNode, s *Source, alive, out []uint64, acc **[kernel.Rows]T, kept *keptSums, test func([]T)) error {
 	defer w.Release(w.Mark())
 	if *acc == nil {
 		*acc = new([kernel.Rows]T)
@@ -117,7 +117,11 @@ func sumInto[T kernel.Total](w *Worker, d *sumNode, s *Source, out []uint64, acc
 		seen = w.RowBits()
 	}
 	if kept == nil || kept.chunk != s.chunk {
-		if err := addAll(w, d, s, sums, seen); err != nil {
+		var wanted *[kernel.RowWords]uint64
+		if kept == nil { // another comparison may be asked of other contacts
+			wanted = w.wantedOf(d.sel, alive)
+		}
+		if err := addAll(w, d, s, wanted, sums, seen); err != nil {
 			return err
 		}
 	}
@@ -135,8 +139,8 @@ func sumInto[T kernel.Total](w *Worker, d *sumNode, s *Source, out []uint64, acc
 }
 
 // addAll adds up the values of each row's events, and notes in seen, if it is not nil, who has any.
-func addAll[T kernel.Total](w *Worker, d *sumNode, s *Source, sums *[kernel.Rows]T, seen *[kernel.RowWords]uint64) error {
-	c := w.cursor(d.sel, d.win, s.chunk)
+func addAll[T kernel.Total](w *Worker, d *sumNode, s *Source, wanted *[kernel.RowWords]uint64, sums *[kernel.Rows]T, seen *[kernel.RowWords]uint64) error {
+	c := w.cursorFor(d.sel, d.win, s.chunk, wanted)
 	c.reads = &d.prop
 	clear(sums[:s.n]) // while the first block comes from memory
 	if seen != nil {

@@ -11,7 +11,7 @@ func (w *Worker) tally(s *Source) (n uint64, ok bool, err error) {
 	if c == nil || c.Histogram() == nil {
 		return 0, false, nil
 	}
-	codes, err := l.codeSet(w, c.Dict())
+	codes, err := l.codeSet(w, c)
 	if err != nil {
 		return 0, false, err
 	}

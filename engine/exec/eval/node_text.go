@@ -1,7 +1,6 @@
 package eval
 
 import (
-	"sync"
 	"sync/atomic"
 
 	"github.com/musterdb/muster/engine/internal/scan"
@@ -14,55 +13,84 @@ import (
 // textLeaf tests a TEXT column.
 type textLeaf struct {
 	Column
-	test  *text.Test
-	neg   bool
-	mu    sync.Mutex
-	codes atomic.Pointer[[]*scan.CodeSet] // one for each dictionary met: union members have their own
+	test *text.Test
+	neg  bool
+	// manyValues says that the column is a property with so many values that they are tested as events show them.
+	manyValues bool
+	filters    atomic.Pointer[dictFilters] // one for each dictionary met: shards and event types may have their own
+}
+
+// dictFilters is a list that grows at its head, so that workers add to it without a lock.
+type dictFilters struct {
+	filter *scan.DictFilter
+	next   *dictFilters
+}
+
+func (c *compiler) textLeaf(col Column, test *text.Test, neg bool) *textLeaf {
+	l := &textLeaf{Column: col, test: test, neg: neg}
+	for event, prop := range col.Props {
+		if d := c.view.Events.Texts(event, prop); d != nil && d.Len() > scan.ManyTexts {
+			l.manyValues = true
+		}
+	}
+	return l
 }
 
 func (l *textLeaf) cost() int {
-	if l.test.List() == nil {
-		return 40
+	switch {
+	case l.test.List() != nil:
+		return 15
+	case l.manyValues:
+		return 300
 	}
-	return 15
+	return 40
 }
 
-// codeSet returns the codes that pass. A set made under an earlier view of a dictionary that grew since
-// is made anew. It is made outside of the lock: shards have dictionaries of their own, and do not wait for each other's.
-func (l *textLeaf) codeSet(w *Worker, d *column.Dict) (*scan.CodeSet, error) {
-	if s := l.find(d); s != nil {
-		return s, nil
+// filter returns the leaf's filter for a chunk of codes. Of two workers that make one at once, both use the first.
+func (l *textLeaf) filter(w *Worker, c *column.Chunk) (*scan.DictFilter, error) {
+	var made *scan.DictFilter
+	for {
+		head := l.filters.Load()
+		for entry := head; entry != nil; entry = entry.next {
+			if entry.filter.Covers(c) {
+				return entry.filter, nil
+			}
+		}
+		if made == nil {
+			var err error
+			made, err = scan.NewDictFilter(w.ctx, &w.Stack, c.Dict(), l.test)
+			if err != nil {
+				return nil, err
+			}
+		}
+		if l.filters.CompareAndSwap(head, &dictFilters{made, head}) {
+			return made, nil
+		}
 	}
-	s, err := scan.CodesOf(w.ctx, &w.Stack, d, l.test)
+}
+
+// codeSet returns all codes of a chunk's dictionary that pass.
+func (l *textLeaf) codeSet(w *Worker, c *column.Chunk) (*scan.CodeSet, error) {
+	f, err := l.filter(w, c)
 	if err != nil {
 		return nil, err
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if made := l.find(d); made != nil {
-		return made, nil
-	}
-	list := []*scan.CodeSet{s}
-	if old := l.codes.Load(); old != nil {
-		for _, o := range *old {
-			if o.Dict != d {
-				list = append(list, o)
-			}
-		}
-	}
-	l.codes.Store(&list)
-	return s, nil
+	return f.Complete(w.ctx, &w.Stack)
 }
 
-func (l *textLeaf) find(d *column.Dict) *scan.CodeSet {
-	if list := l.codes.Load(); list != nil {
-		for _, s := range *list {
-			if s.Dict == d && s.N >= d.Len() {
-				return s
-			}
+// testCodes tests a chunk of dictionary codes.
+func (l *textLeaf) testCodes(w *Worker, c *column.Chunk, alive, out []uint64) (scan.Verdict, error) {
+	f, err := l.filter(w, c)
+	if err != nil {
+		return scan.NoRow, err
+	}
+	// An attribute has no window. If the other chunks are asked of as many contacts as this one, most of its texts will come.
+	if f.Set() == nil && l.Props == nil && 2*kernel.Count(alive)*w.view.Chunks() >= c.Dict().Len() {
+		if _, err := f.Complete(w.ctx, &w.Stack); err != nil {
+			return scan.NoRow, err
 		}
 	}
-	return nil
+	return f.Test(w.ctx, &w.Stack, out, c, alive)
 }
 
 func (l *textLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
@@ -85,11 +113,11 @@ func (l *textLeaf) raw(w *Worker, s *Source, alive, out []uint64) error {
 			return err
 		}
 	default:
-		codes, err := l.codeSet(w, c.Dict())
+		var err error
+		v, err = l.testCodes(w, c, alive, out)
 		if err != nil {
 			return err
 		}
-		v = scan.TestCodes(&w.Stack, out, c, codes)
 	}
 	scan.Settle(out, s.n, c, v, l.neg)
 	return nil

@@ -195,9 +195,9 @@ func (w *Worker) Free(lines Timelines) {
 
 // count notes the blocks and counts each row's events in start.
 func (l *timeline) count(w *Worker, chunk int, mask *[kernel.RowWords]uint64) error {
-	for c := w.cursor(l.sel, l.win, chunk); c.advance(); {
+	for c := w.cursorFor(l.sel, l.win, chunk, mask); c.advance(); {
 		mark := w.Mark()
-		taken, err := takenOf(&c, mask)
+		taken, err := c.eventsOf(mask)
 		if err != nil {
 			return err
 		}
@@ -214,25 +214,13 @@ func (l *timeline) count(w *Worker, chunk int, mask *[kernel.RowWords]uint64) er
 	return nil
 }
 
-// takenOf returns the events of the cursor's block that are taken and whose rows are in the mask.
-func takenOf(c *cursor, mask *[kernel.RowWords]uint64) ([]uint64, error) {
-	taken, err := c.events()
-	if err != nil {
-		return nil, err
-	}
-	wanted := c.w.Words(c.block.Len())
-	kernel.GatherBits(wanted, mask, c.block.Rows())
-	kernel.And(taken, wanted)
-	return taken, nil
-}
-
 // fill places the events: start[r] moves to the end of row r, which is the start of the next, and back.
 func (l *timeline) fill(w *Worker, chunk int, mask *[kernel.RowWords]uint64) error {
 	next := slices.Clone(l.start)
 	n := uint32(0)
-	for c := w.cursor(l.sel, l.win, chunk); c.advance(); n++ {
+	for c := w.cursorFor(l.sel, l.win, chunk, mask); c.advance(); n++ {
 		mark := w.Mark()
-		taken, err := takenOf(&c, mask)
+		taken, err := c.eventsOf(mask)
 		if err != nil {
 			return err
 		}

@@ -37,7 +37,7 @@ func (s *Selection) Each(w *Worker, chunk int, contacts *[kernel.RowWords]uint64
 	defer w.endSource()
 	mark := w.Mark()
 	defer w.Release(mark)
-	for c := w.cursor(s.sel, s.win, chunk); c.advance(); w.Release(mark) {
+	for c := w.cursorFor(s.sel, s.win, chunk, contacts); c.advance(); w.Release(mark) {
 		taken, err := c.eventsOf(contacts)
 		if err == nil && kernel.Any(taken) {
 			*src = Source{n: c.block.Len(), chunk: chunk, isBlock: true, event: c.event, block: c.block}
@@ -51,20 +51,6 @@ func (s *Selection) Each(w *Worker, chunk int, contacts *[kernel.RowWords]uint64
 		}
 	}
 	return nil
-}
-
-// eventsOf is events, of some contacts only.
-func (c *cursor) eventsOf(contacts *[kernel.RowWords]uint64) ([]uint64, error) {
-	wanted := c.w.Words(c.block.Len())
-	kernel.GatherBits(wanted, contacts, c.block.Rows())
-	if c.whole() || !kernel.Any(wanted) {
-		return wanted, nil
-	}
-	taken, err := c.events()
-	if err == nil {
-		kernel.And(wanted, taken)
-	}
-	return wanted, err
 }
 
 // EventValue is a value of the events of a Selection that looks at no other events.

@@ -45,6 +45,7 @@ type scratch struct {
 	leaf  column.Chunk // the property that a leaf looks at
 	term  column.Chunk // the property that a sum adds
 	props propCell
+	texts column.TextReader
 
 	joints  []*jointScratch // used as a stack
 	jointAt int

@@ -278,17 +278,19 @@ type answerer struct {
 	n        []uint32 // scratch
 	integers []int64  // of numbers
 
-	counted *scan.CodeSet // the codes of the shard's dictionary that have rows in the tally
+	dict    *column.Dict  // the shard's, once it was looked up
+	counted *scan.CodeSet // its codes that have rows in the tally
 	codes   []uint32      // how many
 }
 
 // lookUp finds the rows of each text of a dictionary. It goes through the dictionary or the tally, whichever has fewer.
 func (a *answerer) lookUp(d *column.Dict) {
-	if a.counted != nil && a.counted.Dict == d {
+	if a.dict == d {
 		return
 	}
-	a.counted = scan.NewCodeSet(d)
-	a.codes = make([]uint32, a.counted.N)
+	a.dict = d
+	a.codes = make([]uint32, d.Len())
+	a.counted = scan.NewCodeSet(len(a.codes))
 	if a.tally.size() >= len(a.codes) || !a.lookUpTally(d) {
 		a.lookUpDict(d)
 	}

@@ -16,7 +16,8 @@ type textScratch struct {
 	searcher column.Searcher
 	rows     [3 * 64]uint32 // fewer than two words' rows, and room for the kernel that lists them
 	ends     [64]int32
-	joined   []byte // the texts of some of them
+	joined   []byte   // the texts of some of them
+	places   []uint64 // a bit for each byte of joined: a needle may begin there
 }
 
 // Texts returns the stack's buffers for testing texts.
@@ -30,8 +31,8 @@ func (w *Stack) textScratch() *textScratch {
 }
 
 const (
-	// manyTexts is the number of texts from which a test's shortcuts pay for their preparation.
-	manyTexts = 256
+	// ManyTexts is the number of texts from which a test's shortcuts pay for their preparation.
+	ManyTexts = 256
 	// printedList is the longest list whose prints leave out enough rows to be compared first.
 	printedList = 256
 	// joinedBytes is about how many bytes of texts are put together at once.
@@ -52,24 +53,30 @@ type plainScan struct {
 // TestPlain sets out to the rows of a Plain chunk that are alive and whose texts pass. It stops when ctx ends.
 func TestPlain(ctx context.Context, w *Stack, out []uint64, c *column.Chunk, alive []uint64, t *text.Test) error {
 	defer w.Release(w.Mark())
-	s := plainScan{textScratch: w.textScratch(), stack: w, chunk: c, test: t, open: w.Words(c.Len()), out: out}
+	s := plainScan{textScratch: w.textScratch(), stack: w, chunk: c, test: t, open: presentRows(w, c, alive), out: out}
 	s.codes, _ = c.EndingCodes()
 	clear(out)
-	clear(s.open[copy(s.open, alive):])
-	kernel.Trim(s.open, c.Len())
-	if valid := c.Valid(); valid != nil {
-		kernel.And(s.open, valid)
-	}
 	if list := t.List(); list != nil && len(list.Texts()) <= printedList {
 		s.byPrints(list)
 	}
-	if kernel.Count(s.open) >= manyTexts {
+	if kernel.Count(s.open) >= ManyTexts {
 		s.shortcuts = t.Shortcuts()
 		s.byEndings()
 		s.byNeedles()
 		s.byHeads()
 	}
 	return s.byTexts(ctx)
+}
+
+// presentRows returns the rows of a chunk that are alive and not null, on the stack.
+func presentRows(w *Stack, c *column.Chunk, alive []uint64) []uint64 {
+	rows := w.Words(c.Len())
+	clear(rows[copy(rows, alive):])
+	kernel.Trim(rows, c.Len())
+	if valid := c.Valid(); valid != nil {
+		kernel.And(rows, valid)
+	}
+	return rows
 }
 
 // Ended returns the context's error if it has ended. It asks Done first, because a context's Err may let other statements go
@@ -139,7 +146,7 @@ func (s *plainScan) byNeedles() {
 		kept := s.searcher.Search(s.chunk, word, rows, needles)
 		s.open[word] &^= rows &^ kept
 		searched, found = searched+bits.OnesCount64(rows), found+bits.OnesCount64(kept)
-		if searched >= 4*manyTexts && 4*found > 3*searched {
+		if searched >= 4*ManyTexts && 4*found > 3*searched {
 			return
 		}
 	}

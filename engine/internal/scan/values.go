@@ -1,13 +1,11 @@
 package scan
 
 import (
-	"context"
 	"math"
 	"slices"
 
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/exact"
-	"github.com/musterdb/muster/engine/scalar/text"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
 )
@@ -81,8 +79,6 @@ func TestTable(w *Stack, out []uint64, c *column.Chunk, values []int64) Verdict 
 
 // CodeSet is the codes of one dictionary that pass a test: a condition over texts as one over codes.
 type CodeSet struct {
-	Dict   *column.Dict
-	N      int // codes below n were tested
 	bits   []uint64
 	table  kernel.Table8
 	lo, hi uint32  // all codes that pass lie between; none if lo > hi
@@ -94,16 +90,12 @@ type CodeSet struct {
 // FewCodes is the number of codes up to which comparing wide codes with each beats a table of bits.
 const FewCodes = 3 * kernel.MostFew
 
-// textsPerCheck is how many texts are tested between two looks at the context.
-const textsPerCheck = 64
-
-// NewCodeSet returns an empty set of the codes that a dictionary has now.
-func NewCodeSet(d *column.Dict) *CodeSet {
-	n := d.Len()
-	return &CodeSet{Dict: d, N: n, bits: make([]uint64, kernel.Words(n)), lo: ^uint32(0)}
+// NewCodeSet returns an empty set of the codes below n.
+func NewCodeSet(n int) *CodeSet {
+	return &CodeSet{bits: make([]uint64, kernel.Words(n)), lo: ^uint32(0)}
 }
 
-// Add adds a code below N that is not in the set.
+// Add adds a code that is not in the set.
 func (s *CodeSet) Add(code uint32) {
 	s.bits[code>>6] |= 1 << (code & 63)
 	if code < 256 {
@@ -114,42 +106,6 @@ func (s *CodeSet) Add(code uint32) {
 		s.few = append(s.few, int64(code))
 	}
 	s.solid = s.Passed == s.hi-s.lo+1
-}
-
-// CodesOf tests every text of a dictionary once, or looks up each text of a shorter list. It stops when ctx ends.
-func CodesOf(ctx context.Context, w *Stack, d *column.Dict, t *text.Test) (*CodeSet, error) {
-	s := NewCodeSet(d)
-	list := t.List()
-	if list == nil || len(list.Texts()) > s.N {
-		return s, s.addPassing(ctx, w, t)
-	}
-	for _, listed := range list.Texts() {
-		if code, ok := d.Code(text.Bytes(listed)); ok && int(code) < s.N {
-			s.Add(code)
-		}
-	}
-	return s, nil
-}
-
-// addPassing adds each code whose text passes.
-func (s *CodeSet) addPassing(ctx context.Context, w *Stack, t *text.Test) error {
-	buffers := w.Texts()
-	passes := func(b []byte) bool { return t.Passes(buffers, b) }
-	if s.N >= manyTexts && t.Shortcuts().PassesWhole != nil {
-		passes = t.Shortcuts().PassesWhole
-	}
-	for code := range uint32(s.N) {
-		if passes(text.Bytes(s.Dict.Text(code))) {
-			s.Add(code)
-		}
-		if code%textsPerCheck != 0 {
-			continue
-		}
-		if err := Ended(ctx); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // Has says whether a code passes.
