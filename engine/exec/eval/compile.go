@@ -30,6 +30,7 @@ type compiler struct {
 	aggregates []*aggregate       // those that are computed once
 	filters    map[plan.Expr]node // of selectors, which the vector path and the path row by row share
 	windows    map[endsKey]node
+	reaches    map[*plan.Ends]*windowReach
 	funnel     *funnel // a statement has one at most
 
 	relations       map[*plan.Related]*related

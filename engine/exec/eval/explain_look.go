@@ -84,13 +84,6 @@ func (t *traced) look(w *Worker, s *Source) error {
 	return nil
 }
 
-// only returns the selector of one of its event types.
-func (s *selector) only(i int) *selector {
-	one := *s
-	one.events = s.events[i : i+1]
-	return &one
-}
-
 func refOf(n node) *Column {
 	switch x := n.(type) {
 	case *floatLeaf:

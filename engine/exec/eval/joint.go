@@ -22,6 +22,7 @@ type joint struct {
 	ask   asker
 	loose bool        // it is asked of events in no order
 	extra []plan.Expr // whose events the ends of windows and the filters look at
+	own   *ends       // see needKnown
 	need  []need      // asked first
 	quick shortcut    // asked then; may be nil
 
@@ -42,11 +43,10 @@ type need struct {
 	other node
 }
 
-// jointPart is one selector; its window holds for all contacts, own narrows it.
+// jointPart is one selector; its window holds for all contacts. Ends of a contact's own are a part of the filter.
 type jointPart struct {
 	sel *selector
 	win plan.Window
-	own *ends
 }
 
 // jointType is an event type with the parts that ask for it and the window of them all.
@@ -74,17 +74,20 @@ func (j *joint) needs() []plan.Expr {
 
 // add adds a part.
 func (j *joint) add(c *compiler, sel *plan.Selector, filter plan.Expr, win plan.Window) error {
-	own, needs, err := c.ends(win)
+	s, err := c.selectorWithin(&plan.Selector{Events: sel.Events, Filter: filter, Keep: sel.Keep}, win)
 	if err != nil {
 		return err
 	}
-	s, err := c.selector(&plan.Selector{Events: sel.Events, Filter: filter, Keep: sel.Keep})
-	if err != nil {
-		return err
-	}
-	j.parts = append(j.parts, jointPart{s, win, own})
-	j.extra = append(j.extra, needs...)
+	j.parts = append(j.parts, jointPart{s, win})
 	return nil
+}
+
+// needKnown prepares jointRow.known, for a joint whose answer depends on whether a contact's own window is known.
+func (j *joint) needKnown(c *compiler, win plan.Window) error {
+	own, needs, err := c.ends(win)
+	j.own = own
+	j.extra = append(j.extra, needs...)
+	return err
 }
 
 // index lists the types; events names them if all of their events up to the clock are gathered.
@@ -129,8 +132,9 @@ type jointRows struct {
 	start  []uint32 // of each row's events; one more than rows
 	at     []sequence.Event
 
-	rows []uint16 // scratch: of the events as they were found
-	raw  []sequence.Event
+	rows    []uint16 // scratch: of the events as they were found
+	raw     []sequence.Event
+	windows []plan.Window // scratch: of each part, as far as the rows' own windows reach
 
 	matcher sequence.Matcher
 }
@@ -177,6 +181,10 @@ func (j *joint) gatherInto(l *jointRows, w *Worker, chunk int, mask *[kernel.Row
 	l.of, l.blocks, l.rows, l.raw = j, l.blocks[:0], l.rows[:0], l.raw[:0]
 	n := w.view.ChunkLen(chunk)
 	l.start = append(l.start[:0], make([]uint32, n+1)...)
+	l.windows = l.windows[:0]
+	for _, p := range j.parts {
+		l.windows = append(l.windows, p.sel.narrow(w, p.win, chunk, mask))
+	}
 	first := uint32(0)
 	for i := range j.types {
 		t := &j.types[i]
@@ -217,8 +225,8 @@ func (l *jointRows) block(w *Worker, t *jointType, b tile.Block, chunk int, firs
 	var of [sequence.MaxSteps][]uint64
 	for k, p := range t.parts {
 		part := &l.of.parts[p]
-		c := cursor{w: w, sel: part.sel, win: part.win, chunk: chunk, event: t.event, block: b, wanted: mask}
-		if c.win.From = part.sel.from(t.event, part.win); c.win.From > b.MaxTime() || c.win.To < b.MinTime() {
+		c := cursor{w: w, sel: part.sel, win: l.windows[p], chunk: chunk, event: t.event, block: b, wanted: mask}
+		if c.win.From = part.sel.from(t.event, c.win); c.win.From > b.MaxTime() || c.win.To < b.MinTime() {
 			continue
 		}
 		var err error
@@ -226,6 +234,9 @@ func (l *jointRows) block(w *Worker, t *jointType, b tile.Block, chunk int, firs
 			return err
 		}
 		kernel.Or(taken, of[k])
+	}
+	if !kernel.Any(taken) {
+		return nil
 	}
 	kernel.GatherBits(wanted, mask, b.Rows())
 	kernel.And(taken, wanted)

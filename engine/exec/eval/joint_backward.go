@@ -15,7 +15,7 @@ import (
 // which the rest of the sequence can be completed; a row matches if the first step has one.
 //
 // A pass sees only a step's neighbour. What reaches further is left out, so that too many rows may match but never too few, and
-// those are asked again on their own: NEXT, windows of a contact's own, and filters on earlier steps other than one key shared by
+// those are asked again on their own: NEXT, and filters on earlier steps other than one key shared by
 // neighbours. So are rows with two events at one instant, where one event might have to serve for two steps.
 type backward struct {
 	joint    *joint
@@ -45,7 +45,7 @@ type absentStep struct {
 
 // newBackward returns nil where the passes would leave most rows: something is left out, and no bound or key narrows the rest.
 func newBackward(j *joint, x *plan.Sequence, links *sequence.Links, zone *calendar.Zone) shortcut {
-	b := &backward{joint: j, spanning: sequence.NewSpan(x.Spanning, zone), clock: x.Clock, inexact: x.Window.Own != nil}
+	b := &backward{joint: j, spanning: sequence.NewSpan(x.Spanning, zone), clock: x.Clock}
 	keyed := links.ByKey
 	if !j.inline {
 		keyed = 0

@@ -55,9 +55,7 @@ type funnelWalk struct {
 
 // run walks with the events of the row at hand.
 func (k *funnelWalk) run(f *funnel, r *jointRow) error {
-	if err := r.load(r.of); err != nil {
-		return err
-	}
+	r.load(r.of)
 	k.reached, k.places = 0, k.places[:0]
 	for step, s := range f.x.Steps {
 		if s.Not {

@@ -29,7 +29,7 @@ const maxQuick = 100
 func (a *lastOf) quick(j *joint) shortcut {
 	of := &j.parts[0]
 	same := a.link.Same
-	if !j.inline || len(of.sel.events) != 1 || a.x.N > maxQuick || of.own != nil || j.parts[1].own != nil {
+	if !j.inline || len(of.sel.events) != 1 || a.x.N > maxQuick {
 		return nil
 	}
 	if same.Prop.T.Kind != schema.KindText || same.Other.T.Kind != schema.KindText {

@@ -2,7 +2,6 @@ package eval
 
 import (
 	"errors"
-	"math"
 
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/internal/sequence"
@@ -200,9 +199,7 @@ type jointRow struct {
 
 // ask answers for the row at hand.
 func (r *jointRow) ask(l *jointRows) (bool, error) {
-	if err := r.load(l); err != nil {
-		return false, err
-	}
+	r.load(l)
 	ok, err := l.of.ask.answer(r)
 	if errors.Is(err, sequence.ErrBudget) {
 		return false, diag.New(diag.Limit, diag.Span{}, "the events of contact %q can be held against each other in too many ways", r.ID()).
@@ -212,35 +209,15 @@ func (r *jointRow) ask(l *jointRows) (bool, error) {
 }
 
 // load sets r.events.
-func (r *jointRow) load(l *jointRows) error {
+func (r *jointRow) load(l *jointRows) {
 	r.of, r.events = l, l.row(r.row)
 	if !l.of.loose {
 		order(r.events)
 	}
-	for i := range l.of.parts {
-		p := &l.of.parts[i]
-		if p.own == nil {
-			continue
-		}
-		win, ok, err := p.own.of(&r.Row, p.win)
-		if err != nil {
-			return err
-		}
-		if !ok {
-			win = plan.Window{From: math.MaxInt64, To: math.MinInt64}
-		}
-		for k := range r.events {
-			if e := &r.events[k]; e.Time < win.From || e.Time > win.To {
-				e.Fits &^= 1 << i
-			}
-		}
-	}
-	return nil
 }
 
-// known says whether the ends of a part's window are: true where they are not the contact's own.
-func (r *jointRow) known(part int) (bool, error) {
-	p := &r.of.of.parts[part]
-	_, ok, err := p.own.of(&r.Row, p.win)
+// known says whether the ends of the window of joint.needKnown are: true where they are not the contact's own.
+func (r *jointRow) known() (bool, error) {
+	_, ok, err := r.of.of.own.of(&r.Row, plan.Window{})
 	return ok, err
 }

@@ -45,6 +45,9 @@ func (c *compiler) without(x *plan.Did) (*joint, error) {
 	if err := j.add(c, x.Without.Sel, alone, x.Without.Window); err != nil {
 		return nil, err
 	}
+	if err := j.needKnown(c, x.Window); err != nil {
+		return nil, err
+	}
 	j.index(nil, 0)
 	j.keyBy(c.view, []link{{}, l})
 	if j.quick = newUnmet(j, x, &l); j.quick != nil {
@@ -61,7 +64,7 @@ func (c *compiler) without(x *plan.Did) (*joint, error) {
 }
 
 func (a *withoutOf) answer(r *jointRow) (bool, error) {
-	if known, err := r.known(0); !known || err != nil {
+	if known, err := r.known(); !known || err != nil {
 		return a.did.Max == 0, err
 	}
 	p := r.pairsOf(&a.link)
@@ -270,7 +273,7 @@ func (c *compiler) share(x *plan.Agg) (*joint, error) {
 		return nil, err
 	}
 	j.index(nil, 0)
-	return j, nil
+	return j, j.needKnown(c, x.Window)
 }
 
 // share returns the part of a contact's events that match.
@@ -279,10 +282,8 @@ func (r *Row) share(a *plan.Agg) (scalar.Value, error) {
 	if err != nil {
 		return scalar.Value{}, err
 	}
-	if err := j.load(j.of); err != nil {
-		return scalar.Value{}, err
-	}
-	if known, err := j.known(0); !known || err != nil {
+	j.load(j.of)
+	if known, err := j.known(); !known || err != nil {
 		return scalar.Value{}, err
 	}
 	all, match := uint64(0), uint64(0)

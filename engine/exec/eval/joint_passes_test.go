@@ -124,6 +124,29 @@ func TestPasses(t *testing.T) {
 	}
 }
 
+// TestTextKeys compares the model with joints whose keys are numbers from a table, codes of one dictionary, and hashes.
+func TestTextKeys(t *testing.T) {
+	defer func(n int) { maxKeyTable = n }(maxKeyTable)
+	m, s := busyModel(t)
+	for _, cond := range []string{
+		"DID SEQUENCE (view THEN buy[cat = view.cat] WITHIN 30d)",
+		"DID SEQUENCE (buy AS one THEN buy[cat = one.cat] WITHIN 30d)",
+		"DID SEQUENCE (view THEN NOT buy[cat = view.cat] WITHIN 30d)",
+		"DID SEQUENCE (view THEN buy[ref = view.cat])",
+		"DID view AT LEAST 2 TIMES WITHOUT buy[cat = view.cat]",
+		"DID buy FOR AT LEAST 1 OF LAST 2 view ON cat",
+		"DID buy[qty > 4] FOR ALL OF LAST 2 buy ON cat",
+	} {
+		q, err := bound("COUNT " + cond)
+		if err != nil {
+			t.Fatal(cond, err)
+		}
+		for _, maxKeyTable = range []int{0, 1 << 16} {
+			compareAnswers(t, m, &s.View, q.Where)
+		}
+	}
+}
+
 // TestWithoutByClasses holds WITHOUT against the events put in order, with fewer and with more values than a word has bits.
 func TestWithoutByClasses(t *testing.T) {
 	rng := evaltest.Rand(t)

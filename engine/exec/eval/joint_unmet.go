@@ -20,9 +20,11 @@ type unmet struct {
 	min, max uint64
 }
 
-// newUnmet returns nil where days are counted, a window is the contact's own, or the filter behind WITHOUT compares more than a key.
+// newUnmet returns nil where days are counted, the filter behind WITHOUT compares more than a key, or the answer for a contact
+// whose own window is not known differs from that for one without events.
 func newUnmet(j *joint, x *plan.Did, l *link) shortcut {
-	if x.Days || x.Window.Own != nil || x.Without.Window.Own != nil || l.Steps != 0 && !j.inline {
+	countsUnknown := x.Window.Own != nil && x.Min == 0 && x.Max > 0
+	if x.Days || countsUnknown || l.Steps != 0 && !j.inline {
 		return nil
 	}
 	u := &unmet{joint: j, keyed: l.Steps != 0, exists: j.parts[0].exists(), min: x.Min, max: x.Max}

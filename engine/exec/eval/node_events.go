@@ -16,6 +16,7 @@ type selector struct {
 	events []schema.EventID
 	filter node                     // nil: all events
 	keep   map[schema.EventID]int64 // plan.Selector.Keep
+	reach  *windowReach             // of a window of the contact's own, which is a part of filter; else nil
 }
 
 // from returns the first instant of a window at which an event of a type counts.
@@ -24,6 +25,13 @@ func (s *selector) from(event schema.EventID, win plan.Window) int64 {
 		return max(win.From, cut)
 	}
 	return win.From
+}
+
+// only returns the selector of one of its event types.
+func (s *selector) only(i int) *selector {
+	one := *s
+	one.events = s.events[i : i+1]
+	return &one
 }
 
 // all says whether every event in the window is taken.
@@ -37,7 +45,7 @@ func (s *selector) cost() int {
 }
 
 // costly says whether the filter costs more for an event than finding out whether the event's contact is wanted.
-func (s *selector) costly() bool { return s.cost() >= 100 }
+func (s *selector) costly() bool { return s.reach != nil || s.cost() >= 100 }
 
 // cursor walks the blocks of one chunk that may hold events of a selector in a window: type after type,
 // and in time order within a type.
@@ -65,6 +73,7 @@ func (w *Worker) cursor(sel *selector, win plan.Window, chunk int) cursor {
 // cursorFor returns a cursor for a caller that needs the events of some contacts only, or with nil of all. The caller may
 // clear contacts while it walks.
 func (w *Worker) cursorFor(sel *selector, win plan.Window, chunk int, wanted *[kernel.RowWords]uint64) cursor {
+	win = sel.narrow(w, win, chunk, wanted)
 	c := cursor{w: w, sel: sel, asked: win, win: win, chunk: chunk, wanted: wanted}
 	c.nextType()
 	return c
@@ -223,7 +232,7 @@ type didNode struct {
 func newDidNode(sel *selector, x *plan.Did, neg bool) *didNode {
 	d := &didNode{sel: sel, win: x.Window, min: x.Min, max: x.Max, neg: neg}
 	for i := range sel.events {
-		d.each = append(d.each, &selector{events: sel.events[i : i+1], filter: sel.filter, keep: sel.keep})
+		d.each = append(d.each, sel.only(i))
 	}
 	return d
 }

@@ -243,15 +243,7 @@ func gatherBits(out, src []uint64, rows []uint16) {
 // The rest is what a number of events knows of few rows.
 
 // atMost is the number of events in the window: each contact that matches has one.
-func (d *didNode) atMost(w *Worker, s *Source) int {
-	n := 0
-	for _, e := range d.sel.events {
-		if t := w.view.Tile(e, s.chunk); t != nil {
-			n += t.About(d.sel.from(e, d.win), d.win.To)
-		}
-	}
-	return n
-}
+func (d *didNode) atMost(w *Worker, s *Source) int { return d.sel.about(w, d.win, s.chunk) }
 
 func (d *didNode) positive() bool { return !d.neg && d.min > 0 && d.min <= d.max }
 

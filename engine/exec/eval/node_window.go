@@ -2,13 +2,16 @@ package eval
 
 import (
 	"fmt"
+	"math"
 
+	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
 
 // A window of the contact's own, such as WITHIN 7d AFTER first(visit).time, is a condition on each event that names values of
-// the event's contact. It needs no node of its own.
+// the event's contact. Blocks that lie outside the windows of all contacts in question are not read (window_reach.go).
 
 // selectorWithin compiles a selector that takes events only between the ends that a window has for their contact.
 func (c *compiler) selectorWithin(s *plan.Selector, win plan.Window) (*selector, error) {
@@ -16,15 +19,60 @@ func (c *compiler) selectorWithin(s *plan.Selector, win plan.Window) (*selector,
 	if err != nil || win.Own == nil || len(sel.events) == 0 {
 		return sel, err
 	}
+	sel.reach, err = c.windowReach(win.Own)
+	if err != nil {
+		return nil, err
+	}
 	within, err := c.ofEnds(endsKey{ends: win.Own, events: fmt.Sprint(s.Events)}, func() (node, error) {
 		time := (&plan.Agg{Sel: s}).LastTime().Prop
-		return c.general(allOf(withinEnds(time, win.Own)), ofEvent, false)
+		general, err := c.general(allOf(withinEnds(time, win.Own)), ofEvent, false)
+		return c.withStoredEnds(general, win.Own), err
 	})
-	if sel.filter != nil && err == nil {
+	if err != nil {
+		return nil, err
+	}
+	if sel.filter != nil {
 		within = andOf([]node{sel.filter, within})
 	}
 	sel.filter = within
-	return sel, err
+	return sel, nil
+}
+
+// storedEndsNode tests whether events lie between two ends that are attributes plus fixed times. Where few events of a block
+// are alive it reads just their contacts' values; vectors would decode the attributes of the whole chunk.
+type storedEndsNode struct {
+	from, to *end
+	general  node // the same on vectors
+}
+
+// withStoredEnds returns a storedEndsNode if the ends allow it, else the general node.
+func (c *compiler) withStoredEnds(general node, ends *plan.Ends) node {
+	from, to := c.attrEnd(ends.From), c.attrEnd(ends.To)
+	if from == nil && ends.From != nil || to == nil && ends.To != nil {
+		return general
+	}
+	return &storedEndsNode{from, to, general}
+}
+
+func (n *storedEndsNode) cost() int { return n.general.cost() }
+
+func (n *storedEndsNode) eval(w *Worker, s *Source, alive, out []uint64) error {
+	const slower = 4 // than vectors are for an event
+	if slower*kernel.Count(alive) > s.n {
+		return n.general.eval(w, s, alive, out)
+	}
+	clear(out)
+	own, row := ends{n.from, n.to}, w.Row(nil)
+	for i := range scan.RowsOf(alive) {
+		row.MoveTo(s, i)
+		win, known, err := own.of(&row, plan.Window{From: plan.MinTime, To: math.MaxInt64})
+		if err != nil {
+			return err
+		}
+		at := s.block.Time(i)
+		out[i>>6] |= kernel.Bit(known && win.From <= at && at <= win.To) << (i & 63)
+	}
+	return nil
 }
 
 // withinEnds returns the conditions that an instant lies between the ends that there are.

@@ -42,22 +42,37 @@ func (c *compiler) ends(w plan.Window) (*ends, []plan.Expr, error) {
 }
 
 func (c *compiler) end(x plan.Expr) (*end, error) {
-	if a, ok := x.(*plan.Attr); ok && a.T.Kind == schema.KindTimestamp {
-		return &end{attr: a.ID}, nil
-	}
-	if sum, ok := x.(*plan.Arith); ok && sum.Op <= plan.Sub {
-		a, isAttr := sum.X.(*plan.Attr)
-		by, fixed := c.constant(sum.Y)
-		const longest = 1 << 60 // instants are far less, so that sums do not overflow
-		if isAttr && a.T.Kind == schema.KindTimestamp && fixed && by.Kind == schema.KindDuration && !by.Num.Quotient() && -longest < by.I && by.I < longest {
-			if sum.Op == plan.Sub {
-				by.I = -by.I
-			}
-			return &end{attr: a.ID, plus: by.I}, nil
-		}
+	if e := c.attrEnd(x); e != nil {
+		return e, nil
 	}
 	e, err := scalar.Compile(x, c.env)
 	return &end{expr: e}, err
+}
+
+// longestOffset bounds end.plus, in ms. Instants are far less, so sums do not overflow.
+const longestOffset = 1 << 60
+
+// attrEnd returns an end that is an attribute, or a fixed time before or after one; nil if x is of another form.
+func (c *compiler) attrEnd(x plan.Expr) *end {
+	if a, ok := x.(*plan.Attr); ok && a.T.Kind == schema.KindTimestamp {
+		return &end{attr: a.ID}
+	}
+	sum, ok := x.(*plan.Arith)
+	if !ok || sum.Op > plan.Sub {
+		return nil
+	}
+	a, isAttr := sum.X.(*plan.Attr)
+	if !isAttr || a.T.Kind != schema.KindTimestamp {
+		return nil
+	}
+	by, fixed := c.constant(sum.Y)
+	if !fixed || by.Kind != schema.KindDuration || by.Num.Quotient() || by.I <= -longestOffset || by.I >= longestOffset {
+		return nil
+	}
+	if sum.Op == plan.Sub {
+		return &end{attr: a.ID, plus: -by.I}
+	}
+	return &end{attr: a.ID, plus: by.I}
 }
 
 // of returns the instant for a row's contact; false if it is null.

@@ -21,14 +21,7 @@ func (b *Builder) Selection(sel *plan.Selector, win plan.Window) (*Selection, er
 }
 
 // About returns about how many events of a chunk lie in the window.
-func (s *Selection) About(w *Worker, chunk int) (n int) {
-	for _, event := range s.sel.events {
-		if t := w.view.Tile(event, chunk); t != nil {
-			n += t.About(s.win.From, s.win.To)
-		}
-	}
-	return n
-}
+func (s *Selection) About(w *Worker, chunk int) int { return s.sel.about(w, s.win, chunk) }
 
 // Each calls f with each block of a chunk that has events of some contacts, and with these events. What f takes of the worker's stack
 // is released after each block.
