@@ -24,7 +24,11 @@ func (m *mapping) said() (lines []string) {
 		lines = append(lines, "new"+m.owner()+": "+m.told(r.New))
 	}
 	for _, w := range r.Widened {
-		lines = append(lines, fmt.Sprintf("%s%s is %s now, which its values need", phrase.Name(w.Name), m.owner(), w.Type))
+		line := fmt.Sprintf("%s%s is %s now, which its values need", phrase.Name(w.Name), m.owner(), w.Type)
+		if w.Reason != "" {
+			line += ": " + w.Reason
+		}
+		lines = append(lines, line)
 	}
 	return append(lines, r.Notes...)
 }

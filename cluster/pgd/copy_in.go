@@ -48,7 +48,7 @@ func (c *conn) copyIn(ctx context.Context, p *portal) (tag string, _ error) {
 	}
 	defer c.release(copyInSize)
 	stream.request, req.Body = rows.request(), &csvBody{rows: rows}
-	exact := tabular.Dialect{Delimiter: ',', Decimal: '.', Empty: tabular.EmptyText, ExactIDs: true}
+	exact := tabular.Dialect{Delimiter: ',', Decimal: '.', Empty: tabular.EmptyText, ExactIDs: true, NullsKnown: true}
 	req.Options = tabular.Options{Format: tabular.CSV, MaxMemory: maxBatchMemory, Dialect: exact}
 	result, err := p.session.Ingest(ctx, req)
 	stored := result != nil && result.Rows > result.Rejected
@@ -87,7 +87,11 @@ func (c *conn) noteLoad(result *intake.Result) {
 		c.notice("new column " + phrase.Name(column.Name) + " " + column.Type)
 	}
 	for _, column := range result.Widened {
-		c.notice("the column " + phrase.Name(column.Name) + " is now " + column.Type)
+		notice := "the column " + phrase.Name(column.Name) + " is now " + column.Type
+		if column.Reason != "" {
+			notice += ": " + column.Reason
+		}
+		c.notice(notice)
 	}
 	for _, note := range result.Notes {
 		c.notice(note)

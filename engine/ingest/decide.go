@@ -22,6 +22,8 @@ type decision struct {
 	made    bool          // the target itself is new
 	// stays has the type that the cells of a name ask for and that it does not get.
 	stays map[string]schema.Type
+	// causes has the cell for which a name becomes a TEXT or a SET.
+	causes map[string]string
 }
 
 func (d *decision) changes() bool { return d.made || len(d.fields) > 0 }
@@ -31,7 +33,7 @@ func (im *Import) decide() (*decision, error) {
 	if err := im.sketch(); err != nil {
 		return nil, err
 	}
-	d := &decision{columns: im.columns, draft: im.sch, plan: im.outline, made: im.outline.NewEvent}
+	d := &decision{columns: im.columns, draft: im.sch, plan: im.outline, made: im.outline.NewEvent, causes: map[string]string{}}
 	if err := im.draftNames(d); err != nil {
 		return nil, err
 	}
@@ -128,15 +130,18 @@ func (im *Import) uses(p *write.MappingPlan, d *decision) []tabular.Use {
 		if d == nil && im.lacks(p, t.name) {
 			continue // its type is not known yet
 		}
-		readings := t.readings()
-		if i, direct := directColumn(t.x); direct && t.typ.Kind == schema.KindText {
-			readings = append(readings, reading{i, t.form.Was})
-		}
-		for _, r := range readings {
-			u := &uses[r.column]
-			u.As(r.as, t.name)
-			u.Known, u.New = u.Known.With(t.form), u.New || isNew
+		read := func(column int) *tabular.Use {
+			u := &uses[column]
+			u.Known = u.Known.With(t.form)
+			u.New = u.New || isNew
 			u.Faithful = u.Faithful || d != nil && d.stays[t.name].Kind == schema.KindText
+			return u
+		}
+		for _, r := range t.readings() {
+			read(r.column).As(r.as, t.name)
+		}
+		if i, direct := directColumn(t.x); direct && t.typ.Kind == schema.KindText {
+			read(i).AsFormer(t.form.Was, t.name)
 		}
 	}
 	required := []plan.Expr{p.Contact, p.Key}
@@ -169,6 +174,9 @@ func (im *Import) draftTypes(d *decision, found []tabular.Finding) error {
 		}
 		if f.Type.Storable() {
 			more = append(more, f)
+		}
+		if i, direct := directColumn(t.x); direct && f.Type.Storable() {
+			d.causes[t.name] = found[i].Misfit(t.typ)
 		}
 	}
 	if len(more) == 0 {
@@ -234,7 +242,7 @@ func (im *Import) mayWiden(name string, to schema.Type) bool {
 }
 
 // grow notes the wider types that would hold values which did not fit, and says whether an inferred one may become so.
-func (im *Import) grow(misfits []write.Field) (grew bool) {
+func (im *Import) grow(misfits []misfit) (grew bool) {
 	if len(misfits) == 0 {
 		return false
 	}
@@ -246,8 +254,10 @@ func (im *Import) grow(misfits []write.Field) (grew bool) {
 			}
 			if im.grown == nil {
 				im.grown = map[string]schema.Type{}
+				im.grownBy = map[string]string{}
 			}
 			im.grown[t.name], grew = want, true
+			im.grownBy[t.name] = f.cell
 		}
 	}
 	return grew

@@ -44,6 +44,7 @@ type Import struct {
 	decision *decision              // nil if it is to be made anew
 	found    []tabular.Finding      // by which the batches so far were read
 	grown    map[string]schema.Type // that values which did not fit have asked for
+	grownBy  map[string]string      // the last such value of a name, with its line
 	denied   map[write.Field]bool   // that the base was asked for and did not get
 	told     told
 	matches  []Match // of the batch at hand; nil until they are found
@@ -105,7 +106,10 @@ func (im *Import) needsSurvey() bool {
 	return slices.ContainsFunc(im.columns, func(c bind.Column) bool { return c.Keyed }) ||
 		slices.ContainsFunc(allTargets(im.outline), func(t target) bool {
 			isText := func(i int) bool { return im.columns[i].Text }
-			return len(t.readings()) > 0 || t.form.Was.Storable() || im.isNew(im.outline, t.name) && slices.ContainsFunc(columnsUnder(t.x), isText)
+			_, direct := directColumn(t.x)
+			// The types that the cells show make a new name, and say which words an expression gets as null.
+			asksTypes := im.isNew(im.outline, t.name) || t.inferred && !direct
+			return len(t.readings()) > 0 || t.form.Was.Storable() || asksTypes && slices.ContainsFunc(columnsUnder(t.x), isText)
 		})
 }
 
@@ -149,7 +153,7 @@ const maxRounds = 10
 
 // Map turns a batch into a change under Schema, valid as long as the batch is.
 func (im *Import) Map(ctx context.Context, b *tabular.Batch) (Result, error) {
-	res, err := im.Draft(ctx, b)
+	res, err := im.draft(ctx, b)
 	for round := 0; err == nil && im.decision != nil && im.decision.changes(); round++ {
 		if res.Rows == 0 || len(res.Rejected) > 0 && !im.cfg.Skips {
 			return Result{Rejected: res.Rejected}, nil
@@ -161,7 +165,7 @@ func (im *Import) Map(ctx context.Context, b *tabular.Batch) (Result, error) {
 			res, err = im.mapped(ctx, b)
 		}
 	}
-	im.told.mended.add(res.mended)
+	im.told.count(b, &res)
 	return res, err
 }
 
@@ -170,6 +174,12 @@ var errRestless = diag.New(diag.Conflict, diag.Span{}, "others change the base's
 
 // Draft is Map that leaves the base as it is: the change is made under the schema that the base would get.
 func (im *Import) Draft(ctx context.Context, b *tabular.Batch) (Result, error) {
+	res, err := im.draft(ctx, b)
+	im.told.count(b, &res)
+	return res, err
+}
+
+func (im *Import) draft(ctx context.Context, b *tabular.Batch) (Result, error) {
 	im.matches = nil
 	if im.unread(b) {
 		return Result{Rejected: Unread(b)}, nil
@@ -232,7 +242,7 @@ func (im *Import) fit(ctx context.Context) error {
 		case !had && is.Storable():
 			im.told.made = append(im.told.made, Typed{f.Name, is, im.reasonOf(d.plan, f.Name)})
 		case had && is != was && f.Type.Storable():
-			im.told.widened = append(im.told.widened, Typed{Name: f.Name, Type: is})
+			im.told.widened = append(im.told.widened, Typed{f.Name, is, im.causeOf(f.Name, is)})
 		}
 		if im.denied == nil {
 			im.denied = map[write.Field]bool{}

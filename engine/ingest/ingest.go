@@ -44,12 +44,13 @@ type rules struct {
 
 // cell is one target with how its value is computed.
 type cell struct {
-	id     uint32
-	name   string
-	typ    schema.Type
-	form   schema.Form  // that is remembered of the name
-	column int          // the batch's column that is converted as it is, or −1
-	expr   *scalar.Expr // else
+	id      uint32
+	name    string
+	typ     schema.Type
+	form    schema.Form  // that is remembered of the name
+	column  int          // the batch's column that is converted as it is, or −1
+	expr    *scalar.Expr // else
+	sources []int        // the batch's columns that it names
 }
 
 // New returns the mapper of a bound mapping that has nothing left to be created. It takes ids as they are written.
@@ -97,8 +98,10 @@ func (m *Mapper) cell(id uint32, name string, typ schema.Type, x plan.Expr) (cel
 	c := cell{id: id, name: name, typ: typ, column: -1}
 	if column, ok := directColumn(x); ok {
 		c.column = column
+		c.sources = []int{column}
 		return c, nil
 	}
+	c.sources = columnsUnder(x)
 	var err error
 	c.expr, err = scalar.Compile(x, m.env)
 	return c, err
@@ -126,8 +129,9 @@ type Result struct {
 	Rows     int
 	Rejected []tabular.RowError // rows that could not be read, and rows that do not fit, by row
 
-	misfits []write.Field // types that would hold the numbers and times which did not fit, each once
-	mended  tallies
+	misfits   []misfit // the numbers and times which did not fit, one for each type that would hold some
+	mended    tallies
+	nullWords nullWords
 }
 
 // LookupRows are rows of a look-up: a key for each, and the values of the columns that are mapped, each with the
@@ -162,6 +166,12 @@ func (m *Mapper) Map(b *tabular.Batch) Result {
 		t.checkTimes(t.times)
 	}
 	t.checkSizes(cols)
+	t.countNullWords(m.id, t.ids)
+	t.countNullWords(m.key, t.keys)
+	t.countNullWords(m.time, t.times)
+	for i := range m.cells {
+		t.countNullWords(&m.cells[i], &cols[i])
+	}
 	return t.result(cols)
 }
 
@@ -181,8 +191,9 @@ type table struct {
 
 	ids, keys, times, eventIDs *change.Column // nil where the mapping has none
 
-	misfits []write.Field
-	mended  tallies
+	misfits   []misfit
+	mended    tallies
+	nullWords nullWords
 }
 
 // badCell is why a row is rejected, and the column of the file that it lies at, if it lies at one.
@@ -277,7 +288,7 @@ func (t *table) checkTimes(times *change.Column) {
 
 // result makes the part of the rows that are left.
 func (t *table) result(cols []change.Column) Result {
-	res := Result{Rows: t.b.Rows - len(t.bad), Rejected: t.rejected(), misfits: t.misfits, mended: t.mended}
+	res := Result{Rows: t.b.Rows - len(t.bad), Rejected: t.rejected(), misfits: t.misfits, mended: t.mended, nullWords: t.nullWords}
 	if res.Rows == 0 {
 		return res
 	}

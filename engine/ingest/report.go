@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
@@ -32,6 +33,18 @@ type told struct {
 	made, widened []Typed
 	beside        string // an event type whose name is like that of the one that was made
 	mended        tallies
+	nullWords     nullWords
+	countedTo     int64 // the last row of the batches that were counted
+}
+
+// count adds the counts of a batch, once however often it is drafted and mapped.
+func (t *told) count(b *tabular.Batch, res *Result) {
+	if b.First <= t.countedTo {
+		return
+	}
+	t.countedTo = b.First + int64(b.Source) - 1
+	t.mended.add(res.mended)
+	t.nullWords.add(res.nullWords)
 }
 
 // Report says what became of the columns so far.
@@ -49,12 +62,32 @@ func (im *Import) Report() Report {
 		r.Notes = append(r.Notes, im.found[i].Notes()...)
 	}
 	r.Notes = append(r.Notes, im.told.mended.notes()...)
+	r.Notes = append(r.Notes, im.told.nullWords.notes()...)
 	return r
 }
 
 // Describe says of a name of the last batch's mapping whether the base lacks it, and why its column is read as it is.
 func (im *Import) Describe(name string) (lacking bool, reason string) {
-	return im.lacks(im.Plan(), name), im.reasonOf(im.Plan(), name)
+	lacking = im.lacks(im.Plan(), name)
+	if cause := im.decision.causes[name]; cause != "" && !lacking {
+		was, _ := im.sch.TypeOf(im.cfg.Stmt.Target.Name, name)
+		return false, fmt.Sprintf("was %s; %s", was, cause)
+	}
+	return lacking, im.reasonOf(im.Plan(), name)
+}
+
+// causeOf names the cell for which a name has widened to a TEXT or a SET. Wider numbers and times mean the same, and need none.
+func (im *Import) causeOf(name string, is schema.Type) string {
+	if is.Kind != schema.KindText && is.Kind != schema.KindSet {
+		return ""
+	}
+	if cause := im.decision.causes[name]; cause != "" {
+		return cause
+	}
+	if cell := im.grownBy[name]; cell != "" { // the base has found stored values that the wider number would round
+		return fmt.Sprintf("%s needs a %s, which does not hold all stored values", cell, im.grown[name])
+	}
+	return ""
 }
 
 func (im *Import) reasonOf(p *write.MappingPlan, name string) string {

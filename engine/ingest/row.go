@@ -30,7 +30,7 @@ func (r *row) Prop(p *plan.Prop) schema.Value {
 	}
 	c := &r.b.Columns[ColumnOf(p)]
 	r.lacks = r.lacks || c.Missing(r.i)
-	if v := c.Value(r.i, r.zone); v.Kind != schema.KindText || !c.Form.IsNull(v.S) {
+	if v := c.Value(r.i, r.zone); v.Kind != schema.KindText || !c.MeansNull(r.i) {
 		return v
 	}
 	return schema.Value{}

@@ -40,12 +40,13 @@ func (t *table) converted(c *cell) change.Column {
 	col, errs := tabular.Convert(from, t.b.Rows, c.id, c.typ, t.m.env.Zone)
 	for _, e := range errs {
 		holds := c.typ
-		if v := from.Value(e.Row, t.m.env.Zone); v.Kind == schema.KindText && from.Form != nil {
+		v := from.Value(e.Row, t.m.env.Zone)
+		if v.Kind == schema.KindText && from.Form != nil {
 			holds = from.Form.Beside(v.S, from.Kinds != nil && from.Kinds[e.Row] == tabular.CellNumber, c.typ)
 		} else if !v.Null() {
 			holds = beside(scalar.Of(v), c.typ)
 		}
-		t.reject(e.Row, from.Name, t.misfit(c, holds, e.Reason))
+		t.reject(e.Row, from.Name, t.misfit(c, holds, e.Reason, e.Row, scalar.Of(v)))
 	}
 	return col
 }
@@ -55,11 +56,19 @@ func beside(v scalar.Value, have schema.Type) schema.Type {
 	return computed.Beside(string(v.Append(nil)), false, have)
 }
 
-// misfit notes the type that would hold a value which does not fit, and returns the reason with the way to take it. A
+// misfit is a value that does not fit the type of a name, with the type of its family that would hold it.
+type misfit struct {
+	write.Field
+	cell string // the value and its line, for the answer
+}
+
+// misfit notes the type that would hold a row's value which does not fit, and returns the reason with the way to take it. A
 // reason that names an option has that already.
-func (t *table) misfit(c *cell, holds schema.Type, reason string) string {
-	if f := (write.Field{Name: c.name, Type: holds}); holds != c.typ && !slices.Contains(t.misfits, f) {
-		t.misfits = append(t.misfits, f)
+func (t *table) misfit(c *cell, holds schema.Type, reason string, row int, v scalar.Value) string {
+	field := write.Field{Name: c.name, Type: holds}
+	if holds != c.typ && !slices.ContainsFunc(t.misfits, func(m misfit) bool { return m.Field == field }) {
+		cell := fmt.Sprintf("%s in line %d", scalar.Quote(string(v.Append(nil))), t.b.Line[row])
+		t.misfits = append(t.misfits, misfit{field, cell})
 	}
 	if t.m.way == nil || c.id == 0 || strings.Contains(reason, " = '") {
 		return reason
@@ -75,7 +84,7 @@ func (t *table) evaluated(c *cell) change.Column {
 		if err != nil {
 			reason := fmt.Sprintf("%s: %v", c.name, err)
 			if unfit, ok := errors.AsType[*scalar.CastError](err); ok && unfit.To.Type == c.typ && !unfit.Value.Null() {
-				reason = t.misfit(c, beside(unfit.Value, c.typ), reason)
+				reason = t.misfit(c, beside(unfit.Value, c.typ), reason, i, unfit.Value)
 			}
 			t.reject(i, "", reason)
 		}

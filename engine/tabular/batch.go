@@ -56,6 +56,8 @@ type Column struct {
 	Codes []uint32
 	Dict  change.Strings
 
+	quotedMarkers []uint64 // of a CSV column, bit i: row i is NULL or its like in quotes; it ends with its last bit
+
 	uncounted int // bytes of texts that were read for it, and that the reader's footprint does not have yet
 }
 
@@ -140,6 +142,7 @@ func (b *Batch) reset(first int64) {
 
 func (c *Column) reset() {
 	c.Valid, c.Absent = c.Valid[:0], c.Absent[:0]
+	c.quotedMarkers = c.quotedMarkers[:0]
 	c.Ints, c.Floats, c.SetOff, c.Kinds = c.Ints[:0], c.Floats[:0], c.SetOff[:0], c.Kinds[:0]
 	c.Texts.Off, c.Texts.Bytes = c.Texts.Off[:0], c.Texts.Bytes[:0]
 	c.Codes, c.Dict.Off, c.Dict.Bytes = c.Codes[:0], c.Dict.Off[:0], c.Dict.Bytes[:0]
@@ -228,6 +231,9 @@ func (c *Column) copyCell(row int, from *Column, i int) {
 		c.null(row)
 	case c.Type.Kind == schema.KindText:
 		c.text(row, from.Texts.At(i))
+		if from.isQuotedMarker(i) {
+			c.markQuoted(row)
+		}
 	case c.Type.Kind == schema.KindSet:
 		for j := from.SetOff[i]; j < from.SetOff[i+1]; j++ {
 			c.Texts.Append(from.Texts.At(int(j)))

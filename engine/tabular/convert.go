@@ -26,7 +26,7 @@ type CellError struct {
 // every type but TEXT. Dates and times without a zone are of the zone. Nothing is rounded: what does not fit is an error.
 func Convert(c *Column, rows int, id uint32, t schema.Type, zone *calendar.Zone) (change.Column, []CellError) {
 	cv := converter{in: c, form: c.Form, zone: zone, out: change.Column{ID: id, Type: t}}
-	if rows > 0 && cv.shares() {
+	if rows > 0 && cv.shares() && !c.hasAlwaysNull(rows) {
 		cv.share(rows)
 		return cv.out, nil
 	}
@@ -223,6 +223,9 @@ func WayOfObjects(name string) string {
 
 func (cv *converter) fromText(i int) (change.Op, error) {
 	raw, t := cv.in.Texts.At(i), cv.out.Type
+	if cv.in.isAlwaysNull(i) {
+		return change.OpNull, nil
+	}
 	kind := CellText
 	if cv.in.Kinds != nil {
 		if kind = cv.in.Kinds[i]; kind == CellSet && cv.form.isNullIn(string(raw), t) {

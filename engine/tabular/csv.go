@@ -45,11 +45,12 @@ type csvReader struct {
 	open   bool      // the data ended within a quoted field
 	ahead  []heldRow // to be read before the next record
 
-	places    []extent // of a run of plain rows
-	doubled   []bool   // by column: some field of the run has doubled quotes
-	ids       []string // Options.IDs
-	careful   bool     // no rows are read as plain ones
-	carefulTo int64    // nor those before this line
+	places       []extent // of a run of plain rows
+	doubled      []bool   // by column: some field of the run has doubled quotes
+	quotedMarker []bool   // by column: some field of the run is NULL or its like in quotes
+	ids          []string // Options.IDs
+	careful      bool     // no rows are read as plain ones
+	carefulTo    int64    // nor those before this line
 
 	record func() (csvRow, error) // reads the next row into fields: scan, or what a workbook has
 }
@@ -192,6 +193,9 @@ func (c *csvReader) add(b *Batch, row csvRow) {
 			col.null(b.Rows)
 		case len(f.text) > 0:
 			col.text(b.Rows, f.text)
+			if (f.quoted || f.marked) && isNullMarker(f.text) {
+				col.markQuoted(b.Rows)
+			}
 		default:
 			if c.countEmpty(row.line); c.emptyIsText() {
 				col.text(b.Rows, nil)

@@ -60,6 +60,9 @@ func (c *csvReader) addPlain(b *Batch) bool {
 		if c.doubled[i] {
 			b.Columns[at].undouble(b.Rows, c.quote)
 		}
+		if c.quotedMarker[i] {
+			c.markQuotedMarkers(&b.Columns[at], b.Rows, data, places)
+		}
 		at++
 	}
 	for i := range rows {
@@ -79,11 +82,22 @@ func (c *csvReader) dropNulls(data []byte, places []extent) {
 	}
 }
 
+// markQuotedMarkers notes the null markers in quotes among the fields of a column, which are its cells from a row on.
+func (c *csvReader) markQuotedMarkers(col *Column, row int, data []byte, places []extent) {
+	for k := 0; k < len(places); k += len(c.header) {
+		if p := places[k]; p.from > 0 && data[p.from-1] == c.quote && isNullMarker(data[p.from:p.to]) {
+			col.markQuoted(row)
+		}
+		row++
+	}
+}
+
 // split finds the places of at most so many plain rows, and returns how many they are and their bytes.
 func (c *csvReader) split(data []byte, most int) (rows, n int) {
 	width, comma := len(c.header), c.comma
 	c.places = slices.Grow(c.places[:0], most*width)[:most*width]
 	c.doubled = append(c.doubled[:0], make([]bool, width)...)
+	c.quotedMarker = append(c.quotedMarker[:0], make([]bool, width)...)
 	signs := signsOf{ones * uint64(comma), ones * uint64(c.quote)}
 	base, found := -scanBytes, uint64(0) // the bits of found are the signs in data[base:] that were not looked at
 	for ; rows < most; rows++ {
@@ -117,6 +131,9 @@ func (c *csvReader) split(data []byte, most int) (rows, n int) {
 				if quotes == 2 {
 					if from, to, quotes = from+1, to-1, 0; data[to] != c.quote || !c.plainlyQuoted(data[from:to]) {
 						return rows, n
+					}
+					if isNullMarker(data[from:to]) {
+						c.quotedMarker[i] = true
 					}
 				}
 			}

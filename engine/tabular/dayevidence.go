@@ -24,6 +24,7 @@ type dayEvidence struct {
 
 	serial   cell1 // the first number that may be a spreadsheet's day
 	noSerial bool  // some cell is no such number
+	others   bool  // some cell is neither such a number nor a date
 }
 
 // earliestCount is the first instant that a number in a new column is taken for by the option dates, in ms: smaller numbers
@@ -61,6 +62,7 @@ func (d *dayEvidence) cell(e *Evidence, text string) bool {
 	}
 	how, ok := calendar.Spell(text)
 	if !ok || e.form.Dates != nil && how.Orders&calendar.YearFirst == 0 {
+		d.others = true
 		return false
 	}
 	d.spelt(e, text, how)
@@ -134,9 +136,14 @@ func (d *dayEvidence) serialDoubt(e *Evidence) *Doubt {
 	if !d.named || d.serial.text == "" || d.noSerial || e.all&asDate == 0 || e.json || e.form.Dates != nil {
 		return nil
 	}
+	return d.askSerial(e, "declare "+e.name+" as one first")
+}
+
+// askSerial returns the question whether the first such number is a day. Otherwise is what to do if it is none.
+func (d *dayEvidence) askSerial(e *Evidence, otherwise string) *Doubt {
 	day, _, _ := calendar.ReadSerial(d.serial.text)
 	return e.doubt(d.serial,
-		fmt.Sprintf("may be a number or %s as spreadsheets count days; if it is a number, declare %s as one first", calendar.FormatDate(day), e.name),
+		fmt.Sprintf("may be a number or %s as spreadsheets count days; if it is a number, %s", calendar.FormatDate(day), otherwise),
 		"dates = '"+calendar.Serial+"'")
 }
 

@@ -16,19 +16,20 @@ import (
 // Dialect says how the texts of a file are written, where the person who loads it knows better than the file shows.
 // The zero Dialect leaves all to the file.
 type Dialect struct {
-	Dates     *calendar.Pattern // nil: what the dates show
-	Decimal   byte              // '.' or ','; 0: what the numbers show
-	Zone      *calendar.Zone    // of times without one; nil: the base's
-	Nulls     []string          // texts that stand for a value that is not known, beside the empty one
-	Delimiter byte              // between fields; 0: what the header shows
-	Header    Header
-	Sets      byte   // between the values of a SET in one cell; 0: what the cells show; sets = 'whole' has one value a cell
-	Sheet     string // of a workbook; empty: the first
-	Each      string // of JSON: the key of an array, each element of which is a row with what they share
-	ExactIDs  bool   // ids are taken as they are written, not as PlainID reads them
-	Empty     Empty
-	JSON      []string // columns whose cells are JSON objects, of which each key becomes a dotted column
-	Format    Format   // of a file whose name does not say it, or says another
+	Dates      *calendar.Pattern // nil: what the dates show
+	Decimal    byte              // '.' or ','; 0: what the numbers show
+	Zone       *calendar.Zone    // of times without one; nil: the base's
+	Nulls      []string          // texts that stand for a value that is not known, beside the empty one
+	Delimiter  byte              // between fields; 0: what the header shows
+	Header     Header
+	Sets       byte   // between the values of a SET in one cell; 0: what the cells show; sets = 'whole' has one value a cell
+	Sheet      string // of a workbook; empty: the first
+	Each       string // of JSON: the key of an array, each element of which is a row with what they share
+	ExactIDs   bool   // ids are taken as they are written, not as PlainID reads them
+	NullsKnown bool   // the sender has said how it writes null, so an answer does not ask whether a text NULL is one
+	Empty      Empty
+	JSON       []string // columns whose cells are JSON objects, of which each key becomes a dotted column
+	Format     Format   // of a file whose name does not say it, or says another
 
 	charset  encoding.Encoding // nil: UTF-8, or what a byte-order mark says
 	encoding string

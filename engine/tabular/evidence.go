@@ -32,6 +32,9 @@ type Evidence struct {
 	arrays  bool     // JSON has an array with values
 	objects bool     // JSON has an array of objects
 
+	quotedMarkers bool // a CSV has a null marker in quotes
+	misfits       misfits
+
 	numbers numberEvidence
 	days    dayEvidence
 	truth   truthEvidence
@@ -90,8 +93,10 @@ func (e *Evidence) add(c *Column, rows int, lines []int64, rejected []bool) {
 		rejected[i] = rejected[i] || c.Null(i)
 	}
 	if !c.Untyped && c.Type.Kind != schema.KindText {
+		e.misfits.noteTyped(c, rows, lines)
 		return
 	}
+	e.quotedMarkers = e.quotedMarkers || len(c.quotedMarkers) > 0
 	for i := 0; i < rows && (e.use.reads != 0 || e.wanted() != 0); i++ {
 		text := trimBlanks(c.Texts.At(i))
 		if c.Null(i) || len(text) == 0 {
@@ -101,9 +106,7 @@ func (e *Evidence) add(c *Column, rows int, lines []int64, rejected []bool) {
 			e.passed = true
 			continue
 		}
-		if e.line = int64(i + 1); lines != nil {
-			e.line = lines[i]
-		}
+		e.line = lineOf(lines, i)
 		kind := CellText
 		if c.Kinds != nil {
 			kind = c.Kinds[i]
@@ -121,6 +124,7 @@ func (e *Evidence) add(c *Column, rows int, lines []int64, rejected []bool) {
 			e.noteNull(emptyArray)
 		} else if kind == CellSet {
 			e.arrays = true
+			e.misfits.array.keep(c.borrowedText(i), lineOf(lines, i))
 		}
 	}
 }
@@ -171,7 +175,11 @@ func (e *Evidence) cell(text string, kind CellKind) family {
 		e.noteNull(text)
 		return 0
 	}
-	is := e.families(text, kind, e.wanted())
+	wanted := e.wanted()
+	is := e.families(text, kind, wanted)
+	if first := wanted &^ is &^ e.misfits.noted; first != 0 {
+		e.misfits.note(first, text, e.line)
+	}
 	e.quoted = e.quoted || e.json && kind == CellText && (is&asDate == 0 || !yearFirst(text))
 	if e.all != 0 && e.all&is == 0 && e.seen > 0 {
 		e.odd.keep(text, e.line)

@@ -49,7 +49,7 @@ func TestEvidence(t *testing.T) {
 		{"1.234 2.500", "DECIMAL(3)? column x, line 2: \"1.234\" may have decimals or thousands behind its mark; decimal = '.' or decimal = ','"},
 		{"$95.30 $1,234.00", "DECIMAL(2): in $"},
 		{"95,30_€ 12,00_€", "DECIMAL(2): in €, decimal comma"},
-		{"12_EUR 13_USD", "TEXT: \"13 USD\" in line 3 has another unit"},
+		{"12_EUR 13_USD", "TEXT: \"13 USD\" in line 3 has another unit than EUR"},
 		{"12_PCS", "TEXT"},
 		{"01234 12345", "TEXT: leading zeros"},
 		{"12345 01234", "TEXT: leading zeros"},

@@ -26,6 +26,7 @@ type Finding struct {
 	number, date, set *Doubt
 	notes             string // each ends in a byte of 0; a list would keep findings from being compared
 	serial            *Doubt
+	daysOrNumbers     bool   // date asks whether the numbers in a column of dates are days
 	guessed           bool   // Form.Mark is what programs mean, which no cell shows
 	leans             family // some cell has its value by the form alone
 }
@@ -78,6 +79,7 @@ func (e *Evidence) findingIn(file habits) Finding {
 	f.decideMark(file)
 	f.decideOrder(file)
 	f.decideSeparator()
+	f.decideSerial()
 	f.Type, f.Reason = f.infer()
 	f.decideNulls()
 	f.decideCentury()
@@ -166,6 +168,17 @@ func (f *Finding) decideOrder(file habits) {
 	f.leans |= asDate
 }
 
+// decideSerial asks about numbers that may be a spreadsheet's days before they make a TEXT of an inferred DATE or TIMESTAMP.
+func (f *Finding) decideSerial() {
+	e, d := f.evidence, &f.evidence.days
+	readsDays := e.use.Inferred && e.use.typed&asDate != 0
+	if !readsDays || d.serial.text == "" || d.others || !e.isPlainText() || e.form.Dates != nil {
+		return
+	}
+	f.daysOrNumbers = true
+	f.date = d.askSerial(e, "ALTER the type that it goes to first")
+}
+
 func (f *Finding) decideSeparator() {
 	e := f.evidence
 	if e.form.Sets != 0 {
@@ -181,24 +194,6 @@ func (f *Finding) decideSeparator() {
 		f.set = e.sets.doubt(e)
 	} else {
 		f.leans |= asSet
-	}
-}
-
-// decideNulls reads as null the words that earlier rows had for it, and those among the values of a new column of a type.
-func (f *Finding) decideNulls() {
-	e := f.evidence
-	f.Form.addNulls(e.use.Known.NullWords())
-	words := slices.DeleteFunc(slices.Clone(e.nulls), func(w string) bool { return e.form.IsNull(w) || w == emptyArray && f.Type.Kind == schema.KindSet })
-	switch {
-	case len(words) == 0 || !e.use.New && (e.use.reads != 0 || e.use.Declared || e.use.Inferred):
-	case f.Type.Kind == schema.KindNull:
-	case f.Type.Kind != schema.KindText:
-		f.Form.addNulls(words)
-		f.Reason = joined(f.Reason, "null = '"+strings.Join(words, "', null = '")+"'")
-	case e.json && slices.Contains(words, emptyArray) && e.use.New:
-		f.Form.addNulls([]string{emptyArray})
-	case e.seen == 0:
-		f.Reason = fmt.Sprintf("if %q stands for no value, say null = '%s'", words[0], words[0])
 	}
 }
 
@@ -262,12 +257,6 @@ func (f *Finding) infer() (t schema.Type, reason string) {
 	return textType, ""
 }
 
-// mayBeValue says whether a word for no value is a text of its own too, as NA is Namibia and none is a plan.
-func mayBeValue(word string) bool {
-	certain := []string{"NULL", "null", `\N`, "n/a", "N/A", "#N/A", "NaN", "NaT", "<NA>", "undefined", emptyArray}
-	return !slices.Contains(certain, word) && !strings.HasPrefix(word, "0000-")
-}
-
 func (f *Finding) inferNumbers() (t schema.Type, reason string) {
 	e, n := f.evidence, &f.evidence.numbers
 	switch why := n.whyText(n.whole(f.Form.Mark)); {
@@ -328,7 +317,7 @@ func (f *Finding) Beside(have schema.Type) schema.Type {
 		return schema.Widen(have, schema.Type{Kind: schema.KindSet})
 	case e.typed.Kind != schema.KindNull && e.typed != textType:
 		return schema.Widen(have, e.typed)
-	case family == 0 || family == asSet:
+	case family == 0, family == asSet, family == asDate && f.daysOrNumbers:
 		return have
 	case e.all&family == 0, family == asNumber && e.numbers.whyText(have.Kind == schema.KindInt && e.numbers.whole(f.Form.Mark)) != "":
 		return textType
@@ -363,7 +352,7 @@ func (f *Finding) Shown(t schema.Type) (shown schema.Form) {
 			shown.Words = e.truth.words
 		}
 	}
-	for word := range strings.SplitSeq(f.Form.nulls, "\n") {
+	for word := range f.Form.nulls.all() {
 		if !strings.ContainsAny(word, "0123456789") || typing.MeansNoValue(word) { // -1 may be a value in the next file
 			shown.Nulls += word + "\n"
 		}

@@ -1,8 +1,6 @@
 package tabular
 
 import (
-	"strings"
-
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/calendar"
 )
@@ -18,13 +16,16 @@ type Form struct {
 
 	Canonical bool // numbers have a decimal point, whatever else could be made of 1.234: so a workbook's cells are read
 
-	decided   bool   // by Evidence; else Convert looks at the column first
-	nulls     string // texts that stand for no value in all but a TEXT, each between two line breaks
-	percent   bool   // the column's name has the unit, so 12% is 12
-	latest    int64  // ms; a year of two digits that would name a later day is of the century before. 0: no such rule
-	fractions bool   // some cells are numbers such as 1.5
-	inferred  bool   // of a type that widens: an empty array of JSON is no text
-	faithful  bool   // of a type that cannot widen any more: 00501 is refused and not read as 501
+	decided     bool      // by Evidence; else Convert looks at the column first
+	nulls       wordList  // texts that stand for no value in all but a TEXT
+	nullsInText bool      // they do so in a TEXT too
+	file        fileNulls // what the file's columns read as null
+	nullsKnown  bool      // Dialect.NullsKnown
+	percent     bool      // the column's name has the unit, so 12% is 12
+	latest      int64     // ms; a year of two digits that would name a later day is of the century before. 0: no such rule
+	fractions   bool      // some cells are numbers such as 1.5
+	inferred    bool      // of a type that widens: an empty array of JSON is no text
+	faithful    bool      // of a type that cannot widen any more: 00501 is refused and not read as 501
 }
 
 // wholeCell is the separator of sets whose cells hold one value each.
@@ -46,7 +47,7 @@ func (f *Form) of(name string) *Form {
 
 // form returns the form that the dialect gives to all columns, nil if it says nothing of it.
 func (d *Dialect) form() *Form {
-	f := Form{Dates: d.Dates, Zone: d.Zone, Sets: d.Sets}
+	f := Form{Dates: d.Dates, Zone: d.Zone, Sets: d.Sets, nullsKnown: d.NullsKnown}
 	switch d.Decimal {
 	case '.':
 		f.Mark = scalar.Point
@@ -60,27 +61,10 @@ func (d *Dialect) form() *Form {
 	return &f
 }
 
-func (f *Form) addNulls(words []string) {
-	for _, word := range words {
-		if word != "" && !strings.Contains(word, "\n") && !f.IsNull(word) {
-			f.nulls = strings.TrimSuffix(f.nulls, "\n") + "\n" + word + "\n"
-		}
-	}
-}
+func (f *Form) addNulls(words []string) { f.nulls = f.nulls.with(words...) }
 
 // IsNull says whether a text stands for no value.
-func (f *Form) IsNull(text string) bool {
-	if f == nil || f.nulls == "" {
-		return false
-	}
-	text = strings.Trim(text, " ")
-	for word := range strings.SplitSeq(f.nulls[1:len(f.nulls)-1], "\n") {
-		if word == text {
-			return true
-		}
-	}
-	return false
-}
+func (f *Form) IsNull(text string) bool { return f != nil && f.nulls != "" && f.nulls.has(text) }
 
 // HasFractions says whether the column has numbers such as 1.5, beside which 1.0 is no whole number that pandas has written.
 func (f *Form) HasFractions() bool { return f != nil && f.fractions }

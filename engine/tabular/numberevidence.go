@@ -1,6 +1,7 @@
 package tabular
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"strings"
@@ -38,7 +39,7 @@ type numberEvidence struct {
 	negative, short bool   // some number is; short ones have fewer digits than a telephone number
 
 	// The first cells whose spelling may say more than their value.
-	zeros, long, phone, plus, exponent, otherUnit, twin cell1
+	zeros, long, phone, plus, exponent, firstUnit, otherUnit, twin cell1
 
 	tenths *[2][maxVersion * 10 / 64]uint64 // numbers that were written like 1.1 and like 1.10, a bit for each
 }
@@ -194,6 +195,7 @@ func (n *numberEvidence) spelling(w *scalar.Written, text string, line int64) {
 	n.negative = n.negative || strings.ContainsAny(text, "-−(") && w.Exponent == ""
 	if n.bare = n.bare || w.Unit == ""; w.Unit != "" && n.unit == "" {
 		n.unit = strings.Clone(w.Unit)
+		n.firstUnit.keep(text, line)
 	} else if w.Unit != "" && w.Unit != n.unit {
 		n.otherUnit.keep(text, line)
 	}
@@ -259,24 +261,37 @@ func (n *numberEvidence) typeBy(f *Form) schema.Type {
 	return schema.Type{Kind: schema.KindDecimal, Scale: uint8(max(decimals, 2))}
 }
 
-// whyText says what the cells would lose as numbers; nothing if they lose nothing. Whole says that no number with decimals
-// is among them, nor stored beside them.
-func (n *numberEvidence) whyText(whole bool) string {
+// numberLoss is what the cells of a column would lose as numbers. The zero numberLoss is nothing.
+type numberLoss struct {
+	at   cell1  // the first cell that shows it
+	says string // of that cell
+	kind string // of the column as a whole; empty if only the cell can tell it
+}
+
+// loss says what the cells would lose as numbers. Whole says that no number with decimals is among them, nor stored beside
+// them.
+func (n *numberEvidence) loss(whole bool) numberLoss {
 	switch {
 	case n.zeros.text != "":
-		return "leading zeros"
+		return numberLoss{n.zeros, "would lose its leading zeros", "leading zeros"}
 	case n.phone.text != "" && (!n.short || n.phone.text[0] == '+'):
-		return "telephone numbers"
+		return numberLoss{n.phone, "is written like a telephone number", "telephone numbers"}
 	case n.long.text != "" && !n.inexact:
-		return "long ids"
+		return numberLoss{n.long, "is as long as an id", "long ids"}
 	case n.otherUnit.text != "":
-		return fmt.Sprintf("%q in line %d has another unit", n.otherUnit.text, n.otherUnit.line)
+		return numberLoss{at: n.otherUnit, says: "has another unit than " + n.unit}
 	case n.unit == "%" && n.bare:
-		return "some numbers are percentages and some are not"
+		return numberLoss{n.firstUnit, "is a percentage, and other numbers are not", "some numbers are percentages and some are not"}
 	case n.exponent.text != "" && whole:
-		return fmt.Sprintf("%q in line %d may be a code, or a number that a spreadsheet has rounded", n.exponent.text, n.exponent.line)
+		return numberLoss{at: n.exponent, says: "may be a code, or a number that a spreadsheet has rounded"}
 	case n.plus.text != "" && whole && !n.negative:
-		return fmt.Sprintf("%q in line %d would lose its plus", n.plus.text, n.plus.line)
+		return numberLoss{at: n.plus, says: "would lose its plus"}
 	}
-	return ""
+	return numberLoss{}
+}
+
+// whyText is loss in words; nothing if the cells lose nothing.
+func (n *numberEvidence) whyText(whole bool) string {
+	lost := n.loss(whole)
+	return cmp.Or(lost.kind, lost.at.cited(lost.says))
 }

@@ -27,13 +27,28 @@ type Use struct {
 	Required bool        // a row is rejected if its cell is empty, or no time where one is read: its other cells say nothing
 	Declared bool        // no type is asked of the column, only its form
 
-	reads family
-	fine  bool // it is read as a type with three decimals or more
-	birth bool
+	reads  family      // all that it is read as
+	typed  family      // those of them that are the type of a value, and not only its former type
+	former schema.Type // of a TEXT that it goes to, before that widened by itself
+	fine   bool        // it is read as a type with three decimals or more
+	birth  bool
 }
 
 // As adds that the column is read as a type for a name.
 func (u *Use) As(t schema.Type, name string) {
+	u.typed |= familyOf(t)
+	u.read(t, name)
+}
+
+// AsFormer adds that the column goes to a TEXT that had another type before it widened; was is the zero Type if it had none.
+func (u *Use) AsFormer(was schema.Type, name string) {
+	if was.Storable() {
+		u.former = was
+	}
+	u.read(was, name)
+}
+
+func (u *Use) read(t schema.Type, name string) {
 	u.reads |= familyOf(t)
 	u.fine = u.fine || t.Kind == schema.KindFloat || t.Scale >= 3
 	u.birth = u.birth || namesBirth(name)
@@ -103,6 +118,7 @@ func (s *Survey) Findings() []Finding {
 			out = append(out, e.findingIn(file))
 		}
 	}
+	shareNulls(out)
 	return out
 }
 
