@@ -39,9 +39,14 @@ const VersionOfShares = 3
 // VersionOfSources is the first version of the cluster with sources, and with triggers that produce to Kafka.
 const VersionOfSources = 4
 
+// VersionOfCurrencies is the first version of the cluster under which forms have the currencies of prices.
+const VersionOfCurrencies = 5
+
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
 	switch {
+	case c.Schema != nil && c.Schema.HasCurrencies():
+		return VersionOfCurrencies
 	case c.Source != nil, c.Trigger != nil && c.Trigger.Definition != nil && c.Trigger.Definition.Produces():
 		return VersionOfSources
 	case c.Schema != nil && slices.ContainsFunc(c.Schema.Events, hasNewID):

@@ -148,3 +148,15 @@ func TestOptionsOfTriggersAndNewValuesNeedTheirVersion(t *testing.T) {
 		}
 	}
 }
+
+func TestCurrenciesNeedTheirVersion(t *testing.T) {
+	form := schema.Form{Currencies: "$"}
+	for _, sch := range []*schema.Schema{
+		{Attrs: []schema.Attribute{{Form: form}}},
+		{Events: []schema.EventType{{HasID: true, Props: []schema.Property{{Form: form}}}}},
+	} {
+		if got := (&Command{Op: OpExtend, Schema: sch}).NeedsVersion(); got != VersionOfCurrencies {
+			t.Errorf("%+v needs version %d", sch, got)
+		}
+	}
+}

@@ -24,6 +24,11 @@ const fitRounds = 3
 // not fit after Fit, Fit with the type TEXT for its field makes room for it.
 func (w *Writer) Fit(ctx context.Context, base, target string, fields []write.Field) (*schema.Schema, error) {
 	wanted := append([]write.Field(nil), fields...)
+	if w.node.Catalog().ClusterVersion() < catalog.VersionOfCurrencies {
+		for i := range wanted {
+			wanted[i].Form.Currencies = ""
+		}
+	}
 	for round := 1; ; round++ {
 		sch, err := w.store.ChangeSchema(ctx, base, func(now *schema.Schema) (*schema.Schema, error) {
 			next, err := write.Fit(now, target, wanted)

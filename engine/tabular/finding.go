@@ -83,6 +83,7 @@ func (e *Evidence) findingIn(file habits) Finding {
 	f.Type, f.Reason = f.infer()
 	f.decideNulls()
 	f.decideCentury()
+	f.noteCurrencies()
 	form.fractions = e.numbers.decimals[0] > 0 && e.numbers.fractions
 	return f
 }
@@ -336,6 +337,7 @@ func (f *Finding) Shown(t schema.Type) (shown schema.Form) {
 	case 0:
 		return shown
 	case asNumber:
+		shown.Currencies = e.numbers.currencies.lines()
 		if n := &e.numbers; !f.guessed && !e.form.Canonical && (n.marks != 0 || n.open.text != "") {
 			shown.Marks = markLetters[n.marks|f.Form.Mark]
 		}

@@ -35,8 +35,9 @@ type numberEvidence struct {
 	inexact   bool   // some number only FLOAT holds
 
 	unit            string // a currency or %
-	bare            bool   // some number but 0 has no unit
-	negative, short bool   // some number is; short ones have fewer digits than a telephone number
+	currencies      currencies
+	bare            bool // some number but 0 has no unit
+	negative, short bool // some number is; short ones have fewer digits than a telephone number
 
 	// The first cells whose spelling may say more than their value.
 	zeros, long, phone, plus, exponent, firstUnit, otherUnit, twin cell1
@@ -193,6 +194,7 @@ func (n *numberEvidence) spelling(w *scalar.Written, text string, line int64) {
 	}
 	n.short = n.short || w.Digits < phoneDigits || !whole
 	n.negative = n.negative || strings.ContainsAny(text, "-−(") && w.Exponent == ""
+	n.currencies.add(w.Unit, line)
 	if n.bare = n.bare || w.Unit == ""; w.Unit != "" && n.unit == "" {
 		n.unit = strings.Clone(w.Unit)
 		n.firstUnit.keep(text, line)

@@ -14,8 +14,9 @@ type Form struct {
 	Orders     string `json:",omitempty"` // of dates: d for the day first, m for the month first
 	Separators string `json:",omitempty"` // between the values of a SET; w for cells that hold one value each
 
-	Nulls string `json:",omitempty"` // the texts that stand for no value, one a line
-	Words Words  `json:",omitzero"`  // for the values of a BOOL
+	Nulls      string `json:",omitempty"` // the texts that stand for no value, one a line
+	Currencies string `json:",omitempty"` // the signs and codes that prices had, one a line; since version 5 of the cluster
+	Words      Words  `json:",omitzero"`  // for the values of a BOOL
 
 	// Was is the type that a TEXT had before it widened by itself. A text that is a value of that type is stored as
 	// the values of that time were printed, so that one value has one spelling.
@@ -35,13 +36,31 @@ func (w Words) Of(value bool) string {
 
 // Limits of a Form.
 const (
-	MaxNullWords = 16
-	MaxWordBytes = 32
+	MaxNullWords  = 16
+	MaxCurrencies = 16
+	MaxWordBytes  = 32
 )
 
 // NullWords returns the texts that stand for no value.
-func (f Form) NullWords() []string {
-	return strings.FieldsFunc(f.Nulls, func(r rune) bool { return r == '\n' })
+func (f Form) NullWords() []string { return wordsOf(f.Nulls) }
+
+// CurrencyNames returns the signs and codes that prices had.
+func (f Form) CurrencyNames() []string { return wordsOf(f.Currencies) }
+
+func wordsOf(lines string) []string {
+	return strings.FieldsFunc(lines, func(r rune) bool { return r == '\n' })
+}
+
+// withWords returns a list of words, one a line, with those of another, sorted. Words beyond the limit are left out.
+func withWords(lines, more string, limit int) string {
+	words := wordsOf(lines)
+	for _, word := range wordsOf(more) {
+		if len(words) < limit && len(word) <= MaxWordBytes && !slices.Contains(words, word) {
+			words = append(words, word)
+		}
+	}
+	slices.Sort(words)
+	return strings.Join(words, "\n")
 }
 
 // With returns the form after values that were written in another have joined. Was stays, and so do the first Words.
@@ -50,14 +69,8 @@ func (f Form) With(other Form) Form {
 	f.Marks = union(f.Marks, other.Marks, ",.")
 	f.Orders = union(f.Orders, other.Orders, "dm")
 	f.Separators = union(f.Separators, other.Separators, "\t\n !#$%&'*+,-./:;=?@\\^_|~w")
-	nulls := f.NullWords()
-	for _, word := range other.NullWords() {
-		if len(nulls) < MaxNullWords && len(word) <= MaxWordBytes && !slices.Contains(nulls, word) {
-			nulls = append(nulls, word)
-		}
-	}
-	slices.Sort(nulls)
-	f.Nulls = strings.Join(nulls, "\n")
+	f.Nulls = withWords(f.Nulls, other.Nulls, MaxNullWords)
+	f.Currencies = withWords(f.Currencies, other.Currencies, MaxCurrencies)
 	if f.Words == (Words{}) && other.Words.valid() {
 		f.Words = other.Words
 	}
@@ -101,4 +114,11 @@ func (s *Schema) HasForms() bool {
 		slices.ContainsFunc(s.Attrs, func(a Attribute) bool { return a.Form != Form{} }) ||
 		slices.ContainsFunc(s.Events, func(e EventType) bool { return e.TimeForm != Form{} || slices.ContainsFunc(e.Props, formed) }) ||
 		slices.ContainsFunc(s.Conversions, func(c Conversion) bool { return c.Spells })
+}
+
+// HasCurrencies says whether a form of the schema has currencies, which programs before version 5 of the cluster do not know.
+func (s *Schema) HasCurrencies() bool {
+	priced := func(p Property) bool { return p.Form.Currencies != "" }
+	return slices.ContainsFunc(s.Attrs, func(a Attribute) bool { return a.Form.Currencies != "" }) ||
+		slices.ContainsFunc(s.Events, func(e EventType) bool { return e.TimeForm.Currencies != "" || slices.ContainsFunc(e.Props, priced) })
 }

@@ -1,0 +1,89 @@
+package tabular
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// A price is stored as a number without its currency. The answer says so where one name gets prices in several.
+
+// currencyCodes are the codes of the signs that mostly stand for one currency. They only keep an answer from calling € and
+// EUR two currencies.
+var currencyCodes = map[string]string{
+	"$": "USD", "US$": "USD", "€": "EUR", "£": "GBP", "¥": "JPY", "₹": "INR", "₩": "KRW", "₽": "RUB", "руб.": "RUB", "₺": "TRY", "₴": "UAH",
+	"₪": "ILS", "zł": "PLN", "Kč": "CZK", "Ft": "HUF", "lei": "RON", "лв": "BGN", "Fr.": "CHF", "R$": "BRL", "A$": "AUD", "C$": "CAD",
+	"RM": "MYR", "S/": "PEN", "kr.": "kr",
+}
+
+func sameCurrency(a, b string) bool {
+	return a == b || cmp.Or(currencyCodes[a], a) == cmp.Or(currencyCodes[b], b)
+}
+
+// currencies are the different currencies of a column, each as it is first written and with that line.
+type currencies []cell1
+
+func (c currencies) has(currency string) bool {
+	return slices.ContainsFunc(c, func(seen cell1) bool { return sameCurrency(seen.text, currency) })
+}
+
+// add takes in the unit of a number, which may be none or a percent sign.
+func (c *currencies) add(unit string, line int64) {
+	if unit != "" && unit != "%" && len(*c) < schema.MaxCurrencies && !c.has(unit) {
+		*c = append(*c, cell1{line, strings.Clone(unit)})
+	}
+}
+
+// lines returns the currencies as schema.Form has them.
+func (c currencies) lines() string {
+	var text strings.Builder
+	for _, currency := range c {
+		text.WriteString(currency.text + "\n")
+	}
+	return text.String()
+}
+
+// noteCurrencies tells of a column of prices that has several currencies, or another than earlier rows had.
+func (f *Finding) noteCurrencies() {
+	e := f.evidence
+	own := e.numbers.currencies
+	if len(own) == 0 || e.use.typed&asNumber == 0 {
+		return
+	}
+	var earlier currencies
+	for _, currency := range e.use.Known.CurrencyNames() {
+		if !own.has(currency) {
+			earlier.add(currency, 0)
+		}
+	}
+	if len(own)+len(earlier) < 2 {
+		return
+	}
+	beside := ""
+	if len(earlier) > 0 {
+		beside = " beside earlier ones in " + earlier.String()
+	}
+	f.note("prices in %s were loaded as plain numbers%s, so a sum mixes the currencies", own, beside)
+}
+
+// String lists the currencies, each with its line if it has one.
+func (c currencies) String() string {
+	var text strings.Builder
+	for i, currency := range c {
+		switch {
+		case i == 0:
+		case i == len(c)-1:
+			text.WriteString(" and ")
+		default:
+			text.WriteString(", ")
+		}
+		text.WriteString(currency.text)
+		if currency.line > 0 {
+			fmt.Fprintf(&text, " (line %d)", currency.line)
+		}
+	}
+	return text.String()
+}
