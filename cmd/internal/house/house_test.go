@@ -83,9 +83,9 @@ var floors = [][]string{
 	{"storage"},
 	{"storage/tile", "storage/member"},
 	{"storage/column", "storage/change", "storage/bitmap"},
-	{"storage/kernel", "storage/slab", "storage/section"},
+	{"storage/kernel", "storage/slab", "storage/section", "storage/internal/textpack"},
 	{"storage/schema"},
-	{"storage/testseed"},
+	{"storage/testseed", "storage/testtext"},
 }
 
 // onlyImporters names who alone may import a library, and why: to swap or patch it, one folder changes.
