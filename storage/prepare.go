@@ -143,6 +143,7 @@ func (p *Prepared) Each() []change.Result { return p.each }
 func (s *Shard) Settle() {
 	for i := range s.cols {
 		if col := &s.cols[i]; col.dict != nil {
+			col.dict.Reclaim()
 			col.dict.SetRows(s.alive)
 			col.mark = col.dict.Mark()
 		}

@@ -1,15 +1,65 @@
 package column
 
-// AppendText appends the text of a code below Len to dst.
-func (d *Dict) AppendText(dst []byte, code uint32) []byte { return append(dst, d.Text(code)...) }
+// Text returns the text of a code below Len. It is read only, and valid as long as the dictionary. In a dictionary of
+// NewPackedDict the texts after the first PlainCodes are allocated, which AppendText, TextIn and TextReader avoid.
+func (d *Dict) Text(code uint32) string {
+	if code < d.headLen {
+		return bytesAsString(d.head.at(code))
+	}
+	var buf TextBuffer
+	return string(d.TextIn(&buf, code))
+}
 
-// TextIn returns the text of a code below Len. It is read only and may lie in buf; then it is valid until buf is used
-// again. A packed text that is longer than buf is allocated, which a TextReader avoids.
-func (d *Dict) TextIn(buf *TextBuffer, code uint32) []byte { return stringAsBytes(d.Text(code)) }
+// TextIn returns the text of a code below Len. It is read only and may lie in buf; it is valid until buf is used again, and
+// no longer than the view that the code came from. A packed text that is longer than buf is allocated, which a TextReader avoids.
+func (d *Dict) TextIn(buf *TextBuffer, code uint32) []byte {
+	text, _ := d.read(buf[:0], code)
+	return text
+}
+
+// AppendText appends the text of a code below Len to dst. It may write to all the spare capacity of dst.
+func (d *Dict) AppendText(dst []byte, code uint32) []byte {
+	text, appended := d.read(dst, code)
+	if appended {
+		return text
+	}
+	return append(dst, text...)
+}
+
+// read returns a plain text where it lies, or dst with a packed one appended.
+func (d *Dict) read(dst []byte, code uint32) (text []byte, appended bool) {
+	if code < d.headLen {
+		return d.head.at(code), false
+	}
+	k, place := d.segmentOf(code)
+	switch s := d.segment(k); {
+	case s.packed != nil:
+		return s.packed.AppendText(dst, place), true
+	case s.plain != nil:
+		return s.plain.at(uint32(place)), false
+	}
+	return nil, false
+}
+
+// decodeRoom is the size of a buffer in which usual texts are decoded fastest: with room to spare after them.
+const decodeRoom = 256
 
 // TextReader reads texts of dictionaries without allocating for each. It belongs to one goroutine, and its zero value is
 // ready for use.
-type TextReader struct{}
+type TextReader struct{ buf []byte }
 
-// Text returns the text of a code below the dictionary's Len. It is read only, and valid until the next call.
-func (r *TextReader) Text(d *Dict, code uint32) []byte { return stringAsBytes(d.Text(code)) }
+// Text returns the text of a code below the dictionary's Len. It is read only, and valid until the next call and no longer than
+// the view that the code came from.
+func (r *TextReader) Text(d *Dict, code uint32) []byte {
+	if code < d.headLen {
+		return d.head.at(code)
+	}
+	if r.buf == nil {
+		r.buf = make([]byte, 0, decodeRoom)
+	}
+	text, appended := d.read(r.buf[:0], code)
+	if appended {
+		r.buf = text
+	}
+	return text
+}

@@ -47,7 +47,7 @@ func (c *Chunk) DictCode(i int) uint32 { return uint32(c.raw(i)) }
 
 // Forget takes all texts but the marked ones out of the dictionary for good: they are found no more and are
 // in no image of a later state. Their codes are not used again, and whoever still has one, as a pin may,
-// resolves it as before. It is for the writer, with readers of the newest state kept out.
+// resolves it as before. It is for the writer, with readers of the newest state kept out. It frees no texts, as Without does.
 func (d *Dict) Forget(used []uint64) {
 	gone := CodeBits(d.Len())
 	copy(gone, d.gone)
@@ -60,7 +60,7 @@ func (d *Dict) Forget(used []uint64) {
 	if popcount(gone) > before {
 		d.gone = gone // never changed in place: marks share it
 		d.forgot.Store(true)
-		d.rehash(d.Len())
+		d.rehash(d.n.Load())
 	}
 }
 
@@ -70,14 +70,17 @@ func (d *Dict) HasForgotten() bool { return d.forgot.Load() }
 // AddForgotten gives a code to nothing: it stands for a text that was forgotten before an image was written.
 func (d *Dict) AddForgotten() {
 	code := d.n.Load()
-	d.place(code, "")
+	d.markGone(code) // first: placing may pack the segment, which leaves out what is gone
+	d.place(code, nil)
 	d.n.Store(code + 1)
-	gone := d.gone
-	if need := int(code>>6) + 1; len(gone) < need {
-		gone = append(gone, make([]uint64, need-len(gone))...)
+}
+
+// markGone marks a code of a dictionary that no reader knows yet.
+func (d *Dict) markGone(code uint32) {
+	if need := int(code>>6) + 1; len(d.gone) < need {
+		d.gone = append(d.gone, make([]uint64, need-len(d.gone))...)
 	}
-	mark(gone, code)
-	d.gone = gone
+	mark(d.gone, code)
 }
 
 // ImageText returns what an image of a state says of a code: the text, or a mark that it was forgotten.

@@ -420,5 +420,6 @@ func ReadDict(r *section.Decoder, a *slab.Arena) *Dict {
 		d.Free()
 		return nil
 	}
+	d.Reclaim()
 	return d
 }

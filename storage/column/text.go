@@ -43,7 +43,7 @@ func (c *Chunk) Code(i int) uint32 {
 }
 
 // Text returns the text of row i of a TEXT chunk. It may alias memory and is read only; it is meaningless
-// for a null row. A text with an ending is put together in new memory, which TextIn avoids.
+// for a null row. A text that has an ending or is packed is put together in new memory, which TextIn avoids.
 func (c *Chunk) Text(i int) []byte { return c.joined(nil, i) }
 
 // TextBuffer has room for any e-mail address of a usual length.
@@ -52,11 +52,15 @@ type TextBuffer [96]byte
 // TextIn is Text for loops: the result may lie in buf, and is then valid until buf is used again.
 func (c *Chunk) TextIn(buf *TextBuffer, i int) []byte { return c.joined(buf[:0], i) }
 
-// joined returns the text of row i, in buf if it is stored in two parts and fits.
+// joined returns the text of row i, in buf if it is not stored in one piece and fits.
 func (c *Chunk) joined(buf []byte, i int) []byte {
 	switch c.enc {
 	case Const, Codes:
-		return stringAsBytes(c.dict.Text(c.Code(i)))
+		if buf == nil {
+			return stringAsBytes(c.dict.Text(c.Code(i)))
+		}
+		text, _ := c.dict.read(buf, c.Code(i))
+		return text
 	case Plain:
 		head := c.Head(i)
 		if c.endings == nil || c.endings.codes[i] == 0 {

@@ -29,7 +29,7 @@ func (c *cells) addTexts(from *column.Chunk, rows []uint32, most int) int {
 	defer func() { c.text, c.ends = text, ends }()
 	for i, row := range rows {
 		if valid == nil || valid[row>>6]>>(row&63)&1 != 0 {
-			text = append(text, dict.Text(from.Code(int(row)))...)
+			text = dict.AppendText(text, from.Code(int(row)))
 		}
 		ends = append(ends, int32(len(text)))
 		if len(text) > most {
