@@ -68,6 +68,13 @@ type Image interface {
 	Release()
 }
 
+// VersionedImage is what an Image may be besides: one whose format depends on the version of the cluster.
+type VersionedImage interface {
+	// UseVersion is called before WriteTo with the group's version at the time of the image. Every program that knows that
+	// version must be able to read what is written.
+	UseVersion(version uint64)
+}
+
 // Config describes a group. Name and StateMachine are required.
 type Config struct {
 	// Dir is the group's own directory, created if missing. Empty means

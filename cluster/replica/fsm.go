@@ -316,6 +316,9 @@ func (m *machine) pinLocked() (*pinned, error) {
 	if err != nil {
 		return nil, err
 	}
+	if versioned, ok := image.(VersionedImage); ok {
+		versioned.UseVersion(m.version.Load())
+	}
 	return &pinned{image: image, index: m.applied, stamp: m.stamp, head: m.appendHead(nil), term: m.term, config: m.configData, configIndex: m.config}, nil
 }
 
