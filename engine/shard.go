@@ -111,7 +111,16 @@ func (s *Shard) Apply(ch *change.Change, stamp int64) (change.Result, error) {
 		}
 		return change.Result{}, fmt.Errorf("prepare a change: %w", err)
 	}
-	return s.commit(prepared), nil
+	res := s.commit(prepared)
+	s.shareTexts()
+	return res, nil
+}
+
+// shareTexts moves the dictionaries that the last change has made large into shared ones.
+func (s *Shard) shareTexts() {
+	if prepared := s.st.PrepareSharing(); prepared != nil {
+		s.commit(prepared)
+	}
 }
 
 // Observer is told of each change directly before and after its commit. Readers go on meanwhile.
@@ -174,6 +183,7 @@ func (s *Shard) ApplyEvents(list []*change.Change, stamp int64) []change.Result 
 		return nil
 	}
 	s.commit(prepared)
+	s.shareTexts()
 	return prepared.Each()
 }
 
@@ -266,6 +276,9 @@ func (p *Pin) Narrow(events []schema.EventID) {
 
 // WriteImage writes the pinned state.
 func (p *Pin) WriteImage(w io.Writer) error { return storage.WriteImage(p.pin.View(), w) }
+
+// WritePlainImage writes the pinned state as storage.WritePlainImage does.
+func (p *Pin) WritePlainImage(w io.Writer) error { return storage.WritePlainImage(p.pin.View(), w) }
 
 // Release lets the pinned state go.
 func (p *Pin) Release() {

@@ -6,7 +6,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Texts are the different texts of an attribute, or of an event's property, in the shard's dictionary.
+// Texts are the different texts of an attribute, or of an event's property, in the shard's dictionary. That of a property
+// may also have the texts of other event types' properties of its name.
 type Texts struct{ dict *column.Dict }
 
 // WithTexts calls f with the texts of a property of an event, or of an attribute where event is 0. They are valid during

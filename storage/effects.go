@@ -6,12 +6,17 @@ import (
 )
 
 // Effects is what a prepared change will do to contacts. It may name rows that stay as they are. Housekeeping and changes of
-// the schema are not among them. It aliases the change.
+// the schema name no rows. It aliases the change.
 type Effects struct {
 	Created, Deleted []uint32
 	Written          []Written
 	Appended         []tile.Appended
 	Edited           []Edited
+
+	// NewDicts says that properties of events get other dictionaries, so that what tile.View.Cells gave is void.
+	NewDicts bool
+	// Recoded lists the event types whose texts get other codes. Such a change does nothing else.
+	Recoded []schema.EventID
 }
 
 // Written is rows that get values of attributes.
@@ -31,7 +36,7 @@ func (s *Shard) RecordEffects(on bool) { s.records = on }
 
 // Effects returns what the change will do.
 func (p *Prepared) Effects() *Effects {
-	e := &Effects{Appended: p.tx.Appended()}
+	e := &Effects{Appended: p.tx.Appended(), NewDicts: p.tx.ReplacesDicts(), Recoded: p.tx.Recoded()}
 	for i := range p.s.created {
 		e.Created = append(e.Created, p.s.created[i].row)
 	}

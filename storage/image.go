@@ -37,7 +37,13 @@ const (
 
 // WriteImage writes all of a view, of a shard under its latch or of a pin. Shards that applied the same
 // changes write the same bytes, also if one of them was restored from an image in between.
-func WriteImage(v *View, out io.Writer) error {
+func WriteImage(v *View, out io.Writer) error { return v.writeImage(out, v.Events.WriteTo) }
+
+// WritePlainImage is WriteImage for programs from before the dictionaries of events were packed and shared. The image is
+// larger, and takes longer to write and to read. A shard that is read from it holds the same, under other codes.
+func WritePlainImage(v *View, out io.Writer) error { return v.writeImage(out, v.Events.WritePlainTo) }
+
+func (v *View) writeImage(out io.Writer, writeEvents func(io.Writer) (int64, error)) error {
 	w := section.NewWriter(out)
 	var e section.Encoder
 	if err := w.Section(sectionHead, v.appendHead(&e)); err != nil {
@@ -63,7 +69,7 @@ func WriteImage(v *View, out io.Writer) error {
 	if err := w.Section(sectionEvents, nil); err != nil {
 		return err
 	}
-	if _, err := v.Events.WriteTo(out); err != nil {
+	if _, err := writeEvents(out); err != nil {
 		return fmt.Errorf("write a snapshot, events: %w", err)
 	}
 	return w.Section(sectionEnd, nil)
@@ -417,6 +423,7 @@ func (s *Shard) readEvents(r *section.Reader, in io.Reader) error {
 		return badImage(r, "events: %w", err)
 	}
 	tx.Commit()
+	store.ShareAll()
 	return s.checkEvents(r)
 }
 

@@ -70,9 +70,10 @@ func (s *Shard) Stats() Stats {
 	for k := range s.rosters {
 		st.Attributes = append(st.Attributes, s.rosters[k].stats())
 	}
+	bytes := s.Events.BytesByType()
 	for i := range s.schema.Events {
 		id := s.schema.Events[i].ID
-		st.Events = append(st.Events, EventStats{id, s.Events.Events(id), s.Events.Bytes(id)})
+		st.Events = append(st.Events, EventStats{id, s.Events.Events(id), bytes[id]})
 	}
 	st.Dropped = s.store.DroppedBytes()
 	st.Arena, st.Pinned = s.arena.Used()

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"bytes"
 	"errors"
 	"strings"
 	"testing"
@@ -8,6 +9,9 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testtext"
 )
 
 // TestRaiseCluster: the groups follow the catalog's version of the cluster, at once or, if a stop came between, at the next
@@ -62,5 +66,54 @@ func TestManualFinalize(t *testing.T) {
 	}
 	if format, err := try(); format != dataFormat() || err != nil || n.local(0).Version() != replica.NewestVersion() {
 		t.Errorf("after: format %d, version %d, %v", format, n.local(0).Version(), err)
+	}
+}
+
+// TestImagesFollowTheVersion: until the upgrade is finalized, images have plain dictionaries, which the release before reads.
+func TestImagesFollowTheVersion(t *testing.T) {
+	dir := t.TempDir()
+	if err := writeMarker(dir, markerContent{Product: "muster", Format: formatOf(4)}); err != nil {
+		t.Fatal(err)
+	}
+	n := open(t, Config{Dir: dir, ManualFinalize: true})
+	withEvent(t, n, 1)
+	key := change.Column{ID: uint32(schema.FirstPropID), Type: schema.Type{Kind: schema.KindText}}
+	sch, err := n.ChangeSchema(t.Context(), "shop", func(now *schema.Schema) (*schema.Schema, error) {
+		to := now.Clone()
+		to.Events[0].Props = []schema.Property{{ID: schema.FirstPropID, Name: "key", Type: key.Type}}
+		to.NextProp = schema.FirstPropID + 1
+		return to, nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	ch := events(sch, 6000)
+	for i := range 6000 {
+		key.Texts.AppendString(testtext.Named("uuid").Text(i))
+	}
+	ch.Parts[0].(*change.Track).Props = []change.Column{key}
+	if _, err := n.Write(t.Context(), sch, ch, Batch{}); err != nil {
+		t.Fatal(err)
+	}
+	plain := func() bool {
+		pin, err := n.local(groupID(sch.Options.First)).Pin()
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer pin.Release()
+		var image bytes.Buffer
+		if err := pin.Encode(&image); err != nil {
+			t.Fatal(err)
+		}
+		return bytes.Contains(image.Bytes(), key.Texts.At(3000))
+	}
+	if !plain() {
+		t.Error("the image has packed texts before the upgrade is finalized")
+	}
+	if _, err := n.Operate(t.Context(), Operation{Op: "finalize"}); err != nil {
+		t.Fatal(err)
+	}
+	if plain() {
+		t.Error("the image has plain texts after the upgrade")
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/musterdb/muster/storage/column"
 )
 
-// site is a network in one shard. It is valid until the schema changes.
+// site is a network in one shard. It is valid until the schema changes, or texts get other codes.
 type site struct {
 	net     *network
 	view    *storage.View
@@ -23,12 +23,18 @@ type site struct {
 func newSite(net *network, view *storage.View, index *eventcache.Index, logs membership.Logs) site {
 	s := site{
 		net: net, view: view, index: index, logs: logs,
-		cells: make([][]column.Cells, len(net.layout)), sheets: make([][]truth, len(net.widths)), numbers: make([][]int32, len(net.attrs)),
+		sheets: make([][]truth, len(net.widths)), numbers: make([][]int32, len(net.attrs)),
 	}
-	for slot, t := range net.layout {
+	s.findCells()
+	return s
+}
+
+// findCells takes the dictionaries that the properties have now.
+func (s *site) findCells() {
+	s.cells = make([][]column.Cells, len(s.net.layout))
+	for slot, t := range s.net.layout {
 		for _, prop := range t.Props {
-			s.cells[slot] = append(s.cells[slot], view.Events.Cells(t.Event, prop))
+			s.cells[slot] = append(s.cells[slot], s.view.Events.Cells(t.Event, prop))
 		}
 	}
-	return s
 }

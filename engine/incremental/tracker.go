@@ -56,8 +56,27 @@ func (t *Tracker) use(p *program) {
 	t.program = p
 	t.index.Use(p.layout, t.clock)
 	t.due.use(p.edges, t.clock)
-	t.step.use(newSite(p.network, t.view, t.index, t.logs))
+	t.renewSite()
+}
+
+// renewSite forgets the shard's dictionaries, and all that was learnt about their codes.
+func (t *Tracker) renewSite() {
+	t.step.use(newSite(t.program.network, t.view, t.index, t.logs))
 	t.step.undecided = t.undecided
+}
+
+// followDicts forgets what a committed change has made void by replacing dictionaries.
+func (t *Tracker) followDicts(e *storage.Effects) {
+	for _, event := range e.Recoded {
+		if _, cached := t.program.layout.Slot(event); cached {
+			t.index.Free()
+		}
+	}
+	if len(e.Recoded) > 0 {
+		t.renewSite()
+	} else if e.NewDicts {
+		t.step.findCells() // the codes stay, and with them the routes of this step
+	}
 }
 
 // Clock returns the clock at which the transitions so far add up to the members.
@@ -212,6 +231,7 @@ func onlyAdds(e *storage.Effects) bool { return len(e.Written)+len(e.Edited)+len
 // After gives the transitions of the change that was committed.
 func (t *Tracker) After() {
 	e := t.effects
+	t.followDicts(e)
 	if t.effects = nil; onlyAdds(e) {
 		t.step.added()
 		t.index.Follow(e)

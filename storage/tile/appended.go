@@ -49,7 +49,8 @@ func (a *Appended) Cell(prop schema.PropID, i int) (int64, bool) {
 	return 0, false
 }
 
-// Cells returns what turns the cells of a property into values. It is valid until the schema changes.
+// Cells returns what turns the cells of a property into values. It is valid until the schema changes, or a change
+// replaces dictionaries (Tx.ReplacesDicts).
 func (v *View) Cells(event schema.EventID, prop schema.PropID) column.Cells {
 	if p, ok := schema.PseudoProp(prop); ok {
 		return column.Cells{Type: p.Type}

@@ -46,6 +46,7 @@ func nth(sel []uint32, i int) int {
 // older than a drop.
 func (h *header) addProps(sums []uint64, sel []uint32, now *typeInfo) {
 	var c column.Chunk
+	var texts column.TextReader
 	for _, l := range h.vectorList() {
 		p := &now.props[l.slot]
 		if p.dropped {
@@ -55,18 +56,18 @@ func (h *header) addProps(sums []uint64, sel []uint32, now *typeInfo) {
 		seed := mix(uint64(p.id))
 		for i := range sums {
 			if e := nth(sel, i); !c.Null(e) {
-				sums[i] += mix(seed ^ valueHash(&c, p, e))
+				sums[i] += mix(seed ^ valueHash(&c, p, e, &texts))
 			}
 		}
 	}
 }
 
-func valueHash(c *column.Chunk, p *propInfo, i int) uint64 {
+func valueHash(c *column.Chunk, p *propInfo, i int, texts *column.TextReader) uint64 {
 	switch p.typ.Kind {
 	case schema.KindFloat:
 		return mix(math.Float64bits(c.Float(i)))
 	case schema.KindText:
-		return xxh3.Hash(c.Text(i))
+		return xxh3.Hash(texts.Text(p.texts, c.Code(i)))
 	case schema.KindSet:
 		sum := uint64(c.SetLen(i)) + 1
 		for j := range c.SetLen(i) {

@@ -49,16 +49,27 @@ func (tx *Tx) convertBlock(d *draft, i int, list []Conversion) {
 			}
 		}
 	}
-	if len(made) == 0 {
-		return
+	if len(made) > 0 {
+		tx.rewriteWith(d, i, made)
+	}
+}
+
+// rewriteWith writes block i anew with all the values of some properties, in place of those that it has of them.
+func (tx *Tx) rewriteWith(d *draft, i int, made []values) {
+	h := d.blocks[i].h
+	isMade := func(l vector) bool {
+		return slices.ContainsFunc(made, func(v values) bool { return v.slot == l.slot })
 	}
 	all := tx.s.scr.all(int(h.n))
 	src := source{h: h}
-	sp := spec{span: h.span, k: h.k, cap: int(h.cap), ids: h.has(flagIDs), res: h.resw > 0, vectors: h.addVectors(d.info, nil)}
+	sp := spec{span: h.span, k: h.k, cap: int(h.cap), ids: h.has(flagIDs), res: h.resw > 0}
+	sp.vectors = slices.DeleteFunc(h.addVectors(d.info, nil), isMade)
 	for k := range made {
-		l := vector{slot: made[k].slot}
-		l.fit(made[k].kind, made[k].stats(all), true)
-		sp.vectors = append(sp.vectors, l)
+		if s := made[k].stats(all); s.some {
+			l := vector{slot: made[k].slot}
+			l.fit(made[k].kind, s, true)
+			sp.vectors = append(sp.vectors, l)
+		}
 	}
 	slices.SortFunc(sp.vectors, func(a, b vector) int { return int(a.slot) - int(b.slot) })
 	g := tx.newHeader(d.info, sp)
@@ -66,7 +77,7 @@ func (tx *Tx) convertBlock(d *draft, i int, list []Conversion) {
 	tx.take(g, src)
 	ls := g.vectorList()
 	for j := range ls {
-		if slices.ContainsFunc(made, func(v values) bool { return v.slot == ls[j].slot }) {
+		if isMade(ls[j]) {
 			tx.putVector(g, &ls[j], 0, made, tx.s.scr.all(int(h.n)))
 		}
 	}

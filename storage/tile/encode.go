@@ -37,6 +37,9 @@ func (tx *Tx) encode(info *typeInfo, b *Batch) ([]values, error) {
 		if err := out[i].read(p, col, len(b.Rows)); err != nil {
 			return nil, fmt.Errorf("property %d of event type %d: %w", col.ID, info.id, err)
 		}
+		if p.outgrown() && !slices.Contains(tx.grown, info.id) {
+			tx.grown = append(tx.grown, info.id)
+		}
 	}
 	return out, nil
 }
@@ -108,42 +111,61 @@ const noCode = math.MaxInt64
 
 func (v *values) readTexts(d *column.Dict, col *change.Column, n int) {
 	v.v = make([]int64, n)
+	adder := textAdder{dict: d, texts: &col.Texts, codes: v.v}
 	if col.Codes == nil {
 		for i := range n {
 			if v.set(i) {
-				v.v[i] = int64(d.Add(col.Texts.At(i)))
+				adder.add(i)
 			}
 		}
+		adder.flush()
 		return
 	}
-	codes := newTranslation(d, col)
+
+	// The column has a dictionary of its own, whose texts are added in order of first use, each once.
+	adder.codes = slices.Repeat([]int64{noCode}, col.Texts.Len())
+	for i, c := range col.Codes {
+		if v.set(i) && adder.codes[c] == noCode {
+			adder.codes[c] = 0
+			adder.add(int(c))
+		}
+	}
+	adder.flush()
 	for i, c := range col.Codes {
 		if v.set(i) {
-			v.v[i] = codes.of(c)
+			v.v[i] = adder.codes[c]
 		}
 	}
 }
 
-// translation maps the codes of a column's own dictionary to the shard's, each once.
-type translation struct {
-	d     *column.Dict
-	col   *change.Column
-	codes []int64
+// textAdder adds texts to a dictionary in groups, whose lookups wait for memory together.
+type textAdder struct {
+	dict    *column.Dict
+	texts   *change.Strings
+	codes   []int64 // by text; set by flush
+	waiting [32]int
+	n       int
 }
 
-func newTranslation(d *column.Dict, col *change.Column) *translation {
-	t := &translation{d, col, make([]int64, col.Texts.Len())}
-	for i := range t.codes {
-		t.codes[i] = noCode
+func (a *textAdder) add(i int) {
+	a.waiting[a.n] = i
+	a.n++
+	if a.n == len(a.waiting) {
+		a.flush()
 	}
-	return t
 }
 
-func (t *translation) of(code uint32) int64 {
-	if t.codes[code] == noCode {
-		t.codes[code] = int64(t.d.Add(t.col.Texts.At(int(code))))
+func (a *textAdder) flush() {
+	var texts [len(a.waiting)][]byte
+	var codes [len(a.waiting)]uint32
+	for k, i := range a.waiting[:a.n] {
+		texts[k] = a.texts.At(i)
 	}
-	return t.codes[code]
+	a.dict.AddAll(texts[:a.n], codes[:a.n])
+	for k, i := range a.waiting[:a.n] {
+		a.codes[i] = int64(codes[k])
+	}
+	a.n = 0
 }
 
 func (v *values) readSets(p *propInfo, col *change.Column, n int) {

@@ -7,13 +7,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// used is what the events of a type refer to of a property's dictionaries.
-type used struct {
-	slot        int
-	texts, sets []uint64
-}
-
-// Forget takes the texts and sets that no event holds out of the properties' dictionaries at Commit, and
+// Forget takes the texts and sets that no event holds out of the properties' dictionaries, and
 // writes blocks anew whose vectors have bounds that no value reaches. It must stand alone in its change: it
 // looks at the events as they are. It looks at all of them.
 func (tx *Tx) Forget() {
@@ -29,38 +23,9 @@ func (tx *Tx) Forget() {
 				}
 			}
 		}
-		for slot := range t.info.props {
-			p := &t.info.props[slot]
-			if p.texts == nil || p.dropped {
-				continue
-			}
-			u := used{slot: slot, texts: column.CodeBits(p.texts.Len())}
-			if p.sets != nil {
-				u.sets = column.CodeBits(p.sets.Len())
-			}
-			t.markUsed(p, u)
-			tx.forgets = append(tx.forgets, func() {
-				p.texts.Forget(u.texts)
-				if p.sets != nil {
-					p.sets.Forget(u.sets)
-				}
-			})
-		}
 	}
-}
-
-// markUsed marks what a type's events hold of one property.
-func (t *eventType) markUsed(p *propInfo, u used) {
-	var c column.Chunk
-	for _, tile := range t.tiles {
-		if tile == nil {
-			continue
-		}
-		for _, b := range tile.blocks {
-			if b.PropInto(p.id, &c) {
-				c.MarkCodes(u.texts, u.sets)
-			}
-		}
+	for _, use := range dictUses(tx.types) {
+		tx.sweepDict(use, column.SweepAll)
 	}
 }
 

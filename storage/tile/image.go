@@ -13,26 +13,35 @@ import (
 // An image is a sequence of sections: kind (1 byte), length of the payload (8), CRC-32C of kind and payload
 // (4), payload; all numbers little endian. A head comes first, then per event type its description, its
 // dictionaries and its tiles, and an end. Equal views give equal bytes.
-const imageVersion = 2 // 1, which Read reads too, has no types of objects
-
 const (
-	secHead = 1 + iota // version u32, number of types u32
-	secType            // see imageWriter.writeType
-	secDict            // slot u16, 0 texts or 1 sets u8, count u32, then length u32 and bytes of each
-	secTile            // see imageWriter.writeTile
-	secEnd             // nothing
+	imageVersion = 3
+	// plainVersion has a dictionary of plain texts for each property (imageplain.go). Version 1, which Read reads too, is the
+	// same without types of objects.
+	plainVersion = 2
 )
 
-// dictSection is how many bytes of texts a section of a dictionary holds at most, one text apart.
-const dictSection = 1 << 20
+const (
+	secHead     = 1 + iota // version u32, number of types u32
+	secType                // see imageWriter.writeType
+	secDict                // up to plainVersion: slot u16, 0 texts or 1 sets u8, count u32, then length u32 and bytes of each
+	secTile                // see imageWriter.writeTile
+	secEnd                 // nothing
+	secDictHead            // see imageWriter.writeDict
+	secDictPart            // of the dictionary whose head came last: a part as column.Dict.WriteParts gives it
+)
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // WriteTo writes an image of the view. Dropped properties, free room and indexes are left out, lifetime
 // columns too: reading makes them again.
-func (v *View) WriteTo(w io.Writer) (int64, error) {
-	iw := &imageWriter{w: w}
-	iw.u32(imageVersion)
+func (v *View) WriteTo(w io.Writer) (int64, error) { return v.write(w, imageVersion) }
+
+// WritePlainTo is WriteTo in the format before dictionaries were packed and shared, for programs that know no other.
+func (v *View) WritePlainTo(w io.Writer) (int64, error) { return v.write(w, plainVersion) }
+
+func (v *View) write(w io.Writer, version uint32) (int64, error) {
+	iw := &imageWriter{w: w, version: version, released: v.released, written: map[*column.Dict]imageProp{}}
+	iw.u32(version)
 	iw.u32(uint32(len(v.types)))
 	iw.section(secHead)
 	for i := range v.types {
@@ -48,6 +57,11 @@ type imageWriter struct {
 	buf []byte
 	n   int64
 	err error
+
+	version  uint32
+	released map[*column.Dict]int
+	written  map[*column.Dict]imageProp // the first property of each dictionary so far
+	recoded  map[uint16]*codeRanks      // plainVersion: by slot, of the type at hand
 }
 
 func (w *imageWriter) u8(v uint8)   { w.buf = append(w.buf, v) }
@@ -102,7 +116,11 @@ func (w *imageWriter) writeType(t *eventType) {
 		}
 	}
 	w.section(secType)
-	w.writeDicts(t, slots)
+	if w.version == plainVersion {
+		w.writePlainDicts(t, slots)
+	} else {
+		w.writeDicts(t, slots)
+	}
 	for c, tile := range t.tiles {
 		if tile != nil {
 			w.writeTile(c, tile, slots)
@@ -115,39 +133,6 @@ func flagIf(b bool) uint8 {
 		return 1
 	}
 	return 0
-}
-
-// writeDicts writes the dictionaries of properties whole, so that a store read from the image gives new
-// texts the same codes.
-func (w *imageWriter) writeDicts(t *eventType, slots []int) {
-	for i, n := range t.lens() {
-		p := &t.info.props[i]
-		if slots[i] < 0 {
-			continue
-		}
-		w.writeDict(slots[i], 1, p.sets, n.sets)
-		w.writeDict(slots[i], 0, p.texts, n.texts)
-	}
-}
-
-func (w *imageWriter) writeDict(slot int, which uint8, d *column.Dict, m column.DictMark) {
-	n := m.Len()
-	for from := 0; from < n; {
-		to, size := from, 0
-		for to < n && (to == from || size < dictSection) {
-			size += len(d.ImageText(m, uint32(to)))
-			to++
-		}
-		w.u16(uint16(slot))
-		w.u8(which)
-		w.u32(uint32(to - from))
-		for ; from < to; from++ {
-			text := d.ImageText(m, uint32(from))
-			w.u32(uint32(len(text)))
-			w.buf = append(w.buf, text...)
-		}
-		w.section(secDict)
-	}
 }
 
 // writeTile writes chunk u32, todo u32, number of blocks u32, then per block span u32, k u8, bytes of a
@@ -190,13 +175,17 @@ func (w *imageWriter) writeBlock(h *header, slots []int) {
 }
 
 func (w *imageWriter) writeVector(h *header, l *vector, slot int) {
+	stored, values := *l, h.vectorBytes(l)
+	if ranks := w.recoded[l.slot]; ranks != nil {
+		stored, values = ranks.recode(h, l)
+	}
 	w.u16(uint16(slot))
-	w.u8(l.width)
-	w.u8(l.flags)
-	w.u64(uint64(l.base))
-	w.u64(uint64(l.min))
-	w.u64(uint64(l.max))
-	raw(w, h.vectorBytes(l))
+	w.u8(stored.width)
+	w.u8(stored.flags)
+	w.u64(uint64(stored.base))
+	w.u64(uint64(stored.min))
+	w.u64(uint64(stored.max))
+	raw(w, values)
 	if l.flags&vectorNulls != 0 {
 		raw(w, h.words(l.voff)[:(h.n+63)/64])
 	}

@@ -242,14 +242,16 @@ func FuzzRead(f *testing.F) {
 }
 
 // reseal makes sections of fuzzed bytes: kind, length in two bytes, payload; a head goes before.
-func reseal(data []byte) []byte {
+func reseal(data []byte) []byte { return resealTypes(data, 1) }
+
+func resealTypes(data []byte, types uint32) []byte {
 	var b bytes.Buffer
 	iw := &imageWriter{w: &b}
 	iw.u32(imageVersion)
-	iw.u32(1)
+	iw.u32(types)
 	iw.section(secHead)
 	for len(data) > 3 {
-		kind, n := data[0]%7, min(int(data[1])|int(data[2])<<8, len(data)-3)
+		kind, n := data[0]%9, min(int(data[1])|int(data[2])<<8, len(data)-3)
 		iw.buf = append(iw.buf, data[3:3+n]...)
 		iw.section(kind)
 		data = data[3+n:]

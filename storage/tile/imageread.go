@@ -30,6 +30,7 @@ func (e *CorruptError) Error() string {
 // it allocates is bounded by what it reads. Errors are *CorruptError or the reader's own.
 func Read(r io.Reader, arena *slab.Arena) (*Store, error) {
 	ir := &imageReader{r: r, s: New(arena)}
+	ir.s.released = map[*column.Dict]int{}
 	ir.s.takeScratch()
 	err := ir.read()
 	ir.s.giveScratch()
@@ -48,6 +49,9 @@ type imageReader struct {
 	buf  bytes.Buffer
 	p    []byte // what is left of the payload
 	bad  string // why the section is damaged; the first reason stays
+
+	version uint32
+	parts   *column.DictReader // of the dictionary whose head came last, until another section comes
 
 	census *census
 	times  []int64
@@ -124,19 +128,27 @@ func (r *imageReader) read() error {
 	if err != nil {
 		return err
 	}
-	if version := r.u32(); kind != secHead || version < 1 || version > imageVersion {
-		return &CorruptError{r.from, fmt.Sprintf("kind %d, version %d: this program reads snapshots up to version %d", kind, version, imageVersion)}
+	r.version = r.u32()
+	if kind != secHead || r.version < 1 || r.version > imageVersion {
+		return &CorruptError{r.from, fmt.Sprintf("kind %d, version %d: this program reads snapshots up to version %d", kind, r.version, imageVersion)}
 	}
 	types := int(r.u32())
 	for {
 		if kind, err = r.section(); err != nil {
 			return err
 		}
+		if kind != secDictPart && !r.endDict() {
+			return r.err()
+		}
 		switch kind {
 		case secType:
 			r.readType()
 		case secDict:
-			r.readDict()
+			r.readPlainDict()
+		case secDictHead:
+			r.readDictHead()
+		case secDictPart:
+			r.readDictPart()
 		case secTile:
 			r.readTile()
 		case secEnd:
@@ -177,12 +189,7 @@ func (r *imageReader) readType() {
 			r.fail("property %d of event type %d is of type %v or there twice", p.id, info.id, p.typ)
 			return
 		}
-		if p.typ.Kind == schema.KindText || p.typ.Kind == schema.KindSet {
-			p.texts = column.NewDict(r.s.arena)
-		}
-		if p.typ.Kind == schema.KindSet {
-			p.sets = column.NewDict(r.s.arena)
-		}
+		p.makeDicts(r.s.arena)
 		info.props = append(info.props, p)
 	}
 	if info.object && (n == 0 || info.props[objectSlot].typ.Kind != schema.KindText) {
@@ -190,6 +197,9 @@ func (r *imageReader) readType() {
 		return
 	}
 	r.s.types = append(r.s.types, eventType{info: info})
+	if r.version <= plainVersion {
+		r.s.outgrown = append(r.s.outgrown, info.id)
+	}
 }
 
 // last returns the type that the section belongs to.
@@ -199,41 +209,6 @@ func (r *imageReader) last() *eventType {
 		return nil
 	}
 	return &r.s.types[len(r.s.types)-1]
-}
-
-func (r *imageReader) readDict() {
-	slot, which, n := int(r.u16()), r.u8(), int(r.u32())
-	t := r.last()
-	if t == nil {
-		return
-	}
-	if slot >= len(t.info.props) || which > 1 {
-		r.fail("a dictionary of property %d, kind %d", slot, which)
-		return
-	}
-	p := &t.info.props[slot]
-	d := p.texts
-	if which == 1 {
-		d = p.sets
-	}
-	if d == nil {
-		r.fail("a dictionary of property %d, which has none", p.id)
-		return
-	}
-	for range n {
-		text := r.take(int(r.u32()))
-		if r.bad != "" {
-			return
-		}
-		if column.IsForgotten(text) {
-			d.AddForgotten()
-			continue
-		}
-		if was := d.Len(); int(d.Add(text)) != was {
-			r.fail("a text is there twice")
-			return
-		}
-	}
 }
 
 func (r *imageReader) readTile() {

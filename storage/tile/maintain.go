@@ -20,7 +20,8 @@ const clean = ^uint32(0)
 
 // Maintain does housekeeping worth about budget events and says whether some is left at this stamp (ms):
 // it removes events past their type's retention (time ≤ stamp - KEEP), merges small blocks, drops the
-// values of dropped properties and gives back room that sealed blocks do not need. What it does to the events depends on them, the stamp and the budget alone.
+// values of dropped properties and gives back room that sealed blocks do not need. When nothing else is left, it frees the
+// texts of removed events. What it does to the events depends on them, the stamp and the budget alone.
 func (tx *Tx) Maintain(stamp int64, budget int) (left bool) {
 	tx.s.index.ageing()
 	for i := range tx.types {
@@ -44,13 +45,17 @@ func (tx *Tx) Maintain(stamp int64, budget int) (left bool) {
 			}
 		}
 	}
-	return budget <= 0
+	if budget <= 0 {
+		return true
+	}
+	tx.sweepReleased() // last, and outside the budget: replicas may differ in it, but not in their events
+	return false
 }
 
 // NeedsMaintain says whether Maintain at this stamp (ms) would remove events or give memory back. It is for a reader of
 // the store's own view.
 func (s *Store) NeedsMaintain(stamp int64) bool {
-	if len(s.doomed) > 0 || s.indexed {
+	if len(s.doomed) > 0 || s.indexed || len(dueDicts(s.types, s.released)) > 0 {
 		return true
 	}
 	for i := range s.types {
@@ -160,6 +165,7 @@ func (tx *Tx) keepOnly(d *draft, i int, keep []uint32) {
 	tx.s.index.drop(indexKey{d.key, h.span})
 	d.n -= int(h.n) - len(keep)
 	d.lost = true
+	tx.release(d.info, int(h.n)-len(keep))
 	if len(keep) == 0 {
 		tx.replace(d, i, nil)
 		return

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -39,6 +38,7 @@ func (tx *Tx) SetSchema(sc *schema.Schema) error {
 		}
 	}
 	tx.types = types
+	tx.sweepOrphaned()
 	return nil
 }
 
@@ -73,8 +73,14 @@ func (tx *Tx) describe(was *typeInfo, e *schema.EventType) *typeInfo {
 	info := &typeInfo{id: e.ID, hasID: e.HasID, keep: int64(keep), props: slices.Clone(was.props), object: was.object}
 	changed := was.hasID != info.hasID || was.keep != info.keep
 	for i := range info.props {
-		if _, found := e.PropByID(info.props[i].id); !found && !info.props[i].dropped {
-			tx.dropProp(e.ID, &info.props[i])
+		p := &info.props[i]
+		switch now, found := e.PropByID(p.id); {
+		case p.dropped:
+		case !found:
+			tx.dropProp(e.ID, p)
+			changed = true
+		case p.name != now.Name:
+			p.name = now.Name
 			changed = true
 		}
 	}
@@ -93,20 +99,15 @@ func (tx *Tx) describe(was *typeInfo, e *schema.EventType) *typeInfo {
 }
 
 func (tx *Tx) newProp(p schema.Property) propInfo {
-	n := propInfo{id: p.ID, typ: p.Type}
-	if p.Type.Kind == schema.KindText || p.Type.Kind == schema.KindSet {
-		n.texts = column.NewDict(tx.s.arena)
-	}
-	if p.Type.Kind == schema.KindSet {
-		n.sets = column.NewDict(tx.s.arena)
-	}
+	n := propInfo{id: p.ID, name: p.Name, typ: p.Type}
+	n.makeDicts(tx.s.arena)
 	return n
 }
 
 // dropProp marks a property as gone and all tiles of its type as to be looked at.
 func (tx *Tx) dropProp(event schema.EventID, p *propInfo) {
 	p.dropped = true
-	tx.gone = append(tx.gone, *p)
+	tx.orphaned = p.appendDicts(tx.orphaned)
 	t := findType(tx.types, event)
 	for c, tile := range t.tiles {
 		if tile != nil {
@@ -129,18 +130,7 @@ func (tx *Tx) dropType(t eventType) {
 	}
 	for _, p := range t.info.props {
 		if !p.dropped {
-			tx.gone = append(tx.gone, p)
+			tx.orphaned = p.appendDicts(tx.orphaned)
 		}
-	}
-}
-
-// forget frees what properties that are gone had in common, as soon as no pin needs it. Blocks keep their
-// values until Maintain writes them anew.
-func (p *propInfo) forget() {
-	if p.texts != nil {
-		p.texts.Free()
-	}
-	if p.sets != nil {
-		p.sets.Free()
 	}
 }

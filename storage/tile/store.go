@@ -14,6 +14,9 @@ import (
 // stable copy that Store.Pin returns.
 type View struct {
 	types []eventType // ascending by id
+	// released counts for each large dictionary the events that were removed since its unused texts were last looked for
+	// (dictsweep.go). It is replaced, never changed.
+	released map[*column.Dict]int
 }
 
 // eventType is one event type with its tiles.
@@ -56,9 +59,11 @@ type typeInfo struct {
 
 type propInfo struct {
 	id      schema.PropID
+	name    string // images do not have it: it is empty until SetSchema
 	typ     schema.Type
 	texts   *column.Dict // of TEXT and SET
 	sets    *column.Dict // of SET: entries of whole sets
+	shared  bool         // texts is open to other properties of the name, and may be theirs (dictshare.go)
 	dropped bool
 	checked int // sets that a reader of images has checked
 }
@@ -73,6 +78,8 @@ type Store struct {
 	index  indexCache
 	ids    map[tileKey]*idTable // of types with an ID
 	scr    *scratch             // while a Tx is open or an image is read
+
+	outgrown []schema.EventID // types that have a dictionary to share
 
 	indexed bool // index, which is the writer's alone, held something at the last Commit
 }
@@ -91,7 +98,7 @@ func (s *Store) Free() {
 		}
 		for j := range t.info.props {
 			if p := &t.info.props[j]; !p.dropped {
-				p.forget()
+				p.free()
 			}
 		}
 	}
@@ -121,16 +128,22 @@ func (v *View) Chunks(event schema.EventID) int {
 
 // Events returns the number of events of a type, those of deleted rows included until they are swept.
 func (v *View) Events(event schema.EventID) int {
-	n := 0
 	if t := v.find(event); t != nil {
-		for _, tile := range t.tiles {
-			n += tile.Len()
-		}
+		return t.events()
+	}
+	return 0
+}
+
+func (t *eventType) events() int {
+	n := 0
+	for _, tile := range t.tiles {
+		n += tile.Len()
 	}
 	return n
 }
 
-// Texts returns the dictionary of a TEXT property, or of the values of a SET one; nil if it has none.
+// Texts returns the dictionary of a TEXT property, or of the values of a SET one; nil if it has none. Properties for
+// which it returns the same one have equal codes for equal texts. It may then hold many texts that the type has not.
 func (v *View) Texts(event schema.EventID, prop schema.PropID) *column.Dict {
 	t := v.find(event)
 	if t == nil {
@@ -153,7 +166,7 @@ func (v *View) find(event schema.EventID) *eventType {
 // Pin returns a copy of the view that stays as it is. It must be taken under the shard's latch, after
 // slab.Arena.Pin, and used no longer than until that pin's release.
 func (s *Store) Pin() *View {
-	v := &View{types: append([]eventType(nil), s.types...)}
+	v := &View{types: append([]eventType(nil), s.types...), released: s.released}
 	for i := range v.types {
 		t := &v.types[i]
 		t.tiles = append([]*Tile(nil), t.tiles...)

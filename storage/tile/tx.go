@@ -3,6 +3,7 @@ package tile
 import (
 	"slices"
 
+	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -20,10 +21,15 @@ type Tx struct {
 	retired []*header  // published, to be freed at Commit
 	lives   []*Life    // likewise
 	doomed  []*Tile    // likewise, of dropped event types
-	gone    []propInfo // properties dropped
 	made    []propInfo // properties created
-	forgets []func()   // of dictionaries, at Commit
 	expired []tileKey  // tiles that lost events to retention
+
+	unused   []*column.Dict       // dictionaries that have lost their last property, to be freed at Commit
+	orphaned []*column.Dict       // those that SetSchema has just taken a property from
+	swaps    []dictSwap           // dictionaries that were replaced by smaller ones, in order
+	released map[*column.Dict]int // a changed copy of View.released, or nil
+	grown    []schema.EventID     // is added to Store.outgrown
+	recoded  []schema.EventID     // types whose texts have got other codes
 
 	records  bool
 	appended []Appended
@@ -164,12 +170,7 @@ func (tx *Tx) Commit() {
 	}
 	s.doomed = append(s.doomed, tx.doomed...)
 	tx.dropTypesIDs()
-	for i := range tx.gone {
-		tx.gone[i].forget()
-	}
-	for _, forget := range tx.forgets {
-		forget()
-	}
+	tx.commitDicts()
 	s.freeDoomed(freeAtCommit)
 	total, _ := s.arena.Used()
 	s.index.trim(total)
@@ -229,9 +230,7 @@ func (tx *Tx) Abort() {
 			s.dropIDs(d.key)
 		}
 	}
-	for i := range tx.made {
-		tx.made[i].forget()
-	}
+	tx.abortDicts()
 	s.giveScratch()
 	s.tx = nil
 }

@@ -35,7 +35,14 @@ type groupImage struct {
 	pins    []*engine.Pin
 	lives   map[schema.BaseID]*live.Image
 	logger  *slog.Logger
+	packed  bool // all nodes read packed dictionaries
 }
+
+// packedTextsVersion is the first version of the cluster whose programs read packed and shared dictionaries.
+const packedTextsVersion = 5
+
+// UseVersion implements replica.VersionedImage.
+func (img *groupImage) UseVersion(version uint64) { img.packed = version >= packedTextsVersion }
 
 // Snapshot pins every shard.
 func (m *Machine) Snapshot() (replica.Image, error) {
@@ -76,7 +83,11 @@ func (img *groupImage) WriteTo(w io.Writer) (int64, error) {
 		return out.n, err
 	}
 	for i, base := range img.bases {
-		if err := writeShard(out, base, img.pins[i].WriteImage); err != nil {
+		write := img.pins[i].WritePlainImage
+		if img.packed {
+			write = img.pins[i].WriteImage
+		}
+		if err := writeShard(out, base, write); err != nil {
 			return out.n, err
 		}
 	}

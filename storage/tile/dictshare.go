@@ -1,0 +1,142 @@
+package tile
+
+import (
+	"math"
+	"slices"
+
+	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Session ids, URLs and SKUs occur in many event types. TEXT properties of one name therefore share a dictionary: each text
+// is stored once, and equal codes are equal texts across the types.
+//
+// A property begins with a dictionary of its own, and keeps it while its codes fit a byte. So a property with few values stays
+// narrow and quick to group, whatever others of its name hold. With more texts it moves, once: its texts are added to the shared
+// dictionary and its blocks are written anew. The first of a name has nothing to move, and its dictionary becomes the shared one.
+
+const (
+	// maxOwnTexts is the number of texts up to which a property keeps its own dictionary.
+	maxOwnTexts = 256
+	// maxMoved bounds the events and the texts of a move, which holds up the shard's writes. A type that has so many events
+	// before it has many texts keeps its dictionary: its texts repeat, so there is little to save.
+	maxMoved = 1 << 20
+)
+
+// outgrown says whether it is time for a property to share its dictionary.
+func (p *propInfo) outgrown() bool {
+	return !p.shared && p.typ.Kind == schema.KindText && !p.dropped && p.texts.Len() > maxOwnTexts
+}
+
+// NeedsSharing says whether Share has something to do. It is for the writer.
+func (s *Store) NeedsSharing() bool { return len(s.outgrown) > 0 }
+
+// Share moves the properties that have outgrown their own dictionaries. It must stand alone in its change, and be committed.
+func (tx *Tx) Share() {
+	for _, event := range tx.s.outgrown {
+		tx.shareType(event, maxMoved)
+	}
+	tx.s.outgrown = nil
+}
+
+// ShareAll is Share without a bound, for a store that was read from an image of plain dictionaries. It follows SetSchema, which
+// names the properties, and there must be no readers yet. Each type is committed by itself, which frees its memory for the next.
+func (s *Store) ShareAll() {
+	for _, event := range s.outgrown {
+		tx := s.Begin()
+		tx.shareType(event, math.MaxInt)
+		tx.Commit()
+	}
+	s.outgrown = nil
+}
+
+// Recoded returns the types whose texts have got other codes in the change.
+func (tx *Tx) Recoded() []schema.EventID { return tx.recoded }
+
+// move is a property's way into a shared dictionary.
+type move struct {
+	slot  uint16
+	codes []int64 // the new code of each old one that an event holds
+}
+
+func (tx *Tx) shareType(event schema.EventID, maxSize int) {
+	typ := slices.IndexFunc(tx.types, func(t eventType) bool { return t.info.id == event })
+	if typ < 0 {
+		return
+	}
+	var moves []move
+	info, events := tx.types[typ].info, tx.types[typ].events()
+	for slot := range info.props {
+		if !info.props[slot].outgrown() || info.object && slot == objectSlot { // the ids of other types are other things
+			continue
+		}
+		target := tx.sharedDict(info.props[slot].name)
+		p := tx.editProp(propPlace{typ, slot})
+		p.shared = true
+		if target == nil || events > maxSize || p.texts.Len() > maxSize {
+			continue
+		}
+		moves = append(moves, move{uint16(slot), tx.addUsedTexts(target, propPlace{typ, slot})})
+		tx.discardDict(p.texts)
+		p.texts = target
+	}
+	if len(moves) == 0 {
+		return
+	}
+	tx.recoded = append(tx.recoded, event)
+	for _, d := range tx.drafts(&tx.types[typ]) {
+		for i := range d.blocks {
+			tx.recodeBlock(d, i, moves)
+		}
+	}
+}
+
+// sharedDict returns the largest dictionary that is open to properties of a name, or nil.
+func (tx *Tx) sharedDict(name string) *column.Dict {
+	var largest *column.Dict
+	for i := range tx.types {
+		props := tx.types[i].info.props
+		for slot := range props {
+			p := &props[slot]
+			if p.shared && !p.dropped && p.name == name && (largest == nil || p.texts.Len() > largest.Len()) {
+				largest = p.texts
+			}
+		}
+	}
+	return largest
+}
+
+// addUsedTexts adds the texts that the events of a property hold to another dictionary, and returns their codes there.
+func (tx *Tx) addUsedTexts(target *column.Dict, from propPlace) []int64 {
+	own := tx.types[from.typ].info.props[from.slot].texts
+	used := column.CodeBits(own.Len())
+	tx.markUsed(used, own, from)
+	codes := make([]int64, own.Len())
+	var r column.TextReader
+	for code := range codes {
+		if used[code>>6]>>(code&63)&1 != 0 {
+			codes[code] = int64(target.Add(r.Text(own, uint32(code))))
+		}
+	}
+	return codes
+}
+
+// recodeBlock writes block i anew with the new codes of the properties that move.
+func (tx *Tx) recodeBlock(d *draft, i int, moves []move) {
+	h := d.blocks[i].h
+	var made []values
+	for _, m := range moves {
+		l := h.vector(m.slot)
+		if l == nil {
+			continue
+		}
+		c := &tx.s.scr.cells
+		c.load(h, l, tx.s.scr.all(int(h.n)))
+		v := values{slot: m.slot, kind: schema.KindText, v: make([]int64, h.n), ok: slices.Clone(c.ok)}
+		for e, code := range c.v {
+			v.v[e] = m.codes[code]
+		}
+		made = append(made, v)
+	}
+	tx.rewriteWith(d, i, made)
+}
