@@ -4,4 +4,6 @@
 // directions of the terms. A [Sorter] sorts rows by the radix of their keys, eight bytes at a time, and with a limit keeps only
 // the first ones. Sorters of one statement share a [Bound], so that each can pass over rows that others have beaten. [Merge]
 // joins sorted runs. Rows are moved once, by package gather, when their order is known.
+//
+// [ByColumns] sorts rows that lie elsewhere, such as groups in their table. It reads a column only for the rows that are still tied.
 package order

@@ -10,6 +10,7 @@ import (
 type entry struct {
 	word uint64
 	row  uint32
+	cell uint32 // of ByColumns: the place of the row's cell in the column at hand
 }
 
 // keyed is rows with their keys, and the memory to sort them in.
@@ -44,7 +45,7 @@ func (k *keyed) pack(ctx context.Context, p packer, rows int, last Key) error {
 		if key := Key(bytes[from:]); last != nil && string(key) > string(last) {
 			bytes = bytes[:from]
 		} else {
-			entries = append(entries, entry{key.word(0), uint32(row)})
+			entries = append(entries, entry{word: key.word(0), row: uint32(row)})
 		}
 		offsets = append(offsets, uint32(len(bytes)))
 		if row%checkRows == checkRows-1 && ctx.Err() != nil {

@@ -1,0 +1,212 @@
+package order
+
+import (
+	"context"
+	"math"
+	"slices"
+
+	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/musterdb/muster/engine/exec/gather"
+)
+
+// Column is the cells of one term of an order, for some rows. It has Words or Text. Nulls come last.
+type Column struct {
+	Words []int64  // ascending
+	nulls []uint64 // a bit for each word; it may end before the words do
+
+	// Text returns the text of a row, or false for null. Texts are ordered bytewise, from the greatest if Desc.
+	Text func(i int) ([]byte, bool)
+	Desc bool
+}
+
+// SetNull says that a word stands for null.
+func (c *Column) SetNull(i int) {
+	for len(c.nulls) <= i>>6 {
+		c.nulls = append(c.nulls, 0)
+	}
+	c.nulls[i>>6] |= 1 << (i & 63)
+}
+
+func (c *Column) null(i uint32) bool { return int(i>>6) < len(c.nulls) && c.nulls[i>>6]>>(i&63)&1 != 0 }
+
+// A cell is sorted as a sequence of digits of 64 bits, and null has the greatest first digit.
+//
+//   - A word is one digit. The greatest word has the digit of null, and a second digit tells the two apart.
+//   - A digit of a text has seven of its bytes, padded with zeros, and then a byte for how many are left: 1 for none, up to goesOn.
+const (
+	nullDigit = math.MaxUint64
+	textBytes = 7
+	goesOn    = textBytes + 2
+)
+
+// setDigits gives entries the digit at a depth of their cells.
+func (c *Column) setDigits(entries []entry, depth int) {
+	if c.Text == nil {
+		for i := range entries {
+			e := &entries[i]
+			switch {
+			case c.null(e.cell):
+				e.word = nullDigit
+			case depth == 0:
+				e.word = uint64(c.Words[e.cell] ^ math.MinInt64)
+			default:
+				e.word = 0
+			}
+		}
+		return
+	}
+	flip := c.flip()
+	for i := range entries {
+		e := &entries[i]
+		text, ok := c.Text(int(e.cell))
+		if !ok {
+			e.word = nullDigit
+			continue
+		}
+		from := depth * textBytes
+		e.word = (Key(text).word(from)&^0xff | uint64(min(len(text)-from+1, goesOn))) ^ flip
+	}
+}
+
+func (c *Column) flip() uint64 {
+	if c.Desc {
+		return math.MaxUint64
+	}
+	return 0
+}
+
+// hasMore says whether cells with a digit at a depth have a further one.
+func (c *Column) hasMore(digit uint64, depth int) bool {
+	if c.Text == nil {
+		return digit == nullDigit && depth == 0
+	}
+	return uint8(digit^c.flip()) == goesOn
+}
+
+// span is entries from and to a place.
+type span struct{ from, to uint32 }
+
+// RowBytes is the most memory that ByColumns takes for a row: two entries, and its share of three lists of spans.
+const RowBytes = 2*16 + 3*4
+
+// ByColumns sorts rows in place, and returns the first limit of them. Rows that all columns leave tied stay in their order.
+//
+// load returns the cells of a column for some rows. It is called once for each column at most, with the rows that the columns
+// before it leave tied and that may be among the first limit. So a column that decides nothing is never read.
+func ByColumns(ctx context.Context, rows []int32, limit, columns int, load func(column int, rows []int32) (Column, error)) ([]int32, error) {
+	if len(rows) < 2 {
+		return rows, nil
+	}
+	s := columnSorter{ctx: ctx, limit: limit, entries: make([]entry, len(rows)), spare: make([]entry, len(rows))}
+	for i, row := range rows {
+		s.entries[i].row = uint32(row)
+	}
+	ties := []span{{0, uint32(len(rows))}}
+	for k := 0; k < columns && len(ties) > 0; k++ {
+		tied := rows[:0] // the entries have the rows now
+		for _, t := range ties {
+			for i := t.from; i < t.to; i++ {
+				s.entries[i].cell = uint32(len(tied))
+				tied = append(tied, int32(s.entries[i].row))
+			}
+		}
+		column, err := load(k, tied)
+		if err != nil {
+			return nil, err
+		}
+		if ties, err = s.sortBy(&column, ties); err != nil {
+			return nil, err
+		}
+	}
+	rows = rows[:min(limit, len(rows))]
+	for i := range rows {
+		rows[i] = int32(s.entries[i].row)
+	}
+	return rows, nil
+}
+
+type columnSorter struct {
+	ctx            context.Context
+	limit          int
+	entries, spare []entry
+	work           int // entries that were sorted since the last look at the context
+}
+
+// sortBy sorts each of some spans by a column, and returns the spans whose cells are equal.
+func (s *columnSorter) sortBy(c *Column, spans []span) (ties []span, err error) {
+	var deeper []span
+	for depth := 0; len(spans) > 0; depth++ {
+		// All digits are read before any is compared, so that the cache misses of many small spans overlap.
+		for _, t := range spans {
+			c.setDigits(s.entries[t.from:t.to], depth)
+		}
+		for _, t := range spans {
+			sortWords(s.entries[t.from:t.to], s.spare[t.from:t.to], s.limit-int(t.from))
+			for from := t.from; from < t.to && int(from) < s.limit; {
+				run := s.runAt(from, t.to)
+				switch {
+				case run.to-run.from == 1:
+				case c.hasMore(s.entries[from].word, depth):
+					deeper = append(deeper, run)
+				default:
+					ties = append(ties, run)
+				}
+				from = run.to
+			}
+			if err := s.count(int(t.to - t.from)); err != nil {
+				return nil, err
+			}
+		}
+		spans, deeper = deeper, spans[:0]
+	}
+	return ties, nil
+}
+
+// runAt returns the entries from a place on, and before end, that have one digit.
+func (s *columnSorter) runAt(from, end uint32) span {
+	to := from + 1
+	for to < end && s.entries[to].word == s.entries[from].word {
+		to++
+	}
+	return span{from, to}
+}
+
+// count notes that entries were sorted, and returns the context's error now and then.
+func (s *columnSorter) count(entries int) error {
+	s.work += entries
+	if s.work < checkRows {
+		return nil
+	}
+	s.work = 0
+	return s.ctx.Err()
+}
+
+// Keys makes a Column of cells of any type, by packing each into a Key. The zero value is empty.
+type Keys struct {
+	bytes []byte
+	ends  []int
+}
+
+// Append adds the cells of the first column of a record.
+func (k *Keys) Append(rec arrow.Record, desc bool) {
+	p := newPacker(gather.Arrays(rec), []Term{{Desc: desc}})
+	k.ends = slices.Grow(k.ends, int(rec.NumRows()))
+	for row := range int(rec.NumRows()) {
+		k.bytes = p.append(k.bytes, row)
+		k.ends = append(k.ends, len(k.bytes))
+	}
+}
+
+// Bytes returns the memory of the keys.
+func (k *Keys) Bytes() int64 { return int64(cap(k.bytes) + 8*cap(k.ends)) }
+
+// Column returns the cells.
+func (k *Keys) Column() Column {
+	return Column{Text: func(i int) ([]byte, bool) {
+		if i == 0 {
+			return k.bytes[:k.ends[0]], true
+		}
+		return k.bytes[k.ends[i-1]:k.ends[i]], true
+	}}
+}
