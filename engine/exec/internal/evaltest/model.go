@@ -302,9 +302,18 @@ func NewModelOf(t testing.TB, rng *rand.Rand, n int, prefix string) (*Model, *st
 	t.Cleanup(s.Free)
 	m.Upsert(t, rng, s, n)
 	for _, e := range []schema.EventID{EventBuy, EventView, EventRare, EventBuy} {
-		m.track(t, rng, s, sch, e)
+		events := len(m.Contacts)
+		if e == EventRare {
+			events /= 50
+		}
+		m.Track(t, rng, s, e, events*rng.IntN(3), nil)
 	}
 	m.delete(t, rng, s, n)
+	return m, s
+}
+
+// sortEvents puts each contact's events in their total order.
+func (m *Model) sortEvents() {
 	for _, c := range m.Contacts {
 		slices.SortStableFunc(c.Events, func(a, b event) int {
 			if a.Time != b.Time {
@@ -316,7 +325,6 @@ func NewModelOf(t testing.TB, rng *rand.Rand, n int, prefix string) (*Model, *st
 			return a.seq - b.seq
 		})
 	}
-	return m, s
 }
 
 // Upsert writes n contacts with random attributes to the shard and the model.
@@ -345,14 +353,11 @@ func (m *Model) Upsert(t testing.TB, rng *rand.Rand, s *storage.Shard, n int) {
 	Apply(t, s, up)
 }
 
-func (m *Model) track(t testing.TB, rng *rand.Rand, s *storage.Shard, sch *schema.Schema, e schema.EventID) {
+// Track writes n random events of a type to the shard and the model. text, unless it is nil, draws the TEXT properties that are not
+// null.
+func (m *Model) Track(t testing.TB, rng *rand.Rand, s *storage.Shard, e schema.EventID, n int, text func() string) {
 	t.Helper()
-	et, _ := sch.EventByID(e)
-	n := len(m.Contacts)
-	if e == EventRare {
-		n /= 50
-	}
-	n *= rng.IntN(3)
+	et, _ := s.Schema().EventByID(e)
 	if n == 0 {
 		return
 	}
@@ -369,6 +374,9 @@ func (m *Model) track(t testing.TB, rng *rand.Rand, s *storage.Shard, sch *schem
 		}
 		for k, p := range et.Props {
 			v := randomProp(rng, p.ID)
+			if text != nil && v.Kind == schema.KindText {
+				v.S = text()
+			}
 			ev.props[p.ID] = v
 			values[k] = append(values[k], v)
 		}
@@ -381,6 +389,7 @@ func (m *Model) track(t testing.TB, rng *rand.Rand, s *storage.Shard, sch *schem
 		tr.Props = append(tr.Props, NewColumn(uint32(p.ID), p.Type, values[k]))
 	}
 	Apply(t, s, tr)
+	m.sortEvents()
 }
 
 func (m *Model) delete(t testing.TB, rng *rand.Rand, s *storage.Shard, n int) {
