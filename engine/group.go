@@ -57,7 +57,7 @@ func (g *groupTables) take() *aggregate.Table {
 	defer g.mu.Unlock()
 	last := len(g.free) - 1
 	if last < 0 {
-		return aggregate.New(g.query, answer.BudgetOf(g.query))
+		return aggregate.New(g.query, answer.GroupBudgetOf(g.query))
 	}
 	t := g.free[last]
 	g.free = g.free[:last]

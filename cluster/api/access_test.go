@@ -237,7 +237,7 @@ func TestExportsAndLimits(t *testing.T) {
 	wantCode(t, err, diag.Unauthenticated)
 
 	converse(t, withToken(t, root, "m ROLES export ON shop WITH (memory = 1MB)"), `COUNT => 70000
-		SELECT id, count(*) FROM contacts GROUP BY id LIMIT 1 => LIMIT
+		SELECT upper(id), count(*) FROM contacts GROUP BY 1 LIMIT 1 => LIMIT
 		SELECT id, n, created_at FROM contacts ORDER BY n => LIMIT`)
 
 	slow := &answers{during: func() { time.Sleep(200 * time.Millisecond) }}

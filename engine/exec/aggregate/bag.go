@@ -21,7 +21,7 @@ type bag struct {
 
 // Sizes in bytes.
 const (
-	bagBytes   = 96 // a bag without numbers, and as much again while slices grow
+	bagBytes   = 32 // a bag without numbers
 	timesBytes = 16
 )
 

@@ -28,15 +28,12 @@ func (t *Table) AddWords(i int, slots []int32, words []int64, rows []uint32) err
 	case *count:
 		t.AddRows(i, slots, rows)
 	case *sum:
-		n, whole := y.n, y.whole
+		states := y.states
 		for _, row := range rows {
-			n[slots[row]]++
-			whole[slots[row]].AddInt64(words[row])
+			states[slots[row]].add(1, words[row])
 		}
 	case *wordExtreme:
-		for _, row := range rows {
-			y.addWord(slots[row], words[row])
-		}
+		y.addWords(slots, words, rows)
 	case *wordSets:
 		grew = y.addWords(slots, words, rows)
 	case *distinct:

@@ -15,14 +15,14 @@ import (
 type distinct struct {
 	of     plan.Type
 	n      []uint64
-	values keys
+	values textTable
 	buf    []byte
 
 	order []int32 // the values by slot, made by begin
 	start []int   // of each slot in order; one more than slots
 }
 
-func (d *distinct) width() int64   { return 16 }
+func (d *distinct) width() int64   { return 8 + 8 }
 func (d *distinct) grow(slots int) { d.n = grown(d.n, slots) }
 
 // slotBytes is the length of the slot before a value.
@@ -41,11 +41,13 @@ func (d *distinct) addKey(slot int32, key []byte) int64 {
 
 // put adds the value in buf.
 func (d *distinct) put(slot int32) int64 {
-	if _, fresh := d.values.find(d.buf); !fresh {
-		return 0
+	const orderBytes = 4
+	before := d.values.bytes()
+	if _, fresh := d.values.numberOf(d.buf); !fresh {
+		return d.values.bytes() - before
 	}
 	d.n[slot]++
-	return keyBytes + 2*int64(len(d.buf))
+	return d.values.bytes() - before + orderBytes
 }
 
 func (d *distinct) value(slot int32) (scalar.Value, error) {
@@ -70,7 +72,7 @@ func (d *distinct) begin() {
 	d.order = make([]int32, d.values.len())
 	next := append([]int(nil), d.start...)
 	for i := range d.order {
-		slot := binary.LittleEndian.Uint32(d.values.key(i))
+		slot := binary.LittleEndian.Uint32(d.values.text(int32(i)))
 		d.order[next[slot]] = int32(i)
 		next[slot]++
 	}
@@ -90,7 +92,7 @@ func (d *distinct) appendState(b array.Builder, slot int32) int {
 			break
 		}
 		d.n[slot]--
-		v := d.values.key(int(d.order[d.start[slot]+int(d.n[slot])]))[slotBytes:]
+		v := d.values.text(d.order[d.start[slot]+int(d.n[slot])])[slotBytes:]
 		values.Append(v)
 		bytes += len(v) + 4
 	}
@@ -114,11 +116,14 @@ func (d *distinct) merge(slot int32, col arrow.Array, i int) (int64, error) {
 	return grew, nil
 }
 
-func (d *distinct) join(slot int32, other tally, from int32) (grew int64) {
-	o := other.(*distinct)
+func (d *distinct) join(slots []int32, other tally, from []int32) int64 {
+	return joinEach(slots, other, from, d.joinSlot)
+}
+
+func (d *distinct) joinSlot(slot int32, o *distinct, from int32) (grew int64) {
 	o.begin()
 	for _, i := range o.order[o.start[from]:o.start[from+1]] {
-		grew += d.addKey(slot, o.values.key(int(i))[slotBytes:])
+		grew += d.addKey(slot, o.values.text(i)[slotBytes:])
 	}
 	return grew
 }

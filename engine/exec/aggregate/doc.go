@@ -7,5 +7,9 @@
 // added to one at a time, by slices, or by merging a state of another table, and that are the same
 // whatever the order: sums have room to spare and are asked whether they fit at the end only.
 //
+// A key is never made of bytes while rows are added. Each term numbers its values in a hash table of its own, of
+// words or of texts, and a chain of tables of packed pairs combines the numbers. All of these are probed in
+// batches, and hold no pointers but those to pages of text. Keys of bytes exist only in records.
+//
 // What a table holds is counted against a budget, beyond which adding fails with a diag.Limit.
 package aggregate

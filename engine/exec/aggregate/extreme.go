@@ -2,6 +2,7 @@ package aggregate
 
 import (
 	"cmp"
+	"unsafe"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
@@ -37,8 +38,7 @@ type extreme struct {
 	best []scalar.Value
 }
 
-// bestBytes is the size of a scalar.Value, rounded up, while slices grow.
-const bestBytes = 320
+const bestBytes = int64(unsafe.Sizeof(scalar.Value{}))
 
 func (e *extreme) width() int64   { return bestBytes }
 func (e *extreme) grow(slots int) { e.best = grown(e.best, slots) }
@@ -91,8 +91,12 @@ func (e *extreme) merge(slot int32, col arrow.Array, i int) (int64, error) {
 	return e.add(slot, v), nil
 }
 
-func (e *extreme) join(slot int32, other tally, from int32) int64 {
-	if v := other.(*extreme).best[from]; !v.Null() {
+func (e *extreme) join(slots []int32, other tally, from []int32) int64 {
+	return joinEach(slots, other, from, e.joinSlot)
+}
+
+func (e *extreme) joinSlot(slot int32, o *extreme, from int32) int64 {
+	if v := o.best[from]; !v.Null() {
 		return e.add(slot, v)
 	}
 	return 0
@@ -114,15 +118,16 @@ func bestAt(col arrow.Array, i int, t plan.Type) (scalar.Value, error) {
 // leave: those are kept beside.
 type wordExtreme struct {
 	extreme
-	words []int64
+	// ranks has the best word of each slot, mapped so that a greater rank is a better word. 0, which new slots have, is the worst.
+	ranks []uint64
 	has   []bool
 	wide  map[int32]scalar.Value
 }
 
-func (e *wordExtreme) width() int64 { return 24 }
+func (e *wordExtreme) width() int64 { return 8 + 1 }
 
 func (e *wordExtreme) grow(slots int) {
-	e.words = grown(e.words, slots)
+	e.ranks = grown(e.ranks, slots)
 	e.has = grown(e.has, slots)
 }
 
@@ -142,12 +147,32 @@ func (e *wordExtreme) add(slot int32, v scalar.Value) int64 {
 		e.wide = map[int32]scalar.Value{}
 	}
 	e.wide[slot] = v
-	return bestBytes
+	return 2 * bestBytes // in a map
 }
 
+// flip returns what turns a word into its rank and back, by exclusive or.
+func (e *wordExtreme) flip() uint64 {
+	if e.sign > 0 {
+		return 1 << 63
+	}
+	return 1<<63 - 1
+}
+
+// word returns the best word of a slot that has one.
+func (e *wordExtreme) word(slot int32) int64 { return int64(e.ranks[slot] ^ e.flip()) }
+
 func (e *wordExtreme) addWord(slot int32, w int64) {
-	if !e.has[slot] || e.sign > 0 && w > e.words[slot] || e.sign < 0 && w < e.words[slot] {
-		e.has[slot], e.words[slot] = true, w
+	e.ranks[slot] = max(e.ranks[slot], uint64(w)^e.flip())
+	e.has[slot] = true
+}
+
+// addWords adds words[row] to slots[row] for each of the rows. It has no branch that depends on a state, so cache misses overlap.
+func (e *wordExtreme) addWords(slots []int32, words []int64, rows []uint32) {
+	ranks, has, flip := e.ranks, e.has, e.flip()
+	for _, row := range rows {
+		slot := slots[row]
+		ranks[slot] = max(ranks[slot], uint64(words[row])^flip)
+		has[slot] = true
 	}
 }
 
@@ -156,7 +181,7 @@ func (e *wordExtreme) value(slot int32) (scalar.Value, error) {
 	if !e.has[slot] {
 		return v, nil
 	}
-	w := wordValue(e.words[slot], e.of)
+	w := wordValue(e.word(slot), e.of)
 	if ok && scalar.Compare(v, w)*e.sign > 0 {
 		return v, nil
 	}
@@ -176,10 +201,13 @@ func (e *wordExtreme) merge(slot int32, col arrow.Array, i int) (int64, error) {
 	return e.add(slot, v), nil
 }
 
-func (e *wordExtreme) join(slot int32, other tally, from int32) int64 {
-	o := other.(*wordExtreme)
+func (e *wordExtreme) join(slots []int32, other tally, from []int32) int64 {
+	return joinEach(slots, other, from, e.joinSlot)
+}
+
+func (e *wordExtreme) joinSlot(slot int32, o *wordExtreme, from int32) int64 {
 	if o.has[from] {
-		e.addWord(slot, o.words[from])
+		e.addWord(slot, o.word(from))
 	}
 	if v, ok := o.wide[from]; ok {
 		return e.add(slot, v)

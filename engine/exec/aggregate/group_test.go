@@ -67,10 +67,10 @@ func TestKeys(t *testing.T) {
 
 // TestFind: keys are numbered once, also when the table grows under them.
 func TestFind(t *testing.T) {
-	var k keys
+	var k textTable
 	for round := range 2 {
 		for i := range 10_000 {
-			n, fresh := k.find([]byte(strconv.Itoa(i)))
+			n, fresh := k.numberOf([]byte(strconv.Itoa(i)))
 			if int(n) != i || fresh != (round == 0) {
 				t.Fatalf("key %d is %d, new: %v", i, n, fresh)
 			}

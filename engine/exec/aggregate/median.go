@@ -32,7 +32,7 @@ type multisets struct {
 	words   bool           // the type lives in 64 bits
 	bags    []bag          // by slot: of words, or of the numbers of values
 	wide    map[int32]*bag // by slot: of the numbers of values that are no words, of a type of words
-	values  keys
+	values  textTable
 	nearest []float64 // of quotients: the FLOAT that is nearest to each of the values, made when a median is chosen
 	scratch []times
 	buf     []byte
@@ -97,11 +97,9 @@ func (m *median) addKey(slot int32, key []byte, n uint64) int64 {
 	if m.follows {
 		return 0
 	}
-	number, fresh := m.values.find(key)
-	grew := int64(0)
-	if fresh {
-		grew = keyBytes + 2*int64(len(key))
-	}
+	before := m.values.bytes()
+	number, _ := m.values.numberOf(key)
+	grew := m.values.bytes() - before
 	if !m.words {
 		return grew + m.addWord(slot, int64(number), n)
 	}
@@ -112,7 +110,7 @@ func (m *median) addKey(slot int32, key []byte, n uint64) int64 {
 		}
 		b = &bag{}
 		m.wide[slot] = b
-		grew += bagBytes
+		grew += 3 * bagBytes // with its entry in the map
 	}
 	return grew + b.add(int64(number), n, &m.scratch)
 }
@@ -233,19 +231,13 @@ func (m *median) comparer(pivot held) func(held) int {
 }
 
 // text returns the bytes of a TEXT.
-func (m *median) text(x held) []byte {
-	key := m.values.key(int(x.w))[1:]
-	for key[0] >= 0x80 { // the length
-		key = key[1:]
-	}
-	return key[1:]
-}
+func (m *median) text(x held) []byte { return textOfKey(m.values.text(int32(x.w))) }
 
 func (m *median) valueOf(x held) scalar.Value {
 	if x.word {
 		return m.wordAt(x.w)
 	}
-	v, _, _ := readValue(m.values.key(int(x.w)), m.of) // merge has seen that it can be read
+	v, _, _ := readValue(m.values.text(int32(x.w)), m.of) // merge has seen that it can be read
 	return v
 }
 
@@ -303,7 +295,7 @@ func (m *median) appendState(b array.Builder, slot int32) int {
 			words.Append(x.w)
 			bytes += 16
 		} else {
-			key := m.values.key(int(x.w))
+			key := m.values.text(int32(x.w))
 			values.Append(key)
 			bytes += len(key) + 12
 		}
@@ -335,22 +327,25 @@ func (m *median) merge(slot int32, col arrow.Array, i int) (int64, error) {
 	return grew, nil
 }
 
-func (m *median) join(slot int32, other tally, from int32) (grew int64) {
+func (m *median) join(slots []int32, other tally, from []int32) int64 {
+	return joinEach(slots, other, from, m.joinSlot)
+}
+
+func (m *median) joinSlot(slot int32, o *median, from int32) (grew int64) {
 	if m.follows {
 		return 0
 	}
-	o := other.(*median)
 	grew = m.joinPile(slot, o.multisets, from)
 	for _, x := range o.bags[from].all {
 		if m.words {
 			grew += m.addWord(slot, x.w, x.n)
 		} else {
-			grew += m.addKey(slot, o.values.key(int(x.w)), x.n)
+			grew += m.addKey(slot, o.values.text(int32(x.w)), x.n)
 		}
 	}
 	if wide := o.wide[from]; wide != nil {
 		for _, x := range wide.all {
-			grew += m.addKey(slot, o.values.key(int(x.w)), x.n)
+			grew += m.addKey(slot, o.values.text(int32(x.w)), x.n)
 		}
 	}
 	o.bags[from] = bag{}

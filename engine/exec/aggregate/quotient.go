@@ -10,7 +10,7 @@ import (
 // Quotients adds quotients to one sum or avg of a table. It adds up the numerators of each slot and denominator, so that a fraction is
 // made once for each of these and not for each row. The zero value is ready.
 type Quotients struct {
-	places wordMap // of parts, by slot and denominator
+	places WordTable // of parts, by slot and denominator
 	parts  []quotientPart
 	scale  uint8
 }
@@ -35,18 +35,19 @@ func (q *Quotients) Add(t *Table, i int, slots []int32, nums, dens []int64, scal
 		q.scale = scale
 	}
 	for _, row := range rows {
-		word := int64(slots[row])<<32 | dens[row]
-		place, ok := q.places.get(word)
-		if wide := dens[row] > math.MaxUint32; wide || !ok {
-			if len(q.parts) == maxQuotientParts {
-				if err := q.Flush(t, i); err != nil {
-					return err
-				}
+		if len(q.parts) == maxQuotientParts {
+			if err := q.Flush(t, i); err != nil {
+				return err
 			}
-			place, q.parts = int32(len(q.parts)), append(q.parts, quotientPart{slot: slots[row], den: dens[row]})
-			if !wide {
-				q.places.put(word, place)
-			}
+		}
+		var place int32
+		if dens[row] > math.MaxUint32 { // it has no room beside the slot, and gets a part of its own
+			place = q.places.appendUnindexed(0)
+		} else {
+			place = q.places.numberOf(int64(slots[row])<<32 | dens[row])
+		}
+		if int(place) == len(q.parts) {
+			q.parts = append(q.parts, quotientPart{slot: slots[row], den: dens[row]})
 		}
 		q.parts[place].n++
 		q.parts[place].sum.AddInt64(nums[row])
@@ -66,6 +67,6 @@ func (q *Quotients) Flush(t *Table, i int) error {
 			return err
 		}
 	}
-	q.places, q.parts = wordMap{}, q.parts[:0]
+	q.places, q.parts = WordTable{}, q.parts[:0]
 	return nil
 }

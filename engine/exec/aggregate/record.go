@@ -33,10 +33,8 @@ func Schema(q *plan.Query) *arrow.Schema {
 // used afterwards.
 func (t *Table) Send(emit func(arrow.Record) error) error {
 	defer t.lease.Release()
-	if t.counts() {
-		return t.sendCounts(emit)
-	}
 	s := sender{table: t, build: array.NewRecordBuilder(memory.DefaultAllocator, Schema(t.query)), emit: emit}
+	s.numbers = make([]int32, len(t.terms))
 	defer s.build.Release()
 	for _, y := range t.tallies {
 		if d, ok := y.(lists); ok {
@@ -52,45 +50,6 @@ func (t *Table) Send(emit func(arrow.Record) error) error {
 	return s.flush()
 }
 
-// counts says whether all totals are counts.
-func (t *Table) counts() bool {
-	for _, y := range t.tallies {
-		if _, ok := y.(*count); !ok {
-			return false
-		}
-	}
-	return true
-}
-
-// sendCounts is Send of a table of counts, whose columns are the table's own memory.
-func (t *Table) sendCounts(emit func(arrow.Record) error) error {
-	schema := Schema(t.query)
-	for from := 0; from < t.Len(); {
-		to := from + 1
-		for to < t.Len() && to-from < maxRows && t.keys.start(to+1)-t.keys.start(from) <= maxBytes {
-			to++
-		}
-		cols := []arrow.Array{t.keys.array(from, to)}
-		for _, y := range t.tallies {
-			cols = append(cols, y.(*count).array(from, to))
-		}
-		if err := emitOwn(schema, cols, to-from, emit); err != nil {
-			return err
-		}
-		from = to
-	}
-	return nil
-}
-
-func emitOwn(schema *arrow.Schema, cols []arrow.Array, rows int, emit func(arrow.Record) error) error {
-	rec := array.NewRecord(schema, cols, int64(rows))
-	defer rec.Release()
-	for _, c := range cols {
-		c.Release()
-	}
-	return emit(rec)
-}
-
 type sender struct {
 	table *Table
 	lists []lists
@@ -98,10 +57,18 @@ type sender struct {
 	emit  func(arrow.Record) error
 	rows  int
 	bytes int
+
+	key     []byte  // of the slot at hand
+	numbers []int32 // of its terms
 }
 
 // slot appends the rows of a slot: one, and more while a list is not at its end.
 func (s *sender) slot(slot int32) error {
+	s.table.unpack(s.numbers, slot)
+	s.key = s.key[:0]
+	for term, number := range s.numbers {
+		s.key = s.table.terms[term].appendKey(s.key, number)
+	}
 	s.row(slot, false)
 	for s.unsent(slot) {
 		if err := s.room(); err != nil {
@@ -123,9 +90,8 @@ func (s *sender) unsent(slot int32) bool {
 
 // row appends the state of a slot, or what is left of its lists.
 func (s *sender) row(slot int32, rest bool) {
-	key := s.table.keys.key(int(slot))
-	s.build.Field(0).(*array.BinaryBuilder).Append(key)
-	s.bytes += len(key) + 4
+	s.build.Field(0).(*array.BinaryBuilder).Append(s.key)
+	s.bytes += len(s.key) + 4
 	for i, y := range s.table.tallies {
 		b := s.build.Field(i + 1)
 		if _, list := y.(lists); rest && !list {
@@ -172,16 +138,20 @@ func (t *Table) Merge(rec arrow.Record) error {
 	if !ok || int(rec.NumCols()) != len(t.tallies)+1 {
 		return diag.New(diag.Internal, diag.Span{}, "a partial answer has another form than its query")
 	}
+	t.merged = true
 	rows := int(rec.NumRows())
-	if t.Len() == 0 {
-		t.Expect(rows)
-	}
-	slots := make([]int32, rows)
-	for i := range slots {
-		var err error
-		if slots[i], err = t.Slot(key.Value(i)); err != nil {
+	slots := make([]int32, 0, rows)
+	keys := make([][]byte, min(rows, ProbeBatch))
+	for len(slots) < rows {
+		keys = keys[:min(len(keys), rows-len(slots))]
+		for i := range keys {
+			keys[i] = key.Value(len(slots) + i)
+		}
+		found, err := t.slotsOfKeys(keys)
+		if err != nil {
 			return err
 		}
+		slots = append(slots, found...)
 	}
 	for k := range t.tallies {
 		if err := t.mergeColumn(k, slots, rec.Column(k+1)); err != nil {

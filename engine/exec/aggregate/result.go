@@ -1,7 +1,6 @@
 package aggregate
 
 import (
-	"encoding/binary"
 	"math/big"
 
 	"github.com/musterdb/muster/engine/scalar"
@@ -28,39 +27,33 @@ func (t *Table) ExactTotal(i int, slot int32) *big.Rat {
 
 // Value returns the value of a term of a slot.
 func (t *Table) Value(term int, slot int32) (scalar.Value, error) {
-	key, err := t.termKey(term, slot)
-	if err != nil {
-		return scalar.Value{}, err
-	}
-	v, _, err := readValue(key, t.query.Group[term].Type())
-	return v, err
+	return t.terms[term].value(t.numberAt(term, slot))
 }
 
-// termKey returns the part of a slot's key that is the value of a term.
-func (t *Table) termKey(term int, slot int32) (value []byte, err error) {
-	rest := t.keys.key(int(slot))
-	for _, x := range t.query.Group[:term+1] {
-		if value, rest, err = splitValue(rest, x.Type()); err != nil {
-			return nil, err
-		}
-	}
-	return value, nil
-}
-
-// ValueText returns the value of a term of TEXT; false for null, and for what is no text. It is read only.
+// ValueText returns the value of a term of TEXT; false for null. It is read only.
 func (t *Table) ValueText(term int, slot int32) ([]byte, bool) {
-	key, err := t.termKey(term, slot)
-	if err != nil || key[0] != tagText {
-		return nil, false
-	}
-	_, used := binary.Uvarint(key[1:])
-	return key[1+used:], true
+	v, number := &t.terms[term], t.numberAt(term, slot)
+	return v.texts.text(number), number != v.null
 }
 
-// Column is the values or totals of some slots as words, as AddWords takes them.
+// ValueIsNull says whether the value of a term is null.
+func (t *Table) ValueIsNull(term int, slot int32) bool {
+	return t.numberAt(term, slot) == t.terms[term].null
+}
+
+// Column is the values or totals of some slots as words, as AddWords takes them, or the bits of FLOATs.
 type Column struct {
 	Words []int64
 	Nulls []uint32 // the places in Words that stand for null
+	Dens  []int64  // of an avg: what each word is to be divided by, at least 1; else empty
+	Scale uint8    // of a total: the decimals of the words
+}
+
+func (c *Column) reset() {
+	c.Words = c.Words[:0]
+	c.Nulls = c.Nulls[:0]
+	c.Dens = c.Dens[:0]
+	c.Scale = 0
 }
 
 func (c *Column) add(w int64, null bool) {
@@ -72,50 +65,76 @@ func (c *Column) add(w int64, null bool) {
 
 // ValueWords sets out to the values of a term of the slots; false if one of them is no word.
 func (t *Table) ValueWords(term int, slots []int32, out *Column) bool {
-	out.Words, out.Nulls = out.Words[:0], out.Nulls[:0]
+	out.reset()
+	v := &t.terms[term]
+	if v.isText() {
+		return false
+	}
 	for _, slot := range slots {
-		switch key, err := t.termKey(term, slot); {
-		case err != nil:
-			return false
-		case key[0] == tagNull:
-			out.add(0, true)
-		case key[0] == tagWord:
-			out.add(int64(binary.LittleEndian.Uint64(key[1:])), false)
-		default:
+		number := t.numberAt(term, slot)
+		if v.isBoxed(number) {
 			return false
 		}
+		out.add(v.words.words[number], number == v.null)
 	}
 	return true
 }
 
-// TotalWords sets out to total i of the slots; false if one of them is no word of the total's type, or is not kept as one.
+// TotalWords sets out to total i of the slots; false if one of them is not kept as a word.
 func (t *Table) TotalWords(i int, slots []int32, out *Column) bool {
-	out.Words, out.Nulls = out.Words[:0], out.Nulls[:0]
+	out.reset()
 	total := &t.query.Totals[i]
-	if y, ok := t.tallies[i].(*count); ok {
-		for _, slot := range slots {
-			out.add(int64(y.n[slot]), false)
-		}
-		return total.T.Kind == schema.KindInt
-	}
-	if !inWords(total.T) || total.T.Scale != total.X.Type().Scale {
-		return false
-	}
 	switch y := t.tallies[i].(type) {
+	case *count:
+		out.setCounts(y.n, slots)
+		return total.T.Kind == schema.KindInt
+	case *distinct:
+		out.setCounts(y.n, slots)
+		return true
+	case *textSets:
+		out.setCounts(y.n, slots)
+		return true
+	case *wordSets:
+		for _, slot := range slots {
+			out.add(int64(y.sets[slot].n), false)
+		}
+		return true
 	case *sum:
-		for _, slot := range slots {
-			w, fits := y.whole[slot].Int64()
-			if !fits {
-				return false
-			}
-			out.add(w, y.n[slot] == 0)
-		}
-		return !y.avg && len(y.more) == 0
+		return y.words(slots, out)
 	case *wordExtreme:
+		out.Scale = y.of.Scale
 		for _, slot := range slots {
-			out.add(y.words[slot], !y.has[slot])
+			out.add(y.word(slot), !y.has[slot])
 		}
-		return len(y.wide) == 0
+		return len(y.wide) == 0 && inWords(total.T) && total.T.Scale == y.of.Scale
 	}
 	return false
+}
+
+func (c *Column) setCounts(counts []uint64, slots []int32) {
+	c.Words = withCapacity(c.Words, len(slots))[:len(slots)]
+	for i, slot := range slots {
+		c.Words[i] = int64(counts[slot])
+	}
+}
+
+// words is TotalWords of a sum or an avg.
+func (s *sum) words(slots []int32, out *Column) bool {
+	isMean := s.avg && s.typ.Quotient && s.typ.Kind == schema.KindDecimal && inWords(s.of)
+	isSum := !s.avg && inWords(s.typ) && s.typ.Scale == s.of.Scale
+	if !isMean && !isSum || len(s.more) > 0 {
+		return false
+	}
+	out.Scale = s.of.Scale
+	for _, slot := range slots {
+		w, fits := s.states[slot].whole.Int64()
+		if !fits {
+			return false
+		}
+		out.add(w, s.states[slot].n == 0)
+		if isMean {
+			out.Dens = append(out.Dens, max(1, int64(s.states[slot].n)))
+		}
+	}
+	return true
 }

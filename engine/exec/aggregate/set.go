@@ -11,8 +11,8 @@ type numbers struct {
 	at    int      // where take goes on: a place of the table, or a word of the bits
 }
 
-// numbersBytes is the size of a set without members, and as much again while slices grow.
-const numbersBytes = 160
+// numbersBytes is the size of a set without members.
+const numbersBytes = 80
 
 // add adds a number below most and says whether it is new, and by how many bytes the set grew.
 func (s *numbers) add(v, most uint64) (fresh bool, grew int64) {

@@ -3,6 +3,7 @@ package aggregate
 import (
 	"encoding/binary"
 	"errors"
+	"math/bits"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
@@ -16,31 +17,41 @@ import (
 // sum is sum and avg of INT, DECIMAL, quotients and DURATION. Words at the scale of the expression's type
 // are added in 128 bits, which fewer than 2^63 of them cannot leave; other numbers go to more.
 type sum struct {
-	avg   bool
-	of    plan.Type // of the expression
-	typ   plan.Type // of the total
-	n     []uint64
-	whole []exact.Int128
-	more  map[int32]*exact.Sum
-	buf   []byte
+	avg    bool
+	of     plan.Type // of the expression
+	typ    plan.Type // of the total
+	states []sumState
+	more   map[int32]*exact.Sum
+	buf    []byte
 }
 
-func (s *sum) width() int64 { return 48 }
-
-func (s *sum) grow(slots int) {
-	s.n = grown(s.n, slots)
-	s.whole = grown(s.whole, slots)
+// sumState is the number of a slot's terms and the sum of its words, side by side so that a row touches one line of the cache.
+type sumState struct {
+	n     uint64
+	whole exact.Int128
 }
+
+// add adds n terms that come to a word.
+func (s *sumState) add(n uint64, w int64) {
+	s.n += n
+	lo, carry := bits.Add64(s.whole.Lo, uint64(w), 0)
+	s.whole.Lo = lo
+	s.whole.Hi += w>>63 + int64(carry)
+}
+
+func (s *sum) width() int64 { return 8 + 16 }
+
+func (s *sum) grow(slots int) { s.states = grown(s.states, slots) }
 
 func (s *sum) add(slot int32, v scalar.Value) int64 {
-	s.n[slot]++
+	s.states[slot].n++
 	if !v.IsNumber() {
-		s.whole[slot].AddInt64(v.I)
+		s.states[slot].whole.AddInt64(v.I)
 		return 0
 	}
 	if x := v.Num; !x.Quotient() && x.Scale() == int(s.of.Scale) {
 		if n, err := x.Unscaled(s.of.Scale); err == nil {
-			s.whole[slot].AddInt64(n)
+			s.states[slot].whole.AddInt64(n)
 			return 0
 		}
 	}
@@ -72,8 +83,8 @@ func (s *sum) other(slot int32) (*exact.Sum, int64) {
 func (s *sum) all(slot int32) *exact.Sum {
 	total := &exact.Sum{}
 	m := s.more[slot]
-	if s.whole[slot] != (exact.Int128{}) || m == nil {
-		total.AddDecimal(s.whole[slot], s.of.Scale)
+	if s.states[slot].whole != (exact.Int128{}) || m == nil {
+		total.AddDecimal(s.states[slot].whole, s.of.Scale)
 	}
 	if m != nil {
 		total.Merge(m)
@@ -82,14 +93,14 @@ func (s *sum) all(slot int32) *exact.Sum {
 }
 
 func (s *sum) value(slot int32) (scalar.Value, error) {
-	if s.n[slot] == 0 {
+	if s.states[slot].n == 0 {
 		return scalar.Value{}, nil
 	}
 	total := s.all(slot)
 	var x exact.Number
 	var err error
 	if s.avg {
-		x, err = total.Mean(s.n[slot])
+		x, err = total.Mean(s.states[slot].n)
 	} else {
 		x, err = total.Value()
 	}
@@ -104,15 +115,15 @@ func (s *sum) field() arrow.DataType { return arrow.BinaryTypes.Binary }
 
 // appendState writes the number of terms and the sum: most are one integer of 128 bits.
 func (s *sum) appendState(b array.Builder, slot int32) int {
-	if s.n[slot] == 0 {
+	if s.states[slot].n == 0 {
 		b.AppendNull()
 		return 1
 	}
-	state := binary.AppendUvarint(s.buf[:0], s.n[slot])
+	state := binary.AppendUvarint(s.buf[:0], s.states[slot].n)
 	if _, ok := s.more[slot]; ok {
 		state = s.all(slot).Append(append(state, stateSum))
 	} else {
-		x := s.whole[slot]
+		x := s.states[slot].whole
 		state = binary.LittleEndian.AppendUint64(append(state, stateWhole), uint64(x.Hi))
 		state = binary.LittleEndian.AppendUint64(state, x.Lo)
 	}
@@ -134,11 +145,11 @@ func (s *sum) merge(slot int32, col arrow.Array, i int) (int64, error) {
 	}
 	if len(state) == 17 && state[0] == stateWhole {
 		x := exact.Int128{Hi: int64(binary.LittleEndian.Uint64(state[1:])), Lo: binary.LittleEndian.Uint64(state[9:])}
-		whole, ok := s.whole[slot].Add(x)
+		whole, ok := s.states[slot].whole.Add(x)
 		if !ok {
 			return 0, errValue // no number of words can come to that
 		}
-		s.n[slot], s.whole[slot] = s.n[slot]+n, whole
+		s.states[slot].n, s.states[slot].whole = s.states[slot].n+n, whole
 		return 0, nil
 	}
 	if len(state) == 0 || state[0] != stateSum {
@@ -148,14 +159,17 @@ func (s *sum) merge(slot int32, col arrow.Array, i int) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	s.n[slot] += n
+	s.states[slot].n += n
 	return s.addSum(slot, t), nil
 }
 
-func (s *sum) join(slot int32, other tally, from int32) int64 {
-	o := other.(*sum)
-	s.n[slot] += o.n[from]
-	s.whole[slot], _ = s.whole[slot].Add(o.whole[from]) // fewer than 2^63 words fit
+func (s *sum) join(slots []int32, other tally, from []int32) int64 {
+	return joinEach(slots, other, from, s.joinSlot)
+}
+
+func (s *sum) joinSlot(slot int32, o *sum, from int32) int64 {
+	s.states[slot].n += o.states[from].n
+	s.states[slot].whole, _ = s.states[slot].whole.Add(o.states[from].whole) // fewer than 2^63 words fit
 	if more := o.more[from]; more != nil {
 		return s.addSum(slot, more)
 	}
@@ -197,7 +211,7 @@ type floatSum struct {
 // floatSumBytes is the size of an exact.FloatSum, rounded up.
 const floatSumBytes = 640
 
-func (s *floatSum) width() int64 { return 32 }
+func (s *floatSum) width() int64 { return 8 + 8 }
 
 func (s *floatSum) grow(slots int) {
 	s.n = grown(s.n, slots)
@@ -262,8 +276,11 @@ func (s *floatSum) merge(slot int32, col arrow.Array, i int) (int64, error) {
 	return grew, nil
 }
 
-func (s *floatSum) join(slot int32, other tally, from int32) int64 {
-	o := other.(*floatSum)
+func (s *floatSum) join(slots []int32, other tally, from []int32) int64 {
+	return joinEach(slots, other, from, s.joinSlot)
+}
+
+func (s *floatSum) joinSlot(slot int32, o *floatSum, from int32) int64 {
 	if o.n[from] == 0 {
 		return 0
 	}

@@ -2,6 +2,7 @@ package aggregate
 
 import (
 	"reflect"
+	"slices"
 
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/scalar"
@@ -14,18 +15,43 @@ import (
 // by one goroutine at a time.
 type Table struct {
 	query   *plan.Query
-	keys    keys
-	tallies []tally
-	budget  int64
-	used    int64
-	lease   reserve.Lease
-	width   int64 // bytes of a slot's states at least
-	index   *Index
+	terms   []termValues
+	pairs   []WordTable // combine the numbers of the terms; see Slots
+	seeded  bool        // of a query without terms: its one group exists
+	contact int         // the first term that is the contact; −1: none
+	merged  bool        // groups have come in records, so that more rows of them may follow
+
+	// Pruned is how many groups there were after the last attempt to drop some. It is kept for whoever calls Keep.
+	Pruned int
+
+	tallies  []tally
+	slots    int   // that the tallies have
+	capacity int   // of the tallies, in slots
+	width    int64 // bytes of a slot in all tallies
+
+	budget int64
+	used   int64
+	lease  reserve.Lease
+
+	scratch *keyScratch
 }
+
+// maxBudget keeps the numbers of a table, and the places of its texts, within 32 bits.
+const maxBudget = 2 << 30
 
 // New returns an empty table for a grouped query that may hold so many bytes.
 func New(q *plan.Query, budget int64) *Table {
-	t := &Table{query: q, budget: budget, width: keyBytes}
+	t := &Table{
+		query:   q,
+		terms:   make([]termValues, len(q.Group)),
+		pairs:   make([]WordTable, max(0, len(q.Group)-1)),
+		contact: slices.IndexFunc(q.Group, plan.IsContact),
+		budget:  min(budget, maxBudget),
+	}
+	for i, x := range q.Group {
+		t.terms[i].typ = x.Type()
+		t.terms[i].null = -1
+	}
 	for i := range q.Totals {
 		y := newTally(&q.Totals[i])
 		if m, ok := y.(*median); ok {
@@ -56,33 +82,40 @@ func (t *Table) Follows(i int) bool {
 // ReserveFrom has the table reserve from an account as it grows.
 func (t *Table) ReserveFrom(a reserve.Account) { t.lease.Account = a }
 
+// Budget returns the bytes that the table may hold.
+func (t *Table) Budget() int64 { return t.budget }
+
 // Len returns the number of groups.
-func (t *Table) Len() int { return t.keys.len() }
-
-func (t *Table) mayAdd(groups int) bool {
-	need := t.used + int64(groups)*t.width
-	return need <= t.budget && t.lease.Cover(need) == nil
-}
-
-// Expect makes room for so many more groups, to save growing step by step.
-func (t *Table) Expect(groups int) {
-	if !t.mayAdd(groups) {
-		return
+func (t *Table) Len() int {
+	switch {
+	case len(t.pairs) > 0:
+		return t.pairs[len(t.pairs)-1].Len()
+	case len(t.terms) > 0:
+		return t.terms[0].len()
+	case t.seeded:
+		return 1
 	}
-	t.keys.expect(t.Len() + groups)
+	return 0
 }
 
-// Slot returns the slot of the group whose values were appended to key, in the order of Query.Group.
-func (t *Table) Slot(key []byte) (int32, error) {
-	slot, fresh := t.keys.find(key)
-	if !fresh {
-		return slot, nil
+// growSlots gives the groups that are new their states.
+func (t *Table) growSlots() error {
+	slots := t.Len()
+	if slots == t.slots {
+		return nil
+	}
+	if slots > t.capacity {
+		capacity := capacityFor(slots)
+		if err := t.take(t.width * int64(capacity-t.capacity)); err != nil {
+			return err
+		}
+		t.capacity = capacity
 	}
 	for _, y := range t.tallies {
-		y.grow(int(slot) + 1)
+		y.grow(slots)
 	}
-	t.used += t.width + 2*int64(len(key))
-	return slot, t.check()
+	t.slots = slots
+	return nil
 }
 
 // settle has the medians give up piles that take much of the budget, or what is missing of it.
@@ -94,6 +127,15 @@ func (t *Table) settle() {
 	}
 }
 
+// take counts bytes that the groups need, and reserves them.
+func (t *Table) take(bytes int64) error {
+	if bytes == 0 {
+		return nil
+	}
+	t.used += bytes
+	return t.check()
+}
+
 func (t *Table) check() error {
 	if t.used > t.budget {
 		t.settle()
@@ -102,15 +144,7 @@ func (t *Table) check() error {
 		return diag.New(diag.Limit, diag.Span{}, "too many groups: %d of them need more than the statement's %d MiB of memory", t.Len(), t.budget>>20).
 			WithHint("group by something with fewer values, or narrow the condition")
 	}
-	return t.cover()
-}
-
-// cover reserves what the table and its index take.
-func (t *Table) cover() error {
-	if t.index == nil {
-		return t.lease.Cover(t.used)
-	}
-	return t.lease.Cover(t.used + t.index.bytes)
+	return t.lease.Cover(t.used)
 }
 
 // Rows adds n rows to total i of a slot, which must be a count, or of contacts as ByContact says.
@@ -118,9 +152,7 @@ func (t *Table) Rows(i int, slot int32, n uint64) { t.tallies[i].(*count).n[slot
 
 // AddSum adds n words that come to a sum to total i of a slot, a sum or avg that is no FLOAT.
 func (t *Table) AddSum(i int, slot int32, n uint64, words int64) {
-	s := t.tallies[i].(*sum)
-	s.n[slot] += n
-	s.whole[slot].AddInt64(words)
+	t.tallies[i].(*sum).states[slot].add(n, words)
 }
 
 // AddWord adds a word to total i of a slot, as AddWords does.
@@ -154,7 +186,7 @@ func Words(t *plan.Total) bool {
 	return false
 }
 
-// CountsTexts says whether total i is a count of different TEXTs, which takes them by Text and AddCode too.
+// CountsTexts says whether total i is a count of different TEXTs, which takes them by NumberDistinct and AddDistinct too.
 func (t *Table) CountsTexts(i int) bool {
 	_, ok := t.tallies[i].(*textSets)
 	return ok
@@ -176,15 +208,20 @@ func (t *Table) AddText(i int, slot int32, text []byte) error {
 	return t.added(i, grew)
 }
 
-// Text returns the number that total i, a count of different TEXTs, gives a text, for AddCode.
-func (t *Table) Text(i int, text []byte) (int32, error) {
-	code, grew := t.tallies[i].(*textSets).number(text)
-	return code, t.added(i, grew)
+// NumberDistinct sets numbers[k] to the number that total i, a count of different TEXTs, gives text k of a batch.
+func (t *Table) NumberDistinct(i int, numbers []int32, batch *TextBatch) error {
+	sets := t.tallies[i].(*textSets)
+	// A large index is reserved before it is allocated.
+	growth := sets.texts.growth(batch.Len())
+	if err := t.added(i, growth); err != nil {
+		return err
+	}
+	return t.added(i, sets.number(numbers, batch)-growth)
 }
 
-// AddCode adds a text to total i of a slot by the number that Text gave it.
-func (t *Table) AddCode(i int, slot, code int32) error {
-	return t.added(i, t.tallies[i].(*textSets).addCode(slot, code))
+// AddDistinct adds the text of each row to total i of its slot, by the number that NumberDistinct gave it.
+func (t *Table) AddDistinct(i int, slots, numbers []int32, rows []uint32) error {
+	return t.added(i, t.tallies[i].(*textSets).addNumbers(slots, numbers, rows))
 }
 
 // added counts the bytes by which total i grew.
@@ -209,7 +246,7 @@ func (t *Table) Add(i int, slot int32, v scalar.Value) error {
 func (t *Table) checkTotal(i int) error {
 	t.settle()
 	if t.used <= t.budget {
-		return t.cover()
+		return t.lease.Cover(t.used)
 	}
 	const message = "%s over too many values: they need more than the statement's %d MiB of memory"
 	switch t.query.Totals[i].Fn {
@@ -237,23 +274,6 @@ func (t *Table) Seed() error {
 	for i := range sets.Conds {
 		if _, err := t.Slot(AppendWord(nil, int64(i+1))); err != nil {
 			return err
-		}
-	}
-	return nil
-}
-
-// Join adds the groups of another table of the query, which must not be used afterwards.
-func (t *Table) Join(other *Table) error {
-	defer other.lease.Release()
-	for from := range int32(other.Len()) {
-		slot, err := t.Slot(other.keys.key(int(from)))
-		if err != nil {
-			return err
-		}
-		for i, y := range t.tallies {
-			if err := t.added(i, y.join(slot, other.tallies[i], from)); err != nil {
-				return err
-			}
 		}
 	}
 	return nil

@@ -3,7 +3,6 @@ package aggregate
 import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
-	"github.com/apache/arrow/go/v17/arrow/memory"
 
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/exact"
@@ -13,7 +12,7 @@ import (
 
 // tally is the states of one total, one for each slot.
 type tally interface {
-	// width is the bytes that each slot takes whatever is added.
+	// width is the bytes that each slot takes in the arrays of grow.
 	width() int64
 	// grow makes room for so many slots.
 	grow(slots int)
@@ -28,9 +27,9 @@ type tally interface {
 	appendState(b array.Builder, slot int32) (bytes int)
 	// merge adds state i of a column to a slot and returns by how many bytes the state grew.
 	merge(slot int32, col arrow.Array, i int) (int64, error)
-	// join adds the state of a slot of another tally of the same total, which it may take apart, and returns by how many bytes
-	// the state grew.
-	join(slot int32, other tally, from int32) int64
+	// join adds the state of from[i] in another tally of the same total to slots[i], and returns by how many bytes the states
+	// grew. It may take the other's states apart.
+	join(slots []int32, other tally, from []int32) int64
 }
 
 // lists is a tally whose states may be long, and then travel in several rows: appendState appends a part and
@@ -75,20 +74,10 @@ func newTally(t *plan.Total) tally {
 // so whoever adds them counts each contact once (Table.Rows), and the counts of all shards add up.
 func ByContact(t *plan.Total) bool { return t.Fn == plan.TotalDistinct && plan.IsContact(t.X) }
 
-// grown returns s with so many elements, new ones zero.
-func grown[T any](s []T, n int) []T {
-	if n <= cap(s) {
-		return s[:n]
-	}
-	out := make([]T, n, max(2*n, 64))
-	copy(out, s)
-	return out
-}
-
 // count is count(*) and count(x).
 type count struct{ n []uint64 }
 
-func (c *count) width() int64   { return 16 }
+func (c *count) width() int64   { return 8 }
 func (c *count) grow(slots int) { c.n = grown(c.n, slots) }
 
 func (c *count) add(slot int32, _ scalar.Value) int64 {
@@ -105,15 +94,6 @@ func (c *count) field() arrow.DataType { return arrow.PrimitiveTypes.Uint64 }
 func (c *count) appendState(b array.Builder, slot int32) int {
 	b.(*array.Uint64Builder).Append(c.n[slot])
 	return 8
-}
-
-// array returns the counts of some slots as a column over their own memory.
-func (c *count) array(from, to int) arrow.Array {
-	data := array.NewData(arrow.PrimitiveTypes.Uint64, to-from, []*memory.Buffer{
-		nil, memory.NewBufferBytes(arrow.Uint64Traits.CastToBytes(c.n[from:to])),
-	}, nil, 0, 0)
-	defer data.Release()
-	return array.NewUint64Data(data)
 }
 
 func (c *count) mergeAll(slots []int32, col arrow.Array) (int64, error) {
@@ -136,7 +116,19 @@ func (c *count) merge(slot int32, col arrow.Array, i int) (int64, error) {
 	return 0, nil
 }
 
-func (c *count) join(slot int32, other tally, from int32) int64 {
-	c.n[slot] += other.(*count).n[from]
+func (c *count) join(slots []int32, other tally, from []int32) int64 {
+	o := other.(*count)
+	for i, slot := range slots {
+		c.n[slot] += o.n[from[i]]
+	}
 	return 0
+}
+
+// joinEach is the join of a tally that joins one slot at a time.
+func joinEach[T tally](slots []int32, other tally, from []int32, joinSlot func(slot int32, other T, from int32) int64) (grew int64) {
+	o := other.(T)
+	for i, slot := range slots {
+		grew += joinSlot(slot, o, from[i])
+	}
+	return grew
 }

@@ -1,47 +1,134 @@
 package aggregate
 
 import (
+	"math"
+
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scalar/exact"
 )
 
-// textSets is count(DISTINCT x) of TEXTs: all texts numbered in one table, and a set of numbers for each slot.
-// A record holds each text once, behind the first row that has it: its texts are numbered from 0 in their order.
+// textSets is count(DISTINCT x) of TEXTs. All texts are numbered in one table.
+//
+// Most ids are in one group only. So a text is owned by the first slot that has it, which takes 4 bytes and no lookup. Only the
+// slots that have it later note it in a set of their own.
+//
+// A record holds each text once, after the first row that has it: its texts are numbered from 0 in their order.
 type textSets struct {
-	texts keys
-	sets  []numbers
+	texts  textTable
+	owner  []int32    // by text: the slot plus 1, or 0 if it has none yet
+	others []*numbers // by slot: the texts that it has and does not own; nil: none
+	n      []uint64   // by slot: how many texts it has
 
-	local []uint32 // of each text its number in the record being made, or in the table that it joins, + 1
-	sent  []uint32 // the texts of that record
+	// Once the states are taken apart, each slot's own texts are a linked list of numbers plus 1, and owner has the links.
+	heads []int32
+
+	local []uint32  // by text: its number in the record being made, or in the table that it joins, plus 1
+	sent  []uint32  // the texts of that record
+	batch TextBatch // scratch
 }
 
-func (d *textSets) width() int64   { return numbersBytes }
-func (d *textSets) grow(slots int) { d.sets = grown(d.sets, slots) }
+func (d *textSets) width() int64 { return 8 + 8 + 4 }
+
+func (d *textSets) grow(slots int) {
+	d.others = grown(d.others, slots)
+	d.n = grown(d.n, slots)
+}
 
 func (d *textSets) add(slot int32, v scalar.Value) int64 { return d.addText(slot, []byte(v.S)) }
 
 func (d *textSets) addText(slot int32, text []byte) int64 {
-	code, grew := d.number(text)
-	return grew + d.addCode(slot, code)
+	before := d.textBytes()
+	number, _ := d.texts.numberOf(text)
+	d.owner = grown(d.owner, d.texts.len())
+	grew := d.textBytes() - before
+	return grew + d.addNumber(slot, number)
 }
 
-// number returns the number of a text, and by how many bytes the texts grew.
-func (d *textSets) number(text []byte) (code int32, grew int64) {
-	code, fresh := d.texts.find(text)
-	if fresh {
-		grew = keyBytes + 2*int64(len(text))
+// textBytes returns the memory that goes by the texts, local included.
+func (d *textSets) textBytes() int64 { return d.texts.bytes() + (4+4)*int64(cap(d.owner)) }
+
+// number sets numbers[i] to the number of text i of a batch, and returns by how many bytes the texts grew.
+func (d *textSets) number(numbers []int32, batch *TextBatch) int64 {
+	before := d.textBytes()
+	d.texts.number(numbers, batch)
+	d.owner = grown(d.owner, d.texts.len())
+	return d.textBytes() - before
+}
+
+// addNumbers adds numbers[row] to slots[row] for each of the rows, and returns by how many bytes the states grew.
+func (d *textSets) addNumbers(slots, numbers []int32, rows []uint32) (grew int64) {
+	owner, n := d.owner, d.n
+	for _, row := range rows {
+		slot, number := slots[row], numbers[row]
+		// Which texts are new cannot be predicted. This form is compiled without a branch.
+		first, fresh := owner[number], uint64(0)
+		if first == 0 {
+			first, fresh = slot+1, 1
+		}
+		owner[number] = first
+		n[slot] += fresh
+		if first == slot+1 {
+			continue
+		}
+		if set := d.others[slot]; set == nil || !set.has(uint64(number)) {
+			grew += d.addOther(slot, number)
+		}
 	}
-	return code, grew
-}
-
-func (d *textSets) addCode(slot, code int32) int64 {
-	_, grew := d.sets[slot].add(uint64(code), uint64(d.texts.len()))
 	return grew
 }
 
-func (d *textSets) value(slot int32) (scalar.Value, error) { return sizeOf(&d.sets[slot]), nil }
+func (d *textSets) addNumber(slot, number int32) int64 {
+	return d.addNumbers([]int32{slot}, []int32{number}, []uint32{0})
+}
+
+// addOther adds a text that another slot owns.
+func (d *textSets) addOther(slot, number int32) (grew int64) {
+	if d.others[slot] == nil {
+		d.others[slot] = &numbers{}
+		grew = numbersBytes
+	}
+	fresh, more := d.others[slot].add(uint64(number), uint64(d.texts.len()))
+	if fresh {
+		d.n[slot]++
+	}
+	return grew + more
+}
+
+// take removes up to most texts of a slot and calls f with the number of each. Nothing may be added afterwards.
+func (d *textSets) take(slot int32, most int, f func(number uint64)) {
+	if d.heads == nil {
+		d.linkOwned()
+	}
+	most = min(most, int(d.n[slot]))
+	d.n[slot] -= uint64(most)
+	for ; most > 0 && d.heads[slot] > 0; most-- {
+		number := d.heads[slot] - 1
+		d.heads[slot] = d.owner[number]
+		f(uint64(number))
+	}
+	if most > 0 {
+		d.others[slot].take(most, f)
+	}
+}
+
+// linkOwned turns the owners into a list for each slot, in the order of the numbers.
+func (d *textSets) linkOwned() {
+	d.heads = make([]int32, len(d.n))
+	d.local = make([]uint32, d.texts.len())
+	for number := len(d.owner) - 1; number >= 0; number-- {
+		if slot := d.owner[number] - 1; slot >= 0 {
+			d.owner[number] = d.heads[slot]
+			d.heads[slot] = int32(number) + 1
+		}
+	}
+}
+
+func (d *textSets) value(slot int32) (scalar.Value, error) {
+	return scalar.Number(exact.FromUint(d.n[slot])), nil
+}
 
 func (d *textSets) field() arrow.DataType {
 	return arrow.StructOf(
@@ -58,7 +145,7 @@ func (d *textSets) begin() {
 	d.sent = d.sent[:0]
 }
 
-func (d *textSets) left(slot int32) bool { return d.sets[slot].n > 0 }
+func (d *textSets) left(slot int32) bool { return d.n[slot] > 0 }
 
 // appendState appends texts of a slot, up to a piece of them, and forgets them.
 func (d *textSets) appendState(b array.Builder, slot int32) int {
@@ -68,13 +155,10 @@ func (d *textSets) appendState(b array.Builder, slot int32) int {
 	codes.Append(true)
 	texts.Append(true)
 	code, text := codes.ValueBuilder().(*array.Uint32Builder), texts.ValueBuilder().(*array.BinaryBuilder)
-	if d.local == nil {
-		d.local = make([]uint32, d.texts.len())
-	}
 	bytes := 16
 	one := func(v uint64) {
 		if d.local[v] == 0 {
-			key := d.texts.key(int(v))
+			key := d.texts.text(int32(v))
 			text.Append(key)
 			bytes += len(key) + 4
 			d.sent = append(d.sent, uint32(v))
@@ -83,8 +167,8 @@ func (d *textSets) appendState(b array.Builder, slot int32) int {
 		code.Append(d.local[v] - 1)
 		bytes += 4
 	}
-	for s, n := &d.sets[slot], 0; s.n > 0 && n < pieceValues && bytes < maxBytes/4; n += smallPiece {
-		s.take(smallPiece, one)
+	for n := 0; d.left(slot) && n < pieceValues && bytes < maxBytes/4; n += smallPiece {
+		d.take(slot, smallPiece, one)
 	}
 	return bytes
 }
@@ -104,9 +188,13 @@ func (d *textSets) mergeAll(slots []int32, col arrow.Array) (int64, error) {
 	grew := int64(0)
 	text := texts.ListValues().(*array.Binary)
 	numbered := make([]int32, text.Len())
+	batch := &d.batch
 	for i := range numbered {
-		code, more := d.number(text.Value(i))
-		numbered[i], grew = code, grew+more
+		batch.Add(text.Value(i))
+		if batch.Full() || i == len(numbered)-1 {
+			grew += d.number(numbered[i+1-batch.Len():], batch)
+			batch.Reset()
+		}
 	}
 	code := codes.ListValues().(*array.Uint32).Uint32Values()
 	for i, slot := range slots {
@@ -118,25 +206,52 @@ func (d *textSets) mergeAll(slots []int32, col arrow.Array) (int64, error) {
 			if int(c) >= len(numbered) {
 				return grew, errValue
 			}
-			grew += d.addCode(slot, numbered[c])
+			grew += d.addNumber(slot, numbered[c])
 		}
 	}
 	return grew, nil
 }
 
-func (d *textSets) join(slot int32, other tally, from int32) (grew int64) {
-	o := other.(*textSets)
-	if o.local == nil {
-		o.local = make([]uint32, o.texts.len())
+func (d *textSets) join(slots []int32, other tally, from []int32) int64 {
+	j := textJoin{to: d, from: other.(*textSets), batch: &d.batch}
+	for i, slot := range slots {
+		j.from.take(from[i], math.MaxInt, func(number uint64) { j.add(slot, int32(number)) })
 	}
-	o.sets[from].take(o.sets[from].n, func(v uint64) {
-		if o.local[v] == 0 {
-			code, more := d.number(o.texts.key(int(v)))
-			o.local[v], grew = uint32(code)+1, grew+more
-		}
-		grew += d.addCode(slot, int32(o.local[v]-1))
-	})
-	return grew
+	j.flush()
+	return j.grew
+}
+
+// textJoin copies texts from the slots of one textSets to those of another. It looks them up in batches, each once.
+type textJoin struct {
+	to, from *textSets
+	grew     int64
+
+	batch      *TextBatch
+	slots, old [ProbeBatch]int32 // of the texts of the batch: where they go, and their numbers in from
+}
+
+func (j *textJoin) add(slot, old int32) {
+	if known := j.from.local[old]; known > 0 {
+		j.grew += j.to.addNumber(slot, int32(known-1))
+		return
+	}
+	j.slots[j.batch.Len()] = slot
+	j.old[j.batch.Len()] = old
+	j.batch.Add(j.from.texts.text(old))
+	if j.batch.Full() {
+		j.flush()
+	}
+}
+
+func (j *textJoin) flush() {
+	var numbers [ProbeBatch]int32
+	n := j.batch.Len()
+	j.grew += j.to.number(numbers[:], j.batch)
+	j.grew += j.to.addNumbers(j.slots[:], numbers[:], firstRows[:n])
+	for i, old := range j.old[:n] {
+		j.from.local[old] = uint32(numbers[i]) + 1
+	}
+	j.batch.Reset()
 }
 
 // textStates returns the lists of a column of states.

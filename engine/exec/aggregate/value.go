@@ -142,6 +142,15 @@ func splitValue(b []byte, t plan.Type) (first, rest []byte, err error) {
 	return b[:len(b)-len(rest)], rest, err
 }
 
+// textOfKey returns the text of a complete key with tagText.
+func textOfKey(key []byte) []byte {
+	_, used := binary.Uvarint(key[1:])
+	return key[1+used:]
+}
+
+// wordOfKey returns the word of a complete key with tagWord or tagFloat.
+func wordOfKey(key []byte) int64 { return int64(binary.LittleEndian.Uint64(key[1:])) }
+
 func readText(b []byte) (string, []byte, error) {
 	n, used := binary.Uvarint(b)
 	if used <= 0 || n > uint64(len(b)-used) {

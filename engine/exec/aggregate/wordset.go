@@ -98,8 +98,12 @@ func (d *wordSets) merge(slot int32, col arrow.Array, i int) (int64, error) {
 	return grew, nil
 }
 
-func (d *wordSets) join(slot int32, other tally, from int32) (grew int64) {
-	s := &other.(*wordSets).sets[from]
+func (d *wordSets) join(slots []int32, other tally, from []int32) int64 {
+	return joinEach(slots, other, from, d.joinSlot)
+}
+
+func (d *wordSets) joinSlot(slot int32, o *wordSets, from int32) (grew int64) {
+	s := &o.sets[from]
 	s.take(s.n, func(w uint64) { grew += d.addWord(slot, w) })
 	return grew
 }

@@ -23,6 +23,17 @@ func BudgetOf(q *plan.Query) int64 {
 	return DefaultBudget
 }
 
+// DefaultGroupBudget is what a table of groups may hold, and what may be held beside it to make its answer.
+const DefaultGroupBudget = 1 << 30
+
+// GroupBudgetOf returns DefaultGroupBudget, or the lower one that a plan has.
+func GroupBudgetOf(q *plan.Query) int64 {
+	if q.MaxBytes > 0 {
+		return min(q.MaxBytes, DefaultGroupBudget)
+	}
+	return DefaultGroupBudget
+}
+
 // RowBudget returns what the texts of one row may take. Several rows are under way at once, and each is copied as it leaves.
 func RowBudget(q *plan.Query) int64 {
 	const least = 4 << 20 // well above the stored texts of a row

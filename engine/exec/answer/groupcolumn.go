@@ -6,6 +6,7 @@ import (
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/gather"
+	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
@@ -42,17 +43,18 @@ func (r *groupRow) note(v scalar.Value, err error) scalar.Value {
 	return v
 }
 
-// groupColumn is a column with a cell for each group: an expression, a term or a total as it is, ranks, or else the slot itself.
+// groupColumn is a column with a cell for each group: an expression, a term or a total as it is, or ranks.
 type groupColumn struct {
 	typ     plan.Type
 	expr    *scalar.Expr
-	term    int     // −1: none
-	total   int     // −1: none
-	ranks   []int64 // by slot
-	mayFail bool    // making a cell may overflow
+	vector  *vector.Expr // the same for many groups at once; nil if it has no vector path
+	term    int          // −1: none
+	total   int          // −1: none
+	ranks   []int64      // by slot
+	mayFail bool         // making a cell may overflow
 }
 
-func newGroupColumn(x plan.Expr, env scalar.Env) (c groupColumn, err error) {
+func (f *finisher) newColumn(x plan.Expr, env scalar.Env) (c groupColumn, err error) {
 	c = groupColumn{typ: x.Type(), term: -1, total: -1}
 	if !c.typ.Quotient { // which its column rounds
 		switch x := x.(type) {
@@ -65,9 +67,13 @@ func newGroupColumn(x plan.Expr, env scalar.Env) (c groupColumn, err error) {
 		}
 	}
 	c.expr, err = scalar.Compile(x, env)
+	c.vector = f.vectors.compile(x, env)
 	c.mayFail = true
 	return c, err
 }
+
+// isTextTerm says whether the cells are texts that the table has.
+func (c *groupColumn) isTextTerm() bool { return c.term >= 0 && c.typ.Kind == schema.KindText }
 
 // cell returns the cell of a group, of an expression, a term or a total.
 func (c *groupColumn) cell(r *groupRow) (scalar.Value, error) {
@@ -84,12 +90,12 @@ func (c *groupColumn) cell(r *groupRow) (scalar.Value, error) {
 	return CellOf(v, c.typ)
 }
 
-// add adds the cells of a stride of slots to column k of a batch, and returns how many it took. words is scratch.
-func (c *groupColumn) add(b *gather.Batch, k int, r *groupRow, slots []int32, words *aggregate.Column) (int, error) {
-	if c.term >= 0 && c.typ.Kind == schema.KindText {
+// add adds the cells of a stride of slots to column k of a batch, and returns how many it took.
+func (c *groupColumn) add(b *gather.Batch, k int, r *groupRow, slots []int32, vectors *groupVectors) (int, error) {
+	if c.isTextTerm() {
 		return b.Texts(k, len(slots), func(i int) ([]byte, bool) { return r.table.ValueText(c.term, slots[i]) }), nil
 	}
-	if c.asWords(r.table, slots, words) {
+	if words := vectors.words(c, slots); words != nil {
 		b.Words(k, words.Words, words.Nulls)
 		return len(slots), nil
 	}
@@ -104,25 +110,4 @@ func (c *groupColumn) add(b *gather.Batch, k int, r *groupRow, slots []int32, wo
 		}
 	}
 	return len(slots), nil
-}
-
-// asWords sets out to the cells of the slots, if they can be had as words.
-func (c *groupColumn) asWords(t *aggregate.Table, slots []int32, out *aggregate.Column) bool {
-	switch kind := c.typ.Kind; {
-	case c.expr != nil || kind == schema.KindNull || kind == schema.KindFloat || kind == schema.KindText || kind == schema.KindSet:
-		return false
-	case c.term >= 0:
-		return t.ValueWords(c.term, slots, out)
-	case c.total >= 0:
-		return t.TotalWords(c.total, slots, out)
-	}
-	out.Words, out.Nulls = out.Words[:0], out.Nulls[:0]
-	for _, slot := range slots {
-		w := int64(slot)
-		if c.ranks != nil {
-			w = c.ranks[slot]
-		}
-		out.Words = append(out.Words, w)
-	}
-	return true
 }

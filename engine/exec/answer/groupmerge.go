@@ -2,11 +2,13 @@ package answer
 
 import (
 	"context"
+
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
 )
 
@@ -29,7 +31,7 @@ type GroupMerger struct {
 // NewGroupMerger returns a merger of so many parts. The answer's records, of AnswerSchema, go to emit, which
 // must Retain what it keeps.
 func NewGroupMerger(q *plan.Query, parts int, emit func(arrow.Record) error) *GroupMerger {
-	return &GroupMerger{query: q, emit: emit, table: aggregate.New(q, BudgetOf(q)), left: parts, budget: BudgetOf(q)}
+	return &GroupMerger{query: q, emit: emit, table: aggregate.New(q, GroupBudgetOf(q)), left: parts, budget: GroupBudgetOf(q)}
 }
 
 // SetBudget changes the bytes that may be held. Call it before the first Add.
@@ -90,8 +92,16 @@ func (m *GroupMerger) Sort(ctx context.Context) error {
 	if err := m.table.Seed(); err != nil {
 		return Failure(err)
 	}
-	f, err := newFinisher(ctx, m.query, m.table, m.known, m.budget, m.account)
+	zone, err := calendar.OfBase(m.query.Zone)
 	if err != nil {
+		return Failure(err)
+	}
+	env := scalar.Env{Clock: m.query.Clock, Zone: zone, Overall: m.known}
+	f, err := newFinisher(ctx, m.query, m.table, env, m.budget, m.account)
+	if err != nil {
+		return Failure(err)
+	}
+	if err := f.computeOvers(env); err != nil {
 		return Failure(err)
 	}
 	m.answer, err = f.answer()

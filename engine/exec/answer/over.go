@@ -35,20 +35,13 @@ func (f *finisher) computeOvers(env scalar.Env) (err error) {
 		}
 		f.row.overs = append(f.row.overs, values)
 	}
-	if f.having = nil; f.query.Qualify != nil {
-		f.having, err = scalar.Compile(f.query.Qualify, env)
-	}
-	return err
+	return f.setCondition(f.query.Qualify, env)
 }
 
 // slotsByTerms returns the groups that satisfy HAVING in the order of their terms, which does not depend on how they came in.
 func (f *finisher) slotsByTerms() (slots []int32, err error) {
-	for slot := range int32(f.row.table.Len()) {
-		if ok, err := f.satisfies(slot); err != nil {
-			return nil, err
-		} else if ok {
-			slots = append(slots, slot)
-		}
+	if slots, err = f.allSatisfying(); err != nil {
+		return nil, err
 	}
 	defer func(held int64) { f.held = held + 5*int64(f.row.table.Len()) }(f.held)
 	keys := make([]sortKey, len(f.query.Group))

@@ -19,6 +19,7 @@ const maxCodes = 1 << 16
 const (
 	fewCodes     = 1 << 12
 	rowsForPiece = 8
+	rowsForText  = 32 // see prefersCache
 )
 
 // coder gives rows small codes without evaluating anything for each. A code is a value of one column, a stretch of time, the
@@ -82,11 +83,17 @@ func (c compiler) termCoders() error {
 		for _, i := range col.terms {
 			xs = append(xs, terms[i])
 		}
-		if k := c.columnCoder(col.x, xs); k != nil {
+		if k := c.columnCoder(col.x, xs); k != nil && !c.prefersCache(k) {
 			p.addCoder(k, col.terms)
 		}
 	}
 	return nil
+}
+
+// prefersCache says whether a coder's dictionary is so large for the rows that are read that a codeCache is faster. That looks at
+// no code that the rows do not have, and hands their texts to the table in batches.
+func (c compiler) prefersCache(k *coder) bool {
+	return k.dict != nil && k.codes > max(fewCodes, c.prog.rows/rowsForText)
 }
 
 func (p *Program) addCoder(k *coder, terms []int) {

@@ -326,7 +326,7 @@ func (d *dense) findSlots(codes []int) error {
 			}
 		}
 	}
-	slots, err := g.index.Slots(g.found[:len(codes)], numbers, places[:len(codes)])
+	slots, err := g.table.Slots(g.found[:len(codes)], numbers, places[:len(codes)])
 	for k := 0; k < len(codes) && err == nil; k++ {
 		d.slots[codes[k]] = slots[k]
 	}
@@ -408,9 +408,6 @@ func (d *dense) flush() error {
 		if d.rows[code] > 0 && d.slots[code] < 0 {
 			d.missing = append(d.missing, code)
 		}
-	}
-	if d.g.table.Len() == 0 {
-		d.g.table.Expect(len(d.missing))
 	}
 	if err := d.findAll(d.missing); err != nil {
 		return err

@@ -39,7 +39,8 @@ func groupedBy(t testing.TB, q *plan.Query, v *storage.View, slow bool) []string
 		for _, xs := range [][]rowExpr{p.terms, p.totals} {
 			for i := range xs {
 				if x := &xs[i]; x.Scalar != nil {
-					x.values, x.coder, x.Stored, x.IsID = nil, nil, nil, false
+					*x = rowExpr{Expr: x.Expr}
+					x.Stored, x.IsID = nil, false
 				}
 			}
 		}

@@ -1,12 +1,14 @@
 // Package groupby owns the answer of one shard to GROUP BY and to totals. Package eval finds the rows and evaluates expressions
-// as vectors, package group keeps the table of groups with their totals, and package answer joins the tables of many shards and
+// as vectors, package aggregate keeps the table of groups with their totals, and package answer joins the tables of many shards and
 // applies HAVING and ORDER BY.
 //
 // # The hashed way
 //
-// It works for any statement. Each term gives the rows of a source the numbers that the table's index has for its values, and the
-// index turns the numbers into slots. A feed then adds each total's values to these slots. A source for which an expression has
-// no vector is evaluated row by row, for that expression alone.
+// It works for any statement. Each term gives the rows of a source the numbers that the table has for its values, and the table turns
+// the numbers into slots. A feed then adds each total's values to these slots. A source for which an expression has no vector is
+// evaluated row by row, for that expression alone.
+//
+// A text is decoded and hashed once for each code that the rows have, and a function of it is computed as often: see codeCache.
 //
 // # The dense way
 //
@@ -21,5 +23,7 @@
 //
 // # Groups by contact
 //
-// Events that are grouped by their contact need no table: [PerContact] makes a plan over contacts of them.
+// Events that are grouped by their contact alone, or with its attributes, need no table: [PerContact] makes a plan over contacts of
+// them. Other groups that include the contact are complete when their chunk ends. They then leave the hash indexes, and only those
+// stay that HAVING and LIMIT may leave.
 package groupby

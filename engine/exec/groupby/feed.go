@@ -22,7 +22,8 @@ type feed struct {
 	vector *vector.Vector // of the source at hand; nil: row by row
 	lines  eval.Timelines
 
-	texts     textNumbers         // of count(DISTINCT x) of TEXTs
+	texts     codeCache           // of TEXTs
+	contacts  contactCache        // of min and max of the contact of events
 	quotients aggregate.Quotients // of sum and avg of quotients
 	nearBest  []float64           // of min and max of quotients, by slot: about the best so far, negated for min
 }
@@ -81,14 +82,14 @@ func (f *feed) add(g *grouper, s *eval.Source, rows selection, slots []int32) er
 	}
 	defer g.w.Release(g.w.Mark())
 	v := f.vector
-	switch rows, _ = g.split(s, rows, v.Valid); {
+	switch rows, _ = g.split(s.Len(), rows, v.Valid); {
 	case len(rows.list) == 0:
 		return nil
 	case f.fn == plan.TotalCount:
 		g.table.AddRows(f.total, slots, rows.list)
 		return nil
 	case v.Kind == schema.KindText:
-		return f.addTexts(g, v, rows.list, slots)
+		return f.addTexts(g, s, v, rows.list, slots)
 	case v.Kind == schema.KindFloat:
 		return g.table.AddFloats(f.total, slots, g.w.Floats(v), rows.list, vector.Buffer[int64](&g.w.Scratch, s.Len()))
 	case v.Den != nil:
@@ -97,19 +98,62 @@ func (f *feed) add(g *grouper, s *eval.Source, rows selection, slots []int32) er
 	return g.table.AddWords(f.total, slots, g.w.Ints(v), rows.list)
 }
 
-func (f *feed) addTexts(g *grouper, v *vector.Vector, rows []uint32, slots []int32) (err error) {
-	if !g.table.CountsTexts(f.total) {
-		for i := 0; i < len(rows) && err == nil; i++ {
-			err = g.table.AddText(f.total, slots[rows[i]], v.Text(int(rows[i]), &f.texts.buf))
+func (f *feed) addTexts(g *grouper, s *eval.Source, v *vector.Vector, rows []uint32, slots []int32) error {
+	switch {
+	case g.table.CountsTexts(f.total):
+		return f.addDistinctTexts(g, v, rows, slots)
+	case f.fn == plan.TotalMin || f.fn == plan.TotalMax:
+		return f.addExtremeTexts(g, s, v, rows, slots)
+	}
+	return f.addEachText(g, v, rows, slots)
+}
+
+func (f *feed) addEachText(g *grouper, v *vector.Vector, rows []uint32, slots []int32) error {
+	for _, row := range rows {
+		if err := g.table.AddText(f.total, slots[row], v.Text(int(row), &g.text)); err != nil {
+			return err
 		}
+	}
+	return nil
+}
+
+// addExtremeTexts adds texts to a min or a max, for which a text need come to a slot only once. The caches remember the first slot
+// of each code, and its further rows in that slot are passed over.
+func (f *feed) addExtremeTexts(g *grouper, s *eval.Source, v *vector.Vector, rows []uint32, slots []int32) (err error) {
+	firstSlots := scan.Sized(&g.texts, v.Len())
+	addFirsts := func(rows []uint32) error {
+		for _, row := range rows {
+			firstSlots[row] = slots[row]
+		}
+		return f.addEachText(g, v, rows, slots)
+	}
+	if f.IsID && s.IsBlock() {
+		err = f.contacts.number(g, s, firstSlots, rows, addFirsts)
+	} else {
+		err = f.texts.number(g, firstSlots, v, rows, addFirsts)
+	}
+	if err != nil {
 		return err
 	}
-	numbers := scan.Sized(&g.texts, v.Len())
-	err = f.texts.set(g, numbers, v, rows, func(text []byte) (int32, error) { return g.table.Text(f.total, text) })
-	for i := 0; i < len(rows) && err == nil; i++ {
-		err = g.table.AddCode(f.total, slots[rows[i]], numbers[rows[i]])
+	others := vector.Buffer[uint32](&g.w.Scratch, len(rows))[:0]
+	for _, row := range rows {
+		if firstSlots[row] != slots[row] {
+			others = append(others, row)
+		}
 	}
-	return err
+	return f.addEachText(g, v, others, slots)
+}
+
+func (f *feed) addDistinctTexts(g *grouper, v *vector.Vector, rows []uint32, slots []int32) error {
+	numbers := scan.Sized(&g.texts, v.Len())
+	numberBatch := func(numbers []int32, batch *aggregate.TextBatch) error {
+		return g.table.NumberDistinct(f.total, numbers, batch)
+	}
+	err := f.texts.number(g, numbers, v, rows, func(rows []uint32) error { return g.numberTexts(numbers, v, rows, numberBatch) })
+	if err != nil {
+		return err
+	}
+	return g.table.AddDistinct(f.total, slots, numbers, rows)
 }
 
 func (f *feed) addQuotients(g *grouper, v *vector.Vector, rows selection, slots []int32) error {

@@ -9,8 +9,10 @@ import (
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/exec/eval"
+	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/reserve"
+	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
 )
 
@@ -29,14 +31,13 @@ func (p *Program) Groups(ctx context.Context, emit func(arrow.Record) error) err
 func (p *Program) GroupInto(ctx context.Context, t *aggregate.Table) error {
 	g := p.grouper(ctx, t)
 	defer g.close()
-	return answer.Failure(g.run(ctx))
+	return answer.Failure(g.run())
 }
 
 func (p *Program) grouper(ctx context.Context, t *aggregate.Table) *grouper {
-	g := &grouper{prog: p, w: p.Worker(), table: t, index: t.Index(), scratch: scratches.Get().(*scratch)}
+	g := &grouper{ctx: ctx, prog: p, w: p.Worker(), table: t, scratch: scratches.Get().(*scratch)}
 	t.ReserveFrom(reserve.From(ctx))
 	g.lease.Account = reserve.From(ctx)
-	g.index.Renew()
 	g.newTerms()
 	g.newFeeds()
 	return g
@@ -45,31 +46,38 @@ func (p *Program) grouper(ctx context.Context, t *aggregate.Table) *grouper {
 // grouper is one run of a grouped statement over a shard.
 type grouper struct {
 	*scratch
+	ctx   context.Context
 	prog  *Program
 	w     *eval.Worker
 	table *aggregate.Table
-	index *aggregate.Index
 	terms []term
 	feeds []feed // of each total
 
-	held  int64 // bytes beside the table that grow with the statement or the data
-	lease reserve.Lease
+	held   int64 // bytes beside the table that grow with the statement or the data
+	cached int64 // bytes of the caches of codes, which can be forgotten
+	lease  reserve.Lease
 
 	unnested *unnested // nil unless a term is unnest
 }
 
 // scratch is the memory of a grouper that depends on no program. Each array has a place for each row of a source.
 type scratch struct {
-	list, valid []uint32 // of rows
-	slots       []int32
-	texts       []int32 // their numbers
-	combined    []uint16
-	bytes       []uint8
-	numbers     [][]int32   // by term
-	bufs        []*codeBufs // the first bufsUsed are in use
-	bufsUsed    int
-	key         []byte
-	found       [slotStride]int32
+	list     []uint32 // of rows
+	slots    []int32
+	texts    []int32 // their numbers
+	sparse   []int32 // of a codeCache
+	results  []int32 // of a textFunction
+	combined []uint16
+	bytes    []uint8
+	numbers  [][]int32   // by term
+	bufs     []*codeBufs // the first bufsUsed are in use
+	bufsUsed int
+	key      []byte
+	found    [slotStride]int32
+
+	batch        aggregate.TextBatch
+	batchNumbers [aggregate.ProbeBatch]int32
+	text         column.TextBuffer
 }
 
 // scratches keeps the scratch of groupers that have ended.
@@ -105,27 +113,80 @@ func (g *grouper) hold(bytes int) error {
 	if g.held > g.prog.Budget() {
 		return g.w.Reserve(g.held) // which refuses them
 	}
-	return g.lease.Cover(g.held)
+	return g.lease.Cover(g.held + g.cached)
 }
 
-func (g *grouper) run(ctx context.Context) error {
+// cache reserves so many more bytes for a cache of codes.
+func (g *grouper) cache(bytes int64) error {
+	g.cached += bytes
+	return g.lease.Cover(g.held + g.cached)
+}
+
+// cacheBudget returns the bytes beyond which the caches of codes begin anew. They do not count against the budget of the groups.
+func (g *grouper) cacheBudget() int64 { return max(g.prog.Budget()/4, 1<<20) }
+
+// boundCaches has the caches begin anew if they have passed their budget. It is called between sources.
+func (g *grouper) boundCaches() {
+	if g.cached > g.cacheBudget() {
+		g.forgetNumbers()
+	}
+}
+
+func (g *grouper) run() error {
 	if len(g.prog.terms) == 0 {
 		if err := g.table.Seed(); err != nil {
 			return err
 		}
 	}
-	d, add := g.newDense(), g.addHashed
-	if d != nil {
-		add = d.add
+	if d := g.newDense(); d != nil {
+		return g.runDense(d)
 	}
-	err := g.w.EachSource(ctx, func(s *eval.Source, rows []uint64) (bool, error) { return false, add(s, rows) })
-	if err == nil && d != nil {
-		err = d.flush()
+	return g.runHashed()
+}
+
+func (g *grouper) runDense(d *dense) error {
+	err := g.w.EachSource(g.ctx, func(s *eval.Source, rows []uint64) (bool, error) {
+		g.boundCaches()
+		return false, d.add(s, rows)
+	})
+	if err != nil {
+		return err
 	}
-	for i := 0; i < len(g.feeds) && err == nil; i++ {
-		err = g.feeds[i].flush(g)
+	if err := d.flush(); err != nil {
+		return err
 	}
-	return err
+	return g.flushFeeds()
+}
+
+func (g *grouper) runHashed() error {
+	byContact := hasContactTerm(g.prog.Query())
+	chunk := -1 // of the last source
+	err := g.w.EachSource(g.ctx, func(s *eval.Source, rows []uint64) (bool, error) {
+		if byContact && chunk >= 0 && chunk != s.Chunk() {
+			if err := g.endChunk(); err != nil {
+				return false, err
+			}
+		}
+		chunk = s.Chunk()
+		return false, g.addHashed(s, rows)
+	})
+	switch {
+	case err != nil:
+		return err
+	case byContact:
+		return g.endChunk()
+	}
+	return g.flushFeeds()
+}
+
+// flushFeeds hands to the table what the feeds still hold.
+func (g *grouper) flushFeeds() error {
+	for i := range g.feeds {
+		if err := g.feeds[i].flush(g); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // selection is some rows of a source, as bits and as a list.
@@ -140,24 +201,24 @@ func (g *grouper) selected(s *eval.Source, mask []uint64, buf *[]uint32) selecti
 	return selection{mask, kernel.AppendRowsFrom(scan.Sized(buf, s.Len()+64)[:0], mask, 0)}
 }
 
-// split returns those of some rows that are valid (nil: all), and a mask of the others; nil if there are none.
-func (g *grouper) split(s *eval.Source, rows selection, valid []uint64) (known selection, null []uint64) {
+// split returns those of some of n rows that are valid (nil: all), and a mask of the others; nil if there are none.
+// They lie on the worker's stack.
+func (g *grouper) split(n int, rows selection, valid []uint64) (known selection, null []uint64) {
 	if valid == nil || kernel.AndNotCount(rows.mask, valid[:len(rows.mask)]) == 0 {
 		return rows, nil
 	}
-	some, null := g.w.Words(s.Len()), g.w.Words(s.Len())
+	some, null := g.w.Words(n), g.w.Words(n)
 	copy(some, rows.mask)
 	copy(null, rows.mask)
 	kernel.And(some, valid[:len(some)])
 	kernel.AndNot(null, some)
-	return g.selected(s, some, &g.valid), null
+	list := vector.Buffer[uint32](&g.w.Scratch, len(rows.list)+64)
+	return selection{some, kernel.AppendRowsFrom(list[:0], some, 0)}, null
 }
 
 // addHashed groups the rows of a source by the numbers of their values.
 func (g *grouper) addHashed(s *eval.Source, mask []uint64) error {
-	if g.index.Renew() {
-		g.forgetNumbers()
-	}
+	g.boundCaches()
 	add := g.addNumbered
 	if g.unnested != nil {
 		add = g.addUnnested
@@ -181,7 +242,7 @@ func (g *grouper) addNumbered(s *eval.Source, mask []uint64, set int) error {
 			return err
 		}
 	}
-	slots, err := g.index.Slots(scan.Sized(&g.slots, s.Len()), numbers, rows.list)
+	slots, err := g.table.Slots(scan.Sized(&g.slots, s.Len()), numbers, rows.list)
 	for i := 0; i < len(g.feeds) && err == nil; i++ {
 		f, mark := &g.feeds[i], g.w.Mark()
 		if err = f.begin(g, s, mask); err == nil {

@@ -3,10 +3,12 @@ package groupby
 import (
 	"context"
 	"fmt"
+	"maps"
 	"math/big"
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"sync"
 	"testing"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -37,12 +39,13 @@ func (g *modelGroup) Total(i int) scalar.Value { return g.totals[i] }
 // groupsOf returns the model's answer to a grouped statement.
 func groupsOf(t testing.TB, q *plan.Query, models []*evaltest.Model) []string {
 	t.Helper()
-	var groups []*modelGroup
+	byValues := map[string]*modelGroup{}
 	for _, m := range models {
 		for _, r := range rowsOf(m, t, q) {
-			groups = addToGroup(t, q, groups, m, r)
+			addToGroup(t, q, byValues, m, r)
 		}
 	}
+	groups := slices.Collect(maps.Values(byValues))
 	if len(q.Group) == 0 && groups == nil {
 		groups = []*modelGroup{{of: make([][]scalar.Value, len(q.Totals))}}
 	}
@@ -101,30 +104,34 @@ func rowsOf(m *evaltest.Model, t testing.TB, q *plan.Query) []evaltest.ModelRow 
 
 func modelValue(t testing.TB, x plan.Expr, env scalar.Env, r scalar.Row) scalar.Value {
 	t.Helper()
-	e, err := scalar.Compile(x, env)
-	if err != nil {
-		t.Fatal(err)
+	e, ok := compiled.Load(x)
+	if !ok {
+		var err error
+		if e, err = scalar.Compile(x, env); err != nil {
+			t.Fatal(err)
+		}
+		compiled.Store(x, e)
 	}
-	v, err := e.Value(r)
+	v, err := e.(*scalar.Expr).Value(r)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return v
 }
 
-func addToGroup(t testing.TB, q *plan.Query, groups []*modelGroup, m *evaltest.Model, r evaltest.ModelRow) []*modelGroup {
+// compiled has the expressions of modelValue. All models have one clock and zone.
+var compiled sync.Map
+
+func addToGroup(t testing.TB, q *plan.Query, groups map[string]*modelGroup, m *evaltest.Model, r evaltest.ModelRow) {
 	values := make([]scalar.Value, len(q.Group))
 	for i, x := range q.Group {
 		values[i] = modelValue(t, x, m.Env, r)
 	}
-	k := slices.IndexFunc(groups, func(g *modelGroup) bool {
-		return slices.CompareFunc(g.values, values, answer.CompareCells) == 0
-	})
-	if k < 0 {
-		k = len(groups)
-		groups = append(groups, &modelGroup{values: values, of: make([][]scalar.Value, len(q.Totals))})
+	name := nameOf(values)
+	if groups[name] == nil {
+		groups[name] = &modelGroup{values: values, of: make([][]scalar.Value, len(q.Totals))}
 	}
-	g := groups[k]
+	g := groups[name]
 	for i, total := range q.Totals {
 		v := answer.TrueValue
 		if total.Fn != plan.TotalRows {
@@ -134,7 +141,25 @@ func addToGroup(t testing.TB, q *plan.Query, groups []*modelGroup, m *evaltest.M
 			g.of[i] = append(g.of[i], v)
 		}
 	}
-	return groups
+}
+
+// nameOf returns a text that is the same for values that = calls equal.
+func nameOf(values []scalar.Value) (name string) {
+	for _, v := range values {
+		switch {
+		case v.Null():
+			name += "null"
+		case v.IsNumber() && v.Num.Float():
+			name += fmt.Sprint(v.Num.Float64() + 0)
+		case v.IsNumber():
+			num, den := v.Num.Fraction()
+			name += new(big.Rat).SetFrac(num.Big(), den.Big()).String()
+		default:
+			name += strconv.Quote(string(v.Append(nil)))
+		}
+		name += ","
+	}
+	return name
 }
 
 func (g *modelGroup) finish(t testing.TB, q *plan.Query, env scalar.Env) bool {
@@ -391,6 +416,9 @@ func grouped(t testing.TB, rng *rand.Rand, q *plan.Query, shards []*storage.Shar
 			t.Fatal(err)
 		}
 		p.SetBudget(budget)
+		if rng.IntN(4) == 0 {
+			p.rows = 1 // as in a short window of a large base, for which a dictionary has far too many codes
+		}
 		if k := rng.IntN(3); k < len(tables) {
 			err = p.GroupInto(context.Background(), tables[k])
 		} else {

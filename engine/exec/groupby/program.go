@@ -27,7 +27,8 @@ type rowExpr struct {
 	eval.Expr
 	values *eval.Values // nil if it has no vector, or needs none
 	// coder gives the rows codes on which the value depends alone. A total has one only if it asks which values there are, or how often.
-	coder *coder
+	coder    *coder
+	function *textFunction // of a term without a coder that is computed from one stored TEXT
 }
 
 // compiler compiles the terms and the totals.
@@ -89,6 +90,9 @@ func (c compiler) terms() (err error) {
 	for i, x := range q.Group {
 		if t := &p.terms[i]; t.coder == nil && i != p.unnest && (!t.IsID || q.From == 0) {
 			if t.values, err = c.Values(x); err != nil {
+				return err
+			}
+			if t.function, err = c.textFunction(x); err != nil {
 				return err
 			}
 		}

@@ -1,12 +1,15 @@
 package groupby
 
 import (
+	"slices"
+
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // Totals that ask only which values there are, or how often, of an expression that has a coder. They note the codes that occur with
@@ -17,7 +20,11 @@ func (c compiler) totalCoder(t *plan.Total) *coder {
 	switch t.Fn {
 	case plan.TotalDistinct, plan.TotalMin, plan.TotalMax, plan.TotalMedian:
 		if col, ok := eval.OnlyColumn(t.X); ok && (!aggregate.Words(t) || !plan.SameColumn(col, t.X)) {
-			return c.columnCoder(col, []plan.Expr{t.X})
+			k := c.columnCoder(col, []plan.Expr{t.X})
+			if k != nil && t.Fn == plan.TotalDistinct && t.X.Type().Kind == schema.KindText && c.prefersCache(k) {
+				return nil
+			}
+			return k
 		}
 	}
 	return nil
@@ -64,7 +71,9 @@ type seenAccumulator struct {
 	codedAccumulator
 	words int      // of the bits of a group's code
 	seen  []uint64 // by the group's code
-	texts []int32  // of each code of x: its text's number, + 1
+
+	// Of count(DISTINCT x) of a stored TEXT: the number that the table has for each code that was seen; nil before the first flush.
+	texts []int32
 }
 
 func (l *seenAccumulator) add(_ *eval.Source, st *strip, _ int) error {
@@ -80,7 +89,11 @@ func (l *seenAccumulator) add(_ *eval.Source, st *strip, _ int) error {
 }
 
 func (l *seenAccumulator) flush(code int, slot int32) error {
-	for x := range scan.RowsOf(l.seen[code*l.words : (code+1)*l.words]) {
+	seen := l.seen[code*l.words : (code+1)*l.words]
+	if k := l.x.coder; k.dict != nil && !k.evaluates(l.x) && l.d.g.table.CountsTexts(l.total) {
+		return l.flushTexts(seen, slot)
+	}
+	for x := range scan.RowsOf(seen) {
 		if err := l.addCode(slot, x); err != nil {
 			return err
 		}
@@ -102,25 +115,51 @@ func (l *seenAccumulator) addCode(slot int32, code int) error {
 		return nil
 	case k.dict == nil:
 		return g.table.AddWord(l.total, slot, k.lo+int64(code))
-	case !g.table.CountsTexts(l.total):
-		return g.table.AddText(l.total, slot, l.text(code))
 	}
+	return g.table.AddText(l.total, slot, l.text(code))
+}
+
+// flushTexts adds the texts of some codes to a count of different texts.
+func (l *seenAccumulator) flushTexts(seen []uint64, slot int32) error {
+	g := l.d.g
 	if l.texts == nil {
-		l.texts = make([]int32, k.codes)
-	}
-	if l.texts[code] == 0 { // a count of different texts is told each text once
-		n, err := g.table.Text(l.total, l.text(code))
-		if err != nil {
+		if err := l.numberTexts(); err != nil {
 			return err
 		}
-		l.texts[code] = n + 1
 	}
-	return g.table.AddCode(l.total, slot, l.texts[code]-1)
+	codes, slots := l.textCodes(seen), scan.Sized(&g.slots, len(l.texts))
+	for _, code := range codes {
+		slots[code] = slot
+	}
+	return g.table.AddDistinct(l.total, slots, l.texts, codes)
+}
+
+// numberTexts tells the table each text that was seen with any group, once.
+func (l *seenAccumulator) numberTexts() error {
+	g, k := l.d.g, l.x.coder
+	all := make([]uint64, l.words)
+	for group := range slices.Chunk(l.seen, l.words) {
+		kernel.Or(all, group)
+	}
+	l.texts = make([]int32, k.codes)
+	numberBatch := func(numbers []int32, batch *aggregate.TextBatch) error {
+		return g.table.NumberDistinct(l.total, numbers, batch)
+	}
+	return g.inBatches(l.texts, l.textCodes(all), numberBatch, k.dict.AppendText)
+}
+
+// textCodes lists the codes of some bits without that of null, until the next call.
+func (l *seenAccumulator) textCodes(seen []uint64) []uint32 {
+	codes := kernel.AppendRowsFrom(scan.Sized(&l.d.g.list, l.x.coder.codes+64)[:0], seen, 0)
+	if last := len(codes) - 1; last >= 0 && int(codes[last]) == l.x.coder.null() {
+		return codes[:last]
+	}
+	return codes
 }
 
 // text returns the text of a code, until the next call.
 func (l *seenAccumulator) text(code int) []byte {
-	l.d.g.key = append(l.d.g.key[:0], l.x.coder.dict.Text(uint32(code))...)
+	l.d.g.key = l.x.coder.dict.AppendText(l.d.g.key[:0], uint32(code))
 	return l.d.g.key
 }
 

@@ -12,17 +12,18 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// term is a term of GROUP BY in one run. It gives rows the numbers that the table's index has for their values.
+// term is a term of GROUP BY in one run. It gives rows the numbers that the table has for their values.
 type term struct {
 	*rowExpr
 	index int
 	bufs  *codeBufs // of its coder
-	texts textNumbers
 
-	// known is one more than the number of each code, 0 until it is needed. Codes are those of the coder, or for the contact's id the
-	// rows of a chunk.
-	known []int32
-	chunk int
+	texts  codeCache // of its values
+	inputs codeCache // of the text that it is a function of
+
+	contacts contactCache // if it is the contact of events
+
+	known []int32          // by the code of the coder: the number plus 1, or 0 until it is needed
 	sets  map[string]int32 // of a stored SET: the numbers by the codes of the texts, so that each combination is put in order once
 	elems []string         // scratch
 }
@@ -43,16 +44,23 @@ func (g *grouper) newTerms() {
 	}
 }
 
-// forgetNumbers follows Index.Renew.
+// forgetNumbers drops all that is cached of the numbers of the table.
 func (g *grouper) forgetNumbers() {
 	if g.unnested != nil {
 		clear(g.unnested.known)
 	}
 	for i := range g.terms {
-		clear(g.terms[i].known)
-		clear(g.terms[i].sets)
-		g.terms[i].texts.forget()
+		t := &g.terms[i]
+		clear(t.known)
+		clear(t.sets)
+		t.contacts.forget()
+		t.texts = codeCache{}
+		t.inputs = codeCache{}
 	}
+	for i := range g.feeds {
+		g.feeds[i].texts = codeCache{}
+	}
+	g.cached = 0
 }
 
 // ofCode returns the number of the term's value for a code of its coder.
@@ -68,10 +76,10 @@ func (t *term) ofCode(g *grouper, code int) (n int32, err error) {
 		g.key, err = k.appendKey(g.key[:0], t.rowExpr, code)
 		return g.key, err
 	}
-	if k.dict == nil && k.cond == nil && k.sets == nil && code != k.null() {
-		n, err = g.index.NumberBy(t.index, k.value(code).I, key)
+	if k.dict == nil && k.cond == nil && k.sets == nil && code != k.null() && k.evaluates(t.rowExpr) {
+		n, err = g.table.NumberBy(t.index, k.value(code).I, key)
 	} else if _, err = key(); err == nil {
-		n, err = g.index.Number(t.index, g.key)
+		n, err = g.table.Number(t.index, g.key)
 	}
 	if err == nil {
 		t.known[code] = n + 1
@@ -101,14 +109,21 @@ func (t *term) number(g *grouper, s *eval.Source, rows selection, set int, numbe
 		return t.lookUp(numbers, codes[:s.Len()], rows.list, func(code int) (int32, error) { return t.ofCode(g, code) })
 	case t.IsID && s.IsBlock():
 		return t.byContact(g, s, rows, numbers)
+	case t.function != nil:
+		return t.byFunction(g, s, rows, numbers)
 	}
+	return t.evaluate(g, s, rows, numbers)
+}
+
+// evaluate numbers rows by computing the term for each.
+func (t *term) evaluate(g *grouper, s *eval.Source, rows selection, numbers []int32) error {
 	if t.values != nil {
 		v, err := t.values.Read(g.w, s, rows.mask)
 		if err != nil {
 			return err
 		}
 		if v != nil {
-			return t.byVector(g, s, v, rows, numbers)
+			return t.byVector(g, v, rows, numbers)
 		}
 	}
 	return t.rowByRow(g, s, rows, numbers)
@@ -140,25 +155,26 @@ func (t *term) lookUp(numbers []int32, codes []uint16, rows []uint32, fresh func
 
 // byContact numbers events by their contacts' ids, each of which is looked at once.
 func (t *term) byContact(g *grouper, s *eval.Source, rows selection, numbers []int32) error {
-	if t.known == nil || t.chunk != s.Chunk() {
-		t.chunk = s.Chunk()
-		clear(scan.Sized(&t.known, kernel.Rows))
-	}
-	var id []byte
-	return t.lookUp(numbers, s.Block().Rows(), rows.list, func(row int) (int32, error) {
-		id = g.prog.View().AppendID(id[:0], uint32(t.chunk*kernel.Rows+row))
-		g.key = aggregate.AppendText(g.key[:0], id)
-		n, err := g.index.Number(t.index, g.key)
-		t.known[row] = n + 1
-		return n, err
+	contacts := s.Block().Rows()
+	return t.contacts.number(g, s, numbers, rows.list, func(events []uint32) error {
+		return g.inBatches(numbers, events, t.numberBatch(g), func(dst []byte, event uint32) []byte {
+			return g.prog.View().AppendID(dst, uint32(s.Chunk()*kernel.Rows)+uint32(contacts[event]))
+		})
 	})
 }
 
+// numberBatch returns what has the table number texts as values of the term.
+func (t *term) numberBatch(g *grouper) func([]int32, *aggregate.TextBatch) error {
+	return func(numbers []int32, batch *aggregate.TextBatch) error {
+		return g.table.NumberTexts(t.index, numbers, batch)
+	}
+}
+
 // byVector numbers rows by their values.
-func (t *term) byVector(g *grouper, s *eval.Source, v *vector.Vector, rows selection, numbers []int32) error {
-	rows, null := g.split(s, rows, v.Valid)
+func (t *term) byVector(g *grouper, v *vector.Vector, rows selection, numbers []int32) error {
+	rows, null := g.split(v.Len(), rows, v.Valid)
 	if null != nil {
-		n, err := g.index.Number(t.index, aggregate.AppendNull(g.key[:0]))
+		n, err := g.table.Number(t.index, aggregate.AppendNull(g.key[:0]))
 		if err != nil {
 			return err
 		}
@@ -168,17 +184,16 @@ func (t *term) byVector(g *grouper, s *eval.Source, v *vector.Vector, rows selec
 	case len(rows.list) == 0:
 		return nil
 	case v.Kind == schema.KindText:
-		return t.texts.set(g, numbers, v, rows.list, func(text []byte) (int32, error) {
-			g.key = aggregate.AppendText(g.key[:0], text)
-			return g.index.Number(t.index, g.key)
+		return t.texts.number(g, numbers, v, rows.list, func(rows []uint32) error {
+			return g.numberTexts(numbers, v, rows, t.numberBatch(g))
 		})
 	case v.Den == nil:
-		return g.index.NumberWords(t.index, numbers, g.w.Ints(v), rows.list)
+		return g.table.NumberWords(t.index, numbers, g.w.Ints(v), rows.list)
 	}
 	for _, row := range rows.list {
 		var err error
 		g.key = aggregate.AppendValue(g.key[:0], v.Value(int(row)), t.Type)
-		if numbers[row], err = g.index.Number(t.index, g.key); err != nil {
+		if numbers[row], err = g.table.Number(t.index, g.key); err != nil {
 			return err
 		}
 	}
@@ -215,7 +230,7 @@ func (t *term) ofRow(g *grouper, r *eval.Row) (int32, error) {
 		return 0, err
 	}
 	g.key = aggregate.AppendValue(g.key[:0], v, t.Type)
-	return g.index.Number(t.index, g.key)
+	return g.table.Number(t.index, g.key)
 }
 
 // maxKnownSets is the number of different sets that a term remembers, and maxKnownSet the length of their codes in bytes.
@@ -242,7 +257,7 @@ func (t *term) ofSet(g *grouper, r *eval.Row) (int32, error) {
 		t.elems = append(t.elems, c.Dict().Text(binary.LittleEndian.Uint32(codes[at:])))
 	}
 	g.key = aggregate.AppendValue(g.key[:0], scalar.NewSet(t.elems), t.Type)
-	n, err := g.index.Number(t.index, g.key)
+	n, err := g.table.Number(t.index, g.key)
 	if t.sets == nil {
 		t.sets = map[string]int32{}
 	}

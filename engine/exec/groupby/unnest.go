@@ -12,7 +12,7 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// unnested is the values that the SET of a plan.Unnest has in the rows of one source, as the numbers of the table's index.
+// unnested is the values that the SET of a plan.Unnest has in the rows of one source, as the numbers of the table.
 type unnested struct {
 	numbers  []int32 // of row after row
 	next, to []int32 // by row: its numbers that are not yet used
@@ -243,5 +243,5 @@ func (u *unnested) appendComputed(g *grouper, t *term, r *eval.Row) error {
 
 func (t *term) ofText(g *grouper, text string) (int32, error) {
 	g.key = aggregate.AppendText(g.key[:0], []byte(text))
-	return g.index.Number(t.index, g.key)
+	return g.table.Number(t.index, g.key)
 }

@@ -1,0 +1,57 @@
+package aggregate
+
+import "math/bits"
+
+// doublingLimit is the capacity from which on arrays grow by a quarter. Doubling them would leave up to half of a budget unused.
+const doublingLimit = 1 << 22
+
+// capacityFor returns the capacity of an array of n elements. It depends on n alone, so that memory can be reserved before it is
+// allocated.
+func capacityFor(n int) int {
+	if n <= 1 {
+		return n
+	}
+	capacity := min(1<<bits.Len(uint(n-1)), doublingLimit)
+	for capacity < n {
+		capacity += capacity / 4
+	}
+	return capacity
+}
+
+// withCapacity returns s with room for n elements in all.
+func withCapacity[T any](s []T, n int) []T {
+	if n <= cap(s) {
+		return s
+	}
+	out := make([]T, len(s), capacityFor(n))
+	copy(out, s)
+	return out
+}
+
+// grown returns s with n elements, of which the new ones are zero.
+func grown[T any](s []T, n int) []T { return withCapacity(s, n)[:n] }
+
+// ProbeBatch is the most keys that a hash table looks up at once. Their cache misses overlap, and what they load is still in the
+// first-level cache when it is used.
+const ProbeBatch = 256
+
+// cachedEntries is the length up to which an index is expected to stay in the processor's cache.
+const cachedEntries = 1 << 14
+
+// indexLength returns the length of a hash index that has so many keys and must take so many more. It is a power of two.
+// A small index is kept sparse, since there a second probe costs more than the memory does.
+func indexLength(keys, more int) int {
+	sparse := min(4*keys, cachedEntries)
+	threeQuartersFull := (keys+more)*4/3 + 1
+	return 1 << bits.Len(uint(max(sparse, threeQuartersFull, 8)-1))
+}
+
+// emptied returns an index without keys. One that is far too long for the keys that it had is dropped, so that emptying it
+// again and again costs no more than filling it.
+func emptied[T any](index []T, keys int) []T {
+	if len(index) > 4*indexLength(keys, ProbeBatch) {
+		return nil
+	}
+	clear(index)
+	return index
+}

@@ -1,0 +1,120 @@
+package aggregate
+
+// Join adds the groups of another table of the query, which must not be used afterwards.
+func (t *Table) Join(other *Table) error {
+	defer other.lease.Release()
+	j, err := newJoin(t, other)
+	if err != nil {
+		return err
+	}
+	var from [ProbeBatch]int32
+	for first := 0; first < other.Len(); first += ProbeBatch {
+		n := min(ProbeBatch, other.Len()-first)
+		for i := range n {
+			from[i] = int32(first + i)
+		}
+		if err := j.add(from[:n]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Keep drops all groups but those of some slots, each of which is named once. All slots and numbers change.
+func (t *Table) Keep(slots []int32) error {
+	old := *t
+	defer old.lease.Release()
+	*t = *New(old.query, old.budget)
+	t.ReserveFrom(old.lease.Account)
+	j, err := newJoin(t, &old)
+	for first := 0; first < len(slots) && err == nil; first += ProbeBatch {
+		err = j.add(slots[first:min(first+ProbeBatch, len(slots))])
+	}
+	return err
+}
+
+// join copies groups from one table to another.
+type join struct {
+	to, from *Table
+	// translated has for each term and number of from the number in to, plus 1. With one term each number is met once, so that
+	// none is kept.
+	translated [][]int32
+	numbers    []int32 // of the terms of one slot
+	old        [][]int32
+}
+
+func newJoin(to, from *Table) (*join, error) {
+	terms := len(from.terms)
+	j := &join{to: to, from: from, translated: make([][]int32, terms), numbers: make([]int32, terms), old: make([][]int32, terms)}
+	for term := range terms {
+		j.old[term] = make([]int32, min(ProbeBatch, from.Len()))
+		if terms > 1 {
+			from.used += 4 * int64(from.terms[term].len())
+		}
+	}
+	if err := from.lease.Cover(from.used); err != nil {
+		return nil, err
+	}
+	for term := 0; term < terms && terms > 1; term++ {
+		j.translated[term] = make([]int32, from.terms[term].len())
+	}
+	return j, nil
+}
+
+// add copies the groups of at most ProbeBatch slots.
+func (j *join) add(from []int32) error {
+	t := j.to
+	s := t.scratchFor(len(from))
+	for i, slot := range from {
+		j.from.unpack(j.numbers, slot)
+		for term, number := range j.numbers {
+			j.old[term][i] = number
+		}
+	}
+	for term := range t.terms {
+		if err := j.translate(term, s.numbers[term], j.old[term][:len(from)]); err != nil {
+			return err
+		}
+	}
+	slots, err := t.Slots(s.slots, s.numbers, firstRows[:len(from)])
+	if err != nil {
+		return err
+	}
+	for i, y := range t.tallies {
+		if err := t.added(i, y.join(slots, j.from.tallies[i], from)); err != nil {
+			return err
+		}
+	}
+	// A contact is in one shard, so none of these groups will be looked for again.
+	t.CloseContacts()
+	return nil
+}
+
+// translate sets numbers[i] to the number in the new table of the value that has old[i] in the other.
+func (j *join) translate(term int, numbers, old []int32) error {
+	values, known := &j.from.terms[term], j.translated[term]
+	batch := termBatch{table: j.to, term: term, numbers: numbers}
+	for i, number := range old {
+		var err error
+		switch {
+		case known != nil && known[number] > 0:
+			numbers[i] = known[number] - 1
+		case number == values.null || values.isBoxed(number):
+			err = batch.addKey(i, values.appendKey(nil, number))
+		case values.isText():
+			err = batch.addText(i, values.texts.text(number))
+		default:
+			batch.addWord(i, values.words.words[number])
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if err := batch.flush(); err != nil {
+		return err
+	}
+	for i := 0; i < len(old) && known != nil; i++ {
+		known[old[i]] = numbers[i] + 1
+	}
+	return nil
+}

@@ -1,0 +1,134 @@
+package aggregate
+
+import (
+	"encoding/binary"
+	"math/bits"
+)
+
+// WordTable numbers 64-bit integers from 0, in the order in which they are first seen. It is a hash table with linear probing.
+// The zero value is empty.
+type WordTable struct {
+	words   []int64     // by number
+	index   []wordEntry // the length is a power of two
+	indexed int         // how many words the index has
+	loaded  int32       // takes the loads of prefetch, which the compiler would drop otherwise
+}
+
+// wordEntry has its word as bytes, so that it takes 12 bytes and not 16.
+type wordEntry struct {
+	bytes  [8]byte
+	number int32 // plus 1; 0: the entry is free
+}
+
+const wordEntryBytes = 12
+
+func (e *wordEntry) word() int64 { return int64(binary.LittleEndian.Uint64(e.bytes[:])) }
+
+// home returns where a word is looked for first in an index of 2^(64-shift) entries. It takes the highest bits of the hash, so
+// that an index is copied into a longer one from front to back.
+func home(w int64, shift uint) uint64 {
+	const golden = 0x9E3779B97F4A7C15
+	h := uint64(w) * golden
+	return (h ^ h>>32) * golden >> (shift & 63)
+}
+
+// Len returns how many numbers were given out.
+func (t *WordTable) Len() int { return len(t.words) }
+
+func (t *WordTable) shift() uint { return uint(bits.LeadingZeros64(uint64(len(t.index))) + 1) }
+
+func (t *WordTable) bytes() int64 { return 8*int64(cap(t.words)) + wordEntryBytes*int64(len(t.index)) }
+
+// Growth returns how many bytes the table allocates when it is asked for n words.
+func (t *WordTable) Growth(n int) int64 {
+	growth := wordEntryBytes * int64(max(0, indexLength(t.indexed, n)-len(t.index)))
+	if need := len(t.words) + n; need > cap(t.words) {
+		growth += 8 * int64(capacityFor(need)-cap(t.words))
+	}
+	return growth
+}
+
+// grow makes room for n more words.
+func (t *WordTable) grow(n int) {
+	t.words = withCapacity(t.words, len(t.words)+n)
+	length := indexLength(t.indexed, n)
+	if length <= len(t.index) {
+		return
+	}
+	old := t.index
+	t.index = make([]wordEntry, length)
+	index, shift, mask := t.index, t.shift(), uint64(length-1)
+	// Which entries are free cannot be predicted, so the others are first moved together without a branch.
+	used := 0
+	for _, entry := range old {
+		old[used] = entry
+		used += int(uint32(-entry.number) >> 31)
+	}
+	for i := range old[:used] {
+		at := home(old[i].word(), shift)
+		for index[at].number != 0 {
+			at = (at + 1) & mask
+		}
+		index[at] = old[i]
+	}
+}
+
+// Number sets numbers[row] to the number of words[row] for each of the rows, of which there are at most ProbeBatch.
+func (t *WordTable) Number(numbers []int32, words []int64, rows []uint32) {
+	t.grow(len(rows))
+	if len(t.index) > cachedEntries {
+		t.prefetch(words, rows)
+	}
+	index, shift, mask := t.index, t.shift(), uint64(len(t.index)-1)
+	for _, row := range rows {
+		w := words[row]
+		at := home(w, shift)
+		e := &index[at]
+		for e.word() != w && e.number != 0 {
+			at = (at + 1) & mask
+			e = &index[at]
+		}
+		if e.number == 0 {
+			binary.LittleEndian.PutUint64(e.bytes[:], uint64(w))
+			e.number = int32(len(t.words)) + 1
+			t.words = t.words[:e.number]
+			t.words[e.number-1] = w
+			t.indexed++
+		}
+		numbers[row] = e.number - 1
+	}
+}
+
+// prefetch loads the entries that the words are looked for in. No branch depends on a load, so the processor waits for many at once.
+func (t *WordTable) prefetch(words []int64, rows []uint32) {
+	index, shift, loaded := t.index, t.shift(), int32(0)
+	for _, row := range rows {
+		loaded |= index[home(words[row], shift)].number
+	}
+	t.loaded = loaded
+}
+
+// numberOf is Number of one word.
+func (t *WordTable) numberOf(w int64) int32 {
+	if len(t.index) > 0 {
+		if e := &t.index[home(w, t.shift())]; e.word() == w && e.number != 0 {
+			return e.number - 1
+		}
+	}
+	var number [1]int32
+	t.Number(number[:], []int64{w}, []uint32{0})
+	return number[0]
+}
+
+// appendUnindexed gives out the next number for a word that no lookup will find. It grows as for one word.
+func (t *WordTable) appendUnindexed(w int64) int32 {
+	t.grow(1)
+	t.words = append(t.words, w)
+	return int32(len(t.words) - 1)
+}
+
+// clearIndex has lookups miss all words so far. These keep their numbers.
+func (t *WordTable) clearIndex() {
+	t.index = emptied(t.index, t.indexed)
+	t.indexed = 0
+}

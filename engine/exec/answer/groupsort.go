@@ -1,0 +1,240 @@
+package answer
+
+import (
+	"bytes"
+	"math"
+	"slices"
+
+	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/musterdb/muster/engine/exec/gather"
+	"github.com/musterdb/muster/engine/exec/order"
+	"github.com/musterdb/muster/engine/scalar/exact"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// groupSorter finds the slots of the answer's rows. It sorts slots, and reads a column only for the groups that all columns before
+// it leave tied. With a limit it holds few more slots than that, and passes over those that the first column alone rules out.
+type groupSorter struct {
+	*finisher
+	columns []sortColumn
+	limit   int
+	slots   []int32
+	last    int32 // the slot of the last row, once limit rows are known; else −1
+}
+
+// sortColumn is a column that groups are ordered by. Nulls come last, up and down.
+type sortColumn struct {
+	groupColumn
+	desc bool
+}
+
+// sortedSlots returns the slots of the answer's rows. The limit is not 0.
+func (f *finisher) sortedSlots() ([]int32, error) {
+	if f.row.table.Len() == 1 { // as most totals are
+		return f.passing([]int32{0})
+	}
+	s := groupSorter{finisher: f, limit: math.MaxInt32, last: -1}
+	if f.query.Limit >= 0 {
+		s.limit = int(min(f.query.Limit, math.MaxInt32))
+	}
+	if err := s.findColumns(); err != nil {
+		return nil, err
+	}
+	if s.limit >= f.row.table.Len() && f.having == nil {
+		if err := f.hold(4 * int64(f.row.table.Len())); err != nil {
+			return nil, err
+		}
+		s.slots = make([]int32, 0, f.row.table.Len())
+	}
+	if err := f.eachStride(s.offer); err != nil {
+		return nil, err
+	}
+	if err := s.sort(); err != nil {
+		return nil, err
+	}
+	f.held += 4 * int64(cap(s.slots))
+	return s.slots, nil
+}
+
+// findColumns lists the columns of ORDER BY, and then the terms that are not among them.
+func (s *groupSorter) findColumns() (err error) {
+	for _, t := range OrderTerms(s.query) {
+		s.columns = append(s.columns, sortColumn{s.items[t.Column], t.Desc})
+	}
+	for term, x := range s.query.Group {
+		if slices.ContainsFunc(s.columns, func(by sortColumn) bool { return by.term == term }) {
+			continue
+		}
+		c := groupColumn{typ: x.Type(), term: term, total: -1}
+		if c.typ.Quotient && c.typ.Numeric() {
+			if c, err = s.ranks(term); err != nil {
+				return err
+			}
+		}
+		s.columns = append(s.columns, sortColumn{groupColumn: c})
+	}
+	return nil
+}
+
+// offer adds those of a stride of slots that may be in the answer.
+func (s *groupSorter) offer(slots []int32) error {
+	slots, err := s.passing(slots)
+	if err != nil {
+		return err
+	}
+	if s.last >= 0 {
+		slots = s.notAfterLast(slots)
+	}
+	s.slots = append(s.slots, slots...)
+	if len(s.slots)-s.limit < max(s.limit, gather.Stride/2) {
+		return s.hold(4 * int64(cap(s.slots)))
+	}
+	if err := s.sort(); err != nil {
+		return err
+	}
+	s.last = s.slots[s.limit-1]
+	return nil
+}
+
+// notAfterLast drops slots that come after the last row by the first column, if that is cheap to read.
+func (s *groupSorter) notAfterLast(slots []int32) []int32 {
+	first, table := &s.columns[0], s.row.table
+	if first.isTextTerm() {
+		last, known := table.ValueText(first.term, s.last)
+		return slices.DeleteFunc(slots, func(slot int32) bool {
+			text, ok := table.ValueText(first.term, slot)
+			c := bytes.Compare(text, last)
+			return known && (!ok || c != 0 && c < 0 == first.desc)
+		})
+	}
+	last := s.vectors.words(&first.groupColumn, []int32{s.last})
+	if last == nil || len(last.Nulls) > 0 {
+		return slots
+	}
+	bound := first.rank(last.Words[0])
+	words := s.vectors.words(&first.groupColumn, slots)
+	if words == nil {
+		return slots
+	}
+	for _, i := range words.Nulls {
+		slots[i] = -1
+	}
+	kept := slots[:0]
+	for i, w := range words.Words {
+		if first.rank(w) <= bound && slots[i] >= 0 {
+			kept = append(kept, slots[i])
+		}
+	}
+	return kept
+}
+
+// rank returns an integer that is less for a cell that comes earlier.
+func (c *sortColumn) rank(word int64) int64 {
+	switch c.typ.Kind {
+	case schema.KindFloat:
+		word = exact.RankFloat(math.Float64frombits(uint64(word)))
+	case schema.KindKey: // which has no sign
+		word ^= math.MinInt64
+	}
+	if c.desc {
+		return ^word
+	}
+	return word
+}
+
+// sort puts the slots in order, and drops those beyond the limit.
+func (s *groupSorter) sort() (err error) {
+	if err := s.hold(s.sortBytes()); err != nil {
+		return err
+	}
+	s.slots, err = order.ByColumns(s.ctx, s.slots, s.limit, len(s.columns), s.load)
+	return err
+}
+
+// sortBytes returns what it takes to sort the slots by a column of words.
+func (s *groupSorter) sortBytes() int64 {
+	return 4*int64(cap(s.slots)) + (order.RowBytes+8)*int64(len(s.slots))
+}
+
+// load returns the cells of a column for some slots.
+func (s *groupSorter) load(k int, slots []int32) (order.Column, error) {
+	c, table := &s.columns[k], s.row.table
+	if c.isTextTerm() {
+		return order.Column{Desc: c.desc, Text: func(i int) ([]byte, bool) { return table.ValueText(c.term, slots[i]) }}, nil
+	}
+	var out order.Column
+	for stride := range slices.Chunk(slots, gather.Stride) {
+		words := s.vectors.words(&c.groupColumn, stride)
+		if words == nil {
+			return s.loadKeys(c, slots)
+		}
+		if out.Words == nil {
+			out.Words = make([]int64, 0, len(slots))
+		}
+		for _, i := range words.Nulls {
+			out.SetNull(len(out.Words) + int(i))
+		}
+		for _, w := range words.Words {
+			out.Words = append(out.Words, c.rank(w))
+		}
+	}
+	return out, nil
+}
+
+// loadKeys is load of a column whose cells are not all words. Each is packed into a key.
+func (s *groupSorter) loadKeys(c *sortColumn, slots []int32) (order.Column, error) {
+	column := []groupColumn{c.groupColumn}
+	if c.typ.Kind == schema.KindInt && c.expr == nil {
+		column[0].typ.Kind = schema.KindDecimal // whose column holds 128 bits: only rows of the answer must fit into 64
+	}
+	b := gather.New(arrow.NewSchema([]arrow.Field{{Type: ArrowType(column[0].typ), Nullable: true}}, nil), MaxBatchRows, MaxBatchBytes)
+	var keys order.Keys
+	for len(slots) > 0 {
+		kept, err := s.add(b, column, slots)
+		if err != nil {
+			return order.Column{}, err
+		}
+		slots = slots[kept:]
+		rec := b.View()
+		keys.Append(rec, c.desc)
+		rec.Release()
+		b.Reset()
+		if err := s.hold(s.sortBytes() + keys.Bytes()); err != nil {
+			return order.Column{}, err
+		}
+	}
+	return keys.Column(), nil
+}
+
+// ranks returns a column that is ordered as the values of a term of quotients are. Their cells would not do, since they are rounded.
+func (f *finisher) ranks(term int) (groupColumn, error) {
+	type quotient struct {
+		x    exact.Number
+		slot int32
+	}
+	const quotientBytes = 64 + 8
+	t := f.row.table
+	f.held += quotientBytes * int64(t.Len())
+	if err := f.hold(0); err != nil {
+		return groupColumn{}, err
+	}
+	ranks, all := make([]int64, t.Len()), make([]quotient, 0, t.Len())
+	for slot := range int32(t.Len()) {
+		v, err := t.Value(term, slot)
+		if err != nil {
+			return groupColumn{}, err
+		}
+		if ranks[slot] = int64(t.Len()); !v.Null() {
+			all = append(all, quotient{v.Num, slot})
+		}
+	}
+	slices.SortFunc(all, func(a, b quotient) int { return exact.Cmp(a.x, b.x) })
+	for i, q := range all {
+		if ranks[q.slot] = int64(i); i > 0 && exact.Cmp(all[i-1].x, q.x) == 0 {
+			ranks[q.slot] = ranks[all[i-1].slot]
+		}
+	}
+	return groupColumn{typ: plan.Of(schema.KindInt), term: -1, total: -1, ranks: ranks}, nil
+}

@@ -1,0 +1,193 @@
+package groupby
+
+import (
+	"slices"
+
+	"github.com/musterdb/muster/engine/exec/aggregate"
+	"github.com/musterdb/muster/engine/exec/eval"
+	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/engine/internal/scan"
+)
+
+// codeCache remembers the number that the table has for each code of a dictionary, so that a text is decoded and hashed, or a
+// function of it computed, once for each code that occurs. The zero value is empty.
+type codeCache struct {
+	dict  vector.Dictionary
+	known []int32 // by code: the number plus 1, or 0 if the code has not occurred
+
+	// A dictionary may serve many event types and years, and have far more codes than a statement reads rows. The codes that occur
+	// are then numbered in a hash table first, and known goes by these numbers.
+	sparse *aggregate.WordTable
+}
+
+// codesPerRow is how many codes a dictionary may have for each row that is read, for an array by code to be cheaper than hashing.
+const codesPerRow = 8
+
+// numberer sets numbers[row] for some rows, where numbers is what its caller was given.
+type numberer func(rows []uint32) error
+
+// number sets numbers[row] for some rows of a TEXT, none of which is null. It asks fresh for one row of each code that it does not know.
+func (c *codeCache) number(g *grouper, numbers []int32, v *vector.Vector, rows []uint32, fresh numberer) error {
+	if !v.Dict.Lasting() && v.Dict.Len() >= len(rows) { // its codes will not come again
+		return fresh(rows)
+	}
+	defer g.w.Release(g.w.Mark())
+	if v.Dict != c.dict || !v.Dict.Lasting() {
+		c.begin(g, v.Dict)
+	}
+	if c.sparse != nil {
+		codes, err := c.sparseCodes(g, v, rows)
+		if err != nil {
+			return err
+		}
+		return numberByCode(g, c.known, numbers, codes, rows, fresh)
+	}
+	if err := c.extend(g, v.Dict.Len()); err != nil {
+		return err
+	}
+	switch {
+	case v.Base() != 0:
+	case v.Width() == 1:
+		return numberByCode(g, c.known, numbers, v.U8(), rows, fresh)
+	case v.Width() == 2:
+		return numberByCode(g, c.known, numbers, v.U16(), rows, fresh)
+	case v.Width() == 4:
+		return numberByCode(g, c.known, numbers, v.U32(), rows, fresh)
+	}
+	return numberByCode(g, c.known, numbers, g.w.Ints(v), rows, fresh)
+}
+
+// begin forgets all codes, and chooses the form for those of a dictionary.
+func (c *codeCache) begin(g *grouper, dict vector.Dictionary) {
+	c.dict = dict
+	c.known = c.known[:0]
+	c.sparse = nil
+	size := dict.Len()
+	if size > max(fewCodes, codesPerRow*g.prog.rows) || 4*int64(size) > g.cacheBudget()/2 {
+		c.sparse = &aggregate.WordTable{}
+	}
+}
+
+// extend makes room for so many codes.
+func (c *codeCache) extend(g *grouper, codes int) error {
+	had := len(c.known)
+	if codes <= had {
+		return nil
+	}
+	if codes > cap(c.known) {
+		capacity := max(codes, cap(c.known)+cap(c.known)/2)
+		if err := g.cache(4 * int64(capacity-cap(c.known))); err != nil {
+			return err
+		}
+		c.known = append(make([]int32, 0, capacity), c.known...)[:codes]
+		return nil
+	}
+	c.known = c.known[:codes]
+	clear(c.known[had:])
+	return nil
+}
+
+// sparseCodes returns the numbers that the hash table has for the codes of some rows.
+func (c *codeCache) sparseCodes(g *grouper, v *vector.Vector, rows []uint32) ([]uint32, error) {
+	words, numbers := g.w.Ints(v), scan.Sized(&g.sparse, v.Len())
+	for batch := range slices.Chunk(rows, aggregate.ProbeBatch) {
+		if err := g.cache(c.sparse.Growth(len(batch))); err != nil {
+			return nil, err
+		}
+		c.sparse.Number(numbers, words, batch)
+	}
+	// The grouper's array is needed again if a function of these texts has a cache too.
+	codes := vector.Buffer[uint32](&g.w.Scratch, v.Len())
+	for _, row := range rows {
+		codes[row] = uint32(numbers[row])
+	}
+	return codes, c.extend(g, c.sparse.Len())
+}
+
+// contactCache is a codeCache for the contacts of events. A code is the contact's row in the chunk at hand. The zero value is empty.
+type contactCache struct {
+	known []int32
+	chunk int
+}
+
+func (c *contactCache) forget() { c.known = c.known[:0] }
+
+// number is codeCache.number for some events of a block.
+func (c *contactCache) number(g *grouper, s *eval.Source, numbers []int32, events []uint32, fresh numberer) error {
+	defer g.w.Release(g.w.Mark())
+	if len(c.known) == 0 || c.chunk != s.Chunk() {
+		c.chunk = s.Chunk()
+		c.known = append(c.known[:0], make([]int32, g.prog.View().ChunkLen(c.chunk))...)
+	}
+	return numberByCode(g, c.known, numbers, s.Block().Rows(), events, fresh)
+}
+
+// numberByCode sets numbers[row] to known[codes[row]] - 1 for some rows. Codes that are not known are asked of fresh, all at once,
+// and noted.
+func numberByCode[C aggregate.Word](g *grouper, known, numbers []int32, codes []C, rows []uint32, fresh numberer) error {
+	firsts := firstsOfCodes(vector.Buffer[uint32](&g.w.Scratch, len(rows)), known, numbers, codes, rows)
+	if len(firsts) == 0 {
+		return nil
+	}
+	if err := fresh(firsts); err != nil {
+		return err
+	}
+	for _, row := range firsts {
+		known[codes[row]] = numbers[row] + 1
+	}
+	for _, row := range rows {
+		numbers[row] = known[codes[row]] - 1
+	}
+	return nil
+}
+
+// firstsOfCodes sets the numbers of the rows whose codes are known, and returns the first row of each other code. firsts has room
+// for all rows.
+func firstsOfCodes[C aggregate.Word](firsts []uint32, known, numbers []int32, codes []C, rows []uint32) []uint32 {
+	// Up to the first new code nothing need be written but the numbers. Most blocks of a small dictionary have none.
+	for len(rows) > 0 {
+		number := known[codes[rows[0]]]
+		if number == 0 {
+			break
+		}
+		numbers[rows[0]] = number - 1
+		rows = rows[1:]
+	}
+	// Which codes are new cannot be predicted, so this loop has no branch. A code that waits for its number is marked by -1.
+	n := 0
+	for _, row := range rows {
+		entry := &known[codes[row]]
+		isNew := int32((uint64(uint32(*entry)) - 1) >> 63)
+		*entry -= isNew
+		firsts[n] = row
+		n += int(isNew)
+	}
+	return firsts[:n]
+}
+
+// numberTexts sets numbers[row] to what a table makes of the text of each of some rows, none of which is null.
+func (g *grouper) numberTexts(numbers []int32, v *vector.Vector, rows []uint32, table func([]int32, *aggregate.TextBatch) error) error {
+	return g.inBatches(numbers, rows, table, func(dst []byte, row uint32) []byte {
+		return vector.AppendText(dst, v.Dict, int(v.Int(int(row))), &g.text)
+	})
+}
+
+// inBatches has a table number the texts of some rows, a batch at a time.
+func (g *grouper) inBatches(numbers []int32, rows []uint32, table func([]int32, *aggregate.TextBatch) error, appendText func([]byte, uint32) []byte) error {
+	batch := &g.batch
+	for len(rows) > 0 {
+		batch.Reset()
+		for batch.Len() < len(rows) && !batch.Full() {
+			batch.Bytes = appendText(batch.Bytes, rows[batch.Len()])
+			batch.End()
+		}
+		if err := table(g.batchNumbers[:], batch); err != nil {
+			return err
+		}
+		for i, row := range rows[:batch.Len()] {
+			numbers[row] = g.batchNumbers[i]
+		}
+		rows = rows[batch.Len():]
+	}
+	return nil
+}

@@ -1,0 +1,107 @@
+package groupby
+
+import (
+	"github.com/musterdb/muster/engine/exec/eval"
+	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// textFunction is a term that is computed from one stored TEXT, such as split_part(url, '?', 1). It is computed once for each code
+// that the rows have, and never for the rest of the dictionary.
+type textFunction struct {
+	input *eval.Values
+	expr  *vector.Expr // of that one input; nil if it has no vector path
+}
+
+// textFunction compiles an expression as one; nil if it looks at anything but one stored TEXT, or computes nothing.
+func (c compiler) textFunction(x plan.Expr) (*textFunction, error) {
+	col, ok := eval.OnlyColumn(x)
+	if !ok || col == x || col.Type().Kind != schema.KindText {
+		return nil, nil
+	}
+	if _, stored := c.Column(col); !stored {
+		return nil, nil
+	}
+	input, err := c.Values(col)
+	if input == nil || err != nil {
+		return nil, err
+	}
+	f := &textFunction{input: input}
+	if e := vector.Compile(x, c.Env()); e != nil && len(e.Inputs) == 1 && plan.SameColumn(e.Inputs[0], col) {
+		f.expr = e
+	}
+	return f, nil
+}
+
+// byFunction numbers rows by the term's textFunction.
+func (t *term) byFunction(g *grouper, s *eval.Source, rows selection, numbers []int32) error {
+	input, err := t.function.input.Read(g.w, s, rows.mask)
+	if err != nil {
+		return err
+	}
+	if input == nil || input.Kind != schema.KindText || !input.Dict.Lasting() {
+		return t.evaluate(g, s, rows, numbers)
+	}
+	rows, null := g.split(s.Len(), rows, input.Valid)
+	for first := range scan.RowsOf(null) {
+		if err := t.evaluateListed(g, s, []uint32{uint32(first)}, numbers); err != nil {
+			return err
+		}
+		fill(numbers, null, numbers[first])
+		break
+	}
+	return t.inputs.number(g, numbers, input, rows.list, func(firsts []uint32) error {
+		return t.compute(g, s, input, firsts, numbers)
+	})
+}
+
+// compute numbers some rows by the function of their inputs, none of which is null.
+func (t *term) compute(g *grouper, s *eval.Source, input *vector.Vector, rows []uint32, numbers []int32) error {
+	defer g.w.Release(g.w.Mark())
+	if t.function.expr == nil {
+		return t.evaluateListed(g, s, rows, numbers)
+	}
+	n := len(rows)
+	codes, all := vector.Buffer[int64](&g.w.Scratch, n), g.w.Words(n)
+	for i, row := range rows {
+		codes[i] = input.Int(int(row))
+	}
+	kernel.Fill(all, n)
+	texts := g.w.OfInts(schema.KindText, codes, nil, input.Lo, input.Hi)
+	texts.Dict = &untabulated{input.Dict}
+	results := t.function.expr.Eval(g.ctx, &g.w.Scratch, []*vector.Vector{texts}, n, all)
+	if results == nil {
+		return t.evaluateListed(g, s, rows, numbers)
+	}
+	found := scan.Sized(&g.results, n)
+	places := kernel.AppendRowsFrom(vector.Buffer[uint32](&g.w.Scratch, n+64)[:0], all, 0)
+	if err := t.byVector(g, results, selection{all, places}, found); err != nil {
+		return err
+	}
+	for i, row := range rows {
+		numbers[row] = found[i]
+	}
+	return nil
+}
+
+// evaluateListed is evaluate of a list of rows.
+func (t *term) evaluateListed(g *grouper, s *eval.Source, rows []uint32, numbers []int32) error {
+	mask := g.w.Words(s.Len())
+	clear(mask)
+	for _, row := range rows {
+		mask[row>>6] |= 1 << (row & 63)
+	}
+	return t.evaluate(g, s, selection{mask, rows}, numbers)
+}
+
+// untabulated is a dictionary for which package vector makes no table of results for all codes.
+type untabulated struct{ texts vector.Dictionary }
+
+func (d *untabulated) Len() int      { return d.texts.Len() }
+func (d *untabulated) Lasting() bool { return false }
+
+func (d *untabulated) Text(code int, buf *column.TextBuffer) []byte { return d.texts.Text(code, buf) }
