@@ -3,14 +3,16 @@ package aggregate
 import (
 	"bytes"
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Frequencies is what a median's count of each value tells beside the median.
+// Frequencies is what the count of each value of a column tells.
 type Frequencies struct {
+	Rows     uint64 // that are not null
 	Distinct int64
 	Min, Max scalar.Value // null without values
 	Top      []Frequent   // the most frequent first, and of equally frequent ones the least
@@ -22,48 +24,104 @@ type Frequent struct {
 	Rows  uint64
 }
 
-// Frequencies returns those of total i of a slot, a median of a stored column, with at most top frequent values.
-func (t *Table) Frequencies(i int, slot int32, top int) (Frequencies, error) {
+// MedianFrequencies returns those of total i of a slot, with at most top frequent values. The total is a median of a stored column
+// of numbers or times.
+func (t *Table) MedianFrequencies(i int, slot int32, top int) (Frequencies, error) {
 	m := t.tallies[i].(*median)
 	if err := t.added(i, m.settle(slot)); err != nil {
 		return Frequencies{}, err
 	}
 	b := &m.bags[slot]
-	if b.sort(&m.scratch); len(b.all) == 0 {
-		return Frequencies{}, nil
-	}
-	byValue := m.compareTimes()
-	byRows := func(x, y times) int {
-		if x.n != y.n {
-			return cmp.Compare(y.n, x.n)
-		}
-		return byValue(x, y)
-	}
-	first := make([]times, 0, top+1)
+	b.sort(&m.scratch)
+	c := frequencyCounter{top: top, compare: cmp.Compare[int64]}
 	for _, x := range b.all {
-		if len(first) < top || top > 0 && x.n >= first[top-1].n && byRows(x, first[top-1]) < 0 {
-			at, _ := slices.BinarySearchFunc(first, x, byRows)
-			first = slices.Insert(first, at, x)[:min(top, len(first)+1)]
-		}
+		c.add(x)
 	}
-	least, greatest := b.all[0], b.all[len(b.all)-1]
-	if !m.words {
-		least, greatest = slices.MinFunc(b.all, byValue), slices.MaxFunc(b.all, byValue)
-	}
-	f := Frequencies{Distinct: int64(len(b.all)), Min: m.valueOf(held{least, m.words}), Max: m.valueOf(held{greatest, m.words})}
-	for _, x := range first {
-		f.Top = append(f.Top, Frequent{m.valueOf(held{x, m.words}), x.n})
-	}
-	return f, nil
+	return c.result(func(w int64) (scalar.Value, error) { return m.wordAt(w), nil })
 }
 
-// compareTimes returns what orders the members of a slot's own bag by their values.
-func (m *median) compareTimes() func(x, y times) int {
-	switch {
-	case m.words:
-		return func(x, y times) int { return cmp.Compare(x.w, y.w) }
-	case m.of.Kind == schema.KindText:
-		return func(x, y times) int { return bytes.Compare(m.text(held{times: x}), m.text(held{times: y})) }
+// GroupFrequencies returns those of the one term of a table, a stored column that is no SET, with at most top frequent values.
+// Total i counts the rows.
+func (t *Table) GroupFrequencies(i, top int) (Frequencies, error) {
+	values := &t.terms[0]
+	c := frequencyCounter{top: top, compare: values.comparer()}
+	for slot, n := range t.Counts(i) {
+		if int32(slot) != values.null {
+			c.add(times{int64(slot), n})
+		}
 	}
-	return func(x, y times) int { return scalar.Compare(m.valueOf(held{times: x}), m.valueOf(held{times: y})) }
+	return c.result(func(slot int64) (scalar.Value, error) { return values.value(int32(slot)) })
+}
+
+// comparer returns what orders the numbers of values that are neither null nor boxed by the values.
+func (v *termValues) comparer() func(x, y int64) int {
+	words := v.words.words
+	switch v.typ.Kind {
+	case schema.KindText:
+		return func(x, y int64) int { return bytes.Compare(v.texts.text(int32(x)), v.texts.text(int32(y))) }
+	case schema.KindFloat:
+		return func(x, y int64) int {
+			return cmp.Compare(math.Float64frombits(uint64(words[x])), math.Float64frombits(uint64(words[y])))
+		}
+	case schema.KindKey:
+		return func(x, y int64) int { return cmp.Compare(uint64(words[x]), uint64(words[y])) }
+	}
+	return func(x, y int64) int { return cmp.Compare(words[x], words[y]) }
+}
+
+// frequencyCounter finds Frequencies in one pass over different values. A value is an integer that compare can order.
+type frequencyCounter struct {
+	top     int
+	compare func(x, y int64) int
+
+	rows            uint64
+	distinct        int64
+	least, greatest int64
+	frequent        []times // in the order of Frequencies.Top
+}
+
+func (c *frequencyCounter) add(x times) {
+	c.rows += x.n
+	c.distinct++
+	switch {
+	case c.distinct == 1:
+		c.least, c.greatest = x.w, x.w
+	case c.compare(x.w, c.greatest) > 0:
+		c.greatest = x.w
+	case c.compare(x.w, c.least) < 0:
+		c.least = x.w
+	}
+	if len(c.frequent) < c.top || c.top > 0 && c.byRows(x, c.frequent[c.top-1]) < 0 {
+		at, _ := slices.BinarySearchFunc(c.frequent, x, c.byRows)
+		c.frequent = slices.Insert(c.frequent, at, x)
+		c.frequent = c.frequent[:min(c.top, len(c.frequent))]
+	}
+}
+
+func (c *frequencyCounter) byRows(x, y times) int {
+	if x.n != y.n {
+		return cmp.Compare(y.n, x.n)
+	}
+	return c.compare(x.w, y.w)
+}
+
+func (c *frequencyCounter) result(valueOf func(int64) (scalar.Value, error)) (f Frequencies, err error) {
+	if c.distinct == 0 {
+		return f, nil
+	}
+	f.Rows, f.Distinct = c.rows, c.distinct
+	if f.Min, err = valueOf(c.least); err != nil {
+		return f, err
+	}
+	if f.Max, err = valueOf(c.greatest); err != nil {
+		return f, err
+	}
+	for _, x := range c.frequent {
+		v, err := valueOf(x.w)
+		if err != nil {
+			return f, err
+		}
+		f.Top = append(f.Top, Frequent{v, x.n})
+	}
+	return f, nil
 }

@@ -100,7 +100,7 @@ func checkFrequencies(t *testing.T, table *Table, sorted []int64) {
 	for _, w := range top[:min(5, len(top))] {
 		want = append(want, w, times[w])
 	}
-	f, err := table.Frequencies(0, 0, 5)
+	f, err := table.MedianFrequencies(0, 0, 5)
 	least, _ := f.Min.Num.Fits(0)
 	greatest, _ := f.Max.Num.Fits(0)
 	got := []int64{f.Distinct, least, greatest}
@@ -130,7 +130,7 @@ func TestPilesAreSettled(t *testing.T) {
 	if err := table.AddWords(0, []int32{0}, []int64{7}, make([]uint32, 10)); err != nil {
 		t.Fatal(err)
 	}
-	if f, _ := table.Frequencies(0, 0, 1); f.Top[0].Rows != math.MaxUint32+5 {
+	if f, _ := table.MedianFrequencies(0, 0, 1); f.Top[0].Rows != math.MaxUint32+5 {
 		t.Errorf("%d rows are left", f.Top[0].Rows)
 	}
 }

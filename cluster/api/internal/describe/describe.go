@@ -58,9 +58,9 @@ func (x *Statement) describe(ctx context.Context, stmt *ast.Describe) error {
 	case what.column != nil:
 		return x.describeColumn(ctx, sch, what)
 	case what.event != nil:
-		return x.overview(ctx, &profiler{Statement: x, sch: sch, from: what.event.ID}, "property", properties(what.event))
+		return x.overview(ctx, &profiler{Statement: x, sch: sch, from: what.event.ID, top: topInOverview}, "property", properties(what.event))
 	}
-	return x.overview(ctx, &profiler{Statement: x, sch: sch}, "attribute", attributes(sch))
+	return x.overview(ctx, &profiler{Statement: x, sch: sch, top: topInOverview}, "attribute", attributes(sch))
 }
 
 // described is what DESCRIBE was asked for; nothing set means the contacts.

@@ -47,8 +47,7 @@ type profiler struct {
 	*Statement
 	sch  *schema.Schema
 	from schema.EventID
-	// top is how many frequent values are wanted of a column, however many values it has; 0 in an overview.
-	top int
+	top  int // how many frequent values are wanted of a column
 }
 
 // base returns a plan over the table without anything to answer.
@@ -99,39 +98,46 @@ const (
 	maxElements = 200_000
 )
 
-// totals fills in everything but averages and, where there are many values, the frequent ones. Of few values
-// groups tell all at once, which is a hundred times as fast as totals of every row.
+// totals fills in everything but averages and the frequent contacts of events.
 func (p *profiler) totals(ctx context.Context, cols []*profiled) error {
 	rows, err := p.count(ctx, nil)
 	if err != nil {
 		return err
 	}
 	for _, c := range cols {
-		c.rows = rows
-		if c.values, err = p.count(ctx, &plan.Not{X: &plan.IsNull{X: c.x}}); err != nil {
+		if err := p.profile(ctx, c, rows); err != nil {
 			return err
 		}
-		c.rows = max(rows, c.values) // events may have come in between
-		few := c.typ.Kind == schema.KindSet
-		if a, ok := c.x.(*plan.Attr); ok && !few && !c.id {
-			if few, err = p.Node.FewValues(ctx, p.sch, a.ID, fewValues); err != nil {
-				return err
-			}
-		}
-		switch {
-		case few:
-			err = p.byGroups(ctx, c)
-		case p.top > 0 && !plan.IsContact(c.x):
-			err = p.byFrequencies(ctx, c)
-		default:
-			err = p.byTotals(ctx, c)
-		}
-		if err != nil {
-			return err
-		}
+		c.rows = max(rows, c.values) // rows may have come in between
 	}
 	return nil
 }
+
+// profile reads a column of a table of so many rows. It reads it once, unless its values take more memory than a statement may.
+func (p *profiler) profile(ctx context.Context, col *profiled, rows int64) error {
+	switch {
+	case col.id: // each has a value of its own, and its bounds say nothing
+		col.values = rows
+		col.distinct = rows
+		return nil
+	case col.typ.Kind == schema.KindSet:
+		return p.frequentElements(ctx, col)
+	case plan.IsContact(col.x): // contacts are counted chunk by chunk, without memory for each
+		col.values = rows
+		return p.byTotals(ctx, col)
+	}
+	col.topped = true
+	err := p.byFrequencies(ctx, col)
+	if !isLimit(err) {
+		return err
+	}
+	if col.values, err = p.count(ctx, notNull(col)); err != nil {
+		return err
+	}
+	return p.byTotals(ctx, col)
+}
+
+func notNull(col *profiled) plan.Expr { return &plan.Not{X: &plan.IsNull{X: col.x}} }
 
 // count returns how many rows satisfy a condition.
 func (p *profiler) count(ctx context.Context, where plan.Expr) (int64, error) {
@@ -145,7 +151,7 @@ func (p *profiler) count(ctx context.Context, where plan.Expr) (int64, error) {
 	n := int64(0)
 	t := plan.Of(schema.KindInt)
 	q.Totals, q.Items, q.Visible = []plan.Total{{Fn: plan.TotalRows, T: t}}, []plan.Item{{X: &plan.TotalRef{T: t}}}, 1
-	err := p.selectRows(ctx, q, p.sch, func(rec arrow.Record) error {
+	err := p.ask(ctx, q, func(rec arrow.Record) error {
 		n = rec.Column(0).(*array.Int64).Value(0)
 		return nil
 	})
@@ -154,10 +160,6 @@ func (p *profiler) count(ctx context.Context, where plan.Expr) (int64, error) {
 
 // byTotals asks for the totals of a column, without its distinct values if these take too much memory.
 func (p *profiler) byTotals(ctx context.Context, col *profiled) error {
-	if col.id { // each has a value of its own, and its bounds say nothing
-		col.distinct = col.values
-		return nil
-	}
 	err := p.askTotals(ctx, col, true)
 	if isLimit(err) {
 		err = p.askTotals(ctx, col, false)
@@ -165,46 +167,69 @@ func (p *profiler) byTotals(ctx context.Context, col *profiled) error {
 	return err
 }
 
-// byFrequencies finds the distinct values, the bounds and the frequent values in one pass. It asks for a median, whose state is how
-// often each value is there. If that takes too much memory, groups would take more, so that only totals are left.
+// byFrequencies counts the rows of each value of a column, and takes all statistics from these counts.
 func (p *profiler) byFrequencies(ctx context.Context, col *profiled) error {
-	q := p.base()
-	q.Totals = []plan.Total{{Fn: plan.TotalMedian, Percent: 50, X: col.x, T: col.x.Type()}}
-	if err := p.Policy(p.sch).Permit(q); err != nil {
+	byMedian, err := p.prefersMedian(ctx, col)
+	if err != nil {
+		return err
+	}
+	q := p.groups(col)
+	read := func(t *aggregate.Table) (aggregate.Frequencies, error) { return t.GroupFrequencies(0, p.top) }
+	if byMedian {
+		q = p.base()
+		q.Totals = []plan.Total{{Fn: plan.TotalMedian, Percent: 50, X: col.x, T: col.x.Type()}}
+		read = func(t *aggregate.Table) (aggregate.Frequencies, error) { return t.MedianFrequencies(0, 0, p.top) }
+	}
+	if err := p.permit(q); err != nil {
 		return err
 	}
 	var f aggregate.Frequencies
-	err := p.Node.Groups(ctx, q, p.sch, func(t *aggregate.Table) (err error) {
-		f, err = t.Frequencies(0, 0, p.top)
+	err = p.Node.Groups(ctx, q, p.sch, func(t *aggregate.Table) (err error) {
+		f, err = read(t)
 		return err
 	})
-	if col.topped = true; isLimit(err) {
-		return p.byTotals(ctx, col)
+	if err != nil {
+		return err
 	}
-	if col.distinct = f.Distinct; f.Distinct > 0 && col.typ.Kind != schema.KindKey {
+	col.values = int64(f.Rows)
+	col.distinct = f.Distinct
+	if f.Distinct > 0 && col.typ.Kind != schema.KindKey {
 		col.min, col.max = string(f.Min.Append(nil)), string(f.Max.Append(nil))
 	}
 	for _, x := range f.Top {
 		col.top = append(col.top, topValue{string(x.Value.Append(nil)), int64(x.Rows)})
 	}
+	return nil
+}
+
+// prefersMedian says whether a column may have many different numbers or times. A median counts those in an array where they lie
+// close together, and sorts the others, which is faster than a table of groups.
+func (p *profiler) prefersMedian(ctx context.Context, col *profiled) (bool, error) {
+	if kind := col.typ.Kind; kind == schema.KindText || kind == schema.KindKey || kind == schema.KindBool {
+		return false, nil
+	}
+	a, ok := col.x.(*plan.Attr)
+	if !ok {
+		return true, nil
+	}
+	few, err := p.Node.FewValues(ctx, p.sch, a.ID, fewValues)
+	return !few, err
+}
+
+// permit has the caller's policy check a plan. DESCRIBE can do without what does not fit into memory, so it does not take the large
+// budget of groups, which a node is more likely to refuse.
+func (p *profiler) permit(q *plan.Query) error {
+	err := p.Policy(p.sch).Permit(q)
+	q.MaxBytes = answer.BudgetOf(q)
 	return err
 }
 
-// byGroups counts the rows of each value. Groups come in the order of their values.
-func (p *profiler) byGroups(ctx context.Context, col *profiled) error {
-	if col.typ.Kind == schema.KindSet {
-		return p.frequentElements(ctx, col)
+// ask hands the answer of a plan to use.
+func (p *profiler) ask(ctx context.Context, q *plan.Query, use func(arrow.Record) error) error {
+	if err := p.permit(q); err != nil {
+		return err
 	}
-	err := p.selectRows(ctx, p.groups(col), p.sch, func(rec arrow.Record) error { return col.addGroups(rec) })
-	if isLimit(err) {
-		return p.byTotals(ctx, col)
-	}
-	col.distinct, col.topped = int64(len(col.top)), true
-	if n := len(col.top); n > 0 && col.typ.Kind != schema.KindKey {
-		col.min, col.max = col.top[0].value, col.top[n-1].value
-	}
-	slices.SortStableFunc(col.top, func(a, b topValue) int { return cmp.Compare(b.count, a.count) })
-	return err
+	return p.Node.Select(ctx, q, p.sch, use)
 }
 
 // addGroups adds values with their counts.
@@ -245,7 +270,7 @@ func (p *profiler) askTotals(ctx context.Context, col *profiled, distinct bool) 
 	if q.Visible = len(q.Items); q.Visible == 0 {
 		return nil
 	}
-	return p.selectRows(ctx, q, p.sch, func(rec arrow.Record) error {
+	return p.ask(ctx, q, func(rec arrow.Record) error {
 		for i, f := range take {
 			v, err := answer.ValueAt(rec.Column(i), 0, q.Items[i].X.Type().Type)
 			if err != nil {
@@ -280,7 +305,7 @@ func (p *profiler) average(ctx context.Context, col *profiled) error {
 	q := p.base()
 	q.Totals = []plan.Total{{Fn: plan.TotalAvg, X: col.x, T: t}}
 	q.Items, q.Visible = []plan.Item{{X: &plan.TotalRef{T: t}}}, 1
-	return p.selectRows(ctx, q, p.sch, func(rec arrow.Record) error {
+	return p.ask(ctx, q, func(rec arrow.Record) error {
 		if a, ok := rec.Column(0).(*array.Decimal128); ok && !a.IsNull(0) {
 			col.avg = a.Value(0).ToString(int32(t.Scale))
 			return nil
@@ -299,10 +324,7 @@ func (p *profiler) frequent(ctx context.Context, col *profiled, most int) error 
 	}
 	q := p.groups(col)
 	q.Order, q.Limit = []plan.Order{{Item: 1, Desc: true}, {Item: 0}}, int64(most)
-	if col.typ.Kind == schema.KindKey { // which has no order
-		q.Order = q.Order[:1]
-	}
-	err := p.selectRows(ctx, q, p.sch, func(rec arrow.Record) error { return col.addGroups(rec) })
+	err := p.ask(ctx, q, func(rec arrow.Record) error { return col.addGroups(rec) })
 	if isLimit(err) {
 		return nil // too many groups
 	}
@@ -313,7 +335,7 @@ func (p *profiler) frequent(ctx context.Context, col *profiled, most int) error 
 func (p *profiler) groups(col *profiled) *plan.Query {
 	count := plan.Of(schema.KindInt)
 	q := p.base()
-	q.Where = &plan.Not{X: &plan.IsNull{X: col.x}}
+	q.Where = notNull(col)
 	q.Group, q.Totals = []plan.Expr{col.x}, []plan.Total{{Fn: plan.TotalRows, T: count}}
 	q.Items = []plan.Item{{X: &plan.GroupRef{T: plan.Type{Type: col.typ}}}, {X: &plan.TotalRef{T: count}}}
 	q.Visible = 2
@@ -321,10 +343,13 @@ func (p *profiler) groups(col *profiled) *plan.Query {
 }
 
 // frequentElements counts the elements of a SET by its different sets, each of which is counted once.
-func (p *profiler) frequentElements(ctx context.Context, col *profiled) error {
+func (p *profiler) frequentElements(ctx context.Context, col *profiled) (err error) {
+	if col.values, err = p.count(ctx, notNull(col)); err != nil {
+		return err
+	}
 	counts := map[string]int64{}
 	tooMany := diag.New(diag.Limit, diag.Span{}, "too many elements")
-	err := p.selectRows(ctx, p.groups(col), p.sch, func(rec arrow.Record) error {
+	err = p.ask(ctx, p.groups(col), func(rec arrow.Record) error {
 		for i := range int(rec.NumRows()) {
 			v, err := answer.ValueAt(rec.Column(0), i, col.typ)
 			if err != nil {

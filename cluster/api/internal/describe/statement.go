@@ -2,9 +2,9 @@ package describe
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/apache/arrow/go/v17/arrow"
+	"fmt"
 
 	"github.com/musterdb/muster/cluster/api/audit"
 	"github.com/musterdb/muster/cluster/api/internal/explaincontact"
@@ -89,12 +89,4 @@ func (x *Statement) countRows(ctx context.Context, q *plan.Query, sch *schema.Sc
 		return 0, err
 	}
 	return x.Node.Count(ctx, q, sch)
-}
-
-// selectRows is countRows for a plan with rows.
-func (x *Statement) selectRows(ctx context.Context, q *plan.Query, sch *schema.Schema, use func(arrow.Record) error) error {
-	if err := x.Policy(sch).Permit(q); err != nil {
-		return err
-	}
-	return x.Node.Select(ctx, q, sch, use)
 }
