@@ -239,6 +239,8 @@ func (l *loader) optionsOf(list []ast.Option) (options, error) {
 	opt, err := readOptions(list)
 	if opt.Keys = columnsIn(l.Stmt.Map); !l.Stmt.Star {
 		opt.Only = opt.Keys
+	} else {
+		opt.Except = replacedColumns(l.Stmt)
 	}
 	opt.IDs = columnsIn(slices.Concat(assigned("id", l.Stmt), assigned("contact", l.Stmt)))
 	return opt, err

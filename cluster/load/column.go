@@ -111,6 +111,7 @@ func (f *columnReader) open() (b *tabular.Batch, err error) {
 	}
 	if f.opt.Only = columnsIn(f.take); len(f.take) == 0 {
 		f.opt.Only, f.opt.OnlyAndFirst = []string{f.column}, true
+		f.opt.AnyCapitals = true
 	}
 	f.in.name = f.file
 	if err := f.in.keep(); err != nil {

@@ -2,9 +2,11 @@ package load
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/engine/ingest"
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/print"
@@ -70,4 +72,15 @@ func (m *mapping) owner() string {
 		return ""
 	}
 	return " of " + print.Name(m.stmt.Target)
+}
+
+// replacedColumns returns the names that a list with * gives another value, without using their own columns: these are not read.
+func replacedColumns(stmt *ast.CopyFrom) (names []string) {
+	used := columnsIn(stmt.Map)
+	for _, a := range stmt.Map {
+		if name := ast.Dotted(a.Name.Parts); !slices.Contains(used, name) {
+			names = append(names, name)
+		}
+	}
+	return names
 }

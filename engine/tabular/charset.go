@@ -45,8 +45,11 @@ func misencoded(text []byte, save string) string {
 			continue
 		}
 		read, err := e.NewDecoder().Bytes(part)
-		s := strings.TrimRight(string(read), "\uFFFD") // of a letter that was cut
-		if err != nil || !readable(s) || seen[s] {
+		s := string(read)
+		if len(part) < len(text) {
+			s = strings.TrimRight(s, "\uFFFD") // of a letter that was cut
+		}
+		if err != nil || !readable(s) || mixesScripts(s) || seen[s] {
 			continue
 		}
 		seen[s] = true
@@ -87,4 +90,31 @@ func guesses(text []byte) []string {
 
 func readable(s string) bool {
 	return !strings.ContainsFunc(s, func(r rune) bool { return r == utf8.RuneError || unicode.Is(unicode.C, r) && r != '\t' })
+}
+
+// mixesScripts says whether a text has a word that nobody writes, as Mьller: the sign of a wrong encoding.
+func mixesScripts(text string) bool {
+	const firstEastAsian = 0x2E80
+	for word := range strings.FieldsFuncSeq(text, func(r rune) bool { return !unicode.IsLetter(r) }) {
+		latin, cyrillic := 0, 0
+		run, longestRun := 0, 0 // of East Asian letters
+		for _, r := range word {
+			switch {
+			case unicode.Is(unicode.Latin, r):
+				latin++
+				run = 0
+			case unicode.Is(unicode.Cyrillic, r):
+				cyrillic++
+			case r >= firstEastAsian:
+				run++
+				longestRun = max(longestRun, run)
+			}
+		}
+		// East Asian texts have no blanks, so Latin letters may stand beside them, as in iPhone手机 and T恤. A wrong encoding
+		// makes single letters of the accents in a Latin word.
+		if latin > 0 && cyrillic > 0 || latin > 1 && longestRun == 1 {
+			return true
+		}
+	}
+	return false
 }

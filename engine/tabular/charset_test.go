@@ -67,3 +67,34 @@ func accentsApartIn(t *testing.T, in string, format Format, encoding string, wan
 		t.Errorf("%s: %q, want %q", encoding, got, want)
 	}
 }
+
+// TestMixedScriptsAreNoCandidates: a word of Latin letters is not offered with a Cyrillic or Chinese one in it.
+func TestMixedScriptsAreNoCandidates(t *testing.T) {
+	for _, c := range []struct{ encoding, text, offered string }{
+		{"windows-1252", "Müller", "windows-1252"},
+		{"windows-1252", "Größe", "windows-1252"},
+		{"windows-1252", "Jürgen Weiß", "windows-1252"},
+		{"windows-1252", "Öztürk, Straße 5", "windows-1252"},
+		{"windows-1252", "José", "windows-1252"},
+		{"windows-1252", "Muñoz", "windows-1252 windows-1250"},
+		{"windows-1251", "ООО Ромашка Ltd", "windows-1251"},
+		{"gbk", "iPhone手机", "gbk"},
+		{"shift_jis", "Tシャツ", "shift_jis"},
+	} {
+		e, err := htmlindex.Get(c.encoding)
+		if err != nil {
+			t.Fatal(err)
+		}
+		saved, err := e.NewEncoder().Bytes([]byte(c.text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := notUTF8(saved)
+		if want := `"` + c.text + `" with encoding = '` + c.encoding + `'`; !strings.Contains(got, want) {
+			t.Errorf("%s, want %s", got, want)
+		}
+		if isLatin := c.encoding == "windows-1252"; isLatin && strings.Count(got, "encoding = ") != len(strings.Fields(c.offered)) {
+			t.Errorf("%s, want only %s", got, c.offered)
+		}
+	}
+}

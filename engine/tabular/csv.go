@@ -123,6 +123,9 @@ func (c *csvReader) readHeader() error {
 
 // nameColumns takes the fields for the names. What is wrong with the name of a column that nobody reads does not matter.
 func (c *csvReader) nameColumns(line int64) error {
+	for _, f := range c.fields {
+		c.wanted.see(strings.TrimSpace(string(f.text)))
+	}
 	seen, allFound := map[string]bool{}, c.wanted.among(c.fields)
 	for i, f := range c.fields {
 		name := strings.TrimSpace(string(f.text))

@@ -19,7 +19,7 @@ func (p *jsonParser) escaped(start int) ([]byte, error) {
 		switch {
 		case c == '"':
 			s := p.spare[from:]
-			if !utf8.Valid(s) {
+			if !utf8.Valid(s) && !p.anyBytes {
 				return nil, rowFault(misencoded(s, ""))
 			}
 			return s, nil

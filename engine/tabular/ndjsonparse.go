@@ -41,17 +41,19 @@ func (p *jsonParser) columnOf(name string) Column {
 
 // jsonParser reads one object by the grammar of RFC 8259.
 type jsonParser struct {
-	text   []byte
-	at     int
-	whole  bool // nothing follows the text
-	batch  *Batch
-	column string                 // the key at which an error stands
-	each   string                 // the key of an array whose elements become rows
-	form   *Form                  // how all texts are written, if that was said
-	isNull func(text []byte) bool // whether a text stands for no value, if any were said to
-	wanted *wanted
-	bare   string // the column of a text or a number that is a row by itself, if it may be
-	spread bool   // the text may have line breaks and blanks that say nothing
+	text     []byte
+	at       int
+	whole    bool // nothing follows the text
+	batch    *Batch
+	column   string                 // the key at which an error stands
+	each     string                 // the key of an array whose elements become rows
+	form     *Form                  // how all texts are written, if that was said
+	isNull   func(text []byte) bool // whether a text stands for no value, if any were said to
+	wanted   *wanted
+	bare     string // the column of a text or a number that is a row by itself, if it may be
+	anyBytes bool   // strings need not be UTF-8, because they are not read
+	anyKeys  bool   // keys need not be, because no such key is read
+	spread   bool   // the text may have line breaks and blanks that say nothing
 
 	cells    []cell
 	elements []span // of that array
@@ -62,6 +64,7 @@ type jsonParser struct {
 
 func newJSONParser(opt Options) jsonParser {
 	p := jsonParser{form: opt.Dialect.form(), wanted: opt.wanted()}
+	p.anyKeys = p.wanted.onlyASCII()
 	if len(opt.Dialect.Nulls) > 0 {
 		p.isNull = opt.Dialect.isNull
 	}
@@ -153,7 +156,7 @@ func (p *jsonParser) object(depth int) error {
 	base := len(p.path)
 	for {
 		p.space()
-		key, err := p.string()
+		key, err := p.key()
 		if err != nil {
 			return err
 		}
@@ -178,6 +181,23 @@ func (p *jsonParser) object(depth int) error {
 			return p.errorf("neither comma nor } after a value")
 		}
 	}
+}
+
+// key reads the key of a member. One in another encoding is an error only if it may be one that is read.
+func (p *jsonParser) key() ([]byte, error) {
+	if !p.anyKeys {
+		return p.string()
+	}
+	from := p.at
+	key, err := p.string()
+	if _, misencoded := errors.AsType[rowFault](err); !misencoded {
+		return key, err
+	}
+	p.at = from
+	p.anyBytes = true
+	key, err = p.string()
+	p.anyBytes = false
+	return fmt.Appendf(nil, "\uFFFD%x", key), err // a name that no statement has, and another for each key
 }
 
 // member reads the value of the key at the path.
@@ -414,7 +434,11 @@ func (p *jsonParser) list(depth int) error {
 		}
 		p.space()
 		from, spare := p.at, len(p.spare)
-		if _, _, _, err := p.element(depth); err != nil {
+		// The texts of an element are checked when it becomes a row, as far as they are read then.
+		p.anyBytes = p.wanted != nil
+		_, _, _, err := p.element(depth)
+		p.anyBytes = false
+		if err != nil {
 			return err
 		}
 		p.spare = p.spare[:spare]
@@ -470,7 +494,7 @@ func (p *jsonParser) string() ([]byte, error) {
 		case c == '"':
 			s := p.text[start:p.at]
 			p.at++
-			if !utf8.Valid(s) {
+			if !utf8.Valid(s) && !p.anyBytes {
 				return nil, rowFault(misencoded(s, ""))
 			}
 			return s, nil

@@ -87,6 +87,10 @@ type Options struct {
 	// called, and a JSON array may hold the values themselves, which are the column Only[0].
 	Only         []string
 	OnlyAndFirst bool
+	// With OnlyAndFirst, the first column is not read if one is called Only[0]: in any capitals with AnyCapitals, else exactly so.
+	AnyCapitals bool
+	// Except names, in their exact letters, columns that are not read although Only is nil.
+	Except []string
 
 	named   byte        // what separates the fields of a file of this name; 0: its name does not say
 	marked  bool        // the text begins with a byte-order mark

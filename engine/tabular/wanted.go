@@ -6,17 +6,30 @@ import (
 	"unicode"
 )
 
-// wanted are the columns that somebody reads: Options.Only, by their letters. Nil stands for all.
+// wanted are the columns that somebody reads: Options.Only, by their letters, or all but Options.Except. Nil stands for all.
 type wanted struct {
-	names []string
-	first bool
+	names    []string
+	first    bool // the first column stands in unless isListed says so of one
+	isListed func(column string) bool
+	except   []string // if it is not nil, all others are read
 }
 
 func (o *Options) wanted() *wanted {
+	if o.Only == nil && len(o.Except) > 0 {
+		holdsJSON := func(name string) bool {
+			return slices.ContainsFunc(o.Dialect.JSON, func(column string) bool { return strings.EqualFold(column, name) })
+		}
+		return &wanted{except: slices.DeleteFunc(slices.Clone(o.Except), holdsJSON)}
+	}
 	if o.Only == nil {
 		return nil
 	}
 	w := &wanted{first: o.OnlyAndFirst}
+	if w.first && len(o.Only) > 0 {
+		w.isListed = func(column string) bool {
+			return column == o.Only[0] || o.AnyCapitals && strings.EqualFold(column, o.Only[0])
+		}
+	}
 	for _, name := range slices.Concat(o.Only, o.Dialect.JSON) {
 		w.names = append(w.names, lettersOf(name))
 	}
@@ -33,10 +46,20 @@ func lettersOf(name string) string {
 	}, name)
 }
 
+// see takes in the name of a column that every row has.
+func (w *wanted) see(column string) {
+	if w != nil && w.isListed != nil && w.isListed(column) {
+		w.first = false
+	}
+}
+
 // has says whether the column of a name and an index may be read, or what it holds under dotted names.
 func (w *wanted) has(column string, index int) bool {
 	if w == nil || w.first && index == 0 {
 		return true
+	}
+	if w.except != nil {
+		return !slices.Contains(w.except, column)
 	}
 	column = lettersOf(column)
 	return slices.ContainsFunc(w.names, func(name string) bool { return name == column || strings.HasPrefix(name, column+".") })
@@ -44,7 +67,7 @@ func (w *wanted) has(column string, index int) bool {
 
 // among says whether all the wanted names are those of some columns. Only then is it sure that a name that cannot be read is none of them.
 func (w *wanted) among(fields []field) bool {
-	return w != nil && !slices.ContainsFunc(w.names, func(name string) bool {
+	return w != nil && w.except == nil && !slices.ContainsFunc(w.names, func(name string) bool {
 		return !slices.ContainsFunc(fields, func(f field) bool {
 			column := lettersOf(string(f.text))
 			return name == column || strings.HasPrefix(name, column+".")
@@ -52,8 +75,19 @@ func (w *wanted) among(fields []field) bool {
 	})
 }
 
+// onlyASCII says whether no name with other letters is wanted. Then a name that is not UTF-8 is not, whatever its encoding is.
+func (w *wanted) onlyASCII() bool {
+	notASCII := func(name string) bool {
+		return strings.ContainsFunc(name, func(r rune) bool { return r > unicode.MaxASCII })
+	}
+	return w != nil && w.except == nil && !w.first && !slices.ContainsFunc(w.names, notASCII)
+}
+
 // unread returns for each column of a batch whether nobody reads it.
 func (w *wanted) unread(b *Batch) []bool {
+	for i := range b.Columns {
+		w.see(b.Columns[i].Name)
+	}
 	out := make([]bool, len(b.Columns))
 	for i := range out {
 		out[i] = !w.has(b.Columns[i].Name, i)

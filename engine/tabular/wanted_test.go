@@ -78,3 +78,33 @@ func TestObjectsInCells(t *testing.T) {
 		t.Errorf("%.20s … %s", got, got[len(got)-20:])
 	}
 }
+
+// TestUnreadTextsOfAnotherEncoding: a German word in Windows-1252 rejects a row only where the statement may use it.
+func TestUnreadTextsOfAnotherEncoding(t *testing.T) {
+	const (
+		key     = "{\"id\":\"a\",\"Stra\xdfe\":{\"n\":1}}\n"
+		element = "{\"id\":\"a\",\"items\":[{\"n\":1,\"name\":\"M\xfcller\\t\"}]}\n"
+		cell    = "id,name\na,M\xfcller\n"
+	)
+	each := Dialect{Each: "items"}
+	for _, c := range []struct {
+		in       string
+		opt      Options
+		rejected bool
+	}{
+		{key, Options{Only: []string{"id"}}, false},
+		{key, Options{Only: []string{"id", "Straße.n"}}, true},
+		{key, Options{Except: []string{"name"}}, true},
+		{element, Options{Only: []string{"id", "items.n"}, Dialect: each}, false},
+		{element, Options{Only: []string{"id", "items.name"}, Dialect: each}, true},
+		{element, Options{Dialect: each}, true},
+		{cell, Options{Except: []string{"name"}}, false},
+		{cell, Options{Except: []string{"Name"}}, true},
+		{"name,ID\nM\xfcller,a\n", Options{Only: []string{"id"}, OnlyAndFirst: true, AnyCapitals: true}, false},
+		{"name,ID\nM\xfcller,a\n", Options{Only: []string{"id"}, OnlyAndFirst: true}, true},
+	} {
+		if got, _ := told(t, c.in, c.opt); strings.Contains(got, "not UTF-8") != c.rejected {
+			t.Errorf("%q with only %q, except %q: %s", c.in, c.opt.Only, c.opt.Except, got)
+		}
+	}
+}
