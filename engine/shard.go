@@ -116,7 +116,7 @@ func (s *Shard) Apply(ch *change.Change, stamp int64) (change.Result, error) {
 	return res, nil
 }
 
-// shareTexts moves the dictionaries that the last change has made large into shared ones.
+// shareTexts gives texts other codes where the last change calls for that.
 func (s *Shard) shareTexts() {
 	if prepared := s.st.PrepareSharing(); prepared != nil {
 		s.commit(prepared)

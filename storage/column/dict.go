@@ -78,6 +78,9 @@ func NewPackedDict(a *slab.Arena) *Dict { return &Dict{alloc: a, headLen: PlainC
 // Len returns the number of codes, those of forgotten texts included.
 func (d *Dict) Len() int { return int(d.n.Load()) }
 
+// Held returns the number of texts that are not forgotten. It is for the writer.
+func (d *Dict) Held() int { return d.indexed }
+
 // SetRows tells the dictionary how many rows (live contacts, or events of the type) it serves.
 func (d *Dict) SetRows(n int) { d.rows = n }
 

@@ -140,6 +140,7 @@ func (tx *Tx) ReplacesDicts() bool { return len(tx.swaps)+len(tx.recoded) > 0 }
 func (tx *Tx) commitDicts() {
 	for _, swap := range tx.swaps {
 		swap.old.FreeExcept(swap.fresh)
+		tx.s.sparse = tx.s.sparse || isSparse(swap.fresh)
 	}
 	for _, d := range tx.unused {
 		d.Free()

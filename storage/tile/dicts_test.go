@@ -59,9 +59,13 @@ func (w *world) keyed(e *schema.EventType, n int, on int64, text func(i int) str
 	return b
 }
 
-// appendKeyed appends, and shares dictionaries as the owner of a shard does.
 func (w *world) appendKeyed(e *schema.EventType, n int, on int64, text func(i int) string) {
 	w.do(func(tx *Tx) { w.append(tx, e, w.keyed(e, n, on, text)) })
+	w.share()
+}
+
+// share does what the owner of a shard does after each change.
+func (w *world) share() {
 	if w.s.NeedsSharing() {
 		w.do((*Tx).Share)
 	}
@@ -75,6 +79,7 @@ func (w *world) keys(e int) *column.Dict {
 func (w *world) expire(stamp int64) {
 	for left := true; left; {
 		w.do(func(tx *Tx) { left = tx.Maintain(stamp, 3000) })
+		w.share()
 	}
 	for _, e := range w.sc.Events {
 		w.events[e.ID] = slices.DeleteFunc(w.events[e.ID], func(ev event) bool { return e.Keep > 0 && ev.ms <= stamp-e.Keep.Milliseconds() })
@@ -87,6 +92,7 @@ func (w *world) erase(row uint32) {
 	dead[row&0xffff>>6] = 1 << (row & 63)
 	w.do(func(tx *Tx) { tx.Sweep(int(row>>16), dead, Cursor{}, 1<<30) })
 	w.do((*Tx).Forget)
+	w.share()
 	for id, evs := range w.events {
 		w.events[id] = slices.DeleteFunc(evs, func(e event) bool { return e.row == row })
 	}
@@ -249,13 +255,13 @@ func TestLargeTypeKeepsItsDictionary(t *testing.T) {
 	}
 }
 
-// TestRetentionFreesTexts: with new ids each day and KEEP, memory levels off.
+// TestRetentionFreesTexts: with new ids each day and KEEP, memory and codes level off.
 func TestRetentionFreesTexts(t *testing.T) {
 	w := newTextWorld(t, 1)
 	w.sc.Events[0].Keep = 3 * 24 * time.Hour
 	w.do(w.setSchema)
 	var sizes []int64
-	for i := range 16 {
+	for i := range 20 {
 		w.appendKeyed(&w.sc.Events[0], 2500, firstDay+int64(i)*day, from(2500*i, "uuid"))
 		w.expire(firstDay + int64(i)*day)
 		sizes = append(sizes, w.keys(0).Bytes())
@@ -263,9 +269,13 @@ func TestRetentionFreesTexts(t *testing.T) {
 	if early, late := slices.Max(sizes[3:7]), slices.Max(sizes[12:]); late > early+early/8 {
 		t.Errorf("the dictionary has %d bytes, day by day", sizes)
 	}
+	if codes := w.keys(0).Len(); codes > 30_000 {
+		t.Errorf("the dictionary has %d codes for %d texts", codes, w.keys(0).Held())
+	}
+	check(t, &w.s.View, w.sc, w.freeze())
 
 	// Too few removals for a sweep are remembered by an image.
-	w.expire(firstDay + 15*day + day/20)
+	w.expire(firstDay + 19*day + day/20)
 	twin := w.restored()
 	if len(w.s.released) == 0 || twin.s.released[twin.keys(0)] != w.s.released[w.keys(0)] {
 		t.Errorf("removed events: %v, and after an image %v", w.s.released, twin.s.released)

@@ -29,10 +29,15 @@ func (p *propInfo) outgrown() bool {
 }
 
 // NeedsSharing says whether Share has something to do. It is for the writer.
-func (s *Store) NeedsSharing() bool { return len(s.outgrown) > 0 }
+func (s *Store) NeedsSharing() bool { return len(s.outgrown) > 0 || s.sparse }
 
-// Share moves the properties that have outgrown their own dictionaries. It must stand alone in its change, and be committed.
+// Share moves the properties that have outgrown their own dictionaries, and renumbers the dictionaries that sweeps have left
+// sparse. It must stand alone in its change, and be committed.
 func (tx *Tx) Share() {
+	if tx.s.sparse {
+		tx.s.sparse = false
+		tx.renumberSparse()
+	}
 	for _, event := range tx.s.outgrown {
 		tx.shareType(event, maxMoved)
 	}
@@ -53,10 +58,10 @@ func (s *Store) ShareAll() {
 // Recoded returns the types whose texts have got other codes in the change.
 func (tx *Tx) Recoded() []schema.EventID { return tx.recoded }
 
-// move is a property's way into a shared dictionary.
+// move is a property's way into another dictionary.
 type move struct {
-	slot  uint16
-	codes []int64 // the new code of each old one that an event holds
+	slot    uint16
+	newCode func(old uint32) uint32
 }
 
 func (tx *Tx) shareType(event schema.EventID, maxSize int) {
@@ -76,18 +81,13 @@ func (tx *Tx) shareType(event schema.EventID, maxSize int) {
 		if target == nil || events > maxSize || p.texts.Len() > maxSize {
 			continue
 		}
-		moves = append(moves, move{uint16(slot), tx.addUsedTexts(target, propPlace{typ, slot})})
+		own := dictUse{p.texts, []propPlace{{typ, slot}}}
+		moves = append(moves, move{uint16(slot), tx.addUsedTexts(target, own)})
 		tx.discardDict(p.texts)
 		p.texts = target
 	}
-	if len(moves) == 0 {
-		return
-	}
-	tx.recoded = append(tx.recoded, event)
-	for _, d := range tx.drafts(&tx.types[typ]) {
-		for i := range d.blocks {
-			tx.recodeBlock(d, i, moves)
-		}
+	if len(moves) > 0 {
+		tx.recodeType(&tx.types[typ], moves)
 	}
 }
 
@@ -106,19 +106,28 @@ func (tx *Tx) sharedDict(name string) *column.Dict {
 	return largest
 }
 
-// addUsedTexts adds the texts that the events of a property hold to another dictionary, and returns their codes there.
-func (tx *Tx) addUsedTexts(target *column.Dict, from propPlace) []int64 {
-	own := tx.types[from.typ].info.props[from.slot].texts
-	used := column.CodeBits(own.Len())
-	tx.markUsed(used, own, from)
-	codes := make([]int64, own.Len())
+// addUsedTexts adds the texts that the events of a dictionary's properties hold to another dictionary. It returns what gives
+// the code there for the old code of such a text.
+func (tx *Tx) addUsedTexts(target *column.Dict, from dictUse) (newCode func(old uint32) uint32) {
+	ranks := newCodeRanks(tx.usedCodes(from))
+	var codes []uint32 // by rank, since the old dictionary may have far more codes than texts
 	var r column.TextReader
-	for code := range codes {
-		if used[code>>6]>>(code&63)&1 != 0 {
-			codes[code] = int64(target.Add(r.Text(own, uint32(code))))
+	for code := range uint32(from.dict.Len()) {
+		if ranks.has(code) {
+			codes = append(codes, target.Add(r.Text(from.dict, code)))
 		}
 	}
-	return codes
+	return func(old uint32) uint32 { return codes[ranks.of(old)] }
+}
+
+// recodeType writes the blocks of a type anew, whose properties have their new dictionaries.
+func (tx *Tx) recodeType(t *eventType, moves []move) {
+	tx.recoded = append(tx.recoded, t.info.id)
+	for _, d := range tx.drafts(t) {
+		for i := range d.blocks {
+			tx.recodeBlock(d, i, moves)
+		}
+	}
 }
 
 // recodeBlock writes block i anew with the new codes of the properties that move.
@@ -134,7 +143,9 @@ func (tx *Tx) recodeBlock(d *draft, i int, moves []move) {
 		c.load(h, l, tx.s.scr.all(int(h.n)))
 		v := values{slot: m.slot, kind: schema.KindText, v: make([]int64, h.n), ok: slices.Clone(c.ok)}
 		for e, code := range c.v {
-			v.v[e] = m.codes[code]
+			if c.ok[e] != 0 {
+				v.v[e] = int64(m.newCode(uint32(code)))
+			}
 		}
 		made = append(made, v)
 	}

@@ -100,11 +100,7 @@ func (tx *Tx) discardDict(d *column.Dict) {
 // sweepDict replaces a dictionary by one without the texts that no event holds. The codes stay.
 func (tx *Tx) sweepDict(use dictUse, sweep column.Sweep) {
 	delete(tx.editReleased(), use.dict)
-	used := column.CodeBits(use.dict.Len())
-	for _, user := range use.users {
-		tx.markUsed(used, use.dict, user)
-	}
-	fresh := use.dict.Without(used, sweep)
+	fresh := use.dict.Without(tx.usedCodes(use), sweep)
 	if fresh == nil {
 		return
 	}
@@ -122,6 +118,15 @@ func (tx *Tx) sweepDict(use dictUse, sweep column.Sweep) {
 			}
 		}
 	}
+}
+
+// usedCodes returns a bit for each code of a dictionary that an event holds.
+func (tx *Tx) usedCodes(use dictUse) []uint64 {
+	used := column.CodeBits(use.dict.Len())
+	for _, user := range use.users {
+		tx.markUsed(used, use.dict, user)
+	}
+	return used
 }
 
 // markUsed marks the codes of one of a property's dictionaries that its events hold.

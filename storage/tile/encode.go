@@ -33,6 +33,9 @@ func (tx *Tx) encode(info *typeInfo, b *Batch) ([]values, error) {
 		if p.typ != col.Type {
 			return nil, fmt.Errorf("property %d of event type %d is %v, the change holds %v", col.ID, info.id, p.typ, col.Type)
 		}
+		if p.exhausted() {
+			return nil, fmt.Errorf("property %d of event type %d has had as many different values as a shard can hold: drop it and add it anew", col.ID, info.id)
+		}
 		out[i] = values{slot: uint16(slot), kind: p.typ.Kind}
 		if err := out[i].read(p, col, len(b.Rows)); err != nil {
 			return nil, fmt.Errorf("property %d of event type %d: %w", col.ID, info.id, err)

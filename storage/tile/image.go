@@ -61,7 +61,11 @@ type imageWriter struct {
 	version  uint32
 	released map[*column.Dict]int
 	written  map[*column.Dict]imageProp // the first property of each dictionary so far
-	recoded  map[uint16]*codeRanks      // plainVersion: by slot, of the type at hand
+
+	// For plainVersion:
+	recoded map[uint16]*codeRanks // by slot, of the type at hand
+	scratch scratch
+	values  []byte
 }
 
 func (w *imageWriter) u8(v uint8)   { w.buf = append(w.buf, v) }
@@ -177,7 +181,7 @@ func (w *imageWriter) writeBlock(h *header, slots []int) {
 func (w *imageWriter) writeVector(h *header, l *vector, slot int) {
 	stored, values := *l, h.vectorBytes(l)
 	if ranks := w.recoded[l.slot]; ranks != nil {
-		stored, values = ranks.recode(h, l)
+		stored, values = w.recode(h, l, ranks)
 	}
 	w.u16(uint16(slot))
 	w.u8(stored.width)

@@ -1,7 +1,7 @@
 package tile
 
 import (
-	"math/bits"
+	"slices"
 
 	"github.com/musterdb/muster/storage/column"
 )
@@ -51,59 +51,42 @@ func (w *imageWriter) writePlainDict(slot int, which uint8, d *column.Dict, m co
 	}
 }
 
-// codeRanks numbers the codes that a property's events hold, from 0 in ascending order.
-type codeRanks struct {
-	used   []uint64
-	before []uint32 // by word of used: how many codes lie before it
-
-	cells  cells
-	all    scratch
-	values []byte
-}
-
+// ranksOf numbers the codes that the events of a property hold, of a dictionary with so many.
 func ranksOf(t *eventType, slot uint16, codes int) *codeRanks {
-	r := &codeRanks{used: column.CodeBits(codes)}
+	used := column.CodeBits(codes)
 	for _, tile := range t.tiles {
 		if tile == nil {
 			continue
 		}
 		for _, b := range tile.blocks {
-			b.h.markCodes(r.used, slot)
+			b.h.markCodes(used, slot)
 		}
 	}
-	r.before = make([]uint32, len(r.used))
-	sum := 0
-	for i, word := range r.used {
-		r.before[i] = uint32(sum)
-		sum += bits.OnesCount64(word)
+	if codes > 0 && !slices.ContainsFunc(used, func(word uint64) bool { return word != 0 }) {
+		used[0] = 1 // a vector of nulls alone has the bound 0, which must be a code
 	}
-	if sum == 0 && codes > 0 {
-		r.used[0] = 1 // a vector of nulls alone has the bound 0, which must be a code
-	}
-	return r
+	return newCodeRanks(used)
 }
 
-func (r *codeRanks) has(code uint32) bool { return r.used[code>>6]>>(code&63)&1 != 0 }
-
 // recode returns the description and the values that a vector has with ranks for its codes. They are valid until the next call.
-func (r *codeRanks) recode(h *header, l *vector) (vector, []byte) {
-	c := &r.cells
-	c.load(h, l, r.all.all(int(h.n)))
+func (w *imageWriter) recode(h *header, l *vector, ranks *codeRanks) (vector, []byte) {
+	c := &w.scratch.cells
+	c.load(h, l, w.scratch.all(int(h.n)))
 	var top uint64
 	for i, code := range c.v {
 		if c.ok[i] != 0 {
-			c.v[i] = uint64(r.before[code>>6]) + uint64(bits.OnesCount64(r.used[code>>6]&(1<<(code&63)-1)))
+			c.v[i] = uint64(ranks.of(uint32(code)))
 			top = max(top, c.v[i])
 		}
 	}
 	stored := vector{width: max(1, widthFor(top)), flags: l.flags, max: int64(top)}
-	r.values = r.values[:0]
+	w.values = w.values[:0]
 	for _, rank := range c.v {
 		for k := range stored.width {
-			r.values = append(r.values, byte(rank>>(8*k)))
+			w.values = append(w.values, byte(rank>>(8*k)))
 		}
 	}
-	return stored, r.values
+	return stored, w.values
 }
 
 func (r *imageReader) readPlainDict() {

@@ -80,6 +80,7 @@ type Store struct {
 	scr    *scratch             // while a Tx is open or an image is read
 
 	outgrown []schema.EventID // types that have a dictionary to share
+	sparse   bool             // a sweep has left a dictionary that may be due for renumbering
 
 	indexed bool // index, which is the writer's alone, held something at the last Commit
 }
