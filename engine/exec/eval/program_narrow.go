@@ -29,7 +29,7 @@ func (c *compiler) narrow(q *plan.Query) (rest plan.Expr, ids []node, r reach) {
 		r.win.From = q.KeepFrom
 	}
 	var left []plan.Expr
-	for _, t := range plan.Terms(q.Where) {
+	for _, t := range allTerms(q.Where) {
 		if win, ok := c.timeSpan(t); ok {
 			r.win.From, r.win.To = max(r.win.From, win.From), min(r.win.To, win.To)
 			continue
@@ -48,6 +48,18 @@ func (c *compiler) narrow(q *plan.Query) (rest plan.Expr, ids []node, r reach) {
 		return left[0], ids, r
 	}
 	return &plan.And{Terms: left}, ids, r
+}
+
+// allTerms returns the terms of a conjunction and of those within it, such as the two ends of time WITHIN 30d.
+func allTerms(x plan.Expr) (terms []plan.Expr) {
+	and, ok := x.(*plan.And)
+	if !ok {
+		return plan.Terms(x)
+	}
+	for _, term := range and.Terms {
+		terms = append(terms, allTerms(term)...)
+	}
+	return terms
 }
 
 // contactIn returns the contacts that a term names by their ids; nil if it is of another form.
