@@ -107,11 +107,10 @@ type indexed struct {
 // chunkIndex is what a worker holds of an indexed for the chunk at hand.
 type chunkIndex struct {
 	*eventindex.Index
-	of    *indexed
-	chunk int // −1: nothing
-	// askedBy is the event type whose rows may ask, since only the contacts that have such events are indexed. 0: any row may.
-	askedBy schema.EventID
-	held    int64 // bytes that count against the budget
+	of     *indexed
+	chunk  int    // −1: nothing
+	demand demand // the rows that may ask
+	held   int64  // bytes that count against the budget
 
 	blocks  []numberedBlock
 	numbers map[tile.Block]uint32 // the first of each block
@@ -123,6 +122,7 @@ type chunkIndex struct {
 	pairs         map[[2]int64]int64 // the one word of a key and the next
 	read          []words            // scratch
 	some          []int64
+	runs          []eventindex.Range
 }
 
 // numberedBlock is a block whose events have the numbers from first on, a multiple of 64.
@@ -166,24 +166,26 @@ func (x *chunkIndex) drop(w *Worker) {
 	if x.Index != nil {
 		x.Close()
 	}
-	kept := int64(8*len(x.taken) + 4*len(x.counts))
+	kept := int64(8 * len(x.taken))
+	x.counts = nil
 	x.Index, x.keys, x.columns, x.entries = nil, nil, nil, 0
 	w.held, x.held = w.held+kept-x.held, kept
 }
 
-// choose finds and numbers the events of some contacts of a chunk.
-func (x *chunkIndex) choose(w *Worker, chunk int, contacts []uint64) error {
+// choose finds and numbers the events of some contacts of a chunk. sel and win are those of x.of, or narrower.
+func (x *chunkIndex) choose(w *Worker, sel *selector, win plan.Window, chunk int, contacts []uint64) error {
 	defer w.Release(w.Mark())
 	mask := w.RowBits()
 	copy(mask[:], contacts)
 	x.drop(w)
 	x.chunk, x.blocks, x.taken, x.keys, x.columns = -1, x.blocks[:0], x.taken[:0], codersOf(x.of.keys), codersOf(x.of.columns)
-	counts := (*[kernel.Rows]uint32)(scan.Sized(&x.counts, kernel.Rows))
+	x.Index = eventindex.New()
+	counts := x.Counts()
 	x.counts = counts[:w.view.ChunkLen(chunk)]
 	clear(x.counts)
 	clear(x.numbers)
 	clear(x.pairs)
-	c := w.cursorFor(x.of.sel, x.of.win, chunk, mask)
+	c := w.cursorFor(sel, win, chunk, mask)
 	for mark := w.Mark(); c.advance(); w.Release(mark) {
 		taken, err := c.eventsOf(mask)
 		if err == nil {
@@ -220,9 +222,6 @@ func (x *chunkIndex) fill(w *Worker, chunk, from, to int) error {
 	if err := x.account(w); err != nil {
 		return err
 	}
-	if x.Index == nil {
-		x.Index = eventindex.New()
-	}
 	x.Reset(x.counts[from:to], x.columns)
 	s := w.source()
 	defer w.endSource()
@@ -232,7 +231,7 @@ func (x *chunkIndex) fill(w *Worker, chunk, from, to int) error {
 			return err
 		}
 	}
-	x.Sort()
+	x.Sort(x.counts[from:to])
 	return nil
 }
 
@@ -249,23 +248,29 @@ func (x *chunkIndex) add(w *Worker, s *Source, first uint32, from, to int) error
 	if err != nil {
 		return err
 	}
-	places, times := vector.Buffer[uint32](&w.Scratch, s.n), w.Ints(w.OfTimes(s.block))
-	for i := range scan.RowsOf(keys.valid) {
-		places[i] = x.Add(int(contacts[i])-from, keys.of[i], times[i], first+uint32(i))
-	}
+	events := w.list(keys.valid)
+	places := vector.Buffer[uint32](&w.Scratch, len(events))
+	x.Add(&eventindex.Batch{
+		Events: events, FirstRef: first, FirstContact: uint16(from),
+		Contacts: contacts, Keys: keys.of, Times: w.Ints(w.OfTimes(s.block)),
+	}, places)
 	for k, value := range x.of.columns {
 		read, err := value.read(w, s, keys.valid, x.columns[k])
 		if err != nil {
 			return err
 		}
-		for i := range scan.RowsOf(keys.valid) {
-			x.Columns[k].Set(places[i], read.of[i], !read.known(i))
-		}
+		x.Columns[k].Set(places, events, read.of, read.valid)
 	}
 	if err := w.Err(); err != nil {
 		return err
 	}
 	return x.account(w)
+}
+
+// list returns the numbers of some rows, on the stack.
+func (w *Worker) list(rows []uint64) []uint32 {
+	const spare = 64 // the kernel writes beyond the last row
+	return kernel.AppendRowsFrom(vector.Buffer[uint32](&w.Scratch, kernel.Count(rows)+spare)[:0], rows, 0)
 }
 
 // readKeys returns one word for all keys of some events. It is null where one of them is, and 0 if there are none.

@@ -2,10 +2,10 @@ package eval
 
 import (
 	"math"
+	"slices"
 
 	"github.com/musterdb/muster/engine/exec/eventindex"
 	"github.com/musterdb/muster/engine/exec/vector"
-	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
@@ -20,6 +20,7 @@ type related struct {
 	did     *plan.Did // nil of an aggregate
 	fold    plan.Agg  // what is computed of the range; a DID counts
 	rowKeys []*eventWords
+	ranges  []keyRange // of those keys that are stored on both sides
 	bounds  []timeBound
 
 	rest    *scalar.Expr // of the filter; nil if nothing is left
@@ -32,6 +33,9 @@ type timeBound struct {
 	last     bool
 	open     bool // an event at that very instant does not count
 	ofWindow bool // where it is null the answer is not known. Else there are no events
+
+	ofRowTime bool  // the instant is the row's time plus a fixed time
+	plus      int64 // that time, in ms
 }
 
 // related compiles a node once, though it is asked for on vectors and row by row, for the true rows and for the false ones.
@@ -107,20 +111,20 @@ func (c *compiler) relatedValue(n *related) (err error) {
 // splitFilter gives n the terms of a filter that name the row, and returns the others; nil for none.
 func (c *compiler) splitFilter(n *related, filter plan.Expr) (_ plan.Expr, err error) {
 	var alone, rest []plan.Expr
-	for terms := plan.Terms(filter); len(terms) > 0 && err == nil; terms = terms[1:] {
-		switch x := terms[0]; {
-		case len(plan.Terms(x)) > 1:
-			terms = append(terms[:len(terms):len(terms)], plan.Terms(x)...)
-		case !plan.NamesRow(x):
+	for _, x := range allTerms(filter) {
+		if !plan.NamesRow(x) {
 			alone = append(alone, x)
-		default:
-			var used bool
-			if used, err = c.narrowBy(n, x); !used {
-				rest = append(rest, x)
-			}
+			continue
+		}
+		used, err := c.narrowBy(n, x)
+		if err != nil {
+			return nil, err
+		}
+		if !used {
+			rest = append(rest, x)
 		}
 	}
-	if len(rest) > 0 && err == nil {
+	if len(rest) > 0 {
 		n.rest, err = scalar.Compile(allOf(rest), c.env)
 	}
 	if len(alone) == 0 {
@@ -176,6 +180,11 @@ func (c *compiler) addKey(n *related, own, row plan.Expr) (bool, error) {
 	if t := own.Type(); t != row.Type() || t.Quotient || t.Kind == schema.KindSet || t.Scale > schema.MaxScale {
 		return false, nil
 	}
+	asked, ownStored := c.column(own)
+	asking, rowStored := c.column(row)
+	if ownStored && rowStored && asked.Props != nil && asking.Props != nil {
+		n.ranges = append(n.ranges, keyRange{asking: asking.Props, asked: asked.Props})
+	}
 	key, err := c.eventWords(own, c.env)
 	if err != nil {
 		return false, err
@@ -196,6 +205,9 @@ func scaled(x plan.Expr, with plan.Type) plan.Expr {
 }
 
 func (c *compiler) addBound(n *related, at plan.Expr, b timeBound) (err error) {
+	base, plus := c.splitOffset(at)
+	b.ofRowTime = plan.IsPseudo(base, schema.PropTime)
+	b.plus = plus
 	b.at, err = c.eventWords(at, c.env)
 	n.bounds = append(n.bounds, b)
 	return err
@@ -224,43 +236,58 @@ func (p *probe) narrow(b *timeBound, at int64, known bool) {
 	}
 }
 
-// index returns the index of a chunk for the rows of an event type, or with 0 for any rows.
-func (n *related) index(w *Worker, chunk int, askedBy schema.EventID) (*chunkIndex, error) {
+// index returns an index that serves some events of a block.
+func (n *related) index(w *Worker, s *Source, rows []uint64) (*chunkIndex, error) {
 	x := w.indexOf(&n.indexed)
-	if x.chunk == chunk {
-		if x.askedBy == 0 || x.askedBy == askedBy {
-			return x, nil
-		}
-		askedBy = 0 // so that rows of two types do not take turns
+	if x.prepare(w, s, rows) {
+		return x, nil
 	}
-	defer w.Release(w.Mark())
-	x.askedBy = askedBy
-	err := x.choose(w, chunk, w.mayHave(askedBy, chunk))
+	return x, n.build(w, x, s.chunk)
+}
+
+// wholeIndex returns an index that serves any row of a chunk.
+func (n *related) wholeIndex(w *Worker, chunk int) (*chunkIndex, error) {
+	x := w.indexOf(&n.indexed)
+	if x.chunk == chunk && x.demand.all {
+		return x, nil
+	}
+	x.demand.setAll(w, chunk)
+	return x, n.build(w, x, chunk)
+}
+
+// build indexes the events that the rows of the index's demand can relate to.
+func (n *related) build(w *Worker, x *chunkIndex, chunk int) error {
+	sel, win := n.sel, n.win
+	if d := &x.demand; !d.all {
+		for i := range n.bounds {
+			win = n.bounds[i].reach(win, d.win)
+		}
+		for _, keys := range n.ranges {
+			sel = keys.narrow(w, sel, chunk, d.events, d.win)
+		}
+	}
+	err := x.choose(w, sel, win, chunk, x.demand.contacts[:])
 	if err == nil {
 		err = x.fill(w, chunk, 0, len(x.counts))
 	}
 	if err != nil {
 		x.drop(w)
-		return nil, err
+		return err
 	}
 	x.chunk = chunk
-	return x, nil
+	return nil
 }
 
-// mayHave returns contacts of a chunk among which are all that have an event of a type; all contacts if the type is 0.
-func (w *Worker) mayHave(event schema.EventID, chunk int) []uint64 {
-	alive := w.alive(chunk)
-	if event == 0 {
-		return alive
+// reach narrows a window to what the bound leaves for rows whose times lie in another.
+func (b *timeBound) reach(win, rows plan.Window) plan.Window {
+	switch {
+	case !b.ofRowTime:
+	case b.last && rows.To < longestOffset:
+		win.To = min(win.To, max(rows.To, -longestOffset)+b.plus)
+	case !b.last && rows.From > -longestOffset:
+		win.From = max(win.From, min(rows.From, longestOffset)+b.plus)
 	}
-	t := w.view.Tile(event, chunk)
-	if t == nil || t.Life() == nil {
-		return alive
-	}
-	some := w.RowBits()
-	setByLife(w, t.Life(), 0, alive, w.view.ChunkLen(chunk), some)
-	kernel.And(some[:len(alive)], alive)
-	return some[:len(alive)]
+	return win
 }
 
 // each calls f with the result of some events of a block.
@@ -276,9 +303,12 @@ func (n *related) each(w *Worker, s *Source, rows []uint64, x *chunkIndex, f fun
 	if err != nil {
 		return err
 	}
-	r, contacts := &pairRow{Row: w.Row(nil)}, s.block.Rows()
-	r.of = w.Row(nil)
-	for i := range scan.RowsOf(rows) {
+	r := &pairRow{Row: w.Row(nil), of: w.Row(nil)}
+	events := w.list(rows)
+	x.runs = slices.Grow(x.runs[:0], len(events))[:len(events)]
+	x.Runs(x.runs, s.block.Rows(), events)
+	for at, event := range events {
+		i, run := int(event), x.runs[at]
 		p := newProbe(keys.of[i], keys.known(i))
 		for k := range x.read {
 			p.narrow(&n.bounds[k], x.read[k].of[i], x.read[k].known(i))
@@ -286,7 +316,7 @@ func (n *related) each(w *Worker, s *Source, rows []uint64, x *chunkIndex, f fun
 		if p.unknown {
 			continue
 		}
-		run, found := x.find(int(contacts[i]), &p)
+		found := x.find(run, &p)
 		if n.rest != nil || n.pairArg != nil {
 			r.of.MoveTo(s, i)
 		}
@@ -302,11 +332,12 @@ func (n *related) each(w *Worker, s *Source, rows []uint64, x *chunkIndex, f fun
 	return x.account(w)
 }
 
-func (x *chunkIndex) find(contact int, p *probe) (run, found eventindex.Range) {
-	if run = x.Run(contact); p.none || p.from > p.to {
-		return run, found
+// find returns the events of a contact's run that a row asks for.
+func (x *chunkIndex) find(run eventindex.Range, p *probe) eventindex.Range {
+	if p.none || p.from > p.to {
+		return eventindex.Range{}
 	}
-	return run, x.Find(run, p.key, p.from, p.to)
+	return x.Find(run, p.key, p.from, p.to)
 }
 
 // result returns the aggregate of a range, for the row that r is held against.
@@ -411,7 +442,7 @@ func (x *chunkIndex) valueCoder() *eventindex.Coder {
 
 // read makes an aggregate an input.
 func (n *related) read(w *Worker, s *Source, rows []uint64) (*vector.Vector, error) {
-	x, err := n.index(w, s.chunk, s.event)
+	x, err := n.index(w, s, rows)
 	if err != nil {
 		return nil, err
 	}
@@ -448,7 +479,7 @@ func (n *relatedNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	if clear(out); !kernel.Any(alive) {
 		return nil
 	}
-	x, err := n.index(w, s.chunk, s.event)
+	x, err := n.index(w, s, alive)
 	if err != nil {
 		return err
 	}
@@ -462,7 +493,7 @@ func (n *relatedNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 // Related answers for one event.
 func (r *Row) Related(of *plan.Related) (scalar.Value, error) {
 	n := r.w.prog.relations[of]
-	x, err := n.index(r.w, r.chunk, 0)
+	x, err := n.wholeIndex(r.w, r.chunk)
 	if err != nil {
 		return scalar.Value{}, err
 	}
@@ -472,7 +503,8 @@ func (r *Row) Related(of *plan.Related) (scalar.Value, error) {
 	}
 	var result eventindex.Result
 	if pair := (&pairRow{Row: r.w.Row(nil), of: *r}); !p.unknown {
-		run, found := x.find(r.row, &p)
+		run := x.Run(r.row)
+		found := x.find(run, &p)
 		if n.fold.Fn == plan.AggValues {
 			return n.values(x, pair, found)
 		}

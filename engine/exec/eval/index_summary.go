@@ -97,16 +97,16 @@ const bundleBatch = 4096
 
 // each calls f with the bundles of some contacts of a chunk, a batch at a time. What f takes of the worker's stack is released.
 func (m *summary) each(w *Worker, x *chunkIndex, chunk int, contacts []uint64, f func(*bundles) error) error {
-	if err := x.choose(w, chunk, contacts); err != nil {
+	if err := x.choose(w, m.sel, m.win, chunk, contacts); err != nil {
 		return err
 	}
 	b := &bundles{chunkIndex: x, chunk: chunk}
 	return x.eachPiece(w, chunk, func(from int) (err error) {
 		for next, mark := uint32(0), w.Mark(); int(next) < len(x.Entries) && err == nil; w.Release(mark) {
 			b.bounds = x.Bundles(b.bounds, next, bundleBatch)
-			b.contacts = b.contacts[:0]
-			for _, first := range b.bounds[:len(b.bounds)-1] {
-				b.contacts = append(b.contacts, uint16(from)+x.Contacts[first])
+			b.contacts = slices.Grow(b.contacts[:0], len(b.bounds))[:len(b.bounds)-1]
+			for i := range b.contacts {
+				b.contacts[i] = uint16(from) + x.Entries[b.bounds[i]].Contact
 			}
 			if next, err = b.bounds[b.len()], w.Err(); err == nil {
 				err = f(b)
@@ -248,7 +248,7 @@ func (n *leadsNode) cost() int { return 3000 + n.sel.cost() }
 
 func (n *leadsNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	x := w.indexOf(&n.indexed)
-	if x.chunk != s.chunk {
+	if !x.prepare(w, s, alive) {
 		if err := n.find(w, x, s.chunk); err != nil {
 			return err
 		}
@@ -265,7 +265,7 @@ func (n *leadsNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 func (n *leadsNode) find(w *Worker, x *chunkIndex, chunk int) error {
 	defer x.drop(w)
 	var leading []uint64
-	err := n.each(w, x, chunk, w.alive(chunk), func(b *bundles) error {
+	err := n.each(w, x, chunk, x.demand.contacts[:], func(b *bundles) error {
 		if leading == nil {
 			leading = make([]uint64, len(x.taken))
 		}

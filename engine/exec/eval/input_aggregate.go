@@ -133,7 +133,7 @@ func (a *aggregate) eachBlock(w *Worker, chunk int, wanted *[kernel.RowWords]uin
 	c := w.cursorFor(a.sel, a.written.Window, chunk, wanted)
 	c.reads = a.reads
 	for mark := w.Mark(); c.advance(); w.Release(mark) {
-		*s = Source{n: c.block.Len(), chunk: chunk, isBlock: true, event: c.event, block: c.block}
+		*s = c.source()
 		*block = vector.Block{Rows: c.block.Rows(), Times: c.block}
 		if !c.whole() {
 			taken, err := c.events()

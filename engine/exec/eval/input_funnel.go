@@ -121,7 +121,9 @@ func (f *funnel) byBlocks(w *Worker, s *Source, run *funnelRun) error {
 func (f *funnel) earliest(w *Worker, chunk, step int, run *funnelRun) error {
 	part := &f.joint.parts[step]
 	event, passed := schema.EventID(0), 0
-	for c := w.cursor(part.sel, part.win, chunk); c.advance(); passed += c.block.Len() {
+	sel := *part.sel
+	sel.times = nil // all steps must count the same blocks for eventRef
+	for c := w.cursor(&sel, part.win, chunk); c.advance(); passed += c.block.Len() {
 		if c.event != event {
 			event, passed = c.event, 0
 		}

@@ -93,7 +93,8 @@ func (p *passes) list(i int) *eventList {
 // pass says how the events of a part are gone through.
 type pass struct {
 	part  int
-	keyed bool // events come with their keys
+	sel   *selector // narrower than the part's; nil: the part's
+	keyed bool      // events come with their keys
 
 	// fills is the list to which the pass adds events, or nil. When all lists have more than jointPiece events, the rows still
 	// asked are left.
@@ -163,7 +164,7 @@ func (p *passes) dropLaterThan(time int64, l *eventList, place int) int {
 func (p *passes) blocksOf(how pass) []cursor {
 	of := &p.joint.parts[how.part]
 	p.blocks = p.blocks[:0]
-	for c := p.w.cursorFor(of.sel, of.win, p.chunk, (*[kernel.RowWords]uint64)(&p.asked)); c.advance(); {
+	for c := p.w.cursorFor(cmp.Or(how.sel, of.sel), of.win, p.chunk, (*[kernel.RowWords]uint64)(&p.asked)); c.advance(); {
 		p.blocks = append(p.blocks, c)
 	}
 	switch {

@@ -15,6 +15,7 @@ import (
 type unmet struct {
 	joint    *joint
 	keyed    bool     // else any other event meets one
+	keys     keyRange // if keyed
 	classes  bool     // the key is a TEXT, and no event is on both sides
 	exists   *didNode // of the events that are counted
 	min, max uint64
@@ -28,6 +29,9 @@ func newUnmet(j *joint, x *plan.Did, l *link) shortcut {
 		return nil
 	}
 	u := &unmet{joint: j, keyed: l.Steps != 0, exists: j.parts[0].exists(), min: x.Min, max: x.Max}
+	if u.keyed {
+		u.keys = keyRange{asking: l.Same.Other.ByEvent, asked: l.Same.Prop.ByEvent}
+	}
 	u.classes = u.keyed && !j.repeats() && l.Same.Prop.T.Kind == schema.KindText && l.Same.Other.T.Kind == schema.KindText
 	return u
 }
@@ -88,7 +92,12 @@ func (u *unmet) countByList(p *passes, s *Source, some []uint64, counts []uint32
 		return err
 	}
 	against := p.list(0)
-	if err := p.listAll(pass{part: 1, keyed: u.keyed, fills: against}); err != nil {
+	how := pass{part: 1, keyed: u.keyed, fills: against}
+	if u.keyed {
+		counted := &u.joint.parts[0]
+		how.sel = u.keys.narrow(p.w, u.joint.parts[1].sel, s.chunk, counted.sel.events, counted.win)
+	}
+	if err := p.listAll(how); err != nil {
 		return err
 	}
 	enough := u.max + 1 // the count from which further events change nothing

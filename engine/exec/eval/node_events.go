@@ -16,6 +16,7 @@ type selector struct {
 	events []schema.EventID
 	filter node                     // nil: all events
 	keep   map[schema.EventID]int64 // plan.Selector.Keep
+	times  *scan.Span               // outside of which filter is true of no event; may be nil
 	reach  *windowReach             // of a window of the contact's own, which is a part of filter; else nil
 }
 
@@ -135,6 +136,14 @@ func (c *cursor) fetchNext() {
 	c.rest[0].Fetch(prop)
 }
 
+// source returns the block as a source.
+func (c *cursor) source() Source {
+	return Source{
+		n: c.block.Len(), chunk: c.chunk, isBlock: true, event: c.event, block: c.block,
+		walk: blockWalk{c.sel, c.asked, c.wanted},
+	}
+}
+
 // whole says whether all events of the block are taken.
 func (c *cursor) whole() bool { return c.sel.all() && c.withinWindow() }
 
@@ -180,7 +189,7 @@ func (c *cursor) filter(alive []uint64) ([]uint64, error) {
 	w, n := c.w, c.block.Len()
 	s := w.source()
 	defer w.endSource()
-	*s = Source{n: n, chunk: c.chunk, isBlock: true, event: c.event, block: c.block}
+	*s = c.source()
 	out := w.Words(n)
 	return out, c.sel.filter.eval(w, s, alive, out)
 }
@@ -289,13 +298,12 @@ func (d *didNode) exists(w *Worker, s *Source, alive, out []uint64) error {
 func (d *didNode) byBlocks(w *Worker, s *Source, sel *selector, alive []uint64, bits *[kernel.RowWords]uint64) error {
 	defer w.Release(w.Mark())
 	pending := w.wantedOf(sel, alive)
-	for c := w.cursorFor(sel, d.win, s.chunk, pending); c.advance(); {
-		if pending != nil { // one event is enough for a contact
-			kernel.AndNot(pending[:len(alive)], bits[:])
-			if !kernel.Any(pending[:len(alive)]) {
-				break
-			}
-		}
+	left := 0 // contacts in pending
+	if pending != nil {
+		kernel.AndNot(pending[:], bits[:])
+		left = kernel.Count(pending[:len(alive)])
+	}
+	for c := w.cursorFor(sel, d.win, s.chunk, pending); (pending == nil || left > 0) && c.advance(); {
 		if c.whole() {
 			kernel.SetRows(bits, c.block.Rows())
 			continue
@@ -306,9 +314,22 @@ func (d *didNode) byBlocks(w *Worker, s *Source, sel *selector, alive []uint64, 
 			return err
 		}
 		kernel.SetRowsSel(bits, c.block.Rows(), taken)
+		if pending != nil { // one event is enough for a contact
+			left -= clearRows(pending, c.block.Rows(), taken)
+		}
 		w.Release(mark)
 	}
 	return nil
+}
+
+// clearRows clears the contacts of some events, and returns how many of them were set.
+func clearRows(contacts *[kernel.RowWords]uint64, rows []uint16, events []uint64) (cleared int) {
+	for i := range scan.RowsOf(events) {
+		word, bit := &contacts[rows[i]>>6], rows[i]&63
+		cleared += int(*word >> bit & 1)
+		*word &^= 1 << bit
+	}
+	return cleared
 }
 
 // byLife answers existence from the time of each row's last event, if it may and if that is cheaper: it may unless

@@ -33,7 +33,28 @@ func (c *compiler) selector(s *plan.Selector) (*selector, error) {
 		return out, nil
 	}
 	out.filter = n
+	if times := timesOf(n); times != anyTime {
+		out.times = &times
+	}
 	return out, nil
+}
+
+// timesOf returns a span of ms outside of which a filter is true of no event.
+func timesOf(filter node) scan.Span {
+	times := anyTime
+	switch n := filter.(type) {
+	case *timeLeaf:
+		if !n.neg {
+			times = n.Span
+		}
+	case *leadsNode:
+		times = timesOf(n.sel.filter)
+	case *andNode:
+		for _, term := range n.terms {
+			times = times.And(timesOf(term))
+		}
+	}
+	return times
 }
 
 // filter compiles the condition of a selector. It is compiled once, or the work would double with each level of filters

@@ -54,25 +54,32 @@ const longestOffset = 1 << 60
 
 // attrEnd returns an end that is an attribute, or a fixed time before or after one; nil if x is of another form.
 func (c *compiler) attrEnd(x plan.Expr) *end {
-	if a, ok := x.(*plan.Attr); ok && a.T.Kind == schema.KindTimestamp {
-		return &end{attr: a.ID}
+	base, plus := c.splitOffset(x)
+	if a, ok := base.(*plan.Attr); ok && a.T.Kind == schema.KindTimestamp {
+		return &end{attr: a.ID, plus: plus}
 	}
+	return nil
+}
+
+// splitOffset returns an expression as another one plus a fixed time in ms, which is less than longestOffset in magnitude.
+func (c *compiler) splitOffset(x plan.Expr) (base plan.Expr, plus int64) {
 	sum, ok := x.(*plan.Arith)
 	if !ok || sum.Op > plan.Sub {
-		return nil
-	}
-	a, isAttr := sum.X.(*plan.Attr)
-	if !isAttr || a.T.Kind != schema.KindTimestamp {
-		return nil
+		return x, 0
 	}
 	by, fixed := c.constant(sum.Y)
-	if !fixed || by.Kind != schema.KindDuration || by.Num.Quotient() || by.I <= -longestOffset || by.I >= longestOffset {
-		return nil
+	if !fixed || by.Kind != schema.KindDuration || by.Num.Quotient() {
+		return x, 0
 	}
 	if sum.Op == plan.Sub {
-		return &end{attr: a.ID, plus: -by.I}
+		by.I = -by.I
 	}
-	return &end{attr: a.ID, plus: by.I}
+	base, plus = c.splitOffset(sum.X)
+	const limit = longestOffset / 2
+	if by.I <= -limit || by.I >= limit || plus <= -limit || plus >= limit {
+		return x, 0
+	}
+	return base, plus + by.I
 }
 
 // of returns the instant for a row's contact; false if it is null.

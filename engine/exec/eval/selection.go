@@ -33,7 +33,7 @@ func (s *Selection) Each(w *Worker, chunk int, contacts *[kernel.RowWords]uint64
 	for c := w.cursorFor(s.sel, s.win, chunk, contacts); c.advance(); w.Release(mark) {
 		taken, err := c.eventsOf(contacts)
 		if err == nil && kernel.Any(taken) {
-			*src = Source{n: c.block.Len(), chunk: chunk, isBlock: true, event: c.event, block: c.block}
+			*src = c.source()
 			err = f(src, taken)
 		}
 		if err == nil {

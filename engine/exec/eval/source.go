@@ -19,6 +19,7 @@ type Source struct {
 	isBlock bool
 	event   schema.EventID // of the block
 	block   tile.Block
+	walk    blockWalk // that the block is a part of
 }
 
 // Len returns the number of rows or events.
@@ -70,8 +71,7 @@ func (c *SourceCursor) Next() bool {
 	if !c.events.advance() {
 		return false
 	}
-	e := &c.events
-	*c.src = Source{n: e.block.Len(), chunk: e.chunk, isBlock: true, event: e.event, block: e.block}
+	*c.src = c.events.source()
 	return true
 }
 

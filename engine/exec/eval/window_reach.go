@@ -52,15 +52,26 @@ func (c *compiler) endBounds(x plan.Expr) (endBounds, error) {
 	if e := c.attrEnd(x); e != nil {
 		return &storedEnd{e.attr, e.plus}, nil
 	}
-	values, err := c.values(x, ofContact, c.env)
+	base, plus := c.splitOffset(x)
+	if base.Type().Kind != schema.KindTimestamp {
+		base, plus = x, 0
+	}
+	values, err := c.values(base, ofContact, c.env)
 	if values == nil || values.byRow || err != nil {
 		return nil, err
 	}
-	return &computedEnd{values}, nil
+	if values.expr.IsInput() { // an aggregate, which the filter reads too: the worker keeps it once for both
+		return &computedEnd{values.inputs[0], plus}, nil
+	}
+	return &computedEnd{valuesInput{values}, plus}, nil
 }
 
 // narrow returns the part of a window in which the selector can take an event of some contacts, or with nil of any.
 func (s *selector) narrow(w *Worker, win plan.Window, chunk int, wanted *[kernel.RowWords]uint64) plan.Window {
+	if s.times != nil {
+		win.From = max(win.From, s.times.Lo)
+		win.To = min(win.To, s.times.Hi)
+	}
 	if s.reach == nil {
 		return win
 	}
@@ -122,27 +133,38 @@ func (e *storedEnd) bounds(w *Worker, chunk int, contacts []uint64) scan.Span {
 			}
 		}
 	}
+	return shifted(lo, hi, e.plus)
+}
+
+// shifted returns the span from lo to hi, a fixed time later.
+func shifted(lo, hi, plus int64) scan.Span {
 	switch {
 	case lo > hi:
 		return scan.Span{Lo: lo, Hi: hi}
 	case lo < -longestOffset || hi > longestOffset: // adding may overflow
 		return anyTime
 	}
-	return scan.Span{Lo: lo + e.plus, Hi: hi + e.plus}
+	return scan.Span{Lo: lo + plus, Hi: hi + plus}
 }
 
-// computedEnd is any other end that has a vector. It is an input, so that the worker keeps its values for the chunk.
-type computedEnd struct{ values *Values }
+// computedEnd is any other instant that has a vector, plus a fixed time.
+type computedEnd struct {
+	base input
+	plus int64 // as in storedEnd
+}
 
-func (e *computedEnd) cost() int { return 100 }
+// valuesInput makes an expression an input, so that a worker can keep its values for a chunk.
+type valuesInput struct{ values *Values }
 
-func (e *computedEnd) read(w *Worker, s *Source, rows []uint64) (*vector.Vector, error) {
-	return e.values.Read(w, s, rows)
+func (valuesInput) cost() int { return 100 }
+
+func (in valuesInput) read(w *Worker, s *Source, rows []uint64) (*vector.Vector, error) {
+	return in.values.Read(w, s, rows)
 }
 
 func (e *computedEnd) bounds(w *Worker, chunk int, contacts []uint64) scan.Span {
 	used := w.used
-	v, err := w.keptVector(e, chunk)
+	v, err := w.keptVector(e.base, chunk)
 	if err != nil { // nothing is skipped then. If it is an error of the statement, the filter meets it too
 		w.used = used
 		return anyTime
@@ -153,12 +175,8 @@ func (e *computedEnd) bounds(w *Worker, chunk int, contacts []uint64) scan.Span 
 	defer w.Release(w.Mark())
 	known := w.Both(v.Len(), contacts, v.Valid)
 	if exactBoundsShare*kernel.Count(known) > v.Len() {
-		return scan.Span{Lo: v.Lo, Hi: v.Hi}
+		return shifted(v.Lo, v.Hi, e.plus)
 	}
-	span := scan.Span{Lo: math.MaxInt64, Hi: math.MinInt64}
-	for row := range scan.RowsOf(known) {
-		at := v.Int(row)
-		span = scan.Span{Lo: min(span.Lo, at), Hi: max(span.Hi, at)}
-	}
-	return span
+	lo, hi := vector.Bounds(w.Ints(v), known)
+	return shifted(lo, hi, e.plus)
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"math"
+	"math/bits"
 
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/scan"
@@ -27,7 +28,7 @@ type Coder struct {
 func NewCoder(t schema.Type) *Coder { return &Coder{typ: t} }
 
 // Bytes returns the memory that it has taken for texts.
-func (c *Coder) Bytes() int64 { return c.texts.size }
+func (c *Coder) Bytes() int64 { return c.texts.size + c.texts.tables.Bytes() }
 
 // Words returns the words of a vector. Only those of some rows, none of them null, mean something. It returns false if the
 // vector does not hold the values as their type does.
@@ -88,16 +89,17 @@ func (c *Coder) Vector(s *vector.Scratch, words []int64, valid []uint64) *vector
 	if !kernel.Any(valid) {
 		return s.Nulls(len(words))
 	}
-	lo, hi := int64(math.MaxInt64), int64(math.MinInt64)
-	for i := range scan.RowsOf(valid) {
-		switch c.typ.Kind {
-		case schema.KindFloat:
+	switch c.typ.Kind {
+	case schema.KindFloat:
+		for i := range scan.RowsOf(valid) {
 			words[i] = int64(math.Float64bits(exact.FloatOfRank(words[i])))
-		case schema.KindKey:
+		}
+	case schema.KindKey:
+		for i := range words {
 			words[i] ^= math.MinInt64
 		}
-		lo, hi = min(lo, words[i]), max(hi, words[i])
 	}
+	lo, hi := vector.Bounds(words, valid)
 	if c.typ.Kind == schema.KindBool {
 		bits := vector.Buffer[uint64](s, len(valid))
 		kernel.RangeI64(bits, words, 1, 1)
@@ -129,16 +131,13 @@ type texts struct {
 	ends   []int  // of each of them
 	slots  []slot // a hash table of all codes, with a power of two of places
 	used   int    // of the slots
-	tables map[vector.Dictionary][]uint32
+	tables vector.CodeTables
 	size   int64 // bytes
 	buf    [2]column.TextBuffer
 }
 
 // slot has the low bits of a text's hash and one more than its code. It is 0 where it is free.
 type slot struct{ hash, code uint32 }
-
-// maxTable is the size of a dictionary up to which the codes of its texts are remembered.
-const maxTable = 1 << 20
 
 func (t *texts) words(s *vector.Scratch, v *vector.Vector, rows []uint64) []int64 {
 	codes := s.Ints(v)
@@ -147,10 +146,11 @@ func (t *texts) words(s *vector.Scratch, v *vector.Vector, rows []uint64) []int6
 		t.met = make([]uint64, kernel.Words(t.offset)+1)
 		t.size += int64(8 * len(t.met))
 	}
-	if t.met != nil && v.Dict == t.first && t.meet(codes, rows) {
+	if t.met != nil && v.Dict == t.first && v.Hi < int64(t.offset) {
+		t.meet(codes, rows)
 		return codes
 	}
-	words, table := vector.Buffer[int64](s, len(codes)), t.tableOf(v.Dict)
+	words, table := vector.Buffer[int64](s, len(codes)), t.tables.Of(v.Dict, kernel.Count(rows))
 	for i := range scan.RowsOf(rows) {
 		code := int(codes[i])
 		if code < len(table) && table[code] > 0 {
@@ -164,29 +164,20 @@ func (t *texts) words(s *vector.Scratch, v *vector.Vector, rows []uint64) []int6
 	return words
 }
 
-// meet notes codes of the first dictionary. It returns false if that has grown beyond offset.
-func (t *texts) meet(codes []int64, rows []uint64) bool {
-	for i := range scan.RowsOf(rows) {
-		if codes[i] >= int64(t.offset) {
-			return false
+// meet notes codes of the first dictionary.
+func (t *texts) meet(codes []int64, rows []uint64) {
+	var low uint64 // the first word is kept in a register: a small dictionary has no other
+	for k, some := range rows {
+		for ; some != 0; some &= some - 1 {
+			code := codes[k<<6+bits.TrailingZeros64(some)]
+			if code < 64 {
+				low |= 1 << (code & 63)
+			} else {
+				t.met[code>>6] |= 1 << (code & 63)
+			}
 		}
-		t.met[codes[i]>>6] |= 1 << (codes[i] & 63)
 	}
-	return true
-}
-
-func (t *texts) tableOf(d vector.Dictionary) []uint32 {
-	if !d.Lasting() || d.Len() > maxTable {
-		return nil
-	}
-	if t.tables == nil {
-		t.tables = map[vector.Dictionary][]uint32{}
-	}
-	if t.tables[d] == nil {
-		t.tables[d] = make([]uint32, d.Len())
-		t.size += int64(4 * d.Len())
-	}
-	return t.tables[d]
+	t.met[0] |= low
 }
 
 // code returns the code of a text.

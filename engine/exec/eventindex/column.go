@@ -24,9 +24,13 @@ type Column struct {
 	longBytes int64
 }
 
-// Set gives the event that was added at a place its value.
-func (c *Column) Set(place uint32, word int64, null bool) {
-	c.words[place], c.nulls[place] = word, null
+// Set gives the events of a Batch their values, at the places that Index.Add has found. words and valid are indexed by the
+// elements of events.
+func (c *Column) Set(places, events []uint32, words []int64, valid []uint64) {
+	for i, event := range events {
+		c.words[places[i]] = words[event]
+		c.nulls[places[i]] = valid[event>>6]>>(event&63)&1 == 0
+	}
 }
 
 // At returns the value of an entry.

@@ -4,8 +4,7 @@
 package eventindex
 
 import (
-	"cmp"
-	"slices"
+	"runtime"
 	"sync"
 	"unsafe"
 
@@ -14,10 +13,15 @@ import (
 
 // Entry is one event.
 type Entry struct {
-	Key  int64
-	Time int64  // ms
-	Ref  uint32 // the caller's number of the event. Of events of one instant, the earlier in total order has the lower one
-	from uint32 // where it was added
+	Key     int64
+	Time    int64  // ms
+	Ref     uint32 // the caller's number of the event. Of events of one instant, the earlier in total order has the lower one
+	Contact uint16
+}
+
+// earlier returns 1 if the entry lies before a key and an instant, else 0. It takes no branch, which could not be predicted.
+func (e *Entry) earlier(key, time int64) uint64 {
+	return kernel.Bit(e.Key < key) | kernel.Bit(e.Key == key)&kernel.Bit(e.Time < time)
 }
 
 // Range is the entries from Lo up to Hi, which is not one of them.
@@ -30,12 +34,19 @@ func (r Range) Len() int { return int(r.Hi - r.Lo) }
 type Index struct {
 	Entries []Entry
 	Columns []Column
-	// Contacts has the contact of each entry. The loops that run along it have no branch for each contact, which could not be predicted.
-	Contacts []uint16
-	runs     []Range // by contact. Until Sort there may be unused entries between them
-	added    int
-	words    []int64 // scratch of Sort
-	nulls    []bool
+
+	// starts[i] is where the entries of contact i begin, and the last element where all end. Until Sort, starts[i+1] is where
+	// the next one of contact i goes.
+	starts []uint32
+	added  int
+	counts *[kernel.Rows]uint32
+
+	// Scratch of Sort, for one contact.
+	order, spareOrder, places []uint32
+	spareEntries              []Entry
+	packed                    []uint64
+	words                     []int64
+	nulls                     []bool
 }
 
 var indexes = sync.Pool{New: func() any { return new(Index) }}
@@ -45,6 +56,14 @@ const keptEntries = 1 << 21
 
 // New returns an index that must be Reset.
 func New() *Index { return indexes.Get().(*Index) }
+
+// Counts returns memory in which the caller can count the events of each contact for Reset, with whatever is in it.
+func (x *Index) Counts() *[kernel.Rows]uint32 {
+	if x.counts == nil {
+		x.counts = new([kernel.Rows]uint32)
+	}
+	return x.counts
+}
 
 // Close gives the memory back. The index must not be used then.
 func (x *Index) Close() {
@@ -58,19 +77,22 @@ func (x *Index) Close() {
 
 // Bytes returns the memory of an index of so many events, columns and contacts.
 func Bytes(events, columns, contacts int) int64 {
-	return int64(events)*(int64(unsafe.Sizeof(Entry{}))+2+9*int64(columns)) + 8*int64(contacts)
+	return int64(events)*(int64(unsafe.Sizeof(Entry{}))+9*int64(columns)) + 4*int64(contacts)
 }
 
 // Reset empties the index, and makes room for at most counts[i] events of contact i. It has a column for each coder.
 func (x *Index) Reset(counts []uint32, coders []*Coder) {
 	total := uint32(0)
-	x.runs = sized(x.runs, len(counts))
+	x.starts = sized(x.starts, len(counts)+1)
+	x.starts[0] = 0
+	next := x.starts[1:][:len(counts)]
 	for i, n := range counts {
-		x.runs[i] = Range{total, total}
+		next[i] = total
 		total += n
 	}
-	x.Entries, x.Columns = sized(x.Entries, int(total)), sized(x.Columns, len(coders))
-	x.Contacts, x.added = sized(x.Contacts, int(total)), 0
+	x.Entries = sized(x.Entries, int(total))
+	x.Columns = sized(x.Columns, len(coders))
+	x.added = 0
 	for i := range x.Columns {
 		c := &x.Columns[i]
 		*c = Column{Coder: coders[i], words: sized(c.words, int(total)), nulls: sized(c.nulls, int(total))}
@@ -84,129 +106,84 @@ func sized[T any](x []T, n int) []T {
 	return x[:n]
 }
 
-// Add adds an event of a contact, and returns its place in the columns.
-func (x *Index) Add(contact int, key, time int64, ref uint32) uint32 {
-	place := x.runs[contact].Hi
-	x.runs[contact].Hi++
-	x.Entries[place], x.Contacts[place] = Entry{key, time, ref, place}, uint16(contact)
-	x.added++
-	return place
+// Batch is events that are added together. The last three slices are indexed by the elements of Events.
+type Batch struct {
+	Events       []uint32 // ascending
+	FirstRef     uint32   // the Ref of an event is this plus its element of Events
+	FirstContact uint16   // the one of Contacts that is contact 0 of the index
+
+	Contacts    []uint16
+	Keys, Times []int64
 }
 
-// fewEntries are sorted by insertion, and counted where more are searched.
-const fewEntries = 32
-
-// Sort puts the events of each contact in order.
-func (x *Index) Sort() {
-	if x.added < len(x.Entries) {
-		x.closeGaps()
+// Add adds events, and sets places[i] to where the one of b.Events[i] has its values in the columns.
+//
+// The places are found first, and the entries are stored in a loop of their own. In one loop, each load would wait for the address
+// of the store before it, which is a miss of the cache.
+func (x *Index) Add(b *Batch, places []uint32) {
+	next := x.starts[1:]
+	places = places[:len(b.Events)]
+	for i, event := range b.Events {
+		place := &next[b.Contacts[event]-b.FirstContact]
+		places[i] = *place
+		*place++
 	}
-	entries, contacts := x.Entries, x.Contacts[:len(x.Entries)]
-	for i := 1; i < len(entries); i++ {
-		e, last := &entries[i], &entries[i-1]
-		early := kernel.Bit(e.Key < last.Key) | kernel.Bit(e.Key == last.Key)&kernel.Bit(e.Time < last.Time)
-		if early&kernel.Bit(contacts[i] == contacts[i-1]) != 0 {
-			run := x.runs[contacts[i]]
-			sortEntries(entries[run.Lo:run.Hi])
-			x.follow(run)
-			i = int(run.Hi)
-		}
+	entries := x.Entries
+	for i, event := range b.Events {
+		entries[places[i]] = Entry{b.Keys[event], b.Times[event], b.FirstRef + event, b.Contacts[event] - b.FirstContact}
 	}
-}
-
-// closeGaps moves the runs together.
-func (x *Index) closeGaps() {
-	to := uint32(0)
-	for contact, run := range x.runs {
-		x.runs[contact] = Range{to, to + uint32(run.Len())}
-		for from := run.Lo; from < run.Hi; from, to = from+1, to+1 {
-			x.Entries[to], x.Contacts[to] = x.Entries[from], uint16(contact)
-			x.Entries[to].from = to
-			for i := range x.Columns {
-				word, null := x.Columns[i].At(from)
-				x.Columns[i].Set(to, word, null)
-			}
-		}
-	}
-	x.Entries, x.Contacts = x.Entries[:to], x.Contacts[:to]
-}
-
-// sortEntries sorts entries that were added in the order of Ref.
-func sortEntries(entries []Entry) {
-	if len(entries) > fewEntries {
-		slices.SortFunc(entries, compareEntries)
-		return
-	}
-	for i := 1; i < len(entries); i++ {
-		e, k := entries[i], i
-		for ; k > 0 && e.before(entries[k-1].Key, entries[k-1].Time); k-- {
-			entries[k] = entries[k-1]
-		}
-		entries[k] = e
-	}
-}
-
-func compareEntries(a, b Entry) int {
-	switch {
-	case a.Key != b.Key:
-		return cmp.Compare(a.Key, b.Key)
-	case a.Time != b.Time:
-		return cmp.Compare(a.Time, b.Time)
-	}
-	return cmp.Compare(a.Ref, b.Ref)
-}
-
-func (e *Entry) before(key, time int64) bool { return e.Key < key || e.Key == key && e.Time < time }
-
-// follow moves the values of the columns to where their entries are now.
-func (x *Index) follow(run Range) {
-	for i := range x.Columns {
-		c := &x.Columns[i]
-		words, nulls := c.words[run.Lo:run.Hi], c.nulls[run.Lo:run.Hi]
-		x.words, x.nulls = sized(x.words, len(words)), sized(x.nulls, len(words))
-		for k := range words { // most runs are too short for copy to pay
-			x.words[k], x.nulls[k] = words[k], nulls[k]
-		}
-		for k, e := range x.Entries[run.Lo:run.Hi] {
-			words[k], nulls[k] = x.words[e.from-run.Lo], x.nulls[e.from-run.Lo]
-		}
-	}
+	x.added += len(b.Events)
 }
 
 // Run returns all events of a contact.
-func (x *Index) Run(contact int) Range { return x.runs[contact] }
+func (x *Index) Run(contact int) Range { return Range{x.starts[contact], x.starts[contact+1]} }
+
+// Runs sets runs[i] to the Run of contacts[events[i]], and brings these entries into the cache. Contacts that ask in the order of
+// time lie anywhere in the index, and this way their waits for memory overlap.
+func (x *Index) Runs(runs []Range, contacts []uint16, events []uint32) {
+	for i, event := range events {
+		runs[i] = x.Run(int(contacts[event]))
+	}
+	if len(x.Entries) == 0 {
+		return
+	}
+	last := uint32(len(x.Entries) - 1)
+	var read int64
+	for _, run := range runs[:len(events)] {
+		middle := min(run.Lo+(run.Hi-run.Lo)/2, last)
+		read += x.Entries[middle].Time
+	}
+	runtime.KeepAlive(read)
+}
 
 // Find returns the events of a run that have a key, from one instant to another, both included. to is below math.MaxInt64.
 func (x *Index) Find(run Range, key, from, to int64) Range {
-	lo := x.first(run, key, from)
-	return Range{lo, x.first(Range{lo, run.Hi}, key, to+1)}
-}
-
-// first returns the place of the first entry that is not before a key and an instant.
-func (x *Index) first(r Range, key, time int64) uint32 {
-	for r.Len() > fewEntries/4 {
-		if mid := r.Lo + (r.Hi-r.Lo)/2; x.Entries[mid].before(key, time) {
-			r.Lo = mid + 1
-		} else {
-			r.Hi = mid
-		}
+	if run.Lo == run.Hi {
+		return run
 	}
-	for r.Lo < r.Hi && x.Entries[r.Lo].before(key, time) {
-		r.Lo++
+	entries := x.Entries[run.Lo:run.Hi]
+	// Two searches by halves, side by side and without branches on the entries.
+	var lo, hi uint64
+	for n := uint64(len(entries)); n > 1; n -= n / 2 {
+		lo += n / 2 & -entries[lo+n/2-1].earlier(key, from)
+		hi += n / 2 & -entries[hi+n/2-1].earlier(key, to+1)
 	}
-	return r.Lo
+	lo += entries[lo].earlier(key, from)
+	hi += entries[hi].earlier(key, to+1)
+	return Range{run.Lo + uint32(lo), run.Lo + uint32(max(lo, hi))}
 }
 
 // Bundles divides entries from the first of a contact on into the ranges of one contact and one key. It takes about so many
 // entries, and whole contacts. Range i of the result is from element i up to element i+1.
 func (x *Index) Bundles(dst []uint32, from uint32, about int) []uint32 {
-	to := x.runs[x.Contacts[min(int(from)+about, len(x.Entries))-1]].Hi
-	entries, contacts := x.Entries[from:to], x.Contacts[from:to]
+	last := x.Entries[min(int(from)+about, len(x.Entries))-1]
+	to := x.Run(int(last.Contact)).Hi
+	entries := x.Entries[from:to]
 	dst = sized(dst, len(entries)+1)
 	n := uint64(1)
 	for i := 1; i < len(entries); i++ {
 		dst[n] = from + uint32(i)
-		n += kernel.Bit(contacts[i] != contacts[i-1]) | kernel.Bit(entries[i].Key != entries[i-1].Key)
+		n += kernel.Bit(entries[i].Contact != entries[i-1].Contact) | kernel.Bit(entries[i].Key != entries[i-1].Key)
 	}
 	dst[0], dst[n] = from, to
 	return dst[:n+1]

@@ -47,9 +47,12 @@ func filled(r *rand.Rand, kind schema.Kind, value func() schema.Value, counts ..
 	x.Reset(counts, []*Coder{coder})
 	for contact, n := range counts {
 		for ref := range n {
-			x.Columns[0].Set(x.Add(contact, 0, r.Int64N(1000), ref), coder.Word(value()), r.IntN(10) == 0)
+			b := &Batch{Events: []uint32{0}, FirstRef: ref, Contacts: []uint16{uint16(contact)}, Keys: []int64{0}, Times: []int64{r.Int64N(1000)}}
+			places := make([]uint32, 1)
+			x.Add(b, places)
+			x.Columns[0].Set(places, b.Events, []int64{coder.Word(value())}, []uint64{min(r.Uint64N(10), 1)})
 		}
 	}
-	x.Sort()
+	x.Sort(counts)
 	return x
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/storage/kernel"
 )
 
 // Dictionary has the texts that the codes of a vector stand for. Texts that are kept by row, and computed ones, are a
@@ -109,7 +110,7 @@ type interner struct {
 	offset int // the codes of stored that count; those of others follow
 	others Texts
 	codes  map[string]int64
-	tables map[Dictionary][]int64 // of lasting dictionaries: each code's own plus 1, or 0 if it was not met yet
+	tables CodeTables
 }
 
 func (in *interner) Len() int      { return in.offset + in.others.Len() }
@@ -161,34 +162,20 @@ func (in *interner) intern(s *Scratch, v *Vector, rows []uint64) ([]int64, bool)
 	if isStored && stored == in.stored {
 		return from, true
 	}
-	out, table := zeros[int64](s, v.n), in.tableOf(v.Dict)
+	out, table := zeros[int64](s, v.n), in.tables.Of(v.Dict, kernel.Count(rows))
 	for i := range scan.RowsOf(rows) {
 		switch code := int(from[i]); {
 		case code >= len(table):
 			out[i] = in.code(v.Dict.Text(code, &s.spare[0]))
 		case table[code] == 0:
 			out[i] = in.code(v.Dict.Text(code, &s.spare[0]))
-			table[code] = out[i] + 1
+			table[code] = uint32(out[i]) + 1
 		default:
-			out[i] = table[code] - 1
+			out[i] = int64(table[code] - 1)
 		}
 		if in.others.full() {
 			return nil, false
 		}
 	}
 	return out, in.stored == nil || !in.stored.forgot()
-}
-
-// tableOf returns the table of a dictionary; nil if it would not pay.
-func (in *interner) tableOf(d Dictionary) []int64 {
-	if !d.Lasting() || d.Len() > maxDomain {
-		return nil
-	}
-	if in.tables == nil {
-		in.tables = map[Dictionary][]int64{}
-	}
-	if in.tables[d] == nil {
-		in.tables[d] = make([]int64, d.Len())
-	}
-	return in.tables[d]
 }

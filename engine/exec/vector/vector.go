@@ -2,6 +2,7 @@ package vector
 
 import (
 	"math"
+	"math/bits"
 	"unsafe"
 
 	"github.com/musterdb/muster/engine/scalar"
@@ -121,6 +122,24 @@ func (v *Vector) number(i int) exact.Number {
 func (v *Vector) numeric() bool { return schema.Type{Kind: v.Kind}.Numeric() }
 
 func (v *Vector) constant() bool { return v.width == 0 && v.Kind != schema.KindBool }
+
+// Bounds returns the least and the greatest of the words that are valid. lo is above hi if none is.
+func Bounds(words []int64, valid []uint64) (lo, hi int64) {
+	lo, hi = math.MaxInt64, math.MinInt64
+	for k, some := range valid {
+		if some == math.MaxUint64 {
+			for _, word := range words[k<<6:][:64] {
+				lo, hi = min(lo, word), max(hi, word)
+			}
+			continue
+		}
+		for ; some != 0; some &= some - 1 {
+			word := words[k<<6+bits.TrailingZeros64(some)]
+			lo, hi = min(lo, word), max(hi, word)
+		}
+	}
+	return lo, hi
+}
 
 // element is what a buffer holds.
 type element interface {
