@@ -7,8 +7,8 @@ import (
 )
 
 // RowsArray returns Rows as Arrow array data, without copying or allocating. A property's array comes from the chunk
-// of PropInto.
+// of PropInto. It is for programs that import this package: Muster's evaluator reads the slice.
 func (b Block) RowsArray(h *column.ArrayHolder) arrow.ArrayData { return h.Uint16s(b.Rows()) }
 
-// TArray returns T as Arrow array data, without copying or allocating.
+// TArray is RowsArray for T.
 func (b Block) TArray(h *column.ArrayHolder) arrow.ArrayData { return h.Uint16s(b.T()) }

@@ -63,17 +63,17 @@ func (c *census) life(tx *Tx, ms bool) *Life {
 	l := tx.newLife(n, ms, top, int64(latest))
 	l.n, l.maxCount = n, top
 	words := c[:]
-	if l.rows != nil {
-		words = c.list(l.rows)
+	if l.arrays.Rows != nil {
+		words = c.list(l.Rows())
 	}
 	for i, w := range words {
 		if w != 0 {
 			l.setLast(i, int64(w&censusTime))
 		}
 	}
-	countAll(l.c8, words)
-	countAll(l.c16, words)
-	countAll(l.c32, words)
+	countAll(l.counts8(), words)
+	countAll(l.counts16(), words)
+	countAll(l.counts32(), words)
 	return l
 }
 

@@ -36,7 +36,7 @@
 // # What is state and what is derived
 //
 // Replicas must agree on the events, not on what is derived from them:
-//   - [Life] has the time of each row's last event and their number. It includes events later than a statement's clock, so
+//   - [Life] has the time of each row's last event and their number, as Arrow arrays. It includes events later than a statement's clock, so
 //     such rows are answered from the blocks. Images leave it out, and reading one counts again (census.go).
 //   - Events with an id are taken once. An idTable says in which blocks of a tile an id may lie, and an index finds it in the
 //     block. Both are caches of the writer. A table may know events that are gone, but never lacks one that is there.

@@ -16,23 +16,16 @@ const chunkRows = 1 << 16
 // many there are. They count every event stored, also those later than a statement's clock, so they
 // answer only for rows whose last is not later than that clock; others are answered from the blocks.
 //
+// The columns are Arrow arrays (LifeArrays), and the methods that return slices return their values.
 // Few rows are listed ascending in Rows and the columns are parallel to it; from 16,384 rows on Rows is
 // nil and the columns have one value for each of 65,536 rows, with count 0 for those without events.
 // Dense columns hold a time as a unit and an offset (lifeunits.go).
 type Life struct {
-	mem []byte // of all columns but older
-	ms  []uint16
-	c8  []uint8
-	c16 []uint16
-	c32 []uint32
+	arrays LifeArrays
+	mem    []byte // the buffers of all arrays but Older
 
-	rows []uint16 // listed
-	last []uint32 // listed: seconds
-
-	units    []uint8  // dense
-	offsets  []uint16 // dense: seconds within the unit, or a place in older
-	unitBase int64    // the unit since 1970 whose byte would be 0
-	older    []uint32 // seconds of the rows of olderUnit; a free place holds the next value of freed
+	unitBase int64    // dense: the unit since 1970 whose byte would be 0
+	older    []uint32 // the buffer of Older, as far as it is in use. A free place holds the next value of freed
 	freed    uint32   // a free place of older + 1, or 0
 
 	n        int // rows with events
@@ -47,13 +40,13 @@ type Life struct {
 func (l *Life) Len() int { return l.n }
 
 // Rows returns the rows that have events, ascending, or nil if the columns have a place for every row.
-func (l *Life) Rows() []uint16 { return l.rows }
+func (l *Life) Rows() []uint16 { return uint16s(l.arrays.Rows) }
 
 // LastSeconds returns the time of each row's last event in seconds since 1970, rounded down. For dense columns it
 // allocates them; ReadLast does not.
 func (l *Life) LastSeconds() []uint32 {
-	if l.rows != nil {
-		return l.last
+	if l.arrays.Rows != nil {
+		return l.seconds()
 	}
 	all := make([]uint32, chunkRows)
 	for row := range all {
@@ -63,16 +56,16 @@ func (l *Life) LastSeconds() []uint32 {
 }
 
 // LastMS returns the ms that LastSeconds leaves out; nil if all are zero.
-func (l *Life) LastMS() []uint16 { return l.ms }
+func (l *Life) LastMS() []uint16 { return uint16s(l.arrays.Millis) }
 
 // ReadLast sets times[row] to the time (ms) of the last event of each row below len(times). That of a row without
 // events becomes 0 or stays as it is.
 func (l *Life) ReadLast(times []int64) {
-	if l.rows == nil {
+	if l.arrays.Rows == nil {
 		l.readDense(times)
 		return
 	}
-	for i, row := range l.rows {
+	for i, row := range l.Rows() {
 		if int(row) < len(times) {
 			times[row] = l.lastAt(i)
 		}
@@ -80,7 +73,14 @@ func (l *Life) ReadLast(times []int64) {
 }
 
 // Counts returns each row's number of events: one of the three is not nil.
-func (l *Life) Counts() (c8 []uint8, c16 []uint16, c32 []uint32) { return l.c8, l.c16, l.c32 }
+func (l *Life) Counts() (c8 []uint8, c16 []uint16, c32 []uint32) {
+	return l.counts8(), l.counts16(), l.counts32()
+}
+
+func (l *Life) counts8() []uint8   { return uint8s(l.arrays.Counts8) }
+func (l *Life) counts16() []uint16 { return uint16s(l.arrays.Counts16) }
+func (l *Life) counts32() []uint32 { return uint32s(l.arrays.Counts32) }
+func (l *Life) seconds() []uint32  { return uint32s(l.arrays.Seconds) }
 
 // MaxCount returns a number that no row's count exceeds; it is exact until events are removed.
 func (l *Life) MaxCount() uint32 { return l.maxCount }
@@ -90,10 +90,10 @@ func (l *Life) MaxTime() int64 { return l.maxTime }
 
 // place returns where a row's values are, or false if the row has none.
 func (l *Life) place(row uint16) (int, bool) {
-	if l.rows == nil {
-		return int(row), l.units[row] != noUnit
+	if l.arrays.Rows == nil {
+		return int(row), l.Units()[row] != noUnit
 	}
-	return slices.BinarySearch(l.rows, row)
+	return slices.BinarySearch(l.Rows(), row)
 }
 
 // Last returns the time (ms) of the row's last event, or false if it has none.
@@ -108,7 +108,7 @@ func (l *Life) Last(row uint16) (int64, bool) {
 // LastSince returns a bit for each of at most 64 rows that has an event at or after from, and sets times to when the
 // last one was. Rows that are looked up together wait for memory together.
 func (l *Life) LastSince(rows []uint16, from int64, times *[64]int64) (have uint64) {
-	if l.rows == nil {
+	if l.arrays.Rows == nil {
 		return l.denseLastSince(rows, from, times)
 	}
 	for i, r := range rows {
@@ -131,55 +131,55 @@ func (l *Life) Count(row uint16) uint32 {
 
 func (l *Life) lastAt(i int) int64 {
 	var t int64
-	if l.rows != nil {
-		t = int64(l.last[i]) * 1000
+	if l.arrays.Rows != nil {
+		t = int64(l.seconds()[i]) * 1000
 	} else {
 		t = int64(l.denseSeconds(i)) * 1000
 	}
-	if l.ms != nil {
-		t += int64(l.ms[i])
+	if l.arrays.Millis != nil {
+		t += int64(l.LastMS()[i])
 	}
 	return t
 }
 
 func (l *Life) count(i int) uint32 {
 	switch {
-	case l.c8 != nil:
-		return uint32(l.c8[i])
-	case l.c16 != nil:
-		return uint32(l.c16[i])
+	case l.arrays.Counts8 != nil:
+		return uint32(l.counts8()[i])
+	case l.arrays.Counts16 != nil:
+		return uint32(l.counts16()[i])
 	}
-	return l.c32[i]
+	return l.counts32()[i]
 }
 
 func (l *Life) setCount(i int, c uint32) {
 	switch {
-	case l.c8 != nil:
-		l.c8[i] = uint8(c)
-	case l.c16 != nil:
-		l.c16[i] = uint16(c)
+	case l.arrays.Counts8 != nil:
+		l.counts8()[i] = uint8(c)
+	case l.arrays.Counts16 != nil:
+		l.counts16()[i] = uint16(c)
 	default:
-		l.c32[i] = c
+		l.counts32()[i] = c
 	}
 }
 
 func (l *Life) setLast(i int, ms int64) {
-	if l.rows != nil {
-		l.last[i] = uint32(ms / 1000)
+	if l.arrays.Rows != nil {
+		l.seconds()[i] = uint32(ms / 1000)
 	} else {
 		l.setDense(i, uint32(ms/1000))
 	}
-	if l.ms != nil {
-		l.ms[i] = uint16(ms % 1000)
+	if l.arrays.Millis != nil {
+		l.LastMS()[i] = uint16(ms % 1000)
 	}
 }
 
 // countLimit is the greatest count that fits.
 func (l *Life) countLimit() uint32 {
 	switch {
-	case l.c8 != nil:
+	case l.arrays.Counts8 != nil:
 		return 1<<8 - 1
-	case l.c16 != nil:
+	case l.arrays.Counts16 != nil:
 		return 1<<16 - 1
 	}
 	return 1<<32 - 1

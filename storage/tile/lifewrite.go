@@ -5,6 +5,9 @@ import (
 	"slices"
 	"unsafe"
 
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
+
 	"github.com/musterdb/muster/storage/slab"
 )
 
@@ -81,13 +84,13 @@ func (tx *Tx) liveMore(d *draft, b *Batch, events []uint32) {
 // live applies n operations to the draft's lifetime columns. Dense ones are changed in place at Commit, unless they
 // cannot hold the results or can be seen by a pin; then, and where they are listed, the draft gets a new copy.
 func (tx *Tx) live(d *draft, n int, op func(i int) lifeOp) {
-	if l := d.life; l != nil && l.rows == nil {
+	if l := d.life; l != nil && l.arrays.Rows == nil {
 		start := len(d.ops)
 		for i := range n {
 			d.ops = append(d.ops, op(i))
 		}
 		ms, top := tx.needs(l, d.ops, start)
-		fits := (l.ms != nil || !ms) && top <= l.countLimit()
+		fits := (l.arrays.Millis != nil || !ms) && top <= l.countLimit()
 		if fits && !l.own && !tx.s.arena.SharedFor(uint32(d.key.event), l.epoch) {
 			return
 		}
@@ -180,7 +183,7 @@ func (l *Life) apply(ops []lifeOp) {
 // with an event. What did not change is copied in stretches.
 func (tx *Tx) mergeLife(old *Life, sums *rowSums) *Life {
 	if old == nil {
-		old = &Life{rows: []uint16{}}
+		old = new(Life)
 	}
 	n, top, latest := 0, old.maxCount, old.maxTime
 	old.splice(sums, func(from, to int) { n += to - from }, func(_ uint16, count uint32, last int64) {
@@ -190,7 +193,7 @@ func (tx *Tx) mergeLife(old *Life, sums *rowSums) *Life {
 	if n == 0 {
 		return nil
 	}
-	l := tx.newLife(n, sums.ms || old.ms != nil, top, latest)
+	l := tx.newLife(n, sums.ms || old.arrays.Millis != nil, top, latest)
 	l.n, l.maxCount = n, top
 	at := 0
 	old.splice(sums, func(from, to int) {
@@ -208,12 +211,13 @@ func (tx *Tx) mergeLife(old *Life, sums *rowSums) *Life {
 
 // copyLife returns a copy of dense columns with room for milliseconds if ms, and for counts up to top.
 func (tx *Tx) copyLife(old *Life, ms bool, top uint32) *Life {
-	l := tx.newLife(chunkRows, ms || old.ms != nil, max(top, old.countLimit()), old.maxTime)
-	copy(l.offsets, old.offsets)
-	copy(l.ms, old.ms)
-	copy(l.units, old.units)
+	l := tx.newLife(chunkRows, ms || old.arrays.Millis != nil, max(top, old.countLimit()), old.maxTime)
+	copy(l.Offsets(), old.Offsets())
+	copy(l.LastMS(), old.LastMS())
+	copy(l.Units(), old.Units())
 	l.takeCounts(0, old, 0, chunkRows)
-	l.unitBase, l.older, l.freed = old.unitBase, slab.Clone(l.arena, old.older), old.freed
+	l.unitBase, l.freed = old.unitBase, old.freed
+	l.setOlder(slab.Clone(l.arena, old.older))
 	l.n, l.maxCount = old.n, old.maxCount
 	return l
 }
@@ -223,13 +227,13 @@ func (tx *Tx) copyLife(old *Life, ms bool, top uint32) *Life {
 func (l *Life) splice(sums *rowSums, keep func(from, to int), put func(row uint16, count uint32, last int64)) {
 	at := 0
 	sums.each(func(row uint16, add int32, last int64) {
-		to := at + firstFrom(l.rows[at:], row)
+		to := at + firstFrom(l.Rows()[at:], row)
 		if to > at {
 			keep(at, to)
 		}
 		at = to
 		count := int64(add)
-		if at < len(l.rows) && l.rows[at] == row {
+		if at < len(l.Rows()) && l.Rows()[at] == row {
 			count, last = count+int64(l.count(at)), sums.lastOf(row, l.lastAt(at))
 			at++
 		}
@@ -237,8 +241,8 @@ func (l *Life) splice(sums *rowSums, keep func(from, to int), put func(row uint1
 			put(row, uint32(count), last)
 		}
 	})
-	if at < len(l.rows) {
-		keep(at, len(l.rows))
+	if at < len(l.Rows()) {
+		keep(at, len(l.Rows()))
 	}
 }
 
@@ -255,16 +259,16 @@ func firstFrom(rows []uint16, row uint16) int {
 
 // take copies places from … to−1 of listed columns: to the places from at on, or each row to its own if l is dense.
 func (l *Life) take(at int, src *Life, from, to int) {
-	if l.rows == nil {
+	if l.arrays.Rows == nil {
 		for i := from; i < to; i++ {
-			l.set(0, src.rows[i], src.count(i), src.lastAt(i))
+			l.set(0, src.Rows()[i], src.count(i), src.lastAt(i))
 		}
 		return
 	}
-	copy(l.rows[at:], src.rows[from:to])
-	copy(l.last[at:], src.last[from:to])
-	if src.ms != nil {
-		copy(l.ms[at:], src.ms[from:to])
+	copy(l.Rows()[at:], src.Rows()[from:to])
+	copy(l.seconds()[at:], src.seconds()[from:to])
+	if src.arrays.Millis != nil {
+		copy(l.LastMS()[at:], src.LastMS()[from:to])
 	}
 	l.takeCounts(at, src, from, to)
 }
@@ -272,12 +276,12 @@ func (l *Life) take(at int, src *Life, from, to int) {
 // takeCounts copies the counts of places from … to−1 to the places from at on, which may be wider.
 func (l *Life) takeCounts(at int, src *Life, from, to int) {
 	switch {
-	case l.c8 != nil:
-		copy(l.c8[at:], src.c8[from:to])
-	case l.c16 != nil && src.c16 != nil:
-		copy(l.c16[at:], src.c16[from:to])
-	case l.c32 != nil && src.c32 != nil:
-		copy(l.c32[at:], src.c32[from:to])
+	case l.arrays.Counts8 != nil:
+		copy(l.counts8()[at:], src.counts8()[from:to])
+	case l.arrays.Counts16 != nil && src.arrays.Counts16 != nil:
+		copy(l.counts16()[at:], src.counts16()[from:to])
+	case l.arrays.Counts32 != nil && src.arrays.Counts32 != nil:
+		copy(l.counts32()[at:], src.counts32()[from:to])
 	default:
 		for i := from; i < to; i++ {
 			l.setCount(at+i-from, src.count(i))
@@ -287,10 +291,10 @@ func (l *Life) takeCounts(at int, src *Life, from, to int) {
 
 // set writes the values of a row: at a place of listed columns, or at its own of dense ones.
 func (l *Life) set(at int, row uint16, count uint32, last int64) {
-	if l.rows == nil {
+	if l.arrays.Rows == nil {
 		at = int(row)
 	} else {
-		l.rows[at] = row
+		l.Rows()[at] = row
 	}
 	l.setCount(at, count)
 	l.setLast(at, last)
@@ -298,7 +302,7 @@ func (l *Life) set(at int, row uint16, count uint32, last int64) {
 
 // latest returns when the last event of all rows was.
 func (l *Life) latest() (ms int64) {
-	for i := range max(len(l.last), len(l.units)) {
+	for i := range max(len(l.seconds()), len(l.Units())) {
 		ms = max(ms, l.lastAt(i))
 	}
 	return ms
@@ -317,25 +321,31 @@ func (tx *Tx) newLife(n int, ms bool, top uint32, latest int64) *Life {
 	}
 	l.mem = l.arena.Allocate(n * perRow)
 	rest := l.mem // wide columns first, so that all are aligned
-	l.last = carve[uint32](&rest, n, !dense)
-	l.c32 = carve[uint32](&rest, n, width == 4)
-	l.rows = carve[uint16](&rest, n, !dense)
-	l.offsets = carve[uint16](&rest, n, dense)
-	l.ms = carve[uint16](&rest, n, ms)
-	l.c16 = carve[uint16](&rest, n, width == 2)
-	l.c8 = carve[uint8](&rest, n, width == 1)
-	l.units = carve[uint8](&rest, n, dense)
-	return l
-}
-
-// carve takes a column of n values from the front of mem if it is wanted, and returns nil else.
-func carve[T any](mem *[]byte, n int, wanted bool) []T {
-	if !wanted {
-		return nil
+	a, types := &l.arrays, arrow.PrimitiveTypes
+	if !dense {
+		a.Seconds = carveArray[array.Uint32](&rest, types.Uint32, n)
 	}
-	column := unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(*mem))), n)
-	*mem = (*mem)[n*int(unsafe.Sizeof(column[0])):]
-	return column
+	if width == 4 {
+		a.Counts32 = carveArray[array.Uint32](&rest, types.Uint32, n)
+	}
+	if dense {
+		a.Offsets = carveArray[array.Uint16](&rest, types.Uint16, n)
+	} else {
+		a.Rows = carveArray[array.Uint16](&rest, types.Uint16, n)
+	}
+	if ms {
+		a.Millis = carveArray[array.Uint16](&rest, types.Uint16, n)
+	}
+	if width == 2 {
+		a.Counts16 = carveArray[array.Uint16](&rest, types.Uint16, n)
+	}
+	if width == 1 {
+		a.Counts8 = carveArray[array.Uint8](&rest, types.Uint8, n)
+	}
+	if dense {
+		a.Units = carveArray[array.Uint8](&rest, types.Uint8, n)
+	}
+	return l
 }
 
 func (l *Life) free() {
@@ -344,4 +354,6 @@ func (l *Life) free() {
 }
 
 // Bytes returns the memory of the columns.
-func (l *Life) Bytes() int64 { return int64(cap(l.mem)+4*cap(l.older)) + int64(unsafe.Sizeof(*l)) }
+func (l *Life) Bytes() int64 {
+	return int64(cap(l.mem)+4*cap(l.older)) + int64(unsafe.Sizeof(*l)) + l.arrays.headerBytes()
+}

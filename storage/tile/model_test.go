@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"sort"
 	"testing"
 	"time"
@@ -367,8 +368,27 @@ func checkLife(t testing.TB, where string, l *Life, want []event) {
 			}
 		}
 	}
+	checkArrays(t, where, l.Arrays(), count)
 	checkUnits(t, where, l, last)
 	checkSince(t, where, l, last)
+}
+
+// checkArrays reads the counts as any user of Arrow would.
+func checkArrays(t testing.TB, where string, a *LifeArrays, count map[uint16]uint32) {
+	t.Helper()
+	a.Counts().Retain()
+	a.Counts().Release()
+	counts := array.MakeFromData(a.Counts().Data())
+	defer counts.Release()
+	for row, want := range count {
+		i := int(row)
+		if a.Rows != nil {
+			i, _ = slices.BinarySearch(a.Rows.Uint16Values(), row)
+		}
+		if got := counts.ValueStr(i); counts.NullN() != 0 || got != strconv.Itoa(int(want)) {
+			t.Fatalf("%s: the array has the count %s for row %d, want %d", where, got, row, want)
+		}
+	}
 }
 
 // checkSince looks up rows together, those without events among them.
