@@ -196,6 +196,12 @@ func (t *traced) lookAtEvents(w *Worker, s *Source, sel *selector, win plan.Wind
 			t.step.Bytes += lifeBytes(tl.Life(), s.n)
 			continue
 		}
+		if did != nil && !did.existence() && lifeCounts(w, sel, win, s.chunk) != nil {
+			t.step.Life++
+			t.step.Skipped += uint64(len(tl.Blocks()))
+			t.step.Bytes += uint64(min(s.n, tl.Life().Arrays().Counts().Len()))
+			continue
+		}
 		t.step.Scanned++
 		t.lookAtTile(w, tl, sel.only(i), win, s.chunk, prop)
 	}

@@ -103,6 +103,9 @@ func (a *aggregate) compute(w *Worker, s *Source, rows []uint64) (*vector.Vector
 	if a.lastByLife(w, s) {
 		return a.lastTimes(w, s), nil
 	}
+	if counts := a.countByLife(w, s); counts != nil {
+		return counts, nil
+	}
 	reserved, wanted := int64(0), w.wantedOf(a.sel, rows)
 	defer func() { w.Unreserve(reserved) }()
 	v, err := w.Aggregate(&a.fold, &vector.Events{

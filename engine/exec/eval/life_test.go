@@ -1,9 +1,15 @@
 package eval
 
 import (
+	"fmt"
 	"math/rand/v2"
+	"slices"
+	"strconv"
 	"testing"
 
+	"github.com/musterdb/muster/engine/exec/internal/evaltest"
+	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
@@ -56,4 +62,47 @@ func lifeOf(t *testing.T, batch *tile.Batch) *tile.Life {
 	}
 	tx.Commit()
 	return store.Tile(batch.Event, 0).Life()
+}
+
+// TestCountsByLife compares counts over all history with the events, for listed and dense columns of each width. Events after
+// the clock must not count.
+func TestCountsByLife(t *testing.T) {
+	rng := evaltest.Rand(t)
+	for _, c := range []struct{ contacts, most int }{{300, 9}, {300, 400}, {20_000, 9}, {20_000, 70_000}} {
+		s := storage.New(slab.New(), evaltest.Schema())
+		t.Cleanup(s.Free)
+		counts := make([]int, c.contacts)
+		track := func(contact int, at int64, tr *change.Track) {
+			tr.IDs.AppendString(strconv.Itoa(contact))
+			tr.Times = append(tr.Times, at)
+		}
+		views, others := &change.Track{Stamp: evaltest.Clock, Event: evaltest.EventView}, &change.Track{Stamp: evaltest.Clock, Event: evaltest.EventRare}
+		for contact := range counts {
+			counts[contact] = rng.IntN(8)
+			if contact == 0 {
+				counts[contact] = c.most
+			}
+			for range counts[contact] {
+				track(contact, evaltest.Clock-rng.Int64N(50*evaltest.Day), views)
+			}
+			track(contact, evaltest.Clock, others)
+		}
+		evaltest.Apply(t, s, others)
+		evaltest.Apply(t, s, views)
+		check := func() {
+			for _, n := range []int{0, 3, c.most, c.most + 1} {
+				want := len(slices.DeleteFunc(slices.Clone(counts), func(count int) bool { return count != n }))
+				for _, form := range []string{"COUNT count(view) = %d", "COUNT count(view) + count(rare) = %d + 1"} {
+					if got := countOf(t, s, fmt.Sprintf(form, n)); got != want {
+						t.Errorf("%+v: "+form+" is %d, want %d", c, n, got, want)
+					}
+				}
+			}
+		}
+		check()
+		later := &change.Track{Stamp: evaltest.Clock + 1, Event: evaltest.EventView}
+		track(0, evaltest.Clock+1, later)
+		evaltest.Apply(t, s, later)
+		check()
+	}
 }

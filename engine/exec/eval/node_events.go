@@ -332,106 +332,6 @@ func clearRows(contacts *[kernel.RowWords]uint64, rows []uint16, events []uint64
 	return cleared
 }
 
-// byLife answers existence from the time of each row's last event, if it may and if that is cheaper: it may unless
-// many rows have later ones than those of the window.
-func (d *didNode) byLife(w *Worker, s *Source, event schema.EventID, alive []uint64, bits *[kernel.RowWords]uint64) bool {
-	t := w.view.Tile(event, s.chunk)
-	if t == nil {
-		return true
-	}
-	if !d.lifeAnswers(t, s.n) {
-		return false
-	}
-	life, win := t.Life(), plan.Window{From: d.sel.from(event, d.win), To: d.win.To}
-	if life.MaxTime() <= win.To {
-		setByLife(w, life, win.From, alive, s.n, bits)
-		return true
-	}
-	defer w.Release(w.Mark())
-	later := w.laterRows(t, win.To, s.n, alive)
-	if kernel.Count(later[:]) > fewRows {
-		return false
-	}
-	seen := w.RowBits()
-	setByLife(w, life, win.From, alive, s.n, seen)
-	w.settle(t, win, later, nil, seen[:])
-	kernel.Or(bits[:], seen[:])
-	return true
-}
-
-// lifeAnswers says whether the lifetime columns of a tile of a chunk of n rows tell of most rows what is asked, and are
-// the cheaper way.
-func (d *didNode) lifeAnswers(t *tile.Tile, n int) bool {
-	return d.sel.all() && lifeCovers(t, d.win) && t.About(d.win.From, d.win.To) >= lifeCost(t.Life(), n)
-}
-
-// lifeCost is the number of events whose rows are set in the time that lifetime columns take.
-func lifeCost(l *tile.Life, n int) int {
-	if l.Rows() != nil {
-		return l.Len()
-	}
-	return n / 8
-}
-
-// setByLife sets the rows of alive whose last event is at or after from, and maybe others of them that are not alive. The
-// unit of a row's last event decides, but for the rows of the unit in which the window begins.
-func setByLife(w *Worker, l *tile.Life, from int64, alive []uint64, n int, bits *[kernel.RowWords]uint64) {
-	if from > l.MaxTime() {
-		return
-	}
-	if l.Rows() != nil {
-		setListedByLife(l, from, bits)
-		return
-	}
-	defer w.Release(w.Mark())
-	later, edge := w.Words(n), w.Words(n)
-	if from <= 0 {
-		kernel.Range8(later, l.Units()[:n], 1, math.MaxUint8)
-		kernel.Or(bits[:len(later)], later)
-		return
-	}
-	second := uint32(from / 1000)
-	unit, hasOffsets := l.Unit(second)
-	kernel.Split8(later, edge, l.Units()[:n], unit)
-	kernel.Or(bits[:len(later)], later)
-	kernel.And(edge, alive)
-	rows, few := w.EdgeRows(edge, n)
-	if !few {
-		if hasOffsets { // they leave the rows of one second to be looked at
-			unsure := w.Words(n)
-			kernel.Edges16(later, unsure, l.Offsets()[:n], uint16(second), math.MaxUint16)
-			kernel.And(later, edge)
-			kernel.AndNot(later, unsure)
-			kernel.Or(bits[:len(later)], later)
-			kernel.And(edge, unsure)
-		}
-		rows = w.ListRows(edge)
-	}
-	l.MarkSince(bits, rows, from)
-}
-
-// setListedByLife is setByLife where the rows with events are listed. Whether a row is in the window cannot be predicted,
-// so only the second in which the window begins takes a branch.
-func setListedByLife(l *tile.Life, from int64, bits *[kernel.RowWords]uint64) {
-	rows, ms := l.Rows(), l.LastMS()
-	secs := l.LastSeconds()[:len(rows)]
-	edge := calendar.FloorDiv(from, 1000)
-	for i, r := range rows {
-		before := edge - int64(secs[i])
-		if before == 0 && from-edge*1000 <= msAt(ms, i) {
-			before = -1
-		}
-		bits[r>>6] |= uint64(before) >> 63 << (r & 63)
-	}
-}
-
-func msAt(ms []uint16, i int) int64 {
-	if ms == nil {
-		return 0
-	}
-	return int64(ms[i])
-}
-
 // mostEvents returns a number that no row's count of a selector's events in a window exceeds.
 func mostEvents(w *Worker, sel *selector, win plan.Window, chunk int) uint64 {
 	most := uint64(0)
@@ -466,6 +366,10 @@ func (d *didNode) counts(w *Worker, s *Source, alive, out []uint64) error {
 	most := mostEvents(w, d.sel, d.win, s.chunk)
 	if most < d.min {
 		clear(out)
+		return nil
+	}
+	if life := lifeCounts(w, d.sel, d.win, s.chunk); life != nil {
+		d.countsByLife(w, s, life, out)
 		return nil
 	}
 	acc := w.acc()

@@ -2,6 +2,7 @@ package vector
 
 import (
 	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/column"
@@ -72,6 +73,31 @@ func (s *Scratch) sameBits(n int, set bool) []uint64 {
 		return s.copyOfRows(n, nil)
 	}
 	return zeros[uint64](s, kernel.Words(n))
+}
+
+// OfLifeCounts returns the number of events of each of the n contacts of a chunk. It refers to the Arrow array of dense
+// lifetime columns, and spreads that of listed ones over the contacts.
+func (s *Scratch) OfLifeCounts(life *tile.Life, n int) *Vector {
+	arrays, most := life.Arrays(), uint64(life.MaxCount())
+	switch {
+	case arrays.Counts8 != nil:
+		return OfCounts(s, byContact(s, arrays.Counts8.Uint8Values(), arrays.Rows, n), most)
+	case arrays.Counts16 != nil:
+		return OfCounts(s, byContact(s, arrays.Counts16.Uint16Values(), arrays.Rows, n), most)
+	}
+	return OfCounts(s, byContact(s, arrays.Counts32.Uint32Values(), arrays.Rows, n), most)
+}
+
+// byContact returns a value for each of n contacts: 0, or that of its place in rows. Without rows the values are by contact already.
+func byContact[T element](s *Scratch, values []T, rows *array.Uint16, n int) []T {
+	if rows == nil {
+		return values[:n]
+	}
+	out := places[T](s, n)
+	for i, row := range rows.Uint16Values() {
+		out[row] = values[i]
+	}
+	return out[:n]
 }
 
 // OfIDs returns the ids of the n contacts of a chunk as a TEXT.

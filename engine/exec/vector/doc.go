@@ -4,9 +4,10 @@
 //
 // # Vectors
 //
-// A [Vector] is an Arrow array with what Muster knows of it: the kind and scale of its values, and their bounds. Stored
-// columns become vectors without a copy, and what is computed lies in buffers of an Arrow allocator ([Scratch]). Kernels
-// see plain slices. The values of null rows are arbitrary, so no loop may divide by them or index with them unchecked.
+// A [Vector] is Muster's own header over buffers in Arrow's layout: the values, a validity bitmap, and beside them the kind,
+// scale and bounds. Stored columns and the Arrow arrays of lifetime counts become vectors without a copy. What is computed lies in
+// buffers of an Arrow allocator ([Scratch]), and [Scratch.Array] hands it to exports as an Arrow array. Kernels see plain slices.
+// The values of null rows are arbitrary, so no loop may divide by them or index with them unchecked.
 //
 // # Expressions
 //

@@ -99,6 +99,8 @@ func path(s *eval.Step) string {
 		return "vectors of values, computed for many rows at once"
 	}
 	switch {
+	case s.Life > 0 && s.Blocks == 0 && s.Counts:
+		return "number of each contact's events"
 	case s.Life > 0 && s.Blocks == 0:
 		return "time of each contact's last event"
 	case s.Sums:
@@ -129,7 +131,11 @@ func looked(s *eval.Step, events bool) string {
 		}
 	}
 	if s.Path == eval.PathEvents {
-		say(s.Life, "%s chunks by the last event")
+		if s.Counts {
+			say(s.Life, "%s chunks by the stored counts")
+		} else {
+			say(s.Life, "%s chunks by the last event")
+		}
 		if s.Blocks+s.Skipped > 0 {
 			out = append(out, fmt.Sprintf("%s read, %s skipped", plural(s.Blocks, "block"), number(s.Skipped)))
 		}
