@@ -59,7 +59,12 @@ func halve(dst []*change.Change, ch *change.Change) ([]*change.Change, error) {
 		return nil, diag.New(diag.Limit, diag.Span{}, "a row takes %d bytes; the most is %d", change.Size(ch), maxOneRow).
 			WithHint("shorten its texts")
 	}
-	for _, half := range change.Cut(ch, 2) {
+	halves := change.Cut(ch, 2)
+	if change.RowCount(halves[1]) == 0 { // each part has one row, so only the parts themselves can be parted
+		middle := len(ch.Parts) / 2
+		halves = []*change.Change{{Parts: ch.Parts[:middle]}, {Parts: ch.Parts[middle:]}}
+	}
+	for _, half := range halves {
 		var err error
 		if dst, err = halve(dst, half); err != nil {
 			return nil, err
