@@ -50,6 +50,26 @@ func (p *Prepared) existing(st *upsertStep, c *change.Upsert) *change.Upsert {
 	return c
 }
 
+// onlyNew returns the rows of a part that create their contact; the others do nothing. Of several rows with one id that is the
+// first, for the outcome must not depend on where a change is cut.
+func (p *Prepared) onlyNew(st *upsertStep, c *change.Upsert) *change.Upsert {
+	n := c.IDs.Len()
+	creating, seen := make([]uint32, 0, n), make(map[string]bool, n)
+	for i := range n {
+		k := keyOf(c.IDs.At(i))
+		if _, exists := p.resolve(&k); exists || seen[string(k.id)] {
+			continue
+		}
+		seen[string(k.id)] = true
+		creating = append(creating, uint32(i))
+	}
+	if len(creating) == n {
+		return c
+	}
+	st.skipped, st.origin = n-len(creating), creating
+	return change.Pick(c, creating).(*change.Upsert)
+}
+
 func denseRun(rows []uint32) bool {
 	return len(rows) > 1 && slices.IsSorted(rows) && int(rows[len(rows)-1]-rows[0]) <= denseGap*len(rows)
 }

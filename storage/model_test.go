@@ -130,6 +130,7 @@ func appendValue(c *change.Column, v schema.Value) {
 // upsert makes a random part and does the same to the model.
 func (w *world) upsert(rows int, sums bool) *change.Upsert {
 	u := &change.Upsert{Stamp: w.clock, Existing: w.r.IntN(4) == 0}
+	u.OnlyNew = !u.Existing && w.r.IntN(5) == 0
 	for range rows {
 		u.IDs.AppendString(w.id())
 	}
@@ -182,7 +183,7 @@ func (w *world) modelRow(u *change.Upsert, i int, attrs []schema.Attribute, cell
 	id := string(u.IDs.At(i))
 	old := w.model[id]
 	isNew := old == nil
-	if isNew && u.Existing {
+	if isNew && u.Existing || !isNew && u.OnlyNew {
 		return
 	}
 	if isNew {

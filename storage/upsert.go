@@ -18,7 +18,8 @@ type upsertStep struct {
 	cols    []upsertColumn
 	byRow   bool
 	missing int
-	origin  []uint32 // of an Existing: the part's rows that found their contact; nil if all did
+	skipped int
+	origin  []uint32 // of an Existing or an OnlyNew: the part's rows that take effect; nil if all do
 	late    *late    // of a change that was made before a change of type, else nil
 }
 
@@ -49,6 +50,9 @@ func (p *Prepared) upsert(part int, c *change.Upsert) error {
 		c = late.fitting(&all).(*change.Upsert)
 	}
 	st := &upsertStep{part: part, stamp: c.Stamp, cols: make([]upsertColumn, 0, len(c.Cols)), late: late}
+	if c.OnlyNew {
+		c = p.onlyNew(st, c)
+	}
 	if c.Existing {
 		c = p.existing(st, c)
 	} else if st.targets, err = p.targets(&c.IDs); err != nil {
@@ -282,6 +286,7 @@ func (st *upsertStep) commit(s *Shard, r *change.Result) {
 	r.Created += uint64(len(st.created))
 	r.Updated += uint64(len(st.rows) - len(st.created) - rejected)
 	r.Missing += uint64(st.missing)
+	r.Skipped += uint64(st.skipped)
 	r.Rejected = append(r.Rejected, st.late.reasons()...)
 }
 

@@ -162,8 +162,10 @@ type Upsert struct {
 	Stamp int64 // ms: the time of writing
 	// Existing creates nobody: rows whose contact does not exist do nothing and are counted as Missing.
 	Existing bool
-	IDs      Strings
-	Cols     []Column
+	// OnlyNew changes nobody: rows whose contact exists, be it by an earlier row, do nothing and are counted as Skipped. It excludes Existing.
+	OnlyNew bool
+	IDs     Strings
+	Cols    []Column
 }
 
 // Track adds events of one type. A contact that does not exist is created with created_at = Stamp.
@@ -267,6 +269,7 @@ type Result struct {
 	Objects    uint64 // rows that created or changed an object, or left it as it was
 	Removed    uint64 // events or objects deleted one by one
 	Missing    uint64 // rows for contacts, or events or objects to delete, that did not exist
+	Skipped    uint64 // rows for contacts that existed, and were only to be created
 	Pending    bool   // housekeeping is left to do: propose Maintain
 	Rejected   []Rejection
 	Misfits    []Misfits // of changes of types that made values null
@@ -326,6 +329,7 @@ func (r *Result) Add(by *Result) {
 	r.Objects += by.Objects
 	r.Removed += by.Removed
 	r.Missing += by.Missing
+	r.Skipped += by.Skipped
 	r.Pending = r.Pending || by.Pending
 	r.Rejected = append(r.Rejected, by.Rejected...)
 	for i := range by.Misfits {

@@ -30,7 +30,8 @@ func random(r *rand.Rand) *Change {
 			ch.Parts = append(ch.Parts, &DropBase{})
 		case 2:
 			n := r.IntN(70)
-			ch.Parts = append(ch.Parts, &Upsert{Stamp: r.Int64(), Existing: r.IntN(2) == 0, IDs: randomTexts(r, n, 1), Cols: randomColumns(r, n, true)})
+			whom := r.IntN(3)
+			ch.Parts = append(ch.Parts, &Upsert{Stamp: r.Int64(), Existing: whom == 1, OnlyNew: whom == 2, IDs: randomTexts(r, n, 1), Cols: randomColumns(r, n, true)})
 		case 3:
 			ch.Parts = append(ch.Parts, randomTrack(r))
 		case 4:

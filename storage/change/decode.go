@@ -215,6 +215,10 @@ func (d *decoder) part() Part {
 		return d.upsert(false)
 	case kindExisting:
 		return d.upsert(true)
+	case kindOnlyNew:
+		u := d.upsert(false)
+		u.OnlyNew = true
+		return u
 	case kindTrack:
 		t := d.track()
 		t.NearIDs = t.EventIDs != nil

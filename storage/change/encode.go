@@ -32,6 +32,7 @@ const (
 	kindTrackIDs      // a Track with EventIDs and without NearIDs
 	kindConverting    // a Schema with conversions
 	kindDeleteIf      // a Delete with IfHash
+	kindOnlyNew       // an Upsert with OnlyNew
 )
 
 // Encode appends the bytes of a valid change to dst. Equal changes have equal bytes.
@@ -80,9 +81,12 @@ func (e *encoder) part(p Part) {
 	case *DropBase:
 		e.byte(kindDropBase)
 	case *Upsert:
-		if p.Existing {
+		switch {
+		case p.Existing:
 			e.byte(kindExisting)
-		} else {
+		case p.OnlyNew:
+			e.byte(kindOnlyNew)
+		default:
 			e.byte(kindUpsert)
 		}
 		e.int(p.Stamp)

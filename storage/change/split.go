@@ -121,6 +121,31 @@ func ContactIDs(p Part) *Strings {
 	return who.ids
 }
 
+// ContactCodes returns for each row of a part the place of its contact in ContactIDs; nil if that is the row's own place.
+func ContactCodes(p Part) []uint32 {
+	who, _ := contactsOf(p)
+	return who.codes
+}
+
+// Columns returns the attributes or properties of a part's rows.
+func Columns(p Part) []Column {
+	switch p := p.(type) {
+	case *Upsert:
+		return p.Cols
+	case *Track:
+		return p.Props
+	case *Objects:
+		return p.Props
+	}
+	return nil
+}
+
+// RowsByShard returns, for each of n shards, which rows of a part go there. The part must be one with rows.
+func RowsByShard(p Part, n int, shard func(id []byte) int) [][]uint32 {
+	who, _ := contactsOf(p)
+	return distribute(nil, who.shards(nil, shard), n)
+}
+
 func (c contacts) rows() int {
 	if c.codes != nil {
 		return len(c.codes)
@@ -202,7 +227,7 @@ func Pick(p Part, rows []uint32) Part { return pick(nil, p, rows) }
 func pick(m *Memory, p Part, rows []uint32) Part {
 	switch p := p.(type) {
 	case *Upsert:
-		return &Upsert{Stamp: p.Stamp, Existing: p.Existing, IDs: pickStrings(m, &p.IDs, rows), Cols: pickColumns(m, p.Cols, rows)}
+		return &Upsert{Stamp: p.Stamp, Existing: p.Existing, OnlyNew: p.OnlyNew, IDs: pickStrings(m, &p.IDs, rows), Cols: pickColumns(m, p.Cols, rows)}
 	case *Delete:
 		return &Delete{IDs: pickStrings(m, &p.IDs, rows), IfHash: p.IfHash}
 	case *Track:

@@ -21,6 +21,14 @@ func (v *View) ContentHashes(dst []uint64, b Block) []uint64 {
 	return dst
 }
 
+// ContentHashesOf is ContentHashes of some of the block's events.
+func (v *View) ContentHashesOf(dst []uint64, b Block, events []uint32) []uint64 {
+	from := len(dst)
+	dst = slices.Grow(dst, len(events))[:from+len(events)]
+	b.h.contents(dst[from:], events, v.find(b.h.info.id).info)
+	return dst
+}
+
 // contents sets sums to the hashes of the contents of the events of sel; nil is all.
 func (h *header) contents(sums []uint64, sel []uint32, now *typeInfo) {
 	clear(sums)
