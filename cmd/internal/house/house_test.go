@@ -59,7 +59,7 @@ var floors = [][]string{
 	{"engine/tabular"},
 	{"engine/tabular/guard", "engine/tabular/workbook"},
 	{"engine/incremental/boundary"},
-	{"engine/exec/affinity"},
+	{"engine/exec/affinity", "engine/exec/match"},
 	{"engine/exec/population", "engine/exec/rows", "engine/exec/groupby"},
 	{"engine/exec/eval", "engine/oracle"},
 	{"engine/exec/eventindex"},

@@ -1,0 +1,117 @@
+package match
+
+import (
+	"math"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// A cell is the hash of one value. Equal values have the same cell, whether they are stored or in a row.
+
+// nullCell is the cell of no value. The cells of values are odd.
+const nullCell = 0
+
+// hasher makes the cells of one column.
+type hasher struct {
+	typ    schema.Type
+	zone   *calendar.Zone
+	buffer column.TextBuffer
+}
+
+// ofRow returns the cell of the value that row i sets.
+func (h *hasher) ofRow(c *change.Column, i int) uint64 {
+	switch {
+	case !c.Op(i).Sets():
+		return nullCell
+	case c.Type != h.typ, c.Type.Kind == schema.KindSet:
+		return h.ofValue(c.Value(i))
+	case c.Type.Kind == schema.KindText:
+		return xxh3.Hash(c.Text(i)) | 1
+	case c.Type.Kind == schema.KindFloat:
+		return floatCell(c.Floats[i])
+	}
+	return intCell(c.Ints[i])
+}
+
+// ofStored returns the cell of value i of a chunk. A nil chunk has only nulls.
+func (h *hasher) ofStored(c *column.Chunk, i int) uint64 {
+	switch {
+	case c == nil, c.Null(i):
+		return nullCell
+	case c.Type() != h.typ, h.typ.Kind == schema.KindSet:
+		return h.ofValue(c.Value(i))
+	case h.typ.Kind == schema.KindText:
+		return xxh3.Hash(c.TextIn(&h.buffer, i)) | 1
+	case h.typ.Kind == schema.KindFloat:
+		return floatCell(c.Float(i))
+	}
+	return intCell(c.Int(i))
+}
+
+// ofValue is the slow way, for sets and for values of another type.
+func (h *hasher) ofValue(v schema.Value) uint64 {
+	if !v.Null() && v.Type() != h.typ {
+		// A value that does not fit the type stays as it is, and so differs from those that do.
+		if converted, fits := scalar.Convert(v, h.typ, h.zone, false); fits {
+			v = converted
+		}
+	}
+	switch v.Kind {
+	case schema.KindNull:
+		return nullCell
+	case schema.KindText:
+		return xxh3.HashString(v.S) | 1
+	case schema.KindFloat:
+		return floatCell(v.F)
+	case schema.KindSet:
+		cell := uint64(len(v.Set))
+		for _, element := range v.Set {
+			cell = xxh3.HashStringSeed(element, cell)
+		}
+		return cell | 1
+	}
+	return intCell(v.I)
+}
+
+// floatCell takes -0 for 0, as storage does.
+func floatCell(f float64) uint64 { return mix(math.Float64bits(f+0)) | 1 }
+
+func intCell(n int64) uint64 { return mix(uint64(n)) | 1 }
+
+func idCell(id uint64) uint64 {
+	if id == 0 {
+		return nullCell
+	}
+	return mix(id) | 1
+}
+
+// mix is the finalizer of splitmix64.
+func mix(x uint64) uint64 {
+	x += 0x9E3779B97F4A7C15
+	x = (x ^ x>>30) * 0xBF58476D1CE4E5B9
+	x = (x ^ x>>27) * 0x94D049BB133111EB
+	return x ^ x>>31
+}
+
+// cellTable holds the cells of some rows or stored events, those of one next to each other.
+type cellTable struct {
+	width int
+	cells []uint64
+}
+
+func (t *cellTable) of(i int) []uint64 { return t.cells[i*t.width : (i+1)*t.width] }
+
+// digest returns one hash of all cells of a row.
+func (t *cellTable) digest(i int) uint64 {
+	var sum uint64
+	for _, cell := range t.of(i) {
+		sum = mix(sum ^ cell)
+	}
+	return sum
+}

@@ -1,0 +1,48 @@
+// Package match finds the stored counterparts of rows that are about to be written to one shard: the events that a row of a
+// file may be, and whether a row would change its contact or object. It only reads. What follows from a match is decided
+// in cluster/intake/diff, which sees all rows of a file.
+//
+// Values are compared by 64-bit hashes, and only among the events of one contact and minute, or of one id.
+package match
+
+import (
+	"math"
+
+	"github.com/musterdb/muster/engine/reserve"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Column is an attribute or a property by which rows are compared.
+type Column struct {
+	// ID is that of the stored values; 0 if the base has none of this name yet.
+	ID uint32
+	// Type is the one in which values are compared. Those of another type are converted as a change of type would.
+	Type schema.Type
+	// Scope says that all rows have the same value, and that a stored event with another one is no counterpart of any.
+	Scope bool
+}
+
+// Spec says how rows are compared. In the rows themselves, the ID of a change.Column is its index in Columns.
+type Spec struct {
+	Event   schema.EventID // of events or objects
+	Columns []Column
+	// ByID says that a row with an event id is the stored event of its contact with that id, whatever its time.
+	ByID bool
+	// CompareIDs says that the event id is a value like those of Columns, after the last of them.
+	CompareIDs bool
+	// Hashes asks for the content hashes of the stored events, by which they can be removed.
+	Hashes bool
+}
+
+// NoContact stands for the shard row of a contact that does not exist.
+const NoContact = math.MaxUint32
+
+// Shard is what rows are compared with.
+type Shard struct {
+	View *storage.View
+	Zone *calendar.Zone // of the base, for values that are converted
+	// Memory covers what a comparison holds. That grows with the rows and with the stored events at their minutes.
+	Memory *reserve.Budget
+}

@@ -1,0 +1,94 @@
+package match
+
+import (
+	"fmt"
+
+	"github.com/musterdb/muster/storage/change"
+)
+
+// Kind says what a Question asks.
+type Kind string
+
+// The kinds of questions, with the fields of the Answer that each fills.
+const (
+	AskExtent  Kind = "extent"  // Extent: between which instants the type has events
+	AskCount   Kind = "count"   // Count: how many of its events lie in Span
+	AskList    Kind = "list"    // Page, Next and More: its events in Span, from Cursor on
+	AskEvents  Kind = "events"  // Candidates: which stored events the rows of Events may be
+	AskEffects Kind = "effects" // Effects and Stored: what the rows of Contacts or of Objects would do
+)
+
+// Question is what one shard is asked. It travels between nodes as gob.
+type Question struct {
+	Kind   Kind
+	Spec   Spec
+	Span   Span
+	Cursor Cursor
+
+	Events   []*change.Track
+	Contacts *change.Upsert
+	Objects  *change.Objects
+}
+
+// Answer is what a shard says. The zero Answer is that of a shard without data, which has no element for any row.
+type Answer struct {
+	Extent     Span
+	Count      int64
+	Candidates Candidates
+	Effects    []Effect
+	Stored     bool // the shard has contacts, or objects of the type
+
+	Page change.DeleteEvents
+	Next Cursor
+	More bool
+}
+
+// Add adds the rows of a part to a question.
+func (q *Question) Add(part change.Part) {
+	switch part := part.(type) {
+	case *change.Track:
+		q.Events = append(q.Events, part)
+	case *change.Upsert:
+		q.Contacts = part
+	case *change.Objects:
+		q.Objects = part
+	}
+}
+
+// Parts returns the parts that have the question's rows.
+func (q *Question) Parts() (parts []change.Part) {
+	switch {
+	case q.Contacts != nil:
+		return append(parts, q.Contacts)
+	case q.Objects != nil:
+		return append(parts, q.Objects)
+	}
+	for _, part := range q.Events {
+		parts = append(parts, part)
+	}
+	return parts
+}
+
+// Answer answers a question. contacts has for each row of its Parts the shard row of the contact, or NoContact.
+func (s Shard) Answer(q *Question, contacts []uint32) (a Answer, err error) {
+	event := q.Spec.Event
+	switch {
+	case q.Kind == AskExtent:
+		a.Extent = s.extent(event)
+	case q.Kind == AskCount:
+		a.Count = s.count(event, q.Span)
+	case q.Kind == AskList:
+		a.Page, a.Next, a.More, err = s.list(event, q.Span, q.Cursor)
+	case q.Kind == AskEvents:
+		a.Candidates, err = s.events(&q.Spec, q.Events, contacts)
+	case q.Kind == AskEffects && q.Contacts != nil:
+		a.Stored = s.View.LiveCount() > 0
+		a.Effects = s.contacts(&q.Spec, q.Contacts, contacts)
+	case q.Kind == AskEffects && q.Objects != nil:
+		a.Stored = s.View.Events.Events(event) > 0
+		a.Effects, err = s.objects(&q.Spec, q.Objects, contacts)
+	default:
+		err = fmt.Errorf("a shard cannot answer a comparison of the kind %q", q.Kind)
+	}
+	return a, err
+}
