@@ -24,7 +24,7 @@ type Load struct {
 	Rejected uint64        `json:"rejected"`         // of these, rows that were rejected
 	Done     bool          `json:"done"`
 	Content  uint64        `json:"content,omitempty"` // of a load that is done: the hash of its blocks' hashes; 0 is not known
-	// Trace is what the client needs to tell the rows that are in from the others, if the file changes. Only clients read it.
+	// Trace is what a later run of the load needs to know of this one. Only clients read it.
 	Trace []byte `json:"trace,omitempty"`
 	// Traceable is set in the answer to a client, if the cluster keeps traces. It is never stored.
 	Traceable bool `json:"traceable,omitempty"`
@@ -32,6 +32,9 @@ type Load struct {
 
 // Blank says whether nothing was ever announced under the load's key.
 func (l *Load) Blank() bool { return !l.Done && len(l.Hashes) == 0 && len(l.Trace) == 0 }
+
+// CutOff says whether blocks of the load were announced and it has not finished. It may still be under way.
+func (l *Load) CutOff() bool { return !l.Done && len(l.Hashes) > 0 }
 
 // Limits of traces, in bytes. Beyond MaxTraces, the loads that finished first lose theirs.
 const (
@@ -70,6 +73,8 @@ func (c *Catalog) Load(key string) (Load, bool) {
 }
 
 // TracedLoads returns the loads that have a trace and whose keys have a prefix, the newest first.
+//
+// Deprecated: COPY compares rows with the stored events, and only clients of earlier releases write traces.
 func (c *Catalog) TracedLoads(prefix string) (loads []Load) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
@@ -80,6 +85,19 @@ func (c *Catalog) TracedLoads(prefix string) (loads []Load) {
 	}
 	slices.SortFunc(loads, func(a, b Load) int { return cmp.Compare(b.Producer, a.Producer) })
 	return loads
+}
+
+// NewestLoadIsCutOff looks at the load that began last among those whose keys have a prefix. Those that sent nothing do not count.
+func (c *Catalog) NewestLoadIsCutOff(prefix string) bool {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	newest := &Load{}
+	for key, l := range c.st.Loads {
+		if strings.HasPrefix(key, prefix) && (l.Done || l.CutOff()) && l.Producer > newest.Producer {
+			newest = l
+		}
+	}
+	return newest.CutOff()
 }
 
 // LoadOf returns the load that a producer's blocks belong to, unless it was forgotten, begun again or went

@@ -42,6 +42,9 @@ const VersionOfSources = 4
 // VersionOfCurrencies is the first version of the cluster under which forms have the currencies of prices.
 const VersionOfCurrencies = 5
 
+// VersionOfOnlyNew is the first version of the cluster whose shards know rows that only create contacts (change.Upsert.OnlyNew).
+const VersionOfOnlyNew = 5
+
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
 	switch {

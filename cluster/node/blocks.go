@@ -29,6 +29,11 @@ type Block struct {
 // sending them again completes them. After an error nothing is told of what is in.
 // Beside an error it returns what is known to be done.
 func (n *Node) WriteBlocks(ctx context.Context, sch *schema.Schema, blocks []Block) ([]Written, error) {
+	for b := range blocks {
+		if err := n.checkKnown(blocks[b].Change); err != nil {
+			return nil, err
+		}
+	}
 	spread := sch.Options.Spread
 	parts := make([][]*change.Change, len(blocks)) // by block and group
 	room := make(chan struct{}, runtime.GOMAXPROCS(0))

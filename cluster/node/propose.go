@@ -19,6 +19,7 @@ const writeCall groupCall[writeRequest, writeAnswer] = "write"
 func (n *Node) serveWrites() {
 	writeCall.serve(n, n.writeHere)
 	claimCall.serve(n, n.claimHere)
+	compareCall.serve(n, n.compareHere)
 	bundleCall.serve(n, n.writeBundleHere)
 	catalogWriteCall.serve(n, n.writeCatalogHere)
 }
@@ -150,6 +151,9 @@ func (n *Node) writeHere(ctx context.Context, g *dataGroup, req writeRequest) (a
 		done, known := res.Value.(change.Result)
 		a.Outcomes[i], a.Index = outcome{done, res.Duplicate && !known}, max(a.Index, res.Index)
 		n.follow(g, req.Base, done)
+		if errors.Is(res.Err, replica.ErrProducerFenced) {
+			res.Err = errFenced
+		}
 		if res.Err != nil && a.Refusal == nil && !errors.As(res.Err, &a.Refusal) {
 			a.Refusal = diag.New(diag.Internal, diag.Span{}, "%v", res.Err)
 		}

@@ -38,10 +38,23 @@ type Batch struct {
 // touches. A batch is all or nothing in each group, not across groups: after an error some groups may
 // hold their part, of which the result says what is known, and sending the same Batch again completes it.
 func (n *Node) Write(ctx context.Context, sch *schema.Schema, ch *change.Change, batch Batch) (Written, error) {
+	if err := n.checkKnown(ch); err != nil {
+		return Written{}, err
+	}
 	if n.network != nil {
 		defer n.guards.writes.Add(change.RowCount(ch))()
 	}
 	return n.writeParts(ctx, groupsOfBase(sch), sch, splitByGroup(sch, ch), batch)
+}
+
+// checkKnown refuses a change that a node of the release before could not apply.
+func (n *Node) checkKnown(ch *change.Change) error {
+	for _, part := range ch.Parts {
+		if u, ok := part.(*change.Upsert); ok && u.OnlyNew {
+			return n.needVersion(catalog.VersionOfOnlyNew)
+		}
+	}
+	return nil
 }
 
 func splitByGroup(sch *schema.Schema, ch *change.Change) []*change.Change {

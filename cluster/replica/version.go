@@ -25,7 +25,7 @@ var behaviours = []Behaviour{
 	// The catalog remembers how columns are written, and what loads brought. A batch with a key takes up to two producers in a group.
 	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true},
 	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true}, // sources, and triggers that produce to Kafka
-	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true}, // loads that replace events, and compact texts in images
+	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true}, // rows that only create contacts, and compact texts in images
 }
 
 // NewestVersion returns the newest version of the cluster that this program knows.

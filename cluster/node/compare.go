@@ -1,0 +1,78 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"math"
+
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
+	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/cluster/transport/peer"
+	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/engine/reserve"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+const compareCall groupCall[compareRequest, match.Answer] = "compare"
+
+type compareRequest struct {
+	Base     schema.BaseID
+	Question *match.Question
+}
+
+// ErrCannotCompare is the error of Compare while the shard's leader runs a release that lacks it.
+var ErrCannotCompare = diag.New(diag.Unavailable, diag.Span{}, "a node still runs a release that cannot compare rows with the stored events; nothing was loaded").
+	WithHint("run the statement again when all nodes are upgraded, or write AGAIN to store all rows")
+
+// Compare asks one shard of a base, by its number below the spread, how some rows relate to what it holds. The answer includes every
+// write that was acknowledged before the call.
+func (n *Node) Compare(ctx context.Context, sch *schema.Schema, shard int, q *match.Question) (a match.Answer, err error) {
+	id := groupsOfBase(sch)[shard]
+	err = n.retry(ctx, id, func() (err error) {
+		a, err = compareCall.askOnce(ctx, n, id, compareRequest{sch.Base, q})
+		if peer.NotServed(err) {
+			return ErrCannotCompare
+		}
+		return err
+	})
+	if misrouted(err) {
+		err = unread(err)
+	}
+	return a, err
+}
+
+func (n *Node) compareHere(ctx context.Context, g *dataGroup, req compareRequest) (a match.Answer, err error) {
+	shard, err := g.currentShard(ctx, req.Base)
+	if shard == nil {
+		return a, err
+	}
+	account := n.NewUpload()
+	defer account.Close()
+	err = engine.Guarded(func() (err error) {
+		a, err = shard.Compare(req.Question, &reserve.Budget{Limit: math.MaxInt64, Lease: reserve.Lease{Account: account}})
+		return err
+	})
+	if errors.Is(err, engine.ErrShardClosed) && g.sm.HasDropped(req.Base) {
+		return a, fsm.ErrBaseDropped
+	}
+	return a, err
+}
+
+// Fence ends the producer of a batch in all groups of a base. When it returns, each of its batches that is still on its way has
+// either taken effect or never will.
+func (n *Node) Fence(ctx context.Context, sch *schema.Schema, batch Batch) error {
+	return forGroups(groupsOfBase(sch), func(_ int, id groupID) error {
+		producer := batch.part(0)
+		producer.Epoch++
+		nothing := replica.Proposal{Kind: KindData, Payload: fsm.EncodeData(nil, sch.Base, &change.Change{}), Producer: producer, Critical: true}
+		_, err := n.proposeOne(ctx, id, writeRequest{Base: sch.Base, Rows: refOf(sch)}, nothing)
+		return err
+	})
+}
+
+// errFenced is what a batch is refused with after Fence.
+var errFenced = diag.New(diag.Conflict, diag.Span{}, "this load was begun again by another COPY of the same file").
+	WithHint("let that one finish: every row counts once, whichever of the two brought it")
