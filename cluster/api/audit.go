@@ -155,7 +155,7 @@ func rowsWritten(result any) (rows int64) {
 	switch r := result.(type) {
 	case *intake.Result:
 		if r != nil {
-			return int64(max(r.Created+r.Updated, r.Events+r.Objects))
+			return int64(max(r.Created+r.Updated, r.Events+r.Objects, r.Removed))
 		}
 	case []*intake.Result:
 		for _, block := range r {

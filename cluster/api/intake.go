@@ -3,14 +3,17 @@ package api
 import (
 	"context"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/intake"
+	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/engine/ingest"
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
@@ -26,6 +29,13 @@ func (s *Session) Ingest(ctx context.Context, req intake.Request) (*intake.Resul
 	rule := ingestRule
 	if req.Permit = s.permit; req.By != "" {
 		rule = findRule
+	}
+	if req.Copy != nil {
+		asked := *req.Copy
+		asked.Ask = func(ctx context.Context, q *diff.Question) (*diff.Answer, error) {
+			return s.compareRows(ctx, req.Base, q)
+		}
+		req.Copy, rule = &asked, policy.OfReplacing(rule, slices.ContainsFunc(asked.Options, ast.Option.Replaces))
 	}
 	return guarded(ctx, s, policy.OfRows(rule, req.Effects).Into(req.Target), req.Base, func(ctx context.Context) (*intake.Result, error) {
 		if err := s.node.AdmitRows(); err != nil {
@@ -132,7 +142,8 @@ func (s *Session) AdvanceLoad(ctx context.Context, base string, to *catalog.Load
 // LoadBlocks takes blocks of one load: see [intake.Writer.LoadBlocks].
 func (s *Session) LoadBlocks(ctx context.Context, base string, blocks []intake.Block) ([]*intake.Result, error) {
 	silent := len(blocks) > 0 && blocks[0].Silent
-	return forLoad(ctx, s, base, silent, func(ctx context.Context, _ *schema.Schema) ([]*intake.Result, error) {
+	replaces := slices.ContainsFunc(blocks, func(b intake.Block) bool { return b.Replaces })
+	return forBlocks(ctx, s, base, silent, replaces, func(ctx context.Context, _ *schema.Schema) ([]*intake.Result, error) {
 		if err := s.node.AdmitRows(); err != nil {
 			return nil, err
 		}

@@ -2,15 +2,19 @@ package api
 
 import (
 	"context"
+	"slices"
 
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/intake"
+	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/protocol"
+	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/incremental/transition"
+	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -19,8 +23,13 @@ import (
 
 // forLoad carries out such a request.
 func forLoad[T any](ctx context.Context, s *Session, base string, silent bool, do func(context.Context, *schema.Schema) (T, error)) (T, error) {
+	return forBlocks(ctx, s, base, silent, false, do)
+}
+
+// forBlocks is forLoad for a request with blocks, which may replace events.
+func forBlocks[T any](ctx context.Context, s *Session, base string, silent, replaces bool, do func(context.Context, *schema.Schema) (T, error)) (T, error) {
 	effects := write.Effects{Silent: silent}
-	rule := policy.OfRows(ingestRule, effects)
+	rule := policy.OfRows(policy.OfReplacing(ingestRule, replaces), effects)
 	return guarded(ctx, s, rule, base, func(ctx context.Context) (none T, _ error) {
 		sch, err := s.node.Schema(base)
 		if err == nil {
@@ -55,8 +64,36 @@ func (s *Session) PeekLoad(ctx context.Context, base, key string, former []strin
 }
 
 // LoadTraces returns what is remembered of the files that were loaded last: see [intake.Writer.LoadTraces].
+//
+// Deprecated: COPY compares rows with the stored events, and only clients of earlier releases write traces.
 func (s *Session) LoadTraces(ctx context.Context, base, prefix string) ([][]byte, error) {
-	return guarded(ctx, s, ingestRule, base, func(context.Context) ([][]byte, error) { return s.intake.LoadTraces(base, prefix) })
+	return guarded(ctx, s, ingestRule, base, func(context.Context) ([][]byte, error) {
+		return s.intake.LoadTraces(base, prefix) //nolint:staticcheck // deprecated together with this method
+	})
+}
+
+// CompareRows answers what a COPY asks about the stored rows of its target: see [intake.Writer.Compare].
+func (s *Session) CompareRows(ctx context.Context, base string, q diff.Question) (*diff.Answer, error) {
+	rule := policy.OfReplacing(policy.Base("comparing rows", auth.Ingest), q.Reads()).Into(q.Target)
+	return guarded(ctx, s, rule, base, func(ctx context.Context) (*diff.Answer, error) { return s.compareRows(ctx, base, &q) })
+}
+
+// compareRows withholds whether a row would change its record from a caller who may not read that. A load of events cannot do
+// without its comparison, so the role ingest tells whether an event is stored.
+func (s *Session) compareRows(ctx context.Context, base string, q *diff.Question) (*diff.Answer, error) {
+	sch, err := s.node.Schema(base)
+	if err != nil {
+		return nil, err
+	}
+	may := s.policy(sch)
+	isMasked := func(c diff.Column) bool {
+		attr, _ := sch.Attr(c.Name)
+		return q.Target == bind.ContactsTable && may.Mask.Attribute(attr.ID)
+	}
+	if q.Kind == match.AskEffects && (!may.Roles.Has(auth.Read) || slices.ContainsFunc(q.Columns, isMasked)) {
+		return &diff.Answer{Withheld: true}, nil
+	}
+	return s.intake.Compare(ctx, base, q)
 }
 
 // Tried is the answer to the dry run of a COPY.
@@ -70,7 +107,7 @@ type Tried struct {
 
 // TryLoad is the dry run of a COPY: see [intake.Trial].
 func (s *Session) TryLoad(ctx context.Context, trial intake.Trial) (Tried, error) {
-	return forLoad(ctx, s, trial.Base, trial.Silent, func(ctx context.Context, sch *schema.Schema) (Tried, error) {
+	return forBlocks(ctx, s, trial.Base, trial.Silent, trial.Replaces, func(ctx context.Context, sch *schema.Schema) (Tried, error) {
 		op, err := s.beginOperation(sch, 0, transition.Load, write.Effects{Silent: trial.Silent, DryRun: true})
 		if err != nil {
 			return Tried{}, err

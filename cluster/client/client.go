@@ -198,7 +198,12 @@ func (c *Client) decode(ctx context.Context, r *request, into any) error {
 		return err
 	}
 	defer resp.Body.Close()
-	if err := json.NewDecoder(resp.Body).Decode(into); err != nil {
+	if read, ok := into.(func(io.Reader) error); ok {
+		err = read(resp.Body)
+	} else {
+		err = json.NewDecoder(resp.Body).Decode(into)
+	}
+	if err != nil {
 		return fmt.Errorf("the answer of %s cannot be read: %w; is it a Muster server of this version?", c.URL(), err)
 	}
 	return nil
@@ -315,6 +320,7 @@ type Block struct {
 	Schema   uint64 // version under which the change was made
 	Change   []byte
 	Silent   bool // no trigger sends the transitions of its load
+	Replaces bool // the change may remove events
 }
 
 // Written is what a block did.
@@ -326,6 +332,7 @@ type Written struct {
 	Objects    uint64 `json:"objects"`
 	Repeated   uint64 `json:"repeated"` // rows that were in by an earlier sending of the block
 	Missing    uint64 `json:"missing"`  // rows of contacts that do not exist and were not to be created
+	Skipped    uint64 `json:"skipped"`  // rows of contacts that exist and were only to be created
 	Rejected   uint64 `json:"rejected"` // rows that only the server could tell not to fit
 	Errors     []struct {
 		Reason string `json:"reason"`
@@ -341,6 +348,7 @@ func (w *Written) Add(by *Written) {
 	w.Objects += by.Objects
 	w.Repeated += by.Repeated
 	w.Missing += by.Missing
+	w.Skipped += by.Skipped
 	w.Rejected += by.Rejected
 	w.Errors = append(w.Errors, by.Errors...)
 }
@@ -380,6 +388,9 @@ func (c *Client) sendChange(ctx context.Context, base string, b Block, which str
 	path := fmt.Sprintf("/v1/bases/%s/%s?load=%d&%s&schema=%d", url.PathEscape(base), b.Target, b.Producer, which, b.Schema)
 	if b.Silent {
 		path += "&triggers=false"
+	}
+	if b.Replaces {
+		path += "&replaces=true"
 	}
 	return c.decodePatiently(ctx, repeatablePost(path, "application/vnd.muster.change", body), into)
 }

@@ -39,9 +39,10 @@ func (c *Client) PeekLoad(ctx context.Context, base, key string, former []string
 
 // Trial is the dry run of a load.
 type Trial struct {
-	Target string // contacts, or the name of a type or a look-up
-	Schema uint64 // the version from which it begins; 0: the newest
-	Silent bool
+	Target   string // contacts, or the name of a type or a look-up
+	Schema   uint64 // the version from which it begins; 0: the newest
+	Silent   bool
+	Replaces bool // its blocks may remove events
 }
 
 // Tried is what a load would do.
@@ -55,8 +56,16 @@ type Tried struct {
 // TryLoad sends the frames of a dry run (protocol.AppendFrame), which change nothing.
 func (c *Client) TryLoad(ctx context.Context, base string, t Trial, frames io.Reader) (*Tried, error) {
 	q := url.Values{"target": {t.Target}, "schema": {strconv.FormatUint(t.Schema, 10)}, "triggers": {strconv.FormatBool(!t.Silent)}}
+	if t.Replaces {
+		q.Set("replaces", "true")
+	}
 	r := newRequest(http.MethodPost, "/v1/bases/"+url.PathEscape(base)+"/loads/try?"+q.Encode(), "application/vnd.muster.trial", frames)
 	r.repeatable = true
 	var out Tried
 	return &out, c.decode(ctx, r, &out)
+}
+
+// CompareRows sends a question of a COPY about the stored rows, and hands the body of the answer to read. It changes nothing.
+func (c *Client) CompareRows(ctx context.Context, base string, question []byte, read func(io.Reader) error) error {
+	return c.decodePatiently(ctx, repeatablePost("/v1/bases/"+url.PathEscape(base)+"/loads/compare", protocol.ComparisonMedia, question), read)
 }

@@ -113,9 +113,7 @@ func (s *server) runCopy(w http.ResponseWriter, r *http.Request, file *load.Uplo
 	cfg.Progress = lines
 	lines.Update(0, 0, 0)
 	limits := tabular.Options{MaxBytes: maxCopyPlain, MaxRatio: maxRatio, MaxMemory: maxRowsPlain, Account: memory}
-	result, err := file.Copy(ctx, cfg, limits, func(ctx context.Context, prefix string) ([][]byte, error) {
-		return s.session(r).LoadTraces(ctx, cfg.Base, prefix)
-	})
+	result, err := file.Copy(ctx, cfg, limits)
 	last := copyLine{Result: &result}
 	if err != nil {
 		last.Error = new(copyProblem(err))

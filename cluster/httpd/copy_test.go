@@ -1,6 +1,7 @@
 package httpd
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -10,11 +11,15 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/load"
+	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/storage/change"
 )
 
 func (d *door) upload(statement, file string, headers ...string) reply {
@@ -93,7 +98,7 @@ func TestUploadAsksAndCountsOnce(t *testing.T) {
 		t.Errorf("%+v %+v", last.Error, last.Result)
 	}
 	d.upload(statement+" WITH (dates = 'DD/MM/YYYY')", file).holds(t, `"stored":1`)
-	d.upload(statement+" WITH (dates = 'DD/MM/YYYY')", file).holds(t, "CONFLICT", "loaded before")
+	d.upload(statement+" WITH (dates = 'DD/MM/YYYY')", file).holds(t, `"stored":0`, `"compared":{"new":0,"already_in":1}`)
 	d.is("SELECT count(*) FROM opened", "1")
 }
 
@@ -103,28 +108,19 @@ func TestUploadAndShellKnowEachOthersEvents(t *testing.T) {
 	day := func(n int) string {
 		return fmt.Sprintf("contact,time,seen\nc1,2026-01-0%dT09:30:00Z,2026-02-01T00:00:00Z\n", n)
 	}
-	inShell := func(file, ending string) string {
-		return fmt.Sprint(d.copyFromPath(t, "COPY opened FROM '"+path+"' "+ending, file))
-	}
-	uploaded := func(file, rest string) string {
-		if refusal := d.upload("COPY opened FROM "+rest, file).lastLine(t).Error; refusal != nil {
-			return refusal.Message
-		}
-		return "<nil>"
-	}
-	for i, step := range []struct{ got, want string }{
-		{inShell(day(1), ""), "<nil>"},
-		{uploaded(day(1), "'opens (1).csv'"), "shares events with one that was loaded under another name or from the shell"},
-		{uploaded(day(2), "'opens.csv'"), "<nil>"},
-		{inShell(day(2), ""), "shares events with one of its name that was uploaded"},
-		{uploaded(day(2), "'opens (2).csv'"), "shares events"},
-		{uploaded(day(2), "'opens.csv' (contact = contact, time = seen)"), "<nil>"}, // other events of the same rows
-		{inShell(day(2), "AGAIN"), "<nil>"},
-	} {
-		if !strings.Contains(step.got, step.want) {
-			t.Errorf("step %d: %s, want %s", i, step.got, step.want)
+	inShell := func(file, ending string) {
+		if err := d.copyFromPath(t, "COPY opened FROM '"+path+"' "+ending, file); err != nil {
+			t.Error(err)
 		}
 	}
+	const isNew, isIn = `"stored":1`, `"already_in":1`
+	inShell(day(1), "")
+	d.upload("COPY opened FROM 'opens (1).csv'", day(1)).holds(t, isIn)
+	d.upload("COPY opened FROM 'opens.csv'", day(2)).holds(t, isNew)
+	inShell(day(2), "")
+	d.is("SELECT count(*) FROM opened", "2")
+	d.upload("COPY opened FROM 'opens.csv' (contact = contact, time = seen)", day(2)).holds(t, isNew) // other events of the same rows
+	inShell(day(2), "AGAIN")
 	d.is("SELECT count(*) FROM opened", "4")
 	d.must("shop", "DROP EVENT opened")
 	d.must("shop", "CREATE EVENT opened")
@@ -158,4 +154,43 @@ func TestUploadHasTheRolesOfItsSender(t *testing.T) {
 	if r := d.upload("COPY contacts FROM 'a.csv' (contact BY email = email)", file, "Authorization", basic("writer:password")); !strings.Contains(r.body, "lacks read") {
 		t.Errorf("BY without read: %s", r.body)
 	}
+}
+
+func TestComparisonTellsOnlyWhatTheRolesAllow(t *testing.T) {
+	t.Parallel()
+	d, admin := lockedDoor(t, Config{})
+	for _, statement := range []string{
+		"CREATE BASE shop", "CREATE ATTRIBUTE email TEXT PERSONAL", "UPSERT CONTACT 'c1' SET email = 'a@b.example', n = 1", "TRACK buy FOR 'c1' AT '2026-01-01'",
+		"CREATE USER reader PASSWORD 'password' ROLES ingest, read ON shop", "CREATE USER writer PASSWORD 'password' ROLES ingest ON shop",
+	} {
+		d.send("POST", "/v1/query?base=shop", strings.NewReader(statement), "Authorization", admin).holds(t, "message")
+	}
+	reader, writer := basic("reader:password"), basic("writer:password")
+	const dryRun, withheld = "COPY contacts FROM 'a.csv' WITH (dry_run)", "were not counted"
+	d.upload(dryRun, "id,n\nc1,1\n", "Authorization", reader).holds(t, `"unchanged":1`)
+	d.upload(dryRun, "id,n\nc1,1\n", "Authorization", writer).holds(t, withheld)
+	d.upload(dryRun, "id,email\nc1,a@b.example\n", "Authorization", reader).holds(t, withheld)
+	d.upload("COPY buy FROM 'a.csv'", "contact,time\nc1,2026-01-01\n", "Authorization", writer).holds(t, `"already_in":1`)
+
+	compare := func(q diff.Question) reply {
+		return d.send("POST", "/v1/bases/shop/loads/compare", bytes.NewReader(q.Encode()), "Authorization", reader)
+	}
+	compare(diff.Question{Kind: match.AskList, Target: "buy", Span: match.Always}).wants(t, http.StatusForbidden, "FORBIDDEN", "lacks erase")
+	compare(diff.Question{Kind: match.AskEvents, Target: "buy", Hashes: true}).wants(t, http.StatusForbidden, "FORBIDDEN", "lacks erase")
+	compare(diff.Question{Kind: "all", Target: "buy"}).wants(t, http.StatusBadRequest, "INVALID", "no kind")
+	compare(diff.Question{Kind: match.AskEvents, Target: "buy", Blocks: []diff.Block{{Change: []byte("abc")}}}).wants(t, http.StatusBadRequest, "INVALID", "cannot be made")
+
+	var load catalog.Load
+	opened := d.send("POST", "/v1/bases/shop/loads", strings.NewReader(`{"key": "k"}`), "Authorization", reader)
+	if err := json.Unmarshal([]byte(opened.body), &load); err != nil {
+		t.Fatal(err)
+	}
+	removal := &change.DeleteEvents{Event: 1, Times: []int64{1767225600000}, Hashes: []uint64{0}}
+	removal.IDs.AppendString("c1")
+	block := func(parameter string) reply {
+		path := fmt.Sprintf("/v1/bases/shop/events/buy?load=%d&block=0&schema=1%s", load.Producer, parameter)
+		return d.send("POST", path, bytes.NewReader(change.Encode(nil, &change.Change{Parts: []change.Part{removal}})), "Authorization", reader)
+	}
+	block("").wants(t, http.StatusBadRequest, "INVALID", "removes events only")
+	block("&replaces=true").wants(t, http.StatusForbidden, "FORBIDDEN", "lacks erase")
 }

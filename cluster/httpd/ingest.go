@@ -1,6 +1,7 @@
 package httpd
 
 import (
+	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -240,7 +241,8 @@ func (s *server) block(w http.ResponseWriter, r *http.Request) {
 	if err == nil && effects.DryRun {
 		err = diag.New(diag.Invalid, diag.Span{}, "a block of a load has no dry run").WithHint("write COPY … WITH (dry_run)")
 	}
-	if err != nil {
+	replaces, badSwitch := switchParam(r, "replaces")
+	if err = cmp.Or(err, badSwitch); err != nil {
 		fail(w, err)
 		return
 	}
@@ -253,7 +255,7 @@ func (s *server) block(w http.ResponseWriter, r *http.Request) {
 		fail(w, err)
 		return
 	}
-	block := intake.Block{Producer: producer, Number: number, Schema: version, Change: body, Silent: effects.Silent}
+	block := intake.Block{Producer: producer, Number: number, Schema: version, Change: body, Silent: effects.Silent, Replaces: replaces}
 	if lookup := r.PathValue("lookup"); lookup != "" {
 		res, err := s.session(r).LoadRows(r.Context(), r.PathValue("base"), lookup, block)
 		answerJSON(w, res, err)

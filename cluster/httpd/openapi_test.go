@@ -90,7 +90,7 @@ func TestSchemasKeepTheirNames(t *testing.T) {
 		IntakeRowError IntakeSought IntakeTyped LookupOf Membership Memberships MembershipsRequest MergeRequest MergeResult Message
 		NamedType NodeGroupStatus NodeNodeStatus NodeOperation NodeReplicaStatus NodeStatus OpenLoadRequest PlainError Problem
 		ProblemDetails SchemaForm SchemaInWords SchemaType SchemaWords StoreBackupRequest StoreBackupResult Table ThingsListResult
-		Taken ApiWhoami ApiBaseRoles Ticket CheckRequest CopyLine ProtocolCopyProgress ProtocolCopied ProtocolCopiedColumn ProtocolRejection
+		Taken ApiWhoami ApiBaseRoles Ticket CheckRequest CopyLine ProtocolCopyProgress ProtocolCopied ProtocolCompared ProtocolCopiedColumn ProtocolRejection
 		Warning WriteField IntakeRunning LoadEnded ProtocolTriggered ProtocolCutLink ProtocolStopAnswer ForgottenStore LogLevel`
 	schemas := openAPIDocument("test")["components"].(object)["schemas"].(components)
 	names := strings.Fields(released)

@@ -59,6 +59,7 @@ var parameters = map[string]string{
 	"load":            "For COPY: the load of which the body has blocks.",
 	"block":           "For COPY: the number of the block.",
 	"blocks":          "For COPY: the body has several blocks.",
+	"replaces":        "For COPY: the blocks may remove events.",
 	"schema":          "For COPY: the version of the schema.",
 	idempotencyHeader: "The write takes effect once, however often it is sent with this key.",
 	batchHeader:       "The same as Idempotency-Key.",
@@ -119,7 +120,7 @@ func statementAnswer() content {
 func batchRoute(path, name, of string, handle func(*server, http.ResponseWriter, *http.Request)) route {
 	return route{
 		pattern: "POST /v1/bases/{base}/" + path, name: name, summary: "Store a batch of " + of, handle: handle, bulk: true,
-		params: slices.Concat([]string{idempotencyHeader, batchHeader}, whoseParams, effectParams, tabular.DialectOptions(), []string{"load", "block", "blocks", "schema"}),
+		params: slices.Concat([]string{idempotencyHeader, batchHeader}, whoseParams, effectParams, tabular.DialectOptions(), []string{"load", "block", "blocks", "schema", "replaces"}),
 		body:   rowsBody, answer: anyOf{intake.Result{}, []intake.Result{}}, others: map[int]any{http.StatusUnprocessableEntity: intake.Result{}},
 	}
 }

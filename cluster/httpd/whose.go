@@ -15,6 +15,7 @@ import (
 func init() {
 	parameters[ast.OptionOnlyEmpty] = "true: a row of contacts sets only the attributes that are null."
 	parameters[ast.OptionOnlyExisting] = "true: a row of contacts creates none; the answer counts such rows as missing."
+	parameters[ast.OptionOnlyNew] = "true: a row of contacts changes none that exists; the answer counts such rows as skipped."
 	register(route{
 		pattern: "POST /v1/bases/{base}/loads/find", name: "findContacts", summary: "For COPY: find the contacts of a block by an attribute",
 		handle: (*server).findContacts, bulk: true, body: intake.Sought{}, answer: []ingest.Match{},
@@ -22,13 +23,16 @@ func init() {
 }
 
 // whoseParams say which contacts a batch is about, and what of them it may change.
-var whoseParams = []string{"by", ast.OptionOnlyEmpty, ast.OptionOnlyExisting}
+var whoseParams = []string{"by", ast.OptionOnlyEmpty, ast.OptionOnlyExisting, ast.OptionOnlyNew}
 
 // readWhose puts them into a request.
 func readWhose(r *http.Request, req *intake.Request) (err error) {
 	req.By = r.URL.Query().Get("by")
 	if req.OnlyEmpty, err = switchParam(r, ast.OptionOnlyEmpty); err == nil {
 		req.OnlyExisting, err = switchParam(r, ast.OptionOnlyExisting)
+	}
+	if err == nil {
+		req.OnlyNew, err = switchParam(r, ast.OptionOnlyNew)
 	}
 	return err
 }
@@ -48,7 +52,7 @@ func switchParam(r *http.Request, name string) (bool, error) {
 
 // noContactOptions refuses the options of rows of contacts where a segment or a list is made.
 func noContactOptions(r *http.Request) error {
-	for _, name := range []string{ast.OptionOnlyEmpty, ast.OptionOnlyExisting} {
+	for _, name := range []string{ast.OptionOnlyEmpty, ast.OptionOnlyExisting, ast.OptionOnlyNew} {
 		if r.URL.Query().Has(name) {
 			return write.OnlyForContacts(ast.Option{Key: ast.Ident{Name: name}}, "a segment or a list")
 		}

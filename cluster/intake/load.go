@@ -24,9 +24,27 @@ func (w *Writer) OpenLoad(ctx context.Context, base, key string, again bool) (ca
 	if err != nil {
 		return catalog.Load{}, err
 	}
+	before, _ := w.node.Catalog().Load(loadKey(sch, key))
 	l, err := w.node.OpenLoad(ctx, sch.Base, loadKey(sch, key), again)
+	if err == nil {
+		err = w.fenceRun(ctx, sch, &before, &l)
+	}
 	l.Traceable = w.node.Catalog().ClusterVersion() >= catalog.VersionOfTraces
 	return l, err
+}
+
+// fenceRun ends the run of a load that another run has taken the place of. A client that was killed may have left blocks on their
+// way, which would otherwise arrive after the new run has found their rows missing.
+func (w *Writer) fenceRun(ctx context.Context, sch *schema.Schema, before, now *catalog.Load) error {
+	if !before.CutOff() || before.Producer == now.Producer {
+		return nil
+	}
+	return w.node.Fence(ctx, sch, batchOf(sch, before.Producer, 0))
+}
+
+// batchOf returns what the groups know a block of a load by.
+func batchOf(sch *schema.Schema, producer, block uint64) node.Batch {
+	return node.Batch{Producer: producerOf("load", sch.Base, fmt.Sprint(producer)), Seq: block, Purpose: command.ForLoad}
 }
 
 // FindLoad is OpenLoad for a load that an earlier release may have recorded under another key: as long as nothing is recorded
@@ -60,12 +78,14 @@ func (w *Writer) firstLoad(sch *schema.Schema, blank catalog.Load, keys []string
 const maxTracesListed = 256
 
 // LoadTraces returns the traces of the newest loads whose keys have a prefix. They must not be changed.
+//
+// Deprecated: COPY compares rows with the stored events, and only clients of earlier releases write traces.
 func (w *Writer) LoadTraces(base, prefix string) (traces [][]byte, err error) {
 	sch, err := w.node.Schema(base)
 	if err != nil {
 		return nil, err
 	}
-	loads := w.node.Catalog().TracedLoads(loadKey(sch, prefix))
+	loads := w.node.Catalog().TracedLoads(loadKey(sch, prefix)) //nolint:staticcheck // deprecated together with this method
 	for _, l := range loads[:min(len(loads), maxTracesListed)] {
 		traces = append(traces, l.Trace)
 	}
@@ -80,10 +100,14 @@ func (w *Writer) AdvanceLoad(ctx context.Context, base string, to *catalog.LoadC
 	if err != nil {
 		return catalog.Load{}, err
 	}
-	if l, ok := w.node.Catalog().LoadOf(to.Producer); ok && l.Base != sch.Base { // the caller's roles are those on this base
+	before, known := w.node.Catalog().LoadOf(to.Producer)
+	if known && before.Base != sch.Base { // the caller's roles are those on this base
 		return catalog.Load{}, w.checkLoad(sch, to.Producer)
 	}
 	l, err := w.node.AdvanceLoad(ctx, to)
+	if err == nil {
+		err = w.fenceRun(ctx, sch, &before, &l)
+	}
 	if err == nil && (l.Done || l.Producer != to.Producer) {
 		w.finders.End(ctx, to.Producer)
 	}
@@ -93,13 +117,14 @@ func (w *Writer) AdvanceLoad(ctx context.Context, base string, to *catalog.LoadC
 	return l, err
 }
 
-// Block is one block of a load: an encoded change with one part, made under a version of the schema.
+// Block is one block of a load: an encoded change, made under a version of the schema.
 type Block struct {
 	Producer uint64
 	Number   uint64
 	Schema   uint64
 	Change   []byte
 	Silent   bool // no trigger sends the transitions of its load
+	Replaces bool // it may remove events
 }
 
 // LoadBlocks takes blocks of one load, in the order of their numbers. Sending them again changes nothing. After an
@@ -141,6 +166,7 @@ func (w *Writer) LoadBlocks(ctx context.Context, base string, blocks []Block) ([
 		w.wrote(res.Result, len(res.Rejected))
 		in := &upload{total: &Result{
 			Created: res.Created, Updated: res.Updated, Events: res.Events, Duplicates: res.Duplicates, Objects: res.Objects, Repeated: res.Repeated, Missing: res.Missing,
+			Skipped: res.Skipped, Removed: res.Removed,
 			Table: tableOf(sch, all[i].Change),
 		}}
 		in.refused(res.Rejected)
@@ -157,6 +183,8 @@ func tableOf(sch *schema.Schema, ch *change.Change) string {
 		case *change.Track:
 			id = p.Event
 		case *change.Objects:
+			id = p.Event
+		case *change.DeleteEvents:
 			id = p.Event
 		}
 		if ev, ok := sch.EventByID(id); ok {
@@ -194,7 +222,7 @@ func (w *Writer) decodeBlock(sch *schema.Schema, b Block, to *node.Block, allow 
 		return err
 	}
 	if err == nil {
-		err = w.checkBlock(sch, ch)
+		err = w.checkBlock(sch, ch, b.Replaces)
 	}
 	if err != nil {
 		return diag.New(diag.Invalid, diag.Span{}, "block %d cannot be taken: %v", b.Number, err)
@@ -204,7 +232,7 @@ func (w *Writer) decodeBlock(sch *schema.Schema, b Block, to *node.Block, allow 
 			WithHint("make it again, or leave it out of the mapping, and run the COPY again")
 	}
 	to.Change, to.Parts = ch, parts
-	to.Batch = node.Batch{Producer: producerOf("load", sch.Base, fmt.Sprint(b.Producer)), Seq: b.Number, Purpose: command.ForLoad}
+	to.Batch = batchOf(sch, b.Producer, b.Number)
 	return nil
 }
 
@@ -260,7 +288,7 @@ func hasProps(sch *schema.Schema, ev *schema.EventType, cols []change.Column) bo
 
 // checkBlock refuses what a client of this version would not send: other parts than rows, and events
 // that cannot have happened.
-func (w *Writer) checkBlock(sch *schema.Schema, ch *change.Change) error {
+func (w *Writer) checkBlock(sch *schema.Schema, ch *change.Change, replaces bool) error {
 	latest := w.node.Clock(sch) + schema.MaxAheadOfClock.Milliseconds()
 	for _, p := range ch.Parts {
 		switch p := p.(type) {
@@ -274,6 +302,10 @@ func (w *Writer) checkBlock(sch *schema.Schema, ch *change.Change) error {
 		case *change.Objects:
 			if p.Delete {
 				return errors.New("a block removes objects")
+			}
+		case *change.DeleteEvents:
+			if ev, ok := sch.EventByID(p.Event); !replaces || ok && ev.Object {
+				return errors.New("a block holds rows, and removes events only in a load that replaces some")
 			}
 		case *change.Track:
 			for _, t := range p.Times {

@@ -12,6 +12,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/intake/finder"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/protocol"
@@ -48,6 +49,9 @@ type Request struct {
 	Permit       finder.Permit // of the plans that find them
 	OnlyEmpty    bool          // a row of contacts sets only the attributes that are null
 	OnlyExisting bool          // a row of contacts creates none
+	OnlyNew      bool          // a row of contacts changes none that exists
+
+	Copy *Copy // nil unless the rows are those of a COPY, which has no BatchKey
 
 	Effects write.Effects
 	Counted bool       // the answer is to say what triggers get, also of a batch that would be one step anyway
@@ -72,6 +76,8 @@ type Result struct {
 	Objects    uint64     `json:"objects,omitempty"`  // created or changed
 	Repeated   uint64     `json:"repeated,omitempty"` // rows that an earlier sending of the same batch brought in
 	Missing    uint64     `json:"missing,omitempty"`  // rows of contacts that do not exist and were not to be created
+	Skipped    uint64     `json:"skipped,omitempty"`  // rows of contacts that exist and were only to be created
+	Removed    uint64     `json:"removed,omitempty"`  // events that a COPY has replaced or removed
 	Rejected   int64      `json:"rejected"`
 	Errors     []RowError `json:"errors,omitempty"` // of the first rejected rows
 
@@ -95,12 +101,18 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 	if err := w.checkTarget(&req); err != nil {
 		return nil, err
 	}
+	in := &upload{Writer: w, base: req.Base, step: req.Step, stmt: stmt, key: req.BatchKey, ownKey: req.KeyOfBody, dialect: req.Options.Dialect, total: &Result{}}
+	endCopy, err := in.beginCopy(ctx, req.Copy) // first, so that a wrong option is refused before the client sends rows
+	if err != nil {
+		return nil, err
+	}
+	defer endCopy()
 	r, done, err := w.ReadRows(req.Body, req.Options)
 	if err != nil {
 		return nil, Unreadable(err)
 	}
 	defer done()
-	in := &upload{Writer: w, base: req.Base, step: req.Step, stmt: stmt, key: req.BatchKey, ownKey: req.KeyOfBody, reader: r, dialect: req.Options.Dialect, total: &Result{}}
+	in.reader = r
 	f := finder.New(w.node)
 	defer f.Close()
 	in.find = req.findWith(f)
@@ -109,7 +121,10 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 		in.backlog.changed.L = &in.backlog.mu
 	}
 	err = in.readAll(ctx)
-	if err = cmp.Or(in.settle(), err); err != nil {
+	if err = cmp.Or(in.settle(), err); err == nil {
+		err = in.finishCopy(ctx)
+	}
+	if err != nil {
 		return in.total, in.partly(err)
 	}
 	in.report()
@@ -164,6 +179,10 @@ func (in *upload) partly(err error) error {
 	if in.total.Rows == 0 && !in.begun {
 		return err
 	}
+	if in.compared.Held() > 0 { // rows were held back, so those that are in are not the first ones
+		in.total.Rows, in.total.Rejected = 0, 0
+		in.torn = in.torn || in.total.Events+in.total.Removed > 0
+	}
 	var known *diag.Error
 	if !errors.As(err, &known) {
 		known = diag.New(diag.Internal, diag.Span{}, "%v", err)
@@ -200,7 +219,9 @@ func (in *upload) wayOn(cause *diag.Error) string {
 		hint = ""
 	}
 	switch {
-	case cause.Code == diag.Limit && !in.torn:
+	case in.compared != nil && (in.torn || in.total.Rows > 0) && cause.Code != diag.Limit:
+		return hint + "run the COPY again: it stores only what is not in yet"
+	case cause.Code == diag.Limit && !in.torn && in.compared.Held() == 0:
 		return behind + ", in several batches, each with a key of its own if it has one"
 	case in.key != "" || in.total.Rejected == in.total.Rows && !in.torn:
 		return cause.Hint
@@ -241,6 +262,8 @@ type upload struct {
 	ownKey bool     // Request.KeyOfBody
 	hashes []uint64 // room for those of a batch's rows
 
+	compared *diff.Load // nil unless the rows are compared with the stored ones
+
 	backlog *backlog // of a bulk upload; until it is settled, total counts the queued rows too
 
 	find    ingest.Find
@@ -253,6 +276,9 @@ type upload struct {
 func (in *upload) batch(ctx context.Context, b *tabular.Batch, number uint64) error {
 	res, err := in.mapped(ctx, b)
 	if err != nil {
+		return err
+	}
+	if err := in.compare(ctx, b, &res); err != nil {
 		return err
 	}
 	if err := in.write(ctx, b, &res, number); err != nil {
@@ -289,11 +315,16 @@ func (in *upload) write(ctx context.Context, b *tabular.Batch, res *ingest.Resul
 
 // part stores rows as a batch that takes effect once, unless it is the zero one.
 func (in *upload) part(ctx context.Context, part change.Part, as node.Batch) error {
-	done, err := in.store.Write(in.step.Context(ctx), in.sch, &change.Change{Parts: []change.Part{part}}, as)
+	return in.change(ctx, &change.Change{Parts: []change.Part{part}}, as)
+}
+
+// change is part for any change.
+func (in *upload) change(ctx context.Context, ch *change.Change, as node.Batch) error {
+	done, err := in.store.Write(in.step.Context(ctx), in.sch, ch, as)
 	if err != nil {
 		var known *diag.Error
 		unknown := !errors.As(err, &known) || known.Code == diag.Canceled || known.Reason == diag.OutcomeUnknown // nobody can say
-		in.torn = in.torn || unknown || done.Created+done.Updated+done.Events+done.Objects+done.Repeated > 0
+		in.torn = in.torn || unknown || done.Created+done.Updated+done.Events+done.Objects+done.Removed+done.Repeated > 0
 		in.stored(node.Written{Result: change.Result{Created: done.Created, Updated: done.Updated, Events: done.Events, Objects: done.Objects}})
 		return err
 	}
@@ -312,6 +343,8 @@ func (in *upload) stored(done node.Written) {
 	in.total.Duplicates += done.Duplicates
 	in.total.Repeated += done.Repeated
 	in.total.Missing += done.Missing
+	in.total.Skipped += done.Skipped
+	in.total.Removed += done.Removed
 }
 
 func (in *upload) count(rows int64, rejected []tabular.RowError) {

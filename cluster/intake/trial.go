@@ -22,6 +22,7 @@ type Trial struct {
 	Base, Target string
 	Schema       uint64 // the version from which the client began; 0: the newest
 	Silent       bool
+	Replaces     bool      // its blocks may remove events
 	Body         io.Reader // see protocol.AppendFrame
 }
 
@@ -78,19 +79,19 @@ func (w *Writer) tryFrame(ctx context.Context, t Trial, kind byte, size int64) e
 		_, err = w.storeRows(ctx, t.Base, t.Target, Block{Change: content})
 		return err
 	case protocol.FrameChange:
-		return w.tryBlock(ctx, t.Base, content, blockBudget(memory))
+		return w.tryBlock(ctx, t.Base, Block{Change: content, Replaces: t.Replaces}, blockBudget(memory))
 	}
 	return fmt.Errorf("there is no kind %d", kind)
 }
 
-func (w *Writer) tryBlock(ctx context.Context, base string, content []byte, allow func(bytes int) error) error {
+func (w *Writer) tryBlock(ctx context.Context, base string, b Block, allow func(bytes int) error) error {
 	sch, err := w.store.Schema(base)
 	if err != nil {
 		return err
 	}
 	block := node.Block{Memory: blockMemories.Get().(*change.Memory)}
 	defer blockMemories.Put(block.Memory)
-	if err = w.decodeBlock(sch, Block{Change: content}, &block, allow); err == nil {
+	if err = w.decodeBlock(sch, b, &block, allow); err == nil {
 		_, err = w.store.Write(ctx, sch, block.Change, node.Batch{})
 	}
 	return err

@@ -22,6 +22,12 @@ func (req *Request) statement() *ast.CopyFrom {
 	if req.OnlyExisting {
 		stmt.Options = append(stmt.Options, ast.Option{Key: ast.Ident{Name: ast.OptionOnlyExisting}, Value: "true"})
 	}
+	if req.OnlyNew {
+		stmt.Options = append(stmt.Options, ast.Option{Key: ast.Ident{Name: ast.OptionOnlyNew}, Value: "true"})
+	}
+	if req.Copy != nil {
+		stmt.Options, stmt.Again = append(stmt.Options, req.Copy.Options...), req.Copy.Again
+	}
 	return stmt
 }
 

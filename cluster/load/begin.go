@@ -3,13 +3,16 @@ package load
 import (
 	"context"
 	"encoding/hex"
-	"fmt"
+	"encoding/json"
+	"io"
 	"slices"
 	"strings"
 
 	"github.com/zeebo/xxh3"
 
-	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/intake/diff"
+	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -18,52 +21,180 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Rows of contacts, objects, look-ups and of events with an ID may be written again. Other events would count twice, so their
-// load has a trace, by which a later COPY of that name tells what is new (decision 2).
+// A load that was cut off goes on in one of two ways (decision 2).
+//
+// Most loads are compared: each run reads the whole file and sends what the base lacks. The catalog's record only keeps two runs
+// of one file apart.
+//
+// Some rows cannot be found again by their values: those of AGAIN, events at now(), and contacts that are found by an attribute
+// which the file may change. Such a load is positional. It sends all rows, and a later run goes on after the blocks that are in,
+// if these still have the hashes that were announced.
+//
+// Events that find their contacts by an attribute are both. They are compared, but by the next run the attribute may name other
+// contacts. So as long as the comparison has held no row back, a later run goes on by position. It compares the remaining rows
+// with the extent that the first run saw, which the record keeps as its trace.
 
-// find asks the server what it knows of the file.
-func (l *loader) find(ctx context.Context) error {
-	sch, err := l.Client.Schema(ctx, l.Base)
-	if err != nil {
-		return err
+// isPositional says whether the statement begins a positional load.
+func (l *loader) isPositional() bool {
+	s := l.Stmt
+	return s.Again || s.By != nil && s.Target.Name == bind.ContactsTable || l.happensNow()
+}
+
+func (l *loader) findsContactsOfEvents() bool { return l.hasEvents && l.Stmt.By != nil }
+
+// happensNow says whether the statement gives its events an instant that no other run will give them.
+func (l *loader) happensNow() bool {
+	said := assigned("time", l.Stmt)
+	return l.hasEvents && len(said) > 0 && isNow(said[0].X) && !l.replace.Replaces()
+}
+
+// isNow says whether an expression is now(), perhaps moved by a duration.
+func isNow(x ast.Expr) bool {
+	for {
+		switch inner := x.(type) {
+		case *ast.Call:
+			return inner.Fn.Name == "now"
+		case *ast.Paren:
+			x = inner.X
+		case *ast.Binary:
+			if _, isConstant := inner.Y.(*ast.Literal); !isConstant {
+				return false
+			}
+			x = inner.X
+		default:
+			return false
+		}
 	}
-	if l.doubles = doubles(sch, l.Stmt.Target.Name); !l.doubles {
-		l.session, err = l.openLoad(ctx, l.key(l.Stmt.Star, l.Stmt.Map, l.Stmt.Options), l.Stmt.Again)
-		return err
+}
+
+// findCutOff looks for a positional load of this file that was cut off. It records nothing. A load that AGAIN began is found by
+// the statement without it.
+func (l *loader) findCutOff(ctx context.Context) (err error) {
+	if l.Stmt.Again {
+		return nil
 	}
-	l.event = eventID(sch, l.Stmt.Target.Name)
-	l.session, err = l.findLoad(ctx, l.fileKey(), l.formerKeys())
+	was, err := l.Client.PeekLoad(ctx, l.Base, l.statementKey(), nil)
+	switch {
+	case err != nil:
+		return err
+	case isCutOff(was):
+		l.cutOff = was
+	case l.happensNow(), l.findsContactsOfEvents():
+		l.cutOff, err = l.findTraced(ctx)
+		l.traced = l.cutOff != nil && !l.restarts
+	}
 	return err
 }
 
-// doubles says whether a row that is written to a target twice counts twice.
-func doubles(sch *schema.Schema, target string) bool {
-	if ev, ok := sch.Event(target); ok {
-		return !ev.HasID && !ev.Object
+func isCutOff(load *client.Load) bool { return !load.Done && len(load.Hashes) > 0 }
+
+// begin gives the run its record in the catalog, and its comparison if it has one.
+func (l *loader) begin(ctx context.Context, sch *schema.Schema) (err error) {
+	if l.cutOff != nil && !l.restarts {
+		l.session = l.cutOff
+		var extent match.Span
+		if l.traced || json.Unmarshal(l.cutOff.Trace, &extent) != nil { // its first run compared nothing
+			return nil
+		}
+		return l.beginComparison(ctx, sch, &extent)
 	}
-	_, isLookup := sch.Table(target, false)
-	return !isLookup && target != bind.ContactsTable
+	if l.cutOff != nil { // no later run is to go on with it
+		_, key, _ := strings.Cut(l.cutOff.Key, "/") // the server puts the base's id before a key
+		if _, err := l.openAnew(ctx, key); err != nil {
+			return err
+		}
+		l.afterCutOff = true
+	}
+	if l.isPositional() {
+		l.session, err = l.openAnew(ctx, l.statementKey())
+	} else {
+		l.session, err = l.openCompared(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	return l.beginComparison(ctx, sch, nil)
 }
 
-// eventID returns 0 for a type that is not made yet.
-func eventID(sch *schema.Schema, name string) schema.EventID {
-	if ev, ok := sch.Event(name); ok {
-		return ev.ID
+// openAnew begins a load from its first block, whatever is recorded under its key. A dry run records nothing.
+func (l *loader) openAnew(ctx context.Context, key string) (*client.Load, error) {
+	if l.dryRun {
+		return &client.Load{}, nil
 	}
-	return 0
+	return l.Client.OpenLoad(ctx, l.Base, key, true)
 }
 
-// key names a load by the file's place and what its rows become. Whether bad rows are skipped and where
+// openCompared takes the place of the run before. The server then fences that one off, so nothing of it arrives after the
+// comparison has begun. Of two runs that begin at once, one is refused: here, or when it announces its first block.
+func (l *loader) openCompared(ctx context.Context) (*client.Load, error) {
+	if l.dryRun {
+		return &client.Load{}, nil
+	}
+	key := l.fileKey()
+	if l.findsContactsOfEvents() {
+		key = l.statementKey()
+	}
+	seen, err := l.Client.OpenLoad(ctx, l.Base, key, false)
+	if err != nil {
+		return nil, err
+	}
+	l.afterCutOff = l.afterCutOff || isCutOff(seen)
+	switch {
+	case !seen.Done && len(seen.Hashes) == 0:
+		return seen, nil
+	case !seen.Traceable: // a cluster of before version 3
+		return l.openAnew(ctx, key)
+	}
+	next, err := l.Client.NextRun(ctx, l.Base, seen)
+	next.Traceable = true
+	return next, err
+}
+
+// beginComparison begins that of the run, against the extent of an earlier one unless that is nil. Contacts that are found by an
+// attribute are compared only to be counted.
+func (l *loader) beginComparison(ctx context.Context, sch *schema.Schema, extent *match.Span) (err error) {
+	if l.Stmt.Again || l.happensNow() {
+		return nil
+	}
+	l.comparison, err = diff.Begin(ctx, diff.Config{
+		Stmt: l.Stmt, Options: l.replace, Ask: l.ask, DryRun: l.dryRun, AfterCutOff: l.afterCutOff, Extent: extent, Memory: l.file.limits.Account,
+	}, sch)
+	if err == nil && l.findsContactsOfEvents() && !l.dryRun && l.session.Traceable {
+		l.trace, err = json.Marshal(l.comparison.Extent())
+	}
+	return err
+}
+
+// ask is the diff.Ask of a client.
+func (l *loader) ask(ctx context.Context, q *diff.Question) (answer *diff.Answer, _ error) {
+	err := l.Client.CompareRows(ctx, l.Base, q.Encode(), func(body io.Reader) (err error) {
+		answer, err = diff.DecodeAnswer(body)
+		return err
+	})
+	switch {
+	case !isUnknownRoute(err):
+		return answer, err
+	case q.Kind == match.AskEffects: // such rows can be written without a comparison
+		return &diff.Answer{Withheld: true}, nil
+	}
+	return nil, diag.New(diag.Invalid, diag.Span{}, "the server is of a release that cannot compare rows with the stored events; nothing was loaded").
+		WithHint("upgrade the server, use the program of its release, or write AGAIN to store all rows")
+}
+
+// statementKey names a positional load by the file's place and by what its rows become. Whether bad rows are skipped and where
 // their list goes may differ from run to run.
+func (l *loader) statementKey() string { return l.key(l.Stmt.Star, l.Stmt.Map, l.Stmt.Options) }
+
+// fileKey names a compared load, by the file's place.
+func (l *loader) fileKey() string { return l.key(false, nil, nil) + "-compared" }
+
+// key must stay as it is: loads that an earlier release left cut off are found by it.
 func (l *loader) key(star bool, list []ast.Assign, options []ast.Option) string {
 	options = slices.DeleteFunc(slices.Clone(options), isOfOneRun)
 	plain := &ast.CopyFrom{Target: l.Stmt.Target, File: &ast.Literal{Kind: ast.LitText, Text: l.file.place()}, Star: star, Map: list, By: l.Stmt.By, Options: options}
 	h := xxh3.HashString128(print.Stmt(plain)).Bytes()
-	return l.keyPrefix() + hex.EncodeToString(h[:])
+	return diff.KeyPrefix(l.Stmt.Target.Name) + hex.EncodeToString(h[:])
 }
-
-// keyPrefix begins the keys of all loads into the target.
-func (l *loader) keyPrefix() string { return l.Stmt.Target.Name + "-" }
 
 // isOfOneRun says whether an option leaves a load the same one. dry_run = false is a part of the keys of earlier releases.
 func isOfOneRun(o ast.Option) bool {
@@ -71,167 +202,14 @@ func isOfOneRun(o ast.Option) bool {
 	return o.Key.Name == ast.OptionTriggers || effects.DryRun
 }
 
-// fileKey names a load of events, whatever its options and properties. The same rows are other events only if their contact
-// or their time is taken from other columns, or if the statement itself gives another time.
-func (l *loader) fileKey() string { return l.keyOfSources(l.sources("contact"), l.sources("time")) }
-
-func (l *loader) keyOfSources(contact, time []string) string {
-	text := fmt.Sprintf("%q %q", contact, time)
-	return l.key(false, []ast.Assign{{Name: ast.Name{Parts: []ast.Ident{l.Stmt.Target}}, X: &ast.Literal{Kind: ast.LitText, Text: text}}}, nil) + "-file"
-}
-
-// sources returns the columns that a name is taken from, in small letters and sorted; without any, what the list says of it.
-func (l *loader) sources(name string) []string {
-	said := assigned(name, l.Stmt)
-	if len(said) == 0 {
-		return []string{name}
-	}
-	columns := columnsIn(said)
-	if len(columns) == 0 {
-		return []string{print.Expr(said[0].X)}
-	}
-	for i := range columns {
-		columns[i] = strings.ToLower(columns[i])
-	}
-	slices.Sort(columns)
-	return slices.Compact(columns)
-}
-
-// formerKeys are those under which the file may have been loaded: by a release without traces, also before an error asked for
-// one more option, or before the list took a further column for a contact or a time that was missing.
-func (l *loader) formerKeys() []string {
-	s := l.Stmt
-	keys := []string{l.key(s.Star, s.Map, s.Options), l.key(s.Star, s.Map, nil)}
-	for i := range s.Options {
-		keys = append(keys, l.key(s.Star, s.Map, slices.Delete(slices.Clone(s.Options), i, i+1)))
-	}
-	contact, time := l.sources("contact"), l.sources("time")
-	for i := range contact {
-		keys = append(keys, l.keyOfSources(slices.Delete(slices.Clone(contact), i, i+1), time))
-	}
-	for i := range time {
-		keys = append(keys, l.keyOfSources(contact, slices.Delete(slices.Clone(time), i, i+1)))
-	}
-	return keys
-}
-
-// isBlank says whether nothing was ever announced of the load.
-func (l *loader) isBlank() bool {
-	return !l.session.Done && len(l.session.Hashes) == 0 && len(l.session.Trace) == 0
-}
-
-// begin decides which rows of the file are to be sent, or refuses it.
-func (l *loader) begin(ctx context.Context) error {
-	if !l.doubles || !l.session.Traceable || len(l.session.Trace) == 0 && !l.isBlank() {
-		return l.beginUntraced(ctx)
-	}
-	if l.isBlank() {
-		l.follow(trace{})
-		return nil
-	}
-	was, err := decodeTrace(l.session.Trace)
-	switch {
-	case l.Stmt.Again, err == nil && was.Event != 0 && was.Event != l.event: // the type was dropped with its events
-		l.follow(trace{})
-		return nil
-	case err != nil:
-		return l.conflict("what is known of the last load of this file cannot be read: %v", err).WithHint("write AGAIN to load it from its first row")
-	case l.trial == nil && slices.ContainsFunc(l.session.Hashes[min(l.session.In, uint64(len(l.session.Hashes))):], func(hash uint64) bool { return hash != 0 }):
-		return l.finishCutOff(was)
-	}
-	return l.goOn(ctx, was)
-}
-
-// finishCutOff has the run send the blocks again that may be in, and no others. The groups know them by their numbers, so they
-// must hold the same events.
-func (l *loader) finishCutOff(was trace) error {
-	if l.second {
-		return l.conflict("another COPY loads this file at the same time").WithHint("let it finish: every row counts once, whichever of the two brought it")
-	}
-	if was.Statement != l.statement() {
-		return l.conflict("a load of this file with other columns or options was cut off after %d rows", was.Count).
-			WithHint("run that statement once more to finish it, or write AGAIN to load the file from its first row, which stores these events twice")
-	}
-	l.follow(was)
-	l.tracer.finishes, l.tracer.announced = true, was.Announced
-	return nil
-}
-
-// goOn compares the file with the last one of its name.
-func (l *loader) goOn(ctx context.Context, was trace) error {
-	if was.Count == 0 && len(was.Earlier) == 0 {
-		l.follow(trace{})
-		return nil
-	}
-	now, err := l.compare(ctx, &was, l.Stmt.Options)
-	if err != nil {
-		return err
-	}
-	then := now
-	if !now.begins(&was) && !slices.Equal(was.Spelling, spellingOf(l.Stmt.Options)) {
-		if c, err := l.compare(ctx, &was, withSpelling(l.Stmt.Options, was.Spelling)); err == nil && c.rows == now.rows {
-			then = c
+// assigned returns what the statement's list says of a name.
+func assigned(name string, stmt *ast.CopyFrom) []ast.Assign {
+	for i, a := range stmt.Map {
+		if strings.EqualFold(ast.Dotted(a.Name.Parts), name) {
+			return stmt.Map[i : i+1]
 		}
 	}
-	switch {
-	case was.Count > 0 && then.begins(&was):
-		unchanged := then.whole == was.Whole
-		was.Sum = now.sum
-		return l.goOnBehind(was, unchanged)
-	case now.shares(&was) || then.shares(&was):
-		return l.conflict("this file shares events with the last one of its name, of which %d rows are in, but does not begin with those rows; nothing was loaded", was.Count).WithHint(sharedHint)
-	case now.earlierRow:
-		return l.conflict("this file shares rows with an earlier one of its name that was loaded; nothing was loaded").WithHint(sharedHint)
-	case now.timed && now.sameMoments > 0:
-		l.report.note("a few rows have the contact and the time of a row of the last file of this name; they were stored as other events")
-	}
-	l.follow(was.successor())
 	return nil
-}
-
-const sharedHint = "load a file of the new rows alone, or one that has them at its end; for exports that overlap create the event type with an ID; " +
-	"AGAIN at the end of the statement loads all rows, and those that are in count twice"
-
-// goOnBehind has the run send the rows that are not in.
-func (l *loader) goOnBehind(was trace, unchanged bool) error {
-	same := was.Statement == l.statement()
-	var refusal error
-	if unchanged && !l.second {
-		refusal = l.loadedBefore(same, was.Rows, was.rejected())
-		if len(was.Gaps) == 0 {
-			return refusal
-		}
-	}
-	if !l.second {
-		l.report.behind = true
-	}
-	if !same {
-		l.report.note("the rows that were in stay as they were read, with other columns or options")
-	}
-	if was.Unlisted > 0 {
-		l.report.note(fmt.Sprintf("%d rows that were rejected before were not tried again, for there were too many to remember; load them from a file of their own", was.Unlisted))
-	}
-	l.follow(was)
-	l.tracer.refusal, l.tracer.sameStatement = refusal, same // rejected rows are tried even so: the schema may take them by now
-	return nil
-}
-
-// statement returns a hash of what decides what the rows become.
-func (l *loader) statement() uint64 {
-	return xxh3.HashString(l.key(l.Stmt.Star, l.Stmt.Map, l.Stmt.Options))
-}
-
-func (l *loader) loadedBefore(same bool, rows, rejected int64) error {
-	how := "the same columns"
-	if !same {
-		how = "other columns or options"
-	}
-	return l.conflict("this file was loaded before, with %s: %d rows were read, %d of them rejected", how, rows, rejected).
-		WithHint("write AGAIN at the end of the statement to load it once more, as it is now")
-}
-
-func (l *loader) conflict(format string, args ...any) *diag.Error {
-	return diag.New(diag.Conflict, l.Stmt.File.At, format, args...)
 }
 
 // optionsOf returns how the file is read under some options.
@@ -244,16 +222,4 @@ func (l *loader) optionsOf(list []ast.Option) (options, error) {
 	}
 	opt.IDs = columnsIn(slices.Concat(assigned("id", l.Stmt), assigned("contact", l.Stmt)))
 	return opt, err
-}
-
-// readThrough reads the file once more, under the statement's options.
-func (l *loader) readThrough(ctx context.Context, take func(*tabular.Batch)) error {
-	opt, err := l.optionsOf(l.Stmt.Options)
-	if err != nil {
-		return err
-	}
-	return l.file.each(opt.Options, func(b *tabular.Batch) error {
-		take(b)
-		return ctx.Err()
-	})
 }

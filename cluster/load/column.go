@@ -106,6 +106,9 @@ func (f *columnReader) open() (b *tabular.Batch, err error) {
 	if f.opt, err = readOptions(f.options); err != nil {
 		return nil, err
 	}
+	if o := f.opt.ofEvents; o != nil {
+		return nil, diag.New(diag.Invalid, o.At, "%s is an option for events, and these are rows of a segment or a list", o.Key.Name).WithHint("leave it out; CREATE OR REPLACE replaces those")
+	}
 	if f.opt.ofContacts != nil {
 		return nil, write.OnlyForContacts(*f.opt.ofContacts, "a segment or a list")
 	}

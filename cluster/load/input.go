@@ -21,7 +21,6 @@ type input struct {
 
 	uploaded bool            // copy came from a client, and name is no path on this machine
 	limits   tabular.Options // of reading copy
-	traces   Traces          // of the server that copy came to
 }
 
 // isStream says whether the input can be read only once.
@@ -103,27 +102,6 @@ func (in *input) checkStart() error {
 		return unreadable(in.name, err)
 	}
 	return nil
-}
-
-// each reads the input through. It must not be a stream.
-func (in *input) each(opt tabular.Options, take func(*tabular.Batch) error) error {
-	r, err := in.open(opt)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = r.Close() }()
-	for {
-		b, err := r.Next()
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err != nil {
-			return unreadable(in.name, err)
-		}
-		if err := take(b); err != nil {
-			return err
-		}
-	}
 }
 
 func (in *input) close() {

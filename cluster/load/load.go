@@ -1,5 +1,5 @@
-// Package load owns COPY on the client's side: it reads a file, maps its rows and sends them block by
-// block as a session that can be cut off and gone on with. A server runs it only for a file that
+// Package load owns COPY on the client's side: it reads a file, maps its rows, has cluster/intake/diff leave out those that are
+// stored, and sends the others block by block, as a session that can be cut off and gone on with. A server runs it only for a file that
 // was uploaded. It draws no progress itself and knows no command line.
 package load
 
@@ -15,8 +15,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/musterdb/muster/cluster/admission/yield"
 	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
@@ -56,25 +56,31 @@ func copyInput(ctx context.Context, cfg Config, file *input, report *Report) err
 	defer cfg.Progress.Done()
 	op := &operation{client: cfg.Client, base: cfg.Base}
 	defer op.close()
-	for second := false; ; second = true {
-		l := newLoader(cfg, file, report, op)
-		l.second = second
-		err := l.load(ctx)
-		if err != nil {
-			op.endAfter(ctx, err, report)
+	l := newLoader(cfg, file, report, op)
+	err := l.load(ctx)
+	if errors.Is(err, errFileChanged) {
+		*report = Report{begin: report.begin, reasons: map[string]int64{}}
+		if !l.findsContactsOfEvents() { // whose comparison tells what was in
+			report.note(fmt.Sprintf("the file has changed since a load of it was cut off after %s, which stay; it was read from its first row", counted(int64(l.in.rows), "row")))
 		}
-		if err != nil || l.tracer == nil || !l.tracer.finishes {
-			return l.placed(err)
-		}
-		report.forgetRejected() // the second run tries them again
+		l = newLoader(cfg, file, report, op)
+		l.restarts = true
+		err = l.load(ctx)
 	}
+	if err != nil {
+		op.endAfter(ctx, err, report)
+	}
+	return l.placed(err)
 }
+
+// errFileChanged ends a run that goes on by position, at the first block that is not the one that was announced.
+var errFileChanged = diag.New(diag.Conflict, diag.Span{}, "a load of this file was cut off, and the file has changed since; it would be read from its first row")
 
 func newLoader(cfg Config, file *input, report *Report, op *operation) *loader {
 	return &loader{Config: cfg, file: file, report: report, operation: op, room: make(chan struct{}, roomMost/roomUnit), moved: make(chan struct{}, 1)}
 }
 
-// load is one run. After one that only finishes the blocks of a load that was cut off, a second one sends the rest.
+// load is one run.
 func (l *loader) load(ctx context.Context) error {
 	defer l.close()
 	if err := l.open(ctx); err != nil {
@@ -89,11 +95,6 @@ func (l *loader) load(ctx context.Context) error {
 	}
 	err := l.run(ctx)
 	l.report.made = append(l.report.made, l.mapping.said()...)
-	if t := l.tracer; t != nil && t.refusal != nil && l.report.good == 0 && (err == nil || l.stoppedAtRow && t.sameStatement) {
-		l.report.forgetRejected()
-		l.report.notes = nil
-		return t.refusal
-	}
 	return err
 }
 
@@ -112,13 +113,21 @@ type loader struct {
 	uncounted string // why it does not, if that is to be said
 	trial     *trial // nil unless this is the run that counts
 
-	file         *input
-	second       bool           // the run before has finished the blocks of a load that was cut off
-	doubles      bool           // a row that is written twice counts twice
-	event        schema.EventID // of the target when the run began; 0 if it is none
-	tracer       *tracer        // nil for a load without a trace
-	stoppedAtRow bool           // a row did not fit
-	hasSought    bool           // the run has asked for the contacts of a block
+	file      *input
+	hasEvents bool         // the rows are events
+	replace   diff.Options // what the statement says of stored events
+	hasSought bool         // the run has asked for the contacts of a block
+
+	// These say how the run relates to earlier ones (begin.go).
+	cutOff      *client.Load // a positional load of this file that was cut off; nil if there is none
+	restarts    bool         // its file has changed, so this run begins at the first row
+	traced      bool         // it goes on with a load of data format 7 or 8 (traced.go)
+	afterCutOff bool         // it takes the place of a run that was cut off
+	trace       []byte       // what its record is to keep for a later run; may be nil
+
+	// These belong to the goroutine that reads, until it has ended.
+	comparison *diff.Load  // nil if the rows are not compared
+	tally      *diff.Tally // once the comparison has handed out its last block
 
 	room chan struct{} // holds a place for each roomUnit of the blocks between reading and their end
 
@@ -126,7 +135,6 @@ type loader struct {
 	announced uint64        // blocks of which the server has the hash
 	in        progress      // what is in for certain
 	moved     chan struct{} // has room for one word that more is in
-	content   content       // of the blocks that were read
 	mapped    uint64        // blocks that were handed out, or are in from before
 }
 
@@ -147,21 +155,8 @@ func (l *loader) settled(ctx context.Context) error {
 	}
 }
 
-// progress is how much of the file is in, earlier runs included.
-type progress struct {
-	blocks, rows, rejected uint64
-	trace                  trace // if the load has one
-}
-
-// stored returns how many rows of the file are in, or were read if the load has no trace.
-func (l *loader) stored() int64 {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.tracer != nil {
-		return l.in.trace.Count
-	}
-	return int64(l.in.rows)
-}
+// progress is how much of the file is in, earlier runs of a positional load included.
+type progress struct{ blocks, rows, rejected uint64 }
 
 func (l *loader) placed(err error) error {
 	var known *diag.Error
@@ -179,36 +174,39 @@ func (l *loader) open(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if opt.allowEmpty {
-		return diag.New(diag.Invalid, l.Stmt.File.At, "allow_empty is for a segment or a list; COPY removes nothing").WithHint("leave it out")
+	sch, err := l.Client.Schema(ctx, l.Base)
+	if err != nil {
+		return err
+	}
+	l.hasEvents = diff.HasEvents(sch, l.Stmt.Target.Name)
+	if l.replace, err = diff.OptionsOf(l.Stmt, sch, opt.Dialect.Zone); err != nil {
+		return err
 	}
 	if err := l.prepareEffects(ctx, opt); err != nil {
 		return err
 	}
-	if l.file.isStream() && !l.dryRun { // whether it must be read twice is to be known before it is read
-		if err = l.find(ctx); err == nil && l.doubles && !l.isBlank() && !l.Stmt.Again {
-			err = l.file.keep()
-		}
-		if err != nil {
+	if err := l.findCutOff(ctx); err != nil {
+		return err
+	}
+	if l.cutOff != nil { // the file is read once more if it turns out to have changed
+		if err := l.file.keep(); err != nil {
 			return err
 		}
 	}
 	if l.reader, err = l.file.open(opt.Options); err != nil {
 		return err
 	}
-	if l.mapping, err = newMapping(ctx, l.Client, l.Base, l.Stmt, opt, l.file, l.reader); err != nil {
-		return err
-	}
+	l.mapping = newMapping(sch, l.Stmt, opt, l.file, l.reader)
 	l.mapping.settled, l.mapping.find, l.mapping.fit = l.settled, l.findContacts, l.fit
 	if l.dryRun && l.trial == nil {
-		return nil
+		return l.beginComparison(ctx, sch, nil)
 	}
-	return l.start(ctx)
+	return l.start(ctx, sch)
 }
 
 // prepareEffects asks the server what triggers = false and dry_run need to know before the file is read.
 func (l *loader) prepareEffects(ctx context.Context, opt options) error {
-	if l.dryRun = opt.DryRun; l.second || l.trial != nil {
+	if l.dryRun = opt.DryRun; l.restarts || l.trial != nil {
 		return nil
 	}
 	if l.operation.running.Silent = opt.Silent; opt.Silent {
@@ -223,35 +221,23 @@ func (l *loader) prepareEffects(ctx context.Context, opt options) error {
 }
 
 // start finds out where the run begins.
-func (l *loader) start(ctx context.Context) (err error) {
-	if l.session == nil {
-		if err = l.find(ctx); err != nil {
-			return err
-		}
-	}
-	if err = l.begin(ctx); err != nil {
+func (l *loader) start(ctx context.Context, sch *schema.Schema) (err error) {
+	if err = l.begin(ctx, sch); err != nil {
 		return err
 	}
-	if err = l.checkOtherLoads(ctx); err != nil {
-		return err
-	}
-	listed := l.session.Rejected
-	if l.tracer != nil {
-		listed = l.startTraced()
-	} else {
-		l.report.before = int64(l.session.Rows)
-	}
+	l.report.before = int64(l.session.Rows)
 	l.announced = uint64(len(l.session.Hashes))
 	l.in.blocks, l.in.rows, l.in.rejected = l.session.In, l.session.Rows, l.session.Rejected
 	if l.trial != nil {
 		return nil
 	}
 	l.operation.begin(ctx, l.session.Key)
-	l.rejects, err = openRejects(l.Stmt.RejectsTo, l.Stmt.File, listed)
+	l.rejects, err = openRejects(l.Stmt.RejectsTo, l.Stmt.File, l.session.Rejected)
 	return err
 }
 
 func (l *loader) close() {
+	l.comparison.Close()
 	if l.reader != nil {
 		_ = l.reader.Close()
 	}
@@ -323,13 +309,14 @@ func nearFile(path string) (string, bool) {
 	return filepath.Join(filepath.Dir(path), near), ok
 }
 
-// block is one block of the file, mapped and ready to be sent.
+// block is one block of the file, mapped and ready to be sent. After those of the file come the blocks of what the comparison has
+// held back, which have no source rows.
 type block struct {
 	number   uint64
 	hash     uint64
-	source   int64 // rows of the file
-	tried    int64 // those of them that were not in before
-	good     int64
+	source   int64    // rows of the file
+	good     int64    // those of them that fit
+	stored   int64    // rows that count as stored once the block is in
 	first    int64    // number of the first source row
 	target   string   // where it goes (client.Block)
 	parts    [][]byte // the change that each sender sends, empty for one that has none of its rows; of a look-up its rows
@@ -337,7 +324,6 @@ type block struct {
 	rejected []tabular.RowError
 	read     int64
 	total    int64
-	trace    trace // of the load once the block is in, if it has one
 	err      error // the file cannot be read on, or a row stops the load
 }
 
@@ -348,8 +334,8 @@ func (l *loader) run(ctx context.Context) error {
 	if failed == nil {
 		failed = ctx.Err()
 	}
-	if failed == nil && l.tracer != nil && l.tracer.finishes {
-		return l.advance(ctx, nil, false)
+	if l.tally != nil && l.in.blocks == l.mapped { // all that it has counted is in
+		l.report.compared(l.tally)
 	}
 	if failed == nil {
 		l.notice()
@@ -357,7 +343,7 @@ func (l *loader) run(ctx context.Context) error {
 		l.report.triggers, unended = l.operation.end(ctx) // first, for only then are they counted
 		return cmp.Or(l.advance(ctx, nil, true), unended)
 	}
-	if l.announced == 0 {
+	if l.announced == 0 || errors.Is(failed, errFileChanged) {
 		return l.interrupted(failed)
 	}
 	// What is in is recorded even if the load was interrupted: the next run goes on behind it.
@@ -417,7 +403,7 @@ func (l *loader) interrupted(err error) error {
 		how += ", without AGAIN, which would begin from the first row"
 	}
 	if errors.Is(err, context.Canceled) {
-		return diag.New(diag.Canceled, diag.Span{}, "the load was interrupted; %d rows of the file are in", l.stored()).WithHint("%s", how)
+		return diag.New(diag.Canceled, diag.Span{}, "the load was interrupted; %d rows of the file are in", l.report.before+l.report.stored).WithHint("%s", how)
 	}
 	l.report.notes = append(l.report.notes, how+": no row counts twice")
 	return err
@@ -465,9 +451,6 @@ func (l *loader) announce(ctx context.Context, blocks []block) error {
 	for _, b := range blocks {
 		if b.err == nil && b.number >= l.announced {
 			hashes = append(hashes, b.hash)
-			if l.tracer != nil {
-				l.tracer.announce(&b)
-			}
 		}
 	}
 	if len(hashes) == 0 {
@@ -487,66 +470,14 @@ func (l *loader) advance(ctx context.Context, hashes []uint64, done bool) (err e
 	l.mu.Lock()
 	in := l.in
 	l.mu.Unlock()
-	whole := uint64(0)
-	if done {
-		whole = l.content.sum()
-	}
-	var trace []byte
-	if l.tracer != nil {
-		if trace, err = l.traceOf(ctx, in.trace, done); err != nil {
-			return err
-		}
-	}
 	err = l.Client.AdvanceLoad(ctx, l.Base, &client.Advance{
 		Key: l.session.Key, Producer: l.session.Producer, From: l.announced, Hashes: hashes,
-		In: in.blocks, Rows: in.rows, Rejected: in.rejected, Done: done, Content: whole, Trace: trace,
+		In: in.blocks, Rows: in.rows, Rejected: in.rejected, Done: done, Trace: l.trace,
 	})
 	if err == nil {
 		l.announced += uint64(len(hashes))
 	}
 	return err
-}
-
-// readAll hands out the blocks that are not in yet.
-func (l *loader) readAll(ctx context.Context, out chan<- block) {
-	defer close(out)
-	defer func() { // in a server, no upload may end the program
-		if cause := recover(); cause != nil {
-			send(ctx, out, block{err: diag.New(diag.Internal, diag.Span{}, "reading the file ended in a bug of Muster: %v", cause)})
-		}
-	}()
-	var pacer yield.Pacer
-	for number := uint64(0); ; number++ {
-		l.mapped = number
-		if l.tracer != nil && l.tracer.finishes && number == uint64(len(l.session.Hashes)) {
-			return
-		}
-		b, err := l.reader.Next()
-		if errors.Is(err, io.EOF) {
-			if number < uint64(len(l.session.Hashes)) {
-				send(ctx, out, block{err: l.changed(int64(number)*tabular.BatchRows+1, "ends before row")})
-			}
-			return
-		}
-		if err != nil {
-			known := unreadable(l.Stmt.File, err)
-			if number > 0 {
-				known.Msg += fmt.Sprintf("; the first %d rows are in", int64(number)*tabular.BatchRows)
-			}
-			send(ctx, out, block{err: known})
-			return
-		}
-		pacer.Yield() // reading runs seconds ahead, and the answers of the senders must not wait for it
-		l.content.add(b.Hash)
-		l.report.see(b)
-		next, skip := l.prepare(ctx, number, b)
-		if skip {
-			continue
-		}
-		if !l.enter(ctx, &next) || !send(ctx, out, next) || next.err != nil {
-			return
-		}
-	}
 }
 
 // The memory that blocks take between reading and their end is bounded: with a slow server many wait.
@@ -585,55 +516,6 @@ func send(ctx context.Context, out chan<- block, b block) bool {
 	}
 }
 
-// prepare maps a block. One that was announced before must be the same still; one that is in is skipped.
-func (l *loader) prepare(ctx context.Context, number uint64, b *tabular.Batch) (next block, skip bool) {
-	if l.tracer == nil && number < uint64(len(l.session.Hashes)) && l.session.Hashes[number] != b.Hash {
-		return block{err: l.changed(b.First, "has other rows from row")}, false
-	}
-	if number < l.session.In {
-		return block{}, true
-	}
-	next = block{number: number, hash: b.Hash, source: int64(b.Source), tried: int64(b.Source), first: b.First}
-	next.read, next.total = l.reader.Progress()
-	if l.tracer != nil {
-		l.prepareTraced(ctx, b, &next)
-	} else {
-		l.mapBlock(ctx, b, &next)
-	}
-	return next, false
-}
-
-// mapBlock fills a block with rows. Rows that were rejected when the block was announced do not stop it now.
-func (l *loader) mapBlock(ctx context.Context, b *tabular.Batch, next *block) {
-	next.err = l.mapping.block(ctx, b, next)
-	if next.err == nil && len(next.rejected) > 0 && !l.Stmt.SkipBad && (l.tracer == nil || !l.tracer.finishes) {
-		next.err, l.stoppedAtRow = l.badRow(next.rejected[0], b.First), true
-	}
-}
-
-func (l *loader) changed(row int64, how string) error {
-	return diag.New(diag.Conflict, l.Stmt.File.At, "a load of this file was cut off after %d rows, and the file has changed since: it %s %d on", l.stored(), how, row).
-		WithHint("give back the file as it was to go on, or write AGAIN to load this one from its first row")
-}
-
-func (l *loader) badRow(bad tabular.RowError, first int64) error {
-	in := "no row is in"
-	if l.tracer != nil && l.tracer.read.Rows >= first {
-		in = fmt.Sprintf("%d rows of the file are in", l.tracer.read.Count)
-	} else if first > 1 {
-		in = fmt.Sprintf("the %d rows before row %d are in", first-1, first)
-	}
-	e := diag.New(diag.Invalid, l.Stmt.File.At, "%s of %s does not fit: %s; %s", bad.Where(), l.Stmt.File.Text, reason(bad), in)
-	if how, ok := wayOut(bad.Reason); ok {
-		return e.WithHint("%s", how)
-	}
-	const mend = "fix the row and run the statement again, which goes on there, or write ON ERROR SKIP"
-	if by := l.reader.Separator(); by != "" && strings.HasPrefix(bad.Reason, "the row has ") {
-		return e.WithHint("the fields were separated by %s, and one that holds it stands in quotes; if others separate them write WITH (delimiter = '…'), else %s", by, mend)
-	}
-	return e.WithHint(mend)
-}
-
 // wayOut says where to write what the reason of an error names. Where it names an option no row has to be mended.
 func wayOut(reason string) (string, bool) {
 	for _, name := range tabular.DialectOptions() {
@@ -659,7 +541,7 @@ func (l *loader) take(b block, w *client.Written) error {
 		l.report.add(w)
 		rejected += w.Rejected
 	}
-	if err := l.rejects.write(l.tracer.unlisted(b.rejected)); err != nil {
+	if err := l.rejects.write(b.rejected); err != nil {
 		return fmt.Errorf("the file for rejected rows cannot be written: %w", err)
 	}
 	l.report.count(b)
@@ -667,7 +549,6 @@ func (l *loader) take(b block, w *client.Written) error {
 	l.in.blocks++
 	l.in.rows += uint64(b.source)
 	l.in.rejected += rejected
-	l.in.trace = b.trace
 	l.mu.Unlock()
 	select {
 	case l.moved <- struct{}{}:
@@ -683,7 +564,10 @@ func (l *loader) take(b block, w *client.Written) error {
 // wire returns a block that is about to be sent.
 func (l *loader) wire(b block, change []byte) client.Block {
 	l.operation.wrote.Store(true)
-	return client.Block{Target: b.target, Producer: l.session.Producer, Number: b.number, Schema: b.schema, Change: change, Silent: l.operation.running.Silent}
+	return client.Block{
+		Target: b.target, Producer: l.session.Producer, Number: b.number, Schema: b.schema, Change: change,
+		Silent: l.operation.running.Silent, Replaces: l.replace.Replaces(),
+	}
 }
 
 // inOrder says whether a block has to be in before the next one is sent: rows of look-ups are all in one place.

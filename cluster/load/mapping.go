@@ -3,13 +3,10 @@ package load
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net/url"
 	"time"
 
-	"github.com/musterdb/muster/cluster/catalog/tables"
-	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
@@ -36,11 +33,7 @@ type mapping struct {
 	fit      func(context.Context, []write.Field) (*schema.Schema, error)
 }
 
-func newMapping(ctx context.Context, c *client.Client, base string, stmt *ast.CopyFrom, opt options, file *input, r *tabular.Reader) (*mapping, error) {
-	sch, err := c.Schema(ctx, base)
-	if err != nil {
-		return nil, err
-	}
+func newMapping(sch *schema.Schema, stmt *ast.CopyFrom, opt options, file *input, r *tabular.Reader) *mapping {
 	m := &mapping{stmt: stmt, options: opt, file: file, reader: r}
 	m.rows = ingest.NewImport(ingest.Config{
 		Stmt: stmt, Dialect: opt.Dialect, Delimiter: r.Delimiter(), Skips: stmt.SkipBad,
@@ -55,7 +48,7 @@ func newMapping(ctx context.Context, c *client.Client, base string, stmt *ast.Co
 			return m.find(ctx, values, more)
 		},
 	}, sch)
-	return m, nil
+	return m
 }
 
 // survey has the columns decided from the whole file before its first block is mapped. A pipe is decided as it comes.
@@ -98,38 +91,23 @@ func targetOf(p *write.MappingPlan) string {
 	return "contacts"
 }
 
-// block maps a batch into a block.
-func (m *mapping) block(ctx context.Context, b *tabular.Batch, to *block) error {
+// batch maps the next batch of the file.
+func (m *mapping) batch(ctx context.Context, b *tabular.Batch) (ingest.Result, error) {
 	if err := m.survey(ctx, b); err != nil {
-		return m.orRow(err)
+		return ingest.Result{}, m.orRow(err)
 	}
 	res, err := m.rows.Map(ctx, b)
-	if known, ok := errors.AsType[*diag.Error](err); ok && b.First > 1 {
-		said := *known
-		said.Msg += fmt.Sprintf("; the first %d rows are in", b.First-1)
-		return &said
+	if b.First == 1 {
+		err = m.orRow(err)
 	}
-	if err != nil {
-		return m.orRow(err)
-	}
-	to.good, to.rejected, to.schema = int64(res.Rows), res.Rejected, m.rows.Schema().Version
-	if res.Rows > 0 {
-		to.target = targetOf(m.rows.Plan())
-	}
-	if res.Part != nil {
-		to.parts = m.deal(res.Part)
-	}
-	if res.Lookup != nil {
-		to.parts = [][]byte{tables.FromFile(res.Lookup).Encode()}
-	}
-	return nil
+	return res, err
 }
 
 // deal encodes for each sender the rows whose contacts are in its groups.
-func (m *mapping) deal(part change.Part) [][]byte {
+func (m *mapping) deal(ch *change.Change) [][]byte {
 	spread := max(1, m.rows.Schema().Options.Spread)
 	m.memory.Reset()
-	groups := change.SplitIn(&m.memory, &change.Change{Parts: []change.Part{part}}, spread, func(id []byte) int { return change.GroupOf(id, spread) })
+	groups := change.SplitIn(&m.memory, ch, spread, func(id []byte) int { return change.GroupOf(id, spread) })
 	out := make([][]byte, min(maxSenders, spread))
 	for i := range out {
 		mine := &change.Change{}

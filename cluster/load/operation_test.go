@@ -36,7 +36,7 @@ func TestCopyGivesItsNetTransitions(t *testing.T) {
 	s.is(entered, "bob")
 	s.file("in.csv", purchases("cleo,2025-01-01,1\n"))
 	s.posts("bob/load")
-	s.says("COPY buy FROM '@/in.csv' WITH (triggers = false)", "only its new and fixed rows", "1 transition (1 entered) kept from trigger mail")
+	s.says("COPY buy FROM '@/in.csv' WITH (triggers = false)", "1 new, 9,003 already in", "1 transition (1 entered) kept from trigger mail")
 	s.file("in.csv", purchases("cleo,2025-01-01,1\ndan,2025-02-01,1\n"))
 	s.says("COPY buy FROM '@/in.csv'")
 	s.is("SELECT count(*) FROM buy", "9005")
@@ -84,7 +84,7 @@ func TestCopyGoesOnInTheSameOperation(t *testing.T) {
 // withoutOperations takes away the routes that the release before does not have, on either side.
 func withoutOperations(w http.ResponseWriter, r *http.Request, door http.Handler) {
 	switch filepath.Base(r.URL.Path) {
-	case "end", "keep", "try":
+	case "end", "keep", "try", "compare":
 		http.NotFound(w, r)
 	case "check":
 		fmt.Fprint(w, `{"error": {"code": "SYNTAX", "message": "there is no option triggers"}}`)
@@ -98,11 +98,13 @@ func TestCopyBetweenReleases(t *testing.T) {
 	s := newWinback(t)
 	s.intercept(withoutOperations)
 	s.file("in.csv", purchases(""))
-	s.says("COPY buy FROM '@/in.csv' WITH (dry_run)", "Nothing was written")
+	s.says("COPY buy FROM '@/in.csv' WITH (dry_run) AGAIN", "Nothing was written")
+	s.says("COPY buy FROM '@/in.csv'", "error:", "cannot compare", "AGAIN")
 	s.says("COPY buy FROM '@/in.csv' WITH (triggers = false)", "error:", "knows neither")
 	s.says("CREATE LIST l FROM '@/in.csv' WITH (dry_run)", "error:", "knows neither")
 	s.is("COUNT", "0")
-	s.says("COPY buy FROM '@/in.csv'")
+	s.says("COPY buy FROM '@/in.csv' AGAIN")
+	s.says("COPY contacts FROM '@/in.csv' (id = contact)", "9,003 rows in")
 	s.is(entered, "bob")
 }
 
@@ -129,7 +131,7 @@ func TestDryRunCountsWhatTheCopyGives(t *testing.T) {
 		}
 		s.says(c.statement, "trigger t gets "+c.want)
 	}
-	s.says("COPY buy FROM '@/buy.csv' WITH (dry_run)", "the COPY would be refused: this file was loaded before")
+	s.says("COPY buy FROM '@/buy.csv' WITH (dry_run)", "0 new, 9,005 already in")
 	s.says("COPY buy FROM '@/buy.csv' WITH (dry_run, triggers = false) AGAIN", "3 transitions (3 left) would be kept from trigger t")
 	s.file("bad.csv", "contact,time\ng,2025-01-01\n"+strings.Repeat("regular,2025-07-01\n", 9000)+"x,never\n")
 	s.says("COPY buy FROM '@/bad.csv' WITH (dry_run)", "would end early", "would get 1 transition")

@@ -16,6 +16,7 @@ type options struct {
 	write.Effects
 	allowEmpty bool
 	ofContacts *ast.Option // one of those that only rows of contacts take; nil if there is none
+	ofEvents   *ast.Option // likewise of events
 }
 
 // readOptions reads the options of a statement, whose names the parser has checked.
@@ -30,8 +31,10 @@ func readOptions(list []ast.Option) (o options, err error) {
 			if o.allowEmpty, err = strconv.ParseBool(x.Value); err != nil {
 				err = fmt.Errorf("allow_empty is true or false, not %q", x.Value)
 			}
-		case ast.OptionOnlyEmpty, ast.OptionOnlyExisting: // the mapping reads them
+		case ast.OptionOnlyEmpty, ast.OptionOnlyExisting, ast.OptionOnlyNew: // the mapping reads them
 			o.ofContacts = &x
+		case ast.OptionReplaceByID, ast.OptionReplaceSince, ast.OptionReplaceBefore: // the comparison reads them
+			o.ofEvents = &x
 		default:
 			err = o.Dialect.Set(x.Key.Name, x.Value)
 		}

@@ -3,12 +3,14 @@ package load
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"strings"
 
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/phrase"
@@ -32,12 +34,7 @@ type shown struct {
 func (l *loader) preview(ctx context.Context) error {
 	b, err := l.reader.Next()
 	if errors.Is(err, io.EOF) {
-		l.report.preview = "nothing would be written: the file has no rows"
-		if l.reader.OnlyHeader() {
-			l.report.preview = "nothing would be written: " + onlyTop
-		}
-		l.report.note(l.report.preview)
-		return nil
+		return l.previewNoRows(ctx)
 	}
 	if err != nil {
 		return unreadable(l.Stmt.File, err)
@@ -50,11 +47,99 @@ func (l *loader) preview(ctx context.Context) error {
 	if err != nil {
 		return l.mapping.orRow(err)
 	}
+	var out strings.Builder
 	if l.file.uploaded {
 		l.report.columns = sampled(l.mapping.shown(&res))
-		return l.draftRest(ctx, b, res)
+	} else if err := l.drawPreview(&out, &res); err != nil {
+		return err
 	}
-	return l.drawPreview(&res)
+	if err := l.draftRest(ctx, b, res); err != nil {
+		return err
+	}
+	l.report.notes = append(l.report.notes, l.mapping.rows.Report().Notes...)
+	l.notice()
+	l.writeCounts(&out)
+	l.report.preview = out.String()
+	return nil
+}
+
+func (l *loader) previewNoRows(ctx context.Context) error {
+	text := "nothing would be written: the file has no rows"
+	if l.reader.OnlyHeader() {
+		text = "nothing would be written: " + onlyTop
+	}
+	if err := l.countHeld(ctx); err != nil {
+		return err
+	}
+	l.report.note(text)
+	l.report.preview = strings.Join(append([]string{text}, l.report.outcomes()...), "; ")
+	return nil
+}
+
+// draftRest counts what becomes of all rows, from the first batch on.
+func (l *loader) draftRest(ctx context.Context, b *tabular.Batch, res ingest.Result) (err error) {
+	for ctx.Err() == nil {
+		counts := block{source: int64(b.Source), good: int64(res.Rows), stored: int64(res.Rows), rejected: res.Rejected}
+		if l.comparison != nil {
+			heldBefore := l.comparison.Held()
+			if _, err := l.comparison.Add(ctx, b, &res, l.mapping.rows.Plan()); err != nil {
+				return err
+			}
+			counts.stored -= l.comparison.Held() - heldBefore
+		}
+		l.report.count(counts)
+		done, total := l.reader.Progress()
+		l.Progress.Update(l.report.read, done, total)
+
+		if b, err = l.reader.Next(); errors.Is(err, io.EOF) {
+			return l.countHeld(ctx)
+		} else if err != nil {
+			return unreadable(l.Stmt.File, err)
+		}
+		if res, err = l.mapping.rows.Draft(ctx, b); err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+// countHeld finishes the comparison of a dry run.
+func (l *loader) countHeld(ctx context.Context) error {
+	if l.comparison == nil {
+		return nil
+	}
+	tally, err := l.comparison.Finish(ctx, func(_ *change.Change, rows int) error {
+		l.report.count(block{stored: int64(rows)})
+		return nil
+	})
+	if err == nil {
+		l.report.compared(&tally)
+	}
+	return err
+}
+
+// writeCounts ends the report of a dry run with what would become of all rows.
+func (l *loader) writeCounts(out *strings.Builder) {
+	r := l.report
+	for _, bad := range r.rejections[:min(len(r.rejections), previewRows)] {
+		out.WriteString(bad.Where() + " does not fit: " + reason(bad) + "\n")
+	}
+	counts := r.outcomes()
+	if len(counts) == 0 {
+		counts = append(counts, phrase.Thousands(r.good)+" to be stored")
+	}
+	rejected := r.read - r.good
+	fmt.Fprintf(out, "Of %s: %s, %s rejected", counted(r.read, "row"), strings.Join(counts, ", "), phrase.Thousands(rejected))
+	r.writeReasons(out)
+	if rejected > 0 && !l.Stmt.SkipBad {
+		out.WriteString("\nthese are the numbers with ON ERROR SKIP; without it the COPY stops at the first row that does not fit")
+	}
+	if l.cutOff != nil {
+		out.WriteString("\na load of this file was cut off; the COPY goes on after its " + counted(int64(l.cutOff.Rows), "row"))
+	}
+	for _, note := range r.lines() {
+		out.WriteString("\n" + note)
+	}
 }
 
 // sampled returns columns with their first values.
@@ -69,10 +154,9 @@ func sampled(columns []shown, rows int) (out []protocol.CopiedColumn) {
 	return out
 }
 
-// drawPreview writes the report of a dry run as a text.
-func (l *loader) drawPreview(res *ingest.Result) error {
+// drawPreview begins the report of a dry run with the columns and the first rows.
+func (l *loader) drawPreview(out *strings.Builder, res *ingest.Result) error {
 	columns, rows := l.mapping.shown(res)
-	var out strings.Builder
 	out.WriteString("Nothing was written. The file would become:\n")
 	about := make([][]string, len(columns))
 	for i, c := range columns {
@@ -81,7 +165,7 @@ func (l *loader) drawPreview(res *ingest.Result) error {
 		}
 		about[i] = []string{c.name, c.typ, c.from, c.note}
 	}
-	err := l.draw(&out, []string{l.Stmt.Target.Name, "type", "from", ""}, about)
+	err := l.draw(out, []string{l.Stmt.Target.Name, "type", "from", ""}, about)
 	if rows > 0 {
 		out.WriteString("The first rows:\n")
 		names, cells := make([]string, len(columns)), make([][]string, min(rows, previewRows))
@@ -91,21 +175,8 @@ func (l *loader) drawPreview(res *ingest.Result) error {
 				cells[row] = append(cells[row], c.value(row))
 			}
 		}
-		err = errors.Join(err, l.draw(&out, names, cells))
+		err = errors.Join(err, l.draw(out, names, cells))
 	}
-	for i, bad := range res.Rejected {
-		if i == previewRows {
-			break
-		}
-		out.WriteString(bad.Where() + " does not fit: " + reason(bad) + "\n")
-	}
-	for _, note := range l.mapping.rows.Report().Notes {
-		out.WriteString(note + "\n")
-	}
-	if l.reader.HeaderIsRow() {
-		out.WriteString(topTaken + "\n")
-	}
-	l.report.preview = strings.TrimRight(out.String(), "\n")
 	return err
 }
 

@@ -13,19 +13,22 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
 )
 
 // Report says what a load did.
 type Report struct {
 	begin   time.Time
-	read    int64 // source rows that this run tried to store
-	good    int64
-	before  int64 // source rows that earlier runs brought in
-	behind  bool  // the file was found to begin with these
+	read    int64       // source rows of this run
+	good    int64       // those that fit
+	stored  int64       // those of them that it brought in; rows of contacts count also if they changed nothing
+	before  int64       // source rows that earlier runs of a positional load brought in
+	tally   *diff.Tally // nil unless the rows were compared to the end
 	written client.Written
 	created string // what is created beside what is loaded: contacts, but of a look-up its rows
 	reasons map[string]int64
@@ -61,7 +64,9 @@ func (r *Report) add(w *client.Written) {
 	r.written.Duplicates += w.Duplicates
 	r.written.Repeated += w.Repeated
 	r.written.Missing += w.Missing
+	r.written.Skipped += w.Skipped
 	r.good -= int64(w.Rejected) // which the block counts as good
+	r.stored -= int64(w.Rejected)
 	for i := range w.Rejected {
 		text := "other reasons"
 		if i < uint64(len(w.Errors)) {
@@ -72,8 +77,9 @@ func (r *Report) add(w *client.Written) {
 }
 
 func (r *Report) count(b block) {
-	r.read += b.tried
+	r.read += b.source
 	r.good += b.good
+	r.stored += b.stored
 	r.rejections = append(r.rejections, b.rejected[:min(len(b.rejected), listedRejections-len(r.rejections))]...)
 	for _, bad := range b.rejected {
 		text := kind(bad)
@@ -84,11 +90,12 @@ func (r *Report) count(b block) {
 	}
 }
 
-// forgetRejected leaves only the rows that were stored.
-func (r *Report) forgetRejected() {
-	r.read = r.good
-	clear(r.reasons)
-	r.rejections = nil
+// compared takes what the comparison has found, once all its blocks are counted. The shards drop only such events as it could
+// not know of: those whose id an earlier row of the file has.
+func (r *Report) compared(t *diff.Tally) {
+	t.Dropped(r.written.Duplicates)
+	r.stored -= int64(r.written.Duplicates)
+	r.tally, r.written.Duplicates = t, 0
 }
 
 // see notes the columns of a batch that the ones before did not have.
@@ -120,7 +127,7 @@ func kind(bad tabular.RowError) string {
 }
 
 // Rows returns how many rows this run brought in.
-func (r *Report) Rows() int64 { return r.good }
+func (r *Report) Rows() int64 { return r.stored }
 
 // Elapsed returns how long the run has taken.
 func (r *Report) Elapsed() time.Duration { return time.Since(r.begin) }
@@ -135,22 +142,22 @@ func (r *Report) String() string {
 	}
 	var b strings.Builder
 	took := r.Elapsed()
-	fmt.Fprintf(&b, "%s in", counted(r.good, "row"))
+	fmt.Fprintf(&b, "%s in", counted(r.stored, "row"))
 	rejected := r.read - r.good
 	if rejected > 0 {
-		fmt.Fprintf(&b, ", %s rejected", thousands(rejected))
+		fmt.Fprintf(&b, ", %s rejected", phrase.Thousands(rejected))
 	}
 	if r.before > 0 {
-		fmt.Fprintf(&b, ", after %s rows of the file that were read before", thousands(r.before))
+		fmt.Fprintf(&b, ", after %s rows of the file that were read before", phrase.Thousands(r.before))
 	}
 	if n := r.written.Repeated; n > 0 {
-		fmt.Fprintf(&b, ", %s of them had arrived before the cut", thousands(int64(n)))
+		fmt.Fprintf(&b, ", %s of them had arrived before the cut", phrase.Thousands(int64(n)))
 	}
-	fmt.Fprintf(&b, " (%s, %s rows/s)", took.Round(10*time.Millisecond), thousands(int64(float64(r.read)/took.Seconds())))
+	fmt.Fprintf(&b, " (%s, %s rows/s)", took.Round(10*time.Millisecond), phrase.Thousands(int64(float64(r.read)/took.Seconds())))
 	if w := r.written; w.Created > 0 {
 		fmt.Fprintf(&b, "; %s created", counted(int64(w.Created), r.created))
 	}
-	for _, text := range r.unchanged() {
+	for _, text := range r.outcomes() {
 		b.WriteString("; " + text)
 	}
 	r.writeReasons(&b)
@@ -160,38 +167,36 @@ func (r *Report) String() string {
 	return b.String()
 }
 
-// unchanged says which rows fitted and yet changed nothing.
-func (r *Report) unchanged() (said []string) {
+// outcomes says what the rows that fit have done, where that is not simply to be stored.
+func (r *Report) outcomes() (said []string) {
+	if r.tally != nil && r.tally.Summary() != "" {
+		said = append(said, r.tally.Summary())
+	}
+	if n := r.written.Skipped; n > 0 {
+		said = append(said, counted(int64(n), "row")+" named a contact that exists and changed nothing")
+	}
 	if n := r.written.Missing; n > 0 {
 		said = append(said, counted(int64(n), "row")+" named no contact and changed nothing")
 	}
 	if n := r.written.Duplicates; n > 0 {
-		said = append(said, thousands(int64(n))+" events were in already by their id")
+		said = append(said, phrase.Thousands(int64(n))+" events were in already by their id")
 	}
 	return said
 }
 
 // lines returns what the report says beside its numbers.
 func (r *Report) lines() (said []string) {
-	if r.behind {
-		said = append(said, "the file begins with the rows that are in, so only its new and fixed rows were stored")
+	if r.tally != nil {
+		said = r.tally.Notes()
 	}
 	return slices.Concat(said, r.made, r.notes, r.triggers.Lines(false))
-}
-
-// thousands writes a count with a comma between groups of three digits.
-func thousands(n int64) string {
-	if n < 1000 {
-		return strconv.FormatInt(n, 10)
-	}
-	return fmt.Sprintf("%s,%03d", thousands(n/1000), n%1000)
 }
 
 func counted(n int64, what string) string {
 	if n != 1 {
 		what += "s"
 	}
-	return thousands(n) + " " + what
+	return phrase.Thousands(n) + " " + what
 }
 
 // writeReasons lists the most frequent reasons.

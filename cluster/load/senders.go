@@ -214,7 +214,7 @@ func (f *fleet) oneByOne(ctx context.Context, list []*sending, cause error) erro
 
 // alone sends a block by itself and counts it.
 func (l *loader) alone(ctx context.Context, b block) error {
-	if b.good == 0 {
+	if b.parts == nil {
 		return l.take(b, nil)
 	}
 	bytes := b.parts[0]
@@ -222,7 +222,7 @@ func (l *loader) alone(ctx context.Context, b block) error {
 		bytes = change.Join(b.parts)
 	}
 	w, err := l.Client.SendBlock(ctx, l.Base, l.wire(b, bytes))
-	if isRefusal(err) {
+	if isRefusal(err) && b.source > 0 && b.stored == b.good {
 		l.report.notes = append(l.report.notes, fmt.Sprintf("the server refused the rows %d to %d of the file, for the reason below; the %d rows before are in",
 			b.first, b.first+b.source-1, l.in.rows))
 	}

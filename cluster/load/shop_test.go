@@ -18,7 +18,9 @@ import (
 
 	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/cluster/webhook"
+	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/parse"
 )
@@ -208,4 +210,20 @@ func (s *shop) killed(text string) {
 	if s.dies.Store(false); !s.dead.Swap(false) {
 		s.t.Fatalf("%s sent no block", text)
 	}
+}
+
+// upload runs a COPY as the server does for a file that was sent to it.
+func (s *shop) upload(text, content string) protocol.Copied {
+	s.t.Helper()
+	file, err := Receive(strings.NewReader(content))
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	defer file.Close()
+	cfg := Config{Client: s.client, Base: "shop", Stmt: s.statement(text).(*ast.CopyFrom), Progress: silent{}}
+	copied, err := file.Copy(s.t.Context(), cfg, tabular.Options{})
+	if err != nil {
+		s.t.Fatalf("%s: %v", text, err)
+	}
+	return copied
 }

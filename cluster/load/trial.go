@@ -52,7 +52,7 @@ func (l *loader) foresee(ctx context.Context) error {
 	}
 	if l.counts {
 		through := newLoader(l.Config, l.file, newReport(), l.operation)
-		through.trial = &trial{Trial: client.Trial{Target: l.Stmt.Target.Name, Silent: l.operation.running.Silent}}
+		through.trial = &trial{Trial: client.Trial{Target: l.Stmt.Target.Name, Silent: l.operation.running.Silent, Replaces: l.replace.Replaces()}}
 		counted, err := through.try(ctx)
 		if ctx.Err() != nil {
 			return ctx.Err()
@@ -93,7 +93,7 @@ func (l *loader) try(ctx context.Context) (lines []string, err error) {
 	if err := os.Remove(t.frames.Name()); err != nil {
 		return nil, err
 	}
-	if !l.session.Done && len(l.session.Hashes) > 0 {
+	if l.cutOff != nil {
 		lines = append(lines, "a load of this file was cut off; the rows that are known to be in were not counted")
 	}
 	if err := l.gatherAll(ctx); errors.As(err, new(*diag.Error)) {
@@ -130,7 +130,7 @@ func (l *loader) gather(b block) (err error) {
 	switch {
 	case b.err != nil:
 		return b.err
-	case b.good == 0:
+	case b.parts == nil:
 	case b.inOrder():
 		err = l.trial.add(protocol.AppendFrame(nil, protocol.FrameRows, b.parts[0]))
 	default:
@@ -166,23 +166,4 @@ func (l *loader) fit(ctx context.Context, fields []write.Field) (*schema.Schema,
 	}
 	t.fields = append(t.fields, frame...)
 	return tried.Schema, t.add(frame)
-}
-
-// openLoad begins a load or returns how far it has come. A trial records nothing.
-func (l *loader) openLoad(ctx context.Context, key string, again bool) (*client.Load, error) {
-	switch {
-	case l.trial == nil:
-		return l.Client.OpenLoad(ctx, l.Base, key, again)
-	case again:
-		return &client.Load{}, nil
-	}
-	return l.Client.PeekLoad(ctx, l.Base, key, nil)
-}
-
-// findLoad is openLoad for a load that may have other keys.
-func (l *loader) findLoad(ctx context.Context, key string, former []string) (*client.Load, error) {
-	if l.trial != nil {
-		return l.Client.PeekLoad(ctx, l.Base, key, former)
-	}
-	return l.Client.FindLoad(ctx, l.Base, key, former)
 }

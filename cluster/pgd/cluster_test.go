@@ -30,6 +30,11 @@ func TestThroughANodeWithoutData(t *testing.T) {
 	c.expect("… PortalSuspended Z:T", &pgproto3.Parse{Query: "SELECT id FROM contacts"}, &pgproto3.Bind{}, &pgproto3.Execute{MaxRows: 1}, flushAll)
 	c.expect("… SELECT 29999 Z:T", &pgproto3.Execute{}, flushAll)
 
+	c.script("COMMIT", "COMMIT Z:I")
+	first.local("CREATE EVENT buy (n INT)")
+	copyNights(c)
+	c.script("DROP EVENT buy", "… Z:I")
+
 	nodes.Kill(0)
 	c = second.dial()
 	c.expect("… Z:I", startup("options", "-c muster.consistency=local"))

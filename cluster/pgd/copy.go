@@ -1,10 +1,13 @@
 package pgd
 
 import (
+	"cmp"
 	"strings"
 
+	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/pgd/internal/pglex"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/storage/schema"
@@ -22,6 +25,14 @@ type copyStatement struct {
 	header                   bool
 	delimiter, quote, escape byte
 	null                     string
+
+	loading intake.Copy // what COPY FROM does about stored rows
+}
+
+// loadingOptions are the options of Muster's own COPY that COPY FROM STDIN takes too.
+var loadingOptions = []string{
+	ast.OptionReplaceByID, ast.OptionReplaceSince, ast.OptionReplaceBefore, ast.OptionAllowEmpty,
+	ast.OptionOnlyNew, ast.OptionOnlyEmpty, ast.OptionOnlyExisting,
 }
 
 // The binary form begins with a signature, flags and the length of an extension, and ends with a row of −1 columns.
@@ -68,7 +79,26 @@ func readCopy(text string) (*copyStatement, error) {
 	if err != nil {
 		return nil, err
 	}
-	return st, st.setOptions(options)
+	return st, cmp.Or(st.setOptions(options), st.setLoading(options))
+}
+
+// setLoading takes the options that say what becomes of stored rows. The service checks their values.
+func (st *copyStatement) setLoading(options map[string]string) (err error) {
+	for _, name := range append([]string{"again"}, loadingOptions...) {
+		value, given := options[name]
+		switch {
+		case !given:
+		case !st.in:
+			return invalid("%s is an option of COPY FROM", strings.ToUpper(name))
+		case name != "again":
+			st.loading.Options = append(st.loading.Options, ast.Option{Key: ast.Ident{Name: name}, Value: value})
+		default:
+			if st.loading.Again, err = scalar.ParseBool(value); err != nil {
+				return invalid("the AGAIN of COPY is true or false")
+			}
+		}
+	}
+	return nil
 }
 
 // readBracketed returns the text between a bracket and the one that closes it.
@@ -126,18 +156,18 @@ func readCopyOptions(s *pglex.Scanner) (map[string]string, error) {
 		switch s.Take("as"); name {
 		case "csv", "binary":
 			name, value = "format", name
-		case "header":
+		case "header", "again", ast.OptionReplaceByID, ast.OptionAllowEmpty, ast.OptionOnlyNew, ast.OptionOnlyEmpty, ast.OptionOnlyExisting:
 			if bracketed && s.Token.IsValue() {
 				value = s.Next().Text
 			}
-		case "format", "delimiter", "null", "quote", "escape", "encoding":
+		case "format", "delimiter", "null", "quote", "escape", "encoding", ast.OptionReplaceSince, ast.OptionReplaceBefore:
 			if !s.Token.IsValue() {
 				return nil, s.Unexpected("the value of " + strings.ToUpper(name))
 			}
 			value = s.Next().Text
 		default:
 			return nil, diag.New(diag.NotYet, option.At, "COPY has no option %.40s here", strings.ToUpper(name)).
-				WithHint("there are FORMAT, HEADER, DELIMITER, NULL, QUOTE, ESCAPE and ENCODING")
+				WithHint("there are FORMAT, HEADER, DELIMITER, NULL, QUOTE, ESCAPE and ENCODING, and for COPY FROM also AGAIN, %s", strings.ToUpper(strings.Join(loadingOptions, ", ")))
 		}
 		if options[name] = value; bracketed && !s.Take(",") {
 			break

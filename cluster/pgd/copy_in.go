@@ -50,6 +50,7 @@ func (c *conn) copyIn(ctx context.Context, p *portal) (tag string, _ error) {
 	stream.request, req.Body = rows.request(), &csvBody{rows: rows}
 	exact := tabular.Dialect{Delimiter: ',', Decimal: '.', Empty: tabular.EmptyText, ExactIDs: true, NullsKnown: true}
 	req.Options = tabular.Options{Format: tabular.CSV, MaxMemory: maxBatchMemory, Dialect: exact}
+	req.Copy = &p.copy.loading
 	result, err := p.session.Ingest(ctx, req)
 	stored := result != nil && result.Rows > result.Rejected
 	if err != nil {
@@ -95,6 +96,9 @@ func (c *conn) noteLoad(result *intake.Result) {
 	}
 	for _, note := range result.Notes {
 		c.notice(note)
+	}
+	if result.Skipped > 0 {
+		c.notice(phrase.Counted(result.Skipped, "row") + " named a contact that exists, and changed nothing")
 	}
 	if result.Duplicates > 0 {
 		c.notice(phrase.Counted(result.Duplicates, "event") + " had an id that was stored already")

@@ -74,3 +74,24 @@ func TestCopyIn(t *testing.T) {
 	c.expect("COPY 1 Z:I", &pgproto3.CopyData{Data: []byte("g")}, &pgproto3.CopyDone{}, flushAll)
 	c.script("SELECT id FROM contacts ORDER BY id", `<id:25> ["a"] ["b"] ["c"] ["d"] ["g"] SELECT 5 Z:I`)
 }
+
+func TestCopyComparesWithWhatIsStored(t *testing.T) {
+	s := newServer(t, Config{})
+	s.local("CREATE EVENT buy (n INT)")
+	copyNights(s.connect())
+}
+
+// copyNights needs an empty event type buy (n INT).
+func copyNights(c *client) {
+	const into, rows = "COPY buy (contact, time, n) FROM STDIN ", "a\t2026-01-01\t1\na\t2026-01-01\t1\nb\t2026-01-02\t2\n"
+	c.copyIn(into, rows, "COPY 3 Z:I")
+	c.copyIn(into, "c\t2026-01-03\t3\n"+rows, "NOTICE(1 new, 3 already in) COPY 4 Z:I")
+	c.copyIn(into, "b\t2026-01-02\t9\n", "NOTICE(0 new, 0 already in, 1 differs) NOTICE(line 2 differs… COPY 1 Z:I")
+	c.copyIn(into+"(REPLACE_SINCE '2026-01-02')", "b\t2026-01-02\t9\n", "NOTICE(0 new, 0 already in, 1 replaced, 1 stored event removed) COPY 1 Z:I")
+	c.copyIn(into+"(AGAIN)", "b\t2026-01-02\t9\n", "COPY 1 Z:I")
+	c.copyIn(into, "c\t2026-01-01\t5\nshort\n", "ERROR:22023@0(row 2 of the COPY has 1 value for 3 columns… Z:I")
+	c.script("SELECT count(*), sum(n) FROM buy", `… ["4" "20"] SELECT 1 Z:I`)
+	c.script(into+"(REPLACE_BY_ID)", "ERROR:22023@0(buy has no ID… Z:I", "COPY buy TO STDOUT (AGAIN)", "ERROR:22023… Z:I")
+	c.copyIn("COPY contacts (id) FROM STDIN (ONLY_NEW)", "a\nfresh\n", "NOTICE(1 row named a contact that exists… COPY 2 Z:I")
+	c.copyIn("COPY contacts (id) FROM STDIN", "a\n", "NOTICE(0 updated, 1 unchanged) COPY 1 Z:I")
+}

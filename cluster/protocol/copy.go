@@ -16,8 +16,31 @@ type Copied struct {
 	Created     uint64         `json:"created"`           // contacts, or rows of a look-up; a dry run does not count them
 	Rejected    int64          `json:"rejected"`
 	Rejections  []Rejection    `json:"rejections,omitempty"` // the first ones
+	Compared    *Compared      `json:"compared,omitempty"`   // absent after a first load, and with AGAIN
 	Notes       []string       `json:"notes,omitempty"`
 }
+
+// Compared counts the rows that fit by how they relate to what was stored.
+type Compared struct {
+	New int64 `json:"new"`
+
+	// These are of events.
+	AlreadyIn      int64 `json:"already_in,omitempty"`
+	Differing      int64 `json:"differing,omitempty"`       // their stored event has other values, and stays
+	FirstDiffering int64 `json:"first_differing,omitempty"` // the line of the first of them
+	Replaced       int64 `json:"replaced,omitempty"`
+	RepeatedIDs    int64 `json:"repeated_ids,omitempty"` // left out, because another row of the file has their id
+	Removed        int64 `json:"removed,omitempty"`      // stored events of a replaced range that the file lacks
+
+	// These are of contacts, objects and the rows of look-ups.
+	Updated   int64 `json:"updated,omitempty"`
+	Unchanged int64 `json:"unchanged,omitempty"`
+	Existing  int64 `json:"existing,omitempty"` // left out by only_new
+	Missing   int64 `json:"missing,omitempty"`  // left out by only_existing
+}
+
+// ComparisonMedia is the type of the bodies in which COPY asks about the stored rows, and is answered.
+const ComparisonMedia = "application/vnd.muster.comparison"
 
 // CopiedColumn is an attribute or property that a file fills.
 type CopiedColumn struct {

@@ -181,9 +181,9 @@ func TestCopyStopsAndGoesOn(t *testing.T) {
 	mustSay(t, s.run(exitFailed, load), "line 20001", "no number", "16384 rows before row 16385 are in", "fix the row", "ON ERROR SKIP")
 	s.is("COUNT", "16384")
 	s.file("in.csv", contactsCSV(30_000))
-	mustSay(t, s.run(exitOK, load), "13,616 rows in", "after 16,384 rows")
+	mustSay(t, s.run(exitOK, load), "13,616 rows in", "16,384 already in")
 	s.is("COUNT count(seen) = 1", "30000")
-	mustSay(t, s.run(exitFailed, load), "loaded before", "30000 rows", "AGAIN")
+	mustSay(t, s.run(exitOK, load), "0 new, 30,000 already in")
 	s.run(exitOK, load+" AGAIN")
 	s.is("COUNT count(seen) = 2", "30000")
 	// Another mapping of the same file is another load.
@@ -270,7 +270,7 @@ func TestCopyCutOff(t *testing.T) {
 		s.cutOff(load, blocks)
 	}
 	said := s.run(exitOK, load)
-	mustSay(t, said, "rows in", "had arrived before the cut")
+	mustSay(t, said, "rows in", "already in")
 	s.is("COUNT count(seen) = 1", fmt.Sprint(50_000-len(bad)))
 	s.is("COUNT", fmt.Sprint(50_000-len(bad)))
 	list := strings.Split(strings.TrimSpace(s.read("rejects.csv")), "\n")
@@ -302,8 +302,8 @@ func TestCopyCutOffTogether(t *testing.T) {
 	s.is("COUNT count(seen) = 1", "200000")
 }
 
-// TestCopyChangedFile holds that a file which changed after a load was cut off is told at the row, also
-// in a block whose answer was lost.
+// TestCopyChangedFile holds that a positional load notices a file which changed after it was cut off, also in a block whose answer
+// was lost, and then reads it from its first row.
 func TestCopyChangedFile(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
@@ -312,16 +312,17 @@ func TestCopyChangedFile(t *testing.T) {
 	for _, c := range []struct {
 		name, text, want string
 	}{
-		{"a row that is in", strings.Replace(whole, "c5,5\n", "c5,6\n", 1), "other rows from row 1 on"},
-		{"a row of the lost answer", strings.Replace(whole, "c17000,17000\n", "c17000,1\n", 1), "other rows from row 16385 on"},
-		{"shorter", contactsCSV(8192), "ends before row 8193 on"},
+		{"a row that is in", strings.Replace(whole, "c5,5\n", "c5,-1\n", 1), "c5"},
+		{"a row of the lost answer", strings.Replace(whole, "c17000,17000\n", "c17000,-1\n", 1), "c17000"},
+		{"shorter", contactsCSV(8192), ""},
 	} {
 		path := s.file(c.name+".csv", whole)
 		load := fmt.Sprintf("COPY contacts FROM '%s'", path)
-		s.cutOff(load, 2)
+		s.cutOff(load+" AGAIN", 2)
 		s.file(c.name+".csv", c.text)
-		mustSay(t, s.run(exitFailed, load), c.want, "AGAIN")
-		s.run(exitOK, load+" AGAIN")
+		mustSay(t, s.run(exitOK, load), "has changed since a load of it was cut off")
+		s.is("SELECT id FROM contacts WHERE n = -1", c.want)
+		s.run(exitOK, "UPDATE contacts SET n = 0 WHERE n = -1")
 	}
 	// What the server was never told of may change: four blocks are announced at first at most.
 	long := contactsCSV(200_000)
@@ -329,7 +330,7 @@ func TestCopyChangedFile(t *testing.T) {
 	load := fmt.Sprintf("COPY contacts FROM '%s'", path)
 	p := newProxy(t, s.url)
 	p.most = 1
-	muster(t, exitFailed, "query", "--url", p.URL, "--base", "shop", "-c", load)
+	muster(t, exitFailed, "query", "--url", p.URL, "--base", "shop", "-c", load+" AGAIN")
 	s.file("tail.csv", strings.Replace(long, "c199999,199999\n", "c199999,-1\n", 1))
 	s.run(exitOK, load)
 	s.is("SELECT n FROM contacts WHERE id = 'c199999'", "-1")
@@ -354,7 +355,7 @@ func TestCopyInterrupted(t *testing.T) {
 		t.Errorf("ended with %d", code)
 	}
 	mustSay(t, out.String(), "interrupted", "16384 rows of the file are in", "once more to go on")
-	mustSay(t, s.run(exitOK, load), "after 16,384 rows")
+	mustSay(t, s.run(exitOK, load), "already in")
 	s.is("COUNT count(seen) = 1", "60000")
 }
 
@@ -376,7 +377,7 @@ func TestCopyTwiceAtOnce(t *testing.T) {
 	wg.Wait()
 	for i, code := range codes {
 		if code != exitOK {
-			if text := said[i].String(); !strings.Contains(text, "at the same time") && !strings.Contains(text, "loaded before") {
+			if text := said[i].String(); !strings.Contains(text, "at the same time") && !strings.Contains(text, "begun again") {
 				t.Errorf("a load ended with %d: %s", code, text)
 			}
 		}

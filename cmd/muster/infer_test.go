@@ -144,9 +144,9 @@ func TestCopyTomorrow(t *testing.T) {
 	s := newShop(t)
 	load := fmt.Sprintf("COPY seen FROM '%s'", s.file("daily.csv", "contact,time,n\na,2026-01-01,1\n"))
 	s.run(exitOK, load)
-	mustSay(t, s.run(exitFailed, load), "loaded before")
+	mustSay(t, s.run(exitOK, load), "0 new, 1 already in")
 	s.file("daily.csv", "contact,time,n\na,2026-01-02,2\n")
 	s.run(exitOK, load)
-	mustSay(t, s.run(exitFailed, load), "loaded before")
+	mustSay(t, s.run(exitOK, load), "0 new, 1 already in")
 	s.is("SELECT count(*), sum(n) FROM seen", "2,3")
 }

@@ -53,9 +53,9 @@ func TestKillDuringLoad(t *testing.T) {
 	check("SELECT id, count(buy), sum(buy.amount) FROM contacts WHERE id = 'c7'", total["c7"])
 	check("COUNT", fmt.Sprint(contacts))
 	check(fmt.Sprintf("COUNT count(buy) = %d", lines/contacts), fmt.Sprint(contacts))
-	again := muster(t, exitFailed, "query", "--url", p.url, "--base", "shop", "-c", copyStatement)
-	if !strings.Contains(again, "AGAIN") {
-		t.Errorf("a finished load that is run again does not speak of AGAIN:\n%s", again)
+	again := muster(t, exitOK, "query", "--url", p.url, "--base", "shop", "-c", copyStatement)
+	if !strings.Contains(again, "0 new, 300,000 already in") {
+		t.Errorf("a finished load that is run again does not find its rows:\n%s", again)
 	}
 }
 
@@ -78,9 +78,6 @@ func loadAndKill(t *testing.T, p *process, statement string, kill bool, after ti
 		p.kill(t)
 	}
 	e := <-done
-	if !kill && strings.Contains(e.text, "loaded before") {
-		return true // it finished in the moment before the last kill
-	}
 	if e.code != exitOK && !kill {
 		t.Fatalf("the load failed: %s", e.text)
 	}

@@ -24,9 +24,7 @@ func TestCopyThings(t *testing.T) {
 	pets := s.file("pets.csv", "contact,id,species,born\nc1,p1,cat,2020-01-02\nc1,p2,dog,\nc2,p1,,\n,p9,cat,\nc3,,cat,\n")
 	s.run(exitOK, fmt.Sprintf("COPY pet FROM '%s' ON ERROR SKIP", pets))
 	s.is("SELECT contact, id, species, born FROM pet ORDER BY 1, 2", "c1,p1,cat,2020-01-02\nc1,p2,dog,\nc2,p1,,")
-	if out := s.run(exitFailed, fmt.Sprintf("COPY pet FROM '%s' ON ERROR SKIP", pets)); !strings.Contains(out, "loaded before") {
-		t.Errorf("the file is loaded twice: %s", out)
-	}
+	mustSay(t, s.run(exitOK, fmt.Sprintf("COPY pet FROM '%s' ON ERROR SKIP", pets)), "0 updated, 3 unchanged")
 	s.run(exitOK, fmt.Sprintf("UPSERT OBJECT pet 'p1' FOR 'c1' (species = 'fish'); COPY pet FROM '%s' ON ERROR SKIP AGAIN", pets))
 	s.is("SELECT count(*), min(species) FROM pet", "3,cat")
 

@@ -330,7 +330,7 @@ func (t *table) part(cols []change.Column) change.Part {
 		for i := 0; t.m.plan.OnlyEmpty && i < len(cols); i++ {
 			onlyFill(&cols[i], t.b.Rows)
 		}
-		return &change.Upsert{Existing: t.m.plan.OnlyExisting || t.m.plan.By != "", IDs: t.ids.Texts, Cols: cols}
+		return &change.Upsert{Existing: t.m.plan.OnlyExisting || t.m.plan.By != "", OnlyNew: t.m.plan.OnlyNew, IDs: t.ids.Texts, Cols: cols}
 	case ev.Object:
 		return &change.Objects{Event: ev.ID, IDs: t.ids.Texts, Objects: t.keys.Texts, Props: cols}
 	}

@@ -1,5 +1,7 @@
 package ast
 
+import "strconv"
+
 // OptionNull is the option that may be given several times: each is a text that stands for no value.
 const OptionNull = "null"
 
@@ -12,7 +14,12 @@ const (
 
 	OptionOnlyEmpty    = "only_empty"    // a row sets only the attributes that are null
 	OptionOnlyExisting = "only_existing" // a row creates no contact
-	OptionAllowEmpty   = "allow_empty"   // a file without rows may empty a segment or a list
+	OptionOnlyNew      = "only_new"      // a row changes no contact that exists
+	OptionAllowEmpty   = "allow_empty"   // a file without rows may empty a segment, a list or a range of events
+
+	OptionReplaceByID   = "replace_by_id"  // a row replaces the event of its contact that has its id
+	OptionReplaceSince  = "replace_since"  // the file replaces the events from this instant on
+	OptionReplaceBefore = "replace_before" // the file replaces the events before this instant
 )
 
 // optionHeader says whether a file names its columns.
@@ -21,7 +28,8 @@ const optionHeader = "header"
 // FileOptions are the options that WITH has where a statement reads a file.
 var FileOptions = []string{
 	"dates", "decimal", "timezone", "encoding", OptionNull, "delimiter", optionHeader, "sets", "sheet", OptionEach, "ids",
-	"format", "json", "empty", OptionOnlyEmpty, OptionOnlyExisting, OptionAllowEmpty, OptionDryRun, OptionTriggers,
+	"format", "json", "empty", OptionOnlyEmpty, OptionOnlyExisting, OptionOnlyNew, OptionAllowEmpty, OptionDryRun, OptionTriggers,
+	OptionReplaceByID, OptionReplaceSince, OptionReplaceBefore,
 }
 
 // DefinitionOptions are the options that WITH has behind a segment, a waterfall or a list that is not read from a file.
@@ -36,8 +44,20 @@ var ExportOptions = []string{OptionExcel, "delimiter", "decimal"}
 // IsSwitch says whether an option is true or false, and true where its name stands alone.
 func IsSwitch(option string) bool {
 	switch option {
-	case optionHeader, OptionDryRun, OptionTriggers, OptionExcel, OptionOnlyEmpty, OptionOnlyExisting, OptionAllowEmpty:
+	case optionHeader, OptionDryRun, OptionTriggers, OptionExcel, OptionOnlyEmpty, OptionOnlyExisting, OptionOnlyNew, OptionAllowEmpty, OptionReplaceByID:
 		return true
+	}
+	return false
+}
+
+// Replaces says whether an option has COPY remove stored events.
+func (o Option) Replaces() bool {
+	switch o.Key.Name {
+	case OptionReplaceSince, OptionReplaceBefore:
+		return true
+	case OptionReplaceByID:
+		on, err := strconv.ParseBool(o.Value)
+		return on || err != nil
 	}
 	return false
 }

@@ -143,6 +143,14 @@ func Counted(n uint64, what string) string {
 	return fmt.Sprintf("%d %ss", n, what)
 }
 
+// Thousands writes a count with a comma between groups of three digits.
+func Thousands(n int64) string {
+	if n < 1000 {
+		return fmt.Sprint(n)
+	}
+	return fmt.Sprintf("%s,%03d", Thousands(n/1000), n%1000)
+}
+
 // EventKind says what the rows of a type are called: event or object.
 func EventKind(ev *schema.EventType) string {
 	if ev.Object {

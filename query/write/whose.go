@@ -19,6 +19,7 @@ type Whose struct {
 	ByText       bool   // that attribute has texts, which are compared as they are written and not mended as ids are
 	OnlyEmpty    bool   // a row sets only the attributes that are null
 	OnlyExisting bool   // a row creates no contact
+	OnlyNew      bool   // a row changes no contact that exists
 }
 
 // FoundBy returns the attribute of a name, if contacts can be found by it.
@@ -35,10 +36,11 @@ func FoundBy(sch *schema.Schema, n *ast.Name) (schema.Attribute, error) {
 		WithHint("take their id, or an attribute of type TEXT, INT or SET")
 }
 
-// whose binds BY, only_empty and only_existing, once the target is known.
+// whose binds BY, only_empty, only_existing and only_new, once the target is known.
 func (m *mapper) whose() error {
+	switches := map[string]*bool{ast.OptionOnlyEmpty: &m.out.OnlyEmpty, ast.OptionOnlyExisting: &m.out.OnlyExisting, ast.OptionOnlyNew: &m.out.OnlyNew}
 	for _, o := range m.stmt.Options {
-		to := map[string]*bool{ast.OptionOnlyEmpty: &m.out.OnlyEmpty, ast.OptionOnlyExisting: &m.out.OnlyExisting}[o.Key.Name]
+		to := switches[o.Key.Name]
 		if to == nil {
 			continue
 		}
@@ -48,6 +50,10 @@ func (m *mapper) whose() error {
 		}
 		if *to && (m.out.Event != nil || m.out.Table != nil) {
 			return m.notOfContacts(o)
+		}
+		if m.out.OnlyNew && (m.out.OnlyExisting || m.stmt.By != nil) {
+			return diag.New(diag.Invalid, o.At, "only_new changes no contact that exists, and with only_existing or BY a row creates none, so no row would do anything").
+				WithHint("leave one of them out")
 		}
 	}
 	if m.stmt.By == nil {
@@ -97,7 +103,7 @@ func (m *mapper) assignSought() error {
 	return nil
 }
 
-// OnlyForContacts is the error of only_empty or only_existing where the rows are of something else.
+// OnlyForContacts is the error of only_empty, only_existing or only_new where the rows are of something else.
 func OnlyForContacts(o ast.Option, rowsOf string) *diag.Error {
 	return diag.New(diag.Invalid, o.At, "%s is an option for rows of contacts, and these are rows of %s", o.Key.Name, rowsOf).WithHint("leave it out")
 }

@@ -109,7 +109,17 @@ func OfCreateList(s *ast.CreateList) Rule {
 }
 
 // OfCopyFrom returns the rule of COPY … FROM.
-func OfCopyFrom(s *ast.CopyFrom) Rule { return OfRows(Base("COPY", auth.Ingest), effectsOf(s.Options)) }
+func OfCopyFrom(s *ast.CopyFrom) Rule {
+	return OfRows(OfReplacing(Base("COPY", auth.Ingest), slices.ContainsFunc(s.Options, ast.Option.Replaces)), effectsOf(s.Options))
+}
+
+// OfReplacing returns the rule of a load that may replace events. That takes what DELETE FROM takes.
+func OfReplacing(r Rule, replaces bool) Rule {
+	if replaces {
+		r.Action, r.Roles = r.Action+" that replaces events", r.Roles|auth.Erase|auth.Read
+	}
+	return r
+}
 
 // OfDefinition returns the rule of a CREATE with effects. Its dry run is there to show triggers, as SHOW TRIGGERS does.
 func OfDefinition(r Rule, e write.Effects) Rule {

@@ -1,0 +1,267 @@
+package intake
+
+import (
+	"context"
+	"errors"
+	"runtime"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/musterdb/muster/cluster/intake/diff"
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Compare answers what a COPY asks about the stored rows of its target. It changes nothing.
+func (w *Writer) Compare(ctx context.Context, base string, q *diff.Question) (*diff.Answer, error) {
+	sch, err := w.node.Schema(base)
+	if err != nil {
+		return nil, err
+	}
+	memory := w.node.NewUpload()
+	defer memory.Close()
+	c := &comparison{node: w.node, sch: sch, question: q, allow: blockBudget(memory)}
+	if err := c.prepare(); err != nil {
+		return nil, err
+	}
+	switch q.Kind {
+	case match.AskExtent, match.AskCount:
+		return c.totals(ctx)
+	case match.AskList:
+		return c.page(ctx)
+	case match.AskEvents:
+		return c.candidates(ctx)
+	case match.AskEffects:
+		return c.effects(ctx)
+	}
+	return nil, badQuestion("there is no kind %.40q", q.Kind)
+}
+
+func badQuestion(format string, args ...any) error {
+	return diag.New(diag.Invalid, diag.Span{}, "the comparison cannot be made: "+format, args...)
+}
+
+// comparison is one question on its way to the shards, and their answers on the way back.
+type comparison struct {
+	node     *node.Node
+	sch      *schema.Schema
+	question *diff.Question
+	allow    func(bytes int) error
+
+	spec  match.Spec
+	parts []change.Part // of the question's blocks; the ID of each column is its index in spec.Columns
+	rows  int
+}
+
+// prepare resolves the names of the question, and decodes and checks its rows.
+func (c *comparison) prepare() error {
+	q := c.question
+	if len(q.Blocks) > diff.MaxBlocks || len(q.Columns) > 2*schema.MaxAttributes {
+		return badQuestion("it has %d blocks and %d columns", len(q.Blocks), len(q.Columns))
+	}
+	c.spec = match.Spec{ByID: q.ByID, CompareIDs: q.CompareIDs, Hashes: q.Hashes}
+	for _, column := range q.Columns {
+		if !column.Type.Storable() {
+			return badQuestion("the column %.40q has no type", column.Name)
+		}
+		c.spec.Columns = append(c.spec.Columns, match.Column{ID: c.storedID(column.Name), Type: column.Type, Scope: column.Scope})
+	}
+	if event, ok := c.sch.Event(q.Target); ok {
+		if event.Object && q.Kind != match.AskEffects {
+			return badQuestion("objects have no times")
+		}
+		c.spec.Event = event.ID
+		// Events with the same hash must be equal in everything, also in what the rows do not have.
+		for _, prop := range event.Props {
+			if q.Hashes && !slices.ContainsFunc(q.Columns, func(c diff.Column) bool { return c.Name == prop.Name }) {
+				c.spec.Columns = append(c.spec.Columns, match.Column{ID: uint32(prop.ID), Type: prop.Type})
+			}
+		}
+	}
+	for _, block := range q.Blocks {
+		part, err := c.decode(block)
+		if err != nil {
+			return err
+		}
+		c.parts = append(c.parts, part)
+		c.rows += change.RowCount(&change.Change{Parts: []change.Part{part}})
+	}
+	// The rows are copied once for their shards, and the answers once more from there.
+	const answerBytes = 64
+	return c.allow(change.Size(&change.Change{Parts: c.parts}) + c.rows*answerBytes)
+}
+
+// storedID returns the id of an attribute or a property of the target, 0 if there is none. Of a look-up it is the column's index + 1.
+func (c *comparison) storedID(name string) uint32 {
+	if event, ok := c.sch.Event(c.question.Target); ok {
+		prop, _ := event.Prop(name)
+		return uint32(prop.ID)
+	}
+	if table, ok := c.sch.Table(c.question.Target, false); ok {
+		return uint32(slices.IndexFunc(table.Columns, func(c schema.Column) bool { return c.Name == name }) + 1)
+	}
+	attr, _ := c.sch.Attr(name)
+	return uint32(attr.ID)
+}
+
+// decode returns the rows of a block with the columns that are compared.
+func (c *comparison) decode(block diff.Block) (change.Part, error) {
+	ch, _, err := change.DecodeParts(nil, block.Change, c.allow)
+	if errors.Is(err, change.ErrBytes) {
+		return nil, badQuestion("%v", err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if len(ch.Parts) != 1 {
+		return nil, badQuestion("a block has %d parts", len(ch.Parts))
+	}
+	var columns *[]change.Column
+	kind := match.AskEffects
+	switch part := ch.Parts[0].(type) {
+	case *change.Track:
+		columns, kind = &part.Props, match.AskEvents
+	case *change.Upsert:
+		columns = &part.Cols
+	case *change.Objects:
+		columns = &part.Props
+	}
+	if columns == nil || kind != c.question.Kind || len(*columns) != len(block.Columns) {
+		return nil, badQuestion("a block does not have the rows or the columns that it says")
+	}
+	var compared []change.Column
+	for i, index := range block.Columns {
+		if index == diff.NotCompared {
+			continue
+		}
+		if index < 0 || index >= len(c.question.Columns) {
+			return nil, badQuestion("there is no column %d", index)
+		}
+		column := (*columns)[i]
+		column.ID = uint32(index)
+		compared = append(compared, column)
+	}
+	*columns = compared
+	return ch.Parts[0], nil
+}
+
+// askShards asks the shards side by side, as many at once as keep the cores busy. question returns nil for a shard that is not asked.
+func (c *comparison) askShards(ctx context.Context, question func(shard int) *match.Question) ([]match.Answer, error) {
+	answers := make([]match.Answer, c.sch.Options.Spread)
+	asking, ctx := errgroup.WithContext(ctx)
+	asking.SetLimit(2 * runtime.GOMAXPROCS(0))
+	for shard := range answers {
+		asking.Go(func() (err error) {
+			if q := question(shard); q != nil {
+				answers[shard], err = c.node.Compare(ctx, c.sch, shard, q)
+			}
+			return err
+		})
+	}
+	return answers, asking.Wait()
+}
+
+// askWithRows gives each shard its rows. It also returns, for each shard, the numbers that these have among all rows.
+func (c *comparison) askWithRows(ctx context.Context) (_ []match.Answer, rowsOf [][]uint32, _ error) {
+	spread := c.sch.Options.Spread
+	byPart := make([][][]uint32, len(c.parts))
+	for i, part := range c.parts {
+		byPart[i] = change.RowsByShard(part, spread, func(id []byte) int { return change.GroupOf(id, spread) })
+	}
+	rowsOf = make([][]uint32, spread)
+	answers, err := c.askShards(ctx, func(shard int) *match.Question {
+		q, first := &match.Question{Kind: c.question.Kind, Spec: c.spec}, 0
+		for i, part := range c.parts {
+			if mine := byPart[i][shard]; len(mine) > 0 {
+				q.Add(change.Pick(part, mine))
+				for _, row := range mine {
+					rowsOf[shard] = append(rowsOf[shard], uint32(first)+row)
+				}
+			}
+			first += change.RowCount(&change.Change{Parts: c.parts[i : i+1]})
+		}
+		if len(rowsOf[shard]) == 0 {
+			return nil
+		}
+		return q
+	})
+	return answers, rowsOf, err
+}
+
+// totals answers with the extent or the count.
+func (c *comparison) totals(ctx context.Context) (*diff.Answer, error) {
+	q := &match.Question{Kind: c.question.Kind, Spec: c.spec, Span: c.question.Span}
+	answers, err := c.askShards(ctx, func(int) *match.Question { return q })
+	all := &diff.Answer{CutOff: c.node.Catalog().NewestLoadIsCutOff(loadKey(c.sch, diff.KeyPrefix(c.question.Target)))}
+	for i := range answers {
+		all.Extent = all.Extent.Union(answers[i].Extent)
+		all.Count += answers[i].Count
+	}
+	return all, err
+}
+
+// page lists one shard after the other.
+func (c *comparison) page(ctx context.Context) (*diff.Answer, error) {
+	cursor, spread := c.question.Cursor, c.sch.Options.Spread
+	if cursor.Shard < 0 || cursor.Shard >= spread {
+		return nil, badQuestion("the base has no shard %d", cursor.Shard)
+	}
+	listed, err := c.node.Compare(ctx, c.sch, cursor.Shard, &match.Question{Kind: match.AskList, Spec: c.spec, Span: c.question.Span, Cursor: cursor.Cursor})
+	answer := &diff.Answer{Answer: listed, NextShard: cursor.Shard}
+	if !listed.More {
+		answer.NextShard, answer.Next = cursor.Shard+1, match.Cursor{}
+		answer.More = answer.NextShard < spread
+	}
+	return answer, err
+}
+
+func (c *comparison) candidates(ctx context.Context) (*diff.Answer, error) {
+	answers, rowsOf, err := c.askWithRows(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all := &diff.Answer{}
+	all.Candidates = match.NoCandidates(c.rows)
+	for shard := range answers {
+		all.Candidates.Insert(&answers[shard].Candidates, rowsOf[shard])
+	}
+	return all, nil
+}
+
+func (c *comparison) effects(ctx context.Context) (*diff.Answer, error) {
+	if len(c.parts) != 1 {
+		return nil, badQuestion("it has %d blocks, not one", len(c.parts))
+	}
+	all := &diff.Answer{}
+	upsert, isUpsert := c.parts[0].(*change.Upsert)
+	if lookup, ok := c.sch.Table(c.question.Target, false); ok && isUpsert {
+		table := c.node.Tables(c.sch).Table(lookup.ID)
+		all.Stored = table.Len() > 0
+		all.Effects = match.LookupRows(&c.spec, upsert, table.Has, func(key string, id uint32) schema.Value { return table.Value(key, int(id)-1) })
+		return all, nil
+	}
+	if event, _ := c.sch.Event(c.question.Target); isUpsert != (c.question.Target == bind.ContactsTable) || !isUpsert && (event == nil || !event.Object) {
+		return nil, diag.New(diag.Conflict, diag.Span{}, "%.80q is no longer what the rows were made for", c.question.Target).WithHint("run the COPY again")
+	}
+
+	answers, rowsOf, err := c.askWithRows(ctx)
+	if errors.Is(err, node.ErrCannotCompare) { // such rows can be written without a comparison
+		return &diff.Answer{Withheld: true}, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	all.Effects = make([]match.Effect, c.rows)
+	for shard := range answers {
+		all.Stored = all.Stored || answers[shard].Stored
+		for i, effect := range answers[shard].Effects {
+			all.Effects[rowsOf[shard][i]] = effect
+		}
+	}
+	return all, nil
+}

@@ -1,0 +1,79 @@
+package intake
+
+import (
+	"context"
+
+	"github.com/musterdb/muster/cluster/intake/diff"
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/engine/ingest"
+	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/storage/change"
+)
+
+// Copy makes a request a COPY, whose rows are compared with what is stored, as those of a file are.
+type Copy struct {
+	// Options are those of the statement that say what becomes of stored rows, such as replace_by_id.
+	Options []ast.Option
+	Again   bool     // all rows are stored, without a comparison
+	Ask     diff.Ask // api.Session sets it, with the caller's roles
+}
+
+// beginCopy prepares the comparison of a request that is a COPY. Unless it fails, done must follow.
+func (in *upload) beginCopy(ctx context.Context, c *Copy) (done func(), _ error) {
+	if c == nil {
+		return func() {}, nil
+	}
+	sch, err := in.store.Schema(in.base)
+	if err != nil {
+		return nil, err
+	}
+	options, err := diff.OptionsOf(in.stmt, sch, in.dialect.Zone)
+	if err != nil || c.Again {
+		return func() {}, err
+	}
+	memory := in.node.NewUpload()
+	done = func() {
+		in.compared.Close()
+		memory.Close()
+	}
+	in.compared, err = diff.Begin(ctx, diff.Config{Stmt: in.stmt, Options: options, Ask: c.Ask, Memory: memory}, sch)
+	if err != nil {
+		done()
+	}
+	return done, err
+}
+
+// compare leaves only those rows in a mapped batch that are to be written now.
+func (in *upload) compare(ctx context.Context, b *tabular.Batch, res *ingest.Result) (err error) {
+	if in.compared != nil {
+		res.Part, err = in.compared.Add(ctx, b, res, in.rows.Plan())
+	}
+	return err
+}
+
+// finishCopy writes what the comparison has held back, once all other rows are written.
+func (in *upload) finishCopy(ctx context.Context) error {
+	if in.compared == nil {
+		return nil
+	}
+	sch, err := in.store.Schema(in.base)
+	if err != nil {
+		return err
+	}
+	in.sch = sch
+	tally, err := in.compared.Finish(ctx, func(ch *change.Change, _ int) error {
+		in.step.Hold(sch)
+		return in.change(ctx, ch, node.Batch{})
+	})
+	if err != nil {
+		return err
+	}
+	tally.Dropped(in.total.Duplicates)
+	in.total.Duplicates = 0
+	if summary := tally.Summary(); summary != "" {
+		in.total.Notes = append(in.total.Notes, summary)
+	}
+	in.total.Notes = append(in.total.Notes, tally.Notes()...)
+	return nil
+}

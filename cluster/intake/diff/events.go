@@ -1,0 +1,334 @@
+package diff
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/engine/ingest"
+	"github.com/musterdb/muster/engine/reserve"
+	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// events is a load of events. The package comment has its steps.
+type events struct {
+	Config
+	memory *reserve.Budget
+
+	// These are known before the first row.
+	stored      match.Span // the extent of the stored events
+	afterCutOff bool       // a load into the type was cut off, and may have left any few rows of this file
+	hasID       bool       // the type has an ID
+
+	// These grow while the file is read.
+	columns  []Column   // of all held rows, each with the type that it had last
+	hasIDs   bool       // a held row has an event id
+	span     match.Span // of all rows
+	passed   int64      // rows that were not held
+	inExtent int64      // held rows that lie in the extent
+	held     held
+	repeats  repeatFinder
+
+	pairing
+}
+
+func (e *events) begin(ctx context.Context, sch *schema.Schema) error {
+	event, exists := sch.Event(e.Stmt.Target.Name)
+	if !exists {
+		return nil
+	}
+	e.hasID = event.HasID
+	if e.Extent != nil {
+		e.stored = *e.Extent
+		return nil
+	}
+	answer, err := e.Ask(ctx, &Question{Kind: match.AskExtent, Target: event.Name})
+	if err == nil {
+		e.stored, e.afterCutOff = answer.Extent, answer.CutOff || e.AfterCutOff
+	}
+	return err
+}
+
+func (e *events) close() {
+	e.held.spool.close()
+	e.pairing.close()
+	e.memory.Lease.Release()
+}
+
+// add returns the rows of a batch that need no comparison, and holds the others back.
+func (e *events) add(batch *tabular.Batch, mapped *ingest.Result, plan *write.MappingPlan) (change.Part, error) {
+	track, ok := mapped.Part.(*change.Track)
+	if !ok {
+		return nil, diag.New(diag.Conflict, diag.Span{}, "the event type was dropped while the load ran").WithHint("run the COPY again")
+	}
+	e.span = e.span.Union(match.Span{From: slices.Min(track.Times), To: slices.Max(track.Times) + 1})
+	inExtent := 0
+	for _, ms := range track.Times {
+		if e.stored.Has(ms) {
+			inExtent++
+		}
+	}
+	e.inExtent += int64(inExtent)
+
+	// An id may be stored under any time. In a dry run no shard tells which ids repeat, so they are held for that.
+	byID := e.hasID && track.EventIDs != nil
+	holdsAll := e.Options.Replaces() || byID && (!e.stored.Empty() || e.DryRun) || inExtent == track.Rows()
+	switch {
+	case holdsAll:
+		return nil, e.hold(track, linesOf(batch, mapped), plan)
+	case inExtent == 0:
+		if byID {
+			e.repeats.search(track, batch, mapped)
+		}
+		e.passed += int64(track.Rows())
+		return track, nil
+	}
+
+	var inside, outside []uint32
+	var linesInside []int64
+	for row, line := range linesOf(batch, mapped) {
+		if e.stored.Has(track.Times[row]) {
+			inside = append(inside, uint32(row))
+			linesInside = append(linesInside, line)
+		} else {
+			outside = append(outside, uint32(row))
+		}
+	}
+	e.passed += int64(len(outside))
+	return change.Pick(track, outside), e.hold(change.Pick(track, inside).(*change.Track), linesInside, plan)
+}
+
+// linesOf returns the line of each row that fits, or its number in a format without lines.
+func linesOf(batch *tabular.Batch, mapped *ingest.Result) []int64 {
+	lines := make([]int64, 0, mapped.Rows)
+	rejected := mapped.Rejected // in the order of rows
+	for i, row := range batch.Row {
+		for len(rejected) > 0 && rejected[0].Row < row {
+			rejected = rejected[1:]
+		}
+		if len(rejected) == 0 || rejected[0].Row != row {
+			lines = append(lines, batch.Line[i])
+		}
+	}
+	return lines
+}
+
+func (e *events) hold(track *change.Track, lines []int64, plan *write.MappingPlan) error {
+	e.hasIDs = e.hasIDs || slices.ContainsFunc(track.EventIDs, func(id uint64) bool { return id != 0 })
+	names := namesOf(plan)
+	columns := make([]int, len(track.Props))
+	for i, prop := range track.Props {
+		columns[i] = e.column(names[prop.ID], prop.Type)
+	}
+	return e.held.add(track, lines, columns, e.memory)
+}
+
+// column returns the index of a property among the compared ones, or NotCompared.
+func (e *events) column(name string, typ schema.Type) int {
+	from := originOf(e.Stmt, name)
+	if e.Options.Replaces() { // the base is to have what the statement says, wherever that comes from
+		from = fromFile
+	}
+	if from == fromClock {
+		return NotCompared
+	}
+	i := slices.IndexFunc(e.columns, func(c Column) bool { return c.Name == name })
+	if i < 0 {
+		i = len(e.columns)
+		e.columns = append(e.columns, Column{Name: name, Scope: from == fromConstant})
+	}
+	e.columns[i].Type = typ
+	return i
+}
+
+func (e *events) finish(ctx context.Context, write Write) (Tally, error) {
+	tally := Tally{events: true, dryRun: e.DryRun}
+	if e.held.rows == 0 && !e.Options.replaceRange.Empty() && !e.Options.allowEmpty {
+		return tally, diag.New(diag.Invalid, diag.Span{}, "the file has no row that fits, so it would remove all events of the range; nothing was changed").
+			WithHint("if that is meant, add the option allow_empty")
+	}
+	if err := e.pairAll(ctx); err != nil {
+		return tally, err
+	}
+	if err := e.decide(ctx, &tally); err != nil {
+		return tally, err
+	}
+	if err := e.writeRows(ctx, write); err != nil {
+		return tally, err
+	}
+	return tally, e.writeRemovals(ctx, write)
+}
+
+// Limits of one question. The more rows it has, the fewer times a shard reads the same blocks for a file that is not in the
+// order of time. The server's memory for it grows with all three.
+const (
+	questionRows  = 1 << 17
+	questionBytes = 8 << 20
+	questionCells = 2 << 20
+)
+
+// askCandidates sorts the held rows and their candidates into the spill of the pairing.
+func (e *events) askCandidates(ctx context.Context) error {
+	mostRows := min(questionRows, questionCells/max(1, len(e.columns)))
+	for first := 0; first < len(e.held.blocks); {
+		q := &Question{
+			Kind: match.AskEvents, Target: e.Stmt.Target.Name, Columns: e.columns,
+			ByID: e.hasID && e.hasIDs, CompareIDs: e.hasIDs || e.Options.Replaces(), Hashes: e.Options.Replaces(),
+		}
+		rows, size := 0, 0
+		for _, block := range e.held.blocks[first:] {
+			if len(q.Blocks) == MaxBlocks || rows > 0 && (rows+len(block.verdicts) > mostRows || size+block.change.size > questionBytes) {
+				break
+			}
+			encoded, err := e.held.spool.read(nil, block.change)
+			if err != nil {
+				return err
+			}
+			q.Blocks = append(q.Blocks, Block{Columns: block.columns, Change: encoded})
+			rows += len(block.verdicts)
+			size += len(encoded)
+		}
+
+		found := match.NoCandidates(rows)
+		if !e.stored.Empty() {
+			answer, err := e.Ask(ctx, q)
+			if err != nil {
+				return err
+			}
+			found = answer.Candidates
+		}
+		if len(found.Group) != rows {
+			return fmt.Errorf("%d rows were compared, and the answer is about %d", rows, len(found.Group))
+		}
+		if err := e.spillCandidates(q, first, &found); err != nil {
+			return err
+		}
+		first += len(q.Blocks)
+	}
+	return nil
+}
+
+// MaxBlocks is how many blocks a question may have.
+const MaxBlocks = 64
+
+// spillCandidates makes the entries of one answer. The question's blocks are the held ones from first on.
+func (e *events) spillCandidates(q *Question, first int, found *match.Candidates) error {
+	spilled := make([]bool, len(found.Ends)) // by group
+	row := 0
+	for number, block := range q.Blocks {
+		part, err := e.held.decode(block.Change)
+		if err != nil {
+			return err
+		}
+		track := part.(*change.Track)
+		for i, ms := range track.Times {
+			e.edges.countRow(e.span, ms)
+			next := entry{contact: xxh3.Hash(track.Contact(i)), time: ms, place: placeOf(first+number, i)}
+			group := found.Group[row]
+			if group != match.NoGroup {
+				next.class, next.distance, next.column = found.Class[row], found.Distance[row], found.Column[row]
+			}
+			row++
+
+			// A row with an id meets the other rows with that id, also if it has no candidates there.
+			if q.ByID && track.EventIDs != nil && track.EventIDs[i] != 0 {
+				next.kind, next.at = rowByID, track.EventIDs[i]
+				if err := e.entries.addByKey(&next); err != nil {
+					return err
+				}
+			}
+			if group == match.NoGroup {
+				continue
+			}
+			if !found.ByID[group] {
+				next.kind, next.at = rowByMinute, uint64(ms/match.Minute)
+				if err := e.entries.addByKey(&next); err != nil {
+					return err
+				}
+			}
+			if spilled[group] {
+				continue
+			}
+			spilled[group] = true
+			from, to := found.Events(group)
+			for k := from; k < to; k++ {
+				stored := entry{contact: next.contact, at: next.at, time: found.Times[k], class: found.Classes[k], place: place(first), kind: storedEvent}
+				if err := e.entries.addByKey(&stored); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// writeRows hands out the held rows that are new or replace an event, block by block.
+func (e *events) writeRows(ctx context.Context, write Write) error {
+	var victims []entry
+	for block := range e.held.blocks {
+		added := e.held.rowsWith(block, unpaired)
+		if e.victims != nil {
+			var err error
+			if victims, err = e.victims.read(victims[:0], block); err != nil {
+				return err
+			}
+		}
+		if len(added)+len(victims) == 0 {
+			continue
+		}
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		part, err := e.held.part(block)
+		if err != nil {
+			return err
+		}
+		ch := &change.Change{Parts: replacement(part.(*change.Track), victims)}
+		if len(added) > 0 {
+			ch.Parts = append(ch.Parts, change.Pick(part, added))
+		}
+		if err := write(ch, len(added)+len(victims)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// repeatFinder looks for the first row whose id an earlier row of its block has, among rows that pass without a comparison. The
+// shards count all such rows, also across blocks, but know no lines.
+type repeatFinder struct {
+	line  int64    // 0 until one is found
+	slots []uint16 // a hash table of row + 1
+}
+
+func (f *repeatFinder) search(track *change.Track, batch *tabular.Batch, mapped *ingest.Result) {
+	if f.line > 0 {
+		return
+	}
+	const slots = 4 * tabular.BatchRows
+	if f.slots == nil {
+		f.slots = make([]uint16, slots)
+	}
+	clear(f.slots)
+	for row, id := range track.EventIDs {
+		if id == 0 {
+			continue
+		}
+		at := (id ^ xxh3.Hash(track.Contact(row))) % slots
+		for ; f.slots[at] != 0; at = (at + 1) % slots {
+			earlier := int(f.slots[at] - 1)
+			if track.EventIDs[earlier] == id && string(track.Contact(earlier)) == string(track.Contact(row)) {
+				f.line = linesOf(batch, mapped)[row]
+				return
+			}
+		}
+		f.slots[at] = uint16(row + 1)
+	}
+}

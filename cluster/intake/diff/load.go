@@ -1,0 +1,112 @@
+package diff
+
+import (
+	"context"
+	"math"
+
+	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/engine/ingest"
+	"github.com/musterdb/muster/engine/reserve"
+	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Config is one COPY.
+type Config struct {
+	Stmt    *ast.CopyFrom
+	Options Options
+	Ask     Ask
+	DryRun  bool // nothing is written, so only the comparison can count
+	// AfterCutOff says that this run has taken the place of one that was cut off, which the catalog then no longer shows.
+	AfterCutOff bool
+	// Extent is that of an earlier run which this one goes on with, and whose rows all lay outside of it. It may be nil.
+	Extent *match.Span
+	Memory reserve.Account // may be nil
+}
+
+// Load compares the batches of one COPY, in their order. It is used by one goroutine at a time, and must be closed.
+type Load struct {
+	events  *events  // nil unless the rows are events
+	records *records // nil if they are
+}
+
+// Begin asks what must be known before the first row is written.
+func Begin(ctx context.Context, cfg Config, sch *schema.Schema) (*Load, error) {
+	memory := &reserve.Budget{Limit: math.MaxInt64, Lease: reserve.Lease{Account: cfg.Memory}}
+	if !HasEvents(sch, cfg.Stmt.Target.Name) {
+		return &Load{records: &records{Config: cfg, memory: memory}}, nil
+	}
+	e := &events{Config: cfg, memory: memory}
+	return &Load{events: e}, e.begin(ctx, sch)
+}
+
+// Add takes what a batch was mapped to. It returns the rows that are to be written now, nil if there are none. Rows of a look-up
+// are only counted, and are all to be written.
+func (l *Load) Add(ctx context.Context, batch *tabular.Batch, mapped *ingest.Result, plan *write.MappingPlan) (change.Part, error) {
+	switch {
+	case mapped.Rows == 0:
+		return nil, nil
+	case l.events != nil:
+		return l.events.add(batch, mapped, plan)
+	}
+	return l.records.add(ctx, mapped, plan)
+}
+
+// Extent returns the time of the stored events when the load began. The rows must be events.
+func (l *Load) Extent() match.Span { return l.events.stored }
+
+// Held returns how many rows wait for Finish. l may be nil.
+func (l *Load) Held() int64 {
+	if l == nil || l.events == nil {
+		return 0
+	}
+	return l.events.held.rows
+}
+
+// Write stores a change. rows is how many rows of the file it has. The change is valid until Write returns.
+type Write func(ch *change.Change, rows int) error
+
+// Finish compares the rows that were held back, and hands the changes to write. It may follow a part of the file, unless the
+// load replaces events. An error before the first call of write means that no held row is to be stored.
+func (l *Load) Finish(ctx context.Context, write Write) (Tally, error) {
+	if l.events != nil {
+		return l.events.finish(ctx, write)
+	}
+	return l.records.finish(ctx)
+}
+
+// Close gives back memory and temporary files. l may be nil.
+func (l *Load) Close() {
+	switch {
+	case l == nil:
+	case l.events != nil:
+		l.events.close()
+	default:
+		l.records.close()
+	}
+}
+
+// namesOf returns the names of a mapping's attributes, properties or columns, by the IDs that they have in its changes.
+func namesOf(plan *write.MappingPlan) map[uint32]string {
+	names := map[uint32]string{}
+	if plan.Event == nil && plan.Table == nil {
+		names[uint32(schema.AttrCreatedAt)] = "created_at"
+	}
+	for _, a := range plan.Attrs {
+		names[uint32(a.Attr.ID)] = a.Attr.Name
+	}
+	for _, p := range plan.Props {
+		names[uint32(p.Prop.ID)] = p.Prop.Name
+	}
+	for _, c := range plan.Columns {
+		names[uint32(c.Column)] = plan.Table.Columns[c.Column].Name
+	}
+	return names
+}
+
+func encode(dst []byte, part change.Part) []byte {
+	return change.Encode(dst, &change.Change{Parts: []change.Part{part}})
+}

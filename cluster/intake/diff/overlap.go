@@ -1,0 +1,178 @@
+package diff
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/query/phrase"
+)
+
+// Two files that have nothing to do with each other may still have a few rows with the same contact and time, above all if their
+// times are days. An export that overlaps looks different: where it covers the same time as the stored events, most of its rows
+// are stored, or most of those events are in it.
+const (
+	// chanceShare says that at most one in so many rows, and one in so many stored events, may be paired by chance.
+	chanceShare = 10
+	// chanceEqual is how many rows may equal a stored event by chance. More are what a load has left that broke off.
+	chanceEqual = 100
+	// linesNamed is how many lines a note names.
+	linesNamed = 5
+)
+
+// decide takes back the pairs that are none, once all are known, and fills the tally.
+func (e *events) decide(ctx context.Context, t *Tally) error {
+	counts, _ := e.held.count()
+	rough := counts[roughlyIn] + counts[roughlyDiffers]
+	switch isRounded := e.rough.convincing && rough >= e.inExtent-counts[alreadyIn]-counts[differs]-rough; {
+	case isRounded:
+		t.note(fmt.Sprintf("%s with stored events whose times differ only by seconds that one of the two has lost", counted(rough, "row was paired", "rows were paired")))
+	case rough > 0:
+		if err := e.noteLines(t, counts[roughlyIn], "the contact, the minute and the values of a stored event, but not its instant", roughlyIn, roughlyIn); err != nil {
+			return err
+		}
+		e.held.unpair(roughlyIn, roughlyDiffers)
+		counts[roughlyIn] = 0
+	}
+
+	byChance, err := e.pairedByChance(ctx, counts)
+	if err != nil {
+		return err
+	}
+	if byChance {
+		why := "the contact and the time of a stored event, but the file does not overlap with those events"
+		if err := e.noteLines(t, counts[alreadyIn]+counts[differs], why, alreadyIn, differs); err != nil {
+			return err
+		}
+		e.held.unpair(alreadyIn, differs)
+	}
+	return e.fill(t)
+}
+
+// pairedByChance says whether the file does not overlap with the stored events, although some rows have counterparts.
+func (e *events) pairedByChance(ctx context.Context, counts [verdicts]int64) (bool, error) {
+	equal, paired := counts[alreadyIn], counts[alreadyIn]+counts[differs]
+	switch {
+	case paired == 0, e.Options.Replaces(), e.pairedByID, counts[roughlyIn] > 0:
+		return false, nil
+	case paired*chanceShare > e.inExtent, equal > chanceEqual, equal > 0 && e.afterCutOff, e.edges.touch():
+		return false, nil
+	}
+	// The file has many rows that the base lacks. That is also so if the base has only a few events, and the file has them all.
+	shared := match.Span{From: max(e.span.From, e.stored.From), To: min(e.span.To, e.stored.To)}
+	answer, err := e.Ask(ctx, &Question{Kind: match.AskCount, Target: e.Stmt.Target.Name, Span: shared})
+	if err != nil {
+		return false, err
+	}
+	return paired*chanceShare <= answer.Count, nil
+}
+
+// edges counts the held rows at the file's first and last instant. An export that begins where the one before ended shares only
+// those, however many events other sources have stored since.
+type edges struct{ rows, alreadyIn [2]int64 }
+
+func countAtEdges(counts *[2]int64, file match.Span, ms int64) {
+	if ms == file.From {
+		counts[0]++
+	}
+	if ms == file.To-1 {
+		counts[1]++
+	}
+}
+
+func (e *edges) countRow(file match.Span, ms int64)       { countAtEdges(&e.rows, file, ms) }
+func (e *edges) countAlreadyIn(file match.Span, ms int64) { countAtEdges(&e.alreadyIn, file, ms) }
+
+// touch says whether all rows at one edge are stored.
+func (e *edges) touch() bool {
+	return e.rows[0] > 0 && e.rows[0] == e.alreadyIn[0] || e.rows[1] > 0 && e.rows[1] == e.alreadyIn[1]
+}
+
+// roughEvidence tells times that were cut from events that follow each other closely. Cut times occur in several minutes. Where
+// the stored ones are the round times, the rows must also not all come the same while after them.
+type roughEvidence struct {
+	seen       bool
+	minute     uint64
+	delay      int64 // ms from the stored event to the row
+	convincing bool
+}
+
+func (r *roughEvidence) add(row, event *entry) {
+	delay := row.time - event.time
+	if !r.seen {
+		*r = roughEvidence{seen: true, minute: row.at, delay: delay}
+	}
+	if row.at != r.minute && (delay < 0 || delay != r.delay) {
+		r.convincing = true
+	}
+}
+
+// noteLines says that the rows with one of two verdicts are taken for new events, and what they have.
+func (e *events) noteLines(t *Tally, rows int64, what string, one, other verdict) error {
+	if rows == 0 {
+		return nil
+	}
+	var lines []string
+	for _, at := range e.held.first(linesNamed, func(v verdict) bool { return v == one || v == other }) {
+		line, err := e.held.line(at)
+		if err != nil {
+			return err
+		}
+		lines = append(lines, strconv.FormatInt(line, 10))
+	}
+	where := "line "
+	if len(lines) > 1 {
+		where = "lines "
+	}
+	where += strings.Join(lines, ", ")
+	if rows > int64(len(lines)) {
+		where += ", …"
+	}
+	t.note(fmt.Sprintf("%s %s; counted as new: %s", counted(rows, "row has", "rows have"), what, where))
+	return nil
+}
+
+// fill counts the verdicts, and finds the lines that the answer names.
+func (e *events) fill(t *Tally) (err error) {
+	counts, repeats := e.held.count()
+	listed, _ := e.listed.count()
+	t.New = e.passed + counts[unpaired]
+	t.AlreadyIn = counts[alreadyIn] + counts[roughlyIn]
+	t.Differing = counts[differs] + counts[roughlyDiffers]
+	t.Replaced, t.Removed, t.RepeatedIDs = counts[replaces], listed[unpaired], repeats
+	t.Counted = e.DryRun || e.Options.Replaces() || t.AlreadyIn+t.Differing+t.RepeatedIDs > 0
+
+	t.repeatLine = e.repeats.line
+	for _, at := range e.held.first(1, func(v verdict) bool { return v == unpaired|repeatsID }) {
+		if t.repeatLine, err = e.held.line(at); err != nil {
+			return err
+		}
+	}
+	for _, at := range e.held.first(1, func(v verdict) bool { return v&^repeatsID == differs || v&^repeatsID == roughlyDiffers }) {
+		row := e.firstOf[*e.held.verdict(at)&^repeatsID]
+		if t.FirstDiffering, err = e.held.line(at); err != nil {
+			return err
+		}
+		way := "replace_since and replace_before replace a range of time with what the file has, and AGAIN stores all rows as further events"
+		if row.kind == rowByID {
+			way = "WITH (replace_by_id) replaces such events"
+		}
+		t.note(fmt.Sprintf("line %d differs from its stored event in %s, and the stored event stays; %s", t.FirstDiffering, e.columnName(&row), way))
+	}
+	return nil
+}
+
+// columnName returns in what a row differs first.
+func (e *events) columnName(row *entry) string {
+	switch {
+	case row.distance == 0:
+		return "time"
+	case int(row.column) < len(e.columns):
+		return phrase.Name(e.columns[row.column].Name)
+	case e.Options.Replaces():
+		return "a value that the file does not have"
+	}
+	return "event_id"
+}

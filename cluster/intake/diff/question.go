@@ -1,0 +1,133 @@
+package diff
+
+import (
+	"context"
+	"encoding/binary"
+	"encoding/gob"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Ask has the shards of a base answer a question.
+type Ask func(context.Context, *Question) (*Answer, error)
+
+// Question is a match.Question for all shards. It has names in the place of ids, because a dry run compares columns that the base
+// does not have yet.
+type Question struct {
+	Kind   match.Kind `json:"kind"`
+	Target string     `json:"target"` // contacts, or the name of a type or a look-up
+
+	Columns    []Column `json:"columns,omitempty"`
+	ByID       bool     `json:"by_id,omitempty"`
+	CompareIDs bool     `json:"compare_ids,omitempty"`
+	Hashes     bool     `json:"hashes,omitempty"`
+	Blocks     []Block  `json:"blocks,omitempty"`
+
+	Span   match.Span `json:"span"`
+	Cursor Cursor     `json:"cursor"`
+}
+
+// Column is a match.Column by its name.
+type Column struct {
+	Name  string      `json:"name"`
+	Type  schema.Type `json:"type"`
+	Scope bool        `json:"scope,omitempty"`
+}
+
+// Block is some rows of a question.
+type Block struct {
+	// Columns has for each column of the change its index in Question.Columns, or NotCompared.
+	Columns []int  `json:"columns"`
+	Change  []byte `json:"-"` // encoded, with one part
+}
+
+// NotCompared is the index of a column that a comparison leaves out.
+const NotCompared = -1
+
+// Cursor says where a listing of all shards goes on.
+type Cursor struct {
+	Shard int
+	match.Cursor
+}
+
+// Answer is those of the shards as one. Its arrays follow the rows of the question's blocks.
+type Answer struct {
+	match.Answer
+	NextShard int  // of Next
+	CutOff    bool // with the extent: the newest load into the type has not finished
+	Withheld  bool // with effects: the caller may not read the records, so there are none
+}
+
+// Reads says whether the answer shows values or contacts, and not only whether a row is stored.
+func (q *Question) Reads() bool { return q.Hashes || q.Kind == match.AskList }
+
+// Encode returns the body of a request: the question as JSON, then the change of each block. Each has its length before it, as
+// a u32 in little endian.
+func (q *Question) Encode() []byte {
+	head, _ := json.Marshal(q) // texts and numbers
+	size := 4 + len(head)
+	for _, b := range q.Blocks {
+		size += 4 + len(b.Change)
+	}
+	body := appendSized(make([]byte, 0, size), head)
+	for _, b := range q.Blocks {
+		body = appendSized(body, b.Change)
+	}
+	return body
+}
+
+func appendSized(dst, content []byte) []byte {
+	return append(binary.LittleEndian.AppendUint32(dst, uint32(len(content))), content...)
+}
+
+// maxHead bounds the JSON of a question. It has room for the names of all columns of a file.
+const maxHead = 2 << 20
+
+// DecodeQuestion reads what Encode wrote. The changes alias the body.
+func DecodeQuestion(body []byte) (*Question, error) {
+	head, body, err := cutSized(body)
+	if err != nil {
+		return nil, err
+	}
+	if len(head) > maxHead {
+		return nil, fmt.Errorf("its head has more than %d bytes", maxHead)
+	}
+	q := &Question{}
+	if err := json.Unmarshal(head, q); err != nil {
+		return nil, err
+	}
+	for i := range q.Blocks {
+		if q.Blocks[i].Change, body, err = cutSized(body); err != nil {
+			return nil, err
+		}
+	}
+	if len(body) > 0 {
+		return nil, errors.New("it goes on after its last block")
+	}
+	return q, nil
+}
+
+func cutSized(b []byte) (content, rest []byte, err error) {
+	if len(b) < 4 || uint64(binary.LittleEndian.Uint32(b)) > uint64(len(b)-4) {
+		return nil, nil, io.ErrUnexpectedEOF
+	}
+	end := 4 + int(binary.LittleEndian.Uint32(b))
+	return b[4:end:end], b[end:], nil
+}
+
+// Encode writes the body of a response, as gob.
+func (a *Answer) Encode(w io.Writer) error { return gob.NewEncoder(w).Encode(a) }
+
+// DecodeAnswer reads what Encode wrote.
+func DecodeAnswer(r io.Reader) (*Answer, error) {
+	a := &Answer{}
+	return a, gob.NewDecoder(r).Decode(a)
+}
+
+// KeyPrefix begins the keys under which the catalog records the loads into a target.
+func KeyPrefix(target string) string { return target + "-" }

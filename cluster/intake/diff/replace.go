@@ -1,0 +1,117 @@
+package diff
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/storage/change"
+)
+
+// A range of time is replaced by its difference from the file, not by deleting it and loading it anew. Events that are equal are
+// never gone, so readers and live segments see only what really changes, and a kill leaves no hole.
+
+// listing is the stored events of a range that is replaced.
+type listing struct {
+	listed held // as changes that would remove them
+	// claims has each listed event, and each counterpart that a row has found in the range. A listed event that no row claims is
+	// one that the file lacks. It is nil unless a range is replaced.
+	claims *spill
+}
+
+func (l *listing) close() {
+	l.listed.spool.close()
+	l.claims.close()
+}
+
+// claimKey is the same for the events of a contact that cannot be told apart.
+func claimKey(ms int64, contentHash uint64) uint64 { return contentHash + uint64(ms) }
+
+// claim keeps a stored event from being removed with those that the file lacks.
+func (l *listing) claim(event *entry) error {
+	return l.claims.addByKey(&entry{contact: event.contact, at: claimKey(event.time, event.class), kind: rowByMinute})
+}
+
+// pairRange lists the range, and gives the events that rows have claimed their verdict.
+func (e *events) pairRange(ctx context.Context) error {
+	q := &Question{Kind: match.AskList, Target: e.Stmt.Target.Name, Span: e.Options.replaceRange}
+	for more := !e.stored.Empty(); more; {
+		answer, err := e.Ask(ctx, q)
+		if err != nil {
+			return err
+		}
+		if err := e.holdPage(&answer.Page); err != nil {
+			return err
+		}
+		q.Cursor, more = Cursor{answer.NextShard, answer.Next}, answer.More
+	}
+	return eachGroup(ctx, e.claims, e.memory, func(group []entry) error {
+		listed, claims := splitGroup(group)
+		for _, event := range listed[:min(len(listed), len(claims))] {
+			*e.listed.verdict(event.place) = alreadyIn
+		}
+		return nil
+	})
+}
+
+func (e *events) holdPage(page *change.DeleteEvents) error {
+	if page.Rows() == 0 {
+		return nil
+	}
+	for _, piece := range change.Cut(&change.Change{Parts: []change.Part{page}}, page.Rows()/tabular.BatchRows+1) {
+		for _, part := range piece.Parts {
+			events := part.(*change.DeleteEvents)
+			for i, ms := range events.Times {
+				listed := entry{contact: xxh3.Hash(events.Contact(i)), at: claimKey(ms, events.Hashes[i]), place: placeOf(len(e.listed.blocks), i), kind: storedEvent}
+				if err := e.claims.addByKey(&listed); err != nil {
+					return err
+				}
+			}
+			if err := e.listed.add(events, nil, nil, e.memory); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// replacement returns the parts by which some rows of a block replace their victims. Row i of both parts is about the same event.
+// A change is split and cut by rows, in each part alike, so the two always end up in the same command.
+func replacement(block *change.Track, victims []entry) []change.Part {
+	if len(victims) == 0 {
+		return nil
+	}
+	slices.SortFunc(victims, func(a, b entry) int { return cmp.Compare(a.place, b.place) })
+	removal := &change.DeleteEvents{Event: block.Event}
+	rows := make([]uint32, len(victims))
+	for i, victim := range victims {
+		rows[i] = uint32(victim.place.row())
+		removal.IDs.Append(block.Contact(victim.place.row()))
+		removal.Times = append(removal.Times, victim.time)
+		removal.Hashes = append(removal.Hashes, victim.class)
+	}
+	return []change.Part{removal, change.Pick(block, rows)}
+}
+
+// writeRemovals hands out the removal of the listed events that the file lacks. It comes last, so that a load which is cut off
+// has lost nothing.
+func (e *events) writeRemovals(ctx context.Context, write Write) error {
+	for block := range e.listed.blocks {
+		rows := e.listed.rowsWith(block, unpaired)
+		if len(rows) == 0 {
+			continue
+		}
+		part, err := e.listed.part(block)
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			return err
+		}
+		if err := write(&change.Change{Parts: []change.Part{change.Pick(part, rows)}}, 0); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,222 @@
+package diff
+
+import (
+	"encoding/binary"
+	"os"
+	"slices"
+
+	"github.com/musterdb/muster/query/diag"
+)
+
+// spoolMemory is how many bytes a spool keeps in memory. Only a larger one needs a temporary folder.
+const spoolMemory = 4 << 20
+
+// spool is bytes that are appended and read back. Those beyond spoolMemory lie in a file without a name, of which nothing is left
+// however the program ends.
+type spool struct {
+	memory []byte
+	file   *os.File
+	size   int64 // of file
+}
+
+// extent is the place of some bytes in a spool.
+type extent struct {
+	offset int64
+	size   int
+	inFile bool
+}
+
+func (s *spool) append(content []byte) (extent, error) {
+	if len(s.memory)+len(content) <= spoolMemory {
+		s.memory = append(s.memory, content...)
+		return extent{offset: int64(len(s.memory) - len(content)), size: len(content)}, nil
+	}
+	if s.file == nil {
+		file, err := os.CreateTemp("", "muster-")
+		if err != nil {
+			return extent{}, noRoom(err)
+		}
+		s.file = file
+		if err := os.Remove(file.Name()); err != nil {
+			return extent{}, noRoom(err)
+		}
+	}
+	if _, err := s.file.Write(content); err != nil {
+		return extent{}, noRoom(err)
+	}
+	s.size += int64(len(content))
+	return extent{offset: s.size - int64(len(content)), size: len(content), inFile: true}, nil
+}
+
+// read appends the bytes of an extent to dst.
+func (s *spool) read(dst []byte, at extent) ([]byte, error) {
+	if !at.inFile {
+		return append(dst, s.memory[at.offset:][:at.size]...), nil
+	}
+	from := len(dst)
+	dst = slices.Grow(dst, at.size)[:from+at.size]
+	if _, err := s.file.ReadAt(dst[from:], at.offset); err != nil {
+		return nil, noRoom(err)
+	}
+	return dst, nil
+}
+
+func (s *spool) close() {
+	if s.file != nil {
+		_ = s.file.Close()
+	}
+	*s = spool{}
+}
+
+func noRoom(cause error) error {
+	return diag.New(diag.Unavailable, diag.Span{}, "the rows cannot be kept in a temporary file while they are compared with the stored events: %v", cause).
+		WithHint("name a folder that has room for them in TMPDIR, and run the statement again")
+}
+
+// entry is a row of the file, or a stored event, on its way to be paired.
+type entry struct {
+	// Only entries with the same contact and the same at are paired.
+	contact uint64 // a hash of its id
+	at      uint64 // the event's id, or its minute
+
+	time  int64
+	class uint64 // see match.Candidates
+	// place is where a row lies among the held ones. Of a stored event it is the number of the answer that named it.
+	place    place
+	kind     entryKind
+	distance uint8
+	column   uint16
+}
+
+type entryKind uint8
+
+// The kinds of entries. Pairing relies on this order.
+const (
+	storedEvent entryKind = iota
+	rowByMinute           // a row with candidates in its minute
+	rowByID               // a row with an id, whether or not that is stored
+)
+
+// place is the number of a held block in its upper half, and that of a row in the block in its lower half.
+type place uint64
+
+func placeOf(block, row int) place { return place(block)<<32 | place(row) }
+func (p place) block() int         { return int(p >> 32) }
+func (p place) row() int           { return int(uint32(p)) }
+
+// entrySize is the bytes of an entry in a spill, and entryMemory those in a slice.
+const (
+	entrySize   = 44
+	entryMemory = 48
+)
+
+func (e *entry) append(dst []byte) []byte {
+	le := binary.LittleEndian
+	dst = le.AppendUint64(dst, e.contact)
+	dst = le.AppendUint64(dst, e.at)
+	dst = le.AppendUint64(dst, uint64(e.time))
+	dst = le.AppendUint64(dst, e.class)
+	dst = le.AppendUint64(dst, uint64(e.place))
+	dst = append(dst, byte(e.kind), e.distance)
+	return le.AppendUint16(dst, e.column)
+}
+
+func entryAt(b []byte) entry {
+	le := binary.LittleEndian
+	return entry{
+		contact: le.Uint64(b), at: le.Uint64(b[8:]), time: int64(le.Uint64(b[16:])), class: le.Uint64(b[24:]),
+		place: place(le.Uint64(b[32:])), kind: entryKind(b[40]), distance: b[41], column: le.Uint16(b[42:]),
+	}
+}
+
+// spillMemory is how many bytes of entries a spill buffers before it moves them to its spool.
+const spillMemory = 4 << 20
+
+// spill sorts entries into numbered partitions, of which one at a time is read back.
+type spill struct {
+	spool      spool
+	partitions []partition
+	buffered   int // bytes, in all partitions
+	scratch    []byte
+}
+
+type partition struct {
+	extents []extent
+	buffer  []byte // the entries after those of the extents
+	entries int
+}
+
+func newSpill(partitions int) *spill { return &spill{partitions: make([]partition, partitions)} }
+
+func (s *spill) add(number int, e *entry) error {
+	p := &s.partitions[number]
+	p.buffer = e.append(p.buffer)
+	p.entries++
+	s.buffered += entrySize
+	if s.buffered < spillMemory {
+		return nil
+	}
+	return s.flush()
+}
+
+// addByKey adds an entry to the partition of all that it may be paired with.
+func (s *spill) addByKey(e *entry) error {
+	return s.add(int((e.hash()>>32)*uint64(len(s.partitions))>>32), e)
+}
+
+// hash is of what entries must share to be paired.
+func (e *entry) hash() uint64 { return (e.contact ^ e.at*0x9E3779B97F4A7C15) * 0xD6E8FEB86659FD93 }
+
+// flush moves all buffers to the spool, in one write.
+func (s *spill) flush() error {
+	s.scratch = s.scratch[:0]
+	for i := range s.partitions {
+		s.scratch = append(s.scratch, s.partitions[i].buffer...)
+	}
+	at, err := s.spool.append(s.scratch)
+	if err != nil {
+		return err
+	}
+	fairShare := 2 * spillMemory / len(s.partitions)
+	for i := range s.partitions {
+		p := &s.partitions[i]
+		if len(p.buffer) == 0 {
+			continue
+		}
+		at.size = len(p.buffer)
+		p.extents = append(p.extents, at)
+		at.offset += int64(at.size)
+		p.buffer = p.buffer[:0]
+		if cap(p.buffer) > fairShare { // else each partition could come to keep all of spillMemory
+			p.buffer = nil
+		}
+	}
+	s.buffered = 0
+	return nil
+}
+
+// read appends the entries of a partition to dst, in the order in which they were added.
+func (s *spill) read(dst []entry, number int) (_ []entry, err error) {
+	p := &s.partitions[number]
+	dst = slices.Grow(dst, p.entries)
+	for _, at := range p.extents {
+		if s.scratch, err = s.spool.read(s.scratch[:0], at); err != nil {
+			return nil, err
+		}
+		dst = appendEntries(dst, s.scratch)
+	}
+	return appendEntries(dst, p.buffer), nil
+}
+
+func appendEntries(dst []entry, encoded []byte) []entry {
+	for ; len(encoded) > 0; encoded = encoded[entrySize:] {
+		dst = append(dst, entryAt(encoded))
+	}
+	return dst
+}
+
+func (s *spill) close() {
+	if s != nil {
+		s.spool.close()
+	}
+}

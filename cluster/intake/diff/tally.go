@@ -1,0 +1,87 @@
+package diff
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/musterdb/muster/cluster/protocol"
+	"github.com/musterdb/muster/query/phrase"
+)
+
+// Tally is what a comparison has found.
+type Tally struct {
+	protocol.Compared
+	// Counted says that the numbers are worth telling. They are not after a first load, whose rows are all new.
+	Counted bool
+
+	events     bool
+	dryRun     bool
+	repeatLine int64 // of a row that repeats an id; 0 if none is known
+	notes      []string
+}
+
+func (t *Tally) note(text string) { t.notes = append(t.notes, text) }
+
+// Dropped moves rows from the new ones to those that repeat an id, because the shards have dropped them.
+func (t *Tally) Dropped(rows uint64) {
+	t.New -= int64(rows)
+	t.RepeatedIDs += int64(rows)
+	t.Counted = t.Counted || rows > 0
+}
+
+// Summary returns the numbers as in "100 new, 1,000 already in, 1 differs"; nothing unless they are Counted.
+func (t *Tally) Summary() string {
+	if !t.Counted {
+		return ""
+	}
+	var parts []string
+	say := func(always bool, n int64, one, many string) {
+		if always || n > 0 {
+			parts = append(parts, counted(n, one, many))
+		}
+	}
+	if t.events {
+		say(true, t.New, "new", "new")
+		say(true, t.AlreadyIn, "already in", "already in")
+		say(false, t.Differing, "differs", "differ")
+		say(false, t.Replaced, "replaced", "replaced")
+		say(false, t.RepeatedIDs, "repeats an id", "repeat an id")
+		say(false, t.Removed, "stored event removed", "stored events removed")
+		return strings.Join(parts, ", ")
+	}
+	// After a real load the shards tell whom it has created or passed over. They know also of rows that were under way.
+	overwrites := t.Updated+t.Unchanged > 0
+	say(t.dryRun, t.ofDryRun(t.New), "new", "new")
+	say(overwrites, t.Updated, "updated", "updated")
+	say(overwrites, t.Unchanged, "unchanged", "unchanged")
+	say(false, t.ofDryRun(t.Existing), "exists and stays as it is", "exist and stay as they are")
+	say(false, t.ofDryRun(t.Missing), "names no contact", "name no contact")
+	return strings.Join(parts, ", ")
+}
+
+func (t *Tally) ofDryRun(n int64) int64 {
+	if t.dryRun {
+		return n
+	}
+	return 0
+}
+
+// Notes returns what the answer says beside the numbers.
+func (t *Tally) Notes() []string {
+	if t.RepeatedIDs == 0 {
+		return t.notes
+	}
+	which := "some rows repeat"
+	if t.repeatLine > 0 {
+		which = fmt.Sprintf("line %d repeats", t.repeatLine)
+	}
+	const consequence = "a contact has one event with each id, so such rows are left out; if they are events of their own, such as the lines of an order, the ID must tell them apart"
+	return append(t.notes[:len(t.notes):len(t.notes)], which+" the id of another row of the file; "+consequence)
+}
+
+func counted(n int64, one, many string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return phrase.Thousands(n) + " " + many
+}

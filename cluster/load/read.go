@@ -1,0 +1,177 @@
+package load
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"strings"
+
+	"github.com/musterdb/muster/cluster/admission/yield"
+	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/change"
+)
+
+// readAll hands out the blocks that are not in yet. The last one has an error, if one ends the run.
+func (l *loader) readAll(ctx context.Context, out chan<- block) {
+	defer close(out)
+	defer func() { // in a server, no upload may end the program
+		if cause := recover(); cause != nil {
+			send(ctx, out, block{err: diag.New(diag.Internal, diag.Span{}, "reading the file ended in a bug of Muster: %v", cause)})
+		}
+	}()
+	handOut := func(b block) error {
+		b.number = l.mapped
+		b.read, b.total = l.reader.Progress()
+		if !l.enter(ctx, &b) || !send(ctx, out, b) {
+			return ctx.Err()
+		}
+		l.mapped++
+		return nil
+	}
+	err := l.readFile(ctx, handOut)
+
+	// The rows before one that stops the load are to be in, also those that were held back. But half a file replaces nothing.
+	stoppedByFile := errors.As(err, new(*diag.Error)) && !l.replace.Replaces()
+	if l.comparison != nil && (err == nil || stoppedByFile) {
+		err = cmp.Or(l.finishComparison(ctx, handOut), err)
+	}
+	if err != nil {
+		send(ctx, out, block{err: err})
+	}
+}
+
+func (l *loader) readFile(ctx context.Context, handOut func(block) error) error {
+	var pacer yield.Pacer
+	for first := int64(1); ; first += tabular.BatchRows {
+		batch, err := l.reader.Next()
+		switch {
+		case errors.Is(err, io.EOF) && l.mapped < uint64(len(l.session.Hashes)):
+			return errFileChanged
+		case errors.Is(err, io.EOF):
+			return nil
+		case err != nil:
+			return l.withRowsIn(unreadable(l.Stmt.File, err), first)
+		}
+		pacer.Yield() // reading runs seconds ahead, and the answers of the senders must not wait for it
+		l.report.see(batch)
+		next, isIn, err := l.prepare(ctx, batch)
+		switch {
+		case err != nil:
+			return err
+		case isIn:
+			l.mapped++
+		default:
+			if err := handOut(next); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// prepare makes the block of the next batch, unless that is in from an earlier run. One that was announced must be the same still.
+func (l *loader) prepare(ctx context.Context, batch *tabular.Batch) (next block, isIn bool, _ error) {
+	next = block{hash: batch.Hash, source: int64(batch.Source), first: batch.First}
+	isIn = l.mapped < l.session.In
+	hasChanged := func() bool {
+		return l.mapped < uint64(len(l.session.Hashes)) && l.session.Hashes[l.mapped] != next.hash
+	}
+	if !l.traced && hasChanged() {
+		return next, false, errFileChanged
+	}
+	if isIn && !l.traced {
+		return next, true, nil
+	}
+
+	mapped, err := l.mapping.batch(ctx, batch)
+	if err != nil {
+		return next, false, l.withRowsIn(err, batch.First)
+	}
+	if l.traced { // its hash depends on which rows fit
+		next.hash = tracedHash(batch, mapped.Rejected)
+		if hasChanged() {
+			return next, false, errFileChanged
+		}
+	}
+	if isIn {
+		return next, true, nil
+	}
+	if len(mapped.Rejected) > 0 && !l.Stmt.SkipBad {
+		return next, false, l.badRow(mapped.Rejected[0], batch.First)
+	}
+	next.good, next.stored, next.rejected = int64(mapped.Rows), int64(mapped.Rows), mapped.Rejected
+	if mapped.Rows == 0 {
+		return next, false, nil
+	}
+
+	part := mapped.Part
+	if l.comparison != nil {
+		heldBefore := l.comparison.Held()
+		needed, err := l.comparison.Add(ctx, batch, &mapped, l.mapping.rows.Plan())
+		if err != nil {
+			return next, false, err
+		}
+		next.stored -= l.comparison.Held() - heldBefore
+		if next.stored < next.good { // the block is no longer that of the file, so no run can go on after it
+			next.hash = ^next.hash
+		}
+		if !l.isPositional() { // whose blocks must be the same in every run
+			part = needed
+		}
+	}
+	next.target, next.schema = targetOf(l.mapping.rows.Plan()), l.mapping.rows.Schema().Version
+	switch {
+	case mapped.Lookup != nil:
+		next.parts = [][]byte{tables.FromFile(mapped.Lookup).Encode()}
+	case part != nil:
+		next.parts = l.mapping.deal(&change.Change{Parts: []change.Part{part}})
+	}
+	return next, false, nil
+}
+
+// finishComparison hands out what the comparison has held back and finds necessary.
+func (l *loader) finishComparison(ctx context.Context, handOut func(block) error) error {
+	target := "events/" + url.PathEscape(l.Stmt.Target.Name)
+	tally, err := l.comparison.Finish(ctx, func(ch *change.Change, rows int) error {
+		return handOut(block{stored: int64(rows), target: target, schema: l.mapping.rows.Schema().Version, parts: l.mapping.deal(ch)})
+	})
+	if err == nil {
+		l.tally = &tally
+	}
+	return err
+}
+
+// withRowsIn adds to an error of the file what has become of the rows before some row.
+func (l *loader) withRowsIn(err error, first int64) error {
+	known, ofFile := errors.AsType[*diag.Error](err)
+	if !ofFile || first == 1 {
+		return err
+	}
+	said := *known
+	if l.replace.Replaces() {
+		said.Msg += "; no row is in"
+	} else {
+		said.Msg += fmt.Sprintf("; the first %d rows are in", first-1)
+	}
+	return &said
+}
+
+func (l *loader) badRow(bad tabular.RowError, first int64) error {
+	in := "no row is in"
+	if first > 1 && !l.replace.Replaces() {
+		in = fmt.Sprintf("the %d rows before row %d are in", first-1, first)
+	}
+	e := diag.New(diag.Invalid, l.Stmt.File.At, "%s of %s does not fit: %s; %s", bad.Where(), l.Stmt.File.Text, reason(bad), in)
+	if how, ok := wayOut(bad.Reason); ok {
+		return e.WithHint("%s", how)
+	}
+	const mend = "fix the row and run the statement again, which goes on there, or write ON ERROR SKIP"
+	if by := l.reader.Separator(); by != "" && strings.HasPrefix(bad.Reason, "the row has ") {
+		return e.WithHint("the fields were separated by %s, and one that holds it stands in quotes; if others separate them write WITH (delimiter = '…'), else %s", by, mend)
+	}
+	return e.WithHint(mend)
+}
