@@ -73,7 +73,7 @@ test('a file is asked about, shown and loaded, and the result equals that of COP
   expect(JSON.stringify([got.columns, got.rows])).toBe(JSON.stringify([want.columns, want.rows]));
 });
 
-test('a load of events is cancelled and goes on, and a second one is refused', async ({ page }) => {
+test('a load of events is cancelled and goes on, and a second one finds them stored', async ({ page }) => {
   const base = await createBase('data_events');
   const text = 'contact,when\nc1,2026-01-10T09:30:00Z\nc2,2026-01-11T09:30:00Z\n';
   const prepare = async () => {
@@ -82,11 +82,11 @@ test('a load of events is cancelled and goes on, and a second one is refused', a
     await page.getByRole('textbox', { name: 'Name' }).fill('opened');
     await button(page, 'Use this name').click();
     await choose(page, 'Column with the time', 'when');
-    await expect(button(page, 'Load 2 rows')).toBeVisible();
   };
   const connection = await connectionOf(page);
   await page.goto('/#/data/load?base=data_events');
   await prepare();
+  await expect(button(page, 'Load 2 rows')).toBeVisible();
   connection.state = 'silent';
   await Promise.all([page.waitForRequest('**/copy?*'), button(page, 'Load 2 rows').click()]);
   await expect(page.getByRole('progressbar', { name: 'Loading' })).toBeVisible();
@@ -101,9 +101,11 @@ test('a load of events is cancelled and goes on, and a second one is refused', a
 
   await button(page, 'Load another file').click();
   await prepare();
-  await button(page, 'Load 2 rows').click();
-  await expect(page.getByRole('alert')).toContainText('was loaded before');
-  expect((await base.query('SELECT count(*) FROM opened')).rows).toEqual([['2']]);
+  await expect(page.getByText('0 new, 2 already in')).toBeVisible();
+  await expect(button(page, 'Load 0 rows')).toBeDisabled();
+  await button(page, 'Load all rows, and count those that are in twice').click();
+  await expect(page.getByText('2 rows loaded')).toBeVisible();
+  expect((await base.query('SELECT count(*) FROM opened')).rows).toEqual([['4']]);
 });
 
 test('markup and control characters stay text', async ({ page }) => {

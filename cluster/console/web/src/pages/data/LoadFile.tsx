@@ -101,7 +101,7 @@ function ChosenFile({ file, schema, onLeave }: { file: File; schema: Schema; onL
       </Card>
     );
   }
-  if (load) return <Ended ofEvents={plan.event !== null} name={file.name} load={load} onStart={start} onBack={forget} onLeave={onLeave} />;
+  if (load) return <Ended name={file.name} load={load} onStart={start} onBack={forget} onLeave={onLeave} />;
   return (
     <>
       <Card title={file.name} aside={formatBytes(file.size)}>
@@ -143,18 +143,16 @@ function Working({ label, progress }: { label: string; progress?: Progress }) {
 
 interface EndedProps {
   name: string;
-  ofEvents: boolean;
   load: Load;
   onStart: (manner: Manner) => void;
   onBack: () => void;
   onLeave: () => void;
 }
 
-function Ended({ name, ofEvents, load, onStart, onBack, onLeave }: EndedProps) {
+function Ended({ name, load, onStart, onBack, onLeave }: EndedProps) {
   const access = useAccess();
   const { result, error } = load.outcome ?? {};
   const succeeded = result && !error;
-  const offersAgain = error?.code === 'CONFLICT' && error.problem.hint?.includes('AGAIN');
   return (
     <>
       <Card title={name} statement={load.statement}>
@@ -175,14 +173,9 @@ function Ended({ name, ofEvents, load, onStart, onBack, onLeave }: EndedProps) {
               Build a segment
             </LinkButton>
           )}
-          {!succeeded && !offersAgain && (
+          {!succeeded && (
             <Button variant="primary" onPress={() => onStart({ ...load.manner, again: false })}>
               Go on loading
-            </Button>
-          )}
-          {offersAgain && (
-            <Button onPress={() => onStart({ ...load.manner, again: true })}>
-              {ofEvents ? 'Load all rows again, and count those that are in twice' : 'Load all rows again'}
             </Button>
           )}
           {!succeeded && <Button onPress={onBack}>Back to the preview</Button>}

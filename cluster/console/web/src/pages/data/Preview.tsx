@@ -23,6 +23,7 @@ export function Preview({ outcome: { result, error }, statement, onAnswer, onLoa
     );
   }
   const { stored, rejected, columns = [], rejections = [], notes = [] } = result;
+  const { already_in = 0, differing = 0, removed = 0 } = result.compared ?? {};
   // Rows in doubt are rejected one by one where their attribute exists already. Each question is asked once.
   const doubts = new Map(rejections.map(({ reason }) => [proposedOptions([reason]).map(optionText).join(), reason]));
   doubts.delete('');
@@ -67,10 +68,13 @@ export function Preview({ outcome: { result, error }, statement, onAnswer, onLoa
         />
         <Notes notes={notes} />
         <div className="row">
-          <Button variant="primary" isDisabled={stored === 0} onPress={() => onLoad({ skip: rejected > 0 })}>
+          <Button variant="primary" isDisabled={stored + removed === 0} onPress={() => onLoad({ skip: rejected > 0 })}>
             Load {formatCount(stored, 'row')}
             {rejected > 0 && `, leave out ${formatNumber(rejected)}`}
           </Button>
+          {already_in + differing > 0 && (
+            <Button onPress={() => onLoad({ skip: rejected > 0, again: true })}>Load all rows, and count those that are in twice</Button>
+          )}
           {children}
         </div>
       </Card>

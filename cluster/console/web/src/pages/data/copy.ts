@@ -39,10 +39,14 @@ export const optionMeanings: Record<string, string> = {
   format: 'csv, xlsx, json, parquet or arrow',
   only_empty: 'true fills only attributes without a value',
   only_existing: 'true creates no contacts',
+  only_new: 'true leaves contacts alone that exist',
+  replace_by_id: 'true replaces the events with the same ID',
+  replace_since: 'the file replaces the events from this day on',
+  replace_before: 'the file replaces the events before this day',
   triggers: 'false keeps triggers silent',
 };
 
-const switches = ['header', 'only_empty', 'only_existing', 'triggers'];
+const switches = ['header', 'only_empty', 'only_existing', 'only_new', 'replace_by_id', 'triggers'];
 const repeatable = ['null', 'json'];
 
 export function optionText({ name, value }: Option): string {
