@@ -10,18 +10,34 @@ import (
 	"github.com/musterdb/muster/storage/tile"
 )
 
-// identify gives the stored events their ids, in those types whose ID was added since the schema was.
+// identify changes the ids of stored events, in those types whose ID was dropped or added since the schema was. A shard
+// may see both at once.
 func (p *Prepared) identify(was *schema.Schema) {
 	for i := range p.schema.Events {
 		ev := &p.schema.Events[i]
-		if !ev.IDAdded {
+		old, ok := was.EventByID(ev.ID)
+		if !ok {
 			continue
 		}
-		if old, ok := was.EventByID(ev.ID); ok && !old.IDAdded {
+		dropped := old.IDProp != 0 && old.IDProp != ev.IDProp && !isRetyped(was, old)
+		added := ev.IDAdded && (!old.IDAdded || dropped)
+
+		// Ids of the old property would make repeats of events that have the same value in a later one.
+		if _, kept := ev.PropByID(old.IDProp); dropped && kept {
+			p.tx.Unidentify(ev.ID, old.IDProp)
+		}
+		if added {
 			p.tx.Identify(ev.ID, ev.IDProp)
+		}
+		if dropped || added {
 			p.steps = append(p.steps, identifyStep{ev.ID})
 		}
 	}
+}
+
+// isRetyped says whether the ID of a type is getting another type, with which its property gets another number.
+func isRetyped(sch *schema.Schema, ev *schema.EventType) bool {
+	return slices.ContainsFunc(sch.Conversions, func(c schema.Conversion) bool { return c.Event == ev.ID && c.From == uint32(ev.IDProp) })
 }
 
 // identifyStep tells those who keep answers that any event of a type may have another event_id.

@@ -71,6 +71,16 @@ func TestAnAddedIDReachesStoredAndLateEvents(t *testing.T) {
 		want("after an image", orders(typ, 2900, 3100), 20, 180)
 		byID := &change.Track{Stamp: notedClock, Event: 1, IDs: stringsOf("c1"), Times: []int64{0}, EventIDs: []uint64{xxh3.HashString("1")}}
 		want("by the text of the id", byID, 0, 1)
+
+		// The shard sees at once that the ID was dropped and that another was added, of which no stored event has a value.
+		next := now.Clone()
+		next.Version++
+		next.Events[0].Props = append(next.Events[0].Props, schema.Property{ID: next.NextProp, Name: "line", Type: typ})
+		next.Events[0].IDProp = next.NextProp
+		next.NextProp++
+		want("another ID", &change.Schema{To: next}, 0, 0)
+		want("by the text of an old id", byID, 1, 0)
+		want("by it once more", byID, 0, 1)
 		s.Free()
 	}
 }

@@ -18,15 +18,20 @@ import (
 
 // editSchema carries out a statement that edits the newest schema of its base, and answers with a message.
 func editSchema[S ast.Stmt](ctx context.Context, x *execution, stmt S, edit func(S, *schema.Schema) (*schema.Schema, error), message string) error {
+	_, err := changeSchema(ctx, x, stmt, edit)
+	return x.done(err, "%s", message)
+}
+
+// changeSchema is editSchema without an answer. It returns the schema after the edit.
+func changeSchema[S ast.Stmt](ctx context.Context, x *execution, stmt S, edit func(S, *schema.Schema) (*schema.Schema, error)) (*schema.Schema, error) {
 	sch, err := x.schema()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	_, err = x.node.ChangeSchema(ctx, sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
+	return x.node.ChangeSchema(ctx, sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
 		x.clock = x.node.Clock(now)
 		return edit(stmt, now)
 	})
-	return x.done(err, "%s", message)
 }
 
 func (x *execution) markPersonal(ctx context.Context, stmt *ast.MarkPersonal) error {
@@ -60,7 +65,10 @@ func (x *execution) alterEvent(ctx context.Context, stmt *ast.AlterEvent) error 
 		return retype(ctx, x, stmt, stmt.Retype.Name, write.RetypeProperty)
 	}
 	if stmt.ID != nil {
-		return editSchema(ctx, x, stmt, write.AlterEvent, "event "+stmt.Name.Name+" drops repeated ids from now on; repeats that are stored stay")
+		return x.addEventID(ctx, stmt)
+	}
+	if stmt.DropID != nil {
+		return editSchema(ctx, x, stmt, write.AlterEvent, "event "+stmt.Name.Name+" has no ID now, and keeps every event that comes")
 	}
 	what := "event "
 	if stmt.Object {

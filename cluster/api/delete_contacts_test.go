@@ -39,13 +39,15 @@ func TestAlterEventID(t *testing.T) {
 		"CREATE SEGMENT one AS DID sale[event_id = '1']", "segment one created",
 		"ALTER EVENT sale ID no", "CONFLICT: the event_id of sale cannot be changed: it is used by the segment one",
 		"DROP SEGMENT one", "segment one dropped",
-		"ALTER EVENT sale ID no", "event sale drops repeated ids from now on; repeats that are stored stay",
+		"ALTER EVENT sale ID no", "event sale drops repeated ids from now on; repeats that are stored stay: 2 events of 1 contact share an id "+
+			"with another event of their contact; if they are different events, write ALTER EVENT sale DROP ID no",
 		"COUNT DID sale[event_id = '1']", "1",
 		"TRACK sale FOR 'a' (no = 1)", "1 duplicate dropped",
 		"ALTER EVENT sale no TYPE TEXT", "no is TEXT now",
 		"TRACK sale FOR 'a' (no = '1')", "1 duplicate dropped",
 		"SELECT count(*) FROM sale", "2",
-		"ALTER EVENT sale ID no", "event sale drops repeated ids from now on; repeats that are stored stay",
+		"ALTER EVENT sale ID no", "event sale drops repeated ids from now on; repeats that are stored stay: 2 events of 1 contact share an id "+
+			"with another event of their contact; if they are different events, write ALTER EVENT sale DROP ID no",
 		"ALTER EVENT sale ID event_id", "INVALID: sale has the ID no already",
 		"TRACK mail FOR 'a' ID 'm1'", "1 event stored",
 		"ALTER EVENT mail ID event_id", "event mail drops repeated ids from now on; repeats that are stored stay",

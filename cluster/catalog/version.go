@@ -45,6 +45,9 @@ const VersionOfCurrencies = 5
 // VersionOfOnlyNew is the first version of the cluster whose shards know rows that only create contacts (change.Upsert.OnlyNew).
 const VersionOfOnlyNew = 5
 
+// VersionOfDroppedIDs is the first version of the cluster whose shards take the ids from the events of a type that loses its ID.
+const VersionOfDroppedIDs = 5
+
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
 	switch {

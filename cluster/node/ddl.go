@@ -98,6 +98,11 @@ func (n *Node) ChangeSchema(ctx context.Context, name string, edit func(*schema.
 			if err != nil || next == now {
 				return next, err
 			}
+			if dropsEventID(now, next) { // the new schema alone does not show it
+				if err := n.needVersion(catalog.VersionOfDroppedIDs); err != nil {
+					return nil, err
+				}
+			}
 			if req, err = n.schemas.changeTo(ctx, now, next); err != nil {
 				return nil, err
 			}
@@ -111,7 +116,7 @@ func (n *Node) ChangeSchema(ctx context.Context, name string, edit func(*schema.
 // drops says whether data of the old schema has no place in the new one, must be kept for a shorter
 // time, or gets other ids.
 func drops(old, next *schema.Schema) bool {
-	if old.Converting() && !next.Converting() {
+	if old.Converting() && !next.Converting() || dropsEventID(old, next) {
 		return true
 	}
 	for _, a := range old.Attrs {
@@ -133,6 +138,18 @@ func drops(old, next *schema.Schema) bool {
 		}
 		for _, p := range e.Props {
 			if _, ok := kept.PropByID(p.ID); !ok {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// dropsEventID says whether an event type has an ID in the old schema and none in the new one.
+func dropsEventID(old, next *schema.Schema) bool {
+	for i := range old.Events {
+		if e := &old.Events[i]; e.HasID {
+			if kept, ok := next.EventByID(e.ID); ok && !kept.HasID {
 				return true
 			}
 		}

@@ -117,3 +117,27 @@ func TestImagesFollowTheVersion(t *testing.T) {
 		t.Error("the image has plain texts after the upgrade")
 	}
 }
+
+// TestDroppedIDNeedsItsVersion: the shards of the release before would keep the ids that those of this one take away.
+func TestDroppedIDNeedsItsVersion(t *testing.T) {
+	n := open(t, Config{Dir: t.TempDir(), behaviours: replica.Behaviours()[:catalog.VersionOfDroppedIDs-1]})
+	if _, err := n.CreateBase(t.Context(), "shop", schema.BaseOptions{Spread: 1}); err != nil {
+		t.Fatal(err)
+	}
+	setID := func(hasID bool) error {
+		_, err := n.ChangeSchema(t.Context(), "shop", func(now *schema.Schema) (*schema.Schema, error) {
+			next := now.Clone()
+			next.Events = []schema.EventType{{ID: 1, Name: "mail", HasID: hasID}}
+			next.NextEvent = 2
+			next.Version++
+			return next, nil
+		})
+		return err
+	}
+	if err := setID(true); err != nil {
+		t.Fatal(err)
+	}
+	if err := setID(false); err == nil || !strings.Contains(err.Error(), "needs version 5") {
+		t.Errorf("the ID was dropped: %v", err)
+	}
+}

@@ -226,7 +226,8 @@ type AlterAttribute struct {
 	ToNull bool // values that do not fit are lost
 }
 
-// AlterEvent is ALTER EVENT name ADD (fields) | DROP property | property TYPE type [ON ERROR NULL] | ID property.
+// AlterEvent is ALTER EVENT name ADD (fields) | DROP property | property TYPE type [ON ERROR NULL] | ID property |
+// DROP ID property.
 type AlterEvent struct {
 	Object bool // ALTER OBJECT
 	Name   Ident
@@ -235,6 +236,7 @@ type AlterEvent struct {
 	Retype *Field  `ast:"optional"`
 	ToNull bool    // values that do not fit are lost
 	ID     *Ident  `ast:"optional"`
+	DropID *Ident  `ast:"optional"` // the property that is the ID no longer, or event_id
 }
 
 // ObjectKind is what DROP and RENAME name.

@@ -41,12 +41,13 @@ type createEventStmt struct {
 }
 
 type alterEventStmt struct {
-	Kind string        `parser:"'ALTER' @( 'EVENT' | 'OBJECT' )"`
-	Name eventName     `parser:"@@"`
-	Add  *fieldsHook   `parser:"( 'ADD' '(' @@ ')'"`
-	Drop *propertyName `parser:"| 'DROP' @@"`
-	ID   eventIDHook   `parser:"| @@"`
-	Type *retypeStmt   `parser:"| @@ )"`
+	Kind   string        `parser:"'ALTER' @( 'EVENT' | 'OBJECT' )"`
+	Name   eventName     `parser:"@@"`
+	Add    *fieldsHook   `parser:"( 'ADD' '(' @@ ')'"`
+	DropID dropIDHook    `parser:"| @@"`
+	Drop   *propertyName `parser:"| 'DROP' @@"`
+	ID     eventIDHook   `parser:"| @@"`
+	Type   *retypeStmt   `parser:"| @@ )"`
 }
 
 type retypeStmt struct {

@@ -68,8 +68,24 @@ func (h *eventIDHook) Parse(toks *lexer.PeekingLexer) error {
 	})
 }
 
+// dropIDHook reads DROP ID property. In DROP ID without a further name, id is the name of a property.
+type dropIDHook struct{ X *ast.Ident }
+
+func (h *dropIDHook) Parse(toks *lexer.PeekingLexer) error {
+	ahead := func(p *parser) bool {
+		name := p.ahead(2).Type
+		return p.is("DROP") && isWord(p.ahead(1), "ID") && (name == tokIdent || name == tokQuoted)
+	}
+	return readIf(toks, ahead, &h.X, func(p *parser) (*ast.Ident, error) {
+		p.advance()
+		p.advance()
+		name, err := p.ident("the name of a property, or event_id")
+		return &name, err
+	})
+}
+
 func (s *alterEventStmt) node() (ast.Stmt, error) {
-	n := &ast.AlterEvent{Object: strings.EqualFold(s.Kind, "OBJECT"), Name: s.Name.Ident, Add: s.Add.list(), ID: s.ID.X}
+	n := &ast.AlterEvent{Object: strings.EqualFold(s.Kind, "OBJECT"), Name: s.Name.Ident, Add: s.Add.list(), ID: s.ID.X, DropID: s.DropID.X}
 	if s.Drop != nil {
 		n.Drop = &s.Drop.Ident
 	}

@@ -317,7 +317,8 @@ func (g *generator) source() ast.Stmt {
 	if g.one(2) {
 		return choose[ast.Stmt](g, &ast.ShowSourceParked{Source: g.ident()}, &ast.ControlSource{Action: ast.SourceAction(g.IntN(5)), Name: g.ident()},
 			&ast.ControlSource{Action: ast.ResumeSource, Name: g.ident(), Start: true}, &ast.ControlSource{Action: ast.RotateKey, Name: g.ident(), Overlap: g.duration()},
-			&ast.DeleteContacts{Where: g.cond()}, &ast.AlterEvent{Name: g.ident(), ID: g.identPtr()})
+			&ast.DeleteContacts{Where: g.cond()}, &ast.AlterEvent{Name: g.ident(), ID: g.identPtr()},
+			&ast.AlterEvent{Name: g.ident(), DropID: g.identPtr()})
 	}
 	s := &ast.CreateSource{Name: g.ident(), Replace: g.one(2), Kind: ast.SourceKind(g.IntN(3))}
 	if s.Kind != ast.SourceTracking {

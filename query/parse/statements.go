@@ -70,7 +70,7 @@ var forms = map[string]*form{
 		[]clause{{words: "ALTER ATTRIBUTE", joins: "PERSONAL"}, {words: "TYPE", need: true}, {words: "ON ERROR NULL"}}, production[alterAttributeStmt](), nil},
 	"CREATE EVENT": {"CREATE EVENT name (property type, …) [ID property] [KEEP 400d]",
 		[]clause{{words: "CREATE EVENT"}, {words: "("}, {words: "ID"}, {words: "KEEP"}}, production[createEventStmt](), nil},
-	"ALTER EVENT": {"ALTER EVENT name ADD (property type, …), ALTER EVENT name DROP property, ALTER EVENT name ID property, or ALTER EVENT name property TYPE type [ON ERROR NULL]",
+	"ALTER EVENT": {"ALTER EVENT name ADD (property type, …), ALTER EVENT name DROP property, ALTER EVENT name [DROP] ID property, or ALTER EVENT name property TYPE type [ON ERROR NULL]",
 		[]clause{{words: "ALTER EVENT", joins: "DROP TYPE"}, {words: "ADD (", need: true}, {words: "DROP", silent: true}, {words: "TYPE", silent: true}, {words: "ON ERROR NULL"}},
 		production[alterEventStmt](), nil},
 	"DROP": {"DROP BASE | ATTRIBUTE | EVENT | SEGMENT | OBJECT | LOOKUP | LIST | WATERFALL name", []clause{{words: "DROP"}}, production[dropStmt](), nil},

@@ -280,6 +280,9 @@ func (p *printer) alterEvent(s *ast.AlterEvent) {
 	case s.ID != nil:
 		p.named(" ID ", *s.ID)
 		return
+	case s.DropID != nil:
+		p.named(" DROP ID ", *s.DropID)
+		return
 	case s.Drop != nil:
 		p.named(" DROP ", *s.Drop)
 		return

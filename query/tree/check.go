@@ -45,7 +45,7 @@ func missing(v reflect.Value) string {
 	case ast.CreateList:
 		return needsIf(x.Values == nil && x.File == nil, "values or a file")
 	case ast.AlterEvent:
-		return needsIf(len(x.Add) == 0 && x.Drop == nil && x.Retype == nil && x.ID == nil, "fields to add, one to drop or to retype, or an id")
+		return needsIf(len(x.Add) == 0 && x.Drop == nil && x.Retype == nil && x.ID == nil && x.DropID == nil, "fields to add, one to drop or to retype, or an id")
 	case ast.CreateSource:
 		return needsIf((x.Into == nil) != (x.Kind == ast.SourceTracking) || (x.URL != nil) != (x.Kind == ast.SourceKafka),
 			"into unless its kind is tracking, and a url if its kind is kafka, and neither otherwise")

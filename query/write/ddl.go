@@ -342,7 +342,7 @@ func eventWord(ev *schema.EventType) string {
 	return "event"
 }
 
-// AlterEvent returns the schema with the properties of an event or an object added, the one dropped, or an ID.
+// AlterEvent returns the schema with the properties of an event or an object added, the one dropped, or an ID added or dropped.
 func AlterEvent(s *ast.AlterEvent, sch *schema.Schema) (*schema.Schema, error) {
 	out := edit(sch)
 	ev, ok := out.Event(s.Name.Name)
@@ -354,6 +354,9 @@ func AlterEvent(s *ast.AlterEvent, sch *schema.Schema) (*schema.Schema, error) {
 	}
 	if s.ID != nil {
 		return edited(out, addID(ev, s.ID, sch))
+	}
+	if s.DropID != nil {
+		return edited(out, dropID(ev, s.DropID, sch))
 	}
 	if s.Drop == nil {
 		return edited(out, addFields(out, ev, s.Add))
@@ -375,14 +378,51 @@ func addID(ev *schema.EventType, n *ast.Ident, sch *schema.Schema) error {
 		return err
 	}
 	if was.HasID && was.IDProp != ev.IDProp {
-		old, _ := was.PropByID(was.IDProp)
-		return diag.New(diag.Invalid, n.At, "%s has the ID %s already", phrase.Name(ev.Name), phrase.Name(cmp.Or(old.Name, "event_id"))).
-			WithHint("create another event with the new ID and load the data into it")
+		return diag.New(diag.Invalid, n.At, "%s has the ID %s already", phrase.Name(ev.Name), phrase.Name(idName(&was))).
+			WithHint("take it away first: %s", dropIDStatement(&was))
 	}
 	if was.HasID || ev.IDProp == 0 {
 		return nil
 	}
 	ev.IDAdded = true
+	return eventIDsUnused(ev, n, sch)
+}
+
+// dropID takes the ID from a type. The statement names it, which tells DROP ID from the DROP of a property called id.
+func dropID(ev *schema.EventType, n *ast.Ident, sch *schema.Schema) error {
+	switch {
+	case ev.Object:
+		return diag.New(diag.Invalid, n.At, "every object has an id; it cannot be dropped")
+	case !ev.HasID:
+		return diag.New(diag.Invalid, n.At, "%s has no ID", phrase.Name(ev.Name))
+	case n.Name != idName(ev):
+		return diag.New(diag.Invalid, n.At, "the ID of %s is %s, not %s", phrase.Name(ev.Name), phrase.Name(idName(ev)), phrase.Name(n.Name)).
+			WithHint("write %s", dropIDStatement(ev))
+	}
+	// Stored events lose the ids that they have from a property. Those that came as event_id stay.
+	if ev.IDProp != 0 {
+		if err := eventIDsUnused(ev, n, sch); err != nil {
+			return err
+		}
+	}
+	ev.HasID = false
+	ev.IDProp = 0
+	ev.IDAdded = false
+	return nil
+}
+
+// idName returns what a type with an ID has behind that word.
+func idName(ev *schema.EventType) string {
+	p, _ := ev.PropByID(ev.IDProp)
+	return cmp.Or(p.Name, "event_id")
+}
+
+func dropIDStatement(ev *schema.EventType) string {
+	return "ALTER EVENT " + phrase.Name(ev.Name) + " DROP ID " + phrase.Name(idName(ev))
+}
+
+// eventIDsUnused refuses to give the stored events of a type other ids while a segment asks for them.
+func eventIDsUnused(ev *schema.EventType, n *ast.Ident, sch *schema.Schema) error {
 	asksForIDs := func(text string) bool { return strings.Contains(text, "event_id") }
 	return unused(ast.Ident{Name: ev.Name, At: n.At}, "event_id of", "changed", users(sch, func(g *schema.Segment) bool {
 		return slices.Contains(g.Events, ev.ID) && (asksForIDs(g.Text) || slices.ContainsFunc(g.Parts, func(p schema.Part) bool { return asksForIDs(p.Text) }))
@@ -394,13 +434,16 @@ func dropProperty(s *ast.AlterEvent, out *schema.Schema, ev *schema.EventType, s
 	switch {
 	case i == 0 && ev.Object:
 		return nil, diag.New(diag.Invalid, s.Drop.At, "every object has an id; it cannot be dropped")
+	case i < 0 && ev.HasID && strings.EqualFold(s.Drop.Name, "id"):
+		return nil, diag.New(diag.Name, s.Drop.At, "there is no property %s of the event %s", phrase.Name(s.Drop.Name), phrase.Name(ev.Name)).
+			WithHint("to take its ID away, name it: %s", dropIDStatement(ev))
 	case i < 0 && slices.Contains(reservedProps, s.Drop.Name):
 		return nil, diag.New(diag.Invalid, s.Drop.At, "every event has %s; it cannot be dropped", s.Drop.Name)
 	case i < 0:
 		return nil, noField(s.Drop.At, ev, s.Drop.Name)
 	case ev.IDProp == ev.Props[i].ID:
 		return nil, diag.New(diag.Invalid, s.Drop.At, "%s is the ID of %s: without it the same event could not be told twice", phrase.Name(s.Drop.Name), phrase.Name(ev.Name)).
-			WithHint("create another event without ID and load the data into it")
+			WithHint("take the ID away first: %s", dropIDStatement(ev))
 	}
 	if err := unused(*s.Drop, "property", "dropped", propertyUsers(sch, ev.Props[i].ID)); err != nil {
 		return nil, err

@@ -12,6 +12,24 @@ import (
 // Identify gives each event of a type that has a value of the property that value as its id. Events that then repeat each
 // other all stay. It follows SetSchema, and writes every block anew that has the property.
 func (tx *Tx) Identify(event schema.EventID, prop schema.PropID) {
+	tx.changeIDs(event, prop, func(_, ofValue uint64) uint64 { return ofValue })
+}
+
+// Unidentify takes the id from each event of a type whose id is its value of the property. It follows SetSchema.
+func (tx *Tx) Unidentify(event schema.EventID, prop schema.PropID) {
+	tx.changeIDs(event, prop, func(id, ofValue uint64) uint64 {
+		if id == ofValue {
+			return 0
+		}
+		return id
+	})
+}
+
+// newID returns the id of an event, given the one that it has and the one that its value of a property stands for. 0 is none.
+type newID func(id, ofValue uint64) uint64
+
+// changeIDs gives a new id to each event of a type that has a value of the property.
+func (tx *Tx) changeIDs(event schema.EventID, prop schema.PropID, change newID) {
 	t := findType(tx.types, event)
 	for c, tile := range t.tiles {
 		if tile == nil {
@@ -19,14 +37,14 @@ func (tx *Tx) Identify(event schema.EventID, prop schema.PropID) {
 		}
 		d := tx.draft(t, c)
 		for i := range d.blocks {
-			tx.identifyBlock(d, i, prop)
+			tx.identifyBlock(d, i, prop, change)
 		}
 		tx.s.dropIDs(d.key) // both would lack the new ids
 		tx.s.index.dropTile(d.key)
 	}
 }
 
-func (tx *Tx) identifyBlock(d *draft, i int, prop schema.PropID) {
+func (tx *Tx) identifyBlock(d *draft, i int, prop schema.PropID, change newID) {
 	h := d.blocks[i].h
 	from := h.vectorOf(prop)
 	if from == nil {
@@ -41,9 +59,9 @@ func (tx *Tx) identifyBlock(d *draft, i int, prop schema.PropID) {
 		switch {
 		case values.Null(e):
 		case p.typ.Kind == schema.KindText:
-			ids[e] = xxh3.Hash(values.Text(e))
+			ids[e] = change(ids[e], xxh3.Hash(values.Text(e)))
 		default:
-			ids[e] = IDOfNumber(p.typ.Kind, values.Int(e))
+			ids[e] = change(ids[e], IDOfNumber(p.typ.Kind, values.Int(e)))
 		}
 	}
 	tx.replace(d, i, g)

@@ -3,8 +3,8 @@ package describe
 import (
 	"context"
 
-	"github.com/apache/arrow/go/v17/arrow"
 	"fmt"
+	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/api/audit"
 	"github.com/musterdb/muster/cluster/api/internal/explaincontact"
