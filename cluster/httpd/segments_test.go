@@ -18,7 +18,7 @@ func TestSegmentOfRows(t *testing.T) {
 		{path + "?replace=true", "application/json", `[{"id": "c3"}, {"id": null}, {"id": 7}]`, `{"segment":"list","replaced":true,"members":1,"unknown":1,"rejected":1,"first_unknown":["7"]}`},
 		{path + "?replace=true", "text/csv", "contact\nc1\n", `no column id`},
 		{path + "?replace=true", "application/x-ndjson", "{\"id\": \"c4\"}\n{\"id\": ", `row 2 cannot be read`},
-		{path + "?replace=true", "text/csv", "name;id\nAnna;c1\nM\xfcller;c2\n", `line 3 cannot be read: column name`},
+		{path + "?replace=true", "text/csv", "name;id\nAnna;c1\nBen;M\xfcller\n", `line 3 cannot be read: column id`},
 		{path + "?replace=true", "text/csv", "id,name\nc1,a\nc2,b,x\n", `line 3 cannot be read: the row has 3 fields, the header has 2; nothing was made or replaced`},
 		{path + "?replace=true", "text/csv", "id,name\n,a\n,b\n", `none of the 2 rows has a value in id`},
 		{path + "?replace=true", "text/csv", "id\nc4\n" + strings.Repeat("x", 2000) + "\n", `"members":1,"unknown":1}`},

@@ -21,7 +21,7 @@ func TestFillRefusesUnreadRows(t *testing.T) {
 	s.run(exitOK, fmt.Sprintf("CREATE STATIC SEGMENT optout FROM '%s'; CREATE LIST optout FROM '%[1]s'", s.file("ok.csv", "id\nc1\nc2\n")))
 	for _, c := range []struct{ name, text, want string }{
 		{"cut.ndjson", "{\"id\": \"c1\"}\n{\"id\": \"c3\"", "row 2 of"},
-		{"codepage.csv", "name;id\nAnna;c1\nM\xfcller;c2\n", "line 3 of"},
+		{"codepage.csv", "name;id\nAnna;c1\nM\xfcller;m\xfcller\n", "line 3 of"},
 		{"comma.csv", "id,name\nc1,Anna\nc2,Ben,x\n", "the row has 3 fields, the header has 2"},
 		{"blank.csv", "id,name\n,Anna\n,Ben\n", "none of the 2 rows"},
 	} {
