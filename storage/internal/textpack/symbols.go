@@ -21,26 +21,24 @@ type symbolTable struct {
 
 const symbolTableBytes = int(unsafe.Sizeof(symbolTable{}))
 
-const (
-	blockCodes = 8 // how many codes are decoded at once
-	blockBytes = blockCodes * maxSymbolBytes
-)
+// blockCodes is how many codes are decoded at once.
+const blockCodes = 8
 
 // appendDecoded appends the text that the first n codes stand for; at least blockCodes bytes follow them. Any codes are valid:
 // an escape at the end stands for nothing.
 func (t *symbolTable) appendDecoded(dst, codes []byte, n int) []byte {
 	const ones, highs = 0x0101010101010101, 0x8080808080808080
 	for i := 0; i < n; {
-		if cap(dst)-len(dst) < blockBytes {
-			return t.appendEach(dst, codes[i:n])
-		}
 		// Decode up to the first escape or the end. The codes from there on become escapes, whose size in the table is 0.
 		block := binary.LittleEndian.Uint64(codes[i:])
 		escapes := (^block - ones) & block & highs
 		taken := min(bits.TrailingZeros64(escapes)/8, n-i)
 		block |= ^uint64(0) << (8 * uint(taken))
 
-		size := t.putBlock((*[blockBytes]byte)(dst[len(dst):cap(dst)]), block)
+		size, fits := t.putBlock(dst[len(dst):cap(dst)], block)
+		if !fits {
+			return t.appendEach(dst, codes[i:n])
+		}
 		dst = dst[:len(dst)+size]
 		i += taken
 		if taken < blockCodes {
@@ -55,7 +53,7 @@ func (t *symbolTable) appendDecoded(dst, codes []byte, n int) []byte {
 
 // putBlock stores the symbols of eight codes, each as a whole word, and returns their size. It finds all places before it stores:
 // where speculative store bypass is off, as in many virtual machines, a load waits for the addresses of all stores before it.
-func (t *symbolTable) putBlock(out *[blockBytes]byte, codes uint64) int {
+func (t *symbolTable) putBlock(out []byte, codes uint64) (size int, fits bool) {
 	at1 := int(t.sizes[uint8(codes)])
 	at2 := at1 + int(t.sizes[uint8(codes>>8)])
 	at3 := at2 + int(t.sizes[uint8(codes>>16)])
@@ -63,9 +61,13 @@ func (t *symbolTable) putBlock(out *[blockBytes]byte, codes uint64) int {
 	at5 := at4 + int(t.sizes[uint8(codes>>32)])
 	at6 := at5 + int(t.sizes[uint8(codes>>40)])
 	at7 := at6 + int(t.sizes[uint8(codes>>48)])
-	size := at7 + int(t.sizes[codes>>56])
-	put := func(at int, code uint8) { // no symbol is longer than a word, so it lies within out
-		binary.LittleEndian.PutUint64((*[8]byte)(unsafe.Add(unsafe.Pointer(out), at))[:], t.values[code])
+	size = at7 + int(t.sizes[codes>>56])
+	if at7+maxSymbolBytes > len(out) {
+		return 0, false
+	}
+	start := unsafe.Pointer(&out[0])
+	put := func(at int, code uint8) { // the last word fits, so all do
+		binary.LittleEndian.PutUint64((*[8]byte)(unsafe.Add(start, at))[:], t.values[code])
 	}
 	put(0, uint8(codes))
 	put(at1, uint8(codes>>8))
@@ -75,7 +77,7 @@ func (t *symbolTable) putBlock(out *[blockBytes]byte, codes uint64) int {
 	put(at5, uint8(codes>>40))
 	put(at6, uint8(codes>>48))
 	put(at7, uint8(codes>>56))
-	return size
+	return size, true
 }
 
 // appendEach is appendDecoded for a dst with little room, which grows only if the text needs that.
