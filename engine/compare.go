@@ -49,15 +49,15 @@ func (s *Shard) contactRows(pinned *storage.View, ids *change.Strings) ([]uint32
 	var pinnedID []byte
 	for from := 0; from < len(rows); from += lookupsPerLatch {
 		err := s.Read(func(now *storage.View) error {
-			for i := from; i < min(from+lookupsPerLatch, len(rows)); i++ {
-				rows[i] = match.NoContact
-				row, exists := now.Lookup(ids.At(i))
-				if !exists {
-					continue
-				}
+			some := rows[from:min(from+lookupsPerLatch, len(rows))]
+			now.LookupEach(ids, from, some, match.NoContact)
+			if now.Commit() == pinned.Commit() {
+				return nil
+			}
+			for i, row := range some {
 				pinnedID = pinned.AppendID(pinnedID[:0], row)
-				if bytes.Equal(pinnedID, ids.At(i)) {
-					rows[i] = row
+				if !bytes.Equal(pinnedID, ids.At(from+i)) {
+					some[i] = match.NoContact
 				}
 			}
 			return nil

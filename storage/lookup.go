@@ -78,6 +78,25 @@ func (v *View) LookupList(l *IDList) (rows []uint32) {
 	return rows
 }
 
+// LookupEach sets rows[i] to the row of the contact with id first+i, or to absent. The view must be the shard's own.
+func (v *View) LookupEach(ids *change.Strings, first int, rows []uint32, absent uint32) {
+	var keys [together]key
+	var held [together]uint32
+	for from := 0; from < len(rows); from += together {
+		some := keys[:min(together, len(rows)-from)]
+		for i := range some {
+			some[i].read(ids.At(first + from + i))
+		}
+		found := v.index.lookupAll(v, some, &held)
+		for i := range some {
+			rows[from+i] = absent
+			if found>>i&1 != 0 {
+				rows[from+i] = held[i]
+			}
+		}
+	}
+}
+
 // scanFor finds n keys without the index: it hashes each id of the view, and looks it up in a table of the keys.
 func (v *View) scanFor(parts [][]key, n int) (rows []uint32) {
 	table := make([]*key, 8<<bits.Len(uint(n))) // nearly empty, since most ids are not in it

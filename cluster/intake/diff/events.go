@@ -2,7 +2,6 @@ package diff
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/zeebo/xxh3"
@@ -36,6 +35,7 @@ type events struct {
 	held     held
 	repeats  repeatFinder
 
+	asking
 	pairing
 }
 
@@ -57,32 +57,26 @@ func (e *events) begin(ctx context.Context, sch *schema.Schema) error {
 }
 
 func (e *events) close() {
+	e.asking.close()
 	e.held.spool.close()
 	e.pairing.close()
 	e.memory.Lease.Release()
 }
 
 // add returns the rows of a batch that need no comparison, and holds the others back.
-func (e *events) add(batch *tabular.Batch, mapped *ingest.Result, plan *write.MappingPlan) (change.Part, error) {
+func (e *events) add(ctx context.Context, batch *tabular.Batch, mapped *ingest.Result, plan *write.MappingPlan) (change.Part, error) {
 	track, ok := mapped.Part.(*change.Track)
 	if !ok {
 		return nil, diag.New(diag.Conflict, diag.Span{}, "the event type was dropped while the load ran").WithHint("run the COPY again")
 	}
-	e.span = e.span.Union(match.Span{From: slices.Min(track.Times), To: slices.Max(track.Times) + 1})
-	inExtent := 0
-	for _, ms := range track.Times {
-		if e.stored.Has(ms) {
-			inExtent++
-		}
-	}
-	e.inExtent += int64(inExtent)
+	inExtent := e.noteTimes(track.Times)
 
 	// An id may be stored under any time. In a dry run no shard tells which ids repeat, so they are held for that.
 	byID := e.hasID && track.EventIDs != nil
 	holdsAll := e.Options.Replaces() || byID && (!e.stored.Empty() || e.DryRun) || inExtent == track.Rows()
 	switch {
 	case holdsAll:
-		return nil, e.hold(track, linesOf(batch, mapped), plan)
+		return nil, e.hold(ctx, track, linesOf(batch, mapped), plan)
 	case inExtent == 0:
 		if byID {
 			e.repeats.search(track, batch, mapped)
@@ -102,7 +96,24 @@ func (e *events) add(batch *tabular.Batch, mapped *ingest.Result, plan *write.Ma
 		}
 	}
 	e.passed += int64(len(outside))
-	return change.Pick(track, outside), e.hold(change.Pick(track, inside).(*change.Track), linesInside, plan)
+	return change.Pick(track, outside), e.hold(ctx, change.Pick(track, inside).(*change.Track), linesInside, plan)
+}
+
+// noteTimes takes the times of some rows into what is known of the file, and returns how many lie in the extent.
+func (e *events) noteTimes(times []int64) (inExtent int) {
+	if e.stored.Empty() { // no row will have a counterpart
+		return 0
+	}
+	before := e.span
+	e.span = before.Union(match.Span{From: slices.Min(times), To: slices.Max(times) + 1})
+	e.edges.addRows(before, e.span, times)
+	for _, ms := range times {
+		if e.stored.Has(ms) {
+			inExtent++
+		}
+	}
+	e.inExtent += int64(inExtent)
+	return inExtent
 }
 
 // linesOf returns the line of each row that fits, or its number in a format without lines.
@@ -120,14 +131,17 @@ func linesOf(batch *tabular.Batch, mapped *ingest.Result) []int64 {
 	return lines
 }
 
-func (e *events) hold(track *change.Track, lines []int64, plan *write.MappingPlan) error {
+func (e *events) hold(ctx context.Context, track *change.Track, lines []int64, plan *write.MappingPlan) error {
 	e.hasIDs = e.hasIDs || slices.ContainsFunc(track.EventIDs, func(id uint64) bool { return id != 0 })
 	names := namesOf(plan)
 	columns := make([]int, len(track.Props))
 	for i, prop := range track.Props {
 		columns[i] = e.column(names[prop.ID], prop.Type)
 	}
-	return e.held.add(track, lines, columns, e.memory)
+	if err := e.held.add(track, lines, columns, e.memory); err != nil {
+		return err
+	}
+	return e.askAhead(ctx)
 }
 
 // column returns the index of a property among the compared ones, or NotCompared.
@@ -164,109 +178,6 @@ func (e *events) finish(ctx context.Context, write Write) (Tally, error) {
 		return tally, err
 	}
 	return tally, e.writeRemovals(ctx, write)
-}
-
-// Limits of one question. The more rows it has, the fewer times a shard reads the same blocks for a file that is not in the
-// order of time. The server's memory for it grows with all three.
-const (
-	questionRows  = 1 << 17
-	questionBytes = 8 << 20
-	questionCells = 2 << 20
-)
-
-// askCandidates sorts the held rows and their candidates into the spill of the pairing.
-func (e *events) askCandidates(ctx context.Context) error {
-	mostRows := min(questionRows, questionCells/max(1, len(e.columns)))
-	for first := 0; first < len(e.held.blocks); {
-		q := &Question{
-			Kind: match.AskEvents, Target: e.Stmt.Target.Name, Columns: e.columns,
-			ByID: e.hasID && e.hasIDs, CompareIDs: e.hasIDs || e.Options.Replaces(), Hashes: e.Options.Replaces(),
-		}
-		rows, size := 0, 0
-		for _, block := range e.held.blocks[first:] {
-			if len(q.Blocks) == MaxBlocks || rows > 0 && (rows+len(block.verdicts) > mostRows || size+block.change.size > questionBytes) {
-				break
-			}
-			encoded, err := e.held.spool.read(nil, block.change)
-			if err != nil {
-				return err
-			}
-			q.Blocks = append(q.Blocks, Block{Columns: block.columns, Change: encoded})
-			rows += len(block.verdicts)
-			size += len(encoded)
-		}
-
-		found := match.NoCandidates(rows)
-		if !e.stored.Empty() {
-			answer, err := e.Ask(ctx, q)
-			if err != nil {
-				return err
-			}
-			found = answer.Candidates
-		}
-		if len(found.Group) != rows {
-			return fmt.Errorf("%d rows were compared, and the answer is about %d", rows, len(found.Group))
-		}
-		if err := e.spillCandidates(q, first, &found); err != nil {
-			return err
-		}
-		first += len(q.Blocks)
-	}
-	return nil
-}
-
-// MaxBlocks is how many blocks a question may have.
-const MaxBlocks = 64
-
-// spillCandidates makes the entries of one answer. The question's blocks are the held ones from first on.
-func (e *events) spillCandidates(q *Question, first int, found *match.Candidates) error {
-	spilled := make([]bool, len(found.Ends)) // by group
-	row := 0
-	for number, block := range q.Blocks {
-		part, err := e.held.decode(block.Change)
-		if err != nil {
-			return err
-		}
-		track := part.(*change.Track)
-		for i, ms := range track.Times {
-			e.edges.countRow(e.span, ms)
-			next := entry{contact: xxh3.Hash(track.Contact(i)), time: ms, place: placeOf(first+number, i)}
-			group := found.Group[row]
-			if group != match.NoGroup {
-				next.class, next.distance, next.column = found.Class[row], found.Distance[row], found.Column[row]
-			}
-			row++
-
-			// A row with an id meets the other rows with that id, also if it has no candidates there.
-			if q.ByID && track.EventIDs != nil && track.EventIDs[i] != 0 {
-				next.kind, next.at = rowByID, track.EventIDs[i]
-				if err := e.entries.addByKey(&next); err != nil {
-					return err
-				}
-			}
-			if group == match.NoGroup {
-				continue
-			}
-			if !found.ByID[group] {
-				next.kind, next.at = rowByMinute, uint64(ms/match.Minute)
-				if err := e.entries.addByKey(&next); err != nil {
-					return err
-				}
-			}
-			if spilled[group] {
-				continue
-			}
-			spilled[group] = true
-			from, to := found.Events(group)
-			for k := from; k < to; k++ {
-				stored := entry{contact: next.contact, at: next.at, time: found.Times[k], class: found.Classes[k], place: place(first), kind: storedEvent}
-				if err := e.entries.addByKey(&stored); err != nil {
-					return err
-				}
-			}
-		}
-	}
-	return nil
 }
 
 // writeRows hands out the held rows that are new or replace an event, block by block.

@@ -70,13 +70,13 @@ func (h *held) part(block int) (_ change.Part, err error) {
 	if h.encoded, err = h.spool.read(h.encoded[:0], h.blocks[block].change); err != nil {
 		return nil, err
 	}
-	return h.decode(h.encoded)
+	return decodePart(&h.decoded, h.encoded)
 }
 
-// decode returns the part of a block's bytes. It is valid until the next call of a method.
-func (h *held) decode(encoded []byte) (change.Part, error) {
-	h.decoded.Reset()
-	ch, err := change.DecodeIn(&h.decoded, encoded)
+// decodePart returns the part of a block's bytes. It is valid until the memory is used again.
+func decodePart(memory *change.Memory, encoded []byte) (change.Part, error) {
+	memory.Reset()
+	ch, err := change.DecodeIn(memory, encoded)
 	if err != nil {
 		return nil, err
 	}

@@ -50,7 +50,7 @@ func (l *Load) Add(ctx context.Context, batch *tabular.Batch, mapped *ingest.Res
 	case mapped.Rows == 0:
 		return nil, nil
 	case l.events != nil:
-		return l.events.add(batch, mapped, plan)
+		return l.events.add(ctx, batch, mapped, plan)
 	}
 	return l.records.add(ctx, mapped, plan)
 }

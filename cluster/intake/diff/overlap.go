@@ -69,9 +69,22 @@ func (e *events) pairedByChance(ctx context.Context, counts [verdicts]int64) (bo
 	return paired*chanceShare <= answer.Count, nil
 }
 
-// edges counts the held rows at the file's first and last instant. An export that begins where the one before ended shares only
+// edges counts the rows at the file's first and last instant. An export that begins where the one before ended shares only
 // those, however many events other sources have stored since.
 type edges struct{ rows, alreadyIn [2]int64 }
+
+// addRows counts the times of some rows. before and after are the span of the file without and with them.
+func (e *edges) addRows(before, after match.Span, times []int64) {
+	if after.From != before.From {
+		e.rows[0] = 0
+	}
+	if after.To != before.To {
+		e.rows[1] = 0
+	}
+	for _, ms := range times {
+		countAtEdges(&e.rows, after, ms)
+	}
+}
 
 func countAtEdges(counts *[2]int64, file match.Span, ms int64) {
 	if ms == file.From {
@@ -81,9 +94,6 @@ func countAtEdges(counts *[2]int64, file match.Span, ms int64) {
 		counts[1]++
 	}
 }
-
-func (e *edges) countRow(file match.Span, ms int64)       { countAtEdges(&e.rows, file, ms) }
-func (e *edges) countAlreadyIn(file match.Span, ms int64) { countAtEdges(&e.alreadyIn, file, ms) }
 
 // touch says whether all rows at one edge are stored.
 func (e *edges) touch() bool {

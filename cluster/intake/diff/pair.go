@@ -17,10 +17,10 @@ const keyPartitions = 256
 
 // pairing is what a load of events knows while it pairs its held rows with stored events.
 type pairing struct {
-	entries *spill // rows and their candidates
 	victims *spill // by held block: the stored events that its rows replace; nil unless the load replaces
 	listing        // of the range that is replaced
 
+	ofGroup    []entry // memory for the stored events of one group
 	pairedByID bool
 	edges      edges
 	rough      roughEvidence
@@ -29,21 +29,20 @@ type pairing struct {
 }
 
 func (p *pairing) close() {
-	p.entries.close()
 	p.victims.close()
 	p.listing.close()
 }
 
 // pairAll gives each held row its verdict, and each stored event of a range that is replaced.
 func (e *events) pairAll(ctx context.Context) error {
-	e.entries, e.firstOf = newSpill(keyPartitions), map[verdict]entry{}
+	e.firstOf = map[verdict]entry{}
 	if e.Options.Replaces() {
 		e.victims = newSpill(len(e.held.blocks))
 	}
 	if !e.Options.replaceRange.Empty() {
 		e.claims = newSpill(keyPartitions)
 	}
-	if err := e.askCandidates(ctx); err != nil {
+	if err := e.askRest(ctx); err != nil {
 		return err
 	}
 	if err := eachGroup(ctx, e.entries, e.memory, e.pairGroup); err != nil {
@@ -96,6 +95,12 @@ func eachGroup(ctx context.Context, s *spill, memory *reserve.Budget, f func(gro
 
 		for _, first := range slots {
 			if first == none {
+				continue
+			}
+			if next[first] == none { // as most are
+				if err := f(entries[first : first+1 : first+1]); err != nil {
+					return err
+				}
 				continue
 			}
 			group = group[:0]
@@ -159,9 +164,15 @@ var (
 
 // pairGroup pairs the rows of one contact and minute, or of one id, with their stored events.
 func (e *events) pairGroup(group []entry) (err error) {
-	stored, rows := splitGroup(group)
-	// Each question that had one of the rows was answered with all the stored events.
-	stored = slices.DeleteFunc(stored, func(s entry) bool { return s.place != group[0].place })
+	if !slices.ContainsFunc(group, func(row entry) bool { return !row.twin || row.answer != group[0].answer }) {
+		for i := range group { // each row has a twin of its own
+			if err := e.pair(alreadyIn, &group[i], &group[i], len(group)); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	stored, rows := e.storedAndRows(group)
 	byID, storedAtFirst := rows[0].kind == rowByID, len(stored)
 	rules := rulesByMinute
 	if byID {
@@ -190,6 +201,18 @@ func (e *events) pairGroup(group []entry) (err error) {
 		}
 	}
 	return nil
+}
+
+// storedAndRows parts a group. It takes the stored events from the first answer that has them, twins included.
+func (p *pairing) storedAndRows(group []entry) (stored, rows []entry) {
+	_, rows = splitGroup(group)
+	p.ofGroup = p.ofGroup[:0]
+	for _, e := range group {
+		if e.answer == rows[0].answer && (e.kind == storedEvent || e.twin) {
+			p.ofGroup = append(p.ofGroup, e)
+		}
+	}
+	return p.ofGroup, rows
 }
 
 // apply calls pair with the counterparts by a rule, and returns the entries that are left. Of several rows that could have the
@@ -249,7 +272,7 @@ func (e *events) pair(v verdict, row, event *entry, sharing int) error {
 
 	switch v {
 	case alreadyIn:
-		e.edges.countAlreadyIn(e.span, row.time)
+		countAtEdges(&e.edges.alreadyIn, e.span, row.time)
 	case roughlyIn:
 		e.rough.add(row, event)
 	case differs, roughlyDiffers:

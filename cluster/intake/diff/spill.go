@@ -81,8 +81,10 @@ type entry struct {
 
 	time  int64
 	class uint64 // see match.Candidates
-	// place is where a row lies among the held ones. Of a stored event it is the number of the answer that named it.
-	place    place
+	place place  // of a row among the held ones
+	// answer is the number of the answer that the entry came from. Each that has a row of a group has all its stored events.
+	answer   uint32
+	twin     bool // the row also stands for a stored event with its time and its class
 	kind     entryKind
 	distance uint8
 	column   uint16
@@ -106,27 +108,41 @@ func (p place) row() int           { return int(uint32(p)) }
 
 // entrySize is the bytes of an entry in a spill, and entryMemory those in a slice.
 const (
-	entrySize   = 44
-	entryMemory = 48
+	entrySize   = 48
+	entryMemory = 56
 )
 
+const twinBit = 1 << 7 // beside the kind
+
 func (e *entry) append(dst []byte) []byte {
+	var b [entrySize]byte
 	le := binary.LittleEndian
-	dst = le.AppendUint64(dst, e.contact)
-	dst = le.AppendUint64(dst, e.at)
-	dst = le.AppendUint64(dst, uint64(e.time))
-	dst = le.AppendUint64(dst, e.class)
-	dst = le.AppendUint64(dst, uint64(e.place))
-	dst = append(dst, byte(e.kind), e.distance)
-	return le.AppendUint16(dst, e.column)
+	le.PutUint64(b[0:], e.contact)
+	le.PutUint64(b[8:], e.at)
+	le.PutUint64(b[16:], uint64(e.time))
+	le.PutUint64(b[24:], e.class)
+	le.PutUint64(b[32:], uint64(e.place))
+	le.PutUint32(b[40:], e.answer)
+	le.PutUint16(b[44:], e.column)
+	b[46], b[47] = e.distance, byte(e.kind)
+	if e.twin {
+		b[47] |= twinBit
+	}
+	return append(dst, b[:]...)
 }
 
-func entryAt(b []byte) entry {
+func (e *entry) read(b *[entrySize]byte) {
 	le := binary.LittleEndian
-	return entry{
-		contact: le.Uint64(b), at: le.Uint64(b[8:]), time: int64(le.Uint64(b[16:])), class: le.Uint64(b[24:]),
-		place: place(le.Uint64(b[32:])), kind: entryKind(b[40]), distance: b[41], column: le.Uint16(b[42:]),
-	}
+	e.contact = le.Uint64(b[0:])
+	e.at = le.Uint64(b[8:])
+	e.time = int64(le.Uint64(b[16:]))
+	e.class = le.Uint64(b[24:])
+	e.place = place(le.Uint64(b[32:]))
+	e.answer = le.Uint32(b[40:])
+	e.column = le.Uint16(b[44:])
+	e.distance = b[46]
+	e.kind = entryKind(b[47] &^ twinBit)
+	e.twin = b[47]&twinBit != 0
 }
 
 // spillMemory is how many bytes of entries a spill buffers before it moves them to its spool.
@@ -169,7 +185,7 @@ func (e *entry) hash() uint64 { return (e.contact ^ e.at*0x9E3779B97F4A7C15) * 0
 
 // flush moves all buffers to the spool, in one write.
 func (s *spill) flush() error {
-	s.scratch = s.scratch[:0]
+	s.scratch = slices.Grow(s.scratch[:0], s.buffered)
 	for i := range s.partitions {
 		s.scratch = append(s.scratch, s.partitions[i].buffer...)
 	}
@@ -210,7 +226,8 @@ func (s *spill) read(dst []entry, number int) (_ []entry, err error) {
 
 func appendEntries(dst []entry, encoded []byte) []entry {
 	for ; len(encoded) > 0; encoded = encoded[entrySize:] {
-		dst = append(dst, entryAt(encoded))
+		dst = append(dst, entry{})
+		dst[len(dst)-1].read((*[entrySize]byte)(encoded))
 	}
 	return dst
 }

@@ -12,7 +12,10 @@ import (
 // share a group of them.
 type Candidates struct {
 	// These have an element for each row.
-	Group    []int32  // the index of its group; NoGroup if nothing is stored that it may be
+	Group []int32 // the index of its group; NoGroup if nothing is stored that it may be
+	// Twin says that an event of its group has its instant and its values, and is no other row's twin. Such an event is left
+	// out of Times and Classes, for the row tells both. So the answer to rows that are all stored has no events.
+	Twin     []bool
 	Distance []uint8  // in how many columns it differs from the most similar event of its group, 255 at most
 	Column   []uint16 // the first of these columns
 	Class    []uint64 // the class of that event
@@ -41,7 +44,10 @@ func (c *Candidates) Events(group int32) (from, to int32) {
 
 // NoCandidates returns the candidates of so many rows if nothing is stored.
 func NoCandidates(rows int) Candidates {
-	return Candidates{Group: slices.Repeat([]int32{NoGroup}, rows), Distance: make([]uint8, rows), Column: make([]uint16, rows), Class: make([]uint64, rows)}
+	return Candidates{
+		Group: slices.Repeat([]int32{NoGroup}, rows), Twin: make([]bool, rows),
+		Distance: make([]uint8, rows), Column: make([]uint16, rows), Class: make([]uint64, rows),
+	}
 }
 
 // Insert adds what one shard has found. rows has the number in c of each of the shard's rows.
@@ -53,6 +59,7 @@ func (c *Candidates) Insert(shard *Candidates, rows []uint32) {
 		}
 		row := rows[i]
 		c.Group[row] = groupsBefore + group
+		c.Twin[row] = shard.Twin[i]
 		c.Distance[row] = shard.Distance[i]
 		c.Column[row] = shard.Column[i]
 		c.Class[row] = shard.Class[i]
@@ -74,6 +81,7 @@ func (s Shard) events(spec *Spec, parts []*change.Track, contacts []uint32) (Can
 		return Candidates{}, err
 	}
 	m := &matcher{search: search{Shard: s, event: spec.Event}, spec: spec, keyOfRow: make([]int32, len(contacts))}
+	m.timeOfRow = make([]int64, 0, len(contacts))
 	for _, part := range parts {
 		m.timeOfRow = append(m.timeOfRow, part.Times...)
 	}
@@ -95,6 +103,7 @@ type matcher struct {
 	search
 	spec *Spec
 
+	keys      int32   // how many there are
 	idKeys    int32   // the keys with lower numbers are ids, the others minutes
 	keyOfRow  []int32 // noKey for a row without a contact
 	timeOfRow []int64
@@ -117,32 +126,35 @@ func eachRow(parts []*change.Track, f func(row int, part *change.Track, i int)) 
 
 // findHits gives each row its key, and finds the stored events of the keys.
 func (m *matcher) findHits(parts []*change.Track, contacts []uint32) error {
-	ids := map[key]int32{}
-	eachRow(parts, func(row int, part *change.Track, i int) {
+	for row := range m.keyOfRow {
 		m.keyOfRow[row] = noKey
-		if m.spec.ByID && contacts[row] != NoContact && part.EventIDs != nil && part.EventIDs[i] != 0 {
-			m.keyOfRow[row] = m.number(ids, key{contacts[row], part.EventIDs[i]})
-		}
-	})
-	if len(ids) > 0 {
+	}
+	if m.spec.ByID {
+		ids := newKeyTable(0, len(contacts))
+		eachRow(parts, func(row int, part *change.Track, i int) {
+			if contacts[row] != NoContact && part.EventIDs != nil && part.EventIDs[i] != 0 {
+				m.keyOfRow[row] = ids.add(key{contacts[row], part.EventIDs[i]})
+			}
+		})
 		if err := m.byID(ids); err != nil {
 			return err
 		}
+		m.idKeys = ids.end()
 	}
-	m.idKeys = m.keys
 	found := make([]bool, m.idKeys)
 	for _, h := range m.hits {
 		found[h.key] = true
 	}
 
 	// A row whose id is not stored may still be an event that was stored before the files had ids.
-	minutes := make(map[key]int32, len(contacts)-len(ids))
-	eachRow(parts, func(row int, part *change.Track, i int) {
+	minutes := newKeyTable(m.idKeys, len(contacts))
+	for row, contact := range contacts {
 		hasHit := m.keyOfRow[row] != noKey && found[m.keyOfRow[row]]
-		if contacts[row] != NoContact && !hasHit {
-			m.keyOfRow[row] = m.number(minutes, key{contacts[row], uint64(part.Times[i] / Minute)})
+		if contact != NoContact && !hasHit {
+			m.keyOfRow[row] = minutes.add(key{contact, uint64(m.timeOfRow[row] / Minute)})
 		}
-	})
+	}
+	m.keys = minutes.end()
 	return m.byMinute(minutes, m.spec.ByID)
 }
 
@@ -178,7 +190,7 @@ func (m *matcher) cellsOfRows(parts []*change.Track) (cellTable, error) {
 func (m *matcher) candidates() Candidates {
 	n := len(m.keyOfRow)
 	out := NoCandidates(n)
-	out.Times, out.Classes = make([]int64, 0, len(m.hits)), make([]uint64, 0, len(m.hits))
+	out.ByID, out.Ends = make([]bool, 0, m.keys), make([]int32, 0, m.keys)
 	var hashes []uint64
 	if m.spec.Hashes {
 		hashes = m.contentHashes()
@@ -187,6 +199,7 @@ func (m *matcher) candidates() Candidates {
 	rowsOf := groupByKey(m.keys, n, func(i int) int32 { return m.keyOfRow[i] })
 	scoped := slices.ContainsFunc(m.spec.Columns, func(c Column) bool { return c.Scope })
 
+	var classes []uint64 // of one group
 	for k := range m.keys {
 		hits, rows := hitsOf.at(k), rowsOf.at(k)
 		if scoped && k >= m.idKeys {
@@ -196,26 +209,39 @@ func (m *matcher) candidates() Candidates {
 			continue
 		}
 		// The numbers of classes must be the same in each call, however the blocks were split or merged in between.
-		slices.SortStableFunc(hits, func(a, b int32) int { return cmp.Compare(m.timeOf(a), m.timeOf(b)) })
+		if len(hits) > 1 {
+			slices.SortStableFunc(hits, func(a, b int32) int { return cmp.Compare(m.timeOf(a), m.timeOf(b)) })
+		}
 
 		group := eventGroup{matcher: m, hits: hits}
 		group.index()
-		for _, h := range hits {
-			first, _ := group.firstEqual(&m.stored, h)
-			class := uint64(first)
-			if hashes != nil {
-				class = hashes[h]
+		classes = classes[:0]
+		for place, h := range hits {
+			switch {
+			case hashes != nil:
+				classes = append(classes, hashes[h])
+			case place == 0:
+				classes = append(classes, 0)
+			default:
+				first, _ := group.firstEqual(&m.stored, h)
+				classes = append(classes, uint64(first))
 			}
-			out.Times = append(out.Times, m.timeOf(h))
-			out.Classes = append(out.Classes, class)
 		}
 		for _, row := range rows {
-			out.Group[row] = int32(len(out.Ends))
 			place, isEqual := group.firstEqual(&m.rows, row)
-			if !isEqual {
+			if isEqual {
+				out.Twin[row] = group.takeTwin(row, classes, classes[place])
+			} else {
 				place, out.Distance[row], out.Column[row] = group.nearest(row)
 			}
-			out.Class[row] = out.Classes[len(out.Classes)-len(hits)+place]
+			out.Group[row] = int32(len(out.Ends))
+			out.Class[row] = classes[place]
+		}
+		for place, h := range hits {
+			if place >= smallGroup || !group.isTwin[place] {
+				out.Times = append(out.Times, m.timeOf(h))
+				out.Classes = append(out.Classes, classes[place])
+			}
 		}
 		out.ByID = append(out.ByID, k < m.idKeys)
 		out.Ends = append(out.Ends, int32(len(out.Times)))
@@ -223,7 +249,7 @@ func (m *matcher) candidates() Candidates {
 	return out
 }
 
-func (m *matcher) timeOf(h int32) int64 { return m.hits[h].block.Time(int(m.hits[h].index)) }
+func (m *matcher) timeOf(h int32) int64 { return m.hits[h].time }
 
 // inScope says whether a stored event has the row's value, or none, in each column of the scope.
 func (m *matcher) inScope(row, h int32) bool {
@@ -244,6 +270,7 @@ const smallGroup = 32
 type eventGroup struct {
 	*matcher
 	hits     []int32
+	isTwin   [smallGroup]bool
 	takenAt  [smallGroup]uint8 // the least distance of a row whose nearest event this is; 0 if there is none
 	byDigest map[uint64]int    // the place in hits of the first event with these values; nil of a small group
 }
@@ -267,6 +294,17 @@ func (g *eventGroup) firstEqual(table *cellTable, i int32) (place int, ok bool) 
 	cells := table.of(int(i))
 	place = slices.IndexFunc(g.hits, func(h int32) bool { return slices.Equal(g.stored.of(int(h)), cells) })
 	return place, place >= 0
+}
+
+// takeTwin looks among the first events of the group for one of a class, at a row's instant, that is no twin yet.
+func (g *eventGroup) takeTwin(row int32, classes []uint64, class uint64) bool {
+	for place, h := range g.hits[:min(len(g.hits), smallGroup)] {
+		if !g.isTwin[place] && classes[place] == class && g.timeOf(h) == g.timeOfRow[row] {
+			g.isTwin[place] = true
+			return true
+		}
+	}
+	return false
 }
 
 // nearest returns the place of the event that is most similar to a row, among the first of the group, and how the two differ.

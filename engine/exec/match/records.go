@@ -49,11 +49,11 @@ func (s Shard) contacts(spec *Spec, part *change.Upsert, contacts []uint32) []Ef
 // objects returns the effect of each row. contacts has the shard row of each, or NoContact.
 func (s Shard) objects(spec *Spec, part *change.Objects, contacts []uint32) ([]Effect, error) {
 	objects := search{Shard: s, event: spec.Event}
-	ids, keyOfRow := map[key]int32{}, make([]int32, len(contacts))
+	ids, keyOfRow := newKeyTable(0, len(contacts)), make([]int32, len(contacts))
 	for i, row := range contacts {
 		keyOfRow[i] = noKey
 		if row != NoContact {
-			keyOfRow[i] = objects.number(ids, key{row, xxh3.Hash(part.Objects.At(i))})
+			keyOfRow[i] = ids.add(key{row, xxh3.Hash(part.Objects.At(i))})
 		}
 	}
 	if err := objects.byID(ids); err != nil {
@@ -64,7 +64,7 @@ func (s Shard) objects(spec *Spec, part *change.Objects, contacts []uint32) ([]E
 		return nil, err
 	}
 
-	hitsOf := groupByKey(objects.keys, len(objects.hits), func(i int) int32 { return objects.hits[i].key })
+	hitsOf := groupByKey(ids.end(), len(objects.hits), func(i int) int32 { return objects.hits[i].key })
 	effects := make([]Effect, len(contacts))
 	h := hasher{zone: s.Zone}
 	for i, k := range keyOfRow {

@@ -1,6 +1,7 @@
 package match
 
 import (
+	"math/bits"
 	"slices"
 
 	"github.com/musterdb/muster/storage/column"
@@ -18,10 +19,52 @@ type key struct {
 	at  uint64 // the id, or the number of the minute since 1970
 }
 
+// keyTable numbers keys. A Go map takes three times as long, and most of the time of a comparison.
+type keyTable struct {
+	first int32 // the number of keys[0]
+	keys  []key
+	slots []int32 // index in keys + 1
+	shift int     // from a hash to its slot
+}
+
+// newKeyTable returns a table with room for so many keys, which are numbered from first on.
+func newKeyTable(first int32, room int) *keyTable {
+	size := bits.Len(uint(room)) + 1
+	return &keyTable{first: first, keys: make([]key, 0, room), slots: make([]int32, 1<<size), shift: 64 - size}
+}
+
+// slot returns where a key is, or would be put.
+func (t *keyTable) slot(k key) *int32 {
+	at := int((uint64(k.row)<<32 ^ k.at) * 0x9E3779B97F4A7C15 >> t.shift)
+	for t.slots[at] != 0 && t.keys[t.slots[at]-1] != k {
+		at = (at + 1) & (len(t.slots) - 1)
+	}
+	return &t.slots[at]
+}
+
+// add returns the number of a key, and gives it the next one if it has none.
+func (t *keyTable) add(k key) int32 {
+	slot := t.slot(k)
+	if *slot == 0 {
+		t.keys = append(t.keys, k)
+		*slot = int32(len(t.keys))
+	}
+	return t.first + *slot - 1
+}
+
+func (t *keyTable) find(k key) (number int32, ok bool) {
+	slot := *t.slot(k)
+	return t.first + slot - 1, slot != 0
+}
+
+// end returns the number after that of the last key.
+func (t *keyTable) end() int32 { return t.first + int32(len(t.keys)) }
+
 // hit is a stored event that has a key which was sought.
 type hit struct {
 	key   int32 // its number
 	index int32 // in the block
+	time  int64
 	block tile.Block
 }
 
@@ -32,28 +75,16 @@ const hitBytes = 64
 type search struct {
 	Shard
 	event schema.EventID
-	keys  int32 // that have got a number
 	hits  []hit
 }
 
-// number returns the number of a key, and gives it the next one if it is not in the table.
-func (s *search) number(table map[key]int32, k key) int32 {
-	number, known := table[k]
-	if !known {
-		number = s.keys
-		s.keys++
-		table[k] = number
-	}
-	return number
-}
-
 // byID finds the events that have some ids. An id says nothing of its event's time, so this reads the ids of whole tiles.
-func (s *search) byID(sought map[key]int32) error {
+func (s *search) byID(sought *keyTable) error {
 	// Ids are hashes, so a few of their bits rule out nearly all events before the map is asked.
 	const filterBits = 1 << 20
 	filter := make([]uint64, filterBits/64)
 	chunks := map[int]bool{}
-	for k := range sought {
+	for _, k := range sought.keys {
 		filter[k.at%filterBits/64] |= 1 << (k.at % 64)
 		chunks[int(k.row/schema.ChunkRows)] = true
 	}
@@ -69,8 +100,8 @@ func (s *search) byID(sought map[key]int32) error {
 				if filter[id%filterBits/64]>>(id%64)&1 == 0 {
 					continue
 				}
-				if number, ok := sought[key{shardRow(chunk, rows[i]), id}]; ok {
-					s.hits = append(s.hits, hit{number, int32(i), block})
+				if number, ok := sought.find(key{shardRow(chunk, rows[i]), id}); ok {
+					s.hits = append(s.hits, hit{number, int32(i), block.Time(i), block})
 				}
 			}
 			if err := s.Memory.Take((len(s.hits) - before) * hitBytes); err != nil {
@@ -83,67 +114,89 @@ func (s *search) byID(sought map[key]int32) error {
 
 func shardRow(chunk int, row uint16) uint32 { return uint32(chunk)*schema.ChunkRows + uint32(row) }
 
-// A visit is a contact that is sought in a block: its chunk, the block's index in the tile, and its row in the chunk. Sorted
-// as numbers, the visits of a block are next to each other.
-type visit uint64
-
-func visitOf(row uint32, block int) visit {
-	return visit(row/schema.ChunkRows)<<48 | visit(block)<<16 | visit(row%schema.ChunkRows)
-}
-
-func (v visit) chunk() int  { return int(v >> 48) }
-func (v visit) block() int  { return int(uint32(v >> 16)) }
-func (v visit) row() uint16 { return uint16(v) }
-
 // byMinute finds the events in some minutes of some contacts. It reads the rows of each block once, however many contacts
 // are sought there. withoutID leaves out the events that have an id.
-func (s *search) byMinute(sought map[key]int32, withoutID bool) error {
-	visits := s.visits(sought)
+func (s *search) byMinute(sought *keyTable, withoutID bool) error {
+	blocks, visits := s.visits(sought.keys)
+	visitsOf := groupByKey(int32(len(blocks)), len(visits), func(i int) int32 { return visits[i].block })
+	s.hits = slices.Grow(s.hits, len(sought.keys))
 	var asked [schema.ChunkRows / 64]uint64
-	for len(visits) > 0 {
-		first, n := visits[0], 0
-		for ; n < len(visits) && visits[n]>>16 == first>>16; n++ {
-			asked[visits[n].row()/64] |= 1 << (visits[n].row() % 64)
+	for number, block := range blocks {
+		mine := visitsOf.at(int32(number))
+		if len(mine) == 0 {
+			continue
+		}
+		for _, v := range mine {
+			row := uint16(visits[v].row)
+			asked[row/64] |= 1 << (row % 64)
 		}
 
 		before := len(s.hits)
-		block := s.View.Tile(s.event, first.chunk()).Blocks()[first.block()]
-		ids := block.IDs()
+		chunk, ids := int(visits[mine[0]].row/schema.ChunkRows), block.IDs()
 		for i, row := range block.Rows() {
 			if asked[row/64]>>(row%64)&1 == 0 || withoutID && ids != nil && ids[i] != 0 {
 				continue
 			}
-			if number, ok := sought[key{shardRow(first.chunk(), row), uint64(block.Time(i) / Minute)}]; ok {
-				s.hits = append(s.hits, hit{number, int32(i), block})
+			ms := block.Time(i)
+			if number, ok := sought.find(key{shardRow(chunk, row), uint64(ms / Minute)}); ok {
+				s.hits = append(s.hits, hit{number, int32(i), ms, block})
 			}
 		}
 		if err := s.Memory.Take((len(s.hits) - before) * hitBytes); err != nil {
 			return err
 		}
 
-		for _, v := range visits[:n] {
-			asked[v.row()/64] = 0
+		for _, v := range mine {
+			asked[uint16(visits[v].row)/64] = 0
 		}
-		visits = visits[n:]
 	}
 	return nil
 }
 
-// visits returns, in order, the blocks that may hold events of the keys. A minute may lie in two blocks.
-func (s *search) visits(sought map[key]int32) []visit {
-	visits := make([]visit, 0, len(sought))
-	for k := range sought {
-		t := s.View.Tile(s.event, int(k.row/schema.ChunkRows))
-		if t == nil {
+// visit is a contact that is sought in a block.
+type visit struct {
+	block int32
+	row   uint32
+}
+
+// visits returns the blocks of the tiles that have contacts of the keys, and in which of them each key may have events. A minute
+// may lie in two blocks.
+func (s *search) visits(keys []key) (blocks []tile.Block, visits []visit) {
+	// tileBlocks is where the blocks of a tile lie among all, and the span of the one that the key before has led to.
+	type tileBlocks struct {
+		tile     *tile.Tile
+		first    int32
+		last     int32
+		lastSpan Span
+	}
+	tiles := make([]tileBlocks, s.View.Events.Chunks(s.event))
+	visits = make([]visit, 0, len(keys))
+	for _, k := range keys {
+		chunk := int(k.row / schema.ChunkRows)
+		if chunk >= len(tiles) {
 			continue
 		}
-		from, blocks := int64(k.at)*Minute, t.Blocks()
-		for i := t.From(from); i < len(blocks) && blocks[i].MinTime() < from+Minute; i++ {
-			visits = append(visits, visitOf(k.row, i))
+		t := &tiles[chunk]
+		if t.tile == nil {
+			t.tile = s.View.Tile(s.event, chunk)
+			if t.tile == nil {
+				continue
+			}
+			t.first = int32(len(blocks))
+			blocks = append(blocks, t.tile.Blocks()...)
+		}
+		from := int64(k.at) * Minute
+		if t.lastSpan.Has(from) && t.lastSpan.Has(from+Minute-1) { // as nearly always, if the rows are in the order of time
+			visits = append(visits, visit{t.last, k.row})
+			continue
+		}
+		own := t.tile.Blocks()
+		for i := t.tile.From(from); i < len(own) && own[i].Start() < from+Minute; i++ {
+			t.last, t.lastSpan = t.first+int32(i), Span{own[i].Start(), own[i].End()}
+			visits = append(visits, visit{t.last, k.row})
 		}
 	}
-	slices.Sort(visits)
-	return visits
+	return blocks, visits
 }
 
 // eachBlock calls f with the hits of each block, and with the index of the first of them.
