@@ -26,6 +26,7 @@ func (w *Writer) Compare(ctx context.Context, base string, q *diff.Question) (*d
 	memory := w.node.NewUpload()
 	defer memory.Close()
 	c := &comparison{node: w.node, sch: sch, question: q, allow: blockBudget(memory)}
+	defer c.close()
 	if err := c.prepare(); err != nil {
 		return nil, err
 	}
@@ -56,6 +57,22 @@ type comparison struct {
 	spec  match.Spec
 	parts []change.Part // of the question's blocks; the ID of each column is its index in spec.Columns
 	rows  int
+
+	memories []*change.Memory // of the parts
+}
+
+func (c *comparison) newMemory() *change.Memory {
+	memory := blockMemories.Get().(*change.Memory)
+	memory.Reset()
+	c.memories = append(c.memories, memory)
+	return memory
+}
+
+// close must follow the last use of the parts. No answer refers to them.
+func (c *comparison) close() {
+	for _, memory := range c.memories {
+		blockMemories.Put(memory)
+	}
 }
 
 // prepare resolves the names of the question, and decodes and checks its rows.
@@ -111,7 +128,7 @@ func (c *comparison) storedID(name string) uint32 {
 
 // decode returns the rows of a block with the columns that are compared.
 func (c *comparison) decode(block diff.Block) (change.Part, error) {
-	ch, _, err := change.DecodeParts(nil, block.Change, c.allow)
+	ch, _, err := change.DecodeParts(c.newMemory(), block.Change, c.allow)
 	if errors.Is(err, change.ErrBytes) {
 		return nil, badQuestion("%v", err)
 	}
@@ -174,11 +191,16 @@ func (c *comparison) askWithRows(ctx context.Context) (_ []match.Answer, rowsOf 
 		byPart[i] = change.RowsByShard(part, spread, func(id []byte) int { return change.GroupOf(id, spread) })
 	}
 	rowsOf = make([][]uint32, spread)
+	memories := make([]*change.Memory, spread)
+	for shard := range memories {
+		memories[shard] = c.newMemory()
+		rowsOf[shard] = make([]uint32, 0, c.rows/spread*9/8)
+	}
 	answers, err := c.askShards(ctx, func(shard int) *match.Question {
 		q, first := &match.Question{Kind: c.question.Kind, Spec: c.spec}, 0
 		for i, part := range c.parts {
 			if mine := byPart[i][shard]; len(mine) > 0 {
-				q.Add(change.Pick(part, mine))
+				q.Add(change.PickIn(memories[shard], part, mine))
 				for _, row := range mine {
 					rowsOf[shard] = append(rowsOf[shard], uint32(first)+row)
 				}
@@ -227,6 +249,7 @@ func (c *comparison) candidates(ctx context.Context) (*diff.Answer, error) {
 	}
 	all := &diff.Answer{}
 	all.Candidates = match.NoCandidates(c.rows)
+	all.Candidates.Ends, all.Candidates.ByID = make([]int32, 0, c.rows), make([]bool, 0, c.rows)
 	for shard := range answers {
 		all.Candidates.Insert(&answers[shard].Candidates, rowsOf[shard])
 	}

@@ -460,3 +460,27 @@ const (
 	tracedBlockHash = 9680708352373791843
 	tracedTrace     = "/71/AwEBBXRyYWNlAf+AAAEPAQVFdmVudAEGAAEJU3RhdGVtZW50AQYAAQhTcGVsbGluZwH/hAABB0NvbHVtbnMBBgABBFJvd3MBBAABBEdhcHMB/4YAAQhVbmxpc3RlZAEEAAEFQ291bnQBBAABA1N1bQEGAAEFV2hvbGUBBgABCUFubm91bmNlZAEEAAEHU2FtcGxlcwH/igABBlN0cmlkZQEEAAEETGFzdAH/iAABB0VhcmxpZXIB/4wAAAAc/4MCAQENW11sb2FkLm9wdGlvbgH/hAAB/4IAACf/gQMBAQZvcHRpb24B/4IAAQIBBE5hbWUBDAABBVZhbHVlAQwAAAAQ/4UFAQEEZ2FwcwH/hgAAAA//jQMBAQNnYXAB/44AAAAc/4kCAQENW11sb2FkLnNhbXBsZQH/igAB/4gAACf/hwMBAQZzYW1wbGUB/4gAAQIBA1JvdwEGAAEGTW9tZW50AQYAAAAW/4sCAQEIW111aW50NjQB/4wAAQYAABP/gAEBAfg2CJcH0Af8FwkGAwAA"
 )
+
+// TestFailedComparisonStoresNoHeldRow loses the answer to a question that is asked while the file is still read.
+func TestFailedComparisonStoresNoHeldRow(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	var columns, cells strings.Builder // so many that a question has room for one block
+	for i := range 130 {
+		fmt.Fprintf(&columns, ",p%d", i)
+		cells.WriteString(",1")
+	}
+	s.ask("CREATE EVENT buy (" + strings.ReplaceAll(columns.String()[1:], ",", " INT,") + " INT)")
+	s.file("o.csv", "contact,time"+columns.String()+"\n"+strings.Repeat("a,2026-01-01"+cells.String()+"\n", 2*tabular.BatchRows+1))
+	s.ask("TRACK buy FOR 'a' AT '2026-01-01'")
+	var questions atomic.Int32
+	s.intercept(func(w http.ResponseWriter, r *http.Request, door http.Handler) {
+		if filepath.Base(r.URL.Path) == "compare" && questions.Add(1) == 2 {
+			http.NotFound(w, r)
+			return
+		}
+		door.ServeHTTP(w, r)
+	})
+	s.says(copyBuy, "error:", "cannot compare")
+	s.is("SELECT count(*) FROM buy", "1")
+}

@@ -224,6 +224,9 @@ func span(lo, hi int) []uint32 {
 // Pick returns a part with some of its rows, in the order given. The part must be one with rows.
 func Pick(p Part, rows []uint32) Part { return pick(nil, p, rows) }
 
+// PickIn is Pick with the arrays in m.
+func PickIn(m *Memory, p Part, rows []uint32) Part { return pick(m, p, rows) }
+
 func pick(m *Memory, p Part, rows []uint32) Part {
 	switch p := p.(type) {
 	case *Upsert:

@@ -76,10 +76,10 @@ func (e *events) add(ctx context.Context, batch *tabular.Batch, mapped *ingest.R
 	holdsAll := e.Options.Replaces() || byID && (!e.stored.Empty() || e.DryRun) || inExtent == track.Rows()
 	switch {
 	case holdsAll:
-		return nil, e.hold(ctx, track, linesOf(batch, mapped), plan)
+		return nil, e.hold(ctx, track, e.linesOf(batch, mapped), plan)
 	case inExtent == 0:
 		if byID {
-			e.repeats.search(track, batch, mapped)
+			e.repeats.search(track, func() []int64 { return e.linesOf(batch, mapped) })
 		}
 		e.passed += int64(track.Rows())
 		return track, nil
@@ -87,7 +87,7 @@ func (e *events) add(ctx context.Context, batch *tabular.Batch, mapped *ingest.R
 
 	var inside, outside []uint32
 	var linesInside []int64
-	for row, line := range linesOf(batch, mapped) {
+	for row, line := range e.linesOf(batch, mapped) {
 		if e.stored.Has(track.Times[row]) {
 			inside = append(inside, uint32(row))
 			linesInside = append(linesInside, line)
@@ -117,15 +117,19 @@ func (e *events) noteTimes(times []int64) (inExtent int) {
 }
 
 // linesOf returns the line of each row that fits, or its number in a format without lines.
-func linesOf(batch *tabular.Batch, mapped *ingest.Result) []int64 {
+func (e *events) linesOf(batch *tabular.Batch, mapped *ingest.Result) []int64 {
 	lines := make([]int64, 0, mapped.Rows)
+	all := batch.Line
+	if e.Stmt.File == nil { // the rows of a protocol are read from a text that their sender has never seen
+		all = batch.Row
+	}
 	rejected := mapped.Rejected // in the order of rows
 	for i, row := range batch.Row {
 		for len(rejected) > 0 && rejected[0].Row < row {
 			rejected = rejected[1:]
 		}
 		if len(rejected) == 0 || rejected[0].Row != row {
-			lines = append(lines, batch.Line[i])
+			lines = append(lines, all[i])
 		}
 	}
 	return lines
@@ -219,7 +223,7 @@ type repeatFinder struct {
 	slots []uint16 // a hash table of row + 1
 }
 
-func (f *repeatFinder) search(track *change.Track, batch *tabular.Batch, mapped *ingest.Result) {
+func (f *repeatFinder) search(track *change.Track, lines func() []int64) {
 	if f.line > 0 {
 		return
 	}
@@ -236,7 +240,7 @@ func (f *repeatFinder) search(track *change.Track, batch *tabular.Batch, mapped 
 		for ; f.slots[at] != 0; at = (at + 1) % slots {
 			earlier := int(f.slots[at] - 1)
 			if track.EventIDs[earlier] == id && string(track.Contact(earlier)) == string(track.Contact(row)) {
-				f.line = linesOf(batch, mapped)[row]
+				f.line = lines()[row]
 				return
 			}
 		}

@@ -1,6 +1,7 @@
 package diff
 
 import (
+	"cmp"
 	"context"
 	"math"
 
@@ -31,6 +32,7 @@ type Config struct {
 type Load struct {
 	events  *events  // nil unless the rows are events
 	records *records // nil if they are
+	failed  error    // of Add; some held rows may then lack their candidates, and would seem new
 }
 
 // Begin asks what must be known before the first row is written.
@@ -50,7 +52,9 @@ func (l *Load) Add(ctx context.Context, batch *tabular.Batch, mapped *ingest.Res
 	case mapped.Rows == 0:
 		return nil, nil
 	case l.events != nil:
-		return l.events.add(ctx, batch, mapped, plan)
+		part, err := l.events.add(ctx, batch, mapped, plan)
+		l.failed = cmp.Or(l.failed, err)
+		return part, err
 	}
 	return l.records.add(ctx, mapped, plan)
 }
@@ -72,6 +76,9 @@ type Write func(ch *change.Change, rows int) error
 // Finish compares the rows that were held back, and hands the changes to write. It may follow a part of the file, unless the
 // load replaces events. An error before the first call of write means that no held row is to be stored.
 func (l *Load) Finish(ctx context.Context, write Write) (Tally, error) {
+	if l.failed != nil {
+		return Tally{}, l.failed
+	}
 	if l.events != nil {
 		return l.events.finish(ctx, write)
 	}
