@@ -219,8 +219,8 @@ func (b *codeBatch) flush(f *DictFilter, s *textScratch, out []uint64) {
 
 // testAndCache tests at most 64 codes, and returns a bit for each that passes.
 func (f *DictFilter) testAndCache(s *textScratch, codes []uint32) uint64 {
-	tested := f.tested.Add(int64(len(codes)))
-	passed := s.testCodes(f.dict, codes, f.test, tested > ManyTexts)
+	passed := s.testCodes(f.dict, codes, f.test, true)
+	f.tested.Add(int64(len(codes)))
 	f.passed.Add(int64(bits.OnesCount64(passed)))
 	if cache := f.cache.Load(); cache != nil {
 		for i, code := range codes {

@@ -11,6 +11,7 @@ import (
 // testCodes tests the texts of at most 64 codes, and returns a bit for each that passes. withShortcuts says that so many texts
 // are tested in all that the test's shortcuts pay for their preparation.
 func (s *textScratch) testCodes(d *column.Dict, codes []uint32, t *text.Test, withShortcuts bool) (passed uint64) {
+	d.Fetch(codes)
 	for done := 0; done < len(codes); {
 		texts, ends := s.joined[:0], s.ends[:0]
 		for _, code := range codes[done:] {

@@ -25,7 +25,7 @@ func (w *Stack) Texts() *text.Buffers { return &w.textScratch().Buffers }
 
 func (w *Stack) textScratch() *textScratch {
 	if w.texts == nil {
-		w.texts = &textScratch{joined: make([]byte, 0, joinedBytes)}
+		w.texts = &textScratch{joined: make([]byte, 0, 2*joinedBytes)}
 	}
 	return w.texts
 }

@@ -113,6 +113,18 @@ func (s *Segment) AppendText(dst []byte, place int) []byte {
 	return s.symbols.appendDecoded(dst, s.data[from:], to-from)
 }
 
+// FirstByte returns the first stored byte of a place below Texts, so that its entry is in the processor's cache afterwards. Of a
+// segment with empty places it reads nothing.
+func (s *Segment) FirstByte(place int) byte {
+	switch {
+	case s.present != nil:
+		return 0
+	case s.fixed:
+		return s.data[place*s.recordBytes]
+	}
+	return s.data[s.offset(place)]
+}
+
 func (s *Segment) offset(i int) int { return int(s.bases[i>>(s.groupShift&7)]) + int(s.deltas[i]) }
 
 var (
