@@ -27,9 +27,11 @@ type Column struct {
 // Set gives the events of a Batch their values, at the places that Index.Add has found. words and valid are indexed by the
 // elements of events.
 func (c *Column) Set(places, events []uint32, words []int64, valid []uint64) {
-	for i, event := range events {
-		c.words[places[i]] = words[event]
-		c.nulls[places[i]] = valid[event>>6]>>(event&63)&1 == 0
+	toWords, toNulls := c.words, c.nulls
+	for i, place := range places[:len(events)] {
+		event := events[i]
+		toWords[place] = words[event]
+		toNulls[place] = valid[event>>6]>>(event&63)&1 == 0
 	}
 }
 

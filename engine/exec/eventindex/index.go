@@ -118,19 +118,22 @@ type Batch struct {
 
 // Add adds events, and sets places[i] to where the one of b.Events[i] has its values in the columns.
 //
-// The places are found first, and the entries are stored in a loop of their own. In one loop, each load would wait for the address
-// of the store before it, which is a miss of the cache.
+// Contacts, places and entries have a loop each. Where speculative store bypass is off, as in many virtual machines, a load waits
+// for the addresses of all stores before it. So each address comes from one load that does not miss the cache.
 func (x *Index) Add(b *Batch, places []uint32) {
-	next := x.starts[1:]
-	places = places[:len(b.Events)]
-	for i, event := range b.Events {
-		place := &next[b.Contacts[event]-b.FirstContact]
-		places[i] = *place
-		*place++
+	next, entries := x.starts[1:], x.Entries
+	events, contacts, keys, times := b.Events, b.Contacts, b.Keys, b.Times
+	firstRef, firstContact := b.FirstRef, b.FirstContact
+	places = places[:len(events)]
+	for i, event := range events {
+		places[i] = uint32(contacts[event] - firstContact)
 	}
-	entries := x.Entries
-	for i, event := range b.Events {
-		entries[places[i]] = Entry{b.Keys[event], b.Times[event], b.FirstRef + event, b.Contacts[event] - b.FirstContact}
+	for i, contact := range places {
+		places[i] = next[contact]
+		next[contact]++
+	}
+	for i, event := range events {
+		entries[places[i]] = Entry{keys[event], times[event], firstRef + event, contacts[event] - firstContact}
 	}
 	x.added += len(b.Events)
 }
@@ -158,19 +161,26 @@ func (x *Index) Runs(runs []Range, contacts []uint16, events []uint32) {
 
 // Find returns the events of a run that have a key, from one instant to another, both included. to is below math.MaxInt64.
 func (x *Index) Find(run Range, key, from, to int64) Range {
-	if run.Lo == run.Hi {
-		return run
+	lo := run.Lo + firstFrom(x.Entries[run.Lo:run.Hi], key, from)
+	// Most ranges are short, so the end is looked for in steps that double.
+	rest, step := x.Entries[lo:run.Hi], 1
+	for step <= len(rest) && rest[step-1].earlier(key, to+1) != 0 {
+		step *= 2
 	}
-	entries := x.Entries[run.Lo:run.Hi]
-	// Two searches by halves, side by side and without branches on the entries.
-	var lo, hi uint64
+	known := step / 2 // so many entries lie in the range at least
+	return Range{lo, lo + uint32(known) + firstFrom(rest[known:min(step-1, len(rest))], key, to+1)}
+}
+
+// firstFrom returns the number of entries that lie before a key and an instant. It searches by halves, without branches on them.
+func firstFrom(entries []Entry, key, time int64) uint32 {
+	if len(entries) == 0 {
+		return 0
+	}
+	var first uint64
 	for n := uint64(len(entries)); n > 1; n -= n / 2 {
-		lo += n / 2 & -entries[lo+n/2-1].earlier(key, from)
-		hi += n / 2 & -entries[hi+n/2-1].earlier(key, to+1)
+		first += n / 2 & -entries[first+n/2-1].earlier(key, time)
 	}
-	lo += entries[lo].earlier(key, from)
-	hi += entries[hi].earlier(key, to+1)
-	return Range{run.Lo + uint32(lo), run.Lo + uint32(max(lo, hi))}
+	return uint32(first + entries[first].earlier(key, time))
 }
 
 // Bundles divides entries from the first of a contact on into the ranges of one contact and one key. It takes about so many
