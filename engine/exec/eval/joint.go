@@ -117,12 +117,19 @@ func (j *joint) index(events []schema.EventID, clock int64) {
 
 // size returns about how many events of a chunk lie in the windows.
 func (j *joint) size(view *storage.View, chunk int) (n int) {
-	for _, t := range j.types {
-		if tl := view.Tile(t.event, chunk); tl != nil {
-			n += tl.About(t.win.From, t.win.To)
-		}
+	for i := range j.types {
+		n += j.types[i].size(view, chunk)
 	}
 	return n
+}
+
+// size is joint.size for one type.
+func (t *jointType) size(view *storage.View, chunk int) int {
+	tl := view.Tile(t.event, chunk)
+	if tl == nil {
+		return 0
+	}
+	return tl.About(t.win.From, t.win.To)
 }
 
 // jointRows is the events of a joint for the rows of a chunk.

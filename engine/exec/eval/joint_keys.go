@@ -108,7 +108,7 @@ func (j *joint) chooseTextKeys(view *storage.View, links []link) {
 	numbers := keyNumbers{coder: eventindex.NewCoder(schema.Type{Kind: schema.KindText})}
 	for d, types := range dicts {
 		keys := textKeys{hashed: hashed}
-		if tabulate {
+		if tabulate || hashed && worthHashingAll(view, d, types) {
 			keys.fill(d, &numbers)
 		}
 		for _, t := range types {
@@ -117,6 +117,17 @@ func (j *joint) chooseTextKeys(view *storage.View, links []link) {
 	}
 	j.keysMayCollide = hashed && textWithText
 	j.classesDiffer = tabulate && !hashed && numbers.count <= maxClasses
+}
+
+// worthHashingAll says whether a dictionary is small beside the events of the types that use it.
+func worthHashingAll(view *storage.View, d *column.Dict, types []*jointType) bool {
+	events := 0
+	for _, t := range types {
+		for chunk := range view.Chunks() {
+			events += t.size(view, chunk)
+		}
+	}
+	return d.Len() <= min(maxKeyTable, events/2)
 }
 
 // keyDicts returns the dictionaries of the keys that are texts, each with the types that use it.
