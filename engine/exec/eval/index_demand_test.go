@@ -166,3 +166,24 @@ func TestIndexHoldsWhatRowsReach(t *testing.T) {
 		w.Close()
 	}
 }
+
+// TestDistinctOfRepeats counts ids that mostly repeat from one event of a contact to the next. The first of them is 0.
+func TestDistinctOfRepeats(t *testing.T) {
+	s, views, _ := keyedShard(t, evaltest.Rand(t))
+	for _, divisor := range []int64{1, 3} {
+		contacts := map[int]int{} // by their number of different values
+		for _, own := range views {
+			values := map[int64]bool{}
+			for _, e := range own {
+				values[e.id/divisor*100] = true
+			}
+			contacts[len(values)]++
+		}
+		for _, n := range []int{1, 2, 5, 12, 30} {
+			statement := fmt.Sprintf("COUNT distinct(floor(view.qty / %d) * 100) = %d", divisor, n)
+			if got := countOf(t, s, statement); got != contacts[n] {
+				t.Errorf("%s: %d contacts, want %d", statement, got, contacts[n])
+			}
+		}
+	}
+}

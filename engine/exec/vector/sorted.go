@@ -35,7 +35,7 @@ func (f *fold) sorted(a *plan.Agg) (*Vector, error) {
 		}
 	}()
 	out, have := places[int64](f.Scratch, f.Contacts), f.noContacts()
-	ends, err := f.gather(g, have)
+	ends, err := f.gather(g, have, a.Fn == plan.AggDistinct)
 	if err != nil {
 		return nil, err
 	}
@@ -58,12 +58,18 @@ func (f *fold) sorted(a *plan.Agg) (*Vector, error) {
 	return f.values(out[:], have), nil
 }
 
-// gather fills g and sets have to the contacts with a word. It returns where the words of each end in g.byContact.
-func (f *fold) gather(g *gathered, have *[kernel.RowWords]uint64) (*[kernel.Rows]uint32, error) {
+// gather fills g and sets have to the contacts with a word. It returns where the words of each end in g.byContact. With
+// distinct, a word that a contact has already may be left out.
+func (f *fold) gather(g *gathered, have *[kernel.RowWords]uint64, distinct bool) (*[kernel.Rows]uint32, error) {
 	ends := places[uint32](f.Scratch, f.Contacts)
 	f.leaveOutUnwanted(1)
 	g.rows, g.words = g.rows[:0], g.words[:0]
+	var repeats repeatFilter
+	if distinct {
+		repeats.last = places[int64](f.Scratch, f.Contacts)
+	}
 	err := f.each(func(rows []uint16, words []int64) error {
+		rows, words = repeats.drop(f.Scratch, rows, words)
 		if err := f.Reserve(int64(len(rows)) * gatheredBytes); err != nil {
 			return err
 		}
@@ -85,6 +91,35 @@ func (f *fold) gather(g *gathered, have *[kernel.RowWords]uint64) (*[kernel.Rows
 		ends[r]++
 	}
 	return ends, nil
+}
+
+// repeatFilter drops events that have the same word as their contact's event before, as most events of a session have.
+type repeatFilter struct {
+	last          *[kernel.Rows]int64 // by contact: the word before, or 0 if there was none. nil: nothing is dropped
+	seen, dropped int
+}
+
+// drop returns the contacts and words of the events that stay. The filter turns itself off where few words repeat.
+func (r *repeatFilter) drop(s *Scratch, rows []uint16, words []int64) ([]uint16, []int64) {
+	const sample = 1024 // events
+	if r.last == nil || r.seen > sample && r.dropped < r.seen/3 {
+		return rows, words
+	}
+	last, stay := r.last, zeros[uint64](s, kernel.Words(len(rows)))
+	for i, row := range rows {
+		word := words[i]
+		stay[i>>6] |= (kernel.Bit(word != last[row]) | kernel.Bit(word == 0)) << (i & 63) // 0 may be the first
+		last[row] = word
+	}
+	n := kernel.Count(stay)
+	r.seen += len(rows)
+	r.dropped += len(rows) - n
+	someRows, someWords := Buffer[uint16](s, n)[:0], Buffer[int64](s, n)[:0]
+	for i := range scan.RowsOf(stay) {
+		someRows = append(someRows, rows[i])
+		someWords = append(someWords, words[i])
+	}
+	return someRows, someWords
 }
 
 // ofContact returns the aggregate of the words of one contact, of which there is one at least. It may reorder them.
