@@ -74,6 +74,7 @@ type contact struct {
 
 // world is contacts, and the shards that hold them.
 type world struct {
+	oneShare bool // resolve does not take turns with several nodes
 	contacts []*contact
 	schema   *schema.Schema
 	shards   []*storage.Shard
@@ -277,6 +278,9 @@ func (crew) Each(ctx context.Context, tasks int, run func(context.Context, int) 
 func (w *world) resolve(l limits, budget int64, relatives ...plan.Relative) ([]eval.Known, error) {
 	w.calls++
 	known := make([][]eval.Known, []int{1, 2, 1, 3, 5}[w.calls%5])
+	if w.oneShare {
+		known = known[:1]
+	}
 	_, err := w.inShares(len(known), func(ctx context.Context, i int, base Base) error {
 		r := newRun(ctx, base, queryOf(relatives...))
 		r.limits, r.budget, known[i] = l, budget, r.known

@@ -42,7 +42,7 @@ type run struct {
 // limits say when contacts are sorted instead of counted, and in how many buckets they are counted. Tests have
 // small ones, so that few contacts go through all that many do.
 type limits struct {
-	few, most  uint64 // contacts of one span, and of all spans together, that are fetched and sorted
+	few, most  uint64 // contacts of one span, and of all spans together, that are fetched and sorted. Among few, OF SAME seeks no singles
 	bucketBits int    // of a word that one histogram looks at, where one span is divided
 	sorted     int    // contacts, at least 2, that are sorted without looking whether the statement has ended
 }

@@ -24,6 +24,9 @@ func (r *run) same(x *plan.Same) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
+	if err := g.findSingles(); err != nil {
+		return 0, err
+	}
 	if err := g.fillAll(); err != nil {
 		return 0, err
 	}
@@ -39,11 +42,20 @@ func (r *run) same(x *plan.Same) (int64, error) {
 // same is one plan.Same.
 type same struct {
 	*run
-	of    *plan.Same
-	kind  schema.Kind
-	tally tally
+	of     *plan.Same
+	kind   schema.Kind
+	tally  tally
+	chunks [][]sameChunk // by shard
 }
 
+// sameChunk is the rows of one chunk.
+type sameChunk struct {
+	valued   []uint64 // the live ones that have a value
+	deciding []uint64 // those of them that are counted
+	singles  []uint64 // some of valued whose value no other contact has, and which stay out of the tally; may be nil
+}
+
+// newSame finds the contacts that decide.
 func (r *run) newSame(x *plan.Same) (*same, error) {
 	g := &same{run: r, of: x, kind: x.Attr.T.Kind}
 	switch g.kind {
@@ -53,7 +65,8 @@ func (r *run) newSame(x *plan.Same) (*same, error) {
 		return nil, diag.New(diag.Internal, diag.Span{}, "OF SAME was asked of a %v", x.Attr.T)
 	}
 	g.tally.take = r.take
-	return g, nil
+	g.chunks = make([][]sameChunk, len(r.views))
+	return g, r.each(g.findDeciding)
 }
 
 // values is the values of the attribute in one chunk.
@@ -152,8 +165,8 @@ func (g *same) fillAll() error {
 	return g.joinTally(&g.tally)
 }
 
-// fill counts the contacts of a shard that decide.
-func (g *same) fill(ctx context.Context, i int) error {
+// findDeciding sets the rows of the chunks of a shard.
+func (g *same) findDeciding(ctx context.Context, i int) error {
 	v := g.views[i]
 	prog, err := eval.CompileKnowing(&plan.Query{
 		Base: g.query.Base, Schema: g.query.Schema, Clock: g.query.Clock, Zone: g.query.Zone, Where: g.of.Cond,
@@ -164,17 +177,36 @@ func (g *same) fill(ctx context.Context, i int) error {
 	}
 	w := prog.Worker()
 	defer w.Close()
+	g.chunks[i] = make([]sameChunk, v.Chunks())
+	for k := range g.chunks[i] {
+		c, x := &g.chunks[i][k], g.values(v, k)
+		c.valued = slices.Clone(v.Live(k)[:kernel.Words(v.ChunkLen(k))])
+		x.known(c.valued)
+		c.deciding = make([]uint64, len(c.valued))
+		if err := w.Bits(ctx, k, c.deciding); err != nil {
+			return err
+		}
+		if g.of.Fn == plan.SameAll {
+			kernel.NotOf(c.deciding, c.deciding, v.ChunkLen(k))
+		}
+		kernel.And(c.deciding, c.valued)
+		const sets = 3 // of a sameChunk
+		if err := g.take(sets * 8 * int64(len(c.valued))); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// fill counts the contacts of a shard that decide, but for the singles.
+func (g *same) fill(ctx context.Context, i int) error {
 	f := &filler{tally: &g.tally}
 	var dict *column.Dict
 	var codes []uint32 // rows of each code of dict
-	var rows []uint64
 	var r reader
-	for k := range v.Chunks() {
-		if rows, err = g.decisive(ctx, w, v, k, rows); err != nil {
-			return err
-		}
-		x := g.values(v, k)
-		if x.known(rows); !kernel.Any(rows) {
+	for k, c := range g.chunks[i] {
+		x, rows := g.values(g.views[i], k), c.shared(c.deciding)
+		if !kernel.Any(rows) {
 			continue
 		}
 		if x.coded() {
@@ -217,19 +249,6 @@ func longer[T any](s []T, n int) []T {
 	return append(s, make([]T, n-len(s))...)
 }
 
-// decisive sets the rows of a chunk that are counted.
-func (g *same) decisive(ctx context.Context, w *eval.Worker, v *storage.View, k int, rows []uint64) ([]uint64, error) {
-	rows = longer(rows, kernel.RowWords)[:kernel.Words(v.ChunkLen(k))]
-	if err := w.Bits(ctx, k, rows); err != nil {
-		return rows, err
-	}
-	if g.of.Fn == plan.SameAll {
-		kernel.NotOf(rows, rows, v.ChunkLen(k))
-		kernel.And(rows, v.Live(k)[:len(rows)])
-	}
-	return rows, nil
-}
-
 // answer finds what is true of each contact of a shard.
 func (g *same) answer(ctx context.Context, i int) (eval.Relative, error) {
 	v := g.views[i]
@@ -244,20 +263,17 @@ func (g *same) answer(ctx context.Context, i int) (eval.Relative, error) {
 		if err := ctx.Err(); err != nil {
 			return out, err
 		}
-		x := g.values(v, k)
-		n := v.ChunkLen(k)
-		rows := make([]uint64, kernel.Words(n))
-		copy(rows, v.Live(k))
-		if x.known(rows); !kernel.Any(rows) {
+		x, c := g.values(v, k), &g.chunks[i][k]
+		if !kernel.Any(c.valued) {
 			continue
 		}
-		took := int64(8 * len(rows))
+		took := int64(8 * len(c.valued))
 		var err error
 		if g.of.Fn == plan.SameCount {
-			out.Codes[k], err = a.counts(ctx, &x, rows, n)
+			out.Codes[k], err = a.counts(ctx, &x, c, v.ChunkLen(k))
 			took = int64(len(out.Codes[k].U8) + 2*len(out.Codes[k].U16) + 4*len(out.Codes[k].U32))
 		} else {
-			out.Bits[k], err = a.bits(ctx, &x, rows)
+			out.Bits[k], err = a.bits(ctx, &x, c)
 		}
 		if err == nil {
 			err = g.take(took)
@@ -339,8 +355,9 @@ func (a *answerer) numbers() []int64 {
 	return a.integers
 }
 
-// bits keeps the rows for which the answer is true.
-func (a *answerer) bits(ctx context.Context, x *values, rows []uint64) ([]uint64, error) {
+// bits returns the rows for which the answer is true.
+func (a *answerer) bits(ctx context.Context, x *values, chunk *sameChunk) ([]uint64, error) {
+	rows := chunk.valued
 	defer a.stack.Release(a.stack.Mark())
 	counted := a.stack.RowBits()[:len(rows)]
 	var err error
@@ -351,7 +368,7 @@ func (a *answerer) bits(ctx context.Context, x *values, rows []uint64) ([]uint64
 	case c != nil && c.Enc() == column.Narrow && c.Width() <= 2 && c.Unit() == 1 && a.tally.size() <= c.Len():
 		scan.Settle(counted, c.Len(), c, scan.TestTable(&a.stack, counted, c, a.numbers()), false)
 	default:
-		err = a.reader.each(ctx, x, rows, func(b *batch, rows []uint32) error {
+		err = a.reader.each(ctx, x, chunk.shared(rows), func(b *batch, rows []uint32) error {
 			a.tally.rowsOf(b, &a.found)
 			for i, row := range rows {
 				counted[row>>6] |= uint64(min(a.found[i], 1)) << (row & 63)
@@ -359,6 +376,7 @@ func (a *answerer) bits(ctx context.Context, x *values, rows []uint64) ([]uint64
 			return nil
 		})
 	}
+	kernel.Or(counted, chunk.deciding) // singles count for themselves
 	if a.of.Fn == plan.SameAny {
 		kernel.And(rows, counted)
 	} else {
@@ -368,7 +386,8 @@ func (a *answerer) bits(ctx context.Context, x *values, rows []uint64) ([]uint64
 }
 
 // counts returns the numbers of the rows of a chunk.
-func (a *answerer) counts(ctx context.Context, x *values, rows []uint64, n int) (scan.Codes, error) {
+func (a *answerer) counts(ctx context.Context, x *values, chunk *sameChunk, n int) (scan.Codes, error) {
+	rows := chunk.valued
 	a.n = longer(a.n, kernel.Rows)
 	clear(a.n)
 	var err error
@@ -378,13 +397,16 @@ func (a *answerer) counts(ctx context.Context, x *values, rows []uint64, n int) 
 			a.n[row] = a.codes[x.col.Code(row)] + 1
 		}
 	} else {
-		err = a.reader.each(ctx, x, rows, func(b *batch, rows []uint32) error {
+		err = a.reader.each(ctx, x, chunk.shared(rows), func(b *batch, rows []uint32) error {
 			a.tally.rowsOf(b, &a.found)
 			for i, row := range rows {
 				a.n[row] = a.found[i] + 1
 			}
 			return nil
 		})
+	}
+	for row := range scan.RowsOf(chunk.singles) {
+		a.n[row] = uint32(chunk.deciding[row>>6]>>(row&63)&1) + 1
 	}
 	most := slices.Max(a.n[:n])
 	out := scan.Codes{Less: 1}

@@ -47,6 +47,41 @@ func TestSameOfPlainTexts(t *testing.T) {
 	checkSame(t, w, usual, attr(aAccount), attr(aOK))
 }
 
+// TestSameOfRareKeys asks of keys of which most are single. One shard has so few contacts that its texts are codes.
+func TestSameOfRareKeys(t *testing.T) {
+	rng := evaltest.Rand(t)
+	w := newWorld(t, rng, 7000, 1)
+	for _, c := range w.contacts {
+		n := rng.Int64N(60_000)
+		c.attrs[aAccount] = schema.Value{Kind: schema.KindText, S: fmt.Sprint("+48", n)}
+		c.attrs[aWide] = schema.Value{Kind: schema.KindInt, I: n << 20}
+		c.attrs[aSmall] = schema.Value{Kind: schema.KindInt, I: n}
+	}
+	w.spread(t, rng, 1)
+	small := newWorld(t, rng, 1, 1)
+	small.contacts = nil
+	for i, c := range w.contacts[:300] {
+		twin := *c
+		twin.id = fmt.Sprint("twin", i)
+		small.contacts = append(small.contacts, &twin)
+	}
+	small.spread(t, rng, 1)
+	w.contacts, w.shards = append(w.contacts, small.contacts...), append(w.shards, small.shards...)
+
+	l := usual
+	l.few = 1000
+	w.oneShare = true
+	notNull := &plan.Not{X: &plan.IsNull{X: attr(aOK)}} // true of most
+	for _, id := range []schema.AttrID{aAccount, aWide, aSmall} {
+		checkSame(t, w, l, attr(id), notNull)
+	}
+	// A tally of all values would take more than valueBytes for each.
+	all := &plan.Same{Fn: plan.SameCount, Attr: attr(aAccount), Cond: plan.IntConst(schema.KindBool, 1)}
+	if _, err := w.resolve(l, int64(len(w.contacts))*valueBytes*2/3, all); err != nil {
+		t.Error(err)
+	}
+}
+
 func checkSame(t *testing.T, w *world, l limits, a *plan.Attr, cond plan.Expr) {
 	t.Helper()
 	total, fit := map[string]int{}, map[string]int{}
