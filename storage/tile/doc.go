@@ -30,8 +30,9 @@
 // # Properties
 //
 // The values of one property in a block are a vector, stored over a base in as few bytes as they need. Texts and sets are codes
-// of the property's dictionaries. Appending only adds to a dictionary, also in a change that is aborted. Forget takes out
-// what no event holds any more, so that erased texts leave the memory.
+// of the property's dictionaries. Appending only adds to a dictionary, also in a change that is aborted. TEXT properties of
+// one name share theirs once it is large (dictshare.go). A sweep replaces a dictionary by one without the texts that no event
+// holds any more, so that expired and erased texts leave the memory (dictsweep.go). Replicas need not agree on codes.
 //
 // # What is state and what is derived
 //
