@@ -41,7 +41,7 @@ const cachedEntries = 1 << 14
 // indexLength returns the length of a hash index that has so many keys and must take so many more. It is a power of two.
 // A small index is kept sparse, since there a second probe costs more than the memory does.
 func indexLength(keys, more int) int {
-	sparse := min(4*keys, cachedEntries)
+	sparse := min(8*keys, cachedEntries)
 	threeQuartersFull := (keys+more)*4/3 + 1
 	return 1 << bits.Len(uint(max(sparse, threeQuartersFull, 8)-1))
 }

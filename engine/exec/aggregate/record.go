@@ -138,7 +138,7 @@ func (t *Table) Merge(rec arrow.Record) error {
 	if !ok || int(rec.NumCols()) != len(t.tallies)+1 {
 		return diag.New(diag.Internal, diag.Span{}, "a partial answer has another form than its query")
 	}
-	t.merged = true
+	t.byKeys = true
 	rows := int(rec.NumRows())
 	slots := make([]int32, 0, rows)
 	keys := make([][]byte, min(rows, ProbeBatch))

@@ -2,6 +2,7 @@ package aggregate
 
 import (
 	"math/big"
+	"slices"
 
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/storage/schema"
@@ -36,9 +37,24 @@ func (t *Table) ValueText(term int, slot int32) ([]byte, bool) {
 	return v.texts.text(number), number != v.null
 }
 
-// ValueIsNull says whether the value of a term is null.
-func (t *Table) ValueIsNull(term int, slot int32) bool {
-	return t.numberAt(term, slot) == t.terms[term].null
+// ValueTexts sets texts[i] to the value of a term of TEXT in slots[i], or to nil for null. It is ValueText for many slots, whose cache
+// misses overlap.
+func (t *Table) ValueTexts(term int, slots []int32, texts [][]byte) {
+	v := &t.terms[term]
+	var room [ProbeBatch]int32
+	for batch := range slices.Chunk(slots, ProbeBatch) {
+		numbers := room[:len(batch)]
+		for i, slot := range batch {
+			numbers[i] = t.numberAt(term, slot)
+		}
+		v.texts.textsOf(texts[:len(batch)], numbers)
+		for i, number := range numbers {
+			if number == v.null {
+				texts[i] = nil
+			}
+		}
+		texts = texts[len(batch):]
+	}
 }
 
 // Column is the values or totals of some slots as words, as AddWords takes them, or the bits of FLOATs.
@@ -92,7 +108,7 @@ func (t *Table) TotalWords(i int, slots []int32, out *Column) bool {
 		out.setCounts(y.n, slots)
 		return true
 	case *textSets:
-		out.setCounts(y.n, slots)
+		out.setCounts(y.counts(), slots)
 		return true
 	case *wordSets:
 		for _, slot := range slots {

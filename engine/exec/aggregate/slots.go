@@ -43,6 +43,7 @@ func (t *Table) Slots(slots []int32, numbers [][]int32, rows []uint32) ([]int32,
 
 // Slot returns the slot of the group whose values were appended to key, in the order of Query.Group.
 func (t *Table) Slot(key []byte) (int32, error) {
+	t.byKeys = true
 	slots, err := t.slotsOfKeys([][]byte{key})
 	if err != nil {
 		return 0, err
@@ -184,16 +185,11 @@ func (t *Table) unpack(numbers []int32, slot int32) {
 }
 
 // CloseContacts says that no more rows will come of the contacts so far, in a table that has the contact among its terms. Their
-// groups stay, but leave the hash indexes, which therefore never have more than the groups of one chunk. The numbers of contacts
-// must not be used afterwards.
+// groups stay, but leave the hash indexes, which therefore never have more than the groups of one chunk.
 func (t *Table) CloseContacts() {
-	if t.contact < 0 || t.merged {
+	if t.contact < 0 || t.byKeys {
 		return
 	}
-	texts := &t.terms[t.contact].texts
-	t.used -= texts.bytes()
-	texts.clearIndex()
-	t.used += texts.bytes()
 	for i := max(0, t.contact-1); i < len(t.pairs); i++ {
 		t.used -= t.pairs[i].bytes()
 		t.pairs[i].clearIndex()

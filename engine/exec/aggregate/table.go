@@ -19,7 +19,7 @@ type Table struct {
 	pairs   []WordTable // combine the numbers of the terms; see Slots
 	seeded  bool        // of a query without terms: its one group exists
 	contact int         // the first term that is the contact; −1: none
-	merged  bool        // groups have come in records, so that more rows of them may follow
+	byKeys  bool        // groups have come by their keys, as in records, so that a contact may come again
 
 	// Pruned is how many groups there were after the last attempt to drop some. It is kept for whoever calls Keep.
 	Pruned int
@@ -56,6 +56,9 @@ func New(q *plan.Query, budget int64) *Table {
 		y := newTally(&q.Totals[i])
 		if m, ok := y.(*median); ok {
 			t.share(m, q.Totals[i].X)
+		}
+		if sets, ok := y.(*textSets); ok {
+			sets.others.patience = patienceFor(budget / int64(len(q.Totals)))
 		}
 		t.tallies = append(t.tallies, y)
 		t.width += y.width()

@@ -110,13 +110,19 @@ func (t *Table) numberAll(table *WordTable, numbers []int32, words []int64, rows
 }
 
 // NumberTexts sets numbers[i] to the number of text i of a batch, for a term of TEXT.
+//
+// The contact is not looked up: each gets a new number, so the caller must ask for it only once.
 func (t *Table) NumberTexts(term int, numbers []int32, batch *TextBatch) error {
 	texts := &t.terms[term].texts
 	if err := t.take(texts.growth(batch.Len())); err != nil {
 		return err
 	}
 	before := texts.pageBytes
-	texts.number(numbers, batch)
+	if term == t.contact && !t.byKeys {
+		texts.storeAll(numbers, batch)
+	} else {
+		texts.number(numbers, batch)
+	}
 	if err := t.take(texts.pageBytes - before); err != nil {
 		return err
 	}

@@ -2,6 +2,7 @@ package aggregate
 
 import (
 	"math"
+	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
@@ -13,14 +14,14 @@ import (
 // textSets is count(DISTINCT x) of TEXTs. All texts are numbered in one table.
 //
 // Most ids are in one group only. So a text is owned by the first slot that has it, which takes 4 bytes and no lookup. Only the
-// slots that have it later note it in a set of their own.
+// slots that have it later note it, in a log.
 //
 // A record holds each text once, after the first row that has it: its texts are numbered from 0 in their order.
 type textSets struct {
 	texts  textTable
-	owner  []int32    // by text: the slot plus 1, or 0 if it has none yet
-	others []*numbers // by slot: the texts that it has and does not own; nil: none
-	n      []uint64   // by slot: how many texts it has
+	owner  []int32  // by text: the slot plus 1, or 0 if it has none yet
+	others pairLog  // the texts that slots have and do not own
+	n      []uint64 // by slot: how many texts it has, but for those that others has not settled
 
 	// Once the states are taken apart, each slot's own texts are a linked list of numbers plus 1, and owner has the links.
 	heads []int32
@@ -30,10 +31,10 @@ type textSets struct {
 	batch TextBatch // scratch
 }
 
-func (d *textSets) width() int64 { return 8 + 8 + 4 }
+func (d *textSets) width() int64 { return 8 + 8 + 4 + 4 }
 
 func (d *textSets) grow(slots int) {
-	d.others = grown(d.others, slots)
+	d.others.sets = grown(d.others.sets, slots)
 	d.n = grown(d.n, slots)
 }
 
@@ -47,8 +48,8 @@ func (d *textSets) addText(slot int32, text []byte) int64 {
 	return grew + d.addNumber(slot, number)
 }
 
-// textBytes returns the memory that goes by the texts, local included.
-func (d *textSets) textBytes() int64 { return d.texts.bytes() + (4+4)*int64(cap(d.owner)) }
+// textBytes returns the memory that goes by the texts, local and the scratch of others included.
+func (d *textSets) textBytes() int64 { return d.texts.bytes() + (4+4+4)*int64(cap(d.owner)) }
 
 // number sets numbers[i] to the number of text i of a batch, and returns by how many bytes the texts grew.
 func (d *textSets) number(numbers []int32, batch *TextBatch) int64 {
@@ -59,42 +60,39 @@ func (d *textSets) number(numbers []int32, batch *TextBatch) int64 {
 }
 
 // addNumbers adds numbers[row] to slots[row] for each of the rows, and returns by how many bytes the states grew.
-func (d *textSets) addNumbers(slots, numbers []int32, rows []uint32) (grew int64) {
-	owner, n := d.owner, d.n
-	for _, row := range rows {
-		slot, number := slots[row], numbers[row]
-		// Which texts are new cannot be predicted. This form is compiled without a branch.
-		first, fresh := owner[number], uint64(0)
-		if first == 0 {
-			first, fresh = slot+1, 1
+func (d *textSets) addNumbers(slots, numbers []int32, rows []uint32) int64 {
+	before := d.others.bytes()
+	for batch := range slices.Chunk(rows, ProbeBatch) {
+		owner, n := d.owner, d.n
+		logged := len(d.others.pairs)
+		log := withCapacity(d.others.pairs, logged+len(batch))[:logged+len(batch)]
+		// Neither which texts are new nor who owns them can be predicted. This form is compiled without branches.
+		for _, row := range batch {
+			slot, number := slots[row], numbers[row]
+			first := owner[number]
+			isNew := int32((uint64(uint32(first)) - 1) >> 63)
+			first |= (slot + 1) & -isNew
+			owner[number] = first
+			n[slot] += uint64(isNew)
+			log[logged] = slotNumber{slot, number}
+			logged += int(min(uint32(first^(slot+1)), 1))
 		}
-		owner[number] = first
-		n[slot] += fresh
-		if first == slot+1 {
-			continue
-		}
-		if set := d.others[slot]; set == nil || !set.has(uint64(number)) {
-			grew += d.addOther(slot, number)
+		d.others.pairs = log[:logged]
+		if d.others.isDue(d.texts.len()) {
+			d.others.settle(d.n, d.texts.len())
 		}
 	}
-	return grew
+	return d.others.bytes() - before
+}
+
+// counts returns how many texts each slot has. It takes no memory that is not counted already: a set replaces pairs that took more.
+func (d *textSets) counts() []uint64 {
+	d.others.settle(d.n, d.texts.len())
+	return d.n
 }
 
 func (d *textSets) addNumber(slot, number int32) int64 {
 	return d.addNumbers([]int32{slot}, []int32{number}, []uint32{0})
-}
-
-// addOther adds a text that another slot owns.
-func (d *textSets) addOther(slot, number int32) (grew int64) {
-	if d.others[slot] == nil {
-		d.others[slot] = &numbers{}
-		grew = numbersBytes
-	}
-	fresh, more := d.others[slot].add(uint64(number), uint64(d.texts.len()))
-	if fresh {
-		d.n[slot]++
-	}
-	return grew + more
 }
 
 // take removes up to most texts of a slot and calls f with the number of each. Nothing may be added afterwards.
@@ -109,14 +107,12 @@ func (d *textSets) take(slot int32, most int, f func(number uint64)) {
 		d.heads[slot] = d.owner[number]
 		f(uint64(number))
 	}
-	if most > 0 {
-		d.others[slot].take(most, f)
-	}
+	d.others.take(slot, most, f)
 }
 
 // linkOwned turns the owners into a list for each slot, in the order of the numbers.
 func (d *textSets) linkOwned() {
-	d.heads = make([]int32, len(d.n))
+	d.heads = make([]int32, len(d.counts()))
 	d.local = make([]uint32, d.texts.len())
 	for number := len(d.owner) - 1; number >= 0; number-- {
 		if slot := d.owner[number] - 1; slot >= 0 {
@@ -127,7 +123,7 @@ func (d *textSets) linkOwned() {
 }
 
 func (d *textSets) value(slot int32) (scalar.Value, error) {
-	return scalar.Number(exact.FromUint(d.n[slot])), nil
+	return scalar.Number(exact.FromUint(d.counts()[slot])), nil
 }
 
 func (d *textSets) field() arrow.DataType {
@@ -145,7 +141,7 @@ func (d *textSets) begin() {
 	d.sent = d.sent[:0]
 }
 
-func (d *textSets) left(slot int32) bool { return d.n[slot] > 0 }
+func (d *textSets) left(slot int32) bool { return d.counts()[slot] > 0 }
 
 // appendState appends texts of a slot, up to a piece of them, and forgets them.
 func (d *textSets) appendState(b array.Builder, slot int32) int {
@@ -213,7 +209,7 @@ func (d *textSets) mergeAll(slots []int32, col arrow.Array) (int64, error) {
 }
 
 func (d *textSets) join(slots []int32, other tally, from []int32) int64 {
-	j := textJoin{to: d, from: other.(*textSets), batch: &d.batch}
+	j := textJoin{to: d, from: other.(*textSets)}
 	for i, slot := range slots {
 		j.from.take(from[i], math.MaxInt, func(number uint64) { j.add(slot, int32(number)) })
 	}
@@ -226,32 +222,52 @@ type textJoin struct {
 	to, from *textSets
 	grew     int64
 
-	batch      *TextBatch
-	slots, old [ProbeBatch]int32 // of the texts of the batch: where they go, and their numbers in from
+	// The pairs that wait: their slots, and their numbers in from.
+	slots, old [ProbeBatch]int32
+	waiting    int
 }
 
 func (j *textJoin) add(slot, old int32) {
-	if known := j.from.local[old]; known > 0 {
-		j.grew += j.to.addNumber(slot, int32(known-1))
-		return
-	}
-	j.slots[j.batch.Len()] = slot
-	j.old[j.batch.Len()] = old
-	j.batch.Add(j.from.texts.text(old))
-	if j.batch.Full() {
+	j.slots[j.waiting] = slot
+	j.old[j.waiting] = old
+	j.waiting++
+	if j.waiting == ProbeBatch {
 		j.flush()
 	}
 }
 
 func (j *textJoin) flush() {
-	var numbers [ProbeBatch]int32
-	n := j.batch.Len()
-	j.grew += j.to.number(numbers[:], j.batch)
-	j.grew += j.to.addNumbers(j.slots[:], numbers[:], firstRows[:n])
-	for i, old := range j.old[:n] {
-		j.from.local[old] = uint32(numbers[i]) + 1
+	old, local := j.old[:j.waiting], j.from.local
+	var unknown, numbers [ProbeBatch]int32
+	n := 0
+	for _, number := range old {
+		unknown[n%ProbeBatch] = number
+		n += int(1 - min(local[number], 1))
 	}
-	j.batch.Reset()
+	j.translate(unknown[:n])
+	for i, number := range old {
+		numbers[i] = int32(local[number] - 1)
+	}
+	j.grew += j.to.addNumbers(j.slots[:], numbers[:], firstRows[:len(old)])
+	j.waiting = 0
+}
+
+// translate notes in from.local which numbers some of its texts have in to.
+func (j *textJoin) translate(old []int32) {
+	var texts [ProbeBatch][]byte
+	var numbers [ProbeBatch]int32
+	j.from.texts.textsOf(texts[:len(old)], old)
+	batch := &j.to.batch
+	for done := 0; done < len(old); batch.Reset() {
+		for done+batch.Len() < len(old) && !batch.Full() {
+			batch.Add(texts[done+batch.Len()])
+		}
+		j.grew += j.to.number(numbers[:], batch)
+		for _, number := range numbers[:batch.Len()] {
+			j.from.local[old[done]] = uint32(number) + 1
+			done++
+		}
+	}
 }
 
 // textStates returns the lists of a column of states.

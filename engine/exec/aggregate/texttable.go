@@ -77,8 +77,23 @@ func (t *textTable) bytes() int64 {
 }
 
 // text returns the bytes of a number. They are read only.
-func (t *textTable) text(number int32) []byte {
-	place := t.places[number]
+func (t *textTable) text(number int32) []byte { return t.textAt(t.places[number]) }
+
+// textsOf sets texts[i] to the bytes of numbers[i], of which there are at most ProbeBatch. It goes step by step for all of them, so
+// that their cache misses overlap. No text is nil.
+func (t *textTable) textsOf(texts [][]byte, numbers []int32) {
+	var room [ProbeBatch]uint32
+	places := room[:len(numbers)]
+	for i, number := range numbers {
+		places[i] = t.places[number]
+	}
+	t.prefetchTexts(places)
+	for i, place := range places {
+		texts[i] = t.textAt(place)
+	}
+}
+
+func (t *textTable) textAt(place uint32) []byte {
 	stored := t.pages[place>>pageBits][place&(1<<pageBits-1):]
 	if length := int(stored[0]); length < 0x80 {
 		return stored[1 : 1+length]
@@ -137,6 +152,14 @@ func (t *textTable) number(numbers []int32, batch *TextBatch) {
 	}
 }
 
+// storeAll is number of texts that the table has not, and that will not be looked for.
+func (t *textTable) storeAll(numbers []int32, batch *TextBatch) {
+	t.grow(batch.Len())
+	for i := range batch.Len() {
+		numbers[i] = t.store(batch.text(i))
+	}
+}
+
 // prefetch loads what the lookups of some hashes will need: their entries, then the places of the texts that probably match, then
 // these texts. Within each step no branch depends on a load, so the processor waits for many at once.
 func (t *textTable) prefetch(hashes []uint32) {
@@ -155,8 +178,13 @@ func (t *textTable) prefetch(hashes []uint32) {
 	for i, number := range found {
 		found[i] = t.places[number-1]
 	}
+	t.prefetchTexts(found)
+}
+
+// prefetchTexts loads the beginnings of some texts.
+func (t *textTable) prefetchTexts(places []uint32) {
 	loaded := uint64(0)
-	for _, place := range found {
+	for _, place := range places {
 		page := t.pages[place>>pageBits]
 		offset := int(place & (1<<pageBits - 1))
 		const cacheLine = 64
@@ -207,10 +235,4 @@ func (t *textTable) store(text []byte) int32 {
 	used += copy(free[used:], text)
 	*page = (*page)[:len(*page)+used]
 	return int32(len(t.places) - 1)
-}
-
-// clearIndex has lookups miss all texts so far. These keep their numbers.
-func (t *textTable) clearIndex() {
-	t.index = emptied(t.index, t.indexed)
-	t.indexed = 0
 }

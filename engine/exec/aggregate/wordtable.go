@@ -76,10 +76,12 @@ func (t *WordTable) grow(n int) {
 // Number sets numbers[row] to the number of words[row] for each of the rows, of which there are at most ProbeBatch.
 func (t *WordTable) Number(numbers []int32, words []int64, rows []uint32) {
 	t.grow(len(rows))
-	if len(t.index) > cachedEntries {
-		t.prefetch(words, rows)
-	}
 	index, shift, mask := t.index, t.shift(), uint64(len(t.index)-1)
+	if len(index) > cachedEntries {
+		t.prefetch(words, rows)
+	} else {
+		rows = rows[t.numberKnown(numbers, words, rows):]
+	}
 	for _, row := range rows {
 		w := words[row]
 		at := home(w, shift)
@@ -97,6 +99,24 @@ func (t *WordTable) Number(numbers []int32, words []int64, rows []uint32) {
 		}
 		numbers[row] = e.number - 1
 	}
+}
+
+// numberKnown is Number up to the first row whose word is new, and returns how many rows came before it. With few groups that is
+// usually all, and a loop that never adds has its variables in registers.
+func (t *WordTable) numberKnown(numbers []int32, words []int64, rows []uint32) int {
+	index, shift := t.index, t.shift()
+	for i, row := range rows {
+		w := words[row]
+		at := home(w, shift)
+		for index[at].word() != w && index[at].number != 0 {
+			at = (at + 1) & uint64(len(index)-1)
+		}
+		if index[at].number == 0 {
+			return i
+		}
+		numbers[row] = index[at].number - 1
+	}
+	return len(rows)
 }
 
 // prefetch loads the entries that the words are looked for in. No branch depends on a load, so the processor waits for many at once.

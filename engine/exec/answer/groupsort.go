@@ -162,7 +162,14 @@ func (s *groupSorter) sortBytes() int64 {
 func (s *groupSorter) load(k int, slots []int32) (order.Column, error) {
 	c, table := &s.columns[k], s.row.table
 	if c.isTextTerm() {
-		return order.Column{Desc: c.desc, Text: func(i int) ([]byte, bool) { return table.ValueText(c.term, slots[i]) }}, nil
+		texts := func(cells []uint32, texts [][]byte) {
+			var batch [order.TextBatch]int32
+			for i, cell := range cells {
+				batch[i] = slots[cell]
+			}
+			table.ValueTexts(c.term, batch[:len(cells)], texts)
+		}
+		return order.Column{Desc: c.desc, Texts: texts}, nil
 	}
 	var out order.Column
 	for stride := range slices.Chunk(slots, gather.Stride) {

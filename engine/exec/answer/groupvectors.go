@@ -3,6 +3,7 @@ package answer
 import (
 	"context"
 	"math"
+	"slices"
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/vector"
@@ -22,6 +23,7 @@ type groupVectors struct {
 	scratch vector.Scratch
 	column  aggregate.Column
 	inputs  []*vector.Vector
+	texts   [][]byte
 }
 
 // fewGroups is the number of groups up to which compiling for vectors costs more than it saves.
@@ -94,6 +96,13 @@ func (g *groupVectors) words(c *groupColumn, slots []int32) *aggregate.Column {
 		return nil
 	}
 	return out
+}
+
+// textsOf returns the values of a term of TEXT, with nil for null, until the next call.
+func (g *groupVectors) textsOf(term int, slots []int32) [][]byte {
+	g.texts = slices.Grow(g.texts[:0], len(slots))[:len(slots)]
+	g.table.ValueTexts(term, slots, g.texts)
+	return g.texts
 }
 
 // computeWords sets out to the cells of an expression; false if it gives up.
@@ -207,7 +216,7 @@ func (g *groupVectors) ofTexts(term int, slots []int32) *vector.Vector {
 	codes, valid := vector.Buffer[int64](&g.scratch, len(slots)), g.allRows(len(slots))
 	for i, slot := range slots {
 		codes[i] = int64(i)
-		if g.table.ValueIsNull(term, slot) {
+		if _, ok := g.table.ValueText(term, slot); !ok {
 			valid[i>>6] &^= 1 << (i & 63)
 		}
 	}

@@ -2,11 +2,13 @@ package groupby
 
 import (
 	"slices"
+	"sync"
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/storage/kernel"
 )
 
 // codeCache remembers the number that the table has for each code of a dictionary, so that a text is decoded and hashed, or a
@@ -45,14 +47,15 @@ func (c *codeCache) number(g *grouper, numbers []int32, v *vector.Vector, rows [
 	if err := c.extend(g, v.Dict.Len()); err != nil {
 		return err
 	}
-	switch {
-	case v.Base() != 0:
-	case v.Width() == 1:
-		return numberByCode(g, c.known, numbers, v.U8(), rows, fresh)
-	case v.Width() == 2:
-		return numberByCode(g, c.known, numbers, v.U16(), rows, fresh)
-	case v.Width() == 4:
-		return numberByCode(g, c.known, numbers, v.U32(), rows, fresh)
+	if base := v.Base(); base >= 0 && base < int64(len(c.known)) {
+		switch v.Width() {
+		case 1:
+			return numberByCode(g, c.known[base:], numbers, v.U8(), rows, fresh)
+		case 2:
+			return numberByCode(g, c.known[base:], numbers, v.U16(), rows, fresh)
+		case 4:
+			return numberByCode(g, c.known[base:], numbers, v.U32(), rows, fresh)
+		}
 	}
 	return numberByCode(g, c.known, numbers, g.w.Ints(v), rows, fresh)
 }
@@ -104,55 +107,76 @@ func (c *codeCache) sparseCodes(g *grouper, v *vector.Vector, rows []uint32) ([]
 	return codes, c.extend(g, c.sparse.Len())
 }
 
-// contactCache is a codeCache for the contacts of events. A code is the contact's row in the chunk at hand. The zero value is empty.
+// contactCache is a codeCache for contacts. A code is the contact's row in the chunk at hand. The zero value is empty.
 type contactCache struct {
 	known []int32
 	chunk int
 }
 
-func (c *contactCache) forget() { c.known = c.known[:0] }
-
-// number is codeCache.number for some events of a block.
-func (c *contactCache) number(g *grouper, s *eval.Source, numbers []int32, events []uint32, fresh numberer) error {
+// number is codeCache.number for some rows of a source. It asks fresh once for each contact of the chunk.
+func (c *contactCache) number(g *grouper, s *eval.Source, numbers []int32, rows []uint32, fresh numberer) error {
 	defer g.w.Release(g.w.Mark())
 	if len(c.known) == 0 || c.chunk != s.Chunk() {
 		c.chunk = s.Chunk()
 		c.known = append(c.known[:0], make([]int32, g.prog.View().ChunkLen(c.chunk))...)
 	}
-	return numberByCode(g, c.known, numbers, s.Block().Rows(), events, fresh)
+	return numberByCode(g, c.known, numbers, contactsOf(s), rows, fresh)
 }
 
-// numberByCode sets numbers[row] to known[codes[row]] - 1 for some rows. Codes that are not known are asked of fresh, all at once,
+// contactsOf returns for each row of a source the row of its contact in the chunk.
+func contactsOf(s *eval.Source) []uint16 {
+	if s.IsBlock() {
+		return s.Block().Rows()
+	}
+	return chunkRows()[:s.Len()]
+}
+
+// chunkRows lists the rows of a chunk.
+var chunkRows = sync.OnceValue(func() []uint16 {
+	rows := make([]uint16, kernel.Rows)
+	for i := range rows {
+		rows[i] = uint16(i)
+	}
+	return rows
+})
+
+// codeStride is how many rows are searched for new codes before these are numbered. Their part of the cache is then still near when
+// it is read again.
+const codeStride = 4096
+
+// numberByCode sets numbers[row] to known[codes[row]] - 1 for some rows. Codes that are not known are asked of fresh, many at once,
 // and noted.
 func numberByCode[C aggregate.Word](g *grouper, known, numbers []int32, codes []C, rows []uint32, fresh numberer) error {
-	firsts := firstsOfCodes(vector.Buffer[uint32](&g.w.Scratch, len(rows)), known, numbers, codes, rows)
-	if len(firsts) == 0 {
-		return nil
+	room := vector.Buffer[uint32](&g.w.Scratch, min(len(rows), codeStride))
+	for {
+		rows = rows[numberKnown(known, numbers, codes, rows):]
+		if len(rows) == 0 {
+			return nil
+		}
+		firsts := firstsOfCodes(room, known, codes, rows[:min(len(rows), codeStride)])
+		if err := fresh(firsts); err != nil {
+			return err
+		}
+		for _, row := range firsts {
+			known[codes[row]] = numbers[row] + 1
+		}
 	}
-	if err := fresh(firsts); err != nil {
-		return err
-	}
-	for _, row := range firsts {
-		known[codes[row]] = numbers[row] + 1
-	}
-	for _, row := range rows {
-		numbers[row] = known[codes[row]] - 1
-	}
-	return nil
 }
 
-// firstsOfCodes sets the numbers of the rows whose codes are known, and returns the first row of each other code. firsts has room
-// for all rows.
-func firstsOfCodes[C aggregate.Word](firsts []uint32, known, numbers []int32, codes []C, rows []uint32) []uint32 {
-	// Up to the first new code nothing need be written but the numbers. Most blocks of a small dictionary have none.
-	for len(rows) > 0 {
-		number := known[codes[rows[0]]]
+// numberKnown sets the numbers of the rows up to the first whose code is not known, and returns how many these are.
+func numberKnown[C aggregate.Word](known, numbers []int32, codes []C, rows []uint32) int {
+	for i, row := range rows {
+		number := known[codes[row]]
 		if number == 0 {
-			break
+			return i
 		}
-		numbers[rows[0]] = number - 1
-		rows = rows[1:]
+		numbers[row] = number - 1
 	}
+	return len(rows)
+}
+
+// firstsOfCodes returns the first row of each code that is not known. firsts has room for all rows.
+func firstsOfCodes[C aggregate.Word](firsts []uint32, known []int32, codes []C, rows []uint32) []uint32 {
 	// Which codes are new cannot be predicted, so this loop has no branch. A code that waits for its number is marked by -1.
 	n := 0
 	for _, row := range rows {

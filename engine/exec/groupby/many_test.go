@@ -20,7 +20,8 @@ import (
 )
 
 // urlShards returns shards of so many contacts whose purchases have URLs as their categories. Some URLs are frequent and in all
-// shards, and most are rare, so that each dictionary is too large for a coder.
+// shards, and most are rare, so that each dictionary is too large for a coder. The first shard has integers as ids, and the
+// second texts.
 func urlShards(t *testing.T, rng *rand.Rand, contacts ...int) (models []*evaltest.Model, shards []*storage.Shard) {
 	url := func() string {
 		if rng.IntN(4) == 0 {
@@ -29,7 +30,7 @@ func urlShards(t *testing.T, rng *rand.Rand, contacts ...int) (models []*evaltes
 		return fmt.Sprintf("https://shop.example/%d?%s=%d", rng.IntN(300), strings.Repeat("q", 40*rng.IntN(4)), rng.IntN(20))
 	}
 	for k, n := range contacts {
-		m, s := evaltest.NewModelOf(t, rng, 0, string(rune('A'+k)))
+		m, s := evaltest.NewModelOf(t, rng, 0, []string{"1", "B"}[k])
 		m.Upsert(t, rng, s, n)
 		m.Track(t, rng, s, evaltest.EventBuy, 2*fewCodes, url)
 		models, shards = append(models, m), append(shards, s)
@@ -67,6 +68,7 @@ func TestManyGroups(t *testing.T) {
 		"SELECT length(cat), coalesce(cat, 'none') > 'https://shop.example/2', count(DISTINCT contact) FROM buy GROUP BY 1, 2",
 		"SELECT coalesce(split_part(cat, '=', 2), 'none'), count(DISTINCT upper(cat)) FROM buy GROUP BY 1",
 		"SELECT qty, count(DISTINCT cat), max(cat) FROM buy GROUP BY 1",
+		"SELECT qty, price, ok, count(DISTINCT cat) FROM buy GROUP BY 1, 2, 3",
 		"SELECT price, ref, count(*) FROM buy GROUP BY 1, 2 ORDER BY 1 DESC LIMIT 30",
 		"SELECT contact, cat, count(*), sum(amount) FROM buy GROUP BY 1, 2",
 		"SELECT ok, contact, qty, count(DISTINCT cat) AS n, median(amount) FROM buy GROUP BY 1, 2, 3 ORDER BY n DESC LIMIT 25",

@@ -88,7 +88,7 @@ func (c compiler) terms() (err error) {
 		return err
 	}
 	for i, x := range q.Group {
-		if t := &p.terms[i]; t.coder == nil && i != p.unnest && (!t.IsID || q.From == 0) {
+		if t := &p.terms[i]; t.coder == nil && i != p.unnest && !t.IsID {
 			if t.values, err = c.Values(x); err != nil {
 				return err
 			}

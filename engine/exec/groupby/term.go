@@ -6,9 +6,9 @@ import (
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/engine/internal/digits"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/scalar"
-	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -21,7 +21,7 @@ type term struct {
 	texts  codeCache // of its values
 	inputs codeCache // of the text that it is a function of
 
-	contacts contactCache // if it is the contact of events
+	contacts contactCache // if it is the contact
 
 	known []int32          // by the code of the coder: the number plus 1, or 0 until it is needed
 	sets  map[string]int32 // of a stored SET: the numbers by the codes of the texts, so that each combination is put in order once
@@ -44,7 +44,8 @@ func (g *grouper) newTerms() {
 	}
 }
 
-// forgetNumbers drops all that is cached of the numbers of the table.
+// forgetNumbers drops what is cached of the numbers of the table. Those of contacts stay: they end with their chunk, and the table
+// must not be asked for one twice.
 func (g *grouper) forgetNumbers() {
 	if g.unnested != nil {
 		clear(g.unnested.known)
@@ -53,7 +54,6 @@ func (g *grouper) forgetNumbers() {
 		t := &g.terms[i]
 		clear(t.known)
 		clear(t.sets)
-		t.contacts.forget()
 		t.texts = codeCache{}
 		t.inputs = codeCache{}
 	}
@@ -107,7 +107,7 @@ func (t *term) number(g *grouper, s *eval.Source, rows selection, set int, numbe
 			}
 		}
 		return t.lookUp(numbers, codes[:s.Len()], rows.list, func(code int) (int32, error) { return t.ofCode(g, code) })
-	case t.IsID && s.IsBlock():
+	case t.IsID:
 		return t.byContact(g, s, rows, numbers)
 	case t.function != nil:
 		return t.byFunction(g, s, rows, numbers)
@@ -153,12 +153,23 @@ func (t *term) lookUp(numbers []int32, codes []uint16, rows []uint32, fresh func
 	return nil
 }
 
-// byContact numbers events by their contacts' ids, each of which is looked at once.
+// byContact numbers rows by their contacts' ids, each of which is looked at once.
 func (t *term) byContact(g *grouper, s *eval.Source, rows selection, numbers []int32) error {
-	contacts := s.Block().Rows()
-	return t.contacts.number(g, s, numbers, rows.list, func(events []uint32) error {
-		return g.inBatches(numbers, events, t.numberBatch(g), func(dst []byte, event uint32) []byte {
-			return g.prog.View().AppendID(dst, uint32(s.Chunk()*kernel.Rows)+uint32(contacts[event]))
+	contacts, ids := contactsOf(s), g.prog.View().IDColumn(s.Chunk())
+	return t.contacts.number(g, s, numbers, rows.list, func(firsts []uint32) error {
+		if ids.Chunk().Type().Kind == schema.KindText {
+			return g.inBatches(numbers, firsts, t.numberBatch(g), func(dst []byte, row uint32) []byte {
+				return ids.Append(dst, int(contacts[row]))
+			})
+		}
+		// Integers are all read before any is printed, so that their cache misses overlap.
+		defer g.w.Release(g.w.Mark())
+		values := vector.Buffer[int64](&g.w.Scratch, s.Len())
+		for _, row := range firsts {
+			values[row] = ids.Chunk().Int(int(contacts[row]))
+		}
+		return g.inBatches(numbers, firsts, t.numberBatch(g), func(dst []byte, row uint32) []byte {
+			return digits.AppendInt(dst, values[row])
 		})
 	})
 }

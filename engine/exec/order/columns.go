@@ -10,14 +10,14 @@ import (
 	"github.com/musterdb/muster/engine/exec/gather"
 )
 
-// Column is the cells of one term of an order, for some rows. It has Words or Text. Nulls come last.
+// Column is the cells of one term of an order, for some rows. It has Words or Texts. Nulls come last.
 type Column struct {
 	Words []int64  // ascending
 	nulls []uint64 // a bit for each word; it may end before the words do
 
-	// Text returns the text of a row, or false for null. Texts are ordered bytewise, from the greatest if Desc.
-	Text func(i int) ([]byte, bool)
-	Desc bool
+	// Texts sets texts[i] to the text of cells[i], or to nil for null. Texts are ordered bytewise, from the greatest if Desc.
+	Texts func(cells []uint32, texts [][]byte)
+	Desc  bool
 }
 
 // SetNull says that a word stands for null.
@@ -40,33 +40,28 @@ const (
 	goesOn    = textBytes + 2
 )
 
-// setDigits gives entries the digit at a depth of their cells.
-func (c *Column) setDigits(entries []entry, depth int) {
-	if c.Text == nil {
-		for i := range entries {
-			e := &entries[i]
-			switch {
-			case c.null(e.cell):
-				e.word = nullDigit
-			case depth == 0:
-				e.word = uint64(c.Words[e.cell] ^ math.MinInt64)
-			default:
-				e.word = 0
-			}
-		}
-		return
-	}
-	flip := c.flip()
+// setWordDigits gives entries the digit at a depth of their words.
+func (c *Column) setWordDigits(entries []entry, depth int) {
 	for i := range entries {
 		e := &entries[i]
-		text, ok := c.Text(int(e.cell))
-		if !ok {
+		switch {
+		case c.null(e.cell):
 			e.word = nullDigit
-			continue
+		case depth == 0:
+			e.word = uint64(c.Words[e.cell] ^ math.MinInt64)
+		default:
+			e.word = 0
 		}
-		from := depth * textBytes
-		e.word = (Key(text).word(from)&^0xff | uint64(min(len(text)-from+1, goesOn))) ^ flip
 	}
+}
+
+// textDigit returns the digit at a depth of a text that has one.
+func (c *Column) textDigit(text []byte, depth int) uint64 {
+	if text == nil {
+		return nullDigit
+	}
+	from := depth * textBytes
+	return (Key(text).word(from)&^0xff | uint64(min(len(text)-from+1, goesOn))) ^ c.flip()
 }
 
 func (c *Column) flip() uint64 {
@@ -78,11 +73,14 @@ func (c *Column) flip() uint64 {
 
 // hasMore says whether cells with a digit at a depth have a further one.
 func (c *Column) hasMore(digit uint64, depth int) bool {
-	if c.Text == nil {
+	if c.Texts == nil {
 		return digit == nullDigit && depth == 0
 	}
 	return uint8(digit^c.flip()) == goesOn
 }
+
+// TextBatch is the most cells that Column.Texts is asked for at once.
+const TextBatch = 256
 
 // span is entries from and to a place.
 type span struct{ from, to uint32 }
@@ -131,16 +129,17 @@ type columnSorter struct {
 	limit          int
 	entries, spare []entry
 	work           int // entries that were sorted since the last look at the context
+
+	// A batch of setDigits: the places of its entries, their cells, and the texts of these.
+	places, cells []uint32
+	texts         [][]byte
 }
 
 // sortBy sorts each of some spans by a column, and returns the spans whose cells are equal.
 func (s *columnSorter) sortBy(c *Column, spans []span) (ties []span, err error) {
 	var deeper []span
 	for depth := 0; len(spans) > 0; depth++ {
-		// All digits are read before any is compared, so that the cache misses of many small spans overlap.
-		for _, t := range spans {
-			c.setDigits(s.entries[t.from:t.to], depth)
-		}
+		s.setDigits(c, spans, depth)
 		for _, t := range spans {
 			sortWords(s.entries[t.from:t.to], s.spare[t.from:t.to], s.limit-int(t.from))
 			for from := t.from; from < t.to && int(from) < s.limit; {
@@ -161,6 +160,40 @@ func (s *columnSorter) sortBy(c *Column, spans []span) (ties []span, err error) 
 		spans, deeper = deeper, spans[:0]
 	}
 	return ties, nil
+}
+
+// setDigits gives the entries of some spans the digit at a depth of their cells. Texts are read in batches across the spans, so that
+// the cache misses of many small ones overlap.
+func (s *columnSorter) setDigits(c *Column, spans []span, depth int) {
+	if c.Texts == nil {
+		for _, t := range spans {
+			c.setWordDigits(s.entries[t.from:t.to], depth)
+		}
+		return
+	}
+	size := min(len(s.entries), TextBatch)
+	if s.texts == nil {
+		s.places, s.cells, s.texts = make([]uint32, size), make([]uint32, size), make([][]byte, size)
+	}
+	n := 0
+	read := func() {
+		c.Texts(s.cells[:n], s.texts[:n])
+		for i, place := range s.places[:n] {
+			s.entries[place].word = c.textDigit(s.texts[i], depth)
+		}
+		n = 0
+	}
+	for _, t := range spans {
+		for place := t.from; place < t.to; place++ {
+			s.places[n] = place
+			s.cells[n] = s.entries[place].cell
+			n++
+			if n == size {
+				read()
+			}
+		}
+	}
+	read()
 }
 
 // runAt returns the entries from a place on, and before end, that have one digit.
@@ -203,10 +236,13 @@ func (k *Keys) Bytes() int64 { return int64(cap(k.bytes) + 8*cap(k.ends)) }
 
 // Column returns the cells.
 func (k *Keys) Column() Column {
-	return Column{Text: func(i int) ([]byte, bool) {
-		if i == 0 {
-			return k.bytes[:k.ends[0]], true
+	return Column{Texts: func(cells []uint32, texts [][]byte) {
+		for i, cell := range cells {
+			from := 0
+			if cell > 0 {
+				from = k.ends[cell-1]
+			}
+			texts[i] = k.bytes[from:k.ends[cell]]
 		}
-		return k.bytes[k.ends[i-1]:k.ends[i]], true
 	}}
 }

@@ -54,7 +54,14 @@ func (c *testColumn) compare(x, y int32) int {
 
 func (c *testColumn) load(rows []int32) Column {
 	if c.words == nil {
-		return Column{Desc: c.desc, Text: func(i int) ([]byte, bool) { return []byte(c.texts[rows[i]]), !c.null[rows[i]] }}
+		return Column{Desc: c.desc, Texts: func(cells []uint32, texts [][]byte) {
+			for i, cell := range cells {
+				texts[i] = nil
+				if row := rows[cell]; !c.null[row] {
+					texts[i] = []byte(c.texts[row])
+				}
+			}
+		}}
 	}
 	var out Column
 	for i, row := range rows {
