@@ -68,6 +68,9 @@ func (c Config) Declarations() []string {
 	for _, t := range types {
 		out = append(out, "CREATE ATTRIBUTE "+t[0]+" "+t[1])
 	}
+	if c.Wide {
+		return append(out, wideDeclarations()...)
+	}
 	for _, e := range EventTypes {
 		fields := "category TEXT"
 		if e.Amount {

@@ -12,8 +12,25 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/memory"
 )
 
-// EventSchema returns the columns of event type t, an index into EventTypes.
+// EventNames returns the names of the base's event types.
+func (c Config) EventNames() (names []string) {
+	if c.Wide {
+		for _, t := range wideTypes {
+			names = append(names, t.name)
+		}
+		return names
+	}
+	for _, t := range EventTypes {
+		names = append(names, t.Name)
+	}
+	return names
+}
+
+// EventSchema returns the columns of event type t, an index into EventNames.
 func (c Config) EventSchema(t int) *arrow.Schema {
+	if c.Wide {
+		return wideSchema(t)
+	}
 	fields := []arrow.Field{
 		{Name: "contact", Type: arrow.BinaryTypes.String},
 		{Name: "time", Type: typeTimestamp},
@@ -33,9 +50,12 @@ type Event struct {
 	Amount   int64 // cents
 }
 
-// EventRecords returns the events of a chunk's contacts, a record for each of EventTypes, in the order
+// EventRecords returns the events of a chunk's contacts, a record for each of EventNames, in the order
 // of their times.
 func (c Config) EventRecords(chunk int) []arrow.Record {
+	if c.Wide {
+		return c.wideRecords(chunk)
+	}
 	out := make([]arrow.Record, len(EventTypes))
 	for t, events := range c.Events(chunk) {
 		out[t] = c.eventRecord(chunk, t, events)
@@ -43,7 +63,7 @@ func (c Config) EventRecords(chunk int) []arrow.Record {
 	return out
 }
 
-// Events returns what EventRecords does, before it is written.
+// Events returns what EventRecords does of a base that is not wide, before it is written.
 func (c Config) Events(chunk int) [][]Event {
 	byType := c.drawEvents(chunk)
 	for t := range byType {

@@ -28,6 +28,7 @@ type Config struct {
 	Clock    time.Time
 	Plain    bool // the 12 attributes of the benchmark; else 20
 	NoEvents bool // no contact has events
+	Wide     bool // the events have URLs and ids, as real ones do, instead of EventTypes
 }
 
 // Chunks returns the number of chunks.

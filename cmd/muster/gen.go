@@ -21,6 +21,7 @@ type genCmd struct {
 	Seed     uint64 `help:"The same seed, size and clock give the same rows." default:"1"`
 	Clock    string `help:"The instant at which the base is made, such as 2026-11-22T00:00:00Z." default:"2026-11-22T00:00:00Z"`
 	Plain    bool   `help:"Only the 12 attributes of the benchmark, instead of 20."`
+	Wide     bool   `help:"Events with URLs, titles and the ids of sessions, messages and orders; about twenty times as many as contacts."`
 }
 
 // Help is the example that --help shows.
@@ -41,7 +42,7 @@ func (c *genCmd) Run(ctx context.Context, io streams) error {
 	if c.Contacts < 1 {
 		return usagef("--contacts must be at least 1")
 	}
-	cfg := gen.Config{Seed: c.Seed, Contacts: c.Contacts, Clock: clock, Plain: c.Plain}
+	cfg := gen.Config{Seed: c.Seed, Contacts: c.Contacts, Clock: clock, Plain: c.Plain, Wide: c.Wide}
 	ext := "." + c.Format
 	if c.Compress != "none" {
 		ext += "." + c.Compress
@@ -79,20 +80,14 @@ func script(cfg gen.Config, dir, ext string) string {
 	for _, s := range cfg.Declarations() {
 		b.WriteString(s + ";\n")
 	}
-	for _, target := range targets() {
+	for _, target := range targets(cfg) {
 		fmt.Fprintf(&b, "COPY %s FROM '%s';\n", target, strings.ReplaceAll(filepath.Join(dir, target+ext), "'", "''"))
 	}
 	return b.String()
 }
 
 // targets returns what the files hold, contacts first.
-func targets() []string {
-	all := []string{"contacts"}
-	for _, e := range gen.EventTypes {
-		all = append(all, e.Name)
-	}
-	return all
-}
+func targets(cfg gen.Config) []string { return append([]string{"contacts"}, cfg.EventNames()...) }
 
 // outputs are the files under way, in the order of targets.
 type outputs []*tabular.File
@@ -102,7 +97,7 @@ func createFiles(cfg gen.Config, dir, ext string) (outputs, error) {
 		return nil, err
 	}
 	var files outputs
-	for i, target := range targets() {
+	for i, target := range targets(cfg) {
 		sch := cfg.ContactSchema()
 		if i > 0 {
 			sch = cfg.EventSchema(i - 1)

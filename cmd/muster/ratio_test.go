@@ -36,6 +36,12 @@ var everydayBounds = map[string]float64{
 	"funnel with times": 280, "affinity": 550, "waterfall column": 140,
 }
 
+// wideBounds are the same for bench.Wide. They are about three times what was measured.
+var wideBounds = map[string]float64{
+	"url in a week": 40, "url ever": 200, "three sessions": 35, "viewed, then carted": 35, "unopened": 18, "big orders": 40,
+	"top pages": 90, "top urls": 480, "daily sessions": 210, "top products": 300, "long sessions": 360, "describe event": 400,
+}
+
 // quietly takes the progress of a load and says nothing.
 type quietly struct{}
 
@@ -70,6 +76,11 @@ func TestRatios(t *testing.T) {
 	base := gen.Config{Seed: 1, Contacts: 4 * gen.ChunkContacts, Clock: bench.Clock}
 	svc, process := benchService(t, base)
 	t.Run("everyday", func(t *testing.T) { everydayRatios(t, base, svc, process) })
+	t.Run("wide", func(t *testing.T) {
+		wide := gen.Config{Seed: 1, Contacts: gen.ChunkContacts / 2, Clock: bench.Clock, Wide: true}
+		_, process := benchService(t, wide)
+		processorRatios(t, base, process, bench.Wide(), wideBounds)
+	})
 	codes := make([]byte, base.Contacts)
 	for _, q := range bench.Questions() {
 		bound, ok := ratioBounds[q.Name]
@@ -93,8 +104,7 @@ func TestRatios(t *testing.T) {
 	}
 }
 
-// everydayRatios holds the everyday questions to their bounds, by processor time. A question is asked again until it is within its
-// bound, since nothing makes a run look faster than it is; with MUSTER_RATIOS=all every time, which gives the figures for the bounds.
+// everydayRatios holds the everyday questions to their bounds.
 func everydayRatios(t *testing.T, base gen.Config, svc *api.Service, process *bench.Process) {
 	create, _ := bench.EverydaySchema()
 	for _, text := range create {
@@ -102,9 +112,16 @@ func everydayRatios(t *testing.T, base gen.Config, svc *api.Service, process *be
 			t.Fatal(err)
 		}
 	}
+	processorRatios(t, base, process, bench.Everyday(base), everydayBounds)
+}
+
+// processorRatios holds questions to their bounds, by processor time beside a pass over a byte for each contact of base. A question is
+// asked again until it is within its bound, since nothing makes a run look faster than it is; with MUSTER_RATIOS=all every time, which
+// gives the figures for the bounds.
+func processorRatios(t *testing.T, base gen.Config, process *bench.Process, questions []bench.Question, bounds map[string]float64) {
 	codes := make([]byte, base.Contacts)
-	for _, q := range bench.Everyday(base) {
-		bound, ratio := everydayBounds[q.Name], math.Inf(1)
+	for _, q := range questions {
+		bound, ratio := bounds[q.Name], math.Inf(1)
 		var question, reference bench.Spread
 		for round := 0; round < 9 && (round < 2 || ratio > bound || os.Getenv("MUSTER_RATIOS") == "all"); round++ {
 			runtime.GC() // of what the question before has left
@@ -115,7 +132,7 @@ func everydayRatios(t *testing.T, base gen.Config, svc *api.Service, process *be
 			question, reference = append(question, bench.ProcessorTime()-before), append(reference, processorTimeOfBytes(codes))
 			ratio = float64(question.At(0)) / float64(reference.At(0))
 		}
-		t.Logf("%-18s takes %6.1f times a pass of plain Go (%s, %s); at most %g", q.Name, ratio, question.At(0), reference.At(0), bound)
+		t.Logf("%-20s takes %6.1f times a pass of plain Go (%s, %s); at most %g", q.Name, ratio, question.At(0), reference.At(0), bound)
 		if ratio > bound {
 			t.Errorf("%q takes %.1f times the processor time of comparing a byte for each contact, and should take %g times at most: has it lost its fast path?", q.Name, ratio, bound)
 		}

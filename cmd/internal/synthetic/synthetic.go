@@ -49,7 +49,7 @@ func LoadBench(ctx context.Context, svc *api.Service, base string, cfg gen.Confi
 		for i, rec := range append([]arrow.Record{cfg.ContactRecord(chunk)}, cfg.EventRecords(chunk)...) {
 			target := "contacts"
 			if i > 0 {
-				target = gen.EventTypes[i-1].Name
+				target = cfg.EventNames()[i-1]
 			}
 			if err := ingest(ctx, svc, intake.Request{Base: base, Target: target, Event: i > 0}, rec); err != nil {
 				return err
