@@ -471,7 +471,7 @@ func TestFailedComparisonStoresNoHeldRow(t *testing.T) {
 		cells.WriteString(",1")
 	}
 	s.ask("CREATE EVENT buy (" + strings.ReplaceAll(columns.String()[1:], ",", " INT,") + " INT)")
-	s.file("o.csv", "contact,time"+columns.String()+"\n"+strings.Repeat("a,2026-01-01"+cells.String()+"\n", 2*tabular.BatchRows+1))
+	s.file("o.csv", "contact,time"+columns.String()+"\n"+strings.Repeat("a,2026-01-01"+cells.String()+"\n", 3*tabular.BatchRows))
 	s.ask("TRACK buy FOR 'a' AT '2026-01-01'")
 	var questions atomic.Int32
 	s.intercept(func(w http.ResponseWriter, r *http.Request, door http.Handler) {
