@@ -78,7 +78,7 @@ func (c *comparison) close() {
 // prepare resolves the names of the question, and decodes and checks its rows.
 func (c *comparison) prepare() error {
 	q := c.question
-	if len(q.Blocks) > diff.MaxBlocks || len(q.Columns) > 2*schema.MaxAttributes {
+	if len(q.Blocks) > diff.MaxBlocks || len(q.Columns)+len(q.Ignored) > 2*schema.MaxAttributes {
 		return badQuestion("it has %d blocks and %d columns", len(q.Blocks), len(q.Columns))
 	}
 	c.spec = match.Spec{ByID: q.ByID, CompareIDs: q.CompareIDs, Hashes: q.Hashes}
@@ -93,9 +93,9 @@ func (c *comparison) prepare() error {
 			return badQuestion("objects have no times")
 		}
 		c.spec.Event = event.ID
-		// Events with the same hash must be equal in everything, also in what the rows do not have.
+		// An event that is to be what its row says must not have values that the row lacks.
 		for _, prop := range event.Props {
-			if q.Hashes && !slices.ContainsFunc(q.Columns, func(c diff.Column) bool { return c.Name == prop.Name }) {
+			if q.Hashes && !slices.Contains(q.Ignored, prop.Name) && !slices.ContainsFunc(q.Columns, func(c diff.Column) bool { return c.Name == prop.Name }) {
 				c.spec.Columns = append(c.spec.Columns, match.Column{ID: uint32(prop.ID), Type: prop.Type})
 			}
 		}
@@ -251,6 +251,7 @@ func (c *comparison) candidates(ctx context.Context) (*diff.Answer, error) {
 	all.Candidates = match.NoCandidates(c.rows)
 	all.Candidates.Ends, all.Candidates.ByID = make([]int32, 0, c.rows), make([]bool, 0, c.rows)
 	for shard := range answers {
+		all.Count += answers[shard].Count
 		all.Candidates.Insert(&answers[shard].Candidates, rowsOf[shard])
 	}
 	return all, nil

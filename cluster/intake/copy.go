@@ -20,7 +20,8 @@ type Copy struct {
 }
 
 // beginCopy prepares the comparison of a request that is a COPY. Unless it fails, done must follow.
-func (in *upload) beginCopy(ctx context.Context, c *Copy) (done func(), _ error) {
+func (in *upload) beginCopy(ctx context.Context, req *Request) (done func(), _ error) {
+	c := req.Copy
 	if c == nil {
 		return func() {}, nil
 	}
@@ -37,7 +38,7 @@ func (in *upload) beginCopy(ctx context.Context, c *Copy) (done func(), _ error)
 		in.compared.Close()
 		memory.Close()
 	}
-	in.compared, err = diff.Begin(ctx, diff.Config{Stmt: in.stmt, Options: options, Ask: c.Ask, Memory: memory}, sch)
+	in.compared, err = diff.Begin(ctx, diff.Config{Stmt: in.stmt, Options: options, Ask: c.Ask, DryRun: req.Effects.DryRun, Memory: memory}, sch)
 	if err != nil {
 		done()
 	}

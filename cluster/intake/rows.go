@@ -102,7 +102,7 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 		return nil, err
 	}
 	in := &upload{Writer: w, base: req.Base, step: req.Step, stmt: stmt, key: req.BatchKey, ownKey: req.KeyOfBody, dialect: req.Options.Dialect, total: &Result{}}
-	endCopy, err := in.beginCopy(ctx, req.Copy) // first, so that a wrong option is refused before the client sends rows
+	endCopy, err := in.beginCopy(ctx, &req) // first, so that a wrong option is refused before the client sends rows
 	if err != nil {
 		return nil, err
 	}

@@ -132,6 +132,7 @@ func TestOverlaps(t *testing.T) {
 		{"another offset", respelt(time.RFC3339, time.FixedZone("", 7200)), "0 new, 1,000 already in", 1000},
 		{"names of months", respelt("02-Jan-2006 3:04:05 PM", time.UTC), "0 new, 1,000 already in", 1000},
 		{"a spreadsheet", respelt("02.01.2006 15:04", time.UTC), "0 new, 1,000 already in", 1000},
+		{"a spreadsheet and a column", strings.ReplaceAll(respelt("02.01.2006 15:04", time.UTC), "\n", ";note\n"), "0 new, 0 already in, 1,000 differ", 1000},
 	} {
 		t.Log(c.name)
 		s.ask("DELETE FROM buy WHERE TRUE")
@@ -154,6 +155,63 @@ func TestEqualRowsAreCounted(t *testing.T) {
 	s.file("o.csv", head+twin+orders(0, tabular.BatchRows)+twin+twin)
 	s.says(copyBuy, "1 new, 8,194 already in")
 	s.is("SELECT count(*) FROM buy WHERE contact = 'twin'", "3")
+}
+
+func TestWhatTheStatementAdds(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, createBuy)
+	load := func(store, options string, words ...string) {
+		t.Helper()
+		s.says(copyBuy+" (*, line = row_number(), loaded = now(), store = '"+store+"')"+options, words...)
+	}
+	s.file("o.csv", head+"a,2026-01-01,1\na,2026-01-01,2\n")
+	load("Berlin", "")
+	s.file("o.csv", head+"b,2026-01-05,3\na,2026-01-01,1\na,2026-01-01,2\n")
+	load("Berlin", "", "1 new, 2 already in")
+	load("Berlin", " WITH (replace_since = '2026-01-01')", "0 new, 3 already in")
+	load("Paris", " WITH (replace_since = '2026-01-05')", "3 new, 0 already in, 1 stored event removed", "another value for a constant")
+	s.is("SELECT store, count(*) FROM buy GROUP BY 1 ORDER BY 1", "Berlin,2\nParis,3")
+}
+
+func TestLongInvoiceWithARowNumber(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, createBuy)
+	s.file("o.csv", "contact,time,n,note\n"+numbered("a,2026-01-01,%d,first %[1]d\n", 100))
+	s.says(copyBuy)
+	rows := strings.SplitAfter(numbered("a,2026-01-01,%d,second %[1]d\n", 105), "\n")
+	slices.Reverse(rows)
+	s.file("o.csv", "contact,time,n,note\n"+strings.Join(rows, ""))
+	s.says(copyBuy, "5 new, 0 already in, 100 differ")
+	s.has(105)
+}
+
+func TestRowsOlderThanKeepAreNamed(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, createBuy+" KEEP 30d")
+	s.file("o.csv", head+orders(0, 2))
+	s.says(copyBuy, "2 rows are older than KEEP allows")
+}
+
+// TestOvertakenLoadDoesNotGoOn changes the base under a load that would go on by position.
+func TestOvertakenLoadDoesNotGoOn(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, createBuy)
+	s.file("c.csv", "id\n"+numbered("c%d\n", 50))
+	s.says("COPY contacts FROM '@/c.csv'")
+	const byID, rows = " (*, contact BY id = contact)", tabular.BatchRows + 10
+	s.file("good.csv", head+orders(0, rows))
+	for _, between := range []func(){
+		func() { s.ask("DELETE FROM buy WHERE n < 100") },
+		func() { s.says("COPY buy FROM '@/good.csv'") },
+	} {
+		s.ask("DELETE FROM buy WHERE TRUE")
+		s.file("o.csv", head+orders(0, rows, rows-1))
+		s.says(copyBuy+byID, "error:", "8192 rows before")
+		between()
+		s.file("o.csv", head+orders(0, rows))
+		s.says(copyBuy + byID)
+		s.has(rows)
+	}
 }
 
 func TestEventsThatFollowCloselyAreOthers(t *testing.T) {
@@ -192,6 +250,8 @@ func TestMatchesByChance(t *testing.T) {
 	t.Log("it begins where the last one ended, beside the events of another source")
 	load("z,2025-12-31,0\n")
 	load("z,2025-12-31,0\n"+days("c", 200), "200 new, 1 already in")
+	load("y1,2025-12-01,0\ny2,2025-12-02,0\ny3,2025-12-03,0\n")
+	load("y1,2025-12-01,1\ny2,2025-12-02,1\ny3,2025-12-03,1\n"+days("e", 200), "200 new, 0 already in, 3 differ")
 
 	t.Log("a load that was cut off has left a few of its rows")
 	s.file("first.csv", head+"d5,2026-01-06,5\n")
@@ -224,7 +284,7 @@ func TestIDThatCameLater(t *testing.T) {
 	s.file("o.csv", "contact,time,no,amount\na,2026-01-01,1,10\nb,2026-01-02,2,5\nb,2026-01-02,2,7\n")
 	s.says(copyBuy, "0 new, 2 already in, 1 differs")
 	s.file("o.csv", "contact,time,no,amount\nb,2026-01-02,2,0\n")
-	s.says(copyBuy+" WITH (replace_by_id)", "error:", "line 2", "2 stored events", "nothing was changed")
+	s.says(copyBuy+" WITH (replace_by_id)", "error:", "line 2", "2 stored events", "nothing was changed", "DROP ID no")
 	s.is("SELECT sum(amount) FROM buy", "22")
 }
 
@@ -246,6 +306,8 @@ func TestReplaceARange(t *testing.T) {
 	s.file("o.csv", head+orders(0, tabular.BatchRows)+"x,never,1\n")
 	s.says(replace+")", "error:", "no row is in")
 	s.file("o.csv", head)
+	s.says(replace+")", "error:", "nothing was changed", "allow_empty")
+	s.file("o.csv", head+"old,2026-01-01,1\n")
 	s.says(replace+")", "error:", "nothing was changed", "allow_empty")
 	s.is(all, want)
 	s.says(replace+", allow_empty)", "4 stored events removed")
@@ -436,7 +498,7 @@ func TestBlocksOfAKilledRunAreFencedOff(t *testing.T) {
 // block in but not yet marked as done.
 func TestTracedLoadGoesOn(t *testing.T) {
 	t.Parallel()
-	s := newShop(t, "CREATE EVENT sent ()")
+	s := newShop(t, "CREATE EVENT sent ()", "TRACK sent FOR 'a'", "TRACK sent FOR 'b'")
 	ctx := t.Context()
 	was, err := s.client.OpenLoad(ctx, "shop", tracedKey, false)
 	trace, _ := base64.StdEncoding.DecodeString(tracedTrace)

@@ -26,9 +26,9 @@ import (
 // Most loads are compared: each run reads the whole file and sends what the base lacks. The catalog's record only keeps two runs
 // of one file apart.
 //
-// Some rows cannot be found again by their values: those of AGAIN, events at now(), and contacts that are found by an attribute
+// Some rows cannot be found again by their values: events with AGAIN or at now(), and contacts that are found by an attribute
 // which the file may change. Such a load is positional. It sends all rows, and a later run goes on after the blocks that are in,
-// if these still have the hashes that were announced.
+// if these still have the hashes that were announced, and the base has not been changed under it.
 //
 // Events that find their contacts by an attribute are both. They are compared, but by the next run the attribute may name other
 // contacts. So as long as the comparison has held no row back, a later run goes on by position. It compares the remaining rows
@@ -37,7 +37,7 @@ import (
 // isPositional says whether the statement begins a positional load.
 func (l *loader) isPositional() bool {
 	s := l.Stmt
-	return s.Again || s.By != nil && s.Target.Name == bind.ContactsTable || l.happensNow()
+	return s.Again && l.hasEvents || s.By != nil && s.Target.Name == bind.ContactsTable || l.happensNow()
 }
 
 func (l *loader) findsContactsOfEvents() bool { return l.hasEvents && l.Stmt.By != nil }
@@ -67,23 +67,55 @@ func isNow(x ast.Expr) bool {
 	}
 }
 
-// findCutOff looks for a positional load of this file that was cut off. It records nothing. A load that AGAIN began is found by
-// the statement without it.
-func (l *loader) findCutOff(ctx context.Context) (err error) {
-	if l.Stmt.Again {
+// findCutOff looks for a load of this file that was cut off and may go on by position. It records nothing. A load that AGAIN began
+// is found by the statement without it.
+func (l *loader) findCutOff(ctx context.Context) error {
+	if l.Stmt.Again || !l.hasEvents && !l.isPositional() {
 		return nil
 	}
 	was, err := l.Client.PeekLoad(ctx, l.Base, l.statementKey(), nil)
-	switch {
-	case err != nil:
-		return err
-	case isCutOff(was):
-		l.cutOff = was
-	case l.happensNow(), l.findsContactsOfEvents():
-		l.cutOff, err = l.findTraced(ctx)
-		l.traced = l.cutOff != nil && !l.restarts
+	isTraced := err == nil && !isCutOff(was) && l.hasEvents
+	if isTraced {
+		was, err = l.findTraced(ctx)
 	}
+	if err != nil || was == nil || !isCutOff(was) {
+		return err
+	}
+	l.cutOff = was
+	if l.hasEvents && !l.restarts {
+		l.restarts, err = l.isOvertaken(ctx)
+	}
+	l.traced = isTraced && !l.restarts
 	return err
+}
+
+// isOvertaken says whether the base no longer is as a load of events left it when it was cut off: its events were deleted, or
+// another load has followed, which may have brought its remaining rows. No other load has the events of one at now().
+func (l *loader) isOvertaken(ctx context.Context) (bool, error) {
+	count := func(span match.Span) (*diff.Answer, error) {
+		return l.ask(ctx, &diff.Question{Kind: match.AskCount, Target: l.Stmt.Target.Name, Span: span})
+	}
+	all, err := count(match.Always)
+	if err != nil {
+		return false, err
+	}
+	if extent := l.extentOfCutOff(); extent != nil { // its own events lie outside
+		others, err := count(*extent)
+		if err != nil {
+			return false, err
+		}
+		all.Count -= others.Count
+	}
+	return uint64(max(all.Count, 0)) < l.cutOff.Rows-l.cutOff.Rejected || !all.CutOff && !l.happensNow(), nil
+}
+
+// extentOfCutOff returns the extent that the first run of the load saw, nil if it compared nothing.
+func (l *loader) extentOfCutOff() *match.Span {
+	var extent match.Span
+	if json.Unmarshal(l.cutOff.Trace, &extent) != nil {
+		return nil
+	}
+	return &extent
 }
 
 func isCutOff(load *client.Load) bool { return !load.Done && len(load.Hashes) > 0 }
@@ -92,11 +124,10 @@ func isCutOff(load *client.Load) bool { return !load.Done && len(load.Hashes) > 
 func (l *loader) begin(ctx context.Context, sch *schema.Schema) (err error) {
 	if l.cutOff != nil && !l.restarts {
 		l.session = l.cutOff
-		var extent match.Span
-		if l.traced || json.Unmarshal(l.cutOff.Trace, &extent) != nil { // its first run compared nothing
-			return nil
+		if extent := l.extentOfCutOff(); extent != nil {
+			return l.beginComparison(ctx, sch, extent)
 		}
-		return l.beginComparison(ctx, sch, &extent)
+		return nil
 	}
 	if l.cutOff != nil { // no later run is to go on with it
 		_, key, _ := strings.Cut(l.cutOff.Key, "/") // the server puts the base's id before a key

@@ -60,7 +60,7 @@ func copyInput(ctx context.Context, cfg Config, file *input, report *Report) err
 	err := l.load(ctx)
 	if errors.Is(err, errFileChanged) {
 		*report = Report{begin: report.begin, reasons: map[string]int64{}}
-		if !l.findsContactsOfEvents() { // whose comparison tells what was in
+		if l.isPositional() { // else the comparison tells what was in
 			report.note(fmt.Sprintf("the file has changed since a load of it was cut off after %s, which stay; it was read from its first row", counted(int64(l.in.rows), "row")))
 		}
 		l = newLoader(cfg, file, report, op)
@@ -120,7 +120,7 @@ type loader struct {
 
 	// These say how the run relates to earlier ones (begin.go).
 	cutOff      *client.Load // a positional load of this file that was cut off; nil if there is none
-	restarts    bool         // its file has changed, so this run begins at the first row
+	restarts    bool         // its file or the base has changed, so this run begins at the first row
 	traced      bool         // it goes on with a load of data format 7 or 8 (traced.go)
 	afterCutOff bool         // it takes the place of a run that was cut off
 	trace       []byte       // what its record is to keep for a later run; may be nil

@@ -134,7 +134,7 @@ func (l *loader) writeCounts(out *strings.Builder) {
 	if rejected > 0 && !l.Stmt.SkipBad {
 		out.WriteString("\nthese are the numbers with ON ERROR SKIP; without it the COPY stops at the first row that does not fit")
 	}
-	if l.cutOff != nil {
+	if l.cutOff != nil && !l.restarts {
 		out.WriteString("\na load of this file was cut off; the COPY goes on after its " + counted(int64(l.cutOff.Rows), "row"))
 	}
 	for _, note := range r.lines() {

@@ -70,7 +70,7 @@ func (r *Report) add(w *client.Written) {
 	for i := range w.Rejected {
 		text := "other reasons"
 		if i < uint64(len(w.Errors)) {
-			text = kind(tabular.RowError{Reason: w.Errors[i].Reason})
+			text = tabular.RowError{Reason: w.Errors[i].Reason}.Kind()
 		}
 		r.reasons[text]++
 	}
@@ -82,7 +82,7 @@ func (r *Report) count(b block) {
 	r.stored += b.stored
 	r.rejections = append(r.rejections, b.rejected[:min(len(b.rejected), listedRejections-len(r.rejections))]...)
 	for _, bad := range b.rejected {
-		text := kind(bad)
+		text := bad.Kind()
 		if _, ok := r.reasons[text]; !ok && len(r.reasons) >= maxReasons {
 			text = "other reasons"
 		}
@@ -109,22 +109,6 @@ func (r *Report) note(text string) { r.notes = append(r.notes, text) }
 
 // maxReasons bounds how many reasons are told apart, which may hold a value each.
 const maxReasons = 1000
-
-// kind is a reason without the value, so that rows rejected for the same thing count together.
-func kind(bad tabular.RowError) string {
-	text := reason(bad)
-	for {
-		from := strings.IndexByte(text, '"')
-		if from < 0 {
-			return text
-		}
-		to := strings.IndexByte(text[from+1:], '"')
-		if to < 0 {
-			return text
-		}
-		text = text[:from] + "…" + text[from+1+to+1:]
-	}
-}
 
 // Rows returns how many rows this run brought in.
 func (r *Report) Rows() int64 { return r.stored }

@@ -18,8 +18,7 @@ import (
 )
 
 // The programs of data formats 7 and 8 recorded a load of events under another key, with a trace and with other hashes of its
-// blocks. The comparison finishes what they have left, but for events at now() and those that find their contacts by an attribute.
-// This file lets those go on by position.
+// blocks. This file lets such a load go on by position, because it may be one of those that a comparison cannot finish.
 
 // findTraced returns such a load of this statement that was cut off, or nil.
 func (l *loader) findTraced(ctx context.Context) (*client.Load, error) {

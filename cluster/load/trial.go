@@ -93,7 +93,7 @@ func (l *loader) try(ctx context.Context) (lines []string, err error) {
 	if err := os.Remove(t.frames.Name()); err != nil {
 		return nil, err
 	}
-	if l.cutOff != nil {
+	if l.cutOff != nil && !l.restarts {
 		lines = append(lines, "a load of this file was cut off; the rows that are known to be in were not counted")
 	}
 	if err := l.gatherAll(ctx); errors.As(err, new(*diag.Error)) {

@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -27,12 +28,13 @@ type copyStatement struct {
 	null                     string
 
 	loading intake.Copy // what COPY FROM does about stored rows
+	effects write.Effects
 }
 
 // loadingOptions are the options of Muster's own COPY that COPY FROM STDIN takes too.
 var loadingOptions = []string{
 	ast.OptionReplaceByID, ast.OptionReplaceSince, ast.OptionReplaceBefore, ast.OptionAllowEmpty,
-	ast.OptionOnlyNew, ast.OptionOnlyEmpty, ast.OptionOnlyExisting,
+	ast.OptionOnlyNew, ast.OptionOnlyEmpty, ast.OptionOnlyExisting, ast.OptionDryRun,
 }
 
 // The binary form begins with a signature, flags and the length of an extension, and ends with a row of −1 columns.
@@ -98,7 +100,8 @@ func (st *copyStatement) setLoading(options map[string]string) (err error) {
 			}
 		}
 	}
-	return nil
+	st.effects, err = write.EffectsOf(st.loading.Options)
+	return err
 }
 
 // readBracketed returns the text between a bracket and the one that closes it.
@@ -156,7 +159,7 @@ func readCopyOptions(s *pglex.Scanner) (map[string]string, error) {
 		switch s.Take("as"); name {
 		case "csv", "binary":
 			name, value = "format", name
-		case "header", "again", ast.OptionReplaceByID, ast.OptionAllowEmpty, ast.OptionOnlyNew, ast.OptionOnlyEmpty, ast.OptionOnlyExisting:
+		case "header", "again", ast.OptionReplaceByID, ast.OptionAllowEmpty, ast.OptionOnlyNew, ast.OptionOnlyEmpty, ast.OptionOnlyExisting, ast.OptionDryRun:
 			if bracketed && s.Token.IsValue() {
 				value = s.Next().Text
 			}

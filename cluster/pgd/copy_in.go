@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"strconv"
@@ -50,7 +51,7 @@ func (c *conn) copyIn(ctx context.Context, p *portal) (tag string, _ error) {
 	stream.request, req.Body = rows.request(), &csvBody{rows: rows}
 	exact := tabular.Dialect{Delimiter: ',', Decimal: '.', Empty: tabular.EmptyText, ExactIDs: true, NullsKnown: true}
 	req.Options = tabular.Options{Format: tabular.CSV, MaxMemory: maxBatchMemory, Dialect: exact}
-	req.Copy = &p.copy.loading
+	req.Copy, req.Effects = &p.copy.loading, p.copy.effects
 	result, err := p.session.Ingest(ctx, req)
 	stored := result != nil && result.Rows > result.Rejected
 	if err != nil {
@@ -58,6 +59,10 @@ func (c *conn) copyIn(ctx context.Context, p *portal) (tag string, _ error) {
 		return "", err
 	}
 	c.noteLoad(result)
+	if result.DryRun {
+		c.noteDryRun(result)
+		return "COPY 0", nil
+	}
 	if result.Rejected > 0 {
 		c.tx.brokenOff = stored
 		return "", stateError{result.Rejection().WithHint("send the fixed rows alone"), stateBadCopy}
@@ -103,6 +108,27 @@ func (c *conn) noteLoad(result *intake.Result) {
 	if result.Duplicates > 0 {
 		c.notice(phrase.Counted(result.Duplicates, "event") + " had an id that was stored already")
 	}
+}
+
+// noteDryRun tells what else the rows would have done. Rows that do not fit are no error then.
+func (c *conn) noteDryRun(result *intake.Result) {
+	for _, line := range result.Triggers.Lines(true) {
+		c.notice(line)
+	}
+	var reasons []string
+	rows := map[string]uint64{}
+	for _, bad := range result.Errors {
+		reason := tabular.RowError{Column: bad.Column, Reason: bad.Reason}.Kind()
+		if rows[reason] == 0 {
+			reasons = append(reasons, reason)
+		}
+		rows[reason]++
+	}
+	const mostReasons = 5
+	for _, reason := range reasons[:min(len(reasons), mostReasons)] {
+		c.notice(reason + ": " + phrase.Counted(rows[reason], "row"))
+	}
+	c.notice(fmt.Sprintf("nothing was written; %d of %s would be rejected", result.Rejected, phrase.Counted(uint64(result.Rows), "row")))
 }
 
 // copyStream reads the bytes of CopyData messages. The client is asked for them at the first read, when its roles have been checked.

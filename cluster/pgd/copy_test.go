@@ -87,6 +87,8 @@ func copyNights(c *client) {
 	c.copyIn(into, rows, "COPY 3 Z:I")
 	c.copyIn(into, "c\t2026-01-03\t3\n"+rows, "NOTICE(1 new, 3 already in) COPY 4 Z:I")
 	c.copyIn(into, "b\t2026-01-02\t9\n", "NOTICE(0 new, 0 already in, 1 differs) NOTICE(line 1 differs… COPY 1 Z:I")
+	c.copyIn(into+"(REPLACE_SINCE '2026-01-02', DRY_RUN)", "b\t2026-01-02\t9\nb\t2026-01-02\tx\n",
+		"NOTICE(0 new, 0 already in, 1 replaced, 1 stored event removed) NOTICE(column n: … NOTICE(nothing was written; 1 of 2 rows would be rejected) COPY 0 Z:I")
 	c.copyIn(into+"(REPLACE_SINCE '2026-01-02')", "b\t2026-01-02\t9\n", "NOTICE(0 new, 0 already in, 1 replaced, 1 stored event removed) COPY 1 Z:I")
 	c.copyIn(into+"(AGAIN)", "b\t2026-01-02\t9\n", "COPY 1 Z:I")
 	c.copyIn(into, "c\t2026-01-01\t5\nshort\n", "ERROR:22023@0(row 2 of the COPY has 1 value for 3 columns… Z:I")

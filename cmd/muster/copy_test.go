@@ -307,22 +307,19 @@ func TestCopyCutOffTogether(t *testing.T) {
 func TestCopyChangedFile(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	s.run(exitOK, "CREATE ATTRIBUTE n INT")
-	whole := contactsCSV(50_000)
+	s.run(exitOK, "CREATE ATTRIBUTE n INT; CREATE EVENT seen (n INT)")
+	whole := contactsCSV(30_000)
 	for _, c := range []struct {
 		name, text, want string
 	}{
-		{"a row that is in", strings.Replace(whole, "c5,5\n", "c5,-1\n", 1), "c5"},
-		{"a row of the lost answer", strings.Replace(whole, "c17000,17000\n", "c17000,-1\n", 1), "c17000"},
-		{"shorter", contactsCSV(8192), ""},
+		{"a row that is in", strings.Replace(whole, "c5,5\n", "c5,-1\n", 1), "30,000 rows in"},
+		{"a row of the lost answer", strings.Replace(whole, "c17000,17000\n", "c17000,-1\n", 1), "30,000 rows in"},
+		{"shorter", contactsCSV(8192), "8,192 rows in"},
 	} {
-		path := s.file(c.name+".csv", whole)
-		load := fmt.Sprintf("COPY contacts FROM '%s'", path)
-		s.cutOff(load+" AGAIN", 2)
+		load := fmt.Sprintf("COPY seen FROM '%s' (contact = id, time = now(), n = n)", s.file(c.name+".csv", whole))
+		s.cutOff(load, 2)
 		s.file(c.name+".csv", c.text)
-		mustSay(t, s.run(exitOK, load), "has changed since a load of it was cut off")
-		s.is("SELECT id FROM contacts WHERE n = -1", c.want)
-		s.run(exitOK, "UPDATE contacts SET n = 0 WHERE n = -1")
+		mustSay(t, s.run(exitOK, load), c.want, "has changed since a load of it was cut off")
 	}
 	// What the server was never told of may change: four blocks are announced at first at most.
 	long := contactsCSV(200_000)
@@ -330,7 +327,7 @@ func TestCopyChangedFile(t *testing.T) {
 	load := fmt.Sprintf("COPY contacts FROM '%s'", path)
 	p := newProxy(t, s.url)
 	p.most = 1
-	muster(t, exitFailed, "query", "--url", p.URL, "--base", "shop", "-c", load+" AGAIN")
+	muster(t, exitFailed, "query", "--url", p.URL, "--base", "shop", "-c", load)
 	s.file("tail.csv", strings.Replace(long, "c199999,199999\n", "c199999,-1\n", 1))
 	s.run(exitOK, load)
 	s.is("SELECT n FROM contacts WHERE id = 'c199999'", "-1")

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -87,6 +88,22 @@ func (e RowError) Where() string {
 		return fmt.Sprintf("line %d", e.Line)
 	}
 	return fmt.Sprintf("row %d", e.Row)
+}
+
+// Kind returns the column and the reason without the values that it quotes, so that rows rejected for the same thing count together.
+func (e RowError) Kind() string {
+	text := e.Reason
+	if e.Column != "" {
+		text = "column " + e.Column + ": " + text
+	}
+	for {
+		before, rest, _ := strings.Cut(text, `"`)
+		_, after, quoted := strings.Cut(rest, `"`)
+		if !quoted {
+			return text
+		}
+		text = before + "…" + after
+	}
 }
 
 // Batch is up to BatchRows source rows. Rows with errors are in RowErrors only. A batch is valid until the

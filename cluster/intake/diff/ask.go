@@ -29,9 +29,10 @@ type asking struct {
 	underWay chan error // gives the outcome of the last question; nil once that is known
 
 	// These belong to the goroutine of the question under way.
-	entries *spill // rows and their candidates
-	answers uint32
-	decoded change.Memory
+	entries    *spill // rows and their candidates
+	answers    uint32
+	outOfScope int64 // rows whose candidates all have another value for a constant of the statement
+	decoded    change.Memory
 }
 
 // wait returns when no question is under way.
@@ -52,7 +53,7 @@ func (a *asking) close() {
 // question returns how rows are compared by what is known of the file so far.
 func (e *events) question() *Question {
 	return &Question{
-		Kind: match.AskEvents, Target: e.Stmt.Target.Name, Columns: slices.Clone(e.columns),
+		Kind: match.AskEvents, Target: e.Stmt.Target.Name, Columns: slices.Clone(e.columns), Ignored: slices.Clone(e.ignored),
 		ByID: e.hasID && e.hasIDs, CompareIDs: e.hasIDs || e.Options.Replaces(), Hashes: e.Options.Replaces(),
 	}
 }
@@ -154,6 +155,7 @@ func (e *events) findCandidates(ctx context.Context, q *Question, first, rows in
 			return err
 		}
 		found = answer.Candidates
+		e.outOfScope += answer.Count
 	}
 	if len(found.Group) != rows {
 		return fmt.Errorf("%d rows were compared, and the answer is about %d", rows, len(found.Group))

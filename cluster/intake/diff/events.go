@@ -3,6 +3,7 @@ package diff
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/zeebo/xxh3"
 
@@ -25,13 +26,18 @@ type events struct {
 	stored      match.Span // the extent of the stored events
 	afterCutOff bool       // a load into the type was cut off, and may have left any few rows of this file
 	hasID       bool       // the type has an ID
+	idName      string     // of that ID
+	keptSince   int64      // ms: KEEP removes the events before; 0 without it
 
 	// These grow while the file is read.
 	columns  []Column   // of all held rows, each with the type that it had last
+	ignored  []string   // their properties that are not compared
 	hasIDs   bool       // a held row has an event id
 	span     match.Span // of all rows
 	passed   int64      // rows that were not held
 	inExtent int64      // held rows that lie in the extent
+	inRange  int64      // those in the range that is replaced
+	expired  int64      // rows before keptSince
 	held     held
 	repeats  repeatFinder
 
@@ -44,7 +50,13 @@ func (e *events) begin(ctx context.Context, sch *schema.Schema) error {
 	if !exists {
 		return nil
 	}
-	e.hasID = event.HasID
+	e.hasID, e.idName = event.HasID, "event_id"
+	if id, ok := event.PropByID(event.IDProp); ok {
+		e.idName = id.Name
+	}
+	if event.Keep > 0 {
+		e.keptSince = time.Now().Add(-event.Keep).UnixMilli()
+	}
 	if e.Extent != nil {
 		e.stored = *e.Extent
 		return nil
@@ -101,15 +113,16 @@ func (e *events) add(ctx context.Context, batch *tabular.Batch, mapped *ingest.R
 
 // noteTimes takes the times of some rows into what is known of the file, and returns how many lie in the extent.
 func (e *events) noteTimes(times []int64) (inExtent int) {
-	if e.stored.Empty() { // no row will have a counterpart
-		return 0
-	}
-	before := e.span
-	e.span = before.Union(match.Span{From: slices.Min(times), To: slices.Max(times) + 1})
-	e.edges.addRows(before, e.span, times)
+	e.span = e.span.Union(match.Span{From: slices.Min(times), To: slices.Max(times) + 1})
 	for _, ms := range times {
 		if e.stored.Has(ms) {
 			inExtent++
+		}
+		if e.Options.replaceRange.Has(ms) {
+			e.inRange++
+		}
+		if ms < e.keptSince {
+			e.expired++
 		}
 	}
 	e.inExtent += int64(inExtent)
@@ -151,10 +164,10 @@ func (e *events) hold(ctx context.Context, track *change.Track, lines []int64, p
 // column returns the index of a property among the compared ones, or NotCompared.
 func (e *events) column(name string, typ schema.Type) int {
 	from := originOf(e.Stmt, name)
-	if e.Options.Replaces() { // the base is to have what the statement says, wherever that comes from
-		from = fromFile
-	}
-	if from == fromClock {
+	if from == fromLoad {
+		if !slices.Contains(e.ignored, name) {
+			e.ignored = append(e.ignored, name)
+		}
 		return NotCompared
 	}
 	i := slices.IndexFunc(e.columns, func(c Column) bool { return c.Name == name })
@@ -168,8 +181,8 @@ func (e *events) column(name string, typ schema.Type) int {
 
 func (e *events) finish(ctx context.Context, write Write) (Tally, error) {
 	tally := Tally{events: true, dryRun: e.DryRun}
-	if e.held.rows == 0 && !e.Options.replaceRange.Empty() && !e.Options.allowEmpty {
-		return tally, diag.New(diag.Invalid, diag.Span{}, "the file has no row that fits, so it would remove all events of the range; nothing was changed").
+	if e.inRange == 0 && !e.Options.replaceRange.Empty() && !e.Options.allowEmpty {
+		return tally, diag.New(diag.Invalid, diag.Span{}, "no row of the file that fits lies in the range, so all events of the range would be removed; nothing was changed").
 			WithHint("if that is meant, add the option allow_empty")
 	}
 	if err := e.pairAll(ctx); err != nil {

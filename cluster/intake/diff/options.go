@@ -1,6 +1,7 @@
 package diff
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -124,7 +125,7 @@ type origin int
 const (
 	fromFile     origin = iota
 	fromConstant        // such as campaign = 'one'; events with another value are other events
-	fromClock           // such as loaded_at = now(), which no two loads have in common
+	fromLoad            // now(), today() or row_number(), which tell of the load and not of the event
 )
 
 func originOf(stmt *ast.CopyFrom, name string) origin {
@@ -132,21 +133,21 @@ func originOf(stmt *ast.CopyFrom, name string) origin {
 		if !strings.EqualFold(ast.Dotted(assign.Name.Parts), name) {
 			continue
 		}
-		readsFile, readsClock := false, false
+		readsFile, readsLoad := false, false
 		ast.Walk(assign.X, func(x ast.Expr) bool {
 			switch x := x.(type) {
 			case *ast.Name:
 				readsFile = true
 			case *ast.Call:
-				readsClock = readsClock || x.Fn.Name == "now" || x.Fn.Name == "today"
+				readsLoad = readsLoad || slices.Contains([]string{"now", "today", "row_number"}, x.Fn.Name)
 			}
 			return true
 		})
 		switch {
 		case readsFile:
 			return fromFile
-		case readsClock:
-			return fromClock
+		case readsLoad:
+			return fromLoad
 		}
 		return fromConstant
 	}

@@ -3,11 +3,13 @@ package diff
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/storage/change"
 )
 
 // Two files that have nothing to do with each other may still have a few rows with the same contact and time, above all if their
@@ -18,6 +20,8 @@ const (
 	chanceShare = 10
 	// chanceEqual is how many rows may equal a stored event by chance. More are what a load has left that broke off.
 	chanceEqual = 100
+	// edgePairs is how many pairs show that a file overlaps at its edge, if none of them is equal.
+	edgePairs = 3
 	// linesNamed is how many lines a note names.
 	linesNamed = 5
 )
@@ -30,11 +34,11 @@ func (e *events) decide(ctx context.Context, t *Tally) error {
 	case isRounded:
 		t.note(fmt.Sprintf("%s with stored events whose times differ only by seconds that one of the two has lost", counted(rough, "row was paired", "rows were paired")))
 	case rough > 0:
-		if err := e.noteLines(t, counts[roughlyIn], "the contact, the minute and the values of a stored event, but not its instant", roughlyIn, roughlyIn); err != nil {
+		if err := e.noteLines(t, rough, "the contact and the minute of a stored event, but not its instant", roughlyIn, roughlyDiffers); err != nil {
 			return err
 		}
 		e.held.unpair(roughlyIn, roughlyDiffers)
-		counts[roughlyIn] = 0
+		counts[roughlyIn], counts[roughlyDiffers] = 0, 0
 	}
 
 	byChance, err := e.pairedByChance(ctx, counts)
@@ -55,10 +59,13 @@ func (e *events) decide(ctx context.Context, t *Tally) error {
 func (e *events) pairedByChance(ctx context.Context, counts [verdicts]int64) (bool, error) {
 	equal, paired := counts[alreadyIn], counts[alreadyIn]+counts[differs]
 	switch {
-	case paired == 0, e.Options.Replaces(), e.pairedByID, counts[roughlyIn] > 0:
+	case paired == 0, e.Options.Replaces(), e.pairedByID, counts[roughlyIn]+counts[roughlyDiffers] > 0:
 		return false, nil
-	case paired*chanceShare > e.inExtent, equal > chanceEqual, equal > 0 && e.afterCutOff, e.edges.touch():
+	case paired*chanceShare > e.inExtent, equal > chanceEqual, equal > 0 && e.afterCutOff:
 		return false, nil
+	}
+	if atEdge, err := e.pairedAtAnEdge(equal > 0); atEdge || err != nil {
+		return false, err
 	}
 	// The file has many rows that the base lacks. That is also so if the base has only a few events, and the file has them all.
 	shared := match.Span{From: max(e.span.From, e.stored.From), To: min(e.span.To, e.stored.To)}
@@ -69,35 +76,53 @@ func (e *events) pairedByChance(ctx context.Context, counts [verdicts]int64) (bo
 	return paired*chanceShare <= answer.Count, nil
 }
 
-// edges counts the rows at the file's first and last instant. An export that begins where the one before ended shares only
-// those, however many events other sources have stored since.
-type edges struct{ rows, alreadyIn [2]int64 }
-
-// addRows counts the times of some rows. before and after are the span of the file without and with them.
-func (e *edges) addRows(before, after match.Span, times []int64) {
-	if after.From != before.From {
-		e.rows[0] = 0
+// pairedAtAnEdge says whether the file's earliest or latest rows are mostly paired. An export that begins where the one before ended
+// shares only those, however many events other sources have stored since. The edge reaches to the middle pair in time.
+func (e *events) pairedAtAnEdge(someAreEqual bool) (bool, error) {
+	var pairs []int64
+	err := e.eachHeldTime(func(ms int64, v verdict) {
+		if v == alreadyIn || v == differs {
+			pairs = append(pairs, ms)
+		}
+	})
+	if err != nil || !someAreEqual && len(pairs) < edgePairs {
+		return false, err
 	}
-	if after.To != before.To {
-		e.rows[1] = 0
+	slices.Sort(pairs)
+	earliest := match.Span{From: e.span.From, To: pairs[len(pairs)/2] + 1}
+	latest := match.Span{From: pairs[(len(pairs)-1)/2], To: e.span.To}
+	for _, edge := range []match.Span{earliest, latest} {
+		if edge.From < e.stored.From || edge.To > e.stored.To { // rows that were not held lie there, and have no pair
+			continue
+		}
+		pairedLessOthers := 0
+		err := e.eachHeldTime(func(ms int64, v verdict) {
+			switch {
+			case !edge.Has(ms):
+			case v == alreadyIn, v == differs:
+				pairedLessOthers++
+			default:
+				pairedLessOthers--
+			}
+		})
+		if pairedLessOthers > 0 || err != nil {
+			return true, err
+		}
 	}
-	for _, ms := range times {
-		countAtEdges(&e.rows, after, ms)
-	}
+	return false, nil
 }
 
-func countAtEdges(counts *[2]int64, file match.Span, ms int64) {
-	if ms == file.From {
-		counts[0]++
+func (e *events) eachHeldTime(f func(ms int64, v verdict)) error {
+	for block := range e.held.blocks {
+		part, err := e.held.part(block)
+		if err != nil {
+			return err
+		}
+		for row, ms := range part.(*change.Track).Times {
+			f(ms, e.held.blocks[block].verdicts[row]&^repeatsID)
+		}
 	}
-	if ms == file.To-1 {
-		counts[1]++
-	}
-}
-
-// touch says whether all rows at one edge are stored.
-func (e *edges) touch() bool {
-	return e.rows[0] > 0 && e.rows[0] == e.alreadyIn[0] || e.rows[1] > 0 && e.rows[1] == e.alreadyIn[1]
+	return nil
 }
 
 // roughEvidence tells times that were cut from events that follow each other closely. Cut times occur in several minutes. Where
@@ -153,6 +178,13 @@ func (e *events) fill(t *Tally) (err error) {
 	t.Differing = counts[differs] + counts[roughlyDiffers]
 	t.Replaced, t.Removed, t.RepeatedIDs = counts[replaces], listed[unpaired], repeats
 	t.Counted = e.DryRun || e.Options.Replaces() || t.AlreadyIn+t.Differing+t.RepeatedIDs > 0
+
+	if e.outOfScope > 0 {
+		t.note(counted(e.outOfScope, "row has", "rows have") + " the contact and the minute of a stored event with another value for a constant of the statement; counted as new")
+	}
+	if e.expired > 0 {
+		t.note(counted(e.expired, "row is", "rows are") + " older than KEEP allows; no statement sees such events, and every load finds them new")
+	}
 
 	t.repeatLine = e.repeats.line
 	for _, at := range e.held.first(1, func(v verdict) bool { return v == unpaired|repeatsID }) {

@@ -22,7 +22,6 @@ type pairing struct {
 
 	ofGroup    []entry // memory for the stored events of one group
 	pairedByID bool
-	edges      edges
 	rough      roughEvidence
 	// firstOf has the first row in the file with each verdict for which columns differ.
 	firstOf map[verdict]entry
@@ -270,12 +269,10 @@ func (e *events) pair(v verdict, row, event *entry, sharing int) error {
 	}
 	*e.held.verdict(row.place) |= v
 
-	switch v {
-	case alreadyIn:
-		countAtEdges(&e.edges.alreadyIn, e.span, row.time)
-	case roughlyIn:
+	if v == roughlyIn || v == roughlyDiffers {
 		e.rough.add(row, event)
-	case differs, roughlyDiffers:
+	}
+	if v == differs || v == roughlyDiffers {
 		if first, ok := e.firstOf[v]; !ok || row.place < first.place {
 			e.firstOf[v] = *row
 		}
@@ -295,5 +292,5 @@ func (e *events) ambiguousID(row *entry, sharing int) error {
 	}
 	target := phrase.Name(e.Stmt.Target.Name)
 	return diag.New(diag.Conflict, diag.Span{}, "line %d is to replace an event, but %d stored events of its contact have its id; nothing was changed", line, sharing).
-		WithHint("the ID of %s does not tell its events apart: take it away with ALTER EVENT %[1]s DROP ID, and replace a range of time", target)
+		WithHint("the ID of %s does not tell its events apart: take it away with ALTER EVENT %[1]s DROP ID %s, and replace a range of time", target, phrase.Name(e.idName))
 }

@@ -23,6 +23,7 @@ type Question struct {
 	Target string     `json:"target"` // contacts, or the name of a type or a look-up
 
 	Columns    []Column `json:"columns,omitempty"`
+	Ignored    []string `json:"ignored,omitempty"` // with Hashes all other properties are compared, also those that no row has
 	ByID       bool     `json:"by_id,omitempty"`
 	CompareIDs bool     `json:"compare_ids,omitempty"`
 	Hashes     bool     `json:"hashes,omitempty"`

@@ -76,9 +76,9 @@ func (c *Candidates) Insert(shard *Candidates, rows []uint32) {
 const rowBytes = 96
 
 // events finds the candidates of the rows of some parts. contacts has the shard row of each, or NoContact.
-func (s Shard) events(spec *Spec, parts []*change.Track, contacts []uint32) (Candidates, error) {
+func (s Shard) events(spec *Spec, parts []*change.Track, contacts []uint32) (_ Candidates, outOfScope int64, err error) {
 	if err := s.Memory.Take(len(contacts) * rowBytes); err != nil {
-		return Candidates{}, err
+		return Candidates{}, 0, err
 	}
 	m := &matcher{search: search{Shard: s, event: spec.Event}, spec: spec, keyOfRow: make([]int32, len(contacts))}
 	m.timeOfRow = make([]int64, 0, len(contacts))
@@ -86,16 +86,16 @@ func (s Shard) events(spec *Spec, parts []*change.Track, contacts []uint32) (Can
 		m.timeOfRow = append(m.timeOfRow, part.Times...)
 	}
 	if err := m.findHits(parts, contacts); err != nil {
-		return Candidates{}, err
+		return Candidates{}, 0, err
 	}
-	var err error
 	if m.stored, err = m.cells(spec); err != nil {
-		return Candidates{}, err
+		return Candidates{}, 0, err
 	}
 	if m.rows, err = m.cellsOfRows(parts); err != nil {
-		return Candidates{}, err
+		return Candidates{}, 0, err
 	}
-	return m.candidates(), nil
+	found := m.candidates()
+	return found, m.outOfScope, nil
 }
 
 // matcher is one call of Shard.events.
@@ -109,6 +109,9 @@ type matcher struct {
 	timeOfRow []int64
 	rows      cellTable
 	stored    cellTable // by hit
+	// takenAt has for each hit the least distance of a row whose nearest event it is; 0 if there is none.
+	takenAt    []uint8
+	outOfScope int64 // rows
 }
 
 const noKey = -1
@@ -191,6 +194,7 @@ func (m *matcher) candidates() Candidates {
 	n := len(m.keyOfRow)
 	out := NoCandidates(n)
 	out.ByID, out.Ends = make([]bool, 0, m.keys), make([]int32, 0, m.keys)
+	m.takenAt = make([]uint8, len(m.hits))
 	var hashes []uint64
 	if m.spec.Hashes {
 		hashes = m.contentHashes()
@@ -202,8 +206,11 @@ func (m *matcher) candidates() Candidates {
 	var classes []uint64 // of one group
 	for k := range m.keys {
 		hits, rows := hitsOf.at(k), rowsOf.at(k)
-		if scoped && k >= m.idKeys {
+		if scoped && k >= m.idKeys && len(hits) > 0 {
 			hits = slices.DeleteFunc(hits, func(h int32) bool { return !m.inScope(rows[0], h) })
+			if len(hits) == 0 {
+				m.outOfScope += int64(len(rows))
+			}
 		}
 		if len(hits) == 0 {
 			continue
@@ -262,17 +269,20 @@ func (m *matcher) inScope(row, h int32) bool {
 	return true
 }
 
-// smallGroup is up to how many events of a group a row is held against one by one. It keeps a contact with thousands of events
-// at one instant from costing the square of that.
-const smallGroup = 32
+// These keep a contact with thousands of events at one instant from costing the square of that.
+const (
+	// smallGroup is up to how many events of a group an equal one is sought one by one, and how many may be twins.
+	smallGroup = 32
+	// nearestAmong is among how many the most similar one is sought. The longest invoices have about a thousand lines.
+	nearestAmong = 2048
+)
 
 // eventGroup is the stored events of one key.
 type eventGroup struct {
 	*matcher
 	hits     []int32
 	isTwin   [smallGroup]bool
-	takenAt  [smallGroup]uint8 // the least distance of a row whose nearest event this is; 0 if there is none
-	byDigest map[uint64]int    // the place in hits of the first event with these values; nil of a small group
+	byDigest map[uint64]int // the place in hits of the first event with these values; nil of a small group
 }
 
 func (g *eventGroup) index() {
@@ -312,7 +322,7 @@ func (g *eventGroup) takeTwin(row int32, classes []uint64, class uint64) bool {
 // number differs from all its events, and its rows are told apart by their other values.
 func (g *eventGroup) nearest(row int32) (place int, distance uint8, column uint16) {
 	cells, best := g.rows.of(int(row)), math.MaxInt
-	for at, h := range g.hits[:min(len(g.hits), smallGroup)] {
+	for at, h := range g.hits[:min(len(g.hits), nearestAmong)] {
 		differing, first := 0, 0
 		for c, stored := range slices.Backward(g.stored.of(int(h))) {
 			if stored != cells[c] {
@@ -322,7 +332,7 @@ func (g *eventGroup) nearest(row int32) (place int, distance uint8, column uint1
 		}
 		differing = min(differing, math.MaxUint8)
 		cost := 2 * differing
-		if taken := int(g.takenAt[at]); taken > 0 && taken <= differing {
+		if taken := int(g.takenAt[h]); taken > 0 && taken <= differing {
 			cost++
 		}
 		if g.timeOf(h) != g.timeOfRow[row] {
@@ -332,8 +342,8 @@ func (g *eventGroup) nearest(row int32) (place int, distance uint8, column uint1
 			best, place, distance, column = cost, at, uint8(differing), uint16(first)
 		}
 	}
-	if g.takenAt[place] == 0 || distance < g.takenAt[place] {
-		g.takenAt[place] = distance
+	if taken := &g.takenAt[g.hits[place]]; *taken == 0 || distance < *taken {
+		*taken = distance
 	}
 	return place, distance, column
 }

@@ -14,7 +14,7 @@ const (
 	AskExtent  Kind = "extent"  // Extent: between which instants the type has events
 	AskCount   Kind = "count"   // Count: how many of its events lie in Span
 	AskList    Kind = "list"    // Page, Next and More: its events in Span, from Cursor on
-	AskEvents  Kind = "events"  // Candidates: which stored events the rows of Events may be
+	AskEvents  Kind = "events"  // Candidates: which stored events the rows of Events may be. Count: the rows that only the scope leaves none
 	AskEffects Kind = "effects" // Effects and Stored: what the rows of Contacts or of Objects would do
 )
 
@@ -80,7 +80,7 @@ func (s Shard) Answer(q *Question, contacts []uint32) (a Answer, err error) {
 	case q.Kind == AskList:
 		a.Page, a.Next, a.More, err = s.list(event, q.Span, q.Cursor)
 	case q.Kind == AskEvents:
-		a.Candidates, err = s.events(&q.Spec, q.Events, contacts)
+		a.Candidates, a.Count, err = s.events(&q.Spec, q.Events, contacts)
 	case q.Kind == AskEffects && q.Contacts != nil:
 		a.Stored = s.View.LiveCount() > 0
 		a.Effects = s.contacts(&q.Spec, q.Contacts, contacts)

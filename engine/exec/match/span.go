@@ -48,6 +48,9 @@ func (s Shard) extent(event schema.EventID) Span {
 
 // count returns how many events of a type lie in a span.
 func (s Shard) count(event schema.EventID, span Span) int64 {
+	if all := s.extent(event); span.From <= all.From && all.To <= span.To && s.View.Unswept() == 0 {
+		return int64(s.View.Events.Events(event))
+	}
 	var count int64
 	s.eachIn(event, span, Cursor{}, func(_ int, _ tile.Block, indexes []uint32) bool {
 		count += int64(len(indexes))
