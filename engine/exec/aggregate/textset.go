@@ -62,6 +62,11 @@ func (d *textSets) number(numbers []int32, batch *TextBatch) int64 {
 // addNumbers adds numbers[row] to slots[row] for each of the rows, and returns by how many bytes the states grew.
 func (d *textSets) addNumbers(slots, numbers []int32, rows []uint32) int64 {
 	before := d.others.bytes()
+	// Texts and slots only grow, so the log is still empty while both are few.
+	if d.texts.len() <= fewTexts && len(d.n) <= fewSlots {
+		d.addToSets(slots, numbers, rows)
+		return d.others.bytes() - before
+	}
 	for batch := range slices.Chunk(rows, ProbeBatch) {
 		owner, n := d.owner, d.n
 		logged := len(d.others.pairs)
@@ -83,6 +88,31 @@ func (d *textSets) addNumbers(slots, numbers []int32, rows []uint32) int64 {
 		}
 	}
 	return d.others.bytes() - before
+}
+
+// Up to fewTexts and fewSlots, a set of bits for every slot takes little memory, and is faster than the log.
+const (
+	fewTexts = 512
+	fewSlots = 1 << 15
+)
+
+// addToSets is addNumbers without the log. Its texts get owners all the same, since a later row may come by the other way.
+func (d *textSets) addToSets(slots, numbers []int32, rows []uint32) {
+	sets := d.others.sets
+	for _, row := range rows {
+		slot := slots[row]
+		owner := &d.owner[numbers[row]]
+		if *owner == 0 {
+			*owner = slot + 1
+			d.n[slot]++
+		}
+		if *owner == slot+1 {
+			continue
+		}
+		if set := sets[slot]; set == nil || !set.has(uint64(numbers[row])) {
+			d.n[slot] += d.others.addToSet(int(slot), numbers[row:row+1], d.texts.len())
+		}
+	}
 }
 
 // counts returns how many texts each slot has. It takes no memory that is not counted already: a set replaces pairs that took more.
