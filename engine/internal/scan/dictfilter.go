@@ -33,6 +33,8 @@ const (
 	lookupsPerTest = 16
 	// clearedPerTest is about how many codes of a new cache are cleared in the time of one test.
 	clearedPerTest = 1024
+	// textsPerCheck is how many texts are tested between two looks at the context.
+	textsPerCheck = 64
 )
 
 // NewDictFilter returns a filter of the codes that a dictionary has now. It is complete at once where that is cheap: the
@@ -92,20 +94,19 @@ func (f *DictFilter) Complete(ctx context.Context, w *Stack) (*CodeSet, error) {
 	}
 	set := NewCodeSet(f.size)
 	cache := f.cache.Load()
+	// In the order of their codes the texts follow each other in memory, so they are tested where they lie.
 	scratch := w.textScratch()
-	var buffer [64]uint32
-	for first := 0; first < f.size; first += len(buffer) {
-		untested := buffer[:0]
-		for code := uint32(first); code < uint32(min(first+len(buffer), f.size)); code++ {
-			switch cache.get(code) {
-			case resultUnknown:
-				untested = append(untested, code)
-			case resultPasses:
-				set.Add(code)
-			}
+	passes := func(b []byte) bool { return f.test.Passes(&scratch.Buffers, b) }
+	if f.size > ManyTexts && f.test.Shortcuts().PassesWhole != nil {
+		passes = f.test.Shortcuts().PassesWhole
+	}
+	for code := range uint32(f.size) {
+		result := cache.get(code)
+		if result == resultPasses || result == resultUnknown && passes(scratch.reader.Text(f.dict, code)) {
+			set.Add(code)
 		}
-		for i := range BitsOf(scratch.testCodes(f.dict, untested, f.test, f.size > ManyTexts)) {
-			set.Add(untested[i])
+		if code%textsPerCheck != 0 {
+			continue
 		}
 		if err := Ended(ctx); err != nil {
 			return nil, err
@@ -219,7 +220,7 @@ func (b *codeBatch) flush(f *DictFilter, s *textScratch, out []uint64) {
 
 // testAndCache tests at most 64 codes, and returns a bit for each that passes.
 func (f *DictFilter) testAndCache(s *textScratch, codes []uint32) uint64 {
-	passed := s.testCodes(f.dict, codes, f.test, true)
+	passed := s.testCodes(f.dict, codes, f.test)
 	f.tested.Add(int64(len(codes)))
 	f.passed.Add(int64(bits.OnesCount64(passed)))
 	if cache := f.cache.Load(); cache != nil {

@@ -8,9 +8,8 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// testCodes tests the texts of at most 64 codes, and returns a bit for each that passes. withShortcuts says that so many texts
-// are tested in all that the test's shortcuts pay for their preparation.
-func (s *textScratch) testCodes(d *column.Dict, codes []uint32, t *text.Test, withShortcuts bool) (passed uint64) {
+// testCodes tests the texts of at most 64 codes, and returns a bit for each that passes.
+func (s *textScratch) testCodes(d *column.Dict, codes []uint32, t *text.Test) (passed uint64) {
 	d.Fetch(codes)
 	for done := 0; done < len(codes); {
 		texts, ends := s.joined[:0], s.ends[:0]
@@ -21,11 +20,7 @@ func (s *textScratch) testCodes(d *column.Dict, codes []uint32, t *text.Test, wi
 				break
 			}
 		}
-		if withShortcuts {
-			passed |= s.testByShortcuts(t, texts, ends) << done
-		} else {
-			passed |= t.PassEach(&s.Buffers, texts, ends) << done
-		}
+		passed |= s.testByShortcuts(t, texts, ends) << done
 		done += len(ends)
 	}
 	return passed

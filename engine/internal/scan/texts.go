@@ -14,6 +14,7 @@ import (
 type textScratch struct {
 	text.Buffers
 	searcher column.Searcher
+	reader   column.TextReader
 	rows     [3 * 64]uint32 // fewer than two words' rows, and room for the kernel that lists them
 	ends     [64]int32
 	joined   []byte   // the texts of some of them
