@@ -178,17 +178,6 @@ func (k *textKeys) fill(d *column.Dict, numbers *keyNumbers) {
 	}
 }
 
-// of returns the key of a code.
-func (k *textKeys) of(w *Worker, d *column.Dict, code uint32) uint64 {
-	switch {
-	case k.table != nil:
-		return k.table[code]
-	case k.hashed:
-		return scalar.HashKey(w.texts.Text(d, code))
-	}
-	return uint64(code)
-}
-
 // setKeys sets the keys of events of a block, which are named from first on.
 func (t *jointType) setKeys(w *Worker, b tile.Block, first uint32, events []sequence.Event) {
 	var c column.Chunk
@@ -197,6 +186,7 @@ func (t *jointType) setKeys(w *Worker, b tile.Block, first uint32, events []sequ
 	}
 	valid := c.Valid()
 	isText := c.Type().Kind == schema.KindText
+	table := t.texts.table
 	for n := range events {
 		e := &events[n]
 		i := int(e.Ref - first)
@@ -204,10 +194,15 @@ func (t *jointType) setKeys(w *Worker, b tile.Block, first uint32, events []sequ
 			continue
 		}
 		e.Fits |= sequence.HasKey
-		if isText {
-			e.Key = t.texts.of(w, c.Dict(), c.Code(i))
-		} else {
+		switch {
+		case table != nil:
+			e.Key = table[c.Code(i)]
+		case !isText:
 			e.Key = uint64(c.Int(i))
+		case t.texts.hashed:
+			e.Key = scalar.HashKey(w.texts.Text(c.Dict(), c.Code(i)))
+		default:
+			e.Key = uint64(c.Code(i))
 		}
 	}
 }

@@ -18,6 +18,8 @@ type selector struct {
 	keep   map[schema.EventID]int64 // plan.Selector.Keep
 	times  *scan.Span               // outside of which filter is true of no event; may be nil
 	reach  *windowReach             // of a window of the contact's own, which is a part of filter; else nil
+
+	onlyWindowCosts bool // but for that window the filter is not costly. Testing it on vectors is not much dearer than leaving out events
 }
 
 // from returns the first instant of a window at which an event of a type counts.
@@ -84,6 +86,9 @@ func (w *Worker) cursorFor(sel *selector, win plan.Window, chunk int, wanted *[k
 // no use for them.
 func (w *Worker) wantedOf(sel *selector, contacts []uint64) *[kernel.RowWords]uint64 {
 	if !sel.costly() {
+		return nil
+	}
+	if mostContacts := 2*kernel.Count(contacts) > 64*len(contacts); mostContacts && sel.onlyWindowCosts {
 		return nil
 	}
 	wanted := w.RowBits()

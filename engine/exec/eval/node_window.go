@@ -19,6 +19,7 @@ func (c *compiler) selectorWithin(s *plan.Selector, win plan.Window) (*selector,
 	if err != nil || win.Own == nil || len(sel.events) == 0 {
 		return sel, err
 	}
+	sel.onlyWindowCosts = !sel.costly()
 	sel.reach, err = c.windowReach(win.Own)
 	if err != nil {
 		return nil, err

@@ -136,9 +136,7 @@ func (x *Index) moveTo(places []uint32, entries []Entry, order []uint32) {
 // permute sets values[i] to what values[from[i]] was. It returns its scratch for the next call.
 func permute[T any](values []T, from []uint32, scratch []T) []T {
 	scratch = sized(scratch, len(values))
-	for i := range values { // most runs are too short for copy to pay
-		scratch[i] = values[i]
-	}
+	copy(scratch, values)
 	for i, place := range from {
 		values[i] = scratch[place]
 	}
