@@ -67,9 +67,7 @@ func (s *Session) PeekLoad(ctx context.Context, base, key string, former []strin
 //
 // Deprecated: COPY compares rows with the stored events, and only clients of earlier releases write traces.
 func (s *Session) LoadTraces(ctx context.Context, base, prefix string) ([][]byte, error) {
-	return guarded(ctx, s, ingestRule, base, func(context.Context) ([][]byte, error) {
-		return s.intake.LoadTraces(base, prefix) //nolint:staticcheck // deprecated together with this method
-	})
+	return guarded(ctx, s, ingestRule, base, func(context.Context) ([][]byte, error) { return s.intake.LoadTraces(base, prefix) })
 }
 
 // CompareRows answers what a COPY asks about the stored rows of its target: see [intake.Writer.Compare].

@@ -85,7 +85,7 @@ func (w *Writer) LoadTraces(base, prefix string) (traces [][]byte, err error) {
 	if err != nil {
 		return nil, err
 	}
-	loads := w.node.Catalog().TracedLoads(loadKey(sch, prefix)) //nolint:staticcheck // deprecated together with this method
+	loads := w.node.Catalog().TracedLoads(loadKey(sch, prefix))
 	for _, l := range loads[:min(len(loads), maxTracesListed)] {
 		traces = append(traces, l.Trace)
 	}
