@@ -5,8 +5,8 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
-	"strconv"
 	"sort"
+	"strconv"
 	"testing"
 	"time"
 
