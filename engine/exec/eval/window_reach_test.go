@@ -63,7 +63,7 @@ func TestOwnWindowsOfFewContacts(t *testing.T) {
 			"DID buy " + window + " WITHOUT rare",
 			"DID SEQUENCE (view THEN buy) " + window,
 		} {
-			from := rng.IntN(190)
+			from := 1 + rng.IntN(190)
 			for _, days := range []int{1, 12, 200} {
 				q, err := bound("COUNT " + signup + " WITHIN " + strconv.Itoa(from+days) + "d AND NOT " + signup + " WITHIN " + strconv.Itoa(from) + "d AND " + did)
 				if err != nil {
