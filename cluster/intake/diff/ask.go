@@ -1,6 +1,7 @@
 package diff
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -21,27 +22,33 @@ const (
 	questionCells = 2 << 20
 )
 
-// asking finds the candidates of the held rows. One question at a time is under way on a goroutine of its own, while the file is
-// read on.
+// asking finds the candidates of the held rows. Each question has a goroutine of its own, which takes two steps: it asks, and it
+// spills the answer. One question at a time is in each step, so the shards work while an answer is spilled and the file is read on.
 type asking struct {
 	asked    int        // held blocks that questions have taken
 	askedBy  *Question  // the first of those, without its blocks; nil before it
-	underWay chan error // gives the outcome of the last question; nil once that is known
+	answered chan error // gives the outcome of the last question's first step, and of all earlier ones; nil once that is known
+	underWay chan error // the same for its second step
 
-	// These belong to the goroutine of the question under way.
-	entries    *spill // rows and their candidates
-	answers    uint32
+	// This belongs to the question that asks.
 	outOfScope int64 // rows whose candidates all have another value for a constant of the statement
-	decoded    change.Memory
+
+	// These belong to the question that spills.
+	entries *spill // rows and their candidates
+	answers uint32
+	decoded change.Memory
 }
 
 // wait returns when no question is under way.
-func (a *asking) wait() error {
-	if a.underWay == nil {
+func (a *asking) wait() error { return outcomeOf(&a.underWay) }
+
+// outcomeOf waits for a step, unless its outcome was taken before.
+func outcomeOf(step *chan error) error {
+	if *step == nil {
 		return nil
 	}
-	err := <-a.underWay
-	a.underWay = nil
+	err := <-*step
+	*step = nil
 	return err
 }
 
@@ -111,7 +118,7 @@ func (e *events) endOfQuestion() int {
 	return len(e.held.blocks)
 }
 
-// askUpTo begins the question of the next held blocks, when the one before has ended.
+// askUpTo begins the question of the next held blocks, when the one before is answered.
 func (e *events) askUpTo(ctx context.Context, end int) error {
 	q, first, rows := e.question(), e.asked, 0
 	for _, block := range e.held.blocks[first:end] {
@@ -122,7 +129,7 @@ func (e *events) askUpTo(ctx context.Context, end int) error {
 		q.Blocks = append(q.Blocks, Block{Columns: block.columns, Change: encoded})
 		rows += len(block.verdicts)
 	}
-	if err := e.wait(); err != nil {
+	if err := outcomeOf(&e.answered); err != nil {
 		return err
 	}
 	if e.entries == nil {
@@ -131,35 +138,52 @@ func (e *events) askUpTo(ctx context.Context, end int) error {
 	if e.askedBy == nil {
 		e.askedBy = e.question()
 	}
-	outcome := make(chan error, 1)
-	e.asked, e.underWay = end, outcome
+	earlier, answered, spilled := e.underWay, make(chan error, 1), make(chan error, 1)
+	e.asked, e.answered, e.underWay = end, answered, spilled
 	go func() {
-		defer func() { // in a server, no upload may end the program
-			if cause := recover(); cause != nil {
-				outcome <- fmt.Errorf("the comparison ended in a bug of Muster: %v", cause)
-			}
-		}()
-		outcome <- e.findCandidates(ctx, q, first, rows)
+		var found match.Candidates
+		err := survive(func() (err error) {
+			found, err = e.findCandidates(ctx, q, rows)
+			return err
+		})
+		err = cmp.Or(outcomeOf(&earlier), err)
+		answered <- err
+		if err == nil {
+			err = survive(func() error { return e.spillAnswer(q, first, &found) })
+		}
+		spilled <- err
 	}()
 	return nil
 }
 
-// findCandidates asks a question whose blocks are the held ones from first on, and makes the entries of its answer.
-func (e *events) findCandidates(ctx context.Context, q *Question, first, rows int) error {
-	var found match.Candidates
-	if e.stored.Empty() {
-		found = match.NoCandidates(rows)
-	} else {
-		answer, err := e.Ask(ctx, q)
-		if err != nil {
-			return err
+// survive returns a panic of step as an error. In a server, no upload may end the program.
+func survive(step func() error) (err error) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			err = fmt.Errorf("the comparison ended in a bug of Muster: %v", cause)
 		}
-		found = answer.Candidates
-		e.outOfScope += answer.Count
+	}()
+	return step()
+}
+
+// findCandidates asks a question about so many rows.
+func (e *events) findCandidates(ctx context.Context, q *Question, rows int) (match.Candidates, error) {
+	if e.stored.Empty() {
+		return match.NoCandidates(rows), nil
 	}
-	if len(found.Group) != rows {
-		return fmt.Errorf("%d rows were compared, and the answer is about %d", rows, len(found.Group))
+	answer, err := e.Ask(ctx, q)
+	if err != nil {
+		return match.Candidates{}, err
 	}
+	if got := len(answer.Candidates.Group); got != rows {
+		return match.Candidates{}, fmt.Errorf("%d rows were compared, and the answer is about %d", rows, got)
+	}
+	e.outOfScope += answer.Count
+	return answer.Candidates, nil
+}
+
+// spillAnswer makes the entries of the answer to a question whose blocks are the held ones from first on.
+func (e *events) spillAnswer(q *Question, first int, found *match.Candidates) error {
 	e.answers++
 
 	spilled := make([]bool, len(found.Ends)) // by group
@@ -175,7 +199,7 @@ func (e *events) findCandidates(ctx context.Context, q *Question, first, rows in
 			if q.ByID && track.EventIDs != nil {
 				next.at = track.EventIDs[i]
 			}
-			if err := e.spillRow(&next, &found, row, spilled); err != nil {
+			if err := e.spillRow(&next, found, row, spilled); err != nil {
 				return err
 			}
 			row++
