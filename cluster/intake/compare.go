@@ -106,7 +106,7 @@ func (c *comparison) prepare() error {
 			return err
 		}
 		c.parts = append(c.parts, part)
-		c.rows += change.RowCount(&change.Change{Parts: []change.Part{part}})
+		c.rows += change.PartRowCount(part)
 	}
 	// The rows are copied once for their shards, and the answers once more from there.
 	const answerBytes = 64
@@ -205,7 +205,7 @@ func (c *comparison) askWithRows(ctx context.Context) (_ []match.Answer, rowsOf 
 					rowsOf[shard] = append(rowsOf[shard], uint32(first)+row)
 				}
 			}
-			first += change.RowCount(&change.Change{Parts: c.parts[i : i+1]})
+			first += change.PartRowCount(part)
 		}
 		if len(rowsOf[shard]) == 0 {
 			return nil

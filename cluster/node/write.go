@@ -83,7 +83,7 @@ func Cuts(sch *schema.Schema, ch *change.Change) (cuts map[int][][]int, _ error)
 		for _, piece := range pieces {
 			rows := make([]int, len(piece.Parts))
 			for i := range rows {
-				rows[i] = change.RowCount(&change.Change{Parts: piece.Parts[i : i+1]})
+				rows[i] = change.PartRowCount(piece.Parts[i])
 			}
 			cuts[group] = append(cuts[group], rows)
 		}

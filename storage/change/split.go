@@ -186,11 +186,17 @@ func same(to []uint16) (one int, all bool) {
 func RowCount(ch *Change) int {
 	total := 0
 	for _, p := range ch.Parts {
-		if who, some := contactsOf(p); some {
-			total += who.rows()
-		}
+		total += PartRowCount(p)
 	}
 	return total
+}
+
+// PartRowCount is RowCount for one part.
+func PartRowCount(p Part) int {
+	if who, some := contactsOf(p); some {
+		return who.rows()
+	}
+	return 0
 }
 
 // distribute returns for each of n shards the rows that go there.

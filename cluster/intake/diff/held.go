@@ -42,7 +42,7 @@ type heldBlock struct {
 }
 
 func (h *held) add(part change.Part, lines []int64, columns []int, memory *reserve.Budget) (err error) {
-	rows := change.RowCount(&change.Change{Parts: []change.Part{part}})
+	rows := change.PartRowCount(part)
 	if err := memory.Take(rows + 8*len(columns)); err != nil {
 		return err
 	}
