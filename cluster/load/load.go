@@ -206,7 +206,8 @@ func (l *loader) open(ctx context.Context) (err error) {
 
 // prepareEffects asks the server what triggers = false and dry_run need to know before the file is read.
 func (l *loader) prepareEffects(ctx context.Context, opt options) error {
-	if l.dryRun = opt.DryRun; l.restarts || l.trial != nil {
+	l.dryRun = opt.DryRun
+	if l.restarts || l.trial != nil {
 		return nil
 	}
 	if l.operation.running.Silent = opt.Silent; opt.Silent {

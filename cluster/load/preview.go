@@ -91,9 +91,11 @@ func (l *loader) draftRest(ctx context.Context, b *tabular.Batch, res ingest.Res
 		done, total := l.reader.Progress()
 		l.Progress.Update(l.report.read, done, total)
 
-		if b, err = l.reader.Next(); errors.Is(err, io.EOF) {
+		b, err = l.reader.Next()
+		if errors.Is(err, io.EOF) {
 			return l.countHeld(ctx)
-		} else if err != nil {
+		}
+		if err != nil {
 			return unreadable(l.Stmt.File, err)
 		}
 		if res, err = l.mapping.rows.Draft(ctx, b); err != nil {

@@ -233,13 +233,15 @@ func (f *finisher) ranks(term int) (groupColumn, error) {
 		if err != nil {
 			return groupColumn{}, err
 		}
-		if ranks[slot] = int64(t.Len()); !v.Null() {
+		ranks[slot] = int64(t.Len()) // a null keeps this rank, which is above all others
+		if !v.Null() {
 			all = append(all, quotient{v.Num, slot})
 		}
 	}
 	slices.SortFunc(all, func(a, b quotient) int { return exact.Cmp(a.x, b.x) })
 	for i, q := range all {
-		if ranks[q.slot] = int64(i); i > 0 && exact.Cmp(all[i-1].x, q.x) == 0 {
+		ranks[q.slot] = int64(i)
+		if i > 0 && exact.Cmp(all[i-1].x, q.x) == 0 { // equal values share a rank
 			ranks[q.slot] = ranks[all[i-1].slot]
 		}
 	}

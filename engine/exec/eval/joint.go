@@ -233,7 +233,8 @@ func (l *jointRows) block(w *Worker, t *jointType, b tile.Block, chunk int, firs
 	for k, p := range t.parts {
 		part := &l.of.parts[p]
 		c := cursor{w: w, sel: part.sel, asked: l.windows[p], win: l.windows[p], chunk: chunk, event: t.event, block: b, wanted: mask}
-		if c.win.From = part.sel.from(t.event, c.win); c.win.From > b.MaxTime() || c.win.To < b.MinTime() {
+		c.win.From = part.sel.from(t.event, c.win)
+		if c.win.From > b.MaxTime() || c.win.To < b.MinTime() {
 			continue
 		}
 		var err error

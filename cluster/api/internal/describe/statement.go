@@ -2,8 +2,8 @@ package describe
 
 import (
 	"context"
-
 	"fmt"
+
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/api/audit"
