@@ -21,6 +21,10 @@ type Config struct {
 	Dialect   tabular.Dialect
 	Delimiter byte // between the fields of a CSV
 	Skips     bool // rows that do not fit are left out; else the first ends the import
+	// Rounds rounds a number with more decimals than its type has, where that type cannot widen. Else its row does not fit.
+	Rounds bool
+	// OnlyNamed, unless nil, says which columns * leaves out.
+	OnlyNamed func(column string) bool
 	Options   func(*schema.Schema) bind.Options
 	// Fit gives the base a place for fields and returns its schema, once all rows that were mapped before are written.
 	Fit  func(context.Context, []write.Field) (*schema.Schema, error)
@@ -129,6 +133,7 @@ func (im *Import) outlineOf(b *tabular.Batch) error {
 		for i := range b.Columns {
 			im.columns[i] = FileColumn(&b.Columns[i])
 			im.columns[i].Refused = im.crowd.refusal(i)
+			im.columns[i].OnlyNamed = im.cfg.OnlyNamed != nil && im.cfg.OnlyNamed(b.Columns[i].Name)
 		}
 	}
 	return im.sketch()

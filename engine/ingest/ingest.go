@@ -38,6 +38,7 @@ type Mapper struct {
 type rules struct {
 	forms    []*tabular.Form // of the columns
 	exactIDs bool
+	rounds   bool // see Config.Rounds
 	// way returns what to add to the reason of a value that does not fit a name, and that a type would hold; may be nil.
 	way func(name string, holds schema.Type) string
 }
@@ -128,6 +129,7 @@ type Result struct {
 	Lookup   *LookupRows // nil but for a look-up of which a row is left
 	Rows     int
 	Rejected []tabular.RowError // rows that could not be read, and rows that do not fit, by row
+	Rounded  int                // numbers that were rounded, under Config.Rounds
 
 	misfits   []misfit // the numbers and times which did not fit, one for each type that would hold some
 	mended    tallies
@@ -191,9 +193,10 @@ type table struct {
 
 	ids, keys, times, eventIDs *change.Column // nil where the mapping has none
 
-	misfits   []misfit
-	mended    tallies
-	nullWords nullWords
+	misfits       []misfit
+	mended        tallies
+	nullWords     nullWords
+	roundedValues int
 }
 
 // badCell is why a row is rejected, and the column of the file that it lies at, if it lies at one.
@@ -289,6 +292,7 @@ func (t *table) checkTimes(times *change.Column) {
 // result makes the part of the rows that are left.
 func (t *table) result(cols []change.Column) Result {
 	res := Result{Rows: t.b.Rows - len(t.bad), Rejected: t.rejected(), misfits: t.misfits, mended: t.mended, nullWords: t.nullWords}
+	res.Rounded = t.roundedValues
 	if res.Rows == 0 {
 		return res
 	}

@@ -46,7 +46,10 @@ func (t *table) converted(c *cell) change.Column {
 		} else if !v.Null() {
 			holds = beside(scalar.Of(v), c.typ)
 		}
-		t.reject(e.Row, from.Name, t.misfit(c, holds, e.Reason, e.Row, scalar.Of(v)))
+		reason := t.misfit(c, holds, e.Reason, e.Row, scalar.Of(v))
+		if !t.roundCell(c, from, e.Row, &col) {
+			t.reject(e.Row, from.Name, reason)
+		}
 	}
 	return col
 }
@@ -85,6 +88,9 @@ func (t *table) evaluated(c *cell) change.Column {
 			reason := fmt.Sprintf("%s: %v", c.name, err)
 			if unfit, ok := errors.AsType[*scalar.CastError](err); ok && unfit.To.Type == c.typ && !unfit.Value.Null() {
 				reason = t.misfit(c, beside(unfit.Value, c.typ), reason, i, unfit.Value)
+				if nearest := t.rounded(c, unfit.Value, i); !nearest.Null() {
+					return nearest, change.OpSet
+				}
 			}
 			t.reject(i, "", reason)
 		}

@@ -52,7 +52,7 @@ func (c *compiler) cast(x *plan.Cast) (eval, error) {
 		case x.Must:
 			return Value{}, &CastError{To: x.T, Reason: err.Error(), Value: got}
 		}
-		if out = rounded(got, x.T.Type); out.Null() && x.Strict {
+		if out = Rounded(got, x.T.Type); out.Null() && x.Strict {
 			return out, &MisfitError{To: x.T}
 		}
 		return out, nil
@@ -76,9 +76,9 @@ func readBy(read func(Row, Value) (Value, error), operand eval, to plan.Type) ev
 	}
 }
 
-// rounded is what TRY_CAST makes of a number that is no INT or DECIMAL as it stands: the nearest one,
-// halves away from zero, or null if it is too large. The loader rounds nothing.
-func rounded(v Value, t schema.Type) Value {
+// Rounded is what TRY_CAST makes of a number that is no INT or DECIMAL as it stands: the nearest one,
+// halves away from zero, or null if it is too large.
+func Rounded(v Value, t schema.Type) Value {
 	if t.Kind != schema.KindInt && t.Kind != schema.KindDecimal || t.Scale > schema.MaxScale {
 		return Value{}
 	}

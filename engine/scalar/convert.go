@@ -16,7 +16,7 @@ func Convert(v schema.Value, t schema.Type, zone *calendar.Zone, lossy bool) (sc
 	}
 	to, err := Cast(from, t, zone)
 	if lossy && err != nil {
-		to, err = rounded(from, t), nil
+		to, err = Rounded(from, t), nil
 	}
 	if err != nil || !lossy && !unchanged(from, to, zone) {
 		return schema.Value{}, false

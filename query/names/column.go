@@ -26,6 +26,7 @@ type Column struct {
 	Refused    string
 
 	OnlyObjects bool // every value so far is an array of JSON objects
+	OnlyNamed   bool // * does not take it
 }
 
 // column binds a name of a file's header. The plan's property id is the column's index.

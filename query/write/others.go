@@ -33,7 +33,7 @@ func (m *mapper) others() []ast.Assign {
 	for i, c := range m.columns {
 		column, name := m.quoted(c.Name), renamed[c.Name]
 		switch {
-		case mentioned[c.Name]:
+		case mentioned[c.Name], c.OnlyNamed:
 		case name != "":
 			m.out.Renamed = append(m.out.Renamed, Renamed{c.Name, name})
 			out = append(out, ast.Assign{Name: m.quoted(name), X: &column})

@@ -1,0 +1,67 @@
+package ingest
+
+import (
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/typing"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// With Config.Rounds a number with too many decimals rejects no row. It is still reported as a misfit, so an inferred type widens
+// and the batch is mapped again. The rounded value is stored only where the type stays.
+
+// fallbackScale is the decimals that an inferred type is asked to get, in case that it may not become a FLOAT.
+const fallbackScale = 6
+
+// rounded returns the value of a target's type that is nearest to a number, or null if the row is to be rejected.
+func (t *table) rounded(c *cell, number scalar.Value, row int) schema.Value {
+	if !t.m.rounds || !number.IsNumber() {
+		return schema.Value{}
+	}
+	nearest, _ := scalar.Output(scalar.Rounded(number, c.typ), plan.Type{Type: c.typ}) // null after an error
+	switch {
+	case !c.typ.Numeric():
+	case nearest.Null(): // too large for an exact type
+		t.misfit(c, schema.Type{Kind: schema.KindFloat}, "", row, number)
+	default:
+		t.roundedValues++
+		t.askForDecimals(c, number, row)
+	}
+	return nearest
+}
+
+// askForDecimals keeps an INT that a segment uses from rounding 2.333333333333 to 2: more decimals change no segment.
+func (t *table) askForDecimals(c *cell, number scalar.Value, row int) {
+	if beside(number, c.typ).Kind == schema.KindFloat {
+		t.misfit(c, schema.Widen(c.typ, schema.Type{Kind: schema.KindDecimal, Scale: fallbackScale}), "", row, number)
+	}
+}
+
+// roundCell stores the rounded number of a cell that did not fit its target's column, and says whether it could.
+func (t *table) roundCell(c *cell, from *tabular.Column, row int, into *change.Column) bool {
+	cell := from.Value(row, t.m.env.Zone)
+	if !t.m.rounds || cell.Null() || from.Form == nil {
+		return false
+	}
+	number := scalar.Of(cell)
+	if cell.Kind == schema.KindText {
+		isJSONNumber := from.Kinds != nil && from.Kinds[row] == tabular.CellNumber
+		var err error
+		number, err = from.Form.Read(cell.S, isJSONNumber, typing.AnyNumber.Type, t.m.env.Zone)
+		if err != nil && isJSONNumber { // such as 1e-100
+			number, err = from.Form.Read(cell.S, true, schema.Type{Kind: schema.KindFloat}, t.m.env.Zone)
+		}
+		if err != nil {
+			return false
+		}
+	}
+	nearest := t.rounded(c, number, row)
+	if nearest.Null() {
+		return false
+	}
+	into.Ints[row] = nearest.I
+	into.Ops[row] = change.OpSet
+	return true
+}
