@@ -40,6 +40,9 @@ func (x *execution) boundSource(stmt *ast.CreateSource, sch *schema.Schema, opt 
 		return nil, nil, err
 	}
 	ch, old := &catalog.SourceChange{Name: stmt.Name.Name, Replace: stmt.Replace, Definition: d}, x.node.Catalog().Source(sch.Base, stmt.Name.Name)
+	if x.node.NeedVersion(catalog.VersionOfSourceOptions) == nil {
+		source.FollowTable(d, old, sch)
+	}
 	if old != nil {
 		ch.ID, err = old.ID, old.Replaceable(ch)
 	}
@@ -63,7 +66,7 @@ func (x *execution) createSource(ctx context.Context, stmt *ast.CreateSource) er
 	if err != nil {
 		return err
 	}
-	if err := x.node.NeedVersion(catalog.VersionOfSources); err != nil { // before the target is made
+	if err := x.node.NeedVersion(ch.Definition.NeedsVersion()); err != nil { // before the target is made
 		return err
 	}
 	warning, err := x.sources.Prepare(ctx, stmt, sch)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -76,6 +77,20 @@ type Record struct {
 	Offset     int64
 	Time       int64 // ms
 	Key, Value []byte
+	Headers    []Header
+}
+
+// Header is a header of a record.
+type Header = kgo.RecordHeader
+
+// Header returns the value of the last header with a name, in any capitals.
+func (r *Record) Header(name string) (value []byte, found bool) {
+	for _, h := range slices.Backward(r.Headers) {
+		if strings.EqualFold(h.Key, name) {
+			return h.Value, true
+		}
+	}
+	return nil, false
 }
 
 // Fetched is what a Read found in one partition.

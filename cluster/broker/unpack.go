@@ -91,7 +91,7 @@ func (u *unpacker) records(answer *kmsg.FetchResponseTopicPartition, from int64)
 	p, next := kgo.ProcessFetchPartition(opt, answer, u, nil)
 	got := Fetched{Partition: int(answer.Partition), Next: next, End: max(p.LastStableOffset, next), Records: make([]Record, len(p.Records))}
 	for i, r := range p.Records {
-		got.Records[i] = Record{Offset: r.Offset, Time: r.Timestamp.UnixMilli(), Key: r.Key, Value: r.Value}
+		got.Records[i] = Record{Offset: r.Offset, Time: r.Timestamp.UnixMilli(), Key: r.Key, Value: r.Value, Headers: r.Headers}
 	}
 	switch {
 	case next > from, errors.Is(p.Err, errEnough): // what is wrong behind them comes first in the next Read

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
@@ -52,10 +53,30 @@ type SourceDefinition struct {
 	Target  string     `json:"target,omitempty"`  // behind INTO
 	Mapping string     `json:"mapping,omitempty"` // the canonical list of COPY, with its brackets
 	Mapped  []string   `json:"mapped,omitempty"`  // the attributes or properties that it gives values
+	Where   string     `json:"where,omitempty"`   // the canonical condition that records must meet
 	// Options and Lists are the options that were given, by their names. Secrets are those whose values are never shown.
 	Options map[string]string   `json:"options,omitempty"`
 	Lists   map[string][]string `json:"lists,omitempty"`
 	Secrets map[string]string   `json:"secrets,omitempty"`
+}
+
+// RecordPrefix begins the names by which a mapping reads the key, the time and the headers of a record.
+const RecordPrefix = "_record."
+
+// firstOptions are the options, lists and secrets of sources under VersionOfSources. The list is released, and never changes.
+var firstOptions = []string{
+	"origins", "context", "envelope", "begin", "anonymous", "rate", "new_attributes", "new_events", "new_properties", "parked_mib",
+	"tls", "ca", "sasl", "user", "password",
+}
+
+// NeedsVersion returns the first version of the cluster whose programs read all of the definition. Older ones would ignore the rest.
+func (d *SourceDefinition) NeedsVersion() uint64 {
+	given := slices.Concat(slices.Collect(maps.Keys(d.Options)), slices.Collect(maps.Keys(d.Lists)), slices.Collect(maps.Keys(d.Secrets)))
+	hasNewOption := slices.ContainsFunc(given, func(name string) bool { return !slices.Contains(firstOptions, name) })
+	if hasNewOption || d.Where != "" || strings.Contains(d.Mapping, RecordPrefix) {
+		return VersionOfSourceOptions
+	}
+	return VersionOfSources
 }
 
 // Source is a way by which rows come into a base without a login. One that was handed out is never changed, only replaced.

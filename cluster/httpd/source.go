@@ -128,6 +128,18 @@ func (s *server) webhook(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := sourceContext(r)
 	defer cancel()
 	block.Clock = sources.Now()
+	spec, err := source.SpecOf(src)
+	if err != nil {
+		s.answerSource(w, src, err)
+		return
+	}
+	origin := source.Origin{Time: block.Clock, Header: func(name string) ([]byte, bool) {
+		value := r.Header.Get(name)
+		return []byte(value), value != ""
+	}}
+	for i, record := range block.Records {
+		block.Records[i] = spec.WithOrigin(record, origin)
+	}
 	if err = sources.Admit(src, len(block.Records)+len(block.Parked)); err == nil {
 		err = source.Patiently(ctx, func() error { return sources.WriteRecords(ctx, src, block) })
 	}

@@ -5,11 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
-	"github.com/musterdb/muster/query/lex"
-	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
@@ -17,27 +14,13 @@ import (
 
 // A source with a target stands for a COPY without a file.
 
-func copyOf(src *catalog.Source) (*ast.CopyFrom, error) {
-	stmt, err := parse.Statement("COPY " + lex.Quote(src.Target, '"') + " FROM 'records' " + src.Mapping)
-	if err != nil {
-		return nil, fmt.Errorf("the mapping of the source %q: %s", src.Name, err.Error()) // no fault of a record
-	}
-	c := stmt.(*ast.CopyFrom)
-	c.File = nil
-	return c, nil
-}
-
 // keysOf returns the keys of records that a mapping names. One that a record lacks is null.
-func keysOf(stmt *ast.CopyFrom) (keys []string) {
-	for _, a := range stmt.Map {
-		ast.Walk(a.X, func(x ast.Expr) bool {
-			if n, ok := x.(*ast.Name); ok && !slices.Contains(keys, ast.Dotted(n.Parts)) {
-				keys = append(keys, ast.Dotted(n.Parts))
-			}
-			return true
-		})
+func keysOf(stmt *ast.CopyFrom) []string {
+	values := make([]ast.Expr, len(stmt.Map))
+	for i, a := range stmt.Map {
+		values[i] = a.X
 	}
-	return keys
+	return keysIn(values...)
 }
 
 // takesAll says whether keys that the mapping does not name go to their own names.
@@ -50,14 +33,16 @@ func namesID(stmt *ast.CopyFrom) bool {
 	return slices.ContainsFunc(stmt.Map, func(a ast.Assign) bool { return ast.Dotted(a.Name.Parts) == "event_id" })
 }
 
-// onlyContact returns the COPY that takes of each row only whose it is.
-func onlyContact(stmt *ast.CopyFrom) *ast.CopyFrom {
-	name := func(n string) ast.Name { return ast.Name{Parts: []ast.Ident{{Name: n}}} }
-	who := ast.Assign{Name: name("id"), X: new(name(stmt.ContactField()))}
-	if i := stmt.ContactAt(); i >= 0 {
-		who.X = stmt.Map[i].X
+// check refuses a definition that no record could pass.
+func (s *Spec) check(sch *schema.Schema, opt bind.Options) error {
+	err := checkMapping(s.stmt, sch, opt)
+	if err == nil && s.where != nil {
+		err = checkMapping(asCondition(s.where), sch, opt)
 	}
-	return &ast.CopyFrom{Target: ast.Ident{Name: bind.ContactsTable}, Map: []ast.Assign{who}}
+	if err == nil && s.time != nil {
+		err = checkMapping(asInstant(s.time), sch, opt)
+	}
+	return err
 }
 
 // checkMapping refuses a mapping that no record could pass. One that takes all keys is checked for its own list.

@@ -24,6 +24,10 @@ type Counts struct {
 	Refused    uint64 // requests that their senders will not repeat
 	Failures   uint64 // requests that were put off, and attempts that failed
 
+	Skipped uint64 // records and elements that WHERE or on_delete has passed over, and empty arrays of each
+	Deleted uint64 // contacts and objects that deletions have deleted or cleared
+	Rounded uint64 // numbers with more decimals than their type has
+
 	PerSecond float64 // of Received, in the last minute
 	LastAt    int64   // when the last was received, ms
 	Error     string  // the last refusal or failure
@@ -37,6 +41,9 @@ type Counts struct {
 func (c *Counts) add(o Counts) {
 	c.Received, c.Stored, c.Duplicates = c.Received+o.Received, c.Stored+o.Stored, c.Duplicates+o.Duplicates
 	c.Parked, c.Lost, c.Refused, c.Failures = c.Parked+o.Parked, c.Lost+o.Lost, c.Refused+o.Refused, c.Failures+o.Failures
+	c.Skipped += o.Skipped
+	c.Deleted += o.Deleted
+	c.Rounded += o.Rounded
 	c.PerSecond, c.Lag = c.PerSecond+o.PerSecond, c.Lag+o.Lag
 	c.LastAt, c.Behind = max(c.LastAt, o.LastAt), max(c.Behind, o.Behind)
 	if o.ErrorAt > c.ErrorAt {
@@ -86,6 +93,12 @@ func (m *Meter) Receive(n int) {
 		s.at, s.received = at, 0
 	}
 	s.received += int64(n)
+}
+
+func (m *Meter) add(more Counts) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.counts.add(more)
 }
 
 // Fail counts something that will be tried again.

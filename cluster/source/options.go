@@ -1,6 +1,8 @@
 package source
 
 import (
+	"cmp"
+	"fmt"
 	"maps"
 	"net/url"
 	"slices"
@@ -9,6 +11,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/calendar"
@@ -28,13 +31,17 @@ const (
 )
 
 const (
-	optionAnonymous  = "anonymous"
-	optionRate       = "rate"
-	optionAttributes = "new_attributes"
-	optionEvents     = "new_events"
-	optionProperties = "new_properties"
-	optionParked     = "parked_mib"
-	optionPassword   = "password"
+	optionAnonymous   = "anonymous"
+	optionRate        = "rate"
+	optionAttributes  = "new_attributes"
+	optionEvents      = "new_events"
+	optionProperties  = "new_properties"
+	optionParked      = "parked_mib"
+	optionPassword    = "password"
+	optionEach        = "each"
+	optionNull        = "null"
+	optionOnDelete    = "on_delete"
+	optionOnKeyChange = "on_key_change"
 
 	none = "none"
 )
@@ -50,14 +57,21 @@ const (
 // kinds has the kinds of the catalog by those of the language.
 var kinds = [...]catalog.SourceKind{ast.SourceTracking: catalog.Tracking, ast.SourceWebhook: catalog.Webhook, ast.SourceKafka: catalog.Kafka}
 
+// dialectOptions say how the texts of records are written, as those of COPY with the same names do.
+var dialectOptions = []string{"timezone", "dates", "decimal", "sets", "ids"}
+
+// recordOptions are the options of all sources with a target.
+var recordOptions = slices.Concat(
+	[]string{OptionEnvelope, optionEach, ast.SettingTime, optionNull}, dialectOptions, []string{optionAttributes, optionProperties, optionParked})
+
 // optionsOf has the names of the options of each kind.
 var optionsOf = map[catalog.SourceKind][]string{
 	catalog.Tracking: {OptionOrigins, optionAnonymous, OptionContext, optionRate, optionAttributes, optionEvents, optionProperties, optionParked},
-	catalog.Webhook:  {OptionEnvelope, optionRate, optionAttributes, optionProperties, optionParked},
-	catalog.Kafka:    append([]string{OptionEnvelope, OptionBegin, optionAttributes, optionProperties, optionParked}, ast.BrokerOptions...),
+	catalog.Webhook:  slices.Concat(recordOptions, []string{optionRate}),
+	catalog.Kafka:    slices.Concat(recordOptions, []string{OptionBegin, optionOnDelete, optionOnKeyChange}, ast.BrokerOptions),
 }
 
-var listOptions = []string{OptionOrigins, OptionContext}
+var listOptions = []string{OptionOrigins, OptionContext, optionNull}
 
 // envelopeOf has the envelope that each kind can open.
 var envelopeOf = map[catalog.SourceKind]string{catalog.Webhook: "sns", catalog.Kafka: "debezium"}
@@ -74,9 +88,9 @@ func Define(stmt *ast.CreateSource, sch *schema.Schema, opt bind.Options) (*cata
 		for _, a := range stmt.Map {
 			d.Mapped = append(d.Mapped, ast.Dotted(a.Name.Parts))
 		}
-		if err := checkMapping(stmt.Copy(), sch, opt); err != nil {
-			return nil, err
-		}
+	}
+	if stmt.Where != nil {
+		d.Where = print.Expr(stmt.Where)
 	}
 	settings, err := write.Settings(stmt, stmt.Settings, optionsOf[d.Kind], listOptions, opt)
 	for _, s := range settings {
@@ -92,7 +106,54 @@ func Define(stmt *ast.CreateSource, sch *schema.Schema, opt bind.Options) (*cata
 			d.Options[s.Name] = s.Values[0]
 		}
 	}
-	return d, err
+	if err != nil || stmt.Into == nil {
+		return d, err
+	}
+	spec, err := newSpec(stmt, d)
+	if err != nil {
+		return nil, err
+	}
+	return d, cmp.Or(spec.check(sch, opt), spec.checkOrigin(d.Kind), checkTarget(stmt, d, sch))
+}
+
+// checkTarget refuses the options that mean nothing for the target of a source.
+func checkTarget(stmt *ast.CreateSource, d *catalog.SourceDefinition, sch *schema.Schema) error {
+	ev, exists := sch.Event(d.Target)
+	contacts, objects := d.Target == bind.ContactsTable, exists && ev.Object
+	debezium := d.Options[OptionEnvelope] != ""
+	for _, s := range stmt.Settings {
+		name, value := s.Name.Name, d.Options[s.Name.Name]
+		var wrong, hint string
+		switch {
+		case name == ast.SettingTime && !contacts && !objects:
+			wrong, hint = "the option time is for contacts and objects", "write time = … in the list"
+		case name == optionOnKeyChange && (!contacts || !debezium):
+			wrong, hint = "on_key_change is for Debezium's changes into contacts", "leave it out"
+		case name != optionOnDelete:
+		case value == OnDeleteClear && !contacts:
+			wrong, hint = "on_delete = clear is for the attributes of contacts", "write delete, ignore or park"
+		case value == OnDeleteClear && !debezium && takesAll(stmt.Copy()):
+			wrong, hint = "a tombstone does not say which attributes its record had", "name them all in the list, without *"
+		case value == OnDeleteDelete && !contacts && !objects:
+			wrong, hint = "a source deletes no events", "write ignore or park, or read into a type of objects"
+		case value == OnDeleteDelete && objects && d.Options[optionEach] != "":
+			wrong, hint = "a key does not say which elements its record had", "write ignore or park"
+		}
+		if wrong != "" {
+			return diag.New(diag.Invalid, s.Name.At, "%s", wrong).WithHint("%s", hint)
+		}
+	}
+	return nil
+}
+
+// FollowTable gives the default on_delete = delete to a definition that reads Debezium's changes into objects. old is the source that
+// it replaces, or nil. One that has parked deletions so far, as all did before there was the option, goes on doing so.
+func FollowTable(d *catalog.SourceDefinition, old *catalog.Source, sch *schema.Schema) {
+	ev, exists := sch.Event(d.Target)
+	readsTable := d.Kind == catalog.Kafka && d.Options[OptionEnvelope] != "" && exists && ev.Object && d.Options[optionEach] == ""
+	if readsTable && d.Options[optionOnDelete] == "" && (old == nil || old.Options[optionOnDelete] == OnDeleteDelete) {
+		d.Options[optionOnDelete] = OnDeleteDelete
+	}
 }
 
 // checkSetting says what an option takes, unless that is what it has.
@@ -110,7 +171,21 @@ func checkSetting(kind catalog.SourceKind, s write.Setting) (takes string) {
 	if len(s.Values) > maxListed || len(strings.Join(s.Values, "")) > maxOptionBytes {
 		return "at most " + strconv.Itoa(maxListed) + " values, of " + strconv.Itoa(maxOptionBytes) + " bytes together"
 	}
+	oneOf := func(values ...string) string {
+		return unless(slices.Contains(values, s.Values[0]), strings.Join(values[:len(values)-1], ", ")+" or "+values[len(values)-1])
+	}
+	if slices.Contains(dialectOptions, s.Name) {
+		if err := new(tabular.Dialect).Set(s.Name, s.Values[0]); err != nil {
+			return "what COPY takes: " + err.Error()
+		}
+	}
 	switch s.Name {
+	case optionEach:
+		return unless(s.Values[0] != "", "the key of an array, like 'line_items' or 'data.items'")
+	case optionOnDelete:
+		return oneOf(OnDeleteDelete, OnDeleteClear, OnDeleteIgnore, OnDeletePark)
+	case optionOnKeyChange:
+		return oneOf(onKeyMerge, onKeyDelete)
 	case OptionOrigins:
 		return unless(!slices.ContainsFunc(s.Values, isNoOrigin), "scheme and host without a path, like 'https://shop.example', or '*'")
 	case OptionContext:
@@ -118,7 +193,7 @@ func checkSetting(kind catalog.SourceKind, s write.Setting) (takes string) {
 	case OptionEnvelope:
 		return unless(s.Values[0] == envelopeOf[kind], envelopeOf[kind])
 	case OptionBegin:
-		return unless(s.Values[0] == catalog.FromStart || s.Values[0] == catalog.FromNow, "start or now")
+		return oneOf(catalog.FromStart, catalog.FromNow)
 	case optionAnonymous:
 		d, err := calendar.ParseDuration(s.Values[0])
 		return unless(s.Values[0] == none || err == nil && d.Months == 0 && d.MS >= 1000, "how long a silent visitor is kept, like 30d, or none to store no visitors")
@@ -177,7 +252,9 @@ func seenEvery(src *catalog.Source) int64 {
 func ShownOptions(src *catalog.Source) string {
 	shown := map[string]string{}
 	for name, value := range src.Options {
-		if shown[name] = value; strings.Trim(value, "0123456789abcdefghijklmnopqrstuvwxyz") != "" || slices.Contains([]string{"user", "ca"}, name) {
+		shown[name] = value
+		isWord := strings.Trim(value, "0123456789abcdefghijklmnopqrstuvwxyz") == "" && name != "ca" && !slices.Contains(ast.QuotedSettings, name)
+		if !isWord && name != ast.SettingTime {
 			shown[name] = lex.Quote(value, '\'')
 		}
 	}
@@ -196,4 +273,19 @@ func ShownOptions(src *catalog.Source) string {
 		all = append(all, name+" = "+shown[name])
 	}
 	return strings.Join(all, ", ")
+}
+
+// HowMapped returns a text that changes with all that decides which rows the records of a source become. For a definition without
+// the later options it is the text of the releases before, since an announced block has its digest.
+func HowMapped(d *catalog.SourceDefinition) string {
+	text := fmt.Sprintf("%q %q %q", d.Target, d.Mapping, d.Options[OptionEnvelope])
+	for _, name := range slices.Concat([]string{optionEach, ast.SettingTime, optionOnDelete, optionOnKeyChange}, dialectOptions) {
+		if value, given := d.Options[name]; given {
+			text += fmt.Sprintf(" %s=%q", name, value)
+		}
+	}
+	if d.Where != "" || len(d.Lists[optionNull]) > 0 {
+		text += fmt.Sprintf(" %q %q", d.Where, d.Lists[optionNull])
+	}
+	return text
 }

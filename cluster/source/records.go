@@ -27,7 +27,11 @@ import (
 type Block struct {
 	Records [][]byte // a JSON object each; a key that one lacks leaves an attribute as it is
 	Sent    [][]byte // unless nil, what is parked for each record: the envelope that it came in
+	Times   []int64  // unless nil, when each record was made by its sender's clock, ms; 0 if that is not known
+	Keys    [][]byte // unless nil, Spec.KeyRecord of each record: an object is then taken from its former contact
+	Columns []string // of the table whose rows are deleted, if they are known
 	Parked  []Parked // what its reader could make no record of
+	Skipped int      // what its reader has passed over by the source's definition
 	// As, unless it is zero, lets the block take effect once. A repetition must bring the same records in the same order and under the
 	// same Clock. It must also have the same cuts.
 	As    node.Batch
@@ -40,24 +44,20 @@ type Block struct {
 // WriteRecords takes records through the mapping of a source, as COPY would. Those that do not fit are parked, and the others are
 // durable when it returns. After an error some may be stored or parked.
 func (w *Writer) WriteRecords(ctx context.Context, src *catalog.Source, b Block) error {
-	stmt, err := copyOf(src)
-	if err != nil {
-		return err
-	}
 	for {
-		sch, _, err := w.bases(src)
+		m, err := w.newMapping(src, &b)
 		if err != nil {
 			return err
 		}
-		m := &mapping{Writer: w, src: src, stmt: stmt, block: &b, sch: sch, parked: slices.Clone(b.Parked)}
 		if err = m.all(ctx); err == nil && !m.stale {
 			err = m.write(ctx)
 		}
-		if m.release(); err != nil {
+		m.release()
+		if err != nil {
 			return err
 		}
 		if !m.stale {
-			w.Meter(src).Receive(len(b.Records) + len(b.Parked))
+			m.count()
 			return nil
 		}
 	}
@@ -67,25 +67,44 @@ func (w *Writer) WriteRecords(ctx context.Context, src *catalog.Source, b Block)
 type mapping struct {
 	*Writer
 	src   *catalog.Source
-	stmt  *ast.CopyFrom
+	spec  *Spec
 	block *Block
-	// needsKeys makes a key that the records lack a fault of theirs, and not null.
-	needsKeys bool
 
 	sch      *schema.Schema
-	parts    []change.Part
+	parts    []mappedPart
 	checked  bool // the mapping is known to fit the schema
 	stale    bool // the schema has changed under some of the parts
 	rejected []rejection
 	parked   []Parked
+	counts   Counts // what the meter is told once the block is written
 	done     func() // ends the reader whose memory the only part uses
 }
 
-// rejection is why the record at an index of the block is parked.
+// mappedPart is a part with the row that each of its own was made of.
+type mappedPart struct {
+	change.Part
+	rows []row
+}
+
+// rejection is why a row is parked.
 type rejection struct {
-	record int
+	row
 	reason string
 }
+
+func (w *Writer) newMapping(src *catalog.Source, b *Block) (*mapping, error) {
+	spec, err := SpecOf(src)
+	if err != nil {
+		return nil, err
+	}
+	sch, _, err := w.bases(src)
+	if err != nil {
+		return nil, err
+	}
+	return &mapping{Writer: w, src: src, spec: spec, block: b, sch: sch, parked: slices.Clone(b.Parked)}, nil
+}
+
+func (m *mapping) reject(r row, reason string) { m.rejected = append(m.rejected, rejection{r, reason}) }
 
 func (m *mapping) release() {
 	if m.done != nil {
@@ -93,63 +112,125 @@ func (m *mapping) release() {
 	}
 }
 
+// count tells the meter of a block that is written.
+func (m *mapping) count() {
+	meter := m.Meter(m.src)
+	meter.Receive(len(m.block.Records) + len(m.block.Parked) + m.block.Skipped)
+	m.counts.Skipped += uint64(m.block.Skipped)
+	meter.add(m.counts)
+}
+
 func (m *mapping) write(ctx context.Context) error {
+	var parts []change.Part
+	for _, p := range m.parts {
+		parts = append(parts, p.Part)
+	}
+	moved, err := m.leaveFormerOwners(ctx)
+	if err != nil {
+		return err
+	}
+	if moved != nil {
+		parts = append(parts, moved)
+	}
 	if m.block.Ready != nil {
-		cuts, err := m.cuts()
+		cuts, err := m.cuts(parts)
 		if err == nil {
 			err = m.block.Ready(cuts)
 		}
-		if err != nil || len(m.parts)+len(m.parked) == 0 {
+		if err != nil || len(parts)+len(m.parked) == 0 {
 			return err
 		}
 	}
-	return m.deliver(ctx, m.src, delivery{m.sch, m.parts, m.parked, m.block.As})
+	return m.deliver(ctx, m.src, delivery{m.sch, parts, m.parked, m.block.As})
 }
 
-func (m *mapping) cuts() (uint64, error) {
-	cuts, err := node.Cuts(m.sch, &change.Change{Parts: m.parts})
+func (m *mapping) cuts(parts []change.Part) (uint64, error) {
+	cuts, err := node.Cuts(m.sch, &change.Change{Parts: parts})
 	if cuts == nil {
 		return 0, err
 	}
 	leftOut := make([]int, len(m.rejected))
 	for i, r := range m.rejected {
-		leftOut[i] = r.record
+		leftOut[i] = r.record + r.element*len(m.block.Records)
 	}
 	slices.Sort(leftOut)
+	if m.spec.where != nil { // a list that it reads may have changed
+		taken := map[int]int{}
+		for _, p := range m.parts {
+			for _, r := range p.rows {
+				taken[r.record] += 1 + r.element
+			}
+		}
+		return xxh3.HashString(fmt.Sprint(cuts, leftOut, taken)) | 1, nil
+	}
 	return xxh3.HashString(fmt.Sprint(cuts, leftOut)) | 1, nil
 }
 
+// wholeRows returns a row for each record.
+func (m *mapping) wholeRows() []row {
+	rows := make([]row, len(m.block.Records))
+	for i := range rows {
+		rows[i].record = i
+		if m.block.Times != nil {
+			rows[i].time = m.block.Times[i]
+		}
+	}
+	return rows
+}
+
+// all maps the block, and finds the contacts of what it parks.
 func (m *mapping) all(ctx context.Context) error {
 	if err := m.findOwners(ctx, m.parked); err != nil {
 		return err
 	}
-	objects := make([]int, 0, len(m.block.Records))
-	for i, record := range m.block.Records {
-		if record = bytes.TrimSpace(record); len(record) < 2 || record[0] != '{' || record[len(record)-1] != '}' {
-			m.rejected = append(m.rejected, rejection{i, "the record is no JSON object"})
-		} else {
-			objects = append(objects, i)
-		}
-	}
-	if err := m.some(ctx, objects, true); err != nil {
+	rows, err := m.selectRows(ctx)
+	if err != nil {
 		return err
 	}
-	for some := range slices.Chunk(m.rejected, tabular.BatchRows) {
-		if err := m.parkAll(ctx, some); err != nil {
-			return err
-		}
+	err = m.inBatches(rows, func(some []row) error { return m.together(ctx, some, len(some) == len(rows)) }, m.reject)
+	if err != nil {
+		return err
 	}
-	return nil
+	return m.parkRejected(ctx)
 }
 
-// some maps the records at some indexes. What COPY would refuse as a whole, such as a column that a strict base lacks, is halved
-// until the records that cause it stand alone.
-func (m *mapping) some(ctx context.Context, records []int, only bool) error {
-	if len(records) == 0 {
+// selectRows returns the rows that the list is applied to, with their times.
+func (m *mapping) selectRows(ctx context.Context) (rows []row, err error) {
+	for _, r := range m.wholeRows() {
+		if isObject(m.block.Records[r.record]) {
+			rows = append(rows, r)
+		} else {
+			m.reject(r, "the record is no JSON object")
+		}
+	}
+	// A condition that asks nothing of the elements comes first, since the records that it skips need not have the array.
+	asksElements := slices.ContainsFunc(keysIn(m.spec.where), m.spec.isOfElement)
+	if m.spec.where != nil && !asksElements {
+		rows, err = m.filter(ctx, m.spec.where, rows)
+	}
+	if m.spec.each != "" {
+		rows = m.split(rows)
+	}
+	if asksElements {
+		rows, err = m.filter(ctx, m.spec.where, rows)
+	}
+	if m.spec.time != nil && err == nil {
+		rows, err = m.stamp(ctx, rows)
+	}
+	return rows, err
+}
+
+// maxBatchBytes bounds the JSON of the rows that are read at once.
+const maxBatchBytes = 16 << 20
+
+// inBatches makes an attempt for each batch of some rows, in their order. What COPY would refuse as a whole, such as a column that a
+// strict base lacks, is halved until the rows that cause it stand alone. Those are given to refuse.
+func (m *mapping) inBatches(rows []row, attempt func([]row) error, refuse func(r row, reason string)) error {
+	if len(rows) == 0 {
 		return nil
 	}
-	if len(records) <= tabular.BatchRows {
-		err := m.together(ctx, records, only)
+	if len(rows) == 1 || len(rows) <= tabular.BatchRows && m.sizeOf(rows) <= maxBatchBytes {
+		err := attempt(rows)
 		reason := misfit(err)
 		if reason == "" {
 			return err
@@ -157,15 +238,23 @@ func (m *mapping) some(ctx context.Context, records []int, only bool) error {
 		if err := m.check(); err != nil {
 			return err
 		}
-		if len(records) == 1 {
-			m.rejected = append(m.rejected, rejection{records[0], reason})
+		if len(rows) == 1 {
+			refuse(rows[0], reason)
 			return nil
 		}
 	}
-	if err := m.some(ctx, records[:len(records)/2], false); err != nil {
+	if err := m.inBatches(rows[:len(rows)/2], attempt, refuse); err != nil {
 		return err
 	}
-	return m.some(ctx, records[len(records)/2:], false)
+	return m.inBatches(rows[len(rows)/2:], attempt, refuse)
+}
+
+// sizeOf returns the length of the lines of some rows.
+func (m *mapping) sizeOf(rows []row) (size int) {
+	for i := range rows {
+		size += rows[i].size(m.block.Records[rows[i].record]) + len("\n")
+	}
+	return size
 }
 
 // check keeps a fault of the mapping, such as a list that was dropped, from being taken for one of each record.
@@ -174,54 +263,84 @@ func (m *mapping) check() error {
 		return nil
 	}
 	m.checked = true
-	if reason := misfit(checkMapping(m.stmt, m.sch, m.bindOptions(m.sch))); reason != "" {
-		return lastingError{diag.New(diag.Unavailable, diag.Span{}, "the list of the source no longer fits the base: %s", reason)}
+	if reason := misfit(m.spec.check(m.sch, m.bindOptions(m.sch))); reason != "" {
+		return noLongerFits(reason)
 	}
 	return nil
 }
 
-// together maps records as one batch. only says that no other part will be made.
-func (m *mapping) together(ctx context.Context, records []int, only bool) error {
-	batch, done, err := m.read(m.stmt, records)
+func noLongerFits(reason string) error {
+	return lastingError{diag.New(diag.Unavailable, diag.Span{}, "the list of the source no longer fits the base: %s", reason)}
+}
+
+// together maps rows as one batch. only says that no other part will be made.
+func (m *mapping) together(ctx context.Context, rows []row, only bool) error {
+	batch, done, err := m.read(m.spec.stmt, rows)
 	if err != nil {
 		return err
 	}
-	im := m.importOf(m.stmt)
+	im := m.importOf(m.spec.stmt)
 	res, err := im.Map(ctx, batch)
 	if err != nil {
 		done()
 		return err
 	}
 	for _, r := range res.Rejected {
-		m.rejected = append(m.rejected, rejection{records[r.Row-1], r.Reason})
+		m.reject(rows[r.Row-1], r.Reason)
+	}
+	var part mappedPart
+	if res.Part != nil {
+		m.counts.Rounded += uint64(res.Rounded)
+		part = m.finish(res, batch, im.Plan(), rows)
 	}
 	switch {
-	case res.Part == nil:
+	case len(part.rows) == 0:
 		done()
 	case only:
-		m.parts, m.done = append(m.parts, res.Part), done
+		m.parts = append(m.parts, part)
+		m.done = done
 	default: // a copy, since there may be thousands of readers
 		defer done()
-		own, err := change.Decode(change.Encode(nil, &change.Change{Parts: []change.Part{res.Part}}))
+		own, err := change.Decode(change.Encode(nil, &change.Change{Parts: []change.Part{part.Part}}))
 		if err != nil {
 			return err
 		}
-		m.parts = append(m.parts, own.Parts...)
+		m.parts = append(m.parts, mappedPart{own.Parts[0], part.rows})
 	}
 	return nil
 }
 
-// read returns a batch with a row or an error for each of the records. Unless it fails, done must follow.
-func (m *mapping) read(stmt *ast.CopyFrom, records []int) (_ *tabular.Batch, done func(), err error) {
-	size := len(records)
-	for _, i := range records {
-		size += len(m.block.Records[i])
+// finish gives elements their ids, and takes the rows that would lose data out of the part of a batch.
+func (m *mapping) finish(res ingest.Result, batch *tabular.Batch, p *write.MappingPlan, rows []row) mappedPart {
+	accepted := acceptedRows(batch, res.Rejected)
+	if events, ok := res.Part.(*change.Track); ok && m.spec.each != "" {
+		m.spec.numberElements(events, batch, p, accepted, rows)
 	}
-	lines := make([]byte, 0, size)
-	for _, i := range records {
-		lines = append(appendLine(lines, m.block.Records[i]), '\n')
+	losses := m.spec.silentLosses(batch, p)
+	part := mappedPart{res.Part, make([]row, 0, len(accepted))}
+	kept := make([]uint32, 0, len(accepted))
+	for k, i := range accepted {
+		r := rows[batch.Row[i]-1]
+		if reason := losses[i]; reason != "" {
+			m.reject(r, reason)
+			continue
+		}
+		part.rows = append(part.rows, r)
+		kept = append(kept, uint32(k))
 	}
-	opt := tabular.Options{Format: tabular.NDJSON, Keys: keysOf(stmt), KeysMayLack: !m.needsKeys, Unhashed: true}
+	if len(kept) > 0 && len(kept) < len(accepted) {
+		part.Part = change.Pick(res.Part, kept)
+	}
+	return part
+}
+
+// read returns a batch with a row or an error for each of some rows. Unless it fails, done must follow.
+func (m *mapping) read(stmt *ast.CopyFrom, rows []row) (_ *tabular.Batch, done func(), err error) {
+	lines := make([]byte, 0, m.sizeOf(rows))
+	for i := range rows {
+		lines = append(rows[i].appendTo(lines, m.block.Records[rows[i].record]), '\n')
+	}
+	opt := tabular.Options{Format: tabular.NDJSON, Dialect: m.spec.dialect, Keys: keysOf(stmt), KeysMayLack: true, Unhashed: true}
 	if !takesAll(stmt) {
 		opt.Only = opt.Keys
 	}
@@ -234,7 +353,7 @@ func (m *mapping) read(stmt *ast.CopyFrom, records []int) (_ *tabular.Batch, don
 		closeReader()
 	}
 	batch, err := r.Next()
-	if err == nil && batch.Source != len(records) {
+	if err == nil && batch.Source != len(rows) {
 		err = errors.New("a record is not one JSON object")
 	}
 	if err != nil {
@@ -266,7 +385,11 @@ func appendLine(dst, record []byte) []byte {
 }
 
 func (m *mapping) importOf(stmt *ast.CopyFrom) *ingest.Import {
-	return ingest.NewImport(ingest.Config{Stmt: stmt, Skips: true, Fit: m.fitFields, Options: m.bindOptions}, keepingKinds(m.sch))
+	cfg := ingest.Config{Stmt: stmt, Dialect: m.spec.dialect, Skips: true, Rounds: true, Fit: m.fitFields, Options: m.bindOptions}
+	if len(m.spec.origin) > 0 {
+		cfg.OnlyNamed = isOfOrigin
+	}
+	return ingest.NewImport(cfg, keepingKinds(m.sch))
 }
 
 func (m *mapping) bindOptions(sch *schema.Schema) bind.Options {
@@ -277,7 +400,7 @@ func (m *mapping) fitFields(ctx context.Context, fields []write.Field) (*schema.
 	if err := m.claimAll(ctx, m.src, m.sch, m.src.Target, fields); err != nil {
 		return nil, err
 	}
-	sch, err := m.fit(ctx, m.sch, m.src.Target, fields, givesIDs(m.stmt))
+	sch, err := m.fit(ctx, m.sch, m.src.Target, fields, givesIDs(m.spec.stmt))
 	if err != nil {
 		return nil, err
 	}
@@ -286,24 +409,27 @@ func (m *mapping) fitFields(ctx context.Context, fields []write.Field) (*schema.
 	return keepingKinds(sch), nil
 }
 
-// parkAll parks each record with its contact, if the mapping finds one in it, so that an erasure reaches it.
-func (m *mapping) parkAll(ctx context.Context, rejected []rejection) error {
-	records := make([]int, len(rejected))
-	for i, r := range rejected {
-		records[i] = r.record
+// parkRejected parks each row with its contact, if the mapping finds one in it, so that an erasure reaches it.
+func (m *mapping) parkRejected(ctx context.Context) error {
+	rows := make([]row, len(m.rejected))
+	for i, r := range m.rejected {
+		rows[i] = r.row
 	}
-	contacts, err := m.contactsOf(ctx, records)
-	for i, contact := range contacts {
-		p := Parked{Contact: contact, Reason: rejected[i].reason, Message: string(m.block.Records[records[i]])}
+	contacts, err := m.contactsOf(ctx, rows)
+	if err != nil {
+		return err
+	}
+	for i, r := range m.rejected {
+		p := Parked{Contact: contacts[i], Reason: r.reason, Message: r.alone(m.block.Records[r.record])}
 		if m.block.Sent != nil {
-			p.Message = string(m.block.Sent[records[i]])
+			p.Message = string(m.block.Sent[r.record])
 		}
 		if m.block.As != (node.Batch{}) { // equal records of a topic are several
-			p.Key = fmt.Sprintf("%x/%d/%d", m.block.As.Producer, m.block.As.Seq, records[i])
+			p.Key = fmt.Sprintf("%x/%d/%d", m.block.As.Producer, m.block.As.Seq, r.record+r.element*len(m.block.Records))
 		}
 		m.parked = append(m.parked, p)
 	}
-	return err
+	return nil
 }
 
 // findOwners gives what a reader has parked its contact, where the message is a record in which the mapping finds one.
@@ -312,60 +438,10 @@ func (m *mapping) findOwners(ctx context.Context, parked []Parked) error {
 	for i := range parked {
 		messages[i] = []byte(parked[i].Message)
 	}
-	contacts, err := m.contactsIn(ctx, messages)
+	other, rows := m.over(messages)
+	contacts, err := other.contactsOf(ctx, rows)
 	for i, contact := range contacts {
 		parked[i].Contact = cmp.Or(parked[i].Contact, contact)
 	}
 	return err
-}
-
-// contactsIn is contactsOf for all of some other records than those of the block.
-func (m *mapping) contactsIn(ctx context.Context, records [][]byte) (contacts []string, _ error) {
-	other := &mapping{Writer: m.Writer, src: m.src, stmt: m.stmt, block: &Block{Records: records, Clock: m.block.Clock}, needsKeys: m.needsKeys, sch: m.sch}
-	all := make([]int, len(records))
-	for i := range all {
-		all[i] = i
-	}
-	for some := range slices.Chunk(all, tabular.BatchRows) {
-		found, err := other.contactsOf(ctx, some)
-		if err != nil {
-			return nil, err
-		}
-		contacts = append(contacts, found...)
-	}
-	return contacts, nil
-}
-
-// contactsOf returns the contact of each record, or an empty text. An error is the server's.
-func (m *mapping) contactsOf(ctx context.Context, records []int) ([]string, error) {
-	contacts, stmt := make([]string, len(records)), onlyContact(m.stmt)
-	var res ingest.Result
-	batch, done, err := m.read(stmt, records)
-	if err == nil {
-		defer done()
-		res, err = m.importOf(stmt).Draft(ctx, batch)
-	}
-	if err != nil && misfit(err) == "" {
-		return nil, err
-	}
-	if half := len(records) / 2; err != nil && half > 0 {
-		first, err := m.contactsOf(ctx, records[:half])
-		if err != nil {
-			return nil, err
-		}
-		second, err := m.contactsOf(ctx, records[half:])
-		return append(first, second...), err
-	}
-	if err != nil || res.Part == nil {
-		return contacts, nil
-	}
-	ids, next := change.ContactIDs(res.Part), 0
-	for i := range contacts {
-		if len(res.Rejected) > 0 && res.Rejected[0].Row == int64(i+1) {
-			res.Rejected = res.Rejected[1:]
-		} else if next < ids.Len() {
-			contacts[i], next = string(ids.At(next)), next+1
-		}
-	}
-	return contacts, nil
 }

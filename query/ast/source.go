@@ -13,15 +13,21 @@ const (
 // BrokerOptions are the options by which a source or a trigger reaches Kafka, in lower case.
 var BrokerOptions = []string{"tls", "ca", "sasl", "user", "password"}
 
+// QuotedSettings take no word as their value: it would lose its capitals, and the audit log would keep a secret.
+var QuotedSettings = []string{"user", "password", "each", "timezone", "dates"}
+
+// SettingTime is the option of a source whose value is an expression over the keys of a record.
+const SettingTime = "time"
+
 // Setting is name = value or name = (value, …) in a WITH list. A word as the value is the text of that word in lower case.
 type Setting struct {
 	Name   Ident  // in lower case
-	Values []Expr // literals and parameters
+	Values []Expr // literals and parameters; of SettingTime an expression
 	List   bool   // the values stand in brackets; else there is one
 }
 
-// CreateSource is CREATE [OR REPLACE] SOURCE name, then TRACKING, or WEBHOOK or FROM 'url' with INTO target [(mapping)],
-// then [WITH (settings)].
+// CreateSource is CREATE [OR REPLACE] SOURCE name, then TRACKING, or WEBHOOK or FROM 'url' with INTO target [(mapping)]
+// [WHERE condition], then [WITH (settings)].
 type CreateSource struct {
 	Name        Ident
 	Replace     bool
@@ -31,11 +37,22 @@ type CreateSource struct {
 	Into        *Ident `ast:"optional"` // contacts, an event type or a type of objects; nil for SourceTracking
 	Star        bool
 	Map         []Assign  `ast:"optional"` // with Star the list of COPY
+	Where       Expr      `ast:"optional"` // over the keys of a record; those for which it is not true are skipped
 	Settings    []Setting `ast:"optional"`
 }
 
 // Copy returns the COPY that the rows of a source with INTO stand for. It has no file.
 func (s *CreateSource) Copy() *CopyFrom { return &CopyFrom{Target: *s.Into, Star: s.Star, Map: s.Map} }
+
+// Time returns the expression of the option time, or nil.
+func (s *CreateSource) Time() Expr {
+	for _, set := range s.Settings {
+		if set.Name.Name == SettingTime && len(set.Values) > 0 {
+			return set.Values[0]
+		}
+	}
+	return nil
+}
 
 // SourceAction is what a statement does to a source that exists.
 type SourceAction uint8

@@ -116,7 +116,12 @@ func statementTable() []row {
 		of("funnel", selects, func(s *Funnel, e *expressions) { e.funnel(s) }),
 		of("affinity", selects, func(s *Affinity, e *expressions) { e.affinity(s) }),
 		of("delete_contacts", writes, func(s *DeleteContacts, e *expressions) { e.add(s.Where) }),
-		of("create_source", defines, func(s *CreateSource, e *expressions) { e.add(s.URL); e.assigns(s.Map); e.settings(s.Settings) }),
+		of("create_source", defines, func(s *CreateSource, e *expressions) {
+			e.add(s.URL)
+			e.assigns(s.Map)
+			e.add(s.Where)
+			e.settings(s.Settings)
+		}),
 		of[*ControlSource]("control_source", defines, nil),
 		of[*ShowSourceParked]("show_source_parked", shows, nil),
 	}

@@ -145,7 +145,7 @@ var narrowed = map[string][]clause{
 	"SHOW SEGMENTS":   {{"OF CONTACT", slotID, true}, {"REFRESH EVERY", slotDuration, false}},
 	"ALTER ATTRIBUTE": {{"TYPE", slotCast, true}, {"ON ERROR NULL", noSlot, false}},
 	"EXPLAIN CONTACT": {{"IN SEGMENT", slotSegment, false}, {"WHERE", slotCondition, false}, {"AS OF", slotInstant, false}},
-	"CREATE SOURCE":   {{"TRACKING", noSlot, false}, {"WEBHOOK", noSlot, false}, {"FROM", slotID, false}, {"INTO", slotTable, false}},
+	"CREATE SOURCE":   {{"TRACKING", noSlot, false}, {"WEBHOOK", noSlot, false}, {"FROM", slotID, false}, {"INTO", slotTable, false}, {"WHERE", slotCondition, false}},
 	"GRANT":           {{"ON", slotBase, true}, {"TO", slotNew, true}},
 	"REVOKE":          {{"ON", slotBase, true}, {"FROM", slotNew, true}},
 }

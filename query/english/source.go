@@ -15,5 +15,8 @@ func source(s *ast.CreateSource) string {
 	if s.Kind == ast.SourceKafka {
 		rows = "the records of its topic"
 	}
+	if s.Where != nil {
+		rows += ", as far as its condition holds,"
+	}
 	return sentence(fmt.Sprintf("the source %s writes %s into %s", s.Name.Name, rows, s.Into.Name))
 }

@@ -323,6 +323,7 @@ func (g *generator) source() ast.Stmt {
 	s := &ast.CreateSource{Name: g.ident(), Replace: g.one(2), Kind: ast.SourceKind(g.IntN(3))}
 	if s.Kind != ast.SourceTracking {
 		s.Into, s.Star = g.identPtr(), g.one(2)
+		s.Where = g.maybe()
 	}
 	if s.Kind == ast.SourceKafka {
 		s.URL = g.key()

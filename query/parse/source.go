@@ -25,7 +25,8 @@ type createSourceStmt struct {
 	Webhook  bool            `parser:"| ( @'WEBHOOK'"`
 	URL      topicHook       `parser:"| 'FROM' @@ )"`
 	Into     *tableName      `parser:"'INTO' @@"`
-	Map      *mappingHook    `parser:"( '(' @@ ')' )? )"`
+	Map      *mappingHook    `parser:"( '(' @@ ')' )?"`
+	Where    *needHook       `parser:"( 'WHERE' @@ )? )"`
 	Settings settingsHook    `parser:"( 'WITH' '(' @@ ')' )?"`
 }
 
@@ -43,14 +44,17 @@ func (s *createSourceStmt) node() (ast.Stmt, error) {
 		}
 		n.Star, n.Map = s.Map.star, s.Map.list
 	}
+	if s.Where != nil {
+		n.Where = s.Where.X
+	}
 	return n, s.If.conflict(s.Replace)
 }
 
 // createSourceForm returns the form of the statement that begins with the words.
 func createSourceForm(words string) *form {
 	return &form{
-		"CREATE [OR REPLACE] SOURCE name TRACKING | WEBHOOK INTO target [([*,] column = expression, …)] | FROM 'kafka://broker/topic' INTO target [(…)] [WITH (option = value, …)]",
-		[]clause{{words: words}, {words: "TRACKING"}, {words: "WEBHOOK"}, {words: "FROM"}, {words: "INTO"}, {words: "("}, {words: "WITH ("}},
+		"CREATE [OR REPLACE] SOURCE name TRACKING | WEBHOOK INTO target [([*,] column = expression, …)] [WHERE condition] | FROM 'kafka://broker/topic' INTO target [(…)] [WHERE …] [WITH (option = value, …)]",
+		[]clause{{words: words}, {words: "TRACKING"}, {words: "WEBHOOK"}, {words: "FROM"}, {words: "INTO"}, {words: "("}, {words: "WHERE"}, {words: "WITH ("}},
 		production[createSourceStmt](), nil,
 	}
 }
@@ -152,7 +156,11 @@ const maxSettings = 64
 
 // setting reads what stands behind name =.
 func (p *parser) setting(name ast.Ident) (s ast.Setting, err error) {
-	if name.Name == "user" || name.Name == "password" { // a word would lose its capitals, and the audit log would keep it
+	if name.Name == ast.SettingTime {
+		x, err := p.sum()
+		return ast.Setting{Name: name, Values: []ast.Expr{x}}, err
+	}
+	if slices.Contains(ast.QuotedSettings, name.Name) {
 		x, err := p.textOrParameter("the "+name.Name+" in single quotes", "write "+name.Name+" = '…', or a parameter")
 		return ast.Setting{Name: name, Values: []ast.Expr{x}}, err
 	}

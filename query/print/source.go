@@ -44,6 +44,7 @@ func (p *printer) createSource(s *ast.CreateSource) {
 		if p.named(" INTO ", *s.Into); s.Star || len(s.Map) > 0 {
 			p.mapping(s.Copy())
 		}
+		p.optional(" WHERE ", s.Where, levelOr)
 	}
 	if len(s.Settings) > 0 {
 		p.WriteString(" WITH (")

@@ -47,6 +47,9 @@ func missing(v reflect.Value) string {
 	case ast.AlterEvent:
 		return needsIf(len(x.Add) == 0 && x.Drop == nil && x.Retype == nil && x.ID == nil && x.DropID == nil, "fields to add, one to drop or to retype, or an id")
 	case ast.CreateSource:
+		if x.Where != nil && x.Into == nil {
+			return needsIf(true, "into if it has where")
+		}
 		return needsIf((x.Into == nil) != (x.Kind == ast.SourceTracking) || (x.URL != nil) != (x.Kind == ast.SourceKafka),
 			"into unless its kind is tracking, and a url if its kind is kafka, and neither otherwise")
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -29,7 +30,9 @@ func Settings(s ast.Stmt, settings []ast.Setting, known, lists []string, opt bin
 		}
 		for _, x := range set.Values {
 			var text string
-			if l, ok := x.(*ast.Literal); ok {
+			if bound.Name == ast.SettingTime {
+				text = print.Expr(x)
+			} else if l, ok := x.(*ast.Literal); ok {
 				text = l.Text
 			} else if text, err = textOf(s, x, "the value of an option", opt); err != nil {
 				return nil, err
@@ -55,9 +58,13 @@ func CreateSource(s *ast.CreateSource, sch *schema.Schema, opt bind.Options) (ur
 }
 
 func checkSourceTarget(s *ast.CreateSource, sch *schema.Schema) error {
+	stored := []ast.Expr{s.Where, s.Time()}
 	for _, a := range s.Map {
+		stored = append(stored, a.X)
+	}
+	for _, expr := range stored {
 		var param ast.Expr
-		ast.Walk(a.X, func(x ast.Expr) bool {
+		ast.Walk(expr, func(x ast.Expr) bool {
 			if _, ok := x.(*ast.Param); ok {
 				param = x
 			}

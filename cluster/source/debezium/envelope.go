@@ -27,6 +27,31 @@ type Change struct {
 	// Row is the row after the change, without the columns whose values Debezium did not get because they have not changed. Of
 	// Delete it is the row's key: the other columns of a deleted row may have values that Debezium has made up, such as 0.
 	Row []byte
+	// Time is when the database changed the row, ms; 0 if the event does not say.
+	Time int64
+
+	columns []field
+}
+
+// Columns returns the names of the table's columns.
+func (c *Change) Columns() []string {
+	names := make([]string, len(c.columns))
+	for i := range c.columns {
+		names[i] = c.columns[i].Field
+	}
+	return names
+}
+
+// NewKeyHeader is the header of a Delete that is the first half of a change of the primary key. Its value is the new key.
+const NewKeyHeader = "__debezium.newkey"
+
+// Key returns a key of the changed row's table, with values as Row has them.
+func (c *Change) Key(key []byte) ([]byte, error) {
+	columns := columnsOfKey(key)
+	if len(columns) == 0 {
+		return nil, errors.New("the key is no JSON object")
+	}
+	return appendObject(nil, c.columns, columns)
 }
 
 // ErrNoSchema is the error of a value without the schema, in which a decimal cannot be told from a text, nor a date from a number.
@@ -45,8 +70,11 @@ type layout struct {
 }
 
 type payload struct {
-	Op    string
-	After map[string]json.RawMessage
+	Op     string
+	After  map[string]json.RawMessage
+	Source struct {
+		Time int64 `json:"ts_ms"`
+	}
 }
 
 // Decode reads a record.
@@ -59,7 +87,7 @@ func (d *Decoder) Decode(key, value []byte) (Change, error) {
 	if err := json.Unmarshal(text, &p); err != nil {
 		return Change{}, errors.New("the payload is not that of a change event")
 	}
-	c, row := Change{Op: Insert}, p.After
+	c, row := Change{Op: Insert, Time: p.Source.Time, columns: l.columns}, p.After
 	switch p.Op {
 	case "c", "r":
 	case "u":

@@ -26,33 +26,47 @@ type block struct {
 	digest         uint64 // of the places and values of its records
 	rows           []row
 	parked         []source.Parked
+	skipped        int
 	deletedAt      map[string]int // by the key of records: the last of rows that deletes
+	columns        []string       // of the table, as the last deletion has them
+	// keyChanges has one at most, unless the release before has announced the block. A merge may be repeated with its block, and
+	// must not find a later row under the old key then.
+	keyChanges []decoded
 }
 
-// row is a record that is to be stored, or that deletes a contact.
+// row is a record that is to be stored, or that deletes.
 type row struct {
 	key, object []byte
+	keyRecord   []byte
+	time        int64
 	deletes     bool
 }
 
-func (b *block) full(records int) bool { return b.records >= records || b.bytes >= blockBytes }
+func (b *block) full(records int) bool {
+	return b.records >= records || b.bytes >= blockBytes || len(b.keyChanges) > 0
+}
 
 func (b *block) add(partition int, r broker.Record, d decoded) {
 	b.records++
-	b.bytes += len(d.object)
+	b.bytes += max(len(d.object), d.size)
 	b.digest = xxh3.HashSeed(r.Value, b.digest+uint64(r.Offset)*broker.MaxPartitions+uint64(partition))
 	b.oldest = earlier(b.oldest, r.Time)
 	switch {
 	case d.problem != "":
 		b.parked = append(b.parked, source.Parked{Reason: whereAndWhy(partition, r, d), Message: string(d.object), Key: fmt.Sprint(partition, r.Offset, r.Time)})
+	case d.skipped:
+		b.skipped++
+	case d.newKey != nil:
+		b.keyChanges = append(b.keyChanges, d)
 	case d.object != nil:
 		if d.deletes {
 			if b.deletedAt == nil {
 				b.deletedAt = map[string]int{}
 			}
 			b.deletedAt[string(r.Key)] = len(b.rows)
+			b.columns = d.columns
 		}
-		b.rows = append(b.rows, row{r.Key, d.object, d.deletes})
+		b.rows = append(b.rows, row{r.Key, d.object, d.keyRecord, d.time, d.deletes})
 	}
 }
 
@@ -60,15 +74,22 @@ func whereAndWhy(partition int, r broker.Record, d decoded) string {
 	return fmt.Sprintf("the record at offset %d of partition %d: %s", r.Offset, partition, d.problem)
 }
 
-// changes returns the objects that are stored and those that name contacts to delete. It leaves out the rows that a later record
-// deletes, so that the deletions can be done first.
-func (b *block) changes() (stored, deleted [][]byte) {
-	stored = make([][]byte, 0, len(b.rows))
+// changes returns the records that are stored and those that delete. It leaves out the rows that a later record deletes, so that
+// the deletions can be done first.
+func (b *block) changes() (stored, deleted source.Block) {
+	stored = source.Block{Records: make([][]byte, 0, len(b.rows)), Parked: b.parked, Skipped: b.skipped}
+	deleted = source.Block{Columns: b.columns}
 	for i, r := range b.rows {
-		if r.deletes {
-			deleted = append(deleted, r.object)
-		} else if i >= b.deletedAt[string(r.key)] {
-			stored = append(stored, r.object)
+		switch {
+		case r.deletes:
+			deleted.Records = append(deleted.Records, r.object)
+			deleted.Times = append(deleted.Times, r.time)
+		case i >= b.deletedAt[string(r.key)]:
+			stored.Records = append(stored.Records, r.object)
+			stored.Times = append(stored.Times, r.time)
+			if r.keyRecord != nil {
+				stored.Keys = append(stored.Keys, r.keyRecord)
+			}
 		}
 	}
 	return stored, deleted

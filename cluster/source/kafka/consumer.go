@@ -91,7 +91,10 @@ func (c *consumer) open(ctx context.Context) error {
 	if c.position, err = positionOf(src); err != nil {
 		return err
 	}
-	c.source, c.moves, c.decoder = src, src.Moves, newDecoder(src, sch)
+	c.source, c.moves = src, src.Moves
+	if c.decoder, err = newDecoder(src, sch); err != nil {
+		return err
+	}
 	c.reader, err = topic.NewReader(c.node.AddressGuard())
 	return err
 }
@@ -175,22 +178,26 @@ func (c *consumer) store(ctx context.Context, b *block) error {
 }
 
 func (c *consumer) digestOf(b *block) uint64 {
-	return xxh3.HashStringSeed(fmt.Sprintf("%q %q %q", c.source.Target, c.source.Mapping, c.source.Options[source.OptionEnvelope]), b.digest)
+	return xxh3.HashStringSeed(source.HowMapped(&c.source.SourceDefinition), b.digest)
 }
 
 // write stores the block that a position announces. Nothing is written before ready has agreed to how the rows are cut.
-// Deletions come first: the block has only those rows of a deleted contact that came later.
+// Deletions come first: the block has only those rows of a deleted contact that came later. A change of a key ends its block.
 func (c *consumer) write(ctx context.Context, b *block, p position, ready func(cuts uint64) error) error {
-	rows, deleted := b.changes()
-	err := c.writer.WriteRecords(ctx, c.source, source.Block{
-		Records: rows, Parked: b.parked, As: c.batch("rows", p.Seq), Clock: p.Open.Clock,
-		Ready: func(cuts uint64) error {
-			if err := ready(cuts); err != nil || len(deleted) == 0 {
-				return err
-			}
-			return c.writer.DeleteRecords(ctx, c.source, source.Block{Records: deleted, As: c.batch("deletions", p.Seq), Clock: p.Open.Clock})
-		},
-	})
+	stored, deleted := b.changes()
+	stored.As, deleted.As = c.batch("rows", p.Seq), c.batch("deletions", p.Seq)
+	stored.Clock, deleted.Clock = p.Open.Clock, p.Open.Clock
+	stored.Ready = func(cuts uint64) error {
+		if err := ready(cuts); err != nil || len(deleted.Records) == 0 {
+			return err
+		}
+		return c.writer.DeleteRecords(ctx, c.source, deleted)
+	}
+	err := c.writer.WriteRecords(ctx, c.source, stored)
+	for i := 0; err == nil && i < len(b.keyChanges); i++ {
+		changed := &b.keyChanges[i]
+		err = c.writer.MergeRecords(ctx, c.source, source.Block{Records: [][]byte{changed.object, changed.newKey}, Clock: p.Open.Clock})
+	}
 	c.wrote = c.wrote || err == nil
 	return err
 }

@@ -2,8 +2,11 @@ package kafka
 
 import (
 	"bytes"
+	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"unicode/utf8"
 
 	"github.com/musterdb/muster/cluster/broker"
 	"github.com/musterdb/muster/cluster/catalog"
@@ -18,41 +21,71 @@ const (
 	shownBytes     = 4 << 10 // of a value that is parked because it is too long, or no text
 )
 
-// decoder reads the values of one source's records. It is for one goroutine.
+// decoder reads the records of one source. It is for one goroutine.
 type decoder struct {
+	spec              *source.Spec
 	envelope          *debezium.Decoder // nil for plain JSON
 	contacts, objects bool              // what the rows become; else events
+	onDelete          string
+	mergesKeys        bool
 }
 
-func newDecoder(src *catalog.Source, sch *schema.Schema) *decoder {
+func newDecoder(src *catalog.Source, sch *schema.Schema) (*decoder, error) {
+	spec, err := source.SpecOf(src)
+	if err != nil {
+		return nil, err
+	}
 	ev, ok := sch.Event(src.Target)
-	d := &decoder{contacts: src.Target == bind.ContactsTable, objects: ok && ev.Object}
+	d := &decoder{
+		spec: spec, contacts: src.Target == bind.ContactsTable, objects: ok && ev.Object,
+		onDelete: source.OnDelete(&src.SourceDefinition), mergesKeys: source.MergesKeys(&src.SourceDefinition),
+	}
 	if src.Options[source.OptionEnvelope] != "" {
 		d.envelope = &debezium.Decoder{}
 	}
-	return d
+	return d, nil
 }
 
 // decoded is what a record stands for. The zero value is nothing.
 type decoded struct {
-	object  []byte // JSON for the mapping; with a problem what is parked
+	object    []byte // JSON for the mapping; of a deletion the record of its key; with a problem what is parked
+	size      int    // of the rows that it becomes
+	time      int64  // of the change, ms
+	keyRecord []byte // if an object is to leave its former contact
+
 	deletes bool
+	columns []string // of the table whose row it deletes
+	newKey  []byte   // the record of the key that the row has now, if its contact is to be merged
+	skipped bool
+
 	problem string
 	foreign bool // the problem is that the record has another format than the source
 }
 
+// movesObjects says whether an object leaves its contact when its row gets another.
+func (d *decoder) movesObjects() bool { return d.objects && d.onDelete == source.OnDeleteDelete }
+
 func (d *decoder) decode(r broker.Record) decoded {
 	r.Value = bytes.TrimPrefix(r.Value, []byte("\uFEFF"))
 	shown := r.Value[:min(len(r.Value), shownBytes)]
-	switch {
-	case len(r.Value) == 0: // a tombstone, which lets compaction remove its key
-		return decoded{}
-	case r.Value[0] == 0:
-		return decoded{object: shown, foreign: true, problem: "it begins with the byte 0, as Avro and other values of a schema registry do, and a source reads only JSON"}
-	case len(r.Key)+len(r.Value) > maxRecordBytes:
+	if len(r.Key)+len(r.Value) > maxRecordBytes {
 		return decoded{object: shown, problem: fmt.Sprintf("it has %d bytes, and the most is %d", len(r.Key)+len(r.Value), maxRecordBytes)}
+	}
+	r.Key, r.Value = unframed(r.Key), unframed(r.Value)
+	origin := source.Origin{Time: r.Time, Header: r.Header}
+	switch {
+	case len(r.Value) == 0 && d.envelope != nil: // the change event before this tombstone has said what happened
+		return decoded{}
+	case len(r.Value) == 0:
+		origin.Key = keyAsJSON(r.Key)
+		return d.deleted(origin, decoded{time: r.Time})
+	case r.Value[0] == 0:
+		return decoded{object: shown, foreign: true, problem: "it begins with the byte 0, as Avro and other values of a schema registry do, and is no JSON behind that"}
 	case d.envelope == nil:
-		return decoded{object: r.Value}
+		if d.spec.NamesKey() || d.movesObjects() {
+			origin.Key = keyAsJSON(r.Key)
+		}
+		return d.stored(r.Value, origin, r.Time)
 	}
 	change, err := d.envelope.Decode(r.Key, r.Value)
 	switch {
@@ -61,18 +94,97 @@ func (d *decoder) decode(r broker.Record) decoded {
 	case err != nil:
 		return decoded{object: r.Value, problem: err.Error()}
 	}
-	return d.changed(change)
+	return d.changed(&change, &r, origin)
 }
 
-func (d *decoder) changed(c debezium.Change) decoded {
-	out := decoded{object: c.Row}
+func (d *decoder) stored(value []byte, origin source.Origin, time int64) decoded {
+	out := decoded{object: d.spec.WithOrigin(value, origin), time: time}
+	out.size = d.spec.Size(out.object)
+	if d.movesObjects() {
+		out.keyRecord = d.spec.KeyRecord(origin, true)
+	}
+	return out
+}
+
+// deleted completes the deletion of the row with a key.
+func (d *decoder) deleted(origin source.Origin, out decoded) decoded {
+	out.object = d.spec.KeyRecord(origin, d.objects)
 	switch {
-	case c.Op == debezium.Update && !d.contacts && !d.objects:
-		out.problem = "the row was updated, and an event that is stored does not change"
-	case c.Op == debezium.Delete && !d.contacts:
-		out.problem = "the row was deleted, and a source deletes only contacts"
-	case c.Op == debezium.Delete:
+	case d.onDelete == source.OnDeleteIgnore:
+		return decoded{skipped: true}
+	case d.onDelete == source.OnDeletePark && (d.contacts || d.objects):
+		out.problem = "the row was deleted; with on_delete = delete the source would follow that"
+	case d.onDelete == source.OnDeletePark:
+		out.problem = "the row was deleted, and a source deletes no events"
+	case origin.Key == nil:
+		out.problem = "it has no value, and no key in text or JSON that says what to delete"
+	default:
 		out.deletes = true
 	}
 	return out
+}
+
+func (d *decoder) changed(c *debezium.Change, r *broker.Record, origin source.Origin) decoded {
+	time := cmp.Or(c.Time, r.Time)
+	if c.Op == debezium.Delete {
+		origin.Key = c.Row
+	} else if d.spec.NamesKey() || d.movesObjects() {
+		origin.Key, _ = c.Key(r.Key) // a table without a primary key has none
+	}
+	newKey, keyChanged := r.Header(debezium.NewKeyHeader)
+	switch {
+	case c.Op == debezium.Message:
+		return decoded{}
+	case c.Op == debezium.Delete && keyChanged && d.mergesKeys:
+		return d.keyChanged(c, origin, newKey)
+	case c.Op == debezium.Delete:
+		return d.deleted(origin, decoded{time: time, columns: c.Columns()})
+	case c.Op == debezium.Update && !d.contacts && !d.objects:
+		return decoded{object: d.spec.WithOrigin(c.Row, origin), problem: "the row was updated, and an event that is stored does not change"}
+	}
+	return d.stored(c.Row, origin, time)
+}
+
+// keyChanged never deletes: the contact has the only copy of its history.
+func (d *decoder) keyChanged(c *debezium.Change, origin source.Origin, newKey []byte) decoded {
+	out := decoded{object: d.spec.KeyRecord(origin, false)}
+	var err error
+	if origin.Key, err = c.Key(unframed(newKey)); err != nil {
+		out.problem = fmt.Sprintf("the key of the row has changed, and its header %s cannot be read: %v; MERGE CONTACT joins the two", debezium.NewKeyHeader, err)
+		return out
+	}
+	out.newKey = d.spec.KeyRecord(origin, false)
+	return out
+}
+
+// frameBytes is the length of what a schema registry's serializers write before a key or a value: the byte 0, and the schema's id.
+const frameBytes = 5
+
+// unframed returns the JSON behind the frame of a schema registry. Anything else stays as it is.
+func unframed(data []byte) []byte {
+	if len(data) <= frameBytes || data[0] != 0 {
+		return data
+	}
+	// A number could be the end of a binary key.
+	if text := data[frameBytes:]; (text[0] == '{' || text[0] == '"') && json.Valid(text) {
+		return text
+	}
+	return data
+}
+
+// keyAsJSON returns a key that is a JSON object or a JSON string as that, without the schema of Kafka Connect, and any other text as
+// a string. It returns nil for a key that is no text.
+func keyAsJSON(key []byte) []byte {
+	if len(key) == 0 || key[0] == 0 || !utf8.Valid(key) {
+		return nil
+	}
+	if key[0] != '{' && key[0] != '"' || !json.Valid(key) {
+		quoted, _ := json.Marshal(string(key)) // a text always can be
+		return quoted
+	}
+	var connect map[string]json.RawMessage
+	if json.Unmarshal(key, &connect) == nil && len(connect) == 2 && connect["schema"] != nil && connect["payload"] != nil {
+		return connect["payload"]
+	}
+	return key
 }

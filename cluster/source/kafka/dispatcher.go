@@ -19,6 +19,7 @@ var backOff = wait.BackOff{First: 250 * time.Millisecond, Longest: 30 * time.Sec
 type Writer interface {
 	WriteRecords(ctx context.Context, src *catalog.Source, b source.Block) error
 	DeleteRecords(ctx context.Context, src *catalog.Source, b source.Block) error
+	MergeRecords(ctx context.Context, src *catalog.Source, b source.Block) error
 	Meter(src *catalog.Source) *source.Meter
 }
 

@@ -45,7 +45,7 @@ func TestABlockIsRepeatedUnderAWiderType(t *testing.T) {
 	f.ask("CREATE SOURCE s FROM URL INTO visit")
 	var values []string
 	for n := range 700 { // of one contact; the first 600 would be one command, and all would be two
-		values = append(values, fmt.Sprintf(`{"contact":"c","time":"2026-01-01T00:00:00Z","n":%v}`, float64(n)+float64(max(0, 100-n))/1000))
+		values = append(values, fmt.Sprintf(`{"contact":"c","time":"2026-01-01T00:00:00Z","n":%v}`, float64(n)+float64(max(0, 100-n))*1e30))
 	}
 	f.produce(values...)
 	f.die(0, spread)
@@ -65,7 +65,7 @@ func TestABlockOfSeveralCommands(t *testing.T) {
 			var values []string
 			for n := range 16 { // the first 4 are no INT, and the others are two commands
 				values = append(values, fmt.Sprintf(`{"contact":"c","time":"2026-01-01T00:00:00Z","n":%v,"note":"%d%s"}`,
-					float64(n)+float64(max(0, 4-n))/8, n, strings.Repeat("x", 150<<10)))
+					float64(n)+float64(max(0, 4-n))*1e30, n, strings.Repeat("x", 150<<10)))
 			}
 			f.produceBatch(kgo.ZstdCompression(), values...)
 			f.die(0, spread)

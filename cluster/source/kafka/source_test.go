@@ -199,7 +199,7 @@ func TestDebeziumKeepsContactsLikeTheirTable(t *testing.T) {
 	f.awaitPause("schemas.enable=true")
 	f.await("SELECT id, notes, coalesce(ltv, 0) = 1234.50, ltv IS NULL FROM contacts WHERE notes IS NOT NULL ORDER BY id", "1 long true false\n3 new false true")
 	f.await("SELECT n FROM visit ORDER BY n", "1\n2\n3\n3")
-	f.await("SELECT id, notes FROM account ORDER BY id", "1 long\n2 going\n3 new")
+	f.await("SELECT id, notes FROM account ORDER BY id", "1 long\n3 new")
 	f.wantAll(f.ask("SHOW PARKED OF SOURCE e"), "the row was updated", "the row was deleted")
 	f.ask("DELETE CONTACT 'e1'")
 	if parked := f.ask("SHOW PARKED OF SOURCE e"); strings.Contains(parked, `"no":1`) {

@@ -33,6 +33,7 @@ var sourceColumns = []column{
 	{"received", intColumn}, {"stored", intColumn}, {"duplicates", intColumn}, {"parked", intColumn}, {"refused", intColumn}, {"lost", intColumn},
 	{"lag", intColumn}, {"lag_seconds", floatColumn}, {"last_at", timeColumn}, {"error", textColumn}, {"error_at", timeColumn},
 	{"options", textColumn}, {"topic", textColumn}, {"mapping", textColumn},
+	{"where", textColumn}, {"skipped", intColumn}, {"deleted", intColumn}, {"rounded", intColumn},
 }
 
 func (x *Statement) showSources(ctx context.Context, sch *schema.Schema) error {
@@ -53,6 +54,7 @@ func (x *Statement) showSources(ctx context.Context, sch *schema.Schema) error {
 			int64(c.Received), int64(c.Stored), int64(c.Duplicates), waiting, int64(c.Refused), int64(c.Lost),
 			lag, float64(c.Behind.Milliseconds()) / 1000, instantOrNil(c.LastAt), orNil(cmp.Or(src.Reason, c.Error)), instantOrNil(c.ErrorAt),
 			orNil(source.ShownOptions(src)), orNil(src.URL), orNil(src.Mapping),
+			orNil(src.Where), int64(c.Skipped), int64(c.Deleted), int64(c.Rounded),
 		})
 	}
 	return x.table(sourceColumns, rows...)

@@ -172,8 +172,20 @@ func OfDrop(s *ast.Drop) Rule {
 
 // OfCreateSource returns the rule of CREATE SOURCE. What the source writes, its maker must be allowed to.
 func OfCreateSource(s *ast.CreateSource) Rule {
-	changes := s.Kind == ast.SourceKafka && slices.ContainsFunc(s.Settings, func(o ast.Setting) bool { return o.Name.Name == "envelope" })
-	deletes := changes && s.Into != nil && s.Into.Name == "contacts"
+	// A value that is a parameter may be the one that deletes.
+	mayBe := func(option, word string) (given, may bool) {
+		i := slices.IndexFunc(s.Settings, func(o ast.Setting) bool { return o.Name.Name == option && len(o.Values) > 0 })
+		if i < 0 {
+			return false, false
+		}
+		value, isLiteral := s.Settings[i].Values[0].(*ast.Literal)
+		return true, !isLiteral || value.Text == word
+	}
+	changes, _ := mayBe("envelope", "debezium")
+	chosen, deletes := mayBe("on_delete", "delete")
+	_, merges := mayBe("on_key_change", "merge")
+	intoContacts := s.Kind == ast.SourceKafka && s.Into != nil && s.Into.Name == "contacts"
+	deletes = intoContacts && (deletes || merges || changes && !chosen)
 	return Base("CREATE SOURCE", auth.Define|auth.Ingest|when(deletes, auth.Erase)).Announce()
 }
 

@@ -1,0 +1,150 @@
+package source
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Objects follow their table under on_delete = delete. The base knows an object by its contact and its id, and the table knows a
+// row by its key. If the key has the contact, the two agree. Else the id must be made of the whole key: it is then unique in the
+// table, and whichever contact has it had that row. An id that is made of less may be that of other rows too, and is never sought.
+
+// ownedObject is an object as the base knows it.
+type ownedObject struct{ contact, id string }
+
+// objectsInKeys returns the object that each record of a key names. Its contact is empty if it has to be sought, and its id is
+// empty if the key names no object.
+func (m *mapping) objectsInKeys(ctx context.Context, rows []row) ([]ownedObject, error) {
+	contacts, err := m.idsInKeys(ctx, m.spec.stmt.ContactField(), rows)
+	if err != nil {
+		return nil, err
+	}
+	ids, err := m.idsInKeys(ctx, schema.ObjectID, rows)
+	if err != nil {
+		return nil, err
+	}
+	named := keysIn(m.spec.assigned(schema.ObjectID))
+	objects := make([]ownedObject, len(rows))
+	for i, r := range rows {
+		if contacts[i] != "" || namesWholeKey(named, m.block.Records[r.record]) {
+			objects[i] = ownedObject{contacts[i], ids[i]}
+		}
+	}
+	return objects, nil
+}
+
+// namesWholeKey says whether some keys have all the columns that the record of a key has.
+func namesWholeKey(named []string, record []byte) bool {
+	const key = catalog.RecordPrefix + originKey
+	if slices.Contains(named, key) {
+		return true
+	}
+	columns := 0
+	for column := range children(record, span{0, len(record)}) {
+		if column+"." == catalog.RecordPrefix {
+			continue
+		}
+		if !slices.Contains(named, column) && !slices.Contains(named, key+"."+column) {
+			return false
+		}
+		columns++
+	}
+	return columns > 0
+}
+
+// storedObjects returns the objects of all contacts that have one of some ids.
+func (m *mapping) storedObjects(ctx context.Context, ev *schema.EventType, ids []string) (stored []ownedObject, _ error) {
+	for some := range slices.Chunk(ids, soughtAtOnce) {
+		values := make([]schema.Value, len(some))
+		for i, id := range some {
+			values[i] = textValue(id)
+		}
+		rows, err := m.ask(ctx, m.sch, "SELECT contact, id FROM "+lex.Quote(ev.Name, '"')+" WHERE id IN "+listOf(0, len(some)), values...)
+		if err != nil {
+			return nil, err
+		}
+		for _, r := range rows {
+			stored = append(stored, ownedObject{r[0].S, r[1].S})
+		}
+	}
+	return stored, nil
+}
+
+// deleteObjects returns the part that deletes the objects that some keys name, or nil.
+func (m *mapping) deleteObjects(ctx context.Context, ev *schema.EventType, rows []row) (change.Part, error) {
+	named, err := m.objectsInKeys(ctx, rows)
+	if err != nil {
+		return nil, err
+	}
+	var known []ownedObject
+	var sought []string
+	for i, o := range named {
+		switch {
+		case o.id == "":
+			m.reject(rows[i], "a row was deleted, and its key names no object; make the id of all columns of the key, or the id and the contact of some")
+		case o.contact == "":
+			sought = append(sought, o.id)
+		default:
+			known = append(known, o)
+		}
+	}
+	found, err := m.storedObjects(ctx, ev, sought)
+	if err != nil {
+		return nil, err
+	}
+	return objectDeletion(ev, append(known, found...)), nil
+}
+
+// leaveFormerOwners returns the part that takes the objects of the block from all contacts but the last that got each, or nil.
+func (m *mapping) leaveFormerOwners(ctx context.Context) (change.Part, error) {
+	ev, isObject := m.sch.Event(m.src.Target)
+	if m.block.Keys == nil || !isObject {
+		return nil, nil
+	}
+	keys, keyRows := m.over(m.block.Keys)
+	named, err := keys.objectsInKeys(ctx, keyRows)
+	if err != nil {
+		return nil, err
+	}
+	var held []ownedObject
+	owners := map[string]string{}
+	for _, p := range m.parts {
+		part := p.Part.(*change.Objects)
+		for k, r := range p.rows {
+			o := ownedObject{string(part.Contact(k)), string(part.Objects.At(k))}
+			if named[r.record] == (ownedObject{id: o.id}) {
+				held = append(held, o)
+				owners[o.id] = o.contact
+			}
+		}
+	}
+	stored, err := m.storedObjects(ctx, ev, slices.Collect(maps.Keys(owners)))
+	if err != nil {
+		return nil, err
+	}
+	former := slices.DeleteFunc(append(held, stored...), func(o ownedObject) bool { return owners[o.id] == o.contact })
+	return objectDeletion(ev, former), nil
+}
+
+func objectDeletion(ev *schema.EventType, objects []ownedObject) change.Part {
+	if len(objects) == 0 {
+		return nil
+	}
+	slices.SortFunc(objects, func(a, b ownedObject) int {
+		return cmp.Or(strings.Compare(a.contact, b.contact), strings.Compare(a.id, b.id))
+	})
+	part := &change.Objects{Event: ev.ID, Delete: true}
+	for _, o := range slices.Compact(objects) {
+		part.IDs.AppendString(o.contact)
+		part.Objects.AppendString(o.id)
+	}
+	return part
+}

@@ -1,0 +1,130 @@
+package source
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Origin is what came with a record beside its value. A mapping names it _record.key, _record.time and _record.headers.name.
+type Origin struct {
+	Key    []byte // JSON, or nil
+	Time   int64  // ms; 0 if it has none
+	Header func(name string) (value []byte, found bool)
+}
+
+// The names behind catalog.RecordPrefix.
+const (
+	originKey     = "key"
+	originTime    = "time"
+	originHeaders = "headers."
+)
+
+// originMember begins a record that has its origin.
+const originMember = `{"_record":{`
+
+func isOfOrigin(key string) bool { return strings.HasPrefix(key, catalog.RecordPrefix) }
+
+// originNames returns the keys that are of the origin, without their prefix.
+func originNames(keys []string) (names []string) {
+	for _, key := range keys {
+		if name, ok := strings.CutPrefix(key, catalog.RecordPrefix); ok && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// checkOrigin refuses the names that no record of a kind of source has.
+func (s *Spec) checkOrigin(kind catalog.SourceKind) error {
+	for _, name := range s.origin {
+		isKey := name == originKey || strings.HasPrefix(name, originKey+".")
+		header, isHeader := strings.CutPrefix(name, originHeaders)
+		switch {
+		case isKey && kind != catalog.Kafka:
+			return diag.New(diag.Name, diag.Span{}, "a record that is posted has no key").WithHint("it has _record.time and _record.headers.NAME")
+		case isHeader && kind == catalog.Webhook && strings.EqualFold(header, "authorization"):
+			return diag.New(diag.Invalid, diag.Span{}, "the header Authorization has the source's key, which is not stored").WithHint("leave it out")
+		case !isKey && !isHeader && name != originTime:
+			return diag.New(diag.Name, diag.Span{}, "there is no %s%s", catalog.RecordPrefix, name).
+				WithHint("a record has _record.key, _record.key.NAME, _record.time and _record.headers.NAME")
+		}
+	}
+	return nil
+}
+
+// NamesKey says whether an expression reads the key of records.
+func (s *Spec) NamesKey() bool {
+	return slices.ContainsFunc(s.origin, func(name string) bool { return strings.HasPrefix(name, originKey) })
+}
+
+// WithOrigin returns a record with as much of its origin as the expressions name, as its first member. So the origin is parked with
+// the record, and a record that is sent again keeps the one that it had.
+func (s *Spec) WithOrigin(record []byte, o Origin) []byte {
+	if len(s.origin) == 0 || !isObject(record) || bytes.HasPrefix(record, []byte(originMember)) {
+		return record
+	}
+	out := []byte(originMember)
+	for i, name := range s.origin {
+		if i > 0 {
+			out = append(out, ',')
+		}
+		out = append(out, quoteJSON(name)...)
+		out = append(out, ':')
+		out = append(out, o.value(name)...)
+	}
+	out = append(out, '}')
+	members := bytes.TrimSpace(bytes.TrimSpace(record)[1:])
+	if members[0] != '}' {
+		out = append(out, ',')
+	}
+	return append(out, members...)
+}
+
+// value returns the JSON of one name.
+func (o *Origin) value(name string) []byte {
+	if path, ok := strings.CutPrefix(name, originKey+"."); ok {
+		if at, found := memberAt(o.Key, path); found {
+			return at.of(o.Key)
+		}
+	}
+	if header, ok := strings.CutPrefix(name, originHeaders); ok && o.Header != nil {
+		if value, found := o.Header(header); found && value != nil && utf8.Valid(value) {
+			return quoteJSON(string(value))
+		}
+	}
+	switch {
+	case name == originKey && isObject(o.Key): // its members would be keys of their own
+		return quoteJSON(string(o.Key))
+	case name == originKey && o.Key != nil:
+		return o.Key
+	case name == originTime && o.Time > 0:
+		return quoteJSON(calendar.FormatTimestamp(o.Time))
+	}
+	return []byte("null")
+}
+
+// KeyRecord returns the record that says of a deleted one what its key does. A key that is an object has columns of its own. Any
+// other is the value of the one key of which the list makes the id, of the object if objects are the target.
+func (s *Spec) KeyRecord(o Origin, objects bool) []byte {
+	if isObject(o.Key) {
+		return s.WithOrigin(o.Key, o)
+	}
+	id := s.contact()
+	if objects {
+		id = s.assigned(schema.ObjectID)
+	}
+	keys := keysIn(id)
+	// A list that names the key has said what it is.
+	namesKey := slices.ContainsFunc(keysIn(id, s.contact()), func(key string) bool { return strings.HasPrefix(key, catalog.RecordPrefix+originKey) })
+	if o.Key == nil || namesKey || len(keys) != 1 || isOfOrigin(keys[0]) || s.isOfElement(keys[0]) {
+		return s.WithOrigin([]byte("{}"), o)
+	}
+	return s.WithOrigin(slices.Concat([]byte("{"), quoteJSON(keys[0]), []byte(":"), o.Key, []byte("}")), o)
+}

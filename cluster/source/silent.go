@@ -1,0 +1,154 @@
+package source
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/musterdb/muster/engine/ingest"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/change"
+)
+
+// A key that a record lacks is null, so a list with a mistake fits every record. These checks find the rows that would lose data by that.
+
+// silentLosses returns why rows of a batch are parked though they fit, by their index.
+func (s *Spec) silentLosses(batch *tabular.Batch, p *write.MappingPlan) map[int]string {
+	reasons := map[int]string{}
+	keys := keysOf(s.stmt)
+	for c := range batch.Columns {
+		column := &batch.Columns[c]
+		if column.HasObjects && !slices.Contains(keys, column.Name) {
+			noteKeysWithinArray(reasons, column, keys)
+		}
+	}
+	for _, a := range s.stmt.Map {
+		if name, direct := a.X.(*ast.Name); direct && !takesAll(s.stmt) {
+			noteWholeObject(reasons, batch, ast.Dotted(name.Parts), keys)
+		}
+	}
+	ofContact := columnsUnder(batch, p.Contact)
+	if !hasFallback(p.Contact) {
+		noteIDWithoutValue(reasons, batch, "the contact", ofContact)
+	}
+	if !hasFallback(p.Key) {
+		noteIDWithoutValue(reasons, batch, "the id", without(columnsUnder(batch, p.Key), ofContact))
+	}
+	// An id that is null is none, and drops nothing.
+	if _, direct := withoutCasts(p.EventID).(*plan.Prop); !direct {
+		noteIDWithoutValue(reasons, batch, "the id of the event", without(columnsUnder(batch, p.EventID), ofContact))
+	}
+	return reasons
+}
+
+// noteKeysWithinArray finds items.sku where items is an array.
+func noteKeysWithinArray(reasons map[int]string, column *tabular.Column, keys []string) {
+	at := slices.IndexFunc(keys, isBelow(column.Name))
+	for i, kind := range column.Kinds {
+		if at >= 0 && kind == tabular.CellObjects {
+			reasons[i] = fmt.Sprintf("%s has no value, because %s is an array of objects; the option each = '%[2]s' makes a row of each", keys[at], column.Name)
+		}
+	}
+}
+
+// noteWholeObject finds address = shipping where that is an object, of which the list names no key.
+func noteWholeObject(reasons map[int]string, batch *tabular.Batch, key string, keys []string) {
+	isMember := isBelow(key)
+	if slices.ContainsFunc(keys, isMember) {
+		return
+	}
+	for c := range batch.Columns {
+		column := &batch.Columns[c]
+		for i := 0; isMember(column.Name) && i < batch.Rows; i++ {
+			if !column.Null(i) && reasons[i] == "" {
+				reasons[i] = fmt.Sprintf("%s is an object, and no value; name its keys in the list, such as %s", key, column.Name)
+			}
+		}
+	}
+}
+
+func isBelow(key string) func(string) bool {
+	prefix := key + "."
+	return func(other string) bool { return strings.HasPrefix(other, prefix) }
+}
+
+// noteIDWithoutValue finds concat(a, '/', b) where a row has neither key. All such rows would have the same id.
+func noteIDWithoutValue(reasons map[int]string, batch *tabular.Batch, what string, columns []*tabular.Column) {
+	if len(columns) == 0 {
+		return
+	}
+	var reason string
+	for i := range batch.Rows {
+		if hasValue(columns, i) || reasons[i] != "" {
+			continue
+		}
+		if reason == "" {
+			names := make([]string, len(columns))
+			for k, column := range columns {
+				names[k] = column.Name
+			}
+			reason = fmt.Sprintf("%s is made of %s, and the record has no value there", what, strings.Join(names, ", "))
+		}
+		reasons[i] = reason
+	}
+}
+
+func hasValue(columns []*tabular.Column, row int) bool {
+	return slices.ContainsFunc(columns, func(c *tabular.Column) bool { return !c.Null(row) && len(c.Texts.At(row)) > 0 })
+}
+
+// columnsUnder returns the columns that an expression names, each once. The expression may be nil.
+func columnsUnder(batch *tabular.Batch, x plan.Expr) (columns []*tabular.Column) {
+	if x == nil {
+		return nil
+	}
+	plan.Walk(x, func(x plan.Expr) {
+		p, isColumn := x.(*plan.Prop)
+		if isColumn && !slices.Contains(columns, &batch.Columns[ingest.ColumnOf(p)]) {
+			columns = append(columns, &batch.Columns[ingest.ColumnOf(p)])
+		}
+	})
+	return columns
+}
+
+// without leaves the columns of the contact out of those of an id: they tell no two of its events apart.
+func without(columns, ofContact []*tabular.Column) []*tabular.Column {
+	return slices.DeleteFunc(columns, func(c *tabular.Column) bool { return slices.Contains(ofContact, c) })
+}
+
+func withoutCasts(x plan.Expr) plan.Expr {
+	for {
+		cast, ok := x.(*plan.Cast)
+		if !ok {
+			return x
+		}
+		x = cast.X
+	}
+}
+
+// hasFallback says whether an expression states what it is without its keys, as coalesce(user, 'guest') does.
+func hasFallback(x plan.Expr) bool {
+	switch x := withoutCasts(x).(type) {
+	case *plan.Case:
+		return true
+	case *plan.Call:
+		return x.Fn == plan.FnCoalesce
+	}
+	return false
+}
+
+// numberElements adds its index to the id of each element whose id has no value of the element. It is the id of the record's event
+// then, and all elements but the first would be dropped as repetitions. accepted are the rows of the batch that the part has.
+func (s *Spec) numberElements(part *change.Track, batch *tabular.Batch, p *write.MappingPlan, accepted []int, rows []row) {
+	own := slices.DeleteFunc(columnsUnder(batch, p.EventID), func(c *tabular.Column) bool { return !s.isOfElement(c.Name) })
+	for k, id := range part.EventIDs {
+		if i := accepted[k]; id != 0 && !hasValue(own, i) {
+			part.EventIDs[k] = scalar.HashKey(strconv.FormatUint(id, 16) + "/" + strconv.Itoa(rows[batch.Row[i]-1].element))
+		}
+	}
+}
