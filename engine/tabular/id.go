@@ -40,13 +40,25 @@ func PlainID(cell []byte) (id []byte, mend Mend, err error) {
 
 var grouped = regexp.MustCompile(`^[1-9]\d{0,2}((,\d{3})+|(\.\d{3}){1,2}|( \d{3})+)$`)
 
-// MayMend is a quick look at the ends of a cell: where it is false, PlainID returns the cell as it is.
+// MayMend is a quick look at a cell: where it is false, PlainID returns the cell as it is.
 func MayMend(cell []byte) bool {
 	if len(cell) == 0 {
 		return false
 	}
 	first, last := cell[0], cell[len(cell)-1]
-	return first <= ' ' || last <= ' ' || first >= utf8.RuneSelf || last >= utf8.RuneSelf || first-'0' <= 9 && last-'0' <= 9 && leadingDigits(cell) < len(cell)
+	if first <= ' ' || last <= ' ' || first >= utf8.RuneSelf || last >= utf8.RuneSelf {
+		return true
+	}
+	if first-'0' > 9 || last-'0' > 9 {
+		return false
+	}
+	// It may be a number. A hexadecimal id is none, though many begin and end with a digit.
+	digits := leadingDigits(cell)
+	if digits == len(cell) {
+		return false
+	}
+	mark := cell[digits]
+	return mark == '.' || mark == ',' || mark == ' ' || mark|0x20 == 'e' && cell[digits+1] == '+'
 }
 
 // CheckUnrounded refuses an id such as 6.20123E+12, which several ids have become.

@@ -31,6 +31,7 @@ type parquetReader struct {
 	row    int64
 	total  int64
 
+	packed  []byte    // room for a page as it is stored
 	scratch sync.Pool // of the library, which uses it to pass over values
 }
 
@@ -43,6 +44,7 @@ type parquetColumn struct {
 	texts  bool   // the values are texts as they are stored
 	open   func(file.ColumnChunkReader, *footprint) (values, error)
 	values values
+	page   []byte // room for the pages of textPages, from one row group to the next
 }
 
 // levels are the definition and repetition levels of a leaf.
@@ -196,12 +198,13 @@ func (r *parquetReader) openChunk(rg *file.RowGroupReader, c *parquetColumn) err
 		return err
 	}
 	leaf := r.file.MetaData().Schema.Column(c.leaf)
-	pages, err := newPages(r.in, r.size, r.limit, leaf, meta, r.memory)
+	pages, err := newPages(r.in, r.size, r.limit, leaf, meta, &r.packed, r.memory)
 	if err != nil {
 		return err
 	}
 	r.pages = append(r.pages, pages)
 	if c.texts && readsTexts(meta.Encodings()) {
+		pages.unpacked = &c.page // textPages copies each text, while the library keeps those of a page beyond its end
 		c.values = newTextPages(pages, c.levels, r.memory)
 		return nil
 	}

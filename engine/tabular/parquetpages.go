@@ -30,7 +30,8 @@ type pages struct {
 	codec      compress.Compression
 	leaf       *pq.Column
 	dictValues int64
-	packed     []byte // a page as it is stored
+	packed     *[]byte // room for a page as it is stored, which the columns of a file share
+	unpacked   *[]byte // room for one data page after the other; nil if values may point into earlier pages
 	deltas     deltas
 	page       file.Page
 	err        error
@@ -42,7 +43,7 @@ type pages struct {
 // dictHeader is what old writers left out of a chunk's length: the header of its dictionary (PARQUET-816).
 const dictHeader = 100
 
-func newPages(in io.ReaderAt, size, limit int64, leaf *pq.Column, meta *metadata.ColumnChunkMetaData, memory *footprint) (*pages, error) {
+func newPages(in io.ReaderAt, size, limit int64, leaf *pq.Column, meta *metadata.ColumnChunkMetaData, packed *[]byte, memory *footprint) (*pages, error) {
 	start := meta.DataPageOffset()
 	if meta.HasDictionaryPage() && meta.DictionaryPageOffset() > 0 && meta.DictionaryPageOffset() < start {
 		start = meta.DictionaryPageOffset()
@@ -54,7 +55,7 @@ func newPages(in io.ReaderAt, size, limit int64, leaf *pq.Column, meta *metadata
 	if how := meta.Compression(); !unpacks(how) {
 		return nil, fmt.Errorf("the column is compressed with %s, which cannot be read; write the file with zstd, snappy, gzip, brotli or lz4", how)
 	}
-	return &pages{in: in, at: start, end: min(start+length+dictHeader, size), left: meta.NumValues(), limit: limit, codec: meta.Compression(), leaf: leaf, memory: memory}, nil
+	return &pages{in: in, at: start, end: min(start+length+dictHeader, size), left: meta.NumValues(), limit: limit, codec: meta.Compression(), leaf: leaf, packed: packed, memory: memory}, nil
 }
 
 // count counts a page that is about to be read. The one before it counts until the batch ends, since values may point into it.
@@ -123,7 +124,12 @@ func (p *pages) read(h guard.Page) error {
 	if err := p.count(h); err != nil {
 		return err
 	}
-	data := make([]byte, h.Uncompressed) // the library keeps texts of a page beyond its end
+	var data []byte
+	if p.unpacked != nil && h.Kind != guard.DictionaryPage {
+		data = reuse(p.unpacked, int(h.Uncompressed))
+	} else {
+		data = make([]byte, h.Uncompressed)
+	}
 	levels := int(h.DefBytes + h.RepBytes)
 	if err := p.unpack(h, data, levels); err != nil {
 		return err
@@ -160,6 +166,15 @@ func (p *pages) read(h guard.Page) error {
 	return nil
 }
 
+// reuse returns size bytes of a buffer, which hold anything. A buffer that is much larger is given up, since the footprint
+// counts only the page at hand.
+func reuse(buffer *[]byte, size int) []byte {
+	if cap(*buffer) < size || cap(*buffer) > 2*size {
+		*buffer = make([]byte, size, size+size/8)
+	}
+	return (*buffer)[:size:size]
+}
+
 // unpack reads the body of a page into data. The first bytes, of levels, are stored as they are.
 func (p *pages) unpack(h guard.Page, data []byte, levels int) error {
 	body := p.at + h.Header
@@ -170,18 +185,18 @@ func (p *pages) unpack(h guard.Page, data []byte, levels int) error {
 		_, err := p.in.ReadAt(data, body)
 		return err
 	}
-	if int64(cap(p.packed)) < h.Compressed {
-		p.packed = make([]byte, h.Compressed)
+	if int64(cap(*p.packed)) < h.Compressed {
+		*p.packed = make([]byte, h.Compressed)
 	}
-	p.packed = p.packed[:h.Compressed]
-	if _, err := p.in.ReadAt(p.packed, body); err != nil {
+	packed := (*p.packed)[:h.Compressed]
+	if _, err := p.in.ReadAt(packed, body); err != nil {
 		return err
 	}
-	copy(data, p.packed[:levels])
+	copy(data, packed[:levels])
 	if len(data) == levels { // some writers compress nothing to nothing
 		return nil
 	}
-	return unpack(p.codec, data[levels:], p.packed[levels:])
+	return unpack(p.codec, data[levels:], packed[levels:])
 }
 
 var errFewLevels = errors.New("a page has fewer levels than values")

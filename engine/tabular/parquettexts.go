@@ -3,6 +3,7 @@ package tabular
 import (
 	"encoding/binary"
 	"math/bits"
+	"unicode/utf8"
 
 	"github.com/apache/arrow/go/v17/parquet"
 	"github.com/apache/arrow/go/v17/parquet/file"
@@ -31,6 +32,7 @@ type textPages struct {
 	codes    runs
 	plain    []byte // texts of a page without a dictionary, with their lengths
 	isPlain  bool
+	faulty   bool // some text of the plain page has no place in the column, so each is checked by itself
 
 	reps, defs, vals [readAhead]uint32
 	at, n            int // levels that are decoded
@@ -111,6 +113,7 @@ func (s *textPages) begin(p file.Page, values []byte) error {
 	switch parquet.Encoding(p.Encoding()) {
 	case parquet.Encodings.Plain:
 		s.plain, s.isPlain = values, true
+		s.faulty = false
 		return nil
 	case parquet.Encodings.PlainDict, parquet.Encodings.RLEDict:
 		if len(values) == 0 { // all are null
@@ -131,6 +134,7 @@ func (s *textPages) readDict(p *file.DictionaryPage) error {
 		return guard.ErrParquet
 	}
 	b := p.Data()
+	s.dict.Bytes = make([]byte, 0, len(b))
 	for i := range uint32(p.NumValues()) {
 		text, rest, ok := plainText(b)
 		if !ok {
@@ -271,11 +275,13 @@ func (s *textPages) fill(c *Column, row, n int, bad badRows) error {
 	return nil
 }
 
-// quick adds the cells of the next rows as far as they are decoded, if nothing but places in a dictionary without faults has
-// to be looked at. It returns how many it added.
+// quick adds the cells of the next rows as far as they are decoded, if none of their texts has a fault. It returns how many it
+// added.
 func (s *textPages) quick(c *Column, row, n int) int {
 	switch {
-	case s.isPlain || s.faults != nil:
+	case s.isPlain:
+		return s.quickPlain(c, row, n)
+	case s.faults != nil:
 		return 0
 	case s.levels.list:
 		return s.quickSets(c, row, n)
@@ -303,6 +309,40 @@ func (s *textPages) quick(c *Column, row, n int) int {
 		}
 	}
 	return n
+}
+
+// quickPlain is quick for a page without a dictionary. It stops at a null, and checks the texts together once they are copied.
+func (s *textPages) quickPlain(c *Column, row, n int) int {
+	if s.levels.list || s.faulty {
+		return 0
+	}
+	n = min(n, s.n-s.at)
+	if len(c.Texts.Off) == 0 {
+		c.Texts.Off = append(c.Texts.Off, 0)
+	}
+	bytes, ends := c.Texts.Bytes, c.Texts.Off
+	page, maxDef := s.plain, uint32(s.levels.maxDef)
+	added := 0
+	for ; added < n && (maxDef == 0 || s.defs[s.at+added] == maxDef); added++ {
+		text, rest, ok := plainText(page)
+		// Texts that are valid one after the other are valid by themselves, if none begins within a character.
+		if !ok || len(text) > s.most || len(text) > 0 && !utf8.RuneStart(text[0]) {
+			s.faulty = true
+			return 0
+		}
+		bytes = append(bytes, text...)
+		ends = append(ends, uint32(len(bytes)))
+		page = rest
+	}
+	if !utf8.Valid(bytes[len(c.Texts.Bytes):]) {
+		s.faulty = true
+		return 0
+	}
+	c.Texts.Bytes, c.Texts.Off = bytes, ends
+	c.markAll(row, added)
+	s.plain = page
+	s.at += added
+	return added
 }
 
 // quickSets is quick for lists. A row whose end is not decoded yet is left out.

@@ -144,3 +144,33 @@ func TestParquetMisfits(t *testing.T) {
 		_ = r.Close()
 	}
 }
+
+// The texts of a plain page are checked together, which must not let two halves of a character pass.
+func TestParquetPlainTextsAreValidOneByOne(t *testing.T) {
+	const rows, at = 3000, 1500
+	for _, bad := range [][]string{{"a\xc3", "\xa4b"}, {"a\xc3", "b\xc3"}, {"a\xffb", "c\xff"}} {
+		b := array.NewRecordBuilder(memory.DefaultAllocator, arrow.NewSchema([]arrow.Field{{Name: "text", Type: arrow.BinaryTypes.String}}, nil))
+		texts := make([]string, rows)
+		for i := range texts {
+			texts[i] = fmt.Sprint("ä", i)
+		}
+		copy(texts[at:], bad)
+		b.Field(0).(*array.StringBuilder).AppendValues(texts, nil)
+		path := filepath.Join(t.TempDir(), "a.parquet")
+		writeParquet(t, path, b.NewRecord(), []parquet.WriterProperty{parquet.WithDictionaryDefault(false)})
+		r, err := Open(path, Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := r.Next()
+		if err != nil || got.Rows != rows-len(bad) {
+			t.Fatalf("with %q: %v, and not all other rows", bad, err)
+		}
+		for i, row := range got.Row {
+			if text := string(got.Columns[0].Texts.At(i)); text != texts[row-1] || row == at+1 || row == at+2 {
+				t.Fatalf("with %q row %d is %q", bad, row, text)
+			}
+		}
+		_ = r.Close()
+	}
+}
