@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"mime"
+	"net"
 	"net/http"
 	"net/url"
 	"slices"
@@ -359,21 +360,17 @@ const busyFor = time.Minute
 // SendBlock sends a block of a load. It may be sent again.
 func (c *Client) SendBlock(ctx context.Context, base string, b Block) (*Written, error) {
 	var w Written
-	return &w, c.sendChange(ctx, base, b, fmt.Sprintf("block=%d", b.Number), b.Change, &w)
+	return &w, c.sendChange(ctx, base, b, fmt.Sprintf("block=%d", b.Number), net.Buffers{b.Change}, &w)
 }
 
 // SendBlocks sends blocks of a load with one target, in the order of their numbers, and returns what each did. After
 // an error some of them may be in; SendBlock tells of each in turn.
 func (c *Client) SendBlocks(ctx context.Context, base string, blocks []Block) ([]Written, error) {
-	size := 0
+	body := make(net.Buffers, 0, 2*len(blocks))
 	for i := range blocks {
-		size += 12 + len(blocks[i].Change)
-	}
-	body := make([]byte, 0, size)
-	for i := range blocks {
-		body = binary.LittleEndian.AppendUint64(body, blocks[i].Number)
-		body = binary.LittleEndian.AppendUint32(body, uint32(len(blocks[i].Change)))
-		body = append(body, blocks[i].Change...)
+		head := binary.LittleEndian.AppendUint64(nil, blocks[i].Number)
+		head = binary.LittleEndian.AppendUint32(head, uint32(len(blocks[i].Change)))
+		body = append(body, head, blocks[i].Change)
 	}
 	var all []Written
 	err := c.sendChange(ctx, base, blocks[len(blocks)-1], "blocks", body, &all)
@@ -384,7 +381,7 @@ func (c *Client) SendBlocks(ctx context.Context, base string, blocks []Block) ([
 }
 
 // sendChange sends what belongs to a load, again while the server is busy.
-func (c *Client) sendChange(ctx context.Context, base string, b Block, which string, body []byte, into any) error {
+func (c *Client) sendChange(ctx context.Context, base string, b Block, which string, body net.Buffers, into any) error {
 	path := fmt.Sprintf("/v1/bases/%s/%s?load=%d&%s&schema=%d", url.PathEscape(base), b.Target, b.Producer, which, b.Schema)
 	if b.Silent {
 		path += "&triggers=false"
@@ -392,7 +389,11 @@ func (c *Client) sendChange(ctx context.Context, base string, b Block, which str
 	if b.Replaces {
 		path += "&replaces=true"
 	}
-	return c.decodePatiently(ctx, repeatablePost(path, "application/vnd.muster.change", body), into)
+	r := newRequest(http.MethodPost, path, "application/vnd.muster.change", nil)
+	r.pieces = &pieces{all: body}
+	defer r.pieces.release()
+	r.repeatable = true
+	return c.decodePatiently(ctx, r, into)
 }
 
 // decodePatiently sends a request again while the server says when to.

@@ -34,6 +34,7 @@ type request struct {
 	method, path string
 	header       http.Header
 	body         io.Reader // only a *bytes.Reader can be sent twice
+	pieces       *pieces   // in place of body; they can too
 	repeatable   bool      // it may be sent again when its outcome is unknown
 	resent       bool      // it was
 }
@@ -44,6 +45,30 @@ func newRequest(method, path, contentType string, body io.Reader) *request {
 		r.header.Set("Content-Type", contentType)
 	}
 	return r
+}
+
+// rewinds says whether the body can be sent twice.
+func (r *request) rewinds() bool {
+	_, inMemory := r.body.(*bytes.Reader)
+	return inMemory || r.pieces != nil
+}
+
+// newAttempt returns the request for one server, without its headers. It uses up no body that rewinds.
+func (r *request) newAttempt(ctx context.Context, server string) (*http.Request, error) {
+	body := r.body
+	if whole, ok := body.(*bytes.Reader); ok {
+		body = new(*whole)
+	} else if body != nil {
+		body = io.NopCloser(body) // net/http would close it even if it cannot connect
+	}
+	req, err := http.NewRequestWithContext(ctx, r.method, server+r.path, body)
+	if err != nil || r.pieces == nil {
+		return req, err
+	}
+	req.ContentLength = r.pieces.size()
+	req.GetBody = r.pieces.open
+	req.Body, err = req.GetBody()
+	return req, err
 }
 
 // repeatablePost is a POST that changes nothing when it comes again.
@@ -83,10 +108,10 @@ func (c *Client) send(ctx context.Context, r *request) (*http.Response, error) {
 			giveUp = time.Now().Add(failoverWithin)
 		}
 		said, answered := errors.AsType[*ServerError](err)
-		switch _, rewinds := r.body.(*bytes.Reader); {
+		switch {
 		case errors.As(err, new(*ConnectError)):
 			unreachable++
-		case rewinds && (r.repeatable || answered && (said.Reason == "RECOVERING" || said.Reason == "NOT_A_MEMBER")):
+		case r.rewinds() && (r.repeatable || answered && (said.Reason == "RECOVERING" || said.Reason == "NOT_A_MEMBER")):
 			unreachable, unknown, r.resent = 0, err, true
 		default:
 			return nil, fmt.Errorf("%w; the request may have taken effect, and was not sent to another server", err)
@@ -140,13 +165,7 @@ func (c *Client) sendTo(ctx context.Context, server string, r *request) (*http.R
 }
 
 func (c *Client) roundTrip(ctx context.Context, server string, r *request) (*http.Response, error) {
-	body := r.body
-	if whole, ok := body.(*bytes.Reader); ok {
-		body = new(*whole)
-	} else if body != nil {
-		body = io.NopCloser(body) // net/http would close it even if it cannot connect
-	}
-	req, err := http.NewRequestWithContext(ctx, r.method, server+r.path, body)
+	req, err := r.newAttempt(ctx, server)
 	if err != nil {
 		return nil, err
 	}

@@ -20,12 +20,17 @@ const (
 
 // readBody reads a body that must be whole in memory, and decompresses it. The limit holds before and after that.
 func readBody(w http.ResponseWriter, r *http.Request, most int64) ([]byte, error) {
+	return readBodyInto(nil, w, r, most)
+}
+
+// readBodyInto is readBody that uses the memory of spare, as far as it suffices.
+func readBodyInto(spare []byte, w http.ResponseWriter, r *http.Request, most int64) ([]byte, error) {
 	coding, err := bodyCoding(r)
 	if err != nil {
 		return nil, err
 	}
 	u := uploadOf(w, r)
-	body, err := u.buffer(u, r.ContentLength, most)
+	body, err := u.buffer(spare, u, r.ContentLength, most)
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		return nil, diag.New(diag.Invalid, diag.Span{}, "the body ends after %d bytes, before its end", len(body)).WithHint("send it again")
 	}
@@ -57,7 +62,7 @@ func (u *upload) decompress(coding string, packed []byte, most int64) ([]byte, e
 		if err != nil {
 			return nil, err
 		}
-		return u.buffer(r, -1, most)
+		return u.buffer(nil, r, -1, most)
 	}
 	if err := u.reserve(maxZstdWindow); err != nil {
 		return nil, err
@@ -68,12 +73,12 @@ func (u *upload) decompress(coding string, packed []byte, most int64) ([]byte, e
 		return nil, err
 	}
 	defer r.Close()
-	return u.buffer(r, -1, most)
+	return u.buffer(nil, r, -1, most)
 }
 
 // buffer reads all of a body of an announced length, which is negative if unknown. Memory grows with what has arrived,
 // not with what is announced.
-func (u *upload) buffer(from io.Reader, length, most int64) ([]byte, error) {
+func (u *upload) buffer(spare []byte, from io.Reader, length, most int64) ([]byte, error) {
 	if announced := min(length, most); announced > freeBuffer { // what cannot fit is not worth reading
 		if err := u.reserve(announced); err != nil {
 			return nil, err
@@ -83,7 +88,12 @@ func (u *upload) buffer(from io.Reader, length, most int64) ([]byte, error) {
 	if length < 0 || length > most {
 		length = most
 	}
-	body := make([]byte, 0, min(length+1, freeBuffer))
+	var body []byte
+	if first := min(length+1, freeBuffer); int64(cap(spare)) >= first {
+		body = spare[:0:first]
+	} else {
+		body = make([]byte, 0, first)
+	}
 	for {
 		n, err := from.Read(body[len(body):cap(body)])
 		body = body[:len(body)+n]
@@ -99,7 +109,11 @@ func (u *upload) buffer(from io.Reader, length, most int64) ([]byte, error) {
 			if err := u.reserve(next - size); err != nil {
 				return nil, err
 			}
-			body = append(make([]byte, 0, next), body...)
+			if next <= int64(cap(spare)) { // then the body lies in it so far
+				body = spare[:size:next]
+			} else {
+				body = append(make([]byte, 0, next), body...)
+			}
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/intake"
@@ -250,13 +251,20 @@ func (s *server) block(w http.ResponseWriter, r *http.Request) {
 		fail(w, rowsTooLarge(r, maxBlockBody))
 		return
 	}
-	body, err := readBody(w, r, maxBlockBody)
+	lookup := r.PathValue("lookup")
+	var spare []byte
+	if lookup == "" && q.Has("blocks") { // the rows of a look-up may outlive the request
+		buffer := blockBodies.Get().(*[pooledBodyBytes]byte)
+		defer blockBodies.Put(buffer)
+		spare = buffer[:]
+	}
+	body, err := readBodyInto(spare, w, r, maxBlockBody)
 	if err != nil {
 		fail(w, err)
 		return
 	}
 	block := intake.Block{Producer: producer, Number: number, Schema: version, Change: body, Silent: effects.Silent, Replaces: replaces}
-	if lookup := r.PathValue("lookup"); lookup != "" {
+	if lookup != "" {
 		res, err := s.session(r).LoadRows(r.Context(), r.PathValue("base"), lookup, block)
 		answerJSON(w, res, err)
 		return
@@ -273,6 +281,12 @@ func (s *server) block(w http.ResponseWriter, r *http.Request) {
 	}
 	writeJSON(w, http.StatusOK, res[0])
 }
+
+// pooledBodyBytes is enough for the usual request of a COPY.
+const pooledBodyBytes = 4 << 20
+
+// blockBodies is memory for the bodies of loads, which are copied into the log before they are answered.
+var blockBodies = sync.Pool{New: func() any { return new([pooledBodyBytes]byte) }}
 
 // maxBlocks is how many blocks one request may hold.
 const maxBlocks = 64

@@ -558,6 +558,9 @@ func (l *loader) take(b block, w *client.Written) error {
 	for range b.places() {
 		<-l.room
 	}
+	for _, part := range b.parts {
+		spareParts.Put(&part)
+	}
 	l.Progress.Update(l.report.read, b.read, b.total)
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net/url"
+	"sync"
 	"time"
 
 	"github.com/musterdb/muster/engine/ingest"
@@ -24,8 +25,8 @@ type mapping struct {
 	file    *input
 	reader  *tabular.Reader
 	rows    *ingest.Import
-	sizes   [maxSenders]int // of the parts of the block before, with some more
-	memory  change.Memory   // of a block's rows by group, until they are encoded
+	sizes   [maxSenders]int // of the parts of the block before
+	memory  change.Memory   // of a group's rows, until they are encoded
 
 	surveyed bool                        // the file was looked through, if it can be read twice
 	settled  func(context.Context) error // waits until all blocks before are in
@@ -106,23 +107,35 @@ func (m *mapping) batch(ctx context.Context, b *tabular.Batch) (ingest.Result, e
 // deal encodes for each sender the rows whose contacts are in its groups.
 func (m *mapping) deal(ch *change.Change) [][]byte {
 	spread := max(1, m.rows.Schema().Options.Spread)
-	m.memory.Reset()
-	groups := change.SplitIn(&m.memory, ch, spread, func(id []byte) int { return change.GroupOf(id, spread) })
+	groupOf := func(id []byte) int { return change.GroupOf(id, spread) }
 	out := make([][]byte, min(maxSenders, spread))
-	for i := range out {
-		mine := &change.Change{}
-		for g := i; g < spread; g += len(out) {
-			if groups[g] != nil {
-				mine.Parts = append(mine.Parts, groups[g].Parts...)
+	for _, part := range ch.Parts {
+		change.EachShard(&m.memory, part, spread, groupOf, func(group int, rows change.Part) {
+			sender := group % len(out)
+			if out[sender] == nil {
+				out[sender] = newPart(m.sizes[sender])
 			}
-		}
-		if len(mine.Parts) > 0 {
-			out[i] = change.Encode(make([]byte, 0, m.sizes[i]), mine)
-			m.sizes[i] = len(out[i]) / 16 * 17
+			out[sender] = change.AddPart(out[sender], rows)
+		})
+	}
+	for sender, part := range out {
+		if len(part) > 0 {
+			m.sizes[sender] = len(part)
 		}
 	}
 	return out
 }
+
+// newPart returns an empty buffer for about size bytes. One that is much larger is not used: the loader's room counts lengths.
+func newPart(size int) []byte {
+	if spare, ok := spareParts.Get().(*[]byte); ok && size <= cap(*spare) && cap(*spare) <= size+size/2 {
+		return (*spare)[:0]
+	}
+	return make([]byte, 0, size+size/8)
+}
+
+// spareParts is the memory of blocks that are in.
+var spareParts sync.Pool
 
 // What to write of a file that has no header.
 const (

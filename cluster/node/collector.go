@@ -4,6 +4,7 @@ import (
 	"os"
 	"runtime"
 	"runtime/debug"
+	"sync"
 )
 
 // ballast is memory that is reserved and never touched, so that it takes nothing but addresses.
@@ -14,17 +15,21 @@ const maxBallast = 128 << 20
 
 // TuneCollector lets the Go heap grow by half of what is live instead of doubling it: contacts and events
 // live outside of it, so that collections are short, and what is saved is theirs. GOGC overrides it. A program
-// calls it once, before it opens a node.
+// calls it before it opens a node or loads files; further calls do nothing.
 //
 // The ballast counts as live, and so keeps 64 MiB between collections while the heap is small. Without it, short statements
 // would spend a quarter of their time on hundreds of collections a second.
 func TuneCollector() {
-	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(50)
-		ballast = make([]byte, ballastFor(debug.SetMemoryLimit(-1)))
-		runtime.KeepAlive(ballast)
-	}
+	tuned.Do(func() {
+		if os.Getenv("GOGC") == "" {
+			debug.SetGCPercent(50)
+			ballast = make([]byte, ballastFor(debug.SetMemoryLimit(-1)))
+			runtime.KeepAlive(ballast)
+		}
+	})
 }
+
+var tuned sync.Once
 
 // ballastFor returns how much is reserved under a limit of the runtime's memory (GOMEMLIMIT), which the ballast counts
 // towards as if it were used: one that filled it would have the collector run all the time.

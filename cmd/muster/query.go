@@ -8,6 +8,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cmd/internal/session"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/parse"
@@ -57,6 +58,7 @@ func (c *queryCmd) Run(ctx context.Context, io streams) error {
 	if err != nil {
 		return err
 	}
+	node.TuneCollector() // the blocks of a COPY are garbage as soon as they are sent
 	s := &session.Session{Client: server, Base: c.Base, Format: c.wire(), Notes: io.err, Terminal: io.terminal, Params: c.params()}
 	s.Rows, s.Watch = c.rows(s, out), c.watch(s, out, io)
 	if err := s.Script(ctx, text); err != nil {

@@ -48,6 +48,24 @@ func Encode(dst []byte, ch *Change) []byte {
 // AppendPart appends to dst what Encode does of a change that has only a part whose bytes DecodeParts returned.
 func AppendPart(dst, part []byte) []byte { return append(append(dst, Version, 1), part...) }
 
+// maxPartsInOneByte is the number of parts up to which their count takes one byte.
+const maxPartsInOneByte = 127
+
+// AddPart returns the encoding of a change with one more part. encoded is empty, or this version's encoding of a change; it is
+// appended to.
+func AddPart(encoded []byte, p Part) []byte {
+	if len(encoded) == 0 {
+		encoded = append(encoded, Version, 0)
+	}
+	if encoded[1] >= maxPartsInOneByte {
+		return Join([][]byte{encoded, AddPart(nil, p)})
+	}
+	encoded[1]++
+	e := encoder{encoded}
+	e.part(p)
+	return e.b
+}
+
 type encoder struct{ b []byte }
 
 func (e *encoder) byte(v byte)       { e.b = append(e.b, v) }

@@ -67,6 +67,22 @@ func SplitIn(m *Memory, ch *Change, n int, shard func(id []byte) int) []*Change 
 	return out
 }
 
+// EachShard is Split for a part with rows. It calls f with one shard's rows after the other, which are valid during the call.
+// All lie in the same memory, which so stays in the processor's cache. It resets m.
+func EachShard(m *Memory, p Part, n int, shard func(id []byte) int, f func(shard int, rows Part)) {
+	all := PartRowCount(p)
+	for i, rows := range RowsByShard(p, n, shard) {
+		switch len(rows) {
+		case 0:
+		case all:
+			f(i, p)
+		default:
+			m.Reset()
+			f(i, pick(m, p, rows))
+		}
+	}
+}
+
 // Cut returns the change in n pieces of about equally many rows each, which applied one after the other
 // do the same. Parts without rows go into the first.
 func Cut(ch *Change, n int) []*Change {

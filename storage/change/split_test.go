@@ -1,8 +1,10 @@
 package change
 
 import (
+	"bytes"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/musterdb/muster/storage/schema"
@@ -120,6 +122,29 @@ func TestCutKeepsEveryRowInOrder(t *testing.T) {
 }
 
 // TestMemory holds that changes are the same whether their arrays are in a Memory, which is used again and again, or not.
+func TestEachShardEncodesWhatSplitDoes(t *testing.T) {
+	const shards = 4
+	shard := func(id []byte) int { return int(id[len(id)-1]) % shards }
+	var m Memory
+	for _, rows := range []int{1, 2, 65, 1000} {
+		r := rand.New(rand.NewPCG(2, uint64(rows)))
+		ch := &Change{}
+		for len(ch.Parts) < min(300, 3000/rows) { // also more than one byte counts
+			ch.Parts = append(ch.Parts, randomChange(r, rows).Parts...)
+		}
+		ch.Parts = slices.DeleteFunc(ch.Parts, func(p Part) bool { return PartRowCount(p) == 0 })
+		var got [shards][]byte
+		for _, p := range ch.Parts {
+			EachShard(&m, p, shards, shard, func(i int, rows Part) { got[i] = AddPart(got[i], rows) })
+		}
+		for i, want := range Split(ch, shards, shard) {
+			if want == nil && got[i] != nil || want != nil && !bytes.Equal(got[i], Encode(nil, want)) {
+				t.Errorf("%d rows, shard %d: the bytes differ", rows, i)
+			}
+		}
+	}
+}
+
 func TestMemory(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 9))
 	var m Memory
