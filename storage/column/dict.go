@@ -107,7 +107,7 @@ func (d *Dict) AddAll(texts [][]byte, codes []uint32) {
 		for i, text := range some {
 			hashes[i] = xxh3.Hash(text)
 		}
-		d.index.Load().prefetch(hashes[:len(some)])
+		d.prefetch(hashes[:len(some)])
 		for i, text := range some {
 			codes[from+i] = d.add(text, hashes[i])
 		}

@@ -14,8 +14,13 @@ func (d *Dict) Fetch(codes []uint32) {
 			continue
 		}
 		k, place := d.segmentOf(code)
-		if packed := d.segment(k).packed; packed != nil {
-			read += packed.FirstByte(place)
+		switch segment := d.segment(k); {
+		case segment.packed != nil:
+			read += segment.packed.FirstByte(place)
+		case segment.plain != nil:
+			if text := segment.plain.at(uint32(place)); len(text) > 0 {
+				read += text[0]
+			}
 		}
 	}
 	runtime.KeepAlive(read)

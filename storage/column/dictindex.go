@@ -76,6 +76,40 @@ func (x *dictIndex) prefetch(hashes []uint64) {
 	}
 }
 
+// prefetch has the slots of up to `together` hashes brought from memory, and then the texts that they probably stand for. Each
+// step is a short loop whose loads do not depend on each other, so that their waits overlap.
+func (d *Dict) prefetch(hashes []uint64) {
+	x := d.index.Load()
+	if x == nil || len(x.slots) <= 2*PlainCodes {
+		return
+	}
+	for _, hash := range hashes {
+		kernel.Fetch(x.slots[x.home(hash):][:1])
+	}
+	var codes [together]uint32
+	found := 0
+	for _, hash := range hashes {
+		if code, ok := x.candidate(hash); ok {
+			codes[found] = code
+			found++
+		}
+	}
+	d.Fetch(codes[:found])
+}
+
+// candidate returns the first code whose slot has the bits of a hash.
+func (x *dictIndex) candidate(hash uint64) (uint32, bool) {
+	for at := x.home(hash); ; at = x.next(at) {
+		slot := atomic.LoadUint32(&x.slots[at])
+		if slot == 0 {
+			return 0, false
+		}
+		if (slot^uint32(hash))&^x.codeMask == 0 {
+			return slot&x.codeMask - 1, true
+		}
+	}
+}
+
 // find looks up a text that has a hash. r is the caller's scratch, or nil.
 func (d *Dict) find(r *TextReader, text []byte, hash uint64) (uint32, bool) {
 	x := d.index.Load()

@@ -18,6 +18,7 @@ type pattern struct {
 	positions []byte // ascending
 	alphabet  []byte // 1<<digitBits bytes
 	digitBits uint8  // 1 to 8
+	hex       bool   // the alphabet is hexDigits, as that of most ids; set by readPattern
 }
 
 // patternOf returns the pattern of texts that have one length, of at most maxPatternBytes.
@@ -115,10 +116,44 @@ func (p *pattern) appendRecord(dst, text []byte, d *digits) []byte {
 	return dst
 }
 
+const hexDigits = "0123456789abcdef"
+
+// hexPairs has the two letters of each byte of a record in hexDigits.
+var hexPairs = func() (pairs [256]uint16) {
+	for b := range pairs {
+		pairs[b] = uint16(hexDigits[b&15]) | uint16(hexDigits[b>>4])<<8
+	}
+	return pairs
+}()
+
+// putHex writes the digits of a record in hexDigits into its text, four at a time.
+func (p *pattern) putHex(text, data []byte) {
+	positions := p.positions
+	for ; len(positions) >= 4; positions, data = positions[4:], data[2:] {
+		letters := uint32(hexPairs[data[0]]) | uint32(hexPairs[data[1]])<<16
+		first, last := positions[0], positions[3]
+		if last-first == 3 {
+			binary.LittleEndian.PutUint32(text[first:], letters)
+			continue
+		}
+		text[first], text[positions[1]] = byte(letters), byte(letters>>8)
+		text[positions[2]], text[last] = byte(letters>>16), byte(letters>>24)
+	}
+	rest := binary.LittleEndian.Uint16(data)
+	for _, at := range positions {
+		text[at] = hexDigits[rest&15]
+		rest >>= 4
+	}
+}
+
 // appendText appends the text of the record that data begins with. At least 8 bytes follow the record in data.
 func (p *pattern) appendText(dst, data []byte) []byte {
 	dst = append(dst, p.skeleton...)
 	text := dst[len(dst)-len(p.skeleton):]
+	if p.hex {
+		p.putHex(text, data)
+		return dst
+	}
 	width := p.digitBits & 15
 	mask := uint64(1)<<width - 1
 	alphabet := unsafe.Pointer(&p.alphabet[0])

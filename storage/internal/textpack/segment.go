@@ -208,6 +208,7 @@ func readPattern(r *reader) (p pattern, ok bool) {
 	p.skeleton = r.take(int(head[0]))
 	p.positions = r.take(int(head[1]))
 	p.alphabet = r.take(1 << p.digitBits)
+	p.hex = string(p.alphabet) == hexDigits
 	for i, at := range p.positions {
 		if int(at) >= len(p.skeleton) || i > 0 && at <= p.positions[i-1] {
 			return p, false
