@@ -35,9 +35,12 @@ type scratch struct {
 	keep   []uint32 // events that are no duplicates
 	batch  []uint32 // hash table of dedupe
 	cells  cells
+	values valueMemory
 	rows   rowSums
 	adds   *[chunkRows]int32 // of a Life's rows; all zero between uses
 	iota   []uint32
+	halved []uint32   // events of a block that is split, by part
+	late   []uint32   // those of a part's second half
 	times  []int64    // of a block that is being copied
 	ops    [][]lifeOp // for drafts to use
 }
@@ -94,16 +97,21 @@ func (tx *Tx) Append(list ...*Batch) (duplicates int, err error) {
 	if t.info.object {
 		return 0, fmt.Errorf("event type %d is one of objects", list[0].Event)
 	}
+	var mem *valueMemory
+	if !tx.records { // else the values outlive the call
+		mem = &tx.s.scr.values
+		mem.reset()
+	}
 	cols := make([][]values, len(list))
 	for i, b := range list {
 		if err := b.check(); err != nil {
 			return 0, err
 		}
-		if cols[i], err = tx.encode(t.info, b); err != nil {
+		if cols[i], err = tx.encode(t.info, b, mem); err != nil {
 			return 0, err
 		}
 	}
-	b, all := join(list, cols)
+	b, all := join(list, cols, mem)
 	if len(b.Rows) == 0 {
 		return 0, nil
 	}
@@ -136,7 +144,7 @@ func (tx *Tx) Append(list ...*Batch) (duplicates int, err error) {
 }
 
 // join makes one batch of several, with the values of each.
-func join(list []*Batch, cols [][]values) (*Batch, []values) {
+func join(list []*Batch, cols [][]values, mem *valueMemory) (*Batch, []values) {
 	if len(list) == 1 {
 		return list[0], cols[0]
 	}
@@ -157,7 +165,7 @@ func join(list []*Batch, cols [][]values) (*Batch, []values) {
 			all.NearIDs = b.NearIDs
 		}
 		for j := range cols[i] {
-			joined = addValues(joined, &cols[i][j], from, len(b.Rows), rows)
+			joined = addValues(joined, &cols[i][j], from, len(b.Rows), rows, mem)
 		}
 	}
 	for j := range joined {
@@ -168,10 +176,10 @@ func join(list []*Batch, cols [][]values) (*Batch, []values) {
 
 // addValues adds the n values of a batch's property, which are those of the events from a place on, to the same property
 // of all batches, rows events in all.
-func addValues(all []values, v *values, from, n, rows int) []values {
+func addValues(all []values, v *values, from, n, rows int, mem *valueMemory) []values {
 	k := slices.IndexFunc(all, func(a values) bool { return a.slot == v.slot })
 	if k < 0 {
-		k, all = len(all), append(all, values{slot: v.slot, kind: v.kind, v: make([]int64, rows), ok: make([]uint8, rows)})
+		k, all = len(all), append(all, values{slot: v.slot, kind: v.kind, v: mem.zeros(rows), ok: make([]uint8, rows)})
 	}
 	copy(all[k].v[from:], v.v)
 	if v.ok != nil {

@@ -19,9 +19,39 @@ type values struct {
 	ok   []uint8 // 1 where not null, 0 else; nil if no value is null
 }
 
+// valueMemory is room for the values of one Append after the other. nil stands for the heap.
+type valueMemory struct {
+	all  []int64
+	used int // may be beyond all, which then grows at the next reset
+}
+
+// maxValueMemory is how many values a valueMemory keeps room for: those of a load's entry, twice.
+const maxValueMemory = 128 << 10
+
+func (m *valueMemory) reset() {
+	if size := min(m.used, maxValueMemory); size > len(m.all) {
+		m.all = make([]int64, size)
+	}
+	m.used = 0
+}
+
+// zeros returns n values that are valid until reset.
+func (m *valueMemory) zeros(n int) []int64 {
+	if m == nil {
+		return make([]int64, n)
+	}
+	m.used += n
+	if m.used > len(m.all) {
+		return make([]int64, n)
+	}
+	v := m.all[m.used-n : m.used : m.used]
+	clear(v)
+	return v
+}
+
 // encode resolves the columns of a batch. Texts that are new are added to the dictionary at once: it is
 // shared, append-only and no part of the state, so an aborted change leaves them there.
-func (tx *Tx) encode(info *typeInfo, b *Batch) ([]values, error) {
+func (tx *Tx) encode(info *typeInfo, b *Batch, mem *valueMemory) ([]values, error) {
 	out := make([]values, len(b.Props))
 	for i := range b.Props {
 		col := &b.Props[i]
@@ -37,7 +67,7 @@ func (tx *Tx) encode(info *typeInfo, b *Batch) ([]values, error) {
 			return nil, fmt.Errorf("property %d of event type %d has had as many different values as a shard can hold: drop it and add it anew", col.ID, info.id)
 		}
 		out[i] = values{slot: uint16(slot), kind: p.typ.Kind}
-		if err := out[i].read(p, col, len(b.Rows)); err != nil {
+		if err := out[i].read(p, col, len(b.Rows), mem); err != nil {
 			return nil, fmt.Errorf("property %d of event type %d: %w", col.ID, info.id, err)
 		}
 		if p.outgrown() && !slices.Contains(tx.grown, info.id) {
@@ -57,7 +87,7 @@ func (t *typeInfo) slot(id schema.PropID) (int, bool) {
 	return 0, false
 }
 
-func (v *values) read(p *propInfo, col *change.Column, n int) error {
+func (v *values) read(p *propInfo, col *change.Column, n int, mem *valueMemory) error {
 	if err := col.Check(n); err != nil {
 		return err
 	}
@@ -66,7 +96,7 @@ func (v *values) read(p *propInfo, col *change.Column, n int) error {
 	case schema.KindFloat:
 		v.readFloats(col.Floats)
 	case schema.KindText:
-		v.readTexts(p.texts, col, n)
+		v.readTexts(p.texts, col, n, mem)
 	case schema.KindSet:
 		v.readSets(p, col, n)
 	default:
@@ -112,8 +142,8 @@ func (v *values) readFloats(floats []float64) {
 
 const noCode = math.MaxInt64
 
-func (v *values) readTexts(d *column.Dict, col *change.Column, n int) {
-	v.v = make([]int64, n)
+func (v *values) readTexts(d *column.Dict, col *change.Column, n int, mem *valueMemory) {
+	v.v = mem.zeros(n)
 	adder := textAdder{dict: d, texts: &col.Texts, codes: v.v}
 	if col.Codes == nil {
 		for i := range n {
@@ -125,11 +155,12 @@ func (v *values) readTexts(d *column.Dict, col *change.Column, n int) {
 		return
 	}
 
-	// The column has a dictionary of its own, whose texts are added in order of first use, each once.
-	adder.codes = slices.Repeat([]int64{noCode}, col.Texts.Len())
+	// The column has a dictionary of its own, whose texts are added in order of first use, each once. Only the
+	// one that gets code 0 may be looked up again.
+	adder.codes = mem.zeros(col.Texts.Len())
 	for i, c := range col.Codes {
-		if v.set(i) && adder.codes[c] == noCode {
-			adder.codes[c] = 0
+		if v.set(i) && adder.codes[c] == 0 {
+			adder.codes[c] = 1 // it waits for its code
 			adder.add(int(c))
 		}
 	}

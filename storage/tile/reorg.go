@@ -191,42 +191,56 @@ func (h *header) addVectors(info *typeInfo, vectors []vector) []vector {
 	return vectors
 }
 
-// split halves block i until its parts have fewer than splitAt events or count in seconds.
+// split halves block i until its parts have fewer than splitAt events or count in seconds. Only the last parts are laid out,
+// so each event is copied once.
 func (tx *Tx) split(d *draft, i int) {
 	h := d.blocks[i].h
 	if h.n < splitAt || h.k == minK {
 		return
 	}
-	mid := h.start() + (h.end()-h.start())/2
-	left, right := make([]uint32, 0, h.n), make([]uint32, 0, h.n)
-	for e, ms := range h.times(&tx.s.scr.times) {
-		if ms < mid {
-			left = append(left, uint32(e))
+	scr := tx.s.scr
+	scr.halved = append(scr.halved[:0], scr.all(int(h.n))...)
+	parts := scr.halve(nil, h.times(&scr.times), blockPart{h.span, h.k, scr.halved})
+
+	tx.s.index.drop(indexKey{d.key, h.span})
+	blocks := make([]*header, len(parts))
+	for j, part := range parts {
+		blocks[j] = tx.combine(d, part.span, part.k, source{h, part.events})
+	}
+	tx.replace(d, i, blocks[0])
+	for j := 1; j < len(blocks); j++ {
+		d.insert(i+j, blocks[j])
+	}
+}
+
+// blockPart is the events of a block that lie in an aligned span, in their order.
+type blockPart struct {
+	span   uint32
+	k      uint8
+	events []uint32
+}
+
+// halve appends the parts that split makes of one, in the order of their spans. It reorders the part's events.
+func (s *scratch) halve(dst []blockPart, times []int64, p blockPart) []blockPart {
+	if len(p.events) == 0 {
+		return dst
+	}
+	if len(p.events) < splitAt || p.k == minK {
+		return append(dst, p)
+	}
+	k := p.k - 1
+	second := p.span + 1<<(k-minK)
+	middle := int64(second) << minK * 1000
+	early, late := p.events[:0], s.late[:0]
+	for _, e := range p.events {
+		if times[e] < middle {
+			early = append(early, e)
 		} else {
-			right = append(right, uint32(e))
+			late = append(late, e)
 		}
 	}
-	tx.s.index.drop(indexKey{d.key, h.span})
-	k := h.k - 1
-	half := uint32(1) << (k - minK)
-	var l, r *header
-	if len(left) > 0 {
-		l = tx.combine(d, h.span, k, source{h, left})
-	}
-	if len(right) > 0 {
-		r = tx.combine(d, h.span+half, k, source{h, right})
-	}
-	switch {
-	case l == nil:
-		tx.replace(d, i, r)
-		tx.split(d, i)
-	case r == nil:
-		tx.replace(d, i, l)
-		tx.split(d, i)
-	default:
-		tx.replace(d, i, l)
-		d.insert(i+1, r)
-		tx.split(d, i+1)
-		tx.split(d, i)
-	}
+	s.late = late
+	copy(p.events[len(early):], late)
+	dst = s.halve(dst, times, blockPart{p.span, k, early})
+	return s.halve(dst, times, blockPart{second, k, p.events[len(early):]})
 }
