@@ -147,8 +147,11 @@ func (w *blockWriter) paced() bool { return live.Any(w.sch) }
 // loadGap is the pause after which a load has ended. The next file of a script begins sooner.
 const loadGap = 2 * time.Second
 
-// loading says whether a load beside live segments goes through this node.
+// loading says whether a load goes through this node.
 func (n *Node) loading() bool { return int64(n.cfg.Elapsed()) < n.loadingUntil.Load() }
+
+// loadingPaced says whether one beside live segments does.
+func (n *Node) loadingPaced() bool { return int64(n.cfg.Elapsed()) < n.pacedUntil.Load() }
 
 // flush writes the entry and waits for it: what comes behind must not take effect if something of it is refused.
 func (w *blockWriter) flush(ctx context.Context) error {
@@ -158,8 +161,9 @@ func (w *blockWriter) flush(ctx context.Context) error {
 	if w.paced() {
 		w.n.pacedLoads <- struct{}{}
 		defer func() { <-w.n.pacedLoads }()
-		w.n.loadingUntil.Store(int64(w.n.cfg.Elapsed() + loadGap))
+		w.n.pacedUntil.Store(int64(w.n.cfg.Elapsed() + loadGap))
 	}
+	w.n.loadingUntil.Store(int64(w.n.cfg.Elapsed() + loadGap))
 	outcomes, err := w.n.propose(ctx, w.group, writeRequest{Base: w.sch.Base, Rows: refOf(w.sch), Commands: w.list, OneEntry: true})
 	if err != nil {
 		return err

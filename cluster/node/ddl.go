@@ -194,6 +194,7 @@ func inParallel(groups []groupID, do func(groupID) (change.Result, error)) (tota
 
 // OpenLoad begins or goes on with a load.
 func (n *Node) OpenLoad(ctx context.Context, base schema.BaseID, key string, again bool) (catalog.Load, error) {
+	n.upkeep.cancelImages()
 	ch := &catalog.LoadChange{Key: key, Base: base, Again: again, Producer: n.newProducer()}
 	res, err := n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpOpenLoad, Load: ch})
 	return res.Load, err
@@ -205,7 +206,7 @@ func (n *Node) OpenLoad(ctx context.Context, base schema.BaseID, key string, aga
 func (n *Node) newProducer() uint64 { return uint64(n.cfg.Clock())<<10 | rand.Uint64N(1<<10) }
 
 // AdvanceLoad records which blocks of a load will come next and how many are in. After the last block the groups write images, so that
-// a restart need not replay the load.
+// a restart need not replay the load, unless another load begins at once.
 func (n *Node) AdvanceLoad(ctx context.Context, to *catalog.LoadChange) (catalog.Load, error) {
 	if to.Next != 0 {
 		to.Next = n.newProducer()

@@ -117,6 +117,7 @@ type Node struct {
 
 	pacedLoads   chan struct{} // a place for each entry of a load beside live segments that is under way
 	loadingUntil atomic.Int64  // by Config.Elapsed
+	pacedUntil   atomic.Int64  // likewise
 	bulkCores    fsm.BulkCores
 
 	confirmed confirmations

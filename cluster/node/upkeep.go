@@ -26,6 +26,8 @@ type upkeep struct {
 	imaged bool // images are asked for
 	wake   chan struct{}
 
+	afterLoad *time.Timer // fires when they are to be written
+
 	live bases
 }
 
@@ -38,6 +40,7 @@ type target struct {
 func startUpkeep(n *Node) *upkeep {
 	ctx, cancel := context.WithCancel(context.Background())
 	u := &upkeep{n: n, ctx: ctx, cancel: cancel, due: map[target]bool{}, wake: make(chan struct{}, 1)}
+	u.afterLoad = time.NewTimer(nextLoadWithin)
 	u.loops.Go(u.run)
 	return u
 }
@@ -65,15 +68,29 @@ func (u *upkeep) later(g *dataGroup, base schema.BaseID) {
 	u.mu.Unlock()
 }
 
-// image asks for an image of every group whose log would take a while to replay.
+// nextLoadWithin is how soon after one COPY of a script the next one begins. It would outdate the images of the first.
+const nextLoadWithin = 250 * time.Millisecond
+
+// image asks for an image of every group whose log would take a while to replay, after nextLoadWithin.
 func (u *upkeep) image() {
 	u.mu.Lock()
+	defer u.mu.Unlock()
 	u.imaged = true
-	u.mu.Unlock()
-	select {
-	case u.wake <- struct{}{}:
-	default:
-	}
+	u.afterLoad.Reset(nextLoadWithin)
+}
+
+// cancelImages gives up the images that are not begun yet. The load that begins asks for them again, and if it never ends, the
+// groups write them by their own policy.
+func (u *upkeep) cancelImages() {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.imaged = false
+}
+
+func (u *upkeep) wantsImages() bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.imaged
 }
 
 // longReplay is the replay time from which a group writes an image at the end of a load.
@@ -81,15 +98,11 @@ const longReplay = 100 * time.Millisecond
 
 // imageLong writes the images that were asked for, one after the other.
 func (u *upkeep) imageLong() {
-	u.mu.Lock()
-	asked := u.imaged
-	u.imaged = false
-	u.mu.Unlock()
-	if !asked || u.n.loading() { // beside live segments the groups write them by their own policy, at a pace that spares writers
+	if u.n.loadingPaced() { // beside live segments the groups write them by their own policy, at a pace that spares writers
 		return
 	}
 	for _, g := range u.n.replicas() {
-		if g.ReplayTime() < longReplay || u.ctx.Err() != nil {
+		if g.ReplayTime() < longReplay || u.ctx.Err() != nil || !u.wantsImages() {
 			continue
 		}
 		if err := g.SnapshotNow(u.ctx); err != nil && u.ctx.Err() == nil {
@@ -108,9 +121,11 @@ func (u *upkeep) run() {
 		case <-ticker.C:
 			u.pokeRetention()
 		case <-u.wake:
+		case <-u.afterLoad.C:
+			u.housekeep()
+			u.imageLong()
 		}
 		u.housekeep()
-		u.imageLong()
 	}
 }
 

@@ -125,7 +125,7 @@ type Config struct {
 	// SnapshotGate is shared by the groups of a node so that one image is
 	// written at a time: a channel of capacity 1. Nil means no sharing.
 	SnapshotGate chan struct{}
-	// Loading says whether a load needs the node's cores and disk. Limits.ReplayBudget is four times as long meanwhile. Nil is never.
+	// Loading says whether a load needs the node's cores and disk. Limits.ReplayBudget is longer meanwhile. Nil is never.
 	Loading func() bool
 	// Syncs counts how long each write to the log takes, and Commits how long each proposal takes until it is applied. Both may be nil.
 	Syncs, Commits *telemetry.Histogram

@@ -57,9 +57,10 @@ type Group struct {
 	installing  *manifest                 // of the one that raft took last
 	distrusted  atomic.Pointer[string]    // the id of an image that could not be read
 	purge       *purge
-	lastImage   atomic.Int64 // monotonic ms of the last image
-	imagedBytes atomic.Int64 // machine.bytes covered by the newest image
-	imagedSpent atomic.Int64 // machine.spent, likewise
+	lastImage   atomic.Int64  // monotonic ms of the last image
+	imageBytes  atomic.Uint64 // of the newest image that was written since Open
+	imagedBytes atomic.Int64  // machine.bytes covered by the newest image
+	imagedSpent atomic.Int64  // machine.spent, likewise
 }
 
 // Open recovers the group in cfg.Dir, or begins a new one, and returns when

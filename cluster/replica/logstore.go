@@ -16,7 +16,6 @@ import (
 	wal "github.com/hashicorp/raft-wal"
 	"github.com/hashicorp/raft-wal/metadb"
 	"github.com/hashicorp/raft-wal/segment"
-	"github.com/hashicorp/raft-wal/types"
 
 	"github.com/musterdb/muster/cluster/internal/findfiles"
 	"github.com/musterdb/muster/cluster/internal/telemetry"
@@ -333,60 +332,6 @@ func (l *logStore) segmentOf(index uint64) string {
 		}
 	}
 	return path
-}
-
-// segmentFiler chooses the size of new segments at run time and can end a
-// segment early; raft-wal fixes one size at Open and knows no early end.
-type segmentFiler struct {
-	types.SegmentFiler
-	size   atomic.Uint32
-	seal   atomic.Bool
-	sealed atomic.Uint64 // last index of the segment ended early most recently
-}
-
-func newSegmentFiler(f types.SegmentFiler, size uint32) *segmentFiler {
-	s := &segmentFiler{SegmentFiler: f}
-	s.size.Store(size)
-	return s
-}
-
-// Create implements types.SegmentFiler.
-func (s *segmentFiler) Create(info types.SegmentInfo) (types.SegmentWriter, error) {
-	info.SizeLimit = s.size.Load()
-	w, err := s.SegmentFiler.Create(info)
-	if err != nil {
-		return nil, err
-	}
-	return &sealingWriter{w, s}, nil
-}
-
-// RecoverTail implements types.SegmentFiler.
-func (s *segmentFiler) RecoverTail(info types.SegmentInfo) (types.SegmentWriter, error) {
-	w, err := s.SegmentFiler.RecoverTail(info)
-	if err != nil {
-		return nil, err
-	}
-	return &sealingWriter{w, s}, nil
-}
-
-// sealingWriter seals its segment after an append when asked to. raft-wal asks
-// Sealed after each append and then rotates.
-type sealingWriter struct {
-	types.SegmentWriter
-	filer *segmentFiler
-}
-
-// Append implements types.SegmentWriter.
-func (w *sealingWriter) Append(entries []types.LogEntry) error {
-	if err := w.SegmentWriter.Append(entries); err != nil {
-		return err
-	}
-	if !w.filer.seal.CompareAndSwap(true, false) {
-		return nil
-	}
-	w.filer.sealed.Store(w.LastIndex())
-	_, err := w.ForceSeal()
-	return err
 }
 
 var (

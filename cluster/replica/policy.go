@@ -11,6 +11,8 @@ const (
 	policyRetry = 30 * time.Second // after an image failed
 	// loadingBudgets is how many replay budgets a group may use up during a load, which would outdate each image in seconds.
 	loadingBudgets = 4
+	// loadingImageTimes raises that budget for a large group, to so many times what its image takes at Limits.SnapshotRate.
+	loadingImageTimes = 10
 	// followerGrace is for how long after its last answer the leader keeps the entries that a follower lacks.
 	followerGrace = time.Minute
 )
@@ -61,7 +63,9 @@ func (g *Group) wantsImage(lastWrite int64) bool {
 	behind := g.fsm.bytes.Load() - g.imagedBytes.Load()
 	replay := g.ReplayTime()
 	if g.cfg.Loading != nil && g.cfg.Loading() {
-		l.ReplayBudget *= loadingBudgets
+		// An image costs by all data, so with a fixed budget a long load would cost by the square of its length.
+		imageTime := time.Duration(float64(g.imageBytes.Load()) / float64(l.SnapshotRate) * float64(time.Second))
+		l.ReplayBudget = max(loadingBudgets*l.ReplayBudget, loadingImageTimes*imageTime)
 	}
 	if replay > l.ReplayBudget || behind > l.MaxLogBytes {
 		return true
@@ -169,6 +173,9 @@ func (g *Group) noteImage() {
 	g.imagedBytes.Store(g.fsm.captured.Load())
 	g.imagedSpent.Store(g.fsm.spentBefore.Load())
 	g.lastImage.Store(g.monotonic())
+	if m := g.images.newest(); m != nil {
+		g.imageBytes.Store(m.bytes)
+	}
 	g.chooseSegmentSize()
 }
 
