@@ -20,7 +20,7 @@ func (s *Shard) FewValues(attr schema.AttrID, texts, span int64) bool {
 func fewValues(v *storage.View, attr schema.AttrID, texts, span int64) bool {
 	lo, hi, some := int64(0), int64(0), false
 	for c := range v.Chunks() {
-		col := v.Column(attr, c)
+		col := v.AttrChunk(attr, c).Values()
 		if col == nil || col.Enc() == column.AllNull {
 			continue
 		}

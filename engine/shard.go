@@ -277,6 +277,9 @@ func (p *Pin) Narrow(events []schema.EventID) {
 // WriteImage writes the pinned state.
 func (p *Pin) WriteImage(w io.Writer) error { return storage.WriteImage(p.pin.View(), w) }
 
+// WriteDenseImage writes the pinned state as storage.WriteDenseImage does.
+func (p *Pin) WriteDenseImage(w io.Writer) error { return storage.WriteDenseImage(p.pin.View(), w) }
+
 // WritePlainImage writes the pinned state as storage.WritePlainImage does.
 func (p *Pin) WritePlainImage(w io.Writer) error { return storage.WritePlainImage(p.pin.View(), w) }
 

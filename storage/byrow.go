@@ -74,10 +74,10 @@ func (w *writer) misfit(row uint32, i int) string {
 		}
 		return ""
 	}
-	if w.null(row) {
+	c, at := w.peek(row)
+	if c == nil {
 		return ""
 	}
-	c, at := w.peek(row), int(row&0xffff)
 	if src.Type.Kind == schema.KindFloat {
 		if sum := c.Float(at) + src.Floats[i]; math.IsInf(sum, 0) || math.IsNaN(sum) {
 			return fmt.Sprintf("%v + %v does not fit FLOAT", c.Float(at), src.Floats[i])

@@ -89,17 +89,21 @@ func (p *Prepared) converter(from schema.Type, steps []schema.Conversion) (*colu
 
 // convertColumn makes the column of an attribute from that of another type.
 func (p *Prepared) convertColumn(to schema.AttrID, from *attrColumn, v *column.Converter, misfits *change.Misfits) attrColumn {
-	out := attrColumn{id: to, typ: v.To(), chunks: make([]*column.Chunk, len(from.chunks))}
+	out := attrColumn{id: to, typ: v.To(), chunks: make([]column.AttrChunk, len(from.chunks))}
 	if k := v.To().Kind; k == schema.KindText || k == schema.KindSet {
 		p.serve = p.s.alive
 		out.dict = p.dictOf(to)
 	}
-	for c, chunk := range from.chunks {
-		if chunk != nil {
-			out.chunks[c] = chunk.Convert(v, out.dict, func(i int) {
-				misfits.Add(p.s.ID(uint32(c<<16|i)), chunk.Value(i))
-			})
+	var expansion column.Expansion
+	for c := range from.chunks {
+		chunk := from.chunks[c].Dense(p.s.ChunkLen(c), &expansion)
+		if chunk == nil {
+			continue
 		}
+		out.chunks[c] = column.DenseChunk(chunk.Convert(v, out.dict, func(i int) {
+			misfits.Add(p.s.ID(uint32(c<<16|i)), chunk.Value(i))
+		}))
+		p.s.settleChunk(&out, c)
 	}
 	return out
 }
@@ -158,9 +162,7 @@ func (st *convertStep) commit(s *Shard, r *change.Result) {
 func (st *convertStep) abort() {
 	for _, col := range st.cols {
 		for _, c := range col.chunks {
-			if c != nil {
-				c.Free()
-			}
+			c.Free()
 		}
 	}
 }

@@ -215,9 +215,8 @@ func TestLateWrites(t *testing.T) {
 	}
 	value := func(id string) string {
 		row, ok := s.Lookup([]byte(id))
-		a := s.Schema().Attrs[1]
-		if c := s.Column(a.ID, 0); ok && c != nil {
-			return strings.Clone(plainText(c.Value(int(row))))
+		if ok {
+			return strings.Clone(plainText(valueIn(&s.View, s.Schema().Attrs[1], row)))
 		}
 		return "nobody"
 	}

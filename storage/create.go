@@ -33,13 +33,13 @@ func (s *Shard) createAll(t *targets, stamp int64, at *change.Column) {
 		s.create(t.ids, list[:n])
 		chunk, row := int(list[0].row>>16), int(list[0].row&0xffff)
 		if at == nil && n > 1 {
-			c := s.chunkFor(col, chunk)
+			c := s.chunkFor(col, chunk).Values()
 			c.ExtendNull(row)
 			column.AppendRun(c, slices.Repeat([]int64{stamp}, n), nil)
 		} else {
 			for k := range n {
 				if at == nil || !at.Op(int(list[k].i)).Sets() {
-					s.chunkFor(col, chunk).SetInt(row+k, stamp)
+					s.chunkFor(col, chunk).Values().SetInt(row+k, stamp)
 				}
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
 )
@@ -16,21 +17,23 @@ func TestImageCrossChecks(t *testing.T) {
 	for want, spoil := range map[string]func(s *Shard){
 		"is alive or listed twice": func(s *Shard) { s.free = append(s.free, 0) },
 		"dead, but":                func(s *Shard) { s.dead = nil },
-		"has no created_at":        func(s *Shard) { s.column(schema.AttrCreatedAt, schema.Type{}, nil).chunks[0].SetNull(0) },
+		"has no created_at":        func(s *Shard) { s.column(schema.AttrCreatedAt, schema.Type{}, nil).chunks[0].Values().SetNull(0) },
 		"which holds no contact":   func(s *Shard) { s.free, s.dead = s.dead, nil },
 		"row 9 of 3":               func(s *Shard) { s.dead = append(s.dead, 9) },
 		"live bit and id disagree": func(s *Shard) { s.live[0].words[0] |= 1 << 2 },
-		"has a value":              func(s *Shard) { s.column(attrOf(schema.KindInt).ID, schema.Type{}, nil).chunks[0].SetInt(2, 7) },
-		"occurs twice":             func(s *Shard) { s.ids[0].values.SetInt(1, 1) },
-		"a negative id":            func(s *Shard) { s.ids[0].values.SetInt(1, -5) },
-		"is not in the schema":     func(s *Shard) { s.cols[len(s.cols)-1].id = 9999 },
+		"has a value": func(s *Shard) {
+			s.column(attrOf(schema.KindInt).ID, schema.Type{}, nil).chunks[0].Values().SetInt(2, 7)
+		},
+		"occurs twice":         func(s *Shard) { s.ids[0].values.SetInt(1, 1) },
+		"a negative id":        func(s *Shard) { s.ids[0].values.SetInt(1, -5) },
+		"is not in the schema": func(s *Shard) { s.cols[len(s.cols)-1].id = 9999 },
 		"a column of 2 rows in a chunk": func(s *Shard) {
 			c := s.column(attrOf(schema.KindInt).ID, schema.Type{}, nil)
-			short := c.chunks[0].Clone()
+			short := c.chunks[0].Values().Clone()
 			short.Free()
 			short.AppendInt(1)
 			short.AppendInt(2)
-			c.chunks[0] = short
+			c.chunks[0] = column.DenseChunk(short)
 		},
 	} {
 		s := New(slab.New(), testSchema())

@@ -16,8 +16,8 @@ type forgetStep struct {
 
 // tightened is a chunk that is to be replaced.
 type tightened struct {
-	old, fresh *column.Chunk
-	put        func(*column.Chunk)
+	old, fresh column.AttrChunk
+	put        func(column.AttrChunk)
 }
 
 // forget prepares a Forget, which reads all codes of the shard: it is not sliced, because it is asked for by
@@ -34,8 +34,8 @@ func (p *Prepared) forget() error {
 		}
 		st.used[k] = column.CodeBits(col.dict.Len())
 		for _, c := range col.chunks {
-			if c != nil {
-				c.MarkCodes(st.used[k], nil)
+			if values := c.Values(); values != nil {
+				values.MarkCodes(st.used[k], nil)
 			}
 		}
 	}
@@ -47,21 +47,18 @@ func (p *Prepared) forget() error {
 
 // tighten writes the chunks anew whose bounds no value reaches.
 func (st *forgetStep) tighten(s *Shard) {
-	add := func(c *column.Chunk, put func(*column.Chunk)) {
-		if c == nil {
-			return
-		}
+	add := func(c column.AttrChunk, put func(column.AttrChunk)) {
 		if t := c.Tight(); t != c {
 			st.tight = append(st.tight, tightened{c, t, put})
 		}
 	}
 	for k := range s.cols {
 		for i, c := range s.cols[k].chunks {
-			add(c, func(t *column.Chunk) { s.cols[k].chunks[i] = t })
+			add(c, func(t column.AttrChunk) { s.cols[k].chunks[i] = t })
 		}
 	}
 	for i, ids := range s.ids {
-		add(ids.values, func(t *column.Chunk) { s.ids[i] = &IDs{t} })
+		add(column.DenseChunk(ids.values), func(t column.AttrChunk) { s.ids[i] = &IDs{t.Values()} })
 	}
 }
 
@@ -73,8 +70,7 @@ func (st *forgetStep) commit(s *Shard, _ *change.Result) {
 	}
 	for _, t := range st.tight {
 		t.put(t.fresh)
-		gone := *t.old // a pin may hold the chunk itself
-		gone.Free()
+		t.old.Free()
 	}
 }
 

@@ -70,9 +70,9 @@ func (v *View) ContactHash(row uint32) uint64 {
 
 // appendAttributes appends the ids and values of those that a contact has.
 func (v *View) appendAttributes(dst []byte, attrs []schema.Attribute, row uint32) []byte {
-	le, i := binary.LittleEndian, int(uint16(row))
+	le := binary.LittleEndian
 	for _, a := range attrs {
-		if col := v.Column(a.ID, int(row>>16)); col != nil && !col.Null(i) {
+		if col, i := v.Cell(a.ID, row); col != nil {
 			dst = appendCell(le.AppendUint32(dst, uint32(a.ID)), col, i)
 		} else if at, ok := v.Joined(a.ID, row); ok {
 			dst = le.AppendUint64(le.AppendUint32(dst, uint32(a.ID)), uint64(at))

@@ -15,13 +15,14 @@ import (
 )
 
 // ImageVersion is the version of the format of docs/contributing/format-image.md that WriteImage writes.
-// ReadImage also reads version 3, which holds members of static segments as columns, version 2, whose schema knows no types of objects, and version 1, whose schema knows no
+// ReadImage also reads version 4, whose chunks are all dense, version 3, which holds members of static segments as columns, version 2, whose schema knows no types of objects, and version 1, whose schema knows no
 // segments either.
-const ImageVersion = 4
+const ImageVersion = 5
 
 const (
 	oldestImage = 1 // that ReadImage reads
 	memberImage = 4 // the first that holds members as sets of rows
+	denseImage  = 4 // the last without sparse chunks
 )
 
 // The kinds of sections, in the order in which they occur.
@@ -37,16 +38,26 @@ const (
 
 // WriteImage writes all of a view, of a shard under its latch or of a pin. Shards that applied the same
 // changes write the same bytes, also if one of them was restored from an image in between.
-func WriteImage(v *View, out io.Writer) error { return v.writeImage(out, v.Events.WriteTo) }
+func WriteImage(v *View, out io.Writer) error {
+	return v.writeImage(out, ImageVersion, v.Events.WriteTo)
+}
 
-// WritePlainImage is WriteImage for programs from before the dictionaries of events were packed and shared. The image is
+// WriteDenseImage is WriteImage for programs from before the chunks of mostly empty attributes were sparse. The image is larger.
+// A shard that is read from it holds the same, but its later images may have other bytes.
+func WriteDenseImage(v *View, out io.Writer) error {
+	return v.writeImage(out, denseImage, v.Events.WriteTo)
+}
+
+// WritePlainImage is WriteDenseImage for programs from before the dictionaries of events were packed and shared. The image is
 // larger, and takes longer to write and to read. A shard that is read from it holds the same, under other codes.
-func WritePlainImage(v *View, out io.Writer) error { return v.writeImage(out, v.Events.WritePlainTo) }
+func WritePlainImage(v *View, out io.Writer) error {
+	return v.writeImage(out, denseImage, v.Events.WritePlainTo)
+}
 
-func (v *View) writeImage(out io.Writer, writeEvents func(io.Writer) (int64, error)) error {
+func (v *View) writeImage(out io.Writer, version uint64, writeEvents func(io.Writer) (int64, error)) error {
 	w := section.NewWriter(out)
 	var e section.Encoder
-	if err := w.Section(sectionHead, v.appendHead(&e)); err != nil {
+	if err := w.Section(sectionHead, v.appendHead(&e, version)); err != nil {
 		return err
 	}
 	for c := range v.Chunks() {
@@ -58,8 +69,9 @@ func (v *View) writeImage(out io.Writer, writeEvents func(io.Writer) (int64, err
 			return err
 		}
 	}
+	var expansion column.Expansion
 	for k := range v.cols {
-		if err := v.cols[k].write(w, &e); err != nil {
+		if err := v.writeColumn(w, &e, &v.cols[k], version, &expansion); err != nil {
 			return err
 		}
 	}
@@ -75,8 +87,8 @@ func (v *View) writeImage(out io.Writer, writeEvents func(io.Writer) (int64, err
 	return w.Section(sectionEnd, nil)
 }
 
-func (v *View) appendHead(e *section.Encoder) []byte {
-	e.Uint(ImageVersion)
+func (v *View) appendHead(e *section.Encoder, version uint64) []byte {
+	e.Uint(version)
 	e.Bytes(change.EncodeSchema(nil, v.schema))
 	e.Uint(uint64(v.rows))
 	for _, list := range [][]uint32{v.free, v.dead, v.sweep.rows} {
@@ -90,10 +102,10 @@ func (v *View) appendHead(e *section.Encoder) []byte {
 	return e.B
 }
 
-func (col *attrColumn) write(w *section.Writer, e *section.Encoder) error {
+func (v *View) writeColumn(w *section.Writer, e *section.Encoder, col *attrColumn, version uint64, expansion *column.Expansion) error {
 	n := 0
 	for _, c := range col.chunks {
-		if c != nil {
+		if c.Values() != nil {
 			n++
 		}
 	}
@@ -107,12 +119,16 @@ func (col *attrColumn) write(w *section.Writer, e *section.Encoder) error {
 		return err
 	}
 	for i, c := range col.chunks {
-		if c == nil {
+		if c.Values() == nil {
 			continue
 		}
 		e.Reset()
 		e.Uint(uint64(i))
-		c.AppendImage(e)
+		if version > denseImage {
+			c.AppendImage(e)
+		} else {
+			c.Dense(v.ChunkLen(i), expansion).AppendImage(e)
+		}
 		if err := w.Section(sectionChunk, e.B); err != nil {
 			return err
 		}
@@ -133,7 +149,7 @@ func ReadImage(alloc *slab.Allocator, in io.Reader) (*Shard, error) {
 }
 
 func (s *Shard) read(r *section.Reader, in io.Reader) error {
-	cols, members, err := s.readHead(r)
+	head, err := s.readHead(r)
 	if err != nil {
 		return err
 	}
@@ -148,12 +164,12 @@ func (s *Shard) read(r *section.Reader, in io.Reader) error {
 	if err := s.checkLists(r); err != nil {
 		return err
 	}
-	for range cols {
-		if err := s.readColumn(r); err != nil {
+	for range head.columns {
+		if err := s.readColumn(r, head.version); err != nil {
 			return err
 		}
 	}
-	for range members {
+	for range head.members {
 		if err := s.readMembers(r); err != nil {
 			return err
 		}
@@ -171,21 +187,26 @@ func (s *Shard) read(r *section.Reader, in io.Reader) error {
 	return d.End()
 }
 
-// readHead returns how many sections of columns, and of members, there are.
-func (s *Shard) readHead(r *section.Reader) (columns, members int, err error) {
+// imageHead is what the first section of an image says about the others.
+type imageHead struct {
+	version          uint64
+	columns, members int // numbers of sections
+}
+
+func (s *Shard) readHead(r *section.Reader) (imageHead, error) {
 	d, err := r.Next(sectionHead)
 	if err != nil {
-		return 0, 0, err
+		return imageHead{}, err
 	}
 	version := d.Uint()
 	if d.Err() == nil && (version < oldestImage || version > ImageVersion) {
 		d.Fail("version %d of the format, this program knows %d to %d", version, oldestImage, ImageVersion)
-		return 0, 0, d.Err()
+		return imageHead{}, d.Err()
 	}
 	sch, err := change.DecodeSchema(d.Bytes(d.Left()))
 	if err != nil {
 		d.Fail("schema: %w", err)
-		return 0, 0, d.Err()
+		return imageHead{}, d.Err()
 	}
 	s.schema = sch
 	s.rows = d.Count(schema.MaxRowsPerShard)
@@ -193,11 +214,12 @@ func (s *Shard) readHead(r *section.Reader) (columns, members int, err error) {
 		*list = readRows(d, s.rows)
 	}
 	s.sweep.from = tile.Cursor{Event: schema.EventID(d.Uint32()), Span: d.Uint32()}
-	columns = d.Count(2*schema.MaxAttributes + schema.MaxSegments + 1) // conversions under way have a column each
+	head := imageHead{version: version}
+	head.columns = d.Count(2*schema.MaxAttributes + schema.MaxSegments + 1) // conversions under way have a column each
 	if version >= memberImage {
-		members = d.Count(schema.MaxSegments * s.Chunks())
+		head.members = d.Count(schema.MaxSegments * s.Chunks())
 	}
-	return columns, members, d.End()
+	return head, d.End()
 }
 
 // readRows reads a list of rows onto the Go heap.
@@ -323,7 +345,7 @@ func badImage(r *section.Reader, format string, args ...any) error {
 }
 
 // readColumn reads one attribute's dictionary and chunks.
-func (s *Shard) readColumn(r *section.Reader) error {
+func (s *Shard) readColumn(r *section.Reader, version uint64) error {
 	d, err := r.Next(sectionColumn)
 	if err != nil {
 		return err
@@ -344,7 +366,7 @@ func (s *Shard) readColumn(r *section.Reader) error {
 		return err
 	}
 	for range chunks {
-		if err := s.readChunk(r, &s.cols[len(s.cols)-1]); err != nil {
+		if err := s.readChunk(r, &s.cols[len(s.cols)-1], version); err != nil {
 			return err
 		}
 	}
@@ -370,7 +392,7 @@ func (s *Shard) typeOf(id schema.AttrID) (schema.Type, bool) {
 	return schema.Type{}, false
 }
 
-func (s *Shard) readChunk(r *section.Reader, col *attrColumn) error {
+func (s *Shard) readChunk(r *section.Reader, col *attrColumn, version uint64) error {
 	d, err := r.Next(sectionChunk)
 	if err != nil {
 		return err
@@ -380,23 +402,37 @@ func (s *Shard) readChunk(r *section.Reader, col *attrColumn) error {
 		d.Fail("chunk %d of %d is out of order", c, s.Chunks())
 		return d.Err()
 	}
-	values := column.ReadChunk(d, s.arena, col.typ, col.dict, s.ChunkLen(c))
-	for len(col.chunks) < c {
-		col.chunks = append(col.chunks, nil)
+	var chunk column.AttrChunk
+	if version > denseImage {
+		chunk = column.ReadAttrChunk(d, s.arena, col.typ, col.dict, s.ChunkLen(c))
+	} else {
+		chunk = column.DenseChunk(column.ReadChunk(d, s.arena, col.typ, col.dict, s.ChunkLen(c)))
 	}
-	col.chunks = append(col.chunks, values)
+	for len(col.chunks) < c {
+		col.chunks = append(col.chunks, column.AttrChunk{})
+	}
+	col.chunks = append(col.chunks, chunk)
 	if err := d.End(); err != nil {
 		return err
 	}
-	values.Settle()
-	if s.live[c].n == s.ChunkLen(c) {
-		return nil
+	if chunk.Sparse() && col.id == schema.AttrCreatedAt {
+		d.Fail("created_at is sparse")
+		return d.Err()
 	}
-	for i := range s.ChunkLen(c) {
-		if !values.Null(i) && !s.Alive(uint32(c<<16|i)) {
-			d.Fail("dead row %d has a value", i)
-			return d.Err()
+	if s.live[c].n < s.ChunkLen(c) {
+		for row := range chunk.Each() {
+			if !s.Alive(uint32(c<<16 | row)) {
+				d.Fail("dead row %d has a value", row)
+				return d.Err()
+			}
 		}
+	}
+
+	// A chunk keeps the layout that it was written in, so that a restored replica goes on like the others. Old images had no choice.
+	if version <= denseImage {
+		s.settleChunk(col, c)
+	} else if !chunk.Sparse() {
+		chunk.Values().Settle()
 	}
 	return nil
 }
@@ -470,8 +506,7 @@ func strange(t *tile.Tile, rows []uint64) (uint16, bool) {
 // checkCreated makes sure that every contact has created_at.
 func (s *Shard) checkCreated(r *section.Reader) error {
 	for c := range s.Chunks() {
-		values := s.Column(schema.AttrCreatedAt, c)
-		if s.live[c].n > 0 && (values == nil || values.Len()-values.NullCount() != s.live[c].n) {
+		if s.AttrChunk(schema.AttrCreatedAt, c).Count() != s.live[c].n {
 			return badImage(r, "a contact of chunk %d has no created_at", c)
 		}
 	}

@@ -89,7 +89,8 @@ func valueIn(v *View, a schema.Attribute, row uint32) schema.Value {
 	if at, ok := v.Joined(a.ID, row); ok {
 		return schema.Value{Kind: schema.KindTimestamp, I: at}
 	}
-	return valueAt(v.Column(a.ID, int(row>>16)), int(row&0xffff), a.Type)
+	c, place := v.Cell(a.ID, row)
+	return valueAt(c, place, a.Type)
 }
 
 func eventsOf(v *View, event schema.EventID, row uint32) (out []string) {

@@ -175,11 +175,12 @@ func (s *Shard) freeRoster(r *roster) {
 }
 
 // adoptColumn makes members of a hidden attribute's values, as images of before version 4 hold them.
-func (s *Shard) adoptColumn(attr schema.AttrID, chunks []*column.Chunk) {
-	for c, values := range chunks {
-		if values == nil || values.NullCount() == values.Len() {
+func (s *Shard) adoptColumn(attr schema.AttrID, chunks []column.AttrChunk) {
+	for c, chunk := range chunks {
+		if chunk.Count() == 0 {
 			continue
 		}
+		values := chunk.Dense(s.ChunkLen(c), nil)
 		rows := values.Valid()
 		if rows == nil {
 			rows = s.Live(c) // nobody is missing

@@ -49,7 +49,7 @@ func TestAdoptColumn(t *testing.T) {
 				values.SetInt(i, ms)
 			}
 		}
-		s.adoptColumn(attr, []*column.Chunk{values})
+		s.adoptColumn(attr, []column.AttrChunk{column.DenseChunk(values)})
 		for i, ms := range at {
 			if got, ok := s.Joined(attr, uint32(i)); ok != (ms >= 0) || ok && got != ms {
 				t.Errorf("%v: member %d was added at %d, %v", at, i, got, ok)

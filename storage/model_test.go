@@ -53,11 +53,13 @@ type world struct {
 	model map[string]*contact
 	ids   int // ids are drawn from so many
 	clock int64
+
+	mostRows int // of a part of a step
 }
 
 func newWorld(t *testing.T, seed uint64, ids int) *world {
 	return &world{t: t, r: rand.New(rand.NewPCG(seed, 1)), seed: seed, s: New(slab.New(), testSchema()),
-		model: map[string]*contact{}, ids: ids, clock: 1_700_000_000_000}
+		model: map[string]*contact{}, ids: ids, mostRows: ids, clock: 1_700_000_000_000}
 }
 
 func (w *world) fatalf(format string, args ...any) {
@@ -405,7 +407,7 @@ func (w *world) step() {
 		pin, then = w.s.Pin(), cloneModel(w.model)
 	}
 	var parts []change.Part
-	n := 1 + w.r.IntN(w.ids)
+	n := 1 + w.r.IntN(w.mostRows)
 	for range 1 + w.r.IntN(3) {
 		switch w.r.IntN(8) {
 		case 0, 1, 2:

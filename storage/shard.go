@@ -63,10 +63,7 @@ func (s *Shard) Free() {
 
 func (s *Shard) freeColumn(col *attrColumn) {
 	for _, c := range col.chunks {
-		if c != nil {
-			gone := *c // a pin may hold c itself
-			gone.Free()
-		}
+		c.Free()
 	}
 	if col.dict != nil {
 		col.dict.Free()
@@ -84,22 +81,34 @@ func (s *Shard) column(attr schema.AttrID, typ schema.Type, dict *column.Dict) *
 	return &s.cols[k]
 }
 
-// chunkFor returns the chunk of a column to be written, making or copying it if need be.
-func (s *Shard) chunkFor(col *attrColumn, c int) *column.Chunk {
+// chunkFor returns the chunk of a column to be written, making or copying it if need be. The pointer is valid until the column gets
+// another chunk. The writer calls settleChunk when it is done.
+func (s *Shard) chunkFor(col *attrColumn, c int) *column.AttrChunk {
 	for len(col.chunks) <= c {
-		col.chunks = append(col.chunks, nil)
+		col.chunks = append(col.chunks, column.AttrChunk{})
 	}
 	col.changed = mark(col.changed, c, s.commit)
 	p := &col.chunks[c]
 	switch {
-	case *p == nil && col.typ.Kind == schema.KindSet:
-		*p = column.NewIndexed(s.arena, col.dict)
-	case *p == nil:
-		*p = column.New(s.arena, col.typ, col.dict)
+	case p.Values() != nil:
+		*p = p.Writable()
+	case col.typ.Kind == schema.KindSet:
+		*p = column.DenseChunk(column.NewIndexed(s.arena, col.dict))
 	default:
-		*p = (*p).Writable()
+		*p = column.DenseChunk(column.New(s.arena, col.typ, col.dict))
 	}
-	return *p
+	return p
+}
+
+// settleChunk gives a chunk that was written its length and the layout that suits it. created_at stays dense: every contact has it.
+func (s *Shard) settleChunk(col *attrColumn, c int) {
+	if col.id != schema.AttrCreatedAt {
+		col.chunks[c].Settle(s.ChunkLen(c))
+		return
+	}
+	values := col.chunks[c].Values()
+	values.ExtendNull(s.ChunkLen(c))
+	values.Settle()
 }
 
 // liveFor returns the live bits of a chunk to be written.
@@ -127,25 +136,27 @@ func (s *Shard) remove(row uint32) {
 	s.alive--
 	for k := range s.cols {
 		col := &s.cols[k]
-		if c < len(col.chunks) && !absent(col.chunks[c], i) {
-			s.chunkFor(col, c).SetNull(i)
+		if values, place := column.CellAt(col.chunks, row); values != nil {
+			s.chunkFor(col, c).Values().SetNull(place)
+			s.settleChunk(col, c)
 		}
 	}
 	s.dead = append(s.dead, row)
 	s.touch(row)
 }
 
-// absent says whether row i of a chunk, which may be nil or not yet level, is null.
-func absent(c *column.Chunk, i int) bool { return c == nil || i >= c.Len() || c.Null(i) }
-
-// level makes all column chunks from chunk c on as long as their chunk.
+// level makes all dense column chunks from chunk c on as long as their chunk.
 func (s *Shard) level(c int) {
 	for ; c < s.Chunks(); c++ {
 		n := s.ChunkLen(c)
 		for k := range s.cols {
 			col := &s.cols[k]
-			if c < len(col.chunks) && col.chunks[c] != nil && col.chunks[c].Len() < n {
-				s.chunkFor(col, c).ExtendNull(n)
+			if c >= len(col.chunks) || col.chunks[c].Sparse() {
+				continue
+			}
+			if values := col.chunks[c].Values(); values != nil && values.Len() < n {
+				s.chunkFor(col, c)
+				s.settleChunk(col, c)
 			}
 		}
 	}

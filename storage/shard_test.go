@@ -170,7 +170,7 @@ func TestSameIDTwiceInAChange(t *testing.T) {
 		t.Fatalf("%+v", r)
 	}
 	row, ok := s.Lookup([]byte("a"))
-	if !ok || s.LiveCount() != 1 || !s.Column(attrOf(schema.KindInt).ID, 0).Null(int(row)) || s.Column(schema.AttrCreatedAt, 0).Int(int(row)) != 2 {
+	if !ok || s.LiveCount() != 1 || !valueIn(&s.View, attrOf(schema.KindInt), row).Null() || s.Column(schema.AttrCreatedAt, 0).Int(int(row)) != 2 {
 		t.Fatalf("row %d %v", row, ok)
 	}
 }

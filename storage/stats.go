@@ -83,9 +83,9 @@ func (s *Shard) Stats() Stats {
 func (col *attrColumn) stats() AttributeStats {
 	st := AttributeStats{ID: col.id, Encodings: map[column.Encoding]int{}}
 	for _, c := range col.chunks {
-		if c != nil {
+		if values := c.Values(); values != nil {
 			st.Values += chunkHeader + c.Bytes()
-			st.Encodings[c.Enc()]++
+			st.Encodings[values.Enc()]++
 		}
 	}
 	if col.dict != nil {

@@ -129,7 +129,7 @@ func (s *Shard) plain(attr schema.AttrID, rows []uint32) func(i int) bool {
 	last, is := -1, false
 	return func(i int) bool {
 		if c := int(rows[i] >> 16); c != last {
-			chunk := s.Column(attr, c)
+			chunk := s.AttrChunk(attr, c).Values()
 			last, is = c, chunk != nil && chunk.Enc() == column.Plain
 		}
 		return is
@@ -317,13 +317,14 @@ func (s *Shard) storeColumn(u *upsertColumn, rows []uint32) {
 	w.leave()
 }
 
-// overwrite sets the whole numbers from element i on, as long as their rows have cells in the chunk at hand, and returns how many.
+// overwrite sets the whole numbers from element i on, as long as their rows have cells in the dense chunk at hand, and returns how many.
 // That is what an UPDATE mostly brings.
 func (w *writer) overwrite(rows []uint32, i int) int {
-	src, c := w.u.src, w.chunk
-	if c == nil || src.Ops != nil || len(src.Ints) == 0 {
+	src := w.u.src
+	if w.chunk == nil || w.chunk.Sparse() || src.Ops != nil || len(src.Ints) == 0 {
 		return 0
 	}
+	c := w.chunk.Values()
 	first, cells := uint32(w.c)<<16, uint32(c.Len())
 	for n, row := range rows[i:] {
 		if row-first >= cells {
@@ -337,8 +338,8 @@ func (w *writer) overwrite(rows []uint32, i int) int {
 // fresh returns how many elements from i on are set, or null, in rows that follow one another and are behind all that the
 // column has a cell for. Their texts are all in the dictionary, or all not.
 func (w *writer) fresh(rows []uint32, i int) int {
-	c, row := w.peek(rows[i]), rows[i]
-	if c != nil && int(row&0xffff) < c.Len() {
+	row := rows[i]
+	if c := int(row >> 16); c < len(w.col.chunks) && int(row&0xffff) < w.col.chunks[c].End() {
 		return 0
 	}
 	n, most := 0, min(len(rows)-i, schema.ChunkRows-int(row&0xffff))
@@ -374,7 +375,16 @@ func (w *writer) appendRun(row uint32, i, n int) {
 	if !some {
 		return
 	}
-	c := w.at(row)
+	w.enter(row)
+	if w.chunk.Sparse() {
+		for k := range n {
+			if present.At(k) {
+				w.set(row+uint32(k), i+k)
+			}
+		}
+		return
+	}
+	c := w.chunk.Values()
 	c.ExtendNull(int(row & 0xffff))
 	switch src.Type.Kind {
 	case schema.KindText:
@@ -419,7 +429,8 @@ type writer struct {
 	u     *upsertColumn
 	col   *attrColumn
 	c     int
-	chunk *column.Chunk
+	rows  int // of chunk c
+	chunk *column.AttrChunk
 	buf   []uint32
 }
 
@@ -427,40 +438,45 @@ func (s *Shard) writer(u *upsertColumn) writer {
 	return writer{s: s, u: u, col: s.column(u.attr, u.src.Type, u.dict), c: -1}
 }
 
-// at returns the chunk of a row, to be written.
-func (w *writer) at(row uint32) *column.Chunk {
+// enter makes the chunk of a row the one at hand, to be written.
+func (w *writer) enter(row uint32) {
 	if c := int(row >> 16); c != w.c {
 		w.leave()
-		w.c, w.chunk = c, w.s.chunkFor(w.col, c)
+		w.c, w.rows = c, w.s.ChunkLen(c)
+		w.chunk = w.s.chunkFor(w.col, c)
 	}
-	return w.chunk
 }
 
-// peek returns the chunk of a row, to be read; nil if there is none.
-func (w *writer) peek(row uint32) *column.Chunk {
-	if c := int(row >> 16); c < len(w.col.chunks) {
-		return w.col.chunks[c]
-	}
-	return nil
+// at returns where the value of a row is to be written.
+func (w *writer) at(row uint32) (c *column.Chunk, place int) {
+	w.enter(row)
+	return w.chunk.CellToWrite(int(row&0xffff), w.rows)
 }
 
-// leave makes the chunk that was written as long as its rows, and settles it.
+// peek returns where the value of a row is to be read; nil if it is null.
+func (w *writer) peek(row uint32) (c *column.Chunk, place int) {
+	return column.CellAt(w.col.chunks, row)
+}
+
+// leave settles the chunk that was written.
 func (w *writer) leave() {
 	if w.chunk != nil {
-		w.chunk.ExtendNull(w.s.ChunkLen(w.c))
-		w.chunk.Settle()
+		w.s.settleChunk(w.col, w.c)
 	}
 	w.c, w.chunk = -1, nil
 }
 
-func (w *writer) null(row uint32) bool { return absent(w.peek(row), int(row&0xffff)) }
+func (w *writer) null(row uint32) bool {
+	c, _ := w.peek(row)
+	return c == nil
+}
 
-func (w *writer) text(c *column.Chunk, row uint32, i int) {
+func (w *writer) text(c *column.Chunk, at, i int) {
 	if code := w.u.codes[i]; code != noCode {
-		c.SetTextCode(int(row&0xffff), code)
+		c.SetTextCode(at, code)
 		return
 	}
-	c.SetText(int(row&0xffff), w.u.src.Text(i))
+	c.SetText(at, w.u.src.Text(i))
 }
 
 // apply does what the column does to element i's row. An OpAdd must have been checked to fit.
@@ -470,7 +486,8 @@ func (w *writer) apply(row uint32, i int) {
 		w.set(row, i)
 	case change.OpNull:
 		if w.u.attr != schema.AttrCreatedAt && !w.null(row) {
-			w.at(row).SetNull(int(row & 0xffff))
+			c, at := w.at(row)
+			c.SetNull(at)
 		}
 	case change.OpFill:
 		if w.null(row) {
@@ -480,7 +497,7 @@ func (w *writer) apply(row uint32, i int) {
 		w.add(row, i)
 	case change.OpRemove:
 		if !w.null(row) {
-			c, at := w.at(row), int(row&0xffff)
+			c, at := w.at(row)
 			w.buf = c.AppendSet(w.buf[:0], at)
 			c.SetCodes(at, without(w.buf, w.u.set(i)))
 		}
@@ -488,10 +505,11 @@ func (w *writer) apply(row uint32, i int) {
 }
 
 func (w *writer) set(row uint32, i int) {
-	c, at, src := w.at(row), int(row&0xffff), w.u.src
+	c, at := w.at(row)
+	src := w.u.src
 	switch src.Type.Kind {
 	case schema.KindText:
-		w.text(c, row, i)
+		w.text(c, at, i)
 	case schema.KindSet:
 		c.SetCodes(at, w.u.set(i))
 	case schema.KindFloat:
@@ -502,17 +520,18 @@ func (w *writer) set(row uint32, i int) {
 }
 
 func (w *writer) add(row uint32, i int) {
-	at, src := int(row&0xffff), w.u.src
+	src := w.u.src
 	switch {
 	case src.Type.Kind == schema.KindSet:
-		w.at(row).SetCodes(at, w.union(row, i))
+		c, at := w.at(row)
+		c.SetCodes(at, w.union(row, i))
 	case w.null(row):
 		w.set(row, i)
 	case src.Type.Kind == schema.KindFloat:
-		c := w.at(row)
+		c, at := w.at(row)
 		c.SetFloat(at, c.Float(at)+src.Floats[i])
 	default:
-		c := w.at(row)
+		c, at := w.at(row)
 		c.SetInt(at, c.Int(at)+src.Ints[i])
 	}
 }
@@ -520,8 +539,8 @@ func (w *writer) add(row uint32, i int) {
 // union returns the row's set with the elements of element i; it is valid until the next call.
 func (w *writer) union(row uint32, i int) []uint32 {
 	w.buf = w.buf[:0]
-	if !w.null(row) {
-		w.buf = w.peek(row).AppendSet(w.buf, int(row&0xffff))
+	if c, at := w.peek(row); c != nil {
+		w.buf = c.AppendSet(w.buf, at)
 	}
 	w.buf = append(w.buf, w.u.set(i)...)
 	slices.Sort(w.buf)

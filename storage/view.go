@@ -50,7 +50,7 @@ type attrColumn struct {
 	typ    schema.Type
 	dict   *column.Dict
 	mark   column.DictMark // of dict, as the last change left it
-	chunks []*column.Chunk // nil where no row has a value
+	chunks []column.AttrChunk
 	// changed is the last commit that wrote to each chunk.
 	changed []uint64
 }
@@ -64,7 +64,7 @@ func (v *View) Rows() int { return v.rows }
 // Chunks returns the number of chunks.
 func (v *View) Chunks() int { return (v.rows + schema.ChunkRows - 1) / schema.ChunkRows }
 
-// ChunkLen returns the number of rows of chunk c. Every column chunk there has that length.
+// ChunkLen returns the number of rows of chunk c. Every dense column chunk there has that length.
 func (v *View) ChunkLen(c int) int { return min(v.rows-c*schema.ChunkRows, schema.ChunkRows) }
 
 // Live returns the bits of the rows of chunk c that hold a contact, (ChunkLen+63)/64 words; bits beyond
@@ -82,21 +82,43 @@ func (v *View) Alive(row uint32) bool {
 	return int(row) < v.rows && v.live[row>>16].words[row&0xffff>>6]>>(row&63)&1 != 0
 }
 
-// Column returns the values of an attribute in chunk c, or nil if no row there has one. The id has a
-// column of its own kind, IDColumn, and the members of static segments are no column: Members.
-func (v *View) Column(attr schema.AttrID, c int) *column.Chunk {
-	if chunks := v.Columns(attr); c < len(chunks) {
+// AttrChunk returns the values of an attribute in chunk c as they are stored. The id has a column of its own kind, IDColumn, and
+// the members of static segments are no column: Members.
+func (v *View) AttrChunk(attr schema.AttrID, c int) column.AttrChunk {
+	if chunks := v.AttrChunks(attr); c < len(chunks) {
 		return chunks[c]
 	}
-	return nil
+	return column.AttrChunk{}
 }
 
-// Columns returns Column of the first chunks; those behind them have no value. The slice is read only, and valid until a change.
-func (v *View) Columns(attr schema.AttrID) []*column.Chunk {
+// AttrChunks returns AttrChunk of the first chunks; those after them have no value. The slice is read only, and valid until a change.
+func (v *View) AttrChunks(attr schema.AttrID) []column.AttrChunk {
 	if k, ok := v.findColumn(attr); ok {
 		return v.cols[k].chunks
 	}
 	return nil
+}
+
+// Cell returns where a contact's value of an attribute lies, or nil if it is null.
+func (v *View) Cell(attr schema.AttrID, row uint32) (c *column.Chunk, place int) {
+	return column.CellAt(v.AttrChunks(attr), row)
+}
+
+// Column returns the values of an attribute in chunk c with a cell for each row, or nil if no row there has a value. Each call copies
+// the values of a mostly empty attribute, so read single rows with Cell.
+func (v *View) Column(attr schema.AttrID, c int) *column.Chunk {
+	return v.AttrChunk(attr, c).Dense(v.ChunkLen(c), nil)
+}
+
+// Columns returns Column of the first chunks; those after them have no value.
+//
+// Deprecated: use AttrChunks, which copies nothing.
+func (v *View) Columns(attr schema.AttrID) []*column.Chunk {
+	var chunks []*column.Chunk
+	for c := range v.AttrChunks(attr) {
+		chunks = append(chunks, v.Column(attr, c))
+	}
+	return chunks
 }
 
 // Dict returns the dictionary of a TEXT or SET attribute, or nil if none of its values was ever set.
@@ -184,7 +206,7 @@ func (s *Shard) Pin() *Pin {
 	v.ids = append([]*IDs(nil), v.ids...)
 	v.cols = append([]attrColumn(nil), v.cols...)
 	for i := range v.cols {
-		v.cols[i].chunks = append([]*column.Chunk(nil), v.cols[i].chunks...)
+		v.cols[i].chunks = append([]column.AttrChunk(nil), v.cols[i].chunks...)
 		v.cols[i].changed = append([]uint64(nil), v.cols[i].changed...)
 	}
 	v.marks = append([]eventMarks(nil), v.marks...)

@@ -66,8 +66,8 @@ func (s guardedShard) Zone(row uint32, attribute string) *calendar.Zone {
 		return calendar.UTC
 	}
 	if a, ok := v.Schema().Attr(attribute); ok && int64(row) < int64(v.Rows()) {
-		if column := v.Column(a.ID, int(row/schema.ChunkRows)); column != nil {
-			if value := column.Value(int(row % schema.ChunkRows)); value.Kind == schema.KindText {
+		if column, place := v.Cell(a.ID, row); column != nil {
+			if value := column.Value(place); value.Kind == schema.KindText {
 				if zone := calendar.Find(value.S); zone != nil {
 					return zone
 				}

@@ -112,7 +112,15 @@ func newWalk(t *testing.T, seed uint64, corpus []*recording) *walk {
 	}
 	var first random.Op
 	if seed%2 == 0 {
-		w.gen, first = random.NewWalk(seed, contacts)
+		var gen *random.Walk
+		if seed%surveyEvery == 4 { // the chunks of attributes are sparse
+			gen, first = random.NewWalk(seed, 60)
+			gen.KeepMostlyEmpty()
+			w.turns = 200
+		} else {
+			gen, first = random.NewWalk(seed, contacts)
+		}
+		w.gen = gen
 	} else {
 		r := corpus[seed/2*31%uint64(len(corpus))]
 		w.gen, first = &replay{recording: r, rng: rng, contacts: contacts}, random.Op{Schema: r.schema, NowMS: r.clock}

@@ -213,8 +213,8 @@ func findAliasesHere(ctx context.Context, g *dataGroup, q erasedQuery) (aliases 
 		var buf column.TextBuffer
 		for row := range uint32(v.Rows()) {
 			namesErased := func(attr schema.AttrID) bool {
-				col, i := v.Column(attr, int(row/schema.ChunkRows)), int(row%schema.ChunkRows)
-				return col != nil && i < col.Len() && !col.Null(i) && wanted[q.Salt.Hash(uint32(q.Base), col.TextIn(&buf, i))]
+				col, i := v.Cell(attr, row)
+				return col != nil && wanted[q.Salt.Hash(uint32(q.Base), col.TextIn(&buf, i))]
 			}
 			if v.Alive(row) && (namesErased(catalog.AnnexOwner) || namesErased(catalog.AnnexHeir) || namesErased(catalog.AnnexFormer)) {
 				aliases = append(aliases, v.ID(row))

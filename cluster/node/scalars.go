@@ -37,8 +37,8 @@ func readScalars(_ context.Context, in inspected, q scalarsQuestion) (found foun
 		found.Indexes = append(found.Indexes, i)
 		for _, attr := range q.Attrs {
 			var v Scalar
-			switch c, at := view.Column(attr, int(row/schema.ChunkRows)), int(row%schema.ChunkRows); {
-			case c == nil || at >= c.Len() || c.Null(at):
+			switch c, at := view.Cell(attr, row); {
+			case c == nil:
 			case c.Type().Kind == schema.KindText:
 				v.S = string(c.TextIn(&buf, at))
 			default:

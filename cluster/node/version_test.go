@@ -3,6 +3,7 @@ package node
 import (
 	"bytes"
 	"errors"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -95,18 +96,7 @@ func TestImagesFollowTheVersion(t *testing.T) {
 	if _, err := n.Write(t.Context(), sch, ch, Batch{}); err != nil {
 		t.Fatal(err)
 	}
-	plain := func() bool {
-		pin, err := n.local(groupID(sch.Options.First)).Pin()
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer pin.Release()
-		var image bytes.Buffer
-		if err := pin.Encode(&image); err != nil {
-			t.Fatal(err)
-		}
-		return bytes.Contains(image.Bytes(), key.Texts.At(3000))
-	}
+	plain := func() bool { return bytes.Contains(imageOfShop(t, n, sch), key.Texts.At(3000)) }
 	if !plain() {
 		t.Error("the image has packed texts before the upgrade is finalized")
 	}
@@ -116,6 +106,61 @@ func TestImagesFollowTheVersion(t *testing.T) {
 	if plain() {
 		t.Error("the image has plain texts after the upgrade")
 	}
+}
+
+// TestSparseChunksNeedTheirVersion: until the upgrade is finalized, an image has a cell for each contact, which the release before reads.
+func TestSparseChunksNeedTheirVersion(t *testing.T) {
+	dir := t.TempDir()
+	if err := writeMarker(dir, markerContent{Product: "muster", Format: formatOf(5)}); err != nil {
+		t.Fatal(err)
+	}
+	n := open(t, Config{Dir: dir, ManualFinalize: true})
+	withEvent(t, n, 1)
+	const contacts = 2000
+	var score change.Column
+	sch, err := n.ChangeSchema(t.Context(), "shop", func(now *schema.Schema) (*schema.Schema, error) {
+		to := now.Clone()
+		score = change.Column{ID: uint32(to.NextAttr), Type: schema.Type{Kind: schema.KindInt}, Ints: make([]int64, contacts), Ops: make([]change.Op, contacts)}
+		to.Attrs = append(to.Attrs, schema.Attribute{ID: to.NextAttr, Name: "score", Type: score.Type})
+		to.NextAttr++
+		return to, nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	part := &change.Upsert{}
+	for i := range contacts {
+		part.IDs.AppendString(strconv.Itoa(i))
+		score.Ops[i] = change.OpSkip
+	}
+	score.Ops[0], score.Ops[1] = change.OpSet, change.OpSet
+	score.Ints[1] = 1 << 40
+	part.Cols = []change.Column{score}
+	if _, err := n.Write(t.Context(), sch, &change.Change{Parts: []change.Part{part}}, Batch{}); err != nil {
+		t.Fatal(err)
+	}
+	before := len(imageOfShop(t, n, sch))
+	if _, err := n.Operate(t.Context(), Operation{Op: "finalize"}); err != nil {
+		t.Fatal(err)
+	}
+	if after := len(imageOfShop(t, n, sch)); before-after < 7*contacts {
+		t.Errorf("the image has %d bytes before the upgrade is finalized, and %d after", before, after)
+	}
+}
+
+// imageOfShop returns the image of the group that has a base of one shard.
+func imageOfShop(t *testing.T, n *Node, sch *schema.Schema) []byte {
+	t.Helper()
+	pin, err := n.local(groupID(sch.Options.First)).Pin()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer pin.Release()
+	var image bytes.Buffer
+	if err := pin.Encode(&image); err != nil {
+		t.Fatal(err)
+	}
+	return image.Bytes()
 }
 
 // TestDroppedIDNeedsItsVersion: the shards of the release before would keep the ids that those of this one take away.

@@ -86,7 +86,7 @@ func (c *contact) valueOf(p property, e eventcache.Event) schema.Value {
 
 // attrOf returns a stored attribute of a contact; of the hidden one of a static segment the instant of adding.
 func attrOf(v *storage.View, id schema.AttrID, row uint32) schema.Value {
-	if chunk, i := v.Column(id, int(row>>16)), int(row&0xffff); chunk != nil && i < chunk.Len() {
+	if chunk, i := v.Cell(id, row); chunk != nil {
 		return chunk.Value(i)
 	}
 	if added, ok := v.Joined(id, row); ok {

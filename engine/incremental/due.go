@@ -179,8 +179,12 @@ func (s *schedule) search(chunk int, src source, span scan.Span, found func(row 
 		s.logs[id].Each(chunk, inside)
 	} else if t := s.view.Tile(src.event, chunk); t != nil {
 		s.searchTile(t, src.prop, span, inside)
-	} else if c := s.view.Column(src.attr, chunk); c != nil {
-		s.searchColumn(c, span, inside)
+	} else if c := s.view.AttrChunk(src.attr, chunk); c.Sparse() {
+		for row, place := range c.Each() {
+			inside(row, c.Values().Int(place))
+		}
+	} else if c.Values() != nil {
+		s.searchColumn(c.Values(), span, inside)
 	} else if m := s.view.Members(src.attr, chunk); m != nil {
 		m.Each(inside)
 	}

@@ -126,7 +126,7 @@ func (b *batch) measure(m *measure, wanted mask, u *usedVector) {
 	v := u.vector
 	switch wanted &^= v.known; {
 	case m.sel == nil:
-		null, _ := column.IntsAt(b.view.Columns(b.net.attrs[m.attr]), b.rows, wanted, &v.values)
+		null, _ := column.GatherInts(b.view.AttrChunks(b.net.attrs[m.attr]), b.rows, wanted, &v.values)
 		v.null |= null
 	case m.newest > 0:
 		b.findNewest(m, wanted, v)

@@ -111,7 +111,7 @@ func (l *linker) byCode(x *plan.Attr, slow test) test {
 	table := l.table(source{attr: x.ID})
 	return func(c *contact) scalar.Tri {
 		code := uint32(0) // of null
-		if chunk, place := column.At(c.view.Columns(x.ID), c.row()); chunk != nil && !chunk.Null(place) {
+		if chunk, place := c.view.Cell(x.ID, c.row()); chunk != nil {
 			if chunk.Enc() == column.Plain {
 				return slow(c)
 			}

@@ -100,13 +100,13 @@ func (b *batch) testTexts(t *term, wanted mask, v *verdict) {
 
 // findHolders adds contacts to the holders of their texts of an attribute, and returns those whose value is null.
 func (b *batch) findHolders(attr int, contacts mask) (null mask) {
-	chunks := b.view.Columns(b.net.attrs[attr])
-	null, entries := column.IntsAt(chunks, b.rows, contacts, &b.gathered)
+	chunks := b.view.AttrChunks(b.net.attrs[attr])
+	null, entries := column.GatherInts(chunks, b.rows, contacts, &b.gathered)
 	for i := range scan.BitsOf(contacts &^ (null | entries)) {
 		b.hold(b.numberOf(attr, uint32(b.gathered[i&63])), i)
 	}
 	for i := range scan.BitsOf(entries) {
-		chunk, place := column.At(chunks, b.rows[i])
+		chunk, place := column.CellAt(chunks, b.rows[i])
 		if chunk.Enc() == column.Plain {
 			var buf column.TextBuffer
 			b.hold(max(unnamed, b.net.numberByText[namedText{attr, string(chunk.TextIn(&buf, place))}]), i)

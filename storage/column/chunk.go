@@ -4,6 +4,8 @@
 //
 // A Chunk has one writer. Readers read it under the shard's latch, or hold a pin of the shard's arena:
 // then the writer calls Writable first and changes a copy. Null cells hold zero raw bits.
+//
+// An attribute's Chunk lies in an AttrChunk, which leaves out the rows without a value where most have none.
 package column
 
 import (
@@ -142,6 +144,20 @@ func (c *Chunk) Null(i int) bool {
 		return c.enc == AllNull
 	}
 	return c.valid[i>>6]>>(i&63)&1 == 0
+}
+
+// eachValid calls f with each row that is not null, until f returns false.
+func (c *Chunk) eachValid(f func(row int) bool) {
+	if c.enc == AllNull {
+		return
+	}
+	for w := range (c.n + 63) / 64 {
+		for word := c.validWord(w); word != 0; word &= word - 1 {
+			if !f(w<<6 + bits.TrailingZeros64(word)) {
+				return
+			}
+		}
+	}
 }
 
 var noBits [schema.ChunkRows / 64]uint64

@@ -104,7 +104,7 @@ func popcount(words []uint64) (n int) {
 // Tight returns the chunk, or a copy written anew if its bounds or its base may still tell of a value that
 // is gone: no value lies at them.
 func (c *Chunk) Tight() *Chunk {
-	if !c.zone || c.dict != nil || c.typ.Kind == schema.KindBool || c.attained() {
+	if !c.hasLooseBounds() {
 		return c
 	}
 	fresh := New(c.alloc, c.typ, nil)
@@ -119,6 +119,11 @@ func (c *Chunk) Tight() *Chunk {
 		}
 	}
 	return fresh
+}
+
+// hasLooseBounds says whether a bound tells of a value that no row has. Those of codes and of a BOOL tell nothing.
+func (c *Chunk) hasLooseBounds() bool {
+	return c.zone && c.dict == nil && c.typ.Kind != schema.KindBool && !c.attained()
 }
 
 // attained says whether values lie at both bounds.

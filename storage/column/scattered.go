@@ -2,9 +2,19 @@ package column
 
 import "math/bits"
 
-// These read a few rows that lie anywhere in a column, which is given as its chunks. Any of those may be nil.
+// These read a few rows that lie anywhere in a column, which is given as its chunks. Any of those may be without values.
+
+// CellAt returns where the value of a row lies, or nil if the row is null.
+func CellAt(chunks []AttrChunk, row uint32) (c *Chunk, place int) {
+	if k := int(row >> 16); k < len(chunks) {
+		return chunks[k].Cell(int(row & 0xffff))
+	}
+	return nil, 0
+}
 
 // At returns the chunk that has a row, and the row's place in it; nil if the row lies beyond the values.
+//
+// Deprecated: use CellAt, which needs no dense chunks.
 func At(chunks []*Chunk, row uint32) (*Chunk, int) {
 	k, i := int(row>>16), int(row&0xffff)
 	if k < len(chunks) && chunks[k] != nil && i < chunks[k].n {
@@ -13,13 +23,28 @@ func At(chunks []*Chunk, row uint32) (*Chunk, int) {
 	return nil, 0
 }
 
-// IntsAt sets values[k] to Int of rows[k] for each bit k of wanted. It returns the bits of the rows that are null, and of the others
-// that have a plain text or a set, which it brings from memory instead: their values mean nothing.
+// IntsAt is GatherInts of dense chunks.
+//
+// Deprecated: use GatherInts.
 func IntsAt(chunks []*Chunk, rows []uint32, wanted uint64, values *[64]int64) (null, entries uint64) {
+	dense := make([]AttrChunk, len(chunks))
+	for k, c := range chunks {
+		dense[k] = DenseChunk(c)
+	}
+	return GatherInts(dense, rows, wanted, values)
+}
+
+// GatherInts sets values[k] to Int of rows[k] for each bit k of wanted. It returns the bits of the rows that are null, and of the others
+// that have a plain text or a set, which it brings from memory instead: their values mean nothing.
+func GatherInts(chunks []AttrChunk, rows []uint32, wanted uint64, values *[64]int64) (null, entries uint64) {
 	for ; wanted != 0; wanted &= wanted - 1 {
 		k := bits.TrailingZeros64(wanted) & 63
-		c, i := At(chunks, rows[k])
-		if c == nil {
+		var chunk AttrChunk
+		if at := int(rows[k] >> 16); at < len(chunks) {
+			chunk = chunks[at]
+		}
+		c, i := chunk.values, chunk.Place(int(rows[k]&0xffff))
+		if c == nil || i >= c.n {
 			null |= 1 << k
 			continue
 		}

@@ -29,9 +29,12 @@ const (
 	sketchSample = 2048
 )
 
-// Settle makes the sketch that a chunk of an attribute should have after values were stored: integers of four bytes
-// and more, many of them, have one, and a new one when they have doubled. It costs about 4 ns a row.
+// Settle makes the histogram or the sketch that a chunk of an attribute should have after values were stored: integers of four bytes
+// and more, many of them, have a sketch, and a new one when they have doubled. It costs about 4 ns a row.
 func (c *Chunk) Settle() {
+	if c.hist == nil && c.enc == Codes && c.width == 1 && c.n >= histogramRows {
+		c.makeHistogram()
+	}
 	if c.enc != Narrow || c.width < 4 || c.n < max(sketchRows, 2*c.sketch.rows) || c.n > schema.ChunkRows {
 		return
 	}

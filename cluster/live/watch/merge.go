@@ -168,8 +168,8 @@ func AttributesOf(shard *engine.Shard, id []byte, attrs []schema.AttrID) ([]sche
 		for i, attr := range attrs {
 			if attr == schema.AttrIDOf {
 				values[i] = schema.Value{Kind: schema.KindText, S: string(id)}
-			} else if column := v.Column(convertedAttr(v.Schema(), attr), int(row/schema.ChunkRows)); column != nil {
-				values[i] = column.Value(int(row % schema.ChunkRows)).Clone()
+			} else if column, place := v.Cell(convertedAttr(v.Schema(), attr), row); column != nil {
+				values[i] = column.Value(place).Clone()
 			}
 		}
 		return nil

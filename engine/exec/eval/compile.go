@@ -258,7 +258,7 @@ func (c *compiler) width(a schema.AttrID) int {
 	if c.view.Chunks() == 0 {
 		return 0
 	}
-	if first := c.view.Column(a, 0); first != nil {
+	if first := c.view.AttrChunk(a, 0).Values(); first != nil {
 		return first.Width()
 	}
 	return 0

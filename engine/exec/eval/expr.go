@@ -68,7 +68,7 @@ func (r *Row) AppendID(dst []byte) []byte { return r.w.view.AppendID(dst, rowNum
 // is asked for.
 func (r *Row) Column(col *Column) *column.Chunk {
 	if col.Props == nil {
-		return r.w.view.Column(col.Attr, r.chunk)
+		return r.w.denseChunk(col.Attr, r.chunk)
 	}
 	id, ok := col.Props[r.event]
 	if !ok {

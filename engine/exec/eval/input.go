@@ -72,7 +72,7 @@ func (c *compiler) isPlainText(x plan.Expr) bool {
 	if !ok {
 		return false
 	}
-	first := c.view.Column(a.ID, 0)
+	first := c.view.AttrChunk(a.ID, 0).Values()
 	return first != nil && first.Enc() == column.Plain
 }
 

@@ -191,14 +191,16 @@ type Column struct {
 }
 
 // Column returns the values of r at s, or nil if all are null. Those of a property, and of few rows, last until the
-// next call.
+// next call. Those of an attribute last until it is read in another chunk.
 func (w *Worker) Column(s *Source, r *Column) *column.Chunk {
-	if r.Props == nil {
-		c := w.view.Column(r.Attr, s.chunk)
-		if s.rows != nil {
-			return w.gathered.gather(c, s.rows)
-		}
-		return c
+	switch {
+	case s.cells != nil:
+		return s.cells
+	case r.Props == nil && s.rows != nil:
+		c := w.view.AttrChunk(r.Attr, s.chunk)
+		return w.gathered.gather(c.Values(), column.Places(c, w.gathered.places[:], s.rows))
+	case r.Props == nil:
+		return w.denseChunk(r.Attr, s.chunk)
 	}
 	p, ok := r.Props[s.event]
 	if !ok || !s.block.PropInto(p, &w.leaf) {
@@ -221,6 +223,9 @@ func (l *spanLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
 }
 
 func (l *spanLeaf) raw(w *Worker, s *Source, alive, out []uint64) error {
+	if sparse, ok := w.sparseChunk(s, &l.Column); ok {
+		return w.testCells(l, sparse, s, alive, out)
+	}
 	c := w.Column(s, &l.Column)
 	if c == nil {
 		clear(out)
@@ -243,7 +248,10 @@ func (l *floatLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
 	return evalRaw(l, w, s, alive, out)
 }
 
-func (l *floatLeaf) raw(w *Worker, s *Source, _, out []uint64) error {
+func (l *floatLeaf) raw(w *Worker, s *Source, alive, out []uint64) error {
+	if sparse, ok := w.sparseChunk(s, &l.Column); ok {
+		return w.testCells(l, sparse, s, alive, out)
+	}
 	c := w.Column(s, &l.Column)
 	if c == nil {
 		clear(out)
@@ -265,7 +273,10 @@ func (l *nullLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
 	return evalRaw(l, w, s, alive, out)
 }
 
-func (l *nullLeaf) raw(w *Worker, s *Source, _, out []uint64) error {
+func (l *nullLeaf) raw(w *Worker, s *Source, alive, out []uint64) error {
+	if sparse, ok := w.sparseChunk(s, &l.Column); ok {
+		return w.testCells(l, sparse, s, alive, out)
+	}
 	c := w.Column(s, &l.Column)
 	if c == nil {
 		clear(out)

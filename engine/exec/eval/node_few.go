@@ -176,12 +176,13 @@ func (w *Worker) endFew() {
 type fewValues struct {
 	values [fewRows]uint64
 	valid  [fewRows / 64]uint64
+	places [fewRows]uint16
 	chunk  column.Chunk
 }
 
 // few says whether the values of the column can be gathered.
 func (r *Column) few(w *Worker, s *Source) bool {
-	c := w.view.Column(r.Attr, s.chunk)
+	c := w.view.AttrChunk(r.Attr, s.chunk).Values()
 	if c == nil {
 		return true
 	}

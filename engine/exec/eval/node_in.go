@@ -26,6 +26,9 @@ func (l *intsLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
 }
 
 func (l *intsLeaf) raw(w *Worker, s *Source, alive, out []uint64) error {
+	if sparse, ok := w.sparseChunk(s, &l.Column); ok {
+		return w.testCells(l, sparse, s, alive, out)
+	}
 	c := w.Column(s, &l.Column)
 	if c == nil {
 		clear(out)

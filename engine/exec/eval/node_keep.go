@@ -227,7 +227,7 @@ func (a *leafAsker) values(attr schema.AttrID, in scan.Span, rows []uint64) (fir
 		})
 		return first, last
 	}
-	c := a.w.view.Column(attr, a.s.chunk)
+	c := a.w.denseChunk(attr, a.s.chunk)
 	if c == nil || c.Enc() == column.AllNull {
 		return first, last
 	}

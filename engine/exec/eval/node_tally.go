@@ -7,7 +7,7 @@ func (w *Worker) tally(s *Source) (n uint64, ok bool, err error) {
 	if !isText || s.isBlock || l.Props != nil || w.view.ChunkLive(s.chunk) != s.n {
 		return 0, false, nil
 	}
-	c := w.Column(s, &l.Column)
+	c := w.view.AttrChunk(l.Attr, s.chunk).Values()
 	if c == nil || c.Histogram() == nil {
 		return 0, false, nil
 	}

@@ -98,6 +98,9 @@ func (l *textLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
 }
 
 func (l *textLeaf) raw(w *Worker, s *Source, alive, out []uint64) error {
+	if sparse, ok := w.sparseChunk(s, &l.Column); ok {
+		return w.testCells(l, sparse, s, alive, out)
+	}
 	c := w.Column(s, &l.Column)
 	if c == nil {
 		clear(out)

@@ -51,7 +51,7 @@ func attrAt(v *storage.View, id schema.AttrID, chunk, row int) schema.Value {
 	if at, ok := v.Joined(id, rowNumber(chunk, row)); ok {
 		return schema.Value{Kind: schema.KindTimestamp, I: at}
 	}
-	return valueAt(v.Column(id, chunk), row)
+	return valueAt(v.Cell(id, rowNumber(chunk, row)))
 }
 
 func rowNumber(chunk, row int) uint32 { return uint32(chunk)*kernel.Rows + uint32(row) }

@@ -88,11 +88,11 @@ func (e *end) of(r *Row) (int64, bool, error) {
 		v, err := e.expr.Value(r)
 		return v.I, err == nil && !v.Null(), err
 	}
-	c := r.w.view.Column(e.attr, r.chunk)
-	if c == nil || r.row >= c.Len() || c.Null(r.row) {
+	c, place := r.w.view.Cell(e.attr, rowNumber(r.chunk, r.row))
+	if c == nil {
 		return 0, false, nil
 	}
-	v := c.Int(r.row)
+	v := c.Int(place)
 	if sum := v + e.plus; (sum > v) == (e.plus > 0) {
 		return sum, true, nil
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/tile"
@@ -19,7 +20,8 @@ type Source struct {
 	isBlock bool
 	event   schema.EventID // of the block
 	block   tile.Block
-	walk    blockWalk // that the block is a part of
+	walk    blockWalk     // that the block is a part of
+	cells   *column.Chunk // of a sparse chunk, if the rows are its places: see testCells
 }
 
 // Len returns the number of rows or events.

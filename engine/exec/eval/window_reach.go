@@ -119,7 +119,7 @@ type storedEnd struct {
 }
 
 func (e *storedEnd) bounds(w *Worker, chunk int, contacts []uint64) scan.Span {
-	c := w.view.Column(e.attr, chunk)
+	c := w.denseChunk(e.attr, chunk)
 	if c == nil || c.Enc() == column.AllNull {
 		return scan.Span{Lo: 1, Hi: 0}
 	}

@@ -57,6 +57,8 @@ type scratch struct {
 
 	sums []*keptSums // by slot
 
+	expanded expandedChunks
+
 	funnel *funnelRun // nil until a funnel is asked
 
 	postings []posting // of the values that a setLeaf asks for
@@ -123,6 +125,7 @@ func (w *Worker) Close() {
 	w.prog.leaves.Count(w.found)
 	s.Reset()
 	s.funnel.forget()
+	s.expanded.release()
 	s.deep, s.srcAt, s.jointAt, s.fewAt, s.askerAt = 0, 0, 0, 0, 0
 	s.over, s.root, s.gathered.chunk = SourceCursor{}, Source{}, column.Chunk{}
 	clear(s.postings)
@@ -205,6 +208,7 @@ func (w *Worker) Begin(ctx context.Context) error {
 	w.ctx, w.deep, w.srcAt, w.jointAt, w.fewAt, w.askerAt, w.used = ctx, 0, 0, 0, 0, 0, 0
 	w.props.id = 0
 	w.funnel.forget()
+	w.expanded.forget()
 	for i := range w.memo {
 		w.memo[i].chunk = -1
 	}

@@ -44,9 +44,15 @@ type Row struct {
 	of    *Rows
 	cols  []arrow.Array
 	cells []cell
-	from  []*column.Chunk
+	from  []storedCell
 	text  []byte // of all columns; where it grows, cells keep what it was
 	sets  setScratch
+}
+
+// storedCell is the chunk that a column is read from, and the place of the row at hand in it.
+type storedCell struct {
+	chunk column.AttrChunk
+	place int
 }
 
 // cell is the memory of one value and what Arrow wants to know of it. All of it is made once, for every row that is in
@@ -85,7 +91,7 @@ func (r *Rows) Begin() *Row {
 
 func (r *Rows) make() *Row {
 	n := len(r.nulls)
-	row := &Row{of: r, cols: make([]arrow.Array, n), cells: make([]cell, n), from: make([]*column.Chunk, n), text: make([]byte, 0, usualText)}
+	row := &Row{of: r, cols: make([]arrow.Array, n), cells: make([]cell, n), from: make([]storedCell, n), text: make([]byte, 0, usualText)}
 	for k, t := range r.types {
 		row.cells[k].init(t)
 	}
@@ -120,26 +126,28 @@ func (e *elems) set(text []byte) {
 	e.data.Reset(arrow.BinaryTypes.String, len(e.ends)-1, e.place[:], nil, 0, 0)
 }
 
-// From tells the stored column that column k is read from; nil stands for one of nulls.
-func (r *Row) From(k int, c *column.Chunk) { r.from[k] = c }
+// From tells the stored column that column k is read from; the zero value stands for one of nulls.
+func (r *Row) From(k int, c column.AttrChunk) { r.from[k].chunk = c }
 
 // Read sets the columns for which From was called to the values in a row, and all others to null. A contact's values lie
 // far from each other, and hardly any of them is in a cache: the processor is to wait for all of them together.
 func (r *Row) Read(row int) {
-	for _, c := range r.from {
-		if c != nil {
-			c.Fetch(row)
+	for k := range r.from {
+		from := &r.from[k]
+		if c := from.chunk.Values(); c != nil {
+			from.place = from.chunk.Place(row)
+			c.Fetch(from.place)
 		}
 	}
 	read := byte(0)
-	for _, c := range r.from {
-		if c != nil {
-			read += c.Warm(row)
+	for _, from := range r.from {
+		if c := from.chunk.Values(); c != nil {
+			read += c.Warm(from.place)
 		}
 	}
 	runtime.KeepAlive(read)
-	for k, c := range r.from {
-		r.read(k, c, row)
+	for k, from := range r.from {
+		r.read(k, from.chunk.Values(), from.place)
 	}
 	clear(r.from)
 }

@@ -45,7 +45,7 @@ func TestRow(t *testing.T) {
 	for i := range n + 1 { // the last is in no column
 		row, texts := rows.Begin(), []string{}
 		for k, c := range columns {
-			row.From(k, c)
+			row.From(k, column.DenseChunk(c))
 			if i == n {
 				c = nil
 			}
@@ -93,7 +93,7 @@ func BenchmarkRow(b *testing.B) {
 			for b.Loop() {
 				cols, row, i := chunks[rng.IntN(m.chunks)], rows.Begin(), rng.IntN(m.rows)
 				for k, c := range cols {
-					row.From(k, c)
+					row.From(k, column.DenseChunk(c))
 				}
 				row.Read(i)
 				row.Release()

@@ -146,11 +146,11 @@ func (c compiler) columnCoder(col plan.Expr, xs []plan.Expr) *coder {
 	return k
 }
 
-// eachChunk calls f with the chunks of the coder's column that the program reads, until f says false.
+// eachChunk calls f with the chunks of the coder's column that the program reads, until f says false. They tell encodings and bounds, not rows.
 func (k *coder) eachChunk(p *eval.Program, f func(*column.Chunk) bool) bool {
 	if k.col.Props == nil {
 		for chunk := range p.View().Chunks() {
-			if c := p.View().Column(k.col.Attr, chunk); c != nil && (c.Len() < p.View().ChunkLen(chunk) || !f(c)) {
+			if c := p.View().AttrChunk(k.col.Attr, chunk).Values(); c != nil && !f(c) {
 				return false
 			}
 		}

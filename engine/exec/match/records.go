@@ -4,6 +4,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -29,16 +30,12 @@ func (s Shard) contacts(spec *Spec, part *change.Upsert, contacts []uint32) []Ef
 		col := &part.Cols[c]
 		attr := spec.Columns[col.ID]
 		h := hasher{typ: attr.Type, zone: s.Zone}
-		chunks := s.View.Columns(schema.AttrID(attr.ID))
+		chunks := s.View.AttrChunks(schema.AttrID(attr.ID))
 		for i, row := range contacts {
 			if effects[i] != Keeps {
 				continue
 			}
-			var stored uint64 = nullCell
-			if chunk := int(row / schema.ChunkRows); chunk < len(chunks) {
-				stored = h.ofStored(chunks[chunk], int(row%schema.ChunkRows))
-			}
-			if h.changes(col, i, stored) {
+			if h.changes(col, i, h.ofStored(column.CellAt(chunks, row))) {
 				effects[i] = Changes
 			}
 		}

@@ -30,9 +30,9 @@ type itemCells struct {
 
 // strideScratch has a place for each row of a stride.
 type strideScratch struct {
-	numbers, contacts, ranks [gather.Stride]uint32
-	words                    [gather.Stride]int64
-	text                     column.TextBuffer
+	numbers, contacts, ranks, places [gather.Stride]uint32
+	words                            [gather.Stride]int64
+	text                             column.TextBuffer
 }
 
 // projector returns the worker's projector, for a source. What it reads lies on the worker's stack: close it before that is released.
@@ -95,7 +95,8 @@ func (p *projector) stride(b *gather.Batch, rows []uint32) (taken int, err error
 			b.Words(k, p.timesOf(rows), nil)
 			continue
 		case it.Stored != nil:
-			taken = b.Column(k, p.w.Column(p.s, it.Stored), rows)
+			values, places := p.w.Cells(p.s, it.Stored, rows, p.places[:])
+			taken = b.Column(k, values, places)
 		case p.items[k].vector != nil:
 			taken = p.copyCells(b, k, rows)
 		default:

@@ -57,7 +57,7 @@ func (s *Single) Read(v *storage.View, id []byte) (arrow.Record, error) {
 	chunk, i := int(at/schema.ChunkRows), int(at%schema.ChunkRows)
 	row := s.rows.Begin()
 	for k, attr := range s.attrs {
-		row.From(k, v.Column(attr, chunk))
+		row.From(k, v.AttrChunk(attr, chunk))
 	}
 	row.Read(i)
 	for k, attr := range s.attrs {

@@ -90,7 +90,17 @@ func (run *Run) update() string {
 		taken[a.Name] = true
 		sets = append(sets, dotted(a.Name)+" = "+run.assigned(a))
 	}
-	return "UPDATE contacts SET " + strings.Join(sets, ", ") + " WHERE " + run.plainCondition()
+	where := run.plainCondition()
+	if run.mostlyEmpty {
+		sample := "bucket('" + strconv.Itoa(len(run.Ops)) + "')"
+		switch p := run.r.Float64(); {
+		case p < 0.2:
+			return "UPDATE contacts SET " + dotted(pick(run, run.schema.Attrs).Name) + " = NULL WHERE " + sample + " > 1500"
+		case p < 0.9:
+			where = "(" + where + ") AND " + sample + " < 300"
+		}
+	}
+	return "UPDATE contacts SET " + strings.Join(sets, ", ") + " WHERE " + where
 }
 
 // assigned is a constant of the attribute's type, or the old value and a little more or less.

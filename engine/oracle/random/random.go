@@ -19,6 +19,8 @@ type Size struct {
 	Contacts int // distinct contact ids
 	Writes   int // operations, large archetypes aside
 	Large    int // events of one more contact within an hour; 255, 256, 65536 and their neighbours bite
+
+	MostlyEmpty bool // few contacts have a value of an attribute, except after some of the UPDATEs
 }
 
 // Run is one random base: the writes in their order, then as many statements as are asked for.
@@ -26,18 +28,19 @@ type Run struct {
 	Seed uint64
 	Ops  []Op
 
-	r       *rand.Rand
-	schema  *schema.Schema
-	zone    *time.Location
-	now     int64 // stamp of the write being made; at the end the newest
-	end     int64 // stamp of the last write
-	ids     []string
-	samples map[uint32][]schema.Value // by attribute or property id (apart by the bit propBit)
-	times   []int64                   // of events, for constants and repetitions
-	last    []oracle.Event            // a few tracked events, to be repeated
-	whole   bool                      // made by Whole
-	flat    bool                      // within a relative predicate, which holds no other
-	spans   []int64                   // of a Walk: the lengths of most windows, ms
+	r           *rand.Rand
+	schema      *schema.Schema
+	zone        *time.Location
+	now         int64 // stamp of the write being made; at the end the newest
+	end         int64 // stamp of the last write
+	ids         []string
+	samples     map[uint32][]schema.Value // by attribute or property id (apart by the bit propBit)
+	times       []int64                   // of events, for constants and repetitions
+	last        []oracle.Event            // a few tracked events, to be repeated
+	whole       bool                      // made by Whole
+	mostlyEmpty bool                      // see Size
+	flat        bool                      // within a relative predicate, which holds no other
+	spans       []int64                   // of a Walk: the lengths of most windows, ms
 }
 
 // OpKind is the kind of an operation.
@@ -136,6 +139,7 @@ func begin(seed uint64) *Run {
 
 // fill makes the schema and the writes.
 func (run *Run) fill(size Size) {
+	run.mostlyEmpty = size.MostlyEmpty
 	run.makeSchema()
 	run.makeIDs(size.Contacts)
 	for i := range size.Writes {
@@ -214,7 +218,7 @@ func (run *Run) write(left int) {
 func (run *Run) upsert(id string) {
 	set := map[schema.AttrID]oracle.Op{}
 	for _, a := range run.schema.Attrs {
-		if run.chance(0.5) {
+		if run.chance(run.shareAssigned(a)) {
 			set[a.ID] = run.assignment(a)
 		}
 	}
@@ -222,6 +226,14 @@ func (run *Run) upsert(id string) {
 		set[schema.AttrCreatedAt] = oracle.Op{Value: schema.Value{Kind: schema.KindTimestamp, I: run.instant()}}
 	}
 	run.Ops = append(run.Ops, Op{Kind: Upsert, ID: id, NowMS: run.now, Set: set})
+}
+
+// shareAssigned returns the share of upserts that assign to an attribute.
+func (run *Run) shareAssigned(a schema.Attribute) float64 {
+	if !run.mostlyEmpty {
+		return 0.5
+	}
+	return []float64{0.01, 0.03, 0.06, 0.1}[(uint64(a.ID)+run.Seed)%4]
 }
 
 func (run *Run) assignment(a schema.Attribute) oracle.Op {

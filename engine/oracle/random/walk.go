@@ -33,6 +33,9 @@ func NewWalk(seed uint64, contacts int) (*Walk, Op) {
 	return &Walk{run}, run.Ops[0]
 }
 
+// KeepMostlyEmpty makes the further writes those of Size.MostlyEmpty.
+func (w *Walk) KeepMostlyEmpty() { w.run.mostlyEmpty = true }
+
 // Follow tells the walk the schema and the clock of now.
 func (w *Walk) Follow(s *schema.Schema, nowMS int64) {
 	w.run.schema, w.run.now, w.run.end = s, nowMS, nowMS

@@ -35,14 +35,17 @@ type groupImage struct {
 	pins    []*engine.Pin
 	lives   map[schema.BaseID]*live.Image
 	logger  *slog.Logger
-	packed  bool // all nodes read packed dictionaries
+	version uint64 // of the cluster: all nodes read the images of that version
 }
 
-// packedTextsVersion is the first version of the cluster whose programs read packed and shared dictionaries.
-const packedTextsVersion = 5
+// The first versions of the cluster whose programs read packed and shared dictionaries, and sparse chunks of attributes.
+const (
+	packedTextsVersion  = 5
+	sparseChunksVersion = 6
+)
 
 // UseVersion implements replica.VersionedImage.
-func (img *groupImage) UseVersion(version uint64) { img.packed = version >= packedTextsVersion }
+func (img *groupImage) UseVersion(version uint64) { img.version = version }
 
 // Snapshot pins every shard.
 func (m *Machine) Snapshot() (replica.Image, error) {
@@ -84,8 +87,11 @@ func (img *groupImage) WriteTo(w io.Writer) (int64, error) {
 	}
 	for i, base := range img.bases {
 		write := img.pins[i].WritePlainImage
-		if img.packed {
+		switch {
+		case img.version >= sparseChunksVersion:
 			write = img.pins[i].WriteImage
+		case img.version >= packedTextsVersion:
+			write = img.pins[i].WriteDenseImage
 		}
 		if err := writeShard(out, base, write); err != nil {
 			return out.n, err
