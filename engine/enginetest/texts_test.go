@@ -83,9 +83,11 @@ func TestPackedTexts(t *testing.T) {
 	sch.NextEvent, sch.NextProp = 4, schema.FirstPropID+2
 	w.both(func(target oracle.Target) error { return target.SetSchema(sch) })
 
+	// A day fills a segment with one shape. The first texts of a dictionary stay raw, and the URLs get a symbol table.
 	const perDay = 6000
 	url := testtext.Named("url")
-	for day, shape := range []testtext.Shape{testtext.Named("uuid"), testtext.Shapes[w.rng.IntN(len(testtext.Shapes))], testtext.Named("mixed"), testtext.Named("base 64")} {
+	drawn := testtext.Shapes[w.rng.IntN(len(testtext.Shapes))]
+	for day, shape := range []testtext.Shape{testtext.Named("uuid"), drawn, testtext.Named("prefixed hex"), testtext.Named("mixed"), testtext.Named("base 64")} {
 		w.now += 86_400_000
 		for i := range perDay {
 			n := day*perDay + i
@@ -110,7 +112,26 @@ func TestPackedTexts(t *testing.T) {
 	if err := w.base.Restart(); err != nil {
 		t.Fatal(err)
 	}
-	w.ask(testtext.Named("base 64").Text(3*perDay + 5))
+	w.ask(testtext.Named("base 64").Text(4*perDay + 5))
+
+	// KEEP frees the texts. Those of the other types go by DELETE.
+	full := w.eventBytes()
+	w.deleteEvents("DELETE FROM cart WHERE TRUE")
+	w.deleteEvents("DELETE FROM rare WHERE TRUE")
+	w.now += 10 * 86_400_000
+	w.both(func(target oracle.Target) error { return target.Retain(w.now) })
+	if left := w.eventBytes(); left > full/5 {
+		t.Errorf("the events took %d bytes, and take %d when all are gone", full, left)
+	}
+}
+
+// eventBytes returns the memory of all events and their texts.
+func (w *textWorld) eventBytes() (sum int64) {
+	stats := w.base.Shards()[0].Stats()
+	for _, e := range stats.Events {
+		sum += e.Bytes
+	}
+	return sum
 }
 
 func (w *textWorld) deleteEvents(statement string) {
