@@ -11,6 +11,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -93,6 +94,8 @@ var retailQuestions = []struct{ muster, sql string }{
 	{"DID purchase[stock IN ('85123A', '22423')] AT LEAST 3 TIMES", "{count(*) | stock IN ('85123A', '22423')} >= 3"},
 	{"DID purchase[stock LIKE '2242%' AND quantity >= 12] WITHIN 180d", "{count(*) | stock GLOB '2242*' AND q >= 12 AND t > days(180)} > 0"},
 	{"DID purchase[amount BETWEEN 100 AND 200]", "{count(*) | amt BETWEEN 100000 AND 200000} > 0"},
+	{"DID purchase[description CONTAINS 'HEART'] AT LEAST 5 TIMES WITHIN 90d", "{count(*) | instr(descr, 'HEART') AND t > days(90)} >= 5"},
+	{"DID purchase[description ILIKE '%christmas%tree%']", "{count(*) | descr LIKE '%christmas%tree%'} > 0"},
 	{"DID purchase[invoice STARTS WITH 'C']", "{count(*) | inv GLOB 'C*'} > 0"},
 	{"country = 'Germany' AND (DID purchase[amount > 100] OR days(purchase) > 10)", "country = 'Germany' AND ({count(*) | amt > 100000} > 0 OR {count(DISTINCT t / 86400000)} > 10)"},
 	{"NEVER DID purchase", "{count(*)} = 0"},
@@ -147,7 +150,7 @@ func retailSQLite(t *testing.T, path string) *sql.DB {
 	t.Cleanup(func() { db.Close() })
 	for _, s := range []string{
 		"CREATE TABLE con (id TEXT PRIMARY KEY, country TEXT)",
-		"CREATE TABLE ev (c TEXT, t INTEGER, amt INTEGER, q INTEGER, stock TEXT, inv TEXT, line INTEGER)",
+		"CREATE TABLE ev (c TEXT, t INTEGER, amt INTEGER, q INTEGER, stock TEXT, inv TEXT, descr TEXT, line INTEGER)",
 		"BEGIN",
 	} {
 		mustExec(t, db, s)
@@ -156,7 +159,7 @@ func retailSQLite(t *testing.T, path string) *sql.DB {
 	if err != nil {
 		t.Fatal(err)
 	}
-	event, err := db.Prepare("INSERT INTO ev VALUES (?, ?, ?, ?, ?, ?, ?)")
+	event, err := db.Prepare("INSERT INTO ev VALUES (?, ?, ?, ?, ?, ?, ?, ?)")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -176,7 +179,7 @@ func retailSQLite(t *testing.T, path string) *sql.DB {
 		if _, err := contact.Exec(id, f[7]); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := event.Exec(id, at.UnixMilli(), quantity*thousandths(t, f[5]), quantity, f[1], f[0], line); err != nil {
+		if _, err := event.Exec(id, at.UnixMilli(), quantity*thousandths(t, f[5]), quantity, f[1], f[0], f[2], line); err != nil {
 			t.Fatal(err)
 		}
 	})
@@ -234,9 +237,9 @@ func thousandths(t *testing.T, price string) int64 {
 // retailLoad is what loads the file into Muster.
 const retailLoad = `CREATE BASE retail;
 USE retail;
-CREATE EVENT purchase (amount DECIMAL(3), quantity INT, stock TEXT, invoice TEXT);
+CREATE EVENT purchase (amount DECIMAL(3), quantity INT, stock TEXT, invoice TEXT, description TEXT);
 COPY contacts FROM '%[1]s' (id = CustomerID, country = Country) ON ERROR SKIP;
-COPY purchase FROM '%[1]s' (contact = CustomerID, time = InvoiceDate, amount = Quantity * UnitPrice, quantity = Quantity, stock = StockCode, invoice = InvoiceNo) ON ERROR SKIP;`
+COPY purchase FROM '%[1]s' (contact = CustomerID, time = InvoiceDate, amount = Quantity * UnitPrice, quantity = Quantity, stock = StockCode, invoice = InvoiceNo, description = Description) ON ERROR SKIP;`
 
 // TestRetailAgainstSQLite loads the file as a user would and compares every answer with SQLite's.
 func TestRetailAgainstSQLite(t *testing.T) {
@@ -263,6 +266,60 @@ func TestRetailAgainstSQLite(t *testing.T) {
 		}
 	}
 	compareSpend(t, url, db)
+	for _, q := range retailTables {
+		compareTable(t, url, db, q.muster, q.sql)
+	}
+}
+
+// retailTables are statements with many rows: a search in descriptions, a count by invoice, and the best products.
+var retailTables = []struct{ muster, sql string }{
+	{
+		"SELECT description, count(*), count(DISTINCT contact) FROM purchase WHERE description ILIKE '%lantern%' GROUP BY 1 ORDER BY 1",
+		"SELECT descr, count(*), count(DISTINCT c) FROM ev WHERE descr LIKE '%lantern%' GROUP BY 1 ORDER BY 1",
+	},
+	{
+		"SELECT invoice, count(*), sum(quantity) FROM purchase GROUP BY 1 ORDER BY 1",
+		"SELECT inv, count(*), sum(q) FROM ev GROUP BY 1 ORDER BY 1",
+	},
+	{
+		"SELECT stock, description, sum(amount), count(DISTINCT invoice) FROM purchase GROUP BY 1, 2 ORDER BY 3 DESC, 1, 2 LIMIT 100",
+		"SELECT stock, descr, printf('%d.%03d', sum(amt) / 1000, sum(amt) % 1000), count(DISTINCT inv) FROM ev GROUP BY 1, 2 ORDER BY sum(amt) DESC, 1, 2 LIMIT 100",
+	},
+}
+
+// compareTable compares all rows of a statement, in their order.
+func compareTable(t *testing.T, url string, db *sql.DB, statement, inSQL string) {
+	t.Helper()
+	out := muster(t, exitOK, "query", "--url", url, "--base", "retail", "--format", "csv", "-c", statement+" AS OF '2011-12-10'")
+	got, err := csv.NewReader(strings.NewReader(out)).ReadAll()
+	if err != nil {
+		t.Fatal(err)
+	}
+	rows, err := db.Query(inSQL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer rows.Close()
+	want := [][]string{got[0]} // the names of the columns
+	for rows.Next() {
+		row := make([]string, len(got[0]))
+		cells := make([]any, len(row))
+		for i := range row {
+			cells[i] = &row[i]
+		}
+		if err := rows.Scan(cells...); err != nil {
+			t.Fatal(err)
+		}
+		want = append(want, row)
+	}
+	if err := rows.Err(); err != nil || len(got) != len(want) || len(want) == 1 {
+		t.Fatalf("%s\n  Muster has %d lines, SQLite %d (%v)", statement, len(got), len(want), err)
+	}
+	for i := range want {
+		if !slices.Equal(got[i], want[i]) {
+			t.Fatalf("%s\n  row %d: Muster %q, SQLite %q", statement, i, got[i], want[i])
+		}
+	}
 }
 
 // compareSpend compares an exact sum of every contact.
