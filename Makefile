@@ -184,7 +184,7 @@ bench-contact:    ## the segments of single contacts, among 1,000 of all kinds; 
 bench-export:     ## rows a second through HTTP to clients of several kinds, over the base that `make bench` has loaded
 	MUSTER_BENCH_DATA=$(abspath $(BENCH_DIR)/data-$(CONTACTS)-20) $(GO) test ./cmd/muster -run xxx -bench Export -benchtime 7x
 
-bench-peers:      ## Muster, DuckDB and ClickHouse asked the same in turns, their answers compared; needs a C++ compiler, and chdb in PYTHON
+bench-peers:      ## Muster, DuckDB and ClickHouse asked the same in turns on both bases, their answers compared; needs a C++ compiler, and chdb in PYTHON
 	cd bench/peers && $(GO) run -tags duckdb_arrow . -contacts $(CONTACTS) -dir $(abspath $(BENCH_DIR)) -python $(PYTHON) $(if $(PAGE),-page $(abspath $(PAGE))) $(ARGS)
 
 .PHONY: simulate bench-voters

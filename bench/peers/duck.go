@@ -37,8 +37,8 @@ var duckSays = &dialect{
   tags::VARCHAR[], email, first_name::VARCHAR, phone, birthday, timezone::VARCHAR, lat, lon, lists::VARCHAR[]`,
 }
 
-// openDuck loads the Parquet files on all cores, and then keeps to so many threads. The times of long statements go to says.
-func openDuck(ctx context.Context, files string, threads int, prepared bool, says io.Writer) (*duck, error) {
+// openDuck runs the statements that load the Parquet files on all cores, and then keeps to so many threads. The times of long statements go to says.
+func openDuck(ctx context.Context, load []string, threads int, prepared bool, says io.Writer) (*duck, error) {
 	db, err := sql.Open("duckdb", "")
 	if err != nil {
 		return nil, err
@@ -47,7 +47,7 @@ func openDuck(ctx context.Context, files string, threads int, prepared bool, say
 	if err != nil {
 		return nil, err
 	}
-	d, statements := &duck{db: db, conn: conn}, append([]string{"SET TimeZone = 'UTC'"}, duckLoad(files)...)
+	d, statements := &duck{db: db, conn: conn}, append([]string{"SET TimeZone = 'UTC'"}, load...)
 	if prepared {
 		statements = append(statements, duckPrepare()...)
 	}

@@ -28,18 +28,24 @@ const (
 		"lat Float64; lon Float64; lists Array(" + houseName + ")"
 )
 
+// houseTable returns the statements that make a table of one part and fill it. Semicolons stand between the columns.
+func houseTable(name, columns, order, from string) []string {
+	var names []string
+	for column := range strings.SplitSeq(columns, "; ") {
+		names = append(names, strings.Fields(column)[0])
+	}
+	return []string{
+		fmt.Sprintf("CREATE TABLE %s (%s CODEC(NONE)) ENGINE = MergeTree ORDER BY (%s)", name, strings.ReplaceAll(columns, "; ", " CODEC(NONE), "), order),
+		fmt.Sprintf("INSERT INTO %s SELECT %s FROM %s", name, strings.Join(names, ", "), from),
+		"OPTIMIZE TABLE " + name + " FINAL",
+	}
+}
+
 // houseLoad returns the statements that load the files into the tables which suit ClickHouse best: narrow types, one part for each
 // table, and no compression, since the files stay in the page cache. Events are there in the order of time and in that of contacts.
 func houseLoad(files string) (out []string) {
 	table := func(name, columns, order, from string) {
-		var names []string
-		for column := range strings.SplitSeq(columns, "; ") {
-			names = append(names, strings.Fields(column)[0])
-		}
-		out = append(out,
-			fmt.Sprintf("CREATE TABLE %s (%s CODEC(NONE)) ENGINE = MergeTree ORDER BY (%s)", name, strings.ReplaceAll(columns, "; ", " CODEC(NONE), "), order),
-			fmt.Sprintf("INSERT INTO %s SELECT %s FROM %s", name, strings.Join(names, ", "), from),
-			"OPTIMIZE TABLE "+name+" FINAL")
+		out = append(out, houseTable(name, columns, order, from)...)
 	}
 	var categories []string
 	for i := range 30 {

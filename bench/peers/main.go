@@ -14,13 +14,13 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/musterdb/muster/bench"
-	"github.com/musterdb/muster/bench/gen"
 	"github.com/musterdb/muster/cluster/node"
 )
 
@@ -29,15 +29,17 @@ const command = "make bench-peers"
 
 // config is what the flags say.
 type config struct {
-	contacts, runs, threads int
-	dir, page               string
-	only, also, python      string
+	contacts, wide     int
+	runs, threads      int
+	dir, page          string
+	only, also, python string
 }
 
 func main() {
 	var c config
 	flag.IntVar(&c.contacts, "contacts", 1_000_000, "contacts of the base; events come to about ten times as many")
-	flag.StringVar(&c.dir, "dir", "/tmp/muster-bench", "folder of `muster bench`; the base is made there if it is not")
+	flag.IntVar(&c.wide, "wide", -1, "contacts of the wide base, whose events come to about twenty times as many; 0 leaves it out, and -1 is half of -contacts")
+	flag.StringVar(&c.dir, "dir", "/tmp/muster-bench", "folder of `muster bench`; the bases are made there if they are not")
 	flag.IntVar(&c.runs, "runs", 5, "runs of each question; a peer stops earlier once they have taken it 1.5 s")
 	flag.IntVar(&c.threads, "threads", 1, "threads of each peer; with one they need the least processor time")
 	flag.StringVar(&c.only, "only", "", "only these questions, such as Q2,Q8")
@@ -53,28 +55,52 @@ func main() {
 	}
 }
 
-// base is what `muster bench` makes for so many contacts.
-func base(contacts int) gen.Config {
-	return gen.Config{Seed: 1, Contacts: contacts, Clock: bench.Clock}
-}
-
-func (c *config) run(ctx context.Context, out, says io.Writer) (err error) {
+func (c *config) run(ctx context.Context, out, says io.Writer) error {
 	if c.runs < 1 || c.runs > maxRuns {
 		return fmt.Errorf("-runs must be from 1 to %d", maxRuns)
-	}
-	asked, err := questions(base(c.contacts), c.only)
-	if err != nil {
-		return err
 	}
 	for _, name := range c.others() {
 		if !slices.Contains(known, name) {
 			return fmt.Errorf("-also: there is no peer %q; there are %s", name, strings.Join(known, ", "))
 		}
 	}
-	if err := c.makeBase(ctx, says); err != nil {
+	bases, err := keepOnly(c.bases(), c.only)
+	if err != nil {
 		return err
 	}
-	peers, about, err := c.open(ctx, says)
+	var page bytes.Buffer
+	both := io.MultiWriter(out, &page)
+	fmt.Fprintf(both, "%s; commit %s\n\n", bench.Machine(), commit(ctx))
+	fmt.Fprintf(both, "Processor time, the least of up to %d runs. Threads of each peer: %d. The ratio is the better peer's time divided by Muster's.\n", c.runs, c.threads)
+	for _, b := range bases {
+		if err := c.compare(ctx, b, both, says); err != nil {
+			return err
+		}
+		debug.FreeOSMemory()
+	}
+	if c.page == "" {
+		return nil
+	}
+	return bench.Publish(c.page, command, page.String(), nil)
+}
+
+// bases returns the bases that the flags ask for.
+func (c *config) bases() []*base {
+	switch {
+	case c.wide < 0:
+		return []*base{narrowBase(c.contacts), wideBase(max(c.contacts/2, 1))}
+	case c.wide == 0:
+		return []*base{narrowBase(c.contacts)}
+	}
+	return []*base{narrowBase(c.contacts), wideBase(c.wide)}
+}
+
+// compare measures one base and writes its table. The peers hold it only meanwhile.
+func (c *config) compare(ctx context.Context, b *base, out, says io.Writer) (err error) {
+	if err := c.makeBase(ctx, b, says); err != nil {
+		return err
+	}
+	peers, missing, err := c.open(ctx, b, says)
 	defer func() {
 		for _, p := range peers {
 			err = errors.Join(err, p.close())
@@ -83,28 +109,23 @@ func (c *config) run(ctx context.Context, out, says io.Writer) (err error) {
 	if err != nil {
 		return err
 	}
-	figures, err := measure(ctx, base(c.contacts), asked, peers, c.runs, says)
+	figures, err := measure(ctx, b.gen, b.questions, peers, c.runs, says)
 	if err != nil {
 		return err
 	}
-	var said bytes.Buffer
-	fmt.Fprintf(&said, "%d contacts; %s; commit %s\n\n%s\n\n", c.contacts, bench.Machine(), commit(ctx), about)
-	writeTable(&said, new(bench.Fixed(base(c.contacts))), asked, peers, figures)
-	if _, err := out.Write(said.Bytes()); err != nil || c.page == "" {
-		return err
-	}
-	return bench.Publish(c.page, command, said.String(), nil)
+	fmt.Fprintf(out, "\n**%s.**%s\n\n", b.title, missing)
+	writeTable(out, new(bench.Fixed(b.gen)), b.questions, peers, figures)
+	return nil
 }
 
-// paths returns the folders of the Parquet files and of Muster's data.
-func (c *config) paths() (files, data string) {
-	name := strconv.Itoa(c.contacts) + "-20"
-	return filepath.Join(c.dir, "files-"+name), filepath.Join(c.dir, "data-"+name)
+// paths returns the folders of a base's Parquet files and of Muster's data.
+func (c *config) paths(b *base) (files, data string) {
+	return filepath.Join(c.dir, "files-"+b.folder), filepath.Join(c.dir, "data-"+b.folder)
 }
 
 // makeBase has `muster bench` make the files and load them, unless they are there. It runs in Muster's own module.
-func (c *config) makeBase(ctx context.Context, says io.Writer) error {
-	files, data := c.paths()
+func (c *config) makeBase(ctx context.Context, b *base, says io.Writer) error {
+	files, data := c.paths(b)
 	for _, made := range []string{filepath.Join(files, "load.muster"), data} {
 		if _, err := os.Stat(made); err == nil {
 			continue
@@ -114,7 +135,8 @@ func (c *config) makeBase(ctx context.Context, says io.Writer) error {
 		if err != nil {
 			return err
 		}
-		cmd := exec.CommandContext(ctx, "go", "run", "./cmd/muster", "bench", "--contacts", strconv.Itoa(c.contacts), "--dir", dir, "--runs", "0", "--leaves", "0")
+		args := []string{"run", "./cmd/muster", "bench", "--contacts", strconv.Itoa(b.gen.Contacts), "--dir", dir, "--runs", "0", "--leaves", "0"}
+		cmd := exec.CommandContext(ctx, "go", append(args, b.flags...)...)
 		cmd.Dir, cmd.Stdout, cmd.Stderr = filepath.Join("..", ".."), says, says
 		if err := cmd.Run(); err != nil {
 			return errors.Join(err, os.RemoveAll(data)) // half a base would be taken for a whole one next time
@@ -124,22 +146,22 @@ func (c *config) makeBase(ctx context.Context, says io.Writer) error {
 	return nil
 }
 
-// open opens all peers, Muster first, and says what they are.
-func (c *config) open(ctx context.Context, says io.Writer) (peers []peer, about string, err error) {
-	files, data := c.paths()
+// open opens all peers that can hold a base, Muster first. missing has a sentence about each that is not installed.
+func (c *config) open(ctx context.Context, b *base, says io.Writer) (peers []peer, missing string, err error) {
+	files, data := c.paths(b)
+	others := slices.DeleteFunc(c.others(), func(name string) bool { return !slices.Contains(b.peers, name) })
 	node.TuneCollector()
-	m, err := openMuster(ctx, base(c.contacts), data)
+	m, err := openMuster(ctx, b, data)
 	if err != nil {
 		return nil, "", err
 	}
 	peers = append(peers, m)
-	d, err := openDuck(ctx, files, c.threads, slices.Contains(c.others(), "prepared"), says)
+	d, err := openDuck(ctx, b.duckLoad(files), c.threads, slices.Contains(others, "prepared"), says)
 	if err != nil {
 		return peers, "", err
 	}
 	peers = append(peers, duckRaw{d})
-	about = fmt.Sprintf("Processor time, the least of up to %d runs. Threads of each peer: %d. The ratio is the better peer's time divided by Muster's.", c.runs, c.threads)
-	for _, name := range c.others() {
+	for _, name := range others {
 		var p peer
 		began := time.Now()
 		switch name {
@@ -148,12 +170,12 @@ func (c *config) open(ctx context.Context, says io.Writer) (peers []peer, about 
 		case "sqlite":
 			p, err = openLite(ctx, d)
 		default:
-			p, err = openPython(c.python, name, files, c.threads, says)
+			p, err = openPython(c.python, name, b, files, c.threads, says)
 		}
 		if errors.Is(err, errAbsent) {
 			absent := fmt.Sprintf("**The peer %s is missing**, so the ratios are without it: %v.", name, err)
 			fmt.Fprintln(says, absent, "`pip install chdb polars duckdb` installs the peers of", c.python)
-			about += " " + absent
+			missing += " " + absent
 			continue
 		}
 		if err != nil {
@@ -162,7 +184,7 @@ func (c *config) open(ctx context.Context, says io.Writer) (peers []peer, about 
 		fmt.Fprintf(says, "%s is loaded: %.1f s\n", p.name(), time.Since(began).Seconds())
 		peers = append(peers, p)
 	}
-	return peers, about, nil
+	return peers, missing, nil
 }
 
 // known are the peers that can be asked beside DuckDB. prepared is DuckDB over aggregates that were computed before.

@@ -21,7 +21,7 @@ const maxRuns = 98
 const enough = 1500 * time.Millisecond
 
 // preparedClock is the instant for which aggregates are computed.
-func preparedClock() time.Time { return bench.Drawn(base(1), 0).Clock }
+func preparedClock() time.Time { return bench.Drawn(generated(1), 0).Clock }
 
 // figure is how a question went.
 type figure struct {

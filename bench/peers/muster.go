@@ -13,7 +13,6 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/musterdb/muster/bench"
-	"github.com/musterdb/muster/bench/gen"
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/httpd"
 	"github.com/musterdb/muster/cluster/node"
@@ -24,16 +23,16 @@ type muster struct {
 	node    *node.Node
 	svc     *api.Service
 	exports *bench.Process
+	drop    []string // undoes what was created for the questions
 }
 
-func openMuster(ctx context.Context, cfg gen.Config, data string) (*muster, error) {
+func openMuster(ctx context.Context, b *base, data string) (*muster, error) {
 	n, err := node.Open(node.Config{Dir: data})
 	if err != nil {
 		return nil, err
 	}
-	m := &muster{node: n, svc: api.New(n, api.Config{})}
-	create, _ := bench.EverydaySchema()
-	if err := m.run(ctx, append(bench.Segments(bench.Fixed(cfg)), create...)); err != nil {
+	m := &muster{node: n, svc: api.New(n, api.Config{}), drop: b.drop}
+	if err := m.run(ctx, b.create); err != nil {
 		return nil, errors.Join(err, n.Close(ctx))
 	}
 	m.exports, err = bench.NewProcess(m.svc, httpd.New(m.svc, httpd.Config{Version: "peers"}), bench.Base, nil)
@@ -53,8 +52,7 @@ func (m *muster) run(ctx context.Context, statements []string) error {
 
 // close leaves the base as `muster bench` has made it.
 func (m *muster) close() error {
-	_, drop := bench.EverydaySchema()
-	return errors.Join(m.run(context.Background(), drop), m.node.Close(context.Background()))
+	return errors.Join(m.run(context.Background(), m.drop), m.node.Close(context.Background()))
 }
 
 func (m *muster) ask(ctx context.Context, q *question, c *bench.Constants) (answer, time.Duration, bool, error) {

@@ -49,14 +49,14 @@ type (
 var errAbsent = errors.New("it is not installed")
 
 // openPython starts a peer and has it load the files. The process ends with its input.
-func openPython(interpreter, which, files string, threads int, says io.Writer) (*python, error) {
+func openPython(interpreter, which string, b *base, files string, threads int, says io.Writer) (*python, error) {
 	p := &python{cmd: exec.Command(interpreter, "-c", script, which, files, strconv.Itoa(threads))}
 	var load []string
 	switch which {
 	case "clickhouse":
-		p.says, load = houseSays, houseLoad(files)
+		p.says, load = b.houseSays, b.houseLoad(files)
 	case "duckdb-python":
-		p.says, load = duckSays, duckLoad(files)
+		p.says, load = duckSays, b.duckLoad(files)
 	}
 	p.cmd.Stderr = says
 	var err error

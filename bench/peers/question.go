@@ -3,12 +3,10 @@ package main
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/musterdb/muster/bench"
-	"github.com/musterdb/muster/bench/gen"
 )
 
 // question is one of the benchmark's questions with its words in SQL. Muster's words are in package bench.
@@ -30,7 +28,13 @@ var eventTables = []string{"open", "visit", "click", "add_to_cart", "purchase"}
 
 const byContact = "_by_contact"
 
-var eventTable = regexp.MustCompile(`(FROM|JOIN) (` + strings.Join(eventTables, "|") + `)\b`)
+var eventTable = func() *regexp.Regexp {
+	names := strings.Join(eventTables, "|")
+	for _, table := range wideTables {
+		names += "|" + table.name
+	}
+	return regexp.MustCompile(`(FROM|JOIN) (` + names + `)\b`)
+}()
 
 // in returns the question in a dialect, which is empty if that has no words for it.
 func (q *question) in(s *dialect, c *bench.Constants) string {
@@ -124,7 +128,7 @@ WHERE q2 OR q3 OR q5 GROUP BY q2, q3, q5`, q2(&stored), q3(&stored), q5, from)
 
 // published are the constants of the published answers, with the clock of c.
 func published(c *bench.Constants) bench.Constants {
-	fixed := bench.Fixed(base(1))
+	fixed := bench.Fixed(generated(1))
 	fixed.Clock = c.Clock
 	return fixed
 }
@@ -153,29 +157,6 @@ func buyers(having func(*dialect, *bench.Constants) string) sqlText {
 	return func(s *dialect, c *bench.Constants) string {
 		return fmt.Sprintf("SELECT count(*) FROM (SELECT contact FROM purchase WHERE %s GROUP BY contact HAVING %s) AS b", s.within(90*day, c), having(s, c))
 	}
-}
-
-// questions returns those that are asked: all that have words in SQL, or only the named ones, with commas between.
-func questions(base gen.Config, only string) ([]question, error) {
-	var names []string
-	if only != "" {
-		names = strings.Split(only, ",")
-	}
-	chosen, err := bench.Named(append(bench.Questions(), bench.Everyday(base)...), names)
-	if err != nil {
-		return nil, err
-	}
-	var out []question
-	all := slices.Concat(inSQL(), eventsInSQL(), contactsInSQL(bench.ListedIDs(base)), rowsInSQL(), statementsInSQL())
-	for _, q := range chosen {
-		if i := slices.IndexFunc(all, func(s question) bool { return s.Name == q.Name }); i >= 0 {
-			all[i].Question = q
-			out = append(out, all[i])
-		} else if only != "" {
-			return nil, fmt.Errorf("%s has no words in SQL here", q.Name)
-		}
-	}
-	return out, nil
 }
 
 // inSQL returns the questions with nothing of Muster but their names.

@@ -28,6 +28,7 @@ import (
 type benchCmd struct {
 	Contacts int    `help:"Contacts; events come to about ten times as many." default:"1000000"`
 	Plain    bool   `help:"Only the 12 attributes of the benchmark, instead of 20."`
+	Wide     bool   `help:"The base of muster gen --wide, whose events have URLs and ids, and its queries."`
 	NoEvents bool   `help:"Only contacts, for bases that are larger than their events allow."`
 	Dir      string `help:"Folder for files and data; what is there from before is used again." default:"./bench-data" placeholder:"DIR"`
 	Leaves   int    `name:"cache" aliases:"leaves" help:"MiB of result cache for a second round of all queries; the first runs without it. 0 leaves that round out. Also --leaves." default:"${leaves}" placeholder:"MIB"`
@@ -77,12 +78,18 @@ func (c *benchCmd) measure(ctx context.Context, io streams) (*bench.Chart, error
 	if (c.Living > 0 || c.Contact > 0) && (c.Plain || c.NoEvents || c.Page != "") {
 		return nil, usagef("--living and --segments-of need the whole base and print their figures: leave --plain, --no-events and --page out")
 	}
+	if c.Wide && (c.NoEvents || c.ByHand || c.Living > 0 || c.Contact > 0 || c.Clients > 0 || c.Page != "") {
+		return nil, usagef("--wide measures the load, the restart and single queries, and prints them: leave --no-events, --by-hand, --living, --segments-of, --clients and --page out")
+	}
 	name := fmt.Sprintf("%d-%d", c.Contacts, map[bool]int{true: 12, false: 20}[c.Plain])
 	if c.NoEvents {
 		name += "-contacts"
 	}
+	if c.Wide {
+		name += "-wide"
+	}
 	files, data := filepath.Join(c.Dir, "files-"+name), filepath.Join(c.Dir, "data-"+name)
-	cfg := gen.Config{Seed: 1, Contacts: c.Contacts, Clock: bench.Clock, Plain: c.Plain, NoEvents: c.NoEvents}
+	cfg := gen.Config{Seed: 1, Contacts: c.Contacts, Clock: bench.Clock, Plain: c.Plain, NoEvents: c.NoEvents, Wide: c.Wide}
 	if err := c.files(ctx, io, cfg, files); err != nil {
 		return nil, err
 	}

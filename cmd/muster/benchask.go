@@ -22,7 +22,10 @@ import (
 // ask asks a node over the data: first one that keeps no answers, then one that keeps them.
 func (c *benchCmd) ask(ctx context.Context, io streams, cfg gen.Config, data string) (chart *bench.Chart, err error) {
 	all := bench.Questions()
-	if c.Plain {
+	switch {
+	case c.Wide:
+		all = bench.Wide()
+	case c.Plain:
 		all = bench.ForPlain(all)
 	}
 	questions, err := bench.Named(all, c.Only)
@@ -72,6 +75,9 @@ func (c *benchCmd) over(ctx context.Context, io streams, cfg gen.Config, data st
 	}
 	defer func() { err = errors.Join(err, srv.Stop(0, server.Unlimited)) }()
 	fmt.Fprintf(io.out, "\nrestart: %s\n\n", time.Since(begin).Round(time.Millisecond))
+	if c.Wide { // the segments ask for events of the other base
+		return f(srv)
+	}
 	for _, text := range bench.Segments(bench.Fixed(cfg)) {
 		if _, _, err := ask(ctx, srv.Service(), bench.Base, text, false); err != nil {
 			return err
