@@ -21,6 +21,9 @@ func (x *execution) checkTopic(url string, options, secrets map[string]string, g
 		err = topic.Check(x.node.AddressGuard())
 	}
 	if err == nil {
+		_, err = broker.NewRegistry(options, secrets, x.node.AddressGuard())
+	}
+	if err == nil {
 		return nil
 	}
 	refused := diag.New(diag.Invalid, given.Span(), "%v", err)

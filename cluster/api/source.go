@@ -69,7 +69,7 @@ func (x *execution) createSource(ctx context.Context, stmt *ast.CreateSource) er
 	if err := x.node.NeedVersion(ch.Definition.NeedsVersion()); err != nil { // before the target is made
 		return err
 	}
-	warning, err := x.sources.Prepare(ctx, stmt, sch)
+	warning, err := x.sources.Prepare(ctx, stmt, ch.Definition, sch)
 	if err != nil {
 		return err
 	}

@@ -54,6 +54,8 @@ type SourceDefinition struct {
 	Mapping string     `json:"mapping,omitempty"` // the canonical list of COPY, with its brackets
 	Mapped  []string   `json:"mapped,omitempty"`  // the attributes or properties that it gives values
 	Where   string     `json:"where,omitempty"`   // the canonical condition that records must meet
+	// Others are the event types and types of objects that a preset writes into beside Target.
+	Others []string `json:"others,omitempty"`
 	// Options and Lists are the options that were given, by their names. Secrets are those whose values are never shown.
 	Options map[string]string   `json:"options,omitempty"`
 	Lists   map[string][]string `json:"lists,omitempty"`
@@ -302,9 +304,11 @@ func (c *Catalog) keepSources(now, next *schema.Schema) error {
 	all := c.st.Sources[now.Base]
 	lost := func(n SchemaName) bool { return n.In(now) && !n.In(next) }
 	for _, s := range all {
-		if s.Target != "" && lost(SchemaName{Event: s.Target}) {
-			return diag.New(diag.Conflict, diag.Span{}, "the source %q writes into %s", s.Name, s.Target).
-				WithHint("give it another target with CREATE OR REPLACE SOURCE, or drop the source first")
+		for _, target := range append([]string{s.Target}, s.Others...) {
+			if target != "" && lost(SchemaName{Event: target}) {
+				return diag.New(diag.Conflict, diag.Span{}, "the source %q writes into %s", s.Name, target).
+					WithHint("give it another target with CREATE OR REPLACE SOURCE, or drop the source first")
+			}
 		}
 		for _, field := range s.Mapped { // the next record would make the name again, with another type and not PERSONAL
 			if lost(NameIn(s.Target, field)) {

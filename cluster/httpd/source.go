@@ -6,10 +6,12 @@ import (
 	"errors"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/listener"
 	"github.com/musterdb/muster/cluster/source"
+	"github.com/musterdb/muster/cluster/source/signature"
 	"github.com/musterdb/muster/cluster/source/webhook"
 	"github.com/musterdb/muster/query/diag"
 )
@@ -28,9 +30,10 @@ type taken struct {
 }
 
 func init() {
+	parameters["key"] = "The key of a source that checks a signature of the body, in place of Authorization."
 	register(route{
 		pattern: "POST " + webhookPath + "{source}", name: "postWebhook", summary: "Store what a provider posts; the password is the source's key",
-		handle: (*server).webhook, public: true, body: anyOf{[]map[string]any{}, map[string]any{}}, answer: taken{},
+		handle: (*server).webhook, public: true, params: []string{"key"}, body: anyOf{[]map[string]any{}, map[string]any{}}, answer: taken{},
 	})
 }
 
@@ -111,12 +114,15 @@ func (s *server) answerSource(w http.ResponseWriter, src *catalog.Source, err er
 }
 
 func (s *server) webhook(w http.ResponseWriter, r *http.Request) {
-	src := s.openSource(w, r, keyOf(r), catalog.Webhook)
+	src := s.openSource(w, r, cmp.Or(keyOf(r), r.URL.Query().Get("key")), catalog.Webhook)
 	if src == nil {
 		return
 	}
 	var block source.Block
 	body, err := readBody(w, r, webhook.MaxBodyBytes)
+	if err == nil {
+		err = s.authenticate(r, src, body)
+	}
 	if err == nil {
 		block, err = webhook.Read(body, src.Options[source.OptionEnvelope])
 	}
@@ -144,6 +150,35 @@ func (s *server) webhook(w http.ResponseWriter, r *http.Request) {
 		err = source.Patiently(ctx, func() error { return sources.WriteRecords(ctx, src, block) })
 	}
 	s.answerSource(w, src, err)
+}
+
+// authenticate checks the signature of a request, if its source has a secret. Proxies log URLs, so a key may stand there only if
+// it is of no use without the secret.
+func (s *server) authenticate(r *http.Request, src *catalog.Source, body []byte) error {
+	scheme, secret := source.SignatureOf(src)
+	if keyOf(r) == "" && (scheme == nil || !scheme.CoversBody) {
+		return diag.New(diag.Unauthenticated, diag.Span{}, "the key stands in the URL, and the source checks no signature of the body").
+			WithHint("send the key as the password of Basic")
+	}
+	if scheme == nil {
+		return nil
+	}
+	if err := scheme.Verify(secret, &signature.Request{Header: r.Header, Body: body, Arrival: time.UnixMilli(s.svc.Sources().Now())}); err != nil {
+		return diag.New(diag.Unauthenticated, diag.Span{}, "%v", err).WithHint("the source's option secret must be what the provider shows for this webhook")
+	}
+	return nil
+}
+
+// OnlySources passes on the requests to sources and for /readyz, and answers all others with 404.
+func OnlySources(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		// The router reads the escaped path too, and answers one that has .. in it with a redirect.
+		if path := r.URL.EscapedPath(); isOfSource(path) || path == "/readyz" {
+			next.ServeHTTP(w, r)
+			return
+		}
+		refuse(w, http.StatusNotFound, "this port takes only webhooks and tracking messages", "use the port of serve --http")
+	})
 }
 
 // isOfSource says whether a path is that of a route of sources.

@@ -31,9 +31,9 @@ func newHTTP(cfg *Config) *httpFrontend {
 	if c := cfg.Node.Cluster; c != nil {
 		f.cfg.Lobby = &httpd.Lobby{Lobby: c.Lobby, Login: cfg.Service.RequireLogin, AdminToken: cfg.AdminToken}
 	}
-	scheme, speaks := "http://", "HTTP/1.1 without TLS"
+	scheme, speaks := cfg.HTTPScheme(), "HTTP/1.1 without TLS"
 	if cfg.Certificate != nil {
-		scheme, speaks = "https://", "HTTP over TLS 1.3"
+		speaks = "HTTP over TLS 1.3"
 		f.cfg.CertificateExpires = cfg.Certificate.Expires
 	}
 	speaks = "This port of Muster speaks " + speaks + ". Use a URL that begins with " + scheme
@@ -59,12 +59,22 @@ func (f *httpFrontend) Open(svc *api.Service) {
 
 func (f *httpFrontend) Drain() { f.gate.Drain() }
 
-func (f *httpFrontend) Stop(grace time.Duration) error {
-	defer f.port.Close() //nolint:errcheck // closed already, unless Serve has not begun
+func (f *httpFrontend) Stop(grace time.Duration) error { return stopHTTP(f.server, f.port, grace) }
+
+// HTTPScheme returns what the URLs of HTTP begin with.
+func (c *Config) HTTPScheme() string {
+	if c.Certificate != nil {
+		return "https://"
+	}
+	return "http://"
+}
+
+func stopHTTP(server *http.Server, port *listener.Listener, grace time.Duration) error {
+	defer port.Close() //nolint:errcheck // closed already, unless Serve has not begun
 	ctx, cancel := context.WithTimeout(context.Background(), grace)
 	defer cancel()
-	if err := f.server.Shutdown(ctx); err != nil {
-		return f.server.Close()
+	if err := server.Shutdown(ctx); err != nil {
+		return server.Close()
 	}
 	return nil
 }

@@ -38,6 +38,8 @@ type Config struct {
 	Postgres net.Listener
 	// NoPostgres keeps PostgreSQL's protocol off the socket of HTTP.
 	NoPostgres bool
+	// Sources is a further socket for the routes of sources alone. It also accepts TLS 1.2.
+	Sources net.Listener
 	// AnswerEarly has clients told that the server recovers. Without it their connections wait for Open.
 	AnswerEarly bool
 	// AdminToken may initialise a node that waits for a cluster, where a login is required. That needs AnswerEarly.
@@ -100,6 +102,9 @@ func Start(cfg Config) (_ *Server, err error) {
 	}
 	if cfg.Postgres != nil || cfg.postgresSharesPort() {
 		s.frontends = append(s.frontends, newPostgres(&cfg, s.http.port))
+	}
+	if cfg.Sources != nil {
+		s.frontends = append(s.frontends, newSources(&cfg, s.http.gate))
 	}
 	s.failed = make(chan error, len(s.frontends))
 	if cfg.AnswerEarly { // before the node, whose recovery may take minutes

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/phrase"
@@ -27,14 +28,17 @@ func keysOf(stmt *ast.CopyFrom) []string {
 func takesAll(stmt *ast.CopyFrom) bool { return stmt.Star || len(stmt.Map) == 0 }
 
 // givesIDs says whether the events of a mapping may have ids.
-func givesIDs(stmt *ast.CopyFrom) bool { return takesAll(stmt) || namesID(stmt) }
+func givesIDs(stmt *ast.CopyFrom) bool { return takesAll(stmt) || assigns(stmt, "event_id") }
 
-func namesID(stmt *ast.CopyFrom) bool {
-	return slices.ContainsFunc(stmt.Map, func(a ast.Assign) bool { return ast.Dotted(a.Name.Parts) == "event_id" })
+func assigns(stmt *ast.CopyFrom, name string) bool {
+	return slices.ContainsFunc(stmt.Map, func(a ast.Assign) bool { return ast.Dotted(a.Name.Parts) == name })
 }
 
 // check refuses a definition that no record could pass.
 func (s *Spec) check(sch *schema.Schema, opt bind.Options) error {
+	if s.provider != nil {
+		return s.provider.check(sch, opt)
+	}
 	err := checkMapping(s.stmt, sch, opt)
 	if err == nil && s.where != nil {
 		err = checkMapping(asCondition(s.where), sch, opt)
@@ -56,8 +60,7 @@ func checkMapping(stmt *ast.CopyFrom, sch *schema.Schema, opt bind.Options) erro
 			wanted = append(wanted, "time")
 		}
 		for _, key := range wanted {
-			assigned := slices.ContainsFunc(stmt.Map, func(a ast.Assign) bool { return ast.Dotted(a.Name.Parts) == key })
-			if !assigned && !slices.Contains(keys, key) {
+			if !assigns(stmt, key) && !slices.Contains(keys, key) {
 				keys = append(keys, key)
 			}
 		}
@@ -72,12 +75,15 @@ func checkMapping(stmt *ast.CopyFrom, sch *schema.Schema, opt bind.Options) erro
 }
 
 // Prepare makes the event type that a new source writes into, unless it is there. It returns a warning, or an empty text.
-func (w *Writer) Prepare(ctx context.Context, stmt *ast.CreateSource, sch *schema.Schema) (warning string, err error) {
+func (w *Writer) Prepare(ctx context.Context, stmt *ast.CreateSource, d *catalog.SourceDefinition, sch *schema.Schema) (warning string, err error) {
 	if stmt.Into == nil {
 		return withoutIDs(sch), nil
 	}
 	if stmt.Into.Name == bind.ContactsTable {
 		return "", nil
+	}
+	if d.Options[optionPreset] != "" {
+		return w.prepareTargets(ctx, stmt, d, sch)
 	}
 	if sch, err = w.fit(ctx, sch, stmt.Into.Name, nil, givesIDs(stmt.Copy())); err != nil {
 		return "", err
@@ -87,9 +93,13 @@ func (w *Writer) Prepare(ctx context.Context, stmt *ast.CreateSource, sch *schem
 	} else if !givesIDs(stmt.Copy()) && ev.IDProp == 0 {
 		return "the list has no event_id, so an event that its sender repeats is stored twice", nil
 	} else if !ev.HasID {
-		return fmt.Sprintf("an event that its sender repeats is stored twice, until ALTER EVENT %s ID event_id", phrase.Name(ev.Name)), nil
+		return storedTwice(ev.Name), nil
 	}
 	return "", nil
+}
+
+func storedTwice(event string) string {
+	return fmt.Sprintf("an event that its sender repeats is stored twice, until ALTER EVENT %s ID event_id", phrase.Name(event))
 }
 
 // withoutIDs warns of the event types that would store a message of an SDK twice.

@@ -24,7 +24,7 @@ type Counts struct {
 	Refused    uint64 // requests that their senders will not repeat
 	Failures   uint64 // requests that were put off, and attempts that failed
 
-	Skipped uint64 // records and elements that WHERE or on_delete has passed over, and empty arrays of each
+	Skipped uint64 // records and elements that WHERE, on_delete or a preset has passed over, and empty arrays of each
 	Deleted uint64 // contacts and objects that deletions have deleted or cleared
 	Rounded uint64 // numbers with more decimals than their type has
 

@@ -10,7 +10,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/musterdb/muster/cluster/broker"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/source/preset"
+	"github.com/musterdb/muster/cluster/source/signature"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
@@ -42,6 +45,10 @@ const (
 	optionNull        = "null"
 	optionOnDelete    = "on_delete"
 	optionOnKeyChange = "on_key_change"
+	optionPreset      = "preset"
+	optionContactKey  = "contact_key"
+	optionSignature   = "signature"
+	optionSecret      = "secret"
 
 	none = "none"
 )
@@ -64,11 +71,16 @@ var dialectOptions = []string{"timezone", "dates", "decimal", "sets", "ids"}
 var recordOptions = slices.Concat(
 	[]string{OptionEnvelope, optionEach, ast.SettingTime, optionNull}, dialectOptions, []string{optionAttributes, optionProperties, optionParked})
 
+var registryOptions = []string{broker.OptionRegistry, broker.OptionRegistryCA, broker.OptionRegistryUser, broker.OptionRegistryPassword}
+
+// secretOptions are never shown.
+var secretOptions = []string{optionPassword, optionSecret, broker.OptionRegistryPassword}
+
 // optionsOf has the names of the options of each kind.
 var optionsOf = map[catalog.SourceKind][]string{
 	catalog.Tracking: {OptionOrigins, optionAnonymous, OptionContext, optionRate, optionAttributes, optionEvents, optionProperties, optionParked},
-	catalog.Webhook:  slices.Concat(recordOptions, []string{optionRate}),
-	catalog.Kafka:    slices.Concat(recordOptions, []string{OptionBegin, optionOnDelete, optionOnKeyChange}, ast.BrokerOptions),
+	catalog.Webhook:  slices.Concat(recordOptions, []string{optionRate, optionPreset, optionContactKey, optionSignature, optionSecret}),
+	catalog.Kafka:    slices.Concat(recordOptions, []string{OptionBegin, optionOnDelete, optionOnKeyChange}, ast.BrokerOptions, registryOptions),
 }
 
 var listOptions = []string{OptionOrigins, OptionContext, optionNull}
@@ -76,7 +88,7 @@ var listOptions = []string{OptionOrigins, OptionContext, optionNull}
 // envelopeOf has the envelope that each kind can open.
 var envelopeOf = map[catalog.SourceKind]string{catalog.Webhook: "sns", catalog.Kafka: "debezium"}
 
-// Define checks CREATE SOURCE under a schema. Of a topic's URL and ast.BrokerOptions it checks only that they are texts.
+// Define checks CREATE SOURCE under a schema. Of a topic's URL and the options of its brokers and its registry it checks only that they are texts.
 func Define(stmt *ast.CreateSource, sch *schema.Schema, opt bind.Options) (*catalog.SourceDefinition, error) {
 	d := &catalog.SourceDefinition{Kind: kinds[stmt.Kind], Options: map[string]string{}, Lists: map[string][]string{}, Secrets: map[string]string{}}
 	var err error
@@ -85,9 +97,6 @@ func Define(stmt *ast.CreateSource, sch *schema.Schema, opt bind.Options) (*cata
 	}
 	if stmt.Into != nil {
 		d.Target, d.Mapping = stmt.Into.Name, print.Mapping(stmt.Copy())
-		for _, a := range stmt.Map {
-			d.Mapped = append(d.Mapped, ast.Dotted(a.Name.Parts))
-		}
 	}
 	if stmt.Where != nil {
 		d.Where = print.Expr(stmt.Where)
@@ -100,7 +109,7 @@ func Define(stmt *ast.CreateSource, sch *schema.Schema, opt bind.Options) (*cata
 		switch {
 		case slices.Contains(listOptions, s.Name):
 			d.Lists[s.Name] = s.Values
-		case s.Name == optionPassword:
+		case slices.Contains(secretOptions, s.Name):
 			d.Secrets[s.Name] = s.Values[0]
 		default:
 			d.Options[s.Name] = s.Values[0]
@@ -109,9 +118,18 @@ func Define(stmt *ast.CreateSource, sch *schema.Schema, opt bind.Options) (*cata
 	if err != nil || stmt.Into == nil {
 		return d, err
 	}
+	if err := checkProvider(stmt, d); err != nil {
+		return nil, err
+	}
 	spec, err := newSpec(stmt, d)
 	if err != nil {
 		return nil, err
+	}
+	for _, a := range spec.stmt.Map {
+		d.Mapped = append(d.Mapped, ast.Dotted(a.Name.Parts))
+	}
+	if spec.provider != nil {
+		d.Others = spec.provider.otherTargets()
 	}
 	return d, cmp.Or(spec.check(sch, opt), spec.checkOrigin(d.Kind), checkTarget(stmt, d, sch))
 }
@@ -182,6 +200,12 @@ func checkSetting(kind catalog.SourceKind, s write.Setting) (takes string) {
 	switch s.Name {
 	case optionEach:
 		return unless(s.Values[0] != "", "the key of an array, like 'line_items' or 'data.items'")
+	case optionPreset:
+		return oneOf(preset.Names()...)
+	case optionSignature:
+		return oneOf(signature.Names()...)
+	case optionContactKey:
+		return unless(s.Values[0] != "", "the key of the metadata that has the contact's id, like 'user_id'")
 	case optionOnDelete:
 		return oneOf(OnDeleteDelete, OnDeleteClear, OnDeleteIgnore, OnDeletePark)
 	case optionOnKeyChange:
@@ -279,7 +303,7 @@ func ShownOptions(src *catalog.Source) string {
 // the later options it is the text of the releases before, since an announced block has its digest.
 func HowMapped(d *catalog.SourceDefinition) string {
 	text := fmt.Sprintf("%q %q %q", d.Target, d.Mapping, d.Options[OptionEnvelope])
-	for _, name := range slices.Concat([]string{optionEach, ast.SettingTime, optionOnDelete, optionOnKeyChange}, dialectOptions) {
+	for _, name := range slices.Concat([]string{optionEach, ast.SettingTime, optionOnDelete, optionOnKeyChange, broker.OptionRegistry}, dialectOptions) {
 		if value, given := d.Options[name]; given {
 			text += fmt.Sprintf(" %s=%q", name, value)
 		}

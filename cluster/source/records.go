@@ -76,8 +76,8 @@ type mapping struct {
 	stale    bool // the schema has changed under some of the parts
 	rejected []rejection
 	parked   []Parked
-	counts   Counts // what the meter is told once the block is written
-	done     func() // ends the reader whose memory the only part uses
+	counts   Counts   // what the meter is told once the block is written
+	done     []func() // they end the readers whose memory parts use
 }
 
 // mappedPart is a part with the row that each of its own was made of.
@@ -107,8 +107,8 @@ func (w *Writer) newMapping(src *catalog.Source, b *Block) (*mapping, error) {
 func (m *mapping) reject(r row, reason string) { m.rejected = append(m.rejected, rejection{r, reason}) }
 
 func (m *mapping) release() {
-	if m.done != nil {
-		m.done()
+	for _, done := range m.done {
+		done()
 	}
 }
 
@@ -183,6 +183,14 @@ func (m *mapping) all(ctx context.Context) error {
 	if err := m.findOwners(ctx, m.parked); err != nil {
 		return err
 	}
+	if m.spec.provider != nil {
+		return m.allOfPreset(ctx)
+	}
+	return m.mapRows(ctx)
+}
+
+// mapRows applies one list to the block.
+func (m *mapping) mapRows(ctx context.Context) error {
 	rows, err := m.selectRows(ctx)
 	if err != nil {
 		return err
@@ -273,7 +281,7 @@ func noLongerFits(reason string) error {
 	return lastingError{diag.New(diag.Unavailable, diag.Span{}, "the list of the source no longer fits the base: %s", reason)}
 }
 
-// together maps rows as one batch. only says that no other part will be made.
+// together maps rows as one batch. only says that no other part will be made for the target.
 func (m *mapping) together(ctx context.Context, rows []row, only bool) error {
 	batch, done, err := m.read(m.spec.stmt, rows)
 	if err != nil {
@@ -298,7 +306,7 @@ func (m *mapping) together(ctx context.Context, rows []row, only bool) error {
 		done()
 	case only:
 		m.parts = append(m.parts, part)
-		m.done = done
+		m.done = append(m.done, done)
 	default: // a copy, since there may be thousands of readers
 		defer done()
 		own, err := change.Decode(change.Encode(nil, &change.Change{Parts: []change.Part{part.Part}}))
@@ -397,10 +405,10 @@ func (m *mapping) bindOptions(sch *schema.Schema) bind.Options {
 }
 
 func (m *mapping) fitFields(ctx context.Context, fields []write.Field) (*schema.Schema, error) {
-	if err := m.claimAll(ctx, m.src, m.sch, m.src.Target, fields); err != nil {
+	if err := m.claimAll(ctx, m.src, m.sch, m.spec.stmt.Target.Name, fields); err != nil {
 		return nil, err
 	}
-	sch, err := m.fit(ctx, m.sch, m.src.Target, fields, givesIDs(m.spec.stmt))
+	sch, err := m.fit(ctx, m.sch, m.spec.stmt.Target.Name, fields, givesIDs(m.spec.stmt))
 	if err != nil {
 		return nil, err
 	}
@@ -420,6 +428,9 @@ func (m *mapping) parkRejected(ctx context.Context) error {
 		return err
 	}
 	for i, r := range m.rejected {
+		if i > 0 && contacts[i] == contacts[i-1] && m.cameTogether(r.row, rows[i-1]) {
+			continue
+		}
 		p := Parked{Contact: contacts[i], Reason: r.reason, Message: r.alone(m.block.Records[r.record])}
 		if m.block.Sent != nil {
 			p.Message = string(m.block.Sent[r.record])
@@ -430,6 +441,11 @@ func (m *mapping) parkRejected(ctx context.Context) error {
 		m.parked = append(m.parked, p)
 	}
 	return nil
+}
+
+// cameTogether says whether two rows would be parked as the same message, as those that a preset makes of one record are.
+func (m *mapping) cameTogether(a, b row) bool {
+	return m.block.Sent != nil && &m.block.Sent[a.record][0] == &m.block.Sent[b.record][0]
 }
 
 // findOwners gives what a reader has parked its contact, where the message is a record in which the mapping finds one.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/source/preset"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/lex"
@@ -13,12 +14,13 @@ import (
 
 // Spec is the parsed definition of a source with a target: a COPY without a file, and what stands around its list.
 type Spec struct {
-	stmt    *ast.CopyFrom
-	where   ast.Expr // nil: every record is taken
-	time    ast.Expr // of the option time, or nil
-	each    string   // the path of the array whose elements are the rows; empty: a record is one row
-	dialect tabular.Dialect
-	origin  []string // the names behind catalog.RecordPrefix that the expressions have
+	stmt     *ast.CopyFrom
+	where    ast.Expr // nil: every record is taken
+	time     ast.Expr // of the option time, or nil
+	each     string   // the path of the array whose elements are the rows; empty: a record is one row
+	dialect  tabular.Dialect
+	provider *provider // nil without a preset
+	origin   []string  // the names behind catalog.RecordPrefix that the expressions have
 }
 
 // SpecOf parses a definition. Its error is no fault of a record.
@@ -53,6 +55,9 @@ func newSpec(stmt *ast.CreateSource, d *catalog.SourceDefinition) (*Spec, error)
 		}
 	}
 	s.origin = originNames(slices.Concat(keysOf(s.stmt), keysIn(s.where, s.time)))
+	if p := preset.Named(d.Options[optionPreset]); p != nil {
+		s.applyPreset(p, d.Options[optionContactKey])
+	}
 	return s, nil
 }
 

@@ -51,6 +51,8 @@ type serveCmd struct {
 	Triggers triggerFlags  `embed:""`
 	Audit    auditFlags    `embed:""`
 
+	Sources string `help:"Address of a further port that takes only webhooks and tracking messages, and also accepts TLS 1.2." placeholder:"HOST:PORT" env:"MUSTER_SOURCES"`
+
 	PauseTriggers bool `help:"Pause all triggers before anything is sent, until RESUME TRIGGER. For a copy that was restored from a backup." env:"MUSTER_PAUSE_TRIGGERS"`
 }
 
@@ -138,7 +140,7 @@ func (c *serveCmd) serve(ctx context.Context, s *serving) (err error) {
 func (c *serveCmd) start(ctx context.Context, s *serving) (*server.Server, error) {
 	for _, step := range []func(context.Context, *serving) error{c.checkData, c.openSecurity, c.configureServer, c.openSockets, c.configureNode} {
 		if err := step(ctx, s); err != nil {
-			for _, socket := range []net.Listener{s.cfg.HTTP, s.cfg.Flight, s.cfg.Postgres} {
+			for _, socket := range []net.Listener{s.cfg.HTTP, s.cfg.Flight, s.cfg.Postgres, s.cfg.Sources} {
 				if socket != nil {
 					socket.Close()
 				}
@@ -172,7 +174,7 @@ func (c *serveCmd) checkData(context.Context, *serving) error {
 
 // openSecurity decides about TLS and login before any socket is open. It must get the address of every door for clients.
 func (c *serveCmd) openSecurity(_ context.Context, s *serving) (err error) {
-	s.security, err = c.Security.open(s.logger, c.HTTP, c.Flight.address(), c.Postgres.address())
+	s.security, err = c.Security.open(s.logger, c.HTTP, c.Flight.address(), c.Postgres.address(), c.Sources)
 	return err
 }
 
@@ -206,6 +208,12 @@ func (c *serveCmd) openSockets(_ context.Context, s *serving) (err error) {
 			return err
 		}
 		announce(s.io, "PostgreSQL's protocol is at postgresql://%s", s.cfg.Postgres.Addr())
+	}
+	if c.Sources != "" {
+		if s.cfg.Sources, err = listenOn("--sources", c.Sources); err != nil {
+			return err
+		}
+		announce(s.io, "Sources are also at %s%s", s.cfg.HTTPScheme(), s.cfg.Sources.Addr())
 	}
 	return nil
 }

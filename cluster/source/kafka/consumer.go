@@ -51,6 +51,7 @@ func (c *consumer) run(ctx context.Context) error {
 		return err
 	}
 	defer c.reader.Close()
+	defer c.decoder.frames.close()
 	if c.source.Paused {
 		return c.watchLag(ctx)
 	}
@@ -92,7 +93,7 @@ func (c *consumer) open(ctx context.Context) error {
 		return err
 	}
 	c.source, c.moves = src, src.Moves
-	if c.decoder, err = newDecoder(src, sch); err != nil {
+	if c.decoder, err = newDecoder(src, sch, c.node.AddressGuard()); err != nil {
 		return err
 	}
 	c.reader, err = topic.NewReader(c.node.AddressGuard())

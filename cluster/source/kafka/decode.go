@@ -3,15 +3,18 @@ package kafka
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"unicode/utf8"
 
 	"github.com/musterdb/muster/cluster/broker"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/source"
 	"github.com/musterdb/muster/cluster/source/debezium"
+	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -24,13 +27,14 @@ const (
 // decoder reads the records of one source. It is for one goroutine.
 type decoder struct {
 	spec              *source.Spec
+	frames            frames
 	envelope          *debezium.Decoder // nil for plain JSON
 	contacts, objects bool              // what the rows become; else events
 	onDelete          string
 	mergesKeys        bool
 }
 
-func newDecoder(src *catalog.Source, sch *schema.Schema) (*decoder, error) {
+func newDecoder(src *catalog.Source, sch *schema.Schema, guard webhook.Guard) (*decoder, error) {
 	spec, err := source.SpecOf(src)
 	if err != nil {
 		return nil, err
@@ -43,7 +47,8 @@ func newDecoder(src *catalog.Source, sch *schema.Schema) (*decoder, error) {
 	if src.Options[source.OptionEnvelope] != "" {
 		d.envelope = &debezium.Decoder{}
 	}
-	return d, nil
+	d.frames.registry, err = broker.NewRegistry(src.Options, src.Secrets, guard)
+	return d, err
 }
 
 // decoded is what a record stands for. The zero value is nothing.
@@ -65,13 +70,42 @@ type decoded struct {
 // movesObjects says whether an object leaves its contact when its row gets another.
 func (d *decoder) movesObjects() bool { return d.objects && d.onDelete == source.OnDeleteDelete }
 
-func (d *decoder) decode(r broker.Record) decoded {
+// decode fails only if the schema registry does.
+func (d *decoder) decode(ctx context.Context, r broker.Record) (decoded, error) {
 	r.Value = bytes.TrimPrefix(r.Value, []byte("\uFEFF"))
 	shown := r.Value[:min(len(r.Value), shownBytes)]
 	if len(r.Key)+len(r.Value) > maxRecordBytes {
-		return decoded{object: shown, problem: fmt.Sprintf("it has %d bytes, and the most is %d", len(r.Key)+len(r.Value), maxRecordBytes)}
+		return decoded{object: shown, problem: fmt.Sprintf("it has %d bytes, and the most is %d", len(r.Key)+len(r.Value), maxRecordBytes)}, nil
 	}
-	r.Key, r.Value = unframed(r.Key), unframed(r.Value)
+	value, err := d.frames.open(ctx, r.Value)
+	if err != nil || value.problem != "" {
+		return decoded{object: shown, problem: value.problem, foreign: value.foreign}, err
+	}
+	r.Value = value.data
+	if value.schema != nil && d.envelope != nil {
+		r.Value = value.schema.WithConnectSchema(r.Value)
+	}
+	// A binary key may look like a frame, so the registry is asked only about a key that is needed. One that cannot be read is none.
+	needsKey := d.envelope != nil || d.spec.NamesKey() || d.movesObjects() || len(r.Value) == 0 && d.onDelete != source.OnDeleteIgnore
+	if needsKey {
+		key, err := d.frames.open(ctx, r.Key)
+		if err != nil {
+			return decoded{}, err
+		}
+		r.Key = key.data
+	}
+	if newKey, changed := r.Header(debezium.NewKeyHeader); changed && d.mergesKeys {
+		key, err := d.frames.open(ctx, newKey)
+		if err != nil {
+			return decoded{}, err
+		}
+		r.Headers = append(slices.Clip(r.Headers), broker.Header{Key: debezium.NewKeyHeader, Value: key.data})
+	}
+	return d.interpret(r), nil
+}
+
+// interpret reads a record whose frames are opened.
+func (d *decoder) interpret(r broker.Record) decoded {
 	origin := source.Origin{Time: r.Time, Header: r.Header}
 	switch {
 	case len(r.Value) == 0 && d.envelope != nil: // the change event before this tombstone has said what happened
@@ -79,8 +113,6 @@ func (d *decoder) decode(r broker.Record) decoded {
 	case len(r.Value) == 0:
 		origin.Key = keyAsJSON(r.Key)
 		return d.deleted(origin, decoded{time: r.Time})
-	case r.Value[0] == 0:
-		return decoded{object: shown, foreign: true, problem: "it begins with the byte 0, as Avro and other values of a schema registry do, and is no JSON behind that"}
 	case d.envelope == nil:
 		if d.spec.NamesKey() || d.movesObjects() {
 			origin.Key = keyAsJSON(r.Key)
@@ -90,7 +122,7 @@ func (d *decoder) decode(r broker.Record) decoded {
 	change, err := d.envelope.Decode(r.Key, r.Value)
 	switch {
 	case errors.Is(err, debezium.ErrNoSchema):
-		return decoded{object: r.Value, foreign: true, problem: err.Error() + "; the connector needs value.converter.schemas.enable=true"}
+		return decoded{object: r.Value, foreign: true, problem: err.Error() + "; the connector needs Avro, or the JsonConverter with value.converter.schemas.enable=true"}
 	case err != nil:
 		return decoded{object: r.Value, problem: err.Error()}
 	}
@@ -149,27 +181,12 @@ func (d *decoder) changed(c *debezium.Change, r *broker.Record, origin source.Or
 func (d *decoder) keyChanged(c *debezium.Change, origin source.Origin, newKey []byte) decoded {
 	out := decoded{object: d.spec.KeyRecord(origin, false)}
 	var err error
-	if origin.Key, err = c.Key(unframed(newKey)); err != nil {
+	if origin.Key, err = c.Key(newKey); err != nil {
 		out.problem = fmt.Sprintf("the key of the row has changed, and its header %s cannot be read: %v; MERGE CONTACT joins the two", debezium.NewKeyHeader, err)
 		return out
 	}
 	out.newKey = d.spec.KeyRecord(origin, false)
 	return out
-}
-
-// frameBytes is the length of what a schema registry's serializers write before a key or a value: the byte 0, and the schema's id.
-const frameBytes = 5
-
-// unframed returns the JSON behind the frame of a schema registry. Anything else stays as it is.
-func unframed(data []byte) []byte {
-	if len(data) <= frameBytes || data[0] != 0 {
-		return data
-	}
-	// A number could be the end of a binary key.
-	if text := data[frameBytes:]; (text[0] == '{' || text[0] == '"') && json.Valid(text) {
-		return text
-	}
-	return data
 }
 
 // keyAsJSON returns a key that is a JSON object or a JSON string as that, without the schema of Kafka Connect, and any other text as

@@ -91,8 +91,14 @@ func (f *feed) cut(ctx context.Context, found []broker.Fetched) error {
 	moved := false
 	for _, got := range found {
 		for _, r := range got.Records {
-			d := f.decoder.decode(r)
-			if err := f.check(got.Partition, r, d); err != nil {
+			d, err := f.decoder.decode(ctx, r)
+			if err == nil {
+				err = f.check(got.Partition, r, d)
+			}
+			if err != nil && !moved { // an empty block would cost an entry of the catalog at each attempt
+				return err
+			}
+			if err != nil {
 				return errors.Join(f.handOver(ctx), err)
 			}
 			f.next.add(got.Partition, r, d)

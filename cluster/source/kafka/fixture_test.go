@@ -36,14 +36,15 @@ type fixture struct {
 	visits   int // that were committed
 }
 
-func start(t *testing.T, opt clustertest.Options) *fixture {
+// start lets the nodes reach the brokers, and some further hosts.
+func start(t *testing.T, opt clustertest.Options, hosts ...string) *fixture {
 	t.Parallel()
 	f := &fixture{T: t}
 	var err error
 	f.brokers, err = kfake.NewCluster(kfake.NumBrokers(2), kfake.SeedTopics(partitions, "t"))
 	f.must(err)
 	t.Cleanup(f.brokers.Close)
-	f.guard, err = webhook.NewGuard(f.brokers.ListenAddrs())
+	f.guard, err = webhook.NewGuard(append(hosts, f.brokers.ListenAddrs()...))
 	f.must(err)
 	f.producer = f.client(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.DefaultProduceTopic("t"), kgo.TransactionalID("test"), kgo.ProducerLinger(0))
 	opt.Configure = func(_ int, cfg *node.Config) { cfg.TriggerGuard = f.guard }

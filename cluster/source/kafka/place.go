@@ -213,7 +213,11 @@ func (c *consumer) readAgain(ctx context.Context) (*block, error) {
 			for _, r := range found[0].Records {
 				if r.Offset < ends[partition] {
 					r.Key, r.Value = bytes.Clone(r.Key), bytes.Clone(r.Value) // or the block would hold on to all that each read has unpacked
-					b.add(partition, r, c.decoder.decode(r))
+					d, err := c.decoder.decode(ctx, r)
+					if err != nil {
+						return nil, err
+					}
+					b.add(partition, r, d)
 				}
 			}
 			if asked[partition] = found[0].Next; b.records > blockRecords { // they are other records

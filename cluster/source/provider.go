@@ -1,0 +1,250 @@
+package source
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/source/preset"
+	"github.com/musterdb/muster/cluster/source/signature"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// A source with a preset has a list for each of the preset's targets, which takes the keys of its rows by their names. The source's
+// own list replaces assignments of the first, and what it says of the contact holds for all.
+
+// provider is what a Spec knows of its preset.
+type provider struct {
+	*preset.Preset
+	options preset.Options
+	specs   []*Spec // by target
+}
+
+// applyPreset gives a spec that has only the source's own list the lists of a preset.
+func (s *Spec) applyPreset(p *preset.Preset, contactKey string) {
+	own, contact := s.stmt, s.contact()
+	s.dialect.Decimal = '.'
+	s.provider = &provider{Preset: p, options: preset.Options{ContactKey: contactKey, ByEmail: slices.Contains(keysIn(contact), preset.KeyEmail)}}
+	for i, target := range p.Targets {
+		stmt := &ast.CopyFrom{Target: ast.Ident{Name: target.NameBeside(own.Target.Name)}, By: own.By}
+		if i == 0 {
+			stmt.Map = slices.Clone(own.Map)
+		}
+		assign := func(name string, x ast.Expr) {
+			if !assigns(stmt, name) {
+				stmt.Map = append(stmt.Map, ast.Assign{Name: nameOf(name), X: x})
+			}
+		}
+		assign(stmt.ContactField(), contact)
+		for _, name := range keysOfTarget(&target) {
+			assign(name, new(nameOf(name)))
+		}
+		s.provider.specs = append(s.provider.specs, &Spec{stmt: stmt, where: s.where, dialect: s.dialect})
+	}
+	s.stmt = s.provider.specs[0].stmt
+	for _, header := range p.Headers {
+		s.origin = append(s.origin, originHeaders+header)
+	}
+}
+
+// keysOfTarget returns the keys that the rows of a target have beside those of the contact.
+func keysOfTarget(target *preset.Target) (keys []string) {
+	switch target.Kind {
+	case preset.Events:
+		keys = []string{"time", "event_id"}
+	case preset.Objects:
+		keys = []string{schema.ObjectID}
+	}
+	for _, f := range target.Fields {
+		keys = append(keys, f.Name)
+	}
+	return keys
+}
+
+// checkProvider checks the options preset, signature and their like, and gives a definition those that follow from them.
+func checkProvider(stmt *ast.CreateSource, d *catalog.SourceDefinition) error {
+	name := d.Options[optionPreset]
+	p := preset.Named(name)
+	for _, s := range stmt.Settings {
+		option := s.Name.Name
+		readsRecords := slices.Contains(dialectOptions, option) || slices.Contains([]string{optionEach, optionNull, ast.SettingTime}, option)
+		switch {
+		case option == optionContactKey && (p == nil || !p.HasMetadata):
+			return diag.New(diag.Invalid, s.Name.At, "contact_key is for the preset of a provider that passes metadata on").WithHint("write contact = … in the list")
+		case p != nil && (readsRecords || option == OptionEnvelope && p.Envelope == ""):
+			return diag.New(diag.Invalid, s.Name.At, "the preset knows how records of %s are read", name).WithHint("leave the option %s out", option)
+		}
+	}
+	if p != nil && p.Envelope != "" {
+		d.Options[OptionEnvelope] = p.Envelope
+	}
+	if p != nil {
+		if err := checkListOfPreset(stmt, p); err != nil {
+			return err
+		}
+	}
+	secret, hasSecret := d.Secrets[optionSecret]
+	if hasSecret && d.Options[optionSignature] == "" && signature.Named(name) != nil {
+		d.Options[optionSignature] = name
+	}
+	scheme := signature.Named(d.Options[optionSignature])
+	switch {
+	case scheme == nil && hasSecret:
+		return diag.New(diag.Invalid, stmt.Name.At, "the source has a secret, and no signature to check with it").
+			WithHint("signatures are checked for %s; add signature = …, or leave the secret out", phrase.List(signature.Names()))
+	case scheme == nil:
+		return nil
+	}
+	if err := scheme.CheckSecret(secret); err != nil {
+		return diag.New(diag.Invalid, stmt.Name.At, "%v", err).WithHint("write secret = '…' with what the provider shows for this webhook")
+	}
+	return nil
+}
+
+// checkListOfPreset refuses a list or a condition that asks for what the preset's rows do not have.
+func checkListOfPreset(stmt *ast.CreateSource, p *preset.Preset) error {
+	list := stmt.Copy()
+	if list.Target.Name == bind.ContactsTable {
+		return diag.New(diag.Invalid, list.Target.At, "the target of a preset is an event type").WithHint("write INTO mail, INTO purchase or another name")
+	}
+	known := []string{preset.KeyContact, preset.KeyEmail}
+	if len(p.Targets) == 1 {
+		known = append(known, keysOfTarget(&p.Targets[0])...)
+	} else if stmt.Where != nil || len(list.Map) > 1 || len(list.Map) == 1 && list.ContactAt() < 0 {
+		return diag.New(diag.Invalid, list.Target.At, "this preset writes into several targets, so it has no WHERE, and its list has only the contact").
+			WithHint("leave them out, or write a source without a preset")
+	}
+	for _, key := range slices.Concat(keysOf(list), keysIn(stmt.Where)) {
+		if !slices.Contains(known, key) {
+			return diag.New(diag.Name, list.Target.At, "the records of this preset have no key %s", phrase.Name(key)).WithHint("they have %s", phrase.List(known))
+		}
+	}
+	return nil
+}
+
+// SignatureOf returns how the requests to a source must be signed, or nil.
+func SignatureOf(src *catalog.Source) (scheme *signature.Scheme, secret string) {
+	return signature.Named(src.Options[optionSignature]), src.Secrets[optionSecret]
+}
+
+// withTargets returns a schema with the targets of the preset and their fields. So no first value decides a type.
+func (p *provider) withTargets(sch *schema.Schema) (_ *schema.Schema, err error) {
+	for i, target := range p.Targets {
+		spec := p.specs[i]
+		name := spec.stmt.Target.Name
+		ev, exists := sch.Event(name)
+		switch {
+		case exists && ev.Object && target.Kind == preset.Events:
+			return nil, diag.New(diag.Invalid, diag.Span{}, "the preset writes events into %s, which is a type of objects", phrase.Name(name)).WithHint("name another target")
+		case exists && !ev.Object && target.Kind == preset.Objects:
+			return nil, diag.New(diag.Invalid, diag.Span{}, "the preset writes objects into %s, which is an event type", phrase.Name(name)).WithHint("rename that")
+		case !exists && target.Kind == preset.Objects && sch.Options.Mode == schema.Strict:
+			return nil, diag.New(diag.Name, diag.Span{}, "there is no type of objects %s; the base is strict", phrase.Name(name)).WithHint("create it first")
+		case !exists && target.Kind == preset.Objects:
+			if sch, err = write.AddObject(sch, name, nil); err != nil {
+				return nil, err
+			}
+		}
+		var fields []write.Field
+		for _, f := range target.Fields {
+			// A value that the source's own list computes may have another type.
+			if key, direct := spec.assigned(f.Name).(*ast.Name); direct && ast.Dotted(key.Parts) == f.Name {
+				fields = append(fields, write.Field{Name: f.Name, Type: f.Type})
+			}
+		}
+		if sch, err = write.Fit(sch, name, fields); err != nil {
+			return nil, err
+		}
+		if made, ok := sch.Event(name); ok && !exists && !made.Object {
+			made.HasID = true // Fit has returned a copy
+		}
+	}
+	return sch, nil
+}
+
+// check refuses a base in which the preset's lists would not fit once its targets are made.
+func (p *provider) check(sch *schema.Schema, opt bind.Options) error {
+	sch, err := p.withTargets(sch)
+	for i := 0; err == nil && i < len(p.specs); i++ {
+		err = p.specs[i].check(sch, opt)
+	}
+	return err
+}
+
+// otherTargets returns the names of the event types and types of objects beside the source's own.
+func (p *provider) otherTargets() (names []string) {
+	for _, spec := range p.specs[1:] {
+		if name := spec.stmt.Target.Name; name != bind.ContactsTable {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// prepareTargets is Prepare for a source with a preset.
+func (w *Writer) prepareTargets(ctx context.Context, stmt *ast.CreateSource, d *catalog.SourceDefinition, sch *schema.Schema) (warning string, _ error) {
+	spec, err := newSpec(stmt, d)
+	if err != nil {
+		return "", err
+	}
+	sch, err = w.node.ChangeSchema(ctx, sch.Name, spec.provider.withTargets)
+	if err != nil {
+		return "", err
+	}
+	for _, name := range append([]string{d.Target}, d.Others...) {
+		if ev, ok := sch.Event(name); ok && !ev.Object && !ev.HasID {
+			return storedTwice(name), nil
+		}
+	}
+	return "", nil
+}
+
+// allOfPreset maps the rows that the preset makes of the block. Those of all targets are written as one change.
+func (m *mapping) allOfPreset(ctx context.Context) error {
+	p := m.spec.provider
+	blocks := make([]Block, len(p.specs))
+	for i, record := range m.block.Records {
+		sent := record
+		if m.block.Sent != nil {
+			sent = m.block.Sent[i]
+		}
+		rows, err := p.Translate(record, p.options)
+		if err != nil {
+			parked := Parked{Reason: err.Error(), Message: string(sent)}
+			if refusal, ok := errors.AsType[*preset.Refusal](err); ok {
+				parked.Contact = refusal.Contact
+			}
+			m.parked = append(m.parked, parked)
+		} else if len(rows) == 0 {
+			m.counts.Skipped++
+		}
+		for _, r := range rows {
+			b := &blocks[r.Target]
+			b.Records = append(b.Records, r.JSON)
+			b.Sent = append(b.Sent, sent)
+			b.Times = append(b.Times, r.Time)
+		}
+	}
+	for i := range blocks {
+		if len(blocks[i].Records) == 0 {
+			continue
+		}
+		blocks[i].Clock = m.block.Clock
+		// The same mapping goes on with another list, so that it notices if the schema changes under the parts that it has.
+		target := *m
+		target.spec, target.block, target.rejected, target.checked = p.specs[i], &blocks[i], nil, false
+		err := target.mapRows(ctx)
+		target.spec, target.block, target.rejected = m.spec, m.block, nil
+		*m = target
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
