@@ -102,6 +102,7 @@ type indexed struct {
 	win     plan.Window
 	keys    []*eventWords
 	columns []*eventWords
+	least   int // the events of a contact and a key are of no use if they are fewer
 }
 
 // chunkIndex is what a worker holds of an indexed for the chunk at hand.
@@ -115,14 +116,21 @@ type chunkIndex struct {
 	blocks  []numberedBlock
 	numbers map[tile.Block]uint32 // the first of each block
 	taken   []uint64              // by the number of an event
-	counts  []uint32              // of the events that are taken, by contact
+	pieces  []piece               // of the events that are taken
 	entries int64                 // bytes
 
 	keys, columns []*eventindex.Coder
 	pairs         map[[2]int64]int64 // the one word of a key and the next
 	read          []words            // scratch
 	some          []int64
-	runs          []eventindex.Range
+	probes        []eventindex.Probe
+	found         []eventindex.Range
+}
+
+// piece is the contacts of a chunk from one row up to another, whose events are sorted together.
+type piece struct {
+	from, to int
+	events   int // at most
 }
 
 // numberedBlock is a block whose events have the numbers from first on, a multiple of 64.
@@ -147,7 +155,7 @@ func (w *Worker) indexOf(of *indexed) *chunkIndex {
 // account brings the budget up to date with what the index has taken.
 func (x *chunkIndex) account(w *Worker) error {
 	const pairBytes = 48
-	bytes := x.entries + int64(8*len(x.taken)+4*len(x.counts)+pairBytes*len(x.pairs))
+	bytes := x.entries + int64(8*len(x.taken)+pairBytes*len(x.pairs))
 	for _, c := range x.keys {
 		bytes += c.Bytes()
 	}
@@ -167,7 +175,6 @@ func (x *chunkIndex) drop(w *Worker) {
 		x.Close()
 	}
 	kept := int64(8 * len(x.taken))
-	x.counts = nil
 	x.Index, x.keys, x.columns, x.entries = nil, nil, nil, 0
 	w.held, x.held = w.held+kept-x.held, kept
 }
@@ -175,19 +182,19 @@ func (x *chunkIndex) drop(w *Worker) {
 // choose finds and numbers the events of some contacts of a chunk. sel and win are those of x.of, or narrower.
 func (x *chunkIndex) choose(w *Worker, sel *selector, win plan.Window, chunk int, contacts []uint64) error {
 	defer w.Release(w.Mark())
-	mask := w.RowBits()
-	copy(mask[:], contacts)
+	var mask *[kernel.RowWords]uint64 // nil: all rows
+	if kernel.Count(contacts) < w.view.ChunkLen(chunk) {
+		mask = w.RowBits()
+		copy(mask[:], contacts)
+	}
 	x.drop(w)
 	x.chunk, x.blocks, x.taken, x.keys, x.columns = -1, x.blocks[:0], x.taken[:0], codersOf(x.of.keys), codersOf(x.of.columns)
 	x.Index = eventindex.New()
-	counts := x.Counts()
-	x.counts = counts[:w.view.ChunkLen(chunk)]
-	clear(x.counts)
 	clear(x.numbers)
 	clear(x.pairs)
 	c := w.cursorFor(sel, win, chunk, mask)
 	for mark := w.Mark(); c.advance(); w.Release(mark) {
-		taken, err := c.eventsOf(mask)
+		taken, err := c.eventsOfAny(mask)
 		if err == nil {
 			err = w.Err()
 		}
@@ -198,10 +205,55 @@ func (x *chunkIndex) choose(w *Worker, sel *selector, win plan.Window, chunk int
 			first := uint32(64 * len(x.taken))
 			x.blocks, x.taken = append(x.blocks, numberedBlock{eventBlock{c.event, c.block}, first}), append(x.taken, taken...)
 			x.numbers[c.block] = first
-			kernel.Count32Sel(counts, c.block.Rows(), taken)
 		}
 	}
+	x.cutPieces(w, chunk)
 	return nil
+}
+
+// eventsOfAny is eventsOf, with nil for all contacts.
+func (c *cursor) eventsOfAny(contacts *[kernel.RowWords]uint64) ([]uint64, error) {
+	if contacts == nil {
+		return c.events()
+	}
+	return c.eventsOf(contacts)
+}
+
+// indexPiece is the number of events that are sorted at once, unless one contact has more. Tests change it.
+var indexPiece = 1 << 20
+
+// cutPieces divides all contacts of a chunk into pieces.
+func (x *chunkIndex) cutPieces(w *Worker, chunk int) {
+	contacts := w.view.ChunkLen(chunk)
+	x.pieces = append(x.pieces[:0], piece{to: contacts, events: kernel.Count(x.taken)})
+	if x.pieces[0].events <= indexPiece {
+		return
+	}
+	acc := w.acc()
+	defer w.endAcc()
+	if acc.u32 == nil {
+		acc.u32 = new([kernel.Rows]uint32)
+	}
+	counts := acc.u32[:contacts]
+	clear(counts)
+	for _, b := range x.blocks {
+		kernel.Count32Sel(acc.u32, b.block.Rows(), x.takenOf(b))
+	}
+	x.pieces = x.pieces[:0]
+	var p piece
+	for _, n := range counts {
+		if p.events > 0 && p.events+int(n) > indexPiece {
+			x.pieces = append(x.pieces, p)
+			p = piece{from: p.to, to: p.to}
+		}
+		p.to++
+		p.events += int(n)
+	}
+	x.pieces = append(x.pieces, p)
+}
+
+func (x *chunkIndex) takenOf(b numberedBlock) []uint64 {
+	return x.taken[b.first>>6:][:kernel.Words(b.block.Len())]
 }
 
 func codersOf(xs []*eventWords) []*eventindex.Coder {
@@ -212,36 +264,40 @@ func codersOf(xs []*eventWords) []*eventindex.Coder {
 	return coders
 }
 
-// fill makes the index that of the chosen events of the contacts from one row up to another. The first of them is its contact 0.
-func (x *chunkIndex) fill(w *Worker, chunk, from, to int) error {
-	events := 0
-	for _, n := range x.counts[from:to] {
-		events += int(n)
+// fill makes the index that of the chosen events of some pieces.
+func (x *chunkIndex) fill(w *Worker, chunk int, pieces []piece) error {
+	events, largest := 0, 0
+	for _, p := range pieces {
+		events += p.events
+		largest = max(largest, p.events)
 	}
-	x.entries = eventindex.Bytes(events, len(x.columns), to-from)
+	keyed := len(x.keys) > 0
+	x.entries = eventindex.Bytes(events, largest, len(x.columns), w.view.ChunkLen(chunk), keyed)
 	if err := x.account(w); err != nil {
 		return err
 	}
-	x.Reset(x.counts[from:to], x.columns)
+	x.Reset(events, keyed, x.columns)
 	s := w.source()
 	defer w.endSource()
-	for _, b := range x.blocks {
-		*s = Source{n: b.block.Len(), chunk: chunk, isBlock: true, event: b.event, block: b.block}
-		if err := x.add(w, s, b.first, from, to); err != nil {
-			return err
+	for _, p := range pieces {
+		for _, b := range x.blocks {
+			*s = Source{n: b.block.Len(), chunk: chunk, isBlock: true, event: b.event, block: b.block}
+			if err := x.add(w, s, b, p); err != nil {
+				return err
+			}
 		}
+		x.Sort(p.from, p.to, x.of.least)
 	}
-	x.Sort(x.counts[from:to])
 	return nil
 }
 
-// add adds the events of a block.
-func (x *chunkIndex) add(w *Worker, s *Source, first uint32, from, to int) error {
+// add adds the events of a block that belong to a piece.
+func (x *chunkIndex) add(w *Worker, s *Source, b numberedBlock, p piece) error {
 	defer w.Release(w.Mark())
-	rows, contacts := x.taken[first>>6:][:kernel.Words(s.n)], s.block.Rows()
-	if to-from < len(x.counts) {
+	rows, contacts := x.takenOf(b), s.block.Rows()
+	if len(x.pieces) > 1 {
 		some := w.Words(s.n)
-		kernel.Range16(some, contacts, uint16(from), uint16(to-1))
+		kernel.Range16(some, contacts, uint16(p.from), uint16(p.to-1))
 		rows = w.Both(s.n, rows, some)
 	}
 	keys, err := x.readKeys(w, s, rows, x.of.keys)
@@ -249,17 +305,13 @@ func (x *chunkIndex) add(w *Worker, s *Source, first uint32, from, to int) error
 		return err
 	}
 	events := w.list(keys.valid)
-	places := vector.Buffer[uint32](&w.Scratch, len(events))
-	x.Add(&eventindex.Batch{
-		Events: events, FirstRef: first, FirstContact: uint16(from),
-		Contacts: contacts, Keys: keys.of, Times: w.Ints(w.OfTimes(s.block)),
-	}, places)
+	x.Add(&eventindex.Batch{Events: events, FirstRef: b.first, Contacts: contacts, Keys: keys.of, Times: w.Ints(w.OfTimes(s.block))})
 	for k, value := range x.of.columns {
 		read, err := value.read(w, s, keys.valid, x.columns[k])
 		if err != nil {
 			return err
 		}
-		x.Columns[k].Set(places, events, read.of, read.valid)
+		x.Columns[k].Add(events, read.of, read.valid)
 	}
 	if err := w.Err(); err != nil {
 		return err
@@ -321,27 +373,4 @@ func (x *chunkIndex) pair(a, b int64) int64 {
 func (x *chunkIndex) moveTo(r *Row, number uint32) {
 	b := &x.blocks[sort.Search(len(x.blocks), func(i int) bool { return x.blocks[i].first > number })-1]
 	r.isEvent, r.event, r.block, r.i = true, b.event, b.block, int(number-b.first)
-}
-
-// indexPiece is the number of events that are indexed at once where each contact is done with in one go. Tests change it.
-var indexPiece = 1 << 21
-
-// eachPiece calls fill, and then f, for as many contacts at a time as have indexPiece events. f is told the first of them.
-func (x *chunkIndex) eachPiece(w *Worker, chunk int, f func(from int) error) error {
-	for from := 0; from < len(x.counts); {
-		to, events := from+1, int(x.counts[from])
-		for ; to < len(x.counts) && events+int(x.counts[to]) <= indexPiece; to++ {
-			events += int(x.counts[to])
-		}
-		if events > 0 {
-			if err := x.fill(w, chunk, from, to); err != nil {
-				return err
-			}
-			if err := f(from); err != nil {
-				return err
-			}
-		}
-		from = to
-	}
-	return nil
 }

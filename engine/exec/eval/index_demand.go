@@ -79,9 +79,14 @@ func (d *demand) covers(w *Worker, s *Source, rows []uint64) bool {
 	return true
 }
 
-// prepare says whether an index is there for some events of a block. If not, it sets the demand that it must be built for.
-func (x *chunkIndex) prepare(w *Worker, s *Source, rows []uint64) (ready bool) {
-	if x.chunk != s.chunk {
+// prepare says whether an index is there for some events of a block. If not, it sets the demand that it must be built for, which
+// with forAll is that of all rows at once.
+func (x *chunkIndex) prepare(w *Worker, s *Source, rows []uint64, forAll bool) (ready bool) {
+	switch {
+	case x.chunk == s.chunk:
+	case forAll:
+		x.demand.setAll(w, s.chunk)
+	default:
 		x.demand.setWalk(w, s)
 	}
 	if x.demand.covers(w, s, rows) {

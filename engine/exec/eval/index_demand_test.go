@@ -76,6 +76,8 @@ func TestRelatedWithinWindows(t *testing.T) {
 	rng := evaltest.Rand(t)
 	s, views, buys := keyedShard(t, rng)
 	const week = 7 * evaltest.Day
+	defer func(n int) { indexPiece = n }(indexPiece)
+	pieces := []int{indexPiece, 1 + rng.IntN(200)}
 	sameID := func(row, other keyedEvent) bool { return row.id == other.id }
 	for _, c := range []struct {
 		did     string
@@ -88,7 +90,8 @@ func TestRelatedWithinWindows(t *testing.T) {
 		{"view[cat = b.cat]", views, sameID},
 		{"buy[cat = b.cat AND time < b.time]", buys, func(row, other keyedEvent) bool { return row.id == other.id && other.age > row.age }},
 	} {
-		for range 8 {
+		for round := range 8 {
+			indexPiece = pieces[round%2]
 			newest := rng.Int64N(90)
 			oldest := newest + 1 + rng.Int64N(10)
 			want := 0
@@ -159,8 +162,8 @@ func TestIndexHoldsWhatRowsReach(t *testing.T) {
 			t.Fatal(err, len(w.indexes))
 		}
 		for _, x := range w.indexes {
-			if all := s.Tile(evaltest.EventView, 0).Len(); len(x.Entries) > all/4 {
-				t.Errorf("DID %s indexes %d of %d events", did, len(x.Entries), all)
+			if all := s.Tile(evaltest.EventView, 0).Len(); x.Len() > all/4 {
+				t.Errorf("DID %s indexes %d of %d events", did, x.Len(), all)
 			}
 		}
 		w.Close()

@@ -215,31 +215,24 @@ func (c *compiler) addBound(n *related, at plan.Expr, b timeBound) (err error) {
 
 var instants = eventindex.NewCoder(schema.Type{Kind: schema.KindTimestamp})
 
-// probe is what one row asks of the index.
-type probe struct {
-	key, from, to int64
-	none, unknown bool // no event fits; the window is not known
+// anyTimeOf returns the probe for all events of a contact that have a key.
+func anyTimeOf(contact uint16, key int64) eventindex.Probe {
+	return eventindex.Probe{Contact: contact, Key: key, From: math.MinInt64, To: math.MaxInt64}
 }
 
-func newProbe(key int64, known bool) probe {
-	return probe{key: key, from: math.MinInt64, to: math.MaxInt64 - 1, none: !known}
-}
-
-func (p *probe) narrow(b *timeBound, at int64, known bool) {
-	switch {
-	case !known:
-		p.none, p.unknown = true, p.unknown || b.ofWindow
-	case b.last:
-		p.to = min(p.to, max(at, math.MinInt64+1)-int64(kernel.Bit(b.open)))
-	default:
-		p.from = max(p.from, min(at, math.MaxInt64-1)+int64(kernel.Bit(b.open)))
+// narrow applies the bound, which lies at an instant, to a probe.
+func (b *timeBound) narrow(p *eventindex.Probe, at int64) {
+	if b.last {
+		p.To = min(p.To, max(at, math.MinInt64+1)-int64(kernel.Bit(b.open)))
+	} else {
+		p.From = max(p.From, min(at, math.MaxInt64-1)+int64(kernel.Bit(b.open)))
 	}
 }
 
 // index returns an index that serves some events of a block.
 func (n *related) index(w *Worker, s *Source, rows []uint64) (*chunkIndex, error) {
 	x := w.indexOf(&n.indexed)
-	if x.prepare(w, s, rows) {
+	if x.prepare(w, s, rows, false) {
 		return x, nil
 	}
 	return x, n.build(w, x, s.chunk)
@@ -268,7 +261,7 @@ func (n *related) build(w *Worker, x *chunkIndex, chunk int) error {
 	}
 	err := x.choose(w, sel, win, chunk, x.demand.contacts[:])
 	if err == nil {
-		err = x.fill(w, chunk, 0, len(x.counts))
+		err = x.fill(w, chunk, x.pieces)
 	}
 	if err != nil {
 		x.drop(w)
@@ -290,60 +283,81 @@ func (b *timeBound) reach(win, rows plan.Window) plan.Window {
 	return win
 }
 
-// each calls f with the result of some events of a block.
-func (n *related) each(w *Worker, s *Source, rows []uint64, x *chunkIndex, f func(i int, r eventindex.Result)) error {
-	defer w.Release(w.Mark())
+// find returns those of some events of a block whose windows are known, and for each of them the range of the index that it asks for.
+// Both last until the next call, and the first lies on the stack.
+func (n *related) find(w *Worker, s *Source, rows []uint64, x *chunkIndex) ([]uint32, []eventindex.Range, error) {
 	keys, err := x.readKeys(w, s, rows, n.rowKeys)
-	x.read = x.read[:0]
-	for k := 0; k < len(n.bounds) && err == nil; k++ {
-		var read words
-		read, err = n.bounds[k].at.read(w, s, rows, instants)
-		x.read = append(x.read, read)
-	}
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
-	r := &pairRow{Row: w.Row(nil), of: w.Row(nil)}
-	events := w.list(rows)
-	x.runs = slices.Grow(x.runs[:0], len(events))[:len(events)]
-	x.Runs(x.runs, s.block.Rows(), events)
-	for at, event := range events {
-		i, run := int(event), x.runs[at]
-		p := newProbe(keys.of[i], keys.known(i))
-		for k := range x.read {
-			p.narrow(&n.bounds[k], x.read[k].of[i], x.read[k].known(i))
+	known := append(w.Words(s.n)[:0], rows...)
+	asking := append(w.Words(s.n)[:0], keys.valid...) // the rows whose keys and bounds are not null
+	x.read = x.read[:0]
+	for _, b := range n.bounds {
+		at, err := b.at.read(w, s, rows, instants)
+		if err != nil {
+			return nil, nil, err
 		}
-		if p.unknown {
-			continue
+		x.read = append(x.read, at)
+		kernel.And(asking, at.valid)
+		if b.ofWindow {
+			kernel.And(known, at.valid)
 		}
-		found := x.find(run, &p)
-		if n.rest != nil || n.pairArg != nil {
-			r.of.MoveTo(s, i)
+	}
+
+	events, contacts := w.list(known), s.block.Rows()
+	x.probes = slices.Grow(x.probes[:0], len(events))
+	x.found = slices.Grow(x.found[:0], len(events))
+	probes, found := x.probes[:len(events)], x.found[:len(events)]
+	for k, i := range events {
+		probes[k] = anyTimeOf(contacts[i], keys.of[i])
+	}
+	for b := range n.bounds {
+		bound, at := n.bounds[b], x.read[b].of
+		for k, i := range events {
+			bound.narrow(&probes[k], at[i])
 		}
-		result, err := n.result(x, r, run, found)
+	}
+	x.Find(found, probes)
+	if kernel.Count(asking) < len(events) {
+		for k, i := range events {
+			if asking[i>>6]>>(i&63)&1 == 0 {
+				found[k] = eventindex.Range{}
+			}
+		}
+	}
+	return events, found, w.Err()
+}
+
+// each calls f with the result of each event of a block and its range.
+func (n *related) each(w *Worker, s *Source, x *chunkIndex, events []uint32, found []eventindex.Range, f func(int, eventindex.Result)) error {
+	if !n.byPairs() && len(n.columns) == 0 {
+		for k, i := range events {
+			f(int(i), eventindex.Count(found[k].Len()))
+		}
+		return x.account(w)
+	}
+	r, contacts := &pairRow{Row: w.Row(nil), of: w.Row(nil)}, s.block.Rows()
+	for k, i := range events {
+		if n.byPairs() {
+			r.of.MoveTo(s, int(i))
+		}
+		result, err := n.result(x, r, x.Run(int(contacts[i])), found[k])
 		if err != nil {
 			return err
 		}
-		f(i, result)
-	}
-	if err := w.Err(); err != nil {
-		return err
+		f(int(i), result)
 	}
 	return x.account(w)
 }
 
-// find returns the events of a contact's run that a row asks for.
-func (x *chunkIndex) find(run eventindex.Range, p *probe) eventindex.Range {
-	if p.none || p.from > p.to {
-		return eventindex.Range{}
-	}
-	return x.Find(run, p.key, p.from, p.to)
-}
+// byPairs says whether each event of a range must be held against the row.
+func (n *related) byPairs() bool { return n.rest != nil || n.pairArg != nil }
 
 // result returns the aggregate of a range, for the row that r is held against.
 func (n *related) result(x *chunkIndex, r *pairRow, run, found eventindex.Range) (eventindex.Result, error) {
 	switch {
-	case n.rest != nil || n.pairArg != nil:
+	case n.byPairs():
 		return n.pairByPair(x, r, found)
 	case len(n.columns) == 0:
 		return eventindex.Count(found.Len()), nil
@@ -386,7 +400,7 @@ func (n *related) fitting(x *chunkIndex, r *pairRow, found eventindex.Range) (co
 		if n.fold.Fn == plan.AggLast {
 			place = found.Hi - 1 - k
 		}
-		if x.moveTo(&r.Row, x.Entries[place].Ref); n.rest != nil {
+		if x.moveTo(&r.Row, x.Refs[place]); n.rest != nil {
 			fits, err = n.rest.Test(r)
 		}
 		if fits == scalar.True && err == nil {
@@ -447,7 +461,19 @@ func (n *related) read(w *Worker, s *Source, rows []uint64) (*vector.Vector, err
 		return nil, err
 	}
 	out := eventindex.NewResults(&w.Scratch, &n.fold, s.n)
-	if err := n.each(w, s, rows, x, out.Set); err != nil {
+	mark := w.Mark()
+	events, found, err := n.find(w, s, rows, x)
+	if err != nil {
+		return nil, err
+	}
+	if last := n.fold.Fn == plan.AggLast; (last || n.fold.Fn == plan.AggFirst) && !n.byPairs() {
+		out.SetEnds(&x.Columns[0], last, events, found)
+		err = x.account(w)
+	} else {
+		err = n.each(w, s, x, events, found, out.Set)
+	}
+	w.Release(mark)
+	if err != nil {
 		return nil, err
 	}
 	return out.Vector(&w.Scratch, x.valueCoder()), nil
@@ -487,7 +513,12 @@ func (n *relatedNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	if usual != n.neg {
 		copy(out, alive)
 	}
-	return n.each(w, s, alive, x, func(i int, r eventindex.Result) { out[i>>6] ^= kernel.Bit(n.holds(r) != usual) << (i & 63) })
+	defer w.Release(w.Mark())
+	events, found, err := n.find(w, s, alive, x)
+	if err != nil {
+		return err
+	}
+	return n.each(w, s, x, events, found, func(i int, r eventindex.Result) { out[i>>6] ^= kernel.Bit(n.holds(r) != usual) << (i & 63) })
 }
 
 // Related answers for one event.
@@ -497,18 +528,16 @@ func (r *Row) Related(of *plan.Related) (scalar.Value, error) {
 	if err != nil {
 		return scalar.Value{}, err
 	}
-	p, err := n.probeOf(x, r)
+	found, known, err := n.findOne(x, r)
 	if err != nil {
 		return scalar.Value{}, err
 	}
 	var result eventindex.Result
-	if pair := (&pairRow{Row: r.w.Row(nil), of: *r}); !p.unknown {
-		run := x.Run(r.row)
-		found := x.find(run, &p)
+	if pair := (&pairRow{Row: r.w.Row(nil), of: *r}); known {
 		if n.fold.Fn == plan.AggValues {
 			return n.values(x, pair, found)
 		}
-		result, err = n.result(x, pair, run, found)
+		result, err = n.result(x, pair, x.Run(r.row), found)
 	}
 	if err == nil {
 		err = x.account(r.w)
@@ -519,15 +548,28 @@ func (r *Row) Related(of *plan.Related) (scalar.Value, error) {
 	return result.Value(&n.fold, x.valueCoder())
 }
 
-func (n *related) probeOf(x *chunkIndex, r *Row) (probe, error) {
-	key, known, err := x.keyAt(r, n.rowKeys)
-	p := newProbe(key, known)
-	for k := 0; k < len(n.bounds) && err == nil; k++ {
-		var at int64
-		at, known, err = n.bounds[k].at.at(r, instants)
-		p.narrow(&n.bounds[k], at, known)
+// findOne is find for one event. known is false if its window is not.
+func (n *related) findOne(x *chunkIndex, r *Row) (_ eventindex.Range, known bool, err error) {
+	key, asks, err := x.keyAt(r, n.rowKeys)
+	if err != nil {
+		return eventindex.Range{}, false, err
 	}
-	return p, err
+	probe := [1]eventindex.Probe{anyTimeOf(uint16(r.row), key)}
+	known = true
+	for _, b := range n.bounds {
+		at, valid, err := b.at.at(r, instants)
+		if err != nil {
+			return eventindex.Range{}, false, err
+		}
+		b.narrow(&probe[0], at)
+		asks = asks && valid
+		known = known && (valid || !b.ofWindow)
+	}
+	var found [1]eventindex.Range
+	if asks {
+		x.Find(found[:], probe[:])
+	}
+	return found[0], known, nil
 }
 
 // values returns the SET of a range.

@@ -1,6 +1,7 @@
 package eval
 
 import (
+	"math"
 	"slices"
 
 	"github.com/musterdb/muster/engine/exec/eventindex"
@@ -101,24 +102,37 @@ func (m *summary) each(w *Worker, x *chunkIndex, chunk int, contacts []uint64, f
 		return err
 	}
 	b := &bundles{chunkIndex: x, chunk: chunk}
-	return x.eachPiece(w, chunk, func(from int) (err error) {
-		for next, mark := uint32(0), w.Mark(); int(next) < len(x.Entries) && err == nil; w.Release(mark) {
-			b.bounds = x.Bundles(b.bounds, next, bundleBatch)
-			b.contacts = slices.Grow(b.contacts[:0], len(b.bounds))[:len(b.bounds)-1]
-			for i := range b.contacts {
-				b.contacts[i] = uint16(from) + x.Entries[b.bounds[i]].Contact
+	for i := range x.pieces {
+		if err := x.fill(w, chunk, x.pieces[i:i+1]); err != nil {
+			return err
+		}
+		for next, mark := uint32(0), w.Mark(); int(next) < x.Len(); w.Release(mark) {
+			next = b.moveTo(next)
+			if err := w.Err(); err != nil {
+				return err
 			}
-			if next, err = b.bounds[b.len()], w.Err(); err == nil {
-				err = f(b)
+			if err := f(b); err != nil {
+				return err
 			}
 		}
-		return err
-	})
+	}
+	return nil
+}
+
+// moveTo makes b the batch of bundles that begins at an entry, and returns the entry after it.
+func (b *bundles) moveTo(first uint32) uint32 {
+	b.bounds = b.Bundles(b.bounds, first, bundleBatch)
+	b.contacts = slices.Grow(b.contacts[:0], len(b.bounds))[:len(b.bounds)-1]
+	contacts, ofEntries := b.contacts, b.Contacts
+	for i, entry := range b.bounds[:len(contacts)] {
+		contacts[i] = ofEntries[entry]
+	}
+	return b.bounds[b.len()]
 }
 
 func (b *bundles) len() int { return len(b.contacts) }
 
-func (b *bundles) key(i int) int64 { return b.Entries[b.bounds[i]].Key }
+func (b *bundles) key(i int) int64 { return b.Keys[b.bounds[i]] }
 
 func (b *bundles) total(t bundleTotal, i int) (eventindex.Result, error) {
 	r := eventindex.Range{Lo: b.bounds[i], Hi: b.bounds[i+1]}
@@ -233,6 +247,7 @@ func (c *compiler) leads(x *plan.Leads, neg bool) (node, error) {
 		if err != nil {
 			return nil, err
 		}
+		m.least = leastEvents(x.Having)
 		if c.leading == nil {
 			c.leading = map[string]node{}
 		}
@@ -244,11 +259,36 @@ func (c *compiler) leads(x *plan.Leads, neg bool) (node, error) {
 	return c.leading[key], nil
 }
 
+// leastEvents returns a number of events that a bundle must have for a condition to be true of it.
+func leastEvents(having plan.Summary) (least int) {
+	for _, term := range allTerms(having.X) {
+		cmp, ok := term.(*plan.Cmp)
+		if !ok || cmp.Op == plan.Ne {
+			continue
+		}
+		total, other, op := cmp.X, cmp.Y, cmp.Op
+		if _, ok := other.(*plan.TotalRef); ok {
+			total, other, op = other, total, op.Flipped()
+		}
+		ref, isTotal := total.(*plan.TotalRef)
+		bound, isConst := other.(*plan.Const)
+		if !isTotal || !isConst {
+			continue
+		}
+		// No count of values exceeds the number of events.
+		fn, v := having.Totals[ref.Index].Fn, scalar.Of(bound.Value)
+		if (fn == plan.TotalRows || fn == plan.TotalCount || fn == plan.TotalDistinct) && v.IsNumber() {
+			least = max(least, int(min(scan.IntSpan(op, v.Num, 0).Lo, math.MaxInt32)))
+		}
+	}
+	return least
+}
+
 func (n *leadsNode) cost() int { return 3000 + n.sel.cost() }
 
 func (n *leadsNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	x := w.indexOf(&n.indexed)
-	if !x.prepare(w, s, alive) {
+	if !x.prepare(w, s, alive, n.mostAsk(w, x, s)) {
 		if err := n.find(w, x, s.chunk); err != nil {
 			return err
 		}
@@ -261,6 +301,20 @@ func (n *leadsNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	return nil
 }
 
+// mostAsk says whether the walk of a chunk's first block goes through most of the events that PER takes. Finding out whose they are
+// would then cost more than it saves.
+func (n *leadsNode) mostAsk(w *Worker, x *chunkIndex, s *Source) bool {
+	walk := &s.walk
+	if x.chunk == s.chunk || walk.sel == nil {
+		return false
+	}
+	if walk.wanted != nil && 2*kernel.Count(walk.wanted[:]) < w.view.ChunkLive(s.chunk) {
+		return false
+	}
+	taken := n.sel.about(w, n.sel.narrow(w, n.win, s.chunk, nil), s.chunk)
+	return 4*walk.sel.about(w, walk.win, s.chunk) >= 3*taken
+}
+
 // find leaves of the events that are taken those that lead.
 func (n *leadsNode) find(w *Worker, x *chunkIndex, chunk int) error {
 	defer x.drop(w)
@@ -271,7 +325,7 @@ func (n *leadsNode) find(w *Worker, x *chunkIndex, chunk int) error {
 		}
 		holding, err := n.holding(w, b)
 		for i := range scan.RowsOf(holding) {
-			number := b.Entries[b.bounds[i]].Ref
+			number := b.Refs[b.bounds[i]]
 			leading[number>>6] |= 1 << (number & 63)
 		}
 		return err

@@ -1,6 +1,7 @@
 package eval
 
 import (
+	"fmt"
 	"maps"
 	"testing"
 
@@ -22,6 +23,27 @@ func TestIndexInPieces(t *testing.T) {
 		for _, indexPiece = range []int{1, 50} {
 			if got := evaluate(t, &s.View, q.Where); len(want) == 0 || !maps.Equal(got, want) {
 				t.Errorf("%s in pieces of %d: %d contacts, want %d", cond, indexPiece, len(got), len(want))
+			}
+		}
+	}
+}
+
+// TestLeastEvents holds conditions on counts, for which rare keys are left out of the index, against the same in a form that
+// leastEvents does not know.
+func TestLeastEvents(t *testing.T) {
+	_, s := evaltest.NewModel(t, evaltest.Rand(t), 300)
+	count := func(having string) map[string]bool {
+		q, err := bound("COUNT DID buy PER qty [" + having + "]")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return evaluate(t, &s.View, q.Where)
+	}
+	for _, total := range []string{"count(*)", "count(DISTINCT time)", "sum(qty)"} {
+		for _, form := range []string{"%s > 1", "%s >= 2", "%s = 2", "%s < 3", "%s <> 2", "1.5 < %s", "3 >= %s", "%s > 1 OR count(*) = 1"} {
+			having := fmt.Sprintf(form, total)
+			if got, want := count(having), count(fmt.Sprintf(form, "coalesce("+total+", NULL) + 0")); !maps.Equal(got, want) {
+				t.Errorf("%s: %d contacts, want %d", having, len(got), len(want))
 			}
 		}
 	}

@@ -166,6 +166,9 @@ func (t *texts) words(s *vector.Scratch, v *vector.Vector, rows []uint64) []int6
 
 // meet notes codes of the first dictionary.
 func (t *texts) meet(codes []int64, rows []uint64) {
+	if len(t.met) <= len(rows) && kernel.Count(t.met) == t.offset {
+		return // a small dictionary is soon met whole
+	}
 	var low uint64 // the first word is kept in a register: a small dictionary has no other
 	for k, some := range rows {
 		for ; some != 0; some &= some - 1 {

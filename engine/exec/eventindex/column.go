@@ -24,14 +24,19 @@ type Column struct {
 	longBytes int64
 }
 
-// Set gives the events of a Batch their values, at the places that Index.Add has found. words and valid are indexed by the
-// elements of events.
-func (c *Column) Set(places, events []uint32, words []int64, valid []uint64) {
-	toWords, toNulls := c.words, c.nulls
-	for i, place := range places[:len(events)] {
-		event := events[i]
-		toWords[place] = words[event]
-		toNulls[place] = valid[event>>6]>>(event&63)&1 == 0
+// Add appends the values of the events of a Batch. words and valid are indexed by the elements of events. None of the other events
+// is valid.
+func (c *Column) Add(events []uint32, words []int64, valid []uint64) {
+	before := len(c.words)
+	c.words = appendSome(c.words, words, events)
+	c.nulls = c.nulls[:len(c.words)]
+	nulls := c.nulls[before:]
+	if kernel.Count(valid) == len(events) {
+		clear(nulls)
+		return
+	}
+	for i, event := range events {
+		nulls[i] = valid[event>>6]>>(event&63)&1 == 0
 	}
 }
 
@@ -268,6 +273,25 @@ func (out *Results) Set(i int, r Result) {
 	}
 	sum, fits := r.sum.Int64()
 	out.words[i], out.tooLarge = sum, out.tooLarge || !fits
+}
+
+// SetEnds sets result rows[i] to the first value of ranges[i], or to the last one. It takes no branch for a range.
+func (out *Results) SetEnds(c *Column, last bool, rows []uint32, ranges []Range) {
+	if len(c.words) == 0 {
+		return
+	}
+	words, nulls := c.words, c.nulls[:len(c.words)]
+	for i, r := range ranges {
+		place := r.Lo
+		if last {
+			place = r.Hi - 1
+		}
+		place = min(place, uint32(len(words)-1)) // that of an empty range may lie outside
+		known := kernel.Bit(r.Lo < r.Hi) & kernel.Bit(!nulls[place])
+		row := rows[i]
+		out.words[row] = words[place] & -int64(known)
+		out.valid[row>>6] |= known << (row & 63)
+	}
 }
 
 // SetAll sets all results to the aggregates of ranges that follow each other, as Index.Bundles gives them. Without a column it

@@ -28,9 +28,10 @@ func TestWithinIsOf(t *testing.T) {
 			}
 			x := filled(r, kind, values[kind], 100, 3*floatFan*floatFan)
 			for range 40 {
-				run := x.Run(r.IntN(2))
-				lo, hi := r.Int64N(1000), r.Int64N(1000)
-				part := x.Find(run, 0, min(lo, hi), max(lo, hi))
+				contact, lo, hi := r.IntN(2), r.Int64N(1000), r.Int64N(1000)
+				found := make([]Range, 1)
+				x.Find(found, []Probe{{Contact: uint16(contact), From: min(lo, hi), To: max(lo, hi)}})
+				run, part := x.Run(contact), found[0]
 				want, _ := x.Columns[0].Of(&a, part)
 				if got, err := x.Columns[0].Within(&a, run, part); err != nil || got != want {
 					t.Fatalf("%v of %v in %v: %+v, %v; want %+v", a.Fn, kind, part, got, err, want)
@@ -44,15 +45,18 @@ func TestWithinIsOf(t *testing.T) {
 // filled returns an index whose contacts have so many events, at instants below 1,000. A tenth of the values are null.
 func filled(r *rand.Rand, kind schema.Kind, value func() schema.Value, counts ...uint32) *Index {
 	x, coder := New(), NewCoder(schema.Type{Kind: kind})
-	x.Reset(counts, []*Coder{coder})
+	events := 0
+	for _, n := range counts {
+		events += int(n)
+	}
+	x.Reset(events, false, []*Coder{coder})
 	for contact, n := range counts {
 		for ref := range n {
-			b := &Batch{Events: []uint32{0}, FirstRef: ref, Contacts: []uint16{uint16(contact)}, Keys: []int64{0}, Times: []int64{r.Int64N(1000)}}
-			places := make([]uint32, 1)
-			x.Add(b, places)
-			x.Columns[0].Set(places, b.Events, []int64{coder.Word(value())}, []uint64{min(r.Uint64N(10), 1)})
+			b := &Batch{Events: []uint32{0}, FirstRef: ref, Contacts: []uint16{uint16(contact)}, Times: []int64{r.Int64N(1000)}}
+			x.Add(b)
+			x.Columns[0].Add(b.Events, []int64{coder.Word(value())}, []uint64{min(r.Uint64N(10), 1)})
 		}
 	}
-	x.Sort(counts)
+	x.Sort(0, len(counts), 0)
 	return x
 }
