@@ -83,8 +83,19 @@ func (w *Worker) cursorFor(sel *selector, win plan.Window, chunk int, wanted *[k
 }
 
 // wantedOf returns some contacts of a chunk in the form that cursorFor takes, on the stack. It returns nil if a selector has
-// no use for them.
+// no use for them, or if they are so many that leaving out the others would cost more than it saves.
 func (w *Worker) wantedOf(sel *selector, contacts []uint64) *[kernel.RowWords]uint64 {
+	if !sel.costly() || nearlyAll(contacts) {
+		return nil
+	}
+	return w.pendingOf(sel, contacts)
+}
+
+// nearlyAll says whether at least 15 of 16 rows are set, up to the last word, which may be short.
+func nearlyAll(rows []uint64) bool { return kernel.Count(rows) > 60*(len(rows)-1) && len(rows) > 1 }
+
+// pendingOf is wantedOf for a caller that clears contacts while it walks, so that many become few.
+func (w *Worker) pendingOf(sel *selector, contacts []uint64) *[kernel.RowWords]uint64 {
 	if !sel.costly() {
 		return nil
 	}
@@ -302,7 +313,7 @@ func (d *didNode) exists(w *Worker, s *Source, alive, out []uint64) error {
 
 func (d *didNode) byBlocks(w *Worker, s *Source, sel *selector, alive []uint64, bits *[kernel.RowWords]uint64) error {
 	defer w.Release(w.Mark())
-	pending := w.wantedOf(sel, alive)
+	pending := w.pendingOf(sel, alive)
 	left := 0 // contacts in pending
 	if pending != nil {
 		kernel.AndNot(pending[:], bits[:])

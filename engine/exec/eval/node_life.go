@@ -140,6 +140,10 @@ func setByLife(w *Worker, l *tile.Life, from int64, alive []uint64, n int, bits 
 // so only the second in which the window begins takes a branch.
 func setListedByLife(life *tile.LifeArrays, from int64, bits *[kernel.RowWords]uint64) {
 	rows := life.Rows.Uint16Values()
+	if from <= 0 {
+		kernel.SetRows(bits, rows)
+		return
+	}
 	secs := life.Seconds.Uint32Values()[:len(rows)]
 	edge := calendar.FloorDiv(from, 1000)
 	for i, r := range rows {
