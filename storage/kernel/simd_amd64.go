@@ -88,7 +88,8 @@ func split[T any](out []uint64, x []T) int {
 	return len(x) / 64
 }
 
-// wide gives whole words to the fast version and the rest to the portable one, as all that follow.
+// wide gives whole words to the fast version, and slices that are shorter than one to the portable version. Blocks of events have
+// few words, so the rest behind them matters: it is tested as the end of the last 64 values.
 func wide[T uint8 | uint16 | uint32 | uint64](fast func(*uint64, *T, int, T, T), slow func([]uint64, []T, T, T)) func([]uint64, []T, T, T) {
 	return func(out []uint64, x []T, lo, hi T) {
 		n := split(out, x)
@@ -96,11 +97,14 @@ func wide[T uint8 | uint16 | uint32 | uint64](fast func(*uint64, *T, int, T, T),
 			clear(out[:Words(len(x))])
 			return
 		}
-		if n > 0 {
-			fast(&out[0], &x[0], n, lo, hi-lo)
+		if n == 0 {
+			slow(out, x, lo, hi)
+			return
 		}
-		if n*64 < len(x) {
-			slow(out[n:], x[n*64:], lo, hi)
+		fast(&out[0], &x[0], n, lo, hi-lo)
+		if rest := len(x) - n*64; rest > 0 {
+			fast(&out[n], &x[len(x)-64], 1, lo, hi-lo)
+			out[n] >>= 64 - rest
 		}
 	}
 }
@@ -167,17 +171,26 @@ func wideIn8(out []uint64, x []uint8, t *Table8, fast func(*uint64, *uint8, int,
 // in8ByAVX2 calls the kernels by their names: through a variable the tables would escape to the heap.
 func in8ByAVX2(out []uint64, x []uint8, t *Table8) {
 	n := split(out, x)
-	if n > 0 {
-		switch pairs, tables := t.byLow(); tables {
+	if n == 0 {
+		in8Go(out, x, t)
+		return
+	}
+	pairs, tables := t.byLow()
+	test := func(out *uint64, x *uint8, words int) {
+		switch tables {
 		case 1:
-			in8OneAVX2(&out[0], &x[0], n, &pairs)
+			in8OneAVX2(out, x, words, &pairs)
 		case 2:
-			in8TwoAVX2(&out[0], &x[0], n, &pairs)
+			in8TwoAVX2(out, x, words, &pairs)
 		default:
-			in8AVX2(&out[0], &x[0], n, &t.halves)
+			in8AVX2(out, x, words, &t.halves)
 		}
 	}
-	in8Go(out[n:], x[n*64:], t)
+	test(&out[0], &x[0], n)
+	if rest := len(x) - n*64; rest > 0 { // as in wide
+		test(&out[n], &x[len(x)-64], 1)
+		out[n] >>= 64 - rest
+	}
 }
 
 func wideIn16(out []uint64, x []uint16, set *[RowWords]uint64) {
