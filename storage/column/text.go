@@ -134,6 +134,7 @@ func (c *Chunk) entryWithRoom(refs []uint32, row uint32) *[1 + partSize]byte {
 // some rows before it copies one.
 func (c *Chunk) copyParts(dst []byte, at int, ends []int32, rows []uint32) (taken, end int) {
 	var entries [32]*[1 + partSize]byte
+	var endings [len(entries)]uint8
 	refs := c.refs()
 	for rows = rows[:min(len(rows), len(ends))]; ; {
 		some := rows[taken:min(len(rows), taken+len(entries), taken+max(len(dst)-at, 0)/(2*partSize))]
@@ -143,11 +144,16 @@ func (c *Chunk) copyParts(dst []byte, at int, ends []int32, rows []uint32) (take
 				break
 			}
 		}
-		for i, row := range some {
+		if e := c.endings; e != nil { // these misses of the cache overlap too only in a loop of their own
+			for i, row := range some {
+				endings[i] = e.codes[row]
+			}
+		}
+		for i := range some {
 			copyPart(dst, at, unsafe.Pointer(&entries[i][1]))
 			at += int(entries[i][0])
 			if e := c.endings; e != nil {
-				ending := &e.table.texts[e.codes[row]]
+				ending := &e.table.texts[endings[i]]
 				copyPart(dst, at, unsafe.Pointer(ending))
 				at += int(ending.size)
 			}

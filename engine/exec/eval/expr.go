@@ -16,6 +16,8 @@ type Expr struct {
 	IsID   bool         // it is the contact's id
 	IsTime bool         // it is the event's time
 
+	OfContact *Column // the attribute that it is, if the rows are events
+
 	events []eventsOf
 }
 
@@ -27,8 +29,13 @@ func (b *Builder) Expr(x plan.Expr) (e Expr, err error) {
 		IsID:   plan.IsContactID(x) || ofEvents && plan.IsPseudo(x, schema.PropContact),
 		IsTime: ofEvents && plan.IsPseudo(x, schema.PropTime),
 	}
-	if col, ok := b.Column(x); ok && (col.Props != nil) == ofEvents && col.Type == e.Type.Type {
-		e.Stored = &col
+	if col, ok := b.Column(x); ok && col.Type == e.Type.Type {
+		switch {
+		case (col.Props != nil) == ofEvents:
+			e.Stored = &col
+		case ofEvents:
+			e.OfContact = &col
+		}
 	}
 	if e.Scalar, err = scalar.Compile(x, b.env); err != nil {
 		return e, err

@@ -15,6 +15,7 @@ type Batch struct {
 	rows     int
 	maxRows  int
 	maxBytes int
+	expected int // rows that are still to come, if that is known
 
 	fixed int // bytes of a row without texts
 	texts int // columns that have some
@@ -108,7 +109,27 @@ func (b *Batch) End(taken int) int {
 	for i := range b.cols {
 		b.cols[i].cut(b.rows)
 	}
+	b.expected = max(b.expected-kept, 0)
+	if from == 0 && kept > 0 && b.expected > 0 {
+		b.reserve()
+	}
 	return kept
+}
+
+// Expect says that so many more rows will be added, to this record and those after it. Each record then takes its memory at once,
+// where it would double it several times.
+func (b *Batch) Expect(rows int) { b.expected = rows }
+
+// reserve makes room for the rows that are expected, as far as they will fit. It takes them to be as long as the first ones.
+func (b *Batch) reserve() {
+	fitting := b.maxBytes / max(b.Bytes()/b.rows, 1)
+	rows := min(b.rows+b.expected, b.maxRows, fitting+b.rows) // a stride is added before it is cut
+	if rows <= b.rows {
+		return
+	}
+	for i := range b.cols {
+		b.cols[i].reserve(rows)
+	}
 }
 
 // bytes returns what the first rows take.
@@ -139,6 +160,9 @@ func (b *Batch) Take() arrow.Record {
 	rec := b.View()
 	for i := range b.cols {
 		b.cols[i].handOver()
+		if b.expected > 0 { // the next record may be much shorter
+			b.cols[i].was.rows, b.cols[i].was.text = 0, 0
+		}
 	}
 	b.Reset()
 	return rec

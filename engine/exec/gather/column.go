@@ -45,6 +45,27 @@ func withRoom[T any](s []T, n int) []T {
 	return slices.Grow(s, max(n, len(s)))
 }
 
+// reserve makes room for so many cells in all, which are more than there are, and for texts as long as theirs.
+func (c *cells) reserve(rows int) {
+	more := rows - c.n
+	c.ints = reserved(c.ints, more)
+	c.days = reserved(c.days, more)
+	c.decimals = reserved(c.decimals, more)
+	c.floats = reserved(c.floats, more)
+	c.ends = reserved(c.ends, more)
+	// Texts are written into room for the longest that a stride may have.
+	text := len(c.text) * more / c.n
+	c.text = reserved(c.text, text+text/16+20*min(more, Stride))
+}
+
+// reserved returns s with room for n more elements, if it is in use.
+func reserved[T any](s []T, n int) []T {
+	if len(s) == 0 {
+		return s
+	}
+	return slices.Grow(s, n)
+}
+
 // begin makes place for the offsets of n more cells of TEXT or SET.
 func (c *cells) begin(n int) {
 	if c.ends == nil {

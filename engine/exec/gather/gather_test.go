@@ -2,6 +2,7 @@ package gather
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -273,6 +274,23 @@ func TestFull(t *testing.T) {
 	b.Reset()
 	if kept := texts(1, 4000); kept != 1 {
 		t.Errorf("an empty batch takes %d large rows", kept)
+	}
+}
+
+// TestExpect checks that a batch which knows its rows takes their memory after the first stride, and no more than it may fill.
+func TestExpect(t *testing.T) {
+	const strides, size, maxBytes = 40, 11, 1 << 20
+	for _, expected := range []int{strides * Stride, 1 << 40} {
+		b := New(oneColumn(arrow.BinaryTypes.String), 1<<30, maxBytes)
+		b.Expect(expected)
+		var first *byte
+		for range strides {
+			b.End(b.Texts(0, Stride, func(int) ([]byte, bool) { return letters(size), true }))
+			first = cmp.Or(first, &b.cols[0].text[0])
+		}
+		if text := b.cols[0].text; first != &text[0] || cap(text) > maxBytes {
+			t.Errorf("%d rows expected: %d bytes, moved: %v", expected, cap(text), first != &text[0])
+		}
 	}
 }
 

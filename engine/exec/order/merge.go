@@ -18,6 +18,7 @@ func Merge(runs [][]arrow.Record, terms []Term, limit int64, out *Output) error 
 	}
 	m := newMerger(runs, terms)
 	from := out.sources(m.records)
+	out.Batch.Expect(int(min(m.rows, limit)))
 	places := make([]gather.Place, 0, min(m.rows, limit, gather.Stride))
 	for left := min(m.rows, limit); left > 0; left -= int64(len(places)) {
 		places = places[:min(left, gather.Stride)]

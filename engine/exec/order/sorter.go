@@ -124,6 +124,7 @@ func (s *Sorter) copySorted(ctx context.Context, out *Output, sorted func()) err
 	}
 	sorted()
 	from := out.sources([][]gather.Array{arrays})
+	out.Batch.Expect(len(k.entries))
 	places := make([]gather.Place, min(len(k.entries), gather.Stride))
 	for left := k.entries; len(left) > 0 && ctx.Err() == nil; left = left[len(places):] {
 		places = places[:min(len(places), len(left))]

@@ -24,7 +24,9 @@ type item struct {
 }
 
 // computed says whether the item's cells are evaluated, not copied.
-func (it item) computed() bool { return it.Stored == nil && !it.IsID && !it.IsTime }
+func (it item) computed() bool {
+	return it.Stored == nil && it.OfContact == nil && !it.IsID && !it.IsTime
+}
 
 // fewContacts is the number of contacts, named by their ids, up to which evaluating each beats evaluating their chunks.
 const fewContacts = 4

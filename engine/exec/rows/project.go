@@ -97,6 +97,10 @@ func (p *projector) stride(b *gather.Batch, rows []uint32) (taken int, err error
 		case it.Stored != nil:
 			values, places := p.w.Cells(p.s, it.Stored, rows, p.places[:])
 			taken = b.Column(k, values, places)
+		case it.OfContact != nil:
+			contacts := p.w.Contacts(p.s.Chunk())
+			values, places := p.w.Cells(&contacts, it.OfContact, p.contactsOf(rows), p.places[:])
+			taken = b.Column(k, values, places)
 		case p.items[k].vector != nil:
 			taken = p.copyCells(b, k, rows)
 		default:
@@ -137,16 +141,21 @@ func (p *projector) copyCells(b *gather.Batch, k int, rows []uint32) int {
 	return len(rows)
 }
 
-// copyIDs adds the ids of the contacts of rows, which are contacts themselves or events, and returns how many the batch took.
+// copyIDs adds the ids of the contacts of rows, and returns how many the batch took.
 func (p *projector) copyIDs(b *gather.Batch, k int, rows []uint32) int {
-	if p.s.IsBlock() {
-		of := p.s.Block().Rows()
-		for i, row := range rows {
-			p.contacts[i] = uint32(of[row])
-		}
-		rows = p.contacts[:len(rows)]
+	return b.IDs(k, p.w.prog.View().IDColumn(p.s.Chunk()).Chunk(), p.contactsOf(rows))
+}
+
+// contactsOf returns the contacts of rows, which are contacts themselves or events, until the next call.
+func (p *projector) contactsOf(rows []uint32) []uint32 {
+	if !p.s.IsBlock() {
+		return rows
 	}
-	return b.IDs(k, p.w.prog.View().IDColumn(p.s.Chunk()).Chunk(), rows)
+	of := p.s.Block().Rows()
+	for i, row := range rows {
+		p.contacts[i] = uint32(of[row])
+	}
+	return p.contacts[:len(rows)]
 }
 
 // timesOf returns the times of events, in scratch.

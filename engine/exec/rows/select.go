@@ -43,6 +43,7 @@ func (p *Program) selectPlain(ctx context.Context, emit func(arrow.Record) error
 			n = int(min(left, int64(n)))
 			left -= int64(n)
 		}
+		b.Expect(n)
 		for at := 0; at < n; {
 			if at, err = p.Gather(ctx, k, at, n, b); err != nil {
 				return err

@@ -99,14 +99,18 @@ func sortRows(q *plan.Query, rows []answerRow) {
 
 func selectOver(p evaltest.Planner, from schema.EventID) *plan.Query {
 	q := &plan.Query{Clock: evaltest.Clock, Zone: "Europe/Warsaw", From: from, Limit: -1}
-	leaf, column := p.ContactLeaf, func() plan.Expr {
+	attribute := func() plan.Expr {
 		return evaltest.Attr(evaltest.AttrBool + schema.AttrID(p.Rand.IntN(len(evaltest.AttrTypes))))
 	}
+	leaf, column := p.ContactLeaf, attribute
 	if from != 0 {
 		leaf = p.EventLeaf
 		column = func() plan.Expr {
-			if p.Rand.IntN(3) == 0 {
+			switch p.Rand.IntN(5) {
+			case 0:
 				return evaltest.Attr(schema.AttrIDOf)
+			case 1:
+				return attribute()
 			}
 			return evaltest.Prop(append(evaltest.PropNames, "time")[p.Rand.IntN(len(evaltest.PropNames)+1)])
 		}
