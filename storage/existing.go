@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -17,7 +18,8 @@ const (
 // existing finds the step's targets, and returns the rows of a part whose contact exists; the others do nothing.
 func (p *Prepared) existing(st *upsertStep, c *change.Upsert) *change.Upsert {
 	n := c.IDs.Len()
-	found, rows := make([]uint32, 0, n), make([]uint32, 0, n)
+	rows := make([]uint32, 0, n)
+	var missing []uint32 // ascending
 	var keys [together]key
 	var held [together]uint32
 	for at := 0; at < n; {
@@ -28,26 +30,37 @@ func (p *Prepared) existing(st *upsertStep, c *change.Upsert) *change.Upsert {
 		indexed := p.s.index.lookupAll(&p.s.View, some, &held)
 		for i := range some {
 			if row, ok := p.resolveFrom(&some[i], held[i], indexed>>i&1 != 0); ok {
-				found, rows = append(found, uint32(at+i)), append(rows, row)
+				rows = append(rows, row)
+			} else {
+				missing = append(missing, uint32(at+i))
 			}
 		}
-		if at += len(some); len(p.gone) > 0 || !denseRun(rows[before:]) {
-			continue
-		}
-		for ; at < n; at++ {
-			row, ok := p.s.following(rows[len(rows)-1], c.IDs.At(at))
-			if !ok {
-				break
-			}
-			found, rows = append(found, uint32(at)), append(rows, row)
+		at += len(some)
+		if len(p.gone) == 0 && denseRun(rows[before:]) {
+			rows = p.s.appendFollowing(rows, &c.IDs, at)
+			at = len(rows) + len(missing)
 		}
 	}
-	if len(found) < n {
-		st.missing, st.origin = n-len(found), found
-		c = change.Pick(c, found).(*change.Upsert)
+	if len(missing) > 0 {
+		st.missing = len(missing)
+		st.origin = allBut(n, missing)
+		c = change.Pick(c, st.origin).(*change.Upsert)
 	}
 	st.targets = &targets{ids: &c.IDs, rows: rows}
 	return c
+}
+
+// allBut returns the numbers below n that are not among some ascending ones.
+func allBut(n int, some []uint32) []uint32 {
+	others := make([]uint32, 0, n-len(some))
+	for i := range uint32(n) {
+		if len(some) > 0 && some[0] == i {
+			some = some[1:]
+		} else {
+			others = append(others, i)
+		}
+	}
+	return others
 }
 
 // onlyNew returns the rows of a part that create their contact; the others do nothing. Of several rows with one id that is the
@@ -74,24 +87,61 @@ func denseRun(rows []uint32) bool {
 	return len(rows) > 1 && slices.IsSorted(rows) && int(rows[len(rows)-1]-rows[0]) <= denseGap*len(rows)
 }
 
-// following looks for a contact in the next rows of a row's chunk.
-func (v *View) following(row uint32, id []byte) (uint32, bool) {
-	chunk := int(row / schema.ChunkRows)
+// appendFollowing appends the rows of the ids from one on, as long as each lies shortly behind the last row, in its chunk.
+func (v *View) appendFollowing(rows []uint32, ids *change.Strings, from int) []uint32 {
+	chunk := int(rows[len(rows)-1] / schema.ChunkRows)
 	if chunk >= len(v.ids) { // the row was reserved by an earlier part
-		return 0, false
+		return rows
 	}
-	ids, k := v.ids[chunk], key{id: id}
-	i := int(row%schema.ChunkRows) + 1
-	end := min(i+maxGap, ids.values.Len())
-	if ids.numeric() {
-		k.num, k.isNum = canonical(id)
-		for i < end && ids.values.Int(i) != k.num {
+	stored := v.ids[chunk]
+	switch c := stored.values; {
+	case !stored.numeric():
+		return appendFollowingTexts(rows, stored, ids, from)
+	case c.Enc() == column.Narrow && c.Width() == 2:
+		return appendFollowingNumbers(rows, c, c.U16(), ids, from)
+	case c.Enc() == column.Narrow && c.Width() == 4:
+		return appendFollowingNumbers(rows, c, c.U32(), ids, from)
+	case c.Enc() == column.Narrow && c.Width() == 8:
+		return appendFollowingNumbers(rows, c, c.U64(), ids, from)
+	}
+	return rows // the chunk has few rows
+}
+
+func appendFollowingTexts(rows []uint32, stored *IDs, ids *change.Strings, from int) []uint32 {
+	last := rows[len(rows)-1]
+	first, i := last&^(schema.ChunkRows-1), int(last%schema.ChunkRows)
+	for at := from; at < ids.Len(); at++ {
+		k := key{id: ids.At(at)}
+		i++
+		end := min(i+maxGap, stored.values.Len())
+		for i < end && !stored.equal(i, &k) {
 			i++
 		}
-	} else {
-		for i < end && !ids.equal(i, &k) {
+		if i >= end {
+			break
+		}
+		rows = append(rows, first+uint32(i))
+	}
+	return rows
+}
+
+// appendFollowingNumbers compares ids in their stored form, which raw is of c.
+func appendFollowingNumbers[T uint16 | uint32 | uint64](rows []uint32, c *column.Chunk, raw []T, ids *change.Strings, from int) []uint32 {
+	last := rows[len(rows)-1]
+	first, i := last&^(schema.ChunkRows-1), int(last%schema.ChunkRows)
+	base := c.Base()
+	for at := from; at < ids.Len(); at++ {
+		number, isNumber := canonical(ids.At(at))
+		wanted := uint64(number - base)
+		i++
+		end := min(i+maxGap, len(raw))
+		for i < end && uint64(raw[i]) != wanted {
 			i++
 		}
+		if i >= end || !isNumber || c.Null(i) { // the id of a deleted contact is null
+			break
+		}
+		rows = append(rows, first+uint32(i))
 	}
-	return uint32(chunk*schema.ChunkRows + i), i < end && ids.equal(i, &k) // the id of a deleted contact is null
+	return rows
 }

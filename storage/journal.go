@@ -104,6 +104,24 @@ func (s *Shard) touch(row uint32) {
 	s.journal(c).note(s.commit, uint16(row), min(s.rows-c*schema.ChunkRows, schema.ChunkRows))
 }
 
+// touchRows is touch of each row. Rows of one chunk that follow each other, and are more than its journal holds, are not noted.
+func (s *Shard) touchRows(rows []uint32) {
+	for len(rows) > 0 {
+		chunk, n := rows[0]>>16, 1
+		for n < len(rows) && rows[n]>>16 == chunk {
+			n++
+		}
+		if n > schema.ChunkRows/journalShare {
+			s.journal(int(chunk)).forget(s.commit)
+		} else {
+			for _, row := range rows[:n] {
+				s.touch(row)
+			}
+		}
+		rows = rows[n:]
+	}
+}
+
 // journal returns the journal of a chunk, to be written.
 func (s *Shard) journal(c int) *journal {
 	for len(s.journals) <= c {

@@ -108,6 +108,24 @@ func eventsOf(v *View, event schema.EventID, row uint32) (out []string) {
 	return out
 }
 
+// TestTouchRows checks that a chunk's journal has the rows of a commit, or says that it does not, whatever other chunks get.
+func TestTouchRows(t *testing.T) {
+	s := &Shard{}
+	s.rows, s.commit = 2*schema.ChunkRows, 7
+	touched := []uint32{3, 64}
+	for i := range uint32(schema.ChunkRows/journalShare + 1) {
+		touched = append(touched, schema.ChunkRows+i)
+	}
+	s.touchRows(append(touched, 5))
+	rows := make([]uint64, 1024)
+	if !s.Touched(0, 6, rows) || rows[0] != 1<<3|1<<5 || rows[1] != 1 {
+		t.Errorf("rows %x of the chunk with few", rows[:2])
+	}
+	if len(s.journals) < 2 || s.Touched(1, 6, rows) {
+		t.Error("the chunk with many rows does not say that some are missing")
+	}
+}
+
 // TestJournalForgets holds a journal that has seen more rows than it holds, or whose chunk grew.
 func TestJournalForgets(t *testing.T) {
 	var j journal

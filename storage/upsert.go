@@ -279,9 +279,7 @@ func (st *upsertStep) commit(s *Shard, r *change.Result) {
 		}
 	}
 	if len(st.cols) > 0 && len(st.created) < len(st.rows) { // who was created is touched already
-		for _, row := range st.rows {
-			s.touch(row)
-		}
+		s.touchRows(st.rows)
 	}
 	r.Created += uint64(len(st.created))
 	r.Updated += uint64(len(st.rows) - len(st.created) - rejected)
@@ -326,13 +324,12 @@ func (w *writer) overwrite(rows []uint32, i int) int {
 	}
 	c := w.chunk.Values()
 	first, cells := uint32(w.c)<<16, uint32(c.Len())
-	for n, row := range rows[i:] {
-		if row-first >= cells {
-			return n
-		}
-		c.SetInt(int(row-first), src.Ints[i+n])
+	end := i
+	for end < len(rows) && rows[end]-first < cells {
+		end++
 	}
-	return len(rows) - i
+	c.SetInts(rows[i:end], src.Ints[i:end])
+	return end - i
 }
 
 // fresh returns how many elements from i on are set, or null, in rows that follow one another and are behind all that the

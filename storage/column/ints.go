@@ -143,6 +143,62 @@ func (c *Chunk) SetInt(i int, v int64) {
 	}
 }
 
+// SetInts is SetInt of each value, in their order. Its row is the low 16 bits of its element of rows, and lies below Len.
+func (c *Chunk) SetInts(rows []uint32, values []int64) {
+	// A value that does not fit the encoding changes it, after which the next ones may fit.
+	for i := 0; i < len(rows); i++ {
+		i += c.overwriteFitting(rows[i:], values[i:])
+		if i < len(rows) {
+			c.SetInt(int(uint16(rows[i])), values[i])
+		}
+	}
+}
+
+// overwriteFitting is SetInts of the first values for which the encoding can stay as it is, and returns how many those are.
+func (c *Chunk) overwriteFitting(rows []uint32, values []int64) (n int) {
+	if c.enc != Narrow || c.secs {
+		return 0
+	}
+	lo, hi := values[0], values[0]
+	for ; n < len(rows) && c.fits(values[n]); n++ {
+		lo, hi = min(lo, values[n]), max(hi, values[n])
+	}
+	if n == 0 {
+		return 0
+	}
+	rows, values = rows[:n], values[:n]
+	c.note(lo)
+	c.note(hi)
+	switch c.width {
+	case 1:
+		scatter(c.U8(), rows, values, c.base)
+	case 2:
+		scatter(c.U16(), rows, values, c.base)
+	case 4:
+		scatter(c.U32(), rows, values, c.base)
+	default:
+		scatter(c.U64(), rows, values, c.base)
+	}
+	if c.sketch.codes != nil {
+		for i, row := range rows {
+			c.sketch.codes[uint16(row)] = c.sketch.code(uint64(values[i] - c.base))
+		}
+	}
+	for _, row := range rows {
+		at := uint16(row)
+		if c.valid != nil && c.valid[at>>6]>>(at&63)&1 == 0 {
+			c.place(int(at))
+		}
+	}
+	return n
+}
+
+func scatter[T uint8 | uint16 | uint32 | uint64](raw []T, rows []uint32, values []int64, base int64) {
+	for i, row := range rows {
+		raw[uint16(row)] = T(values[i] - base)
+	}
+}
+
 // AppendInt adds a value of an integer kind or a BOOL.
 func (c *Chunk) AppendInt(v int64) { c.SetInt(c.n, v) }
 

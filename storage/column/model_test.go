@@ -425,6 +425,38 @@ func (f *fixture) restored() *Chunk {
 	return ReadChunk(section.NewDecoder(e.B), f.arena, f.typ, f.dict, f.c.Len())
 }
 
+// TestSetInts overwrites many rows at once, through every change of encoding, in a chunk that is long enough for a sketch.
+func TestSetInts(t *testing.T) {
+	r := rand.New(rand.NewPCG(testseed.Draw(t), 0))
+	for _, kind := range []schema.Kind{schema.KindInt, schema.KindBool, schema.KindTimestamp} {
+		f := newFixture(schema.Type{Kind: kind})
+		f.put(sketchRows, cell{})
+		for round := range 33 {
+			var rows []uint32
+			var values []int64
+			for range r.IntN(2 * sketchRows) {
+				row, v := r.IntN(len(f.model)), gen(r, f.typ, f.dict, round/3, round < 6)
+				if v.ok {
+					rows = append(rows, 5<<16|uint32(row))
+					values = append(values, v.i)
+					f.model[row] = v
+				}
+			}
+			f.c.SetInts(rows, values)
+			if err := check(f.c, f.model); err != nil {
+				t.Fatalf("%v, round %d: %v", kind, round, err)
+			}
+			for i, code := range f.c.sketch.codes[:min(len(f.c.sketch.codes), f.c.Len())] {
+				if f.model[i].ok && code != f.c.sketch.code(f.c.raw(i)) {
+					t.Fatalf("%v, round %d: row %d has a stale code in the sketch", kind, round, i)
+				}
+			}
+			f.c.Settle()
+			f.put(r.IntN(len(f.model)), cell{})
+		}
+	}
+}
+
 // TestFallingValues sees to it that values which keep falling below the base do not cost an encoding each.
 func TestFallingValues(t *testing.T) {
 	f := newFixture(schema.Type{Kind: schema.KindInt})
