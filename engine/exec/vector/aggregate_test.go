@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -110,5 +111,47 @@ func TestSumGivesUpBeyond64Bits(t *testing.T) {
 				t.Errorf("aggregate %d does not give up at the edge, with the sign %d", fn, sign)
 			}
 		}
+	}
+}
+
+type letters string
+
+func (l letters) Len() int                                   { return len(l) }
+func (l letters) Lasting() bool                              { return true }
+func (l letters) Text(code int, _ *column.TextBuffer) []byte { return []byte(l[code : code+1]) }
+
+// TestModeOfFewTexts has so many events of few texts that their codes are counted. The codes are not in the order of the texts.
+func TestModeOfFewTexts(t *testing.T) {
+	const dict = letters("dbeac")
+	rng, s := evaltest.Rand(t), new(vector.Scratch)
+	a := &plan.Agg{Fn: plan.AggMode, Prop: &plan.Prop{T: plan.Of(schema.KindText)}}
+	for range 50 {
+		blocks := randomBlocks(rng, 20, func(int) int64 { return rng.Int64N(int64(len(dict))) })
+		byContact := make([][]schema.Value, contacts)
+		each := func(f func(*vector.Block) error) error {
+			for _, b := range blocks {
+				for i, r := range b.rows {
+					byContact[r] = append(byContact[r], evaltest.TextValue(string(dict[b.values[i]])))
+				}
+				values := s.OfInts(schema.KindText, b.values, nil, 0, int64(len(dict))-1)
+				values.Dict = dict
+				if err := f(&vector.Block{Rows: b.rows, Values: values}); err != nil {
+					return err
+				}
+			}
+			return nil
+		}
+		all := []uint64{1<<contacts - 1}
+		got, err := s.Aggregate(a, &vector.Events{Contacts: contacts, Most: 600, Wanted: all, Each: each, Reserve: func(int64) error { return nil }})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for r, values := range byContact {
+			want, err := new(scalar.Aggregator).Of(a, len(values), func(i int) schema.Value { return values[i] })
+			if v := got.Value(r); err != nil || v.Null() != want.Null() || v.S != want.S {
+				t.Fatalf("mode of %v: got %s, want %s (%v)", values, v.Append(nil), want.Append(nil), err)
+			}
+		}
+		s.Reset()
 	}
 }

@@ -42,6 +42,10 @@ func (f *fold) sorted(a *plan.Agg) (*Vector, error) {
 	if f.texts != nil && a.Fn != plan.AggDistinct && f.texts.Len() < len(g.words)/16 {
 		f.rankTexts()
 	}
+	if a.Fn == plan.AggMode && !a.Strict && f.ranks != nil && len(f.ranks) <= 1<<modeCodeBits {
+		f.modesOfCodes(out, have, g.byContact, ends)
+		return f.values(out[:], have), nil
+	}
 	start := uint32(0)
 	for r := range scan.RowsOf(have[:]) {
 		word, known, err := f.ofContact(a, g.byContact[start:ends[r]])
@@ -86,9 +90,18 @@ func (f *fold) gather(g *gathered, have *[kernel.RowWords]uint64, distinct bool)
 		ends[r], total = total, total+count
 	}
 	g.byContact = slices.Grow(g.byContact[:0], len(g.words))[:len(g.words)]
-	for i, r := range g.rows {
-		g.byContact[ends[r]] = g.words[i]
-		ends[r]++
+	// Places and words have a loop each, so that no load waits for the address of a store that misses the cache.
+	var at [512]uint32
+	for from := 0; from < len(g.rows); from += len(at) {
+		rows := g.rows[from:min(from+len(at), len(g.rows))]
+		for i, r := range rows {
+			at[i] = ends[r]
+			ends[r]++
+		}
+		byContact := g.byContact
+		for i, word := range g.words[from : from+len(rows)] {
+			byContact[at[i]] = word
+		}
 	}
 	return ends, nil
 }
@@ -257,4 +270,30 @@ func nearestMean(high, low, n float64) (float64, bool) {
 	mean += (math.FMA(-mean, n, high) + low) / n
 	step := math.Abs(mean - math.Nextafter(mean, 0))
 	return mean, math.Abs(math.FMA(-mean, n, high)+low) < 0.499*step*n
+}
+
+// modeCodeBits bounds the codes of modesOfCodes, which packs a count, a rank and a code into a word.
+const modeCodeBits = 15
+
+// modesOfCodes finds the most frequent text of each contact by counting codes, without a sort. Of equally frequent ones it takes the
+// lowest. The codes of contact r end at ends[r].
+func (f *fold) modesOfCodes(out *[kernel.Rows]int64, have *[kernel.RowWords]uint64, codes []int64, ends *[kernel.Rows]uint32) {
+	const mask = 1<<modeCodeBits - 1
+	// A contact counts on from the place of its first code, which no count of an earlier one exceeds. So nothing is cleared in between.
+	counts, ties := Buffer[uint32](f.Scratch, len(f.ranks)), Buffer[uint32](f.Scratch, len(f.ranks))
+	clear(counts)
+	for code, rank := range f.ranks {
+		ties[code] = uint32(mask-rank)<<modeCodeBits | uint32(code)
+	}
+	start := uint32(0)
+	for r := range scan.RowsOf(have[:]) {
+		best := uint64(0)
+		for _, code := range codes[start:ends[r]] {
+			count := max(counts[code], start) + 1
+			counts[code] = count
+			best = max(best, uint64(count)<<32|uint64(ties[code]))
+		}
+		out[r] = int64(best & mask)
+		start = ends[r]
+	}
 }
