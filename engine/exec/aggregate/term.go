@@ -24,8 +24,9 @@ type termValues struct {
 	boxedNumber []int32  // by the number in texts
 
 	// Of a term that is a function of one column: the values of that column, and for each the number of the result plus 1.
-	inputs  WordTable
-	results []int32
+	inputs    WordTable
+	results   []int32
+	nextInput int32 // the number after that of the last input
 }
 
 func (v *termValues) isText() bool { return v.typ.Kind == schema.KindText }
@@ -188,9 +189,14 @@ func (v *termValues) numberOfNull() int32 {
 func (t *Table) NumberBy(term int, input int64, key func() ([]byte, error)) (int32, error) {
 	v := &t.terms[term]
 	const resultBytes = 2 * 4 // while the array doubles
-	before := v.inputs.bytes()
-	at := v.inputs.numberOf(input)
-	t.used += v.inputs.bytes() - before
+	// Each shard asks for the same hours or days in the same order, so the input after the last one is tried before the hash index.
+	at := v.nextInput
+	if int(at) >= v.inputs.Len() || v.inputs.words[at] != input {
+		before := v.inputs.bytes()
+		at = v.inputs.numberOf(input)
+		t.used += v.inputs.bytes() - before
+	}
+	v.nextInput = at + 1
 	if int(at) == len(v.results) {
 		v.results = append(v.results, 0)
 		t.used += resultBytes
